@@ -91,6 +91,9 @@ type VoidRequest struct {
 	// CarrierKey is the idempotency key of the void, which is no purchase's. It goes out only where the
 	// carrier documents that it takes one for voids; repeating is safe without.
 	CarrierKey string
+
+	// Age is the time since the label was bought, or 0 if that is not known.
+	Age time.Duration
 }
 
 // Prober is a carrier whose credentials can be tried without buying anything.
@@ -127,7 +130,23 @@ type Purchase struct {
 	Reference string
 
 	Shipment Shipment
+
+	// RequestFormat selects how the shipment is encoded. Zero means [CurrentRequestFormat].
+	RequestFormat RequestFormat
 }
+
+// RequestFormat is a version of the adapters' request encoding. An intent keeps the format that was
+// current when it was accepted, so that a repeated call has the same bytes after an upgrade.
+type RequestFormat int16
+
+// The request formats.
+const (
+	// RequestFormat1 is the encoding of orders accepted under schema 17.
+	RequestFormat1 RequestFormat = 1
+
+	// CurrentRequestFormat is the encoding of new orders.
+	CurrentRequestFormat RequestFormat = 2
+)
 
 // Capabilities says what a carrier promises beyond taking an order. They are configuration as much
 // as nature: the same carrier may honour a key for one account and not for another.

@@ -25,6 +25,16 @@ type Label struct {
 
 	// Voided is true if the carrier shows the label as cancelled.
 	Voided bool
+
+	// CostUnknown is true if the carrier stated no price. Cost then holds only the account's currency.
+	CostUnknown bool
+
+	// Test is true if the label was bought in the carrier's test mode and cannot be shipped.
+	Test bool
+
+	// Failure is the carrier's reason if it charged for the label but could not produce it. Such a
+	// label has an ID, may lack a tracking number, and must be voided to get the money back.
+	Failure string
 }
 
 // Format is the file format of a label's document.

@@ -55,10 +55,35 @@ type Result struct {
 	// AboutOrder is true if the refusal is about this very order, and says nothing of the carrier's
 	// health: no circuit breaker counts it. Only beside NotBought.
 	AboutOrder bool
+
+	// AccountFault is set if the carrier refused the call because of the account. Only with NotBought.
+	AccountFault AccountFault
+
+	// Unreadable is set if the carrier sent a complete response that the adapter could not interpret.
+	// It is nil for timeouts, broken connections and server errors. Only with Unknown.
+	Unreadable *UnreadableResponse
 }
 
-// CodeOverPrice is the Code of an Unknown whose label was bought, but above the price limit: it is
-// paid for, and only a person can say what is to become of it.
+// UnreadableResponse describes a response that an adapter could not interpret.
+type UnreadableResponse struct {
+	// Status is the HTTP status code.
+	Status      int
+	ContentType string
+
+	// Excerpt shows the structure of the body without personal data, secrets or documents. It has
+	// at most [MaxExcerpt] bytes.
+	Excerpt string
+}
+
+// MaxExcerpt is the size limit of [UnreadableResponse.Excerpt], in bytes.
+const MaxExcerpt = 4096
+
+// CodePaidButFailed is the Code of an Unknown whose Label was charged although the carrier could not
+// produce it; see [Label.Failure]. The outbox voids the label and rejects the intent.
+const CodePaidButFailed = "paid_but_failed"
+
+// CodeOverPrice is the Code of an Unknown whose label was bought, but above the price limit. The
+// Label is otherwise complete. The outbox voids it and rejects the intent.
 const CodeOverPrice = "over_price"
 
 // CodeKeyMismatch is the Code of an Unknown by which the carrier says that it knows our key, with
@@ -82,6 +107,10 @@ type VoidResult struct {
 	State   VoidState
 	Code    string
 	Message string
+
+	// AccountFault and RetryAfter are as in [Result]. Only with VoidUnknown.
+	AccountFault AccountFault
+	RetryAfter   time.Duration
 }
 
 // ErrNoLookup is returned by Find where the carrier shows no labels by reference.
