@@ -226,3 +226,6 @@ $(LINT):
 $(VULNDB):
 	@mkdir -p $(CACHE)
 	go run ./internal/vulndb $(VULNDB_VERSION) $(VULNDB)
+
+# Suites and tasks with their own set-up.
+include $(wildcard make/*.mk)
