@@ -35,6 +35,9 @@ type Label struct {
 	// Failure is the carrier's reason if it charged for the label but could not produce it. Such a
 	// label has an ID, may lack a tracking number, and must be voided to get the money back.
 	Failure string
+
+	// Forms are the customs documents that are not part of Document.
+	Forms []Form
 }
 
 // Format is the file format of a label's document.

@@ -18,7 +18,16 @@ type Shipment struct {
 	// MaxCostCents is the most the label may cost, in minor units of the account's currency;
 	// nil means any price.
 	MaxCostCents *int64 `json:"max_cost_cents,omitzero"`
+
+	// Return marks a return label: ShipFrom is the customer and ShipTo the warehouse.
+	Return bool `json:"return,omitzero"`
+
+	// PayOnUse is set on acceptance for a return label that is billed only when it is scanned.
+	PayOnUse bool `json:"pay_on_use,omitzero"`
 }
+
+// BilledOnUse reports whether the label may legitimately never appear on the account's invoices.
+func (s Shipment) BilledOnUse() bool { return s.PayOnUse }
 
 // Dimensions are a parcel's outer measures in millimetres.
 type Dimensions struct {

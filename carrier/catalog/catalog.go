@@ -5,10 +5,8 @@
 package catalog
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -16,9 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/goccy/go-yaml"
-
 	"waybill/carrier"
+	"waybill/internal/yamlconf"
 )
 
 // Catalog is the carriers of one service. It does not change while the process runs.
@@ -45,6 +42,15 @@ type Settings struct {
 
 	// RatePerSecond is how many calls the account may make; 0 means no limit.
 	RatePerSecond float64
+
+	// RequestsPerMinute limits the account's API requests across all replicas; 0 means no limit.
+	RequestsPerMinute float64
+
+	// DailySpendLimitCents holds orders once the account has spent this much in a day; 0 means no limit.
+	DailySpendLimitCents int64
+
+	// BuyWithin is the default deadline of an order, counted from acceptance; 0 means none.
+	BuyWithin time.Duration
 }
 
 // Carrier returns the carrier of a name.
@@ -95,8 +101,8 @@ func Load(path string, getenv func(string) string) (*Catalog, error) {
 }
 
 func parse(content []byte, src source) (*Catalog, error) {
-	f, err := decode(content)
-	if err != nil {
+	var f file
+	if err := yamlconf.Decode(content, &f); err != nil {
 		return nil, err
 	}
 	if len(f.Carriers) == 0 {
@@ -126,23 +132,6 @@ func parse(content []byte, src source) (*Catalog, error) {
 		return nil, err
 	}
 	return c, nil
-}
-
-// decode refuses what it does not know. Its errors give line and column but no line of the source,
-// which may hold a secret that should not stand there.
-func decode(content []byte) (file, error) {
-	decoder := yaml.NewDecoder(bytes.NewReader(content), yaml.Strict())
-	var f file
-	if err := decoder.Decode(&f); err != nil {
-		if errors.Is(err, io.EOF) {
-			return file{}, errors.New("the file is empty")
-		}
-		return file{}, errors.New(yaml.FormatError(err, false, false))
-	}
-	if err := decoder.Decode(new(any)); !errors.Is(err, io.EOF) {
-		return file{}, errors.New("the file holds more than one document")
-	}
-	return f, nil
 }
 
 // checkDefaults finds defaults that no request could be served with.

@@ -32,6 +32,10 @@ type entry struct {
 	Lease         time.Duration `yaml:"lease"`
 	RatePerSecond float64       `yaml:"rate_per_second"`
 
+	RequestsPerMinute    float64       `yaml:"requests_per_minute"`
+	DailySpendLimitCents int64         `yaml:"daily_spend_limit_cents"`
+	BuyWithin            time.Duration `yaml:"buy_within"`
+
 	SecretFile string `yaml:"secret_file"`
 	SecretEnv  string `yaml:"secret_env"`
 
@@ -61,8 +65,11 @@ func (e entry) build(src source) (listed, error) {
 		return listed{}, err
 	}
 	return listed{
-		carrier:  c,
-		settings: Settings{Timeout: e.Timeout, Lease: e.Lease, RatePerSecond: e.RatePerSecond},
+		carrier: c,
+		settings: Settings{
+			Timeout: e.Timeout, Lease: e.Lease, RatePerSecond: e.RatePerSecond,
+			RequestsPerMinute: e.RequestsPerMinute, DailySpendLimitCents: e.DailySpendLimitCents, BuyWithin: e.BuyWithin,
+		},
 	}, nil
 }
 
@@ -81,6 +88,7 @@ func (e entry) check() error {
 		{"lookup_processing", e.LookupProcessing},
 		{"timeout", e.Timeout},
 		{"lease", e.Lease},
+		{"buy_within", e.BuyWithin},
 	} {
 		if d.value < 0 {
 			mistakes = append(mistakes, fmt.Errorf("%s: must not be negative", d.name))
@@ -91,6 +99,12 @@ func (e entry) check() error {
 	}
 	if !(e.RatePerSecond >= 0) {
 		mistakes = append(mistakes, errors.New("rate_per_second: must not be negative"))
+	}
+	if !(e.RequestsPerMinute >= 0) {
+		mistakes = append(mistakes, errors.New("requests_per_minute: must not be negative"))
+	}
+	if e.DailySpendLimitCents < 0 {
+		mistakes = append(mistakes, errors.New("daily_spend_limit_cents: must not be negative"))
 	}
 	return errors.Join(mistakes...)
 }

@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"waybill/carrier/shipengine"
 	"waybill/carrier/sim"
 	"waybill/carrier/usps"
+	"waybill/internal/yamlconf"
 )
 
 // adapters are the kinds of carriers. A constructor gets a checked entry and its secret.
@@ -171,8 +171,8 @@ func options[T any](e entry) (T, error) {
 	if err != nil {
 		return o, fmt.Errorf("options: %w", err)
 	}
-	if err := yaml.UnmarshalWithOptions(text, &o, yaml.Strict()); err != nil {
-		return o, errors.New("options: " + yaml.FormatError(err, false, false))
+	if err := yamlconf.Decode(text, &o); err != nil {
+		return o, fmt.Errorf("options: %w", err)
 	}
 	return o, nil
 }
