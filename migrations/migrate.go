@@ -23,11 +23,15 @@ const lockID = 7_713_402_918_273
 // busy table makes everybody behind it wait too, so it gives up, leaves nothing, and is run again.
 const lockTimeout = "10s"
 
+// lockPollInterval is how often a waiting process tries to take lockID.
+const lockPollInterval = 50 * time.Millisecond
+
 // unlockTimeout bounds the farewell to a server that may be gone.
 const unlockTimeout = 5 * time.Second
 
 // Migrate brings the schema of the database at databaseURL to what this binary needs: River's
-// migrations first, then each of our files in a transaction of its own.
+// migrations first, then each of our files in a transaction of its own, except for files that
+// build indexes concurrently.
 //
 // Repeating it does nothing, and any number of processes may run it at once: they take turns. A
 // schema newer than this binary is left as it is. A file that was applied and has changed since
@@ -105,10 +109,24 @@ func takeTurn(ctx context.Context, conn *pgx.Conn) error {
 		SET idle_session_timeout = 0;`); err != nil {
 		return fmt.Errorf("lifting the session's time limits: %w", err)
 	}
-	if _, err := conn.Exec(ctx, `SELECT pg_advisory_lock($1)`, int64(lockID)); err != nil {
-		return fmt.Errorf("waiting for other migrations to end: %w", err)
+	// Poll instead of blocking. A blocked statement holds a snapshot, and a concurrent index build by
+	// the lock's holder would wait for that snapshot: a deadlock.
+	poll := time.NewTicker(lockPollInterval)
+	defer poll.Stop()
+	for {
+		var locked bool
+		if err := conn.QueryRow(ctx, `SELECT pg_try_advisory_lock($1)`, int64(lockID)).Scan(&locked); err != nil {
+			return fmt.Errorf("waiting for other migrations to end: %w", err)
+		}
+		if locked {
+			return nil
+		}
+		select {
+		case <-poll.C:
+		case <-ctx.Done():
+			return fmt.Errorf("waiting for other migrations to end: %w", ctx.Err())
+		}
 	}
-	return nil
 }
 
 // migrateRiver runs River's own migrations, which need a pool of their own; the caller's lock keeps
@@ -158,6 +176,9 @@ const (
 
 // apply runs one file and records it, both or neither. A deadlock has left nothing, and is tried again.
 func apply(ctx context.Context, conn *pgx.Conn, f file) error {
+	if f.indexSteps != nil {
+		return applyConcurrently(ctx, conn, f)
+	}
 	for try := 1; ; try++ {
 		err := applyOnce(ctx, conn, f)
 		pgErr, ok := errors.AsType[*pgconn.PgError](err)

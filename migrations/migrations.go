@@ -31,6 +31,9 @@ type file struct {
 	name    string
 	sql     string
 	hash    string
+
+	// indexSteps is nil unless the file runs outside a transaction.
+	indexSteps []indexStep
 }
 
 var fileName = regexp.MustCompile(`^(\d{4})_[a-z0-9_]+\.sql$`)
@@ -55,12 +58,17 @@ func load(files fs.FS) ([]file, error) {
 		if err != nil {
 			return nil, fmt.Errorf("reading migration %s: %w", name, err)
 		}
+		steps, err := parseIndexSteps(string(sql))
+		if err != nil {
+			return nil, fmt.Errorf("migration %s: %w", name, err)
+		}
 		sum := sha256.Sum256(sql)
 		loaded = append(loaded, file{
-			version: version,
-			name:    name,
-			sql:     string(sql),
-			hash:    hex.EncodeToString(sum[:]),
+			version:    version,
+			name:       name,
+			sql:        string(sql),
+			indexSteps: steps,
+			hash:       hex.EncodeToString(sum[:]),
 		})
 	}
 	slices.SortFunc(loaded, func(a, b file) int { return a.version - b.version })

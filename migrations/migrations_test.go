@@ -169,7 +169,7 @@ func TestMigrate(t *testing.T) {
 			require.NoError(t, holder.QueryRow(t.Context(), `
 				SELECT EXISTS (
 					SELECT FROM pg_stat_activity
-					WHERE datname = current_database() AND wait_event_type = 'Lock' AND wait_event = 'advisory'
+					WHERE datname = current_database() AND query LIKE 'SELECT pg_try_advisory_lock%'
 				)`).Scan(&waiting))
 		}
 		stop()
