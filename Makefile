@@ -4,7 +4,7 @@
 # The service needs this Go; an older one that is installed fetches it by itself.
 export GOTOOLCHAIN := go1.27.3
 
-# Which packages `make test` tests: make test PACKAGES="./outbox/... ./cmd/api"
+# Which packages `make test` tests: make test PACKAGES="./outbox/... ./client"
 PACKAGES ?= ./...
 
 # More flags for go test: make test TESTFLAGS="-run TestAccept -v"
@@ -47,12 +47,12 @@ build: ## Build all programs into bin/
 
 # What starts goroutines, or serves several, and is tested with the race detector. It takes six times the processor time,
 # and says nothing of the rest. The programs of the end-to-end tests are made of these, and raced themselves by make chaos.
-CONCURRENT := outbox cmd/api internal/pgcluster migrations webhook cmd/worker cmd/dev caller carrier/sim/simserver carrier/usps cmd/carriersim \
-	internal/carrierhttp internal/groupcommit internal/load internal/testdb
+CONCURRENT := outbox outbox/internal/% internal/httpapi internal/cli/api internal/pgcluster migrations webhook internal/worker internal/cli/dev caller carrier/sim/simserver carrier/usps internal/cli/carriersim \
+	internal/carrierhttp carrier/internal/% internal/groupcommit internal/load internal/testdb
 # Asked for once, and only if it is needed.
 TESTED = $(eval TESTED := $(shell go list $(PACKAGES)))$(TESTED)
 # In the order from above: who takes longest begins.
-RACED = $(filter $(TESTED),$(addprefix waybill/,$(CONCURRENT)))
+RACED = $(foreach p,$(CONCURRENT),$(filter waybill/$(p),$(TESTED)))
 # Of this one only what copies the lines while the next are read.
 COPIER = $(filter waybill/cmd/reconcile,$(TESTED))
 # The end-to-end tests have the machine to themselves.
@@ -75,7 +75,7 @@ test-unraced:
 	$(if $(UNRACED),go test -shuffle=on $(TESTFLAGS) $(UNRACED))
 
 test-crash:
-	$(if $(filter ./...,$(PACKAGES)),go test -tags faultinject -shuffle=on $(TESTFLAGS) ./crash ./internal/fault)
+	$(if $(filter ./...,$(PACKAGES)),go test -tags faultinject -shuffle=on $(TESTFLAGS) ./test/crash ./internal/fault)
 
 # Not shuffled: each has a service of its own, and those that take longest begin early.
 test-alone: test-raced test-crash test-unraced
@@ -83,8 +83,8 @@ test-alone: test-raced test-crash test-unraced
 
 .PHONY: crash
 crash: bin/dev ## Break every fault point in every way, play all pairs of deaths, kill real programs at every point
-	$(BATCH) bin/dev postgres -- go test -tags faultinject ./crash -count=1 -v -timeout 3h -args -full
-	$(BATCH) bin/dev postgres -- go test -tags faultinject ./e2e -run '^TestEveryPointKillsTheProcess$$' -count=1 -v -timeout 20m
+	$(BATCH) bin/dev postgres -- go test -tags faultinject ./test/crash -count=1 -v -timeout 3h -args -full
+	$(BATCH) bin/dev postgres -- go test -tags faultinject ./test/e2e -run '^TestEveryPointKillsTheProcess$$' -count=1 -v -timeout 20m
 
 # How make chaos goes about it: a seed decides everything, and 0 takes one from the clock; CLASS is
 # keyed, lookup, blind, or empty for all of them at once; WORLD=1 has USPS, EasyPost and FedEx as they speak;
@@ -98,7 +98,7 @@ RACE ?= -race
 .PHONY: chaos
 chaos: ## Kill, freeze, cut and fill everything at once, for DURATION; SEED= repeats a run, CLASS= picks one
 	@mkdir -p run/chaos
-	go test $(RACE) ./e2e -run '^TestChaos$$' -count=1 -v -timeout 24h -artifacts -outputdir run/chaos \
+	go test $(RACE) ./test/e2e -run '^TestChaos$$' -count=1 -v -timeout 24h -artifacts -outputdir run/chaos \
 		-args -chaos.seed=$(SEED) -chaos.duration=$(DURATION) -chaos.class=$(CLASS) $(if $(WORLD),-chaos.world)
 
 # Only some of them: make mutants MUTANTS="lease|COMMIT". Which of them another test finds as well, which
@@ -107,8 +107,8 @@ MUTANTS ?=
 BY ?=
 
 .PHONY: mutants
-mutants: bin/dev ## Plant every bug of internal/mutants in turn, and see that its test turns red
-	$(BATCH) bin/dev postgres -- go test ./internal/mutants -run '^TestEveryMutantIsFound$$' -count=1 -v -timeout 30m \
+mutants: bin/dev ## Plant every bug of test/mutants in turn, and see that its test turns red
+	$(BATCH) bin/dev postgres -- go test ./test/mutants -run '^TestEveryMutantIsFound$$' -count=1 -v -timeout 30m \
 		-args -plant -mutants='$(MUTANTS)' -by='$(BY)'
 
 # The long explorations too: make model MODELFLAGS=-all
@@ -116,15 +116,15 @@ MODELFLAGS ?=
 
 .PHONY: model
 model: ## Explore every state of the formal model; what must hold holds, every known mistake is found out (a minute)
-	cd model && go test -run '^TestEveryVariant$$' -count=1 -timeout 30m -args -explore $(MODELFLAGS)
+	cd test/model && go test -run '^TestEveryVariant$$' -count=1 -timeout 30m -args -explore $(MODELFLAGS)
 
 .PHONY: postgres-faults
 postgres-faults: bin/dev ## A full disk, flushes that fail or take long, an old backup (5 minutes; as root, else without the disk)
-	$(BATCH) bin/dev postgres -- go test -tags postgresfaults -timeout 15m -count=1 -run 'TestFlush|TestDiskFull|TestRestore' $(TESTFLAGS) ./e2e
+	$(BATCH) bin/dev postgres -- go test -tags postgresfaults -timeout 15m -count=1 -run 'TestFlush|TestDiskFull|TestRestore' $(TESTFLAGS) ./test/e2e
 
 .PHONY: pgbouncer
 pgbouncer: bin/dev ## The whole end-to-end suite with all programs behind PgBouncer in transaction mode (2 minutes)
-	$(BATCH) bin/dev postgres -- go test ./e2e -count=1 -timeout 20m $(TESTFLAGS) -args -pooler
+	$(BATCH) bin/dev postgres -- go test ./test/e2e -count=1 -timeout 20m $(TESTFLAGS) -args -pooler
 
 # How long make overload offers twice the capacity; all of it takes five times as long and more.
 OVERLOAD ?= 60s
@@ -132,7 +132,7 @@ OVERLOAD ?= 60s
 .PHONY: overload
 overload: ## Offer twice what it can do, flood it from one caller, take the carrier away; wants the machine to itself (6 minutes)
 	@mkdir -p run/overload
-	$(BATCH) go test -tags overload ./e2e -run '^TestOverload$$' -count=1 -v -timeout 60m -artifacts -outputdir run/overload \
+	$(BATCH) go test -tags overload ./test/e2e -run '^TestOverload$$' -count=1 -v -timeout 60m -artifacts -outputdir run/overload \
 		-args -overload.duration=$(OVERLOAD)
 
 # Only some parts of make bench: make bench ONLY=capacity. More of its flags: make bench BENCHFLAGS="--clients=128";

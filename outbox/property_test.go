@@ -15,8 +15,8 @@ import (
 	"pgregory.net/rapid"
 
 	"waybill/carrier"
-	"waybill/internal/history"
 	"waybill/internal/testdb"
+	"waybill/test/history"
 )
 
 // Times that matter to a carrier of the properties: a lease is a minute, so all are of its size.

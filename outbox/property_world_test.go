@@ -18,7 +18,7 @@ import (
 	"pgregory.net/rapid"
 
 	"waybill/carrier"
-	"waybill/internal/history"
+	"waybill/test/history"
 )
 
 // worlds numbers the sequences: each has callers and orders of its own, in a shared database.

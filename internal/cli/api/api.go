@@ -1,0 +1,19 @@
+// Package api is the command that serves the HTTP API and administers the database.
+package api
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"waybill/internal/command"
+)
+
+const description = "Waybill's API buys shipping labels exactly once. Start with: api migrate, " +
+	"api keys create --caller NAME --scopes labels:write,labels:read, api serve."
+
+// Run executes the command line and returns the exit status.
+func Run(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer) int {
+	p := &command.Process{Ctx: ctx, Getenv: getenv, Stdout: stdout, Stderr: stderr, Now: time.Now}
+	return command.Run(p, "api", description, &commands{}, args)
+}

@@ -1,0 +1,237 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"text/tabwriter"
+	"time"
+
+	"github.com/google/uuid"
+
+	"waybill/internal/command"
+	"waybill/internal/service"
+	"waybill/outbox"
+	"waybill/webhook"
+)
+
+// webhooksCommands manage where callers hear of events: see docs/webhooks.md.
+type webhooksCommands struct {
+	Create    createWebhookCommand    `cmd:"" help:"Make an endpoint for a caller and print its secret, alone, on standard output. It is shown this once."`
+	List      listWebhooksCommand     `cmd:"" help:"List all endpoints (without their secrets), disabled ones too."`
+	Rotate    rotateWebhookCommand    `cmd:"" help:"Give an endpoint another secret and print it, alone. The one before signs too for a day, so that receivers can change it without a gap."`
+	Disable   disableWebhookCommand   `cmd:"" help:"Stop sending to an endpoint."`
+	Enable    enableWebhookCommand    `cmd:"" help:"Send again to an endpoint that was disabled, by hand or because it answered 410."`
+	Test      testWebhookCommand      `cmd:"" help:"Have a worker send a test to an endpoint, and say what it answered. Ends with 1 unless that was 2xx."`
+	Log       logWebhookCommand       `cmd:"" help:"Show the latest events of an endpoint, and what became of them."`
+	Redeliver redeliverWebhookCommand `cmd:"" help:"Send events again to an endpoint: one, or all that was not delivered since a time."`
+}
+
+type createWebhookCommand struct {
+	service.Database `embed:""`
+
+	Caller string             `required:"" placeholder:"NAME" help:"The caller whose labels it hears of."`
+	URL    string             `name:"url" required:"" placeholder:"URL" help:"Where events are sent: https://..., or http:// on the worker's own machine. Private addresses must be in the workers' WAYBILL_WEBHOOK_NETWORKS."`
+	Events []outbox.EventType `placeholder:"TYPE" help:"The types of events that are sent, e.g. intent.purchased,label.voided (default: all)."`
+}
+
+// Validate checks the endpoint before the database is opened.
+func (c createWebhookCommand) Validate() error {
+	if err := c.Database.Validate(); err != nil {
+		return err
+	}
+	if c.URL == "" {
+		return nil // kong says which flag is missing
+	}
+	return errors.Join(webhook.CheckURL(c.URL), webhook.CheckTypes(c.Events))
+}
+
+// Run makes an endpoint. Nothing but the secret goes to standard output, so that scripts can take it.
+func (c createWebhookCommand) Run(p *command.Process) error {
+	return withEndpoints(p, c.Database, func(ctx context.Context, endpoints *webhook.Endpoints) error {
+		id, secret, err := endpoints.Create(ctx, c.Caller, c.URL, c.Events)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(p.Stderr, "Endpoint %s for %s. Its secret is not shown again.\n", id, c.Caller)
+		fmt.Fprintln(p.Stdout, secret)
+		return nil
+	})
+}
+
+type listWebhooksCommand struct {
+	service.Database `embed:""`
+}
+
+// Run lists the endpoints as a table.
+func (c listWebhooksCommand) Run(p *command.Process) error {
+	return withEndpoints(p, c.Database, func(ctx context.Context, endpoints *webhook.Endpoints) error {
+		found, err := endpoints.List(ctx)
+		if err != nil {
+			return err
+		}
+		table := tabwriter.NewWriter(p.Stdout, 0, 0, 2, ' ', 0)
+		fmt.Fprintln(table, "ENDPOINT ID\tCALLER\tURL\tEVENTS\tWAITING\tSTATE")
+		for _, e := range found {
+			types, state := "all", "enabled"
+			if len(e.Types) > 0 {
+				types = fmt.Sprint(e.Types)
+			}
+			switch {
+			case e.DisabledAt != nil:
+				state = "disabled " + e.DisabledAt.UTC().Format(time.RFC3339)
+			case e.Failures > 0:
+				state = fmt.Sprintf("fails (%d in a row)", e.Failures)
+			}
+			fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%d\t%s\n", e.ID, e.CallerID, e.URL, types, e.Due, state)
+		}
+		return table.Flush()
+	})
+}
+
+// oneWebhook is what a command needs that is about one endpoint.
+type oneWebhook struct {
+	service.Database `embed:""`
+
+	Endpoint uuid.UUID `arg:"" name:"endpoint-id" help:"The endpoint's id, as \"api webhooks list\" shows it."`
+}
+
+type rotateWebhookCommand struct {
+	oneWebhook `embed:""`
+}
+
+// Run changes the secret and prints the new one alone.
+func (c rotateWebhookCommand) Run(p *command.Process) error {
+	return withEndpoints(p, c.Database, func(ctx context.Context, endpoints *webhook.Endpoints) error {
+		secret, err := endpoints.Rotate(ctx, c.Endpoint)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(p.Stderr, "Events are signed with the secret before, too, for %s.\n", webhook.Overlap)
+		fmt.Fprintln(p.Stdout, secret)
+		return nil
+	})
+}
+
+type disableWebhookCommand struct {
+	oneWebhook `embed:""`
+}
+
+// Run disables an endpoint.
+func (c disableWebhookCommand) Run(p *command.Process) error {
+	return withEndpoints(p, c.Database, func(ctx context.Context, endpoints *webhook.Endpoints) error {
+		return endpoints.Disable(ctx, c.Endpoint)
+	})
+}
+
+type enableWebhookCommand struct {
+	oneWebhook `embed:""`
+}
+
+// Run enables an endpoint.
+func (c enableWebhookCommand) Run(p *command.Process) error {
+	return withEndpoints(p, c.Database, func(ctx context.Context, endpoints *webhook.Endpoints) error {
+		return endpoints.Enable(ctx, c.Endpoint)
+	})
+}
+
+type testWebhookCommand struct {
+	oneWebhook `embed:""`
+
+	Wait time.Duration `default:"30s" placeholder:"DURATION" help:"How long to wait for the worker and the endpoint (default ${default})."`
+}
+
+// Run sends a test and tells what became of it.
+func (c testWebhookCommand) Run(p *command.Process) error {
+	return withEndpoints(p, c.Database, func(ctx context.Context, endpoints *webhook.Endpoints) error {
+		ctx, cancel := context.WithTimeout(ctx, c.Wait)
+		defer cancel()
+		try, err := endpoints.Test(ctx, c.Endpoint)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintln(p.Stdout, say(try))
+		switch {
+		case try.Delivered():
+			return nil
+		case try.Forbidden():
+			return errors.New("the endpoint's address is not public: name its network in the workers' WAYBILL_WEBHOOK_NETWORKS")
+		default:
+			return errors.New("the endpoint did not take the test")
+		}
+	})
+}
+
+type logWebhookCommand struct {
+	oneWebhook `embed:""`
+
+	Undelivered bool `help:"Only events that were not delivered."`
+	Limit       int  `default:"50" placeholder:"N" help:"How many (default ${default})."`
+}
+
+// Run shows the log as a table.
+func (c logWebhookCommand) Run(p *command.Process) error {
+	return withEndpoints(p, c.Database, func(ctx context.Context, endpoints *webhook.Endpoints) error {
+		found, err := endpoints.Log(ctx, c.Endpoint, c.Undelivered, c.Limit)
+		if err != nil {
+			return err
+		}
+		table := tabwriter.NewWriter(p.Stdout, 0, 0, 2, ' ', 0)
+		fmt.Fprintln(table, "EVENT ID\tTYPE\tINTENT ID\tHAPPENED\tSTATE\tTRIES\tLAST TRY")
+		for _, d := range found {
+			intent, last := "-", "-"
+			if d.IntentID != nil {
+				intent = d.IntentID.String()
+			}
+			if n := len(d.Tries); n > 0 {
+				last = say(d.Tries[n-1])
+			}
+			fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%d\t%s\n", d.EventID, d.Type, intent,
+				d.OccurredAt.UTC().Format(time.RFC3339), d.State, len(d.Tries), last)
+		}
+		return table.Flush()
+	})
+}
+
+// say tells of one try in a few words.
+func say(t webhook.Try) string {
+	status := ""
+	if t.Status != 0 {
+		status = fmt.Sprintf(" with %d", t.Status)
+	}
+	return fmt.Sprintf("%s%s after %d ms, at %s", t.Outcome, status, t.TookMS, t.At.UTC().Format(time.RFC3339))
+}
+
+type redeliverWebhookCommand struct {
+	oneWebhook `embed:""`
+
+	Event uuid.UUID `xor:"what" required:"" placeholder:"ID" help:"The event to send again, whatever became of it."`
+	Since time.Time `xor:"what" required:"" placeholder:"TIME" help:"Send again all that happened since then and was not delivered, e.g. 2026-03-01T02:00:00Z."`
+}
+
+// Run has events sent again, by the next worker that looks.
+func (c redeliverWebhookCommand) Run(p *command.Process) error {
+	return withEndpoints(p, c.Database, func(ctx context.Context, endpoints *webhook.Endpoints) error {
+		n, err := c.redeliver(ctx, endpoints)
+		if err == nil {
+			fmt.Fprintf(p.Stderr, "Events that are sent again: %d.\n", n)
+		}
+		return err
+	})
+}
+
+func (c redeliverWebhookCommand) redeliver(ctx context.Context, endpoints *webhook.Endpoints) (int64, error) {
+	if c.Event != uuid.Nil {
+		return 1, endpoints.Redeliver(ctx, c.Endpoint, c.Event)
+	}
+	return endpoints.RedeliverSince(ctx, c.Endpoint, c.Since)
+}
+
+func withEndpoints(p *command.Process, db service.Database, do func(context.Context, *webhook.Endpoints) error) error {
+	pool, err := db.Open(p.Ctx)
+	if err != nil {
+		return err
+	}
+	defer pool.Close()
+	return do(p.Ctx, webhook.NewEndpoints(pool))
+}

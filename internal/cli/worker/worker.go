@@ -1,0 +1,27 @@
+// Package worker is the command that buys labels and delivers webhooks.
+package worker
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"waybill/internal/command"
+	"waybill/internal/worker"
+)
+
+// Run executes the command line and returns the exit status.
+func Run(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer) int {
+	p := &command.Process{Ctx: ctx, Getenv: getenv, Stdout: stdout, Stderr: stderr, Now: time.Now}
+	return command.Run(p, "worker",
+		"Waybill's worker calls the carriers, exactly once for each intent. It runs until SIGTERM or "+
+			"SIGINT, finishes the calls it has begun, and exits. Its settings: worker work --help.", &commands{}, args)
+}
+
+// commands is the command line: without a command it works.
+type commands struct {
+	Work     worker.Settings `cmd:"" default:"withargs" help:"Buy labels until SIGTERM or SIGINT (what worker does if told nothing else)."`
+	Carriers struct {
+		Check checkCarriers `cmd:"" help:"Try the credentials of every carrier, and buy nothing. Ends with 1 if one fails."`
+	} `cmd:"" help:"The carriers of carriers.yaml."`
+}

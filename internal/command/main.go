@@ -1,0 +1,23 @@
+package command
+
+import (
+	"context"
+	"io"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/google/uuid"
+)
+
+// Program executes a command line and returns its exit status. Cancelling ctx asks it to stop.
+type Program func(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer) int
+
+// Main runs program as this process and exits. SIGINT and SIGTERM cancel its context.
+func Main(program Program) {
+	uuid.EnableRandPool() // Ids are not secrets, and the pool saves a system call for each.
+	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+	code := program(ctx, os.Args[1:], os.Getenv, os.Stdout, os.Stderr)
+	cancel()
+	os.Exit(code)
+}

@@ -1,0 +1,181 @@
+package httpapi
+
+import (
+	"crypto/sha256"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
+	"errors"
+	"fmt"
+	"math"
+	"net/http"
+	"regexp"
+	"unicode/utf8"
+
+	"waybill/carrier"
+	"waybill/internal/problem"
+	"waybill/outbox"
+)
+
+// What a person may write down of a settlement, in characters.
+const (
+	maxActor = 64
+	maxWhy   = 250
+)
+
+// settleRequest is the body of POST /v1/intents/{intent_id}/settle: the decision, who made it and from what. Its
+// form is part of the fingerprint, which counts for ever: members that come later are left out when absent.
+type settleRequest struct {
+	Verdict *string `json:"verdict,omitzero"`
+	Actor   *string `json:"actor,omitzero"`
+	Why     *string `json:"why,omitzero"`
+
+	// The label that was bought, for that verdict only.
+	Account        *string `json:"account,omitzero"`
+	CarrierLabelID *string `json:"carrier_label_id,omitzero"`
+	TrackingNo     *string `json:"tracking_no,omitzero"`
+	Service        *string `json:"service,omitzero"`
+	CostCents      *int64  `json:"cost_cents,omitzero"`
+	Currency       *string `json:"currency,omitzero"`
+
+	// Attempts are the intent's as they were read.
+	Attempts *int64 `json:"attempts,omitzero"`
+
+	Unknown jsontext.Value `json:",embed"`
+}
+
+func (r *settleRequest) addUnknown(found *faults) { addUnknown(found, "", r.Unknown) }
+
+func (r *settleRequest) validate(found *faults) {
+	requireWords(found, "/actor", r.Actor, maxActor)
+	requireWords(found, "/why", r.Why, maxWhy)
+	switch outbox.Verdict(value(r.Verdict)) {
+	case outbox.VerdictBought:
+		optionalInt(found, "/attempts", r.Attempts, math.MaxInt32)
+		r.validateLabel(found)
+	case outbox.VerdictTryAgain, outbox.VerdictGiveUp:
+		requireInt(found, "/attempts", r.Attempts, math.MaxInt32)
+		if r.Account != nil || r.CarrierLabelID != nil || r.TrackingNo != nil || r.Service != nil || r.CostCents != nil || r.Currency != nil {
+			found.add("", "must not describe a label unless the verdict is bought")
+		}
+	default:
+		found.add("/verdict", "must be bought, not_bought_try_again or not_bought_give_up")
+	}
+}
+
+func (r *settleRequest) validateLabel(found *faults) {
+	requireForm(found, "/account", r.Account, carriersName, "1 to 100 visible ASCII characters")
+	requireForm(found, "/carrier_label_id", r.CarrierLabelID, carriersName, "1 to 100 visible ASCII characters")
+	requireForm(found, "/tracking_no", r.TrackingNo, carriersName, "1 to 100 visible ASCII characters")
+	requireForm(found, "/service", r.Service, carriersName, "1 to 100 visible ASCII characters")
+	requireForm(found, "/currency", r.Currency, currencyCode, "three capital letters, e.g. USD")
+	if r.CostCents == nil || *r.CostCents < 0 || *r.CostCents > maxCostCents {
+		found.add("/cost_cents", fmt.Sprintf("must be from 0 to %d", maxCostCents))
+	}
+}
+
+var (
+	// carriersName is how carriers name accounts, labels and services; spaces may stand inside.
+	carriersName = regexp.MustCompile(`^[!-~]([ -~]{0,98}[!-~])?$`)
+	currencyCode = regexp.MustCompile(`^[A-Z]{3}$`)
+)
+
+func requireForm(found *faults, at string, text *string, form *regexp.Regexp, says string) {
+	if !form.MatchString(value(text)) {
+		found.add(at, "must be "+says)
+	}
+}
+
+// requireWords takes what can be kept as it is: evidence that was cut off is none.
+func requireWords(found *faults, at string, text *string, most int) {
+	words := value(text)
+	if blank(words) || utf8.RuneCountInString(words) > most || carrier.Sanitise(words) != words {
+		found.add(at, fmt.Sprintf("must be 1 to %d characters, without space around them, and at most 300 bytes", most))
+	}
+}
+
+func (r *settleRequest) label() *carrier.Label {
+	if outbox.Verdict(value(r.Verdict)) != outbox.VerdictBought {
+		return nil
+	}
+	return &carrier.Label{
+		ID: value(r.CarrierLabelID), TrackingNo: value(r.TrackingNo), Service: value(r.Service),
+		Cost: carrier.Money{Cents: value(r.CostCents), Currency: value(r.Currency)},
+	}
+}
+
+// fingerprint is the SHA-256 over method, path and the body, written in one way.
+func (r *settleRequest) fingerprint(path string) [sha256.Size]byte {
+	body, err := json.Marshal(r, json.Deterministic(true))
+	if err != nil {
+		panic(fmt.Sprintf("encoding a decoded settlement: %v", err)) // valid strings and integers only
+	}
+	return sha256.Sum256(fmt.Appendf(nil, "%s\n%s\n%s", http.MethodPost, path, body))
+}
+
+// settledBody is the answer to a settlement, and to every repeat of it.
+type settledBody struct {
+	IntentID string         `json:"intent_id"`
+	Verdict  outbox.Verdict `json:"verdict"`
+	State    outbox.State   `json:"state"`
+	LabelID  string         `json:"label_id,omitzero"`
+}
+
+// settle is POST /v1/intents/{intent_id}/settle: an operator decides what no call and no look-up can, about any
+// caller's intent, once.
+func (a *api) settle(w http.ResponseWriter, r *request) error {
+	if err := a.limits.take(r.caller.ID); err != nil {
+		return err
+	}
+	id, err := pathID(r, "intent_id")
+	if err != nil {
+		return err
+	}
+	r.intent = id
+	key, err := idempotencyKey(r.Header, "this settlement, e.g. ticket-7")
+	if err != nil {
+		return err
+	}
+	var body settleRequest
+	if err := a.readChange(w, r, &body); err != nil {
+		return err
+	}
+	settled, err := a.outbox.SettleOnce(r.Context(), outbox.SettlementKey{
+		CallerID: r.caller.ID, Key: key, Fingerprint: body.fingerprint(intentsPath + "/" + id.String() + "/settle"),
+	}, outbox.Settlement{
+		IntentID: id,
+		Verdict:  outbox.Verdict(value(body.Verdict)),
+		Attempts: int(value(body.Attempts)),
+		Account:  value(body.Account),
+		Label:    body.label(),
+		// The key tells whose word it is, the body which person's.
+		Actor: r.caller.ID + "/" + value(body.Actor),
+		Why:   value(body.Why),
+	})
+	switch {
+	case errors.Is(err, outbox.ErrKeyReused):
+		refused := refuse(problem.IdempotencyKeyReused, "The key names another settlement, and does so for ever. Nothing was changed.")
+		refused.document.IntentID = settled.IntentID.String()
+		return refused
+	case errors.Is(err, outbox.ErrNotSettleable):
+		return refuse(problem.NotSettleable, "The intent is not in doubt, or a look-up may still decide, or somebody has settled it, or its attempts are "+
+			"others by now. Read it again. Nothing was changed, and the key is free.")
+	case errors.Is(err, outbox.ErrLabelKnown):
+		refused := refuse(problem.InvalidRequest, "The label belongs to another intent, perhaps to the version before. "+
+			"Find out what was bought for this one. Nothing was changed, and the key is free.")
+		refused.document.Errors = faults{{Pointer: "/carrier_label_id", Detail: "must not be the label of another intent"}}
+		return refused
+	case errors.Is(err, outbox.ErrOtherAccount):
+		refused := refuse(problem.InvalidRequest, "The label was charged to another account than the one that was called for this intent. "+
+			"See the bill once more. Nothing was changed, and the key is free.")
+		refused.document.Errors = faults{{Pointer: "/account", Detail: "must be the account that was called"}}
+		return refused
+	case err != nil:
+		return fmt.Errorf("settling: %w", err)
+	}
+	if settled.Replayed {
+		w.Header().Set("Idempotent-Replayed", "true")
+	}
+	return writeJSON(w, http.StatusOK, settledBody{
+		IntentID: settled.IntentID.String(), Verdict: settled.Verdict, State: settled.State(), LabelID: idString(settled.LabelID),
+	})
+}

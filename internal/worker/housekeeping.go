@@ -1,0 +1,96 @@
+package worker
+
+import (
+	"context"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+
+	"waybill/outbox"
+	"waybill/webhook"
+)
+
+// Housekeeping runs in every worker, each task in a loop of its own, whether or not there is traffic.
+const (
+	// ringEvery bounds how long an expired lease or a lost job goes unnoticed, unless there is a backlog: the ringer
+	// reads all of it, and of a large one it would take a processor from those who work it off. So it rests for
+	// ringRest times as long as it took, but ringSeldom at most.
+	ringEvery  = 2 * time.Second
+	ringRest   = 20
+	ringSeldom = 15 * time.Second
+
+	// sweepEvery is how often expired keys are looked for; while there are more, there is no pause.
+	sweepEvery = 5 * time.Second
+
+	// gaugeEvery is how old the gauges of intents may be. An intent in doubt must show within a minute.
+	gaugeEvery = 5 * time.Second
+)
+
+// housekeeping keeps running until ctx ends.
+func housekeeping(ctx context.Context, o *outbox.Outbox, s *webhook.Sender, logger *zap.Logger) *sync.WaitGroup {
+	var running sync.WaitGroup
+	start := func(name string, p pace, task func(context.Context) error) {
+		running.Go(func() { repeat(ctx, logger.With(zap.String("task", name)), p, task) })
+	}
+	loop := func(name string, every time.Duration, task func(context.Context) error) {
+		start(name, pace{every: every}, task)
+	}
+	start("ring", pace{every: ringEvery, rest: ringRest, seldom: ringSeldom}, func(ctx context.Context) error {
+		n, err := o.Ring(ctx)
+		if n > 0 {
+			logger.Info("rang for work without a live job", zap.Int("jobs", n))
+		}
+		return err
+	})
+	loop("sweep", sweepEvery, func(ctx context.Context) error { return sweepAll(ctx, o) })
+	loop("gauge", gaugeEvery, o.Gauge)
+	loop("ring for events", ringEvery, o.RingForEvents)
+	loop("sweep events", sweepEvery, s.Sweep)
+	loop("gauge events", gaugeEvery, s.Gauge)
+	return &running
+}
+
+func sweepAll(ctx context.Context, o *outbox.Outbox) error {
+	for ctx.Err() == nil {
+		n, err := o.SweepKeys(ctx)
+		if err != nil || n < outbox.SweepBatch {
+			return err
+		}
+	}
+	return nil
+}
+
+// pace is how often a task comes: every so often, or after it has rested for so many times what it took, if that is
+// later, but not more seldom than so.
+type pace struct {
+	every  time.Duration
+	rest   int
+	seldom time.Duration
+}
+
+// after is how long the next turn is away, of a task that took so long.
+func (p pace) after(took time.Duration) time.Duration {
+	return max(p.every, min(time.Duration(p.rest)*took, p.seldom))
+}
+
+// repeat runs a task again and again, with some jitter: workers that start together should not
+// come at the same moments ever after.
+func repeat(ctx context.Context, logger *zap.Logger, p pace, task func(context.Context) error) {
+	for {
+		began := time.Now()
+		err := task(ctx)
+		pause := p.after(time.Since(began))
+		if err != nil && ctx.Err() == nil {
+			logger.Warn("housekeeping will be tried again", zap.Error(err))
+			pause = p.every // It has waited for the database, not worked it.
+		}
+		jitter := time.Duration(rand.Int64N(int64(pause / 4))) //nolint:gosec // Not a secret.
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pause - pause/8 + jitter):
+		}
+	}
+}

@@ -1,0 +1,145 @@
+// Package imports states and checks which package may import which. Test files are exempt.
+package imports
+
+// rule limits the imports of some packages. Lists are space-separated patterns.
+type rule struct {
+	packages   string
+	allow      string // the packages of this module that may be imported
+	deny       string // forbidden imports from any module; overrides allow
+	stdlibOnly bool   // other modules must be listed in allow too
+	why        string
+}
+
+const (
+	database = " database/sql github.com/jackc/pgx/... github.com/riverqueue/... "
+
+	// services are the internal packages above the domain. All others are shared utilities below it.
+	services = " internal/cli/... internal/httpapi/... internal/console/... internal/worker/... "
+	domain   = " outbox document/... webhook caller reconcile/... carrier carrier/catalog migrations "
+
+	// testOnly packages must not be linked into a program.
+	testOnly = "testing github.com/stretchr/testify/... test/... internal/testdb carrier/sim/simbench " +
+		"carrier/...test reconcile/...test outbox/...test internal/...test"
+)
+
+// rules lists the layers from the top down. The first rule that matches a package applies.
+var rules = []rule{
+	{
+		packages: "test/... docs deploy",
+		allow:    "...",
+		why:      "whole-system tests may use everything",
+	},
+	{
+		packages: "cmd/reconcile",
+		allow:    "...",
+		why:      "it reads files and the database",
+	},
+	{
+		packages:   "cmd/...",
+		allow:      "internal/cli/... internal/command",
+		stdlibOnly: true,
+		why:        "a command is a main function",
+	},
+	{
+		packages: "internal/cli/carriersim",
+		allow:    "carrier/sim/simserver internal/command",
+		why:      "the simulator is independent of the service",
+	},
+	{
+		packages: "internal/cli/dev",
+		allow:    "internal/command internal/pgcluster",
+		why:      "the demo runs the programs as a user would",
+	},
+	{
+		packages: "internal/cli/...",
+		allow:    "...",
+		why:      "commands wire the other layers together",
+	},
+	{
+		packages: "internal/httpapi/... internal/console/...",
+		allow:    domain + "internal/...",
+		deny:     "database/sql .../pgx/v5 .../pgxpool github.com/riverqueue/... internal/cli/... internal/worker/...",
+		why:      "the HTTP layer has no SQL, runs no job and names no carrier",
+	},
+	{
+		packages: "internal/worker/...",
+		allow:    domain + "internal/...",
+		deny:     "internal/cli/... internal/httpapi/... internal/console/... caller",
+		why:      "the worker serves no caller and names no carrier",
+	},
+	{
+		packages:   "client/...",
+		allow:      "client github.com/cenkalti/backoff/v4",
+		stdlibOnly: true,
+		why:        "users import the client, so it depends on the contract only",
+	},
+	{
+		packages: "webhook/...",
+		allow:    "outbox internal/...",
+		deny:     services,
+		why:      "webhooks deliver the outbox's events",
+	},
+	{
+		packages: "outbox/internal/lifecycle outbox/internal/state...",
+		allow:    "carrier internal/problem",
+		deny:     database,
+		why:      "the state machine is pure",
+	},
+	{
+		packages: "outbox/... document/...",
+		allow:    "outbox/internal/... document/... carrier internal/...",
+		deny:     services,
+		why:      "the outbox names no carrier and knows no API key",
+	},
+	{
+		packages: "reconcile/invoicegen",
+		allow:    "carrier",
+		deny:     database + "net/http github.com/xuri/...",
+		why:      "the invoice generator shares no code with the readers it tests",
+	},
+	{
+		packages: "reconcile reconcile/invoice/... reconcile/sheet reconcile/workbook reconcile/neutral reconcile/report",
+		allow:    "carrier reconcile/... internal/...",
+		deny:     services + database + "net/http reconcile/...store reconcile/...ingest",
+		why:      "parsing, matching and formatting are pure",
+	},
+	{
+		packages: "reconcile/...",
+		allow:    domain + "carrier/... internal/...",
+		deny:     services,
+		why:      "ingestion and storage are below the commands",
+	},
+	{
+		packages: "carrier/catalog carrier/sim/simbench",
+		allow:    "carrier/... internal/...",
+		deny:     services + database,
+		why:      "carriers are configured in a file",
+	},
+	{
+		packages: "carrier/sim/simserver/...",
+		allow:    "carrier/sim/simserver/...",
+		deny:     database,
+		why:      "the simulator shares no code with the adapters it tests",
+	},
+	{
+		packages:   "carrier internal/fault/... internal/load",
+		stdlibOnly: true,
+		why:        "leaf packages use the standard library only",
+	},
+	{
+		packages: "carrier/...",
+		allow:    "carrier carrier/internal/... internal/... reconcile/invoice reconcile/sheet",
+		deny:     services + database,
+		why:      "an adapter knows no database and no other carrier",
+	},
+	{
+		packages: "caller migrations",
+		why:      "API keys and the schema depend on nothing else",
+	},
+	{
+		packages: "internal/...",
+		allow:    "carrier migrations internal/...",
+		deny:     services,
+		why:      "shared utilities do not know their users",
+	},
+}
