@@ -41,7 +41,8 @@ type parameter struct {
 
 type schema struct {
 	Ref        string `json:"$ref"`
-	Type       string
+	Type       any    // a name, or a list of names
+	OneOf      []schema
 	Format     string
 	Enum       []string
 	Properties map[string]schema
@@ -62,6 +63,13 @@ func lastOf(ref string) string { return ref[strings.LastIndex(ref, "/")+1:] }
 
 // resolve follows a reference, if the schema is one.
 func (c contract) resolve(s schema) schema {
+	// Of a union, such as a nullable field, the first alternative is the Go field's type.
+	if len(s.OneOf) > 0 {
+		return c.resolve(s.OneOf[0])
+	}
+	if names, ok := s.Type.([]any); ok {
+		s.Type = names[0]
+	}
 	if s.Ref == "" {
 		return s
 	}
@@ -110,7 +118,7 @@ func kindOf(s schema) string {
 	case s.Format == "date-time":
 		return s.Format
 	default:
-		return s.Type
+		return s.Type.(string)
 	}
 }
 

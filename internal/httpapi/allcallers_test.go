@@ -95,7 +95,7 @@ func TestIntentsOfAllCallers(t *testing.T) {
 			require.Contains(t, told.Detail, "send state=in_doubt with it")
 		}
 		b.get(t, doubts+"&callers=all&caller_id=returns", operator).requireProblem(t, problem.InvalidRequest)
-		require.Contains(t, b.get(t, "/v1/labels?callers=all").requireProblem(t, problem.InvalidRequest).Detail, "This list knows")
+		require.Contains(t, b.get(t, "/v1/labels?callers=all").requireProblem(t, problem.InvalidRequest).Detail, "Unknown query parameter")
 	})
 }
 

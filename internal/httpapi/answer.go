@@ -28,20 +28,19 @@ func writeAnswer(w http.ResponseWriter, s outbox.Submission, answer outbox.Answe
 		return nil
 	case outbox.InProgress:
 		return ofIntent(answer, refuse(problem.RequestInProgress,
-			"Repeat the request with the same key later, or follow the intent.").after(retryInProgress))
+			"The purchase is in progress. Retry with the same key, or poll the intent.").after(retryInProgress))
 	case outbox.Doubtful:
 		return ofIntent(answer, refuse(problem.PurchaseInDoubt,
-			"The carrier may or may not have sold the label; it is being found out, by a person if nothing else can tell. Repeat the request "+
-				"with the same key later, and never send another key for this parcel.").after(retryInDoubt))
+			"The carrier may have sold the label. A lookup or an operator will settle it. "+
+				"Retry later with the same key, and do not use a new key for this parcel.").after(retryInDoubt))
 	case outbox.KeyReused:
 		return ofIntent(answer, refuse(problem.IdempotencyKeyReused,
-			"The key names another request, and does so for ever: keys are never free again. Nothing was stored. See first what "+
-				"became of that request, by intent_id: its label may be bought already. Only if the parcel needs another one, raise "+
-				"label_version and use a key of that version's own."))
+			"This key belongs permanently to an order with a different body. Nothing was stored. Check intent_id first, "+
+				"because its label may be bought. For a replacement, send the next label_version with a new key."))
 	case outbox.ParcelLabelled:
 		return ofIntent(answer, refuse(problem.ParcelAlreadyLabelled,
-			"A label for this order, parcel and version was already ordered. Whoever ordered it can raise "+
-				"label_version to buy another one."))
+			"This order, parcel and version were already ordered with another key. "+
+				"For a replacement, the same caller must send the next label_version."))
 	case outbox.NoSuchKey:
 	}
 	return fmt.Errorf("no answer for %q", answer.Kind)

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -24,28 +25,28 @@ func checkMediaType(h http.Header) error {
 	switch {
 	case err != nil, mediaType != "application/json", len(h.Values("Content-Type")) > 1:
 		return refuse(problem.UnsupportedMediaType, "Send Content-Type: application/json.")
-	case hasCharset && !strings.EqualFold(charset, "utf-8"):
+	case hasCharset && !strings.EqualFold(charset, "utf-8") && !strings.EqualFold(charset, "utf8"):
 		return refuse(problem.UnsupportedMediaType, "Send the body in UTF-8.")
 	}
 	for _, encoding := range h.Values("Content-Encoding") {
 		if !strings.EqualFold(strings.TrimSpace(encoding), "identity") {
-			return refuse(problem.UnsupportedMediaType, "Send the body as it is, without Content-Encoding.")
+			return refuse(problem.UnsupportedMediaType, "Send the body uncompressed, without Content-Encoding.")
 		}
 	}
 	return nil
 }
 
-// readBody reads the whole body, within limits of size and time.
-func (a *api) readBody(w http.ResponseWriter, r *request) ([]byte, error) {
+// readBody reads the whole body, within limits of size and time. It drops a byte order mark.
+func (a *api) readBody(w http.ResponseWriter, r *request, limit int64) ([]byte, error) {
 	control := http.NewResponseController(w)
 	if err := control.SetReadDeadline(a.now().Add(a.bodyTimeout)); err != nil {
 		return nil, fmt.Errorf("setting the body's deadline: %w", err)
 	}
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, limit))
 	var tooLarge *http.MaxBytesError
 	switch {
 	case errors.As(err, &tooLarge):
-		return nil, refuse(problem.BodyTooLarge, fmt.Sprintf("The body may have %d bytes.", maxBody))
+		return nil, refuse(problem.BodyTooLarge, fmt.Sprintf("The body exceeds the limit of %d bytes.", limit))
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		// What is left of the body is not waited for.
 		w.Header().Set("Connection", "close")
@@ -53,11 +54,11 @@ func (a *api) readBody(w http.ResponseWriter, r *request) ([]byte, error) {
 	case err != nil:
 		w.Header().Set("Connection", "close")
 		// A body that was cut off says nothing about the one that was meant.
-		return nil, refuse(problem.RequestTimeout, "The body did not arrive whole: it was cut off, or its chunks cannot be read.").because(err)
+		return nil, refuse(problem.RequestTimeout, "The body is incomplete. Retry the request.").because(err)
 	}
 	// The deadline was the body's: a request that waits for its label has longer.
 	if err := control.SetReadDeadline(time.Time{}); err != nil {
 		return nil, fmt.Errorf("lifting the body's deadline: %w", err)
 	}
-	return body, nil
+	return bytes.TrimPrefix(body, []byte("\uFEFF")), nil
 }

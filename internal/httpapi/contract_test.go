@@ -30,6 +30,11 @@ func TestContract(t *testing.T) {
 			switch rt.method {
 			case http.MethodGet:
 			case http.MethodPost:
+				if rt.path == batchPath {
+					_, results := b.batch(t, []string{`{"order": ` + o.body + `}`})
+					require.Contains(t, string(results[0].Problem), problem.IdempotencyKeyMissing)
+					continue
+				}
 				got.requireProblem(t, problem.IdempotencyKeyMissing)
 				for range 4 {
 					b.post(t, o)
@@ -158,7 +163,7 @@ func TestContract(t *testing.T) {
 		b.purchase(t, b.accepted(t, o), "")
 		b.purge(t, o.key)
 		o.body = strings.Replace(o.body, "1450", "1451", 1)
-		require.Contains(t, b.post(t, o).requireProblem(t, problem.IdempotencyKeyReused).Detail, "for ever")
+		require.Contains(t, b.post(t, o).requireProblem(t, problem.IdempotencyKeyReused).Detail, "permanently")
 	})
 
 	// NUL is refused wherever it could come in, and what only looks like one is kept as it is.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"strconv"
 	"strings"
 	"sync"
@@ -55,16 +56,17 @@ type wireBody interface {
 }
 
 // decodeStrict reads a body into a request type. What is no JSON is an error (malformed_json); what
-// is JSON of another shape ends in faults, all of them: unknown members, nulls, wrong types,
-// numbers that are not exact integers, text that cannot be printed.
+// is JSON of another shape ends in faults, all of them: unknown fields, wrong types,
+// numbers that are not exact integers, text that cannot be printed. A null field counts as omitted.
 func decodeStrict(body []byte, into wireBody) (faults, error) {
 	hooks := allHooks.Get().(*hooks)
 	defer hooks.release()
 	found := &hooks.found
-	if err := checkSyntax(body, found); err != nil {
+	if err := checkSyntax(body); err != nil {
 		return nil, err
 	}
-	if err := json.Unmarshal(body, into, json.WithUnmarshalers(hooks.unmarshalers)); err != nil {
+	err := json.Unmarshal(body, into, json.WithUnmarshalers(hooks.unmarshalers))
+	if err != nil || jsontext.Value(body).Kind() != '{' {
 		// The hooks take every type that can be wrong; what is left is a body that is no object.
 		found.add("", "must be a JSON object")
 	}
@@ -92,7 +94,7 @@ func (h *hooks) release() {
 }
 
 // checkSyntax walks over the whole body before anything of it is believed.
-func checkSyntax(body []byte, found *faults) error {
+func checkSyntax(body []byte) error {
 	if len(bytes.TrimLeft(body, " \t\r\n")) == 0 {
 		return malformed("The body is empty; send one JSON object.")
 	}
@@ -104,28 +106,26 @@ func checkSyntax(body []byte, found *faults) error {
 	}
 	dec := jsontext.NewDecoder(bytes.NewReader(body))
 	for done := false; ; {
-		token, err := dec.ReadToken()
+		_, err := dec.ReadToken()
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
 			return describeSyntax(err)
 		case done:
-			return malformed("There is more after the end of the JSON object.")
+			return malformed("Unexpected data after the end of the JSON object.")
 		case dec.StackDepth() > maxDepth:
 			return malformed(fmt.Sprintf("The body is nested more than %d levels deep.", maxDepth))
-		case token.Kind() == 'n':
-			found.add(string(dec.StackPointer()), "must not be null; leave the member out instead")
 		}
 		done = dec.StackDepth() == 0
 	}
 }
 
 // isPlain tells, for a fraction of the price of a walk, that a walk would find nothing: nearly all bodies
-// are valid, hold no null and could not nest too deeply if all their braces did.
+// are valid and could not nest too deeply if all their braces did.
 func isPlain(body []byte) bool {
 	return bytes.Count(body, []byte("{"))+bytes.Count(body, []byte("[")) <= maxDepth &&
-		!bytes.Contains(body, []byte("null")) && jsontext.Value(body).IsValid()
+		jsontext.Value(body).IsValid()
 }
 
 // describeSyntax says where the JSON ends to be JSON, in our own words: the library's may change.
@@ -135,9 +135,9 @@ func describeSyntax(err error) error {
 	case !errors.As(err, &at):
 		return malformed("The body is not valid JSON.")
 	case errors.Is(err, jsontext.ErrDuplicateName):
-		return malformed(fmt.Sprintf("An object has two members of the same name, at byte %d.", at.ByteOffset))
+		return malformed(fmt.Sprintf("An object has a duplicate field, at byte %d.", at.ByteOffset))
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return malformed("The JSON ends in the middle.")
+		return malformed("The JSON is incomplete.")
 	default:
 		return malformed(fmt.Sprintf("The body is not valid JSON at byte %d.", at.ByteOffset))
 	}
@@ -152,6 +152,7 @@ func (f *faults) unmarshalers() *json.Unmarshalers {
 	return json.JoinUnmarshalers(
 		json.UnmarshalFromFunc(f.integer),
 		json.UnmarshalFromFunc(f.text),
+		json.UnmarshalFromFunc(f.keyword),
 		json.UnmarshalFromFunc(f.boolean),
 		json.UnmarshalFromFunc(func(dec *jsontext.Decoder, _ *wireAddress) error {
 			return f.object(dec)
@@ -162,30 +163,57 @@ func (f *faults) unmarshalers() *json.Unmarshalers {
 	)
 }
 
-// integer takes nothing but an exact integer: 1.0 and 1e3 are refused, because what a float makes
-// of a long number is another number.
+// integer accepts any number whose value is an exact integer, such as 1450, 1450.0 or 1.45e3.
 func (f *faults) integer(dec *jsontext.Decoder, into *int64) error {
 	value, err := dec.ReadValue()
-	if err != nil {
+	if err != nil || value.Kind() == 'n' {
 		return err
 	}
-	n, err := strconv.ParseInt(string(value), 10, 64)
-	switch {
-	case value.Kind() != '0':
-		f.add(string(dec.StackPointer()), "must be an integer")
-	case errors.Is(err, strconv.ErrRange):
-		f.add(string(dec.StackPointer()), "must be an integer that fits in 64 bits")
-	case err != nil:
-		f.add(string(dec.StackPointer()), "must be an integer, written without fraction or exponent")
-	default:
-		*into = n
+	if *into, err = parseInteger(value); err != nil {
+		f.add(string(dec.StackPointer()), err.Error())
 	}
 	return nil
 }
 
+func parseInteger(value jsontext.Value) (int64, error) {
+	text := string(value)
+	n, err := strconv.ParseInt(text, 10, 64)
+	switch {
+	case err == nil:
+		return n, nil
+	case value.Kind() != '0':
+		return 0, errors.New("must be an integer")
+	case errors.Is(err, strconv.ErrRange):
+		return 0, errors.New("must be an integer that fits in 64 bits")
+	}
+	// From 2^53 on, the sender's floating-point type may already have rounded the number.
+	float, err := strconv.ParseFloat(text, 64)
+	if err != nil || math.Abs(float) >= 1<<53 {
+		return 0, errors.New("must be an integer, written without fraction or exponent")
+	}
+	// Compare the significant digits, because ParseFloat rounds a tiny fraction away.
+	n = int64(float)
+	mantissa, _, _ := strings.Cut(strings.ToLower(text), "e")
+	digits := strings.Trim(strings.Replace(mantissa, ".", "", 1), "-0")
+	if digits != strings.Trim(strconv.FormatInt(n, 10), "-0") {
+		return 0, errors.New("must be an integer")
+	}
+	return n, nil
+}
+
+// keyword is an enum value. Any case is accepted, and decoded as lower case.
+type keyword string
+
+func (f *faults) keyword(dec *jsontext.Decoder, into *keyword) error {
+	var text string
+	err := f.text(dec, &text)
+	*into = keyword(strings.ToLower(text))
+	return err
+}
+
 func (f *faults) text(dec *jsontext.Decoder, into *string) error {
 	value, err := dec.ReadValue()
-	if err != nil {
+	if err != nil || value.Kind() == 'n' {
 		return err
 	}
 	if value.Kind() != '"' {
@@ -210,7 +238,7 @@ func (f *faults) boolean(dec *jsontext.Decoder, into *bool) error {
 		return err
 	}
 	switch value.Kind() {
-	case 't', 'f':
+	case 't', 'f', 'n':
 		*into = value.Kind() == 't'
 	default:
 		f.add(string(dec.StackPointer()), "must be true or false")

@@ -53,30 +53,29 @@ func TestDecodeRefusesWhatIsNoJSON(t *testing.T) {
 	for name, tt := range map[string]struct{ body, detail string }{
 		"Empty":             {"", "empty"},
 		"WhiteSpace":        {" \n\t", "empty"},
-		"Truncated":         {`{"order_id": 1`, "ends in the middle"},
+		"Truncated":         {`{"order_id": 1`, "incomplete"},
 		"TrailingComma":     {`{"order_id": 1,}`, "not valid JSON at byte"},
-		"TrailingValue":     {`{"order_id": 1} {}`, "more after the end"},
+		"TrailingValue":     {`{"order_id": 1} {}`, "data after the end"},
 		"TrailingText":      {`{"order_id": 1} x`, "not valid JSON at byte"},
 		"SingleQuotes":      {`{'order_id': 1}`, "not valid JSON at byte"},
 		"Comment":           {`{"order_id": 1 /* one */}`, "not valid JSON at byte"},
 		"NaN":               {`{"weight_g": NaN}`, "not valid JSON at byte"},
 		"LeadingZero":       {`{"weight_g": 01}`, "not valid JSON at byte"},
 		"PlusSign":          {`{"weight_g": +1}`, "not valid JSON at byte"},
-		"DuplicateName":     {`{"weight_g": 1, "weight_g": 100}`, "two members of the same name"},
-		"EscapedDuplicate":  {`{"weight_g": 1, "weight\u005fg": 100}`, "two members of the same name"},
-		"NestedDuplicate":   {`{"ship_to": {"city": "a", "city": "b"}}`, "two members of the same name"},
-		"UnknownDuplicate":  {`{"x": {"y": 1, "y": 2}}`, "two members of the same name"},
+		"DuplicateName":     {`{"weight_g": 1, "weight_g": 100}`, "duplicate field"},
+		"EscapedDuplicate":  {`{"weight_g": 1, "weight\u005fg": 100}`, "duplicate field"},
+		"NestedDuplicate":   {`{"ship_to": {"city": "a", "city": "b"}}`, "duplicate field"},
+		"UnknownDuplicate":  {`{"x": {"y": 1, "y": 2}}`, "duplicate field"},
 		"InvalidUTF8":       {"{\"service\": \"\xff\"}", "not valid UTF-8"},
 		"OverlongUTF8":      {"{\"service\": \"\xc0\x80\"}", "not valid UTF-8"},
 		"LoneSurrogate":     {`{"service": "\ud800"}`, "not valid JSON at byte"},
 		"ReversedPair":      {`{"service": "\udc00\ud800"}`, "not valid JSON at byte"},
 		"RawControl":        {"{\"service\": \"a\nb\"}", "not valid JSON at byte"},
-		"ByteOrderMark":     {"\uFEFF{}", "not valid JSON at byte"},
 		"UTF16":             {"{\x00}\x00", "not valid JSON at byte"},
 		"DeepArray":         {strings.Repeat("[", 33) + strings.Repeat("]", 33), "nested more than 32"},
 		"DeepObject":        {strings.Repeat(`{"a":`, 33) + "1" + strings.Repeat("}", 33), "nested more than 32"},
 		"HopelesslyDeep":    {strings.Repeat("[", maxBody), "nested more than 32"},
-		"UnterminatedValue": {`{"service": "gro`, "ends in the middle"},
+		"UnterminatedValue": {`{"service": "gro`, "incomplete"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -120,9 +119,8 @@ func TestDecodeReportsEveryFault(t *testing.T) {
 		sixty    = "must be an integer that fits in 64 bits"
 		text     = "must be a string"
 		object   = "must be an object"
-		null     = "must not be null; leave the member out instead"
 		control  = "must not contain control characters"
-		unknown  = "is not a member of this object; see the documentation"
+		unknown  = "is not a known field"
 		topLevel = "must be a JSON object"
 	)
 	for name, tt := range map[string]struct {
@@ -132,10 +130,10 @@ func TestDecodeReportsEveryFault(t *testing.T) {
 		"Array":        {`[]`, map[string]string{"": topLevel}},
 		"String":       {`"x"`, map[string]string{"": topLevel}},
 		"Number":       {`1`, map[string]string{"": topLevel}},
-		"Null":         {`null`, map[string]string{"": null}},
-		"Fraction":     {`{"order_id": 1.0}`, map[string]string{"/order_id": exact}},
-		"Exponent":     {`{"order_id": 1e3}`, map[string]string{"/order_id": exact}},
-		"Half":         {`{"weight_g": 1.5}`, map[string]string{"/weight_g": exact}},
+		"Null":         {`null`, map[string]string{"": topLevel}},
+		"Fraction":     {`{"order_id": 1.0}`, nil},
+		"Exponent":     {`{"order_id": 1e3}`, nil},
+		"Half":         {`{"parcel_no": 1.5}`, map[string]string{"/parcel_no": integer}},
 		"Huge":         {`{"weight_g": 1e400}`, map[string]string{"/weight_g": exact}},
 		"PastInt64":    {`{"order_id": 9223372036854775808}`, map[string]string{"/order_id": sixty}},
 		"BelowInt64":   {`{"order_id": -9223372036854775809}`, map[string]string{"/order_id": sixty}},
@@ -148,7 +146,7 @@ func TestDecodeReportsEveryFault(t *testing.T) {
 		},
 		"Nulls": {
 			`{"carrier": null, "ship_to": {"street2": null}, "max_cost_cents": null, "x": null}`,
-			map[string]string{"/carrier": null, "/ship_to/street2": null, "/max_cost_cents": null, "/x": null},
+			map[string]string{"/x": unknown},
 		},
 		"NUL":       {`{"service": "a\u0000b"}`, map[string]string{"/service": control}},
 		"LineBreak": {`{"ship_to": {"name": "a\nb"}}`, map[string]string{"/ship_to/name": control}},

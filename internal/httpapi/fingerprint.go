@@ -47,7 +47,7 @@ func (r *labelRequest) canonical() []byte {
 		WeightG:      value(r.WeightG),
 		Dimensions:   r.Dimensions.measures(),
 		ShipTo:       value(r.ShipTo).Address,
-		LabelFormat:  valueOr(r.LabelFormat, string(defaultLabelFormat)),
+		LabelFormat:  string(r.format()),
 		MaxCostCents: r.MaxCostCents,
 		VoidPrevious: value(r.VoidPrevious),
 	}

@@ -8,7 +8,6 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -25,7 +24,13 @@ func meaning(body []byte) (map[string]any, bool) {
 	}
 	m := map[string]any{"label_version": int64(1), "label_format": "pdf"}
 	for name, raw := range members {
-		m[name] = plain(raw)
+		switch value := plain(raw); {
+		case value == nil, name == "label_format" && value == "":
+		case name == "label_format":
+			m[name] = strings.ToLower(value.(string))
+		default:
+			m[name] = value
+		}
 	}
 	for _, name := range []string{"order_id", "parcel_no", "service", "weight_g", "ship_to"} {
 		if m[name] == nil {
@@ -51,13 +56,17 @@ func plain(raw jsontext.Value) any {
 		_ = json.Unmarshal(raw, &members)
 		m := map[string]any{}
 		for name, raw := range members {
-			if value := plain(raw); value != "" {
+			if value := plain(raw); value != "" && value != nil {
 				m[name] = value
 			}
 		}
 		return m
+	case 'n', 'f':
+		return nil
+	case 't':
+		return true
 	default:
-		n, _ := strconv.ParseInt(string(raw), 10, 64)
+		n, _ := parseInteger(raw)
 		return n
 	}
 }

@@ -31,8 +31,7 @@ func (a *api) readyz(w http.ResponseWriter, r *request) error {
 		return refuse(problem.Unavailable, "The service is stopping.").after(retryBusy)
 	}
 	if err := a.ready.Err(r.Context()); err != nil {
-		return refuse(problem.Unavailable, "The database does not answer, or does not have the schema "+
-			"this version needs.").after(retryBusy).because(fmt.Errorf("checking readiness: %w", err))
+		return refuse(problem.Unavailable, "The database is not responding.").after(retryBusy).because(fmt.Errorf("checking readiness: %w", err))
 	}
 	return writeJSON(w, http.StatusOK, healthBody{Status: "ready"})
 }

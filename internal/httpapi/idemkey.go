@@ -18,8 +18,8 @@ const (
 // quotation mark but is no whole quoted string is refused, because somebody meant to quote it; a
 // mark further on is part of a bare key. names says what the key is to name.
 func idempotencyKey(h http.Header, names string) (string, error) {
-	return parseIdempotencyKey(h.Values(keyHeader), "Send the idempotency key that names "+names+
-		", and the same one with every repeat.")
+	return parseIdempotencyKey(h.Values(keyHeader), "Send the idempotency key that identifies "+names+
+		", and the same one with every retry.")
 }
 
 // parseIdempotencyKey reads the one key among the values that were sent; missing says what to do if there is none.
@@ -29,7 +29,7 @@ func parseIdempotencyKey(lines []string, missing string) (string, error) {
 	}
 	if len(lines) > 1 {
 		// Joined, two lines would be a third key, and a repeat with one line another intent.
-		return "", invalidKey("The key is there more than once; send it once.")
+		return "", invalidKey("The key was sent more than once; send it once.")
 	}
 	key := lines[0]
 	if strings.HasPrefix(key, `"`) {

@@ -134,7 +134,7 @@ func listError(what string, err error) error {
 
 func invalidCursor() error {
 	return refuse(problem.InvalidRequest,
-		"cursor must be a next_cursor of this very list, with the same filters. Without it the list begins again.")
+		"cursor is invalid. Send the previous page's next_cursor with the same filters, or omit it to start again.")
 }
 
 // query reads the parameters of a list and keeps the first thing that is wrong with them.
@@ -149,14 +149,14 @@ type query struct {
 func readQuery(u *url.URL, what string, filters ...string) (*query, error) {
 	values, err := url.ParseQuery(u.RawQuery)
 	if err != nil {
-		return nil, refuse(problem.InvalidRequest, "The query cannot be read.")
+		return nil, refuse(problem.InvalidRequest, "The query string is not valid URL encoding.")
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		given := values[name]
 		switch {
 		case name != "cursor" && name != "limit" && !slices.Contains(filters, name):
 			return nil, refuse(problem.InvalidRequest,
-				fmt.Sprintf("This list knows the query parameters %s, cursor and limit.", strings.Join(filters, ", ")))
+				fmt.Sprintf("Unknown query parameter. Supported: %s, cursor and limit.", strings.Join(filters, ", ")))
 		case len(given) != 1 || given[0] == "":
 			return nil, refuse(problem.InvalidRequest, fmt.Sprintf("Send the query parameter %s once, with a value.", name))
 		}
@@ -196,7 +196,7 @@ func (q *query) number(name string, most int64) int64 {
 
 // oneOf is a word out of a list, or nothing; what says in a refusal what the word is.
 func (q *query) oneOf(name, what string, known ...string) string {
-	text := q.values.Get(name)
+	text := strings.ToLower(q.values.Get(name))
 	if text != "" && !slices.Contains(known, text) {
 		q.refuse(fmt.Sprintf("%s is %s, one of: %s.", name, what, strings.Join(known, ", ")))
 	}

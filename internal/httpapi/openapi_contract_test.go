@@ -213,11 +213,16 @@ func TestEveryOperationFails(t *testing.T) {
 func TestEveryBodyFails(t *testing.T) {
 	t.Parallel()
 	b := setup(t, func(a *api) { a.bodyTimeout = 300 * time.Millisecond })
+	patient := setup(t)
 	for _, name := range operationsWith("requestBody") {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b.ask(t, name, "{").requireProblem(t, problem.MalformedJSON)
-			b.ask(t, name, strings.Repeat(" ", maxBody+1)).requireProblem(t, problem.BodyTooLarge)
+			limit := maxBody
+			if name == "POST "+batchPath {
+				limit = maxBatchBody
+			}
+			patient.ask(t, name, strings.Repeat(" ", limit+1)).requireProblem(t, problem.BodyTooLarge)
 			b.ask(t, name, "{}", header("Content-Type", "text/json")).requireProblem(t, problem.UnsupportedMediaType)
 			slow := strings.Replace(b.head(order{key: uuid.NewString()}, `If-Match: "v1"`, "Content-Length: 9"),
 				"POST /v1/labels", strings.NewReplacer("{label_id}", uuid.NewString(), "{intent_id}", uuid.NewString()).Replace(name), 1) + "{"
@@ -270,6 +275,7 @@ func TestContractAndServiceTakeTheSameRequests(t *testing.T) {
 		"Dimensions": parcel(), "OneMillimetre": parcel("height", "1"), "Sender": {"ship_from", edit(someAddress)},
 		"Company": to("company", `"Mill"`), "Phone": to("phone", `"1"`), "NameAndEmptyCompany": to("company", `""`), "EmptyStreet2": to("street2", `""`), "EmptyPhone": to("phone", `""`),
 		"Canada": to("country", `"CA"`), "Accents": to("city", `"Zürich"`), "Escapes": to("street1", `"2 Low\u002fSt \"A\""`),
+		"NullCarrier": {"carrier", "null"}, "FormatInCapitals": {"label_format", `"ZPL"`},
 		"SpaceAround": to("name", `" Bob "`), "NothingToVoid": {"void_previous", "false"},
 	} {
 		t.Run("Takes"+name, func(t *testing.T) {
@@ -289,9 +295,9 @@ func TestContractAndServiceTakeTheSameRequests(t *testing.T) {
 		"NoParcel": {"parcel_no", ""}, "ParcelTooGreat": {"parcel_no", "2147483648"}, "VersionZero": {"label_version", "0"},
 		"VersionTooGreat": {"label_version", "2147483648"}, "VoidBeforeTheFirst": {"void_previous", "true"},
 		"VoidBeforeVersionOne": {"void_previous", "true", "label_version", "1"}, "VoidInText": {"void_previous", `"true"`, "label_version", "2"}, "NoService": {"service", ""}, "BlankService": {"service", `" "`},
-		"EmptyCarrier": {"carrier", `""`}, "NullCarrier": {"carrier", "null"}, "NoWeight": {"weight_g", ""},
+		"EmptyCarrier": {"carrier", `""`}, "NoWeight": {"weight_g", ""},
 		"NoMass": {"weight_g", "0"}, "TooHeavy": {"weight_g", "1000001"}, "OtherFormat": {"label_format", `"gif"`},
-		"FormatInCapitals": {"label_format", `"PDF"`}, "NoCost": {"max_cost_cents", "0"}, "TooDear": {"max_cost_cents", "10000001"},
+		"NoCost": {"max_cost_cents", "0"}, "TooDear": {"max_cost_cents", "10000001"},
 		"UnknownMember": {"colour", `"red"`}, "MemberInCapitals": {"Service", `"ground"`}, "NoRecipient": {"ship_to", ""},
 		"RecipientInText": {"ship_to", `"Bob"`}, "NoLength": parcel("length", ""), "NoHeight": parcel("height", "0"),
 		"TooLong": parcel("length", "100001"), "UnknownDimension": parcel("depth", "1"), "Nobody": to("name", ""),

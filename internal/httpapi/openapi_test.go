@@ -193,7 +193,8 @@ func requireContract(t *testing.T, r *http.Request, sent string, got answer) {
 	require.NotNil(t, response.object, "%s: no such status is documented", about)
 	c.requireHeaders(t, response, got, about)
 	c.requireBody(t, response, r.Method, got, about)
-	if got.status < 300 {
+	// A batch succeeds even if some of its orders are invalid.
+	if got.status < 300 && !strings.Contains(got.body, `"problem":{`) {
 		c.requireRequest(t, r, operation, sent, about)
 	}
 	produced := fmt.Sprint(name, " ", got.status)

@@ -40,6 +40,13 @@ func refuse(code problem.Code, detail string) *refusal {
 	return &refusal{document: problem.New(code, detail)}
 }
 
+// invalidFields refuses a body and lists its errors.
+func invalidFields(found faults) *refusal {
+	refused := refuse(problem.InvalidRequest, "Correct the fields listed in errors. Nothing was changed.")
+	refused.document.Errors = found
+	return refused
+}
+
 func (r *refusal) after(d time.Duration) *refusal {
 	r.retryAfter = d
 	return r
@@ -63,16 +70,16 @@ func toRefusal(err error) *refusal {
 		return refuse(problem.DocumentPending, "The label is bought, and its document is still being fetched from the carrier. "+
 			"Repeat the request until it is there; do not order the label again.").after(retryInProgress)
 	case errors.Is(err, outbox.ErrNoDocument):
-		return refuse(problem.NotFound, "The label was bought, and its document is not kept here, as when an operator "+
-			"settled its purchase. Print it from the carrier's portal, by its tracking number; do not order it again.")
+		return refuse(problem.NotFound, "The label was bought, but no document is stored. "+
+			"Print it from the carrier's portal; do not order it again.")
 	case errors.Is(err, outbox.ErrNotFound):
-		return refuse(problem.NotFound, "There is nothing of yours under this name.")
+		return refuse(problem.NotFound, "Not found. Check the id, and that the API key belongs to the caller that placed the order.")
 	case errors.Is(err, outbox.ErrOverloaded), errors.Is(err, caller.ErrBusy):
 		return refuse(problem.Overloaded, "Nothing was stored. Repeat the request, with the same key, later.").
 			after(retryBusy).because(err)
 	case errors.Is(err, outbox.ErrUnavailable), errors.Is(err, context.Canceled), databaseAway(err):
-		return refuse(problem.Unavailable, "The database did not answer in time. What was asked may or may not "+
-			"have been done: repeat the request as it was, with the same key, which tells and never buys twice.").
+		return refuse(problem.Unavailable, "The database did not respond in time, so the request may have been applied. "+
+			"Retry it unchanged, with the same key.").
 			after(retryBusy).because(err)
 	default:
 		return refuse(problem.Internal, "Repeat the request with the same key; nothing is bought twice.").

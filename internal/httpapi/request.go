@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json/jsontext"
 
 	"waybill/carrier"
@@ -20,7 +21,7 @@ type labelRequest struct {
 	Dimensions   *wireDimensions `json:"dimensions_mm"`
 	ShipFrom     *wireAddress    `json:"ship_from"`
 	ShipTo       *wireAddress    `json:"ship_to"`
-	LabelFormat  *string         `json:"label_format"`
+	LabelFormat  keyword         `json:"label_format"`
 	MaxCostCents *int64          `json:"max_cost_cents"`
 	VoidPrevious *bool           `json:"void_previous"`
 
@@ -73,12 +74,12 @@ func addUnknown(found *faults, at jsontext.Pointer, members jsontext.Value) {
 	for err == nil && dec.PeekKind() == '"' && !found.full() {
 		var name jsontext.Token
 		if name, err = dec.ReadToken(); err == nil {
-			found.add(string(at.AppendToken(name.String())), "is not a member of this object; see the documentation")
+			found.add(string(at.AppendToken(name.String())), "is not a known field")
 			err = dec.SkipValue()
 		}
 	}
 	if err != nil {
-		found.add(string(at), "has members that are not known")
+		found.add(string(at), "has unknown fields")
 	}
 }
 
@@ -98,7 +99,7 @@ func (r *labelRequest) shipment(defaultShipFrom *carrier.Address) carrier.Shipme
 		WeightG:      value(r.WeightG),
 		Dimensions:   r.Dimensions.measures(),
 		ShipTo:       value(r.ShipTo).Address,
-		Format:       carrier.Format(valueOr(r.LabelFormat, string(defaultLabelFormat))),
+		Format:       r.format(),
 		MaxCostCents: r.MaxCostCents,
 	}
 	switch {
@@ -108,6 +109,10 @@ func (r *labelRequest) shipment(defaultShipFrom *carrier.Address) carrier.Shipme
 		s.ShipFrom = *defaultShipFrom
 	}
 	return s
+}
+
+func (r *labelRequest) format() carrier.Format {
+	return cmp.Or(carrier.Format(r.LabelFormat), defaultLabelFormat)
 }
 
 func (d *wireDimensions) measures() *carrier.Dimensions {

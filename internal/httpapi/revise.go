@@ -118,7 +118,7 @@ func (a *api) change(
 		return err
 	}
 	if len(r.Header.Values("If-None-Match")) > 0 {
-		return refuse(problem.InvalidRequest, "If-None-Match is for reading; a change may rest on If-Match.")
+		return refuse(problem.InvalidRequest, "If-None-Match applies to reads only. Use If-Match for a conditional update.")
 	}
 	when, err := condition(r.Header)
 	if err != nil {
@@ -133,8 +133,8 @@ func (a *api) change(
 		w.Header().Set("ETag", etag(label.Revision))
 		// An earlier try may have made the change, and somebody else undone a part of it since: nobody can tell.
 		return refuse(problem.PreconditionFailed, fmt.Sprintf(
-			"The label is at revision %s. This request changed nothing, but an earlier try of it may have, if its answer was lost. "+
-				"Read the label, and if there is still something to change, send its ETag with that.", etag(label.Revision)))
+			"The label is at revision %s. This request changed nothing, but an earlier try of it may have, if its response was lost. "+
+				"Read the label again and retry with its ETag.", etag(label.Revision)))
 	}
 	if err != nil {
 		return fmt.Errorf("changing label %s: %w", id, err)
@@ -152,7 +152,7 @@ func (a *api) readChange(w http.ResponseWriter, r *request, into checkedBody) er
 	if err := checkMediaType(r.Header); err != nil {
 		return err
 	}
-	body, err := a.readBody(w, r)
+	body, err := a.readBody(w, r, maxBody)
 	if err != nil {
 		return err
 	}
@@ -162,9 +162,7 @@ func (a *api) readChange(w http.ResponseWriter, r *request, into checkedBody) er
 	}
 	into.validate(&found)
 	if len(found) > 0 {
-		refused := refuse(problem.InvalidRequest, "Correct the members named in errors; nothing was changed.")
-		refused.document.Errors = found
-		return refused
+		return invalidFields(found)
 	}
 	return nil
 }

@@ -198,8 +198,8 @@ func TestPatch(t *testing.T) {
 
 	for name, tt := range map[string]struct{ body, pointer string }{
 		"NoMember":      {`{}`, ""},
-		"Null":          {`{"note": null}`, "/note"},
-		"AFraction":     {`{"weight_g": 1.0}`, "/weight_g"},
+		"Null":          {`{"note": null}`, ""},
+		"AFraction":     {`{"weight_g": 1.5}`, "/weight_g"},
 		"NoWeight":      {`{"weight_g": 0}`, "/weight_g"},
 		"TooHeavy":      {`{"weight_g": 1000001}`, "/weight_g"},
 		"ANumberAsNote": {`{"note": 1}`, "/note"},

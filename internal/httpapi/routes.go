@@ -32,6 +32,7 @@ type route struct {
 func (a *api) routes() []route {
 	return append(a.healthRoutes(), []route{
 		{http.MethodPost, labelsPath, caller.LabelsWrite, a.submit, nil},
+		{http.MethodPost, batchPath, caller.LabelsWrite, a.submitBatch, nil},
 		{http.MethodGet, labelsPath, caller.LabelsRead, a.listLabels, nil},
 		{http.MethodGet, labelsPath + "/{label_id}", caller.LabelsRead, a.label, nil},
 		{http.MethodPatch, labelsPath + "/{label_id}", caller.LabelsWrite, a.patchLabel, nil},
@@ -51,7 +52,7 @@ func (a *api) newMux(routes []route) http.Handler {
 	for _, rt := range routes {
 		h := rt.handler
 		if rt.scope != "" {
-			h = a.allow(rt.scope, "This", h)
+			h = a.allow(rt.scope, "This request", h)
 		}
 		if rt.all != nil {
 			h = a.byCallers(h, rt.all)
@@ -87,7 +88,7 @@ func (a *api) byMethod(pattern string, methods map[string]http.Handler) http.Han
 	allowed := strings.Join(slices.Sorted(maps.Keys(methods)), ", ")
 	refused := a.serve(pattern, func(w http.ResponseWriter, _ *request) error {
 		w.Header().Set("Allow", allowed)
-		return refuse(problem.MethodNotAllowed, fmt.Sprintf("This path knows %s.", allowed))
+		return refuse(problem.MethodNotAllowed, fmt.Sprintf("Supported methods: %s.", allowed))
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if h, ok := methods[r.Method]; ok {

@@ -94,23 +94,26 @@ func (a *api) serve(route string, h handler) http.Handler {
 		r := &request{Request: hr, id: requestID(hr.Header)}
 		setHeaders(w.Header(), r.id)
 		closeAfterAmbiguity(w.Header(), hr)
-
-		var refused *refusal
-		if err := a.guarded(h, w, r); err != nil {
-			refused = toRefusal(err)
-			// The request's end may be what went wrong. A client that only ended its half of the
-			// connection reads on, and must not be left with net/http's 200 for want of an answer.
-			gone := w.status == 0 && hr.Context().Err() != nil && !errors.As(err, new(*refusal))
-			if w.status == 0 {
-				writeRefusal(w, r, refused)
-			}
-			if gone {
-				w.status = statusClientGone
-			}
-		}
-		a.metrics.requests.WithLabelValues(strconv.Itoa(w.status), route).Inc()
-		a.log(route, r, w.status, refused, a.now().Sub(started))
+		a.finish(route, w, r, a.guarded(h, w, r), started)
 	})
+}
+
+// finish writes a handler's error as a problem document, then counts and logs the request.
+func (a *api) finish(route string, w *response, r *request, err error, started time.Time) {
+	var refused *refusal
+	if err != nil {
+		refused = toRefusal(err)
+		// A client that half-closed the connection still reads, and must not get net/http's default 200.
+		gone := w.status == 0 && r.Context().Err() != nil && !errors.As(err, new(*refusal))
+		if w.status == 0 {
+			writeRefusal(w, r, refused)
+		}
+		if gone {
+			w.status = statusClientGone
+		}
+	}
+	a.metrics.requests.WithLabelValues(strconv.Itoa(w.status), route).Inc()
+	a.log(route, r, w.status, refused, a.now().Sub(started))
 }
 
 // guarded turns a panic into an internal error: one request fails, not the process.

@@ -25,9 +25,9 @@ const (
 // settleRequest is the body of POST /v1/intents/{intent_id}/settle: the decision, who made it and from what. Its
 // form is part of the fingerprint, which counts for ever: members that come later are left out when absent.
 type settleRequest struct {
-	Verdict *string `json:"verdict,omitzero"`
-	Actor   *string `json:"actor,omitzero"`
-	Why     *string `json:"why,omitzero"`
+	Verdict *keyword `json:"verdict,omitzero"`
+	Actor   *string  `json:"actor,omitzero"`
+	Why     *string  `json:"why,omitzero"`
 
 	// The label that was bought, for that verdict only.
 	Account        *string `json:"account,omitzero"`
@@ -153,20 +153,23 @@ func (a *api) settle(w http.ResponseWriter, r *request) error {
 	})
 	switch {
 	case errors.Is(err, outbox.ErrKeyReused):
-		refused := refuse(problem.IdempotencyKeyReused, "The key names another settlement, and does so for ever. Nothing was changed.")
+		refused := refuse(problem.IdempotencyKeyReused, "This key was used for a different settlement. Use a new key.")
 		refused.document.IntentID = settled.IntentID.String()
 		return refused
 	case errors.Is(err, outbox.ErrNotSettleable):
-		return refuse(problem.NotSettleable, "The intent is not in doubt, or a look-up may still decide, or somebody has settled it, or its attempts are "+
-			"others by now. Read it again. Nothing was changed, and the key is free.")
+		intent, err := a.outbox.AnyIntent(r.Context(), id)
+		if err != nil {
+			return fmt.Errorf("reading label intent %s: %w", id, err)
+		}
+		return refuse(problem.NotSettleable, ExplainNotSettleable(intent, int(value(body.Attempts))))
 	case errors.Is(err, outbox.ErrLabelKnown):
-		refused := refuse(problem.InvalidRequest, "The label belongs to another intent, perhaps to the version before. "+
-			"Find out what was bought for this one. Nothing was changed, and the key is free.")
+		refused := refuse(problem.InvalidRequest, "This label belongs to another intent, possibly the previous version. "+
+			"Check which label was bought for this one. Nothing was changed.")
 		refused.document.Errors = faults{{Pointer: "/carrier_label_id", Detail: "must not be the label of another intent"}}
 		return refused
 	case errors.Is(err, outbox.ErrOtherAccount):
-		refused := refuse(problem.InvalidRequest, "The label was charged to another account than the one that was called for this intent. "+
-			"See the bill once more. Nothing was changed, and the key is free.")
+		refused := refuse(problem.InvalidRequest, "This intent was sent to a different account. "+
+			"Check the account on the invoice. Nothing was changed.")
 		refused.document.Errors = faults{{Pointer: "/account", Detail: "must be the account that was called"}}
 		return refused
 	case err != nil:
@@ -178,4 +181,19 @@ func (a *api) settle(w http.ResponseWriter, r *request) error {
 	return writeJSON(w, http.StatusOK, settledBody{
 		IntentID: settled.IntentID.String(), Verdict: settled.Verdict, State: settled.State(), LabelID: idString(settled.LabelID),
 	})
+}
+
+// ExplainNotSettleable gives the cause of [outbox.ErrNotSettleable] for a settlement that was based
+// on the given number of attempts.
+func ExplainNotSettleable(i outbox.Intent, attempts int) string {
+	switch {
+	case i.State != outbox.InDoubt:
+		return fmt.Sprintf("This intent is %s. Only intents in doubt can be settled.", i.State)
+	case i.SettledBy != outbox.SettledByPerson:
+		return "A carrier lookup is still resolving this intent. Wait for its result."
+	case attempts != 0 && attempts != i.Attempts:
+		return fmt.Sprintf("This intent now has %d attempts, not %d. Check with the carrier again, then retry.", i.Attempts, attempts)
+	default:
+		return "A worker is processing this intent. Read it again, then retry."
+	}
 }

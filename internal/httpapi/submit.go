@@ -22,52 +22,91 @@ func (a *api) submit(w http.ResponseWriter, r *request) error {
 	if a.outbox.Full(r.caller.ID) {
 		return outbox.ErrOverloaded // before anything is read or checked that would be for nothing
 	}
-	key, err := idempotencyKey(r.Header, "this label intent, e.g. label:918273:1:v1")
+	key, err := idempotencyKey(r.Header, "this order, e.g. label:918273:1:v1")
 	if err != nil {
 		return err
 	}
 	if err := checkMediaType(r.Header); err != nil {
 		return err
 	}
-	submission, fingerprint, err := a.readSubmission(w, r, key)
+	var placed placement
+	body, err := a.readBody(w, r, maxBody)
 	if err != nil {
-		return a.answerOfKnownKey(w, r, key, fingerprint, err)
+		placed, err = a.replayRefused(r, key, nil, err)
+	} else {
+		placed, err = a.place(r, key, body)
 	}
-	if err := a.mayOrder(r, submission); err != nil {
-		return a.answerOfKnownKey(w, r, key, fingerprint, err)
+	if err != nil {
+		return err
+	}
+	return a.answer(w, r, placed.submission, placed.answer)
+}
+
+// placement is the result of placing an order. The submission is set if the order was valid.
+type placement struct {
+	submission outbox.Submission
+	answer     outbox.Answer
+}
+
+// place validates and stores one order, or finds the earlier order with the same key.
+func (a *api) place(r *request, key string, body []byte) (placement, error) {
+	submission, fingerprint, err := a.readSubmission(r, key, body)
+	if err == nil {
+		err = a.mayOrder(r, submission)
+	}
+	if err != nil {
+		return a.replayRefused(r, key, fingerprint, err)
 	}
 	started := a.now()
 	answer, err := a.outbox.Accept(r.Context(), submission)
 	if err != nil {
-		return fmt.Errorf("accepting: %w", err)
+		return placement{}, fmt.Errorf("accepting: %w", err)
 	}
 	a.metrics.accept.Observe(a.now().Sub(started).Seconds())
-	return a.answer(w, r, submission, answer)
+	return placement{submission, answer}, nil
 }
 
-// mayOrder refuses a reprint of what is not known to have an end.
+// mayOrder refuses a reprint unless the caller's previous version has finished.
 func (a *api) mayOrder(r *request, s outbox.Submission) error {
 	err := a.outbox.MayOrder(r.Context(), r.caller.ID, s.Parcel)
-	if errors.Is(err, outbox.ErrVersionConflict) {
-		// The same whether another caller has ordered the version before or nobody has: only its own request tells.
-		return refuse(problem.LabelVersionConflict, fmt.Sprintf(
-			"Version %d of this parcel's label was not ordered by you, or is under way, or in doubt. Repeat its own request until it "+
-				"is answered, and then order version %d. If that answer is parcel_already_labelled without an intent_id, another service "+
-				"has ordered the parcel, and you cannot: ask the owner of that service, or an operator. Nothing was stored.",
-			s.Parcel.LabelVersion-1, s.Parcel.LabelVersion))
+	if !errors.Is(err, outbox.ErrVersionConflict) {
+		return err
 	}
-	return err
+	previous := s.Parcel.LabelVersion - 1
+	filter := outbox.IntentFilter{OrderID: s.Parcel.OrderID}
+	for page, more := (outbox.Page{Limit: maxLimit}), true; more; {
+		var intents []outbox.Intent
+		if intents, more, err = a.outbox.Intents(r.Context(), r.caller.ID, filter, page); err != nil {
+			return fmt.Errorf("reading the previous version: %w", err)
+		}
+		for _, i := range intents {
+			page.After = i.ID
+			if i.Parcel.ParcelNo != s.Parcel.ParcelNo || i.Parcel.LabelVersion != previous {
+				continue
+			}
+			switch i.State {
+			case outbox.Pending:
+				return refuse(problem.LabelVersionConflict,
+					fmt.Sprintf("Version %d is still pending. Wait for it to finish, or cancel it.", previous))
+			case outbox.InDoubt:
+				return refuse(problem.LabelVersionConflict,
+					fmt.Sprintf("Version %d is in doubt. Wait until a lookup or an operator settles it.", previous))
+			default:
+				return nil // It finished since MayOrder.
+			}
+		}
+	}
+	// The text must not reveal whether another caller has ordered the parcel.
+	return refuse(problem.LabelVersionConflict, fmt.Sprintf(
+		"You have not ordered version %d. Order it first. If that returns parcel_already_labelled without an intent_id, "+
+			"another caller owns the parcel: ask that caller or an operator.", previous))
 }
 
-// readSubmission reads, decodes and validates. With an error comes the fingerprint, if the body is
-// at least a request that may have been valid under other rules.
-func (a *api) readSubmission(w http.ResponseWriter, r *request, key string) (
+// readSubmission decodes and validates an order. With an error it still returns the fingerprint if
+// the body may have been valid under earlier rules.
+func (a *api) readSubmission(r *request, key string, body []byte) (
 	submission outbox.Submission, fingerprint *[32]byte, err error,
 ) {
-	body, err := a.readBody(w, r)
-	if err != nil {
-		return outbox.Submission{}, nil, err
-	}
 	var wire labelRequest
 	found, err := decodeStrict(body, &wire)
 	if err != nil {
@@ -79,9 +118,7 @@ func (a *api) readSubmission(w http.ResponseWriter, r *request, key string) (
 	}
 	wire.validate(&found, a.carriers)
 	if len(found) > 0 {
-		refused := refuse(problem.InvalidRequest, "Correct the members named in errors; nothing was stored.")
-		refused.document.Errors = found
-		return outbox.Submission{}, fingerprint, refused
+		return outbox.Submission{}, fingerprint, invalidFields(found)
 	}
 	return outbox.Submission{
 		CallerID:    r.caller.ID,
@@ -96,29 +133,26 @@ func (a *api) readSubmission(w http.ResponseWriter, r *request, key string) (
 	}, fingerprint, nil
 }
 
-// answerOfKnownKey looks a refused request up by its key before it is refused: a repeat of what was
-// accepted under older rules gets its answer, and another body under a known key hears that first.
-// What says nothing about the body (it came too slowly) is refused as it is.
-func (a *api) answerOfKnownKey(
-	w http.ResponseWriter, r *request, key string, fingerprint *[32]byte, cause error,
-) error {
+// replayRefused looks up the key of an invalid order before refusing it. A retry of an order accepted
+// under earlier rules gets its saved response, and a different body gets idempotency_key_reused.
+func (a *api) replayRefused(r *request, key string, fingerprint *[32]byte, cause error) (placement, error) {
 	var refused *refusal
 	if !errors.As(cause, &refused) {
-		return cause
+		return placement{}, cause
 	}
 	switch refused.document.Code {
 	case problem.MalformedJSON, problem.InvalidRequest, problem.BodyTooLarge, problem.LabelVersionConflict:
 	default:
-		return cause
+		return placement{}, cause
 	}
 	answer, err := a.outbox.Lookup(r.Context(), r.caller.ID, key, fingerprint)
 	switch {
 	case err != nil:
-		return fmt.Errorf("looking up a refused request: %w", err)
+		return placement{}, fmt.Errorf("looking up a refused request: %w", err)
 	case answer.Kind == outbox.NoSuchKey:
-		return cause
+		return placement{}, cause
 	}
-	return a.answer(w, r, outbox.Submission{}, answer)
+	return placement{answer: answer}, nil
 }
 
 // answer waits, if the client asked for it and there is something to wait for, and writes.

@@ -266,7 +266,7 @@ func TestSubmit(t *testing.T) {
 		require.Equal(t, id.String(), document.IntentID)
 		got.notReplayed(t, document)
 		// Whoever has corrected the body must not buy a second label before looking for the first.
-		require.Regexp(t, "by intent_id: its label may be bought already.*raise label_version", document.Detail)
+		require.Regexp(t, "intent_id first, because its label may be bought.*next label_version", document.Detail)
 	})
 
 	t.Run("422IdempotencyKeyReusedGoesBeforeEveryOtherComplaint", func(t *testing.T) {

@@ -27,7 +27,7 @@ func (r *labelRequest) validate(found *faults, carriers *catalog.Catalog) {
 	requireInt(found, "/parcel_no", r.ParcelNo, math.MaxInt32)
 	optionalInt(found, "/label_version", r.LabelVersion, math.MaxInt32)
 	if value(r.VoidPrevious) && valueOr(r.LabelVersion, defaultLabelVersion) == 1 {
-		found.add("/void_previous", "is for a label_version above 1: nothing comes before the first")
+		found.add("/void_previous", "requires a label_version above 1")
 	}
 	requireName(found, "/service", r.Service)
 	requireInt(found, "/weight_g", r.WeightG, maxWeightG)
@@ -47,9 +47,7 @@ func (r *labelRequest) validate(found *faults, carriers *catalog.Catalog) {
 	case carriers.DefaultShipFrom == nil:
 		found.add("/ship_from", "is required: no default sender is configured")
 	}
-	if r.LabelFormat != nil {
-		validateFormat(found, *r.LabelFormat)
-	}
+	validateFormat(found, r.format())
 	optionalInt(found, "/max_cost_cents", r.MaxCostCents, maxCostCents)
 	c := r.validateCarrier(found, carriers)
 	if len(*found) > before || c == nil {
@@ -105,8 +103,8 @@ func validateAddress(found *faults, at string, a carrier.Address) {
 	}
 }
 
-func validateFormat(found *faults, format string) {
-	switch carrier.Format(format) {
+func validateFormat(found *faults, format carrier.Format) {
+	switch format {
 	case carrier.PDF, carrier.PNG, carrier.ZPL:
 	default:
 		found.add("/label_format", "must be pdf, png or zpl")

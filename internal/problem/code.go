@@ -40,7 +40,8 @@ type kind struct {
 	title  string
 }
 
-// kinds is the one table from code to status.
+// kinds is the one table from code to status. The titles of CarrierRejected and CarrierUnavailable
+// are part of saved responses, which are rebuilt after a key is purged: never change them.
 var kinds = map[Code]kind{
 	IdempotencyKeyMissing: {http.StatusBadRequest, "Idempotency-Key is missing"},
 	IdempotencyKeyInvalid: {http.StatusBadRequest, "Idempotency-Key is not valid"},
@@ -53,11 +54,11 @@ var kinds = map[Code]kind{
 	RequestTimeout:        {http.StatusRequestTimeout, "The request took too long to arrive"},
 	RequestInProgress:     {http.StatusConflict, "The first request with this key is still in progress"},
 	PurchaseInDoubt:       {http.StatusConflict, "The purchase is in doubt"},
-	ParcelAlreadyLabelled: {http.StatusConflict, "Another key already names this parcel"},
-	LabelVersionConflict:  {http.StatusConflict, "The label version before has no end yet"},
-	NotSettleable:         {http.StatusConflict, "The intent does not wait for a person's decision"},
+	ParcelAlreadyLabelled: {http.StatusConflict, "This parcel was already ordered with another key"},
+	LabelVersionConflict:  {http.StatusConflict, "The previous label version is missing or unfinished"},
+	NotSettleable:         {http.StatusConflict, "The intent cannot be settled"},
 	DocumentPending:       {http.StatusConflict, "The label's document is still being fetched"},
-	PreconditionFailed:    {http.StatusPreconditionFailed, "The label is at another revision"},
+	PreconditionFailed:    {http.StatusPreconditionFailed, "The label has changed"},
 	BodyTooLarge:          {http.StatusRequestEntityTooLarge, "The body is too large"},
 	UnsupportedMediaType:  {http.StatusUnsupportedMediaType, "The body must be application/json"},
 	IdempotencyKeyReused:  {http.StatusUnprocessableEntity, "The key was used with another body"},

@@ -8,6 +8,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/command"
+	"waybill/internal/httpapi"
 	"waybill/internal/service"
 	"waybill/outbox"
 )
@@ -61,8 +62,11 @@ func (c settleCommand) Run(p *command.Process) error {
 		err := box.Settle(p.Ctx, c.settlement())
 		switch {
 		case errors.Is(err, outbox.ErrNotSettleable):
-			return fmt.Errorf("intent %s is not in doubt, or a look-up may still decide, or it was settled already, or its attempts are "+
-				"others by now: read it with GET /v1/intents/%s?callers=all", c.Intent, c.Intent)
+			intent, err := box.AnyIntent(p.Ctx, c.settlement().IntentID)
+			if err != nil {
+				return err
+			}
+			return errors.New(httpapi.ExplainNotSettleable(intent, c.Attempts))
 		case errors.Is(err, outbox.ErrLabelKnown):
 			return fmt.Errorf("label %s belongs to another intent, perhaps to the version before: "+
 				"find out what was bought for %s; nothing was changed", c.CarrierLabelID, c.Intent)

@@ -39,7 +39,7 @@ func TestSettleCommand(t *testing.T) {
 
 		code, _, stderr = execute(t.Context(), env, args...)
 		require.Equal(t, command.Error, code)
-		require.Contains(t, stderr, "settled already")
+		require.Contains(t, stderr, "This intent is purchased")
 
 		args[1] = b.inDoubt(t, 2)
 		code, _, stderr = execute(t.Context(), env, args...)
