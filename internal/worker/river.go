@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/riverqueue/river"
 
+	"waybill/internal/worker/riverpatch"
 	"waybill/outbox"
 	"waybill/webhook"
 )
@@ -94,7 +95,7 @@ func newRiver(pool *pgxpool.Pool, c crew, s riverSettings) (*river.Client[pgx.Tx
 	cfg.ID = "worker-" + id.String()[:8]
 	cfg.Workers = workers
 	cfg.Queues = s.queues()
-	client, err := river.NewClient(newDriver(pool), &cfg)
+	client, err := river.NewClient(riverpatch.New(pool), &cfg)
 	if err != nil {
 		return nil, fmt.Errorf("making the River client: %w", err)
 	}

@@ -1,4 +1,7 @@
-package worker
+// Package riverpatch changes three queries of River's pgx driver. It is the only code that depends on
+// riverdriver, which River does not keep stable. No option, hook or middleware reaches these queries.
+// The tests fail if River stops calling an override, or no longer needs one.
+package riverpatch
 
 import (
 	"context"
@@ -10,16 +13,17 @@ import (
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
 )
 
-// driver is River's own, but for three statements.
-type driver struct {
+// Driver is River's pgx driver with the overrides below.
+type Driver struct {
 	riverdriver.Driver[pgx.Tx]
 	backlog *backlog
 }
 
-func newDriver(pool *pgxpool.Pool) driver { return driver{riverpgxv5.New(pool), &backlog{db: pool}} }
+// New returns a driver on pool.
+func New(pool *pgxpool.Pool) Driver { return Driver{riverpgxv5.New(pool), &backlog{db: pool}} }
 
 // GetExecutor implements [riverdriver.Driver].
-func (d driver) GetExecutor() riverdriver.Executor {
+func (d Driver) GetExecutor() riverdriver.Executor {
 	return executor{d.Driver.GetExecutor(), d.backlog}
 }
 
@@ -28,7 +32,8 @@ type executor struct {
 	backlog *backlog
 }
 
-// JobGetAvailable implements [riverdriver.Executor]: it fetches only from a queue that has jobs.
+// JobGetAvailable skips the locking fetch for empty queues. A longer FetchPollInterval would add
+// latency instead, and LISTEN/NOTIFY serialises commits.
 func (e executor) JobGetAvailable(
 	ctx context.Context, params *riverdriver.JobGetAvailableParams,
 ) (*riverdriver.JobGetAvailableResult, error) {
@@ -39,12 +44,12 @@ func (e executor) JobGetAvailable(
 	if err == nil && len(fetched.Jobs) == 0 {
 		e.backlog.emptied(params.Queue)
 	}
-	return fetched, err //nolint:wrapcheck // As River's own.
+	return fetched, err
 }
 
-// JobGetCancelRequested implements [riverdriver.Executor]: of the running jobs none is to be cancelled. A call to a
-// carrier that is broken off may have bought a label, or not, and whoever wants none can void it. To ask costs time, too:
-// every two seconds, with every job that runs, for Postgres to compare with every other.
+// JobGetCancelRequested reports no cancellations, because aborting a carrier call leaves its purchase
+// in doubt. Middleware could ignore them, but the poll would remain: it runs every two seconds, is not
+// configurable, and is quadratic in the number of running jobs.
 func (executor) JobGetCancelRequested(context.Context, *riverdriver.JobGetCancelRequestedParams) ([]int64, error) {
 	return nil, nil
 }
@@ -57,14 +62,14 @@ func (e executor) Begin(ctx context.Context) (riverdriver.ExecutorTx, error) {
 
 type executorTx struct{ riverdriver.ExecutorTx }
 
-// JobSchedule implements [riverdriver.Executor]: it makes the jobs available whose time has come. After a carrier's outage
-// that is all that was ordered in it, by a moment ago none, so that Postgres expects none and compares each with every other:
-// five thousand take longer than the half a minute that River gives them, again and again.
+// JobSchedule disables nested loops for its transaction. After an outage, stale statistics make Postgres
+// choose a quadratic plan, which exceeds River's 30 s timeout at about 5,000 jobs. Setting this on the
+// pool would also affect River's other queries, and does not work through a transaction pooler.
 func (e executorTx) JobSchedule(
 	ctx context.Context, params *riverdriver.JobScheduleParams,
 ) ([]*riverdriver.JobScheduleResult, error) {
 	if err := e.Exec(ctx, `SET LOCAL enable_nestloop = off`); err != nil {
-		return nil, fmt.Errorf("having jobs joined by hash: %w", err)
+		return nil, fmt.Errorf("disabling nested loops: %w", err)
 	}
 	return e.ExecutorTx.JobSchedule(ctx, params)
 }

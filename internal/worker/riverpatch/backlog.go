@@ -1,4 +1,4 @@
-package worker
+package riverpatch
 
 import (
 	"context"
@@ -13,9 +13,11 @@ import (
 	"waybill/outbox"
 )
 
-// backlog knows which queues have jobs. River asks for each queue by itself, and with a statement made to lock and to write:
-// an idle worker with ten carriers would trouble Postgres with it a hundred times a second. Here, whoever finds a
-// queue empty asks about all of them, and the others read what it saw.
+// cacheTTL is the longest that a secondary queue is assumed to be empty.
+const cacheTTL = 100 * time.Millisecond
+
+// backlog caches which queues have jobs. One read-only query replaces a locking fetch per queue, of
+// which an idle worker with ten carriers would send 100 per second.
 type backlog struct {
 	db *pgxpool.Pool
 
@@ -24,18 +26,18 @@ type backlog struct {
 	busy   []string // the queues that had jobs then
 }
 
-// has reports whether the queue is worth fetching from. Labels begin in the shared queue, so its answer is never an old
-// one. What is in another has waited already, and may wait for as long as that queue's poll.
+// has reports whether the queue may have jobs. New orders enter the shared queue, so a cached "empty"
+// is never used for it.
 func (b *backlog) has(ctx context.Context, queue string) (bool, error) {
+	now := time.Now() //nolint:forbidigo // River polls by the system clock.
 	b.mu.Lock()
 	busy := slices.Contains(b.busy, queue)
-	fresh := queue != outbox.SharedQueue && time.Since(b.looked) < asidePoll
+	fresh := queue != outbox.SharedQueue && now.Sub(b.looked) < cacheTTL
 	b.mu.Unlock()
 	if busy || fresh {
 		return busy, nil
 	}
 
-	now := time.Now()
 	found, err := b.look(ctx)
 	if err != nil {
 		return false, err
@@ -46,9 +48,8 @@ func (b *backlog) has(ctx context.Context, queue string) (bool, error) {
 	return slices.Contains(found, queue), nil
 }
 
-// look returns the queues that have a job to fetch. It hops from each to the next in the index that River fetches by, and so
-// reads one entry of each, however many there are. It has no parameters because Postgres would plan it anew each time, which
-// takes ten times as long as to run it.
+// look returns the non-empty queues, with a loose index scan that reads one entry per queue. It has
+// no parameters, because replanning costs ten times as much as running it.
 func (b *backlog) look(ctx context.Context) ([]string, error) {
 	rows, _ := b.db.Query(ctx, `
 		WITH RECURSIVE busy AS (

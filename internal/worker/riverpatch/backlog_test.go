@@ -1,4 +1,4 @@
-package worker
+package riverpatch
 
 import (
 	"testing"
@@ -21,7 +21,7 @@ func TestBacklog(t *testing.T) {
 			INSERT INTO river_job (state, args, kind, max_attempts, queue) VALUES ('available', '{}', 'buy_label', 100, $1)`, queue)
 		require.NoError(t, err)
 	}
-	driver := newDriver(db)
+	driver := New(db)
 	fetch := func(queue string) int {
 		fetched, err := driver.GetExecutor().JobGetAvailable(t.Context(), &riverdriver.JobGetAvailableParams{
 			ClientID: "worker-1", MaxAttemptedBy: 100, MaxToLock: 1, Queue: queue,
@@ -31,7 +31,7 @@ func TestBacklog(t *testing.T) {
 	}
 	// What was seen stays new, or is old, however long the test takes.
 	justNow := func() { driver.backlog.looked = time.Now().Add(time.Hour) }
-	longAgo := func() { driver.backlog.looked = time.Now().Add(-asidePoll) }
+	longAgo := func() { driver.backlog.looked = time.Now().Add(-cacheTTL) }
 	const one, other = "labels-one", "labels-other"
 
 	require.Zero(t, fetch(outbox.SharedQueue))

@@ -1,0 +1,85 @@
+package riverpatch
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/riverqueue/river"
+	"github.com/riverqueue/river/riverdriver"
+	"github.com/stretchr/testify/require"
+	"go.uber.org/goleak"
+
+	"waybill/internal/testdb"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+// spy records which overrides a River client reaches.
+type spy struct {
+	Driver
+
+	fetched, scheduled, polledCancellations atomic.Bool
+}
+
+func (s *spy) GetExecutor() riverdriver.Executor { return spyExecutor{s.Driver.GetExecutor(), s} }
+
+func (s *spy) TraceQueryStart(ctx context.Context, _ *pgx.Conn, q pgx.TraceQueryStartData) context.Context {
+	s.fetched.CompareAndSwap(false, strings.Contains(q.SQL, "RECURSIVE busy"))
+	s.scheduled.CompareAndSwap(false, strings.Contains(q.SQL, "enable_nestloop"))
+	return ctx
+}
+
+func (*spy) TraceQueryEnd(context.Context, *pgx.Conn, pgx.TraceQueryEndData) {}
+
+type spyExecutor struct {
+	riverdriver.Executor
+
+	spy *spy
+}
+
+func (e spyExecutor) JobGetCancelRequested(ctx context.Context, p *riverdriver.JobGetCancelRequestedParams) ([]int64, error) {
+	e.spy.polledCancellations.Store(true)
+	return e.Executor.JobGetCancelRequested(ctx, p)
+}
+
+type blockingJob struct{}
+
+func (blockingJob) Kind() string { return "blocking" }
+
+// An upgrade of River can bypass an override and still compile.
+func TestRiverCallsEveryOverride(t *testing.T) {
+	t.Parallel()
+	config, err := pgxpool.ParseConfig(testdb.URL(t))
+	require.NoError(t, err)
+	s := new(spy)
+	config.ConnConfig.Tracer = s
+	pool, err := pgxpool.NewWithConfig(t.Context(), config)
+	require.NoError(t, err)
+	t.Cleanup(pool.Close)
+	s.Driver = New(pool)
+
+	workers := river.NewWorkers()
+	river.AddWorker(workers, river.WorkFunc(func(ctx context.Context, _ *river.Job[blockingJob]) error {
+		<-ctx.Done()
+		return nil
+	}))
+	client, err := river.NewClient(s, &river.Config{
+		PollOnly: true, TestOnly: true, Workers: workers, Logger: slog.New(slog.DiscardHandler),
+		Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: 1}},
+	})
+	require.NoError(t, err)
+	_, err = client.Insert(t.Context(), blockingJob{}, nil)
+	require.NoError(t, err)
+	require.NoError(t, client.Start(t.Context()))
+	t.Cleanup(func() { <-client.Stopped() })
+
+	require.Eventually(t, s.fetched.Load, time.Minute, 20*time.Millisecond, "JobGetAvailable")
+	require.Eventually(t, s.scheduled.Load, time.Minute, 20*time.Millisecond, "JobSchedule")
+	require.Eventually(t, s.polledCancellations.Load, time.Minute, 20*time.Millisecond, "JobGetCancelRequested")
+}
