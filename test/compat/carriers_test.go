@@ -1,0 +1,121 @@
+//go:build compat
+
+package compat
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier/sim/simserver"
+)
+
+// kind is a carrier kind of the release, with its entry in the release's configuration format.
+type kind struct {
+	name, path, service string
+	class               simserver.Mode
+	entry               string
+}
+
+var (
+	simKind = kind{"sim", "", "ground", simserver.Keyed, `account: SIM-1`}
+	kinds   = []kind{
+		simKind,
+		{"usps", "/usps", "USPS_GROUND_ADVANTAGE", simserver.Keyed, `key_window: 24h, key_margin: 1h, account: "1000405525", ` +
+			`options: {client_id: us, honours_key: true, crid: "12345678", mid: "123456789", manifest_mid: "987654321"}`},
+		{"easyship", "/easyship/2023-01", "ground", simserver.Keyed, `key_window: 24h, key_margin: 1h, lookup_processing: 1s, account: CUS1, ` +
+			`options: {services: {ground: c3e97b11-2842-44f1-84d1-afaa6b3f0a7c}, contents: {description: Goods, category: fashion, value: "20.00"}}`},
+		{"easypost", "/easypost/v2", "GroundAdvantage", simserver.Lookup, `lookup_processing: 1s, account: EP-1, ` +
+			`options: {carrier: USPS, carrier_account: ca_simulated}`},
+		{"shipengine", "/shipengine/v1", "usps_ground_advantage", simserver.Lookup, `lookup_processing: 1s, account: SE-1, ` +
+			`options: {carrier_id: se-123456}`},
+		{"fedex", "/fedex", "FEDEX_GROUND", simserver.Blind, `account: "740561073", options: {client_id: us, pickup_type: USE_SCHEDULED_PICKUP}`},
+	}
+)
+
+// order uses a weight, dimensions and text that a change in rounding or normalisation would alter.
+func (k kind) order(id int) order {
+	return order{fmt.Sprintf("label:%d:1:v1", id), fmt.Sprintf(`{"order_id": %d, "parcel_no": 1, "service": %q,
+		"weight_g": 454, "dimensions_mm": {"length": 305, "width": 203, "height": 102},
+		"ship_to": {"name": "José  Muñoz", "street1": "12 Elm Street", "city": "Portland", "state": "OR",
+			"postal_code": "972051234", "country": "US", "phone": "(503) 555-0142", "email": "jose@example.org"}}`, id, k.service)}
+}
+
+// call is a POST that reached the carrier.
+type call struct{ path, key, body string }
+
+// simulator is a simulated carrier that records its calls.
+type simulator struct {
+	*simserver.Server
+
+	url, carriersFile string
+	hanging           chan struct{}
+
+	mu    sync.Mutex
+	calls []call
+}
+
+func startSimulator(t *testing.T, k kind) *simulator {
+	t.Helper()
+	sim := &simulator{hanging: make(chan struct{}, 2)}
+	var err error
+	sim.Server, err = simserver.Open(simserver.Config{
+		LedgerPath: filepath.Join(t.TempDir(), "ledger.jsonl"), Faults: simserver.Faults{Mode: k.class}, Now: time.Now,
+		Carrier: "sim", Account: "SIM-1", OnHang: func() { sim.hanging <- struct{}{} },
+	})
+	require.NoError(t, err)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if body, err := io.ReadAll(r.Body); err == nil && r.Method == http.MethodPost {
+			r.Body = io.NopCloser(bytes.NewReader(body))
+			sim.mu.Lock()
+			sim.calls = append(sim.calls, call{r.URL.Path, r.Header.Get("Idempotency-Key") + r.Header.Get("X-Idempotency-Key"), string(body)})
+			sim.mu.Unlock()
+		}
+		sim.ServeHTTP(w, r)
+	}))
+	t.Cleanup(func() {
+		sim.Drain()
+		server.Close()
+		require.NoError(t, sim.Close())
+	})
+	sim.url = server.URL
+	sim.carriersFile = writeFile(t, "carriers.yaml", fmt.Sprintf(`default_carrier: %[1]s
+default_ship_from: {name: Dispatch, company: Depot, street1: 1 Dock Road, city: Reno, state: NV, postal_code: "89501", country: US, phone: "7755550100", email: depot@example.org}
+carriers:
+  - {name: %[1]s, kind: %[1]s, class: %s, base_url: %q, currency: USD, secret_env: CARRIER_SECRET, %s}
+`, k.name, k.class, server.URL+k.path, k.entry))
+	return sim
+}
+
+func (s *simulator) failNext(t *testing.T, fault simserver.Fault) {
+	t.Helper()
+	require.NoError(t, s.SetFaults(simserver.Faults{Rules: []simserver.Rule{{Fault: fault, Count: 1}}}))
+}
+
+// takeCalls returns the calls recorded since it was last called.
+func (s *simulator) takeCalls() []call {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	calls := s.calls
+	s.calls = nil
+	return calls
+}
+
+// charged returns the reference of every charge.
+func (s *simulator) charged() []string {
+	var references []string
+	for _, entry := range s.Entries() {
+		if entry.Kind == "charge" {
+			references = append(references, entry.Reference)
+		}
+	}
+	return references
+}

@@ -1,0 +1,102 @@
+//go:build compat
+
+package compat
+
+import (
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier/catalog"
+)
+
+// tool runs the program that an environment variable names, and returns its standard output.
+func tool(t *testing.T, dir, variable string, args ...string) string {
+	t.Helper()
+	cmd, stderr := exec.CommandContext(t.Context(), os.Getenv(variable), args...), new(strings.Builder)
+	cmd.Dir, cmd.Stderr = dir, stderr
+	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath") // Reuses the cache of make build.
+	out, err := cmd.Output()
+	require.NoError(t, err, "%s%s", out, stderr)
+	return string(out)
+}
+
+func TestExportedGo(t *testing.T) {
+	t.Parallel()
+	exports := filepath.Join(t.TempDir(), "released")
+	tool(t, released, "APIDIFF", "-m", "-w", exports, "waybill")
+	requireOnlyAllowed(t, "apidiff.allowed", tool(t, current, "APIDIFF", "-m", "-incompatible", exports, "waybill"))
+}
+
+func TestHTTPContract(t *testing.T) {
+	t.Parallel()
+	requireOnlyAllowed(t, "oasdiff.allowed", tool(t, current, "OASDIFF", "breaking", "--format=singleline", "--color=never",
+		filepath.Join(released, "cmd/api/openapi.json"), "internal/httpapi/openapi.json"))
+}
+
+// requireOnlyAllowed fails for each line of a report that matches no pattern in the named file.
+func requireOnlyAllowed(t *testing.T, file, report string) {
+	t.Helper()
+	patterns := regexp.MustCompile(`(?m)^[^#\n].*`).FindAllString(readFile(t, "testdata", file), -1)
+	allowed := regexp.MustCompile(strings.Join(append(patterns, "^$"), "|"))
+	for line := range strings.SplitSeq(report, "\n") {
+		if !allowed.MatchString(line) {
+			t.Error(line)
+		}
+	}
+}
+
+func TestCommandsFlagsAndSettings(t *testing.T) {
+	t.Parallel()
+	commands := regexp.MustCompile(`(?m)^  [a-z]+( [a-z]+)*`)
+	names := regexp.MustCompile(`(?m)^ {6}--[a-z-]+|\$[A-Z_]+`)
+	before, after := &stack{t: t, tree: released}, &stack{t: t, tree: current}
+	for _, program := range []string{"api", "worker", "reconcile", "carriersim", "dev"} {
+		for _, command := range append(commands.FindAllString(before.run(0, program, "--help"), -1), "") {
+			args := append(strings.Fields(command), "--help")
+			require.Subset(t, names.FindAllString(after.run(0, program, args...), -1),
+				names.FindAllString(before.run(0, program, args...), -1), "%s %s", program, command)
+		}
+	}
+}
+
+// TestReleasedClientAndMetrics runs the release's Go client against both builds.
+func TestReleasedClientAndMetrics(t *testing.T) {
+	t.Parallel()
+	metrics := map[string][]string{}
+	for _, tree := range []string{released, current} {
+		s := newStack(t, tree, startSimulator(t, simKind).carriersFile)
+		services := []service{s.start("api", "serve"), s.start("worker")}
+		out, err := s.command(released, "example").CombinedOutput()
+		require.NoError(t, err, "%s", out)
+		require.Equal(t, s.query(`SELECT 'bought: ' || tracking_no || E'\n' FROM labels`), []string{string(out)})
+		s.finish(simKind.order(1), http.StatusCreated)
+		for _, running := range services {
+			page := s.get(running.adminURL + "/metrics").body
+			metrics[tree] = append(metrics[tree], regexp.MustCompile(`# TYPE waybill_.*`).FindAllString(page, -1)...)
+		}
+	}
+	require.NotEmpty(t, metrics[released])
+	require.Subset(t, metrics[current], metrics[released])
+}
+
+func TestReleasedConfigurationLoads(t *testing.T) {
+	t.Parallel()
+	// The example's entries are commented out.
+	example := regexp.MustCompile(`(?m)^# (.*)`).ReplaceAllString(readFile(t, released, "carriers.example.yaml"), "$1")
+	for path, entries := range map[string]int{
+		filepath.Join(released, "carriers.yaml"):        1,
+		filepath.Join(released, "deploy/carriers.yaml"): 1,
+		writeFile(t, "carriers.yaml", example):          5,
+	} {
+		carriers, err := catalog.Load(path, func(string) string { return "s3cret" })
+		require.NoError(t, err)
+		require.GreaterOrEqual(t, len(carriers.Names()), entries)
+	}
+}
