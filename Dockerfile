@@ -1,4 +1,4 @@
-# All of Waybill's programs in one image: api, worker, reconcile, carriersim. Name the one to run:
+# All of Waybill's programs in one image: waybill, api, worker, reconcile, carriersim. Name the one to run:
 #   docker run --rm waybill api --help
 # Both base images can be replaced: --build-arg GO_IMAGE=…
 ARG GO_IMAGE=golang:1.27.3
@@ -15,7 +15,7 @@ RUN go mod download
 COPY . .
 ARG VERSION
 RUN go build -trimpath -buildvcs=false -ldflags "-s -w -X waybill/internal/command.Version=${VERSION}" -o /out/usr/local/bin/ \
-        ./cmd/api ./cmd/worker ./cmd/reconcile ./cmd/carriersim
+        ./cmd/waybill ./cmd/api ./cmd/worker ./cmd/reconcile ./cmd/carriersim
 # Carriers and databases are reached over TLS, and an empty image knows no authority.
 RUN mkdir -p /out/etc/ssl/certs && cp /etc/ssl/certs/ca-certificates.crt /out/etc/ssl/certs/
 # A new volume takes its owner from the folder it covers: carriersim keeps its ledger in /data.

@@ -15,6 +15,7 @@ TESTFLAGS ?=
 BATCH := $(shell chrt --batch 0 true 2>/dev/null && echo chrt --batch 0)
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
+GOBUILD := CGO_ENABLED=0 go build -trimpath -ldflags "-s -w -X waybill/internal/command.Version=$(VERSION)"
 
 # The linter takes minutes to build, so it is kept outside of the working copy.
 LINT_VERSION := 2.15.0
@@ -31,36 +32,36 @@ VULNDB := $(CACHE)/vulndb-$(VULNDB_VERSION)
 
 .PHONY: help
 help: ## Show this list
-	@awk -F ':.*## ' '/^[a-z\/-]+:.*## / { printf "%-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9\/-]+:.*## / { printf "%-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 .PHONY: demo
-demo: build ## Show, in half a minute, that a label is bought once although everything fails
-	@bin/dev demo
+demo: bin/waybill ## Buy labels through timeouts and crashes, and verify that each is charged once
+	@bin/waybill demo
 
 .PHONY: run
-run: build ## Keep the service up in the foreground, with lines to paste; state is kept in run/
-	@bin/dev run
+run: build ## Run the service in the foreground; state is kept in run/
+	@bin/waybill run
 
 .PHONY: build
 build: ## Build all programs into bin/
-	CGO_ENABLED=0 go build -trimpath -ldflags "-s -w -X waybill/internal/command.Version=$(VERSION)" -o bin/ ./cmd/... ./client/example
+	$(GOBUILD) -o bin/ ./cmd/... ./client/example
 
 # What starts goroutines, or serves several, and is tested with the race detector. It takes six times the processor time,
 # and says nothing of the rest. The programs of the end-to-end tests are made of these, and raced themselves by make chaos.
-CONCURRENT := outbox outbox/internal/% internal/httpapi internal/cli/api internal/pgcluster migrations webhook internal/worker internal/cli/dev caller carrier/sim/simserver carrier/usps internal/cli/carriersim \
+CONCURRENT := outbox outbox/internal/% internal/httpapi internal/cli/api internal/pgcluster migrations webhook internal/worker% internal/cli/dev caller carrier/sim/simserver carrier/usps internal/cli/carriersim \
 	internal/carrierhttp carrier/internal/% internal/groupcommit internal/load internal/testdb
 # Asked for once, and only if it is needed.
 TESTED = $(eval TESTED := $(shell go list $(PACKAGES)))$(TESTED)
 # In the order from above: who takes longest begins.
 RACED = $(foreach p,$(CONCURRENT),$(filter waybill/$(p),$(TESTED)))
 # Of this one only what copies the lines while the next are read.
-COPIER = $(filter waybill/cmd/reconcile,$(TESTED))
+COPIER = $(filter waybill/internal/cli/reconcile,$(TESTED))
 # The end-to-end tests have the machine to themselves.
 ALONE = $(filter %/e2e,$(TESTED))
 UNRACED = $(filter-out $(RACED) $(ALONE),$(TESTED))
 
 .PHONY: test
-test: bin/dev ## Test everything, or PACKAGES, on a Postgres of its own; with the race detector where it can say something
+test: bin/dev ## Run the tests (or only PACKAGES) on a private Postgres
 	$(BATCH) bin/dev postgres -- $(MAKE) --no-print-directory -j 2 test-alone
 
 # Two of these at a time: while one is linked, the other computes. What takes longest begins.
@@ -82,7 +83,7 @@ test-alone: test-raced test-crash test-unraced
 	$(if $(ALONE),go test $(TESTFLAGS) $(ALONE))
 
 .PHONY: crash
-crash: bin/dev ## Break every fault point in every way, play all pairs of deaths, kill real programs at every point
+crash: bin/dev ## Run the full crash matrix
 	$(BATCH) bin/dev postgres -- go test -tags faultinject ./test/crash -count=1 -v -timeout 3h -args -full
 	$(BATCH) bin/dev postgres -- go test -tags faultinject ./test/e2e -run '^TestEveryPointKillsTheProcess$$' -count=1 -v -timeout 20m
 
@@ -96,7 +97,7 @@ WORLD ?=
 RACE ?= -race
 
 .PHONY: chaos
-chaos: ## Kill, freeze, cut and fill everything at once, for DURATION; SEED= repeats a run, CLASS= picks one
+chaos: ## Inject random process, network and disk faults for DURATION (SEED=, CLASS=)
 	@mkdir -p run/chaos
 	go test $(RACE) ./test/e2e -run '^TestChaos$$' -count=1 -v -timeout 24h -artifacts -outputdir run/chaos \
 		-args -chaos.seed=$(SEED) -chaos.duration=$(DURATION) -chaos.class=$(CLASS) $(if $(WORLD),-chaos.world)
@@ -107,7 +108,7 @@ MUTANTS ?=
 BY ?=
 
 .PHONY: mutants
-mutants: bin/dev ## Plant every bug of test/mutants in turn, and see that its test turns red
+mutants: bin/dev ## Check that the tests catch each bug listed in test/mutants
 	$(BATCH) bin/dev postgres -- go test ./test/mutants -run '^TestEveryMutantIsFound$$' -count=1 -v -timeout 30m \
 		-args -plant -mutants='$(MUTANTS)' -by='$(BY)'
 
@@ -115,11 +116,11 @@ mutants: bin/dev ## Plant every bug of test/mutants in turn, and see that its te
 MODELFLAGS ?=
 
 .PHONY: model
-model: ## Explore every state of the formal model; what must hold holds, every known mistake is found out (a minute)
+model: ## Model-check the purchase protocol (1 minute)
 	cd test/model && go test -run '^TestEveryVariant$$' -count=1 -timeout 30m -args -explore $(MODELFLAGS)
 
 .PHONY: postgres-faults
-postgres-faults: bin/dev ## A full disk, flushes that fail or take long, an old backup (5 minutes; as root, else without the disk)
+postgres-faults: bin/dev ## Test a full disk, fsync failures and a restore (5 minutes; the disk test needs root)
 	$(BATCH) bin/dev postgres -- go test -tags postgresfaults -timeout 15m -count=1 -run 'TestFlush|TestDiskFull|TestRestore' $(TESTFLAGS) ./test/e2e
 
 .PHONY: pgbouncer
@@ -130,7 +131,7 @@ pgbouncer: bin/dev ## The whole end-to-end suite with all programs behind PgBoun
 OVERLOAD ?= 60s
 
 .PHONY: overload
-overload: ## Offer twice what it can do, flood it from one caller, take the carrier away; wants the machine to itself (6 minutes)
+overload: ## Test overload and a carrier outage; needs an idle machine (6 minutes)
 	@mkdir -p run/overload
 	$(BATCH) go test -tags overload ./test/e2e -run '^TestOverload$$' -count=1 -v -timeout 60m -artifacts -outputdir run/overload \
 		-args -overload.duration=$(OVERLOAD)
@@ -144,7 +145,7 @@ BENCHFLAGS ?=
 PEAK ?= 30s
 
 .PHONY: bench
-bench: build bin/bench ## Measure what this machine can do; wants it to itself, and Linux
+bench: build bin/bench ## Run the benchmarks; needs an idle Linux machine
 	$(BATCH) bin/bench --peak=$(PEAK) $(if $(ONLY),--only=$(ONLY)) $(BENCHFLAGS)
 
 # A module of its own: what the service is compared with is none of its dependencies.
@@ -157,17 +158,17 @@ LINES ?= 200000
 
 .PHONY: bench-reconcile
 bench-reconcile: bin/dev ## Reconcile LINES lines against as many labels, and twice as many: lines a second, memory, ratio (1 minute)
-	$(BATCH) bin/dev postgres -- go test -tags size ./cmd/reconcile -run '^TestSize$$' -count=1 -v -timeout 60m -args -size.lines=$(LINES)
+	$(BATCH) bin/dev postgres -- go test -tags size ./internal/cli/reconcile -run '^TestSize$$' -count=1 -v -timeout 60m -args -size.lines=$(LINES)
 
 # How long make fuzz stays with each target.
 FUZZTIME ?= 20s
 
 .PHONY: fuzz
-fuzz: ## Feed every parser what no caller or carrier should send, FUZZTIME each
+fuzz: ## Fuzz every parser for FUZZTIME
 	FUZZTIME=$(FUZZTIME) scripts/fuzz
 
 .PHONY: verify
-verify: vet lint tidy vuln test ## Everything that must pass before a change is handed in
+verify: vet lint tidy vuln test ## Run vet, lint, tidy, vuln and test
 
 .PHONY: lint
 lint: $(LINT) ## Run the linters
@@ -190,19 +191,19 @@ tidy: ## Fail if go.mod is not tidy
 	go mod tidy -diff
 
 .PHONY: db/schema
-db/schema: ## Write migrations/schema.sql anew from the migrations
+db/schema: ## Regenerate migrations/schema.sql
 	go test ./migrations -run '^TestSchemaFile$$' -count=1 -update
 
 .PHONY: tools
-tools: bin/dev $(LINT) ## Install what the other targets would install when they need it
+tools: bin/dev $(LINT) ## Install the test dependencies in advance
 	bin/dev tools
 
 .PHONY: clean
-clean: ## Remove what was built, and the state of make run
+clean: ## Remove build output and the state of make run
 	@! kill -0 $$(head -1 run/postgres/data/postmaster.pid 2>/dev/null) 2>/dev/null || \
 		{ echo "make run is still up, and would lose its database: end it with Ctrl-C, then make clean" >&2; exit 1; }
 	@[ ! -L run/postgres ] || rm -rf "$$(readlink run/postgres)"
-	rm -rf bin run
+	rm -rf bin dist run
 
 # Always asked for: the go command knows best whether it is up to date.
 .PHONY: bin/dev

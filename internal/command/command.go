@@ -47,10 +47,14 @@ func Run(p *Process, name, description string, cli any, args []string) (code int
 			panic(thrown)
 		}
 	}()
+	name = strings.TrimSpace(Parent(p.Ctx) + " " + name)
 	parser, err := newParser(p, name, description, cli)
 	if err != nil {
 		fmt.Fprintf(p.Stderr, "%s: %v\n", name, err)
 		return Error
+	}
+	if Complete(p.Stdout, parser.Model.Node, args) {
+		return OK
 	}
 	chosen, err := parser.Parse(args)
 	if err != nil {

@@ -21,3 +21,19 @@ func Main(program Program) {
 	cancel()
 	os.Exit(code)
 }
+
+type parentKey struct{}
+
+// WithParent marks programs run with the returned context as subcommands of the named binary.
+func WithParent(ctx context.Context, name string) context.Context {
+	return context.WithValue(ctx, parentKey{}, name)
+}
+
+// Parent returns the name given to [WithParent], or "" for a standalone program.
+func Parent(ctx context.Context) string {
+	if ctx == nil {
+		return ""
+	}
+	name, _ := ctx.Value(parentKey{}).(string)
+	return name
+}

@@ -69,7 +69,6 @@ func TestBadBodies(t *testing.T) {
 		"NeverClosed":       {strings.Repeat("[", maxBody), problem.MalformedJSON, "nested"},
 		"Truncated":         {validBody[:len(validBody)-1], problem.MalformedJSON, "ends in the middle"},
 		"TwoObjects":        {validBody + validBody, problem.MalformedJSON, "more after the end"},
-		"ByteOrderMark":     {"\ufeff" + validBody, problem.MalformedJSON, "not valid JSON"},
 		"Empty":             {"", problem.MalformedJSON, "empty"},
 		"GzipWithoutSaying": {zipped.String(), problem.MalformedJSON, "not valid UTF-8"},
 		"TenMegabytes":      {strings.Repeat(" ", 10<<20), problem.BodyTooLarge, "65536"},

@@ -23,8 +23,8 @@ import (
 
 // Database says where the database is. It is embedded in a command's settings.
 type Database struct {
-	DatabaseURL string `env:"DATABASE_URL" required:"" placeholder:"postgres://USER:PASSWORD@HOST/NAME" help:"The Postgres database. Parameters of the connection pool may follow, e.g. ?pool_max_conns=20 (default 16)."`
-	DBPooler    string `name:"db-pooler" env:"WAYBILL_DB_POOLER" default:"none" enum:"none,transaction" help:"What stands between us and Postgres: none, or transaction for PgBouncer in transaction mode (no prepared statements, no LISTEN)."`
+	DatabaseURL string `env:"DATABASE_URL" required:"" placeholder:"postgres://USER:PASSWORD@HOST/NAME" help:"Postgres connection URL. Set the pool size with ?pool_max_conns=N (default 16)."`
+	DBPooler    string `name:"db-pooler" env:"WAYBILL_DB_POOLER" default:"none" enum:"none,transaction" help:"Connection pooler: none, or transaction for PgBouncer in transaction mode (disables prepared statements and LISTEN)."`
 }
 
 // defaultConns is the size of a pool unless the URL says otherwise: batches need few connections,
@@ -42,7 +42,7 @@ func (d Database) PoolConfig() (*pgxpool.Config, error) {
 		cfg.MaxConns = defaultConns
 	}
 	if cfg.ConnConfig.RuntimeParams["application_name"] == "" {
-		cfg.ConnConfig.RuntimeParams["application_name"] = "waybill " + filepath.Base(os.Args[0])
+		cfg.ConnConfig.RuntimeParams["application_name"] = "waybill " + programName()
 	}
 	durable.Configure(cfg.ConnConfig)
 	cfg.AfterConnect = knowUUIDs
@@ -51,6 +51,15 @@ func (d Database) PoolConfig() (*pgxpool.Config, error) {
 		cfg.ConnConfig.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
 	}
 	return cfg, nil
+}
+
+// programName is "api" for both the api binary and "waybill api".
+func programName() string {
+	name := filepath.Base(os.Args[0])
+	if name == "waybill" && len(os.Args) > 1 {
+		return os.Args[1]
+	}
+	return name
 }
 
 // knowUUIDs has ids sent as the sixteen bytes they are. pgx would write each one out, and read it back.

@@ -30,11 +30,6 @@ var rules = []rule{
 		why:      "whole-system tests may use everything",
 	},
 	{
-		packages: "cmd/reconcile",
-		allow:    "...",
-		why:      "it reads files and the database",
-	},
-	{
 		packages:   "cmd/...",
 		allow:      "internal/cli/... internal/command",
 		stdlibOnly: true,
@@ -122,7 +117,7 @@ var rules = []rule{
 		why:      "the simulator shares no code with the adapters it tests",
 	},
 	{
-		packages:   "carrier internal/fault/... internal/load",
+		packages:   "waybill carrier internal/fault/... internal/load",
 		stdlibOnly: true,
 		why:        "leaf packages use the standard library only",
 	},

@@ -11,23 +11,23 @@ import (
 
 // recoveryCommands frame the time after a restore from a backup: see docs/operating.md.
 type recoveryCommands struct {
-	Begin beginRecoveryCommand `cmd:"" help:"Say that the database was restored from a backup, before any worker starts on it. Calls that were lost are reckoned with from then on."`
-	End   endRecoveryCommand   `cmd:"" help:"Say that all the carrier has charged since the backup is adopted or known. Orders from then on are new ones."`
+	Begin beginRecoveryCommand `cmd:"" help:"Start recovery after a restore, before starting any worker. Workers then assume that carrier calls may be unrecorded."`
+	End   endRecoveryCommand   `cmd:"" help:"End recovery once every carrier charge since the backup is accounted for."`
 }
 
 type beginRecoveryCommand struct {
 	service.Database `embed:""`
 
-	LostSince time.Time `name:"lost-since" required:"" placeholder:"TIME" help:"The moment up to which the backup goes, e.g. 2026-03-01T02:00:00Z. If in doubt, an earlier one."`
-	Actor     string    `required:"" placeholder:"NAME" help:"Who says so."`
-	Why       string    `required:"" placeholder:"TEXT" help:"Why, e.g. 'disk of db1 lost, backup of two o'clock'."`
+	LostSince time.Time `name:"lost-since" required:"" placeholder:"TIME" help:"Time of the backup, such as 2026-03-01T02:00:00Z. If unsure, give an earlier time."`
+	Actor     string    `required:"" placeholder:"NAME" help:"Your name, for the audit trail."`
+	Why       string    `required:"" placeholder:"TEXT" help:"The reason, such as 'db1 disk failure, restored the 02:00 backup'."`
 }
 
 type endRecoveryCommand struct {
 	service.Database `embed:""`
 
-	Actor string `required:"" placeholder:"NAME" help:"Who decides."`
-	Why   string `required:"" placeholder:"TEXT" help:"From what, e.g. 'carrier list of March 1st reconciled, nothing unexplained'."`
+	Actor string `required:"" placeholder:"NAME" help:"Your name, for the audit trail."`
+	Why   string `required:"" placeholder:"TEXT" help:"The evidence, such as 'carrier charges of 1 March reconciled'."`
 }
 
 // Run begins the recovery. Repeating it is refused and changes nothing.
@@ -47,7 +47,7 @@ func (c endRecoveryCommand) Run(p *command.Process) error {
 	return withOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
 		waiting, err := box.EndRecovery(p.Ctx, c.Actor, c.Why)
 		if err == nil {
-			fmt.Fprintf(p.Stderr, "Recovery has ended. Intents in doubt that wait for a person: %d.\n", waiting)
+			fmt.Fprintf(p.Stderr, "Recovery has ended. Intents that need manual review: %d.\n", waiting)
 		}
 		return err
 	})

@@ -21,10 +21,10 @@ type settleCommand struct {
 
 	Intent  string `arg:"" name:"intent-id" help:"The intent in doubt."`
 	Verdict string `required:"" enum:"bought,not_bought_try_again,not_bought_give_up" placeholder:"VERDICT" help:"bought (say which label), not_bought_try_again (proved not bought: call the carrier again) or not_bought_give_up (proved not bought: the intent fails)."`
-	Actor   string `required:"" placeholder:"NAME" help:"Who decides. Kept as evidence."`
-	Why     string `required:"" placeholder:"TEXT" help:"From what, e.g. 'invoice 4711, line 12'. Kept as evidence, and shown to no caller."`
+	Actor   string `required:"" placeholder:"NAME" help:"Your name, for the audit trail."`
+	Why     string `required:"" placeholder:"TEXT" help:"The evidence, such as 'invoice 4711, line 12'. Shown to operators only."`
 
-	Attempts int `placeholder:"N" help:"The intent's attempts when you read it; for not_bought_.... If the carrier was called again since, what you have found out says nothing of that call, and is refused."`
+	Attempts int `placeholder:"N" help:"The intent's attempts when you checked with the carrier. Required for not_bought verdicts; refused if the count has changed."`
 
 	Account        string `help:"The account that was charged; for bought."`
 	CarrierLabelID string `name:"carrier-label-id" placeholder:"ID" help:"The carrier's own id of the label; for bought."`
@@ -40,18 +40,18 @@ func (c settleCommand) Validate() error {
 		return err
 	}
 	if _, err := uuid.Parse(c.Intent); c.Intent != "" && err != nil {
-		return fmt.Errorf("%q is no intent id", c.Intent)
+		return fmt.Errorf("%q is not a valid intent id", c.Intent)
 	}
 	bought := c.Verdict == string(outbox.VerdictBought)
 	notBought := c.Verdict == string(outbox.VerdictTryAgain) || c.Verdict == string(outbox.VerdictGiveUp)
 	if notBought && c.Attempts < 1 {
-		return fmt.Errorf("--verdict %s needs --attempts: the intent's, as you read them before you asked the carrier", c.Verdict)
+		return fmt.Errorf("--verdict %s needs --attempts: the intent's attempt count when you checked with the carrier", c.Verdict)
 	}
 	described := c.Account != "" && c.CarrierLabelID != "" && c.TrackingNo != "" && c.Service != "" &&
 		c.CostCents >= 0 && c.Currency != ""
 	if bought && !described {
 		return errors.New("--verdict bought needs --account, --carrier-label-id, --tracking-no, --service, " +
-			"--cost-cents and --currency: they make the label that the caller gets")
+			"--cost-cents and --currency")
 	}
 	return nil
 }
@@ -68,10 +68,10 @@ func (c settleCommand) Run(p *command.Process) error {
 			}
 			return errors.New(httpapi.ExplainNotSettleable(intent, c.Attempts))
 		case errors.Is(err, outbox.ErrLabelKnown):
-			return fmt.Errorf("label %s belongs to another intent, perhaps to the version before: "+
+			return fmt.Errorf("label %s belongs to another intent, possibly the previous version: "+
 				"find out what was bought for %s; nothing was changed", c.CarrierLabelID, c.Intent)
 		case errors.Is(err, outbox.ErrOtherAccount):
-			return fmt.Errorf("%w, and not %s: see the bill once more; nothing was changed", err, c.Account)
+			return fmt.Errorf("%w, not %s: check the account on the invoice; nothing was changed", err, c.Account)
 		case err == nil:
 			fmt.Fprintf(p.Stderr, "Intent %s is settled: %s.\n", c.Intent, c.Verdict)
 		}

@@ -83,11 +83,11 @@ func TestSettleCommand(t *testing.T) {
 		t.Parallel()
 		env := map[string]string{"DATABASE_URL": "postgres://nobody@127.0.0.1:1/none"}
 		for says, args := range map[string][]string{
-			"no intent id": {"settle", "4711", "--verdict", "not_bought_give_up", "--attempts", "1", "--actor", "a", "--why", "b"},
-			"--attempts":   {"settle", "01a22d9e-2b9b-73bd-8363-f1dd55ee4e7a", "--verdict", "not_bought_give_up", "--actor", "a", "--why", "b"},
-			"--account":    {"settle", "01a22d9e-2b9b-73bd-8363-f1dd55ee4e7a", "--verdict", "bought", "--actor", "a", "--why", "b"},
-			"--why":        {"settle", "01a22d9e-2b9b-73bd-8363-f1dd55ee4e7a", "--verdict", "not_bought_give_up", "--attempts", "1", "--actor", "a"},
-			"must be one":  {"settle", "01a22d9e-2b9b-73bd-8363-f1dd55ee4e7a", "--verdict", "maybe", "--actor", "a", "--why", "b"},
+			"not a valid intent id": {"settle", "4711", "--verdict", "not_bought_give_up", "--attempts", "1", "--actor", "a", "--why", "b"},
+			"--attempts":            {"settle", "01a22d9e-2b9b-73bd-8363-f1dd55ee4e7a", "--verdict", "not_bought_give_up", "--actor", "a", "--why", "b"},
+			"--account":             {"settle", "01a22d9e-2b9b-73bd-8363-f1dd55ee4e7a", "--verdict", "bought", "--actor", "a", "--why", "b"},
+			"--why":                 {"settle", "01a22d9e-2b9b-73bd-8363-f1dd55ee4e7a", "--verdict", "not_bought_give_up", "--attempts", "1", "--actor", "a"},
+			"must be one":           {"settle", "01a22d9e-2b9b-73bd-8363-f1dd55ee4e7a", "--verdict", "maybe", "--actor", "a", "--why", "b"},
 		} {
 			code, _, stderr := execute(t.Context(), env, args...)
 			require.Equal(t, command.Usage, code)

@@ -17,20 +17,20 @@ import (
 
 // webhooksCommands manage where callers hear of events: see docs/webhooks.md.
 type webhooksCommands struct {
-	Create    createWebhookCommand    `cmd:"" help:"Make an endpoint for a caller and print its secret, alone, on standard output. It is shown this once."`
-	List      listWebhooksCommand     `cmd:"" help:"List all endpoints (without their secrets), disabled ones too."`
-	Rotate    rotateWebhookCommand    `cmd:"" help:"Give an endpoint another secret and print it, alone. The one before signs too for a day, so that receivers can change it without a gap."`
+	Create    createWebhookCommand    `cmd:"" help:"Create an endpoint and print its signing secret on standard output. It is shown only once."`
+	List      listWebhooksCommand     `cmd:"" help:"List endpoints, including disabled ones."`
+	Rotate    rotateWebhookCommand    `cmd:"" help:"Create and print a new signing secret. Both secrets sign events for 24 hours."`
 	Disable   disableWebhookCommand   `cmd:"" help:"Stop sending to an endpoint."`
-	Enable    enableWebhookCommand    `cmd:"" help:"Send again to an endpoint that was disabled, by hand or because it answered 410."`
-	Test      testWebhookCommand      `cmd:"" help:"Have a worker send a test to an endpoint, and say what it answered. Ends with 1 unless that was 2xx."`
-	Log       logWebhookCommand       `cmd:"" help:"Show the latest events of an endpoint, and what became of them."`
-	Redeliver redeliverWebhookCommand `cmd:"" help:"Send events again to an endpoint: one, or all that was not delivered since a time."`
+	Enable    enableWebhookCommand    `cmd:"" help:"Enable an endpoint that was disabled manually or by a 410 response."`
+	Test      testWebhookCommand      `cmd:"" help:"Send a test event through a worker. Exits with status 1 unless the response is 2xx."`
+	Log       logWebhookCommand       `cmd:"" help:"Show an endpoint's recent events and their delivery status."`
+	Redeliver redeliverWebhookCommand `cmd:"" help:"Redeliver one event, or all undelivered events since a given time."`
 }
 
 type createWebhookCommand struct {
 	service.Database `embed:""`
 
-	Caller string             `required:"" placeholder:"NAME" help:"The caller whose labels it hears of."`
+	Caller string             `required:"" placeholder:"NAME" help:"The caller whose events the endpoint receives."`
 	URL    string             `name:"url" required:"" placeholder:"URL" help:"Where events are sent: https://..., or http:// on the worker's own machine. Private addresses must be in the workers' WAYBILL_WEBHOOK_NETWORKS."`
 	Events []outbox.EventType `placeholder:"TYPE" help:"The types of events that are sent, e.g. intent.purchased,label.voided (default: all)."`
 }
@@ -107,7 +107,7 @@ func (c rotateWebhookCommand) Run(p *command.Process) error {
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(p.Stderr, "Events are signed with the secret before, too, for %s.\n", webhook.Overlap)
+		fmt.Fprintf(p.Stderr, "The previous secret also signs events for %s.\n", webhook.Overlap)
 		fmt.Fprintln(p.Stdout, secret)
 		return nil
 	})
@@ -157,7 +157,7 @@ func (c testWebhookCommand) Run(p *command.Process) error {
 		case try.Forbidden():
 			return errors.New("the endpoint's address is not public: name its network in the workers' WAYBILL_WEBHOOK_NETWORKS")
 		default:
-			return errors.New("the endpoint did not take the test")
+			return errors.New("the endpoint did not accept the test event")
 		}
 	})
 }
@@ -166,7 +166,7 @@ type logWebhookCommand struct {
 	oneWebhook `embed:""`
 
 	Undelivered bool `help:"Only events that were not delivered."`
-	Limit       int  `default:"50" placeholder:"N" help:"How many (default ${default})."`
+	Limit       int  `default:"50" placeholder:"N" help:"Maximum events to show (default ${default})."`
 }
 
 // Run shows the log as a table.
@@ -205,8 +205,8 @@ func say(t webhook.Try) string {
 type redeliverWebhookCommand struct {
 	oneWebhook `embed:""`
 
-	Event uuid.UUID `xor:"what" required:"" placeholder:"ID" help:"The event to send again, whatever became of it."`
-	Since time.Time `xor:"what" required:"" placeholder:"TIME" help:"Send again all that happened since then and was not delivered, e.g. 2026-03-01T02:00:00Z."`
+	Event uuid.UUID `xor:"what" required:"" placeholder:"ID" help:"The event to redeliver, even if it was delivered."`
+	Since time.Time `xor:"what" required:"" placeholder:"TIME" help:"Redeliver undelivered events since this time, such as 2026-03-01T02:00:00Z."`
 }
 
 // Run has events sent again, by the next worker that looks.
@@ -214,7 +214,7 @@ func (c redeliverWebhookCommand) Run(p *command.Process) error {
 	return withEndpoints(p, c.Database, func(ctx context.Context, endpoints *webhook.Endpoints) error {
 		n, err := c.redeliver(ctx, endpoints)
 		if err == nil {
-			fmt.Fprintf(p.Stderr, "Events that are sent again: %d.\n", n)
+			fmt.Fprintf(p.Stderr, "Events queued for redelivery: %d.\n", n)
 		}
 		return err
 	})

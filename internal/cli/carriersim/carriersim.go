@@ -17,7 +17,7 @@ import (
 	"waybill/internal/command"
 )
 
-const description = "A carrier in a box. It speaks the reference protocol, and the formats of five carriers " +
+const description = "A carrier simulator. It serves the reference protocol, and real carriers' formats " +
 	"under /easypost/v2, /usps, /fedex, /shipengine/v1 and /easyship/2023-01."
 
 // Run executes the command line and returns the exit status. A cancelled ctx asks it to stop.

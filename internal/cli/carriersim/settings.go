@@ -14,19 +14,19 @@ import (
 // settings are the command line. Every setting is a flag and an environment variable.
 type settings struct {
 	Addr          string        `env:"CARRIERSIM_ADDR" default:"127.0.0.1:8090" help:"Address to listen on; port 0 takes a free one."`
-	Ledger        string        `env:"CARRIERSIM_LEDGER" default:"run/carriersim.jsonl" help:"File of the ledger. It is read back if it exists, and never shortened."`
+	Ledger        string        `env:"CARRIERSIM_LEDGER" default:"run/carriersim.jsonl" help:"Append-only ledger file, reloaded at start."`
 	Mode          string        `env:"CARRIERSIM_MODE" default:"keyed" enum:"keyed,lookup,blind" help:"What the carrier honours: keyed (an idempotency key, and look-ups), lookup (look-ups by reference), blind (neither)."`
-	Latency       time.Duration `env:"CARRIERSIM_LATENCY" default:"0s" help:"Least time a call takes."`
-	LatencySpread time.Duration `env:"CARRIERSIM_LATENCY_SPREAD" default:"0s" help:"What is added to the latency at most, evenly spread."`
-	LookupLag     time.Duration `env:"CARRIERSIM_LOOKUP_LAG" default:"0s" help:"Age at which a label is found by a look-up."`
+	Latency       time.Duration `env:"CARRIERSIM_LATENCY" default:"0s" help:"Minimum duration of a call."`
+	LatencySpread time.Duration `env:"CARRIERSIM_LATENCY_SPREAD" default:"0s" help:"Maximum random addition to the latency."`
+	LookupLag     time.Duration `env:"CARRIERSIM_LOOKUP_LAG" default:"0s" help:"Delay until a lookup finds a new label."`
 	KeyWindow     time.Duration `env:"CARRIERSIM_KEY_WINDOW" default:"0s" help:"How long a key is honoured; 0 means for ever."`
 	Late          time.Duration `env:"CARRIERSIM_LATE" default:"30s" help:"Delay of the charge under the fault charge_late."`
 	Fault         []rule        `env:"CARRIERSIM_FAULT" placeholder:"NAME[:PROBABILITY[:COUNT]]" help:"Fail purchases, e.g. reset_after_charge:0.01 or refuse:1:3 (the next three). May be repeated; the first that holds is applied. At run time: PUT /_sim/faults."`
-	Seed          uint64        `env:"CARRIERSIM_SEED" default:"1" help:"Seed of the draws of faults and latencies."`
+	Seed          uint64        `env:"CARRIERSIM_SEED" default:"1" help:"Random seed for faults and latencies."`
 	Carrier       string        `env:"CARRIERSIM_CARRIER" default:"sim" help:"The carrier's name on its invoices."`
 	Account       string        `env:"CARRIERSIM_ACCOUNT" default:"SIM-1" help:"The account on invoices."`
 	Currency      string        `env:"CARRIERSIM_CURRENCY" default:"USD" help:"The currency of all prices."`
-	Secret        string        `env:"CARRIERSIM_SECRET" help:"What callers must show: the bearer token, the API key or the client secret, as the carrier has it; none if empty. Better given by the environment than by flag, which others can see."`
+	Secret        string        `env:"CARRIERSIM_SECRET" help:"The bearer token, API key or client secret to require; empty accepts any. Prefer the environment variable, because flags are visible to other users."`
 }
 
 // rule is a fault as it is written on the command line.

@@ -75,7 +75,7 @@ const orphanCents = 1234
 
 func (s *story) reconcilePlanted(ctx context.Context) error {
 	s.step("An invoice with three mistakes",
-		"One label is billed on two lines, one that was given back is billed all the same, and one nobody bought.")
+		"One label is billed twice, one is billed after its void, and one was never bought.")
 	status, r, lines, err := s.reconcile(ctx, "invoice-planted", "double,after_void,orphan")
 	if err != nil {
 		return err
@@ -91,7 +91,7 @@ func (s *story) reconcilePlanted(ctx context.Context) error {
 	s.check("findings", 3, s.planted)
 	s.check("billed on two lines", "1, of "+money(first.CostCents, first.Currency), found["possible_duplicate_line"])
 	s.check("billed after the void", "1, of "+money(s.crowded.CostCents, s.crowded.Currency), found["billed_voided"])
-	s.check("billed, and bought by nobody", "1, of "+money(orphanCents, first.Currency), found["billed_no_label"])
+	s.check("billed but never bought", "1, of "+money(orphanCents, first.Currency), found["billed_no_label"])
 	s.check("the invoice's lines add up to its total", true, r.foots())
 	return nil
 }
@@ -165,11 +165,11 @@ func (s *story) summarise(ctx context.Context) error {
 		what           string
 		expected, seen int
 	}{
-		{"parcels that were to get a label (label intents)", parcels, intents},
+		{"orders (label intents)", parcels, intents},
 		{"labels in our records", parcels, labels},
 		{"charges in the carrier's own ledger", parcels, len(charges)},
-		{"charged more than once by our doing", 0, len(charges) - len(charged)},
-		{"findings on the carrier's honest invoice", 0, s.honest},
+		{"duplicate charges", 0, len(charges) - len(charged)},
+		{"findings on the correct invoice", 0, s.honest},
 		{"findings on the invoice with three planted mistakes", 3, s.planted},
 	} {
 		s.row(row.what, row.expected, row.seen)

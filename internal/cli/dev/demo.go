@@ -19,8 +19,8 @@ type demoCmd struct{}
 // Help is shown by --help.
 func (*demoCmd) Help() string {
 	return "Starts the real programs on free ports, with a private Postgres server, or with a database " +
-		"of its own on the server that DATABASE_URL names. Exits with 0 only if every step showed " +
-		"what it should, and leaves nothing behind; after a failure it keeps the logs."
+		"of its own at DATABASE_URL. Exits with status 0 if every check passes. " +
+		"Removes everything afterwards, except the logs of a failed run."
 }
 
 // The demonstration's clocks are short, so that nobody waits for them. A real service uses 30 s
@@ -55,17 +55,17 @@ func (*demoCmd) Run(ctx context.Context) error {
 		fmt.Fprintln(t.out, "\nInterrupted; everything was stopped and removed.")
 		return exitError{status: 130}
 	case err != nil:
-		fmt.Fprintf(t.out, "\n✗ The demonstration broke off: %v\n", err)
+		fmt.Fprintf(t.out, "\n✗ The demo failed: %v\n", err)
 		if os.Remove(dir) != nil { // there is something in it
 			fmt.Fprintf(t.out, "  The logs are kept in %s\n", dir)
 		}
 		return errStory
 	case t.failed > 0:
-		fmt.Fprintf(t.out, "\n✗ %d of %d checks did not show what they should. The logs are kept in %s\n",
+		fmt.Fprintf(t.out, "\n✗ %d of %d checks failed. The logs are in %s\n",
 			t.failed, t.checked, dir)
 		return errStory
 	}
-	fmt.Fprintf(t.out, "\n✓ All %d checks held, in %.0f s. Everything was stopped and removed.\n",
+	fmt.Fprintf(t.out, "\n✓ All %d checks passed in %.0f s. Everything was stopped and removed.\n",
 		t.checked, time.Since(began).Seconds())
 	return nil
 }
@@ -73,8 +73,8 @@ func (*demoCmd) Run(ctx context.Context) error {
 // playAndCleanUp starts the services, tells the story, and stops everything in reverse.
 func playAndCleanUp(ctx context.Context, t *teller, dir string) (err error) {
 	alive := context.WithoutCancel(ctx)
-	t.say("Waybill buys a shipping label exactly once, whatever fails on the way. Here it proves that",
-		"against a simulated carrier, which writes down on its own disk what it charges.", "")
+	t.say("Waybill buys each shipping label exactly once. This demo injects failures and checks",
+		"the results against a simulated carrier's own ledger.", "")
 	t.say("Starting Postgres…")
 	db, err := demoDatabase(ctx, os.Stderr)
 	if err != nil {

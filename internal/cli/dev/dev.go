@@ -2,19 +2,22 @@
 package dev
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 
 	"github.com/alecthomas/kong"
+
+	"waybill/internal/command"
 )
 
 // cli is the command line.
 type cli struct {
-	Demo     demoCmd     `cmd:"" help:"Show, in half a minute, that a label is bought once although everything around it fails."`
+	Demo     demoCmd     `cmd:"" help:"Buy labels through timeouts and crashes, and verify that each is charged once."`
 	Postgres postgresCmd `cmd:"" help:"Run a command with a private Postgres server at DATABASE_URL."`
-	Run      runCmd      `cmd:"" help:"Keep the service up in the foreground, with lines to paste, until Ctrl-C."`
+	Run      runCmd      `cmd:"" help:"Run the API, a worker and the simulator in the foreground until Ctrl-C."`
 	Tools    toolsCmd    `cmd:"" help:"Install the servers that tests need, if they are missing."`
 }
 
@@ -25,25 +28,29 @@ func (e exitError) Error() string { return fmt.Sprintf("exit status %d", e.statu
 
 // Main executes the command line and exits. Each subcommand handles signals itself.
 func Main() {
-	os.Exit(run(context.Background(), os.Args[1:]))
+	os.Exit(Run(context.Background(), os.Args[1:]))
 }
 
-// run runs one subcommand and returns the exit status.
-func run(ctx context.Context, args []string) int {
+// Run runs one subcommand and returns the exit status.
+func Run(ctx context.Context, args []string) int {
 	var c cli
+	name := cmp.Or(command.Parent(ctx), "dev")
 	parser := kong.Must(&c,
-		kong.Name("dev"),
+		kong.Name(name),
 		kong.Description("Tools for working on Waybill."),
 		kong.BindTo(ctx, (*context.Context)(nil)),
 	)
-	command, err := parser.Parse(args)
+	if command.Complete(os.Stdout, parser.Model.Node, args) {
+		return 0
+	}
+	chosen, err := parser.Parse(args)
 	parser.FatalIfErrorf(err)
-	err = command.Run()
+	err = chosen.Run()
 	if exit, ok := errors.AsType[exitError](err); ok {
 		return exit.status
 	}
 	if err != nil {
-		fmt.Fprintf(os.Stderr, "dev: %v\n", err)
+		fmt.Fprintf(os.Stderr, "%s: %v\n", name, err)
 		return 1
 	}
 	return 0

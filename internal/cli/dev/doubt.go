@@ -14,9 +14,9 @@ import (
 
 // doubt is a carrier that can be asked nothing: it honours no key and shows no labels.
 func (s *story) doubt(ctx context.Context) error {
-	s.step("A carrier without a key charges, and never answers",
-		"FedEx honours no idempotency key and shows nothing by reference. Whoever asks again may pay twice,",
-		"so nobody does: the order stands in doubt, and is shown to a person.")
+	s.step("A carrier without idempotency keys charges and never responds",
+		"FedEx has no idempotency key and no lookup. A retry could pay twice,",
+		"so the order is marked in doubt for manual review.")
 	if err := s.client.fail(ctx, "hang_after_charge"); err != nil {
 		return err
 	}
@@ -29,7 +29,7 @@ func (s *story) doubt(ctx context.Context) error {
 	}
 	s.check("status (202 means accepted)", http.StatusAccepted, a.status)
 	id := decode[intent](a).IntentID
-	if err := await(ctx, "the order stands in doubt", func(ctx context.Context) (bool, error) {
+	if err := await(ctx, "the order is in doubt", func(ctx context.Context) (bool, error) {
 		a, err := s.client.read(ctx, "/v1/intents/"+id)
 		s.doubtful = decode[intent](a)
 		return s.doubtful.State == "in_doubt", err
@@ -43,7 +43,7 @@ func (s *story) doubt(ctx context.Context) error {
 
 // void gives a label back.
 func (s *story) void(ctx context.Context) error {
-	s.step("A label is given back",
+	s.step("Void a label",
 		"DELETE /v1/labels/{label_id}, three times: the carrier is asked once.")
 	for range 3 {
 		if _, err := s.client.void(ctx, s.crowded.LabelID); err != nil {
@@ -66,7 +66,7 @@ func (s *story) void(ctx context.Context) error {
 // Billing Online gives it.
 func (s *story) reconcileDoubt(ctx context.Context) error {
 	s.step("FedEx's invoice settles what was in doubt",
-		"A line bears the reference of the order in doubt, so the label was bought: --settle stores it, at its price.")
+		"An invoice line has the order's reference, so the label was bought. --settle records it.")
 	charge, err := s.charged(ctx, s.doubtful.Reference)
 	if err != nil {
 		return err

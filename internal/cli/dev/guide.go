@@ -2,66 +2,58 @@ package dev
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"text/template"
 )
 
-// guideValues fill the guide.
+// guideValues describe a running stack.
 type guideValues struct {
-	API, APIAdmin, WorkerAdmin, Carrier, Key, DatabaseURL, Dir string
+	API, APIAdmin, WorkerAdmin, Carrier, Key, DatabaseURL, Dir, Carriers, Bin string
 }
 
-// guideText is what can be tried with a running service: every line can be pasted as it is.
-var guideText = template.Must(template.New("guide").Parse(`
-Waybill is running. In another terminal:
+var guideText = template.Must(template.New("guide").Funcs(template.FuncMap{"quote": shellQuote}).Parse(`
+Waybill is running at {{.API}}. In another terminal, in this directory:
 
-  # The lines of the README need these two as well.
-  export DATABASE_URL='{{.DatabaseURL}}'
-  KEY={{.Key}}
+  . {{quote .Dir}}/env    # sets WAYBILL_URL, WAYBILL_API_KEY, DATABASE_URL and more
+  ask() { curl -sS -w '\n' -H "Authorization: Bearer $WAYBILL_API_KEY" "$@"; }
 
-  ask() { curl -sS -w '\n' -H "Authorization: Bearer $KEY" "$@"; }
-
-  # Buy the label of an order. The same line again gets the same answer, and buys nothing.
-  buy() { ask -i {{.API}}/v1/labels -H "Idempotency-Key: label:$1:1:v1" -H 'Prefer: wait=20' \
+  # Buy a label. The second call replays the response and buys nothing.
+  buy() { ask -i "$WAYBILL_URL/v1/labels" -H "Idempotency-Key: label:$1:1:v1" -H 'Prefer: wait=20' \
     -H 'Content-Type: application/json' -d '{"order_id": '"$1"', "parcel_no": 1, "service": "ground",
     "weight_g": 1450, "ship_to": {"name": "Ada Jones", "street1": "12 Elm Street", "city": "Portland",
     "state": "OR", "postal_code": "97205", "country": "US"}}'; }
   buy 1001
   buy 1001
 
-  # The same order from Go, and so the same label.
-  WAYBILL_URL={{.API}} WAYBILL_API_KEY=$KEY bin/example
-
-  # Read it, by order and by key, and print it.
-  ask '{{.API}}/v1/labels?order_id=1001'
-  ask '{{.API}}/v1/intents?idempotency_key=label:1001:1:v1'
-  LABEL_ID=$(ask '{{.API}}/v1/labels?order_id=1001' | sed 's/.*"label_id":"\([^"]*\).*/\1/')
-  ask -o {{.Dir}}/label.pdf "{{.API}}/v1/labels/$LABEL_ID/document"
-
-  # Make the carrier hang up on the next two calls, the first of which it has charged for; buy another
-  # label all the same. The rules are spent then; this clears those that are not.
-  curl -sS -w '\n' -X PUT {{.Carrier}}/_sim/faults -d '{"rules": [{"fault": "reset_after_charge", "count": 2}]}'
+  # Make the carrier charge and then drop the connection. Its ledger still shows one charge per order.
+  curl -sS -w '\n' -X PUT "$CARRIERSIM_URL/_sim/faults" -d '{"rules": [{"fault": "reset_after_charge", "count": 2}]}'
   buy 1002
-  curl -sS -X DELETE {{.Carrier}}/_sim/faults
+  curl -sS "$CARRIERSIM_URL/_sim/ledger"
 
-  # What the carrier charged; its invoice, with one label billed twice; what we say to that. Each invoice is
-  # over all that it ever sold: a later one bills the same labels again, and they are found as well.
-  curl -sS {{.Carrier}}/_sim/ledger
-  curl -sS '{{.Carrier}}/_sim/invoice?plant=double' > {{.Dir}}/invoice.csv
-  bin/reconcile run --carrier sim --as-of "$(date -u +%F)" --out {{.Dir}}/report {{.Dir}}/invoice.csv
+Printing, voiding and invoices: docs/getting-started.md.
+Metrics: {{.APIAdmin}}/metrics and {{.WorkerAdmin}}/metrics.
+State and logs are kept in {{.Dir}}/. Press Ctrl-C to stop.
+{{define "env" -}}
+export WAYBILL_URL={{quote .API}}
+export WAYBILL_API_KEY={{quote .Key}}
+export WAYBILL_CARRIERS={{quote .Carriers}}
+export CARRIERSIM_URL={{quote .Carrier}}
+export DATABASE_URL={{quote .DatabaseURL}}
+export PATH={{quote .Bin}}:"$PATH"
+{{end}}`))
 
-  # Metrics and logs.
-  curl -sS {{.APIAdmin}}/metrics {{.WorkerAdmin}}/metrics | grep ^waybill
-  tail -f {{.Dir}}/*.log
-
-State is kept in {{.Dir}}/ until ` + "`make clean`" + `. Ctrl-C stops everything.
-`))
-
-// guide says what to try.
+// guide writes the stack's settings to the file "env" and returns commands to try.
 func guide(values guideValues) (string, error) {
-	var text strings.Builder
-	if err := guideText.Execute(&text, values); err != nil {
-		return "", fmt.Errorf("writing the guide: %w", err)
+	var env, text strings.Builder
+	if err := guideText.ExecuteTemplate(&env, "env", values); err != nil {
+		return "", fmt.Errorf("rendering the settings: %w", err)
 	}
-	return text.String(), nil
+	if err := guideText.Execute(&text, values); err != nil {
+		return "", fmt.Errorf("rendering the guide: %w", err)
+	}
+	return text.String(), os.WriteFile(filepath.Join(values.Dir, "env"), []byte(env.String()), 0o600)
 }
+
+func shellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }

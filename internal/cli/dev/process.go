@@ -11,6 +11,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"waybill/internal/command"
 )
 
 const (
@@ -159,15 +161,19 @@ func (t *tee) look() {
 	t.lines = nil
 }
 
-// binary is the path of a program that was built together with this one.
-func binary(name string) (string, error) {
+// commandLine returns how to start one of Waybill's programs: as a subcommand of the waybill binary,
+// or as a file beside the dev binary.
+func commandLine(ctx context.Context, name string, args []string) (path string, allArgs []string, err error) {
 	self, err := os.Executable()
 	if err != nil {
-		return "", fmt.Errorf("finding the programs: %w", err)
+		return "", nil, fmt.Errorf("finding the programs: %w", err)
 	}
-	path := filepath.Join(filepath.Dir(self), name)
+	if command.Parent(ctx) != "" {
+		return self, append([]string{name}, args...), nil
+	}
+	path = filepath.Join(filepath.Dir(self), name)
 	if _, err := os.Stat(path); err != nil {
-		return "", fmt.Errorf("the program %s is not built: run `make build`", path)
+		return "", nil, fmt.Errorf("the program %s is not built: run `make build`", path)
 	}
-	return path, nil
+	return path, args, nil
 }

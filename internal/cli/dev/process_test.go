@@ -90,14 +90,18 @@ func TestCheckCounts(t *testing.T) {
 // TestGuide: what a reader is asked to paste is made of the values given, all of them.
 func TestGuide(t *testing.T) {
 	t.Parallel()
+	dir := t.TempDir()
 	text, err := guide(guideValues{
 		API: "http://api", APIAdmin: "http://api-admin", WorkerAdmin: "http://worker-admin",
-		Carrier: "http://carrier", Key: "the-key", DatabaseURL: "postgres://db", Dir: "state",
+		Carrier: "http://carrier", Key: "the-key", DatabaseURL: "postgres://db", Dir: dir,
 	})
 	require.NoError(t, err)
+	env, err := os.ReadFile(filepath.Join(dir, "env"))
+	require.NoError(t, err)
+	text += string(env)
 	for _, want := range []string{
-		"http://api/v1/labels", "http://api-admin/metrics", "http://worker-admin/metrics",
-		"http://carrier/_sim/faults", "KEY=the-key", "'postgres://db'", "state/invoice.csv",
+		"URL='http://api'", "http://api-admin/metrics", "http://worker-admin/metrics",
+		"URL='http://carrier'", "KEY='the-key'", "'postgres://db'", dir,
 	} {
 		require.Contains(t, text, want)
 	}

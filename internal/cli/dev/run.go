@@ -13,22 +13,24 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"waybill"
 )
 
 // runCmd keeps the service up in the foreground. Its state stays in a folder between runs.
 type runCmd struct {
-	Dir             string `default:"run" help:"Folder of the state: database, ledger, API key, logs."`
+	Dir             string `default:"run" help:"Directory for the database, ledger, API key and logs."`
 	APIAddr         string `name:"api-addr" env:"WAYBILL_API_ADDR" default:"127.0.0.1:8080" placeholder:"HOST:PORT" help:"The API (default ${default})."`
 	APIAdminAddr    string `name:"api-admin-addr" env:"WAYBILL_API_ADMIN_ADDR" default:"127.0.0.1:9080" placeholder:"HOST:PORT" help:"Metrics and health of the API (default ${default})."`
 	WorkerAdminAddr string `name:"worker-admin-addr" env:"WAYBILL_WORKER_ADMIN_ADDR" default:"127.0.0.1:9081" placeholder:"HOST:PORT" help:"Metrics and health of the worker (default ${default})."`
 	CarrierAddr     string `name:"carrier-addr" env:"CARRIERSIM_ADDR" default:"127.0.0.1:8090" placeholder:"HOST:PORT" help:"The simulated carrier (default ${default})."`
-	Carriers        string `env:"WAYBILL_CARRIERS" default:"carriers.yaml" placeholder:"FILE" help:"The carriers' file (default ${default})."`
+	Carriers        string `env:"WAYBILL_CARRIERS" default:"carriers.yaml" placeholder:"FILE" help:"Path of carriers.yaml (default ${default}, or the simulator alone if that does not exist)."`
 }
 
 // Help is shown by --help.
 func (*runCmd) Help() string {
-	return "Stores in the database that DATABASE_URL names, else on a Postgres server of its own. " +
-		"Settings of the services (WAYBILL_…) are passed on to them."
+	return "Uses DATABASE_URL if it is set, and otherwise starts a private Postgres server. " +
+		"WAYBILL_* settings are passed on to the API and the worker."
 }
 
 // Run starts everything, says what to try, and stops everything at Ctrl-C.
@@ -72,7 +74,7 @@ func (c *runCmd) Run(ctx context.Context) (err error) {
 		return fmt.Errorf("%s ended (%s): %s\nIts log is %s; everything is stopped",
 			p.name, p.cmd.ProcessState, p.lastWords(), p.log)
 	}
-	fmt.Println("\nStopping: calls under way are finished first…")
+	fmt.Println("\nStopping: finishing calls in flight…")
 	return nil
 }
 
@@ -103,8 +105,13 @@ func (c *runCmd) start(ctx context.Context, s *stack) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	self, err := os.Executable()
+	if err != nil {
+		return "", fmt.Errorf("finding the programs: %w", err)
+	}
 	return guide(guideValues{
 		API: api, Key: key, Carrier: carrier, DatabaseURL: s.env["DATABASE_URL"], Dir: c.Dir,
+		Carriers: carriers, Bin: filepath.Dir(self),
 		APIAdmin: "http://" + c.APIAdminAddr, WorkerAdmin: "http://" + c.WorkerAdminAddr,
 	})
 }
@@ -124,7 +131,7 @@ func (c *runCmd) checkPorts(ctx context.Context) error {
 		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s cannot listen on %s (%w): stop what listens there, or choose "+
-				"another address: %s=127.0.0.1:PORT make run", port.what, port.addr, err, port.variable))
+				"another address: %s=127.0.0.1:PORT", port.what, port.addr, err, port.variable))
 		}
 	}
 	return errors.Join(errs...)
@@ -133,16 +140,20 @@ func (c *runCmd) checkPorts(ctx context.Context) error {
 // standardCarrier is where carriers.yaml expects the simulated carrier.
 const standardCarrier = "http://127.0.0.1:8090"
 
-// carriersFile is the carriers' file itself, or a copy that looks for the simulated carrier where it is.
+// carriersFile returns the configuration to use: the user's file, or a copy with the simulator's
+// actual address. Without a carriers.yaml it uses the starter configuration.
 func (c *runCmd) carriersFile(dir, carrier string) (string, error) {
-	if carrier == standardCarrier {
+	text, err := os.ReadFile(c.Carriers)
+	switch {
+	case errors.Is(err, os.ErrNotExist) && c.Carriers == "carriers.yaml":
+		text, err = waybill.StarterConfig.ReadFile(c.Carriers)
+	case carrier == standardCarrier, !strings.Contains(string(text), standardCarrier):
 		return filepath.Abs(c.Carriers)
 	}
-	text, err := os.ReadFile(c.Carriers)
 	if err != nil {
 		return "", fmt.Errorf("reading the carriers' file: %w", err)
 	}
-	path := filepath.Join(dir, "carriers.yaml")
+	path := filepath.Join(dir, "carriers.generated.yaml")
 	moved := strings.ReplaceAll(string(text), standardCarrier, carrier)
 	if err := os.WriteFile(path, []byte(moved), 0o600); err != nil {
 		return "", fmt.Errorf("writing the carriers' file: %w", err)

@@ -43,7 +43,7 @@ func newStack(dir string, env map[string]string, removeDir bool) (*stack, error)
 func (s *stack) start(
 	ctx context.Context, name, program string, args []string, env map[string]string, ready string,
 ) (*process, string, error) {
-	path, err := binary(program)
+	path, args, err := commandLine(ctx, program, args)
 	if err != nil {
 		return nil, "", err
 	}
@@ -96,7 +96,7 @@ func (s *stack) startAPI(ctx context.Context, addr, adminAddr string) (string, e
 // run runs a program to its end. What it prints on standard output is returned, the rest is logged.
 // The status is that of its exit; other errors are errors.
 func (s *stack) run(ctx context.Context, program string, args ...string) (stdout []byte, status int, err error) {
-	path, err := binary(program)
+	path, args, err := commandLine(ctx, program, args)
 	if err != nil {
 		return nil, 0, err
 	}

@@ -83,14 +83,14 @@ func (s *story) buy(ctx context.Context) error {
 
 func (s *story) repeat(ctx context.Context) error {
 	s.step("The same request again",
-		"The answer got lost on its way, so the client repeats the request: same key, same body.")
+		"The response was lost, so the client retries with the same key and body.")
 	a, err := s.client.submit(ctx, firstOrder.key, firstOrder.body, 0)
 	if err != nil {
 		return err
 	}
 	s.check("status", http.StatusCreated, a.status)
-	s.check("replayed from the saved answer", "true", a.header.Get("Idempotent-Replayed"))
-	s.check("byte for byte the first answer", true, bytes.Equal(a.body, s.first.body))
+	s.check("saved response replayed", "true", a.header.Get("Idempotent-Replayed"))
+	s.check("identical to the first response", true, bytes.Equal(a.body, s.first.body))
 	return s.checkCharges(ctx, firstOrder)
 }
 
@@ -115,8 +115,8 @@ type problem struct {
 const crowdSize = 20
 
 func (s *story) crowd(ctx context.Context) error {
-	s.step("Twenty at once",
-		"Twenty clients send one and the same new request at the same moment.")
+	s.step("Twenty concurrent requests",
+		"Twenty clients send the same new order at once.")
 	o := newOrder(918274, 800)
 	answers := make([]answer, crowdSize)
 	errs := make([]error, crowdSize)
@@ -136,15 +136,15 @@ func (s *story) crowd(ctx context.Context) error {
 		bodies[string(a.body)] = true
 	}
 	s.crowded = decode[label](answers[0])
-	s.check("answered with the label", crowdSize, bought)
-	s.check("different answers", 1, len(bodies))
+	s.check("responses with the label", crowdSize, bought)
+	s.check("distinct responses", 1, len(bodies))
 	return s.checkCharges(ctx, o)
 }
 
 func (s *story) timeout(ctx context.Context) error {
-	s.step("The carrier charges, and never answers",
-		"The worker gives up waiting after "+demoTimeout.String()+". It cannot know whether a label was sold, so it does",
-		"not call that a failure: it asks again with the key it sent the first time.")
+	s.step("The carrier charges and never responds",
+		"The call times out after "+demoTimeout.String()+". The outcome is unknown,",
+		"so the worker retries with the same carrier key.")
 	if err := s.client.fail(ctx, "hang_after_charge"); err != nil {
 		return err
 	}
@@ -174,7 +174,7 @@ type intent struct {
 
 func (s *story) crash(ctx context.Context) error {
 	s.step("The worker is killed in the middle of a purchase",
-		"The carrier has charged and hangs again. Before the worker hears of it, it gets kill -9.")
+		"The carrier charges and hangs. The worker gets SIGKILL before it has a response.")
 	if err := s.client.fail(ctx, "hang_after_charge"); err != nil {
 		return err
 	}
@@ -200,8 +200,8 @@ func (s *story) crash(ctx context.Context) error {
 	if err := s.checkCharges(ctx, o); err != nil {
 		return err
 	}
-	s.say("   The money is spent and nobody here knows it. A new worker starts, waits until the dead",
-		"   one's lease has run out ("+demoLease.String()+"), and takes over. Meanwhile the client repeats its request.")
+	s.say("   The label is paid for but not recorded. A new worker starts and waits until the old",
+		"   worker's lease expires ("+demoLease.String()+"), then takes over. Meanwhile the client retries.")
 	if s.worker, err = s.stack.startWorker(ctx, "worker-2", anyPort); err != nil {
 		return err
 	}

@@ -1,0 +1,9 @@
+// Command waybill combines all of Waybill's programs in one binary.
+package main
+
+import (
+	"waybill/internal/cli/root"
+	"waybill/internal/command"
+)
+
+func main() { command.Main(root.Run) }
