@@ -113,7 +113,7 @@ func (s *stack) start(program string, args ...string) service {
 
 func (s *stack) await(what string, done func() bool) {
 	s.t.Helper()
-	require.Eventually(s.t, done, 2*time.Minute, 50*time.Millisecond, what)
+	require.Eventually(s.t, done, 90*time.Second, 50*time.Millisecond, what)
 }
 
 // query returns the single text column of a query.

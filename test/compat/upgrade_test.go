@@ -82,8 +82,9 @@ func storeHistory(s *stack, sim *simulator, k kind) history {
 		s.await("the document is stored", func() bool { return s.get(s.url+label+"/document").status == http.StatusOK })
 		if o == voided {
 			s.await("the label is voided", func() bool {
-				return s.send(http.MethodDelete, s.url+label, order{}).field("void_state") == "voided"
+				return s.send(http.MethodDelete, s.url+label, order{}).status == http.StatusOK
 			})
+			require.Contains(s.t, s.get(s.url+label).body, `"void_state":"voided"`)
 		}
 		h.reads[label], h.reads[label+"/document"] = s.get(s.url+label), s.get(s.url+label+"/document")
 	}
