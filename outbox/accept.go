@@ -15,6 +15,7 @@ import (
 
 	"waybill/internal/fault"
 	"waybill/internal/groupcommit"
+	"waybill/outbox/internal/txn"
 )
 
 // acceptItem is a submission with the identity its intent will have. The identity is made before
@@ -38,13 +39,13 @@ func (s Submission) slot() slot { return slot{s.CallerID, s.Key} }
 //
 // Errors: ErrOverloaded (nothing stored), ErrUnavailable (repeat to learn), others are internal.
 func (o *Outbox) Accept(ctx context.Context, s Submission) (Answer, error) {
-	if !o.admission.enter(s.CallerID) {
+	if !o.admission.Enter(s.CallerID) {
 		return Answer{}, ErrOverloaded
 	}
 	admitted, taken := o.cfg.Now(), false
 	defer func() {
 		if !taken {
-			o.admission.leave(s.CallerID)
+			o.admission.Leave(s.CallerID)
 		}
 	}()
 	id, err := uuid.NewV7()
@@ -59,7 +60,7 @@ func (o *Outbox) Accept(ctx context.Context, s Submission) (Answer, error) {
 		return Answer{}, err
 	}
 	// A commit may wait for its standby for longer than a caller should.
-	waiting, cancel := context.WithTimeout(ctx, o.cfg.Patience+tryTimeout)
+	waiting, cancel := context.WithTimeout(ctx, o.cfg.Patience+txn.Timeout)
 	defer cancel()
 	answer, err := o.accepting.TryDo(waiting, acceptItem{Submission: s, intentID: id, request: request, admitted: admitted})
 	// What was taken has its place until it is carried out, also if nobody waits for it any more.
@@ -80,7 +81,7 @@ func (o *Outbox) Accept(ctx context.Context, s Submission) (Answer, error) {
 
 func (o *Outbox) acceptAll(ctx context.Context, items []acceptItem) ([]Answer, error) {
 	var answers []Answer
-	err := o.inTx(ctx, "accept", func(ctx context.Context, tx pgx.Tx) (err error) {
+	err := o.txn.InTx(ctx, "accept", func(ctx context.Context, tx pgx.Tx) (err error) {
 		answers, err = o.accept(ctx, tx, items)
 		return err
 	})
@@ -114,7 +115,7 @@ func (o *Outbox) accept(ctx context.Context, tx pgx.Tx, items []acceptItem) ([]A
 			jobs = append(jobs, BuyLabel{IntentID: it.intentID, Carrier: it.Carrier})
 		}
 	}
-	if err := o.ring(ctx, tx, jobs); err != nil {
+	if err := o.enqueue(ctx, tx, jobs); err != nil {
 		return nil, err
 	}
 	if err := fault.Point(ctx, "accept", "jobs_rung"); err != nil {
@@ -248,7 +249,7 @@ func returnKeys(ctx context.Context, tx pgx.Tx, taken []acceptItem, accepted map
 		return fmt.Errorf("returning %d keys: %w", len(keys), err)
 	}
 	if n := tag.RowsAffected(); n != int64(len(keys)) {
-		return fmt.Errorf("%w: returning keys: %d of %d rows moved", errBroken, n, len(keys))
+		return fmt.Errorf("%w: returning keys: %d of %d rows moved", txn.ErrBroken, n, len(keys))
 	}
 	return nil
 }
@@ -257,13 +258,13 @@ func returnKeys(ctx context.Context, tx pgx.Tx, taken []acceptItem, accepted map
 func (o *Outbox) resolveRest(
 	ctx context.Context, tx pgx.Tx, items []acceptItem, accepted map[uuid.UUID]bool,
 ) ([]Answer, error) {
-	var rest []question
+	var rest []statusQuery
 	for _, it := range items {
 		if !accepted[it.intentID] {
-			rest = append(rest, question{slot: it.slot(), parcel: it.Parcel})
+			rest = append(rest, statusQuery{slot: it.slot(), parcel: it.Parcel})
 		}
 	}
-	standing, err := ask(ctx, tx, rest)
+	standing, err := readStatuses(ctx, tx, rest)
 	if err != nil {
 		return nil, err
 	}
@@ -303,7 +304,7 @@ func (o *Outbox) acceptFree(
 		again[n] = items[i]
 	}
 	if len(again) == len(items) {
-		return fmt.Errorf("%w: label intent %s: neither its key nor its parcel is taken", errBroken, again[0].intentID)
+		return fmt.Errorf("%w: label intent %s: neither its key nor its parcel is taken", txn.ErrBroken, again[0].intentID)
 	}
 	decided, err := o.accept(ctx, tx, again)
 	if err != nil {
@@ -316,3 +317,20 @@ func (o *Outbox) acceptFree(
 }
 
 func equalHash(stored []byte, fingerprint [32]byte) bool { return bytes.Equal(stored, fingerprint[:]) }
+
+// Full tells whether Accept would refuse the caller's next submission with ErrOverloaded, as things
+// stand: to ask is cheap, and what is read and checked of a request that is refused is wasted.
+func (o *Outbox) Full(callerID string) bool { return o.admission.Full(callerID) }
+
+// acceptAdmitted carries out a batch, learns from it, and gives the places back.
+func (o *Outbox) acceptAdmitted(ctx context.Context, items []acceptItem) ([]Answer, error) {
+	answers, err := o.acceptAll(ctx, items)
+	o.admission.Flushed(len(items), items[0].admitted)
+	if err != nil && len(items) > 1 && txn.IsPermanent(err) {
+		return nil, err // They come again, in smaller batches.
+	}
+	for _, it := range items {
+		o.admission.Leave(it.CallerID)
+	}
+	return answers, err
+}

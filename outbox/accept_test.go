@@ -342,3 +342,41 @@ func TestAcceptRefuses(t *testing.T) {
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM label_intents`))
 	})
 }
+
+// TestAcceptGivesItsPlaceBack: whatever comes of a submission, its place is free again.
+func TestAcceptGivesItsPlaceBack(t *testing.T) {
+	t.Parallel()
+	b := setup(t, keyed)
+	requireFree := func() {
+		t.Helper()
+		require.Eventually(t, func() bool {
+			underWay, _ := b.box.admission.Occupancy()
+			return underWay == 0
+		}, 10*time.Second, time.Millisecond)
+	}
+	s := submission()
+	require.Equal(t, Accepted, b.accept(s).Kind)
+	requireFree()
+	require.Equal(t, InProgress, b.accept(s).Kind)
+	requireFree()
+
+	// Bytes that no text column takes: the batch fails for good, is split, and fails again.
+	poison := submission()
+	poison.RequestID = "\x00"
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		_, err := b.box.Accept(t.Context(), poison)
+		if err == nil {
+			t.Error("what cannot be stored was accepted")
+		}
+	}()
+	require.Equal(t, Accepted, b.accept(submission()).Kind)
+	<-done
+	requireFree()
+
+	require.NoError(t, b.box.Close(t.Context()))
+	_, err := b.box.Accept(t.Context(), submission())
+	require.ErrorIs(t, err, ErrUnavailable)
+	requireFree()
+}

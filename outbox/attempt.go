@@ -18,6 +18,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/fault"
+	"waybill/outbox/internal/txn"
 )
 
 // Account is a carrier as the buyer uses it.
@@ -55,7 +56,7 @@ type Buyer struct {
 // NewBuyer makes a Buyer for the carriers it knows, by name. Jobs of other carriers wait.
 func (o *Outbox) NewBuyer(accounts map[string]Account) (*Buyer, error) {
 	for name, a := range accounts {
-		if lease := o.leaseOf(name); a.Timeout+margin(lease) >= lease {
+		if lease := o.leases.Of(name); a.Timeout+margin(lease) >= lease {
 			return nil, fmt.Errorf("carrier %s: timeout %s and a margin of %s do not fit into the lease of %s: "+
 				"shorten the timeout or lengthen the lease", name, a.Timeout, margin(lease), lease)
 		}
@@ -150,7 +151,7 @@ func (b *Buyer) carrierOf(ctx context.Context, args BuyLabel) (name string, err 
 	if _, known := b.accounts[args.Carrier]; known {
 		return args.Carrier, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	err = b.outbox.db.QueryRow(ctx, `
 		SELECT carrier FROM label_intents WHERE intent_id = $1`, args.IntentID).Scan(&name)
@@ -192,7 +193,7 @@ func (o *Outbox) claim(ctx context.Context, id uuid.UUID, account carrier.Carrie
 	pause := backoff.NewExponentialBackOff(
 		backoff.WithInitialInterval(100*time.Millisecond),
 		backoff.WithMaxInterval(time.Second),
-		backoff.WithMaxElapsedTime(o.leaseOf(account.Name())),
+		backoff.WithMaxElapsedTime(o.leases.Of(account.Name())),
 	)
 	c, err := backoff.RetryWithData(func() (claimed, error) {
 		c, err := o.claiming.Do(ctx, item)
@@ -324,7 +325,7 @@ func (a *attempt) keyRanOut() bool {
 
 // timeLeft is how much of the lease is left for calls, its margin kept free.
 func (a *attempt) timeLeft() time.Duration {
-	return a.deadline.Sub(a.outbox.cfg.Now()) - margin(a.outbox.leaseOf(a.order.carrier))
+	return a.deadline.Sub(a.outbox.cfg.Now()) - margin(a.outbox.leases.Of(a.order.carrier))
 }
 
 // buy is the call itself. A fault around it is an answer that never came.

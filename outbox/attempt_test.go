@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/txn"
 )
 
 var (
@@ -337,8 +338,8 @@ func TestUnknownOutcome(t *testing.T) {
 		require.Equal(t, 1, b.carrier.callCount())
 		require.Equal(t, Answer{Kind: Doubtful, IntentID: id, left: true}, b.accept(s))
 		require.NoError(t, b.box.Gauge(t.Context()))
-		require.InDelta(t, 1, value(b.box.cfg.Metrics.intents.WithLabelValues("in_doubt")), 0)
-		require.InDelta(t, 1, value(b.box.cfg.Metrics.leftToPerson), 0)
+		require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.Intents.WithLabelValues("in_doubt")), 0)
+		require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.LeftToPerson), 0)
 	})
 
 	t.Run("BoughtAbovePriceWaitsForAPerson", func(t *testing.T) {
@@ -831,7 +832,7 @@ func TestCallIsNotBegunWithoutRoomInTheLease(t *testing.T) {
 		"InTime":   {30 * time.Second, 0},
 		"Slow":     {40 * time.Second, 1},
 		"VerySlow": {200 * time.Second, 3},
-		"Slowest":  {tryTimeout + commitTimeout, 1}, // of those that do not fail
+		"Slowest":  {txn.Timeout + txn.CommitTimeout, 1}, // of those that do not fail
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -2,7 +2,6 @@ package outbox
 
 import (
 	"context"
-	"encoding/json/v2"
 	"fmt"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/fault"
+	"waybill/outbox/internal/txn"
 )
 
 // claimItem asks for a lease on an intent. The token is made before the transaction, so that running
@@ -83,7 +83,7 @@ type order struct {
 //  3. decide, and journal what was decided.
 func (o *Outbox) claimAll(ctx context.Context, items []claimItem) ([]claimed, error) {
 	var results []claimed
-	err := o.inTx(ctx, "claim", func(ctx context.Context, tx pgx.Tx) error {
+	err := o.txn.InTx(ctx, "claim", func(ctx context.Context, tx pgx.Tx) error {
 		taken, rows, err := o.takeLeases(ctx, tx, items)
 		if err != nil {
 			return err
@@ -102,7 +102,7 @@ func (o *Outbox) claimAll(ctx context.Context, items []claimItem) ([]claimed, er
 			if row.order.carrier != it.carrier {
 				// The job only rings; what is bought, and where, the intent says.
 				return fmt.Errorf("%w: label intent %s is ordered from %s and not from %s",
-					errBroken, it.intentID, row.order.carrier, it.carrier)
+					txn.ErrBroken, it.intentID, row.order.carrier, it.carrier)
 			}
 			takeover, ours := taken[it.intentID]
 			if !ours || row.leaseToken != it.token {
@@ -263,7 +263,7 @@ func (o *Outbox) takeLeases(
 				AND t.call_token IS DISTINCT FROM t.lease_token
 			)
 		RETURNING t.intent_id, t.was IS NOT NULL AND t.was <> t.lease_token`,
-		ids, tokens, o.leaseSeconds(), o.cfg.Lease.Seconds(), maxStretch,
+		ids, tokens, o.leases.JSON(), o.cfg.Lease.Seconds(), maxStretch,
 	).Query(func(r pgx.Rows) error {
 		var id uuid.UUID
 		var takeover bool
@@ -340,25 +340,4 @@ func deref[T any](p *T) T {
 		return zero
 	}
 	return *p
-}
-
-// leaseSeconds is the lease of each carrier that has one of its own, as a JSON object.
-func (o *Outbox) leaseSeconds() string {
-	seconds := make(map[string]float64, len(o.cfg.Leases))
-	for name, d := range o.cfg.Leases {
-		seconds[name] = d.Seconds()
-	}
-	b, err := json.Marshal(seconds)
-	if err != nil {
-		panic(fmt.Sprintf("outbox: encoding leases: %v", err)) // names and numbers only
-	}
-	return string(b)
-}
-
-// leaseOf is how long a lease on an intent of this carrier lasts.
-func (o *Outbox) leaseOf(name string) time.Duration {
-	if d, ok := o.cfg.Leases[name]; ok {
-		return d
-	}
-	return o.cfg.Lease
 }

@@ -62,7 +62,7 @@ const (
 // safe: a label that was bought may settle an intent that nobody holds, however late it comes.
 func (o *Outbox) completeAll(ctx context.Context, items []completeItem) ([]completion, error) {
 	var results []completion
-	err := o.inTx(ctx, "complete", func(ctx context.Context, tx pgx.Tx) (err error) {
+	err := o.txn.InTx(ctx, "complete", func(ctx context.Context, tx pgx.Tx) (err error) {
 		results, err = o.complete(ctx, tx, items)
 		return err
 	})

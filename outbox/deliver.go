@@ -17,6 +17,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/fault"
 	"waybill/internal/groupcommit"
+	"waybill/outbox/internal/txn"
 )
 
 // deliverBoughtFor is how long a label that was bought is offered to a database that is away, or to
@@ -49,10 +50,10 @@ func (a *attempt) deliver(ctx context.Context, concl conclusion) error {
 		patience = max(patience, deliverBoughtFor)
 	}
 	result, err := a.offer(ctx, item, patience)
-	if err != nil && isDataError(err) && concl.state == Purchased && a.passOn(ctx, item) {
+	if err != nil && txn.IsDataError(err) && concl.state == Purchased && a.releaseReusedID(ctx, item) {
 		result, err = a.offer(ctx, item, patience)
 	}
-	if err != nil && isDataError(err) && concl.state == Purchased {
+	if err != nil && txn.IsDataError(err) && concl.state == Purchased {
 		// The label cannot be stored as it is (its id belongs to another intent, say). It was
 		// bought all the same, and a person must know.
 		item.conclusion = unstorable(concl, err)
@@ -73,9 +74,9 @@ func (a *attempt) deliver(ctx context.Context, concl conclusion) error {
 }
 
 // passOn tells whether the label could not be stored for an old one that bears its number, and now can be.
-func (a *attempt) passOn(ctx context.Context, item completeItem) (passed bool) {
-	err := a.outbox.inTx(ctx, "complete", func(ctx context.Context, tx pgx.Tx) (err error) {
-		passed, err = passOn(ctx, tx, item)
+func (a *attempt) releaseReusedID(ctx context.Context, item completeItem) (passed bool) {
+	err := a.outbox.txn.InTx(ctx, "complete", func(ctx context.Context, tx pgx.Tx) (err error) {
+		passed, err = releaseReusedID(ctx, tx, item)
 		return err
 	})
 	if err != nil {
@@ -98,7 +99,7 @@ func (a *attempt) offer(ctx context.Context, item completeItem, patience time.Du
 		result, err = a.outbox.completing.Do(ctx, item)
 		switch {
 		case err == nil:
-		case errors.Is(err, groupcommit.ErrClosed), isDataError(err):
+		case errors.Is(err, groupcommit.ErrClosed), txn.IsDataError(err):
 			return backoff.Permanent(err)
 		case item.conclusion.state == Purchased, errors.Is(err, ErrUnavailable):
 			return err // what was bought is not let go, whatever ails the database

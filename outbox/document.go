@@ -13,6 +13,8 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/fault"
+	"waybill/outbox/internal/maintenance"
+	"waybill/outbox/internal/txn"
 )
 
 // The states of a label's document.
@@ -30,22 +32,9 @@ func documentState(l *carrier.Label) string {
 	return documentDue
 }
 
-// FetchDocument is the job that fetches the document of a label which was sold without one. The
-// label's row says whether it is still due, so a job that is lost, repeated or late does no harm.
-type FetchDocument struct {
-	LabelID uuid.UUID `json:"label_id" river:"unique"`
-	Carrier string    `json:"carrier"`
-}
-
-// Kind names the job in River's table.
-func (FetchDocument) Kind() string { return "fetch_document" }
-
-// InsertOpts allows one live job for a label; inserting another changes nothing.
-func (f FetchDocument) InsertOpts() river.InsertOpts { return oneLiveLabelJob(f.Carrier) }
-
 // documentPatience is for how long a document is asked for, once we know of the label. After that a person has
 // printed it, or the parcel has left without.
-const documentPatience = 7 * 24 * time.Hour
+const documentPatience = maintenance.DocumentPatience
 
 // Fetcher works the jobs that fetch documents. Any number may run at once.
 type Fetcher struct {
@@ -133,7 +122,7 @@ type soldLabel struct {
 
 // undocumented returns nil if the label's document is not due, or the label is not there.
 func (o *Outbox) undocumented(ctx context.Context, labelID uuid.UUID) (*soldLabel, error) {
-	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	var s soldLabel
 	err := o.db.QueryRow(ctx, `
@@ -150,7 +139,7 @@ func (o *Outbox) undocumented(ctx context.Context, labelID uuid.UUID) (*soldLabe
 		return nil, nil
 	}
 	if err != nil {
-		return nil, readError("label", err)
+		return nil, txn.ReadError("label", err)
 	}
 	return &s, nil
 }
@@ -162,7 +151,7 @@ func (o *Outbox) storeDocument(ctx context.Context, labelID uuid.UUID, d carrier
 	if len(d.Content) > 0 {
 		state = documentStored
 	}
-	err := o.inTx(ctx, "document", func(ctx context.Context, tx pgx.Tx) error {
+	err := o.txn.InTx(ctx, "document", func(ctx context.Context, tx pgx.Tx) error {
 		tag, err := tx.Exec(ctx, `
 			UPDATE labels SET document_state = $2
 			WHERE label_id = $1 AND document_state = 'due'`, labelID, state)

@@ -5,6 +5,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/txn"
 )
 
 // evidence is one row of carrier_calls: what a call said, or why an intent stands where it stands.
@@ -74,5 +75,5 @@ func (r *evidenceRows) queue(batch *pgx.Batch) {
 		)`,
 		r.ids, r.tokens, r.kinds, r.outcomes, r.reasons, r.codes, r.messages,
 		r.labelIDs, r.trackingNos, r.costs, r.currencies, r.actors,
-	).Exec(exactly("recording evidence", len(r.ids)))
+	).Exec(txn.Exactly("recording evidence", len(r.ids)))
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/uuid"
+
+	"waybill/outbox/internal/waiters"
 )
 
 // FuzzSettledIDs holds that ids survive a notification whatever stands between them: anybody with a
@@ -18,7 +20,7 @@ func FuzzSettledIDs(f *testing.F) {
 		f.Add(seed, id[:])
 	}
 	f.Fuzz(func(t *testing.T, garbage string, raw []byte) {
-		found := endedIDs(garbage)
+		found := waiters.ParsePayload(garbage)
 		if len(found) > strings.Count(garbage, ",")+1 {
 			t.Fatalf("%d ids in %q", len(found), garbage)
 		}
@@ -28,7 +30,7 @@ func FuzzSettledIDs(f *testing.F) {
 		}
 		name := base64.RawURLEncoding.EncodeToString(id[:])
 		want := slices.Concat(found, []uuid.UUID{id}, found)
-		if got := endedIDs(garbage + "," + name + "," + garbage); !slices.Equal(got, want) {
+		if got := waiters.ParsePayload(garbage + "," + name + "," + garbage); !slices.Equal(got, want) {
 			t.Fatalf("%q hides %s: %v", garbage, id, got)
 		}
 	})

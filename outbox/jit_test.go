@@ -14,7 +14,7 @@ func TestNothingIsCompiled(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
 	var jit string
-	require.NoError(t, b.box.inTx(t.Context(), "test", func(ctx context.Context, tx pgx.Tx) error {
+	require.NoError(t, b.box.txn.InTx(t.Context(), "test", func(ctx context.Context, tx pgx.Tx) error {
 		return tx.QueryRow(ctx, `SHOW jit`).Scan(&jit)
 	}))
 	require.Equal(t, "off", jit)

@@ -12,6 +12,8 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/fault"
+	"waybill/outbox/internal/events"
+	"waybill/outbox/internal/txn"
 )
 
 // journal collects what a batch of claims decided, and writes it before anything is sent.
@@ -37,7 +39,7 @@ type journal struct {
 	lost lostCalls
 
 	// Intents left to a person.
-	left     endings
+	left     events.Ended
 	evidence evidenceRows
 }
 
@@ -97,7 +99,7 @@ func (j *journal) release(c claimed) { j.released.add(c.lease) }
 // leave leaves an intent to a person: an earlier call is open, and nothing can be asked.
 func (j *journal) leave(c claimed) {
 	j.released.add(c.lease)
-	j.left.add(c.lease, InDoubt)
+	j.left.Add(c.lease.intentID, c.lease.slot.caller, string(InDoubt))
 	// Without the lease token: it says what became of an attempt, and this one sent nothing. A claim that is run again
 	// bears the same, and may call.
 	j.evidence.add(lease{intentID: c.lease.intentID}, evidence{
@@ -116,7 +118,7 @@ func (o *Outbox) journalCall(ctx context.Context, c *claimed, account carrier.Ca
 	again := *c
 	again.before, again.order.remoteID = before, remoteID
 	again.order.generation = nextGeneration(again, account.Capabilities())
-	err := o.inTx(ctx, "journal", func(ctx context.Context, tx pgx.Tx) error {
+	err := o.txn.InTx(ctx, "journal", func(ctx context.Context, tx pgx.Tx) error {
 		var until time.Time
 		err := tx.QueryRow(ctx, `
 			SELECT locked_until FROM idempotency_keys
@@ -164,7 +166,7 @@ func (o *Outbox) journalCall(ctx context.Context, c *claimed, account carrier.Ca
 	return held, nil
 }
 
-func (j *journal) write(ctx context.Context, tx pgx.Tx, jobs *river.Client[pgx.Tx]) error {
+func (j *journal) write(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx]) error {
 	batch := &pgx.Batch{}
 	j.lost.queue(batch)
 	if len(j.ids) > 0 {
@@ -191,17 +193,17 @@ func (j *journal) write(ctx context.Context, tx pgx.Tx, jobs *river.Client[pgx.T
 			) AS t (intent_id, token, open_calls, call_until, account, with_key, generation)
 			WHERE i.intent_id = t.intent_id AND i.finished_at IS NULL`,
 			j.ids, j.tokens, j.openCalls, j.callUntil, j.accounts, j.withKey, j.sameAttempt, j.generations,
-		).Exec(exactly("journalling attempts", len(j.ids)))
+		).Exec(txn.Exactly("journalling attempts", len(j.ids)))
 	}
-	if left := j.left.ids; len(left) > 0 {
+	if left := j.left.IDs; len(left) > 0 {
 		batch.Queue(`
 			UPDATE label_intents AS i
 			SET state = 'in_doubt', settled_by = 'person'
 			FROM unnest($1::uuid[]) AS t (intent_id)
 			WHERE i.intent_id = t.intent_id AND i.finished_at IS NULL`,
 			left,
-		).Exec(exactly("leaving intents to a person", len(left)))
-		notifyEnded(batch, &j.left)
+		).Exec(txn.Exactly("leaving intents to a person", len(left)))
+		j.left.Notify(batch)
 	}
 	j.released.queue(batch)
 	j.evidence.queue(batch)
@@ -211,7 +213,7 @@ func (j *journal) write(ctx context.Context, tx pgx.Tx, jobs *river.Client[pgx.T
 	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
 		return err
 	}
-	return j.left.announce(ctx, tx, jobs)
+	return j.left.Publish(ctx, tx, client)
 }
 
 // releases are leases that end without a change to the key.
@@ -236,5 +238,5 @@ func (r *releases) queue(batch *pgx.Batch) {
 		FROM unnest($1::text[], $2::text[], $3::uuid[]) AS t (caller_id, idem_key, token)
 		WHERE k.caller_id = t.caller_id AND k.idem_key = t.idem_key AND k.lease_token = t.token`,
 		r.callers, r.keys, r.tokens,
-	).Exec(exactly("giving leases back", len(r.keys)))
+	).Exec(txn.Exactly("giving leases back", len(r.keys)))
 }

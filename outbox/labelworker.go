@@ -19,13 +19,6 @@ type labelWorker struct {
 	logger   *zap.Logger
 }
 
-// oneLiveLabelJob allows one live job of a kind for a label; inserting another changes nothing.
-func oneLiveLabelJob(carrierName string) river.InsertOpts {
-	opts := oneLiveJob(Queue(carrierName))
-	opts.Priority = 2 // after the purchases
-	return opts
-}
-
 // retryAt waits twice as long each time, up to the longest.
 func (w *labelWorker) retryAt(attempt int, longest time.Duration) time.Time {
 	wait := min(time.Second<<min(attempt, 12), longest)

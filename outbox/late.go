@@ -35,7 +35,7 @@ func (o *Outbox) completeLost(
 			late = append(late, items[i])
 		}
 	}
-	if late, err = welcome(ctx, tx, late); err != nil {
+	if late, err = adoptable(ctx, tx, late); err != nil {
 		return err
 	}
 	settled, err := o.fence(ctx, tx, late, unheld)
@@ -63,7 +63,7 @@ const unheld = `(k.lease_token IS NULL OR k.locked_until <= clock_timestamp())`
 // on that word and is in doubt: it may have bought a second label, so these stay evidence, for who decides about the other. The same
 // purchase sent again, with its key, buys nothing more. An intent that is still pending would send such a call again: there the
 // label is welcome.
-func welcome(ctx context.Context, tx pgx.Tx, late []completeItem) ([]completeItem, error) {
+func adoptable(ctx context.Context, tx pgx.Tx, late []completeItem) ([]completeItem, error) {
 	if len(late) == 0 {
 		return nil, nil
 	}

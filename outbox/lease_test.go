@@ -70,7 +70,7 @@ func TestBoughtAtIsNeverInTheFuture(t *testing.T) {
 	b := setup(t, keyed)
 	_, id := b.accepted()
 	worked := make(chan error, 1)
-	require.NoError(t, b.box.inTx(t.Context(), "test", func(ctx context.Context, tx pgx.Tx) error {
+	require.NoError(t, b.box.txn.InTx(t.Context(), "test", func(ctx context.Context, tx pgx.Tx) error {
 		_, err := tx.Exec(ctx, `SELECT FROM idempotency_keys FOR UPDATE`)
 		go func() { worked <- b.work(id) }()
 		require.Eventually(t, func() bool {

@@ -9,6 +9,8 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox/internal/txn"
 )
 
 // Lists are read page by page, oldest first, each page from where the last one ended: what was there
@@ -173,7 +175,7 @@ func (l *listing) behind(ctx context.Context, o *Outbox, id uuid.UUID) error {
 	case errors.Is(err, pgx.ErrNoRows):
 		return ErrNoSuchPlace
 	case err != nil:
-		return readError("place in a list", err)
+		return txn.ReadError("place in a list", err)
 	case l.byParcel:
 		l.where("("+l.order()+") > (?, ?)", parcelNo, version)
 	case l.callerID == nil:
@@ -188,10 +190,10 @@ func (l *listing) behind(ctx context.Context, o *Outbox, id uuid.UUID) error {
 func listed[T any](
 	ctx context.Context, o *Outbox, l listing, page Page, columns string, scan pgx.RowToFunc[T],
 ) ([]T, bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	if l.broad {
-		leave, err := o.broadLists.take(ctx, *l.callerID)
+		leave, err := o.broadLists.Acquire(ctx, *l.callerID)
 		if err != nil {
 			return nil, false, err
 		}
@@ -210,11 +212,11 @@ func listed[T any](
 		ORDER BY %s
 		LIMIT $%d`, columns, l.table, strings.Join(l.conditions, " AND "), l.order(), len(l.args)), l.args...)
 	if err != nil {
-		return nil, false, readError("list", err)
+		return nil, false, txn.ReadError("list", err)
 	}
 	found, err := pgx.CollectRows(rows, scan)
 	if err != nil {
-		return nil, false, readError("list", err)
+		return nil, false, txn.ReadError("list", err)
 	}
 	more := len(found) > page.Limit
 	return found[:min(len(found), page.Limit)], more, nil

@@ -295,7 +295,7 @@ func TestSlowListsLeaveRoomForOrders(t *testing.T) {
 			lists <- err
 		}()
 	}
-	b.awaitLocks(func(waiting int) bool { return waiting == int(b.box.broadLists.most) })
+	b.awaitLocks(func(waiting int) bool { return waiting == int(b.box.broadLists.Limit()) })
 	require.NoError(t, b.db.Ping(t.Context()))
 	letGo()
 	for range cap(lists) {

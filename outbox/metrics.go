@@ -2,6 +2,9 @@ package outbox
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
+
+	"waybill/outbox/internal/admission"
+	"waybill/outbox/internal/maintenance"
 )
 
 // Metrics are the signs an operator reads; see docs/operating.md for what each one means.
@@ -19,12 +22,7 @@ type Metrics struct {
 	rungJobs         prometheus.Counter
 	intentToLabel    prometheus.Histogram
 	carrierCalls     *prometheus.HistogramVec
-	intents          *prometheus.GaugeVec
-	leftToPerson     prometheus.Gauge
-	oldestPending    prometheus.Gauge
-	undocumented     prometheus.Gauge
-	voids            *prometheus.GaugeVec
-	replaced         *prometheus.GaugeVec
+	gauges           *maintenance.Gauges
 }
 
 // NewMetrics registers the outbox's metrics.
@@ -53,34 +51,10 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		carrierCalls: histogramVec("waybill_carrier_call_seconds",
 			"Time of one carrier call, by carrier and outcome.",
 			latencyBuckets, "carrier", "outcome"),
-		intents: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "waybill_intents",
-			Help: "Label intents that are not final, by state.",
-		}, []string{"state"}),
-		leftToPerson: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "waybill_intents_left_to_person",
-			Help: "Label intents in doubt that no look-up will settle: a person has to decide.",
-		}),
-		oldestPending: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "waybill_oldest_pending_seconds",
-			Help: "Age of the oldest pending intent.",
-		}),
-		undocumented: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "waybill_labels_without_document",
-			Help: "Labels of the last seven days that were not cancelled and have no document to print.",
-		}),
-		voids: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "waybill_voids",
-			Help: "Labels that are to be void and are not yet: requested, or in_doubt because the carrier has not said for days what became of it.",
-		}, []string{"state"}),
-		replaced: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "waybill_replaced_labels_live",
-			Help: "Labels that are not void although a later one was bought for their parcel, in the last seven days, by the state of their void.",
-		}, []string{"void_state"}),
+		gauges: maintenance.NewGauges(reg),
 	}
 	reg.MustRegister(m.batchSize, m.replays, m.parcelConflicts, m.lateRepeats, m.callerMismatches,
-		m.takeovers, m.lostLeases, m.sweptKeys, m.rungJobs, m.intentToLabel, m.carrierCalls,
-		m.intents, m.leftToPerson, m.oldestPending, m.undocumented, m.voids, m.replaced)
+		m.takeovers, m.lostLeases, m.sweptKeys, m.rungJobs, m.intentToLabel, m.carrierCalls)
 	return m
 }
 
@@ -100,16 +74,16 @@ func histogramVec(name, help string, buckets []float64, labels ...string) *prome
 }
 
 // watchAdmission shows how many submissions are under way, and how many may be.
-func (m *Metrics) watchAdmission(a *admission) {
+func (m *Metrics) watchAdmission(a *admission.Controller) {
 	m.reg.MustRegister(
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "waybill_accepts_under_way",
 			Help: "Submissions that wait for their commit.",
-		}, func() float64 { n, _ := a.occupancy(); return float64(n) }),
+		}, func() float64 { n, _ := a.Occupancy(); return float64(n) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "waybill_accepts_room",
 			Help: "Submissions that may wait for their commit; one caller alone may have half as many.",
-		}, func() float64 { _, room := a.occupancy(); return float64(room) }),
+		}, func() float64 { _, room := a.Occupancy(); return float64(room) }),
 	)
 }
 

@@ -22,11 +22,16 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
 
 	"waybill/internal/groupcommit"
+	"waybill/outbox/internal/admission"
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/txn"
+	"waybill/outbox/internal/waiters"
 )
 
 // Errors that a caller may act on. Everything else is internal.
@@ -36,15 +41,18 @@ var (
 
 	// ErrUnavailable: the database is away, or the outcome of a commit could not be learned in
 	// time. Repeating with the same key tells the truth.
-	ErrUnavailable = errors.New("outbox is unavailable")
+	ErrUnavailable = txn.ErrUnavailable
 
 	// ErrNotFound: no such row, or another caller's.
-	ErrNotFound = errors.New("not found")
+	ErrNotFound = txn.ErrNotFound
 
 	// ErrNoDocument: the label is there and has no document, because it was settled by hand, or its
 	// carrier showed it without. It is an ErrNotFound.
 	ErrNoDocument = fmt.Errorf("%w: the label has no document", ErrNotFound)
 )
+
+// Passes reports whether a Postgres error is temporary, so that the request may be retried.
+func Passes(refused *pgconn.PgError) bool { return txn.Retryable(refused) }
 
 // Config of an Outbox. Zero values take the defaults; Now, Logger and Metrics are required.
 type Config struct {
@@ -97,18 +105,20 @@ func (c Config) withDefaults() Config {
 
 // Outbox owns the intents of one database. Make it with New, end it with Close.
 type Outbox struct {
-	db    *pgxpool.Pool
-	river *river.Client[pgx.Tx]
-	cfg   Config
+	db     *pgxpool.Pool
+	river  *river.Client[pgx.Tx]
+	cfg    Config
+	txn    txn.Runner
+	leases jobs.Leases
 
-	admission  *admission
+	admission  *admission.Controller
 	accepting  *groupcommit.Batcher[acceptItem, Answer]
 	claiming   *groupcommit.Batcher[claimItem, claimed]
 	completing *groupcommit.Batcher[completeItem, completion]
 	answering  *groupcommit.Batcher[uuid.UUID, Answer]
-	hub        *hub
-	broadLists *turns
-	changes    *turns // of their own: a list may take seconds
+	hub        *waiters.Hub[Answer]
+	broadLists *admission.ConnLimiter
+	changes    *admission.ConnLimiter // of their own: a list may take seconds
 }
 
 // New starts an Outbox on a migrated database. Transactions run on ctx, so it must outlive the
@@ -118,20 +128,27 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	if cfg.Now == nil || cfg.Logger == nil || cfg.Metrics == nil {
 		return nil, errors.New("outbox: Config.Now, Logger and Metrics are required")
 	}
-	inserter, err := insertOnlyRiver(db, cfg.Logger)
+	inserter, err := jobs.NewInserter(db, cfg.Logger)
 	if err != nil {
 		return nil, fmt.Errorf("making the job inserter: %w", err)
 	}
 	conns := db.Config().MaxConns
-	o := &Outbox{db: db, river: inserter, cfg: cfg, broadLists: newTurns(conns / 4), changes: newTurns(conns / 2)}
-	o.admission = newAdmission(cfg.AcceptWait, cfg.Queue+cfg.Flushers*cfg.MaxBatch, cfg.Now)
+	o := &Outbox{
+		db: db, river: inserter, cfg: cfg,
+		txn:        txn.Runner{DB: db, Patience: cfg.Patience},
+		leases:     jobs.Leases{Default: cfg.Lease, ByCarrier: cfg.Leases},
+		broadLists: admission.NewConnLimiter(conns / 4), changes: admission.NewConnLimiter(conns / 2),
+	}
+	o.admission = admission.New(cfg.AcceptWait, cfg.Queue+cfg.Flushers*cfg.MaxBatch, cfg.Now)
 	o.accepting = groupcommit.New(ctx, o.batch("accept"), o.acceptAdmitted)
 	o.claiming = groupcommit.New(ctx, o.batch("claim"), o.claimAll)
 	completing := o.batch("complete")
 	completing.MaxWeight = maxDocumentBytes
 	o.completing = groupcommit.NewWeighed(ctx, completing, documentBytes, o.completeAll)
 	o.answering = groupcommit.New(ctx, o.batch("answer"), o.answerAll)
-	o.hub = newHub(ctx, o)
+	o.hub = waiters.New(ctx, waiters.Config[Answer]{
+		DB: db, Logger: cfg.Logger, Listen: cfg.Listen, Poll: cfg.Poll, Read: o.answerAll, Ended: Answer.ended,
+	})
 	cfg.Metrics.watchAdmission(o.admission)
 	cfg.Metrics.watchQueues(map[string]func() int{
 		"accept":   o.accepting.Depth,
@@ -144,7 +161,7 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 
 // Close carries out everything that was taken and stops. Callers still waiting get their answer.
 func (o *Outbox) Close(ctx context.Context) error {
-	o.hub.close()
+	o.hub.Close()
 	return errors.Join(
 		o.accepting.Close(ctx),
 		o.claiming.Close(ctx),
@@ -164,7 +181,7 @@ func (o *Outbox) batch(step string) groupcommit.Config {
 		Queue:    o.cfg.Queue,
 		Flushers: o.cfg.Flushers,
 		Gather:   gather,
-		Splits:   isPermanent,
+		Splits:   txn.IsPermanent,
 		Observe:  func(n int) { o.cfg.Metrics.batchSize.WithLabelValues(step).Observe(float64(n)) },
 	}
 }

@@ -140,7 +140,7 @@ func TestTheGaugeFinishesHoweverManyAreInDoubt(t *testing.T) {
 // explain is how Postgres would carry out a statement in a transaction of ours.
 func (b *testBundle) explain(s statement) (plan string) {
 	b.t.Helper()
-	require.NoError(b.t, b.box.inTx(b.t.Context(), "test", func(ctx context.Context, tx pgx.Tx) error {
+	require.NoError(b.t, b.box.txn.InTx(b.t.Context(), "test", func(ctx context.Context, tx pgx.Tx) error {
 		rows, err := tx.Query(ctx, "EXPLAIN "+s.sql, s.args...)
 		if err != nil {
 			return err

@@ -2,13 +2,12 @@ package outbox
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/google/uuid"
-	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/txn"
 )
 
 // Every read names the caller in its WHERE: another caller's row is not there. AnyIntent and AllIntents
@@ -43,10 +42,10 @@ func (o *Outbox) IntentByKey(ctx context.Context, callerID, key string) (Intent,
 
 func (o *Outbox) intent(ctx context.Context, sql string, args ...any) (Intent, error) {
 	var i Intent
-	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	err := o.db.QueryRow(ctx, sql, args...).Scan(i.targets()...)
-	return i, readError("label intent", err)
+	return i, txn.ReadError("label intent", err)
 }
 
 // targets are where intentColumns are scanned to.
@@ -61,12 +60,12 @@ func (i *Intent) targets() []any {
 // Label returns one of the caller's labels, or ErrNotFound.
 func (o *Outbox) Label(ctx context.Context, callerID string, id uuid.UUID) (Label, error) {
 	var l Label
-	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	err := o.db.QueryRow(ctx, `
 		SELECT `+currentColumns+` FROM labels AS l
 		WHERE l.caller_id = $1 AND l.label_id = $2`, callerID, id).Scan(l.currentTargets()...)
-	return l, readError("label", err)
+	return l, txn.ReadError("label", err)
 }
 
 // ErrDocumentDue means that the label is there, and its document is still being fetched from the carrier: ask
@@ -78,7 +77,7 @@ func (o *Outbox) Document(ctx context.Context, callerID string, labelID uuid.UUI
 	var state string
 	var format *carrier.Format
 	var d carrier.Document
-	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	err := o.db.QueryRow(ctx, `
 		SELECT l.document_state, d.format, d.content
@@ -87,7 +86,7 @@ func (o *Outbox) Document(ctx context.Context, callerID string, labelID uuid.UUI
 		WHERE l.caller_id = $1 AND l.label_id = $2`, callerID, labelID).Scan(&state, &format, &d.Content)
 	switch {
 	case err != nil:
-		return d, readError("document", err)
+		return d, txn.ReadError("document", err)
 	case format != nil:
 		d.Format = *format
 		return d, nil
@@ -95,19 +94,5 @@ func (o *Outbox) Document(ctx context.Context, callerID string, labelID uuid.UUI
 		return d, ErrDocumentDue
 	default:
 		return d, ErrNoDocument
-	}
-}
-
-// readError tells "not there" from "database away".
-func readError(what string, err error) error {
-	switch {
-	case err == nil:
-		return nil
-	case errors.Is(err, pgx.ErrNoRows):
-		return ErrNotFound
-	case isTransient(err):
-		return fmt.Errorf("%w: reading a %s: %w", ErrUnavailable, what, err)
-	default:
-		return fmt.Errorf("reading a %s: %w", what, err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/txn"
 )
 
 // A database that was restored from a backup has lost what happened since: orders, calls, labels. The
@@ -184,7 +185,7 @@ func (l *lostCalls) queue(batch *pgx.Batch) {
 		WHERE i.intent_id = t.intent_id AND i.finished_at IS NULL
 			AND i.recovery_id IS DISTINCT FROM t.recovery_id`,
 		l.ids, l.recoveries, l.firsts, l.untils, l.accounts, l.withKey, lostAttempts,
-	).Exec(exactly("counting calls that may have been lost", len(l.ids)))
+	).Exec(txn.Exactly("counting calls that may have been lost", len(l.ids)))
 }
 
 // meetLosses notes that a person has decided about an intent, knowing of every recovery so far.

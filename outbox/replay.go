@@ -6,6 +6,8 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox/internal/txn"
 )
 
 // AnswerKind says what a key, or a parcel, stands for.
@@ -67,9 +69,9 @@ type Answer struct {
 // Lookup tells what a key stands for, without storing anything. A nil fingerprint is that of a body
 // which cannot be what was accepted.
 func (o *Outbox) Lookup(ctx context.Context, callerID, key string, fingerprint *[32]byte) (Answer, error) {
-	var found []*standing
-	err := o.inTx(ctx, "look_up_key", func(ctx context.Context, tx pgx.Tx) (err error) {
-		found, err = ask(ctx, tx, []question{{slot: slot{callerID, key}}})
+	var found []*intentStatus
+	err := o.txn.InTx(ctx, "look_up_key", func(ctx context.Context, tx pgx.Tx) (err error) {
+		found, err = readStatuses(ctx, tx, []statusQuery{{slot: slot{callerID, key}}})
 		return err
 	})
 	if err != nil {
@@ -90,7 +92,7 @@ func (o *Outbox) Lookup(ctx context.Context, callerID, key string, fingerprint *
 }
 
 // answer compares the body before anything else, on every path: no path returns another body's answer.
-func (s *standing) answer(sub Submission) (Answer, error) {
+func (s *intentStatus) answer(sub Submission) (Answer, error) {
 	sameCaller := s.owner.caller == sub.CallerID
 	sameBody := equalHash(s.requestHash, sub.Fingerprint)
 	switch {
@@ -107,7 +109,7 @@ func (s *standing) answer(sub Submission) (Answer, error) {
 }
 
 // current is the answer of an intent to the one who ordered it.
-func (s *standing) current() (Answer, error) {
+func (s *intentStatus) current() (Answer, error) {
 	a := Answer{IntentID: s.intentID, OtherKey: s.byParcel}
 	switch s.state {
 	case Pending:
@@ -119,7 +121,7 @@ func (s *standing) current() (Answer, error) {
 	case Purchased, Rejected, Failed:
 		a.Kind, a.LabelID = Final, s.labelID
 	default:
-		return Answer{}, fmt.Errorf("%w: label intent %s has unknown state %q", errBroken, s.intentID, s.state)
+		return Answer{}, fmt.Errorf("%w: label intent %s has unknown state %q", txn.ErrBroken, s.intentID, s.state)
 	}
 	if s.keyPresent {
 		a.Status, a.Body = s.status, s.body

@@ -7,10 +7,9 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
-	"go.uber.org/zap"
-	"go.uber.org/zap/zaptest/observer"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/waiters"
 )
 
 func (b *testBundle) purge() {
@@ -153,9 +152,8 @@ func TestWait(t *testing.T) {
 		err    error
 	}
 	waiting := func(b *testBundle) int {
-		b.box.hub.mu.Lock()
-		defer b.box.hub.mu.Unlock()
-		return len(b.box.hub.waiting)
+		n, _ := b.box.hub.Status()
+		return n
 	}
 	// wait waits in the background.
 	wait := func(b *testBundle, id uuid.UUID) chan waited {
@@ -176,9 +174,7 @@ func TestWait(t *testing.T) {
 			waits = append(waits, wait(b, id))
 		}
 		require.Eventually(t, func() bool {
-			b.box.hub.mu.Lock()
-			defer b.box.hub.mu.Unlock()
-			return len(b.box.hub.waiting[id]) == len(waits)
+			return waiting(b) == len(waits)
 		}, 10*time.Second, time.Millisecond)
 		require.Eventually(t, func() bool { // LISTEN is on before the result comes
 			return b.count(`SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND query LIKE 'LISTEN%'`) == 1
@@ -188,60 +184,6 @@ func TestWait(t *testing.T) {
 			require.Equal(t, waited{answer: b.accept(s)}, <-w)
 		}
 		require.Eventually(t, func() bool { return waiting(b) == 0 }, 10*time.Second, time.Millisecond)
-	})
-
-	t.Run("WhatEndsBeforeAnybodyWaitsIsRemembered", func(t *testing.T) {
-		t.Parallel()
-		b := setup(t, keyed, never)
-		h := b.box.hub
-		hears := func(id uuid.UUID) func() bool {
-			return func() bool {
-				h.mu.Lock()
-				defer h.mu.Unlock()
-				_, heard := h.newEnded[id]
-				return heard
-			}
-		}
-		require.Eventually(t, func() bool { h.mu.Lock(); defer h.mu.Unlock(); return h.listening }, 10*time.Second, time.Millisecond)
-		h.pollOnce()
-		h.pollOnce()
-		_, id := b.accepted()
-		require.False(t, h.mayHaveEnded(id), "whoever waits for what has just begun costs no query")
-		b.workUntilSettled(id)
-		require.Eventually(t, hears(id), 10*time.Second, time.Millisecond)
-		h.pollOnce()
-		a, err := b.box.Wait(t.Context(), Answer{IntentID: id})
-		require.NoError(t, err)
-		require.Equal(t, Final, a.Kind)
-	})
-
-	t.Run("WhatCouldNotBeReadIsReadWithTheNextPoll", func(t *testing.T) {
-		t.Parallel()
-		core, logs := observer.New(zap.WarnLevel)
-		b := setup(t, keyed, never, func(c *Config) { c.Logger = zap.New(core) })
-		h := b.box.hub
-		require.Eventually(t, func() bool { h.mu.Lock(); defer h.mu.Unlock(); return h.listening }, 10*time.Second, time.Millisecond)
-		h.pollOnce()
-		h.pollOnce()
-		for range 100 * polledAtOnce { // others, so many that a poll hardly ever comes to ours
-			h.join(uuid.New())
-		}
-		_, id := b.accepted()
-		b.exec(`UPDATE label_intents SET state = 'in_doubt', settled_by = 'person'`)
-		w := wait(b, id)
-		require.Eventually(t, func() bool { h.mu.Lock(); defer h.mu.Unlock(); return len(h.waiting[id]) == 1 }, 10*time.Second, time.Millisecond)
-		b.exec(`ALTER TABLE labels RENAME TO gone`)
-		h.heard([]uuid.UUID{id})
-		require.Eventually(t, func() bool { return logs.FilterMessage("reading awaited answers").Len() == 1 }, 10*time.Second, time.Millisecond)
-		b.exec(`ALTER TABLE gone RENAME TO labels`)
-		require.Eventually(t, func() bool {
-			h.mu.Lock()
-			defer h.mu.Unlock()
-			_, due := h.due[id]
-			return due
-		}, 10*time.Second, time.Millisecond)
-		h.pollOnce()
-		require.Equal(t, Doubtful, (<-w).answer.Kind)
 	})
 
 	t.Run("WithoutNotificationsThePollFinds", func(t *testing.T) {
@@ -281,9 +223,9 @@ func TestWait(t *testing.T) {
 
 		// Nor later, when its end is no news: who repeats the order then waits for nothing.
 		h := b.box.hub
-		require.Eventually(t, func() bool { h.mu.Lock(); defer h.mu.Unlock(); return h.listening }, 10*time.Second, time.Millisecond)
+		require.Eventually(t, func() bool { _, listening := h.Status(); return listening }, 10*time.Second, time.Millisecond)
 		for range 4 {
-			h.pollOnce()
+			h.Poll()
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
@@ -300,15 +242,15 @@ func TestWait(t *testing.T) {
 		_, id := b.accepted()
 		w := wait(b, id)
 		require.Eventually(t, func() bool { return waiting(b) == 1 }, 10*time.Second, time.Millisecond)
-		b.box.hub.close()
+		b.box.hub.Close()
 		require.Equal(t, InProgress, (<-w).answer.Kind)
 	})
 }
 
 func TestSettledIDsAreReadBack(t *testing.T) {
 	t.Parallel()
-	require.Empty(t, endedIDs(""))
-	require.Empty(t, endedIDs("garbage,!!"))
+	require.Empty(t, waiters.ParsePayload(""))
+	require.Empty(t, waiters.ParsePayload("garbage,!!"))
 }
 
 func TestSettle(t *testing.T) {

@@ -6,6 +6,8 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox/internal/txn"
 )
 
 // ErrVersionConflict means that a label cannot be ordered yet in the version that is asked for: the one
@@ -20,7 +22,7 @@ func (o *Outbox) MayOrder(ctx context.Context, callerID string, p Parcel) error 
 	if p.LabelVersion <= 1 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	var ended bool
 	err := o.db.QueryRow(ctx, `
@@ -31,7 +33,7 @@ func (o *Outbox) MayOrder(ctx context.Context, callerID string, p Parcel) error 
 	case errors.Is(err, pgx.ErrNoRows), err == nil && !ended:
 		return ErrVersionConflict
 	default:
-		return readError("label version", err)
+		return txn.ReadError("label version", err)
 	}
 }
 

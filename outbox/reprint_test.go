@@ -203,7 +203,7 @@ func TestAParcelWithTwoLiveLabelsShows(t *testing.T) {
 		t.Helper()
 		require.NoError(t, v.box.Gauge(t.Context()))
 		for _, state := range []string{VoidNone, VoidRequested, VoidRefused, VoidInDoubt} {
-			require.InDelta(t, states[state], value(v.box.cfg.Metrics.replaced.WithLabelValues(state)), 0, state)
+			require.InDelta(t, states[state], value(v.box.cfg.Metrics.gauges.Replaced.WithLabelValues(state)), 0, state)
 		}
 	}
 	requireShown(nil)

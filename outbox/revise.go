@@ -11,6 +11,8 @@ import (
 	"github.com/riverqueue/river"
 
 	"waybill/internal/fault"
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/txn"
 )
 
 // ErrRevised means that the label is not, or no longer, what the writer had read.
@@ -47,13 +49,13 @@ func (o *Outbox) Revise(
 	ctx context.Context, callerID string, id uuid.UUID, change Change, when Condition,
 ) (Label, error) {
 	r := revising{river: o.river, callerID: callerID, id: id, change: change, when: when}
-	leave, err := o.changes.take(ctx, callerID)
+	leave, err := o.changes.Acquire(ctx, callerID)
 	if err != nil {
 		return Label{}, fmt.Errorf("revising label %s: %w", id, err)
 	}
 	defer leave()
 	// A client that hangs up must not cut a COMMIT off: it may be waiting for a standby.
-	err = o.inTx(context.WithoutCancel(ctx), "revise", r.run)
+	err = o.txn.InTx(context.WithoutCancel(ctx), "revise", r.run)
 	switch {
 	case err != nil:
 		return Label{}, fmt.Errorf("revising label %s: %w", id, err)
@@ -124,7 +126,7 @@ func (r *revising) run(ctx context.Context, tx pgx.Tx) error {
 	if err != nil {
 		return fmt.Errorf("writing the label: %w", err)
 	}
-	if err := exactly("revising a label", 1)(tag); err != nil {
+	if err := txn.Exactly("revising a label", 1)(tag); err != nil {
 		return err
 	}
 	r.written, r.label = true, wanted
@@ -132,7 +134,7 @@ func (r *revising) run(ctx context.Context, tx pgx.Tx) error {
 		return nil
 	}
 	// The job and what it is for commit together.
-	return insertJobs(ctx, tx, r.river, []VoidLabel{{LabelID: r.id, Carrier: l.Carrier}})
+	return jobs.Insert(ctx, tx, r.river, []VoidLabel{{LabelID: r.id, Carrier: l.Carrier}})
 }
 
 // allows tells whether the label may be changed, or left, at the revision it is at. One that is as it

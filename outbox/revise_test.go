@@ -60,7 +60,7 @@ func TestRevise(t *testing.T) {
 		b := setup(t, keyed)
 		s, was := b.bought()
 		late := make(chan error, 1)
-		require.NoError(t, b.box.inTx(t.Context(), "test", func(ctx context.Context, tx pgx.Tx) error {
+		require.NoError(t, b.box.txn.InTx(t.Context(), "test", func(ctx context.Context, tx pgx.Tx) error {
 			_, err := tx.Exec(ctx, `UPDATE labels SET note = 'first', revision = 2 WHERE label_id = $1`, was.ID)
 			go func() {
 				_, err := b.box.Revise(t.Context(), s.CallerID, was.ID, Change{Note: new("second")}, Condition{1})
@@ -79,13 +79,13 @@ func TestRevise(t *testing.T) {
 		b := setup(t, keyed)
 		s, was := b.bought()
 		r := revising{callerID: s.CallerID, id: was.ID, change: Change{Note: new("mine")}, when: Condition{1}}
-		require.NoError(t, b.box.inTx(t.Context(), "test", r.run))
-		require.NoError(t, b.box.inTx(t.Context(), "test", r.run))
+		require.NoError(t, b.box.txn.InTx(t.Context(), "test", r.run))
+		require.NoError(t, b.box.txn.InTx(t.Context(), "test", r.run))
 		require.NoError(t, r.err, "run again, it recognises its own")
 		require.EqualValues(t, 2, r.label.Revision)
 		_, err := b.box.Revise(t.Context(), s.CallerID, was.ID, Change{Note: new("theirs")}, nil)
 		require.NoError(t, err)
-		require.NoError(t, b.box.inTx(t.Context(), "test", r.run))
+		require.NoError(t, b.box.txn.InTx(t.Context(), "test", r.run))
 		require.ErrorIs(t, r.err, ErrUnavailable)
 		require.Equal(t, "theirs", b.label(s.CallerID, was.ID).Note)
 	})
@@ -118,7 +118,7 @@ func TestAFloodOfChangesIsItsCallersOwn(t *testing.T) {
 			changes <- err
 		}()
 	}
-	own := int(b.box.changes.most) - 1
+	own := int(b.box.changes.Limit()) - 1
 	b.awaitLocks(func(waiting int) bool { return waiting == own })
 	_, err = b.box.Revise(t.Context(), other.CallerID, intent.LabelID, Change{Held: new(true)}, nil)
 	require.NoError(t, err)

@@ -12,17 +12,18 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/fault"
+	"waybill/outbox/internal/txn"
 )
 
 // ErrNotSettleable means that the intent is not in doubt, or that a look-up may still decide, or that
 // an attempt holds it.
-var ErrNotSettleable = errors.New("intent does not wait for a person's decision")
+var ErrNotSettleable = txn.Refusal("intent does not wait for a person's decision")
 
 // ErrLabelKnown means that the label which is said to have been bought is that of another intent, and ErrOtherAccount
 // that it is said to have been charged to another account than the one that was called.
 var (
-	ErrLabelKnown   = errors.New("the label is another intent's")
-	ErrOtherAccount = errors.New("the carrier was called for another account")
+	ErrLabelKnown   = txn.Refusal("the label is another intent's")
+	ErrOtherAccount = txn.Refusal("the carrier was called for another account")
 )
 
 // Verdict is what a person, or an invoice, says about an intent in doubt.
@@ -85,7 +86,7 @@ func (o *Outbox) SettleOnce(ctx context.Context, key SettlementKey, s Settlement
 	if err != nil {
 		return Settled{}, fmt.Errorf("making a settlement token: %w", err)
 	}
-	leave, err := o.changes.take(ctx, key.CallerID)
+	leave, err := o.changes.Acquire(ctx, key.CallerID)
 	if err != nil {
 		return Settled{}, fmt.Errorf("settling label intent %s: %w", s.IntentID, err)
 	}
@@ -96,7 +97,7 @@ func (o *Outbox) SettleOnce(ctx context.Context, key SettlementKey, s Settlement
 	}
 	var before *Settled
 	// A person who loses patience must not cut a COMMIT off: it may be waiting for a standby.
-	err = o.inTx(context.WithoutCancel(ctx), "settle", func(ctx context.Context, tx pgx.Tx) (err error) {
+	err = o.txn.InTx(context.WithoutCancel(ctx), "settle", func(ctx context.Context, tx pgx.Tx) (err error) {
 		before, err = o.settle(ctx, tx, completeItem{
 			lease:      lease{intentID: s.IntentID, token: token},
 			conclusion: concl, account: s.Account, labelID: labelID,
@@ -234,7 +235,7 @@ func checkAccount(ctx context.Context, tx pgx.Tx, it *completeItem) error {
 // are spelled, unless it has come round again.
 func checkLabel(ctx context.Context, tx pgx.Tx, it completeItem) error {
 	label := it.conclusion.label
-	if _, err := passOn(ctx, tx, it); err != nil {
+	if _, err := releaseReusedID(ctx, tx, it); err != nil {
 		return err
 	}
 	var known bool

@@ -62,9 +62,9 @@ func TestSettlementsTakeTurns(t *testing.T) {
 	b := setup(t, blind)
 	id := b.left(submission())
 	var leave func()
-	for caller := range b.box.changes.most {
+	for caller := range b.box.changes.Limit() {
 		var err error
-		leave, err = b.box.changes.take(t.Context(), itoa(caller))
+		leave, err = b.box.changes.Acquire(t.Context(), itoa(caller))
 		require.NoError(t, err)
 	}
 	ctx, hangUp := context.WithCancel(t.Context())

@@ -7,10 +7,12 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox/internal/txn"
 )
 
 // ErrKeyReused means that the key has settled something else.
-var ErrKeyReused = errors.New("the key names another settlement")
+var ErrKeyReused = txn.Refusal("the key names another settlement")
 
 // errKeyTaken passes: see take.
 var errKeyTaken = errors.New("the key was taken a moment ago")

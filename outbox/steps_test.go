@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/jobs"
 )
 
 // twoStepCarrier is a fake that sells only what it has made before, and gives documents apart.
@@ -446,7 +447,7 @@ func TestDocuments(t *testing.T) {
 		_, err := b.box.Document(t.Context(), s.CallerID, labelID)
 		require.ErrorIs(t, err, ErrNotFound)
 		require.NoError(t, b.box.Gauge(t.Context()))
-		require.InDelta(t, 1, value(b.box.cfg.Metrics.undocumented), 0)
+		require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.Undocumented), 0)
 
 		require.ErrorContains(t, fetchOnce(t, fetcher, labelID), "not there yet")
 		require.ErrorContains(t, fetchOnce(t, fetcher, labelID), "holds no document")
@@ -457,7 +458,7 @@ func TestDocuments(t *testing.T) {
 		require.NoError(t, err)
 		require.True(t, strings.HasPrefix(string(doc.Content), "%PDF of L-"))
 		require.NoError(t, b.box.Gauge(t.Context()))
-		require.InDelta(t, 0, value(b.box.cfg.Metrics.undocumented), 0)
+		require.InDelta(t, 0, value(b.box.cfg.Metrics.gauges.Undocumented), 0)
 	})
 
 	t.Run("OneThatTheCarrierDoesNotGiveShows", func(t *testing.T) {
@@ -468,7 +469,7 @@ func TestDocuments(t *testing.T) {
 		require.NoError(t, fetchOnce(t, plain, labelID))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE document_state = 'none'`))
 		require.NoError(t, b.box.Gauge(t.Context()))
-		require.InDelta(t, 1, value(b.box.cfg.Metrics.undocumented), 0)
+		require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.Undocumented), 0)
 	})
 
 	t.Run("OneThatWasPrintedInVainIsNotPrintedAgain", func(t *testing.T) {
@@ -480,7 +481,7 @@ func TestDocuments(t *testing.T) {
 		require.NoError(t, fetchOnce(t, fetcher, labelID))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE document_state = 'none'`))
 		require.NoError(t, b.box.Gauge(t.Context()))
-		require.InDelta(t, 1, value(b.box.cfg.Metrics.undocumented), 0)
+		require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.Undocumented), 0)
 	})
 
 	t.Run("AreAskedOfTheAccountThatSold", func(t *testing.T) {
@@ -504,7 +505,7 @@ func TestDocuments(t *testing.T) {
 		require.NoError(t, fetchOnce(t, fetcher, labelID))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE document_state = 'none'`))
 		require.NoError(t, b.box.Gauge(t.Context()))
-		require.InDelta(t, 0, value(b.box.cfg.Metrics.undocumented), 0, "by now somebody has printed it")
+		require.InDelta(t, 0, value(b.box.cfg.Metrics.gauges.Undocumented), 0, "by now somebody has printed it")
 	})
 
 	t.Run("AreNotAskedForForEverOfWhatIsConfiguredNoMore", func(t *testing.T) {
@@ -534,8 +535,8 @@ func TestDocuments(t *testing.T) {
 		b.exec(`UPDATE labels SET bought_at = bought_at - interval '1 hour' WHERE label_id = $1`, old)
 		b.exec(`UPDATE labels SET bought_at = bought_at - interval '1 minute' WHERE label_id = $1`, young)
 		b.exec(`DELETE FROM river_job WHERE args ->> 'label_id' = $1`, young.String())
-		require.NoError(t, b.box.inTx(t.Context(), "test", func(ctx context.Context, tx pgx.Tx) error {
-			found, err := lost(ctx, tx, documents, 1, func(id uuid.UUID, _ string) FetchDocument { return FetchDocument{LabelID: id} })
+		require.NoError(t, b.box.txn.InTx(t.Context(), "test", func(ctx context.Context, tx pgx.Tx) error {
+			found, err := jobs.Orphans(ctx, tx, jobs.Documents, 1, func(id uuid.UUID, _ string) FetchDocument { return FetchDocument{LabelID: id} })
 			require.Equal(t, []FetchDocument{{LabelID: young}}, found, "the old one has a job")
 			return err
 		}))
@@ -566,7 +567,7 @@ func TestDocuments(t *testing.T) {
 			IntentID: id, Verdict: VerdictBought, Account: "SIM-1", Label: &label, Actor: "ops", Why: "the month's invoice",
 		}))
 		require.NoError(t, b.box.Gauge(t.Context()))
-		require.InDelta(t, 1, value(b.box.cfg.Metrics.undocumented), 0)
+		require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.Undocumented), 0)
 		require.NoError(t, fetchOnce(t, fetcher, b.accept(s).LabelID))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM label_documents`))
 	})

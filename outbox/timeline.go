@@ -6,6 +6,8 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox/internal/txn"
 )
 
 // maxEntries bounds a timeline; an intent that has more entries shows its last ones.
@@ -28,7 +30,7 @@ type TimelineEntry struct {
 // Timeline returns what became known of one of the caller's intents, oldest first; none of another caller's. The call
 // that bought leaves no row of its own: the label says when it did.
 func (o *Outbox) Timeline(ctx context.Context, callerID string, id uuid.UUID) ([]TimelineEntry, error) {
-	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	rows, err := o.db.Query(ctx, `
 		SELECT e.at, e.kind, e.outcome, e.reason, e.carrier_code, e.words, e.actor
@@ -50,8 +52,8 @@ func (o *Outbox) Timeline(ctx context.Context, callerID string, id uuid.UUID) ([
 		) AS e
 		ORDER BY e.at, e.call_id`, callerID, id, maxEntries)
 	if err != nil {
-		return nil, readError("timeline", err)
+		return nil, txn.ReadError("timeline", err)
 	}
 	entries, err := pgx.CollectRows(rows, pgx.RowToStructByPos[TimelineEntry])
-	return entries, readError("timeline", err)
+	return entries, txn.ReadError("timeline", err)
 }

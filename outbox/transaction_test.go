@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/testdb"
+	"waybill/outbox/internal/txn"
 )
 
 // requireCleanPool proves that no transaction was left open and that no connection went back broken.
@@ -35,7 +36,7 @@ func TestTransaction(t *testing.T) {
 	t.Run("AbortedIsNoSuccess", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed, func(c *Config) { c.Patience = time.Nanosecond })
-		err := b.box.inTx(t.Context(), "test", func(ctx context.Context, tx pgx.Tx) error {
+		err := b.box.txn.InTx(t.Context(), "test", func(ctx context.Context, tx pgx.Tx) error {
 			if _, err := tx.Exec(ctx, `CREATE TABLE planted ()`); err != nil {
 				return err
 			}
@@ -69,7 +70,7 @@ func TestTransaction(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
 		ctx, cancel := context.WithCancel(t.Context())
-		err := b.box.inTx(ctx, "test", func(ctx context.Context, tx pgx.Tx) error {
+		err := b.box.txn.InTx(ctx, "test", func(ctx context.Context, tx pgx.Tx) error {
 			_, err := tx.Exec(ctx, `LOCK TABLE idempotency_keys IN ACCESS EXCLUSIVE MODE`)
 			require.NoError(t, err)
 			cancel()
@@ -83,7 +84,7 @@ func TestTransaction(t *testing.T) {
 	t.Run("IsBounded", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
-		require.NoError(t, b.box.inTx(t.Context(), "test", func(ctx context.Context, tx pgx.Tx) error {
+		require.NoError(t, b.box.txn.InTx(t.Context(), "test", func(ctx context.Context, tx pgx.Tx) error {
 			for _, setting := range []string{"statement_timeout", "idle_in_transaction_session_timeout"} {
 				var value string
 				require.NoError(t, tx.QueryRow(ctx, `SELECT current_setting($1)`, setting).Scan(&value))
@@ -193,7 +194,7 @@ func TestAServerThatVanishedWithoutAWord(t *testing.T) {
 	for what, do := range ends {
 		go func() { ended <- end{what, do()} }()
 	}
-	deadline := time.After(4 * tryTimeout) // two tries' time, on a busy machine
+	deadline := time.After(4 * txn.Timeout) // two tries' time, on a busy machine
 	for range ends {
 		select {
 		case e := <-ended:

@@ -18,7 +18,7 @@ func (o *Outbox) callAgain(ctx context.Context, tx pgx.Tx, it completeItem) erro
 		UPDATE label_intents SET deferrals = calls - unbegun WHERE intent_id = $1`, it.lease.intentID); err != nil {
 		return fmt.Errorf("giving a new budget: %w", err)
 	}
-	return o.ring(ctx, tx, []BuyLabel{{IntentID: it.lease.intentID, Carrier: it.order.carrier}})
+	return o.enqueue(ctx, tx, []BuyLabel{{IntentID: it.lease.intentID, Carrier: it.order.carrier}})
 }
 
 // lastTryAgain is a query for when somebody last had the carrier called again for an intent, as a call_id; NULL if nobody has.

@@ -381,7 +381,7 @@ func TestDismissedWhileItsCallWaits(t *testing.T) {
 	require.NoError(t, err)
 	got := make(chan completion, 1)
 	// Settle's own transaction, held up once it has the key.
-	require.NoError(t, b.box.inTx(t.Context(), "settle", func(ctx context.Context, tx pgx.Tx) error {
+	require.NoError(t, b.box.txn.InTx(t.Context(), "settle", func(ctx context.Context, tx pgx.Tx) error {
 		it := completeItem{lease: lease{intentID: id, token: uuid.New()}, conclusion: concl}
 		if err := lockDoubtful(ctx, tx, &it); err != nil {
 			return err
@@ -414,7 +414,7 @@ func TestSoldWhileSomebodySettles(t *testing.T) {
 	b.carrier.findErr = nil
 	attempts := b.row(id).Attempts
 	settled := make(chan error, 1)
-	require.NoError(t, b.box.inTx(t.Context(), "complete", func(ctx context.Context, tx pgx.Tx) error {
+	require.NoError(t, b.box.txn.InTx(t.Context(), "complete", func(ctx context.Context, tx pgx.Tx) error {
 		if _, err := b.box.complete(ctx, tx, []completeItem{late}); err != nil {
 			return err
 		}
@@ -448,7 +448,7 @@ func TestSoldWhileAnotherLateAnswerCommits(t *testing.T) {
 
 	mute := bought(second)
 	mute.conclusion = concludeCall(second.before, unknown, blind, b.box.cfg.Policy)
-	require.NoError(t, b.box.inTx(t.Context(), "complete", func(ctx context.Context, tx pgx.Tx) error {
+	require.NoError(t, b.box.txn.InTx(t.Context(), "complete", func(ctx context.Context, tx pgx.Tx) error {
 		if _, err := b.box.complete(ctx, tx, []completeItem{mute}); err != nil {
 			return err
 		}
@@ -474,7 +474,7 @@ func TestSoldWhileSomebodyGivesUp(t *testing.T) {
 	concl, err := s.conclusion()
 	require.NoError(t, err)
 	told := make(chan completion, 1)
-	require.NoError(t, b.box.inTx(t.Context(), "settle", func(ctx context.Context, tx pgx.Tx) error {
+	require.NoError(t, b.box.txn.InTx(t.Context(), "settle", func(ctx context.Context, tx pgx.Tx) error {
 		it := completeItem{lease: lease{intentID: id, token: uuid.New()}, conclusion: concl}
 		if _, err := b.box.settle(ctx, tx, it, s.Attempts, SettlementKey{}); err != nil {
 			return err

@@ -14,6 +14,8 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/fault"
+	"waybill/outbox/internal/events"
+	"waybill/outbox/internal/txn"
 )
 
 // The states of a label's void.
@@ -33,21 +35,6 @@ const (
 	voidTooLate  Reason = "void_asked_too_late"
 	voidFound    Reason = "void_found_by_lookup"
 )
-
-// VoidLabel is the job that asks the carrier to void a label. The label's row says whether that is still
-// wanted, so a job that is lost, repeated or late does no harm: to the carrier, "already void" is
-// success, so the call may be made again after any outcome, and needs no lease; a key of its own goes along
-// for carriers that take one.
-type VoidLabel struct {
-	LabelID uuid.UUID `json:"label_id" river:"unique"`
-	Carrier string    `json:"carrier"`
-}
-
-// Kind names the job in River's table.
-func (VoidLabel) Kind() string { return "void_label" }
-
-// InsertOpts allows one live job for a label; inserting another changes nothing.
-func (v VoidLabel) InsertOpts() river.InsertOpts { return oneLiveLabelJob(v.Carrier) }
 
 // voidPatience is for how long a carrier is asked that does not say what became of the void. Whoever
 // asks for the void again after that, has it asked again.
@@ -173,7 +160,7 @@ type wantedVoid struct {
 
 // voidWanted returns nil if no void of the label is asked for, or the label is not there.
 func (o *Outbox) voidWanted(ctx context.Context, labelID uuid.UUID) (*wantedVoid, error) {
-	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	w := wantedVoid{labelID: labelID}
 	var owner slot
@@ -192,7 +179,7 @@ func (o *Outbox) voidWanted(ctx context.Context, labelID uuid.UUID) (*wantedVoid
 		return nil, nil
 	}
 	if err != nil {
-		return nil, readError("label", err)
+		return nil, txn.ReadError("label", err)
 	}
 	w.request.CarrierKey = voidKey(owner)
 	return &w, nil
@@ -210,7 +197,7 @@ func (o *Outbox) endVoid(
 	ctx context.Context, w wantedVoid, state string, reason Reason, result carrier.VoidResult,
 ) error {
 	code, message := carrier.Sanitise(result.Code), carrier.Sanitise(result.Message)
-	err := o.inTx(ctx, "void", func(ctx context.Context, tx pgx.Tx) error {
+	err := o.txn.InTx(ctx, "void", func(ctx context.Context, tx pgx.Tx) error {
 		tag, err := tx.Exec(ctx, `
 			UPDATE labels
 			SET void_state = $2, void_code = $3, void_message = $4, revision = revision + 1,
@@ -230,7 +217,7 @@ func (o *Outbox) endVoid(
 		if err != nil || state == VoidRequested {
 			return err
 		}
-		return announce(ctx, tx, o.river, []uuid.UUID{w.intentID}, []EventType{voidEvents[state]})
+		return events.Publish(ctx, tx, o.river, []uuid.UUID{w.intentID}, []string{string(voidEvents[state])})
 	})
 	if err != nil {
 		return fmt.Errorf("writing down the void of label %s: %w", w.labelID, err)

@@ -195,7 +195,7 @@ func TestVoid(t *testing.T) {
 		require.Empty(t, v.carrier.voids)
 		require.Equal(t, VoidInDoubt, v.label(v.order.CallerID, was.ID).VoidState)
 		require.NoError(t, v.box.Gauge(t.Context()))
-		require.InDelta(t, 1, value(v.box.cfg.Metrics.voids.WithLabelValues(VoidInDoubt)), 0)
+		require.InDelta(t, 1, value(v.box.cfg.Metrics.gauges.Voids.WithLabelValues(VoidInDoubt)), 0)
 		require.Equal(t, VoidRequested, v.ask(was.ID).VoidState)
 		require.NoError(t, v.work(was.ID))
 		require.Equal(t, VoidVoided, v.label(v.order.CallerID, was.ID).VoidState)
@@ -280,12 +280,12 @@ func TestVoid(t *testing.T) {
 		v, was := setupVoiding(t)
 		v.ask(was.ID)
 		v.exec(`DELETE FROM river_job`)
-		rung, err := v.box.ringForVoids(t.Context())
+		rung, err := v.box.RequeueOrphans(t.Context())
 		require.NoError(t, err)
 		require.Zero(t, rung, "it was asked for a moment ago")
 		v.exec(`UPDATE labels SET void_requested_at = now() - interval '1 minute'`)
 		for _, want := range []int{1, 0} {
-			rung, err := v.box.ringForVoids(t.Context())
+			rung, err := v.box.RequeueOrphans(t.Context())
 			require.NoError(t, err)
 			require.Equal(t, want, rung)
 		}

@@ -2,9 +2,7 @@ package outbox
 
 import (
 	"context"
-	"encoding/base64"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -12,6 +10,9 @@ import (
 	"github.com/riverqueue/river"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/events"
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/txn"
 )
 
 // write collects the rows that a batch of conclusions changes, once their keys are held.
@@ -27,7 +28,7 @@ type write struct {
 	learned []uuid.UUID
 
 	// ended are the intents that no job will change any more, and jobs those that brought them there.
-	ended endings
+	ended events.Ended
 	jobs  []int64
 }
 
@@ -46,7 +47,7 @@ func (w *write) add(it completeItem) {
 		w.evidence.add(it.lease, ev)
 	}
 	if status, _ := it.answer(); status != 0 || it.conclusion.settledBy == SettledByPerson {
-		w.ended.add(it.lease, it.conclusion.state)
+		w.ended.Add(it.lease.intentID, it.lease.slot.caller, string(it.conclusion.state))
 		if it.jobID != 0 {
 			w.jobs = append(w.jobs, it.jobID)
 		}
@@ -77,7 +78,7 @@ func (w *write) dateDoubts(batch *pgx.Batch) {
 		WHERE intent_id = ANY ($1) AND finished_at IS NULL`, w.learned)
 }
 
-func (w *write) run(ctx context.Context, tx pgx.Tx, jobs *river.Client[pgx.Tx]) error {
+func (w *write) run(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx]) error {
 	batch := &pgx.Batch{}
 	w.labels.queue(batch)
 	w.documents.queue(batch)
@@ -85,29 +86,21 @@ func (w *write) run(ctx context.Context, tx pgx.Tx, jobs *river.Client[pgx.Tx]) 
 	w.evidence.queue(batch)
 	w.dateDoubts(batch)
 	w.reprints.queue(batch)
-	w.dismiss(batch)
-	notifyEnded(batch, &w.ended)
+	jobs.QueueDelete(batch, w.jobs)
+	w.ended.Notify(batch)
 	if batch.Len() == 0 {
 		return nil
 	}
 	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
 		return err
 	}
-	if err := insertJobs(ctx, tx, jobs, w.reprints.voids); err != nil {
+	if err := jobs.Insert(ctx, tx, client, w.reprints.voids); err != nil {
 		return err
 	}
-	if err := insertJobs(ctx, tx, jobs, w.fetches); err != nil {
+	if err := jobs.Insert(ctx, tx, client, w.fetches); err != nil {
 		return err
 	}
-	return w.ended.announce(ctx, tx, jobs)
-}
-
-// dismiss deletes the jobs of what has ended. River, which would note that they are done, keep them, and delete them
-// later, finds none: that was a tenth of what a label costs Postgres.
-func (w *write) dismiss(batch *pgx.Batch) {
-	if len(w.jobs) > 0 {
-		batch.Queue(`DELETE FROM river_job WHERE id = ANY ($1)`, w.jobs)
-	}
+	return w.ended.Publish(ctx, tx, client)
 }
 
 // intentRows are the changes of label_intents.
@@ -202,7 +195,7 @@ func (r *intentRows) queue(batch *pgx.Batch) {
 		WHERE i.intent_id = t.intent_id AND i.finished_at IS NULL`,
 		r.ids, r.states, r.settlers, r.labelIDs, r.codes, r.messages,
 		r.called, r.closes, r.refused, r.deferred, r.lookups, r.began, r.lookupsFailed, r.delays, r.unbegun, r.renewed, r.counts,
-	).Exec(exactly("concluding label intents", len(r.ids)))
+	).Exec(txn.Exactly("concluding label intents", len(r.ids)))
 }
 
 // labelRows are new rows of labels.
@@ -260,7 +253,7 @@ func (r *labelRows) queue(batch *pgx.Batch) {
 		r.ids, r.intentIDs, r.callers, r.orders, r.parcels, r.versions,
 		r.carriers, r.accounts, r.services, r.trackingNos, r.costs, r.currencies, r.formats,
 		r.createdBy, r.carrierKeys, r.references, r.carrierLabelIDs, r.learnedBy, r.boughtAt, r.documentStates,
-	).Exec(exactly("storing labels", len(r.ids)))
+	).Exec(txn.Exactly("storing labels", len(r.ids)))
 }
 
 // documentRows are new rows of label_documents.
@@ -284,43 +277,5 @@ func (r *documentRows) queue(batch *pgx.Batch) {
 		INSERT INTO label_documents (label_id, format, content)
 		SELECT * FROM unnest($1::uuid[], $2::text[], $3::bytea[])`,
 		r.ids, r.formats, r.contents,
-	).Exec(exactly("storing documents", len(r.ids)))
-}
-
-// channel is what waiting processes listen on. A notification is sent by the commit, or not at all.
-const channel = "waybill_ended"
-
-// idsPerNotification keeps a payload, 23 bytes an id, under Postgres' limit of 8,000 bytes.
-const idsPerNotification = 300
-
-// notifyEnded wakes those who wait for these intents: one notification for a batch, because
-// NOTIFY takes a lock that all committers share. The same statement finds out whether a caller's
-// endpoint wants to hear of them too.
-func notifyEnded(batch *pgx.Batch, ended *endings) {
-	for part := range slices.Chunk(ended.ids, idsPerNotification) {
-		names := make([]string, len(part))
-		for i, id := range part {
-			names[i] = base64.RawURLEncoding.EncodeToString(id[:])
-		}
-		batch.Queue(`
-			SELECT pg_notify($1, $2), EXISTS (
-				SELECT 1 FROM webhook_endpoints WHERE caller_id = ANY ($3) AND disabled_at IS NULL
-			)`, channel, strings.Join(names, ","), ended.callers,
-		).QueryRow(func(row pgx.Row) error { return row.Scan(nil, &ended.heard) })
-	}
-}
-
-// endedIDs reads a notification's payload; what is not an id is left out.
-func endedIDs(payload string) []uuid.UUID {
-	var ids []uuid.UUID
-	for name := range strings.SplitSeq(payload, ",") {
-		b, err := base64.RawURLEncoding.DecodeString(name)
-		if err != nil {
-			continue
-		}
-		if id, err := uuid.FromBytes(b); err == nil {
-			ids = append(ids, id)
-		}
-	}
-	return ids
+	).Exec(txn.Exactly("storing documents", len(r.ids)))
 }

@@ -1,4 +1,4 @@
-package outbox
+package admission
 
 import (
 	"testing"
@@ -8,45 +8,45 @@ import (
 )
 
 // fill lets a caller in for as long as there is room, without a refusal, and returns how often it was.
-func (a *admission) fill(caller string) int {
+func (a *Controller) fill(caller string) int {
 	n := 0
 	for a.hasRoom(caller) {
-		a.enter(caller)
+		a.Enter(caller)
 		n++
 	}
 	return n
 }
 
 // testAdmission makes one with a clock that stands still.
-func testAdmission(wait time.Duration, most int) *admission {
+func testAdmission(wait time.Duration, most int) *Controller {
 	now := time.Now()
-	return newAdmission(wait, most, func() time.Time { return now })
+	return New(wait, most, func() time.Time { return now })
 }
 
 // pass moves the clock.
-func (a *admission) pass(d time.Duration) {
+func (a *Controller) pass(d time.Duration) {
 	now := a.now().Add(d)
 	a.now = func() time.Time { return now }
 }
 
 // flush commits a batch that took so long.
-func (a *admission) flush(items int, took time.Duration) {
+func (a *Controller) flush(items int, took time.Duration) {
 	began := a.now()
 	a.pass(took)
-	a.flushed(items, began)
+	a.Flushed(items, began)
 }
 
 // serve commits batches for a time, of a database that takes so many a second, with a full queue before each. In a flood
 // somebody is refused every time.
-func (a *admission) serve(duration time.Duration, perSecond int, flood bool) {
+func (a *Controller) serve(duration time.Duration, perSecond int, flood bool) {
 	for until := a.now().Add(duration); a.now().Before(until); {
 		n := a.fill("fulfilment")
 		if flood {
-			a.enter("fulfilment")
+			a.Enter("fulfilment")
 		}
 		a.flush(200, time.Duration(n)*time.Second/time.Duration(perSecond))
 		for range n {
-			a.leave("fulfilment")
+			a.Leave("fulfilment")
 		}
 	}
 }
@@ -54,7 +54,7 @@ func (a *admission) serve(duration time.Duration, perSecond int, flood bool) {
 func TestAdmission(t *testing.T) {
 	t.Parallel()
 	const most = 8192
-	slow := func(t *testing.T) *admission {
+	slow := func(t *testing.T) *Controller {
 		t.Helper()
 		a := testAdmission(100*time.Millisecond, most)
 		for range 200 {
@@ -69,9 +69,9 @@ func TestAdmission(t *testing.T) {
 		const perSecond = 8000
 		a.serve(20*time.Second, perSecond, false)
 		require.InDelta(t, perSecond/10, a.fill("fulfilment"), 5)
-		require.False(t, a.enter("fulfilment"))
-		a.leave("fulfilment")
-		require.True(t, a.enter("fulfilment"))
+		require.False(t, a.Enter("fulfilment"))
+		a.Leave("fulfilment")
+		require.True(t, a.Enter("fulfilment"))
 	})
 
 	t.Run("AThirdInAFloodThatLasts", func(t *testing.T) {
@@ -79,7 +79,7 @@ func TestAdmission(t *testing.T) {
 		a := testAdmission(100*time.Millisecond, most)
 		const perSecond = 20_000
 		inTime := func() int {
-			_, room := a.occupancy()
+			_, room := a.Occupancy()
 			return room / 2
 		}
 		a.serve(20*time.Second, perSecond, false)
@@ -106,7 +106,7 @@ func TestAdmission(t *testing.T) {
 		a := testAdmission(100*time.Millisecond, most)
 		before := a.fill("fulfilment")
 		a.flush(256, time.Minute)
-		_, room := a.occupancy()
+		_, room := a.Occupancy()
 		require.Greater(t, room/2, before*8/10)
 	})
 
@@ -114,12 +114,12 @@ func TestAdmission(t *testing.T) {
 		t.Parallel()
 		a := slow(t)
 		for range admitAtLeast / 4 {
-			a.enter("fulfilment")
+			a.Enter("fulfilment")
 		}
 		for range 1000 {
 			a.flush(tellingBatch, time.Millisecond)
 		}
-		_, room := a.occupancy()
+		_, room := a.Occupancy()
 		require.Equal(t, 2*admitAtLeast, room)
 	})
 
@@ -155,57 +155,19 @@ func TestAdmission(t *testing.T) {
 		require.Equal(t, admitAtLeast, a.fill("noisy"))
 		require.Equal(t, admitAtLeast/2, a.fill("another"))
 		for range admitAtLeast / 8 {
-			require.True(t, a.enter("polite"))
+			require.True(t, a.Enter("polite"))
 		}
-		require.False(t, a.enter("noisy"))
+		require.False(t, a.Enter("noisy"))
 	})
 
 	t.Run("NothingIsKeptOfWhoHasLeft", func(t *testing.T) {
 		t.Parallel()
 		a := slow(t)
 		for range a.fill("fulfilment") {
-			a.leave("fulfilment")
+			a.Leave("fulfilment")
 		}
-		underWay, _ := a.occupancy()
+		underWay, _ := a.Occupancy()
 		require.Zero(t, underWay)
 		require.Empty(t, a.byCaller)
 	})
-}
-
-// TestAcceptGivesItsPlaceBack: whatever comes of a submission, its place is free again.
-func TestAcceptGivesItsPlaceBack(t *testing.T) {
-	t.Parallel()
-	b := setup(t, keyed)
-	requireFree := func() {
-		t.Helper()
-		require.Eventually(t, func() bool {
-			underWay, _ := b.box.admission.occupancy()
-			return underWay == 0
-		}, 10*time.Second, time.Millisecond)
-	}
-	s := submission()
-	require.Equal(t, Accepted, b.accept(s).Kind)
-	requireFree()
-	require.Equal(t, InProgress, b.accept(s).Kind)
-	requireFree()
-
-	// Bytes that no text column takes: the batch fails for good, is split, and fails again.
-	poison := submission()
-	poison.RequestID = "\x00"
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		_, err := b.box.Accept(t.Context(), poison)
-		if err == nil {
-			t.Error("what cannot be stored was accepted")
-		}
-	}()
-	require.Equal(t, Accepted, b.accept(submission()).Kind)
-	<-done
-	requireFree()
-
-	require.NoError(t, b.box.Close(t.Context()))
-	_, err := b.box.Accept(t.Context(), submission())
-	require.ErrorIs(t, err, ErrUnavailable)
-	requireFree()
 }

@@ -1,4 +1,4 @@
-package outbox
+package jobs
 
 import (
 	"context"
@@ -12,17 +12,16 @@ import (
 	"waybill/internal/fault"
 )
 
-// work is what waits in a table of ours to be done by a job. The job is only its bell: if none is alive that names
-// the row's id, the bell is lost, and the work is not.
-type work struct {
+// Source describes the rows of a table that need a job.
+type Source struct {
 	table, id string
 	waiting   string // which rows w have waited for longer than $2
 }
 
 var (
-	// The keys tell which intents are not final: no index of the intents does, or each end would be entered in all
-	// of them. Whoever holds a key's lease is at work.
-	purchases = work{
+	// Unfinished intents are found by their keys: an index on the intent's state would prevent HOT
+	// updates.
+	purchases = Source{
 		table: "label_intents", id: "intent_id",
 		waiting: `idempotency_keys AS k
 			CROSS JOIN LATERAL (
@@ -32,22 +31,21 @@ var (
 				AND (k.locked_until IS NULL OR k.locked_until <= now())
 				AND w.settled_by IS DISTINCT FROM 'person'`,
 	}
-	documents = work{
+	// Documents are the labels whose document must be fetched.
+	Documents = Source{
 		table: "labels", id: "label_id",
 		waiting: "labels AS w WHERE w.document_state = 'due' AND w.bought_at < now() - $2::interval",
 	}
-	voids = work{
+	voids = Source{
 		table: "labels", id: "label_id",
 		waiting: "labels AS w WHERE w.void_state = 'requested' AND w.void_requested_at < now() - $2::interval",
 	}
 )
 
-// ringForIntents inserts jobs for intents that have none alive. River's uniqueness makes a job that
-// appears meanwhile harmless.
-func (o *Outbox) ringForIntents(ctx context.Context) (int, error) {
+func (r Requeuer) requeueIntents(ctx context.Context) (int, error) {
 	var jobs []BuyLabel
-	err := o.inTx(ctx, "ring", func(ctx context.Context, tx pgx.Tx) (err error) {
-		jobs, err = lost(ctx, tx, purchases, ringBatch, func(id uuid.UUID, carrier string) BuyLabel {
+	err := r.Txn.InTx(ctx, "ring", func(ctx context.Context, tx pgx.Tx) (err error) {
+		jobs, err = Orphans(ctx, tx, purchases, batchSize, func(id uuid.UUID, carrier string) BuyLabel {
 			return BuyLabel{IntentID: id, Carrier: carrier}
 		})
 		if err != nil {
@@ -56,7 +54,7 @@ func (o *Outbox) ringForIntents(ctx context.Context) (int, error) {
 		if err := fault.Point(ctx, "ring", "intents_found"); err != nil {
 			return err
 		}
-		return o.ring(ctx, tx, jobs)
+		return Insert(ctx, tx, r.Client, jobs)
 	})
 	if err != nil {
 		return 0, fmt.Errorf("inserting lost jobs for intents: %w", err)
@@ -64,14 +62,13 @@ func (o *Outbox) ringForIntents(ctx context.Context) (int, error) {
 	return len(jobs), nil
 }
 
-// ringForDocuments does the same for documents that are to be fetched.
-func (o *Outbox) ringForDocuments(ctx context.Context) (int, error) {
+func (r Requeuer) requeueDocuments(ctx context.Context) (int, error) {
 	var jobs []FetchDocument
-	err := o.inTx(ctx, "ring_documents", func(ctx context.Context, tx pgx.Tx) (err error) {
-		jobs, err = lost(ctx, tx, documents, ringBatch, func(id uuid.UUID, carrier string) FetchDocument {
+	err := r.Txn.InTx(ctx, "ring_documents", func(ctx context.Context, tx pgx.Tx) (err error) {
+		jobs, err = Orphans(ctx, tx, Documents, batchSize, func(id uuid.UUID, carrier string) FetchDocument {
 			return FetchDocument{LabelID: id, Carrier: carrier}
 		})
-		return errors.Join(err, insertJobs(ctx, tx, o.river, jobs))
+		return errors.Join(err, Insert(ctx, tx, r.Client, jobs))
 	})
 	if err != nil {
 		return 0, fmt.Errorf("inserting lost jobs for documents: %w", err)
@@ -79,14 +76,13 @@ func (o *Outbox) ringForDocuments(ctx context.Context) (int, error) {
 	return len(jobs), nil
 }
 
-// ringForVoids does the same for voids that are asked for.
-func (o *Outbox) ringForVoids(ctx context.Context) (int, error) {
+func (r Requeuer) requeueVoids(ctx context.Context) (int, error) {
 	var jobs []VoidLabel
-	err := o.inTx(ctx, "ring_voids", func(ctx context.Context, tx pgx.Tx) (err error) {
-		jobs, err = lost(ctx, tx, voids, ringBatch, func(id uuid.UUID, carrier string) VoidLabel {
+	err := r.Txn.InTx(ctx, "ring_voids", func(ctx context.Context, tx pgx.Tx) (err error) {
+		jobs, err = Orphans(ctx, tx, voids, batchSize, func(id uuid.UUID, carrier string) VoidLabel {
 			return VoidLabel{LabelID: id, Carrier: carrier}
 		})
-		return errors.Join(err, insertJobs(ctx, tx, o.river, jobs))
+		return errors.Join(err, Insert(ctx, tx, r.Client, jobs))
 	})
 	if err != nil {
 		return 0, fmt.Errorf("inserting lost jobs for voids: %w", err)
@@ -94,14 +90,13 @@ func (o *Outbox) ringForVoids(ctx context.Context) (int, error) {
 	return len(jobs), nil
 }
 
-// lost returns jobs for work that has none alive: so many at most, in an order that is the same for all who ring.
-func lost[T river.JobArgs](
-	ctx context.Context, tx pgx.Tx, w work, most int, job func(id uuid.UUID, carrier string) T,
+// Orphans returns jobs for the oldest rows that have no live job.
+func Orphans[T river.JobArgs](
+	ctx context.Context, tx pgx.Tx, w Source, most int, job func(id uuid.UUID, carrier string) T,
 ) ([]T, error) {
-	// Of a backlog, both sides are large, whatever the planner believes: EXCEPT passes over each once, and cannot be made a
-	// search among all jobs for every row.
+	// Both sides are large during a backlog. EXCEPT reads each once, whatever the planner estimates.
 	rows, err := tx.Query(ctx, `
-		WITH silent AS MATERIALIZED (
+		WITH orphaned AS MATERIALIZED (
 			-- As text: what a job names may be no id at all.
 			SELECT w.`+w.id+`::text AS id
 			FROM `+w.waiting+`
@@ -111,12 +106,12 @@ func lost[T river.JobArgs](
 			WHERE j.state IN ('available', 'pending', 'retryable', 'running', 'scheduled') AND j.kind = $1
 		)
 		SELECT w.`+w.id+`, w.carrier
-		FROM silent
+		FROM orphaned
 		CROSS JOIN LATERAL (
-			SELECT * FROM `+w.table+` AS w WHERE w.`+w.id+` = silent.id::uuid LIMIT 1
+			SELECT * FROM `+w.table+` AS w WHERE w.`+w.id+` = orphaned.id::uuid LIMIT 1
 		) AS w
 		ORDER BY w.`+w.id+` -- The oldest first: ids grow with time.
-		LIMIT $3`, job(uuid.Nil, "").Kind(), ringGrace, most)
+		LIMIT $3`, job(uuid.Nil, "").Kind(), grace, most)
 	if err != nil {
 		return nil, err
 	}

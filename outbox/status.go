@@ -10,13 +10,13 @@ import (
 )
 
 // question asks what a key stands for, and if it is unknown, what the parcel stands for.
-type question struct {
+type statusQuery struct {
 	slot
 	parcel Parcel
 }
 
 // standing is what the tables say of one question.
-type standing struct {
+type intentStatus struct {
 	intentID    uuid.UUID
 	owner       slot
 	requestHash []byte
@@ -36,14 +36,14 @@ type standing struct {
 }
 
 // standingColumns are read for an intent i, its key k (which may be purged) and its label l.
-const standingColumns = `
+const statusColumns = `
 	i.intent_id, i.caller_id, i.idem_key, i.request_hash, i.state, coalesce(i.settled_by, ''), i.request_id,
 	coalesce(i.label_id, '00000000-0000-0000-0000-000000000000'),
 	coalesce(i.carrier_code, ''), coalesce(i.carrier_message, ''),
 	k.caller_id IS NOT NULL, coalesce(k.response_status, 0), k.response_body,
 	` + labelColumns
 
-const standingJoins = `
+const statusJoins = `
 	LEFT JOIN LATERAL (
 		SELECT * FROM idempotency_keys AS k
 		WHERE k.caller_id = i.caller_id AND k.idem_key = i.idem_key LIMIT 1
@@ -56,38 +56,38 @@ const standingJoins = `
 
 // ask reads what each question's key stands for, or else its parcel; nil where neither names anything.
 // LATERAL with LIMIT 1 keeps every look-up an index look-up, whatever the planner believes.
-func ask(ctx context.Context, tx pgx.Tx, questions []question) ([]*standing, error) {
+func readStatuses(ctx context.Context, tx pgx.Tx, questions []statusQuery) ([]*intentStatus, error) {
 	if len(questions) == 0 {
 		return nil, nil
 	}
-	found, err := askByKey(ctx, tx, questions)
+	found, err := readStatusesByKey(ctx, tx, questions)
 	if err != nil || !slices.Contains(found, nil) {
 		return found, err // Most repeats are of a key that is known.
 	}
-	return found, askByParcel(ctx, tx, questions, found)
+	return found, readStatusesByParcel(ctx, tx, questions, found)
 }
 
-func askByKey(ctx context.Context, tx pgx.Tx, questions []question) ([]*standing, error) {
+func readStatusesByKey(ctx context.Context, tx pgx.Tx, questions []statusQuery) ([]*intentStatus, error) {
 	callers, keys := make([]string, len(questions)), make([]string, len(questions))
 	for i, q := range questions {
 		callers[i], keys[i] = q.caller, q.key
 	}
-	found := make([]*standing, len(questions))
+	found := make([]*intentStatus, len(questions))
 	rows, _ := tx.Query(ctx, `
-		SELECT t.n, `+standingColumns+`
+		SELECT t.n, `+statusColumns+`
 		FROM unnest($1::text[], $2::text[]) WITH ORDINALITY AS t (caller_id, idem_key, n)
 		CROSS JOIN LATERAL (
 			SELECT * FROM label_intents AS i
 			WHERE i.caller_id = t.caller_id AND i.idem_key = t.idem_key LIMIT 1
-		) AS i`+standingJoins, callers, keys)
-	if err := readStandings(rows, found, false); err != nil {
+		) AS i`+statusJoins, callers, keys)
+	if err := scanStatuses(rows, found, false); err != nil {
 		return nil, fmt.Errorf("reading what %d keys stand for: %w", len(questions), err)
 	}
 	return found, nil
 }
 
 // askByParcel fills the places that are still empty.
-func askByParcel(ctx context.Context, tx pgx.Tx, questions []question, found []*standing) error {
+func readStatusesByParcel(ctx context.Context, tx pgx.Tx, questions []statusQuery, found []*intentStatus) error {
 	var places []int64
 	var orders []int64
 	var parcels, versions []int32
@@ -99,27 +99,27 @@ func askByParcel(ctx context.Context, tx pgx.Tx, questions []question, found []*
 		}
 	}
 	rows, _ := tx.Query(ctx, `
-		SELECT t.n, `+standingColumns+`
+		SELECT t.n, `+statusColumns+`
 		FROM unnest($1::bigint[], $2::integer[], $3::integer[], $4::bigint[])
 			AS t (order_id, parcel_no, label_version, n)
 		CROSS JOIN LATERAL (
 			SELECT * FROM label_intents AS i
 			WHERE i.order_id = t.order_id AND i.parcel_no = t.parcel_no
 				AND i.label_version = t.label_version LIMIT 1
-		) AS i`+standingJoins, orders, parcels, versions, places)
-	if err := readStandings(rows, found, true); err != nil {
+		) AS i`+statusJoins, orders, parcels, versions, places)
+	if err := scanStatuses(rows, found, true); err != nil {
 		return fmt.Errorf("reading what %d parcels stand for: %w", len(places), err)
 	}
 	return nil
 }
 
 // readStandings reads the rows into their places.
-func readStandings(rows pgx.Rows, found []*standing, byParcel bool) error {
+func scanStatuses(rows pgx.Rows, found []*intentStatus, byParcel bool) error {
 	defer rows.Close()
 	for rows.Next() {
 		var (
 			n int64
-			s = &standing{byParcel: byParcel, label: &Label{}}
+			s = &intentStatus{byParcel: byParcel, label: &Label{}}
 		)
 		if err := rows.Scan(append([]any{
 			&n, &s.intentID, &s.owner.caller, &s.owner.key, &s.requestHash, &s.state, &s.settledBy, &s.requestID,

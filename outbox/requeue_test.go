@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/txn"
 )
 
 // rung is a job as River hands it out.
@@ -93,7 +94,7 @@ func TestDoorbell(t *testing.T) {
 		s := submission()
 		s.Carrier = "dove"
 		id := b.accept(s).IntentID
-		require.ErrorIs(t, b.work(id), errBroken) // which says that it is sim's
+		require.ErrorIs(t, b.work(id), txn.ErrBroken) // which says that it is sim's
 		require.Zero(t, b.carrier.callCount())
 		require.Equal(t, row{State: Pending, KeyState: "started", Jobs: 1}, b.row(id))
 	})
@@ -178,7 +179,7 @@ func TestNobodyIsNotifiedOfJobs(t *testing.T) {
 func TestNextRetry(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed, func(c *Config) { c.Now = func() time.Time { return t0 } })
-	for _, failures := range []int{0, 1, 5, 20, 310, 1000, maxJobAttempts} {
+	for _, failures := range []int{0, 1, 5, 20, 310, 1000, BuyLabel{}.InsertOpts().MaxAttempts} {
 		job := rung(BuyLabel{})
 		job.Errors = make([]rivertype.AttemptError, failures)
 		for range 50 {

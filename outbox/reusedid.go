@@ -3,14 +3,15 @@ package outbox
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox/internal/maintenance"
 )
 
 // numberKept is for how long a carrier's id of a label surely names that label alone. Where it is the tracking number,
 // the carrier gives it to another parcel later: after 120 days, it is said of USPS.
-const numberKept = 90 * 24 * time.Hour
+const numberKept = maintenance.NumberKept
 
 // soldBy is the last moment at which label l may have been bought: one that was settled bears the date of its intent's
 // first call.
@@ -18,7 +19,7 @@ const soldBy = `greatest(l.bought_at, (SELECT i.last_call_until FROM label_inten
 
 // passOn lets a new label have the carrier's id of an old one, whose number has come round again. The old one is
 // told apart by our own id, and the carrier is asked nothing about it any more. It returns whether there was one.
-func passOn(ctx context.Context, tx pgx.Tx, it completeItem) (bool, error) {
+func releaseReusedID(ctx context.Context, tx pgx.Tx, it completeItem) (bool, error) {
 	tag, err := tx.Exec(ctx, `
 		UPDATE labels AS l
 		SET carrier_label_id = l.carrier_label_id || '~' || l.label_id

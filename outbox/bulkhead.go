@@ -2,10 +2,11 @@ package outbox
 
 import (
 	"context"
-	"fmt"
 	"sync/atomic"
 
 	"github.com/riverqueue/river"
+
+	"waybill/outbox/internal/jobs"
 )
 
 // share counts the workers of the shared queue that one carrier has.
@@ -35,10 +36,8 @@ func (b *Buyer) shareWorkers(ctx context.Context, jobID int64, queue, name strin
 		return func() { s.busy.Add(-1) }, nil
 	}
 	s.busy.Add(-1)
-	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
-	defer cancel()
-	if _, err := b.outbox.db.Exec(ctx, `UPDATE river_job SET queue = $2 WHERE id = $1`, jobID, Queue(name)); err != nil {
-		return nil, fmt.Errorf("moving job %d aside: %w", jobID, err)
+	if err := jobs.Move(ctx, b.outbox.db, jobID, Queue(name)); err != nil {
+		return nil, err
 	}
 	return nil, river.JobSnooze(0)
 }

@@ -1,0 +1,15 @@
+package outbox
+
+import (
+	"context"
+)
+
+// Ring enqueues jobs for unfinished work.
+//
+// Deprecated: Use [Outbox.RequeueOrphans].
+func (o *Outbox) Ring(ctx context.Context) (int, error) { return o.RequeueOrphans(ctx) }
+
+// RingForEvents enqueues due webhook deliveries.
+//
+// Deprecated: Use [Outbox.RequeueEvents].
+func (o *Outbox) RingForEvents(ctx context.Context) error { return o.RequeueEvents(ctx) }

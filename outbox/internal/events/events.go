@@ -1,0 +1,122 @@
+// Package events publishes the results of intents and voids to waiting requests and webhook endpoints,
+// in the transaction that produces them.
+package events
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
+
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/txn"
+	"waybill/outbox/internal/waiters"
+)
+
+// Ended collects the intents of a batch that are final or need manual review.
+type Ended struct {
+	IDs     []uuid.UUID
+	types   []string
+	callers []string // each once
+
+	subscribed bool
+}
+
+// Add records that an intent has reached a state.
+func (e *Ended) Add(id uuid.UUID, caller, state string) {
+	e.IDs = append(e.IDs, id)
+	e.types = append(e.types, "intent."+state)
+	if !slices.Contains(e.callers, caller) {
+		e.callers = append(e.callers, caller)
+	}
+}
+
+// Publish stores the webhook events. The batch passed to Notify must have been sent.
+func (e *Ended) Publish(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx]) error {
+	if !e.subscribed {
+		return nil
+	}
+	return Publish(ctx, tx, client, e.IDs, e.types)
+}
+
+// Publish stores one event per intent for each subscribed endpoint and enqueues the deliveries.
+func Publish(
+	ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], intentIDs []uuid.UUID, types []string,
+) error {
+	events := make([]uuid.UUID, len(intentIDs))
+	for i := range events {
+		id, err := uuid.NewV7()
+		if err != nil {
+			return fmt.Errorf("making an event id: %w", err)
+		}
+		events[i] = id
+	}
+	rows, err := tx.Query(ctx, `
+		INSERT INTO webhook_deliveries (event_id, endpoint_id, type, intent_id, revision)
+		SELECT t.event_id, e.endpoint_id, t.type, t.intent_id, l.revision
+		FROM unnest($1::uuid[], $2::uuid[], $3::text[]) AS t (event_id, intent_id, type)
+		CROSS JOIN LATERAL (
+			SELECT i.caller_id FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1
+		) AS i
+		JOIN webhook_endpoints AS e ON e.caller_id = i.caller_id AND e.disabled_at IS NULL
+			AND (e.types = '{}' OR t.type = ANY (e.types))
+		LEFT JOIN LATERAL (
+			SELECT l.revision FROM labels AS l WHERE l.intent_id = t.intent_id LIMIT 1
+		) AS l ON true
+		RETURNING endpoint_id`, events, intentIDs, types)
+	if err != nil {
+		return fmt.Errorf("storing events: %w", err)
+	}
+	var sends []jobs.SendEvents
+	var send jobs.SendEvents
+	if _, err := pgx.ForEachRow(rows, []any{&send.EndpointID}, func() error {
+		if !slices.Contains(sends, send) {
+			sends = append(sends, send)
+		}
+		return nil
+	}); err != nil {
+		return fmt.Errorf("storing events: %w", err)
+	}
+	return jobs.Insert(ctx, tx, client, sends)
+}
+
+// Requeue enqueues a job for every endpoint with due deliveries.
+func Requeue(ctx context.Context, runner txn.Runner, client *river.Client[pgx.Tx]) error {
+	err := runner.InTx(ctx, "ring_events", func(ctx context.Context, tx pgx.Tx) error {
+		rows, err := tx.Query(ctx, `
+			SELECT e.endpoint_id
+			FROM webhook_endpoints AS e
+			WHERE e.disabled_at IS NULL AND (e.rests_until IS NULL OR e.rests_until <= now())
+				AND EXISTS (
+					SELECT 1 FROM webhook_deliveries AS d
+					WHERE d.endpoint_id = e.endpoint_id AND d.state = 'due' AND d.next_at <= now()
+				)`)
+		if err != nil {
+			return err
+		}
+		sends, err := pgx.CollectRows(rows, pgx.RowToStructByPos[jobs.SendEvents])
+		if err != nil {
+			return err
+		}
+		return jobs.Insert(ctx, tx, client, sends)
+	})
+	if err != nil {
+		return fmt.Errorf("requeueing events: %w", err)
+	}
+	return nil
+}
+
+// Notify queues the notification for waiting requests: one per batch, because NOTIFY takes a global
+// lock. The same statement checks for endpoints, so callers without one pay nothing for webhooks.
+func (e *Ended) Notify(batch *pgx.Batch) {
+	for part := range slices.Chunk(e.IDs, waiters.IDsPerPayload) {
+		batch.Queue(`
+			SELECT pg_notify($1, $2), EXISTS (
+				SELECT 1 FROM webhook_endpoints WHERE caller_id = ANY ($3) AND disabled_at IS NULL
+			)`, waiters.Channel, waiters.Payload(part), e.callers,
+		).QueryRow(func(row pgx.Row) error { return row.Scan(nil, &e.subscribed) })
+	}
+}

@@ -1,0 +1,81 @@
+package jobs
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/riverqueue/river"
+	"github.com/riverqueue/river/riverdriver/riverpgxv5"
+	"github.com/riverqueue/river/rivertype"
+	"go.uber.org/zap"
+	"go.uber.org/zap/exp/zapslog"
+
+	"waybill/outbox/internal/txn"
+)
+
+// notifyNever suppresses River's insert notifications: workers poll, and NOTIFY takes a global lock.
+const notifyNever = 100 * 365 * 24 * time.Hour
+
+// NewInserter returns a River client that only inserts jobs.
+func NewInserter(db *pgxpool.Pool, logger *zap.Logger) (*river.Client[pgx.Tx], error) {
+	return river.NewClient(riverpgxv5.New(db), &river.Config{
+		Logger:            Logger(logger),
+		Hooks:             []rivertype.Hook{&databaseClock{}},
+		FetchCooldown:     notifyNever,
+		FetchPollInterval: notifyNever, // never shorter than the cooldown
+	})
+}
+
+// databaseClock schedules jobs by the database's clock, so that an API with a fast clock does not
+// delay them.
+type databaseClock struct{ river.HookDefaults }
+
+// InsertBegin implements [rivertype.HookInsertBegin]. River stores the zero time as now().
+func (*databaseClock) InsertBegin(_ context.Context, params *rivertype.JobInsertParams) error {
+	if params.State == rivertype.JobStateAvailable {
+		params.ScheduledAt = new(time.Time)
+	}
+	return nil
+}
+
+// Logger adapts a zap logger for River.
+func Logger(logger *zap.Logger) *slog.Logger {
+	return slog.New(zapslog.NewHandler(logger.Core(), zapslog.WithName("river")))
+}
+
+// Insert enqueues jobs in the caller's transaction.
+func Insert[T river.JobArgs](ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], jobs []T) error {
+	if len(jobs) == 0 {
+		return nil
+	}
+	params := make([]river.InsertManyParams, len(jobs))
+	for i, job := range jobs {
+		params[i] = river.InsertManyParams{Args: job}
+	}
+	if _, err := client.InsertManyTx(ctx, tx, params); err != nil {
+		return fmt.Errorf("inserting %d jobs: %w", len(jobs), err)
+	}
+	return nil
+}
+
+// QueueDelete deletes finished jobs in the batch that stores their results. Letting River complete and
+// later delete them costs about 10% more database time per label.
+func QueueDelete(batch *pgx.Batch, ids []int64) {
+	if len(ids) > 0 {
+		batch.Queue(`DELETE FROM river_job WHERE id = ANY ($1)`, ids)
+	}
+}
+
+// Move puts a running job in another queue, where it is fetched after it snoozes.
+func Move(ctx context.Context, db *pgxpool.Pool, id int64, queue string) error {
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	if _, err := db.Exec(ctx, `UPDATE river_job SET queue = $2 WHERE id = $1`, id, queue); err != nil {
+		return fmt.Errorf("moving job %d to queue %s: %w", id, queue, err)
+	}
+	return nil
+}

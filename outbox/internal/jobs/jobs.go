@@ -1,0 +1,107 @@
+// Package jobs defines the outbox's River jobs and holds all of its SQL on River's tables.
+//
+// A job only says that a row may need work. The row says what to do, so a lost, repeated or late job
+// is harmless.
+package jobs
+
+import (
+	"regexp"
+
+	"github.com/google/uuid"
+	"github.com/riverqueue/river"
+	"github.com/riverqueue/river/rivertype"
+)
+
+// Queue returns a carrier's own queue, for its documents, voids and overflow purchases.
+func Queue(carrierName string) string {
+	if !queueName.MatchString(carrierName) {
+		return SharedQueue
+	}
+	return SharedQueue + "-" + carrierName
+}
+
+// queueName matches the names that River accepts. An invalid name would fail a whole batch.
+var queueName = regexp.MustCompile(`^[a-z0-9]+([_-][a-z0-9]+)*$`)
+
+// SharedQueue is the queue in which all purchases start.
+const SharedQueue = "labels"
+
+// maxJobAttempts is never reached in practice: the intent's own counters decide when to stop.
+const maxJobAttempts = 10_000
+
+// BuyLabel is the job of an unfinished intent.
+type BuyLabel struct {
+	IntentID uuid.UUID `json:"intent_id" river:"unique"`
+
+	// Carrier lets a worker check the account's limits without reading the intent.
+	Carrier string `json:"carrier"`
+}
+
+// Kind implements [river.JobArgs].
+func (BuyLabel) Kind() string { return "buy_label" }
+
+// InsertOpts implements [river.JobArgsWithInsertOpts].
+func (BuyLabel) InsertOpts() river.InsertOpts { return oneLiveJob(SharedQueue) }
+
+// oneLiveJob allows one unfinished job per set of unique arguments.
+func oneLiveJob(queue string) river.InsertOpts {
+	return river.InsertOpts{
+		Queue:       queue,
+		MaxAttempts: maxJobAttempts,
+		UniqueOpts: river.UniqueOpts{
+			ByArgs: true,
+			ByState: []rivertype.JobState{
+				rivertype.JobStateAvailable,
+				rivertype.JobStatePending,
+				rivertype.JobStateRetryable,
+				rivertype.JobStateRunning,
+				rivertype.JobStateScheduled,
+			},
+		},
+	}
+}
+
+// FetchDocument is the job of a label that was sold without its document.
+type FetchDocument struct {
+	LabelID uuid.UUID `json:"label_id" river:"unique"`
+	Carrier string    `json:"carrier"`
+}
+
+// Kind implements [river.JobArgs].
+func (FetchDocument) Kind() string { return "fetch_document" }
+
+// InsertOpts implements [river.JobArgsWithInsertOpts].
+func (f FetchDocument) InsertOpts() river.InsertOpts { return oneLiveLabelJob(f.Carrier) }
+
+// VoidLabel is the job of a label whose void is requested. Voids are idempotent and need no lease.
+type VoidLabel struct {
+	LabelID uuid.UUID `json:"label_id" river:"unique"`
+	Carrier string    `json:"carrier"`
+}
+
+// Kind implements [river.JobArgs].
+func (VoidLabel) Kind() string { return "void_label" }
+
+// InsertOpts implements [river.JobArgsWithInsertOpts].
+func (v VoidLabel) InsertOpts() river.InsertOpts { return oneLiveLabelJob(v.Carrier) }
+
+// SendQueue is the queue of webhook deliveries.
+const SendQueue = "webhooks"
+
+// SendEvents is the job of an endpoint with due deliveries. It is not unique, because a uniqueness
+// check would serialise all transactions that notify one endpoint.
+type SendEvents struct {
+	EndpointID uuid.UUID `json:"endpoint_id"`
+}
+
+// Kind implements [river.JobArgs].
+func (SendEvents) Kind() string { return "send_events" }
+
+// InsertOpts implements [river.JobArgsWithInsertOpts].
+func (SendEvents) InsertOpts() river.InsertOpts { return river.InsertOpts{Queue: SendQueue} }
+
+func oneLiveLabelJob(carrierName string) river.InsertOpts {
+	opts := oneLiveJob(Queue(carrierName))
+	opts.Priority = 2 // after the purchases
+	return opts
+}

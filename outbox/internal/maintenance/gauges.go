@@ -1,0 +1,127 @@
+package maintenance
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"waybill/outbox/internal/txn"
+)
+
+const (
+	// DocumentPatience is how long a missing document is requested from the carrier.
+	DocumentPatience = 7 * 24 * time.Hour
+
+	// NumberKept is how long a carrier's label id is assumed to be unique. USPS is reported to reuse
+	// tracking numbers after 120 days.
+	NumberKept = 90 * 24 * time.Hour
+)
+
+// Gauges are the metrics that are computed from the database.
+type Gauges struct {
+	Intents, Voids, Replaced                  *prometheus.GaugeVec
+	LeftToPerson, OldestPending, Undocumented prometheus.Gauge
+}
+
+// NewGauges registers the gauges.
+func NewGauges(reg prometheus.Registerer) *Gauges {
+	vec := func(name, help string, labels ...string) *prometheus.GaugeVec {
+		return promauto.With(reg).NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, labels)
+	}
+	gauge := func(name, help string) prometheus.Gauge { return vec(name, help).WithLabelValues() }
+	return &Gauges{
+		Intents: vec("waybill_intents", "Unfinished intents, by state.", "state"),
+		Voids:   vec("waybill_voids", "Voids that the carrier has not confirmed, by state.", "state"),
+		Replaced: vec("waybill_replaced_labels_live",
+			"Labels replaced in the last seven days that are not void, by void state.", "void_state"),
+		LeftToPerson:  gauge("waybill_intents_left_to_person", "Intents in doubt that need manual review."),
+		OldestPending: gauge("waybill_oldest_pending_seconds", "Age of the oldest pending intent."),
+		Undocumented: gauge("waybill_labels_without_document",
+			"Labels of the last seven days that are not void and have no document."),
+	}
+}
+
+// Update recomputes the gauges.
+func (g *Gauges) Update(ctx context.Context, db *pgxpool.Pool) error {
+	var pending, doubtful, left, undocumented, voiding, voidsInDoubt int64
+	var oldest float64
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	// Every unexpiring key has an unfinished intent, so a backlog is counted from the keys alone.
+	err := db.QueryRow(ctx, `
+		WITH doubtful AS MATERIALIZED (
+			SELECT settled_by FROM label_intents WHERE settled_by IS NOT NULL
+		)
+		SELECT
+			(SELECT count(*) FROM idempotency_keys WHERE expires_at IS NULL) - (SELECT count(*) FROM doubtful),
+			(SELECT count(*) FROM doubtful),
+			(SELECT count(*) FROM doubtful WHERE settled_by = 'person'),
+			coalesce(extract(epoch FROM now() - (
+				SELECT k.created_at FROM idempotency_keys AS k
+				WHERE k.expires_at IS NULL AND NOT EXISTS (
+					SELECT 1 FROM label_intents AS i
+					WHERE i.caller_id = k.caller_id AND i.idem_key = k.idem_key AND i.settled_by IS NOT NULL
+				)
+				ORDER BY k.created_at LIMIT 1
+			)), 0)::float8,
+			(
+				SELECT count(*) FROM labels AS l
+				CROSS JOIN LATERAL (
+					SELECT * FROM label_intents AS i WHERE i.intent_id = l.intent_id LIMIT 1
+				) AS i
+				WHERE l.document_state <> 'stored' AND l.void_state <> 'voided'
+					AND l.bought_at > now() - make_interval(secs => $2)
+					AND i.finished_at > now() - make_interval(secs => $1)
+			),
+			(SELECT count(*) FROM labels WHERE void_state = 'requested'),
+			(SELECT count(*) FROM labels WHERE void_state = 'in_doubt')`, DocumentPatience.Seconds(), NumberKept.Seconds()).Scan(
+		&pending, &doubtful, &left, &oldest, &undocumented, &voiding, &voidsInDoubt)
+	if err != nil {
+		return fmt.Errorf("counting unfinished intents: %w", err)
+	}
+	g.Intents.WithLabelValues("pending").Set(float64(pending))
+	g.Intents.WithLabelValues("in_doubt").Set(float64(doubtful))
+	g.LeftToPerson.Set(float64(left))
+	g.OldestPending.Set(oldest)
+	g.Undocumented.Set(float64(undocumented))
+	g.Voids.WithLabelValues("requested").Set(float64(voiding))
+	g.Voids.WithLabelValues("in_doubt").Set(float64(voidsInDoubt))
+	return g.updateReplaced(ctx, db)
+}
+
+// replacedWatch is how long a replaced label is counted. After that, reconciliation reports it.
+const replacedWatch = 7 * 24 * time.Hour
+
+func (g *Gauges) updateReplaced(ctx context.Context, db *pgxpool.Pool) error {
+	rows, err := db.Query(ctx, `
+		SELECT s.void_state, count(later.label_id)
+		FROM unnest($1::text[]) AS s (void_state)
+		LEFT JOIN labels AS l ON l.void_state = s.void_state
+			-- In the words of the index, which holds these only.
+			AND l.void_state <> 'voided' AND l.replaced_at > now() - make_interval(secs => $2)
+		-- An index look-up for each, whatever the planner believes.
+		LEFT JOIN LATERAL (
+			SELECT later.label_id FROM labels AS later
+			WHERE later.order_id = l.order_id AND later.parcel_no = l.parcel_no
+				AND later.label_version > l.label_version AND later.void_state <> 'voided'
+			LIMIT 1
+		) AS later ON true
+		GROUP BY s.void_state`, []string{"none", "requested", "refused", "in_doubt"}, replacedWatch.Seconds())
+	if err != nil {
+		return fmt.Errorf("counting replaced labels: %w", err)
+	}
+	var state string
+	var n int64
+	if _, err := pgx.ForEachRow(rows, []any{&state, &n}, func() error {
+		g.Replaced.WithLabelValues(state).Set(float64(n))
+		return nil
+	}); err != nil {
+		return fmt.Errorf("counting replaced labels: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,153 @@
+// Package txn runs the outbox's transactions: with bounded time, durable commits, and retries after
+// transient errors.
+package txn
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/cenkalti/backoff/v4"
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"waybill/internal/durable"
+	"waybill/internal/fault"
+)
+
+// Runner runs transactions on a pool.
+type Runner struct {
+	DB *pgxpool.Pool
+
+	// Patience is how long a transaction is retried while the database is unavailable.
+	Patience time.Duration
+}
+
+// begin forces index lookups and bounds every statement. Without statistics, the planner would scan
+// tables of millions of rows to join a batch of a few hundred. JIT is off because the cost penalty of
+// a disabled scan would trigger seconds of compilation.
+const begin = `BEGIN ISOLATION LEVEL READ COMMITTED;
+SET LOCAL enable_seqscan = off;
+SET LOCAL enable_hashjoin = off;
+SET LOCAL enable_mergejoin = off;
+SET LOCAL jit = off;
+SET LOCAL statement_timeout = '5s';
+SET LOCAL idle_in_transaction_session_timeout = '5s'`
+
+const (
+	// Timeout bounds one query, or one transaction up to its COMMIT, so that a half-open connection cannot
+	// stall the caller.
+	Timeout = 6 * time.Second
+
+	// CommitTimeout bounds a COMMIT that waits for a synchronous standby. It is long because Postgres
+	// completes a cancelled commit without the standby.
+	CommitTimeout = 30 * time.Second
+)
+
+// ErrUnproved means that a commit succeeded locally but may not have reached the standby.
+var ErrUnproved = errors.New("committed without the standby")
+
+// InTx runs fn in a transaction. It retries after a lost connection, a deadlock or a COMMIT with an
+// unknown outcome, so fn must be idempotent and recognise its own rows. The locks that fn takes wait
+// for an earlier commit that is still in flight. After Patience, the error wraps [ErrUnavailable]. The
+// event names the transaction's fault points.
+func (r Runner) InTx(ctx context.Context, event string, fn func(context.Context, pgx.Tx) error) error {
+	return r.retry(ctx, func() error { return r.tryTx(ctx, event, fn) })
+}
+
+func (r Runner) retry(ctx context.Context, try func() error) error {
+	pause := backoff.NewExponentialBackOff(
+		backoff.WithInitialInterval(20*time.Millisecond),
+		backoff.WithMaxInterval(500*time.Millisecond),
+		backoff.WithMaxElapsedTime(r.Patience),
+	)
+	err := backoff.Retry(func() error {
+		err := try()
+		if err != nil && !IsTransient(err) {
+			return backoff.Permanent(err)
+		}
+		return err
+	}, backoff.WithContext(pause, ctx))
+	if err != nil && IsTransient(err) {
+		return fmt.Errorf("%w: %w", ErrUnavailable, err)
+	}
+	return err
+}
+
+func (r Runner) tryTx(ctx context.Context, event string, fn func(context.Context, pgx.Tx) error) error {
+	trying, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	if err := fault.Point(ctx, event, "before_begin"); err != nil {
+		return err
+	}
+	tx, err := r.DB.BeginTx(trying, pgx.TxOptions{BeginQuery: begin, CommitQuery: durable.Commit})
+	if err != nil {
+		return fmt.Errorf("beginning: %w", err)
+	}
+	defer rollback(ctx, tx)
+	if err := fn(trying, tx); err != nil {
+		return err
+	}
+	if err := fault.Point(ctx, event, "before_commit"); err != nil {
+		return err
+	}
+	if err := commit(ctx, tx); err != nil {
+		return err
+	}
+	return fault.Point(ctx, event, "after_commit")
+}
+
+// commit succeeds only if everything that the transaction wrote and read is durable.
+func commit(ctx context.Context, tx pgx.Tx) error {
+	ctx, cancel := context.WithTimeout(ctx, CommitTimeout)
+	defer cancel()
+	warnings := durable.Watch(tx.Conn()) // Commit returns the connection to the pool.
+	if err := tx.Commit(ctx); err != nil {
+		return fmt.Errorf("committing: %w", err)
+	}
+	if warnings.Came() {
+		return fmt.Errorf("committing: %w", ErrUnproved)
+	}
+	return nil
+}
+
+func rollback(ctx context.Context, tx pgx.Tx) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+	defer cancel()
+	// If this fails, the connection is closed and the server rolls back.
+	_ = tx.Rollback(ctx)
+}
+
+// Read runs one query in a transaction, in a single round trip, with the retries of [Runner.InTx].
+// Its commit waits for synchronous standbys, so the rows it returns survive a failover.
+func (r Runner) Read(ctx context.Context, scan func(pgx.Rows) error, sql string, args ...any) error {
+	return r.retry(ctx, func() error {
+		ctx, cancel := context.WithTimeout(ctx, CommitTimeout)
+		defer cancel()
+		if err := fault.Point(ctx, "read_answers", "before_begin"); err != nil {
+			return err
+		}
+		conn, err := r.DB.Acquire(ctx)
+		if err != nil {
+			return fmt.Errorf("connecting: %w", err)
+		}
+		defer conn.Release() // After an error the transaction is still open, and the pool closes the connection.
+		warnings := durable.Watch(conn.Conn())
+		batch := &pgx.Batch{}
+		for statement := range strings.SplitSeq(begin, ";") {
+			batch.Queue(statement)
+		}
+		batch.Queue(sql, args...).Query(scan)
+		batch.Queue(durable.Prove)
+		batch.Queue("COMMIT")
+		if err := conn.SendBatch(ctx, batch).Close(); err != nil {
+			return err
+		}
+		if warnings.Came() {
+			return ErrUnproved
+		}
+		return fault.Point(ctx, "read_answers", "after_commit")
+	})
+}

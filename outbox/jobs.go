@@ -1,0 +1,58 @@
+package outbox
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/jackc/pgx/v5"
+	"go.uber.org/zap"
+
+	"waybill/outbox/internal/jobs"
+)
+
+// EventType names what callers' endpoints are told of.
+type EventType string
+
+// The events: how an intent has ended, and what became of a void.
+const (
+	IntentPurchased EventType = "intent.purchased"
+	IntentRejected  EventType = "intent.rejected"
+	IntentFailed    EventType = "intent.failed"
+	IntentInDoubt   EventType = "intent.in_doubt" // left to a person; a doubt that is looked up is no end
+	LabelVoided     EventType = "label.voided"
+	VoidWasRefused  EventType = "label.void_refused"
+	VoidIsInDoubt   EventType = "label.void_in_doubt"
+)
+
+// EventTypes are all of them.
+var EventTypes = []EventType{
+	IntentPurchased, IntentRejected, IntentFailed, IntentInDoubt, LabelVoided, VoidWasRefused, VoidIsInDoubt,
+}
+
+// The arguments of the outbox's River jobs.
+type (
+	// BuyLabel is the job of an unfinished intent.
+	BuyLabel = jobs.BuyLabel
+	// FetchDocument is the job of a label that was sold without its document.
+	FetchDocument = jobs.FetchDocument
+	// VoidLabel is the job of a label whose void is requested.
+	VoidLabel = jobs.VoidLabel
+	// SendEvents is the job of a webhook endpoint with due deliveries.
+	SendEvents = jobs.SendEvents
+)
+
+// The River queues of purchases and webhook deliveries.
+const (
+	SharedQueue = jobs.SharedQueue
+	SendQueue   = jobs.SendQueue
+)
+
+// Queue returns a carrier's own queue, for its documents, voids and overflow purchases.
+func Queue(carrierName string) string { return jobs.Queue(carrierName) }
+
+// RiverLogger adapts a zap logger for River.
+func RiverLogger(logger *zap.Logger) *slog.Logger { return jobs.Logger(logger) }
+
+func (o *Outbox) enqueue(ctx context.Context, tx pgx.Tx, purchases []BuyLabel) error {
+	return jobs.Insert(ctx, tx, o.river, purchases)
+}
