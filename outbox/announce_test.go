@@ -172,7 +172,7 @@ func TestRingForEvents(t *testing.T) {
 	require.NoError(t, b.work(id))
 	rings := func() int {
 		b.exec(`DELETE FROM river_job`)
-		require.NoError(t, b.box.RingForEvents(t.Context()))
+		require.NoError(t, b.box.RequeueEvents(t.Context()))
 		return b.count(bells, endpoint)
 	}
 	require.Equal(t, 1, rings())

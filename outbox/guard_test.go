@@ -351,7 +351,7 @@ func TestOneConnectionIsEnough(t *testing.T) {
 			require.NoError(t, err)
 		})
 		wg.Go(func() {
-			_, err := b.box.Ring(t.Context())
+			_, err := b.box.RequeueOrphans(t.Context())
 			require.NoError(t, err)
 			_, err = b.box.SweepKeys(t.Context())
 			require.NoError(t, err)

@@ -58,7 +58,7 @@ func TestReprintsVoidsAndEventsMeet(t *testing.T) {
 			case <-bought:
 				return
 			case <-time.After(time.Millisecond):
-				_, err := b.box.Ring(t.Context())
+				_, err := b.box.RequeueOrphans(t.Context())
 				require.NoError(t, err)
 			}
 		}

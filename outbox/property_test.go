@@ -205,7 +205,7 @@ func (w *world) loseJobs() {
 // ring rings, and then every intent that a job can bring further has one.
 func (w *world) ring() {
 	w.pass(7 * time.Second) // younger intents are not missed
-	_, err := w.box.Ring(w.ctx)
+	_, err := w.box.RequeueOrphans(w.ctx)
 	require.NoError(w, err)
 	var without int
 	require.NoError(w, w.db.QueryRow(w.ctx, `

@@ -38,7 +38,7 @@ func TestDoorbell(t *testing.T) {
 
 	ring := func(b *testBundle) int {
 		b.exec(`UPDATE idempotency_keys SET created_at = created_at - interval '1 minute'`)
-		n, err := b.box.Ring(b.t.Context())
+		n, err := b.box.RequeueOrphans(b.t.Context())
 		require.NoError(b.t, err)
 		return n
 	}
@@ -299,7 +299,7 @@ func TestACarriersNameThatIsNoQueue(t *testing.T) {
 	b.exec(`DELETE FROM river_job`)
 	b.exec(`UPDATE labels SET bought_at = bought_at - interval '1 minute'`)
 	b.exec(`UPDATE labels SET carrier = 'ups_' WHERE label_id = $1`, odd)
-	_, err := b.box.Ring(t.Context())
+	_, err := b.box.RequeueOrphans(t.Context())
 	require.NoError(t, err)
 	require.Equal(t, 1, b.count(documentJobs+` AND queue = $1 AND args ->> 'label_id' = $2`, SharedQueue, odd.String()))
 	require.Equal(t, 1, b.count(documentJobs+` AND queue = $1 AND args ->> 'label_id' = $2`, Queue("sim"), good.String()))
@@ -328,7 +328,7 @@ func TestAClockSetBackKeepsNoJobWaiting(t *testing.T) {
 	date := `UPDATE river_job SET scheduled_at = now() + $2::interval WHERE args ->> 'intent_id' = $1::uuid::text`
 	b.exec(date, ahead, "1 hour")
 	b.exec(date, early, "5 seconds")
-	n, err := b.box.Ring(t.Context())
+	n, err := b.box.RequeueOrphans(t.Context())
 	require.NoError(t, err)
 	require.Equal(t, 1, n)
 	due := `SELECT count(*) FROM river_job WHERE args ->> 'intent_id' = $1::uuid::text AND scheduled_at <= now()`
@@ -346,7 +346,7 @@ func TestAServedQueueKeepsItsJobs(t *testing.T) {
 	b.exec(`INSERT INTO river_queue (name, created_at, updated_at) VALUES ($1, now(), now())`, own)
 	ring := func(want int) {
 		t.Helper()
-		n, err := b.box.Ring(t.Context())
+		n, err := b.box.RequeueOrphans(t.Context())
 		require.NoError(t, err)
 		require.Equal(t, want, n)
 		require.Equal(t, want, b.count(`SELECT count(*) FROM river_job WHERE queue = $1`, SharedQueue))
@@ -366,11 +366,11 @@ func TestAWorkersWrongClockMakesNoLabelLate(t *testing.T) {
 			b.accepted()
 			available := func() int { return b.count(`SELECT count(*) FROM river_job WHERE state = 'available'`) }
 			b.exec(`UPDATE river_job SET state = $1, attempt = 1, attempted_at = now(), scheduled_at = now() + interval '1 day'`, state)
-			_, err := b.box.Ring(t.Context())
+			_, err := b.box.RequeueOrphans(t.Context())
 			require.NoError(t, err)
 			require.Zero(t, available(), "a carrier may have asked for it")
 			b.exec(`UPDATE river_job SET attempted_at = now() - interval '61 minutes'`)
-			_, err = b.box.Ring(t.Context())
+			_, err = b.box.RequeueOrphans(t.Context())
 			require.NoError(t, err)
 			require.Equal(t, 1, available())
 		})

@@ -549,7 +549,7 @@ func TestDocuments(t *testing.T) {
 		b.exec(`DELETE FROM river_job`)
 		b.exec(`UPDATE labels SET bought_at = bought_at - interval '1 minute' WHERE label_id = $1`, labelID)
 		for range 2 {
-			_, err := b.box.Ring(t.Context())
+			_, err := b.box.RequeueOrphans(t.Context())
 			require.NoError(t, err)
 		}
 		require.Equal(t, 1, b.count(documentJobs+` AND queue = 'labels-sim'`))

@@ -131,7 +131,7 @@ func TestRing(t *testing.T) {
 	t.Parallel()
 
 	ring := func(b *testBundle) int {
-		n, err := b.box.Ring(b.t.Context())
+		n, err := b.box.RequeueOrphans(b.t.Context())
 		require.NoError(b.t, err)
 		return n
 	}
@@ -265,7 +265,7 @@ func TestRing(t *testing.T) {
 		b.workUntilSettled(id)
 		b.exec(`UPDATE labels SET void_state = 'requested', void_requested_at = now() - interval '1 hour'`)
 		b.exec(`ALTER TABLE label_intents RENAME COLUMN settled_by TO planted`)
-		n, err := b.box.Ring(t.Context())
+		n, err := b.box.RequeueOrphans(t.Context())
 		require.ErrorContains(t, err, "settled_by")
 		require.Equal(t, 1, n, "for the void")
 	})
@@ -282,7 +282,7 @@ func TestRing(t *testing.T) {
 		for range 4 {
 			box := setupOn(t, b.db, b.carrier).box
 			wg.Go(func() {
-				_, err := box.Ring(t.Context())
+				_, err := box.RequeueOrphans(t.Context())
 				require.NoError(t, err)
 			})
 		}

@@ -179,7 +179,7 @@ func TestAServerThatVanishedWithoutAWord(t *testing.T) {
 			return err
 		},
 		"bytes": func() error { _, err := b.box.Document(t.Context(), s.CallerID, id); return err },
-		"ring":  func() error { _, err := b.box.Ring(t.Context()); return err },
+		"ring":  func() error { _, err := b.box.RequeueOrphans(t.Context()); return err },
 		"sweep": func() error { _, err := b.box.SweepKeys(t.Context()); return err },
 		"gauge": func() error { return b.box.Gauge(t.Context()) },
 		"job": func() error {

@@ -231,7 +231,7 @@ func TestVoid(t *testing.T) {
 		v.ask(was.ID)
 		v.exec(`UPDATE river_job SET scheduled_at = now() - interval '61 minutes'`)
 		v.exec(`UPDATE labels SET void_requested_at = now() - interval '4 days'`)
-		_, err := v.box.Ring(t.Context())
+		_, err := v.box.RequeueOrphans(t.Context())
 		require.NoError(t, err)
 		require.Equal(t, 1, v.count(voidJobs+` AND queue = $1`, SharedQueue), "where somebody looks")
 		v.voider = v.box.NewVoider(nil)
@@ -268,7 +268,7 @@ func TestVoid(t *testing.T) {
 		for want, more := range []time.Duration{0, 6 * time.Second} {
 			v.exec(`UPDATE river_job SET state = 'running', attempt = 1, attempted_at = now() - $1::interval`,
 				(v.box.cfg.Lease + more).String())
-			rung, err := v.box.Ring(t.Context())
+			rung, err := v.box.RequeueOrphans(t.Context())
 			require.NoError(t, err)
 			require.Equal(t, want, rung)
 		}

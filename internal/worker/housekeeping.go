@@ -38,7 +38,7 @@ func housekeeping(ctx context.Context, o *outbox.Outbox, s *webhook.Sender, logg
 		start(name, pace{every: every}, task)
 	}
 	start("ring", pace{every: ringEvery, rest: ringRest, seldom: ringSeldom}, func(ctx context.Context) error {
-		n, err := o.Ring(ctx)
+		n, err := o.RequeueOrphans(ctx)
 		if n > 0 {
 			logger.Info("rang for work without a live job", zap.Int("jobs", n))
 		}
@@ -46,7 +46,7 @@ func housekeeping(ctx context.Context, o *outbox.Outbox, s *webhook.Sender, logg
 	})
 	loop("sweep", sweepEvery, func(ctx context.Context) error { return sweepAll(ctx, o) })
 	loop("gauge", gaugeEvery, o.Gauge)
-	loop("ring for events", ringEvery, o.RingForEvents)
+	loop("ring for events", ringEvery, o.RequeueEvents)
 	loop("sweep events", sweepEvery, s.Sweep)
 	loop("gauge events", gaugeEvery, s.Gauge)
 	return &running

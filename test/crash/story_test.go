@@ -395,6 +395,6 @@ func (s *story) compete(p *process) {
 			JobRow: &rivertype.JobRow{Attempt: 1}, Args: outbox.BuyLabel{IntentID: a.IntentID, Carrier: "sim"},
 		})
 	}
-	_, _ = p.box.Ring(p.ctx)      // Both are
+	_, _ = p.box.RequeueOrphans(p.ctx)      // Both are
 	_, _ = p.box.SweepKeys(p.ctx) // done again.
 }

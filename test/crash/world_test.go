@@ -366,8 +366,8 @@ func (w *world) round() bool {
 	j, due := w.fetch()
 	if !due {
 		err := w.ask(func(p *process) error {
-			_, err := p.box.Ring(p.ctx)
-			return errors.Join(err, p.box.RingForEvents(p.ctx))
+			_, err := p.box.RequeueOrphans(p.ctx)
+			return errors.Join(err, p.box.RequeueEvents(p.ctx))
 		})
 		if err != nil {
 			return true

@@ -17,7 +17,7 @@ var (
 	stepRow   = regexp.MustCompile("(?m)^\\| (`.+?) \\| (.+?) \\| (.+?) \\|$")
 	quoted    = regexp.MustCompile("`([^`]+)`")
 	pointCall = regexp.MustCompile(`fault\.Point\(ctx, "(\w+)", "(\w+)"\)`)
-	inTx      = regexp.MustCompile(`\.inTx\((?:ctx|context\.WithoutCancel\(ctx\)), "(\w+)"`)
+	inTx      = regexp.MustCompile(`\.InTx\((?:ctx|context\.WithoutCancel\(ctx\)), "(\w+)"`)
 )
 
 // TestStepsAreMapped: the table in docs/model.md has every step of the models; each names functions

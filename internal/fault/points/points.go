@@ -15,7 +15,7 @@ import (
 )
 
 // InCode returns the points, event.step, of all code below root but the tests, sorted. A point whose
-// event is a variable stands in inTx, once for each event that inTx is called with.
+// event is a variable stands in InTx, once for each event that InTx is called with.
 func InCode(root string) ([]string, error) {
 	var s scan
 	err := filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
@@ -66,10 +66,10 @@ func (s *scan) call(call *ast.CallExpr) error {
 	}
 	of, _ := f.X.(*ast.Ident)
 	switch {
-	case f.Sel.Name == "inTx":
+	case f.Sel.Name == "InTx":
 		event, ok := literal(call.Args[1])
 		if !ok {
-			return fmt.Errorf("an event of inTx is not written out")
+			return fmt.Errorf("an event of InTx is not written out")
 		}
 		s.events = append(s.events, event)
 	case f.Sel.Name == "Point" && of != nil && of.Name == "fault":

@@ -28,8 +28,8 @@ func TestInCode(t *testing.T) {
 		got, err := points.InCode(write(t, "code.go", `
 			fault.Point(ctx, "call", "before_send")
 			fault.Point(ctx, event, "before_commit")
-			o.inTx(ctx, "claim", nil)
-			o.inTx(ctx, "accept", nil)`))
+			o.InTx(ctx, "claim", nil)
+			o.InTx(ctx, "accept", nil)`))
 		require.NoError(t, err)
 		require.Equal(t, []string{"accept.before_commit", "call.before_send", "claim.before_commit"}, got)
 	})
