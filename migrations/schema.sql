@@ -12,10 +12,43 @@ CREATE TABLE public.api_keys (
     CONSTRAINT api_keys_secret_hash_check CHECK ((length(secret_hash) = 32))
 );
 
+CREATE TABLE public.audit_log (
+    entry_id bigint NOT NULL,
+    recorded_at timestamp with time zone DEFAULT now() NOT NULL,
+    actor text NOT NULL,
+    action text NOT NULL,
+    subject text NOT NULL,
+    reason text NOT NULL
+);
+
+ALTER TABLE public.audit_log ALTER COLUMN entry_id ADD GENERATED ALWAYS AS IDENTITY (
+    SEQUENCE NAME public.audit_log_entry_id_seq
+    START WITH 1
+    INCREMENT BY 1
+    NO MINVALUE
+    NO MAXVALUE
+    CACHE 1
+);
+
 CREATE TABLE public.callers (
     caller_id text NOT NULL,
     created_at timestamp with time zone DEFAULT now() NOT NULL,
     CONSTRAINT callers_caller_id_check CHECK ((caller_id ~ '^[a-z0-9_-]{1,64}$'::text))
+);
+
+CREATE TABLE public.carrier_accounts (
+    carrier text NOT NULL,
+    fault text,
+    fault_code text DEFAULT ''::text NOT NULL,
+    fault_at timestamp with time zone,
+    trial_at timestamp with time zone,
+    throttled_until timestamp with time zone,
+    paused_by text,
+    pause_reason text DEFAULT ''::text NOT NULL,
+    paused_at timestamp with time zone,
+    unreadable_run integer DEFAULT 0 NOT NULL,
+    daily_limit_cents bigint DEFAULT 0 NOT NULL,
+    CONSTRAINT carrier_accounts_fault_check CHECK ((fault = ANY (ARRAY['out_of_funds'::text, 'bad_credentials'::text])))
 );
 
 CREATE TABLE public.carrier_calls (
@@ -43,6 +76,15 @@ ALTER TABLE public.carrier_calls ALTER COLUMN call_id ADD GENERATED ALWAYS AS ID
     NO MINVALUE
     NO MAXVALUE
     CACHE 1
+);
+
+CREATE UNLOGGED TABLE public.carrier_request_slots (
+    carrier text NOT NULL,
+    last_at timestamp with time zone NOT NULL
+);
+
+CREATE TABLE public.erasure_queue (
+    intent_id uuid NOT NULL
 );
 
 CREATE TABLE public.finding_changes (
@@ -111,6 +153,7 @@ CREATE TABLE public.idempotency_keys (
     response_body bytea,
     created_at timestamp with time zone DEFAULT now() NOT NULL,
     expires_at timestamp with time zone,
+    cancelled boolean DEFAULT false NOT NULL,
     CONSTRAINT idempotency_keys_answer CHECK ((((state = 'completed'::text) = (response_status IS NOT NULL)) AND ((state = 'completed'::text) = (response_body IS NOT NULL)) AND ((state = 'completed'::text) = (expires_at IS NOT NULL)))),
     CONSTRAINT idempotency_keys_lease CHECK (((locked_until IS NULL) = (lease_token IS NULL))),
     CONSTRAINT idempotency_keys_lease_ends CHECK (((state = 'started'::text) OR (lease_token IS NULL))),
@@ -193,9 +236,27 @@ ALTER TABLE public.invoices ALTER COLUMN invoice_id ADD GENERATED ALWAYS AS IDEN
 CREATE TABLE public.label_documents (
     label_id uuid NOT NULL,
     format text NOT NULL,
-    content bytea NOT NULL,
+    content bytea,
+    file_no integer DEFAULT 0 NOT NULL,
+    kind text DEFAULT 'label'::text NOT NULL,
+    object_key text,
+    sha256 bytea,
     CONSTRAINT label_documents_content_check CHECK ((length(content) > 0))
 );
+ALTER TABLE ONLY public.label_documents ALTER COLUMN content SET STORAGE EXTERNAL;
+
+CREATE TABLE public.label_forms (
+    label_id uuid NOT NULL,
+    format text NOT NULL,
+    content bytea,
+    file_no integer NOT NULL,
+    kind text NOT NULL,
+    object_key text,
+    sha256 bytea,
+    CONSTRAINT label_documents_content_check CHECK ((length(content) > 0)),
+    CONSTRAINT label_documents_place CHECK (((content IS NULL) <> (object_key IS NULL)))
+);
+ALTER TABLE ONLY public.label_forms ALTER COLUMN content SET STORAGE EXTERNAL;
 
 CREATE TABLE public.label_intents (
     intent_id uuid NOT NULL,
@@ -203,7 +264,7 @@ CREATE TABLE public.label_intents (
     idem_key text NOT NULL COLLATE pg_catalog."C",
     request_hash bytea NOT NULL,
     request_id text NOT NULL,
-    order_id bigint NOT NULL,
+    order_id bigint,
     parcel_no integer NOT NULL,
     label_version integer NOT NULL,
     carrier text NOT NULL,
@@ -235,6 +296,21 @@ CREATE TABLE public.label_intents (
     remote_id text,
     key_generation integer DEFAULT 1 NOT NULL,
     void_previous boolean DEFAULT false NOT NULL,
+    request_format smallint DEFAULT 1 NOT NULL,
+    shop text DEFAULT ''::text NOT NULL,
+    order_text text COLLATE pg_catalog."C",
+    order_quoted boolean DEFAULT false NOT NULL,
+    end_reason text,
+    cancelled_by text,
+    buy_by timestamp with time zone,
+    normalized text DEFAULT ''::text NOT NULL,
+    trace_parent text,
+    written_off integer DEFAULT 0 NOT NULL,
+    unreadable boolean DEFAULT false NOT NULL,
+    streak_response text DEFAULT ''::text NOT NULL,
+    streak_count integer DEFAULT 0 NOT NULL,
+    choices json,
+    erased_at timestamp with time zone,
     CONSTRAINT label_intents_called CHECK (((calls = 0) = (first_called_at IS NULL))),
     CONSTRAINT label_intents_doubt CHECK (((state = 'in_doubt'::text) = (settled_by IS NOT NULL))),
     CONSTRAINT label_intents_finished CHECK (((state = ANY (ARRAY['purchased'::text, 'rejected'::text, 'failed'::text])) = (finished_at IS NOT NULL))),
@@ -255,7 +331,7 @@ CREATE TABLE public.labels (
     label_id uuid NOT NULL,
     intent_id uuid NOT NULL,
     caller_id text NOT NULL,
-    order_id bigint NOT NULL,
+    order_id bigint,
     parcel_no integer NOT NULL,
     label_version integer NOT NULL,
     carrier text NOT NULL,
@@ -283,14 +359,45 @@ CREATE TABLE public.labels (
     void_code text DEFAULT ''::text NOT NULL,
     void_message text DEFAULT ''::text NOT NULL,
     replaced_at timestamp with time zone,
+    shop text DEFAULT ''::text NOT NULL,
+    order_text text COLLATE pg_catalog."C",
+    order_quoted boolean DEFAULT false NOT NULL,
+    cost_unknown boolean DEFAULT false NOT NULL,
+    test_mode boolean DEFAULT false NOT NULL,
+    discarded text,
+    billed_on_use boolean DEFAULT false NOT NULL,
+    forms_due boolean DEFAULT false NOT NULL,
     CONSTRAINT labels_cost_cents_check CHECK ((cost_cents >= 0)),
     CONSTRAINT labels_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text)),
     CONSTRAINT labels_document_state_check CHECK ((document_state = ANY (ARRAY['stored'::text, 'due'::text, 'none'::text]))),
     CONSTRAINT labels_learned_by_check CHECK ((learned_by = ANY (ARRAY['call'::text, 'lookup'::text, 'late_call'::text, 'person'::text]))),
-    CONSTRAINT labels_tracking_no_check CHECK ((tracking_no <> ''::text)),
     CONSTRAINT labels_void_state_check CHECK ((void_state = ANY (ARRAY['none'::text, 'requested'::text, 'voided'::text, 'refused'::text, 'in_doubt'::text]))),
     CONSTRAINT labels_voided CHECK (((void_state = 'voided'::text) = (voided_at IS NOT NULL)))
 );
+
+CREATE TABLE public.maintenance_cursors (
+    singleton boolean DEFAULT true NOT NULL,
+    orphans_after text DEFAULT to_char((now() AT TIME ZONE 'UTC'::text), 'YYYY/MM/DD/HH24/MISS'::text) NOT NULL COLLATE pg_catalog."C",
+    erased_at timestamp with time zone DEFAULT '1970-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
+    erased_id uuid DEFAULT '00000000-0000-0000-0000-000000000000'::uuid NOT NULL,
+    CONSTRAINT maintenance_cursors_singleton_check CHECK (singleton)
+);
+
+CREATE TABLE public.object_deletions (
+    object_key text NOT NULL COLLATE pg_catalog."C"
+);
+
+CREATE TABLE public.purchase_stats (
+    hour timestamp with time zone NOT NULL,
+    carrier text NOT NULL,
+    currency text NOT NULL,
+    backend integer NOT NULL,
+    purchased bigint NOT NULL,
+    unsuccessful bigint NOT NULL,
+    cost_cents bigint NOT NULL,
+    seconds_to_label double precision NOT NULL
+)
+WITH (fillfactor='20');
 
 CREATE TABLE public.reconcile_runs (
     carrier text NOT NULL,
@@ -339,6 +446,26 @@ CREATE TABLE public.settlement_keys (
     CONSTRAINT settlement_keys_request_hash_check CHECK ((length(request_hash) = 32))
 );
 
+CREATE TABLE public.unreadable_responses (
+    carrier text NOT NULL,
+    response_id bigint NOT NULL,
+    intent_id uuid NOT NULL,
+    code text NOT NULL,
+    status integer NOT NULL,
+    content_type text NOT NULL,
+    excerpt text NOT NULL,
+    recorded_at timestamp with time zone DEFAULT now() NOT NULL
+);
+
+ALTER TABLE public.unreadable_responses ALTER COLUMN response_id ADD GENERATED ALWAYS AS IDENTITY (
+    SEQUENCE NAME public.unreadable_responses_response_id_seq
+    START WITH 1
+    INCREMENT BY 1
+    NO MINVALUE
+    NO MAXVALUE
+    CACHE 1
+);
+
 CREATE TABLE public.webhook_deliveries (
     endpoint_id uuid NOT NULL,
     event_id uuid NOT NULL,
@@ -377,11 +504,23 @@ CREATE TABLE public.webhook_endpoints (
 ALTER TABLE ONLY public.api_keys
     ADD CONSTRAINT api_keys_pkey PRIMARY KEY (key_id);
 
+ALTER TABLE ONLY public.audit_log
+    ADD CONSTRAINT audit_log_pkey PRIMARY KEY (entry_id);
+
 ALTER TABLE ONLY public.callers
     ADD CONSTRAINT callers_pkey PRIMARY KEY (caller_id);
 
+ALTER TABLE ONLY public.carrier_accounts
+    ADD CONSTRAINT carrier_accounts_pkey PRIMARY KEY (carrier);
+
 ALTER TABLE ONLY public.carrier_calls
     ADD CONSTRAINT carrier_calls_pkey PRIMARY KEY (call_id);
+
+ALTER TABLE ONLY public.carrier_request_slots
+    ADD CONSTRAINT carrier_request_slots_pkey PRIMARY KEY (carrier);
+
+ALTER TABLE ONLY public.erasure_queue
+    ADD CONSTRAINT erasure_queue_pkey PRIMARY KEY (intent_id);
 
 ALTER TABLE ONLY public.finding_changes
     ADD CONSTRAINT finding_changes_pkey PRIMARY KEY (change_id);
@@ -410,6 +549,12 @@ ALTER TABLE ONLY public.invoices
 ALTER TABLE ONLY public.label_documents
     ADD CONSTRAINT label_documents_pkey PRIMARY KEY (label_id);
 
+ALTER TABLE public.label_documents
+    ADD CONSTRAINT label_documents_place CHECK (((content IS NULL) <> (object_key IS NULL))) NOT VALID;
+
+ALTER TABLE ONLY public.label_forms
+    ADD CONSTRAINT label_forms_pkey PRIMARY KEY (label_id, file_no);
+
 ALTER TABLE public.label_intents
     ADD CONSTRAINT label_intents_caller_id_check CHECK (((caller_id ~ '^[a-z0-9_-]+$'::text) AND (length(caller_id) <= 64))) NOT VALID;
 
@@ -418,6 +563,9 @@ ALTER TABLE ONLY public.label_intents
 
 ALTER TABLE public.label_intents
     ADD CONSTRAINT label_intents_idem_key_check CHECK (((idem_key ~ '^[\x21-\x7e]+$'::text) AND (length(idem_key) <= 255))) NOT VALID;
+
+ALTER TABLE public.label_intents
+    ADD CONSTRAINT label_intents_order CHECK (((order_id IS NULL) <> (order_text IS NULL))) NOT VALID;
 
 ALTER TABLE ONLY public.label_intents
     ADD CONSTRAINT label_intents_parcel UNIQUE (order_id, parcel_no, label_version);
@@ -456,7 +604,19 @@ ALTER TABLE public.labels
     ADD CONSTRAINT labels_revision_check CHECK ((revision > 0)) NOT VALID;
 
 ALTER TABLE public.labels
+    ADD CONSTRAINT labels_tracking_no_check CHECK (((tracking_no <> ''::text) OR (discarded IS NOT NULL))) NOT VALID;
+
+ALTER TABLE public.labels
     ADD CONSTRAINT labels_weight_g_check CHECK ((weight_g > 0)) NOT VALID;
+
+ALTER TABLE ONLY public.maintenance_cursors
+    ADD CONSTRAINT maintenance_cursors_pkey PRIMARY KEY (singleton);
+
+ALTER TABLE ONLY public.object_deletions
+    ADD CONSTRAINT object_deletions_pkey PRIMARY KEY (object_key);
+
+ALTER TABLE ONLY public.purchase_stats
+    ADD CONSTRAINT purchase_stats_pkey PRIMARY KEY (hour, carrier, currency, backend);
 
 ALTER TABLE ONLY public.reconcile_runs
     ADD CONSTRAINT reconcile_runs_pkey PRIMARY KEY (carrier, as_of);
@@ -469,6 +629,9 @@ ALTER TABLE ONLY public.schema_migrations
 
 ALTER TABLE ONLY public.settlement_keys
     ADD CONSTRAINT settlement_keys_pkey PRIMARY KEY (caller_id, idem_key);
+
+ALTER TABLE ONLY public.unreadable_responses
+    ADD CONSTRAINT unreadable_responses_pkey PRIMARY KEY (carrier, response_id);
 
 ALTER TABLE ONLY public.webhook_deliveries
     ADD CONSTRAINT webhook_deliveries_pkey PRIMARY KEY (endpoint_id, event_id);
@@ -490,7 +653,19 @@ CREATE INDEX idempotency_keys_started ON public.idempotency_keys USING btree (cr
 
 CREATE INDEX invoice_lines_invoice ON public.invoice_lines USING btree (invoice_id);
 
+CREATE INDEX label_documents_in_postgres ON public.label_documents USING btree (label_id) WHERE (object_key IS NULL);
+
+CREATE INDEX label_forms_in_postgres ON public.label_forms USING btree (label_id) WHERE (object_key IS NULL);
+
 CREATE INDEX label_intents_in_doubt ON public.label_intents USING btree (caller_id, created_at, intent_id) WHERE (settled_by IS NOT NULL);
+
+CREATE INDEX label_intents_listed ON public.label_intents USING btree (created_at, intent_id);
+
+CREATE UNIQUE INDEX label_intents_text_parcel ON public.label_intents USING btree (order_text, shop, parcel_no, label_version) WHERE (order_text IS NOT NULL);
+
+CREATE INDEX label_intents_unsuccessful ON public.label_intents USING btree (created_at, intent_id) WHERE (end_reason IS NOT NULL);
+
+CREATE INDEX labels_discarded ON public.labels USING btree (bought_at, label_id) WHERE (discarded IS NOT NULL);
 
 CREATE INDEX labels_listed ON public.labels USING btree (caller_id, bought_at, label_id);
 
@@ -499,6 +674,8 @@ CREATE INDEX labels_listed_by_tracking ON public.labels USING btree (caller_id, 
 CREATE INDEX labels_listed_by_void ON public.labels USING btree (caller_id, bought_at, label_id) WHERE (void_state <> 'none'::text);
 
 CREATE INDEX labels_replaced ON public.labels USING btree (replaced_at) WHERE ((replaced_at IS NOT NULL) AND (void_state <> 'voided'::text));
+
+CREATE UNIQUE INDEX labels_text_parcel ON public.labels USING btree (order_text, shop, parcel_no, label_version) WHERE (order_text IS NOT NULL);
 
 CREATE INDEX labels_tracking ON public.labels USING btree (carrier, tracking_no);
 
@@ -516,6 +693,8 @@ CREATE UNIQUE INDEX webhook_endpoints_active ON public.webhook_endpoints USING b
 
 CREATE TRIGGER invoices_take_their_lines AFTER DELETE ON public.invoices REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION public.delete_lines_of_invoices();
 
+CREATE TRIGGER label_intents_end_reason AFTER UPDATE OF finished_at ON public.label_intents FOR EACH ROW WHEN (((new.state = ANY (ARRAY['rejected'::text, 'failed'::text])) AND (new.end_reason IS NULL))) EXECUTE FUNCTION public.default_end_reason();
+
 ALTER TABLE ONLY public.api_keys
     ADD CONSTRAINT api_keys_caller_id_fkey FOREIGN KEY (caller_id) REFERENCES public.callers(caller_id);
 
@@ -527,6 +706,9 @@ ALTER TABLE ONLY public.finding_changes
 
 ALTER TABLE ONLY public.label_documents
     ADD CONSTRAINT label_documents_label_id_fkey FOREIGN KEY (label_id) REFERENCES public.labels(label_id);
+
+ALTER TABLE ONLY public.label_forms
+    ADD CONSTRAINT label_forms_label_id_fkey FOREIGN KEY (label_id) REFERENCES public.labels(label_id);
 
 ALTER TABLE ONLY public.label_intents
     ADD CONSTRAINT label_intents_label FOREIGN KEY (label_id) REFERENCES public.labels(label_id) DEFERRABLE INITIALLY DEFERRED;

@@ -13,8 +13,10 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/carrier"
 	"waybill/internal/fault"
 	"waybill/internal/groupcommit"
+	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
 
@@ -24,6 +26,7 @@ type acceptItem struct {
 	Submission
 	intentID uuid.UUID
 	request  []byte
+	choices  string
 	admitted time.Time
 }
 
@@ -56,13 +59,17 @@ func (o *Outbox) Accept(ctx context.Context, s Submission) (Answer, error) {
 	if err != nil {
 		return Answer{}, fmt.Errorf("encoding the shipment of %s: %w", id, err)
 	}
+	choices, err := encodeChoices(s)
+	if err != nil {
+		return Answer{}, fmt.Errorf("encoding the choices of %s: %w", id, err)
+	}
 	if err := fault.Point(ctx, "accept", "before_queue"); err != nil {
 		return Answer{}, err
 	}
 	// A commit may wait for its standby for longer than a caller should.
 	waiting, cancel := context.WithTimeout(ctx, o.cfg.Patience+txn.Timeout)
 	defer cancel()
-	answer, err := o.accepting.TryDo(waiting, acceptItem{Submission: s, intentID: id, request: request, admitted: admitted})
+	answer, err := o.accepting.TryDo(waiting, acceptItem{Submission: s, intentID: id, request: request, choices: choices, admitted: admitted})
 	// What was taken has its place until it is carried out, also if nobody waits for it any more.
 	taken = !errors.Is(err, groupcommit.ErrFull) && !errors.Is(err, groupcommit.ErrClosed)
 	switch {
@@ -75,7 +82,7 @@ func (o *Outbox) Accept(ctx context.Context, s Submission) (Answer, error) {
 	case err != nil:
 		return Answer{}, fmt.Errorf("accepting label intent %s: %w", id, err)
 	}
-	o.count(answer)
+	o.count(&answer)
 	return answer, fault.Point(ctx, "accept", "before_answer")
 }
 
@@ -167,31 +174,41 @@ func insertIntents(ctx context.Context, tx pgx.Tx, items []acceptItem) (map[uuid
 	if len(items) == 0 {
 		return accepted, nil
 	}
-	var a intentArrays
-	for _, it := range items {
-		a.add(it)
-	}
+	const columns = `
+			intent_id, caller_id, idem_key, request_hash, request_id, order_id, shop, order_text, order_quoted,
+			parcel_no, label_version, carrier, reference, request, void_previous, normalized, buy_by, choices,
+			trace_parent`
 	rows, err := tx.Query(ctx, `
-		INSERT INTO label_intents (
-			intent_id, caller_id, idem_key, request_hash, request_id,
-			order_id, parcel_no, label_version, carrier, reference, request, void_previous
-		)
-		SELECT
-			intent_id, caller_id, idem_key, request_hash, request_id,
-			order_id, parcel_no, label_version, carrier, reference, request, void_previous
-		FROM unnest(
-			$1::uuid[], $2::text[], $3::text[], $4::bytea[], $5::text[],
-			$6::bigint[], $7::integer[], $8::integer[], $9::text[], $10::text[], $11::json[], $12::boolean[]
-		) AS t (
-			intent_id, caller_id, idem_key, request_hash, request_id,
-			order_id, parcel_no, label_version, carrier, reference, request, void_previous
-		)
-		ORDER BY order_id, parcel_no, label_version
+		INSERT INTO label_intents (`+columns+`, request_format)
+		SELECT *, $20::smallint FROM unnest(
+			$1::uuid[], $2::text[], $3::text[], $4::bytea[], $5::text[], $6::bigint[], $7::text[], $8::text[],
+			$9::boolean[], $10::integer[], $11::integer[], $12::text[], $13::text[], $14::json[],
+			$15::boolean[], $16::text[], $17::timestamptz[], $18::text[]::json[], $19::text[]
+		) AS t (`+columns+`)
+		ORDER BY reference COLLATE "C"
 		-- The parcel is taken by another key, or the key had an intent before it was purged.
 		ON CONFLICT DO NOTHING
 		RETURNING intent_id`,
-		a.ids, a.callers, a.keys, a.hashes, a.requestIDs,
-		a.orders, a.parcels, a.versions, a.carriers, a.references, a.requests, a.voidPrevious)
+		txn.Column(items, func(it *acceptItem) uuid.UUID { return it.intentID }),
+		txn.Column(items, func(it *acceptItem) string { return it.CallerID }),
+		txn.Column(items, func(it *acceptItem) string { return it.Key }),
+		txn.Column(items, func(it *acceptItem) []byte { return it.Fingerprint[:] }),
+		txn.Column(items, func(it *acceptItem) string { return it.RequestID }),
+		txn.Column(items, func(it *acceptItem) *int64 { return nonZero(it.Parcel.OrderID) }),
+		txn.Column(items, func(it *acceptItem) string { return it.Parcel.Shop }),
+		txn.Column(items, func(it *acceptItem) *string { return nonZero(it.Parcel.OrderText) }),
+		txn.Column(items, func(it *acceptItem) bool { return it.Parcel.Quoted }),
+		txn.Column(items, func(it *acceptItem) int32 { return it.Parcel.ParcelNo }),
+		txn.Column(items, func(it *acceptItem) int32 { return it.Parcel.LabelVersion }),
+		txn.Column(items, func(it *acceptItem) string { return it.Carrier }),
+		txn.Column(items, func(it *acceptItem) string { return query.Reference(it.Parcel) }),
+		txn.Column(items, func(it *acceptItem) string { return string(it.request) }),
+		txn.Column(items, func(it *acceptItem) bool { return it.VoidPrevious }),
+		txn.Column(items, func(it *acceptItem) string { return string(it.Normalized) }),
+		txn.Column(items, func(it *acceptItem) *time.Time { return nonZero(it.BuyBy) }),
+		txn.Column(items, func(it *acceptItem) *string { return nonZero(it.choices) }),
+		txn.Column(items, func(it *acceptItem) *string { return nonZero(it.TraceParent) }),
+		int16(carrier.CurrentRequestFormat))
 	if err != nil {
 		return nil, fmt.Errorf("inserting %d intents: %w", len(items), err)
 	}
@@ -203,31 +220,6 @@ func insertIntents(ctx context.Context, tx pgx.Tx, items []acceptItem) (map[uuid
 		accepted[id] = true
 	}
 	return accepted, nil
-}
-
-type intentArrays struct {
-	ids                                             []uuid.UUID
-	callers, keys, requestIDs, carriers, references []string
-	hashes                                          [][]byte
-	orders                                          []int64
-	parcels, versions                               []int32
-	requests                                        []string
-	voidPrevious                                    []bool
-}
-
-func (a *intentArrays) add(it acceptItem) {
-	a.ids = append(a.ids, it.intentID)
-	a.callers = append(a.callers, it.CallerID)
-	a.keys = append(a.keys, it.Key)
-	a.hashes = append(a.hashes, it.Fingerprint[:])
-	a.requestIDs = append(a.requestIDs, it.RequestID)
-	a.orders = append(a.orders, it.Parcel.OrderID)
-	a.parcels = append(a.parcels, it.Parcel.ParcelNo)
-	a.versions = append(a.versions, it.Parcel.LabelVersion)
-	a.carriers = append(a.carriers, it.Carrier)
-	a.references = append(a.references, reference(it.Parcel))
-	a.requests = append(a.requests, string(it.request))
-	a.voidPrevious = append(a.voidPrevious, it.VoidPrevious)
 }
 
 // returnKeys deletes the keys that were taken for intents that could not be: a refusal has no effect.

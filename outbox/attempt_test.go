@@ -16,6 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
 
@@ -69,7 +71,7 @@ func TestPurchase(t *testing.T) {
 			require.Equal(t, string(label.Encode()), string(a.Body))
 			document, err := b.box.Document(t.Context(), s.CallerID, a.LabelID)
 			require.NoError(t, err)
-			require.Equal(t, "%PDF for "+reference(s.Parcel), string(document.Content))
+			require.Equal(t, "%PDF for "+query.Reference(s.Parcel), string(document.Content))
 			require.Equal(t, "carrier:fulfilment:"+s.Key, b.carrier.calls[0].CarrierKey)
 			require.Equal(t, s.Shipment, b.carrier.calls[0].Shipment)
 		})
@@ -463,10 +465,10 @@ func TestARefusalDoesNotEndASleepersCall(t *testing.T) {
 // bought is what the claimed attempt brings home.
 func bought(c claimed) completeItem {
 	return completeItem{
-		lease: c.lease, order: c.order, account: "SIM-1", began: c.before.now, boughtAt: c.before.now, labelID: uuid.New(),
-		conclusion: conclusion{
-			state: Purchased, learnedBy: learnedByCall, reason: boughtAtOnce, closes: 1,
-			label: &carrier.Label{ID: "L1", TrackingNo: "T1", Service: "ground", Cost: carrier.Money{Cents: 600, Currency: "USD"}},
+		lease: c.lease, order: c.order, account: "SIM-1", began: c.before.Now, boughtAt: c.before.Now, labelID: uuid.New(),
+		conclusion: machine.Conclusion{
+			State: Purchased, LearnedBy: machine.LearnedByCall, Reason: machine.BoughtAtOnce, Closes: 1,
+			Label: &carrier.Label{ID: "L1", TrackingNo: "T1", Service: "ground", Cost: carrier.Money{Cents: 600, Currency: "USD"}},
 		},
 	}
 }
@@ -606,7 +608,7 @@ func TestLostLease(t *testing.T) {
 		mine := bought(c)
 		theirs := mine
 		theirs.lease.token, theirs.labelID = uuid.New(), uuid.New()
-		theirs.conclusion = conclusion{state: Rejected, reason: refusedForGood, closes: allCalls}
+		theirs.conclusion = machine.Conclusion{State: Rejected, Reason: machine.RefusedPermanently, Closes: machine.AllCalls}
 		b.exec(`UPDATE idempotency_keys SET lease_token = $1`, theirs.lease.token)
 		for _, offer := range []struct {
 			item completeItem
@@ -655,11 +657,11 @@ func TestLostLease(t *testing.T) {
 		require.NoError(t, overtaken(b, id, func() {
 			c, err := b.box.claim(t.Context(), id, b.carrier)
 			require.NoError(t, err)
-			require.Equal(t, lookupStep, c.plan.step)
+			require.Equal(t, machine.LookupStep, c.plan.Step)
 			go func() { // the look-up ends while the label is being offered
 				_, err := b.box.completing.Do(context.WithoutCancel(t.Context()), completeItem{
-					lease: c.lease, order: c.order, began: c.before.now,
-					conclusion: concludeLookup(c.before, carrier.Shipment{}, "", nil, nil, *byLookup.Lookup, b.box.cfg.Policy),
+					lease: c.lease, order: c.order, began: c.before.Now,
+					conclusion: machine.ConcludeLookup(c.before, carrier.Shipment{}, "", nil, nil, *byLookup.Lookup, b.box.cfg.Policy),
 				})
 				ended <- err
 			}()
@@ -687,8 +689,8 @@ func TestCompleteBatch(t *testing.T) {
 				label.Service, res.Label = "ground", &label
 			}
 			items = append(items, completeItem{
-				lease: c.lease, order: c.order, account: "SIM-1", began: c.before.now, boughtAt: c.before.now,
-				labelID: uuid.Must(uuid.NewV7()), conclusion: concludeCall(c.before, res, both, b.box.cfg.Policy),
+				lease: c.lease, order: c.order, account: "SIM-1", began: c.before.Now, boughtAt: c.before.Now,
+				labelID: uuid.Must(uuid.NewV7()), conclusion: machine.ConcludeCall(c.before, res, both, b.box.cfg.Policy),
 			})
 		}
 		want := []completion{stored, stored, stored, stored}
@@ -718,9 +720,9 @@ func TestCompleteBatch(t *testing.T) {
 			label := b.carrier.charge(carrier.Purchase{Reference: c.order.reference, CarrierKey: id.String()})
 			label.Service, label.Document = "ground", carrier.Document{Format: carrier.PDF, Content: content}
 			item := completeItem{
-				lease: c.lease, order: c.order, account: "SIM-1", began: c.before.now, boughtAt: c.before.now,
+				lease: c.lease, order: c.order, account: "SIM-1", began: c.before.Now, boughtAt: c.before.Now,
 				labelID:    uuid.Must(uuid.NewV7()),
-				conclusion: concludeCall(c.before, carrier.Result{Outcome: carrier.Bought, Label: &label}, keyed, b.box.cfg.Policy),
+				conclusion: machine.ConcludeCall(c.before, carrier.Result{Outcome: carrier.Bought, Label: &label}, keyed, b.box.cfg.Policy),
 			}
 			wg.Go(func() { _, errs[i] = b.box.completing.Do(t.Context(), item) })
 		}
@@ -790,9 +792,9 @@ func TestClaimRunTwiceCountsOneCall(t *testing.T) {
 	require.NoError(t, err)
 	for _, c := range []claimed{first[0], again[0]} {
 		require.Equal(t, granted, c.status)
-		require.Equal(t, callStep, c.plan.step)
-		require.Zero(t, c.before.openCalls)
-		require.Zero(t, c.before.calls)
+		require.Equal(t, machine.CallStep, c.plan.Step)
+		require.Zero(t, c.before.OpenCalls)
+		require.Zero(t, c.before.Calls)
 		require.False(t, c.tookOver)
 	}
 	require.Equal(t, 1, b.row(id).Calls)
@@ -895,7 +897,7 @@ func TestAKeyIsNotTrustedLateInALongLease(t *testing.T) {
 		intentID: id, token: token, carrier: "sim", account: "SIM-1", caps: caps,
 	})
 	require.NoError(t, err)
-	require.Equal(t, sameKeyRepeat, c.plan.reason)
+	require.Equal(t, machine.SameKeyRepeat, c.plan.Reason)
 	late.Store(int64(15 * time.Minute)) // the process stood still
 	a := &attempt{
 		Buyer: b.buyer, claimed: c, account: Account{Carrier: b.carrier, Timeout: 20 * time.Second},
@@ -921,5 +923,5 @@ func TestALabelAboveThePriceLimitIsNoFailureOfTheCarriers(t *testing.T) {
 	t.Parallel()
 	sold := &carrier.Label{ID: "L1"}
 	require.Equal(t, carrier.Rejected, health(carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodeOverPrice, Label: sold}))
-	require.Equal(t, carrier.Unknown, health(carrier.Result{Outcome: carrier.Unknown, Code: codeUnusable, Label: sold}))
+	require.Equal(t, carrier.Unknown, health(carrier.Result{Outcome: carrier.Unknown, Code: machine.CodeUnusable, Label: sold}))
 }

@@ -1,15 +1,19 @@
 package outbox
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
+	"github.com/cenkalti/backoff/v4"
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
 	"waybill/internal/fault"
+	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/txn"
 )
 
@@ -24,16 +28,20 @@ type claimItem struct {
 
 	// twoSteps: nothing is bought but what was prepared.
 	twoSteps bool
+
+	// quotes is true if the carrier can quote, and held while its account allows no purchases.
+	quotes, held bool
 }
 
 // claimStatus is how a claim ended.
 type claimStatus string
 
 const (
-	granted      claimStatus = "granted" // the lease is ours, for one step
-	endedAlready claimStatus = "ended"   // final, or left to a person: no job is needed
-	heldByOther  claimStatus = "held"    // another attempt acts on it
-	tooEarly     claimStatus = "early"   // nothing to do before wait has passed
+	granted      claimStatus = "granted"  // the lease is ours, for one step
+	endedAlready claimStatus = "ended"    // final, or left to a person: no job is needed
+	heldByOther  claimStatus = "held"     // another attempt acts on it
+	rerouted     claimStatus = "rerouted" // the intent has failed over to another carrier
+	tooEarly     claimStatus = "early"    // nothing to do before wait has passed
 )
 
 // claimed is the answer to a claim: a lease and a plan, or how long to stay away.
@@ -46,8 +54,8 @@ type claimed struct {
 	began, deadline, told time.Time
 
 	lease    lease
-	plan     plan
-	before   progress // as planned on: without the call that the plan is about to make
+	plan     machine.Plan
+	before   machine.Progress // as planned on: without the call that the plan is about to make
 	order    order
 	tookOver bool
 
@@ -64,14 +72,55 @@ type lease struct {
 
 // order is what the intent orders, unchanged since it was accepted, and what the carrier knows it by.
 type order struct {
-	parcel     Parcel
-	carrier    string
-	reference  string
-	requestID  string
-	request    []byte
-	createdAt  time.Time
-	generation int    // of the carrier key
-	remoteID   string // of what a two-step carrier made
+	parcel      Parcel
+	carrier     string
+	reference   string
+	requestID   string
+	request     []byte
+	createdAt   time.Time
+	generation  int    // of the carrier key
+	remoteID    string // of what a two-step carrier made
+	format      carrier.RequestFormat
+	choices     *choices // nil without fallbacks
+	traceParent string
+	billedOnUse bool
+}
+
+// claimLease takes a lease on an intent. It waits for the answer even when the job's context ends: a lease
+// that nobody knows of would put an intent in doubt for nothing.
+func (o *Outbox) claimLease(ctx context.Context, id uuid.UUID, account carrier.Carrier, held bool) (claimed, error) {
+	ctx = context.WithoutCancel(ctx)
+	token, err := uuid.NewRandom()
+	if err != nil {
+		return claimed{}, fmt.Errorf("making a lease token: %w", err)
+	}
+	// While the database is away, the lease may be ours without our knowing: the same claim is
+	// repeated until it would have ended anyway.
+	item := claimItem{
+		intentID: id, token: token,
+		carrier: account.Name(), account: account.Account(), caps: account.Capabilities(), held: held,
+	}
+	_, item.twoSteps = account.(carrier.Preparer)
+	_, item.quotes = account.(carrier.Rater)
+	pause := backoff.NewExponentialBackOff(
+		backoff.WithInitialInterval(100*time.Millisecond),
+		backoff.WithMaxInterval(time.Second),
+		backoff.WithMaxElapsedTime(o.leases.Of(account.Name())),
+	)
+	c, err := backoff.RetryWithData(func() (claimed, error) {
+		c, err := o.claiming.Do(ctx, item)
+		if err != nil && !errors.Is(err, ErrUnavailable) {
+			return c, backoff.Permanent(err)
+		}
+		return c, err
+	}, pause)
+	if err != nil {
+		return claimed{}, fmt.Errorf("claiming label intent %s: %w", id, err)
+	}
+	if c.status == granted && c.tookOver {
+		o.cfg.Metrics.takeovers.Inc()
+	}
+	return c, nil
 }
 
 // claimAll grants leases, decides each one's step and journals it, in one transaction: a purchase
@@ -99,8 +148,7 @@ func (o *Outbox) claimAll(ctx context.Context, items []claimItem) ([]claimed, er
 				results[i] = claimed{status: endedAlready}
 				continue
 			}
-			if row.order.carrier != it.carrier {
-				// The job only rings; what is bought, and where, the intent says.
+			if row.order.carrier != it.carrier && row.order.choices == nil && !row.progress.State.Final() {
 				return fmt.Errorf("%w: label intent %s is ordered from %s and not from %s",
 					txn.ErrBroken, it.intentID, row.order.carrier, it.carrier)
 			}
@@ -130,7 +178,7 @@ func (o *Outbox) decide(it claimItem, row claimRow, takeover bool, j *journal) c
 		lastCall: row.callToken,
 		began:    row.asked,
 		told:     o.cfg.Now(),
-		deadline: row.asked.Add(row.leaseEnd.Sub(row.progress.now)),
+		deadline: row.asked.Add(row.leaseEnd.Sub(row.progress.Now)),
 	}
 	if row.settledBy == SettledByPerson {
 		// It was left to a person while this claim waited for the lock.
@@ -138,35 +186,46 @@ func (o *Outbox) decide(it claimItem, row claimRow, takeover bool, j *journal) c
 		c.status = endedAlready
 		return c
 	}
+	if row.order.carrier != it.carrier {
+		j.release(c)
+		c.status = rerouted
+		return c
+	}
+	c.before.Held, c.before.CanVoid = it.held, it.caps.Void
 	if row.callToken == it.token {
 		// An earlier try of this transaction had committed: the call is on record already.
-		c.plan = plan{step: callStep, reason: nothingOpen}
-		c.before.openCalls--
-		c.before.calls--
+		c.plan = machine.Plan{Step: machine.CallStep, Reason: machine.NothingOpen}
+		c.before.OpenCalls--
+		c.before.Calls--
 		return c
 	}
 	if row.loss.unmet() {
-		c.before = row.progress.withLostCall(row.loss.since, row.leaseEnd, it)
+		c.before = withLostCall(c.before, row.loss.since, row.leaseEnd, it)
 		c.order.remoteID = "" // What was bought may be another thing than the backup knows of.
 		j.lose(c, row.loss)
 	}
 	if it.twoSteps {
 		c.judgePreparation(it.account)
 	}
-	c.plan = next(c.before, it.account, it.caps, o.cfg.Policy)
-	if c.plan.step == callStep && it.twoSteps && c.order.remoteID == "" {
-		c.plan.step = prepareStep
+	c.plan = machine.Next(c.before, it.account, it.caps, o.cfg.Policy)
+	if row.loss.unmet() && c.order.choices != nil {
+		// The lost call may have gone to any of the order's carriers.
+		c.plan = machine.Plan{Step: machine.ReviewStep, Reason: machine.LostWithRestore}
 	}
-	switch c.plan.step {
-	case callStep:
+	quote := it.quotes && c.before.OpenCalls == 0 && bytes.Contains(c.order.request, []byte(`"max_cost_cents":`))
+	if c.plan.Step == machine.CallStep && (it.twoSteps || quote) && c.order.remoteID == "" {
+		c.plan.Step = machine.PrepareStep
+	}
+	switch c.plan.Step {
+	case machine.CallStep:
 		c.order.generation = nextGeneration(c, it.caps)
 		j.call(c, it, row.leaseEnd)
-	case lookupStep, prepareStep:
+	case machine.LookupStep, machine.PrepareStep, machine.RankStep, machine.IdleStep:
 		j.attempt(c)
-	case waitStep:
-		c.status, c.wait = tooEarly, c.plan.delay
+	case machine.WaitStep:
+		c.status, c.wait = tooEarly, c.plan.Delay
 		j.release(c)
-	case leaveStep:
+	case machine.ReviewStep:
 		c.status = endedAlready
 		j.leave(c)
 	}
@@ -177,26 +236,12 @@ func (o *Outbox) decide(it claimItem, row claimRow, takeover bool, j *journal) c
 // be bought there. Without a preparation the next call would not have the bytes of an open one, so
 // its key proves nothing.
 func (c *claimed) judgePreparation(account string) {
-	if c.before.openCalls == 0 && c.before.account != account {
+	if c.before.OpenCalls == 0 && c.before.Account != account {
 		c.order.remoteID = ""
 	}
 	if c.order.remoteID == "" {
-		c.before.withKey = false
+		c.before.WithKey = false
 	}
-}
-
-// claimRow is what the tables say of an intent while its key is locked.
-type claimRow struct {
-	owner      slot
-	progress   progress
-	settledBy  Settler
-	order      order
-	callToken  uuid.UUID
-	keyState   string
-	leaseToken uuid.UUID
-	leaseEnd   time.Time
-	loss       loss
-	asked      time.Time // our clock before any of it was read
 }
 
 // notOurs says why the lease could not be taken.
@@ -204,7 +249,7 @@ func (r claimRow) notOurs() claimed {
 	if r.keyState != "started" || r.settledBy == SettledByPerson {
 		return claimed{status: endedAlready}
 	}
-	return claimed{status: heldByOther, wait: max(0, r.leaseEnd.Sub(r.progress.now))}
+	return claimed{status: heldByOther, wait: max(0, r.leaseEnd.Sub(r.progress.Now))}
 }
 
 // maxStretch is by how many times its length a lease grows at most. Each call that could not be begun,
@@ -273,71 +318,9 @@ func (o *Outbox) takeLeases(
 		})
 		return err
 	})
-	batch.Queue(`
-		SELECT
-			i.intent_id, i.caller_id, i.idem_key, i.state, coalesce(i.settled_by, ''),
-			i.calls, i.open_calls, i.deferrals, i.unbegun, i.empty_lookups, i.failed_lookups,
-			coalesce(i.called_account, ''), coalesce(i.called_with_key, false),
-			i.first_called_at, i.last_call_until, i.last_lookup_at, i.not_before, i.call_token,
-			i.order_id, i.parcel_no, i.label_version, i.carrier, i.reference, i.request_id,
-			i.request, i.created_at, i.key_generation, coalesce(i.remote_id, ''),
-			k.state, k.lease_token, k.locked_until, clock_timestamp(),
-			-- Of most intents nobody has called yet.
-			CASE WHEN i.calls > 0 THEN `+soldLate("i.intent_id")+` ELSE false END,
-			CASE WHEN i.calls > 0 THEN ARRAY(`+dismissedLabels("i.intent_id")+`) END, `+lossColumns+`
-		FROM unnest($1::uuid[]) AS t (intent_id)
-		CROSS JOIN LATERAL (
-			SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1
-		) AS i
-		CROSS JOIN LATERAL (
-			SELECT k.state, k.lease_token, k.locked_until FROM idempotency_keys AS k
-			WHERE k.caller_id = i.caller_id AND k.idem_key = i.idem_key LIMIT 1
-		) AS k`+lossJoin, ids,
-	).Query(func(r pgx.Rows) error { return readClaimRows(r, asked, rows) })
+	queueReadIntents(batch, ids, asked, rows)
 	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
 		return nil, nil, err
 	}
 	return taken, rows, nil
-}
-
-func readClaimRows(r pgx.Rows, asked time.Time, into map[uuid.UUID]claimRow) error {
-	for r.Next() {
-		var (
-			id                    uuid.UUID
-			c                     = claimRow{asked: asked}
-			first, until, lookup  *time.Time
-			notBefore, leaseEnd   *time.Time
-			lostSince             *time.Time
-			callToken, leaseToken *uuid.UUID
-		)
-		if err := r.Scan(
-			&id, &c.owner.caller, &c.owner.key, &c.progress.state, &c.settledBy,
-			&c.progress.calls, &c.progress.openCalls, &c.progress.deferrals, &c.progress.unbegun,
-			&c.progress.emptyLookups, &c.progress.failedLookups, &c.progress.account, &c.progress.withKey,
-			&first, &until, &lookup, &notBefore, &callToken,
-			&c.order.parcel.OrderID, &c.order.parcel.ParcelNo, &c.order.parcel.LabelVersion,
-			&c.order.carrier, &c.order.reference, &c.order.requestID, &c.order.request, &c.order.createdAt,
-			&c.order.generation, &c.order.remoteID,
-			&c.keyState, &leaseToken, &leaseEnd, &c.progress.now, &c.progress.sold,
-			&c.progress.dismissed,
-			&c.loss.recovery, &c.loss.met, &lostSince,
-		); err != nil {
-			return err
-		}
-		c.progress.firstCalledAt, c.progress.lastCallUntil = deref(first), deref(until)
-		c.progress.lastLookupAt, c.progress.notBefore = deref(lookup), deref(notBefore)
-		c.leaseEnd, c.loss.since = deref(leaseEnd), deref(lostSince)
-		c.callToken, c.leaseToken = deref(callToken), deref(leaseToken)
-		into[id] = c
-	}
-	return r.Err()
-}
-
-// deref reads a NULL as the zero value; none of the columns it is used for can hold that.
-func deref[T any](p *T) T {
-	if p == nil {
-		var zero T
-		return zero
-	}
-	return *p
 }

@@ -9,14 +9,17 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/document"
 	"waybill/internal/fault"
+	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/query"
 )
 
 // completeItem is an attempt's conclusion on its way into the tables.
 type completeItem struct {
 	lease      lease
 	order      order
-	conclusion conclusion
+	conclusion machine.Conclusion
 
 	// jobID is River's, of the job that is done if this is the end; 0 for none.
 	jobID int64
@@ -35,17 +38,38 @@ type completeItem struct {
 
 	// labelID is made before the transaction, so that running it again recognises its own label.
 	labelID uuid.UUID
+
+	// staged are the label's files if they were offered to object storage, or nil.
+	staged []document.File
+
+	// ranked is the new order of the intent's choices, or nil.
+	ranked *choices
 }
 
 // maxDocumentBytes ends a batch of completions: labels carry documents of up to some megabytes, and
 // the whole batch must commit within the time-out of a transaction.
 const maxDocumentBytes = 4 << 20
 
-func documentBytes(it completeItem) int {
-	if it.conclusion.label == nil {
-		return 0
+func documentBytes(it completeItem) (n int) {
+	for _, f := range it.files() {
+		n += len(f.Content)
 	}
-	return len(it.conclusion.label.Document.Content)
+	return n
+}
+
+// files are the documents and forms that came with the label.
+func (it *completeItem) files() []document.File {
+	l := it.conclusion.Label
+	if l == nil {
+		return nil
+	}
+	if it.staged != nil {
+		return it.staged
+	}
+	if formsDue(l) { // They are fetched and numbered together.
+		return document.Files(it.labelID, l.Document, nil)
+	}
+	return document.Files(it.labelID, l.Document, l.Forms)
 }
 
 // completion is how storing a conclusion ended.
@@ -84,7 +108,8 @@ func (o *Outbox) complete(ctx context.Context, tx pgx.Tx, items []completeItem) 
 	var lost []int
 	results := make([]completion, len(items))
 	for i, it := range items {
-		if !held[it.lease.token] {
+		it, ok := held[it.lease.token]
+		if !ok {
 			lost = append(lost, i)
 			continue
 		}
@@ -100,11 +125,12 @@ func (o *Outbox) complete(ctx context.Context, tx pgx.Tx, items []completeItem) 
 	return results, o.completeLost(ctx, tx, items, lost, results)
 }
 
-// fence moves the keys whose state still allows it: completed with the saved answer, or given back.
-// It locks the keys in one order for all batches, before anything else is written.
+// fence completes or releases the keys that meet the condition, and returns their items by lease
+// token. It locks keys in the same order in every batch, before anything else is written. A purchase
+// whose order has been cancelled is returned as a cancellation.
 func (o *Outbox) fence(
 	ctx context.Context, tx pgx.Tx, items []completeItem, condition string,
-) (map[uuid.UUID]bool, error) {
+) (map[uuid.UUID]completeItem, error) {
 	n := len(items)
 	if n == 0 {
 		return nil, nil
@@ -137,28 +163,41 @@ func (o *Outbox) fence(
 		) AS t
 		WHERE k.caller_id = t.caller_id AND k.idem_key = t.idem_key
 			AND k.state = 'started' AND `+condition+`
-		RETURNING t.token`,
+		RETURNING t.token, k.cancelled`,
 		callers, keys, tokens, statuses, bodies, o.cfg.KeyTTL.Seconds(), generations)
 	if err != nil {
 		return nil, fmt.Errorf("moving %d keys: %w", n, err)
 	}
-	held := make(map[uuid.UUID]bool, n)
+	moved := make(map[uuid.UUID]bool, n)
 	var token uuid.UUID
-	if _, err := pgx.ForEachRow(rows, []any{&token}, func() error {
-		held[token] = true
+	var cancelled bool
+	if _, err := pgx.ForEachRow(rows, []any{&token, &cancelled}, func() error {
+		moved[token] = cancelled
 		return nil
 	}); err != nil {
 		return nil, fmt.Errorf("moving %d keys: %w", n, err)
+	}
+	held := make(map[uuid.UUID]completeItem, n)
+	for _, it := range items {
+		cancelled, ok := moved[it.lease.token]
+		if cancelled && it.conclusion.State == Purchased {
+			if it, err = discardCancelled(ctx, tx, it); err != nil {
+				return nil, err
+			}
+		}
+		if ok {
+			held[it.lease.token] = it
+		}
 	}
 	return held, nil
 }
 
 // sold is what the call says of a label that was sold, but not as it was ordered, or not as it can be stored; nil if it says
 // nothing of the kind.
-func (it *completeItem) sold() *evidence {
-	for i, ev := range it.conclusion.evidence {
-		if ev.kind == "buy" && ev.label != nil {
-			return &it.conclusion.evidence[i]
+func (it *completeItem) sold() *machine.Evidence {
+	for i, ev := range it.conclusion.Evidence {
+		if ev.Kind == "buy" && ev.Label != nil {
+			return &it.conclusion.Evidence[i]
 		}
 	}
 	return nil
@@ -166,44 +205,37 @@ func (it *completeItem) sold() *evidence {
 
 // answer is what the key will be answered with; status 0 if the conclusion is not final.
 func (it *completeItem) answer() (status int, body []byte) {
-	switch it.conclusion.state {
-	case Pending, InDoubt:
+	c := &it.conclusion
+	if !c.State.Final() {
 		return 0, nil
-	case Purchased, Rejected, Failed:
-		code, message := it.carrierWords()
-		return savedAnswer(it.conclusion.state, it.lease.intentID, it.order.requestID, code, message, it.label())
-	default:
-		panic(fmt.Sprintf("outbox: label intent %s: unknown state %q", it.lease.intentID, it.conclusion.state))
 	}
-}
-
-// carrierWords are the carrier's code and message, for a rejection. Of everything else the words are
-// ours, or an operator's, and stay in the evidence.
-func (it *completeItem) carrierWords() (code, message string) {
-	if it.conclusion.state != Rejected || len(it.conclusion.evidence) == 0 {
-		return "", ""
-	}
-	last := it.conclusion.evidence[len(it.conclusion.evidence)-1]
-	return carrier.Sanitise(last.code), carrier.Sanitise(last.message)
+	return ending{
+		state: c.State, reason: c.End, intentID: it.lease.intentID, requestID: it.order.requestID,
+		carrierCode: carrier.Sanitise(c.Code), carrierMessage: carrier.Sanitise(c.Message), label: it.label(),
+	}.response()
 }
 
 // label is the row that a purchase becomes; nil without one.
 func (it *completeItem) label() *Label {
-	bought := it.conclusion.label
-	if it.conclusion.state != Purchased || bought == nil {
+	bought := it.conclusion.Label
+	if bought == nil {
 		return nil
 	}
 	return &Label{
-		ID:         it.labelID,
-		IntentID:   it.lease.intentID,
-		Parcel:     it.order.parcel,
-		Carrier:    it.order.carrier,
-		Account:    it.account,
-		Service:    bought.Service,
-		TrackingNo: bought.TrackingNo,
-		CostCents:  bought.Cost.Cents,
-		Currency:   bought.Cost.Currency,
-		Format:     string(bought.Document.Format),
-		BoughtAt:   dbTime(it.boughtAt),
+		ID:          it.labelID,
+		IntentID:    it.lease.intentID,
+		Parcel:      it.order.parcel,
+		Carrier:     it.order.carrier,
+		Account:     it.account,
+		Service:     bought.Service,
+		TrackingNo:  bought.TrackingNo,
+		CostCents:   bought.Cost.Cents,
+		Currency:    bought.Cost.Currency,
+		Format:      string(bought.Document.Format),
+		CallerID:    it.lease.slot.caller,
+		CostUnknown: bought.CostUnknown,
+		Test:        bought.Test,
+		Discarded:   it.conclusion.End,
+		BoughtAt:    query.DBTime(it.boughtAt),
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/fault"
 	"waybill/internal/groupcommit"
+	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/txn"
 )
 
@@ -26,7 +27,7 @@ const deliverBoughtFor = 10 * time.Minute
 
 // deliver stores the conclusion. A label that was bought is offered for as long as it takes: while
 // the database is away, and while another attempt holds the intent.
-func (a *attempt) deliver(ctx context.Context, concl conclusion) error {
+func (a *attempt) deliver(ctx context.Context, concl machine.Conclusion) error {
 	labelID, err := uuid.NewV7()
 	if err != nil {
 		return fmt.Errorf("making a label id: %w", err)
@@ -38,32 +39,35 @@ func (a *attempt) deliver(ctx context.Context, concl conclusion) error {
 		jobID:      a.jobID,
 		account:    a.account.Carrier.Account(),
 		keyed:      a.keyed(a.account.Carrier.Capabilities()),
-		began:      a.before.now,
-		boughtAt:   a.before.now.Add(a.outbox.cfg.Now().Sub(a.told)), // never later than by the database's clock
+		began:      a.before.Now,
+		boughtAt:   a.before.Now.Add(a.outbox.cfg.Now().Sub(a.told)), // never later than by the database's clock
 		labelID:    labelID,
+		ranked:     a.ranked,
 	}
-	if a.plan.step != callStep {
+	item.staged = item.files()
+	a.outbox.stage(ctx, item.staged, a.timeLeft())
+	if a.plan.Step != machine.CallStep {
 		item.call = a.lastCall
 	}
 	patience := a.deadline.Sub(a.outbox.cfg.Now())
-	if concl.state == Purchased {
+	if concl.Label != nil {
 		patience = max(patience, deliverBoughtFor)
 	}
 	result, err := a.offer(ctx, item, patience)
-	if err != nil && txn.IsDataError(err) && concl.state == Purchased && a.releaseReusedID(ctx, item) {
+	if err != nil && txn.IsDataError(err) && concl.Label != nil && a.releaseReusedID(ctx, item) {
 		result, err = a.offer(ctx, item, patience)
 	}
-	if err != nil && txn.IsDataError(err) && concl.state == Purchased {
+	if err != nil && txn.IsDataError(err) && concl.Label != nil {
 		// The label cannot be stored as it is (its id belongs to another intent, say). It was
 		// bought all the same, and a person must know.
 		item.conclusion = unstorable(concl, err)
 		result, err = a.offer(ctx, item, patience)
 	}
 	if err != nil {
-		if concl.label != nil {
+		if concl.Label != nil {
 			// Of a blind carrier nobody else will ever say which label it was.
 			a.logger.Error("a label that was bought could not be stored: its intent will be in doubt, or find it again",
-				zap.String("carrier", a.order.carrier), zap.String("carrier_label_id", concl.label.ID), zap.Error(err))
+				zap.String("carrier", a.order.carrier), zap.String("carrier_label_id", concl.Label.ID), zap.Error(err))
 		}
 		return fmt.Errorf("completing label intent %s: %w", a.lease.intentID, err)
 	}
@@ -73,7 +77,7 @@ func (a *attempt) deliver(ctx context.Context, concl conclusion) error {
 	return a.followUp(item.conclusion, result)
 }
 
-// passOn tells whether the label could not be stored for an old one that bears its number, and now can be.
+// releaseReusedID tells whether the label could not be stored for an old one that bears its number, and now can be.
 func (a *attempt) releaseReusedID(ctx context.Context, item completeItem) (passed bool) {
 	err := a.outbox.txn.InTx(ctx, "complete", func(ctx context.Context, tx pgx.Tx) (err error) {
 		passed, err = releaseReusedID(ctx, tx, item)
@@ -101,13 +105,13 @@ func (a *attempt) offer(ctx context.Context, item completeItem, patience time.Du
 		case err == nil:
 		case errors.Is(err, groupcommit.ErrClosed), txn.IsDataError(err):
 			return backoff.Permanent(err)
-		case item.conclusion.state == Purchased, errors.Is(err, ErrUnavailable):
+		case item.conclusion.Label != nil, errors.Is(err, ErrUnavailable):
 			return err // what was bought is not let go, whatever ails the database
 		default:
 			return backoff.Permanent(err)
 		}
 		switch {
-		case result == lostLease && item.conclusion.state == Purchased:
+		case result == lostLease && item.conclusion.Label != nil:
 			return errHeld
 		default:
 			return nil
@@ -120,43 +124,46 @@ func (a *attempt) offer(ctx context.Context, item completeItem, patience time.Du
 }
 
 // followUp tells River how the job goes on.
-func (a *attempt) followUp(concl conclusion, result completion) error {
+func (a *attempt) followUp(concl machine.Conclusion, result completion) error {
 	if result != stored {
 		a.outbox.cfg.Metrics.lostLeases.Inc()
-		said := []zap.Field{zap.String("state", string(concl.state)), zap.String("result", string(result))}
-		if concl.label != nil {
-			said = append(said, zap.String("carrier_label_id", concl.label.ID))
+		said := []zap.Field{zap.String("state", string(concl.State)), zap.String("result", string(result))}
+		if concl.Label != nil {
+			said = append(said, zap.String("carrier_label_id", concl.Label.ID))
 		}
 		a.logger.Warn("lease was lost; only evidence was written", said...)
 		return nil
 	}
-	if concl.state == Purchased {
-		a.outbox.cfg.Metrics.intentToLabel.Observe(a.before.now.
+	if concl.State == Purchased {
+		a.outbox.cfg.Metrics.intentToLabel.Observe(a.before.Now.
 			Add(a.outbox.cfg.Now().Sub(a.began)).Sub(a.order.createdAt).Seconds())
 	}
-	switch concl.follow {
-	case stop:
+	if concl.State.Final() {
+		a.outbox.cfg.Metrics.ended.WithLabelValues(a.order.carrier, string(concl.State), string(concl.End)).Inc()
+	}
+	switch concl.Follow {
+	case machine.Stop:
 		return nil
-	case later:
-		return river.JobSnooze(concl.delay)
-	case retry:
-		return fmt.Errorf("label intent %s: %s", a.lease.intentID, concl.reason)
+	case machine.Later:
+		return river.JobSnooze(concl.Delay)
+	case machine.Retry:
+		return fmt.Errorf("label intent %s: %s", a.lease.intentID, concl.Reason)
 	default:
-		return fmt.Errorf("label intent %s: unknown follow-up %q", a.lease.intentID, concl.follow)
+		return fmt.Errorf("label intent %s: unknown follow-up %q", a.lease.intentID, concl.Follow)
 	}
 }
 
 // unstorable is the conclusion when a label was bought that our tables refuse.
-func unstorable(concl conclusion, err error) conclusion {
+func unstorable(concl machine.Conclusion, err error) machine.Conclusion {
 	var pg *pgconn.PgError
 	code := "refused"
 	if errors.As(err, &pg) {
 		code = cmp.Or(pg.ConstraintName, pg.Code)
 	}
-	return conclusion{
-		state: InDoubt, settledBy: SettledByPerson, reason: boughtOtherwise, follow: stop,
-		evidence: []evidence{{
-			kind: "buy", outcome: string(carrier.Bought), reason: boughtOtherwise, code: code, label: concl.label,
+	return machine.Conclusion{
+		State: InDoubt, SettledBy: SettledByPerson, Reason: machine.BoughtOtherwise, Follow: machine.Stop,
+		Evidence: []machine.Evidence{{
+			Kind: "buy", Outcome: string(carrier.Bought), Reason: machine.BoughtOtherwise, Code: code, Label: concl.Label,
 		}},
 	}
 }

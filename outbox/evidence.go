@@ -5,19 +5,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/txn"
 )
-
-// evidence is one row of carrier_calls: what a call said, or why an intent stands where it stands.
-type evidence struct {
-	kind    string // buy, find, void, settle
-	outcome string
-	reason  Reason
-	code    string
-	message string
-	label   *carrier.Label
-	actor   string
-}
 
 // evidenceRows are rows for carrier_calls.
 type evidenceRows struct {
@@ -28,23 +18,23 @@ type evidenceRows struct {
 	costs                                     []*int64
 }
 
-func (r *evidenceRows) add(l lease, ev evidence) {
+func (r *evidenceRows) add(l lease, ev machine.Evidence) {
 	r.ids = append(r.ids, l.intentID)
 	r.tokens = append(r.tokens, nonZero(l.token))
-	r.kinds = append(r.kinds, ev.kind)
-	r.outcomes = append(r.outcomes, ev.outcome)
-	r.reasons = append(r.reasons, string(ev.reason))
-	r.codes = append(r.codes, carrier.Sanitise(ev.code))
-	r.messages = append(r.messages, carrier.Sanitise(ev.message))
-	r.actors = append(r.actors, nonZero(carrier.Sanitise(ev.actor)))
+	r.kinds = append(r.kinds, ev.Kind)
+	r.outcomes = append(r.outcomes, ev.Outcome)
+	r.reasons = append(r.reasons, string(ev.Reason))
+	r.codes = append(r.codes, carrier.Sanitise(ev.Code))
+	r.messages = append(r.messages, carrier.Sanitise(ev.Message))
+	r.actors = append(r.actors, nonZero(carrier.Sanitise(ev.Actor)))
 	var label carrier.Label
-	if ev.label != nil {
-		label = *ev.label
+	if ev.Label != nil {
+		label = *ev.Label
 	}
 	r.labelIDs = append(r.labelIDs, nonZero(carrier.Sanitise(label.ID)))
 	r.trackingNos = append(r.trackingNos, nonZero(carrier.Sanitise(label.TrackingNo)))
 	r.currencies = append(r.currencies, nonZero(carrier.Sanitise(label.Cost.Currency)))
-	if label.Cost.Currency == "" {
+	if label.Cost.Currency == "" || label.CostUnknown {
 		r.costs = append(r.costs, nil) // of a label whose price could not be read
 	} else {
 		r.costs = append(r.costs, &label.Cost.Cents)

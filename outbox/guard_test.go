@@ -15,6 +15,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/testdb"
+	"waybill/outbox/internal/machine"
 )
 
 // awaitLock returns once something in the test's database waits for a lock.
@@ -109,9 +110,9 @@ func TestClaimReadsWhatTheLastHolderLeft(t *testing.T) {
 	b.expireLease(id) // free to be taken, were it not for the holder's commit under way
 	tx := b.begin()
 	results, err := b.box.complete(t.Context(), tx, []completeItem{{
-		lease: first.lease, order: first.order, account: "SIM-1", began: first.before.now, boughtAt: first.before.now,
+		lease: first.lease, order: first.order, account: "SIM-1", began: first.before.Now, boughtAt: first.before.Now,
 		labelID:    uuid.Must(uuid.NewV7()),
-		conclusion: concludeCall(first.before, carrier.Result{Outcome: carrier.Bought, Label: &label}, keyed, b.box.cfg.Policy),
+		conclusion: machine.ConcludeCall(first.before, carrier.Result{Outcome: carrier.Bought, Label: &label}, keyed, b.box.cfg.Policy),
 	}})
 	require.NoError(t, err)
 	require.Equal(t, []completion{stored}, results)
@@ -306,8 +307,8 @@ func TestOppositeOrders(t *testing.T) {
 		for _, c := range granting {
 			if c.status == granted {
 				items = append(items, completeItem{
-					lease: c.lease, order: c.order, began: c.before.now, labelID: uuid.New(),
-					conclusion: concludeCall(c.before, notBought, byLookup, box.cfg.Policy),
+					lease: c.lease, order: c.order, began: c.before.Now, labelID: uuid.New(),
+					conclusion: machine.ConcludeCall(c.before, notBought, byLookup, box.cfg.Policy),
 				})
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/fault"
 	"waybill/outbox/internal/events"
+	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/txn"
 )
 
@@ -52,7 +53,7 @@ func (j *journal) call(c claimed, it claimItem, leaseEnd time.Time) {
 	}
 	j.ids = append(j.ids, c.lease.intentID)
 	j.tokens = append(j.tokens, &c.lease.token)
-	j.openCalls = append(j.openCalls, int32(c.before.openCalls)+1) //nolint:gosec // G115: an integer column, read and written again.
+	j.openCalls = append(j.openCalls, int32(c.before.OpenCalls)+1) //nolint:gosec // G115: an integer column, read and written again.
 	j.callUntil = append(j.callUntil, &leaseEnd)
 	j.accounts = append(j.accounts, it.account)
 	j.withKey = append(j.withKey, c.keyed(it.caps))
@@ -61,14 +62,14 @@ func (j *journal) call(c claimed, it claimItem, leaseEnd time.Time) {
 
 // keyed tells whether the call that is planned proves by its key that it buys no more than those before it.
 func (c *claimed) keyed(caps carrier.Capabilities) bool {
-	return caps.Key != nil && (c.before.openCalls == 0 || c.before.withKey)
+	return caps.Key != nil && (c.before.OpenCalls == 0 || c.before.WithKey)
 }
 
 // nextGeneration is that of the carrier key which the next call bears. A carrier that replays failures
 // is given another key for every call after the first, once all earlier ones are known to have bought
 // nothing: the old key would only bring the old answer.
 func nextGeneration(c claimed, caps carrier.Capabilities) int {
-	if replays(caps) && c.before.openCalls == 0 && c.before.calls > 0 {
+	if machine.ReplaysFailures(caps) && c.before.OpenCalls == 0 && c.before.Calls > 0 {
 		return c.order.generation + 1
 	}
 	return c.order.generation
@@ -78,7 +79,7 @@ func nextGeneration(c claimed, caps carrier.Capabilities) int {
 func (j *journal) attempt(c claimed) {
 	j.ids = append(j.ids, c.lease.intentID)
 	j.tokens = append(j.tokens, nil)
-	j.openCalls = append(j.openCalls, int32(c.before.openCalls)) //nolint:gosec // G115: as above.
+	j.openCalls = append(j.openCalls, int32(c.before.OpenCalls)) //nolint:gosec // G115: as above.
 	j.callUntil = append(j.callUntil, nil)
 	j.accounts = append(j.accounts, "")
 	j.withKey = append(j.withKey, false)
@@ -89,8 +90,8 @@ func (j *journal) attempt(c claimed) {
 func (j *journal) lose(c claimed, l loss) {
 	j.lost.add(c.lease.intentID, l.recovery, c.before)
 	// Without a lease token: no attempt of ours says this.
-	j.evidence.add(lease{intentID: c.lease.intentID}, evidence{
-		kind: "buy", outcome: string(carrier.Unknown), reason: lostWithRestore,
+	j.evidence.add(lease{intentID: c.lease.intentID}, machine.Evidence{
+		Kind: "buy", Outcome: string(carrier.Unknown), Reason: machine.LostWithRestore,
 	})
 }
 
@@ -102,8 +103,8 @@ func (j *journal) leave(c claimed) {
 	j.left.Add(c.lease.intentID, c.lease.slot.caller, string(InDoubt))
 	// Without the lease token: it says what became of an attempt, and this one sent nothing. A claim that is run again
 	// bears the same, and may call.
-	j.evidence.add(lease{intentID: c.lease.intentID}, evidence{
-		kind: "buy", outcome: string(carrier.Unknown), reason: c.plan.reason,
+	j.evidence.add(lease{intentID: c.lease.intentID}, machine.Evidence{
+		Kind: "buy", Outcome: string(carrier.Unknown), Reason: c.plan.Reason,
 	})
 }
 
@@ -114,7 +115,7 @@ func (j *journal) leave(c claimed) {
 func (o *Outbox) journalCall(ctx context.Context, c *claimed, account carrier.Carrier, remoteID string) (bool, error) {
 	held := false
 	before := c.before
-	before.state, before.openCalls = Pending, 0
+	before.State, before.OpenCalls = Pending, 0
 	again := *c
 	again.before, again.order.remoteID = before, remoteID
 	again.order.generation = nextGeneration(again, account.Capabilities())
@@ -136,19 +137,21 @@ func (o *Outbox) journalCall(ctx context.Context, c *claimed, account carrier.Ca
 		if err := fault.Point(ctx, "journal", "key_locked"); err != nil {
 			return err
 		}
-		var counted, sold bool
+		var counted, sold, withdrawn bool
 		if err := tx.QueryRow(ctx, `
-			SELECT call_token IS NOT DISTINCT FROM $2, `+soldLate("$1")+` FROM label_intents WHERE intent_id = $1`,
-			c.lease.intentID, c.lease.token).Scan(&counted, &sold); err != nil || counted {
+			SELECT call_token IS NOT DISTINCT FROM $2, `+soldLate("$1")+`,
+				cancelled_by IS NOT NULL OR coalesce(buy_by <= clock_timestamp(), false)
+			FROM label_intents WHERE intent_id = $1`,
+			c.lease.intentID, c.lease.token).Scan(&counted, &sold, &withdrawn); err != nil || counted {
 			return err
 		}
-		if sold && c.before.openCalls == 0 {
-			held = false // An earlier call's label has come while this one was prepared: the next claim decides.
+		if withdrawn || sold && c.before.OpenCalls == 0 {
+			held = false // The order was withdrawn, or an earlier call's label arrived. The next claim decides.
 			return nil
 		}
 		if _, err := tx.Exec(ctx, `
-			UPDATE label_intents SET remote_id = nullif($2, '') WHERE intent_id = $1`,
-			c.lease.intentID, remoteID); err != nil {
+			UPDATE label_intents SET remote_id = nullif($2, ''), written_off = written_off + $3 WHERE intent_id = $1`,
+			c.lease.intentID, remoteID, min(c.before.OpenCalls, 1)); err != nil {
 			return err
 		}
 		var j journal
@@ -161,7 +164,7 @@ func (o *Outbox) journalCall(ctx context.Context, c *claimed, account carrier.Ca
 	}
 	if held {
 		c.before, c.order = again.before, again.order
-		c.plan.step = callStep
+		c.plan.Step = machine.CallStep
 	}
 	return held, nil
 }

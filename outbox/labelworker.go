@@ -7,8 +7,6 @@ import (
 	"github.com/google/uuid"
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
-
-	"waybill/carrier"
 )
 
 // labelWorker is what the workers have in common that do something for labels that were bought. The
@@ -38,20 +36,6 @@ func (w *labelWorker) account(labelID uuid.UUID, carrierName, soldBy string) (Ac
 		return Account{}, river.JobSnooze(otherAccountWait)
 	}
 	return account, nil
-}
-
-// enter passes the account's gate, if it has one; what it returns must be called when the call is over. The
-// error has the job come again.
-func (a Account) enter() (done func(), err error) {
-	if a.Gate == nil {
-		return func() {}, nil
-	}
-	leave, wait := a.Gate.Enter()
-	if leave == nil {
-		return nil, river.JobSnooze(wait)
-	}
-	// What is done for a label that was bought says nothing of the purchases' health.
-	return func() { leave(carrier.Outcome("")) }, nil
 }
 
 // otherAccountWait is how long a job waits for the configuration to name the account again.

@@ -8,6 +8,9 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/txn"
 )
 
 // completeLost deals with attempts whose lease is gone: stored by an earlier try of this very
@@ -30,8 +33,8 @@ func (o *Outbox) completeLost(
 	var late []completeItem
 	for _, i := range lost {
 		results[i] = found[items[i].lease.token].completion()
-		if results[i] == lostLease && items[i].conclusion.state == Purchased {
-			items[i].conclusion.learnedBy = learnedLate
+		if results[i] == lostLease && items[i].conclusion.Label != nil {
+			items[i].conclusion.LearnedBy = machine.LearnedLate
 			late = append(late, items[i])
 		}
 	}
@@ -44,11 +47,12 @@ func (o *Outbox) completeLost(
 	}
 	var w write
 	for _, i := range lost {
+		it, adopted := settled[items[i].lease.token]
 		switch {
 		case results[i] == stored:
-		case settled[items[i].lease.token]:
+		case adopted:
 			results[i] = stored
-			w.add(items[i])
+			w.add(it)
 		case !found[items[i].lease.token].noted:
 			w.addLost(items[i], results[i])
 		}
@@ -59,10 +63,9 @@ func (o *Outbox) completeLost(
 // unheld is true of a key k that no attempt holds.
 const unheld = `(k.lease_token IS NULL OR k.locked_until <= clock_timestamp())`
 
-// welcome leaves out the labels that somebody has dismissed, and those whose call was held to have bought nothing, if another was made
-// on that word and is in doubt: it may have bought a second label, so these stay evidence, for who decides about the other. The same
-// purchase sent again, with its key, buys nothing more. An intent that is still pending would send such a call again: there the
-// label is welcome.
+// adoptable filters the late labels that may still end their intent. A label remains only evidence if
+// an operator has dismissed it, if the intent has failed over, or if a later call that could have
+// bought a second label is in doubt. A pending intent adopts it, to stop further calls.
 func adoptable(ctx context.Context, tx pgx.Tx, late []completeItem) ([]completeItem, error) {
 	if len(late) == 0 {
 		return nil, nil
@@ -77,19 +80,21 @@ func adoptable(ctx context.Context, tx pgx.Tx, late []completeItem) ([]completeI
 		calls = append(calls, cmp.Or(it.call, it.lease.token))
 		generations = append(generations, int32(it.order.generation)) //nolint:gosec // G115: an integer column.
 		accounts, keyed = append(accounts, it.account), append(keyed, it.keyed)
-		sold = append(sold, shownAs(*it.conclusion.label))
+		sold = append(sold, machine.LabelKey(*it.conclusion.Label))
 	}
 	rows, _ := tx.Query(ctx, `
 		SELECT t.token
-		FROM unnest($1::uuid[], $2::uuid[], $3::integer[], $4::text[], $5::boolean[], $6::uuid[], $7::text[])
-			AS t (intent_id, token, generation, account, keyed, call, sold)
+		FROM unnest($1::uuid[], $2::uuid[], $3::integer[], $4::text[], $5::boolean[], $6::uuid[], $7::text[], $8::integer[])
+			AS t (intent_id, token, generation, account, keyed, call, sold, choice)
 		CROSS JOIN LATERAL (
 			SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1
 		) AS i
 		WHERE t.sold = ANY (ARRAY(`+dismissedLabels("t.intent_id")+`))
+			OR (i.choices ->> 'current')::integer <> t.choice
 			OR i.state = 'in_doubt' AND i.open_calls > 0 AND i.call_token <> t.call
 				AND NOT (t.keyed AND i.called_with_key AND i.key_generation = t.generation AND i.called_account = t.account)`,
-		ids, tokens, generations, accounts, keyed, calls, sold)
+		ids, tokens, generations, accounts, keyed, calls, sold,
+		txn.Column(late, func(it *completeItem) int { return it.order.choices.current() }))
 	unwelcome, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
 	if err != nil {
 		return nil, fmt.Errorf("judging %d late labels: %w", len(late), err)
@@ -101,7 +106,7 @@ func adoptable(ctx context.Context, tx pgx.Tx, late []completeItem) ([]completeI
 func lockSold(ctx context.Context, tx pgx.Tx, items []completeItem, lost []int) error {
 	var callers, keys []string
 	for _, i := range lost {
-		if it := &items[i]; it.conclusion.label != nil || it.sold() != nil {
+		if it := &items[i]; it.conclusion.Label != nil || it.sold() != nil {
 			callers, keys = append(callers, it.lease.slot.caller), append(keys, it.lease.slot.key)
 		}
 	}

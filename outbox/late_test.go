@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/machine"
 )
 
 // TestLateLabelAndLaterCalls: somebody said of a call under way that it bought nothing, and another call was made whose outcome
@@ -63,9 +64,9 @@ func (b *testBundle) tryAgain(id uuid.UUID) {
 // soldTooDear is the answer to a call that sold a label above the price that was ordered.
 func (b *testBundle) soldTooDear(c claimed, caps carrier.Capabilities) completeItem {
 	it := bought(c)
-	label := *it.conclusion.label
+	label := *it.conclusion.Label
 	label.Cost.Cents = 99900
-	it.conclusion = concludeCall(c.before, carrier.Result{
+	it.conclusion = machine.ConcludeCall(c.before, carrier.Result{
 		Outcome: carrier.Unknown, Code: carrier.CodeOverPrice, Label: &label,
 	}, caps, b.box.cfg.Policy)
 	return it

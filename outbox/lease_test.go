@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/machine"
 )
 
 // However wrong a process's clock is, its lease lasts as long as every other's.
@@ -46,9 +47,9 @@ func TestLateBoughtLeavesAHolderAlone(t *testing.T) {
 	label := b.carrier.charge(carrier.Purchase{Reference: late.order.reference, Shipment: carrier.Shipment{Service: "ground", WeightG: 1450}})
 	label.Document.Format = carrier.PDF
 	item := completeItem{
-		lease: late.lease, order: late.order, account: "SIM-1", began: late.before.now, boughtAt: late.before.now,
+		lease: late.lease, order: late.order, account: "SIM-1", began: late.before.Now, boughtAt: late.before.Now,
 		labelID:    uuid.Must(uuid.NewV7()),
-		conclusion: concludeCall(late.before, carrier.Result{Outcome: carrier.Bought, Label: &label}, byLookup, b.box.cfg.Policy),
+		conclusion: machine.ConcludeCall(late.before, carrier.Result{Outcome: carrier.Bought, Label: &label}, byLookup, b.box.cfg.Policy),
 	}
 	result, err := b.box.completing.Do(t.Context(), item)
 	require.NoError(t, err)

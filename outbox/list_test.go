@@ -195,10 +195,12 @@ func TestList(t *testing.T) {
 		require.ErrorIs(t, err, ErrNoSuchPlace)
 	})
 
-	t.Run("OfIntentsIsOfSomething", func(t *testing.T) {
+	t.Run("OfIntentsNeedsNoOrder", func(t *testing.T) {
 		t.Parallel()
-		_, _, err := b.box.Intents(t.Context(), "we", IntentFilter{Carrier: "sim"}, Page{Limit: 1})
-		require.ErrorContains(t, err, "of one order, or of those in doubt")
+		found, more, err := b.box.Intents(t.Context(), "we", IntentFilter{}, Page{Limit: 1})
+		require.NoError(t, err)
+		require.Len(t, found, 1)
+		require.True(t, more)
 	})
 }
 
@@ -295,7 +297,7 @@ func TestSlowListsLeaveRoomForOrders(t *testing.T) {
 			lists <- err
 		}()
 	}
-	b.awaitLocks(func(waiting int) bool { return waiting == int(b.box.broadLists.Limit()) })
+	b.awaitLocks(func(waiting int) bool { return waiting == int(max(1, b.db.Config().MaxConns/4)) })
 	require.NoError(t, b.db.Ping(t.Context()))
 	letGo()
 	for range cap(lists) {

@@ -2,7 +2,10 @@ package outbox
 
 import (
 	"context"
+	"errors"
+	"time"
 
+	"waybill/carrier"
 	"waybill/outbox/internal/events"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/maintenance"
@@ -31,3 +34,30 @@ func (o *Outbox) RequeueEvents(ctx context.Context) error { return events.Requeu
 
 // Gauge updates the metrics that are computed from the database.
 func (o *Outbox) Gauge(ctx context.Context) error { return o.cfg.Metrics.gauges.Update(ctx, o.db) }
+
+// SweepStats deletes hourly purchase statistics after 90 days.
+func (o *Outbox) SweepStats(ctx context.Context) error { return maintenance.SweepStats(ctx, o.txn) }
+
+// ExpireDocuments deletes a batch of documents and forms older than keep. It returns 0 when none are due.
+func (o *Outbox) ExpireDocuments(ctx context.Context, keep time.Duration) (int, error) {
+	return maintenance.ExpireDocuments(ctx, o.txn, keep)
+}
+
+// ExpirePersonalData erases a batch of intents that ended more than keep ago, as EraseOrder does. It
+// returns 0 when none are due.
+func (o *Outbox) ExpirePersonalData(ctx context.Context, keep time.Duration) (int, error) {
+	return maintenance.ExpirePersonalData(ctx, o.txn, keep)
+}
+
+// ErrUnresolved means that an order has an unfinished intent or void and cannot be erased yet.
+var ErrUnresolved = maintenance.ErrUnresolved
+
+// EraseOrder removes the addresses, notes and documents of all parcels of an order, writes an audit
+// record, and returns the number of intents. Replays, duplicate detection and reconciliation keep
+// working. It is safe to repeat. The errors are ErrNotFound, ErrUnresolved and ErrUnavailable.
+func (o *Outbox) EraseOrder(ctx context.Context, shop, orderID, actor, reason string) (int, error) {
+	if actor, reason = carrier.Sanitise(actor), carrier.Sanitise(reason); actor == "" || reason == "" {
+		return 0, errors.New("an erasure requires an actor and a reason")
+	}
+	return maintenance.EraseOrder(ctx, o.txn, Parcel{}.WithOrder(shop, orderID, false), actor, reason)
+}

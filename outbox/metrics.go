@@ -22,6 +22,8 @@ type Metrics struct {
 	rungJobs         prometheus.Counter
 	intentToLabel    prometheus.Histogram
 	carrierCalls     *prometheus.HistogramVec
+	ended            *prometheus.CounterVec
+	fallbacks        prometheus.Counter
 	gauges           *maintenance.Gauges
 }
 
@@ -32,17 +34,17 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		batchSize: histogramVec("waybill_batch_size", "Items in one group commit, by step.",
 			prometheus.ExponentialBuckets(1, 2, 9), "step"),
 		replays: counter("waybill_replays_total",
-			"Answers given again from a saved answer."),
+			"Saved responses that were sent again."),
 		parcelConflicts: counter("waybill_parcel_conflicts_total",
-			"Submissions that name a parcel which has an intent under another key: a caller makes a new key on each retry?"),
+			"Orders for a parcel that has an intent under another key. A caller may be generating a new key per retry."),
 		lateRepeats: counter("waybill_late_repeats_total",
-			"Repeats after the key was purged: callers retry longer than keys are kept."),
+			"Requests whose idempotency key had been purged, with the same or a different body."),
 		callerMismatches: counter("waybill_replay_caller_mismatch_total",
 			"Keys that led to another caller's intent. Must stay 0."),
 		takeovers: counter("waybill_takeovers_total",
 			"Claims over an expired lease: an attempt died, or outlasted its lease."),
 		lostLeases: counter("waybill_lost_leases_total",
-			"Attempts that came back to find their lease gone: the lease is shorter than the slowest call."),
+			"Attempts that finished after their lease had ended."),
 		sweptKeys: counter("waybill_swept_keys_total", "Expired idempotency keys deleted."),
 		rungJobs: counter("waybill_rung_jobs_total",
 			"Jobs inserted or revived for work that had no live job."),
@@ -51,10 +53,14 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		carrierCalls: histogramVec("waybill_carrier_call_seconds",
 			"Time of one carrier call, by carrier and outcome.",
 			latencyBuckets, "carrier", "outcome"),
-		gauges: maintenance.NewGauges(reg),
+		ended: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "waybill_intents_ended_total", Help: "Intents that a worker's attempt ended, by carrier, state and end reason.",
+		}, []string{"carrier", "state", "reason"}),
+		fallbacks: counter("waybill_document_fallbacks_total", "Labels whose documents went to Postgres because object storage failed."),
+		gauges:    maintenance.NewGauges(reg),
 	}
 	reg.MustRegister(m.batchSize, m.replays, m.parcelConflicts, m.lateRepeats, m.callerMismatches,
-		m.takeovers, m.lostLeases, m.sweptKeys, m.rungJobs, m.intentToLabel, m.carrierCalls)
+		m.takeovers, m.lostLeases, m.sweptKeys, m.rungJobs, m.intentToLabel, m.carrierCalls, m.ended, m.fallbacks)
 	return m
 }
 

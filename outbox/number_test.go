@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/query"
 )
 
 // ageLabels makes every label so old that its number may be another's.
@@ -21,7 +22,7 @@ func TestANumberThatComesRoundAgain(t *testing.T) {
 	const number = "794958005001"
 	sold := func(s Submission) *carrier.Label {
 		return &carrier.Label{
-			ID: number, TrackingNo: number, Reference: reference(s.Parcel), Service: "ground", WeightG: 1450,
+			ID: number, TrackingNo: number, Reference: query.Reference(s.Parcel), Service: "ground", WeightG: 1450,
 			Cost:     carrier.Money{Cents: 600, Currency: "USD"},
 			Document: carrier.Document{Format: carrier.PDF, Content: []byte("%PDF-")},
 		}

@@ -18,6 +18,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/google/uuid"
@@ -27,9 +28,11 @@ import (
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
 
+	"waybill/document"
 	"waybill/internal/groupcommit"
 	"waybill/outbox/internal/admission"
 	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/internal/waiters"
 )
@@ -84,6 +87,16 @@ type Config struct {
 	// with ErrOverloaded. Default 200 ms.
 	AcceptWait time.Duration
 
+	// AccountRefresh is how long a worker caches the state of an account; default 250 ms.
+	AccountRefresh time.Duration
+
+	// PauseAfterUnreadable is the number of consecutive unreadable success responses that pauses an
+	// account; default 5.
+	PauseAfterUnreadable int
+
+	// Objects stores documents outside Postgres; default none.
+	Objects document.ObjectStore
+
 	Policy  Policy
 	Logger  *zap.Logger
 	Metrics *Metrics
@@ -99,12 +112,17 @@ func (c Config) withDefaults() Config {
 	c.Queue = cmp.Or(c.Queue, 8192)
 	c.Flushers = cmp.Or(c.Flushers, 2)
 	c.AcceptWait = cmp.Or(c.AcceptWait, 200*time.Millisecond)
-	c.Policy = c.Policy.withDefaults()
+	c.AccountRefresh = cmp.Or(c.AccountRefresh, 250*time.Millisecond)
+	c.PauseAfterUnreadable = cmp.Or(c.PauseAfterUnreadable, 5)
+	c.Policy = c.Policy.WithDefaults()
 	return c
 }
 
 // Outbox owns the intents of one database. Make it with New, end it with Close.
 type Outbox struct {
+	// Reader provides the methods that read and list intents and labels.
+	*query.Reader
+
 	db     *pgxpool.Pool
 	river  *river.Client[pgx.Tx]
 	cfg    Config
@@ -117,7 +135,8 @@ type Outbox struct {
 	completing *groupcommit.Batcher[completeItem, completion]
 	answering  *groupcommit.Batcher[uuid.UUID, Answer]
 	hub        *waiters.Hub[Answer]
-	broadLists *admission.ConnLimiter
+	documents  *document.Store
+	trackers   sync.Map               // from carrier name to *accountstate.Tracker
 	changes    *admission.ConnLimiter // of their own: a list may take seconds
 }
 
@@ -135,9 +154,10 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	conns := db.Config().MaxConns
 	o := &Outbox{
 		db: db, river: inserter, cfg: cfg,
-		txn:        txn.Runner{DB: db, Patience: cfg.Patience},
-		leases:     jobs.Leases{Default: cfg.Lease, ByCarrier: cfg.Leases},
-		broadLists: admission.NewConnLimiter(conns / 4), changes: admission.NewConnLimiter(conns / 2),
+		txn:    txn.Runner{DB: db, Patience: cfg.Patience},
+		leases: jobs.Leases{Default: cfg.Lease, ByCarrier: cfg.Leases},
+		Reader: query.NewReader(db), documents: document.NewStore(db, cfg.Objects, cfg.Now),
+		changes: admission.NewConnLimiter(conns / 2),
 	}
 	o.admission = admission.New(cfg.AcceptWait, cfg.Queue+cfg.Flushers*cfg.MaxBatch, cfg.Now)
 	o.accepting = groupcommit.New(ctx, o.batch("accept"), o.acceptAdmitted)

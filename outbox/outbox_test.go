@@ -61,10 +61,11 @@ func setupOn(t *testing.T, db *pgxpool.Pool, fake *fakeCarrier, options ...optio
 		Lease:  time.Minute,
 		Policy: Policy{MinSpacing: time.Nanosecond},
 		// On a machine that does much else at once nothing is quick, and it is no matter here.
-		AcceptWait: time.Minute,
-		Logger:     zaptest.NewLogger(t),
-		Metrics:    NewMetrics(prometheus.NewRegistry()),
-		Now:        time.Now,
+		AcceptWait:     time.Minute,
+		AccountRefresh: time.Nanosecond,
+		Logger:         zaptest.NewLogger(t),
+		Metrics:        NewMetrics(prometheus.NewRegistry()),
+		Now:            time.Now,
 	}
 	for _, opt := range options {
 		opt(&cfg)
@@ -212,6 +213,7 @@ func (b *testBundle) age(id uuid.UUID, by time.Duration) {
 			last_lookup_at = last_lookup_at - $2::interval,
 			not_before = not_before - $2::interval
 		WHERE intent_id = $1`, id, by.String())
+	b.exec(`UPDATE carrier_accounts SET throttled_until = throttled_until - $1::interval, trial_at = trial_at - $1::interval`, by.String())
 }
 
 // batches is how many flushes a step has begun.
@@ -225,3 +227,7 @@ func (b *testBundle) batches(step string) uint64 {
 func value(c prometheus.Collector) float64 { return testutil.ToFloat64(c) }
 
 func itoa(n int64) string { return strconv.FormatInt(n, 10) }
+
+func (o *Outbox) claim(ctx context.Context, id uuid.UUID, account carrier.Carrier) (claimed, error) {
+	return o.claimLease(ctx, id, account, false)
+}

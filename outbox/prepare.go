@@ -9,13 +9,14 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/fault"
+	"waybill/outbox/internal/machine"
 )
 
 // prepared is what is to be bought: of a two-step carrier what it has made for the intent, now if not
 // before; nothing of any other. It also returns what the attempt ends in if it goes no further.
 // Nothing was charged then, and nothing is open: the claim has planned a preparation because nothing
 // was, or looked has proved it.
-func (a *attempt) prepared(ctx context.Context, ship carrier.Shipment, looked conclusion) (carrier.Preparation, *conclusion) {
+func (a *attempt) prepared(ctx context.Context, ship carrier.Shipment, looked machine.Conclusion) (carrier.Preparation, *machine.Conclusion) {
 	preparer, twoSteps := a.account.Carrier.(carrier.Preparer)
 	if !twoSteps || a.order.remoteID != "" {
 		return carrier.Preparation{RemoteID: a.order.remoteID}, nil
@@ -34,34 +35,55 @@ func (a *attempt) prepared(ctx context.Context, ship carrier.Shipment, looked co
 		unsent := a.unprepared(looked, leaseTooShort)
 		return carrier.Preparation{}, &unsent
 	}
-	a.done(health(made.Refusal))
-	before := a.before
-	before.openCalls = 0
-	concl := concludeCall(before, made.Refusal, preparer.Capabilities(), a.outbox.cfg.Policy)
-	concl.closes, concl.counts = allCalls, true
-	concl.evidence = append(looked.evidence, concl.evidence...)
-	a.log("preparation", concl, zap.String("outcome", string(made.Refusal.Outcome)),
-		zap.String("carrier_code", made.Refusal.Code))
+	concl := a.refusedUnsent(made.Refusal, looked)
 	return carrier.Preparation{}, &concl
+}
+
+// refusedUnsent ends an attempt that was refused before its purchase call, with no call open.
+func (a *attempt) refusedUnsent(refusal carrier.Result, looked machine.Conclusion) machine.Conclusion {
+	refusal.Unreadable = nil // Nothing can have been charged.
+	a.result = refusal
+	a.done(health(refusal))
+	before := a.before
+	before.OpenCalls = 0
+	concl := machine.ConcludeCall(before, refusal, a.account.Carrier.Capabilities(), a.outbox.cfg.Policy)
+	concl.Closes, concl.Counts, concl.WritesOff = machine.AllCalls, true, a.before.OpenCalls > 0
+	concl.Evidence = append(looked.Evidence, concl.Evidence...)
+	a.log("preparation", concl, zap.String("outcome", string(refusal.Outcome)), zap.String("carrier_code", refusal.Code))
+	return concl
+}
+
+// quoteOverLimit checks the price limit against a quote. Without a quote the purchase goes ahead, and
+// a label above the limit is voided.
+func (a *attempt) quoteOverLimit(ctx context.Context, ship carrier.Shipment) (carrier.Result, bool) {
+	rater, ok := a.account.Carrier.(carrier.Rater)
+	limit := min(a.timeLeft()-a.account.Timeout, a.account.Timeout) / 2
+	if !ok || ship.MaxCostCents == nil || limit <= 0 {
+		return carrier.Result{}, false
+	}
+	rates, err := a.outbox.quote(ctx, a.account, rater, ship, limit)
+	price, quoted := priceOf(rates, ship.Service)
+	refusal := carrier.Result{Outcome: carrier.Rejected, Code: carrier.CodeOverPrice, Message: machine.OverPriceMessage(price)}
+	return refusal, err == nil && quoted && price.Cents > *ship.MaxCostCents
 }
 
 // health is what an answer says of the carrier to its circuit breaker. One caller's orders must not keep back everybody's: it
 // has done its part if it sells a label above the price that they allow.
 func health(res carrier.Result) carrier.Outcome {
-	if res.AboutOrder || res.Code == carrier.CodeOverPrice {
+	if res.AboutOrder || res.Code == carrier.CodeOverPrice || res.Code == carrier.CodePaidButFailed {
 		return carrier.Rejected
 	}
 	return res.Outcome
 }
 
 // unprepared ends an attempt that has not got as far as the call. What was looked up stays looked up.
-func (a *attempt) unprepared(looked conclusion, why string) conclusion {
+func (a *attempt) unprepared(looked machine.Conclusion, why string) machine.Conclusion {
 	concl := a.notBegun(why)
-	concl.counts, concl.closes = true, 0
-	if looked.reason == "" {
+	concl.Counts, concl.Closes = true, 0
+	if looked.Reason == "" {
 		return concl
 	}
-	looked.unbegun, looked.counts = true, true
+	looked.Unbegun, looked.Counts = true, true
 	return looked
 }
 
@@ -73,11 +95,11 @@ const (
 )
 
 // notBegun ends an attempt that has sent no purchase.
-func (a *attempt) notBegun(why string) conclusion {
+func (a *attempt) notBegun(why string) machine.Conclusion {
 	a.done("")
 	a.logger.Warn(why, zap.Duration("left", a.timeLeft()),
-		zap.Duration("took", a.outbox.cfg.Now().Sub(a.began)), zap.Int("times_before", a.before.unbegun))
-	return concludeNotBegun()
+		zap.Duration("took", a.outbox.cfg.Now().Sub(a.began)), zap.Int("times_before", a.before.Unbegun))
+	return machine.ConcludeNotBegun()
 }
 
 // remoteID is what [carrier.Preparation] allows.

@@ -262,8 +262,6 @@ func (w *world) rows() map[uuid.UUID]shown {
 	return byID
 }
 
-func (s State) final() bool { return s == Purchased || s == Rejected || s == Failed }
-
 // check holds the tables against the model and the carrier's ledger.
 func (w *world) check() map[uuid.UUID]shown {
 	rows := w.rows()
@@ -287,7 +285,7 @@ func (w *world) check() map[uuid.UUID]shown {
 
 // checkEnd: what was final stays as it was, and only a final intent's key is ever purged.
 func (w *world) checkEnd(r shown, i history.Intent) {
-	if !r.state.final() {
+	if !r.state.Final() {
 		require.Equal(w, "started", r.keyState, "L1: intent %s has lost its key", i.ID)
 		require.False(w, i.Final, "L5: intent %s is %s again", i.ID, r.state)
 		return
@@ -320,7 +318,7 @@ func (w *world) checkMoney(r shown) {
 		return
 	}
 	if len(charged) > 0 {
-		require.False(w, r.state.final(), "L3: %s although it was charged", r.state)
+		require.False(w, r.state.Final(), "L3: %s although it was charged", r.state)
 		require.Positive(w, r.openCalls, "L3: charged, and nobody knows")
 	}
 }
@@ -339,7 +337,7 @@ func (w *world) endWell() {
 	}
 	var labels, ledger int64
 	for id, r := range rows {
-		require.True(w, r.state.final(), "L8: %s is %s for ever", id, r.state)
+		require.True(w, r.state.Final(), "L8: %s is %s for ever", id, r.state)
 		labels += r.costCents
 		charged, _ := w.carrier.ledger(w.reference(id))
 		for _, c := range charged {
@@ -362,7 +360,7 @@ func (w *world) workOn(rows map[uuid.UUID]shown) bool {
 	open := false
 	for _, id := range slices.SortedFunc(maps.Keys(rows), func(a, b uuid.UUID) int { return bytes.Compare(a[:], b[:]) }) {
 		switch r := rows[id]; {
-		case r.state.final():
+		case r.state.Final():
 		case r.settledBy == SettledByPerson:
 			require.NoError(w, w.settle(id, true))
 			open = true

@@ -18,6 +18,8 @@ import (
 	"pgregory.net/rapid"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/query"
 	"waybill/test/history"
 )
 
@@ -113,6 +115,8 @@ func (w *world) pass(by time.Duration) {
 			last_lookup_at = last_lookup_at - $2::interval,
 			not_before = not_before - $2::interval
 		WHERE caller_id = ANY ($1)`, w.callers, by.String())
+	// Also resumes an account that a run of invalid labels has paused, as an operator would.
+	w.exec(`UPDATE carrier_accounts SET throttled_until = throttled_until - $1::interval, paused_by = NULL`, by.String())
 }
 
 // submission draws from so few callers, keys, parcels and bodies that they meet.
@@ -226,26 +230,26 @@ func (w *world) stall(id uuid.UUID) {
 func (w *world) goOn(s *stalled, asleep bool) {
 	var ship carrier.Shipment
 	require.NoError(w, json.Unmarshal(s.order.request, &ship))
-	var concl conclusion
-	if asleep && s.plan.step == callStep {
+	var concl machine.Conclusion
+	if asleep && s.plan.Step == machine.CallStep {
 		if w.now().After(s.sendable) {
 			return
 		}
-		concl = concludeCall(s.before, w.carrier.Buy(w.ctx, carrier.Purchase{
-			CarrierKey: carrierKey(s.lease.slot, s.order.generation), Reference: s.order.reference, Shipment: ship,
+		concl = machine.ConcludeCall(s.before, w.carrier.Buy(w.ctx, carrier.Purchase{
+			CarrierKey: carrierKey(s.lease.slot, s.order.generation), Reference: s.order.reference, RequestFormat: s.order.format, Shipment: ship,
 		}), w.caps, w.box.cfg.Policy)
 	} else {
 		var err error
 		concl, err = s.step(w.ctx, ship)
 		require.NoError(w, err)
 	}
-	if label := concl.label; label != nil {
+	if label := concl.Label; label != nil {
 		label.Service = cmp.Or(label.Service, ship.Service)
 		label.Document.Format = cmp.Or(label.Document.Format, ship.Format)
 	}
 	s.item = &completeItem{
 		lease: s.lease, order: s.order, conclusion: concl, account: w.carrier.Account(),
-		began: s.before.now, boughtAt: s.before.now, labelID: uuid.Must(uuid.NewV7()),
+		began: s.before.Now, boughtAt: s.before.Now, labelID: uuid.Must(uuid.NewV7()),
 	}
 }
 
@@ -253,7 +257,7 @@ func (w *world) goOn(s *stalled, asleep bool) {
 func (w *world) deliver(s *stalled) {
 	result, err := w.box.completing.Do(w.ctx, *s.item)
 	require.NoError(w, err)
-	if result != lostLease || s.item.conclusion.state != Purchased {
+	if result != lostLease || s.item.conclusion.State != Purchased {
 		w.drop(s)
 	}
 }
@@ -268,7 +272,7 @@ func (w *world) drop(s *stalled) {
 }
 
 // reference is what the carrier knows an intent's parcel by.
-func (w *world) reference(id uuid.UUID) string { return reference(w.orders[id.String()].Parcel) }
+func (w *world) reference(id uuid.UUID) string { return query.Reference(w.orders[id.String()].Parcel) }
 
 // mayStillBuy tells whether a call is under way, or a process sleeps before its send: a person who
 // asked the carrier would not be told for certain.

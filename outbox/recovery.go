@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/txn"
 )
 
@@ -23,9 +24,6 @@ import (
 // That goes for what the backup holds, and for what is ordered while the recovery is open: it may
 // repeat an order that was lost. Key and reference are made of what is ordered, so that they are the
 // same again.
-
-// lostWithRestore is the reason of a call that may have been made since the backup.
-const lostWithRestore Reason = "lost_with_restore"
 
 // lostAttempts is more than an intent's attempts can have grown by since the backup. What a person found out before the
 // restore names a lower number, and is refused (see [Settlement]): it says nothing of the calls that were lost.
@@ -130,25 +128,25 @@ const (
 
 // withLostCall counts a call that may have been made after the backup, under the configuration of
 // today: like a call under the lease that ends at leaseEnd, whose worker may still be at it.
-func (p progress) withLostCall(since, leaseEnd time.Time, it claimItem) progress {
+func withLostCall(p machine.Progress, since, leaseEnd time.Time, it claimItem) machine.Progress {
 	caps := it.caps
 	// The parcel may have been ordered under another key than this: the reference is the better proof.
 	// And the call that was lost may have borne a later generation of the key, or other bytes, made of
 	// another preparation.
-	p.withKey = caps.Key != nil && caps.Lookup == nil && !replays(caps) && !it.twoSteps && (p.openCalls == 0 || p.withKey)
-	if p.openCalls == 0 {
-		p.account = it.account
+	p.WithKey = caps.Key != nil && caps.Lookup == nil && !machine.ReplaysFailures(caps) && !it.twoSteps && (p.OpenCalls == 0 || p.WithKey)
+	if p.OpenCalls == 0 {
+		p.Account = it.account
 	}
-	p.calls++
-	p.openCalls++
-	if p.firstCalledAt.IsZero() || since.Before(p.firstCalledAt) {
-		p.firstCalledAt = since
+	p.Calls++
+	p.OpenCalls++
+	if p.FirstCalledAt.IsZero() || since.Before(p.FirstCalledAt) {
+		p.FirstCalledAt = since
 	}
-	p.lastCallUntil = leaseEnd
+	p.LastCallUntil = leaseEnd
 	if caps.Lookup != nil {
-		p.lastCallUntil = leaseEnd.Add(caps.Lookup.QuietPeriod())
+		p.LastCallUntil = leaseEnd.Add(caps.Lookup.QuietPeriod())
 	}
-	p.emptyLookups = 0
+	p.EmptyLookups = 0
 	return p
 }
 
@@ -162,13 +160,13 @@ type lostCalls struct {
 	withKey    []bool
 }
 
-func (l *lostCalls) add(id uuid.UUID, recovery int64, p progress) {
+func (l *lostCalls) add(id uuid.UUID, recovery int64, p machine.Progress) {
 	l.ids = append(l.ids, id)
 	l.recoveries = append(l.recoveries, recovery)
-	l.firsts = append(l.firsts, p.firstCalledAt)
-	l.untils = append(l.untils, p.lastCallUntil)
-	l.accounts = append(l.accounts, p.account)
-	l.withKey = append(l.withKey, p.withKey)
+	l.firsts = append(l.firsts, p.FirstCalledAt)
+	l.untils = append(l.untils, p.LastCallUntil)
+	l.accounts = append(l.accounts, p.Account)
+	l.withKey = append(l.withKey, p.WithKey)
 }
 
 func (l *lostCalls) queue(batch *pgx.Batch) {

@@ -59,6 +59,12 @@ type Answer struct {
 	// caller, with the same body.
 	OtherKey bool
 
+	// Hold is the state of the carrier account while it holds the unfinished intent, or empty.
+	Hold AccountState
+
+	// lateReuse is true for KeyReused if the key had been purged.
+	lateReuse bool
+
 	// mismatch is true if a key led to another caller's intent, which must never happen.
 	mismatch bool
 
@@ -82,11 +88,11 @@ func (o *Outbox) Lookup(ctx context.Context, callerID, key string, fingerprint *
 	case s == nil:
 		return Answer{Kind: NoSuchKey}, nil
 	case fingerprint == nil:
-		return Answer{Kind: KeyReused, IntentID: s.intentID}, nil
+		fingerprint = new([32]byte) // Matches no stored hash.
 	}
 	answer, err := s.answer(Submission{CallerID: callerID, Key: key, Fingerprint: *fingerprint})
 	if err == nil {
-		o.count(answer)
+		o.count(&answer)
 	}
 	return answer, err
 }
@@ -103,14 +109,14 @@ func (s *intentStatus) answer(sub Submission) (Answer, error) {
 	case !sameBody && s.byParcel:
 		return Answer{Kind: ParcelLabelled, IntentID: s.intentID}, nil
 	case !sameBody:
-		return Answer{Kind: KeyReused, IntentID: s.intentID}, nil
+		return Answer{Kind: KeyReused, IntentID: s.intentID, lateReuse: !s.keyPresent}, nil
 	}
 	return s.current()
 }
 
 // current is the answer of an intent to the one who ordered it.
 func (s *intentStatus) current() (Answer, error) {
-	a := Answer{IntentID: s.intentID, OtherKey: s.byParcel}
+	a := Answer{IntentID: s.intentID, OtherKey: s.byParcel, Hold: s.hold}
 	switch s.state {
 	case Pending:
 		a.Kind = InProgress
@@ -129,18 +135,19 @@ func (s *intentStatus) current() (Answer, error) {
 	}
 	// The key was purged: the same answer, made again from what is kept for ever.
 	a.Late = true
-	a.Status, a.Body = savedAnswer(s.state, s.intentID, s.requestID, s.carrierCode, s.carrierMessage, s.label)
+	a.Status, a.Body = s.response()
 	return a, nil
 }
 
 // count keeps the signs of the quiet failures of idempotency.
-func (o *Outbox) count(a Answer) {
+func (o *Outbox) count(a *Answer) {
 	m := o.cfg.Metrics
 	if a.Kind == Final {
 		m.replays.Inc()
 	}
-	if a.Late {
+	if a.Late || a.lateReuse {
 		m.lateRepeats.Inc()
+		a.lateReuse = false // The response is the same whether or not the key was purged.
 	}
 	if a.Kind == ParcelLabelled || a.OtherKey {
 		m.parcelConflicts.Inc()

@@ -44,7 +44,7 @@ func TestLateRepeat(t *testing.T) {
 			require.Equal(t, Answer{Kind: KeyReused, IntentID: id}, b.accept(s.withBody("another")))
 			require.Equal(t, 1, b.carrier.callCount())
 			require.Zero(t, b.count(`SELECT count(*) FROM idempotency_keys`))
-			require.InDelta(t, 1, value(b.box.cfg.Metrics.lateRepeats), 0)
+			require.InDelta(t, 2, value(b.box.cfg.Metrics.lateRepeats), 0, "the replay and the other body")
 
 			other := s
 			other.Key += ":again"
@@ -72,11 +72,11 @@ func TestSavedAnswersKeepTheirWords(t *testing.T) {
 			`any of the attempts, and nothing was bought. Order it again as a new label_version with a new key.",` +
 			`"instance":"req-1","intent_id":"01000000-0000-0000-0000-000000000000","carrier_code":"E17","carrier_message":"no such street"}`,
 	} {
-		_, got := savedAnswer(state, intent, "req-1", "E17", "no such street", &Label{
+		_, got := ending{state: state, intentID: intent, requestID: "req-1", carrierCode: "E17", carrierMessage: "no such street", label: &Label{
 			ID: label, IntentID: intent, Parcel: Parcel{OrderID: 1001, ParcelNo: 1, LabelVersion: 2}, Carrier: "sim", Account: "SIM-1",
 			Service: "ground", TrackingNo: "T1", CostCents: 840, Currency: "USD", Format: "pdf",
 			BoughtAt: time.Date(2026, 4, 1, 10, 0, 0, 123456789, time.UTC),
-		})
+		}}.response()
 		require.Equal(t, want, string(got))
 	}
 }

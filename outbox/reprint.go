@@ -7,12 +7,13 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
 
 // ErrVersionConflict means that a label cannot be ordered yet in the version that is asked for: the one
 // before it was not ordered by the caller, or what became of it is not known.
-var ErrVersionConflict = errors.New("the label version before has no end yet")
+var ErrVersionConflict = errors.New("the previous label version is missing or unfinished")
 
 // MayOrder tells whether the caller may order a parcel's label in this version. The first one is always
 // free; a later one is a reprint, and two versions under way, or in doubt, could both be bought for one box.
@@ -27,8 +28,8 @@ func (o *Outbox) MayOrder(ctx context.Context, callerID string, p Parcel) error 
 	var ended bool
 	err := o.db.QueryRow(ctx, `
 		SELECT finished_at IS NOT NULL FROM label_intents
-		WHERE order_id = $1 AND parcel_no = $2 AND label_version = $3 AND caller_id = $4`,
-		p.OrderID, p.ParcelNo, p.LabelVersion-1, callerID).Scan(&ended)
+		WHERE (order_id = $1 OR order_text = $5 AND shop = $6) AND parcel_no = $2 AND label_version = $3 AND caller_id = $4`,
+		p.OrderID, p.ParcelNo, p.LabelVersion-1, callerID, p.OrderText, p.Shop).Scan(&ended)
 	switch {
 	case errors.Is(err, pgx.ErrNoRows), err == nil && !ended:
 		return ErrVersionConflict
@@ -75,7 +76,7 @@ func (r *reprints) queue(batch *pgx.Batch) {
 			) AS i
 			CROSS JOIN LATERAL (
 				SELECT l.label_id, l.void_state FROM labels AS l
-				WHERE l.order_id = i.order_id AND l.parcel_no = i.parcel_no
+				WHERE `+query.SameParcel("l", "i")+` AND l.discarded IS NULL
 					AND l.label_version < i.label_version AND l.caller_id = i.caller_id
 				ORDER BY l.label_version DESC
 				LIMIT 1

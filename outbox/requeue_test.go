@@ -178,6 +178,7 @@ func TestNobodyIsNotifiedOfJobs(t *testing.T) {
 // TestNextRetry: however often a job has failed, it comes again, soon.
 func TestNextRetry(t *testing.T) {
 	t.Parallel()
+	t0 := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 	b := setup(t, keyed, func(c *Config) { c.Now = func() time.Time { return t0 } })
 	for _, failures := range []int{0, 1, 5, 20, 310, 1000, BuyLabel{}.InsertOpts().MaxAttempts} {
 		job := rung(BuyLabel{})

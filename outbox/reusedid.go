@@ -7,6 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/outbox/internal/maintenance"
+	"waybill/outbox/internal/query"
 )
 
 // numberKept is for how long a carrier's id of a label surely names that label alone. Where it is the tracking number,
@@ -17,7 +18,10 @@ const numberKept = maintenance.NumberKept
 // first call.
 const soldBy = `greatest(l.bought_at, (SELECT i.last_call_until FROM label_intents AS i WHERE i.intent_id = l.intent_id))`
 
-// passOn lets a new label have the carrier's id of an old one, whose number has come round again. The old one is
+// ofSameParcel is true if label l belongs to the same parcel as intent $5.
+var ofSameParcel = `EXISTS (SELECT FROM label_intents AS own WHERE own.intent_id = $5 AND ` + query.SameParcel("l", "own") + `)`
+
+// releaseReusedID lets a new label have the carrier's id of an old one, whose number has come round again. The old one is
 // told apart by our own id, and the carrier is asked nothing about it any more. It returns whether there was one.
 func releaseReusedID(ctx context.Context, tx pgx.Tx, it completeItem) (bool, error) {
 	tag, err := tx.Exec(ctx, `
@@ -26,9 +30,9 @@ func releaseReusedID(ctx context.Context, tx pgx.Tx, it completeItem) (bool, err
 		WHERE l.carrier = $1 AND l.account = $2 AND l.carrier_label_id = $3
 			AND `+soldBy+` < $4
 			-- What the same parcel had before is no new label.
-			AND (l.order_id, l.parcel_no) <> ($5, $6)`,
-		it.order.carrier, it.account, it.conclusion.label.ID, it.boughtAt.Add(-numberKept),
-		it.order.parcel.OrderID, it.order.parcel.ParcelNo)
+			AND NOT `+ofSameParcel,
+		it.order.carrier, it.account, it.conclusion.Label.ID, it.boughtAt.Add(-numberKept),
+		it.lease.intentID)
 	if err != nil {
 		return false, fmt.Errorf("passing a label's number on: %w", err)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"waybill/internal/fault"
 	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
 
@@ -86,10 +87,10 @@ func (r *revising) run(ctx context.Context, tx pgx.Tx) error {
 	r.err = nil
 	l := Label{}
 	err := tx.QueryRow(ctx, `
-		SELECT `+currentColumns+` FROM labels AS l
+		SELECT `+query.CurrentColumns+` FROM labels AS l
 		WHERE l.caller_id = $1 AND l.label_id = $2
 		-- Of two writers that have read the same revision, the second sees what the first made of it.
-		FOR NO KEY UPDATE`, r.callerID, r.id).Scan(l.currentTargets()...)
+		FOR NO KEY UPDATE`, r.callerID, r.id).Scan(query.CurrentTargets(&l)...)
 	r.label = l
 	switch {
 	case errors.Is(err, pgx.ErrNoRows):

@@ -3,6 +3,7 @@ package outbox
 import (
 	"cmp"
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"strings"
@@ -12,6 +13,8 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/fault"
+	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
 
@@ -53,6 +56,9 @@ type Settlement struct {
 	// Account and Label say what was bought; for VerdictBought only.
 	Account string
 	Label   *carrier.Label
+
+	// Carrier names the choice that sold the label, for an order with fallbacks. Default: the current one.
+	Carrier string
 
 	// Actor and Why are kept as evidence: who decided, and from what.
 	Actor string
@@ -100,7 +106,7 @@ func (o *Outbox) SettleOnce(ctx context.Context, key SettlementKey, s Settlement
 	err = o.txn.InTx(context.WithoutCancel(ctx), "settle", func(ctx context.Context, tx pgx.Tx) (err error) {
 		before, err = o.settle(ctx, tx, completeItem{
 			lease:      lease{intentID: s.IntentID, token: token},
-			conclusion: concl, account: s.Account, labelID: labelID,
+			conclusion: concl, account: s.Account, labelID: labelID, order: order{carrier: s.Carrier},
 		}, s.Attempts, key)
 		if err != nil || before != nil {
 			return err
@@ -116,13 +122,13 @@ func (o *Outbox) SettleOnce(ctx context.Context, key SettlementKey, s Settlement
 	return settled, fault.Point(ctx, "settle", "before_answer")
 }
 
-func (s Settlement) conclusion() (conclusion, error) {
-	c := conclusion{
-		reason: settledByHand,
-		closes: allCalls,
-		evidence: []evidence{{
-			kind: "settle", outcome: string(s.Verdict), reason: settledByHand,
-			message: s.Why, label: s.Label, actor: s.Actor,
+func (s Settlement) conclusion() (machine.Conclusion, error) {
+	c := machine.Conclusion{
+		Reason: settledByHand,
+		Closes: machine.AllCalls,
+		Evidence: []machine.Evidence{{
+			Kind: "settle", Outcome: string(s.Verdict), Reason: settledByHand,
+			Message: s.Why, Label: s.Label, Actor: s.Actor,
 		}},
 	}
 	if s.Actor == "" || s.Why == "" {
@@ -130,14 +136,14 @@ func (s Settlement) conclusion() (conclusion, error) {
 	}
 	switch s.Verdict {
 	case VerdictBought:
-		if !storable(s.Label) || s.Account == "" {
+		if !machine.Storable(s.Label) || s.Account == "" {
 			return c, errors.New("a label that was bought needs its account, carrier id, tracking number and cost")
 		}
-		c.state, c.label, c.learnedBy = Purchased, s.Label, learnedByPerson
+		c.State, c.Label, c.LearnedBy = Purchased, s.Label, machine.LearnedByPerson
 	case VerdictTryAgain:
-		c.state = Pending
+		c.State = Pending
 	case VerdictGiveUp:
-		c.state = Failed
+		c.State, c.End = Failed, EndGivenUp
 	default:
 		return c, fmt.Errorf("unknown verdict %q", s.Verdict)
 	}
@@ -148,6 +154,7 @@ func (s Settlement) conclusion() (conclusion, error) {
 func (o *Outbox) settle(
 	ctx context.Context, tx pgx.Tx, it completeItem, attempts int, key SettlementKey,
 ) (*Settled, error) {
+	seller := it.order.carrier
 	locked := lockDoubtful(ctx, tx, &it)
 	if locked != nil && !errors.Is(locked, pgx.ErrNoRows) {
 		return nil, locked
@@ -185,19 +192,36 @@ func (o *Outbox) settle(
 	}
 	// What was sold cannot be bought again. As long as it may not have been, key and preparation stay: bought twice, they would be
 	// charged once.
-	it.conclusion.renew = usedUp && it.conclusion.state == Pending
+	it.conclusion.Renew = usedUp && it.conclusion.State == Pending
+	if err := setSeller(ctx, tx, &it, seller); err != nil {
+		return nil, err
+	}
 	if err := checkBought(ctx, tx, &it); err != nil {
 		return nil, err
 	}
-	if err := o.applySettlement(ctx, tx, it); err != nil || it.conclusion.state != Pending {
+	if err := o.applySettlement(ctx, tx, it); err != nil || it.conclusion.State != Pending {
 		return nil, err
 	}
 	return nil, o.callAgain(ctx, tx, it)
 }
 
+// setSeller attributes a label to another of the order's choices. After a restore, any of them may have sold it.
+func setSeller(ctx context.Context, tx pgx.Tx, it *completeItem, seller string) error {
+	if seller == "" || seller == it.order.carrier || it.conclusion.Label == nil {
+		return nil
+	}
+	if !it.order.choices.includes(seller) {
+		return fmt.Errorf("%w: %s", ErrOtherAccount, it.order.carrier)
+	}
+	it.order.carrier = seller
+	_, err := tx.Exec(ctx, `
+		UPDATE label_intents SET carrier = $2, called_account = $3 WHERE intent_id = $1`, it.lease.intentID, seller, it.account)
+	return err
+}
+
 // checkBought refuses a slip: what is settled is final. Of a label that we have, that is said, whatever else is wrong.
 func checkBought(ctx context.Context, tx pgx.Tx, it *completeItem) error {
-	if it.conclusion.label == nil {
+	if it.conclusion.Label == nil {
 		return nil
 	}
 	account := checkAccount(ctx, tx, it)
@@ -234,7 +258,7 @@ func checkAccount(ctx context.Context, tx pgx.Tx, it *completeItem) error {
 // before it: taken for the new one, it would be voided as the old one. Its number tells, however its account and its id
 // are spelled, unless it has come round again.
 func checkLabel(ctx context.Context, tx pgx.Tx, it completeItem) error {
-	label := it.conclusion.label
+	label := it.conclusion.Label
 	if _, err := releaseReusedID(ctx, tx, it); err != nil {
 		return err
 	}
@@ -246,9 +270,9 @@ func checkLabel(ctx context.Context, tx pgx.Tx, it completeItem) error {
 			) OR EXISTS (
 				SELECT 1 FROM labels AS l
 				WHERE l.carrier = $1 AND l.tracking_no = $4
-					AND ((l.order_id, l.parcel_no) = ($5, $6) OR `+soldBy+` >= $7)
+					AND (`+ofSameParcel+` OR `+soldBy+` >= $6)
 			)`, it.order.carrier, it.account, label.ID, label.TrackingNo,
-		it.order.parcel.OrderID, it.order.parcel.ParcelNo, it.boughtAt.Add(-numberKept)).Scan(&known)
+		it.lease.intentID, it.boughtAt.Add(-numberKept)).Scan(&known)
 	switch {
 	case err != nil:
 		return fmt.Errorf("looking for the label: %w", err)
@@ -278,7 +302,8 @@ func (o *Outbox) applySettlement(ctx context.Context, tx pgx.Tx, it completeItem
 	if err != nil {
 		return err
 	}
-	if !held[it.lease.token] {
+	it, ok := held[it.lease.token]
+	if !ok {
 		return ErrNotSettleable
 	}
 	if err := fault.Point(ctx, "settle", "key_moved"); err != nil {
@@ -297,26 +322,27 @@ func (o *Outbox) applySettlement(ctx context.Context, tx pgx.Tx, it completeItem
 
 // lockDoubtful locks the intent's key and reads what never changes.
 func lockDoubtful(ctx context.Context, tx pgx.Tx, it *completeItem) error {
-	var format carrier.Format
 	err := tx.QueryRow(ctx, `
 		SELECT
-			i.caller_id, i.idem_key, i.order_id, i.parcel_no, i.label_version, i.carrier,
-			i.reference, i.key_generation, i.request_id, coalesce(i.request ->> 'label_format', ''), clock_timestamp(),
+			`+query.ParcelColumns+`, i.caller_id, i.idem_key, i.carrier, i.choices, i.created_at,
+			i.reference, i.key_generation, i.request_id, i.request, clock_timestamp(),
 			-- What is settled now was bought when it was called: invoices are older than their reading.
 			coalesce(i.first_called_at, clock_timestamp())
 		FROM label_intents AS i
 		JOIN idempotency_keys AS k ON k.caller_id = i.caller_id AND k.idem_key = i.idem_key
 		WHERE i.intent_id = $1
 		-- Nothing else may move the intent until this commits.
-		FOR UPDATE OF k`, it.lease.intentID).Scan(
-		&it.lease.slot.caller, &it.lease.slot.key, &it.order.parcel.OrderID, &it.order.parcel.ParcelNo,
-		&it.order.parcel.LabelVersion, &it.order.carrier, &it.order.reference, &it.order.generation, &it.order.requestID,
-		&format, &it.began, &it.boughtAt)
-	if it.conclusion.label != nil {
+		FOR UPDATE OF k`, it.lease.intentID).Scan(append(query.ParcelTargets(&it.order.parcel),
+		&it.lease.slot.caller, &it.lease.slot.key, &it.order.carrier, &it.order.choices, &it.order.createdAt,
+		&it.order.reference, &it.order.generation, &it.order.requestID, &it.order.request, &it.began, &it.boughtAt)...)
+	if it.conclusion.Label != nil {
 		// What was ordered; a person knows the label, not its file.
-		label := *it.conclusion.label
-		label.Document.Format = cmp.Or(label.Document.Format, format)
-		it.conclusion.label = &label
+		var ship carrier.Shipment
+		_ = json.Unmarshal(it.order.request, &ship) // An unreadable request must not prevent a settlement.
+		it.order.billedOnUse = ship.BilledOnUse()
+		label := *it.conclusion.Label
+		label.Document.Format = cmp.Or(label.Document.Format, ship.Format)
+		it.conclusion.Label = &label
 	}
 	return err
 }

@@ -7,41 +7,41 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox/internal/query"
 )
 
-// question asks what a key stands for, and if it is unknown, what the parcel stands for.
+// statusQuery looks for an intent by its idempotency key or, failing that, by its parcel.
 type statusQuery struct {
 	slot
 	parcel Parcel
 }
 
-// standing is what the tables say of one question.
+// intentStatus is the stored intent that a statusQuery found.
 type intentStatus struct {
-	intentID    uuid.UUID
+	ending
+
 	owner       slot
 	requestHash []byte
-	state       State
 	settledBy   Settler
+	hold        AccountState
 	labelID     uuid.UUID
 	byParcel    bool
-	keyPresent  bool
-	status      int
-	body        []byte
 
-	// What a purged key's answer is made of again.
-	requestID      string
-	carrierCode    string
-	carrierMessage string
-	label          *Label
+	// The saved response, unless the key has been purged.
+	keyPresent bool
+	status     int
+	body       []byte
 }
 
-// standingColumns are read for an intent i, its key k (which may be purged) and its label l.
+// statusColumns selects an intent i, its key k (which may be purged) and its label l.
 const statusColumns = `
 	i.intent_id, i.caller_id, i.idem_key, i.request_hash, i.state, coalesce(i.settled_by, ''), i.request_id,
 	coalesce(i.label_id, '00000000-0000-0000-0000-000000000000'),
 	coalesce(i.carrier_code, ''), coalesce(i.carrier_message, ''),
 	k.caller_id IS NOT NULL, coalesce(k.response_status, 0), k.response_body,
-	` + labelColumns
+	coalesce(i.end_reason, ''), ` + query.HoldColumn + `,
+	` + query.LabelColumns
 
 const statusJoins = `
 	LEFT JOIN LATERAL (
@@ -54,8 +54,7 @@ const statusJoins = `
 		WHERE l.label_id = i.label_id AND k.caller_id IS NULL LIMIT 1
 	) AS l ON true`
 
-// ask reads what each question's key stands for, or else its parcel; nil where neither names anything.
-// LATERAL with LIMIT 1 keeps every look-up an index look-up, whatever the planner believes.
+// readStatuses returns the intent of each query, or nil. LATERAL with LIMIT 1 forces index lookups.
 func readStatuses(ctx context.Context, tx pgx.Tx, questions []statusQuery) ([]*intentStatus, error) {
 	if len(questions) == 0 {
 		return nil, nil
@@ -86,45 +85,41 @@ func readStatusesByKey(ctx context.Context, tx pgx.Tx, questions []statusQuery) 
 	return found, nil
 }
 
-// askByParcel fills the places that are still empty.
+// readStatusesByParcel fills in the results that are still nil.
 func readStatusesByParcel(ctx context.Context, tx pgx.Tx, questions []statusQuery, found []*intentStatus) error {
 	var places []int64
-	var orders []int64
-	var parcels, versions []int32
+	var references []string
 	for i, q := range questions {
 		if found[i] == nil {
 			places = append(places, int64(i+1))
-			orders = append(orders, q.parcel.OrderID)
-			parcels, versions = append(parcels, q.parcel.ParcelNo), append(versions, q.parcel.LabelVersion)
+			references = append(references, query.Reference(q.parcel))
 		}
 	}
 	rows, _ := tx.Query(ctx, `
 		SELECT t.n, `+statusColumns+`
-		FROM unnest($1::bigint[], $2::integer[], $3::integer[], $4::bigint[])
-			AS t (order_id, parcel_no, label_version, n)
+		FROM unnest($1::text[], $2::bigint[]) AS t (reference, n)
 		CROSS JOIN LATERAL (
 			SELECT * FROM label_intents AS i
-			WHERE i.order_id = t.order_id AND i.parcel_no = t.parcel_no
-				AND i.label_version = t.label_version LIMIT 1
-		) AS i`+statusJoins, orders, parcels, versions, places)
+			WHERE i.reference = t.reference LIMIT 1
+		) AS i`+statusJoins, references, places)
 	if err := scanStatuses(rows, found, true); err != nil {
 		return fmt.Errorf("reading what %d parcels stand for: %w", len(places), err)
 	}
 	return nil
 }
 
-// readStandings reads the rows into their places.
+// scanStatuses stores each row at the position given by its first column.
 func scanStatuses(rows pgx.Rows, found []*intentStatus, byParcel bool) error {
 	defer rows.Close()
 	for rows.Next() {
 		var (
 			n int64
-			s = &intentStatus{byParcel: byParcel, label: &Label{}}
+			s = &intentStatus{byParcel: byParcel, ending: ending{label: &Label{}}}
 		)
 		if err := rows.Scan(append([]any{
 			&n, &s.intentID, &s.owner.caller, &s.owner.key, &s.requestHash, &s.state, &s.settledBy, &s.requestID,
-			&s.labelID, &s.carrierCode, &s.carrierMessage, &s.keyPresent, &s.status, &s.body,
-		}, s.label.targets()...)...); err != nil {
+			&s.labelID, &s.carrierCode, &s.carrierMessage, &s.keyPresent, &s.status, &s.body, &s.reason, &s.hold,
+		}, query.LabelTargets(s.label)...)...); err != nil {
 			return err
 		}
 		found[n-1] = s

@@ -18,6 +18,8 @@ import (
 
 	"waybill/carrier"
 	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/query"
 )
 
 // twoStepCarrier is a fake that sells only what it has made before, and gives documents apart.
@@ -142,7 +144,7 @@ func TestTwoSteps(t *testing.T) {
 		t.Parallel()
 		b, c, _ := setupTwoSteps(t)
 		s, id := b.accepted()
-		c.charge(carrier.Purchase{Reference: reference(s.Parcel), Shipment: s.Shipment})
+		c.charge(carrier.Purchase{Reference: query.Reference(s.Parcel), Shipment: s.Shipment})
 		c.sells = true
 		requireSnooze(t, b.work(id))
 		require.Equal(t, "shp_1", b.remoteID(id))
@@ -214,7 +216,7 @@ func TestTwoSteps(t *testing.T) {
 		_, id := b.accepted()
 		granted, err := b.box.claim(t.Context(), id, c)
 		require.NoError(t, err)
-		require.Equal(t, prepareStep, granted.plan.step)
+		require.Equal(t, machine.PrepareStep, granted.plan.Step)
 		require.Zero(t, b.row(id).OpenCalls, "nothing can have been sent")
 		b.expireLease(id)
 		require.NoError(t, b.work(id))
@@ -450,7 +452,7 @@ func TestDocuments(t *testing.T) {
 		require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.Undocumented), 0)
 
 		require.ErrorContains(t, fetchOnce(t, fetcher, labelID), "not there yet")
-		require.ErrorContains(t, fetchOnce(t, fetcher, labelID), "holds no document")
+		require.ErrorContains(t, fetchOnce(t, fetcher, labelID), "contains no document")
 		require.NoError(t, fetchOnce(t, fetcher, labelID))
 		require.NoError(t, fetchOnce(t, fetcher, labelID), "a job that comes again finds nothing to do")
 

@@ -15,7 +15,7 @@ import (
 // callAgain has the carrier called again, with a new budget.
 func (o *Outbox) callAgain(ctx context.Context, tx pgx.Tx, it completeItem) error {
 	if _, err := tx.Exec(ctx, `
-		UPDATE label_intents SET deferrals = calls - unbegun WHERE intent_id = $1`, it.lease.intentID); err != nil {
+		UPDATE label_intents SET deferrals = calls - unbegun, written_off = 0 WHERE intent_id = $1`, it.lease.intentID); err != nil {
 		return fmt.Errorf("giving a new budget: %w", err)
 	}
 	return o.enqueue(ctx, tx, []BuyLabel{{IntentID: it.lease.intentID, Carrier: it.order.carrier}})
@@ -27,17 +27,13 @@ func lastTryAgain(intentID string) string {
 		WHERE s.intent_id = ` + intentID + ` AND s.kind = 'settle' AND s.outcome = '` + string(VerdictTryAgain) + `'`
 }
 
-// dismissedLabels is a query for the labels that were known when somebody last had the carrier called again, as [shownAs] has them.
+// dismissedLabels is a query for the labels that were known when somebody last had the carrier called again, as [machine.LabelKey] has them.
 func dismissedLabels(intentID string) string {
 	return `SELECT ` + shownLabel + ` FROM carrier_calls AS c
 		WHERE c.intent_id = ` + intentID + ` AND c.carrier_label_id IS NOT NULL AND c.call_id < (` + lastTryAgain(intentID) + `)`
 }
 
-// shownAs is what tells a label from others that an intent's calls have shown: its number too, for some carriers name a label by its
-// shipment, before there is one.
-func shownAs(l carrier.Label) string { return l.ID + " " + l.TrackingNo }
-
-// shownLabel is the same of a row c of carrier_calls; NULL without a label.
+// shownLabel is [machine.LabelKey] of a row c of carrier_calls; NULL without a label.
 const shownLabel = `(c.carrier_label_id || ' ' || coalesce(c.tracking_no, ''))`
 
 // sold tells whether a label is known of an intent that nobody has dismissed, however often it was told of; by the rows c of

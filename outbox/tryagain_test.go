@@ -10,6 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/query"
 )
 
 // TestADismissedLabelIsNoAnswer: a label was sold too dear, and somebody had another one bought. Its call is in doubt, and
@@ -106,13 +108,13 @@ func TestAVoidLabelThatTheKeyBringsBack(t *testing.T) {
 	s, id := b.accepted()
 	b.carrier.will(reply{charge: true, answer: unknown})
 	require.Error(t, b.work(id), "there is a look-up to do")
-	sold := b.carrier.sold[reference(s.Parcel)]
+	sold := b.carrier.sold[query.Reference(s.Parcel)]
 	sold[0].Voided = true
 	b.workOn(id, 5)
 	b.again(id)
 	b.workOn(id, 5)
 	b.again(id)
-	delete(b.carrier.sold, reference(s.Parcel))
+	delete(b.carrier.sold, query.Reference(s.Parcel))
 	b.workOn(id, 5)
 	require.Equal(t, Purchased, b.row(id).State)
 	require.Zero(t, b.count(`SELECT count(*) FROM labels WHERE carrier_label_id = $1`, sold[0].ID), "a void label is on the parcel")
@@ -149,7 +151,7 @@ func TestALabelThatWasNoneYet(t *testing.T) {
 	caps := carrier.Capabilities{Key: &carrier.Key{ReplaysFailures: true}, Lookup: byLookup.Lookup}
 	b := setup(t, caps, func(c *Config) { c.Policy.MaxFailedLookups = 1 })
 	s, id := b.accepted()
-	label := carrier.Label{ID: "S1", Reference: reference(s.Parcel), Service: "ground", Cost: carrier.Money{Cents: 600, Currency: "USD"}}
+	label := carrier.Label{ID: "S1", Reference: query.Reference(s.Parcel), Service: "ground", Cost: carrier.Money{Cents: 600, Currency: "USD"}}
 	unnumbered := label
 	b.carrier.will(
 		reply{answer: carrier.Result{Outcome: carrier.Unknown, Code: "label_not_ready", Answered: true, Label: &unnumbered}},
@@ -286,7 +288,7 @@ func (b *testBundle) shownVoid() (id uuid.UUID, late completeItem) {
 	first, err := b.box.claim(b.t.Context(), id, b.carrier)
 	require.NoError(b.t, err)
 	late = bought(first)
-	shown := *late.conclusion.label
+	shown := *late.conclusion.Label
 	shown.Reference, shown.Voided = first.order.reference, true
 	b.carrier.sold[first.order.reference] = []carrier.Label{shown}
 	b.expireLease(id)
@@ -406,7 +408,7 @@ func TestSoldWhileSomebodySettles(t *testing.T) {
 	first, err := b.box.claim(t.Context(), id, b.carrier)
 	require.NoError(t, err)
 	late := bought(first)
-	late.conclusion = concludeCall(first.before, tooDear, byLookup, b.box.cfg.Policy)
+	late.conclusion = machine.ConcludeCall(first.before, tooDear, byLookup, b.box.cfg.Policy)
 	b.expireLease(id)
 	b.carrier.findErr = carrier.ErrNoLookup
 	require.NoError(t, b.work(id))
@@ -447,7 +449,7 @@ func TestSoldWhileAnotherLateAnswerCommits(t *testing.T) {
 	seen := b.row(id)
 
 	mute := bought(second)
-	mute.conclusion = concludeCall(second.before, unknown, blind, b.box.cfg.Policy)
+	mute.conclusion = machine.ConcludeCall(second.before, unknown, blind, b.box.cfg.Policy)
 	require.NoError(t, b.box.txn.InTx(t.Context(), "complete", func(ctx context.Context, tx pgx.Tx) error {
 		if _, err := b.box.complete(ctx, tx, []completeItem{mute}); err != nil {
 			return err

@@ -78,7 +78,7 @@ func (v *Voider) Work(ctx context.Context, job *river.Job[VoidLabel]) error {
 	if err != nil {
 		return err
 	}
-	done, err := account.enter()
+	ctx, done, err := v.outbox.admitRequest(ctx, account)
 	if err != nil {
 		return err
 	}
@@ -93,6 +93,7 @@ func (v *Voider) Work(ctx context.Context, job *river.Job[VoidLabel]) error {
 	if err != nil {
 		return err
 	}
+	v.outbox.tracker(account).ObserveError(ctx, &carrier.AccountError{Fault: result.AccountFault, Code: result.Code, RetryAfter: result.RetryAfter})
 	return v.conclude(ctx, *wanted, result)
 }
 
@@ -169,12 +170,13 @@ func (o *Outbox) voidWanted(ctx context.Context, labelID uuid.UUID) (*wantedVoid
 			l.intent_id, l.caller_id, l.created_by_key, l.account, l.carrier_label_id, l.reference,
 			coalesce(i.remote_id, ''), l.void_requested_at < now() - make_interval(secs => $2),
 			l.void_requested_at > `+soldBy+` + make_interval(secs => $3),
-			EXISTS (SELECT 1 FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.kind = 'void')
+			EXISTS (SELECT 1 FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.kind = 'void'),
+			greatest(now() - l.bought_at, '1 microsecond')
 		FROM labels AS l
 		JOIN label_intents AS i USING (intent_id)
 		WHERE l.label_id = $1 AND l.void_state = 'requested'`, labelID, voidPatience.Seconds(), numberKept.Seconds()).Scan(
 		&w.intentID, &owner.caller, &owner.key, &w.account, &w.request.LabelID, &w.query.Reference,
-		&w.query.RemoteID, &w.overdue, &w.tooLate, &w.asked)
+		&w.query.RemoteID, &w.overdue, &w.tooLate, &w.asked, &w.request.Age)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}

@@ -178,6 +178,10 @@ func TestVoid(t *testing.T) {
 		require.Error(t, v.work(was.ID))
 		require.NoError(t, v.work(was.ID))
 		want := carrier.VoidRequest{LabelID: v.carrier.voids[0].LabelID, CarrierKey: "carrier::void:fulfilment:" + v.order.Key}
+		for i := range v.carrier.voids {
+			require.Positive(t, v.carrier.voids[i].Age)
+			v.carrier.voids[i].Age = 0
+		}
 		require.Equal(t, []carrier.VoidRequest{want, want}, v.carrier.voids)
 		for _, key := range []string{v.order.Key, v.order.Key + ":void", "void:" + v.order.Key} {
 			for generation := range 3 {

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/query"
 )
 
 // TestForeignWords: whatever a carrier says, on whichever path, can be stored. Otherwise the failure
@@ -129,7 +130,7 @@ func TestTwoLabelsUnderOneReference(t *testing.T) {
 	s, id := b.accepted()
 	requireSnooze(t, b.work(id))
 	b.carrier.mu.Lock()
-	second := b.carrier.sold[reference(s.Parcel)][0]
+	second := b.carrier.sold[query.Reference(s.Parcel)][0]
 	second.ID, second.TrackingNo = "L-again", "GRD-again"
 	b.carrier.sold[second.Reference] = append(b.carrier.sold[second.Reference], second)
 	b.carrier.mu.Unlock()

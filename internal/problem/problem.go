@@ -27,6 +27,9 @@ type Document struct {
 	Errors         []carrier.FieldError `json:"errors,omitzero"`
 	CarrierCode    string               `json:"carrier_code,omitzero"`
 	CarrierMessage string               `json:"carrier_message,omitzero"`
+
+	// Reason says why an intent ended without a label, or why its account holds it.
+	Reason string `json:"reason,omitzero"`
 }
 
 // New starts the document of a code, with the status and title the code always has.

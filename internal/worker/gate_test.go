@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/internal/pacing"
 )
 
 func newTestGate(perSecond float64, now func() time.Time) (*gate, prometheus.Gauge) {
@@ -83,7 +84,7 @@ func TestGate(t *testing.T) {
 			require.Equal(t, time.Duration(i+1)*100*time.Millisecond, wait, "at the account's own rate")
 		}
 		for _, wait := range waits {
-			require.LessOrEqual(t, wait, longestAway)
+			require.LessOrEqual(t, wait, pacing.Window)
 		}
 		now = now.Add(time.Minute)
 		done, _ = g.Enter()
@@ -108,7 +109,7 @@ func TestGate(t *testing.T) {
 				back[wait.Truncate(time.Second)]++
 			}
 			for second, n := range back {
-				require.LessOrEqual(t, n, returns, "in second %s", second)
+				require.LessOrEqual(t, n, pacing.DefaultRate, "in second %s", second)
 			}
 			// The carrier is asked by a few, and only when they have heard that it is well, by all.
 			<-time.After(openFor + time.Millisecond)

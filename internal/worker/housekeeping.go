@@ -7,9 +7,6 @@ import (
 	"time"
 
 	"go.uber.org/zap"
-
-	"waybill/outbox"
-	"waybill/webhook"
 )
 
 // Housekeeping runs in every worker, each task in a loop of its own, whether or not there is traffic.
@@ -29,7 +26,8 @@ const (
 )
 
 // housekeeping keeps running until ctx ends.
-func housekeeping(ctx context.Context, o *outbox.Outbox, s *webhook.Sender, logger *zap.Logger) *sync.WaitGroup {
+func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
+	o, s, logger := w.outbox, w.sender, w.logger
 	var running sync.WaitGroup
 	start := func(name string, p pace, task func(context.Context) error) {
 		running.Go(func() { repeat(ctx, logger.With(zap.String("task", name)), p, task) })
@@ -40,26 +38,44 @@ func housekeeping(ctx context.Context, o *outbox.Outbox, s *webhook.Sender, logg
 	start("ring", pace{every: ringEvery, rest: ringRest, seldom: ringSeldom}, func(ctx context.Context) error {
 		n, err := o.RequeueOrphans(ctx)
 		if n > 0 {
-			logger.Info("rang for work without a live job", zap.Int("jobs", n))
+			logger.Info("requeued work that had no live job", zap.Int("jobs", n))
 		}
 		return err
 	})
-	loop("sweep", sweepEvery, func(ctx context.Context) error { return sweepAll(ctx, o) })
+	loop("sweep", sweepEvery, drain(o.SweepKeys))
 	loop("gauge", gaugeEvery, o.Gauge)
 	loop("ring for events", ringEvery, o.RequeueEvents)
 	loop("sweep events", sweepEvery, s.Sweep)
 	loop("gauge events", gaugeEvery, s.Gauge)
+	loop("sweep statistics", time.Hour, o.SweepStats)
+	loop("move documents", sweepEvery, drain(o.Documents().Move))
+	loop("delete objects", sweepEvery, drain(o.Documents().DeleteObjects))
+	loop("find orphaned objects", time.Hour, drain(o.Documents().FindOrphans))
+	expire := func(name string, days int, task func(context.Context, time.Duration) (int, error)) {
+		if days > 0 {
+			loop(name, time.Minute, drain(func(ctx context.Context) (int, error) {
+				return task(ctx, time.Duration(days)*24*time.Hour)
+			}))
+		}
+	}
+	expire("expire documents", w.settings.KeepDocumentsDays, o.ExpireDocuments)
+	expire("expire personal data", w.settings.KeepPersonalDataDays, o.ExpirePersonalData)
 	return &running
 }
 
-func sweepAll(ctx context.Context, o *outbox.Outbox) error {
-	for ctx.Err() == nil {
-		n, err := o.SweepKeys(ctx)
-		if err != nil || n < outbox.SweepBatch {
-			return err
+// smallBatch is the batch size below which a task has caught up. Under steady load it never reaches 0.
+const smallBatch = 32
+
+// drain repeats a batch task until it has caught up.
+func drain(batch func(context.Context) (int, error)) func(context.Context) error {
+	return func(ctx context.Context) error {
+		for ctx.Err() == nil {
+			if n, err := batch(ctx); err != nil || n < smallBatch {
+				return err
+			}
 		}
+		return nil
 	}
-	return nil
 }
 
 // pace is how often a task comes: every so often, or after it has rested for so many times what it took, if that is

@@ -88,9 +88,18 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog) (err error
 		Logger:   w.logger.Named("outbox"),
 		Metrics:  outbox.NewMetrics(w.registry),
 		Now:      w.now,
+		Policy: outbox.Policy{
+			MaxChargeableCalls: w.settings.MaxChargeableCalls, MaxUnreadableCalls: w.settings.MaxUnreadableCalls,
+		},
+		PauseAfterUnreadable: w.settings.PauseAfterUnreadable,
 	})
 	if err != nil {
 		return err
+	}
+	for _, name := range carriers.Names() {
+		if err := w.outbox.Accounts().Register(ctx, name, carriers.Settings(name).DailySpendLimitCents); err != nil {
+			return fmt.Errorf("registering account %s: %w", name, err)
+		}
 	}
 	buyer, err := w.outbox.NewBuyer(w.accounts)
 	if err != nil {
@@ -125,7 +134,7 @@ func (w *worker) addAccounts(carriers *catalog.Catalog) map[string]time.Duration
 		w.gates[name] = newGate(name, own.RatePerSecond, open.WithLabelValues(name), w.now)
 		account := outbox.Account{
 			Carrier: c, Timeout: w.settings.CarrierTimeout, Gate: w.gates[name],
-			Share: shareOf(w.settings.MaxWorkers, len(carriers.Names())),
+			Share: shareOf(w.settings.MaxWorkers, len(carriers.Names())), RequestsPerMinute: own.RequestsPerMinute,
 		}
 		if own.Timeout > 0 {
 			account.Timeout = own.Timeout
@@ -154,7 +163,7 @@ func (w *worker) serve(ctx, alive context.Context) error {
 	if err := w.river.Start(alive); err != nil {
 		return errors.Join(fmt.Errorf("starting River: %w", err), admin.Close())
 	}
-	running := housekeeping(ctx, w.outbox, w.sender, w.logger)
+	running := w.housekeeping(ctx)
 	w.logger.Info("working", zap.Stringer("admin_addr", listener.Addr()), zap.Int("max_workers", w.settings.MaxWorkers))
 
 	select {

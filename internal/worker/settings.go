@@ -16,20 +16,27 @@ type Settings struct {
 	service.Batching  `embed:""`
 	service.Retention `embed:""`
 
-	AdminAddr       string         `name:"admin-addr" env:"WAYBILL_ADMIN_ADDR" default:"127.0.0.1:9081" placeholder:"HOST:PORT" help:"Where operators reach /metrics, /healthz, /readyz and /debug/pprof/ (default ${default}). Keep it private."`
-	Carriers        string         `env:"WAYBILL_CARRIERS" required:"" placeholder:"FILE" help:"Path of carriers.yaml: the carriers, their accounts and what they honour."`
-	Lease           time.Duration  `env:"WAYBILL_LEASE" default:"30s" placeholder:"DURATION" help:"How long one attempt may act on an intent; after that another takes over (default ${default}). A carrier may set its own in carriers.yaml."`
-	CarrierTimeout  time.Duration  `name:"carrier-timeout" env:"WAYBILL_CARRIER_TIMEOUT" default:"20s" placeholder:"DURATION" help:"How long one carrier call may take (default ${default}). Must leave room in the lease. A carrier may set its own in carriers.yaml."`
-	MaxWorkers      int            `name:"max-workers" env:"WAYBILL_MAX_WORKERS" default:"1000" placeholder:"N" help:"Calls under way at once to one carrier, at most (default ${default}): labels a second times the carrier's latency in seconds and a tenth, and some to spare. Each carrier has an equal share that no other can take."`
-	WebhookNetworks []netip.Prefix `name:"webhook-networks" env:"WAYBILL_WEBHOOK_NETWORKS" placeholder:"CIDR" help:"Networks in which callers' webhook endpoints may be, besides all public addresses: those of your own services, e.g. 10.20.0.0/16; 127.0.0.0/8 to develop."`
-	LogLevel        string         `name:"log-level" env:"WAYBILL_LOG_LEVEL" default:"info" enum:"debug,info,warn,error" help:"Least level that is logged: debug, info, warn or error (default ${default}). Attempts are info."`
+	AdminAddr       string         `name:"admin-addr" env:"WAYBILL_ADMIN_ADDR" default:"127.0.0.1:9081" placeholder:"HOST:PORT" help:"Address of /metrics, /healthz, /readyz and /debug/pprof/ (default ${default}). Keep it private."`
+	Carriers        string         `env:"WAYBILL_CARRIERS" required:"" placeholder:"FILE" help:"Path of carriers.yaml."`
+	Lease           time.Duration  `env:"WAYBILL_LEASE" default:"30s" placeholder:"DURATION" help:"Time after which another worker may take over an attempt (default ${default}). carriers.yaml can override it per account."`
+	CarrierTimeout  time.Duration  `name:"carrier-timeout" env:"WAYBILL_CARRIER_TIMEOUT" default:"20s" placeholder:"DURATION" help:"Timeout of one carrier call (default ${default}). It must be shorter than the lease. carriers.yaml can override it per account."`
+	MaxWorkers      int            `name:"max-workers" env:"WAYBILL_MAX_WORKERS" default:"2500" placeholder:"N" help:"Maximum concurrent calls per carrier (default ${default}). Set it above labels per second × (latency + 0.1 s)."`
+	WebhookNetworks []netip.Prefix `name:"webhook-networks" env:"WAYBILL_WEBHOOK_NETWORKS" placeholder:"CIDR" help:"Private networks in which webhook endpoints are allowed, such as 10.20.0.0/16. Public addresses are always allowed."`
+	LogLevel        string         `name:"log-level" env:"WAYBILL_LOG_LEVEL" default:"info" enum:"debug,info,warn,error" help:"Minimum log level: debug, info, warn or error (default ${default}). Attempts are logged at info."`
+
+	MaxChargeableCalls   int `name:"max-chargeable-calls" env:"WAYBILL_MAX_CHARGEABLE_CALLS" default:"3" placeholder:"N" help:"Purchase calls per intent that could each have been charged, before manual review (default ${default})."`
+	MaxUnreadableCalls   int `name:"max-unreadable-calls" env:"WAYBILL_MAX_UNREADABLE_CALLS" default:"2" placeholder:"N" help:"The lower cap on chargeable calls after an unreadable response (default ${default})."`
+	PauseAfterUnreadable int `name:"pause-after-unreadable" env:"WAYBILL_PAUSE_AFTER_UNREADABLE" default:"5" placeholder:"N" help:"Consecutive unreadable success responses that pause an account (default ${default})."`
+
+	KeepDocumentsDays    int `name:"keep-documents-days" env:"WAYBILL_KEEP_DOCUMENTS_DAYS" placeholder:"DAYS" help:"Delete label documents and customs forms after this many days (default: never)."`
+	KeepPersonalDataDays int `name:"keep-personal-data-days" env:"WAYBILL_KEEP_PERSONAL_DATA_DAYS" placeholder:"DAYS" help:"Erase addresses, notes and documents this many days after an intent ends (default: never)."`
 }
 
 // Validate reports everything that is wrong with the settings at once, before anything is opened.
 func (s Settings) Validate() error {
 	errs := []error{s.Database.Validate(), s.Batching.Validate(), s.Retention.Validate()}
 	if _, _, err := net.SplitHostPort(s.AdminAddr); err != nil {
-		errs = append(errs, fmt.Errorf("WAYBILL_ADMIN_ADDR: %q is no HOST:PORT, e.g. 127.0.0.1:9081", s.AdminAddr))
+		errs = append(errs, fmt.Errorf("WAYBILL_ADMIN_ADDR: %q is not a HOST:PORT such as 127.0.0.1:9081", s.AdminAddr))
 	}
 	if s.Lease < minLease {
 		errs = append(errs, fmt.Errorf("WAYBILL_LEASE: %s is shorter than %s", s.Lease, minLease))
@@ -40,6 +47,20 @@ func (s Settings) Validate() error {
 	}
 	if s.MaxWorkers < 1 || s.MaxWorkers > maxWorkers {
 		errs = append(errs, fmt.Errorf("WAYBILL_MAX_WORKERS: %d is not between 1 and %d", s.MaxWorkers, maxWorkers))
+	}
+	for _, limit := range []struct {
+		name               string
+		value, least, most int
+	}{
+		{"WAYBILL_MAX_CHARGEABLE_CALLS", s.MaxChargeableCalls, 1, 50},
+		{"WAYBILL_MAX_UNREADABLE_CALLS", s.MaxUnreadableCalls, 1, 50},
+		{"WAYBILL_PAUSE_AFTER_UNREADABLE", s.PauseAfterUnreadable, 1, 1_000_000},
+		{"WAYBILL_KEEP_DOCUMENTS_DAYS", s.KeepDocumentsDays, 0, 36_500},
+		{"WAYBILL_KEEP_PERSONAL_DATA_DAYS", s.KeepPersonalDataDays, 0, 36_500},
+	} {
+		if limit.value < limit.least || limit.value > limit.most {
+			errs = append(errs, fmt.Errorf("%s: %d is not between %d and %d", limit.name, limit.value, limit.least, limit.most))
+		}
 	}
 	return errors.Join(errs...)
 }

@@ -2,6 +2,7 @@ package maintenance
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -10,6 +11,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
+	"waybill/outbox/internal/accountstate"
+	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
 
@@ -24,8 +27,8 @@ const (
 
 // Gauges are the metrics that are computed from the database.
 type Gauges struct {
-	Intents, Voids, Replaced                  *prometheus.GaugeVec
-	LeftToPerson, OldestPending, Undocumented prometheus.Gauge
+	Intents, Voids, Replaced, AccountState, Spend        *prometheus.GaugeVec
+	LeftToPerson, OldestPending, Undocumented, Discarded prometheus.Gauge
 }
 
 // NewGauges registers the gauges.
@@ -39,6 +42,10 @@ func NewGauges(reg prometheus.Registerer) *Gauges {
 		Voids:   vec("waybill_voids", "Voids that the carrier has not confirmed, by state.", "state"),
 		Replaced: vec("waybill_replaced_labels_live",
 			"Labels replaced in the last seven days that are not void, by void state.", "void_state"),
+		AccountState: vec("waybill_account_state", "1 for the current state of each carrier account.", "carrier", "state"),
+		Spend:        vec("waybill_account_spend_cents", "Charges since midnight UTC, in minor units.", "carrier"),
+		Discarded: gauge("waybill_discarded_labels_unvoided",
+			"Labels of the last seven days that were charged for a rejected intent and could not be voided."),
 		LeftToPerson:  gauge("waybill_intents_left_to_person", "Intents in doubt that need manual review."),
 		OldestPending: gauge("waybill_oldest_pending_seconds", "Age of the oldest pending intent."),
 		Undocumented: gauge("waybill_labels_without_document",
@@ -48,7 +55,7 @@ func NewGauges(reg prometheus.Registerer) *Gauges {
 
 // Update recomputes the gauges.
 func (g *Gauges) Update(ctx context.Context, db *pgxpool.Pool) error {
-	var pending, doubtful, left, undocumented, voiding, voidsInDoubt int64
+	var pending, doubtful, left, undocumented, voiding, voidsInDoubt, discarded int64
 	var oldest float64
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
@@ -74,24 +81,44 @@ func (g *Gauges) Update(ctx context.Context, db *pgxpool.Pool) error {
 				CROSS JOIN LATERAL (
 					SELECT * FROM label_intents AS i WHERE i.intent_id = l.intent_id LIMIT 1
 				) AS i
-				WHERE l.document_state <> 'stored' AND l.void_state <> 'voided'
+				WHERE l.document_state <> 'stored' AND l.void_state <> 'voided' AND l.discarded IS NULL
 					AND l.bought_at > now() - make_interval(secs => $2)
 					AND i.finished_at > now() - make_interval(secs => $1)
 			),
 			(SELECT count(*) FROM labels WHERE void_state = 'requested'),
-			(SELECT count(*) FROM labels WHERE void_state = 'in_doubt')`, DocumentPatience.Seconds(), NumberKept.Seconds()).Scan(
-		&pending, &doubtful, &left, &oldest, &undocumented, &voiding, &voidsInDoubt)
+			(SELECT count(*) FROM labels WHERE void_state = 'in_doubt'),
+			(
+				SELECT count(*) FROM labels
+				WHERE discarded IS NOT NULL AND void_state IN ('refused', 'in_doubt') AND bought_at > now() - make_interval(secs => $1)
+			)`, DocumentPatience.Seconds(), NumberKept.Seconds()).Scan(
+		&pending, &doubtful, &left, &oldest, &undocumented, &voiding, &voidsInDoubt, &discarded)
 	if err != nil {
 		return fmt.Errorf("counting unfinished intents: %w", err)
 	}
 	g.Intents.WithLabelValues("pending").Set(float64(pending))
 	g.Intents.WithLabelValues("in_doubt").Set(float64(doubtful))
 	g.LeftToPerson.Set(float64(left))
+	g.Discarded.Set(float64(discarded))
 	g.OldestPending.Set(oldest)
 	g.Undocumented.Set(float64(undocumented))
 	g.Voids.WithLabelValues("requested").Set(float64(voiding))
 	g.Voids.WithLabelValues("in_doubt").Set(float64(voidsInDoubt))
-	return g.updateReplaced(ctx, db)
+	return errors.Join(g.updateReplaced(ctx, db), g.updateAccounts(ctx, db))
+}
+
+func (g *Gauges) updateAccounts(ctx context.Context, db *pgxpool.Pool) error {
+	accounts, err := accountstate.Store{DB: db}.List(ctx)
+	for _, a := range accounts {
+		g.Spend.WithLabelValues(a.Carrier).Set(float64(a.SpentTodayCents))
+		for _, state := range accountstate.States {
+			value := 0.0
+			if state == a.State {
+				value = 1
+			}
+			g.AccountState.WithLabelValues(a.Carrier, string(state)).Set(value)
+		}
+	}
+	return err
 }
 
 // replacedWatch is how long a replaced label is counted. After that, reconciliation reports it.
@@ -107,7 +134,7 @@ func (g *Gauges) updateReplaced(ctx context.Context, db *pgxpool.Pool) error {
 		-- An index look-up for each, whatever the planner believes.
 		LEFT JOIN LATERAL (
 			SELECT later.label_id FROM labels AS later
-			WHERE later.order_id = l.order_id AND later.parcel_no = l.parcel_no
+			WHERE `+query.SameParcel("later", "l")+` AND later.discarded IS NULL
 				AND later.label_version > l.label_version AND later.void_state <> 'voided'
 			LIMIT 1
 		) AS later ON true

@@ -57,6 +57,11 @@ func (r Runner) InTx(ctx context.Context, event string, fn func(context.Context,
 	return r.retry(ctx, func() error { return r.tryTx(ctx, event, fn) })
 }
 
+// InPlainTx is InTx for a transaction outside the purchase protocol, which has no named fault points.
+func (r Runner) InPlainTx(ctx context.Context, fn func(context.Context, pgx.Tx) error) error {
+	return r.retry(ctx, func() error { return r.tryTx(ctx, "", fn) })
+}
+
 func (r Runner) retry(ctx context.Context, try func() error) error {
 	pause := backoff.NewExponentialBackOff(
 		backoff.WithInitialInterval(20*time.Millisecond),

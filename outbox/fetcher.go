@@ -1,9 +1,11 @@
 package outbox
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -12,6 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
+	"waybill/document"
 	"waybill/internal/fault"
 	"waybill/outbox/internal/maintenance"
 	"waybill/outbox/internal/txn"
@@ -26,10 +29,18 @@ const (
 
 // documentState is that of a label which has just been bought.
 func documentState(l *carrier.Label) string {
-	if len(l.Document.Content) > 0 {
+	switch {
+	case l.Failure != "":
+		return documentNone
+	case len(l.Document.Content) == 0 || formsDue(l):
+		return documentDue
+	default:
 		return documentStored
 	}
-	return documentDue
+}
+
+func formsDue(l *carrier.Label) bool {
+	return slices.ContainsFunc(l.Forms, func(f carrier.Form) bool { return len(f.Document.Content) == 0 })
 }
 
 // documentPatience is for how long a document is asked for, once we know of the label. After that a person has
@@ -69,46 +80,54 @@ func (f *Fetcher) Work(ctx context.Context, job *river.Job[FetchDocument]) error
 	if err != nil {
 		return err
 	}
-	documents, ok := account.Carrier.(carrier.Documents)
-	if !ok {
-		return f.giveUp(ctx, job.Args)
-	}
-	done, err := account.enter()
+	ctx, done, err := f.outbox.admitRequest(ctx, account)
 	if err != nil {
 		return err
 	}
 	defer done()
-	doc, err := fetch(ctx, documents, account.Timeout, sold.request)
+	files, err := fetch(ctx, account, job.Args.LabelID, sold)
+	f.outbox.tracker(account).ObserveError(ctx, err)
 	switch {
 	case errors.Is(err, carrier.ErrNoDocument):
-		f.logger.Warn("the carrier has printed what is no document of the label", zap.Error(err))
+		f.logger.Warn("the carrier returned no usable document", zap.Error(err))
 		return f.giveUp(ctx, job.Args)
 	case err != nil:
 		return fmt.Errorf("fetching the document of label %s: %w", job.Args.LabelID, err)
+	case sold.formsDue && !sold.printable:
+		// Store the label first: some carriers limit how often it can be fetched.
+		return cmp.Or(f.outbox.storeFiles(ctx, job.Args.LabelID, files, documentDue), river.JobSnooze(0))
 	}
-	return f.outbox.storeDocument(ctx, job.Args.LabelID, doc)
+	return f.outbox.storeFiles(ctx, job.Args.LabelID, files, documentStored)
 }
 
 // giveUp leaves the document to a person.
 func (f *Fetcher) giveUp(ctx context.Context, args FetchDocument) error {
 	f.logger.Warn("the carrier gives no document for this label: a person must get it",
 		zap.Stringer("label_id", args.LabelID), zap.String("carrier", args.Carrier))
-	return f.outbox.storeDocument(ctx, args.LabelID, carrier.Document{})
+	return f.outbox.storeFiles(ctx, args.LabelID, nil, documentNone)
 }
 
-func fetch(
-	ctx context.Context, c carrier.Documents, limit time.Duration, r carrier.DocumentRequest,
-) (carrier.Document, error) {
-	ctx, cancel := context.WithTimeout(ctx, limit)
+// fetch downloads the label's document or, once that is stored, its forms.
+func fetch(ctx context.Context, account Account, labelID uuid.UUID, sold *soldLabel) ([]document.File, error) {
+	ctx, cancel := context.WithTimeout(ctx, account.Timeout)
 	defer cancel()
 	if err := fault.Point(ctx, "document", "before_send"); err != nil {
-		return carrier.Document{}, err
+		return nil, err
 	}
-	doc, err := c.Document(ctx, r)
-	if err == nil && len(doc.Content) == 0 {
-		err = errors.New("the carrier's answer holds no document")
+	var doc carrier.Document
+	var forms []carrier.Form
+	err := carrier.ErrNoDocument
+	if c, ok := account.Carrier.(carrier.Documents); ok && !sold.printable {
+		doc, err = c.Document(ctx, sold.request)
 	}
-	return doc, err
+	if c, ok := account.Carrier.(carrier.FormFetcher); ok && sold.printable {
+		forms, err = c.Forms(ctx, sold.request)
+	}
+	files := document.Files(labelID, doc, forms)
+	if err == nil && len(files) == 0 {
+		err = errors.New("the carrier's response contains no document")
+	}
+	return files, err
 }
 
 // soldLabel is a label without its document.
@@ -118,6 +137,9 @@ type soldLabel struct {
 
 	// overdue: it has been asked for long enough.
 	overdue bool
+
+	// printable is true if the label's own document is stored, and formsDue if its forms are not.
+	printable, formsDue bool
 }
 
 // undocumented returns nil if the label's document is not due, or the label is not there.
@@ -127,14 +149,17 @@ func (o *Outbox) undocumented(ctx context.Context, labelID uuid.UUID) (*soldLabe
 	var s soldLabel
 	err := o.db.QueryRow(ctx, `
 		SELECT l.account, l.carrier_label_id, l.tracking_no, l.carrier_key, l.label_format,
+			EXISTS (SELECT FROM label_documents AS d WHERE d.label_id = l.label_id), l.forms_due,
 			-- Not of when it was bought: an invoice may have told us of it weeks later.
 			i.finished_at < now() - make_interval(secs => $2)
 				-- Its number may be another parcel's by now, and so would be the document.
 				OR `+soldBy+` < now() - make_interval(secs => $3)
+				OR l.discarded IS NOT NULL AND l.void_state = 'voided'
 		FROM labels AS l
 		JOIN label_intents AS i USING (intent_id)
 		WHERE l.label_id = $1 AND l.document_state = 'due'`, labelID, documentPatience.Seconds(), numberKept.Seconds()).Scan(
-		&s.account, &s.request.LabelID, &s.request.TrackingNo, &s.request.CarrierKey, &s.request.Format, &s.overdue)
+		&s.account, &s.request.LabelID, &s.request.TrackingNo, &s.request.CarrierKey, &s.request.Format,
+		&s.printable, &s.formsDue, &s.overdue)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}
@@ -144,24 +169,19 @@ func (o *Outbox) undocumented(ctx context.Context, labelID uuid.UUID) (*soldLabe
 	return &s, nil
 }
 
-// storeDocument stores a document that was due; an empty one says that there is none. The first to
-// come stays, so repeating it changes nothing.
-func (o *Outbox) storeDocument(ctx context.Context, labelID uuid.UUID, d carrier.Document) error {
-	state := documentNone
-	if len(d.Content) > 0 {
-		state = documentStored
-	}
+// storeFiles stores fetched files and the label's new document state, unless nothing is due any more.
+func (o *Outbox) storeFiles(ctx context.Context, labelID uuid.UUID, files []document.File, state string) error {
+	o.stage(ctx, files, txn.Timeout)
 	err := o.txn.InTx(ctx, "document", func(ctx context.Context, tx pgx.Tx) error {
 		tag, err := tx.Exec(ctx, `
-			UPDATE labels SET document_state = $2
+			UPDATE labels SET document_state = $2, forms_due = forms_due AND $2 <> 'stored'
 			WHERE label_id = $1 AND document_state = 'due'`, labelID, state)
-		if err != nil || tag.RowsAffected() == 0 || state == documentNone {
+		if err != nil || tag.RowsAffected() == 0 || len(files) == 0 {
 			return err
 		}
-		_, err = tx.Exec(ctx, `
-			INSERT INTO label_documents (label_id, format, content) VALUES ($1, $2, $3)`,
-			labelID, string(d.Format), d.Content)
-		return err
+		batch := &pgx.Batch{}
+		document.Queue(batch, files)
+		return tx.SendBatch(ctx, batch).Close()
 	})
 	if err != nil {
 		return fmt.Errorf("storing the document of label %s: %w", labelID, err)

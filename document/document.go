@@ -1,0 +1,177 @@
+// Package document stores label documents and customs forms, in Postgres or in object storage.
+//
+// Some carriers send a document only once, so it must be durable before the commit that announces its
+// label. [Store.Stage] uploads it first if object storage is configured and working. Otherwise its
+// bytes go into that commit, and [Store.Move] uploads them later. Readers look in both places.
+package document
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"waybill/carrier"
+	"waybill/internal/fault"
+)
+
+var (
+	// ErrNotFound means that no such document is stored.
+	ErrNotFound = errors.New("document not found")
+
+	// ErrStorage means that a document is in object storage and could not be read intact.
+	ErrStorage = errors.New("object storage is unavailable")
+)
+
+// ObjectStore is a bucket, or a prefix in one, that a single Waybill database uses exclusively.
+type ObjectStore interface {
+	// Put returns nil only when the object is durable and the server has verified its checksum.
+	Put(ctx context.Context, key string, content []byte) error
+	Get(ctx context.Context, key string) ([]byte, error)
+
+	// Delete succeeds if the object does not exist.
+	Delete(ctx context.Context, key string) error
+
+	// List returns up to limit keys that sort after the given one, in order.
+	List(ctx context.Context, after string, limit int) ([]string, error)
+}
+
+// File is a label's document (No is 0) or one of its forms (No counts from 1).
+type File struct {
+	LabelID uuid.UUID
+	No      int
+	Kind    string
+	Format  carrier.Format
+
+	// Content is nil after the file has been uploaded.
+	Content []byte
+
+	objectKey *string
+	sum       []byte
+}
+
+// tables have the same columns. The first holds labels' documents and the second their forms.
+var tables = [...]string{"label_documents", "label_forms"}
+
+func table(no int) string { return tables[min(no, 1)] }
+
+// Files returns a label's document and forms, without those that have no content.
+func Files(labelID uuid.UUID, label carrier.Document, forms []carrier.Form) []File {
+	files := []File{{LabelID: labelID, Kind: "label", Format: label.Format, Content: label.Content}}
+	for i, f := range forms {
+		files = append(files, File{LabelID: labelID, No: i + 1, Kind: f.Kind, Format: f.Document.Format, Content: f.Document.Content})
+	}
+	return slices.DeleteFunc(files, func(f File) bool { return len(f.Content) == 0 })
+}
+
+// Store reads and writes documents.
+type Store struct {
+	db      *pgxpool.Pool
+	objects ObjectStore
+	now     func() time.Time
+
+	// downUntil is the Unix time in nanoseconds until which Stage skips object storage.
+	downUntil atomic.Int64
+}
+
+// NewStore returns a Store. If objects is nil, documents stay in Postgres.
+func NewStore(db *pgxpool.Pool, objects ObjectStore, now func() time.Time) *Store {
+	return &Store{db: db, objects: objects, now: now}
+}
+
+const (
+	// stageTimeout bounds the time that object storage may add to a purchase.
+	stageTimeout = 3 * time.Second
+
+	// downFor is how long purchases skip object storage after a failed upload.
+	downFor = 5 * time.Second
+)
+
+// Stage uploads files before the transaction that stores them. After an error, the files that were
+// not uploaded keep their content, so [Queue] stores them in Postgres and nothing is lost.
+func (s *Store) Stage(ctx context.Context, files []File, limit time.Duration) error {
+	if s.objects == nil || len(files) == 0 {
+		return nil
+	}
+	if limit <= 0 || s.now().UnixNano() < s.downUntil.Load() {
+		return ErrStorage
+	}
+	ctx, cancel := context.WithTimeout(ctx, min(limit, stageTimeout))
+	defer cancel()
+	for i := range files {
+		if err := s.upload(ctx, &files[i]); err != nil {
+			s.downUntil.Store(s.now().Add(downFor).UnixNano())
+			return err
+		}
+	}
+	return nil
+}
+
+// upload uses a new key every time, so an object is never overwritten and has at most one row.
+func (s *Store) upload(ctx context.Context, f *File) error {
+	key := newKey(s.now(), f.LabelID)
+	if err := s.objects.Put(ctx, key, f.Content); err != nil {
+		return fmt.Errorf("uploading a document of label %s: %w", f.LabelID, err)
+	}
+	if err := fault.Point(ctx, "upload", "after_answer"); err != nil {
+		return err
+	}
+	sum := sha256.Sum256(f.Content)
+	f.Content, f.objectKey, f.sum = nil, &key, sum[:]
+	return nil
+}
+
+// Queue adds the files to a transaction's batch. A file that is already stored is kept.
+func Queue(batch *pgx.Batch, files []File) {
+	// One statement per file: an array parameter would be copied several times by the server.
+	for _, f := range files {
+		batch.Queue(`
+			INSERT INTO `+table(f.No)+` (label_id, file_no, kind, format, content, object_key, sha256)
+			VALUES ($1, $2, $3, $4, $5, $6, $7)
+			ON CONFLICT DO NOTHING`, f.LabelID, f.No, f.Kind, string(f.Format), f.Content, f.objectKey, f.sum)
+	}
+}
+
+// Load returns a label's document (no is 0) or one of its forms, and verifies an object's checksum.
+func (s *Store) Load(ctx context.Context, labelID uuid.UUID, no int) (carrier.Document, error) {
+	var f File
+	err := s.db.QueryRow(ctx, `
+		SELECT format, content, object_key, sha256 FROM `+table(max(no, 0))+`
+		WHERE label_id = $1 AND file_no = $2::bigint`, labelID, no).Scan(&f.Format, &f.Content, &f.objectKey, &f.sum)
+	if errors.Is(err, pgx.ErrNoRows) {
+		return carrier.Document{}, ErrNotFound
+	}
+	if err == nil && f.objectKey != nil {
+		f.Content, err = s.download(ctx, f)
+	}
+	return carrier.Document{Format: f.Format, Content: f.Content}, err
+}
+
+func (s *Store) download(ctx context.Context, f File) ([]byte, error) {
+	if s.objects == nil {
+		return nil, fmt.Errorf("%w: this process has none configured; set WAYBILL_DOCUMENT_STORE", ErrStorage)
+	}
+	content, err := s.objects.Get(ctx, *f.objectKey)
+	if err != nil {
+		return nil, fmt.Errorf("%w: reading %s: %w", ErrStorage, *f.objectKey, err)
+	}
+	if sum := sha256.Sum256(content); !bytes.Equal(sum[:], f.sum) {
+		return nil, fmt.Errorf("%w: %s does not match its checksum", ErrStorage, *f.objectKey)
+	}
+	return content, nil
+}
+
+// Forms lists a label's stored forms, without their content.
+func (s *Store) Forms(ctx context.Context, labelID uuid.UUID) ([]File, error) {
+	rows, _ := s.db.Query(ctx, `
+		SELECT label_id, file_no, kind, format, NULL::bytea FROM label_forms WHERE label_id = $1 ORDER BY file_no`, labelID)
+	return pgx.CollectRows(rows, pgx.RowToStructByPos[File])
+}

@@ -1,0 +1,119 @@
+package outbox
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"waybill/carrier"
+	"waybill/outbox/internal/machine"
+)
+
+// Cancel withdraws one of the caller's orders and returns the intent. It is safe to repeat.
+//
+//   - With no call open, the intent is rejected at once, and the next label version may be ordered.
+//   - With a call open, the intent stays unfinished until that call is resolved. It is then rejected,
+//     and a label that was sold is discarded and voided.
+//   - A purchased intent stays purchased, and its label's void is requested.
+//
+// The actor is recorded in the timeline. The errors are ErrNotFound and ErrUnavailable.
+func (o *Outbox) Cancel(ctx context.Context, callerID string, id uuid.UUID, actor string) (Intent, error) {
+	if _, err := o.Intent(ctx, callerID, id); err != nil {
+		return Intent{}, err
+	}
+	leave, err := o.changes.Acquire(ctx, callerID)
+	if err != nil {
+		return Intent{}, err
+	}
+	_, err = o.intervene(ctx, intervention{intentID: id, cancelledBy: cmp.Or(carrier.Sanitise(actor), callerID)})
+	leave()
+	if err != nil {
+		return Intent{}, err
+	}
+	intent, err := o.Intent(ctx, callerID, id)
+	if err == nil && intent.State == Purchased {
+		_, err = o.Revise(ctx, callerID, intent.LabelID, Change{Void: true}, nil)
+	}
+	return intent, err
+}
+
+// intervention is a change to an intent that needs neither a lease nor a carrier request.
+type intervention struct {
+	intentID uuid.UUID
+
+	// cancelledBy, if set, cancels the order.
+	cancelledBy string
+
+	// unavailable names a carrier that cannot sell now.
+	unavailable string
+}
+
+// intervene records a cancellation and applies [machine.ConcludeIdle]. It returns the intent's new
+// state, or "" if nothing could be concluded. It may revoke a lease: with no call open, the holder has
+// sent no purchase and can no longer record one.
+func (o *Outbox) intervene(ctx context.Context, change intervention) (state State, err error) {
+	id := change.intentID
+	// A client that disconnects must not interrupt a COMMIT that is waiting for a standby.
+	err = o.txn.InTx(context.WithoutCancel(ctx), "cancel", func(ctx context.Context, tx pgx.Tx) error {
+		state = ""
+		rows := make(map[uuid.UUID]claimRow, 1)
+		batch := &pgx.Batch{}
+		change.queueLock(batch)
+		queueReadIntents(batch, []uuid.UUID{id}, o.cfg.Now(), rows)
+		if err := tx.SendBatch(ctx, batch).Close(); err != nil {
+			return err
+		}
+		row, found := rows[id]
+		row.progress.Held = row.order.carrier == change.unavailable
+		concl, ok := machine.ConcludeIdle(row.progress)
+		if !found || !ok || row.progress.State != Pending || row.loss.unmet() {
+			return nil
+		}
+		it := completeItem{lease: lease{intentID: id, slot: row.owner}, order: row.order, conclusion: concl}
+		if _, err := o.fence(ctx, tx, []completeItem{it}, `true`); err != nil {
+			return err
+		}
+		state = concl.State
+		var w write
+		w.add(it)
+		return w.run(ctx, tx, o.river)
+	})
+	if err != nil {
+		return "", fmt.Errorf("updating label intent %s: %w", id, err)
+	}
+	return state, nil
+}
+
+// queueLock locks the key of an unfinished intent and records the first cancellation.
+func (c intervention) queueLock(batch *pgx.Batch) {
+	batch.Queue(`
+		UPDATE idempotency_keys AS k SET cancelled = k.cancelled OR $2
+		FROM label_intents AS i
+		WHERE i.intent_id = $1 AND k.caller_id = i.caller_id AND k.idem_key = i.idem_key AND k.state = 'started'`,
+		c.intentID, c.cancelledBy != "")
+	if c.cancelledBy == "" {
+		return
+	}
+	batch.Queue(`
+		WITH first AS (
+			UPDATE label_intents SET cancelled_by = $2
+			WHERE intent_id = $1 AND finished_at IS NULL AND cancelled_by IS NULL
+			RETURNING intent_id
+		)
+		INSERT INTO carrier_calls (intent_id, kind, outcome, reason, actor)
+		SELECT intent_id, 'settle', 'cancel_requested', $3, $2 FROM first`, c.intentID, c.cancelledBy, string(machine.Withdrawn))
+}
+
+// discardCancelled replaces the response that fence has just saved for a purchase whose order was
+// cancelled while its call was open.
+func discardCancelled(ctx context.Context, tx pgx.Tx, it completeItem) (completeItem, error) {
+	it.conclusion = it.conclusion.Cancel()
+	status, body := it.answer()
+	_, err := tx.Exec(ctx, `
+		UPDATE idempotency_keys SET response_status = $3, response_body = $4
+		WHERE caller_id = $1 AND idem_key = $2`, it.lease.slot.caller, it.lease.slot.key, status, body)
+	return it, err
+}

@@ -1,0 +1,134 @@
+// Package accountstate keeps the state of carrier accounts that all workers share: faults, pauses,
+// the request rate and the day's spend.
+package accountstate
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"waybill/carrier"
+	"waybill/outbox/internal/txn"
+)
+
+// State is the state of an account. Every state but Active holds purchases.
+type State string
+
+// The states.
+const (
+	Active         State = "active"
+	Throttled      State = State(carrier.Throttled)
+	OutOfFunds     State = State(carrier.OutOfFunds)
+	BadCredentials State = State(carrier.BadCredentials)
+	Paused         State = "paused"
+	SpendLimit     State = "spend_limit"
+)
+
+// States lists all states.
+var States = []State{Active, Throttled, OutOfFunds, BadCredentials, Paused, SpendLimit}
+
+// spentSQL is what account a has been charged since midnight UTC. Voids are not deducted.
+const spentSQL = `(
+	SELECT coalesce(sum(s.cost_cents), 0)::bigint FROM purchase_stats AS s
+	WHERE s.carrier = a.carrier AND s.hour >= date_trunc('day', now(), 'UTC')
+)`
+
+// StateSQL computes the State of a row a of carrier_accounts.
+const StateSQL = `CASE
+	WHEN a.paused_by IS NOT NULL THEN 'paused'
+	WHEN a.daily_limit_cents > 0 AND ` + spentSQL + ` >= a.daily_limit_cents THEN 'spend_limit'
+	WHEN a.fault IS NOT NULL THEN a.fault
+	WHEN a.throttled_until > now() THEN 'throttled'
+	ELSE 'active'
+END`
+
+// SystemActor is the actor of an automatic pause.
+const SystemActor = "waybill"
+
+// Status describes an account.
+type Status struct {
+	// Carrier is the account's name in the configuration.
+	Carrier string
+	State   State
+
+	// CarrierCode is the carrier's error code for the current fault.
+	CarrierCode string
+
+	// PausedBy and PauseReason are set while the account is paused.
+	PausedBy, PauseReason string
+
+	// Since is the time of the pause or the latest fault.
+	Since          *time.Time
+	ThrottledUntil *time.Time
+
+	// DailyLimitCents is 0 if there is no limit.
+	SpentTodayCents, DailyLimitCents int64
+}
+
+// Store is the operator's view of the accounts.
+type Store struct{ DB *pgxpool.Pool }
+
+// Register adds an account or updates its daily spend limit. It keeps the account's state.
+func (s Store) Register(ctx context.Context, name string, dailyLimitCents int64) error {
+	_, err := s.exec(ctx, `
+		INSERT INTO carrier_accounts (carrier, daily_limit_cents) VALUES ($1, $2)
+		ON CONFLICT (carrier) DO UPDATE SET daily_limit_cents = $2`, name, dailyLimitCents)
+	return err
+}
+
+// List returns the accounts that a worker has registered or an operator has paused, by name.
+func (s Store) List(ctx context.Context) ([]Status, error) {
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	rows, _ := s.DB.Query(ctx, `
+		SELECT
+			a.carrier, `+StateSQL+`, a.fault_code, coalesce(a.paused_by, ''), a.pause_reason,
+			coalesce(a.paused_at, a.fault_at), CASE WHEN a.throttled_until > now() THEN a.throttled_until END,
+			`+spentSQL+`, a.daily_limit_cents
+		FROM carrier_accounts AS a
+		ORDER BY a.carrier`)
+	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Status])
+	return all, txn.ReadError("list of accounts", err)
+}
+
+// Pause holds an account's purchases until it is resumed. Lookups, documents and voids continue.
+// Pausing a paused account changes nothing. The caller must check that the name is configured.
+func (s Store) Pause(ctx context.Context, name, actor, reason string) error {
+	return s.audited(ctx, "account.pause", name, actor, reason, `
+		INSERT INTO carrier_accounts AS a (carrier, paused_by, pause_reason, paused_at) VALUES ($1, $2, $3, now())
+		ON CONFLICT (carrier) DO UPDATE SET paused_by = $2, pause_reason = $3, paused_at = now()
+		WHERE a.paused_by IS NULL`)
+}
+
+// Resume clears an account's pause, fault and throttling. It does not lift the daily spend limit.
+func (s Store) Resume(ctx context.Context, name, actor, reason string) error {
+	return s.audited(ctx, "account.resume", name, actor, reason, `
+		UPDATE carrier_accounts
+		SET paused_by = NULL, paused_at = NULL, pause_reason = '', unreadable_run = 0, throttled_until = NULL, `+clearFault+`
+		WHERE carrier = $1 AND (paused_by IS NOT NULL OR fault IS NOT NULL OR throttled_until > now())`)
+}
+
+const clearFault = `fault = NULL, fault_code = '', fault_at = NULL, trial_at = NULL`
+
+// audited runs a statement and, if it changed the account, writes the audit log.
+func (s Store) audited(ctx context.Context, action, name, actor, reason, sql string) error {
+	if actor = carrier.Sanitise(actor); actor == "" {
+		return errors.New("an actor is required to change an account")
+	}
+	_, err := s.exec(ctx, `
+		WITH changed AS (`+sql+` RETURNING carrier)
+		INSERT INTO audit_log (actor, action, subject, reason) SELECT $2, $4, carrier, $3 FROM changed`,
+		name, actor, carrier.Sanitise(reason), action)
+	return err
+}
+
+// exec reports whether the statement changed a row.
+func (s Store) exec(ctx context.Context, sql string, args ...any) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	tag, err := s.DB.Exec(ctx, sql, args...)
+	return tag.RowsAffected() > 0, txn.ReadError("carrier account", err)
+}

@@ -1,0 +1,157 @@
+package machine
+
+import (
+	"cmp"
+	"time"
+
+	"waybill/carrier"
+)
+
+// CodeUnusable is the code of a purchase whose label is incomplete or cannot be stored.
+const CodeUnusable = "unusable_label"
+
+// ConcludeCall interprets the result of a purchase call. before does not include this call.
+func ConcludeCall(before Progress, res carrier.Result, caps carrier.Capabilities, policy Policy) Conclusion {
+	if res.Outcome == carrier.Bought && (!Storable(res.Label) || res.Label.Failure != "" || before.IsDismissed(*res.Label)) {
+		res = carrier.Result{Outcome: carrier.Unknown, Code: CodeUnusable, Label: res.Label}
+	}
+	unreadable := res.Unreadable != nil || res.Code == CodeUnusable
+	var streak Streak
+	if unreadable || res.AboutOrder && !res.Renew {
+		streak = before.Streak.add(res.Code + " " + res.Message)
+	}
+	before.Streak = streak
+
+	var c Conclusion
+	switch res.Outcome {
+	case carrier.Bought:
+		return Conclusion{
+			State: Purchased, Label: res.Label, LearnedBy: LearnedByCall, Reason: BoughtAtOnce,
+			Closes: 1, Follow: Stop,
+		}
+	case carrier.Rejected:
+		c = concludeRejected(before, res, caps, RefusedPermanently)
+	case carrier.NotBought:
+		c = concludeNotBought(before, res, caps, policy)
+	default:
+		res.Outcome = carrier.Unknown
+		c = concludeUnknown(before, res, caps, policy)
+	}
+	c.Renew = res.Renew && res.Outcome == carrier.NotBought
+	c.Streak, c.Unreadable = streak, unreadable
+	c.Evidence = []Evidence{{
+		Kind: "buy", Outcome: string(res.Outcome), Reason: c.Reason,
+		Code: res.Code, Message: res.Message, Label: res.Label,
+	}}
+	unsold := before.OpenCalls == 0 && res.Outcome != carrier.Unknown
+	if before.HasFallback && unsold && (c.Follow != Retry || before.spent()+1 >= callsPerChoice) {
+		return c.failOver()
+	}
+	return c
+}
+
+// concludeRejected makes a refusal final only if no earlier call can have bought a label.
+func concludeRejected(before Progress, res carrier.Result, caps carrier.Capabilities, reason Reason) Conclusion {
+	end := EndRefused
+	if res.Code == carrier.CodeOverPrice {
+		end = EndOverPrice
+	}
+	if before.OpenCalls == 0 {
+		return Conclusion{State: Rejected, Reason: reason, End: end, Code: res.Code, Message: res.Message, Closes: 1, Follow: Stop}
+	}
+	c := doubt(caps, RefusedAfterOpen)
+	c.Closes = 1
+	return c
+}
+
+func concludeNotBought(before Progress, res carrier.Result, caps carrier.Capabilities, policy Policy) Conclusion {
+	deferral := func(reason Reason, delay time.Duration) Conclusion {
+		return Conclusion{State: Pending, Reason: reason, Deferred: true, Follow: Later, Delay: before.untilDeadline(delay)}
+	}
+	var c Conclusion
+	switch {
+	case ReplaysFailures(caps) && before.OpenCalls > 0:
+		// This may be the replayed response to the open call, and the key will never return another.
+		c = doubt(caps, FailureReplayed)
+	case res.AccountFault == carrier.Throttled:
+		c = deferral(AskedToWait, cmp.Or(res.RetryAfter, time.Second))
+	case res.AccountFault != "":
+		c = deferral(AccountHeld, max(res.RetryAfter, heldDelay))
+	case res.RetryAfter > 0 && before.Deferrals < policy.MaxDeferrals:
+		c = deferral(AskedToWait, res.RetryAfter)
+	case before.Streak.Count >= maxRepeats:
+		c = concludeRejected(before, res, caps, RefusedRepeatedly)
+	case before.spent()+1 < policy.MaxCalls:
+		c = Conclusion{State: Pending, Reason: ProvedNotBought, Follow: Retry}
+	case before.OpenCalls == 0:
+		c = Conclusion{State: Failed, Reason: AttemptsSpent, End: EndUnavailable, Follow: Stop}
+	default:
+		c = doubt(caps, AttemptsSpent)
+	}
+	c.Closes, c.Refused = 1, !c.Deferred
+	return c
+}
+
+func concludeUnknown(before Progress, res carrier.Result, caps carrier.Capabilities, policy Policy) Conclusion {
+	keyAge := time.Duration(0)
+	if !before.FirstCalledAt.IsZero() {
+		keyAge = before.Now.Sub(before.FirstCalledAt)
+	}
+	switch {
+	case res.Label != nil && (res.Code == carrier.CodeOverPrice || res.Label.Failure != "" || before.IsDismissed(*res.Label)):
+		// The label is known. A repeat or a lookup would only find it again.
+		return discard(before, res.Label, BoughtOtherwise, LearnedByCall)
+	case res.Code == carrier.CodeKeyMismatch:
+		return doubt(caps, KeyMismatch)
+	case caps.Class(keyAge) != carrier.Keyed, before.OpenCalls > 0 && !before.WithKey:
+		return doubt(caps, OutcomeUnknown)
+	case ReplaysFailures(caps) && res.Answered, before.Streak.Count >= maxRepeats:
+		// The same key would return the same response.
+		return doubt(caps, FailureReplayed)
+	case before.spent()+1 >= policy.MaxCalls:
+		return doubt(caps, AttemptsSpent)
+	default:
+		return Conclusion{State: Pending, Reason: OutcomeUnknown, Follow: Retry}
+	}
+}
+
+// ReplaysFailures reports whether the carrier stores failures under the key and repeats them.
+func ReplaysFailures(caps carrier.Capabilities) bool {
+	return caps.Key != nil && caps.Key.ReplaysFailures
+}
+
+// ConcludeNotBegun closes a recorded call that was never sent. The intent's next lease is longer.
+func ConcludeNotBegun() Conclusion {
+	return Conclusion{
+		State: Pending, Reason: NotBegun, Closes: 1, Unbegun: true, Follow: Later, Delay: time.Second,
+		Evidence: []Evidence{{Kind: "buy", Outcome: string(carrier.NotBought), Reason: NotBegun}},
+	}
+}
+
+// ConcludeSoldBefore handles a preparation that the carrier reports as already sold. It counts as an
+// open call whose response was lost.
+func ConcludeSoldBefore(caps carrier.Capabilities) Conclusion {
+	c := doubt(caps, SoldBefore)
+	c.Evidence = []Evidence{{
+		Kind: "buy", Outcome: string(carrier.Unknown), Reason: SoldBefore,
+		Message: "not sent: the carrier shows what the reference names as sold",
+	}}
+	return c
+}
+
+// maxLabelText bounds a label's identifiers, in bytes.
+const maxLabelText = 255
+
+// Storable reports whether a label is complete and fits the database. An invalid label would fail its
+// batch on every retry.
+func Storable(l *carrier.Label) bool {
+	if l == nil || l.ID == "" || l.TrackingNo == "" && l.Failure == "" || l.Cost.Cents < 0 || !carrier.IsCurrency(l.Cost.Currency) {
+		return false
+	}
+	for _, text := range []string{l.ID, l.TrackingNo, l.Service, string(l.Document.Format)} {
+		if len(text) > maxLabelText || text != carrier.Sanitise(text) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,153 @@
+package machine
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"waybill/carrier"
+)
+
+// How a label became known.
+const (
+	LearnedByCall   = "call"
+	LearnedByLookup = "lookup"
+	LearnedLate     = "late_call"
+	LearnedByPerson = "person"
+)
+
+// AllCalls, as [Conclusion.Closes], closes every open call.
+const AllCalls = 1 << 30
+
+// Follow says what the job does after an attempt.
+type Follow string
+
+// The follow-ups.
+const (
+	Stop  Follow = "stop"  // The job is finished.
+	Retry Follow = "retry" // It runs again with exponential backoff.
+	Later Follow = "later" // It runs again after the delay.
+)
+
+// Conclusion is the change that an attempt makes to its intent.
+type Conclusion struct {
+	State     State
+	SettledBy Settler
+	Reason    Reason
+
+	// Label was charged and must be stored. Unless State is Purchased, it is discarded and voided.
+	Label     *carrier.Label
+	LearnedBy string
+
+	// End, Code and Message explain a rejection or failure to the caller.
+	End           EndReason
+	Code, Message string
+
+	// Closes is the number of open calls whose outcome is now known.
+	Closes int
+
+	// These advance the counters of [Progress].
+	Refused, Deferred, Unbegun, LookedUp, WritesOff, Unreadable bool
+	Streak                                                      Streak
+
+	// Counts adds a call that the claim did not record because its preparation failed.
+	Counts bool
+
+	// Renew makes the next call use a new carrier key and a new preparation.
+	Renew bool
+
+	// FailOver moves the intent to its next choice. No call may remain open.
+	FailOver bool
+
+	Evidence []Evidence
+
+	Follow Follow
+	Delay  time.Duration
+}
+
+// Evidence is a timeline entry: the result of a request, or a decision.
+type Evidence struct {
+	Kind    string // buy, find, void or settle
+	Outcome string
+	Reason  Reason
+	Code    string
+	Message string
+	Label   *carrier.Label
+	Actor   string
+}
+
+// ConcludeIdle decides about an intent that provably has no label: a withdrawn order ends, and an
+// order whose account is held moves to its next choice. It returns false if neither applies.
+func ConcludeIdle(p Progress) (Conclusion, bool) {
+	switch {
+	case p.OpenCalls > 0 || p.Sold:
+		return Conclusion{}, false
+	case p.withdrawal() != "":
+		return Conclusion{}.withdraw(p.withdrawal()), true
+	case p.Held && p.HasFallback:
+		return Conclusion{}.failOver(), true
+	default:
+		return Conclusion{}, false
+	}
+}
+
+// ConcludeRanked ends an attempt that has sorted the order's choices.
+func ConcludeRanked() Conclusion {
+	return Conclusion{State: Pending, Reason: ChoicesRanked, Follow: Later}.note("ranked")
+}
+
+// Cancel turns a purchase into a cancellation that discards the label.
+func (c Conclusion) Cancel() Conclusion { return c.withdraw(EndCancelled) }
+
+func (c Conclusion) withdraw(why EndReason) Conclusion {
+	c.State, c.SettledBy, c.Reason, c.End, c.Code = Rejected, "", Withdrawn, why, string(why)
+	c.Closes, c.Follow = AllCalls, Stop
+	return c.note(string(why))
+}
+
+func (c Conclusion) failOver() Conclusion {
+	return Conclusion{
+		State: Pending, Reason: FailedOver, FailOver: true, Follow: Later,
+		Closes: c.Closes, WritesOff: c.WritesOff, Evidence: c.Evidence,
+	}.note(string(FailedOver))
+}
+
+// note adds a decision to the timeline.
+func (c Conclusion) note(outcome string) Conclusion {
+	c.Evidence = append(slices.Clip(c.Evidence), Evidence{Kind: "settle", Outcome: outcome, Reason: c.Reason})
+	return c
+}
+
+// discard rejects an intent whose label was charged but is over the price limit or was not produced.
+// A label that cannot be voided automatically needs manual review instead.
+func discard(p Progress, l *carrier.Label, reason Reason, learnedBy string) Conclusion {
+	if !p.CanVoid || !Storable(l) || p.IsDismissed(*l) {
+		return review(reason)
+	}
+	c := Conclusion{
+		State: Rejected, Label: l, LearnedBy: learnedBy, Reason: reason, Closes: AllCalls, Follow: Stop,
+		End: EndOverPrice, Code: carrier.CodeOverPrice, Message: OverPriceMessage(l.Cost),
+	}
+	if l.Failure != "" {
+		c.End, c.Code, c.Message = EndPaidButFailed, carrier.CodePaidButFailed, l.Failure
+	}
+	return c
+}
+
+// OverPriceMessage tells the caller the price that exceeded the limit.
+func OverPriceMessage(price carrier.Money) string {
+	return fmt.Sprintf("The price is %s %s (%d minor units), which exceeds max_cost_cents.",
+		price.Decimal(), price.Currency, price.Cents)
+}
+
+// doubt puts an intent in doubt, for lookups if the carrier offers them.
+func doubt(caps carrier.Capabilities, reason Reason) Conclusion {
+	if caps.Lookup == nil {
+		return review(reason)
+	}
+	return Conclusion{State: InDoubt, SettledBy: SettledByLookup, Reason: reason, Follow: Later}
+}
+
+func review(reason Reason) Conclusion {
+	return Conclusion{State: InDoubt, SettledBy: SettledByPerson, Reason: reason, Follow: Stop}
+}

@@ -1,0 +1,135 @@
+package machine
+
+import (
+	"errors"
+	"strings"
+	"time"
+	"unicode"
+
+	"waybill/carrier"
+)
+
+// ConcludeLookup interprets the result of a lookup. Only the reason QuietPeriodOver allows another
+// purchase under the same lease.
+func ConcludeLookup(
+	before Progress, ship carrier.Shipment, ref string,
+	found []carrier.Label, err error, lookup carrier.Lookup, policy Policy,
+) Conclusion {
+	switch {
+	case err != nil:
+		return concludeFailedLookup(before, err, lookup, policy)
+	case len(found) == 0:
+		return concludeEmptyLookup(before, lookup, policy)
+	}
+	label, reason := choose(ship, ref, found)
+	var rows []Evidence
+	live := 0
+	for i := range found {
+		outcome := "found_void"
+		if !found[i].Voided {
+			outcome = "found"
+			live++
+		}
+		rows = append(rows, Evidence{Kind: "find", Outcome: outcome, Reason: reason, Label: &found[i]})
+	}
+	c := review(reason)
+	switch {
+	case reason == FoundByLookup || reason == LookupFoundSeveral:
+		c = Conclusion{State: Purchased, Label: label, LearnedBy: LearnedByLookup, Closes: 1, Reason: reason, Follow: Stop}
+	case label != nil && live == 1:
+		c = discard(before, label, reason, LearnedByLookup)
+	}
+	c.Evidence = rows
+	return c
+}
+
+func lookAgain(reason Reason, delay time.Duration) Conclusion {
+	return Conclusion{State: InDoubt, SettledBy: SettledByLookup, Reason: reason, Follow: Later, Delay: delay}
+}
+
+func concludeFailedLookup(before Progress, err error, lookup carrier.Lookup, policy Policy) Conclusion {
+	c := lookAgain(LookupFailed, policy.spacing(lookup))
+	if _, held := errors.AsType[*carrier.AccountError](err); held {
+		c.Reason = AccountHeld
+	} else if before.FailedLookups+1 >= policy.MaxFailedLookups {
+		c = review(LookupFailed)
+	}
+	c.Evidence = []Evidence{{Kind: "find", Outcome: "failed", Reason: c.Reason, Message: err.Error()}}
+	return c
+}
+
+func concludeEmptyLookup(before Progress, lookup carrier.Lookup, policy Policy) Conclusion {
+	c := lookAgain(QuietPeriodOver, policy.spacing(lookup))
+	switch {
+	case !quietPeriodSeen(before, lookup, policy):
+		c.Reason = LookupFoundNone
+	case before.WrittenOff+1 >= policy.chargeableCalls(before.Unreadable):
+		c = review(ChargeableCallsSpent)
+	case before.spent() >= policy.MaxCalls && !before.HasFallback:
+		c = review(AttemptsSpent)
+	}
+	c.LookedUp = true
+	c.Evidence = []Evidence{{Kind: "find", Outcome: "none", Reason: c.Reason}}
+	if c.Reason != QuietPeriodOver {
+		return c
+	}
+
+	// Nothing was bought. Unless the next call follows at once, close the open ones now.
+	closed := Conclusion{State: Pending, Reason: ProvedNotBought, Closes: AllCalls, WritesOff: true, Evidence: c.Evidence, Follow: Later}
+	switch {
+	case before.withdrawal() != "" || before.Held:
+		return closed
+	case before.HasFallback:
+		return closed.failOver()
+	default:
+		return c
+	}
+}
+
+// quietPeriodSeen reports whether an empty lookup that began at p.Now proves that nothing was bought.
+func quietPeriodSeen(p Progress, lookup carrier.Lookup, policy Policy) bool {
+	return p.EmptyLookups+1 >= policy.MinLookups &&
+		p.Now.Sub(p.LastCallUntil) >= lookup.QuietPeriod()
+}
+
+// choose returns the oldest usable label of this order or, failing that, one that must be discarded.
+// Several labels mean a double purchase, which the evidence and reconciliation report.
+func choose(ship carrier.Shipment, ref string, found []carrier.Label) (unusable *carrier.Label, reason Reason) {
+	reason = LookupFoundVoided
+	for i := range found {
+		label := &found[i]
+		switch {
+		case label.Voided:
+		case !matches(ship, ref, label):
+			reason = LookupFoundOther
+		case label.Failure != "":
+			unusable, reason = label, BoughtOtherwise
+		case ship.MaxCostCents != nil && label.Cost.Cents > *ship.MaxCostCents:
+			unusable, reason = label, LookupOverPrice
+		case len(found) > 1:
+			return label, LookupFoundSeveral
+		default:
+			return label, FoundByLookup
+		}
+	}
+	return unusable, reason
+}
+
+// matches compares a label with the order, because not every carrier keeps references unique.
+func matches(ship carrier.Shipment, ref string, l *carrier.Label) bool {
+	return l.Reference == ref &&
+		Storable(l) &&
+		(l.Service == "" || l.Service == ship.Service) &&
+		(l.WeightG == 0 || max(l.WeightG-ship.WeightG, ship.WeightG-l.WeightG) <= l.WeightStepG) &&
+		(l.ShipTo == nil || l.ShipTo.PostalCode == "" || postalCode(l.ShipTo.PostalCode) == postalCode(ship.ShipTo.PostalCode))
+}
+
+// postalCode removes the differences in case and spacing that carriers introduce.
+func postalCode(s string) string {
+	return strings.ToUpper(strings.Map(func(r rune) rune {
+		if unicode.IsSpace(r) || r == '-' {
+			return -1
+		}
+		return r
+	}, s))
+}

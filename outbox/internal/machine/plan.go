@@ -1,0 +1,86 @@
+package machine
+
+import (
+	"time"
+
+	"waybill/carrier"
+)
+
+// Step is what an attempt does under its lease.
+type Step string
+
+// The steps.
+const (
+	CallStep    Step = "call"    // Send the purchase that the claim has recorded.
+	PrepareStep Step = "prepare" // Quote or create the shipment at no cost, then record and send the purchase.
+	LookupStep  Step = "lookup"  // Search the carrier for the result of an open call.
+	RankStep    Step = "rank"    // Quote the order's choices and sort them by price.
+	IdleStep    Step = "idle"    // Apply [ConcludeIdle] without contacting the carrier.
+	WaitStep    Step = "wait"    // Return after the delay.
+	ReviewStep  Step = "leave"   // Stop for manual review.
+)
+
+// Plan is a step with its reason and, for WaitStep, the delay.
+type Plan struct {
+	Step   Step
+	Reason Reason
+	Delay  time.Duration
+}
+
+// Next plans an attempt. It plans a call only if no earlier call is open, or if the carrier will
+// recognise the call as a repeat: same account, same key, within the key's window.
+func Next(p Progress, account string, caps carrier.Capabilities, policy Policy) Plan {
+	if c, ok := ConcludeIdle(p); ok {
+		return Plan{Step: IdleStep, Reason: c.Reason}
+	}
+	switch {
+	case p.Now.Before(p.NotBefore):
+		return Plan{Step: WaitStep, Reason: AskedToWait, Delay: p.untilDeadline(p.NotBefore.Sub(p.Now))}
+	case p.OpenCalls == 0 && p.Sold:
+		return Plan{Step: ReviewStep, Reason: SoldMeanwhile}
+	case p.OpenCalls == 0 && p.Unranked:
+		return Plan{Step: RankStep, Reason: NothingOpen}
+	case p.OpenCalls == 0:
+		return call(p, NothingOpen)
+	case p.Account != account:
+		return Plan{Step: ReviewStep, Reason: AnotherAccount}
+	case repeatable(p, caps):
+		return call(p, SameKeyRepeat)
+	case caps.Lookup == nil:
+		return Plan{Step: ReviewStep, Reason: NothingToAsk}
+	default:
+		return nextLookup(p, *caps.Lookup, policy)
+	}
+}
+
+func call(p Progress, reason Reason) Plan {
+	if p.Held {
+		return Plan{Step: WaitStep, Reason: AccountHeld, Delay: heldDelay}
+	}
+	return Plan{Step: CallStep, Reason: reason}
+}
+
+// repeatable reports whether an open call should be resolved by sending it again with the same key.
+func repeatable(p Progress, caps carrier.Capabilities) bool {
+	if p.withdrawal() != "" && caps.Lookup != nil {
+		return false // A repeat buys the label if the first call never arrived. A lookup does not.
+	}
+	return caps.Class(p.Now.Sub(p.FirstCalledAt)) == carrier.Keyed && p.WithKey && p.State != InDoubt
+}
+
+func nextLookup(p Progress, lookup carrier.Lookup, policy Policy) Plan {
+	spacing := policy.spacing(lookup)
+	since := p.Now.Sub(p.LastLookupAt)
+	if p.EmptyLookups > 0 && since < spacing {
+		return Plan{Step: WaitStep, Reason: LookUpLater, Delay: spacing - since}
+	}
+	return Plan{Step: LookupStep, Reason: LookUpFirst}
+}
+
+// untilDeadline shortens a delay so that the intent is looked at when its deadline passes.
+func (p Progress) untilDeadline(delay time.Duration) time.Duration {
+	if p.BuyBy.After(p.Now) {
+		return min(delay, p.BuyBy.Sub(p.Now))
+	}
+	return delay
+}

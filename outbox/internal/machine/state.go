@@ -1,0 +1,181 @@
+// Package machine is the state machine of a label intent. [Next] plans an attempt, and the Conclude
+// functions interpret its outcome. They are pure: no database, clock or network.
+//
+// A purchase call is open from the moment it is recorded until its outcome is known. The invariant is
+// that no call which could be charged separately starts while another is open.
+package machine
+
+import (
+	"slices"
+	"time"
+
+	"waybill/carrier"
+)
+
+// State is the state of an intent.
+type State string
+
+// The states. Purchased, Rejected and Failed are final.
+const (
+	Pending   State = "pending"
+	Purchased State = "purchased"
+	Rejected  State = "rejected"
+	Failed    State = "failed"
+	InDoubt   State = "in_doubt"
+)
+
+// Final reports whether the state can no longer change.
+func (s State) Final() bool { return s == Purchased || s == Rejected || s == Failed }
+
+// Settler says what resolves an intent in doubt.
+type Settler string
+
+// An intent in doubt is resolved by a job's lookups, or by manual review or an invoice.
+const (
+	SettledByLookup Settler = "lookup"
+	SettledByPerson Settler = "person"
+)
+
+// EndReason says why an intent ended without a label for the caller.
+type EndReason string
+
+// The end reasons. EndUnavailable and EndGivenUp go with Failed, the others with Rejected.
+const (
+	EndRefused       EndReason = "refused"
+	EndOverPrice     EndReason = "over_price"
+	EndPaidButFailed EndReason = "paid_but_failed"
+	EndCancelled     EndReason = "cancelled"
+	EndExpired       EndReason = "expired"
+	EndUnavailable   EndReason = "unavailable"
+	EndGivenUp       EndReason = "given_up"
+)
+
+// Reason says why a step was planned or an attempt ended. It appears in the timeline and the log.
+type Reason string
+
+// The reasons.
+const (
+	NothingOpen          Reason = "nothing_open"
+	SoldMeanwhile        Reason = "sold_meanwhile"
+	SameKeyRepeat        Reason = "same_key_repeat"
+	QuietPeriodOver      Reason = "quiet_period_over"
+	LookUpFirst          Reason = "look_up_first"
+	LookUpLater          Reason = "look_up_later"
+	NothingToAsk         Reason = "nothing_to_ask"
+	AnotherAccount       Reason = "another_account"
+	BoughtAtOnce         Reason = "bought_at_once"
+	FoundByLookup        Reason = "found_by_lookup"
+	RefusedPermanently   Reason = "refused_for_good"
+	RefusedAfterOpen     Reason = "refused_after_an_unknown"
+	ProvedNotBought      Reason = "proved_not_bought"
+	AskedToWait          Reason = "asked_to_wait"
+	AttemptsSpent        Reason = "attempts_spent"
+	OutcomeUnknown       Reason = "outcome_unknown"
+	BoughtOtherwise      Reason = "bought_otherwise_than_ordered"
+	KeyMismatch          Reason = "key_names_another_order"
+	FailureReplayed      Reason = "failure_stays_with_the_key"
+	LookupFailed         Reason = "lookup_failed"
+	LookupFoundNone      Reason = "lookup_found_none"
+	LookupFoundOther     Reason = "lookup_found_another_shipment"
+	LookupFoundVoided    Reason = "lookup_found_only_voided"
+	LookupFoundSeveral   Reason = "lookup_found_several"
+	LookupOverPrice      Reason = "lookup_found_over_price"
+	NotBegun             Reason = "not_begun"
+	SoldBefore           Reason = "sold_before"
+	LostWithRestore      Reason = "lost_with_restore"
+	AccountHeld          Reason = "account_held"
+	RefusedRepeatedly    Reason = "refused_repeatedly"
+	ChargeableCallsSpent Reason = "chargeable_calls_spent"
+	Withdrawn            Reason = "withdrawn"
+	FailedOver           Reason = "failed_over"
+	ChoicesRanked        Reason = "choices_ranked"
+)
+
+// Progress is everything about an intent that decisions depend on. Times are the database's.
+type Progress struct {
+	State State
+	Now   time.Time
+
+	// Calls counts all recorded purchase calls. OpenCalls have an unknown outcome, Deferrals were
+	// postponed by the carrier, and Unbegun were never sent.
+	Calls, OpenCalls, Deferrals, Unbegun int
+
+	// WrittenOff counts how often open calls were closed because lookups found nothing. Each time may
+	// hide a charge if the lookup is not as reliable as configured.
+	WrittenOff int
+
+	// Unreadable is true if the carrier has answered a call with a response we could not interpret.
+	Unreadable bool
+
+	// Streak is the latest response and how often it came in a row.
+	Streak Streak
+
+	EmptyLookups, FailedLookups int
+
+	// Account received the open calls, and WithKey is true if they all carried the carrier key.
+	Account string
+	WithKey bool
+
+	FirstCalledAt, LastLookupAt time.Time
+
+	// LastCallUntil is the last moment at which a call can have been in flight.
+	LastCallUntil time.Time
+
+	// NotBefore is the end of the carrier's Retry-After.
+	NotBefore time.Time
+
+	// Sold is true if a label arrived too late to be stored and no operator has dismissed it.
+	Sold bool
+
+	// Dismissed lists, by [LabelKey], the labels that were known when an operator ordered another call.
+	Dismissed []string
+
+	// Cancelled and BuyBy withdraw the order: no new purchase starts. BuyBy may be zero.
+	Cancelled bool
+	BuyBy     time.Time
+
+	// HasFallback is true if the order lists another carrier or service after the current one.
+	// Unranked is true until choices that are to be tried cheapest first have been quoted.
+	HasFallback, Unranked bool
+
+	// Held is true while the account allows lookups but no purchases.
+	Held bool
+
+	// CanVoid is true if the carrier can void labels.
+	CanVoid bool
+}
+
+// Streak counts identical consecutive responses.
+type Streak struct {
+	Response string
+	Count    int
+}
+
+func (s Streak) add(response string) Streak {
+	if s.Response != response {
+		return Streak{response, 1}
+	}
+	return Streak{response, s.Count + 1}
+}
+
+// LabelKey identifies a label among those of one intent. It includes the tracking number because some
+// carriers use the shipment's id for every label made from it.
+func LabelKey(l carrier.Label) string { return l.ID + " " + l.TrackingNo }
+
+// IsDismissed reports whether an operator has already dealt with the label.
+func (p Progress) IsDismissed(l carrier.Label) bool { return slices.Contains(p.Dismissed, LabelKey(l)) }
+
+// spent is the number of calls that count against [Policy.MaxCalls].
+func (p Progress) spent() int { return p.Calls - p.Deferrals - p.Unbegun }
+
+// withdrawal returns why no new purchase may start, or "".
+func (p Progress) withdrawal() EndReason {
+	switch {
+	case p.Cancelled:
+		return EndCancelled
+	case !p.BuyBy.IsZero() && !p.Now.Before(p.BuyBy):
+		return EndExpired
+	default:
+		return ""
+	}
+}

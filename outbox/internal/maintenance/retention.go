@@ -1,0 +1,177 @@
+package maintenance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"waybill/document"
+	"waybill/outbox/internal/query"
+	"waybill/outbox/internal/txn"
+)
+
+// ErrUnresolved means that an order cannot be erased yet.
+var ErrUnresolved = txn.Refusal("the order has an unfinished intent or void; cancel or settle it first")
+
+// voidOpen is true for a label l whose void is in progress. An operator may still need its data.
+const voidOpen = `l.void_state = 'requested'`
+
+// resolved is true for an intent i that no job or operator has to act on.
+const resolved = `(i.finished_at IS NOT NULL
+	AND NOT EXISTS (SELECT FROM labels AS l WHERE l.intent_id = i.intent_id AND ` + voidOpen + `))`
+
+// ExpireDocuments deletes a batch of documents of labels that were stored more than keep ago, and
+// returns the number of labels.
+func ExpireDocuments(ctx context.Context, runner txn.Runner, keep time.Duration) (n int, err error) {
+	err = runner.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) error {
+		var ids []uuid.UUID
+		for _, table := range []string{"label_documents", "label_forms"} {
+			// Label ids are UUIDv7, so the primary key finds the oldest rows.
+			rows, _ := tx.Query(ctx, `
+				SELECT l.label_id FROM `+table+` AS d
+				JOIN labels AS l ON l.label_id = d.label_id
+				WHERE d.label_id < rpad(lpad(to_hex(greatest(0, (extract(epoch FROM now()) - $1) * 1000)::bigint), 12, '0'), 32, '0')::uuid
+					AND l.bought_at < now() - make_interval(secs => $1) AND l.document_state <> 'due' AND NOT `+voidOpen+`
+				ORDER BY d.label_id
+				LIMIT $2
+				FOR UPDATE OF d SKIP LOCKED`, keep.Seconds(), SweepBatch)
+			if ids, err = pgx.AppendRows(ids, rows, pgx.RowTo[uuid.UUID]); err != nil {
+				return err
+			}
+		}
+		n = len(ids)
+		return document.Delete(ctx, tx, ids)
+	})
+	return n, err
+}
+
+// ExpirePersonalData erases a batch of intents that ended more than keep ago, and returns how many
+// rows it handled. A cursor visits each intent once and adds it to a queue, where an unresolved intent
+// waits until it is due. This needs no index that purchases would have to maintain.
+func ExpirePersonalData(ctx context.Context, runner txn.Runner, keep time.Duration) (n int, err error) {
+	err = runner.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) error {
+		n = 0
+		if _, err := tx.Exec(ctx, `
+			INSERT INTO maintenance_cursors (singleton) SELECT true WHERE NOT EXISTS (SELECT FROM maintenance_cursors)
+			ON CONFLICT DO NOTHING`); err != nil {
+			return err
+		}
+		var at time.Time
+		var id uuid.UUID
+		err := tx.QueryRow(ctx, `SELECT erased_at, erased_id FROM maintenance_cursors FOR UPDATE SKIP LOCKED`).Scan(&at, &id)
+		if errors.Is(err, pgx.ErrNoRows) {
+			return nil // Another worker is running this task.
+		}
+		if err != nil {
+			return err
+		}
+		queued, err := tx.Exec(ctx, `
+			WITH next AS (
+				SELECT created_at, intent_id FROM label_intents
+				WHERE (created_at, intent_id) > ($1, $2) AND created_at < now() - make_interval(secs => $3)
+				ORDER BY created_at, intent_id
+				LIMIT $4
+			), advanced AS (
+				UPDATE maintenance_cursors SET erased_at = last.created_at, erased_id = last.intent_id
+				FROM (SELECT * FROM next ORDER BY created_at DESC, intent_id DESC LIMIT 1) AS last
+			)
+			INSERT INTO erasure_queue (intent_id) SELECT intent_id FROM next`, at, id, keep.Seconds(), SweepBatch)
+		if err != nil {
+			return err
+		}
+		rows, _ := tx.Query(ctx, `
+			DELETE FROM erasure_queue WHERE intent_id = ANY (ARRAY(
+				SELECT q.intent_id FROM erasure_queue AS q
+				CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = q.intent_id LIMIT 1) AS i
+				WHERE i.finished_at < now() - make_interval(secs => $1) AND `+resolved+`
+				LIMIT $2
+			))
+			RETURNING intent_id`, keep.Seconds(), SweepBatch)
+		ids, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
+		if err != nil {
+			return err
+		}
+		n = max(int(queued.RowsAffected()), len(ids))
+		_, err = erase(ctx, tx, ids)
+		return err
+	})
+	return n, err
+}
+
+// EraseOrder erases every intent of the parcel's order, with an audit record, and returns their number.
+func EraseOrder(ctx context.Context, runner txn.Runner, order query.Parcel, actor, reason string) (int, error) {
+	var ids []uuid.UUID
+	err := runner.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) error {
+		var ready bool
+		err := tx.QueryRow(ctx, `
+			SELECT array_agg(i.intent_id), coalesce(bool_and(`+resolved+`), false)
+			FROM label_intents AS i
+			WHERE i.order_id = $1 OR i.order_text = $2 AND i.shop = $3`,
+			order.OrderID, order.OrderText, order.Shop).Scan(&ids, &ready)
+		switch {
+		case err != nil:
+			return err
+		case len(ids) == 0:
+			return txn.ErrNotFound
+		case !ready:
+			return ErrUnresolved
+		}
+		if changed, err := erase(ctx, tx, ids); err != nil || !changed {
+			return err
+		}
+		_, err = tx.Exec(ctx, `
+			INSERT INTO audit_log (actor, action, subject, reason) VALUES ($1, 'order.erase', $2, $3)`,
+			actor, strings.TrimSpace(order.Shop+" "+order.Order()), reason)
+		return err
+	})
+	return len(ids), err
+}
+
+// erase removes addresses, free text and documents. It keeps what replays, duplicate detection and
+// reconciliation need, and reports whether any intent had not been erased before.
+func erase(ctx context.Context, tx pgx.Tx, ids []uuid.UUID) (bool, error) {
+	if len(ids) == 0 {
+		return false, nil
+	}
+	tag, err := tx.Exec(ctx, `
+		WITH messages AS (
+			UPDATE carrier_calls SET carrier_message = ''
+			WHERE intent_id = ANY ($1) AND kind <> 'settle' AND carrier_message <> ''
+		)
+		UPDATE label_intents
+		SET erased_at = now(), choices = NULL, streak_response = '', request = (
+			SELECT coalesce(json_object_agg(key, value), '{}') FROM json_each(request)
+			WHERE key IN ('service', 'weight_g', 'dimensions_mm', 'label_format', 'max_cost_cents')
+		)
+		WHERE intent_id = ANY ($1) AND erased_at IS NULL`, ids)
+	if err != nil {
+		return false, fmt.Errorf("erasing intents: %w", err)
+	}
+	// A stored document without a row has expired. It is not fetched again.
+	rows, _ := tx.Query(ctx, `
+		WITH cleared AS (
+			UPDATE labels
+			SET note = '', custom_reference = '', document_state = 'stored', forms_due = false,
+				revision = revision + (note <> '' OR custom_reference <> '')::integer
+			WHERE intent_id = ANY ($1) AND (note <> '' OR custom_reference <> '' OR document_state = 'due')
+		)
+		SELECT label_id FROM labels WHERE intent_id = ANY ($1)`, ids)
+	labels, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
+	if err != nil {
+		return false, fmt.Errorf("erasing labels: %w", err)
+	}
+	return tag.RowsAffected() > 0, document.Delete(ctx, tx, labels)
+}
+
+// SweepStats deletes hourly purchase statistics after 90 days.
+func SweepStats(ctx context.Context, runner txn.Runner) error {
+	return runner.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) error {
+		_, err := tx.Exec(ctx, `DELETE FROM purchase_stats WHERE hour < now() - interval '90 days'`)
+		return err
+	})
+}

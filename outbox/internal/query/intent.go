@@ -1,0 +1,85 @@
+package query
+
+import (
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox/internal/accountstate"
+	"waybill/outbox/internal/machine"
+)
+
+// Intent is a label intent as its caller may see it.
+type Intent struct {
+	ID             uuid.UUID
+	CallerID       string
+	Parcel         Parcel
+	Carrier        string
+	Reference      string
+	State          machine.State
+	SettledBy      machine.Settler
+	Attempts       int
+	Calls          int
+	LabelID        uuid.UUID
+	CarrierCode    string
+	CarrierMessage string
+	CreatedAt      time.Time
+	FinishedAt     *time.Time
+
+	// End says why the intent was rejected or failed. It is empty for intents that ended under schema 17.
+	End machine.EndReason
+
+	// DiscardedLabelID is the label that was charged for a rejected intent, or uuid.Nil.
+	DiscardedLabelID uuid.UUID
+
+	// LastReason and LastCode come from the latest timeline entry.
+	LastReason, LastCode string
+
+	// Hold is the state of the carrier account while it holds this unfinished intent, or empty.
+	Hold accountstate.State
+
+	CancelRequested bool
+	BuyBy           *time.Time
+
+	// Normalized lists the request fields that were changed on acceptance.
+	Normalized FieldList
+
+	// Erased is true once the intent's personal data has been removed.
+	Erased bool
+}
+
+// FieldList is a space-separated list of JSON pointers.
+type FieldList string
+
+// Pointers returns the list's elements.
+func (f FieldList) Pointers() []string { return strings.Fields(string(f)) }
+
+// HoldColumn selects [Intent.Hold] for an intent i.
+const HoldColumn = `coalesce(CASE WHEN i.finished_at IS NULL THEN (
+	SELECT nullif(` + accountstate.StateSQL + `, 'active') FROM carrier_accounts AS a WHERE a.carrier = i.carrier
+) END, '')`
+
+const lastEntry = ` FROM carrier_calls AS c WHERE c.intent_id = i.intent_id AND c.kind <> 'void' ORDER BY c.call_id + 0 DESC LIMIT 1`
+
+const intentColumns = ParcelColumns + `,
+	i.intent_id, i.caller_id, i.carrier, i.reference, i.state, coalesce(i.settled_by, ''), i.attempts, i.calls,
+	coalesce(i.label_id, '00000000-0000-0000-0000-000000000000'),
+	coalesce(i.carrier_code, ''), coalesce(i.carrier_message, ''), i.created_at, i.finished_at,
+	coalesce(i.end_reason, ''),
+	coalesce(CASE WHEN i.state = 'rejected' THEN (SELECT l.label_id FROM labels AS l WHERE l.intent_id = i.intent_id) END,
+		'00000000-0000-0000-0000-000000000000'),
+	coalesce((SELECT c.reason` + lastEntry + `), ''), coalesce((SELECT c.carrier_code` + lastEntry + `), ''),
+	` + HoldColumn + `,
+	i.cancelled_by IS NOT NULL, i.buy_by, i.normalized, i.erased_at IS NOT NULL`
+
+func scanIntent(row pgx.CollectableRow) (Intent, error) {
+	var i Intent
+	err := row.Scan(append(ParcelTargets(&i.Parcel),
+		&i.ID, &i.CallerID, &i.Carrier, &i.Reference, &i.State, &i.SettledBy, &i.Attempts, &i.Calls, &i.LabelID,
+		&i.CarrierCode, &i.CarrierMessage, &i.CreatedAt, &i.FinishedAt,
+		&i.End, &i.DiscardedLabelID, &i.LastReason, &i.LastCode, &i.Hold,
+		&i.CancelRequested, &i.BuyBy, &i.Normalized, &i.Erased)...)
+	return i, err
+}

@@ -1,0 +1,110 @@
+package query
+
+import (
+	"context"
+	"time"
+
+	"waybill/outbox/internal/machine"
+)
+
+// LabelFilter selects labels. Zero values match all.
+type LabelFilter struct {
+	// OrderID or Order selects one order of Shop. Shop alone selects all of its orders.
+	OrderID     int64
+	Order, Shop string
+
+	VoidState  string
+	Carrier    string
+	TrackingNo string
+
+	// From (inclusive) and To (exclusive) bound the purchase time.
+	From, To time.Time
+}
+
+// IntentFilter selects intents. Zero values match all.
+type IntentFilter struct {
+	// OrderID or Order selects one order of Shop. Shop alone selects all of its orders.
+	OrderID     int64
+	Order, Shop string
+
+	// InDoubt is the same as a State of in_doubt.
+	InDoubt bool
+	State   machine.State
+	Carrier string
+
+	// From (inclusive) and To (exclusive) bound the acceptance time.
+	From, To time.Time
+}
+
+// Labels returns a page of the caller's labels, without discarded ones, and whether more follow. Lists
+// are sorted oldest first, or by parcel and version within one order.
+func (r *Reader) Labels(ctx context.Context, callerID string, f LabelFilter, page Page) ([]Label, bool, error) {
+	l := labelListing(&callerID, f)
+	// Without statistics, Postgres expects IS NULL to match almost nothing and would not use the index's order.
+	l.where("caller_id = ? AND num_nulls(discarded) <> 0", callerID)
+	return listed(ctx, r, l, page, CurrentColumns, scanLabel)
+}
+
+// AllDiscardedLabels returns a page of the labels that were charged for rejected intents.
+func (r *Reader) AllDiscardedLabels(ctx context.Context, f LabelFilter, page Page) ([]Label, bool, error) {
+	l := labelListing(nil, f)
+	l.where("discarded IS NOT NULL")
+	return listed(ctx, r, l, page, CurrentColumns, scanLabel)
+}
+
+func labelListing(callerID *string, f LabelFilter) listing {
+	l := listing{table: "labels AS l", id: "label_id", at: "bought_at", callerID: callerID}
+	l.ofOrder(f.Shop, f.OrderID, f.Order)
+	l.broad = !l.byParcel && f.TrackingNo == ""
+	l.equal("void_state", f.VoidState)
+	if f.VoidState != "" && f.VoidState != "none" {
+		l.where("void_state <> 'none'") // The predicate of the partial index.
+	}
+	l.equal("carrier", f.Carrier)
+	l.equal("tracking_no", f.TrackingNo)
+	l.between(f.From, f.To)
+	return l
+}
+
+// Intents returns a page of the caller's intents and whether more follow.
+func (r *Reader) Intents(ctx context.Context, callerID string, f IntentFilter, page Page) ([]Intent, bool, error) {
+	return r.intents(ctx, &callerID, f, page)
+}
+
+// AllIntents returns a page of the intents in doubt of all callers, caller by caller.
+func (r *Reader) AllIntents(ctx context.Context, f IntentFilter, page Page) ([]Intent, bool, error) {
+	f.InDoubt = true
+	return r.AnyIntents(ctx, f, page)
+}
+
+// AnyIntents returns a page of the intents of all callers, in any state.
+func (r *Reader) AnyIntents(ctx context.Context, f IntentFilter, page Page) ([]Intent, bool, error) {
+	return r.intents(ctx, nil, f, page)
+}
+
+func (r *Reader) intents(ctx context.Context, callerID *string, f IntentFilter, page Page) ([]Intent, bool, error) {
+	l := listing{table: "label_intents AS i", id: "intent_id", at: "created_at", callerID: callerID}
+	if callerID != nil {
+		l.where("caller_id = ?", *callerID)
+	}
+	l.ofOrder(f.Shop, f.OrderID, f.Order)
+	l.broad = !l.byParcel
+
+	// The state has no index, which would prevent HOT updates on every purchase. Each rare state is
+	// found through a column that purchases leave alone.
+	switch {
+	case f.InDoubt || f.State == machine.InDoubt:
+		l.where("settled_by IS NOT NULL")
+		l.byCaller, l.broad = callerID == nil, false
+	case f.State == machine.Rejected || f.State == machine.Failed:
+		l.where("end_reason IS NOT NULL")
+	case f.State == machine.Pending && l.broad:
+		l.joinedAt, l.join = "k.at", `
+			JOIN (SELECT caller_id, idem_key, created_at FROM idempotency_keys WHERE expires_at IS NULL)
+				AS k (caller, key, at) ON k.caller = i.caller_id AND k.key = i.idem_key`
+	}
+	l.equal("state", string(f.State))
+	l.equal("carrier", f.Carrier)
+	l.between(f.From, f.To)
+	return listed(ctx, r, l, page, intentColumns, scanIntent)
+}

@@ -1,0 +1,156 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox/internal/txn"
+)
+
+// ErrNoSuchPlace means that a cursor names a row that does not exist or belongs to another caller.
+var ErrNoSuchPlace = errors.New("no such place in the list")
+
+// Page selects a part of a list. A row that existed when the first page was read appears exactly
+// once, and a newer row at most once.
+type Page struct {
+	// After is the id of the previous page's last row, or uuid.Nil for the first page.
+	After uuid.UUID
+
+	// Limit is the maximum number of rows.
+	Limit int
+}
+
+// listing builds a keyset-paginated query.
+type listing struct {
+	table, id, at string
+	callerID      *string // nil lists all callers
+	byParcel      bool    // sort by parcel and version
+	byCaller      bool    // sort by caller first, like the index of intents in doubt
+	broad         bool    // the query may read many rows to fill a page
+
+	// join and joinedAt add a table whose index on an equal timestamp drives the query.
+	join, joinedAt string
+
+	conditions []string
+	args       []any
+}
+
+// equal adds a condition unless the value is empty.
+func (l *listing) equal(column, value string) {
+	if value != "" {
+		l.where(column+" = ?", value)
+	}
+}
+
+// ofOrder restricts the list to a shop, or to one order given as a number or as text.
+func (l *listing) ofOrder(shop string, number int64, text string) {
+	if number != 0 {
+		text = strconv.FormatInt(number, 10)
+	}
+	l.byParcel = text != ""
+	switch p := (Parcel{}).WithOrder(shop, text, false); {
+	case text == "":
+		l.equal("shop", shop)
+	case p.OrderID != 0:
+		l.where("order_id = ?", p.OrderID)
+	default:
+		l.where("order_text = ? AND shop = ?", text, shop)
+	}
+}
+
+// where adds a condition in which question marks stand for the values.
+func (l *listing) where(condition string, values ...any) {
+	for _, v := range values {
+		l.args = append(l.args, v)
+		condition = strings.Replace(condition, "?", fmt.Sprintf("$%d", len(l.args)), 1)
+	}
+	l.conditions = append(l.conditions, condition)
+}
+
+func (l *listing) between(from, to time.Time) {
+	if !from.IsZero() {
+		l.where(l.at+" >= ?", from)
+	}
+	if !to.IsZero() {
+		l.where(l.at+" < ?", to)
+	}
+}
+
+// order is the sort key, which is unique and immutable.
+func (l *listing) order() string {
+	switch {
+	case l.byParcel:
+		return "parcel_no, label_version"
+	case l.byCaller:
+		return "caller_id, " + l.at + ", " + l.id
+	default:
+		return cmp.Or(l.joinedAt, l.at) + ", " + l.id
+	}
+}
+
+// behind reads the sort key of the cursor's row, so that the page's query starts there in the index.
+func (l *listing) behind(ctx context.Context, r *Reader, id uuid.UUID) error {
+	var callerID string
+	var at time.Time
+	var parcelNo, version int32
+	err := r.db.QueryRow(ctx, `
+		SELECT caller_id, `+l.at+`, parcel_no, label_version FROM `+l.table+`
+		WHERE caller_id = coalesce($1, caller_id) AND `+l.id+` = $2`, l.callerID, id).Scan(&callerID, &at, &parcelNo, &version)
+	switch {
+	case errors.Is(err, pgx.ErrNoRows):
+		return ErrNoSuchPlace
+	case err != nil:
+		return txn.ReadError("place in a list", err)
+	case l.byParcel:
+		l.where("("+l.order()+") > (?, ?)", parcelNo, version)
+	case l.byCaller:
+		l.where("("+l.order()+") > (?, ?, ?)", callerID, at, id)
+	default:
+		l.where("("+l.order()+") > (?, ?)", at, id)
+	}
+	return nil
+}
+
+// listed reads a page and reports whether more rows follow.
+func listed[T any](
+	ctx context.Context, r *Reader, l listing, page Page, columns string, scan pgx.RowToFunc[T],
+) ([]T, bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	if l.broad {
+		leave, err := r.scans.Acquire(ctx, *cmp.Or(l.callerID, new(string)))
+		if err != nil {
+			return nil, false, err
+		}
+		defer leave()
+	}
+	if page.After != uuid.Nil {
+		if err := l.behind(ctx, r, page.After); err != nil {
+			return nil, false, err
+		}
+	}
+	l.args = append(l.args, page.Limit+1)
+	rows, err := r.db.Query(ctx, fmt.Sprintf(`
+		SELECT %s
+		FROM %s
+		WHERE %s
+		ORDER BY %s
+		LIMIT $%d`, columns, l.table+l.join, cmp.Or(strings.Join(l.conditions, " AND "), "true"), l.order(), len(l.args)), l.args...)
+	if err != nil {
+		return nil, false, txn.ReadError("list", err)
+	}
+	found, err := pgx.CollectRows(rows, scan)
+	if err != nil {
+		return nil, false, txn.ReadError("list", err)
+	}
+	more := len(found) > page.Limit
+	return found[:min(len(found), page.Limit)], more, nil
+}
