@@ -73,7 +73,8 @@ func startSimulator(t *testing.T, k kind) *simulator {
 	})
 	require.NoError(t, err)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if body, err := io.ReadAll(r.Body); err == nil && r.Method == http.MethodPost {
+		if r.Method == http.MethodPost {
+			body, _ := io.ReadAll(r.Body)
 			r.Body = io.NopCloser(bytes.NewReader(body))
 			sim.mu.Lock()
 			sim.calls = append(sim.calls, call{r.URL.Path, r.Header.Get("Idempotency-Key") + r.Header.Get("X-Idempotency-Key"), string(body)})
