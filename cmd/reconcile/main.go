@@ -2,17 +2,8 @@
 package main
 
 import (
-	"context"
-	"os"
-	"os/signal"
-	"syscall"
-
 	"waybill/internal/cli/reconcile"
+	"waybill/internal/command"
 )
 
-func main() {
-	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	status := reconcile.Run(ctx, os.Args[1:], os.Getenv, os.Stdout, os.Stderr)
-	cancel()
-	os.Exit(status)
-}
+func main() { command.Main(reconcile.Run) }
