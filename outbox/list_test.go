@@ -194,14 +194,6 @@ func TestList(t *testing.T) {
 		_, _, err := b.box.AllIntents(t.Context(), IntentFilter{}, Page{Limit: 1, After: uuid.New()})
 		require.ErrorIs(t, err, ErrNoSuchPlace)
 	})
-
-	t.Run("OfIntentsNeedsNoOrder", func(t *testing.T) {
-		t.Parallel()
-		found, more, err := b.box.Intents(t.Context(), "we", IntentFilter{}, Page{Limit: 1})
-		require.NoError(t, err)
-		require.Len(t, found, 1)
-		require.True(t, more)
-	})
 }
 
 // TestListsReadAnIndex: every list has its index, on tables with and without statistics, and the one

@@ -73,6 +73,10 @@ func (s *story) requireLedger(e end) {
 		charged += labels[0].Cost.Cents
 	}
 	r.Equal(charged, e.Cents, "L9: the sum in our labels is the sum in the ledger")
+	if s.unwanted() {
+		s.requireVoided(e)
+		return
+	}
 	r.Equal(e.State == "purchased", e.Labels == 1, "L1: purchased, and only that, is a label")
 	r.False(e.Leased, "L1: a lease is left over")
 	r.Equal(e.Labels, s.count(`

@@ -91,5 +91,8 @@ func (s *story) requireEvents(e end) {
 		want = append(want, "label.voided")
 	}
 	r.ElementsMatch(want[1:], before, "the void of the label before was not announced, or without one")
+	if e.State != "purchased" && e.Labels > 0 {
+		want = append(want, "label.voided") // The discarded label.
+	}
 	r.Equal(want, ends, "L1: a change without its event, or one that is announced twice")
 }

@@ -96,6 +96,11 @@ func TestEveryPoint(t *testing.T) {
 	began := time.Now()
 	var whole []cell
 	for class := range classes {
+		for name, sc := range scenarios {
+			if *full || sc.quickClass == class {
+				whole = append(whole, cell{class: class, script: name, way: way{name: "unbroken"}})
+			}
+		}
 		for script := range scripts {
 			if *full || script == hard[class] {
 				whole = append(whole, cell{class: class, script: script, way: way{name: "unbroken"}})
@@ -107,8 +112,12 @@ func TestEveryPoint(t *testing.T) {
 	th := newTheatre(t)
 	for _, o := range th.playAll(t, whole) {
 		hardest := o.cell.script == hard[o.cell.class]
-		for _, h := range hits(o.first, *full && hardest) {
+		sc, varied := scenarios[o.cell.script]
+		for _, h := range hits(o.first, *full && (hardest || varied && sc.quickClass == o.cell.class)) {
 			reached[h.point] = true
+			if varied && !sc.covers(h) {
+				continue
+			}
 			if !h.alike() || hardest && h.n == 1 { // Once in each class says all of them.
 				cells = append(cells, broken(o.cell, h)...)
 			}

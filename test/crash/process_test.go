@@ -73,6 +73,7 @@ func (w *world) start(faults ...breakage) *process {
 	var err error
 	p.box, err = outbox.New(p.ctx, w.lent, outbox.Config{
 		Lease:    lease,
+		Objects:  w.objects,
 		Flushers: 1,
 		Queue:    16,
 		Patience: w.patience,
@@ -82,7 +83,10 @@ func (w *world) start(faults ...breakage) *process {
 		Now:      w.now,
 	})
 	require.NoError(w.t, err)
-	accounts := map[string]outbox.Account{"sim": {Carrier: w.witness.lineOf(p), Timeout: timeout}}
+	accounts := map[string]outbox.Account{}
+	for _, name := range []string{"sim", spare} {
+		accounts[name] = outbox.Account{Carrier: w.witness.lineOf(p, name), Timeout: timeout}
+	}
 	p.buyer, err = p.box.NewBuyer(accounts)
 	require.NoError(w.t, err)
 	p.fetcher, p.voider = p.box.NewFetcher(accounts), p.box.NewVoider(accounts)

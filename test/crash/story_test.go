@@ -16,6 +16,7 @@ import (
 	"github.com/riverqueue/river/rivertype"
 
 	"waybill/carrier"
+	"waybill/document/documenttest"
 	"waybill/outbox"
 )
 
@@ -44,6 +45,8 @@ type story struct {
 
 	order    outbox.Submission
 	listener *listener
+	scenario scenario
+	bucket   documenttest.Memory
 	restored bool // from a backup
 	// tryAgain is how many calls there were when the operator ordered another one; deferred how many
 	// the carrier puts off.
@@ -179,6 +182,11 @@ func (s *story) play() {
 	a := s.submit(theOrder)
 	s.require().NotEqual(uuid.Nil, a.IntentID)
 	s.submit(otherBody)
+	s.withdraw(1, a.IntentID)
+	if max(s.scenario.cancelBefore, s.scenario.expireBefore) > 1 {
+		s.round()
+		s.withdraw(2, a.IntentID)
+	}
 	s.settle()
 	if !s.restored {
 		s.beginRecovery()
@@ -200,6 +208,7 @@ func (s *story) play() {
 		}
 		s.turn(2 * time.Hour)
 	}
+	s.moveDocuments()
 }
 
 // settle is how the workers, and the operator, bring the intent to its end.
@@ -294,7 +303,7 @@ func (s *story) change(change outbox.Change, when outbox.Condition) *outbox.Labe
 	var id uuid.UUID
 	err := s.db.QueryRow(ctx, `
 		SELECT label_id FROM labels WHERE caller_id = $1 AND created_by_key = $2`, s.caller, s.order.Key).Scan(&id)
-	if errors.Is(err, pgx.ErrNoRows) {
+	if errors.Is(err, pgx.ErrNoRows) || s.unwanted() {
 		return nil
 	}
 	s.require().NoError(err)
@@ -391,10 +400,13 @@ func (s *story) compete(p *process) {
 	a, err := p.box.Accept(p.ctx, s.order)
 	if err == nil {
 		s.hear(theOrder, a)
+		if s.scenario.cancelBefore > 0 {
+			_, _ = p.box.Cancel(p.ctx, s.caller, a.IntentID, "") // The story repeats it.
+		}
 		_ = p.buyer.Work(p.ctx, &river.Job[outbox.BuyLabel]{ // What it came to is in the tables.
 			JobRow: &rivertype.JobRow{Attempt: 1}, Args: outbox.BuyLabel{IntentID: a.IntentID, Carrier: "sim"},
 		})
 	}
-	_, _ = p.box.RequeueOrphans(p.ctx)      // Both are
-	_, _ = p.box.SweepKeys(p.ctx) // done again.
+	_, _ = p.box.RequeueOrphans(p.ctx) // Both are
+	_, _ = p.box.SweepKeys(p.ctx)      // done again.
 }

@@ -23,12 +23,15 @@ const quiet = lag + processing
 
 // classes are the three kinds of carrier. The one with look-ups alone also buys in two steps.
 var classes = map[carrier.Class]carrier.Capabilities{
-	carrier.Keyed:    {Key: &carrier.Key{}},
-	carrier.ByLookup: {Lookup: &carrier.Lookup{Lag: lag, Processing: processing}},
-	carrier.Blind:    {},
+	carrier.Keyed:    {Void: true, Key: &carrier.Key{}},
+	carrier.ByLookup: {Void: true, Lookup: &carrier.Lookup{Lag: lag, Processing: processing}},
+	carrier.Blind:    {Void: true},
 }
 
 const account = "SIM-1"
+
+// spare is the carrier to which orders fail over. It shares the ledger but not keys or lookups.
+const spare = "spare"
 
 // firstLabel begins the carrier's id of the label that a story's is to replace.
 const firstLabel = "FIRST-"
@@ -36,8 +39,9 @@ const firstLabel = "FIRST-"
 // reply is what the carrier does with one purchase call.
 type reply struct {
 	// charge: the label is sold, after a delay of late, whatever the answer says.
-	charge bool
-	late   time.Duration
+	charge    bool
+	late      time.Duration
+	overPrice bool
 
 	// answer is what the caller hears; the zero value is the truth.
 	answer carrier.Result
@@ -45,8 +49,9 @@ type reply struct {
 
 // charge is one line of the carrier's ledger.
 type charge struct {
-	label carrier.Label
-	at    time.Time
+	label  carrier.Label
+	at     time.Time
+	seller string
 }
 
 // witness is the carrier, and its ledger is the evidence against us. It outlives all processes.
@@ -86,7 +91,7 @@ func (w *witness) prepare(p carrier.Purchase) carrier.Preparation {
 }
 
 // buy follows the script; after it every call is bought.
-func (w *witness) buy(p carrier.Purchase) carrier.Result {
+func (w *witness) buy(seller string, p carrier.Purchase) carrier.Result {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.calls++
@@ -99,7 +104,10 @@ func (w *witness) buy(p carrier.Purchase) carrier.Result {
 	}
 	var label carrier.Label
 	if do.charge {
-		label = w.charge(p, do.late)
+		label = w.charge(seller, p, do.late)
+	}
+	if do.overPrice {
+		return carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodeOverPrice, Label: &label}
 	}
 	if do.answer.Outcome != "" {
 		return do.answer
@@ -108,8 +116,8 @@ func (w *witness) buy(p carrier.Purchase) carrier.Result {
 }
 
 // charge sells a label; once for a key that is honoured, and otherwise as often as it is asked to.
-func (w *witness) charge(p carrier.Purchase, late time.Duration) carrier.Label {
-	if label, known := w.byKey[p.CarrierKey]; known && w.caps.Key != nil {
+func (w *witness) charge(seller string, p carrier.Purchase, late time.Duration) carrier.Label {
+	if label, known := w.byKey[seller+p.CarrierKey]; known && w.caps.Key != nil {
 		return label
 	}
 	n := len(w.sold[p.Reference]) + 1
@@ -119,19 +127,19 @@ func (w *witness) charge(p carrier.Purchase, late time.Duration) carrier.Label {
 		Cost: carrier.Money{Cents: 612, Currency: "USD"},
 	}
 	if !w.twoStep() {
-		label.Document = document(p.Shipment.Format)
+		label.Document = printable(p.Shipment.Format)
 	}
-	w.byKey[p.CarrierKey] = label
-	w.sold[p.Reference] = append(w.sold[p.Reference], charge{label: label, at: w.now().Add(late)})
+	w.byKey[seller+p.CarrierKey] = label
+	w.sold[p.Reference] = append(w.sold[p.Reference], charge{seller: seller, label: label, at: w.now().Add(late)})
 	return label
 }
 
-func document(f carrier.Format) carrier.Document {
+func printable(f carrier.Format) carrier.Document {
 	return carrier.Document{Format: f, Content: []byte("%PDF-1.7")}
 }
 
 // find shows what has taken effect and is in the index by now.
-func (w *witness) find(reference string) ([]carrier.Label, error) {
+func (w *witness) find(seller, reference string) ([]carrier.Label, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.caps.Lookup == nil {
@@ -139,7 +147,7 @@ func (w *witness) find(reference string) ([]carrier.Label, error) {
 	}
 	var found []carrier.Label
 	for _, c := range w.sold[reference] {
-		if !w.now().Before(c.at.Add(w.caps.Lookup.Lag)) {
+		if c.seller == seller && !w.now().Before(c.at.Add(w.caps.Lookup.Lag)) {
 			label := c.label
 			label.Voided = w.voids[label.ID] > 0
 			found = append(found, label)
@@ -190,9 +198,10 @@ type line struct {
 	*witness
 
 	proc *process
+	name string
 }
 
-func (l line) Name() string                                { return "sim" }
+func (l line) Name() string                                { return l.name }
 func (l line) Account() string                             { return account }
 func (l line) Capabilities() carrier.Capabilities          { return l.caps }
 func (l line) Check(carrier.Shipment) []carrier.FieldError { return nil }
@@ -209,14 +218,14 @@ func (l line) Buy(_ context.Context, p carrier.Purchase) carrier.Result {
 	if l.proc.grave() {
 		return carrier.Result{Outcome: carrier.Unknown}
 	}
-	return l.buy(p)
+	return l.buy(l.name, p)
 }
 
 func (l line) Find(_ context.Context, q carrier.Query) ([]carrier.Label, error) {
 	if l.proc.grave() {
 		return nil, errGrave
 	}
-	return l.find(q.Reference)
+	return l.find(l.name, q.Reference)
 }
 
 // twoStepLine is the line to a two-step carrier.
@@ -233,12 +242,12 @@ func (l twoStepLine) Document(_ context.Context, r carrier.DocumentRequest) (car
 	if l.proc.grave() {
 		return carrier.Document{}, errGrave
 	}
-	return document(r.Format), nil
+	return printable(r.Format), nil
 }
 
 // lineOf is how a process reaches the carrier.
-func (w *witness) lineOf(p *process) carrier.Carrier {
-	l := line{witness: w, proc: p}
+func (w *witness) lineOf(p *process, name string) carrier.Carrier {
+	l := line{witness: w, proc: p, name: name}
 	if w.twoStep() {
 		return twoStepLine{l}
 	}

@@ -19,6 +19,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
+	"waybill/document"
 	"waybill/outbox"
 )
 
@@ -56,6 +57,7 @@ type world struct {
 
 	patience  time.Duration
 	witness   *witness
+	objects   document.ObjectStore
 	started   int
 	processes []*process
 
@@ -274,6 +276,7 @@ func (w *world) turn(d time.Duration) {
 			scheduled_at = scheduled_at - $1::interval`, d.String())
 	batch.Queue(`
 		UPDATE webhook_deliveries SET next_at = next_at - $1::interval, due_since = due_since - $1::interval`, d.String())
+	batch.Queue(`UPDATE carrier_accounts SET throttled_until = throttled_until - $1::interval`, d.String())
 	batch.Queue(`UPDATE webhook_endpoints SET rests_until = rests_until - $1::interval`, d.String())
 	batch.Queue(`
 		UPDATE recoveries SET

@@ -68,7 +68,7 @@ func reaches(class simserver.Mode, event string) bool {
 		return class == simserver.Blind
 	case "revise", "void":
 		return class != simserver.Blind
-	case "document", "prepare":
+	case "document", "prepare", "cancel", "upload", "move":
 		return false
 	default:
 		return true

@@ -9,14 +9,15 @@
  * chosen by -DKEYED (it honours our key) and -DLOOKUP (it shows labels by our reference); with
  * neither it is blind. -DPERSON adds somebody who settles doubts and cancels labels; with -DRECONFIGURED
  * workers disagree about the carrier's account, with -DREKEYED about whether it honours a key; with
- * -DRESTORED the tables are once those of a backup. BUG_ and LIMIT_ are mistakes and broken
+ * -DRESTORED the tables are once those of a backup. -DCANCEL adds cancellation and expiry, and
+ * -DFAILOVER a second carrier. BUG_ and LIMIT_ are mistakes and broken
  * assumptions: each must be found out. */
 
 #ifndef W
 #define W 2
 #endif
 
-#if !defined(LOOKUP) || defined(RECONFIGURED)
+#if !defined(LOOKUP) || defined(RECONFIGURED) || (defined(FAILOVER) && defined(RESTORED) && !defined(BUG_RESTORE_ASKS_ONE_CARRIER))
 #define PARKS /* there are calls about which nothing can be asked */
 #endif
 
@@ -44,6 +45,9 @@ byte labels = 0;
 byte ordered_with = 1;   /* the order's own key: 2 if it was lost with a restore, and came again with another */
 bool keyless = false;    /* the open call may not have borne our key: it was lost with a restore */
 bool unmet = false;      /* calls may have been lost with a restore that nobody has reckoned with yet */
+bool cancelled = false;  /* the caller has cancelled the unfinished intent */
+bool discarded = false;  /* the label is stored with its void requested */
+byte choice = 1;         /* the current carrier */
 bool recorded[W + 1];    /* the tables bear what this worker's attempt concluded */
 bool engaged[W + 1];     /* this worker has an attempt */
 
@@ -75,7 +79,8 @@ byte late[3];            /* requests on their way whose worker waits no more, by
 #define CHARGED_ONCE (charges <= 1)
 #define LABEL_ONCE (labels <= 1)
 #define CHARGE_KNOWN (charges <= labels || voided || unmet || (UNFINISHED && open_calls > 0))
-#define PURCHASED_HAS_LABEL ((state == purchased) == (labels > 0))
+#define PURCHASED_HAS_LABEL ((state == purchased || discarded) == (labels > 0))
+#define CANCELLED_IS_VOIDED (!cancelled || labels == 0 || discarded)
 #define UNFINISHED_HAS_KEY (UNFINISHED == (key == started))
 #define REFUSAL_IS_PROVED ((state != rejected && state != failed) || open_calls == 0)
 #define ANSWER_STAYS_TRUE (told == none || told == state)
@@ -89,6 +94,7 @@ inline laws() {
 		assert(LABEL_ONCE);
 		assert(CHARGE_KNOWN);
 		assert(PURCHASED_HAS_LABEL);
+		assert(CANCELLED_IS_VOIDED);
 		assert(UNFINISHED_HAS_KEY);
 		assert(REFUSAL_IS_PROVED);
 		assert(ANSWER_STAYS_TRUE)
@@ -106,6 +112,8 @@ inline laws() {
 /* The terms on which this worker calls, by its configuration. While that changes, workers differ. */
 #if defined(RECONFIGURED) || defined(REKEYED)
 #define READ_TERMS if :: mine = 1 :: mine = 2 fi
+#elif defined(FAILOVER)
+#define READ_TERMS mine = choice
 #elif defined(RESTORED)
 #define READ_TERMS mine = ordered_with
 #else
@@ -205,6 +213,12 @@ inline claim() {
 	lease = live;
 	job = running;
 	READ_TERMS;
+#if defined(RESTORED) && defined(FAILOVER) && !defined(BUG_RESTORE_ASKS_ONE_CARRIER)
+	if
+	:: unmet -> withLostCall(); plan = leave /* the lost call may have gone to either carrier */
+	:: !unmet -> next()
+	fi;
+#else
 #ifdef RESTORED
 	if
 	:: unmet -> withLostCall()
@@ -212,6 +226,7 @@ inline claim() {
 	fi;
 #endif
 	next();
+#endif
 	if
 	:: plan == call -> planCall(open_calls)
 #ifdef LOOKUP
@@ -281,7 +296,7 @@ inline buy() {
 	fi
 }
 
-#ifdef RECONFIGURED
+#if defined(RECONFIGURED) || defined(FAILOVER)
 #define SHOWS (shown > 0 && charged == mine)
 #else
 #define SHOWS (shown > 0)
@@ -365,9 +380,17 @@ inline concludeLookup() {
 
 /* ---- complete.go, write.go: one transaction stores the conclusion ---- */
 
+/* A label for a cancelled order is discarded in the transaction that stores it. */
+#ifdef BUG_CANCEL_NOT_SEEN
+#define DISCARD skip
+#else
+#define DISCARD discarded = cancelled && state == purchased; state = (discarded -> rejected : state); open_calls = (discarded -> 0 : open_calls)
+#endif
+
 inline write() {
 	d_step {
 		state = to;
+		DISCARD;
 		settled_by = by;
 		open_calls = (open_calls > closes -> open_calls - closes : 0);
 		token = 0;
@@ -475,6 +498,9 @@ looking:
 	/* Nothing was bought: on to the call, under the same lease, journalled first. */
 	if
 	:: atomic { token == me && lease == live -> journalCall() }
+#if defined(CANCEL) || defined(FAILOVER)
+	:: atomic { proved = false; mine = 1; to = pending; by = nobody; closes = MOST_OPEN; goto delivering }
+#endif
 	:: atomic { token != me || lease != live -> proved = false; mine = 1; goto delivering }
 	:: atomic { rest(); goto end }
 	fi;
@@ -536,7 +562,7 @@ end:
 	do
 	:: atomic { late[1] > 0 -> late[1]--; arrive(1) }
 	:: atomic { late[1] > 0 -> late[1]-- }
-#if defined(RECONFIGURED) || defined(REKEYED) || (defined(RESTORED) && (defined(LOOKUP) || defined(LIMIT_OTHER_KEY_AFTER_RESTORE)))
+#if defined(RECONFIGURED) || defined(REKEYED) || defined(FAILOVER) || (defined(RESTORED) && (defined(LOOKUP) || defined(LIMIT_OTHER_KEY_AFTER_RESTORE)))
 	:: atomic { late[2] > 0 -> late[2]--; arrive(2) }
 	:: atomic { late[2] > 0 -> late[2]-- }
 #endif
@@ -586,9 +612,33 @@ inline insertLost() {
 	job = ready
 }
 
+/* cancel.go, failover.go: possible whenever no call is open. The code chooses among these moments. */
+#ifdef BUG_OPEN_CALL_IGNORED
+#define IDLE (state == pending)
+#else
+#define IDLE (state == pending && open_calls == 0 && !unmet)
+#endif
+
+inline withdraw() {
+	state = rejected; told = rejected; key = completed; open_calls = 0; token = 0; lease = unheld;
+	laws()
+}
+
+inline failOver() {
+	choice = 2; open_calls = 0; token = 0; lease = unheld;
+	laws()
+}
+
 proctype Service() {
 end:
 	do
+#ifdef CANCEL
+	:: atomic { UNFINISHED && !cancelled -> cancelled = true }
+	:: atomic { IDLE -> withdraw() }
+#endif
+#ifdef FAILOVER
+	:: atomic { IDLE && choice == 1 -> failOver() }
+#endif
 	:: atomic { key == absent && !asked_late && (state != none || !accepted) -> accept() }
 #ifdef BUG_PARCEL_NOT_UNIQUE
 	:: atomic { state != none -> assert(ORDERED_ONCE) }
@@ -620,7 +670,7 @@ end:
 inline restore() {
 	d_step {
 		settled_by = nobody; lease = unheld; token = 0; open_calls = 0; called = 1;
-		labels = 0; told = none; asked_late = false;
+		labels = 0; told = none; asked_late = false; choice = 1; cancelled = false; discarded = false;
 #ifndef BUG_RESTORE_NOT_RECKONED_WITH
 		unmet = true
 #endif
@@ -651,6 +701,7 @@ end:
 inline settle(verdict) {
 	d_step {
 		state = verdict;
+		DISCARD;
 		settled_by = nobody;
 		unmet = false;
 		open_calls = 0;

@@ -57,6 +57,14 @@ var holds = []variant{
 	{name: "lookup, restored from a backup", file: intent, define: with(byLookup, "RESTORED")},
 	{name: "blind, restored from a backup", file: intent, define: with(blind, "RESTORED")},
 	{name: "keyed and lookup, restored from a backup", file: intent, define: with(keyedLookup, "RESTORED"), heavy: true},
+	{name: "keyed, cancelled", file: intent, define: with(keyed, "CANCEL")},
+	{name: "keyed, failover", file: intent, define: with(keyed, "FAILOVER")},
+	{name: "lookup, cancelled", file: intent, define: with(byLookup, "CANCEL")},
+	{name: "lookup, failover", file: intent, define: with(byLookup, "FAILOVER")},
+	{name: "blind, cancelled", file: intent, define: with(blind, "CANCEL", "PERSON")},
+	{name: "blind, failover", file: intent, define: with(blind, "FAILOVER", "PERSON")},
+	{name: "lookup, failover and restore", file: intent, define: with(byLookup, "FAILOVER", "RESTORED")},
+	{name: "lookup, cancelled and restored", file: intent, define: with(byLookup, "CANCEL", "RESTORED")},
 	{name: "lookup", file: intent, define: byLookup, workers: 3, heavy: true},
 	{name: "blind", file: intent, define: blind, workers: 3},
 	{name: "blind, a person and voids", file: intent, define: with(blind, "PERSON"), workers: 3},
@@ -75,6 +83,10 @@ var holds = []variant{
 
 // Mistakes. Each must be refuted: a model that lets one pass proves nothing.
 var bugs = []variant{
+	{name: "cancelled with a call open", file: intent, define: with(keyed, "CANCEL", "BUG_OPEN_CALL_IGNORED"), law: "CHARGE_KNOWN", alone: true},
+	{name: "completion misses a cancellation", file: intent, define: with(blind, "CANCEL", "BUG_CANCEL_NOT_SEEN"), law: "CANCELLED_IS_VOIDED", alone: true},
+	{name: "failover with a call open", file: intent, define: with(keyed, "FAILOVER", "BUG_OPEN_CALL_IGNORED"), law: "CHARGED_ONCE", alone: true},
+	{name: "only the first choice asked after a restore", file: intent, define: with(byLookup, "FAILOVER", "RESTORED", "BUG_RESTORE_ASKS_ONE_CARRIER"), law: "CHARGED_ONCE", alone: true},
 	{name: "completion without the token", file: intent, define: with(keyed, "BUG_NO_TOKEN"), law: "CHARGE_KNOWN", alone: true},
 	{name: "completion without token and state", file: intent, define: with(blind, "BUG_NO_TOKEN_NO_STATE"), law: "LABEL_ONCE", alone: true},
 	{name: "final state written over", file: intent, define: with(keyed, "BUG_NO_TOKEN_NO_STATE"), law: "ANSWER_STAYS_TRUE", alone: true},

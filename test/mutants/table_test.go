@@ -24,16 +24,16 @@ var table = []mutant{
 	// Accept.
 	{
 		"job outside of the transaction", "outbox/accept.go",
-		one(`o.ring(ctx, tx, jobs); err`,
-			`o.inTx(ctx, "bell", func(ctx context.Context, tx pgx.Tx) error { return o.ring(ctx, tx, jobs) }); err`),
+		one(`o.enqueue(ctx, tx, jobs); err`,
+			`o.txn.InTx(ctx, "bell", func(ctx context.Context, tx pgx.Tx) error { return o.enqueue(ctx, tx, jobs) }); err`),
 		"./outbox", "TestLostCommit/AcceptWithoutPatience/Applied",
 		"a job without an intent, or an intent without a job",
 	},
 	{
 		"answer before COMMIT", "outbox/accept.go",
 		[]edit{
-			{`	err := o.inTx(ctx, "accept", func(`, `	early := make(chan error, 2)
-	go func() { early <- o.inTx(ctx, "accept", func(`},
+			{`	err := o.txn.InTx(ctx, "accept", func(`, `	early := make(chan error, 2)
+	go func() { early <- o.txn.InTx(ctx, "accept", func(`},
 			{`		answers, err = o.accept(ctx, tx, items)
 		return err
 	})
@@ -59,7 +59,7 @@ var table = []mutant{
 		`"nothing was stored, safe to retry" is not known after a COMMIT whose reply was lost`,
 	},
 	{
-		"a lost COMMIT is not run again", "outbox/sqlstate.go",
+		"a lost COMMIT is not run again", "outbox/internal/txn/errors.go",
 		one(`return !isRefusal(err)`, `return pgconn.SafeToRetry(err)`),
 		"./outbox", "TestLostCommit/Accept/Applied",
 		"the driver knows what it sent, not what the server did",
@@ -74,7 +74,7 @@ var table = []mutant{
 	},
 	{
 		"parcels are locked in any order", "outbox/accept.go",
-		one(`		ORDER BY order_id, parcel_no, label_version
+		one(`		ORDER BY reference COLLATE "C"
 `, ``),
 		"./outbox", "TestParcelsAreLockedInOneOrder",
 		"two batches that hold each other's next parcel deadlock",
@@ -122,7 +122,7 @@ var table = []mutant{
 		"nothing crosses callers",
 	},
 	{
-		"reads forget the caller", "outbox/read.go",
+		"reads forget the caller", "outbox/internal/query/reader.go",
 		one(`WHERE i.caller_id = $1 AND i.intent_id = $2`, `WHERE $1 <> '' AND i.intent_id = $2`),
 		"./outbox", "TestReadsAreTheCallersOwn",
 		"nothing crosses callers",
@@ -136,7 +136,7 @@ var table = []mutant{
 		"another body would get the first one's answer",
 	},
 	{
-		"a started key is purged", "outbox/sweep.go",
+		"a started key is purged", "outbox/internal/maintenance/keys.go",
 		one(`WHERE state = 'completed' AND expires_at < now()`,
 			`WHERE coalesce(expires_at, created_at + interval '1 day') < now()`),
 		"./outbox", "TestSweepKeys/NeverAStartedKeyHoweverOld",
@@ -218,7 +218,7 @@ var table = []mutant{
 	},
 	{
 		"what was prepared is bought before its id is stored", "outbox/journal.go",
-		one(`SET remote_id = nullif($2, '') WHERE`, `SET remote_id = nullif($2, $2) WHERE`),
+		one(`SET remote_id = nullif($2, ''),`, `SET remote_id = nullif($2, $2),`),
 		"./outbox", "TestTwoSteps/TheIDIsStoredBeforeTheCall",
 		"after a lost answer nobody could ask the carrier about this very thing",
 	},
@@ -231,13 +231,13 @@ var table = []mutant{
 	},
 	{
 		"a key is called again after a restore, whatever it was then", "outbox/recovery.go",
-		one(` && !replays(caps) && !it.twoSteps`, ``),
+		one(` && !machine.ReplaysFailures(caps) && !it.twoSteps`, ``),
 		"./outbox", "TestFailuresThatStayWithTheKey/AfterARestoreAnEarlierKeyIsNotCalledAgain",
 		"the carrier may know the order under a later key",
 	},
 	{
 		"another carrier key while a call is open", "outbox/journal.go",
-		one(`replays(caps) && c.before.openCalls == 0 && c.before.calls > 0`, `replays(caps) && c.before.calls > 0`),
+		one(`machine.ReplaysFailures(caps) && c.before.OpenCalls == 0 && c.before.Calls > 0`, `machine.ReplaysFailures(caps) && c.before.Calls > 0`),
 		"./outbox", "TestFailuresThatStayWithTheKey/NoAnswerKeepsTheKey",
 		"the carrier cannot know that two keys are one order",
 	},
@@ -262,28 +262,28 @@ var table = []mutant{
 		"an error is no proof that nothing was bought",
 	},
 	{
-		"a refusal after an unknown is final", "outbox/conclude.go",
-		one(`	if before.openCalls == 0 {
-		return conclusion{state: Rejected`, `	if before.openCalls >= 0 {
-		return conclusion{state: Rejected`),
+		"a refusal after an unknown is final", "outbox/internal/machine/call.go",
+		one(`	if before.OpenCalls == 0 {
+		return Conclusion{State: Rejected`, `	if before.OpenCalls >= 0 {
+		return Conclusion{State: Rejected`),
 		"./outbox", "TestUnknownOutcome/KeyedRefusalAfterAnUnknownWithoutLookupWaitsForAPerson",
 		"it says nothing of the earlier call",
 	},
 	{
-		"unknown is filed as failed", "outbox/conclude.go",
+		"unknown is filed as failed", "outbox/internal/machine/call.go",
 		one(`	case before.spent()+1 >= policy.MaxCalls:
-		return doubt(caps, attemptsSpent)`, `	case before.spent()+1 >= policy.MaxCalls:
-		return conclusion{state: Failed, reason: attemptsSpent, follow: stop}`),
-		"./outbox", "TestConcludeCall/unknown,_keyed,_spent",
+		return doubt(caps, AttemptsSpent)`, `	case before.spent()+1 >= policy.MaxCalls:
+		return Conclusion{State: Failed, Reason: AttemptsSpent, Follow: Stop}`),
+		"./outbox/internal/machine", "TestConcludeCall/unknown,_keyed,_spent",
 		"the label may exist",
 	},
 
 	// What follows an unknown.
 	{
-		"blind resend", "outbox/decide.go",
+		"blind resend", "outbox/internal/machine/plan.go",
 		one(`	case caps.Lookup == nil:
-		return plan{step: leaveStep, reason: nothingToAsk}`, `	case caps.Lookup == nil:
-		return plan{step: callStep, reason: sameKeyRepeat}`),
+		return Plan{Step: ReviewStep, Reason: NothingToAsk}`, `	case caps.Lookup == nil:
+		return Plan{Step: CallStep, Reason: SameKeyRepeat}`),
 		"./outbox", "TestTakeover/Blind/Charged=yes",
 		"nobody can tell a repeat from an order",
 	},
@@ -294,37 +294,37 @@ var table = []mutant{
 		"a carrier that has forgotten the key sells again",
 	},
 	{
-		"the quiet period is not waited for", "outbox/decide.go",
+		"the quiet period is not waited for", "outbox/internal/machine/lookup.go",
 		one(` &&
-		p.now.Sub(p.lastCallUntil) >= lookup.QuietPeriod()`, ``),
+		p.Now.Sub(p.LastCallUntil) >= lookup.QuietPeriod()`, ``),
 		"./outbox", "TestTakeoverWaitsForASleeper",
 		"what is under way cannot be found yet",
 	},
 	{
 		"the quiet period without the lag", "carrier/carrier.go",
 		one(`return l.Processing + l.Lag`, `return l.Processing`),
-		"./outbox", "TestQuietPeriodSeen/a_moment_too_soon",
+		"./outbox/internal/machine", "TestQuietPeriodSeen/a_moment_too_soon",
 		"what was bought a moment ago is not shown yet",
 	},
 	{
-		"one empty look-up proves absence", "outbox/decide.go",
-		one(`	return p.emptyLookups+1 >= policy.MinLookups &&
-		p.now`, `	return p.now`),
-		"./outbox", "TestQuietPeriodSeen/one_look-up_is_not_enough",
+		"one empty look-up proves absence", "outbox/internal/machine/lookup.go",
+		one(`	return p.EmptyLookups+1 >= policy.MinLookups &&
+		p.Now`, `	return p.Now`),
+		"./outbox/internal/machine", "TestQuietPeriodSeen/one_look-up_is_not_enough",
 		"an index may forget for a moment",
 	},
 	{
-		"a refusal ends a sleeper's call", "outbox/write.go",
+		"a refusal ends a sleeper's call", "outbox/rows.go",
 		one(`WHEN t.called AND i.open_calls <= 1 THEN`, `WHEN t.called THEN`),
 		"./outbox", "TestARefusalDoesNotEndASleepersCall",
 		"the sleeper may send after the look-ups",
 	},
 	{
-		"whatever bears the reference is adopted", "outbox/conclude.go",
+		"whatever bears the reference is adopted", "outbox/internal/machine/lookup.go",
 		one(`		case !matches(ship, ref, label):
-			reason = lookupFoundOther
+			reason = LookupFoundOther
 `, ``),
-		"./outbox", "TestConcludeLookup/another_weight",
+		"./outbox/internal/machine", "TestConcludeLookup/another_weight",
 		"references are not unique everywhere",
 	},
 
@@ -341,10 +341,10 @@ var table = []mutant{
 		return nil, err
 	}
 	if err := fault`, `	labels := write{labels: w.labels, documents: w.documents}
-	if err := o.inTx(ctx, "label", func(ctx context.Context, tx pgx.Tx) error { return labels.run(ctx, tx, o.river) }); err != nil {
+	if err := o.txn.InTx(ctx, "label", func(ctx context.Context, tx pgx.Tx) error { return labels.run(ctx, tx, o.river) }); err != nil {
 		return nil, err
 	}
-	w.labels, w.documents = labelRows{}, documentRows{}
+	w.labels, w.documents = nil, nil
 	if err := w.run(ctx, tx, o.river); err != nil {
 		return nil, err
 	}
@@ -365,19 +365,19 @@ var table = []mutant{
 		"a second label may have been bought, and only an invoice would show it",
 	},
 	{
-		"sold otherwise than ordered, and bought again", "outbox/decide.go",
-		one("case p.openCalls == 0 && p.sold:", "case false:"),
+		"sold otherwise than ordered, and bought again", "outbox/internal/machine/plan.go",
+		one("case p.OpenCalls == 0 && p.Sold:", "case false:"),
 		"./outbox", "TestWhatIsSoldOtherwiseIsNotBoughtAgain",
 		"a word that was given before the label was known of would buy a second one",
 	},
 	{
 		"a dismissed label answers for a later call", "outbox/attempt.go",
-		one("slices.DeleteFunc(found, a.before.isDismissed)", "slices.Clip(found)"),
+		one("slices.DeleteFunc(found, a.before.IsDismissed)", "slices.Clip(found)"),
 		"./outbox", "TestADismissedLabelIsNoAnswer/Overlooked",
 		"what that call has bought would be charged, and nobody would know",
 	},
 	{
-		"a key is used for ever", "outbox/write.go",
+		"a key is used for ever", "outbox/rows.go",
 		one("key_generation = i.key_generation + (t.renewed AND i.open_calls <= t.closes)::integer", "key_generation = i.key_generation"),
 		"./outbox", "TestAKeyThatIsUsedUp/BoughtTooDear",
 		"the label that was dismissed would come back for ever",
@@ -407,11 +407,37 @@ var table = []mutant{
 		"a key that the carrier has forgotten would be trusted",
 	},
 	{
-		"lost jobs are not rung again", "outbox/lost.go",
+		"lost jobs are not rung again", "outbox/internal/jobs/orphans.go",
 		one(`k.expires_at IS NULL AND`, `k.expires_at IS NULL AND false AND`),
 		"./outbox", "TestRing/EveryUnfinishedIntentGetsALostJobBack",
 		"an intent whose job is lost would wait for ever",
 	},
+	// Cancellation, failover and limits.
+	{
+		"completion misses a cancellation", "outbox/complete.go",
+		one(`if cancelled && it`, `if false && cancelled && it`),
+		"./outbox", "TestCancel/DuringTheCallVoidsOnlyTheNewLabel",
+		"the label would stay paid",
+	},
+	{
+		"cancelled with a call open", "outbox/internal/machine/conclusion.go",
+		one(`p.OpenCalls > 0 || p.Sold`, `p.Sold`),
+		"./outbox", "TestCancel/AfterALostResponse/Keyed",
+		"nobody would learn of the label",
+	},
+	{
+		"failover after an unknown outcome", "outbox/internal/machine/call.go",
+		one(` && res.Outcome != carrier.Unknown`, ``),
+		"./outbox", "TestFailover/NotIfUnknown",
+		"two carriers could charge",
+	},
+	{
+		"chargeable calls are not counted", "outbox/journal.go",
+		one(`min(c.before.OpenCalls, 1)`, `0`),
+		"./outbox", "TestChargeableCallsAreCapped/Timeouts",
+		"an unreliable lookup would allow 50 charges",
+	},
+
 	// After buying.
 	{
 		"a reprint does not wait for the version before", "outbox/reprint.go",
@@ -449,7 +475,7 @@ var table = []mutant{
 		return nil, err
 	}
 	defer func() {
-		_ = o.inTx(ctx, "replace", func(ctx context.Context, tx pgx.Tx) error { return replaced.run(ctx, tx, o.river) })
+		_ = o.txn.InTx(ctx, "replace", func(ctx context.Context, tx pgx.Tx) error { return replaced.run(ctx, tx, o.river) })
 	}()
 	if err := fault`),
 		"./outbox", "TestReprintVoidsThePreviousLabel/InOneTransaction",
@@ -508,13 +534,13 @@ var table = []mutant{
 	// Events.
 	{
 		"nobody hears of an intent that is left to a person", "outbox/journal.go",
-		one(`return j.left.announce(ctx, tx, jobs)`, `return nil`),
+		one(`return j.left.Publish(ctx, tx, client)`, `return nil`),
 		"./outbox", "TestEveryEndIsAnnounced/LeftToAPersonByWhoeverTookOver",
 		"every end has its event, whichever transaction makes it",
 	},
 	{
 		"a doubt that is looked up is announced", "outbox/write.go",
-		one(`status != 0 || it.conclusion.settledBy == SettledByPerson`, `status != 0 || it.conclusion.settledBy != ""`),
+		one(`.Final() || it.conclusion.SettledBy == SettledByPerson`, `.Final() || it.conclusion.SettledBy != ""`),
 		"./outbox", "TestEveryEndIsAnnounced/ADoubtThatIsLookedUpIsNoEnd",
 		"it ends by itself, and receivers would act on it",
 	},

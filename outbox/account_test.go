@@ -1,0 +1,127 @@
+package outbox
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+)
+
+func TestAccountFaultHoldsEveryWorker(t *testing.T) {
+	t.Parallel()
+	for want, answer := range map[AccountState]carrier.Result{
+		AccountOutOfFunds:     {AccountFault: carrier.OutOfFunds},
+		AccountBadCredentials: {AccountFault: carrier.BadCredentials},
+		AccountThrottled:      {AccountFault: carrier.Throttled, RetryAfter: 10 * time.Minute},
+	} {
+		t.Run(string(want), func(t *testing.T) {
+			t.Parallel()
+			b := setup(t, blind, func(c *Config) { c.Policy.MaxCalls, c.Policy.MaxDeferrals = 1, 1 })
+			other := setupOn(t, b.db, b.carrier)
+			_, first := b.accepted()
+			s, second := b.accepted()
+			answer.Outcome = carrier.NotBought
+			for range 3 {
+				b.age(first, time.Hour)
+				b.carrier.will(reply{answer: answer})
+				requireSnooze(t, b.work(first))
+			}
+			b.age(second, -time.Minute)
+			requireSnooze(t, other.work(second))
+			require.Zero(t, b.row(second).Attempts)
+			require.Equal(t, want, b.intent(second).Hold)
+			require.Equal(t, want, b.accept(s).Hold)
+			require.NoError(t, b.box.Gauge(t.Context()))
+			require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.AccountState.WithLabelValues("sim", string(want))), 0)
+
+			b.age(first, time.Hour)
+			require.NoError(t, b.work(first))
+			require.NoError(t, other.work(second))
+			require.Equal(t, 2, b.carrier.charges())
+		})
+	}
+}
+
+func TestUnreadableSuccessesPauseTheAccount(t *testing.T) {
+	t.Parallel()
+	b := setup(t, blind, func(c *Config) { c.PauseAfterUnreadable = 2 })
+	b.carrier.will(reply{answer: unreadable}, reply{charge: true}, reply{answer: unreadable}, reply{answer: unreadable})
+	for range 4 {
+		_, id := b.accepted()
+		require.NoError(t, b.work(id))
+	}
+	_, id := b.accepted()
+	b.age(id, time.Hour)
+	requireSnooze(t, b.work(id))
+	require.Equal(t, AccountPaused, b.intent(id).Hold)
+	records, err := b.box.Accounts().UnreadableResponses(t.Context(), "sim", 10)
+	require.NoError(t, err)
+	require.Len(t, records, 3)
+	require.LessOrEqual(t, len(records[0].Excerpt), carrier.MaxExcerpt)
+	for range 2 {
+		require.NoError(t, b.box.Accounts().Resume(t.Context(), "sim", "ops", "adapter fixed"))
+	}
+	require.NoError(t, b.work(id))
+	require.Equal(t, 2, b.count(`SELECT count(*) FROM audit_log`))
+}
+
+func TestPausedAccountLooksUpButDoesNotBuy(t *testing.T) {
+	t.Parallel()
+	b := setup(t, byLookup)
+	_, sold := b.accepted()
+	_, unsold := b.accepted()
+	b.carrier.will(reply{charge: true, answer: unknown}, reply{answer: unknown})
+	b.workOn(sold, 1)
+	b.workOn(unsold, 1)
+	require.NoError(t, b.box.Accounts().Pause(t.Context(), "sim", "ops", "test"))
+	b.workOn(sold, 8)
+	b.workOn(unsold, 8)
+	require.Equal(t, Purchased, b.row(sold).State)
+	require.Equal(t, Pending, b.row(unsold).State)
+	require.Equal(t, 2, b.carrier.callCount())
+}
+
+func TestDailySpendLimit(t *testing.T) {
+	t.Parallel()
+	b := setup(t, keyed)
+	require.NoError(t, b.box.Accounts().Register(t.Context(), "sim", 1200))
+	for range 2 {
+		_, id := b.accepted()
+		require.NoError(t, b.work(id))
+	}
+	_, id := b.accepted()
+	requireSnooze(t, b.work(id))
+	all, err := b.box.Accounts().List(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, []AccountStatus{{Carrier: "sim", State: AccountSpendLimit, SpentTodayCents: 1200, DailyLimitCents: 1200}}, all)
+	b.exec(`UPDATE purchase_stats SET hour = hour - interval '1 day'`)
+	require.NoError(t, b.work(id))
+}
+
+func TestRequestLimitIsSharedAndCountsEveryRequest(t *testing.T) {
+	t.Parallel()
+	b := setup(t, byLookup)
+	other := setupOn(t, b.db, b.carrier)
+	account := Account{Carrier: b.carrier, Timeout: time.Second, RequestsPerMinute: 0.1}
+	b.buyer.accounts["sim"], other.buyer.accounts["sim"] = account, account
+	_, id := b.accepted()
+	b.carrier.will(reply{charge: true, answer: unknown})
+	requireSnooze(t, b.work(id))
+	requireSnooze(t, other.work(id))
+	require.Zero(t, b.carrier.finds, "the lookup needs a slot too")
+
+	b.exec(`UPDATE carrier_request_slots SET last_at = last_at - interval '10 minutes'`)
+	ctx, done, err := other.box.admitRequest(t.Context(), account)
+	require.NoError(t, err)
+	defer done()
+	const ahead = `SELECT round(extract(epoch FROM last_at - now()) / 600)::integer FROM carrier_request_slots`
+	for page := range 2 {
+		ctx, cancel := context.WithTimeout(ctx, 4*time.Second)
+		require.NoError(t, carrier.AwaitRequest(ctx))
+		cancel()
+		require.Equal(t, page, b.count(ahead))
+	}
+}
