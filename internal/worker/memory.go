@@ -1,21 +1,21 @@
 package worker
 
-import "runtime/debug"
+import (
+	"runtime/debug"
 
-// Memory that the worker may fill before the garbage collector comes more often than when the heap has doubled: its
-// own, and that of each call under way, which has a stack and buffers. Calls need two thirds of that, so there is
-// always room to collect in.
-const (
-	ownMemory  = 56 << 20
-	callMemory = 64 << 10
+	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
-// limitMemory keeps a worker small that has much to do, unless GOMEMLIMIT says how small it should be. The function that it
-// returns ends that.
-func limitMemory(calls int, getenv func(string) string) (stop func()) {
-	if getenv("GOMEMLIMIT") != "" {
+// memoryShare is the part of the container's or machine's memory at which the garbage collector
+// starts to work harder. The rest is left for socket buffers and the runtime.
+const memoryShare = 0.8
+
+// limitMemory sets a soft memory limit unless GOMEMLIMIT does. The returned function removes it.
+func limitMemory(getenv func(string) string) (stop func()) {
+	available, err := memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)()
+	if err != nil || getenv("GOMEMLIMIT") != "" {
 		return func() {}
 	}
-	before := debug.SetMemoryLimit(ownMemory + int64(calls)*callMemory)
+	before := debug.SetMemoryLimit(int64(memoryShare * float64(available)))
 	return func() { debug.SetMemoryLimit(before) }
 }

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier/catalog"
+	"waybill/document"
 	"waybill/internal/command"
 	"waybill/internal/service"
 	"waybill/migrations"
@@ -36,6 +37,7 @@ type worker struct {
 	pool, riverPool *pgxpool.Pool
 	registry        *prometheus.Registry
 	ready           *service.Readiness
+	objects         document.ObjectStore
 	outbox          *outbox.Outbox
 	accounts        map[string]outbox.Account
 	gates           map[string]*gate
@@ -55,8 +57,11 @@ func (s Settings) Run(p *command.Process) (err error) {
 		return err
 	}
 	defer service.SpareCollections()()
-	defer limitMemory(s.MaxWorkers, p.Getenv)()
+	defer limitMemory(p.Getenv)()
 	w := &worker{settings: s, logger: logger, now: p.Now, registry: prometheus.NewRegistry()}
+	if w.objects, err = s.Storage.Objects(p.Getenv); err != nil {
+		return err
+	}
 	// What a call has bought must be stored even after the signal: only the loops end with it.
 	alive := context.WithoutCancel(p.Ctx)
 	if err := w.open(alive, carriers); err != nil {
@@ -88,6 +93,7 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog) (err error
 		Logger:   w.logger.Named("outbox"),
 		Metrics:  outbox.NewMetrics(w.registry),
 		Now:      w.now,
+		Objects:  w.objects,
 		Policy: outbox.Policy{
 			MaxChargeableCalls: w.settings.MaxChargeableCalls, MaxUnreadableCalls: w.settings.MaxUnreadableCalls,
 		},

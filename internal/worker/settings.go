@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"time"
 
+	"waybill/document/s3"
 	"waybill/internal/service"
 )
 
@@ -15,6 +16,7 @@ type Settings struct {
 	service.Database  `embed:""`
 	service.Batching  `embed:""`
 	service.Retention `embed:""`
+	Storage           s3.Settings `embed:""`
 
 	AdminAddr       string         `name:"admin-addr" env:"WAYBILL_ADMIN_ADDR" default:"127.0.0.1:9081" placeholder:"HOST:PORT" help:"Address of /metrics, /healthz, /readyz and /debug/pprof/ (default ${default}). Keep it private."`
 	Carriers        string         `env:"WAYBILL_CARRIERS" required:"" placeholder:"FILE" help:"Path of carriers.yaml."`

@@ -19,7 +19,7 @@ const (
 
 	// testOnly packages must not be linked into a program.
 	testOnly = "testing github.com/stretchr/testify/... test/... internal/testdb carrier/sim/simbench " +
-		"carrier/...test reconcile/...test outbox/...test internal/...test"
+		"carrier/...test reconcile/...test document/...test internal/...test"
 )
 
 // rules lists the layers from the top down. The first rule that matches a package applies.
@@ -75,7 +75,7 @@ var rules = []rule{
 		why:      "webhooks deliver the outbox's events",
 	},
 	{
-		packages: "outbox/internal/lifecycle outbox/internal/state...",
+		packages: "outbox/internal/machine",
 		allow:    "carrier internal/problem",
 		deny:     database,
 		why:      "the state machine is pure",

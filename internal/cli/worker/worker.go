@@ -20,7 +20,10 @@ func Run(ctx context.Context, args []string, getenv func(string) string, stdout,
 
 // commands is the command line: without a command it works.
 type commands struct {
-	Work     worker.Settings `cmd:"" default:"withargs" help:"Buy labels until SIGTERM or SIGINT (what worker does if told nothing else)."`
+	Work      worker.Settings `cmd:"" default:"withargs" help:"Buy labels until SIGTERM or SIGINT (what worker does if told nothing else)."`
+	Documents struct {
+		Move moveDocuments `cmd:"" help:"Move documents from Postgres to object storage. Safe to interrupt and repeat."`
+	} `cmd:"" help:"Manage stored documents."`
 	Carriers struct {
 		Check checkCarriers `cmd:"" help:"Try the credentials of every carrier, and buy nothing. Ends with 1 if one fails."`
 	} `cmd:"" help:"The carriers of carriers.yaml."`
