@@ -87,8 +87,13 @@ func (s *Sender) take(ctx context.Context, id uuid.UUID, most int) ([]delivery, 
 		)
 		SELECT
 			t.event_id, t.failures, t.type, t.occurred_at, t.revision,
-			i.intent_id, i.order_id, i.parcel_no, i.label_version, i.carrier,
-			l.label_id, l.tracking_no, l.cost_cents, l.currency
+			i.intent_id,
+			CASE WHEN NOT i.order_quoted THEN coalesce(i.order_id, i.order_text::bigint) END,
+			CASE WHEN i.order_quoted THEN coalesce(i.order_text, i.order_id::text) ELSE '' END,
+			coalesce(i.shop, ''), i.parcel_no, i.label_version, i.carrier,
+			CASE WHEN t.type IN ('intent.rejected', 'intent.failed') THEN coalesce(i.end_reason, '') ELSE '' END,
+			l.label_id, l.tracking_no, CASE WHEN NOT l.cost_unknown THEN l.cost_cents END, l.currency,
+			coalesce(l.discarded, ''), l.cost_unknown IS TRUE, l.test_mode IS TRUE
 		FROM taken AS t
 		-- One by one: a planner that knows nothing of young tables would read them whole.
 		LEFT JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1) AS i ON true
@@ -104,8 +109,9 @@ func (s *Sender) take(ctx context.Context, id uuid.UUID, most int) ([]delivery, 
 		var d delivery
 		about := &d.event.Data
 		err := row.Scan(&d.eventID, &d.failures, &d.event.Type, &d.event.Timestamp, &about.Revision,
-			&about.IntentID, &about.OrderID, &about.ParcelNo, &about.LabelVersion, &about.Carrier,
-			&about.LabelID, &about.TrackingNo, &about.CostCents, &about.Currency)
+			&about.IntentID, &about.OrderID, &about.OrderText, &about.Shop, &about.ParcelNo, &about.LabelVersion, &about.Carrier,
+			&about.Reason, &about.LabelID, &about.TrackingNo, &about.CostCents, &about.Currency,
+			&about.Discarded, &about.CostUnknown, &about.Test)
 		d.event.Timestamp = d.event.Timestamp.UTC()
 		return d, err
 	})

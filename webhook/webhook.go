@@ -7,6 +7,8 @@
 package webhook
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"time"
 
 	"github.com/google/uuid"
@@ -35,6 +37,49 @@ type Data struct {
 
 	// Revision is the label's by then: of two events of a label, the greater happened later.
 	Revision *int32 `json:"revision,omitzero"`
+
+	// OrderText is set instead of OrderID if the order id was sent as a string. Both are order_id in JSON.
+	OrderText string `json:"-"`
+	Shop      string `json:"shop,omitzero"`
+
+	// Reason says why the intent was rejected or failed, such as "cancelled" or "expired".
+	Reason string `json:"reason,omitzero"`
+
+	// Discarded is set, to the reason, if the label was charged for a rejected intent.
+	Discarded string `json:"discarded,omitzero"`
+
+	// CostUnknown is true if the carrier stated no price. Test marks a label from a carrier's test mode.
+	CostUnknown bool `json:"cost_unknown,omitzero"`
+	Test        bool `json:"test,omitzero"`
+}
+
+// dataFields is Data without its JSON methods.
+type dataFields Data
+
+// MarshalJSON writes order_id as a number or a string.
+func (d Data) MarshalJSON() ([]byte, error) {
+	if d.OrderText == "" {
+		return json.Marshal(dataFields(d))
+	}
+	return json.Marshal(struct {
+		OrderID string     `json:"order_id"`
+		Rest    dataFields `json:",embed"`
+	}{d.OrderText, dataFields(d)})
+}
+
+// UnmarshalJSON reads order_id into OrderID or OrderText.
+func (d *Data) UnmarshalJSON(text []byte) error {
+	wire := struct {
+		OrderID jsontext.Value `json:"order_id"`
+		Rest    *dataFields    `json:",embed"`
+	}{Rest: (*dataFields)(d)}
+	if err := json.Unmarshal(text, &wire); err != nil || wire.OrderID == nil {
+		return err
+	}
+	if wire.OrderID.Kind() == '"' {
+		return json.Unmarshal(wire.OrderID, &d.OrderText)
+	}
+	return json.Unmarshal(wire.OrderID, &d.OrderID)
 }
 
 // testType is that of an event which an operator sends to see whether it arrives.

@@ -1,0 +1,46 @@
+package webhook
+
+import (
+	"encoding/json/v2"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/outbox"
+)
+
+func TestCancellationNamesTheOrderAsSent(t *testing.T) {
+	t.Parallel()
+	w, r := newWorld(t), newReceiver(t)
+	endpoint, _ := w.endpoint(r.url)
+	first := outbox.Parcel{ParcelNo: 1, LabelVersion: 1}
+	for i, p := range []outbox.Parcel{
+		first.WithOrder("", "7", true), first.WithOrder("eu", "7", false), first.WithOrder("eu", `#"7"`, true),
+	} {
+		a, err := w.box.Accept(t.Context(), outbox.Submission{CallerID: "fulfilment", Key: p.Shop + p.Order(), RequestID: "r", Carrier: "sim", Parcel: p})
+		require.NoError(t, err)
+		_, err = w.box.Cancel(t.Context(), "fulfilment", a.IntentID, "")
+		require.NoError(t, err)
+		w.ring(endpoint)
+
+		body := r.all()[i].body
+		require.Contains(t, string(body), `"order_id":`+string(p.OrderJSON())+`,`)
+		var e Event
+		require.NoError(t, json.Unmarshal(body, &e))
+		require.Equal(t, []string{"intent.rejected", "cancelled", p.Shop}, []string{e.Type, e.Data.Reason, e.Data.Shop})
+		again, err := json.Marshal(e)
+		require.NoError(t, err)
+		require.Equal(t, body, again)
+	}
+}
+
+func TestUnknownPriceIsNotZero(t *testing.T) {
+	t.Parallel()
+	w, r := newWorld(t), newReceiver(t)
+	endpoint, _ := w.endpoint(r.url)
+	w.buy()
+	w.exec(`UPDATE labels SET cost_cents = 0, cost_unknown = true, test_mode = true`)
+	w.ring(endpoint)
+	require.Contains(t, string(r.all()[0].body), `"cost_unknown":true,"test":true`)
+	require.NotContains(t, string(r.all()[0].body), "cost_cents")
+}
