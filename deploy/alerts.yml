@@ -1,6 +1,4 @@
-# What somebody has to look at: at once (page) or during the day (ticket). The groups are about single
-# labels and money, about load, and about the quiet failures of idempotency, each of which has a sign
-# of its own. docs/operating.md says what to do about each.
+# Prometheus alerts. Severity "page" needs action now, and "ticket" within a working day.
 groups:
   - name: labels
     rules:
@@ -10,7 +8,7 @@ groups:
         expr: max(waybill_intents_left_to_person) > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $value }} label intents are in doubt, and a person has to decide: api settle"
+          summary: "{{ $value }} intents are in doubt and need manual review. Check with the carrier, then run: waybill api settle"
       - alert: LabelLongInDoubt
         # A look-up settles what is in doubt once the carrier's quiet period is over, and nobody need be
         # called for that. Longer than the longest of carriers.yaml, and it does not get there.
@@ -18,12 +16,12 @@ groups:
         for: 30m
         labels: {severity: ticket}
         annotations:
-          summary: "Label intents have been in doubt for half an hour: does the carrier answer look-ups?"
+          summary: "Intents have been in doubt for 30 minutes. Check that carrier lookups succeed."
       - alert: LabelsWaiting
         expr: max(waybill_oldest_pending_seconds) > 120
         labels: {severity: page}
         annotations:
-          summary: "The oldest pending label intent is {{ $value | humanizeDuration }} old"
+          summary: "The oldest pending order is {{ $value | humanizeDuration }} old. GET /v1/intents?state=pending&callers=all shows the carrier and reason."
       - alert: LabelWithoutDocument
         # Fetching is tried again every minute; longer than this, the carrier gives none.
         expr: max(waybill_labels_without_document) > 0
@@ -31,12 +29,18 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $value }} labels were bought and cannot be printed"
+      - alert: ObjectStorageFailing
+        expr: sum(increase(waybill_document_fallbacks_total[5m])) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Object storage is failing, so documents are filling Postgres. Check the workers' logs."
       - alert: VoidInDoubt
         expr: max(waybill_voids{state="in_doubt"}) > 0
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $value }} labels were asked to be void, and the carrier has not said for days whether they are"
+          summary: "The result of {{ $value }} voids is still unknown after three days. Check them with the carrier."
       - alert: ParcelWithTwoLabels
         # A void takes the carrier minutes; what it does not answer for days is VoidInDoubt.
         expr: max by (void_state) (waybill_replaced_labels_live{void_state=~"none|refused"}) > 0
@@ -50,13 +54,13 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "A caller's webhook endpoint has taken no events for {{ $value | humanizeDuration }}: api webhooks list"
+          summary: "A webhook has been undelivered for {{ $value | humanizeDuration }}. Run: waybill api webhooks list"
       - alert: CarrierHeldBack
         expr: max by (carrier) (waybill_breaker_open) > 0
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "Carrier {{ $labels.carrier }} fails; its calls are kept back"
+          summary: "Calls to {{ $labels.carrier }} are failing, and its circuit breaker is open."
       - alert: ServiceDown
         # What is discovered by name vanishes when its last one stops. Without a worker no other sign here is
         # given: the gauges are the workers'.
@@ -64,7 +68,50 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.job }} {{ $labels.instance }} does not answer"
+          summary: "{{ $labels.job }} {{ $labels.instance }} is down."
+
+  - name: accounts
+    rules:
+      - alert: AccountOutOfFunds
+        expr: max by (carrier) (waybill_account_state{state="out_of_funds"}) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "Account {{ $labels.carrier }} is out of funds. Its orders are held until you top it up."
+      - alert: AccountBadCredentials
+        expr: max by (carrier) (waybill_account_state{state="bad_credentials"}) > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "The carrier rejects the credentials of account {{ $labels.carrier }}. Replace its secret."
+      - alert: AccountPaused
+        expr: max by (carrier) (waybill_account_state{state="paused"}) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "Account {{ $labels.carrier }} is paused. For the cause, run: waybill api accounts list"
+      - alert: AccountSpendLimit
+        expr: max by (carrier) (waybill_account_state{state="spend_limit"}) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "Account {{ $labels.carrier }} reached its daily spend limit. Raise it, or its orders wait until midnight UTC."
+      - alert: AccountThrottled
+        expr: max by (carrier) (avg_over_time(waybill_account_state{state="throttled"}[10m])) > 0.5
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Account {{ $labels.carrier }} is throttled most of the time. Lower its requests_per_minute."
+      - alert: OrdersRejected
+        expr: >-
+          sum by (carrier) (increase(waybill_intents_ended_total{state=~"rejected|failed", reason!="cancelled"}[10m])) > 10
+          > 0.2 * sum by (carrier) (increase(waybill_intents_ended_total[10m]))
+        labels: {severity: page}
+        annotations:
+          summary: "More than 20% of orders for {{ $labels.carrier }} end without a label. List the rejected and failed intents for the reasons."
+      - alert: DiscardedLabelNotVoided
+        expr: max(waybill_discarded_labels_unvoided) > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }} labels of rejected orders were charged and not voided. See GET /v1/discarded-labels."
 
   - name: load
     rules:
@@ -74,14 +121,14 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "More than one request in a hundred is answered 503"
+          summary: "More than 1% of requests get 503. Check the database's health and capacity."
       - alert: QueueLong
         # Half of what a queue holds.
         expr: max by (step) (waybill_queue_depth) > 4096
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $value }} items wait for the step {{ $labels.step }}: Postgres commits less than comes"
+          summary: "{{ $value }} items are queued for {{ $labels.step }}. Postgres is not keeping up."
       - alert: SweeperStandsStill
         # What was bought between 26 and 25 hours ago was to be swept by now. For another WAYBILL_KEY_TTL
         # than 24h, the offset is that and an hour.
@@ -89,7 +136,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "Idempotency keys have expired, and nobody sweeps them"
+          summary: "Expired idempotency keys are not being purged. Check the workers' logs."
 
   - name: idempotency
     rules:
@@ -97,7 +144,7 @@ groups:
         expr: sum(increase(waybill_parcel_conflicts_total[10m])) > 0
         labels: {severity: ticket}
         annotations:
-          summary: A caller sends another key for a parcel that has one already
+          summary: "A caller sends new idempotency keys for parcels that are already ordered. Fix its retry logic."
       - alert: KeysKeptTooShort
         expr: sum(increase(waybill_late_repeats_total[10m])) > 0
         labels: {severity: ticket}
@@ -107,14 +154,14 @@ groups:
         expr: sum(waybill_replay_caller_mismatch_total) > 0
         labels: {severity: page}
         annotations:
-          summary: A key led to another caller's intent. This must never be
+          summary: "An idempotency key resolved to another caller's intent. This indicates a bug or corrupt data."
       - alert: LeaseTooShort
         expr: sum(increase(waybill_lost_leases_total[10m])) > 0
         labels: {severity: ticket}
         annotations:
-          summary: An attempt came back to find its lease gone; calls take longer than WAYBILL_LEASE allows
+          summary: "Carrier calls outlast their lease. Raise WAYBILL_LEASE."
       - alert: WorkersDie
         expr: sum(increase(waybill_takeovers_total[10m])) > 10
         labels: {severity: ticket}
         annotations:
-          summary: Many attempts died before they ended and were taken over
+          summary: "Many attempts were taken over from dead workers. Check for crashes and out-of-memory kills."
