@@ -3,12 +3,11 @@ package client
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"time"
 )
 
-// Format is the form of a printable label.
+// Format is the file format of a printable label.
 type Format string
 
 // The formats.
@@ -34,20 +33,20 @@ type Address struct {
 	Email   string `json:"email,omitzero"`
 }
 
-// Dimensions are outer measures in millimetres.
+// Dimensions are a parcel's outer dimensions in millimetres.
 type Dimensions struct {
 	Length int `json:"length"`
 	Width  int `json:"width"`
 	Height int `json:"height"`
 }
 
-// LabelRequest orders one label. Order, parcel and version name it for ever; the rest says what it is to be. What is
-// left zero is left to Waybill's defaults.
+// LabelRequest is an order for one label, identified by shop, order, parcel and version. Optional fields
+// with zero values get the server's defaults.
 type LabelRequest struct {
 	OrderID  int64 `json:"order_id"`
 	ParcelNo int   `json:"parcel_no"`
 
-	// LabelVersion says which label of the parcel it is; 0 is the first, as 1 is. See NextVersion.
+	// LabelVersion numbers the parcel's labels. Zero means 1. See [LabelRequest.NextVersion].
 	LabelVersion int `json:"label_version,omitzero"`
 
 	Carrier string `json:"carrier,omitzero"`
@@ -63,25 +62,46 @@ type LabelRequest struct {
 	// MaxCostCents is the most that the label may cost, in minor units; 0 for any price.
 	MaxCostCents int `json:"max_cost_cents,omitzero"`
 
-	// VoidPrevious has the parcel's last label before this version voided once this one is bought, and never before.
+	// VoidPrevious voids the parcel's previous label once this one is bought.
 	VoidPrevious bool `json:"void_previous,omitzero"`
+
+	// OrderText is an order id such as "#1001". If set, it is sent instead of OrderID.
+	OrderText string `json:"order_text,omitzero"`
+
+	// Shop is the namespace of the order id.
+	Shop string `json:"shop,omitzero"`
+
+	// BuyBy is the time after which no new purchase starts. It must be the same in every retry, so do
+	// not compute it from the current time.
+	BuyBy time.Time `json:"buy_by,omitzero"`
+
+	Failover *Failover `json:"failover,omitzero"`
 }
 
-// IdempotencyKey is the key that the label is ordered under, e.g. label:1001:1:v1: the parcel's, and never a try's.
-func (r LabelRequest) IdempotencyKey() string {
-	return fmt.Sprintf("label:%d:%d:v%d", r.OrderID, r.ParcelNo, max(r.LabelVersion, 1))
+// Failover lists further carriers to try. Waybill moves on only when the current choice is proved not
+// to have sold a label.
+type Failover struct {
+	Alternatives []Choice `json:"alternatives"`
+
+	// Strategy is "in_order" (the default) or "cheapest".
+	Strategy string `json:"strategy,omitzero"`
 }
 
-// NextVersion orders another label for the same parcel: a reprint, or another try after the carrier refused. It is the
-// one after the version that r names, not after whatever was bought last: a process that dies in between and begins
-// again with the same r orders the same label. Waybill refuses it with LabelVersionConflict until the version before
-// has come to an end. The label before stays valid until it is voided: VoidPrevious sees to that.
+// Choice is a carrier account and one of its services.
+type Choice struct {
+	Carrier string `json:"carrier"`
+	Service string `json:"service"`
+}
+
+// NextVersion returns r with the next label version, for a reprint or a corrected order. The result
+// depends only on r, so it is the same after a restart. Waybill returns LabelVersionConflict until the
+// previous version has finished. The previous label stays valid unless VoidPrevious is set.
 func (r LabelRequest) NextVersion() LabelRequest {
 	r.LabelVersion = max(r.LabelVersion, 1) + 1
 	return r
 }
 
-// BoughtLabel is a label as it was bought: the same for ever, whatever has become of it since.
+// BoughtLabel is a label at the time of purchase. [Client.Label] returns its current state.
 type BoughtLabel struct {
 	LabelID      string `json:"label_id"`
 	IntentID     string `json:"intent_id"`
@@ -96,35 +116,43 @@ type BoughtLabel struct {
 	Service    string `json:"service"`
 	TrackingNo string `json:"tracking_no"`
 
-	// CostCents is what the carrier said it costs, in minor units of Currency.
+	// CostCents is the carrier's price in minor units of Currency, unless CostUnknown is set.
 	CostCents   int64     `json:"cost_cents"`
 	Currency    string    `json:"currency"`
 	LabelFormat Format    `json:"label_format"`
 	Document    string    `json:"document"`
 	BoughtAt    time.Time `json:"bought_at"`
+
+	// OrderText is the order id if it was sent as a string. OrderID is then 0, unless the text is a number.
+	OrderText string `json:"order_text,omitzero"`
+	Shop      string `json:"shop,omitzero"`
+
+	// CostUnknown is true if the carrier stated no price.
+	CostUnknown bool `json:"cost_unknown,omitzero"`
+
+	// Test is true for a label from the carrier's test mode, which is not valid for shipping.
+	Test bool `json:"test,omitzero"`
 }
 
 func (l BoughtLabel) ours() bool { return l.LabelID != "" }
 
-// Buy orders the label and waits until it is bought. It may be called any number of times, at once, and again after any
-// crash: the label is bought once, and all calls return the same.
+// Buy orders a label and waits for it. Repeated and concurrent calls buy one label and all return it.
 //
-// After ErrAgain and ErrInDoubt, call it again with the same request. ErrRefused means that this request has bought
-// nothing and will not. What comes next depends on its Code:
+// After ErrAgain or ErrInDoubt, call it again with the same request. After ErrRefused, check the Code:
 //
-//   - CarrierRejected, CarrierUnavailable: the carrier refused the shipment, or could not be reached in any attempt. Order
-//     what is corrected as NextVersion.
-//   - IdempotencyKeyReused, ParcelAlreadyLabelled: the parcel was ordered before, with other content or under another
-//     key. It may have its label: see what became of IntentID before you order another.
-//   - InvalidRequest: Errors names every member that is wrong. Correct them, and call it again.
+//   - CarrierRejected, CarrierUnavailable: the order ended without a label, and Reason says why.
+//     Use NextVersion to order again.
+//   - IdempotencyKeyReused, ParcelAlreadyLabelled: the parcel was already ordered with other content
+//     or another key. Check IntentID before ordering again, because it may have a label.
+//   - InvalidRequest: correct the fields listed in Errors and call Buy again.
 func (c *Client) Buy(ctx context.Context, r LabelRequest) (BoughtLabel, error) {
 	order := r.order("buying")
 	order.awaits = true
 	return ask[BoughtLabel](ctx, c, order)
 }
 
-// Order orders the label without waiting for it, and returns the intent's id: from then on Waybill buys it, whatever
-// happens to us. Buy, Intent and IntentByKey tell what became of it. Repeating it changes nothing.
+// Order stores an order and returns its intent id without waiting for the purchase. Use Buy or Intent
+// to get the result.
 func (c *Client) Order(ctx context.Context, r LabelRequest) (intentID string, err error) {
 	accepted, err := ask[accepted](ctx, c, r.order("ordering"))
 	var under *Error
@@ -147,7 +175,7 @@ func (r LabelRequest) order(doing string) request {
 		doing:  doing + " " + key,
 		method: http.MethodPost, path: "/v1/labels",
 		header: "Idempotency-Key", value: key,
-		body:   r,
+		body:   r.wire(),
 		orders: true,
 	}
 }

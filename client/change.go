@@ -13,7 +13,7 @@ type holdRequest struct {
 	On bool `json:"on"`
 }
 
-// Hold marks a label as held, whatever it was before.
+// Hold sets a label's Held flag. The carrier is not told.
 func (c *Client) Hold(ctx context.Context, labelID string) (Label, error) {
 	return c.hold(ctx, "holding", labelID, true)
 }
@@ -29,18 +29,17 @@ func (c *Client) hold(ctx context.Context, doing, id string, on bool) (Label, er
 	})
 }
 
-// Change gives new values to what may change after buying; what is nil stays as it is.
+// Change holds new values for a label's fields. Nil fields keep their values.
 type Change struct {
 	Note            *string `json:"note,omitzero"`
 	CustomReference *string `json:"custom_reference,omitzero"`
 
-	// WeightG is the declared weight in grams: the weight, not a difference.
+	// WeightG is the corrected weight in grams.
 	WeightG *int `json:"weight_g,omitzero"`
 }
 
-// Revise changes a label that was read before, and returns it as it then is. If somebody else has changed it since, the
-// error is PreconditionFailed: read the label again, and decide again. Mostly nothing was changed then; but a try whose
-// answer was lost may have made the change, before somebody else undid all or a part of it.
+// Revise updates a label that was read earlier. It returns PreconditionFailed if the label has changed
+// since. Read it again in that case: an attempt whose response was lost may have been applied.
 func (c *Client) Revise(ctx context.Context, read Label, change Change) (Label, error) {
 	return ask[Label](ctx, c, request{
 		doing: "revising label " + read.LabelID, method: http.MethodPatch, path: labelPath(read.LabelID),
@@ -49,17 +48,15 @@ func (c *Client) Revise(ctx context.Context, read Label, change Change) (Label, 
 	})
 }
 
-// Void asks for the label to be voided, and returns at once: Waybill asks the carrier until it has a clear word. The
-// label's VoidState says how far that has come; a repeat tells, and asks the carrier nothing new, except where it is in
-// doubt.
+// Void requests a void and returns without waiting. VoidState shows the progress. Repeating it calls
+// the carrier again only if the void is in doubt.
 func (c *Client) Void(ctx context.Context, labelID string) (Label, error) {
 	return ask[Label](ctx, c, request{doing: "voiding label " + labelID, method: http.MethodDelete, path: labelPath(labelID)})
 }
 
 var errBeingVoided = errors.New("the carrier is being asked")
 
-// AwaitVoid is Void, and waits until the carrier has answered. That it refused is an answer, and no error: look at
-// VoidState before you count on the money.
+// AwaitVoid requests a void and waits for the result. A refusal is not an error, so check VoidState.
 func (c *Client) AwaitVoid(ctx context.Context, labelID string) (Label, error) {
 	label, err := c.Void(ctx, labelID)
 	if err != nil || label.VoidState != VoidRequested {

@@ -9,17 +9,15 @@
 //		ShipTo: client.Address{Name: "Ada Jones", Street1: "12 Elm Street", City: "Portland", State: "OR", PostalCode: "97205", Country: "US"},
 //	})
 //	if err != nil {
-//		return err // Unless it is client.ErrRefused, the same call finds out: later, and after any crash.
+//		return err // Unless it is client.ErrRefused, retry the same call later.
 //	}
 //	fmt.Println("bought:", label.TrackingNo)
 //
-// The idempotency key is derived from the parcel. So whoever orders the label of a parcel orders the same one, however
-// often, from however many processes, and after whatever crash; nothing has to be remembered between two tries, and
-// there is no way to send another key.
+// The idempotency key is derived from the shop, order, parcel and version. Retries from any process
+// therefore return the same label, and the caller stores nothing between them.
 //
-// Every method may be repeated, and repeats by itself what a repeat may help: a lost connection, an answer that was cut
-// off, a service that is busy or away. It goes on until there is an answer or its context ends, so give it a deadline.
-// What may come after an error, [ErrRefused], [ErrInDoubt] and [ErrAgain] tell.
+// Every method is safe to repeat. Methods retry network errors and temporary failures until their
+// context ends, so give it a deadline. Every error is one of [ErrRefused], [ErrInDoubt] and [ErrAgain].
 package client
 
 import (
@@ -30,31 +28,31 @@ import (
 	"strings"
 )
 
-// Config says where Waybill is, and how to speak with it.
+// Config configures a Client.
 type Config struct {
-	// URL is where the API listens, e.g. http://127.0.0.1:8080. It may have a path, where a gateway wants one.
+	// URL is the API's base URL, such as http://127.0.0.1:8080. It may include a path prefix.
 	URL string
 
 	// APIKey is the caller's key, wb_live_…, with the scopes labels:write and labels:read.
 	APIKey string
 
-	// WaitOutDoubt makes Buy go on while the purchase is in doubt, until it is settled or the context ends. Without it
-	// Buy returns ErrInDoubt once Waybill says so: a doubt may last until a person decides.
+	// WaitOutDoubt makes Buy keep waiting while a purchase is in doubt. By default Buy returns
+	// ErrInDoubt, because a manual review can take hours.
 	WaitOutDoubt bool
 
-	// Transport sends the requests; http.DefaultTransport if nil. That one keeps two connections open: who buys more
-	// labels than that at once is served better by one with a larger MaxIdleConnsPerHost.
+	// Transport defaults to http.DefaultTransport, which keeps two idle connections. Raise
+	// MaxIdleConnsPerHost for more concurrent purchases.
 	Transport http.RoundTripper
 }
 
-// Client speaks with one Waybill as one caller. It may be used by many goroutines at once.
+// Client calls the Waybill API as one caller. It is safe for concurrent use.
 type Client struct {
 	cfg  Config
 	base string
 	http *http.Client
 }
 
-// New checks the configuration, and connects to nobody.
+// New validates cfg and returns a Client. It opens no connection.
 func New(cfg Config) (*Client, error) {
 	u, err := url.Parse(cfg.URL)
 	switch {

@@ -82,6 +82,8 @@ func TestMembers(t *testing.T) {
 	c := readContract(t)
 	for name, value := range map[string]any{
 		"LabelRequest": LabelRequest{},
+		"Failover":     Failover{},
+		"Choice":       Choice{},
 		"Address":      Address{},
 		"Dimensions":   Dimensions{},
 		"HoldRequest":  holdRequest{},
@@ -129,6 +131,9 @@ func membersOf(of reflect.Type) map[string]string {
 		name, option, _ := strings.Cut(field.Tag.Get("json"), ",")
 		if field.Anonymous {
 			continue // Its own members are visible too.
+		}
+		if name == "order_text" {
+			continue // Sent as order_id.
 		}
 		members[name] = goKind(field.Type)
 		if option == "omitzero" {
@@ -220,12 +225,12 @@ func TestFilters(t *testing.T) {
 	for name, send := range map[string]func(*Client) error{
 		"/v1/labels": func(c *Client) error {
 			return first(c.Labels(t.Context(), LabelFilter{
-				OrderID: 1, VoidState: Voided, Carrier: "sim", TrackingNo: "1Z", BoughtFrom: now, BoughtBefore: now, PageSize: 7,
+				OrderID: 1, Shop: "eu", VoidState: Voided, Carrier: "sim", TrackingNo: "1Z", BoughtFrom: now, BoughtBefore: now, PageSize: 7,
 			}))
 		},
 		"/v1/intents": func(c *Client) error {
 			return first(c.Intents(t.Context(), IntentFilter{
-				OrderID: 1, InDoubt: true, AllCallers: true, Carrier: "sim", OrderedFrom: now, OrderedBefore: now, PageSize: 7,
+				OrderID: 1, Shop: "eu", InDoubt: true, AllCallers: true, Carrier: "sim", OrderedFrom: now, OrderedBefore: now, PageSize: 7,
 			}))
 		},
 	} {

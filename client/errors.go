@@ -8,32 +8,27 @@ import (
 	"time"
 )
 
-// Every error of a Client's methods is exactly one of these, by errors.Is, and that is what may come next. When in doubt
-// about an error, make the same call again: that is always safe.
+// Every error from a Client matches exactly one of these with errors.Is. Repeating a call is always safe.
 var (
-	// ErrRefused: the answer stands. This request has bought or changed nothing, and to repeat it as it is does not help:
-	// something else has to be done first, which the Code tells. Only of PreconditionFailed an earlier try may have made
-	// the change: see Revise.
+	// ErrRefused means that the request failed permanently. The Code says what to change.
 	ErrRefused = errors.New("refused")
 
-	// ErrInDoubt: the carrier may or may not have sold the label, and it is being found out, by look-ups or by a person.
-	// Only the same call tells, later. Until then the parcel must not be ordered in any other way: under no other key, and
-	// from no other carrier.
+	// ErrInDoubt means that the carrier may have sold the label. Repeat the call later. Until it is
+	// settled, do not order the parcel with another key or from another carrier.
 	ErrInDoubt = errors.New("in doubt")
 
-	// ErrAgain: nothing is settled yet. The service could not be reached, or has not finished; or it wants another API
-	// key; or something on the way has changed the request, so that it was not looked at. What was asked may or may not
-	// have been done: the same call again tells, from this process or the next.
+	// ErrAgain means that the result is unknown: Waybill was unreachable, has not finished, or did not
+	// accept the API key. The request may have been applied. Repeat the call.
 	ErrAgain = errors.New("not known yet")
 )
 
-// Code names a kind of problem. It is an error, so that errors.Is(err, client.CarrierRejected) tells it.
+// Code identifies a problem. It implements error, for errors.Is(err, client.CarrierRejected).
 type Code string
 
-// Error returns the code as it stands in the contract.
+// Error returns the code.
 func (c Code) Error() string { return string(c) }
 
-// Every code that the contract knows. Others may be added; they count as ErrAgain.
+// The API's problem codes. Unknown codes count as ErrAgain.
 const (
 	IdempotencyKeyMissing Code = "idempotency_key_missing"
 	IdempotencyKeyInvalid Code = "idempotency_key_invalid"
@@ -50,6 +45,8 @@ const (
 	LabelVersionConflict  Code = "label_version_conflict"
 	NotSettleable         Code = "not_settleable"
 	DocumentPending       Code = "document_pending"
+	DocumentExpired       Code = "document_expired"
+	OrderUnresolved       Code = "order_unresolved"
 	PreconditionFailed    Code = "precondition_failed"
 	BodyTooLarge          Code = "body_too_large"
 	UnsupportedMediaType  Code = "unsupported_media_type"
@@ -82,6 +79,8 @@ var meanings = map[Code]meaning{
 	ParcelAlreadyLabelled: {class: ErrRefused},
 	LabelVersionConflict:  {class: ErrRefused},
 	NotSettleable:         {class: ErrRefused},
+	DocumentExpired:       {class: ErrRefused},
+	OrderUnresolved:       {class: ErrRefused},
 	PreconditionFailed:    {class: ErrRefused},
 	PreconditionRequired:  {class: ErrRefused},
 	BodyTooLarge:          {class: ErrRefused},
@@ -112,53 +111,56 @@ var meanings = map[Code]meaning{
 	Unavailable:       {class: ErrAgain, passes: true},
 }
 
-// Problem is what Waybill says of a request that it does not carry out, or not yet.
+// Problem is an RFC 9457 error response.
 type Problem struct {
 	Type   string `json:"type"`
 	Code   Code   `json:"code"`
 	Title  string `json:"title"`
 	Status int    `json:"status"`
 
-	// Detail says what to do, to a person.
+	// Detail gives the cause and remedy, for people.
 	Detail string `json:"detail"`
 
-	// Instance is the id of the request, as it stands in Waybill's log.
+	// Instance is the request id in Waybill's log.
 	Instance string `json:"instance"`
 
-	// IntentID is the intent that it is about, where that may be told.
+	// IntentID is the related intent, if it belongs to the caller.
 	IntentID string `json:"intent_id,omitzero"`
 
-	// Errors are all that is wrong with a request that is not valid.
+	// Errors lists the invalid fields.
 	Errors []FieldError `json:"errors,omitzero"`
 
 	// CarrierCode and CarrierMessage are the carrier's own words.
 	CarrierCode    string `json:"carrier_code,omitzero"`
 	CarrierMessage string `json:"carrier_message,omitzero"`
+
+	// Reason says why an order ended, such as "cancelled", or which account state holds it.
+	Reason string `json:"reason,omitzero"`
 }
 
-// FieldError is what is wrong with one member of a request.
+// FieldError describes one invalid field.
 type FieldError struct {
-	// Pointer is a JSON pointer to the member, e.g. /ship_to/city; empty for the whole request.
+	// Pointer is a JSON pointer such as /ship_to/city, or empty for the whole request.
 	Pointer string `json:"pointer"`
 	Detail  string `json:"detail"`
 }
 
-// Error is every error of a Client's methods, by errors.As. The problem is the last that Waybill has said of the
-// request; it has no Code if nothing was heard.
+// Error is the type of every error from a Client, for errors.As. Problem is the last error response;
+// its Code is empty if there was none.
 type Error struct {
 	Problem
 
-	// RetryAfter is how long Waybill wants to be left alone; 0 if it has not said.
+	// RetryAfter is the delay that Waybill requested, or 0.
 	RetryAfter time.Duration
 
-	// Err is what kept us from an answer, if anything did: a broken connection, the end of the context.
+	// Err is the network or context error, if any.
 	Err error
 
 	// ofOrder is true if it was an order that met the problem.
 	ofOrder bool
 }
 
-// Error tells code, detail and everything that helps to mend it, in one line.
+// Error describes the problem in one line.
 func (e *Error) Error() string {
 	var parts []string
 	if e.Code != "" {
@@ -185,7 +187,7 @@ func (e *Error) Is(target error) bool {
 	return target == m.class
 }
 
-// Unwrap returns the code, and what kept us from an answer.
+// Unwrap returns the Code and Err.
 func (e *Error) Unwrap() []error {
 	var causes []error
 	if e.Code != "" {

@@ -63,7 +63,7 @@ var errForeign = errors.New("it is not Waybill's")
 func readJSON[T answer](into *T) func(http.Header, []byte) error {
 	return func(_ http.Header, body []byte) error {
 		var told T
-		if err := json.Unmarshal(body, &told); err != nil {
+		if err := json.Unmarshal(body, &told, orderIDs); err != nil {
 			return err
 		}
 		if !told.ours() {
@@ -110,7 +110,7 @@ func (c *Client) send(ctx context.Context, r request, body []byte) *Error {
 	defer resp.Body.Close()
 	answer, err := io.ReadAll(resp.Body)
 	if err != nil {
-		return &Error{Err: fmt.Errorf("reading the answer: %w", err)}
+		return &Error{Err: fmt.Errorf("reading the response: %w", err)}
 	}
 	return r.judge(resp, answer)
 }
@@ -139,13 +139,13 @@ func (r request) judge(resp *http.Response, body []byte) *Error {
 	case resp.StatusCode == http.StatusAccepted && r.awaits:
 		// The first answer to an order says what a repeat would be told as a problem.
 		if err := json.Unmarshal(body, &e.Problem); err != nil {
-			return &Error{Err: fmt.Errorf("reading the answer: %w", err)}
+			return &Error{Err: fmt.Errorf("reading the response: %w", err)}
 		}
 		e.Status, e.Code, e.Detail = resp.StatusCode, RequestInProgress, "The label is being bought."
 		return e
 	case resp.StatusCode < 300:
 		if err := r.read(resp.Header, body); err != nil {
-			return &Error{Err: fmt.Errorf("reading the answer: %w", err)}
+			return &Error{Err: fmt.Errorf("reading the response: %w", err)}
 		}
 		return nil
 	case mediaType(resp.Header) == "application/problem+json" && json.Unmarshal(body, &e.Problem) == nil && e.Code != "":

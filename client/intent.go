@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// IntentState says how far an order has come.
+// IntentState is the state of an order.
 type IntentState string
 
-// The states of an intent. The first two go on, the others are final.
+// Purchased, Rejected and Failed are final.
 const (
 	Pending   IntentState = "pending"
 	InDoubt   IntentState = "in_doubt"
@@ -20,7 +20,7 @@ const (
 	Failed    IntentState = "failed"
 )
 
-// Intent is one order to buy one label, and what became of it.
+// Intent tracks one order for one label.
 type Intent struct {
 	IntentID string      `json:"intent_id"`
 	State    IntentState `json:"state"`
@@ -28,7 +28,7 @@ type Intent struct {
 	// CallerID is who ordered it, in lists of all callers.
 	CallerID string `json:"caller_id,omitzero"`
 
-	// SettledBy is lookup or person: who decides, or has decided, an intent that was in doubt.
+	// SettledBy says how an intent in doubt is resolved: "lookup" or "person".
 	SettledBy string `json:"settled_by,omitzero"`
 
 	OrderID      int64  `json:"order_id"`
@@ -39,7 +39,7 @@ type Intent struct {
 	// Reference is how the carrier knows the purchase.
 	Reference string `json:"reference"`
 
-	// Attempts is how often it was taken up, Calls how many purchase calls were begun.
+	// Attempts counts worker attempts, and Calls counts purchase calls.
 	Attempts int `json:"attempts"`
 	Calls    int `json:"calls"`
 
@@ -51,13 +51,39 @@ type Intent struct {
 	CreatedAt  time.Time `json:"created_at"`
 	FinishedAt time.Time `json:"finished_at,omitzero"`
 
-	// Timeline tells, oldest first, what each call, look-up and decision came to. Lists do not have it.
+	// Timeline lists calls, lookups and decisions, oldest first. Lists omit it.
 	Timeline []Event `json:"timeline,omitzero"`
+
+	// OrderText is the order id if it was sent as a string. OrderID is then 0, unless the text is a number.
+	OrderText string `json:"order_text,omitzero"`
+	Shop      string `json:"shop,omitzero"`
+
+	// Reason says why the order was rejected or failed, such as "cancelled" or "expired".
+	Reason string `json:"reason,omitzero"`
+
+	// LastReason and LastCarrierCode come from the latest timeline entry.
+	LastReason      string `json:"last_reason,omitzero"`
+	LastCarrierCode string `json:"last_carrier_code,omitzero"`
+
+	// AccountState is set while the carrier account holds the order, such as "out_of_funds".
+	AccountState string `json:"account_state,omitzero"`
+
+	CancelRequested bool      `json:"cancel_requested,omitzero"`
+	BuyBy           time.Time `json:"buy_by,omitzero"`
+
+	// DiscardedLabelID is a label that was charged although the order was rejected. Waybill voids it.
+	DiscardedLabelID string `json:"discarded_label_id,omitzero"`
+
+	// Normalized holds JSON pointers to the fields that were changed on acceptance.
+	Normalized []string `json:"normalized,omitzero"`
+
+	// Erased is true once the order's personal data has been erased.
+	Erased bool `json:"erased,omitzero"`
 }
 
 func (i Intent) ours() bool { return i.IntentID != "" }
 
-// Event is something that became known of an intent.
+// Event is an entry in an intent's timeline.
 type Event struct {
 	At time.Time `json:"at"`
 
@@ -67,10 +93,15 @@ type Event struct {
 	Reason      string `json:"reason,omitzero"`
 	CarrierCode string `json:"carrier_code,omitzero"`
 
-	// Operators, who read with callers=all, see what the carrier said, or who decided, and why.
+	// The remaining fields are shown to operators only.
 	CarrierMessage string `json:"carrier_message,omitzero"`
 	Actor          string `json:"actor,omitzero"`
 	Why            string `json:"why,omitzero"`
+
+	CarrierLabelID string `json:"carrier_label_id,omitzero"`
+	TrackingNo     string `json:"tracking_no,omitzero"`
+	CostCents      int64  `json:"cost_cents,omitzero"`
+	Currency       string `json:"currency,omitzero"`
 }
 
 // Intent reads an intent with its timeline.
@@ -80,8 +111,8 @@ func (c *Client) Intent(ctx context.Context, id string) (Intent, error) {
 	})
 }
 
-// IntentByKey finds the intent that was ordered under a key, as LabelRequest.IdempotencyKey gives it. NotFound means
-// that nothing was ordered under it so far; an order that is on its way may still arrive.
+// IntentByKey returns the intent for a [LabelRequest.IdempotencyKey]. After NotFound, an order that is
+// in flight may still arrive.
 func (c *Client) IntentByKey(ctx context.Context, key string) (Intent, error) {
 	return ask[Intent](ctx, c, request{
 		doing: "reading the intent of " + key, method: http.MethodGet, path: "/v1/intents",
@@ -89,13 +120,21 @@ func (c *Client) IntentByKey(ctx context.Context, key string) (Intent, error) {
 	})
 }
 
-// IntentFilter says which intents to list. OrderID or InDoubt is needed; what else is left zero does not matter.
+// Cancel cancels an order and voids its label, if it has one. If the returned intent is still Pending or
+// InDoubt, a carrier call must be resolved before the next version can be ordered.
+func (c *Client) Cancel(ctx context.Context, intentID string) (Intent, error) {
+	return ask[Intent](ctx, c, request{
+		doing: "cancelling intent " + intentID, method: http.MethodDelete, path: "/v1/intents/" + url.PathEscape(intentID),
+	})
+}
+
+// IntentFilter selects intents. Zero values match all.
 type IntentFilter struct {
 	OrderID int64
 	InDoubt bool
 	Carrier string
 
-	// AllCallers lists every caller's, with InDoubt only. The key needs the scope operator.
+	// AllCallers includes every caller's intents. It needs the scope operator.
 	AllCallers bool
 
 	// OrderedFrom and OrderedBefore bound when they were ordered.
@@ -103,6 +142,11 @@ type IntentFilter struct {
 
 	// PageSize is how many are fetched at once, at most 500; 100 if 0.
 	PageSize int
+
+	// OrderText replaces OrderID. An order that has a shop is found only together with Shop.
+	OrderText, Shop string
+
+	State IntentState
 }
 
 type intentPage struct {
@@ -112,11 +156,14 @@ type intentPage struct {
 
 func (p intentPage) ours() bool { return p.Intents != nil }
 
-// Intents lists the caller's own intents, oldest first, those of one order by parcel and version; page by page, as far
-// as the loop goes. An error ends the list.
+// Intents iterates over intents, oldest first, or by parcel and version within one order. It fetches
+// pages as needed and stops after an error.
 func (c *Client) Intents(ctx context.Context, f IntentFilter) iter.Seq2[Intent, error] {
 	q := url.Values{}
 	put(q, "order_id", f.OrderID)
+	put(q, "order_id", f.OrderText)
+	put(q, "shop", f.Shop)
+	put(q, "state", f.State)
 	if f.InDoubt {
 		put(q, "state", InDoubt)
 	}
@@ -127,5 +174,8 @@ func (c *Client) Intents(ctx context.Context, f IntentFilter) iter.Seq2[Intent, 
 	put(q, "created_from", f.OrderedFrom)
 	put(q, "created_to", f.OrderedBefore)
 	put(q, "limit", f.PageSize)
+	if len(q) == 0 {
+		put(q, "limit", 100) // Without any parameter, the route expects an idempotency key.
+	}
 	return list(ctx, c, "intents", q, func(p intentPage) ([]Intent, string) { return p.Intents, p.NextCursor })
 }

@@ -6,31 +6,32 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"time"
 )
 
-// VoidState says what became of the wish to void a label.
+// VoidState is the progress of a void.
 type VoidState string
 
 // The states of a void.
 const (
-	// NotVoided: nobody has asked for it.
+	// NotVoided means that no void was requested.
 	NotVoided VoidState = "none"
 
-	// VoidRequested: the carrier is being asked.
+	// VoidRequested means that the void is in progress.
 	VoidRequested VoidState = "requested"
 
-	// Voided: the carrier took the label back.
+	// Voided means that the carrier accepted the void.
 	Voided VoidState = "voided"
 
-	// VoidRefused: the carrier did not; VoidCode and VoidMessage say why.
+	// VoidRefused means that the carrier refused. VoidCode says why.
 	VoidRefused VoidState = "refused"
 
-	// VoidInDoubt: the carrier has not said for days what became of it.
+	// VoidInDoubt means that the result is still unknown after three days.
 	VoidInDoubt VoidState = "in_doubt"
 )
 
-// Label is a label as it stands.
+// Label is a label in its current state.
 type Label struct {
 	BoughtLabel
 
@@ -42,14 +43,17 @@ type Label struct {
 	Note            string `json:"note,omitzero"`
 	CustomReference string `json:"custom_reference,omitzero"`
 
-	// WeightG is the weight declared since, in grams; 0 while it is as ordered.
+	// WeightG is the corrected weight in grams, or 0.
 	WeightG int `json:"weight_g,omitzero"`
 
-	// Revision is raised with every change; Revise changes what its caller has read by it.
+	// Revision increases with every change. Revise uses it to detect conflicts.
 	Revision int64 `json:"revision"`
+
+	// Discarded is set, to the reason, if the label was charged for a rejected order. Do not ship with it.
+	Discarded string `json:"discarded,omitzero"`
 }
 
-// Label reads a label as it stands.
+// Label returns a label's current state.
 func (c *Client) Label(ctx context.Context, id string) (Label, error) {
 	return ask[Label](ctx, c, request{doing: "reading label " + id, method: http.MethodGet, path: labelPath(id)})
 }
@@ -64,14 +68,17 @@ type Document struct {
 	Content     []byte
 }
 
-// Document reads the bytes to print. Some carriers give them only after the sale: they are waited for, and after
-// DocumentPending they had not come when the context ended. NotFound may also mean that the label was bought and its
-// document is not kept: print it from the carrier's portal then, and do not order it again.
+// Document returns the printable label, waiting if the carrier supplies it late. NotFound can mean that
+// no document is stored: print it from the carrier's portal, and do not order it again.
 func (c *Client) Document(ctx context.Context, labelID string) (Document, error) {
+	return c.download(ctx, labelID, "document")
+}
+
+func (c *Client) download(ctx context.Context, labelID string, file ...string) (Document, error) {
 	var d Document
 	err := c.do(ctx, request{
 		doing:  "reading the document of label " + labelID,
-		method: http.MethodGet, path: labelPath(labelID, "document"),
+		method: http.MethodGet, path: labelPath(labelID, file...),
 		read: func(h http.Header, body []byte) error {
 			if !slices.Contains(printable, mediaType(h)) {
 				return errForeign // It may ask to sign in.
@@ -83,7 +90,42 @@ func (c *Client) Document(ctx context.Context, labelID string) (Document, error)
 	return d, err
 }
 
-// LabelFilter says which labels to list; what is left zero does not matter.
+// Form is a customs document to print with a label.
+type Form struct {
+	Document
+
+	// Kind is "commercial_invoice" or "customs_form".
+	Kind string
+}
+
+type formList struct {
+	Forms []struct {
+		No   int    `json:"form_no"`
+		Kind string `json:"kind"`
+	} `json:"forms"`
+}
+
+func (l formList) ours() bool { return l.Forms != nil }
+
+// Forms downloads a label's customs documents, waiting if the carrier supplies them late.
+func (c *Client) Forms(ctx context.Context, labelID string) ([]Form, error) {
+	listed, err := ask[formList](ctx, c, request{
+		doing: "listing the forms of label " + labelID, method: http.MethodGet, path: labelPath(labelID, "forms"),
+	})
+	if err != nil {
+		return nil, err
+	}
+	forms := make([]Form, len(listed.Forms))
+	for i, f := range listed.Forms {
+		forms[i].Kind = f.Kind
+		if forms[i].Document, err = c.download(ctx, labelID, "forms", strconv.Itoa(f.No)); err != nil {
+			return nil, err
+		}
+	}
+	return forms, nil
+}
+
+// LabelFilter selects labels. Zero values match all.
 type LabelFilter struct {
 	OrderID    int64
 	VoidState  VoidState
@@ -95,6 +137,9 @@ type LabelFilter struct {
 
 	// PageSize is how many are fetched at once, at most 500; 100 if 0.
 	PageSize int
+
+	// OrderText replaces OrderID. An order that has a shop is found only together with Shop.
+	OrderText, Shop string
 }
 
 type labelPage struct {
@@ -104,11 +149,13 @@ type labelPage struct {
 
 func (p labelPage) ours() bool { return p.Labels != nil }
 
-// Labels lists the caller's own labels, oldest first, those of one order by parcel and version; page by page, as far as
-// the loop goes. An error ends the list.
+// Labels iterates over the caller's labels, oldest first, or by parcel and version within one order.
+// It fetches pages as needed and stops after an error.
 func (c *Client) Labels(ctx context.Context, f LabelFilter) iter.Seq2[Label, error] {
 	q := url.Values{}
 	put(q, "order_id", f.OrderID)
+	put(q, "order_id", f.OrderText)
+	put(q, "shop", f.Shop)
 	put(q, "state", f.VoidState)
 	put(q, "carrier", f.Carrier)
 	put(q, "tracking_no", f.TrackingNo)

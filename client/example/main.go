@@ -1,5 +1,4 @@
-// Command example buys one label. Start it as often as you like, and kill it whenever you like: the label is bought
-// once, and every run that comes to its end prints the same.
+// Command example buys one label. Running it again, even after a crash, prints the same label.
 package main
 
 import (
@@ -31,7 +30,7 @@ func buy(ctx context.Context) error {
 		ShipTo: client.Address{Name: "Ada Jones", Street1: "12 Elm Street", City: "Portland", State: "OR", PostalCode: "97205", Country: "US"},
 	})
 	if err != nil {
-		return err // Unless it is client.ErrRefused, the same call finds out: later, and after any crash.
+		return err // Unless it is client.ErrRefused, retry the same call later.
 	}
 	fmt.Println("bought:", label.TrackingNo)
 	return nil

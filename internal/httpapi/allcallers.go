@@ -30,12 +30,12 @@ func onlyAll(h handler) handler {
 	}
 }
 
-// listAllIntents is GET /v1/intents?state=in_doubt&callers=all: what operators may have to settle.
+// listAllIntents is GET /v1/intents?callers=all.
 func (a *api) listAllIntents(w http.ResponseWriter, r *request) error {
-	if given := r.URL.Query(); given.Get("state") != string(outbox.InDoubt) || given.Has("idempotency_key") {
-		return refuse(problem.InvalidRequest, "callers=all lists intents in doubt only: send state=in_doubt with it, and no idempotency_key.")
+	if r.URL.Query().Has("idempotency_key") {
+		return refuse(problem.InvalidRequest, "Idempotency keys belong to one caller. With callers=all, filter by order_id.")
 	}
-	return listIntents(w, r, a.outbox.AllIntents, newAnyIntentBody)
+	return listIntents(w, r, a.outbox.AnyIntents, newAnyIntentBody)
 }
 
 // anyIntent is GET /v1/intents/{intent_id}?callers=all, in whatever state the intent is.
@@ -62,10 +62,41 @@ func newAnyIntentBody(i outbox.Intent) intentBody {
 // newAnyEventBody tells an operator what the carrier said, or who decided, and why.
 func newAnyEventBody(e outbox.TimelineEntry) eventBody {
 	body := newEventBody(e)
+	body.CarrierLabelID, body.TrackingNo = e.CarrierLabelID, e.TrackingNo
+	if e.Currency != "" {
+		body.CostCents, body.Currency = &e.CostCents, e.Currency
+	}
 	if e.Actor == "" {
 		body.CarrierMessage = e.Words
 	} else {
 		body.Actor, body.Why = e.Actor, e.Words
 	}
 	return body
+}
+
+// listDiscardedLabels is GET /v1/discarded-labels.
+func (a *api) listDiscardedLabels(w http.ResponseWriter, r *request) error {
+	return listLabels(w, r, "discarded labels", a.outbox.AllDiscardedLabels)
+}
+
+// discardedDocument is GET /v1/labels/{label_id}/document?callers=all. Documents show addresses, so
+// the operator scope opens only those that may be needed to claim a refund.
+func (a *api) discardedDocument(w http.ResponseWriter, r *request) error {
+	id, err := pathID(r, "label_id")
+	if err != nil {
+		return err
+	}
+	label, err := a.outbox.AnyLabel(r.Context(), id)
+	if err != nil {
+		return fmt.Errorf("reading label %s: %w", id, err)
+	}
+	if label.Discarded == "" {
+		return refuse(problem.NotFound, "callers=all returns discarded labels only. Use the caller's own API key for this one.")
+	}
+	content, err := a.outbox.Document(r.Context(), label.CallerID, id)
+	if err != nil {
+		return fmt.Errorf("reading the document of label %s: %w", id, err)
+	}
+	writeDocument(w, id.String(), content)
+	return nil
 }

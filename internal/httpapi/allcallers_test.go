@@ -90,9 +90,9 @@ func TestIntentsOfAllCallers(t *testing.T) {
 				require.Contains(t, told.Detail, "Send callers=all, once")
 			}
 		}
-		for _, query := range []string{"", "&state=pending", "&order_id=1", "&state=in_doubt&idempotency_key=" + theirs.key, "&idempotency_key=" + theirs.key} {
+		for _, query := range []string{"&state=in_doubt&idempotency_key=" + theirs.key, "&idempotency_key=" + theirs.key} {
 			told := b.get(t, intentsPath+"?callers=all"+query, operator).requireProblem(t, problem.InvalidRequest)
-			require.Contains(t, told.Detail, "send state=in_doubt with it")
+			require.Contains(t, told.Detail, "keys belong to one caller")
 		}
 		b.get(t, doubts+"&callers=all&caller_id=returns", operator).requireProblem(t, problem.InvalidRequest)
 		require.Contains(t, b.get(t, "/v1/labels?callers=all").requireProblem(t, problem.InvalidRequest).Detail, "Unknown query parameter")

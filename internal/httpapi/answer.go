@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"encoding/json/jsontext"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -27,6 +28,12 @@ func writeAnswer(w http.ResponseWriter, s outbox.Submission, answer outbox.Answe
 		writeBody(w, answer.Status, answer.Body)
 		return nil
 	case outbox.InProgress:
+		if answer.Hold != "" {
+			held := refuse(problem.RequestInProgress, fmt.Sprintf(
+				"The order is on hold because the carrier account's state is %s. Retry with the same key, or cancel the order.", answer.Hold))
+			held.document.Reason = string(answer.Hold)
+			return ofIntent(answer, held.after(retryInProgress))
+		}
 		return ofIntent(answer, refuse(problem.RequestInProgress,
 			"The purchase is in progress. Retry with the same key, or poll the intent.").after(retryInProgress))
 	case outbox.Doubtful:
@@ -54,12 +61,13 @@ func ofIntent(answer outbox.Answer, refused *refusal) error {
 
 // acceptedBody is the answer to a new intent.
 type acceptedBody struct {
-	IntentID     string       `json:"intent_id"`
-	State        outbox.State `json:"state"`
-	OrderID      int64        `json:"order_id"`
-	ParcelNo     int32        `json:"parcel_no"`
-	LabelVersion int32        `json:"label_version"`
-	Carrier      string       `json:"carrier"`
+	IntentID     string         `json:"intent_id"`
+	State        outbox.State   `json:"state"`
+	OrderID      jsontext.Value `json:"order_id"`
+	Shop         string         `json:"shop,omitzero"`
+	ParcelNo     int32          `json:"parcel_no"`
+	LabelVersion int32          `json:"label_version"`
+	Carrier      string         `json:"carrier"`
 }
 
 func writeAccepted(w http.ResponseWriter, s outbox.Submission, answer outbox.Answer) error {
@@ -68,7 +76,8 @@ func writeAccepted(w http.ResponseWriter, s outbox.Submission, answer outbox.Ans
 	return writeJSON(w, http.StatusAccepted, acceptedBody{
 		IntentID:     answer.IntentID.String(),
 		State:        outbox.Pending,
-		OrderID:      s.Parcel.OrderID,
+		OrderID:      s.Parcel.OrderJSON(),
+		Shop:         s.Parcel.Shop,
 		ParcelNo:     s.Parcel.ParcelNo,
 		LabelVersion: s.Parcel.LabelVersion,
 		Carrier:      s.Carrier,

@@ -43,10 +43,10 @@ func TestContract(t *testing.T) {
 				require.Equal(t, []int{1, 1}, []int{intents, jobs}, rt.path)
 			case http.MethodPatch:
 				got.requireProblem(t, problem.PreconditionRequired)
-			case http.MethodDelete: // Asked for once; TestVoid repeats it.
-				require.Equal(t, labelsPath+"/{label_id}", rt.path)
-			case http.MethodPut: // Absolute; TestHold repeats it.
-				require.Equal(t, labelsPath+"/{label_id}/hold", rt.path)
+			case http.MethodDelete: // Asked for once; TestVoid and TestCancel repeat it.
+				require.Contains(t, []string{labelsPath + "/{label_id}", intentsPath + "/{intent_id}"}, rt.path)
+			case http.MethodPut: // Absolute; its own test repeats it.
+				require.Contains(t, []string{labelsPath + "/{label_id}/hold", accountsPath + "/{carrier}/pause", erasuresPath}, rt.path)
 			default:
 				require.Fail(t, "who says that it is safe?", "%s %s", rt.method, rt.path)
 			}

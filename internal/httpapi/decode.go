@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"reflect"
 	"strconv"
 	"strings"
 	"sync"
@@ -154,12 +155,13 @@ func (f *faults) unmarshalers() *json.Unmarshalers {
 		json.UnmarshalFromFunc(f.text),
 		json.UnmarshalFromFunc(f.keyword),
 		json.UnmarshalFromFunc(f.boolean),
-		json.UnmarshalFromFunc(func(dec *jsontext.Decoder, _ *wireAddress) error {
-			return f.object(dec)
-		}),
-		json.UnmarshalFromFunc(func(dec *jsontext.Decoder, _ *wireDimensions) error {
-			return f.object(dec)
-		}),
+		json.UnmarshalFromFunc(f.orderID),
+		json.UnmarshalFromFunc(f.timestamp),
+		container[wireAddress](f),
+		container[wireDimensions](f),
+		container[wireFailover](f),
+		container[wireChoice](f),
+		container[[]wireChoice](f),
 	)
 }
 
@@ -253,14 +255,18 @@ func unprintable(r rune) bool {
 	return r < ' ' || r >= 0x7f && r < 0xa0 || r >= 0x202a && r <= 0x202e || r >= 0x2066 && r <= 0x2069
 }
 
-// object leaves objects to the library and notes everything else.
-func (f *faults) object(dec *jsontext.Decoder) error {
-	if dec.PeekKind() == '{' {
-		return errors.ErrUnsupported
+// container leaves a struct or slice to the library, and notes a JSON value of any other kind.
+func container[T any](f *faults) *json.Unmarshalers {
+	want, detail := jsontext.Kind('{'), "must be an object"
+	if reflect.TypeFor[T]().Kind() == reflect.Slice {
+		want, detail = '[', "must be an array"
 	}
-	if err := dec.SkipValue(); err != nil {
+	return json.UnmarshalFromFunc(func(dec *jsontext.Decoder, _ *T) error {
+		if kind := dec.PeekKind(); kind == want || kind == 'n' {
+			return errors.ErrUnsupported
+		}
+		err := dec.SkipValue()
+		f.add(string(dec.StackPointer()), detail)
 		return err
-	}
-	f.add(string(dec.StackPointer()), "must be an object")
-	return nil
+	})
 }

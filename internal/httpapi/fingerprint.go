@@ -5,6 +5,7 @@ import (
 	"encoding/json/v2"
 	"fmt"
 	"net/http"
+	"time"
 
 	"waybill/carrier"
 )
@@ -16,7 +17,7 @@ import (
 // out, so that changing the configuration changes no fingerprint. Members added later must be
 // omitted when absent and stand where the encoding of older requests does not move.
 type canonicalRequest struct {
-	OrderID      int64               `json:"order_id"`
+	OrderID      any                 `json:"order_id"`
 	ParcelNo     int64               `json:"parcel_no"`
 	LabelVersion int64               `json:"label_version"`
 	Carrier      *string             `json:"carrier,omitzero"`
@@ -28,6 +29,9 @@ type canonicalRequest struct {
 	LabelFormat  string              `json:"label_format"`
 	MaxCostCents *int64              `json:"max_cost_cents,omitzero"`
 	VoidPrevious bool                `json:"void_previous,omitzero"`
+	Shop         string              `json:"shop,omitzero"`
+	BuyBy        time.Time           `json:"buy_by,omitzero"`
+	Failover     *wireFailover       `json:"failover,omitzero"`
 }
 
 // fingerprint is the SHA-256 over method, path and canonical body. It is stored for as long as
@@ -39,7 +43,7 @@ func (r *labelRequest) fingerprint() [sha256.Size]byte {
 // canonical writes the request in its one fixed way.
 func (r *labelRequest) canonical() []byte {
 	c := canonicalRequest{
-		OrderID:      value(r.OrderID),
+		OrderID:      r.OrderID.canonical(),
 		ParcelNo:     value(r.ParcelNo),
 		LabelVersion: valueOr(r.LabelVersion, defaultLabelVersion),
 		Carrier:      r.Carrier,
@@ -50,6 +54,9 @@ func (r *labelRequest) canonical() []byte {
 		LabelFormat:  string(r.format()),
 		MaxCostCents: r.MaxCostCents,
 		VoidPrevious: value(r.VoidPrevious),
+		Shop:         r.Shop,
+		BuyBy:        r.BuyBy,
+		Failover:     r.Failover.canonical(),
 	}
 	if r.ShipFrom != nil {
 		c.ShipFrom = &r.ShipFrom.Address

@@ -25,7 +25,9 @@ func meaning(body []byte) (map[string]any, bool) {
 	m := map[string]any{"label_version": int64(1), "label_format": "pdf"}
 	for name, raw := range members {
 		switch value := plain(raw); {
-		case value == nil, name == "label_format" && value == "":
+		case value == nil, (name == "label_format" || name == "shop") && value == "":
+		case name == "order_id" && raw.Kind() == '"':
+			m[name] = orderID{text: new(value.(string))}.canonical()
 		case name == "label_format":
 			m[name] = strings.ToLower(value.(string))
 		default:

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"fmt"
 	"net/http"
@@ -18,7 +19,8 @@ type intentBody struct {
 	CallerID       string         `json:"caller_id,omitzero"` // for operators, who see those of all callers
 	State          outbox.State   `json:"state"`
 	SettledBy      outbox.Settler `json:"settled_by,omitzero"`
-	OrderID        int64          `json:"order_id"`
+	OrderID        jsontext.Value `json:"order_id"`
+	Shop           string         `json:"shop,omitzero"`
 	ParcelNo       int32          `json:"parcel_no"`
 	LabelVersion   int32          `json:"label_version"`
 	Carrier        string         `json:"carrier"`
@@ -30,6 +32,16 @@ type intentBody struct {
 	CarrierMessage string         `json:"carrier_message,omitzero"`
 	CreatedAt      time.Time      `json:"created_at"`
 	FinishedAt     *time.Time     `json:"finished_at,omitzero"`
+
+	Reason           outbox.EndReason    `json:"reason,omitzero"`
+	LastReason       string              `json:"last_reason,omitzero"`
+	LastCarrierCode  string              `json:"last_carrier_code,omitzero"`
+	AccountState     outbox.AccountState `json:"account_state,omitzero"`
+	CancelRequested  bool                `json:"cancel_requested,omitzero"`
+	BuyBy            time.Time           `json:"buy_by,omitzero"`
+	DiscardedLabelID uuid.UUID           `json:"discarded_label_id,omitzero"`
+	Normalized       []string            `json:"normalized,omitempty"`
+	Erased           bool                `json:"erased,omitzero"`
 
 	// Timeline is shown of an intent that is read by itself, not in lists.
 	Timeline []eventBody `json:"timeline,omitempty"`
@@ -47,6 +59,12 @@ type eventBody struct {
 	CarrierMessage string `json:"carrier_message,omitzero"`
 	Actor          string `json:"actor,omitzero"`
 	Why            string `json:"why,omitzero"`
+
+	// For operators: the label that the carrier reported.
+	CarrierLabelID string `json:"carrier_label_id,omitzero"`
+	TrackingNo     string `json:"tracking_no,omitzero"`
+	CostCents      *int64 `json:"cost_cents,omitzero"`
+	Currency       string `json:"currency,omitzero"`
 }
 
 func newEventBody(e outbox.TimelineEntry) eventBody {
@@ -66,10 +84,32 @@ func (a *api) intent(w http.ResponseWriter, r *request) error {
 	return a.writeIntent(w, r, found, newIntentBody(found), newEventBody)
 }
 
+// cancel is DELETE /v1/intents/{intent_id}. It responds with 202 while a carrier call is unresolved.
+func (a *api) cancel(w http.ResponseWriter, r *request) error {
+	if err := a.limits.take(r.caller.ID); err != nil {
+		return err
+	}
+	id, err := pathID(r, "intent_id")
+	if err != nil {
+		return err
+	}
+	r.intent = id
+	intent, err := a.outbox.Cancel(r.Context(), r.caller.ID, id, r.caller.ID)
+	if err != nil {
+		return fmt.Errorf("cancelling label intent %s: %w", id, err)
+	}
+	status := http.StatusOK
+	if intent.FinishedAt == nil {
+		status = http.StatusAccepted
+		setRetryAfter(w.Header(), retryInProgress)
+	}
+	return writeJSON(w, status, newIntentBody(intent))
+}
+
 // intentByKey is GET /v1/intents?idempotency_key=…, for a client that lost every answer.
 func (a *api) intentByKey(w http.ResponseWriter, r *request) error {
 	key, err := parseIdempotencyKey(r.URL.Query()["idempotency_key"],
-		"Name one intent by its idempotency_key, or list them by order_id or by state=in_doubt.")
+		"Send idempotency_key for one intent. For a list, send limit or a filter such as state=in_doubt.")
 	if err != nil {
 		return err
 	}
@@ -85,7 +125,8 @@ func newIntentBody(i outbox.Intent) intentBody {
 		IntentID:       i.ID.String(),
 		State:          i.State,
 		SettledBy:      i.SettledBy,
-		OrderID:        i.Parcel.OrderID,
+		OrderID:        i.Parcel.OrderJSON(),
+		Shop:           i.Parcel.Shop,
 		ParcelNo:       i.Parcel.ParcelNo,
 		LabelVersion:   i.Parcel.LabelVersion,
 		Carrier:        i.Carrier,
@@ -96,6 +137,16 @@ func newIntentBody(i outbox.Intent) intentBody {
 		CarrierCode:    i.CarrierCode,
 		CarrierMessage: i.CarrierMessage,
 		CreatedAt:      i.CreatedAt.UTC(),
+
+		Reason:           i.End,
+		LastReason:       i.LastReason,
+		LastCarrierCode:  i.LastCode,
+		AccountState:     i.Hold,
+		CancelRequested:  i.CancelRequested,
+		BuyBy:            value(i.BuyBy).UTC(),
+		DiscardedLabelID: i.DiscardedLabelID,
+		Normalized:       i.Normalized.Pointers(),
+		Erased:           i.Erased,
 	}
 	if i.FinishedAt != nil {
 		finished := i.FinishedAt.UTC()

@@ -5,8 +5,6 @@ import (
 	"net/http"
 	"strconv"
 
-	"github.com/google/uuid"
-
 	"waybill/carrier"
 )
 
@@ -44,16 +42,16 @@ func (a *api) document(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return fmt.Errorf("reading the document of label %s: %w", id, err)
 	}
-	writeDocument(w, id, found)
+	writeDocument(w, id.String(), found)
 	return nil
 }
 
 // writeDocument always sends an attachment: nothing a carrier sent is shown by a browser as a page
 // of ours.
-func writeDocument(w http.ResponseWriter, id uuid.UUID, d carrier.Document) {
+func writeDocument(w http.ResponseWriter, name string, d carrier.Document) {
 	h := w.Header()
 	h.Set("Content-Type", d.Format.ContentType())
-	h.Set("Content-Disposition", fmt.Sprintf(`attachment; filename="label-%s.%s"`, id, extension(d.Format)))
+	h.Set("Content-Disposition", fmt.Sprintf(`attachment; filename="label-%s.%s"`, name, extension(d.Format)))
 	h.Set("Content-Length", strconv.Itoa(len(d.Content)))
 	w.WriteHeader(http.StatusOK)
 	_, _ = w.Write(d.Content)

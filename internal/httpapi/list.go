@@ -37,12 +37,22 @@ type labelsBody struct {
 // listLabels is GET /v1/labels: the caller's labels, oldest first; those of one order by parcel and
 // version.
 func (a *api) listLabels(w http.ResponseWriter, r *request) error {
-	q, err := readQuery(r.URL, "labels", "order_id", "state", "carrier", "tracking_no", "created_from", "created_to")
+	return listLabels(w, r, "labels", func(ctx context.Context, f outbox.LabelFilter, p outbox.Page) ([]outbox.Label, bool, error) {
+		return a.outbox.Labels(ctx, r.caller.ID, f, p)
+	})
+}
+
+func listLabels(
+	w http.ResponseWriter, r *request, what string,
+	read func(context.Context, outbox.LabelFilter, outbox.Page) ([]outbox.Label, bool, error),
+) error {
+	q, err := readQuery(r.URL, what, "order_id", "shop", "state", "carrier", "tracking_no", "created_from", "created_to")
 	if err != nil {
 		return err
 	}
 	filter := outbox.LabelFilter{
-		OrderID:    q.number("order_id", 0),
+		Order:      q.text("order_id", maxName),
+		Shop:       q.text("shop", maxName),
 		VoidState:  q.oneOf("state", "the label's void_state", "none", "requested", "voided", "refused", "in_doubt"),
 		Carrier:    q.text("carrier", maxName),
 		TrackingNo: q.text("tracking_no", maxTrackingNo),
@@ -53,9 +63,9 @@ func (a *api) listLabels(w http.ResponseWriter, r *request) error {
 	if q.err != nil {
 		return q.err
 	}
-	found, more, err := a.outbox.Labels(r.Context(), r.caller.ID, filter, page)
+	found, more, err := read(r.Context(), filter, page)
 	if err != nil {
-		return listError("labels", err)
+		return listError(what, err)
 	}
 	body := labelsBody{Labels: make([]jsontext.Value, len(found))}
 	for i := range found {
@@ -73,10 +83,12 @@ type intentsBody struct {
 	NextCursor string       `json:"next_cursor,omitzero"`
 }
 
+var intentFilters = []string{"order_id", "shop", "state", "carrier", "created_from", "created_to", "callers"}
+
 // intents is GET /v1/intents: the one that was ordered under a key, or a list.
 func (a *api) intents(w http.ResponseWriter, r *request) error {
 	given := r.URL.Query()
-	listed := slices.ContainsFunc([]string{"state", "order_id", "cursor", "limit"}, given.Has)
+	listed := slices.ContainsFunc(intentFilters, given.Has) || given.Has("cursor") || given.Has("limit")
 	if !listed || given.Has("idempotency_key") {
 		return a.intentByKey(w, r)
 	}
@@ -86,30 +98,27 @@ func (a *api) intents(w http.ResponseWriter, r *request) error {
 	return listIntents(w, r, own, newIntentBody)
 }
 
-// listIntents lists intents in doubt, oldest first, or those of one order, by parcel and version: those that
-// read finds, as show shows them.
+// listIntents responds with a page of the intents that read finds, rendered by show.
 func listIntents(
 	w http.ResponseWriter, r *request,
 	read func(context.Context, outbox.IntentFilter, outbox.Page) ([]outbox.Intent, bool, error),
 	show func(outbox.Intent) intentBody,
 ) error {
-	q, err := readQuery(r.URL, "intents", "order_id", "state", "carrier", "created_from", "created_to", "callers")
+	q, err := readQuery(r.URL, "intents", intentFilters...)
 	if err != nil {
 		return err
 	}
 	filter := outbox.IntentFilter{
-		OrderID: q.number("order_id", 0),
-		InDoubt: q.oneOf("state", "the intent's state", string(outbox.InDoubt)) != "",
+		Order:   q.text("order_id", maxName),
+		Shop:    q.text("shop", maxName),
+		State:   outbox.State(q.oneOf("state", "the intent's state", "pending", "in_doubt", "purchased", "rejected", "failed")),
 		Carrier: q.text("carrier", maxName),
 		From:    q.time("created_from"),
 		To:      q.time("created_to"),
 	}
 	page := q.page()
-	switch {
-	case q.err != nil:
+	if q.err != nil {
 		return q.err
-	case filter.OrderID == 0 && !filter.InDoubt:
-		return refuse(problem.InvalidRequest, "Send order_id, or state=in_doubt, or both.")
 	}
 	found, more, err := read(r.Context(), filter, page)
 	if err != nil {
@@ -176,7 +185,7 @@ func (q *query) refuse(detail string) {
 	}
 }
 
-// number reads a positive integer, spelled as such; most is the greatest, 0 if there is none.
+// number reads a positive integer, spelled as such; most is the greatest.
 func (q *query) number(name string, most int64) int64 {
 	text := q.values.Get(name)
 	if text == "" {
@@ -186,7 +195,7 @@ func (q *query) number(name string, most int64) int64 {
 	switch {
 	case err != nil || n < 1 || strconv.FormatInt(n, 10) != text:
 		q.refuse(name + " must be a positive integer.")
-	case most > 0 && n > most:
+	case n > most:
 		q.refuse(fmt.Sprintf("%s must be from 1 to %d.", name, most))
 	default:
 		return n

@@ -97,7 +97,7 @@ func TestListLabels(t *testing.T) {
 		for _, query := range []string{
 			"?void_state=none", "?state=purchased", "?state=", "?limit=0", "?limit=501", "?limit=-1", "?limit=1e2", "?limit=1&limit=1",
 			"?created_from=yesterday", "?created_from=2026-03-01", "?created_to=1969-12-31T23:59:59Z", "?carrier=" + strings.Repeat("x", 65),
-			"?carrier=%00", "?carrier=%ff", "?tracking_no=" + strings.Repeat("1", 101), "?order_id=0", "?State=none", "?order_id=1;limit=1", "?%zz",
+			"?carrier=%00", "?carrier=%ff", "?tracking_no=" + strings.Repeat("1", 101), "?shop=%00", "?State=none", "?order_id=1;limit=1", "?%zz",
 			"?idempotency_key=k", "?created_from=0001-01-01T00:00:00Z",
 		} {
 			b.get(t, labelsPath+query, reader).requireProblem(t, problem.InvalidRequest)
@@ -135,8 +135,8 @@ func TestListIntents(t *testing.T) {
 	require.Equal(t, `{"intents":[]}`, b.get(t, intentsPath+"?state=in_doubt&carrier=dhl").body)
 
 	for _, query := range []string{
-		"?state=pending", "?limit=1", "?state=in_doubt&tracking_no=1", "?cursor=x&state=in_doubt", "?state=in_doubt&created_to=now",
-		"?state=in_doubt&state=in_doubt", "?order_id=0",
+		"?state=voided", "?limit=0", "?state=in_doubt&tracking_no=1", "?cursor=x&state=in_doubt", "?state=in_doubt&created_to=now",
+		"?state=in_doubt&state=in_doubt", "?shop=%00",
 	} {
 		b.get(t, intentsPath+query).requireProblem(t, problem.InvalidRequest)
 	}

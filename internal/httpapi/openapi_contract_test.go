@@ -291,7 +291,7 @@ func TestContractAndServiceTakeTheSameRequests(t *testing.T) {
 	}
 	for name, changes := range map[string][]string{
 		"NoOrder": {"order_id", ""}, "OrderZero": {"order_id", "0"}, "OrderTooGreat": {"order_id", "9223372036854775808"},
-		"OrderInText": {"order_id", `"1"`}, "HalfAnOrder": {"order_id", "1.5"}, "NullOrder": {"order_id", "null"},
+		"EmptyOrder": {"order_id", `""`}, "HalfAnOrder": {"order_id", "1.5"}, "NullOrder": {"order_id", "null"},
 		"NoParcel": {"parcel_no", ""}, "ParcelTooGreat": {"parcel_no", "2147483648"}, "VersionZero": {"label_version", "0"},
 		"VersionTooGreat": {"label_version", "2147483648"}, "VoidBeforeTheFirst": {"void_previous", "true"},
 		"VoidBeforeVersionOne": {"void_previous", "true", "label_version", "1"}, "VoidInText": {"void_previous", `"true"`, "label_version", "2"}, "NoService": {"service", ""}, "BlankService": {"service", `" "`},

@@ -69,6 +69,8 @@ func toRefusal(err error) *refusal {
 	case errors.Is(err, outbox.ErrDocumentDue):
 		return refuse(problem.DocumentPending, "The label is bought, and its document is still being fetched from the carrier. "+
 			"Repeat the request until it is there; do not order the label again.").after(retryInProgress)
+	case errors.Is(err, outbox.ErrDocumentExpired):
+		return refuse(problem.DocumentExpired, "The document was deleted by retention or erasure. The label's record remains.")
 	case errors.Is(err, outbox.ErrNoDocument):
 		return refuse(problem.NotFound, "The label was bought, but no document is stored. "+
 			"Print it from the carrier's portal; do not order it again.")

@@ -104,6 +104,8 @@ func TestEveryCodeIsMade(t *testing.T) {
 		problem.LabelVersionConflict:  "submit.go",
 		problem.NotSettleable:         "settlement.go",
 		problem.DocumentPending:       "problems.go",
+		problem.DocumentExpired:       "problems.go",
+		problem.OrderUnresolved:       "erase.go",
 		problem.PreconditionFailed:    "revise.go",
 		problem.PreconditionRequired:  "etag.go",
 		problem.BodyTooLarge:          "body.go",

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json/jsontext"
+	"time"
 
 	"waybill/carrier"
 	"waybill/outbox"
@@ -12,7 +13,7 @@ import (
 // labelRequest is the body of POST /v1/labels as it is sent. Everything is a pointer: a member that
 // is missing is told from one that is zero.
 type labelRequest struct {
-	OrderID      *int64          `json:"order_id"`
+	OrderID      orderID         `json:"order_id"`
 	ParcelNo     *int64          `json:"parcel_no"`
 	LabelVersion *int64          `json:"label_version"`
 	Carrier      *string         `json:"carrier"`
@@ -24,6 +25,9 @@ type labelRequest struct {
 	LabelFormat  keyword         `json:"label_format"`
 	MaxCostCents *int64          `json:"max_cost_cents"`
 	VoidPrevious *bool           `json:"void_previous"`
+	Shop         string          `json:"shop"`
+	BuyBy        time.Time       `json:"buy_by"`
+	Failover     *wireFailover   `json:"failover"`
 
 	Unknown jsontext.Value `json:",embed"`
 }
@@ -54,6 +58,7 @@ const (
 // addUnknown notes every member that is in no list above.
 func (r *labelRequest) addUnknown(found *faults) {
 	addUnknown(found, "", r.Unknown)
+	r.Failover.addUnknown(found)
 	if r.Dimensions != nil {
 		addUnknown(found, "/dimensions_mm", r.Dimensions.Unknown)
 	}
@@ -86,10 +91,9 @@ func addUnknown(found *faults, at jsontext.Pointer, members jsontext.Value) {
 // parcel is what the label is for. Call it on valid requests only.
 func (r *labelRequest) parcel() outbox.Parcel {
 	return outbox.Parcel{
-		OrderID:      value(r.OrderID),
 		ParcelNo:     int32(value(r.ParcelNo)),                            //nolint:gosec // G115: validated.
 		LabelVersion: int32(valueOr(r.LabelVersion, defaultLabelVersion)), //nolint:gosec // G115: validated.
-	}
+	}.WithOrder(r.Shop, r.OrderID.String(), r.OrderID.text != nil)
 }
 
 // shipment is what the carrier is asked for, the configured sender filled in where none was given.

@@ -187,6 +187,7 @@ func TestReads(t *testing.T) {
 	t.Run("ALabelWithoutADocument", func(t *testing.T) {
 		t.Parallel()
 		_, id := b.purchase(t, b.accepted(t, b.order()), "")
+		b.sql(t, `UPDATE labels SET document_state = 'none' WHERE label_id = $1`, id)
 		told := b.get(t, labelsPath+"/"+id.String()+"/document").requireProblem(t, problem.NotFound)
 		require.Contains(t, told.Detail, "do not order it again")
 	})
@@ -234,8 +235,7 @@ func TestReads(t *testing.T) {
 	t.Run("LabelsOfAnOrderNeedOneOrder", func(t *testing.T) {
 		t.Parallel()
 		for _, query := range []string{
-			"?order_id=", "?order_id=0", "?order_id=-1", "?order_id=1e3", "?order_id=%2B1",
-			"?order_id=01", "?order_id=9223372036854775808", "?order_id=1&order_id=1",
+			"?order_id=", "?order_id=" + strings.Repeat("1", maxName+1), "?order_id=1&order_id=1",
 		} {
 			b.get(t, labelsPath+query).requireProblem(t, problem.InvalidRequest)
 		}

@@ -40,6 +40,9 @@ type settleRequest struct {
 	// Attempts are the intent's as they were read.
 	Attempts *int64 `json:"attempts,omitzero"`
 
+	// Carrier is the failover choice that sold the label.
+	Carrier *string `json:"carrier,omitzero"`
+
 	Unknown jsontext.Value `json:",embed"`
 }
 
@@ -54,7 +57,7 @@ func (r *settleRequest) validate(found *faults) {
 		r.validateLabel(found)
 	case outbox.VerdictTryAgain, outbox.VerdictGiveUp:
 		requireInt(found, "/attempts", r.Attempts, math.MaxInt32)
-		if r.Account != nil || r.CarrierLabelID != nil || r.TrackingNo != nil || r.Service != nil || r.CostCents != nil || r.Currency != nil {
+		if r.Carrier != nil || r.Account != nil || r.CarrierLabelID != nil || r.TrackingNo != nil || r.Service != nil || r.CostCents != nil || r.Currency != nil {
 			found.add("", "must not describe a label unless the verdict is bought")
 		}
 	default:
@@ -146,6 +149,7 @@ func (a *api) settle(w http.ResponseWriter, r *request) error {
 		Verdict:  outbox.Verdict(value(body.Verdict)),
 		Attempts: int(value(body.Attempts)),
 		Account:  value(body.Account),
+		Carrier:  value(body.Carrier),
 		Label:    body.label(),
 		// The key tells whose word it is, the body which person's.
 		Actor: r.caller.ID + "/" + value(body.Actor),

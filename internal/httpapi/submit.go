@@ -73,7 +73,7 @@ func (a *api) mayOrder(r *request, s outbox.Submission) error {
 		return err
 	}
 	previous := s.Parcel.LabelVersion - 1
-	filter := outbox.IntentFilter{OrderID: s.Parcel.OrderID}
+	filter := outbox.IntentFilter{Shop: s.Parcel.Shop, Order: s.Parcel.Order()}
 	for page, more := (outbox.Page{Limit: maxLimit}), true; more; {
 		var intents []outbox.Intent
 		if intents, more, err = a.outbox.Intents(r.Context(), r.caller.ID, filter, page); err != nil {
@@ -117,6 +117,7 @@ func (a *api) readSubmission(r *request, key string, body []byte) (
 		fingerprint = &hash
 	}
 	wire.validate(&found, a.carriers)
+	buyBy, fallbacks := a.deadline(&found, &wire), a.fallbacks(&found, &wire)
 	if len(found) > 0 {
 		return outbox.Submission{}, fingerprint, invalidFields(found)
 	}
@@ -130,6 +131,8 @@ func (a *api) readSubmission(r *request, key string, body []byte) (
 		Shipment:    wire.shipment(a.carriers.DefaultShipFrom),
 
 		VoidPrevious: value(wire.VoidPrevious),
+		BuyBy:        buyBy,
+		Fallbacks:    fallbacks,
 	}, fingerprint, nil
 }
 

@@ -23,7 +23,7 @@ const (
 // once the rest is right: what is accepted can be sent.
 func (r *labelRequest) validate(found *faults, carriers *catalog.Catalog) {
 	before := len(*found)
-	requireInt(found, "/order_id", r.OrderID, math.MaxInt64)
+	validateOrder(found, r.Shop, r.OrderID)
 	requireInt(found, "/parcel_no", r.ParcelNo, math.MaxInt32)
 	optionalInt(found, "/label_version", r.LabelVersion, math.MaxInt32)
 	if value(r.VoidPrevious) && valueOr(r.LabelVersion, defaultLabelVersion) == 1 {

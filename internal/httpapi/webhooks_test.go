@@ -27,6 +27,7 @@ func TestContractHasTheEvents(t *testing.T) {
 	purchase := webhook.Event{Type: "intent.purchased", Timestamp: time.Now().UTC(), Data: webhook.Data{
 		IntentID: new(uuid.New()), OrderID: new(int64(1)), ParcelNo: new(int32(1)), LabelVersion: new(int32(1)), Carrier: new("sim"),
 		LabelID: new(uuid.New()), TrackingNo: new("TRK1"), CostCents: new(int64(0)), Currency: new("USD"), Revision: new(int32(1)),
+		Shop: "eu", OrderText: "#1", Reason: "cancelled", Discarded: "cancelled", CostUnknown: true, Test: true,
 	}}
 	for _, e := range []webhook.Event{purchase, {Type: "test", Timestamp: time.Now().UTC()}} {
 		body, err := json.Marshal(e)

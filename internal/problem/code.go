@@ -22,6 +22,8 @@ const (
 	LabelVersionConflict  Code = "label_version_conflict"
 	NotSettleable         Code = "not_settleable"
 	DocumentPending       Code = "document_pending"
+	DocumentExpired       Code = "document_expired"
+	OrderUnresolved       Code = "order_unresolved"
 	PreconditionFailed    Code = "precondition_failed"
 	BodyTooLarge          Code = "body_too_large"
 	UnsupportedMediaType  Code = "unsupported_media_type"
@@ -40,8 +42,7 @@ type kind struct {
 	title  string
 }
 
-// kinds is the one table from code to status. The titles of CarrierRejected and CarrierUnavailable
-// are part of saved responses, which are rebuilt after a key is purged: never change them.
+// kinds is the one table from code to status. Saved responses have their own titles, in package outbox.
 var kinds = map[Code]kind{
 	IdempotencyKeyMissing: {http.StatusBadRequest, "Idempotency-Key is missing"},
 	IdempotencyKeyInvalid: {http.StatusBadRequest, "Idempotency-Key is not valid"},
@@ -58,6 +59,8 @@ var kinds = map[Code]kind{
 	LabelVersionConflict:  {http.StatusConflict, "The previous label version is missing or unfinished"},
 	NotSettleable:         {http.StatusConflict, "The intent cannot be settled"},
 	DocumentPending:       {http.StatusConflict, "The label's document is still being fetched"},
+	DocumentExpired:       {http.StatusGone, "The document has been deleted"},
+	OrderUnresolved:       {http.StatusConflict, "The order has an unfinished purchase or void"},
 	PreconditionFailed:    {http.StatusPreconditionFailed, "The label has changed"},
 	BodyTooLarge:          {http.StatusRequestEntityTooLarge, "The body is too large"},
 	UnsupportedMediaType:  {http.StatusUnsupportedMediaType, "The body must be application/json"},

@@ -17,6 +17,8 @@ type commands struct {
 	Keys    keysCommands   `cmd:"" help:"Manage API keys."`
 	Settle  settleCommand  `cmd:"" help:"Settle an in-doubt intent that needs manual review."`
 
+	Erase    eraseCommand     `cmd:"" help:"Permanently erase an order's addresses, notes and documents."`
+	Accounts accountsCommands `cmd:"" help:"List, pause and resume carrier accounts."`
 	Webhooks webhooksCommands `cmd:"" help:"Manage webhook endpoints."`
 	Recovery recoveryCommands `cmd:"" help:"Recover after restoring the database from a backup."`
 }

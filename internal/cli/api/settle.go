@@ -26,6 +26,7 @@ type settleCommand struct {
 
 	Attempts int `placeholder:"N" help:"The intent's attempts when you checked with the carrier. Required for not_bought verdicts; refused if the count has changed."`
 
+	Carrier        string `placeholder:"NAME" help:"The failover choice that sold the label (default: the current one); for bought."`
 	Account        string `help:"The account that was charged; for bought."`
 	CarrierLabelID string `name:"carrier-label-id" placeholder:"ID" help:"The carrier's own id of the label; for bought."`
 	TrackingNo     string `name:"tracking-no" placeholder:"NUMBER" help:"The label's tracking number; for bought."`
@@ -88,7 +89,7 @@ func (c settleCommand) settlement() outbox.Settlement {
 		Why:      c.Why,
 	}
 	if s.Verdict == outbox.VerdictBought {
-		s.Account = c.Account
+		s.Carrier, s.Account = c.Carrier, c.Account
 		s.Label = &carrier.Label{
 			ID: c.CarrierLabelID, TrackingNo: c.TrackingNo, Service: c.Service,
 			Cost: carrier.Money{Cents: c.CostCents, Currency: c.Currency},

@@ -1,0 +1,126 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"text/tabwriter"
+	"time"
+
+	"waybill/internal/command"
+	"waybill/internal/service"
+	"waybill/outbox"
+)
+
+type accountsCommands struct {
+	List      listAccountsCommand  `cmd:"" help:"Show each account's state and its spend since midnight UTC."`
+	Pause     pauseAccountCommand  `cmd:"" help:"Hold an account's purchases. Lookups, documents and voids continue."`
+	Resume    resumeAccountCommand `cmd:"" help:"Clear an account's pause or fault. The daily spend limit still applies."`
+	Responses responsesCommand     `cmd:"" help:"Show an account's latest unreadable carrier responses, redacted."`
+}
+
+type listAccountsCommand struct {
+	service.Database `embed:""`
+}
+
+// Run prints the accounts as a table.
+func (c listAccountsCommand) Run(p *command.Process) error {
+	return withOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
+		return printAccounts(p, box.Accounts())
+	})
+}
+
+func printAccounts(p *command.Process, accounts outbox.Accounts) error {
+	all, err := accounts.List(p.Ctx)
+	if err != nil {
+		return err
+	}
+	table := tabwriter.NewWriter(p.Stdout, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "CARRIER\tSTATE\tCENTS TODAY\tDAILY LIMIT\tDETAIL")
+	for _, a := range all {
+		limit, detail := "-", cmp.Or(a.CarrierCode, "-")
+		if a.DailyLimitCents > 0 {
+			limit = strconv.FormatInt(a.DailyLimitCents, 10)
+		}
+		switch {
+		case a.PausedBy != "":
+			detail = a.PausedBy + ": " + a.PauseReason
+		case a.State == outbox.AccountThrottled && a.ThrottledUntil != nil:
+			detail = "until " + a.ThrottledUntil.UTC().Format(time.RFC3339)
+		}
+		fmt.Fprintf(table, "%s\t%s\t%d\t%s\t%s\n", a.Carrier, a.State, a.SpentTodayCents, limit, detail)
+	}
+	return table.Flush()
+}
+
+type oneAccount struct {
+	service.Database `embed:""`
+
+	Name string `arg:"" help:"The account's name in carriers.yaml."`
+}
+
+// with runs do if the account exists, so that a mistyped name cannot look like a successful pause.
+func (c oneAccount) with(p *command.Process, do func(outbox.Accounts) error) error {
+	return withOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
+		all, err := box.Accounts().List(p.Ctx)
+		if err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(all, func(a outbox.AccountStatus) bool { return a.Carrier == c.Name }) {
+			return fmt.Errorf(`no worker has started with an account named %q: see "api accounts list"`, c.Name)
+		}
+		return do(box.Accounts())
+	})
+}
+
+type accountChange struct {
+	oneAccount `embed:""`
+
+	Actor string `required:"" placeholder:"NAME" help:"Your name, for the audit log."`
+	Why   string `required:"" placeholder:"TEXT" help:"The reason, for the audit log."`
+}
+
+func (c accountChange) apply(p *command.Process, change func(outbox.Accounts, context.Context, string, string, string) error) error {
+	return c.with(p, func(accounts outbox.Accounts) error {
+		if err := change(accounts, p.Ctx, c.Name, c.Actor, c.Why); err != nil {
+			return err
+		}
+		return printAccounts(p, accounts)
+	})
+}
+
+type pauseAccountCommand struct {
+	accountChange `embed:""`
+}
+
+// Run pauses the account.
+func (c pauseAccountCommand) Run(p *command.Process) error { return c.apply(p, outbox.Accounts.Pause) }
+
+type resumeAccountCommand struct {
+	accountChange `embed:""`
+}
+
+// Run resumes the account.
+func (c resumeAccountCommand) Run(p *command.Process) error {
+	return c.apply(p, outbox.Accounts.Resume)
+}
+
+type responsesCommand struct {
+	oneAccount `embed:""`
+
+	Limit uint16 `default:"20" placeholder:"N" help:"Maximum responses to show (default ${default})."`
+}
+
+// Run prints the responses, newest first. Quoting keeps the carrier's control characters off the terminal.
+func (c responsesCommand) Run(p *command.Process) error {
+	return c.with(p, func(accounts outbox.Accounts) error {
+		responses, err := accounts.UnreadableResponses(p.Ctx, c.Name, int(c.Limit))
+		for _, r := range responses {
+			fmt.Fprintf(p.Stdout, "%s  intent %s  %q  HTTP %d %q\n  %#q\n",
+				r.At.UTC().Format(time.RFC3339), r.IntentID, r.Code, r.Status, r.ContentType, r.Excerpt)
+		}
+		return err
+	})
+}

@@ -1,0 +1,35 @@
+package api
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/internal/testdb"
+	"waybill/outbox"
+)
+
+func TestAccountsCommands(t *testing.T) {
+	t.Parallel()
+	url := testdb.URL(t)
+	pool := testdb.Pool(t, url)
+	require.NoError(t, outbox.Accounts{DB: pool}.Register(t.Context(), "sim", 5000))
+	_, err := pool.Exec(t.Context(), `INSERT INTO unreadable_responses (carrier, intent_id, code, status, content_type, excerpt)
+		VALUES ('sim', gen_random_uuid(), 'malformed', 200, 'text/html', E'a\nb')`)
+	require.NoError(t, err)
+	for _, step := range []struct {
+		args, want string
+		status     int
+	}{
+		{"pause smi --actor=jane --why=test", `account named "smi"`, 1},
+		{"list", `sim +active +0 +5000`, 0},
+		{"pause sim --actor=jane --why=test", `sim +paused .* jane: test`, 0},
+		{"resume sim --actor=jane --why=test", `sim +active`, 0},
+		{"responses sim", `HTTP 200 .*\n  "a\\nb"`, 0},
+	} {
+		status, stdout, stderr := execute(t.Context(), map[string]string{"DATABASE_URL": url}, strings.Fields("accounts "+step.args)...)
+		require.Equal(t, step.status, status, stderr)
+		require.Regexp(t, step.want, stdout+stderr)
+	}
+}

@@ -1,0 +1,33 @@
+package api
+
+import (
+	"errors"
+	"fmt"
+
+	"waybill/internal/command"
+	"waybill/internal/service"
+	"waybill/outbox"
+)
+
+type eraseCommand struct {
+	service.Database `embed:""`
+
+	Order string `arg:"" name:"order-id" help:"The order, with all its parcels and versions."`
+	Shop  string `placeholder:"NAME" help:"The order's shop, if it has one."`
+	Actor string `required:"" placeholder:"NAME" help:"Your name, for the audit log."`
+	Why   string `required:"" placeholder:"TEXT" help:"The reason, for the audit log. Do not name the customer."`
+}
+
+// Run erases the order. It is safe to repeat.
+func (c eraseCommand) Run(p *command.Process) error {
+	return withOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
+		n, err := box.EraseOrder(p.Ctx, c.Shop, c.Order, c.Actor, c.Why)
+		if errors.Is(err, outbox.ErrNotFound) {
+			return fmt.Errorf("order %q not found: check the id and --shop", c.Order)
+		}
+		if err == nil {
+			fmt.Fprintf(p.Stderr, "Intents erased: %d.\n", n)
+		}
+		return err
+	})
+}

@@ -1,0 +1,143 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"encoding/json/jsontext"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"waybill/internal/problem"
+	"waybill/outbox"
+)
+
+const accountsPath = "/v1/accounts"
+
+type accountBody struct {
+	Carrier         string              `json:"carrier"`
+	State           outbox.AccountState `json:"state"`
+	CarrierCode     string              `json:"carrier_code,omitzero"`
+	PausedBy        string              `json:"paused_by,omitzero"`
+	PauseReason     string              `json:"pause_reason,omitzero"`
+	Since           time.Time           `json:"since,omitzero"`
+	ThrottledUntil  time.Time           `json:"throttled_until,omitzero"`
+	SpentTodayCents int64               `json:"spent_today_cents"`
+	DailyLimitCents int64               `json:"daily_limit_cents,omitzero"`
+}
+
+// accounts describes the named accounts. One that no worker has registered yet is active.
+func (a *api) accounts(ctx context.Context, names ...string) ([]accountBody, error) {
+	stored, err := a.outbox.Accounts().List(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("listing accounts: %w", err)
+	}
+	bodies := make([]accountBody, len(names))
+	for i, name := range names {
+		s := outbox.AccountStatus{State: outbox.AccountActive}
+		if at := slices.IndexFunc(stored, func(s outbox.AccountStatus) bool { return s.Carrier == name }); at >= 0 {
+			s = stored[at]
+		}
+		bodies[i] = accountBody{
+			Carrier: name, State: s.State, CarrierCode: s.CarrierCode, PausedBy: s.PausedBy, PauseReason: s.PauseReason,
+			Since: value(s.Since).UTC(), ThrottledUntil: value(s.ThrottledUntil).UTC(),
+			SpentTodayCents: s.SpentTodayCents, DailyLimitCents: s.DailyLimitCents,
+		}
+	}
+	return bodies, nil
+}
+
+// listAccounts is GET /v1/accounts.
+func (a *api) listAccounts(w http.ResponseWriter, r *request) error {
+	accounts, err := a.accounts(r.Context(), a.carriers.Names()...)
+	if err != nil {
+		return err
+	}
+	return writeJSON(w, http.StatusOK, map[string][]accountBody{"accounts": accounts})
+}
+
+type pauseRequest struct {
+	On    *bool   `json:"on"`
+	Actor *string `json:"actor"`
+	Why   *string `json:"why"`
+
+	Unknown jsontext.Value `json:",embed"`
+}
+
+func (r *pauseRequest) addUnknown(found *faults) { addUnknown(found, "", r.Unknown) }
+
+func (r *pauseRequest) validate(found *faults) {
+	if r.On == nil {
+		found.add("/on", "is required")
+	}
+	requireWords(found, "/actor", r.Actor, maxActor)
+	requireWords(found, "/why", r.Why, maxWhy)
+}
+
+// pauseAccount is PUT /v1/accounts/{carrier}/pause.
+func (a *api) pauseAccount(w http.ResponseWriter, r *request) error {
+	if err := a.limits.take(r.caller.ID); err != nil {
+		return err
+	}
+	var body pauseRequest
+	if err := a.readChange(w, r, &body); err != nil {
+		return err
+	}
+	name, err := a.accountName(r)
+	if err != nil {
+		return err
+	}
+	change := a.outbox.Accounts().Resume
+	if *body.On {
+		change = a.outbox.Accounts().Pause
+	}
+	if err := change(r.Context(), name, r.caller.ID+"/"+*body.Actor, *body.Why); err != nil {
+		return fmt.Errorf("changing account %s: %w", name, err)
+	}
+	accounts, err := a.accounts(r.Context(), name)
+	if err != nil {
+		return err
+	}
+	return writeJSON(w, http.StatusOK, accounts[0])
+}
+
+type unreadableBody struct {
+	At          time.Time `json:"at"`
+	IntentID    uuid.UUID `json:"intent_id"`
+	Code        string    `json:"code"`
+	Status      int       `json:"status"`
+	ContentType string    `json:"content_type"`
+	Excerpt     string    `json:"excerpt"`
+}
+
+// listUnreadable is GET /v1/accounts/{carrier}/unreadable-responses.
+func (a *api) listUnreadable(w http.ResponseWriter, r *request) error {
+	name, err := a.accountName(r)
+	q := query{values: r.URL.Query(), err: err}
+	limit := cmp.Or(int(q.number("limit", maxLimit)), defaultLimit)
+	if q.err != nil {
+		return q.err
+	}
+	found, err := a.outbox.Accounts().UnreadableResponses(r.Context(), name, limit)
+	if err != nil {
+		return fmt.Errorf("listing the unreadable responses of %s: %w", name, err)
+	}
+	bodies := make([]unreadableBody, len(found))
+	for i, response := range found {
+		response.At = response.At.UTC()
+		bodies[i] = unreadableBody(response)
+	}
+	return writeJSON(w, http.StatusOK, map[string][]unreadableBody{"responses": bodies})
+}
+
+func (a *api) accountName(r *request) (string, error) {
+	name := r.PathValue("carrier")
+	if _, ok := a.carriers.Carrier(name); !ok {
+		return "", refuse(problem.NotFound, "Account not found. Configured accounts: "+strings.Join(a.carriers.Names(), ", ")+".")
+	}
+	return name, nil
+}
