@@ -159,7 +159,7 @@ func (s *story) summarise(ctx context.Context) error {
 	for _, c := range charges {
 		charged[c.Reference] = true
 	}
-	const parcels = 5
+	const parcels = 6
 	s.say("", "What is on record now                                     expected   seen")
 	for _, row := range []struct {
 		what           string

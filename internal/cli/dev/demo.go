@@ -108,12 +108,12 @@ func playAndCleanUp(ctx context.Context, t *teller, dir string) (err error) {
 	return st.summarise(ctx)
 }
 
-// demoCarriers is a carriers.yaml with two carriers, both played by the simulator: one that honours
-// keys, and FedEx, which honours none and shows nothing.
+// demoCarriers configures three simulated carriers: a keyed one, one that goes down, and a blind one.
 const demoCarriers = `default_carrier: sim
 default_ship_from: {name: Dispatch, street1: 1 Dock Road, city: Reno, state: NV, postal_code: "89501", country: US, phone: "7755550100"}
 carriers:
   - {name: sim, kind: sim, base_url: "%[1]s", account: SIM-1, currency: USD, class: keyed}
+  - {name: primary, kind: sim, base_url: "%[2]s", account: SIM-2, currency: USD, class: keyed}
   - name: fedex
     kind: fedex
     base_url: "%[1]s/fedex"
@@ -143,7 +143,11 @@ func (s *story) start(ctx context.Context, carriers string) error {
 	if s.client.carrier, err = s.stack.startCarrier(ctx, anyPort, ledger); err != nil {
 		return err
 	}
-	text := fmt.Sprintf(demoCarriers, s.client.carrier)
+	primary, err := s.startDoomedCarrier(ctx)
+	if err != nil {
+		return err
+	}
+	text := fmt.Sprintf(demoCarriers, s.client.carrier, primary)
 	if err := os.WriteFile(carriers, []byte(text), 0o600); err != nil {
 		return fmt.Errorf("writing the carriers' file: %w", err)
 	}

@@ -19,6 +19,7 @@ type story struct {
 	db     *database
 	client client
 	worker *process
+	doomed *process
 
 	// first is the answer of step 1, which the repeats are held against.
 	first answer
@@ -56,6 +57,7 @@ func newOrder(id int64, grams int) order {
 func (s *story) play(ctx context.Context) error {
 	for _, step := range []func(context.Context) error{
 		s.buy, s.repeat, s.otherBody, s.crowd, s.timeout, s.crash, s.doubt, s.reconcileHonest, s.void, s.reconcilePlanted, s.reconcileDoubt,
+		s.failover,
 	} {
 		if err := step(ctx); err != nil {
 			return err
@@ -166,6 +168,7 @@ func (s *story) timeout(ctx context.Context) error {
 type intent struct {
 	IntentID  string `json:"intent_id"`
 	State     string `json:"state"`
+	Carrier   string `json:"carrier"`
 	SettledBy string `json:"settled_by"`
 	Calls     int    `json:"calls"`
 	Reference string `json:"reference"`
