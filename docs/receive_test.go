@@ -18,10 +18,10 @@ func receive(verifier *standardwebhooks.Webhook, apply func(id string, event []b
 	return func(w http.ResponseWriter, r *http.Request) {
 		event, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 64<<10))
 		if err != nil || verifier.Verify(event, r.Header) != nil {
-			http.Error(w, "This is not from Waybill, or was sent more than five minutes ago.", http.StatusUnauthorized)
+			http.Error(w, "Invalid signature or timestamp.", http.StatusUnauthorized)
 			return
 		}
-		// apply keeps the id in the transaction that does the work, and does nothing for an id that is kept.
+		// apply must store the id in the same transaction as its work, and skip ids it has seen.
 		if err := apply(r.Header.Get("webhook-id"), event); err != nil {
 			http.Error(w, "Send it again.", http.StatusServiceUnavailable)
 			return

@@ -1,15 +1,17 @@
 package docs
 
 import (
+	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/internal/problem"
 )
 
-// TestGoSnippet: what the README and the package's documentation show is what the example does, and e2e kills.
+// TestGoSnippet: what the manual and the package's documentation show is what the example does, and e2e kills.
 func TestGoSnippet(t *testing.T) {
 	t.Parallel()
 	example := lines(t, "../client/example/main.go")
@@ -17,18 +19,15 @@ func TestGoSnippet(t *testing.T) {
 	require.True(t, found)
 	snippet, _, found := strings.Cut(buy, "return nil\n}\n")
 	require.True(t, found)
-	require.Contains(t, lines(t, "../README.md"), "```go\n"+snippet+"```\n")
+	require.Contains(t, lines(t, "clients.md"), "```go\n"+snippet+"```\n")
 	require.Contains(t, lines(t, "../client/client.go"), "\n"+snippet)
 }
 
-// TestOrdersOfTheREADMEWait: its lines are pasted one after the other, and go on with what the order before has bought.
-func TestOrdersOfTheREADMEWait(t *testing.T) {
+func TestAPIPageListsEveryProblemCode(t *testing.T) {
 	t.Parallel()
-	orders := strings.Split(lines(t, "../README.md"), "\ncurl ")
-	orders = slices.DeleteFunc(orders, func(line string) bool { return !strings.Contains(line, "-H 'Idempotency-Key: label:") })
-	require.NotEmpty(t, orders)
-	for _, order := range orders {
-		require.Contains(t, order, "-H 'Prefer: wait=20'")
+	page := lines(t, "api.md")
+	for _, code := range problem.Codes() {
+		require.Regexp(t, fmt.Sprintf("\n\\| [0-9, ]*%d.*`%s`", problem.New(code, "").Status, code), page)
 	}
 }
 

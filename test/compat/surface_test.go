@@ -100,3 +100,25 @@ func TestReleasedConfigurationLoads(t *testing.T) {
 		require.GreaterOrEqual(t, len(carriers.Names()), entries)
 	}
 }
+
+func TestReleasedClientTakesCancellationAndExpiryAsFinal(t *testing.T) {
+	t.Parallel()
+	for _, reason := range []string{"cancelled", "expired"} {
+		s := newStack(t, current, startSimulator(t, simKind).carriersFile)
+		s.start("api", "serve")
+		client, out := s.command(released, "example"), new(strings.Builder)
+		client.Stderr = out
+		require.NoError(t, client.Start())
+		const ids = `SELECT intent_id::text FROM label_intents`
+		s.await("the order is stored", func() bool { return len(s.query(ids)) == 1 })
+		if reason == "cancelled" {
+			s.send(http.MethodDelete, s.url+"/v1/intents/"+s.query(ids)[0], order{})
+		} else {
+			s.query(`UPDATE label_intents SET buy_by = created_at RETURNING ''`)
+			s.start("worker")
+		}
+		require.Error(t, client.Wait())
+		require.Contains(t, out.String(), "carrier_rejected", "a code that the released client maps to ErrRefused")
+		require.Equal(t, []string{reason}, s.query(`SELECT end_reason FROM label_intents`))
+	}
+}
