@@ -16,10 +16,10 @@ import (
 	"waybill/carrier/catalog"
 )
 
-// tool runs the program that an environment variable names, and returns its standard output.
-func tool(t *testing.T, dir, variable string, args ...string) string {
+// tool runs a program in dir and returns its standard output.
+func tool(t *testing.T, dir, program string, args ...string) string {
 	t.Helper()
-	cmd, stderr := exec.CommandContext(t.Context(), os.Getenv(variable), args...), new(strings.Builder)
+	cmd, stderr := exec.CommandContext(t.Context(), program, args...), new(strings.Builder)
 	cmd.Dir, cmd.Stderr = dir, stderr
 	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath") // Reuses the cache of make build.
 	out, err := cmd.Output()
@@ -30,13 +30,13 @@ func tool(t *testing.T, dir, variable string, args ...string) string {
 func TestExportedGo(t *testing.T) {
 	t.Parallel()
 	exports := filepath.Join(t.TempDir(), "released")
-	tool(t, released, "APIDIFF", "-m", "-w", exports, "waybill")
-	requireOnlyAllowed(t, "apidiff.allowed", tool(t, current, "APIDIFF", "-m", "-incompatible", exports, "waybill"))
+	tool(t, released, os.Getenv("APIDIFF"), "-m", "-w", exports, "waybill")
+	requireOnlyAllowed(t, "apidiff.allowed", tool(t, current, os.Getenv("APIDIFF"), "-m", "-incompatible", exports, "waybill"))
 }
 
 func TestHTTPContract(t *testing.T) {
 	t.Parallel()
-	requireOnlyAllowed(t, "oasdiff.allowed", tool(t, current, "OASDIFF", "breaking", "--format=singleline", "--color=never",
+	requireOnlyAllowed(t, "oasdiff.allowed", tool(t, current, os.Getenv("OASDIFF"), "breaking", "--format=singleline", "--color=never",
 		filepath.Join(released, "cmd/api/openapi.json"), "internal/httpapi/openapi.json"))
 }
 
