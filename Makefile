@@ -142,11 +142,12 @@ ONLY ?=
 BENCHFLAGS ?=
 
 # How long make bench offers 2,000 orders a second: make bench ONLY=peak PEAK=10m
-PEAK ?= 30s
+PEAK ?= 1m
 
 .PHONY: bench
-bench: build bin/bench ## Run the benchmarks; needs an idle Linux machine
-	$(BATCH) bin/bench --peak=$(PEAK) $(if $(ONLY),--only=$(ONLY)) $(BENCHFLAGS)
+bench: build bin/bench seaweed ## Run the benchmarks; needs an idle Linux machine
+	@$(MAKE) -s $(RELEASED)
+	$(BATCH) bin/bench --against=$(RELEASED)/bin --peak=$(PEAK) $(if $(ONLY),--only=$(ONLY)) $(BENCHFLAGS)
 
 # A module of its own: what the service is compared with is none of its dependencies.
 .PHONY: bin/bench

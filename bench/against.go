@@ -12,10 +12,24 @@ func (r *run) against() error {
 	mine, other := r.settings.Bin, r.settings.Against
 	defer func() { r.settings.Bin = mine }()
 	bought, cost := map[string]float64{}, map[string]float64{}
+	accepted := map[string]float64{}
 	for turn := range turns {
 		for _, bin := range [][]string{{mine, other}, {other, mine}}[turn%2] {
 			r.settings.Bin = bin
-			w, err := r.burstOn("against", nil)
+			var w work
+			err := r.on("against", nil, func(s *stack) (err error) {
+				if err := s.serve(nil); err != nil {
+					return err
+				}
+				if w, err = s.burst(r.settings.Duration / 2); err != nil {
+					return err
+				}
+				s.worker.kill()
+				s.forget(s.worker)
+				rate, err := s.order(r.settings.Duration / 2)
+				accepted[bin] += rate
+				return err
+			})
 			if err != nil {
 				return err
 			}
@@ -24,9 +38,10 @@ func (r *run) against() error {
 	}
 	r.report.add(
 		figure{What: "bought by " + mine, Value: bought[mine], Unit: "/s"},
-		figure{What: "bought by " + other, Value: bought[other], Unit: "/s"},
-		figure{What: "bought, times what the other does", Value: bought[mine] / bought[other]},
-		figure{What: "processor time a label, times what it costs the other", Value: cost[mine] / cost[other]},
+		figure{What: "bought by the other build", Value: bought[other], Unit: "/s"},
+		figure{What: "accepted with no worker, ratio", Value: accepted[mine] / accepted[other], AtLeast: .9},
+		figure{What: "bought, ratio", Value: bought[mine] / bought[other]},
+		figure{What: "CPU per label, ratio", Value: cost[mine] / cost[other]},
 	)
 	return nil
 }

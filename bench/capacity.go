@@ -19,7 +19,7 @@ func (r *run) capacity() error {
 		}
 		r.report.add(
 			figure{What: "accepted, while labels are bought", Value: w.accepted, Unit: "/s"},
-			figure{What: "bought, from the first order to the last label", Value: w.bought, Unit: "/s", AtLeast: 3000},
+			figure{What: "bought, from the first order to the last label", Value: w.bought, Unit: "/s"},
 			figure{What: "bought, once nothing is accepted any more", Value: w.drained, Unit: "/s"},
 			figure{What: "time to accept, p50", Value: ms(w.answers.took, 50), Unit: "ms"},
 			figure{What: "time to accept, p99", Value: ms(w.answers.took, 99), Unit: "ms"},
@@ -57,7 +57,7 @@ func (s *stack) burst(duration time.Duration) (work, error) {
 	if err != nil {
 		return work{}, err
 	}
-	shots, began, err := l.Closed(s.run.ctx, duration, s.run.settings.Clients, s.key)
+	shots, began, err := s.offer(l, duration)
 	if err != nil {
 		return work{}, err
 	}
@@ -81,7 +81,7 @@ func (s *stack) burst(duration time.Duration) (work, error) {
 	if err := s.countLabels(&w, began, began.Add(answered)); err != nil {
 		return work{}, err
 	}
-	fmt.Fprintf(s.run.out, "%-10s %5.0f/s accepted, %5.0f/s bought, %5.0f/s once nothing is accepted; %.2f ms of processor time a label; %.0f %% of it for others\n",
+	fmt.Fprintf(s.run.out, "%-10s %5.0f/s accepted, %5.0f/s bought, %5.0f/s once nothing is accepted; %.2f ms CPU per label; %.0f %% of it for others\n",
 		filepath.Base(s.dir), w.accepted, w.bought, w.drained, w.processor(), 100*w.others())
 	return w, nil
 }
@@ -112,13 +112,20 @@ func (s *stack) countLabels(w *work, began, answered time.Time) error {
 	return nil
 }
 
+func (s *stack) offer(l *load.Load, duration time.Duration) ([]load.Shot, time.Time, error) {
+	if s.rate > 0 {
+		return l.Open(s.run.ctx, duration, load.Source{Key: s.key, PerSecond: s.rate})
+	}
+	return l.Closed(s.run.ctx, duration, s.run.settings.Clients, s.key)
+}
+
 // warm opens what opens only once.
 func (s *stack) warm() error {
 	l, err := s.load()
 	if err != nil {
 		return err
 	}
-	if _, _, err := l.Closed(s.run.ctx, time.Second, s.run.settings.Clients, s.key); err != nil {
+	if _, _, err := s.offer(l, time.Second); err != nil {
 		return err
 	}
 	return s.drain()

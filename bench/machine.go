@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"waybill/internal/load"
 )
@@ -25,7 +26,9 @@ func (r *run) describe() error {
 			firstValue("/proc/cpuinfo", "model name"), firstValue("/proc/meminfo", "MemTotal"), firstWord("/proc/loadavg"))},
 		{"huge pages", firstValue("/proc/meminfo", "HugePages_Total") + " for Postgres"},
 		{"waybill", strings.TrimSpace(string(version)) + ", " + runtime.Version() + ", Linux " + firstWord("/proc/sys/kernel/osrelease")},
-		{"carrier", fmt.Sprintf("answers after %s to %s", carrierLatency, carrierLatency+carrierSpread)},
+		{"chrt --batch", strconv.FormatBool(batchScheduled())},
+		{"realistic", realistic.String()},
+		{"light", light.String()},
 		{"callers", fmt.Sprintf("%d in a closed loop", r.settings.Clients)},
 	}
 	if len(r.settings.Env) > 0 {
@@ -95,4 +98,11 @@ func goFirstUntilEnd() (restore func()) {
 	_, nice, _ := strings.Cut(strings.TrimSpace(string(before)), " nice ")
 	_ = load.GoFirst(os.Getpid())
 	return func() { _ = os.WriteFile(path, []byte(nice), 0o600) } // What is not put back ends with the session.
+}
+
+// batchScheduled reports whether this process, and so every program it starts, runs under SCHED_BATCH.
+func batchScheduled() bool {
+	const schedBatch = 3
+	policy, _, _ := syscall.Syscall(syscall.SYS_SCHED_GETSCHEDULER, 0, 0, 0)
+	return policy == schedBatch
 }

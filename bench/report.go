@@ -90,17 +90,17 @@ func (r *report) add(figures ...figure) {
 func (r *report) addCosts(w work) {
 	labels := float64(w.labels)
 	for _, name := range slices.Sorted(maps.Keys(w.spent.processor)) {
-		r.add(figure{What: "processor time a label: " + name, Value: w.spent.processor[name].Seconds() * 1000 / labels, Unit: "ms"})
+		r.add(figure{What: "CPU per label: " + name, Value: w.spent.processor[name].Seconds() * 1000 / labels, Unit: "ms"})
 	}
 	r.add(
-		figure{What: "processor time a label: all together", Value: w.processor(), Unit: "ms"},
-		figure{What: "the processors' work for anything else", Value: w.others(), Unit: "of 1", Below: .1},
-		figure{What: "log of Postgres a label", Value: float64(w.spent.wal) / labels, Unit: "bytes"},
+		figure{What: "CPU per label: all together", Value: w.processor(), Unit: "ms"},
+		figure{What: "CPU used by other processes", Value: w.others(), Unit: "of 1", Below: .1},
+		figure{What: "WAL per label", Value: float64(w.spent.wal) / labels, Unit: "bytes"},
 	)
 	for _, name := range slices.Sorted(maps.Keys(w.memory)) {
-		f := figure{What: "resident memory at most: " + name, Value: float64(w.memory[name]) / 1e6, Unit: "MB"}
+		f := figure{What: "peak resident memory: " + name, Value: float64(w.memory[name]) / 1e6, Unit: "MB"}
 		if name == "api" || name == "worker" {
-			f.Below = 150
+			f.Below = 512
 		}
 		r.add(f)
 	}

@@ -14,20 +14,25 @@ import (
 
 // part is a piece of the benchmark that can be run alone.
 type part struct {
-	name string
-	run  func(*run) error
+	name     string
+	run      func(*run) error
+	workload workload
 }
 
 // parts are all of them, in their order.
 var parts = []part{
-	{"capacity", (*run).capacity},
-	{"rivals", (*run).rivals},
-	{"peak", (*run).peak},
-	{"repeats", (*run).repeats},
-	{"waiting", (*run).waiting},
-	{"takeover", (*run).takeover},
-	{"growth", (*run).growth},
-	{"against", (*run).against},
+	{"capacity", (*run).capacity, realistic},
+	{"rivals", (*run).rivals, realistic},
+	{"peak", (*run).peak, realistic},
+	{"backlog", (*run).backlog, realistic},
+	{"two-step", (*run).twoStep, realistic},
+	{"objects", (*run).objects, realistic},
+	{"large", (*run).large, realistic},
+	{"repeats", (*run).repeats, light},
+	{"waiting", (*run).waiting, light},
+	{"takeover", (*run).takeover, light},
+	{"growth", (*run).growth, light},
+	{"against", (*run).against, light},
 }
 
 // run is one run of the benchmark.
@@ -37,6 +42,7 @@ type run struct {
 	out      io.Writer
 	dir      string // of the results
 	report   report
+	workload workload
 }
 
 // Run runs the parts that were asked for, and writes the report.
@@ -53,7 +59,7 @@ func (s settings) Run(p *command.Process) error {
 
 	var failed error
 	for _, part := range s.chosen() {
-		r.report.part = part.name
+		r.report.part, r.workload = part.name, part.workload
 		began := time.Now()
 		if err := part.run(r); err != nil {
 			failed = fmt.Errorf("%s: %w", part.name, err)

@@ -13,11 +13,12 @@ type settings struct {
 	Only     []string          `placeholder:"PART,…" help:"Run these parts alone, e.g. capacity."`
 	Duration time.Duration     `default:"10s" help:"How long each load lasts, where nothing else is said (default ${default})."`
 	Rate     float64           `default:"2000" help:"Orders a second of part peak (default ${default})."`
-	Peak     time.Duration     `default:"30s" help:"How long part peak lasts (default ${default})."`
+	Peak     time.Duration     `default:"1m" help:"How long part peak lasts (default ${default})."`
 	Keys     int64             `default:"300000" help:"Completed keys that part growth stores (default ${default})."`
+	Backlog  int64             `default:"50000" help:"The smaller backlog of part backlog (default ${default})."`
 	Clients  int               `default:"256" help:"Clients of the loads in a closed loop (default ${default}): more than 512 may be refused where the machine is slow."`
 	Bin      string            `default:"bin" help:"Folder of the programs to measure (default ${default})."`
-	Against  string            `placeholder:"DIR" help:"Another build to compare them with; part against, which runs only if it is asked for."`
+	Against  string            `placeholder:"DIR" help:"The build to compare with, in parts rivals and against."`
 	Out      string            `default:"run/bench" help:"Folder for the results (default ${default})."`
 	Profile  bool              `help:"Profile the programs (NAME.pprof) and Postgres' statements (statements.txt) beside their logs, for part capacity."`
 	Postgres map[string]string `placeholder:"NAME=VALUE;…" help:"Settings of the Postgres server, over those of this program."`

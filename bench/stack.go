@@ -17,7 +17,6 @@ import (
 
 	"waybill/internal/load"
 	"waybill/internal/pgcluster"
-	"waybill/migrations"
 )
 
 // stack is the service on this machine: a Postgres, a carrier, and the programs between them.
@@ -34,15 +33,12 @@ type stack struct {
 	books   books
 	key     string // the callers' API key
 
+	// rate, if set, makes bursts offer this many orders per second instead of as many as possible.
+	rate float64
+
 	// orders is the number of the last order that was sent.
 	orders atomic.Int64
 }
-
-// The carrier answers after 50 ms, and up to 30 more.
-const (
-	carrierLatency = 50 * time.Millisecond
-	carrierSpread  = 30 * time.Millisecond
-)
 
 // on measures something on a stack of its own.
 func (r *run) on(name string, postgres map[string]string, measure func(*stack) error) error {
@@ -70,7 +66,7 @@ func (r *run) newStack(name string, postgres map[string]string) (_ *stack, err e
 		return nil, err
 	}
 	database := s.cluster.URL("postgres")
-	if err := migrations.Migrate(r.ctx, database); err != nil {
+	if _, err := s.operate("migrate"); err != nil {
 		return nil, err
 	}
 	if s.db, err = pgxpool.New(r.ctx, database+"&application_name=bench"); err != nil {
@@ -79,12 +75,17 @@ func (r *run) newStack(name string, postgres map[string]string) (_ *stack, err e
 	if err := s.describePostgres(); err != nil {
 		return nil, err
 	}
-	return s, s.startCarrier(carrierLatency, carrierSpread)
+	return s, s.startCarrier(r.workload.latency, r.workload.spread)
 }
 
 // startCarrier starts a carrier that answers after latency, and up to spread more.
 func (s *stack) startCarrier(latency, spread time.Duration) (err error) {
-	s.carrier, err = s.start("bench-carrier", nil, "--latency", latency.String(), "--spread", spread.String())
+	var certificate string
+	if s.run.workload.tls {
+		certificate = filepath.Join(s.dir, "carrier.pem")
+	}
+	s.carrier, err = s.start("bench-carrier", nil, "--latency", latency.String(), "--spread", spread.String(),
+		"--size", strconv.Itoa(s.run.workload.size), "--certificate", certificate)
 	if err != nil {
 		return err
 	}
@@ -101,15 +102,16 @@ func (s *stack) startCarrier(latency, spread time.Duration) (err error) {
 		"WAYBILL_ADMIN_ADDR": "127.0.0.1:0",
 		// Here one caller stands for all.
 		"WAYBILL_CALLER_RATE": "100000",
-		"GOMAXPROCS":          strconv.Itoa(load.Processors()),
+		"SSL_CERT_FILE":       certificate,
+		"CARRIER_SECRET":      "benchmark",
 	}
 	maps.Copy(s.env, s.run.settings.Env)
 	return os.WriteFile(carriers, fmt.Appendf(nil, `
 default_ship_from: {name: Dispatch, street1: 1 Dock Road, city: Reno, state: NV, postal_code: "89501", country: US,
   phone: "7755550100", email: dock@example.com}
 carriers:
-  - {name: sim, kind: sim, base_url: %q, account: SIM-1, currency: USD, class: keyed, lookup_lag: 1s, lookup_processing: 30s}
-`, s.carrier.url), 0o600)
+  - {name: sim, %s, base_url: %q, account: SIM-1, currency: USD, lookup_lag: 1s, lookup_processing: 30s}
+`, s.run.workload.account, s.carrier.url), 0o600)
 }
 
 // serve starts the API and a worker, with further settings, and makes an API key.
@@ -143,7 +145,11 @@ func (s *stack) startWorker(env map[string]string) (err error) {
 // start starts one of our programs.
 func (s *stack) start(name string, env map[string]string, args ...string) (*program, error) {
 	log := filepath.Join(s.dir, fmt.Sprintf("%s-%d.log", name, len(s.running)+1))
-	p, err := start(filepath.Join(s.run.settings.Bin, name), log, s.environ(name, env), args...)
+	dir := s.run.settings.Bin
+	if strings.HasPrefix(name, "bench-") {
+		dir = filepath.Dir(os.Args[0]) // The same stand-ins serve every build.
+	}
+	p, err := start(filepath.Join(dir, name), log, s.environ(name, env), args...)
 	if err == nil {
 		s.running = append(s.running, p)
 	}
@@ -169,14 +175,18 @@ func (s *stack) environ(name string, more map[string]string) []string {
 
 // createKey makes an API key as an operator does.
 func (s *stack) createKey(caller string) (string, error) {
-	cmd := exec.CommandContext(s.run.ctx, filepath.Join(s.run.settings.Bin, "api"),
-		"keys", "create", "--caller", caller, "--scopes", "labels:write,labels:read")
+	return s.operate("keys", "create", "--caller", caller, "--scopes", "labels:write,labels:read")
+}
+
+// operate runs an operator's command and returns its output.
+func (s *stack) operate(args ...string) (string, error) {
+	cmd := exec.CommandContext(s.run.ctx, filepath.Join(s.run.settings.Bin, "api"), args...)
 	cmd.Env = s.environ("api", nil)
 	var said strings.Builder
 	cmd.Stderr = &said
 	key, err := cmd.Output()
 	if err != nil {
-		return "", fmt.Errorf("making an API key: %w: %s", err, said.String())
+		return "", fmt.Errorf("running api %s: %w: %s", args[0], err, said.String())
 	}
 	return strings.TrimSpace(string(key)), nil
 }

@@ -1,10 +1,9 @@
-// Command carrier sells labels for the measurements, in the words of the reference protocol: each order is answered
-// after a while, and always with the same label for a key. It has no ledger, no faults and no look-up (carriersim has
-// them), and a quick HTTP server: a real carrier runs elsewhere, and what its stand-in takes of the machine is missing
-// in what is measured.
+// Command carrier is the benchmark's stand-in for a carrier and a webhook receiver. It keeps no ledger
+// and does as little work as possible, because a real carrier would not use this machine's CPUs.
 package main
 
 import (
+	"encoding/base64"
 	"encoding/json/v2"
 	"flag"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 
@@ -20,90 +20,114 @@ import (
 )
 
 func main() {
-	latency := flag.Duration("latency", 0, "how long it takes to answer, at least")
-	spread := flag.Duration("spread", 0, "and how much longer it may take")
+	c := carrier{seed: maphash.MakeSeed()}
+	flag.DurationVar(&c.latency, "latency", 0, "minimum time to buy a label")
+	flag.DurationVar(&c.spread, "spread", 0, "maximum random addition to the latency")
+	size := flag.Int("size", 609, "size of a document in bytes")
+	certificate := flag.String("certificate", "", "serve TLS and write the certificate to this file")
 	flag.Parse()
-	if err := run(carrier{latency: *latency, spread: *spread, seed: maphash.MakeSeed()}); err != nil {
+	c.pdf = []byte("%PDF-1.4\n")
+	for len(c.pdf) < *size {
+		c.pdf = append(c.pdf, byte(rand.N(256))) // Incompressible.
+	}
+	c.encoded = base64.StdEncoding.AppendEncode(nil, c.pdf)
+	if err := c.serve(*certificate); err != nil {
 		fmt.Fprintln(os.Stderr, "carrier:", err)
 		os.Exit(1)
 	}
 }
 
-func run(c carrier) error {
+type carrier struct {
+	latency, spread time.Duration
+	seed            maphash.Seed
+	pdf, encoded    []byte
+	url             string
+}
+
+func (c *carrier) serve(certificate string) error {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return fmt.Errorf("listening: %w", err)
 	}
-	server := &fasthttp.Server{Handler: c.sell, CloseOnShutdown: true}
+	c.url = "http://" + listener.Addr().String()
+	if certificate != "" {
+		c.url = "https://" + listener.Addr().String()
+		if listener, err = withTLS(listener, certificate); err != nil {
+			return fmt.Errorf("making a certificate: %w", err)
+		}
+	}
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, syscall.SIGTERM, os.Interrupt)
-	go func() {
-		<-stop
-		_ = server.Shutdown() // Serve returns why it could not.
-	}()
-	fmt.Printf("listening on http://%s\n", listener.Addr())
-	return server.Serve(listener)
-}
-
-// carrier answers after latency, and up to spread more.
-type carrier struct {
-	latency, spread time.Duration
-	seed            maphash.Seed
-}
-
-// order is what a label is made of.
-type order struct {
-	Reference string `json:"reference"`
-	Service   string `json:"service"`
-	WeightG   int64  `json:"weight_g"`
-}
-
-// label is what carriersim answers, with a document of the same size.
-type label struct {
-	LabelID    string   `json:"label_id"`
-	Reference  string   `json:"reference"`
-	TrackingNo string   `json:"tracking_no"`
-	CostCents  int64    `json:"cost_cents"`
-	Currency   string   `json:"currency"`
-	Service    string   `json:"service"`
-	WeightG    int64    `json:"weight_g"`
-	Document   document `json:"document"`
-}
-
-type document struct {
-	Format string `json:"format"`
-	Base64 []byte `json:"base64"`
-}
-
-// pdf begins like one, which is all that anybody here looks at. Nothing that stores it can make it smaller.
-var pdf = append([]byte("%PDF-1.4\n"), noise(600)...)
-
-func noise(bytes int) []byte {
-	text := make([]byte, bytes)
-	for i := range text {
-		text[i] = byte(rand.N(256))
+	failed := make(chan error, 1)
+	go func() { failed <- fasthttp.Serve(listener, c.handle) }()
+	fmt.Println("listening on", c.url)
+	select {
+	case <-stop:
+		return nil
+	case err := <-failed:
+		return err
 	}
-	return text
 }
 
-func (c carrier) sell(ctx *fasthttp.RequestCtx) {
-	time.Sleep(c.latency + rand.N(c.spread+1))
-	var o order
+// downloadLatency is the latency of each of the two requests that fetch an EasyPost document.
+const downloadLatency = 100 * time.Millisecond
+
+func (c *carrier) handle(ctx *fasthttp.RequestCtx) {
+	ctx.SetContentType("application/json")
+	latency := c.latency + rand.N(c.spread+1)
+	switch path := string(ctx.Path()); {
+	case path == "/labels":
+		time.Sleep(latency)
+		c.sell(ctx)
+	case strings.HasPrefix(path, "/shipments") && ctx.IsPost():
+		time.Sleep(latency / 2)
+		c.shipment(ctx, path)
+	case strings.HasPrefix(path, "/shipments"):
+		time.Sleep(downloadLatency)
+		c.shipment(ctx, path)
+	case path == "/label.pdf":
+		time.Sleep(downloadLatency)
+		ctx.Response.SetBodyRaw(c.pdf)
+	case path != "/webhook":
+		ctx.NotFound()
+	}
+}
+
+// sell speaks the simulator's protocol and returns the same label for the same key.
+func (c *carrier) sell(ctx *fasthttp.RequestCtx) {
+	var o struct {
+		Reference string `json:"reference"`
+		Service   string `json:"service"`
+		WeightG   int64  `json:"weight_g"`
+	}
 	if err := json.Unmarshal(ctx.PostBody(), &o); err != nil {
 		ctx.Error(`{"code":"invalid_request"}`, fasthttp.StatusBadRequest)
 		return
 	}
-	number := maphash.Bytes(c.seed, ctx.Request.Header.Peek("Idempotency-Key"))
-	answer, err := json.Marshal(label{
-		LabelID: fmt.Sprintf("lbl_%016x", number), TrackingNo: fmt.Sprintf("SIM%020d", number),
-		Reference: o.Reference, CostCents: 795, Currency: "USD", Service: o.Service, WeightG: o.WeightG,
-		Document: document{Format: "pdf", Base64: pdf},
-	})
-	if err != nil {
-		ctx.Error(`{"code":"internal"}`, fasthttp.StatusInternalServerError)
+	ctx.SetStatusCode(fasthttp.StatusCreated)
+	fmt.Fprintf(ctx, `{"label_id":"lbl_%016x","tracking_no":"SIM%020[1]d","reference":%q,"service":%q,"weight_g":%d,`+
+		`"cost_cents":795,"currency":"USD","document":{"format":"pdf","base64":"`,
+		maphash.Bytes(c.seed, ctx.Request.Header.Peek("Idempotency-Key")), o.Reference, o.Service, o.WeightG)
+	ctx.Response.AppendBody(c.encoded)
+	ctx.Response.AppendBodyString(`"}}`)
+}
+
+// shipment creates, buys or returns an EasyPost shipment. Its id contains the reference.
+func (c *carrier) shipment(ctx *fasthttp.RequestCtx, path string) {
+	const rate = `{"id":"rate_1","carrier":"USPS","service":"ground","rate":"7.95","currency":"USD"}`
+	if reference, ok := strings.CutPrefix(strings.TrimSuffix(path, "/buy"), "/shipments/shp_"); ok {
+		fmt.Fprintf(ctx, `{"id":"shp_%s","reference":%[1]q,"tracking_code":%[1]q,"selected_rate":`+rate+
+			`,"postage_label":{"id":"pl_1","label_pdf_url":"%s/label.pdf"}}`, reference, c.url)
 		return
 	}
-	ctx.SetContentType("application/json")
-	ctx.SetStatusCode(fasthttp.StatusCreated)
-	ctx.SetBody(answer)
+	var o struct {
+		Shipment struct {
+			Reference string `json:"reference"`
+		} `json:"shipment"`
+	}
+	if err := json.Unmarshal(ctx.PostBody(), &o); err != nil {
+		ctx.Error(`{}`, fasthttp.StatusBadRequest)
+		return
+	}
+	fmt.Fprintf(ctx, `{"id":"shp_%s","reference":%[1]q,"rates":[`+rate+`]}`, o.Shipment.Reference)
 }

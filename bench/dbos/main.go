@@ -57,6 +57,9 @@ type label struct {
 	} `json:"document"`
 }
 
+// concurrency is the worker's default number of calls in flight.
+const concurrency = 2500
+
 // buyer buys labels from one carrier.
 type buyer struct {
 	carrier  string
@@ -97,7 +100,7 @@ func run(ctx context.Context) error {
 		return fmt.Errorf("preparing DBOS: %w", err)
 	}
 	b := &buyer{carrier: os.Getenv("CARRIER_URL"), http: &http.Client{
-		Transport: &http.Transport{MaxIdleConns: 1000, MaxIdleConnsPerHost: 1000}, Timeout: 20 * time.Second,
+		Transport: &http.Transport{MaxConnsPerHost: concurrency, MaxIdleConnsPerHost: concurrency}, Timeout: 20 * time.Second,
 	}}
 	if b.database, err = dbos.NewDataSource(transact, pool); err != nil {
 		return fmt.Errorf("preparing DBOS' transactions: %w", err)

@@ -14,7 +14,7 @@ func (r *request) of(apiKey string, order int64, wait time.Duration) []byte {
 	b = strconv.AppendInt(b, order, 10)
 	b = append(b, `, "parcel_no": 1, "carrier": "sim", "service": "ground", "weight_g": `...)
 	b = strconv.AppendInt(b, 500+order%40*1000, 10) // Their prices differ.
-	b = append(b, `, "dimensions_mm": {"length": 300, "width": 200, "height": 120}, "max_cost_cents": 20000,`+
+	b = append(b, `, "dimensions_mm": {"length": 300, "width": 200, "height": 120},`+
 		` "ship_to": {"name": "Ada Byron", "street1": "`...)
 	b = strconv.AppendInt(b, 1+order%9999, 10)
 	r.body = append(b, ` Mill Lane", "street2": "Apt 4", "city": "Boise", "state": "ID", "postal_code": "83702",`+

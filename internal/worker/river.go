@@ -117,7 +117,7 @@ func (s riverSettings) queues() map[string]river.QueueConfig {
 	}}
 	for _, name := range s.carriers {
 		queues[outbox.Queue(name)] = river.QueueConfig{
-			MaxWorkers:        max(1, s.maxWorkers-share, s.maxWorkers/10), // documents want some in any case
+			MaxWorkers:        max(1, s.maxWorkers-share, s.maxWorkers/2), // Every label may need a download.
 			FetchCooldown:     asidePoll,
 			FetchPollInterval: asidePoll,
 		}

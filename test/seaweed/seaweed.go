@@ -4,6 +4,7 @@ package seaweed
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -14,9 +15,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cenkalti/backoff/v4"
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -41,76 +42,91 @@ type Server struct {
 // Start starts a server and waits until it accepts objects.
 func Start(tb testing.TB) *Server {
 	tb.Helper()
-	dir := tb.TempDir()
+	s, err := Launch(tb.Context(), tb.TempDir())
+	require.NoError(tb, err)
+	tb.Cleanup(s.Stop)
+	return s
+}
+
+// Launch is Start outside a test. The server keeps its data in dir, and the caller must stop it.
+func Launch(ctx context.Context, dir string) (*Server, error) {
 	config := filepath.Join(dir, "s3.json")
-	require.NoError(tb, os.WriteFile(config, fmt.Appendf(nil, `{"identities": [{"name": "test",
+	err := os.WriteFile(config, fmt.Appendf(nil, `{"identities": [{"name": "test",
 		"credentials": [{"accessKey": %q, "secretKey": %q}], "actions": ["Admin", "Read", "Write", "List"]}]}`,
-		AccessKey, SecretKey), 0o600))
+		AccessKey, SecretKey), 0o600)
+	ports, portsErr := freePorts(ctx, 8)
+	if err := errors.Join(err, portsErr); err != nil {
+		return nil, err
+	}
 	args := []string{
 		"-logtostderr", "server", "-dir=" + dir, "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false",
 		"-master.peers=none", "-master.volumeSizeLimitMB=64", "-volume.max=64", "-volume.minFreeSpace=0",
 		"-s3", "-s3.config=" + config, "-s3.port.iceberg=0",
 	}
-	ports := FreePorts(tb, 8)
 	for i, part := range []string{"s3", "master", "volume", "filer"} {
 		args = append(args, "-"+part+".port="+ports[2*i], "-"+part+".port.grpc="+ports[2*i+1])
 	}
-	cmd := exec.CommandContext(context.WithoutCancel(tb.Context()), binary(tb), args...) //nolint:gosec // G204: the installed server.
+	cmd := exec.CommandContext(context.WithoutCancel(ctx), binary(), args...) //nolint:gosec // G204: the installed server.
 	var log strings.Builder
 	cmd.Dir, cmd.Stderr = dir, &log
-	require.NoError(tb, cmd.Start())
+	if err := cmd.Start(); err != nil {
+		return nil, fmt.Errorf("starting SeaweedFS, which `make seaweed` installs: %w", err)
+	}
 
 	s := &Server{Endpoint: "127.0.0.1:" + ports[0], URL: "http://127.0.0.1:" + ports[0]}
 	s.Stop = sync.OnceFunc(func() {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
-		if tb.Failed() {
-			tb.Log(log.String()[max(0, log.Len()-4096):])
-		}
 	})
-	tb.Cleanup(s.Stop)
-	s.connect(tb)
-	return s
+	if err := s.connect(ctx); err != nil {
+		s.Stop()
+		return nil, fmt.Errorf("%w: %s", err, log.String()[max(0, log.Len()-4096):])
+	}
+	return s, nil
 }
 
-func (s *Server) connect(tb testing.TB) {
-	tb.Helper()
-	var err error
+func (s *Server) connect(ctx context.Context) (err error) {
 	s.Client, err = minio.New(s.Endpoint, &minio.Options{
 		Creds: credentials.NewStaticV4(AccessKey, SecretKey, ""), Region: Region, MaxRetries: 1,
 	})
-	require.NoError(tb, err)
-	ctx := tb.Context()
-	require.EventuallyWithT(tb, func(c *assert.CollectT) {
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	defer cancel()
+	return backoff.Retry(func() error {
 		_ = s.Client.MakeBucket(ctx, Bucket, minio.MakeBucketOptions{}) // It exists on a retry.
-		_, err := s.Client.PutObject(ctx, Bucket, "ready", strings.NewReader("x"), 1, minio.PutObjectOptions{})
-		require.NoError(c, err)
-	}, 2*time.Minute, 200*time.Millisecond)
-	require.NoError(tb, s.Client.RemoveObject(ctx, Bucket, "ready", minio.RemoveObjectOptions{}))
+		if _, err := s.Client.PutObject(ctx, Bucket, "ready", strings.NewReader("x"), 1, minio.PutObjectOptions{}); err != nil {
+			return err
+		}
+		return s.Client.RemoveObject(ctx, Bucket, "ready", minio.RemoveObjectOptions{})
+	}, backoff.WithContext(backoff.NewConstantBackOff(200*time.Millisecond), ctx))
 }
 
 // FreePorts returns n distinct loopback ports that are not in use.
 func FreePorts(tb testing.TB, n int) []string {
 	tb.Helper()
-	ports, listeners := make([]string, n), make([]net.Listener, n)
-	for i := range n {
-		var err error
-		listeners[i], err = new(net.ListenConfig).Listen(tb.Context(), "tcp", "127.0.0.1:0")
-		require.NoError(tb, err)
-		_, ports[i], _ = net.SplitHostPort(listeners[i].Addr().String())
-	}
-	for _, l := range listeners {
-		require.NoError(tb, l.Close())
-	}
+	ports, err := freePorts(tb.Context(), n)
+	require.NoError(tb, err)
 	return ports
 }
 
-func binary(tb testing.TB) string {
-	tb.Helper()
-	path, err := exec.LookPath("weed")
-	if err != nil {
-		path, err = exec.LookPath(filepath.Join(os.Getenv("HOME"), ".cache/waybill/seaweedfs/bin/weed"))
+func freePorts(ctx context.Context, n int) ([]string, error) {
+	ports := make([]string, n)
+	for i := range ports {
+		listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+		if err != nil {
+			return nil, err
+		}
+		defer func() { _ = listener.Close() }()
+		_, ports[i], _ = net.SplitHostPort(listener.Addr().String())
 	}
-	require.NoError(tb, err, "SeaweedFS is not installed: run `make seaweed`")
-	return path
+	return ports, nil
+}
+
+func binary() string {
+	if path, err := exec.LookPath("weed"); err == nil {
+		return path
+	}
+	return filepath.Join(os.Getenv("HOME"), ".cache/waybill/seaweedfs/bin/weed")
 }

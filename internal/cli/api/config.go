@@ -6,6 +6,7 @@ import (
 	"net"
 	"time"
 
+	"waybill/document/s3"
 	"waybill/internal/service"
 )
 
@@ -34,6 +35,7 @@ type serveCommand struct {
 	service.Database  `embed:""`
 	service.Batching  `embed:""`
 	service.Retention `embed:""`
+	Storage           s3.Settings `embed:""`
 
 	APIAddr    string        `name:"api-addr" env:"WAYBILL_API_ADDR" default:"127.0.0.1:8080" placeholder:"HOST:PORT" help:"Listen address of the API (default ${default})."`
 	AdminAddr  string        `name:"admin-addr" env:"WAYBILL_ADMIN_ADDR" default:"127.0.0.1:9080" placeholder:"HOST:PORT" help:"Listen address for /metrics, /healthz, /readyz and /debug/pprof/ (default ${default}). Keep it private."`

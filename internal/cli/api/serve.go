@@ -32,6 +32,10 @@ func (c serveCommand) Run(p *command.Process) (err error) {
 		return err
 	}
 	defer service.SpareCollections()()
+	objects, err := c.Storage.Objects(p.Getenv)
+	if err != nil {
+		return err
+	}
 	alive := context.WithoutCancel(p.Ctx)
 	pool, err := c.Open(p.Ctx)
 	if err != nil {
@@ -44,6 +48,7 @@ func (c serveCommand) Run(p *command.Process) (err error) {
 	registry := prometheus.NewRegistry()
 	service.RegisterProcess(registry, map[string]*pgxpool.Pool{"api": pool})
 	box, err := outbox.New(alive, pool, outbox.Config{
+		Objects:    objects,
 		KeyTTL:     c.KeyTTL,
 		Listen:     !c.ThroughPooler(),
 		AcceptWait: c.AcceptWait,

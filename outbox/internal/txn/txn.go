@@ -128,31 +128,33 @@ func rollback(ctx context.Context, tx pgx.Tx) {
 // Read runs one query in a transaction, in a single round trip, with the retries of [Runner.InTx].
 // Its commit waits for synchronous standbys, so the rows it returns survive a failover.
 func (r Runner) Read(ctx context.Context, scan func(pgx.Rows) error, sql string, args ...any) error {
-	return r.retry(ctx, func() error {
-		ctx, cancel := context.WithTimeout(ctx, CommitTimeout)
-		defer cancel()
-		if err := fault.Point(ctx, "read_answers", "before_begin"); err != nil {
-			return err
-		}
-		conn, err := r.DB.Acquire(ctx)
-		if err != nil {
-			return fmt.Errorf("connecting: %w", err)
-		}
-		defer conn.Release() // After an error the transaction is still open, and the pool closes the connection.
-		warnings := durable.Watch(conn.Conn())
-		batch := &pgx.Batch{}
-		for statement := range strings.SplitSeq(begin, ";") {
-			batch.Queue(statement)
-		}
-		batch.Queue(sql, args...).Query(scan)
-		batch.Queue(durable.Prove)
-		batch.Queue("COMMIT")
-		if err := conn.SendBatch(ctx, batch).Close(); err != nil {
-			return err
-		}
-		if warnings.Came() {
-			return ErrUnproved
-		}
-		return fault.Point(ctx, "read_answers", "after_commit")
-	})
+	return r.retry(ctx, func() error { return r.tryRead(ctx, scan, sql, args) })
+}
+
+func (r Runner) tryRead(ctx context.Context, scan func(pgx.Rows) error, sql string, args []any) error {
+	ctx, cancel := context.WithTimeout(ctx, CommitTimeout)
+	defer cancel()
+	if err := fault.Point(ctx, "read_answers", "before_begin"); err != nil {
+		return err
+	}
+	conn, err := r.DB.Acquire(ctx)
+	if err != nil {
+		return fmt.Errorf("connecting: %w", err)
+	}
+	defer conn.Release() // After an error the transaction is still open, and the pool closes the connection.
+	warnings := durable.Watch(conn.Conn())
+	batch := &pgx.Batch{}
+	for statement := range strings.SplitSeq(begin, ";") {
+		batch.Queue(statement)
+	}
+	batch.Queue(sql, args...).Query(scan)
+	batch.Queue(durable.Prove)
+	batch.Queue("COMMIT")
+	if err := conn.SendBatch(ctx, batch).Close(); err != nil {
+		return err
+	}
+	if warnings.Came() {
+		return ErrUnproved
+	}
+	return fault.Point(ctx, "read_answers", "after_commit")
 }

@@ -1,0 +1,47 @@
+package main
+
+import (
+	"fmt"
+	"time"
+)
+
+// backlog compares the drain rate of a backlog with that of one ten times as large.
+func (r *run) backlog() error {
+	var rates [2]float64
+	for i, size := range []int64{r.settings.Backlog, 10 * r.settings.Backlog} {
+		if err := r.on("backlog", nil, func(s *stack) (err error) {
+			rates[i], err = s.drainRate(size)
+			return err
+		}); err != nil {
+			return err
+		}
+		r.report.add(figure{What: fmt.Sprintf("bought with a backlog of %d", size), Value: rates[i], Unit: "/s"})
+	}
+	r.report.add(figure{What: "drain rate, ratio", Value: rates[1] / rates[0], AtLeast: .8})
+	return nil
+}
+
+// drainRate accepts a backlog with no worker running, then measures a worker once it is connected.
+func (s *stack) drainRate(size int64) (float64, error) {
+	if err := s.startAPI(nil); err != nil {
+		return 0, err
+	}
+	for s.orders.Load() < size {
+		if _, err := s.order(time.Second); err != nil {
+			return 0, err
+		}
+	}
+	if err := s.startWorker(nil); err != nil {
+		return 0, err
+	}
+	const warmUp = 5 * time.Second
+	from, window := time.Now().Add(warmUp), 2*s.run.settings.Duration
+	select {
+	case <-time.After(warmUp + window):
+	case <-s.run.ctx.Done():
+	}
+	var rate float64
+	err := s.db.QueryRow(s.run.ctx, `
+		SELECT count(*) / extract(epoch FROM max(bought_at) - $1)::float8 FROM labels WHERE bought_at >= $1`, from).Scan(&rate)
+	return rate, err
+}

@@ -1,0 +1,110 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"waybill/test/seaweed"
+)
+
+// workload describes the carrier that a measurement runs against.
+type workload struct {
+	size            int
+	latency, spread time.Duration
+	tls             bool
+
+	// account is the kind-specific part of the entry in carriers.yaml.
+	account string
+}
+
+const (
+	simAccount      = "kind: sim, class: keyed"
+	easypostAccount = "kind: easypost, class: lookup, secret_env: CARRIER_SECRET, options: {carrier: USPS}"
+)
+
+var (
+	realistic = workload{25_000, 750 * time.Millisecond, 500 * time.Millisecond, true, simAccount}
+	light     = workload{609, 50 * time.Millisecond, 30 * time.Millisecond, false, simAccount}
+)
+
+func (w workload) String() string {
+	return fmt.Sprintf("%d-byte documents, %s to %s, TLS %t", w.size, w.latency, w.latency+w.spread, w.tls)
+}
+
+// twoStep buys through the EasyPost adapter, downloads every document and delivers a webhook per label.
+func (r *run) twoStep() error {
+	r.workload.account = easypostAccount
+	return r.on("two-step", nil, func(s *stack) error {
+		s.books.open += `
+			OR EXISTS (SELECT FROM labels WHERE document_state = 'due')
+			OR EXISTS (SELECT FROM webhook_deliveries WHERE state = 'due')`
+		s.books.bought = `
+			SELECT count(*), now(), 0 * count($2::timestamptz)
+			FROM labels JOIN label_documents USING (label_id) JOIN webhook_deliveries AS d USING (intent_id)
+			WHERE bought_at >= $1 AND d.state = 'delivered'`
+		if err := s.serve(map[string]string{"WAYBILL_WEBHOOK_NETWORKS": "127.0.0.0/8"}); err != nil {
+			return err
+		}
+		if _, err := s.operate("webhooks", "create", "--caller", "fulfilment", "--url", s.carrier.url+"/webhook"); err != nil {
+			return err
+		}
+		w, err := s.burst(r.settings.Duration / 2)
+		if err == nil {
+			r.report.add(figure{What: "bought, downloaded and announced", Value: w.bought, Unit: "/s"})
+			r.report.addCosts(w)
+		}
+		return err
+	})
+}
+
+// large checks that memory is bounded with 250 KB documents.
+func (r *run) large() error {
+	r.workload.size = 250_000
+	return r.on("large", nil, func(s *stack) error {
+		if err := s.serve(nil); err != nil {
+			return err
+		}
+		w, err := s.burst(time.Second)
+		r.report.add(
+			figure{What: "bought with 250 KB documents", Value: w.bought, Unit: "/s"},
+			figure{What: "peak resident memory: worker", Value: float64(w.memory["worker"]) / 1e6, Unit: "MB"},
+		)
+		return err
+	})
+}
+
+// objects stores documents in SeaweedFS, at the average load. The server shares this machine's CPUs.
+func (r *run) objects() error {
+	dir, err := os.MkdirTemp("", "waybill-objects")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	server, err := seaweed.Launch(r.ctx, dir)
+	if err != nil {
+		return err
+	}
+	defer server.Stop()
+	return r.on("objects", nil, func(s *stack) error {
+		if err := s.serve(map[string]string{
+			"WAYBILL_DOCUMENT_STORE": server.URL + "/" + seaweed.Bucket + "?region=" + seaweed.Region,
+			"AWS_ACCESS_KEY_ID":      seaweed.AccessKey, "AWS_SECRET_ACCESS_KEY": seaweed.SecretKey,
+		}); err != nil {
+			return err
+		}
+		s.rate = 400
+		w, err := s.burst(2 * r.settings.Duration)
+		if err != nil {
+			return err
+		}
+		fallbacks, err := s.worker.metric(r.ctx, "waybill_document_fallbacks_total")
+		r.report.add(
+			figure{What: "WAL per label with object storage", Value: float64(w.spent.wal) / float64(w.labels), Unit: "bytes", Below: 8000},
+			figure{What: "documents that fell back to Postgres", Value: fallbacks},
+		)
+		r.report.addCosts(w)
+		return errors.Join(err, s.weigh())
+	})
+}
