@@ -9,7 +9,7 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// CompleteArg, as the first argument, asks for the words that may follow the other arguments.
+// CompleteArg as the first argument asks for the words that may follow the other arguments.
 const CompleteArg = "__complete"
 
 // Complete reports whether args is a shell completion request, and if so prints one candidate per

@@ -31,7 +31,16 @@ func TestExportedGo(t *testing.T) {
 	t.Parallel()
 	exports := filepath.Join(t.TempDir(), "released")
 	tool(t, released, os.Getenv("APIDIFF"), "-m", "-w", exports, "waybill")
-	requireOnlyAllowed(t, "apidiff.allowed", tool(t, current, os.Getenv("APIDIFF"), "-m", "-incompatible", exports, "waybill"))
+	report := tool(t, current, os.Getenv("APIDIFF"), "-m", "-incompatible", exports, "waybill")
+
+	// apidiff reports every use of a type that moved behind an alias. TestMovedTypes checks those types.
+	changed, internal := regexp.MustCompile(`.*: changed from (.*) to (.*)`), regexp.MustCompile(`waybill/\w+/internal/\w+\.`)
+	requireOnlyAllowed(t, "apidiff.allowed", changed.ReplaceAllStringFunc(report, func(line string) string {
+		if types := changed.FindStringSubmatch(line); types[1] == internal.ReplaceAllString(types[2], "") {
+			return ""
+		}
+		return line
+	}))
 }
 
 func TestHTTPContract(t *testing.T) {
@@ -75,7 +84,7 @@ func TestReleasedClientAndMetrics(t *testing.T) {
 		services := []service{s.start("api", "serve"), s.start("worker")}
 		out, err := s.command(released, "example").CombinedOutput()
 		require.NoError(t, err, "%s", out)
-		require.Equal(t, s.query(`SELECT 'bought: ' || tracking_no || E'\n' FROM labels`), []string{string(out)})
+		require.Equal(t, []string{string(out)}, s.query(`SELECT 'bought: ' || tracking_no || E'\n' FROM labels`))
 		s.finish(simKind.order(1), http.StatusCreated)
 		for _, running := range services {
 			page := s.get(running.adminURL + "/metrics").body
