@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"path/filepath"
 	"time"
+
+	"waybill/internal/load"
 )
 
 // capacity lets clients order as fast as they are answered, and waits until everything is bought: what a

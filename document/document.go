@@ -96,7 +96,7 @@ const (
 )
 
 // Stage uploads files before the transaction that stores them. After an error, the files that were
-// not uploaded keep their content, so [Queue] stores them in Postgres and nothing is lost.
+// not uploaded keep their content, so [Insert] stores them in Postgres and nothing is lost.
 func (s *Store) Stage(ctx context.Context, files []File, limit time.Duration) error {
 	if s.objects == nil || len(files) == 0 {
 		return nil
@@ -129,15 +129,33 @@ func (s *Store) upload(ctx context.Context, f *File) error {
 	return nil
 }
 
-// Queue adds the files to a transaction's batch. A file that is already stored is kept.
-func Queue(batch *pgx.Batch, files []File) {
-	// One statement per file: an array parameter would be copied several times by the server.
-	for _, f := range files {
-		batch.Queue(`
-			INSERT INTO `+table(f.No)+` (label_id, file_no, kind, format, content, object_key, sha256)
-			VALUES ($1, $2, $3, $4, $5, $6, $7)
-			ON CONFLICT DO NOTHING`, f.LabelID, f.No, f.Kind, string(f.Format), f.Content, f.objectKey, f.sum)
+// Insert stores new files in tx. It uses COPY, which streams the content instead of assembling a whole
+// batch in memory on both ends.
+func Insert(ctx context.Context, tx pgx.Tx, files []File) error {
+	columns := []string{"label_id", "file_no", "kind", "format", "content", "object_key", "sha256"}
+	for _, name := range tables {
+		var rows [][]any
+		for _, f := range files {
+			if table(f.No) == name {
+				rows = append(rows, []any{[16]byte(f.LabelID), f.No, f.Kind, string(f.Format), f.Content, f.objectKey, f.sum})
+			}
+		}
+		if len(rows) == 0 {
+			continue
+		}
+		if _, err := tx.CopyFrom(ctx, pgx.Identifier{name}, columns, pgx.CopyFromRows(rows)); err != nil {
+			return fmt.Errorf("storing %d documents: %w", len(rows), err)
+		}
 	}
+	return nil
+}
+
+// Size returns the number of bytes of content that the files add to a transaction.
+func Size(files []File) (n int) {
+	for _, f := range files {
+		n += len(f.Content)
+	}
+	return n
 }
 
 // Load returns a label's document (no is 0) or one of its forms, and verifies an object's checksum.

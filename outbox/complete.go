@@ -50,12 +50,7 @@ type completeItem struct {
 // the whole batch must commit within the time-out of a transaction.
 const maxDocumentBytes = 4 << 20
 
-func documentBytes(it completeItem) (n int) {
-	for _, f := range it.files() {
-		n += len(f.Content)
-	}
-	return n
-}
+func documentBytes(it completeItem) int { return document.Size(it.files()) }
 
 // files are the documents and forms that came with the label.
 func (it *completeItem) files() []document.File {

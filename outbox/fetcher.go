@@ -169,22 +169,46 @@ func (o *Outbox) undocumented(ctx context.Context, labelID uuid.UUID) (*soldLabe
 	return &s, nil
 }
 
-// storeFiles stores fetched files and the label's new document state, unless nothing is due any more.
+// fetched is the result of a document job: files, if any, and the label's new document state.
+type fetched struct {
+	labelID uuid.UUID
+	files   []document.File
+	state   string
+}
+
+func (f fetched) size() int { return document.Size(f.files) }
+
 func (o *Outbox) storeFiles(ctx context.Context, labelID uuid.UUID, files []document.File, state string) error {
 	o.stage(ctx, files, txn.Timeout)
-	err := o.txn.InTx(ctx, "document", func(ctx context.Context, tx pgx.Tx) error {
-		tag, err := tx.Exec(ctx, `
-			UPDATE labels SET document_state = $2, forms_due = forms_due AND $2 <> 'stored'
-			WHERE label_id = $1 AND document_state = 'due'`, labelID, state)
-		if err != nil || tag.RowsAffected() == 0 || len(files) == 0 {
-			return err
-		}
-		batch := &pgx.Batch{}
-		document.Queue(batch, files)
-		return tx.SendBatch(ctx, batch).Close()
-	})
-	if err != nil {
+	if _, err := o.storing.Do(ctx, fetched{labelID, files, state}); err != nil {
 		return fmt.Errorf("storing the document of label %s: %w", labelID, err)
 	}
 	return nil
+}
+
+// storeFetched stores a batch of results. It skips labels for which nothing is due any more.
+func (o *Outbox) storeFetched(ctx context.Context, items []fetched) ([]struct{}, error) {
+	return make([]struct{}, len(items)), o.txn.InTx(ctx, "document", func(ctx context.Context, tx pgx.Tx) error {
+		rows, _ := tx.Query(ctx, `
+			UPDATE labels AS l SET document_state = t.state, forms_due = l.forms_due AND t.state <> 'stored'
+			FROM (
+				SELECT * FROM unnest($1::uuid[], $2::text[]) WITH ORDINALITY AS t (label_id, state, n) ORDER BY label_id
+			) AS t
+			-- Not "= 'due'", which would let the planner scan the index of all missing documents.
+			WHERE l.label_id = t.label_id AND starts_with(l.document_state, 'due')
+				-- A label whose forms are still due may have its own document already.
+				AND NOT (t.state = 'due' AND EXISTS (SELECT FROM label_documents AS d WHERE d.label_id = l.label_id LIMIT 1 OFFSET 0))
+			RETURNING t.n`,
+			txn.Column(items, func(f *fetched) uuid.UUID { return f.labelID }),
+			txn.Column(items, func(f *fetched) string { return f.state }))
+		var files []document.File
+		var n int
+		if _, err := pgx.ForEachRow(rows, []any{&n}, func() error {
+			files = append(files, items[n-1].files...)
+			return nil
+		}); err != nil {
+			return err
+		}
+		return document.Insert(ctx, tx, files)
+	})
 }

@@ -133,6 +133,7 @@ type Outbox struct {
 	accepting  *groupcommit.Batcher[acceptItem, Answer]
 	claiming   *groupcommit.Batcher[claimItem, claimed]
 	completing *groupcommit.Batcher[completeItem, completion]
+	storing    *groupcommit.Batcher[fetched, struct{}]
 	answering  *groupcommit.Batcher[uuid.UUID, Answer]
 	hub        *waiters.Hub[Answer]
 	documents  *document.Store
@@ -165,6 +166,9 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	completing := o.batch("complete")
 	completing.MaxWeight = maxDocumentBytes
 	o.completing = groupcommit.NewWeighed(ctx, completing, documentBytes, o.completeAll)
+	storing := o.batch("document")
+	storing.MaxWeight = maxDocumentBytes
+	o.storing = groupcommit.NewWeighed(ctx, storing, fetched.size, o.storeFetched)
 	o.answering = groupcommit.New(ctx, o.batch("answer"), o.answerAll)
 	o.hub = waiters.New(ctx, waiters.Config[Answer]{
 		DB: db, Logger: cfg.Logger, Listen: cfg.Listen, Poll: cfg.Poll, Read: o.answerAll, Ended: Answer.ended,
@@ -186,6 +190,7 @@ func (o *Outbox) Close(ctx context.Context) error {
 		o.accepting.Close(ctx),
 		o.claiming.Close(ctx),
 		o.completing.Close(ctx),
+		o.storing.Close(ctx),
 		o.answering.Close(ctx),
 	)
 }

@@ -85,7 +85,6 @@ func (w *write) dateDoubts(batch *pgx.Batch) {
 func (w *write) run(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx]) error {
 	batch := &pgx.Batch{}
 	queueLabels(batch, w.labels)
-	document.Queue(batch, w.documents)
 	queueIntents(batch, w.intents)
 	queueStats(batch, w.intents)
 	w.evidence.queue(batch)
@@ -97,6 +96,9 @@ func (w *write) run(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx]
 		return nil
 	}
 	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
+		return err
+	}
+	if err := document.Insert(ctx, tx, w.documents); err != nil {
 		return err
 	}
 	if err := jobs.Insert(ctx, tx, client, slices.Concat(w.voids, w.reprints.voids)); err != nil {

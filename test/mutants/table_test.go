@@ -129,7 +129,7 @@ var table = []mutant{
 	},
 	{
 		"the fingerprint forgets a member", "internal/httpapi/fingerprint.go",
-		one(`		LabelFormat:  valueOr(r.LabelFormat, string(defaultLabelFormat)),
+		one(`		LabelFormat:  string(r.format()),
 `, `		LabelFormat:  string(defaultLabelFormat),
 `),
 		"./internal/httpapi", "TestFingerprintSeesEveryMember",
