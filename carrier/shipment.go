@@ -1,8 +1,10 @@
 package carrier
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"slices"
 )
 
 // Shipment is what a label is bought for. Weights are grams, lengths millimetres: carriers' own
@@ -19,15 +21,68 @@ type Shipment struct {
 	// nil means any price.
 	MaxCostCents *int64 `json:"max_cost_cents,omitzero"`
 
-	// Return marks a return label: ShipFrom is the customer and ShipTo the warehouse.
-	Return bool `json:"return,omitzero"`
+	// Exact holds the measures that are not whole grams or millimetres; WeightG and Dimensions are
+	// then rounded up. Read it through [Shipment.Measures].
+	Exact Measures `json:"exact,omitzero"`
+
+	// References are printed on the label where the carrier has room. Unused entries are empty.
+	References [2]string `json:"references,omitzero"`
+
+	// ShipDate is the day of hand-over as YYYY-MM-DD, in TimeZone (an IANA name; empty for UTC).
+	ShipDate string `json:"ship_date,omitzero"`
+	TimeZone string `json:"time_zone,omitzero"`
+
+	Options
 
 	// PayOnUse is set on acceptance for a return label that is billed only when it is scanned.
 	PayOnUse bool `json:"pay_on_use,omitzero"`
 }
 
-// BilledOnUse reports whether the label may legitimately never appear on the account's invoices.
-func (s Shipment) BilledOnUse() bool { return s.PayOnUse }
+// BilledOnUse reports whether the label may legitimately never appear on the account's invoices:
+// it is a return label that is billed when scanned, or another party pays for it.
+func (s Shipment) BilledOnUse() bool { return s.PayOnUse || s.Billing != nil }
+
+// PrintedReferences returns the references that are not empty.
+func (s Shipment) PrintedReferences() []string {
+	return slices.DeleteFunc(s.References[:], func(r string) bool { return r == "" })
+}
+
+// Measures are a parcel's weight in nanograms and its sides in nanometres. Ounces and inches are
+// whole numbers of those.
+type Measures struct {
+	Weight int64 `json:"weight_ng,omitzero"`
+	Length int64 `json:"length_nm,omitzero"`
+	Width  int64 `json:"width_nm,omitzero"`
+	Height int64 `json:"height_nm,omitzero"`
+}
+
+// Units of weight, in nanograms.
+const (
+	Gram     int64 = 1_000_000_000
+	Kilogram       = 1000 * Gram
+	Ounce    int64 = 28_349_523_125
+	Pound          = 16 * Ounce
+)
+
+// Units of length, in nanometres.
+const (
+	Millimetre int64 = 1_000_000
+	Centimetre       = 10 * Millimetre
+	Inch       int64 = 25_400_000
+)
+
+// Measures returns the exact measures. The sides are 0 if the shipment has no dimensions.
+func (s Shipment) Measures() Measures {
+	// Far beyond any parcel, and small enough not to overflow.
+	scale := func(v, unit int64) int64 { return min(max(v, 0), 1_000_000_000) * unit }
+	m := Measures{Weight: cmp.Or(s.Exact.Weight, scale(s.WeightG, Gram))}
+	if d := s.Dimensions; d != nil {
+		m.Length = cmp.Or(s.Exact.Length, scale(d.Length, Millimetre))
+		m.Width = cmp.Or(s.Exact.Width, scale(d.Width, Millimetre))
+		m.Height = cmp.Or(s.Exact.Height, scale(d.Height, Millimetre))
+	}
+	return m
+}
 
 // Dimensions are a parcel's outer measures in millimetres.
 type Dimensions struct {
@@ -51,7 +106,16 @@ type Address struct {
 	Country string `json:"country,omitzero"`
 	Phone   string `json:"phone,omitzero"`
 	Email   string `json:"email,omitzero"`
+
+	// PhoneExtension is sent to the carriers that have a field for it.
+	PhoneExtension string `json:"phone_extension,omitzero"`
+
+	// Residential is nil if it is not known whether the address is a home.
+	Residential *bool `json:"residential,omitzero"`
 }
+
+// IsResidential reports whether the address is known to be a home.
+func (a Address) IsResidential() bool { return a.Residential != nil && *a.Residential }
 
 // String keeps an address out of logs and error texts when it is printed by mistake.
 func (Address) String() string { return "(address)" }

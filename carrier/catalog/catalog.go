@@ -5,9 +5,12 @@
 package catalog
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
+	"net"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +18,7 @@ import (
 	"time"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/normalize"
 	"waybill/internal/yamlconf"
 )
 
@@ -30,7 +34,9 @@ type Catalog struct {
 }
 
 type listed struct {
-	carrier  carrier.Carrier
+	carrier  adapter
+	baseURL  string
+	defaults normalize.Defaults
 	settings Settings
 }
 
@@ -65,25 +71,23 @@ func (c *Catalog) Names() []string { return slices.Sorted(maps.Keys(c.carriers))
 // Settings returns the settings of a name, and the zero Settings for an unknown one.
 func (c *Catalog) Settings(name string) Settings { return c.carriers[name].settings }
 
-// file is carriers.yaml.
-type file struct {
-	DefaultCarrier  string   `yaml:"default_carrier"`
-	DefaultShipFrom *address `yaml:"default_ship_from"`
-	Carriers        []entry  `yaml:"carriers"`
+// IsProduction reports whether the named account may charge real money: it is neither in the
+// carrier's test environment nor served from this machine, as the simulator is.
+func (c *Catalog) IsProduction(name string) bool {
+	account := c.carriers[name]
+	if s, ok := account.carrier.(carrier.Sandboxer); ok && s.Sandbox() {
+		return false
+	}
+	u, err := url.Parse(account.baseURL)
+	return err != nil || u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback()
 }
 
-// address has the members of [carrier.Address] in the same order, so that one converts to the other.
-type address struct {
-	Name       string `yaml:"name"`
-	Company    string `yaml:"company"`
-	Street1    string `yaml:"street1"`
-	Street2    string `yaml:"street2"`
-	City       string `yaml:"city"`
-	State      string `yaml:"state"`
-	PostalCode string `yaml:"postal_code"`
-	Country    string `yaml:"country"`
-	Phone      string `yaml:"phone"`
-	Email      string `yaml:"email"`
+// file is carriers.yaml.
+type file struct {
+	DefaultCarrier  string           `yaml:"default_carrier"`
+	DefaultShipFrom *carrier.Address `yaml:"default_ship_from"`
+	TimeZone        string           `yaml:"time_zone"`
+	Carriers        []entry          `yaml:"carriers"`
 }
 
 // Load reads the file and builds every carrier in it. It opens no connection. An error says where
@@ -110,11 +114,12 @@ func parse(content []byte, src source) (*Catalog, error) {
 	}
 	c := &Catalog{
 		DefaultCarrier:  f.DefaultCarrier,
-		DefaultShipFrom: (*carrier.Address)(f.DefaultShipFrom),
+		DefaultShipFrom: f.DefaultShipFrom,
 		carriers:        map[string]listed{},
 	}
 	var mistakes []error
 	for i, e := range f.Carriers {
+		e.Defaults.TimeZone = cmp.Or(e.Defaults.TimeZone, f.TimeZone)
 		built, err := e.build(src)
 		if _, taken := c.carriers[e.Name]; taken {
 			err = errors.Join(err, errors.New("name: used twice"))
@@ -146,7 +151,8 @@ func (c *Catalog) checkDefaults() error {
 		return nil
 	}
 	for _, name := range c.Names() {
-		for _, complaint := range c.carriers[name].carrier.Check(carrier.Shipment{ShipFrom: *c.DefaultShipFrom}) {
+		_, _, problems := c.Normalize(name, carrier.Shipment{ShipFrom: *c.DefaultShipFrom}, "", time.Time{})
+		for _, complaint := range problems {
 			if member, ok := strings.CutPrefix(complaint.Pointer, "/ship_from/"); ok {
 				return fmt.Errorf("default_ship_from: %s: %s (carrier %q)", member, complaint.Detail, name)
 			}

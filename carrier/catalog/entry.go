@@ -36,6 +36,8 @@ type entry struct {
 	DailySpendLimitCents int64         `yaml:"daily_spend_limit_cents"`
 	BuyWithin            time.Duration `yaml:"buy_within"`
 
+	Defaults defaults `yaml:",inline"`
+
 	SecretFile string `yaml:"secret_file"`
 	SecretEnv  string `yaml:"secret_env"`
 
@@ -57,15 +59,19 @@ func (e entry) build(src source) (listed, error) {
 		return listed{}, fmt.Errorf("kind: must be one of %s", strings.Join(slices.Sorted(maps.Keys(adapters)), ", "))
 	}
 	secret, err := src.secret(e)
-	if err = errors.Join(e.check(), e.checkClass(), err); err != nil {
+	orderDefaults, defaultsErr := e.Defaults.parse()
+	if err = errors.Join(e.check(), e.checkClass(), defaultsErr, err); err != nil {
 		return listed{}, err
 	}
+	e.SecretFile = src.path(e.SecretFile)
 	c, err := newAdapter(e, secret)
 	if err != nil {
 		return listed{}, err
 	}
 	return listed{
-		carrier: c,
+		carrier:  c,
+		defaults: orderDefaults,
+		baseURL:  e.BaseURL,
 		settings: Settings{
 			Timeout: e.Timeout, Lease: e.Lease, RatePerSecond: e.RatePerSecond,
 			RequestsPerMinute: e.RequestsPerMinute, DailySpendLimitCents: e.DailySpendLimitCents, BuyWithin: e.BuyWithin,
@@ -168,15 +174,19 @@ func (s source) secret(e entry) (string, error) {
 		}
 		return secret, nil
 	case e.SecretFile != "":
-		return s.read(e.SecretFile)
+		return readSecret(s.path(e.SecretFile))
 	}
 	return "", nil
 }
 
-func (s source) read(path string) (string, error) {
-	if !filepath.IsAbs(path) {
-		path = filepath.Join(s.folder, path)
+func (s source) path(name string) string {
+	if name == "" || filepath.IsAbs(name) {
+		return name
 	}
+	return filepath.Join(s.folder, name)
+}
+
+func readSecret(path string) (string, error) {
 	content, err := os.ReadFile(path) //nolint:gosec // G304: the operator names it, in a file that holds secrets' places.
 	if err != nil {
 		return "", fmt.Errorf("secret_file: %w", err)

@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Buy implements [carrier.Carrier]: it buys the rate that Prepare found. The order goes out at most
@@ -22,8 +22,12 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 		Rate struct {
 			ID string `json:"id"`
 		} `json:"rate"`
+		Insurance string `json:"insurance,omitzero"`
 	}
 	order.Rate.ID = rateID
+	if v := p.Shipment.InsuredValue; v != nil {
+		order.Insurance = carrier.Money(*v).Decimal()
+	}
 	body, err := json.Marshal(order)
 	if err != nil {
 		return carrierhttp.NotSent("the request could not be written")
@@ -36,5 +40,5 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if failed != nil {
 		return *failed
 	}
-	return a.judge(p, answer)
+	return answer.Conclude(a.judge(p, answer), a.Sandbox(), undecidedCodes...)
 }

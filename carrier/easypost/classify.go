@@ -3,12 +3,11 @@ package easypost
 import (
 	"encoding/json/jsontext"
 	"net/http"
-	"slices"
+	"regexp"
 	"strconv"
-	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // refusal is an answer that proves that this call bought nothing.
@@ -59,7 +58,6 @@ var refusals = []refusal{
 	{http.StatusUnprocessableEntity, "SHIPMENT.MISSING_RATE", carrier.NotBought, true, true},
 	{http.StatusUnprocessableEntity, "SHIPMENT.RATE.CARRIER_ACCOUNT_INVALID", carrier.NotBought, true, false},
 	// Codes seen in clients, inferred from their names: the order was found wanting before it was sold.
-	{http.StatusBadRequest, "PARAMETER.REQUIRED", carrier.Rejected, false, false},
 	{http.StatusUnprocessableEntity, "PARAMETER.REQUIRED", carrier.Rejected, false, false},
 	{http.StatusUnprocessableEntity, "PARAMETER.INVALID", carrier.Rejected, false, false},
 	{http.StatusUnprocessableEntity, "ADDRESS.VERIFY.FAILURE", carrier.Rejected, false, false},
@@ -69,9 +67,36 @@ var refusals = []refusal{
 	{http.StatusUnprocessableEntity, "SHIPMENT.MISSING_INFORMATION", carrier.Rejected, false, false},
 	{http.StatusUnprocessableEntity, "SHIPMENT.CUSTOMS_INFO.REQUIRED", carrier.Rejected, false, false},
 	{http.StatusUnprocessableEntity, "SHIPMENT.CUSTOMS_INFO.DESCRIPTION_REQUIRED", carrier.Rejected, false, false},
+	{http.StatusUnprocessableEntity, "SHIPMENT.RATE.STAMP_UNAVAILABLE", carrier.Rejected, false, false},
+	{http.StatusUnprocessableEntity, "SHIPMENT.RATE.BARCODE_UNAVAILABLE", carrier.Rejected, false, false},
 	{http.StatusUnprocessableEntity, "SHIPMENT.POSTAGE.ASCII", carrier.Rejected, false, false},
 	{http.StatusUnprocessableEntity, "SHIPMENT.POSTAGE.INVALID_FORMAT", carrier.Rejected, false, false},
 	{http.StatusUnprocessableEntity, "SHIPMENT.POSTAGE.FORMAT_UNAVAILABLE", carrier.Rejected, false, false},
+}
+
+// undecidedCodes say that EasyPost itself does not know the outcome, or that an earlier call bought.
+var undecidedCodes = []string{
+	"SHIPMENT.POSTAGE.EXISTS", "SHIPMENT.PURCHASE.IN_PROGRESS", "SHIPMENT.POSTAGE.TIMED_OUT", "SHIPMENT.POSTAGE.NO_RESPONSE",
+}
+
+// These families of codes are inferred from the names in EasyPost's list of errors.
+var (
+	fundsCode     = regexp.MustCompile(`^(PAYMENT_REQUIRED$|(BANK_ACCOUNT|CREDIT_CARD|BILLING)\.)|INSUFFICIENT_FUNDS`)
+	accountCode   = regexp.MustCompile(`^((UNAUTHORIZED|FORBIDDEN)$|(APIKEY|CARRIER_ACCOUNT|MODE)\.)`)
+	transientCode = regexp.MustCompile(`^ADDRESS\.VERIFY\.(UPSTREAM_)?UNAVAILABLE$`)
+	orderCode     = regexp.MustCompile(`^(PARAMETER|ADDRESS|PARCEL|CUSTOMS_INFO|CUSTOMS_ITEM)\.`)
+)
+
+// fault returns the account fault behind a refusal with the given outcome, if any.
+func (c complaint) fault(outcome carrier.Outcome) carrier.AccountFault {
+	switch {
+	case outcome != carrier.NotBought:
+	case fundsCode.MatchString(c.Code), carrierhttp.MentionsFunds(text(c.Message)):
+		return carrier.OutOfFunds
+	case accountCode.MatchString(c.Code):
+		return carrier.BadCredentials
+	}
+	return ""
 }
 
 // judge decides what an answer to a purchase proves.
@@ -84,6 +109,7 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 	row := classify(answer.Status, c.Code)
 	result := c.result(p, answer)
 	result.Outcome, result.Renew, result.AboutOrder = row.outcome, row.renew, row.order
+	result.AccountFault = c.fault(result.Outcome)
 	return result
 }
 
@@ -104,6 +130,9 @@ func (c complaint) result(p carrier.Purchase, answer carrierhttp.Answer) carrier
 func noCode(status int) string { return "http_" + strconv.Itoa(status) }
 
 func classify(status int, code string) refusal {
+	if status == http.StatusBadRequest {
+		status = http.StatusUnprocessableEntity // the same codes come with either status
+	}
 	for _, r := range refusals {
 		if r.status != status {
 			continue
@@ -112,23 +141,26 @@ func classify(status int, code string) refusal {
 			return r
 		}
 	}
+	switch {
+	case status != http.StatusUnprocessableEntity:
+	case fundsCode.MatchString(code), accountCode.MatchString(code), transientCode.MatchString(code):
+		return refusal{outcome: carrier.NotBought}
+	case orderCode.MatchString(code):
+		return refusal{outcome: carrier.Rejected}
+	}
 	return refusal{outcome: carrier.Unknown}
 }
-
-// ofTheOrder is how codes begin that find fault with what was ordered [seen in clients].
-var ofTheOrder = []string{"PARAMETER.", "ADDRESS.", "PARCEL.", "CUSTOMS_INFO.", "CUSTOMS_ITEM."}
 
 // classifyPrepared judges an error answer to the first step. Nothing can have been bought, so all that
 // matters is whether it may succeed later: only what is said of the order itself is final. A code that is
 // not known, beside a status that finds fault with the request, is about the order too.
 func classifyPrepared(status int, code string) (outcome carrier.Outcome, aboutOrder bool) {
 	row := classify(status, code)
-	faulty := slices.ContainsFunc(ofTheOrder, func(prefix string) bool { return strings.HasPrefix(code, prefix) })
 	invalid := status == http.StatusBadRequest || status == http.StatusUnprocessableEntity
-	switch {
-	case row.outcome == carrier.Rejected || invalid && faulty:
+	switch row.outcome {
+	case carrier.Rejected:
 		return carrier.Rejected, false
-	case row.outcome == carrier.NotBought:
+	case carrier.NotBought:
 		return carrier.NotBought, row.order
 	default:
 		return carrier.NotBought, invalid && code != ""

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 func errorBody(code string) string {

@@ -11,6 +11,9 @@ import (
 	"waybill/carrier"
 )
 
+// fileHosts are where EasyPost stores original and converted labels [recorded].
+var fileHosts = []string{"easypost-files.s3.us-west-2.amazonaws.com", "easypost-files.s3-us-west-2.amazonaws.com"}
+
 // fileTypes are the media types under which a label is stored. PNG is documented and recorded; the
 // others are how EasyPost spells them in its documentation of formats.
 var fileTypes = map[carrier.Format]string{

@@ -17,40 +17,45 @@ import (
 	"errors"
 	"net/http"
 	"regexp"
+	"slices"
+	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Config is all that makes one account at EasyPost, with one of the carriers behind it.
 type Config struct {
 	// Name is the carrier's name as callers write it.
-	Name string
+	Name string `yaml:"-"`
 
 	// BaseURL is the address under which /shipments lies: https://api.easypost.com/v2.
-	BaseURL string
+	BaseURL string `yaml:"-"`
 
 	// Account is charged; Currency (ISO 4217) is what it is charged in.
-	Account  string
-	Currency string
+	Account  string `yaml:"-"`
+	Currency string `yaml:"-"`
 
 	// Capabilities say what this account honours. A Key is refused: EasyPost has none.
-	Capabilities carrier.Capabilities
+	Capabilities carrier.Capabilities `yaml:"-"`
 
 	// Secret is the API key. Test and production differ by it alone.
-	Secret string
+	Secret string `yaml:"-"`
 
 	// Carrier is whose rates are bought, as EasyPost spells it, e.g. "USPS": services are named by
 	// each carrier for itself. CarrierAccount ("ca_…") chooses one of several accounts with that
 	// carrier; empty takes the cheapest.
-	Carrier        string
-	CarrierAccount string
+	Carrier        string `yaml:"carrier"`
+	CarrierAccount string `yaml:"carrier_account"`
 
 	// Services are the services that may be ordered, as EasyPost spells them; none stands for all.
-	Services []string
+	Services []string `yaml:"services"`
 
-	// DocumentHosts are the hosts that labels may be fetched from, beside BaseURL's own.
-	DocumentHosts []string
+	// DocumentHosts are the hosts that labels may be fetched from, beside EasyPost's own.
+	DocumentHosts []string `yaml:"document_hosts"`
+
+	// SecretFile, if set, is read again when the carrier refuses the secret.
+	SecretFile string `yaml:"-"`
 }
 
 // Adapter is a [carrier.Carrier] that speaks EasyPost's API.
@@ -76,6 +81,7 @@ func New(cfg Config) (*Adapter, error) {
 	if err != nil {
 		return nil, err
 	}
+	client.SetSecret(cfg.Secret, cfg.SecretFile)
 	if err := carrierhttp.CheckAccount(cfg.Name, cfg.Account, cfg.Currency); err != nil {
 		return nil, err
 	}
@@ -93,6 +99,7 @@ func New(cfg Config) (*Adapter, error) {
 	if err != nil {
 		return nil, err
 	}
+	cfg.DocumentHosts = slices.Concat(cfg.DocumentHosts, fileHosts)
 	return &Adapter{cfg: cfg, client: client}, nil
 }
 
@@ -105,6 +112,9 @@ func (a *Adapter) Account() string { return a.cfg.Account }
 // Capabilities implements [carrier.Carrier].
 func (a *Adapter) Capabilities() carrier.Capabilities { return a.cfg.Capabilities }
 
+// Sandbox implements [carrier.Sandboxer].
+func (a *Adapter) Sandbox() bool { return strings.HasPrefix(a.client.Secret(), "EZTK") }
+
 // Close drops idle connections. Calls under way are not disturbed.
 func (a *Adapter) Close() { a.client.Close() }
 
@@ -114,6 +124,6 @@ func (a *Adapter) newRequest(ctx context.Context, method string, segments ...str
 	if err != nil {
 		return nil, err
 	}
-	req.SetBasicAuth(a.cfg.Secret, "") // the key is the user; there is no password
+	req.SetBasicAuth(a.client.Secret(), "") // the key is the user; there is no password
 	return req, nil
 }

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 const (
@@ -137,7 +137,7 @@ func (a *Adapter) get(ctx context.Context, segments ...string) (carrierhttp.Answ
 
 func readShipment(answer carrierhttp.Answer) (shipment, error) {
 	if answer.Status != http.StatusOK {
-		return shipment{}, fmt.Errorf("carrier answered with status %d", answer.Status)
+		return shipment{}, answer.Err()
 	}
 	// The member must be there: a shipment that does not say whether it is sold is not unsold.
 	var members map[string]jsontext.Value
@@ -218,7 +218,7 @@ func (a *Adapter) list(ctx context.Context, from time.Time, before string) (page
 
 func readPage(answer carrierhttp.Answer, before string) (page, error) {
 	if answer.Status != http.StatusOK {
-		return page{}, fmt.Errorf("carrier answered with status %d", answer.Status)
+		return page{}, answer.Err()
 	}
 	var list struct {
 		// Pointers, because an answer without the members is neither "none" nor "no more".

@@ -6,7 +6,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 var members = carriertest.Members // the plain way

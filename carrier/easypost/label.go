@@ -5,8 +5,8 @@ import (
 	"regexp"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
-	"waybill/internal/units"
+	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/units"
 )
 
 // Codes of an answer that says 200 and is not the label that was ordered. All of them are unknown.
@@ -95,13 +95,18 @@ func (s shipment) check() error {
 	return errNotALabel
 }
 
-// label translates a sold shipment that passed check. Its cost is the postage, which is what max_cost
-// limits and the rate told before; the fee of EasyPost itself is a line of its own on the invoice.
+// label translates a sold shipment that passed check. Its cost is the postage and any insurance
+// premium; the fee of EasyPost itself is a line of its own on the invoice.
 //
 // ShipTo stays empty: EasyPost shows the address as the carrier corrected it, in capitals and with
 // another postal code ("90277-2506" for "90277"), so that comparing it would refuse good labels.
 func (s shipment) label() carrier.Label {
 	cost, _ := s.SelectedRate.cost()
+	for _, fee := range s.Fees {
+		if cents, err := carrierhttp.Cents(fee.Amount, cost.Currency); fee.Type == "InsuranceFee" && err == nil && cents > 0 {
+			cost.Cents += cents
+		}
+	}
 	l := carrier.Label{
 		ID:         s.ID,
 		TrackingNo: s.TrackingCode,
@@ -109,6 +114,10 @@ func (s shipment) label() carrier.Label {
 		Service:    s.SelectedRate.Service,
 		Cost:       cost,
 		Voided:     givenBack(s.RefundStatus),
+		Test:       s.Mode == "test",
+	}
+	for _, f := range s.linkedForms() {
+		l.Forms = append(l.Forms, carrier.Form{Kind: f.kind()})
 	}
 	if grams, err := units.Ounce.ToMetric(string(s.Parcel.Weight)); err == nil {
 		l.WeightG, l.WeightStepG = grams, units.Ounce.Step(decimals)

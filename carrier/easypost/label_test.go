@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // sold is a full valid answer to goodPurchase, in the shape of the recorded ones.
@@ -119,7 +119,7 @@ func TestLabelIsInOurUnits(t *testing.T) {
 	r := adapter().judge(goodPurchase(), jsonAnswer(200, sold))
 	require.Equal(t, &carrier.Label{
 		ID: "shp_1", TrackingNo: "9400100110368070372185", Reference: "REF1", Service: "GroundAdvantage",
-		WeightG: 1451, WeightStepG: 3, Cost: carrier.Money{Cents: 593, Currency: "USD"},
+		WeightG: 1451, WeightStepG: 3, Test: true, Cost: carrier.Money{Cents: 593, Currency: "USD"},
 	}, r.Label)
 }
 

@@ -3,13 +3,15 @@ package easypost
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"maps"
 	"net/http"
 	"regexp"
 	"slices"
 	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Codes of a shipment that was made, and is not bought.
@@ -54,7 +56,8 @@ func (a *Adapter) judgePrepared(p carrier.Purchase, answer carrierhttp.Answer) c
 		c := readComplaint(answer)
 		refusal := c.result(p, answer)
 		refusal.Outcome, refusal.AboutOrder = classifyPrepared(answer.Status, c.Code)
-		return carrier.Preparation{Refusal: refusal}
+		refusal.AccountFault = c.fault(refusal.Outcome)
+		return carrier.Preparation{Refusal: answer.Refusal(refusal)}
 	}
 	var s shipment
 	if !answer.Decode(&s) || !shipmentPattern.MatchString(s.ID) {
@@ -87,13 +90,13 @@ func (a *Adapter) judgeRates(p carrier.Purchase, s shipment) carrier.Preparation
 	case !ok:
 		// What kept the carrier from rating may be the shipment, or an outage of its own: so nothing is
 		// final. EasyPost itself is well, and other orders must not wait for this one.
-		unrated := refused(carrier.NotBought, codeNoRates, carrierhttp.Redact(a.reason(s.Messages), p.Shipment))
+		unrated := refused(carrier.NotBought, codeNoRates, carrierhttp.Redact(a.reason(s), p.Shipment))
 		unrated.Refusal.AboutOrder = true
 		return unrated
 	case cost.Currency != a.cfg.Currency:
 		return refused(carrier.Rejected, codeRateCurrency, "the rate is not in the account's currency")
 	case limit != nil && cost.Cents > *limit:
-		return refused(carrier.Rejected, codeRateTooDear, "the rate is above the price limit; nothing was bought")
+		return refused(carrier.Rejected, codeRateTooDear, fmt.Sprintf("the rate of %s %s is above max_cost_cents; nothing was bought", cost.Decimal(), cost.Currency))
 	}
 	return carrier.Preparation{RemoteID: s.ID + "," + offered.ID}
 }
@@ -121,13 +124,21 @@ func (a *Adapter) choose(rates []rate, service string) (chosen rate, cost carrie
 }
 
 // reason is what the configured carrier says about having no rates.
-func (a *Adapter) reason(messages []message) string {
-	for _, m := range messages {
+func (a *Adapter) reason(s shipment) string {
+	for _, m := range s.Messages {
 		if said := text(m.Message); m.Carrier == a.cfg.Carrier && said != "" {
 			return said
 		}
 	}
-	return "the carrier has rated nothing"
+	rated := map[string]bool{}
+	for _, r := range s.Rates {
+		rated[r.Carrier] = true
+	}
+	if len(rated) == 0 {
+		return "the carrier has rated nothing"
+	}
+	return fmt.Sprintf("no rates for options.carrier %s and its carrier_account; EasyPost returned rates from %s",
+		a.cfg.Carrier, strings.Join(slices.Sorted(maps.Keys(rated)), ", "))
 }
 
 // splitRemoteID takes apart what Prepare put together.

@@ -8,8 +8,8 @@ import (
 	"pgregory.net/rapid"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
-	"waybill/internal/units"
+	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/units"
 )
 
 func offer(id, by, account, service, amount string) string {
@@ -109,6 +109,7 @@ func TestEncodeOrder(t *testing.T) {
 	p := goodPurchase()
 	p.Shipment.Dimensions = &carrier.Dimensions{Length: 300, Width: 1, Height: 254}
 	p.Shipment.ShipTo = carrier.Address{Name: " N ", PostalCode: "97205 ", Country: "US"}
+	p.RequestFormat = carrier.RequestFormat1
 	body, err := encodeOrder(p)
 	require.NoError(t, err)
 	require.JSONEq(t, `{"shipment": {"reference": "REF1", "to_address": {"name": "N", "zip": "97205", "country": "US"}, "from_address": {},

@@ -3,9 +3,11 @@ package easypost
 import (
 	"context"
 	"net/http"
+	"strings"
+	"time"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // The states of a refund [documented].
@@ -15,6 +17,10 @@ const (
 	refundRejected      = "rejected"
 	refundNotApplicable = "not_applicable" // the carrier bills what it has scanned, and nothing else
 )
+
+// refundSettles is the age from which a rejected refund is final. EasyPost documents that a refund
+// just after the purchase may be rejected in error, but not for how long.
+const refundSettles = 20 * time.Minute
 
 // givenBack tells whether the label is not to be used any more. A refund that is only submitted counts:
 // the carrier has taken the label back and checks for weeks (USPS 15 days and more) whether it was
@@ -39,9 +45,14 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	}
 	answer, err := a.client.Do(req)
 	if err != nil {
-		return carrierhttp.VoidUnknown(carrierhttp.CodeNoAnswer, err.Error())
+		return carrierhttp.VoidFailed(err)
 	}
-	result := judgeVoid(answer, r.LabelID)
+	result := answer.ConcludeVoid(judgeVoid(answer, r.LabelID))
+	if result.Code == refundRejected && r.Age > 0 && r.Age < refundSettles {
+		retry := carrierhttp.VoidUnknown(refundRejected, "the refund of a new label was rejected and will be requested again")
+		retry.RetryAfter = refundSettles / 4
+		return retry
+	}
 	if result.State != carrier.VoidRefused || answer.Status == http.StatusOK {
 		return result
 	}
@@ -60,7 +71,7 @@ func judgeVoid(answer carrierhttp.Answer, id string) carrier.VoidResult {
 		code := carrier.Sanitise(readComplaint(answer).Code)
 		switch answer.Status {
 		case http.StatusBadRequest, http.StatusNotFound, http.StatusUnprocessableEntity:
-			if code != "" {
+			if code != "" && !strings.HasSuffix(code, ".NO_RESPONSE") {
 				return carrier.VoidResult{State: carrier.VoidRefused, Code: code, Message: "the carrier refuses the refund"}
 			}
 		}

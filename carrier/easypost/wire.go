@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
-	"waybill/internal/units"
+	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/units"
 )
 
 // decimals is how finely EasyPost measures: ounces and inches "go to one decimal point" [documented].
@@ -25,7 +25,11 @@ type orderedShipment struct {
 	ToAddress   address `json:"to_address"`
 	FromAddress address `json:"from_address"`
 	Parcel      parcel  `json:"parcel"`
-	Options     options `json:"options"`
+	Options     object  `json:"options"`
+
+	IsReturn bool     `json:"is_return,omitzero"`
+	Customs  object   `json:"customs_info,omitzero"`
+	TaxIDs   []object `json:"tax_identifiers,omitzero"`
 }
 
 type address struct {
@@ -39,6 +43,8 @@ type address struct {
 	Country string `json:"country,omitzero"`
 	Phone   string `json:"phone,omitzero"`
 	Email   string `json:"email,omitzero"`
+
+	Residential *bool `json:"residential,omitzero"`
 }
 
 // parcel is in inches and ounces. Its numbers are texts that were never floats.
@@ -47,22 +53,22 @@ type parcel struct {
 	Width  jsontext.Value `json:"width,omitzero"`
 	Height jsontext.Value `json:"height,omitzero"`
 	Weight jsontext.Value `json:"weight"`
-}
 
-type options struct {
-	LabelFormat string `json:"label_format"`
+	Packaging string `json:"predefined_package,omitzero"`
 }
 
 // encodeOrder fails only on text that is not UTF-8.
 func encodeOrder(p carrier.Purchase) ([]byte, error) {
 	s := p.Shipment
-	body, err := json.Marshal(order{orderedShipment{
+	w := orderedShipment{
 		Reference:   p.Reference,
 		ToAddress:   newAddress(s.ShipTo),
 		FromAddress: newAddress(s.ShipFrom),
 		Parcel:      newParcel(s),
-		Options:     options{LabelFormat: strings.ToUpper(string(s.Format))},
-	}})
+		Options:     object{"label_format": strings.ToUpper(string(s.Format))},
+	}
+	w.addOptions(s)
+	body, err := json.Marshal(order{w})
 	if err != nil {
 		return nil, fmt.Errorf("encoding order %s: %w", p.Reference, err)
 	}
@@ -73,22 +79,19 @@ func newAddress(a carrier.Address) address {
 	a = carrierhttp.Trimmed(a)
 	return address{
 		Name: a.Name, Company: a.Company, Street1: a.Street1, Street2: a.Street2, City: a.City,
-		State: a.State, Zip: a.PostalCode, Country: a.Country, Phone: a.Phone, Email: a.Email,
+		State: a.State, Zip: a.PostalCode, Country: a.Country, Phone: a.Phone, Email: a.Email, Residential: a.Residential,
 	}
 }
 
 func newParcel(s carrier.Shipment) parcel {
-	p := parcel{Weight: number(units.Ounce, s.WeightG)}
-	if d := s.Dimensions; d != nil {
-		p.Length = number(units.Inch, d.Length)
-		p.Width = number(units.Inch, d.Width)
-		p.Height = number(units.Inch, d.Height)
+	m := s.Measures()
+	p := parcel{Weight: units.Ounce.Number(m.Weight, decimals), Packaging: s.Packaging}
+	if s.Dimensions != nil {
+		p.Length = units.Inch.Number(m.Length, decimals)
+		p.Width = units.Inch.Number(m.Width, decimals)
+		p.Height = units.Inch.Number(m.Height, decimals)
 	}
 	return p
-}
-
-func number(u units.Unit, metric int64) jsontext.Value {
-	return jsontext.Value(u.FromMetric(metric, decimals))
 }
 
 // shipment is a shipment as EasyPost shows it: made, sold or refunded.
@@ -104,6 +107,13 @@ type shipment struct {
 	PostageLabel *postageLabel `json:"postage_label"`
 	SelectedRate *rate         `json:"selected_rate"`
 	RefundStatus string        `json:"refund_status"`
+
+	Mode  string `json:"mode"`
+	Forms []form `json:"forms"`
+	Fees  []struct {
+		Type   string         `json:"type"`
+		Amount jsontext.Value `json:"amount"`
+	} `json:"fees"`
 
 	Rates    []rate    `json:"rates"`
 	Messages []message `json:"messages"`
@@ -129,6 +139,8 @@ type rate struct {
 	Service          string `json:"service"`
 	Rate             string `json:"rate"`
 	Currency         string `json:"currency"`
+	DeliveryDays     int    `json:"delivery_days"`
+	DeliveryDate     string `json:"delivery_date"`
 }
 
 // cost reads the rate without a float on the way.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // goodShipment is a bought one, as both a purchase and a look-up show it; JVBERi0= is "%PDF-".
@@ -61,4 +61,8 @@ func failure(code string) string {
 
 func withState(state string) string {
 	return strings.Replace(goodShipment, `"generated"`, `"`+state+`"`, 1)
+}
+
+func unpaid(state string) string {
+	return strings.Replace(withState(state), `"2026-12-01T10:00:01Z"`, "null", 1)
 }

@@ -11,6 +11,8 @@ import (
 	"waybill/carrier/carriertest"
 )
 
+const maxWeightG = 150_000
+
 func TestCheck(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -23,21 +25,21 @@ func TestCheck(t *testing.T) {
 		"NoDimensions":    {func(s *carrier.Shipment) { s.Dimensions = nil }, []string{"/dimensions_mm"}},
 		"NoHeight":        {func(s *carrier.Shipment) { s.Dimensions.Height = 0 }, []string{"/dimensions_mm/height"}},
 		"Format":          {func(s *carrier.Shipment) { s.Format = "gif" }, []string{"/label_format"}},
-		"LongestName":     {func(s *carrier.Shipment) { s.ShipTo.Name = " " + strings.Repeat("é", 22) + " " }, nil},
-		"NameTooLong":     {func(s *carrier.Shipment) { s.ShipTo.Name = strings.Repeat("x", 23) }, []string{"/ship_to/name"}},
-		"CompanyTooLong":  {func(s *carrier.Shipment) { s.ShipTo.Company = strings.Repeat("x", 23) }, []string{"/ship_to/company"}},
+		"LongestName":     {func(s *carrier.Shipment) { s.ShipTo.Name = " " + strings.Repeat("é", 50) + " " }, nil},
+		"NameTooLong":     {func(s *carrier.Shipment) { s.ShipTo.Name = strings.Repeat("x", 51) }, []string{"/ship_to/name"}},
+		"CompanyTooLong":  {func(s *carrier.Shipment) { s.ShipTo.Company = strings.Repeat("x", 51) }, []string{"/ship_to/company"}},
 		"LineTooLong":     {func(s *carrier.Shipment) { s.ShipTo.Street1 = strings.Repeat("x", 36) }, []string{"/ship_to/street1"}},
 		"OtherScript":     {func(s *carrier.Shipment) { s.ShipTo.City = "서울" }, []string{"/ship_to/city"}},
 		"PostcodeTooLong": {func(s *carrier.Shipment) { s.ShipTo.PostalCode = strings.Repeat("1", 21) }, []string{"/ship_to/postal_code"}},
 		"NoPhone":         {func(s *carrier.Shipment) { s.ShipTo.Phone = "" }, []string{"/ship_to/phone"}},
 		"NoEmail":         {func(s *carrier.Shipment) { s.ShipFrom.Email = "" }, []string{"/ship_from/email"}},
 		"OddEmail":        {func(s *carrier.Shipment) { s.ShipFrom.Email = "none" }, []string{"/ship_from/email"}},
-		"Abroad":          {func(s *carrier.Shipment) { s.ShipTo.Country = "CA" }, []string{"/ship_to/country"}},
+		"Abroad":          {func(s *carrier.Shipment) { s.ShipTo.Country = "DE" }, []string{"/ship_to/country"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := carrier.Shipment{Service: "ground", WeightG: 1, Format: carrier.ZPL, Dimensions: &carrier.Dimensions{Length: 1, Width: 1, Height: 1}}
-			s.ShipFrom = carrier.Address{Name: "n", Street1: "s", City: "c", PostalCode: "89501", Country: "US", Phone: "1", Email: "a@b.example"}
+			s.ShipFrom = carrier.Address{Name: "n", Street1: "s", City: "c", State: "NV", PostalCode: "89501", Country: "US", Phone: "1", Email: "a@b.example"}
 			s.ShipTo = s.ShipFrom
 			tt.change(&s)
 			carriertest.RequirePointers(t, tt.want, adapter().Check(s))

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // refusal is an answer by which this call has bought nothing.
@@ -29,6 +29,7 @@ var refusals = []refusal{
 	// The token is checked first. A person mends it, then the purchase may succeed.
 	{http.StatusUnauthorized, "", carrier.NotBought},
 	{http.StatusForbidden, "forbidden", carrier.NotBought},
+	{http.StatusPaymentRequired, "", carrier.NotBought}, // seen in a client
 	{http.StatusTooManyRequests, "", carrier.NotBought},
 }
 
@@ -45,6 +46,9 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 		Message:    carrierhttp.Redact(c.words(), p.Shipment),
 		RetryAfter: answer.RetryAfter(),
 		Answered:   true,
+	}
+	if result.Outcome == carrier.Rejected && carrierhttp.MentionsFunds(c.words()) {
+		result.Outcome, result.AccountFault = carrier.NotBought, carrier.OutOfFunds
 	}
 	if answer.Status == http.StatusTooManyRequests {
 		result.RetryAfter = cmp.Or(result.RetryAfter, untilReset(answer))

@@ -9,7 +9,7 @@ import (
 	"net/http"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // document is one file of a shipment. Those of other categories are packing slips and invoices.
@@ -79,7 +79,7 @@ func (a *Adapter) get(ctx context.Context, id string) (shipment, error) {
 		Shipment *shipment `json:"shipment"`
 	}
 	if answer.Status != http.StatusOK {
-		return shipment{}, fmt.Errorf("carrier answered with status %d", answer.Status)
+		return shipment{}, answer.Err()
 	}
 	if !answer.Decode(&body) || body.Shipment == nil || body.Shipment.ID != id {
 		return shipment{}, errors.New("carrier's answer is not the shipment")

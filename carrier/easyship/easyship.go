@@ -25,37 +25,40 @@ import (
 	"time"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Config is all that makes one account at Easyship.
 type Config struct {
 	// Name is the carrier's name as callers write it.
-	Name string
+	Name string `yaml:"-"`
 
 	// BaseURL is the address under which /shipments lies, with the version that this adapter speaks:
 	// https://public-api.easyship.com/2023-01.
-	BaseURL string
+	BaseURL string `yaml:"-"`
 
 	// Account is charged, as Easyship's invoices spell it; Currency (ISO 4217) is what it is charged in.
-	Account  string
-	Currency string
+	Account  string `yaml:"-"`
+	Currency string `yaml:"-"`
 
 	// Capabilities say what this account honours. A Key must have a window of at most 24 hours, and a
 	// margin.
-	Capabilities carrier.Capabilities
+	Capabilities carrier.Capabilities `yaml:"-"`
 
 	// Secret is the access token. That of the sandbox is another.
-	Secret string
+	Secret string `yaml:"-"`
 
 	// Services are Easyship's courier ids by the names that callers write as service.
-	Services map[string]string
+	Services map[string]string `yaml:"services"`
 
 	// Contents is what every parcel is said to hold.
-	Contents Contents
+	Contents Contents `yaml:"contents"`
 
 	// DocumentHosts are the hosts that labels may be fetched from, beside BaseURL's own.
-	DocumentHosts []string
+	DocumentHosts []string `yaml:"document_hosts"`
+
+	// SecretFile, if set, is read again when the carrier refuses the secret.
+	SecretFile string `yaml:"-"`
 }
 
 // Contents describe the one item that Easyship wants to know of in every parcel, also within a country.
@@ -88,6 +91,7 @@ func New(cfg Config) (*Adapter, error) {
 	if err != nil {
 		return nil, err
 	}
+	client.SetSecret(cfg.Secret, cfg.SecretFile)
 	cfg.Contents.Description = cmp.Or(cfg.Contents.Description, "Goods")
 	cfg.Contents.Category = cmp.Or(cfg.Contents.Category, "fashion")
 	cfg.Contents.Value = cmp.Or(cfg.Contents.Value, "1")
@@ -156,6 +160,11 @@ func (a *Adapter) Account() string { return a.cfg.Account }
 // Capabilities implements [carrier.Carrier].
 func (a *Adapter) Capabilities() carrier.Capabilities { return a.cfg.Capabilities }
 
+// Sandbox implements [carrier.Sandboxer].
+func (a *Adapter) Sandbox() bool {
+	return a.client.Host() == "public-api-sandbox.easyship.com" || strings.HasPrefix(a.client.Secret(), "sand_")
+}
+
 // Close drops idle connections. Calls under way are not disturbed.
 func (a *Adapter) Close() { a.client.Close() }
 
@@ -167,6 +176,6 @@ func (a *Adapter) request(ctx context.Context, method string, segments ...string
 	if err != nil {
 		return nil, err
 	}
-	req.Header.Set("Authorization", "Bearer "+a.cfg.Secret)
+	req.Header.Set("Authorization", "Bearer "+a.client.Secret())
 	return req, nil
 }

@@ -11,7 +11,7 @@ import (
 	"strconv"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 const (
@@ -52,6 +52,9 @@ func (a *Adapter) find(ctx context.Context, reference string) ([]carrier.Label, 
 			return nil, errors.New("carrier's answer holds a shipment without an order number")
 		case s.Order.Number != reference:
 			return nil, errors.New("carrier's answer holds a shipment of another reference: the filter was not heeded")
+		case s.paidButFailed():
+			labels = append(labels, a.failedLabel(s, s.lastFailure(), s.addresses()))
+			continue
 		case slices.Contains(unsoldStates, s.State):
 			continue
 		case !slices.Contains(madeStates, s.State):
@@ -107,7 +110,7 @@ func (a *Adapter) list(ctx context.Context, reference string, page int) (carrier
 // a full one has another behind it.
 func readPage(a carrierhttp.Answer) (shipments []shipment, more bool, err error) {
 	if a.Status != http.StatusOK {
-		return nil, false, fmt.Errorf("carrier answered with status %d", a.Status)
+		return nil, false, a.Err()
 	}
 	var found struct {
 		// Shipments is a pointer because an answer without the member is not "none".

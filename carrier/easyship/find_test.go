@@ -62,8 +62,9 @@ func TestFind(t *testing.T) {
 		"NoOrder":         {200, listed(strings.Replace(goodShipment, `"order_data"`, `"order"`, 1)), nil, "without an order number"},
 		"NoOrderNumber":   {200, listed(strings.Replace(goodShipment, `"REF1"`, `null`, 1)), nil, "without an order number"},
 		"OddOrderNumber":  {200, listed(strings.Replace(goodShipment, `"REF1"`, `7`, 1)), nil, "not a list"},
-		"NeverBought":     {200, listed(withState("not_created")), nil, ""},
-		"Failed":          {200, listed(withState("failed")), nil, ""},
+		"NeverBought":     {200, listed(unpaid("not_created")), nil, ""},
+		"Failed":          {200, listed(unpaid("failed")), nil, ""},
+		"FailedButPaid":   {200, listed(withState("failed")), []string{"ESUS222372744"}, ""},
 		"Pending":         {200, listed(withState("pending")), nil, "still being made"},
 		"Generating":      {200, listed(goodShipment, withState("generating")), nil, "still being made"},
 		"TechnicalFailed": {200, listed(withState("technical_failed")), nil, "still being made"},
@@ -125,7 +126,7 @@ func TestFindCountsALabelOnce(t *testing.T) {
 // TestFindReadsAllPages: the label that matters may stand on the last. After that none is asked for.
 func TestFindReadsAllPages(t *testing.T) {
 	t.Parallel()
-	full := strings.Repeat(withState("failed")+",", perPage-1)
+	full := strings.Repeat(unpaid("failed")+",", perPage-1)
 	for name, metas := range map[string][]string{
 		"Numbers":  {`{"pagination": {"page": 1, "next": 2}}`, `{"pagination": {"next": 3}}`, `{"pagination": {"next": null}}`},
 		"Links":    {`{"pagination": {"next": "https://x/?page=2"}}`, `{"pagination": {"next": "https://x/?page=3"}}`, `{"pagination": {"next": null}}`},

@@ -1,6 +1,7 @@
 package easyship
 
 import (
+	"bytes"
 	"encoding/json/v2"
 	"slices"
 	"strings"
@@ -43,7 +44,8 @@ func FuzzAnswer(f *testing.F) {
 		r := adapter().judge(p, a)
 
 		carriertest.RequireSafe(t, r.Code, r.Message)
-		if (r.Outcome == carrier.NotBought || r.Outcome == carrier.Rejected) && !slices.Contains([]int{400, 401, 403, 422, 429}, status) {
+		if (r.Outcome == carrier.NotBought || r.Outcome == carrier.Rejected) && !slices.Contains([]int{400, 401, 402, 403, 422, 429}, status) &&
+			!bytes.Contains(body, []byte("not_created")) {
 			t.Fatalf("%d is taken for %s", status, r.Outcome)
 		}
 		if r.Outcome != carrier.Bought {

@@ -1,16 +1,18 @@
 package easyship
 
 import (
+	"cmp"
 	"encoding/json/jsontext"
 	"errors"
 	"net/http"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
-	"waybill/internal/units"
+	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/units"
 )
 
 // Codes of an answer that says 2xx and is not the label that was ordered. All of them are unknown.
@@ -36,6 +38,8 @@ const stateVoided = "voided"
 type shipment struct {
 	ID        string `json:"easyship_shipment_id"`
 	State     string `json:"label_state"`
+	PaidAt    string `json:"label_paid_at"`
+	Lifecycle string `json:"shipment_state"`
 	CreatedAt string `json:"created_at"` // RFC 3339
 	Courier   struct {
 		ID string `json:"id"`
@@ -52,9 +56,11 @@ type shipment struct {
 	Parcels []struct {
 		Weight jsontext.Value `json:"total_actual_weight"`
 	} `json:"parcels"`
+	Origin      address  `json:"origin_address"`
 	Destination *address `json:"destination_address"`
 	Failures    []struct {
 		Message string `json:"message"`
+		Content string `json:"content"`
 	} `json:"last_failure_http_response_messages"`
 
 	// Documents are read apart, since a label with a broken document is bought all the same.
@@ -87,12 +93,18 @@ func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) ca
 	result := carrier.Result{Outcome: carrier.Unknown, Answered: true}
 	var body struct {
 		Shipment *shipment `json:"shipment"`
+		Meta     struct {
+			Errors jsontext.Value `json:"errors"`
+		} `json:"meta"`
 	}
 	if !answer.Decode(&body) || body.Shipment == nil || !idPattern.MatchString(body.Shipment.ID) {
 		result.Code, result.Message = carrierhttp.CodeMalformed, "the carrier's answer holds no readable shipment"
 		return result
 	}
 	s := *body.Shipment
+	if failure, decided := a.judgeFailure(p, s, body.Meta.Errors); decided {
+		return failure
+	}
 	label, err := a.label(s, p.Shipment.Format)
 	if err == nil {
 		result.Label = &label
@@ -100,7 +112,7 @@ func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) ca
 	switch {
 	case answer.Status == http.StatusAccepted || !slices.Contains(madeStates, s.State):
 		result.Code = codeNotYet
-		result.Message = carrierhttp.Redact("the label is "+s.State+s.lastFailure(), p.Shipment)
+		result.Message = carrierhttp.Redact(strings.TrimSuffix("the label is "+s.State+": "+s.lastFailure(), ": "), p.Shipment)
 	case err != nil:
 		result.Code, result.Message = carrierhttp.CodeMalformed, "the carrier's answer holds no complete label"
 	default:
@@ -119,7 +131,7 @@ func (s shipment) lastFailure() string {
 	if len(s.Failures) == 0 {
 		return ""
 	}
-	return ": " + s.Failures[0].Message
+	return cmp.Or(s.Failures[0].Content, s.Failures[0].Message)
 }
 
 // label translates a shipment whose label may lack a tracking number, but nothing else.
@@ -140,7 +152,8 @@ func (a *Adapter) label(s shipment, format carrier.Format) (carrier.Label, error
 		WeightStepG: weightStepG,
 		Cost:        cost,
 		Document:    readDocuments(format, s.Documents),
-		Voided:      s.State == stateVoided,
+		Voided:      s.cancelled(),
+		Test:        a.Sandbox(),
 	}
 	if l.Service == "" {
 		l.Service = s.Courier.ID // not one that we order from

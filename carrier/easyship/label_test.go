@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 func TestJudgeSuccess(t *testing.T) {
@@ -25,8 +25,8 @@ func TestJudgeSuccess(t *testing.T) {
 		"Printed":         {state, `"label_state": "printed"`, "", true},
 		"Pending":         {state, `"label_state": "pending"`, codeNotYet, true},
 		"Generating":      {state, `"label_state": "generating"`, codeNotYet, true},
-		"NotCreated":      {state, `"label_state": "not_created"`, codeNotYet, true},
-		"Failed":          {state, `"label_state": "failed"`, codeNotYet, true},
+		"NotCreated":      {state, `"label_state": "not_created"`, carrier.CodePaidButFailed, true},
+		"Failed":          {state, `"label_state": "failed"`, carrier.CodePaidButFailed, true},
 		"TechnicalFailed": {state, `"label_state": "technical_failed"`, codeNotYet, true},
 		"Voided":          {state, `"label_state": "voided"`, codeNotYet, true},
 		"AnotherState":    {state, `"label_state": "done"`, codeNotYet, true},

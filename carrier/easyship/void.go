@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Void implements [carrier.Carrier]. Easyship refuses to cancel what is voided already (documented), with
@@ -23,13 +23,13 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	}
 	answer, err := a.client.Do(req)
 	if err != nil {
-		return carrierhttp.VoidUnknown(carrierhttp.CodeNoAnswer, err.Error())
+		return carrierhttp.VoidFailed(err)
 	}
-	result := judgeVoid(answer)
+	result := answer.ConcludeVoid(judgeVoid(answer))
 	if result.State != carrier.VoidRefused {
 		return result
 	}
-	if s, err := a.get(ctx, r.LabelID); err == nil && s.State == stateVoided {
+	if s, err := a.get(ctx, r.LabelID); err == nil && s.cancelled() {
 		return carrier.VoidResult{State: carrier.Voided}
 	}
 	return result

@@ -1,15 +1,14 @@
 package easyship
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
+	"cmp"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"fmt"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
-	"waybill/internal/units"
+	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/units"
 )
 
 // order is the body of POST /shipments.
@@ -17,12 +16,17 @@ type order struct {
 	Origin      address `json:"origin_address"`
 	Destination address `json:"destination_address"`
 	Insurance   struct {
-		Insured bool `json:"is_insured"`
+		Insured  bool           `json:"is_insured"`
+		Amount   jsontext.Value `json:"insured_amount,omitzero"`
+		Currency string         `json:"insured_currency,omitzero"`
 	} `json:"insurance"`
 	Order    orderData `json:"order_data"`
 	Courier  selection `json:"courier_selection"`
 	Settings settings  `json:"shipping_settings"`
 	Parcels  []parcel  `json:"parcels"`
+
+	Sender      *address `json:"sender_address,omitzero"`
+	Residential bool     `json:"set_as_residential,omitzero"`
 }
 
 type address struct {
@@ -85,15 +89,24 @@ type item struct {
 	Origin      string         `json:"origin_country_alpha2"`
 }
 
-// The steps in which weights and lengths go out. They are our own, so that nothing is rounded.
+// The steps in which weights and lengths go out. They are those of [carrier.Measures], so that
+// a whole pound or inch is not rounded up on its way to a courier that charges by it.
 const (
-	kilogramDecimals   = 3
-	centimetreDecimals = 1
+	kilogramDecimals   = 12
+	centimetreDecimals = 7
 )
 
 // encodeOrder gives the same bytes for the same purchase, on every attempt and in every process. It
 // fails only on text that is not UTF-8.
 func (a *Adapter) encodeOrder(p carrier.Purchase) ([]byte, error) {
+	body, err := json.Marshal(a.newOrder(p))
+	if err != nil {
+		return nil, fmt.Errorf("encoding order %s: %w", p.Reference, err)
+	}
+	return body, nil
+}
+
+func (a *Adapter) newOrder(p carrier.Purchase) order {
 	s := p.Shipment
 	o := order{
 		Origin:      newAddress(s.ShipFrom),
@@ -106,15 +119,24 @@ func (a *Adapter) encodeOrder(p carrier.Purchase) ([]byte, error) {
 	}
 	o.Settings.Units.Weight, o.Settings.Units.Dimensions = "kg", "cm"
 	o.Settings.Printing.Format, o.Settings.Printing.Label = string(s.Format), "4x6"
-	body, err := json.Marshal(o)
-	if err != nil {
-		return nil, fmt.Errorf("encoding order %s: %w", p.Reference, err)
+	if p.RequestFormat == carrier.RequestFormat1 {
+		return o
 	}
-	return body, nil
+	// Without a sender address, the label shows the account's default [recorded].
+	o.Origin.Company = cmp.Or(o.Origin.Company, o.Origin.Name)
+	o.Sender, o.Residential = new(o.Origin), s.ShipTo.IsResidential()
+	if s.LabelSize == "a4" {
+		o.Settings.Printing.Label = "A4"
+	}
+	if v := s.InsuredValue; v != nil {
+		o.Insurance.Insured, o.Insurance.Amount, o.Insurance.Currency = true, carrierhttp.Number(carrier.Money(*v)), v.Currency
+	}
+	return o
 }
 
 func (a *Adapter) newParcel(s carrier.Shipment) parcel {
-	weight := jsontext.Value(units.Kilogram.FromMetric(s.WeightG, kilogramDecimals))
+	m := s.Measures()
+	weight := units.Kilogram.Number(m.Weight, kilogramDecimals)
 	p := parcel{Weight: weight, Items: []item{{
 		Description: a.cfg.Contents.Description,
 		Category:    a.cfg.Contents.Category,
@@ -124,14 +146,14 @@ func (a *Adapter) newParcel(s carrier.Shipment) parcel {
 		Value:       jsontext.Value(a.cfg.Contents.Value),
 		Origin:      s.ShipFrom.Country,
 	}}}
-	if d := s.Dimensions; d != nil {
-		p.Box = &box{Slug: "custom", Length: centimetres(d.Length), Width: centimetres(d.Width), Height: centimetres(d.Height)}
+	if s.Dimensions != nil {
+		p.Box = &box{Slug: "custom", Length: centimetres(m.Length), Width: centimetres(m.Width), Height: centimetres(m.Height)}
 	}
 	return p
 }
 
-func centimetres(mm int64) jsontext.Value {
-	return jsontext.Value(units.Centimetre.FromMetric(mm, centimetreDecimals))
+func centimetres(nm int64) jsontext.Value {
+	return units.Centimetre.Number(nm, centimetreDecimals)
 }
 
 func newAddress(a carrier.Address) address {
@@ -155,17 +177,4 @@ func (a address) plain() *carrier.Address {
 		Name: a.Name, Company: a.Company, Street1: a.Line1, Street2: a.Line2, City: a.City, State: a.State,
 		PostalCode: a.PostalCode, Country: a.Country, Phone: a.Phone, Email: a.Email,
 	}
-}
-
-// maxKey is how much of a key is sent. Easyship gives no limit, and 255 is what others give.
-const maxKey = 255
-
-// wireKey is the carrier key as it is sent. A longer one becomes its hash, the same on every attempt; the
-// empty caller in "carrier::" keeps it apart from every key of a real caller.
-func wireKey(carrierKey string) string {
-	if len(carrierKey) <= maxKey {
-		return carrierKey
-	}
-	sum := sha256.Sum256([]byte(carrierKey))
-	return "carrier::sha256:" + hex.EncodeToString(sum[:])
 }

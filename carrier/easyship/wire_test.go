@@ -8,7 +8,8 @@ import (
 	"pgregory.net/rapid"
 
 	"waybill/carrier"
-	"waybill/internal/units"
+	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/units"
 )
 
 // TestOrderBytes pins the bytes: what is stored under a key is the answer to them.
@@ -25,6 +26,7 @@ func TestOrderBytes(t *testing.T) {
 		PostalCode: "62701", Country: "US", Phone: "+1 217 555 0100", Email: "z@example.org",
 	}
 
+	p.RequestFormat = carrier.RequestFormat1
 	body, err := adapter().encodeOrder(p)
 
 	require.NoError(t, err)
@@ -53,11 +55,11 @@ func TestNothingIsRounded(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		v := rapid.Int64Range(1, maxWeightG).Draw(t, "metric")
-		grams, err := units.Kilogram.ToMetric(units.Kilogram.FromMetric(v, kilogramDecimals))
+		grams, err := units.Kilogram.ToMetric(units.Kilogram.Format(v*carrier.Gram, kilogramDecimals))
 		if err != nil || grams != v {
 			t.Fatalf("%d g came back as %d (%v)", v, grams, err)
 		}
-		mm, err := units.Centimetre.ToMetric(string(centimetres(v)))
+		mm, err := units.Centimetre.ToMetric(string(centimetres(v * carrier.Millimetre)))
 		if err != nil || mm != v {
 			t.Fatalf("%d mm came back as %d (%v)", v, mm, err)
 		}
@@ -66,8 +68,8 @@ func TestNothingIsRounded(t *testing.T) {
 
 func TestWireKey(t *testing.T) {
 	t.Parallel()
-	longest := "carrier:c:" + strings.Repeat("k", maxKey-len("carrier:c:"))
-	require.Equal(t, longest, wireKey(longest))
-	require.True(t, strings.HasPrefix(wireKey(longest+"k"), "carrier::sha256:"))
-	require.NotEqual(t, wireKey(longest+"k"), wireKey(longest+"l"))
+	longest := "carrier:c:" + strings.Repeat("k", 255-len("carrier:c:"))
+	require.Equal(t, longest, carrierhttp.HeaderKey(longest))
+	require.True(t, strings.HasPrefix(carrierhttp.HeaderKey(longest+"k"), "carrier::sha256:"))
+	require.NotEqual(t, carrierhttp.HeaderKey(longest+"k"), carrierhttp.HeaderKey(longest+"l"))
 }

@@ -4,14 +4,14 @@ import (
 	"net/http"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // goodLabel is a full valid answer to goodPurchase; JVBERi0= is "%PDF-".
 const goodLabel = `{"transactionId": "624deea6", "customerTransactionId": "REF1", "output": {
  "alerts": [{"code": "SHIPMENT.NOTE", "alertType": "NOTE", "message": "Fuel is dear."}],
  "transactionShipments": [{"masterTrackingNumber": "794953535000", "serviceType": "FEDEX_GROUND",
-  "pieceResponses": [{"trackingNumber": "794953535000", "netChargeAmount": 6.45, "successful": true,
+  "pieceResponses": [{"trackingNumber": "794953535000", "netChargeAmount": 0, "successful": true,
    "packageDocuments": [{"docType": "PDF", "contentType": "LABEL", "encodedLabel": "JVBERi0="}]}],
   "completedShipmentDetail": {"shipmentRating": {"actualRateType": "PAYOR_ACCOUNT_PACKAGE",
    "shipmentRateDetails": [{"rateType": "PAYOR_LIST_PACKAGE", "currency": "CAD"},

@@ -5,22 +5,18 @@ import (
 	"net/http"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Buy implements [carrier.Carrier]. The order goes out at most once however the connection fails.
 func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	order, err := a.encodeOrder(p)
 	if err != nil {
-		return carrier.Result{
-			Outcome: carrier.Rejected,
-			Code:    carrierhttp.CodeUnencodable,
-			Message: "the shipment holds text that is not UTF-8",
-		}
+		return carrierhttp.Unencodable()
 	}
 	token, err := a.tokens.Token(ctx)
 	if err != nil {
-		return carrierhttp.NotSent(err.Error())
+		return carrierhttp.Blocked(err)
 	}
 	req, err := a.request(ctx, http.MethodPost, token, "shipments")
 	if err != nil {
@@ -31,8 +27,6 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if failed != nil {
 		return *failed
 	}
-	if answer.Status == http.StatusUnauthorized {
-		a.tokens.Forget(token)
-	}
-	return judge(p, a.cfg.Currency, answer)
+	answer = a.tokens.Observe(token, answer)
+	return answer.Conclude(judge(p, a.cfg.Currency, answer), a.Sandbox())
 }

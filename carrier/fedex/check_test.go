@@ -10,6 +10,8 @@ import (
 	"waybill/carrier/carriertest"
 )
 
+const maxWeightG, maxSideMM = 68_038, 3_022
+
 func TestCheck(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -37,7 +39,7 @@ func TestCheck(t *testing.T) {
 		"ShortPhone":      {func(s *carrier.Shipment) { s.ShipTo.Phone = "+1 555 0100" }, []string{"/ship_to/phone"}},
 		"PhoneInWords":    {func(s *carrier.Shipment) { s.ShipTo.Phone = "call me at ten" }, []string{"/ship_to/phone"}},
 		"PhoneInPieces":   {func(s *carrier.Shipment) { s.ShipTo.Phone = "(775) 555.01-00" }, nil},
-		"Abroad":          {func(s *carrier.Shipment) { s.ShipTo.Country = "CA" }, []string{"/ship_to/country"}},
+		"Abroad":          {func(s *carrier.Shipment) { s.ShipTo.Country = "DE" }, []string{"/customs"}},
 		"Britain": {func(s *carrier.Shipment) {
 			for _, a := range []*carrier.Address{&s.ShipFrom, &s.ShipTo} {
 				a.Country, a.State, a.PostalCode, a.Phone = "GB", "", "SW1A 1AA", "+44 20 7946 0100"
@@ -55,7 +57,7 @@ func TestCheck(t *testing.T) {
 			s.ShipTo.Phone = "999"
 		}, []string{"/ship_to/phone"}},
 		"NoAddress": {func(s *carrier.Shipment) { s.ShipTo = carrier.Address{} }, []string{
-			"/ship_to/name", "/ship_to/street1", "/ship_to/city", "/ship_to/postal_code", "/ship_to/country", "/ship_to/phone", "/ship_to/country",
+			"/ship_to/name", "/ship_to/street1", "/ship_to/city", "/ship_to/postal_code", "/ship_to/country", "/ship_to/phone",
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // refusal is an answer by which this call has bought nothing.
@@ -25,7 +25,8 @@ type refusal struct {
 // 404, which is declared for "no longer available" and comes from whatever stands in the carrier's place
 // too. 200 with errors inside is unknown as well.
 var refusals = []refusal{
-	{http.StatusBadRequest, true, carrier.Rejected}, // second-hand: declared; but see unsure
+	{http.StatusBadRequest, true, carrier.Rejected},          // second-hand: declared; but see unsure
+	{http.StatusUnprocessableEntity, true, carrier.Rejected}, // not declared; seen in clients
 	// Second-hand: declared, "access token expired". The token is checked before the order (inferred).
 	{http.StatusUnauthorized, false, carrier.NotBought},
 	// Second-hand: declared, "could not authorize your credentials". A person mends them.
@@ -38,6 +39,14 @@ var refusals = []refusal{
 // SYSTEM.UNEXPECTED.ERROR and others of SYSTEM come with 400 too (seen in clients). So does whatever ran
 // out of time (inferred): nothing is known of an order that somebody stopped waiting for.
 var unsure = regexp.MustCompile(`^(INTERNAL|SYSTEM|SERVICE\.UNAVAILABLE)\.|\bTIME\.?OUT\b`)
+
+// accountCode and paymentCode match refusals of the account. The specification names
+// ACCOUNTNUMBER.REGISTRATION.REQUIRED, SHIPMENT.USER.UNAUTHORIZED, NOT.AUTHORIZED.ERROR and
+// LOGIN.REAUTHENTICATE.ERROR; the rest of each family is inferred.
+var (
+	accountCode = regexp.MustCompile(`^((SHIPPER|SHIPMENT)\.)?ACCOUNT(NUMBER)?\.|\bUSER\.UNAUTHORIZED|^(NOT\.AUTHORIZED|FORBIDDEN|LOGIN)\.`)
+	paymentCode = regexp.MustCompile(`\bCREDIT\.?CARD\b`)
+)
 
 // window is how long a 429 lasts if it does not say so itself: limits are counted over ten seconds
 // (documented). That of a whole day is met again after it.
@@ -55,6 +64,10 @@ func judge(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Re
 		Message:    carrierhttp.Redact(found.message(), p.Shipment),
 		RetryAfter: a.RetryAfter(),
 		Answered:   true,
+	}
+	// With another payer, the account in question may be the one that the order names.
+	if fault := found.fault(); fault != "" && result.Outcome == carrier.Rejected && p.Shipment.Billing == nil {
+		result.Outcome, result.AccountFault = carrier.NotBought, fault
 	}
 	if a.Status == http.StatusTooManyRequests {
 		result.RetryAfter = cmp.Or(result.RetryAfter, window)
@@ -106,4 +119,16 @@ func (c complaints) message() string {
 		return ""
 	}
 	return c[0].Message
+}
+
+func (c complaints) fault() carrier.AccountFault {
+	for _, e := range c {
+		switch {
+		case paymentCode.MatchString(e.Code):
+			return carrier.OutOfFunds
+		case accountCode.MatchString(e.Code):
+			return carrier.BadCredentials
+		}
+	}
+	return ""
 }

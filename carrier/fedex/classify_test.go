@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 func TestJudgeRefusals(t *testing.T) {
@@ -21,7 +21,8 @@ func TestJudgeRefusals(t *testing.T) {
 		want   carrier.Outcome
 		code   string
 	}{
-		"400Documented":    {answer(400, refused), carrier.Rejected, "ACCOUNTNUMBER.REGISTRATION.REQUIRED"},
+		"400Documented":    {answer(400, failure("A.INVALID")), carrier.Rejected, "A.INVALID"},
+		"400Account":       {answer(400, refused), carrier.NotBought, "ACCOUNTNUMBER.REGISTRATION.REQUIRED"},
 		"400WithoutBody":   {answer(400, ``), carrier.Unknown, "http_400"},
 		"400NoErrors":      {answer(400, `{"errors": []}`), carrier.Unknown, "http_400"},
 		"400NoCode":        {answer(400, `{"errors": [{"message": "No."}]}`), carrier.Unknown, "http_400"},

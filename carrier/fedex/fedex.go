@@ -1,6 +1,5 @@
 // Package fedex is the adapter of FedEx's Ship API, version 1. Its sources are the vendor's models as
-// others redistribute them, the vendor's page on rate limits, and what clients in the open do. It makes
-// labels within one country: customs documents are not made.
+// others redistribute them, the vendor's page on rate limits, and what clients in the open do.
 //
 // FedEx is a blind carrier: it honours no key, lists no labels, and prints none again.
 // x-customer-transaction-id is only echoed, and bears our reference. After an unknown outcome nothing
@@ -20,32 +19,37 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/oauth2"
+
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Config is all that makes one account at FedEx.
 type Config struct {
 	// Name is the carrier's name as callers write it.
-	Name string
+	Name string `yaml:"-"`
 
 	// BaseURL is the address under which /oauth and /ship/v1 lie: https://apis.fedex.com, or
 	// https://apis-sandbox.fedex.com for tests.
-	BaseURL string
+	BaseURL string `yaml:"-"`
 
 	// Account is the nine-digit number that is charged; Currency (ISO 4217) is what it is charged in.
-	Account  string
-	Currency string
+	Account  string `yaml:"-"`
+	Currency string `yaml:"-"`
 
 	// Capabilities must promise nothing: neither Key nor Lookup.
-	Capabilities carrier.Capabilities
+	Capabilities carrier.Capabilities `yaml:"-"`
 
 	// ClientID and ClientSecret are the project's API key and secret key.
-	ClientID     string
-	ClientSecret string
+	ClientID     string `yaml:"client_id"`
+	ClientSecret string `yaml:"-"`
 
 	// PickupType is how parcels get to FedEx; empty for USE_SCHEDULED_PICKUP.
-	PickupType string
+	PickupType string `yaml:"pickup_type"`
+
+	// SecretFile, if set, is read again when the carrier refuses the secret.
+	SecretFile string `yaml:"-"`
 }
 
 // Adapter is a [carrier.Carrier] that speaks FedEx Ship v1.
@@ -70,6 +74,7 @@ func New(cfg Config) (*Adapter, error) {
 	if err != nil {
 		return nil, err
 	}
+	client.SetSecret(cfg.ClientSecret, cfg.SecretFile)
 	cfg.PickupType = cmp.Or(cfg.PickupType, pickupTypes[0])
 	if err := cfg.check(); err != nil {
 		return nil, err
@@ -78,7 +83,7 @@ func New(cfg Config) (*Adapter, error) {
 	return &Adapter{
 		cfg:    cfg,
 		client: client,
-		tokens: carrierhttp.NewTokens(client, "oauth/token", cfg.ClientID, cfg.ClientSecret),
+		tokens: carrierhttp.NewTokens(client, "oauth/token", cfg.ClientID, oauth2.AuthStyleInParams),
 	}, nil
 }
 
@@ -108,6 +113,9 @@ func (a *Adapter) Account() string { return a.cfg.Account }
 
 // Capabilities implements [carrier.Carrier].
 func (a *Adapter) Capabilities() carrier.Capabilities { return a.cfg.Capabilities }
+
+// Sandbox implements [carrier.Sandboxer].
+func (a *Adapter) Sandbox() bool { return a.client.Host() == "apis-sandbox.fedex.com" }
 
 // Close drops idle connections. Calls under way are not disturbed.
 func (a *Adapter) Close() { a.client.Close() }

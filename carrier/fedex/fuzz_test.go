@@ -4,6 +4,7 @@ import (
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"math/big"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -49,6 +50,8 @@ func at(raw jsontext.Value, path ...string) jsontext.Value {
 	return raw
 }
 
+var netAmounts = regexp.MustCompile(`"(?:totalNetCharge|netRateAmount|netChargeAmount)"\s*:\s*"?([0-9.]+)`)
+
 // FuzzAnswer holds that nothing but a full valid answer is bought, and that what is kept of a carrier's
 // words is safe to store.
 func FuzzAnswer(f *testing.F) {
@@ -61,7 +64,7 @@ func FuzzAnswer(f *testing.F) {
 		r := judge(p, "USD", a)
 
 		carriertest.RequireSafe(t, r.Code, r.Message)
-		if (r.Outcome == carrier.NotBought || r.Outcome == carrier.Rejected) && !slices.Contains([]int{400, 401, 403, 429}, status) {
+		if (r.Outcome == carrier.NotBought || r.Outcome == carrier.Rejected) && !slices.Contains([]int{400, 401, 403, 422, 429}, status) {
 			t.Fatalf("%d is taken for %s", status, r.Outcome)
 		}
 		if r.Outcome != carrier.Bought {
@@ -70,8 +73,11 @@ func FuzzAnswer(f *testing.F) {
 			}
 			return
 		}
-		price, ok := new(big.Rat).SetString(strings.Trim(string(at(body, "output", "transactionShipments", "pieceResponses", "netChargeAmount")), `"`))
-		if status != 200 || !whole || !a.IsJSON() || !ok || price.Cmp(big.NewRat(r.Label.Cost.Cents, 100)) != 0 ||
+		stated := slices.ContainsFunc(netAmounts.FindAllSubmatch(body, -1), func(match [][]byte) bool {
+			price, ok := new(big.Rat).SetString(string(match[1]))
+			return ok && price.Sign() > 0 && price.Cmp(big.NewRat(r.Label.Cost.Cents, 100)) == 0
+		})
+		if status != 200 || !whole || !a.IsJSON() || stated == r.Label.CostUnknown ||
 			r.Label.Cost.Cents > *p.Shipment.MaxCostCents || r.Label.TrackingNo == "" || r.Label.ID != r.Label.TrackingNo ||
 			!strings.Contains(string(body), r.Label.TrackingNo) {
 			t.Fatalf("%d %s %q is taken for %+v", status, contentType, body, r.Label)

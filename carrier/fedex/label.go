@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Codes of an answer that says 200 and is not the label that was ordered. All of them are unknown.
@@ -30,10 +30,11 @@ type wireAnswer struct {
 }
 
 type wireShipment struct {
-	Master  string      `json:"masterTrackingNumber"`
-	Service string      `json:"serviceType"`
-	Pieces  []wirePiece `json:"pieceResponses"`
-	Detail  struct {
+	Master    string         `json:"masterTrackingNumber"`
+	Service   string         `json:"serviceType"`
+	Pieces    []wirePiece    `json:"pieceResponses"`
+	Documents jsontext.Value `json:"shipmentDocuments"`
+	Detail    struct {
 		Rating struct {
 			Actual string     `json:"actualRateType"`
 			Rates  []wireRate `json:"shipmentRateDetails"`
@@ -44,15 +45,12 @@ type wireShipment struct {
 type wirePiece struct {
 	TrackingNo string         `json:"trackingNumber"`
 	Charge     jsontext.Value `json:"netChargeAmount"`
+	Rate       jsontext.Value `json:"netRateAmount"`
+	Currency   string         `json:"currency"`
 	Successful *bool          `json:"successful"`
 
 	// Documents are read apart, since a label with a broken document is bought all the same.
 	Documents jsontext.Value `json:"packageDocuments"`
-}
-
-type wireRate struct {
-	Type     string `json:"rateType"`
-	Currency string `json:"currency"`
 }
 
 var errNotALabel = errors.New("not a complete label")
@@ -79,7 +77,7 @@ func judgeSuccess(p carrier.Purchase, currency string, a carrierhttp.Answer) car
 	case readable && len(w.Errors) > 0:
 		result.Code = w.Errors.code(a.Status)
 		result.Message = carrierhttp.Redact(w.Errors.message(), p.Shipment)
-	case readable && w.Output.JobID != "":
+	case readable && w.Output.JobID != "" && (err != nil || label.TrackingNo == ""):
 		result.Code, result.Message = codeAsynchronous, "the carrier will make the label later, and names a job"
 	case !readable || err != nil:
 		result.Code, result.Message = carrierhttp.CodeMalformed, "the carrier answered 200 without a readable label"
@@ -131,7 +129,7 @@ func (w wireAnswer) label(p carrier.Purchase, currency string) (carrier.Label, e
 		TrackingNo: piece.TrackingNo,
 		Reference:  w.Reference,
 		Service:    shipment.Service,
-		Cost:       carrier.Money{Currency: shipment.currency(currency)},
+		Forms:      readForms(shipment.Documents),
 		Document:   readDocuments(p.Shipment.Format, piece.Documents),
 	}
 	if l.TrackingNo == "" {
@@ -144,9 +142,9 @@ func (w wireAnswer) label(p carrier.Purchase, currency string) (carrier.Label, e
 		l.Service = p.Shipment.Service
 	}
 	l.ID = l.TrackingNo
-	cents, err := carrierhttp.Cents(piece.Charge, l.Cost.Currency)
-	l.Cost.Cents = cents
-	if err != nil || cents < 0 || piece.Successful != nil && !*piece.Successful || !storable(l) {
+	cost, err := shipment.price(currency)
+	l.Cost, l.CostUnknown = cost, cost.Cents == 0
+	if err != nil || cost.Cents < 0 || piece.Successful != nil && !*piece.Successful || !storable(l) {
 		return carrier.Label{}, errNotALabel
 	}
 	return l, nil
@@ -155,17 +153,6 @@ func (w wireAnswer) label(p carrier.Purchase, currency string) (carrier.Label, e
 func storable(l carrier.Label) bool {
 	return (l.TrackingNo == "" || trackingPattern.MatchString(l.TrackingNo)) &&
 		echoPattern.MatchString(l.Reference) && servicePattern.MatchString(l.Service) && carrier.IsCurrency(l.Cost.Currency)
-}
-
-// currency is that of the rates that the account is charged by, or the account's own.
-func (s wireShipment) currency(account string) string {
-	rating := s.Detail.Rating
-	for _, rate := range rating.Rates {
-		if rate.Currency != "" && (rating.Actual == "" || rate.Type == rating.Actual) {
-			return rate.Currency
-		}
-	}
-	return account
 }
 
 // compare returns a code and a sentence if the label is not the one that was ordered.

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 func TestJudgeSuccess(t *testing.T) {
@@ -28,20 +28,21 @@ func TestJudgeSuccess(t *testing.T) {
 		"EchoWithNUL":     {`"REF1"`, `"REF1\u0000"`, carrierhttp.CodeMalformed, true},
 		"OtherService":    {`"FEDEX_GROUND"`, `"FEDEX_2_DAY"`, codeWrongService, true},
 		"NoService":       {`"serviceType": "FEDEX_GROUND",`, ``, "", true},
-		"NoCharge":        {`"netChargeAmount": 6.45,`, ``, carrierhttp.CodeMalformed, true},
-		"NullCharge":      {`"netChargeAmount": 6.45`, `"netChargeAmount": null`, carrierhttp.CodeMalformed, true},
-		"NegativeCharge":  {`"netChargeAmount": 6.45`, `"netChargeAmount": -6.45`, carrierhttp.CodeMalformed, true},
-		"ChargeOfAFloat":  {`"netChargeAmount": 6.45`, `"netChargeAmount": 6.450000000000001`, carrierhttp.CodeMalformed, true},
-		"OneCentTooMuch":  {`"netChargeAmount": 6.45`, `"netChargeAmount": 6.46`, carrier.CodeOverPrice, true},
+		"NoCharge":        {`, "totalNetCharge": 6.45`, ``, "", true},
+		"NullCharge":      {`"totalNetCharge": 6.45`, `"totalNetCharge": null`, "", true},
+		"NegativeCharge":  {`"totalNetCharge": 6.45`, `"totalNetCharge": -6.45`, carrierhttp.CodeMalformed, true},
+		"ChargeOfAFloat":  {`"totalNetCharge": 6.45`, `"totalNetCharge": 6.450000000000001`, carrierhttp.CodeMalformed, true},
+		"OneCentTooMuch":  {`"totalNetCharge": 6.45`, `"totalNetCharge": 6.46`, carrier.CodeOverPrice, true},
 		"OtherCurrency":   {`"currency": "USD"`, `"currency": "EUR"`, codeWrongCurrency, true},
 		"OddCurrency":     {`"currency": "USD"`, `"currency": "usd"`, carrierhttp.CodeMalformed, true},
 		"AccountCurrency": {`, "currency": "USD"`, ``, "", true},
-		"AnyCurrency":     {`"actualRateType": "PAYOR_ACCOUNT_PACKAGE",`, ``, codeWrongCurrency, true},
+		"ListRateIgnored": {`"actualRateType": "PAYOR_ACCOUNT_PACKAGE",`, ``, "", true},
 		"Unsuccessful":    {`"successful": true`, `"successful": false`, carrierhttp.CodeMalformed, true},
 		"NotSaid":         {`, "successful": true`, ``, "", true},
 		"Errors":          {`"output"`, `"errors": [{"code": "A.B", "message": "No."}], "output"`, "A.B", true},
 		"NoErrors":        {`"output"`, `"errors": [], "output"`, "", true},
-		"Job":             {`"alerts"`, `"jobId": "j", "alerts"`, codeAsynchronous, true},
+		"Job":             {`"alerts"`, `"jobId": "j", "alerts"`, "", true},
+		"JobAlone":        {`"transactionShipments"`, `"jobId": "j", "other"`, codeAsynchronous, false},
 		"NoPieces":        {`"pieceResponses"`, `"pieces"`, carrierhttp.CodeMalformed, true},
 		"MasterIsAPath":   {`"masterTrackingNumber": "794953535000", "serviceType": "FEDEX_GROUND"`, `"masterTrackingNumber": "../x", "serviceType": 7`, carrierhttp.CodeMalformed, true},
 		"TwoPieces":       {`"pieceResponses": [`, `"pieceResponses": [{},`, carrierhttp.CodeMalformed, true},
@@ -87,4 +88,23 @@ func TestLabelOfAnAnswer(t *testing.T) {
 		Cost:       carrier.Money{Cents: 645, Currency: "USD"},
 		Document:   carrier.Document{Format: carrier.PDF, Content: []byte("%PDF-")},
 	}, *judge(goodPurchase(), "USD", answer(200, goodLabel)).Label)
+}
+
+func TestPrice(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		edits []string
+		want  carrier.Money
+	}{
+		"Rating":  {nil, carrier.Money{Cents: 645, Currency: "USD"}},
+		"NetRate": {[]string{"6.45", "0", `"successful"`, `"netRateAmount": 5.10, "successful"`}, carrier.Money{Cents: 510, Currency: "USD"}},
+		"None":    {[]string{"6.45", "0"}, carrier.Money{Currency: "USD"}},
+		"Pounds":  {[]string{"USD", "UKL"}, carrier.Money{Cents: 645, Currency: "GBP"}},
+		"Yen":     {[]string{"USD", "JYE", "6.45", "600"}, carrier.Money{Cents: 600, Currency: "JPY"}},
+	} {
+		r := judge(goodPurchase(), tt.want.Currency, answer(200, strings.NewReplacer(tt.edits...).Replace(goodLabel)))
+		require.Equal(t, carrier.Bought, r.Outcome, name)
+		require.Equal(t, tt.want, r.Label.Cost, name)
+		require.Equal(t, tt.want.Cents == 0, r.Label.CostUnknown, name)
+	}
 }

@@ -2,11 +2,10 @@ package fedex
 
 import (
 	"context"
-	"encoding/json/v2"
 	"net/http"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // cancellation is the body of PUT /ship/v1/shipments/cancel.
@@ -24,34 +23,12 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if !trackingPattern.MatchString(r.LabelID) {
 		return carrierhttp.VoidOfNoLabel("a tracking number")
 	}
-	answer, err := a.cancel(ctx, r.LabelID)
+	body := cancellation{Account: value{a.cfg.Account}, Control: "DELETE_ALL_PACKAGES", TrackingNo: r.LabelID}
+	answer, err := a.tokens.Do(ctx, http.MethodPut, body, "ship", "v1", "shipments", "cancel")
 	if err != nil {
-		return carrierhttp.VoidUnknown(carrierhttp.CodeNoAnswer, err.Error())
+		return carrierhttp.VoidFailed(err)
 	}
-	return judgeVoid(answer)
-}
-
-func (a *Adapter) cancel(ctx context.Context, trackingNo string) (carrierhttp.Answer, error) {
-	body, err := json.Marshal(cancellation{
-		Account: value{a.cfg.Account}, Control: "DELETE_ALL_PACKAGES", TrackingNo: trackingNo,
-	})
-	if err != nil {
-		return carrierhttp.Answer{}, err
-	}
-	token, err := a.tokens.Token(ctx)
-	if err != nil {
-		return carrierhttp.Answer{}, err
-	}
-	req, err := a.request(ctx, http.MethodPut, token, "shipments", "cancel")
-	if err != nil {
-		return carrierhttp.Answer{}, err
-	}
-	carrierhttp.SetBody(req, carrierhttp.JSON, body)
-	answer, err := a.client.Do(req)
-	if err == nil && answer.Status == http.StatusUnauthorized {
-		a.tokens.Forget(token)
-	}
-	return answer, err
+	return answer.ConcludeVoid(judgeVoid(answer))
 }
 
 // judgeVoid: either boolean says that the shipment is gone, now or before (second-hand). A refusal is a
@@ -75,7 +52,7 @@ func judgeVoid(a carrierhttp.Answer) carrier.VoidResult {
 			return carrier.VoidResult{State: carrier.Voided}
 		}
 		return carrierhttp.VoidRefused("not_cancelled")
-	case a.Status == http.StatusBadRequest && classify(a.Status, found) == carrier.Rejected,
+	case classify(a.Status, found) == carrier.Rejected,
 		a.Status == http.StatusNotFound && len(found) > 0 && found[0].Code == codeNotFound:
 		return carrierhttp.VoidRefused(found.code(a.Status))
 	}

@@ -1,14 +1,15 @@
 package fedex
 
 import (
+	"cmp"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"fmt"
-	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
-	"waybill/internal/units"
+	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/limits"
+	"waybill/carrier/internal/units"
 )
 
 // order is the body of POST /ship/v1/shipments.
@@ -32,17 +33,24 @@ type shipment struct {
 	Payment     payment        `json:"shippingChargesPayment"`
 	Label       labelSpec      `json:"labelSpecification"`
 	Packages    []lineItem     `json:"requestedPackageLineItems"`
+
+	Date      string `json:"shipDatestamp,omitzero"`
+	Services  object `json:"shipmentSpecialServices,omitzero"`
+	Customs   object `json:"customsClearanceDetail,omitzero"`
+	Documents object `json:"shippingDocumentSpecification,omitzero"`
 }
 
 type party struct {
-	Contact contact `json:"contact"`
-	Address address `json:"address"`
+	Contact contact  `json:"contact"`
+	Address address  `json:"address"`
+	TaxIDs  []object `json:"tins,omitzero"`
 }
 
 type contact struct {
-	Name    string `json:"personName"`
-	Phone   string `json:"phoneNumber"`
-	Company string `json:"companyName,omitzero"`
+	Name      string `json:"personName"`
+	Phone     string `json:"phoneNumber"`
+	Company   string `json:"companyName,omitzero"`
+	Extension string `json:"phoneExtension,omitzero"`
 }
 
 type address struct {
@@ -55,18 +63,22 @@ type address struct {
 }
 
 type payment struct {
-	Type string `json:"paymentType"`
+	Type  string `json:"paymentType"`
+	Payor object `json:"payor,omitzero"`
 }
 
 type labelSpec struct {
-	ImageType string `json:"imageType"`
-	Stock     string `json:"labelStockType"`
+	ImageType  string `json:"imageType"`
+	Stock      string `json:"labelStockType"`
+	Resolution int64  `json:"resolution,omitzero"`
 }
 
 type lineItem struct {
 	Weight     weight      `json:"weight"`
 	Dimensions *dimensions `json:"dimensions,omitzero"`
-	References []reference `json:"customerReferences"`
+	References []reference `json:"customerReferences,omitzero"`
+	Value      object      `json:"declaredValue,omitzero"`
+	Services   object      `json:"packageSpecialServices,omitzero"`
 }
 
 type weight struct {
@@ -88,9 +100,9 @@ type reference struct {
 
 // labelSpecs are the formats as FedEx calls them, and the paper they go on.
 var labelSpecs = map[carrier.Format]labelSpec{
-	carrier.PDF: {"PDF", "PAPER_4X6"},
-	carrier.PNG: {"PNG", "PAPER_4X6"},
-	carrier.ZPL: {"ZPLII", "STOCK_4X6"},
+	carrier.PDF: {ImageType: "PDF", Stock: "PAPER_4X6"},
+	carrier.PNG: {ImageType: "PNG", Stock: "PAPER_4X6"},
+	carrier.ZPL: {ImageType: "ZPLII", Stock: "STOCK_4X6"},
 }
 
 // The steps in which weights and lengths go out. The total has one decimal, and lengths have none.
@@ -100,50 +112,49 @@ const (
 	inchDecimals  = 0
 )
 
+const maxExtension = 6
+
 // homeDelivery is the service that goes to dwellings only.
 const homeDelivery = "GROUND_HOME_DELIVERY"
 
 // encodeOrder gives the same bytes for the same purchase. It fails only on text that is not UTF-8.
 func (a *Adapter) encodeOrder(p carrier.Purchase) ([]byte, error) {
-	s := p.Shipment
-	recipient := newParty(s.ShipTo)
-	recipient.Address.Residential = s.Service == homeDelivery
-	body, err := json.Marshal(order{
-		Account:  value{a.cfg.Account},
-		Response: "LABEL", // in the answer, and not a link that runs out
-		Shipment: shipment{
-			Shipper:     newParty(s.ShipFrom),
-			Recipients:  []party{recipient},
-			Service:     s.Service,
-			Packaging:   "YOUR_PACKAGING",
-			Pickup:      a.cfg.PickupType,
-			TotalWeight: pounds(s.WeightG, totalDecimals),
-			Payment:     payment{"SENDER"},
-			Label:       labelSpecs[s.Format],
-			Packages: []lineItem{{
-				Weight:     weight{"LB", pounds(s.WeightG, poundDecimals)},
-				Dimensions: newDimensions(s.Dimensions),
-				References: []reference{{"CUSTOMER_REFERENCE", p.Reference}},
-			}},
-		},
-	})
+	// LABEL asks for the document in the response, not for a link that expires.
+	body, err := json.Marshal(order{Account: value{a.cfg.Account}, Response: "LABEL", Shipment: a.newShipment(p)})
 	if err != nil {
 		return nil, fmt.Errorf("encoding order %s: %w", p.Reference, err)
 	}
 	return body, nil
 }
 
-func pounds(grams int64, decimals int) jsontext.Value {
-	return jsontext.Value(units.Pound.FromMetric(grams, decimals))
+func (a *Adapter) newShipment(p carrier.Purchase) shipment {
+	s, m := p.Shipment, p.Shipment.Measures()
+	recipient := newParty(s.ShipTo)
+	recipient.Address.Residential = s.Service == homeDelivery || s.ShipTo.IsResidential()
+	parcel := lineItem{Weight: pounds(m.Weight), References: []reference{{"CUSTOMER_REFERENCE", p.Reference}}}
+	if s.Dimensions != nil {
+		parcel.Dimensions = &dimensions{Length: inches(m.Length), Width: inches(m.Width), Height: inches(m.Height), Units: "IN"}
+	}
+	w := shipment{
+		Shipper:     newParty(s.ShipFrom),
+		Recipients:  []party{recipient},
+		Service:     s.Service,
+		Packaging:   cmp.Or(s.Packaging, "YOUR_PACKAGING"),
+		Pickup:      a.cfg.PickupType,
+		TotalWeight: units.Pound.Number(m.Weight, totalDecimals),
+		Payment:     payment{Type: "SENDER"},
+		Label:       labelSpecs[s.Format],
+		Packages:    []lineItem{parcel},
+	}
+	if p.RequestFormat != carrier.RequestFormat1 {
+		w.addOptions(s)
+	}
+	return w
 }
 
-func newDimensions(d *carrier.Dimensions) *dimensions {
-	if d == nil {
-		return nil
-	}
-	inches := func(mm int64) jsontext.Value { return jsontext.Value(units.Inch.FromMetric(mm, inchDecimals)) }
-	return &dimensions{Length: inches(d.Length), Width: inches(d.Width), Height: inches(d.Height), Units: "IN"}
-}
+func pounds(ng int64) weight { return weight{"LB", units.Pound.Number(ng, poundDecimals)} }
+
+func inches(nm int64) jsontext.Value { return units.Inch.Number(nm, inchDecimals) }
 
 func newParty(a carrier.Address) party {
 	a = carrierhttp.Trimmed(a)
@@ -151,11 +162,15 @@ func newParty(a carrier.Address) party {
 	if a.Street2 != "" {
 		lines = append(lines, a.Street2) // an empty line is refused
 	}
+	if len(a.PhoneExtension) > maxExtension {
+		a.PhoneExtension = ""
+	}
 	return party{
 		Contact: contact{
-			Name:    a.Name,
-			Phone:   plainPhone(a.Phone),
-			Company: a.Company,
+			Name:      a.Name,
+			Phone:     limits.PlainPhone(a.Phone),
+			Company:   a.Company,
+			Extension: a.PhoneExtension,
 		},
 		Address: address{
 			Lines:      lines,
@@ -165,9 +180,4 @@ func newParty(a carrier.Address) party {
 			Country:    a.Country,
 		},
 	}
-}
-
-// plainPhone takes out what people write between digits.
-func plainPhone(phone string) string {
-	return strings.NewReplacer(" ", "", "-", "", ".", "", "(", "", ")", "", "/", "").Replace(phone)
 }

@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"waybill/carrier"
-	"waybill/internal/units"
+	"waybill/carrier/internal/units"
 )
 
 func TestOrderBytes(t *testing.T) {
@@ -25,6 +25,7 @@ func TestOrderBytes(t *testing.T) {
 	}
 	a := &Adapter{cfg: Config{Account: "740561073", PickupType: "USE_SCHEDULED_PICKUP"}}
 
+	p.RequestFormat = carrier.RequestFormat1
 	body, err := a.encodeOrder(p)
 
 	require.NoError(t, err)
@@ -52,14 +53,14 @@ func TestBuyRejectsTextThatIsNotUTF8(t *testing.T) {
 func TestWeightsAndLengths(t *testing.T) {
 	t.Parallel()
 	for grams, want := range map[int64]string{1: "0.01", 453: "1", 454: "1.01", 1450: "3.2", maxWeightG: "150"} {
-		require.Equal(t, want, string(pounds(grams, poundDecimals)))
+		require.Equal(t, want, string(pounds(grams*carrier.Gram).Value))
 	}
 	for mm, want := range map[int64]string{1: "1", 254: "10", 255: "11", maxSideMM: "119"} {
-		require.Equal(t, want, string(newDimensions(&carrier.Dimensions{Length: mm}).Length))
+		require.Equal(t, want, string(inches(mm*carrier.Millimetre)))
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		grams := rapid.Int64Range(1, maxWeightG).Draw(t, "grams")
-		back, err := units.Pound.ToMetric(string(pounds(grams, poundDecimals)))
+		back, err := units.Pound.ToMetric(string(pounds(grams * carrier.Gram).Value))
 		if err != nil || back < grams || back-grams > units.Pound.Step(poundDecimals) {
 			t.Fatalf("%d g came back as %d (%v)", grams, back, err)
 		}

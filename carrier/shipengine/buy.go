@@ -1,12 +1,13 @@
 package shipengine
 
 import (
+	"cmp"
 	"context"
 	"encoding/json/v2"
 	"net/http"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // purchase is the body of POST /labels/shipment/{id}. It never asks for a test_label: look-ups do not
@@ -27,7 +28,7 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	}
 	body, err := json.Marshal(purchase{
 		LabelFormat:       string(p.Shipment.Format),
-		LabelLayout:       "4x6",
+		LabelLayout:       cmp.Or(layouts[p.Shipment.LabelSize], "4x6"),
 		LabelDownloadType: "url",
 	})
 	if err != nil {
@@ -41,5 +42,14 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if failed != nil {
 		return *failed
 	}
-	return a.judge(p, answer)
+	result := answer.Conclude(a.judge(p, answer), a.Sandbox(), codeProcessing, "invalid_status", "identifier_conflict")
+	if result.Outcome == carrier.Rejected && readErrors(answer).generic() {
+		// A refusal without a specific code might mean that the shipment is already sold.
+		if sold, err := a.find(ctx, carrier.Query{Reference: p.Reference, RemoteID: p.RemoteID}); err != nil || len(sold) > 0 {
+			result.Outcome = carrier.Unknown
+		}
+	}
+	return result
 }
+
+var layouts = map[string]string{"a4": "A4", "a6": "A6", "letter": "letter"}

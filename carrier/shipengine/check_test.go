@@ -10,6 +10,8 @@ import (
 	"waybill/carrier/carriertest"
 )
 
+const maxWeightG, maxSideMM = 68_038, 2_743
+
 func TestCheck(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -28,19 +30,19 @@ func TestCheck(t *testing.T) {
 		"LongestLine":    {func(s *carrier.Shipment) { s.ShipTo.Street1 = " " + strings.Repeat("é", 35) + " " }, nil},
 		"LineTooLong":    {func(s *carrier.Shipment) { s.ShipTo.Street2 = strings.Repeat("x", 36) }, []string{"/ship_to/street2"}},
 		"NoState":        {func(s *carrier.Shipment) { s.ShipFrom.State = "" }, []string{"/ship_from/state"}},
-		"NoStateThere":   {func(s *carrier.Shipment) { s.ShipTo.State, s.ShipTo.Country = "", "DE" }, nil},
+		"NoStateThere":   {func(s *carrier.Shipment) { s.ShipTo.State, s.ShipTo.Country = "", "DE" }, []string{"/customs"}},
 		"OtherScript":    {func(s *carrier.Shipment) { s.ShipTo.City = "서울특" }, []string{"/ship_to/city"}},
 		"NotUTF8":        {func(s *carrier.Shipment) { s.ShipTo.City = "A\xff" }, []string{"/ship_to/city"}},
 		"CountryName":    {func(s *carrier.Shipment) { s.ShipTo.Country = "Peru" }, []string{"/ship_to/country"}},
 		"NoAddress":      {func(s *carrier.Shipment) { s.ShipTo = carrier.Address{} }, []string{"/ship_to/name", "/ship_to/street1", "/ship_to/city", "/ship_to/postal_code", "/ship_to/country"}},
 		"LongParts": {func(s *carrier.Shipment) {
 			s.ShipTo.PostalCode, s.ShipTo.Phone, s.ShipTo.Email = strings.Repeat("1", 11), strings.Repeat("1", 21), strings.Repeat("e", 51)
-		}, []string{"/ship_to/postal_code", "/ship_to/phone", "/ship_to/email"}},
+		}, []string{"/ship_to/postal_code", "/ship_to/phone"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := carrier.Shipment{Service: "usps_ground_advantage", WeightG: maxWeightG, Format: carrier.ZPL, Dimensions: &carrier.Dimensions{Length: 1, Width: 1, Height: maxSideMM}}
-			s.ShipFrom = carrier.Address{Name: "n", Street1: "s", City: "c", State: "CA", PostalCode: "p", Country: "US"}
+			s.ShipFrom = carrier.Address{Name: "n", Street1: "s", City: "c", State: "CA", PostalCode: "89501", Country: "US"}
 			s.ShipTo = s.ShipFrom
 			tt.change(&s)
 			a := adapter()

@@ -2,16 +2,19 @@ package shipengine
 
 import (
 	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // row is what an error proves of a purchase.
 type row struct {
 	outcome carrier.Outcome
+	fault   carrier.AccountFault
 	renew   bool // what was prepared can no longer be bought
 	order   bool // about this order, and nobody else's: [carrier.Result.AboutOrder]
 }
@@ -24,28 +27,57 @@ var byStatus = map[int]row{
 	http.StatusTooManyRequests: {outcome: carrier.NotBought},
 }
 
-// byCode are the error_codes that prove it, beside a status of 4xx only: such an answer "always means
-// that the request must be changed" [documented], while one of 5xx may come after the purchase.
-//
-// What is not here is unknown: unspecified, unknown, meter_failure and timeout say nothing [codes
-// documented, meaning inferred]; invalid_status and identifier_conflict may come of a label that was
-// bought before.
-var byCode = map[string]row{
-	// Documented: the order is not good.
-	"field_value_required":  {outcome: carrier.Rejected},
-	"invalid_field_value":   {outcome: carrier.Rejected},
-	"invalid_address":       {outcome: carrier.Rejected},
-	"no_rates_returned":     {outcome: carrier.Rejected},
-	"invalid_string_length": {outcome: carrier.Rejected}, // meaning inferred from the name
-	// Documented: the account is not good. The order is, once a person has mended the account.
-	"insufficient_funds":    {outcome: carrier.NotBought},
-	"terms_not_accepted":    {outcome: carrier.NotBought},
-	"carrier_not_connected": {outcome: carrier.NotBought},
-	"carrier_disconnected":  {outcome: carrier.NotBought},
-	"unauthorized":          {outcome: carrier.NotBought},
-	"rate_limit_exceeded":   {outcome: carrier.NotBought},
-	// Code documented; inferred that a shipment which is not there cannot have been sold by this call.
-	"not_found": {outcome: carrier.NotBought, renew: true, order: true},
+// byCode classifies every error_code of the specification that a purchase can meet. It applies only to
+// 4xx responses, because a 5xx may come after the purchase. Meanings are inferred from the names.
+var byCode = index(map[row]string{
+	{outcome: carrier.Rejected}: `field_value_required invalid_field_value invalid_address no_rates_returned
+		invalid_string_length carrier_conflict carrier_not_supported confirmation_not_supported field_conflict
+		identifiers_must_match invalid_identifier label_images_not_supported request_body_required
+		return_label_not_supported customs_items_required incompatible_paired_labels invalid_charge_event
+		invalid_object service_not_determined shipping_rule_not_found warehouse_conflict`,
+	{outcome: carrier.NotBought, fault: carrier.OutOfFunds}: `insufficient_funds auto_fund_not_supported
+		funding_source_registration_in_progress funding_source_missing_configuration funding_source_error`,
+	{outcome: carrier.NotBought, fault: carrier.BadCredentials}: `unauthorized forbidden terms_not_accepted
+		carrier_not_connected carrier_disconnected invalid_billing_plan subscription_inactive trial_expired`,
+	{outcome: carrier.NotBought, fault: carrier.Throttled}: `rate_limit_exceeded`,
+	{outcome: carrier.NotBought, renew: true, order: true}: `not_found`,
+	// These may follow a purchase, by this call or an earlier one.
+	{outcome: carrier.Unknown}: `invalid_status identifier_conflict meter_failure insurance_failure timeout unknown`,
+})
+
+func index(groups map[row]string) map[string]row {
+	rows := map[string]row{}
+	for r, codes := range groups {
+		for code := range strings.FieldsSeq(codes) {
+			rows[code] = r
+		}
+	}
+	return rows
+}
+
+var timedOut = regexp.MustCompile(`(?i)\btimed? ?out\b`)
+
+// classify judges an error by its code or, if that is unspecified or unlisted, by source and type.
+func (e wireError) classify(status int) row {
+	if r, listed := byCode[e.Code]; listed {
+		return r
+	}
+	own := e.Source == "shipengine" || strings.EqualFold(e.Source, "shipstation")
+	switch {
+	case status != http.StatusBadRequest, e.Code == "", e.Type == "system", timedOut.MatchString(e.Message):
+	case carrierhttp.MentionsFunds(e.Message):
+		return row{outcome: carrier.NotBought, fault: carrier.OutOfFunds}
+	case e.Type == "account_status", e.Type == "security":
+		return row{outcome: carrier.NotBought, fault: carrier.BadCredentials}
+	case own && (e.Type == "validation" || e.Type == "business_rules"):
+		return row{outcome: carrier.Rejected}
+	}
+	return row{outcome: carrier.Unknown}
+}
+
+// generic reports whether any error has a code that byCode does not list.
+func (c wireErrors) generic() bool {
+	return slices.ContainsFunc(c, func(e wireError) bool { return byCode[e.Code] == row{} })
 }
 
 // judge decides what an answer to a purchase proves.
@@ -76,9 +108,9 @@ func classify(status int, errs wireErrors) row {
 	}
 	var weakest row
 	for i, e := range errs {
-		r, known := byCode[e.Code]
+		r := e.classify(status)
 		switch {
-		case !known:
+		case r.outcome == carrier.Unknown:
 			return row{outcome: carrier.Unknown}
 		case i == 0 || r.outcome == carrier.NotBought && weakest.outcome == carrier.Rejected:
 			weakest = r
@@ -131,7 +163,7 @@ func readErrors(answer carrierhttp.Answer) wireErrors {
 
 // result is what an error answer says, before it is judged. Of several errors the first is told.
 func (c wireErrors) result(p carrier.Purchase, answer carrierhttp.Answer) carrier.Result {
-	result := carrier.Result{RetryAfter: answer.RetryAfter()}
+	result := carrier.Result{RetryAfter: answer.RetryAfter(), AccountFault: classify(answer.Status, c).fault}
 	if len(c) > 0 {
 		result.Code = carrier.Sanitise(c[0].Code)
 		result.Message = carrierhttp.Redact(c[0].Message, p.Shipment)

@@ -7,24 +7,15 @@ import (
 	"net/http"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Document implements [carrier.Documents]: it reads the label again, because its addresses end after 90
 // days [documented], and fetches the file from one of the allowed hosts.
 func (a *Adapter) Document(ctx context.Context, r carrier.DocumentRequest) (carrier.Document, error) {
-	if !idPattern.MatchString(r.LabelID) {
-		return carrier.Document{}, errors.New("fetching the document: not an id of this carrier")
-	}
-	answer, err := a.get(ctx, "labels", r.LabelID)
+	w, err := a.getLabel(ctx, r)
 	if err != nil {
-		return carrier.Document{}, fmt.Errorf("asking for label %s: %w", r.LabelID, err)
-	}
-	var w wireLabel
-	switch {
-	case answer.Status != http.StatusOK:
-		return carrier.Document{}, fmt.Errorf("asking for label %s: carrier answered with status %d", r.LabelID, answer.Status)
-	case !answer.Decode(&w) || w.LabelID != r.LabelID:
-		return carrier.Document{}, fmt.Errorf("asking for label %s: carrier's answer is not the label", r.LabelID)
+		return carrier.Document{}, err
 	}
 	address := w.address(r.Format)
 	if address == "" {
@@ -44,4 +35,32 @@ func (w wireLabel) address(format carrier.Format) string {
 		return d.Href
 	}
 	return addresses[format]
+}
+
+// Forms implements [carrier.FormFetcher]. ShipEngine joins a label's forms into one PDF.
+func (a *Adapter) Forms(ctx context.Context, r carrier.DocumentRequest) ([]carrier.Form, error) {
+	w, err := a.getLabel(ctx, r)
+	if err != nil || w.FormDownload.Href == "" {
+		return nil, err
+	}
+	d, err := a.client.Download(ctx, w.FormDownload.Href, a.cfg.DocumentHosts, carrier.PDF)
+	return carrierhttp.Forms(carrier.CustomsForm, d), err
+}
+
+func (a *Adapter) getLabel(ctx context.Context, r carrier.DocumentRequest) (wireLabel, error) {
+	if !idPattern.MatchString(r.LabelID) {
+		return wireLabel{}, errors.New("fetching the document: not an id of this carrier")
+	}
+	answer, err := a.get(ctx, "labels", r.LabelID)
+	if err != nil {
+		return wireLabel{}, fmt.Errorf("asking for label %s: %w", r.LabelID, err)
+	}
+	var w wireLabel
+	switch {
+	case answer.Status != http.StatusOK:
+		return wireLabel{}, fmt.Errorf("asking for label %s: %w", r.LabelID, answer.Err())
+	case !answer.Decode(&w) || w.LabelID != r.LabelID:
+		return wireLabel{}, fmt.Errorf("asking for label %s: carrier's answer is not the label", r.LabelID)
+	}
+	return w, nil
 }

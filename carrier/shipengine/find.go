@@ -10,7 +10,7 @@ import (
 	"strconv"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 const (
@@ -36,6 +36,9 @@ func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, e
 	labels, err := a.find(ctx, q)
 	if err != nil {
 		return nil, fmt.Errorf("looking up reference %s: %w", q.Reference, err)
+	}
+	for i := range labels {
+		labels[i].Test = a.Sandbox()
 	}
 	return labels, nil
 }
@@ -118,7 +121,7 @@ func (a *Adapter) list(ctx context.Context, shipmentID string, n int) (page, err
 
 func readPage(answer carrierhttp.Answer) (page, error) {
 	if answer.Status != http.StatusOK {
-		return page{}, fmt.Errorf("carrier answered with status %d", answer.Status)
+		return page{}, answer.Err()
 	}
 	var list struct {
 		// Pointers, because an answer without the members is neither "none" nor "no more".

@@ -8,7 +8,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // What is judged is read the plain way.

@@ -6,8 +6,8 @@ import (
 	"regexp"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
-	"waybill/internal/units"
+	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/units"
 )
 
 // The states of a label [documented].
@@ -43,7 +43,7 @@ type wireLabel struct {
 	CarrierID          string  `json:"carrier_id"`
 	ServiceCode        string  `json:"service_code"`
 
-	// The total is the sum of the two [documented]; we never ask for insurance.
+	// The total is the sum of the two [documented].
 	ShipmentCost  amount  `json:"shipment_cost"`
 	InsuranceCost *amount `json:"insurance_cost"`
 
@@ -51,6 +51,7 @@ type wireLabel struct {
 	Packages      []parcels      `json:"packages"`
 	LabelFormat   string         `json:"label_format"`
 	LabelDownload *labelDownload `json:"label_download"`
+	FormDownload  labelDownload  `json:"form_download"`
 	Errors        jsontext.Value `json:"errors"`
 }
 
@@ -168,13 +169,17 @@ func (w wireLabel) label(reference string) carrier.Label {
 	}
 	cost, _ := w.cost()
 	l := carrier.Label{
-		ID:         w.LabelID,
-		TrackingNo: w.TrackingNumber,
-		Reference:  reference,
-		Service:    w.ServiceCode,
-		WeightG:    grams(w.Packages),
-		Cost:       cost,
-		Voided:     w.Voided || w.Status == statusVoided,
+		ID:          w.LabelID,
+		TrackingNo:  w.TrackingNumber,
+		Reference:   reference,
+		Service:     w.ServiceCode,
+		WeightG:     grams(w.Packages),
+		Cost:        cost,
+		CostUnknown: cost.Cents == 0, // stated for labels that are billed later, or to another party
+		Voided:      w.Voided || w.Status == statusVoided,
+	}
+	if w.FormDownload.Href != "" {
+		l.Forms = []carrier.Form{{Kind: carrier.CustomsForm}}
 	}
 	if l.WeightG != 0 {
 		l.WeightStepG = units.Ounce.Step(decimals)

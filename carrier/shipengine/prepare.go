@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Codes of a shipment that is not to be bought.
@@ -30,9 +30,6 @@ const statusSold = "label_purchased"
 // Prepare implements [carrier.Preparer]: it makes a shipment under our reference. A reference that is
 // taken is refused by ShipEngine, with a code that is not documented; so whatever is refused is looked
 // up by the reference, and a shipment that is what was ordered is what an earlier call has made.
-//
-// The price is not known before it is bought: ShipEngine would have to be asked for rates, by another
-// call, which may change until then. A price above the limit shows in the answer to the purchase.
 func (a *Adapter) Prepare(ctx context.Context, p carrier.Purchase) carrier.Preparation {
 	if len(p.Reference) > maxReference {
 		return refused(carrier.Rejected, codeTooLong, fmt.Sprintf("the carrier takes references of at most %d characters", maxReference))
@@ -71,7 +68,7 @@ func (a *Adapter) judgePrepared(p carrier.Purchase, answer carrierhttp.Answer) (
 		case http.StatusBadRequest, http.StatusConflict, http.StatusUnprocessableEntity:
 			recoverable = len(c) > 0
 		}
-		return carrier.Preparation{Refusal: refusal}, recoverable
+		return carrier.Preparation{Refusal: answer.Refusal(refusal)}, recoverable
 	}
 	var body struct {
 		HasErrors bool       `json:"has_errors"`
@@ -97,7 +94,29 @@ func (a *Adapter) recover(ctx context.Context, p carrier.Purchase, refusal carri
 	case errors.Is(err, errNoShipment):
 		return refusal
 	case err != nil:
-		return refused(carrier.NotBought, carrierhttp.CodeNoAnswer, "a shipment that may have been made could not be looked up")
+		blocked := carrierhttp.Blocked(err)
+		blocked.Code, blocked.Message = carrierhttp.CodeNoAnswer, "a shipment that may have been made could not be looked up"
+		return carrier.Preparation{Refusal: blocked}
+	}
+	rerouted := s
+	rerouted.CarrierID, rerouted.ServiceCode = a.cfg.CarrierID, p.Shipment.Service
+	if s.ShipmentStatus == "pending" && !a.matches(p, s) && a.matches(p, rerouted) {
+		return a.reroute(ctx, p, s.ShipmentID)
+	}
+	return a.judgeShipment(p, s)
+}
+
+// reroute changes the carrier or service of an unsold shipment. An order that fails over keeps its
+// reference, and ShipEngine allows one shipment per reference.
+func (a *Adapter) reroute(ctx context.Context, p carrier.Purchase, id string) carrier.Preparation {
+	answer, err := a.call(ctx, http.MethodPut, a.newShipment(p), "shipments", id)
+	if err != nil {
+		return carrier.Preparation{Refusal: carrierhttp.Blocked(err)}
+	}
+	s, err := readByReference(answer, p.Reference)
+	if err != nil {
+		refusal, _ := a.judgePrepared(p, answer)
+		return refusal
 	}
 	return a.judgeShipment(p, s)
 }
@@ -153,7 +172,7 @@ func readByReference(answer carrierhttp.Answer, reference string) (shipment, err
 	case answer.Status == http.StatusNotFound && len(readErrors(answer)) > 0:
 		return shipment{}, errNoShipment
 	case answer.Status != http.StatusOK:
-		return shipment{}, fmt.Errorf("carrier answered with status %d", answer.Status)
+		return shipment{}, answer.Err()
 	}
 	var s shipment
 	if !answer.Decode(&s) || !idPattern.MatchString(s.ShipmentID) || s.ExternalShipmentID != reference {

@@ -8,8 +8,8 @@ import (
 	"pgregory.net/rapid"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
-	"waybill/internal/units"
+	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/units"
 )
 
 // made is the shipment that goodPurchase makes.
@@ -40,8 +40,8 @@ func TestPrepare(t *testing.T) {
 		"NoDuplicate":         {map[string]string{create: "status 400"}, "", carrier.NotBought, "some_code"},
 		"Refused":             {map[string]string{create: refusing}, "", carrier.NotBought, codeShipmentErrs},
 		"CannotBeLookedUp":    {map[string]string{create: "status 400", known: "status 500"}, "", carrier.NotBought, carrierhttp.CodeNoAnswer},
-		"TakenByService":      {map[string]string{create: "status 400", known: with("usps_ground_advantage", "x")}, "", carrier.Rejected, codeTaken},
-		"TakenByCarrier":      {map[string]string{create: "status 400", known: with("se-5", "se-6")}, "", carrier.Rejected, codeTaken},
+		"ServiceUpdateFails":  {map[string]string{create: "status 400", known: with("usps_ground_advantage", "x")}, "", carrier.NotBought, "not_found"},
+		"CarrierUpdateFails":  {map[string]string{create: "status 400", known: with("se-5", "se-6")}, "", carrier.NotBought, "not_found"},
 		"TakenByAddress":      {map[string]string{create: "status 400", known: with("62701", "62702")}, "", carrier.Rejected, codeTaken},
 		"TakenByWeight":       {map[string]string{create: "status 400", known: with("51.20", "51.3")}, "", carrier.Rejected, codeTaken},
 		"OtherReferenceShown": {map[string]string{create: "status 400", known: with("REF1", "REF2")}, "", carrier.NotBought, carrierhttp.CodeNoAnswer},
@@ -66,7 +66,7 @@ func TestPrepare(t *testing.T) {
 			require.Equal(t, tt.refuse, got.Refusal.Outcome)
 			require.Equal(t, tt.code, got.Refusal.Code)
 			require.NotContains(t, got.Refusal.Message, "Fable")
-			require.Equal(t, tt.code == codeShipmentErrs || name == "NoDuplicate", got.Refusal.AboutOrder)
+			require.Equal(t, tt.code == codeShipmentErrs || tt.code == "not_found" || name == "NoDuplicate", got.Refusal.AboutOrder)
 		})
 	}
 }
@@ -107,6 +107,7 @@ func TestEncodeOrder(t *testing.T) {
 	p := goodPurchase()
 	p.Shipment.Dimensions = &carrier.Dimensions{Length: 300, Width: 1, Height: 254}
 	p.Shipment.ShipTo.Street1 += " " // does not count, and is not sent
+	p.RequestFormat = carrier.RequestFormat1
 	body, err := adapter().encodeOrder(p)
 	require.NoError(t, err)
 	require.JSONEq(t, `{"shipments": [{"external_shipment_id": "REF1", "carrier_id": "se-5", "service_code": "usps_ground_advantage",

@@ -18,37 +18,41 @@ import (
 	"errors"
 	"net/http"
 	"regexp"
+	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Config is all that makes one account at ShipEngine, with one of the carriers behind it.
 type Config struct {
 	// Name is the carrier's name as callers write it.
-	Name string
+	Name string `yaml:"-"`
 
 	// BaseURL is the address under which /labels lies: https://api.shipengine.com/v1.
-	BaseURL string
+	BaseURL string `yaml:"-"`
 
 	// Account is charged; Currency (ISO 4217) is what it is charged in.
-	Account  string
-	Currency string
+	Account  string `yaml:"-"`
+	Currency string `yaml:"-"`
 
 	// Capabilities say what this account honours. A Key is refused: ShipEngine has none.
-	Capabilities carrier.Capabilities
+	Capabilities carrier.Capabilities `yaml:"-"`
 
 	// Secret is the API key. One that begins with TEST_ buys nothing real.
-	Secret string
+	Secret string `yaml:"-"`
 
 	// CarrierID ("se-…") is the account with a carrier, as ShipEngine names it.
-	CarrierID string
+	CarrierID string `yaml:"carrier_id"`
 
 	// Services are the service codes that may be ordered, e.g. usps_ground_advantage; none stands for all.
-	Services []string
+	Services []string `yaml:"services"`
 
 	// DocumentHosts are the hosts that labels may be fetched from, beside BaseURL's own.
-	DocumentHosts []string
+	DocumentHosts []string `yaml:"document_hosts"`
+
+	// SecretFile, if set, is read again when the carrier refuses the secret.
+	SecretFile string `yaml:"-"`
 }
 
 // Adapter is a [carrier.Carrier] that speaks ShipEngine's API.
@@ -72,6 +76,7 @@ func New(cfg Config) (*Adapter, error) {
 	if err != nil {
 		return nil, err
 	}
+	client.SetSecret(cfg.Secret, cfg.SecretFile)
 	if err := carrierhttp.CheckAccount(cfg.Name, cfg.Account, cfg.Currency); err != nil {
 		return nil, err
 	}
@@ -99,6 +104,9 @@ func (a *Adapter) Account() string { return a.cfg.Account }
 // Capabilities implements [carrier.Carrier].
 func (a *Adapter) Capabilities() carrier.Capabilities { return a.cfg.Capabilities }
 
+// Sandbox implements [carrier.Sandboxer].
+func (a *Adapter) Sandbox() bool { return strings.HasPrefix(a.client.Secret(), "TEST_") }
+
 // Close drops idle connections. Calls under way are not disturbed.
 func (a *Adapter) Close() { a.client.Close() }
 
@@ -108,15 +116,20 @@ func (a *Adapter) newRequest(ctx context.Context, method string, segments ...str
 	if err != nil {
 		return nil, err
 	}
-	req.Header.Set("API-Key", a.cfg.Secret)
+	req.Header.Set("API-Key", a.client.Secret())
 	return req, nil
 }
 
 // get asks for something by its path. Harmless to repeat.
 func (a *Adapter) get(ctx context.Context, segments ...string) (carrierhttp.Answer, error) {
-	req, err := a.newRequest(ctx, http.MethodGet, segments...)
+	return a.call(ctx, http.MethodGet, nil, segments...)
+}
+
+// call makes a request that is safe to repeat. The body may be nil.
+func (a *Adapter) call(ctx context.Context, method string, body any, segments ...string) (carrierhttp.Answer, error) {
+	req, err := a.newRequest(ctx, method, segments...)
 	if err != nil {
 		return carrierhttp.Answer{}, err
 	}
-	return a.client.Do(req)
+	return a.client.DoJSON(req, body)
 }

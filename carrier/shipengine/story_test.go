@@ -28,7 +28,6 @@ func TestReferenceOfAnotherOrder(t *testing.T) {
 	a := newBench(t).Carrier.(*shipengine.Adapter)
 	require.NotEmpty(t, a.Prepare(t.Context(), order()).RemoteID)
 	for name, change := range map[string]func(*carrier.Shipment){
-		"Service": func(s *carrier.Shipment) { s.Service = "usps_priority_mail" },
 		"Weight":  func(s *carrier.Shipment) { s.WeightG += 100 },
 		"Address": func(s *carrier.Shipment) { s.ShipTo.PostalCode = "97205" },
 	} {
@@ -53,4 +52,22 @@ func TestSoldReferenceIsNotSoldAgain(t *testing.T) {
 	made := a.Prepare(t.Context(), order())
 	require.Equal(t, carrier.Preparation{RemoteID: p.RemoteID, Sold: true}, made)
 	require.Len(t, b.Charges(p.Reference), 1)
+}
+
+func TestUnsoldShipmentFailsOverToAnotherService(t *testing.T) {
+	t.Parallel()
+	a, p := newBench(t).Carrier.(*shipengine.Adapter), order()
+	p.RemoteID = a.Prepare(t.Context(), p).RemoteID
+	p.Shipment.Service = "usps_priority_mail"
+	require.Equal(t, carrier.Preparation{RemoteID: p.RemoteID}, a.Prepare(t.Context(), p))
+	require.Equal(t, "usps_priority_mail", a.Buy(t.Context(), p).Label.Service)
+}
+
+func TestGenericRefusalOfASoldShipmentIsUnknown(t *testing.T) {
+	t.Parallel()
+	b, p := newBench(t), order()
+	p.RemoteID = b.Carrier.(carrier.Preparer).Prepare(t.Context(), p).RemoteID
+	require.Equal(t, carrier.Bought, b.Carrier.Buy(t.Context(), p).Outcome)
+	b.Fail("refuse_generic")
+	require.Equal(t, carrier.Unknown, b.Carrier.Buy(t.Context(), p).Outcome)
 }

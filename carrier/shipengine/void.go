@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // reasonAlreadyVoided is how a second void is refused [documented]: what we wanted is so.
@@ -26,9 +26,9 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	}
 	answer, err := a.client.Do(req)
 	if err != nil {
-		return carrierhttp.VoidUnknown(carrierhttp.CodeNoAnswer, err.Error())
+		return carrierhttp.VoidFailed(err)
 	}
-	return judgeVoid(answer)
+	return answer.ConcludeVoid(judgeVoid(answer))
 }
 
 // judgeVoid leaves the carrier's message out: its reason_code says as much.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
-	"waybill/internal/units"
+	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/units"
 )
 
 // decimals is how finely weights and lengths are sent. ShipEngine takes any number; the carriers behind
@@ -26,24 +26,42 @@ type order struct {
 }
 
 type orderedShipment struct {
-	ExternalShipmentID string    `json:"external_shipment_id"`
-	CarrierID          string    `json:"carrier_id"`
-	ServiceCode        string    `json:"service_code"`
-	ShipTo             address   `json:"ship_to"`
-	ShipFrom           address   `json:"ship_from"`
-	Packages           []parcels `json:"packages"`
+	ExternalShipmentID string           `json:"external_shipment_id,omitzero"`
+	CarrierID          string           `json:"carrier_id"`
+	ServiceCode        string           `json:"service_code,omitzero"`
+	ShipTo             address          `json:"ship_to"`
+	ShipFrom           address          `json:"ship_from"`
+	Packages           []orderedPackage `json:"packages"`
+
+	ShipDate     string   `json:"ship_date,omitzero"`
+	IsReturn     bool     `json:"is_return,omitzero"`
+	Confirmation string   `json:"confirmation,omitzero"`
+	Insurer      string   `json:"insurance_provider,omitzero"`
+	Advanced     object   `json:"advanced_options,omitzero"`
+	Customs      object   `json:"customs,omitzero"`
+	TaxIDs       []object `json:"tax_identifiers,omitzero"`
+}
+
+type orderedPackage struct {
+	parcels
+
+	Code     string             `json:"package_code,omitzero"`
+	Value    *amount            `json:"insured_value,omitzero"`
+	Messages map[string]*string `json:"label_messages,omitzero"`
+	Products []object           `json:"products,omitzero"`
 }
 
 type address struct {
-	Name          string `json:"name,omitzero"`
-	CompanyName   string `json:"company_name,omitzero"`
-	Phone         string `json:"phone,omitzero"`
-	AddressLine1  string `json:"address_line1,omitzero"`
-	AddressLine2  string `json:"address_line2,omitzero"`
-	CityLocality  string `json:"city_locality,omitzero"`
-	StateProvince string `json:"state_province,omitzero"`
-	PostalCode    string `json:"postal_code,omitzero"`
-	CountryCode   string `json:"country_code,omitzero"`
+	Name          string  `json:"name,omitzero"`
+	CompanyName   string  `json:"company_name,omitzero"`
+	Phone         string  `json:"phone,omitzero"`
+	AddressLine1  string  `json:"address_line1,omitzero"`
+	AddressLine2  string  `json:"address_line2,omitzero"`
+	CityLocality  string  `json:"city_locality,omitzero"`
+	StateProvince *string `json:"state_province,omitzero"`
+	PostalCode    string  `json:"postal_code,omitzero"`
+	CountryCode   string  `json:"country_code,omitzero"`
+	Residential   string  `json:"address_residential_indicator,omitzero"`
 }
 
 // parcels is one package; its numbers are texts that were never floats.
@@ -66,44 +84,54 @@ type dimensions struct {
 
 // encodeOrder fails only on text that is not UTF-8.
 func (a *Adapter) encodeOrder(p carrier.Purchase) ([]byte, error) {
-	s := p.Shipment
-	body, err := json.Marshal(order{Shipments: []orderedShipment{{
-		ExternalShipmentID: p.Reference,
-		CarrierID:          a.cfg.CarrierID,
-		ServiceCode:        s.Service,
-		ShipTo:             newAddress(s.ShipTo),
-		ShipFrom:           newAddress(s.ShipFrom),
-		Packages:           []parcels{newParcel(s)},
-	}}})
+	body, err := json.Marshal(order{Shipments: []orderedShipment{a.newShipment(p)}}, json.Deterministic(true))
 	if err != nil {
 		return nil, fmt.Errorf("encoding order %s: %w", p.Reference, err)
 	}
 	return body, nil
 }
 
-func newAddress(a carrier.Address) address {
-	a = carrierhttp.Trimmed(a)
-	return address{
-		Name: a.Name, CompanyName: a.Company, Phone: a.Phone, AddressLine1: a.Street1, AddressLine2: a.Street2,
-		CityLocality: a.City, StateProvince: a.State, PostalCode: a.PostalCode, CountryCode: a.Country,
+func (a *Adapter) newShipment(p carrier.Purchase) orderedShipment {
+	s := p.Shipment
+	w := orderedShipment{
+		ExternalShipmentID: p.Reference,
+		CarrierID:          a.cfg.CarrierID,
+		ServiceCode:        s.Service,
+		ShipTo:             newAddress(s.ShipTo, p.RequestFormat),
+		ShipFrom:           newAddress(s.ShipFrom, p.RequestFormat),
+		Packages:           []orderedPackage{{parcels: newParcel(s)}},
 	}
+	w.addOptions(s)
+	return w
+}
+
+func newAddress(a carrier.Address, format carrier.RequestFormat) address {
+	a = carrierhttp.Trimmed(a)
+	w := address{
+		Name: a.Name, CompanyName: a.Company, Phone: a.Phone, AddressLine1: a.Street1, AddressLine2: a.Street2,
+		CityLocality: a.City, PostalCode: a.PostalCode, CountryCode: a.Country,
+	}
+	if a.State != "" || format != carrier.RequestFormat1 {
+		w.StateProvince = &a.State // the schema requires the field in every country
+	}
+	if a.Residential != nil {
+		w.Residential = map[bool]string{true: "yes", false: "no"}[*a.Residential]
+	}
+	return w
 }
 
 func newParcel(s carrier.Shipment) parcels {
-	p := parcels{Weight: weight{Value: number(units.Ounce, s.WeightG), Unit: ounce}}
-	if d := s.Dimensions; d != nil {
+	m := s.Measures()
+	p := parcels{Weight: weight{Value: units.Ounce.Number(m.Weight, decimals), Unit: ounce}}
+	if s.Dimensions != nil {
 		p.Dimensions = &dimensions{
 			Unit:   inch,
-			Length: number(units.Inch, d.Length),
-			Width:  number(units.Inch, d.Width),
-			Height: number(units.Inch, d.Height),
+			Length: units.Inch.Number(m.Length, decimals),
+			Width:  units.Inch.Number(m.Width, decimals),
+			Height: units.Inch.Number(m.Height, decimals),
 		}
 	}
 	return p
-}
-
-func number(u units.Unit, metric int64) jsontext.Value {
-	return jsontext.Value(u.FromMetric(metric, decimals))
 }
 
 // grams reads a weight of ours back; 0 stands for one in another unit, or for none.

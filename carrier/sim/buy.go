@@ -3,32 +3,35 @@ package sim
 import (
 	"context"
 	"net/http"
+	"net/url"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Buy implements [carrier.Carrier]. The order goes out at most once however the connection fails.
 func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	order, err := encodeOrder(p)
 	if err != nil {
-		return carrier.Result{
-			Outcome: carrier.Rejected,
-			Code:    carrierhttp.CodeUnencodable,
-			Message: "the shipment holds text that is not UTF-8",
-		}
+		return carrierhttp.Unencodable()
 	}
 	req, err := a.newRequest(ctx, http.MethodPost, "labels")
 	if err != nil {
 		return carrierhttp.NotSent("the request could not be prepared")
 	}
 	if a.cfg.Capabilities.Key != nil {
-		req.Header.Set("Idempotency-Key", wireKey(p.CarrierKey))
+		req.Header.Set("Idempotency-Key", carrierhttp.HeaderKey(p.CarrierKey))
 	}
-
+	// Every order has these two, so they are headers, which a server that lacks them ignores.
+	for _, reference := range p.Shipment.PrintedReferences() {
+		req.Header.Add("Label-Reference", url.PathEscape(reference))
+	}
+	if p.Shipment.ShipDate != "" {
+		req.Header.Set("Ship-Date", p.Shipment.ShipDate)
+	}
 	answer, failed := a.client.SendOnce(req, carrierhttp.JSON, order)
 	if failed != nil {
 		return *failed
 	}
-	return judge(p, a.cfg.Currency, answer)
+	return answer.Conclude(judge(p, a.cfg.Currency, answer), false)
 }

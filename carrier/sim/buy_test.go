@@ -50,7 +50,7 @@ func TestWrongSecretIsNotBought(t *testing.T) {
 	require.Equal(t, "unauthenticated", r.Code)
 	require.Empty(t, server.Entries())
 	_, err = a.Find(t.Context(), carrier.Query{Reference: "REF1"})
-	require.EqualError(t, err, "looking up reference REF1: carrier answered with status 401")
+	require.EqualError(t, err, "looking up reference REF1: the carrier responded with status 401: carrier account is bad_credentials")
 }
 
 // TestLongAnswerIsUnknown: what is beyond the limit is not read, so nothing is known.

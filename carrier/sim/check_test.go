@@ -40,7 +40,7 @@ func TestCheck(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := carrier.Shipment{Service: "ground", WeightG: 1, Format: carrier.ZPL, Dimensions: &carrier.Dimensions{Length: 1, Width: 1, Height: 2000}}
-			s.ShipFrom = carrier.Address{Name: "n", Street1: "s", City: "c", PostalCode: "p", Country: "US"}
+			s.ShipFrom = carrier.Address{Name: "n", Street1: "s", City: "c", PostalCode: "89501", Country: "US"}
 			s.ShipTo = s.ShipFrom
 			tt.change(&s)
 			carriertest.RequirePointers(t, tt.want, (&Adapter{}).Check(s))

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // refusal is an answer that the protocol documents as "this call bought nothing".
@@ -32,6 +32,7 @@ var refusals = []refusal{
 	// The credentials are checked before the order is read. A person mends them, then it may succeed.
 	{http.StatusUnauthorized, statusAlone, carrier.NotBought},
 	{http.StatusForbidden, statusAlone, carrier.NotBought},
+	{http.StatusPaymentRequired, anyCode, carrier.NotBought},
 	{http.StatusTooManyRequests, statusAlone, carrier.NotBought},
 	{http.StatusServiceUnavailable, "busy", carrier.NotBought},
 }

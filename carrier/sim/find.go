@@ -8,7 +8,7 @@ import (
 	"net/url"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Find implements [carrier.Carrier]. It answers with all labels or with an error: "none" is taken
@@ -39,7 +39,7 @@ func (a *Adapter) find(ctx context.Context, reference string) ([]carrier.Label, 
 
 func readLabels(a carrierhttp.Answer, reference, currency string) ([]carrier.Label, error) {
 	if a.Status != http.StatusOK {
-		return nil, fmt.Errorf("carrier answered with status %d", a.Status)
+		return nil, a.Err()
 	}
 	var found struct {
 		// Labels is a pointer because an answer without the member is not "none".

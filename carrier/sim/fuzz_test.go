@@ -10,7 +10,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 var text = carriertest.Text // the plain way
@@ -75,7 +75,7 @@ func FuzzAnswer(f *testing.F) {
 
 		carriertest.RequireSafe(t, r.Code, r.Message)
 		if r.Outcome == carrier.NotBought || r.Outcome == carrier.Rejected {
-			if !slices.Contains([]int{400, 401, 403, 422, 429, 503}, status) {
+			if !slices.Contains([]int{400, 401, 402, 403, 422, 429, 503}, status) {
 				t.Fatalf("%d is taken for %s", status, r.Outcome)
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"regexp"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Codes of an answer that says 201 and is not the label that was ordered. All of them are unknown.
@@ -33,9 +33,11 @@ type wireLabel struct {
 	// Document is read apart, since a label with a broken document is bought all the same.
 	Document jsontext.Value `json:"document"`
 
+	Invoice jsontext.Value `json:"commercial_invoice"`
+
 	// Status and ShipTo come in look-ups only.
-	Status string   `json:"status"`
-	ShipTo *address `json:"ship_to"`
+	Status string           `json:"status"`
+	ShipTo *carrier.Address `json:"ship_to"`
 }
 
 // judgeSuccess tells a label from an answer that only says 201. Any doubt is unknown, with what was
@@ -102,6 +104,7 @@ func (w wireLabel) check() error {
 // label translates a label that passed check.
 func (w wireLabel) label() carrier.Label {
 	return carrier.Label{
+		Forms:      carrierhttp.Forms(carrier.CommercialInvoice, readDocument(w.Invoice)),
 		ID:         w.LabelID,
 		TrackingNo: w.TrackingNo,
 		Reference:  w.Reference,
@@ -109,7 +112,7 @@ func (w wireLabel) label() carrier.Label {
 		WeightG:    w.WeightG,
 		Cost:       carrier.Money{Cents: *w.CostCents, Currency: w.Currency},
 		Document:   readDocument(w.Document),
-		ShipTo:     (*carrier.Address)(w.ShipTo),
+		ShipTo:     w.ShipTo,
 		Voided:     w.Status == statusVoided,
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // goodLabel is a full valid answer to goodPurchase; JVBERi0= is "%PDF-".

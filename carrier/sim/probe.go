@@ -22,6 +22,6 @@ func (a *Adapter) Probe(ctx context.Context) error {
 	case answer.Status == http.StatusOK, answer.Status == http.StatusNotFound && readComplaint(answer).Code == "not_found":
 		return nil
 	default:
-		return fmt.Errorf("the carrier answered with status %d", answer.Status)
+		return answer.Err()
 	}
 }

@@ -12,26 +12,29 @@ import (
 	"net/http"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Config is all that makes one account at the reference carrier.
 type Config struct {
 	// Name is the carrier's name as callers write it.
-	Name string
+	Name string `yaml:"-"`
 
 	// BaseURL is the address under which /labels lies: http or https, without credentials.
-	BaseURL string
+	BaseURL string `yaml:"-"`
 
 	// Account is charged; Currency (ISO 4217) is what it is charged in.
-	Account  string
-	Currency string
+	Account  string `yaml:"-"`
+	Currency string `yaml:"-"`
 
 	// Capabilities say what this account honours. Without Key, no idempotency header is sent.
-	Capabilities carrier.Capabilities
+	Capabilities carrier.Capabilities `yaml:"-"`
 
 	// Secret is sent as a bearer token; empty for none.
-	Secret string
+	Secret string `yaml:"-"`
+
+	// SecretFile, if set, is read again when the carrier refuses the secret.
+	SecretFile string `yaml:"-"`
 }
 
 // Adapter is a [carrier.Carrier] that speaks the reference protocol.
@@ -48,6 +51,7 @@ func New(cfg Config) (*Adapter, error) {
 	if err != nil {
 		return nil, err
 	}
+	client.SetSecret(cfg.Secret, cfg.SecretFile)
 	if err := carrierhttp.CheckAccount(cfg.Name, cfg.Account, cfg.Currency); err != nil {
 		return nil, err
 	}
@@ -72,8 +76,8 @@ func (a *Adapter) newRequest(ctx context.Context, method string, segments ...str
 	if err != nil {
 		return nil, err
 	}
-	if a.cfg.Secret != "" {
-		req.Header.Set("Authorization", "Bearer "+a.cfg.Secret)
+	if a.client.Secret() != "" {
+		req.Header.Set("Authorization", "Bearer "+a.client.Secret())
 	}
 	return req, nil
 }

@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 const (
@@ -29,14 +29,14 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 		return carrierhttp.VoidNotSent()
 	}
 	if a.cfg.Capabilities.Key != nil {
-		req.Header.Set("Idempotency-Key", wireKey(r.CarrierKey))
+		req.Header.Set("Idempotency-Key", carrierhttp.HeaderKey(r.CarrierKey))
 	}
 	// Once, although a repeat would do no harm: whoever counts the calls must know of each.
 	answer, failed := a.client.SendOnce(req, carrierhttp.JSON, []byte("{}"))
 	if failed != nil {
 		return carrierhttp.VoidUnknown(failed.Code, failed.Message)
 	}
-	return judgeVoid(answer)
+	return answer.ConcludeVoid(judgeVoid(answer))
 }
 
 func judgeVoid(a carrierhttp.Answer) carrier.VoidResult {

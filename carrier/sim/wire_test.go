@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // TestOrderBytes pins the bytes: a carrier that honours keys compares them, and an attempt made
@@ -18,6 +19,7 @@ func TestOrderBytes(t *testing.T) {
 	p.Shipment.ShipFrom = carrier.Address{Name: "A <&> B", City: "Zürich", Country: "CH"}
 	p.Shipment.ShipTo = carrier.Address{Name: "C", Phone: "1", Email: "c@example.org"}
 
+	p.RequestFormat = carrier.RequestFormat1
 	body, err := encodeOrder(p)
 
 	require.NoError(t, err)
@@ -36,9 +38,9 @@ func TestBuyRejectsTextThatIsNotUTF8(t *testing.T) {
 
 func TestWireKey(t *testing.T) {
 	t.Parallel()
-	longest := "carrier:c:" + strings.Repeat("k", maxKey-len("carrier:c:"))
-	require.Equal(t, longest, wireKey(longest))
-	require.True(t, strings.HasPrefix(wireKey(longest+"k"), "carrier::sha256:"))
-	require.Len(t, wireKey(longest+"k"), len("carrier::sha256:")+64)
-	require.NotEqual(t, wireKey(longest+"k"), wireKey(longest+"l"))
+	longest := "carrier:c:" + strings.Repeat("k", 255-len("carrier:c:"))
+	require.Equal(t, longest, carrierhttp.HeaderKey(longest))
+	require.True(t, strings.HasPrefix(carrierhttp.HeaderKey(longest+"k"), "carrier::sha256:"))
+	require.Len(t, carrierhttp.HeaderKey(longest+"k"), len("carrier::sha256:")+64)
+	require.NotEqual(t, carrierhttp.HeaderKey(longest+"k"), carrierhttp.HeaderKey(longest+"l"))
 }

@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // goodLabel is a full valid answer to goodPurchase; JVBERi0= is "%PDF-".

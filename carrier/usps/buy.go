@@ -7,7 +7,7 @@ import (
 	"github.com/google/uuid"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Buy implements [carrier.Carrier]. The order goes out at most once however the connection fails.
@@ -15,22 +15,18 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	keyed := a.cfg.Capabilities.Key != nil
 	// Where a key is honoured a passed date goes out all the same: an earlier call may have bought, and
 	// only the carrier can say so.
-	if !isDate(p.RemoteID) || !keyed && a.expired(p.RemoteID) {
+	if !isDate(p.RemoteID) || !keyed && a.expired(p) {
 		return runOut()
 	}
 	order, err := encodeOrder(p)
 	if err != nil {
-		return carrier.Result{
-			Outcome: carrier.Rejected,
-			Code:    carrierhttp.CodeUnencodable,
-			Message: "the shipment holds text that is not UTF-8",
-		}
+		return carrierhttp.Unencodable()
 	}
 	tokens, err := a.authorise(ctx)
 	if err != nil {
-		return carrierhttp.NotSent(err.Error())
+		return carrierhttp.Blocked(err)
 	}
-	req, err := a.request(ctx, http.MethodPost, tokens, "label")
+	req, err := a.request(ctx, http.MethodPost, tokens, purchaseRoute(p.Shipment))
 	if err != nil {
 		return carrierhttp.NotSent("the request could not be prepared")
 	}
@@ -41,14 +37,12 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if failed != nil {
 		return *failed
 	}
-	if answer.Status == http.StatusUnauthorized {
-		a.forget(tokens)
-	}
+	answer = a.observe(tokens, answer)
 	result := judge(p, answer)
-	if result.Outcome == carrier.Rejected && a.expired(p.RemoteID) {
+	if result.Outcome == carrier.Rejected && a.expired(p) {
 		return runOut() // refused for its date, as far as anybody can tell
 	}
-	return result
+	return answer.Conclude(result, a.Sandbox())
 }
 
 // keySpace makes our keys UUIDs of a name space of their own (RFC 9562, section 5.5).

@@ -11,6 +11,8 @@ import (
 	"waybill/carrier/carriertest"
 )
 
+const maxWeightG = 31_751
+
 func TestCheck(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -42,11 +44,11 @@ func TestCheck(t *testing.T) {
 		"OtherScript":           {func(s *carrier.Shipment) { s.ShipTo.City = "서울" }, []string{"/ship_to/city"}},
 		"StateByName":           {func(s *carrier.Shipment) { s.ShipTo.State = "Nevada" }, []string{"/ship_to/state"}},
 		"NoSuchState":           {func(s *carrier.Shipment) { s.ShipTo.State = "ZZ" }, []string{"/ship_to/state"}},
-		"ArmedForces":           {func(s *carrier.Shipment) { s.ShipTo.State = "AE" }, nil},
+		"ArmedForces":           {func(s *carrier.Shipment) { s.ShipTo.State = "AE" }, []string{"/customs"}},
 		"ZIPPlus4":              {func(s *carrier.Shipment) { s.ShipTo.PostalCode = "89501-1234" }, nil},
 		"PostcodeAbroad":        {func(s *carrier.Shipment) { s.ShipTo.PostalCode = "SW1A 1AA" }, []string{"/ship_to/postal_code"}},
-		"Abroad":                {func(s *carrier.Shipment) { s.ShipTo.Country = "CA" }, []string{"/ship_to/country"}},
-		"NoAddress":             {func(s *carrier.Shipment) { s.ShipTo = carrier.Address{} }, []string{"/ship_to/name", "/ship_to/street1", "/ship_to/city", "/ship_to/state", "/ship_to/postal_code", "/ship_to/country"}},
+		"Abroad":                {func(s *carrier.Shipment) { s.ShipTo.Country = "DE" }, []string{"/service", "/customs"}},
+		"NoAddress":             {func(s *carrier.Shipment) { s.ShipTo = carrier.Address{} }, []string{"/ship_to/name", "/ship_to/street1", "/ship_to/city", "/ship_to/postal_code", "/ship_to/country"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

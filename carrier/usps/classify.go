@@ -3,11 +3,12 @@ package usps
 import (
 	"cmp"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // refusal is an answer by which this call has bought nothing.
@@ -29,22 +30,44 @@ var refusals = []refusal{
 	{http.StatusUnauthorized, false, carrier.NotBought},
 	// Second-hand: declared, "access is denied". A person mends the account, then it may succeed.
 	{http.StatusForbidden, true, carrier.NotBought},
+	{http.StatusPaymentRequired, true, carrier.NotBought},  // inferred
 	{http.StatusTooManyRequests, false, carrier.NotBought}, // second-hand: declared, with Retry-After
 }
 
+// USPS sends all its errors with status 400. These are the codes of its error inventory
+// (USPS/api-examples) that are not about the order. A missing contract or enrolment for one product
+// (160131, 160212, 160255, 160303) rejects the order, so that it does not hold all other products.
+var (
+	fundsCodes   = []string{"100003", "100004", "100006", "100007"}
+	accountCodes = []string{
+		"100001", "100002", // the payment account is unknown or inactive
+		"160302", "160305", "160173", "160259", "160290", "160332", // not enrolled or not set up
+		"160215", "160218", "160219", "160220", "160221", "160222", "160223", "160224", "160225", // payment roles
+		"160226", "160227", "160228", "160229", "160254", "160289", "160369", "160372", "160390",
+	}
+	transientCodes = []string{"100005", "160311", "160312", "160368", "160377"}
+)
+
 // judge decides what an answer to a purchase proves.
 func judge(p carrier.Purchase, a carrierhttp.Answer) carrier.Result {
-	if a.Status == http.StatusOK {
-		return judgeSuccess(p, a)
+	if a.Status == http.StatusOK || a.Status == http.StatusCreated && abroad(p.Shipment) {
+		return judgeSuccess(p, flatten(a))
 	}
 	c, documented := readComplaint(a)
-	return carrier.Result{
+	result := carrier.Result{
 		Outcome:    classify(a.Status, documented),
 		Code:       c.code(a.Status),
 		Message:    carrierhttp.Redact(c.message(), p.Shipment),
 		RetryAfter: a.RetryAfter(),
 		Answered:   true,
 	}
+	if result.Outcome == carrier.Unknown {
+		return result
+	}
+	if result.AccountFault = c.fault(); result.AccountFault != "" || c.has(transientCodes) {
+		result.Outcome = carrier.NotBought
+	}
+	return result
 }
 
 func classify(status int, documented bool) carrier.Outcome {
@@ -93,4 +116,23 @@ func (c complaint) message() string {
 		words = append(words, cmp.Or(e.Detail, e.Title))
 	}
 	return strings.TrimSuffix(strings.Join(words, ": "), ": ")
+}
+
+func (c complaint) has(codes []string) bool {
+	for _, e := range c.Error.Errors {
+		if slices.Contains(codes, e.Code) {
+			return true
+		}
+	}
+	return slices.Contains(codes, c.Error.Code)
+}
+
+func (c complaint) fault() carrier.AccountFault {
+	switch {
+	case c.has(fundsCodes), carrierhttp.MentionsFunds(c.message()):
+		return carrier.OutOfFunds
+	case c.has(accountCodes):
+		return carrier.BadCredentials
+	}
+	return ""
 }

@@ -9,7 +9,7 @@ import (
 	"net/http"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Document implements [carrier.Documents] by a reprint, of the key where one is honoured. USPS reprints
@@ -23,7 +23,7 @@ func (a *Adapter) Document(ctx context.Context, r carrier.DocumentRequest) (carr
 	case err != nil:
 		return carrier.Document{}, fmt.Errorf("reprinting: %w", err)
 	case answer.Status != http.StatusOK:
-		return carrier.Document{}, fmt.Errorf("reprinting: the carrier answered with status %d", answer.Status)
+		return carrier.Document{}, fmt.Errorf("reprinting: %w", answer.Err())
 	case !answer.Whole || !answer.IsJSON():
 		return carrier.Document{}, errors.New("reprinting: the answer was cut off, or is not the carrier's")
 	}
@@ -61,7 +61,7 @@ func (r reprinted) isAnother(trackingNo string) bool {
 }
 
 func (a *Adapter) reprint(ctx context.Context, r carrier.DocumentRequest) (carrierhttp.Answer, error) {
-	segments := []string{"label-reprint"}
+	segments := []string{routeFor(r.LabelID, "label-reprint")}
 	keyed := a.cfg.Capabilities.Key != nil
 	if !keyed {
 		if !trackingPattern.MatchString(r.TrackingNo) {
@@ -86,8 +86,6 @@ func (a *Adapter) reprint(ctx context.Context, r carrier.DocumentRequest) (carri
 	}
 	carrierhttp.SetBody(req, carrierhttp.JSON, body)
 	answer, err := a.client.Do(req)
-	if err == nil && answer.Status == http.StatusUnauthorized {
-		a.forget(tokens)
-	}
-	return answer, err
+	answer = a.observe(tokens, answer)
+	return flatten(answer), err
 }

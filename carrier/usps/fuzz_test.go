@@ -10,6 +10,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // seedAnswers adds what the carrier and the gateways in front of it say.
@@ -44,6 +45,9 @@ func dollars(sum *big.Rat, raw jsontext.Value) bool {
 // total reads what an answer charges, and whether it says so.
 func total(members map[string]jsontext.Value) (*big.Rat, bool) {
 	sum := new(big.Rat)
+	if carrierhttp.Absent(members["postage"]) {
+		return sum, true // the price is unknown
+	}
 	if !dollars(sum, members["postage"]) {
 		return nil, false
 	}
@@ -73,7 +77,7 @@ func FuzzAnswer(f *testing.F) {
 		r := judge(p, a)
 
 		carriertest.RequireSafe(t, r.Code, r.Message)
-		if (r.Outcome == carrier.NotBought || r.Outcome == carrier.Rejected) && !slices.Contains([]int{400, 401, 403, 429}, status) {
+		if (r.Outcome == carrier.NotBought || r.Outcome == carrier.Rejected) && !slices.Contains([]int{400, 401, 402, 403, 429}, status) {
 			t.Fatalf("%d is taken for %s", status, r.Outcome)
 		}
 		if r.Outcome != carrier.Bought {

@@ -1,13 +1,15 @@
 package usps
 
 import (
+	"cmp"
 	"encoding/json/jsontext"
 	"errors"
 	"regexp"
+	"slices"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
-	"waybill/internal/units"
+	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/units"
 )
 
 // Codes of an answer that says 200 and is not the label that was ordered. All of them are unknown.
@@ -18,16 +20,32 @@ const (
 
 // wireLabel is the answer to a purchase. Our reference and the mail class are not in it.
 type wireLabel struct {
-	TrackingNo string         `json:"trackingNumber"`
-	Postage    jsontext.Value `json:"postage"`
-	Extras     []charge       `json:"extraServices"`
-	Fees       []charge       `json:"fees"`
-	WeightUOM  string         `json:"weightUOM"`
-	Weight     jsontext.Value `json:"weight"`
+	tracking
+	Postage   jsontext.Value `json:"postage"`
+	Extras    []charge       `json:"extraServices"`
+	Fees      []charge       `json:"fees"`
+	WeightUOM string         `json:"weightUOM"`
+	Weight    jsontext.Value `json:"weight"`
 
 	// Image is read apart, since a label with a broken document is bought all the same.
-	Image jsontext.Value `json:"labelImage"`
+	Image       jsontext.Value `json:"labelImage"`
+	ReturnImage jsontext.Value `json:"returnLabelImage"`
+
+	Duties struct {
+		Fee   jsontext.Value `json:"packageFee"`
+		Items []struct {
+			Duty jsontext.Value `json:"dutyPrice"`
+			Tax  jsontext.Value `json:"taxPrice"`
+		} `json:"itemCosts"`
+	} `json:"prepaidDutiesTaxesFees"`
 }
+
+type tracking struct {
+	Domestic      string `json:"trackingNumber"`
+	International string `json:"internationalTrackingNumber"`
+}
+
+func (t tracking) number() string { return cmp.Or(t.Domestic, t.International) }
 
 type charge struct {
 	Price jsontext.Value `json:"price"`
@@ -64,18 +82,19 @@ func judgeSuccess(p carrier.Purchase, a carrierhttp.Answer) carrier.Result {
 // readTrackingNo is what a person needs of a label that is not readable otherwise, to find what was paid
 // for; nil if there is none.
 func readTrackingNo(p carrier.Purchase, a carrierhttp.Answer) *carrier.Label {
-	var w struct {
-		TrackingNo string `json:"trackingNumber"`
-	}
-	if !a.Decode(&w) || !trackingPattern.MatchString(w.TrackingNo) {
+	var w tracking
+	if !a.Decode(&w) || !trackingPattern.MatchString(w.number()) {
 		return nil
 	}
-	return &carrier.Label{ID: w.TrackingNo, TrackingNo: w.TrackingNo, Reference: p.Reference}
+	return &carrier.Label{ID: labelID(p.Shipment, w.number()), TrackingNo: w.number(), Reference: p.Reference}
 }
 
 func readLabel(p carrier.Purchase, a carrierhttp.Answer) (carrier.Label, error) {
 	var w wireLabel
-	if !a.Decode(&w) || w.TrackingNo != "" && !trackingPattern.MatchString(w.TrackingNo) {
+	if !a.Decode(&w) || w.number() != "" && !trackingPattern.MatchString(w.number()) {
+		return carrier.Label{}, errNotALabel
+	}
+	if w.number() == "" && carrierhttp.Absent(w.Postage) {
 		return carrier.Label{}, errNotALabel
 	}
 	cents, err := w.total()
@@ -86,32 +105,42 @@ func readLabel(p carrier.Purchase, a carrierhttp.Answer) (carrier.Label, error) 
 	if err != nil {
 		return carrier.Label{}, err
 	}
+	if carrierhttp.Absent(w.Image) {
+		w.Image = w.ReturnImage
+	}
 	return carrier.Label{
-		ID:          w.TrackingNo,
-		TrackingNo:  w.TrackingNo,
+		ID:          labelID(p.Shipment, w.number()),
+		TrackingNo:  w.number(),
 		Reference:   p.Reference, // the carrier echoes none: it is the answer to this very order
 		Service:     p.Shipment.Service,
 		WeightG:     weight,
 		WeightStepG: units.Pound.Step(poundDecimals),
 		Cost:        carrier.Money{Cents: cents, Currency: "USD"},
+		CostUnknown: carrierhttp.Absent(w.Postage) || p.Shipment.Return && cents == 0,
 		Document:    readImage(p.Shipment.Format, w.Image),
 	}, nil
 }
 
 // total is postage and everything on top of it: the postage alone is not what is charged.
 func (w wireLabel) total() (int64, error) {
-	sum, err := carrierhttp.Cents(w.Postage, "USD")
-	if err != nil || sum < 0 {
-		return 0, errNotALabel
+	if carrierhttp.Absent(w.Postage) {
+		return 0, nil
 	}
-	for _, list := range [][]charge{w.Extras, w.Fees} {
-		for _, c := range list {
-			cents, err := carrierhttp.Cents(c.Price, "USD")
-			if err != nil || cents < 0 {
-				return 0, errNotALabel
-			}
-			sum += cents
+	prices := []jsontext.Value{w.Duties.Fee}
+	for _, item := range w.Duties.Items {
+		prices = append(prices, item.Duty, item.Tax)
+	}
+	prices = append(slices.DeleteFunc(prices, carrierhttp.Absent), w.Postage)
+	for _, c := range slices.Concat(w.Extras, w.Fees) {
+		prices = append(prices, c.Price)
+	}
+	var sum int64
+	for _, price := range prices {
+		cents, err := carrierhttp.Cents(price, "USD")
+		if err != nil || cents < 0 {
+			return 0, errNotALabel
 		}
+		sum += cents
 	}
 	return sum, nil
 }
@@ -132,6 +161,9 @@ func (w wireLabel) weight() (int64, error) {
 // sent or as it is charged for: up to a pound more is not another order.
 const roundedUpG = 454
 
+// roundedDownG allows for an echo that is rounded to the nearest tenth of a pound.
+const roundedDownG = 23
+
 // compare returns a code and a sentence if the label is not the one that was ordered. An answer of
 // another weight is one to another order: what a key was used for before.
 func compare(l carrier.Label, p carrier.Purchase) (code, message string) {
@@ -140,7 +172,7 @@ func compare(l carrier.Label, p carrier.Purchase) (code, message string) {
 	switch {
 	case l.TrackingNo == "":
 		return codeNoTracking, "the label has no tracking number"
-	case l.WeightG != 0 && (off < -l.WeightStepG || off > roundedUpG):
+	case l.WeightG != 0 && (off < -roundedDownG || off > roundedUpG):
 		return codeWrongWeight, "the label is for another weight"
 	case limit != nil && l.Cost.Cents > *limit:
 		return carrier.CodeOverPrice, "bought above the price limit"

@@ -1,13 +1,14 @@
 package usps
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 func TestJudgeSuccess(t *testing.T) {
@@ -20,8 +21,8 @@ func TestJudgeSuccess(t *testing.T) {
 		"Good":             {"", "", "", true},
 		"NoTracking":       {`9205590006662200704797`, ``, codeNoTracking, true},
 		"TrackingIsAPath":  {`9205590006662200704797`, `../92`, carrierhttp.CodeMalformed, false},
-		"NoPostage":        {`"postage": 4.10,`, ``, carrierhttp.CodeMalformed, true},
-		"PostageIsNull":    {`4.10`, `null`, carrierhttp.CodeMalformed, true},
+		"NoPostage":        {`"postage": 4.10,`, ``, "", true},
+		"PostageIsNull":    {`4.10`, `null`, "", true},
 		"PostageIsText":    {`4.10`, `"4.10"`, "", true},
 		"PostageOfAFloat":  {`4.10`, `4.1000000000000005`, carrierhttp.CodeMalformed, true},
 		"NegativePostage":  {`4.10`, `-4.10`, carrierhttp.CodeMalformed, true},
@@ -35,7 +36,8 @@ func TestJudgeSuccess(t *testing.T) {
 		"NullErrorBeside":  {`"zone"`, `"error": null, "errors": [], "zone"`, "", true},
 		"RoundedUp":        {`3.1968`, `4`, "", true},
 		"NextPound":        {`3.1968`, `4.2`, codeWrongWeight, true},
-		"Lighter":          {`3.1968`, `3.19`, codeWrongWeight, true},
+		"Lighter":          {`3.1968`, `3.1`, codeWrongWeight, true},
+		"RoundedDown":      {`3.1968`, `3.19`, "", true},
 		"OtherWeight":      {`3.1968`, `5.4`, codeWrongWeight, true},
 		"NoWeight":         {`, "weight": 3.1968`, ``, "", true},
 		"NullWeight":       {`3.1968`, `null`, "", true},
@@ -78,4 +80,32 @@ func TestLabelOfAnAnswer(t *testing.T) {
 		Cost:        carrier.Money{Cents: 645, Currency: "USD"},
 		Document:    carrier.Document{Format: carrier.PDF, Content: []byte("%PDF-")},
 	}, *label)
+}
+
+func TestMissingPostageIsUnknown(t *testing.T) {
+	t.Parallel()
+	label := judge(goodPurchase(), answer(200, strings.Replace(goodLabel, "4.10", "null", 1))).Label
+	require.True(t, label.CostUnknown)
+	require.Equal(t, carrier.Money{Currency: "USD"}, label.Cost)
+}
+
+func TestPrepaidDutiesArePartOfThePrice(t *testing.T) {
+	t.Parallel()
+	const body = `{"internationalTrackingNumber": "CS000000001US", "postage": 2,
+		"prepaidDutiesTaxesFees": {"packageFee": 1, "itemCosts": [{"dutyPrice": 0.2, "taxPrice": 0.03}]}}`
+	require.EqualValues(t, 323, judge(goodPurchase(), answer(200, body)).Label.Cost.Cents)
+}
+
+func TestMultipart(t *testing.T) {
+	t.Parallel()
+	const part = "--b\r\nContent-Disposition: form-data; name=%q\r\n\r\n"
+	head := fmt.Sprintf(part+`{"trackingNumber": "92", "postage": 4.10}`+"\r\n"+part, "labelMetadata", "labelImage")
+	for image, want := range map[string]string{"JVBE\r\nRi0=\r\n--b--": "%PDF-", "%PDF-1\r\n--b--": "%PDF-1", "JVBERi0x": ""} {
+		a := answer(200, head+image)
+		a.Header.Set("Content-Type", "multipart/form-data; boundary=b")
+		r := judge(goodPurchase(), a)
+		require.Equal(t, carrier.Bought, r.Outcome)
+		require.EqualValues(t, 410, r.Label.Cost.Cents)
+		require.Equal(t, want, string(r.Label.Document.Content))
+	}
 }

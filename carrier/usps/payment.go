@@ -1,16 +1,19 @@
 package usps
 
 import (
+	"cmp"
 	"context"
 	"encoding/json/v2"
 	"errors"
+	"fmt"
 	"net/http"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/singleflight"
 
-	"waybill/internal/carrierhttp"
+	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // pair is what every call of the Labels API bears.
@@ -29,10 +32,12 @@ func (a *Adapter) authorise(ctx context.Context) (pair, error) {
 	return pair{access: access, payment: payment}, err
 }
 
-// forget drops both tokens after the carrier has refused one of them: it does not say which.
-func (a *Adapter) forget(t pair) {
-	a.tokens.Forget(t.access)
-	a.payments.forget(t.payment)
+// observe drops both tokens after a 401, because USPS does not say which one it refused.
+func (a *Adapter) observe(t pair, answer carrierhttp.Answer) carrierhttp.Answer {
+	if answer.Status == http.StatusUnauthorized {
+		a.payments.forget(t.payment)
+	}
+	return a.tokens.Observe(t.access, answer)
 }
 
 // The authorisation's age is not in the answer. Clients count on eight hours (seen in clients), so six
@@ -136,14 +141,24 @@ func (a *Adapter) authorisePayment(ctx context.Context, access string) (string, 
 	if err != nil {
 		return "", err
 	}
-	if answer.Status == http.StatusUnauthorized {
-		a.tokens.Forget(access)
+	if answer.Status != http.StatusOK {
+		return "", paymentError(a.tokens.Observe(access, answer))
 	}
 	var authorised struct {
 		Token string `json:"paymentAuthorizationToken"`
 	}
-	if answer.Status != http.StatusOK || !answer.Decode(&authorised) || authorised.Token == "" {
+	if !answer.Decode(&authorised) || authorised.Token == "" {
 		return "", errNoPayment
 	}
 	return authorised.Token, nil
+}
+
+// paymentError blames the account for every 400, because the request holds nothing but its settings.
+func paymentError(answer carrierhttp.Answer) error {
+	c, documented := readComplaint(answer)
+	if answer.Status != http.StatusBadRequest || !documented || c.has(transientCodes) {
+		return fmt.Errorf("%w: %w", errNoPayment, answer.Err())
+	}
+	refusal := &carrier.AccountError{Fault: cmp.Or(c.fault(), carrier.BadCredentials), Code: c.code(answer.Status)}
+	return fmt.Errorf("%w (error %s): %w", errNoPayment, refusal.Code, refusal)
 }

@@ -56,7 +56,7 @@ func TestRefusedPayment(t *testing.T) {
 			require.Empty(t, made.RemoteID)
 			require.Equal(t, carrier.NotBought, made.Refusal.Outcome)
 			require.Equal(t, carrier.NotBought, r.Outcome)
-			require.Equal(t, errNoPayment.Error(), r.Message)
+			require.Contains(t, r.Message, errNoPayment.Error())
 			require.Equal(t, carrier.VoidUnknown, a.Void(t.Context(), carrier.VoidRequest{LabelID: "92055"}).State)
 			_, err = a.Document(t.Context(), carrier.DocumentRequest{TrackingNo: "92055", Format: carrier.PDF})
 			require.ErrorIs(t, err, errNoPayment)

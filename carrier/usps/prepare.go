@@ -5,21 +5,31 @@ import (
 	"time"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/calendar"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Prepare implements [carrier.Preparer]: it has the payment authorised, which charges nothing, and
 // fixes the mailing date, which is the remote id.
-func (a *Adapter) Prepare(ctx context.Context, _ carrier.Purchase) carrier.Preparation {
+func (a *Adapter) Prepare(ctx context.Context, p carrier.Purchase) carrier.Preparation {
 	if _, err := a.authorise(ctx); err != nil {
-		return carrier.Preparation{Refusal: carrierhttp.NotSent(err.Error())}
+		return carrier.Preparation{Refusal: carrierhttp.Blocked(err)}
 	}
-	return carrier.Preparation{RemoteID: a.today().AddDate(0, 0, a.cfg.MailingDays).Format(time.DateOnly)}
+	return carrier.Preparation{RemoteID: a.mailingDate(p.Shipment)}
 }
 
-// today is the date in UTC: at no address from Puerto Rico to American Samoa is it a later day, and the
-// carrier takes one that is up to a week ahead. On Guam it may be; mailing_days: 1 helps there.
-func (a *Adapter) today() time.Time { return a.cfg.Now().UTC().Truncate(24 * time.Hour) }
+// mailingDate returns the ship date, or the next collection day if that has passed. A shipment without
+// a ship date is mailed MailingDays after today.
+func (a *Adapter) mailingDate(s carrier.Shipment) string {
+	now := calendar.In(a.cfg.Now(), s.TimeZone)
+	switch {
+	case s.ShipDate == "":
+		return now.AddDate(0, 0, a.cfg.MailingDays).Format(time.DateOnly)
+	case s.ShipDate < now.Format(time.DateOnly):
+		return calendar.Schedule{}.Next(now, "US", new(a.Limits(s)))
+	}
+	return s.ShipDate
+}
 
 // isDate tells whether the remote id is one that Prepare made.
 func isDate(remoteID string) bool {
@@ -27,10 +37,9 @@ func isDate(remoteID string) bool {
 	return err == nil
 }
 
-// expired tells whether the mailing date has passed everywhere: from then on no label is made with it.
-func (a *Adapter) expired(remoteID string) bool {
-	date, err := time.Parse(time.DateOnly, remoteID)
-	return err == nil && a.today().After(date)
+// expired reports whether the purchase's mailing date has passed at the warehouse.
+func (a *Adapter) expired(p carrier.Purchase) bool {
+	return p.RemoteID < calendar.In(a.cfg.Now(), p.Shipment.TimeZone).Format(time.DateOnly)
 }
 
 // codeMailingDate is the code of a purchase that needs another mailing date.

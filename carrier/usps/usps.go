@@ -1,5 +1,5 @@
-// Package usps is the adapter of the United States Postal Service's Labels API, version 3 (domestic
-// labels). Its sources are the vendor's description of version 3.9.13, as others redistribute it, and
+// Package usps is the adapter of the United States Postal Service's Labels API, version 3 (domestic,
+// return and international labels). Its sources are the vendor's description of version 3.9.13, as others redistribute it, and
 // what clients in the open do; nothing in it was confirmed by the vendor. It is the adapter of
 //
 //   - a keyed carrier, where the account's version of the API honours X-Idempotency-Key (3.9.13 and
@@ -12,7 +12,7 @@
 // made, together with the authorisation of the payment.
 //
 // It never sleeps, retries, follows a redirect, or repeats what an answer said except through
-// [carrier.Sanitise]. Telephone numbers and e-mail addresses are not sent: the labels do not need them.
+// [carrier.Sanitise]. Phone numbers are sent only abroad, and email addresses never.
 package usps
 
 import (
@@ -20,46 +20,52 @@ import (
 	"errors"
 	"net/http"
 	"regexp"
+	"strings"
 	"time"
 
+	"golang.org/x/oauth2"
+
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Config is all that makes one account at USPS.
 type Config struct {
 	// Name is the carrier's name as callers write it.
-	Name string
+	Name string `yaml:"-"`
 
 	// BaseURL is the address under which /oauth2/v3, /payments/v3 and /labels/v3 lie:
 	// https://apis.usps.com, or https://apis-tem.usps.com for tests.
-	BaseURL string
+	BaseURL string `yaml:"-"`
 
 	// Account is the number of the Enterprise Payment account that is charged; Currency is USD.
-	Account  string
-	Currency string
+	Account  string `yaml:"-"`
+	Currency string `yaml:"-"`
 
 	// Capabilities say what this account honours. Without Key, no idempotency header is sent.
-	Capabilities carrier.Capabilities
+	Capabilities carrier.Capabilities `yaml:"-"`
 
 	// HonoursKey says that the account's version of the API is 3.9.13 or later.
-	HonoursKey bool
+	HonoursKey bool `yaml:"honours_key"`
 
 	// ClientID and ClientSecret are the application's credentials.
-	ClientID     string
-	ClientSecret string
+	ClientID     string `yaml:"client_id"`
+	ClientSecret string `yaml:"-"`
 
 	// CRID, MID and ManifestMID are the customer's registration and mailer ids, of payer and label
 	// owner alike.
-	CRID        string
-	MID         string
-	ManifestMID string
+	CRID        string `yaml:"crid"`
+	MID         string `yaml:"mid"`
+	ManifestMID string `yaml:"manifest_mid"`
 
 	// MailingDays is how many days after today, 0 to 6, labels will be mailed.
-	MailingDays int
+	MailingDays int `yaml:"mailing_days"`
 
 	// Now is the clock.
-	Now func() time.Time
+	Now func() time.Time `yaml:"-"`
+
+	// SecretFile, if set, is read again when the carrier refuses the secret.
+	SecretFile string `yaml:"-"`
 }
 
 // Adapter is a [carrier.Carrier] that speaks USPS Labels v3.
@@ -91,6 +97,7 @@ func New(cfg Config) (*Adapter, error) {
 	if err != nil {
 		return nil, err
 	}
+	client.SetSecret(cfg.ClientSecret, cfg.SecretFile)
 	if err := errors.Join(cfg.check(), cfg.checkPromises()); err != nil {
 		return nil, err
 	}
@@ -98,7 +105,7 @@ func New(cfg Config) (*Adapter, error) {
 	a := &Adapter{
 		cfg:    cfg,
 		client: client,
-		tokens: carrierhttp.NewTokens(client, "oauth2/v3/token", cfg.ClientID, cfg.ClientSecret),
+		tokens: carrierhttp.NewTokens(client, "oauth2/v3/token", cfg.ClientID, oauth2.AuthStyleInParams),
 	}
 	a.payments = &payments{now: cfg.Now, fetch: a.authorisePayment}
 	return a, nil
@@ -149,6 +156,9 @@ func (a *Adapter) Account() string { return a.cfg.Account }
 // Capabilities implements [carrier.Carrier].
 func (a *Adapter) Capabilities() carrier.Capabilities { return a.cfg.Capabilities }
 
+// Sandbox implements [carrier.Sandboxer].
+func (a *Adapter) Sandbox() bool { return a.client.Host() == "apis-tem.usps.com" }
+
 // Close drops idle connections. Calls under way are not disturbed.
 func (a *Adapter) Close() { a.client.Close() }
 
@@ -161,14 +171,49 @@ func (a *Adapter) Find(context.Context, carrier.Query) ([]carrier.Label, error) 
 // changes only the type of its first part.
 const labelsJSON = "application/vnd.usps.labels+json"
 
-// request prepares a call below /labels/v3 with both tokens.
+// request prepares a call to the domestic or the international API, with both tokens.
 func (a *Adapter) request(ctx context.Context, method string, t pair, segments ...string) (*http.Request, error) {
-	req, err := a.client.Request(ctx, method, append([]string{"labels", "v3"}, segments...)...)
+	api := "labels"
+	if strings.HasPrefix(segments[0], abroadPrefix) {
+		api = abroadPrefix + api
+	}
+	req, err := a.client.Request(ctx, method, append([]string{api, "v3"}, segments...)...)
 	if err != nil {
 		return nil, err
 	}
-	req.Header.Set("Accept", labelsJSON)
+	if method == http.MethodPost { // a cancellation is offered only as plain JSON
+		req.Header.Set("Accept", labelsJSON)
+	}
 	req.Header.Set("Authorization", "Bearer "+t.access)
 	req.Header.Set("X-Payment-Authorization-Token", t.payment)
 	return req, nil
+}
+
+// abroadPrefix starts the routes of the international API. It also starts the ids of international
+// labels, because their tracking numbers do not tell which API cancels or reprints them.
+const abroadPrefix = "international-"
+
+// routeFor returns the variant of a route that serves the label.
+func routeFor(labelID, route string) string {
+	if strings.HasPrefix(labelID, abroadPrefix) {
+		return abroadPrefix + route
+	}
+	return route
+}
+
+func labelID(s carrier.Shipment, trackingNo string) string {
+	if abroad(s) {
+		return abroadPrefix + trackingNo
+	}
+	return trackingNo
+}
+
+func purchaseRoute(s carrier.Shipment) string {
+	switch {
+	case abroad(s):
+		return abroadPrefix + "label"
+	case s.Return:
+		return "return-label"
+	}
+	return "label"
 }

@@ -4,33 +4,33 @@ import (
 	"context"
 	"net/http"
 	"regexp"
+	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 // Void implements [carrier.Carrier]. A label that is in a manifest already is not cancelled: its refund
 // is asked for, and decided later.
 func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidResult {
-	if !trackingPattern.MatchString(r.LabelID) {
+	trackingNo := strings.TrimPrefix(r.LabelID, abroadPrefix)
+	if !trackingPattern.MatchString(trackingNo) {
 		return carrierhttp.VoidOfNoLabel("a tracking number")
 	}
 	tokens, err := a.authorise(ctx)
 	if err != nil {
-		return carrierhttp.VoidUnknown(carrierhttp.CodeNotSent, err.Error())
+		return carrierhttp.VoidFailed(err)
 	}
-	req, err := a.request(ctx, http.MethodDelete, tokens, "label", r.LabelID)
+	req, err := a.request(ctx, http.MethodDelete, tokens, routeFor(r.LabelID, "label"), trackingNo)
 	if err != nil {
 		return carrierhttp.VoidNotSent()
 	}
 	answer, err := a.client.Do(req)
 	if err != nil {
-		return carrierhttp.VoidUnknown(carrierhttp.CodeNoAnswer, err.Error())
+		return carrierhttp.VoidFailed(err)
 	}
-	if answer.Status == http.StatusUnauthorized {
-		a.forget(tokens)
-	}
-	return judgeVoid(answer, r.LabelID)
+	answer = a.observe(tokens, answer)
+	return answer.ConcludeVoid(judgeVoid(answer, trackingNo))
 }
 
 // The states of a cancellation (second-hand).
@@ -38,6 +38,9 @@ const (
 	statusCanceled = "CANCELED"
 	statusDisputed = "DISPUTED"
 )
+
+// cancelledCodes say that the label is already cancelled or disputed.
+var cancelledCodes = []string{"160186", "160363", "160364"}
 
 const codeWrongLabel = "wrong_label"
 
@@ -47,9 +50,11 @@ func judgeVoid(a carrierhttp.Answer, trackingNo string) carrier.VoidResult {
 	}
 	c, documented := readComplaint(a)
 	switch {
-	case a.Status != http.StatusBadRequest || !documented:
-		return carrierhttp.VoidUnanswered(c.code(a.Status))
-	case alreadyAsked.MatchString(c.message()):
+	case a.Status != http.StatusBadRequest || !documented || c.has(transientCodes) || c.fault() != "":
+		result := carrierhttp.VoidUnanswered(c.code(a.Status))
+		result.AccountFault = c.fault()
+		return result
+	case c.has(cancelledCodes), alreadyAsked.MatchString(c.message()):
 		return carrier.VoidResult{State: carrier.Voided, Code: c.code(a.Status)}
 	default:
 		return carrierhttp.VoidRefused(c.code(a.Status))
@@ -76,7 +81,7 @@ func judgeCancelled(a carrierhttp.Answer, trackingNo string) carrier.VoidResult 
 	return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's answer is not readable")
 }
 
-// alreadyAsked finds the refusal of a second cancellation. USPS has no code of its own for it, so its
+// alreadyAsked finds the refusal of a second cancellation. Where USPS sends no code for it, its
 // words decide (second-hand: "A refund request for this order has already been submitted today"; the
 // other is inferred from the state's name). A label that was used already is refused too, and is not void.
 // Should the words change, the void is refused, and a person looks.

@@ -1,6 +1,7 @@
 package usps
 
 import (
+	"cmp"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"fmt"
@@ -8,16 +9,17 @@ import (
 	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/carrierhttp"
-	"waybill/internal/units"
+	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/units"
 )
 
 // order is the body of POST /label.
 type order struct {
-	Image   image   `json:"imageInfo"`
-	To      address `json:"toAddress"`
-	From    address `json:"fromAddress"`
-	Package parcel  `json:"packageDescription"`
+	Image   image              `json:"imageInfo"`
+	To      any                `json:"toAddress"`
+	From    address            `json:"fromAddress"`
+	Package parcel             `json:"packageDescription"`
+	Customs carrierhttp.Object `json:"customsForm,omitzero"`
 }
 
 type image struct {
@@ -36,11 +38,12 @@ type address struct {
 	State     string `json:"state"`
 	ZIP       string `json:"ZIPCode"`
 	Plus4     string `json:"ZIPPlus4,omitzero"`
+	Phone     string `json:"phone,omitzero"`
 }
 
 type parcel struct {
 	MailClass   string          `json:"mailClass"`
-	Rate        string          `json:"rateIndicator"`
+	Rate        string          `json:"rateIndicator,omitzero"`
 	WeightUOM   string          `json:"weightUOM"`
 	Weight      jsontext.Value  `json:"weight"`
 	LengthUOM   string          `json:"dimensionsUOM"`
@@ -48,15 +51,21 @@ type parcel struct {
 	Height      jsontext.Value  `json:"height"`
 	Width       jsontext.Value  `json:"width"`
 	Category    string          `json:"processingCategory"`
-	MailingDate string          `json:"mailingDate"`
+	MailingDate string          `json:"mailingDate,omitzero"`
 	Extras      []int           `json:"extraServices"`
-	Entry       string          `json:"destinationEntryFacilityType"`
+	Entry       string          `json:"destinationEntryFacilityType,omitzero"`
 	References  []customerValue `json:"customerReference"`
+
+	Packaging         string             `json:"packagingType,omitzero"`
+	Shape             string             `json:"shape,omitzero"`
+	Options           carrierhttp.Object `json:"packageOptions,omitzero"`
+	PhysicalSignature *bool              `json:"physicalSignatureRequired,omitzero"`
+	PrepayDuties      bool               `json:"prepayDutiesTaxesFees,omitzero"`
 }
 
 type customerValue struct {
 	Number string `json:"referenceNumber"`
-	Print  bool   `json:"printReferenceNumber"`
+	Print  bool   `json:"printReferenceNumber,omitzero"`
 }
 
 // imageTypes are the formats as USPS calls them.
@@ -79,39 +88,41 @@ const (
 // fails only on text that is not UTF-8.
 func encodeOrder(p carrier.Purchase) ([]byte, error) {
 	s := p.Shipment
-	var d carrier.Dimensions
-	if s.Dimensions != nil {
-		d = *s.Dimensions
-	}
-	body, err := json.Marshal(order{
+	m := s.Measures()
+	o := order{
 		Image: image{Type: imageTypes[s.Format], Label: label4x6, Receipt: "NONE"},
 		To:    newAddress(s.ShipTo),
 		From:  newAddress(s.ShipFrom),
 		Package: parcel{
 			MailClass:   s.Service,
-			Rate:        rateIndicator(s.Service, d),
 			WeightUOM:   "lb",
-			Weight:      jsontext.Value(units.Pound.FromMetric(s.WeightG, poundDecimals)),
+			Weight:      pounds(m.Weight),
 			LengthUOM:   "in",
-			Length:      inches(d.Length),
-			Height:      inches(d.Height),
-			Width:       inches(d.Width),
-			Category:    category(s.WeightG, d),
+			Length:      inches(m.Length),
+			Height:      inches(m.Height),
+			Width:       inches(m.Width),
+			Category:    category(m),
 			MailingDate: p.RemoteID,
 			Extras:      []int{},
 			Entry:       "NONE",
 			References:  []customerValue{{Number: p.Reference, Print: true}},
 		},
-	})
+	}
+	if p.RequestFormat == carrier.RequestFormat1 {
+		o.Package.Rate = rateIndicator(s.Service, *cmp.Or(s.Dimensions, &carrier.Dimensions{}))
+	} else {
+		o.addOptions(s)
+	}
+	body, err := json.Marshal(o)
 	if err != nil {
 		return nil, fmt.Errorf("encoding order %s: %w", p.Reference, err)
 	}
 	return body, nil
 }
 
-func inches(mm int64) jsontext.Value {
-	return jsontext.Value(units.Inch.FromMetric(mm, inchDecimals))
-}
+func inches(nm int64) jsontext.Value { return units.Inch.Number(nm, inchDecimals) }
+
+func pounds(ng int64) jsontext.Value { return units.Pound.Number(ng, poundDecimals) }
 
 // newAddress divides what we have in one piece. USPS wants a first and a last name, or a firm: a name of
 // one word without a company goes out as the firm.
@@ -158,7 +169,8 @@ func splitZIP(code string) (zip, plus4 string) {
 // inferred for this API).
 const cubicFoot = 28_316_847
 
-// rateIndicator is what of a service the parcel is.
+// rateIndicator is sent in [carrier.RequestFormat1] only. It is wrong for large parcels, so later
+// formats let USPS choose.
 func rateIndicator(service string, d carrier.Dimensions) string {
 	switch {
 	case service == "PRIORITY_MAIL_EXPRESS":
@@ -172,12 +184,13 @@ func rateIndicator(service string, d carrier.Dimensions) string {
 
 // category tells whether the parcel can be sorted by machine: between 6 × 3 × ¼ and 22 × 18 × 15 inches
 // and at most 25 pounds (Domestic Mail Manual 201.7.5).
-func category(weightG int64, d carrier.Dimensions) string {
-	sides := []int64{d.Length, d.Width, d.Height}
+func category(m carrier.Measures) string {
+	const inch = carrier.Inch
+	sides := []int64{m.Length, m.Width, m.Height}
 	slices.Sort(sides)
-	if weightG <= 11_339 &&
-		sides[2] >= 153 && sides[1] >= 77 && sides[0] >= 7 &&
-		sides[2] <= 558 && sides[1] <= 457 && sides[0] <= 381 {
+	if m.Weight <= 25*carrier.Pound &&
+		sides[2] >= 6*inch && sides[1] >= 3*inch && sides[0] >= inch/4 &&
+		sides[2] <= 22*inch && sides[1] <= 18*inch && sides[0] <= 15*inch {
 		return "MACHINABLE"
 	}
 	return "NONSTANDARD"

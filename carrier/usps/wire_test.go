@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"waybill/carrier"
-	"waybill/internal/units"
+	"waybill/carrier/internal/units"
 )
 
 // TestOrderBytes pins the bytes: the carrier compares them before it honours a key, and an attempt made
@@ -24,6 +24,7 @@ func TestOrderBytes(t *testing.T) {
 		PostalCode: "62701-1234", Country: "US", Phone: "+1 555 0100", Email: "z@example.org",
 	}
 
+	p.RequestFormat = carrier.RequestFormat1
 	body, err := encodeOrder(p)
 
 	require.NoError(t, err)
@@ -77,11 +78,11 @@ func TestSplitZIP(t *testing.T) {
 func TestWeightIsPaidByTheOunce(t *testing.T) {
 	t.Parallel()
 	for grams, want := range map[int64]string{28: "0.0618", 1: "0.0023", 453: "0.9987", 454: "1.0009", maxWeightG: "69.999"} {
-		require.Equal(t, want, units.Pound.FromMetric(grams, poundDecimals))
+		require.Equal(t, want, units.Pound.Format(grams*carrier.Gram, poundDecimals))
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		grams := rapid.Int64Range(1, maxWeightG).Draw(t, "grams")
-		back, err := units.Pound.ToMetric(units.Pound.FromMetric(grams, poundDecimals))
+		back, err := units.Pound.ToMetric(units.Pound.Format(grams*carrier.Gram, poundDecimals))
 		if err != nil || back < grams || back-grams > units.Pound.Step(poundDecimals) {
 			t.Fatalf("%d g came back as %d (%v)", grams, back, err)
 		}
@@ -96,11 +97,11 @@ func TestRateIndicatorAndCategory(t *testing.T) {
 	require.Equal(t, "DR", rateIndicator("PRIORITY_MAIL", large))
 	require.Equal(t, "SP", rateIndicator("MEDIA_MAIL", large))
 	require.Equal(t, "PA", rateIndicator("PRIORITY_MAIL_EXPRESS", large))
-	require.Equal(t, "MACHINABLE", category(1450, small))
-	require.Equal(t, "MACHINABLE", category(1450, carrier.Dimensions{Length: 120, Width: 300, Height: 200}))
-	require.Equal(t, "NONSTANDARD", category(11_340, small))
-	require.Equal(t, "NONSTANDARD", category(1450, carrier.Dimensions{Length: 600, Width: 200, Height: 120}))
-	require.Equal(t, "NONSTANDARD", category(1450, carrier.Dimensions{Length: 300, Width: 200, Height: 6}))
+	require.Equal(t, "MACHINABLE", category(carrier.Shipment{WeightG: 1450, Dimensions: &small}.Measures()))
+	require.Equal(t, "MACHINABLE", category(carrier.Shipment{WeightG: 1450, Dimensions: &carrier.Dimensions{Length: 120, Width: 300, Height: 200}}.Measures()))
+	require.Equal(t, "NONSTANDARD", category(carrier.Shipment{WeightG: 11_340, Dimensions: &small}.Measures()))
+	require.Equal(t, "NONSTANDARD", category(carrier.Shipment{WeightG: 1450, Dimensions: &carrier.Dimensions{Length: 600, Width: 200, Height: 120}}.Measures()))
+	require.Equal(t, "NONSTANDARD", category(carrier.Shipment{WeightG: 1450, Dimensions: &carrier.Dimensions{Length: 300, Width: 200, Height: 6}}.Measures()))
 }
 
 func TestWireKey(t *testing.T) {

@@ -274,7 +274,7 @@ func TestContractAndServiceTakeTheSameRequests(t *testing.T) {
 		"OneCent": {"max_cost_cents", "1"}, "GreatestCost": {"max_cost_cents", "10000000"},
 		"Dimensions": parcel(), "OneMillimetre": parcel("height", "1"), "Sender": {"ship_from", edit(someAddress)},
 		"Company": to("company", `"Mill"`), "Phone": to("phone", `"1"`), "NameAndEmptyCompany": to("company", `""`), "EmptyStreet2": to("street2", `""`), "EmptyPhone": to("phone", `""`),
-		"Canada": to("country", `"CA"`), "Accents": to("city", `"Zürich"`), "Escapes": to("street1", `"2 Low\u002fSt \"A\""`),
+		"Canada": to("country", `"CA"`, "state", `"ON"`), "Accents": to("city", `"Zürich"`), "Escapes": to("street1", `"2 Low\u002fSt \"A\""`),
 		"NullCarrier": {"carrier", "null"}, "FormatInCapitals": {"label_format", `"ZPL"`},
 		"SpaceAround": to("name", `" Bob "`), "NothingToVoid": {"void_previous", "false"},
 	} {

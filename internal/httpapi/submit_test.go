@@ -316,7 +316,7 @@ func TestSubmit(t *testing.T) {
 		t.Parallel()
 		o := b.order()
 		o.body = fmt.Sprintf(`{"order_id": %d, "parcel_no": 1, "service": "ground", "weight_g": 1,
-			"ship_to": {"name": "B", "street1": "s", "city": "c", "postal_code": "1", "country": "US"}}`, o.id)
+			"ship_to": {"name": "B", "street1": "s", "city": "c", "postal_code": "89501", "country": "US"}}`, o.id)
 		b.accepted(t, o)
 		var stored carrier.Shipment
 		require.NoError(t, b.pool.QueryRow(t.Context(), `

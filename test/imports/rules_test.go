@@ -112,7 +112,7 @@ var rules = []rule{
 	},
 	{
 		packages: "carrier/sim/simserver/...",
-		allow:    "carrier/sim/simserver/...",
+		allow:    "carrier/sim/simserver/... carrier/internal/pdf",
 		deny:     database,
 		why:      "the simulator shares no code with the adapters it tests",
 	},

@@ -196,7 +196,7 @@ var table = []mutant{
 		"the second caller would get the first one's label",
 	},
 	{
-		"net/http may send the order again", "internal/carrierhttp/send.go",
+		"net/http may send the order again", "carrier/internal/carrierhttp/send.go",
 		[]edit{
 			{`	req.GetBody = nil
 `, `	req.GetBody = func() (io.ReadCloser, error) { return newSealedBody(body), nil }
@@ -210,7 +210,7 @@ var table = []mutant{
 		"a POST with an Idempotency-Key is repeated when a reused connection dies",
 	},
 	{
-		"redirects are followed", "internal/carrierhttp/client.go",
+		"redirects are followed", "carrier/internal/carrierhttp/client.go",
 		one(`		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 `, ``),
 		"./carrier/sim", "TestConformance/keyed/RedirectTakesNothingElsewhere",
@@ -242,21 +242,21 @@ var table = []mutant{
 		"the carrier cannot know that two keys are one order",
 	},
 	{
-		"a document is fetched from any host", "internal/carrierhttp/document.go",
+		"a document is fetched from any host", "carrier/internal/carrierhttp/document.go",
 		one(`if u.Host != c.base.Host && !slices.Contains(hosts, u.Host) {`, `if u.Host != c.base.Host && !slices.Contains(hosts, u.Host) && u.Host == "" {`),
-		"./internal/carrierhttp", "TestDownload",
+		"./carrier/internal/carrierhttp", "TestDownload",
 		"an answer could send the worker to any address inside the network",
 	},
 
 	// What an answer proves.
 	{
-		"a truncated answer is a success", "internal/carrierhttp/answer.go",
+		"a truncated answer is a success", "carrier/internal/carrierhttp/answer.go",
 		one(`a.Whole && a.IsJSON() && json.Unmarshal`, `a.IsJSON() && json.Unmarshal`),
 		"./carrier/sim", "FuzzAnswer",
 		"what did not come whole may have meant something else",
 	},
 	{
-		"a lost answer was never sent", "internal/carrierhttp/send.go",
+		"a lost answer was never sent", "carrier/internal/carrierhttp/send.go",
 		one(`if body.Seal() {`, `if body.Seal() || ctx.Err() == nil {`),
 		"./carrier/sim", "TestConformance/blind/DyingConnectionIsNotTriedAgain",
 		"an error is no proof that nothing was bought",

@@ -3,6 +3,9 @@ package simserver
 import (
 	"io"
 	"net/http"
+	"net/url"
+
+	"github.com/tidwall/gjson"
 )
 
 // buy is POST /labels of the reference protocol.
@@ -22,6 +25,12 @@ func (s *Server) buy(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusBadRequest, "invalid_key", "Idempotency-Key is longer than 255 characters.")
 		return
 	}
+	for _, escaped := range r.Header.Values("Label-Reference") {
+		if text, err := url.PathUnescape(escaped); err == nil {
+			o.Printed = append(o.Printed, text)
+		}
+	}
+	o.Customs = gjson.GetBytes(o.Options, "customs").Exists()
 	s.sell(w, r, purchase{dialect: reference, order: o, key: key, digest: digest(body)})
 }
 

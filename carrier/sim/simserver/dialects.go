@@ -80,12 +80,15 @@ func (s *Server) serveFile(w http.ResponseWriter, file string) {
 	id, extension, _ := strings.Cut(file, ".")
 	charge, _, ok := s.ledger.chargeByLabel(id)
 	printer, printable := printers[format(extension)]
+	if extension == "invoice.pdf" {
+		printer, printable, extension = printInvoiceForm, true, "pdf"
+	}
 	if !ok || !printable {
 		http.Error(w, "There is no such file.", http.StatusNotFound)
 		return
 	}
 	w.Header().Set("Content-Type", mediaTypes[format(extension)])
-	_, _ = w.Write(printer(charge.Entry)) // the client may have gone
+	_, _ = w.Write(printer(charge)) // the client may have gone
 }
 
 var mediaTypes = map[format]string{"pdf": "application/pdf", "png": "image/png", "zpl": "application/zpl"}

@@ -2,91 +2,108 @@ package simserver
 
 import (
 	"bytes"
-	"encoding/binary"
+	"encoding/base64"
 	"fmt"
-	"hash/crc32"
 	"image"
 	"image/color"
+	"image/gif"
 	"image/png"
 	"strings"
+
+	"golang.org/x/image/font/inconsolata"
+	"golang.org/x/image/math/fixed"
+	"golang.org/x/text/encoding/charmap"
+
+	"waybill/carrier/internal/pdf"
 )
 
-// format is what a label is printed as.
+// format is a label's file format.
 type format string
 
-// printers draw a label. All that a document bears is the tracking number and the reference: no
-// address, so that labels can be shown and kept without care.
-var printers = map[format]func(Entry) []byte{
-	"pdf": printPDF,
-	"png": printPNG,
-	"zpl": printZPL,
-}
+// printers render the same 4x6 label in each format. A charge always gives the same bytes.
+var printers = map[format]func(record) []byte{"pdf": printPDF, "png": printPNG, "zpl": printZPL}
 
-func printZPL(e Entry) []byte {
-	return fmt.Appendf(nil, "^XA\n^FO50,50^BY2^BCN,120,Y,N,N^FD%s^FS\n^FO50,240^A0N,36,36^FD%s^FS\n^XZ\n",
-		e.TrackingNo, e.Reference)
-}
+var zplEscapes = strings.NewReplacer("_", "_5F", "^", "_5E", "~", "_7E")
 
-// printPDF writes the smallest file that viewers open: one page of 4 by 6 inches, one standard
-// font, and a table of offsets that is right.
-func printPDF(e Entry) []byte {
-	text := fmt.Sprintf("BT /F1 18 Tf 24 380 Td (%s) Tj 0 -30 Td (%s) Tj ET", e.TrackingNo, e.Reference)
-	objects := []string{
-		"<< /Type /Catalog /Pages 2 0 R >>",
-		"<< /Type /Pages /Kids [3 0 R] /Count 1 >>",
-		"<< /Type /Page /Parent 2 0 R /MediaBox [0 0 288 432] /Contents 4 0 R" +
-			" /Resources << /Font << /F1 5 0 R >> >> >>",
-		fmt.Sprintf("<< /Length %d >>\nstream\n%s\nendstream", len(text), text),
-		"<< /Type /Font /Subtype /Type1 /BaseFont /Helvetica >>",
+func printZPL(charge record) []byte {
+	out := fmt.Appendf(nil, "^XA\n^CI28^PW%d^LL%d\n", pageWidth, pageHeight)
+	for _, line := range layout(charge) {
+		size := 13 * line.scale
+		out = fmt.Appendf(out, "^FO%d,%d^A0N,%d,%d^FH^FD%s^FS\n", margin, line.top, size, size, zplEscapes.Replace(line.text))
 	}
+	return fmt.Appendf(out, "^FO%d,%d^BY%d^BCN,%d,N,N,N^FD%s^FS\n^XZ\n", margin, barTop, barModule, barHeight, charge.TrackingNo)
+}
+
+func printPDF(charge record) []byte { return drawPDF(layout(charge), bars(charge.TrackingNo)) }
+
+// printInvoiceForm stands in for the commercial invoice of a shipment with a customs declaration.
+func printInvoiceForm(charge record) []byte {
+	return drawPDF([]textLine{{30, 3, "SAMPLE COMMERCIAL INVOICE"}, {120, 2, charge.TrackingNo}}, nil)
+}
+
+func invoiceBase64(charge record) string {
+	return base64.StdEncoding.EncodeToString(printInvoiceForm(charge))
+}
+
+var pdfEscapes = strings.NewReplacer(`\`, `\\`, "(", `\(`, ")", `\)`)
+
+func drawPDF(lines []textLine, rects []image.Rectangle) []byte {
+	out := []byte("0.35468 0 0 0.35468 0 0 cm\n") // 72 points per 203 dots
+	for _, line := range lines {
+		size := 13 * line.scale
+		out = fmt.Appendf(out, "BT /F1 %d Tf %d %d Td (", size, margin, pageHeight-line.top-size)
+		for _, r := range pdfEscapes.Replace(line.text) {
+			b, _ := charmap.Windows1252.EncodeRune(r)
+			out = append(out, b)
+		}
+		out = append(out, ") Tj ET\n"...)
+	}
+	for _, r := range rects {
+		out = fmt.Appendf(out, "%d %d %d %d re\n", r.Min.X, pageHeight-r.Max.Y, r.Dx(), r.Dy())
+	}
+	if len(rects) > 0 {
+		out = append(out, 'f')
+	}
+	return pdf.Drawing(out)
+}
+
+func printPNG(charge record) []byte {
 	var out bytes.Buffer
-	var table strings.Builder
-	out.WriteString("%PDF-1.4\n")
-	for i, object := range objects {
-		fmt.Fprintf(&table, "%010d 00000 n \n", out.Len())
-		fmt.Fprintf(&out, "%d 0 obj\n%s\nendobj\n", i+1, object)
-	}
-	start := out.Len()
-	fmt.Fprintf(&out, "xref\n0 %d\n0000000000 65535 f \n%s", len(objects)+1, table.String())
-	fmt.Fprintf(&out, "trailer\n<< /Size %d /Root 1 0 R >>\nstartxref\n%d\n%%%%EOF\n", len(objects)+1, start)
+	encoder := png.Encoder{CompressionLevel: png.BestSpeed}
+	_ = encoder.Encode(&out, raster(charge, image.Pt(pageWidth, pageHeight), image.Pt)) // writing to a buffer cannot fail
 	return out.Bytes()
 }
 
-// printPNG draws the tracking number as bars, one a bit, and says both numbers in a text chunk.
-func printPNG(e Entry) []byte {
-	const barWidth, height, margin = 2, 80, 10
-	bits := len(e.TrackingNo) * 8
-	img := image.NewPaletted(
-		image.Rect(0, 0, bits*barWidth+2*margin, height+2*margin),
-		color.Palette{color.White, color.Black},
-	)
-	for bit := range bits {
-		if e.TrackingNo[bit/8]>>(7-bit%8)&1 == 0 {
-			continue
+// printSidewaysGIF renders the label as UPS does: on its side, with a blank seventh inch.
+func printSidewaysGIF(charge record) []byte {
+	var out bytes.Buffer
+	turn := func(x, y int) image.Point { return image.Pt(y, 799-x) }
+	_ = gif.Encode(&out, raster(charge, image.Pt(1400, 800), turn), nil) // writing to a buffer cannot fail
+	return out.Bytes()
+}
+
+// raster draws the label in black and white. The function place maps its dots to pixels.
+func raster(charge record, size image.Point, place func(x, y int) image.Point) *image.Paletted {
+	img := image.NewPaletted(image.Rectangle{Max: size}, color.Palette{color.White, color.Black})
+	fill := func(r image.Rectangle) {
+		for i := range r.Dx() * r.Dy() {
+			p := place(r.Min.X+i%r.Dx(), r.Min.Y+i/r.Dx())
+			img.SetColorIndex(p.X, p.Y, 1)
 		}
-		for x := range barWidth {
-			for y := range height {
-				img.SetColorIndex(margin+bit*barWidth+x, margin+y, 1)
+	}
+	for _, bar := range bars(charge.TrackingNo) {
+		fill(bar)
+	}
+	for _, line := range layout(charge) {
+		for column, r := range []rune(line.text) {
+			box, mask, origin, _, _ := inconsolata.Bold8x16.Glyph(fixed.P(column*charWidth, 13), r)
+			for i := range box.Dx() * box.Dy() {
+				dot := image.Pt(i%box.Dx(), i/box.Dx())
+				if _, _, _, alpha := mask.At(origin.X+dot.X, origin.Y+dot.Y).RGBA(); alpha > 0x7000 {
+					fill(image.Rect(0, 0, line.scale, line.scale).Add(box.Min.Add(dot).Mul(line.scale)).Add(image.Pt(margin, line.top)))
+				}
 			}
 		}
 	}
-	var out bytes.Buffer
-	encoder := png.Encoder{CompressionLevel: png.BestSpeed}
-	if err := encoder.Encode(&out, img); err != nil {
-		panic(fmt.Sprintf("simserver: encoding image: %v", err)) // a buffer takes everything
-	}
-	// The signature (8 bytes) and the header chunk (25) come first; text may follow anywhere.
-	const header = 8 + 25
-	file := out.Bytes()
-	text := textChunk("Description", e.TrackingNo+" "+e.Reference)
-	return bytes.Join([][]byte{file[:header], text, file[header:]}, nil)
-}
-
-// textChunk is a tEXt chunk of the PNG specification: length, type, keyword, NUL, text, checksum.
-func textChunk(keyword, text string) []byte {
-	data := []byte("tEXt" + keyword + "\x00" + text)
-	//nolint:gosec // G115: a tracking number and a reference, far from 4 GiB.
-	chunk := binary.BigEndian.AppendUint32(nil, uint32(len(data)-len("tEXt")))
-	chunk = append(chunk, data...)
-	return binary.BigEndian.AppendUint32(chunk, crc32.ChecksumIEEE(data))
+	return img
 }

@@ -3,6 +3,7 @@ package simserver
 import (
 	"bytes"
 	"fmt"
+	"image"
 	"image/png"
 	"regexp"
 	"strconv"
@@ -11,30 +12,47 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestDocumentsBearTheirNumbers(t *testing.T) {
-	t.Parallel()
-	e := Entry{TrackingNo: "SIM000000001ABCDEF", Reference: "REF1"}
-	for format, print := range printers {
-		t.Run(string(format), func(t *testing.T) {
-			t.Parallel()
-			content := print(e)
-			require.Contains(t, string(content), e.TrackingNo)
-			require.Contains(t, string(content), e.Reference)
-			require.Equal(t, content, print(e), "the same label is printed alike")
-		})
+func sampleCharge() record {
+	return record{
+		Entry: Entry{TrackingNo: "SIM000000001ABCDEF", Reference: "REF1"},
+		Order: &order{
+			Service: "ground", Printed: []string{"#1001"},
+			ShipFrom: &postal{Name: "Dispatch", Street1: "1 Dock Road"},
+			ShipTo:   &postal{Name: `Zoë ^XZ~_) Tj (\`, Street1: "12 Elm Street"},
+		},
 	}
 }
 
-func TestPNGDecodes(t *testing.T) {
+func TestLabelsShowTheShipment(t *testing.T) {
 	t.Parallel()
-	img, err := png.Decode(bytes.NewReader(printPNG(Entry{TrackingNo: "SIM1", Reference: "REF1"})))
+	for _, f := range []format{"pdf", "zpl"} {
+		content := string(printers[f](sampleCharge()))
+		for _, text := range []string{"SIM000000001ABCDEF", "REF1", "#1001", "1 Dock Road", "12 Elm Street", "SAMPLE"} {
+			require.Contains(t, content, text, f)
+		}
+	}
+	for f, draw := range printers {
+		first, second := draw(sampleCharge()), draw(sampleCharge())
+		require.Equal(t, first, second, f)
+	}
+}
+
+func TestAddressesStayText(t *testing.T) {
+	t.Parallel()
+	require.Contains(t, string(printZPL(sampleCharge())), "^FDZoë _5EXZ_7E_5F)")
+	require.Contains(t, string(printPDF(sampleCharge())), "(Zo\xeb"+` ^XZ~_\) Tj \(\\) Tj`)
+}
+
+func TestPNGIs4By6(t *testing.T) {
+	t.Parallel()
+	img, err := png.Decode(bytes.NewReader(printPNG(sampleCharge())))
 	require.NoError(t, err)
-	require.Equal(t, 4*8*2+20, img.Bounds().Dx())
+	require.Equal(t, image.Rect(0, 0, 4*203, 6*203), img.Bounds())
 }
 
 func TestPDFTableOfOffsets(t *testing.T) {
 	t.Parallel()
-	file := printPDF(Entry{TrackingNo: "SIM1", Reference: "REF1"})
+	file := printPDF(sampleCharge())
 	offsets := regexp.MustCompile(`(?m)^(\d{10}) 00000 n $`).FindAllSubmatch(file, -1)
 	require.Len(t, offsets, 5)
 	for i, match := range offsets {

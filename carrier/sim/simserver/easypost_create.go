@@ -17,6 +17,7 @@ type easypostOrder struct {
 		Options         easypostOptions  `json:"options"`
 		IsReturn        bool             `json:"is_return"`
 		CustomsInfo     jsontext.Value   `json:"customs_info"`
+		TaxIDs          jsontext.Value   `json:"tax_identifiers,omitzero"`
 		CarrierAccounts []string         `json:"carrier_accounts"`
 		Service         string           `json:"service"`
 	} `json:"shipment"`
@@ -98,10 +99,10 @@ func (a *easypostAddress) lacks() string {
 		return "street1"
 	case blank(a.City):
 		return "city"
-	case blank(a.Zip):
-		return "zip"
 	case blank(a.Country):
 		return "country"
+	case blank(a.Zip) && lacksPostalCode(*a.Country, ""):
+		return "zip"
 	}
 	return ""
 }
@@ -117,7 +118,8 @@ func (s *Server) easypostMake(o easypostOrder) easypostShipment {
 		ID:          newID("shp_"),
 		Object:      "Shipment",
 		Reference:   nilIfEmpty(o.Shipment.Reference),
-		Mode:        "test",
+		Mode:        "production", // its labels are invoiced
+		Customs:     o.Shipment.CustomsInfo,
 		CreatedAt:   now,
 		UpdatedAt:   now,
 		IsReturn:    o.Shipment.IsReturn,
@@ -126,6 +128,9 @@ func (s *Server) easypostMake(o easypostOrder) easypostShipment {
 		FromAddress: *o.Shipment.FromAddress,
 		Parcel:      *o.Shipment.Parcel,
 		Options:     o.Shipment.Options,
+	}
+	if e.IsReturn {
+		e.ToAddress, e.FromAddress = e.FromAddress, e.ToAddress
 	}
 	e.ToAddress.ID, e.FromAddress.ID, e.Parcel.ID = newID("adr_"), newID("adr_"), newID("prcl_")
 	account := "ca_simulated"
@@ -142,6 +147,7 @@ func (s *Server) easypostMake(o easypostOrder) easypostShipment {
 			Rate:             decimal(e.asOrder(offer.service).price()),
 			Currency:         s.cfg.Currency,
 			ShipmentID:       e.ID,
+			DeliveryDays:     transitDays(offer.service),
 		})
 	}
 	return e

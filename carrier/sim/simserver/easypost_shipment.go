@@ -33,6 +33,9 @@ type easypostShipment struct {
 	PostageLabel *easypostLabel     `json:"postage_label"`
 	Fees         []easypostFee      `json:"fees"`
 	Messages     []easypostComplain `json:"messages"`
+
+	Customs jsontext.Value `json:"customs_info,omitzero"`
+	Forms   []object       `json:"forms"`
 }
 
 type easypostAddress struct {
@@ -47,6 +50,8 @@ type easypostAddress struct {
 	Country *string `json:"country"`
 	Phone   *string `json:"phone"`
 	Email   *string `json:"email"`
+
+	Residential jsontext.Value `json:"residential,omitzero"`
 }
 
 type easypostParcel struct {
@@ -66,6 +71,13 @@ type easypostOptions struct {
 	PrintCustom1 string `json:"print_custom_1,omitzero"`
 	PrintCustom2 string `json:"print_custom_2,omitzero"`
 	PrintCustom3 string `json:"print_custom_3,omitzero"`
+
+	Confirmation jsontext.Value `json:"delivery_confirmation,omitzero"`
+	Saturday     jsontext.Value `json:"saturday_delivery,omitzero"`
+	Payment      jsontext.Value `json:"payment,omitzero"`
+	Incoterm     jsontext.Value `json:"incoterm,omitzero"`
+	Invoice      jsontext.Value `json:"invoice_number,omitzero"`
+	Commerce     jsontext.Value `json:"commerce_type,omitzero"`
 }
 
 type easypostRate struct {
@@ -77,6 +89,8 @@ type easypostRate struct {
 	Rate             string `json:"rate"`
 	Currency         string `json:"currency"`
 	ShipmentID       string `json:"shipment_id"`
+
+	DeliveryDays int `json:"delivery_days"`
 }
 
 // easypostChosenRate is a rate as it is bought: its id counts, the rest of it may come along.
@@ -179,6 +193,9 @@ func (e easypostShipment) bought(r *http.Request, sold sale) easypostShipment {
 	e.Fees = []easypostFee{
 		{Object: "Fee", Type: "LabelFee", Amount: "0.00000", Charged: true},
 		{Object: "Fee", Type: "PostageFee", Amount: decimal(sold.AmountCents) + "000", Charged: true},
+	}
+	if sold.Order.Customs {
+		e.Forms = []object{{"form_type": "commercial_invoice", "form_url": easypostFileURL(r, sold.record, "invoice.pdf")}}
 	}
 	if sold.voided {
 		e.RefundStatus = new("refunded")

@@ -187,7 +187,7 @@ func (a *easyshipAddress) lacks() string {
 		return "city"
 	case a.State == "" && a.CountryAlpha2 == "US":
 		return "state"
-	case a.PostalCode == "":
+	case lacksPostalCode(a.CountryAlpha2, a.PostalCode):
 		return "postal_code"
 	case len(a.CountryAlpha2) != 2:
 		return "country_alpha2"
@@ -258,6 +258,8 @@ type easyshipShipment struct {
 	Trackings          []easyshipTracking `json:"trackings"`
 	ShippingDocuments  []easyshipDocument `json:"shipping_documents"`
 	ShippingSettings   easyshipSettings   `json:"shipping_settings"`
+
+	Failures []object `json:"last_failure_http_response_messages"`
 }
 
 type easyshipCourier struct {
@@ -328,6 +330,10 @@ func easyshipShipmentOf(r *http.Request, sold sale, documents bool) easyshipShip
 	if sold.TrackingNo != "" {
 		shipment.Trackings = []easyshipTracking{{"easyship", 1, sold.TrackingNo, "pending"}}
 	}
+	if sold.Failed {
+		shipment.LabelState, shipment.Trackings, documents = "failed", nil, false
+		shipment.Failures = []object{{"code": "1019000", "content": "The house number is missing."}}
+	}
 	if sold.voided {
 		shipment.ShipmentState, shipment.LabelState = "cancelled", "voided"
 	}
@@ -346,7 +352,7 @@ func easyshipDocuments(r *http.Request, charge record, wanted string) []easyship
 	if wanted == "url" {
 		label.URL = new(serverURL(r, "/easyship/files/"+charge.LabelID+".pdf"))
 	} else {
-		content := printers[charge.Order.Format](charge.Entry)
+		content := printers[charge.Order.Format](charge)
 		label.Base64EncodedStrings = []string{base64.StdEncoding.EncodeToString(content)}
 	}
 	slip := easyshipDocument{Category: "packing_slip", Format: "pdf", PageSize: "A4"}

@@ -43,12 +43,22 @@ const (
 	// ChargeLate answers 504 at once and charges late_ms afterwards: what a look-up made too
 	// early does not see.
 	ChargeLate Fault = "charge_late"
+
+	// OutOfFunds and AccountRefused refuse the account, in each carrier's own way.
+	OutOfFunds     Fault = "out_of_funds"
+	AccountRefused Fault = "account_refused"
+
+	// RefuseGeneric refuses the order without a specific error code.
+	RefuseGeneric Fault = "refuse_generic"
+
+	// PaidButFailed charges for a label that is never made. Only the Easyship dialect has it.
+	PaidButFailed Fault = "paid_but_failed"
 )
 
 var allFaults = []Fault{
 	Refuse, RateLimited, ErrorBeforeCharge, ErrorAfterCharge, ResetBeforeCharge, ResetAfterCharge,
 	HangBeforeCharge, HangAfterCharge, Malformed, Truncated, WrongReference, NoTracking, OverPrice,
-	ChargeLate,
+	ChargeLate, OutOfFunds, AccountRefused, RefuseGeneric, PaidButFailed,
 }
 
 // Rule makes purchases fail.

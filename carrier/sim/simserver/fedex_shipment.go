@@ -38,6 +38,9 @@ type fedexRequested struct {
 	LabelSpecification         fedexLabelSpec `json:"labelSpecification"`
 	RequestedPackageLineItems  []fedexPackage `json:"requestedPackageLineItems"`
 	ShipmentSpecialServicesRaw jsontext.Value `json:"shipmentSpecialServices,omitzero"`
+
+	Customs   jsontext.Value `json:"customsClearanceDetail,omitzero"`
+	Documents jsontext.Value `json:"shippingDocumentSpecification,omitzero"`
 }
 
 type fedexParty struct {
@@ -56,6 +59,8 @@ type fedexParty struct {
 		CountryCode         string   `json:"countryCode"`
 		Residential         bool     `json:"residential,omitzero"`
 	} `json:"address"`
+
+	TINs jsontext.Value `json:"tins,omitzero"`
 }
 
 type fedexPayment struct {
@@ -68,6 +73,8 @@ type fedexLabelSpec struct {
 	LabelStockType           string `json:"labelStockType"`
 	LabelFormatType          string `json:"labelFormatType,omitzero"`
 	LabelPrintingOrientation string `json:"labelPrintingOrientation,omitzero"`
+
+	Resolution jsontext.Value `json:"resolution,omitzero"`
 }
 
 type fedexPackage struct {
@@ -76,6 +83,9 @@ type fedexPackage struct {
 	Weight            fedexWeight      `json:"weight"`
 	Dimensions        *fedexDimensions `json:"dimensions,omitzero"`
 	References        []fedexReference `json:"customerReferences"`
+
+	Value    jsontext.Value `json:"declaredValue,omitzero"`
+	Services jsontext.Value `json:"packageSpecialServices,omitzero"`
 }
 
 type fedexWeight struct {
@@ -100,7 +110,9 @@ var fedexFormats = map[string]format{"PDF": "pdf", "PNG": "png", "ZPLII": "zpl"}
 
 var fedexServices = map[string]bool{
 	"FEDEX_GROUND": true, "GROUND_HOME_DELIVERY": true, "FEDEX_2_DAY": true, "FEDEX_EXPRESS_SAVER": true,
-	"STANDARD_OVERNIGHT": true, "PRIORITY_OVERNIGHT": true,
+	"STANDARD_OVERNIGHT": true, "PRIORITY_OVERNIGHT": true, "FEDEX_2_DAY_AM": true, "FIRST_OVERNIGHT": true,
+	"FEDEX_INTERNATIONAL_PRIORITY": true, "FEDEX_INTERNATIONAL_PRIORITY_EXPRESS": true, "INTERNATIONAL_ECONOMY": true,
+	"INTERNATIONAL_FIRST": true, "FEDEX_INTERNATIONAL_CONNECT_PLUS": true,
 }
 
 // maxFedExPounds is the most that a parcel may weigh.
@@ -197,7 +209,7 @@ func (p fedexParty) complaint() string {
 		return "address.city"
 	case address.CountryCode == "US" && len(address.StateOrProvinceCode) != 2:
 		return "address.stateOrProvinceCode"
-	case address.PostalCode == "", tooLong(address.PostalCode, 10):
+	case lacksPostalCode(address.CountryCode, address.PostalCode), tooLong(address.PostalCode, 10):
 		return "address.postalCode"
 	case len(address.CountryCode) != 2:
 		return "address.countryCode"
@@ -258,6 +270,8 @@ type fedexSold struct {
 	MasterTrackingNumber string       `json:"masterTrackingNumber,omitzero"`
 	PieceResponses       []fedexPiece `json:"pieceResponses"`
 	Detail               fedexDetail  `json:"completedShipmentDetail"`
+
+	Documents []fedexDocument `json:"shipmentDocuments,omitzero"`
 }
 
 type fedexPiece struct {
@@ -318,16 +332,19 @@ func fedexShipmentOf(charge record) fedexEnvelope {
 			BaseRateAmount:        list,
 			NetListRateAmount:     list,
 			NetRateAmount:         price,
-			NetChargeAmount:       price,
+			NetChargeAmount:       amount(0), // as recorded
 			Currency:              charge.Currency,
 			CustomerReferences:    parcel.References,
 			PackageDocuments: []fedexDocument{{
 				ContentType:   "LABEL",
 				CopiesToPrint: 1,
 				DocType:       kept.RequestedShipment.LabelSpecification.ImageType,
-				EncodedLabel:  base64.StdEncoding.EncodeToString(printers[charge.Order.Format](charge.Entry)),
+				EncodedLabel:  base64.StdEncoding.EncodeToString(printers[charge.Order.Format](charge)),
 			}},
 		}},
+	}
+	if charge.Order.Customs {
+		sold.Documents = []fedexDocument{{"COMMERCIAL_INVOICE", 3, "PDF", invoiceBase64(charge)}}
 	}
 	sold.Detail.CarrierCode = "FDXG"
 	sold.Detail.ShipmentRating.ActualRateType = "PAYOR_ACCOUNT_SHIPMENT"

@@ -65,7 +65,7 @@ func TestFedExPrice(t *testing.T) {
 	require.EqualValues(t, 645, charge.AmountCents)
 	require.Equal(t, charge.TrackingNo, charge.LabelID)
 	piece := fedexPieceOf(answer)
-	require.InDelta(t, 6.45, at(piece, "netChargeAmount"), 0.0001)
+	require.InDelta(t, 6.45, at(piece, "netRateAmount"), 0.0001)
 	require.InDelta(t, 8.06, at(piece, "netListRateAmount"), 0.0001)
 	rating := at(answer, "output", "transactionShipments", 0, "completedShipmentDetail", "shipmentRating")
 	require.Equal(t, at(rating, "actualRateType"), at(rating, "shipmentRateDetails", 1, "rateType"))

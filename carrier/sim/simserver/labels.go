@@ -18,6 +18,8 @@ type label struct {
 	WeightG    int64    `json:"weight_g"`
 	Document   document `json:"document"`
 
+	Invoice document `json:"commercial_invoice,omitzero"`
+
 	// Status and ShipTo are in look-ups only.
 	Status string  `json:"status,omitzero"`
 	ShipTo *postal `json:"ship_to,omitzero"`
@@ -30,7 +32,7 @@ type document struct {
 
 // newLabel shows a charge. The document is drawn anew each time, always with the same bytes.
 func newLabel(charge record) label {
-	return label{
+	l := label{
 		LabelID:    charge.LabelID,
 		Reference:  charge.Reference,
 		TrackingNo: charge.TrackingNo,
@@ -40,9 +42,13 @@ func newLabel(charge record) label {
 		WeightG:    charge.Order.WeightG,
 		Document: document{
 			Format: charge.Order.Format,
-			Base64: base64.StdEncoding.EncodeToString(printers[charge.Order.Format](charge.Entry)),
+			Base64: base64.StdEncoding.EncodeToString(printers[charge.Order.Format](charge)),
 		},
 	}
+	if charge.Order.Customs {
+		l.Invoice = document{Format: "pdf", Base64: invoiceBase64(charge)}
+	}
+	return l
 }
 
 func (s *Server) find(w http.ResponseWriter, r *http.Request) {

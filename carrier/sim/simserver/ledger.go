@@ -56,6 +56,9 @@ type record struct {
 	// Dialect is the carrier whose format the order came in, and Told what that must still know.
 	Dialect string         `json:"dialect,omitzero"`
 	Told    jsontext.Value `json:"told,omitzero"`
+
+	// Failed is true for a charge whose label could not be made.
+	Failed bool `json:"failed,omitzero"`
 }
 
 // ledger is an append-only file of JSON lines and its indexes. Appends that come together share

@@ -2,6 +2,7 @@ package simserver
 
 import (
 	"cmp"
+	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"errors"
 	"regexp"
@@ -10,7 +11,7 @@ import (
 )
 
 // maxOrder bounds a request body; an order is about one KiB.
-const maxOrder = 64 << 10
+const maxOrder = 256 << 10
 
 // order is the body of POST /labels.
 type order struct {
@@ -21,6 +22,12 @@ type order struct {
 	ShipFrom   *postal `json:"ship_from"`
 	ShipTo     *postal `json:"ship_to"`
 	Format     format  `json:"label_format"`
+
+	Options jsontext.Value `json:"options,omitzero"`
+
+	// Printed holds the caller's references, and Customs whether a declaration came with the order.
+	Printed []string `json:"printed,omitzero"`
+	Customs bool     `json:"customs,omitzero"`
 }
 
 type size struct {
@@ -40,6 +47,8 @@ type postal struct {
 	Country    string `json:"country,omitzero"`
 	Phone      string `json:"phone,omitzero"`
 	Email      string `json:"email,omitzero"`
+
+	Residential *bool `json:"residential,omitzero"`
 }
 
 var orderReference = regexp.MustCompile(`^[A-Za-z0-9-]{1,35}$`)
@@ -75,7 +84,7 @@ func (p *postal) deliverable() bool {
 	if p == nil {
 		return false
 	}
-	for _, required := range []string{p.Name, p.Street1, p.City, p.PostalCode, p.Country} {
+	for _, required := range []string{p.Name, p.Street1, p.City, p.Country} {
 		if strings.TrimSpace(required) == "" {
 			return false
 		}
@@ -85,7 +94,7 @@ func (p *postal) deliverable() bool {
 			return false
 		}
 	}
-	return true
+	return !lacksPostalCode(p.Country, p.PostalCode)
 }
 
 // tariff is what a service costs: a base for the first kilogram, and a price for every kilogram
@@ -124,6 +133,11 @@ var speeds = map[string]string{
 	"01563646-58c1-4607-8fe0-cae3e33c0001": "ground",
 	"01563646-58c1-4607-8fe0-cae3e33c0002": "express",
 	"01563646-58c1-4607-8fe0-cae3e33c0003": "overnight",
+
+	// UPS
+	"03": "ground",
+	"02": "express",
+	"01": "overnight",
 
 	// FedEx
 	"FEDEX_GROUND":         "ground",

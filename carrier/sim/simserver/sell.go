@@ -67,9 +67,14 @@ const (
 
 // sell carries a purchase out, as the faults have it, and answers.
 func (s *Server) sell(w http.ResponseWriter, r *http.Request, p purchase) {
+	describe(&p.order, p.dialect.carrier, p.told)
+	if _, known := s.stored(p); !known && !p.order.shippable(p.dialect.carrier) {
+		p.dialect.refuse(w, undeliverable)
+		return
+	}
 	p.fault = s.faults.draw()
 	s.pause(s.faults.latency())
-	if _, known := s.stored(p); known && (p.fault == Refuse || p.fault == OverPrice) {
+	if _, known := s.stored(p); known && (p.fault == Refuse || p.fault == RefuseGeneric || p.fault == OverPrice) {
 		p.fault = "" // what a key was answered with cannot become a refusal or another price
 	}
 	// The ledger tells what was charged; only this tells of the calls that were not.
@@ -147,6 +152,7 @@ func (s *Server) enter(p purchase) (record, error) {
 		RemoteID: p.remoteID,
 		Dialect:  p.dialect.carrier,
 		Told:     p.told,
+		Failed:   p.fault == PaidButFailed && p.dialect.carrier == "easyship",
 	}
 	r, err := s.ledger.append(r, p.dialect.nameLabel)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package simserver is a carrier in a box: it speaks the reference protocol and the formats of five
+// Package simserver is a carrier in a box: it speaks the reference protocol and the formats of six
 // real carriers, charges for labels, and keeps an append-only ledger of what it charged. The ledger
 // is the witness that tests and reconciliation believe; faults make it fail in every way a real
 // carrier does.
@@ -123,6 +123,8 @@ func Open(cfg Config) (*Server, error) {
 	s.routeFedEx()
 	s.routeShipEngine()
 	s.routeEasyship()
+	s.routeUPS()
+	s.routeRates()
 	restore(things, "easypost", s.easypostRemember)
 	restore(things, "shipengine", s.shipengineRemember)
 	s.mux.HandleFunc("GET /_sim/faults", s.showFaults)

@@ -30,6 +30,7 @@ func (s *Server) routeShipEngine() {
 		"GET /shipengine/v1/labels/{label}":                       s.shipengineLabel,
 		"GET /shipengine/v1/labels/external_shipment_id/{ext}":    s.shipengineLabel,
 		"PUT /shipengine/v1/labels/{label}/void":                  s.shipengineVoid,
+		"PUT /shipengine/v1/shipments/{id}":                       s.shipengineUpdate,
 		"GET /shipengine/v1/carriers":                             s.shipengineCarriers,
 		"/shipengine/v1/":                                         shipengineNotFound,
 	} {
@@ -172,6 +173,25 @@ func (s *Server) shipengineCreate(w http.ResponseWriter, r *http.Request) {
 		HasErrors bool             `json:"has_errors"`
 		Shipments []shipengineMade `json:"shipments"`
 	}{Shipments: []shipengineMade{{Errors: []string{}, shipengineShipment: made}}})
+}
+
+// shipengineUpdate replaces a shipment and keeps its ids.
+func (s *Server) shipengineUpdate(w http.ResponseWriter, r *http.Request) {
+	var update shipengineShipment
+	_, err := readJSON(w, r, &update)
+	old, found := s.shipengineAsked(r)
+	switch field, message := update.complaint(); {
+	case !found:
+		shipengineNotFound(w, r)
+	case err != nil || field != "":
+		shipengineInvalid(w, field, message)
+	default:
+		update.ShipmentID, update.ExternalShipmentID = old.ShipmentID, old.ExternalShipmentID
+		update.ShipmentStatus, update.CreatedAt = old.ShipmentStatus, old.CreatedAt
+		s.shipengineRemember(update)
+		s.keep("shipengine", update)
+		reply(w, http.StatusOK, update)
+	}
 }
 
 // shipengineMade is a shipment with what is wrong about it: an answer of 200 may hold errors.

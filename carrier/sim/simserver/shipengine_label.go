@@ -27,6 +27,10 @@ type shipengineShipment struct {
 	ShipTo             *shipengineAddress  `json:"ship_to"`
 	ShipFrom           *shipengineAddress  `json:"ship_from"`
 	Packages           []shipenginePackage `json:"packages"`
+
+	IsReturn jsontext.Value `json:"is_return,omitzero"`
+	Customs  jsontext.Value `json:"customs,omitzero"`
+	TaxIDs   jsontext.Value `json:"tax_identifiers,omitzero"`
 }
 
 type shipengineAddress struct {
@@ -49,6 +53,9 @@ type shipenginePackage struct {
 	Weight        shipengineWeight      `json:"weight"`
 	Dimensions    *shipengineDimensions `json:"dimensions,omitzero"`
 	LabelMessages jsontext.Value        `json:"label_messages,omitzero"`
+
+	Value    jsontext.Value `json:"insured_value,omitzero"`
+	Products jsontext.Value `json:"products,omitzero"`
 }
 
 type shipengineWeight struct {
@@ -68,7 +75,7 @@ var shipengineWeights = map[string]float64{"pound": poundG, "ounce": ounceG, "gr
 // shipengineServices are what the carrier behind it offers.
 var shipengineServices = []string{
 	"usps_ground_advantage", "usps_priority_mail", "usps_priority_mail_express",
-	"ups_ground", "ups_next_day_air", "fedex_ground",
+	"ups_ground", "ups_next_day_air", "fedex_ground", "usps_priority_mail_international",
 }
 
 // complaint names the first member that is missing or makes no sense.
@@ -118,7 +125,7 @@ func (a *shipengineAddress) lacks() string {
 		return "city_locality"
 	case a.StateProvince == "" && a.CountryCode == "US":
 		return "state_province"
-	case a.PostalCode == "":
+	case lacksPostalCode(a.CountryCode, a.PostalCode):
 		return "postal_code"
 	case len(a.CountryCode) != 2:
 		return "country_code"
@@ -195,6 +202,9 @@ func shipengineLabelOf(r *http.Request, sold sale, inline bool) shipengineSold {
 		ShipTo:             kept.Shipment.ShipTo,
 		Packages:           kept.Shipment.Packages,
 	}
+	if sold.Order.Customs {
+		label.FormDownload = &shipengineLinks{Href: serverURL(r, "/shipengine/v1/downloads/"+sold.LabelID+".invoice.pdf")}
+	}
 	if sold.voided {
 		label.Status = "voided"
 	}
@@ -203,7 +213,7 @@ func shipengineLabelOf(r *http.Request, sold sale, inline bool) shipengineSold {
 
 func shipengineLinksOf(r *http.Request, charge record, inline bool) shipengineLinks {
 	if inline {
-		content := base64.StdEncoding.EncodeToString(printers[charge.Order.Format](charge.Entry))
+		content := base64.StdEncoding.EncodeToString(printers[charge.Order.Format](charge))
 		return shipengineLinks{Href: "data:" + mediaTypes[charge.Order.Format] + ";base64," + content}
 	}
 	url := func(extension string) string {

@@ -18,6 +18,8 @@ func (s *Server) spoilBefore(w http.ResponseWriter, r *http.Request, p purchase)
 	switch p.fault {
 	case Refuse:
 		p.dialect.refuse(w, undeliverable)
+	case OutOfFunds, AccountRefused, RefuseGeneric:
+		refuseWith(w, r, p)
 	case RateLimited:
 		w.Header().Set("Retry-After", strconv.Itoa(retryAfterSeconds))
 		p.dialect.refuse(w, tooMany)

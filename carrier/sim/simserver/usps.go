@@ -24,6 +24,12 @@ func (s *Server) routeUSPS() {
 		"DELETE /usps/labels/v3/label/{trackingNumber}":       s.uspsCancel,
 		"POST /usps/labels/v3/label-reprint":                  s.uspsReprintByKey,
 		"POST /usps/labels/v3/label-reprint/{trackingNumber}": s.uspsReprint,
+		"POST /usps/labels/v3/return-label":                   s.uspsBuy,
+
+		"POST /usps/international-labels/v3/international-label":                          s.uspsBuy,
+		"DELETE /usps/international-labels/v3/international-label/{trackingNumber}":       s.uspsCancel,
+		"POST /usps/international-labels/v3/international-label-reprint":                  s.uspsReprintByKey,
+		"POST /usps/international-labels/v3/international-label-reprint/{trackingNumber}": s.uspsReprint,
 	} {
 		s.mux.HandleFunc(pattern, s.uspsBearer(s.uspsPayer(handle)))
 	}

@@ -3,8 +3,10 @@ package simserver
 import (
 	"encoding/base64"
 	"encoding/json/jsontext"
+	"fmt"
 	"net/http"
 	"regexp"
+	"strings"
 	"time"
 	"unicode/utf8"
 )
@@ -17,6 +19,8 @@ type uspsOrder struct {
 	Sender      *uspsAddress `json:"senderAddress"`
 	Return      *uspsAddress `json:"returnAddress"`
 	Package     *uspsPackage `json:"packageDescription"`
+
+	Customs jsontext.Value `json:"customsForm,omitzero"`
 }
 
 type uspsImage struct {
@@ -41,6 +45,11 @@ type uspsAddress struct {
 	Phone            string `json:"phone,omitzero"`
 	Email            string `json:"email,omitzero"`
 	IgnoreBadAddress bool   `json:"ignoreBadAddress,omitzero"`
+
+	Province    jsontext.Value `json:"province,omitzero"`
+	PostalCode  jsontext.Value `json:"postalCode,omitzero"`
+	Country     jsontext.Value `json:"country,omitzero"`
+	CountryCode string         `json:"countryISOAlpha2Code,omitzero"`
 }
 
 type uspsPackage struct {
@@ -59,6 +68,12 @@ type uspsPackage struct {
 	DestinationEntry      string          `json:"destinationEntryFacilityType"`
 	CustomerReference     []uspsReference `json:"customerReference"`
 	NonstandardCharacters bool            `json:"hasNonstandardCharacteristics"`
+
+	PackagingType string         `json:"packagingType,omitzero"`
+	Shape         jsontext.Value `json:"shape,omitzero"`
+	Options       jsontext.Value `json:"packageOptions,omitzero"`
+	Signature     jsontext.Value `json:"physicalSignatureRequired,omitzero"`
+	Prepay        jsontext.Value `json:"prepayDutiesTaxesFees,omitzero"`
 }
 
 type uspsReference struct {
@@ -68,7 +83,19 @@ type uspsReference struct {
 
 var uspsFormats = map[string]format{"": "pdf", "PDF": "pdf", "PNG": "png", "ZPL203DPI": "zpl", "ZPL300DPI": "zpl"}
 
-var uspsClasses = map[string]bool{"USPS_GROUND_ADVANTAGE": true, "PRIORITY_MAIL": true, "PRIORITY_MAIL_EXPRESS": true}
+// uspsClasses maps each mail class to the route that sells it.
+var uspsClasses = map[string]string{
+	"USPS_GROUND_ADVANTAGE": "label", "PRIORITY_MAIL": "label", "PRIORITY_MAIL_EXPRESS": "label",
+	"MEDIA_MAIL": "label", "LIBRARY_MAIL": "label",
+	"USPS_GROUND_ADVANTAGE_RETURN_SERVICE": uspsReturn, "PRIORITY_MAIL_RETURN_SERVICE": uspsReturn,
+	"PRIORITY_MAIL_EXPRESS_RETURN_SERVICE": uspsReturn, "FIRST-CLASS_PACKAGE_INTERNATIONAL_SERVICE": uspsAbroad,
+	"PRIORITY_MAIL_INTERNATIONAL": uspsAbroad, "PRIORITY_MAIL_EXPRESS_INTERNATIONAL": uspsAbroad,
+}
+
+const (
+	uspsReturn = "return-label"
+	uspsAbroad = "international-label"
+)
 
 // Limits of the carrier: pounds, inches and days.
 const (
@@ -78,7 +105,7 @@ const (
 )
 
 // complaint names the first member that is missing or makes no sense.
-func (o uspsOrder) complaint(now time.Time) (parameter, detail string) {
+func (o uspsOrder) complaint(now time.Time, route string) (parameter, detail string) {
 	p := o.Package
 	if p == nil {
 		return "packageDescription", "It is required."
@@ -93,10 +120,10 @@ func (o uspsOrder) complaint(now time.Time) (parameter, detail string) {
 	switch {
 	case uspsFormats[o.ImageInfo.ImageType] == "":
 		return "imageInfo.imageType", "The simulator prints PDF, PNG, ZPL203DPI and ZPL300DPI."
-	case !uspsClasses[p.MailClass]:
+	case uspsClasses[p.MailClass] != route:
 		return "packageDescription.mailClass", "It is not one that is offered."
-	case p.RateIndicator == "":
-		return "packageDescription.rateIndicator", "It is required."
+	case (p.RateIndicator == "") == (p.PackagingType == ""):
+		return "packageDescription.rateIndicator", "Either it or packagingType is required."
 	case p.WeightUOM != "" && p.WeightUOM != "lb":
 		return "packageDescription.weightUOM", "It must be lb."
 	case p.Weight <= 0 || p.Weight > maxUSPSPounds:
@@ -105,7 +132,7 @@ func (o uspsOrder) complaint(now time.Time) (parameter, detail string) {
 		return "packageDescription.dimensionsUOM", "It must be in."
 	case min(p.Length, p.Height, p.Width) <= 0 || p.girth() > maxUSPSGirth:
 		return "packageDescription.length", "The sides are required, and length and girth may be 130 inches together."
-	case p.ProcessingCategory != "MACHINABLE" && p.ProcessingCategory != "NONSTANDARD":
+	case p.ProcessingCategory != "MACHINABLE" && p.ProcessingCategory != "NONSTANDARD" && !strings.HasSuffix(p.PackagingType, "ENVELOPE"):
 		return "packageDescription.processingCategory", "It must be MACHINABLE or NONSTANDARD for a parcel."
 	case p.DestinationEntry == "":
 		return "packageDescription.destinationEntryFacilityType", "It is required."
@@ -151,6 +178,7 @@ func (a *uspsAddress) complaint() string {
 		return "secondaryAddress"
 	case a.City == "", tooLong(a.City, 28):
 		return "city"
+	case a.CountryCode != "": // an international address has no state or ZIP code
 	case !uspsState.MatchString(a.State):
 		return "state"
 	case !uspsZIP.MatchString(a.ZIPCode):
@@ -184,7 +212,17 @@ func (s *Server) uspsBuy(w http.ResponseWriter, r *http.Request) {
 		uspsRefuse(w, http.StatusBadRequest, "", "body", err.Error())
 		return
 	}
-	if parameter, detail := body.complaint(s.cfg.Now()); parameter != "" {
+	route, d := r.URL.Path[strings.LastIndex(r.URL.Path, "/")+1:], uspsDialect
+	switch {
+	case route == uspsAbroad:
+		d.status, d.name = http.StatusCreated, func(r *record) {
+			r.TrackingNo = fmt.Sprintf("CS%09dUS", (r.At.Unix()+r.Seq)%1e9)
+			r.LabelID = r.TrackingNo
+		}
+	case route == uspsReturn && body.Package != nil: // a return has neither field
+		body.Package.MailingDate, body.Package.DestinationEntry = s.cfg.Now().Format(time.DateOnly), "NONE"
+	}
+	if parameter, detail := body.complaint(s.cfg.Now(), route); parameter != "" {
 		uspsRefuse(w, http.StatusBadRequest, "", parameter, detail)
 		return
 	}
@@ -196,7 +234,7 @@ func (s *Server) uspsBuy(w http.ResponseWriter, r *http.Request) {
 	if references := body.Package.CustomerReference; len(references) > 0 {
 		o.Reference = references[0].ReferenceNumber
 	}
-	s.sell(w, r, purchase{dialect: uspsDialect, order: o, key: key, digest: digest(raw), told: encode(body)})
+	s.sell(w, r, purchase{dialect: d, order: o, key: key, digest: digest(raw), told: encode(body)})
 }
 
 // uspsLabel is the answer to a purchase: it does not echo the reference.
@@ -214,6 +252,9 @@ type uspsLabel struct {
 	WeightUOM          string       `json:"weightUOM"`
 	Weight             float64      `json:"weight"`
 	LabelImage         string       `json:"labelImage,omitzero"`
+
+	InternationalNumber string `json:"internationalTrackingNumber,omitzero"`
+	ReturnImage         string `json:"returnLabelImage,omitzero"`
 }
 
 // uspsReprinted is the answer to a reprint: what describes the label lies apart from its image.
@@ -224,8 +265,8 @@ type uspsReprinted struct {
 
 func uspsReprintOf(charge record, f format) uspsReprinted {
 	label := uspsLabelOf(charge, f)
-	image := label.LabelImage
-	label.LabelImage = ""
+	image := label.LabelImage + label.ReturnImage
+	label.LabelImage, label.ReturnImage = "", ""
 	return uspsReprinted{Metadata: label, Image: image}
 }
 
@@ -245,7 +286,7 @@ const (
 
 func uspsLabelOf(charge record, f format) uspsLabel {
 	body := remembered[uspsOrder](charge)
-	return uspsLabel{
+	label := uspsLabel{
 		LabelAddress:       *body.ToAddress,
 		RoutingInformation: "420" + body.ToAddress.ZIPCode,
 		TrackingNumber:     charge.TrackingNo,
@@ -258,6 +299,13 @@ func uspsLabelOf(charge record, f format) uspsLabel {
 		MailingDate:        body.Package.MailingDate,
 		WeightUOM:          "lb",
 		Weight:             body.Package.Weight,
-		LabelImage:         base64.StdEncoding.EncodeToString(printers[f](charge.Entry)),
+		LabelImage:         base64.StdEncoding.EncodeToString(printers[f](charge)),
 	}
+	switch uspsClasses[body.Package.MailClass] {
+	case uspsAbroad:
+		label.InternationalNumber, label.TrackingNumber = label.TrackingNumber, ""
+	case uspsReturn:
+		label.ReturnImage, label.LabelImage = label.LabelImage, ""
+	}
+	return label
 }

@@ -56,7 +56,7 @@ func TestCarriersCheck(t *testing.T) {
 
 	code, out = check("wr0ng", map[string]string{"sim": server.URL})
 	require.Equal(t, 1, code)
-	require.Regexp(t, `sim +SIM-1 +same key again +the carrier answered with status 401`, out)
+	require.Regexp(t, `sim +SIM-1 +same key again +the carrier responded with status 401`, out)
 
 	code, out = check("s3cret", map[string]string{"sim": server.URL, "other": broken.URL})
 	require.Equal(t, 1, code)

@@ -1,0 +1,85 @@
+package catalog
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/calendar"
+	"waybill/carrier/internal/limits"
+	"waybill/carrier/internal/normalize"
+)
+
+// Normalize prepares a shipment for the named account: it cleans up the text, fills in the ship date
+// and other defaults, and checks the result. It returns the shipment to store, the JSON pointers of
+// the fields that it changed, and every problem that remains. The order id is the default reference.
+func (c *Catalog) Normalize(name string, s carrier.Shipment, orderID string, now time.Time) (carrier.Shipment, []string, []carrier.FieldError) {
+	account, ok := c.carriers[name]
+	if !ok {
+		return s, nil, []carrier.FieldError{{Pointer: "/carrier", Detail: "must be one of " + strings.Join(c.Names(), ", ")}}
+	}
+	clean, changed := account.defaults.Shipment(account.carrier, s, orderID, now)
+	problems := limits.Problems(account.carrier.Check(clean))
+	if s.ShipDate != "" {
+		today := calendar.In(now, clean.TimeZone)
+		first, last := today.Format(time.DateOnly), today.AddDate(0, 0, calendar.MaxDaysAhead).Format(time.DateOnly)
+		_, err := time.Parse(time.DateOnly, s.ShipDate)
+		problems.Unless(err == nil && first <= s.ShipDate && s.ShipDate <= last, "/ship_date", "must be a date from "+first+" to "+last)
+	}
+	return clean, changed, problems
+}
+
+// defaults are the settings of an account that apply when an order is accepted.
+type defaults struct {
+	FallbackPhone  string   `yaml:"fallback_phone"`
+	FallbackEmail  string   `yaml:"fallback_email"`
+	TimeZone       string   `yaml:"time_zone"`
+	CollectionDays []string `yaml:"collection_days"`
+	Cutoff         string   `yaml:"cutoff"`
+	ClosedDates    []string `yaml:"closed_dates"`
+	ReturnsPrepaid bool     `yaml:"returns_prepaid"`
+}
+
+func (d defaults) parse() (normalize.Defaults, error) {
+	var errs []error
+	require := func(ok bool, field, value, want string) {
+		if !ok {
+			errs = append(errs, fmt.Errorf("%s: %q is not %s", field, value, want))
+		}
+	}
+	_, err := time.LoadLocation(d.TimeZone)
+	require(err == nil && d.TimeZone != "Local", "time_zone", d.TimeZone, "an IANA time zone such as America/Los_Angeles")
+	phoneOK, emailOK := limits.AcceptsContact(
+		carrier.AddressLimits{DigitsOnly: true, Email: 50, NeedsEmail: d.FallbackEmail != ""},
+		carrier.Address{Phone: d.FallbackPhone, Email: d.FallbackEmail})
+	require(phoneOK, "fallback_phone", d.FallbackPhone, "a phone number such as +1 775 555 0100")
+	require(emailOK, "fallback_email", d.FallbackEmail, "an email address of at most 50 characters")
+
+	cutoff, err := time.Parse("15:04", cmp.Or(d.Cutoff, "00:00"))
+	require(err == nil, "cutoff", d.Cutoff, "a time such as 16:30")
+	schedule := calendar.Schedule{Closed: d.ClosedDates, Cutoff: time.Duration(cutoff.Hour()*60+cutoff.Minute()) * time.Minute}
+	for _, date := range d.ClosedDates {
+		_, err := time.Parse(time.DateOnly, date)
+		require(err == nil, "closed_dates", date, "a date such as 2027-12-24")
+	}
+	for _, name := range d.CollectionDays {
+		day, ok := weekday(name)
+		require(ok, "collection_days", name, "a weekday such as mon")
+		schedule.Days = append(schedule.Days, day)
+	}
+	return normalize.Defaults{
+		Phone: d.FallbackPhone, Email: d.FallbackEmail, TimeZone: d.TimeZone, Schedule: schedule, ReturnsPrepaid: d.ReturnsPrepaid,
+	}, errors.Join(errs...)
+}
+
+func weekday(name string) (time.Weekday, bool) {
+	for day := time.Sunday; day <= time.Saturday; day++ {
+		if strings.EqualFold(name, day.String()) || strings.EqualFold(name, day.String()[:3]) {
+			return day, true
+		}
+	}
+	return 0, false
+}

@@ -1,0 +1,33 @@
+package easypost
+
+import (
+	"regexp"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/limits"
+)
+
+var servicePattern = regexp.MustCompile(`^[A-Za-z0-9_]{1,64}$`)
+
+var postalFeatures = limits.Without(features, carrier.FeatureBilling)
+
+var features = []carrier.Feature{
+	carrier.FeatureReferences, carrier.FeatureResidential, carrier.FeatureShipDate, carrier.FeatureSignature,
+	carrier.FeatureInsurance, carrier.FeatureSaturday, carrier.FeaturePackaging, carrier.FeatureBilling,
+	carrier.FeatureReturn, carrier.FeatureCustoms, carrier.FeatureDDP, carrier.FeatureAbandon,
+	carrier.FeatureITN, carrier.FeatureMerchantID, carrier.FeatureProductIDs,
+}
+
+// Limits implements [carrier.Describer].
+func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
+	l := limits.Aggregator(a.cfg.Carrier + "_" + s.Service)
+	l.Currency, l.Services, l.ServicePattern = a.cfg.Currency, a.cfg.Services, servicePattern
+	l.Features, l.LabelSizes, l.Address.Email = features, []string{"4x6", "letter"}, 50
+	if l.Network == carrier.Postal {
+		l.Features = postalFeatures
+	}
+	return l
+}
+
+// Check implements [carrier.Carrier].
+func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError { return limits.Check(a.Limits(s), s) }

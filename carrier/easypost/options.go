@@ -1,0 +1,70 @@
+package easypost
+
+import (
+	"cmp"
+	"maps"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/calendar"
+	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/units"
+)
+
+type object = carrierhttp.Object
+
+var (
+	signatures = map[string]string{
+		carrier.SignatureNone: "NO_SIGNATURE", carrier.SignatureStandard: "SIGNATURE", carrier.SignatureAdult: "ADULT_SIGNATURE",
+	}
+	parties       = map[string]string{carrier.Sender: "SENDER", carrier.Recipient: "RECEIVER", carrier.ThirdParty: "THIRD_PARTY"}
+	labelSizes    = map[string]string{"4x6": "4x6", "letter": "8.5x11"}
+	commerceTypes = map[string]string{"consumer": "B2C", "business": "B2B"}
+	taxIDTypes    = map[string]string{"ioss": "IOSS", "eori": "EORI", "vat": "VAT", "other": "TIN"}
+)
+
+// addOptions adds nothing for a shipment without options, which keeps [carrier.RequestFormat1].
+func (w *orderedShipment) addOptions(s carrier.Shipment) {
+	maps.Copy(w.Options, object{
+		"print_custom_1": s.References[0], "print_custom_2": s.References[1], "label_size": labelSizes[s.LabelSize],
+		"delivery_confirmation": signatures[s.Signature], "saturday_delivery": s.SaturdayDelivery,
+	})
+	if date := calendar.Upcoming(s); date != "" {
+		w.Options["label_date"] = date + "T12:00:00Z" // the same date in nearly every time zone
+	}
+	if b := s.Billing; b != nil {
+		w.Options["payment"] = object{"type": parties[b.Payer], "account": b.Account, "postal_code": b.PostalCode, "country": b.Country}
+	}
+	if s.Return { // EasyPost takes the outbound addresses and swaps them itself
+		w.IsReturn, w.ToAddress, w.FromAddress = true, w.FromAddress, w.ToAddress
+	}
+	if s.Customs != nil {
+		w.addCustoms(*s.Customs, s.ShipFrom.Name)
+	}
+}
+
+func (w *orderedShipment) addCustoms(c carrier.Customs, sender string) {
+	var items []object
+	for _, item := range c.Items {
+		// Value and weight are those of the whole line [documented].
+		items = append(items, object{
+			"description": item.Description, "quantity": item.Quantity, "origin_country": item.Origin,
+			"value": carrierhttp.Number(c.LineValue(item)), "currency": c.Currency, "hs_tariff_number": item.HSCode,
+			"weight": units.Ounce.Number(item.NetWeightG*carrier.Gram, 2), "code": item.ProductIDs.Merchant,
+			"manufacturer_product_id": item.ProductIDs.Manufacturer, "standardized_product_id": item.ProductIDs.GTIN,
+		})
+	}
+	if c.Contents == "return" {
+		c.Contents = "returned_goods"
+	}
+	w.Customs = object{
+		"contents_type": c.Contents, "contents_explanation": c.Explanation, "customs_items": items,
+		"customs_certify": true, "customs_signer": cmp.Or(c.Signer, sender), "restriction_type": "none",
+		"eel_pfc": c.ExportFiling.Statement("AES ", "NOEEI "), "non_delivery_option": cmp.Or(c.Undeliverable, "return"),
+	}
+	maps.Copy(w.Options, object{"incoterm": c.Incoterm(), "invoice_number": c.InvoiceNo, "commerce_type": commerceTypes[c.Buyer]})
+	for _, id := range c.TaxIDs {
+		w.TaxIDs = append(w.TaxIDs, object{
+			"entity": parties[id.Party], "tax_id_type": taxIDTypes[id.Type], "tax_id": id.Number, "issuing_country": id.Country,
+		})
+	}
+}

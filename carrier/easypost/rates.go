@@ -1,0 +1,43 @@
+package easypost
+
+import (
+	"context"
+	"encoding/json/jsontext"
+	"errors"
+	"net/http"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
+)
+
+// Rates implements [carrier.Rater]. It creates a shipment without a reference, which costs nothing
+// and matches no lookup. The rates exclude EasyPost's insurance premium.
+func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
+	body, err := encodeOrder(carrier.Purchase{Shipment: s})
+	if err != nil {
+		return nil, err
+	}
+	req, err := a.newRequest(ctx, http.MethodPost, "shipments")
+	if err != nil {
+		return nil, err
+	}
+	var quote shipment
+	answer, err := a.client.DoJSON(req, jsontext.Value(body))
+	switch {
+	case err != nil:
+		return nil, err
+	case answer.Status != http.StatusOK && answer.Status != http.StatusCreated:
+		return nil, answer.RatesError(text(readComplaint(answer).Message), s)
+	case !answer.Decode(&quote):
+		return nil, carrierhttp.ErrUnreadableRates
+	case !a.rated(quote.Rates):
+		return nil, errors.New(carrierhttp.Redact(a.reason(quote), s))
+	}
+	var rates []carrier.Rate
+	for _, r := range quote.Rates {
+		if cost, priced := r.cost(); priced && a.ours(r) {
+			rates = append(rates, carrier.Rate{Service: r.Service, Cost: cost, DeliveryDays: r.DeliveryDays, DeliveryDate: r.DeliveryDate})
+		}
+	}
+	return carrierhttp.SelectRates(a, a.cfg.Currency, s, rates)
+}

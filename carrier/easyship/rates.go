@@ -1,0 +1,47 @@
+package easyship
+
+import (
+	"context"
+	"encoding/json/jsontext"
+	"net/http"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
+)
+
+// Rates implements [carrier.Rater] for the couriers that are configured as services.
+func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
+	req, err := a.request(ctx, http.MethodPost, "rates")
+	if err != nil {
+		return nil, err
+	}
+	o := a.newOrder(carrier.Purchase{Shipment: s})
+	answer, err := a.client.DoJSON(req, carrierhttp.Object{
+		"origin_address": o.Origin, "destination_address": o.Destination, "parcels": o.Parcels, "insurance": o.Insurance,
+		"courier_selection": map[string]bool{"apply_shipping_rules": false},
+		"shipping_settings": carrierhttp.Object{"units": o.Settings.Units},
+	})
+	var quote struct {
+		Rates []struct {
+			Courier  string         `json:"courier_id"`
+			Total    jsontext.Value `json:"total_charge"`
+			Currency string         `json:"currency"`
+			Days     int            `json:"max_delivery_time"`
+		} `json:"rates"`
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case answer.Status != http.StatusOK:
+		return nil, answer.RatesError(readComplaint(answer).words(), s)
+	case !answer.Decode(&quote) || quote.Rates == nil:
+		return nil, carrierhttp.ErrUnreadableRates
+	}
+	var rates []carrier.Rate
+	for _, r := range quote.Rates {
+		if cents, err := carrierhttp.Cents(r.Total, r.Currency); err == nil {
+			rates = append(rates, carrier.Rate{Service: a.couriers[r.Courier], Cost: carrier.Money{Cents: cents, Currency: r.Currency}, DeliveryDays: r.Days})
+		}
+	}
+	return carrierhttp.SelectRates(a, a.cfg.Currency, s, rates)
+}

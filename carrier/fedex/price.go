@@ -1,0 +1,60 @@
+package fedex
+
+import (
+	"cmp"
+	"encoding/json/jsontext"
+	"slices"
+	"strings"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
+)
+
+// isoCurrencies translates the codes in which FedEx's API reference guide departs from ISO 4217.
+var isoCurrencies = map[string]string{
+	"ARN": "ARS", "CHP": "CLP", "CID": "KYD", "DHS": "AED", "ECD": "XCD", "JAD": "JMD", "JYE": "JPY", "KUD": "KWD",
+	"NMP": "MXN", "NTD": "TWD", "RDD": "DOP", "SFR": "CHF", "SID": "SGD", "UKL": "GBP", "WON": "KRW",
+}
+
+// newMoney writes an amount with FedEx's code for its currency.
+func newMoney(m carrier.Money) object {
+	currency := m.Currency
+	for own, iso := range isoCurrencies {
+		if iso == m.Currency {
+			currency = own
+		}
+	}
+	return object{"amount": carrierhttp.Number(m), "currency": currency}
+}
+
+// readMoney translates the currency first, because the number of decimals depends on it.
+func readMoney(amount jsontext.Value, currency string) (carrier.Money, error) {
+	currency = cmp.Or(isoCurrencies[currency], currency)
+	cents, err := carrierhttp.Cents(amount, currency)
+	return carrier.Money{Cents: cents, Currency: currency}, err
+}
+
+type wireRate struct {
+	Type     string         `json:"rateType"`
+	Total    jsontext.Value `json:"totalNetCharge"`
+	Currency string         `json:"currency"`
+}
+
+// price returns what the account pays for a shipment of one piece, or 0 if the response does not say.
+// FedEx fills unused amounts with 0: in a recorded response, netChargeAmount is one of them.
+func (s wireShipment) price(accountCurrency string) (carrier.Money, error) {
+	var actual wireRate
+	rating, piece := s.Detail.Rating, s.Pieces[0]
+	for _, rate := range rating.Rates {
+		if rate.Type == rating.Actual || rating.Actual == "" && !strings.Contains(rate.Type, "LIST") {
+			actual = rate
+			break
+		}
+	}
+	for _, amount := range slices.DeleteFunc([]jsontext.Value{actual.Total, piece.Rate, piece.Charge}, carrierhttp.Absent) {
+		if price, err := readMoney(amount, cmp.Or(actual.Currency, piece.Currency, accountCurrency)); err != nil || price.Cents != 0 {
+			return price, err
+		}
+	}
+	return carrier.Money{Currency: accountCurrency}, nil
+}

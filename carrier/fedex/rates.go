@@ -1,0 +1,84 @@
+package fedex
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/calendar"
+	"waybill/carrier/internal/carrierhttp"
+)
+
+type rateReply struct {
+	Service string `json:"serviceType"`
+	Details []struct {
+		wireRate
+		Shipment struct {
+			Currency string `json:"currency"`
+		} `json:"shipmentRateDetail"`
+	} `json:"ratedShipmentDetails"`
+	Commit struct {
+		Date struct {
+			Time string `json:"dayFormat"`
+		} `json:"dateDetail"`
+	} `json:"commit"`
+	Operational struct {
+		Transit string `json:"transitTime"`
+	} `json:"operationalDetail"`
+}
+
+var transitTimes = []string{"ONE_DAY", "TWO_DAYS", "THREE_DAYS", "FOUR_DAYS", "FIVE_DAYS", "SIX_DAYS", "SEVEN_DAYS"}
+
+// Rates implements [carrier.Rater] with the Rates and Transit Times API.
+func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
+	answer, err := a.tokens.Do(ctx, http.MethodPost, a.rateQuery(s), "rate", "v1", "rates", "quotes")
+	var quote struct {
+		Output struct {
+			Replies []rateReply `json:"rateReplyDetails"`
+		} `json:"output"`
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case answer.Status != http.StatusOK:
+		return nil, answer.RatesError(readErrors(answer).message(), s)
+	case !answer.Decode(&quote) || quote.Output.Replies == nil:
+		return nil, carrierhttp.ErrUnreadableRates
+	}
+	var rates []carrier.Rate
+	for _, reply := range quote.Output.Replies {
+		for _, d := range reply.Details {
+			cost, err := readMoney(d.Total, cmp.Or(d.Currency, d.Shipment.Currency, a.cfg.Currency))
+			if err == nil && d.Type == "ACCOUNT" {
+				rates = append(rates, carrier.Rate{
+					Service: reply.Service, Cost: cost, DeliveryDate: reply.Commit.Date.Time,
+					DeliveryDays: slices.Index(transitTimes, reply.Operational.Transit) + 1,
+				})
+			}
+		}
+	}
+	return carrierhttp.SelectRates(a, a.cfg.Currency, s, rates)
+}
+
+// rateQuery is the part of a purchase request that decides the price.
+func (a *Adapter) rateQuery(s carrier.Shipment) object {
+	w := a.newShipment(carrier.Purchase{Shipment: s})
+	w.Packages[0].References = nil
+	commodities, _ := w.Customs["commodities"].([]object)
+	for _, commodity := range commodities {
+		delete(commodity, "purpose")
+	}
+	return object{
+		"accountNumber":                value{a.cfg.Account},
+		"rateRequestControlParameters": object{"returnTransitTimes": true},
+		"requestedShipment": object{
+			"shipper": object{"address": w.Shipper.Address}, "recipient": object{"address": w.Recipients[0].Address},
+			"serviceType": w.Service, "packagingType": w.Packaging, "pickupType": w.Pickup,
+			"shipDateStamp": calendar.Upcoming(s), "rateRequestType": []string{"ACCOUNT"},
+			"requestedPackageLineItems": w.Packages, "shipmentSpecialServices": w.Services,
+			"customsClearanceDetail": object{"commodities": commodities},
+		},
+	}
+}

@@ -1,0 +1,61 @@
+package carrierhttp
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"waybill/carrier"
+)
+
+// ErrUnreadableRates is returned for a successful response that holds no list of rates.
+var ErrUnreadableRates = errors.New("the carrier's response is not a list of rates")
+
+// RatesError describes a refused quote, with the carrier's redacted message.
+func (a Answer) RatesError(message string, s carrier.Shipment) error {
+	err := a.Err()
+	if a.Fault() == carrier.BadCredentials {
+		// Carriers grant access to rating separately, so this must not hold the account's purchases.
+		err = fmt.Errorf("%w: access was denied with status %d", carrier.ErrNoRates, a.Status)
+	}
+	if message = Redact(message, s); message != "" {
+		return fmt.Errorf("%w: %s", err, message)
+	}
+	return err
+}
+
+// SelectRates returns the cheapest rate of each service that could be bought for the shipment,
+// cheapest first.
+func SelectRates(c carrier.Carrier, currency string, s carrier.Shipment, rates []carrier.Rate) ([]carrier.Rate, error) {
+	if len(rates) > 0 && !slices.ContainsFunc(rates, func(r carrier.Rate) bool { return r.Cost.Currency == currency }) {
+		return nil, fmt.Errorf("the carrier's rates are not in the account's currency, %s", currency)
+	}
+	slices.SortFunc(rates, func(a, b carrier.Rate) int {
+		return cmp.Or(cmp.Compare(a.Cost.Cents, b.Cost.Cents), cmp.Compare(a.Service, b.Service))
+	})
+	seen := map[string]bool{}
+	var selected []carrier.Rate
+	for _, r := range rates {
+		candidate := s
+		candidate.Service = r.Service
+		wanted := r.Service == s.Service || s.Service == "" && len(c.Check(candidate)) == 0
+		if wanted && r.Service != "" && r.Cost.Currency == currency && r.Cost.Cents > 0 && !seen[r.Service] {
+			seen[r.Service] = true
+			r.DeliveryDate = dateOf(r.DeliveryDate)
+			selected = append(selected, r)
+		}
+	}
+	return selected, nil
+}
+
+// dateOf returns the date that a carrier's timestamp starts with, or "".
+func dateOf(text string) string {
+	for _, layout := range []string{time.DateOnly, "20060102"} {
+		if date, err := time.Parse(layout, text[:min(len(text), len(layout))]); err == nil {
+			return date.Format(time.DateOnly)
+		}
+	}
+	return ""
+}

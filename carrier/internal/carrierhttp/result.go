@@ -1,0 +1,102 @@
+package carrierhttp
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"mime"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"waybill/carrier"
+)
+
+// Fault returns the account fault that the status code implies, if any.
+func (a Answer) Fault() carrier.AccountFault {
+	switch {
+	case a.Status == http.StatusUnauthorized && !a.StaleToken, a.Status == http.StatusForbidden:
+		return carrier.BadCredentials
+	case a.Status == http.StatusPaymentRequired:
+		return carrier.OutOfFunds
+	case a.Status == http.StatusTooManyRequests:
+		return carrier.Throttled
+	}
+	return ""
+}
+
+// Code stands in for the error code of a response that has none.
+func (a Answer) Code() string { return "http_" + strconv.Itoa(a.Status) }
+
+// Err describes an unexpected status. It wraps a [*carrier.AccountError] if the status implies one.
+func (a Answer) Err() error {
+	if fault := a.Fault(); fault != "" {
+		return fmt.Errorf("the carrier responded with status %d: %w", a.Status,
+			&carrier.AccountError{Fault: fault, Code: a.Code(), RetryAfter: a.RetryAfter()})
+	}
+	return fmt.Errorf("the carrier responded with status %d", a.Status)
+}
+
+// Refusal adds the account fault that the status implies to a result that proves nothing was bought.
+func (a Answer) Refusal(r carrier.Result) carrier.Result {
+	if r.Outcome == carrier.NotBought {
+		r.AccountFault = cmp.Or(r.AccountFault, a.Fault())
+		r.AboutOrder = r.AboutOrder && r.AccountFault == ""
+	}
+	return r
+}
+
+// Conclude completes an adapter's classification of a purchase response. It sets the account fault,
+// marks sandbox labels, and attaches an excerpt if the outcome is unknown because the response was
+// not understood. The codes in understood are unknown outcomes that the adapter recognises.
+func (a Answer) Conclude(r carrier.Result, sandbox bool, understood ...string) carrier.Result {
+	if r.Label != nil && sandbox {
+		r.Label.Test = true
+	}
+	recognised := slices.Contains(understood, r.Code) ||
+		r.Code == carrier.CodeOverPrice || r.Code == carrier.CodePaidButFailed || r.Code == carrier.CodeKeyMismatch
+	outage := !a.Whole || a.Status >= http.StatusInternalServerError || a.Status == http.StatusRequestTimeout
+	if r.Outcome == carrier.Unknown && !recognised && !outage {
+		mediaType, _, _ := mime.ParseMediaType(a.Header.Get("Content-Type"))
+		r.Unreadable = &carrier.UnreadableResponse{
+			Status: a.Status, ContentType: carrier.Sanitise(mediaType), Excerpt: Excerpt(a.Body),
+		}
+	}
+	return a.Refusal(r)
+}
+
+// ConcludeVoid adds the account fault that the status implies to an unresolved void.
+func (a Answer) ConcludeVoid(r carrier.VoidResult) carrier.VoidResult {
+	if r.State == carrier.VoidUnknown {
+		r.AccountFault, r.RetryAfter = cmp.Or(r.AccountFault, a.Fault()), a.RetryAfter()
+	}
+	return r
+}
+
+// Blocked is the result of a purchase that was not sent because an earlier step failed.
+func Blocked(err error) carrier.Result {
+	r := NotSent(err.Error())
+	if account, ok := errors.AsType[*carrier.AccountError](err); ok {
+		r.AccountFault, r.RetryAfter = account.Fault, account.RetryAfter
+	}
+	return r
+}
+
+// VoidFailed is the result of a void that got no response.
+func VoidFailed(err error) carrier.VoidResult {
+	blocked, r := Blocked(err), VoidUnknown(CodeNoAnswer, err.Error())
+	r.AccountFault, r.RetryAfter = blocked.AccountFault, blocked.RetryAfter
+	return r
+}
+
+// Unencodable is the result of a purchase whose request cannot be written.
+func Unencodable() carrier.Result {
+	return carrier.Result{Outcome: carrier.Rejected, Code: CodeUnencodable, Message: "the shipment contains text that is not UTF-8"}
+}
+
+var fundsPattern = regexp.MustCompile(`(?i)\b(insufficient|not enough) (\w+ ){0,2}(funds?|balance|credits?)\b|\b(balance|credit) is (too low|insufficient|not enough|not sufficient)`)
+
+// MentionsFunds reports whether a refusal's message blames the account's balance. Aggregators pass
+// such refusals on under generic codes. It only decides between holding and rejecting an order.
+func MentionsFunds(message string) bool { return fundsPattern.MatchString(message) }

@@ -1,0 +1,59 @@
+package geo
+
+import (
+	"regexp"
+	"strings"
+
+	"waybill/carrier"
+)
+
+var (
+	territories = set("PR VI GU AS MP")
+	pacific     = set("GU AS MP FM MH PW")
+	military    = set("AA AE AP")
+	eu          = set("AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MC MT NL PL PT RO SE SI SK")
+
+	// outsideEUVAT matches country and postal code of the Canaries, Ceuta, Melilla, Åland and overseas France.
+	outsideEUVAT = regexp.MustCompile(`^(ES(35|38|51|52)|FI22|FR(97|98[4-8]))`)
+	poBox        = regexp.MustCompile(`(?i)^\s*(p\.? ?o\.? ?(box|b\.?)|post(al| office)? box)\s*(#|no\.?)?\s*\d`)
+)
+
+// IsTerritory reports whether code is both a country code and the code of a US territory.
+func IsTerritory(code string) bool { return territories[code] }
+
+// InEU reports whether the country belongs to the EU's customs territory.
+func InEU(country string) bool { return eu[country] }
+
+// IsMilitary reports whether the address is an APO, FPO or DPO address.
+func IsMilitary(a carrier.Address) bool { return a.Country == "US" && military[a.State] }
+
+// IsPOBox reports whether the address is a post office box without a street address.
+func IsPOBox(a carrier.Address) bool {
+	return poBox.MatchString(a.Street1) && !strings.ContainsAny(a.Street2, "0123456789") ||
+		poBox.MatchString(a.Street2) && !strings.ContainsAny(a.Street1, "0123456789")
+}
+
+// CourierCountry returns the country as couriers write it: a US territory is a country of its own.
+func CourierCountry(a carrier.Address) string {
+	if a.Country == "US" && (territories[a.State] || pacific[a.State]) {
+		return a.State
+	}
+	return a.Country
+}
+
+// NeedsCustoms reports whether the shipment needs a customs declaration on the network.
+func NeedsCustoms(s carrier.Shipment, network carrier.Network) bool {
+	from, to := s.ShipFrom, s.ShipTo
+	switch {
+	case !countries[from.Country] || !countries[to.Country]:
+		return false
+	case eu[from.Country] && eu[to.Country]:
+		return outsideEUVAT.MatchString(from.Country+from.PostalCode) != outsideEUVAT.MatchString(to.Country+to.PostalCode)
+	case from.Country != to.Country, IsMilitary(from), IsMilitary(to):
+		return true
+	case from.Country == "US" && from.State != to.State && (pacific[from.State] || pacific[to.State]):
+		// USPS Postal Bulletin 22210 exempts mail below 16 ounces.
+		return network == carrier.Courier || s.Measures().Weight >= carrier.Pound
+	}
+	return false
+}

@@ -1,0 +1,77 @@
+package limits
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/geo"
+)
+
+var (
+	zipPattern    = regexp.MustCompile(`^[0-9]{5}(-?[0-9]{4})?$`)
+	emailPattern  = regexp.MustCompile(`^[^@\s]+@[^@\s]+\.[^@\s]+$`)
+	northAmerican = regexp.MustCompile(`^(\+?1)?[0-9]{10}$`)
+	otherPhone    = regexp.MustCompile(`^\+?[0-9]{10,15}$`)
+
+	phonePunctuation = strings.NewReplacer(" ", "", "-", "", ".", "", "(", "", ")", "", "/", "")
+)
+
+func checkAddress(l carrier.AddressLimits, a carrier.Address) Problems {
+	var p Problems
+	p.Unless(strings.TrimSpace(a.Name) != "", "/name", "is required unless company is given")
+	p.text("/name", a.Name, l.Name)
+	p.text("/company", a.Company, l.Company)
+	p.required("/street1", a.Street1, l.Street)
+	p.text("/street2", a.Street2, l.Street)
+	p.required("/city", a.City, l.City)
+	if state := strings.TrimSpace(a.State); state == "" {
+		p.Unless(!slices.Contains(l.StateIn, a.Country), "/state", "is required")
+	} else if slices.Contains(NorthAmerica, a.Country) {
+		p.Unless(geo.IsState(a.Country, state), "/state", "must be a state or province of the country, such as NV or ON")
+	}
+	p.text("/state", a.State, l.State)
+	if code := strings.TrimSpace(a.PostalCode); code == "" {
+		p.Unless(!geo.NeedsPostalCode(a.Country), "/postal_code", "is required")
+	} else if a.Country == "US" {
+		p.Unless(zipPattern.MatchString(code), "/postal_code", "must be a ZIP code such as 02134 or 89501-1234")
+	}
+	p.text("/postal_code", a.PostalCode, l.PostalCode)
+	p.country("/country", a.Country)
+	p.phone(l, a)
+	p.email(l, a)
+	return p
+}
+
+func (p *Problems) phone(l carrier.AddressLimits, a carrier.Address) {
+	switch phone := PlainPhone(a.Phone); {
+	case phone == "":
+		p.Unless(!l.NeedsPhone, "/phone", "is required by this carrier; give one, or set fallback_phone for the account")
+	case !l.DigitsOnly:
+		p.text("/phone", a.Phone, l.Phone)
+	case slices.Contains(NorthAmerica, a.Country) || geo.IsTerritory(a.Country):
+		p.Unless(northAmerican.MatchString(phone), "/phone", "must be a 10-digit North American number")
+	default:
+		p.Unless(otherPhone.MatchString(phone), "/phone", "must have 10 to 15 digits, including the country code")
+	}
+}
+
+func (p *Problems) email(l carrier.AddressLimits, a carrier.Address) {
+	p.text("/email", a.Email, l.Email)
+	if email := strings.TrimSpace(a.Email); l.NeedsEmail {
+		p.Unless(email != "", "/email", "is required by this carrier; give one, or set fallback_email for the account")
+		p.Unless(emailPattern.MatchString(email), "/email", "must be an email address")
+	}
+}
+
+// PlainPhone removes the punctuation from a phone number.
+func PlainPhone(phone string) string { return phonePunctuation.Replace(phone) }
+
+// AcceptsContact reports whether the carrier accepts the address's phone number and email address.
+func AcceptsContact(l carrier.AddressLimits, a carrier.Address) (phone, email bool) {
+	var phoneProblems, emailProblems Problems
+	phoneProblems.phone(l, a)
+	emailProblems.email(l, a)
+	return len(phoneProblems) == 0, len(emailProblems) == 0
+}

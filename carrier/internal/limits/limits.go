@@ -1,0 +1,100 @@
+// Package limits checks a shipment against the limits that a carrier declares.
+package limits
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/geo"
+	"waybill/carrier/internal/units"
+)
+
+// Values that most carriers share.
+var (
+	AllFormats   = []carrier.Format{carrier.PDF, carrier.PNG, carrier.ZPL}
+	Only4x6      = []string{"4x6"}
+	NorthAmerica = []string{"US", "CA"}
+)
+
+// Aggregator returns the limits of a reseller that documents none: the strictest of UPS and FedEx,
+// so that no text is cut off a label that was paid for. The product is the reseller's name for the
+// carrier and service, such as ups_ground.
+func Aggregator(product string) carrier.Limits {
+	return carrier.Limits{
+		MaxWeight: 150 * carrier.Pound,
+		MaxSide:   108 * carrier.Inch,
+		Address: carrier.AddressLimits{
+			Name: 35, Company: 35, Street: 35, City: 35, State: 35, PostalCode: 10, Phone: 20, StateIn: NorthAmerica,
+		},
+		Network: networkOf(product),
+		Formats: AllFormats,
+		Customs: carrier.CustomsLimits{Items: 99, TaxIDs: 3, Description: 100, InvoiceNo: 35},
+	}
+}
+
+var (
+	postalProduct  = regexp.MustCompile(`(?i)^usps`)
+	courierProduct = regexp.MustCompile(`(?i)^(ups|fedex|dhl_?express)`)
+
+	// hybridProduct matches the courier services that may hand parcels to the post.
+	hybridProduct = regexp.MustCompile(`(?i)post|mail|ground_?(saver|economy)`)
+)
+
+func networkOf(product string) carrier.Network {
+	switch {
+	case postalProduct.MatchString(product):
+		return carrier.Postal
+	case courierProduct.MatchString(product) && !hybridProduct.MatchString(product):
+		return carrier.Courier
+	}
+	return ""
+}
+
+// Without returns a copy of features that lacks the given ones.
+func Without(features []carrier.Feature, lacking ...carrier.Feature) []carrier.Feature {
+	return slices.DeleteFunc(slices.Clone(features), func(f carrier.Feature) bool { return slices.Contains(lacking, f) })
+}
+
+// Check returns every way in which the shipment exceeds the limits.
+func Check(l carrier.Limits, s carrier.Shipment) Problems {
+	var p Problems
+	if len(l.Services) > 0 || l.ServicePattern == nil {
+		p.oneOf("/service", s.Service, l.Services...)
+	} else {
+		p.Unless(l.ServicePattern.MatchString(s.Service), "/service", "must be one of the carrier's service codes; POST /v1/rates lists them")
+	}
+	p.parcel(&l, &s)
+	p.under("/ship_from", checkAddress(l.Address, s.ShipFrom))
+	p.under("/ship_to", checkAddress(l.Address, s.ShipTo))
+	if l.Network == carrier.Courier {
+		p.Unless(!geo.IsMilitary(s.ShipTo), "/ship_to/state", "is a military address, which this service does not deliver to; use USPS")
+		p.Unless(s.ShipTo.Country != "US" || !geo.IsPOBox(s.ShipTo), "/ship_to/street1", "is a PO box, which this service does not deliver to; use USPS")
+	}
+	p.label(&l, &s)
+	p.options(&l, &s)
+	p.customs(&l, &s)
+	return p
+}
+
+func (p *Problems) parcel(l *carrier.Limits, s *carrier.Shipment) {
+	m := s.Measures()
+	p.positive("/weight_g", m.Weight, l.MaxWeight, carrier.Gram, " grams")
+	if s.Dimensions == nil {
+		p.Unless(!l.NeedsDimensions, "/dimensions_mm", "is required by this carrier")
+		return
+	}
+	before := len(*p)
+	p.positive("/dimensions_mm/length", m.Length, l.MaxSide, carrier.Millimetre, " millimetres")
+	p.positive("/dimensions_mm/width", m.Width, l.MaxSide, carrier.Millimetre, " millimetres")
+	p.positive("/dimensions_mm/height", m.Height, l.MaxSide, carrier.Millimetre, " millimetres")
+	if len(*p) > before || l.MaxGirthInches == 0 {
+		return
+	}
+	// The carrier adds up the sides as they are sent, each rounded up.
+	sent := func(nm int64) int64 { return units.Inch.Steps(nm, l.InchDecimals) }
+	if 2*(sent(m.Length)+sent(m.Width)+sent(m.Height))-sent(max(m.Length, m.Width, m.Height)) > sent(l.MaxGirthInches*carrier.Inch) {
+		p.Add("/dimensions_mm", fmt.Sprintf("length and girth together must be at most %d inches", l.MaxGirthInches))
+	}
+}

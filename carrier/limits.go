@@ -1,0 +1,108 @@
+package carrier
+
+import (
+	"regexp"
+	"slices"
+)
+
+// Describer is a carrier that declares its limits as data.
+type Describer interface {
+	// Limits returns the limits that apply to the shipment's service and route. For the zero
+	// Shipment it returns everything that the account offers. The slices must not be modified.
+	Limits(Shipment) Limits
+}
+
+// Limits describes what an account accepts. Validation, normalisation and GET /v1/carriers read it.
+type Limits struct {
+	Currency string
+
+	// Services lists the service codes. If it is empty, any code that matches ServicePattern is accepted.
+	Services       []string
+	ServicePattern *regexp.Regexp
+
+	// MaxWeight and MaxSide are in the units of [Measures].
+	MaxWeight, MaxSide int64
+
+	// MaxGirthInches limits length plus girth, with each side rounded up to InchDecimals; 0 means no limit.
+	MaxGirthInches  int64
+	InchDecimals    int
+	NeedsDimensions bool
+
+	Address AddressLimits
+	Network Network
+
+	Features []Feature
+	Formats  []Format
+
+	// LabelSizes lists the sizes offered as PDF. Other formats are always 4x6.
+	LabelSizes []string
+
+	// Packaging lists the packaging codes. If it is empty, any code is passed on.
+	Packaging []string
+
+	Customs CustomsLimits
+
+	// LeadDays is the number of days from an order to its earliest default ship date.
+	LeadDays int
+}
+
+// AddressLimits holds the maximum number of characters per field. 0 means that a field is not sent.
+type AddressLimits struct {
+	Name, Company, Street, City, State, PostalCode, Phone, Email int
+
+	// StateIn lists the countries whose addresses need a state.
+	StateIn []string
+
+	// NeedsPhone and NeedsEmail apply to both addresses. With DigitsOnly, Phone counts digits.
+	NeedsPhone, NeedsEmail, DigitsOnly bool
+}
+
+// CustomsLimits describes the declarations that an account accepts.
+type CustomsLimits struct {
+	// The maximum numbers of items, of tax ids per party, and of characters.
+	Items, TaxIDs, Description, InvoiceNo int
+
+	// Currency is the only currency accepted, if set.
+	Currency string
+
+	// Optional is true if the carrier sells cross-border labels without a declaration.
+	Optional bool
+}
+
+// Network is the kind of operator that delivers a service. The zero value means that it is not known.
+type Network string
+
+// The kinds of networks.
+const (
+	// Postal operators deliver to PO boxes and military addresses, and collect on Saturdays.
+	Postal Network = "postal"
+
+	// Courier operators deliver to street addresses only.
+	Courier Network = "courier"
+)
+
+// Feature is an option that not every carrier offers.
+type Feature string
+
+// The features.
+const (
+	FeatureReferences  Feature = "references"
+	FeatureResidential Feature = "residential"
+	FeatureShipDate    Feature = "ship_date"
+	FeatureSignature   Feature = "signature"
+	FeatureInsurance   Feature = "insured_value"
+	FeatureSaturday    Feature = "saturday_delivery"
+	FeaturePackaging   Feature = "packaging"
+	FeatureBilling     Feature = "billing"
+	Feature300DPI      Feature = "label_dpi"
+	FeatureReturn      Feature = "return"
+	FeatureCustoms     Feature = "customs"
+	FeatureDDP         Feature = "customs.duties_paid_by"
+	FeatureAbandon     Feature = "customs.undeliverable"
+	FeatureITN         Feature = "customs.export_filing.itn"
+	FeatureMerchantID  Feature = "customs.items.product_ids.merchant"
+	FeatureProductIDs  Feature = "customs.items.product_ids"
+)
+
+// Offers reports whether the feature is available.
+func (l *Limits) Offers(f Feature) bool { return slices.Contains(l.Features, f) }

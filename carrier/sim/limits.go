@@ -1,0 +1,33 @@
+package sim
+
+import (
+	"waybill/carrier"
+	"waybill/carrier/internal/limits"
+)
+
+var services = []string{"ground", "express", "overnight"}
+
+var features = []carrier.Feature{
+	carrier.FeatureReferences, carrier.FeatureResidential, carrier.FeatureShipDate, carrier.FeatureSignature,
+	carrier.FeatureInsurance, carrier.FeatureSaturday, carrier.FeaturePackaging, carrier.FeatureBilling,
+	carrier.Feature300DPI, carrier.FeatureReturn, carrier.FeatureCustoms, carrier.FeatureDDP,
+	carrier.FeatureAbandon, carrier.FeatureITN, carrier.FeatureMerchantID, carrier.FeatureProductIDs,
+}
+
+// Limits implements [carrier.Describer].
+func (a *Adapter) Limits(carrier.Shipment) carrier.Limits {
+	return carrier.Limits{
+		Currency:   a.cfg.Currency,
+		Services:   services,
+		MaxWeight:  70 * carrier.Kilogram,
+		MaxSide:    200 * carrier.Centimetre,
+		Address:    carrier.AddressLimits{Name: 35, Company: 35, Street: 35, City: 35, State: 35, PostalCode: 12, Phone: 20, Email: 80},
+		Features:   features,
+		Formats:    limits.AllFormats,
+		LabelSizes: limits.Only4x6,
+		Customs:    carrier.CustomsLimits{Items: 99, TaxIDs: 3, Description: 100, InvoiceNo: 35, Optional: true},
+	}
+}
+
+// Check implements [carrier.Carrier].
+func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError { return limits.Check(a.Limits(s), s) }

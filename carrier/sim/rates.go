@@ -1,0 +1,46 @@
+package sim
+
+import (
+	"context"
+	"encoding/json/jsontext"
+	"net/http"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
+)
+
+// Rates implements [carrier.Rater]. The route is optional in the protocol.
+func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
+	body, err := encodeOrder(carrier.Purchase{Shipment: s})
+	if err != nil {
+		return nil, err
+	}
+	req, err := a.newRequest(ctx, http.MethodPost, "rates")
+	if err != nil {
+		return nil, err
+	}
+	var quote struct {
+		Rates []struct {
+			Service  string `json:"service"`
+			Cents    int64  `json:"cost_cents"`
+			Currency string `json:"currency"`
+			Days     int    `json:"delivery_days"`
+		} `json:"rates"`
+	}
+	answer, err := a.client.DoJSON(req, jsontext.Value(body))
+	switch {
+	case err != nil:
+		return nil, err
+	case answer.Status == http.StatusNotFound, answer.Status == http.StatusMethodNotAllowed:
+		return nil, carrier.ErrNoRates
+	case answer.Status != http.StatusOK:
+		return nil, answer.RatesError(readComplaint(answer).Message, s)
+	case !answer.Decode(&quote) || quote.Rates == nil:
+		return nil, carrierhttp.ErrUnreadableRates
+	}
+	var rates []carrier.Rate
+	for _, r := range quote.Rates {
+		rates = append(rates, carrier.Rate{Service: r.Service, Cost: carrier.Money{Cents: r.Cents, Currency: r.Currency}, DeliveryDays: r.Days})
+	}
+	return carrierhttp.SelectRates(a, a.cfg.Currency, s, rates)
+}

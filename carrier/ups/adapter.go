@@ -1,0 +1,93 @@
+// Package ups is the adapter of the UPS Shipping and Rating APIs, version 2409, and the reader of UPS
+// invoices. It follows UPS's OpenAPI files and responses recorded by friendly_shipping.
+//
+// UPS honours no idempotency key, so an account is blind by default. Label Recovery can search by
+// reference, but its lag is not documented. An account may be configured as lookup after measuring it.
+package ups
+
+import (
+	"context"
+	"errors"
+	"regexp"
+
+	"golang.org/x/oauth2"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
+)
+
+// Config describes one UPS account.
+type Config struct {
+	// Name is the carrier's name in requests.
+	Name string `yaml:"-"`
+
+	// BaseURL is https://onlinetools.ups.com, or https://wwwcie.ups.com for tests.
+	BaseURL string `yaml:"-"`
+
+	// Account is the six-character shipper number, and Currency (ISO 4217) what it is billed in.
+	Account  string `yaml:"-"`
+	Currency string `yaml:"-"`
+
+	// Capabilities must not have a Key.
+	Capabilities carrier.Capabilities `yaml:"-"`
+
+	// ClientID and ClientSecret are the application's OAuth credentials.
+	ClientID     string `yaml:"client_id"`
+	ClientSecret string `yaml:"-"`
+
+	// SecretFile, if set, is read again whenever a token is fetched.
+	SecretFile string `yaml:"-"`
+}
+
+// Adapter is a [carrier.Carrier] for UPS.
+type Adapter struct {
+	cfg    Config
+	client *carrierhttp.Client
+	tokens *carrierhttp.Tokens
+}
+
+var _ carrier.Documents = (*Adapter)(nil)
+
+const apiVersion = "v2409"
+
+var (
+	accountPattern  = regexp.MustCompile(`^[A-Z0-9]{6}$`)
+	trackingPattern = regexp.MustCompile(`^[A-Z0-9]{18}$`)
+)
+
+// New builds an adapter. It opens no connection.
+func New(cfg Config) (*Adapter, error) {
+	client, err := carrierhttp.New(cfg.BaseURL)
+	switch err = errors.Join(err, carrierhttp.CheckAccount(cfg.Name, cfg.Account, cfg.Currency)); {
+	case err != nil:
+		return nil, err
+	case !accountPattern.MatchString(cfg.Account):
+		return nil, errors.New("account: must be a UPS shipper number of six capital letters and digits")
+	case cfg.Capabilities.Key != nil:
+		return nil, errors.New("class: UPS honours no idempotency key, so it must be blind or lookup")
+	case cfg.ClientID == "" || cfg.ClientSecret == "":
+		return nil, errors.New("options.client_id and a secret are required")
+	}
+	cfg.Capabilities.Void = true
+	client.SetSecret(cfg.ClientSecret, cfg.SecretFile)
+	tokens := carrierhttp.NewTokens(client, "security/v1/oauth/token", cfg.ClientID, oauth2.AuthStyleInHeader)
+	return &Adapter{cfg: cfg, client: client, tokens: tokens}, nil
+}
+
+// Name implements [carrier.Carrier].
+func (a *Adapter) Name() string { return a.cfg.Name }
+
+// Account implements [carrier.Carrier].
+func (a *Adapter) Account() string { return a.cfg.Account }
+
+// Capabilities implements [carrier.Carrier].
+func (a *Adapter) Capabilities() carrier.Capabilities { return a.cfg.Capabilities }
+
+// Sandbox implements [carrier.Sandboxer].
+func (a *Adapter) Sandbox() bool { return a.client.Host() == "wwwcie.ups.com" }
+
+// Probe implements [carrier.Prober].
+func (a *Adapter) Probe(ctx context.Context) error { return a.tokens.Probe(ctx) }
+
+// Close drops idle connections.
+func (a *Adapter) Close() { a.client.Close() }

@@ -1,0 +1,103 @@
+package ups
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
+)
+
+// Buy implements [carrier.Carrier]. The request is sent at most once.
+func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
+	order, err := a.encodeOrder(p)
+	if err != nil {
+		return carrierhttp.Unencodable()
+	}
+	token, err := a.tokens.Token(ctx)
+	if err != nil {
+		return carrierhttp.Blocked(err)
+	}
+	req, err := a.client.Request(ctx, http.MethodPost, "api", "shipments", apiVersion, "ship")
+	if err != nil {
+		return carrierhttp.Blocked(err)
+	}
+	req.Header.Set("Authorization", "Bearer "+token)
+	answer, failed := a.client.SendOnce(req, carrierhttp.JSON, order)
+	if failed != nil {
+		return *failed
+	}
+	answer = a.tokens.Observe(token, answer)
+	return answer.Conclude(a.judge(p, answer), a.Sandbox(), unknownCodes...)
+}
+
+type shipResponse struct {
+	Response struct {
+		Status wireCode `json:"ResponseStatus"`
+
+		// Echo is an object, or an empty string [recorded].
+		Echo any `json:"TransactionReference"`
+	} `json:"Response"`
+	Results struct {
+		Published struct {
+			Total wireMoney `json:"TotalCharges"`
+		} `json:"ShipmentCharges"`
+		Negotiated negotiatedCharges `json:"NegotiatedRateCharges"`
+		Packages   list[shipPackage] `json:"PackageResults"`
+		Form       wireForm          `json:"Form"`
+	} `json:"ShipmentResults"`
+}
+
+type shipPackage struct {
+	TrackingNo string    `json:"TrackingNumber"`
+	Label      wireImage `json:"ShippingLabel"`
+}
+
+func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.Result {
+	if answer.Status != http.StatusOK {
+		return judgeRefusal(p.Shipment, answer)
+	}
+	var body struct {
+		Shipment shipResponse `json:"ShipmentResponse"`
+	}
+	r := carrier.Result{Outcome: carrier.Unknown, Answered: true}
+	if !answer.Decode(&body) || len(body.Shipment.Results.Packages) == 0 {
+		r.Code, r.Message = carrierhttp.CodeMalformed, "the response has no readable label"
+		return r
+	}
+	w, limit := body.Shipment, p.Shipment.MaxCostCents
+	r.Label = a.label(p, w)
+	switch {
+	case w.Response.Status.Code != "1" || len(w.Results.Packages) != 1:
+		r.Code, r.Message = carrierhttp.CodeMalformed, "the response is not a success for one package"
+	case r.Label.Reference != p.Reference:
+		r.Code, r.Message = "wrong_reference", "the label is for another reference"
+	case r.Label.TrackingNo == "":
+		r.Code, r.Message = "no_tracking", "the label has no tracking number"
+	case r.Label.Cost.Currency != a.cfg.Currency:
+		r.Code, r.Message = "wrong_currency", "the price is not in the account's currency"
+	case limit != nil && r.Label.Cost.Cents > *limit:
+		r.Code, r.Message = carrier.CodeOverPrice, "bought above the price limit"
+	default:
+		r.Outcome = carrier.Bought
+	}
+	return r
+}
+
+// label uses the tracking number as the id: a shipment's number is that of its first package.
+func (a *Adapter) label(p carrier.Purchase, w shipResponse) *carrier.Label {
+	parcel := w.Results.Packages[0]
+	trackingNo := trackingPattern.FindString(clean(parcel.TrackingNo))
+	echo, _ := w.Response.Echo.(map[string]any)
+	reference, _ := echo["CustomerContext"].(string)
+	cost, priced := w.Results.Negotiated.price(w.Results.Published.Total)
+	if !priced {
+		cost = carrier.Money{Currency: a.cfg.Currency}
+	}
+	return &carrier.Label{
+		ID: trackingNo, TrackingNo: trackingNo, Reference: cmp.Or(carrier.Sanitise(clean(reference)), p.Reference),
+		Service: p.Shipment.Service, Cost: cost, CostUnknown: !priced,
+		Document: parcel.Label.document(p.Shipment.Format), Forms: w.Results.Form.forms(),
+	}
+}

@@ -1,0 +1,59 @@
+package ups
+
+import (
+	"cmp"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
+	"strings"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
+)
+
+// list is a JSON array that UPS may write as its only element [recorded].
+type list[T any] []T
+
+// UnmarshalJSON implements [json.Unmarshaler].
+func (l *list[T]) UnmarshalJSON(data []byte) error {
+	if jsontext.Value(data).Kind() == '{' {
+		*l = make(list[T], 1)
+		return json.Unmarshal(data, &(*l)[0])
+	}
+	return json.Unmarshal(data, (*[]T)(l))
+}
+
+type wireCode struct {
+	Code string `json:"Code"`
+}
+
+type wireImage struct {
+	Content string `json:"GraphicImage"`
+}
+
+type wireForm struct {
+	Image wireImage `json:"Image"`
+}
+
+func (f wireForm) forms() []carrier.Form {
+	return carrierhttp.Forms(carrier.CommercialInvoice, carrierhttp.DocumentOfBase64(carrier.PDF, f.Image.Content))
+}
+
+type wireMoney struct {
+	Currency string         `json:"CurrencyCode"`
+	Value    jsontext.Value `json:"MonetaryValue"`
+}
+
+type negotiatedCharges struct {
+	Total *wireMoney `json:"TotalCharge"`
+}
+
+// price returns the negotiated charge if the account has one, and the published charge otherwise. It
+// reports false if there is none: UPS states 0 when another party pays.
+func (n negotiatedCharges) price(published wireMoney) (carrier.Money, bool) {
+	total := cmp.Or(n.Total, &published)
+	cents, err := carrierhttp.Cents(total.Value, total.Currency)
+	return carrier.Money{Cents: cents, Currency: total.Currency}, err == nil && cents > 0 && carrier.IsCurrency(total.Currency)
+}
+
+// clean removes the carriage returns that the test host puts into values.
+func clean(value string) string { return strings.TrimSpace(strings.ReplaceAll(value, "&#xD;", "")) }

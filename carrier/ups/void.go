@@ -1,0 +1,46 @@
+package ups
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
+)
+
+const (
+	codeAlreadyVoided = "190117"
+	codeNotVoidable   = "190102" // not found within the void period
+
+	// voidLag is how long a new shipment may be unknown to the void service (inferred).
+	voidLag = 10 * time.Minute
+)
+
+// Void implements [carrier.Carrier].
+func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidResult {
+	if !trackingPattern.MatchString(r.LabelID) {
+		return carrierhttp.VoidOfNoLabel("a tracking number")
+	}
+	answer, err := a.tokens.Do(ctx, http.MethodDelete, nil, "api", "shipments", apiVersion, "void", "cancel", r.LabelID)
+	if err != nil {
+		return carrierhttp.VoidFailed(err)
+	}
+	var body struct {
+		Response struct {
+			Summary struct {
+				Status wireCode `json:"Status"`
+			} `json:"SummaryResult"`
+		} `json:"VoidShipmentResponse"`
+	}
+	refusal := judgeRefusal(carrier.Shipment{}, answer)
+	tooEarly := refusal.Code == codeNotVoidable && r.Age > 0 && r.Age < voidLag
+	switch {
+	case answer.Status == http.StatusOK && answer.Decode(&body) && clean(body.Response.Summary.Status.Code) == "1",
+		refusal.Outcome == carrier.Rejected && refusal.Code == codeAlreadyVoided:
+		return carrier.VoidResult{State: carrier.Voided}
+	case refusal.Outcome == carrier.Rejected && !tooEarly:
+		return carrierhttp.VoidRefused(refusal.Code)
+	}
+	return answer.ConcludeVoid(carrierhttp.VoidUnanswered(refusal.Code))
+}

@@ -1,0 +1,140 @@
+package usps
+
+import (
+	"cmp"
+	"encoding/json/jsontext"
+	"slices"
+	"strings"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/geo"
+	"waybill/carrier/internal/limits"
+)
+
+// Extra service codes.
+const (
+	signatureConfirmation = 921
+	adultSignature        = 922
+	insurance             = 930
+	insuranceOver500      = 931
+	expressSignature      = 981
+)
+
+func extraServices(s carrier.Shipment) []int {
+	codes := []int{}
+	switch {
+	case s.Signature == carrier.SignatureAdult:
+		codes = append(codes, adultSignature)
+	case s.Signature == carrier.SignatureStandard && s.Service == express:
+		codes = append(codes, expressSignature)
+	case s.Signature == carrier.SignatureStandard:
+		codes = append(codes, signatureConfirmation)
+	}
+	if v := s.InsuredValue; v != nil && v.Cents > 500_00 {
+		codes = append(codes, insuranceOver500)
+	} else if v != nil {
+		codes = append(codes, insurance)
+	}
+	return codes
+}
+
+func insuredValue(s carrier.Shipment) jsontext.Value {
+	if s.InsuredValue == nil {
+		return nil
+	}
+	return carrierhttp.Number(carrier.Money(*s.InsuredValue))
+}
+
+// addOptions completes the request for the domestic, the return or the international route.
+// Saturday delivery needs no field: USPS always delivers then.
+func (o *order) addOptions(s carrier.Shipment) {
+	p, to := &o.Package, addressOrFirm(s.ShipTo)
+	o.To, o.From = to, addressOrFirm(s.ShipFrom)
+	p.Packaging, p.Shape = cmp.Or(s.Packaging, "VARIABLE"), "RECTANGULAR"
+	if strings.HasSuffix(s.Packaging, "ENVELOPE") {
+		p.Category = "FLATS"
+	}
+	p.Extras, p.Options = extraServices(s), carrierhttp.Object{"packageValue": insuredValue(s)}
+	for _, reference := range s.PrintedReferences() {
+		p.References = append(p.References, customerValue{Number: reference, Print: true})
+	}
+	if s.LabelDPI == 300 {
+		o.Image.Type = "ZPL300DPI"
+	}
+	if c := s.Customs; c != nil {
+		o.Customs = customsForm(*c, abroad(s))
+		o.From.Firm = cmp.Or(o.From.Firm, s.ShipFrom.Name)      // error 160023
+		p.References = p.References[:min(len(p.References), 2)] // error 160315
+		p.Options["nonDeliveryOption"] = strings.ToUpper(c.Undeliverable)
+		p.PrepayDuties = c.DutiesPaidBy == carrier.Sender
+	}
+	switch {
+	case abroad(s):
+		o.To, o.From.Phone = foreignAddress(to, s.ShipTo), phoneDigits(s.ShipFrom)
+		o.Image.Receipt, p.Shape = "", ""
+		for i := range p.References {
+			p.References[i].Print = false // the field does not exist abroad
+		}
+	case s.Return:
+		p.MailClass += "_RETURN_SERVICE"
+		p.MailingDate, p.Entry = "", ""
+	case slices.ContainsFunc(p.Extras, func(code int) bool { return code != insurance }):
+		p.PhysicalSignature = new(false) // required with these codes; false also allows signing online
+	}
+}
+
+// addressOrFirm does not split a company's name into a first and a last name.
+func addressOrFirm(a carrier.Address) address {
+	if a.Name == a.Company {
+		a.Name = ""
+	}
+	return newAddress(a)
+}
+
+func phoneDigits(a carrier.Address) string {
+	return strings.TrimPrefix(limits.PlainPhone(a.Phone), "+")
+}
+
+func foreignAddress(w address, a carrier.Address) carrierhttp.Object {
+	return carrierhttp.Object{
+		"firstName": w.FirstName, "lastName": w.LastName, "firm": w.Firm, "phone": phoneDigits(a),
+		"streetAddress": w.Street, "secondaryAddress": w.Secondary, "city": w.City, "province": w.State,
+		"postalCode": a.PostalCode, "country": geo.CountryName(a.Country), "countryISOAlpha2Code": a.Country,
+	}
+}
+
+var (
+	contentTypes   = map[string]string{"documents": "DOCUMENT", "sample": "COMMERCIAL_SAMPLE", "return": "RETURNED_GOODS"}
+	referenceTypes = map[string]string{"vat": "VAT_NUMBER", "ioss": "VAT_NUMBER", "eori": "IMPORTER_CODE", "other": "TAX_CODE"}
+	referenceField = map[string]string{carrier.Sender: "exportersReference", carrier.Recipient: "importersReference"}
+)
+
+// customsForm is printed as part of the label.
+func customsForm(c carrier.Customs, international bool) carrierhttp.Object {
+	var contents []carrierhttp.Object
+	for _, item := range c.Items {
+		// Rounded down by one step, so that the sum never exceeds the parcel's weight (error 160021).
+		weight := pounds(item.NetWeightG*carrier.Gram - carrier.Pound/10_000)
+		contents = append(contents, carrierhttp.Object{
+			"itemDescription": item.Description, "itemQuantity": item.Quantity,
+			"itemTotalValue": carrierhttp.Number(c.LineValue(item)), "weightUOM": "lb", "itemTotalWeight": weight,
+			"HSTariffNumber": item.HSCode, "countryofOrigin": item.Origin,
+		})
+	}
+	form := carrierhttp.Object{
+		"customsContentType": cmp.Or(contentTypes[c.Contents], strings.ToUpper(c.Contents)),
+		"contentComments":    c.Explanation,
+		"AESITN":             c.ExportFiling.Statement("", "NO EEI "),
+		"invoiceNumber":      c.InvoiceNo,
+		"contents":           contents,
+	}
+	for _, id := range c.TaxIDs {
+		var reference any = id.Number
+		if international {
+			reference = carrierhttp.Object{"referenceType": referenceTypes[id.Type], "reference": id.Number}
+		}
+		form[referenceField[id.Party]] = reference
+	}
+	return form
+}
