@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"slices"
+	"strconv"
 	"time"
 
 	"waybill/carrier"
@@ -31,6 +32,8 @@ const (
 
 	InvoiceExpectedMissing Kind = "invoice_expected_missing"
 	AccountUnknown         Kind = "account_unknown"
+	InvoiceOutsidePeriod   Kind = "invoice_outside_period"
+	TransactionChanged     Kind = "transaction_changed"
 
 	// About a charge.
 
@@ -50,6 +53,9 @@ const (
 	VoidCreditMissing     Kind = "void_credit_missing"
 	InvoiceLevelCharge    Kind = "invoice_level_charge"
 	UnknownCharge         Kind = "unknown_charge"
+	PriceUnknown          Kind = "price_unknown"
+	BilledDiscarded       Kind = "billed_discarded"
+	MixedSources          Kind = "mixed_sources"
 
 	// About a label.
 
@@ -141,7 +147,28 @@ type Finding struct {
 
 	// DisputeBy is the last day on which the carrier takes a claim; 0 where nothing is to be claimed.
 	DisputeBy invoice.Date
+
+	// Shop and OrderText identify an order that has no numeric OrderID.
+	Shop, OrderText string
+
+	// Provisional is true while the finding's invoice is incomplete or has a conflicting version.
+	Provisional bool
+
+	// received replaces InvoiceDate as the start of the dispute period.
+	received invoice.Date
 }
+
+// Order returns the order id as text, or "" if the finding has none.
+func (f Finding) Order() string {
+	if f.OrderID != 0 {
+		return strconv.FormatInt(f.OrderID, 10)
+	}
+	return f.OrderText
+}
+
+// Tracked reports whether the finding is stored and has a state. Informational findings are not,
+// except an awaited void credit.
+func (f Finding) Tracked() bool { return f.Severity != Info || f.Kind == VoidCreditMissing }
 
 // State is where a finding is in its life. A run makes it new, open or cleared; a person, by
 // `reconcile findings`, the others.
@@ -188,6 +215,7 @@ func aboutLine(kind Kind, severity Severity, why Reason, c Charge) Finding {
 		Billed:      c.Amount,
 		Text:        c.Text,
 		Source:      c.Source,
+		received:    c.Received,
 	}
 }
 
@@ -196,9 +224,10 @@ func aboutLines(kind Kind, severity Severity, why Reason, charges []*Charge) Fin
 	f := aboutLine(kind, severity, why, *charges[0])
 	f.Billed = sum(charges)
 	// What the most of the money is for says best what it is about.
-	f.Text = slices.MaxFunc(charges, func(a, b *Charge) int {
+	largest := slices.MaxFunc(charges, func(a, b *Charge) int {
 		return cmp.Compare(magnitude(a.Amount.Cents), magnitude(b.Amount.Cents))
-	}).Text
+	})
+	f.Text, f.LineNo = largest.Text, largest.LineNo
 	return f
 }
 
@@ -224,7 +253,7 @@ func (f Finding) naming(l Label) Finding {
 	f.OrderID, f.ParcelNo, f.LabelVersion = l.OrderID, l.ParcelNo, l.LabelVersion
 	f.LabelID, f.IntentID = l.LabelID, l.IntentID
 	f.CallerID, f.IdempotencyKey = l.CallerID, l.IdempotencyKey
-	f.VoidedAt = l.VoidedAt
+	f.VoidedAt, f.Shop, f.OrderText = l.VoidedAt, l.Shop, l.OrderText
 	return f
 }
 
@@ -240,4 +269,12 @@ func (f Finding) expecting(m carrier.Money) Finding {
 // nothingExpected says that the whole charge is in dispute.
 func (f Finding) nothingExpected() Finding {
 	return f.expecting(carrier.Money{Currency: f.Billed.Currency})
+}
+
+// Decided reports whether a person has dealt with the finding.
+func (s State) Decided() bool { return s == Acknowledged || s == Disputed || s == CreditedBack }
+
+// InvoiceKey returns the canonical key of the finding's invoice.
+func (f Finding) InvoiceKey() InvoiceKey {
+	return InvoiceKey{f.Carrier, f.Account, f.InvoiceNo, f.Billed.Currency}.Canonical()
 }

@@ -22,6 +22,9 @@ type Charge struct {
 
 	// Hint is what the line's reference names; nil if nothing.
 	Hint *Hint
+
+	// Received is the day the file was ingested, for a line of an [invoice.UndatedFeed]; otherwise 0.
+	Received invoice.Date
 }
 
 // Group is everything that bears one tracking number at one carrier, or belongs to one shipment: what

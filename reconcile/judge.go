@@ -132,7 +132,7 @@ func (j *judgement) find(f Finding) {
 // disputable adds until when the carrier takes a claim, where there is something to claim.
 func (r Rules) disputable(f Finding) Finding {
 	if r.DisputeDays > 0 && f.InvoiceDate != 0 && f.Difference.Cents > 0 && f.Severity != Info {
-		f.DisputeBy = f.InvoiceDate + invoice.Date(r.DisputeDays) //nolint:gosec // G115: at most a year.
+		f.DisputeBy = max(f.InvoiceDate, f.received) + invoice.Date(r.DisputeDays) //nolint:gosec // G115: at most a year.
 	}
 	return f
 }
@@ -141,6 +141,9 @@ func (r Rules) disputable(f Finding) Finding {
 func (j *judgement) apart(c *Charge) {
 	b := apart(c.Kind)
 	j.place(c, b)
+	if c.Kind == invoice.Transfer {
+		return
+	}
 	switch b {
 	case InvoiceLevel:
 		j.find(aboutLine(InvoiceLevelCharge, Info, OfTheInvoice, *c).nothingExpected())
@@ -216,7 +219,7 @@ func (f Finding) suggesting(h Hint) Finding {
 	if h.Labelled {
 		f.Why = ReferenceOfLabel
 	}
-	f.IntentID, f.CallerID = h.IntentID, h.CallerID
+	f.IntentID, f.CallerID, f.Shop, f.OrderText = h.IntentID, h.CallerID, h.Shop, h.OrderText
 	f.OrderID, f.ParcelNo, f.LabelVersion = h.OrderID, h.ParcelNo, h.LabelVersion
 	return f
 }
@@ -224,6 +227,7 @@ func (f Finding) suggesting(h Hint) Finding {
 // label judges a label by the charges that are its own.
 func (j *judgement) label(l *Label, charges []*Charge, contested bool) {
 	bills := billsOf(charges)
+	j.mixedSources(l, bills)
 	credits := j.cancel(bills)
 	var state LabelState
 	if l.VoidedAt.IsZero() {

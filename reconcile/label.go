@@ -40,6 +40,16 @@ type Label struct {
 
 	// VoidedAt is zero for a label that is not void, as far as the carrier has confirmed.
 	VoidedAt time.Time
+
+	// Shop and OrderText identify an order that has no numeric OrderID.
+	Shop, OrderText string
+
+	// CostUnknown is true if the carrier stated no price. Cost is then 0 and is never compared.
+	CostUnknown bool
+	// BilledOnUse is true for a return label, which is never overdue.
+	BilledOnUse bool
+	// Discarded is true for a label that was charged but not given to the caller.
+	Discarded bool
 }
 
 // KeyRecord is an idempotency key's saved state.
@@ -78,4 +88,6 @@ type Hint struct {
 
 	// Labelled is true if the intent has a label.
 	Labelled bool
+
+	Shop, OrderText string
 }

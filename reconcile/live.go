@@ -111,6 +111,9 @@ func (j *judgement) firstBilledLate(l *Label, bills []*bill) *bill {
 func (j *judgement) compare(l *Label, b *bill, extras []*Charge) {
 	price := slices.Concat(b.price, extras)
 	b.price = nil
+	if l.Discarded {
+		j.find(aboutLines(BilledDiscarded, Warning, NotVoided, price).naming(*l))
+	}
 	j.judgePrice(l, price, l.Cost)
 }
 
@@ -130,6 +133,11 @@ func (j *judgement) judgePrice(l *Label, price []*Charge, cost carrier.Money) {
 			price = without(price, again)
 		}
 		total = sum(price)
+	}
+	if l.CostUnknown && total.Cents != 0 {
+		j.placeAll(price, Unknown)
+		j.find(aboutLines(PriceUnknown, Info, NoPrice, price).naming(*l))
+		return
 	}
 	if total == cost {
 		j.placeAll(price, Matched)
@@ -171,8 +179,8 @@ func (j *judgement) corrected(l *Label, b *bill, counted bool) {
 	correction, severity := LateAdjustment, Info
 	if counted {
 		correction = Adjustment
-	} else if sum(b.corrections).Cents > 0 {
-		// Charged after the fact, on another invoice: the days in which it can be disputed run.
+	}
+	if sum(b.corrections).Cents > 0 && (!counted || j.needsReview(b.corrections, l.Cost)) {
 		severity = Warning
 	}
 	for _, matter := range []struct {
@@ -204,6 +212,28 @@ func (j *judgement) unbilled(l *Label) LabelState {
 	if int(j.AsOf-invoice.DateOf(l.BoughtAt, j.Zone)) < j.GraceDays {
 		kind, severity, why, state = Pending, Info, InsideGrace, Waiting
 	}
-	j.find(aboutLabel(kind, severity, why, *l).expecting(l.Cost))
+	if l.BilledOnUse {
+		kind, severity, why, state = Pending, Info, AwaitingUse, Waiting
+	}
+	f := aboutLabel(kind, severity, why, *l)
+	if !l.CostUnknown {
+		f = f.expecting(l.Cost)
+	}
+	j.find(f)
 	return state
+}
+
+// mixedSources warns of an adjustment that an undated report and another source both list. They
+// share no transaction id, so only a person can tell whether it is one charge.
+func (j *judgement) mixedSources(l *Label, bills []*bill) {
+	for _, b := range bills {
+		if sum(b.corrections).Cents == 0 || b.corrections[0].Origin != invoice.UndatedFeed {
+			continue
+		}
+		if i := slices.IndexFunc(bills, func(o *bill) bool { return o != b && sum(o.corrections) == sum(b.corrections) }); i >= 0 {
+			f := aboutLines(MixedSources, Warning, InTwoFeeds, b.corrections).naming(*l)
+			f.OtherInvoiceNo = bills[i].invoiceNo
+			j.find(f)
+		}
+	}
 }

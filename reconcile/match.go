@@ -3,7 +3,6 @@ package reconcile
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"waybill/reconcile/invoice"
@@ -72,7 +71,7 @@ func (r Rules) match(c *Charge, labels []Label) match {
 		if by.number == "" {
 			continue
 		}
-		if same := among(labels, func(l Label) bool { return l.TrackingNo == by.number }); same != nil {
+		if same := among(labels, func(l Label) bool { return bare(l.TrackingNo) == bare(by.number) }); same != nil {
 			return r.matchAmong(c, labels, same, by.why)
 		}
 	}
@@ -136,5 +135,5 @@ func (r Rules) LateBy() int { return cmp.Or(r.LateDays, lateDays) }
 // SameAccount tells whether two account numbers are one, the zeros aside that carriers pad them with.
 func SameAccount(a, b string) bool { return bare(a) == bare(b) }
 
-// bare is an account number without the zeros that carriers pad it with.
-func bare(account string) string { return strings.TrimLeft(account, "0") }
+// bare is the canonical form of an identifier.
+func bare(id string) string { return invoice.Canonical(id) }

@@ -31,7 +31,7 @@ func (r Rules) JudgeOtherPurchase(l Label, other OtherPurchase) Finding {
 	f.ID = findingID(DoublePurchase, l.IntentID, other.CarrierLabelID)
 	f.TrackingNo = other.TrackingNo
 	f.Billed = l.Cost
-	f.Advice = "void the label that is not the intent's: the carrier's id is " + other.CarrierLabelID
+	f.Advice = "Void the extra label. The carrier's id is " + other.CarrierLabelID
 	return f.nothingExpected()
 }
 
@@ -52,7 +52,7 @@ func (r Rules) JudgeDoubt(d Doubt) (Finding, bool) {
 	}
 	f := aboutLabel(DoubtUnbilled, Warning, NoLineForDoubt, d.Label)
 	f.ID = findingID(DoubtUnbilled, d.IntentID)
-	f.Advice = "no invoice charges for it: when all invoices since then are here, settle it with " +
+	f.Advice = "No invoice charges for it. If none is missing, settle it with " +
 		"`api settle " + d.IntentID + " --verdict not_bought_give_up --attempts " + strconv.Itoa(d.Attempts) + " --actor NAME --why 'no invoice up to " + r.AsOf.String() +
 		"'`, or with not_bought_try_again"
 	return f, true
@@ -101,8 +101,7 @@ func (y Rhythm) missing(why Reason, since, due invoice.Date) Finding {
 		Carrier:     y.Carrier,
 		Account:     y.Account,
 		InvoiceDate: y.Last,
-		Advice: "fetch the invoice that was due by " + due.String() + ": what was bought is not proved until it is here. " +
-			"If there was none by then, acknowledge the finding",
+		Advice:      "Download the invoice that was due by " + due.String() + ". If none was issued, acknowledge the finding.",
 	}
 }
 

@@ -43,6 +43,9 @@ const (
 const (
 	InsideGrace Reason = "inside_the_grace_days"
 	PastGrace   Reason = "grace_days_are_over"
+	AwaitingUse Reason = "billed_only_when_used"
+	NoPrice     Reason = "carrier_stated_no_price"
+	NotVoided   Reason = "discarded_label_is_not_void"
 )
 
 // Why a record of ours is in question.
@@ -75,4 +78,7 @@ const (
 	NoInvoiceYet     Reason = "no_invoice_of_this_account_yet"
 	AccountNotListed Reason = "account_is_not_in_the_rules"
 	NotInThePrice    Reason = "not_in_a_labels_price"
+	AfterAsOf        Reason = "dated_after_the_as_of_day"
+	OtherAmount      Reason = "same_transaction_with_another_amount"
+	InTwoFeeds       Reason = "same_adjustment_in_two_reports"
 )

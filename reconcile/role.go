@@ -52,7 +52,7 @@ func apart(k invoice.Kind) Bucket {
 	switch k {
 	case invoice.Tax, invoice.Duty, invoice.Brokerage:
 		return Taxes
-	case invoice.InvoiceLevel:
+	case invoice.InvoiceLevel, invoice.Transfer:
 		return InvoiceLevel
 	case invoice.Rounding:
 		return Rounding

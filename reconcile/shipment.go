@@ -98,7 +98,7 @@ func isFreight(c *Charge) bool { return (&bill{price: []*Charge{c}}).freight() !
 // alike tells whether an invoice may bill labels as one shipment: several, all live, that differ in their numbers.
 func alike(labels []Label) bool {
 	for i, l := range labels {
-		if !l.VoidedAt.IsZero() || l.Cost.Currency != labels[0].Cost.Currency || l.Account != labels[0].Account ||
+		if !l.VoidedAt.IsZero() || l.CostUnknown || l.Discarded || l.Cost.Currency != labels[0].Cost.Currency || l.Account != labels[0].Account ||
 			slices.ContainsFunc(labels[:i], func(o Label) bool { return o.TrackingNo == l.TrackingNo }) {
 			return false
 		}

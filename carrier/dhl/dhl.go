@@ -6,6 +6,7 @@
 package dhl
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -54,7 +55,7 @@ func readColumns(h *sheet.Header) columns {
 		invoiceNo:         h.Need("Invoice Number"),
 		invoiceType:       h.Optional("Invoice Type"),
 		invoiceDate:       h.Need("Invoice Date"),
-		account:           h.Need("Billing Account"),
+		account:           h.Account("Billing Account"),
 		shipmentNo:        h.Need("Shipment Number"),
 		shipmentDate:      h.Optional("Shipment Date"),
 		product:           h.Optional("Product Name"),
@@ -90,7 +91,7 @@ func (Express) Read(r io.Reader, sink invoice.Sink) error {
 	if err := h.Check(); err != nil {
 		return err
 	}
-	if err := rows.LearnMoney(c.amounts()...); err != nil {
+	if err := cmp.Or(rows.LearnMoney(c.amounts()...), rows.LearnDays(c.invoiceDate, c.shipmentDate)); err != nil {
 		return err
 	}
 	b := book{columns: c, bills: map[billKey]*bill{}}
@@ -135,11 +136,14 @@ func (b *book) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 	if kind != "I" && kind != "S" {
 		r.Complain(invoice.FieldUnreadable, "Line Type", "Line Type must be I for an invoice or S for a shipment")
 	}
+	if kind == "I" && r.Text(b.total) == "" && r.Text(b.fee) == "" {
+		return lines // The invoice states no total.
+	}
 	line := invoice.Line{
 		Carrier:           Carrier,
 		Account:           r.NeedID(b.account),
 		InvoiceNo:         r.NeedID(b.invoiceNo),
-		InvoiceDate:       r.NeedDate(b.invoiceDate, "20060102", "2006-01-02"),
+		InvoiceDate:       r.NeedDate(b.invoiceDate),
 		OriginalInvoiceNo: r.ID(b.originalInvoiceNo),
 		Amount:            carrier.Money{Currency: r.Currency(b.currency)},
 	}
@@ -166,7 +170,7 @@ func (b *book) open(r *sheet.Row, key billKey, line invoice.Line, total int64) {
 	fee := r.Money(b.fee, key.currency).Cents
 	if b.bills[key] != nil {
 		r.Complain(invoice.RowBroken, "Line Type",
-			"the invoice has a second row, or its row comes after its shipments: fetch the file again and do not sort it")
+			"the invoice has a second row, or its row comes after its shipments: download the file again and do not sort it")
 	}
 	if r.Rejected() {
 		return

@@ -12,7 +12,7 @@ import (
 // shipment makes the lines of a shipment's charges. They add up to the row's total, tax included.
 func (b *book) shipment(r *sheet.Row, key billKey, base invoice.Line, total carrier.Money) []invoice.Line {
 	base.TrackingNo = r.ID(b.shipmentNo)
-	base.ShipDate = r.Date(b.shipmentDate, "20060102", "2006-01-02")
+	base.ShipDate = r.Date(b.shipmentDate)
 	base.Reference = r.OurReference(b.references...)
 	of := b.bills[key]
 	if of == nil {
@@ -37,7 +37,7 @@ func (b *book) shipment(r *sheet.Row, key billKey, base invoice.Line, total carr
 	if r.Rejected() {
 		// It is a shipment all the same: nothing is made up for what it would have said.
 		of.shipments++
-		return nil
+		return s.lines
 	}
 	if of.absent {
 		// An invoice's row that comes later must not state a total for what was read without one.
@@ -102,63 +102,4 @@ func (x extra) net(r *sheet.Row, currency string) carrier.Money {
 		}
 	}
 	return total
-}
-
-// extraWords sort extra charges by what their names hold; the first that fits decides.
-var extraWords = []struct {
-	words string
-	kind  invoice.Kind
-}{
-	{"fuel", invoice.Fuel},
-	{"brandstof", invoice.Fuel},
-	{"treibstoff", invoice.Fuel},
-	{"address correction", invoice.AddressCorrection},
-	{"residential", invoice.Residential},
-	{"remote area", invoice.Area},
-	{"import export duties", invoice.Duty},
-	{"import export taxes", invoice.Tax},
-	{"duty tax paid", invoice.Brokerage},
-	{"clearance", invoice.Brokerage},
-	{"disbursement", invoice.Brokerage},
-	{"duty tax process", invoice.Brokerage},
-	{"multiline entry", invoice.Brokerage},
-	{"bonded", invoice.Brokerage},
-	{"duties", invoice.Duty},
-	{"vat", invoice.Tax},
-	{"return", invoice.Return},
-	{"gogreen", invoice.Accessorial},
-	{"demand", invoice.Accessorial},
-	{"emergency", invoice.Accessorial},
-	{"elevated risk", invoice.Accessorial},
-	{"restricted destination", invoice.Accessorial},
-	{"exporter validation", invoice.Accessorial},
-	{"oversize", invoice.Accessorial},
-	{"over weight", invoice.Accessorial},
-	{"overweight", invoice.Accessorial},
-	{"non-conveyable", invoice.Accessorial},
-	{"saturday", invoice.Accessorial},
-	{"signature", invoice.Accessorial},
-	{"insurance", invoice.Accessorial},
-	{"protection", invoice.Accessorial},
-	{"paperless", invoice.Accessorial},
-	{"pickup", invoice.Accessorial},
-}
-
-// extraKind says what an extra charge is: by its code where that is known, else by its name.
-func extraKind(code, name string) invoice.Kind {
-	switch strings.ToUpper(code) {
-	case "FF":
-		return invoice.Fuel
-	case "XX":
-		return invoice.Duty
-	case "XB":
-		return invoice.Tax
-	}
-	name = strings.ToLower(name)
-	for _, w := range extraWords {
-		if strings.Contains(name, w.words) {
-			return w.kind
-		}
-	}
-	return invoice.Unknown
 }

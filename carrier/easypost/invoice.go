@@ -1,6 +1,7 @@
 package easypost
 
 import (
+	"cmp"
 	"io"
 
 	"waybill/carrier"
@@ -31,7 +32,7 @@ func (ShipmentInvoices) Detect(head []byte) bool {
 
 // Read implements [invoice.Dialect].
 func (ShipmentInvoices) Read(r io.Reader, sink invoice.Sink) error {
-	return readReport(r, sink, func(h *sheet.Header) (reader, []sheet.Col) {
+	return readReport(r, sink, func(h *sheet.Header) (reader, sheet.Col, []sheet.Col) {
 		a := adjustment{
 			shipment:  h.Need("shipment_id"),
 			labelDate: h.Need("label_date"),
@@ -43,24 +44,24 @@ func (ShipmentInvoices) Read(r io.Reader, sink invoice.Sink) error {
 			reason:    h.Optional("adjustment_reason"),
 			currency:  h.Optional("quoted_currency"),
 		}
-		return a.read, []sheet.Col{a.paid, a.final, a.amount}
+		return a.read, a.labelDate, []sheet.Col{a.paid, a.final, a.amount}
 	})
 }
 
 // reader makes lines of a row.
 type reader func(*sheet.Row, []invoice.Line) []invoice.Line
 
-func readReport(r io.Reader, sink invoice.Sink, columns func(*sheet.Header) (reader, []sheet.Col)) error {
+func readReport(r io.Reader, sink invoice.Sink, columns func(*sheet.Header) (reader, sheet.Col, []sheet.Col)) error {
 	rows, h, err := sheet.OpenNamed(r)
 	if err != nil {
 		return err
 	}
 	rows.Sign("$")
-	read, amounts := columns(h)
+	read, date, amounts := columns(h)
 	if err := h.Check(); err != nil {
 		return err
 	}
-	if err := rows.LearnMoney(amounts...); err != nil {
+	if err := cmp.Or(rows.LearnMoney(amounts...), rows.LearnDays(date)); err != nil {
 		return err
 	}
 	return rows.Each(sink, read)
@@ -69,11 +70,6 @@ func readReport(r io.Reader, sink invoice.Sink, columns func(*sheet.Header) (rea
 // adjustment is where a report keeps what we read.
 type adjustment struct {
 	shipment, labelDate, tracking, invoiceNo, paid, final, amount, reason, currency sheet.Col
-}
-
-// instants are the forms of EasyPost's times, which are UTC.
-var instants = []string{
-	"2006-01-02T15:04:05Z07:00", "2006-01-02T15:04:05.999999999Z07:00", "2006-01-02 15:04:05 MST", "2006-01-02 15:04:05", "2006-01-02",
 }
 
 // read makes one line of a row: what the carrier took in the end, less what was paid at purchase.
@@ -85,13 +81,14 @@ func (a adjustment) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 	line := invoice.Line{
 		Carrier:     invoiceCarrier,
 		Account:     wallet,
-		InvoiceDate: r.NeedDate(a.labelDate, instants...),
+		InvoiceDate: r.NeedDate(a.labelDate),
 		LineNo:      r.NeedID(a.shipment),
 		Kind:        invoice.Adjustment,
 		Correction:  true,
 		TrackingNo:  r.NeedID(a.tracking),
 		Text:        "adjustment " + r.Words(a.reason),
 		Unstated:    true,
+		Origin:      invoice.UndatedFeed,
 	}
 	line.ShipDate = line.InvoiceDate
 	// The report has no number for what it lists together. A carrier's own is not always there.
@@ -115,7 +112,7 @@ func (a adjustment) difference(r *sheet.Row, currency string) carrier.Money {
 }
 
 // wallet is the account of all that these reports list: they name none, and money moves in the wallet only.
-// Labels are found under it if the carrier's configuration calls its account so.
+// Ingestion replaces it with the configured account.
 const wallet = "easypost"
 
 func orElse(s, other string) string {

@@ -1,6 +1,7 @@
 package fedex
 
 import (
+	"cmp"
 	"io"
 
 	"waybill/carrier"
@@ -50,16 +51,9 @@ func (BillingOnlineIntl) Read(r io.Reader, sink invoice.Sink) error {
 	return readBilling(r, sink, elsewhere)
 }
 
-// layouts are the forms of dates that are documented or were seen. Those with slashes put the month first;
-// files from elsewhere are only taken with dates that can be read in one way.
-var (
-	layoutsUS   = []string{"20060102", "2006-01-02", "02-Jan-2006", "2-Jan-2006", "1/2/2006", "1/2/06"}
-	layoutsIntl = []string{"20060102", "2006-01-02", "02-Jan-2006", "2-Jan-2006"}
-)
-
 // billing is where a file keeps what we read, whichever of the two it is.
 type billing struct {
-	layouts []string
+	dateOrder string
 
 	account, invoiceNo, invoiceDate, currency, total, prefix, trackingNo, net, transportation,
 	service, ground, shipDate, master, crossRef, crossRefPrefix sheet.Col
@@ -69,8 +63,8 @@ type billing struct {
 
 func unitedStates(h *sheet.Header) billing {
 	return billing{
-		layouts:        layoutsUS,
-		account:        h.Need("Bill to Account Number"),
+		dateOrder:      sheet.MonthFirst,
+		account:        h.Account("Bill to Account Number"),
 		invoiceNo:      h.Need("Invoice Number"),
 		invoiceDate:    h.Need("Invoice Date"),
 		currency:       h.Optional("Currency Code", "Currency"),
@@ -96,8 +90,7 @@ func unitedStates(h *sheet.Header) billing {
 
 func elsewhere(h *sheet.Header) billing {
 	return billing{
-		layouts:     layoutsIntl,
-		account:     h.Need("Bill to Account Number"),
+		account:     h.Account("Bill to Account Number"),
 		invoiceNo:   h.Need("FedEx Invoice Number"),
 		invoiceDate: h.Need("Invoice Date"),
 		currency:    h.Need("Bill to Currency"),
@@ -126,10 +119,11 @@ func readBilling(r io.Reader, sink invoice.Sink, columns func(*sheet.Header) bil
 	if len(b.pairs) == 0 {
 		return &invoice.FileError{
 			Fault:  invoice.ColumnMissing,
-			Advice: "the header has no pair of a charge's description and its amount: fetch the file with all columns",
+			Advice: "the header has no pair of a charge's description and its amount: download the file with all columns",
 		}
 	}
-	if err := rows.LearnMoney(b.amounts()...); err != nil {
+	rows.UsualDateOrder(b.dateOrder)
+	if err := cmp.Or(rows.LearnMoney(b.amounts()...), rows.LearnDays(b.invoiceDate, b.shipDate)); err != nil {
 		return err
 	}
 	return rows.Each(sink, b.read)
@@ -153,11 +147,11 @@ func (b billing) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 		Carrier:          invoiceCarrier,
 		Account:          r.NeedID(b.account),
 		InvoiceNo:        r.NeedID(b.invoiceNo),
-		InvoiceDate:      r.NeedDate(b.invoiceDate, b.layouts...),
+		InvoiceDate:      r.NeedDate(b.invoiceDate),
 		TrackingNo:       r.ID(b.prefix) + r.ID(b.trackingNo),
 		MasterTrackingNo: r.ID(b.master),
 		Reference:        r.OurReference(b.references...),
-		ShipDate:         r.Date(b.shipDate, b.layouts...),
+		ShipDate:         r.Date(b.shipDate),
 		StatedCents:      r.NeedMoney(b.total, currency).Cents,
 	}
 	if other := r.ID(b.crossRefPrefix) + r.ID(b.crossRef); other != base.TrackingNo {

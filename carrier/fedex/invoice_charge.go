@@ -8,79 +8,56 @@ import (
 	"waybill/reconcile/invoice"
 )
 
-// chargeWords sort charges by what their names hold; the first that fits decides. FedEx publishes no codes in
-// these files, and names differ with the year and the country.
-var chargeWords = []struct {
-	words string
-	kind  invoice.Kind
-}{
-	{"fuel", invoice.Fuel},
-	{"address correction", invoice.AddressCorrection},
-	{"weight", invoice.Weight},
-	{"dimension", invoice.Weight},
-	{"audit", invoice.Adjustment},
-	{"money back", invoice.ServiceCredit},
-	{"money-back", invoice.ServiceCredit},
-	{"guarantee", invoice.ServiceCredit},
-	{"void", invoice.VoidCredit},
-	{"rebill", invoice.Chargeback},
-	{"chargeback", invoice.Chargeback},
-	{"return", invoice.Return},
-	{"residential", invoice.Residential},
-	{"home delivery", invoice.Residential},
-	{"delivery area", invoice.Area},
-	{"das ", invoice.Area},
-	{"extended area", invoice.Area},
-	{"out of delivery area", invoice.Area},
-	{"remote", invoice.Area},
-	{"clearance", invoice.Brokerage},
-	{"disbursement", invoice.Brokerage},
-	{"advancement", invoice.Brokerage},
-	{"brokerage", invoice.Brokerage},
-	{"entry", invoice.Brokerage},
-	{"duty", invoice.Duty},
-	{"duties", invoice.Duty},
-	{"customs", invoice.Duty},
-	{"vat", invoice.Tax},
-	{"gst", invoice.Tax},
-	{"hst", invoice.Tax},
-	{"tax", invoice.Tax},
-	{"late fee", invoice.InvoiceLevel},
-	{"late payment", invoice.InvoiceLevel},
-	{"pickup fee", invoice.InvoiceLevel},
-	{"weekly", invoice.InvoiceLevel},
-	{"transportation", invoice.Freight},
-	{"freight", invoice.Freight},
-	{"base charge", invoice.Freight},
-	{"discount", invoice.Accessorial},
-	{"performance pricing", invoice.Accessorial},
-	{"automation", invoice.Accessorial},
-	{"signature", invoice.Accessorial},
-	{"declared value", invoice.Accessorial},
-	{"additional handling", invoice.Accessorial},
-	{"ahs", invoice.Accessorial},
-	{"oversize", invoice.Accessorial},
-	{"peak", invoice.Accessorial},
-	{"demand", invoice.Accessorial},
-	{"surcharge", invoice.Accessorial},
-	{"saturday", invoice.Accessorial},
-	{"dry ice", invoice.Accessorial},
-	{"dangerous", invoice.Accessorial},
-	{"hazardous", invoice.Accessorial},
-	{"third party", invoice.Accessorial},
-}
+// chargeNames classify charges. FedEx prints no codes in these files.
+var chargeNames = invoice.NewChargeTable(map[invoice.Kind]string{
+	invoice.Freight: `Transportation Charge, Transportation Charges, Transportation, Freight, Freight Charge, Freight Charges,
+		Base Charge, Frachtkosten, Transportkosten, Frais de transport, Cargo de transporte, Spese di trasporto`,
+	invoice.Fuel: `Fuel, Fuel Surcharge, Treibstoffzuschlag, Supplément carburant, Surcharge carburant, Brandstoftoeslag,
+		Recargo por combustible, Supplemento carburante, Dopłata paliwowa`,
+	invoice.Residential: `Residential, Residential Delivery, Residential Surcharge, Residential Delivery Surcharge,
+		Residential Delivery Charge, Home Delivery, Demand-Residential Del., Peak-Residential Del.`,
+	invoice.Area: `DAS, DAS Comm, DAS Commercial, DAS Resi, DAS Residential, DAS Extended, DAS Extended Comm,
+		DAS Extended Commercial, DAS Extended Resi, DAS Extended Residential, DAS Remote, DAS Remote Comm, DAS Remote Commercial,
+		DAS Remote Resi, DAS Remote Residential, DAS Alaska Comm, DAS Alaska Resi, DAS Hawaii Comm, DAS Hawaii Resi,
+		DAS HI Residential, Delivery Area Surcharge, Delivery Area Surcharge Extended, Delivery Area Surcharge Alaska,
+		Delivery Area Surcharge Hawaii, Delivery Area Surcharge Intra-Hawaii, Extended Delivery Area Surcharge,
+		Extended Area Surcharge, Remote Area Surcharge, Out of Delivery Area, Out of Delivery Area Tier A,
+		Out of Delivery Area Tier B, Out of Delivery Area Tier C, Out of Pickup Area`,
+	invoice.Return: "Return, Return Label, Print Return Label, Email Return Label, Return Pickup Fee, Return On Call Surcharge",
+	invoice.Accessorial: `Discount, Earned Discount, Grace Discount, Base Discount, Volume Discount, Performance Pricing,
+		Automation Bonus Discount, Automation Discount, Rabatt, Remise, Descuento, Sconto, Korting, Rabat,
+		Additional Handling, Additional Handling Charge, Additional Handling Surcharge, AHS, AHS - Dimensions, AHS - Weight,
+		AHS - Packaging, Add'l Handling-Dimension, Add'l Handling-Weight, Add'l Handling-Packaging,
+		Additional Handling - Dimension, Additional Handling - Dimensions, Additional Handling - Weight,
+		Additional Handling - Packaging, Additional Weight Charge, Oversize, Oversize Charge, Unauthorized Package,
+		Surcharge, Demand Surcharge, Demand-Add'l Handling, Demand-Oversize, Demand-Unauthorized, Peak Surcharge,
+		Peak - AHS Charge, Peak - Oversize Charge, Signature, Signature Required, Signature Service, Direct Signature,
+		Direct Signature Required, Indirect Signature, Indirect Signature Required, Adult Signature, Adult Signature Required,
+		Declared Value, Declared Value Charge, Saturday Delivery, Saturday Pickup, Weekday Delivery, Dry Ice, Dangerous Goods,
+		Accessible Dangerous Goods, Inaccessible Dangerous Goods, Hazardous Materials, Third Party Billing,
+		Third Party Billing Surcharge, Third Party Consignee, Delivery and Returns Surcharge, Courier Pickup Charge`,
+	invoice.AddressCorrection: "Address Correction, Address Correction Charge, Adresskorrektur, Correction d'adresse",
+	invoice.Weight:            "Weight, Dimension, Dimensions, Dimensional Weight",
+	invoice.Adjustment:        "Audit, Audit Fee",
+	invoice.ServiceCredit:     "Money Back Guarantee, Money Back Guarantee Refund, Money Back Guarantee Credit, Service Guarantee",
+	invoice.VoidCredit:        "Void, Void Credit, Voided Shipment",
+	invoice.Chargeback:        "Rebill, Rebill Fee, Payor Rebill, Chargeback",
+	invoice.Brokerage: `Clearance, Clearance Fee, Clearance Entry Fee, Customs Clearance, Entry Fee, Disbursement Fee,
+		Advancement Fee, Brokerage, Brokerage Fee`,
+	invoice.Duty: "Duty, Duties, Customs Duty, Import Duty, Original Duty, Duty and Tax, Duties and Taxes, Zoll, Droits de douane",
+	invoice.Tax: `Tax, Sales Tax, State Sales Tax, VAT, Original VAT, Import VAT, UK VAT, GST, HST, QST, Canada GST, Canada HST,
+		MwSt., USt., TVA, IVA, BTW, KDV`,
+	invoice.InvoiceLevel: `Late Fee, Late Payment Fee, Pickup Fee, Weekly Pickup, Weekly Pickup Fee, Weekly Service Charge,
+		Regularly Scheduled Pickup Mon-Fri`,
+})
+
+// correctionSuffix turns the name of a charge into the name of its correction.
+var correctionSuffix = regexp.MustCompile(`(?i)\b(adjustment|correction)$`)
 
 // sortCharge says what kind of line a charge of a row is, and whether it corrects one.
 func sortCharge(label string, cents int64, parcel bool) (kind invoice.Kind, correction bool) {
-	words := strings.ToLower(label) + " "
-	kind = invoice.Unknown
-	for _, c := range chargeWords {
-		if hasWord(words, c.words) {
-			kind = c.kind
-			break
-		}
-	}
-	correction = strings.Contains(words, "adjustment") || strings.Contains(words, "correction")
+	base := correctionSuffix.ReplaceAllString(label, "")
+	kind, correction = chargeNames.Kind(label, base), base != label
 	switch {
 	case kind == invoice.VoidCredit && cents > 0:
 		kind, correction = invoice.Adjustment, true
@@ -94,14 +71,6 @@ func sortCharge(label string, cents int64, parcel bool) (kind invoice.Kind, corr
 	}
 	return kind, correction
 }
-
-// hasWord tells whether the words start one of the name's own: "tax" is not in "syntax".
-func hasWord(name, words string) bool {
-	i := strings.Index(name, words)
-	return i == 0 || i > 0 && !isLetter(name[i-1])
-}
-
-func isLetter(c byte) bool { return c >= 'a' && c <= 'z' }
 
 // isSubtotal tells whether a pair repeats others: its name says so.
 func isSubtotal(label string) bool {

@@ -1,6 +1,7 @@
 package usps
 
 import (
+	"cmp"
 	"io"
 	"strings"
 
@@ -39,7 +40,7 @@ func (Transactions) Read(r io.Reader, sink invoice.Sink) error {
 		return err
 	}
 	t := transactions{
-		account:    h.Need("EPS Account #", "EPS Account Number"),
+		account:    h.Account("EPS Account #", "EPS Account Number"),
 		id:         h.Need("EPS Transaction ID"),
 		amount:     h.Need("Transaction Amount"),
 		date:       h.Need("Transaction Date/Time", "Transaction Date"),
@@ -52,22 +53,16 @@ func (Transactions) Read(r io.Reader, sink invoice.Sink) error {
 	if err := h.Check(); err != nil {
 		return err
 	}
-	rows.Sign("$")
-	if err := rows.LearnMoney(t.amount); err != nil {
+	rows.UsualDateOrder(sheet.MonthFirst)
+	if err := cmp.Or(rows.LearnMoney(t.amount), rows.LearnDays(t.date)); err != nil {
 		return err
 	}
 	return rows.Each(sink, t.read)
 }
 
-// transactionTimes are the forms in which dates were seen or are likely; the month comes first.
-var transactionTimes = []string{
-	"2006-01-02", "2006-01-02 15:04:05", "2006-01-02T15:04:05", "2006-01-02T15:04:05Z07:00",
-	"1/2/2006", "1/2/2006 15:04", "1/2/2006 15:04:05", "1/2/2006 3:04 PM", "1/2/2006 3:04:05 PM",
-}
-
 // read makes a line of a transaction.
 func (t transactions) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
-	day := r.NeedDate(t.date, transactionTimes...)
+	day := r.NeedDate(t.date)
 	line := invoice.Line{
 		Carrier:     invoiceCarrier,
 		Account:     r.NeedID(t.account),
@@ -80,52 +75,63 @@ func (t transactions) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 		Text:        r.Words(t.kind),
 		Amount:      r.NeedMoney(t.amount, "USD"),
 		Unstated:    true,
+		Origin:      invoice.Feed,
 	}
 	sortTransaction(r, &line, r.ID(t.dispute) != "")
 	return append(lines, line)
 }
 
-// sortTransaction says what a transaction is and which way its money goes. The type decides: refunds were seen with
-// and without a minus, so that the sign proves nothing. Where the two disagree the line's text says so.
+var transactionTypes = invoice.NewChargeTable(map[invoice.Kind]string{
+	invoice.Freight:      "Label Purchase, Purchase",
+	invoice.VoidCredit:   "Label Refund, Refund, Postage Refund",
+	invoice.Adjustment:   "Adjustment, Postage Adjustment, Label Adjustment, APV Adjustment, Postage Due, Correction, Postage Correction",
+	invoice.InvoiceLevel: "SCAN Form, SCAN Form Used, Fee, Account Fee, Annual Fee, Permit Fee, Service Fee",
+	invoice.Transfer:     "Deposit, ACH Deposit, Check Deposit, Wire Deposit, Transfer, Funds Transfer, Transfer In, Transfer Out, Withdrawal",
+})
+
+// sortTransaction sets the kind of a line. The type decides the sign of a refund, because exports
+// print refunds both with and without a minus.
 func sortTransaction(r *sheet.Row, line *invoice.Line, disputed bool) {
-	words := strings.ToLower(line.Text)
-	parcel := line.TrackingNo != ""
+	line.Kind = transactionTypes.Kind(line.Text)
 	switch {
-	case words == "":
+	case line.Text == "":
 		r.Complain(invoice.FieldMissing, "Transaction Type", "Transaction Type is empty")
-	case strings.Contains(words, "refund"):
-		line.Kind = invoice.VoidCredit
-		if line.Amount.Cents > 0 {
-			line.Amount.Cents = -line.Amount.Cents
-			line.Text += " (printed without a minus)"
-		}
-	case strings.Contains(words, "label purchase") && line.Amount.Cents < 0:
+	case line.Kind == invoice.VoidCredit && line.Amount.Cents > 0:
+		line.Amount.Cents = -line.Amount.Cents
+		line.Text += " (printed without a minus)"
+	case line.Kind == invoice.Freight && line.Amount.Cents < 0:
 		r.Complain(invoice.FieldUnreadable, "Transaction Amount",
 			"a purchase has a negative amount: ask the Postal Service which way the money went")
-	case strings.Contains(words, "label purchase"):
-		line.Kind = invoice.Freight
-	case disputed, strings.Contains(words, "adjustment"), strings.Contains(words, "postage due"), strings.Contains(words, "correction"):
+	case line.Kind == invoice.Adjustment, line.Kind == invoice.Unknown && disputed:
 		line.Kind, line.Correction = invoice.Adjustment, true
-	case strings.Contains(words, "scan form"), strings.Contains(words, "deposit"), strings.Contains(words, "transfer"), strings.Contains(words, "fee") && !parcel:
-		line.Kind = invoice.InvoiceLevel
-	default:
-		line.Kind = invoice.Unknown
 	}
 }
 
-// Lengths of a package's bar code: the number that people know, and what stands before it on the label, which is
-// the application identifier 420 and the destination's ZIP code of five or nine digits.
-const (
-	picLength    = 22
-	routedWithZ5 = 3 + 5 + picLength
-	routedWithZ9 = 3 + 9 + picLength
-)
-
-// parcelNumber is the number of a package without the routing code that its bar code begins with.
+// parcelNumber removes the routing code, 420 and a ZIP code, from a barcode. 34 digits are either
+// ZIP+4 and a 22-digit number, or a five-digit ZIP code and a 26-digit number. The number starts
+// with 91 to 95 and ends in a check digit.
 func parcelNumber(pic string) string {
-	routed := len(pic) == routedWithZ5 || len(pic) == routedWithZ9
-	if routed && strings.HasPrefix(pic, "420") {
-		return pic[len(pic)-picLength:]
+	if !strings.HasPrefix(pic, "420") || len(pic) != 30 && len(pic) != 34 {
+		return pic
 	}
-	return pic
+	long, short := pic[8:], pic[len(pic)-22:]
+	if picScore(long) > picScore(short) {
+		return long
+	}
+	return short
+}
+
+// picScore rates how much digits look like a package number.
+func picScore(digits string) int {
+	if digits[:2] < "91" || digits[:2] > "95" {
+		return 0
+	}
+	sum := 0
+	for i := range len(digits) {
+		sum += int(digits[len(digits)-1-i]-'0') * (1 + i%2*2)
+	}
+	if sum%10 != 0 {
+		return 1
+	}
+	return 2
 }

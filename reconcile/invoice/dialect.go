@@ -1,6 +1,9 @@
 package invoice
 
-import "io"
+import (
+	"fmt"
+	"io"
+)
 
 // Dialect reads one format of invoice files. What is known of a carrier's own format lives in
 // that carrier's package; the format that is nobody's is in reconcile/neutral.
@@ -65,8 +68,8 @@ const (
 	FileUnreadable Fault = "file_unreadable"
 )
 
-// Rejection is a row that could not be taken for a line. It never repeats the row's values: where
-// columns slipped, any of them may be somebody's name.
+// Rejection is a row that could not be taken for a line. It quotes only short numbers and dates:
+// if columns have shifted, any other value may be personal data.
 type Rejection struct {
 	Source Source
 	Fault  Fault
@@ -74,6 +77,8 @@ type Rejection struct {
 	Column string
 	// Advice says what is wrong and what to do about it.
 	Advice string
+	// Invoice is the [NumberHash] of the row's invoice number, or 0 if the row has no cells to read.
+	Invoice int64
 }
 
 // FileError is a file that cannot be read as a whole.
@@ -84,3 +89,8 @@ type FileError struct {
 
 // Error is the advice.
 func (e *FileError) Error() string { return e.Advice }
+
+// Unreadable returns the error for a file that cannot be read.
+func Unreadable(format string, args ...any) *FileError {
+	return &FileError{Fault: FileUnreadable, Advice: fmt.Sprintf(format, args...)}
+}

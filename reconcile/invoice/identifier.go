@@ -1,6 +1,7 @@
 package invoice
 
 import (
+	"hash/fnv"
 	"regexp"
 	"strings"
 	"unicode"
@@ -61,4 +62,25 @@ func OurReference(references ...string) string {
 		}
 	}
 	return ""
+}
+
+// Canonical returns the form in which identifiers are compared: ASCII letters in upper case, without
+// hyphens, spaces and leading zeros. The SQL function reconcile_key computes the same.
+func Canonical(id string) string {
+	return strings.TrimLeft(strings.Map(func(r rune) rune {
+		switch {
+		case r == '-', r == ' ':
+			return -1
+		case r >= 'a' && r <= 'z':
+			return unicode.ToUpper(r)
+		}
+		return r
+	}, id), "0")
+}
+
+// NumberHash identifies an invoice number without keeping its text.
+func NumberHash(number string) int64 {
+	h := fnv.New64a()
+	_, _ = h.Write([]byte(Canonical(number)))
+	return int64(h.Sum64() >> 1)
 }

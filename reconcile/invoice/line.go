@@ -61,6 +61,9 @@ const (
 	// on its own: one minor unit, either way, and no label's.
 	Rounding Kind = "rounding"
 
+	// Transfer moves money into or out of a prepaid account. It is not a cost.
+	Transfer Kind = "transfer"
+
 	// Unknown is a charge that the dialect does not know. It is kept, counted and reported.
 	Unknown Kind = "unknown"
 )
@@ -69,7 +72,7 @@ const (
 func Kinds() []Kind {
 	return []Kind{
 		Freight, Fuel, Residential, Area, Return, Accessorial, Adjustment, AddressCorrection, Weight,
-		VoidCredit, ServiceCredit, Chargeback, Tax, Duty, Brokerage, InvoiceLevel, Rounding, Unknown,
+		VoidCredit, ServiceCredit, Chargeback, Tax, Duty, Brokerage, InvoiceLevel, Rounding, Unknown, Transfer,
 	}
 }
 
@@ -154,7 +157,26 @@ type Line struct {
 	// Unstated is true where the file states no total for the line's invoice in the line's currency, so
 	// that nothing can be held against the sum of its lines. StatedCents is 0 then.
 	Unstated bool
+
+	// CarrierLabelID is the carrier's own id of the label, if the file has it.
+	CarrierLabelID string
+
+	// Origin is empty for a line of an invoice.
+	Origin Origin
 }
+
+// Origin distinguishes transaction feeds from invoices. In a feed, LineNo is the transaction
+// id, InvoiceNo names the day, and overlapping exports are merged.
+type Origin string
+
+// The kinds of feed.
+const (
+	Feed Origin = "feed"
+
+	// UndatedFeed gives the date of the label, not of the charge. Dispute deadlines count from the
+	// day the file was received.
+	UndatedFeed Origin = "undated_feed"
+)
 
 // Date is the day on which the charge arose, as well as the invoice tells.
 func (l Line) Date() Date {

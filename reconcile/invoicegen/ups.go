@@ -110,6 +110,9 @@ func (b *builder) upsRow(inv *Invoice, x Billing, c Charge, words upsWords, firs
 	set(upsRecipient, inv.Account)
 	set(upsAccount, inv.Account)
 	set(upsCountry, "US")
+	if strings.HasPrefix(b.style.dates, "02/") {
+		set(upsCountry, "GB")
+	}
 	set(upsInvoiceDate, day(inv.Date))
 	set(upsInvoiceNo, inv.No)
 	set(upsType, "E")

@@ -8,8 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/goccy/go-yaml"
-
+	"waybill/internal/yamlconf"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/sheet"
 )
@@ -23,14 +22,21 @@ type Map struct {
 	// Constants are what every row says in columns that the file does not have, under our names.
 	Constants map[string]string `yaml:"constants"`
 
-	// Dates is how the file writes days: YYYY-MM-DD, which is also meant if it is empty, or another of dateForms.
+	// Dates is how the file writes days: one of dateForms, or empty to detect it.
 	Dates string `yaml:"dates"`
+
+	// Values translates the values of the kind, account and currency columns: column, their value, ours.
+	Values map[string]map[string]string `yaml:"values"`
+
+	// Signs sets the sign of amounts: keep, invert, positive or negative. Its keys are values of the
+	// kind column, kinds, or "default".
+	Signs map[string]string `yaml:"signs"`
 }
 
 // names are our columns.
 var names = []string{
 	"invoice_no", "invoice_date", "carrier", "account", "currency", "line_no", "kind", "tracking_no", "reference",
-	"ship_date", "description", "amount", "invoice_total",
+	"ship_date", "description", "amount", "invoice_total", "transaction_id", "carrier_label_id",
 }
 
 // dateForms are the ways to write days that a map can name, with the layouts of package time.
@@ -39,21 +45,25 @@ var dateForms = map[string]string{
 	"YYYYMMDD":    "20060102",
 	"YYYY/MM/DD":  "2006/01/02",
 	"DD.MM.YYYY":  "02.01.2006",
-	"DD/MM/YYYY":  "02/01/2006",
-	"MM/DD/YYYY":  "01/02/2006",
+	"DD/MM/YYYY":  "2/1/2006",
+	"MM/DD/YYYY":  "1/2/2006",
 	"DD-MMM-YYYY": "02-Jan-2006",
 }
 
 // ReadMap reads a map from YAML and refuses what it does not understand: a misspelt column would be an empty one.
 func ReadMap(r io.Reader) (Map, error) {
 	var m Map
-	switch err := yaml.NewDecoder(r, yaml.Strict()).Decode(&m); {
-	case errors.Is(err, io.EOF):
-		return Map{}, errors.New("the map of columns is empty")
-	case err != nil:
-		return Map{}, errors.New("reading the map of columns: " + yaml.FormatError(err, false, false))
+	content, err := io.ReadAll(r)
+	if err == nil {
+		err = yamlconf.Decode(content, &m)
 	}
-	return m, m.check()
+	switch {
+	case errors.Is(err, yamlconf.ErrEmpty):
+		return Map{}, errors.New("the column map is empty")
+	case err != nil:
+		return Map{}, fmt.Errorf("reading the column map: %w", err)
+	}
+	return m, errors.Join(m.check(), m.checkValues())
 }
 
 func (m Map) check() error {
@@ -82,11 +92,11 @@ func (m Map) check() error {
 	return errors.Join(wrong...)
 }
 
-func (m Map) layout() string {
+func (m Map) layouts() []string {
 	if m.Dates == "" {
-		return dateForms["YYYY-MM-DD"]
+		return nil
 	}
-	return dateForms[m.Dates]
+	return []string{dateForms[m.Dates], strings.Replace(dateForms[m.Dates], "/2006", "/06", 1)}
 }
 
 // Mapped is the dialect of files that a map describes.
@@ -117,6 +127,9 @@ func (f finder) need(name string) sheet.Col {
 	}
 	if theirs, ok := f.Columns[name]; ok {
 		return f.header.Need(theirs).Called(name)
+	}
+	if name == "account" {
+		return f.header.Account(name)
 	}
 	return f.header.Need(name)
 }

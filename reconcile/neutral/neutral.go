@@ -7,6 +7,7 @@
 package neutral
 
 import (
+	"cmp"
 	"io"
 
 	"waybill/reconcile/invoice"
@@ -44,7 +45,7 @@ func read(r io.Reader, sink invoice.Sink, m Map) error {
 	if ignored := h.Ignored(); len(ignored) > 0 {
 		sink.Ignored(ignored)
 	}
-	if err := rows.LearnMoney(c.amount, c.total); err != nil {
+	if err := cmp.Or(rows.LearnMoney(c.amount, c.total), rows.LearnDays(c.invoiceDate, c.shipDate)); err != nil {
 		return err
 	}
 	return rows.Each(sink, c.read)

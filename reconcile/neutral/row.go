@@ -10,16 +10,15 @@ import (
 // columns are where a file keeps what we read.
 type columns struct {
 	invoiceNo, invoiceDate, carrier, account, currency, lineNo, kind,
-	trackingNo, reference, shipDate, description, amount, total sheet.Col
+	trackingNo, reference, shipDate, description, amount, total, transaction, labelID sheet.Col
 
-	// layout is how dates are written, as package time writes it.
-	layout string
+	mapping Map
+	layouts []string
 }
 
 func readColumns(h *sheet.Header, m Map) (columns, error) {
 	f := finder{h, m}
 	c := columns{
-		invoiceNo:   f.need("invoice_no"),
 		invoiceDate: f.need("invoice_date"),
 		carrier:     f.need("carrier"),
 		account:     f.need("account"),
@@ -32,7 +31,16 @@ func readColumns(h *sheet.Header, m Map) (columns, error) {
 		description: f.optional("description"),
 		amount:      f.need("amount"),
 		total:       f.needUnlessMapped("invoice_total"),
-		layout:      m.layout(),
+		labelID:     f.optional("carrier_label_id"),
+		mapping:     m,
+		layouts:     m.layouts(),
+	}
+	// Only a map makes a file a feed: an invoice may have a column of this name too.
+	if m.Columns["transaction_id"] != "" {
+		c.transaction, c.total = f.need("transaction_id"), sheet.Col{}
+		c.lineNo, c.invoiceNo = c.transaction, sheet.Constant("invoice_no", "transactions")
+	} else {
+		c.invoiceNo = f.need("invoice_no")
 	}
 	return c, h.Check()
 }
@@ -41,20 +49,26 @@ func readColumns(h *sheet.Header, m Map) (columns, error) {
 func (c columns) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 	line := invoice.Line{
 		InvoiceNo:   r.NeedID(c.invoiceNo),
-		InvoiceDate: r.NeedDate(c.invoiceDate, c.layout),
+		InvoiceDate: r.NeedDate(c.invoiceDate, c.layouts...),
 		Carrier:     r.NeedID(c.carrier),
-		Account:     r.NeedID(c.account),
+		Account:     r.NeedID(c.mapping.translated(r, "account", c.account)),
 		Kind:        c.readKind(r),
 		TrackingNo:  r.ID(c.trackingNo),
 		Reference:   r.OurReference(c.reference),
-		ShipDate:    r.Date(c.shipDate, c.layout),
+		ShipDate:    r.Date(c.shipDate, c.layouts...),
 		Text:        r.Words(c.description),
 	}
 	line.LineNo = c.readLineNo(r, line.Kind)
-	currency := r.Currency(c.currency)
+	currency := r.Currency(c.mapping.translated(r, "currency", c.currency))
 	line.Amount = r.NeedMoney(c.amount, currency)
+	line.Amount.Cents = c.mapping.signed(line.Amount.Cents, r.Text(c.kind), string(line.Kind), "default")
+	line.CarrierLabelID = r.ID(c.labelID)
+	if c.transaction.Present() {
+		line.Origin = invoice.Feed
+		line.InvoiceNo += "-" + line.InvoiceDate.String()
+	}
 	if line.Unstated = !c.total.Present(); !line.Unstated {
-		line.StatedCents = r.NeedMoney(c.total, currency).Cents
+		line.StatedCents = c.mapping.signed(r.NeedMoney(c.total, currency).Cents, "default")
 	}
 	if (line.Kind == invoice.VoidCredit || line.Kind == invoice.ServiceCredit) && line.Amount.Cents > 0 {
 		r.Complain(invoice.FieldUnreadable, "amount",
@@ -80,9 +94,10 @@ var kindNames = func() (names []string) {
 }()
 
 func (c columns) readKind(r *sheet.Row) invoice.Kind {
-	kind, ok := invoice.ParseKind(r.NeedText(c.kind))
+	kind, ok := invoice.ParseKind(strings.ToLower(r.NeedText(c.mapping.translated(r, "kind", c.kind))))
 	if !ok {
-		r.Complain(invoice.FieldUnreadable, "kind", "kind must be one of "+strings.Join(kindNames, ", "))
+		r.Complain(invoice.FieldUnreadable, "kind", "kind must be one of "+strings.Join(kindNames, ", ")+
+			"; translate other values under values.kind in the column map")
 	}
 	return kind
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -67,9 +68,15 @@ func (noCell) csv() string { return "" }
 // same meaning where East Asian text is typed.
 const formulaMarks = "=+-@＝＋－＠"
 
+// formulaAfterSemicolon matches what becomes a formula where spreadsheets split at semicolons.
+var formulaAfterSemicolon = regexp.MustCompile(`;("*[-=+@＝＋－＠])`)
+
 // guard keeps a spreadsheet from running a cell as a formula. Such text comes from carriers and
 // callers, and finance opens the file with a click.
 func guard(s string) string {
+	if strings.Contains(s, ";") {
+		s = formulaAfterSemicolon.ReplaceAllString(s, ";'$1")
+	}
 	if first, _ := utf8.DecodeRuneInString(s); s != "" && strings.ContainsRune(formulaMarks, first) {
 		return "'" + s
 	}

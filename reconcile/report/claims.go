@@ -55,14 +55,14 @@ func newClaims(to *files, p Parameters) *claims {
 	}
 }
 
-// isClaim tells whether a finding is money to ask back from the carrier. A charge whose reference
-// names an intent of ours is none: that label is ours, and settles the intent.
+// isClaim reports whether a finding is ready to send to the carrier. One that a person must check
+// first is ready once it is marked as disputed.
 func isClaim(f reconcile.Finding) bool {
 	switch {
-	case guideTo(f.Kind).claim == "", f.Severity == reconcile.Info, f.Difference.Cents <= 0, settled(f):
+	case guideTo(f.Kind).claim == "", f.Severity == reconcile.Info, f.Difference.Cents <= 0, settled(f), ourLabelAdvice[f.Why] != "":
 		return false
-	case f.Why == reconcile.ReferenceOfIntent, f.Why == reconcile.ReferenceOfLabel:
-		return false
+	case f.Provisional, f.Kind == reconcile.PossibleDuplicateLine, f.Kind == reconcile.BilledNoLabel:
+		return f.State == reconcile.Disputed
 	default:
 		return true
 	}

@@ -1,10 +1,6 @@
 package report
 
-import (
-	"strconv"
-
-	"waybill/reconcile"
-)
+import "waybill/reconcile"
 
 // ExceptionsName is the file with a row for each finding.
 const ExceptionsName = "exceptions.csv"
@@ -30,7 +26,7 @@ var exceptionColumns = []findingColumn{
 	{"line_no", 9, textOf(func(f reconcile.Finding) string { return f.LineNo })},
 	{"tracking_no", 26, textOf(func(f reconcile.Finding) string { return f.TrackingNo })},
 	{"reference", 20, textOf(func(f reconcile.Finding) string { return f.Reference })},
-	{"order_id", 12, known(func(f reconcile.Finding) int64 { return f.OrderID })},
+	{"order_id", 12, textOf(reconcile.Finding.Order)},
 	{"parcel_no", 10, counted(func(f reconcile.Finding) int64 { return int64(f.ParcelNo) })},
 	{"label_version", 13, counted(func(f reconcile.Finding) int64 { return int64(f.LabelVersion) })},
 	{"label_id", 38, textOf(func(f reconcile.Finding) string { return f.LabelID })},
@@ -50,6 +46,7 @@ var exceptionColumns = []findingColumn{
 	{"first_seen", 12, dateOf(func(f reconcile.Finding) dateCell { return dateCell(f.FirstSeen) })},
 	{"dispute_by", 12, dateOf(func(f reconcile.Finding) dateCell { return dateCell(f.DisputeBy) })},
 	{"age_days", 10, ageOf},
+	{"shop", 16, textOf(func(f reconcile.Finding) string { return f.Shop })},
 }
 
 func textOf(of func(reconcile.Finding) string) func(reconcile.Finding, Parameters) cell {
@@ -66,16 +63,6 @@ func moneyOf(of func(reconcile.Finding) moneyCell) func(reconcile.Finding, Param
 
 func counted(of func(reconcile.Finding) int64) func(reconcile.Finding, Parameters) cell {
 	return func(f reconcile.Finding, _ Parameters) cell { return countCell(of(f)) }
-}
-
-// known is an identifier that happens to be a number of ours: text, as every identifier.
-func known(of func(reconcile.Finding) int64) func(reconcile.Finding, Parameters) cell {
-	return func(f reconcile.Finding, _ Parameters) cell {
-		if id := of(f); id != 0 {
-			return textCell(strconv.FormatInt(id, 10))
-		}
-		return noCell{}
-	}
 }
 
 // ageOf is how many days ago the finding was made first; unknown where no state is kept.

@@ -26,164 +26,200 @@ func guideTo(k reconcile.Kind) guide {
 	return g
 }
 
-// Advice is what to do about a finding: its own, or what is advised for all of its kind.
-func Advice(f reconcile.Finding) string { return cmp.Or(f.Advice, guideTo(f.Kind).action) }
+// Title names a kind of finding for people.
+func Title(k reconcile.Kind) string { return guideTo(k).title }
+
+// Advice says what to do about a finding.
+func Advice(f reconcile.Finding) string {
+	if f.Provisional && f.Advice == "" && guideTo(f.Kind).claim != "" {
+		return "Resolve the problem with this invoice first: it may explain the difference."
+	}
+	return cmp.Or(f.Advice, ourLabelAdvice[f.Why], guideTo(f.Kind).action)
+}
+
+// ourLabelAdvice covers unmatched charges that do lead to a purchase of ours. They are never claims.
+var ourLabelAdvice = map[reconcile.Reason]string{
+	reconcile.ReferenceOfIntent: "This is our order, but its purchase was never confirmed. Ask operations to record it as bought.",
+	reconcile.ReferenceOfLabel:  "This is our order, but its label has another tracking number. Void the unused label.",
+	reconcile.OtherAccount:      "We bought this label on another account. Check the account numbers.",
+	reconcile.OutsideWindow:     "We bought a label with this number at another time. Check the dates in the file.",
+}
 
 var guides = map[reconcile.Kind]guide{
 	reconcile.BilledTwice: {
 		title:  "Billed twice",
-		action: "Claim the second charge, naming both invoices: the dispute file does.",
+		action: "Claim the second charge. The dispute file names both invoices.",
 		claim:  "Charged more than once for one shipment",
 	},
 	reconcile.PossibleDuplicateLine: {
-		title:  "Perhaps billed twice on one invoice",
-		action: "Two equal charges can be real, for two parcels under one number. Look at the shipment, then claim.",
+		title:  "Possible duplicate line",
+		action: "Check that the shipment was a single parcel. Mark the finding as disputed to add it to the dispute file.",
 		claim:  "Charged more than once for one shipment",
 	},
 	reconcile.BilledNoLabel: {
-		title:  "Billed, no label of ours",
-		action: "Where it names an intent in doubt, settle that intent: the label is ours. Where it names a label, one of the two is not used: void it. Else ask who bought it, and claim.",
+		title:  "Billed without a matching label",
+		action: "Check whether the label was bought outside Waybill. If not, mark the finding as disputed to add it to the dispute file.",
 		claim:  "Charged for a shipment that is not ours",
 	},
 	reconcile.BilledVoided: {
-		title:  "Billed after it was void",
-		action: "Claim, with the time of the void: the dispute file has it.",
+		title:  "Billed after the void",
+		action: "Claim the charge. The dispute file has the time of the void.",
 		claim:  "Charged after the label was cancelled",
 	},
 	reconcile.VoidCreditMissing: {
 		title:  "Void credit missing",
-		action: "Wait for the grace days, then claim. Carriers seldom credit by themselves after a quarter.",
+		action: "Claim the credit once the grace period has ended.",
 		claim:  "Label cancelled, credit not received",
 	},
 	reconcile.OverBilled: {
-		title:  "Billed above the price",
-		action: "Claim the difference. Many of one service mean that the agreed rate changed: ask for the new rate sheet.",
+		title:  "Overbilled",
+		action: "Claim the difference. If one service is often overbilled, ask for the current rates.",
 		claim:  "Charged more than the agreed price",
 	},
 	reconcile.UnderBilled: {
-		title:  "Billed below the price",
-		action: "Nothing to pay back; ask why if it repeats. A correction may follow on a later invoice.",
+		title:  "Underbilled",
+		action: "Nothing to repay. A correction may follow on a later invoice.",
 	},
 	reconcile.WithinTolerance: {
 		title:  "Within tolerance",
-		action: "Nothing: the difference is as small as your tolerances allow. It stays in the totals.",
+		action: "No action needed.",
 	},
 	reconcile.CurrencyMismatch: {
 		title:  "Billed in another currency",
-		action: "Ask the carrier to bill in the currency of the purchase. Amounts are never converted here.",
+		action: "Ask the carrier to bill in the currency of the purchase.",
 	},
 	reconcile.AmbiguousMatch: {
 		title:  "Several labels match",
-		action: "Decide by hand which label it is, and look whether one parcel was bought twice.",
+		action: "Work out which label was billed, and check for a double purchase.",
 	},
 	reconcile.Adjustment: {
-		title:  "Adjusted later",
-		action: "Check the large ones: a corrected weight or address often has the same cause every time.",
+		title:  "Adjustment",
+		action: "Check the parcel's weight, size and address. If the carrier is wrong, dispute it before the deadline.",
 	},
 	reconcile.LateAdjustment: {
-		title:  "Adjusted on a later invoice",
-		action: "Check the large ones against the parcel that was sent. Where the carrier is wrong, write to it in time: no dispute file has these, because only the parcel shows who is right.",
+		title:  "Adjustment on a later invoice",
+		action: "Check the parcel's weight, size and address. If the carrier is wrong, dispute it before the deadline.",
+	},
+	reconcile.MixedSources: {
+		title:  "Adjustment in two reports",
+		action: "Both are counted. If they are one charge, book it once and collect only one of the two reports.",
 	},
 	reconcile.Chargeback: {
 		title:  "Charged back to us",
-		action: "The carrier bills us for what another should have paid: claim, and pay when it shows why.",
+		action: "Claim the charge, and pay once the carrier shows why the named payer did not.",
 		claim:  "Charged to us in place of the payer named at shipping",
 	},
 	reconcile.InvoiceLevelCharge: {
-		title:  "Charge of the invoice itself",
-		action: "Nothing, unless a fee is new: weekly and late fees belong to no label.",
+		title:  "Account fee",
+		action: "No action needed, unless the fee is new.",
 	},
 	reconcile.UnknownCharge: {
-		title:  "Charge that we do not know",
-		action: "Ask the carrier what it is for. It is counted, and in no label's price.",
+		title:  "Unknown charge",
+		action: "Ask the carrier what it is for, then add its name under charges in the rules file.",
+	},
+	reconcile.PriceUnknown: {
+		title:  "No price to compare",
+		action: "The carrier stated no price at purchase. Check the charge against your rates.",
+	},
+	reconcile.BilledDiscarded: {
+		title:  "Unused label billed",
+		action: "The label was never used and is not void. Void it in the carrier's portal and ask for a refund.",
 	},
 	reconcile.TaxOrDuty: {
 		title:  "Tax and duty",
-		action: "Nothing: they are in no label's price, and in the totals.",
+		action: "No action needed.",
 	},
 	reconcile.RoundedTotal: {
-		title:  "Rounded by the carrier",
-		action: "Nothing: the stated total is rounded, by no more than you allow.",
+		title:  "Rounding",
+		action: "No action needed.",
 	},
 	reconcile.CreditUnexpected: {
-		title:  "Credit not expected",
-		action: "Look whether the label was cancelled at the carrier and not with us.",
+		title:  "Unexpected credit",
+		action: "Check whether the label was voided in the carrier's portal.",
 	},
 	reconcile.NeverBilled: {
 		title:  "Never billed",
-		action: "Ask for the missing invoice. Some carriers bill only what they scan: the label may be unused, and can be cancelled.",
+		action: "Check for a missing invoice. If the label was not used, void it.",
 	},
 	reconcile.Pending: {
 		title:  "Not billed yet",
-		action: "Nothing: the grace days are not over.",
+		action: "No action needed.",
 	},
 	reconcile.LabelWithoutKey: {
-		title:  "Label without its key record",
-		action: "A fault in our records: hand it to the engineers.",
+		title:  "Label without an idempotency record",
+		action: "Waybill's records are inconsistent. Tell your engineers now.",
 	},
 	reconcile.KeyWithoutLabel: {
-		title:  "Key record without its label",
-		action: "A caller was told of a label that we do not have: hand it to the engineers at once.",
+		title:  "Idempotency record without a label",
+		action: "Waybill's records are inconsistent. Tell your engineers now.",
 	},
 	reconcile.KeyLabelMismatch: {
-		title:  "Key record names another label",
-		action: "A caller was told of another label: hand it to the engineers at once.",
+		title:  "Idempotency record names another label",
+		action: "Waybill's records are inconsistent. Tell your engineers now.",
 	},
 	reconcile.IntentWithoutLabel: {
-		title:  "Intent without its label",
-		action: "A fault in our records: hand it to the engineers.",
+		title:  "Purchase without a label",
+		action: "Waybill's records are inconsistent. Tell your engineers now.",
 	},
 	reconcile.IntentLabelMismatch: {
-		title:  "Intent names another label",
-		action: "A fault in our records: hand it to the engineers.",
+		title:  "Purchase names another label",
+		action: "Waybill's records are inconsistent. Tell your engineers now.",
 	},
 	reconcile.DoublePurchase: {
-		title:  "Bought twice by us",
-		action: "Two live labels for one parcel. Cancel the one that was not used, while the carrier still takes it back.",
+		title:  "Bought twice",
+		action: "Void the unused label while the carrier still refunds it.",
 	},
 	reconcile.DoubtUnbilled: {
-		title:  "Doubtful purchase, never billed",
-		action: "It was not bought, if all invoices since then are here. The finding names the command that settles it.",
+		title:  "Unconfirmed purchase, never billed",
+		action: "If no invoice is missing, ask operations to settle it as not bought.",
 	},
 	reconcile.IntentSettled: {
-		title:  "Doubtful purchase settled",
-		action: "Nothing: an invoice bears its reference, so it was bought.",
+		title:  "Purchase confirmed by an invoice",
+		action: "No action needed.",
 	},
 	reconcile.InvoiceExpectedMissing: {
-		title:  "Expected invoice is missing",
-		action: "Fetch the account's invoice: its usual day has passed. What it bills looks overdue until then.",
+		title:  "Expected invoice missing",
+		action: "Download the invoice. If none was issued, acknowledge the finding.",
 	},
 	reconcile.AccountUnknown: {
-		title:  "Account is not ours",
-		action: "Ask whose account it is before paying. If it is yours, add it to the rules file.",
+		title:  "Unknown account",
+		action: "Confirm that the account is yours before paying, then add it to the rules file.",
 	},
 	reconcile.InvoiceNotFooting: {
-		title:  "Invoice does not foot",
-		action: "Do not pay it yet. Fetch the invoice again, whole; if it still does not add up, ask the carrier.",
+		title:  "Invoice does not add up",
+		action: "Hold the invoice. Supply its missing parts or download it again.",
 	},
 	reconcile.InvoiceChanged: {
-		title:  "Invoice has changed",
-		action: "Another content of this invoice is judged. Ask the carrier which is valid. If it is this one: reconcile findings accept, with the finding's id. If not: remove this file, and acknowledge the finding.",
+		title:  "Two versions of an invoice",
+		action: "Ask the carrier which is valid. Accept this finding to use the version in its file, or acknowledge it to keep the other.",
 	},
 	reconcile.InvoiceResent: {
-		title:  "Invoice came again",
-		action: "Nothing: it was counted once.",
+		title:  "Invoice received again",
+		action: "No action needed. It is counted once.",
+	},
+	reconcile.InvoiceOutsidePeriod: {
+		title:  "Invoice outside the period",
+		action: "It is dated after this report and is not counted. If day and month are swapped, read it again with --date-order.",
+	},
+	reconcile.TransactionChanged: {
+		title:  "Transaction amount changed",
+		action: "Two exports give different amounts for a transaction of this day. The larger is counted: check the account statement.",
 	},
 	reconcile.FileUnreadable: {
 		title:  "File cannot be read",
-		action: "Fetch it again, and do not open it in a spreadsheet before. If it is no invoice: remove it, and acknowledge the finding.",
+		action: "Supply a readable copy, then acknowledge the finding.",
 	},
 	reconcile.ColumnMissing: {
 		title:  "Column missing",
-		action: "Export the invoice again with the column that the finding names.",
+		action: "Export the file again with that column, then acknowledge the finding.",
 	},
 	reconcile.RowRejected: {
-		title:  "Row not taken",
-		action: "Mend the row that the finding names in the file, or ask the carrier for it.",
+		title:  "Row rejected",
+		action: "Correct the row or download the file again.",
 	},
 	reconcile.IDCorrupted: {
-		title:  "Identifier has lost digits",
-		action: "A spreadsheet damaged the file. Fetch it again from the carrier: the digits cannot be won back.",
+		title:  "Identifier lost digits",
+		action: "A spreadsheet shortened the number. Download the file again from the carrier.",
 	},
 }
 

@@ -15,11 +15,11 @@ func invoiceHeader() []string {
 	for b := range reconcile.Buckets {
 		names = append(names, b.String())
 	}
-	return append(names, "sum_of_buckets", "difference", "lines", "foots")
+	return append(names, "sum_of_buckets", "difference", "lines", "foots", "pay", "hold", "transfers")
 }
 
 // invoiceCells is an invoice as a row.
-func invoiceCells(i *reconcile.Invoice) []cell {
+func invoiceCells(i *reconcile.Invoice, s summaryInvoice) []cell {
 	money := func(cents int64) cell { return moneyCell(carrier.Money{Cents: cents, Currency: i.Currency}) }
 	stated, foots := money(i.StatedCents), "yes"
 	switch {
@@ -34,16 +34,17 @@ func invoiceCells(i *reconcile.Invoice) []cell {
 	for _, sum := range i.Buckets {
 		cells = append(cells, money(sum.Cents))
 	}
-	return append(cells, money(total(&i.Buckets).Cents), money(i.Difference()), wholeCell(i.Lines.Count), textCell(foots))
+	return append(cells, money(total(&i.Buckets).Cents), money(i.Difference()), wholeCell(i.Lines.Count), textCell(foots),
+		money(s.Pay.Minor), money(s.Hold.Minor), money(s.Transfers.Minor))
 }
 
-func (f *files) writeInvoices(invoices []*reconcile.Invoice) error {
+func (f *files) writeInvoices(invoices []*reconcile.Invoice, s *summary) error {
 	t, err := f.createTable(InvoicesName, invoiceHeader())
 	if err != nil {
 		return err
 	}
-	for _, i := range invoices {
-		if err := t.write(invoiceCells(i)); err != nil {
+	for n, i := range invoices {
+		if err := t.write(invoiceCells(i, s.Invoices[n])); err != nil {
 			return err
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	_ "embed" // The page's template is part of the program.
 	"fmt"
 	"html/template"
+	"net/url"
 )
 
 // PageName is the report for a person: one page that needs nothing else, to be read or printed.
@@ -21,7 +22,7 @@ const (
 var pageSource string
 
 // pageTemplate escapes everything it is given: text of carriers and callers is only ever text.
-var pageTemplate = template.Must(template.New(PageName).Parse(pageSource))
+var pageTemplate = template.Must(template.New(PageName).Funcs(template.FuncMap{"path": url.PathEscape}).Parse(pageSource))
 
 // page is what the template shows. All is text and whole numbers by then.
 type page struct {
@@ -49,7 +50,7 @@ type page struct {
 	Ages         []agesOf
 	Top          []findingRow
 	MoreTop      string
-	Todo         []todo
+	Outside      []string
 	Files        []fileRow
 	Outputs      []string
 	Schema       int
@@ -85,8 +86,8 @@ type footingOf struct {
 }
 
 type invoiceRow struct {
-	Carrier, InvoiceNo, Date, Account, Currency, Stated, Sum, Difference string
-	Foots                                                                bool
+	Carrier, InvoiceNo, Date, Account, Currency, Stated, Sum, Difference, Pay, Hold string
+	Foots                                                                           bool
 }
 
 type labelsOf struct {
@@ -100,12 +101,13 @@ type agesOf struct {
 }
 
 type findingRow struct {
-	Kind, Severity, TrackingNo, Order, InvoiceNo, Billed, Expected, Difference, Currency, Why, DisputeBy, State string
+	ID, Source, Kind, Severity, TrackingNo, Order, InvoiceNo, Billed, Expected, Difference, Currency, Why, DisputeBy, State string
 }
 
-type todo struct{ Title, Count, Action, Severity string }
-
-type fileRow struct{ Name, Format, Lines, SHA256, Trouble string }
+type fileRow struct {
+	Name, Format, Rows, Skipped, Lines, SHA256, Trouble string
+	Notes                                               []string
+}
 
 // newPage gathers what the page shows.
 func newPage(t *tally, run Run, s *summary) *page {
@@ -125,7 +127,7 @@ func newPage(t *tally, run Run, s *summary) *page {
 		Footing: pageFooting(s.Footing),
 		Labels:  pageLabels(s.Rollforward),
 		Ages:    pageAges(s.VoidCredits),
-		Todo:    pageTodo(s.Findings),
+		Outside: t.outside,
 		Files:   pageFiles(s.Files),
 		Schema:  s.SchemaVersion,
 	}
@@ -134,7 +136,7 @@ func newPage(t *tally, run Run, s *summary) *page {
 	}
 	top := t.topFindings()
 	for _, f := range top {
-		p.Top = append(p.Top, pageFinding(f))
+		p.Top = append(p.Top, pageFinding(t.withRowCount(f)))
 	}
 	if more := s.Urgent - int64(len(top)); more > 0 {
 		p.MoreTop = grouped(more)
@@ -142,8 +144,8 @@ func newPage(t *tally, run Run, s *summary) *page {
 	for _, f := range run.Cleared[:min(len(run.Cleared), maxPageCleared)] {
 		p.Cleared = append(p.Cleared, pageFinding(f))
 	}
-	if more := len(run.Cleared) - len(p.Cleared); more > 0 {
-		p.MoreCleared = grouped(int64(more))
+	if more := s.Changes.Cleared - int64(len(p.Cleared)); more > 0 {
+		p.MoreCleared = grouped(more)
 	}
 	p.Invoices, p.MoreInvoices = pageInvoices(s.Invoices)
 	return p
@@ -151,7 +153,7 @@ func newPage(t *tally, run Run, s *summary) *page {
 
 var tones = map[Result]string{Clean: "good", Findings: "look", Distrusted: "stop"}
 
-var badges = map[Result]string{Clean: "Clean", Findings: "Needs a look", Distrusted: "Mend the inputs first"}
+var badges = map[Result]string{Clean: "Clean", Findings: "Needs review", Distrusted: "Fix the inputs first"}
 
 func writePage(to *files, p *page) error {
 	o, err := to.create(PageName)

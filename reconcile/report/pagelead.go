@@ -12,13 +12,13 @@ import (
 func pageVerdict(s *summary) string {
 	switch s.Result {
 	case Clean:
-		return "Nothing to do. Nothing was found that asks for a person, and " + addsUp(s.Footing) + "."
+		return "Nothing needs review, and " + addsUp(s.Footing) + "."
 	case Distrusted:
 		return "Do not act on the amounts yet: " + distrustedBy(s.Findings) +
-			". Mend that and run again, because the rest may follow from it."
+			". Fix that and run again: other findings may result from it."
 	case Findings:
 	}
-	verdict := fmt.Sprintf("%s a person to look, and %s.", plural(s.Urgent, "finding asks", "findings ask"), addsUp(s.Footing))
+	verdict := fmt.Sprintf("%s review, and %s.", plural(s.Urgent, "item needs", "items need"), addsUp(s.Footing))
 	if claimed := claimedByCurrency(s.Claims); len(claimed) > 0 {
 		verdict += " " + listed(claimed) + " can be claimed back."
 	}
@@ -36,7 +36,7 @@ func addsUp(footing []summaryFooting) string {
 	case 0:
 		return "every invoice adds up to the total it states"
 	case all:
-		return "no invoice states a total that its lines could be held against"
+		return "no invoice states a total to check its lines against"
 	default:
 		return "every invoice that states a total adds up to it; " + plural(unstated, "states none", "state none")
 	}
@@ -65,7 +65,7 @@ func pageFacts(p summaryParameters) []fact {
 	return []fact{
 		{"Labels", labelsSince(p.Since)},
 		{"Grace", count(int64(p.GraceDays), "day")},
-		{"Days in", p.Timezone},
+		{"Time zone", p.Timezone},
 	}
 }
 
@@ -78,7 +78,7 @@ func labelsSince(day string) string {
 
 // pageCards are the figures that are seen first.
 func pageCards(s *summary) []card {
-	look := card{Label: "To look at", Values: []string{grouped(s.Urgent)}, Note: "findings", Tone: "good"}
+	look := card{Label: "Needs review", Values: []string{grouped(s.Urgent)}, Note: "findings", Tone: "good"}
 	if s.Urgent > 0 {
 		look.Tone = "look"
 	}
@@ -118,14 +118,14 @@ func footingCard(footing []summaryFooting) card {
 		unstated += f.WithoutTotal
 	}
 	c := card{
-		Label: "Invoices that foot", Values: []string{grouped(stated-broken) + " of " + grouped(stated)},
+		Label: "Invoices that add up", Values: []string{grouped(stated-broken) + " of " + grouped(stated)},
 		Note: "all add up, to the cent", Tone: "good",
 	}
 	switch {
 	case broken > 0:
-		c.Note, c.Tone = grouped(broken)+" to mend", "stop"
+		c.Note, c.Tone = grouped(broken)+" to fix", "stop"
 	case stated == 0 && unstated > 0:
-		c.Values, c.Note, c.Tone = []string{"not stated"}, "no total to hold the lines against", "look"
+		c.Values, c.Note, c.Tone = []string{"not stated"}, "no total to check against", "look"
 	case unstated > 0:
 		c.Note += "; " + grouped(unstated) + " without a total"
 	}

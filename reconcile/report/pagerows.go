@@ -80,11 +80,11 @@ func bucketTone(bucket string) string {
 	}
 }
 
-// pageInvoices shows what does not foot first, then the largest.
+// pageInvoices shows what does not foot first, then the largest holds, then the newest.
 func pageInvoices(all []summaryInvoice) (shown []invoiceRow, more string) {
 	sorted := slices.SortedStableFunc(slices.Values(all), func(a, b summaryInvoice) int {
 		return cmp.Or(cmp.Compare(footed(a), footed(b)), cmp.Compare(a.Currency, b.Currency),
-			cmp.Compare(b.Sum.Minor, a.Sum.Minor))
+			cmp.Compare(b.Hold.Minor, a.Hold.Minor), cmp.Compare(b.Date, a.Date), cmp.Compare(b.Sum.Minor, a.Sum.Minor))
 	})
 	for _, i := range sorted[:min(len(sorted), maxPageInvoices)] {
 		stated := ""
@@ -94,7 +94,7 @@ func pageInvoices(all []summaryInvoice) (shown []invoiceRow, more string) {
 		shown = append(shown, invoiceRow{
 			Carrier: clean(i.Carrier), InvoiceNo: clean(i.InvoiceNo), Date: i.Date, Account: clean(i.Account),
 			Currency: i.Currency, Stated: stated, Sum: printed(i.Sum), Difference: printed(i.Difference),
-			Foots: i.Foots,
+			Foots: i.Foots, Pay: printed(i.Pay), Hold: printed(i.Hold),
 		})
 	}
 	if rest := len(all) - len(shown); rest > 0 {
@@ -165,55 +165,14 @@ func pageAges(all []summaryVoidCredit) []agesOf {
 	return out
 }
 
-// pageTodo tells what to do about each kind that asks for it, in all currencies together: first about
-// the inputs, because the rest may follow from them.
-func pageTodo(totals []summaryFindings) []todo {
-	counts := make(map[reconcile.Kind]int64)
-	for _, t := range totals {
-		counts[t.Kind] += t.Urgent
-	}
-	var out []todo
-	inputsFirst := slices.SortedStableFunc(slices.Values(totals), func(a, b summaryFindings) int {
-		return cmp.Compare(about(a.Kind), about(b.Kind))
-	})
-	for _, t := range inputsFirst {
-		if counts[t.Kind] == 0 {
-			continue
-		}
-		g := guideTo(t.Kind)
-		out = append(out, todo{
-			Title: g.title, Count: grouped(counts[t.Kind]), Action: g.action, Severity: string(t.Severity),
-		})
-		counts[t.Kind] = 0
-	}
-	return out
-}
-
-// about is 0 for kinds about an input.
-func about(k reconcile.Kind) int {
-	if k.Distrusts() {
-		return 0
-	}
-	return 1
-}
-
 func pageFinding(f reconcile.Finding) findingRow {
-	r := findingRow{
+	return findingRow{
 		Kind: guideTo(f.Kind).title, Severity: string(f.Severity), TrackingNo: clean(f.TrackingNo),
-		InvoiceNo: clean(f.InvoiceNo), Why: sentence(string(f.Why)), DisputeBy: f.DisputeBy.String(),
-		State: string(f.State), Currency: f.Difference.Currency,
+		InvoiceNo: clean(f.InvoiceNo), Why: clean(Advice(f)), ID: f.ID, Order: parcelOf(f), Source: clean(f.Source.String()),
+		DisputeBy: f.DisputeBy.String(),
+		State:     string(f.State), Currency: f.Difference.Currency,
 		Billed: pageMoney(f.Billed), Expected: pageMoney(f.Expected), Difference: pageMoney(f.Difference),
 	}
-	if f.OrderID != 0 {
-		r.Order = fmt.Sprintf("order %d, parcel %d", f.OrderID, f.ParcelNo)
-	}
-	if r.TrackingNo == "" && f.InvoiceNo == "" {
-		r.TrackingNo = clean(f.Source.String())
-	}
-	if f.Advice != "" {
-		r.Why = clean(f.Advice)
-	}
-	return r
 }
 
 func pageMoney(m carrier.Money) string {
@@ -229,9 +188,10 @@ func pageFiles(all []summaryFile) []fileRow {
 		row := fileRow{
 			Name: clean(f.Name), Format: cmp.Or(f.Format, "unknown"), Lines: grouped(f.Lines),
 			SHA256: f.SHA256[:min(12, len(f.SHA256))], Trouble: clean(f.Refused),
+			Rows: grouped(f.Rows), Skipped: grouped(f.Skipped), Notes: f.Notes,
 		}
 		if f.Rejected > 0 {
-			row.Trouble = strings.TrimSpace(plural(f.Rejected, "row", "rows") + " not taken. " + row.Trouble)
+			row.Trouble = strings.TrimSpace(plural(f.Rejected, "row", "rows") + " rejected. " + row.Trouble)
 		}
 		out = append(out, row)
 	}
@@ -240,5 +200,5 @@ func pageFiles(all []summaryFile) []fileRow {
 
 // outputNames are the files beside the page.
 func (s *summary) outputNames() []string {
-	return slices.Concat([]string{ExceptionsName, WorkbookName, InvoicesName, SummaryName}, claimFiles(s.Claims))
+	return slices.Concat([]string{ExceptionsName, WorkbookName, InvoicesName, AccrualsName, SummaryName}, claimFiles(s.Claims))
 }

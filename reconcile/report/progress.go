@@ -24,6 +24,9 @@ func NewProgress(w io.Writer) *Progress {
 	return new(Progress)
 }
 
+// UnknownTotal as the size of a step shows a counter instead of a bar.
+const UnknownTotal = -1
+
 const (
 	// drawEvery is how often a bar is drawn anew: drawing it for each line would be the work.
 	drawEvery = 100 * time.Millisecond
@@ -42,7 +45,7 @@ func (p *Progress) BeginCounting(step string, things int64) {
 
 func (p *Progress) begin(step string, total int64, shown progressbar.Option) {
 	p.End()
-	if p.terminal == nil || total <= 0 {
+	if p.terminal == nil || total <= 0 && total != UnknownTotal {
 		return
 	}
 	p.bar = progressbar.NewOptions64(total,
@@ -51,6 +54,7 @@ func (p *Progress) begin(step string, total int64, shown progressbar.Option) {
 		progressbar.OptionSetWidth(barWidth),
 		progressbar.OptionThrottle(drawEvery),
 		progressbar.OptionClearOnFinish(),
+		progressbar.OptionSetSpinnerChangeInterval(0),
 		shown,
 	)
 }

@@ -7,6 +7,7 @@
 package report
 
 import (
+	"cmp"
 	"encoding/json/v2"
 	"errors"
 	"fmt"
@@ -54,6 +55,10 @@ type File struct {
 
 	// Refused says why the file was not read, or not to its end; empty if it was.
 	Refused string
+
+	// Rows and Skipped count the rows read and skipped. Notes describe skipped rows and assumptions.
+	Rows, Skipped int64
+	Notes         []string
 }
 
 // Run is all that a report tells besides the findings.
@@ -73,6 +78,9 @@ type Run struct {
 
 	// CompletedKeys is how many completed idempotency keys were held against their labels.
 	CompletedKeys int64
+
+	// MoreCleared counts the cleared findings that are not listed in Cleared.
+	MoreCleared int64
 }
 
 // Check refuses totals that do not add up. Who keeps a run's findings asks it first: Publish would
@@ -101,6 +109,7 @@ type Report struct {
 	workbook   *workbook
 	claims     *claims
 	tally      *tally
+	accruals   *Accruals
 
 	// published is set by Publish.
 	published *summary
@@ -113,7 +122,7 @@ func Open(dir string, p Parameters) (*Report, error) {
 		return nil, fmt.Errorf("making the folder: %w", err)
 	}
 	all := &files{dir: dir}
-	r := &Report{dir: dir, parameters: p, files: all, claims: newClaims(all, p), tally: newTally(p)}
+	r := &Report{dir: dir, parameters: p, files: all, claims: newClaims(all, p), tally: newTally(p), accruals: new(Accruals)}
 	var err error
 	if r.exceptions, err = all.createTable(ExceptionsName, exceptionHeader()); err != nil {
 		return nil, errors.Join(err, r.Close())
@@ -127,6 +136,7 @@ func Open(dir string, p Parameters) (*Report, error) {
 // Find takes a finding. The outputs keep the order in which findings come.
 func (r *Report) Find(f reconcile.Finding) error {
 	r.tally.add(f)
+	r.accruals.Add(f)
 	cells := exceptionCells(f, r.parameters)
 	if err := r.exceptions.write(cells); err != nil {
 		return err
@@ -139,6 +149,9 @@ func (r *Report) Find(f reconcile.Finding) error {
 
 // Result is what the findings taken so far come to.
 func (r *Report) Result() Result { return r.tally.result() }
+
+// ToReview returns how many of the findings so far need review.
+func (r *Report) ToReview() int64 { return r.tally.urgent }
 
 // Publish puts the whole report in its place, and takes away the dispute files of the report before
 // that this one has not. It refuses totals that do not add up. After an error the folder may hold new
@@ -167,7 +180,7 @@ func (r *Report) write(run Run, s *summary) error {
 	if err := r.claims.close(); err != nil {
 		return err
 	}
-	if err := r.files.writeInvoices(run.Invoices); err != nil {
+	if err := cmp.Or(r.files.writeInvoices(run.Invoices, s), r.writeAccruals()); err != nil {
 		return err
 	}
 	if err := r.workbook.write(r.files, run, s); err != nil {

@@ -37,7 +37,7 @@ func (r *Report) summarise(run Run) *summary {
 		s.Files = append(s.Files, summaryFile(f))
 	}
 	for _, i := range run.Invoices {
-		s.Invoices = append(s.Invoices, summariseInvoice(i))
+		s.Invoices = append(s.Invoices, summariseInvoice(i, r.tally.holds[i.Canonical()]))
 	}
 	for _, f := range r.tally.totals.Findings() {
 		entry := summaryFindings{
@@ -53,7 +53,8 @@ func (r *Report) summarise(run Run) *summary {
 	return s
 }
 
-func summariseInvoice(i *reconcile.Invoice) summaryInvoice {
+func summariseInvoice(i *reconcile.Invoice, hold int64) summaryInvoice {
+	hold = min(hold, max(i.Total(), 0))
 	out := summaryInvoice{
 		Carrier:    i.Carrier,
 		InvoiceNo:  i.InvoiceNo,
@@ -65,6 +66,9 @@ func summariseInvoice(i *reconcile.Invoice) summaryInvoice {
 		Sum:        money(total(&i.Buckets).Cents, i.Currency),
 		Difference: money(i.Difference(), i.Currency),
 		Foots:      i.Foots(),
+		Pay:        money(i.Total()-hold, i.Currency),
+		Hold:       money(hold, i.Currency),
+		Transfers:  money(i.Transfers.Cents, i.Currency),
 	}
 	if !i.Unstated {
 		stated := money(i.StatedCents, i.Currency)
@@ -171,7 +175,7 @@ func (t *tally) summariseChanges(run Run) summaryChanges {
 		Acknowledged: t.states[reconcile.Acknowledged],
 		Disputed:     t.states[reconcile.Disputed],
 		Credited:     t.states[reconcile.CreditedBack],
-		Cleared:      int64(len(run.Cleared)),
+		Cleared:      int64(len(run.Cleared)) + run.MoreCleared,
 	}
 	known := c.New + c.StillOpen + c.Acknowledged + c.Disputed + c.Credited + c.Cleared
 	c.StateKept = known > 0 || run.PreviousAsOf != 0

@@ -61,6 +61,9 @@ type summaryFile struct {
 	Rejected int64    `json:"rejected_rows"`
 	Ignored  []string `json:"ignored_columns"`
 	Refused  string   `json:"refused,omitzero"`
+	Rows     int64    `json:"read_rows"`
+	Skipped  int64    `json:"skipped_rows"`
+	Notes    []string `json:"notes"`
 }
 
 type summaryMoney struct {
@@ -88,6 +91,9 @@ type summaryInvoice struct {
 	Sum        summaryMoney    `json:"sum_of_buckets"`
 	Difference summaryMoney    `json:"difference"`
 	Foots      bool            `json:"foots"`
+	Pay        summaryMoney    `json:"pay"`
+	Hold       summaryMoney    `json:"hold"`
+	Transfers  summaryMoney    `json:"transfers"`
 }
 
 // summaryFooting is all invoices of one currency together: stated total + unstated - difference = sum of

@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"maps"
+	"regexp"
 	"slices"
 
 	"waybill/carrier"
@@ -29,6 +30,12 @@ type tally struct {
 	// urgent is how many there are of both.
 	urgent     int64
 	distrusted bool
+
+	// holds is the amount to withhold by invoice; causes counts rejected rows by causeOf.
+	holds  map[reconcile.InvoiceKey]int64
+	causes map[string]int64
+	// outside names the first invoices dated after the as-of day.
+	outside []string
 
 	states map[reconcile.State]int64
 	// asks are the urgent findings by what totals are kept apart by.
@@ -61,6 +68,8 @@ var ageBands = [...]int{0, 15, 31, 61, 91}
 func newTally(p Parameters) *tally {
 	return &tally{
 		parameters: p,
+		holds:      make(map[reconcile.InvoiceKey]int64),
+		causes:     make(map[string]int64),
 		totals:     reconcile.NewTotals(),
 		states:     make(map[reconcile.State]int64),
 		asks:       make(map[askKey]int64),
@@ -74,7 +83,13 @@ func newTally(p Parameters) *tally {
 func (t *tally) add(f reconcile.Finding) {
 	t.totals.Find(f)
 	t.states[f.State]++
-	t.distrusted = t.distrusted || distrusts(f)
+	t.distrusted = t.distrusted || f.Kind.Distrusts() && urgent(f)
+	if hold := f.Hold(); hold > 0 && !settled(f) {
+		t.holds[f.InvoiceKey()] = min(t.holds[f.InvoiceKey()]+hold, reconcile.HoldAll)
+	}
+	if f.Kind == reconcile.InvoiceOutsidePeriod && len(t.outside) < maxUrgent {
+		t.outside = append(t.outside, clean(f.InvoiceNo)+" of "+f.InvoiceDate.String())
+	}
 	if f.Kind == reconcile.VoidCreditMissing && !settled(f) {
 		t.addAge(f)
 	}
@@ -83,6 +98,16 @@ func (t *tally) add(f reconcile.Finding) {
 	}
 	t.urgent++
 	t.asks[askKey{f.Kind, f.Severity, f.Difference.Currency}]++
+	t.list(f)
+}
+
+// list keeps a finding that needs review for display. Rejected rows are shown once per cause.
+func (t *tally) list(f reconcile.Finding) {
+	if cause := causeOf(f); cause != "" {
+		if t.causes[cause]++; t.causes[cause] > 1 {
+			return
+		}
+	}
 	switch {
 	case f.Severity == reconcile.Error && len(t.errors) < maxUrgent:
 		t.errors = append(t.errors, f)
@@ -94,12 +119,6 @@ func (t *tally) add(f reconcile.Finding) {
 	if f.Difference.Cents != 0 && !f.Kind.Distrusts() {
 		addTo(t.stakes, stakeKey{f.Kind, f.Difference.Currency, f.Difference.Cents > 0}, f.Difference.Cents)
 	}
-}
-
-// distrusts tells whether an input cannot be relied upon, whatever was decided about it. An invoice that does not foot, and
-// that no file brings any more, is as right as it will ever be: there a decision counts.
-func distrusts(f reconcile.Finding) bool {
-	return f.Kind.Distrusts() && (urgent(f) || f.Kind != reconcile.InvoiceNotFooting || f.Source.File != "")
 }
 
 // urgent tells whether a finding asks somebody to look. One that a person has taken up is known: it
@@ -187,4 +206,22 @@ func (t *tally) result() Result {
 	default:
 		return Clean
 	}
+}
+
+var quotedValue = regexp.MustCompile(` "[^"]*"`)
+
+// causeOf identifies why a row of a file was rejected, whatever its value. It is empty for other findings.
+func causeOf(f reconcile.Finding) string {
+	if f.Kind != reconcile.RowRejected && f.Kind != reconcile.IDCorrupted {
+		return ""
+	}
+	return f.Source.File + ": " + quotedValue.ReplaceAllString(f.Advice, "")
+}
+
+// withRowCount adds how many rows have the finding's cause.
+func (t *tally) withRowCount(f reconcile.Finding) reconcile.Finding {
+	if n := t.causes[causeOf(f)]; n > 1 {
+		f.Advice += " (" + count(n, "row") + ")"
+	}
+	return f
 }

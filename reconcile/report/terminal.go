@@ -27,15 +27,15 @@ func (r *Report) Print(to io.Writer) error {
 	}
 	fmt.Fprintf(w, "Reconciliation of %s as of %s (%s), %s, %d days of grace\n\n",
 		p.Carrier, p.AsOf, p.Timezone, since, p.GraceDays)
+	r.printUrgent(w)
 	printFiles(w, s.Files)
 	printInvoices(w, s.Invoices)
 	printRollforward(w, s.Rollforward)
-	fmt.Fprintf(w, "Our own records\n  %s held against their labels\n\n", count(s.CompletedKeys, "completed key"))
+	fmt.Fprintf(w, "Record check\n  %s checked\n\n", count(s.CompletedKeys, "recent purchase"))
 	printFindings(w, s.Findings)
 	printChanges(w, s.Changes)
 	printClaims(w, s.Claims)
-	r.tally.printUrgent(w)
-	fmt.Fprintf(w, "Result: %s (exit status %d)\nFor a person: %s\nAll findings: %s\n", verdict(s.Result), s.ExitStatus,
+	fmt.Fprintf(w, "Result: %s (exit status %d)\nReport: %s\nAll findings: %s\n", verdict(s.Result), s.ExitStatus,
 		filepath.Join(r.dir, PageName), filepath.Join(r.dir, ExceptionsName))
 	if err := w.Flush(); err != nil {
 		return fmt.Errorf("printing the summary: %w", err)
@@ -49,9 +49,9 @@ func verdict(r Result) string {
 	case Clean:
 		return "clean"
 	case Findings:
-		return "there are findings to look at"
+		return "findings need review"
 	default:
-		return "an input is incomplete or does not foot: mend it first, the rest may be wrong"
+		return "fix the input problems first, other findings may result from them"
 	}
 }
 
@@ -62,6 +62,9 @@ func printFiles(w io.Writer, files []summaryFile) {
 		if f.Rejected > 0 {
 			state += fmt.Sprintf(", %s rejected", count(f.Rejected, "row"))
 		}
+		if f.Skipped > 0 {
+			state += fmt.Sprintf(", %s skipped", count(f.Skipped, "row"))
+		}
 		if f.Refused != "" {
 			state += ", " + f.Refused
 		}
@@ -69,6 +72,9 @@ func printFiles(w io.Writer, files []summaryFile) {
 			state += ", columns not read: " + strings.Join(f.Ignored, ", ")
 		}
 		fmt.Fprintf(w, "  %s  %s  %s\n", clean(f.Name), cmp.Or(f.Format, "(unknown format)"), clean(state))
+		for _, note := range f.Notes {
+			fmt.Fprintf(w, "    %s\n", clean(note))
+		}
 	}
 	fmt.Fprintln(w)
 }
@@ -91,13 +97,17 @@ func printInvoices(w io.Writer, invoices []summaryInvoice) {
 }
 
 func printInvoice(w io.Writer, i summaryInvoice) {
-	fmt.Fprintf(w, "Invoice %s of %s, account %s, %s\n", clean(i.InvoiceNo), i.Date, clean(i.Account), i.Currency)
+	fmt.Fprintf(w, "Invoice %s of %s, account %s, %s: pay %s, hold %s\n", clean(i.InvoiceNo), i.Date, clean(i.Account), i.Currency,
+		i.Pay.Decimal, i.Hold.Decimal)
 	for _, b := range i.Buckets {
 		if b.Lines > 0 {
 			fmt.Fprintf(w, "  %-18s %14s  %s\n", words(b.Bucket), b.Amount.Decimal, count(b.Lines, "line"))
 		}
 	}
 	fmt.Fprintf(w, "  %-18s %14s  %s\n", "sum", i.Sum.Decimal, count(i.Lines, "line"))
+	if i.Transfers.Minor != 0 {
+		fmt.Fprintf(w, "  %-18s %14s  not a cost\n", "transfers", i.Transfers.Decimal)
+	}
 	foots := "foots"
 	switch {
 	case i.Stated == nil:
@@ -131,7 +141,7 @@ func printFindings(w io.Writer, totals []summaryFindings) {
 		if t.Difference != nil {
 			difference = t.Difference.Decimal + " " + t.Currency
 		}
-		fmt.Fprintf(w, "  %-8s %-22s %6d  %16s\n", t.Severity, words(string(t.Kind)), t.Count, difference)
+		fmt.Fprintf(w, "  %-8s %-24s %6d  %16s\n", t.Severity, words(string(t.Kind)), t.Count, difference)
 	}
 	fmt.Fprintln(w)
 }
@@ -150,7 +160,7 @@ func printChanges(w io.Writer, c summaryChanges) {
 
 func (c summaryChanges) heading() string {
 	if c.Since == "" {
-		return "Since the run before"
+		return "Since the previous run"
 	}
 	return "Since the run of " + c.Since
 }
@@ -180,7 +190,7 @@ func printClaims(w io.Writer, all []summaryClaim) {
 	for _, c := range all {
 		by := ""
 		if c.DisputeBy != "" {
-			by = ", the first by " + c.DisputeBy
+			by = ", earliest deadline " + c.DisputeBy
 		}
 		fmt.Fprintf(w, "  %s, account %s: %s %s in %s%s: %s\n", clean(c.Carrier), clean(c.Account), c.Amount.Decimal,
 			c.Currency, count(c.Count, "claim"), by, c.File)
@@ -188,32 +198,39 @@ func printClaims(w io.Writer, all []summaryClaim) {
 	fmt.Fprintln(w)
 }
 
-// printUrgent shows errors before warnings.
-func (t *tally) printUrgent(w io.Writer) {
-	shown := slices.Concat(t.errors, t.warnings)
-	shown = shown[:min(len(shown), maxUrgent)]
-	if len(shown) == 0 {
-		return
+func (r *Report) printUrgent(w io.Writer) {
+	if lines := r.Headlines(maxUrgent); len(lines) > 0 {
+		fmt.Fprintf(w, "Needs review\n  %s\n\n", strings.Join(lines, "\n  "))
 	}
-	fmt.Fprintln(w, "To look at")
-	for _, f := range shown {
-		fmt.Fprintf(w, "  %s\n", describe(f))
+	if len(r.tally.outside) > 0 {
+		fmt.Fprintf(w, "Invoices outside the period, not counted\n  %s\n\n", strings.Join(r.tally.outside, "\n  "))
 	}
-	if more := t.urgent - int64(len(shown)); more > 0 {
-		fmt.Fprintf(w, "  and %d more\n", more)
+}
+
+// Headlines describes up to limit findings that need review, one per line, errors first.
+func (r *Report) Headlines(limit int) []string {
+	t := r.tally
+	var lines []string
+	shown, more := slices.Concat(t.errors, t.warnings), t.urgent
+	for _, f := range shown[:min(len(shown), limit)] {
+		lines = append(lines, describe(t.withRowCount(f)))
+		more -= max(t.causes[causeOf(f)], 1)
 	}
-	fmt.Fprintln(w)
+	if more > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", more))
+	}
+	return lines
 }
 
 // describe is a finding on one line.
 func describe(f reconcile.Finding) string {
-	parts := []string{words(string(f.Kind)) + ":"}
+	parts := []string{f.ID, words(string(f.Kind)) + ":"}
 	add := func(format string, args ...any) { parts = append(parts, fmt.Sprintf(format, args...)) }
 	if f.TrackingNo != "" {
 		add("%s", f.TrackingNo)
 	}
-	if f.OrderID != 0 {
-		add("(order %d, parcel %d)", f.OrderID, f.ParcelNo)
+	if f.Order() != "" {
+		add("(%s)", parcelOf(f))
 	}
 	if f.InvoiceNo != "" {
 		add("on invoice %s", f.InvoiceNo)
@@ -224,12 +241,14 @@ func describe(f reconcile.Finding) string {
 	if f.Expected.Currency != "" {
 		add("expected %s %s", f.Expected.Decimal(), f.Expected.Currency)
 	}
-	add("[%s]", words(string(f.Why)))
+	if f.DisputeBy != 0 {
+		add("dispute by %s", f.DisputeBy)
+	}
 	if source := f.Source.String(); source != "" {
 		add("%s", source)
 	}
-	if f.Advice != "" {
-		add("— %s", f.Advice)
+	if advice := cmp.Or(f.Advice, ourLabelAdvice[f.Why]); advice != "" {
+		add("— %s", advice)
 	}
 	return clean(strings.Join(parts, " "))
 }

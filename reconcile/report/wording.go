@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"waybill/reconcile"
 	"waybill/reconcile/invoice"
 )
 
@@ -66,4 +67,12 @@ func sentence(name string) string {
 		return ""
 	}
 	return strings.ToUpper(name[:1]) + name[1:]
+}
+
+// parcelOf names a finding's parcel, or returns "" if it has none.
+func parcelOf(f reconcile.Finding) string {
+	if f.Order() == "" {
+		return ""
+	}
+	return clean(strings.TrimSpace(fmt.Sprintf("%s order %s, parcel %d", f.Shop, f.Order(), f.ParcelNo)))
 }

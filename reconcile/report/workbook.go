@@ -144,7 +144,7 @@ func (w *workbook) end(to io.Writer, run Run, s *summary) error {
 	if err := w.writeSummary(s); err != nil {
 		return err
 	}
-	if err := w.writeInvoices(run.Invoices); err != nil {
+	if err := w.writeInvoices(run.Invoices, s); err != nil {
 		return err
 	}
 	if err := w.writeLabels(s.Rollforward); err != nil {
@@ -162,12 +162,12 @@ func filterRange(columns, rows int) string {
 	return "A1:" + name + strconv.Itoa(max(rows, 1))
 }
 
-func (w *workbook) writeInvoices(invoices []*reconcile.Invoice) error {
+func (w *workbook) writeInvoices(invoices []*reconcile.Invoice, s *summary) error {
 	header := invoiceHeader()
 	sheet := w.sheet(sheetInvoices)
 	sheet.header(header...)
-	for _, i := range invoices {
-		sheet.row(invoiceCells(i)...)
+	for n, i := range invoices {
+		sheet.row(invoiceCells(i, s.Invoices[n])...)
 	}
 	sheet.widths(slices.Repeat([]float64{13}, len(header))...)
 	sheet.widths(12, 14, 22, 12)
@@ -221,13 +221,13 @@ func (w *workbook) writeSummary(s *summary) error {
 			moneyCell(f.Stated.of(f.Currency)), moneyCell(f.Unstated.of(f.Currency)), moneyCell(f.Sum.of(f.Currency)), moneyCell(f.Difference.of(f.Currency)))
 	}
 	sheet.gap()
-	sheet.header("Claims to make", "account", "count", "currency", "amount", "first dispute by", "file")
+	sheet.header("Claims to make", "account", "count", "currency", "amount", "earliest deadline", "file")
 	for _, c := range s.Claims {
 		sheet.row(textCell(c.Carrier), textCell(c.Account), wholeCell(c.Count), textCell(c.Currency),
 			moneyCell(c.Amount.of(c.Currency)), textCell(c.DisputeBy), textCell(c.File))
 	}
 	sheet.gap()
-	sheet.header("Since the run before", "count")
+	sheet.header("Since the previous run", "count")
 	for _, c := range s.Changes.rows() {
 		sheet.row(textCell(c.Name), wholeCell(c.Count))
 	}

@@ -1,6 +1,7 @@
 package sheet
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 
@@ -15,14 +16,23 @@ type marks struct {
 
 	// points and commas count what has shown either; the more frequent is the habit.
 	points, commas int
+
+	// workbook is true if number cells, written with a point, may be mixed with text cells.
+	workbook bool
 }
 
 var (
-	errBothMarks = errors.New("most amounts of this file have the other mark before their decimals: " +
-		"fetch the file again in one language")
-	errEitherMark = errors.New("nothing in this file says whether the mark in this amount parts decimals or thousands: " +
-		"fetch the file again with two decimals in every amount")
+	errBothMarks  = errors.New("most amounts in this file use the other mark for decimals: download the file again")
+	errEitherMark = errors.New("nothing in the file says whether the mark separates decimals or thousands: " +
+		"set --decimal-mark (decimal_mark) to point or comma")
 )
+
+func isNumberCell(s string) bool { return strings.Count(s, ".") == 1 && !strings.Contains(s, ",") }
+
+// decide applies the setting if no amount showed the decimal mark.
+func (m *marks) decide(setting string) {
+	m.decimal = cmp.Or(m.decimal, map[string]byte{Point: '.', Comma: ','}[setting])
+}
 
 // cents reads an amount into minor units of its currency without a float on the way.
 func (m *marks) cents(s, currency string) (int64, error) {
@@ -58,11 +68,22 @@ func (m *marks) plain(s, currency string) (string, error) {
 	case isZero(s):
 		return "0", nil
 	}
+	if m.workbook && isNumberCell(s) {
+		if form == eitherMark && m.decimal == ',' {
+			return "", errBothMarks
+		}
+		return s, nil
+	}
 	if form == eitherMark && carrier.Decimals(currency) == 0 {
 		// Three digits behind the mark of a currency without decimals are thousands.
 		return dropMarks(s, markIn(s)), nil
 	}
-	switch decimal := form.decimal(s); {
+	return m.convert(s, form.decimal(s))
+}
+
+// convert applies the file's decimal mark to an amount whose own form shows the given mark, or none.
+func (m *marks) convert(s string, decimal byte) (string, error) {
+	switch {
 	case m.decimal == 0 && decimal == 0:
 		return "", errEitherMark
 	case m.decimal != 0 && decimal != 0 && m.decimal != decimal:
@@ -76,7 +97,7 @@ func (m *marks) plain(s, currency string) (string, error) {
 
 // learn takes an amount of the file for what it shows.
 func (m *marks) learn(s string) {
-	if isZero(s) {
+	if isZero(s) || m.workbook && isNumberCell(s) {
 		return
 	}
 	switch formOf(s).decimal(s) {

@@ -2,6 +2,7 @@ package sheet
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"slices"
@@ -44,6 +45,7 @@ type Header struct {
 	raw      []string
 	read     []bool
 	problems []string
+	table    *Table
 }
 
 // OpenNamed opens a file whose first row names its columns.
@@ -61,22 +63,23 @@ func (s *Rows) Header() (*Header, error) {
 	r, err := s.take()
 	switch {
 	case errors.Is(err, io.EOF):
-		return nil, &invoice.FileError{Fault: invoice.FileEmpty, Advice: "the file is empty: fetch the invoice again"}
+		return nil, emptyFile()
 	case err != nil:
 		return nil, err
 	case r.broken:
 		return nil, &invoice.FileError{
 			Fault:  invoice.FileUnreadable,
-			Advice: "the header row is not CSV: it must name the columns, separated by commas",
+			Advice: "the header row is not CSV: look for a stray or unclosed quotation mark",
 		}
 	}
-	s.width = len(r.cells)
-	return NewHeader(r.cells), nil
+	h := NewHeader(r.cells)
+	s.width, s.header, h.table = len(r.cells), h.raw, s.table
+	return h, nil
 }
 
 // NewHeader is a header of the given names.
 func NewHeader(names []string) *Header {
-	h := &Header{raw: slices.Clone(names), read: make([]bool, len(names))}
+	h := &Header{raw: slices.Clone(names), read: make([]bool, len(names)), table: new(Table)}
 	for _, name := range names {
 		h.names = append(h.names, columnName(name))
 	}
@@ -106,6 +109,15 @@ func (h *Header) Need(name string, others ...string) Col {
 	c := h.Optional(name, others...)
 	if !c.Present() {
 		h.problems = append(h.problems, name)
+	}
+	return c
+}
+
+// Account is [Header.Need] for the account column, which [Options.Account] can replace.
+func (h *Header) Account(name string, others ...string) Col {
+	c := cmp.Or(h.Optional(name, others...), Constant(name, h.table.Account))
+	if !c.Present() {
+		h.problems = append(h.problems, name+" (or set --account)")
 	}
 	return c
 }
@@ -141,6 +153,7 @@ func (h *Header) Has(names ...string) bool {
 
 // Check refuses the file if a column that it needs is missing or named twice.
 func (h *Header) Check() error {
+	h.table.Recognised = len(h.read) - len(h.Ignored())
 	var missing, twice []string
 	for _, p := range h.problems {
 		if strings.HasPrefix(p, "the header") {
@@ -173,7 +186,9 @@ func (h *Header) Ignored() []string {
 	return names
 }
 
-func columnName(s string) string { return strings.ToLower(strings.Join(strings.Fields(s), " ")) }
+func columnName(s string) string {
+	return strings.ToLower(strings.Join(strings.Fields(strings.ReplaceAll(s, "_", " ")), " "))
+}
 
 // Head is the header that the first bytes of a file hold, for [invoice.Dialect.Detect]. It is empty if
 // they hold none.

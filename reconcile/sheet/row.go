@@ -3,6 +3,8 @@ package sheet
 import (
 	"errors"
 	"fmt"
+	"regexp"
+	"strconv"
 	"strings"
 
 	"waybill/carrier"
@@ -64,7 +66,7 @@ func (r *Row) checkWidth() {
 	width := r.file.width
 	if width == 0 {
 		if len(r.cells) < r.file.atLeast {
-			r.Complain(invoice.RowBroken, "", fmt.Sprintf("the row has %d fields of at least %d: fetch the file again",
+			r.Complain(invoice.RowBroken, "", fmt.Sprintf("the row has %d fields of at least %d: download the file again",
 				len(r.cells), r.file.atLeast))
 		}
 		return
@@ -99,14 +101,20 @@ func (r *Row) NeedText(c Col) string {
 	return value
 }
 
+// wholeNumber matches an identifier that was formatted as a number without losing digits.
+var wholeNumber = regexp.MustCompile(`^(\d{1,15})[.,]00?$`)
+
 // ID is an identifier: text to the last zero. One that a spreadsheet turned into a number is complained
 // about and never repaired.
 func (r *Row) ID(c Col) string {
 	value := invoice.CleanID(r.Text(c))
+	if strings.ContainsAny(value, ".,") {
+		value = wholeNumber.ReplaceAllString(value, "$1")
+	}
 	switch {
 	case invoice.Corrupted(value):
-		r.Complain(invoice.IDCorrupted, c.name, c.name+
-			" was turned into a number and lost its digits: fetch the file again and do not save it from a spreadsheet")
+		r.Complain(invoice.IDCorrupted, c.name, quote(c, value)+
+			" was turned into a number and lost its digits: download the file again and do not save it from a spreadsheet")
 	case len(value) > maxID:
 		r.Complain(invoice.FieldTooLong, c.name, fmt.Sprintf("%s is longer than %d bytes", c.name, maxID))
 	}
@@ -141,17 +149,34 @@ func (r *Row) Words(c Col) string {
 	return value
 }
 
-// Date is a day in one of the layouts, which are those of package time; 0 for an empty field.
+// Date parses a date, or returns 0 for an empty cell. It tries the given [time] layouts first, then
+// every usual form, in the file's date order (see [Rows.LearnDays]).
 func (r *Row) Date(c Col, layouts ...string) invoice.Date {
 	value := r.Text(c)
 	if value == "" {
 		return 0
 	}
-	date, err := invoice.ParseDateAs(value, layouts...)
-	if err != nil {
-		r.Complain(invoice.FieldUnreadable, c.name, c.name+": "+err.Error())
+	if len(layouts) > 0 {
+		if date, err := invoice.ParseDateAs(value, layouts...); err == nil {
+			return date
+		}
+	}
+	date, problem := r.file.days.day(value)
+	if problem != "" {
+		r.Complain(invoice.FieldUnreadable, c.name, quote(c, value)+" "+problem)
 	}
 	return date
+}
+
+// quotable matches short numbers and dates, which are safe to repeat in a message.
+var quotable = regexp.MustCompile(`^[-(\p{Sc}]{0,2}\d{1,8}([.,/]\d{1,5}){0,2}(E[+-]\d+)?[-) \p{Sc}]{0,2}$|^\d{1,4}-\w{1,2}-\d{1,4}$`)
+
+// quote names a column and, unless it may be personal data, its value.
+func quote(c Col, value string) string {
+	if quotable.MatchString(value) {
+		return c.name + " " + strconv.Quote(value)
+	}
+	return c.name
 }
 
 // NeedDate is a day that must be there.
@@ -160,24 +185,12 @@ func (r *Row) NeedDate(c Col, layouts ...string) invoice.Date {
 	return r.Date(c, layouts...)
 }
 
-// Slashed is a day that may be written as YYYY-MM-DD or with slashes, in the order that the file's own
-// dates show (see [Rows.LearnDays]); 0 for an empty field.
-func (r *Row) Slashed(c Col) invoice.Date {
-	value := r.Text(c)
-	if !strings.Contains(value, "/") {
-		return r.Date(c, "2006-01-02")
-	}
-	layouts, advice := r.file.days.layouts(value)
-	if advice != "" {
-		r.Complain(invoice.FieldUnreadable, c.name, c.name+": "+advice)
-		return 0
-	}
-	return r.Date(c, layouts...)
-}
+// Slashed is [Row.Date] without layouts.
+func (r *Row) Slashed(c Col) invoice.Date { return r.Date(c) }
 
 // Currency is a code of ISO 4217.
 func (r *Row) Currency(c Col) string {
-	value := r.NeedText(c)
+	value := strings.ToUpper(r.NeedText(c))
 	if !carrier.IsCurrency(value) {
 		r.Complain(invoice.FieldUnreadable, c.name, c.name+" must be a code of ISO 4217 such as USD")
 	}
@@ -199,12 +212,15 @@ func (r *Row) Money(c Col, currency string) carrier.Money {
 }
 
 func (r *Row) money(c Col, value, currency string) carrier.Money {
-	cents, err := r.file.marks.cents(r.file.bare(value), currency)
+	number, sign := splitAmount(value)
+	cents, err := r.file.marks.cents(number, currency)
 	switch {
+	case sign != "" && sign != r.file.sign && !isSignOf(sign, currency):
+		r.Complain(invoice.FieldUnreadable, c.name, quote(c, value)+" must be digits with no other sign than that of the row's currency")
 	case errors.Is(err, carrier.ErrAmountDecimals):
-		r.Complain(invoice.FieldUnreadable, c.name, c.name+" has more decimals than its currency")
+		r.Complain(invoice.FieldUnreadable, c.name, quote(c, value)+" has more decimals than its currency")
 	case err != nil:
-		r.Complain(invoice.FieldUnreadable, c.name, c.name+": "+err.Error())
+		r.Complain(invoice.FieldUnreadable, c.name, quote(c, value)+": "+err.Error())
 	}
 	return carrier.Money{Cents: cents, Currency: currency}
 }

@@ -1,111 +1,133 @@
-// Package sheet reads the tables that carriers send: rows out of CSV in the encodings and with the
-// delimiters that are about, and out of a row its text, identifiers, dates and amounts.
+// Package sheet is the table reader under every invoice format. It handles encodings, delimiters,
+// line endings and the rows around a table, and parses identifiers, dates and amounts.
 //
-// It streams: a row is in memory, and the few ahead of it that a file's habits are learnt from. Nothing
-// is guessed and nothing repaired. A row that cannot be read in one way only is rejected, with its row
-// number, its column and the cure, and the rows after it are read.
-//
-// What columns mean is a dialect's affair. Sheet knows no carrier.
+// A table is streamed twice. The first pass decides the date order and the decimal mark from all
+// rows. In the second, every non-empty row is read, skipped or rejected.
 package sheet
 
 import (
-	"bufio"
-	"encoding/csv"
 	"errors"
-	"fmt"
 	"io"
-	"strings"
-
-	"golang.org/x/text/transform"
+	"slices"
 
 	"waybill/reconcile/invoice"
 )
 
-// aheadRows is how many rows a file's habits are learnt from: enough that a day after the twelfth and an
-// amount with cents are among them, few enough to hold.
-const aheadRows = 256
-
-// Rows are the rows of one file. They are read once, in order.
+// Rows are the rows of one table.
 type Rows struct {
-	csv   *csv.Reader
-	limit *rowLimit
+	table   *Table
+	scanner *scanner
+	// above are the records before the header; first is a record that First read ahead.
+	above []record
+	first *record
 
-	// width is how many fields every row has, 0 where there is no header; then it has atLeast so many.
+	header []string
+	// width is the number of header cells. Without a header, rows need atLeast cells.
 	width, atLeast int
 
-	// sign is the currency sign that amounts may bear.
-	sign string
-
-	ahead []record
-	marks marks
-	days  dayOrder
+	sign           string
+	amounts, dates []Col
+	marks          marks
+	days           dayOrder
 }
 
-// record is a row as CSV gives it, or what was wrong with it.
-type record struct {
-	no     int
-	cells  []string
-	broken bool
-}
-
-// Open looks at how a file is written. A file that is empty or no text ends in an [invoice.FileError].
+// Open starts reading r, which may be a [*Table]. It returns an [invoice.FileError] if the input is
+// empty or not text.
 func Open(r io.Reader) (*Rows, error) {
-	if err := refuseForeign(&r); err != nil {
+	t, err := tableOf(r)
+	if err != nil {
 		return nil, err
 	}
-	limit := &rowLimit{r: transform.NewReader(r, &decoder{}), left: maxRow}
-	buffered := bufio.NewReaderSize(limit, maxRow)
-	// The buffer takes what one read gives: a file's first row may need several.
-	head, err := buffered.Peek(maxRow)
-	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, errRowTooLong) {
-		return nil, fileError(err)
+	s := &Rows{table: t, marks: marks{workbook: t.Workbook}}
+	if s.scanner, err = newScanner(t); err != nil {
+		return nil, err
 	}
-	if len(head) == 0 {
-		return nil, &invoice.FileError{Fault: invoice.FileEmpty, Advice: "the file is empty: fetch the invoice again"}
+	for s.scanner.taken < t.TitleLines {
+		title, err := s.take()
+		if err != nil {
+			return nil, err
+		}
+		title.cells = slices.Clone(title.cells)
+		s.above = append(s.above, title)
 	}
-	s := &Rows{csv: csv.NewReader(buffered), limit: limit}
-	s.csv.Comma = delimiterOf(head)
-	s.csv.FieldsPerRecord = -1
-	s.csv.ReuseRecord = true
 	return s, nil
 }
 
-// Pad lets rows of a file without a header end early: what lost its empty last fields on the way is
-// whole as long as it has so many.
+// Pad accepts rows of at least so many cells in a table without a header.
 func (s *Rows) Pad(atLeast int) { s.atLeast = atLeast }
 
-// Sign lets amounts bear a currency sign in front of their digits, with a minus before or behind it. It says
-// nothing about the currency.
+// Sign accepts a currency sign in amounts, in addition to the usual signs of their currency.
 func (s *Rows) Sign(sign string) { s.sign = sign }
 
-// bare is an amount without its currency sign.
-func (s *Rows) bare(amount string) string {
-	unsigned, negative := strings.CutPrefix(amount, "-")
-	digits, ok := strings.CutPrefix(unsigned, s.sign)
-	switch {
-	case s.sign == "" || !ok:
-		return amount
-	case negative:
-		return "-" + digits
-	}
-	return digits
+// LearnMoney names the columns that decide the decimal mark. Call it before [Rows.Each].
+func (s *Rows) LearnMoney(columns ...Col) error {
+	s.amounts = append(s.amounts, columns...)
+	return nil
 }
 
-// Each gives every row to read, which appends the lines that it makes of it. A row that read complained
-// about is rejected as a whole; so is one that is broken. Rows with nothing in them are passed over.
-// Each ends at the end of the file, at the first error of read or of the sink, or in a [invoice.FileError].
+// LearnDays names the columns that decide the date order: the invoice date, then the ship date if
+// there is one. Call it before [Rows.Each].
+func (s *Rows) LearnDays(columns ...Col) error {
+	s.dates = append(s.dates, columns...)
+	return nil
+}
+
+// UsualDateOrder sets the order in which the carrier writes dates. It is the last resort, and its
+// use is noted.
+func (s *Rows) UsualDateOrder(order string) { s.days.usual = order }
+
+// First returns the next row without consuming it, or nil at the end.
+func (s *Rows) First() (*Row, error) {
+	r, err := s.take()
+	if errors.Is(err, io.EOF) {
+		return nil, nil //nolint:nilnil // Released behaviour.
+	}
+	if err != nil {
+		return nil, err
+	}
+	s.first = &r
+	return &Row{No: r.no, cells: r.cells, file: s}, nil
+}
+
+// Skip consumes a header row without checking later rows against its width.
+func (s *Rows) Skip() error {
+	r, err := s.take()
+	s.header = slices.Clone(r.cells)
+	return err
+}
+
+func (s *Rows) take() (record, error) {
+	if r := s.first; r != nil {
+		s.first = nil
+		return *r, nil
+	}
+	return s.scanner.next(max(s.width, s.atLeast))
+}
+
+// Each passes every data row to read, which appends its lines. A row that read complains about is
+// rejected whole. Each stops at the sink's first error or with an [invoice.FileError].
 func (s *Rows) Each(sink invoice.Sink, read func(*Row, []invoice.Line) []invoice.Line) error {
+	if err := errors.Join(s.survey(), s.skipTitle(sink)); err != nil {
+		return err
+	}
 	var lines []invoice.Line
 	for {
-		row, err := s.next()
-		switch {
-		case errors.Is(err, io.EOF):
+		r, err := s.take()
+		if errors.Is(err, io.EOF) {
 			return nil
-		case err != nil:
+		}
+		if err != nil {
 			return err
 		}
-		if row.complaint == nil {
-			lines = read(row, lines[:0])
+		row := &Row{No: r.no, cells: r.cells, file: s}
+		if r.broken {
+			row.Complain(invoice.RowBroken, "", "the row has a stray or unclosed quotation mark: correct it or download the file again")
+		} else if row.blank() {
+			continue
+		}
+		lines = lines[:0]
+		if row.checkWidth(); !row.Rejected() {
+			lines = read(row, lines)
 		}
 		if err := s.deliver(sink, row, lines); err != nil {
 			return err
@@ -113,11 +135,44 @@ func (s *Rows) Each(sink invoice.Sink, read func(*Row, []invoice.Line) []invoice
 	}
 }
 
+// survey is the first pass. It leaves read errors for the second pass to report.
+func (s *Rows) survey() error {
+	all, err := newScanner(s.table)
+	if err != nil {
+		return err
+	}
+	width := max(s.width, s.atLeast)
+	for r, end := all.next(width); end == nil; r, end = all.next(width) {
+		if r.no <= s.table.TitleLines || len(r.cells) < width {
+			continue
+		}
+		row := Row{cells: r.cells}
+		for _, c := range s.amounts {
+			if cell := row.raw(c); cell != "" {
+				number, _ := splitAmount(cell)
+				s.marks.learn(number)
+			}
+		}
+		s.days.learn(&row, s.dates)
+	}
+	s.marks.decide(s.table.DecimalMark)
+	s.days.decide(s.table, s.scanner.delimiter)
+	return nil
+}
+
 func (s *Rows) deliver(sink invoice.Sink, row *Row, lines []invoice.Line) error {
-	if row.complaint != nil {
+	if row.Rejected() {
+		if what := s.decoration(row.cells); what != "" {
+			s.table.skip(row.No, what)
+			return nil
+		}
 		row.complaint.Source.Row = row.No
+		if len(lines) > 0 {
+			row.complaint.Invoice = invoice.NumberHash(lines[0].InvoiceNo)
+		}
 		return sink.Reject(*row.complaint)
 	}
+	s.table.Accepted++
 	for _, line := range lines {
 		line.Source.Row = row.No
 		if err := sink.Line(line); err != nil {
@@ -125,117 +180,4 @@ func (s *Rows) deliver(sink invoice.Sink, row *Row, lines []invoice.Line) error 
 		}
 	}
 	return nil
-}
-
-// next is the next row that says anything, or [io.EOF].
-func (s *Rows) next() (*Row, error) {
-	for {
-		r, err := s.take()
-		if err != nil {
-			return nil, err
-		}
-		row := &Row{No: r.no, cells: r.cells, file: s}
-		if r.broken {
-			row.Complain(invoice.RowBroken, "",
-				"the row is not CSV: quote a field that holds a delimiter or a quotation mark, and double the marks inside it")
-			return row, nil
-		}
-		if row.blank() {
-			continue
-		}
-		row.checkWidth()
-		return row, nil
-	}
-}
-
-func (s *Rows) take() (record, error) {
-	if len(s.ahead) > 0 {
-		r := s.ahead[0]
-		s.ahead = s.ahead[1:]
-		return r, nil
-	}
-	return s.read()
-}
-
-// read gives a record whose cells are overwritten by the next.
-func (s *Rows) read() (record, error) {
-	s.limit.next()
-	cells, err := s.csv.Read()
-	var broken *csv.ParseError
-	switch {
-	case errors.As(err, &broken):
-		return record{no: broken.StartLine, broken: true}, nil
-	case errors.Is(err, io.EOF):
-		return record{}, io.EOF
-	case err != nil:
-		return record{}, fileError(err)
-	}
-	no, _ := s.csv.FieldPos(0)
-	return record{no: no, cells: cells}, nil
-}
-
-// fill reads rows ahead.
-func (s *Rows) fill(n int) error {
-	for len(s.ahead) < n {
-		r, err := s.read()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		r.cells = append([]string(nil), r.cells...)
-		s.ahead = append(s.ahead, r)
-	}
-	return nil
-}
-
-// First is the next row without taking it: what a file without a header is known by. It is nil at the end.
-func (s *Rows) First() (*Row, error) {
-	if err := s.fill(1); err != nil || len(s.ahead) == 0 {
-		return nil, err
-	}
-	return &Row{No: s.ahead[0].no, cells: s.ahead[0].cells, file: s}, nil
-}
-
-// Skip takes the next row and forgets it.
-func (s *Rows) Skip() error {
-	_, err := s.take()
-	return err
-}
-
-// LearnMoney looks ahead for the file's decimal mark in columns of amounts. A file whose rows do not show
-// it keeps only such amounts as can be read in one way.
-func (s *Rows) LearnMoney(columns ...Col) error {
-	return s.learn(columns, func(amount string) { s.marks.learn(s.bare(amount)) })
-}
-
-// LearnDays looks ahead for whether the file's dates with slashes put the day or the month first. Where
-// they do not show it, semicolons between the fields do: no country that parts them so puts the month first.
-func (s *Rows) LearnDays(columns ...Col) error {
-	if err := s.learn(columns, s.days.learn); err != nil {
-		return err
-	}
-	s.days.dayFirst = s.days.dayFirst || s.csv.Comma == ';' && !s.days.monthFirst
-	return nil
-}
-
-func (s *Rows) learn(columns []Col, learn func(string)) error {
-	if err := s.fill(aheadRows); err != nil {
-		return err
-	}
-	for _, r := range s.ahead {
-		row := Row{cells: r.cells}
-		for _, c := range columns {
-			learn(strings.TrimSpace(row.raw(c)))
-		}
-	}
-	return nil
-}
-
-func fileError(err error) error {
-	if errors.Is(err, errRowTooLong) {
-		return &invoice.FileError{Fault: invoice.FileUnreadable, Advice: err.Error()}
-	}
-	return fmt.Errorf("reading a sheet: %w", err)
 }

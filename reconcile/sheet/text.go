@@ -2,54 +2,50 @@ package sheet
 
 import (
 	"bufio"
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
 	"waybill/reconcile/invoice"
 )
 
-// maxRow bounds one row. A quotation mark that is never closed makes the rest of the file one row: it
-// must not be read into memory.
-const maxRow = 64 << 10
+// notText lists the signatures of binary files that are mistaken for CSV.
+var notText = []struct{ start, advice string }{
+	{"PK\x03\x04", "the file is a ZIP archive: unpack it first"},
+	{"\xd0\xcf\x11\xe0", "the file is an XLS or password-protected workbook: download it as CSV, or save it as plain XLSX"},
+	{"%PDF", "the file is a PDF: download the carrier's data file, not the printed invoice"},
+	{"\x1f\x8b", "the file is compressed: unpack it first"},
+}
 
-var (
-	byteOrderMark = []byte("\xef\xbb\xbf")
-
-	// notText are the first bytes of files that people send for CSV, with what to do about each.
-	notText = []struct{ start, advice string }{
-		{"\xff\xfe", "the file is UTF-16: save it as \"CSV UTF-8\""},
-		{"\xfe\xff", "the file is UTF-16: save it as \"CSV UTF-8\""},
-		{"PK\x03\x04", "the file is a ZIP archive: unpack it first"},
-		{"\xd0\xcf\x11\xe0", "the file is a workbook of Excel before 2007: fetch it as CSV, or save it as XLSX"},
-		{"%PDF", "the file is a PDF: fetch the carrier's data file, not the printed invoice"},
-		{"\x1f\x8b", "the file is compressed: unpack it first"},
-	}
-)
-
-// refuseForeign tells text from what is none, and takes the byte order mark away.
-func refuseForeign(r *io.Reader) error {
-	buffered := bufio.NewReader(*r)
-	head, err := buffered.Peek(4)
+// decode converts UTF-8, UTF-16 or Windows-1252 to UTF-8 without a byte order mark.
+func decode(r io.Reader) (io.Reader, error) {
+	buffered := bufio.NewReaderSize(r, 32<<10)
+	peeked, err := buffered.Peek(4)
 	if err != nil && !errors.Is(err, io.EOF) {
-		return fileError(err)
+		return nil, fmt.Errorf("reading the table: %w", err)
 	}
+	head := string(peeked) + "    "
 	for _, f := range notText {
-		if bytes.HasPrefix(head, []byte(f.start)) {
-			return &invoice.FileError{Fault: invoice.FileUnreadable, Advice: f.advice}
+		if strings.HasPrefix(head, f.start) {
+			return nil, invoice.Unreadable("%s", f.advice)
 		}
 	}
-	if bytes.HasPrefix(head, byteOrderMark) {
-		// These three bytes were just seen.
-		_, _ = buffered.Discard(len(byteOrderMark))
+	var text transform.Transformer = &decoder{}
+	switch {
+	case head[:2] == "\xff\xfe", head[1]|head[3] == 0:
+		text = unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder()
+	case head[:2] == "\xfe\xff", head[0]|head[2] == 0:
+		text = unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewDecoder()
+	case head[:3] == "\ufeff":
+		_, _ = buffered.Discard(3)
 	}
-	*r = buffered
-	return nil
+	return transform.NewReader(buffered, text), nil
 }
 
 // decoder makes UTF-8 of a file that is UTF-8 or Windows-1252. The first character beyond ASCII decides
@@ -117,52 +113,4 @@ func fromWestern(dst, src []byte) (nDst, nSrc int, err error) {
 		nSrc++
 	}
 	return nDst, nSrc, nil
-}
-
-// delimiterOf is the character that parts the first row into the most fields. Fields in quotation marks
-// may hold any.
-func delimiterOf(head []byte) rune {
-	counts := map[rune]int{}
-	quoted := false
-	for _, c := range string(head) {
-		if c == '"' {
-			quoted = !quoted
-		}
-		if quoted {
-			continue
-		}
-		if c == '\n' {
-			break
-		}
-		counts[c]++
-	}
-	best := ','
-	for _, c := range []rune{';', '\t'} {
-		if counts[c] > counts[best] {
-			best = c
-		}
-	}
-	return best
-}
-
-var errRowTooLong = fmt.Errorf(
-	"a row is longer than %d KiB: look for a quotation mark that is not closed", maxRow>>10)
-
-// rowLimit fails once one row takes more bytes than a row can have.
-type rowLimit struct {
-	r    io.Reader
-	left int
-}
-
-// next allows another row. What the buffers between hold already is not counted twice: the bound
-// is a bound on memory, not an exact length.
-func (l *rowLimit) next() { l.left = maxRow }
-
-func (l *rowLimit) Read(p []byte) (int, error) {
-	if l.left <= 0 {
-		return 0, errRowTooLong
-	}
-	n, err := l.r.Read(p)
-	l.left -= n
-	return n, err
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/reconcile/ingest"
 )
 
 // TestOneDialectKnowsAFile: what no dialect knows is refused, and what two know would depend on their order.
@@ -19,8 +21,8 @@ func TestOneDialectKnowsAFile(t *testing.T) {
 		content, err := os.ReadFile(file)
 		require.NoError(t, err)
 		var known []string
-		for _, d := range dialects() {
-			if d.Detect(content[:min(len(content), headSize)]) {
+		for _, d := range ingest.Formats() {
+			if d.Detect(content) {
 				known = append(known, d.Name())
 			}
 		}
@@ -33,24 +35,16 @@ func TestHelpNamesEveryFormat(t *testing.T) {
 	var out, errs bytes.Buffer
 	require.Equal(t, exitClean, Run(t.Context(), []string{"run", "--help"}, func(string) string { return "" }, &out, &errs))
 	words := string(bytes.Join(bytes.Fields(out.Bytes()), []byte(" ")))
-	for _, d := range dialects() {
+	for _, d := range ingest.Formats() {
 		require.Contains(t, words, d.Name())
 	}
 }
 
-func TestColumns(t *testing.T) {
+func TestColumnMapErrors(t *testing.T) {
 	t.Parallel()
-	good := filepath.Join(t.TempDir(), "map.yaml")
-	require.NoError(t, os.WriteFile(good, []byte("columns: {amount: Netto}\n"), 0o600))
-	d, err := dialectFor("auto", good)
-	require.NoError(t, err)
-	require.Equal(t, "neutral", d.Name())
-	_, err = dialectFor("ups", good)
-	require.ErrorContains(t, err, "only the neutral format")
-	_, err = dialectFor("auto", good+"x")
-	require.ErrorContains(t, err, "--columns: ")
-	bad := filepath.Join(t.TempDir(), "bad.yaml")
-	require.NoError(t, os.WriteFile(bad, []byte("columns: {amont: Netto}\n"), 0o600))
-	_, err = dialectFor("neutral", bad)
-	require.ErrorContains(t, err, "amont")
+	b := setup(t)
+	good := "--columns=" + b.rulesFile("columns: {amount: Netto}")
+	require.Contains(t, b.run(good, "--format=ups").stderr, "only the neutral format")
+	require.Contains(t, b.run(good+"x").stderr, "--columns: ")
+	require.Contains(t, b.run("--columns="+b.rulesFile("columns: {amont: Netto}")).stderr, "amont")
 }

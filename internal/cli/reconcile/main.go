@@ -5,79 +5,84 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
-	_ "time/tzdata" // Time zones work in an image that has none.
+	_ "time/tzdata" // The container image has no time zone database.
+
+	"github.com/alecthomas/kong"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"waybill/internal/command"
+	"waybill/reconcile/evaluate"
+	"waybill/reconcile/store"
 )
 
-// Exit statuses. A night's job acts on them, so they are part of the contract.
+// Exit statuses. Scheduled jobs act on them, so they are part of the contract.
 const (
 	exitClean    = 0
 	exitFindings = 1
 	exitUsage    = 2
 	exitInput    = 3
-	exitInternal = 4
+	exitInternal = evaluate.ExitFailed
 )
 
-// failure is an error that knows its exit status; any other error is internal.
-type failure struct {
-	status int
-	err    error
+type commands struct {
+	Nightly  nightlyCommand  `cmd:"" help:"Collect files from all sources, reconcile every carrier and send a summary."`
+	Run      runCommand      `cmd:"" help:"Ingest files and reconcile one carrier. Exit status: 0 clean, 1 findings, 2 usage or configuration, 3 input problem, 4 internal error."`
+	Findings findingsCommand `cmd:"" help:"List findings and record decisions."`
+
+	exit exit
 }
 
-func (f *failure) Error() string { return f.err.Error() }
+// exit carries the status out of a command, because there are more than other programs have.
+type exit struct{ status int }
 
-func (f *failure) Unwrap() error { return f.err }
-
-func usageError(err error) error { return &failure{status: exitUsage, err: err} }
-
-func inputError(err error) error { return &failure{status: exitInput, err: err} }
+// AfterApply makes the exit status available to the commands.
+func (c *commands) AfterApply(k *kong.Context) error { //nolint:unparam // Kong's signature.
+	k.Bind(&c.exit)
+	return nil
+}
 
 // Run executes the command and returns its exit status.
 func Run(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer) int {
 	var c commands
 	process := &command.Process{Ctx: ctx, Getenv: getenv, Stdout: stdout, Stderr: stderr}
-	switch command.Run(process, "reconcile", description, &c, args) {
+	switch command.Run(process, "reconcile", "Compares carrier invoices with the labels that Waybill bought.", &c, args) {
 	case command.OK:
-		return c.status()
+		return c.exit.status
 	case command.Usage:
 		return exitUsage
 	default:
-		// What other commands call an error is "findings" here: the failure knows better.
-		return cmp.Or(c.status(), exitInternal)
+		return cmp.Or(c.exit.status, exitInternal)
 	}
 }
 
-const description = "Compares carriers' invoices with the labels that Waybill bought, every night."
+// statusError is an error with its exit status.
+type statusError struct {
+	error
+	status int
+}
 
-// Run does one reconciliation and remembers its exit status, of which there are more here than
-// other commands have.
-func (c *runCommand) Run(p *command.Process) error {
-	status, err := c.reconcile(p.Ctx, p.Stdout, p.Stderr)
-	if err != nil {
-		status = statusOf(err)
+func usageError(err error) error { return statusError{err, exitUsage} }
+
+func inputError(err error) error { return statusError{err, exitInput} }
+
+// with sets the status for an error, and returns the error to print.
+func (x *exit) with(ctx context.Context, err error) error {
+	if err == nil {
+		return nil
 	}
-	c.status = status
+	known, _ := errors.AsType[statusError](err)
+	x.status = cmp.Or(known.status, exitInternal)
+	switch pg, _ := errors.AsType[*pgconn.PgError](err); {
+	case ctx.Err() != nil:
+		x.status = exitInternal
+		return errors.New("the run was interrupted; it is safe to run again")
+	case pg != nil && (pg.Code == "42P01" || pg.Code == "42703"): // undefined table or column
+		x.status = exitUsage
+		return fmt.Errorf("the database schema is out of date; run `waybill api migrate`: %w", err)
+	case errors.Is(err, store.ErrNotFound), errors.Is(err, store.ErrInvalid), errors.Is(err, store.ErrConflict):
+		x.status = exitUsage
+	}
 	return err
-}
-
-// statusOf is the exit status of an error.
-func statusOf(err error) int {
-	var known *failure
-	switch {
-	case err == nil:
-		return exitClean
-	case errors.As(err, &known):
-		return known.status
-	default:
-		return exitInternal
-	}
-}
-
-// status is the exit status of whichever command ran.
-func (c *commands) status() int {
-	f := c.Findings
-	return cmp.Or(c.Run.status, f.List.status, f.Show.status, f.Ack.status, f.Dispute.status, f.Credit.status, f.Accept.status,
-		f.Reopen.status)
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/reconcile/evaluate"
 )
 
 // rulesFile writes a rules file beside the invoices' folder.
@@ -139,7 +141,7 @@ func TestRunRefusesRulesThatItCannotFollow(t *testing.T) {
 			t.Parallel()
 			path := filepath.Join(t.TempDir(), "rules.yaml")
 			require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
-			_, err := readRules(path, "sim")
+			_, err := evaluate.LoadRules(path)
 			require.Error(t, err)
 		})
 	}

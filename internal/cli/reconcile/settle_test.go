@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/reconcile/evaluate"
 )
 
 // doubt inserts an intent in doubt that was called for an account, as the worker leaves one.
@@ -57,7 +59,7 @@ func TestAnInvoiceLineSettlesAnIntentInDoubt(t *testing.T) {
 		JOIN carrier_calls c USING (intent_id)
 		WHERE c.kind = 'settle'`).Scan(&cost, &account, &service, &actor, &why))
 	require.Equal(t, int64(930), cost)
-	require.Equal(t, []string{"SIM-1", "ground", runner}, []string{account, service, actor})
+	require.Equal(t, []string{"SIM-1", "ground", evaluate.Actor}, []string{account, service, actor})
 	require.Contains(t, why, "INV-1")
 }
 
@@ -265,7 +267,7 @@ func TestNothingIsSettledWhileInputsAreNotRead(t *testing.T) {
 			require.Equal(t, exitInput, b.run("--settle").status)
 			require.Equal(t, "in_doubt", b.intentState())
 			charge := slices.IndexFunc(b.exceptionRows(), func(e map[string]string) bool { return e["kind"] == "billed_no_label" })
-			require.Equal(t, heldBackAdvice, b.exceptionRows()[charge]["advice"])
+			require.Contains(t, b.exceptionRows()[charge]["advice"], "--settle settled nothing")
 
 			require.NoError(t, os.Remove(filepath.Join(b.in, "credit.csv")))
 			require.Equal(t, exitInput, b.run("--settle").status)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/reconcile/evaluate"
 	"waybill/reconcile/report"
 )
 
@@ -231,7 +232,7 @@ func TestADecisionCoversNoMoreThanWasDecided(t *testing.T) {
 			var actor, why string
 			require.NoError(t, b.pool.QueryRow(t.Context(),
 				`SELECT actor, why FROM finding_changes WHERE state = 'open'`).Scan(&actor, &why))
-			require.Equal(t, runner, actor)
+			require.Equal(t, evaluate.Actor, actor)
 			shown := b.command("findings", "show", id)
 			require.Equal(t, exitClean, shown.status, shown.stderr)
 			require.Regexp(t, `(?s)kind +over_billed\n.*difference +10.00 USD\n.*advice +Claim the difference\.[^\n]*\n.* by ann: small\n.* open by reconcile: reopened`, shown.stdout)

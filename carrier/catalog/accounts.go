@@ -1,0 +1,28 @@
+package catalog
+
+import (
+	"fmt"
+	"os"
+
+	"waybill/internal/yamlconf"
+)
+
+// Account identifies a carrier entry for reconciliation.
+type Account struct{ Name, Kind, Number string }
+
+// Accounts lists the entries of a carriers file without reading their credentials.
+func Accounts(path string) ([]Account, error) {
+	content, err := os.ReadFile(path) //nolint:gosec // G304: the operator names the file.
+	if err != nil {
+		return nil, err
+	}
+	var f file
+	if err := yamlconf.Decode(content, &f); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	accounts := make([]Account, len(f.Carriers))
+	for i, e := range f.Carriers {
+		accounts[i] = Account{Name: e.Name, Kind: e.Kind, Number: e.Account}
+	}
+	return accounts, nil
+}

@@ -1,0 +1,83 @@
+package ups
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"waybill/reconcile/invoice"
+)
+
+// charge is the codes by which UPS sorts a charge, from the coarse to the fine. They are the same in every
+// language, and the description is not: codes decide first, words second.
+type charge struct{ category, detail, class, code string }
+
+// name tells the charges of a parcel apart. It is made of codes and not of the row's number, so that it is the
+// same when the invoice comes again in another order.
+func (c charge) name() string {
+	name := strings.Join([]string{c.category, c.detail, c.class, c.code}, "/")
+	return strings.ToValidUTF8(name[:min(len(name), 64)], "")
+}
+
+// chargeClasses classify charges by their classification code.
+var chargeClasses = map[string]invoice.Kind{
+	"FRT": invoice.Freight, "FSC": invoice.Fuel, "ACC": invoice.Accessorial, "INF": invoice.Accessorial,
+	"TAX": invoice.Tax, "GOV": invoice.Duty, "BRK": invoice.Brokerage,
+}
+
+// chargeNames refine the class. UPS appends the service to these names.
+var chargeNames = invoice.NewChargeTable(map[invoice.Kind]string{
+	invoice.Freight:           "Not Previously Billed",
+	invoice.Fuel:              "Fuel Surcharge, Treibstoffzuschl., Treibstoffzuschlag",
+	invoice.Residential:       "Residential, Demand Surcharge - Residential, Peak Surcharge - Residential",
+	invoice.Area:              "Delivery Area Surcharge, Extended Area, Remote Area",
+	invoice.Return:            "Undeliverable, Ground Undeliverable",
+	invoice.AddressCorrection: "Address Correction",
+	invoice.Weight:            "Shipping Charge Correction",
+	invoice.VoidCredit:        "Void",
+	invoice.ServiceCredit:     "Guaranteed Service Refund, Service Guarantee, Guarantee",
+	invoice.Chargeback:        "Chargeback",
+})
+
+// sort sets the kind of a line.
+func (c charge) sort(line *invoice.Line) {
+	named := chargeNames.Leading(line.Text)
+	line.Informative = c.class == "INF"
+	line.Correction = c.category == "ADJ" && named != invoice.Freight
+	line.Kind = c.kind(named, line.Correction)
+	switch {
+	case named == invoice.VoidCredit && line.Amount.Cents > 0:
+		// A reversed void charges again.
+		line.Kind, line.Correction = invoice.Adjustment, true
+	case named == invoice.VoidCredit, named == invoice.Chargeback, named == invoice.ServiceCredit && line.Amount.Cents < 0:
+		line.Kind, line.Correction = named, false
+	case line.Kind.InPrice() && line.TrackingNo == "" && line.MasterTrackingNo == "":
+		// UPS classifies weekly fees as freight or fuel.
+		line.Kind, line.Correction = invoice.InvoiceLevel, false
+	}
+}
+
+func (c charge) kind(named invoice.Kind, correction bool) invoice.Kind {
+	if c.detail == "ADC" {
+		named = invoice.AddressCorrection
+	}
+	refine := func(fallback invoice.Kind, allowed ...invoice.Kind) invoice.Kind {
+		if slices.Contains(allowed, named) {
+			return named
+		}
+		return fallback
+	}
+	switch class := cmp.Or(chargeClasses[c.class], invoice.Unknown); {
+	case c.class == "MSC" && c.category == "MIS":
+		return invoice.InvoiceLevel
+	case class == invoice.Accessorial:
+		return refine(class, invoice.AddressCorrection, invoice.Residential, invoice.Area, invoice.Fuel)
+	case class != invoice.Freight:
+		return class
+	case correction:
+		return refine(invoice.Adjustment, invoice.AddressCorrection, invoice.Weight, invoice.Residential)
+	case c.category == "RTN" && (c.detail == "RTS" || named == invoice.Return):
+		return invoice.Return
+	}
+	return invoice.Freight
+}

@@ -1,0 +1,69 @@
+package reconcile
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"waybill/internal/service"
+	"waybill/outbox"
+	"waybill/reconcile/store"
+)
+
+type databaseFlags struct {
+	URL string `name:"database-url" env:"DATABASE_URL" placeholder:"postgres://USER:PASSWORD@HOST/NAME" help:"The Postgres primary. Runs use temporary tables, so a replica or a pooler in transaction mode does not work."`
+}
+
+func (d databaseFlags) config() (*pgx.ConnConfig, error) {
+	if d.URL == "" {
+		return nil, usageError(errors.New("DATABASE_URL is not set: use postgres://USER:PASSWORD@HOST/NAME"))
+	}
+	// The URL may have the services' pool settings.
+	pool, err := (service.Database{DatabaseURL: d.URL}).PoolConfig()
+	if err != nil {
+		return nil, usageError(err)
+	}
+	return pool.ConnConfig, nil
+}
+
+func (d databaseFlags) withStore(ctx context.Context, do func(*store.Store) error) error {
+	config, err := d.config()
+	if err != nil {
+		return err
+	}
+	conn, err := pgx.ConnectConfig(ctx, config)
+	if err != nil {
+		return fmt.Errorf("connecting to the database: %w", err)
+	}
+	defer func() { _ = conn.Close(ctx) }()
+	return do(store.New(conn))
+}
+
+// settler returns a function that settles an intent through the outbox. Settlements are rare, so
+// each opens its own.
+func (d databaseFlags) settler(keyTTL time.Duration, stderr io.Writer) func(context.Context, outbox.Settlement) error {
+	return func(ctx context.Context, s outbox.Settlement) error {
+		logger, err := service.NewLogger("warn", stderr)
+		if err != nil {
+			return err
+		}
+		pool, err := (service.Database{DatabaseURL: d.URL}).Open(ctx)
+		if err != nil {
+			return err
+		}
+		defer pool.Close()
+		alive := context.WithoutCancel(ctx)
+		box, err := outbox.New(alive, pool, outbox.Config{
+			KeyTTL: keyTTL, Logger: logger, Metrics: outbox.NewMetrics(prometheus.NewRegistry()), Now: time.Now,
+		})
+		if err != nil {
+			return err
+		}
+		return errors.Join(box.Settle(ctx, s), box.Close(alive))
+	}
+}

@@ -1,0 +1,72 @@
+package reconcile
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"waybill/internal/command"
+	"waybill/reconcile/evaluate"
+	"waybill/reconcile/invoice"
+	"waybill/reconcile/nightly"
+)
+
+type nightlyCommand struct {
+	Config   string        `required:"" placeholder:"FILE" help:"The YAML file with sources and recipients. See docs/reconcile.md."`
+	AsOf     string        `xor:"when" placeholder:"YYYY-MM-DD" help:"The last day whose labels and invoices count. Default: today."`
+	At       string        `xor:"when" placeholder:"HH:MM" help:"Keep running: reconcile now, then daily at this time. For hosts without a timer."`
+	Full     bool          `help:"Examine all history instead of what changed."`
+	KeyTTL   time.Duration `name:"key-ttl" env:"WAYBILL_KEY_TTL" default:"24h" help:"How long the service keeps completed idempotency keys."`
+	Database databaseFlags `embed:""`
+}
+
+// Run reconciles once, or daily until it is stopped.
+func (c *nightlyCommand) Run(p *command.Process, x *exit) error {
+	night, at, err := c.plan(p)
+	if err != nil {
+		return x.with(p.Ctx, usageError(err))
+	}
+	zone := night.Config.Zone()
+	for {
+		if c.AsOf == "" {
+			night.AsOf = invoice.DateOf(time.Now(), zone)
+		}
+		summary, err := night.Run(p.Ctx)
+		fmt.Fprint(p.Stdout, summary)
+		if c.At == "" {
+			x.status = summary.ExitStatus
+			return x.with(p.Ctx, err)
+		}
+		select {
+		case <-p.Ctx.Done():
+			return nil
+		case <-time.After(time.Until(nextRun(time.Now().In(zone), at))):
+		}
+	}
+}
+
+func (c *nightlyCommand) plan(p *command.Process) (night nightly.Night, at time.Time, err error) {
+	var wrong problems
+	night = nightly.Night{KeyTTL: c.KeyTTL, Full: c.Full, Getenv: p.Getenv, Settle: c.Database.settler(c.KeyTTL, p.Stderr)}
+	night.Config, err = nightly.Load(c.Config)
+	wrong.add("--config", err)
+	if c.AsOf != "" {
+		night.AsOf, err = invoice.ParseDate(c.AsOf)
+		wrong.add("--as-of", err)
+		wrong.require(!evaluate.IsFuture(night.AsOf), "--as-of must not be in the future")
+	}
+	at, err = time.Parse("15:04", c.At)
+	wrong.require(err == nil || c.At == "", "--at must be a time such as 23:30")
+	wrong.require(c.KeyTTL > 0, "--key-ttl (WAYBILL_KEY_TTL) must be a positive duration, such as 24h")
+	night.Database, err = c.Database.config()
+	return night, at, errors.Join(append(wrong, err)...)
+}
+
+// nextRun returns the first time after now at which the clock shows at's hour and minute.
+func nextRun(now, at time.Time) time.Time {
+	for day := now.Day(); ; day++ {
+		if next := time.Date(now.Year(), now.Month(), day, at.Hour(), at.Minute(), 0, 0, now.Location()); next.After(now) {
+			return next
+		}
+	}
+}

@@ -1,0 +1,125 @@
+package evaluate
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+
+	"waybill/reconcile"
+	"waybill/reconcile/internal/record"
+	"waybill/reconcile/invoice"
+)
+
+// resolve decides which copies of each invoice count.
+func (e *evaluation) resolve(ctx context.Context) (err error) {
+	rows, _ := e.tx.Query(ctx, `
+		SELECT invoice_id, coalesce(file_id, 0), coalesce(f.name, ''), i.carrier, account, invoice_no, currency, invoice_date,
+			coalesce(stated_cents, 0), stated_cents IS NULL, contradicts, i.lines, cents, informative_lines, informative_cents,
+			digests, content, fingerprint, preferred, origin, i.first_as_of
+		FROM invoices i LEFT JOIN invoice_files f USING (file_id)
+		WHERE i.carrier = $1 AND NOT i.superseded
+		ORDER BY invoice_id`, e.Carrier)
+	e.copies, err = pgx.CollectRows(rows, func(row pgx.CollectableRow) (*reconcile.Copy, error) {
+		c := new(reconcile.Copy)
+		return c, row.Scan(&c.ID, &c.FileID, &c.File, &c.Carrier, &c.Account, &c.InvoiceNo, &c.Currency, record.Date(&c.Date),
+			&c.StatedCents, &c.Unstated, &c.Contradicts, &c.Lines.Count, &c.Lines.Cents, &c.Informative.Count, &c.Informative.Cents,
+			&c.Digests, &c.Content, &c.Fingerprint, &c.Preferred, &c.Origin, record.Date(&c.Received))
+	})
+	if err != nil {
+		return fmt.Errorf("reading invoices: %w", err)
+	}
+	resolver := reconcile.Resolver{
+		AsOf: e.AsOf, RoundingCents: e.Rules.RoundingMinor, Choices: make(map[int64]int),
+		Merge: func(parts []*reconcile.Copy) (reconcile.Union, error) { return e.merge(ctx, parts) },
+	}
+	var content int64
+	var rank int
+	err = e.each(ctx, `
+		SELECT digest, CASE WHEN accepted THEN row_number() OVER (ORDER BY decided_at) ELSE -1 END
+		FROM invoice_contents WHERE carrier = @carrier ORDER BY decided_at`,
+		[]any{&content, &rank}, func() { resolver.Choices[content] = rank })
+	if err == nil {
+		e.resolved, err = resolver.Resolve(e.copies)
+	}
+	return err
+}
+
+// mergeQuery finds the rows that several copies share, unless that is cached. A feed's row is
+// identified by its transaction id, and the largest amount wins, so that a completed payment
+// replaces a pending one. An invoice's row is identified by its content. Equal rows within one
+// copy are numbered and all count.
+const mergeQuery = `
+	WITH source_rows AS (
+		SELECT invoice_id, row_no, count(*) AS lines, sum(cents) AS cents, max(tracking_no) AS tracking_no,
+			count(*) FILTER (WHERE informative) AS informative_lines,
+			coalesce(sum(cents) FILTER (WHERE informative), 0) AS informative_cents,
+			CASE WHEN $3 THEN min(reconcile_key(line_no))
+			ELSE sum(hashtextextended(concat_ws(' ', reconcile_key(tracking_no), reconcile_key(line_no), cents), 0))::text
+			END COLLATE "C" AS identity
+		FROM invoice_lines
+		WHERE invoice_id = ANY ($2) AND NOT EXISTS (SELECT FROM reconcile_merges WHERE merge_key = $1)
+		GROUP BY invoice_id, row_no
+	), ranked AS (
+		SELECT *, (row_number() OVER same = 1)::integer AS counts, cents NOT IN (0, lag(cents, 1, cents) OVER same) AS conflict
+		FROM (SELECT *, row_number() OVER (PARTITION BY identity, invoice_id ORDER BY abs(cents) DESC, row_no) AS nth FROM source_rows) AS r
+		WINDOW same AS (
+			PARTITION BY identity, nth
+			ORDER BY abs(cents) DESC, cents DESC, lines DESC, tracking_no DESC,
+				CASE WHEN $3 THEN invoice_id ELSE array_position($2, invoice_id) END
+		)
+	), added AS (
+		INSERT INTO reconcile_merges
+		SELECT $1, invoice_id, array_agg(row_no) FILTER (WHERE counts = 0), sum(counts * (lines - informative_lines)),
+			sum(counts * (cents - informative_cents)), sum(counts * informative_lines), sum(counts * informative_cents),
+			count(*) FILTER (WHERE conflict)
+		FROM ranked GROUP BY invoice_id
+		RETURNING *
+	)
+	SELECT sum(lines), sum(cents), sum(informative_lines), sum(informative_cents), sum(conflicts)
+	FROM (TABLE added UNION ALL SELECT * FROM reconcile_merges WHERE merge_key = $1) AS parts`
+
+func (e *evaluation) merge(ctx context.Context, parts []*reconcile.Copy) (u reconcile.Union, err error) {
+	key, ids := mergeKey(parts)
+	err = e.tx.QueryRow(ctx, mergeQuery, key, ids, parts[0].Origin != "").Scan(
+		&u.Lines.Count, &u.Lines.Cents, &u.Informative.Count, &u.Informative.Cents, &u.Conflicts)
+	if err != nil {
+		return u, fmt.Errorf("merging the copies of invoice %s: %w", parts[0].InvoiceNo, err)
+	}
+	return u, nil
+}
+
+// mergeKey names a list of copies. Copies never change, so a cached merge stays valid.
+func mergeKey(parts []*reconcile.Copy) (key string, ids []int64) {
+	for _, p := range parts {
+		ids = append(ids, p.ID)
+	}
+	return fmt.Sprintf("%.12x", sha256.Sum256(fmt.Append(nil, ids))), ids
+}
+
+// checkAccounts reports accounts that are not in the rules, and invoices that are overdue.
+func (e *evaluation) checkAccounts(ctx context.Context) error {
+	var findings []reconcile.Finding
+	days := make(map[string][]invoice.Date)
+	for _, v := range e.resolved.Versions {
+		account := invoice.Canonical(v.Account)
+		days[account] = append(days[account], v.Date)
+		if !e.Rules.knows(account) {
+			findings = append(findings, reconcile.AboutAccount(v.Invoice))
+		}
+	}
+	for _, a := range e.Rules.Accounts {
+		dates := append(slices.Sorted(slices.Values(days[invoice.Canonical(a.Number)])), e.AsOf)
+		if len(dates) == 1 {
+			dates = []invoice.Date{0, e.AsOf}
+		}
+		for n, next := range dates[1:] {
+			findings = append(findings, reconcile.JudgeRhythm(reconcile.Rhythm{
+				Carrier: e.Carrier, Account: a.Number, Every: a.EveryDays, Last: dates[n], Next: next,
+			})...)
+		}
+	}
+	return e.find(ctx, findings...)
+}

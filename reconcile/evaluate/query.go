@@ -1,0 +1,132 @@
+package evaluate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"waybill/reconcile"
+	"waybill/reconcile/internal/record"
+	"waybill/reconcile/invoice"
+)
+
+// batchRows is how many rows are fetched or written at once.
+const batchRows = 2000
+
+// args are the parameters that every statement may use.
+func (e *evaluation) args() pgx.NamedArgs {
+	previous := cmp.Or(e.previous, new(checkpoint))
+	return pgx.NamedArgs{
+		"carrier": e.Carrier, "as_of": record.Day(e.AsOf), "begin": e.begin, "end": e.end, "zone": e.rules.Zone.String(),
+		"early": reconcile.EarlyDays, "late": e.rules.LateBy(), "keys_since": e.rules.KeysSince, "key_ttl": e.KeyTTL,
+		"price_kinds": invoice.PriceKinds(), "charges": e.Rules.Charges, "actor": Actor, "shortcut": !e.withoutShortcut,
+		"watermark": previous.Watermark, "last_call": previous.LastCall, "next_watermark": e.next.Watermark,
+	}
+}
+
+func (e *evaluation) exec(ctx context.Context, what string, statements ...string) error {
+	for _, sql := range statements {
+		if _, err := e.tx.Exec(ctx, sql, e.args()); err != nil {
+			return fmt.Errorf("%s: %w", what, err)
+		}
+	}
+	return nil
+}
+
+// each scans every row of a short result into targets and calls do, which must not use the connection.
+func (e *evaluation) each(ctx context.Context, query string, targets []any, do func()) error {
+	rows, _ := e.tx.Query(ctx, query, e.args())
+	_, err := pgx.ForEachRow(rows, targets, func() error {
+		do()
+		return nil
+	})
+	return err
+}
+
+// stream reads a query through a cursor, so that the connection stays usable between rows.
+func stream[T any](ctx context.Context, e *evaluation, name, query string, scan pgx.RowToFunc[T]) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		_, err := e.tx.Exec(ctx, `DECLARE `+name+` NO SCROLL CURSOR FOR `+query, e.args())
+		for more := true; more && err == nil; {
+			var batch []T
+			rows, _ := e.tx.Query(ctx, fmt.Sprintf(`FETCH %d FROM %s`, batchRows, name))
+			batch, err = pgx.CollectRows(rows, scan)
+			for _, row := range batch {
+				if !yield(row, nil) {
+					return
+				}
+			}
+			more = len(batch) == batchRows
+		}
+		if err != nil {
+			var none T
+			yield(none, fmt.Errorf("reading %s: %w", name, err))
+		}
+	}
+}
+
+// check returns a step that turns each row of a query into a finding. A zero finding is ignored.
+func (e *evaluation) check(name, query string, scan pgx.RowToFunc[reconcile.Finding]) func(context.Context) error {
+	return func(ctx context.Context) error {
+		for f, err := range stream(ctx, e, name, query, scan) {
+			if err == nil && f.ID != "" {
+				err = e.find(ctx, f)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+// byIndex runs steps that join the scope to large tables. In an incremental evaluation it forbids
+// the plans that read those tables whole.
+func (e *evaluation) byIndex(ctx context.Context, steps ...func(context.Context) error) error {
+	if e.previous == nil {
+		return inOrder(ctx, steps...)
+	}
+	set := func(joins, cost string) func(context.Context) error {
+		return func(ctx context.Context) error {
+			return e.exec(ctx, "choosing plans", `SET LOCAL enable_hashjoin = `+joins, `SET LOCAL enable_mergejoin = `+joins,
+				`SET LOCAL enable_material = `+joins, `SET LOCAL random_page_cost = `+cost)
+		}
+	}
+	return inOrder(ctx, append(slices.Insert(steps, 0, set("off", "1")), set("DEFAULT", "DEFAULT"))...)
+}
+
+func copyRows(ctx context.Context, tx pgx.Tx, table, columns string, rows [][]any) error {
+	if len(rows) == 0 {
+		return nil
+	}
+	_, err := tx.CopyFrom(ctx, pgx.Identifier{table}, strings.Fields(strings.ReplaceAll(columns, ",", " ")), pgx.CopyFromRows(rows))
+	return err
+}
+
+// labelColumns reads a label "l" that an outer join may have left out. A cost of 0 is unknown even
+// without the flag: earlier releases stored a missing price as 0.
+const labelColumns = `
+	coalesce(l.label_id::text, ''), coalesce(l.intent_id::text, ''), coalesce(l.carrier, ''), coalesce(l.account, ''),
+	coalesce(l.tracking_no, ''), coalesce(l.reference, ''), coalesce(l.order_id, 0), coalesce(l.order_text, ''),
+	coalesce(l.shop, ''), coalesce(l.parcel_no, 0), coalesce(l.label_version, 0), coalesce(l.caller_id, ''),
+	coalesce(l.created_by_key, ''), coalesce(l.cost_cents, 0), coalesce(l.currency, ''), coalesce(l.bought_at, 'epoch'), l.voided_at`
+
+// scanLabel reads labelColumns and then more.
+func scanLabel(row pgx.CollectableRow, more ...any) (l reconcile.Label, err error) {
+	var voidedAt *time.Time
+	err = row.Scan(append([]any{
+		&l.LabelID, &l.IntentID, &l.Carrier, &l.Account, &l.TrackingNo, &l.Reference, &l.OrderID, &l.OrderText, &l.Shop,
+		&l.ParcelNo, &l.LabelVersion, &l.CallerID, &l.IdempotencyKey, &l.Cost.Cents, &l.Cost.Currency, &l.BoughtAt, &voidedAt,
+	}, more...)...)
+	if voidedAt != nil {
+		l.VoidedAt = *voidedAt
+	}
+	l.CostUnknown = l.Cost.Cents == 0
+	return l, err
+}

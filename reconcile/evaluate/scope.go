@@ -1,0 +1,137 @@
+package evaluate
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"waybill/reconcile/ingest"
+	"waybill/reconcile/store"
+)
+
+// A key is a tracking number in canonical form. These expressions match the indexes of
+// invoice_lines (s) and labels (l).
+const (
+	lineKey     = `reconcile_key(coalesce(nullif(s.tracking_no, ''), nullif(s.master_no, ''), s.carrier_label_id))`
+	labelNumber = `coalesce(nullif(l.tracking_no, ''), l.carrier_label_id)`
+	labelKey    = `reconcile_key(` + labelNumber + `)`
+
+	// labelOfFinding is the label of a finding "f". A corrupt saved response may name any text.
+	labelOfFinding = `CASE WHEN f.label_id ~ '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN f.label_id::uuid END`
+)
+
+// scope creates the relations that all later queries read: scope_lines, scope_labels, scope_intents
+// and scope_calls. They are the whole tables, or the part that changed since the checkpoint.
+func (e *evaluation) scope(ctx context.Context) error {
+	if e.previous != nil {
+		return e.byIndex(ctx, e.seedScope, e.expandScope)
+	}
+	return e.exec(ctx, "selecting everything", `
+		CREATE TEMPORARY VIEW scope_lines AS TABLE invoice_lines;
+		CREATE TEMPORARY VIEW scope_labels AS TABLE labels;
+		CREATE TEMPORARY VIEW scope_intents AS TABLE label_intents;
+		CREATE TEMPORARY VIEW scope_calls AS TABLE carrier_calls`)
+}
+
+// seedScope collects the keys of changed invoices, of new and newly voided labels, and of everything
+// that was left open.
+func (e *evaluation) seedScope(ctx context.Context) error {
+	err := e.exec(ctx, "selecting what changed", `
+		CREATE TEMPORARY TABLE scope_keys (key text COLLATE "C" PRIMARY KEY);
+		CREATE TEMPORARY TABLE candidates (key text COLLATE "C");
+		CREATE TEMPORARY TABLE frontier (key text COLLATE "C");
+		CREATE TEMPORARY TABLE scope_lines (LIKE invoice_lines);
+		CREATE TEMPORARY TABLE scope_labels (LIKE labels)`, `
+		CREATE TEMPORARY TABLE active_intents AS
+		SELECT intent_id FROM carrier_calls WHERE call_id > @last_call
+		UNION
+		SELECT intent_id::uuid FROM findings WHERE carrier = @carrier AND state IN `+activeStates+` AND intent_id <> ''`,
+		`ANALYZE active_intents`, `
+		INSERT INTO candidates
+		-- Labels are indexed by caller and time, so the callers are walked with a loose index scan.
+		WITH RECURSIVE buyers AS (
+			SELECT min(caller_id) AS id FROM labels
+			UNION ALL
+			SELECT (SELECT min(caller_id) FROM labels WHERE caller_id > b.id) FROM buyers b WHERE b.id IS NOT NULL
+		)
+		SELECT `+labelKey+`
+		FROM (
+			SELECT l.* FROM buyers b, LATERAL (SELECT * FROM labels WHERE caller_id = b.id AND bought_at >= @watermark OFFSET 0) AS l
+			UNION ALL
+			SELECT * FROM labels WHERE voided_at >= @watermark
+			UNION ALL
+			SELECT l.* FROM active_intents JOIN labels l USING (intent_id)
+		) AS l
+		WHERE l.carrier = @carrier
+		UNION ALL
+		SELECT key FROM reconcile_results WHERE carrier = @carrier AND outcome = 'recheck'`)
+	if err == nil {
+		_, err = e.tx.Exec(ctx, `INSERT INTO candidates SELECT `+lineKey+` FROM invoice_lines s WHERE invoice_id = ANY ($1)`, e.changedCopies())
+	}
+	return err
+}
+
+// expandQuery adds the lines and labels of the frontier to the scope. The keys that they link to, as
+// a shipment, a replaced number or a carrier's label id, become the next candidates.
+const expandQuery = `
+	WITH lines AS (
+		INSERT INTO scope_lines
+		SELECT s.* FROM frontier k JOIN invoice_lines s ON ` + lineKey + ` = k.key
+		RETURNING master_no, original_no, carrier_label_id
+	), found AS (
+		INSERT INTO scope_labels
+		SELECT l.* FROM frontier k JOIN labels l ON l.carrier = @carrier AND l.tracking_no = k.key COLLATE "default" AND k.key <> ''
+		UNION ALL
+		SELECT l.* FROM frontier k, LATERAL (
+			SELECT * FROM labels l WHERE ` + labelKey + ` = k.key AND l.tracking_no <> ` + labelKey + ` OFFSET 0
+		) AS l WHERE l.carrier = @carrier
+		RETURNING carrier_label_id
+	)
+	INSERT INTO candidates
+	SELECT reconcile_key(master_no) FROM lines WHERE master_no <> ''
+	UNION ALL
+	SELECT reconcile_key(original_no) FROM lines WHERE original_no <> ''
+	UNION ALL
+	SELECT ` + lineKey + ` FROM frontier k JOIN invoice_lines s ON s.master_no <> '' AND reconcile_key(s.master_no) = k.key
+	UNION ALL
+	SELECT ` + lineKey + ` FROM frontier k JOIN invoice_lines s ON s.original_no <> '' AND reconcile_key(s.original_no) = k.key
+	UNION ALL
+	SELECT ` + lineKey + ` FROM found JOIN invoice_lines s USING (carrier_label_id) WHERE s.carrier_label_id <> ''
+	UNION ALL
+	SELECT ` + labelKey + `
+	FROM lines s JOIN labels l ON l.carrier = @carrier AND l.account = ANY (@accounts) AND l.carrier_label_id = s.carrier_label_id
+	WHERE s.carrier_label_id <> ''`
+
+// expandScope follows links until every group of related numbers is whole. Each round adds at least
+// one key of a finite snapshot.
+func (e *evaluation) expandScope(ctx context.Context) error {
+	entries, err := store.New(e.tx).Entries(ctx, []ingest.Entry{{Name: e.Carrier}})
+	if err != nil {
+		return err
+	}
+	args := e.args()
+	args["accounts"] = entries[slices.IndexFunc(entries, func(entry ingest.Entry) bool { return entry.Name == e.Carrier })].Accounts
+	for more := true; more; {
+		if err := e.exec(ctx, "following links", `
+			TRUNCATE frontier;
+			WITH added AS (INSERT INTO scope_keys SELECT DISTINCT key FROM candidates ORDER BY 1 ON CONFLICT DO NOTHING RETURNING key)
+			INSERT INTO frontier TABLE added;
+			TRUNCATE candidates;
+			ANALYZE frontier`); err != nil {
+			return err
+		}
+		tag, err := e.tx.Exec(ctx, expandQuery, args)
+		if err != nil {
+			return fmt.Errorf("following links: %w", err)
+		}
+		more = tag.RowsAffected() > 0
+	}
+	return e.exec(ctx, "selecting intents", `
+		ANALYZE scope_keys, scope_lines (invoice_id, carrier_label_id), scope_labels (carrier, bought_at, voided_at, discarded);
+		CREATE TEMPORARY TABLE scope_intents AS
+		SELECT intent_id, carrier, state, label_id, created_at
+		FROM (TABLE active_intents UNION SELECT intent_id FROM scope_labels) AS a JOIN label_intents USING (intent_id);
+		ANALYZE scope_intents (carrier);
+		CREATE TEMPORARY TABLE scope_calls AS SELECT c.* FROM scope_intents JOIN carrier_calls c USING (intent_id);
+		ANALYZE scope_calls`)
+}

@@ -1,0 +1,99 @@
+package evaluate
+
+import (
+	"context"
+	"fmt"
+
+	"waybill/reconcile"
+	"waybill/reconcile/internal/record"
+)
+
+func (e *evaluation) createTables(ctx context.Context) error {
+	return e.exec(ctx, "creating temporary tables", `
+		SET LOCAL default_statistics_target = 10;
+		CREATE TEMPORARY TABLE staged_findings AS SELECT `+record.Columns+` FROM findings LIMIT 0;
+		CREATE TEMPORARY TABLE staged_results (key text, bill_no bigint, outcome text, currency text, count bigint, cents bigint);
+		CREATE TEMPORARY TABLE staged_bills (
+			invoice_id bigint, bill_no bigint, part_no integer, account text, invoice_no text, currency text, invoice_date integer,
+			with_informative boolean, merge_key text, origin text, received integer
+		)`)
+}
+
+// linesView is the lines in scope that count. A line with a carrier's label id takes that label's
+// number. Its placeholder is the expression for the kind.
+const linesView = `
+	CREATE TEMPORARY VIEW staged_lines AS
+	SELECT s.*, ` + lineKey + ` COLLATE "C" AS key
+	FROM (
+		SELECT b.bill_no, b.part_no, b.account, b.invoice_no, b.currency, b.invoice_date, b.origin, b.received, s.file_id, s.row_no,
+			s.line_no, %s AS kind, s.correction, s.master_no, s.original_no, s.carrier_label_id, s.reference, s.charge_text, s.cents,
+			coalesce(a.number, nullif(s.tracking_no, ''), s.carrier_label_id) AS tracking_no,
+			coalesce(s.ship_date - date '1970-01-01', 0) AS ship_date
+		FROM scope_lines s
+		JOIN staged_bills b USING (invoice_id)
+		LEFT JOIN staged_aliases a USING (carrier_label_id)
+		WHERE (b.with_informative OR NOT s.informative)
+			AND NOT EXISTS (SELECT FROM staged_duplicates d WHERE d.invoice_id = s.invoice_id AND d.row_no = s.row_no)
+	) AS s`
+
+// kindByRules applies the charges of the rules file by whole name, or by the code that ends the line number.
+const kindByRules = `coalesce(
+	(SELECT kinds FROM staged_charges) ->> lower(s.charge_text),
+	(SELECT kinds FROM staged_charges) ->> lower(substring(s.line_no FROM '^(?:xc-|.*/.*/.*/)(.+)')),
+	s.kind)`
+
+// stage prepares the lines for matching. staged_shipments groups parcels with their shipment, and a
+// number with the one it replaced; carriers print at most two such steps.
+func (e *evaluation) stage(ctx context.Context) error {
+	if err := inOrder(ctx, e.stageBills, e.scope); err != nil {
+		return err
+	}
+	kind := "s.kind"
+	if len(e.Rules.Charges) > 0 {
+		kind = kindByRules
+	}
+	return e.exec(ctx, "staging lines", `ANALYZE staged_bills`, `
+		CREATE TEMPORARY TABLE staged_charges AS
+		SELECT jsonb_object_agg(lower(key), value) AS kinds FROM jsonb_each(@charges)`, `
+		CREATE TEMPORARY TABLE staged_duplicates AS
+		SELECT invoice_id, unnest(duplicate_rows) AS row_no
+		FROM staged_bills JOIN reconcile_merges USING (merge_key, invoice_id)
+		WHERE invoice_id IN (SELECT invoice_id FROM scope_lines) AND EXISTS (SELECT FROM staged_bills WHERE merge_key <> '')`, `
+		CREATE TEMPORARY TABLE staged_aliases AS
+		SELECT carrier_label_id, min(`+labelNumber+`) AS number
+		FROM scope_labels l
+		WHERE carrier = @carrier AND carrier_label_id IN (SELECT carrier_label_id FROM scope_lines WHERE carrier_label_id <> '')
+			AND EXISTS (SELECT FROM scope_lines WHERE carrier_label_id <> '')
+		GROUP BY 1 HAVING count(*) = 1`,
+		`ANALYZE staged_duplicates, staged_aliases`, fmt.Sprintf(linesView, kind), `
+		CREATE TEMPORARY TABLE staged_shipments AS
+		SELECT key, min(shipment) AS shipment
+		FROM (
+			SELECT key, reconcile_key(coalesce(nullif(master_no, ''), original_no)) COLLATE "C" AS shipment
+			FROM staged_lines
+			WHERE tracking_no <> '' AND (master_no <> '' OR original_no <> '')
+		) AS named
+		WHERE shipment <> key
+		GROUP BY key;
+		UPDATE staged_shipments s SET shipment = t.shipment FROM staged_shipments t WHERE t.key = s.shipment AND t.shipment <> s.key;
+		ANALYZE staged_shipments`)
+}
+
+// stageBills lists the copies that count, each with its invoice.
+func (e *evaluation) stageBills(ctx context.Context) error {
+	e.bills = make(map[reconcile.InvoiceKey]int64)
+	var rows [][]any
+	for _, v := range e.resolved.Versions {
+		bill, merge := v.Parts[0].ID, ""
+		if v.Merged {
+			merge, _ = mergeKey(v.Parts)
+		}
+		e.bills[v.InvoiceKey] = bill
+		for i, p := range v.Parts {
+			rows = append(rows, []any{p.ID, bill, i, v.Account, v.InvoiceNo, v.Currency, int32(v.Date), v.Informative.Count == 0, merge, p.Origin, int32(p.Received)})
+			e.next.Copies[p.ID] = fmt.Sprintf("%d %d %s", bill, v.Informative.Count, merge)
+		}
+	}
+	return copyRows(ctx, e.tx, "staged_bills",
+		"invoice_id, bill_no, part_no, account, invoice_no, currency, invoice_date, with_informative, merge_key, origin, received", rows)
+}

@@ -1,0 +1,219 @@
+package evaluate
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+
+	"waybill/reconcile"
+	"waybill/reconcile/invoice"
+	"waybill/reconcile/report"
+)
+
+// resultKey names a total: a bucket of a bill, or a label state in a currency (Bill is then 0).
+type resultKey struct {
+	Bill              int64
+	Outcome, Currency string
+}
+
+type result struct {
+	Key resultKey
+	Sum reconcile.Sum
+}
+
+// Outcomes besides buckets and label states.
+const (
+	transfer = "transfer"
+	// recheck marks a key that the next evaluation must examine again.
+	recheck = "recheck"
+	// unexpected counts labels that are billed although they need not be.
+	unexpected = "unexpected"
+)
+
+// implied reports whether a total follows from the others, so that it need not be stored.
+func (k resultKey) implied() bool {
+	return k.Outcome == reconcile.Matched.String() || k.Outcome == string(reconcile.Billed)
+}
+
+// tally adds up results and, if keeps is set, stages them by key for the next evaluation.
+type tally struct {
+	sums  map[resultKey]reconcile.Sum
+	keeps bool
+	rows  [][]any
+}
+
+func plus(a, b reconcile.Sum) reconcile.Sum {
+	return reconcile.Sum{Count: a.Count + b.Count, Cents: a.Cents + b.Cents}
+}
+
+func minus(a, b reconcile.Sum) reconcile.Sum {
+	return reconcile.Sum{Count: a.Count - b.Count, Cents: a.Cents - b.Cents}
+}
+
+func (t *tally) add(k resultKey, s reconcile.Sum) { t.sums[k] = plus(t.sums[k], s) }
+
+func (t *tally) addVerdict(key string, v reconcile.Verdict, bills map[reconcile.InvoiceKey]int64) {
+	add := func(k resultKey, cents int64) {
+		t.add(k, reconcile.Sum{Count: 1, Cents: cents})
+		if t.keeps && !k.implied() {
+			t.rows = append(t.rows, []any{key, k.Bill, k.Outcome, k.Currency, 1, cents})
+		}
+	}
+	for _, p := range v.Placements {
+		c, outcome := p.Charge, p.Bucket.String()
+		if c.Kind == invoice.Transfer {
+			outcome = transfer
+		}
+		bill := bills[reconcile.InvoiceKey{Carrier: c.Carrier, Account: c.Account, InvoiceNo: c.InvoiceNo, Currency: c.Amount.Currency}]
+		add(resultKey{Bill: bill, Outcome: outcome}, c.Amount.Cents)
+	}
+	for _, s := range v.Standings {
+		add(resultKey{Outcome: string(s.State), Currency: s.Label.Cost.Currency}, s.Label.Cost.Cents)
+	}
+	if slices.ContainsFunc(v.Findings, func(f reconcile.Finding) bool { return f.Tracked() || f.Kind == reconcile.Pending }) {
+		add(resultKey{Outcome: recheck}, 0)
+	}
+}
+
+// flush writes the staged rows once there are at least so many.
+func (t *tally) flush(ctx context.Context, tx pgx.Tx, atLeast int) error {
+	if len(t.rows) < atLeast {
+		return nil
+	}
+	rows := t.rows
+	t.rows = nil
+	return copyRows(ctx, tx, "staged_results", "key, bill_no, outcome, currency, count, cents", rows)
+}
+
+// total computes the totals of invoices and labels. A full evaluation has counted everything, and
+// fails unless it adds up. An incremental one derives the matched remainder.
+func (e *evaluation) total(ctx context.Context) error {
+	if err := inOrder(ctx, e.carryTotals, e.totalLabels); err != nil {
+		return err
+	}
+	for k, sum := range e.tally.sums {
+		if !k.implied() && sum.Count != 0 {
+			e.next.Totals = append(e.next.Totals, result{k, sum})
+		}
+	}
+	for _, v := range e.resolved.Versions {
+		e.totalInvoice(v.Invoice)
+		e.Invoices = append(e.Invoices, v.Invoice)
+		if v.Buckets[reconcile.Taxes].Cents != 0 {
+			if err := e.find(ctx, reconcile.AboutTax(v.Invoice)); err != nil {
+				return err
+			}
+		}
+	}
+	err := e.Check()
+	if e.OnlyFiles {
+		e.dropUnlisted()
+	}
+	return err
+}
+
+func (e *evaluation) dropUnlisted() {
+	files, listed := make(map[int64]bool), make(map[reconcile.InvoiceKey]bool)
+	for _, f := range e.Request.Files {
+		files[f.IDs[e.Carrier]] = true
+	}
+	for _, c := range e.copies {
+		listed[c.Canonical()] = listed[c.Canonical()] || files[c.FileID]
+	}
+	e.Invoices = slices.DeleteFunc(e.Invoices, func(i *reconcile.Invoice) bool { return !listed[i.Canonical()] })
+}
+
+// carryTotals adds the checkpoint's totals, less those of the keys that were examined again.
+func (e *evaluation) carryTotals(ctx context.Context) error {
+	if e.previous == nil {
+		return nil
+	}
+	for _, r := range e.previous.Totals {
+		e.tally.add(r.Key, r.Sum)
+	}
+	return e.addResults(ctx, `
+		SELECT bill_no, outcome, currency, -sum(count), -sum(cents)
+		FROM scope_keys JOIN reconcile_results USING (key) WHERE carrier = @carrier GROUP BY 1, 2, 3`)
+}
+
+func (e *evaluation) addResults(ctx context.Context, query string) error {
+	var r result
+	return e.each(ctx, query, []any{&r.Key.Bill, &r.Key.Outcome, &r.Key.Currency, &r.Sum.Count, &r.Sum.Cents},
+		func() { e.tally.add(r.Key, r.Sum) })
+}
+
+func (e *evaluation) totalInvoice(i *reconcile.Invoice) {
+	bill := e.bills[i.InvoiceKey]
+	transfers := e.tally.sums[resultKey{Bill: bill, Outcome: transfer}]
+	rest := minus(i.Lines, transfers)
+	for b := range reconcile.Buckets {
+		i.Buckets[b] = e.tally.sums[resultKey{Bill: bill, Outcome: b.String()}]
+		rest = minus(rest, i.Buckets[b])
+	}
+	if e.previous != nil {
+		i.Buckets[reconcile.Matched] = plus(i.Buckets[reconcile.Matched], rest)
+	}
+	i.Buckets[reconcile.Rounding].Cents += i.RoundedCents
+	if i.Unstated {
+		i.Lines, i.Transfers = minus(i.Lines, transfers), transfers
+	} else {
+		// The stated total includes them.
+		i.Buckets[reconcile.InvoiceLevel] = plus(i.Buckets[reconcile.InvoiceLevel], transfers)
+	}
+}
+
+// countBought counts the labels by currency, independently of what became of them.
+func (e *evaluation) countBought(ctx context.Context) (map[string]reconcile.Sum, error) {
+	if err := e.addResults(ctx, `
+		WITH added AS (
+			INSERT INTO staged_results
+			SELECT n.key, 0, '`+unexpected+`', l.currency, 1, l.cost_cents
+			FROM scope_labels l JOIN staged_numbers n ON n.key = `+labelKey+`
+			WHERE l.carrier = @carrier AND NOT `+mustBeBilled+`
+			RETURNING *
+		)
+		SELECT bill_no, outcome, currency, count(*), sum(cents) FROM added GROUP BY 1, 2, 3`); err != nil {
+		return nil, err
+	}
+	bought := maps.Clone(e.next.Bought)
+	var currency string
+	var final bool
+	var sum reconcile.Sum
+	return bought, e.each(ctx, `
+		SELECT currency, bought_at < @next_watermark, count(*), sum(cost_cents)
+		FROM scope_labels l WHERE carrier = @carrier AND bought_at >= @watermark AND `+mustBeBilled+` GROUP BY 1, 2`,
+		[]any{&currency, &final, &sum.Count, &sum.Cents}, func() {
+			if bought[currency] = plus(bought[currency], sum); final {
+				e.next.Bought[currency] = plus(e.next.Bought[currency], sum)
+			}
+		})
+}
+
+func (e *evaluation) totalLabels(ctx context.Context) error {
+	bought, err := e.countBought(ctx)
+	if err != nil {
+		return fmt.Errorf("counting labels: %w", err)
+	}
+	totals, counted := reconcile.NewTotals(), make(map[string]reconcile.Sum)
+	for k, sum := range e.tally.sums {
+		switch {
+		case k.Currency == "", sum.Count == 0:
+		case k.Outcome == unexpected:
+			bought[k.Currency] = plus(bought[k.Currency], sum)
+		default:
+			totals.StandAll(k.Currency, reconcile.LabelState(k.Outcome), sum)
+			counted[k.Currency] = plus(counted[k.Currency], sum)
+		}
+	}
+	for currency, sum := range bought {
+		e.Bought = append(e.Bought, report.Bought{Currency: currency, Labels: sum.Count, Cents: sum.Cents})
+		if rest := minus(sum, counted[currency]); e.previous != nil && rest != (reconcile.Sum{}) {
+			totals.StandAll(currency, reconcile.Billed, rest)
+		}
+	}
+	e.Labels = totals.Labels()
+	return nil
+}

@@ -1,0 +1,176 @@
+// Package ingest turns files into invoice lines. It unpacks archives, detects formats and assigns
+// lines to carrier entries. It makes no judgement and has no database; package store saves its output.
+package ingest
+
+import (
+	"cmp"
+	"context"
+	"encoding/json/v2"
+	"errors"
+	"fmt"
+	"io"
+
+	"waybill/reconcile/invoice"
+	"waybill/reconcile/neutral"
+	"waybill/reconcile/sheet"
+	"waybill/reconcile/workbook"
+)
+
+// Options say how to read a file. The zero value detects everything.
+type Options struct {
+	// Format is one of [Formats]. Empty or "auto" detects it.
+	Format string
+	// Map describes a layout that has no built-in format.
+	Map *neutral.Map
+	sheet.Options
+
+	// Carrier restricts reading to one carrier entry. Rows of others are counted as foreign.
+	Carrier string
+	// Entries are the known carrier entries.
+	Entries []Entry
+}
+
+// readerVersion must be raised when a change makes any file read differently. Stored files are then
+// read again the next time they are seen.
+const readerVersion = 1
+
+// Validate checks the options.
+func (o Options) Validate() error {
+	_, err := o.dialects()
+	return cmp.Or(err, o.Options.Validate())
+}
+
+// String records the reader and its options. The same bytes and string give the same lines.
+func (o Options) String() string {
+	o.Format = cmp.Or(o.Format, auto)
+	text, _ := json.Marshal(o, json.Deterministic(true), json.OmitZeroStructFields(true))
+	return fmt.Sprintf("v%d %s", readerVersion, text)
+}
+
+// Reading summarises how a file was read.
+type Reading struct {
+	Name, SHA256 string
+	// Format is empty if none was recognised.
+	Format string
+
+	// Every non-empty row is counted in Rows, Skipped or Rejected. A row may give several Lines.
+	Rows, Skipped, Rejected, Lines int64
+	// Foreign counts those of Rows that belong to another entry than [Options.Carrier].
+	Foreign int64
+
+	// Ignored names unused columns. Notes describe skipped rows and assumptions.
+	Ignored, Notes []string
+	Rejections     []invoice.Rejection
+	// Refused says why the file was not read to its end, or is nil.
+	Refused *invoice.FileError
+}
+
+// maxRejections is the number of rejected rows after which a file is refused.
+const maxRejections = 10_000
+
+// Read passes each line of the file to emit, with the index of its sheet. Faults of the file are
+// part of the result; an error comes from emit, the context or the disk.
+func (f *File) Read(ctx context.Context, o Options, emit func(sheet int, l invoice.Line) error) (Reading, error) {
+	r := &reader{Reading: Reading{Name: f.Name, SHA256: f.SHA256, Refused: f.refused}, options: o, emit: emit}
+	if f.refused != nil {
+		return r.Reading, nil
+	}
+	var err error
+	if f.workbook {
+		err = r.readWorkbook(ctx, f)
+	} else {
+		err = r.readTable(&sheet.Table{SectionReader: f.data})
+	}
+	if err = cmp.Or(ctx.Err(), err); errors.As(err, &r.Refused) {
+		err = nil
+	}
+	return r.Reading, err
+}
+
+// reader is the [invoice.Sink] of one file.
+type reader struct {
+	Reading
+	options Options
+	emit    func(int, invoice.Line) error
+	sheet   int
+
+	// last is the previous line as the file has it; entry and account are where it was routed.
+	last           invoice.Line
+	entry, account string
+}
+
+func (r *reader) readTable(t *sheet.Table) error {
+	t.Options = r.options.Options
+	dialect, err := r.options.detect(t)
+	if err != nil {
+		return err
+	}
+	r.Format = dialect.Name()
+	err = dialect.Read(t, r)
+	r.Rows += t.Accepted
+	r.Skipped += t.Skipped
+	r.Notes = append(r.Notes, t.Notes...)
+	return err
+}
+
+// readWorkbook reads every sheet that holds an invoice, and notes the others.
+func (r *reader) readWorkbook(ctx context.Context, f *File) error {
+	book, err := workbook.Open(f.data, f.data.Size())
+	if err != nil {
+		return err
+	}
+	defer func() { _ = book.Close() }()
+	var unrecognised error
+	for i, name := range book.Sheets() {
+		rows, err := book.CSV(name)
+		if err != nil {
+			return err
+		}
+		r.sheet = i
+		err = f.budget.spool(ctx, rows, func(data *io.SectionReader) error {
+			return r.readTable(&sheet.Table{SectionReader: data, Workbook: true})
+		})
+		_ = rows.Close()
+		if _, other := errors.AsType[noTableError](err); other {
+			unrecognised = cmp.Or(unrecognised, err)
+			r.Notes = append(r.Notes, fmt.Sprintf("skipped sheet %d (no invoice header)", i+1))
+		} else if err != nil {
+			return err
+		}
+	}
+	if r.Format == "" {
+		return cmp.Or[error](unrecognised, invoice.Unreadable("the workbook has no sheets: download it again"))
+	}
+	return nil
+}
+
+// Line implements [invoice.Sink].
+func (r *reader) Line(l invoice.Line) error {
+	if l.Carrier != r.last.Carrier || l.Account != r.last.Account {
+		r.entry, r.account = r.options.route(l.Carrier, l.Account, r.Format != neutral.Name)
+	}
+	newRow := l.Source.Row != r.last.Source.Row
+	r.last = l
+	if r.options.Carrier != "" && r.entry != r.options.Carrier {
+		if newRow {
+			r.Foreign++
+		}
+		return nil
+	}
+	r.Lines++
+	l.Carrier, l.Account, l.Source.File = r.entry, r.account, r.Name
+	return r.emit(r.sheet, l)
+}
+
+// Reject implements [invoice.Sink].
+func (r *reader) Reject(rejection invoice.Rejection) error {
+	if r.Rejected == maxRejections {
+		return invoice.Unreadable("reading stopped at row %d after %d rejected rows: %s", rejection.Source.Row, maxRejections, rejection.Advice)
+	}
+	r.Rejected++
+	r.Rejections = append(r.Rejections, rejection)
+	return nil
+}
+
+// Ignored implements [invoice.Sink].
+func (r *reader) Ignored(columns []string) { r.Reading.Ignored = columns }

@@ -1,0 +1,73 @@
+package ingest
+
+import (
+	"context"
+	"io"
+
+	"waybill/reconcile"
+	"waybill/reconcile/invoice"
+)
+
+// Preview shows how a file would be read.
+type Preview struct {
+	Reading
+	Invoices []*reconcile.Copy
+	// Sample holds the first lines.
+	Sample []invoice.Line
+}
+
+const (
+	sampleLines = 20
+	maxInvoices = 50_000
+)
+
+// Inspect reads an input without storing anything. It returns one preview per file in it.
+func Inspect(ctx context.Context, name string, r io.Reader, o Options) ([]Preview, error) {
+	var previews []Preview
+	err := Unpack(ctx, name, r, func(f *File) (err error) {
+		var p Preview
+		var copies Copies
+		p.Reading, err = f.Read(ctx, o, func(sheet int, l invoice.Line) error {
+			if len(p.Sample) < sampleLines {
+				p.Sample = append(p.Sample, l)
+			}
+			_, err := copies.Add(sheet, l)
+			return err
+		})
+		p.Invoices = copies.All
+		previews = append(previews, p)
+		return err
+	})
+	return previews, err
+}
+
+// Copies adds up the lines of one file by sheet and invoice.
+type Copies struct {
+	All   []*reconcile.Copy
+	index map[copyKey]*reconcile.Copy
+}
+
+type copyKey struct {
+	sheet int
+	reconcile.InvoiceKey
+}
+
+// Add counts a line and returns the copy that it belongs to.
+func (c *Copies) Add(sheet int, l invoice.Line) (*reconcile.Copy, error) {
+	key := copyKey{sheet, reconcile.InvoiceKey{
+		Carrier: l.Carrier, Account: l.Account, InvoiceNo: l.InvoiceNo, Currency: l.Amount.Currency,
+	}.Canonical()}
+	found := c.index[key]
+	if found == nil {
+		if len(c.All) == maxInvoices {
+			return nil, invoice.Unreadable("the file has more invoices than the limit of %d: split it", maxInvoices)
+		}
+		if c.index == nil {
+			c.index = make(map[copyKey]*reconcile.Copy)
+		}
+		found = reconcile.NewCopy(l)
+		c.index[key], c.All = found, append(c.All, found)
+	}
+	found.Add(l)
+	return found, nil
+}

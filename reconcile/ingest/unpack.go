@@ -1,0 +1,158 @@
+package ingest
+
+import (
+	"archive/zip"
+	"compress/gzip"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"waybill/carrier"
+	"waybill/reconcile/invoice"
+)
+
+// Limits of one input, including everything inside it.
+const (
+	// MaxBytes limits the input itself and, separately, all that it unpacks to.
+	MaxBytes   = 1 << 30
+	maxNesting = 3
+	maxMembers = 1000
+)
+
+// File is a text file or workbook, after unpacking. It is valid during the callback of [Unpack].
+type File struct {
+	// Name is "archive.zip/member.csv" for a member of an archive.
+	Name, SHA256 string
+
+	data     *io.SectionReader
+	workbook bool
+	refused  *invoice.FileError
+	budget   *budget
+}
+
+// Size returns the size of the file in bytes.
+func (f *File) Size() int64 { return f.data.Size() }
+
+// Wanted reports whether a file in a folder or archive should be read. Only known non-invoices are
+// ignored, so that an invoice with an unusual name is never lost.
+func Wanted(name string) bool {
+	name = strings.ToLower(filepath.Base(name))
+	extension := filepath.Ext(name)
+	return !strings.HasPrefix(name, ".") && !strings.HasPrefix(name, "~$") && strings.TrimSuffix(name, extension) != "readme" &&
+		!slices.Contains([]string{".pdf", ".part", ".filepart", ".tmp", ".crdownload"}, extension)
+}
+
+// Unpack calls each for the input or, if it is a ZIP or gzip archive, for every file in it. A
+// damaged archive is passed as a file whose reading is refused. If the input itself cannot be read
+// or is too large, Unpack returns an [invoice.FileError].
+//
+// It works on a private copy, so the input may change or be a stream.
+func Unpack(ctx context.Context, name string, r io.Reader, each func(*File) error) error {
+	return new(budget).spool(ctx, r, func(data *io.SectionReader) error {
+		u := unpacker{each: each}
+		return u.visit(ctx, name, data, 0)
+	})
+}
+
+type unpacker struct {
+	each    func(*File) error
+	budget  budget
+	members int
+}
+
+func (u *unpacker) visit(ctx context.Context, name string, data *io.SectionReader, depth int) error {
+	sum := sha256.New()
+	if _, err := io.Copy(sum, io.NewSectionReader(data, 0, data.Size())); err != nil {
+		return err
+	}
+	f := &File{Name: carrier.Sanitise(name), SHA256: hex.EncodeToString(sum.Sum(nil)), data: data, budget: &u.budget}
+	members, err := f.members()
+	if err == nil && len(members) == 0 {
+		return u.each(f)
+	}
+	if err == nil {
+		err = u.visitAll(ctx, members, depth+1)
+	}
+	if errors.As(err, &f.refused) {
+		return u.each(f)
+	}
+	return err
+}
+
+func (u *unpacker) visitAll(ctx context.Context, members []member, depth int) error {
+	declared := uint64(max(u.budget.used, 0))
+	for _, m := range members {
+		declared += min(m.size, MaxBytes+1)
+	}
+	switch u.members += len(members); {
+	case depth > maxNesting:
+		return invoice.Unreadable("archives are nested deeper than the limit of %d: unpack the file first", maxNesting)
+	case u.members > maxMembers:
+		return invoice.Unreadable("the archive has more files than the limit of %d: unpack it first", maxMembers)
+	case declared > MaxBytes:
+		return tooLarge()
+	}
+	for _, m := range members {
+		r, err := m.open()
+		if err != nil {
+			return damagedArchive()
+		}
+		err = u.budget.spool(ctx, r, func(data *io.SectionReader) error { return u.visit(ctx, m.name, data, depth) })
+		if _ = r.Close(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// member is a file in an archive, with the size that the archive declares.
+type member struct {
+	name string
+	size uint64
+	open func() (io.ReadCloser, error)
+}
+
+// members lists the files in an archive. It returns none for any other file.
+func (f *File) members() ([]member, error) {
+	var head, tail [4]byte
+	_, _ = f.data.ReadAt(head[:], 0) // A shorter file matches no signature.
+	if string(head[:2]) == "\x1f\x8b" {
+		_, _ = f.data.ReadAt(tail[:], f.Size()-4)
+		// Deflate shrinks at most 1,032 times. A larger size is the tail of a truncated file.
+		size := min(uint64(binary.LittleEndian.Uint32(tail[:])), uint64(max(f.Size(), 0))*1032)
+		return []member{{f.Name, size, func() (io.ReadCloser, error) { return gzip.NewReader(f.data) }}}, nil
+	}
+	if string(head[:]) != "PK\x03\x04" {
+		return nil, nil
+	}
+	archive, err := zip.NewReader(f.data, f.Size())
+	if err != nil {
+		return nil, damagedArchive()
+	}
+	var members []member
+	for _, m := range archive.File {
+		switch {
+		case m.Name == "[Content_Types].xml":
+			f.workbook = true
+			return nil, nil
+		case m.Name == "mimetype":
+			return nil, invoice.Unreadable("the file is an OpenDocument spreadsheet: save it as XLSX or CSV")
+		case !m.FileInfo().IsDir() && Wanted(m.Name):
+			members = append(members, member{f.Name + "/" + m.Name, m.UncompressedSize64, m.Open})
+		}
+	}
+	if len(members) == 0 {
+		return nil, invoice.Unreadable("the archive contains no data file: download the invoice as CSV")
+	}
+	return members, nil
+}
+
+func damagedArchive() error {
+	return invoice.Unreadable("the archive is damaged or encrypted: download it again")
+}

@@ -1,0 +1,79 @@
+package nightly
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"waybill/carrier"
+	"waybill/reconcile/evaluate"
+	"waybill/reconcile/ingest"
+	"waybill/reconcile/internal/source"
+	"waybill/reconcile/invoice"
+	"waybill/reconcile/store"
+)
+
+const defaultSourceTimeout = time.Hour
+
+// collection is what one source gave. A failure of the source itself is listed as a failed file.
+type collection struct {
+	sourceConfig
+	files []store.File
+}
+
+// collect ingests the source's new and changed files. It has its own connection, which a timeout may break.
+func (n Night) collect(ctx context.Context, from sourceConfig) collection {
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(from.Timeout, defaultSourceTimeout))
+	defer cancel()
+	c, place := collection{sourceConfig: from}, from.source.String()
+	options := fmt.Sprintf(" %.8x", sha256.Sum256([]byte(from.options.String())))
+	err := n.withSession(ctx, func(session *evaluate.Session) error {
+		seen, err := session.Downloads(ctx, place)
+		if err != nil {
+			return err
+		}
+		return from.source.Each(ctx, n.Getenv, func(f source.File) error {
+			key := strconv.Quote(f.Name) // A file name need not be valid text.
+			if !from.wants(f.Name) || f.Version != "" && seen[key] == f.Version+options {
+				return nil
+			}
+			files, err := n.download(ctx, session.Store, f, from.options)
+			c.files = append(c.files, files...)
+			if err != nil || slices.ContainsFunc(files, func(f store.File) bool { return f.Problem() != nil }) {
+				return err
+			}
+			return session.MarkDownloaded(ctx, place, key, f.Version+options)
+		})
+	})
+	if err != nil {
+		c.files = append(c.files, store.Failed(place, invoice.Unreadable("the source failed: %s", carrier.Sanitise(err.Error()))))
+	}
+	return c
+}
+
+func (s *sourceConfig) wants(name string) bool {
+	matches, _ := filepath.Match(strings.ToLower(cmp.Or(s.Match, "*")), strings.ToLower(filepath.Base(name)))
+	return matches && ingest.Wanted(name)
+}
+
+func (n Night) download(ctx context.Context, to *store.Store, f source.File, o ingest.Options) ([]store.File, error) {
+	content, err := f.Open()
+	if err != nil {
+		return []store.File{store.Failed(f.Name, err)}, nil
+	}
+	defer func() { _ = content.Close() }()
+	return to.Ingest(ctx, store.Ingestion{Name: f.Name, Content: content, Options: o, Received: n.AsOf})
+}
+
+// filesOf returns the files that concern a carrier. A failure of a shared source concerns all.
+func (c collection) filesOf(name string) []store.File {
+	return slices.DeleteFunc(slices.Clone(c.files), func(f store.File) bool {
+		return f.IDs[name] == 0 && (f.Problem() == nil || cmp.Or(c.Carrier, name) != name)
+	})
+}

@@ -1,0 +1,114 @@
+// Package nightly collects invoice files from all sources, evaluates every carrier and sends one summary.
+package nightly
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox"
+	"waybill/reconcile/evaluate"
+	"waybill/reconcile/invoice"
+)
+
+// Night is one run.
+type Night struct {
+	Config   *Config
+	Database *pgx.ConnConfig
+	AsOf     invoice.Date
+	KeyTTL   time.Duration
+	// Full examines all history instead of what changed.
+	Full   bool
+	Getenv func(string) string
+	// Settle settles in-doubt intents, if the configuration allows it.
+	Settle func(context.Context, outbox.Settlement) error
+}
+
+// Run does all that it can: no failure stops another source or carrier, or the summary from being
+// sent. Failures are in the summary, and also returned.
+func (n Night) Run(ctx context.Context) (*Summary, error) {
+	s := &Summary{AsOf: n.AsOf.String()}
+	s.fail(n.reconcile(ctx, s))
+	s.fail(s.write(n.dir()))
+	if ctx.Err() == nil {
+		s.fail(n.Config.Notify.Send(ctx, n.Getenv, s.message()))
+	}
+	return s, s.err
+}
+
+func (n Night) dir() string { return filepath.Join(n.Config.Out, n.AsOf.String()) }
+
+func (n Night) withSession(ctx context.Context, do func(*evaluate.Session) error) error {
+	session, err := evaluate.Open(ctx, n.Database, evaluate.Keep)
+	if err != nil {
+		return err
+	}
+	defer session.Close(ctx)
+	return do(session)
+}
+
+func (n Night) reconcile(ctx context.Context, s *Summary) error {
+	return n.withSession(ctx, func(session *evaluate.Session) error {
+		entries, err := session.Entries(ctx, n.Config.entries)
+		if err != nil {
+			return err
+		}
+		var collected []collection
+		for _, from := range n.Config.Sources {
+			from.options.Entries = entries
+			c := n.collect(ctx, from)
+			collected = append(collected, c)
+			s.addSource(c)
+		}
+		names, err := session.Carriers(ctx)
+		if err != nil {
+			return err
+		}
+		for _, e := range entries {
+			names = append(names, e.Name)
+		}
+		for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+			if slices.Contains(n.Config.Skip, name) {
+				continue
+			}
+			if err := n.evaluate(ctx, name, collected, s); err != nil {
+				s.fail(fmt.Errorf("%s: %w", name, err))
+			}
+		}
+		exposures, err := session.Exposures(ctx)
+		s.addExposures(exposures)
+		return err
+	})
+}
+
+func (n Night) evaluate(ctx context.Context, name string, collected []collection, s *Summary) error {
+	r := evaluate.Request{Carrier: name, AsOf: n.AsOf, Incremental: !n.Full, Settings: evaluate.Settings{
+		Rules: n.Config.rules[name], Since: n.Config.since, Timezone: n.Config.Timezone, KeyTTL: n.KeyTTL,
+	}}
+	if n.Config.Settle {
+		r.Settle = n.Settle
+	}
+	for _, c := range collected {
+		r.Files = append(r.Files, c.filesOf(name)...)
+	}
+	// The name may come from a file.
+	dir := filepath.Join(n.dir(), strings.ReplaceAll(url.PathEscape(name), ".", "%2E"))
+	out, err := r.OpenReport(dir)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = out.Close() }()
+	return n.withSession(ctx, func(session *evaluate.Session) error {
+		_, err := session.Publish(ctx, r, out)
+		if err == nil {
+			s.addCarrier(name, dir, out)
+		}
+		return err
+	})
+}

@@ -1,0 +1,147 @@
+package nightly
+
+import (
+	"cmp"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"waybill/carrier"
+	"waybill/reconcile/evaluate"
+	"waybill/reconcile/internal/notify"
+	"waybill/reconcile/report"
+	"waybill/reconcile/store"
+)
+
+// Summary is the outcome of a night. It is nightly.json and the body of the webhook.
+type Summary struct {
+	AsOf string `json:"as_of"`
+	// ExitStatus is the highest of all sources and carriers.
+	ExitStatus int              `json:"exit_status"`
+	Sources    []SourceSummary  `json:"sources"`
+	Carriers   []CarrierSummary `json:"carriers"`
+	Errors     []string         `json:"errors"`
+	// Text is the summary for people. Chat services display this field.
+	Text string `json:"text"`
+
+	err error
+}
+
+// SourceSummary is what one source gave.
+type SourceSummary struct {
+	Name     string   `json:"name"`
+	NewFiles int      `json:"new_files"`
+	Errors   []string `json:"errors"`
+}
+
+// CarrierSummary is the result for one carrier.
+type CarrierSummary struct {
+	Name       string `json:"name"`
+	ExitStatus int    `json:"exit_status"`
+	ToReview   int64  `json:"to_review"`
+	// OpenCents is the overbilled amount that needs review, by currency.
+	OpenCents map[string]int64 `json:"open_cents"`
+	Deadline  string           `json:"earliest_deadline,omitzero"`
+	Report    string           `json:"report"`
+
+	findings []string
+}
+
+var results = map[int]string{0: "clean", 1: "needs review", 3: "input problems", evaluate.ExitFailed: "failed"}
+
+// maxListed is how many findings per carrier the text shows.
+const maxListed = 5
+
+func (s *Summary) fail(err error) {
+	if err != nil {
+		s.ExitStatus, s.err, s.Errors = evaluate.ExitFailed, errors.Join(s.err, err), append(s.Errors, carrier.Sanitise(err.Error()))
+	}
+}
+
+func (s *Summary) addSource(c collection) {
+	summary := SourceSummary{Name: c.source.String()}
+	for _, f := range c.files {
+		if problem := f.Problem(); problem != nil {
+			summary.Errors = append(summary.Errors, strings.TrimPrefix(f.Name+": "+problem.Advice, summary.Name+": "))
+			s.ExitStatus = max(s.ExitStatus, report.Distrusted.ExitStatus())
+		} else if !f.Known {
+			summary.NewFiles++
+		}
+	}
+	s.Sources = append(s.Sources, summary)
+}
+
+func (s *Summary) addCarrier(name, dir string, out *report.Report) {
+	s.ExitStatus = max(s.ExitStatus, out.Result().ExitStatus())
+	s.Carriers = append(s.Carriers, CarrierSummary{
+		Name: name, ExitStatus: out.Result().ExitStatus(), ToReview: out.ToReview(), OpenCents: make(map[string]int64),
+		Report: filepath.Join(dir, report.PageName), findings: out.Headlines(maxListed),
+	})
+}
+
+func (s *Summary) addExposures(exposures []store.Exposure) {
+	for _, e := range exposures {
+		i := slices.IndexFunc(s.Carriers, func(c CarrierSummary) bool { return c.Name == e.Carrier })
+		if i < 0 || e.Cents == 0 {
+			continue
+		}
+		c := &s.Carriers[i]
+		c.OpenCents[e.Currency] = e.Cents
+		if day := e.Deadline.String(); day != "" {
+			c.Deadline = min(cmp.Or(c.Deadline, day), day)
+		}
+	}
+}
+
+func (s *Summary) subject() string {
+	return "Waybill reconciliation " + s.AsOf + ": " + results[s.ExitStatus]
+}
+
+// String formats the summary for people.
+func (s *Summary) String() string {
+	var b strings.Builder
+	list := func(lines []string) {
+		for _, line := range lines {
+			fmt.Fprintf(&b, "  %s\n", line)
+		}
+	}
+	fmt.Fprintln(&b, s.subject())
+	list(s.Errors)
+	for _, c := range s.Carriers {
+		fmt.Fprintf(&b, "\n%s: %s, %d to review", c.Name, results[c.ExitStatus], c.ToReview)
+		for _, currency := range slices.Sorted(maps.Keys(c.OpenCents)) {
+			fmt.Fprintf(&b, ", %s %s open", carrier.Money{Cents: c.OpenCents[currency], Currency: currency}.Decimal(), currency)
+		}
+		if c.Deadline != "" {
+			fmt.Fprintf(&b, ", earliest deadline %s", c.Deadline)
+		}
+		fmt.Fprintln(&b)
+		list(append(c.findings, "Report: "+c.Report))
+	}
+	for _, from := range s.Sources {
+		fmt.Fprintf(&b, "\nNew files from %s: %d\n", from.Name, from.NewFiles)
+		list(from.Errors)
+	}
+	return b.String()
+}
+
+func (s *Summary) message() notify.Message {
+	s.Text = s.String()
+	body, _ := json.Marshal(s, json.Deterministic(true), jsontext.WithIndent("  "), jsontext.AllowInvalidUTF8(true))
+	return notify.Message{Subject: s.subject(), Text: s.Text, JSON: append(body, '\n')}
+}
+
+func (s *Summary) write(dir string) error {
+	path := filepath.Join(dir, "nightly.json")
+	//nolint:gosec // G306: the group may read reports.
+	if err := cmp.Or(os.MkdirAll(dir, 0o750), os.WriteFile(path+".tmp", s.message().JSON, 0o640)); err != nil {
+		return err
+	}
+	return os.Rename(path+".tmp", path)
+}

@@ -1,0 +1,76 @@
+package report
+
+import (
+	"encoding/csv"
+	"errors"
+	"io"
+	"maps"
+	"slices"
+
+	"waybill/reconcile"
+	"waybill/reconcile/invoice"
+)
+
+// AccrualsName is the file with the cost of labels that were bought but not yet billed.
+const AccrualsName = "accruals.csv"
+
+// Accruals sums unbilled labels by carrier, account, shop and currency. The zero value is empty.
+type Accruals struct{ rows map[[4]string]*accrual }
+
+type accrual struct {
+	pending, overdue, onUse reconcile.Sum
+	unpriced                int64
+}
+
+// Add counts a finding if it is about an unbilled label, whatever was decided about it.
+func (a *Accruals) Add(f reconcile.Finding) {
+	if f.Kind != reconcile.Pending && f.Kind != reconcile.NeverBilled {
+		return
+	}
+	if a.rows == nil {
+		a.rows = make(map[[4]string]*accrual)
+	}
+	key := [4]string{f.Carrier, f.Account, f.Shop, f.Expected.Currency}
+	if a.rows[key] == nil {
+		a.rows[key] = new(accrual)
+	}
+	r := a.rows[key]
+	sum := &r.pending
+	switch {
+	case f.Why == reconcile.AwaitingUse:
+		sum = &r.onUse
+	case f.Expected.Currency == "":
+		r.unpriced++
+		return
+	case f.Kind == reconcile.NeverBilled:
+		sum = &r.overdue
+	}
+	sum.Count++
+	sum.Cents += f.Expected.Cents
+}
+
+// WriteCSV writes the export. Unused return labels are listed but not accrued.
+func (a *Accruals) WriteCSV(w io.Writer, asOf invoice.Date) error {
+	records := [][]string{{
+		"as_of", "carrier", "account", "shop", "currency", "labels", "accrual", "pending", "never_billed",
+		"unpriced_labels", "unused_return_labels",
+	}}
+	for _, key := range slices.SortedFunc(maps.Keys(a.rows), func(x, y [4]string) int { return slices.Compare(x[:], y[:]) }) {
+		r := a.rows[key]
+		amount := func(cents int64) cell { return moneyCell{Cents: cents, Currency: key[3]} }
+		records = append(records, row([]cell{
+			dateCell(asOf), textCell(key[0]), textCell(key[1]), textCell(key[2]), textCell(key[3]),
+			wholeCell(r.pending.Count + r.overdue.Count), amount(r.pending.Cents + r.overdue.Cents),
+			amount(r.pending.Cents), amount(r.overdue.Cents), wholeCell(r.unpriced), wholeCell(r.onUse.Count),
+		}))
+	}
+	return csv.NewWriter(w).WriteAll(records)
+}
+
+func (r *Report) writeAccruals() error {
+	o, err := r.files.create(AccrualsName)
+	if err != nil {
+		return err
+	}
+	return errors.Join(r.accruals.WriteCSV(o, r.parameters.AsOf), o.close())
+}

@@ -1,0 +1,50 @@
+package sheet
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	"golang.org/x/text/currency"
+)
+
+var (
+	amountMarks = strings.NewReplacer("−", "-", "–", "-", "\u00a0", " ", "\u202f", " ", "\u2009", " ", "'", " ", "’", " ")
+	// amountParts splits an amount into its digits and what stands before and after them.
+	amountParts = regexp.MustCompile(`^([^\d.,]*)(\d{1,3}(?: \d{3})+(?:[.,]\d+)?|[\d.,]+)([^\d.,]*)$`)
+)
+
+// splitAmount separates a formatted amount such as "($1 200.00)" into a number with a leading minus
+// and a currency sign. It returns other text unchanged.
+func splitAmount(cell string) (number, sign string) {
+	if strings.Trim(strings.TrimPrefix(cell, "-"), "0123456789.,") == "" {
+		return cell, ""
+	}
+	m := amountParts.FindStringSubmatch(amountMarks.Replace(cell))
+	if m == nil {
+		return cell, ""
+	}
+	var marks []rune
+	sign = strings.Map(func(r rune) rune {
+		if strings.ContainsRune("+-()", r) {
+			marks = append(marks, r)
+		} else if r != ' ' {
+			return r
+		}
+		return -1
+	}, m[1]+m[3])
+	number = strings.ReplaceAll(m[2], " ", "")
+	switch string(marks) {
+	case "", "+":
+		return number, sign
+	case "-", "()":
+		return "-" + number, sign
+	}
+	return cell, ""
+}
+
+// isSignOf reports whether sign is the code or a usual symbol of the currency.
+func isSignOf(sign, code string) bool {
+	unit, err := currency.ParseISO(code)
+	return sign == code || err == nil && (sign == fmt.Sprint(currency.NarrowSymbol(unit)) || sign == fmt.Sprint(currency.Symbol(unit)))
+}

@@ -1,0 +1,140 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/jackc/pgx/v5"
+
+	"waybill/carrier"
+	"waybill/reconcile"
+	"waybill/reconcile/internal/record"
+)
+
+// Action is what a person decides about a finding.
+type Action string
+
+// The actions.
+const (
+	Acknowledge Action = "ack"
+	Dispute     Action = "dispute"
+	Credit      Action = "credit"
+	Reopen      Action = "reopen"
+	// Accept chooses the invoice version that an invoice_changed finding is about.
+	Accept Action = "accept"
+	// Note adds to the history without changing the state.
+	Note Action = "note"
+)
+
+// State returns the state that the action leads to, or "" if there is none.
+func (a Action) State() reconcile.State {
+	return map[Action]reconcile.State{
+		Acknowledge: reconcile.Acknowledged, Accept: reconcile.Acknowledged, Dispute: reconcile.Disputed,
+		Credit: reconcile.CreditedBack, Reopen: reconcile.Open,
+	}[a]
+}
+
+// Decision applies one action to findings. All fields are required.
+type Decision struct {
+	IDs        []string
+	Action     Action
+	Actor, Why string
+}
+
+const maxWhy = 2000
+
+func (d Decision) validate() error {
+	switch {
+	case len(d.IDs) == 0:
+		return fmt.Errorf("%w: name at least one finding", ErrInvalid)
+	case d.Action != Note && d.Action.State() == "":
+		return fmt.Errorf("%w: action must be ack, dispute, credit, accept, reopen or note", ErrInvalid)
+	case d.Why == "" || utf8.RuneCountInString(d.Why) > maxWhy:
+		return fmt.Errorf("%w: why must give a reason of 1 to %d characters", ErrInvalid, maxWhy)
+	case d.Actor == "":
+		return fmt.Errorf("%w: actor must name who decides", ErrInvalid)
+	}
+	return checkText(append([]string{d.Why}, d.IDs...)...)
+}
+
+// Decide applies a decision to all of its findings or to none, and returns how many changed.
+// Repeating a decision changes nothing.
+func (s *Store) Decide(ctx context.Context, d Decision) (changed int, err error) {
+	d.Actor, d.Why = strings.TrimSpace(carrier.Sanitise(d.Actor)), strings.Join(strings.Fields(d.Why), " ")
+	if err := d.validate(); err != nil {
+		return 0, err
+	}
+	err = pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error {
+		// Evaluation locks findings in the same order.
+		if _, err := tx.Exec(ctx, `SELECT FROM findings WHERE finding_id = ANY ($1) ORDER BY finding_id FOR UPDATE`, d.IDs); err != nil {
+			return err
+		}
+		for _, id := range d.IDs {
+			f, err := readFinding(ctx, tx, id)
+			if err != nil {
+				return err
+			}
+			changes, err := d.prepare(ctx, tx, f)
+			if err == nil && changes {
+				changed++
+				err = record.Change(ctx, tx, id, cmp.Or(d.Action.State(), f.State), d.Actor, d.Why)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return 0, err
+	}
+	return changed, nil
+}
+
+// prepare updates the choice of invoice version, and reports whether the decision changes anything.
+func (d Decision) prepare(ctx context.Context, tx pgx.Tx, f reconcile.Finding) (bool, error) {
+	var accepted, noted bool
+	err := tx.QueryRow(ctx, `
+		SELECT EXISTS (SELECT FROM invoice_contents WHERE carrier = $1 AND digest = $2 AND accepted AND $3),
+			(SELECT (actor, why) = ($5, $6) FROM finding_changes WHERE finding_id = $4 ORDER BY change_id DESC LIMIT 1) IS TRUE`,
+		f.Carrier, f.Content, f.Kind == reconcile.InvoiceChanged, f.ID, d.Actor, d.Why).Scan(&accepted, &noted)
+	switch {
+	case err != nil, d.Action == Accept && accepted:
+		return false, err
+	case d.Action == Note:
+		return !noted, nil
+	case accepted && (d.Action == Reopen || d.Action == Acknowledge && f.State != reconcile.Cleared):
+		_, err := tx.Exec(ctx, `DELETE FROM invoice_contents WHERE carrier = $1 AND digest = $2`, f.Carrier, f.Content)
+		return true, err
+	case f.State == reconcile.Cleared:
+		return false, fmt.Errorf("%w: finding %s is already cleared", ErrConflict, f.ID)
+	case d.Action == Accept:
+		return true, accept(ctx, tx, f)
+	}
+	return f.State != d.Action.State(), nil
+}
+
+// accept chooses the finding's version over the others that have been reported or counted. A version
+// that nobody has seen yet remains a conflict.
+func accept(ctx context.Context, tx pgx.Tx, f reconcile.Finding) error {
+	if f.Kind != reconcile.InvoiceChanged || f.Content == 0 {
+		return fmt.Errorf("%w: finding %s is %s, and only invoice_changed can be accepted", ErrConflict, f.ID, f.Kind)
+	}
+	_, err := tx.Exec(ctx, `
+		INSERT INTO invoice_contents (carrier, account, invoice_no, currency, digest, accepted, decided_at)
+		SELECT $1, $2, $3, $4, content, content = $5, clock_timestamp()
+		FROM (
+			SELECT $5::bigint AS content
+			UNION
+			SELECT content FROM invoices
+			WHERE (carrier, reconcile_key(account), reconcile_key(invoice_no), currency) = ($1, reconcile_key($2), reconcile_key($3), $4)
+				AND (preferred OR invoice_id <= (SELECT last_copy FROM reconcile_checkpoints WHERE carrier = $1))
+		) AS known
+		ON CONFLICT (carrier, account, invoice_no, currency, digest)
+		DO UPDATE SET accepted = excluded.accepted, decided_at = excluded.decided_at`,
+		f.Carrier, f.Account, f.InvoiceNo, f.Billed.Currency, f.Content)
+	return err
+}

@@ -1,0 +1,137 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"waybill/reconcile"
+	"waybill/reconcile/internal/record"
+	"waybill/reconcile/invoice"
+)
+
+// FindingFilter selects findings. Empty fields match everything.
+type FindingFilter struct {
+	Carrier, Account, InvoiceNo, TrackingNo, Shop, OrderID, Kind, Severity string
+
+	// State is a [reconcile.State], "all", or "waiting" (new and open), which is the default.
+	State string
+	// Sort is "first_seen" (the default), "amount" (largest first) or "deadline" (earliest first).
+	Sort string
+	Paging
+}
+
+// findingSorts give each order as an ascending number, in SQL and in Go.
+var findingSorts = map[string]struct {
+	sql string
+	key func(reconcile.Finding) int64
+}{
+	"first_seen": {`first_seen - date '1970-01-01'`, func(f reconcile.Finding) int64 { return int64(f.FirstSeen) }},
+	"amount":     {`-abs(difference_cents)`, func(f reconcile.Finding) int64 { return min(f.Difference.Cents, -f.Difference.Cents) }},
+	"deadline": {
+		`coalesce(dispute_by - date '1970-01-01', 1 << 30)`,
+		func(f reconcile.Finding) int64 { return cmp.Or(int64(f.DisputeBy), 1<<30) },
+	},
+}
+
+func (f FindingFilter) states() ([]string, error) {
+	all := []string{"new", "open", "acknowledged", "disputed", "credited", "cleared"}
+	switch {
+	case f.State == "", f.State == "waiting":
+		return all[:2], nil
+	case f.State == "all":
+		return all, nil
+	case slices.Contains(all, f.State):
+		return []string{f.State}, nil
+	}
+	return nil, fmt.Errorf("%w: state must be waiting, all or one of %s", ErrInvalid, strings.Join(all, ", "))
+}
+
+// Findings returns one page of findings.
+func (s *Store) Findings(ctx context.Context, f FindingFilter) (Page[reconcile.Finding], error) {
+	var items []reconcile.Finding
+	err := s.findings(ctx, f, new(f.limit()+1), func(found reconcile.Finding) error {
+		items = append(items, found)
+		return nil
+	})
+	return pageOf(items, f.Paging, func(last reconcile.Finding) cursor {
+		sort := cmp.Or(f.Sort, "first_seen")
+		return cursor{sort, findingSorts[sort].key(last), last.ID}
+	}), err
+}
+
+// EachFinding streams all findings that match, ignoring the page size.
+func (s *Store) EachFinding(ctx context.Context, f FindingFilter, each func(reconcile.Finding) error) error {
+	return s.findings(ctx, f, nil, each)
+}
+
+func (s *Store) findings(ctx context.Context, f FindingFilter, limit *int, each func(reconcile.Finding) error) error {
+	f.Sort = cmp.Or(f.Sort, "first_seen")
+	sort, ok := findingSorts[f.Sort]
+	if !ok {
+		return fmt.Errorf("%w: sort must be first_seen, amount or deadline", ErrInvalid)
+	}
+	states, stateErr := f.states()
+	after, err := f.after(f.Sort)
+	if err := cmp.Or(stateErr, err, checkText(f.Carrier, f.Account, f.InvoiceNo, f.TrackingNo, f.Shop, f.OrderID, f.Kind, f.Severity)); err != nil {
+		return err
+	}
+	rows, _ := s.db.Query(ctx, `
+		SELECT `+record.Columns+`
+		FROM findings
+		WHERE state = ANY ($1) AND $2 IN ('', carrier) AND $3 IN ('', kind) AND $4 IN ('', severity) AND $5 IN ('', shop)
+			AND $6 IN ('', order_text, nullif(order_id, 0)::text)
+			AND reconcile_key($7) IN ('', reconcile_key(account))
+			AND reconcile_key($8) IN ('', reconcile_key(invoice_no))
+			AND reconcile_key($9) IN ('', reconcile_key(tracking_no))
+			AND ($11 = '' OR (`+sort.sql+`, finding_id) > ($10::bigint, $11))
+		ORDER BY `+sort.sql+`, finding_id
+		LIMIT $12`, states, f.Carrier, f.Kind, f.Severity, f.Shop, f.OrderID, f.Account, f.InvoiceNo, f.TrackingNo, after.key, after.id, limit)
+	defer rows.Close()
+	for rows.Next() {
+		found, err := record.Scan(rows)
+		if err == nil {
+			err = each(found)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return rows.Err()
+}
+
+// Change is an entry in a finding's history. A note repeats the state.
+type Change struct {
+	At         time.Time
+	State      reconcile.State
+	Actor, Why string
+}
+
+// Finding returns a finding and its history, oldest first.
+func (s *Store) Finding(ctx context.Context, id string) (reconcile.Finding, []Change, error) {
+	f, err := readFinding(ctx, s.db, id)
+	if err != nil {
+		return f, nil, err
+	}
+	rows, _ := s.db.Query(ctx, `SELECT changed_at, state, actor, why FROM finding_changes WHERE finding_id = $1 ORDER BY change_id`, id)
+	history, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Change])
+	return f, history, err
+}
+
+func readFinding(ctx context.Context, db DB, id string) (reconcile.Finding, error) {
+	if invoice.Damaged(id) {
+		return reconcile.Finding{}, ErrNotFound
+	}
+	rows, _ := db.Query(ctx, `SELECT `+record.Columns+` FROM findings WHERE finding_id = $1`, id)
+	f, err := pgx.CollectOneRow(rows, record.Scan)
+	if errors.Is(err, pgx.ErrNoRows) {
+		err = fmt.Errorf("%w: %.40q", ErrNotFound, id)
+	}
+	return f, err
+}

@@ -1,0 +1,12 @@
+package store
+
+import (
+	"testing"
+
+	"go.uber.org/goleak"
+
+	"waybill/internal/testdb"
+)
+
+// TestMain fails if a test leaves a goroutine behind.
+func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: m}) }

@@ -1,0 +1,75 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"waybill/carrier"
+	"waybill/reconcile/internal/record"
+	"waybill/reconcile/invoice"
+)
+
+// Run is one reconciliation of one carrier.
+type Run struct {
+	ID         int64
+	Carrier    string
+	AsOf       invoice.Date
+	FinishedAt time.Time
+	// ExitStatus is 0 (clean), 1 (findings), 3 (input problem) or 4 (failed, see Error).
+	ExitStatus int
+	Files      int
+	ToReview   int64
+	Error      string
+}
+
+// LogRun appends to the run history. The database sets ID and FinishedAt.
+func (s *Store) LogRun(ctx context.Context, r Run) error {
+	_, err := s.db.Exec(ctx, `
+		INSERT INTO reconcile_log (carrier, as_of, exit_status, files, to_review, error) VALUES ($1, $2, $3, $4, $5, $6)`,
+		r.Carrier, record.Day(r.AsOf), r.ExitStatus, r.Files, r.ToReview, carrier.Sanitise(r.Error))
+	return err
+}
+
+// Runs returns one page of the run history, newest first. An empty name matches all carriers.
+func (s *Store) Runs(ctx context.Context, carrierName string, p Paging) (Page[Run], error) {
+	after, err := p.after("runs")
+	if err := cmp.Or(err, checkText(carrierName)); err != nil {
+		return Page[Run]{}, err
+	}
+	rows, _ := s.db.Query(ctx, `
+		SELECT run_id, carrier, as_of - date '1970-01-01', finished_at, exit_status, files, to_review, error
+		FROM reconcile_log
+		WHERE $1 IN ('', carrier) AND ($2::bigint = 0 OR run_id < $2)
+		ORDER BY run_id DESC
+		LIMIT $3`, carrierName, after.key, p.limit()+1)
+	items, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Run])
+	return pageOf(items, p, func(r Run) cursor { return cursor{"runs", r.ID, "-"} }), err
+}
+
+// Exposure sums the findings of one carrier and currency that need review.
+type Exposure struct {
+	Carrier string
+	// Currency is empty for findings that are not about money.
+	Currency string
+	Findings int64
+	// Cents is the amount billed above what was expected.
+	Cents int64
+	// Deadline is the earliest dispute deadline, or 0.
+	Deadline invoice.Date
+}
+
+// Exposures returns what needs review, by carrier and currency.
+func (s *Store) Exposures(ctx context.Context) ([]Exposure, error) {
+	rows, _ := s.db.Query(ctx, `
+		SELECT carrier, currency, count(*),
+			coalesce(sum(difference_cents) FILTER (WHERE difference_cents > 0 AND kind <> 'invoice_not_footing'), 0)::bigint,
+			coalesce(min(dispute_by) - date '1970-01-01', 0)
+		FROM findings
+		WHERE state IN ('new', 'open') AND severity <> 'info'
+		GROUP BY 1, 2
+		ORDER BY 1, 2`)
+	return pgx.CollectRows(rows, pgx.RowToStructByPos[Exposure])
+}

@@ -1,0 +1,90 @@
+// Package store keeps reconciliation's data in Postgres. It saves ingested files, lists findings,
+// invoices and runs, and records people's decisions. Package evaluate computes the findings.
+package store
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"waybill/reconcile/ingest"
+)
+
+// DB is a pool, a connection or a transaction.
+type DB interface {
+	Begin(ctx context.Context) (pgx.Tx, error)
+	Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error)
+	Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error)
+	QueryRow(ctx context.Context, sql string, args ...any) pgx.Row
+}
+
+// Store is safe for concurrent use if its DB is a pool.
+type Store struct{ db DB }
+
+// New returns a store.
+func New(db DB) *Store { return &Store{db: db} }
+
+// Errors caused by the request. They are wrapped in a message that can be shown to the user.
+var (
+	ErrNotFound = errors.New("finding not found")
+	ErrInvalid  = errors.New("invalid request")
+	ErrConflict = errors.New("nothing was changed")
+)
+
+// Unassigned is the carrier of files that could not be read far enough to tell whose they are.
+const Unassigned = "unassigned"
+
+// Entries adds the carriers and accounts found on labels to the configured entries.
+func (s *Store) Entries(ctx context.Context, configured []ingest.Entry) ([]ingest.Entry, error) {
+	// A loose index scan: one probe per account.
+	rows, _ := s.db.Query(ctx, `
+		WITH RECURSIVE found AS (
+			(SELECT carrier, account FROM labels ORDER BY 1, 2 LIMIT 1)
+			UNION ALL
+			SELECT n.* FROM found f, LATERAL (
+				SELECT carrier, account FROM labels WHERE (carrier, account) > (f.carrier, f.account) ORDER BY 1, 2 LIMIT 1
+			) AS n
+		)
+		SELECT carrier, '', ARRAY[account] FROM found`)
+	all, err := pgx.AppendRows(slices.Clone(configured), rows, pgx.RowToStructByPos[ingest.Entry])
+	if err != nil {
+		return nil, fmt.Errorf("listing carrier accounts: %w", err)
+	}
+	slices.SortStableFunc(all, func(a, b ingest.Entry) int { return cmp.Compare(a.Name, b.Name) })
+	var entries []ingest.Entry
+	for _, e := range all {
+		if len(entries) == 0 || entries[len(entries)-1].Name != e.Name {
+			entries = append(entries, ingest.Entry{Name: e.Name})
+		}
+		last := &entries[len(entries)-1]
+		last.Kind = cmp.Or(last.Kind, e.Kind)
+		last.Accounts = slices.Compact(slices.Sorted(slices.Values(append(last.Accounts, e.Accounts...))))
+	}
+	return entries, nil
+}
+
+// Carriers lists the carriers that have stored files or have been evaluated.
+func (s *Store) Carriers(ctx context.Context) ([]string, error) {
+	rows, _ := s.db.Query(ctx, `
+		SELECT carrier FROM invoice_files WHERE NOT superseded UNION SELECT carrier FROM reconcile_runs ORDER BY 1`)
+	return pgx.CollectRows(rows, pgx.RowTo[string])
+}
+
+// Downloads returns the version of each file already collected from a source, by name.
+func (s *Store) Downloads(ctx context.Context, source string) (map[string]string, error) {
+	var versions map[string]string
+	err := s.db.QueryRow(ctx, `SELECT jsonb_object_agg(name, version) FROM invoice_downloads WHERE source = $1`, source).Scan(&versions)
+	return versions, err
+}
+
+// MarkDownloaded records that a version of a source's file has been ingested.
+func (s *Store) MarkDownloaded(ctx context.Context, source, name, version string) error {
+	_, err := s.db.Exec(ctx, `
+		INSERT INTO invoice_downloads VALUES ($1, $2, $3) ON CONFLICT (source, name) DO UPDATE SET version = $3`, source, name, version)
+	return err
+}

@@ -1,0 +1,73 @@
+// Package workbook converts the sheets of an XLSX workbook to CSV, keeping row numbers.
+//
+// It writes the stored values, not their display form: dates as YYYY-MM-DD and numbers with a decimal
+// point. A long number that lost digits is written with an exponent, so that it is rejected as an identifier.
+package workbook
+
+import (
+	"archive/zip"
+	"encoding/csv"
+	"io"
+
+	"github.com/xuri/excelize/v2"
+
+	"waybill/reconcile/invoice"
+)
+
+// Book is an open workbook. It must be closed.
+type Book struct{ file *excelize.File }
+
+// maxPacked limits the file itself, which the library holds in memory.
+const maxPacked = 128 << 20
+
+// Open opens a workbook. It returns an [invoice.FileError] if the file is damaged or exceeds a limit.
+func Open(r io.ReaderAt, size int64) (*Book, error) {
+	if size > maxPacked {
+		return nil, invoice.Unreadable("the workbook is larger than the limit of %d MiB: export it as CSV", maxPacked>>20)
+	}
+	archive, err := zip.NewReader(r, size)
+	if err != nil {
+		return nil, damaged()
+	}
+	if err := checkLimits(archive); err != nil {
+		return nil, err
+	}
+	file, err := excelize.OpenReader(io.NewSectionReader(r, 0, size),
+		excelize.Options{UnzipSizeLimit: maxUnpacked, UnzipXMLSizeLimit: inMemory})
+	if err != nil {
+		if file != nil {
+			_ = file.Close()
+		}
+		return nil, damaged()
+	}
+	return &Book{file: file}, nil
+}
+
+func damaged() error {
+	return invoice.Unreadable("the file contains no workbook that can be read: save it again, or download it as CSV")
+}
+
+// Sheets returns the names of the sheets.
+func (b *Book) Sheets() []string { return b.file.GetSheetList() }
+
+// CSV streams one sheet.
+func (b *Book) CSV(name string) (io.ReadCloser, error) {
+	raw, err := b.file.Rows(name)
+	if err != nil {
+		return nil, damaged()
+	}
+	shown, err := b.file.Rows(name)
+	if err != nil {
+		_ = raw.Close()
+		return nil, damaged()
+	}
+	s := &sheet{raw: raw, shown: shown}
+	if props, err := b.file.GetWorkbookProps(); err == nil && props.Date1904 != nil {
+		s.since1904 = *props.Date1904
+	}
+	s.csv = csv.NewWriter(&s.buffer)
+	return s, nil
+}
+
+// Close removes the workbook's temporary files.
+func (b *Book) Close() error { return b.file.Close() }
