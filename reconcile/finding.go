@@ -154,8 +154,8 @@ type Finding struct {
 	// Provisional is true while the finding's invoice is incomplete or has a conflicting version.
 	Provisional bool
 
-	// received replaces InvoiceDate as the start of the dispute period.
-	received invoice.Date
+	// Received, if set, replaces InvoiceDate as the start of the dispute period.
+	Received invoice.Date
 }
 
 // Order returns the order id as text, or "" if the finding has none.
@@ -215,7 +215,7 @@ func aboutLine(kind Kind, severity Severity, why Reason, c Charge) Finding {
 		Billed:      c.Amount,
 		Text:        c.Text,
 		Source:      c.Source,
-		received:    c.Received,
+		Received:    c.Received,
 	}
 }
 

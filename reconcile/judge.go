@@ -132,7 +132,7 @@ func (j *judgement) find(f Finding) {
 // disputable adds until when the carrier takes a claim, where there is something to claim.
 func (r Rules) disputable(f Finding) Finding {
 	if r.DisputeDays > 0 && f.InvoiceDate != 0 && f.Difference.Cents > 0 && f.Severity != Info {
-		f.DisputeBy = max(f.InvoiceDate, f.received) + invoice.Date(r.DisputeDays) //nolint:gosec // G115: at most a year.
+		f.DisputeBy = max(f.InvoiceDate, f.Received) + invoice.Date(r.DisputeDays) //nolint:gosec // G115: at most a year.
 	}
 	return f
 }

@@ -83,9 +83,7 @@ func (r Resolver) distinct(copies []*Copy, out *Resolution) []*Copy {
 		if choice, other := r.Choices[c.Content], r.Choices[kept[i].Content]; choice != 0 && (other == 0 || choice > other) {
 			r.Choices[kept[i].Content] = choice
 		}
-		if c.Origin == "" {
-			out.Findings = append(out.Findings, c.Resent(c.File))
-		}
+		out.Findings = append(out.Findings, c.Resent(c.File))
 	}
 	return slices.DeleteFunc(kept, func(c *Copy) bool {
 		switch {

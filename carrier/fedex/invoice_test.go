@@ -81,7 +81,7 @@ func TestBillingOnlineRejectsARowAsAWhole(t *testing.T) {
 	k := invoicetest.Read(t, fedex.BillingOnline{}, billingHeader+
 		"1,20260328,7,9.00,7.946E+11,8.00,9.00,Fuel,1.00,,\n"+
 		"1,20260328,7,9.00,7946,8.00,9.00,Fuel,1.00,Other,x\n"+
-		"1,28.03.2026,7,9.00,7946,8.00,9.00,Fuel,1.00,,\n")
+		"1,32.03.2026,7,9.00,7946,8.00,9.00,Fuel,1.00,,\n")
 	require.Empty(t, k.Lines, "half a row would be a false amount")
 	require.Len(t, k.Rejects, 3)
 	require.Equal(t, invoice.IDCorrupted, k.Rejects[0].Fault)

@@ -88,7 +88,7 @@ func TestRefusesAFile(t *testing.T) {
 		file, says string
 		known      bool
 	}{
-		"Summary":      {summary + "1,2,3,4,5,6,7,Outbound/Shipping API\n", "one row for each shipment", true},
+		"Summary":      {strings.Replace(summary, "Tracking Number", "Parcel", 1), "lacks Tracking Number", true},
 		"OtherVersion": {row(map[int]string{1: "6.1"}), "version 2.1", false},
 		"OtherHeader":  {row(map[int]string{1: "Version", 6: "Number"}) + row(nil), "where UPS has it", true},
 		"Empty":        {"", "empty", false},

@@ -59,6 +59,10 @@ func (e *evaluation) listFiles(ctx context.Context) error {
 		}
 		if f.Refused != nil {
 			listed.Refused = f.Refused.Advice
+			if f.Refused.Fault == invoice.FileEmpty {
+				// All empty files have one hash, but a decision about one must not hide the next.
+				e.findings.undecidable = append(e.findings.undecidable, reconcile.Input{Carrier: e.Carrier, SHA256: f.SHA256}.Unread(f.Refused).ID)
+			}
 		}
 		e.Run.Files = append(e.Run.Files, listed)
 		if problem := f.Problem(); problem != nil {

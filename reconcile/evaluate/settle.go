@@ -145,7 +145,7 @@ func (e *evaluation) proved(ctx context.Context) (proved []outbox.Settlement, er
 		&id, &called, &billed, &number, &line, &label.TrackingNo, &label.Cost.Currency, &label.Service, &label.Cost.Cents,
 	}, func() {
 		if slices.ContainsFunc(e.resolved.Versions, func(v *reconcile.Version) bool {
-			return v.Account == billed && v.InvoiceNo == number && (v.Contested || !v.Foots())
+			return v.Account == billed && v.InvoiceNo == number && !v.Foots()
 		}) {
 			return
 		}

@@ -208,7 +208,8 @@ func (e *evaluation) totalLabels(ctx context.Context) error {
 			counted[k.Currency] = plus(counted[k.Currency], sum)
 		}
 	}
-	for currency, sum := range bought {
+	for _, currency := range slices.Sorted(maps.Keys(bought)) {
+		sum := bought[currency]
 		e.Bought = append(e.Bought, report.Bought{Currency: currency, Labels: sum.Count, Cents: sum.Cents})
 		if rest := minus(sum, counted[currency]); e.previous != nil && rest != (reconcile.Sum{}) {
 			totals.StandAll(currency, reconcile.Billed, rest)

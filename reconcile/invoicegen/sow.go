@@ -184,7 +184,7 @@ func corrected(b *builder) {
 
 func chargedBack(b *builder) {
 	l := b.billed()
-	w := week(l) + 20
+	w := min(week(l)+20, week(&Label{BoughtAt: asOf})-2) // A later invoice would not count.
 	cents := l.Cost.Cents + 1500
 	b.bill(l, w, Charge{Chargeback, cents}).Late = true
 	b.expect("chargeback", l, b.weekly(b.accountOf(l), w), cents)

@@ -59,7 +59,7 @@ func TestMappedFileComplainsInItsMapsWords(t *testing.T) {
 	t.Parallel()
 	d := mapped(t, german)
 	require.Contains(t, invoicetest.Refused(t, d, strings.Replace(germanFile, "Netto", "Brutto", 1)).Advice, "lacks Netto")
-	k := invoicetest.Read(t, d, strings.Replace(germanFile, "31.03.2026", "2026-03-31", 1))
+	k := invoicetest.Read(t, d, strings.Replace(germanFile, "31.03.2026", "31.13.2026", 1))
 	require.Equal(t, "invoice_date", k.Rejects[0].Column)
 }
 
@@ -72,7 +72,7 @@ func TestReadMapRefuses(t *testing.T) {
 		"Nothing":       {"columns: {amount: ' '}\n", "mapped to nothing"},
 		"Dates":         {"columns: {amount: Netto}\ndates: D/M/Y\n", "DD.MM.YYYY"},
 		"NoColumns":     {"constants: {carrier: dpd}\n", "columns names none"},
-		"NoYAML":        {"columns: [", "reading the map"},
+		"NoYAML":        {"columns: [", "reading the column map"},
 		"EmptyIsNoMap":  {"", "is empty"},
 	} {
 		t.Run(name, func(t *testing.T) {

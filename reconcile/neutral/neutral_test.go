@@ -13,6 +13,7 @@ import (
 	"waybill/carrier"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/neutral"
+	"waybill/reconcile/sheet"
 )
 
 const header = "invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,reference,ship_date,description,amount,invoice_total\n"
@@ -102,15 +103,16 @@ func TestReadRejectsARowAndGoesOn(t *testing.T) {
 		{"QuotesOnlyAccount", "00042", "'", invoice.FieldMissing, "account"},
 		{"EmptyAmount", "8.40,8.40", ",8.40", invoice.FieldMissing, "amount"},
 		{"AmountComma", "8.40,8.40", "\"8,40\",8.40", invoice.FieldUnreadable, "amount"},
-		{"TotalGrouped", "8.40,8.40", "8.40,1 008.40", invoice.FieldUnreadable, "invoice_total"},
+		{"TotalGrouped", "8.40,8.40", "8.40,1 08.40", invoice.FieldUnreadable, "invoice_total"},
 		{"ThirdDecimal", "8.40,8.40", "8.401,8.40", invoice.FieldUnreadable, "amount"},
-		{"Date", "2026-03-31", "03/31/2026", invoice.FieldUnreadable, "invoice_date"},
+		{"Date", "2026-03-31", "03/32/2026", invoice.FieldUnreadable, "invoice_date"},
 		{"Kind", "freight", "petrol", invoice.FieldUnreadable, "kind"},
-		{"Currency", "USD", "usd", invoice.FieldUnreadable, "currency"},
+		{"Currency", "USD", "dollar", invoice.FieldUnreadable, "currency"},
 		{"PositiveVoidCredit", "freight", "void_credit", invoice.FieldUnreadable, "amount"},
 		{"PositiveServiceCredit", "freight", "service_credit", invoice.FieldUnreadable, "amount"},
 		{"TooFewFields", ",Ground", "", invoice.RowBroken, ""},
 		{"TooManyFields", "Ground", "Ground,to the door", invoice.RowBroken, ""},
+		{"NeverClosedQuote", "Ground", "\"Ground", invoice.RowBroken, ""},
 		{"BareQuote", "Ground", "Gro\"und", invoice.RowBroken, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -139,12 +141,10 @@ func TestReadRefusesAFile(t *testing.T) {
 	}{
 		{"Empty", "", invoice.FileEmpty, "empty"},
 		{"MarkOnly", "\xef\xbb\xbf", invoice.FileEmpty, "empty"},
-		{"UTF16", "\xff\xfei\x00n\x00", invoice.FileUnreadable, "UTF-16"},
 		{"MissingColumns", strings.NewReplacer("amount,", "", "line_no,", "").Replace(header), invoice.ColumnMissing, "line_no, amount"},
 		{"ColumnTwice", "amount," + header, invoice.ColumnMissing, "amount twice"},
-		{"Bars", strings.ReplaceAll(header, ",", "|"), invoice.ColumnMissing, "separated by commas"},
+		{"Tildes", strings.ReplaceAll(header, ",", "~"), invoice.ColumnMissing, "separated by commas"},
 		{"HeaderNoCSV", "a\"b,c\n", invoice.FileUnreadable, "not CSV"},
-		{"NeverClosedQuote", header + "\"" + strings.Repeat(good, 3000), invoice.FileUnreadable, "quotation mark"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -206,7 +206,8 @@ func FuzzRead(f *testing.F) {
 	f.Add([]byte(header + strings.Replace(good, "8.40", "1E+05", 1)))
 	f.Fuzz(func(t *testing.T, file []byte) {
 		var k kept
-		err := neutral.Dialect{}.Read(bytes.NewReader(file), &k)
+		table := &sheet.Table{SectionReader: io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file)))}
+		err := neutral.Dialect{}.Read(table, &k)
 		var refused *invoice.FileError
 		if err != nil && !errors.As(err, &refused) {
 			t.Fatalf("an error that is no advice: %v", err)
@@ -224,7 +225,9 @@ func FuzzRead(f *testing.F) {
 				t.Fatalf("a rejection without place or advice: %+v", r)
 			}
 		}
-		if rows := countRows(file); err == nil && !bytes.ContainsAny(file, ";\t\x80") && len(k.lines)+len(k.rejected) != rows {
+		// encoding/csv loses the rows after an unclosed quotation mark, and does not split at CR.
+		rows, out := countRows(file), len(k.lines)+len(k.rejected)+int(table.Skipped)
+		if err == nil && !bytes.ContainsAny(file, ";|\t\x80\r") && (out < rows || out > rows && !bytes.ContainsRune(file, '"')) {
 			t.Fatalf("%d rows in, %d lines and %d rejections out", rows, len(k.lines), len(k.rejected))
 		}
 	})

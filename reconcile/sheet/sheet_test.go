@@ -3,6 +3,7 @@ package sheet_test
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -84,7 +85,7 @@ func TestNoText(t *testing.T) {
 	t.Parallel()
 	for start, says := range map[string]string{
 		"PK\x03\x04": "unpack", "\xd0\xcf\x11\xe0": "XLSX", "%PDF-1.7": "printed", "\x1f\x8b\x08": "compressed",
-		"\xff\xfei\x00": "UTF-16", "": "empty",
+		"": "empty",
 	} {
 		_, err := sheet.Open(strings.NewReader(start))
 		var refused *invoice.FileError
@@ -125,7 +126,8 @@ func TestAmounts(t *testing.T) {
 		"TooExact":         {[]string{"8.40100", "8.00"}, []string{"more decimals", "8.00"}},
 		"NoZeroInAGroup":   {[]string{"0.005"}, []string{"more decimals"}},
 		"FalseGroups":      {[]string{"12,34.50", "1.00"}, []string{"digits", "1.00"}},
-		"NeitherSignNorE":  {[]string{"$8.40", "8E2", "(8.40)", "8.40-"}, []string{"digits", "digits", "digits", "digits"}},
+		"Signs":            {[]string{"$8.40", "($8.40)", "8.40-", "−8.40 USD", "1 008.40"}, []string{"8.40", "-8.40", "-8.40", "-8.40", "1008.40"}},
+		"OtherSigns":       {[]string{"€8.40", "8E2", "(8.40", "-(8.40)", "8.40%"}, []string{"digits", "digits", "digits", "digits", "digits"}},
 		"MarkAndNothing":   {[]string{"8.", ".8", "."}, []string{"digits", "digits", "digits"}},
 		"TwoDecimalMarks":  {[]string{"1.2.3", "1,2,3"}, []string{"digits", "digits"}},
 		"BeyondAllAmounts": {[]string{"99,999,999,999.00"}, []string{"beyond"}},
@@ -198,12 +200,14 @@ func written(cents int64, marks string, grouped bool) string {
 func TestDays(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ days, want []string }{
-		"DayFirst":   {[]string{"03/04/2026", "31/03/2026", "1/2/26"}, []string{"2026-04-03", "2026-03-31", "2026-02-01"}},
-		"MonthFirst": {[]string{"03/04/2026", "3/31/26"}, []string{"2026-03-04", "2026-03-31"}},
-		"ISO":        {[]string{"2026-03-04"}, []string{"2026-03-04"}},
-		"Undecided":  {[]string{"03/04/2026"}, nil},
-		"Both":       {[]string{"31/03/2026", "03/31/2026"}, nil},
-		"NoSuchDay":  {[]string{"31/02/2026"}, nil},
+		"DayFirst":       {[]string{"03/04/2026", "31/03/2026", "1/2/26"}, []string{"2026-04-03", "2026-03-31", "2026-02-01"}},
+		"MonthFirst":     {[]string{"03/04/2026", "3/31/26"}, []string{"2026-03-04", "2026-03-31"}},
+		"ISO":            {[]string{"2026-03-04"}, []string{"2026-03-04"}},
+		"Excel":          {[]string{"16-Mar-26", "16.03.2026", "2026/03/16", "16. März 2026", "46097", "16/3/26 9:30 PM"}, slices.Repeat([]string{"2026-03-16"}, 6)},
+		"LastRowDecides": {append(slices.Repeat([]string{"3/4/26"}, 999), "13/4/26"), append(slices.Repeat([]string{"2026-04-03"}, 999), "2026-04-13")},
+		"Undecided":      {[]string{"03/04/2026"}, nil},
+		"Both":           {[]string{"31/03/2026", "03/31/2026"}, nil},
+		"NoSuchDay":      {[]string{"31/02/2026"}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -112,8 +112,6 @@ func (w *writer) write(ctx context.Context, tx pgx.Tx) (err error) {
 	case fault != nil && r.Lines < w.earlierLines:
 		r.Refused = invoice.Unreadable("%s (the earlier reading of this file still counts)", fault.Advice)
 		return errDiscard
-	case w.file.Size() == 0:
-		return errDiscard
 	case fault != nil && len(r.IDs) == 0:
 		_, err = w.fileID(ctx, cmp.Or(w.Options.Carrier, Unassigned))
 	}

@@ -28,12 +28,13 @@ type bundle struct {
 	pool *pgxpool.Pool
 	in   string
 	out  string
+	env  map[string]string
 }
 
 func setup(t *testing.T) *bundle {
 	t.Helper()
 	pool := testdb.New(t)
-	return &bundle{t: t, url: pool.Config().ConnString(), pool: pool, in: t.TempDir(), out: filepath.Join(t.TempDir(), "report")}
+	return &bundle{t: t, env: map[string]string{}, url: pool.Config().ConnString(), pool: pool, in: t.TempDir(), out: filepath.Join(t.TempDir(), "report")}
 }
 
 // bought is when labels are bought unless a test says otherwise: a month before the as-of day.

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -35,9 +36,13 @@ func TestTheCommandFindsWhatIsPlanted(t *testing.T) {
 		t.Run(string(dialect), func(t *testing.T) {
 			t.Parallel()
 			p := &proof{bundle: setup(t), doubts: make(map[string]string)}
+			// A feed has no versions; TestFeedTransactionsAreMerged covers a changed transaction.
+			plants := slices.DeleteFunc(invoicegen.Plants(dialect), func(p invoicegen.Plant) bool {
+				return dialect == invoicegen.USPS && p == invoicegen.Changed
+			})
 			for slot := range *proofSeeds {
 				p.add(invoicegen.New(invoicegen.Options{
-					Seed: uint64(slot), Slot: slot, Dialect: dialect, Labels: 40, Workbooks: true,
+					Seed: uint64(slot), Slot: slot, Dialect: dialect, Labels: 40, Workbooks: true, Plants: plants,
 				}))
 			}
 			got := p.run("--carrier="+dialect.Carrier(), "--format=auto", "--as-of="+p.asOf, "--rules="+p.tolerating(dialect))

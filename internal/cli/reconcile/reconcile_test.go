@@ -132,8 +132,8 @@ func TestRunShowsErrorsBeforeWarnings(t *testing.T) {
 	b.invoiceFile("march.csv", "INV-1", "8.40", row{tracking: "SIM999999", amount: "8.40"})
 	got := b.run()
 	require.Equal(t, exitFindings, got.status)
-	_, shown, _ := strings.Cut(got.stdout, "To look at\n")
-	require.True(t, strings.HasPrefix(shown, "  billed no label: SIM999999"), shown)
+	_, shown, _ := strings.Cut(got.stdout, "Needs review\n")
+	require.Regexp(t, `^  F-\w{20} billed no label: SIM999999`, shown)
 	require.Contains(t, shown, "  and 2 more\n")
 }
 
@@ -351,15 +351,15 @@ func TestRunRefusesInputsWithNothingToJudge(t *testing.T) {
 		plant func(b *bundle) []string
 		says  string
 	}{
-		{"EmptyFolder", func(b *bundle) []string { return []string{b.in} }, "no *.csv file"},
+		{"EmptyFolder", func(b *bundle) []string { return []string{b.in} }, "no invoice file"},
 		{"MissingFile", func(b *bundle) []string { return []string{filepath.Join(b.in, "gone.csv")} }, "no such file"},
 		{"EmptyFile", func(b *bundle) []string { return []string{b.file("a.csv", "")} }, "empty"},
 		{"HeaderOnly", func(b *bundle) []string { return []string{b.invoiceFile("a.csv", "I", "0")} }, "no rows"},
-		{"UnknownFormat", func(b *bundle) []string { return []string{b.file("a.csv", "a;b;c\n")} }, "no format we know"},
+		{"UnknownFormat", func(b *bundle) []string { return []string{b.file("a.csv", "a;b;c\n")} }, "no known format"},
 		{"Folder", func(b *bundle) []string {
 			require.NoError(b.t, os.Mkdir(filepath.Join(b.in, "deep.csv"), 0o700))
 			return []string{b.in}
-		}, "no *.csv file"},
+		}, "no invoice file"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()

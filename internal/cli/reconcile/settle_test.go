@@ -272,6 +272,9 @@ func TestNothingIsSettledWhileInputsAreNotRead(t *testing.T) {
 			require.NoError(t, os.Remove(filepath.Join(b.in, "credit.csv")))
 			require.Equal(t, exitInput, b.run("--settle").status)
 			require.Equal(t, "in_doubt", b.intentState(), "it was never read")
+			if name != "RowRejected" {
+				b.decide("ack", b.exceptionRows()[0]["finding_id"])
+			}
 			b.file("credit.csv", printInvoiceFile("INV-2", "2026-03-22", "0.00", row{kind: "tax", amount: "0.00"}))
 			b.run("--settle")
 			require.Equal(t, "purchased", b.intentState(), "once the file is mended")
@@ -293,7 +296,7 @@ func TestADecisionAboutAnInputLetsSettle(t *testing.T) {
 			require.Equal(t, exitClean, b.command("findings", "ack", e["finding_id"], "--why=a letter", "--actor=ann").status)
 		}
 	}
-	require.Equal(t, exitInput, b.run("--settle").status)
+	require.Equal(t, exitClean, b.run("--settle").status)
 	require.Equal(t, "purchased", b.intentState())
 }
 
@@ -318,7 +321,7 @@ func TestNothingIsSettledWhileAnInvoiceHasChanged(t *testing.T) {
 			require.Equal(t, exitInput, b.run("--as-of=2026-04-02", "--settle").status)
 			require.Equal(t, "in_doubt", b.intentState())
 
-			require.Equal(t, exitClean, b.command("findings", "ack", id, "--why=not valid", "--actor=ann").status)
+			require.Equal(t, exitClean, b.command("findings", "accept", id, "--why=the first is valid", "--actor=ann").status)
 			require.Equal(t, exitClean, b.run("--as-of=2026-04-03", "--settle").status)
 			require.Equal(t, "purchased", b.intentState())
 		})

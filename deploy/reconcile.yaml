@@ -1,0 +1,56 @@
+# Configuration of `waybill reconcile nightly`. Relative paths start at this file's folder.
+
+# Reports are written to <out>/<day>/<carrier>/.
+out: /var/lib/waybill/reports
+timezone: UTC
+
+# Assigns files to carrier entries by kind and account number. No credentials are read.
+carriers: carriers.yaml
+# rules: rules.yaml    # tolerances, deadlines and charge kinds
+# since: 2026-01-01    # labels bought earlier need not be billed
+# skip: [sim]          # carriers that are not reconciled
+# settle: true         # settle in-doubt intents that an invoice proves were bought
+
+sources:
+  - folder: /var/lib/waybill/invoices
+    # Every source takes these options:
+    # match: "*.csv"
+    # timeout: 1h
+    # carrier: fedex-eu
+    # format: fedex-intl
+    # columns: map.yaml
+    # account: "0012345"
+    # date_order: day-first
+    # decimal_mark: comma
+
+  # - sftp:
+  #     host: sftp.example.com
+  #     port: 22
+  #     user: waybill
+  #     path: outgoing
+  #     key_file: sftp_key          # or password_env: SFTP_PASSWORD
+  #     known_hosts: known_hosts    # required; confirm the fingerprint with the carrier
+
+  # - s3:
+  #     endpoint: https://s3.eu-west-1.amazonaws.com
+  #     region: eu-west-1
+  #     bucket: finance
+  #     prefix: invoices/
+  #     # Without these: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN.
+  #     access_key_env: INVOICES_ACCESS_KEY
+  #     secret_key_env: INVOICES_SECRET_KEY
+
+  # - shipengine: {base_url: "https://api.shipengine.com", api_key_env: SHIPENGINE_API_KEY}
+
+# notify:
+#   smtp:
+#     host: smtp.example.com
+#     port: 587
+#     tls: starttls                 # or implicit, none
+#     user: waybill
+#     password_env: SMTP_PASSWORD
+#     from: waybill@example.com
+#     to: [finance@example.com]
+#   webhook:
+#     url_env: SUMMARY_URL          # or url
+#     secret_env: SUMMARY_SECRET    # optional: a Standard Webhooks secret, whsec_...
