@@ -185,6 +185,14 @@ BEGIN
         EXECUTE format('GRANT %s ON invoice_rejections, invoice_downloads, invoice_totals, reconcile_log, '
             'reconcile_checkpoints, reconcile_results, reconcile_merges TO %s', g.privilege_type, g.role);
     END LOOP;
+    -- Settling an intent also counts the purchase.
+    FOR g IN
+        SELECT a.grantee::regrole AS role
+        FROM pg_class c, aclexplode(c.relacl) AS a
+        WHERE c.oid = 'labels'::regclass AND a.privilege_type = 'INSERT' AND a.grantee NOT IN (0, c.relowner)
+    LOOP
+        EXECUTE format('GRANT SELECT, INSERT, UPDATE ON purchase_stats TO %s', g.role);
+    END LOOP;
 END
 $$;
 

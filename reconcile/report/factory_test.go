@@ -110,7 +110,7 @@ func everything() []reconcile.Finding {
 				f.OrderID, f.ParcelNo, f.LabelVersion, f.LabelID, f.IntentID, f.CallerID, f.IdempotencyKey = 0, 0, 0, "", "", "", ""
 			}),
 		finding(12, reconcile.BilledNoLabel, why(reconcile.NoSuchTracking), amounts(money(1240, "JPY"), money(0, "JPY")),
-			state(reconcile.New, "2026-03-31"), func(f *reconcile.Finding) {
+			state(reconcile.Disputed, "2026-03-31"), func(f *reconcile.Finding) {
 				f.Account, f.InvoiceNo, f.Source.File = "0000/12", "0000376E74425", "c-third.csv"
 				f.OrderID, f.ParcelNo, f.LabelVersion, f.LabelID, f.IntentID, f.CallerID, f.IdempotencyKey = 0, 0, 0, "", "", "", ""
 			}),

@@ -101,7 +101,7 @@ func TestPageNeedsNothingElse(t *testing.T) {
 	t.Parallel()
 	_, dir := publish(t, parameters, everything(), told())
 	page := files(t, dir)[report.PageName]
-	require.NotRegexp(t, `(?i)https?:|<link|<img|<iframe|\bsrc=|\bhref=|url\(|@import| on[a-z]+=`, page)
+	require.NotRegexp(t, `(?i)https?:|<link|<img|<iframe|\bsrc=|\bhref="[^"]*[/:]|url\(|@import| on[a-z]+=`, page)
 	require.Contains(t, page, `content="default-src 'none'; style-src 'unsafe-inline'"`)
 }
 
@@ -146,6 +146,6 @@ func TestWorkbookKeepsIdentifiersAsTextAndAmountsAsNumbers(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, panes.Freeze)
 	require.Contains(t, book.GetDefinedName(), excelize.DefinedName{
-		Name: "_xlnm._FilterDatabase", RefersTo: "'Exceptions'!$A$1:$AE$2", Scope: "Exceptions",
+		Name: "_xlnm._FilterDatabase", RefersTo: "'Exceptions'!$A$1:$AF$2", Scope: "Exceptions",
 	})
 }

@@ -98,7 +98,10 @@ func TestOnlyWhatTheCarrierOwesIsClaimed(t *testing.T) {
 		{"Credited", finding(1, reconcile.BilledTwice, state(reconcile.CreditedBack, "2026-03-01")), false},
 		{"VoidCreditDue", finding(1, reconcile.VoidCreditMissing, warning), true},
 		{"VoidCreditInGrace", finding(1, reconcile.VoidCreditMissing, info), false},
-		{"NotOurs", finding(1, reconcile.BilledNoLabel, why(reconcile.NoSuchTracking)), true},
+		{"NotOursUnchecked", finding(1, reconcile.BilledNoLabel, why(reconcile.NoSuchTracking)), false},
+		{"NotOursChecked", finding(1, reconcile.BilledNoLabel, why(reconcile.NoSuchTracking), state(reconcile.Disputed, "2026-03-01")), true},
+		{"OursAtAnotherTime", finding(1, reconcile.BilledNoLabel, why(reconcile.OutsideWindow), state(reconcile.Disputed, "2026-03-01")), false},
+		{"InvoiceIncomplete", finding(1, reconcile.BilledTwice, func(f *reconcile.Finding) { f.Provisional = true }), false},
 		{"OursInDoubt", finding(1, reconcile.BilledNoLabel, why(reconcile.ReferenceOfIntent)), false},
 		{"ForAnotherPayer", finding(1, reconcile.Chargeback, why(reconcile.ChargedLater)), true},
 		{"AdjustedLater", finding(1, reconcile.LateAdjustment, warning), false},
@@ -160,6 +163,6 @@ func TestInvoicesWithoutATotalProveNothing(t *testing.T) {
 	require.Contains(t, page(0), "every invoice adds up to the total it states.")
 	require.Contains(t, page(1), "every invoice that states a total adds up to it; 1 states none.")
 	require.Contains(t, page(1), "all add up, to the cent; 1 without a total")
-	require.Contains(t, page(all), "no invoice states a total that its lines could be held against.")
-	require.NotContains(t, page(all), "✓ foots")
+	require.Contains(t, page(all), "no invoice states a total to check its lines against.")
+	require.NotContains(t, page(all), "✓ adds up")
 }

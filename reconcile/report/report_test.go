@@ -44,7 +44,7 @@ func TestReportLooksAsAPersonHasReadIt(t *testing.T) {
 	r, dir := publish(t, parameters, everything(), told())
 	written := files(t, dir)
 	require.Equal(t, []string{
-		"disputes-sim-0000%2F12.csv", "disputes-sim-SIM-1.csv", "exceptions.csv", "exceptions.xlsx", "invoices.csv",
+		"accruals.csv", "disputes-sim-0000%2F12.csv", "disputes-sim-SIM-1.csv", "exceptions.csv", "exceptions.xlsx", "invoices.csv",
 		"report.html", "summary.json",
 	}, slices.Sorted(maps.Keys(written)))
 	for name, content := range written {
@@ -77,7 +77,7 @@ func TestReportRemovesDisputeFilesOfTheReportBefore(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "disputes-by-hand.csv"), nil, 0o600))
 	publishIn(t, dir, parameters, nil, told())
 	require.Equal(t, []string{
-		"disputes-by-hand.csv", "exceptions.csv", "exceptions.xlsx", "invoices.csv", "report.html", "summary.json",
+		"accruals.csv", "disputes-by-hand.csv", "exceptions.csv", "exceptions.xlsx", "invoices.csv", "report.html", "summary.json",
 	}, slices.Sorted(maps.Keys(files(t, dir))))
 }
 
