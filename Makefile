@@ -55,7 +55,7 @@ TESTED = $(eval TESTED := $(shell go list $(PACKAGES)))$(TESTED)
 # In the order from above: who takes longest begins.
 RACED = $(foreach p,$(CONCURRENT),$(filter waybill/$(p),$(TESTED)))
 # Of this one only what copies the lines while the next are read.
-COPIER = $(filter waybill/internal/cli/reconcile,$(TESTED))
+COPIER = $(filter waybill/reconcile/store,$(TESTED))
 # The end-to-end tests have the machine to themselves.
 ALONE = $(filter %/e2e,$(TESTED))
 UNRACED = $(filter-out $(RACED) $(ALONE),$(TESTED))

@@ -8,7 +8,7 @@ CREATE TABLE public.api_keys (
     created_at timestamp with time zone DEFAULT now() NOT NULL,
     revoked_at timestamp with time zone,
     CONSTRAINT api_keys_key_id_check CHECK ((key_id ~ '^[0-9A-Za-z]{8}$'::text)),
-    CONSTRAINT api_keys_scopes_check CHECK (((cardinality(scopes) > 0) AND (scopes <@ ARRAY['labels:write'::text, 'labels:read'::text, 'finance:read'::text, 'operator'::text]))),
+    CONSTRAINT api_keys_scopes_check CHECK (((cardinality(scopes) > 0) AND (scopes <@ ARRAY['labels:write'::text, 'labels:read'::text, 'finance:read'::text, 'finance:write'::text, 'operator'::text]))),
     CONSTRAINT api_keys_secret_hash_check CHECK ((length(secret_hash) = 32))
 );
 
@@ -135,6 +135,16 @@ CREATE TABLE public.findings (
     last_seen date NOT NULL,
     cleared_on date,
     content bigint,
+    shop text DEFAULT ''::text NOT NULL,
+    order_text text DEFAULT ''::text NOT NULL,
+    expected_currency text DEFAULT ''::text NOT NULL,
+    other_invoice_no text DEFAULT ''::text NOT NULL,
+    voided_at timestamp with time zone,
+    advice text DEFAULT ''::text NOT NULL,
+    source_file text DEFAULT ''::text NOT NULL,
+    source_row integer DEFAULT 0 NOT NULL,
+    provisional boolean DEFAULT false NOT NULL,
+    hold_cents bigint DEFAULT 0 NOT NULL,
     CONSTRAINT findings_cleared CHECK (((state = 'cleared'::text) = (cleared_on IS NOT NULL))),
     CONSTRAINT findings_finding_id_check CHECK ((finding_id ~ '^F-[0-9a-f]{20}$'::text)),
     CONSTRAINT findings_seen CHECK ((first_seen <= last_seen)),
@@ -171,6 +181,12 @@ CREATE TABLE public.invoice_contents (
     decided_at timestamp with time zone DEFAULT now() NOT NULL
 );
 
+CREATE TABLE public.invoice_downloads (
+    source text NOT NULL,
+    name text NOT NULL,
+    version text NOT NULL
+);
+
 CREATE TABLE public.invoice_files (
     file_id bigint NOT NULL,
     carrier text NOT NULL,
@@ -180,6 +196,10 @@ CREATE TABLE public.invoice_files (
     lines bigint NOT NULL,
     rejected bigint NOT NULL,
     first_as_of date NOT NULL,
+    options text DEFAULT ''::text NOT NULL,
+    reading jsonb,
+    id_name text DEFAULT ''::text NOT NULL,
+    superseded boolean DEFAULT false NOT NULL,
     CONSTRAINT invoice_files_sha256_check CHECK ((sha256 ~ '^[0-9a-f]{64}$'::text))
 );
 
@@ -205,7 +225,32 @@ CREATE TABLE public.invoice_lines (
     reference text NOT NULL,
     ship_date date,
     charge_text text NOT NULL,
-    cents bigint NOT NULL
+    cents bigint NOT NULL,
+    informative boolean DEFAULT false NOT NULL,
+    carrier_label_id text DEFAULT ''::text NOT NULL
+);
+
+CREATE TABLE public.invoice_rejections (
+    file_id bigint NOT NULL,
+    row_no integer NOT NULL,
+    fault text NOT NULL,
+    column_name text NOT NULL,
+    advice text NOT NULL,
+    invoice_hash bigint NOT NULL
+);
+
+CREATE TABLE public.invoice_totals (
+    invoice_id bigint NOT NULL,
+    carrier text NOT NULL,
+    account text NOT NULL,
+    invoice_no text NOT NULL,
+    currency text NOT NULL,
+    invoice_date date NOT NULL,
+    stated_cents bigint,
+    lines bigint NOT NULL,
+    cents bigint NOT NULL,
+    transfer_cents bigint NOT NULL,
+    foots boolean NOT NULL
 );
 
 CREATE TABLE public.invoices (
@@ -221,6 +266,15 @@ CREATE TABLE public.invoices (
     foots boolean NOT NULL,
     digests bigint[] NOT NULL,
     first_as_of date NOT NULL,
+    file_id bigint,
+    origin text DEFAULT ''::text NOT NULL,
+    contradicts boolean DEFAULT false NOT NULL,
+    informative_lines bigint DEFAULT 0 NOT NULL,
+    informative_cents bigint DEFAULT 0 NOT NULL,
+    content bigint DEFAULT 0 NOT NULL,
+    fingerprint bigint DEFAULT 0 NOT NULL,
+    preferred boolean DEFAULT false NOT NULL,
+    superseded boolean DEFAULT false NOT NULL,
     CONSTRAINT invoices_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text))
 );
 
@@ -399,6 +453,54 @@ CREATE TABLE public.purchase_stats (
 )
 WITH (fillfactor='20');
 
+CREATE TABLE public.reconcile_checkpoints (
+    carrier text NOT NULL,
+    settings jsonb NOT NULL,
+    last_copy bigint NOT NULL,
+    checkpoint jsonb
+);
+
+CREATE TABLE public.reconcile_log (
+    run_id bigint NOT NULL,
+    carrier text NOT NULL,
+    as_of date NOT NULL,
+    finished_at timestamp with time zone DEFAULT now() NOT NULL,
+    exit_status integer NOT NULL,
+    files integer NOT NULL,
+    to_review bigint NOT NULL,
+    error text NOT NULL
+);
+
+ALTER TABLE public.reconcile_log ALTER COLUMN run_id ADD GENERATED ALWAYS AS IDENTITY (
+    SEQUENCE NAME public.reconcile_log_run_id_seq
+    START WITH 1
+    INCREMENT BY 1
+    NO MINVALUE
+    NO MAXVALUE
+    CACHE 1
+);
+
+CREATE TABLE public.reconcile_merges (
+    merge_key text NOT NULL,
+    invoice_id bigint NOT NULL,
+    duplicate_rows integer[],
+    lines bigint NOT NULL,
+    cents bigint NOT NULL,
+    informative_lines bigint NOT NULL,
+    informative_cents bigint NOT NULL,
+    conflicts bigint NOT NULL
+);
+
+CREATE TABLE public.reconcile_results (
+    carrier text NOT NULL,
+    key text NOT NULL COLLATE pg_catalog."C",
+    bill_no bigint NOT NULL,
+    outcome text NOT NULL,
+    currency text NOT NULL,
+    count bigint NOT NULL,
+    cents bigint NOT NULL
+);
+
 CREATE TABLE public.reconcile_runs (
     carrier text NOT NULL,
     as_of date NOT NULL,
@@ -534,14 +636,14 @@ ALTER TABLE ONLY public.idempotency_keys
 ALTER TABLE ONLY public.invoice_contents
     ADD CONSTRAINT invoice_contents_pkey PRIMARY KEY (carrier, account, invoice_no, currency, digest);
 
-ALTER TABLE ONLY public.invoice_files
-    ADD CONSTRAINT invoice_files_content UNIQUE (carrier, sha256);
+ALTER TABLE ONLY public.invoice_downloads
+    ADD CONSTRAINT invoice_downloads_pkey PRIMARY KEY (source, name);
 
 ALTER TABLE ONLY public.invoice_files
     ADD CONSTRAINT invoice_files_pkey PRIMARY KEY (file_id);
 
-ALTER TABLE ONLY public.invoices
-    ADD CONSTRAINT invoices_number UNIQUE (carrier, account, invoice_no, currency);
+ALTER TABLE ONLY public.invoice_totals
+    ADD CONSTRAINT invoice_totals_pkey PRIMARY KEY (invoice_id);
 
 ALTER TABLE ONLY public.invoices
     ADD CONSTRAINT invoices_pkey PRIMARY KEY (invoice_id);
@@ -618,6 +720,15 @@ ALTER TABLE ONLY public.object_deletions
 ALTER TABLE ONLY public.purchase_stats
     ADD CONSTRAINT purchase_stats_pkey PRIMARY KEY (hour, carrier, currency, backend);
 
+ALTER TABLE ONLY public.reconcile_checkpoints
+    ADD CONSTRAINT reconcile_checkpoints_pkey PRIMARY KEY (carrier);
+
+ALTER TABLE ONLY public.reconcile_log
+    ADD CONSTRAINT reconcile_log_pkey PRIMARY KEY (run_id);
+
+ALTER TABLE ONLY public.reconcile_merges
+    ADD CONSTRAINT reconcile_merges_pkey PRIMARY KEY (merge_key, invoice_id);
+
 ALTER TABLE ONLY public.reconcile_runs
     ADD CONSTRAINT reconcile_runs_pkey PRIMARY KEY (carrier, as_of);
 
@@ -647,11 +758,29 @@ CREATE INDEX finding_changes_finding ON public.finding_changes USING btree (find
 
 CREATE INDEX findings_carrier ON public.findings USING btree (carrier, state);
 
+CREATE INDEX findings_cleared_on ON public.findings USING btree (carrier, cleared_on) WHERE (cleared_on IS NOT NULL);
+
+CREATE INDEX findings_held ON public.findings USING btree (carrier, public.reconcile_key(invoice_no)) WHERE (hold_cents > 0);
+
 CREATE INDEX idempotency_keys_expiry ON public.idempotency_keys USING btree (expires_at) WHERE (state = 'completed'::text);
 
 CREATE INDEX idempotency_keys_started ON public.idempotency_keys USING btree (created_at) WHERE (expires_at IS NULL);
 
+CREATE UNIQUE INDEX invoice_files_current ON public.invoice_files USING btree (sha256, carrier) WHERE (NOT superseded);
+
 CREATE INDEX invoice_lines_invoice ON public.invoice_lines USING btree (invoice_id);
+
+CREATE INDEX invoice_lines_label ON public.invoice_lines USING btree (carrier_label_id) WHERE (carrier_label_id <> ''::text);
+
+CREATE INDEX invoice_lines_master ON public.invoice_lines USING btree (public.reconcile_key(master_no) COLLATE "C") WHERE (master_no <> ''::text);
+
+CREATE INDEX invoice_lines_number ON public.invoice_lines USING btree (public.reconcile_key(COALESCE(NULLIF(tracking_no, ''::text), NULLIF(master_no, ''::text), carrier_label_id)) COLLATE "C");
+
+CREATE INDEX invoice_lines_original ON public.invoice_lines USING btree (public.reconcile_key(original_no) COLLATE "C") WHERE (original_no <> ''::text);
+
+CREATE INDEX invoice_rejections_file ON public.invoice_rejections USING btree (file_id);
+
+CREATE INDEX invoices_file ON public.invoices USING btree (file_id);
 
 CREATE INDEX label_documents_in_postgres ON public.label_documents USING btree (label_id) WHERE (object_key IS NULL);
 
@@ -667,6 +796,8 @@ CREATE INDEX label_intents_unsuccessful ON public.label_intents USING btree (cre
 
 CREATE INDEX labels_discarded ON public.labels USING btree (bought_at, label_id) WHERE (discarded IS NOT NULL);
 
+CREATE INDEX labels_irregular_number ON public.labels USING btree (public.reconcile_key(COALESCE(NULLIF(tracking_no, ''::text), carrier_label_id)) COLLATE "C") WHERE (tracking_no <> public.reconcile_key(COALESCE(NULLIF(tracking_no, ''::text), carrier_label_id)));
+
 CREATE INDEX labels_listed ON public.labels USING btree (caller_id, bought_at, label_id);
 
 CREATE INDEX labels_listed_by_tracking ON public.labels USING btree (caller_id, tracking_no, bought_at, label_id);
@@ -681,7 +812,13 @@ CREATE INDEX labels_tracking ON public.labels USING btree (carrier, tracking_no)
 
 CREATE INDEX labels_void_open ON public.labels USING btree (void_requested_at) WHERE (void_state = ANY (ARRAY['requested'::text, 'in_doubt'::text]));
 
+CREATE INDEX labels_voided_at ON public.labels USING btree (voided_at) WHERE (voided_at IS NOT NULL);
+
 CREATE INDEX labels_without_document ON public.labels USING btree (bought_at) WHERE (document_state <> 'stored'::text);
+
+CREATE INDEX reconcile_results_key ON public.reconcile_results USING btree (carrier, key);
+
+CREATE INDEX reconcile_results_recheck ON public.reconcile_results USING btree (carrier) WHERE (outcome = 'recheck'::text);
 
 CREATE UNIQUE INDEX recoveries_open ON public.recoveries USING btree ((true)) WHERE (ended_at IS NULL);
 
@@ -703,6 +840,12 @@ ALTER TABLE ONLY public.carrier_calls
 
 ALTER TABLE ONLY public.finding_changes
     ADD CONSTRAINT finding_changes_finding_id_fkey FOREIGN KEY (finding_id) REFERENCES public.findings(finding_id);
+
+ALTER TABLE ONLY public.invoice_rejections
+    ADD CONSTRAINT invoice_rejections_file_id_fkey FOREIGN KEY (file_id) REFERENCES public.invoice_files(file_id);
+
+ALTER TABLE ONLY public.invoices
+    ADD CONSTRAINT invoices_file_id_fkey FOREIGN KEY (file_id) REFERENCES public.invoice_files(file_id);
 
 ALTER TABLE ONLY public.label_documents
     ADD CONSTRAINT label_documents_label_id_fkey FOREIGN KEY (label_id) REFERENCES public.labels(label_id);

@@ -130,9 +130,9 @@ func (s *story) reconcileFile(ctx context.Context, carrier, file, flag string) (
 	return status, r, toLookAt(stdout), nil
 }
 
-// toLookAt are the lines under the heading of that name.
+// toLookAt are the lines under the heading "Needs review".
 func toLookAt(stdout []byte) []string {
-	_, rest, _ := bytes.Cut(stdout, []byte("\nTo look at\n"))
+	_, rest, _ := bytes.Cut(stdout, []byte("\nNeeds review\n"))
 	section, _, _ := bytes.Cut(rest, []byte("\n\n"))
 	var lines []string
 	for line := range bytes.Lines(section) {
