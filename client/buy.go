@@ -31,6 +31,11 @@ type Address struct {
 	Country string `json:"country"`
 	Phone   string `json:"phone,omitzero"`
 	Email   string `json:"email,omitzero"`
+
+	PhoneExtension string `json:"phone_extension,omitzero"`
+
+	// Residential is nil if it is not known whether the address is a home.
+	Residential *bool `json:"residential,omitzero"`
 }
 
 // Dimensions are a parcel's outer dimensions in millimetres.
@@ -53,7 +58,7 @@ type LabelRequest struct {
 	Service string `json:"service"`
 
 	// WeightG is the gross weight in grams.
-	WeightG      int        `json:"weight_g"`
+	WeightG      int        `json:"weight_g,omitzero"`
 	DimensionsMM Dimensions `json:"dimensions_mm,omitzero"`
 	ShipFrom     Address    `json:"ship_from,omitzero"`
 	ShipTo       Address    `json:"ship_to"`
@@ -76,6 +81,8 @@ type LabelRequest struct {
 	BuyBy time.Time `json:"buy_by,omitzero"`
 
 	Failover *Failover `json:"failover,omitzero"`
+
+	ShipmentOptions
 }
 
 // Failover lists further carriers to try. Waybill moves on only when the current choice is proved not

@@ -71,6 +71,15 @@ func (c *Catalog) Names() []string { return slices.Sorted(maps.Keys(c.carriers))
 // Settings returns the settings of a name, and the zero Settings for an unknown one.
 func (c *Catalog) Settings(name string) Settings { return c.carriers[name].settings }
 
+// Limits returns everything that the named account offers, and the zero Limits for an unknown name.
+func (c *Catalog) Limits(name string) carrier.Limits {
+	account, ok := c.carriers[name]
+	if !ok {
+		return carrier.Limits{}
+	}
+	return account.carrier.Limits(carrier.Shipment{})
+}
+
 // IsProduction reports whether the named account may charge real money: it is neither in the
 // carrier's test environment nor served from this machine, as the simulator is.
 func (c *Catalog) IsProduction(name string) bool {

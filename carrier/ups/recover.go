@@ -94,3 +94,10 @@ func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, e
 	}
 	return carrierhttp.Once(labels), nil
 }
+
+// WithLookup returns the account with lookups enabled, so that their lag can be measured.
+func (a *Adapter) WithLookup() carrier.Carrier {
+	trial := *a
+	trial.cfg.Capabilities.Lookup = &carrier.Lookup{}
+	return &trial
+}

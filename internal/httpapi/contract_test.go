@@ -30,6 +30,9 @@ func TestContract(t *testing.T) {
 			switch rt.method {
 			case http.MethodGet:
 			case http.MethodPost:
+				if rt.path == "/v1/rates" {
+					continue // It changes nothing; see TestRates.
+				}
 				if rt.path == batchPath {
 					_, results := b.batch(t, []string{`{"order": ` + o.body + `}`})
 					require.Contains(t, string(results[0].Problem), problem.IdempotencyKeyMissing)

@@ -157,8 +157,7 @@ func (f *faults) unmarshalers() *json.Unmarshalers {
 		json.UnmarshalFromFunc(f.boolean),
 		json.UnmarshalFromFunc(f.orderID),
 		json.UnmarshalFromFunc(f.timestamp),
-		container[wireAddress](f),
-		container[wireDimensions](f),
+		f.shipmentUnmarshalers(),
 		container[wireFailover](f),
 		container[wireChoice](f),
 		container[[]wireChoice](f),
@@ -226,7 +225,7 @@ func (f *faults) text(dec *jsontext.Decoder, into *string) error {
 	if err != nil {
 		return err
 	}
-	if strings.ContainsFunc(string(s), unprintable) {
+	if strings.ContainsFunc(string(s), unprintable) && !isFreeText(dec.StackPointer(), string(s)) {
 		f.add(string(dec.StackPointer()), "must not contain control characters")
 		return nil
 	}

@@ -68,7 +68,7 @@ func (a *api) fallbacks(found *faults, r *labelRequest) *outbox.Fallbacks {
 		alternative := *r
 		alternative.Carrier, alternative.Service = &choice.Carrier, &choice.Service
 		var own faults
-		alternative.validate(&own, a.carriers)
+		shipment, _ := alternative.validate(&own, a.carriers, a.now())
 		for _, fault := range own {
 			if fault.Pointer == "/carrier" || fault.Pointer == "/service" {
 				found.add(choicePointer(i)+fault.Pointer, fault.Detail)
@@ -76,7 +76,7 @@ func (a *api) fallbacks(found *faults, r *labelRequest) *outbox.Fallbacks {
 				found.add(fault.Pointer, fault.Detail+" (for "+choicePointer(i)+")")
 			}
 		}
-		fallbacks.Choices = append(fallbacks.Choices, outbox.Choice{Carrier: choice.Carrier, Shipment: alternative.shipment(a.carriers.DefaultShipFrom)})
+		fallbacks.Choices = append(fallbacks.Choices, outbox.Choice{Carrier: choice.Carrier, Shipment: shipment})
 	}
 	return fallbacks
 }

@@ -17,21 +17,27 @@ import (
 // out, so that changing the configuration changes no fingerprint. Members added later must be
 // omitted when absent and stand where the encoding of older requests does not move.
 type canonicalRequest struct {
-	OrderID      any                 `json:"order_id"`
-	ParcelNo     int64               `json:"parcel_no"`
-	LabelVersion int64               `json:"label_version"`
-	Carrier      *string             `json:"carrier,omitzero"`
-	Service      string              `json:"service"`
-	WeightG      int64               `json:"weight_g"`
-	Dimensions   *carrier.Dimensions `json:"dimensions_mm,omitzero"`
-	ShipFrom     *carrier.Address    `json:"ship_from,omitzero"`
-	ShipTo       carrier.Address     `json:"ship_to"`
-	LabelFormat  string              `json:"label_format"`
-	MaxCostCents *int64              `json:"max_cost_cents,omitzero"`
-	VoidPrevious bool                `json:"void_previous,omitzero"`
-	Shop         string              `json:"shop,omitzero"`
-	BuyBy        time.Time           `json:"buy_by,omitzero"`
-	Failover     *wireFailover       `json:"failover,omitzero"`
+	OrderID      any              `json:"order_id"`
+	ParcelNo     int64            `json:"parcel_no"`
+	LabelVersion int64            `json:"label_version"`
+	Carrier      *string          `json:"carrier,omitzero"`
+	Service      string           `json:"service"`
+	WeightG      decimal          `json:"weight_g"`
+	Dimensions   *wireSides       `json:"dimensions_mm,omitzero"`
+	ShipFrom     *carrier.Address `json:"ship_from,omitzero"`
+	ShipTo       carrier.Address  `json:"ship_to"`
+	LabelFormat  string           `json:"label_format"`
+	MaxCostCents *int64           `json:"max_cost_cents,omitzero"`
+	VoidPrevious bool             `json:"void_previous,omitzero"`
+	Shop         string           `json:"shop,omitzero"`
+	BuyBy        time.Time        `json:"buy_by,omitzero"`
+	Failover     *wireFailover    `json:"failover,omitzero"`
+	Weight       *wireWeight      `json:"weight,omitzero"`
+	Size         *wireSize        `json:"dimensions,omitzero"`
+	References   []string         `json:"references,omitempty"`
+	ShipDate     string           `json:"ship_date,omitzero"`
+
+	carrier.Options
 }
 
 // fingerprint is the SHA-256 over method, path and canonical body. It is stored for as long as
@@ -49,17 +55,20 @@ func (r *labelRequest) canonical() []byte {
 		Carrier:      r.Carrier,
 		Service:      value(r.Service),
 		WeightG:      value(r.WeightG),
-		Dimensions:   r.Dimensions.measures(),
-		ShipTo:       value(r.ShipTo).Address,
+		Dimensions:   r.DimensionsMM,
+		ShipTo:       value(r.ShipTo),
+		ShipFrom:     r.ShipFrom,
 		LabelFormat:  string(r.format()),
 		MaxCostCents: r.MaxCostCents,
 		VoidPrevious: value(r.VoidPrevious),
 		Shop:         r.Shop,
 		BuyBy:        r.BuyBy,
 		Failover:     r.Failover.canonical(),
-	}
-	if r.ShipFrom != nil {
-		c.ShipFrom = &r.ShipFrom.Address
+		Weight:       r.Weight,
+		Size:         r.Dimensions,
+		References:   r.References,
+		ShipDate:     r.ShipDate,
+		Options:      r.Options,
 	}
 	body, err := json.Marshal(c, json.Deterministic(true))
 	if err != nil {

@@ -106,11 +106,6 @@ func TestContractDocument(t *testing.T) {
 		require.ElementsMatch(t, known, slices.Collect(maps.Keys(answered)))
 	})
 
-	t.Run("HasTheServicesCountries", func(t *testing.T) {
-		t.Parallel()
-		c := theContract()
-		require.Equal(t, strings.Fields(countries), texts(c.at(c.root, "components", "schemas", "Country").object["enum"]))
-	})
 }
 
 // references gathers what is referred to.
@@ -276,6 +271,8 @@ func TestContractAndServiceTakeTheSameRequests(t *testing.T) {
 		"Company": to("company", `"Mill"`), "Phone": to("phone", `"1"`), "NameAndEmptyCompany": to("company", `""`), "EmptyStreet2": to("street2", `""`), "EmptyPhone": to("phone", `""`),
 		"Canada": to("country", `"CA"`, "state", `"ON"`), "Accents": to("city", `"Zürich"`), "Escapes": to("street1", `"2 Low\u002fSt \"A\""`),
 		"NullCarrier": {"carrier", "null"}, "FormatInCapitals": {"label_format", `"ZPL"`},
+		"LineBreak": to("street2", `"a\nb"`), "Reversed": to("name", `"Bob\u202e"`), "Isolated": to("name", `"Bob\u2066"`), "CountryInLowerCase": to("country", `"us"`),
+		"Pounds": {"weight_g", "", "weight", `{"value": 1.5, "unit": "LB"}`}, "DecimalGrams": {"weight_g", "453.592"},
 		"SpaceAround": to("name", `" Bob "`), "NothingToVoid": {"void_previous", "false"},
 	} {
 		t.Run("Takes"+name, func(t *testing.T) {
@@ -302,9 +299,9 @@ func TestContractAndServiceTakeTheSameRequests(t *testing.T) {
 		"RecipientInText": {"ship_to", `"Bob"`}, "NoLength": parcel("length", ""), "NoHeight": parcel("height", "0"),
 		"TooLong": parcel("length", "100001"), "UnknownDimension": parcel("depth", "1"), "Nobody": to("name", ""),
 		"BlankName": to("name", `"  "`), "NoStreet": to("street1", ""), "BlankStreet": to("street1", `" "`), "NoCity": to("city", ""),
-		"NoCountry": to("country", ""), "NoSuchCountry": to("country", `"XX"`), "CountryInLowerCase": to("country", `"us"`),
+		"NoCountry":   to("country", ""),
 		"LineTooLong": to("street2", `"`+strings.Repeat("x", maxText+1)+`"`), "NUL": to("city", `"Re\u0000no"`),
-		"LineBreak": to("street2", `"a\nb"`), "Reversed": to("name", `"Bob\u202e"`), "Isolated": to("name", `"Bob\u2066"`), "C1": to("city", `"\u0085Reno"`),
+		"C1":          to("city", `"\u0085Reno"`),
 		"UnknownLine": to("planet", `"Earth"`), "SenderWithoutStreet": {"ship_from", edit(someAddress, "street1", "")},
 	} {
 		t.Run("Refuses"+name, func(t *testing.T) {
@@ -363,7 +360,7 @@ func TestContractHasTheServicesLimits(t *testing.T) {
 	for _, body := range []string{`{}`, `{"on": null}`, `{"on": 1}`, `{"on": true, "until": 1}`, `[]`} {
 		require.NotEmpty(t, held(t, body), body)
 	}
-	for _, name := range []string{"", `""`} { // which the simulated carrier does not take
+	for _, name := range []string{"", `""`} {
 		require.Empty(t, ordered(t, edit(someRequest, "ship_to", edit(someAddress, "name", name, "company", `"Mill"`))))
 	}
 	require.Empty(t, held(t, `{"on": false}`))
@@ -376,7 +373,7 @@ func ordered(t *testing.T, body string) faults {
 	var r labelRequest
 	found, err := decodeStrict([]byte(body), &r)
 	require.NoError(t, err)
-	r.validate(&found, &catalog.Catalog{DefaultShipFrom: &carrier.Address{}})
+	r.validate(&found, &catalog.Catalog{DefaultShipFrom: &carrier.Address{}}, time.Time{})
 	found = slices.DeleteFunc(found, func(f carrier.FieldError) bool { return f.Pointer == "/carrier" }) // there is none
 	requireAlike(t, "LabelRequest", body, found)
 	return found

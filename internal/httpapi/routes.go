@@ -47,6 +47,8 @@ func (a *api) routes() []route {
 		{http.MethodDelete, intentsPath + "/{intent_id}", caller.LabelsWrite, a.cancel, nil},
 		{http.MethodGet, "/v1/discarded-labels", caller.Operator, a.listDiscardedLabels, nil},
 		{http.MethodPut, erasuresPath, caller.Operator, a.erase, nil},
+		{http.MethodGet, "/v1/carriers", caller.LabelsRead, a.listCarriers, nil},
+		{http.MethodPost, "/v1/rates", caller.LabelsWrite, a.quote, nil},
 		{http.MethodGet, accountsPath, caller.Operator, a.listAccounts, nil},
 		{http.MethodPut, accountsPath + "/{carrier}/pause", caller.Operator, a.pauseAccount, nil},
 		{http.MethodGet, accountsPath + "/{carrier}/unreadable-responses", caller.Operator, a.listUnreadable, nil},

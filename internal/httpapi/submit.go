@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"go.uber.org/zap"
@@ -116,7 +117,7 @@ func (a *api) readSubmission(r *request, key string, body []byte) (
 	if len(found) == 0 {
 		fingerprint = &hash
 	}
-	wire.validate(&found, a.carriers)
+	shipment, normalized := wire.validate(&found, a.carriers, a.now())
 	buyBy, fallbacks := a.deadline(&found, &wire), a.fallbacks(&found, &wire)
 	if len(found) > 0 {
 		return outbox.Submission{}, fingerprint, invalidFields(found)
@@ -128,7 +129,8 @@ func (a *api) readSubmission(r *request, key string, body []byte) (
 		RequestID:   r.id,
 		Parcel:      wire.parcel(),
 		Carrier:     valueOr(wire.Carrier, a.carriers.DefaultCarrier),
-		Shipment:    wire.shipment(a.carriers.DefaultShipFrom),
+		Shipment:    shipment,
+		Normalized:  outbox.FieldList(strings.Join(normalized, " ")),
 
 		VoidPrevious: value(wire.VoidPrevious),
 		BuyBy:        buyBy,

@@ -131,7 +131,7 @@ func TestSubmit(t *testing.T) {
 		t.Parallel()
 		o := b.order()
 		whole := o.body
-		o.body = strings.NewReplacer(`"weight_g": 1450`, `"weight_g": 0, "price": 1`, `"US"`, `"us"`,
+		o.body = strings.NewReplacer(`"weight_g": 1450`, `"weight_g": 0, "price": 1`, `"US"`, `""`,
 			`"parcel_no": 1, `, "", `"carrier": "sim"`, `"carrier": "dove"`, `"pdf"`, `"gif"`).Replace(whole)
 		got := b.post(t, o).requireProblem(t, problem.InvalidRequest)
 		require.Empty(t, cmp.Diff([]string{
@@ -144,7 +144,7 @@ func TestSubmit(t *testing.T) {
 	t.Run("400CarriersOwnLimits", func(t *testing.T) {
 		t.Parallel()
 		o := b.order()
-		o.body = strings.NewReplacer(`"ground"`, `"parachute"`, `2 Low St`, strings.Repeat("long ", 8)).Replace(o.body)
+		o.body = strings.NewReplacer(`"ground"`, `"parachute"`, `2 Low St`, strings.Repeat("long ", 16)).Replace(o.body)
 		got := b.post(t, o).requireProblem(t, problem.InvalidRequest)
 		require.Equal(t, []string{"/service", "/ship_to/street1"}, pointers(got))
 	})

@@ -3,7 +3,9 @@ package httpapi
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"waybill/carrier"
@@ -14,15 +16,15 @@ import (
 const (
 	maxText      = 200        // characters of one line of an address
 	maxName      = 64         // characters of a carrier's or a service's name
+	maxExtension = 10         // digits of a phone extension
 	maxWeightG   = 1_000_000  // a tonne
 	maxLengthMM  = 100_000    // a hundred metres
 	maxCostCents = 100_000_00 // a typing error, not a price
 )
 
-// validate notes everything that is wrong with a decoded request, the carrier's own limits included
-// once the rest is right: what is accepted can be sent.
-func (r *labelRequest) validate(found *faults, carriers *catalog.Catalog) {
-	before := len(*found)
+// validate notes every problem of a decoded order, including those with the carrier's limits. It
+// returns the normalised shipment and the pointers of the fields that normalisation changed.
+func (r *labelRequest) validate(found *faults, carriers *catalog.Catalog, now time.Time) (carrier.Shipment, []string) {
 	validateOrder(found, r.Shop, r.OrderID)
 	requireInt(found, "/parcel_no", r.ParcelNo, math.MaxInt32)
 	optionalInt(found, "/label_version", r.LabelVersion, math.MaxInt32)
@@ -30,47 +32,16 @@ func (r *labelRequest) validate(found *faults, carriers *catalog.Catalog) {
 		found.add("/void_previous", "requires a label_version above 1")
 	}
 	requireName(found, "/service", r.Service)
-	requireInt(found, "/weight_g", r.WeightG, maxWeightG)
-	if r.Dimensions != nil {
-		requireInt(found, "/dimensions_mm/length", r.Dimensions.Length, maxLengthMM)
-		requireInt(found, "/dimensions_mm/width", r.Dimensions.Width, maxLengthMM)
-		requireInt(found, "/dimensions_mm/height", r.Dimensions.Height, maxLengthMM)
-	}
-	if r.ShipTo == nil {
-		found.add("/ship_to", "is required")
-	} else {
-		validateAddress(found, "/ship_to", r.ShipTo.Address)
-	}
-	switch {
-	case r.ShipFrom != nil:
-		validateAddress(found, "/ship_from", r.ShipFrom.Address)
-	case carriers.DefaultShipFrom == nil:
-		found.add("/ship_from", "is required: no default sender is configured")
-	}
-	validateFormat(found, r.format())
+	r.checkShape(found, carriers.DefaultShipFrom)
 	optionalInt(found, "/max_cost_cents", r.MaxCostCents, maxCostCents)
-	c := r.validateCarrier(found, carriers)
-	if len(*found) > before || c == nil {
-		return
+	given := r.shipment(carriers.DefaultShipFrom)
+	given.MaxCostCents = r.MaxCostCents
+	shipment, changed, problems := carriers.Normalize(valueOr(r.Carrier, carriers.DefaultCarrier), given, r.OrderID.String(), now)
+	r.addProblems(found, problems)
+	if r.ShipFrom == nil {
+		changed = slices.DeleteFunc(changed, func(pointer string) bool { return strings.HasPrefix(pointer, "/ship_from/") })
 	}
-	for _, fault := range c.Check(r.shipment(carriers.DefaultShipFrom)) {
-		found.add(fault.Pointer, fault.Detail)
-	}
-}
-
-// validateCarrier finds the carrier that is named, or the default.
-func (r *labelRequest) validateCarrier(found *faults, carriers *catalog.Catalog) carrier.Carrier {
-	name := valueOr(r.Carrier, carriers.DefaultCarrier)
-	c, ok := carriers.Carrier(name)
-	switch {
-	case ok:
-		return c
-	case r.Carrier == nil:
-		found.add("/carrier", "is required: no default carrier is configured")
-	default:
-		found.add("/carrier", "must be one of "+strings.Join(carriers.Names(), ", "))
-	}
-	return nil
+	return shipment, changed
 }
 
 func validateAddress(found *faults, at string, a carrier.Address) {
@@ -98,8 +69,11 @@ func validateAddress(found *faults, at string, a carrier.Address) {
 	if blank(a.City) {
 		found.add(at+"/city", "is required")
 	}
-	if !isCountry(a.Country) {
-		found.add(at+"/country", "must be an ISO 3166-1 alpha-2 code in capitals, e.g. US")
+	if blank(a.Country) {
+		found.add(at+"/country", "is required")
+	}
+	if len(a.PhoneExtension) > maxExtension || strings.Trim(a.PhoneExtension, "0123456789") != "" {
+		found.add(at+"/phone_extension", fmt.Sprintf("must be at most %d digits", maxExtension))
 	}
 }
 

@@ -25,6 +25,7 @@ type commands struct {
 		Move moveDocuments `cmd:"" help:"Move documents from Postgres to object storage. Safe to interrupt and repeat."`
 	} `cmd:"" help:"Manage stored documents."`
 	Carriers struct {
-		Check checkCarriers `cmd:"" help:"Try the credentials of every carrier, and buy nothing. Ends with 1 if one fails."`
+		Check  checkCarriers `cmd:"" help:"Try the credentials of every carrier, and buy nothing. Ends with 1 if one fails."`
+		Verify verifyCarrier `cmd:"" help:"Buy and void one sandbox label to test the configured capabilities of an account."`
 	} `cmd:"" help:"The carriers of carriers.yaml."`
 }

@@ -1,0 +1,77 @@
+package client
+
+import (
+	"context"
+	"net/http"
+)
+
+// RatesRequest is a shipment to quote. Its fields are those of [LabelRequest].
+type RatesRequest struct {
+	// Carriers and Service narrow the quote. By default it covers all accounts and services.
+	Carriers []string `json:"carriers,omitzero"`
+	Service  string   `json:"service,omitzero"`
+
+	WeightG      int        `json:"weight_g,omitzero"`
+	DimensionsMM Dimensions `json:"dimensions_mm,omitzero"`
+	ShipFrom     Address    `json:"ship_from,omitzero"`
+	ShipTo       Address    `json:"ship_to"`
+	LabelFormat  Format     `json:"label_format,omitzero"`
+
+	ShipmentOptions
+}
+
+// Quote lists rates by currency, cheapest first, and the accounts that gave none.
+type Quote struct {
+	Rates  []Rate      `json:"rates"`
+	Errors []RateError `json:"errors"`
+}
+
+func (q Quote) ours() bool { return q.Rates != nil }
+
+// Rate is the price of one service. The estimates are zero if the carrier gave none.
+type Rate struct {
+	Carrier      string `json:"carrier"`
+	Service      string `json:"service"`
+	CostCents    int64  `json:"cost_cents"`
+	Currency     string `json:"currency"`
+	DeliveryDays int    `json:"delivery_days,omitzero"`
+	DeliveryDate string `json:"delivery_date,omitzero"`
+}
+
+// RateError says why an account gave no rates.
+type RateError struct {
+	Carrier string       `json:"carrier"`
+	Code    string       `json:"code"`
+	Detail  string       `json:"detail"`
+	Errors  []FieldError `json:"errors,omitzero"`
+}
+
+// Rates quotes a shipment. It buys nothing.
+func (c *Client) Rates(ctx context.Context, r RatesRequest) (Quote, error) {
+	return ask[Quote](ctx, c, request{doing: "quoting rates", method: http.MethodPost, path: "/v1/rates", body: r})
+}
+
+// Carrier describes what an account offers. Empty Services mean that any code is passed on.
+type Carrier struct {
+	Name         string   `json:"name"`
+	Default      bool     `json:"default"`
+	Currency     string   `json:"currency"`
+	Services     []string `json:"services"`
+	Options      []string `json:"options"`
+	Packaging    []string `json:"packaging"`
+	LabelFormats []Format `json:"label_formats"`
+	LabelSizes   []string `json:"label_sizes"`
+	MaxWeightG   int      `json:"max_weight_g"`
+}
+
+type carrierList struct {
+	Carriers []Carrier `json:"carriers"`
+}
+
+func (l carrierList) ours() bool { return l.Carriers != nil }
+
+// Carriers lists the configured accounts.
+func (c *Client) Carriers(ctx context.Context) ([]Carrier, error) {
+	list, err := ask[carrierList](ctx, c, request{doing: "listing carriers", method: http.MethodGet, path: "/v1/carriers"})
+	return list.Carriers, err
+}

@@ -1,0 +1,138 @@
+package httpapi
+
+import (
+	"cmp"
+	"encoding/json/jsontext"
+	"fmt"
+	"maps"
+	"math"
+	"math/big"
+	"slices"
+	"strconv"
+	"strings"
+
+	"waybill/carrier"
+)
+
+// decimal is a JSON number in billionths. Rounding there removes floating-point noise, so that
+// 0.30000000000000004 is 0.3.
+type decimal int64
+
+const decimalScale = 1_000_000_000
+
+// MarshalJSON writes a whole number as an integer, which fingerprints rely on.
+func (d decimal) MarshalJSON() ([]byte, error) {
+	return strconv.AppendFloat(nil, float64(d)/decimalScale, 'f', -1, 64), nil
+}
+
+func (f *faults) decimal(dec *jsontext.Decoder, into *decimal) error {
+	value, err := dec.ReadValue()
+	if err != nil {
+		return err
+	}
+	if value.Kind() != '0' {
+		f.add(string(dec.StackPointer()), "must be a number")
+		return nil
+	}
+	// A number out of range, even infinity, is clamped to one that validation refuses.
+	number, _ := strconv.ParseFloat(string(value), 64)
+	*into = decimal(math.Round(min(max(number, 0), 2*maxWeightG) * decimalScale))
+	return nil
+}
+
+type wireWeight struct {
+	Value *decimal `json:"value"`
+	Unit  keyword  `json:"unit"`
+}
+
+type wireSides struct {
+	Length *decimal `json:"length"`
+	Width  *decimal `json:"width"`
+	Height *decimal `json:"height"`
+}
+
+type wireSize struct {
+	wireSides
+
+	Unit keyword `json:"unit"`
+}
+
+// quantity describes weight or length. All sizes are in the units of [carrier.Measures].
+type quantity struct {
+	units            map[keyword]int64
+	metric, imperial int64 // a gram and an ounce, or a millimetre and an inch
+	most             int64 // in metric units
+	metricName       string
+}
+
+var (
+	weights = quantity{
+		units:  map[keyword]int64{"g": carrier.Gram, "kg": carrier.Kilogram, "oz": carrier.Ounce, "lb": carrier.Pound},
+		metric: carrier.Gram, imperial: carrier.Ounce, most: maxWeightG, metricName: "grams",
+	}
+	lengths = quantity{
+		units:  map[keyword]int64{"mm": carrier.Millimetre, "cm": carrier.Centimetre, "in": carrier.Inch},
+		metric: carrier.Millimetre, imperial: carrier.Inch, most: maxLengthMM, metricName: "millimetres",
+	}
+)
+
+func (q quantity) unit(found *faults, at string, name keyword) int64 {
+	size, ok := q.units[name]
+	if !ok {
+		names := fmt.Sprint(slices.Sorted(maps.Keys(q.units)))
+		found.add(at, "must be one of "+strings.ReplaceAll(strings.Trim(names, "[]"), " ", ", "))
+	}
+	return cmp.Or(size, q.metric)
+}
+
+// convert returns the value in whole grams or millimetres, rounded up, and the exact value if that
+// differs.
+func (q quantity) convert(found *faults, at string, d *decimal, unit int64) (whole, exact int64) {
+	if d == nil {
+		found.add(at, "is required")
+		return 0, 0
+	}
+	product := new(big.Int).Mul(big.NewInt(int64(*d)), big.NewInt(unit))
+	exact = product.Quo(product, big.NewInt(decimalScale)).Int64()
+	if exact < 1 || exact > q.most*q.metric {
+		found.add(at, fmt.Sprintf("must be above 0 and at most %d %s", q.most, q.metricName))
+		return 0, 0
+	}
+	whole = (exact + q.metric - 1) / q.metric
+	// Shops store 1 lb as 454 g and 12 in as 305 mm. Rounding those up again would cost a price step.
+	if excess := exact % q.imperial; unit%q.imperial != 0 && excess <= q.metric/2 && excess < exact {
+		exact -= excess
+	}
+	if exact == whole*q.metric {
+		return whole, 0
+	}
+	return whole, exact
+}
+
+// measure returns a shipment with only its weight and dimensions set, and notes their problems.
+func (r *shipmentRequest) measure(found *faults) carrier.Shipment {
+	if r.Weight != nil && r.WeightG != nil {
+		found.add("/weight", "cannot be combined with weight_g")
+	}
+	if r.Dimensions != nil && r.DimensionsMM != nil {
+		found.add("/dimensions", "cannot be combined with dimensions_mm")
+	}
+	var s carrier.Shipment
+	at, weight, unit := "/weight_g", r.WeightG, carrier.Gram
+	if w := r.Weight; w != nil {
+		at, weight, unit = "/weight/value", w.Value, weights.unit(found, "/weight/unit", w.Unit)
+	}
+	s.WeightG, s.Exact.Weight = weights.convert(found, at, weight, unit)
+
+	at, sides, unit := "/dimensions_mm", r.DimensionsMM, carrier.Millimetre
+	if d := r.Dimensions; d != nil {
+		at, sides, unit = "/dimensions", &d.wireSides, lengths.unit(found, "/dimensions/unit", d.Unit)
+	}
+	if sides != nil {
+		s.Dimensions = &carrier.Dimensions{}
+		s.Dimensions.Length, s.Exact.Length = lengths.convert(found, at+"/length", sides.Length, unit)
+		s.Dimensions.Width, s.Exact.Width = lengths.convert(found, at+"/width", sides.Width, unit)
+		s.Dimensions.Height, s.Exact.Height = lengths.convert(found, at+"/height", sides.Height, unit)
+	}
+	return s
+}
