@@ -128,8 +128,8 @@ func (s *stack) mistakes() []answer {
 	good := canaryOrder(1).body
 	var answers []answer
 	for i, body := range []string{
-		strings.Replace(good, `"US"`, `"USA"`, 1),
-		strings.Replace(good, `"order_id": 1`, `"order_id": "`+canaries["name"]+`"`, 1),
+		strings.Replace(good, `"US"`, `"ZZZ"`, 1),
+		strings.Replace(good, `"parcel_no": 1`, `"parcel_no": "`+canaries["name"]+`"`, 1),
 		strings.Replace(good, `"weight_g": 1500`, `"weight_g": 1e99`, 1),
 		strings.Replace(good, `"service": "ground"`, `"service": "`+canaries["email"]+`"`, 1),
 		good[:len(good)-20],

@@ -56,6 +56,9 @@ type finding struct {
 
 // chaosIntent is an intent as the database holds it in the end.
 type chaosIntent struct {
+	// Paid is true if the intent has a label: delivered, or discarded with its void requested.
+	Paid bool
+
 	ID           uuid.UUID
 	Caller, Key  string
 	Reference    string
@@ -226,7 +229,8 @@ func (c *chaos) readIntents(f *finding) {
 			i.intent_id, i.caller_id, i.idem_key, i.reference, i.state, coalesce(i.settled_by, ''),
 			coalesce(i.request ->> 'service', i.request ->> 'Service', ''),
 			k.lease_token IS NOT NULL, k.idem_key IS NOT NULL,
-			coalesce(l.carrier_label_id, ''), coalesce(l.tracking_no, ''), coalesce(l.cost_cents, 0), coalesce(l.caller_id, '')
+			coalesce(l.carrier_label_id, ''), coalesce(l.tracking_no, ''), coalesce(l.cost_cents, 0), coalesce(l.caller_id, ''),
+			i.state = 'purchased' OR l.discarded IS NOT NULL AND l.void_state <> 'none'
 		FROM label_intents AS i
 		LEFT JOIN idempotency_keys AS k ON k.caller_id = i.caller_id AND k.idem_key = i.idem_key
 		LEFT JOIN labels AS l ON l.intent_id = i.intent_id`)
@@ -235,7 +239,7 @@ func (c *chaos) readIntents(f *finding) {
 	var i chaosIntent
 	_, err = pgx.ForEachRow(rows, []any{
 		&i.ID, &i.Caller, &i.Key, &i.Reference, &i.State, &i.SettledBy, &i.Service,
-		&i.Leased, &i.HasKey, &i.CarrierLabel, &i.TrackingNo, &i.CostCents, &i.LabelCaller,
+		&i.Leased, &i.HasKey, &i.CarrierLabel, &i.TrackingNo, &i.CostCents, &i.LabelCaller, &i.Paid,
 	}, func() error {
 		if _, twice := f.intents[slot{i.Caller, i.Key}]; twice {
 			f.violations.add(4, "key %s of %s has two intents, or an intent two labels", i.Key, i.Caller)
@@ -261,7 +265,7 @@ func (c *chaos) checkStates(f *finding) {
 		if _, known := c.witness.sent[s]; !known {
 			f.violations.add(6, "%s of %s is an intent, and nobody ordered it", s.key, s.caller)
 		}
-		if i.State == "purchased" && i.LabelCaller != i.Caller {
+		if i.Paid && i.LabelCaller != i.Caller {
 			f.violations.add(7, "%s of %s has a label of %s", s.key, s.caller, i.LabelCaller)
 		}
 	}
@@ -288,7 +292,7 @@ func (c *chaos) checkLedger(f *finding) {
 	var ours, theirs int64
 	for _, i := range f.intents {
 		byReference[i.Reference] = i
-		if i.State == "purchased" {
+		if i.Paid {
 			ours += i.CostCents
 		}
 	}
@@ -296,6 +300,9 @@ func (c *chaos) checkLedger(f *finding) {
 	for text := range strings.Lines(string(content)) {
 		var e charged
 		require.NoError(c.t, json.Unmarshal([]byte(text), &e))
+		if e.Kind != simserver.Charge {
+			continue
+		}
 		seen[e.Reference] = append(seen[e.Reference], e)
 		f.charges++
 	}
@@ -308,12 +315,12 @@ func (c *chaos) checkLedger(f *finding) {
 		case !known:
 			f.violations.add(3, "the carrier charged for %s, which is no intent", reference)
 			continue
-		case i.State == "purchased":
+		case i.Paid:
 			theirs += entries[0].AmountCents
 		case i.State != "in_doubt":
 			f.violations.add(3, "%s of %s was charged and is %s", i.Key, i.Caller, i.State)
 		}
-		if i.State == "purchased" && !slices.ContainsFunc(entries, func(e charged) bool {
+		if i.Paid && !slices.ContainsFunc(entries, func(e charged) bool {
 			// Carriers of the world name their labels otherwise than their ledger does.
 			return (e.LabelID == i.CarrierLabel || c.world != nil) && e.TrackingNo == i.TrackingNo && e.AmountCents == i.CostCents
 		}) {
@@ -324,7 +331,7 @@ func (c *chaos) checkLedger(f *finding) {
 		}
 	}
 	for _, i := range f.intents {
-		if i.State == "purchased" && len(seen[i.Reference]) == 0 {
+		if i.Paid && len(seen[i.Reference]) == 0 {
 			f.violations.add(3, "%s of %s has a label that was never charged", i.Key, i.Caller)
 		}
 	}

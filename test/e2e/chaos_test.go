@@ -190,7 +190,7 @@ func (c *chaos) cast() {
 			append([]string{"DATABASE_URL=" + through(apiPostgres), "WAYBILL_API_ADDR=127.0.0.1:0"}, env...), "serve"))
 		c.workers = append(c.workers, newPlayer(c.dir, fmt.Sprintf("worker-%d", i+1), "worker",
 			append([]string{
-				"DATABASE_URL=" + through(workerPostgres), "WAYBILL_MAX_WORKERS=100",
+				"DATABASE_URL=" + through(workerPostgres), "WAYBILL_MAX_WORKERS=100", neverPause,
 				"WAYBILL_LEASE=" + chaosLease.String(), "WAYBILL_CARRIER_TIMEOUT=" + chaosTimeout.String(),
 			}, env...)))
 	}

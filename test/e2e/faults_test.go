@@ -28,6 +28,9 @@ func everyFault(times int, probability float64) []simserver.Rule {
 	return rules
 }
 
+// neverPause keeps a run of planted unreadable responses from pausing the account.
+const neverPause = "WAYBILL_PAUSE_AFTER_UNREADABLE=1000000"
+
 // TestEveryFault: the carrier fails in every way it can, some hundred times altogether, and the truth
 // holds for each class of carrier.
 func TestEveryFault(t *testing.T) {
@@ -44,6 +47,8 @@ func TestEveryFault(t *testing.T) {
 				// A call that takes long for no other reason than a busy machine would be in doubt too.
 				set.lease, set.timeout = 24*time.Second, 10*time.Second
 			}
+			// An order may draw several faults in a row, which the default limits would send to manual review.
+			set.env = []string{"WAYBILL_MAX_CHARGEABLE_CALLS=50", "WAYBILL_MAX_UNREADABLE_CALLS=50", neverPause}
 			s := newStack(t, carrier, set)
 			s.startAll()
 			orders := 300
@@ -65,15 +70,16 @@ func TestEveryFault(t *testing.T) {
 			require.Equal(t, orders, got.purchased+got.rejected+got.inDoubt, "nothing was given up")
 			charges := len(carrier.charges())
 			if class == simserver.Blind {
-				require.Equal(t, ended{purchased: orders - 13*times, rejected: times, inDoubt: 12 * times}, got)
+				require.Equal(t, ended{purchased: orders - 13*times, rejected: 2 * times, inDoubt: 11 * times}, got)
 				require.Equal(t, orders-4*times, charges)
 				return
 			}
-			// What was charged above the limit is left to a person, and nothing else is: whatever else
-			// is unknown is found out.
-			require.LessOrEqual(t, got.inDoubt, times)
-			require.LessOrEqual(t, got.rejected, times)
-			require.Equal(t, got.purchased+got.inDoubt, charges)
+			// A label above the limit is voided, and every unknown outcome is resolved.
+			discarded := s.count(`SELECT count(*) FROM labels WHERE discarded IS NOT NULL`)
+			require.Zero(t, got.inDoubt)
+			require.LessOrEqual(t, discarded, times)
+			require.LessOrEqual(t, got.rejected-discarded, times)
+			require.Equal(t, got.purchased+discarded, charges)
 		})
 	}
 }

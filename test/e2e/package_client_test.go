@@ -238,8 +238,8 @@ func TestPackageClientOnALabelsLife(t *testing.T) {
 		require.Equal(t, intentID, i.IntentID)
 		break
 	}
-	for _, err := range s.buyer.Intents(ctx, waybill.IntentFilter{}) {
-		require.ErrorIs(t, err, waybill.ErrRefused, "a list of everything")
+	for _, err := range s.buyer.Intents(ctx, waybill.IntentFilter{State: "lost"}) {
+		require.ErrorIs(t, err, waybill.ErrRefused, "an unknown state")
 	}
 	require.Equal(t, ended{purchased: 2}, requireTruth(s.stack))
 }

@@ -31,6 +31,7 @@ type intent struct {
 	CarrierLabel string
 	TrackingNo   string
 	CostCents    int64
+	Refunded     bool // the label was discarded and has been voided
 }
 
 // requireTruth is how every test ends. It waits until every intent has an end, and holds what we say
@@ -56,7 +57,8 @@ func (s *stack) awaitSettled() {
 	s.t.Helper()
 	s.awaitCount(0, `
 		SELECT count(*) FROM label_intents
-		WHERE state = 'pending' OR (state = 'in_doubt' AND settled_by <> 'person')`)
+		WHERE state = 'pending' OR (state = 'in_doubt' AND settled_by <> 'person')
+			OR intent_id IN (SELECT intent_id FROM labels WHERE discarded IS NOT NULL AND void_state = 'requested')`)
 }
 
 // intents reads all intents, by key.
@@ -66,7 +68,8 @@ func (s *stack) intents() map[string]intent {
 		SELECT
 			i.intent_id, i.idem_key, i.reference, i.state, coalesce(i.settled_by, ''),
 			coalesce(k.state, ''), k.lease_token IS NOT NULL,
-			coalesce(l.carrier_label_id, ''), coalesce(l.tracking_no, ''), coalesce(l.cost_cents, 0)
+			coalesce(l.carrier_label_id, ''), coalesce(l.tracking_no, ''), coalesce(l.cost_cents, 0),
+			l.discarded IS NOT NULL AND l.void_state = 'voided'
 		FROM label_intents AS i
 		LEFT JOIN idempotency_keys AS k ON k.caller_id = i.caller_id AND k.idem_key = i.idem_key
 		LEFT JOIN labels AS l ON l.intent_id = i.intent_id`)
@@ -113,7 +116,7 @@ func requireLedger(s *stack, intents map[string]intent) {
 	var labelled, charged int64
 	for key, i := range intents {
 		byReference[i.Reference] = i
-		if i.State != "purchased" {
+		if i.State != "purchased" && !i.Refunded {
 			require.Empty(s.t, i.CarrierLabel, "%s is %s and has a label", key, i.State)
 			continue
 		}
@@ -129,10 +132,10 @@ func requireLedger(s *stack, intents map[string]intent) {
 		require.Len(s.t, entries, 1, "the carrier charged twice for %s", reference)
 		i, known := byReference[reference]
 		require.True(s.t, known, "the carrier charged for %s, which we do not know", reference)
-		switch i.State {
-		case "purchased":
+		switch {
+		case i.State == "purchased", i.Refunded:
 			charged += entries[0].AmountCents
-		case "in_doubt":
+		case i.State == "in_doubt":
 		default:
 			require.Fail(s.t, "a charge without a label", "%s is %s", i.Key, i.State)
 		}

@@ -84,7 +84,7 @@ var operations = map[string]operation{
 func TestSafeToRunTwice(t *testing.T) {
 	t.Parallel()
 	requirePage(t)
-	s := &twice{stack: newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{})}
+	s := &twice{stack: newStack(t, startCarrier(t, simserver.Faults{Mode: simserver.Blind}, hooks{}), settings{class: simserver.Blind})}
 	s.operator = s.createKeyFor("support", "operator")
 	api := s.startAPI()
 	s.startWorker()
@@ -161,8 +161,8 @@ func (s *twice) trials(round int) []trial {
 	}
 	for _, needed := range []need{aDoubt, aLabel} {
 		if needed == aDoubt {
-			overcharge := simserver.Rule{Fault: simserver.OverPrice, Count: len(ready[needed])}
-			require.NoError(s.t, s.carrier.sim.SetFaults(simserver.Faults{Rules: []simserver.Rule{overcharge}}))
+			lost := simserver.Rule{Fault: simserver.ErrorAfterCharge, Count: len(ready[needed])}
+			require.NoError(s.t, s.carrier.sim.SetFaults(simserver.Faults{Mode: simserver.Blind, Rules: []simserver.Rule{lost}}))
 		}
 		_, err := s.together(len(ready[needed]), func(ctx context.Context, i int) (answer, error) {
 			return s.submit(ctx, ready[needed][i], "Prefer", "wait=30")
