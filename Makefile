@@ -49,7 +49,7 @@ build: ## Build all programs into bin/
 # What starts goroutines, or serves several, and is tested with the race detector. It takes six times the processor time,
 # and says nothing of the rest. The programs of the end-to-end tests are made of these, and raced themselves by make chaos.
 CONCURRENT := outbox outbox/internal/% internal/httpapi internal/cli/api internal/pgcluster migrations webhook internal/worker% internal/cli/dev caller carrier/sim/simserver carrier/usps internal/cli/carriersim \
-	internal/carrierhttp carrier/internal/% internal/groupcommit internal/load internal/testdb
+	document carrier/internal/% internal/groupcommit internal/load internal/testdb
 # Asked for once, and only if it is needed.
 TESTED = $(eval TESTED := $(shell go list $(PACKAGES)))$(TESTED)
 # In the order from above: who takes longest begins.

@@ -6,5 +6,5 @@ import "embed"
 
 // StarterConfig holds the files that "waybill init" writes.
 //
-//go:embed carriers.yaml carriers.example.yaml deploy/waybill.env
+//go:embed carriers.yaml carriers.example.yaml deploy/waybill.env deploy/reconcile.yaml
 var StarterConfig embed.FS

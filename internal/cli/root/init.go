@@ -57,7 +57,8 @@ func (c initCommand) write(source, target string) error {
 	if err != nil {
 		return err
 	}
-	text, mode := string(content), os.FileMode(0o644)
+	// The files name the Debian package's directories.
+	text, mode := strings.ReplaceAll(string(content), "/var/lib/waybill/", ""), os.FileMode(0o644)
 	if filepath.Ext(source) == ".env" {
 		text, mode = strings.ReplaceAll(text, "/etc/waybill", escapeQuoted.Replace(c.Dir)), 0o600
 	}
