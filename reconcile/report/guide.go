@@ -2,6 +2,8 @@ package report
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"strings"
 
 	"waybill/reconcile"
@@ -225,3 +227,12 @@ var guides = map[reconcile.Kind]guide{
 
 // words is a name of the schema as a person reads it.
 func words(name string) string { return strings.ReplaceAll(name, "_", " ") }
+
+// Kinds lists the names of all kinds of finding.
+func Kinds() []string {
+	names := make([]string, 0, len(guides))
+	for _, kind := range slices.Sorted(maps.Keys(guides)) {
+		names = append(names, string(kind))
+	}
+	return names
+}
