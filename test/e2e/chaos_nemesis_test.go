@@ -301,10 +301,11 @@ func (n *nemesis) away(ctx context.Context, lasts time.Duration) error {
 	return n.links[workerCarrier].open(ctx)
 }
 
-// spend makes the carrier too busy for every second call, which proves that nothing was bought, and
-// puts intents that it turned away to their last call. Fifty real ones would take a quarter of an hour.
+// spend makes an intent fail. It throttles the carrier, moves waiting intents to their last call, and
+// then takes the carrier away, because throttling alone uses no attempts. Fifty real calls would take
+// 15 minutes.
 func (n *nemesis) spend(ctx context.Context, lasts time.Duration) error {
-	before, _ := n.countFailed(ctx) // Unknown is none: then it goes on for as long as it may.
+	before, _ := n.countIntents(ctx, `state = 'failed'`) // Unknown is none: then it goes on for as long as it may.
 	for ends := time.Now().Add(lasts); time.Now().Before(ends); pause(ctx, 200*time.Millisecond) {
 		// Again and again: the carrier may have been killed, and starts without.
 		_ = n.tellCarrier(ctx, []simserver.Rule{{Fault: simserver.RateLimited, Probability: 0.5}})
@@ -322,18 +323,21 @@ func (n *nemesis) spend(ctx context.Context, lasts time.Duration) error {
 			UPDATE label_intents AS i SET calls = %d, deferrals = %d, refusals = %d
 			FROM locked WHERE i.intent_id = locked.intent_id`,
 			spentCalls-1, spentCalls+spentDeferrals, spentDeferrals, spentCalls))
-		if now, err := n.countFailed(ctx); err == nil && now > before {
+		if spent, _ := n.countIntents(ctx, fmt.Sprint(`state = 'pending' AND calls >= `, spentCalls)); spent > 0 {
+			_ = n.away(ctx, 2*time.Second) // Outlasts the Retry-After. The count below shows whether it worked.
+		}
+		if now, err := n.countIntents(ctx, `state = 'failed'`); err == nil && now > before {
 			return n.tellCarrier(ctx, n.share.rules())
 		}
 	}
 	return fmt.Errorf("%w: no intent has failed", errors.Join(errNotYet, n.tellCarrier(ctx, n.share.rules())))
 }
 
-func (n *nemesis) countFailed(ctx context.Context) (failed int, err error) {
+func (n *nemesis) countIntents(ctx context.Context, where string) (count int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
-	err = n.db.QueryRow(ctx, `SELECT count(*) FROM label_intents WHERE state = 'failed'`).Scan(&failed)
-	return failed, err
+	err = n.db.QueryRow(ctx, `SELECT count(*) FROM label_intents WHERE `+where).Scan(&count)
+	return count, err
 }
 
 // roll replaces every program by the previous build, and then by this one again: one API and one worker
