@@ -19,7 +19,7 @@ RUN go build -trimpath -buildvcs=false -ldflags "-s -w -X waybill/internal/comma
 # Carriers and databases are reached over TLS, and an empty image knows no authority.
 RUN mkdir -p /out/etc/ssl/certs && cp /etc/ssl/certs/ca-certificates.crt /out/etc/ssl/certs/
 # A new volume takes its owner from the folder it covers: carriersim keeps its ledger in /data.
-RUN mkdir -p /owned/data
+RUN mkdir -p /owned/data /owned/tmp /owned/var/lib/waybill/reports
 
 FROM ${BASE_IMAGE}
 COPY --from=build /out/ /

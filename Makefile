@@ -158,7 +158,7 @@ bin/bench:
 LINES ?= 200000
 
 .PHONY: bench-reconcile
-bench-reconcile: bin/dev ## Reconcile LINES lines against as many labels, and twice as many: lines a second, memory, ratio (1 minute)
+bench-reconcile: bin/dev ## Time a first run of LINES lines, and a night on that history and on a tenth of it (1 minute)
 	$(BATCH) bin/dev postgres -- go test -tags size ./internal/cli/reconcile -run '^TestSize$$' -count=1 -v -timeout 60m -args -size.lines=$(LINES)
 
 # How long make fuzz stays with each target.

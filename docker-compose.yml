@@ -54,6 +54,8 @@ services:
       WAYBILL_API_ADDR: 0.0.0.0:8080
       WAYBILL_ADMIN_ADDR: 0.0.0.0:9080
     volumes: ["./deploy/carriers.yaml:/etc/waybill/carriers.yaml:ro"]
+    # Uploaded invoices are unpacked here.
+    tmpfs: ["/tmp:mode=1777"]
     # Somebody waits for its answers, a refusal above all; for the others, a queue.
     cpu_shares: 8192
     ports: ["127.0.0.1:${API_PORT:-8080}:8080"]
@@ -78,6 +80,20 @@ services:
     # what the last calls said: a worker that is killed earlier loses nothing, but its purchases wait for
     # the lease to run out.
     stop_grace_period: 45s
+
+  # Reads ./invoices. To get the reports: docker-compose cp reconcile:/var/lib/waybill/reports .
+  reconcile:
+    <<: *waybill
+    command: [reconcile, nightly, --config=/etc/waybill/reconcile.yaml, "--at=23:30"]
+    environment: *environment
+    volumes:
+      - ./deploy/carriers.yaml:/etc/waybill/carriers.yaml:ro
+      - ./deploy/reconcile.yaml:/etc/waybill/reconcile.yaml:ro
+      - ./invoices:/var/lib/waybill/invoices:ro
+      - reports:/var/lib/waybill/reports
+    tmpfs: ["/tmp:mode=1777"]
+    depends_on:
+      migrate: {condition: service_completed_successfully}
 
   carriersim:
     <<: *waybill
@@ -120,6 +136,7 @@ services:
     restart: unless-stopped
 
 volumes:
+  reports:
   postgres:
   carriersim:
   prometheus:

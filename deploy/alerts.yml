@@ -165,3 +165,28 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "Many attempts were taken over from dead workers. Check for crashes and out-of-memory kills."
+  - name: reconciliation
+    rules:
+      - alert: ReconciliationStale
+        expr: time() - max by (carrier) (waybill_reconcile_last_success_timestamp_seconds) > 26 * 3600
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.carrier }} has had no good reconciliation for 26 hours. Check the timer and the last summary."
+      - alert: DisputeDeadlineNear
+        expr: min by (carrier) (waybill_reconcile_dispute_deadline_timestamp_seconds) - time() < 3 * 86400
+        labels: {severity: ticket}
+        annotations:
+          summary: "A {{ $labels.carrier }} finding must be disputed within three days. Run waybill reconcile findings list."
+      - alert: OverchargesUnreviewed
+        expr: max by (carrier, currency) (max_over_time(waybill_reconcile_open_amount[15m])) > 100
+        for: 3d
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }} {{ $labels.currency }} billed by {{ $labels.carrier }} awaits review."
+      - alert: ReconciliationMetricsDown
+        expr: max(waybill_reconcile_metrics_up) == 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The API cannot read the reconciliation tables. Check its database rights."
