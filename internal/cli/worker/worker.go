@@ -20,12 +20,12 @@ func Run(ctx context.Context, args []string, getenv func(string) string, stdout,
 
 // commands is the command line: without a command it works.
 type commands struct {
-	Work      worker.Settings `cmd:"" default:"withargs" help:"Buy labels until SIGTERM or SIGINT (what worker does if told nothing else)."`
+	Work      worker.Settings `cmd:"" default:"withargs" help:"Buy labels until SIGTERM or SIGINT (the default command)."`
 	Documents struct {
 		Move moveDocuments `cmd:"" help:"Move documents from Postgres to object storage. Safe to interrupt and repeat."`
 	} `cmd:"" help:"Manage stored documents."`
 	Carriers struct {
-		Check  checkCarriers `cmd:"" help:"Try the credentials of every carrier, and buy nothing. Ends with 1 if one fails."`
+		Check  checkCarriers `cmd:"" help:"Check the credentials of every account without buying. Exits with status 1 if one fails."`
 		Verify verifyCarrier `cmd:"" help:"Buy and void one sandbox label to test the configured capabilities of an account."`
-	} `cmd:"" help:"The carriers of carriers.yaml."`
+	} `cmd:"" help:"Check the accounts in carriers.yaml."`
 }
