@@ -21,8 +21,8 @@ var canaries = map[string]string{
 	"street1":     "77 Tattletale Crescent",
 	"street2":     "Flat Gossamer",
 	"city":        "Whistleburgh",
-	"postal_code": "QZ98765",
-	"phone":       "+15550199271",
+	"postal_code": "83702-9876",
+	"phone":       "2085550192",
 	"email":       "tattle.tale@canary.example",
 }
 
@@ -34,7 +34,7 @@ func canaryOrder(n int) order {
 	o := orderOf(n)
 	o.key = fmt.Sprintf("canarykey-%d", n)
 	o.body = o.body[:strings.Index(o.body, `"ship_to"`)] +
-		`"ship_to": {` + strings.Join(members, ", ") + `, "country": "US"}}`
+		`"ship_to": {` + strings.Join(members, ", ") + `, "state": "ID", "country": "US"}}`
 	return o
 }
 
@@ -135,7 +135,7 @@ func (s *stack) mistakes() []answer {
 		good[:len(good)-20],
 		good + good,
 		strings.Replace(good, canaries["city"], canaries["city"]+strings.Repeat("x", 300), 1),
-		strings.Replace(good, canaries["city"], canaries["city"]+`\u0000`, 1),
+		strings.Replace(good, canaries["city"], canaries["city"]+`\ud800`, 1),
 		canaryOrder(5).other().body,
 	} {
 		a, err := s.post(s.t.Context(), s.api(), order{key: fmt.Sprintf("canarykey-mistake-%d", i), body: body})
