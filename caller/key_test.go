@@ -122,7 +122,7 @@ func TestParseScopes(t *testing.T) {
 	require.Equal(t, "labels:write,operator", scopes.String())
 
 	_, err = ParseScopes(nil)
-	require.ErrorContains(t, err, "labels:write,labels:read,finance:read,operator")
+	require.ErrorContains(t, err, "labels:write,labels:read,finance:read,finance:write,operator")
 	_, err = ParseScopes([]string{"labels:write", "admin"})
 	require.ErrorContains(t, err, `unknown scope "admin"`)
 	_, err = ParseScopes([]string{""})

@@ -17,15 +17,20 @@ const (
 	// LabelsRead reads the caller's own intents, labels and documents.
 	LabelsRead Scope = "labels:read"
 
-	// FinanceRead is reserved: it opens nothing yet.
+	// FinanceRead reads the findings and invoices of all callers.
 	FinanceRead Scope = "finance:read"
+
+	// FinanceWrite records decisions about findings.
+	FinanceWrite Scope = "finance:write"
 
 	// Operator reads and settles intents of all callers.
 	Operator Scope = "operator"
 )
 
 // AllScopes lists every scope, in the order in which they are shown.
-func AllScopes() []Scope { return []Scope{LabelsWrite, LabelsRead, FinanceRead, Operator} }
+func AllScopes() []Scope {
+	return []Scope{LabelsWrite, LabelsRead, FinanceRead, FinanceWrite, Operator}
+}
 
 // Scopes is what one API key may do.
 type Scopes []Scope

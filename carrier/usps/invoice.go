@@ -53,6 +53,7 @@ func (Transactions) Read(r io.Reader, sink invoice.Sink) error {
 	if err := h.Check(); err != nil {
 		return err
 	}
+	rows.Sign("$")
 	rows.UsualDateOrder(sheet.MonthFirst)
 	if err := cmp.Or(rows.LearnMoney(t.amount), rows.LearnDays(t.date)); err != nil {
 		return err

@@ -29,6 +29,7 @@ import (
 	"waybill/internal/service"
 	"waybill/internal/testdb"
 	"waybill/outbox"
+	"waybill/reconcile/store"
 )
 
 const carriersYAML = `
@@ -85,6 +86,7 @@ func setupOutbox(t *testing.T, cfg outbox.Config, change ...func(*api)) *testBun
 		outbox:      box,
 		keys:        caller.New(b.pool, time.Now),
 		carriers:    loadCatalog(t, carriersYAML),
+		finance:     store.New(b.pool),
 		limits:      newLimiter(1e6, time.Now),
 		waiting:     newPlaces(1000),
 		ready:       service.NewReadiness(b.pool.Ping, time.Now),
@@ -98,7 +100,7 @@ func setupOutbox(t *testing.T, cfg outbox.Config, change ...func(*api)) *testBun
 	for _, f := range change {
 		f(b.api)
 	}
-	b.key = b.newKey(t, "fulfilment", caller.LabelsWrite, caller.LabelsRead, caller.Operator)
+	b.key = b.newKey(t, "fulfilment", caller.AllScopes()...)
 	b.other = b.newKey(t, "returns", caller.LabelsWrite, caller.LabelsRead)
 	b.server = httptest.NewUnstartedServer(nil)
 	b.server.Config = b.api.mainServer()

@@ -14,6 +14,7 @@ import (
 	"waybill/carrier/catalog"
 	"waybill/internal/service"
 	"waybill/outbox"
+	"waybill/reconcile/store"
 )
 
 // Limits of the public listener. The response timeout must cover the longest wait for a label.
@@ -32,6 +33,7 @@ type Config struct {
 	Outbox   *outbox.Outbox
 	Keys     *caller.Keys
 	Carriers *catalog.Catalog
+	Finance  *store.Store
 
 	// CallerRate is the number of writes per second that one caller may send.
 	CallerRate float64
@@ -52,6 +54,7 @@ func NewServers(stopping context.Context, cfg Config) (public, admin *http.Serve
 		outbox:      cfg.Outbox,
 		keys:        cfg.Keys,
 		carriers:    cfg.Carriers,
+		finance:     cfg.Finance,
 		limits:      newLimiter(cfg.CallerRate, cfg.Now),
 		waiting:     newPlaces(cfg.MaxWaiting),
 		ready:       cfg.Ready,

@@ -52,6 +52,10 @@ func (a *api) routes() []route {
 		{http.MethodGet, accountsPath, caller.Operator, a.listAccounts, nil},
 		{http.MethodPut, accountsPath + "/{carrier}/pause", caller.Operator, a.pauseAccount, nil},
 		{http.MethodGet, accountsPath + "/{carrier}/unreadable-responses", caller.Operator, a.listUnreadable, nil},
+		{http.MethodGet, findingsPath, caller.FinanceRead, a.listFindings, nil},
+		{http.MethodGet, findingsPath + "/{finding_id}", caller.FinanceRead, a.finding, nil},
+		{http.MethodPut, "/v1/finding-decisions", caller.FinanceWrite, a.decideFindings, nil},
+		{http.MethodGet, "/v1/invoices", caller.FinanceRead, a.listInvoices, nil},
 		{method: http.MethodGet, path: contractPath, handler: a.contract},
 	}...)
 }

@@ -19,6 +19,7 @@ import (
 	"waybill/internal/problem"
 	"waybill/internal/service"
 	"waybill/outbox"
+	"waybill/reconcile/store"
 )
 
 const requestIDHeader = "X-Request-Id"
@@ -32,6 +33,7 @@ type api struct {
 	outbox   *outbox.Outbox
 	keys     *caller.Keys
 	carriers *catalog.Catalog
+	finance  *store.Store
 	limits   *limiter
 	waiting  places
 	ready    *service.Readiness

@@ -96,7 +96,7 @@ func (u *unpacker) visitAll(ctx context.Context, members []member, depth int) er
 	case u.members > maxMembers:
 		return invoice.Unreadable("the archive has more files than the limit of %d: unpack it first", maxMembers)
 	case declared > MaxBytes:
-		return tooLarge()
+		return invoice.Unreadable("the archive declares more than the limit of %d MiB: split it, or download it again if it is incomplete", MaxBytes>>20)
 	}
 	for _, m := range members {
 		r, err := m.open()

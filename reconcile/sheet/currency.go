@@ -3,6 +3,7 @@ package sheet
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"golang.org/x/text/currency"
@@ -43,8 +44,11 @@ func splitAmount(cell string) (number, sign string) {
 	return cell, ""
 }
 
-// isSignOf reports whether sign is the code or a usual symbol of the currency.
-func isSignOf(sign, code string) bool {
+// allowsSign reports whether sign is the code or a usual symbol of the currency. See also [Rows.Sign].
+func (s *Rows) allowsSign(sign, code string) bool {
+	if s.sign != "" && slices.Contains([]string{s.sign, "£", "€"}, sign) {
+		return true
+	}
 	unit, err := currency.ParseISO(code)
 	return sign == code || err == nil && (sign == fmt.Sprint(currency.NarrowSymbol(unit)) || sign == fmt.Sprint(currency.Symbol(unit)))
 }

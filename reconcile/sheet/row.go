@@ -215,7 +215,7 @@ func (r *Row) money(c Col, value, currency string) carrier.Money {
 	number, sign := splitAmount(value)
 	cents, err := r.file.marks.cents(number, currency)
 	switch {
-	case sign != "" && sign != r.file.sign && !isSignOf(sign, currency):
+	case sign != "" && !r.file.allowsSign(sign, currency):
 		r.Complain(invoice.FieldUnreadable, c.name, quote(c, value)+" must be digits with no other sign than that of the row's currency")
 	case errors.Is(err, carrier.ErrAmountDecimals):
 		r.Complain(invoice.FieldUnreadable, c.name, quote(c, value)+" has more decimals than its currency")

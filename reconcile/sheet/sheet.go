@@ -56,7 +56,8 @@ func Open(r io.Reader) (*Rows, error) {
 // Pad accepts rows of at least so many cells in a table without a header.
 func (s *Rows) Pad(atLeast int) { s.atLeast = atLeast }
 
-// Sign accepts a currency sign in amounts, in addition to the usual signs of their currency.
+// Sign declares the currency sign of a format that has only one currency. The local signs that a
+// spreadsheet may put in its place are accepted too.
 func (s *Rows) Sign(sign string) { s.sign = sign }
 
 // LearnMoney names the columns that decide the decimal mark. Call it before [Rows.Each].

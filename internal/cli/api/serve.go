@@ -18,6 +18,7 @@ import (
 	"waybill/internal/service"
 	"waybill/migrations"
 	"waybill/outbox"
+	"waybill/reconcile/store"
 )
 
 // Run serves until it is asked to stop. What lives as long as the process hangs on a context that
@@ -66,7 +67,10 @@ func (c serveCommand) Run(p *command.Process) (err error) {
 		defer cancel()
 		err = errors.Join(err, box.Close(closing))
 	}()
+	finance := store.New(pool)
+	registry.MustRegister(finance.Collector())
 	return c.listen(p, httpapi.Config{
+		Finance:    finance,
 		Outbox:     box,
 		Keys:       caller.New(pool, p.Now),
 		Carriers:   carriers,

@@ -49,7 +49,13 @@ func TestIntegrationLibreOffice(t *testing.T) {
 			for i, name := range names {
 				want := read(inputs[i])
 				for _, extension := range []string{".xlsx", ".csv"} {
-					assert.Equal(t, want, read(filepath.Join(saved, name+extension)), name+extension)
+					got := read(filepath.Join(saved, name+extension))
+					if name+extension == "fedex-currency-cells.csv" && locale != "en-US" {
+						// LibreOffice turned $ into the local sign, and FedEx does bill in other currencies.
+						assert.Contains(t, b.finding("row_rejected")["advice"], "sign")
+						continue
+					}
+					assert.Equal(t, want, got, name+extension)
 				}
 			}
 			for _, name := range []string{"usps-long.xlsx", "usps-long.csv"} {
