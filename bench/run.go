@@ -28,6 +28,7 @@ var parts = []part{
 	{"two-step", (*run).twoStep, realistic},
 	{"objects", (*run).objects, realistic},
 	{"large", (*run).large, realistic},
+	{"tracing", (*run).tracing, light},
 	{"repeats", (*run).repeats, light},
 	{"waiting", (*run).waiting, light},
 	{"takeover", (*run).takeover, light},

@@ -108,3 +108,26 @@ func (r *run) objects() error {
 		return errors.Join(err, s.weigh())
 	})
 }
+
+// tracing compares the CPU time per label without tracing and with 1% sampling.
+func (r *run) tracing() error {
+	var cost [2]float64
+	for _, on := range []int{0, 1, 1, 0} {
+		if err := r.on("tracing", nil, func(s *stack) error {
+			if err := s.serve(map[string]string{
+				"OTEL_TRACES_EXPORTER":               []string{"none", "otlp"}[on],
+				"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT": s.carrier.url + "/webhook",
+				"OTEL_TRACES_SAMPLER":                "parentbased_traceidratio", "OTEL_TRACES_SAMPLER_ARG": "0.01",
+			}); err != nil {
+				return err
+			}
+			w, err := s.burst(r.settings.Duration / 2)
+			cost[on] += w.processor()
+			return err
+		}); err != nil {
+			return err
+		}
+	}
+	r.report.add(figure{What: "CPU per label at 1% sampling, ratio to no tracing", Value: cost[1] / cost[0], Below: 1.05})
+	return nil
+}

@@ -83,6 +83,17 @@ CREATE UNLOGGED TABLE public.carrier_request_slots (
     last_at timestamp with time zone NOT NULL
 );
 
+CREATE TABLE public.database_lineage (
+    singleton boolean DEFAULT true NOT NULL,
+    identity text DEFAULT ''::text NOT NULL,
+    timeline text DEFAULT ''::text NOT NULL,
+    synchronous boolean DEFAULT false NOT NULL,
+    seen_at timestamp with time zone DEFAULT now() NOT NULL,
+    lost_reason text DEFAULT ''::text NOT NULL,
+    acknowledged_at timestamp with time zone DEFAULT '1970-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
+    CONSTRAINT database_lineage_singleton_check CHECK (singleton)
+);
+
 CREATE TABLE public.erasure_queue (
     intent_id uuid NOT NULL
 );
@@ -603,6 +614,12 @@ CREATE TABLE public.webhook_endpoints (
     CONSTRAINT webhook_endpoints_url_check CHECK (((length(url) >= 1) AND (length(url) <= 2000)))
 );
 
+CREATE TABLE public.worker_heartbeats (
+    worker_id uuid NOT NULL,
+    beats bigint NOT NULL,
+    seen_at timestamp with time zone NOT NULL
+);
+
 ALTER TABLE ONLY public.api_keys
     ADD CONSTRAINT api_keys_pkey PRIMARY KEY (key_id);
 
@@ -620,6 +637,9 @@ ALTER TABLE ONLY public.carrier_calls
 
 ALTER TABLE ONLY public.carrier_request_slots
     ADD CONSTRAINT carrier_request_slots_pkey PRIMARY KEY (carrier);
+
+ALTER TABLE ONLY public.database_lineage
+    ADD CONSTRAINT database_lineage_pkey PRIMARY KEY (singleton);
 
 ALTER TABLE ONLY public.erasure_queue
     ADD CONSTRAINT erasure_queue_pkey PRIMARY KEY (intent_id);
@@ -749,6 +769,9 @@ ALTER TABLE ONLY public.webhook_deliveries
 
 ALTER TABLE ONLY public.webhook_endpoints
     ADD CONSTRAINT webhook_endpoints_pkey PRIMARY KEY (endpoint_id);
+
+ALTER TABLE ONLY public.worker_heartbeats
+    ADD CONSTRAINT worker_heartbeats_pkey PRIMARY KEY (worker_id);
 
 CREATE INDEX api_keys_caller ON public.api_keys USING btree (caller_id);
 

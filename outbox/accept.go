@@ -16,6 +16,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/fault"
 	"waybill/internal/groupcommit"
+	"waybill/internal/tracing"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
@@ -24,10 +25,11 @@ import (
 // the transaction, so that running it again after an unknown commit recognises its own rows.
 type acceptItem struct {
 	Submission
-	intentID uuid.UUID
-	request  []byte
-	choices  string
-	admitted time.Time
+	intentID    uuid.UUID
+	request     []byte
+	choices     string
+	traceParent string
+	admitted    time.Time
 }
 
 // slot is where an idempotency key lives.
@@ -69,7 +71,11 @@ func (o *Outbox) Accept(ctx context.Context, s Submission) (Answer, error) {
 	// A commit may wait for its standby for longer than a caller should.
 	waiting, cancel := context.WithTimeout(ctx, o.cfg.Patience+txn.Timeout)
 	defer cancel()
-	answer, err := o.accepting.TryDo(waiting, acceptItem{Submission: s, intentID: id, request: request, choices: choices, admitted: admitted})
+	waiting, span := tracing.Start(waiting, "commit intent")
+	answer, err := o.accepting.TryDo(waiting, acceptItem{
+		Submission: s, intentID: id, request: request, choices: choices, admitted: admitted, traceParent: tracing.Parent(waiting),
+	})
+	span.Failed(err != nil).End("waybill.intent_id", answer.IntentID.String(), "waybill.result", string(answer.Kind))
 	// What was taken has its place until it is carried out, also if nobody waits for it any more.
 	taken = !errors.Is(err, groupcommit.ErrFull) && !errors.Is(err, groupcommit.ErrClosed)
 	switch {
@@ -207,7 +213,7 @@ func insertIntents(ctx context.Context, tx pgx.Tx, items []acceptItem) (map[uuid
 		txn.Column(items, func(it *acceptItem) string { return string(it.Normalized) }),
 		txn.Column(items, func(it *acceptItem) *time.Time { return nonZero(it.BuyBy) }),
 		txn.Column(items, func(it *acceptItem) *string { return nonZero(it.choices) }),
-		txn.Column(items, func(it *acceptItem) *string { return nonZero(it.TraceParent) }),
+		txn.Column(items, func(it *acceptItem) *string { return nonZero(it.traceParent) }),
 		int16(carrier.CurrentRequestFormat))
 	if err != nil {
 		return nil, fmt.Errorf("inserting %d intents: %w", len(items), err)

@@ -11,6 +11,7 @@ import (
 	"github.com/riverqueue/river"
 
 	"waybill/carrier"
+	"waybill/internal/tracing"
 	"waybill/outbox/internal/accountstate"
 )
 
@@ -140,7 +141,9 @@ func (o *Outbox) Rates(ctx context.Context, a Account, s carrier.Shipment) ([]ca
 func (o *Outbox) quote(ctx context.Context, a Account, r carrier.Rater, s carrier.Shipment, limit time.Duration) ([]carrier.Rate, error) {
 	asking, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+	_, span := tracing.Call(ctx, "carrier rates")
 	rates, err := r.Rates(asking, s)
+	span.Failed(err != nil).End()
 	// Rating is often authorised separately, so its other faults must not hold purchases.
 	if e, ok := errors.AsType[*carrier.AccountError](err); ok && e.Fault == carrier.Throttled {
 		o.tracker(a).ObserveError(ctx, err)

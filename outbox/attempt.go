@@ -14,6 +14,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/fault"
+	"waybill/internal/tracing"
 	"waybill/outbox/internal/machine"
 )
 
@@ -161,7 +162,9 @@ func (a *attempt) buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if err := fault.Point(ctx, "call", "before_send"); err != nil {
 		return carrier.Result{Outcome: carrier.Unknown, Message: err.Error()}
 	}
+	_, span := tracing.Call(ctx, "carrier buy")
 	res := a.account.Carrier.Buy(ctx, p)
+	span.Failed(res.Outcome != carrier.Bought).End("waybill.outcome", string(res.Outcome))
 	if err := fault.Point(ctx, "call", "after_answer"); err != nil {
 		return carrier.Result{Outcome: carrier.Unknown, Message: err.Error()}
 	}
@@ -187,7 +190,9 @@ func (a *attempt) lookUp(ctx context.Context, ship carrier.Shipment) machine.Con
 	ctx, cancel := context.WithTimeout(ctx, a.account.Timeout)
 	defer cancel()
 	sent := a.outbox.cfg.Now()
+	_, span := tracing.Call(ctx, "carrier lookup")
 	found, err := a.find(ctx)
+	span.Failed(err != nil).End()
 	took := a.outbox.cfg.Now().Sub(sent)
 	a.outbox.tracker(a.account).ObserveError(ctx, err)
 	found = slices.DeleteFunc(found, a.before.IsDismissed)

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/internal/fault"
+	"waybill/internal/tracing"
 	"waybill/outbox/internal/txn"
 )
 
@@ -102,6 +103,9 @@ func (b *Buyer) workAt(ctx context.Context, job *river.Job[BuyLabel], name strin
 	}
 
 	tracker := b.outbox.tracker(account)
+	if b.outbox.lineage.Lost() {
+		return river.JobSnooze(tracker.Postpone(2 * time.Second))
+	}
 	hold, err := tracker.Hold(ctx, true)
 	if err != nil {
 		return err
@@ -134,9 +138,11 @@ func (b *Buyer) workAt(ctx context.Context, job *river.Job[BuyLabel], name strin
 	if err := fault.Point(ctx, "claim", "lease_granted"); err != nil {
 		return err
 	}
+	ctx, span := tracing.Start(tracing.Resume(ctx, c.order.traceParent), "buy_label")
+	defer span.End("waybill.carrier", name, "waybill.step", string(c.plan.Step))
 	a := &attempt{
 		Buyer: b, account: account, claimed: c, jobID: job.ID, done: done,
-		logger: b.logger.WithLazy(zap.Stringer("intent_id", id), zap.Int64("job_id", job.ID)),
+		logger: b.logger.WithLazy(zap.Stringer("intent_id", id), zap.Int64("job_id", job.ID), tracing.Field(ctx)),
 	}
 	return a.run(context.WithoutCancel(ctx))
 }

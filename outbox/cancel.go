@@ -63,13 +63,16 @@ func (o *Outbox) intervene(ctx context.Context, change intervention) (state Stat
 		batch := &pgx.Batch{}
 		change.queueLock(batch)
 		queueReadIntents(batch, []uuid.UUID{id}, o.cfg.Now(), rows)
+		var lost bool
+		batch.Queue(`SELECT EXISTS (SELECT FROM database_lineage WHERE lost_reason <> '')`).
+			QueryRow(func(row pgx.Row) error { return row.Scan(&lost) })
 		if err := tx.SendBatch(ctx, batch).Close(); err != nil {
 			return err
 		}
 		row, found := rows[id]
 		row.progress.Held = row.order.carrier == change.unavailable
 		concl, ok := machine.ConcludeIdle(row.progress)
-		if !found || !ok || row.progress.State != Pending || row.loss.unmet() {
+		if !found || !ok || row.progress.State != Pending || lost || row.loss.unmet() {
 			return nil
 		}
 		it := completeItem{lease: lease{intentID: id, slot: row.owner}, order: row.order, conclusion: concl}

@@ -133,6 +133,11 @@ func (o *Outbox) claimLease(ctx context.Context, id uuid.UUID, account carrier.C
 func (o *Outbox) claimAll(ctx context.Context, items []claimItem) ([]claimed, error) {
 	var results []claimed
 	err := o.txn.InTx(ctx, "claim", func(ctx context.Context, tx pgx.Tx) error {
+		if o.cfg.DetectLostCommits {
+			if err := o.lineage.Require(ctx, tx); err != nil {
+				return err
+			}
+		}
 		taken, rows, err := o.takeLeases(ctx, tx, items)
 		if err != nil {
 			return err

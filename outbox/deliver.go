@@ -17,6 +17,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/fault"
 	"waybill/internal/groupcommit"
+	"waybill/internal/tracing"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/txn"
 )
@@ -53,7 +54,9 @@ func (a *attempt) deliver(ctx context.Context, concl machine.Conclusion) error {
 	if concl.Label != nil {
 		patience = max(patience, deliverBoughtFor)
 	}
+	_, span := tracing.Start(ctx, "commit result")
 	result, err := a.offer(ctx, item, patience)
+	span.Failed(err != nil).End("waybill.state", string(concl.State), "waybill.reason", string(concl.Reason))
 	if err != nil && txn.IsDataError(err) && concl.Label != nil && a.releaseReusedID(ctx, item) {
 		result, err = a.offer(ctx, item, patience)
 	}

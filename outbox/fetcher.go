@@ -16,6 +16,7 @@ import (
 	"waybill/carrier"
 	"waybill/document"
 	"waybill/internal/fault"
+	"waybill/internal/tracing"
 	"waybill/outbox/internal/maintenance"
 	"waybill/outbox/internal/txn"
 )
@@ -85,7 +86,9 @@ func (f *Fetcher) Work(ctx context.Context, job *river.Job[FetchDocument]) error
 		return err
 	}
 	defer done()
+	_, span := tracing.Call(tracing.Resume(ctx, sold.traceParent), "carrier document")
 	files, err := fetch(ctx, account, job.Args.LabelID, sold)
+	span.Failed(err != nil).End()
 	f.outbox.tracker(account).ObserveError(ctx, err)
 	switch {
 	case errors.Is(err, carrier.ErrNoDocument):
@@ -132,8 +135,8 @@ func fetch(ctx context.Context, account Account, labelID uuid.UUID, sold *soldLa
 
 // soldLabel is a label without its document.
 type soldLabel struct {
-	account string
-	request carrier.DocumentRequest
+	account, traceParent string
+	request              carrier.DocumentRequest
 
 	// overdue: it has been asked for long enough.
 	overdue bool
@@ -149,7 +152,7 @@ func (o *Outbox) undocumented(ctx context.Context, labelID uuid.UUID) (*soldLabe
 	var s soldLabel
 	err := o.db.QueryRow(ctx, `
 		SELECT l.account, l.carrier_label_id, l.tracking_no, l.carrier_key, l.label_format,
-			EXISTS (SELECT FROM label_documents AS d WHERE d.label_id = l.label_id), l.forms_due,
+			EXISTS (SELECT FROM label_documents AS d WHERE d.label_id = l.label_id), l.forms_due, coalesce(i.trace_parent, ''),
 			-- Not of when it was bought: an invoice may have told us of it weeks later.
 			i.finished_at < now() - make_interval(secs => $2)
 				-- Its number may be another parcel's by now, and so would be the document.
@@ -159,7 +162,7 @@ func (o *Outbox) undocumented(ctx context.Context, labelID uuid.UUID) (*soldLabe
 		JOIN label_intents AS i USING (intent_id)
 		WHERE l.label_id = $1 AND l.document_state = 'due'`, labelID, documentPatience.Seconds(), numberKept.Seconds()).Scan(
 		&s.account, &s.request.LabelID, &s.request.TrackingNo, &s.request.CarrierKey, &s.request.Format,
-		&s.printable, &s.formsDue, &s.overdue)
+		&s.printable, &s.formsDue, &s.traceParent, &s.overdue)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}

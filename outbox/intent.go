@@ -37,9 +37,6 @@ type Submission struct {
 
 	// Fallbacks are further choices after Carrier and Shipment, or nil.
 	Fallbacks *Fallbacks
-
-	// TraceParent is the W3C trace context of a sampled request, or empty.
-	TraceParent string
 }
 
 // carrierKey is the key sent downstream. It names the caller: keys are scoped per caller, so two

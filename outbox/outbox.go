@@ -32,6 +32,7 @@ import (
 	"waybill/internal/groupcommit"
 	"waybill/outbox/internal/admission"
 	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/lineage"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/internal/waiters"
@@ -94,6 +95,10 @@ type Config struct {
 	// account; default 5.
 	PauseAfterUnreadable int
 
+	// DetectLostCommits allows purchases only on a server that [Outbox.CheckCommits] has verified. The
+	// program must then call that method about once a second.
+	DetectLostCommits bool
+
 	// Objects stores documents outside Postgres; default none.
 	Objects document.ObjectStore
 
@@ -136,6 +141,7 @@ type Outbox struct {
 	storing    *groupcommit.Batcher[fetched, struct{}]
 	answering  *groupcommit.Batcher[uuid.UUID, Answer]
 	hub        *waiters.Hub[Answer]
+	lineage    *lineage.Monitor
 	documents  *document.Store
 	trackers   sync.Map               // from carrier name to *accountstate.Tracker
 	changes    *admission.ConnLimiter // of their own: a list may take seconds
@@ -160,6 +166,8 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 		Reader: query.NewReader(db), documents: document.NewStore(db, cfg.Objects, cfg.Now),
 		changes: admission.NewConnLimiter(conns / 2),
 	}
+	o.lineage = lineage.New(o.txn)
+	cfg.Metrics.watchLineage(o.lineage)
 	o.admission = admission.New(cfg.AcceptWait, cfg.Queue+cfg.Flushers*cfg.MaxBatch, cfg.Now)
 	o.accepting = groupcommit.New(ctx, o.batch("accept"), o.acceptAdmitted)
 	o.claiming = groupcommit.New(ctx, o.batch("claim"), o.claimAll)

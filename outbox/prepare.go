@@ -9,6 +9,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/fault"
+	"waybill/internal/tracing"
 	"waybill/outbox/internal/machine"
 )
 
@@ -115,7 +116,9 @@ func (a *attempt) askToPrepare(
 	if err := fault.Point(ctx, "prepare", "before_send"); err != nil {
 		return carrier.Preparation{}, false, err
 	}
+	_, span := tracing.Call(ctx, "carrier prepare")
 	made = preparer.Prepare(ctx, p)
+	span.Failed(made.RemoteID == "").End()
 	if err := fault.Point(ctx, "prepare", "after_answer"); err != nil {
 		return carrier.Preparation{}, false, err
 	}

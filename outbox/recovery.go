@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/lineage"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/txn"
 )
@@ -68,6 +69,9 @@ func (o *Outbox) BeginRecovery(ctx context.Context, r Recovery) error {
 			return err
 		case tag.RowsAffected() == 0:
 			return ErrRecovering
+		}
+		if _, err := tx.Exec(ctx, lineage.Acknowledge); err != nil {
+			return err
 		}
 		// No claim will come to these before a person has decided.
 		_, err = tx.Exec(ctx, `

@@ -14,6 +14,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/fault"
+	"waybill/internal/tracing"
 	"waybill/outbox/internal/events"
 	"waybill/outbox/internal/txn"
 )
@@ -89,7 +90,9 @@ func (v *Voider) Work(ctx context.Context, job *river.Job[VoidLabel]) error {
 	if (job.Attempt > 1 || wanted.asked) && shownAsVoid(asking, account, *wanted) {
 		return v.outbox.endVoid(ctx, *wanted, VoidVoided, voidFound, carrier.VoidResult{State: carrier.Voided})
 	}
+	_, span := tracing.Call(tracing.Resume(ctx, wanted.traceParent), "carrier void")
 	result, err := callVoid(asking, account.Carrier, wanted.request)
+	span.Failed(result.State != carrier.Voided).End()
 	if err != nil {
 		return err
 	}
@@ -144,10 +147,10 @@ func (v *Voider) conclude(ctx context.Context, wanted wantedVoid, result carrier
 
 // wantedVoid is a label that is to be voided.
 type wantedVoid struct {
-	labelID, intentID uuid.UUID
-	account           string
-	request           carrier.VoidRequest
-	query             carrier.Query
+	labelID, intentID    uuid.UUID
+	account, traceParent string
+	request              carrier.VoidRequest
+	query                carrier.Query
 
 	// overdue: the carrier has been asked for long enough.
 	overdue bool
@@ -171,12 +174,12 @@ func (o *Outbox) voidWanted(ctx context.Context, labelID uuid.UUID) (*wantedVoid
 			coalesce(i.remote_id, ''), l.void_requested_at < now() - make_interval(secs => $2),
 			l.void_requested_at > `+soldBy+` + make_interval(secs => $3),
 			EXISTS (SELECT 1 FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.kind = 'void'),
-			greatest(now() - l.bought_at, '1 microsecond')
+			greatest(now() - l.bought_at, '1 microsecond'), coalesce(i.trace_parent, '')
 		FROM labels AS l
 		JOIN label_intents AS i USING (intent_id)
 		WHERE l.label_id = $1 AND l.void_state = 'requested'`, labelID, voidPatience.Seconds(), numberKept.Seconds()).Scan(
 		&w.intentID, &owner.caller, &owner.key, &w.account, &w.request.LabelID, &w.query.Reference,
-		&w.query.RemoteID, &w.overdue, &w.tooLate, &w.asked, &w.request.Age)
+		&w.query.RemoteID, &w.overdue, &w.tooLate, &w.asked, &w.request.Age, &w.traceParent)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}

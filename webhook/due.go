@@ -33,9 +33,10 @@ type endpoint struct {
 
 // delivery is an event that was taken, to be sent to one endpoint.
 type delivery struct {
-	eventID  uuid.UUID
-	event    Event
-	failures int
+	eventID     uuid.UUID
+	event       Event
+	traceParent string
+	failures    int
 }
 
 // try is what became of it.
@@ -93,7 +94,7 @@ func (s *Sender) take(ctx context.Context, id uuid.UUID, most int) ([]delivery, 
 			coalesce(i.shop, ''), i.parcel_no, i.label_version, i.carrier,
 			CASE WHEN t.type IN ('intent.rejected', 'intent.failed') THEN coalesce(i.end_reason, '') ELSE '' END,
 			l.label_id, l.tracking_no, CASE WHEN NOT l.cost_unknown THEN l.cost_cents END, l.currency,
-			coalesce(l.discarded, ''), l.cost_unknown IS TRUE, l.test_mode IS TRUE
+			coalesce(l.discarded, ''), l.cost_unknown IS TRUE, l.test_mode IS TRUE, coalesce(i.trace_parent, '')
 		FROM taken AS t
 		-- One by one: a planner that knows nothing of young tables would read them whole.
 		LEFT JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1) AS i ON true
@@ -111,7 +112,7 @@ func (s *Sender) take(ctx context.Context, id uuid.UUID, most int) ([]delivery, 
 		err := row.Scan(&d.eventID, &d.failures, &d.event.Type, &d.event.Timestamp, &about.Revision,
 			&about.IntentID, &about.OrderID, &about.OrderText, &about.Shop, &about.ParcelNo, &about.LabelVersion, &about.Carrier,
 			&about.Reason, &about.LabelID, &about.TrackingNo, &about.CostCents, &about.Currency,
-			&about.Discarded, &about.CostUnknown, &about.Test)
+			&about.Discarded, &about.CostUnknown, &about.Test, &d.traceParent)
 		d.event.Timestamp = d.event.Timestamp.UTC()
 		return d, err
 	})

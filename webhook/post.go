@@ -20,6 +20,7 @@ import (
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
 	"waybill/internal/fault"
+	"waybill/internal/tracing"
 )
 
 const (
@@ -93,6 +94,9 @@ func (s *Sender) post(ctx context.Context, e endpoint, id string, body []byte) (
 		return answer{}, fmt.Errorf("signing for endpoint %s: %w", e.id, err)
 	}
 	req.Header.Set("Content-Type", "application/json")
+	if parent := tracing.Parent(ctx); parent != "" {
+		req.Header.Set(tracing.Header, parent)
+	}
 	req.Header.Set("User-Agent", "Waybill")
 	req.Header.Set(standardwebhooks.HeaderWebhookID, id)
 	req.Header.Set(standardwebhooks.HeaderWebhookTimestamp, strconv.FormatInt(now.Unix(), 10))

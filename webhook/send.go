@@ -16,6 +16,7 @@ import (
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
 
+	"waybill/internal/tracing"
 	"waybill/outbox"
 )
 
@@ -142,7 +143,9 @@ func (s *Sender) send(ctx context.Context, e endpoint, d delivery) (try, error) 
 		return try{}, fmt.Errorf("encoding event %s: %w", d.eventID, err)
 	}
 	began := s.cfg.Now()
+	ctx, span := tracing.Call(tracing.Resume(ctx, d.traceParent), "webhook")
 	a, err := s.post(ctx, e, d.eventID.String(), body)
+	span.Status(a.status).Failed(a.outcome != accepted).End("waybill.event", string(d.event.Type))
 	if err != nil {
 		return try{}, fmt.Errorf("sending event %s: %w", d.eventID, err)
 	}

@@ -18,6 +18,7 @@ import (
 	"waybill/carrier/catalog"
 	"waybill/internal/problem"
 	"waybill/internal/service"
+	"waybill/internal/tracing"
 	"waybill/outbox"
 	"waybill/reconcile/store"
 )
@@ -92,11 +93,13 @@ func (w *response) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 func (a *api) serve(route string, h handler) http.Handler {
 	return http.HandlerFunc(func(rw http.ResponseWriter, hr *http.Request) {
 		started := a.now()
+		hr, span := tracing.Serve(hr, route)
 		w := &response{ResponseWriter: rw}
 		r := &request{Request: hr, id: requestID(hr.Header)}
 		setHeaders(w.Header(), r.id)
 		closeAfterAmbiguity(w.Header(), hr)
 		a.finish(route, w, r, a.guarded(h, w, r), started)
+		span.Status(w.status).End()
 	})
 }
 
@@ -136,6 +139,7 @@ func (a *api) log(route string, r *request, status int, refused *refusal, took t
 	}
 	fields := []zap.Field{
 		zap.String("request_id", r.id),
+		tracing.Field(r.Context()),
 		zap.String("route", route),
 		zap.Int("status", status),
 		zap.Duration("duration", took),

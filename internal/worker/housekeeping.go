@@ -42,6 +42,7 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 		}
 		return err
 	})
+	loop("check commits", time.Second, o.CheckCommits)
 	loop("sweep", sweepEvery, drain(o.SweepKeys))
 	loop("gauge", gaugeEvery, o.Gauge)
 	loop("ring for events", ringEvery, o.RequeueEvents)

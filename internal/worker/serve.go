@@ -18,6 +18,7 @@ import (
 	"waybill/document"
 	"waybill/internal/command"
 	"waybill/internal/service"
+	"waybill/internal/tracing/otlp"
 	"waybill/migrations"
 	"waybill/outbox"
 	"waybill/webhook"
@@ -56,6 +57,7 @@ func (s Settings) Run(p *command.Process) (err error) {
 	if err != nil {
 		return err
 	}
+	defer otlp.Start(p.Ctx, "waybill-worker", p.Getenv, logger)()
 	defer service.SpareCollections()()
 	defer limitMemory(p.Getenv)()
 	w := &worker{settings: s, logger: logger, now: p.Now, registry: prometheus.NewRegistry()}
@@ -97,6 +99,7 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog) (err error
 		Policy: outbox.Policy{
 			MaxChargeableCalls: w.settings.MaxChargeableCalls, MaxUnreadableCalls: w.settings.MaxUnreadableCalls,
 		},
+		DetectLostCommits:    true,
 		PauseAfterUnreadable: w.settings.PauseAfterUnreadable,
 	})
 	if err != nil {

@@ -179,6 +179,14 @@ func TestFailoverWithoutSynchronousStandby(t *testing.T) {
 		delete(charges, i.Reference)
 	}
 	require.Len(t, charges, orders, "charges that nothing here explains")
+
+	// The workers notice, and hold the repeated orders until a recovery begins.
+	require.NoError(t, s.submitAll(orders+1, 2*orders+1))
+	s.awaitCount(1, `SELECT count(*) FROM database_lineage WHERE lost_reason <> ''`)
+	require.Equal(t, orders, s.count(`SELECT count(*) FROM label_intents WHERE attempts = 0`))
+	s.operate("recovery", "begin", "--lost-since", time.Now().Add(-time.Hour).Format(time.RFC3339), "--actor", "ops", "--why", "failover")
+	s.awaitCount(2*orders, `SELECT count(*) FROM labels`)
+	requireLedger(s, s.intents())
 }
 
 func (r *replicated) countOn(c *pgcluster.Cluster, sql string) (n int) {

@@ -11,8 +11,9 @@ import (
 
 // recoveryCommands frame the time after a restore from a backup: see docs/operating.md.
 type recoveryCommands struct {
-	Begin beginRecoveryCommand `cmd:"" help:"Start recovery after a restore, before starting any worker. Workers then assume that carrier calls may be unrecorded."`
-	End   endRecoveryCommand   `cmd:"" help:"End recovery once every carrier charge since the backup is accounted for."`
+	Begin   beginRecoveryCommand `cmd:"" help:"Start recovery after a restore, before starting any worker. Workers then assume that carrier calls may be unrecorded."`
+	Dismiss dismissCommand       `cmd:"" help:"Release purchases that are held for lost commits, after a planned switchover or upgrade that lost nothing."`
+	End     endRecoveryCommand   `cmd:"" help:"End recovery once every carrier charge since the backup is accounted for."`
 }
 
 type beginRecoveryCommand struct {
@@ -48,6 +49,24 @@ func (c endRecoveryCommand) Run(p *command.Process) error {
 		waiting, err := box.EndRecovery(p.Ctx, c.Actor, c.Why)
 		if err == nil {
 			fmt.Fprintf(p.Stderr, "Recovery has ended. Intents that need manual review: %d.\n", waiting)
+		}
+		return err
+	})
+}
+
+type dismissCommand struct {
+	service.Database `embed:""`
+
+	Actor string `required:"" placeholder:"NAME" help:"Your name, for the audit trail."`
+	Why   string `required:"" placeholder:"TEXT" help:"How you know that nothing was lost, such as 'pg_upgrade after a clean shutdown'."`
+}
+
+// Run accepts the current database server. It is safe to repeat.
+func (c dismissCommand) Run(p *command.Process) error {
+	return withOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
+		err := box.DismissLostCommits(p.Ctx, c.Actor, c.Why)
+		if err == nil {
+			fmt.Fprintln(p.Stderr, "The current database server is accepted. Held purchases resume.")
 		}
 		return err
 	})

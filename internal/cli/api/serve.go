@@ -16,6 +16,7 @@ import (
 	"waybill/internal/command"
 	"waybill/internal/httpapi"
 	"waybill/internal/service"
+	"waybill/internal/tracing/otlp"
 	"waybill/migrations"
 	"waybill/outbox"
 	"waybill/reconcile/store"
@@ -32,6 +33,7 @@ func (c serveCommand) Run(p *command.Process) (err error) {
 	if err != nil {
 		return err
 	}
+	defer otlp.Start(p.Ctx, "waybill-api", p.Getenv, logger)()
 	defer service.SpareCollections()()
 	objects, err := c.Storage.Objects(p.Getenv)
 	if err != nil {

@@ -1,0 +1,49 @@
+package outbox
+
+import (
+	"context"
+	"errors"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"go.uber.org/zap"
+
+	"waybill/carrier"
+	"waybill/outbox/internal/lineage"
+)
+
+// CheckCommits looks for signs that the database has lost commits. If it finds one, purchases are held
+// until BeginRecovery or DismissLostCommits. See [Config.DetectLostCommits].
+func (o *Outbox) CheckCommits(ctx context.Context) error {
+	known := o.lineage.Lost()
+	reason, err := o.lineage.Check(ctx)
+	if reason != "" && !known {
+		o.cfg.Logger.Error("commits may have been lost; purchases are held until `api recovery begin` or `api recovery dismiss`",
+			zap.String("reason", reason))
+	}
+	return err
+}
+
+// DismissLostCommits releases held purchases without a recovery. It is for a planned switchover or
+// upgrade in which nothing was lost, and is recorded in the audit log.
+func (o *Outbox) DismissLostCommits(ctx context.Context, actor, why string) error {
+	if actor == "" || why == "" {
+		return errors.New("a dismissal requires an actor and a reason")
+	}
+	_, err := o.db.Exec(ctx, `
+		WITH acknowledged AS (`+lineage.Acknowledge+`)
+		INSERT INTO audit_log (actor, action, subject, reason) VALUES ($1, 'recovery.dismiss', 'database', $2)`,
+		carrier.Sanitise(actor), carrier.Sanitise(why))
+	return err
+}
+
+func (m *Metrics) watchLineage(monitor *lineage.Monitor) {
+	m.reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "waybill_lost_commits",
+		Help: "1 while purchases are held because the database may have lost commits.",
+	}, func() float64 {
+		if monitor.Lost() {
+			return 1
+		}
+		return 0
+	}))
+}
