@@ -21,8 +21,8 @@ import (
 	"waybill/outbox/internal/txn"
 )
 
-// acceptItem is a submission with the identity its intent will have. The identity is made before
-// the transaction, so that running it again after an unknown commit recognises its own rows.
+// acceptItem is a submission with its intent's id. The id is generated before the transaction, so that
+// a retry after an unknown commit recognises its own rows.
 type acceptItem struct {
 	Submission
 	intentID    uuid.UUID
@@ -32,17 +32,15 @@ type acceptItem struct {
 	admitted    time.Time
 }
 
-// slot is where an idempotency key lives.
+// slot identifies an idempotency key.
 type slot struct{ caller, key string }
 
 func (s Submission) slot() slot { return slot{s.CallerID, s.Key} }
 
-// Accept makes an intent of a submission: key, intent and job commit together, or nothing does. A
-// key or a parcel that is already taken gets the answer it stands for, and nothing is stored.
-// Repeating is always safe. When ctx ends first its error is returned, and the submission may or may
-// not have been accepted: repeating it tells.
-//
-// Errors: ErrOverloaded (nothing stored), ErrUnavailable (repeat to learn), others are internal.
+// Accept commits the key, the intent and the job of a submission together. If the key or the parcel is
+// taken, it stores nothing and returns the existing intent's status. It is always safe to repeat.
+// After ErrOverloaded nothing was stored. After ErrUnavailable or the end of ctx, repeat the call to
+// learn the result.
 func (o *Outbox) Accept(ctx context.Context, s Submission) (Answer, error) {
 	if !o.admission.Enter(s.CallerID) {
 		return Answer{}, ErrOverloaded
@@ -76,7 +74,7 @@ func (o *Outbox) Accept(ctx context.Context, s Submission) (Answer, error) {
 		Submission: s, intentID: id, request: request, choices: choices, admitted: admitted, traceParent: tracing.Parent(waiting),
 	})
 	span.Failed(err != nil).End("waybill.intent_id", answer.IntentID.String(), "waybill.result", string(answer.Kind))
-	// What was taken has its place until it is carried out, also if nobody waits for it any more.
+	// A queued item keeps its admission slot until its batch ends, even if the caller stops waiting.
 	taken = !errors.Is(err, groupcommit.ErrFull) && !errors.Is(err, groupcommit.ErrClosed)
 	switch {
 	case err != nil && ctx.Err() == nil && errors.Is(err, context.DeadlineExceeded):
@@ -101,8 +99,7 @@ func (o *Outbox) acceptAll(ctx context.Context, items []acceptItem) ([]Answer, e
 	return answers, err
 }
 
-// accept takes the keys, then the parcels, each in one order for all batches: a batch holds every
-// key it will ever hold before it waits for a parcel, so two batches cannot wait for each other.
+// accept locks all keys and then all parcels, each in a fixed order, so that batches cannot deadlock.
 func (o *Outbox) accept(ctx context.Context, tx pgx.Tx, items []acceptItem) ([]Answer, error) {
 	first := firstOfEachKey(items)
 	taken, err := takeKeys(ctx, tx, first)
@@ -137,7 +134,7 @@ func (o *Outbox) accept(ctx context.Context, tx pgx.Tx, items []acceptItem) ([]A
 	return o.resolveRest(ctx, tx, items, accepted)
 }
 
-// firstOfEachKey leaves one item a key, in the order of the keys. The others are repeats.
+// firstOfEachKey returns one item per key, sorted by key.
 func firstOfEachKey(items []acceptItem) []acceptItem {
 	first := slices.Clone(items)
 	slices.SortStableFunc(first, func(a, b acceptItem) int {
@@ -228,7 +225,7 @@ func insertIntents(ctx context.Context, tx pgx.Tx, items []acceptItem) (map[uuid
 	return accepted, nil
 }
 
-// returnKeys deletes the keys that were taken for intents that could not be: a refusal has no effect.
+// returnKeys deletes the keys of refused intents, so that a refusal has no effect.
 func returnKeys(ctx context.Context, tx pgx.Tx, taken []acceptItem, accepted map[uuid.UUID]bool) error {
 	var callers, keys []string
 	for _, it := range taken {
@@ -252,7 +249,8 @@ func returnKeys(ctx context.Context, tx pgx.Tx, taken []acceptItem, accepted map
 	return nil
 }
 
-// resolveRest answers a batch: what was accepted, and what the other keys and parcels stand for.
+// resolveRest builds the batch's results, reading the existing intent of each item that was not
+// accepted.
 func (o *Outbox) resolveRest(
 	ctx context.Context, tx pgx.Tx, items []acceptItem, accepted map[uuid.UUID]bool,
 ) ([]Answer, error) {
@@ -289,8 +287,8 @@ func (o *Outbox) resolveRest(
 	return answers, o.acceptFree(ctx, tx, items, free, answers)
 }
 
-// acceptFree has another go at the items whose key and parcel turned out to be free: the first of
-// their key in the batch was refused its parcel. Each round decides the first of every key at least.
+// acceptFree retries the items whose key became free because its first item was refused. Every round
+// decides at least one item per key.
 func (o *Outbox) acceptFree(
 	ctx context.Context, tx pgx.Tx, items []acceptItem, free []int, answers []Answer,
 ) error {
@@ -316,11 +314,11 @@ func (o *Outbox) acceptFree(
 
 func equalHash(stored []byte, fingerprint [32]byte) bool { return bytes.Equal(stored, fingerprint[:]) }
 
-// Full tells whether Accept would refuse the caller's next submission with ErrOverloaded, as things
-// stand: to ask is cheap, and what is read and checked of a request that is refused is wasted.
+// Full reports whether Accept would now return ErrOverloaded, so that a request can be refused before
+// it is parsed.
 func (o *Outbox) Full(callerID string) bool { return o.admission.Full(callerID) }
 
-// acceptAdmitted carries out a batch, learns from it, and gives the places back.
+// acceptAdmitted runs a batch, reports its duration to admission control and releases its slots.
 func (o *Outbox) acceptAdmitted(ctx context.Context, items []acceptItem) ([]Answer, error) {
 	answers, err := o.acceptAll(ctx, items)
 	o.admission.Flushed(len(items), items[0].admitted)

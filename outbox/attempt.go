@@ -60,8 +60,8 @@ func (a *attempt) run(ctx context.Context) error {
 	return a.deliver(ctx, concl)
 }
 
-// step does what the claim planned. What goes on to the call goes on under the same lease, and the call
-// is journalled first: no queue stands between a look-up's proof, or a preparation, and the send.
+// step performs the planned step. A lookup that proves absence, and a preparation, continue to the
+// call under the same lease, after recording it.
 func (a *attempt) step(ctx context.Context, ship carrier.Shipment) (machine.Conclusion, error) {
 	var looked machine.Conclusion
 	switch a.plan.Step {
@@ -142,8 +142,7 @@ func (a *attempt) call(ctx context.Context, ship carrier.Shipment) machine.Concl
 	return concl
 }
 
-// keyRanOut tells whether a call that was planned because the carrier knows its key comes too late for
-// that. A claim may take long, and a lease be much longer than the margin of the key's window.
+// keyRanOut reports whether the carrier key's window has ended since the repeat was planned.
 func (a *attempt) keyRanOut() bool {
 	if a.before.OpenCalls == 0 {
 		return false
@@ -157,7 +156,7 @@ func (a *attempt) timeLeft() time.Duration {
 	return a.deadline.Sub(a.outbox.cfg.Now()) - margin(a.outbox.leases.Of(a.order.carrier))
 }
 
-// buy is the call itself. A fault around it is an answer that never came.
+// buy sends the purchase. An injected fault counts as a lost response.
 func (a *attempt) buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if err := fault.Point(ctx, "call", "before_send"); err != nil {
 		return carrier.Result{Outcome: carrier.Unknown, Message: err.Error()}
@@ -171,7 +170,7 @@ func (a *attempt) buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	return plain(res)
 }
 
-// plain makes an adapter's words fit to be stored, logged and counted, should it have forgotten to.
+// plain sanitises an adapter's result for storage, logs and metrics.
 func plain(res carrier.Result) carrier.Result {
 	switch res.Outcome {
 	case carrier.Bought, carrier.Rejected, carrier.NotBought, carrier.Unknown:

@@ -17,8 +17,8 @@ import (
 	"waybill/outbox/internal/txn"
 )
 
-// Buyer works purchase jobs: it takes a lease, does the one step that the claim planned, and stores
-// what came of it. It is safe to run any number of them.
+// Buyer works purchase jobs: it takes a lease, performs the planned step and stores the result. Any
+// number may run at once.
 type Buyer struct {
 	river.WorkerDefaults[BuyLabel]
 
@@ -41,12 +41,11 @@ func (o *Outbox) NewBuyer(accounts map[string]Account) (*Buyer, error) {
 	}, nil
 }
 
-// margin is kept free at the end of a lease for storing what the call said.
+// margin is the part of a lease that is reserved for storing the result.
 func margin(lease time.Duration) time.Duration { return lease / 15 }
 
 const (
-	// unknownCarrierWait is how long a job of a carrier that this worker does not know stays away:
-	// another worker may know it, or the configuration may come.
+	// unknownCarrierWait postpones a job whose carrier is not configured here. Another worker may have it.
 	unknownCarrierWait = 30 * time.Second
 
 	// maxBackoff caps the back-off, so that a carrier that is back is noticed soon.

@@ -17,8 +17,8 @@ import (
 	"waybill/outbox/internal/txn"
 )
 
-// claimItem asks for a lease on an intent. The token is made before the transaction, so that running
-// it again after an unknown commit recognises its own lease.
+// claimItem requests a lease. The token is generated before the transaction, so that a retry after an
+// unknown commit recognises its own lease.
 type claimItem struct {
 	intentID uuid.UUID
 	token    uuid.UUID
@@ -26,7 +26,7 @@ type claimItem struct {
 	account  string
 	caps     carrier.Capabilities
 
-	// twoSteps: nothing is bought but what was prepared.
+	// twoSteps is true if the carrier sells only prepared shipments.
 	twoSteps bool
 
 	// quotes is true if the carrier can quote, and held while its account allows no purchases.
@@ -38,19 +38,19 @@ type claimStatus string
 
 const (
 	granted      claimStatus = "granted"  // the lease is ours, for one step
-	endedAlready claimStatus = "ended"    // final, or left to a person: no job is needed
+	endedAlready claimStatus = "ended"    // final, or in manual review: no job is needed
 	heldByOther  claimStatus = "held"     // another attempt acts on it
 	rerouted     claimStatus = "rerouted" // the intent has failed over to another carrier
 	tooEarly     claimStatus = "early"    // nothing to do before wait has passed
 )
 
-// claimed is the answer to a claim: a lease and a plan, or how long to stay away.
+// claimed is the result of a claim: a lease with a plan, or a time to wait.
 type claimed struct {
 	status claimStatus
 	wait   time.Duration
 
-	// began is our clock a moment before the database was asked for the lease, and deadline the end of
-	// the lease by our clock: never later than by the database's. told is our clock a moment after.
+	// These use the process's clock. began is just before the claim and told just after it. deadline is
+	// never later than the lease's end in the database.
 	began, deadline, told time.Time
 
 	lease    lease
@@ -70,7 +70,7 @@ type lease struct {
 	token    uuid.UUID
 }
 
-// order is what the intent orders, unchanged since it was accepted, and what the carrier knows it by.
+// order is the immutable part of an attempt: the current choice and its names at the carrier.
 type order struct {
 	parcel      Parcel
 	carrier     string
@@ -86,16 +86,16 @@ type order struct {
 	billedOnUse bool
 }
 
-// claimLease takes a lease on an intent. It waits for the answer even when the job's context ends: a lease
-// that nobody knows of would put an intent in doubt for nothing.
+// claimLease takes a lease. It outlives the job's context, because an abandoned claim would leave an
+// open call that was never sent.
 func (o *Outbox) claimLease(ctx context.Context, id uuid.UUID, account carrier.Carrier, held bool) (claimed, error) {
 	ctx = context.WithoutCancel(ctx)
 	token, err := uuid.NewRandom()
 	if err != nil {
 		return claimed{}, fmt.Errorf("making a lease token: %w", err)
 	}
-	// While the database is away, the lease may be ours without our knowing: the same claim is
-	// repeated until it would have ended anyway.
+	// After an unknown commit the lease may be ours, so the same claim is retried until it would have
+	// expired.
 	item := claimItem{
 		intentID: id, token: token,
 		carrier: account.Name(), account: account.Account(), caps: account.Capabilities(), held: held,
@@ -123,13 +123,9 @@ func (o *Outbox) claimLease(ctx context.Context, id uuid.UUID, account carrier.C
 	return c, nil
 }
 
-// claimAll grants leases, decides each one's step and journals it, in one transaction: a purchase
-// call is on record, committed, before it is sent. Sections in order:
-//
-//  1. take the leases that are free, locking the keys;
-//  2. read the intents, by a statement of its own: only what is read after the locks are held is
-//     sure to be what the last holder left;
-//  3. decide, and journal what was decided.
+// claimAll takes leases, plans each attempt and records the plan in one transaction, so that a
+// purchase call is committed before it is sent. Intents are read after their keys are locked, in a
+// separate statement, to see the previous holder's changes.
 func (o *Outbox) claimAll(ctx context.Context, items []claimItem) ([]claimed, error) {
 	var results []claimed
 	err := o.txn.InTx(ctx, "claim", func(ctx context.Context, tx pgx.Tx) error {
@@ -186,7 +182,7 @@ func (o *Outbox) decide(it claimItem, row claimRow, takeover bool, j *journal) c
 		deadline: row.asked.Add(row.leaseEnd.Sub(row.progress.Now)),
 	}
 	if row.settledBy == SettledByPerson {
-		// It was left to a person while this claim waited for the lock.
+		// It went to manual review while this claim waited for the lock.
 		j.release(c)
 		c.status = endedAlready
 		return c
@@ -237,9 +233,8 @@ func (o *Outbox) decide(it claimItem, row claimRow, takeover bool, j *journal) c
 	return c
 }
 
-// judgePreparation forgets what was prepared at another account, once nothing there is open: it would
-// be bought there. Without a preparation the next call would not have the bytes of an open one, so
-// its key proves nothing.
+// judgePreparation drops a preparation made at another account once no call is open. Without a
+// preparation, the next call would differ from an open one, so the key cannot deduplicate it.
 func (c *claimed) judgePreparation(account string) {
 	if c.before.OpenCalls == 0 && c.before.Account != account {
 		c.order.remoteID = ""
@@ -257,14 +252,12 @@ func (r claimRow) notOurs() claimed {
 	return claimed{status: heldByOther, wait: max(0, r.leaseEnd.Sub(r.progress.Now))}
 }
 
-// maxStretch is by how many times its length a lease grows at most. Each call that could not be begun,
-// because claiming took longer than the lease has to spare, adds one, so that no machine is too slow
-// to get anywhere: 16 leases are longer than the slowest claim that does not fail (tryTimeout and
-// commitTimeout) for every lease in use.
+// maxStretch bounds how much longer a lease gets after calls that did not fit into it. Sixteen leases
+// exceed the slowest claim that can still succeed.
 const maxStretch = 15
 
-// takeLeases takes every lease that is free, and tells of each taken one whether it was taken over
-// from an expired one.
+// takeLeases takes the free leases and reads the intents. The first map says whether each was taken
+// over from an expired lease.
 func (o *Outbox) takeLeases(
 	ctx context.Context, tx pgx.Tx, items []claimItem,
 ) (map[uuid.UUID]bool, map[uuid.UUID]claimRow, error) {
@@ -309,7 +302,7 @@ func (o *Outbox) takeLeases(
 				-- clock_timestamp, not now(): a batch may have waited for the lock.
 				OR (k.locked_until IS NULL OR k.locked_until <= clock_timestamp())
 				-- An earlier try took a lease and journalled its call, and others have held the intent since: they may
-				-- have waited out that call. Whoever still wants to make one needs another token.
+				-- have waited out that call. A new call needs another token.
 				AND t.call_token IS DISTINCT FROM t.lease_token
 			)
 		RETURNING t.intent_id, t.was IS NOT NULL AND t.was <> t.lease_token`,

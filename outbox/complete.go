@@ -15,13 +15,13 @@ import (
 	"waybill/outbox/internal/query"
 )
 
-// completeItem is an attempt's conclusion on its way into the tables.
+// completeItem is a conclusion that is waiting to be stored.
 type completeItem struct {
 	lease      lease
 	order      order
 	conclusion machine.Conclusion
 
-	// jobID is River's, of the job that is done if this is the end; 0 for none.
+	// jobID is the River job to delete if the intent ends, or 0.
 	jobID int64
 
 	// account is the carrier's account that was charged, and keyed says that the call bore a key which the carrier honours.
@@ -76,9 +76,9 @@ const (
 	tooLate   completion = "too_late"   // the intent is final: only evidence was written
 )
 
-// completeAll stores conclusions. Key, intent, label and document change together, and only under
-// the lease that the attempt holds: whoever lost it writes nothing but the evidence. One exception is
-// safe: a label that was bought may settle an intent that nobody holds, however late it comes.
+// completeAll stores conclusions. Key, intent, label and document change together, and only under the
+// attempt's lease. An attempt that has lost its lease writes only evidence, except that its label may
+// end an intent that no other attempt holds.
 func (o *Outbox) completeAll(ctx context.Context, items []completeItem) ([]completion, error) {
 	var results []completion
 	err := o.txn.InTx(ctx, "complete", func(ctx context.Context, tx pgx.Tx) (err error) {
@@ -187,8 +187,7 @@ func (o *Outbox) fence(
 	return held, nil
 }
 
-// sold is what the call says of a label that was sold, but not as it was ordered, or not as it can be stored; nil if it says
-// nothing of the kind.
+// sold returns the evidence of a label that the call showed, or nil.
 func (it *completeItem) sold() *machine.Evidence {
 	for i, ev := range it.conclusion.Evidence {
 		if ev.Kind == "buy" && ev.Label != nil {
@@ -198,7 +197,7 @@ func (it *completeItem) sold() *machine.Evidence {
 	return nil
 }
 
-// answer is what the key will be answered with; status 0 if the conclusion is not final.
+// answer returns the response to save, or status 0 if the conclusion is not final.
 func (it *completeItem) answer() (status int, body []byte) {
 	c := &it.conclusion
 	if !c.State.Final() {

@@ -22,12 +22,11 @@ import (
 	"waybill/outbox/internal/txn"
 )
 
-// deliverBoughtFor is how long a label that was bought is offered to a database that is away, or to
-// an intent that another attempt holds, before only the carrier knows of it.
+// deliverBoughtFor is how long a worker keeps trying to store a purchased label.
 const deliverBoughtFor = 10 * time.Minute
 
-// deliver stores the conclusion. A label that was bought is offered for as long as it takes: while
-// the database is away, and while another attempt holds the intent.
+// deliver stores the conclusion. For a purchased label, it retries while the database is unavailable
+// or another attempt holds the intent.
 func (a *attempt) deliver(ctx context.Context, concl machine.Conclusion) error {
 	labelID, err := uuid.NewV7()
 	if err != nil {
@@ -80,7 +79,7 @@ func (a *attempt) deliver(ctx context.Context, concl machine.Conclusion) error {
 	return a.followUp(item.conclusion, result)
 }
 
-// releaseReusedID tells whether the label could not be stored for an old one that bears its number, and now can be.
+// releaseReusedID reports whether it freed the label's carrier id from an old label.
 func (a *attempt) releaseReusedID(ctx context.Context, item completeItem) (passed bool) {
 	err := a.outbox.txn.InTx(ctx, "complete", func(ctx context.Context, tx pgx.Tx) (err error) {
 		passed, err = releaseReusedID(ctx, tx, item)
@@ -126,7 +125,7 @@ func (a *attempt) offer(ctx context.Context, item completeItem, patience time.Du
 	return result, err
 }
 
-// followUp tells River how the job goes on.
+// followUp returns the job's result for River.
 func (a *attempt) followUp(concl machine.Conclusion, result completion) error {
 	if result != stored {
 		a.outbox.cfg.Metrics.lostLeases.Inc()

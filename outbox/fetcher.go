@@ -105,7 +105,7 @@ func (f *Fetcher) Work(ctx context.Context, job *river.Job[FetchDocument]) error
 
 // giveUp leaves the document to a person.
 func (f *Fetcher) giveUp(ctx context.Context, args FetchDocument) error {
-	f.logger.Warn("the carrier gives no document for this label: a person must get it",
+	f.logger.Warn("no document is available; print the label from the carrier's portal",
 		zap.Stringer("label_id", args.LabelID), zap.String("carrier", args.Carrier))
 	return f.outbox.storeFiles(ctx, args.LabelID, nil, documentNone)
 }

@@ -44,9 +44,8 @@ type journal struct {
 	evidence evidenceRows
 }
 
-// call counts a purchase call as open before it is sent. Until it is known to have ended, it can be
-// under way until its lease ends, and for as long after that as a process may sleep between its last
-// look at the lease and the send: the promise allows it one quiet period.
+// call records a purchase call as open. It may be in flight until its lease ends, plus one quiet
+// period for a process that pauses just before sending.
 func (j *journal) call(c claimed, it claimItem, leaseEnd time.Time) {
 	if it.caps.Lookup != nil {
 		leaseEnd = leaseEnd.Add(it.caps.Lookup.QuietPeriod())
@@ -60,14 +59,13 @@ func (j *journal) call(c claimed, it claimItem, leaseEnd time.Time) {
 	j.generations = append(j.generations, int32(c.order.generation)) //nolint:gosec // G115: an integer column.
 }
 
-// keyed tells whether the call that is planned proves by its key that it buys no more than those before it.
+// keyed reports whether the carrier will deduplicate the planned call against all open ones.
 func (c *claimed) keyed(caps carrier.Capabilities) bool {
 	return caps.Key != nil && (c.before.OpenCalls == 0 || c.before.WithKey)
 }
 
-// nextGeneration is that of the carrier key which the next call bears. A carrier that replays failures
-// is given another key for every call after the first, once all earlier ones are known to have bought
-// nothing: the old key would only bring the old answer.
+// nextGeneration returns the generation of the next call's carrier key. A carrier that replays
+// failures gets a new key once no call is open.
 func nextGeneration(c claimed, caps carrier.Capabilities) int {
 	if machine.ReplaysFailures(caps) && c.before.OpenCalls == 0 && c.before.Calls > 0 {
 		return c.order.generation + 1
@@ -97,7 +95,7 @@ func (j *journal) lose(c claimed, l loss) {
 
 func (j *journal) release(c claimed) { j.released.add(c.lease) }
 
-// leave leaves an intent to a person: an earlier call is open, and nothing can be asked.
+// leave sends an intent to manual review.
 func (j *journal) leave(c claimed) {
 	j.released.add(c.lease)
 	j.left.Add(c.lease.intentID, c.lease.slot.caller, string(InDoubt))
@@ -108,10 +106,8 @@ func (j *journal) leave(c claimed) {
 	})
 }
 
-// journalCall counts a call under a lease that was taken for another step: for a look-up, once it has
-// proved that the earlier calls bought nothing, or for a preparation, whose id is stored with it. It
-// tells whether the lease still holds; without it nothing may be sent. Running it again after an
-// unknown commit counts once.
+// journalCall records a call under a lease that was taken for a lookup or a preparation, and stores
+// the preparation's id. Nothing may be sent unless it returns true. It is idempotent.
 func (o *Outbox) journalCall(ctx context.Context, c *claimed, account carrier.Carrier, remoteID string) (bool, error) {
 	held := false
 	before := c.before

@@ -1,16 +1,12 @@
-// Package outbox is the life of a label intent: accept, claim, call, settle, replay, sweep.
+// Package outbox buys each accepted label once and keeps its response. It never holds a transaction
+// across a carrier call and knows no carrier by name.
 //
-// Each business event is a method that opens and commits exactly one transaction, batched with its
-// like through internal/groupcommit. The package promises that an accepted intent is bought once and
-// that its answer stays true; it never holds a transaction across a call to a carrier, and it knows
-// no carrier by name.
+// A purchase passes through accept.go, buyer.go, claim.go, attempt.go and complete.go. Decisions are
+// made in internal/machine. Every transaction keeps two rules:
 //
-// Two rules carry the safety, and every transaction in here keeps them:
-//
-//   - Whoever changes an intent holds the row lock of its idempotency key. The key's lease token
-//     says who may conclude an attempt.
-//   - A purchase call is counted as open, and committed, before it is sent, and is closed only by an
-//     outcome that is known. Open calls are what "in doubt" means.
+//   - An unfinished intent changes only under the row lock of its idempotency key. The key's lease
+//     token says which attempt may store a result.
+//   - A purchase call is committed as open before it is sent, and only a known outcome closes it.
 package outbox
 
 import (
@@ -203,9 +199,8 @@ func (o *Outbox) Close(ctx context.Context) error {
 	)
 }
 
-// gather is how long at most those who come in company wait for more of their kind. A transaction costs Postgres
-// much the same whether it carries three orders or fifty. Longer would save more, and keep a worker with few places
-// from filling them.
+// gather is the longest time that a batch waits for more items under load. A longer wait would save
+// CPU time but starve a worker with few slots.
 const gather = 40 * time.Millisecond
 
 func (o *Outbox) batch(step string) groupcommit.Config {

@@ -13,10 +13,8 @@ import (
 	"waybill/outbox/internal/machine"
 )
 
-// prepared is what is to be bought: of a two-step carrier what it has made for the intent, now if not
-// before; nothing of any other. It also returns what the attempt ends in if it goes no further.
-// Nothing was charged then, and nothing is open: the claim has planned a preparation because nothing
-// was, or looked has proved it.
+// prepared returns the shipment to buy from a two-step carrier, creating it if necessary. A non-nil
+// conclusion ends the attempt, with nothing charged.
 func (a *attempt) prepared(ctx context.Context, ship carrier.Shipment, looked machine.Conclusion) (carrier.Preparation, *machine.Conclusion) {
 	preparer, twoSteps := a.account.Carrier.(carrier.Preparer)
 	if !twoSteps || a.order.remoteID != "" {
@@ -68,8 +66,8 @@ func (a *attempt) quoteOverLimit(ctx context.Context, ship carrier.Shipment) (ca
 	return refusal, err == nil && quoted && price.Cents > *ship.MaxCostCents
 }
 
-// health is what an answer says of the carrier to its circuit breaker. One caller's orders must not keep back everybody's: it
-// has done its part if it sells a label above the price that they allow.
+// health is the outcome that the circuit breaker sees. Problems with one order must not block all
+// others.
 func health(res carrier.Result) carrier.Outcome {
 	if res.AboutOrder || res.Code == carrier.CodeOverPrice || res.Code == carrier.CodePaidButFailed {
 		return carrier.Rejected
@@ -77,7 +75,7 @@ func health(res carrier.Result) carrier.Outcome {
 	return res.Outcome
 }
 
-// unprepared ends an attempt that has not got as far as the call. What was looked up stays looked up.
+// unprepared ends an attempt that did not reach its call, keeping the result of its lookup.
 func (a *attempt) unprepared(looked machine.Conclusion, why string) machine.Conclusion {
 	concl := a.notBegun(why)
 	concl.Counts, concl.Closes = true, 0
@@ -106,8 +104,8 @@ func (a *attempt) notBegun(why string) machine.Conclusion {
 // remoteID is what [carrier.Preparation] allows.
 var remoteID = regexp.MustCompile(`^[!-~]{1,255}$`)
 
-// askToPrepare is the call itself. It costs nothing, so whatever it does not answer well is not bought.
-// It also tells whether the limit has cut it off.
+// askToPrepare sends the free first step, so any unclear result is NotBought. cutOff reports a
+// timeout.
 func (a *attempt) askToPrepare(
 	ctx context.Context, limit time.Duration, preparer carrier.Preparer, p carrier.Purchase,
 ) (made carrier.Preparation, cutOff bool, err error) {

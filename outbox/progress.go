@@ -10,7 +10,7 @@ import (
 	"waybill/outbox/internal/query"
 )
 
-// claimRow is what the tables say of an intent while its key is locked.
+// claimRow is the stored state of an intent whose key is locked.
 type claimRow struct {
 	owner      slot
 	progress   machine.Progress

@@ -20,12 +20,12 @@ import (
 
 // ErrNotSettleable means that the intent is not in doubt, or that a look-up may still decide, or that
 // an attempt holds it.
-var ErrNotSettleable = txn.Refusal("intent does not wait for a person's decision")
+var ErrNotSettleable = txn.Refusal("the intent is not waiting for manual review")
 
 // ErrLabelKnown means that the label which is said to have been bought is that of another intent, and ErrOtherAccount
 // that it is said to have been charged to another account than the one that was called.
 var (
-	ErrLabelKnown   = txn.Refusal("the label is another intent's")
+	ErrLabelKnown   = txn.Refusal("the label belongs to another intent")
 	ErrOtherAccount = txn.Refusal("the carrier was called for another account")
 )
 

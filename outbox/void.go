@@ -117,7 +117,7 @@ func shownAsVoid(ctx context.Context, account Account, wanted wantedVoid) bool {
 
 // giveUp leaves the void to a person, or to whoever asks for it again.
 func (v *Voider) giveUp(ctx context.Context, wanted wantedVoid, args VoidLabel) error {
-	v.logger.Warn("the carrier does not say whether this label is void: a person must find out",
+	v.logger.Warn("the carrier has not confirmed the void; it needs manual review",
 		zap.Stringer("label_id", args.LabelID), zap.String("carrier", args.Carrier))
 	return v.outbox.endVoid(ctx, wanted, VoidInDoubt, voidGivenUp, carrier.VoidResult{State: carrier.VoidUnknown})
 }

@@ -25,7 +25,7 @@ type write struct {
 	evidence  evidenceRows
 	reprints  reprints
 
-	// learned are intents that another label than theirs was bought for.
+	// learned are the intents for which a late label was recorded as evidence.
 	learned []uuid.UUID
 
 	// ended are the intents that no job will change any more, and jobs those that brought them there.
@@ -58,7 +58,7 @@ func (w *write) add(it completeItem) {
 	}
 }
 
-// addLost keeps what an attempt saw that may no longer conclude.
+// addLost records the result of an attempt that has lost its lease.
 func (w *write) addLost(it completeItem, why completion) {
 	seen := machine.Evidence{Kind: "buy", Outcome: string(it.conclusion.State), Reason: Reason(why), Label: it.conclusion.Label}
 	if ev := it.sold(); ev != nil {
@@ -71,8 +71,8 @@ func (w *write) addLost(it completeItem, why completion) {
 	w.evidence.add(it.lease, seen)
 }
 
-// dateDoubts makes a word of a person's void that was given before the label was known of: it names the attempts that
-// were seen. The key is held, as by whoever changes an intent.
+// dateDoubts increments attempts, so that a settlement prepared before the late label is refused as
+// stale.
 func (w *write) dateDoubts(batch *pgx.Batch) {
 	if len(w.learned) == 0 {
 		return
