@@ -97,10 +97,10 @@ WORLD ?=
 RACE ?= -race
 
 .PHONY: chaos
-chaos: ## Inject random process, network and disk faults for DURATION (SEED=, CLASS=)
+chaos: ## Inject random process, network and disk faults for DURATION (SEED=, CLASS=, CARRIER=)
 	@mkdir -p run/chaos
 	go test $(RACE) ./test/e2e -run '^TestChaos$$' -count=1 -v -timeout 24h -artifacts -outputdir run/chaos \
-		-args -chaos.seed=$(SEED) -chaos.duration=$(DURATION) -chaos.class=$(CLASS) $(if $(WORLD),-chaos.world)
+		-args -chaos.seed=$(SEED) -chaos.duration=$(DURATION) -chaos.class=$(CLASS) $(if $(WORLD),-chaos.world) -chaos.carrier=$(CARRIER)
 
 # Only some of them: make mutants MUTANTS="lease|COMMIT". Which of them another test finds as well, which
 # it need not: make mutants BY=TestProperties

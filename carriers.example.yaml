@@ -1,16 +1,11 @@
-## The real carriers, as they stand in carriers.yaml. Take the blocks of those you have accounts with, and
-## take the one # in front of each line away; lines with two are words. What the members mean that all
-## carriers have is told in carriers.yaml. Secrets come from files or from the environment, never from here.
-##
-## timeout and lease: aggregators call carriers of their own and take their time. A short timeout does not
-## make them faster; it makes doubt. The lease must be longer.
+## Entries for real carriers. Copy those you need into carriers.yaml, which explains the common
+## settings, and remove the leading "# ". Keep timeouts long: a short one only creates unknown outcomes.
 
-## To try an entry without an account, let bin/carriersim be the carrier: docs/carriers.md says how.
+## Test an entry with "waybill worker carriers verify NAME"; see docs/carriers.md.
 
 # default_carrier: usps
 
-## Used where a request names no ship_from. Every carrier below must take it: FedEx wants the telephone
-## number, and Easyship the e-mail address too.
+## FedEx needs a phone number, and Easyship an email address too.
 # default_ship_from:
 #   name: Dispatch
 #   company: Northwind Depot
@@ -24,17 +19,13 @@
 
 # carriers:
 
-## USPS, Labels API 3: labels within the United States. It is keyed only if the account's version of the
-## API is 3.9.13 or later, which USPS tells you; without that it is blind, and honours_key, key_window and
-## key_margin are left out. For how long a key is remembered is not stated, so the window is your decision.
-## Of the options none is in a request's bytes but mailing_days, and the date that it makes is stored with
-## each label before it is bought: a change of it concerns later labels only. But a key is known to one
-## customer: do not change account, client_id, crid, mid or manifest_mid while a label of this carrier is in
-## doubt or under way, or it may be bought twice.
-## Services: USPS_GROUND_ADVANTAGE, PRIORITY_MAIL, PRIORITY_MAIL_EXPRESS, MEDIA_MAIL, LIBRARY_MAIL.
+## USPS. Ask USPS whether your account has Labels API 3.9.13 or later. If not, use class blind and omit
+## honours_key, key_window and key_margin. USPS does not state how long it remembers a key.
+## Keys belong to one customer: changing account, client_id, crid, mid or manifest_mid while an intent
+## is pending or in doubt can buy its label twice. GET /v1/carriers lists the services.
 #   - name: usps
 #     kind: usps
-#     base_url: https://apis.usps.com # for tests https://apis-tem.usps.com
+#     base_url: https://apis.usps.com # sandbox: https://apis-tem.usps.com
 #     account: "1000405525" # the Enterprise Payment account
 #     currency: USD
 #     class: keyed
@@ -42,39 +33,34 @@
 #     key_margin: 1h
 #     timeout: 65s
 #     lease: 90s
+#     # requests_per_minute: 1 # new applications are reported to get 60 an hour; ask USPS for more
 #     secret_env: USPS_CLIENT_SECRET
 #     options:
 #       client_id: your-consumer-key
 #       honours_key: true
-#       crid: "12345678" # payer and label owner alike
+#       crid: "12345678" # of both the payer and the label owner
 #       mid: "123456789"
 #       manifest_mid: "987654321"
-#       mailing_days: 0 # after today, at most 6; 1 where parcels are handed in the day after
+#       mailing_days: 0 # days from the order to the earliest default ship date, at most 6
 
-## FedEx, Ship API 1: labels within one country. It is blind and nothing else: after an unknown outcome an
-## invoice or a person decides. Both addresses need a telephone number.
-## Services: FEDEX_GROUND, GROUND_HOME_DELIVERY, FEDEX_EXPRESS_SAVER, FEDEX_2_DAY, FEDEX_2_DAY_AM,
-## STANDARD_OVERNIGHT, PRIORITY_OVERNIGHT, FIRST_OVERNIGHT.
+## FedEx. Always blind. Both addresses need a phone number; fallback_phone supplies a missing one.
 #   - name: fedex
 #     kind: fedex
-#     base_url: https://apis.fedex.com # for tests https://apis-sandbox.fedex.com
+#     base_url: https://apis.fedex.com # sandbox: https://apis-sandbox.fedex.com
 #     account: "740561073"
 #     currency: USD
 #     class: blind
 #     timeout: 65s
 #     lease: 90s
-#     rate_per_second: 100 # 1400 requests in ten seconds for all that share the project
+#     requests_per_minute: 6000 # FedEx allows a project 1,400 per 10 seconds
 #     secret_env: FEDEX_SECRET_KEY
 #     options:
 #       client_id: your-api-key
 #       pickup_type: USE_SCHEDULED_PICKUP # or CONTACT_FEDEX_TO_SCHEDULE, DROPOFF_AT_FEDEX_LOCATION
 
-## Easyship, API version 2023-01 and no other: an aggregator, for labels within one country. It remembers
-## keys for 24 hours, and failures with them. Both addresses need a telephone number and an e-mail address.
-## Services are names of yours for Easyship's courier ids. They, currency and contents are part of every
-## request's bytes, and a key that is sent again must come with the same bytes. So do not change them while
-## a label of this carrier is in doubt or under way: drain first, that is, take no orders for it until none
-## is. A service under a new name may be added at any time.
+## Easyship, API version 2023-01, for domestic labels. Both addresses need a phone number and an email
+## address. Services map your own names to courier ids. A resent key needs an identical request, so change
+## ids, currency or contents only while no intent is pending or in doubt. Adding a service is always safe.
 #   - name: easyship
 #     kind: easyship
 #     base_url: https://public-api.easyship.com/2023-01
@@ -87,43 +73,36 @@
 #     lookup_processing: 3m
 #     timeout: 65s
 #     lease: 90s
-#     rate_per_second: 1 # 60 a minute; the sandbox allows 6
+#     requests_per_minute: 60 # the sandbox allows 6
 #     secret_env: EASYSHIP_TOKEN
 #     options:
-#       services: # drain before you change an id
+#       services:
 #         ground: c3e97b11-2842-44f1-84d1-afaa6b3f0a7c
-#       contents: # what every parcel is said to hold; drain before you change it
+#       contents: # declared for every parcel
 #         description: Goods
 #         category: fashion
 #         value: "20.00"
-#       document_hosts: [] # hosts that labels may be fetched from, beside base_url's own
+#       document_hosts: [] # further hosts that labels may be fetched from
 
-## EasyPost, API version 2, in front of USPS, UPS, FedEx and others: one entry for each of them. It honours
-## no key. A shipment is made first, which costs nothing, and bought by its id, which is stored in between;
-## so the id answers what became of a purchase. A rate above max_cost_cents is refused before it is bought.
-## Services are EasyPost's names for that carrier's: GroundAdvantage, Priority, Express.
+## EasyPost: one entry per carrier behind it. Services have EasyPost's names.
 #   - name: easypost
 #     kind: easypost
 #     base_url: https://api.easypost.com/v2
-#     account: easypost # its reports name no account: reconcile reads them as this one's
+#     account: easypost # its reports name no account, so reconciliation uses this one
 #     currency: USD
 #     class: lookup
 #     lookup_lag: 10s
 #     lookup_processing: 2m # twice the 60 s for which EasyPost's own client waits
 #     timeout: 65s
 #     lease: 150s # two calls, one after the other
-#     rate_per_second: 5 # documented for lists; purchases are limited by load, without a number
-#     secret_env: EASYPOST_API_KEY # with a test key the labels are not real ones
+#     requests_per_minute: 300 # the limit for lists; none is published for purchases
+#     secret_env: EASYPOST_API_KEY # a test key buys test labels
 #     options:
-#       carrier: USPS # whose rates are bought, as EasyPost spells it
+#       carrier: USPS # as in its rates: USPS, UPS, UPSDAP, FedEx, FedExDefault, ...
 #       # carrier_account: ca_0123456789abcdef # if you have several with this carrier; else the cheapest
-#       services: [GroundAdvantage, Priority, Express] # what may be ordered; left out, anything
-#       document_hosts: [easypost-files.s3.us-west-2.amazonaws.com] # labels are fetched from nowhere else
+#       services: [GroundAdvantage, Priority, Express] # omit to allow all
 
-## ShipEngine, API version 1, now the ShipStation API, in front of the same carriers: one entry for each
-## account with one. It honours no key. Our reference becomes the external_shipment_id, of which it allows
-## one each. The price is told with the label: one above max_cost_cents is bought, and left to a person.
-## Services are its service codes.
+## ShipEngine (ShipStation API): one entry per connected carrier. Services are ShipEngine's codes.
 #   - name: shipengine
 #     kind: shipengine
 #     base_url: https://api.shipengine.com/v1
@@ -134,9 +113,24 @@
 #     lookup_processing: 130s # twice the 65 s for which ShipEngine's own client waits
 #     timeout: 70s
 #     lease: 160s # two calls, one after the other
-#     rate_per_second: 3 # 200 a minute; the sandbox allows 20
+#     requests_per_minute: 200 # a label takes three, or four with a quote; the sandbox allows 20
 #     secret_env: SHIPENGINE_API_KEY
 #     options:
 #       carrier_id: se-123456 # the account with the carrier, as GET /v1/carriers shows it
-#       services: [usps_ground_advantage, usps_priority_mail] # what may be ordered; left out, anything
-#       # document_hosts: [labels.example.com] # if labels lie elsewhere than base_url
+#       services: [usps_ground_advantage, usps_priority_mail] # omit to allow all
+#       # document_hosts: [labels.example.com] # further hosts that labels may be fetched from
+
+## UPS. Use class lookup only after measuring the lag with "waybill worker carriers verify ups".
+## Services: 03 Ground, 12 3 Day Select, 02 2nd Day Air, 59 2nd Day Air A.M., 13 Next Day Air Saver,
+## 01 Next Day Air, 14 Next Day Air Early; abroad 11 Standard, 08 Expedited, 65 Saver, 07 Express, 54 Express Plus.
+#   - name: ups
+#     kind: ups
+#     base_url: https://onlinetools.ups.com # sandbox: https://wwwcie.ups.com
+#     account: A12345 # the shipper number
+#     currency: USD
+#     class: blind
+#     timeout: 65s
+#     lease: 90s
+#     secret_env: UPS_CLIENT_SECRET
+#     options:
+#       client_id: your-client-id

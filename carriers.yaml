@@ -1,10 +1,10 @@
-# The carriers that Waybill buys from; WAYBILL_CARRIERS names this file. Every process of one
-# service must read the same. Unknown members are refused.
+# The carrier accounts. WAYBILL_CARRIERS names this file, and all processes must read the same one.
+# Unknown fields are errors. carriers.example.yaml has an entry for each real carrier.
 
-# Used where a request names no carrier.
+# Used for orders without a carrier.
 default_carrier: sim
 
-# Used where a request names no ship_from. Every carrier below must take it.
+# Used for orders without ship_from. Every account must accept it.
 default_ship_from:
   name: Dispatch
   company: Northwind Depot
@@ -14,37 +14,54 @@ default_ship_from:
   postal_code: "89501"
   country: US
 
-carriers:
-  - name: sim # as requests, metrics and reports write it; never renamed once labels were bought
-    kind: sim # the adapter: the reference protocol, spoken by cmd/carriersim
-    base_url: http://127.0.0.1:8090
-    account: SIM-1 # charged for every label, as invoices spell it
-    currency: USD # of the account; a label priced in another is not accepted
+# The warehouse's time zone, for ship dates; an account may set its own. Default: the main zone of
+# the sender's state in the US, Canada and Australia, and UTC elsewhere.
+# time_zone: America/Los_Angeles
 
-    # What follows when the outcome of a purchase is unknown:
-    #   keyed   the carrier honours our idempotency key: the purchase is sent again with it
-    #   lookup  the carrier shows labels by our reference: look, wait, look again, then decide
-    #   blind   neither: the intent stays in doubt until an invoice or a person decides
-    # It must be what the carrier documents for this account. Too strong a class buys labels twice.
+carriers:
+  - name: sim # used in orders, metrics and reports; do not rename it once labels exist
+    kind: sim # the adapter
+    base_url: http://127.0.0.1:8090
+    account: SIM-1 # as on the carrier's invoices
+    currency: USD # a label priced in another currency needs manual review
+
+    # How an unknown outcome is resolved. A class that the carrier does not honour buys labels twice.
+    #   keyed   resend the purchase with the same idempotency key
+    #   lookup  search for the label by reference
+    #   blind   keep the intent in doubt until an invoice or an operator settles it
     class: keyed
 
-    # keyed: how long the carrier remembers a key (left out: for ever), and how much of that is kept
-    # free because its clock is not ours. Older keys are treated as the look-up allows.
+    # keyed: how long the carrier remembers a key (default: forever), and a margin for clock skew.
+    # Older intents fall back to lookup or blind.
     # key_window: 24h
     # key_margin: 1h
 
-    # keyed and lookup: how long until a label that was bought can be found, and how long a purchase
-    # may take effect after we stopped waiting for it. Needed for class lookup; for a keyed carrier,
-    # leave both out if it offers no look-up.
+    # The longest time until a label appears in a lookup, and the longest time that a purchase may
+    # still take effect after a timeout. Omit both if the carrier has no lookup.
     lookup_lag: 1s
     lookup_processing: 30s
 
-    # Calls: how long one may take, and how long its attempt is protected from others. Left out, the
-    # service's own settings hold. A timeout must leave room in its lease.
+    # The time limit of one call, and the longer lease of one attempt. Default: the worker's settings.
     # timeout: 20s
     # lease: 30s
-    # rate_per_second: 50
 
-    # The bearer token, where the carrier wants one. Never the token itself:
-    # secret_file: /run/secrets/sim # relative paths start at this file's folder
+    # Limits; all are off by default.
+    # requests_per_minute: 3000 # API requests of all processes, including lookups and quotes
+    # rate_per_second: 50 # purchase attempts of one worker
+    # daily_spend_limit_cents: 500000 # orders are held once it is reached
+    # buy_within: 24h # the deadline of orders without buy_by
+
+    # The default ship date is the next collection day.
+    # collection_days: [mon, tue, wed, thu, fri] # the default; USPS adds sat
+    # cutoff: "16:30" # later orders miss today's collection
+    # closed_dates: [2027-12-24] # in addition to US holidays
+
+    # Sent in place of a missing or unusable phone number or email address.
+    # fallback_phone: +1 775 555 0100
+    # fallback_email: dock@example.org
+
+    # returns_prepaid: true # return labels are charged when created, not when used
+
+    # Where to read the secret. A file is read again when the carrier refuses the secret.
+    # secret_file: /run/secrets/sim # a relative path starts at this file's folder
     # secret_env: WAYBILL_SIM_SECRET

@@ -19,7 +19,7 @@ const (
 
 	// BadCredentials means that the secret is invalid, or that the account is suspended, not
 	// enrolled or not authorised.
-	BadCredentials AccountFault = "bad_credentials" //nolint:gosec // G101: a state name.
+	BadCredentials AccountFault = "bad_credentials"
 )
 
 // AccountError is wrapped by the error of a lookup, probe or document request that the carrier

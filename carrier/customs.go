@@ -106,3 +106,9 @@ func (c Customs) Incoterm() string {
 	}
 	return "DAP"
 }
+
+// ItemWeight returns the weight of a customs line in nanograms. It is scaled like the parcel's exact
+// weight, so that 454 g of goods fit a parcel that is declared as 1 lb.
+func (s Shipment) ItemWeight(item CustomsItem) int64 {
+	return item.NetWeightG * (s.Measures().Weight / max(s.WeightG, 1))
+}

@@ -87,13 +87,13 @@ var (
 	orderCode     = regexp.MustCompile(`^(PARAMETER|ADDRESS|PARCEL|CUSTOMS_INFO|CUSTOMS_ITEM)\.`)
 )
 
-// fault returns the account fault behind a refusal with the given outcome, if any.
-func (c complaint) fault(outcome carrier.Outcome) carrier.AccountFault {
+// accountFault returns the account fault behind a refusal, if any.
+func accountFault(r carrier.Result) carrier.AccountFault {
 	switch {
-	case outcome != carrier.NotBought:
-	case fundsCode.MatchString(c.Code), carrierhttp.MentionsFunds(text(c.Message)):
+	case r.Outcome != carrier.NotBought:
+	case fundsCode.MatchString(r.Code), carrierhttp.MentionsFunds(r.Message):
 		return carrier.OutOfFunds
-	case accountCode.MatchString(c.Code):
+	case accountCode.MatchString(r.Code):
 		return carrier.BadCredentials
 	}
 	return ""
@@ -109,7 +109,7 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 	row := classify(answer.Status, c.Code)
 	result := c.result(p, answer)
 	result.Outcome, result.Renew, result.AboutOrder = row.outcome, row.renew, row.order
-	result.AccountFault = c.fault(result.Outcome)
+	result.AccountFault = accountFault(result)
 	return result
 }
 

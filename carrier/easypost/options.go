@@ -38,18 +38,19 @@ func (w *orderedShipment) addOptions(s carrier.Shipment) {
 		w.IsReturn, w.ToAddress, w.FromAddress = true, w.FromAddress, w.ToAddress
 	}
 	if s.Customs != nil {
-		w.addCustoms(*s.Customs, s.ShipFrom.Name)
+		w.addCustoms(s)
 	}
 }
 
-func (w *orderedShipment) addCustoms(c carrier.Customs, sender string) {
+func (w *orderedShipment) addCustoms(s carrier.Shipment) {
+	c := *s.Customs
 	var items []object
 	for _, item := range c.Items {
 		// Value and weight are those of the whole line [documented].
 		items = append(items, object{
 			"description": item.Description, "quantity": item.Quantity, "origin_country": item.Origin,
 			"value": carrierhttp.Number(c.LineValue(item)), "currency": c.Currency, "hs_tariff_number": item.HSCode,
-			"weight": units.Ounce.Number(item.NetWeightG*carrier.Gram, 2), "code": item.ProductIDs.Merchant,
+			"weight": units.Ounce.NumberDown(s.ItemWeight(item), 2), "code": item.ProductIDs.Merchant,
 			"manufacturer_product_id": item.ProductIDs.Manufacturer, "standardized_product_id": item.ProductIDs.GTIN,
 		})
 	}
@@ -58,7 +59,7 @@ func (w *orderedShipment) addCustoms(c carrier.Customs, sender string) {
 	}
 	w.Customs = object{
 		"contents_type": c.Contents, "contents_explanation": c.Explanation, "customs_items": items,
-		"customs_certify": true, "customs_signer": cmp.Or(c.Signer, sender), "restriction_type": "none",
+		"customs_certify": true, "customs_signer": cmp.Or(c.Signer, s.ShipFrom.Name), "restriction_type": "none",
 		"eel_pfc": c.ExportFiling.Statement("AES ", "NOEEI "), "non_delivery_option": cmp.Or(c.Undeliverable, "return"),
 	}
 	maps.Copy(w.Options, object{"incoterm": c.Incoterm(), "invoice_number": c.InvoiceNo, "commerce_type": commerceTypes[c.Buyer]})

@@ -56,7 +56,7 @@ func (a *Adapter) judgePrepared(p carrier.Purchase, answer carrierhttp.Answer) c
 		c := readComplaint(answer)
 		refusal := c.result(p, answer)
 		refusal.Outcome, refusal.AboutOrder = classifyPrepared(answer.Status, c.Code)
-		refusal.AccountFault = c.fault(refusal.Outcome)
+		refusal.AccountFault = accountFault(refusal)
 		return carrier.Preparation{Refusal: answer.Refusal(refusal)}
 	}
 	var s shipment

@@ -47,7 +47,7 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 		RetryAfter: answer.RetryAfter(),
 		Answered:   true,
 	}
-	if result.Outcome == carrier.Rejected && carrierhttp.MentionsFunds(c.words()) {
+	if result.Outcome == carrier.Rejected && carrierhttp.MentionsFunds(result.Message) {
 		result.Outcome, result.AccountFault = carrier.NotBought, carrier.OutOfFunds
 	}
 	if answer.Status == http.StatusTooManyRequests {

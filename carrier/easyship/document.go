@@ -2,8 +2,6 @@ package easyship
 
 import (
 	"context"
-	"encoding/json/jsontext"
-	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"net/http"
@@ -14,29 +12,22 @@ import (
 
 // document is one file of a shipment. Those of other categories are packing slips and invoices.
 type document struct {
-	Category string   `json:"category"`
-	Base64   []string `json:"base64_encoded_strings"`
-	URL      string   `json:"url"`
+	Category carrierhttp.Lenient[string]               `json:"category"`
+	Base64   carrierhttp.Lenient[[]carrierhttp.Base64] `json:"base64_encoded_strings"`
+	URL      carrierhttp.Lenient[string]               `json:"url"`
 }
 
 const labelCategory = "label"
 
-func (d document) isLabel() bool { return d.Category == labelCategory || d.Category == "" }
+func (d document) isLabel() bool { return d.Category.Value == labelCategory || d.Category.Value == "" }
 
-// listDocuments returns none for anything that is not a list of documents.
-func listDocuments(raw jsontext.Value) []document {
-	var list []document
-	if len(raw) == 0 || json.Unmarshal(raw, &list) != nil {
-		return nil
-	}
-	return list
-}
+type documents = carrierhttp.Lenient[[]carrierhttp.Lenient[document]]
 
 // readDocuments returns the first label that could be printed, and the empty document if none could.
-func readDocuments(format carrier.Format, raw jsontext.Value) carrier.Document {
-	for _, entry := range listDocuments(raw) {
-		for _, text := range entry.Base64 {
-			if d := carrierhttp.DocumentOfBase64(format, text); entry.isLabel() && len(d.Content) > 0 {
+func readDocuments(format carrier.Format, list documents) carrier.Document {
+	for _, entry := range list.Value {
+		for _, content := range entry.Value.Base64.Value {
+			if d := carrierhttp.DocumentOf(format, content); entry.Value.isLabel() && len(d.Content) > 0 {
 				return d
 			}
 		}
@@ -54,9 +45,9 @@ func (a *Adapter) Document(ctx context.Context, r carrier.DocumentRequest) (carr
 	if d := readDocuments(r.Format, s.Documents); len(d.Content) > 0 {
 		return d, nil
 	}
-	for _, entry := range listDocuments(s.Documents) {
-		if entry.isLabel() && entry.URL != "" {
-			return a.client.Download(ctx, entry.URL, a.cfg.DocumentHosts, r.Format)
+	for _, entry := range s.Documents.Value {
+		if entry.Value.isLabel() && entry.Value.URL.Value != "" {
+			return a.client.Download(ctx, entry.Value.URL.Value, a.cfg.DocumentHosts, r.Format)
 		}
 	}
 	return carrier.Document{}, fmt.Errorf("fetching the document: the shipment has none of format %s", r.Format)

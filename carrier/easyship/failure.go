@@ -45,7 +45,7 @@ func (a *Adapter) judgeFailure(p carrier.Purchase, s shipment, metaErrors jsonte
 		result.Outcome, result.Code, result.Message, result.Label = carrier.Unknown, carrier.CodePaidButFailed, label.Failure, &label
 	case s.State != "not_created" || reason == "":
 		return carrier.Result{}, false
-	case carrierhttp.MentionsFunds(reason):
+	case carrierhttp.MentionsFunds(result.Message):
 		result.Outcome, result.AccountFault = carrier.NotBought, carrier.OutOfFunds
 	default:
 		result.Outcome = carrier.Rejected

@@ -64,7 +64,7 @@ type shipment struct {
 	} `json:"last_failure_http_response_messages"`
 
 	// Documents are read apart, since a label with a broken document is bought all the same.
-	Documents jsontext.Value `json:"shipping_documents"`
+	Documents documents `json:"shipping_documents"`
 }
 
 // createdAt is the zero time if the carrier's cannot be read: what it would only put in order is not worth

@@ -1,25 +1,22 @@
 package fedex
 
 import (
-	"encoding/json/jsontext"
-	"encoding/json/v2"
 	"strings"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
 )
 
+type wireDocuments = carrierhttp.Lenient[[]carrierhttp.Lenient[struct {
+	Type    carrierhttp.Lenient[string] `json:"contentType"`
+	Content carrierhttp.Base64          `json:"encodedLabel"`
+}]]
+
 // readDocuments returns the first that could be printed, and the empty document if none could. FedEx
 // prints no label again, so one that does not come with the answer never comes.
-func readDocuments(format carrier.Format, raw jsontext.Value) carrier.Document {
-	var list []struct {
-		Label string `json:"encodedLabel"`
-	}
-	if len(raw) == 0 || json.Unmarshal(raw, &list) != nil {
-		return carrier.Document{}
-	}
-	for _, entry := range list {
-		if d := carrierhttp.DocumentOfBase64(format, entry.Label); len(d.Content) > 0 {
+func readDocuments(format carrier.Format, list wireDocuments) carrier.Document {
+	for _, entry := range list.Value {
+		if d := carrierhttp.DocumentOf(format, entry.Value.Content); len(d.Content) > 0 {
 			return d
 		}
 	}
@@ -27,18 +24,11 @@ func readDocuments(format carrier.Format, raw jsontext.Value) carrier.Document {
 }
 
 // readForms returns the commercial invoices among the shipment's documents.
-func readForms(raw jsontext.Value) []carrier.Form {
-	var list []struct {
-		Type    string `json:"contentType"`
-		Content string `json:"encodedLabel"`
-	}
-	if len(raw) == 0 || json.Unmarshal(raw, &list) != nil {
-		return nil
-	}
+func readForms(list wireDocuments) []carrier.Form {
 	var forms []carrier.Form
-	for _, entry := range list {
-		if strings.HasSuffix(entry.Type, "_INVOICE") {
-			forms = append(forms, carrierhttp.Forms(carrier.CommercialInvoice, carrierhttp.DocumentOfBase64(carrier.PDF, entry.Content))...)
+	for _, entry := range list.Value {
+		if strings.HasSuffix(entry.Value.Type.Value, "_INVOICE") {
+			forms = append(forms, carrierhttp.Forms(carrier.CommercialInvoice, carrierhttp.DocumentOf(carrier.PDF, entry.Value.Content))...)
 		}
 	}
 	return forms

@@ -30,10 +30,10 @@ type wireAnswer struct {
 }
 
 type wireShipment struct {
-	Master    string         `json:"masterTrackingNumber"`
-	Service   string         `json:"serviceType"`
-	Pieces    []wirePiece    `json:"pieceResponses"`
-	Documents jsontext.Value `json:"shipmentDocuments"`
+	Master    string        `json:"masterTrackingNumber"`
+	Service   string        `json:"serviceType"`
+	Pieces    []wirePiece   `json:"pieceResponses"`
+	Documents wireDocuments `json:"shipmentDocuments"`
 	Detail    struct {
 		Rating struct {
 			Actual string     `json:"actualRateType"`
@@ -50,7 +50,7 @@ type wirePiece struct {
 	Successful *bool          `json:"successful"`
 
 	// Documents are read apart, since a label with a broken document is bought all the same.
-	Documents jsontext.Value `json:"packageDocuments"`
+	Documents wireDocuments `json:"packageDocuments"`
 }
 
 var errNotALabel = errors.New("not a complete label")

@@ -7,6 +7,7 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
 	"waybill/carrier/internal/geo"
+	"waybill/carrier/internal/units"
 )
 
 type object = carrierhttp.Object
@@ -46,7 +47,7 @@ func (w *shipment) addOptions(s carrier.Shipment) {
 	}
 	w.Services = specialServices(s)
 	if s.Customs != nil {
-		w.addCustoms(*s.Customs, s.Return)
+		w.addCustoms(s)
 	}
 }
 
@@ -62,13 +63,14 @@ func specialServices(s carrier.Shipment) object {
 	return object{"specialServiceTypes": types, "returnShipmentDetail": detail}
 }
 
-func (w *shipment) addCustoms(c carrier.Customs, isReturn bool) {
+func (w *shipment) addCustoms(s carrier.Shipment) {
+	c := *s.Customs
 	var commodities []object
 	for _, item := range c.Items {
 		commodities = append(commodities, object{
 			"description": item.Description, "quantity": item.Quantity, "quantityUnits": "PCS",
 			"unitPrice": newMoney(c.UnitValue(item)), "customsValue": newMoney(c.LineValue(item)),
-			"weight": pounds(item.NetWeightG * carrier.Gram), "countryOfManufacture": item.Origin,
+			"weight": weight{"KG", units.Kilogram.NumberDown(s.ItemWeight(item), 3)}, "countryOfManufacture": item.Origin,
 			"harmonizedCode": item.HSCode, "partNumber": item.ProductIDs.Merchant, "purpose": strings.ToUpper(c.Buyer),
 		})
 	}
@@ -87,7 +89,7 @@ func (w *shipment) addCustoms(c carrier.Customs, isReturn bool) {
 		"dutiesPayment":     payment{Type: strings.ToUpper(cmp.Or(c.DutiesPaidBy, carrier.Recipient))},
 		"exportDetail":      object{"exportComplianceStatement": c.ExportFiling.Statement("AES", "NO EEI ")},
 	}
-	if isReturn {
+	if s.Return {
 		w.Customs["customsOption"] = object{"type": "COURTESY_RETURN_LABEL"}
 	}
 	w.Documents = object{

@@ -65,7 +65,7 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 // rateQuery is the part of a purchase request that decides the price.
 func (a *Adapter) rateQuery(s carrier.Shipment) object {
 	w := a.newShipment(carrier.Purchase{Shipment: s})
-	w.Packages[0].References = nil
+	w.Packages[0].References, w.Shipper.Address.Lines, w.Recipients[0].Address.Lines = nil, nil, nil
 	commodities, _ := w.Customs["commodities"].([]object)
 	for _, commodity := range commodities {
 		delete(commodity, "purpose")

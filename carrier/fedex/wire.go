@@ -54,7 +54,7 @@ type contact struct {
 }
 
 type address struct {
-	Lines       []string `json:"streetLines"`
+	Lines       []string `json:"streetLines,omitzero"`
 	City        string   `json:"city"`
 	State       string   `json:"stateOrProvinceCode,omitzero"`
 	PostalCode  string   `json:"postalCode,omitzero"`

@@ -65,7 +65,7 @@ func (e wireError) classify(status int) row {
 	own := e.Source == "shipengine" || strings.EqualFold(e.Source, "shipstation")
 	switch {
 	case status != http.StatusBadRequest, e.Code == "", e.Type == "system", timedOut.MatchString(e.Message):
-	case carrierhttp.MentionsFunds(e.Message):
+	case e.aboutFunds:
 		return row{outcome: carrier.NotBought, fault: carrier.OutOfFunds}
 	case e.Type == "account_status", e.Type == "security":
 		return row{outcome: carrier.NotBought, fault: carrier.BadCredentials}
@@ -73,6 +73,14 @@ func (e wireError) classify(status int) row {
 		return row{outcome: carrier.Rejected}
 	}
 	return row{outcome: carrier.Unknown}
+}
+
+// markFunds marks the errors whose message blames the balance.
+func (c wireErrors) markFunds(s carrier.Shipment) wireErrors {
+	for i, e := range c {
+		c[i].aboutFunds = carrierhttp.MentionsFunds(carrierhttp.Redact(e.Message, s))
+	}
+	return c
 }
 
 // generic reports whether any error has a code that byCode does not list.
@@ -86,7 +94,7 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 	if answer.Status == http.StatusOK || answer.Status == http.StatusCreated {
 		return a.judgeSuccess(p, answer)
 	}
-	c := readErrors(answer)
+	c := readErrors(answer).markFunds(p.Shipment)
 	proved := classify(answer.Status, c)
 	result := c.result(p, answer)
 	result.Outcome, result.Renew, result.AboutOrder = proved.outcome, proved.renew, proved.order
@@ -146,6 +154,8 @@ type wireError struct {
 	Type    string `json:"error_type"`
 	Code    string `json:"error_code"`
 	Message string `json:"message"`
+
+	aboutFunds bool
 }
 
 type wireErrors []wireError

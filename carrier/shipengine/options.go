@@ -49,17 +49,18 @@ func (w *orderedShipment) addOptions(s carrier.Shipment) {
 		})
 	}
 	if s.Customs != nil {
-		w.addCustoms(*s.Customs)
+		w.addCustoms(s)
 	}
 }
 
-func (w *orderedShipment) addCustoms(c carrier.Customs) {
+func (w *orderedShipment) addCustoms(s carrier.Shipment) {
+	c := *s.Customs
 	for _, item := range c.Items {
 		// Value and weight are those of one unit.
-		unitWeight := item.NetWeightG * carrier.Gram / max(item.Quantity, 1)
+		unitWeight := s.ItemWeight(item) / max(item.Quantity, 1)
 		w.Packages[0].Products = append(w.Packages[0].Products, object{
 			"description": item.Description, "quantity": item.Quantity, "value": newAmount(c.UnitValue(item)),
-			"weight": weight{Value: units.Ounce.Number(unitWeight, 4), Unit: ounce}, "sku": item.ProductIDs.Merchant,
+			"weight": weight{Value: units.Ounce.NumberDown(unitWeight, 4), Unit: ounce}, "sku": item.ProductIDs.Merchant,
 			"harmonized_tariff_code": item.HSCode, "country_of_origin": item.Origin,
 		})
 	}

@@ -61,7 +61,7 @@ func refused(outcome carrier.Outcome, code, message string) carrier.Preparation 
 // It never knows an unknown: a shipment that may or may not have been made costs nothing.
 func (a *Adapter) judgePrepared(p carrier.Purchase, answer carrierhttp.Answer) (made carrier.Preparation, recoverable bool) {
 	if answer.Status != http.StatusOK && answer.Status != http.StatusCreated {
-		c := readErrors(answer)
+		c := readErrors(answer).markFunds(p.Shipment)
 		refusal := c.result(p, answer)
 		refusal.Outcome, refusal.AboutOrder = classifyPrepared(answer.Status, c)
 		switch answer.Status {

@@ -52,16 +52,16 @@ type orderedPackage struct {
 }
 
 type address struct {
-	Name          string  `json:"name,omitzero"`
-	CompanyName   string  `json:"company_name,omitzero"`
-	Phone         string  `json:"phone,omitzero"`
-	AddressLine1  string  `json:"address_line1,omitzero"`
-	AddressLine2  string  `json:"address_line2,omitzero"`
-	CityLocality  string  `json:"city_locality,omitzero"`
-	StateProvince *string `json:"state_province,omitzero"`
-	PostalCode    string  `json:"postal_code,omitzero"`
-	CountryCode   string  `json:"country_code,omitzero"`
-	Residential   string  `json:"address_residential_indicator,omitzero"`
+	Name          string `json:"name,omitzero"`
+	CompanyName   string `json:"company_name,omitzero"`
+	Phone         string `json:"phone,omitzero"`
+	AddressLine1  string `json:"address_line1,omitzero"`
+	AddressLine2  string `json:"address_line2,omitzero"`
+	CityLocality  string `json:"city_locality,omitzero"`
+	StateProvince string `json:"state_province,omitzero"`
+	PostalCode    string `json:"postal_code,omitzero"`
+	CountryCode   string `json:"country_code,omitzero"`
+	Residential   string `json:"address_residential_indicator,omitzero"`
 }
 
 // parcels is one package; its numbers are texts that were never floats.
@@ -109,10 +109,10 @@ func newAddress(a carrier.Address, format carrier.RequestFormat) address {
 	a = carrierhttp.Trimmed(a)
 	w := address{
 		Name: a.Name, CompanyName: a.Company, Phone: a.Phone, AddressLine1: a.Street1, AddressLine2: a.Street2,
-		CityLocality: a.City, PostalCode: a.PostalCode, CountryCode: a.Country,
+		CityLocality: a.City, StateProvince: a.State, PostalCode: a.PostalCode, CountryCode: a.Country,
 	}
-	if a.State != "" || format != carrier.RequestFormat1 {
-		w.StateProvince = &a.State // the schema requires the field in every country
+	if a.State == "" && format != carrier.RequestFormat1 {
+		w.StateProvince = a.Country // the schema requires a value even where addresses have no state
 	}
 	if a.Residential != nil {
 		w.Residential = map[bool]string{true: "yes", false: "no"}[*a.Residential]

@@ -1,8 +1,6 @@
 package sim
 
 import (
-	"encoding/json/jsontext"
-	"encoding/json/v2"
 	"errors"
 	"regexp"
 
@@ -31,9 +29,9 @@ type wireLabel struct {
 	WeightG   int64  `json:"weight_g"`
 
 	// Document is read apart, since a label with a broken document is bought all the same.
-	Document jsontext.Value `json:"document"`
+	Document wireDocument `json:"document"`
 
-	Invoice jsontext.Value `json:"commercial_invoice"`
+	Invoice wireDocument `json:"commercial_invoice"`
 
 	// Status and ShipTo come in look-ups only.
 	Status string           `json:"status"`
@@ -117,14 +115,12 @@ func (w wireLabel) label() carrier.Label {
 	}
 }
 
+type wireDocument = carrierhttp.Lenient[struct {
+	Format  carrierhttp.Lenient[carrier.Format] `json:"format"`
+	Content carrierhttp.Base64                  `json:"base64"`
+}]
+
 // readDocument returns the empty document for anything that could not be printed.
-func readDocument(raw jsontext.Value) carrier.Document {
-	var d struct {
-		Format carrier.Format `json:"format"`
-		Base64 string         `json:"base64"`
-	}
-	if len(raw) == 0 || json.Unmarshal(raw, &d) != nil {
-		return carrier.Document{}
-	}
-	return carrierhttp.DocumentOfBase64(d.Format, d.Base64)
+func readDocument(d wireDocument) carrier.Document {
+	return carrierhttp.DocumentOf(d.Value.Format.Value, d.Value.Content)
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"encoding/json/v2"
 	"strings"
 	"testing"
 
@@ -95,7 +96,11 @@ func TestReadDocument(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			d := readDocument([]byte(tt.raw))
+			var w wireDocument
+			if tt.raw != "" {
+				require.NoError(t, json.Unmarshal([]byte(tt.raw), &w))
+			}
+			d := readDocument(w)
 			require.Equal(t, tt.want, d.Format)
 			require.Equal(t, tt.want == "", len(d.Content) == 0)
 		})

@@ -2,7 +2,6 @@ package ups
 
 import (
 	"bytes"
-	"encoding/base64"
 	"image"
 	"image/color"
 	"image/gif"
@@ -18,10 +17,7 @@ const maxImageSide = 4000
 
 // document returns the label in the requested format, or the empty document if it is unreadable.
 func (w wireImage) document(format carrier.Format) carrier.Document {
-	content, err := base64.StdEncoding.DecodeString(clean(w.Content))
-	if err != nil {
-		return carrier.Document{}
-	}
+	content := w.Content
 	size, err := gif.DecodeConfig(bytes.NewReader(content))
 	if err != nil || max(size.Width, size.Height) > maxImageSide {
 		return carrierhttp.DocumentOf(format, content)

@@ -1,4 +1,3 @@
-// Package ups reads UPS invoices: the Billing Data file, version 2.1, and the summary CSV.
 package ups
 
 import (

@@ -36,7 +36,7 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 	if s.Service == "" {
 		option = "Shoptimeintransit"
 	}
-	answer, err := a.tokens.Do(ctx, http.MethodPost, a.rateQuery(s), "api", "rating", apiVersion, option)
+	answer, err := a.tokens.Do(ctx, http.MethodPost, a.rateQuery(s, option), "api", "rating", apiVersion, option)
 	var quote struct {
 		Response struct {
 			Rated list[ratedShipment] `json:"RatedShipment"`
@@ -61,7 +61,7 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 	return carrierhttp.SelectRates(a, a.cfg.Currency, s, rates)
 }
 
-func (a *Adapter) rateQuery(s carrier.Shipment) object {
+func (a *Adapter) rateQuery(s carrier.Shipment, option string) object {
 	s.ShipFrom.Phone, s.ShipTo.Phone = "", "" // the Rating API has no such field
 	r := a.newRequest(s)
 	r.parcel["PackagingType"] = packagingOf(s)
@@ -74,5 +74,5 @@ func (a *Adapter) rateQuery(s carrier.Shipment) object {
 	if s.Customs != nil {
 		r.shipment["InvoiceLineTotal"] = invoiceTotal(*s.Customs)
 	}
-	return object{"RateRequest": object{"Request": object{"SubVersion": "2409"}, "Shipment": r.shipment}}
+	return object{"RateRequest": object{"Request": object{"SubVersion": "2409", "RequestOption": option}, "Shipment": r.shipment}}
 }

@@ -27,7 +27,7 @@ type wireCode struct {
 }
 
 type wireImage struct {
-	Content string `json:"GraphicImage"`
+	Content carrierhttp.Base64 `json:"GraphicImage"`
 }
 
 type wireForm struct {
@@ -35,7 +35,7 @@ type wireForm struct {
 }
 
 func (f wireForm) forms() []carrier.Form {
-	return carrierhttp.Forms(carrier.CommercialInvoice, carrierhttp.DocumentOfBase64(carrier.PDF, f.Image.Content))
+	return carrierhttp.Forms(carrier.CommercialInvoice, carrierhttp.DocumentOf(carrier.PDF, f.Image.Content))
 }
 
 type wireMoney struct {

@@ -64,7 +64,11 @@ func judge(p carrier.Purchase, a carrierhttp.Answer) carrier.Result {
 	if result.Outcome == carrier.Unknown {
 		return result
 	}
-	if result.AccountFault = c.fault(); result.AccountFault != "" || c.has(transientCodes) {
+	result.AccountFault = c.fault()
+	if carrierhttp.MentionsFunds(result.Message) {
+		result.AccountFault = carrier.OutOfFunds
+	}
+	if result.AccountFault != "" || c.has(transientCodes) {
 		result.Outcome = carrier.NotBought
 	}
 	return result
@@ -129,7 +133,7 @@ func (c complaint) has(codes []string) bool {
 
 func (c complaint) fault() carrier.AccountFault {
 	switch {
-	case c.has(fundsCodes), carrierhttp.MentionsFunds(c.message()):
+	case c.has(fundsCodes):
 		return carrier.OutOfFunds
 	case c.has(accountCodes):
 		return carrier.BadCredentials

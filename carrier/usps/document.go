@@ -2,7 +2,6 @@ package usps
 
 import (
 	"context"
-	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"errors"
 	"fmt"
@@ -37,7 +36,7 @@ type reprinted struct {
 	Metadata   struct {
 		TrackingNo string `json:"trackingNumber"`
 	} `json:"labelMetadata"`
-	Image jsontext.Value `json:"labelImage"`
+	Image carrierhttp.Base64 `json:"labelImage"`
 }
 
 func readReprint(answer carrierhttp.Answer, r carrier.DocumentRequest) (carrier.Document, error) {
@@ -48,7 +47,7 @@ func readReprint(answer carrierhttp.Answer, r carrier.DocumentRequest) (carrier.
 	case printed.isAnother(r.TrackingNo):
 		return carrier.Document{}, fmt.Errorf("reprinting: %w: another label", carrier.ErrNoDocument)
 	}
-	d := readImage(r.Format, printed.Image)
+	d := carrierhttp.DocumentOf(r.Format, printed.Image)
 	if len(d.Content) == 0 {
 		return carrier.Document{}, fmt.Errorf("reprinting: %w: not a file of format %s", carrier.ErrNoDocument, r.Format)
 	}

@@ -28,8 +28,8 @@ type wireLabel struct {
 	Weight    jsontext.Value `json:"weight"`
 
 	// Image is read apart, since a label with a broken document is bought all the same.
-	Image       jsontext.Value `json:"labelImage"`
-	ReturnImage jsontext.Value `json:"returnLabelImage"`
+	Image       carrierhttp.Base64 `json:"labelImage"`
+	ReturnImage carrierhttp.Base64 `json:"returnLabelImage"`
 
 	Duties struct {
 		Fee   jsontext.Value `json:"packageFee"`
@@ -105,7 +105,7 @@ func readLabel(p carrier.Purchase, a carrierhttp.Answer) (carrier.Label, error) 
 	if err != nil {
 		return carrier.Label{}, err
 	}
-	if carrierhttp.Absent(w.Image) {
+	if len(w.Image) == 0 {
 		w.Image = w.ReturnImage
 	}
 	return carrier.Label{
@@ -117,7 +117,7 @@ func readLabel(p carrier.Purchase, a carrierhttp.Answer) (carrier.Label, error) 
 		WeightStepG: units.Pound.Step(poundDecimals),
 		Cost:        carrier.Money{Cents: cents, Currency: "USD"},
 		CostUnknown: carrierhttp.Absent(w.Postage) || p.Shipment.Return && cents == 0,
-		Document:    readImage(p.Shipment.Format, w.Image),
+		Document:    carrierhttp.DocumentOf(p.Shipment.Format, w.Image),
 	}, nil
 }
 
@@ -178,13 +178,4 @@ func compare(l carrier.Label, p carrier.Purchase) (code, message string) {
 		return carrier.CodeOverPrice, "bought above the price limit"
 	}
 	return "", ""
-}
-
-// readImage returns the empty document for anything that could not be printed.
-func readImage(format carrier.Format, raw jsontext.Value) carrier.Document {
-	text, err := jsontext.AppendUnquote(nil, raw)
-	if err != nil {
-		return carrier.Document{}
-	}
-	return carrierhttp.DocumentOfBase64(format, string(text))
 }

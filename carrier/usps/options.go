@@ -10,6 +10,7 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 	"waybill/carrier/internal/geo"
 	"waybill/carrier/internal/limits"
+	"waybill/carrier/internal/units"
 )
 
 // Extra service codes.
@@ -63,7 +64,7 @@ func (o *order) addOptions(s carrier.Shipment) {
 		o.Image.Type = "ZPL300DPI"
 	}
 	if c := s.Customs; c != nil {
-		o.Customs = customsForm(*c, abroad(s))
+		o.Customs = customsForm(s)
 		o.From.Firm = cmp.Or(o.From.Firm, s.ShipFrom.Name)      // error 160023
 		p.References = p.References[:min(len(p.References), 2)] // error 160315
 		p.Options["nonDeliveryOption"] = strings.ToUpper(c.Undeliverable)
@@ -111,11 +112,11 @@ var (
 )
 
 // customsForm is printed as part of the label.
-func customsForm(c carrier.Customs, international bool) carrierhttp.Object {
+func customsForm(s carrier.Shipment) carrierhttp.Object {
+	c := s.Customs
 	var contents []carrierhttp.Object
 	for _, item := range c.Items {
-		// Rounded down by one step, so that the sum never exceeds the parcel's weight (error 160021).
-		weight := pounds(item.NetWeightG*carrier.Gram - carrier.Pound/10_000)
+		weight := units.Pound.NumberDown(s.ItemWeight(item), poundDecimals)
 		contents = append(contents, carrierhttp.Object{
 			"itemDescription": item.Description, "itemQuantity": item.Quantity,
 			"itemTotalValue": carrierhttp.Number(c.LineValue(item)), "weightUOM": "lb", "itemTotalWeight": weight,
@@ -131,7 +132,7 @@ func customsForm(c carrier.Customs, international bool) carrierhttp.Object {
 	}
 	for _, id := range c.TaxIDs {
 		var reference any = id.Number
-		if international {
+		if abroad(s) {
 			reference = carrierhttp.Object{"referenceType": referenceTypes[id.Type], "reference": id.Number}
 		}
 		form[referenceField[id.Party]] = reference

@@ -21,7 +21,7 @@ func (a *Adapter) Prepare(ctx context.Context, p carrier.Purchase) carrier.Prepa
 // mailingDate returns the ship date, or the next collection day if that has passed. A shipment without
 // a ship date is mailed MailingDays after today.
 func (a *Adapter) mailingDate(s carrier.Shipment) string {
-	now := calendar.In(a.cfg.Now(), s.TimeZone)
+	now := a.now(s)
 	switch {
 	case s.ShipDate == "":
 		return now.AddDate(0, 0, a.cfg.MailingDays).Format(time.DateOnly)
@@ -31,15 +31,25 @@ func (a *Adapter) mailingDate(s carrier.Shipment) string {
 	return s.ShipDate
 }
 
+// now returns the time at the warehouse, or in Central Time if a new day has begun there. USPS refuses
+// a past mailing date, and is assumed to judge that in Central Time.
+func (a *Adapter) now(s carrier.Shipment) time.Time {
+	local := calendar.In(a.cfg.Now(), s.TimeZone)
+	if central := calendar.In(local, "America/Chicago"); central.Format(time.DateOnly) > local.Format(time.DateOnly) {
+		return central
+	}
+	return local
+}
+
 // isDate tells whether the remote id is one that Prepare made.
 func isDate(remoteID string) bool {
 	_, err := time.Parse(time.DateOnly, remoteID)
 	return err == nil
 }
 
-// expired reports whether the purchase's mailing date has passed at the warehouse.
+// expired reports whether the purchase's mailing date has passed.
 func (a *Adapter) expired(p carrier.Purchase) bool {
-	return p.RemoteID < calendar.In(a.cfg.Now(), p.Shipment.TimeZone).Format(time.DateOnly)
+	return p.RemoteID < a.now(p.Shipment).Format(time.DateOnly)
 }
 
 // codeMailingDate is the code of a purchase that needs another mailing date.

@@ -6,6 +6,8 @@ import (
 	"encoding/json/jsontext"
 	"net/http"
 	"slices"
+	"strconv"
+	"strings"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
@@ -13,7 +15,10 @@ import (
 
 // rateOption is one way of pricing a parcel. USPS lists them all, whatever the packaging.
 type rateOption struct {
-	Base  jsontext.Value `json:"totalBasePrice"`
+	Commitment struct {
+		Name string `json:"name"` // such as "3 Days"
+		Date string `json:"scheduleDeliveryDate"`
+	} `json:"commitment"`
 	Total jsontext.Value `json:"totalPrice"`
 	Rates []struct {
 		Class     string `json:"mailClass"`
@@ -25,12 +30,15 @@ type rateOption struct {
 // ownPackaging lists the rate indicators of a rectangular parcel in the sender's own box.
 var ownPackaging = []string{"SP", "DR", "OS", "PA"}
 
-// Rates implements [carrier.Rater] with the Prices APIs, which give no delivery estimates.
+// Rates implements [carrier.Rater] with the Shipping Options API.
 func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
-	api, query := a.rateQuery(s)
-	answer, err := a.tokens.Do(ctx, http.MethodPost, query, api, "v3", "total-rates", "search")
+	answer, err := a.tokens.Do(ctx, http.MethodPost, a.rateQuery(s), "shipments", "v3", "options", "search")
 	var quote struct {
-		Options []rateOption `json:"rateOptions"`
+		Pricing []struct {
+			Classes []struct {
+				Options []rateOption `json:"rateOptions"`
+			} `json:"shippingOptions"`
+		} `json:"pricingOptions"`
 	}
 	switch {
 	case err != nil:
@@ -38,42 +46,51 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 	case answer.Status != http.StatusOK:
 		c, _ := readComplaint(answer)
 		return nil, answer.RatesError(c.message(), s)
-	case !answer.Decode(&quote) || quote.Options == nil:
+	case !answer.Decode(&quote) || len(quote.Pricing) == 0:
 		return nil, carrierhttp.ErrUnreadableRates
 	}
-	indicators := ownPackaging
-	if s.Packaging != "" {
-		indicators = flatRate[s.Packaging]
-	}
 	var rates []carrier.Rate
-	for _, o := range quote.Options {
-		if len(extraServices(s)) == 0 {
-			o.Total = o.Base
-		}
-		cents, err := carrierhttp.Cents(o.Total, "USD")
-		if err != nil || len(o.Rates) == 0 {
-			continue
-		}
-		if r := o.Rates[0]; slices.Contains(indicators, r.Indicator) && (abroad(s) || cmp.Or(r.Entry, "NONE") == "NONE") {
-			rates = append(rates, carrier.Rate{Service: r.Class, Cost: carrier.Money{Cents: cents, Currency: "USD"}})
+	for _, class := range quote.Pricing[0].Classes {
+		for _, o := range class.Options {
+			if cents, err := carrierhttp.Cents(o.Total, "USD"); err == nil && o.appliesTo(s) {
+				number, _, _ := strings.Cut(o.Commitment.Name, " ")
+				days, _ := strconv.Atoi(number) // 0 means no estimate
+				rates = append(rates, carrier.Rate{
+					Service: o.Rates[0].Class, Cost: carrier.Money{Cents: cents, Currency: "USD"},
+					DeliveryDays: days, DeliveryDate: o.Commitment.Date,
+				})
+			}
 		}
 	}
 	return carrierhttp.SelectRates(a, "USD", s, rates)
 }
 
-func (a *Adapter) rateQuery(s carrier.Shipment) (api string, query carrierhttp.Object) {
+func (o rateOption) appliesTo(s carrier.Shipment) bool {
+	indicators := ownPackaging
+	if s.Packaging != "" {
+		indicators = flatRate[s.Packaging]
+	}
+	return len(o.Rates) > 0 && slices.Contains(indicators, o.Rates[0].Indicator) && (abroad(s) || cmp.Or(o.Rates[0].Entry, "NONE") == "NONE")
+}
+
+func (a *Adapter) rateQuery(s carrier.Shipment) carrierhttp.Object {
 	m := s.Measures()
 	origin, _ := splitZIP(s.ShipFrom.PostalCode)
-	query = carrierhttp.Object{
-		"originZIPCode": origin, "mailClass": cmp.Or(s.Service, "ALL"), "mailingDate": a.mailingDate(s),
+	parcel := carrierhttp.Object{
 		"weight": pounds(m.Weight), "length": inches(m.Length), "width": inches(m.Width), "height": inches(m.Height),
-		"priceType": "COMMERCIAL", "accountType": "EPS", "accountNumber": a.cfg.Account,
-		"extraServices": extraServices(s), "itemValue": insuredValue(s),
+		"mailClass": cmp.Or(s.Service, "ALL"), "extraServices": extraServices(s), "packageValue": insuredValue(s),
+		"mailingDate": a.mailingDate(s),
+	}
+	query := carrierhttp.Object{
+		"originZIPCode": origin, "packageDescription": parcel,
+		"pricingOptions": []carrierhttp.Object{{
+			"priceType": "COMMERCIAL", "paymentAccount": carrierhttp.Object{"accountType": "EPS", "accountNumber": a.cfg.Account},
+		}},
 	}
 	if abroad(s) {
 		query["destinationCountryCode"], query["foreignPostalCode"] = s.ShipTo.Country, s.ShipTo.PostalCode
-		return abroadPrefix + "prices", query
+	} else {
+		query["destinationZIPCode"], _ = splitZIP(s.ShipTo.PostalCode)
 	}
-	query["destinationZIPCode"], _ = splitZIP(s.ShipTo.PostalCode)
-	return "prices", query
+	return query
 }

@@ -87,8 +87,7 @@ var (
 	midPattern = regexp.MustCompile(`^([0-9]{6}|[0-9]{9})$`)
 )
 
-// maxMailingDays leaves a day of the seven that the carrier allows: our date is that of UTC, which may
-// be the day after the sender's.
+// maxMailingDays leaves a day of the seven that the carrier allows, for an order after the cutoff.
 const maxMailingDays = 6
 
 // New builds an adapter. It opens no connection; an error names the member of the Config to mend.

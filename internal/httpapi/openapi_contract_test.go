@@ -105,7 +105,6 @@ func TestContractDocument(t *testing.T) {
 		}
 		require.ElementsMatch(t, known, slices.Collect(maps.Keys(answered)))
 	})
-
 }
 
 // references gathers what is referred to.

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"go.uber.org/zap"
+
 	"waybill/carrier"
 	"waybill/carrier/catalog"
 	"waybill/outbox"
@@ -112,7 +114,8 @@ func (a *api) quoteAccount(ctx context.Context, name string, r *shipmentRequest)
 		return failed("invalid_shipment", "This account cannot ship the parcel as described.")
 	}
 	c, _ := a.carriers.Carrier(name)
-	account := outbox.Account{Carrier: c, Timeout: quoteTimeout, RequestsPerMinute: a.carriers.Settings(name).RequestsPerMinute}
+	rater := &watchedRater{Rater: c.(carrier.Rater)}
+	account := outbox.Account{Carrier: rater, Timeout: quoteTimeout, RequestsPerMinute: a.carriers.Settings(name).RequestsPerMinute}
 	rates, err := a.outbox.Rates(ctx, account, shipment)
 	refusal, refused := errors.AsType[*carrier.AccountError](err)
 	switch {
@@ -122,6 +125,9 @@ func (a *api) quoteAccount(ctx context.Context, name string, r *shipmentRequest)
 		return failed("not_supported", carrier.Sanitise(err.Error()))
 	case err != nil && ctx.Err() != nil:
 		return failed("timeout", "The carrier did not respond in time.")
+	case err != nil && !rater.asked:
+		a.logger.Warn("quote was not requested", zap.String("carrier", name), zap.Error(err))
+		return failed("carrier_error", "The carrier could not be asked. Try again.")
 	case err != nil:
 		return failed("carrier_error", carrier.Sanitise(err.Error()))
 	case len(rates) == 0:
@@ -132,4 +138,16 @@ func (a *api) quoteAccount(ctx context.Context, name string, r *shipmentRequest)
 		body.Rates = append(body.Rates, rateBody{name, rate.Service, rate.Cost.Cents, rate.Cost.Currency, rate.DeliveryDays, rate.DeliveryDate})
 	}
 	return body
+}
+
+// watchedRater tells an adapter's errors, which callers may read, from internal ones before the call.
+type watchedRater struct {
+	carrier.Rater
+
+	asked bool
+}
+
+func (w *watchedRater) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
+	w.asked = true
+	return w.Rater.Rates(ctx, s)
 }

@@ -59,6 +59,10 @@ var realCarriers = map[string]realCarrier{
 		service: "usps_ground_advantage", other: "usps_priority_mail",
 		entry: `class: lookup, lookup_processing: %s, account: SE-1, options: {carrier_id: se-123456}`,
 	},
+	"ups": {
+		kind: "ups", mode: simserver.Blind, class: simserver.Blind, service: "03", other: "02",
+		entry: `class: blind, account: A12345, options: {client_id: us}`,
+	},
 	"fedex": {
 		kind: "fedex", mode: simserver.Blind, class: simserver.Blind, path: "",
 		service: "FEDEX_GROUND", other: "FEDEX_2_DAY",

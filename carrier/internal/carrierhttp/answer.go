@@ -1,6 +1,7 @@
 package carrierhttp
 
 import (
+	"bytes"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"io"
@@ -30,7 +31,9 @@ type Answer struct {
 
 // readAnswer takes the response in, to its end so that the connection can serve again.
 func readAnswer(resp *http.Response) Answer {
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
+	buffer := bytes.NewBuffer(make([]byte, 0, min(max(resp.ContentLength, 0), maxAnswer)+bytes.MinRead))
+	_, err := buffer.ReadFrom(io.LimitReader(resp.Body, maxAnswer+1))
+	body := buffer.Bytes()
 	return Answer{
 		Status: resp.StatusCode,
 		Header: resp.Header,
@@ -49,6 +52,9 @@ func (a Answer) Decode(v any) bool {
 // TellsError is true of a JSON object that holds an error, whatever else is in it: a member named error or
 // errors that is neither null nor empty. A label beside one is sold perhaps, and perhaps not as it was ordered.
 func (a Answer) TellsError() bool {
+	if !bytes.Contains(a.Body, []byte(`"error`)) && !bytes.Contains(a.Body, []byte(`\u`)) {
+		return false // saves parsing a large response again
+	}
 	var body struct {
 		Error  jsontext.Value `json:"error"`
 		Errors jsontext.Value `json:"errors"`

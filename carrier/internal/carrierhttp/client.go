@@ -15,7 +15,7 @@ import (
 
 // maxIdle is how many connections are kept for the next calls: more than calls are under way at once in
 // most services. With fewer, every call of a busy worker opens a connection of its own.
-const maxIdle = 2048
+const maxIdle = 10_000
 
 // idleTimeout is shorter than any server's own. An order written into a connection that the server
 // is just closing is an unknown outcome, which for a blind carrier takes a person to settle.

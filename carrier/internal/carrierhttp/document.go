@@ -3,7 +3,6 @@ package carrierhttp
 import (
 	"bytes"
 	"context"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/http"
@@ -32,15 +31,6 @@ func DocumentOf(format carrier.Format, content []byte) carrier.Document {
 		return carrier.Document{}
 	}
 	return carrier.Document{Format: format, Content: content}
-}
-
-// DocumentOfBase64 is [DocumentOf] the bytes that the text stands for (RFC 4648, section 4).
-func DocumentOfBase64(format carrier.Format, text string) carrier.Document {
-	content, err := base64.StdEncoding.DecodeString(text)
-	if err != nil {
-		return carrier.Document{}
-	}
-	return DocumentOf(format, content)
 }
 
 // Download fetches a document from an address that a carrier's answer named: only from the hosts that

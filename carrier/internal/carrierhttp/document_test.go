@@ -1,6 +1,7 @@
 package carrierhttp
 
 import (
+	"encoding/json/v2"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -55,9 +56,31 @@ func TestDownload(t *testing.T) {
 
 func TestDocumentOf(t *testing.T) {
 	t.Parallel()
-	require.Equal(t, carrier.Document{Format: carrier.ZPL, Content: []byte("^XA^XZ")}, DocumentOfBase64(carrier.ZPL, "XlhBXlha"))
+	require.Equal(t, carrier.Document{Format: carrier.ZPL, Content: []byte("^XA^XZ")}, DocumentOf(carrier.ZPL, decoded(t, "XlhBXlha")))
 	for _, text := range []string{"", "%", "PGh0bWw+"} {
-		require.Empty(t, DocumentOfBase64(carrier.ZPL, text).Content)
+		require.Empty(t, DocumentOf(carrier.ZPL, decoded(t, text)).Content)
 	}
 	require.Empty(t, DocumentOf("gif", []byte("GIF89a")).Content)
+}
+
+func decoded(t *testing.T, text string) Base64 {
+	t.Helper()
+	var b Base64
+	require.NoError(t, json.Unmarshal([]byte(`"`+text+`"`), &b))
+	return b
+}
+
+func TestBase64WithEscapes(t *testing.T) {
+	t.Parallel()
+	require.Equal(t, Base64("???^XA"), decoded(t, `Pz8\/\r\nXlhB`))
+}
+
+func TestZPLMayStartWithOtherCommands(t *testing.T) {
+	t.Parallel()
+	for content, printable := range map[string]bool{
+		"\n^XA\r\n^XZ": true, "~DGR:A.GRF,1,1,\nFF\n^XA^XZ": true, "\x10CT~~CD,~CC^~CT~\n^XA^XZ": true,
+		"<html>^XA": false, "~DG": false,
+	} {
+		require.Equal(t, printable, DocumentOf(carrier.ZPL, []byte(content)).Content != nil, content)
+	}
 }

@@ -99,4 +99,5 @@ var fundsPattern = regexp.MustCompile(`(?i)\b(insufficient|not enough) (\w+ ){0,
 
 // MentionsFunds reports whether a refusal's message blames the account's balance. Aggregators pass
 // such refusals on under generic codes. It only decides between holding and rejecting an order.
+// The message must be redacted first, so that an echoed address cannot hold an account.
 func MentionsFunds(message string) bool { return fundsPattern.MatchString(message) }

@@ -19,11 +19,7 @@ func place(a *carrier.Address) {
 	a.Country = geo.Country(Text(a.Country))
 	a.State = Text(a.State)
 	if geo.IsTerritory(a.Country) {
-		// A territory's own subdivisions are not part of its addresses. A conflicting US state is
-		// left for validation to refuse.
-		if state := geo.State("US", a.State); state == a.Country || !geo.IsState("US", state) {
-			a.Country, a.State = "US", a.Country
-		}
+		a.Country, a.State = "US", a.Country // its own subdivisions are not part of an address
 	}
 	a.State = geo.State(a.Country, a.State)
 	a.PostalCode = postalCode(a.Country, a.PostalCode)

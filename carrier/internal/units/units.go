@@ -42,6 +42,12 @@ func (u Unit) Number(nano int64, decimals int) jsontext.Value {
 	return jsontext.Value(u.Format(nano, decimals))
 }
 
+// NumberDown is [Unit.Number] rounded down, but not to 0. It is for customs lines, whose sum carriers
+// refuse if it exceeds the parcel's weight.
+func (u Unit) NumberDown(nano int64, decimals int) jsontext.Value {
+	return u.Number(max(nano-u.size/pow10(decimals).Int64()+1, 1), decimals)
+}
+
 // Steps is [Unit.Format] as a count of the last decimal place.
 func (u Unit) Steps(nano int64, decimals int) int64 {
 	n := new(big.Int).Mul(big.NewInt(nano), pow10(decimals))

@@ -2,6 +2,7 @@ package simserver
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -16,8 +17,7 @@ type object = map[string]any
 // routeRates serves quotes, at the prices that purchases are charged. EasyPost quotes with every shipment.
 func (s *Server) routeRates() {
 	s.mux.HandleFunc("POST /rates", s.authenticated(s.quoting(s.referenceRates)))
-	s.mux.HandleFunc("POST /usps/prices/v3/total-rates/search", s.uspsBearer(s.quoting(uspsRates)))
-	s.mux.HandleFunc("POST /usps/international-prices/v3/total-rates/search", s.uspsBearer(s.quoting(uspsRates)))
+	s.mux.HandleFunc("POST /usps/shipments/v3/options/search", s.uspsBearer(s.quoting(uspsRates)))
 	s.mux.HandleFunc("POST /fedex/rate/v1/rates/quotes", s.fedexBearer(s.quoting(s.fedexRates)))
 	s.mux.HandleFunc("POST /shipengine/v1/rates", s.shipengineKey(s.quoting(s.shipengineRates)))
 	s.mux.HandleFunc("POST /easyship/2023-01/rates", s.easyshipToken(s.quoting(s.easyshipRates)))
@@ -61,15 +61,21 @@ func uspsRates(body gjson.Result) object {
 		route = uspsAbroad
 	}
 	classes := slices.DeleteFunc(slices.Sorted(maps.Keys(uspsClasses)), func(class string) bool { return uspsClasses[class] != route })
-	var options []object
-	for i, indicator := range []string{"SP", "FE", "FA", "FP", "FS", "FB", "PL"} {
-		options = append(options, quotes(classes, grams(body.Get("weight").Float(), poundG), func(class string, cents int64) object {
-			price := amount(cents - int64(min(i, 1))*100)
-			rate := object{"mailClass": class, "rateIndicator": indicator, "price": price, "destinationEntryFacilityType": "NONE"}
-			return object{"totalBasePrice": price, "totalPrice": price, "rates": []object{rate}}
-		})...)
-	}
-	return object{"rateOptions": options}
+	options := quotes(classes, grams(body.Get("packageDescription.weight").Float(), poundG), func(class string, cents int64) object {
+		var variants []object
+		for i, indicator := range []string{"SP", "FE", "FA", "FP", "FS", "FB", "PL"} {
+			variant := object{
+				"totalPrice": amount(cents - int64(min(i, 1))*100),
+				"rates":      []object{{"mailClass": class, "rateIndicator": indicator, "destinationEntryFacilityType": "NONE"}},
+			}
+			if route != uspsAbroad {
+				variant["commitment"] = object{"name": fmt.Sprint(transitDays(class), " Days")}
+			}
+			variants = append(variants, variant)
+		}
+		return object{"mailClass": class, "rateOptions": variants}
+	})
+	return object{"pricingOptions": []object{{"shippingOptions": options}}}
 }
 
 func (s *Server) fedexRates(body gjson.Result) object {

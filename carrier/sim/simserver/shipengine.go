@@ -54,6 +54,8 @@ func (s *Server) shipengineKey(next http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
+const shipengineRequestID = "00000000-0000-4000-8000-000000000000"
+
 // shipengineError is ShipEngine's error body.
 type shipengineError struct {
 	RequestID string            `json:"request_id"`
@@ -72,7 +74,7 @@ func shipengineRefuse(w http.ResponseWriter, status int, fault shipengineFault) 
 	if fault.Source == "" {
 		fault.Source = "shipengine"
 	}
-	reply(w, status, shipengineError{RequestID: newID(""), Errors: []shipengineFault{fault}})
+	reply(w, status, shipengineError{RequestID: shipengineRequestID, Errors: []shipengineFault{fault}})
 }
 
 // shipengineInvalid refuses a request for one of its members.
@@ -315,7 +317,7 @@ func (s *Server) shipengineCarriers(w http.ResponseWriter, _ *http.Request) {
 		Carriers  []carrier         `json:"carriers"`
 		RequestID string            `json:"request_id"`
 		Errors    []shipengineFault `json:"errors"`
-	}{Carriers: []carrier{{"se-123890", "stamps_com", s.cfg.Account}}, RequestID: newID("")})
+	}{Carriers: []carrier{{"se-123890", "stamps_com", s.cfg.Account}}, RequestID: shipengineRequestID})
 }
 
 // shipengineVoid: a refusal is no error, but an answer that is not approved.

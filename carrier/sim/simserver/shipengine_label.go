@@ -282,7 +282,7 @@ type shipenginePage struct {
 }
 
 type shipenginePageLink struct {
-	Href string `json:"href"`
+	Href string `json:"href,omitzero"`
 }
 
 func shipenginePageLinks(r *http.Request, page, pages int) map[string]*shipenginePageLink {

@@ -74,7 +74,7 @@ func (s *Server) uspsGiveBack(w http.ResponseWriter, charge record) {
 // uspsMailed reports whether the mailing date is over.
 func (s *Server) uspsMailed(charge record) bool {
 	day, _ := time.Parse(time.DateOnly, remembered[uspsOrder](charge).Package.MailingDate)
-	return !s.cfg.Now().Before(day.Add(24 * time.Hour))
+	return !s.cfg.Now().Before(day.Add(35 * time.Hour)) // midnight in American Samoa
 }
 
 func (s *Server) uspsReprintByKey(w http.ResponseWriter, r *http.Request) {

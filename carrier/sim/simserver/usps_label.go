@@ -296,13 +296,14 @@ func uspsLabelOf(charge record, f format) uspsLabel {
 		ExtraServices:      []uspsCharge{{"USPS Tracking", "DXTP0EXXXCX0000", amount(uspsTrackingCents)}},
 		Fees:               []uspsCharge{{"Nonstandard Length", "D811XUXXXXX0000", amount(uspsFeeCents)}},
 		Zone:               "05",
-		MailingDate:        body.Package.MailingDate,
+		MailingDate:        body.Package.MailingDate + "T00:00:00Z",
 		WeightUOM:          "lb",
 		Weight:             body.Package.Weight,
 		LabelImage:         base64.StdEncoding.EncodeToString(printers[f](charge)),
 	}
 	switch uspsClasses[body.Package.MailClass] {
 	case uspsAbroad:
+		label.MailingDate = body.Package.MailingDate
 		label.InternationalNumber, label.TrackingNumber = label.TrackingNumber, ""
 	case uspsReturn:
 		label.ReturnImage, label.LabelImage = label.LabelImage, ""

@@ -1,0 +1,76 @@
+package ups
+
+import (
+	"image"
+	"image/color"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+	"waybill/carrier/carriertest"
+	"waybill/carrier/internal/carrierhttp"
+)
+
+const sold = `{"ShipmentResponse": {"Response": {"ResponseStatus": {"Code": "1"}, "TransactionReference": ""},
+ "ShipmentResults": {"ShipmentCharges": {"TotalCharges": {"CurrencyCode": "USD", "MonetaryValue": "12.00"}},
+  "NegotiatedRateCharges": {"TotalCharge": {"CurrencyCode": "USD", "MonetaryValue": "9.50"}},
+  "PackageResults": {"TrackingNumber": "1ZA123450300000011", "ShippingLabel": {"GraphicImage": "Cl5YQQ=="}}}}}`
+
+func judged(status int, body string) carrier.Result {
+	a := &Adapter{cfg: Config{Currency: "USD"}}
+	return a.judge(carrier.Purchase{Reference: "REF1", Shipment: carrier.Shipment{Format: carrier.ZPL}},
+		carrierhttp.Answer{Status: status, Header: http.Header{"Content-Type": {carrierhttp.JSON}}, Body: []byte(body), Whole: true})
+}
+
+func TestPrice(t *testing.T) {
+	t.Parallel()
+	require.EqualValues(t, 950, judged(200, sold).Label.Cost.Cents)
+	require.EqualValues(t, 1200, judged(200, strings.Replace(sold, "Negotiated", "Other", 1)).Label.Cost.Cents)
+	require.True(t, judged(200, strings.Replace(sold, "9.50", "0.00", 1)).Label.CostUnknown)
+	require.Equal(t, "wrong_currency", judged(200, strings.ReplaceAll(sold, "USD", "CAD")).Code)
+}
+
+func TestRefusals(t *testing.T) {
+	t.Parallel()
+	for errs, want := range map[string]carrier.Outcome{
+		`{"code": "120202"}`:                           carrier.Rejected,
+		`{"code": "120100"}`:                           carrier.NotBought,
+		`{"code": "120021"}`:                           carrier.Unknown,
+		`{"code": "120202"}, {"code": "20001"}`:        carrier.Unknown,
+		`{"code": "1", "message": "Try again later."}`: carrier.Unknown,
+		``: carrier.Unknown,
+	} {
+		require.Equal(t, want, judged(400, `{"response": {"errors": [`+errs+`]}}`).Outcome, errs)
+	}
+}
+
+func TestUpright(t *testing.T) {
+	t.Parallel()
+	src := image.NewPaletted(image.Rect(0, 0, 140, 80), color.Palette{color.White, color.Black})
+	src.SetColorIndex(0, 79, 1)
+	page := upright(src)
+	require.Equal(t, image.Rect(0, 0, 80, 120), page.Rect)
+	require.Zero(t, page.GrayAt(0, 0).Y, "the bottom left corner becomes the top left")
+
+	src.SetColorIndex(134, 0, 1)
+	require.Equal(t, image.Rect(0, 0, 90, 135), upright(src).Rect, "ink below six inches is kept")
+}
+
+func FuzzAnswer(f *testing.F) {
+	f.Add(200, sold)
+	f.Add(400, `{"response": {"errors": [{"code": "1\u0000", "message": "No."}]}}`)
+	f.Fuzz(func(t *testing.T, status int, body string) {
+		r := judged(status, body)
+		carriertest.RequireSafe(t, r.Code, r.Message)
+		if r.Outcome == carrier.Bought {
+			require.Equal(t, 200, status)
+			require.Len(t, r.Label.TrackingNo, 18)
+			require.Equal(t, r.Label.CostUnknown, r.Label.Cost.Cents == 0)
+		} else if r.Outcome != carrier.Unknown {
+			require.Contains(t, []int{400, 401, 403, 429}, status)
+		}
+	})
+}

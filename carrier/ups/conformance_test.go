@@ -1,0 +1,60 @@
+package ups_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+	"waybill/carrier/carriertest"
+	"waybill/carrier/sim/simbench"
+	"waybill/carrier/sim/simserver"
+	"waybill/carrier/ups"
+)
+
+func newBench(t *testing.T) carriertest.Bench {
+	t.Helper()
+	cfg := simbench.Config{Mode: simserver.Lookup, Secret: "secret", Now: time.Now, Purchase: simbench.PostTo("/ups/api/shipments/v2409/ship")}
+	shipment := simbench.Shipment("03")
+	shipment.Format = carrier.ZPL // converting images is slow under the race detector
+	return simbench.New(t, cfg, shipment, func(baseURL string) carrier.Carrier {
+		a, err := ups.New(ups.Config{Name: "ups", BaseURL: baseURL + "/ups", Account: "A12345", Currency: "USD", ClientID: "id", ClientSecret: "secret"})
+		require.NoError(t, err)
+		t.Cleanup(a.Close)
+		return a
+	})
+}
+
+func TestConformance(t *testing.T) {
+	t.Parallel()
+	carriertest.Run(t, newBench)
+}
+
+func TestLookupProvesAbsenceOnlyByNotFound(t *testing.T) {
+	t.Parallel()
+	b := newBench(t)
+	c, p := b.Carrier.(*ups.Adapter).WithLookup(), carrier.Purchase{Reference: "REF1", Shipment: b.Shipment}
+	find := func(since time.Time) ([]carrier.Label, error) {
+		return c.Find(t.Context(), carrier.Query{Reference: "REF1", Since: since})
+	}
+	found, err := find(time.Now())
+	require.NoError(t, err)
+	require.Empty(t, found)
+	_, err = find(time.Now().AddDate(0, 0, -31))
+	require.ErrorContains(t, err, "30 days")
+
+	bought := c.Buy(t.Context(), p).Label
+	found, err = find(time.Now())
+	require.NoError(t, err)
+	require.Equal(t, []carrier.Label{{
+		ID: bought.ID, TrackingNo: bought.TrackingNo, Reference: "REF1", Cost: carrier.Money{Currency: "USD"}, CostUnknown: true,
+	}}, found)
+
+	c.Void(t.Context(), carrier.VoidRequest{LabelID: bought.ID})
+	_, err = find(time.Now())
+	require.ErrorContains(t, err, "300033")
+	c.Buy(t.Context(), p)
+	_, err = find(time.Now())
+	require.ErrorContains(t, err, "300001")
+}

@@ -1,0 +1,45 @@
+package conformance
+
+import (
+	"bytes"
+	"image/png"
+	"os"
+	"os/exec"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+	"waybill/test/accounts"
+)
+
+func TestBarcodesScan(t *testing.T) {
+	t.Parallel()
+	if os.Getenv("SCAN_BARCODES") == "" {
+		t.Skip("run make conformance, which installs zbarimg and pdftoppm")
+	}
+	eachKind(t, func(t *testing.T, set *accounts.Set, kind string) {
+		for _, format := range []carrier.Format{carrier.PNG, carrier.PDF} {
+			s := plain(kind)
+			s.Format = format
+			label := bought(t, set.Buy(t.Context(), kind, s))
+			picture := document(t, set.Adapter(kind), label, format)
+			if format == carrier.PDF {
+				picture = pipe(t, picture, exec.CommandContext(t.Context(), "pdftoppm", "-r", "203", "-gray", "-png", "-"))
+			}
+			size, err := png.DecodeConfig(bytes.NewReader(picture))
+			require.NoError(t, err)
+			require.Equal(t, size.Width*6, size.Height*4)
+			scanned := pipe(t, picture, exec.CommandContext(t.Context(), "zbarimg", "--quiet", "--nodbus", "png:-"))
+			require.Equal(t, "CODE-128:"+label.TrackingNo+"\n", string(scanned), format)
+		}
+	})
+}
+
+func pipe(t *testing.T, input []byte, cmd *exec.Cmd) []byte {
+	t.Helper()
+	cmd.Stdin, cmd.Stderr = bytes.NewReader(input), t.Output()
+	output, err := cmd.Output()
+	require.NoError(t, err)
+	return output
+}
