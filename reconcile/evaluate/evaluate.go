@@ -97,8 +97,8 @@ func (s *Session) Evaluate(ctx context.Context, r Request, emit func(reconcile.F
 		return Outcome{}, err
 	}
 	defer e.rollback(ctx)
-	err = inOrder(ctx, e.checkInputs, e.stage, e.matchPlain, e.matchRest, e.total, e.checkAccounts, e.checkRecords,
-		e.checkDoubts, e.carryPurged, e.findings.flush, e.tx.Commit)
+	err = inOrder(ctx, e.checkInputs, e.stage, e.byHash(e.matchPlain, e.matchRest), e.total, e.checkAccounts, e.checkRecords,
+		e.byHash(e.checkDoubts), e.carryPurged, e.findings.flush, e.tx.Commit)
 	if err == nil && e.saves {
 		err = pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error { return e.save(ctx, tx) })
 	}
@@ -151,7 +151,9 @@ func (e *evaluation) find(ctx context.Context, findings ...reconcile.Finding) er
 	return nil
 }
 
-func inOrder(ctx context.Context, steps ...func(context.Context) error) error {
+type step func(context.Context) error
+
+func inOrder(ctx context.Context, steps ...step) error {
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return err

@@ -72,7 +72,7 @@ func stream[T any](ctx context.Context, e *evaluation, name, query string, scan 
 }
 
 // check returns a step that turns each row of a query into a finding. A zero finding is ignored.
-func (e *evaluation) check(name, query string, scan pgx.RowToFunc[reconcile.Finding]) func(context.Context) error {
+func (e *evaluation) check(name, query string, scan pgx.RowToFunc[reconcile.Finding]) step {
 	return func(ctx context.Context) error {
 		for f, err := range stream(ctx, e, name, query, scan) {
 			if err == nil && f.ID != "" {
@@ -88,17 +88,29 @@ func (e *evaluation) check(name, query string, scan pgx.RowToFunc[reconcile.Find
 
 // byIndex runs steps that join the scope to large tables. In an incremental evaluation it forbids
 // the plans that read those tables whole.
-func (e *evaluation) byIndex(ctx context.Context, steps ...func(context.Context) error) error {
+func (e *evaluation) byIndex(steps ...step) step {
 	if e.previous == nil {
-		return inOrder(ctx, steps...)
+		return e.withSettings(nil, steps)
 	}
-	set := func(joins, cost string) func(context.Context) error {
-		return func(ctx context.Context) error {
-			return e.exec(ctx, "choosing plans", `SET LOCAL enable_hashjoin = `+joins, `SET LOCAL enable_mergejoin = `+joins,
-				`SET LOCAL enable_material = `+joins, `SET LOCAL random_page_cost = `+cost)
+	return e.withSettings(map[string]string{
+		"enable_hashjoin": "off", "enable_mergejoin": "off", "enable_material": "off", "random_page_cost": "1",
+	}, steps)
+}
+
+// byHash runs steps that join temporary tables. These have no indexes, so one low row estimate
+// would make a nested loop quadratic.
+func (e *evaluation) byHash(steps ...step) step {
+	return e.withSettings(map[string]string{"enable_nestloop": "off"}, steps)
+}
+
+func (e *evaluation) withSettings(settings map[string]string, steps []step) step {
+	for name, value := range settings {
+		set := func(to string) []step {
+			return []step{func(ctx context.Context) error { return e.exec(ctx, "choosing plans", `SET LOCAL `+name+` = `+to) }}
 		}
+		steps = slices.Concat(set(value), steps, set("DEFAULT"))
 	}
-	return inOrder(ctx, append(slices.Insert(steps, 0, set("off", "1")), set("DEFAULT", "DEFAULT"))...)
+	return func(ctx context.Context) error { return inOrder(ctx, steps...) }
 }
 
 func copyRows(ctx context.Context, tx pgx.Tx, table, columns string, rows [][]any) error {

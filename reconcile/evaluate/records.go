@@ -12,12 +12,12 @@ import (
 
 // checkRecords compares labels with their idempotency keys and intents, and looks for double purchases.
 func (e *evaluation) checkRecords(ctx context.Context) error {
-	return e.byIndex(ctx,
+	return e.byIndex(
 		e.check("label_keys", labelKeyQuery, e.scanLabelKey),
 		e.check("completed_keys", keyQuery, e.scanKey),
 		e.check("intents", intentQuery, e.scanIntent),
 		e.check("second_labels", parcelQuery, e.scanSecondLabel),
-		e.check("other_purchases", otherQuery, e.scanOtherPurchase))
+		e.check("other_purchases", otherQuery, e.scanOtherPurchase))(ctx)
 }
 
 // labelKeyQuery reads the labels whose key is missing before its expiry, or does not say "bought".

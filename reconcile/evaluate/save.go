@@ -24,7 +24,7 @@ func (e *evaluation) save(ctx context.Context, tx pgx.Tx) error {
 	if err != nil {
 		return err
 	}
-	return inOrder(ctx, e.reopenOutgrown, e.saveFindings, e.readCleared, e.saveInvoices, e.saveCheckpoint)
+	return inOrder(ctx, e.byHash(e.reopenOutgrown, e.saveFindings), e.readCleared, e.saveInvoices, e.saveCheckpoint)
 }
 
 // reopenOutgrown reopens findings that exceed what a person decided about.

@@ -24,7 +24,7 @@ const (
 // and scope_calls. They are the whole tables, or the part that changed since the checkpoint.
 func (e *evaluation) scope(ctx context.Context) error {
 	if e.previous != nil {
-		return e.byIndex(ctx, e.seedScope, e.expandScope)
+		return e.byIndex(e.seedScope, e.expandScope)(ctx)
 	}
 	return e.exec(ctx, "selecting everything", `
 		CREATE TEMPORARY VIEW scope_lines AS TABLE invoice_lines;

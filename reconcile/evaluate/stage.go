@@ -42,12 +42,14 @@ const kindByRules = `coalesce(
 	(SELECT kinds FROM staged_charges) ->> lower(substring(s.line_no FROM '^(?:xc-|.*/.*/.*/)(.+)')),
 	s.kind)`
 
-// stage prepares the lines for matching. staged_shipments groups parcels with their shipment, and a
-// number with the one it replaced; carriers print at most two such steps.
+// stage prepares the lines for matching.
 func (e *evaluation) stage(ctx context.Context) error {
-	if err := inOrder(ctx, e.stageBills, e.scope); err != nil {
-		return err
-	}
+	return inOrder(ctx, e.stageBills, e.scope, e.byHash(e.stageLines))
+}
+
+// stageLines creates staged_lines. staged_shipments groups parcels with their shipment, and a
+// number with the one it replaced; carriers print at most two such steps.
+func (e *evaluation) stageLines(ctx context.Context) error {
 	kind := "s.kind"
 	if len(e.Rules.Charges) > 0 {
 		kind = kindByRules

@@ -91,7 +91,7 @@ func (t *tally) flush(ctx context.Context, tx pgx.Tx, atLeast int) error {
 // total computes the totals of invoices and labels. A full evaluation has counted everything, and
 // fails unless it adds up. An incremental one derives the matched remainder.
 func (e *evaluation) total(ctx context.Context) error {
-	if err := inOrder(ctx, e.carryTotals, e.totalLabels); err != nil {
+	if err := inOrder(ctx, e.carryTotals, e.byHash(e.totalLabels)); err != nil {
 		return err
 	}
 	for k, sum := range e.tally.sums {

@@ -15,7 +15,7 @@ import (
 
 // batchBytes is how much of the lines is held in memory on its way to the database, twice: while one
 // batch is copied the next is read.
-const batchBytes = 1 << 20
+const batchBytes = 128 << 10
 
 // copier brings lines into the database while the next are read. Nothing else may use the connection
 // before wait has returned.
