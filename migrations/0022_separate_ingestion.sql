@@ -3,7 +3,7 @@
 -- The form in which identifiers are compared (invoice.Canonical). It is empty only for empty input.
 CREATE FUNCTION reconcile_key(id text) RETURNS text
 LANGUAGE sql IMMUTABLE PARALLEL SAFE
-AS $$ SELECT coalesce(nullif(ltrim(upper(replace(replace(id COLLATE "C", '-', ''), ' ', '')), '0'), ''), left(id, 1)) $$;
+AS $$ SELECT coalesce(nullif(ltrim(upper(replace(replace(replace(replace(id COLLATE "C", '-', ''), ' ', ''), '.', ''), ',', '')), '0'), ''), left(id, 1)) $$;
 
 -- A row is one reading of a file for one carrier.
 ALTER TABLE invoice_files

@@ -52,7 +52,7 @@ func (e *evaluation) checkInputs(ctx context.Context) error {
 // listFiles adds this run's files to the report.
 func (e *evaluation) listFiles(ctx context.Context) error {
 	var findings []reconcile.Finding
-	for _, f := range e.Request.Files {
+	for _, f := range e.Files {
 		listed := report.File{
 			Name: f.Name, SHA256: f.SHA256, Format: f.Format, Lines: f.Lines, Rejected: f.Rejected + f.Foreign,
 			Ignored: f.Ignored, Rows: f.Rows - f.Foreign, Skipped: f.Skipped, Notes: f.Notes,

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -46,10 +45,6 @@ func (s *Session) Publish(ctx context.Context, r Request, out *report.Report) (O
 	}
 	return outcome, cmp.Or(err, s.LogRun(ctx, run))
 }
-
-// IsFuture reports whether a day has not begun in any time zone. Such a day must be evaluated as a
-// [DryRun], or every run before it would be a look-back.
-func IsFuture(day invoice.Date) bool { return day > invoice.DateOf(time.Now(), time.UTC)+1 }
 
 // ErrNeverRun is returned for a carrier whose rules are not known, because it has not been reconciled yet.
 var ErrNeverRun = errors.New("this carrier has not been reconciled yet: run `reconcile nightly` first")

@@ -117,7 +117,7 @@ func (e *evaluation) total(ctx context.Context) error {
 
 func (e *evaluation) dropUnlisted() {
 	files, listed := make(map[int64]bool), make(map[reconcile.InvoiceKey]bool)
-	for _, f := range e.Request.Files {
+	for _, f := range e.Files {
 		files[f.IDs[e.Carrier]] = true
 	}
 	for _, c := range e.copies {

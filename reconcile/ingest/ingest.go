@@ -73,7 +73,7 @@ const maxRejections = 10_000
 func (f *File) Read(ctx context.Context, o Options, emit func(sheet int, l invoice.Line) error) (Reading, error) {
 	r := &reader{Reading: Reading{Name: f.Name, SHA256: f.SHA256, Refused: f.refused}, options: o, emit: emit}
 	if f.refused != nil {
-		return r.Reading, nil
+		return r.Reading, nil //nolint:nilerr // The refusal is part of the result.
 	}
 	var err error
 	if f.workbook {

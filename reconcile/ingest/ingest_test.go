@@ -11,7 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"waybill/reconcile/invoice"
@@ -68,8 +67,8 @@ func TestEveryRowIsCounted(t *testing.T) {
 		"GuardedNumber":   {header + with("42", `="0042"`), 1, 0, 0},
 	} {
 		p := inspect(t, tt.content, Options{})[0]
-		assert.Nil(t, p.Refused, name)
-		assert.Equal(t, []int64{tt.read, tt.skipped, tt.rejected}, []int64{p.Rows, p.Skipped, p.Rejected}, name)
+		require.Nil(t, p.Refused, name)
+		require.Equal(t, []int64{tt.read, tt.skipped, tt.rejected}, []int64{p.Rows, p.Skipped, p.Rejected}, name)
 	}
 }
 
@@ -94,7 +93,7 @@ func TestRefusalsNameTheCause(t *testing.T) {
 	} {
 		refused := inspect(t, content, Options{})[0].Refused
 		require.NotNil(t, refused, says)
-		assert.Contains(t, refused.Advice, says)
+		require.Contains(t, refused.Advice, says)
 	}
 }
 
@@ -130,7 +129,9 @@ func TestTheManualsMapTranslatesValuesAndSigns(t *testing.T) {
 func TestRoute(t *testing.T) {
 	t.Parallel()
 	o := Options{Entries: []Entry{
-		{"fedex", "fedex", []string{"1"}}, {"europe", "fedex", []string{"002"}}, {"brown", "ups", []string{"2"}},
+		{"fedex", "fedex", []string{"1"}},
+		{"europe", "fedex", []string{"002"}},
+		{"brown", "ups", []string{"2"}},
 		{"post", "easypost", []string{"main"}},
 	}}
 	for given, want := range map[[2]string]string{
@@ -138,7 +139,7 @@ func TestRoute(t *testing.T) {
 		{"dhl", "2"}: "dhl 2", {"easypost", "easypost"}: "post main",
 	} {
 		entry, account := o.route(given[0], given[1], true)
-		assert.Equal(t, want, entry+" "+account)
+		require.Equal(t, want, entry+" "+account)
 	}
 }
 

@@ -41,7 +41,7 @@ func (o Options) route(named, account string, builtIn bool) (entry, number strin
 	}
 	best, top := Entry{Name: named}, 0
 	for _, e := range o.Entries {
-		if !builtIn && e.Name == named {
+		if !builtIn && strings.EqualFold(e.Name, named) {
 			best = e
 			break
 		}

@@ -65,11 +65,11 @@ func OurReference(references ...string) string {
 }
 
 // Canonical returns the form in which identifiers are compared: ASCII letters in upper case, without
-// hyphens, spaces and leading zeros. The SQL function reconcile_key computes the same.
+// hyphens, spaces, points, commas and leading zeros. The SQL function reconcile_key computes the same.
 func Canonical(id string) string {
 	return strings.TrimLeft(strings.Map(func(r rune) rune {
 		switch {
-		case r == '-', r == ' ':
+		case r == '-', r == ' ', r == '.', r == ',':
 			return -1
 		case r >= 'a' && r <= 'z':
 			return unicode.ToUpper(r)

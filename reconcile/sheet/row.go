@@ -101,8 +101,8 @@ func (r *Row) NeedText(c Col) string {
 	return value
 }
 
-// wholeNumber matches an identifier that was formatted as a number without losing digits.
-var wholeNumber = regexp.MustCompile(`^(\d{1,15})[.,]00?$`)
+// wholeNumber matches an identifier that was formatted as a number.
+var wholeNumber = regexp.MustCompile(`^(\d+)[.,]00?$`)
 
 // ID is an identifier: text to the last zero. One that a spreadsheet turned into a number is complained
 // about and never repaired.

@@ -99,7 +99,7 @@ func (t *Table) Heads() ([][]byte, error) {
 		}
 		heads = append(heads, []byte(line))
 	}
-	return heads, nil
+	return heads, nil //nolint:nilerr // Reading the rows reports a later error.
 }
 
 func tableOf(r io.Reader) (*Table, error) {

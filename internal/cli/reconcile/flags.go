@@ -85,7 +85,7 @@ func (c *runCommand) plan() (p plan, err error) {
 	}
 	if c.NoStore {
 		p.mode = evaluate.Isolated
-	} else if evaluate.IsFuture(p.request.AsOf) {
+	} else if isFuture(p.request.AsOf) {
 		p.mode = evaluate.DryRun
 	}
 	return p, nil
@@ -116,3 +116,7 @@ func (c *runCommand) request(wrong *problems) evaluate.Request {
 	}
 	return r
 }
+
+// isFuture reports whether a day has not begun in any time zone. Such a day must be evaluated as a
+// dry run, or every run before it would be a look-back.
+func isFuture(day invoice.Date) bool { return day > invoice.DateOf(time.Now(), time.UTC)+1 }

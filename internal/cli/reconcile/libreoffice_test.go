@@ -12,7 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"waybill/reconcile/report"
@@ -52,10 +51,10 @@ func TestIntegrationLibreOffice(t *testing.T) {
 					got := read(filepath.Join(saved, name+extension))
 					if name+extension == "fedex-currency-cells.csv" && locale != "en-US" {
 						// LibreOffice turned $ into the local sign, and FedEx does bill in other currencies.
-						assert.Contains(t, b.finding("row_rejected")["advice"], "sign")
+						require.Contains(t, b.finding("row_rejected")["advice"], "sign")
 						continue
 					}
-					assert.Equal(t, want, got, name+extension)
+					require.Equal(t, want, got, name+extension)
 				}
 			}
 			for _, name := range []string{"usps-long.xlsx", "usps-long.csv"} {

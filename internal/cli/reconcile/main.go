@@ -38,7 +38,7 @@ type commands struct {
 type exit struct{ status int }
 
 // AfterApply makes the exit status available to the commands.
-func (c *commands) AfterApply(k *kong.Context) error { //nolint:unparam // Kong's signature.
+func (c *commands) AfterApply(k *kong.Context) error {
 	k.Bind(&c.exit)
 	return nil
 }

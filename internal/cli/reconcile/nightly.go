@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"waybill/internal/command"
-	"waybill/reconcile/evaluate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/nightly"
 )
@@ -53,7 +52,7 @@ func (c *nightlyCommand) plan(p *command.Process) (night nightly.Night, at time.
 	if c.AsOf != "" {
 		night.AsOf, err = invoice.ParseDate(c.AsOf)
 		wrong.add("--as-of", err)
-		wrong.require(!evaluate.IsFuture(night.AsOf), "--as-of must not be in the future")
+		wrong.require(!isFuture(night.AsOf), "--as-of must not be in the future")
 	}
 	at, err = time.Parse("15:04", c.At)
 	wrong.require(err == nil || c.At == "", "--at must be a time such as 23:30")

@@ -17,7 +17,6 @@ import (
 	"github.com/emersion/go-smtp"
 	"github.com/prometheus/client_golang/prometheus"
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"waybill/reconcile/nightly"
@@ -136,7 +135,9 @@ func TestNightlySendsItsSummary(t *testing.T) {
 	hooks := make(chan string, 8)
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		assert.NoError(t, verifier.Verify(body, r.Header))
+		if err := verifier.Verify(body, r.Header); err != nil {
+			t.Error(err)
+		}
 		hooks <- string(body)
 	}))
 	defer receiver.Close()
@@ -168,7 +169,9 @@ func TestNightlyCollectsShipEngineReports(t *testing.T) {
 		"?page_size=100&page=1": `{"reports": [{"report_id": "rpt_1"}], "pages": 1}`, "rpt_1": sample(t, "shipengine-adjustments.csv"),
 	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		assert.Equal(t, "key", r.Header.Get("Api-Key"))
+		if r.Header.Get("Api-Key") != "key" {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
 		_, _ = io.WriteString(w, responses[strings.TrimPrefix(r.RequestURI, "/v1/incubator/adjustments/reports/")])
 	}))
 	defer server.Close()

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"waybill/reconcile/evaluate"
@@ -140,8 +139,8 @@ func TestSampleFiles(t *testing.T) {
 		name, _, _ := strings.Cut(tt.args, "-")
 		got := b.night("31 " + name + " --no-store " + tt.args)
 		require.Empty(t, got.stderr, tt.args)
-		assert.Equal(t, tt.want, b.outcome(), tt.args)
-		assert.Contains(t, got.stdout, tt.says, tt.args)
+		require.Equal(t, tt.want, b.outcome(), tt.args)
+		require.Contains(t, got.stdout, tt.says, tt.args)
 	}
 }
 
@@ -292,4 +291,14 @@ func TestUnusualLabels(t *testing.T) {
 		"error double_purchase SIM000011 8.40",
 	}, b.exceptions())
 	require.Contains(t, b.reported(report.AccrualsName), ",SIM-1,,,0,,,,1,0\n2026-03-31,sim,SIM-1,,USD,0,0.00,0.00,0.00,0,1\n")
+}
+
+func TestCanonicalFormIsTheSameInSQL(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	for id, want := range map[string]string{"0-012 a": "12A", "1,000,001": "1000001", "1.000.001": "1000001", "ä1z": "ä1Z", "": ""} {
+		var got string
+		require.NoError(t, b.pool.QueryRow(t.Context(), `SELECT reconcile_key($1)`, id).Scan(&got))
+		require.Equal(t, []string{want, want}, []string{got, invoice.Canonical(id)})
+	}
 }

@@ -10,10 +10,10 @@ import (
 )
 
 // deliver runs one night on one file, which is removed afterwards.
-func (b *bundle) deliver(content string, args ...string) int {
+func (b *bundle) deliver(content string) int {
 	b.t.Helper()
 	path := b.file("night.csv", content)
-	got := b.run(append(args, "--allow-empty")...)
+	got := b.run("--allow-empty")
 	require.NoError(b.t, os.Remove(path))
 	require.Empty(b.t, got.stderr)
 	return got.status

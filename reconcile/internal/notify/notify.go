@@ -146,7 +146,7 @@ func sign(h http.Header, secret, id string, body []byte) bool {
 	if err != nil || secret == "" {
 		return false
 	}
-	now := time.Now()
+	now := time.Now() //nolint:forbidigo // The receiver compares it with its own clock.
 	signature, err := signer.Sign(id, now, body)
 	h.Set("Webhook-Timestamp", strconv.FormatInt(now.Unix(), 10))
 	h.Set("Webhook-Signature", signature)
