@@ -100,7 +100,7 @@ func (s *Server) connect(ctx context.Context) (err error) {
 			return err
 		}
 		return s.Client.RemoveObject(ctx, Bucket, "ready", minio.RemoveObjectOptions{})
-	}, backoff.WithContext(backoff.NewConstantBackOff(200*time.Millisecond, "SeaweedFS did not start"), ctx))
+	}, backoff.WithContext(backoff.NewConstantBackOff(200*time.Millisecond), ctx))
 }
 
 // FreePorts returns n distinct loopback ports that are not in use.
