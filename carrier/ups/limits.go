@@ -9,7 +9,8 @@ import (
 var (
 	// services are Next Day Air, 2nd Day Air, Ground, Worldwide Express, Worldwide Expedited, Standard,
 	// 3 Day Select, Next Day Air Saver, Next Day Air Early, Express Plus, 2nd Day Air A.M. and Saver.
-	services = []string{"01", "02", "03", "07", "08", "11", "12", "13", "14", "54", "59", "65"}
+	services       = []string{"01", "02", "03", "07", "08", "11", "12", "13", "14", "54", "59", "65"}
+	exportServices = []string{"07", "08", "11", "54", "65"}
 
 	// packaging is Letter, Tube, Pak, Express Box, the 25 kg and 10 kg boxes, and three sizes of Express Box.
 	packaging = []string{"01", "03", "04", "21", "24", "25", "2a", "2b", "2c"}
@@ -40,6 +41,9 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 		LabelSizes: limits.Only4x6,
 		Packaging:  packaging,
 		Customs:    carrier.CustomsLimits{Items: 50, TaxIDs: 3, Description: 3 * maxLine, InvoiceNo: 35},
+	}
+	if s.ShipFrom.Country == "US" && s.ShipTo.Country != "US" && geo.IsCountry(s.ShipTo.Country) {
+		l.Services = exportServices
 	}
 	if s.Return {
 		l.Features = limits.Without(features, carrier.FeatureSignature)

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -243,7 +244,7 @@ func (o call) body(world *realCarrier) string {
 	text := world.order("sim", o.parcel.n).body
 	switch o.variant {
 	case "express":
-		return strings.Replace(text, world.service, world.other, 1)
+		return strings.Replace(text, strconv.Quote(world.service), strconv.Quote(world.other), 1)
 	case "broken":
 		return strings.Replace(text, `"US"`, `"Utopia"`, 1)
 	default:

@@ -198,6 +198,8 @@ func (s *Server) upsRates(body gjson.Result) object {
 	shipment, services := body.Get("RateRequest.Shipment"), upsServices[:3]
 	if code := shipment.Get("Service.Code").Str; code != "" {
 		services = []string{code}
+	} else if shipment.Get("ShipTo.Address.CountryCode").Str != "US" {
+		services = upsServices
 	}
 	rated := quotes(services, upsGrams(shipment), func(service string, cents int64) object {
 		return object{
