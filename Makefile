@@ -39,8 +39,8 @@ demo: bin/waybill ## Buy labels through timeouts and crashes, and verify that ea
 	@bin/waybill demo
 
 .PHONY: run
-run: build ## Run the service in the foreground; state is kept in run/
-	@bin/waybill run
+run: build ## Run the service in the foreground; state is kept in run/. SAMPLE=1 adds sample data
+	@bin/waybill run $(if $(SAMPLE),--sample)
 
 .PHONY: build
 build: ## Build all programs into bin/

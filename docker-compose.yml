@@ -52,6 +52,7 @@ services:
     environment:
       <<: *environment
       WAYBILL_API_ADDR: 0.0.0.0:8080
+      WAYBILL_CONSOLE: "true"
       WAYBILL_ADMIN_ADDR: 0.0.0.0:9080
     volumes: ["./deploy/carriers.yaml:/etc/waybill/carriers.yaml:ro"]
     # Uploaded invoices are unpacked here.

@@ -83,6 +83,28 @@ CREATE UNLOGGED TABLE public.carrier_request_slots (
     last_at timestamp with time zone NOT NULL
 );
 
+CREATE TABLE public.console_sessions (
+    token_hash bytea NOT NULL,
+    actor text NOT NULL,
+    key_id text NOT NULL,
+    groups text[],
+    notice text DEFAULT ''::text NOT NULL,
+    expires_at timestamp with time zone NOT NULL
+);
+
+CREATE TABLE public.console_submissions (
+    token_hash bytea NOT NULL,
+    form_hash bytea NOT NULL
+);
+
+CREATE UNLOGGED TABLE public.console_uploads (
+    token_hash bytea NOT NULL,
+    upload_id uuid DEFAULT gen_random_uuid() NOT NULL,
+    name text NOT NULL,
+    content bytea NOT NULL,
+    expires_at timestamp with time zone DEFAULT (now() + '01:00:00'::interval) NOT NULL
+);
+
 CREATE TABLE public.database_lineage (
     singleton boolean DEFAULT true NOT NULL,
     identity text DEFAULT ''::text NOT NULL,
@@ -638,6 +660,15 @@ ALTER TABLE ONLY public.carrier_calls
 ALTER TABLE ONLY public.carrier_request_slots
     ADD CONSTRAINT carrier_request_slots_pkey PRIMARY KEY (carrier);
 
+ALTER TABLE ONLY public.console_sessions
+    ADD CONSTRAINT console_sessions_pkey PRIMARY KEY (token_hash);
+
+ALTER TABLE ONLY public.console_submissions
+    ADD CONSTRAINT console_submissions_pkey PRIMARY KEY (token_hash, form_hash);
+
+ALTER TABLE ONLY public.console_uploads
+    ADD CONSTRAINT console_uploads_pkey PRIMARY KEY (token_hash);
+
 ALTER TABLE ONLY public.database_lineage
     ADD CONSTRAINT database_lineage_pkey PRIMARY KEY (singleton);
 
@@ -775,7 +806,13 @@ ALTER TABLE ONLY public.worker_heartbeats
 
 CREATE INDEX api_keys_caller ON public.api_keys USING btree (caller_id);
 
+CREATE INDEX audit_log_recorded ON public.audit_log USING btree (recorded_at);
+
+CREATE INDEX carrier_calls_decisions ON public.carrier_calls USING btree (recorded_at) WHERE (actor IS NOT NULL);
+
 CREATE INDEX carrier_calls_intent ON public.carrier_calls USING btree (intent_id);
+
+CREATE INDEX finding_changes_decisions ON public.finding_changes USING btree (changed_at) WHERE (actor <> 'reconcile'::text);
 
 CREATE INDEX finding_changes_finding ON public.finding_changes USING btree (finding_id, change_id);
 
@@ -784,6 +821,10 @@ CREATE INDEX findings_carrier ON public.findings USING btree (carrier, state);
 CREATE INDEX findings_cleared_on ON public.findings USING btree (carrier, cleared_on) WHERE (cleared_on IS NOT NULL);
 
 CREATE INDEX findings_held ON public.findings USING btree (carrier, public.reconcile_key(invoice_no)) WHERE (hold_cents > 0);
+
+CREATE INDEX findings_intent ON public.findings USING btree (intent_id);
+
+CREATE INDEX findings_state ON public.findings USING btree (state);
 
 CREATE INDEX idempotency_keys_expiry ON public.idempotency_keys USING btree (expires_at) WHERE (state = 'completed'::text);
 
@@ -849,6 +890,8 @@ CREATE INDEX webhook_deliveries_due ON public.webhook_deliveries USING btree (en
 
 CREATE INDEX webhook_deliveries_ended ON public.webhook_deliveries USING btree (ended_at) WHERE (state <> 'due'::text);
 
+CREATE INDEX webhook_deliveries_given_up ON public.webhook_deliveries USING btree (endpoint_id, event_id) WHERE (state = 'given_up'::text);
+
 CREATE UNIQUE INDEX webhook_endpoints_active ON public.webhook_endpoints USING btree (caller_id, url) WHERE (disabled_at IS NULL);
 
 CREATE TRIGGER invoices_take_their_lines AFTER DELETE ON public.invoices REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION public.delete_lines_of_invoices();
@@ -860,6 +903,12 @@ ALTER TABLE ONLY public.api_keys
 
 ALTER TABLE ONLY public.carrier_calls
     ADD CONSTRAINT carrier_calls_intent_id_fkey FOREIGN KEY (intent_id) REFERENCES public.label_intents(intent_id);
+
+ALTER TABLE ONLY public.console_submissions
+    ADD CONSTRAINT console_submissions_token_hash_fkey FOREIGN KEY (token_hash) REFERENCES public.console_sessions(token_hash) ON DELETE CASCADE;
+
+ALTER TABLE ONLY public.console_uploads
+    ADD CONSTRAINT console_uploads_token_hash_fkey FOREIGN KEY (token_hash) REFERENCES public.console_sessions(token_hash) ON DELETE CASCADE;
 
 ALTER TABLE ONLY public.finding_changes
     ADD CONSTRAINT finding_changes_finding_id_fkey FOREIGN KEY (finding_id) REFERENCES public.findings(finding_id);

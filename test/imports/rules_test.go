@@ -51,6 +51,12 @@ var rules = []rule{
 		why:      "commands wire the other layers together",
 	},
 	{
+		packages: "internal/console/session internal/console/records",
+		allow:    domain,
+		deny:     "net/http",
+		why:      "the console's SQL is separate from its handlers",
+	},
+	{
 		packages: "internal/httpapi/... internal/console/...",
 		allow:    domain + "internal/...",
 		deny:     "database/sql .../pgx/v5 .../pgxpool github.com/riverqueue/... internal/cli/... internal/worker/...",

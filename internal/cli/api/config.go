@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"waybill/document/s3"
+	"waybill/internal/console"
 	"waybill/internal/service"
 )
 
@@ -35,7 +36,8 @@ type serveCommand struct {
 	service.Database  `embed:""`
 	service.Batching  `embed:""`
 	service.Retention `embed:""`
-	Storage           s3.Settings `embed:""`
+	Storage           s3.Settings      `embed:""`
+	Console           console.Settings `embed:""`
 
 	APIAddr    string        `name:"api-addr" env:"WAYBILL_API_ADDR" default:"127.0.0.1:8080" placeholder:"HOST:PORT" help:"Listen address of the API (default ${default})."`
 	AdminAddr  string        `name:"admin-addr" env:"WAYBILL_ADMIN_ADDR" default:"127.0.0.1:9080" placeholder:"HOST:PORT" help:"Listen address for /metrics, /healthz, /readyz and /debug/pprof/ (default ${default}). Keep it private."`
@@ -73,6 +75,7 @@ func (c serveCommand) Validate() error {
 		c.Database.Validate(),
 		c.Batching.Validate(),
 		c.Retention.Validate(),
+		c.Console.Check(),
 		checkAddr("WAYBILL_API_ADDR", c.APIAddr),
 		checkAddr("WAYBILL_ADMIN_ADDR", c.AdminAddr),
 		checkRate(c.CallerRate),

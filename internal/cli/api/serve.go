@@ -97,6 +97,11 @@ func (c serveCommand) listen(p *command.Process, cfg httpapi.Config) error {
 		return errors.Join(fmt.Errorf("listening on WAYBILL_ADMIN_ADDR: %w", err), apiListener.Close())
 	}
 	main, admin := httpapi.NewServers(p.Ctx, cfg)
+	stopConsole, err := c.mountConsole(p, cfg, main)
+	if err != nil {
+		return errors.Join(err, apiListener.Close(), adminListener.Close())
+	}
+	defer stopConsole()
 	failed := make(chan error, 2)
 	go func() { failed <- main.Serve(apiListener) }()
 	go func() { failed <- admin.Serve(adminListener) }()

@@ -10,7 +10,7 @@ import (
 
 // guideValues describe a running stack.
 type guideValues struct {
-	API, APIAdmin, WorkerAdmin, Carrier, Key, DatabaseURL, Dir, Carriers, Bin string
+	API, APIAdmin, WorkerAdmin, Carrier, Key, ConsoleKey, DatabaseURL, Dir, Carriers, Bin string
 }
 
 var guideText = template.Must(template.New("guide").Funcs(template.FuncMap{"quote": shellQuote}).Parse(`
@@ -31,6 +31,10 @@ Waybill is running at {{.API}}. In another terminal, in this directory:
   curl -sS -w '\n' -X PUT "$CARRIERSIM_URL/_sim/faults" -d '{"rules": [{"fault": "reset_after_charge", "count": 2}]}'
   buy 1002
   curl -sS "$CARRIERSIM_URL/_sim/ledger"
+
+Console: {{.API}}/console
+Sign in with the key {{.ConsoleKey}}
+For sample orders and findings, start with --sample (make run SAMPLE=1).
 
 Printing, voiding and invoices: docs/getting-started.md.
 Metrics: {{.APIAdmin}}/metrics and {{.WorkerAdmin}}/metrics.

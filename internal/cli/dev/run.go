@@ -25,6 +25,7 @@ type runCmd struct {
 	WorkerAdminAddr string `name:"worker-admin-addr" env:"WAYBILL_WORKER_ADMIN_ADDR" default:"127.0.0.1:9081" placeholder:"HOST:PORT" help:"Metrics and health of the worker (default ${default})."`
 	CarrierAddr     string `name:"carrier-addr" env:"CARRIERSIM_ADDR" default:"127.0.0.1:8090" placeholder:"HOST:PORT" help:"The simulated carrier (default ${default})."`
 	Carriers        string `env:"WAYBILL_CARRIERS" default:"carriers.yaml" placeholder:"FILE" help:"Path of carriers.yaml (default ${default}, or the simulator alone if that does not exist)."`
+	Sample          bool   `help:"Create sample orders and findings. Uses simulated accounts only, and keeps its state in DIR/sample."`
 }
 
 // Help is shown by --help.
@@ -39,6 +40,9 @@ func (c *runCmd) Run(ctx context.Context) (err error) {
 	defer stop()
 	if err := c.checkPorts(ctx); err != nil {
 		return err
+	}
+	if c.Sample {
+		c.Dir = filepath.Join(c.Dir, "sample")
 	}
 	dir, err := filepath.Abs(c.Dir)
 	if err != nil {
@@ -89,7 +93,13 @@ func (c *runCmd) start(ctx context.Context, s *stack) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	carriers, err := c.carriersFile(s.dir, carrier)
+	var carriers string
+	var fill bool
+	if c.Sample {
+		carriers, fill, err = configureSample(ctx, s, carrier)
+	} else {
+		carriers, err = c.carriersFile(s.dir, carrier)
+	}
 	if err != nil {
 		return "", err
 	}
@@ -101,16 +111,22 @@ func (c *runCmd) start(ctx context.Context, s *stack) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	key, err := keptKey(ctx, s, api)
-	if err != nil {
+	key, keyErr := clientKey.load(ctx, s, api)
+	signIn, err := consoleKey.load(ctx, s, api)
+	if err := errors.Join(keyErr, err); err != nil {
 		return "", err
+	}
+	if fill {
+		if err := (&sample{stack: s, client: client{api: api, key: key, carrier: carrier}}).fill(ctx); err != nil {
+			return "", err
+		}
 	}
 	self, err := os.Executable()
 	if err != nil {
 		return "", fmt.Errorf("finding the programs: %w", err)
 	}
 	return guide(guideValues{
-		API: api, Key: key, Carrier: carrier, DatabaseURL: s.env["DATABASE_URL"], Dir: c.Dir,
+		API: api, Key: key, ConsoleKey: signIn, Carrier: carrier, DatabaseURL: s.env["DATABASE_URL"], Dir: c.Dir,
 		Carriers: carriers, Bin: filepath.Dir(self),
 		APIAdmin: "http://" + c.APIAdminAddr, WorkerAdmin: "http://" + c.WorkerAdminAddr,
 	})
@@ -163,7 +179,7 @@ func (c *runCmd) carriersFile(dir, carrier string) (string, error) {
 
 // passedOn are the services' settings out of our own environment.
 func passedOn() map[string]string {
-	settings := map[string]string{}
+	settings := map[string]string{"WAYBILL_CONSOLE": "true", "WAYBILL_CONSOLE_KEY_SIGN_IN": "true"}
 	for _, entry := range os.Environ() {
 		name, value, _ := strings.Cut(entry, "=")
 		if strings.HasPrefix(name, "WAYBILL_") || strings.HasPrefix(name, "CARRIERSIM_") {
@@ -173,16 +189,24 @@ func passedOn() map[string]string {
 	return settings
 }
 
-// keptKey returns the API key of earlier runs, or makes one if there is none that works.
-func keptKey(ctx context.Context, s *stack, api string) (string, error) {
-	path := filepath.Join(s.dir, "api-key")
+// keptKey is an API key that is kept in a file between runs. It works if it can read the probe path.
+type keptKey struct{ file, caller, scopes, probe string }
+
+var (
+	clientKey  = keptKey{"api-key", caller, "labels:write,labels:read", "/v1/labels?order_id=1"}
+	consoleKey = keptKey{"console-key", "admin", "operator,finance:read,finance:write", "/v1/accounts"}
+)
+
+// load returns the API key of earlier runs, or makes one if there is none that works.
+func (k keptKey) load(ctx context.Context, s *stack, api string) (string, error) {
+	path := filepath.Join(s.dir, k.file)
 	if text, err := os.ReadFile(path); err == nil {
 		kept := client{api: api, key: strings.TrimSpace(string(text))}
-		if a, err := kept.read(ctx, "/v1/labels?order_id=1"); err == nil && a.status == http.StatusOK {
+		if a, err := kept.read(ctx, k.probe); err == nil && a.status == http.StatusOK {
 			return kept.key, nil
 		}
 	}
-	made, err := s.api(ctx, "keys", "create", "--caller", caller, "--scopes", "labels:write,labels:read")
+	made, err := s.api(ctx, "keys", "create", "--caller", k.caller, "--scopes", k.scopes)
 	if err != nil {
 		return "", err
 	}

@@ -1,0 +1,179 @@
+package dev
+
+import (
+	"context"
+	"encoding/json/v2"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// sample fills a new database through the API and the simulator, so that the console has data to show.
+type sample struct {
+	stack  *stack
+	client client
+	// sent counts the orders.
+	sent int
+}
+
+type fields map[string]any
+
+// configureSample writes a configuration with simulated accounts only. It reports whether the database
+// is empty, and refuses one that holds other orders.
+func configureSample(ctx context.Context, s *stack, simulator string) (path string, empty bool, err error) {
+	db := database{url: s.env["DATABASE_URL"]}
+	used, err := db.count(ctx, `SELECT count(*) FROM (SELECT FROM label_intents LIMIT 1) AS i`)
+	if err != nil {
+		return "", false, err
+	}
+	ours, err := db.count(ctx, `SELECT count(*) FROM label_intents WHERE caller_id = '`+caller+`' AND idem_key = 'sample:1'`)
+	if err != nil {
+		return "", false, err
+	}
+	if used > ours {
+		return "", false, errors.New("--sample needs a database without orders: unset DATABASE_URL to use a private one")
+	}
+	s.env["FEDEX_SECRET"], s.env["WAYBILL_WEBHOOK_NETWORKS"] = "simulated", "127.0.0.1/32"
+	path = filepath.Join(s.dir, "carriers.generated.yaml")
+	return path, used == 0, os.WriteFile(path, fmt.Appendf(nil, demoCarriers, simulator, simulator), 0o600)
+}
+
+func (s *sample) fill(ctx context.Context) error {
+	for _, step := range []func(context.Context) error{s.pause, s.buy, s.void, s.reconcile, s.subscribe, s.disrupt} {
+		if err := step(ctx); err != nil {
+			return fmt.Errorf("creating the sample data: %w", err)
+		}
+	}
+	return nil
+}
+
+// order submits a parcel with changes to the defaults, and waits until it reaches a state.
+func (s *sample) order(ctx context.Context, state string, changes fields) (found intent, err error) {
+	s.sent++
+	order := fields{
+		"order_id": 50_000 + s.sent, "parcel_no": 1, "weight_g": 300 + s.sent*731%9000,
+		"service": []string{"ground", "ground", "express", "overnight"}[s.sent%4],
+		"ship_to": fields{
+			"name": fmt.Sprint("Sample Customer ", s.sent), "street1": "12 Elm Street", "city": "Portland",
+			"state": "OR", "postal_code": "97205", "country": "US", "phone": "5035550100",
+		},
+	}
+	maps.Copy(order, changes)
+	body, err := json.Marshal(order)
+	if err != nil {
+		return found, err
+	}
+	a, err := s.client.submit(ctx, fmt.Sprint("sample:", s.sent), string(body), 0)
+	if err != nil {
+		return found, err
+	}
+	if a.status != http.StatusAccepted {
+		return found, fmt.Errorf("order %d: status %d: %s", s.sent, a.status, a.body)
+	}
+	err = await(ctx, "a sample order is "+state, func(ctx context.Context) (bool, error) {
+		now, err := s.client.read(ctx, "/v1/intents/"+decode[intent](a).IntentID)
+		found = decode[intent](now)
+		return found.State == state, err
+	})
+	return found, err
+}
+
+func (s *sample) pause(ctx context.Context) error {
+	_, err := s.stack.api(ctx, "accounts", "pause", "primary", "--actor", "sample", "--why", "Contract under review")
+	return err
+}
+
+func (s *sample) buy(ctx context.Context) error {
+	special := []fields{
+		{"label_format": "png", "signature": "adult", "insured_value": fields{"cents": 25_000, "currency": "USD"}},
+		{"order_id": 50_001, "parcel_no": 2, "return": true},
+		{
+			"carrier": "primary", "failover": fields{"alternatives": []fields{{"carrier": "sim", "service": "express"}}},
+			"ship_to": fields{
+				"name": "Sample Importer", "street1": "40 King Street", "city": "Toronto",
+				"state": "ON", "postal_code": "M5H 1H1", "country": "CA", "phone": "4165550100",
+			},
+			"customs": fields{
+				"contents": "merchandise", "currency": "USD", "export_filing": fields{"exemption": "30.36"},
+				"items": []fields{{
+					"description": "Cotton jumper", "quantity": 2, "unit_value_cents": 4000, "net_weight_g": 560, "hs_code": "6110.20", "origin": "PT",
+				}},
+			},
+		},
+		{"order_id": "#1042", "shop": "outlet", "label_format": "zpl"},
+	}
+	for _, changes := range append(special, make([]fields, 10)...) {
+		if _, err := s.order(ctx, "purchased", changes); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *sample) void(ctx context.Context) error {
+	bought, err := s.order(ctx, "purchased", nil)
+	if err != nil {
+		return err
+	}
+	if _, err := s.client.void(ctx, bought.LabelID); err != nil {
+		return err
+	}
+	return await(ctx, "a sample label is void", func(ctx context.Context) (bool, error) {
+		a, err := s.client.read(ctx, "/v1/labels/"+bought.LabelID)
+		return decode[label](a).VoidState == "voided", err
+	})
+}
+
+func (s *sample) reconcile(ctx context.Context) error {
+	text, err := s.client.invoice(ctx, "after_void,double,wrong_amount,adjustment,orphan")
+	if err != nil {
+		return err
+	}
+	file := filepath.Join(s.stack.dir, "invoice.csv")
+	if err := os.WriteFile(file, text, 0o600); err != nil {
+		return err
+	}
+	_, status, err := s.stack.run(ctx, "reconcile", "run", "--carrier", "sim",
+		"--as-of", time.Now().UTC().Format(time.DateOnly), "--out", filepath.Join(s.stack.dir, "report"), file)
+	if err == nil && status > 1 {
+		err = fmt.Errorf("reconcile ended with status %d; see reconcile.log in %s", status, s.stack.dir)
+	}
+	return err
+}
+
+// subscribe adds a webhook endpoint whose deliveries fail, because the simulator has no such route.
+func (s *sample) subscribe(ctx context.Context) error {
+	_, err := s.stack.api(ctx, "webhooks", "create", "--caller", caller, "--url", s.client.carrier+"/webhooks")
+	return err
+}
+
+// disrupt leaves parcels rejected, in doubt and waiting.
+func (s *sample) disrupt(ctx context.Context) error {
+	blind, paused := fields{"carrier": "fedex", "service": "FEDEX_GROUND"}, fields{"carrier": "primary"}
+	for _, o := range []struct {
+		fault, state string
+		changes      fields
+	}{
+		{"refuse", "rejected", nil},
+		{"reset_after_charge", "in_doubt", blind},
+		{"reset_before_charge", "in_doubt", blind},
+		{"reset_before_charge", "in_doubt", blind},
+		{"", "purchased", blind},
+		{"", "pending", paused},
+		{"", "pending", paused},
+	} {
+		if o.fault != "" {
+			if err := s.client.fail(ctx, o.fault); err != nil {
+				return err
+			}
+		}
+		if _, err := s.order(ctx, o.state, o.changes); err != nil {
+			return err
+		}
+	}
+	return nil
+}

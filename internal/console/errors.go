@@ -1,0 +1,86 @@
+package console
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+
+	"waybill/caller"
+	"waybill/internal/console/records"
+	"waybill/internal/console/session"
+	"waybill/outbox"
+	"waybill/reconcile/evaluate"
+	"waybill/reconcile/store"
+	"waybill/webhook"
+)
+
+// userError is an error whose message is written for the user.
+type userError struct {
+	status  int
+	message string
+}
+
+func (e *userError) Error() string { return e.message }
+
+func fail(status int, format string, args ...any) error {
+	return &userError{status, fmt.Sprintf(format, args...)}
+}
+
+func invalid(format string, args ...any) error { return fail(http.StatusBadRequest, format, args...) }
+
+var (
+	errNotFound  = fail(http.StatusNotFound, "Page not found.")
+	errMalformed = invalid("The request is malformed. Reload the page and try again.")
+	errStale     = fail(http.StatusConflict, "This changed after you loaded the page, so nothing was done. Reload the page and decide again.")
+	errTooLarge  = fail(http.StatusRequestEntityTooLarge, "The request is too large. Files are limited to 64 MiB; compress larger ones with ZIP or gzip.")
+)
+
+// knownErrors are checked in order. Without a message, the error's own is shown.
+var knownErrors = []struct {
+	err     error
+	status  int
+	message string
+}{
+	{outbox.ErrDocumentExpired, http.StatusGone, "The document has expired or was erased."},
+	{outbox.ErrDocumentDue, http.StatusNotFound, "The document is still being fetched from the carrier."},
+	{outbox.ErrNoDocument, http.StatusNotFound, "The carrier supplied no document. Print the label from the carrier's site."},
+	{outbox.ErrNotFound, http.StatusNotFound, "Order or label not found."},
+	{outbox.ErrRevised, http.StatusConflict, errStale.Error()},
+	{outbox.ErrNotSettleable, http.StatusConflict, errStale.Error()},
+	{outbox.ErrLabelKnown, http.StatusBadRequest, "This label belongs to another parcel or version. Check which label was bought for this one."},
+	{outbox.ErrOtherAccount, http.StatusBadRequest, "This parcel was sent to a different account. Check the carrier and account number."},
+	{store.ErrNotFound, http.StatusNotFound, "Finding not found."},
+	{store.ErrInvalid, http.StatusBadRequest, ""},
+	{store.ErrConflict, http.StatusConflict, ""},
+	{evaluate.ErrBusy, http.StatusConflict, ""},
+	{evaluate.ErrNeverRun, http.StatusConflict, ""},
+	{records.ErrCursor, http.StatusBadRequest, ""},
+	{session.ErrNotFound, http.StatusNotFound, "This upload was imported, was replaced or has expired."},
+	{webhook.ErrUnknownEndpoint, http.StatusNotFound, "Endpoint not found."},
+	{webhook.ErrDisabled, http.StatusConflict, "This endpoint is disabled. Enable it with `waybill api webhooks enable`."},
+	{caller.ErrUnauthenticated, http.StatusUnauthorized, "This API key is invalid, expired or revoked."},
+	{caller.ErrBusy, http.StatusTooManyRequests, "There are too many sign-in attempts. Try again in a moment."},
+}
+
+// describe returns an error's status and message. Unknown errors are never shown.
+func describe(err error) (status int, message string) {
+	if e, ok := errors.AsType[*userError](err); ok {
+		return e.status, e.message
+	}
+	for _, known := range knownErrors {
+		if !errors.Is(err, known.err) {
+			continue
+		}
+		if known.message == "" {
+			return known.status, capitalize(err.Error()) + "."
+		}
+		return known.status, known.message
+	}
+	return http.StatusInternalServerError, "Waybill could not complete the request. It is safe to try again. The API's log has the cause."
+}
+
+// report makes the page that is rendered next show err. It returns false for an internal error.
+func (r *request) report(err error) bool {
+	r.status, r.alert = describe(err)
+	return r.status < http.StatusInternalServerError
+}

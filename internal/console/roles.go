@@ -1,0 +1,49 @@
+package console
+
+import (
+	"slices"
+	"strings"
+
+	"waybill/caller"
+)
+
+// role is a set of permissions. Operator and finance include viewer, and can be combined.
+type role uint8
+
+const (
+	anyone   role = 0
+	viewer   role = 1
+	operator      = viewer | 2
+	finance       = viewer | 4
+)
+
+func (r role) has(other role) bool { return r&other == other }
+
+func (r role) String() string {
+	return map[role]string{viewer: "viewer", operator: "operator", finance: "finance", operator | finance: "operator, finance"}[r]
+}
+
+// roleOfKey ignores the labels scopes: they cover one caller, and the console shows all callers.
+func roleOfKey(scopes caller.Scopes) (r role) {
+	if scopes.Has(caller.Operator) {
+		r |= operator
+	}
+	if scopes.Has(caller.FinanceRead) {
+		r |= viewer
+		if scopes.Has(caller.FinanceWrite) {
+			r |= finance
+		}
+	}
+	return r
+}
+
+func (s Settings) roleOfGroups(groups []string) (r role) {
+	for granted, names := range map[role][]string{viewer: s.ViewerGroups, operator: s.OperatorGroups, finance: s.FinanceGroups} {
+		for _, name := range names {
+			if name = strings.TrimSpace(name); name != "" && slices.Contains(groups, name) {
+				r |= granted
+			}
+		}
+	}
+	return r
+}

@@ -1,0 +1,72 @@
+// Conveniences only: every decision can be made without JavaScript.
+const REFRESH_MS = 30_000;
+const localTime = new Intl.DateTimeFormat(undefined, {
+  year: 'numeric', month: 'short', day: 'numeric',
+  hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23', timeZoneName: 'short',
+});
+
+for (const time of document.querySelectorAll('time')) {
+  time.title = time.textContent;
+  time.textContent = localTime.format(new Date(time.dateTime));
+}
+
+for (const all of document.querySelectorAll('[data-all]')) {
+  const items = [...all.form.querySelectorAll('[name=item]')];
+  const update = (event) => {
+    if (event?.target === all) items.forEach((item) => { item.checked = all.checked; });
+    const selected = items.filter((item) => item.checked).length;
+    all.checked = selected > 0 && selected === items.length;
+    all.indeterminate = selected > 0 && !all.checked;
+    all.form.querySelector('[data-count]').textContent = `${selected} selected`;
+    all.form.querySelector('.bulk button').disabled = selected === 0;
+  };
+  all.form.addEventListener('change', update);
+  update();
+}
+
+document.querySelector('[data-limit]')?.addEventListener('change', ({ target }) => {
+  const tooLarge = target.files[0]?.size > Number(target.dataset.limit);
+  target.setCustomValidity(tooLarge ? 'This file is too large. Compress it with ZIP or gzip.' : '');
+});
+
+document.querySelector('[data-back]')?.addEventListener('click', () => history.back());
+
+document.querySelector('[data-print]')?.addEventListener('click', () => {
+  const label = document.getElementById('label');
+  if (label.contentWindow) return label.contentWindow.print();
+  label.classList.add('printing');
+  addEventListener('afterprint', () => label.classList.remove('printing'), { once: true });
+  print();
+});
+
+// The server ignores a second submission. Not sending it keeps the first one's result on screen.
+addEventListener('submit', (event) => {
+  if (event.target.method !== 'post') return;
+  if (event.target.ariaBusy) event.preventDefault();
+  event.target.ariaBusy = 'true';
+});
+addEventListener('pageshow', () => {
+  for (const form of document.forms) form.ariaBusy = null;
+});
+
+addEventListener('keydown', (event) => {
+  if (event.key !== '/' || event.target.matches('input, textarea, select')) return;
+  event.preventDefault();
+  document.querySelector('[type=search]')?.select();
+});
+
+const live = document.querySelector('[data-refresh]');
+const inUse = () => live.querySelector(':focus-visible, :popover-open');
+
+async function refresh() {
+  if (document.hidden || inUse()) return;
+  try {
+    const response = await fetch(location.href);
+    if (response.redirected) return location.reload();
+    const page = new DOMParser().parseFromString(await response.text(), 'text/html');
+    if (!inUse()) live.replaceChildren(...page.querySelector('[data-refresh]').children);
+  } catch {
+    live.querySelector('[data-stale]').hidden = false;
+  }
+}
+if (live) setInterval(refresh, REFRESH_MS);

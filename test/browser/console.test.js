@@ -1,0 +1,275 @@
+// A working day in the console. The tests share the sample data and run in order.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, afterEach, before, describe, test } from 'node:test';
+import axe from 'axe-core';
+import { freeAddress, startBrowser, startProvider, startWaybill } from './stack.js';
+
+const LISTS = ['', 'orders', 'doubt', 'findings', 'invoices', 'runs', 'webhooks', 'audit'];
+const MARKUP = '<b>Dock & "door"</b>';
+const problems = [];
+let browser, provider, app, page;
+
+const button = (name) => page.getByRole('button', { name, exact: true });
+const link = (name) => page.getByRole('link', { name, exact: true });
+const field = (name) => page.getByLabel(name).filter({ visible: true });
+const see = (text) => page.getByText(text).filter({ visible: true }).first().waitFor();
+const open = (path) => page.goto(`${app.url}/${path}`);
+const reference = (order) => app.sql(`SELECT reference FROM label_intents WHERE order_id = ${order}`);
+
+async function newVisitor() {
+  await page?.context().close();
+  page = await (await browser.newContext({ viewport: { width: 1360, height: 860 } })).newPage();
+  page.on('pageerror', (error) => problems.push(error.message));
+  page.on('console', (message) => /Content Security Policy/i.test(message.text()) && problems.push(message.text()));
+}
+
+async function signIn({ url, key }) {
+  await newVisitor();
+  await page.goto(url);
+  await field('API key').fill(key);
+  await button('Sign in').click();
+  await see('Needs attention');
+}
+
+async function signInWithOIDC(user, path) {
+  await newVisitor();
+  await open(path);
+  await link('Continue with single sign-on').click();
+  await field('User').fill(user);
+  await page.keyboard.press('Enter');
+}
+
+async function search(text) {
+  await page.waitForLoadState();
+  await page.keyboard.press('/');
+  await page.keyboard.type(text);
+  await Promise.all([page.waitForEvent('load'), page.keyboard.press('Enter')]);
+}
+
+async function tabTo(target) {
+  for (let i = 0; i < 50; i++) {
+    await page.keyboard.press('Tab');
+    if (await target.evaluate((element) => element === document.activeElement)) return;
+  }
+  assert.fail(`${target} cannot be reached by keyboard`);
+}
+
+async function reloadUntil(text) {
+  for (let i = 0; i < 300 && !(await page.getByText(text).count()); i++) await page.reload();
+  await see(text);
+}
+
+async function download(target) {
+  const [file] = await Promise.all([page.waitForEvent('download'), target.click()]);
+  return readFileSync(await file.path(), 'utf8');
+}
+
+// Checks that the page fits a tablet and a desktop, and that axe-core finds nothing serious.
+async function inspect(name) {
+  await page.waitForLoadState();
+  for (const width of [768, 1360]) {
+    await page.setViewportSize({ width, height: 860 });
+    const overflows = await page.evaluate(() => [...document.querySelectorAll('html, .card')].some((e) => e.scrollWidth > e.clientWidth + 1));
+    if (overflows) problems.push(`${name} overflows at ${width}px`);
+    if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/${width}-${name}.png`, fullPage: true });
+  }
+  await page.evaluate(axe.source);
+  const { violations } = await page.evaluate(() => window.axe.run({ iframes: false, preload: false, resultTypes: ['violations'] }));
+  for (const { id, impact, nodes } of violations) {
+    if (['serious', 'critical'].includes(impact)) problems.push(`${name}: ${id}: ${nodes[0].html}`);
+  }
+}
+
+async function inspectLists(url, prefix) {
+  for (const path of LISTS) {
+    assert.equal((await page.goto(`${url}/${path}`)).status(), 200, path);
+    await inspect(`${prefix}-${path || 'overview'}`);
+  }
+}
+
+async function upload(name, text) {
+  await field('Invoice file').setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) });
+  await button('Preview').click();
+}
+
+describe('console', () => {
+  before(async () => {
+    browser = await startBrowser();
+    const address = await freeAddress();
+    provider = await startProvider(`http://${address}`);
+    app = await startWaybill(['--sample', '--api-addr', address], provider.env);
+  });
+  after(() => Promise.all([browser?.close(), app?.stop(), provider?.stop()]));
+  afterEach(() => assert.deepEqual(problems.splice(0), []));
+
+  test('every list, empty', async (t) => {
+    const empty = await startWaybill([]);
+    t.after(empty.stop);
+    await signIn(empty);
+    await see('Nothing needs attention');
+    await inspectLists(empty.url, 'empty');
+  });
+
+  test('every list, full', async () => {
+    // The sample is bought within seconds, so the charts' earlier hours are synthetic.
+    app.sql(`INSERT INTO purchase_stats
+      SELECT date_trunc('hour', now()) - h * interval '1 hour', 'sim', 'USD', 0, n, h * h % 7 / 2, n * (780 + h * 53 % 190), n * (0.5 + h * 7 % 5 / 20.0)
+      FROM generate_series(1, 23) AS h, LATERAL (SELECT (40 + 420 * sin(h / 7.5) ^ 4 + h * 37 % 60)::int AS n) AS labels`);
+    await signIn(app);
+    await see('3 parcels in doubt');
+    await inspectLists(app.url, 'full');
+  });
+
+  test('find a parcel, print and download its label', async () => {
+    await search(app.sql("SELECT lower(tracking_no) FROM labels WHERE label_format = 'png'"));
+    for (const text of ['Order 50001', 'Adult', '250.00', 'Shipping charge']) await see(text);
+    assert.ok(await page.locator('#label').evaluate((image) => image.naturalWidth));
+    await inspect('order-png');
+    await page.evaluate(() => { window.print = () => {}; });
+    await button('Print').click();
+    const printed = (await page.pdf({ preferCSSPageSize: true })).toString('latin1');
+    assert.deepEqual(printed.match(/MediaBox \[.*?\]/g), ['MediaBox [0 0 288 432]'], 'one 4 x 6 inch page');
+    await link('Parcel 2, version 1').click();
+    await see('Return label');
+    await search('50003');
+    for (const text of ['Cotton jumper', 'Failover choices', 'Moved to the next carrier choice']) await see(text);
+    assert.match(await download(link('Download')), /^%PDF/);
+    assert.match(await download(link('Commercial invoice (pdf)')), /^%PDF/);
+    await inspect('order-customs');
+    await search('#1042');
+    await see('outlet');
+  });
+
+  test('settle a parcel that the carrier charged for', async () => {
+    const [charge] = await app.charges(reference(50017));
+    await open('doubt');
+    await link('50017').click();
+    await field('Yes: record the label').check();
+    await field('Tracking number').fill(charge.tracking_no);
+    await field("Carrier's label id").fill(charge.tracking_no);
+    await field('What did you check?').fill('Shipping history');
+    await button('Review').click();
+    await see('Enter the cost');
+    await field('Cost').fill((charge.amount_cents / 100).toFixed(2));
+    await inspect('settle');
+    await button('Review').click();
+    await see('will be recorded as bought');
+    await button('Settle 1 parcel').dblclick();
+    await see('Settled 1 parcel.');
+    assert.equal(app.sql('SELECT tracking_no, cost_cents FROM labels WHERE order_id = 50017'), `${charge.tracking_no}|${charge.amount_cents}`);
+  });
+
+  test('retry the rest together, with one charge each', async () => {
+    await open('doubt');
+    await field('Select all').check();
+    await field('Decision').selectOption('not_bought_try_again');
+    await field('What did you check?').fill('Support confirmed the outage');
+    await button('Review selected').click();
+    await see('you may pay twice');
+    await inspect('settle-review');
+    await button('Settle 2 parcels').click();
+    await see('No parcels are in doubt');
+    for (const order of ['50018', '50019']) {
+      await search(order);
+      await reloadUntil('The carrier sold a label');
+      assert.equal((await app.charges(reference(order))).length, 1);
+    }
+  });
+
+  test('cancel a parcel and void a label', async () => {
+    await search('50021');
+    await button('Cancel parcel').click();
+    await button('Confirm cancellation').click();
+    await see('Parcel cancelled.');
+    assert.equal(app.sql('SELECT end_reason FROM label_intents WHERE order_id = 50021'), 'cancelled');
+    await search('#1042');
+    await button('Void label').click();
+    await field('Reason').fill('Repacked');
+    await button('Confirm void').click();
+    await see('must not be shipped.');
+    await reloadUntil('The carrier voided the label');
+  });
+
+  test('pause and resume an account by keyboard', async () => {
+    for (const [action, paused] of [['Pause', 't'], ['Resume', 'f']]) {
+      await open('');
+      await tabTo(button(`${action} sim`));
+      await page.keyboard.press('Enter');
+      await tabTo(field('Reason'));
+      await page.keyboard.type(MARKUP);
+      if (action === 'Pause') await inspect('pause');
+      await page.keyboard.press('Enter');
+      await see(`${action}d sim.`);
+      assert.equal(app.sql("SELECT paused_by IS NOT NULL FROM carrier_accounts WHERE carrier = 'sim'"), paused);
+    }
+  });
+
+  test('redeliver a webhook', async () => {
+    await open('webhooks');
+    await button('Redeliver').first().click();
+    await see('Queued 1 event');
+  });
+
+  test('sign in through OIDC', async () => {
+    await signInWithOIDC('visitor', '');
+    await see('is in no group');
+    await inspect('refused');
+    await open('');
+    await inspect('sign-in');
+    await signInWithOIDC('payables', 'orders?q=50003');
+    for (const text of ['payables@example.com', 'Order 50003', 'Only operators can see label images']) await see(text);
+    assert.doesNotMatch(await page.content(), /King Street|Sample Importer/);
+  });
+
+  test('upload an invoice', async () => {
+    await open('uploads');
+    await inspect('upload');
+    await upload('notes.csv', 'not,an\ninvoice,file\n');
+    await see('This file cannot be read');
+    await link('Choose another file').click();
+    const day = app.sql('SELECT max(as_of) FROM reconcile_runs');
+    await upload('extra.csv', 'invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,reference,ship_date,description,amount,invoice_total\n'
+      + `EXTRA-1,${day},sim,SIM-1,USD,1,freight,SIM404,,${day},"${MARKUP.replaceAll('"', '""')}",1250.40,1250.40\n`);
+    await see(MARKUP);
+    await inspect('upload-preview');
+    assert.equal(app.sql("SELECT count(*) FROM invoices WHERE invoice_no = 'EXTRA-1'"), '0');
+    await button('Import as shown').click();
+    await see('Imported 1 line from extra.csv.');
+    await see('1,250.40');
+    assert.equal(app.sql('SELECT count(*) FROM console_uploads'), '0');
+    await button('Export accruals').click();
+    await page.getByRole('dialog').getByLabel('Carrier').selectOption('sim');
+    assert.match(await download(button('Download')), /carrier/);
+  });
+
+  test('dispute a finding, export it and acknowledge the rest', async () => {
+    await open('findings');
+    await page.locator('tbody a').first().click();
+    await see(MARKUP);
+    await field('Decision').selectOption('dispute');
+    await page.getByRole('textbox', { name: 'Note' }).fill('Claim 4711');
+    await button('Save').click();
+    await see('Updated 1 finding.');
+    await inspect('finding');
+    await open('findings?state=disputed');
+    assert.match(await download(link('Export CSV')), /^.*\n.*SIM404.*\n$/);
+    await button('Dispute file').click();
+    assert.match(await download(button('Download')), /SIM404/);
+    await open('findings');
+    await field('Select all').check();
+    await field('Decision').selectOption('ack');
+    await page.getByRole('textbox', { name: 'Note' }).fill('Too small to claim');
+    await button('Apply to selected').click();
+    await see('No findings match');
+  });
+
+  test('the audit log has every decision', async () => {
+    await open('audit');
+    for (const text of ['Settled as bought', 'Cancelled parcel', 'Requested void', 'Resumed account', 'Redelivered webhook', 'Imported invoice file', MARKUP]) await see(text);
+    assert.match(await page.getByRole('row', { name: 'Disputed finding' }).innerText(), /payables@example.com\s+Claim 4711/);
+    await inspect('full-audit');
+    await button('Sign out').click();
+    await see('Continue with single sign-on');
+  });
+});
