@@ -46,7 +46,7 @@ func splitAmount(cell string) (number, sign string) {
 
 // allowsSign reports whether sign is the code or a usual symbol of the currency. See also [Rows.Sign].
 func (s *Rows) allowsSign(sign, code string) bool {
-	if s.sign != "" && slices.Contains([]string{s.sign, "£", "€"}, sign) {
+	if s.sign != "" && slices.Contains([]string{s.sign, "£", "€", "DM"}, sign) { // LibreOffice writes DM in German.
 		return true
 	}
 	unit, err := currency.ParseISO(code)
