@@ -1,0 +1,218 @@
+# promtool test rules alerts_test.yml
+# Each alert is inactive during ten healthy minutes and fires after the fault that follows.
+rule_files: [alerts.yml]
+evaluation_interval: 5m
+tests:
+  - name: LabelLeftToPerson
+    interval: 1m
+    input_series:
+      - {series: 'waybill_intents_left_to_person', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="LabelLeftToPerson"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="LabelLeftToPerson", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: LabelLongInDoubt
+    interval: 1m
+    input_series:
+      - {series: 'waybill_intents{state="in_doubt"}', values: 0x10 1x90}
+      - {series: 'waybill_intents_left_to_person', values: 0x10 0x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="LabelLongInDoubt"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="LabelLongInDoubt", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: LabelsWaiting
+    interval: 1m
+    input_series:
+      - {series: 'waybill_oldest_pending_seconds', values: 0x10 121x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="LabelsWaiting"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="LabelsWaiting", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: LabelWithoutDocument
+    interval: 1m
+    input_series:
+      - {series: 'waybill_labels_without_document', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="LabelWithoutDocument"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="LabelWithoutDocument", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: ObjectStorageFailing
+    interval: 1m
+    input_series:
+      - {series: 'waybill_document_fallbacks_total', values: 0x10 0+1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="ObjectStorageFailing"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="ObjectStorageFailing", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: VoidInDoubt
+    interval: 1m
+    input_series:
+      - {series: 'waybill_voids{state="in_doubt"}', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="VoidInDoubt"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="VoidInDoubt", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: ParcelWithTwoLabels
+    interval: 1m
+    input_series:
+      - {series: 'waybill_replaced_labels_live{void_state="refused"}', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="ParcelWithTwoLabels"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="ParcelWithTwoLabels", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: EventsUndelivered
+    interval: 1m
+    input_series:
+      - {series: 'waybill_webhook_oldest_due_seconds', values: 0x10 3601x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="EventsUndelivered"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="EventsUndelivered", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: CarrierHeldBack
+    interval: 1m
+    input_series:
+      - {series: 'waybill_breaker_open{carrier="ups"}', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="CarrierHeldBack"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="CarrierHeldBack", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: CommitsLost
+    interval: 1m
+    input_series:
+      - {series: 'waybill_lost_commits', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="CommitsLost"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="CommitsLost", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: ServiceDown
+    interval: 1m
+    input_series:
+      - {series: 'up{job="api"}', values: 1x10 1x90}
+      - {series: 'up{job="worker"}', values: 1x10 0x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="ServiceDown"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="ServiceDown", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: AccountOutOfFunds
+    interval: 1m
+    input_series:
+      - {series: 'waybill_account_state{carrier="ups",state="out_of_funds"}', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="AccountOutOfFunds"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="AccountOutOfFunds", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: AccountBadCredentials
+    interval: 1m
+    input_series:
+      - {series: 'waybill_account_state{carrier="ups",state="bad_credentials"}', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="AccountBadCredentials"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="AccountBadCredentials", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: AccountPaused
+    interval: 1m
+    input_series:
+      - {series: 'waybill_account_state{carrier="ups",state="paused"}', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="AccountPaused"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="AccountPaused", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: AccountSpendLimit
+    interval: 1m
+    input_series:
+      - {series: 'waybill_account_state{carrier="ups",state="spend_limit"}', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="AccountSpendLimit"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="AccountSpendLimit", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: AccountThrottled
+    interval: 1m
+    input_series:
+      - {series: 'waybill_account_state{carrier="ups",state="throttled"}', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="AccountThrottled"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="AccountThrottled", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: OrdersRejected
+    interval: 1m
+    input_series:
+      - {series: 'waybill_intents_ended_total{carrier="ups",state="rejected",reason="refused"}', values: 0x10 0+5x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="OrdersRejected"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="OrdersRejected", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: DiscardedLabelNotVoided
+    interval: 1m
+    input_series:
+      - {series: 'waybill_discarded_labels_unvoided', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="DiscardedLabelNotVoided"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="DiscardedLabelNotVoided", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: RequestsRefused
+    interval: 1m
+    input_series:
+      - {series: 'waybill_requests_total{code="503"}', values: 0x10 0+5x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="RequestsRefused"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="RequestsRefused", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: QueueLong
+    interval: 1m
+    input_series:
+      - {series: 'waybill_queue_depth{step="accept"}', values: 0x10 4097x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="QueueLong"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="QueueLong", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: SweeperStandsStill
+    interval: 1m
+    input_series:
+      - {series: 'waybill_swept_keys_total', values: 0x10 0x1620}
+      - {series: 'waybill_intent_to_label_seconds_count', values: 0x10 0+1x1620}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="SweeperStandsStill"}', exp_samples: []}
+      - {eval_time: 1620m, expr: 'count(ALERTS{alertname="SweeperStandsStill", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: NewKeyOnEveryRetry
+    interval: 1m
+    input_series:
+      - {series: 'waybill_parcel_conflicts_total', values: 0x10 0+1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="NewKeyOnEveryRetry"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="NewKeyOnEveryRetry", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: KeysKeptTooShort
+    interval: 1m
+    input_series:
+      - {series: 'waybill_late_repeats_total', values: 0x10 0+1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="KeysKeptTooShort"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="KeysKeptTooShort", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: KeyOfAnotherCaller
+    interval: 1m
+    input_series:
+      - {series: 'waybill_replay_caller_mismatch_total', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="KeyOfAnotherCaller"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="KeyOfAnotherCaller", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: LeaseTooShort
+    interval: 1m
+    input_series:
+      - {series: 'waybill_lost_leases_total', values: 0x10 0+1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="LeaseTooShort"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="LeaseTooShort", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: WorkersDie
+    interval: 1m
+    input_series:
+      - {series: 'waybill_takeovers_total', values: 0x10 0+2x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="WorkersDie"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="WorkersDie", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: ReconciliationStale
+    interval: 1m
+    input_series:
+      - {series: 'waybill_reconcile_last_success_timestamp_seconds{carrier="ups"}', values: 0x10 0x1620}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="ReconciliationStale"}', exp_samples: []}
+      - {eval_time: 1620m, expr: 'count(ALERTS{alertname="ReconciliationStale", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: DisputeDeadlineNear
+    interval: 1m
+    input_series:
+      - {series: 'waybill_reconcile_dispute_deadline_timestamp_seconds{carrier="ups"}', values: 999999x10 86400x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="DisputeDeadlineNear"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="DisputeDeadlineNear", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: OverchargesUnreviewed
+    interval: 1m
+    input_series:
+      - {series: 'waybill_reconcile_open_amount{carrier="ups",currency="USD"}', values: 0x10 101x4380}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="OverchargesUnreviewed"}', exp_samples: []}
+      - {eval_time: 4380m, expr: 'count(ALERTS{alertname="OverchargesUnreviewed", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: ReconciliationMetricsDown
+    interval: 1m
+    input_series:
+      - {series: 'waybill_reconcile_metrics_up', values: 1x10 0x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="ReconciliationMetricsDown"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="ReconciliationMetricsDown", alertstate="firing"})', exp_samples: [{value: 1}]}

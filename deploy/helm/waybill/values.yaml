@@ -1,0 +1,101 @@
+# Build the image from the repository's Dockerfile and push it to your registry.
+image:
+  repository: waybill
+  tag: latest
+  pullSecrets: []
+
+# An existing Secret with the connection URL. Each component's databaseSecret overrides the name, so
+# that it can use its own role. Migrations and reconciliation need a direct connection, not a pooler.
+database:
+  secret: waybill-database
+  key: uri
+
+# The text of carriers.yaml: --set-file carriers=carriers.yaml
+carriers: ""
+
+# Existing Secrets for the API and the worker. The keys of env become environment variables
+# (secret_env). Those of files appear in /etc/waybill-secrets (secret_file) and can be rotated live.
+secrets:
+  env: ""
+  files: ""
+
+# Settings for all components; see docs/reference.md. Each component has its own env too.
+env: {}
+
+# An existing service account, for example one with an IAM role for object storage.
+serviceAccountName: ""
+nodeSelector: {}
+tolerations: []
+
+api:
+  replicas: 2
+  # Keeps the API on an older image while the workers are upgraded.
+  tag: ""
+  databaseSecret: ""
+  # A kubernetes.io/tls Secret. With it, the API serves HTTPS.
+  tlsSecret: ""
+  env: {}
+  resources:
+    requests: {cpu: 500m, memory: 256Mi}
+    limits: {memory: 1Gi}
+
+worker:
+  replicas: 2
+  # The grace period is the longest of this and the leases in carriers, plus 15 seconds.
+  lease: 30s
+  databaseSecret: ""
+  env: {}
+  resources:
+    requests: {cpu: 500m, memory: 512Mi}
+    limits: {memory: 2Gi}
+  # Needs a metrics adapter that serves max(waybill_intents{state="pending"}) as this external metric.
+  autoscaling:
+    enabled: false
+    maxReplicas: 8
+    metric: waybill_pending_intents
+    backlogPerReplica: 2500
+
+migrate:
+  databaseSecret: ""
+  env: {}
+  resources: {}
+
+reconcile:
+  # The text of reconcile.yaml. The CronJob exists if it is set: --set-file reconcile.config=reconcile.yaml
+  config: ""
+  # More files beside it, by name, such as rules.yaml or known_hosts.
+  files: {}
+  schedule: 30 23 * * *
+  timeZone: Etc/UTC
+  # An existing claim for /var/lib/waybill. Without one, report files are deleted with the pod;
+  # findings stay in the database.
+  volumeClaim: ""
+  databaseSecret: ""
+  secrets:
+    env: ""
+    files: ""
+  env: {}
+  resources:
+    requests: {cpu: 250m, memory: 256Mi}
+    limits: {memory: 2Gi}
+
+ingress:
+  enabled: false
+  className: ""
+  host: ""
+  tlsSecret: ""
+  annotations: {}
+
+# Allows only these NetworkPolicy peers to connect. The default is pods in the same namespace.
+networkPolicy:
+  enabled: false
+  callers: [{podSelector: {}}]
+  monitoring: [{podSelector: {}}]
+
+# These need the Prometheus Operator.
+monitoring:
+  serviceMonitor: false
+  rules: false
+  labels: {}
+  # Where your copy of docs/runbook.md is published.
+  runbookURL: docs/runbook.md

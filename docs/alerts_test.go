@@ -1,0 +1,28 @@
+package docs
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// TestEveryAlertHasARunbookSectionAndATest complements promtool, which make test-deploy runs.
+func TestEveryAlertHasARunbookSectionAndATest(t *testing.T) {
+	t.Parallel()
+	sections := map[string]string{}
+	for text := range strings.SplitSeq(read(t, []string{"runbook.md"}), "\n## ") {
+		title, _, _ := strings.Cut(text, "\n")
+		sections[strings.ToLower(strings.ReplaceAll(title, " ", "-"))] = text
+	}
+	cases := read(t, []string{"../deploy/alerts_test.yml"})
+	rules := strings.Split(read(t, []string{"../deploy/alerts.yml"}), "- alert: ")[1:]
+	require.NotEmpty(t, rules)
+	for _, rule := range rules {
+		name, _, _ := strings.Cut(rule, "\n")
+		_, link, _ := strings.Cut(rule, "runbook_url: docs/runbook.md#")
+		anchor, _, _ := strings.Cut(link, "\n")
+		require.Contains(t, sections[anchor], "`"+name+"`")
+		require.Contains(t, cases, `alertname="`+name+`", alertstate="firing"`)
+	}
+}
