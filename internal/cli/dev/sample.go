@@ -22,6 +22,13 @@ type sample struct {
 
 type fields map[string]any
 
+func customer(n int) fields {
+	return fields{
+		"name": fmt.Sprint("Sample Customer ", n), "street1": "12 Elm Street", "city": "Portland",
+		"state": "OR", "postal_code": "97205", "country": "US", "phone": "5035550100",
+	}
+}
+
 // configureSample writes a configuration with simulated accounts only. It reports whether the database
 // is empty, and refuses one that holds other orders.
 func configureSample(ctx context.Context, s *stack, simulator string) (path string, empty bool, err error) {
@@ -57,10 +64,7 @@ func (s *sample) order(ctx context.Context, state string, changes fields) (found
 	order := fields{
 		"order_id": 50_000 + s.sent, "parcel_no": 1, "weight_g": 300 + s.sent*731%9000,
 		"service": []string{"ground", "ground", "express", "overnight"}[s.sent%4],
-		"ship_to": fields{
-			"name": fmt.Sprint("Sample Customer ", s.sent), "street1": "12 Elm Street", "city": "Portland",
-			"state": "OR", "postal_code": "97205", "country": "US", "phone": "5035550100",
-		},
+		"ship_to": customer(s.sent),
 	}
 	maps.Copy(order, changes)
 	body, err := json.Marshal(order)
@@ -89,8 +93,10 @@ func (s *sample) pause(ctx context.Context) error {
 
 func (s *sample) buy(ctx context.Context) error {
 	special := []fields{
-		{"label_format": "png", "signature": "adult", "insured_value": fields{"cents": 25_000, "currency": "USD"}},
-		{"order_id": 50_001, "parcel_no": 2, "return": true},
+		{"label_format": "png", "signature": "adult", "insured_value": fields{"amount_cents": 25_000, "currency": "USD"}},
+		{"order_id": 50_001, "parcel_no": 2, "return": true, "ship_from": customer(1), "ship_to": fields{
+			"name": "Returns", "street1": "1 Dock Road", "city": "Reno", "state": "NV", "postal_code": "89501", "country": "US",
+		}},
 		{
 			"carrier": "primary", "failover": fields{"alternatives": []fields{{"carrier": "sim", "service": "express"}}},
 			"ship_to": fields{

@@ -1,0 +1,85 @@
+package console
+
+import (
+	"net/http"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/caller"
+)
+
+func TestSettlementActsOnce(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	id := v.doubtful("1", "")
+	retry := func(nonce string) response {
+		return v.post("/doubt/settle", "nonce", nonce, "item", id+":1", "verdict", "not_bought_try_again", "why", "Checked", "actor", "other")
+	}
+	var clicks sync.WaitGroup
+	for _, tab := range []string{"a", "a", "a", "b", "c"} {
+		clicks.Go(func() { retry(tab) })
+	}
+	clicks.Wait()
+	v.loseResponse(id, "") // The retry is in doubt too, and the old page knows nothing about it.
+	retry("d").requireStatus(t, http.StatusConflict)
+	require.Equal(t, "staff/key:"+v.keyID, v.value(`SELECT string_agg(actor, ',') FROM carrier_calls`))
+	require.Equal(t, "in_doubt", v.value(`SELECT state FROM label_intents`))
+}
+
+func TestBulkSettlementFollowsEvidence(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	unseen, seen, billed, several := v.doubtful("1", ""), v.doubtful("2", "SEEN"), v.doubtful("3", ""), v.doubtful("4", "A")
+	v.finding(1, billed)
+	v.loseResponse(several, "B")
+	require.Contains(t, v.get("/doubt/"+seen).body, `value="12.40"`)
+	for _, verdict := range []string{"not_bought_try_again", "bought"} {
+		v.post("/doubt/settle", "verdict", verdict, "why", "Outage", "item", unseen+":1", "item", seen+":1", "item", billed+":1", "item", several+":2")
+		require.Contains(t, v.get("/doubt").body, "Skipped order 4")
+	}
+	require.Equal(t, "pending,purchased,purchased,in_doubt", v.value(`SELECT string_agg(state, ',' ORDER BY order_id) FROM label_intents`))
+	require.Equal(t, "SEEN 1240,BILLED1 700", v.value(`SELECT string_agg(tracking_no || ' ' || cost_cents, ',' ORDER BY order_id) FROM labels`))
+}
+
+func TestSettlementNamesTheCarrier(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	id := v.doubtful("1", "SEEN")
+	settle := func(carrier string) response {
+		return v.post("/doubt/settle", "item", id+":1", "verdict", "bought", "why", "Portal",
+			"carrier."+id, carrier, "account."+id, "B-1", "tracking."+id, "7946 0000")
+	}
+	require.Contains(t, settle("sim").requireStatus(t, http.StatusBadRequest).body, `value="B-1"`, "the input is kept")
+	settle("backup").requireStatus(t, http.StatusSeeOther)
+	require.Equal(t, "(backup,B-1,79460000)", v.value(`SELECT (carrier, account, tracking_no) FROM labels`))
+}
+
+func TestRepeatedAndStaleForms(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.AllScopes()...)
+	intent, label := v.bought("1", "TRACK1")
+	endpoint, event, redelivery := v.delivery()
+	v.post("/orders/"+intent+"/cancel").requireStatus(t, http.StatusConflict)
+	for path, form := range map[string][]string{
+		"/accounts/sim":              {"action", "pause"},
+		"/labels/" + label + "/void": {"seen", "1"},
+		"/findings":                  {"item", v.finding(1, intent) + ":new", "action", "dispute"},
+		endpoint + event:             redelivery,
+	} {
+		for range 2 {
+			v.post(path, append([]string{"nonce", "same", "why", "First"}, form...)...).requireStatus(t, http.StatusSeeOther)
+		}
+		v.post(path, append([]string{"why", "Stale"}, form...)...).requireStatus(t, http.StatusConflict)
+	}
+	v.post("/accounts/sim", "action", "resume", "seen", "1", "why", "An earlier pause").requireStatus(t, http.StatusConflict)
+	v.get("/labels/"+label+"/files/0").requireStatus(t, http.StatusGone)
+	log, err := v.Records.Decisions(t.Context(), "staff", "")
+	require.NoError(t, err)
+	var actions []string
+	for _, d := range log.Items {
+		actions = append(actions, d.Action)
+	}
+	require.ElementsMatch(t, []string{"account.pause", "intent.void", "finding.disputed", "webhook.redeliver"}, actions)
+}
