@@ -31,7 +31,7 @@ func (w *labelWorker) account(labelID uuid.UUID, carrierName, soldBy string) (Ac
 		return Account{}, river.JobSnooze(unknownCarrierWait)
 	}
 	if soldBy != account.Carrier.Account() {
-		w.logger.Warn("label was sold to another account than the configured one; what is due for it waits",
+		w.logger.Warn("label was sold to another account than the configured one; its void or download is postponed",
 			zap.Stringer("label_id", labelID), zap.String("carrier", carrierName))
 		return Account{}, river.JobSnooze(otherAccountWait)
 	}

@@ -203,7 +203,7 @@ func (s *Sender) judge(ctx context.Context, e endpoint, tries []try) (well bool,
 		rest = max(rest, min(time.Second<<min(e.failures, 10), longestRest))
 	}
 	if gone {
-		s.cfg.Logger.Warn("the endpoint answers that it is gone, and is disabled", zap.Stringer("endpoint_id", e.id))
+		s.cfg.Logger.Warn("the endpoint returned 410 and was disabled", zap.Stringer("endpoint_id", e.id))
 	}
 	if well && !gone && rest == 0 && e.failures == 0 {
 		return true, nil

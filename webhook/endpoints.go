@@ -30,7 +30,7 @@ var (
 	ErrDisabled = errors.New("it is disabled: enable it first, with api webhooks enable")
 
 	// ErrUnknownCaller is returned for a caller without an API key: nothing could happen that it might hear of.
-	ErrUnknownCaller = errors.New("there is no such caller: make it an API key first")
+	ErrUnknownCaller = errors.New("there is no such caller: create an API key for it first")
 
 	// ErrTaken is returned where the caller has the URL already.
 	ErrTaken = errors.New("the caller has an endpoint with this URL; rotate its secret to be shown one")
@@ -79,7 +79,7 @@ func isLoopback(host string) bool {
 func CheckTypes(types []outbox.EventType) error {
 	for _, t := range types {
 		if !slices.Contains(outbox.EventTypes, t) {
-			return fmt.Errorf("%q is no type of events; there are %q", t, outbox.EventTypes)
+			return fmt.Errorf("%q is not an event type; use one of %q", t, outbox.EventTypes)
 		}
 	}
 	return nil

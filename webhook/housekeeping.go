@@ -34,7 +34,7 @@ func newMetrics(registry prometheus.Registerer) metrics {
 		}, []string{"outcome"}),
 		oldest: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "waybill_webhook_oldest_due_seconds",
-			Help: "For how long the oldest event that is not delivered has been due.",
+			Help: "Age of the oldest undelivered event.",
 		}),
 	}
 	registry.MustRegister(m.sent, m.oldest)

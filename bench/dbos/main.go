@@ -201,7 +201,7 @@ func (b *buyer) call(ctx context.Context, key string, o order) (label, error) {
 		return label{}, err
 	}
 	if resp.StatusCode != http.StatusCreated {
-		return label{}, fmt.Errorf("the carrier answered %s: %s", resp.Status, answer)
+		return label{}, fmt.Errorf("the carrier responded %s: %s", resp.Status, answer)
 	}
 	var bought label
 	return bought, json.Unmarshal(answer, &bought)

@@ -120,7 +120,7 @@ func TestLoadRefuses(t *testing.T) {
 		"TimeoutIsLease":   {and("timeout: 30s\n    lease: 30s"), "timeout: must be shorter"},
 		"NegativeRate":     {and("rate_per_second: -1"), "rate_per_second"},
 		"RateIsNoNumber":   {and("rate_per_second: .nan"), "rate_per_second"},
-		"InlineSecret":     {and("secret: hunter2"), "secret: never stands in this file"},
+		"InlineSecret":     {and("secret: hunter2"), "secret: is not allowed in this file"},
 		"TwoSecrets":       {and("secret_env: A\n    secret_file: b"), "only one"},
 		"SecretNotSet":     {and("secret_env: A"), "A is not set"},
 		"SecretNoFile":     {and("secret_file: nosuchfile"), "nosuchfile"},

@@ -129,7 +129,7 @@ func (e entry) checkClass() error {
 	case e.Class != carrier.Keyed && tellsKey:
 		return fmt.Errorf("key_window, key_margin: a %s carrier honours no key", e.Class)
 	case e.Class == carrier.Blind && tellsLookup:
-		return errors.New("lookup_lag, lookup_processing: a blind carrier offers no look-up")
+		return errors.New("lookup_lag, lookup_processing: a blind carrier offers no lookup")
 	case e.Class == carrier.ByLookup && e.LookupProcessing == 0:
 		return errors.New("lookup_processing: is needed: how long may a purchase take effect after we stopped waiting for it?")
 	case e.LookupLag != 0 && e.LookupProcessing == 0:
@@ -164,7 +164,7 @@ type source struct {
 func (s source) secret(e entry) (string, error) {
 	switch {
 	case e.Secret != nil:
-		return "", errors.New("secret: never stands in this file: name a file in secret_file, or a variable in secret_env")
+		return "", errors.New("secret: is not allowed in this file: name a file in secret_file, or a variable in secret_env")
 	case e.SecretFile != "" && e.SecretEnv != "":
 		return "", errors.New("secret_file, secret_env: give only one of them")
 	case e.SecretEnv != "":

@@ -14,7 +14,7 @@ import (
 func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	shipmentID, rateID, ok := splitRemoteID(p.RemoteID)
 	if !ok {
-		result := carrierhttp.NotSent("what was prepared is not a shipment and a rate of this carrier")
+		result := carrierhttp.NotSent("the stored preparation is not a shipment and a rate of this carrier")
 		result.Renew, result.AboutOrder = true, true
 		return result
 	}

@@ -59,7 +59,7 @@ func (a *Adapter) labelAddress(ctx context.Context, r carrier.DocumentRequest, q
 	case err != nil:
 		return "", err
 	case s.ID != r.LabelID || s.PostageLabel == nil:
-		return "", errors.New("carrier's answer is not a shipment with a label")
+		return "", errors.New("carrier's response is not a shipment with a label")
 	}
 	return s.PostageLabel.address(r.Format), nil
 }

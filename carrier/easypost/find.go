@@ -77,7 +77,7 @@ func (a *Adapter) findPrepared(ctx context.Context, q carrier.Query) ([]carrier.
 	case err != nil:
 		return nil, err
 	case s.ID != id:
-		return nil, errors.New("carrier's answer is another shipment")
+		return nil, errors.New("carrier's response is another shipment")
 	case s.PostageLabel != nil:
 		return a.soldLabel(s)
 	}
@@ -120,7 +120,7 @@ func (a *Adapter) readByReference(answer carrierhttp.Answer, reference string) (
 	case err != nil:
 		return nil, err
 	case s.Reference != reference:
-		return nil, errors.New("carrier's answer is a shipment of another reference")
+		return nil, errors.New("carrier's response is a shipment of another reference")
 	case s.PostageLabel == nil:
 		return nil, nil
 	}
@@ -143,7 +143,7 @@ func readShipment(answer carrierhttp.Answer) (shipment, error) {
 	var members map[string]jsontext.Value
 	var s shipment
 	if !answer.Decode(&members) || !answer.Decode(&s) || members["postage_label"] == nil || !shipmentPattern.MatchString(s.ID) {
-		return shipment{}, errors.New("carrier's answer is not a shipment")
+		return shipment{}, errors.New("carrier's response is not a shipment")
 	}
 	return s, nil
 }
@@ -151,9 +151,9 @@ func readShipment(answer carrierhttp.Answer) (shipment, error) {
 func (a *Adapter) soldLabel(s shipment) ([]carrier.Label, error) {
 	switch {
 	case s.check() != nil || s.TrackingCode == "":
-		return nil, errors.New("carrier's answer holds a label that is not complete")
+		return nil, errors.New("carrier's response contains a label that is not complete")
 	case !a.ours(*s.SelectedRate):
-		return nil, errors.New("carrier's answer holds a label of another carrier, or of another account with it")
+		return nil, errors.New("carrier's response contains a label of another carrier, or of another account with it")
 	case s.SelectedRate.Currency != a.cfg.Currency:
 		return nil, carrierhttp.ErrForeignMoney
 	}
@@ -226,7 +226,7 @@ func readPage(answer carrierhttp.Answer, before string) (page, error) {
 		HasMore   *bool             `json:"has_more"`
 	}
 	if !answer.Decode(&list) || list.Shipments == nil || list.HasMore == nil {
-		return page{}, errors.New("carrier's answer is not a list of shipments")
+		return page{}, errors.New("carrier's response is not a list of shipments")
 	}
 	p := page{shipments: *list.Shipments, more: *list.HasMore}
 	if !p.more {

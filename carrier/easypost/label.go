@@ -25,18 +25,18 @@ const (
 func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) carrier.Result {
 	var s shipment
 	if !answer.Decode(&s) || !shipmentPattern.MatchString(s.ID) {
-		return unknown(carrierhttp.CodeMalformed, "the carrier answered without a readable shipment", nil)
+		return unknown(carrierhttp.CodeMalformed, "the carrier responded without a readable shipment", nil)
 	}
 	if s.PostageLabel == nil {
-		return unknown(codeNotSold, "the carrier answered with a shipment that is not sold", nil)
+		return unknown(codeNotSold, "the carrier responded with a shipment that is not sold", nil)
 	}
 	if s.check() != nil {
-		return unknown(carrierhttp.CodeMalformed, "the carrier answered without a readable label", nil)
+		return unknown(carrierhttp.CodeMalformed, "the carrier responded without a readable label", nil)
 	}
 	label := s.label()
 	code, message := a.compare(s, label, p)
 	if code == "" && answer.TellsError() {
-		code, message = carrierhttp.CodeErrors, "the carrier answered with a label and with an error"
+		code, message = carrierhttp.CodeErrors, "the carrier responded with a label and with an error"
 	}
 	if code != "" {
 		return unknown(code, message, &label)
@@ -64,7 +64,7 @@ func (a *Adapter) compare(s shipment, l carrier.Label, p carrier.Purchase) (code
 	case l.Service != p.Shipment.Service || !a.ours(*s.SelectedRate):
 		return codeWrongService, "the label is for another service, or of another carrier"
 	case l.Voided:
-		return codeRefunded, "the label is given back already"
+		return codeRefunded, "the label has already been refunded"
 	case limit != nil && l.Cost.Cents > *limit:
 		return carrier.CodeOverPrice, "bought above the price limit"
 	}

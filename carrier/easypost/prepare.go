@@ -61,7 +61,7 @@ func (a *Adapter) judgePrepared(p carrier.Purchase, answer carrierhttp.Answer) c
 	}
 	var s shipment
 	if !answer.Decode(&s) || !shipmentPattern.MatchString(s.ID) {
-		return refused(carrier.NotBought, carrierhttp.CodeMalformed, "the carrier's answer is not a shipment")
+		return refused(carrier.NotBought, carrierhttp.CodeMalformed, "the carrier's response is not a shipment")
 	}
 	if s.Reference != p.Reference {
 		return refused(carrier.NotBought, codeWrongReference, "the shipment is for another reference")

@@ -82,7 +82,7 @@ func judgeVoid(answer carrierhttp.Answer, id string) carrier.VoidResult {
 	}
 	var s shipment
 	if !answer.Decode(&s) || s.ID != id {
-		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's answer is not the shipment")
+		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's response is not the shipment")
 	}
 	switch s.RefundStatus {
 	case refundSubmitted, refundRefunded:

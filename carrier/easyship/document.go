@@ -73,7 +73,7 @@ func (a *Adapter) get(ctx context.Context, id string) (shipment, error) {
 		return shipment{}, answer.Err()
 	}
 	if !answer.Decode(&body) || body.Shipment == nil || body.Shipment.ID != id {
-		return shipment{}, errors.New("carrier's answer is not the shipment")
+		return shipment{}, errors.New("carrier's response is not the shipment")
 	}
 	return *body.Shipment, nil
 }

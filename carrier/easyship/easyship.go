@@ -109,7 +109,7 @@ func New(cfg Config) (*Adapter, error) {
 		a.couriers[courier] = name
 	}
 	if len(a.couriers) < len(cfg.Services) {
-		return nil, errors.New("services: two names stand for one courier, so that an answer would not tell which was bought")
+		return nil, errors.New("services: two names map to one courier, so a response would be ambiguous; remove one")
 	}
 	return a, nil
 }

@@ -49,20 +49,20 @@ func (a *Adapter) find(ctx context.Context, reference string) ([]carrier.Label, 
 	for _, s := range shipments {
 		switch {
 		case s.Order.Number == "":
-			return nil, errors.New("carrier's answer holds a shipment without an order number")
+			return nil, errors.New("carrier's response contains a shipment without an order number")
 		case s.Order.Number != reference:
-			return nil, errors.New("carrier's answer holds a shipment of another reference: the filter was not heeded")
+			return nil, errors.New("carrier's response contains a shipment of another reference: the filter was ignored")
 		case s.paidButFailed():
 			labels = append(labels, a.failedLabel(s, s.lastFailure(), s.addresses()))
 			continue
 		case slices.Contains(unsoldStates, s.State):
 			continue
 		case !slices.Contains(madeStates, s.State):
-			return nil, errors.New("carrier's answer holds a label that is still being made")
+			return nil, errors.New("carrier's response contains a label that is still being made")
 		}
 		label, err := a.label(s, "")
 		if err != nil || label.TrackingNo == "" {
-			return nil, errors.New("carrier's answer holds a label that is not complete")
+			return nil, errors.New("carrier's response contains a label that is not complete")
 		}
 		if label.Cost.Currency != a.cfg.Currency {
 			return nil, carrierhttp.ErrForeignMoney
@@ -122,10 +122,10 @@ func readPage(a carrierhttp.Answer) (shipments []shipment, more bool, err error)
 		} `json:"meta"`
 	}
 	if !a.Decode(&found) || found.Shipments == nil {
-		return nil, false, errors.New("carrier's answer is not a list of shipments")
+		return nil, false, errors.New("carrier's response is not a list of shipments")
 	}
 	if slices.ContainsFunc(*found.Shipments, func(s shipment) bool { return !idPattern.MatchString(s.ID) || s.State == "" }) {
-		return nil, false, errors.New("carrier's answer holds a shipment that cannot be read")
+		return nil, false, errors.New("carrier's response contains a shipment that cannot be read")
 	}
 	if pages := found.Meta.Pagination; pages != nil && len(pages.Next) > 0 {
 		return *found.Shipments, pages.Next.Kind() != 'n', nil

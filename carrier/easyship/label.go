@@ -98,7 +98,7 @@ func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) ca
 		} `json:"meta"`
 	}
 	if !answer.Decode(&body) || body.Shipment == nil || !idPattern.MatchString(body.Shipment.ID) {
-		result.Code, result.Message = carrierhttp.CodeMalformed, "the carrier's answer holds no readable shipment"
+		result.Code, result.Message = carrierhttp.CodeMalformed, "the carrier's response contains no readable shipment"
 		return result
 	}
 	s := *body.Shipment
@@ -114,12 +114,12 @@ func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) ca
 		result.Code = codeNotYet
 		result.Message = carrierhttp.Redact(strings.TrimSuffix("the label is "+s.State+": "+s.lastFailure(), ": "), p.Shipment)
 	case err != nil:
-		result.Code, result.Message = carrierhttp.CodeMalformed, "the carrier's answer holds no complete label"
+		result.Code, result.Message = carrierhttp.CodeMalformed, "the carrier's response contains no complete label"
 	default:
 		result.Code, result.Message = compare(label, p, a.cfg.Currency)
 	}
 	if result.Code == "" && answer.TellsError() {
-		result.Code, result.Message = carrierhttp.CodeErrors, "the carrier answered with a label and with an error"
+		result.Code, result.Message = carrierhttp.CodeErrors, "the carrier responded with a label and with an error"
 	}
 	if result.Code == "" {
 		result.Outcome = carrier.Bought

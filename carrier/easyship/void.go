@@ -47,7 +47,7 @@ func judgeVoid(a carrierhttp.Answer) carrier.VoidResult {
 		if a.Decode(&v) && v.Success.Kind() == '{' && c.Code == "" {
 			return carrier.VoidResult{State: carrier.Voided}
 		}
-		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's answer is not readable")
+		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's response is not readable")
 	case http.StatusBadRequest, http.StatusNotFound, http.StatusUnprocessableEntity:
 		if c.Code != "" && c.Code != "api_error" {
 			return carrierhttp.VoidRefused(code)

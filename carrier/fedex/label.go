@@ -80,7 +80,7 @@ func judgeSuccess(p carrier.Purchase, currency string, a carrierhttp.Answer) car
 	case readable && w.Output.JobID != "" && (err != nil || label.TrackingNo == ""):
 		result.Code, result.Message = codeAsynchronous, "the carrier will make the label later, and names a job"
 	case !readable || err != nil:
-		result.Code, result.Message = carrierhttp.CodeMalformed, "the carrier answered 200 without a readable label"
+		result.Code, result.Message = carrierhttp.CodeMalformed, "the carrier responded 200 without a readable label"
 	default:
 		result.Code, result.Message = compare(label, p, currency)
 	}
@@ -160,7 +160,7 @@ func compare(l carrier.Label, p carrier.Purchase, currency string) (code, messag
 	limit := p.Shipment.MaxCostCents
 	switch {
 	case l.Reference != p.Reference:
-		return codeWrongReference, "the answer is to another reference"
+		return codeWrongReference, "the response is for another reference"
 	case l.TrackingNo == "":
 		return codeNoTracking, "the label has no tracking number"
 	case l.Cost.Currency != currency:

@@ -43,7 +43,7 @@ func judgeVoid(a carrierhttp.Answer) carrier.VoidResult {
 		} `json:"output"`
 	}
 	if !a.Decode(&v) {
-		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's answer is not readable")
+		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's response is not readable")
 	}
 	found := readErrors(a)
 	switch {

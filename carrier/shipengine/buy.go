@@ -22,7 +22,7 @@ type purchase struct {
 // goes out at most once however the connection fails.
 func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if !idPattern.MatchString(p.RemoteID) {
-		result := carrierhttp.NotSent("what was prepared is not a shipment of this carrier")
+		result := carrierhttp.NotSent("the stored preparation is not a shipment of this carrier")
 		result.Renew, result.AboutOrder = true, true
 		return result
 	}

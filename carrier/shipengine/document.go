@@ -60,7 +60,7 @@ func (a *Adapter) getLabel(ctx context.Context, r carrier.DocumentRequest) (wire
 	case answer.Status != http.StatusOK:
 		return wireLabel{}, fmt.Errorf("asking for label %s: %w", r.LabelID, answer.Err())
 	case !answer.Decode(&w) || w.LabelID != r.LabelID:
-		return wireLabel{}, fmt.Errorf("asking for label %s: carrier's answer is not the label", r.LabelID)
+		return wireLabel{}, fmt.Errorf("asking for label %s: carrier's response is not the label", r.LabelID)
 	}
 	return w, nil
 }

@@ -130,7 +130,7 @@ func readPage(answer carrierhttp.Answer) (page, error) {
 		Pages  *int         `json:"pages"`
 	}
 	if !answer.Decode(&list) || list.Labels == nil || list.Total == nil || list.Pages == nil {
-		return page{}, errors.New("carrier's answer is not a list of labels")
+		return page{}, errors.New("carrier's response is not a list of labels")
 	}
 	return page{labels: *list.Labels, total: *list.Total, pages: *list.Pages}, nil
 }

@@ -67,7 +67,7 @@ type labelDownload struct {
 func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) carrier.Result {
 	var w wireLabel
 	if !answer.Decode(&w) {
-		return unknown(carrierhttp.CodeMalformed, "the carrier answered without a readable label", nil)
+		return unknown(carrierhttp.CodeMalformed, "the carrier responded without a readable label", nil)
 	}
 	switch {
 	case w.Status == statusProcessing:
@@ -79,7 +79,7 @@ func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) ca
 			Code: codeLabelError, Message: "the carrier could not make the label",
 		}
 	case w.check() != nil:
-		return unknown(carrierhttp.CodeMalformed, "the carrier answered without a readable label", nil)
+		return unknown(carrierhttp.CodeMalformed, "the carrier responded without a readable label", nil)
 	}
 	label := w.label(p.Reference)
 	if code, message := a.compare(w, label, p); code != "" {
@@ -113,7 +113,7 @@ func (a *Adapter) compare(w wireLabel, l carrier.Label, p carrier.Purchase) (cod
 	case w.Status != statusCompleted:
 		return codeLabelError, "the carrier does not say that the label is complete"
 	case hasErrors(w.Errors):
-		return carrierhttp.CodeErrors, "the carrier answered with a label and with errors"
+		return carrierhttp.CodeErrors, "the carrier responded with a label and with errors"
 	case l.TrackingNo == "":
 		return codeNoTracking, "the label has no tracking number"
 	case l.Cost.Currency != a.cfg.Currency:

@@ -75,7 +75,7 @@ func (a *Adapter) judgePrepared(p carrier.Purchase, answer carrierhttp.Answer) (
 		Shipments []shipment `json:"shipments"`
 	}
 	if !answer.Decode(&body) || len(body.Shipments) != 1 {
-		return refused(carrier.NotBought, carrierhttp.CodeMalformed, "the carrier's answer is not a shipment"), false
+		return refused(carrier.NotBought, carrierhttp.CodeMalformed, "the carrier's response is not a shipment"), false
 	}
 	s := body.Shipments[0]
 	if body.HasErrors || hasErrors(s.Errors) {
@@ -126,7 +126,7 @@ func (a *Adapter) reroute(ctx context.Context, p carrier.Purchase, id string) ca
 func (a *Adapter) judgeShipment(p carrier.Purchase, s shipment) carrier.Preparation {
 	switch {
 	case !idPattern.MatchString(s.ShipmentID):
-		return refused(carrier.NotBought, carrierhttp.CodeMalformed, "the carrier's answer is not a shipment")
+		return refused(carrier.NotBought, carrierhttp.CodeMalformed, "the carrier's response is not a shipment")
 	case s.ExternalShipmentID == p.Reference && s.ShipmentStatus == statusSold:
 		return carrier.Preparation{RemoteID: s.ShipmentID, Sold: true}
 	case !a.matches(p, s):
@@ -176,7 +176,7 @@ func readByReference(answer carrierhttp.Answer, reference string) (shipment, err
 	}
 	var s shipment
 	if !answer.Decode(&s) || !idPattern.MatchString(s.ShipmentID) || s.ExternalShipmentID != reference {
-		return shipment{}, errors.New("carrier's answer is not the shipment of the reference")
+		return shipment{}, errors.New("carrier's response is not the shipment of the reference")
 	}
 	return s, nil
 }

@@ -47,7 +47,7 @@ func judgeVoid(answer carrierhttp.Answer) carrier.VoidResult {
 		ReasonCode string `json:"reason_code"`
 	}
 	if !answer.Decode(&v) || v.Approved == nil {
-		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's answer is not readable")
+		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's response is not readable")
 	}
 	switch {
 	case *v.Approved, v.ReasonCode == reasonAlreadyVoided:

@@ -88,8 +88,8 @@ func TestAnswerThatIsNoHTTPIsNotQuoted(t *testing.T) {
 	a := newAdapter(t, front.URL, classes[simserver.Keyed])
 	r := a.Buy(t.Context(), onePurchase())
 	require.Equal(t, carrier.Unknown, r.Outcome)
-	require.Equal(t, "sent, but not answered: connection lost, or not an HTTP answer", r.Message)
+	require.Equal(t, "sent, but no response: connection lost, or not an HTTP response", r.Message)
 	_, err := a.Find(t.Context(), carrier.Query{Reference: "REF1"})
-	require.ErrorContains(t, err, "not an HTTP answer")
+	require.ErrorContains(t, err, "not an HTTP response")
 	require.NotContains(t, err.Error(), "Fable")
 }

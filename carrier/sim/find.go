@@ -46,15 +46,15 @@ func readLabels(a carrierhttp.Answer, reference, currency string) ([]carrier.Lab
 		Labels *[]wireLabel `json:"labels"`
 	}
 	if !a.Decode(&found) || found.Labels == nil {
-		return nil, errors.New("carrier's answer is not a list of labels")
+		return nil, errors.New("carrier's response is not a list of labels")
 	}
 	labels := make([]carrier.Label, 0, len(*found.Labels))
 	for _, w := range *found.Labels {
 		switch {
 		case w.check() != nil || w.TrackingNo == "":
-			return nil, errors.New("carrier's answer holds a label that is not complete")
+			return nil, errors.New("carrier's response contains a label that is not complete")
 		case w.Reference != reference:
-			return nil, errors.New("carrier's answer holds a label of another reference")
+			return nil, errors.New("carrier's response contains a label of another reference")
 		}
 		label := w.label()
 		if label.Cost.Currency != currency {

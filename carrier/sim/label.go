@@ -46,7 +46,7 @@ func judgeSuccess(p carrier.Purchase, currency string, a carrierhttp.Answer) car
 		return carrier.Result{
 			Outcome: carrier.Unknown,
 			Code:    carrierhttp.CodeMalformed,
-			Message: "the carrier answered 201 without a readable label",
+			Message: "the carrier responded 201 without a readable label",
 		}
 	}
 	label := w.label()

@@ -46,7 +46,7 @@ func judgeVoid(a carrierhttp.Answer) carrier.VoidResult {
 	}
 	switch {
 	case !a.Decode(&v):
-		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's answer is not readable")
+		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's response is not readable")
 	case a.Status == http.StatusOK && v.Status == statusVoided,
 		a.Status == http.StatusOK && v.Status == statusRefused && v.Code == codeAlreadyVoided:
 		return carrier.VoidResult{State: carrier.Voided, Code: carrier.Sanitise(v.Code)}

@@ -67,7 +67,7 @@ func checkFirst(rows *sheet.Rows) error {
 	case len(fields) > 0 && !isVersion(fields[0]):
 		return &invoice.FileError{
 			Fault:  invoice.FileUnreadable,
-			Advice: "the file is no Billing Data of version 2.1: its first field must be 2.1. Fetch it in that version",
+			Advice: "the file is not Billing Data version 2.1: its first field must be 2.1. Fetch it in that version",
 		}
 	}
 	return nil

@@ -24,7 +24,7 @@ func (a *Adapter) Document(ctx context.Context, r carrier.DocumentRequest) (carr
 	case answer.Status != http.StatusOK:
 		return carrier.Document{}, fmt.Errorf("reprinting: %w", answer.Err())
 	case !answer.Whole || !answer.IsJSON():
-		return carrier.Document{}, errors.New("reprinting: the answer was cut off, or is not the carrier's")
+		return carrier.Document{}, errors.New("reprinting: the response was cut off, or is not the carrier's")
 	}
 	return readReprint(answer, r)
 }

@@ -65,13 +65,13 @@ func judgeSuccess(p carrier.Purchase, a carrierhttp.Answer) carrier.Result {
 			Outcome:  carrier.Unknown,
 			Label:    readTrackingNo(p, a),
 			Code:     carrierhttp.CodeMalformed,
-			Message:  "the carrier answered 200 without a readable label",
+			Message:  "the carrier responded 200 without a readable label",
 			Answered: true,
 		}
 	}
 	code, message := compare(label, p)
 	if code == "" && a.TellsError() {
-		code, message = carrierhttp.CodeErrors, "the carrier answered with a label and with an error"
+		code, message = carrierhttp.CodeErrors, "the carrier responded with a label and with an error"
 	}
 	if code != "" {
 		return carrier.Result{Outcome: carrier.Unknown, Label: &label, Code: code, Message: message, Answered: true}

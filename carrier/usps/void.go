@@ -70,7 +70,7 @@ func judgeCancelled(a carrierhttp.Answer, trackingNo string) carrier.VoidResult 
 	switch {
 	case !a.Decode(&v):
 	case v.TrackingNo != "" && v.TrackingNo != trackingNo:
-		return carrierhttp.VoidUnknown(codeWrongLabel, "the carrier's answer is about another label")
+		return carrierhttp.VoidUnknown(codeWrongLabel, "the carrier's response is about another label")
 	case v.Status == statusCanceled:
 		return carrier.VoidResult{State: carrier.Voided, Code: statusCanceled}
 	case v.Status == statusDisputed && digits.MatchString(v.DisputeID):
@@ -78,7 +78,7 @@ func judgeCancelled(a carrierhttp.Answer, trackingNo string) carrier.VoidResult 
 	case v.Status == statusDisputed:
 		return carrier.VoidResult{State: carrier.Voided, Code: statusDisputed, Message: "refund asked for"}
 	}
-	return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's answer is not readable")
+	return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's response is not readable")
 }
 
 // alreadyAsked finds the refusal of a second cancellation. Where USPS sends no code for it, its

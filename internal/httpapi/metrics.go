@@ -14,11 +14,11 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	m := &metrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "waybill_requests_total",
-			Help: "HTTP requests answered, by status code and route; 499 is a client that hung up.",
+			Help: "HTTP requests, by status code and route; 499 is a client that hung up.",
 		}, []string{"code", "route"}),
 		accept: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "waybill_accept_seconds",
-			Help: "From a valid request to its committed intent, or to what its key stands for.",
+			Help: "Time to commit an order or find its existing intent.",
 			// Fine around a group commit, coarse up to the patience of a client.
 			Buckets: []float64{.001, .002, .005, .01, .02, .05, .1, .2, .5, 1, 2, 5, 10},
 		}),

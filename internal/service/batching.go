@@ -5,8 +5,8 @@ import "fmt"
 // Batching sizes the group commits of a service. It is embedded in a command's settings and hidden from
 // its help: the defaults are right, and what they are worth is measured by setting others (make bench).
 type Batching struct {
-	MaxBatch int `name:"max-batch" env:"WAYBILL_MAX_BATCH" default:"0" hidden:"" help:"Most requests that share a transaction; 0 is the default."`
-	Flushers int `name:"flushers" env:"WAYBILL_FLUSHERS" default:"0" hidden:"" help:"Transactions of one kind at once; 0 is the default."`
+	MaxBatch int `name:"max-batch" env:"WAYBILL_MAX_BATCH" default:"0" hidden:"" help:"Maximum items per transaction (default 256)."`
+	Flushers int `name:"flushers" env:"WAYBILL_FLUSHERS" default:"0" hidden:"" help:"Concurrent transactions per step (default 2)."`
 }
 
 // Validate is called before anything is opened.

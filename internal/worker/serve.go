@@ -130,7 +130,7 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog) (err error
 func (w *worker) addAccounts(carriers *catalog.Catalog) map[string]time.Duration {
 	open := prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "waybill_breaker_open",
-		Help: "1 while calls to the carrier are kept back because it fails.",
+		Help: "1 while the carrier's circuit breaker is open.",
 	}, []string{"carrier"})
 	w.registry.MustRegister(open)
 	w.accounts = make(map[string]outbox.Account)
@@ -192,7 +192,7 @@ func (w *worker) stop(alive context.Context) error {
 	ctx, cancel := context.WithTimeout(alive, max(w.longestLease, webhook.Timeout)+stopMargin)
 	defer cancel()
 	if err := w.river.Stop(ctx); err != nil {
-		return fmt.Errorf("stopping River with calls under way; their intents will be taken over: %w", err)
+		return fmt.Errorf("stopping River with calls in flight; their intents will be taken over: %w", err)
 	}
 	return nil
 }

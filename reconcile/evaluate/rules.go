@@ -130,7 +130,7 @@ func (c Rules) tolerances() (map[invoice.Kind]reconcile.Tolerance, error) {
 	for name, t := range c.Tolerances {
 		kind, known := invoice.ParseKind(name)
 		if !known && name != string(reconcile.Price) {
-			return nil, fmt.Errorf("tolerances.%s is no kind of charge, and not %s", name, reconcile.Price)
+			return nil, fmt.Errorf("tolerances.%s is neither a charge kind nor %s", name, reconcile.Price)
 		}
 		over, err := t.Over.allowance()
 		if err != nil {

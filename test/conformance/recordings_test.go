@@ -32,16 +32,19 @@ func TestRecordedRates(t *testing.T) {
 		{"easypost/create-201.json", "/shipments", carrier.Rate{Service: "GroundAdvantage", Cost: usd(6_07), DeliveryDays: 3}},
 		{"shipengine/rates-200.json", "/rates", carrier.Rate{Service: "apc_priority_ddp_delcon", Cost: usd(55_96)}},
 	} {
-		set, kind := accounts.Start(t), filepath.Dir(tt.file)
-		set.Respond(tt.path, http.StatusOK, vendorFile(t, tt.file))
-		s := plain(kind)
-		if strings.Contains(tt.file, "international") {
-			toFrance(&s, kind)
-		}
-		s.Service = tt.want.Service
-		rates, err := set.Adapter(kind).Rates(t.Context(), s)
-		require.NoError(t, err, tt.file)
-		require.Equal(t, []carrier.Rate{tt.want}, rates)
+		t.Run(tt.file, func(t *testing.T) {
+			t.Parallel()
+			set, kind := accounts.Start(t), filepath.Dir(tt.file)
+			set.Respond(tt.path, http.StatusOK, vendorFile(t, tt.file))
+			s := plain(kind)
+			if strings.Contains(tt.file, "international") {
+				toFrance(&s, kind)
+			}
+			s.Service = tt.want.Service
+			rates, err := set.Adapter(kind).Rates(t.Context(), s)
+			require.NoError(t, err, tt.file)
+			require.Equal(t, []carrier.Rate{tt.want}, rates)
+		})
 	}
 }
 
@@ -58,10 +61,13 @@ func TestRecordedVoids(t *testing.T) {
 		{"shipengine/error-429.json", "/void", "se-1", 429, carrier.VoidUnknown},
 		{"easypost/refund-200.json", "/refund", "", 200, carrier.Voided},
 	} {
-		set, body := accounts.Start(t), vendorFile(t, tt.file)
-		set.Respond(tt.path, tt.status, body)
-		request := carrier.VoidRequest{LabelID: cmp.Or(tt.id, gjson.GetBytes(body, "id").Str)}
-		require.Equal(t, tt.want, set.Adapter(filepath.Dir(tt.file)).Void(t.Context(), request).State, tt.file)
+		t.Run(tt.file, func(t *testing.T) {
+			t.Parallel()
+			set, body := accounts.Start(t), vendorFile(t, tt.file)
+			set.Respond(tt.path, tt.status, body)
+			request := carrier.VoidRequest{LabelID: cmp.Or(tt.id, gjson.GetBytes(body, "id").Str)}
+			require.Equal(t, tt.want, set.Adapter(filepath.Dir(tt.file)).Void(t.Context(), request).State, tt.file)
+		})
 	}
 }
 

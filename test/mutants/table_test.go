@@ -392,7 +392,7 @@ var table = []mutant{
 		"settled while a look-up may decide", "outbox/settle.go",
 		one(`i.state = 'in_doubt' AND i.settled_by = 'person'`, `i.state = 'in_doubt'`),
 		"./outbox", "TestSettle/IsRefusedWhileAJobCanDecide",
-		"a person's guess would overtake the carrier's answer",
+		"a person's guess would overtake the carrier's response",
 	},
 	{
 		"what was found out about one call decides the next", "outbox/settle.go",

@@ -54,7 +54,7 @@ func noAnswer(ctx context.Context, body *sealedBody, err error) *carrier.Result 
 	return &carrier.Result{
 		Outcome: carrier.Unknown,
 		Code:    CodeNoAnswer,
-		Message: carrier.Sanitise("sent, but not answered: " + describe(ctx, err)),
+		Message: carrier.Sanitise("sent, but no response: " + describe(ctx, err)),
 	}
 }
 
@@ -98,5 +98,5 @@ func describe(ctx context.Context, err error) string {
 	if op, ok := errors.AsType[*net.OpError](err); ok {
 		return op.Error()
 	}
-	return "connection lost, or not an HTTP answer"
+	return "connection lost, or not an HTTP response"
 }

@@ -61,7 +61,7 @@ func seek(file *os.File, to int64) error {
 // keep puts a thing on the shelf. Without it the thing is forgotten at a restart, and no more.
 func (s *Server) keep(dialect string, thing any) {
 	if err := s.shelf.put(dialect, thing); err != nil {
-		s.cfg.Logger.Error("what was prepared is not kept", zap.Error(err))
+		s.cfg.Logger.Error("the stored preparation is not kept", zap.Error(err))
 	}
 }
 

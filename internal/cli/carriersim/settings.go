@@ -15,11 +15,11 @@ import (
 type settings struct {
 	Addr          string        `env:"CARRIERSIM_ADDR" default:"127.0.0.1:8090" help:"Address to listen on; port 0 takes a free one."`
 	Ledger        string        `env:"CARRIERSIM_LEDGER" default:"run/carriersim.jsonl" help:"Append-only ledger file, reloaded at start."`
-	Mode          string        `env:"CARRIERSIM_MODE" default:"keyed" enum:"keyed,lookup,blind" help:"What the carrier honours: keyed (an idempotency key, and look-ups), lookup (look-ups by reference), blind (neither)."`
+	Mode          string        `env:"CARRIERSIM_MODE" default:"keyed" enum:"keyed,lookup,blind" help:"What the carrier honours: keyed (an idempotency key, and lookups), lookup (lookups by reference), blind (neither)."`
 	Latency       time.Duration `env:"CARRIERSIM_LATENCY" default:"0s" help:"Minimum duration of a call."`
 	LatencySpread time.Duration `env:"CARRIERSIM_LATENCY_SPREAD" default:"0s" help:"Maximum random addition to the latency."`
 	LookupLag     time.Duration `env:"CARRIERSIM_LOOKUP_LAG" default:"0s" help:"Delay until a lookup finds a new label."`
-	KeyWindow     time.Duration `env:"CARRIERSIM_KEY_WINDOW" default:"0s" help:"How long a key is honoured; 0 means for ever."`
+	KeyWindow     time.Duration `env:"CARRIERSIM_KEY_WINDOW" default:"0s" help:"How long a key is honoured; 0 means forever."`
 	Late          time.Duration `env:"CARRIERSIM_LATE" default:"30s" help:"Delay of the charge under the fault charge_late."`
 	Fault         []rule        `env:"CARRIERSIM_FAULT" placeholder:"NAME[:PROBABILITY[:COUNT]]" help:"Fail purchases, e.g. reset_after_charge:0.01 or refuse:1:3 (the next three). May be repeated; the first that holds is applied. At run time: PUT /_sim/faults."`
 	Seed          uint64        `env:"CARRIERSIM_SEED" default:"1" help:"Random seed for faults and latencies."`

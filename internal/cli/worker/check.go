@@ -16,7 +16,7 @@ import (
 // credentials and the way to the carrier are right, and buys nothing.
 type checkCarriers struct {
 	Carriers string        `env:"WAYBILL_CARRIERS" required:"" placeholder:"FILE" help:"Path of carriers.yaml."`
-	Timeout  time.Duration `default:"15s" placeholder:"DURATION" help:"How long one carrier may take to answer (default ${default})."`
+	Timeout  time.Duration `default:"15s" placeholder:"DURATION" help:"Timeout per carrier (default ${default})."`
 }
 
 // errUnreachable ends the command with status 1; what is wrong stands in the table.
