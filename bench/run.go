@@ -33,6 +33,7 @@ var parts = []part{
 	{"waiting", (*run).waiting, light},
 	{"takeover", (*run).takeover, light},
 	{"growth", (*run).growth, light},
+	{"console", (*run).console, realistic},
 	{"against", (*run).against, light},
 }
 

@@ -14,6 +14,7 @@ type settings struct {
 	Duration time.Duration     `default:"10s" help:"How long each load lasts, where nothing else is said (default ${default})."`
 	Rate     float64           `default:"2000" help:"Orders a second of part peak (default ${default})."`
 	Peak     time.Duration     `default:"1m" help:"How long part peak lasts (default ${default})."`
+	Labels   int64             `default:"1000000" help:"Labels that part console stores (default ${default})."`
 	Keys     int64             `default:"300000" help:"Completed keys that part growth stores (default ${default})."`
 	Backlog  int64             `default:"50000" help:"The smaller backlog of part backlog (default ${default})."`
 	Clients  int               `default:"256" help:"Clients of the loads in a closed loop (default ${default}): more than 512 may be refused where the machine is slow."`
@@ -31,6 +32,9 @@ func (s settings) Validate() error {
 		if !slices.ContainsFunc(parts, func(p part) bool { return p.name == name }) {
 			return fmt.Errorf("--only: there is no part %q; there are %s", name, partNames())
 		}
+	}
+	if s.Labels < 1000 {
+		return errors.New("--labels must be at least 1000")
 	}
 	if s.Duration < time.Second || s.Peak < time.Second || s.Rate < 1 || s.Clients < 1 || s.Keys < 1 {
 		return errors.New("--duration, --peak, --rate, --clients and --keys: a second, or one, is the least")

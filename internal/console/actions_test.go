@@ -54,6 +54,7 @@ func TestSettlementNamesTheCarrier(t *testing.T) {
 	require.Contains(t, settle("sim").requireStatus(t, http.StatusBadRequest).body, `value="B-1"`, "the input is kept")
 	settle("backup").requireStatus(t, http.StatusSeeOther)
 	require.Equal(t, "(backup,B-1,79460000)", v.value(`SELECT (carrier, account, tracking_no) FROM labels`))
+	require.Regexp(t, `backup, ground <span[^>]*>Current`, v.get("/orders/"+id).body)
 }
 
 func TestRepeatedAndStaleForms(t *testing.T) {

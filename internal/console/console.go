@@ -39,6 +39,7 @@ type Config struct {
 	Entries []ingest.Entry
 	// Evaluator is nil behind a transaction pooler, where evaluation cannot run.
 	Evaluator *evaluate.Service
+	KeyTTL    time.Duration
 	Sessions  session.Store
 	Records   records.Store
 	Logger    *zap.Logger

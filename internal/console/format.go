@@ -57,6 +57,8 @@ func count(n any, noun string) string {
 
 func duration(seconds float64) string {
 	switch {
+	case seconds == 0:
+		return "–"
 	case seconds < 1:
 		return fmt.Sprintf("%.0f ms", seconds*1000)
 	case seconds < 90:

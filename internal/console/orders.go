@@ -6,6 +6,7 @@ import (
 	"mime"
 	"net/http"
 	"regexp"
+	"slices"
 	"strconv"
 
 	"github.com/google/uuid"
@@ -57,6 +58,10 @@ func (c *Console) loadParcel(r *request, id uuid.UUID) (p parcel, err error) {
 	p.Request, requestErr = c.Records.Request(ctx, id)
 	p.Timeline, timelineErr = c.Outbox.Timeline(ctx, p.CallerID, id)
 	p.Findings, err = c.Records.Findings(ctx, id)
+	if p.Current < len(p.Choices) && p.Choices[p.Current].Carrier != p.Carrier {
+		// A settlement named another choice as the seller.
+		p.Current = slices.IndexFunc(p.Choices, func(c records.Choice) bool { return c.Carrier == p.Carrier })
+	}
 	if !r.role.has(operator) {
 		p.redact()
 	}

@@ -36,6 +36,9 @@ func parsePages(now func() time.Time) map[string]*template.Template {
 
 func (c *Console) render(r *request, page, title string, d data) error {
 	section, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, root+"/"), "/")
+	if section == "uploads" {
+		section = "invoices"
+	}
 	maps.Copy(d, data{
 		"Title": title, "Section": section, "URL": r.URL, "Form": r.Form, "Alert": r.alert,
 		"User": r.user, "Role": r.role, "Operator": r.role.has(operator), "Finance": r.role.has(finance),

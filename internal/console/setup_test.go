@@ -26,6 +26,7 @@ import (
 	"waybill/internal/console/session"
 	"waybill/internal/testdb"
 	"waybill/outbox"
+	"waybill/reconcile/evaluate"
 	"waybill/reconcile/store"
 	"waybill/webhook"
 )
@@ -56,6 +57,7 @@ func setup(t *testing.T, settings Settings) *fixture {
 	f := &fixture{t: t, Config: Config{
 		Settings: settings, Outbox: box, Keys: caller.New(pool, time.Now), Carriers: carriers, Webhooks: webhook.NewEndpoints(pool),
 		Finance: store.New(pool), Sessions: session.Store{DB: pool}, Records: records.Store{DB: pool}, Logger: logger, Now: time.Now,
+		Evaluator: &evaluate.Service{Config: pool.Config().ConnConfig}, KeyTTL: time.Hour,
 	}}
 	for i := range f.replicas {
 		f.replicas[i] = New(f.Config).Mount(http.NotFoundHandler())

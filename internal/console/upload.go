@@ -128,9 +128,9 @@ func importResult(f store.File) string {
 // refresh re-evaluates a carrier. A failure loses nothing, because the next run reads the stored lines.
 func (c *Console) refresh(r *request, name string) string {
 	if c.Evaluator != nil {
-		err := c.Evaluator.Refresh(r.Context(), name)
+		err := c.Evaluator.RefreshToday(r.Context(), name, c.Now(), evaluate.Settings{KeyTTL: c.KeyTTL})
 		if err == nil {
-			return "Findings for " + name + " are updated. Invoices dated after its latest run appear with the next."
+			return "Findings for " + name + " are up to date."
 		}
 		if !errors.Is(err, evaluate.ErrNeverRun) && !errors.Is(err, evaluate.ErrBusy) {
 			c.Logger.Error("evaluating an upload failed", zap.String("carrier", name), zap.Error(err))

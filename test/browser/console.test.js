@@ -114,11 +114,23 @@ describe('console', () => {
   test('every list, full', async () => {
     // The sample is bought within seconds, so the charts' earlier hours are synthetic.
     app.sql(`INSERT INTO purchase_stats
-      SELECT date_trunc('hour', now()) - h * interval '1 hour', 'sim', 'USD', 0, n, h * h % 7 / 2, n * (780 + h * 53 % 190), n * (0.5 + h * 7 % 5 / 20.0)
+      SELECT date_trunc('hour', now()) - h * interval '1 hour', 'sim', 'USD', 0, n, n / 90 + h % 2 + (h = 9)::int * 11, n * (780 + h * 53 % 190), n * (0.5 + h * 7 % 5 / 20.0)
       FROM generate_series(1, 23) AS h, LATERAL (SELECT (40 + 420 * sin(h / 7.5) ^ 4 + h * 37 % 60)::int AS n) AS labels`);
     await signIn(app);
     await see('3 parcels in doubt');
     await inspectLists(app.url, 'full');
+  });
+
+  test('the overview refreshes itself, and says when it cannot', async (t) => {
+    t.after(() => signIn(app));
+    await page.clock.install();
+    await open('');
+    app.sql("UPDATE carrier_accounts SET pause_reason = 'Renewed' WHERE carrier = 'primary'");
+    await page.clock.fastForward(30_000);
+    await see('Renewed');
+    await page.context().setOffline(true);
+    await page.clock.fastForward(30_000);
+    await see('out of date');
   });
 
   test('find a parcel, print and download its label', async () => {
@@ -137,6 +149,7 @@ describe('console', () => {
     assert.match(await download(link('Download')), /^%PDF/);
     assert.match(await download(link('Commercial invoice (pdf)')), /^%PDF/);
     await inspect('order-customs');
+    assert.equal(await page.locator('#label').evaluate((frame) => typeof frame.contentWindow.print), 'function');
     await search('#1042');
     await see('outlet');
   });

@@ -139,11 +139,11 @@ func (s *sample) reconcile(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	file := filepath.Join(s.stack.dir, "invoice.csv")
-	if err := os.WriteFile(file, text, 0o600); err != nil {
+	file, rules := filepath.Join(s.stack.dir, "invoice.csv"), filepath.Join(s.stack.dir, "rules.yaml")
+	if err := errors.Join(os.WriteFile(file, text, 0o600), os.WriteFile(rules, []byte("carriers: {sim: {dispute_days: 30}}\n"), 0o600)); err != nil {
 		return err
 	}
-	_, status, err := s.stack.run(ctx, "reconcile", "run", "--carrier", "sim",
+	_, status, err := s.stack.run(ctx, "reconcile", "run", "--carrier", "sim", "--rules", rules,
 		"--as-of", time.Now().UTC().Format(time.DateOnly), "--out", filepath.Join(s.stack.dir, "report"), file)
 	if err == nil && status > 1 {
 		err = fmt.Errorf("reconcile ended with status %d; see reconcile.log in %s", status, s.stack.dir)

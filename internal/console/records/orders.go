@@ -135,6 +135,9 @@ func (s Store) parcels(ctx context.Context, ids, order string, args ...any) ([]P
 		ORDER BY `+order, args...)
 }
 
+// Choice is a carrier and service that an order may use.
+type Choice struct{ Carrier, Service string }
+
 // Request is what an intent ordered and where it was sent.
 type Request struct {
 	Key      string
@@ -143,7 +146,7 @@ type Request struct {
 	Account  string
 	CalledAt *time.Time
 	// Choices are the failover choices, and Current is the index of the one in use.
-	Choices []struct{ Carrier, Service string }
+	Choices []Choice
 	Current int
 }
 

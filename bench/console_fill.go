@@ -1,0 +1,85 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// historyRows numbers the orders from $1 to $2. Its ids ascend with time, as real ones do.
+const historyRows = `
+	WITH h AS NOT MATERIALIZED (
+		SELECT n, 1000000000 + n AS no, lpad(to_hex(2 * n), 32, '0')::uuid AS id, lpad(to_hex(2 * n + 1), 32, '0')::uuid AS other,
+			current_date - interval '2 days' + n * interval '10 ms' AS at
+		FROM generate_series($1::bigint, $2::bigint) AS n
+	) INSERT INTO `
+
+// historyTables grow with the labels, except for open work: 60 intents in doubt and 100 open findings.
+var historyTables = []string{
+	`label_intents (intent_id, caller_id, idem_key, request_hash, request_id, order_id, parcel_no, label_version, carrier,
+		reference, request, state, label_id, created_at, finished_at)
+	SELECT id, 'fulfilment', 'h' || no, sha256(''), '', no, 1, 1, 'sim', 'R' || no, '{"service":"ground"}', 'purchased', id, at, at FROM h`,
+
+	`label_intents (intent_id, caller_id, idem_key, request_hash, request_id, order_id, parcel_no, label_version, carrier,
+		reference, request, created_at, state, settled_by, end_reason, finished_at)
+	SELECT other, 'fulfilment', 'g' || no, sha256(''), '', no, 2, 1, 'sim', 'Q' || no, '{"service":"ground"}', at,
+		state, settler, reason, CASE WHEN settler IS NULL THEN at END
+	FROM h JOIN (VALUES ('in_doubt', 'person', NULL), ('rejected', NULL, 'refused')) AS v (state, settler, reason) ON (n <= 60) = (reason IS NULL)
+	WHERE n <= 120 OR n % 100 = 0`,
+
+	`labels (label_id, intent_id, caller_id, order_id, parcel_no, label_version, carrier, account, service, tracking_no, cost_cents,
+		currency, label_format, created_by_key, carrier_key, reference, carrier_label_id, learned_by, bought_at)
+	SELECT id, id, 'fulfilment', no, 1, 1, 'sim', 'SIM-1', 'ground', 'T' || no, 645, 'USD', 'pdf', '', '', 'R' || no, 'L' || no, 'call', at FROM h`,
+
+	`carrier_calls (intent_id, kind, outcome, reason, actor, recorded_at)
+	SELECT id, 'settle', 'bought', 'settled_by_hand', 'staff', at FROM h WHERE n <= 60 OR n % 100 = 0`,
+
+	`findings SELECT 'F-' || lpad(to_hex(n), 20, '0'), 'sim', 'billed_twice', 'error', '', 'SIM-1', 'I1', at, n, 'T' || no, '', no, 1, 1, id, id,
+		645, 0, 645, 'USD', '', at::date + 30, CASE WHEN n <= 100 THEN 'open' ELSE 'credited' END, at, at
+	FROM h WHERE n <= 100 OR n % 100 = 0`,
+
+	`invoice_files (carrier, sha256, name, format, lines, rejected, first_as_of)
+	SELECT 'sim', repeat('0', 64), 'history.csv', 'neutral', 0, 0, at FROM h WHERE n = 1`,
+
+	`invoices (carrier, account, invoice_no, currency, invoice_date, lines, cents, foots, digests, first_as_of, file_id)
+	SELECT 'sim', 'SIM-1', 'I1', 'USD', at, 0, 0, true, '{}', at, 1 FROM h WHERE n = 1`,
+
+	`invoice_lines SELECT 1, 1, n, n, 'freight', false, 'T' || no, '', '', '', at, '', 645 FROM h`,
+
+	`invoice_totals SELECT n, 'sim', 'SIM-1', 'I' || n, 'USD', at, 645, 1, 645, 0, true FROM h WHERE n <= 60 OR n % 1000 = 0`,
+
+	`reconcile_log (carrier, as_of, exit_status, files, to_review, error) SELECT 'sim', at, 0, 1, 0, '' FROM h WHERE n <= 60 OR n % 1000 = 0`,
+
+	`purchase_stats SELECT date_trunc('hour', now()) - n / 4 * interval '1 hour', 'sim', 'USD', -n, 100, 1, 64500, 50 FROM h WHERE n <= 4 * 720`,
+
+	`webhook_endpoints (endpoint_id, caller_id, url, types, secret, disabled_at)
+	SELECT id, 'staff', 'http://127.0.0.1/', '{}', sha256(''), at FROM h WHERE n = 1`,
+
+	`webhook_deliveries (endpoint_id, event_id, type, intent_id, state, ended_at)
+	SELECT lpad('2', 32, '0')::uuid, id, 'intent.purchased', id, 'delivered', now() FROM h WHERE n % 10 = 0`,
+}
+
+// fillHistory stores the given range of orders by SQL, all tables in parallel.
+func (s *stack) fillHistory(first, last int64) error {
+	ctx, began := s.run.ctx, time.Now()
+	errs := make([]error, len(historyTables))
+	var filling sync.WaitGroup
+	for i, insert := range historyTables {
+		filling.Go(func() {
+			var batch pgx.Batch
+			batch.Queue(`SELECT set_config('session_replication_role', 'replica', true)`) // Skips foreign keys.
+			batch.Queue(historyRows+insert, first, last)
+			errs[i] = s.db.SendBatch(ctx, &batch).Close()
+		})
+	}
+	filling.Wait()
+	for _, sql := range []string{`VACUUM (ANALYZE)`, `CHECKPOINT`} {
+		_, err := s.db.Exec(ctx, sql)
+		errs = append(errs, err)
+	}
+	fmt.Fprintf(s.run.out, "%d labels stored in %s\n", last-first+1, time.Since(began).Round(time.Second))
+	return errors.Join(errs...)
+}

@@ -1,0 +1,57 @@
+package console
+
+import (
+	"bytes"
+	"fmt"
+	"mime/multipart"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/caller"
+)
+
+// upload sends today's invoice for one label, and returns the path of its preview.
+func (v *visitor) upload(number, reference string) string {
+	v.t.Helper()
+	var body bytes.Buffer
+	form := multipart.NewWriter(&body)
+	require.NoError(v.t, form.WriteField("csrf", derive("csrf", v.cookie.Value)))
+	file, err := form.CreateFormFile("file", number+".csv")
+	require.NoError(v.t, err)
+	fmt.Fprintf(file, "invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,reference,ship_date,description,amount,invoice_total\n"+
+		"%[1]s,%[2]s,sim,SIM-1,USD,1,freight,TRACK%[1]s,%[3]s,%[2]s,Freight,9.50,9.50\n", number, time.Now().UTC().Format(time.DateOnly), reference)
+	require.NoError(v.t, form.Close())
+	sender := *v
+	sender.header = http.Header{"Content-Type": {form.FormDataContentType()}}
+	got := sender.send(http.MethodPost, "/uploads", &body).requireStatus(v.t, http.StatusSeeOther)
+	return strings.TrimPrefix(got.header.Get("Location"), root)
+}
+
+func TestImportedInvoicesCountAtOnce(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.AllScopes()...)
+	id := v.doubtful("1", "")
+	reference := v.value(`SELECT reference FROM label_intents`)
+	replaced, first := v.upload("A0", ""), v.upload("A1", reference)
+	v.post(replaced).requireStatus(t, http.StatusNotFound)
+	v.signIn(caller.AllScopes()...).get(first).requireStatus(t, http.StatusNotFound)
+	v.post(first).requireStatus(t, http.StatusSeeOther)
+	require.Contains(t, v.get("/invoices").body, ">A1</a>", "before any run")
+	require.Contains(t, v.get("/doubt/"+id).body, `value="TRACKA1"`, "the invoice is evidence")
+
+	v.post(v.upload("A1", reference))
+	require.Contains(t, v.get("/invoices").body, "already imported")
+
+	v.exec(`UPDATE reconcile_runs SET as_of = as_of - 3`)
+	v.post(v.upload("A2", ""))
+	require.Contains(t, v.get("/invoices").body, ">A2</a>", "dated after the latest run")
+
+	v.exec(`DELETE FROM reconcile_checkpoints`)
+	v.post(v.upload("A3", ""))
+	require.Contains(t, v.get("/invoices").body, "after the next reconciliation run", "the rules of earlier runs are unknown")
+	require.Equal(t, "3", v.value(`SELECT count(*) FROM invoice_lines`))
+}
