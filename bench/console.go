@@ -17,7 +17,7 @@ import (
 // consolePages are the measured pages. The searches lead to an order's page.
 var consolePages = []string{
 	"/", "/?period=month", "/orders", "/orders?view=waiting", "/orders?view=unsuccessful",
-	"/orders?q=1000000077", "/orders?q=T1000000077", "/doubt", "/findings", "/invoices", "/runs", "/webhooks", "/audit",
+	"/orders?q=1000000177", "/orders?q=T1000000177", "/doubt", "/findings", "/invoices", "/runs", "/webhooks", "/audit",
 }
 
 // console times the console's pages on a history and on a tenth of it, then measures what browsing

@@ -33,8 +33,8 @@ func (s settings) Validate() error {
 			return fmt.Errorf("--only: there is no part %q; there are %s", name, partNames())
 		}
 	}
-	if s.Labels < 1000 {
-		return errors.New("--labels must be at least 1000")
+	if s.Labels < 2000 {
+		return errors.New("--labels must be at least 2000")
 	}
 	if s.Duration < time.Second || s.Peak < time.Second || s.Rate < 1 || s.Clients < 1 || s.Keys < 1 {
 		return errors.New("--duration, --peak, --rate, --clients and --keys: a second, or one, is the least")

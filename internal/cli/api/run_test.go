@@ -19,19 +19,19 @@ import (
 	"waybill/internal/testdb"
 )
 
-// console is what a command printed; it may be read while the command runs.
-type console struct {
+// terminal is what a command printed; it may be read while the command runs.
+type terminal struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
 }
 
-func (c *console) Write(p []byte) (int, error) {
+func (c *terminal) Write(p []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.buf.Write(p)
 }
 
-func (c *console) String() string {
+func (c *terminal) String() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.buf.String()
@@ -39,7 +39,7 @@ func (c *console) String() string {
 
 // execute runs the program with an environment of its own.
 func execute(ctx context.Context, env map[string]string, args ...string) (code int, stdout, stderr string) {
-	var out, errs console
+	var out, errs terminal
 	code = Run(ctx, args, func(name string) string { return env[name] }, &out, &errs)
 	return code, out.String(), errs.String()
 }
@@ -211,7 +211,7 @@ func carriersFile(t *testing.T) string {
 func serve(t *testing.T, env map[string]string) (apiAddr, adminAddr string, stop func()) {
 	t.Helper()
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
-	var stderr console
+	var stderr terminal
 	exited := make(chan int, 1)
 	go func() {
 		exited <- Run(ctx, []string{"serve"}, func(name string) string { return env[name] }, io.Discard, &stderr)
@@ -225,7 +225,7 @@ func serve(t *testing.T, env map[string]string) (apiAddr, adminAddr string, stop
 }
 
 // listening waits for the line that says where the service listens.
-func listening(t *testing.T, stderr *console) (apiAddr, adminAddr string) {
+func listening(t *testing.T, stderr *terminal) (apiAddr, adminAddr string) {
 	t.Helper()
 	var line struct {
 		Message string `json:"msg"`
