@@ -111,7 +111,7 @@ func TestLoadRefuses(t *testing.T) {
 		"NoClass":          {with("class: keyed", "class: ''"), "class: must be"},
 		"UnknownClass":     {with("class: keyed", "class: magic"), "class: must be"},
 		"BlindWithKey":     {with("class: keyed", "class: blind\n    key_window: 1h"), "honours no key"},
-		"BlindWithLookup":  {with("class: keyed", "class: blind\n    lookup_lag: 1h"), "no look-up"},
+		"BlindWithLookup":  {with("class: keyed", "class: blind\n    lookup_lag: 1h"), "no lookup"},
 		"LookupAlone":      {with("class: keyed", "class: lookup"), "lookup_processing: is needed"},
 		"LagAlone":         {and("lookup_lag: 1s"), "lookup_processing: is needed"},
 		"WindowAlone":      {and("key_window: 24h"), "key_margin: is needed"},

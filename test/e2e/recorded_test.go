@@ -192,6 +192,7 @@ func TestRecordedPurchases(t *testing.T) {
 		tt := recordedPurchases[name]
 		if why := accounts.MissingVendorFile(tt.replays[0].body); why != "" {
 			t.Log(why)
+			delete(servers, name)
 			continue
 		}
 		o := order{key: name, body: fmt.Sprintf(`{"order_id": %d, "parcel_no": 1, "carrier": %q, "service": %q,
