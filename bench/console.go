@@ -69,7 +69,7 @@ func (s *stack) buyWhileBrowsing(b browser) error {
 		if open {
 			browsing.Go(func() { browseErr = b.browse(ctx) })
 		}
-		w, err := s.burst(min(s.run.settings.Duration, 2*time.Second))
+		w, err := s.burst(time.Second) // Buying these orders takes several seconds.
 		stop()
 		browsing.Wait()
 		if err := errors.Join(err, browseErr); err != nil {

@@ -23,7 +23,7 @@ type visit struct {
 func visits(v *visitor) []visit {
 	doubt := v.doubtful(markup, markup)
 	intent, label := v.bought("2", "TRACK2")
-	finding := v.finding(1, intent)
+	finding := v.finding(intent)
 	endpoint, event, redelivery := v.delivery()
 	id, _ := v.Sessions.SaveUpload(v.t.Context(), v.cookie.Value, session.Upload{Name: markup, Content: []byte(markup)}) // Fails if signed out.
 	upload, settlement := "/uploads/"+id.String(), []string{"item", doubt + ":1", "verdict", "not_bought_try_again", "why", markup}
@@ -120,7 +120,7 @@ func TestMarkupIsText(t *testing.T) {
 	for _, before := range []string{"<h1>Order ", "<dd>" + personal, "<blockquote>" + personal} {
 		require.Contains(t, page, before+escaped)
 	}
-	require.Contains(t, v.get("/findings/"+v.finding(1, intent)).body, "Charge<dd>"+escaped)
+	require.Contains(t, v.get("/findings/"+v.finding(intent)).body, "Charge<dd>"+escaped)
 }
 
 func TestSessionEnds(t *testing.T) {

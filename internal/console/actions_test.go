@@ -32,7 +32,7 @@ func TestBulkSettlementFollowsEvidence(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.Operator)
 	unseen, seen, billed, several := v.doubtful("1", ""), v.doubtful("2", "SEEN"), v.doubtful("3", ""), v.doubtful("4", "A")
-	v.finding(1, billed)
+	v.finding(billed)
 	v.loseResponse(several, "B")
 	require.Contains(t, v.get("/doubt/"+seen).body, `value="12.40"`)
 	for _, verdict := range []string{"not_bought_try_again", "bought"} {
@@ -66,7 +66,7 @@ func TestRepeatedAndStaleForms(t *testing.T) {
 	for path, form := range map[string][]string{
 		"/accounts/sim":              {"action", "pause"},
 		"/labels/" + label + "/void": {"seen", "1"},
-		"/findings":                  {"item", v.finding(1, intent) + ":new", "action", "dispute"},
+		"/findings":                  {"item", v.finding(intent) + ":new", "action", "dispute"},
 		endpoint + event:             redelivery,
 	} {
 		for range 2 {

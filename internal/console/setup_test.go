@@ -3,7 +3,6 @@ package console
 import (
 	"context"
 	"crypto/rand"
-	"fmt"
 	"io"
 	"maps"
 	"net/http"
@@ -119,9 +118,9 @@ func (f *fixture) bought(order, tracking string) (intent, label string) {
 	return intent, label
 }
 
-func (f *fixture) finding(n int, intent string) string {
+func (f *fixture) finding(intent string) string {
 	f.t.Helper()
-	id := fmt.Sprintf("F-%020x", n)
+	id := "F-0123456789abcdef0123"
 	f.exec(`
 		INSERT INTO findings VALUES ($1, 'sim', 'billed_twice', 'error', '', 'SIM-1', $2, current_date, '1', 'BILLED1', '', 1, 1, 1, '', $3,
 			700, 0, 700, 'USD', $2, current_date + 5, 'new', current_date, current_date)`, id, markup, intent)
@@ -157,7 +156,7 @@ type response struct {
 }
 
 func (f *fixture) visitor() *visitor {
-	return &visitor{fixture: f, cookie: &http.Cookie{Name: sessionCookie}}
+	return &visitor{fixture: f, cookie: &http.Cookie{Name: sessionCookie}} //nolint:gosec // G124: a request cookie has no attributes.
 }
 
 // signIn returns a signed-out visitor if the key is refused.

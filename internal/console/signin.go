@@ -86,7 +86,7 @@ func (c *Console) signOut(r *request) error {
 // setCookie omits Secure only for plain HTTP on localhost, where not every browser accepts it. It
 // does not rely on the Host header, which a proxy may rewrite.
 func (c *Console) setCookie(r *request, name, value string, lifetime time.Duration) {
-	http.SetCookie(r.w, &http.Cookie{
+	http.SetCookie(r.w, &http.Cookie{ //nolint:gosec // G124: Secure everywhere but on localhost.
 		Name: name, Value: value, Path: root, MaxAge: int(lifetime.Seconds()), HttpOnly: true, SameSite: http.SameSiteLaxMode,
 		Secure: !isLocalHTTP(cmp.Or(r.Header.Get("Origin"), c.URL)),
 	})
