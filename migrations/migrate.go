@@ -13,6 +13,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
 	"github.com/riverqueue/river/rivermigrate"
+
+	"waybill/internal/multihost"
 )
 
 // lockID is the advisory lock that one migrating process holds, and the others wait for: River's
@@ -55,6 +57,7 @@ func migrate(ctx context.Context, databaseURL string, files fs.FS) error {
 	if err != nil {
 		return fmt.Errorf("reading the database URL: %w", err)
 	}
+	multihost.Configure(&config.ConnConfig.Config)
 	conn, err := pgx.ConnectConfig(ctx, config.ConnConfig)
 	if err != nil {
 		return fmt.Errorf("connecting to migrate: %w", err)
@@ -136,6 +139,7 @@ func migrateRiver(ctx context.Context, databaseURL string) error {
 	if err != nil {
 		return fmt.Errorf("reading the database URL: %w", err)
 	}
+	multihost.Configure(&config.ConnConfig.Config)
 	config.MaxConns = 1
 	pool, err := pgxpool.NewWithConfig(ctx, config)
 	if err != nil {

@@ -2,6 +2,7 @@ package pgcluster
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -15,8 +16,14 @@ import (
 const oldest = 14
 
 // ensureServer returns the folder of the newest installed server's programs, after installing one
-// if there is none.
+// if there is none. WAYBILL_POSTGRES_BIN overrides the search.
 func ensureServer(ctx context.Context, log io.Writer) (string, error) {
+	if dir := os.Getenv("WAYBILL_POSTGRES_BIN"); dir != "" {
+		if serverMajor(ctx, dir) < oldest {
+			return "", fmt.Errorf("WAYBILL_POSTGRES_BIN: %s has no initdb and postgres of version %d or later", dir, oldest)
+		}
+		return filepath.Abs(dir)
+	}
 	return ensure(ctx, postgresPackage, log, func() (string, bool) { return findServer(ctx) })
 }
 

@@ -19,6 +19,7 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"waybill/internal/durable"
+	"waybill/internal/multihost"
 )
 
 // Database says where the database is. It is embedded in a command's settings.
@@ -45,6 +46,7 @@ func (d Database) PoolConfig() (*pgxpool.Config, error) {
 		cfg.ConnConfig.RuntimeParams["application_name"] = "waybill " + programName()
 	}
 	durable.Configure(cfg.ConnConfig)
+	multihost.Configure(&cfg.ConnConfig.Config)
 	cfg.AfterConnect = knowUUIDs
 	if d.ThroughPooler() {
 		// A pooler hands each transaction another session, which knows none of our statements.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -66,10 +65,12 @@ func (s Settings) Run(p *command.Process) (err error) {
 	}
 	// What a call has bought must be stored even after the signal: only the loops end with it.
 	alive := context.WithoutCancel(p.Ctx)
-	if err := w.open(alive, carriers); err != nil {
-		return errors.Join(err, w.close(alive))
-	}
-	return errors.Join(w.serve(p.Ctx, alive), w.close(alive))
+	return s.Start(p.Ctx, s.Database, s.AdminAddr, logger, func(admin *service.Admin) error {
+		if err := w.open(alive, carriers); err != nil {
+			return errors.Join(err, w.close(alive))
+		}
+		return errors.Join(w.serve(p.Ctx, alive, admin), w.close(alive))
+	})
 }
 
 // open makes all parts, checks what can be checked, and starts nothing that works.
@@ -158,33 +159,26 @@ func (w *worker) addAccounts(carriers *catalog.Catalog) map[string]time.Duration
 }
 
 // serve works until the signal comes or the admin listener fails, and stops in reverse order.
-func (w *worker) serve(ctx, alive context.Context) error {
-	var open net.ListenConfig
-	listener, err := open.Listen(ctx, "tcp", w.settings.AdminAddr)
-	if err != nil {
-		return fmt.Errorf("listening on WAYBILL_ADMIN_ADDR: %w", err)
-	}
-	admin := service.AdminServer(w.registry, w.health(), w.logger)
-	failed := make(chan error, 1)
-	go func() { failed <- admin.Serve(listener) }()
+func (w *worker) serve(ctx, alive context.Context, admin *service.Admin) (err error) {
+	admin.Handle(service.AdminServer(w.registry, w.health(), w.logger).Handler)
 
 	// River must not see the signal itself: it would cut off calls that are under way.
 	if err := w.river.Start(alive); err != nil {
-		return errors.Join(fmt.Errorf("starting River: %w", err), admin.Close())
+		return fmt.Errorf("starting River: %w", err)
 	}
 	running := w.housekeeping(ctx)
-	w.logger.Info("working", zap.Stringer("admin_addr", listener.Addr()), zap.Int("max_workers", w.settings.MaxWorkers))
+	w.logger.Info("working", zap.Stringer("admin_addr", admin.Addr), zap.Int("max_workers", w.settings.MaxWorkers))
 
 	select {
 	case <-ctx.Done():
 		w.logger.Info("stopping: finishing the calls under way")
-	case err = <-failed:
+	case err = <-admin.Failed:
 		err = fmt.Errorf("serving the admin listener: %w", err)
 	}
 	w.ready.Stop()
 	err = errors.Join(err, w.stop(alive))
 	running.Wait()
-	return errors.Join(err, admin.Close())
+	return err
 }
 
 // stop ends fetching, lets the calls under way end, and stores their results.

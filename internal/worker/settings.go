@@ -16,6 +16,7 @@ type Settings struct {
 	service.Database  `embed:""`
 	service.Batching  `embed:""`
 	service.Retention `embed:""`
+	service.Startup   `embed:""`
 	Storage           s3.Settings `embed:""`
 
 	AdminAddr       string         `name:"admin-addr" env:"WAYBILL_ADMIN_ADDR" default:"127.0.0.1:9081" placeholder:"HOST:PORT" help:"Address of /metrics, /healthz, /readyz and /debug/pprof/ (default ${default}). Keep it private."`
@@ -36,7 +37,7 @@ type Settings struct {
 
 // Validate reports everything that is wrong with the settings at once, before anything is opened.
 func (s Settings) Validate() error {
-	errs := []error{s.Database.Validate(), s.Batching.Validate(), s.Retention.Validate()}
+	errs := []error{s.Database.Validate(), s.Batching.Validate(), s.Retention.Validate(), s.Startup.Validate()}
 	if _, _, err := net.SplitHostPort(s.AdminAddr); err != nil {
 		errs = append(errs, fmt.Errorf("WAYBILL_ADMIN_ADDR: %q is not a HOST:PORT such as 127.0.0.1:9081", s.AdminAddr))
 	}

@@ -135,7 +135,8 @@ var rules = []rule{
 	},
 	{
 		packages: "caller migrations",
-		why:      "API keys and the schema depend on nothing else",
+		allow:    "internal/multihost",
+		why:      "API keys and the schema depend on no other part of the domain",
 	},
 	{
 		packages: "internal/...",

@@ -36,6 +36,7 @@ type serveCommand struct {
 	service.Database  `embed:""`
 	service.Batching  `embed:""`
 	service.Retention `embed:""`
+	service.Startup   `embed:""`
 	Storage           s3.Settings      `embed:""`
 	Console           console.Settings `embed:""`
 
@@ -75,6 +76,7 @@ func (c serveCommand) Validate() error {
 		c.Database.Validate(),
 		c.Batching.Validate(),
 		c.Retention.Validate(),
+		c.Startup.Validate(),
 		c.Console.Check(),
 		checkAddr("WAYBILL_API_ADDR", c.APIAddr),
 		checkAddr("WAYBILL_ADMIN_ADDR", c.AdminAddr),

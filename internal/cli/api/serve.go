@@ -13,6 +13,7 @@ import (
 
 	"waybill/caller"
 	"waybill/carrier/catalog"
+	"waybill/document"
 	"waybill/internal/command"
 	"waybill/internal/httpapi"
 	"waybill/internal/service"
@@ -24,7 +25,7 @@ import (
 
 // Run serves until it is asked to stop. What lives as long as the process hangs on a context that
 // the signal does not end; parts stop in reverse order.
-func (c serveCommand) Run(p *command.Process) (err error) {
+func (c serveCommand) Run(p *command.Process) error {
 	carriers, err := catalog.Load(c.Carriers, p.Getenv)
 	if err != nil {
 		return fmt.Errorf("WAYBILL_CARRIERS: %w", err)
@@ -39,6 +40,15 @@ func (c serveCommand) Run(p *command.Process) (err error) {
 	if err != nil {
 		return err
 	}
+	return c.Start(p.Ctx, c.Database, c.AdminAddr, logger, func(admin *service.Admin) error {
+		return c.serve(p, admin, carriers, objects, logger)
+	})
+}
+
+// serve runs once the database is reachable.
+func (c serveCommand) serve(
+	p *command.Process, admin *service.Admin, carriers *catalog.Catalog, objects document.ObjectStore, logger *zap.Logger,
+) (err error) {
 	alive := context.WithoutCancel(p.Ctx)
 	pool, err := c.Open(p.Ctx)
 	if err != nil {
@@ -71,7 +81,7 @@ func (c serveCommand) Run(p *command.Process) (err error) {
 	}()
 	finance := store.New(pool)
 	registry.MustRegister(finance.Collector())
-	return c.listen(p, httpapi.Config{
+	return c.listen(p, admin, httpapi.Config{
 		Finance:    finance,
 		Outbox:     box,
 		Keys:       caller.New(pool, p.Now),
@@ -86,44 +96,41 @@ func (c serveCommand) Run(p *command.Process) (err error) {
 }
 
 // listen serves both listeners until the process is asked to stop or one of them fails.
-func (c serveCommand) listen(p *command.Process, cfg httpapi.Config) error {
+func (c serveCommand) listen(p *command.Process, admin *service.Admin, cfg httpapi.Config) error {
 	var open net.ListenConfig
 	apiListener, err := open.Listen(p.Ctx, "tcp", c.APIAddr)
 	if err != nil {
 		return fmt.Errorf("listening on WAYBILL_API_ADDR: %w", err)
 	}
-	adminListener, err := open.Listen(p.Ctx, "tcp", c.AdminAddr)
-	if err != nil {
-		return errors.Join(fmt.Errorf("listening on WAYBILL_ADMIN_ADDR: %w", err), apiListener.Close())
-	}
-	main, admin := httpapi.NewServers(p.Ctx, cfg)
+	main, adminRoutes := httpapi.NewServers(p.Ctx, cfg)
 	stopConsole, err := c.mountConsole(p, cfg, main)
 	if err != nil {
-		return errors.Join(err, apiListener.Close(), adminListener.Close())
+		return errors.Join(err, apiListener.Close())
 	}
 	defer stopConsole()
-	failed := make(chan error, 2)
+	failed := make(chan error, 1)
 	go func() { failed <- main.Serve(apiListener) }()
-	go func() { failed <- admin.Serve(adminListener) }()
+	admin.Handle(adminRoutes.Handler)
 	cfg.Logger.Info("listening",
-		zap.Stringer("api_addr", apiListener.Addr()), zap.Stringer("admin_addr", adminListener.Addr()))
+		zap.Stringer("api_addr", apiListener.Addr()), zap.Stringer("admin_addr", admin.Addr))
 	select {
 	case err = <-failed:
 		err = fmt.Errorf("serving: %w", err)
+	case err = <-admin.Failed:
+		err = fmt.Errorf("serving the admin listener: %w", err)
 	case <-p.Ctx.Done():
 		cfg.Logger.Info("stopping")
 	}
 	cfg.Ready.Stop()
-	return errors.Join(err, shutdown(p, main, admin))
+	return errors.Join(err, shutdown(p, main))
 }
 
-// shutdown lets requests end: those that wait are woken by the end of p.Ctx, the rest are short. The admin
-// listener goes last, because it says why nobody else answers.
-func shutdown(p *command.Process, main, admin *http.Server) error {
+// shutdown lets requests end: those that wait are woken by the end of p.Ctx, the rest are short.
+func shutdown(p *command.Process, main *http.Server) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(p.Ctx), stopTimeout)
 	defer cancel()
 	if err := main.Shutdown(ctx); err != nil {
-		return errors.Join(fmt.Errorf("ending the last requests: %w", err), main.Close(), admin.Close())
+		return errors.Join(fmt.Errorf("ending the last requests: %w", err), main.Close())
 	}
-	return admin.Close()
+	return nil
 }
