@@ -47,7 +47,7 @@ func TestAHangingCarrierHoldsUpNoOther(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	var log syncBuffer
 	exit := make(chan int, 1)
-	go func() { exit <- run(ctx, nil, func(name string) string { return env[name] }, io.Discard, &log) }()
+	go func() { exit <- run(ctx, func(name string) string { return env[name] }, io.Discard, &log) }()
 	for range atOnce {
 		<-hanging
 	}

@@ -30,7 +30,7 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 	o, s, logger := w.outbox, w.sender, w.logger
 	var running sync.WaitGroup
 	start := func(name string, p pace, task func(context.Context) error) {
-		running.Go(func() { repeat(ctx, logger.With(zap.String("task", name)), p, task) })
+		running.Go(func() { w.repeat(ctx, logger.With(zap.String("task", name)), p, task) })
 	}
 	loop := func(name string, every time.Duration, task func(context.Context) error) {
 		start(name, pace{every: every}, task)
@@ -94,11 +94,11 @@ func (p pace) after(took time.Duration) time.Duration {
 
 // repeat runs a task again and again, with some jitter: workers that start together should not
 // come at the same moments ever after.
-func repeat(ctx context.Context, logger *zap.Logger, p pace, task func(context.Context) error) {
+func (w *worker) repeat(ctx context.Context, logger *zap.Logger, p pace, task func(context.Context) error) {
 	for {
-		began := time.Now()
+		began := w.now()
 		err := task(ctx)
-		pause := p.after(time.Since(began))
+		pause := p.after(w.now().Sub(began))
 		if err != nil && ctx.Err() == nil {
 			logger.Warn("housekeeping will be tried again", zap.Error(err))
 			pause = p.every // It has waited for the database, not worked it.

@@ -105,7 +105,7 @@ carriers:
 	var log syncBuffer
 	exit := make(chan int, 1)
 	go func() {
-		exit <- run(ctx, nil, func(name string) string { return settings[name] }, io.Discard, &log)
+		exit <- run(ctx, func(name string) string { return settings[name] }, io.Discard, &log)
 	}()
 	require.Eventually(t, func() bool {
 		intent, err := box.Intent(t.Context(), "fulfilment", behind.IntentID)

@@ -55,7 +55,7 @@ func TestSettingsAreRefusedBeforeAnythingIsOpened(t *testing.T) {
 				return valid[name]
 			}
 			var stderr bytes.Buffer
-			require.Equal(t, 2, run(t.Context(), nil, getenv, io.Discard, &stderr))
+			require.Equal(t, 2, run(t.Context(), getenv, io.Discard, &stderr))
 			require.Contains(t, stderr.String(), tt.says)
 			require.NotContains(t, stderr.String(), "secret")
 		})
@@ -124,7 +124,7 @@ carriers:
 	var log syncBuffer
 	exit := make(chan int, 1)
 	go func() {
-		exit <- run(ctx, nil, func(name string) string { return settings[name] }, io.Discard, &log)
+		exit <- run(ctx, func(name string) string { return settings[name] }, io.Discard, &log)
 	}()
 	require.Eventually(t, func() bool {
 		intent, err := box.Intent(t.Context(), "fulfilment", accepted.IntentID)
@@ -161,8 +161,8 @@ func get(t *testing.T, url string) string {
 	return string(body)
 }
 
-// run runs a worker with settings parsed from args and getenv.
-func run(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer) int {
+// run runs a worker with settings parsed from getenv.
+func run(ctx context.Context, getenv func(string) string, stdout, stderr io.Writer) int {
 	p := &command.Process{Ctx: ctx, Getenv: getenv, Stdout: stdout, Stderr: stderr, Now: time.Now}
-	return command.Run(p, "worker", "", &Settings{}, args)
+	return command.Run(p, "worker", "", &Settings{}, nil)
 }

@@ -16,7 +16,7 @@ const (
 	LearnedByPerson = "person"
 )
 
-// AllCalls, as [Conclusion.Closes], closes every open call.
+// AllCalls is the value of [Conclusion.Closes] that closes every open call.
 const AllCalls = 1 << 30
 
 // Follow says what the job does after an attempt.

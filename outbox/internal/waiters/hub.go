@@ -52,7 +52,7 @@ type Hub[T any] struct {
 
 // New starts a Hub.
 func New[T any](ctx context.Context, cfg Config[T]) *Hub[T] {
-	ctx, stop := context.WithCancel(ctx)
+	ctx, stop := context.WithCancel(ctx) //nolint:gosec // G118: Close calls it.
 	h := &Hub[T]{
 		cfg:      cfg,
 		closing:  make(chan struct{}),
