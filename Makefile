@@ -174,6 +174,9 @@ verify: vet lint tidy vuln test ## Run vet, lint, tidy, vuln and test
 .PHONY: lint
 lint: $(LINT) ## Run the linters
 	$(LINT) run
+	@# The remaining suites and the benchmark are linted only where they differ from the release.
+	$(LINT) run --new-from-rev=$(RELEASE) --build-tags=faultinject,overload,postgresfaults,size ./test/crash ./test/e2e ./internal/cli/reconcile
+	cd bench && $(LINT) run --new-from-rev=$(RELEASE)
 
 .PHONY: fmt
 fmt: $(LINT) ## Format the code
