@@ -2,6 +2,7 @@
 ## settings, and remove the leading "# ". Keep timeouts long: a short one only creates unknown outcomes.
 
 ## Test an entry with "waybill worker carriers verify NAME"; see docs/carriers.md.
+## For a proxy or a private CA, add proxy_env or ca_file to an entry; see docs/security.md.
 
 # default_carrier: usps
 

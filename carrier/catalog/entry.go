@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"waybill/carrier"
+	"waybill/internal/egress"
 )
 
 // entry is one carrier in the file.
@@ -41,6 +43,9 @@ type entry struct {
 	SecretFile string `yaml:"secret_file"`
 	SecretEnv  string `yaml:"secret_env"`
 
+	Egress  egress.Settings `yaml:",inline"`
+	network *http.Transport // built from Egress
+
 	// Options are what only this kind of carrier needs.
 	Options map[string]any `yaml:"options"`
 
@@ -64,6 +69,10 @@ func (e entry) build(src source) (listed, error) {
 		return listed{}, err
 	}
 	e.SecretFile = src.path(e.SecretFile)
+	e.Egress.CAFile = src.path(e.Egress.CAFile)
+	if e.network, err = e.Egress.Transport(src.getenv); err != nil {
+		return listed{}, err
+	}
 	c, err := newAdapter(e, secret)
 	if err != nil {
 		return listed{}, err
@@ -108,6 +117,9 @@ func (e entry) check() error {
 	}
 	if !(e.RequestsPerMinute >= 0) {
 		mistakes = append(mistakes, errors.New("requests_per_minute: must not be negative"))
+	}
+	if e.Egress != (egress.Settings{}) && strings.HasPrefix(e.BaseURL, "http:") {
+		mistakes = append(mistakes, errors.New("ca_file, proxy_env: require an https:// base_url"))
 	}
 	if e.DailySpendLimitCents < 0 {
 		mistakes = append(mistakes, errors.New("daily_spend_limit_cents: must not be negative"))

@@ -49,7 +49,7 @@ func kind[Config any, A adapter](build func(Config) (A, error)) func(entry, stri
 			return nil, fmt.Errorf("options: %w", err)
 		}
 		for name, value := range map[string]any{
-			"Name": e.Name, "BaseURL": e.BaseURL, "Account": e.Account, "Currency": e.Currency,
+			"Name": e.Name, "BaseURL": e.BaseURL, "Account": e.Account, "Currency": e.Currency, "Network": e.network,
 			"Capabilities": e.capabilities(), "Secret": secret, "ClientSecret": secret, "SecretFile": e.SecretFile,
 			"Now": time.Now, //nolint:forbidigo // Carriers use the real calendar; tests build the adapter themselves.
 		} {

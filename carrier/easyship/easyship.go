@@ -59,6 +59,9 @@ type Config struct {
 
 	// SecretFile, if set, is read again when the carrier refuses the secret.
 	SecretFile string `yaml:"-"`
+
+	// Network, if set, supplies the Proxy and TLSClientConfig of all calls. Its other fields are ignored.
+	Network *http.Transport `yaml:"-"`
 }
 
 // Contents describe the one item that Easyship wants to know of in every parcel, also within a country.
@@ -91,6 +94,7 @@ func New(cfg Config) (*Adapter, error) {
 	if err != nil {
 		return nil, err
 	}
+	client.SetNetwork(cfg.Network)
 	client.SetSecret(cfg.Secret, cfg.SecretFile)
 	cfg.Contents.Description = cmp.Or(cfg.Contents.Description, "Goods")
 	cfg.Contents.Category = cmp.Or(cfg.Contents.Category, "fashion")

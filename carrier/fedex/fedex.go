@@ -50,6 +50,9 @@ type Config struct {
 
 	// SecretFile, if set, is read again when the carrier refuses the secret.
 	SecretFile string `yaml:"-"`
+
+	// Network, if set, supplies the Proxy and TLSClientConfig of all calls. Its other fields are ignored.
+	Network *http.Transport `yaml:"-"`
 }
 
 // Adapter is a [carrier.Carrier] that speaks FedEx Ship v1.
@@ -74,6 +77,7 @@ func New(cfg Config) (*Adapter, error) {
 	if err != nil {
 		return nil, err
 	}
+	client.SetNetwork(cfg.Network)
 	client.SetSecret(cfg.ClientSecret, cfg.SecretFile)
 	cfg.PickupType = cmp.Or(cfg.PickupType, pickupTypes[0])
 	if err := cfg.check(); err != nil {

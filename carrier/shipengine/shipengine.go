@@ -53,6 +53,9 @@ type Config struct {
 
 	// SecretFile, if set, is read again when the carrier refuses the secret.
 	SecretFile string `yaml:"-"`
+
+	// Network, if set, supplies the Proxy and TLSClientConfig of all calls. Its other fields are ignored.
+	Network *http.Transport `yaml:"-"`
 }
 
 // Adapter is a [carrier.Carrier] that speaks ShipEngine's API.
@@ -76,6 +79,7 @@ func New(cfg Config) (*Adapter, error) {
 	if err != nil {
 		return nil, err
 	}
+	client.SetNetwork(cfg.Network)
 	client.SetSecret(cfg.Secret, cfg.SecretFile)
 	if err := carrierhttp.CheckAccount(cfg.Name, cfg.Account, cfg.Currency); err != nil {
 		return nil, err

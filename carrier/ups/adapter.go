@@ -8,6 +8,7 @@ package ups
 import (
 	"context"
 	"errors"
+	"net/http"
 	"regexp"
 
 	"golang.org/x/oauth2"
@@ -37,6 +38,9 @@ type Config struct {
 
 	// SecretFile, if set, is read again whenever a token is fetched.
 	SecretFile string `yaml:"-"`
+
+	// Network, if set, supplies the Proxy and TLSClientConfig of all calls. Its other fields are ignored.
+	Network *http.Transport `yaml:"-"`
 }
 
 // Adapter is a [carrier.Carrier] for UPS.
@@ -69,6 +73,7 @@ func New(cfg Config) (*Adapter, error) {
 		return nil, errors.New("options.client_id and a secret are required")
 	}
 	cfg.Capabilities.Void = true
+	client.SetNetwork(cfg.Network)
 	client.SetSecret(cfg.ClientSecret, cfg.SecretFile)
 	tokens := carrierhttp.NewTokens(client, "security/v1/oauth/token", cfg.ClientID, oauth2.AuthStyleInHeader)
 	return &Adapter{cfg: cfg, client: client, tokens: tokens}, nil

@@ -66,6 +66,9 @@ type Config struct {
 
 	// SecretFile, if set, is read again when the carrier refuses the secret.
 	SecretFile string `yaml:"-"`
+
+	// Network, if set, supplies the Proxy and TLSClientConfig of all calls. Its other fields are ignored.
+	Network *http.Transport `yaml:"-"`
 }
 
 // Adapter is a [carrier.Carrier] that speaks USPS Labels v3.
@@ -96,6 +99,7 @@ func New(cfg Config) (*Adapter, error) {
 	if err != nil {
 		return nil, err
 	}
+	client.SetNetwork(cfg.Network)
 	client.SetSecret(cfg.ClientSecret, cfg.SecretFile)
 	if err := errors.Join(cfg.check(), cfg.checkPromises()); err != nil {
 		return nil, err

@@ -123,6 +123,7 @@ func (s *sourceConfig) prepare(dir string) error {
 		given = append(given, s.S3)
 	}
 	if s.ShipEngine != nil {
+		resolve(dir, &s.ShipEngine.Egress.CAFile)
 		given = append(given, s.ShipEngine)
 	}
 	if len(given) != 1 {

@@ -1,9 +1,9 @@
 package carrierhttp
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"net"
 	"net/http"
 	"net/url"
 
@@ -95,8 +95,5 @@ func describe(ctx context.Context, err error) string {
 	if cause := ctx.Err(); cause != nil {
 		return cause.Error()
 	}
-	if op, ok := errors.AsType[*net.OpError](err); ok {
-		return op.Error()
-	}
-	return "connection lost, or not an HTTP response"
+	return cmp.Or(networkFault(err), "connection lost, or not an HTTP response")
 }

@@ -97,6 +97,9 @@ func (t *Tokens) refresh(ctx context.Context, done chan struct{}) {
 
 // tokenError tells a refusal of the account from an outage of the token endpoint.
 func tokenError(err error) error {
+	if fault := networkFault(err); fault != "" {
+		return fmt.Errorf("%w: %s", errNoToken, fault)
+	}
 	refused, ok := errors.AsType[*oauth2.RetrieveError](err)
 	if !ok {
 		return errNoToken

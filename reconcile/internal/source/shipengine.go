@@ -11,6 +11,8 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+
+	"waybill/internal/egress"
 )
 
 // ShipEngine is the adjustment reports of a ShipEngine account.
@@ -18,6 +20,8 @@ type ShipEngine struct {
 	// BaseURL is the API's address, such as https://api.shipengine.com.
 	BaseURL   string `yaml:"base_url"`
 	APIKeyEnv string `yaml:"api_key_env"`
+
+	Egress egress.Settings `yaml:",inline"`
 }
 
 const maxReportPages = 1000
@@ -64,12 +68,14 @@ func (s *ShipEngine) get(ctx context.Context, getenv func(string) string, suffix
 	key, keyErr := secret(getenv, s.APIKeyEnv)
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet,
 		strings.TrimSuffix(s.BaseURL, "/")+"/v1/incubator/adjustments/reports/"+suffix, http.NoBody)
-	if err := cmp.Or(keyErr, err); err != nil {
+	transport, transportErr := s.Egress.Transport(getenv)
+	if err := cmp.Or(keyErr, transportErr, err); err != nil {
 		return nil, err
 	}
 	request.Header.Set("Api-Key", key)
+	transport.DisableKeepAlives = true // It serves one request.
 	// A redirect would carry the key to another host.
-	client := http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	client := http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	response, err := client.Do(request)
 	if err != nil {
 		return nil, err
