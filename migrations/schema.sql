@@ -7,6 +7,8 @@ CREATE TABLE public.api_keys (
     scopes text[] NOT NULL,
     created_at timestamp with time zone DEFAULT now() NOT NULL,
     revoked_at timestamp with time zone,
+    expires_at timestamp with time zone,
+    last_used_at timestamp with time zone,
     CONSTRAINT api_keys_key_id_check CHECK ((key_id ~ '^[0-9A-Za-z]{8}$'::text)),
     CONSTRAINT api_keys_scopes_check CHECK (((cardinality(scopes) > 0) AND (scopes <@ ARRAY['labels:write'::text, 'labels:read'::text, 'finance:read'::text, 'finance:write'::text, 'operator'::text]))),
     CONSTRAINT api_keys_secret_hash_check CHECK ((length(secret_hash) = 32))
@@ -632,7 +634,7 @@ CREATE TABLE public.webhook_endpoints (
     failures integer DEFAULT 0 NOT NULL,
     rests_until timestamp with time zone,
     CONSTRAINT webhook_endpoints_old_secret CHECK (((old_secret IS NULL) = (old_secret_until IS NULL))),
-    CONSTRAINT webhook_endpoints_secret_check CHECK (((length(secret) >= 24) AND (length(secret) <= 64))),
+    CONSTRAINT webhook_endpoints_secret_check CHECK (((length(secret) >= 24) AND (length(secret) <= 128))),
     CONSTRAINT webhook_endpoints_url_check CHECK (((length(url) >= 1) AND (length(url) <= 2000)))
 );
 

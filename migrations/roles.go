@@ -1,0 +1,115 @@
+package migrations
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+)
+
+// Roles names the existing database role of each program. Empty names are skipped.
+type Roles struct {
+	API, Worker, Reconcile string
+
+	// Console is the role of an API that also serves the console.
+	Console string
+}
+
+const financeTables = `reconcile_runs, invoice_files, invoices, invoice_lines, invoice_contents, findings, finding_changes,
+	invoice_rejections, invoice_downloads, invoice_totals, reconcile_log, reconcile_checkpoints, reconcile_results, reconcile_merges`
+
+// The privileges of each program. A row lock (FOR UPDATE) needs UPDATE on its table.
+var (
+	// Every program can finish an intent, which records a label and enqueues events.
+	commonGrants = []string{
+		`SELECT ON schema_migrations, river_migration, recoveries`,
+		`SELECT, UPDATE ON label_intents, idempotency_keys`,
+		`SELECT, INSERT, UPDATE ON labels, river_job, purchase_stats`,
+		`SELECT, INSERT ON carrier_calls`,
+		`USAGE ON SEQUENCE river_job_id_seq`,
+		`SELECT (endpoint_id, caller_id, types, disabled_at) ON webhook_endpoints`,
+		`SELECT (endpoint_id), INSERT ON webhook_deliveries`,
+	}
+	serviceGrants = slices.Concat(commonGrants, []string{
+		`SELECT, INSERT, UPDATE ON carrier_accounts, carrier_request_slots`,
+		`SELECT ON unreadable_responses, database_lineage`,
+		`DELETE ON idempotency_keys`,
+		`INSERT ON audit_log, object_deletions`,
+		`SELECT, INSERT, DELETE ON label_documents, label_forms`,
+		`UPDATE (carrier_message) ON carrier_calls`, // for erasure
+	})
+	apiGrants = slices.Concat(serviceGrants, []string{
+		`SELECT, UPDATE (last_used_at) ON api_keys`,
+		`INSERT ON label_intents, idempotency_keys, finding_changes`,
+		`SELECT, INSERT ON settlement_keys`,
+		`SELECT ON ` + financeTables,
+		`UPDATE ON findings`,
+		`INSERT, UPDATE, DELETE ON invoice_contents`,
+	})
+	workerGrants = slices.Concat(serviceGrants, []string{
+		`SELECT, INSERT, UPDATE, DELETE ON river_job, river_leader, river_queue, river_notification,
+			webhook_deliveries, worker_heartbeats, erasure_queue`,
+		`SELECT, INSERT, UPDATE ON database_lineage, maintenance_cursors`,
+		`SELECT, INSERT, DELETE ON object_deletions, unreadable_responses, purchase_stats`,
+		`UPDATE ON label_documents, label_forms`,
+		`SELECT, UPDATE (failures, rests_until, disabled_at) ON webhook_endpoints`,
+	})
+	reconcileGrants = slices.Concat(commonGrants, []string{
+		`SELECT, INSERT, UPDATE, DELETE ON ` + financeTables,
+	})
+	consoleGrants = slices.Concat(apiGrants, reconcileGrants, []string{
+		`SELECT, INSERT, UPDATE, DELETE ON console_sessions, console_submissions, console_uploads`,
+		`SELECT ON audit_log, callers, worker_heartbeats`,
+		`SELECT, UPDATE ON webhook_deliveries`,
+		`SELECT (url, created_at, failures, rests_until), UPDATE (failures, rests_until, disabled_at) ON webhook_endpoints`,
+	})
+)
+
+// Grant gives each role the table privileges that its program needs, in one transaction. It revokes
+// nothing and is safe to repeat. The pool must connect as the owner of a migrated schema.
+func Grant(ctx context.Context, pool *pgxpool.Pool, roles Roles) error {
+	return pgx.BeginFunc(ctx, pool, func(tx pgx.Tx) error {
+		var owner, hasMaintain bool
+		// Concurrent GRANTs on one table fail instead of waiting, hence the lock.
+		if err := tx.QueryRow(ctx, `
+			SELECT pg_has_role(relowner, 'USAGE'), current_setting('server_version_num')::integer >= 170000
+			FROM pg_class, pg_advisory_xact_lock($1)
+			WHERE oid = 'label_intents'::regclass`, int64(lockID+1)).Scan(&owner, &hasMaintain); err != nil {
+			return fmt.Errorf("reading the owner of the tables: %w", err)
+		}
+		if !owner { // Postgres would only warn.
+			return errors.New("only the owner of the tables can grant privileges: connect as that role")
+		}
+		worker := workerGrants
+		if hasMaintain { // River rebuilds its indexes daily.
+			worker = append(slices.Clone(worker), `MAINTAIN ON river_job`)
+		}
+		for _, program := range []struct {
+			role   string
+			grants []string
+		}{{roles.API, apiGrants}, {roles.Console, consoleGrants}, {roles.Worker, worker}, {roles.Reconcile, reconcileGrants}} {
+			if err := grantTo(ctx, tx, program.role, program.grants); err != nil {
+				return fmt.Errorf("granting privileges to role %q: %w", program.role, err)
+			}
+		}
+		return nil
+	})
+}
+
+func grantTo(ctx context.Context, tx pgx.Tx, role string, grants []string) error {
+	switch role {
+	case "":
+		return nil
+	case "public":
+		return errors.New("that name means every role: create a role for the program")
+	}
+	for _, grant := range grants {
+		if _, err := tx.Exec(ctx, `GRANT `+grant+` TO `+pgx.Identifier{role}.Sanitize()); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,91 @@
+package migrations_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"testing/fstest"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/stretchr/testify/require"
+
+	"waybill/internal/testdb"
+	"waybill/migrations"
+)
+
+// privileges lists a role's table privileges, such as "SELECT labels".
+func privileges(t *testing.T, pool *pgxpool.Pool, role string) (held []string) {
+	t.Helper()
+	require.NoError(t, pool.QueryRow(t.Context(), `
+		SELECT array_agg(privilege_type || ' ' || table_name) FROM information_schema.table_privileges WHERE grantee = $1`,
+		role).Scan(&held))
+	return held
+}
+
+func TestGrant(t *testing.T) {
+	t.Parallel()
+	url := testdb.URL(t)
+	pool := testdb.Pool(t, url)
+	roles := migrations.Roles{API: testdb.Role(t, pool), Console: testdb.Role(t, pool), Worker: testdb.Role(t, pool), Reconcile: testdb.Role(t, pool)}
+	for _, bad := range []string{"public", `no"such role`} {
+		require.Error(t, migrations.Grant(t.Context(), pool, migrations.Roles{API: roles.API, Worker: bad}))
+		require.Empty(t, privileges(t, pool, roles.API))
+	}
+	for range 2 {
+		require.NoError(t, migrations.Grant(t.Context(), pool, roles))
+	}
+	require.Zero(t, count(t, pool, `SELECT count(*) FROM pg_class WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace AND relacl IS NULL`),
+		"add the new table to roles.go")
+
+	const secrets, keys = `SELECT secret FROM webhook_endpoints`, `SELECT secret_hash FROM api_keys`
+	for role, denied := range map[string][]string{
+		roles.API:       {secrets, `DELETE FROM invoices`, `TABLE console_sessions`},
+		roles.Console:   {secrets},
+		roles.Worker:    {keys, `TABLE invoices`, `INSERT INTO label_intents DEFAULT VALUES`},
+		roles.Reconcile: {secrets, keys, `TABLE label_documents`},
+	} {
+		restricted := testdb.Pool(t, testdb.As(url, role))
+		for _, sql := range append(denied, `DELETE FROM labels`, `DELETE FROM label_intents`, `DELETE FROM carrier_calls`,
+			`DELETE FROM audit_log`, `UPDATE audit_log SET actor = ''`, `UPDATE webhook_endpoints SET url = ''`,
+			`INSERT INTO api_keys DEFAULT VALUES`, `UPDATE api_keys SET expires_at = NULL`) {
+			_, err := restricted.Exec(t.Context(), sql)
+			require.ErrorContains(t, err, "permission denied", sql)
+		}
+		require.ErrorContains(t, migrations.Grant(t.Context(), restricted, roles), "only the owner")
+	}
+}
+
+func TestUpgradeExtendsGrants(t *testing.T) {
+	t.Parallel()
+	names, err := filepath.Glob("[0-9]*.sql")
+	require.NoError(t, err)
+	released := fstest.MapFS{}
+	for _, name := range names[:17] {
+		content, err := os.ReadFile(name)
+		require.NoError(t, err)
+		released[name] = &fstest.MapFile{Data: content}
+	}
+	url := testdb.Empty(t)
+	require.NoError(t, migrations.MigrateFiles(t.Context(), url, released))
+	pool := testdb.Pool(t, url)
+	analyst := testdb.Role(t, pool, `SELECT ON labels`)
+	reconcile := testdb.Role(t, pool, `SELECT, INSERT, UPDATE, DELETE ON invoices`, `INSERT ON labels`)
+	operator := testdb.Role(t, pool, `INSERT ON recoveries`)
+	worker := testdb.Role(t, pool, `INSERT ON river_leader`, `UPDATE (state) ON label_intents`)
+	require.NoError(t, migrations.Migrate(t.Context(), url))
+
+	require.Equal(t, []string{"SELECT labels"}, privileges(t, pool, analyst))
+	require.Subset(t, privileges(t, pool, operator), []string{"UPDATE database_lineage", "INSERT audit_log"})
+	require.Subset(t, privileges(t, pool, worker), []string{"DELETE worker_heartbeats", "UPDATE carrier_accounts", "INSERT label_forms"})
+	for _, table := range []string{
+		"invoice_rejections", "invoice_downloads", "invoice_totals", "reconcile_log", "reconcile_checkpoints",
+		"reconcile_results", "reconcile_merges", "purchase_stats",
+	} {
+		require.Subset(t, privileges(t, pool, reconcile), []string{"SELECT " + table, "INSERT " + table, "UPDATE " + table})
+	}
+	restricted := testdb.Pool(t, testdb.As(url, worker))
+	_, err = restricted.Exec(t.Context(), `UPDATE label_intents SET end_reason = ''`)
+	require.NoError(t, err)
+	_, err = restricted.Exec(t.Context(), `UPDATE label_intents SET caller_id = ''`)
+	require.ErrorContains(t, err, "permission denied")
+}
