@@ -18,8 +18,8 @@ type Caller struct {
 	Scopes Scopes
 }
 
-// ErrUnauthenticated is the one answer to every key that is missing, malformed, unknown, revoked or
-// wrong: nobody learns which.
+// ErrUnauthenticated is the one answer to every key that is missing, malformed, unknown, revoked,
+// expired or wrong: nobody learns which.
 var ErrUnauthenticated = errors.New("unauthenticated")
 
 // ErrBusy is returned while so many never-seen keys arrive that no more are looked up. Keys in use
@@ -44,6 +44,7 @@ func (k *Keys) Authenticate(ctx context.Context, header string) (Caller, error) 
 	if !same || !found.valid {
 		return Caller{}, ErrUnauthenticated
 	}
+	k.recordUse(ctx, key.id)
 	return found.caller, nil
 }
 
@@ -63,7 +64,7 @@ type record struct {
 	caller     Caller
 }
 
-// load reads one key. Revoked keys are like unknown ones.
+// load reads one key. Revoked and expired keys are like unknown ones.
 func (k *Keys) load(ctx context.Context, keyID string) (record, error) {
 	found := record{valid: true, caller: Caller{KeyID: keyID}}
 	var hash []byte
@@ -73,7 +74,8 @@ func (k *Keys) load(ctx context.Context, keyID string) (record, error) {
 		       scopes
 		FROM api_keys
 		WHERE key_id = $1
-		  AND revoked_at IS NULL`, keyID).Scan(&found.caller.ID, &hash, &found.caller.Scopes)
+		  AND revoked_at IS NULL
+		  AND (expires_at IS NULL OR expires_at > now())`, keyID).Scan(&found.caller.ID, &hash, &found.caller.Scopes)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return record{}, nil
 	}

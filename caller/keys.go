@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -21,11 +22,14 @@ import (
 type Keys struct {
 	pool  *pgxpool.Pool
 	cache *cache
+
+	// recorded maps a key id to the time when this process last recorded its use.
+	recorded *sync.Map
 }
 
 // New makes a Keys over the database. The clock only decides how long an answer is remembered.
 func New(pool *pgxpool.Pool, now func() time.Time) *Keys {
-	k := &Keys{pool: pool}
+	k := &Keys{pool: pool, recorded: new(sync.Map)}
 	k.cache = newCache(k.load, now)
 	return k
 }
@@ -37,6 +41,12 @@ type KeyInfo struct {
 	Scopes    Scopes
 	CreatedAt time.Time
 	RevokedAt *time.Time
+
+	// ExpiresAt is nil if the key never expires.
+	ExpiresAt *time.Time
+
+	// LastUsedAt is accurate to about a minute, and nil if no use was recorded.
+	LastUsedAt *time.Time
 }
 
 // ErrUnknownKey is returned by Revoke for an id that no key has.
@@ -56,6 +66,15 @@ func CheckName(name string) error {
 // holds the key in clear. A repeat makes another key: a caller may have several, to change them
 // without a gap.
 func (k *Keys) Create(ctx context.Context, callerID string, scopes Scopes) (Key, error) {
+	return k.CreateExpiring(ctx, callerID, scopes, 0)
+}
+
+// CreateExpiring is [Keys.Create] for a key that expires after lifetime, by the database's clock.
+// Zero means never.
+func (k *Keys) CreateExpiring(ctx context.Context, callerID string, scopes Scopes, lifetime time.Duration) (Key, error) {
+	if lifetime < 0 {
+		return Key{}, fmt.Errorf("the key's lifetime %s is negative", lifetime)
+	}
 	if err := CheckName(callerID); err != nil {
 		return Key{}, err
 	}
@@ -80,7 +99,11 @@ func (k *Keys) Create(ctx context.Context, callerID string, scopes Scopes) (Key,
 			VALUES ($1, $2, $3, $4)`, key.id, callerID, hash[:], scopes.names()); err != nil {
 			return fmt.Errorf("inserting API key %s: %w", key.id, err)
 		}
-		return nil
+		if lifetime == 0 {
+			return nil
+		}
+		_, err := tx.Exec(ctx, `UPDATE api_keys SET expires_at = now() + $2::interval WHERE key_id = $1`, key.id, lifetime)
+		return err
 	})
 	if err != nil {
 		return Key{}, fmt.Errorf("creating an API key for caller %s: %w", callerID, err)
@@ -95,7 +118,9 @@ func (k *Keys) List(ctx context.Context) ([]KeyInfo, error) {
 		       caller_id,
 		       scopes,
 		       created_at,
-		       revoked_at
+		       revoked_at,
+		       expires_at,
+		       last_used_at
 		FROM api_keys
 		ORDER BY caller_id, created_at, key_id`)
 	if err != nil {
@@ -103,7 +128,7 @@ func (k *Keys) List(ctx context.Context) ([]KeyInfo, error) {
 	}
 	infos, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (KeyInfo, error) {
 		var info KeyInfo
-		err := row.Scan(&info.ID, &info.CallerID, &info.Scopes, &info.CreatedAt, &info.RevokedAt)
+		err := row.Scan(&info.ID, &info.CallerID, &info.Scopes, &info.CreatedAt, &info.RevokedAt, &info.ExpiresAt, &info.LastUsedAt)
 		return info, err
 	})
 	if err != nil {

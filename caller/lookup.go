@@ -9,5 +9,8 @@ func (k *Keys) Lookup(ctx context.Context, keyID string) (Caller, error) {
 	if err == nil && !found.valid {
 		return Caller{}, ErrUnauthenticated
 	}
+	if err == nil {
+		k.recordUse(ctx, keyID)
+	}
 	return found.caller, err
 }

@@ -10,6 +10,7 @@ OASDIFF := $(CACHE)/oasdiff-$(OASDIFF_VERSION)/oasdiff
 compat: build $(RELEASED) $(APIDIFF) $(OASDIFF) ## Upgrade from the last release; compare its Go API, HTTP contract and settings
 	RELEASED=$(RELEASED) APIDIFF=$(APIDIFF) OASDIFF=$(OASDIFF) \
 		bin/dev postgres -- go test -tags compat -count=1 -parallel 4 $(TESTFLAGS) ./test/compat
+	RELEASED=$(RELEASED) bin/dev postgres -- go test -tags compat -count=1 -run TestReleasedRoles ./test/e2e
 
 $(RELEASED):
 	@git cat-file -e $(RELEASE) || { echo "make compat needs commit $(RELEASE): run git fetch --unshallow" >&2; exit 1; }

@@ -67,6 +67,11 @@ func (s *Sender) endpoint(ctx context.Context, id uuid.UUID) (*endpoint, error) 
 	if old != nil {
 		e.secrets = append(e.secrets, old)
 	}
+	for i, stored := range e.secrets {
+		if e.secrets[i], err = s.cfg.Keyring.open(id, stored); err != nil {
+			return nil, err
+		}
+	}
 	return &e, nil
 }
 

@@ -36,8 +36,11 @@ var (
 	ErrTaken = errors.New("the caller has an endpoint with this URL; rotate its secret to be shown one")
 )
 
-// Endpoints are those of all callers. Each method is one statement.
-type Endpoints struct{ db *pgxpool.Pool }
+// Endpoints are those of all callers.
+type Endpoints struct {
+	db      *pgxpool.Pool
+	keyring *Keyring
+}
 
 // NewEndpoints makes an Endpoints over the database.
 func NewEndpoints(db *pgxpool.Pool) *Endpoints { return &Endpoints{db: db} }
@@ -93,6 +96,9 @@ func (s *Endpoints) Create(
 	if err := errors.Join(CheckURL(address), CheckTypes(types)); err != nil {
 		return id, "", err
 	}
+	if err := s.requireKeyring(ctx); err != nil {
+		return id, "", err
+	}
 	if id, err = uuid.NewV7(); err != nil {
 		return id, "", fmt.Errorf("making an endpoint id: %w", err)
 	}
@@ -100,7 +106,7 @@ func (s *Endpoints) Create(
 	tag, err := s.db.Exec(ctx, `
 		INSERT INTO webhook_endpoints (endpoint_id, caller_id, url, types, secret)
 		SELECT $1, caller_id, $3, $4, $5 FROM callers WHERE caller_id = $2`,
-		id, callerID, address, append([]outbox.EventType{}, types...), key)
+		id, callerID, address, append([]outbox.EventType{}, types...), s.keyring.seal(id, key))
 	switch {
 	case isTaken(err):
 		return id, "", ErrTaken
@@ -130,11 +136,14 @@ func reveal(key []byte) string { return "whsec_" + base64.StdEncoding.EncodeToSt
 // Rotate gives an endpoint another secret and returns it. The one before signs too, until Overlap is over; one
 // that was before that does no longer.
 func (s *Endpoints) Rotate(ctx context.Context, id uuid.UUID) (string, error) {
+	if err := s.requireKeyring(ctx); err != nil {
+		return "", err
+	}
 	key := newSecret()
 	return reveal(key), s.change(ctx, "rotating the secret of", id, `
 		UPDATE webhook_endpoints
 		SET old_secret = secret, old_secret_until = now() + make_interval(secs => $3), secret = $2
-		WHERE endpoint_id = $1`, key, Overlap.Seconds())
+		WHERE endpoint_id = $1`, s.keyring.seal(id, key), Overlap.Seconds())
 }
 
 // Disable ends sending to an endpoint; it hears of nothing that happens from then on. What was due stays so

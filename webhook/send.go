@@ -23,10 +23,13 @@ import (
 // atOnce is how many events one worker sends to one endpoint at the same time.
 const atOnce = 32
 
-// Config of a Sender. All but Networks is required.
+// Config of a Sender. Networks and Keyring are optional.
 type Config struct {
 	// Networks are those in which endpoints may be, besides all public addresses.
 	Networks []netip.Prefix
+
+	// Keyring decrypts signing secrets.
+	Keyring *Keyring
 
 	Logger   *zap.Logger
 	Registry prometheus.Registerer

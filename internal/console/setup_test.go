@@ -24,6 +24,7 @@ import (
 	"waybill/internal/console/records"
 	"waybill/internal/console/session"
 	"waybill/internal/testdb"
+	"waybill/migrations"
 	"waybill/outbox"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/store"
@@ -47,7 +48,11 @@ type fixture struct {
 
 func setup(t *testing.T, settings Settings) *fixture {
 	t.Helper()
-	pool, logger, alive := testdb.New(t), zaptest.NewLogger(t), context.WithoutCancel(t.Context())
+	database := testdb.URL(t)
+	owner := testdb.Pool(t, database)
+	role := testdb.Role(t, owner)
+	require.NoError(t, migrations.Grant(t.Context(), owner, migrations.Roles{Console: role}))
+	pool, logger, alive := testdb.Pool(t, testdb.As(database, role)), zaptest.NewLogger(t), context.WithoutCancel(t.Context())
 	box, err := outbox.New(alive, pool, outbox.Config{Logger: logger, Metrics: outbox.NewMetrics(prometheus.NewRegistry()), Now: time.Now})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, box.Close(alive)) })
@@ -61,6 +66,8 @@ func setup(t *testing.T, settings Settings) *fixture {
 	for i := range f.replicas {
 		f.replicas[i] = New(f.Config).Mount(http.NotFoundHandler())
 	}
+	// The replicas keep the restricted role. Fixtures are written as the owner.
+	f.Keys, f.Webhooks, f.Records = caller.New(owner, time.Now), webhook.NewEndpoints(owner), records.Store{DB: owner}
 	f.exec(`INSERT INTO callers VALUES ('shop')`)
 	return f
 }

@@ -42,6 +42,7 @@ type worker struct {
 	accounts        map[string]outbox.Account
 	gates           map[string]*gate
 	longestLease    time.Duration
+	keyring         *webhook.Keyring
 	sender          *webhook.Sender
 	river           *river.Client[pgx.Tx]
 }
@@ -60,6 +61,9 @@ func (s Settings) Run(p *command.Process) (err error) {
 	defer service.SpareCollections()()
 	defer limitMemory(p.Getenv)()
 	w := &worker{settings: s, logger: logger, now: p.Now, registry: prometheus.NewRegistry()}
+	if w.keyring, err = webhook.ParseKeyring(p.Getenv(webhook.KeysVariable)); err != nil {
+		return err
+	}
 	if w.objects, err = s.Storage.Objects(p.Getenv); err != nil {
 		return err
 	}
@@ -117,6 +121,7 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog) (err error
 	}
 	w.sender = webhook.NewSender(w.pool, webhook.Config{
 		Networks: w.settings.WebhookNetworks,
+		Keyring:  w.keyring,
 		Logger:   w.logger.Named("webhook"),
 		Registry: w.registry,
 		Now:      w.now,

@@ -123,7 +123,7 @@ func start(t *testing.T, env []string, name string, args ...string) *process {
 func (p *process) checkLog() {
 	text := p.log.String()
 	for _, bad := range []string{
-		"panic", "DATA RACE", "fatal error",
+		"panic", "DATA RACE", "fatal error", "permission denied for",
 		"prepared statement", // that another session knows: a pooler's clients stumbled over each other
 	} {
 		if strings.Contains(text, bad) {

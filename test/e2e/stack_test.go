@@ -63,6 +63,9 @@ type stack struct {
 	// database is the programs' way to it, if the settings want one that can be cut.
 	database *link
 
+	// roles maps a program to its restricted database role. Without an entry it runs as the owner.
+	roles map[string]string
+
 	// turn spreads requests over the APIs.
 	turn atomic.Uint64
 
@@ -80,6 +83,8 @@ type stack struct {
 // newStack makes a service without any programs running yet.
 func newStack(t *testing.T, c *carrierBox, s settings) *stack {
 	t.Helper()
+	// The pooler always connects as the owner, and so do tests that bring their own server.
+	restricted := s.database == "" && !s.pooled && !*allPooled
 	if s.database == "" {
 		s.database = testdb.URL(t)
 	}
@@ -89,6 +94,9 @@ func newStack(t *testing.T, c *carrierBox, s settings) *stack {
 		carrier: c,
 		heard:   map[string][]answer{},
 		orders:  map[string]order{},
+	}
+	if restricted {
+		st.restrict()
 	}
 	if s.carriers == "" {
 		s.carriers = writeCarriers(t, c.url, s.class, cmp.Or(s.processing, 3*time.Second))
@@ -177,7 +185,7 @@ func (s *stack) operate(args ...string) string {
 // startAPI starts an API and returns when it can serve; clients use it from now on.
 func (s *stack) startAPI() *process {
 	s.t.Helper()
-	p := start(s.t, s.env, "api", "serve")
+	p := start(s.t, s.envOf("api"), "api", "serve")
 	l := p.awaitLine("where it listens", func(l line) bool { return l.Msg == "listening" })
 	p.url, p.admin = "http://"+l.APIAddr, "http://"+l.AdminAddr
 	p.awaitReady()
@@ -190,7 +198,7 @@ func (s *stack) startAPI() *process {
 // startWorker starts a worker and returns when it works.
 func (s *stack) startWorker() *process {
 	s.t.Helper()
-	p := start(s.t, s.env, "worker")
+	p := start(s.t, s.envOf("worker"), "worker")
 	l := p.awaitLine("that it works", func(l line) bool { return l.Msg == "working" })
 	p.admin = "http://" + l.AdminAddr
 	p.awaitReady()
@@ -243,7 +251,7 @@ func (s *stack) keepJobs() {
 	s.t.Helper()
 	_, err := s.db.Exec(s.t.Context(), `
 		CREATE TABLE done_jobs AS TABLE river_job WITH NO DATA;
-		CREATE FUNCTION keep_job() RETURNS trigger LANGUAGE plpgsql AS $$
+		CREATE FUNCTION keep_job() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$
 		BEGIN
 			INSERT INTO done_jobs VALUES (OLD.*);
 			RETURN OLD;

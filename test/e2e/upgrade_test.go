@@ -101,7 +101,7 @@ type upgrade struct {
 // begin starts a program of a build and returns when it serves.
 func (u *upgrade) begin(b version, program string, args ...string) *player {
 	u.t.Helper()
-	p := newPlayer(u.dir, b.name+"-"+program, program, u.env, args...)
+	p := newPlayer(u.dir, b.name+"-"+program, program, u.envOf(program), args...)
 	p.use(b.dir)
 	go p.supervise()
 	u.t.Cleanup(func() {
@@ -122,7 +122,7 @@ func (u *upgrade) checkLives(p *player) {
 			u.t.Errorf("%s ended by itself: %s", p.name, l.cmd.ProcessState)
 		}
 		err := l.lines(func(text string) bool {
-			for _, bad := range []string{"panic", "DATA RACE", "fatal error", "cached plan"} {
+			for _, bad := range []string{"panic", "DATA RACE", "fatal error", "cached plan", "permission denied for"} {
 				if strings.Contains(text, bad) {
 					u.t.Errorf("%s logged %s", p.name, text)
 				}

@@ -140,7 +140,9 @@ func TestEvents(t *testing.T) {
 // TestWebhookCommands: what an operator does with an endpoint, from its first test to its end.
 func TestWebhookCommands(t *testing.T) {
 	t.Parallel()
-	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{env: []string{allowLoopback}})
+	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{env: []string{
+		allowLoopback, "WAYBILL_WEBHOOK_ENCRYPTION_KEYS=" + strings.Repeat("A", 43) + "=",
+	}})
 	l := s.listen("fulfilment", nil)
 	id := strings.Fields(strings.Split(s.operate("webhooks", "list"), "\n")[1])[0]
 	s.startAPI()

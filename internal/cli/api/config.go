@@ -1,6 +1,7 @@
 package api
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -9,6 +10,7 @@ import (
 	"waybill/document/s3"
 	"waybill/internal/console"
 	"waybill/internal/service"
+	"waybill/internal/tlscert"
 )
 
 // commands is the command line. Every setting is a flag and an environment variable, and --help says
@@ -39,6 +41,9 @@ type serveCommand struct {
 	service.Startup   `embed:""`
 	Storage           s3.Settings      `embed:""`
 	Console           console.Settings `embed:""`
+	TLS               tlscert.Settings `embed:""`
+
+	tlsConfig *tls.Config // loaded from TLS by Run
 
 	APIAddr    string        `name:"api-addr" env:"WAYBILL_API_ADDR" default:"127.0.0.1:8080" placeholder:"HOST:PORT" help:"Listen address of the API (default ${default})."`
 	AdminAddr  string        `name:"admin-addr" env:"WAYBILL_ADMIN_ADDR" default:"127.0.0.1:9080" placeholder:"HOST:PORT" help:"Listen address for /metrics, /healthz, /readyz and /debug/pprof/ (default ${default}). Keep it private."`
@@ -51,6 +56,11 @@ type serveCommand struct {
 
 type migrateCommand struct {
 	service.Database `embed:""`
+
+	APIRole       string `name:"api-role" env:"WAYBILL_API_ROLE" placeholder:"ROLE" help:"Database role that migrate authorizes to run the API."`
+	ConsoleRole   string `name:"console-role" env:"WAYBILL_CONSOLE_ROLE" placeholder:"ROLE" help:"Database role that migrate authorizes to run the API with the console."`
+	WorkerRole    string `name:"worker-role" env:"WAYBILL_WORKER_ROLE" placeholder:"ROLE" help:"Database role that migrate authorizes to run workers."`
+	ReconcileRole string `name:"reconcile-role" env:"WAYBILL_RECONCILE_ROLE" placeholder:"ROLE" help:"Database role that migrate authorizes to run reconciliation."`
 }
 
 type createKeyCommand struct {
@@ -58,10 +68,14 @@ type createKeyCommand struct {
 
 	Caller string   `required:"" placeholder:"NAME" help:"The client's name, 1 to 64 characters of a-z, 0-9, '-' and '_', e.g. fulfilment. Idempotency keys are scoped to it."`
 	Scopes []string `required:"" placeholder:"SCOPE" help:"Comma-separated, independent scopes: labels:write (order, cancel, void), labels:read (the caller's own records), operator (all intents, carrier accounts), finance:read (findings, invoices), finance:write (decisions)."`
+
+	ExpiresIn *time.Duration `placeholder:"DURATION" help:"The key's lifetime, such as 2160h for 90 days (default: unlimited)."`
 }
 
 type listKeysCommand struct {
 	service.Database `embed:""`
+
+	Wide bool `help:"Also show when each key expires and when it was last used."`
 }
 
 type revokeKeyCommand struct {
@@ -78,6 +92,7 @@ func (c serveCommand) Validate() error {
 		c.Retention.Validate(),
 		c.Startup.Validate(),
 		c.Console.Check(),
+		c.TLS.Check(),
 		checkAddr("WAYBILL_API_ADDR", c.APIAddr),
 		checkAddr("WAYBILL_ADMIN_ADDR", c.AdminAddr),
 		checkRate(c.CallerRate),

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"fmt"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -18,7 +19,11 @@ func (c createKeyCommand) Run(p *command.Process) error {
 		if err != nil {
 			return err
 		}
-		key, err := keys.Create(ctx, c.Caller, scopes)
+		var lifetime time.Duration
+		if c.ExpiresIn != nil {
+			lifetime = *c.ExpiresIn
+		}
+		key, err := keys.CreateExpiring(ctx, c.Caller, scopes, lifetime)
 		if err != nil {
 			return err
 		}
@@ -32,6 +37,9 @@ func (c createKeyCommand) Run(p *command.Process) error {
 func (c createKeyCommand) Validate() error {
 	if err := c.Database.Validate(); err != nil {
 		return err
+	}
+	if c.ExpiresIn != nil && *c.ExpiresIn <= 0 {
+		return fmt.Errorf("--expires-in: %s is not positive; omit it for a key that never expires", c.ExpiresIn)
 	}
 	if c.Caller == "" || len(c.Scopes) == 0 {
 		return nil // kong says which flag is missing
@@ -51,17 +59,26 @@ func (c listKeysCommand) Run(p *command.Process) error {
 			return err
 		}
 		table := tabwriter.NewWriter(p.Stdout, 0, 0, 2, ' ', 0)
-		fmt.Fprintln(table, "KEY ID\tCALLER\tSCOPES\tCREATED\tREVOKED")
-		for _, info := range infos {
-			revoked := "-"
-			if info.RevokedAt != nil {
-				revoked = info.RevokedAt.UTC().Format(time.RFC3339)
+		row := func(cells ...string) {
+			if !c.Wide {
+				cells = cells[:len(cells)-2]
 			}
-			fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", info.ID, info.CallerID, info.Scopes,
-				info.CreatedAt.UTC().Format(time.RFC3339), revoked)
+			fmt.Fprintln(table, strings.Join(cells, "\t"))
+		}
+		row("KEY ID", "CALLER", "SCOPES", "CREATED", "REVOKED", "EXPIRES", "LAST USED")
+		for _, info := range infos {
+			row(info.ID, info.CallerID, info.Scopes.String(),
+				timeCell(&info.CreatedAt), timeCell(info.RevokedAt), timeCell(info.ExpiresAt), timeCell(info.LastUsedAt))
 		}
 		return table.Flush()
 	})
+}
+
+func timeCell(t *time.Time) string {
+	if t == nil {
+		return "-"
+	}
+	return t.UTC().Format(time.RFC3339)
 }
 
 // Run revokes a key.

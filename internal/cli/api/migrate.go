@@ -12,6 +12,17 @@ func (c migrateCommand) Run(p *command.Process) error {
 	if err := migrations.Migrate(p.Ctx, c.DatabaseURL); err != nil {
 		return fmt.Errorf("migrating: %w", err)
 	}
+	roles := migrations.Roles{API: c.APIRole, Console: c.ConsoleRole, Worker: c.WorkerRole, Reconcile: c.ReconcileRole}
+	if roles != (migrations.Roles{}) {
+		pool, err := c.Open(p.Ctx)
+		if err != nil {
+			return err
+		}
+		defer pool.Close()
+		if err := migrations.Grant(p.Ctx, pool, roles); err != nil {
+			return err
+		}
+	}
 	fmt.Fprintln(p.Stderr, "The database is up to date.")
 	return nil
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -38,6 +39,9 @@ func (c serveCommand) Run(p *command.Process) error {
 	defer service.SpareCollections()()
 	objects, err := c.Storage.Objects(p.Getenv)
 	if err != nil {
+		return err
+	}
+	if c.tlsConfig, err = c.TLS.Config(logger, p.Now); err != nil {
 		return err
 	}
 	return c.Start(p.Ctx, c.Database, c.AdminAddr, logger, func(admin *service.Admin) error {
@@ -101,6 +105,9 @@ func (c serveCommand) listen(p *command.Process, admin *service.Admin, cfg httpa
 	apiListener, err := open.Listen(p.Ctx, "tcp", c.APIAddr)
 	if err != nil {
 		return fmt.Errorf("listening on WAYBILL_API_ADDR: %w", err)
+	}
+	if c.tlsConfig != nil {
+		apiListener = tls.NewListener(apiListener, c.tlsConfig)
 	}
 	main, adminRoutes := httpapi.NewServers(p.Ctx, cfg)
 	stopConsole, err := c.mountConsole(p, cfg, main)

@@ -25,6 +25,8 @@ type webhooksCommands struct {
 	Test      testWebhookCommand      `cmd:"" help:"Send a test event through a worker. Exits with status 1 unless the response is 2xx."`
 	Log       logWebhookCommand       `cmd:"" help:"Show an endpoint's recent events and their delivery status."`
 	Redeliver redeliverWebhookCommand `cmd:"" help:"Redeliver one event, or all undelivered events since a given time."`
+	Encrypt   encryptWebhooksCommand  `cmd:"" help:"Encrypt all signing secrets with the first key in WAYBILL_WEBHOOK_ENCRYPTION_KEYS. Give the workers the key first."`
+	Decrypt   decryptWebhooksCommand  `cmd:"" help:"Store all signing secrets unencrypted."`
 }
 
 type createWebhookCommand struct {
@@ -227,11 +229,43 @@ func (c redeliverWebhookCommand) redeliver(ctx context.Context, endpoints *webho
 	return endpoints.RedeliverSince(ctx, c.Endpoint, c.Since)
 }
 
+type encryptWebhooksCommand struct {
+	service.Database `embed:""`
+}
+
+// Run encrypts the stored secrets.
+func (c encryptWebhooksCommand) Run(p *command.Process) error {
+	return convertSecrets(p, c.Database, (*webhook.Endpoints).Encrypt)
+}
+
+type decryptWebhooksCommand struct {
+	service.Database `embed:""`
+}
+
+// Run decrypts the stored secrets.
+func (c decryptWebhooksCommand) Run(p *command.Process) error {
+	return convertSecrets(p, c.Database, (*webhook.Endpoints).Decrypt)
+}
+
+func convertSecrets(p *command.Process, db service.Database, convert func(*webhook.Endpoints, context.Context) (int, error)) error {
+	return withEndpoints(p, db, func(ctx context.Context, endpoints *webhook.Endpoints) error {
+		n, err := convert(endpoints, ctx)
+		if err == nil {
+			fmt.Fprintf(p.Stderr, "Endpoints converted: %d.\n", n)
+		}
+		return err
+	})
+}
+
 func withEndpoints(p *command.Process, db service.Database, do func(context.Context, *webhook.Endpoints) error) error {
+	keyring, err := webhook.ParseKeyring(p.Getenv(webhook.KeysVariable))
+	if err != nil {
+		return err
+	}
 	pool, err := db.Open(p.Ctx)
 	if err != nil {
 		return err
 	}
 	defer pool.Close()
-	return do(p.Ctx, webhook.NewEndpoints(pool))
+	return do(p.Ctx, webhook.NewEndpoints(pool).WithKeyring(keyring))
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
+
+	"waybill/migrations"
 )
 
 // manualGrants are the statements of the manual.
@@ -22,7 +24,8 @@ func manualGrants(t *testing.T) []string {
 	return strings.Split(strings.TrimSpace(block), "\n")
 }
 
-// as makes a role with some of the manual's grants, and lets the command act in it.
+// as makes a role with some of the manual's grants, and lets the command act in it. Without grants it
+// gets those of "api migrate --reconcile-role".
 func (b *bundle) as(grants []string) {
 	b.t.Helper()
 	var role string
@@ -34,6 +37,9 @@ func (b *bundle) as(grants []string) {
 		_, err := b.pool.Exec(context.WithoutCancel(b.t.Context()), `DROP OWNED BY `+name+`; DROP ROLE `+name)
 		require.NoError(b.t, err)
 	})
+	if grants == nil {
+		require.NoError(b.t, migrations.Grant(b.t.Context(), b.pool, migrations.Roles{Reconcile: role}))
+	}
 	for _, grant := range grants {
 		before, found := strings.CutSuffix(grant, " TO reconcile;")
 		require.True(b.t, found, grant)
@@ -58,6 +64,7 @@ func TestTheGrantsOfTheManualAreEnough(t *testing.T) {
 		{"NoStore", all[:1], []string{"--no-store"}},
 		{"Store", all[:2], nil},
 		{"Settle", all, []string{"--settle"}},
+		{"SettleWithMigrateRole", nil, []string{"--settle"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -83,10 +90,10 @@ func TestTheGrantsOfTheManualAreEnough(t *testing.T) {
 			}
 			id := b.exceptionRows()[0]["finding_id"]
 			require.Equal(t, exitClean, b.command("findings", "ack", id, "--why=small", "--actor=ann").status)
-			require.Equal(t, tt.name == "Settle", b.intentState() == "purchased")
+			require.Equal(t, strings.HasPrefix(tt.name, "Settle"), b.intentState() == "purchased")
 			var events int
 			require.NoError(t, b.pool.QueryRow(t.Context(), `SELECT count(*) FROM webhook_deliveries`).Scan(&events))
-			require.Equal(t, tt.name == "Settle", events == 1, "its caller hears of it")
+			require.Equal(t, strings.HasPrefix(tt.name, "Settle"), events == 1, "its caller hears of it")
 		})
 	}
 }

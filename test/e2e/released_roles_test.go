@@ -1,0 +1,49 @@
+//go:build compat
+
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier/sim/simserver"
+	"waybill/internal/testdb"
+)
+
+// TestReleasedRoles upgrades an installation whose roles were granted table by table for the release.
+func TestReleasedRoles(t *testing.T) {
+	t.Parallel()
+	released, ours := version{"released", filepath.Join(os.Getenv("RELEASED"), "bin")}, version{"ours", binaries}
+	database := testdb.Empty(t)
+	out, err := released.run(t, database, "api", "migrate")
+	require.NoError(t, err, out)
+	carrier := startCarrier(t, simserver.Faults{}, hooks{})
+	u := &upgrade{stack: newStack(t, carrier, settings{database: database}), dir: t.ArtifactDir(), apis: map[version]*process{}}
+	role := func(grants ...string) string {
+		return testdb.Role(t, u.db, append(grants,
+			`SELECT ON schema_migrations, river_migration, recoveries, webhook_endpoints, label_documents`,
+			`SELECT, UPDATE ON label_intents, idempotency_keys`, `DELETE ON idempotency_keys`,
+			`SELECT, INSERT, UPDATE ON labels, river_job, webhook_deliveries`,
+			`SELECT, INSERT ON carrier_calls`, `USAGE ON SEQUENCE river_job_id_seq`)...)
+	}
+	u.roles = map[string]string{
+		"api":    role(`INSERT ON label_intents, idempotency_keys`, `SELECT (key_id, caller_id, secret_hash, scopes, revoked_at) ON api_keys`),
+		"worker": role(`INSERT ON label_documents`, `ALL ON river_job, river_leader, river_queue, river_notification, webhook_deliveries`),
+	}
+	u.beginAPI(released)
+	oldWorker := u.begin(released, "worker")
+	u.order(released, 1)
+
+	out, err = ours.run(t, database, "api", "migrate")
+	require.NoError(t, err, out)
+	u.order(released, 2)
+	oldWorker.close()
+	u.beginAPI(ours)
+	u.begin(ours, "worker")
+	u.order(ours, 3)
+	require.Equal(t, 3, requireTruth(u.stack).purchased)
+	u.awaitCount(1, `SELECT count(last_used_at) FROM api_keys`)
+}
