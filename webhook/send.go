@@ -148,7 +148,7 @@ func (s *Sender) send(ctx context.Context, e endpoint, d delivery) (try, error) 
 	began := s.cfg.Now()
 	ctx, span := tracing.Call(tracing.Resume(ctx, d.traceParent), "webhook")
 	a, err := s.post(ctx, e, d.eventID.String(), body)
-	span.Status(a.status).Failed(a.outcome != accepted).End("waybill.event", string(d.event.Type))
+	span.Status(a.status).Failed(a.outcome != accepted).End("waybill.event", d.event.Type)
 	if err != nil {
 		return try{}, fmt.Errorf("sending event %s: %w", d.eventID, err)
 	}
