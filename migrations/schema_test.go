@@ -72,9 +72,13 @@ var (
 	// What differs between versions of pg_dump, or says nothing about the tables.
 	noise     = regexp.MustCompile(`(?m)^(--.*|SET .*|SELECT pg_catalog\.set_config.*|\\.*)\n`)
 	manyBlank = regexp.MustCompile(`\n{3,}`)
+
+	// PostgreSQL 18 names NOT NULL constraints, and prints the names of a renamed table.
+	namedNotNull = regexp.MustCompile(`CONSTRAINT \w+ NOT NULL`)
 )
 
 func tidy(dump string) string {
 	dump = noise.ReplaceAllString(dump, "")
+	dump = namedNotNull.ReplaceAllString(dump, "NOT NULL")
 	return strings.TrimSpace(manyBlank.ReplaceAllString(dump, "\n\n")) + "\n"
 }
