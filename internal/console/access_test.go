@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -128,7 +127,7 @@ func TestSessionEnds(t *testing.T) {
 	t.Parallel()
 	f := setup(t, Settings{})
 	for name, end := range map[string]func(*visitor){
-		"revoked":    func(v *visitor) { require.NoError(t, caller.New(f.owner, time.Now).Revoke(t.Context(), v.keyID)) },
+		"revoked":    func(v *visitor) { require.NoError(t, f.Keys.Revoke(t.Context(), v.keyID)) },
 		"signed out": func(v *visitor) { v.post("/sign-out") },
 		"expired":    func(*visitor) { f.exec(`UPDATE console_sessions SET expires_at = now()`) },
 	} {
@@ -151,7 +150,7 @@ func TestSessionEnds(t *testing.T) {
 func TestSignInGuards(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).visitor()
-	key, err := caller.New(v.owner, time.Now).Create(t.Context(), "staff", caller.AllScopes())
+	key, err := v.Keys.Create(t.Context(), "staff", caller.AllScopes())
 	require.NoError(t, err)
 	for _, next := range []string{"", "//other.test", "https://other.test/console/", `/console/../\other.test`, "/console/%2e%2e/v1"} {
 		require.Equal(t, "/console/", v.post("/sign-in", "key", key.Reveal(), "next", next).header.Get("Location"), next)

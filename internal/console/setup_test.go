@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/google/uuid"
-	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap/zaptest"
@@ -42,8 +41,6 @@ const (
 type fixture struct {
 	Config
 	t *testing.T
-	// owner sets up data. The console itself has only the privileges of its database role.
-	owner *pgxpool.Pool
 	// replicas share only the database. Consecutive requests go to different ones.
 	replicas [2]http.Handler
 	requests atomic.Int64
@@ -61,7 +58,7 @@ func setup(t *testing.T, settings Settings) *fixture {
 	t.Cleanup(func() { require.NoError(t, box.Close(alive)) })
 	carriers, err := catalog.Load("../../carriers.yaml", func(string) string { return "" })
 	require.NoError(t, err)
-	f := &fixture{t: t, owner: owner, Config: Config{
+	f := &fixture{t: t, Config: Config{
 		Settings: settings, Outbox: box, Keys: caller.New(pool, time.Now), Carriers: carriers, Webhooks: webhook.NewEndpoints(pool),
 		Finance: store.New(pool), Sessions: session.Store{DB: pool}, Records: records.Store{DB: pool}, Logger: logger, Now: time.Now,
 		Evaluator: &evaluate.Service{Config: pool.Config().ConnConfig}, KeyTTL: time.Hour,
@@ -77,13 +74,13 @@ func setup(t *testing.T, settings Settings) *fixture {
 
 func (f *fixture) exec(sql string, args ...any) {
 	f.t.Helper()
-	_, err := f.owner.Exec(f.t.Context(), sql, args...)
+	_, err := f.Records.DB.Exec(f.t.Context(), sql, args...)
 	require.NoError(f.t, err)
 }
 
 func (f *fixture) value(sql string, args ...any) (text string) {
 	f.t.Helper()
-	require.NoError(f.t, f.owner.QueryRow(f.t.Context(), `SELECT (`+sql+`)::text`, args...).Scan(&text))
+	require.NoError(f.t, f.Records.DB.QueryRow(f.t.Context(), `SELECT (`+sql+`)::text`, args...).Scan(&text))
 	return text
 }
 
@@ -141,7 +138,7 @@ func (f *fixture) finding(intent string) string {
 func (f *fixture) delivery() (endpoint, event string, form []string) {
 	f.t.Helper()
 	const since = "2026-01-01T00:00:00Z"
-	id, _, err := webhook.NewEndpoints(f.owner).Create(f.t.Context(), "shop", "http://127.0.0.1/"+personal, nil)
+	id, _, err := f.Webhooks.Create(f.t.Context(), "shop", "http://127.0.0.1/"+personal, nil)
 	require.NoError(f.t, err)
 	event = uuid.NewString()
 	f.exec(`
@@ -172,7 +169,7 @@ func (f *fixture) visitor() *visitor {
 // signIn returns a signed-out visitor if the key is refused.
 func (f *fixture) signIn(scopes ...caller.Scope) *visitor {
 	f.t.Helper()
-	key, err := caller.New(f.owner, time.Now).Create(f.t.Context(), "staff", scopes)
+	key, err := f.Keys.Create(f.t.Context(), "staff", scopes)
 	require.NoError(f.t, err)
 	v := f.visitor()
 	for _, cookie := range v.post("/sign-in", "key", key.Reveal()).cookies {
