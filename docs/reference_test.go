@@ -39,6 +39,7 @@ func TestReference(t *testing.T) {
 	}
 	page := "# Reference\n\nGenerated from the source by `go test ./docs -run TestReference -update`. " +
 		"Each command's `--help` shows its flags, and the [API guide](api.md) says how to handle errors.\n" +
+		"Secrets have no flag and are described under [security](security.md), [storage](storage.md) and the [console](console.md).\n" +
 		section("Settings", r.settings) + section("Metrics", r.metrics) + section("Error codes", codes)
 	if *update {
 		require.NoError(t, os.WriteFile("reference.md", []byte(page), 0o644))
