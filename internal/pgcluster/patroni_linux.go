@@ -19,13 +19,15 @@ import (
 	"time"
 )
 
-// patroniConfig has no callbacks, no watchdog, and no address but loopback. Patroni 3.2 and later
-// raise ttl to 20.
+// patroniConfig has no callbacks, no watchdog, and no address but loopback.
+//
+// It uses etcd's v2 API. With v3, a thawed Patroni 3.0.2 can overwrite the new leader's lock and
+// discard its commits: https://github.com/patroni/patroni/pull/2689.
 const patroniConfig = `
 scope: waybill
 name: $name
 restapi: {listen: "$api", connect_address: "$api"}
-etcd3: {hosts: "$etcd"}
+etcd: {hosts: "$etcd"}
 watchdog: {mode: "off"}
 bootstrap:
   initdb: [{encoding: UTF8}, data-checksums, no-sync]
@@ -88,7 +90,8 @@ func (p *Patroni) start(ctx context.Context, bin string) error {
 		return err
 	}
 	client, peer := "http://"+free[6], "http://"+free[7]
-	p.etcd, err = newNode("etcd", "etcd", "--data-dir=etcd", "--listen-client-urls="+client, "--advertise-client-urls="+client,
+	p.etcd, err = newNode("etcd", "etcd", "--data-dir=etcd", "--enable-v2",
+		"--listen-client-urls="+client, "--advertise-client-urls="+client,
 		"--listen-peer-urls="+peer, "--initial-advertise-peer-urls="+peer, "--initial-cluster=default="+peer)
 	if err != nil {
 		return err

@@ -129,6 +129,14 @@ func (h *haRun) startLoad(ctx context.Context) (stop func() error) {
 	}
 }
 
+// holdReason returns the lost-commit detector's verdict, or why it cannot be read.
+func (h *haRun) holdReason(ctx context.Context) (reason string) {
+	if err := h.db.QueryRow(ctx, `SELECT lost_reason FROM database_lineage`).Scan(&reason); err != nil {
+		return err.Error()
+	}
+	return reason
+}
+
 // failOver returns the time from a fault until each API has returned the label of a new order. The old
 // primary stays dead or frozen until all programs have left it.
 func (h *haRun) failOver(ctx context.Context, kind string) time.Duration {
@@ -154,11 +162,11 @@ func (h *haRun) failOver(ctx context.Context, kind string) time.Duration {
 			a, err := h.post(ctx, api, orders[i])
 			bought = bought && err == nil && a.said() == "201"
 		}
-		return bought
+		return bought || time.Since(began) > time.Minute && h.holdReason(ctx) != ""
 	})
 	outage := time.Since(began)
+	require.Empty(h.t, h.holdReason(ctx), "purchases are on hold")
 	h.t.Logf("%s %s: promotion after %.1f s, purchases after %.1f s", kind, primary.Name, promoted.Seconds(), outage.Seconds())
-	require.Zero(h.t, h.count(`SELECT count(*) FROM database_lineage WHERE lost_reason <> ''`))
 	h.awaitCount(len(h.apis), `SELECT count(*) FROM pg_stat_activity WHERE query LIKE 'LISTEN %'`)
 	h.awaitCount(len(h.programs)-len(h.apis), `SELECT count(*) FROM worker_heartbeats WHERE seen_at > now() - interval '3 seconds'`)
 	primary.Thaw()
