@@ -19,7 +19,11 @@ const oldest = 14
 // if there is none. WAYBILL_POSTGRES_BIN overrides the search.
 func ensureServer(ctx context.Context, log io.Writer) (string, error) {
 	if dir := os.Getenv("WAYBILL_POSTGRES_BIN"); dir != "" {
-		if serverMajor(ctx, dir) < oldest {
+		major := serverMajor(ctx, dir)
+		if err := ctx.Err(); err != nil {
+			return "", err
+		}
+		if major < oldest {
 			return "", fmt.Errorf("WAYBILL_POSTGRES_BIN: %s has no initdb and postgres of version %d or later", dir, oldest)
 		}
 		return filepath.Abs(dir)
