@@ -53,7 +53,7 @@ CONCURRENT := outbox outbox/internal/% internal/httpapi internal/cli/api interna
 # Asked for once, and only if it is needed.
 TESTED = $(eval TESTED := $(shell go list $(PACKAGES)))$(TESTED)
 # In the order from above: who takes longest begins.
-RACED = $(foreach p,$(CONCURRENT),$(filter waybill/$(p),$(TESTED)))
+RACED = $(strip $(foreach p,$(CONCURRENT),$(filter waybill/$(p),$(TESTED))))
 # Of this one only what copies the lines while the next are read.
 COPIER = $(filter waybill/reconcile/store,$(TESTED))
 # The end-to-end tests have the machine to themselves.

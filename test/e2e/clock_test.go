@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -47,6 +48,10 @@ func newClockStack(t *testing.T, class simserver.Mode, s settings) *clockStack {
 	}
 	carrier := startCarrier(t, simserver.Faults{Mode: class}, hooks{around: func(inner http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if strings.HasSuffix(r.URL.Path, "/rates") { // A quote is neither a purchase nor a lookup.
+				inner.ServeHTTP(w, r)
+				return
+			}
 			if r.Method != http.MethodPost {
 				c.looked <- struct{}{}
 				inner.ServeHTTP(w, r)
