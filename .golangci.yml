@@ -135,6 +135,10 @@ linters:
       - path: (^|/)carrier/sim/simserver/server\.go$
         linters: [gosec]
         text: "G705:"
+      # NewGCMWithRandomNonce generates the nonce and requires the argument to be nil.
+      - path: (^|/)webhook/keyring\.go$
+        linters: [gosec]
+        text: "G407:"
       # Chance in tests is drawn from a seed so that a failure can be seen twice; their passwords open
       # nothing; an index out of range fails the test, as it should.
       - path: _test\.go$

@@ -31,7 +31,7 @@ func tunnel(target string, opened *atomic.Int64) http.HandlerFunc {
 		if err != nil {
 			return
 		}
-		defer server.Close()
+		defer func() { _ = server.Close() }()
 		client, _, err := http.NewResponseController(w).Hijack()
 		if err != nil {
 			return

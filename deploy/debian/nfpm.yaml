@@ -14,7 +14,6 @@ contents:
   - {src: deploy/systemd/*, dst: /lib/systemd/system/}
   - {src: carriers.yaml, dst: /etc/waybill/carriers.yaml, type: config}
   - {src: deploy/reconcile.yaml, dst: /etc/waybill/reconcile.yaml, type: config}
-  - {src: deploy/reconcile.yaml, dst: /etc/waybill/reconcile.yaml, type: config}
   - {src: deploy/waybill.env, dst: /etc/waybill/waybill.env, type: config, file_info: {mode: 0600}}
 scripts:
   postinstall: deploy/debian/postinst

@@ -87,7 +87,7 @@ func (t *tracker) dial(ctx context.Context, network, address string) (net.Conn, 
 		h = &host{address: address, sockets: map[*socket]struct{}{}}
 		t.hosts[address] = h
 	}
-	skip := time.Since(h.evictedAt) < quarantine
+	skip := time.Since(h.evictedAt) < quarantine //nolint:forbidigo // Network timeouts use real time.
 	t.mu.Unlock()
 	if skip {
 		return nil, errSkipped
@@ -124,7 +124,7 @@ func (t *tracker) validate(ctx context.Context, conn *pgconn.PgConn) error {
 // evict closes all sockets to a host. Statements in flight fail as they do when a server crashes.
 func (t *tracker) evict(h *host) {
 	t.mu.Lock()
-	h.evictedAt = time.Now()
+	h.evictedAt = time.Now() //nolint:forbidigo // Network timeouts use real time.
 	sockets := slices.Collect(maps.Keys(h.sockets))
 	t.mu.Unlock()
 	for _, s := range sockets {

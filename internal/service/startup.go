@@ -62,7 +62,8 @@ func (s Startup) await(ctx context.Context, db Database, logger *zap.Logger) err
 	}
 	config := &pool.ConnConfig.Config
 	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, startupConnectTimeout)
-	deadline := time.Now().Add(s.DBWait)
+	waiting, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.DBWait)
+	defer cancel()
 	for {
 		err := ping(ctx, config)
 		switch {
@@ -70,14 +71,15 @@ func (s Startup) await(ctx context.Context, db Database, logger *zap.Logger) err
 			return nil
 		case misconfigured(err):
 			return fmt.Errorf("reaching the database: %w", err)
-		case !time.Now().Before(deadline):
+		case waiting.Err() != nil:
 			return fmt.Errorf("reaching the database: still unavailable after WAYBILL_DB_WAIT (%s): %w", s.DBWait, err)
 		}
 		logger.Warn("waiting for the database", zap.Error(err))
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(min(startupRetry, time.Until(deadline))):
+		case <-waiting.Done():
+		case <-time.After(startupRetry):
 		}
 	}
 }
