@@ -123,6 +123,10 @@ linters:
       - path: (^|/)internal/load/|(^|/)bench/
         linters: [forbidigo]
         text: time\.(Now|Since)|context\.Background|fmt\.Print
+      # The benchmark's carrier simulates latency by sleeping for a random time.
+      - path: (^|/)bench/carrier/
+        linters: [forbidigo, gosec]
+        text: "time\\.Sleep|G404:"
       # These run programs, read files and make folders for the person at the keyboard, with that
       # person's rights: what they are told, they may do. Nothing here comes from the network, and
       # none of them is in an image. Folders are for a database server that runs

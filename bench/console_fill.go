@@ -76,10 +76,14 @@ func (s *stack) fillHistory(first, last int64) error {
 		})
 	}
 	filling.Wait()
+	if err := errors.Join(errs...); err != nil {
+		return err
+	}
 	for _, sql := range []string{`VACUUM (ANALYZE)`, `CHECKPOINT`} {
-		_, err := s.db.Exec(ctx, sql)
-		errs = append(errs, err)
+		if _, err := s.db.Exec(ctx, sql); err != nil {
+			return err
+		}
 	}
 	fmt.Fprintf(s.run.out, "%d labels stored in %s\n", last-first+1, time.Since(began).Round(time.Second))
-	return errors.Join(errs...)
+	return nil
 }
