@@ -10,12 +10,23 @@ import (
 // starts to work harder. The rest is left for socket buffers and the runtime.
 const memoryShare = 0.8
 
-// limitMemory sets a soft memory limit unless GOMEMLIMIT does. The returned function removes it.
+// gcPercent is below Go's default of 100 because most live memory is the stacks and TLS buffers of
+// waiting calls, which need no room to double.
+const gcPercent = 40
+
+// limitMemory sets the heap growth and a soft memory limit, unless GOGC and GOMEMLIMIT do. The returned
+// function restores them.
 func limitMemory(getenv func(string) string) (stop func()) {
-	available, err := memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)()
-	if err != nil || getenv("GOMEMLIMIT") != "" {
-		return func() {}
+	percent, limit := debug.SetGCPercent(gcPercent), debug.SetMemoryLimit(-1)
+	if getenv("GOGC") != "" {
+		debug.SetGCPercent(percent)
 	}
-	before := debug.SetMemoryLimit(int64(memoryShare * float64(available)))
-	return func() { debug.SetMemoryLimit(before) }
+	available, err := memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)()
+	if err == nil && getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(int64(memoryShare * float64(available)))
+	}
+	return func() {
+		debug.SetGCPercent(percent)
+		debug.SetMemoryLimit(limit)
+	}
 }
