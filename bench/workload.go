@@ -94,6 +94,11 @@ func (r *run) objects() error {
 		}); err != nil {
 			return err
 		}
+		// A new SeaweedFS fails or stalls writes while it allocates its first volumes.
+		s.rate = 20
+		if _, err := s.burst(10 * time.Second); err != nil {
+			return err
+		}
 		s.rate = 400
 		w, err := s.burst(2 * r.settings.Duration)
 		if err != nil {

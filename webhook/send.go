@@ -23,6 +23,10 @@ import (
 // atOnce is how many events one worker sends to one endpoint at the same time.
 const atOnce = 32
 
+// turn is how long a job keeps starting batches before it yields. Yielding costs a poll of the queue, so
+// one batch per job would limit an endpoint to about 150 events per second.
+const turn = time.Second
+
 // Config of a Sender. Networks and Keyring are optional.
 type Config struct {
 	// Networks are those in which endpoints may be, besides all public addresses.
@@ -76,7 +80,11 @@ func (s *Sender) Work(ctx context.Context, job *river.Job[outbox.SendEvents]) (a
 			again = river.JobSnooze(0)
 		}
 	}()
+	end := s.cfg.Now().Add(turn)
 	more, err := s.round(ctx, id)
+	for more && err == nil && s.cfg.Now().Before(end) {
+		more, err = s.round(ctx, id)
+	}
 	if err != nil {
 		// Not River's to repeat: the ringer comes by in a moment, and looks at what is due.
 		s.cfg.Logger.Warn("events wait for the next ring", zap.Stringer("endpoint_id", id), zap.Error(err))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/riverqueue/river"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
@@ -216,6 +217,21 @@ func TestABacklog(t *testing.T) {
 	<-done
 	require.Len(t, r.all(), atOnce+1+events)
 	require.Equal(t, events, w.count(`SELECT count(*) FROM webhook_deliveries WHERE state = 'delivered'`))
+}
+
+func TestOneJobSendsBatchesUntilItsTurnEnds(t *testing.T) {
+	t.Parallel()
+	w, r := newWorld(t), newReceiver(t)
+	id, _ := w.endpoint(r.url)
+	w.exec(`
+		INSERT INTO webhook_deliveries (event_id, endpoint_id, type)
+		SELECT gen_random_uuid(), $1, 'test' FROM generate_series(1, $2)`, id, 3*atOnce)
+	began := time.Now()
+	w.sender.cfg.Now = func() time.Time { return began.Add(time.Duration(len(r.all())/atOnce) * (turn / 2)) }
+
+	var snooze *river.JobSnoozeError
+	require.ErrorAs(t, w.sender.Work(t.Context(), job(outbox.SendEvents{EndpointID: id})), &snooze)
+	require.Len(t, r.all(), 2*atOnce)
 }
 
 // TestOneThatHangsHoldsUpNoOther: whoever sends to an endpoint that hangs is the only one who waits for it,
