@@ -28,7 +28,7 @@ func main() {
 	flag.Parse()
 	c.pdf = []byte("%PDF-1.4\n")
 	for len(c.pdf) < *size {
-		c.pdf = append(c.pdf, byte(rand.N(256))) // Incompressible.
+		c.pdf = append(c.pdf, rand.N[byte](255)) // Incompressible.
 	}
 	c.encoded = base64.StdEncoding.AppendEncode(nil, c.pdf)
 	if err := c.serve(*certificate); err != nil {
