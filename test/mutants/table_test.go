@@ -384,7 +384,7 @@ var table = []mutant{
 	},
 	{
 		"a key that may have bought is given up", "outbox/tryagain.go",
-		one("(c.tracking_no IS NOT NULL OR c.carrier_code = '` + carrier.CodeKeyMismatch + `')", "true"),
+		one("(c.tracking_no IS NOT NULL OR c.carrier_code =", "(true OR c.carrier_code ="),
 		"./outbox", "TestAMismatchThatNobodyHasDealtWith",
 		"whoever takes silence for proof would buy a second label",
 	},
