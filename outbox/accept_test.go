@@ -360,7 +360,7 @@ func TestAcceptGivesItsPlaceBack(t *testing.T) {
 	require.Equal(t, InProgress, b.accept(s).Kind)
 	requireFree()
 
-	// Bytes that no text column takes: the batch fails for good, is split, and fails again.
+	// These bytes are invalid in a text column, so the batch fails, is split, and fails again.
 	poison := submission()
 	poison.RequestID = "\x00"
 	done := make(chan struct{})

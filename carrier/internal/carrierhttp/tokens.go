@@ -22,7 +22,7 @@ type Tokens struct {
 
 	mu      sync.Mutex
 	current *oauth2.Token
-	fetch   chan struct{} // closed when the fetch under way has ended; nil if there is none
+	fetch   chan struct{} // closed when the current fetch ends; nil if there is none
 	err     error
 	worked  string // the latest token that the carrier accepted
 }

@@ -26,7 +26,7 @@ func Run(ctx context.Context, args []string, getenv func(string) string, stdout,
 	return command.Run(p, "carriersim", description, &settings{}, args)
 }
 
-// stopTimeout bounds the wait for answers under way; nothing hangs any more by then.
+// stopTimeout bounds the wait for in-flight responses at shutdown.
 const stopTimeout = 5 * time.Second
 
 // Run carries on until it is asked to stop, then finishes what was begun.
@@ -54,7 +54,7 @@ func (s settings) Run(p *command.Process) (err error) {
 	}
 	failed := make(chan error, 1)
 	go func() { failed <- server.Serve(listener) }()
-	// Whoever started us may wait for this line, and reads the port from it if it asked for port 0.
+	// A parent process may wait for this line and read the assigned port from it.
 	fmt.Fprintf(p.Stdout, "carriersim: listening on http://%s\n", listener.Addr())
 
 	select {
