@@ -116,11 +116,11 @@ linters:
   exclusions:
     rules:
       # A command's main is where clocks, contexts and standard output come from, and so is a test.
-      - path: (^|/)(cmd|internal/cli|internal/command)/|(^|/)client/example/|_test\.go$
+      - path: (^|/)(cmd|internal/cli|internal/platform/command)/|(^|/)client/example/|_test\.go$
         linters: [forbidigo]
         text: time\.(Now|Since|Until)|context\.(Background|TODO)|fmt\.Print
       # A load measures by the clock, and so does the benchmark, which is a command.
-      - path: (^|/)internal/load/|(^|/)bench/
+      - path: (^|/)test/load/|(^|/)bench/
         linters: [forbidigo]
         text: time\.(Now|Since)|context\.Background|fmt\.Print
       # The benchmark's carrier simulates latency by sleeping for a random time.
@@ -131,7 +131,7 @@ linters:
       # person's rights: what they are told, they may do. Nothing here comes from the network, and
       # none of them is in an image. Folders are for a database server that runs
       # under another user, so that user must be able to pass through them.
-      - path: (^|/)(internal/cli/dev|bench)/|(^|/)internal/(pgcluster|testdb|vulndb)/|_test\.go$
+      - path: (^|/)(internal/cli/dev|bench)/|(^|/)(internal/platform/pgcluster|test/testdb|tools)/|_test\.go$
         linters: [gosec]
         text: "G(204|301|302|304|306|702|703):"
       # What the simulator answers is JSON, and says so. It stands here because gosec finds it only in some

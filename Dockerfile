@@ -14,7 +14,7 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 ARG VERSION
-RUN go build -trimpath -buildvcs=false -ldflags "-s -w -X waybill/internal/command.Version=${VERSION}" -o /out/usr/local/bin/ \
+RUN go build -trimpath -buildvcs=false -ldflags "-s -w -X waybill/internal/platform/command.Version=${VERSION}" -o /out/usr/local/bin/ \
         ./cmd/waybill ./cmd/api ./cmd/worker ./cmd/reconcile ./cmd/carriersim
 # Carriers and databases are reached over TLS, and an empty image knows no authority.
 RUN mkdir -p /out/etc/ssl/certs && cp /etc/ssl/certs/ca-certificates.crt /out/etc/ssl/certs/

@@ -15,7 +15,7 @@ TESTFLAGS ?=
 BATCH := $(shell chrt --batch 0 true 2>/dev/null && echo chrt --batch 0)
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
-GOBUILD := CGO_ENABLED=0 go build -trimpath -ldflags "-s -w -X waybill/internal/command.Version=$(VERSION)"
+GOBUILD := CGO_ENABLED=0 go build -trimpath -ldflags "-s -w -X waybill/internal/platform/command.Version=$(VERSION)"
 
 # The linter takes minutes to build, so it is kept outside of the working copy.
 LINT_VERSION := 2.15.0
@@ -48,8 +48,8 @@ build: ## Build all programs into bin/
 
 # What starts goroutines, or serves several, and is tested with the race detector. It takes six times the processor time,
 # and says nothing of the rest. The programs of the end-to-end tests are made of these, and raced themselves by make chaos.
-CONCURRENT := outbox outbox/internal/% internal/httpapi internal/cli/api internal/pgcluster migrations webhook internal/worker% internal/cli/dev caller carrier/sim/simserver carrier/usps internal/cli/carriersim \
-	document carrier/internal/% internal/groupcommit internal/load internal/testdb
+CONCURRENT := outbox outbox/internal/% internal/httpapi internal/cli/api internal/platform/pgcluster migrations webhook internal/worker% internal/cli/dev caller carrier/sim/simserver carrier/usps internal/cli/carriersim \
+	document carrier/internal/% internal/platform/groupcommit test/load test/testdb
 # Asked for once, and only if it is needed.
 TESTED = $(eval TESTED := $(shell go list $(PACKAGES)))$(TESTED)
 # In the order from above: who takes longest begins.
@@ -76,7 +76,7 @@ test-unraced:
 	$(if $(UNRACED),go test -shuffle=on $(TESTFLAGS) $(UNRACED))
 
 test-crash:
-	$(if $(filter ./...,$(PACKAGES)),go test -tags faultinject -shuffle=on $(TESTFLAGS) ./test/crash ./internal/fault)
+	$(if $(filter ./...,$(PACKAGES)),go test -tags faultinject -shuffle=on $(TESTFLAGS) ./test/crash ./internal/platform/fault)
 
 # Not shuffled: each has a service of its own, and those that take longest begin early.
 test-alone: test-raced test-crash test-unraced
@@ -230,7 +230,7 @@ $(LINT):
 # The advisories are a module, so its proxy is all that a scan needs.
 $(VULNDB):
 	@mkdir -p $(CACHE)
-	go run ./internal/vulndb $(VULNDB_VERSION) $(VULNDB)
+	go run ./tools/vulndb $(VULNDB_VERSION) $(VULNDB)
 
 # Suites and tasks with their own set-up.
 include $(wildcard make/*.mk)

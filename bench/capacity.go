@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"waybill/internal/load"
+	"waybill/test/load"
 )
 
 // capacity lets clients order as fast as they are answered, and waits until everything is bought: what a

@@ -6,7 +6,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"waybill/internal/load"
+	"waybill/test/load"
 )
 
 // answers sum up what a load was answered.

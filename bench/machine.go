@@ -12,7 +12,7 @@ import (
 	"strings"
 	"syscall"
 
-	"waybill/internal/load"
+	"waybill/test/load"
 )
 
 // describe notes where this runs, what, and with which settings.

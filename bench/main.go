@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 )
 
 func main() {

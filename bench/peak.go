@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"waybill/internal/load"
+	"waybill/test/load"
 )
 
 // peak offers a constant rate for as long as it is told to, whether or not anything is answered, and sees

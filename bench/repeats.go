@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"waybill/internal/load"
+	"waybill/test/load"
 )
 
 // repeats sends orders again: first such as were bought, then such as are under way.

@@ -10,7 +10,7 @@ import (
 	"github.com/go-analyze/charts"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/load"
+	"waybill/test/load"
 )
 
 func TestVerdict(t *testing.T) {

@@ -3,7 +3,7 @@ package main
 import (
 	"errors"
 
-	"waybill/internal/load"
+	"waybill/test/load"
 )
 
 // rivals compares this build with the released one, with DBOS Transact and with its own light profile.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 )
 
 // part is a piece of the benchmark that can be run alone.

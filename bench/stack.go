@@ -15,8 +15,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"waybill/internal/load"
-	"waybill/internal/pgcluster"
+	"waybill/internal/platform/pgcluster"
+	"waybill/test/load"
 )
 
 // stack is the service on this machine: a Postgres, a carrier, and the programs between them.

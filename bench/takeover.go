@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"waybill/internal/load"
+	"waybill/test/load"
 )
 
 // takeover kills one of two workers in the middle of its calls, and sees when the other has bought what the

@@ -10,7 +10,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/go-analyze/charts"
 
-	"waybill/internal/load"
+	"waybill/test/load"
 )
 
 // second is what happened in one second of a load.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"waybill/internal/load"
+	"waybill/test/load"
 )
 
 // What waiting measures: a carrier so slow that, at this rate, more than 5,000 callers always wait.

@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/testdb"
+	"waybill/test/testdb"
 )
 
 // clock is moved by hand.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/testdb"
+	"waybill/test/testdb"
 )
 
 func TestExpiryAndLastUse(t *testing.T) {

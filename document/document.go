@@ -20,7 +20,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"waybill/carrier"
-	"waybill/internal/fault"
+	"waybill/internal/platform/fault"
 )
 
 var (

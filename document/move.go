@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
-	"waybill/internal/fault"
+	"waybill/internal/platform/fault"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/testdb"
 	"waybill/migrations"
+	"waybill/test/testdb"
 )
 
 // TestMigrateBesidePrograms: a file that alters two tables meets a transaction that takes them the other way round.

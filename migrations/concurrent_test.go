@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"waybill/internal/testdb"
 	"waybill/migrations"
+	"waybill/test/testdb"
 )
 
 func TestConcurrentIndexResumesAfterFailedBuild(t *testing.T) {

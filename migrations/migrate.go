@@ -14,7 +14,7 @@ import (
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
 	"github.com/riverqueue/river/rivermigrate"
 
-	"waybill/internal/multihost"
+	"waybill/internal/platform/multihost"
 )
 
 // lockID is the advisory lock that one migrating process holds, and the others wait for: River's

@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"waybill/internal/pgcluster"
-	"waybill/internal/testdb"
+	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
+	"waybill/test/testdb"
 )
 
 // files is a small set of migrations; each call gives a copy to alter.

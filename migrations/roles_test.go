@@ -9,8 +9,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/testdb"
 	"waybill/migrations"
+	"waybill/test/testdb"
 )
 
 // privileges lists a role's table privileges, such as "SELECT labels".

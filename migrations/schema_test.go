@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/pgcluster"
+	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
 )
 

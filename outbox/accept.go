@@ -14,9 +14,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/internal/fault"
-	"waybill/internal/groupcommit"
-	"waybill/internal/tracing"
+	"waybill/internal/platform/fault"
+	"waybill/internal/platform/groupcommit"
+	"waybill/internal/platform/tracing"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/riverqueue/river"
 
 	"waybill/carrier"
-	"waybill/internal/tracing"
+	"waybill/internal/platform/tracing"
 	"waybill/outbox/internal/accountstate"
 )
 

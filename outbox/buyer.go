@@ -12,8 +12,8 @@ import (
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
 
-	"waybill/internal/fault"
-	"waybill/internal/tracing"
+	"waybill/internal/platform/fault"
+	"waybill/internal/platform/tracing"
 	"waybill/outbox/internal/txn"
 )
 

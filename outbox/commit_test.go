@@ -13,7 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/testdb"
+	"waybill/test/testdb"
 )
 
 // cutter cuts the connection at one COMMIT: before it is sent, so that it did not happen, or after,

@@ -10,7 +10,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/document"
-	"waybill/internal/fault"
+	"waybill/internal/platform/fault"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/query"
 )

@@ -15,9 +15,9 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
-	"waybill/internal/fault"
-	"waybill/internal/groupcommit"
-	"waybill/internal/tracing"
+	"waybill/internal/platform/fault"
+	"waybill/internal/platform/groupcommit"
+	"waybill/internal/platform/tracing"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/txn"
 )

@@ -15,8 +15,8 @@ import (
 
 	"waybill/carrier"
 	"waybill/document"
-	"waybill/internal/fault"
-	"waybill/internal/tracing"
+	"waybill/internal/platform/fault"
+	"waybill/internal/platform/tracing"
 	"waybill/outbox/internal/maintenance"
 	"waybill/outbox/internal/txn"
 )

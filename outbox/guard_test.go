@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/testdb"
 	"waybill/outbox/internal/machine"
+	"waybill/test/testdb"
 )
 
 // awaitLock returns once something in the test's database waits for a lock.

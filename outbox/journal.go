@@ -11,7 +11,7 @@ import (
 	"github.com/riverqueue/river"
 
 	"waybill/carrier"
-	"waybill/internal/fault"
+	"waybill/internal/platform/fault"
 	"waybill/outbox/internal/events"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/txn"

@@ -25,7 +25,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/document"
-	"waybill/internal/groupcommit"
+	"waybill/internal/platform/groupcommit"
 	"waybill/outbox/internal/admission"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/lineage"

@@ -22,7 +22,7 @@ import (
 	"go.uber.org/zap/zaptest"
 
 	"waybill/carrier"
-	"waybill/internal/testdb"
+	"waybill/test/testdb"
 )
 
 func TestMain(m *testing.M) {

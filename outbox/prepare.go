@@ -8,8 +8,8 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
-	"waybill/internal/fault"
-	"waybill/internal/tracing"
+	"waybill/internal/platform/fault"
+	"waybill/internal/platform/tracing"
 	"waybill/outbox/internal/machine"
 )
 

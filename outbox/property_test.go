@@ -15,8 +15,8 @@ import (
 	"pgregory.net/rapid"
 
 	"waybill/carrier"
-	"waybill/internal/testdb"
 	"waybill/test/history"
+	"waybill/test/testdb"
 )
 
 // Times that matter to a carrier of the properties: a lease is a minute, so all are of its size.

@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 
-	"waybill/internal/fault"
+	"waybill/internal/platform/fault"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"

@@ -8,8 +8,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/durable"
-	"waybill/internal/pgcluster"
+	"waybill/internal/platform/durable"
+	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/testdb"
 	"waybill/outbox/internal/txn"
+	"waybill/test/testdb"
 )
 
 // requireCleanPool proves that no transaction was left open and that no connection went back broken.

@@ -16,7 +16,7 @@ import (
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
 
-	"waybill/internal/tracing"
+	"waybill/internal/platform/tracing"
 	"waybill/outbox"
 )
 

@@ -23,8 +23,8 @@ import (
 	"go.uber.org/zap/zaptest"
 
 	"waybill/carrier"
-	"waybill/internal/testdb"
 	"waybill/outbox"
+	"waybill/test/testdb"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: m}) }

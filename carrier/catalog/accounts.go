@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"os"
 
-	"waybill/internal/yamlconf"
+	"waybill/internal/platform/yamlconf"
 )
 
 // Account identifies a carrier entry for reconciliation.

@@ -19,7 +19,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/internal/normalize"
-	"waybill/internal/yamlconf"
+	"waybill/internal/platform/yamlconf"
 )
 
 // Catalog is the carriers of one service. It does not change while the process runs.

@@ -17,7 +17,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
-	"waybill/internal/egress"
+	"waybill/internal/platform/egress"
 )
 
 // tunnel is a proxy that requires the credentials u:p and connects only to target.

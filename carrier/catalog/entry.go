@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"waybill/carrier"
-	"waybill/internal/egress"
+	"waybill/internal/platform/egress"
 )
 
 // entry is one carrier in the file.

@@ -15,7 +15,7 @@ import (
 	"waybill/carrier/sim"
 	"waybill/carrier/ups"
 	"waybill/carrier/usps"
-	"waybill/internal/yamlconf"
+	"waybill/internal/platform/yamlconf"
 )
 
 // adapters registers the kinds of carriers.

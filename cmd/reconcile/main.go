@@ -3,7 +3,7 @@ package main
 
 import (
 	"waybill/internal/cli/reconcile"
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 )
 
 func main() { command.Main(reconcile.Run) }

@@ -23,11 +23,11 @@ import (
 	"waybill/carrier/catalog"
 	"waybill/internal/console/records"
 	"waybill/internal/console/session"
-	"waybill/internal/testdb"
 	"waybill/migrations"
 	"waybill/outbox"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/store"
+	"waybill/test/testdb"
 	"waybill/webhook"
 )
 

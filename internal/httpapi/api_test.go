@@ -25,11 +25,11 @@ import (
 
 	"waybill/caller"
 	"waybill/carrier/catalog"
+	"waybill/internal/platform/service"
 	"waybill/internal/problem"
-	"waybill/internal/service"
-	"waybill/internal/testdb"
 	"waybill/outbox"
 	"waybill/reconcile/store"
+	"waybill/test/testdb"
 )
 
 const carriersYAML = `

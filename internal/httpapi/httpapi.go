@@ -12,7 +12,7 @@ import (
 
 	"waybill/caller"
 	"waybill/carrier/catalog"
-	"waybill/internal/service"
+	"waybill/internal/platform/service"
 	"waybill/outbox"
 	"waybill/reconcile/store"
 )

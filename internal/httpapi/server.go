@@ -16,9 +16,9 @@ import (
 
 	"waybill/caller"
 	"waybill/carrier/catalog"
+	"waybill/internal/platform/service"
+	"waybill/internal/platform/tracing"
 	"waybill/internal/problem"
-	"waybill/internal/service"
-	"waybill/internal/tracing"
 	"waybill/outbox"
 	"waybill/reconcile/store"
 )

@@ -15,8 +15,8 @@ import (
 	"go.uber.org/zap/zaptest"
 
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/testdb"
 	"waybill/outbox"
+	"waybill/test/testdb"
 )
 
 // TestAHangingCarrierHoldsUpNoOther: every call to one carrier hangs, as many as may be under way at

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"waybill/carrier"
-	"waybill/internal/pacing"
+	"waybill/internal/platform/pacing"
 )
 
 const (

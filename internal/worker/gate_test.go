@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/pacing"
+	"waybill/internal/platform/pacing"
 )
 
 func newTestGate(perSecond float64, now func() time.Time) (*gate, prometheus.Gauge) {

@@ -16,8 +16,8 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/testdb"
 	"waybill/outbox"
+	"waybill/test/testdb"
 	"waybill/webhook"
 )
 

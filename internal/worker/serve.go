@@ -15,9 +15,9 @@ import (
 
 	"waybill/carrier/catalog"
 	"waybill/document"
-	"waybill/internal/command"
-	"waybill/internal/service"
-	"waybill/internal/tracing/otlp"
+	"waybill/internal/platform/command"
+	"waybill/internal/platform/service"
+	"waybill/internal/platform/tracing/otlp"
 	"waybill/migrations"
 	"waybill/outbox"
 	"waybill/webhook"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"waybill/document/s3"
-	"waybill/internal/service"
+	"waybill/internal/platform/service"
 )
 
 // Settings configures a worker. Every setting is a flag and an environment variable.

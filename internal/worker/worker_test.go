@@ -21,9 +21,9 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/command"
-	"waybill/internal/testdb"
+	"waybill/internal/platform/command"
 	"waybill/outbox"
+	"waybill/test/testdb"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -14,9 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/testdb"
 	"waybill/reconcile"
 	"waybill/reconcile/invoice"
+	"waybill/test/testdb"
 )
 
 // TestPlainNumbersAreWhatTheRulesSay evaluates thousands of numbers, most of them nearly plain, with

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"waybill/internal/yamlconf"
+	"waybill/internal/platform/yamlconf"
 	"waybill/reconcile"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/invoice"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"waybill/internal/yamlconf"
+	"waybill/internal/platform/yamlconf"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/sheet"
 )

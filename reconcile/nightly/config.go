@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"waybill/internal/yamlconf"
+	"waybill/internal/platform/yamlconf"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/internal/notify"

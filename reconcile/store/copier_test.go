@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/testdb"
 	"waybill/reconcile/invoice"
+	"waybill/test/testdb"
 )
 
 // staging is a connection with an empty table of lines.

@@ -14,8 +14,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"waybill/carrier"
-	"waybill/internal/fault"
-	"waybill/internal/testdb"
+	"waybill/internal/platform/fault"
+	"waybill/test/testdb"
 )
 
 // way is a way to break a point.

@@ -7,12 +7,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/fault/points"
+	"waybill/test/faultpoints"
 )
 
 func pointsInCode(t *testing.T) []string {
 	t.Helper()
-	found, err := points.InCode("../..")
+	found, err := faultpoints.InCode("../..")
 	require.NoError(t, err)
 	require.NotEmpty(t, found)
 	return found

@@ -23,7 +23,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
 
-	"waybill/internal/fault"
+	"waybill/internal/platform/fault"
 	"waybill/outbox"
 	"waybill/webhook"
 )

@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"time"
 
-	"waybill/internal/load"
+	"waybill/test/load"
 )
 
 // player is one place in the cast: a program that is started again whenever it ends, as a

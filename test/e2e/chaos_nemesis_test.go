@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/pgcluster"
+	"waybill/internal/platform/pgcluster"
 )
 
 const (

@@ -20,9 +20,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/pgcluster"
-	"waybill/internal/testdb"
+	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
+	"waybill/test/testdb"
 )
 
 var (

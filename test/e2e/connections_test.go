@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/pgcluster"
+	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
 )
 

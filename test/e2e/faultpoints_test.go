@@ -17,8 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/fault"
-	"waybill/internal/fault/points"
+	"waybill/internal/platform/fault"
+	"waybill/test/faultpoints"
 )
 
 // buildTags: the programs can be broken from their environment.
@@ -35,7 +35,7 @@ var deaths = map[simserver.Mode]simserver.Fault{
 // doubles nothing. Every point, every class that reaches it.
 func TestEveryPointKillsTheProcess(t *testing.T) {
 	t.Parallel()
-	inCode, err := points.InCode("../..")
+	inCode, err := faultpoints.InCode("../..")
 	require.NoError(t, err)
 	require.NotEmpty(t, inCode)
 	var killed atomic.Int64

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/pgcluster"
+	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/load"
+	"waybill/test/load"
 )
 
 // figures are what a load saw.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/load"
+	"waybill/test/load"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/load"
+	"waybill/test/load"
 )
 
 // phone is the way to a carrier that can be cut, and remembers every purchase call, whether it came

@@ -17,10 +17,10 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/load"
-	"waybill/internal/pgcluster"
-	"waybill/internal/testdb"
+	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
+	"waybill/test/load"
+	"waybill/test/testdb"
 )
 
 var overloadDuration = flag.Duration("overload.duration", time.Minute, "how long twice the capacity is offered; all else lasts a third of that, or twice as long")

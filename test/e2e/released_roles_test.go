@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/testdb"
+	"waybill/test/testdb"
 )
 
 // TestReleasedRoles upgrades an installation whose roles were granted table by table for the release.

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/pgcluster"
+	"waybill/internal/platform/pgcluster"
 )
 
 // TestRestoreFromAnOldBackup: the database is put back to a backup, and the carrier is ahead of it. Of

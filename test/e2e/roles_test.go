@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/testdb"
 	"waybill/migrations"
+	"waybill/test/testdb"
 )
 
 func TestRetentionUnderTheWorkerRole(t *testing.T) {

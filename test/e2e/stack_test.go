@@ -20,7 +20,7 @@ import (
 
 	"waybill/caller"
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/testdb"
+	"waybill/test/testdb"
 )
 
 // settings are what tests choose of a stack; the zero value is a good one.

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/testdb"
+	"waybill/test/testdb"
 )
 
 // version is the programs of one version.

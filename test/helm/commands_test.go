@@ -12,8 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/testdb"
 	"waybill/test/seaweed"
+	"waybill/test/testdb"
 )
 
 type probe struct {

@@ -18,31 +18,31 @@ const (
 	domain   = " outbox document/... webhook caller reconcile/... carrier carrier/catalog migrations "
 
 	// testOnly packages must not be linked into a program.
-	testOnly = "testing github.com/stretchr/testify/... test/... internal/testdb carrier/sim/simbench " +
+	testOnly = "testing github.com/stretchr/testify/... test/... tools/... carrier/sim/simbench " +
 		"carrier/...test reconcile/...test document/...test internal/...test"
 )
 
 // rules lists the layers from the top down. The first rule that matches a package applies.
 var rules = []rule{
 	{
-		packages: "test/... docs deploy",
+		packages: "test/... tools/... docs deploy",
 		allow:    "...",
 		why:      "whole-system tests may use everything",
 	},
 	{
 		packages:   "cmd/...",
-		allow:      "internal/cli/... internal/command",
+		allow:      "internal/cli/... internal/platform/command",
 		stdlibOnly: true,
 		why:        "a command is a main function",
 	},
 	{
 		packages: "internal/cli/carriersim",
-		allow:    "carrier/sim/simserver internal/command",
+		allow:    "carrier/sim/simserver internal/platform/command",
 		why:      "the simulator is independent of the service",
 	},
 	{
 		packages: "internal/cli/dev",
-		allow:    "internal/command internal/pgcluster",
+		allow:    "internal/platform/command internal/platform/pgcluster",
 		why:      "the demo runs the programs as a user would",
 	},
 	{
@@ -123,7 +123,7 @@ var rules = []rule{
 		why:      "the simulator shares no code with the adapters it tests",
 	},
 	{
-		packages:   "waybill carrier internal/fault/... internal/load",
+		packages:   "waybill carrier internal/platform/fault",
 		stdlibOnly: true,
 		why:        "leaf packages use the standard library only",
 	},
@@ -135,8 +135,13 @@ var rules = []rule{
 	},
 	{
 		packages: "caller migrations",
-		allow:    "internal/multihost",
+		allow:    "internal/platform/multihost",
 		why:      "API keys and the schema depend on no other part of the domain",
+	},
+	{
+		packages: "internal/platform/...",
+		allow:    "internal/platform/...",
+		why:      "platform packages import no domain code",
 	},
 	{
 		packages: "internal/...",

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/fault/points"
+	"waybill/test/faultpoints"
 )
 
 var (
@@ -26,7 +26,7 @@ func TestStepsAreMapped(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile(filepath.Join("../..", "docs", "model.md"))
 	require.NoError(t, err)
-	inCode, err := points.InCode("../..")
+	inCode, err := faultpoints.InCode("../..")
 	require.NoError(t, err)
 	mapped := map[string]bool{}
 	for _, row := range stepRow.FindAllStringSubmatch(string(page), -1) {

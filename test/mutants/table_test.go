@@ -98,9 +98,9 @@ var table = []mutant{
 		"a purged key must never buy a second label",
 	},
 	{
-		"answers of a batch are mixed up", "internal/groupcommit/batcher.go",
+		"answers of a batch are mixed up", "internal/platform/groupcommit/batcher.go",
 		one(`value: values[i]`, `value: values[len(batch)-1-i]`),
-		"./internal/groupcommit", "TestBatcher/QueuedItemsShareOneFlushAndGetTheirOwnResult",
+		"./internal/platform/groupcommit", "TestBatcher/QueuedItemsShareOneFlushAndGetTheirOwnResult",
 		"whoever shares a transaction must not get another caller's answer",
 	},
 

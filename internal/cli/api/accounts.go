@@ -9,8 +9,8 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"waybill/internal/command"
-	"waybill/internal/service"
+	"waybill/internal/platform/command"
+	"waybill/internal/platform/service"
 	"waybill/outbox"
 )
 

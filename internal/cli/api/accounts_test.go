@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/testdb"
 	"waybill/outbox"
+	"waybill/test/testdb"
 )
 
 func TestAccountsCommands(t *testing.T) {

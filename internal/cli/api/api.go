@@ -6,7 +6,7 @@ import (
 	"io"
 	"time"
 
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 )
 
 const description = "Waybill's API buys shipping labels exactly once. Start with: api migrate, " +

@@ -9,8 +9,8 @@ import (
 
 	"waybill/document/s3"
 	"waybill/internal/console"
-	"waybill/internal/service"
-	"waybill/internal/tlscert"
+	"waybill/internal/platform/service"
+	"waybill/internal/platform/tlscert"
 )
 
 // commands is the command line. Every setting is a flag and an environment variable, and --help says

@@ -10,11 +10,11 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"waybill/internal/command"
 	"waybill/internal/console"
 	"waybill/internal/console/records"
 	"waybill/internal/console/session"
 	"waybill/internal/httpapi"
+	"waybill/internal/platform/command"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/store"

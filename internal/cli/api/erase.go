@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"waybill/internal/command"
-	"waybill/internal/service"
+	"waybill/internal/platform/command"
+	"waybill/internal/platform/service"
 	"waybill/outbox"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/problem"
-	"waybill/internal/testdb"
+	"waybill/test/testdb"
 )
 
 const carriersYAML = `

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"waybill/caller"
-	"waybill/internal/command"
-	"waybill/internal/service"
+	"waybill/internal/platform/command"
+	"waybill/internal/platform/service"
 )
 
 // Run makes a key. Nothing but the key goes to standard output, so that scripts can take it.

@@ -3,7 +3,7 @@ package api
 import (
 	"fmt"
 
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 	"waybill/migrations"
 )
 

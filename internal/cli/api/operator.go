@@ -6,8 +6,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"waybill/internal/command"
-	"waybill/internal/service"
+	"waybill/internal/platform/command"
+	"waybill/internal/platform/service"
 	"waybill/outbox"
 )
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"waybill/internal/command"
-	"waybill/internal/service"
+	"waybill/internal/platform/command"
+	"waybill/internal/platform/service"
 	"waybill/outbox"
 )
 

@@ -15,8 +15,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/command"
-	"waybill/internal/testdb"
+	"waybill/internal/platform/command"
+	"waybill/test/testdb"
 )
 
 // terminal is what a command printed; it may be read while the command runs.

@@ -17,9 +17,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap/zaptest"
 
-	"waybill/internal/command"
-	"waybill/internal/testdb"
-	"waybill/internal/tlscert"
+	"waybill/internal/platform/command"
+	"waybill/internal/platform/tlscert"
+	"waybill/test/testdb"
 )
 
 func certificateFiles(t *testing.T) tlscert.Settings {

@@ -7,9 +7,9 @@ import (
 	"github.com/google/uuid"
 
 	"waybill/carrier"
-	"waybill/internal/command"
 	"waybill/internal/httpapi"
-	"waybill/internal/service"
+	"waybill/internal/platform/command"
+	"waybill/internal/platform/service"
 	"waybill/outbox"
 )
 

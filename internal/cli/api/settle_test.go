@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 	"waybill/internal/problem"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/google/uuid"
 
-	"waybill/internal/command"
-	"waybill/internal/service"
+	"waybill/internal/platform/command"
+	"waybill/internal/platform/service"
 	"waybill/outbox"
 	"waybill/webhook"
 )

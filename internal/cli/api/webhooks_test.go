@@ -6,8 +6,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/command"
-	"waybill/internal/testdb"
+	"waybill/internal/platform/command"
+	"waybill/test/testdb"
 )
 
 func TestWebhooksCommands(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 )
 
 const description = "A carrier simulator. It serves the reference protocol, and real carriers' formats " +

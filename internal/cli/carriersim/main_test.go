@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 )
 
 // TestMain fails if a test leaves a goroutine behind.

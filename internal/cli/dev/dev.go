@@ -10,7 +10,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 )
 
 // cli is the command line.

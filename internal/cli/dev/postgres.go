@@ -11,7 +11,7 @@ import (
 
 	"github.com/mattn/go-isatty"
 
-	"waybill/internal/pgcluster"
+	"waybill/internal/platform/pgcluster"
 )
 
 // postgresCmd runs a command beside a private Postgres server.

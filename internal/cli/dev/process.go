@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"context"
 	"os"
 
-	"waybill/internal/pgcluster"
+	"waybill/internal/platform/pgcluster"
 )
 
 // toolsCmd installs ahead of time.

@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"waybill/internal/service"
+	"waybill/internal/platform/service"
 	"waybill/outbox"
 	"waybill/reconcile/store"
 )

@@ -17,8 +17,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/testdb"
 	"waybill/reconcile/report"
+	"waybill/test/testdb"
 )
 
 // bundle is a fresh database, a folder of invoices and a place for the report.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 	"waybill/reconcile"
 	"waybill/reconcile/store"
 )

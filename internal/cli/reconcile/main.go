@@ -12,7 +12,7 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/store"
 )

@@ -5,7 +5,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"waybill/internal/testdb"
+	"waybill/test/testdb"
 )
 
 // TestMain fails if a test leaves a goroutine behind.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/nightly"
 )

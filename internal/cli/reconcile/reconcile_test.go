@@ -11,8 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/testdb"
 	"waybill/reconcile/report"
+	"waybill/test/testdb"
 )
 
 // plantEverything buys labels and prints invoices with one of each fault.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/invoice"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"waybill/carrier"
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 	"waybill/reconcile"
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"

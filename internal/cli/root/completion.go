@@ -3,7 +3,7 @@ package root
 import (
 	"fmt"
 
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 )
 
 type completionCommand struct {

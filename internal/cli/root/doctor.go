@@ -9,7 +9,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 )
 
 // doctorCommand requires no setting, so that a missing one is reported together with the other problems.

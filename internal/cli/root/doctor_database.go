@@ -6,7 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"waybill/internal/service"
+	"waybill/internal/platform/service"
 	"waybill/migrations"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"waybill"
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 )
 
 type initCommand struct {

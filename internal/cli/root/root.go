@@ -13,7 +13,7 @@ import (
 	"waybill/internal/cli/dev"
 	"waybill/internal/cli/reconcile"
 	"waybill/internal/cli/worker"
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 )
 
 // commands is the top-level help. Commands without fields are parsed by their own packages.

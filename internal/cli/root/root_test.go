@@ -13,7 +13,7 @@ import (
 	"go.uber.org/goleak"
 
 	"waybill/carrier/catalog"
-	"waybill/internal/testdb"
+	"waybill/test/testdb"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

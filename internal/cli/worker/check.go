@@ -9,7 +9,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 )
 
 // checkCarriers asks every carrier in carriers.yaml for something harmless: it proves that the file, the

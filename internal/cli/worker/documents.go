@@ -10,8 +10,8 @@ import (
 
 	"waybill/document"
 	"waybill/document/s3"
-	"waybill/internal/command"
-	"waybill/internal/service"
+	"waybill/internal/platform/command"
+	"waybill/internal/platform/service"
 	"waybill/migrations"
 )
 

@@ -11,7 +11,7 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/catalog"
 	"waybill/internal/carrierverify"
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 )
 
 type verifyCarrier struct {

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 	"waybill/test/accounts"
 )
 

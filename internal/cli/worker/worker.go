@@ -6,7 +6,7 @@ import (
 	"io"
 	"time"
 
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 	"waybill/internal/worker"
 )
 

@@ -7,8 +7,8 @@ import (
 	"github.com/riverqueue/river/riverdriver"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/testdb"
 	"waybill/outbox"
+	"waybill/test/testdb"
 )
 
 // TestBacklog: a job of the shared queue is found by the next fetch, that of another queue by the next that comes after a

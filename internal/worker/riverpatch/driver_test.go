@@ -7,7 +7,7 @@ import (
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/testdb"
+	"waybill/test/testdb"
 )
 
 // TestNoCallIsBrokenOff: whoever cancels a job that runs, in River's own tools say, does not end its call to the carrier.

@@ -12,7 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
-	"waybill/internal/pacing"
+	"waybill/internal/platform/pacing"
 	"waybill/outbox/internal/txn"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 
-	"waybill/internal/fault"
+	"waybill/internal/platform/fault"
 )
 
 // Source describes the rows of a table that need a job.

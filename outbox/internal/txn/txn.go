@@ -13,8 +13,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"waybill/internal/durable"
-	"waybill/internal/fault"
+	"waybill/internal/platform/durable"
+	"waybill/internal/platform/fault"
 )
 
 // Runner runs transactions on a pool.

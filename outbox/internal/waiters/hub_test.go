@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap/zaptest"
 
-	"waybill/internal/testdb"
+	"waybill/test/testdb"
 )
 
 // listening returns a hub that has received notifications for two polls.

@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"waybill/internal/egress"
+	"waybill/internal/platform/egress"
 )
 
 // ShipEngine is the adjustment reports of a ShipEngine account.

@@ -10,8 +10,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/testdb"
 	"waybill/migrations"
+	"waybill/test/testdb"
 )
 
 func TestNew(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/pgcluster"
+	"waybill/internal/platform/pgcluster"
 )
 
 func start(t *testing.T, config pgcluster.Config) *pgcluster.Cluster {

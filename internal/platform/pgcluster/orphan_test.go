@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"waybill/internal/pgcluster"
+	"waybill/internal/platform/pgcluster"
 )
 
 // orphanEnv makes the test binary a program that starts a cluster and waits to be killed.

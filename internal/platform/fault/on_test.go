@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/fault"
+	"waybill/internal/platform/fault"
 )
 
 func TestPoint(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/service"
+	"waybill/internal/platform/service"
 )
 
 // The old primary closes no connection here, so only the client can. make ha covers a frozen primary.

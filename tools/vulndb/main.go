@@ -2,7 +2,7 @@
 // vulnerability reports, which is a module like any other: so the scan needs nothing but the module
 // proxy, the version is pinned, and the same commit is judged by the same advisories every time.
 //
-//	go run ./internal/vulndb VERSION DIR
+//	go run ./tools/vulndb VERSION DIR
 //
 // DIR must not exist; it appears whole or not at all. The layout is that of
 // https://go.dev/doc/security/vuln/database, which govulncheck reads as -db file://DIR.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/testdb"
+	"waybill/test/testdb"
 )
 
 type tests func()

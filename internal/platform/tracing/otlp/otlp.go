@@ -16,7 +16,7 @@ import (
 	"go.opentelemetry.io/otel/sdk/trace"
 	"go.uber.org/zap"
 
-	"waybill/internal/tracing"
+	"waybill/internal/platform/tracing"
 )
 
 // flushTimeout bounds the time that an unreachable collector adds to shutdown.

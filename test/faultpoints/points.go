@@ -1,6 +1,6 @@
-// Package points reads the fault points out of the code, so that a test can hold those it has reached
+// Package faultpoints reads the fault points out of the code, so that a test can hold those it has reached
 // against those there are. Only tests import it.
-package points
+package faultpoints
 
 import (
 	"fmt"

@@ -14,8 +14,8 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
-	"waybill/internal/pgcluster"
-	"waybill/internal/service"
+	"waybill/internal/platform/pgcluster"
+	"waybill/internal/platform/service"
 )
 
 var errServed = errors.New("serve was called")

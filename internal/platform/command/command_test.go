@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/command"
+	"waybill/internal/platform/command"
 )
 
 // program is a grammar with one of everything.

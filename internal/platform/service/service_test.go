@@ -19,7 +19,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest"
 
-	"waybill/internal/service"
+	"waybill/internal/platform/service"
 )
 
 func TestPoolConfig(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/pgcluster"
+	"waybill/internal/platform/pgcluster"
 )
 
 // TestCopy: a backup knows what was there when it was made; a standby goes on hearing, and takes over.

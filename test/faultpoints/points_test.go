@@ -1,4 +1,4 @@
-package points_test
+package faultpoints_test
 
 import (
 	"os"
@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"waybill/internal/fault/points"
+	"waybill/test/faultpoints"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -25,7 +25,7 @@ func TestInCode(t *testing.T) {
 
 	t.Run("LiteralAndVariableEvents", func(t *testing.T) {
 		t.Parallel()
-		got, err := points.InCode(write(t, "code.go", `
+		got, err := faultpoints.InCode(write(t, "code.go", `
 			fault.Point(ctx, "call", "before_send")
 			fault.Point(ctx, event, "before_commit")
 			o.InTx(ctx, "claim", nil)
@@ -36,13 +36,13 @@ func TestInCode(t *testing.T) {
 
 	t.Run("NamesMustBeWrittenOut", func(t *testing.T) {
 		t.Parallel()
-		_, err := points.InCode(write(t, "code.go", `fault.Point(ctx, "call", step)`))
+		_, err := faultpoints.InCode(write(t, "code.go", `fault.Point(ctx, "call", step)`))
 		require.ErrorContains(t, err, "not written out")
 	})
 
 	t.Run("TestsHaveNone", func(t *testing.T) {
 		t.Parallel()
-		got, err := points.InCode(write(t, "code_test.go", `fault.Point(ctx, "a", "b")`))
+		got, err := faultpoints.InCode(write(t, "code_test.go", `fault.Point(ctx, "a", "b")`))
 		require.NoError(t, err)
 		require.Empty(t, got)
 	})

@@ -18,8 +18,8 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
-	"waybill/internal/durable"
-	"waybill/internal/multihost"
+	"waybill/internal/platform/durable"
+	"waybill/internal/platform/multihost"
 )
 
 // Database says where the database is. It is embedded in a command's settings.
