@@ -12,11 +12,14 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
 
 	"waybill/carrier"
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/groupcommit"
 	"waybill/internal/platform/tracing"
+	"waybill/outbox/internal/admission"
+	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
@@ -86,21 +89,28 @@ func (o *Outbox) Accept(ctx context.Context, s Submission) (Answer, error) {
 	case err != nil:
 		return Answer{}, fmt.Errorf("accepting label intent %s: %w", id, err)
 	}
-	o.count(&answer)
+	o.cfg.Metrics.count(&answer)
 	return answer, fault.Point(ctx, "accept", "before_answer")
 }
 
-func (o *Outbox) acceptAll(ctx context.Context, items []acceptItem) ([]Answer, error) {
+// acceptor commits batches of submissions.
+type acceptor struct {
+	txn       txn.Runner
+	river     *river.Client[pgx.Tx]
+	admission *admission.Controller
+}
+
+func (a acceptor) acceptAll(ctx context.Context, items []acceptItem) ([]Answer, error) {
 	var answers []Answer
-	err := o.txn.InTx(ctx, "accept", func(ctx context.Context, tx pgx.Tx) (err error) {
-		answers, err = o.accept(ctx, tx, items)
+	err := a.txn.InTx(ctx, "accept", func(ctx context.Context, tx pgx.Tx) (err error) {
+		answers, err = a.accept(ctx, tx, items)
 		return err
 	})
 	return answers, err
 }
 
 // accept locks all keys and then all parcels, each in a fixed order, so that batches cannot deadlock.
-func (o *Outbox) accept(ctx context.Context, tx pgx.Tx, items []acceptItem) ([]Answer, error) {
+func (a acceptor) accept(ctx context.Context, tx pgx.Tx, items []acceptItem) ([]Answer, error) {
 	first := firstOfEachKey(items)
 	taken, err := takeKeys(ctx, tx, first)
 	if err != nil {
@@ -119,19 +129,19 @@ func (o *Outbox) accept(ctx context.Context, tx pgx.Tx, items []acceptItem) ([]A
 	if err := returnKeys(ctx, tx, taken, accepted); err != nil {
 		return nil, err
 	}
-	jobs := make([]BuyLabel, 0, len(accepted))
+	purchases := make([]BuyLabel, 0, len(accepted))
 	for _, it := range taken {
 		if accepted[it.intentID] {
-			jobs = append(jobs, BuyLabel{IntentID: it.intentID, Carrier: it.Carrier})
+			purchases = append(purchases, BuyLabel{IntentID: it.intentID, Carrier: it.Carrier})
 		}
 	}
-	if err := o.enqueue(ctx, tx, jobs); err != nil {
+	if err := jobs.Insert(ctx, tx, a.river, purchases); err != nil {
 		return nil, err
 	}
 	if err := fault.Point(ctx, "accept", "jobs_rung"); err != nil {
 		return nil, err
 	}
-	return o.resolveRest(ctx, tx, items, accepted)
+	return a.resolveRest(ctx, tx, items, accepted)
 }
 
 // firstOfEachKey returns one item per key, sorted by key.
@@ -251,7 +261,7 @@ func returnKeys(ctx context.Context, tx pgx.Tx, taken []acceptItem, accepted map
 
 // resolveRest builds the batch's results, reading the existing intent of each item that was not
 // accepted.
-func (o *Outbox) resolveRest(
+func (a acceptor) resolveRest(
 	ctx context.Context, tx pgx.Tx, items []acceptItem, accepted map[uuid.UUID]bool,
 ) ([]Answer, error) {
 	var rest []statusQuery
@@ -284,12 +294,12 @@ func (o *Outbox) resolveRest(
 			}
 		}
 	}
-	return answers, o.acceptFree(ctx, tx, items, free, answers)
+	return answers, a.acceptFree(ctx, tx, items, free, answers)
 }
 
 // acceptFree retries the items whose key became free because its first item was refused. Every round
 // decides at least one item per key.
-func (o *Outbox) acceptFree(
+func (a acceptor) acceptFree(
 	ctx context.Context, tx pgx.Tx, items []acceptItem, free []int, answers []Answer,
 ) error {
 	if len(free) == 0 {
@@ -302,7 +312,7 @@ func (o *Outbox) acceptFree(
 	if len(again) == len(items) {
 		return fmt.Errorf("%w: label intent %s: neither its key nor its parcel is taken", txn.ErrBroken, again[0].intentID)
 	}
-	decided, err := o.accept(ctx, tx, again)
+	decided, err := a.accept(ctx, tx, again)
 	if err != nil {
 		return err
 	}
@@ -319,14 +329,14 @@ func equalHash(stored []byte, fingerprint [32]byte) bool { return bytes.Equal(st
 func (o *Outbox) Full(callerID string) bool { return o.admission.Full(callerID) }
 
 // acceptAdmitted runs a batch, reports its duration to admission control and releases its slots.
-func (o *Outbox) acceptAdmitted(ctx context.Context, items []acceptItem) ([]Answer, error) {
-	answers, err := o.acceptAll(ctx, items)
-	o.admission.Flushed(len(items), items[0].admitted)
+func (a acceptor) acceptAdmitted(ctx context.Context, items []acceptItem) ([]Answer, error) {
+	answers, err := a.acceptAll(ctx, items)
+	a.admission.Flushed(len(items), items[0].admitted)
 	if err != nil && len(items) > 1 && txn.IsPermanent(err) {
 		return nil, err // They come again, in smaller batches.
 	}
 	for _, it := range items {
-		o.admission.Leave(it.CallerID)
+		a.admission.Leave(it.CallerID)
 	}
 	return answers, err
 }

@@ -190,7 +190,7 @@ func TestParcelsAreLockedInOneOrder(t *testing.T) {
 	for i, batch := range batches {
 		tx := b.begin()
 		wg.Go(func() {
-			_, err := b.box.accept(t.Context(), tx, batch)
+			_, err := b.box.acceptor.accept(t.Context(), tx, batch)
 			errs[i] = errors.Join(err, tx.Rollback(t.Context()))
 		})
 	}
@@ -214,7 +214,7 @@ func TestAcceptBatch(t *testing.T) {
 		b := setup(t, keyed)
 		s := submission()
 		batch := items(s, s, s.withBody("another"))
-		answers, err := b.box.acceptAll(t.Context(), batch)
+		answers, err := b.box.acceptor.acceptAll(t.Context(), batch)
 		require.NoError(t, err)
 		require.Equal(t, []Answer{
 			{Kind: Accepted, IntentID: batch[0].intentID},
@@ -231,7 +231,7 @@ func TestAcceptBatch(t *testing.T) {
 		refused, free, innocent := submission(), submission(), submission()
 		refused.Parcel, free.Key, innocent.CallerID = taken.Parcel, refused.Key, "returns"
 		batch := items(refused, free, free, refused, innocent)
-		answers, err := b.box.acceptAll(t.Context(), batch)
+		answers, err := b.box.acceptor.acceptAll(t.Context(), batch)
 		require.NoError(t, err)
 		require.Equal(t, []Answer{
 			{Kind: ParcelLabelled, IntentID: id},
@@ -252,9 +252,9 @@ func TestAcceptBatch(t *testing.T) {
 		repeat := submission()
 		repeat.Parcel.OrderID = int64(b.count(`SELECT order_id FROM label_intents WHERE intent_id = $1`, taken))
 		batch := items(submission(), repeat, submission())
-		first, err := b.box.acceptAll(t.Context(), batch)
+		first, err := b.box.acceptor.acceptAll(t.Context(), batch)
 		require.NoError(t, err)
-		again, err := b.box.acceptAll(t.Context(), batch)
+		again, err := b.box.acceptor.acceptAll(t.Context(), batch)
 		require.NoError(t, err)
 		require.Equal(t, first, again)
 		require.Equal(t, 3, b.count(`SELECT count(*) FROM river_job`))

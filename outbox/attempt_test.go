@@ -695,7 +695,7 @@ func TestCompleteBatch(t *testing.T) {
 		}
 		want := []completion{stored, stored, stored, stored}
 		for range 2 {
-			got, err := b.box.completeAll(t.Context(), items)
+			got, err := b.box.completer.completeAll(t.Context(), items)
 			require.NoError(t, err)
 			require.Equal(t, want, got)
 		}

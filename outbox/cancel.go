@@ -76,7 +76,7 @@ func (o *Outbox) intervene(ctx context.Context, change intervention) (state Stat
 			return nil
 		}
 		it := completeItem{lease: lease{intentID: id, slot: row.owner}, order: row.order, conclusion: concl}
-		if _, err := o.fence(ctx, tx, []completeItem{it}, `true`); err != nil {
+		if _, err := o.completer.fence(ctx, tx, []completeItem{it}, `true`); err != nil {
 			return err
 		}
 		state = concl.State

@@ -7,12 +7,15 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
 
 	"waybill/carrier"
 	"waybill/document"
 	"waybill/internal/platform/fault"
+	"waybill/outbox/internal/fetch"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/query"
+	"waybill/outbox/internal/txn"
 )
 
 // completeItem is a conclusion that is waiting to be stored.
@@ -61,7 +64,7 @@ func (it *completeItem) files() []document.File {
 	if it.staged != nil {
 		return it.staged
 	}
-	if formsDue(l) { // They are fetched and numbered together.
+	if fetch.FormsDue(l) { // They are fetched and numbered together.
 		return document.Files(it.labelID, l.Document, nil)
 	}
 	return document.Files(it.labelID, l.Document, l.Forms)
@@ -76,13 +79,20 @@ const (
 	tooLate   completion = "too_late"   // the intent is final: only evidence was written
 )
 
+// completer commits the conclusions of attempts, cancellations and settlements.
+type completer struct {
+	txn    txn.Runner
+	river  *river.Client[pgx.Tx]
+	keyTTL time.Duration
+}
+
 // completeAll stores conclusions. Key, intent, label and document change together, and only under the
 // attempt's lease. An attempt that has lost its lease writes only evidence, except that its label may
 // end an intent that no other attempt holds.
-func (o *Outbox) completeAll(ctx context.Context, items []completeItem) ([]completion, error) {
+func (c completer) completeAll(ctx context.Context, items []completeItem) ([]completion, error) {
 	var results []completion
-	err := o.txn.InTx(ctx, "complete", func(ctx context.Context, tx pgx.Tx) (err error) {
-		results, err = o.complete(ctx, tx, items)
+	err := c.txn.InTx(ctx, "complete", func(ctx context.Context, tx pgx.Tx) (err error) {
+		results, err = c.complete(ctx, tx, items)
 		return err
 	})
 	if err != nil {
@@ -91,8 +101,8 @@ func (o *Outbox) completeAll(ctx context.Context, items []completeItem) ([]compl
 	return results, nil
 }
 
-func (o *Outbox) complete(ctx context.Context, tx pgx.Tx, items []completeItem) ([]completion, error) {
-	held, err := o.fence(ctx, tx, items, `k.lease_token = t.token`)
+func (c completer) complete(ctx context.Context, tx pgx.Tx, items []completeItem) ([]completion, error) {
+	held, err := c.fence(ctx, tx, items, `k.lease_token = t.token`)
 	if err != nil {
 		return nil, err
 	}
@@ -111,19 +121,19 @@ func (o *Outbox) complete(ctx context.Context, tx pgx.Tx, items []completeItem) 
 		results[i] = stored
 		w.add(it)
 	}
-	if err := w.run(ctx, tx, o.river); err != nil {
+	if err := w.run(ctx, tx, c.river); err != nil {
 		return nil, err
 	}
 	if err := fault.Point(ctx, "complete", "rows_written"); err != nil {
 		return nil, err
 	}
-	return results, o.completeLost(ctx, tx, items, lost, results)
+	return results, c.completeLost(ctx, tx, items, lost, results)
 }
 
 // fence completes or releases the keys that meet the condition, and returns their items by lease
 // token. It locks keys in the same order in every batch, before anything else is written. A purchase
 // whose order has been cancelled is returned as a cancellation.
-func (o *Outbox) fence(
+func (c completer) fence(
 	ctx context.Context, tx pgx.Tx, items []completeItem, condition string,
 ) (map[uuid.UUID]completeItem, error) {
 	n := len(items)
@@ -159,7 +169,7 @@ func (o *Outbox) fence(
 		WHERE k.caller_id = t.caller_id AND k.idem_key = t.idem_key
 			AND k.state = 'started' AND `+condition+`
 		RETURNING t.token, k.cancelled`,
-		callers, keys, tokens, statuses, bodies, o.cfg.KeyTTL.Seconds(), generations)
+		callers, keys, tokens, statuses, bodies, c.keyTTL.Seconds(), generations)
 	if err != nil {
 		return nil, fmt.Errorf("moving %d keys: %w", n, err)
 	}

@@ -18,6 +18,7 @@ import (
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/groupcommit"
 	"waybill/internal/platform/tracing"
+	"waybill/outbox/internal/labelid"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/txn"
 )
@@ -45,7 +46,7 @@ func (a *attempt) deliver(ctx context.Context, concl machine.Conclusion) error {
 		ranked:     a.ranked,
 	}
 	item.staged = item.files()
-	a.outbox.stage(ctx, item.staged, a.timeLeft())
+	a.outbox.documents.Stage(ctx, item.staged, a.timeLeft())
 	if a.plan.Step != machine.CallStep {
 		item.call = a.lastCall
 	}
@@ -81,8 +82,11 @@ func (a *attempt) deliver(ctx context.Context, concl machine.Conclusion) error {
 
 // releaseReusedID reports whether it freed the label's carrier id from an old label.
 func (a *attempt) releaseReusedID(ctx context.Context, item completeItem) (passed bool) {
+	sale := labelid.Sale{
+		IntentID: item.lease.intentID, Carrier: item.order.carrier, Account: item.account, Label: item.conclusion.Label, At: item.boughtAt,
+	}
 	err := a.outbox.txn.InTx(ctx, "complete", func(ctx context.Context, tx pgx.Tx) (err error) {
-		passed, err = releaseReusedID(ctx, tx, item)
+		passed, err = sale.Release(ctx, tx)
 		return err
 	})
 	if err != nil {

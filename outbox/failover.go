@@ -67,10 +67,6 @@ func (c *choices) current() int {
 	return c.Current
 }
 
-func (c *choices) includes(name string) bool {
-	return c != nil && slices.ContainsFunc(c.List, func(s storedChoice) bool { return s.Carrier == name })
-}
-
 // rank quotes the remaining choices in parallel and sorts them by price. Choices without a quote, or
 // in another currency than the first quote, keep their order at the end.
 func (a *attempt) rank(ctx context.Context) *choices {

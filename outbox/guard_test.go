@@ -52,7 +52,7 @@ func TestAcceptWaitsForTheWinner(t *testing.T) {
 			s := submission()
 			winner := acceptItem{Submission: s, intentID: uuid.Must(uuid.NewV7()), request: []byte(`{}`)}
 			tx := b.begin()
-			_, err := b.box.accept(t.Context(), tx, []acceptItem{winner})
+			_, err := b.box.acceptor.accept(t.Context(), tx, []acceptItem{winner})
 			require.NoError(t, err)
 
 			second := make(chan Answer, 1)
@@ -109,7 +109,7 @@ func TestClaimReadsWhatTheLastHolderLeft(t *testing.T) {
 	label.Service, label.Document.Format = "ground", carrier.PDF
 	b.expireLease(id) // free to be taken, were it not for the holder's commit under way
 	tx := b.begin()
-	results, err := b.box.complete(t.Context(), tx, []completeItem{{
+	results, err := b.box.completer.complete(t.Context(), tx, []completeItem{{
 		lease: first.lease, order: first.order, account: "SIM-1", began: first.before.Now, boughtAt: first.before.Now,
 		labelID:    uuid.Must(uuid.NewV7()),
 		conclusion: machine.ConcludeCall(first.before, carrier.Result{Outcome: carrier.Bought, Label: &label}, keyed, b.box.cfg.Policy),
@@ -312,7 +312,7 @@ func TestOppositeOrders(t *testing.T) {
 				})
 			}
 		}
-		_, err = box.completeAll(t.Context(), items)
+		_, err = box.completer.completeAll(t.Context(), items)
 		require.NoError(t, err)
 	}
 	var wg sync.WaitGroup

@@ -48,7 +48,3 @@ func carrierKey(s slot, generation int) string {
 	}
 	return "carrier::" + strconv.Itoa(generation) + ":" + s.caller + ":" + s.key
 }
-
-// voidKey is the key of the void of a key's label, the same on every attempt. It names nobody where a purchase's
-// key names the caller or its generation: callers choose their keys, and may end one with anything.
-func voidKey(s slot) string { return "carrier::void:" + s.caller + ":" + s.key }

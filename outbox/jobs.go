@@ -1,13 +1,12 @@
 package outbox
 
 import (
-	"context"
 	"log/slog"
 
-	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
 
 	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/void"
 )
 
 // EventType names what callers' endpoints are told of.
@@ -19,9 +18,9 @@ const (
 	IntentRejected  EventType = "intent.rejected"
 	IntentFailed    EventType = "intent.failed"
 	IntentInDoubt   EventType = "intent.in_doubt" // left to a person; a doubt that is looked up is no end
-	LabelVoided     EventType = "label.voided"
-	VoidWasRefused  EventType = "label.void_refused"
-	VoidIsInDoubt   EventType = "label.void_in_doubt"
+	LabelVoided     EventType = void.EventVoided
+	VoidWasRefused  EventType = void.EventRefused
+	VoidIsInDoubt   EventType = void.EventInDoubt
 )
 
 // EventTypes are all of them.
@@ -52,7 +51,3 @@ func Queue(carrierName string) string { return jobs.Queue(carrierName) }
 
 // RiverLogger adapts a zap logger for River.
 func RiverLogger(logger *zap.Logger) *slog.Logger { return jobs.Logger(logger) }
-
-func (o *Outbox) enqueue(ctx context.Context, tx pgx.Tx, purchases []BuyLabel) error {
-	return jobs.Insert(ctx, tx, o.river, purchases)
-}

@@ -14,6 +14,7 @@ import (
 	"waybill/internal/platform/fault"
 	"waybill/outbox/internal/events"
 	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/settle"
 	"waybill/outbox/internal/txn"
 )
 
@@ -135,7 +136,7 @@ func (o *Outbox) journalCall(ctx context.Context, c *claimed, account carrier.Ca
 		}
 		var counted, sold, withdrawn bool
 		if err := tx.QueryRow(ctx, `
-			SELECT call_token IS NOT DISTINCT FROM $2, `+soldLate("$1")+`,
+			SELECT call_token IS NOT DISTINCT FROM $2, `+settle.SoldLate("$1")+`,
 				cancelled_by IS NOT NULL OR coalesce(buy_by <= clock_timestamp(), false)
 			FROM label_intents WHERE intent_id = $1`,
 			c.lease.intentID, c.lease.token).Scan(&counted, &sold, &withdrawn); err != nil || counted {

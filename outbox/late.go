@@ -10,12 +10,13 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/settle"
 	"waybill/outbox/internal/txn"
 )
 
 // completeLost deals with attempts whose lease is gone: stored by an earlier try of this very
 // transaction; bought, and nobody holds the intent; or nothing but evidence.
-func (o *Outbox) completeLost(
+func (c completer) completeLost(
 	ctx context.Context, tx pgx.Tx, items []completeItem, lost []int, results []completion,
 ) error {
 	if len(lost) == 0 {
@@ -41,7 +42,7 @@ func (o *Outbox) completeLost(
 	if late, err = adoptable(ctx, tx, late); err != nil {
 		return err
 	}
-	settled, err := o.fence(ctx, tx, late, unheld)
+	settled, err := c.fence(ctx, tx, late, unheld)
 	if err != nil {
 		return err
 	}
@@ -57,7 +58,7 @@ func (o *Outbox) completeLost(
 			w.addLost(items[i], results[i])
 		}
 	}
-	return w.run(ctx, tx, o.river)
+	return w.run(ctx, tx, c.river)
 }
 
 // unheld is true of a key k that no attempt holds.
@@ -89,7 +90,7 @@ func adoptable(ctx context.Context, tx pgx.Tx, late []completeItem) ([]completeI
 		CROSS JOIN LATERAL (
 			SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1
 		) AS i
-		WHERE t.sold = ANY (ARRAY(`+dismissedLabels("t.intent_id")+`))
+		WHERE t.sold = ANY (ARRAY(`+settle.DismissedLabels("t.intent_id")+`))
 			OR (i.choices ->> 'current')::integer <> t.choice
 			OR i.state = 'in_doubt' AND i.open_calls > 0 AND i.call_token <> t.call
 				AND NOT (t.keyed AND i.called_with_key AND i.key_generation = t.generation AND i.called_account = t.account)`,

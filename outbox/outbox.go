@@ -27,9 +27,11 @@ import (
 	"waybill/document"
 	"waybill/internal/platform/groupcommit"
 	"waybill/outbox/internal/admission"
+	"waybill/outbox/internal/fetch"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/lineage"
 	"waybill/outbox/internal/query"
+	"waybill/outbox/internal/settle"
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/internal/waiters"
 )
@@ -45,10 +47,6 @@ var (
 
 	// ErrNotFound: no such row, or another caller's.
 	ErrNotFound = txn.ErrNotFound
-
-	// ErrNoDocument: the label is there and has no document, because it was settled by hand, or its
-	// carrier showed it without. It is an ErrNotFound.
-	ErrNoDocument = fmt.Errorf("%w: the label has no document", ErrNotFound)
 )
 
 // Passes reports whether a Postgres error is temporary, so that the request may be retried.
@@ -130,15 +128,18 @@ type Outbox struct {
 	txn    txn.Runner
 	leases jobs.Leases
 
+	acceptor    acceptor
+	completer   completer
+	settlements settle.Service
+	documents   *fetch.Store
+
 	admission  *admission.Controller
 	accepting  *groupcommit.Batcher[acceptItem, Answer]
 	claiming   *groupcommit.Batcher[claimItem, claimed]
 	completing *groupcommit.Batcher[completeItem, completion]
-	storing    *groupcommit.Batcher[fetched, struct{}]
 	answering  *groupcommit.Batcher[uuid.UUID, Answer]
 	hub        *waiters.Hub[Answer]
 	lineage    *lineage.Monitor
-	documents  *document.Store
 	trackers   sync.Map               // from carrier name to *accountstate.Tracker
 	changes    *admission.ConnLimiter // of their own: a list may take seconds
 }
@@ -157,22 +158,27 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	conns := db.Config().MaxConns
 	o := &Outbox{
 		db: db, river: inserter, cfg: cfg,
-		txn:    txn.Runner{DB: db, Patience: cfg.Patience},
-		leases: jobs.Leases{Default: cfg.Lease, ByCarrier: cfg.Leases},
-		Reader: query.NewReader(db), documents: document.NewStore(db, cfg.Objects, cfg.Now),
+		txn:     txn.Runner{DB: db, Patience: cfg.Patience},
+		leases:  jobs.Leases{Default: cfg.Lease, ByCarrier: cfg.Leases},
+		Reader:  query.NewReader(db),
 		changes: admission.NewConnLimiter(conns / 2),
 	}
 	o.lineage = lineage.New(o.txn)
 	cfg.Metrics.watchLineage(o.lineage)
 	o.admission = admission.New(cfg.AcceptWait, cfg.Queue+cfg.Flushers*cfg.MaxBatch, cfg.Now)
-	o.accepting = groupcommit.New(ctx, o.batch("accept"), o.acceptAdmitted)
+	o.acceptor = acceptor{txn: o.txn, river: inserter, admission: o.admission}
+	o.completer = completer{txn: o.txn, river: inserter, keyTTL: cfg.KeyTTL}
+	o.settlements = settle.Service{Txn: o.txn, River: inserter, Conns: o.changes, Complete: o.completer.completeSettlement}
+	o.accepting = groupcommit.New(ctx, o.batch("accept"), o.acceptor.acceptAdmitted)
 	o.claiming = groupcommit.New(ctx, o.batch("claim"), o.claimAll)
 	completing := o.batch("complete")
 	completing.MaxWeight = maxDocumentBytes
-	o.completing = groupcommit.NewWeighed(ctx, completing, documentBytes, o.completeAll)
+	o.completing = groupcommit.NewWeighed(ctx, completing, documentBytes, o.completer.completeAll)
 	storing := o.batch("document")
 	storing.MaxWeight = maxDocumentBytes
-	o.storing = groupcommit.NewWeighed(ctx, storing, fetched.size, o.storeFetched)
+	o.documents = fetch.NewStore(ctx, fetch.Config{
+		Txn: o.txn, Files: document.NewStore(db, cfg.Objects, cfg.Now), Batch: storing, Logger: cfg.Logger, Fallbacks: cfg.Metrics.fallbacks,
+	})
 	o.answering = groupcommit.New(ctx, o.batch("answer"), o.answerAll)
 	o.hub = waiters.New(ctx, waiters.Config[Answer]{
 		DB: db, Logger: cfg.Logger, Listen: cfg.Listen, Poll: cfg.Poll, Read: o.answerAll, Ended: Answer.ended,
@@ -194,7 +200,7 @@ func (o *Outbox) Close(ctx context.Context) error {
 		o.accepting.Close(ctx),
 		o.claiming.Close(ctx),
 		o.completing.Close(ctx),
-		o.storing.Close(ctx),
+		o.documents.Close(ctx),
 		o.answering.Close(ctx),
 	)
 }

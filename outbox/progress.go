@@ -8,6 +8,7 @@ import (
 
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/query"
+	"waybill/outbox/internal/settle"
 )
 
 // claimRow is the stored state of an intent whose key is locked.
@@ -39,8 +40,8 @@ func queueReadIntents(batch *pgx.Batch, ids []uuid.UUID, asked time.Time, rows m
 			i.request, i.created_at, i.key_generation, coalesce(i.remote_id, ''),
 			k.state, k.lease_token, k.locked_until, clock_timestamp(),
 			-- Most intents have no calls yet.
-			CASE WHEN i.calls > 0 THEN `+soldLate("i.intent_id")+` ELSE false END,
-			CASE WHEN i.calls > 0 THEN ARRAY(`+dismissedLabels("i.intent_id")+`) END, `+lossColumns+`
+			CASE WHEN i.calls > 0 THEN `+settle.SoldLate("i.intent_id")+` ELSE false END,
+			CASE WHEN i.calls > 0 THEN ARRAY(`+settle.DismissedLabels("i.intent_id")+`) END, `+lossColumns+`
 		FROM unnest($1::uuid[]) AS t (intent_id)
 		CROSS JOIN LATERAL (
 			SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1

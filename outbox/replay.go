@@ -92,7 +92,7 @@ func (o *Outbox) Lookup(ctx context.Context, callerID, key string, fingerprint *
 	}
 	answer, err := s.answer(Submission{CallerID: callerID, Key: key, Fingerprint: *fingerprint})
 	if err == nil {
-		o.count(&answer)
+		o.cfg.Metrics.count(&answer)
 	}
 	return answer, err
 }
@@ -139,9 +139,8 @@ func (s *intentStatus) current() (Answer, error) {
 	return a, nil
 }
 
-// count keeps the signs of the quiet failures of idempotency.
-func (o *Outbox) count(a *Answer) {
-	m := o.cfg.Metrics
+// count updates the metrics on replays and key conflicts.
+func (m *Metrics) count(a *Answer) {
 	if a.Kind == Final {
 		m.replays.Inc()
 	}

@@ -14,6 +14,7 @@ import (
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/internal/void"
 )
 
 // ErrRevised means that the label is not, or no longer, what the writer had read.
@@ -154,8 +155,8 @@ func (c Change) of(l Label) Label {
 	set(&l.Note, c.Note)
 	set(&l.CustomReference, c.CustomReference)
 	set(&l.WeightG, c.WeightG)
-	if c.Void && (l.VoidState == VoidNone || l.VoidState == VoidInDoubt) {
-		l.VoidState, l.VoidCode, l.VoidMessage = VoidRequested, "", ""
+	if c.Void {
+		void.Request(&l)
 	}
 	return l
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/fetch"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
@@ -147,8 +148,8 @@ func queueLabels(batch *pgx.Batch, items []completeItem) {
 		txn.Column(items, func(it *completeItem) string { return it.conclusion.Label.ID }),
 		txn.Column(items, func(it *completeItem) string { return it.conclusion.LearnedBy }),
 		txn.Column(items, func(it *completeItem) time.Time { return query.DBTime(it.boughtAt) }),
-		txn.Column(items, func(it *completeItem) string { return documentState(it.conclusion.Label) }),
-		txn.Column(items, func(it *completeItem) bool { return formsDue(it.conclusion.Label) }),
+		txn.Column(items, func(it *completeItem) string { return fetch.InitialState(it.conclusion.Label) }),
+		txn.Column(items, func(it *completeItem) bool { return fetch.FormsDue(it.conclusion.Label) }),
 		txn.Column(items, func(it *completeItem) bool { return it.conclusion.Label.Test }),
 		txn.Column(items, func(it *completeItem) bool { return it.order.billedOnUse }),
 		txn.Column(items, func(it *completeItem) *string { return nonZero(string(it.conclusion.End)) }),

@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/fetch"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/query"
@@ -503,7 +504,7 @@ func TestDocuments(t *testing.T) {
 		_, labelID := b.sold()
 		c.documents = []error{errors.New("not there"), errors.New("not there")}
 		require.Error(t, fetchOnce(t, fetcher, labelID))
-		b.exec(`UPDATE label_intents SET finished_at = finished_at - make_interval(secs => $1)`, documentPatience.Seconds())
+		b.exec(`UPDATE label_intents SET finished_at = finished_at - make_interval(secs => $1)`, fetch.RetryFor.Seconds())
 		require.NoError(t, fetchOnce(t, fetcher, labelID))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE document_state = 'none'`))
 		require.NoError(t, b.box.Gauge(t.Context()))
@@ -512,17 +513,17 @@ func TestDocuments(t *testing.T) {
 
 	t.Run("AreNotAskedForForEverOfWhatIsConfiguredNoMore", func(t *testing.T) {
 		t.Parallel()
-		for name, forget := range map[string]func(*twoStepCarrier, *Fetcher){
-			"Account": func(c *twoStepCarrier, _ *Fetcher) { c.account = "SIM-2" },
-			"Carrier": func(_ *twoStepCarrier, f *Fetcher) { delete(f.accounts, "sim") },
+		for name, forget := range map[string]func(*twoStepCarrier, map[string]Account){
+			"Account": func(c *twoStepCarrier, _ map[string]Account) { c.account = "SIM-2" },
+			"Carrier": func(_ *twoStepCarrier, all map[string]Account) { delete(all, "sim") },
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
 				b, c, fetcher := setupTwoSteps(t)
 				_, labelID := b.sold()
-				forget(c, fetcher)
+				forget(c, b.buyer.accounts)
 				requireSnooze(t, fetchOnce(t, fetcher, labelID))
-				b.exec(`UPDATE label_intents SET finished_at = finished_at - make_interval(secs => $1)`, documentPatience.Seconds())
+				b.exec(`UPDATE label_intents SET finished_at = finished_at - make_interval(secs => $1)`, fetch.RetryFor.Seconds())
 				require.NoError(t, fetchOnce(t, fetcher, labelID))
 				require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE document_state = 'none'`))
 			})

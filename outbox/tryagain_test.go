@@ -12,6 +12,7 @@ import (
 	"waybill/carrier"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/query"
+	"waybill/outbox/internal/settle"
 )
 
 // TestADismissedLabelIsNoAnswer: a label was sold too dear, and somebody had another one bought. Its call is in doubt, and
@@ -371,6 +372,24 @@ func TestALateLabelOfAnEarlierKey(t *testing.T) {
 	}
 }
 
+// completeDuring applies a settlement and makes the late result wait for its lock.
+func (b *testBundle) completeDuring(s Settlement, late completeItem) completion {
+	b.t.Helper()
+	got := make(chan completion, 1)
+	service := b.box.settlements
+	service.Complete = func(ctx context.Context, tx pgx.Tx, d settle.Decision) error {
+		go func() {
+			c, _ := b.box.completing.Do(context.WithoutCancel(ctx), late)
+			got <- c
+		}()
+		b.awaitLock()
+		return b.box.settlements.Complete(ctx, tx, d)
+	}
+	_, err := service.Settle(b.t.Context(), SettlementKey{}, s)
+	require.NoError(b.t, err)
+	return <-got
+}
+
 // TestDismissedWhileItsCallWaits: a label comes late, while the settlement that dismisses it commits.
 func TestDismissedWhileItsCallWaits(t *testing.T) {
 	t.Parallel()
@@ -379,24 +398,7 @@ func TestDismissedWhileItsCallWaits(t *testing.T) {
 	require.Equal(t, SettledByPerson, b.row(id).SettledBy)
 
 	s := Settlement{IntentID: id, Verdict: VerdictTryAgain, Attempts: b.row(id).Attempts, Actor: "jane", Why: "it is void"}
-	concl, err := s.conclusion()
-	require.NoError(t, err)
-	got := make(chan completion, 1)
-	// Settle's own transaction, held up once it has the key.
-	require.NoError(t, b.box.txn.InTx(t.Context(), "settle", func(ctx context.Context, tx pgx.Tx) error {
-		it := completeItem{lease: lease{intentID: id, token: uuid.New()}, conclusion: concl}
-		if err := lockDoubtful(ctx, tx, &it); err != nil {
-			return err
-		}
-		go func() {
-			c, _ := b.box.completing.Do(context.WithoutCancel(ctx), late)
-			got <- c
-		}()
-		b.awaitLock()
-		_, err := b.box.settle(ctx, tx, it, s.Attempts, SettlementKey{})
-		return err
-	}))
-	require.Equal(t, lostLease, <-got)
+	require.Equal(t, lostLease, b.completeDuring(s, late))
 	require.Zero(t, b.row(id).Labels, "a void label is on the parcel")
 }
 
@@ -417,7 +419,7 @@ func TestSoldWhileSomebodySettles(t *testing.T) {
 	attempts := b.row(id).Attempts
 	settled := make(chan error, 1)
 	require.NoError(t, b.box.txn.InTx(t.Context(), "complete", func(ctx context.Context, tx pgx.Tx) error {
-		if _, err := b.box.complete(ctx, tx, []completeItem{late}); err != nil {
+		if _, err := b.box.completer.complete(ctx, tx, []completeItem{late}); err != nil {
 			return err
 		}
 		go func() {
@@ -451,7 +453,7 @@ func TestSoldWhileAnotherLateAnswerCommits(t *testing.T) {
 	mute := bought(second)
 	mute.conclusion = machine.ConcludeCall(second.before, unknown, blind, b.box.cfg.Policy)
 	require.NoError(t, b.box.txn.InTx(t.Context(), "complete", func(ctx context.Context, tx pgx.Tx) error {
-		if _, err := b.box.complete(ctx, tx, []completeItem{mute}); err != nil {
+		if _, err := b.box.completer.complete(ctx, tx, []completeItem{mute}); err != nil {
 			return err
 		}
 		got, err := b.box.completing.Do(t.Context(), b.soldTooDear(first, blind))
@@ -473,22 +475,7 @@ func TestSoldWhileSomebodyGivesUp(t *testing.T) {
 	b.expireLease(id)
 	require.NoError(t, b.work(id), "left to a person")
 	s := Settlement{IntentID: id, Verdict: VerdictGiveUp, Attempts: b.row(id).Attempts, Actor: "jane", Why: "nothing in the portal"}
-	concl, err := s.conclusion()
-	require.NoError(t, err)
-	told := make(chan completion, 1)
-	require.NoError(t, b.box.txn.InTx(t.Context(), "settle", func(ctx context.Context, tx pgx.Tx) error {
-		it := completeItem{lease: lease{intentID: id, token: uuid.New()}, conclusion: concl}
-		if _, err := b.box.settle(ctx, tx, it, s.Attempts, SettlementKey{}); err != nil {
-			return err
-		}
-		go func() {
-			c, _ := b.box.completing.Do(context.WithoutCancel(ctx), b.soldTooDear(first, blind))
-			told <- c
-		}()
-		b.awaitLock()
-		return nil
-	}))
-	require.Equal(t, tooLate, <-told, "reconciliation tells only of what came after the end")
+	require.Equal(t, tooLate, b.completeDuring(s, b.soldTooDear(first, blind)), "reconciliation tells only of what came after the end")
 }
 
 // TestAnOpenCallKeepsItsKey: the first answer was lost, and the carrier says of the second call that what it was asked for can no longer

@@ -11,8 +11,10 @@ import (
 	"waybill/carrier"
 	"waybill/document"
 	"waybill/outbox/internal/events"
+	"waybill/outbox/internal/fetch"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/void"
 )
 
 // write collects the rows that a batch of conclusions changes, once their keys are held.
@@ -23,7 +25,7 @@ type write struct {
 	voids     []VoidLabel
 	fetches   []FetchDocument
 	evidence  evidenceRows
-	reprints  reprints
+	reprints  void.Reprints
 
 	// learned are the intents for which a late label was recorded as evidence.
 	learned []uuid.UUID
@@ -38,11 +40,11 @@ func (w *write) add(it completeItem) {
 	if label := it.label(); label != nil {
 		w.labels = append(w.labels, it)
 		w.documents = append(w.documents, it.files()...)
-		if documentState(it.conclusion.Label) == documentDue {
+		if fetch.InitialState(it.conclusion.Label) == fetch.Due {
 			w.fetches = append(w.fetches, FetchDocument{LabelID: label.ID, Carrier: label.Carrier})
 		}
 		if label.Discarded == "" {
-			w.reprints.add(label)
+			w.reprints.Add(label)
 		} else {
 			w.voids = append(w.voids, VoidLabel{LabelID: label.ID, Carrier: label.Carrier})
 		}
@@ -89,7 +91,7 @@ func (w *write) run(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx]
 	queueStats(batch, w.intents)
 	w.evidence.queue(batch)
 	w.dateDoubts(batch)
-	w.reprints.queue(batch)
+	w.reprints.Queue(batch)
 	jobs.QueueDelete(batch, w.jobs)
 	w.ended.Notify(batch)
 	if batch.Len() == 0 {
@@ -101,7 +103,7 @@ func (w *write) run(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx]
 	if err := document.Insert(ctx, tx, w.documents); err != nil {
 		return err
 	}
-	if err := jobs.Insert(ctx, tx, client, slices.Concat(w.voids, w.reprints.voids)); err != nil {
+	if err := jobs.Insert(ctx, tx, client, slices.Concat(w.voids, w.reprints.Jobs)); err != nil {
 		return err
 	}
 	if err := jobs.Insert(ctx, tx, client, w.fetches); err != nil {

@@ -24,21 +24,21 @@ var table = []mutant{
 	// Accept.
 	{
 		"job outside of the transaction", "outbox/accept.go",
-		one(`o.enqueue(ctx, tx, jobs); err`,
-			`o.txn.InTx(ctx, "bell", func(ctx context.Context, tx pgx.Tx) error { return o.enqueue(ctx, tx, jobs) }); err`),
+		one(`jobs.Insert(ctx, tx, a.river, purchases); err`,
+			`a.txn.InTx(ctx, "bell", func(ctx context.Context, tx pgx.Tx) error { return jobs.Insert(ctx, tx, a.river, purchases) }); err`),
 		"./outbox", "TestLostCommit/AcceptWithoutPatience/Applied",
 		"a job without an intent, or an intent without a job",
 	},
 	{
 		"answer before COMMIT", "outbox/accept.go",
 		[]edit{
-			{`	err := o.txn.InTx(ctx, "accept", func(`, `	early := make(chan error, 2)
-	go func() { early <- o.txn.InTx(ctx, "accept", func(`},
-			{`		answers, err = o.accept(ctx, tx, items)
+			{`	err := a.txn.InTx(ctx, "accept", func(`, `	early := make(chan error, 2)
+	go func() { early <- a.txn.InTx(ctx, "accept", func(`},
+			{`		answers, err = a.accept(ctx, tx, items)
 		return err
 	})
 	return answers, err
-`, `		if answers, err = o.accept(ctx, tx, items); err == nil {
+`, `		if answers, err = a.accept(ctx, tx, items); err == nil {
 			early <- nil
 		}
 		return err
@@ -331,21 +331,21 @@ var table = []mutant{
 	// Complete, settle, reconcile.
 	{
 		"completion without the lease token", "outbox/complete.go",
-		one("o.fence(ctx, tx, items, `k.lease_token = t.token`)", "o.fence(ctx, tx, items, `true`)"),
+		one("c.fence(ctx, tx, items, `k.lease_token = t.token`)", "c.fence(ctx, tx, items, `true`)"),
 		"./outbox", "TestLostLease/WritesNothingButEvidence",
 		"an attempt that was overtaken would conclude for its successor",
 	},
 	{
 		"label in a second transaction", "outbox/complete.go",
-		one(`	if err := w.run(ctx, tx, o.river); err != nil {
+		one(`	if err := w.run(ctx, tx, c.river); err != nil {
 		return nil, err
 	}
 	if err := fault`, `	labels := write{labels: w.labels, documents: w.documents}
-	if err := o.txn.InTx(ctx, "label", func(ctx context.Context, tx pgx.Tx) error { return labels.run(ctx, tx, o.river) }); err != nil {
+	if err := c.txn.InTx(ctx, "label", func(ctx context.Context, tx pgx.Tx) error { return labels.run(ctx, tx, c.river) }); err != nil {
 		return nil, err
 	}
 	w.labels, w.documents = nil, nil
-	if err := w.run(ctx, tx, o.river); err != nil {
+	if err := w.run(ctx, tx, c.river); err != nil {
 		return nil, err
 	}
 	if err := fault`),
@@ -383,19 +383,19 @@ var table = []mutant{
 		"the label that was dismissed would come back for ever",
 	},
 	{
-		"a key that may have bought is given up", "outbox/tryagain.go",
+		"a key that may have bought is given up", "outbox/internal/settle/dismissed.go",
 		one("(c.tracking_no IS NOT NULL OR c.carrier_code =", "(true OR c.carrier_code ="),
 		"./outbox", "TestAMismatchThatNobodyHasDealtWith",
 		"whoever takes silence for proof would buy a second label",
 	},
 	{
-		"settled while a look-up may decide", "outbox/settle.go",
+		"settled while a look-up may decide", "outbox/internal/settle/settle.go",
 		one(`i.state = 'in_doubt' AND i.settled_by = 'person'`, `i.state = 'in_doubt'`),
 		"./outbox", "TestSettle/IsRefusedWhileAJobCanDecide",
 		"a person's guess would overtake the carrier's response",
 	},
 	{
-		"what was found out about one call decides the next", "outbox/settle.go",
+		"what was found out about one call decides the next", "outbox/internal/settle/settle.go",
 		one(` AND $3 IN (0, i.attempts)`, ` AND $3::integer IS NOT NULL`),
 		"./outbox", "TestAVerdictIsOfOneDoubt",
 		"not bought, said of the first call, would buy again after the second",
@@ -455,9 +455,9 @@ var table = []mutant{
 	}
 	var early write
 	for _, it := range taken {
-		early.reprints.add(&Label{IntentID: it.intentID, Parcel: it.Parcel})
+		early.reprints.Add(&Label{IntentID: it.intentID, Parcel: it.Parcel})
 	}
-	if err := early.run(ctx, tx, o.river); err != nil {
+	if err := early.run(ctx, tx, a.river); err != nil {
 		return nil, err
 	}
 `),
@@ -466,44 +466,42 @@ var table = []mutant{
 	},
 	{
 		"the label before is voided in a second transaction", "outbox/complete.go",
-		one(`	if err := w.run(ctx, tx, o.river); err != nil {
+		one(`	if err := w.run(ctx, tx, c.river); err != nil {
 		return nil, err
 	}
 	if err := fault`, `	replaced := write{reprints: w.reprints}
-	w.reprints = reprints{}
-	if err := w.run(ctx, tx, o.river); err != nil {
+	w.reprints = write{}.reprints
+	if err := w.run(ctx, tx, c.river); err != nil {
 		return nil, err
 	}
 	defer func() {
-		_ = o.txn.InTx(ctx, "replace", func(ctx context.Context, tx pgx.Tx) error { return replaced.run(ctx, tx, o.river) })
+		_ = c.txn.InTx(ctx, "replace", func(ctx context.Context, tx pgx.Tx) error { return replaced.run(ctx, tx, c.river) })
 	}()
 	if err := fault`),
 		"./outbox", "TestReprintVoidsThePreviousLabel/InOneTransaction",
 		"a process that dies between the two would leave both labels live",
 	},
 	{
-		"a void has the key of a purchase", "outbox/intent.go",
-		one(`"carrier::void:" + s.caller + ":" + s.key`, `"carrier:" + s.caller + ":" + s.key + ":void"`),
+		"a void has the key of a purchase", "outbox/internal/void/store.go",
+		one(`"carrier::void:" + caller + ":" + key`, `"carrier:" + caller + ":" + key + ":void"`),
 		"./outbox", "TestVoid/HasAKeyOfItsOwn",
 		"callers choose their keys, and may have ordered under this one",
 	},
 	{
-		"a settlement's key is another's", "outbox/settlekey.go",
-		one(`	case !equalHash(hash, k.Fingerprint):
-		return &s, ErrKeyReused
-`, ``),
+		"a settlement's key is another's", "outbox/internal/settle/key.go",
+		one(`case !sameRequest:`, `case false:`),
 		"./internal/httpapi", "TestSettle/AnotherBodyOrIntentUnderTheKeyIsRefused",
 		"another decision would be told that it was carried out",
 	},
 	{
-		"a void without an answer is a void", "outbox/void.go",
+		"a void without an answer is a void", "outbox/internal/void/voider.go",
 		one(`	case carrier.Voided:`, `	case carrier.Voided, carrier.VoidUnknown:`),
 		"./outbox", "TestVoid/IsAskedAgainUntilTheCarrierSaysWhatBecameOfIt",
 		"the label would be charged for and believed to be void",
 	},
 	{
-		"a refused void is asked for again", "outbox/revise.go",
-		one(`l.VoidState == VoidNone || `, `l.VoidState == VoidNone || l.VoidState == VoidRefused || `),
+		"a refused void is asked for again", "outbox/internal/void/void.go",
+		one(`l.VoidState == None || `, `l.VoidState == None || l.VoidState == Refused || `),
 		"./outbox", "TestVoid/TellsWhyItIsRefusedAndStaysSo",
 		"a repeat of a DELETE would have another effect than the first",
 	},

@@ -12,17 +12,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"waybill/outbox/internal/accountstate"
+	"waybill/outbox/internal/fetch"
+	"waybill/outbox/internal/labelid"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
-)
-
-const (
-	// DocumentPatience is how long a missing document is requested from the carrier.
-	DocumentPatience = 7 * 24 * time.Hour
-
-	// NumberKept is how long a carrier's label id is assumed to be unique. USPS is reported to reuse
-	// tracking numbers after 120 days.
-	NumberKept = 90 * 24 * time.Hour
 )
 
 // Gauges are the metrics that are computed from the database.
@@ -90,7 +83,7 @@ func (g *Gauges) Update(ctx context.Context, db *pgxpool.Pool) error {
 			(
 				SELECT count(*) FROM labels
 				WHERE discarded IS NOT NULL AND void_state IN ('refused', 'in_doubt') AND bought_at > now() - make_interval(secs => $1)
-			)`, DocumentPatience.Seconds(), NumberKept.Seconds()).Scan(
+			)`, fetch.RetryFor.Seconds(), labelid.UniqueFor.Seconds()).Scan(
 		&pending, &doubtful, &left, &oldest, &undocumented, &voiding, &voidsInDoubt, &discarded)
 	if err != nil {
 		return fmt.Errorf("counting unfinished intents: %w", err)

@@ -1,0 +1,137 @@
+package fetch
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
+	"go.uber.org/zap"
+
+	"waybill/carrier"
+	"waybill/document"
+	"waybill/internal/platform/fault"
+	"waybill/internal/platform/tracing"
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/labelid"
+	"waybill/outbox/internal/labeljob"
+	"waybill/outbox/internal/txn"
+)
+
+// RetryFor is how long a download is retried after the label is stored. By then the parcel has been
+// labelled in another way.
+const RetryFor = 7 * 24 * time.Hour
+
+// Fetcher works the jobs that fetch documents. Any number may run at once.
+type Fetcher struct {
+	river.WorkerDefaults[jobs.FetchDocument]
+
+	store *Store
+	cfg   labeljob.Config
+}
+
+// NewFetcher returns a Fetcher that saves to store.
+func NewFetcher(store *Store, cfg labeljob.Config) *Fetcher { return &Fetcher{store: store, cfg: cfg} }
+
+// NextRetry backs off exponentially, but only up to a minute, because a parcel is waiting.
+func (f *Fetcher) NextRetry(job *river.Job[jobs.FetchDocument]) time.Time {
+	return f.cfg.RetryAt(job.Attempt, time.Minute)
+}
+
+// Work fetches and stores the label's document or, once that is stored, its forms.
+func (f *Fetcher) Work(ctx context.Context, job *river.Job[jobs.FetchDocument]) error {
+	id := job.Args.LabelID
+	p, err := f.load(ctx, id)
+	if err != nil || p == nil {
+		return err
+	}
+	if p.obsolete { // Checked before Admit, because a removed account may never return.
+		return f.giveUp(ctx, job.Args)
+	}
+	ctx, permit, err := f.cfg.Admit(ctx, id, job.Args.Carrier, p.account)
+	if err != nil {
+		return err
+	}
+	defer permit.Release()
+	_, span := tracing.Call(tracing.Resume(ctx, p.traceParent), "carrier document")
+	files, err := download(ctx, permit, id, p)
+	span.Failed(err != nil).End()
+	permit.Observe(ctx, err)
+	switch {
+	case errors.Is(err, carrier.ErrNoDocument):
+		f.cfg.Logger.Warn("the carrier returned no usable document", zap.Error(err))
+		return f.giveUp(ctx, job.Args)
+	case err != nil:
+		return fmt.Errorf("fetching the document of label %s: %w", id, err)
+	case p.formsDue && !p.printable:
+		// Store the label first: some carriers limit how often it can be fetched.
+		return cmp.Or(f.store.Save(ctx, id, files, Due), river.JobSnooze(0))
+	}
+	return f.store.Save(ctx, id, files, Stored)
+}
+
+func (f *Fetcher) giveUp(ctx context.Context, args jobs.FetchDocument) error {
+	f.cfg.Logger.Warn("no document is available; print the label from the carrier's portal",
+		zap.Stringer("label_id", args.LabelID), zap.String("carrier", args.Carrier))
+	return f.store.Save(ctx, args.LabelID, nil, None)
+}
+
+func download(ctx context.Context, permit labeljob.Permit, labelID uuid.UUID, p *pending) ([]document.File, error) {
+	ctx, cancel := context.WithTimeout(ctx, permit.Timeout)
+	defer cancel()
+	if err := fault.Point(ctx, "document", "before_send"); err != nil {
+		return nil, err
+	}
+	var doc carrier.Document
+	var forms []carrier.Form
+	err := carrier.ErrNoDocument
+	if c, ok := permit.Carrier.(carrier.Documents); ok && !p.printable {
+		doc, err = c.Document(ctx, p.request)
+	}
+	if c, ok := permit.Carrier.(carrier.FormFetcher); ok && p.printable {
+		forms, err = c.Forms(ctx, p.request)
+	}
+	files := document.Files(labelID, doc, forms)
+	if err == nil && len(files) == 0 {
+		err = errors.New("the carrier's response contains no document")
+	}
+	return files, err
+}
+
+// pending is a label in the Due state.
+type pending struct {
+	account, traceParent string
+	request              carrier.DocumentRequest
+
+	obsolete  bool // The download should be abandoned.
+	printable bool // The label's own document is stored.
+	formsDue  bool
+}
+
+// load returns nil unless the label's document is due.
+func (f *Fetcher) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	var p pending
+	err := f.store.Txn.DB.QueryRow(ctx, `
+		SELECT l.account, l.carrier_label_id, l.tracking_no, l.carrier_key, l.label_format,
+			EXISTS (SELECT FROM label_documents AS d WHERE d.label_id = l.label_id), l.forms_due, coalesce(i.trace_parent, ''),
+			-- Not bought_at: an invoice may settle the intent weeks after the sale.
+			i.finished_at < now() - make_interval(secs => $2)
+				-- A reused id would return another parcel's document.
+				OR `+labelid.LatestSale+` < now() - make_interval(secs => $3)
+				OR l.discarded IS NOT NULL AND l.void_state = 'voided'
+		FROM labels AS l
+		JOIN label_intents AS i USING (intent_id)
+		WHERE l.label_id = $1 AND l.document_state = 'due'`, labelID, RetryFor.Seconds(), labelid.UniqueFor.Seconds()).Scan(
+		&p.account, &p.request.LabelID, &p.request.TrackingNo, &p.request.CarrierKey, &p.request.Format,
+		&p.printable, &p.formsDue, &p.traceParent, &p.obsolete)
+	if errors.Is(err, pgx.ErrNoRows) {
+		return nil, nil
+	}
+	return &p, txn.ReadError("label", err)
+}

@@ -1,0 +1,65 @@
+package settle
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+)
+
+// SettlementKey makes a settlement idempotent. It never expires and is independent of the keys of
+// orders. The zero value means no key.
+type SettlementKey struct {
+	CallerID string
+	Key      string
+
+	// Fingerprint is SHA-256 over method, path and the canonical body.
+	Fingerprint [32]byte
+}
+
+// load reports whether the key has been used and, if so, reads its result into s. The intent's key must
+// be locked, so that the second of two concurrent requests sees the first.
+func (k SettlementKey) load(ctx context.Context, tx pgx.Tx, token uuid.UUID, s *Settled) (bool, error) {
+	if k == (SettlementKey{}) {
+		return false, nil
+	}
+	var sameRequest, ours bool
+	var labelID uuid.NullUUID
+	err := tx.QueryRow(ctx, `
+		SELECT request_hash = $3, lease_token = $4, intent_id, verdict, label_id
+		FROM settlement_keys
+		WHERE caller_id = $1 AND idem_key = $2`,
+		k.CallerID, k.Key, k.Fingerprint[:], token).Scan(&sameRequest, &ours, &s.IntentID, &s.Verdict, &labelID)
+	switch {
+	case errors.Is(err, pgx.ErrNoRows):
+		return false, nil
+	case err != nil:
+		return false, fmt.Errorf("reading a settlement key: %w", err)
+	case !sameRequest:
+		s.LabelID = uuid.Nil
+		return true, ErrKeyReused
+	}
+	s.LabelID, s.Replayed = labelID.UUID, !ours // A retry after an unknown commit is not a replay.
+	return true, nil
+}
+
+func (k SettlementKey) save(ctx context.Context, tx pgx.Tx, token uuid.UUID, s Settled) error {
+	if k == (SettlementKey{}) {
+		return nil
+	}
+	tag, err := tx.Exec(ctx, `
+		INSERT INTO settlement_keys (caller_id, idem_key, request_hash, lease_token, intent_id, verdict, label_id)
+		VALUES ($1, $2, $3, $4, $5, $6, $7)
+		ON CONFLICT DO NOTHING`, k.CallerID, k.Key, k.Fingerprint[:], token, s.IntentID, string(s.Verdict),
+		uuid.NullUUID{UUID: s.LabelID, Valid: s.Verdict == Bought})
+	if err != nil {
+		return fmt.Errorf("saving a settlement key: %w", err)
+	}
+	if tag.RowsAffected() == 0 {
+		// This error is transient: the transaction runs again, and load then finds the other intent.
+		return errors.New("a concurrent settlement took the key")
+	}
+	return nil
+}

@@ -1,0 +1,62 @@
+package settle
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox/internal/labelid"
+)
+
+// checkSale guards against mistakes in a Bought verdict, which cannot be undone. It returns the account
+// as the configuration spells it. ErrLabelKnown takes precedence over a wrong account number.
+func checkSale(ctx context.Context, tx pgx.Tx, s Settlement, current string, at time.Time) (string, error) {
+	sale := labelid.Sale{IntentID: s.IntentID, Carrier: cmp.Or(s.Carrier, current), Account: s.Account, Label: s.Label, At: at}
+	if sale.Carrier != current {
+		// After a restore, any of the order's choices may have sold the label.
+		tag, err := tx.Exec(ctx, `
+			UPDATE label_intents SET carrier = $2, called_account = $3
+			WHERE intent_id = $1 AND $2 IN (SELECT json_array_elements(choices -> 'list') ->> 'carrier')`,
+			s.IntentID, s.Carrier, s.Account)
+		if err != nil || tag.RowsAffected() == 0 {
+			return "", cmp.Or(err, fmt.Errorf("%w: %s", ErrOtherAccount, current))
+		}
+	}
+	wrongAccount := checkAccount(ctx, tx, &sale)
+	if wrongAccount != nil && !errors.Is(wrongAccount, ErrOtherAccount) {
+		return "", wrongAccount
+	}
+	if _, err := sale.Release(ctx, tx); err != nil {
+		return "", err
+	}
+	// An operator who searches for a reprint may find the previous label, which the reprint would void.
+	if taken, err := sale.Taken(ctx, tx); err != nil || taken {
+		return "", cmp.Or(err, ErrLabelKnown)
+	}
+	return sale.Account, wrongAccount
+}
+
+// checkAccount refuses an account that was not called. Only the last call's account is stored, so any
+// is accepted after several calls or a restore. Leading zeros are ignored, because invoices add them.
+func checkAccount(ctx context.Context, tx pgx.Tx, sale *labelid.Sale) error {
+	var called string
+	var others bool
+	err := tx.QueryRow(ctx, `
+		SELECT coalesce(called_account, $2), calls > 1 OR recovery_id IS NOT NULL
+		FROM label_intents
+		WHERE intent_id = $1`, sale.IntentID, sale.Account).Scan(&called, &others)
+	switch {
+	case err != nil:
+		return fmt.Errorf("reading which account was called: %w", err)
+	case strings.TrimLeft(called, "0") == strings.TrimLeft(sale.Account, "0"):
+		sale.Account = called
+	case !others:
+		return fmt.Errorf("%w: %s", ErrOtherAccount, called)
+	}
+	return nil
+}

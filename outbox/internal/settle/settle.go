@@ -1,0 +1,124 @@
+package settle
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
+
+	"waybill/internal/platform/fault"
+	"waybill/outbox/internal/admission"
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/txn"
+)
+
+// Service applies settlements.
+type Service struct {
+	Txn   txn.Runner
+	River *river.Client[pgx.Tx]
+	Conns *admission.ConnLimiter
+
+	// Complete stores a decision like the result of a purchase attempt. The intent's key is locked. It
+	// returns ErrNotSettleable if an attempt holds the lease.
+	Complete func(context.Context, pgx.Tx, Decision) error
+}
+
+// Decision is a settlement that has passed all checks.
+type Decision struct {
+	IntentID   uuid.UUID
+	Conclusion machine.Conclusion
+
+	// Token and LabelID are created before the transaction, so that a retry recognises its own rows.
+	Token, LabelID uuid.UUID
+
+	Account  string
+	BoughtAt time.Time
+}
+
+// Settle commits a settlement, its timeline entry and its key together.
+func (svc Service) Settle(ctx context.Context, key SettlementKey, s Settlement) (settled Settled, err error) {
+	d := Decision{IntentID: s.IntentID, Token: uuid.New(), Account: s.Account}
+	if d.Conclusion, err = s.conclusion(); err != nil {
+		return settled, err
+	}
+	if s.Verdict == Bought {
+		if d.LabelID, err = uuid.NewV7(); err != nil {
+			return settled, fmt.Errorf("making a label id: %w", err)
+		}
+	}
+	release, err := svc.Conns.Acquire(ctx, key.CallerID)
+	if err != nil {
+		return settled, fmt.Errorf("settling label intent %s: %w", s.IntentID, err)
+	}
+	defer release()
+	// A client that disconnects must not interrupt a COMMIT that is waiting for a standby.
+	err = svc.Txn.InTx(context.WithoutCancel(ctx), "settle", func(ctx context.Context, tx pgx.Tx) error {
+		settled = Settled{IntentID: s.IntentID, Verdict: s.Verdict, LabelID: d.LabelID}
+		// The key of a finished intent may be purged. Then nothing is locked, and apply refuses.
+		if _, err := tx.Exec(ctx, `
+			SELECT FROM label_intents AS i
+			JOIN idempotency_keys AS k ON k.caller_id = i.caller_id AND k.idem_key = i.idem_key
+			WHERE i.intent_id = $1
+			FOR UPDATE OF k`, s.IntentID); err != nil {
+			return err
+		}
+		if used, err := key.load(ctx, tx, d.Token, &settled); used || err != nil {
+			return err
+		}
+		if err := fault.Point(ctx, "settle", "key_locked"); err != nil {
+			return err
+		}
+		if err := svc.apply(ctx, tx, s, d); err != nil {
+			return err
+		}
+		return key.save(ctx, tx, d.Token, settled)
+	})
+	if err != nil {
+		return settled, fmt.Errorf("settling label intent %s: %w", s.IntentID, err)
+	}
+	return settled, fault.Point(ctx, "settle", "before_answer")
+}
+
+// apply reads the intent after its key is locked, to see the changes of the lock's previous holder.
+func (svc Service) apply(ctx context.Context, tx pgx.Tx, s Settlement, d Decision) error {
+	var inReview, applied, usedUp bool
+	var carrierName string
+	err := tx.QueryRow(ctx, `
+		SELECT
+			i.state = 'in_doubt' AND i.settled_by = 'person' AND $3 IN (0, i.attempts),
+			EXISTS (SELECT FROM carrier_calls AS c WHERE c.intent_id = i.intent_id AND c.lease_token = $2),
+			CASE WHEN i.called_with_key THEN `+keyUsedUp("i.intent_id")+` ELSE `+sold("i.intent_id", "true")+` END,
+			-- The label is dated at the call, as it is on the carrier's invoice.
+			coalesce(i.first_called_at, clock_timestamp()), i.carrier
+		FROM label_intents AS i
+		WHERE i.intent_id = $1`, s.IntentID, d.Token, s.Attempts).Scan(&inReview, &applied, &usedUp, &d.BoughtAt, &carrierName)
+	switch {
+	case errors.Is(err, pgx.ErrNoRows):
+		return txn.ErrNotFound
+	case err != nil, applied:
+		return err
+	case !inReview:
+		return ErrNotSettleable
+	}
+	if s.Verdict == Bought {
+		if d.Account, err = checkSale(ctx, tx, s, carrierName, d.BoughtAt); err != nil {
+			return err
+		}
+	}
+	// The carrier key and the preparation are kept unless they are used up, so that a wrong "not bought"
+	// is still charged only once.
+	d.Conclusion.Renew = usedUp && s.Verdict == TryAgain
+	if err := svc.Complete(ctx, tx, d); err != nil || s.Verdict != TryAgain {
+		return err
+	}
+	if _, err := tx.Exec(ctx, `
+		UPDATE label_intents SET deferrals = calls - unbegun, written_off = 0 WHERE intent_id = $1`, s.IntentID); err != nil {
+		return fmt.Errorf("resetting the call budget: %w", err)
+	}
+	return jobs.Insert(ctx, tx, svc.River, []jobs.BuyLabel{{IntentID: s.IntentID, Carrier: carrierName}})
+}

@@ -1,0 +1,102 @@
+// Package settle applies an operator's or an invoice's verdict to an intent in manual review. It owns
+// the settlement keys and the rules on dismissed labels. It never calls a carrier.
+package settle
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/google/uuid"
+
+	"waybill/carrier"
+	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/txn"
+)
+
+// The refusals of a settlement. None changes anything.
+var (
+	ErrNotSettleable = txn.Refusal("the intent is not waiting for manual review")
+	ErrLabelKnown    = txn.Refusal("the label belongs to another intent")
+	ErrOtherAccount  = txn.Refusal("the carrier was called for another account")
+	ErrKeyReused     = txn.Refusal("the key names another settlement")
+)
+
+// Verdict says whether the carrier sold a label and, if not, what to do.
+type Verdict string
+
+// The verdicts.
+const (
+	Bought   Verdict = "bought"
+	TryAgain Verdict = "not_bought_try_again"
+	GiveUp   Verdict = "not_bought_give_up"
+)
+
+var stateAfter = map[Verdict]machine.State{Bought: machine.Purchased, TryAgain: machine.Pending, GiveUp: machine.Failed}
+
+// Settlement resolves an intent in doubt that no call or lookup can resolve.
+type Settlement struct {
+	IntentID uuid.UUID
+	Verdict  Verdict
+
+	// Attempts is the intent's attempt count when it was investigated. The settlement is refused if the
+	// count has changed, because it says nothing about later calls. Zero skips this check.
+	Attempts int
+
+	// Account and Label say what was bought, if anything.
+	Account string
+	Label   *carrier.Label
+
+	// Carrier names the choice that sold the label, for an order with fallbacks. Default: the current one.
+	Carrier string
+
+	// Actor and Why are required, and appear in the timeline.
+	Actor string
+	Why   string
+}
+
+// Settled is the result of a settlement.
+type Settled struct {
+	IntentID uuid.UUID
+	Verdict  Verdict
+
+	// LabelID is set if a label was bought.
+	LabelID uuid.UUID
+
+	// Replayed is true if an earlier request with the same key made the settlement.
+	Replayed bool
+}
+
+// State returns the state in which the settlement left the intent.
+func (s Settled) State() machine.State {
+	state, ok := stateAfter[s.Verdict]
+	if !ok {
+		panic(fmt.Sprintf("outbox: label intent %s: unknown verdict %q", s.IntentID, s.Verdict))
+	}
+	return state
+}
+
+const reason machine.Reason = "settled_by_hand"
+
+// conclusion validates the settlement and returns the change that it makes to the intent.
+func (s Settlement) conclusion() (machine.Conclusion, error) {
+	c := machine.Conclusion{
+		State: stateAfter[s.Verdict], Reason: reason, Closes: machine.AllCalls,
+		Evidence: []machine.Evidence{{
+			Kind: "settle", Outcome: string(s.Verdict), Reason: reason, Message: s.Why, Label: s.Label, Actor: s.Actor,
+		}},
+	}
+	switch {
+	case s.Actor == "" || s.Why == "":
+		return c, errors.New("a settlement needs who decided, and why")
+	case c.State == "":
+		return c, fmt.Errorf("unknown verdict %q", s.Verdict)
+	case s.Verdict == GiveUp:
+		c.End = machine.EndGivenUp
+	case s.Verdict == Bought:
+		if !machine.Storable(s.Label) || s.Account == "" {
+			return c, errors.New("a label that was bought needs its account, carrier id, tracking number and cost")
+		}
+		c.Label, c.LearnedBy = s.Label, machine.LearnedByPerson
+	}
+	return c, nil
+}

@@ -1,0 +1,100 @@
+package void
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
+
+	"waybill/carrier"
+	"waybill/outbox/internal/events"
+	"waybill/outbox/internal/labelid"
+	"waybill/outbox/internal/txn"
+)
+
+// retryFor is how long a void with an unknown outcome is retried before it is in doubt.
+const retryFor = 3 * 24 * time.Hour
+
+type store struct {
+	txn   txn.Runner
+	river *river.Client[pgx.Tx]
+}
+
+// pending is a void in the Requested state.
+type pending struct {
+	labelID, intentID    uuid.UUID
+	account, traceParent string
+	request              carrier.VoidRequest
+	query                carrier.Query
+
+	overdue    bool // It was requested more than retryFor ago.
+	tooLate    bool // It was requested when the carrier may have reused the label's id.
+	sentBefore bool // The timeline has an earlier attempt, possibly from another job.
+}
+
+// load returns nil unless the label's void is requested.
+func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	p := pending{labelID: labelID}
+	var caller, key string
+	err := s.txn.DB.QueryRow(ctx, `
+		SELECT
+			l.intent_id, l.caller_id, l.created_by_key, l.account, l.carrier_label_id, l.reference,
+			coalesce(i.remote_id, ''), l.void_requested_at < now() - make_interval(secs => $2),
+			l.void_requested_at > `+labelid.LatestSale+` + make_interval(secs => $3),
+			EXISTS (SELECT 1 FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.kind = 'void'),
+			greatest(now() - l.bought_at, '1 microsecond'), coalesce(i.trace_parent, '')
+		FROM labels AS l
+		JOIN label_intents AS i USING (intent_id)
+		WHERE l.label_id = $1 AND l.void_state = 'requested'`, labelID, retryFor.Seconds(), labelid.UniqueFor.Seconds()).Scan(
+		&p.intentID, &caller, &key, &p.account, &p.request.LabelID, &p.query.Reference,
+		&p.query.RemoteID, &p.overdue, &p.tooLate, &p.sentBefore, &p.request.Age, &p.traceParent)
+	if errors.Is(err, pgx.ErrNoRows) {
+		return nil, nil
+	}
+	p.request.CarrierKey = CarrierKey(caller, key)
+	return &p, txn.ReadError("label", err)
+}
+
+// CarrierKey returns the key of the void of a caller's order. It has a prefix that no purchase's key
+// can have. A suffix would not do, because callers choose how their keys end.
+func CarrierKey(caller, key string) string { return "carrier::void:" + caller + ":" + key }
+
+var eventTypes = map[string]string{Voided: EventVoided, Refused: EventRefused, InDoubt: EventInDoubt}
+
+// record commits the void's state, timeline entry and event together. The first result stands, except
+// that Voided overrides any other.
+func (s store) record(ctx context.Context, p *pending, state, reason string, result carrier.VoidResult) error {
+	code, message := carrier.Sanitise(result.Code), carrier.Sanitise(result.Message)
+	err := s.txn.InTx(ctx, "void", func(ctx context.Context, tx pgx.Tx) error {
+		tag, err := tx.Exec(ctx, `
+			UPDATE labels
+			SET void_state = $2, void_code = $3, void_message = $4, revision = revision + 1,
+				voided_at = CASE WHEN $2 = 'voided' THEN clock_timestamp() END
+			WHERE label_id = $1 AND void_state <> $2
+				AND (void_state = 'requested' OR ($2 = 'voided' AND void_state <> 'none'))`,
+			p.labelID, state, code, message)
+		if err != nil {
+			return fmt.Errorf("writing the label: %w", err)
+		}
+		if tag.RowsAffected() == 0 && state != Requested {
+			return nil // Already decided, possibly by an earlier run of this transaction.
+		}
+		_, err = tx.Exec(ctx, `
+			INSERT INTO carrier_calls (intent_id, kind, outcome, reason, carrier_code, carrier_message)
+			VALUES ($1, 'void', $2, $3, $4, $5)`, p.intentID, string(result.State), reason, code, message)
+		if err != nil || state == Requested {
+			return err
+		}
+		return events.Publish(ctx, tx, s.river, []uuid.UUID{p.intentID}, []string{eventTypes[state]})
+	})
+	if err != nil {
+		return fmt.Errorf("recording the void of label %s: %w", p.labelID, err)
+	}
+	return nil
+}

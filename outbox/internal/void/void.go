@@ -1,0 +1,95 @@
+// Package void owns the void state of labels: when a void may be requested, and the job that sends it.
+// A void is idempotent at the carrier, so it needs no lease.
+package void
+
+import (
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/query"
+)
+
+// The states of a label's void.
+const (
+	None      = "none"
+	Requested = "requested"
+	Voided    = "voided"
+	Refused   = "refused"
+	InDoubt   = "in_doubt" // The carrier gave no clear response for three days.
+)
+
+// The webhook events that end a void.
+const (
+	EventVoided  = "label.voided"
+	EventRefused = "label.void_refused"
+	EventInDoubt = "label.void_in_doubt"
+)
+
+// Request moves l to Requested, unless its void is in progress or the carrier has decided it.
+func Request(l *query.Label) {
+	if l.VoidState == None || l.VoidState == InDoubt {
+		l.VoidState, l.VoidCode, l.VoidMessage = Requested, "", ""
+	}
+}
+
+// Reprints collects the new labels of a batch that may replace an earlier version.
+type Reprints struct {
+	intents []uuid.UUID
+
+	// Jobs is filled when the batch is sent. The same transaction must insert them.
+	Jobs []jobs.VoidLabel
+}
+
+// Add records a new label.
+func (r *Reprints) Add(l *query.Label) {
+	if l.Parcel.LabelVersion > 1 {
+		r.intents = append(r.intents, l.IntentID)
+	}
+}
+
+// Queue marks each parcel's latest earlier label as replaced. If the order has void_previous, it also
+// requests the void, by the rule of [Request]. The batch must be the one that stores the new labels, so
+// that a crash cannot leave both live.
+func (r *Reprints) Queue(batch *pgx.Batch) {
+	if len(r.intents) == 0 {
+		return
+	}
+	batch.Queue(`
+		UPDATE labels AS l
+		SET replaced_at = now(),
+			revision = l.revision + before.asked::integer,
+			void_state = CASE WHEN before.asked THEN 'requested' ELSE l.void_state END,
+			void_requested_at = CASE WHEN before.asked THEN now() ELSE l.void_requested_at END,
+			void_code = CASE WHEN before.asked THEN '' ELSE l.void_code END,
+			void_message = CASE WHEN before.asked THEN '' ELSE l.void_message END
+		FROM (
+			SELECT l.label_id, i.void_previous AND l.void_state IN ('none', 'in_doubt') AS asked
+			FROM unnest($1::uuid[]) AS t (intent_id)
+			CROSS JOIN LATERAL (
+				SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1
+			) AS i
+			CROSS JOIN LATERAL (
+				SELECT l.label_id, l.void_state FROM labels AS l
+				WHERE `+query.SameParcel("l", "i")+` AND l.discarded IS NULL
+					AND l.label_version < i.label_version AND l.caller_id = i.caller_id
+				ORDER BY l.label_version DESC
+				LIMIT 1
+				-- Its caller may be changing it.
+				FOR NO KEY UPDATE
+			) AS l
+		) AS before
+		WHERE l.label_id = before.label_id
+		RETURNING l.label_id, l.carrier, before.asked`, r.intents,
+	).Query(func(rows pgx.Rows) error {
+		var job jobs.VoidLabel
+		var asked bool
+		_, err := pgx.ForEachRow(rows, []any{&job.LabelID, &job.Carrier, &asked}, func() error {
+			if asked {
+				r.Jobs = append(r.Jobs, job)
+			}
+			return nil
+		})
+		return err
+	})
+}

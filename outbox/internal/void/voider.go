@@ -1,0 +1,113 @@
+package void
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
+	"go.uber.org/zap"
+
+	"waybill/carrier"
+	"waybill/internal/platform/fault"
+	"waybill/internal/platform/tracing"
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/labeljob"
+	"waybill/outbox/internal/txn"
+)
+
+// The reasons in a void's timeline entries.
+const (
+	reasonAnswered = "void_answered"
+	reasonUnknown  = "void_outcome_unknown"
+	reasonGivenUp  = "void_given_up"
+	reasonTooLate  = "void_asked_too_late"
+	reasonFound    = "void_found_by_lookup"
+)
+
+// Voider works the jobs that void labels. Any number may run at once.
+type Voider struct {
+	river.WorkerDefaults[jobs.VoidLabel]
+
+	store store
+	cfg   labeljob.Config
+}
+
+// NewVoider returns a Voider that enqueues webhook deliveries with client.
+func NewVoider(runner txn.Runner, client *river.Client[pgx.Tx], cfg labeljob.Config) *Voider {
+	return &Voider{store: store{runner, client}, cfg: cfg}
+}
+
+// NextRetry backs off exponentially, up to an hour.
+func (v *Voider) NextRetry(job *river.Job[jobs.VoidLabel]) time.Time {
+	return v.cfg.RetryAt(job.Attempt, time.Hour)
+}
+
+// Work sends one void and records the response. An unknown outcome is an error, so that River retries.
+func (v *Voider) Work(ctx context.Context, job *river.Job[jobs.VoidLabel]) error {
+	p, err := v.store.load(ctx, job.Args.LabelID)
+	switch {
+	case err != nil || p == nil:
+		return err
+	case p.overdue: // Checked before Admit, because a removed account may never return.
+		v.cfg.Logger.Warn("the carrier has not confirmed the void; it needs manual review",
+			zap.Stringer("label_id", p.labelID), zap.String("carrier", job.Args.Carrier))
+		return v.store.record(ctx, p, InDoubt, reasonGivenUp, carrier.VoidResult{State: carrier.VoidUnknown})
+	case p.tooLate:
+		return v.store.record(ctx, p, Refused, reasonTooLate, carrier.VoidResult{
+			State: carrier.VoidRefused, Message: "asked for too long after the purchase: the number may be another parcel's by now",
+		})
+	}
+	ctx, permit, err := v.cfg.Admit(ctx, p.labelID, job.Args.Carrier, p.account)
+	if err != nil {
+		return err
+	}
+	defer permit.Release()
+	// The lookup and the void share one timeout, which leaves the job time to record the result.
+	calling, cancel := context.WithTimeout(ctx, permit.Timeout)
+	defer cancel()
+	if (job.Attempt > 1 || p.sentBefore) && alreadyVoided(calling, permit, p) {
+		return v.store.record(ctx, p, Voided, reasonFound, carrier.VoidResult{State: carrier.Voided})
+	}
+	_, span := tracing.Call(tracing.Resume(ctx, p.traceParent), "carrier void")
+	result, err := send(calling, permit.Carrier, p.request)
+	span.Failed(result.State != carrier.Voided).End()
+	if err != nil {
+		return err
+	}
+	permit.Observe(ctx, &carrier.AccountError{Fault: result.AccountFault, Code: result.Code, RetryAfter: result.RetryAfter})
+	switch result.State {
+	case carrier.Voided:
+		return v.store.record(ctx, p, Voided, reasonAnswered, result)
+	case carrier.VoidRefused:
+		return v.store.record(ctx, p, Refused, reasonAnswered, result)
+	default:
+		return errors.Join(v.store.record(ctx, p, Requested, reasonUnknown, result),
+			fmt.Errorf("voiding label %s: the outcome is unknown (%q)", p.labelID, carrier.Sanitise(result.Code)))
+	}
+}
+
+// alreadyVoided looks the label up before a repeat, because the adapter might take the carrier's
+// "already voided" for a refusal.
+func alreadyVoided(ctx context.Context, permit labeljob.Permit, p *pending) bool {
+	if permit.Carrier.Capabilities().Lookup == nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, permit.Timeout/2) // A lookup that hangs must not block the void.
+	defer cancel()
+	found, err := permit.Carrier.Find(ctx, p.query)
+	return err == nil && slices.ContainsFunc(found, func(l carrier.Label) bool {
+		return l.Voided && l.ID == p.request.LabelID
+	})
+}
+
+func send(ctx context.Context, c carrier.Carrier, r carrier.VoidRequest) (carrier.VoidResult, error) {
+	if err := fault.Point(ctx, "void", "before_send"); err != nil {
+		return carrier.VoidResult{}, err
+	}
+	result := c.Void(ctx, r)
+	return result, fault.Point(ctx, "void", "after_answer")
+}
