@@ -48,7 +48,7 @@ func TestAccountFaultHoldsEveryWorker(t *testing.T) {
 func TestUnreadableSuccessesPauseTheAccount(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind, func(c *Config) { c.PauseAfterUnreadable = 2 })
-	b.carrier.will(reply{answer: unreadable}, reply{charge: true}, reply{answer: unreadable}, reply{answer: unreadable})
+	b.carrier.will(reply{answer: unreadable()}, reply{charge: true}, reply{answer: unreadable()}, reply{answer: unreadable()})
 	for range 4 {
 		_, id := b.accepted()
 		require.NoError(t, b.work(id))

@@ -52,7 +52,9 @@ func (a *attempt) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if label := concl.Label; label != nil {
+	if concl.Label != nil {
+		label := *concl.Label // The adapter may keep or share what it returned.
+		concl.Label = &label
 		label.Service = cmp.Or(label.Service, ship.Service)
 		label.Document.Format = cmp.Or(label.Document.Format, ship.Format)
 	}
@@ -194,7 +196,7 @@ func (a *attempt) lookUp(ctx context.Context, ship carrier.Shipment) machine.Con
 	span.Failed(err != nil).End()
 	took := a.outbox.cfg.Now().Sub(sent)
 	a.outbox.tracker(a.account).ObserveError(ctx, err)
-	found = slices.DeleteFunc(found, a.before.IsDismissed)
+	found = slices.DeleteFunc(slices.Clone(found), a.before.IsDismissed)
 	lookup := a.account.Carrier.Capabilities().Lookup
 	concl := machine.ConcludeLookup(a.before, ship, a.order.reference, found, err, *lookup, a.outbox.cfg.Policy)
 	a.log("look-up", concl, zap.Int("found", len(found)), zap.Duration("took", took), zap.Error(err))

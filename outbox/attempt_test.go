@@ -103,15 +103,17 @@ func TestPurchase(t *testing.T) {
 		t.Run("RetryAfterIsObeyedAndCostsNoAttempt/"+name, func(t *testing.T) {
 			t.Parallel()
 			b := setup(t, caps, func(c *Config) { c.Policy.MaxCalls = 2 })
-			busy := carrier.Result{Outcome: carrier.NotBought, RetryAfter: 7 * time.Second}
+			busy := carrier.Result{Outcome: carrier.NotBought, RetryAfter: 25 * time.Second}
 			b.carrier.will(reply{answer: busy}, reply{answer: busy}, reply{answer: busy})
 			_, id := b.accepted()
 			for calls := 1; calls <= 3; calls++ {
-				require.Equal(t, 7*time.Second, requireSnooze(t, b.work(id)))
+				began := time.Now()
+				require.Equal(t, 25*time.Second, requireSnooze(t, b.work(id)))
 				// Even if the job that slept is lost, the carrier is left alone.
-				require.InDelta(t, 7*time.Second, requireSnooze(t, b.work(id)), float64(time.Second))
+				wait := requireSnooze(t, b.work(id))
+				require.InDelta(t, 25*time.Second, wait, float64(time.Second+time.Since(began)))
 				require.Equal(t, calls, b.carrier.callCount())
-				b.age(id, 7*time.Second)
+				b.age(id, 25*time.Second)
 			}
 			require.NoError(t, b.work(id))
 			require.Equal(t, row{State: Purchased, Attempts: 4, Calls: 4, Deferrals: 3, KeyState: "completed", Labels: 1}, b.row(id))

@@ -80,20 +80,22 @@ type formCarrier struct {
 	*twoStepCarrier
 }
 
-var invoiceForm = carrier.Form{Kind: carrier.CommercialInvoice, Document: carrier.Document{Format: carrier.PDF, Content: []byte("%PDF invoice")}}
+func invoiceForm() carrier.Form {
+	return carrier.Form{Kind: carrier.CommercialInvoice, Document: carrier.Document{Format: carrier.PDF, Content: []byte("%PDF invoice")}}
+}
 
 func (formCarrier) Forms(context.Context, carrier.DocumentRequest) ([]carrier.Form, error) {
-	return []carrier.Form{invoiceForm}, nil
+	return []carrier.Form{invoiceForm()}, nil
 }
 
 func TestForms(t *testing.T) {
 	t.Parallel()
-	for name, form := range map[string]carrier.Form{"Inline": invoiceForm, "Linked": {Kind: carrier.CommercialInvoice}} {
+	for name, form := range map[string]carrier.Form{"Inline": invoiceForm(), "Linked": {Kind: carrier.CommercialInvoice}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b, c, _ := setupTwoSteps(t)
 			fetcher := b.box.NewFetcher(map[string]Account{"sim": {Carrier: formCarrier{c}, Timeout: time.Second}})
-			label := dear
+			label := *dearLabel()
 			label.Forms = []carrier.Form{form}
 			c.will(reply{answer: carrier.Result{Outcome: carrier.Bought, Label: &label}})
 			s, id := b.sold()
@@ -109,7 +111,7 @@ func TestForms(t *testing.T) {
 			require.Equal(t, []document.File{{LabelID: id, No: 1, Kind: form.Kind, Format: carrier.PDF}}, forms)
 			doc, err := b.box.Form(t.Context(), s.CallerID, id, 1)
 			require.NoError(t, err)
-			require.Equal(t, invoiceForm.Document, doc)
+			require.Equal(t, invoiceForm().Document, doc)
 			_, err = b.box.Form(t.Context(), "another", id, 1)
 			require.ErrorIs(t, err, ErrNotFound)
 			b.must(b.box.ExpireDocuments(t.Context(), -time.Minute))

@@ -59,7 +59,7 @@ func TestFailover(t *testing.T) {
 		"ProvedByLookups": {byLookup, reply{answer: unknown}, 1, 1, Purchased},
 		"NotIfFound":      {byLookup, reply{charge: true, answer: unknown}, 1, 0, Purchased},
 		"NotIfUnknown":    {blind, reply{answer: unknown}, 1, 0, InDoubt},
-		"NotAfterACharge": {canVoid(blind), reply{answer: tooDear}, 1, 0, Rejected},
+		"NotAfterACharge": {canVoid(blind), reply{answer: tooDear()}, 1, 0, Rejected},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -110,7 +110,7 @@ func TestFailover(t *testing.T) {
 		require.NoError(t, b.box.BeginRecovery(t.Context(), Recovery{LostSince: time.Now().Add(-time.Hour), Actor: "ops", Why: "restore"}))
 		b.workOn(id, 5)
 		require.Zero(t, b.carrier.callCount()+spare.callCount())
-		found := Settlement{IntentID: id, Verdict: VerdictBought, Carrier: "third", Account: "SPARE-1", Label: &dear, Actor: "ops", Why: "portal"}
+		found := Settlement{IntentID: id, Verdict: VerdictBought, Carrier: "third", Account: "SPARE-1", Label: dearLabel(), Actor: "ops", Why: "portal"}
 		require.ErrorIs(t, b.box.Settle(t.Context(), found), ErrOtherAccount)
 		found.Carrier = "spare"
 		require.NoError(t, b.box.Settle(t.Context(), found))

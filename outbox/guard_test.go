@@ -351,13 +351,15 @@ func TestOneConnectionIsEnough(t *testing.T) {
 			_, err = b.box.Wait(ctx, a)
 			require.NoError(t, err)
 		})
-		wg.Go(func() {
-			_, err := b.box.RequeueOrphans(t.Context())
-			require.NoError(t, err)
-			_, err = b.box.SweepKeys(t.Context())
-			require.NoError(t, err)
-			require.NoError(t, b.box.Gauge(t.Context()))
-		})
+	}
+	// The rounds run in turn, as in a worker. A query's timeout includes its wait for the connection, so
+	// queueing all of them at once would test the machine's speed.
+	for range 32 {
+		_, err := b.box.RequeueOrphans(t.Context())
+		require.NoError(t, err)
+		_, err = b.box.SweepKeys(t.Context())
+		require.NoError(t, err)
+		require.NoError(t, b.box.Gauge(t.Context()))
 	}
 	wg.Wait()
 	var doubtful uuid.UUID

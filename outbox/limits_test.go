@@ -13,9 +13,11 @@ import (
 	"waybill/outbox/internal/query"
 )
 
-var unreadable = carrier.Result{
-	Outcome: carrier.Unknown, Code: "bad_answer", Answered: true,
-	Unreadable: &carrier.UnreadableResponse{Status: 200, Excerpt: "\x00" + strings.Repeat("é", carrier.MaxExcerpt)},
+func unreadable() carrier.Result {
+	return carrier.Result{
+		Outcome: carrier.Unknown, Code: "bad_answer", Answered: true,
+		Unreadable: &carrier.UnreadableResponse{Status: 200, Excerpt: "\x00" + strings.Repeat("é", carrier.MaxExcerpt)},
+	}
 }
 
 func (b *testBundle) always(answer carrier.Result) {
@@ -31,9 +33,9 @@ func TestChargeableCallsAreCapped(t *testing.T) {
 		calls  int
 	}{
 		"Timeouts":              {byLookup, unknown, 3},
-		"Unreadable":            {byLookup, unreadable, 2},
-		"UnreadableWithNewKeys": {replaying, unreadable, 2},
-		"UnreadableWithOneKey":  {keyed, unreadable, 3},
+		"Unreadable":            {byLookup, unreadable(), 2},
+		"UnreadableWithNewKeys": {replaying, unreadable(), 2},
+		"UnreadableWithOneKey":  {keyed, unreadable(), 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -53,7 +55,7 @@ func TestUnusableLabelsAreVoided(t *testing.T) {
 		t.Parallel()
 		b := setup(t, canVoid(blind))
 		s, id := b.accepted()
-		label := dear
+		label := *dearLabel()
 		label.Document = carrier.Document{Format: carrier.PDF, Content: []byte("%PDF")}
 		b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodeOverPrice, Label: &label}})
 		require.NoError(t, b.work(id))

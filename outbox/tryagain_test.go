@@ -52,10 +52,13 @@ func TestADismissedLabelIsNoAnswer(t *testing.T) {
 	}
 }
 
-var (
-	dear    = carrier.Label{ID: "L0", TrackingNo: "T0", Service: "ground", Cost: carrier.Money{Cents: 99900, Currency: "USD"}}
-	tooDear = carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodeOverPrice, Label: &dear}
-)
+func dearLabel() *carrier.Label {
+	return &carrier.Label{ID: "L0", TrackingNo: "T0", Service: "ground", Cost: carrier.Money{Cents: 99900, Currency: "USD"}}
+}
+
+func tooDear() carrier.Result {
+	return carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodeOverPrice, Label: dearLabel()}
+}
 
 // again is a person's "not bought, try again", as the intent stands.
 func (b *testBundle) again(id uuid.UUID) {
@@ -82,7 +85,7 @@ func (b *testBundle) workOn(id uuid.UUID, most int) {
 func TestAKeyThatIsUsedUp(t *testing.T) {
 	t.Parallel()
 	for name, answer := range map[string]carrier.Result{
-		"BoughtTooDear":     tooDear,
+		"BoughtTooDear":     tooDear(),
 		"NamesAnotherOrder": {Outcome: carrier.Unknown, Code: carrier.CodeKeyMismatch},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -135,7 +138,7 @@ func TestADismissedLabelProvesNothing(t *testing.T) {
 			t.Parallel()
 			b := setup(t, caps)
 			_, id := b.accepted()
-			b.carrier.will(reply{answer: tooDear}, reply{charge: true, answer: carrier.Result{Outcome: carrier.Bought, Label: &dear}})
+			b.carrier.will(reply{answer: tooDear()}, reply{charge: true, answer: carrier.Result{Outcome: carrier.Bought, Label: dearLabel()}})
 			require.NoError(t, b.work(id))
 			b.again(id)
 			b.workOn(id, 5)
@@ -178,7 +181,7 @@ func TestADismissedLabelIsToldOfAgain(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
 		_, id := b.accepted()
-		b.carrier.will(reply{answer: tooDear}, reply{answer: tooDear})
+		b.carrier.will(reply{answer: tooDear()}, reply{answer: tooDear()})
 		b.carrier.onCall = func() {
 			b.carrier.onCall = nil
 			b.expireLease(id)
@@ -193,7 +196,7 @@ func TestADismissedLabelIsToldOfAgain(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
 		_, id := b.accepted()
-		b.carrier.will(reply{answer: tooDear}, reply{charge: true, answer: unknown}, reply{answer: tooDear})
+		b.carrier.will(reply{answer: tooDear()}, reply{charge: true, answer: unknown}, reply{answer: tooDear()})
 		b.carrier.onCall = func() {
 			b.carrier.onCall = nil
 			b.expireLease(id)
@@ -247,7 +250,7 @@ func TestWhatIsMadeAnewHasANewKey(t *testing.T) {
 	var err error
 	b.buyer, err = b.box.NewBuyer(map[string]Account{"sim": {Carrier: c, Timeout: b.box.cfg.Lease / 3}})
 	require.NoError(t, err)
-	c.will(reply{answer: tooDear})
+	c.will(reply{answer: tooDear()})
 	_, id := b.accepted()
 	require.NoError(t, b.work(id))
 	b.again(id)
@@ -352,7 +355,7 @@ func TestALateLabelOfAnEarlierKey(t *testing.T) {
 			b.carrier.will(
 				reply{answer: carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodeKeyMismatch}}, // the second worker, key 1
 				reply{charge: true, answer: unknown},                                                   // key 2: sold, and the answer is lost
-				reply{answer: tooDear},                                                                 // the first worker, key 1
+				reply{answer: tooDear()},                                                               // the first worker, key 1
 			)
 			b.carrier.onCall = func() {
 				b.carrier.onCall = nil
@@ -410,7 +413,7 @@ func TestSoldWhileSomebodySettles(t *testing.T) {
 	first, err := b.box.claim(t.Context(), id, b.carrier)
 	require.NoError(t, err)
 	late := bought(first)
-	late.conclusion = machine.ConcludeCall(first.before, tooDear, byLookup, b.box.cfg.Policy)
+	late.conclusion = machine.ConcludeCall(first.before, tooDear(), byLookup, b.box.cfg.Policy)
 	b.expireLease(id)
 	b.carrier.findErr = carrier.ErrNoLookup
 	require.NoError(t, b.work(id))

@@ -372,9 +372,21 @@ var table = []mutant{
 	},
 	{
 		"a dismissed label answers for a later call", "outbox/attempt.go",
-		one("slices.DeleteFunc(found, a.before.IsDismissed)", "slices.Clip(found)"),
+		one("slices.DeleteFunc(slices.Clone(found), a.before.IsDismissed)", "slices.Clip(found)"),
 		"./outbox", "TestADismissedLabelIsNoAnswer/Overlooked",
 		"what that call has bought would be charged, and nobody would know",
+	},
+	{
+		"an adapter's label is modified", "outbox/attempt.go",
+		one("concl.Label = &label", "defer func(theirs *carrier.Label) { *theirs = label }(concl.Label); concl.Label = &label"),
+		"./outbox", "TestAdapterResultsAreNotModified/Purchase",
+		"an adapter that shares a label between calls would race",
+	},
+	{
+		"an adapter's list is filtered in place", "outbox/attempt.go",
+		one("slices.Clone(found)", "found"),
+		"./outbox", "TestAdapterResultsAreNotModified/Lookup",
+		"an adapter that caches its results would lose labels",
 	},
 	{
 		"a key is used for ever", "outbox/rows.go",
