@@ -1,13 +1,9 @@
 package accounts
 
-import (
-	"io/fs"
-	"os"
-)
+import "cmp"
 
-// supplementary lists the vendor files that a VENDOR_DATA folder may lack, with their public sources.
-// All other files are required.
-var supplementary = map[string]string{
+// vendorSources lists where some of the vendor files are published.
+var vendorSources = map[string]string{
 	"usps/shipping-options.yaml":        "karrioapi/karrio@deea10f8568b modules/connectors/usps/vendor/shipping-options.yaml",
 	"usps/rates-200.json":               "karrioapi/karrio@deea10f8568b modules/connectors/usps/tests/usps/test_rate.py",
 	"usps/rates-international-200.json": "karrioapi/karrio@deea10f8568b modules/connectors/usps_international/tests/usps_international/test_rate.py",
@@ -20,11 +16,7 @@ var supplementary = map[string]string{
 	"shipengine/rates-200.json":         "friendlycart/friendly_shipping@9f0a93ff04e2 spec/cassettes/shipengine/rates/success.yml",
 }
 
-// MissingVendorFile says where to get a supplementary file that is not in VENDOR_DATA. It returns ""
-// if the file is there or is required.
-func MissingVendorFile(name string) string {
-	if _, err := fs.Stat(os.DirFS(os.Getenv("VENDOR_DATA")), name); err == nil || supplementary[name] == "" {
-		return ""
-	}
-	return name + " is not in VENDOR_DATA; its source is " + supplementary[name]
+// VendorFileHint is the failure message for a file that is missing from VENDOR_DATA.
+func VendorFileHint(name string) string {
+	return "VENDOR_DATA must contain " + name + ", from " + cmp.Or(vendorSources[name], "the vendor's specification or recordings")
 }

@@ -67,10 +67,7 @@ func vendorFile(t *testing.T, name string) []byte {
 	if os.Getenv("VENDOR_DATA") == "" {
 		t.Skip("run make conformance VENDOR_DATA=DIR")
 	}
-	if why := accounts.MissingVendorFile(name); why != "" {
-		t.Skip(why)
-	}
 	content, err := fs.ReadFile(os.DirFS(os.Getenv("VENDOR_DATA")), name)
-	require.NoError(t, err)
+	require.NoError(t, err, accounts.VendorFileHint(name))
 	return content
 }

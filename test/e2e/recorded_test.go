@@ -20,8 +20,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/sjson"
-
-	"waybill/test/accounts"
 )
 
 // replay is one response of a recorded carrier: a file of VENDOR_DATA, or JSON where none was recorded.
@@ -190,11 +188,6 @@ func TestRecordedPurchases(t *testing.T) {
 	s.startWorker()
 	for n, name := range slices.Sorted(maps.Keys(recordedPurchases)) {
 		tt := recordedPurchases[name]
-		if why := accounts.MissingVendorFile(tt.replays[0].body); why != "" {
-			t.Log(why)
-			delete(servers, name)
-			continue
-		}
 		o := order{key: name, body: fmt.Sprintf(`{"order_id": %d, "parcel_no": 1, "carrier": %q, "service": %q,
 			"dimensions_mm": {"length": 300, "width": 200, "height": 120}, %s}`, n+1, name, tt.service, tt.order)}
 		a, err := s.submit(t.Context(), o, "Prefer", "wait=25")
