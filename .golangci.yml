@@ -131,7 +131,7 @@ linters:
       # person's rights: what they are told, they may do. Nothing here comes from the network, and
       # none of them is in an image. Folders are for a database server that runs
       # under another user, so that user must be able to pass through them.
-      - path: (^|/)(internal/cli/dev|bench)/|(^|/)(internal/platform/pgcluster|test/testdb|tools)/|_test\.go$
+      - path: (^|/)(internal/cli/dev|bench)/|(^|/)(internal/platform/(daemon|pgcluster)|test/(patroni|pgrig|testdb)|tools)/|_test\.go$
         linters: [gosec]
         text: "G(204|301|302|304|306|702|703):"
       # What the simulator answers is JSON, and says so. It stands here because gosec finds it only in some

@@ -69,7 +69,7 @@ func firstWord(path string) string {
 	return word
 }
 
-// hugePages are as many pages of 2 MB as Postgres' shared memory takes, with the buffers of pgcluster.Tuned.
+// hugePages are as many pages of 2 MB as Postgres' shared memory takes, with the buffers of load.PostgresSettings.
 const hugePages = 1100
 
 // keepHugePagesUntilEnd sets memory aside for Postgres in large pieces, as its machine should: docs/performance.md

@@ -234,7 +234,7 @@ func (s *stack) keepLog() error {
 
 // postgres are the server's settings: a careful operator's, and what was asked for.
 func (r *run) postgres() map[string]string {
-	settings := pgcluster.Tuned()
+	settings := load.PostgresSettings()
 	if r.settings.Profile {
 		maps.Copy(settings, profiled)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
+	"waybill/test/pgrig"
 	"waybill/test/testdb"
 )
 
@@ -182,18 +183,14 @@ func TestMigrate(t *testing.T) {
 // TestMigrateThroughPooler: a session's lock means nothing behind a transaction-mode pooler.
 func TestMigrateThroughPooler(t *testing.T) {
 	t.Parallel()
-	cluster, err := pgcluster.Start(t.Context(), pgcluster.Config{Log: t.Output()})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, cluster.Close()) })
-	pooler, err := pgcluster.StartPgBouncer(t.Context(), cluster.URL("postgres"), nil, t.Output())
-	require.NoError(t, err)
-	t.Cleanup(pooler.Close)
+	cluster := pgrig.Start(t, pgcluster.Config{})
+	pooler := pgrig.PgBouncer(t, cluster.URL("postgres"))
 
-	err = migrations.Migrate(t.Context(), pooler.URL("postgres"))
+	err := migrations.Migrate(t.Context(), pooler)
 	require.ErrorContains(t, err, "needs a direct connection to Postgres")
 
 	require.NoError(t, migrations.Migrate(t.Context(), cluster.URL("postgres")))
-	config, err := pgxpool.ParseConfig(pooler.URL("postgres"))
+	config, err := pgxpool.ParseConfig(pooler)
 	require.NoError(t, err)
 	config.ConnConfig.DefaultQueryExecMode = pgx.QueryExecModeExec
 	pool, err := pgxpool.NewWithConfig(t.Context(), config)

@@ -14,6 +14,7 @@ import (
 
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
+	"waybill/test/pgrig"
 )
 
 var update = flag.Bool("update", false, "rewrite schema.sql")
@@ -34,9 +35,7 @@ func TestSchemaFile(t *testing.T) {
 
 func dumpSchema(t *testing.T) string {
 	t.Helper()
-	cluster, err := pgcluster.Start(t.Context(), pgcluster.Config{Log: t.Output()})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, cluster.Close()) })
+	cluster := pgrig.Start(t, pgcluster.Config{})
 	databaseURL := cluster.URL("postgres")
 	require.NoError(t, migrations.Migrate(t.Context(), databaseURL))
 

@@ -11,6 +11,7 @@ import (
 	"waybill/internal/platform/durable"
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
+	"waybill/test/pgrig"
 )
 
 // pair is a primary and the standby that its commits wait for.
@@ -21,15 +22,11 @@ type pair struct {
 
 func startPair(t *testing.T) *pair {
 	t.Helper()
-	primary, err := pgcluster.Start(t.Context(), pgcluster.Config{Replicated: true, Log: t.Output()})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, primary.Close()) })
+	primary := pgrig.Primary(t)
 	require.NoError(t, migrations.Migrate(t.Context(), primary.URL("postgres")))
-	standby, err := primary.Standby(t.Context())
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, standby.Close()) })
+	standby := pgrig.Standby(t, primary)
 	p := &pair{t: t, primary: primary, standby: standby}
-	p.exec(`ALTER SYSTEM SET synchronous_standby_names = '` + pgcluster.StandbyName + `'`)
+	p.exec(`ALTER SYSTEM SET synchronous_standby_names = '` + pgrig.StandbyName + `'`)
 	p.exec(`SELECT pg_reload_conf()`)
 	require.Eventually(t, func() bool {
 		return p.ask(`SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'sync'`) == 1

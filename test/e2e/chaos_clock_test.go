@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/pgrig"
 )
 
 // How far off the clock of Postgres is set. A lease is 1.5 s here: steps are shorter, leaps many times as long.
@@ -50,19 +51,19 @@ func shortLeapsOf(class simserver.Mode) []time.Duration {
 func (n *nemesis) step(ctx context.Context, s stepOf) error {
 	n.clocking.Lock()
 	defer n.clocking.Unlock()
-	if err := n.cluster.SetClock(s.clock); err != nil {
+	if err := pgrig.SetClock(n.cluster, s.clock); err != nil {
 		return err
 	}
 	pause(ctx, s.lasts)
 	if n.class == simserver.Lookup && -s.clock > slackMost {
 		for off := s.clock; off < 0 && ctx.Err() == nil; off += slewBy {
-			if err := n.cluster.SetClock(off); err != nil {
+			if err := pgrig.SetClock(n.cluster, off); err != nil {
 				return err
 			}
 			pause(ctx, slewEvery)
 		}
 	}
-	if err := n.cluster.SetClock(0); err != nil {
+	if err := pgrig.SetClock(n.cluster, 0); err != nil {
 		return err
 	}
 	n.mu.Lock()

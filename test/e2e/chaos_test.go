@@ -22,6 +22,7 @@ import (
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
+	"waybill/test/pgrig"
 	"waybill/test/testdb"
 )
 
@@ -149,9 +150,7 @@ func newChaos(t *testing.T, class simserver.Mode, seed uint64, duration time.Dur
 	c.nemesis = &nemesis{
 		chaos: c, fired: map[deed]int{}, toxics: map[toxic]int{}, kills: map[string]int{}, clocks: map[time.Duration]int{},
 	}
-	c.cluster, err = pgcluster.Start(t.Context(), pgcluster.Config{Log: t.Output(), Clock: true})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, c.cluster.Close()) })
+	c.cluster = pgrig.StartWithClock(t)
 	require.NoError(t, migrations.Migrate(t.Context(), c.cluster.URL("postgres")))
 	c.db = testdb.Pool(t, c.cluster.URL("postgres"))
 	c.cast()

@@ -15,6 +15,7 @@ import (
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
+	"waybill/test/pgrig"
 )
 
 // The clock leaps by more than a lease, and a call has much longer than another worker needs to take over.
@@ -38,9 +39,7 @@ type clockStack struct {
 
 func newClockStack(t *testing.T, class simserver.Mode, s settings) *clockStack {
 	t.Helper()
-	cluster, err := pgcluster.Start(t.Context(), pgcluster.Config{Log: t.Output(), Clock: true})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, cluster.Close()) })
+	cluster := pgrig.StartWithClock(t)
 	require.NoError(t, migrations.Migrate(t.Context(), cluster.URL("postgres")))
 	c := &clockStack{
 		cluster: cluster,
@@ -95,7 +94,7 @@ func (c *clockStack) hold() (letGo func()) {
 func (c *clockStack) leap(by time.Duration) {
 	c.t.Helper()
 	c.offset += by
-	require.NoError(c.t, c.cluster.SetClock(c.offset))
+	require.NoError(c.t, pgrig.SetClock(c.cluster, c.offset))
 }
 
 func await(t *testing.T, what string, event <-chan struct{}) {

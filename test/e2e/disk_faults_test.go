@@ -17,6 +17,7 @@ import (
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
+	"waybill/test/pgrig"
 )
 
 // startDurable starts a Postgres that flushes, in a folder of its own if one is given.
@@ -70,12 +71,12 @@ func TestFlushFails(t *testing.T) {
 	t.Parallel()
 	c := startDurable(t, pgcluster.Config{})
 	breakUnderLoad(t, c,
-		func() { require.NoError(t, c.Inject(t.Context(), "fdatasync:error=EIO:when=5")) },
+		func() { pgrig.BreakFlushes(t, c, "error=EIO:when=5") },
 		func() {
 			eventually(t, time.Minute, "Postgres panics at a flush", func() bool {
 				return strings.Contains(logOf(t, c), "PANIC")
 			})
-			require.NoError(t, c.Inject(t.Context(), ""))
+			require.NoError(t, c.RestartUnder(t.Context()))
 		})
 }
 
@@ -84,7 +85,7 @@ func TestFlushIsSlow(t *testing.T) {
 	t.Parallel()
 	c := startDurable(t, pgcluster.Config{})
 	breakUnderLoad(t, c,
-		func() { require.NoError(t, c.Inject(t.Context(), "fdatasync:delay_enter=200000")) },
+		func() { pgrig.BreakFlushes(t, c, "delay_enter=200000") },
 		func() {})
 }
 

@@ -16,6 +16,7 @@ import (
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
+	"waybill/test/pgrig"
 )
 
 // replicated is a primary, a standby, and the one address under which the service reaches whichever
@@ -28,13 +29,9 @@ type replicated struct {
 
 func startReplicated(t *testing.T) *replicated {
 	t.Helper()
-	primary, err := pgcluster.Start(t.Context(), pgcluster.Config{Replicated: true, Log: t.Output()})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, primary.Close()) })
+	primary := pgrig.Primary(t)
 	require.NoError(t, migrations.Migrate(t.Context(), primary.URL("postgres")))
-	standby, err := primary.Standby(t.Context())
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, standby.Close()) })
+	standby := pgrig.Standby(t, primary)
 	server := toxiproxy.NewServer(toxiproxy.NewMetricsContainer(nil), zerolog.Nop())
 	r := &replicated{
 		t: t, primary: primary, standby: standby,
@@ -88,7 +85,7 @@ func (r *replicated) failOver() {
 	r.t.Helper()
 	r.proxy.Stop()
 	r.primary.Stop(pgcluster.Immediate)
-	require.NoError(r.t, r.standby.Promote(r.t.Context()))
+	pgrig.Promote(r.t, r.standby)
 	r.switchTo(r.standby)
 }
 
@@ -128,7 +125,7 @@ func TestFailover(t *testing.T) {
 	t.Parallel()
 	const orders, before = 200, 60
 	r := startReplicated(t)
-	r.configure(r.primary, `synchronous_standby_names = '`+pgcluster.StandbyName+`'`)
+	r.configure(r.primary, `synchronous_standby_names = '`+pgrig.StandbyName+`'`)
 	r.awaitReplication(1, "sync")
 	charges := make(chan struct{}, 2*orders)
 	carrier := startCarrier(t, simserver.Faults{Mode: simserver.Lookup, LatencyMS: 20, LatencySpreadMS: 60},

@@ -17,8 +17,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
+	"waybill/test/patroni"
 )
 
 var haFaults = flag.Int("ha.faults", 21, "number of failovers in TestHighAvailability")
@@ -27,7 +27,7 @@ var haFaults = flag.Int("ha.faults", 21, "number of failovers in TestHighAvailab
 type haRun struct {
 	*stack
 
-	cluster *pgcluster.Patroni
+	cluster *patroni.Cluster
 	ordered atomic.Int64
 }
 
@@ -65,7 +65,7 @@ func TestHighAvailability(t *testing.T) {
 
 func startHA(ctx context.Context, t *testing.T) *haRun {
 	t.Helper()
-	cluster, err := pgcluster.StartPatroni(ctx, t.Output())
+	cluster, err := patroni.Start(ctx, t.Output())
 	require.NoError(t, err)
 	t.Cleanup(func() {
 		for _, n := range cluster.Nodes {
@@ -87,7 +87,7 @@ func startHA(ctx context.Context, t *testing.T) *haRun {
 	return &haRun{stack: s, cluster: cluster}
 }
 
-func awaitHealthy(ctx context.Context, t *testing.T, cluster *pgcluster.Patroni) (primary, standby *pgcluster.Node) {
+func awaitHealthy(ctx context.Context, t *testing.T, cluster *patroni.Cluster) (primary, standby *patroni.Node) {
 	t.Helper()
 	awaitCluster(ctx, t, "both standbys are streaming", func() (ok bool) {
 		primary, standby, ok = cluster.Healthy(ctx)
@@ -152,7 +152,7 @@ func (h *haRun) failOver(ctx context.Context, kind string) time.Duration {
 		require.NoError(h.t, primary.SwitchOver(ctx, standby))
 	}
 	awaitCluster(ctx, h.t, "a standby is promoted", func() bool {
-		return slices.ContainsFunc(h.cluster.Nodes, func(n *pgcluster.Node) bool { return n != primary && n.IsPrimary(ctx) })
+		return slices.ContainsFunc(h.cluster.Nodes, func(n *patroni.Node) bool { return n != primary && n.IsPrimary(ctx) })
 	})
 	promoted := time.Since(began)
 	orders := []order{h.nextOrder(), h.nextOrder()}

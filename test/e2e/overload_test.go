@@ -83,7 +83,7 @@ type overload struct {
 
 func newOverload(t *testing.T) *overload {
 	t.Helper()
-	cluster, err := pgcluster.Start(t.Context(), pgcluster.Config{Log: t.Output(), Durable: true, Settings: pgcluster.Tuned()})
+	cluster, err := pgcluster.Start(t.Context(), pgcluster.Config{Log: t.Output(), Durable: true, Settings: load.PostgresSettings()})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, cluster.Close()) })
 	require.NoError(t, migrations.Migrate(t.Context(), cluster.URL("postgres")))

@@ -4,15 +4,9 @@ import (
 	"flag"
 	"fmt"
 	"maps"
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
-	"testing"
-
-	"github.com/stretchr/testify/require"
-
-	"waybill/internal/platform/pgcluster"
 )
 
 // allPooled puts a pooler into every stack; see make pgbouncer.
@@ -35,21 +29,4 @@ func leaveOutUnpooled() error {
 		patterns = append(patterns, "^"+regexp.QuoteMeta(name)+"$")
 	}
 	return flag.Set("test.skip", strings.Join(patterns, "|"))
-}
-
-// startPooler starts a PgBouncer of the stack's own in front of the database, and returns the way
-// through it.
-func startPooler(t *testing.T, databaseURL string) string {
-	t.Helper()
-	bouncer, err := pgcluster.StartPgBouncer(t.Context(), databaseURL, map[string]string{
-		// Fewer sessions than connections, so that sessions are shared from the first transaction on.
-		"default_pool_size": "4",
-		// As docs/operating.md says: without it an outage lasts for 15 s more.
-		"server_login_retry": "1",
-	}, t.Output())
-	require.NoError(t, err)
-	t.Cleanup(bouncer.Close)
-	u, err := url.Parse(databaseURL)
-	require.NoError(t, err)
-	return bouncer.URL(strings.TrimPrefix(u.Path, "/"))
 }

@@ -10,14 +10,13 @@ import (
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
+	"waybill/test/pgrig"
 )
 
 // startCluster starts a Postgres of the test's own, with a migrated database.
 func startCluster(t *testing.T) *pgcluster.Cluster {
 	t.Helper()
-	c, err := pgcluster.Start(t.Context(), pgcluster.Config{Log: t.Output()})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, c.Close()) })
+	c := pgrig.Start(t, pgcluster.Config{})
 	require.NoError(t, migrations.Migrate(t.Context(), c.URL("postgres")))
 	return c
 }

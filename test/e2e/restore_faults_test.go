@@ -12,6 +12,7 @@ import (
 
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/platform/pgcluster"
+	"waybill/test/pgrig"
 )
 
 // TestRestoreFromAnOldBackup: the database is put back to a backup, and the carrier is ahead of it. Of
@@ -36,9 +37,7 @@ func TestRestoreFromAnOldBackup(t *testing.T) {
 			worker.terminate()
 			require.NoError(t, s.submitAll(each+1, 2*each+1))
 
-			backup, err := r.primary.Copy(t.Context())
-			require.NoError(t, err)
-			t.Cleanup(func() { require.NoError(t, backup.Close()) })
+			backup := pgrig.Copy(t, r.primary)
 			lostSince := time.Now()
 			worker = s.startWorker()
 			require.NoError(t, s.submitAll(2*each+1, 3*each+1))

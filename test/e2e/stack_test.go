@@ -20,6 +20,7 @@ import (
 
 	"waybill/caller"
 	"waybill/carrier/sim/simserver"
+	"waybill/test/pgrig"
 	"waybill/test/testdb"
 )
 
@@ -102,7 +103,7 @@ func newStack(t *testing.T, c *carrierBox, s settings) *stack {
 		s.carriers = writeCarriers(t, c.url, s.class, cmp.Or(s.processing, 3*time.Second))
 	}
 	if s.pooled || *allPooled {
-		s.database = startPooler(t, s.database)
+		s.database = pgrig.PgBouncer(t, s.database)
 		s.env = append(s.env, "WAYBILL_DB_POOLER=transaction")
 	}
 	if s.cuttable {

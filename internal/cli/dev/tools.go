@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 
+	"waybill/internal/platform/daemon"
 	"waybill/internal/platform/pgcluster"
 )
 
@@ -12,5 +13,13 @@ type toolsCmd struct{}
 
 // Run finds or installs what tests and the demo need besides Go.
 func (*toolsCmd) Run(ctx context.Context) error {
-	return pgcluster.Install(ctx, os.Stderr)
+	if _, err := pgcluster.BinDir(ctx, os.Stderr); err != nil {
+		return err
+	}
+	for _, program := range []string{"pgbouncer", "strace"} {
+		if _, err := daemon.Ensure(ctx, os.Stderr, program, program); err != nil {
+			return err
+		}
+	}
+	return nil
 }

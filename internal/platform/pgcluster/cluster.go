@@ -18,6 +18,8 @@ import (
 	"strconv"
 	"sync"
 	"syscall"
+
+	"waybill/internal/platform/daemon"
 )
 
 // superuser owns every cluster.
@@ -36,25 +38,18 @@ type Config struct {
 	// Settings are further server settings, as postgresql.conf names them; they win over ours.
 	Settings map[string]string
 
-	// Clock gives the server a clock of its own, which SetClock makes wrong. It takes a C compiler.
-	Clock bool
-
 	// Dir is the folder of a cluster to keep: made if it is missing, started again if it is there.
 	// Nothing else may be in it. Empty makes a temporary one.
 	Dir string
 
-	// Replicated makes a cluster that others can be copied from and can follow; see [Cluster.Copy].
-	Replicated bool
+	// Init replaces initdb. It is a command line to which --pgdata=DIR is added.
+	Init []string
 
 	// Template keeps a copy of the data folder as it was before it was served; see [Cluster.Template].
 	Template bool
 
 	// Log gets a line when something slow happens, like an installation; nil means nobody.
 	Log io.Writer
-
-	// source is the cluster that this one begins as a copy of, and follows if it is a standby.
-	source  *Cluster
-	standby bool
 }
 
 // Cluster is one running (or stopped) Postgres cluster. Its methods are safe for concurrent use.
@@ -63,15 +58,15 @@ type Cluster struct {
 	bin    string // the folder of the server's programs
 	dir    string // everything of the cluster: data, socket, log
 	port   int
-	user   *identity
+	user   daemon.User
 	lock   *os.File // of a cluster that is kept: only one starter at a time
-	guard  *guard
+	guard  *daemon.Guard
 
 	// mu guards the server process, which is nil while the cluster is stopped.
-	mu     sync.Mutex
-	server *server
-	closed bool
-	inject string // which of its system calls fail
+	mu      sync.Mutex
+	server  *daemon.Process
+	closed  bool
+	wrapper []string // see RestartUnder
 }
 
 // Start makes a new cluster, starts it, and returns when it takes connections. The caller closes
@@ -81,11 +76,11 @@ func Start(ctx context.Context, config Config) (_ *Cluster, err error) {
 	if config.Log == nil {
 		config.Log = io.Discard
 	}
-	bin, err := ensureServer(ctx, config.Log)
+	bin, err := BinDir(ctx, config.Log)
 	if err != nil {
 		return nil, err
 	}
-	user, err := unprivileged()
+	user, err := daemon.Unprivileged()
 	if err != nil {
 		return nil, err
 	}
@@ -102,10 +97,10 @@ func Start(ctx context.Context, config Config) (_ *Cluster, err error) {
 	if c.lock, err = c.lockDir(); err != nil {
 		return nil, err
 	}
-	if err := user.own(dir); err != nil {
+	if err := user.Own(dir); err != nil {
 		return nil, err
 	}
-	if c.guard, err = startGuard(dir, c.kept()); err != nil {
+	if c.guard, err = daemon.StartGuard(dir, "data/postmaster.pid", c.kept()); err != nil {
 		return nil, err
 	}
 	if err := c.initialise(ctx); err != nil {
@@ -159,13 +154,11 @@ func parentDir(durable bool) string {
 }
 
 // URL is the connection string of a database of the cluster. It stays the same over restarts.
-func (c *Cluster) URL(database string) string { return loopbackURL(c.port, database) }
-
-func loopbackURL(port int, database string) string {
+func (c *Cluster) URL(database string) string {
 	u := url.URL{
 		Scheme:   "postgres",
 		User:     url.User(superuser),
-		Host:     "127.0.0.1:" + strconv.Itoa(port),
+		Host:     "127.0.0.1:" + strconv.Itoa(c.port),
 		Path:     "/" + database,
 		RawQuery: "sslmode=disable",
 	}
@@ -191,19 +184,17 @@ func (c *Cluster) Close() error {
 	}
 	c.closed = true
 	if c.kept() {
-		c.server.stop(Fast)
-		c.server = nil
-		c.guard.dismiss()
+		c.stop(Fast)
+		c.guard.Dismiss()
 		_ = c.lock.Close() // nothing was written to it
 		return nil
 	}
-	c.server.stop(Immediate)
-	c.server = nil
+	c.stop(Immediate)
 	err := os.RemoveAll(c.dir)
 	if err != nil {
 		err = fmt.Errorf("removing the cluster's folder %s: %w", c.dir, err)
 	}
-	c.guard.dismiss()
+	c.guard.Dismiss()
 	return err
 }
 

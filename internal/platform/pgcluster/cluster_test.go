@@ -184,7 +184,7 @@ func TestRestart(t *testing.T) {
 		"Running":   func(*testing.T, *pgcluster.Cluster) {},
 		"Fast":      func(_ *testing.T, c *pgcluster.Cluster) { c.Stop(pgcluster.Fast) },
 		"Immediate": func(_ *testing.T, c *pgcluster.Cluster) { c.Stop(pgcluster.Immediate) },
-		"Killed":    func(_ *testing.T, c *pgcluster.Cluster) { c.Kill() },
+		"Killed":    func(_ *testing.T, c *pgcluster.Cluster) { c.Stop(pgcluster.Kill) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -203,19 +203,4 @@ func TestRestart(t *testing.T) {
 			require.Error(t, bystander.Ping(t.Context()), "its session ended with the server")
 		})
 	}
-}
-
-func TestStartPgBouncer(t *testing.T) {
-	t.Parallel()
-	cluster := start(t, pgcluster.Config{})
-	pooler, err := pgcluster.StartPgBouncer(t.Context(), cluster.URL("postgres"),
-		map[string]string{"default_pool_size": "1"}, t.Output())
-	require.NoError(t, err)
-
-	require.Equal(t, "1", query(t, pooler.URL("postgres"), `SELECT 1::text`))
-	require.NotEqual(t, cluster.URL("postgres"), pooler.URL("postgres"))
-	pooler.Close()
-	pooler.Close()
-	_, err = pgx.Connect(t.Context(), pooler.URL("postgres"))
-	require.Error(t, err)
 }

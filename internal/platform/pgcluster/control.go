@@ -3,24 +3,28 @@ package pgcluster
 import (
 	"context"
 	"errors"
+	"syscall"
 )
 
 // Stop stops the server and returns when it has ended. Stopping a stopped cluster does nothing.
 func (c *Cluster) Stop(mode StopMode) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.server.stop(mode)
+	c.stop(mode)
+}
+
+// stop is Stop for a caller that holds mu.
+func (c *Cluster) stop(mode StopMode) {
+	c.server.Stop(syscall.Signal(mode))
 	c.server = nil
 }
 
-// Kill ends the server's main process with SIGKILL. Its sessions notice and end on their own, each
-// at its next wait; [Cluster.Restart] waits for them. For everything to end at this instant, stop
-// with [Immediate].
-func (c *Cluster) Kill() {
+// RestartUnder crashes the server and from now on runs it through a command such as env or strace.
+func (c *Cluster) RestartUnder(ctx context.Context, wrapper ...string) error {
 	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.server.kill()
-	c.server = nil
+	c.wrapper = wrapper
+	c.mu.Unlock()
+	return c.Restart(ctx, Immediate)
 }
 
 // Restart stops the server if it runs and starts it again on the same port.
@@ -30,7 +34,6 @@ func (c *Cluster) Restart(ctx context.Context, mode StopMode) error {
 	if c.closed {
 		return errors.New("the cluster is closed")
 	}
-	c.server.stop(mode)
-	c.server = nil
+	c.stop(mode)
 	return c.startAgain(ctx)
 }

@@ -10,14 +10,16 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"waybill/internal/platform/daemon"
 )
 
 // oldest is the oldest Postgres that the service supports.
 const oldest = 14
 
-// ensureServer returns the folder of the newest installed server's programs, after installing one
+// BinDir returns the folder of the newest installed server's programs, after installing one
 // if there is none. WAYBILL_POSTGRES_BIN overrides the search.
-func ensureServer(ctx context.Context, log io.Writer) (string, error) {
+func BinDir(ctx context.Context, log io.Writer) (string, error) {
 	if dir := os.Getenv("WAYBILL_POSTGRES_BIN"); dir != "" {
 		major := serverMajor(ctx, dir)
 		if err := ctx.Err(); err != nil {
@@ -28,7 +30,10 @@ func ensureServer(ctx context.Context, log io.Writer) (string, error) {
 		}
 		return filepath.Abs(dir)
 	}
-	return ensure(ctx, postgresPackage, log, func() (string, bool) { return findServer(ctx) })
+	server := daemon.Package{
+		What: "a PostgreSQL server", Apt: "postgresql", DNF: "postgresql-server", APK: "postgresql", Homebrew: "postgresql@17",
+	}
+	return server.Ensure(ctx, log, func() (string, bool) { return findServer(ctx) })
 }
 
 // findServer looks where distributions put Postgres; of several the newest wins.

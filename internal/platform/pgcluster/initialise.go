@@ -42,6 +42,7 @@ func (c *Cluster) initialise(ctx context.Context) error {
 
 func (c *Cluster) initdb(ctx context.Context) error {
 	args := []string{
+		c.Program("initdb"),
 		"--pgdata=" + c.dataDir(),
 		"--username=" + superuser,
 		"--auth=trust",
@@ -53,12 +54,7 @@ func (c *Cluster) initdb(ctx context.Context) error {
 	if !c.config.Durable {
 		args = append(args, "--no-sync")
 	}
-	cmd := c.user.command(ctx, filepath.Join(c.bin, "initdb"), args...)
-	cmd.Dir = c.dir
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("running initdb: %w: %s", err, strings.TrimSpace(string(out)))
-	}
-	return nil
+	return c.run(ctx, args...)
 }
 
 // settings renders the server's settings, the port apart: it is known only when one is found.
@@ -78,13 +74,6 @@ func (c *Cluster) settings() string {
 	}
 	if len(c.dir)+len("/.s.PGSQL.65535.lock") > maxSocketPath {
 		settings["unix_socket_directories"] = ""
-	}
-	if c.config.Replicated {
-		settings["wal_level"] = "replica"
-		settings["max_wal_senders"] = "10"
-	}
-	if c.config.standby {
-		settings["primary_conninfo"] = c.config.source.conninfo() + " application_name=" + StandbyName
 	}
 	if !c.config.Durable {
 		// synchronous_commit stays on: with it off, commits would be lost when a test kills the

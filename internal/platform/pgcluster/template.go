@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
+	"slices"
+
+	"waybill/internal/platform/daemon"
 )
 
 // TemplateVariable is the environment variable with a data folder that was never served. Clusters that are not Durable
@@ -19,8 +21,8 @@ func (c *Cluster) Template() string { return filepath.Join(c.dir, "template") }
 func (c *Cluster) fill(ctx context.Context) error {
 	template := os.Getenv(TemplateVariable)
 	switch {
-	case c.config.source != nil:
-		return c.copyData(ctx)
+	case c.config.Init != nil:
+		return c.run(ctx, append(slices.Clone(c.config.Init), "--pgdata="+c.dataDir())...)
 	case template != "" && !c.config.Durable:
 		return c.copyFolder(ctx, template, c.dataDir())
 	default:
@@ -30,10 +32,13 @@ func (c *Cluster) fill(ctx context.Context) error {
 
 // copyFolder copies a data folder of a server that does not run, with its modes, which the server insists on.
 func (c *Cluster) copyFolder(ctx context.Context, from, to string) error {
-	cmd := c.user.command(ctx, "/bin/cp", "-RPp", from, to)
-	cmd.Dir = c.dir
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("copying the data folder %s: %w: %s", from, err, strings.TrimSpace(string(out)))
+	return c.run(ctx, "/bin/cp", "-RPp", from, to)
+}
+
+// run runs a command as the server's user.
+func (c *Cluster) run(ctx context.Context, argv ...string) error {
+	if out, err := c.user.Command(ctx, c.dir, argv[0], argv[1:]...).CombinedOutput(); err != nil {
+		return fmt.Errorf("running %s: %w: %s", filepath.Base(argv[0]), err, daemon.Tail(out))
 	}
 	return nil
 }

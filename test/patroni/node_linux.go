@@ -1,6 +1,4 @@
-//go:build ha
-
-package pgcluster
+package patroni
 
 import (
 	"context"
@@ -11,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"waybill/internal/platform/daemon"
 )
 
 // Node stands for one machine: a daemon and the Postgres server that it starts, if any.
@@ -19,15 +19,15 @@ type Node struct {
 
 	address, api, dir string
 	argv, env         []string
-	user              *identity
-	guard             *guard
+	user              daemon.User
+	guard             *daemon.Guard
 	cmd               *exec.Cmd
 	frozen            []int
 }
 
 func newNode(name string, argv ...string) (_ *Node, err error) {
 	n := &Node{Name: name, argv: argv}
-	if n.user, err = unprivileged(); err != nil {
+	if n.user, err = daemon.Unprivileged(); err != nil {
 		return nil, err
 	}
 	if n.dir, err = os.MkdirTemp("", "waybill-ha-"+name+"-"); err != nil {
@@ -35,10 +35,10 @@ func newNode(name string, argv ...string) (_ *Node, err error) {
 	}
 	// Inherited PATRONI_*, ETCD_* or proxy variables could point at a real cluster.
 	n.env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + n.dir, "LC_ALL=C"}
-	if n.guard, err = startGuard(n.dir, false); err != nil {
+	if n.guard, err = daemon.StartGuard(n.dir, "data/postmaster.pid", false); err != nil {
 		return nil, err
 	}
-	return n, n.user.own(n.dir)
+	return n, n.user.Own(n.dir)
 }
 
 // Start starts the node unless it is running.
@@ -51,8 +51,8 @@ func (n *Node) Start(ctx context.Context) error {
 		return err
 	}
 	defer func() { _ = log.Close() }()
-	cmd := n.user.command(context.WithoutCancel(ctx), n.argv[0], n.argv[1:]...)
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = n.dir, n.env, log, log
+	cmd := n.user.Command(context.WithoutCancel(ctx), n.dir, n.argv[0], n.argv[1:]...)
+	cmd.Env, cmd.Stdout, cmd.Stderr = n.env, log, log
 	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("starting %s: %w", n.Name, err)

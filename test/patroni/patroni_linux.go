@@ -1,6 +1,5 @@
-//go:build ha
-
-package pgcluster
+// Package patroni runs a Patroni cluster on loopback for failover tests.
+package patroni
 
 import (
 	"context"
@@ -9,14 +8,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
+
+	"waybill/internal/platform/daemon"
+	"waybill/internal/platform/pgcluster"
 )
 
 // patroniConfig has no callbacks, no watchdog, and no address but loopback.
@@ -53,41 +53,41 @@ postgresql:
   parameters: {unix_socket_directories: "", shared_buffers: 32MB, wal_retrieve_retry_interval: 500ms}
 `
 
-// Patroni is etcd and three Postgres nodes in strict synchronous mode, on loopback.
-type Patroni struct {
+// Cluster is etcd and three Postgres nodes in strict synchronous mode, on loopback.
+type Cluster struct {
 	Nodes []*Node
 
 	etcd     *Node
 	password string
 }
 
-// StartPatroni installs missing packages without starting their services, and starts a cluster. The
+// Start installs missing packages without starting their services, and starts a cluster. The
 // cluster is usable once Healthy reports true.
-func StartPatroni(ctx context.Context, log io.Writer) (*Patroni, error) {
-	bin, err := ensureServer(ctx, log)
+func Start(ctx context.Context, log io.Writer) (*Cluster, error) {
+	bin, err := pgcluster.BinDir(ctx, log)
 	if err != nil {
 		return nil, err
 	}
 	for program, debian := range map[string]string{"etcd": "etcd-server", "patroni": "patroni"} {
-		s := software{what: program, apt: debian, dnf: program, apk: program, homebrew: program}
-		if _, err := ensure(ctx, s, log, func() (string, bool) {
-			path, err := exec.LookPath(program)
-			return path, err == nil
-		}); err != nil {
+		if _, err := daemon.Ensure(ctx, log, program, debian); err != nil {
 			return nil, err
 		}
 	}
-	p := &Patroni{password: rand.Text()}
+	p := &Cluster{password: rand.Text()}
 	if err := p.start(ctx, bin); err != nil {
 		return nil, errors.Join(err, p.Close())
 	}
 	return p, nil
 }
 
-func (p *Patroni) start(ctx context.Context, bin string) error {
-	free, err := stableAddresses(ctx, 8)
-	if err != nil {
-		return err
+func (p *Cluster) start(ctx context.Context, bin string) (err error) {
+	var free [8]string
+	for i := range free {
+		port, err := daemon.FreePort(ctx)
+		if err != nil {
+			return err
+		}
+		free[i] = fmt.Sprintf("127.0.0.1:%d", port)
 	}
 	client, peer := "http://"+free[6], "http://"+free[7]
 	p.etcd, err = newNode("etcd", "etcd", "--data-dir=etcd", "--enable-v2",
@@ -117,26 +117,8 @@ func (p *Patroni) start(ctx context.Context, bin string) error {
 	return nil
 }
 
-// stableAddresses finds free ports below the ephemeral range, where no outgoing connection can take
-// the port of a node that is down.
-func stableAddresses(ctx context.Context, n int) ([]string, error) {
-	var free []string
-	var open net.ListenConfig
-	for port := 20000 + os.Getpid()%1000*10; port < 32000; port++ {
-		listener, err := open.Listen(ctx, "tcp", fmt.Sprintf("127.0.0.1:%d", port))
-		if err != nil {
-			continue
-		}
-		free = append(free, listener.Addr().String())
-		if err := listener.Close(); err != nil || len(free) == n {
-			return free, err
-		}
-	}
-	return nil, errors.New("too few free ports between 20000 and 32000")
-}
-
 // URL lists all nodes, and sets neither target_session_attrs nor connect_timeout.
-func (p *Patroni) URL() string {
+func (p *Cluster) URL() string {
 	hosts := make([]string, len(p.Nodes))
 	for i, n := range p.Nodes {
 		hosts[i] = n.address
@@ -145,7 +127,7 @@ func (p *Patroni) URL() string {
 }
 
 // Healthy returns the primary and its synchronous standby, and whether both standbys are streaming.
-func (p *Patroni) Healthy(ctx context.Context) (primary, standby *Node, ok bool) {
+func (p *Cluster) Healthy(ctx context.Context) (primary, standby *Node, ok bool) {
 	for _, n := range p.Nodes {
 		if _, err := n.request(ctx, http.MethodGet, "/synchronous", ""); err == nil {
 			standby = n
@@ -168,12 +150,12 @@ func (p *Patroni) Healthy(ctx context.Context) (primary, standby *Node, ok bool)
 }
 
 // Close stops all processes and deletes their data.
-func (p *Patroni) Close() (err error) {
+func (p *Cluster) Close() (err error) {
 	for _, n := range append([]*Node{p.etcd}, p.Nodes...) {
 		if n != nil {
 			n.Thaw()
 			n.stop(syscall.SIGQUIT) // Unlike SIGKILL, it lets Postgres release its shared memory.
-			err = errors.Join(err, n.guard.input.Close(), n.guard.cmd.Wait())
+			err = errors.Join(err, n.guard.CleanUp())
 		}
 	}
 	return err
@@ -214,5 +196,5 @@ func (n *Node) request(ctx context.Context, method, path, body string) ([]byte, 
 // Log returns the end of the output of Patroni and Postgres.
 func (n *Node) Log() string {
 	text, _ := os.ReadFile(filepath.Join(n.dir, "log"))
-	return tail(string(text))
+	return daemon.Tail(text)
 }

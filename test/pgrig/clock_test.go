@@ -1,8 +1,10 @@
-package pgcluster
+package pgrig
 
 import (
 	"testing"
 	"time"
+
+	"waybill/internal/platform/pgcluster"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
@@ -12,9 +14,7 @@ import (
 // and over a restart, and nothing else of it changes.
 func TestClock(t *testing.T) {
 	t.Parallel()
-	c, err := Start(t.Context(), Config{Log: t.Output(), Clock: true})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, c.Close()) })
+	c := StartWithClock(t)
 	connect := func() *pgx.Conn {
 		conn, err := pgx.Connect(t.Context(), c.URL("postgres"))
 		require.NoError(t, err)
@@ -29,13 +29,13 @@ func TestClock(t *testing.T) {
 	}
 	first := connect()
 	requireOff(first, 0)
-	require.NoError(t, c.SetClock(90*time.Second))
+	require.NoError(t, SetClock(c, 90*time.Second))
 	requireOff(first, 90*time.Second)
-	require.NoError(t, c.SetClock(-time.Hour))
+	require.NoError(t, SetClock(c, -time.Hour))
 	requireOff(first, -time.Hour)
-	require.NoError(t, c.Restart(t.Context(), Immediate))
+	require.NoError(t, c.Restart(t.Context(), pgcluster.Immediate))
 	second := connect()
 	requireOff(second, -time.Hour)
-	require.NoError(t, c.SetClock(0))
+	require.NoError(t, SetClock(c, 0))
 	requireOff(second, 0)
 }
