@@ -2,15 +2,11 @@ PREFIX ?= /usr/local
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 NFPM := $(CACHE)/nfpm-v2.45.2/nfpm
 
-.PHONY: bin/waybill
-bin/waybill:
-	$(GOBUILD) -o $@ ./cmd/waybill
+##@ Package
 
-.PHONY: install
 install: bin/waybill ## Install waybill, its manual and shell completion under PREFIX (default /usr/local)
 	scripts/install bin/waybill $(DESTDIR)$(PREFIX)
 
-.PHONY: dist
 dist: bin/waybill $(NFPM) ## Build archives, Debian packages and checksums for PLATFORMS into dist/
 	rm -rf dist
 	for platform in $(PLATFORMS); do \
@@ -19,11 +15,6 @@ dist: bin/waybill $(NFPM) ## Build archives, Debian packages and checksums for P
 	done
 	rm dist/waybill
 	cd dist && $$(command -v sha256sum || echo shasum -a 256) waybill_* > SHA256SUMS
-
-.PHONY: test-install
-test-install: ## Install from a clone and from the .deb, then run the demo and the manual's examples (Debian)
-	scripts/need curl curl jq jq npm npm python3 python3
-	go test -tags install -count=1 -timeout 20m $(TESTFLAGS) ./test/install
 
 $(NFPM):
 	GOBIN=$(@D) go install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.45.2

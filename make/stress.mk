@@ -1,0 +1,55 @@
+##@ On demand
+
+crash: bin/dev ## Run the full crash matrix; required after a change to the purchase path
+	$(WITH_POSTGRES) go test -tags faultinject ./test/crash -count=1 -v -timeout 3h -args -full
+	$(WITH_POSTGRES) go test -tags faultinject ./test/e2e -run '^TestEveryPointKillsTheProcess$$' -count=1 -v -timeout 20m
+
+# SEED=0 takes a seed from the clock. DURATION=0 is the short run. RACE= turns the race detector off.
+SEED ?= 0
+DURATION ?= 3m
+RACE ?= -race
+chaos: c-compiler ## Inject random process and network faults (DURATION=, SEED=, CLASS=, CARRIER=, WORLD=1)
+	@mkdir -p run/chaos
+	$(if $(RACE),CGO_ENABLED=1) go test $(RACE) ./test/e2e -run '^TestChaos$$' -count=1 -v -timeout 24h -artifacts -outputdir run/chaos \
+		-args -chaos.seed=$(SEED) -chaos.duration=$(DURATION) -chaos.class=$(CLASS) $(if $(WORLD),-chaos.world) -chaos.carrier=$(CARRIER)
+
+mutants: bin/dev ## Check that the tests catch each planted bug (MUTANTS=regexp; BY=test tries another test)
+	$(WITH_POSTGRES) go test ./test/mutants -run '^TestEveryMutantIsFound$$' -count=1 -v -timeout 60m \
+		-args -plant -mutants='$(MUTANTS)' -by='$(BY)'
+
+model: ## Model-check the purchase protocol (MODELFLAGS=-all adds the long searches)
+	cd test/model && go test -run '^TestEveryVariant$$' -count=1 -timeout 30m -args -explore $(MODELFLAGS)
+
+fuzz: ## Fuzz every parser (FUZZTIME=20s)
+	scripts/fuzz
+
+postgres-faults: test-tools ## Test a full disk (needs root), failing flushes and a restore
+	$(GOTEST) -tags postgresfaults -run 'TestFlush|TestDiskFull|TestRestore' ./test/e2e $(TESTFLAGS)
+
+pgbouncer: test-tools c-compiler ## Run the end-to-end tests behind PgBouncer
+	$(GOTEST) ./test/e2e $(TESTFLAGS) -args -pooler
+
+test-postgres: $(PG_PREFIX)/bin/postgres ## Run test, test-crash and test-long on another PostgreSQL (PG=14 to 18)
+	env -u DATABASE_URL -u WAYBILL_TEST_DATABASE_URL -u INITDB_TEMPLATE WAYBILL_POSTGRES_BIN=$(PG_PREFIX)/bin \
+		$(MAKE) --no-print-directory test $(if $(filter ./...,$(PACKAGES)),test-crash test-long)
+
+##@ Measure (on an idle Linux machine)
+
+PEAK ?= 1m
+bench: build bin/bench seaweed $(RELEASED) ## Run the benchmarks (ONLY=capacity, PEAK=1m, BENCHFLAGS=--help)
+	$(BATCH) bin/bench --against=$(RELEASED)/bin --peak=$(PEAK) $(if $(ONLY),--only=$(ONLY)) $(BENCHFLAGS)
+
+# The benchmark is a separate module, so that the systems it compares are not dependencies of Waybill.
+bin/bench:
+	cd bench && go mod tidy -diff && go vet ./... && go test ./... && go build -o ../bin/bench . && \
+		go build -o ../bin/bench-dbos ./dbos && go build -o ../bin/bench-carrier ./carrier
+
+LINES ?= 200000
+bench-reconcile: bin/dev ## Time a first reconciliation and a later night (LINES=200000)
+	$(WITH_POSTGRES) go test -tags size ./internal/cli/reconcile -run '^TestSize$$' -count=1 -v -timeout 60m -args -size.lines=$(LINES)
+
+OVERLOAD ?= 60s
+overload: ## Offer twice the capacity, then take the carrier down (OVERLOAD=60s)
+	@mkdir -p run/overload
+	$(BATCH) go test -tags overload ./test/e2e -run '^TestOverload$$' -count=1 -v -timeout 60m -artifacts -outputdir run/overload \
+		-args -overload.duration=$(OVERLOAD)

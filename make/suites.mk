@@ -1,0 +1,58 @@
+##@ Full tier (run by make test-all)
+
+# The race detector costs six times the CPU time, so it covers only the packages with concurrent code.
+# make chaos applies it to the whole programs.
+CONCURRENT := ./outbox/... ./webhook ./caller ./document/... ./migrations ./reconcile/store \
+	./carrier/internal/... ./carrier/sim/simserver/... ./carrier/usps ./internal/httpapi ./internal/order/... \
+	./internal/platform/... ./internal/worker/... ./internal/cli/api ./internal/cli/carriersim ./internal/cli/dev \
+	./test/load ./test/pgrig ./test/testdb
+
+test-race: test-tools c-compiler ## Run the concurrent packages under the race detector (PACKAGES=)
+	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GOTEST) -race -shuffle=on -parallel=4 $(PACKAGES:./...=$(CONCURRENT)) $(TESTFLAGS)
+
+test-crash: test-tools ## Run the short crash matrix
+	$(GOTEST) -tags faultinject -shuffle=on ./test/crash ./internal/platform/fault $(TESTFLAGS)
+
+test-long: test-tools c-compiler ## Run the tests in test/long-tests.txt, such as chaos and upgrades
+	@$(GOTEST) -p 1 -run '^($(LONG))$$' $$(grep -rlE --include='*_test.go' '^func ($(LONG))\(' . | xargs -n 1 dirname | sort -u) $(TESTFLAGS)
+
+# Only make conformance reads the vendors' files.
+unexport VENDOR_DATA
+conformance: test-tools ## Scan barcodes; with VENDOR_DATA=DIR, also check vendors' schemas and recordings
+	scripts/need zbarimg zbar-tools pdftoppm poppler-utils
+	SCAN_BARCODES=1 VENDOR_DATA=$(abspath $(VENDOR_DATA)) $(GOTEST) ./test/conformance $(TESTFLAGS)
+ifeq ($(VENDOR_DATA),)
+	@echo 'VENDOR_DATA is not set: schemas and recordings were not checked.'
+else
+	VENDOR_DATA=$(abspath $(VENDOR_DATA)) $(GOTEST) -run '^TestRecordedPurchases$$' ./test/e2e $(TESTFLAGS)
+endif
+
+objects: test-tools seaweed ## Test document storage on a real S3 server
+	$(GOTEST) -tags objects -run '^TestObjectStorage' ./test/e2e $(TESTFLAGS)
+
+test-reconcile: test-tools seaweed ## Reconcile files from SFTP, S3 and LibreOffice
+	scripts/need /usr/sbin/sshd openssh-server soffice libreoffice-calc-nogui
+	@[ "$$(id -u)" != 0 ] || mkdir -p /run/sshd # sshd needs it when started by root
+	$(GOTEST) -tags integration -run '^TestIntegration' ./internal/cli/reconcile $(TESTFLAGS)
+
+test-browser: bin/waybill bin/dev ## Test the console in headless Chromium (SCREENSHOTS=DIR)
+	scripts/need $(or $(CHROMIUM),chromium) chromium npm npm psql postgresql-client
+	cd test/browser && npm ci --no-audit --no-fund --ignore-scripts
+	bin/dev postgres -- node --test --test-reporter=spec test/browser/console.test.js
+
+test-deploy: build test-tools $(KUBERNETES) $(PROMETHEUS) ## Test the alerts, and the Helm chart on a real kube-apiserver
+	$(PROMETHEUS)/usr/bin/promtool test rules deploy/alerts_test.yml
+	PATH="$(CURDIR)/bin:$(KUBERNETES)/bin:$$PATH" $(GOTEST) -tags helm ./test/helm $(TESTFLAGS)
+
+test-install: ## Install from a clone and the .deb, then run the demo and the manual's examples (Debian)
+	scripts/need curl curl jq jq npm npm python3 python3
+	go test -tags install -count=1 -timeout 20m ./test/install $(TESTFLAGS)
+
+FAULTS ?= 21
+ha: ## Fail over a Patroni cluster under load (Linux; FAULTS=21, or 3 in make test-all)
+	go test -tags ha ./test/e2e -run '^TestHighAvailability$$' -count=1 -v -timeout 2h $(TESTFLAGS) -args -ha.faults=$(FAULTS)
+
+# Aliases for existing scripts.
+test-raced: test-race
+test-unraced: test
+test-alone: test test-race test-crash test-long

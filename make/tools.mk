@@ -1,0 +1,59 @@
+# Tools and servers are installed on first use, in a cache that all checkouts share.
+CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/waybill
+
+LINT_VERSION := 2.15.0
+GOTESTSUM_VERSION := v1.13.0
+# Update the vulnerability scanner and its advisories before a release.
+VULN_VERSION := v1.9.0
+VULNDB_VERSION := v0.0.0-20261105234957-e22db6528018
+
+LINT := $(CACHE)/golangci-lint-$(LINT_VERSION)
+GOTESTSUM := $(CACHE)/gotestsum-$(GOTESTSUM_VERSION)/gotestsum
+VULNDB := $(CACHE)/vulndb-$(VULNDB_VERSION)
+KUBERNETES := $(CACHE)/kubernetes
+PROMETHEUS := $(CACHE)/prometheus
+SEAWEED := $(HOME)/.cache/waybill/seaweedfs
+
+# Under root, Postgres runs as another user, who cannot read root's home directory.
+PG ?= 18
+PG_PREFIX := $(if $(filter 0,$(shell id -u)),/var/cache/waybill,$(CACHE))/postgresql-$(PG)
+
+CONDA = { command -v micromamba >/dev/null || { echo 'Install micromamba first.' >&2; exit 1; }; } && \
+	micromamba create -q -y --override-channels -c conda-forge -p
+
+##@ Set up in advance (optional)
+
+tools: test-tools $(LINT) ## Install the test runner, the linter, Postgres, PgBouncer and strace
+	bin/dev tools
+
+seaweed: ## Install SeaweedFS, the S3 server of the tests
+	@command -v weed >/dev/null || test -x $(SEAWEED)/bin/weed || { $(CONDA) $(SEAWEED) seaweedfs=4.18; }
+
+test-tools: bin/dev $(GOTESTSUM)
+
+c-compiler:
+	@scripts/need $(firstword $(CC)) "gcc libc6-dev"
+
+$(GOTESTSUM):
+	GOBIN=$(@D) go install gotest.tools/gotestsum@$(GOTESTSUM_VERSION)
+
+$(LINT):
+	GOBIN=$(@D) go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$(LINT_VERSION)
+	mv $(@D)/golangci-lint $@
+
+# The advisories are a Go module (67 MB), so a scan needs only the module proxy.
+$(VULNDB):
+	@mkdir -p $(@D)
+	go run ./tools/vulndb $(VULNDB_VERSION) $@
+
+$(PG_PREFIX)/bin/postgres:
+	@$(CONDA) $(PG_PREFIX) postgresql=$(PG)
+
+$(KUBERNETES):
+	@$(CONDA) $@ kubernetes-helm=4.2 kubernetes-server=1.34 kubernetes-client=1.34 etcd
+
+# Unpacked rather than installed, because the package would start a server.
+$(PROMETHEUS):
+	rm -rf $@.tmp && mkdir -p $@.tmp
+	cd $@.tmp && { apt-get download -qq prometheus || { apt-get update -qq && apt-get download -qq prometheus; }; } && dpkg-deb -x *.deb .
+	mv $@.tmp $@
