@@ -1,8 +1,8 @@
 ## Entries for real carriers. Copy those you need into carriers.yaml, which explains the common
 ## settings, and remove the leading "# ". Keep timeouts long: a short one only creates unknown outcomes.
 
-## Test an entry with "waybill worker carriers verify NAME"; see docs/carriers.md.
-## For a proxy or a private CA, add proxy_env or ca_file to an entry; see docs/security.md.
+## Test an entry with "waybill worker carriers verify NAME"; see docs/operators/carriers.md.
+## For a proxy or a private CA, add proxy_env or ca_file to an entry; see docs/operators/security.md.
 
 # default_carrier: usps
 

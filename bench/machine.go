@@ -72,7 +72,7 @@ func firstWord(path string) string {
 // hugePages are as many pages of 2 MB as Postgres' shared memory takes, with the buffers of load.PostgresSettings.
 const hugePages = 1100
 
-// keepHugePagesUntilEnd sets memory aside for Postgres in large pieces, as its machine should: docs/performance.md
+// keepHugePagesUntilEnd sets memory aside for Postgres in large pieces, as its machine should: docs/operators/performance.md
 // says what that is worth. Where we may not, or there is none, Postgres does without. What it returns gives the
 // memory back.
 func keepHugePagesUntilEnd() (restore func()) {

@@ -6,7 +6,7 @@ groups:
         expr: max(waybill_intents_left_to_person) > 0
         labels: {severity: page}
         annotations:
-          runbook_url: docs/runbook.md#an-intent-in-doubt
+          runbook_url: docs/operators/runbook.md#an-intent-in-doubt
           summary: "{{ $value }} intents are in doubt and need manual review. Check with the carrier, then run: waybill api settle"
       - alert: LabelLongInDoubt
         # Keep "for" above the longest quiet period in carriers.yaml.
@@ -14,61 +14,61 @@ groups:
         for: 30m
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#an-intent-in-doubt
+          runbook_url: docs/operators/runbook.md#an-intent-in-doubt
           summary: "Intents have been in doubt for 30 minutes. Check that carrier lookups succeed."
       - alert: LabelsWaiting
         expr: max(waybill_oldest_pending_seconds) > 120
         labels: {severity: page}
         annotations:
-          runbook_url: docs/runbook.md#orders-are-waiting
+          runbook_url: docs/operators/runbook.md#orders-are-waiting
           summary: "The oldest pending order is {{ $value | humanizeDuration }} old. GET /v1/intents?state=pending&callers=all shows the carrier and reason."
       - alert: LabelWithoutDocument
         expr: max(waybill_labels_without_document) > 0
         for: 10m
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#documents
+          runbook_url: docs/operators/runbook.md#documents
           summary: "{{ $value }} labels were bought and cannot be printed"
       - alert: ObjectStorageFailing
         expr: sum(increase(waybill_document_fallbacks_total[5m])) > 0
         for: 10m
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#documents
+          runbook_url: docs/operators/runbook.md#documents
           summary: "Object storage is failing, so documents are filling Postgres. Check the workers' logs."
       - alert: VoidInDoubt
         expr: max(waybill_voids{state="in_doubt"}) > 0
         for: 10m
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#voids
+          runbook_url: docs/operators/runbook.md#voids
           summary: "The result of {{ $value }} voids is still unknown after three days. Check them with the carrier."
       - alert: ParcelWithTwoLabels
         expr: max by (void_state) (waybill_replaced_labels_live{void_state=~"none|refused"}) > 0
         for: 1h
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#voids
+          runbook_url: docs/operators/runbook.md#voids
           summary: "{{ $value }} parcels have two live labels; the void of the older one is: {{ $labels.void_state }}"
       - alert: EventsUndelivered
         expr: max(waybill_webhook_oldest_due_seconds) > 3600
         for: 10m
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#webhooks
+          runbook_url: docs/operators/runbook.md#webhooks
           summary: "A webhook has been undelivered for {{ $value | humanizeDuration }}. Run: waybill api webhooks list"
       - alert: CarrierHeldBack
         expr: max by (carrier) (waybill_breaker_open) > 0
         for: 1m
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#orders-are-waiting
+          runbook_url: docs/operators/runbook.md#orders-are-waiting
           summary: "Calls to {{ $labels.carrier }} are failing, and its circuit breaker is open."
       - alert: CommitsLost
         expr: max(waybill_lost_commits) > 0
         labels: {severity: page}
         annotations:
-          runbook_url: docs/runbook.md#lost-commits
+          runbook_url: docs/operators/runbook.md#lost-commits
           summary: "The database may have lost commits. All purchases are held until you begin a recovery."
       - alert: ServiceDown
         # Most other alerts depend on gauges that only workers export.
@@ -76,7 +76,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          runbook_url: docs/runbook.md#processes
+          runbook_url: docs/operators/runbook.md#processes
           summary: "{{ $labels.job }} {{ $labels.instance }} is down."
 
   - name: accounts
@@ -85,33 +85,33 @@ groups:
         expr: max by (carrier) (waybill_account_state{state="out_of_funds"}) > 0
         labels: {severity: page}
         annotations:
-          runbook_url: docs/runbook.md#accounts
+          runbook_url: docs/operators/runbook.md#accounts
           summary: "Account {{ $labels.carrier }} is out of funds. Its orders are held until you top it up."
       - alert: AccountBadCredentials
         expr: max by (carrier) (waybill_account_state{state="bad_credentials"}) > 0
         for: 1m
         labels: {severity: page}
         annotations:
-          runbook_url: docs/runbook.md#accounts
+          runbook_url: docs/operators/runbook.md#accounts
           summary: "The carrier rejects the credentials of account {{ $labels.carrier }}. Replace its secret."
       - alert: AccountPaused
         expr: max by (carrier) (waybill_account_state{state="paused"}) > 0
         labels: {severity: page}
         annotations:
-          runbook_url: docs/runbook.md#accounts
+          runbook_url: docs/operators/runbook.md#accounts
           summary: "Account {{ $labels.carrier }} is paused. For the cause, run: waybill api accounts list"
       - alert: AccountSpendLimit
         expr: max by (carrier) (waybill_account_state{state="spend_limit"}) > 0
         labels: {severity: page}
         annotations:
-          runbook_url: docs/runbook.md#accounts
+          runbook_url: docs/operators/runbook.md#accounts
           summary: "Account {{ $labels.carrier }} reached its daily spend limit. Raise it, or its orders wait until midnight UTC."
       - alert: AccountThrottled
         expr: max by (carrier) (avg_over_time(waybill_account_state{state="throttled"}[10m])) > 0.5
         for: 5m
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#accounts
+          runbook_url: docs/operators/runbook.md#accounts
           summary: "Account {{ $labels.carrier }} is throttled most of the time. Lower its requests_per_minute."
       - alert: OrdersRejected
         expr: >-
@@ -119,14 +119,14 @@ groups:
           > 0.2 * sum by (carrier) (increase(waybill_intents_ended_total[10m]))
         labels: {severity: page}
         annotations:
-          runbook_url: docs/runbook.md#orders-are-rejected
+          runbook_url: docs/operators/runbook.md#orders-are-rejected
           summary: "More than 20% of orders for {{ $labels.carrier }} end without a label. List the rejected and failed intents for the reasons."
       - alert: DiscardedLabelNotVoided
         expr: max(waybill_discarded_labels_unvoided) > 0
         for: 30m
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#voids
+          runbook_url: docs/operators/runbook.md#voids
           summary: "{{ $value }} labels of rejected orders were charged and not voided. See GET /v1/discarded-labels."
 
   - name: load
@@ -136,7 +136,7 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          runbook_url: docs/runbook.md#database-load
+          runbook_url: docs/operators/runbook.md#database-load
           summary: "More than 1% of requests get 503. Check the database's health and capacity."
       - alert: QueueLong
         # Half of a queue's capacity.
@@ -144,7 +144,7 @@ groups:
         for: 1m
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#database-load
+          runbook_url: docs/operators/runbook.md#database-load
           summary: "{{ $value }} items are queued for {{ $labels.step }}. Postgres is not keeping up."
       - alert: SweeperStandsStill
         # The offset is WAYBILL_KEY_TTL plus one hour.
@@ -152,7 +152,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#database-load
+          runbook_url: docs/operators/runbook.md#database-load
           summary: "Expired idempotency keys are not being purged. Check the workers' logs."
 
   - name: idempotency
@@ -161,31 +161,31 @@ groups:
         expr: sum(increase(waybill_parcel_conflicts_total[10m])) > 0
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#callers
+          runbook_url: docs/operators/runbook.md#callers
           summary: "A caller sends new idempotency keys for parcels that are already ordered. Fix its retry logic."
       - alert: KeysKeptTooShort
         expr: sum(increase(waybill_late_repeats_total[10m])) > 0
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#callers
+          runbook_url: docs/operators/runbook.md#callers
           summary: A caller repeats a request whose key was purged; lengthen WAYBILL_KEY_TTL
       - alert: KeyOfAnotherCaller
         expr: sum(waybill_replay_caller_mismatch_total) > 0
         labels: {severity: page}
         annotations:
-          runbook_url: docs/runbook.md#callers
+          runbook_url: docs/operators/runbook.md#callers
           summary: "An idempotency key resolved to another caller's intent. This indicates a bug or corrupt data."
       - alert: LeaseTooShort
         expr: sum(increase(waybill_lost_leases_total[10m])) > 0
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#processes
+          runbook_url: docs/operators/runbook.md#processes
           summary: "Carrier calls outlast their lease. Raise WAYBILL_LEASE."
       - alert: WorkersDie
         expr: sum(increase(waybill_takeovers_total[10m])) > 10
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#processes
+          runbook_url: docs/operators/runbook.md#processes
           summary: "Many attempts were taken over from dead workers. Check for crashes and out-of-memory kills."
   - name: reconciliation
     rules:
@@ -194,25 +194,25 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#reconciliation
+          runbook_url: docs/operators/runbook.md#reconciliation
           summary: "{{ $labels.carrier }} has had no good reconciliation for 26 hours. Check the timer and the last summary."
       - alert: DisputeDeadlineNear
         expr: min by (carrier) (waybill_reconcile_dispute_deadline_timestamp_seconds) - time() < 3 * 86400
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#reconciliation
+          runbook_url: docs/operators/runbook.md#reconciliation
           summary: "A {{ $labels.carrier }} finding must be disputed within three days. Run waybill reconcile findings list."
       - alert: OverchargesUnreviewed
         expr: max by (carrier, currency) (max_over_time(waybill_reconcile_open_amount[15m])) > 100
         for: 3d
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#reconciliation
+          runbook_url: docs/operators/runbook.md#reconciliation
           summary: "{{ $value }} {{ $labels.currency }} billed by {{ $labels.carrier }} awaits review."
       - alert: ReconciliationMetricsDown
         expr: max(waybill_reconcile_metrics_up) == 0
         for: 30m
         labels: {severity: ticket}
         annotations:
-          runbook_url: docs/runbook.md#reconciliation
+          runbook_url: docs/operators/runbook.md#reconciliation
           summary: "The API cannot read the reconciliation tables. Check its database rights."

@@ -11,16 +11,16 @@ import (
 func TestEveryAlertHasARunbookSectionAndATest(t *testing.T) {
 	t.Parallel()
 	sections := map[string]string{}
-	for text := range strings.SplitSeq(read(t, []string{"runbook.md"}), "\n## ") {
+	for text := range strings.SplitSeq(read(t, "operators/runbook.md"), "\n## ") {
 		title, _, _ := strings.Cut(text, "\n")
 		sections[strings.ToLower(strings.ReplaceAll(title, " ", "-"))] = text
 	}
-	cases := read(t, []string{"../deploy/alerts_test.yml"})
-	rules := strings.Split(read(t, []string{"../deploy/alerts.yml"}), "- alert: ")[1:]
+	cases := read(t, "../deploy/alerts_test.yml")
+	rules := strings.Split(read(t, "../deploy/alerts.yml"), "- alert: ")[1:]
 	require.NotEmpty(t, rules)
 	for _, rule := range rules {
 		name, _, _ := strings.Cut(rule, "\n")
-		_, link, _ := strings.Cut(rule, "runbook_url: docs/runbook.md#")
+		_, link, _ := strings.Cut(rule, "runbook_url: docs/operators/runbook.md#")
 		anchor, _, _ := strings.Cut(link, "\n")
 		require.Contains(t, sections[anchor], "`"+name+"`")
 		require.Contains(t, cases, `alertname="`+name+`", alertstate="firing"`)

@@ -1,7 +1,9 @@
 package docs
 
 import (
+	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -14,35 +16,100 @@ import (
 var (
 	codeBlock   = regexp.MustCompile("(?s)```.*?```")
 	localLink   = regexp.MustCompile(`\]\(([^):#\s]*)(?:#([^)]+))?\)`)
+	manualPath  = regexp.MustCompile(`\b(docs/[\w/-]+\.md)(?:#([\w-]+))?`)
 	heading     = regexp.MustCompile(`(?m)^#+ (.*)`)
 	punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
 )
 
-// TestLinks checks every local link and anchor, and that the README lists every page.
 func TestLinks(t *testing.T) {
 	t.Parallel()
-	prose := func(page string) string { return codeBlock.ReplaceAllString(lines(t, page), "") }
-	pages, err := filepath.Glob("*.md")
-	require.NoError(t, err)
-	for _, page := range pages {
-		if !strings.Contains(prose("../README.md"), "(docs/"+page+")") {
-			t.Errorf("README.md does not list %s", page)
+	checkLinks(t, "..")
+}
+
+func TestInstalledManual(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	cmd := exec.CommandContext(t.Context(), "sh", "scripts/install-manual", dir)
+	cmd.Dir = ".."
+	out, err := cmd.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	require.Equal(t, files(t, ".", `\.md$`), files(t, filepath.Join(dir, "docs"), `\.md$`))
+	require.Equal(t, read(t, "README.md"), read(t, filepath.Join(dir, "docs/README.md")), "the index lost a link")
+	checkLinks(t, dir)
+}
+
+func TestEveryPageIsListed(t *testing.T) {
+	t.Parallel()
+	for _, page := range files(t, ".", `\.md$`) {
+		if page == "README.md" || page == "runbook.md" { // These only link to other pages.
+			continue
+		}
+		require.Contains(t, prose(t, "README.md"), "("+page+")")
+		require.Contains(t, prose(t, "../README.md"), "(docs/"+page+")")
+	}
+}
+
+// TestPathsInSource checks the pages that comments, messages and deployment files name.
+func TestPathsInSource(t *testing.T) {
+	t.Parallel()
+	for _, file := range files(t, "..", `^(deploy|scripts|make)/|\.(go|html|json|pml|ya?ml)$`) {
+		for _, path := range manualPath.FindAllStringSubmatch(read(t, filepath.Join("..", file)), -1) {
+			checkTarget(t, file, filepath.Join("..", path[1]), path[2])
 		}
 	}
-	for _, page := range append(pages, "../README.md") {
-		for _, link := range localLink.FindAllStringSubmatch(prose(page), -1) {
-			target, anchor := page, link[2]
+}
+
+// checkLinks checks every local link and anchor in the Markdown files under root.
+func checkLinks(t *testing.T, root string) {
+	t.Helper()
+	for _, name := range files(t, root, `\.md$`) {
+		page := filepath.Join(root, name)
+		for _, link := range localLink.FindAllStringSubmatch(prose(t, page), -1) {
+			target := page
 			if link[1] != "" {
 				target = filepath.Join(filepath.Dir(page), link[1])
 			}
-			isAnchor := func(h []string) bool {
-				return anchor == strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-")
-			}
-			if _, err := os.Stat(target); err != nil {
-				t.Errorf("%s: %v", page, err)
-			} else if anchor != "" && !slices.ContainsFunc(heading.FindAllStringSubmatch(prose(target), -1), isAnchor) {
-				t.Errorf("%s: %s has no heading %s", page, target, anchor)
-			}
+			checkTarget(t, name, target, link[2])
 		}
 	}
+}
+
+func checkTarget(t *testing.T, source, target, anchor string) {
+	t.Helper()
+	isAnchor := func(h []string) bool {
+		return anchor == strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-")
+	}
+	if _, err := os.Stat(target); err != nil {
+		t.Errorf("%s: %v", source, err)
+	} else if anchor != "" && !slices.ContainsFunc(heading.FindAllStringSubmatch(prose(t, target), -1), isAnchor) {
+		t.Errorf("%s: %s has no heading %s", source, target, anchor)
+	}
+}
+
+func prose(t *testing.T, page string) string {
+	t.Helper()
+	return codeBlock.ReplaceAllString(lines(t, page), "")
+}
+
+// ignoredDir matches build output, hidden folders, dependencies and fixtures.
+var ignoredDir = regexp.MustCompile(`^(bin|dist|run|vendor)$|(^|/)(\.[^/]+|node_modules|testdata)$`)
+
+// files returns the paths under root that match pattern, relative to root.
+func files(t *testing.T, root, pattern string) []string {
+	t.Helper()
+	wanted := regexp.MustCompile(pattern)
+	var paths []string
+	require.NoError(t, fs.WalkDir(os.DirFS(root), ".", func(path string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && ignoredDir.MatchString(path):
+			return fs.SkipDir
+		case entry.Type().IsRegular() && wanted.MatchString(path):
+			paths = append(paths, path)
+		}
+		return nil
+	}))
+	require.NotEmpty(t, paths)
+	return paths
 }

@@ -33,7 +33,7 @@ func receive(verifier *standardwebhooks.Webhook, apply func(id string, event []b
 // TestReceive: the page shows the function above, and it does what the page says.
 func TestReceive(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("webhooks.md")
+	page, err := os.ReadFile("integrators/webhooks.md")
 	require.NoError(t, err)
 	source, err := os.ReadFile("receive_test.go")
 	require.NoError(t, err)

@@ -38,13 +38,13 @@ func TestReference(t *testing.T) {
 		codes[string(code)] = fmt.Sprintf("%d: %s", doc.Status, doc.Title)
 	}
 	page := "# Reference\n\nGenerated from the source by `go test ./docs -run TestReference -update`. " +
-		"Each command's `--help` shows its flags, and the [API guide](api.md) says how to handle errors.\n" +
-		"Secrets have no flag and are described under [security](security.md), [storage](storage.md) and the [console](console.md).\n" +
+		"Each command's `--help` shows its flags, and the [API guide](integrators/api.md) says how to handle errors.\n" +
+		"Secrets have no flag and are described under [security](operators/security.md), [storage](operators/storage.md) and the [console](console.md).\n" +
 		section("Settings", r.settings) + section("Metrics", r.metrics) + section("Error codes", codes)
 	if *update {
 		require.NoError(t, os.WriteFile("reference.md", []byte(page), 0o644))
 	}
-	require.Equal(t, page, read(t, []string{"reference.md"}), "run: go test ./docs -run TestReference -update")
+	require.Equal(t, page, read(t, "reference.md"), "run: go test ./docs -run TestReference -update")
 }
 
 type reference struct{ settings, metrics map[string]string }

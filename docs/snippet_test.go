@@ -19,13 +19,13 @@ func TestGoSnippet(t *testing.T) {
 	require.True(t, found)
 	snippet, _, found := strings.Cut(buy, "return nil\n}\n")
 	require.True(t, found)
-	require.Contains(t, lines(t, "clients.md"), "```go\n"+snippet+"```\n")
+	require.Contains(t, lines(t, "integrators/clients.md"), "```go\n"+snippet+"```\n")
 	require.Contains(t, lines(t, "../client/client.go"), "\n"+snippet)
 }
 
 func TestAPIPageListsEveryProblemCode(t *testing.T) {
 	t.Parallel()
-	page := lines(t, "api.md")
+	page := lines(t, "integrators/api.md")
 	for _, code := range problem.Codes() {
 		require.Regexp(t, fmt.Sprintf("\n\\| [0-9, ]*%d.*`%s`", problem.New(code, "").Status, code), page)
 	}

@@ -2,7 +2,7 @@
 // each of its shipments. Labels are not bought at DHL directly, so there is no adapter.
 //
 // Column names come from importers that are public; DHL lets customers choose and order columns, so they are
-// read by name. docs/invoice-formats.md says of each fact how certain it is.
+// read by name. docs/finance/invoice-formats.md says of each fact how certain it is.
 package dhl
 
 import (

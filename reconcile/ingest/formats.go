@@ -121,7 +121,7 @@ func (o Options) nearest(candidates []invoice.Dialect, heads [][]byte) error {
 		return best
 	}
 	if len(candidates) > 1 || best == nil {
-		best = invoice.Unreadable("the file is in no known format: describe its columns with --columns (see docs/invoice-formats.md)")
+		best = invoice.Unreadable("the file is in no known format: describe its columns with --columns (see docs/finance/invoice-formats.md)")
 	}
 	return noTableError{best}
 }

@@ -111,7 +111,7 @@ func TestAmbiguityNamesItsSetting(t *testing.T) {
 
 func TestTheManualsMapTranslatesValuesAndSigns(t *testing.T) {
 	t.Parallel()
-	manual, err := os.ReadFile("../../docs/invoice-formats.md")
+	manual, err := os.ReadFile("../../docs/finance/invoice-formats.md")
 	require.NoError(t, err)
 	_, block, _ := strings.Cut(string(manual), "```yaml\n")
 	block, _, _ = strings.Cut(block, "```")

@@ -265,9 +265,9 @@ func TestManualListsWhatEachCarrierOffers(t *testing.T) {
 		row(string(f), func(l carrier.Limits) string { return map[bool]string{true: "yes", false: "no"}[l.Offers(f)] })
 	}
 	row("label_size", func(l carrier.Limits) string { return strings.Join(l.LabelSizes, ", ") })
-	manual, err := os.ReadFile("../../docs/shipments.md")
+	manual, err := os.ReadFile("../../docs/integrators/shipments.md")
 	require.NoError(t, err)
 	if table := strings.Join(rows, "\n"); !bytes.Contains(manual, []byte(table+"\n\n")) {
-		t.Fatalf("docs/shipments.md must contain:\n%s", table)
+		t.Fatalf("docs/integrators/shipments.md must contain:\n%s", table)
 	}
 }

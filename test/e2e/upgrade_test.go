@@ -22,7 +22,7 @@ import (
 type version struct{ name, dir string }
 
 // nextMigration is what a migration may do while programs that do not know it are at work: see
-// docs/development.md.
+// docs/contributors/development.md.
 const nextMigration = `
 	ALTER TABLE idempotency_keys ADD COLUMN next_seen timestamptz DEFAULT now();
 	ALTER TABLE label_intents ADD COLUMN next_note text;

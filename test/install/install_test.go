@@ -63,7 +63,7 @@ func testREADME(t *testing.T, dir string) {
 // testGettingStarted runs the page and compares each status with the one in its comment.
 func testGettingStarted(t *testing.T, dir string) {
 	t.Helper()
-	script := blocks(t, "docs/getting-started.md", "bash")
+	script := blocks(t, "docs/integrators/getting-started.md", "bash")
 	out := shell(t, dir, script)
 	status := regexp.MustCompile(`HTTP (\d+(?: or \d+)?)`)
 	want, got := status.FindAllStringSubmatch(script, -1), status.FindAllStringSubmatch(out, -1)
@@ -78,7 +78,7 @@ func testGettingStarted(t *testing.T, dir string) {
 func testClients(t *testing.T, dir string) {
 	t.Helper()
 	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata")))
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "buy.ts"), []byte(blocks(t, "docs/clients.md", "ts")), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "buy.ts"), []byte(blocks(t, "docs/integrators/clients.md", "ts")), 0o600))
 	t.Log(shell(t, dir, `. run/env
 		npm install --ignore-scripts --no-audit --no-fund --prefer-offline
 		curl -fsSO "$WAYBILL_URL/v1/openapi.json"
@@ -87,7 +87,7 @@ func testClients(t *testing.T, dir string) {
 		npx tsc --strict --target es2022 --module nodenext buy.ts types.ts`))
 	bought := shell(t, dir, `. run/env; node --no-warnings buy.js`)
 	require.Regexp(t, `^bought: SIM`, bought)
-	require.Equal(t, bought, shell(t, dir, `. run/env; python3 -c "$1"`, blocks(t, "docs/clients.md", "python")))
+	require.Equal(t, bought, shell(t, dir, `. run/env; python3 -c "$1"`, blocks(t, "docs/integrators/clients.md", "python")))
 }
 
 // startRun keeps "waybill run" running on free ports until the test ends.

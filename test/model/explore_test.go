@@ -97,7 +97,7 @@ func requireSound(t *testing.T, variants []variant) {
 // TestVariantsAreTold: the page says of every variant what came of it.
 func TestVariantsAreTold(t *testing.T) {
 	t.Parallel()
-	page := read(t, filepath.Join("../..", "docs", "model.md"))
+	page := read(t, "README.md")
 	for _, v := range slices.Concat(holds, bugs, limits) {
 		if v.long {
 			continue

@@ -5,7 +5,7 @@
  * another takes its place; a request reaches the carrier however late; an answer is lost. None of
  * these is counted, so none is bounded. clock.pml has the times.
  *
- * Each inline is a step of the Go code; docs/model.md has the table. What the carrier offers is
+ * Each inline is a step of the Go code; README.md has the table. What the carrier offers is
  * chosen by -DKEYED (it honours our key) and -DLOOKUP (it shows labels by our reference); with
  * neither it is blind. -DPERSON adds somebody who settles doubts and cancels labels; with -DRECONFIGURED
  * workers disagree about the carrier's account, with -DREKEYED about whether it honours a key; with

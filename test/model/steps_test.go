@@ -20,11 +20,11 @@ var (
 	quoted  = regexp.MustCompile("`([^`]+)`")
 )
 
-// TestStepsAreMapped: the table in docs/model.md has every step of the models; each names functions
+// TestStepsAreMapped: the table in README.md has every step of the models; each names functions
 // that there are, and fault points that are in the code.
 func TestStepsAreMapped(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile(filepath.Join("../..", "docs", "model.md"))
+	page, err := os.ReadFile("README.md")
 	require.NoError(t, err)
 	inCode, err := faultpoints.InCode("../..")
 	require.NoError(t, err)

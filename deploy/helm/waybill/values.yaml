@@ -97,5 +97,5 @@ monitoring:
   serviceMonitor: false
   rules: false
   labels: {}
-  # Where your copy of docs/runbook.md is published.
-  runbookURL: docs/runbook.md
+  # Where your copy of docs/operators/runbook.md is published.
+  runbookURL: docs/operators/runbook.md

@@ -9,7 +9,7 @@ import (
 	"waybill/outbox"
 )
 
-// recoveryCommands frame the time after a restore from a backup: see docs/operating.md.
+// recoveryCommands frame the time after a restore from a backup: see docs/operators/operating.md.
 type recoveryCommands struct {
 	Begin   beginRecoveryCommand `cmd:"" help:"Start recovery after a restore, before starting any worker. Workers then assume that carrier calls may be unrecorded."`
 	Dismiss dismissCommand       `cmd:"" help:"Release purchases that are held for lost commits, after a planned switchover or upgrade that lost nothing."`

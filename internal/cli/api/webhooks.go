@@ -15,7 +15,7 @@ import (
 	"waybill/webhook"
 )
 
-// webhooksCommands manage where callers hear of events: see docs/webhooks.md.
+// webhooksCommands manage where callers hear of events: see docs/integrators/webhooks.md.
 type webhooksCommands struct {
 	Create    createWebhookCommand    `cmd:"" help:"Create an endpoint and print its signing secret on standard output. It is shown only once."`
 	List      listWebhooksCommand     `cmd:"" help:"List endpoints, including disabled ones."`

@@ -36,7 +36,7 @@ Console: {{.API}}/console
 Sign in with the key {{.ConsoleKey}}
 For sample orders and findings, start with --sample (make run SAMPLE=1).
 
-Printing, voiding and invoices: docs/getting-started.md.
+Printing, voiding and invoices: docs/integrators/getting-started.md.
 Metrics: {{.APIAdmin}}/metrics and {{.WorkerAdmin}}/metrics.
 State and logs are kept in {{.Dir}}/. Press Ctrl-C to stop.
 {{define "env" -}}

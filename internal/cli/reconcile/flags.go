@@ -21,7 +21,7 @@ type runCommand struct {
 	AsOf     string        `required:"" placeholder:"YYYY-MM-DD" help:"The last day whose labels and invoices count. A future day stores nothing."`
 	Out      string        `required:"" placeholder:"DIR" help:"The folder for the report. It is created if missing."`
 	Since    string        `placeholder:"YYYY-MM-DD" help:"The first day whose labels must be billed. Default: all labels."`
-	Rules    string        `placeholder:"FILE" help:"A YAML file with tolerances, deadlines and charge kinds. See docs/reconcile.md."`
+	Rules    string        `placeholder:"FILE" help:"A YAML file with tolerances, deadlines and charge kinds. See docs/finance/reconcile.md."`
 	Carriers string        `placeholder:"FILE" help:"The carriers file, to assign invoices to entries by kind and account."`
 	Grace    int           `default:"-1" help:"Days the carrier may take to bill a label or credit a void. Default: the rules file, or 14."`
 	KeyTTL   time.Duration `name:"key-ttl" env:"WAYBILL_KEY_TTL" default:"24h" help:"How long the service keeps completed idempotency keys."`
@@ -32,7 +32,7 @@ type runCommand struct {
 	AllowEmpty bool `help:"Report on all stored invoices, and accept that there is no new file."`
 
 	Format      string `default:"auto" help:"auto, neutral, ups, fedex, fedex-intl, dhl-express, usps-eps, easypost-invoice, easypost-payments or shipengine-adjustments."`
-	Columns     string `placeholder:"FILE" help:"A column map for any other layout. See docs/invoice-formats.md."`
+	Columns     string `placeholder:"FILE" help:"A column map for any other layout. See docs/finance/invoice-formats.md."`
 	DateOrder   string `placeholder:"ORDER" help:"day-first or month-first, for files whose dates are ambiguous."`
 	DecimalMark string `placeholder:"MARK" help:"point or comma, for files whose amounts are ambiguous."`
 	Account     string `placeholder:"NUMBER" help:"The account of files that have no account column."`

@@ -11,7 +11,7 @@ import (
 )
 
 type nightlyCommand struct {
-	Config   string        `required:"" placeholder:"FILE" help:"The YAML file with sources and recipients. See docs/reconcile.md."`
+	Config   string        `required:"" placeholder:"FILE" help:"The YAML file with sources and recipients. See docs/finance/reconcile.md."`
 	AsOf     string        `xor:"when" placeholder:"YYYY-MM-DD" help:"The last day whose labels and invoices count. Default: today."`
 	At       string        `xor:"when" placeholder:"HH:MM" help:"Keep running: reconcile now, then daily at this time. For hosts without a timer."`
 	Full     bool          `help:"Examine all history instead of what changed."`

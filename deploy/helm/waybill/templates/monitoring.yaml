@@ -20,6 +20,6 @@ metadata:
   name: {{ include "waybill.name" $ }}
   labels: {{ toJson .labels }}
 spec:
-  {{- $.Files.Get "files/alerts.yml" | replace "docs/runbook.md" .runbookURL | replace "up{" (printf "up{namespace=%q, " $.Release.Namespace) | nindent 2 }}
+  {{- $.Files.Get "files/alerts.yml" | replace "docs/operators/runbook.md" .runbookURL | replace "up{" (printf "up{namespace=%q, " $.Release.Namespace) | nindent 2 }}
 {{- end }}
 {{- end }}

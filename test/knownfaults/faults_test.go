@@ -1,5 +1,5 @@
-// Package docs holds the pages that describe the service, and a test of what they refer to.
-package docs
+// Package knownfaults checks that the tests named in README.md exist.
+package knownfaults
 
 import (
 	"fmt"
@@ -10,14 +10,17 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"go.uber.org/goleak"
 )
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 var (
 	faultRow = regexp.MustCompile(`(?m)^\| ([A-H]\d+) \| (.+?) \| (.+?) \| (.+) \|$`)
 	testName = regexp.MustCompile("`([a-z0-9/]+):(Test[A-Za-z0-9]+)((?:/[^`]+)?)`")
 )
 
-// faults are the ids that known-faults.md goes through. None may be left out, and none comes twice.
+// faults lists the ids that README.md must contain, once each.
 var faults = map[string][]int{
 	"A": {1, 2, 4, 5, 7, 8, 10, 11, 13, 14, 16, 17, 19, 20, 22, 23, 25, 26, 28, 29, 31, 32, 34},
 	"B": {1, 2, 4, 5, 7, 8, 10, 11, 13, 14, 16, 17, 19, 20, 22, 23, 25, 26, 28},
@@ -32,14 +35,14 @@ var faults = map[string][]int{
 	"H": {1, 2, 4, 5, 7, 8, 10, 11, 13, 14},
 }
 
-// TestKnownFaults: every row names tests that there are, or says why it needs none.
+// TestKnownFaults checks that every row names existing tests, or says why it needs none.
 func TestKnownFaults(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("known-faults.md")
+	page, err := os.ReadFile("README.md")
 	require.NoError(t, err)
 	rows := map[string]string{}
 	for _, row := range faultRow.FindAllStringSubmatch(string(page), -1) {
-		require.NotContains(t, rows, row[1], "a row comes twice")
+		require.NotContains(t, rows, row[1], "duplicate row")
 		rows[row[1]] = row[4]
 	}
 	for section, numbers := range faults {
@@ -56,14 +59,14 @@ func TestKnownFaults(t *testing.T) {
 			delete(rows, id)
 		}
 	}
-	require.Empty(t, rows, "rows that nobody expects")
+	require.Empty(t, rows, "unexpected rows")
 }
 
-// requireTest looks for a test, and for the name of its case, among a package's tests. The cases of a
-// suite that a package runs stand in the suite.
+// requireTest checks that a package declares a test and its subtest. The subtest may also be
+// declared in carriertest, if the package runs that suite.
 func requireTest(t *testing.T, id, in, name, subtest string) {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join("..", in, "*_test.go"))
+	files, err := filepath.Glob(filepath.Join("../..", in, "*_test.go"))
 	require.NoError(t, err)
 	require.NotEmpty(t, files, "%s: %s has no tests", id, in)
 	tests := read(t, files)
@@ -74,11 +77,11 @@ func requireTest(t *testing.T, id, in, name, subtest string) {
 	}
 	body := tests
 	if strings.Contains(tests, "carriertest.Run(") {
-		suite, err := filepath.Glob("../carrier/carriertest/*.go")
+		suite, err := filepath.Glob("../../carrier/carriertest/*.go")
 		require.NoError(t, err)
 		body += read(t, suite)
 	}
-	// A name may be made of parts: the first is written out, one way or the other.
+	// A name may be concatenated, so also accept a literal with a slash next to it.
 	written := regexp.MustCompile(`"/?` + regexp.QuoteMeta(subtest) + `["/]`)
 	require.True(t, written.MatchString(body), "%s: %s:%s has no case %s", id, in, name, subtest)
 }
