@@ -7,7 +7,7 @@ import (
 	"waybill/outbox/internal/maintenance"
 )
 
-// Metrics are the signs an operator reads; see docs/operators/operating.md for what each one means.
+// Metrics are the signs an operator reads; see docs/reference.md for what each one means.
 type Metrics struct {
 	reg prometheus.Registerer
 

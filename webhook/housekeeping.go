@@ -19,7 +19,7 @@ const (
 	sweepBatch = 1000
 )
 
-// metrics are what an operator sees of events; docs/operators/operating.md says what each means.
+// metrics are what an operator sees of events; docs/reference.md says what each means.
 type metrics struct {
 	sent   *prometheus.HistogramVec
 	oldest prometheus.Gauge

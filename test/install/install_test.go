@@ -50,6 +50,8 @@ func TestInstalled(t *testing.T) {
 			}
 			testREADME(t, dir)
 			testGettingStarted(t, dir)
+			runPage(t, dir, "docs/integrators/api.md")
+			runPage(t, dir, "docs/integrators/shipments.md")
 		})
 	}
 }
@@ -60,11 +62,22 @@ func testREADME(t *testing.T, dir string) {
 	require.Regexp(t, strings.ReplaceAll(regexp.QuoteMeta(shown), "…", `[^"]+`), shell(t, dir, blocks(t, "README.md", "bash")))
 }
 
+// runPage runs a page's bash blocks and returns their output. Every line of the page's text blocks
+// must appear in it, with "…" matching any text.
+func runPage(t *testing.T, dir, page string) string {
+	t.Helper()
+	out := shell(t, dir, blocks(t, page, "bash"))
+	for line := range strings.SplitSeq(blocks(t, page, "text"), "\n") {
+		require.Regexp(t, strings.ReplaceAll(regexp.QuoteMeta(line), "…", ".*"), out, page)
+	}
+	return out
+}
+
 // testGettingStarted runs the page and compares each status with the one in its comment.
 func testGettingStarted(t *testing.T, dir string) {
 	t.Helper()
-	script := blocks(t, "docs/integrators/getting-started.md", "bash")
-	out := shell(t, dir, script)
+	const page = "docs/integrators/getting-started.md"
+	script, out := blocks(t, page, "bash"), runPage(t, dir, page)
 	status := regexp.MustCompile(`HTTP (\d+(?: or \d+)?)`)
 	want, got := status.FindAllStringSubmatch(script, -1), status.FindAllStringSubmatch(out, -1)
 	require.Len(t, got, len(want), out)
