@@ -52,7 +52,7 @@ func TestEveryPageIsListed(t *testing.T) {
 // TestPathsInSource checks the pages that comments, messages and deployment files name.
 func TestPathsInSource(t *testing.T) {
 	t.Parallel()
-	for _, file := range files(t, "..", `^(deploy|scripts|make)/|\.(go|html|json|pml|ya?ml)$`) {
+	for _, file := range files(t, "..", `^Makefile$|^(deploy|scripts|make)/|\.(go|html|json|pml|ya?ml)$`) {
 		for _, path := range manualPath.FindAllStringSubmatch(read(t, filepath.Join("..", file)), -1) {
 			checkTarget(t, file, filepath.Join("..", path[1]), path[2])
 		}

@@ -12,15 +12,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/platform/service"
+	"waybill/test/pgrig"
 )
 
 // The old primary closes no connection here, so only the client can. make ha covers a frozen primary.
 func TestConnectionsFollowThePrimary(t *testing.T) {
 	t.Parallel()
-	primary := startPostgres(t)
-	standby, err := primary.Standby(t.Context())
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, standby.Close()) })
+	primary := pgrig.Primary(t)
+	standby := pgrig.Standby(t, primary)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	u, err := url.Parse(primary.URL("postgres"))
@@ -37,7 +36,7 @@ func TestConnectionsFollowThePrimary(t *testing.T) {
 	listener, err := pgx.ConnectConfig(ctx, pool.Config().ConnConfig)
 	require.NoError(t, err)
 
-	require.NoError(t, standby.Promote(ctx))
+	pgrig.Promote(t, standby)
 	_, err = listener.Exec(ctx, `ALTER SYSTEM SET default_transaction_read_only = on`)
 	require.NoError(t, err)
 	_, _ = pool.Exec(ctx, `SELECT pg_reload_conf()`) // The eviction may cut off the response.

@@ -16,6 +16,7 @@ import (
 
 	"waybill/internal/platform/pgcluster"
 	"waybill/internal/platform/service"
+	"waybill/test/pgrig"
 )
 
 var errServed = errors.New("serve was called")
@@ -25,17 +26,9 @@ func startUp(ctx context.Context, databaseURL string, wait time.Duration, logger
 		func(*service.Admin) error { return errServed })
 }
 
-func startPostgres(t *testing.T) *pgcluster.Cluster {
-	t.Helper()
-	c, err := pgcluster.Start(t.Context(), pgcluster.Config{Replicated: true, Log: t.Output()})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, c.Close()) })
-	return c
-}
-
 func TestStartupWaitsForTheDatabase(t *testing.T) {
 	t.Parallel()
-	c := startPostgres(t)
+	c := pgrig.Primary(t)
 	databaseURL := c.URL("postgres")
 	c.Stop(pgcluster.Fast)
 	require.ErrorContains(t, startUp(t.Context(), databaseURL, time.Millisecond, zap.NewNop()), "WAYBILL_DB_WAIT")
@@ -66,7 +59,7 @@ func TestStartupWaitsForTheDatabase(t *testing.T) {
 
 func TestStartupDoesNotWaitForWrongSettings(t *testing.T) {
 	t.Parallel()
-	c := startPostgres(t)
+	c := pgrig.Primary(t)
 	conn, err := pgx.Connect(t.Context(), c.URL("postgres"))
 	require.NoError(t, err)
 	var hba string
