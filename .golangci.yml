@@ -134,9 +134,9 @@ linters:
       - path: (^|/)(internal/cli/dev|bench)/|(^|/)(internal/platform/(daemon|pgcluster)|test/(patroni|pgrig|testdb)|tools)/|_test\.go$
         linters: [gosec]
         text: "G(204|301|302|304|306|702|703):"
-      # What the simulator answers is JSON, and says so. It stands here because gosec finds it only in some
+      # The simulator serves no HTML and always sets a media type. It stands here because gosec finds it only in some
       # runs, and a directive beside the line is refused in the others.
-      - path: (^|/)carrier/sim/simserver/server\.go$
+      - path: (^|/)carrier/sim/simserver/
         linters: [gosec]
         text: "G705:"
       # NewGCMWithRandomNonce generates the nonce and requires the argument to be nil.

@@ -117,10 +117,16 @@ var rules = []rule{
 		why:      "carriers are configured in a file",
 	},
 	{
-		packages: "carrier/sim/simserver/...",
-		allow:    "carrier/sim/simserver/... carrier/internal/pdf",
+		packages: "carrier/sim/simserver carrier/sim/simserver/internal/simtest",
+		allow:    "carrier/sim/simserver/...",
 		deny:     database,
 		why:      "the simulator shares no code with the adapters it tests",
+	},
+	{
+		packages: "carrier/sim/simserver/...",
+		allow:    "carrier/sim/simserver/internal/... carrier/internal/pdf",
+		deny:     database + "carrier/sim/simserver/internal/dialect/...",
+		why:      "the simulator's core and dialects import no dialect and no adapter",
 	},
 	{
 		packages:   "waybill carrier internal/platform/fault",

@@ -1,7 +1,6 @@
-package simserver
+package simserver_test
 
 import (
-	"encoding/csv"
 	"flag"
 	"os"
 	"path/filepath"
@@ -10,20 +9,23 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/stretchr/testify/require"
+
+	"waybill/carrier/sim/simserver"
+	"waybill/carrier/sim/simserver/internal/simtest"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
-// invoiceServer has five charges, of which the last is void.
-func invoiceServer(t *testing.T) *testBundle {
+// invoiceServer has five charges, of which the last is voided.
+func invoiceServer(t *testing.T) *simtest.Server {
 	t.Helper()
-	b := setup(t, nil)
+	s := simtest.New(t, nil)
 	for _, reference := range []string{"REF1", "REF2", "REF3", "REF4"} {
-		b.buyRef(t, reference)
+		s.Buy(t, reference)
 	}
-	_, label := b.buyRef(t, "REF5")
-	b.call(t, "POST", "/labels/"+label["label_id"].(string)+"/void", "")
-	return b
+	_, label := s.Buy(t, "REF5")
+	s.Call(t, "POST", "/labels/"+label["label_id"].(string)+"/void", "")
+	return s
 }
 
 func TestInvoice(t *testing.T) {
@@ -39,10 +41,10 @@ func TestInvoice(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			path := "/_sim/invoice?format=neutral&plant=" + plants
-			b := invoiceServer(t)
-			status, got := b.callRaw(t, "GET", path, "")
+			s := invoiceServer(t)
+			status, got := s.CallRaw(t, "GET", path, "")
 			require.Equal(t, 200, status)
-			_, again := b.callRaw(t, "GET", path, "")
+			_, again := s.CallRaw(t, "GET", path, "")
 			require.Equal(t, string(got), string(again))
 			golden := filepath.Join("testdata", "invoice-"+name+".csv")
 			if *update {
@@ -57,7 +59,7 @@ func TestInvoice(t *testing.T) {
 
 func TestInvoiceRefuses(t *testing.T) {
 	t.Parallel()
-	b := invoiceServer(t)
+	s := invoiceServer(t)
 	for name, tt := range map[string]struct {
 		query  string
 		status int
@@ -69,43 +71,31 @@ func TestInvoiceRefuses(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			status, answer := b.call(t, "GET", "/_sim/invoice?"+tt.query, "")
+			status, resp := s.Call(t, "GET", "/_sim/invoice?"+tt.query, "")
 			require.Equal(t, tt.status, status)
-			require.NotEmpty(t, answer["message"])
+			require.NotEmpty(t, resp["message"])
 		})
 	}
 }
 
 func TestInvoiceOfAnEmptyLedger(t *testing.T) {
 	t.Parallel()
-	invoice, err := setup(t, nil).Invoice()
+	invoice, err := simtest.New(t, nil).Invoice()
 	require.NoError(t, err)
-	rows, err := csv.NewReader(strings.NewReader(string(invoice))).ReadAll()
-	require.NoError(t, err)
-	require.Equal(t, [][]string{neutralColumns}, rows)
-	_, err = setup(t, nil).Invoice("orphan")
+	require.Equal(t, "invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,"+
+		"reference,ship_date,description,amount,invoice_total\n", string(invoice))
+	_, err = simtest.New(t, nil).Invoice("orphan")
 	require.ErrorContains(t, err, "ledger is empty")
 }
 
-func TestDecimal(t *testing.T) {
+func TestInvoiceOmitsOtherDialects(t *testing.T) {
 	t.Parallel()
-	for cents, want := range map[int64]string{0: "0.00", 5: "0.05", 600: "6.00", -7: "-0.07", -1234: "-12.34"} {
-		require.Equal(t, want, decimal(cents))
-	}
-}
-
-// TestInvoiceIsOfItsOwnFormat: what is sold as FedEx sells it, FedEx bills.
-func TestInvoiceIsOfItsOwnFormat(t *testing.T) {
-	t.Parallel()
-	s := setup(t, nil)
-	for _, sold := range []record{
-		{Entry: Entry{Kind: Charge, LabelID: "a", TrackingNo: "OURS", AmountCents: 100}},
-		{Entry: Entry{Kind: Charge, LabelID: "b", TrackingNo: "THEIRS", AmountCents: 100}, Dialect: "fedex"},
-		{Entry: Entry{Kind: Void, LabelID: "b", TrackingNo: "THEIRS", AmountCents: 100}},
-	} {
-		_, err := s.ledger.append(sold, nil)
-		require.NoError(t, err)
-	}
+	path := filepath.Join(t.TempDir(), "ledger.jsonl")
+	require.NoError(t, os.WriteFile(path, []byte(`{"seq":1,"kind":"charge","label_id":"a","tracking_no":"OURS","amount_cents":100}
+{"seq":2,"kind":"charge","label_id":"b","tracking_no":"THEIRS","amount_cents":100,"dialect":"fedex"}
+{"seq":3,"kind":"void","label_id":"b","tracking_no":"THEIRS","amount_cents":100}
+`), 0o600))
+	s := simtest.New(t, func(c *simserver.Config) { c.LedgerPath = path })
 	invoice, err := s.Invoice()
 	require.NoError(t, err)
 	require.Contains(t, string(invoice), "OURS")

@@ -1,0 +1,169 @@
+// Package easypost simulates the EasyPost API, version 2. A shipment is created first and can then be
+// bought once. There is no idempotency key.
+package easypost
+
+import (
+	"encoding/json/jsontext"
+	"net/http"
+	"slices"
+	"sync"
+
+	"waybill/carrier/sim/simserver/internal/core"
+	"waybill/carrier/sim/simserver/internal/ledger"
+	"waybill/carrier/sim/simserver/internal/wire"
+)
+
+const name = "easypost"
+
+type server struct {
+	*core.Carrier
+
+	mu          sync.Mutex
+	prepared    map[string]shipment // by id, as created
+	byReference map[string][]string
+	ids         []string // oldest first
+}
+
+// Register adds the dialect's routes to mux.
+func Register(mux *http.ServeMux, c *core.Carrier) {
+	s := &server{Carrier: c, prepared: map[string]shipment{}, byReference: map[string][]string{}}
+	ledger.Restore(c.Prepared, name, s.add)
+	wire.Routes{
+		"POST /easypost/v2/shipments":             s.create,
+		"GET /easypost/v2/shipments":              s.list,
+		"GET /easypost/v2/shipments/{id}":         s.show,
+		"POST /easypost/v2/shipments/{id}/buy":    s.buy,
+		"POST /easypost/v2/shipments/{id}/refund": s.refund,
+		"GET /easypost/v2/shipments/{id}/label":   s.convert,
+		"/easypost/v2/":                           notFound,
+	}.Require(s.authorized, refusal(http.StatusUnauthorized, "APIKEY.INACTIVE", "This api key is not active.")).Register(mux)
+	mux.HandleFunc("GET /easypost/files/{file}", s.file)
+}
+
+// authorized checks the API key, which is the basic authentication user with an empty password.
+func (s *server) authorized(r *http.Request) bool {
+	user, password, _ := r.BasicAuth()
+	return s.Secret == "" || s.ValidSecret(user) && password == ""
+}
+
+func dialect(status int) core.Dialect {
+	return core.Dialect{
+		Name:     name,
+		Status:   status,
+		Label:    func(r *http.Request, charge ledger.Record) any { return purchased(r, charge) },
+		Failures: failures,
+		Paths: &core.Paths{
+			From:    "from_address",
+			To:      "to_address",
+			Address: "name company street1 street2 city state zip country",
+			Printed: "options.[print_custom_1,print_custom_2]",
+			Customs: "customs_info",
+		},
+	}
+}
+
+// create stores and rates a shipment, which is free. If the request names a service, it also buys it.
+func (s *server) create(w http.ResponseWriter, r *http.Request) {
+	if r.ContentLength < 0 {
+		refuse(w, http.StatusLengthRequired, "BAD_REQUEST", "The length of the body must be announced.")
+		return
+	}
+	var body orderRequest
+	raw, err := wire.ReadJSON(w, r, &body)
+	if err != nil {
+		refuseInvalid(w, "shipment", err.Error())
+		return
+	}
+	if field, message := body.validate(); field != "" {
+		refuse(w, http.StatusUnprocessableEntity, "PARAMETER.REQUIRED", "Missing or invalid parameter.",
+			fieldError{Field: field, Message: message})
+		return
+	}
+	sh := s.newShipment(body)
+	if body.Shipment.Service == "" {
+		s.Delay()
+		s.add(sh)
+		s.Prepared.Save(name, sh)
+		wire.Reply(w, http.StatusCreated, sh)
+		return
+	}
+	i := slices.IndexFunc(sh.Rates, func(r shipmentRate) bool { return r.Service == body.Shipment.Service })
+	if i < 0 {
+		refuse(w, http.StatusUnprocessableEntity, "SHIPMENT.INVALID_PARAMS", "The service is not offered.")
+		return
+	}
+	s.sell(w, r, http.StatusCreated, sh, sh.Rates[i], core.Digest(raw))
+}
+
+func (s *server) buy(w http.ResponseWriter, r *http.Request) {
+	var body struct {
+		Rate        *chosenRate    `json:"rate"`
+		Insurance   jsontext.Value `json:"insurance"`
+		EndShipper  string         `json:"end_shipper"`
+		LabelFormat string         `json:"label_format"`
+	}
+	raw, err := wire.ReadJSON(w, r, &body)
+	sh, _ := s.findPrepared(r.PathValue("id"))
+	switch {
+	case err != nil:
+		refuseInvalid(w, "body", err.Error())
+	case body.Rate == nil || body.Rate.ID == "":
+		refuse(w, http.StatusUnprocessableEntity, "PARAMETER.REQUIRED", "Missing required parameter.",
+			fieldError{Field: "rate", Message: "cannot be blank"})
+	case len(s.Ledger.ByRemoteID(r.PathValue("id"))) > 0:
+		failures[core.AlreadySold](w, r)
+	default:
+		if i := slices.IndexFunc(sh.Rates, func(r shipmentRate) bool { return r.ID == body.Rate.ID }); i >= 0 {
+			s.sell(w, r, http.StatusOK, sh, sh.Rates[i], core.Digest(raw))
+		} else {
+			notFound(w, r)
+		}
+	}
+}
+
+func (s *server) sell(w http.ResponseWriter, r *http.Request, status int, sh shipment, rate shipmentRate, digest string) {
+	sh.SelectedRate = &rate
+	s.Sell(w, r, core.Purchase{
+		Dialect:  dialect(status),
+		Order:    sh.ledgerOrder(rate.Service),
+		Digest:   digest,
+		RemoteID: sh.ID,
+		Once:     true,
+		Request:  wire.Encode(sh),
+	})
+}
+
+// refund responds "submitted" the first time and "refunded" afterwards.
+func (s *server) refund(w http.ResponseWriter, r *http.Request) {
+	s.Delay()
+	id := r.PathValue("id")
+	charges := s.Ledger.ByRemoteID(id)
+	if len(charges) == 0 {
+		if _, ok := s.findPrepared(id); ok {
+			refuse(w, http.StatusUnprocessableEntity, "SHIPMENT.REFUND.UNAVAILABLE", "No postage was bought for this shipment.")
+			return
+		}
+		notFound(w, r)
+		return
+	}
+	result := s.Void(charges[0].LabelID, "")
+	if result == core.VoidFailed {
+		failures[core.Internal](w, r)
+		return
+	}
+	shown := purchased(r, charges[0])
+	shown.RefundStatus = new("refunded")
+	if result == core.Voided {
+		shown.RefundStatus = new("submitted")
+	}
+	wire.Reply(w, http.StatusOK, shown)
+}
+
+// file serves a document. EasyPost's files are on a third-party host, which must not get the API key.
+func (s *server) file(w http.ResponseWriter, r *http.Request) {
+	if r.Header.Get("Authorization") != "" {
+		http.Error(w, "Unsupported Authorization Type", http.StatusBadRequest)
+		return
+	}
+	s.ServeFile(w, r)
+}

@@ -1,0 +1,45 @@
+package fedex
+
+import (
+	"net/http"
+
+	"waybill/carrier/sim/simserver/internal/core"
+	"waybill/carrier/sim/simserver/internal/wire"
+)
+
+var failures = core.Failures{
+	core.Undeliverable:  refusal(http.StatusBadRequest, "SHIP.RECIPIENT.POSTALCITY.MISMATCH", "Recipient Postal-City Mismatch."),
+	core.Refused:        refusal(http.StatusUnprocessableEntity, "INVALID.INPUT.EXCEPTION", core.RefusedMessage),
+	core.OutOfFunds:     refusal(http.StatusBadRequest, "SHIPMENT.CREDITCARD.EXPIRED", core.OutOfFundsMessage),
+	core.AccountRefused: refusal(http.StatusBadRequest, "ACCOUNTNUMBER.REGISTRATION.REQUIRED", core.AccountRefusedMessage),
+	core.RateLimited:    refusal(http.StatusTooManyRequests, "TOO.MANY.REQUESTS.ERROR", "Too many requests."),
+	core.TimedOut:       refusal(http.StatusServiceUnavailable, "SERVICE.UNAVAILABLE.ERROR", "The service is currently unavailable."),
+	core.Internal:       refusal(http.StatusInternalServerError, "INTERNAL.SERVER.ERROR", "An unexpected error was encountered."),
+}
+
+type apiError struct {
+	Code          string      `json:"code"`
+	ParameterList []parameter `json:"parameterList"`
+	Message       string      `json:"message"`
+}
+
+type parameter struct {
+	Key   string `json:"key"`
+	Value string `json:"value"`
+}
+
+func refusal(status int, code, message string) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) { refuse(w, r, status, code, message) }
+}
+
+func refuse(w http.ResponseWriter, r *http.Request, status int, code, message string, parameters ...parameter) {
+	wire.Reply(w, status, envelope{
+		TransactionID:         wire.NewID(""),
+		CustomerTransactionID: r.Header.Get(transactionHeader),
+		Errors:                []apiError{{Code: code, ParameterList: parameters, Message: message}},
+	})
+}
+
+func refuseInvalid(w http.ResponseWriter, r *http.Request, field, message string) {
+	refuse(w, r, http.StatusBadRequest, "INVALID.INPUT.EXCEPTION", message, parameter{Key: field})
+}

@@ -1,0 +1,180 @@
+// Package fedex simulates the FedEx Ship and Rate APIs, version 1. They have no idempotency key and no lookup.
+package fedex
+
+import (
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tidwall/gjson"
+
+	"waybill/carrier/sim/simserver/internal/core"
+	"waybill/carrier/sim/simserver/internal/ledger"
+	"waybill/carrier/sim/simserver/internal/tariff"
+	"waybill/carrier/sim/simserver/internal/wire"
+)
+
+const (
+	name          = "fedex"
+	tokenLifetime = time.Hour - time.Second
+
+	// transactionHeader holds the client's id for a call. Responses echo it, including errors.
+	transactionHeader = "x-customer-transaction-id"
+)
+
+type server struct{ *core.Carrier }
+
+// Register adds the dialect's routes to mux.
+func Register(mux *http.ServeMux, c *core.Carrier) {
+	s := &server{c}
+	mux.HandleFunc("POST /fedex/oauth/token", s.token)
+	wire.Routes{
+		"POST /fedex/ship/v1/shipments":       s.buy,
+		"PUT /fedex/ship/v1/shipments/cancel": s.cancel,
+		"POST /fedex/rate/v1/rates/quotes":    s.Quoting(s.rates),
+	}.Require(s.HasBearer(name), refusal(http.StatusUnauthorized, "NOT.AUTHORIZED.ERROR", "Access token expired.")).Register(mux)
+}
+
+var dialect = core.Dialect{
+	Name:       name,
+	Status:     http.StatusOK,
+	Label:      shipResponse,
+	Failures:   failures,
+	StreetOnly: true,
+	AssignIDs:  core.TrackingNoAsID,
+	Paths: &core.Paths{
+		From:    "requestedShipment.shipper",
+		To:      "requestedShipment.recipients.0",
+		Address: "contact.personName contact.companyName address.streetLines.0 address.streetLines.1 address.city address.stateOrProvinceCode address.postalCode address.countryCode",
+		Printed: "requestedShipment.requestedPackageLineItems.0.customerReferences.#.value",
+		Customs: "requestedShipment.customsClearanceDetail",
+	},
+}
+
+func (s *server) token(w http.ResponseWriter, r *http.Request) {
+	g, err := core.ReadGrant(w, r, false)
+	switch code := s.GrantError(g); {
+	case err != nil:
+		refuse(w, r, http.StatusBadRequest, "BAD.REQUEST.ERROR", "The form could not be read.")
+	case code == "invalid_client":
+		refuse(w, r, http.StatusUnauthorized, "NOT.AUTHORIZED.ERROR", "The given client credentials were not valid.")
+	case code != "":
+		refuse(w, r, http.StatusBadRequest, "BAD.REQUEST.ERROR", "The form is not complete.")
+	default:
+		wire.Reply(w, http.StatusOK, struct {
+			AccessToken string `json:"access_token"`
+			TokenType   string `json:"token_type"`
+			ExpiresIn   int64  `json:"expires_in"`
+			Scope       string `json:"scope"`
+		}{s.IssueToken(name, tokenLifetime), "bearer", int64(tokenLifetime.Seconds()), "CXS"})
+	}
+}
+
+// storedRequest is an order with its transaction id.
+type storedRequest struct {
+	orderRequest
+	Transaction string `json:"x-customer-transaction-id"`
+}
+
+func (s *server) buy(w http.ResponseWriter, r *http.Request) {
+	var body orderRequest
+	raw, err := wire.ReadJSON(w, r, &body)
+	if err != nil {
+		refuseInvalid(w, r, "body", err.Error())
+		return
+	}
+	if field, message := body.validate(); field != "" {
+		refuseInvalid(w, r, field, message)
+		return
+	}
+	parcel := body.RequestedShipment.RequestedPackageLineItems[0]
+	o := ledger.Order{
+		Reference: r.Header.Get(transactionHeader),
+		Service:   body.RequestedShipment.ServiceType,
+		WeightG:   parcel.weightG(),
+		Format:    formats[body.RequestedShipment.LabelSpecification.ImageType],
+	}
+	for _, reference := range parcel.References {
+		if reference.Type == "CUSTOMER_REFERENCE" {
+			o.Reference = reference.Value
+		}
+	}
+	s.Sell(w, r, core.Purchase{
+		Dialect: dialect,
+		Order:   o,
+		Digest:  core.Digest(raw),
+		Request: wire.Encode(storedRequest{body, r.Header.Get(transactionHeader)}),
+	})
+}
+
+type cancelRequest struct {
+	AccountNumber     account `json:"accountNumber"`
+	EmailShipment     any     `json:"emailShipment"`
+	SenderCountryCode string  `json:"senderCountryCode"`
+	DeletionControl   string  `json:"deletionControl"`
+	TrackingNumber    string  `json:"trackingNumber"`
+}
+
+type cancelResponse struct {
+	CancelledShipment bool   `json:"cancelledShipment"`
+	CancelledHistory  bool   `json:"cancelledHistory"`
+	SuccessMessage    string `json:"successMessage"`
+}
+
+// cancel voids a label for the account that bought it. A second cancellation sets only cancelledHistory.
+func (s *server) cancel(w http.ResponseWriter, r *http.Request) {
+	s.Delay()
+	var body cancelRequest
+	if _, err := wire.ReadJSON(w, r, &body); err != nil {
+		refuseInvalid(w, r, "body", err.Error())
+		return
+	}
+	if body.DeletionControl != "" && body.DeletionControl != "DELETE_ALL_PACKAGES" {
+		refuseInvalid(w, r, "deletionControl", "It must be DELETE_ALL_PACKAGES.")
+		return
+	}
+	charge, found := s.ByLabel(name, body.TrackingNumber)
+	if !found {
+		refuse(w, r, http.StatusNotFound, "NOT.FOUND.ERROR", "The tracking number was not found.")
+		return
+	}
+	if ledger.DecodeRequest[orderRequest](charge).AccountNumber != body.AccountNumber {
+		refuse(w, r, http.StatusBadRequest, "SHIPMENT.USER.UNAUTHORIZED", "The shipment is not of this account.")
+		return
+	}
+	result := s.Void(charge.LabelID, "")
+	if result == core.VoidFailed {
+		failures[core.Internal](w, r)
+		return
+	}
+	out := cancelResponse{CancelledShipment: true, CancelledHistory: true, SuccessMessage: "Shipment is successfully cancelled"}
+	if result != core.Voided {
+		out.CancelledShipment = false
+		out.SuccessMessage = "Shipment Delete was requested for a tracking number already in a deleted state."
+	}
+	wire.Reply(w, http.StatusOK, envelope{
+		TransactionID: wire.NewID(""), CustomerTransactionID: r.Header.Get(transactionHeader), Output: out,
+	})
+}
+
+func (s *server) rates(body gjson.Result) wire.Object {
+	shipment := body.Get("requestedShipment")
+	offered := slices.Sorted(maps.Keys(services))
+	if !shipment.Get("customsClearanceDetail").Exists() {
+		offered = slices.DeleteFunc(offered, func(service string) bool { return strings.Contains(service, "INTERNATIONAL") })
+	}
+	weightG := wire.Grams(shipment.Get("requestedPackageLineItems.0.weight.value").Float(), wire.Pound)
+	return wire.Object{"output": wire.Object{"rateReplyDetails": tariff.Quotes(offered, weightG, func(service string, cents int64) wire.Object {
+		detail := wire.Object{"currency": s.Currency}
+		arrival := s.Now().AddDate(0, 0, tariff.TransitDays(service)).Format("2006-01-02T15:04:05")
+		return wire.Object{
+			"serviceType": service, "commit": wire.Object{"dateDetail": wire.Object{"dayFormat": arrival}},
+			"ratedShipmentDetails": []wire.Object{
+				{"rateType": "LIST", "totalNetCharge": wire.Amount(cents * 5 / 4), "shipmentRateDetail": detail},
+				{"rateType": "ACCOUNT", "totalNetCharge": wire.Amount(cents), "shipmentRateDetail": detail},
+			},
+		}
+	})}}
+}

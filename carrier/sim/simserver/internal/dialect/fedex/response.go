@@ -1,0 +1,116 @@
+package fedex
+
+import (
+	"encoding/json/jsontext"
+	"net/http"
+
+	"waybill/carrier/sim/simserver/internal/ledger"
+	"waybill/carrier/sim/simserver/internal/render"
+	"waybill/carrier/sim/simserver/internal/wire"
+)
+
+type envelope struct {
+	TransactionID         string     `json:"transactionId"`
+	CustomerTransactionID string     `json:"customerTransactionId,omitzero"`
+	Output                any        `json:"output,omitzero"`
+	Errors                []apiError `json:"errors,omitzero"`
+}
+
+type output struct {
+	TransactionShipments []transactionShipment `json:"transactionShipments"`
+}
+
+type transactionShipment struct {
+	ServiceType          string  `json:"serviceType"`
+	ShipDatestamp        string  `json:"shipDatestamp"`
+	MasterTrackingNumber string  `json:"masterTrackingNumber,omitzero"`
+	PieceResponses       []piece `json:"pieceResponses"`
+	Detail               detail  `json:"completedShipmentDetail"`
+
+	Documents []document `json:"shipmentDocuments,omitzero"`
+}
+
+type piece struct {
+	MasterTrackingNumber  string         `json:"masterTrackingNumber,omitzero"`
+	TrackingNumber        string         `json:"trackingNumber,omitzero"`
+	PackageSequenceNumber int            `json:"packageSequenceNumber"`
+	BaseRateAmount        jsontext.Value `json:"baseRateAmount"`
+	NetListRateAmount     jsontext.Value `json:"netListRateAmount"`
+	NetRateAmount         jsontext.Value `json:"netRateAmount"`
+	NetChargeAmount       jsontext.Value `json:"netChargeAmount"`
+	Currency              string         `json:"currency"`
+	CustomerReferences    []reference    `json:"customerReferences"`
+	PackageDocuments      []document     `json:"packageDocuments"`
+}
+
+type document struct {
+	ContentType   string `json:"contentType"`
+	CopiesToPrint int    `json:"copiesToPrint"`
+	DocType       string `json:"docType"`
+	EncodedLabel  string `json:"encodedLabel"`
+}
+
+type detail struct {
+	CarrierCode    string `json:"carrierCode"`
+	ShipmentRating struct {
+		ActualRateType      string `json:"actualRateType"`
+		ShipmentRateDetails []rate `json:"shipmentRateDetails"`
+	} `json:"shipmentRating"`
+}
+
+type rate struct {
+	RateType       string         `json:"rateType"`
+	TotalBase      jsontext.Value `json:"totalBaseCharge"`
+	TotalNetCharge jsontext.Value `json:"totalNetCharge"`
+	Currency       string         `json:"currency"`
+}
+
+// shipResponse has both the list price and the account's price, which is charged. It echoes the
+// reference in two places.
+func shipResponse(_ *http.Request, charge ledger.Record) any {
+	stored := ledger.DecodeRequest[storedRequest](charge)
+	parcel := stored.RequestedShipment.RequestedPackageLineItems[0]
+	if charge.Reference != charge.Order.Reference { // the fault wrong_reference
+		stored.Transaction = charge.Reference
+		for i := range parcel.References {
+			parcel.References[i].Value = charge.Reference
+		}
+	}
+	price, list := wire.Amount(charge.AmountCents), wire.Amount(charge.AmountCents*5/4)
+	shipment := transactionShipment{
+		ServiceType:          charge.Order.Service,
+		ShipDatestamp:        wire.Date(charge.At),
+		MasterTrackingNumber: charge.TrackingNo,
+		PieceResponses: []piece{{
+			MasterTrackingNumber:  charge.TrackingNo,
+			TrackingNumber:        charge.TrackingNo,
+			PackageSequenceNumber: 1,
+			BaseRateAmount:        list,
+			NetListRateAmount:     list,
+			NetRateAmount:         price,
+			NetChargeAmount:       wire.Amount(0), // as in recorded responses
+			Currency:              charge.Currency,
+			CustomerReferences:    parcel.References,
+			PackageDocuments: []document{{
+				ContentType:   "LABEL",
+				CopiesToPrint: 1,
+				DocType:       stored.RequestedShipment.LabelSpecification.ImageType,
+				EncodedLabel:  render.LabelBase64(charge, charge.Order.Format),
+			}},
+		}},
+	}
+	if charge.Order.Customs {
+		shipment.Documents = []document{{"COMMERCIAL_INVOICE", 3, "PDF", render.CommercialInvoiceBase64(charge)}}
+	}
+	shipment.Detail.CarrierCode = "FDXG"
+	shipment.Detail.ShipmentRating.ActualRateType = "PAYOR_ACCOUNT_SHIPMENT"
+	shipment.Detail.ShipmentRating.ShipmentRateDetails = []rate{
+		{"PAYOR_LIST_SHIPMENT", list, list, charge.Currency},
+		{"PAYOR_ACCOUNT_SHIPMENT", list, price, charge.Currency},
+	}
+	return envelope{
+		TransactionID:         wire.NewID(""),
+		CustomerTransactionID: stored.Transaction,
+		Output:                output{[]transactionShipment{shipment}},
+	}
+}

@@ -1,0 +1,59 @@
+package native
+
+import (
+	"encoding/json/v2"
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+
+	"waybill/carrier/sim/simserver/internal/ledger"
+	"waybill/carrier/sim/simserver/internal/render"
+	"waybill/carrier/sim/simserver/internal/wire"
+)
+
+var services = []string{"express", "ground", "overnight"}
+
+var orderReference = regexp.MustCompile(`^[A-Za-z0-9-]{1,35}$`)
+
+// parseOrder decodes and validates an order. It rejects unknown fields.
+func parseOrder(body []byte) (ledger.Order, error) {
+	var o ledger.Order
+	if err := json.Unmarshal(body, &o, json.RejectUnknownMembers(true)); err != nil {
+		return ledger.Order{}, errors.New("the body is not an order")
+	}
+	switch {
+	case !orderReference.MatchString(o.Reference):
+		return ledger.Order{}, errors.New("reference must be 1 to 35 letters, digits and hyphens")
+	case !slices.Contains(services, o.Service):
+		return ledger.Order{}, errors.New("service must be ground, express or overnight")
+	case o.WeightG < 1 || o.WeightG > 70_000:
+		return ledger.Order{}, errors.New("weight_g must be from 1 to 70000")
+	case render.MediaType(o.Format) == "":
+		return ledger.Order{}, errors.New("label_format must be pdf, png or zpl")
+	case o.Dimensions != nil && min(o.Dimensions.Length, o.Dimensions.Width, o.Dimensions.Height) < 1:
+		return ledger.Order{}, errors.New("dimensions_mm must be positive")
+	case !validAddress(o.ShipFrom):
+		return ledger.Order{}, errors.New("ship_from is not a complete address with lines of at most 35 characters")
+	case !validAddress(o.ShipTo):
+		return ledger.Order{}, errors.New("ship_to is not a complete address with lines of at most 35 characters")
+	}
+	return o, nil
+}
+
+func validAddress(p *ledger.Address) bool {
+	if p == nil {
+		return false
+	}
+	for _, required := range []string{p.Name, p.Street1, p.City, p.Country} {
+		if strings.TrimSpace(required) == "" {
+			return false
+		}
+	}
+	for _, line := range []string{p.Name, p.Company, p.Street1, p.Street2, p.City, p.State} {
+		if wire.TooLong(strings.TrimSpace(line), 35) {
+			return false
+		}
+	}
+	return !wire.LacksPostalCode(p.Country, p.PostalCode)
+}

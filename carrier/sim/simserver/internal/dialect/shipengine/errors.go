@@ -1,0 +1,56 @@
+package shipengine
+
+import (
+	"cmp"
+	"net/http"
+
+	"waybill/carrier/sim/simserver/internal/core"
+	"waybill/carrier/sim/simserver/internal/wire"
+)
+
+var failures = core.Failures{
+	core.Undeliverable:  refusal(http.StatusBadRequest, "carrier", "business_rules", "invalid_address", "No delivery to this address."),
+	core.Refused:        refusal(http.StatusBadRequest, name, "business_rules", "unspecified", core.RefusedMessage),
+	core.OutOfFunds:     refusal(http.StatusBadRequest, name, "business_rules", "insufficient_funds", core.OutOfFundsMessage),
+	core.AccountRefused: refusal(http.StatusBadRequest, name, "business_rules", "subscription_inactive", core.AccountRefusedMessage),
+	core.RateLimited:    refusal(http.StatusTooManyRequests, name, "system", "rate_limit_exceeded", "Too many requests."),
+	core.TimedOut:       refusal(http.StatusGatewayTimeout, "carrier", "system", "unspecified", "The carrier did not answer in time."),
+	core.Internal:       refusal(http.StatusInternalServerError, name, "system", "unspecified", "Something went wrong."),
+}
+
+var (
+	unauthorized = refusal(http.StatusUnauthorized, name, "security", "unauthorized", "The API key is invalid.")
+	notFound     = refusal(http.StatusNotFound, name, "validation", "not_found", "There is no such resource.")
+)
+
+const requestID = "00000000-0000-4000-8000-000000000000"
+
+type errorResponse struct {
+	RequestID string     `json:"request_id"`
+	Errors    []apiError `json:"errors"`
+}
+
+type apiError struct {
+	Source  string `json:"error_source"`
+	Type    string `json:"error_type"`
+	Code    string `json:"error_code"`
+	Message string `json:"message"`
+	Field   string `json:"field_name,omitzero"`
+}
+
+func refusal(status int, source, kind, code, message string) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) {
+		refuse(w, status, apiError{Source: source, Type: kind, Code: code, Message: message})
+	}
+}
+
+func refuse(w http.ResponseWriter, status int, e apiError) {
+	e.Source = cmp.Or(e.Source, name)
+	wire.Reply(w, status, errorResponse{RequestID: requestID, Errors: []apiError{e}})
+}
+
+func refuseInvalid(w http.ResponseWriter, field, message string) {
+	refuse(w, http.StatusBadRequest, apiError{
+		Type: "validation", Code: "invalid_field_value", Message: message, Field: field,
+	})
+}

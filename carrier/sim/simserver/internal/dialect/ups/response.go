@@ -1,0 +1,69 @@
+package ups
+
+import (
+	"encoding/base64"
+	"net/http"
+
+	"github.com/tidwall/gjson"
+
+	"waybill/carrier/sim/simserver/internal/core"
+	"waybill/carrier/sim/simserver/internal/ledger"
+	"waybill/carrier/sim/simserver/internal/render"
+	"waybill/carrier/sim/simserver/internal/wire"
+)
+
+var failures = core.Failures{
+	core.Undeliverable:  refusal(http.StatusBadRequest, "120202", "The ship-to address is invalid."),
+	core.Refused:        refusal(http.StatusBadRequest, "10002", core.RefusedMessage),
+	core.OutOfFunds:     refusal(http.StatusBadRequest, "120413", core.OutOfFundsMessage),
+	core.AccountRefused: refusal(http.StatusBadRequest, "120121", core.AccountRefusedMessage),
+	core.RateLimited:    refusal(http.StatusTooManyRequests, "10429", "Too many requests."),
+	core.TimedOut:       refusal(http.StatusBadRequest, "20001", "General process failure."),
+	core.Internal:       refusal(http.StatusInternalServerError, "20001", "General process failure."),
+}
+
+func refusal(status int, code, message string) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) { refuse(w, status, code, message) }
+}
+
+func refuse(w http.ResponseWriter, status int, code, message string) {
+	wire.Reply(w, status, wire.Object{"response": wire.Object{"errors": []wire.Object{{"code": code, "message": message}}}})
+}
+
+var (
+	success         = wire.Object{"Code": "1", "Description": "Success"}
+	successResponse = wire.Object{"ResponseStatus": success}
+)
+
+func money(cents int64, currency string) wire.Object {
+	return wire.Object{"CurrencyCode": currency, "MonetaryValue": wire.Decimal(cents)}
+}
+
+func labelImage(charge ledger.Record, f ledger.Format) (code, content string) {
+	if f == "zpl" {
+		return "ZPL", base64.StdEncoding.EncodeToString(append([]byte("\n"), render.Label(charge, f)...)) // Recorded labels start with a line feed.
+	}
+	return "GIF", base64.StdEncoding.EncodeToString(render.SidewaysGIF(charge))
+}
+
+// shipResponse has both the published price and the negotiated price. The negotiated price is charged.
+func shipResponse(_ *http.Request, charge ledger.Record) any {
+	code, content := labelImage(charge, charge.Order.Format)
+	results := wire.Object{
+		"ShipmentIdentificationNumber": charge.TrackingNo,
+		"ShipmentCharges":              wire.Object{"TotalCharges": money(charge.AmountCents*5/4, charge.Currency)},
+		"PackageResults": []wire.Object{{
+			"TrackingNumber": charge.TrackingNo, "ShippingLabel": wire.Object{"ImageFormat": wire.Object{"Code": code}, "GraphicImage": content},
+		}},
+	}
+	if gjson.GetBytes(charge.Request, "ShipmentRatingOptions.NegotiatedRatesIndicator").Exists() {
+		results["NegotiatedRateCharges"] = wire.Object{"TotalCharge": money(charge.AmountCents, charge.Currency)}
+	}
+	if charge.Order.Customs {
+		results["Form"] = wire.Object{"Code": "01", "Image": wire.Object{"ImageFormat": wire.Object{"Code": "PDF"}, "GraphicImage": render.CommercialInvoiceBase64(charge)}}
+	}
+	return wire.Object{"ShipmentResponse": wire.Object{
+		"Response":        wire.Object{"ResponseStatus": success, "TransactionReference": wire.Object{"CustomerContext": charge.Reference}},
+		"ShipmentResults": results,
+	}}
+}

@@ -1,0 +1,81 @@
+package usps
+
+import (
+	"encoding/json/jsontext"
+
+	"waybill/carrier/sim/simserver/internal/ledger"
+	"waybill/carrier/sim/simserver/internal/render"
+	"waybill/carrier/sim/simserver/internal/wire"
+)
+
+// labelResponse is the response to a purchase. It does not echo the reference.
+type labelResponse struct {
+	LabelAddress       address        `json:"labelAddress"`
+	RoutingInformation string         `json:"routingInformation"`
+	TrackingNumber     string         `json:"trackingNumber,omitzero"`
+	ConstructCode      string         `json:"constructCode"`
+	SKU                string         `json:"SKU"`
+	Postage            jsontext.Value `json:"postage"`
+	ExtraServices      []fee          `json:"extraServices"`
+	Fees               []fee          `json:"fees"`
+	Zone               string         `json:"zone"`
+	MailingDate        string         `json:"mailingDate"`
+	WeightUOM          string         `json:"weightUOM"`
+	Weight             float64        `json:"weight"`
+	LabelImage         string         `json:"labelImage,omitzero"`
+
+	InternationalNumber string `json:"internationalTrackingNumber,omitzero"`
+	ReturnImage         string `json:"returnLabelImage,omitzero"`
+}
+
+type fee struct {
+	Name  string         `json:"name"`
+	SKU   string         `json:"SKU"`
+	Price jsontext.Value `json:"price"`
+}
+
+// The price is the sum of the postage and these fees.
+const (
+	trackingCents = 35
+	feeCents      = 120
+)
+
+func newLabel(charge ledger.Record, f ledger.Format) labelResponse {
+	body := ledger.DecodeRequest[orderRequest](charge)
+	label := labelResponse{
+		LabelAddress:       *body.ToAddress,
+		RoutingInformation: "420" + body.ToAddress.ZIPCode,
+		TrackingNumber:     charge.TrackingNo,
+		ConstructCode:      "C03",
+		SKU:                "DUXP0XXXXC01010",
+		Postage:            wire.Amount(charge.AmountCents - trackingCents - feeCents),
+		ExtraServices:      []fee{{"USPS Tracking", "DXTP0EXXXCX0000", wire.Amount(trackingCents)}},
+		Fees:               []fee{{"Nonstandard Length", "D811XUXXXXX0000", wire.Amount(feeCents)}},
+		Zone:               "05",
+		MailingDate:        body.Package.MailingDate + "T00:00:00Z",
+		WeightUOM:          "lb",
+		Weight:             body.Package.Weight,
+		LabelImage:         render.LabelBase64(charge, f),
+	}
+	switch classes[body.Package.MailClass] {
+	case internationalRoute:
+		label.MailingDate = body.Package.MailingDate
+		label.InternationalNumber, label.TrackingNumber = label.TrackingNumber, ""
+	case returnRoute:
+		label.ReturnImage, label.LabelImage = label.LabelImage, ""
+	}
+	return label
+}
+
+// reprintResponse separates the image from the label's other fields.
+type reprintResponse struct {
+	Metadata labelResponse `json:"labelMetadata"`
+	Image    string        `json:"labelImage"`
+}
+
+func newReprint(charge ledger.Record, f ledger.Format) reprintResponse {
+	label := newLabel(charge, f)
+	image := label.LabelImage + label.ReturnImage
+	label.LabelImage, label.ReturnImage = "", ""
+	return reprintResponse{Metadata: label, Image: image}
+}

@@ -1,0 +1,147 @@
+// Package usps simulates the USPS Labels API, version 3: domestic, return and international labels.
+package usps
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/tidwall/gjson"
+
+	"waybill/carrier/sim/simserver/internal/core"
+	"waybill/carrier/sim/simserver/internal/ledger"
+	"waybill/carrier/sim/simserver/internal/tariff"
+	"waybill/carrier/sim/simserver/internal/wire"
+)
+
+const (
+	name      = "usps"
+	keyHeader = "X-Idempotency-Key"
+
+	// jsonMediaType selects a JSON response. The default at USPS is multipart, which is not simulated.
+	jsonMediaType = "application/vnd.usps.labels+json"
+)
+
+type server struct {
+	*core.Carrier
+
+	mu       sync.Mutex
+	reprints map[string]int // by label id; reset by a restart
+}
+
+// Register adds the dialect's routes to mux.
+func Register(mux *http.ServeMux, c *core.Carrier) {
+	s := &server{Carrier: c, reprints: map[string]int{}}
+	mux.HandleFunc("POST /usps/oauth2/v3/token", s.token)
+	wire.Routes{
+		"POST /usps/payments/v3/payment-authorization": s.authorizePayment,
+		"POST /usps/shipments/v3/options/search":       s.Quoting(rates),
+	}.Require(s.HasBearer(name), noAccessToken).Register(mux)
+	wire.Routes{
+		"POST /usps/labels/v3/label":                          s.buy,
+		"DELETE /usps/labels/v3/label":                        s.byKey(s.cancel),
+		"DELETE /usps/labels/v3/label/{trackingNumber}":       s.byTrackingNo(s.cancel),
+		"POST /usps/labels/v3/label-reprint":                  s.byKey(s.reprint),
+		"POST /usps/labels/v3/label-reprint/{trackingNumber}": s.byTrackingNo(s.reprint),
+		"POST /usps/labels/v3/return-label":                   s.buy,
+
+		"POST /usps/international-labels/v3/international-label":                          s.buy,
+		"DELETE /usps/international-labels/v3/international-label/{trackingNumber}":       s.byTrackingNo(s.cancel),
+		"POST /usps/international-labels/v3/international-label-reprint":                  s.byKey(s.reprint),
+		"POST /usps/international-labels/v3/international-label-reprint/{trackingNumber}": s.byTrackingNo(s.reprint),
+	}.Require(s.hasPaymentToken, noPaymentToken).Require(s.HasBearer(name), noAccessToken).Register(mux)
+}
+
+var dialect = core.Dialect{
+	Name:      name,
+	Status:    http.StatusOK,
+	Label:     func(_ *http.Request, charge ledger.Record) any { return newLabel(charge, charge.Order.Format) },
+	Failures:  failures,
+	AssignIDs: core.TrackingNoAsID,
+	Paths: &core.Paths{
+		From:    "fromAddress",
+		To:      "toAddress",
+		Address: "[firstName,lastName] firm streetAddress secondaryAddress city [state,province] [ZIPCode,postalCode] countryISOAlpha2Code",
+		Printed: "packageDescription.customerReference.#.referenceNumber",
+		Customs: "customsForm",
+	},
+}
+
+// readKey returns the idempotency key, or responds with an error. Modes other than keyed simulate API
+// versions before 3.9.13, which ignore the header.
+func (s *server) readKey(w http.ResponseWriter, r *http.Request) (key string, ok bool) {
+	key = r.Header.Get(keyHeader)
+	if key != "" && s.Keyed() && !wire.IsUUID(key) {
+		refuse(w, http.StatusBadRequest, "", keyHeader, "The key must be a UUID.")
+		return "", false
+	}
+	return key, true
+}
+
+func (s *server) buy(w http.ResponseWriter, r *http.Request) {
+	key, ok := s.readKey(w, r)
+	if !ok {
+		return
+	}
+	if r.Header.Get("Accept") != jsonMediaType {
+		refuse(w, http.StatusNotAcceptable, "", "Accept", "The simulator answers in "+jsonMediaType+" only.")
+		return
+	}
+	var body orderRequest
+	raw, err := wire.ReadJSON(w, r, &body)
+	if err != nil {
+		refuse(w, http.StatusBadRequest, "", "body", err.Error())
+		return
+	}
+	route, d := r.URL.Path[strings.LastIndex(r.URL.Path, "/")+1:], dialect
+	switch {
+	case route == internationalRoute:
+		d.Status, d.AssignIDs = http.StatusCreated, func(r *ledger.Record) {
+			r.TrackingNo = fmt.Sprintf("CS%09dUS", (r.At.Unix()+r.Seq)%1e9)
+			r.LabelID = r.TrackingNo
+		}
+	case route == returnRoute && body.Package != nil: // a return has neither field
+		body.Package.MailingDate, body.Package.DestinationEntry = s.Now().Format(time.DateOnly), "NONE"
+	}
+	if parameter, detail := body.validate(s.Now(), route); parameter != "" {
+		refuse(w, http.StatusBadRequest, "", parameter, detail)
+		return
+	}
+	o := ledger.Order{
+		Service: body.Package.MailClass,
+		WeightG: wire.Grams(body.Package.Weight, wire.Pound),
+		Format:  formats[body.ImageInfo.ImageType],
+	}
+	if references := body.Package.CustomerReference; len(references) > 0 {
+		o.Reference = references[0].ReferenceNumber
+	}
+	s.Sell(w, r, core.Purchase{Dialect: d, Order: o, Key: key, Digest: core.Digest(raw), Request: wire.Encode(body)})
+}
+
+// rates lists cheaper flat rates beside the parcel's own, as USPS does.
+func rates(body gjson.Result) wire.Object {
+	route := "label"
+	if body.Get("destinationCountryCode").Exists() {
+		route = internationalRoute
+	}
+	offered := slices.DeleteFunc(slices.Sorted(maps.Keys(classes)), func(class string) bool { return classes[class] != route })
+	options := tariff.Quotes(offered, wire.Grams(body.Get("packageDescription.weight").Float(), wire.Pound), func(class string, cents int64) wire.Object {
+		var variants []wire.Object
+		for i, indicator := range []string{"SP", "FE", "FA", "FP", "FS", "FB", "PL"} {
+			variant := wire.Object{
+				"totalPrice": wire.Amount(cents - int64(min(i, 1))*100),
+				"rates":      []wire.Object{{"mailClass": class, "rateIndicator": indicator, "destinationEntryFacilityType": "NONE"}},
+			}
+			if route != internationalRoute {
+				variant["commitment"] = wire.Object{"name": fmt.Sprint(tariff.TransitDays(class), " Days")}
+			}
+			variants = append(variants, variant)
+		}
+		return wire.Object{"mailClass": class, "rateOptions": variants}
+	})
+	return wire.Object{"pricingOptions": []wire.Object{{"shippingOptions": options}}}
+}

@@ -1,0 +1,118 @@
+// Package fault defines the simulator's modes and faults, and decides which fault a purchase gets.
+package fault
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Mode says which safeguards against a double purchase the carrier offers.
+type Mode string
+
+// Keyed supports idempotency keys and lookups, Lookup only lookups, and Blind neither.
+const (
+	Keyed  Mode = "keyed"
+	Lookup Mode = "lookup"
+	Blind  Mode = "blind"
+)
+
+// Fault is one way for a purchase to fail. Faults do not affect lookups or voids.
+type Fault string
+
+// The faults.
+const (
+	Refuse            Fault = "refuse"
+	RateLimited       Fault = "rate_limited"
+	ErrorBeforeCharge Fault = "error_before_charge"
+	ErrorAfterCharge  Fault = "error_after_charge"
+	ResetBeforeCharge Fault = "reset_before_charge"
+	ResetAfterCharge  Fault = "reset_after_charge"
+	HangBeforeCharge  Fault = "hang_before_charge"
+	HangAfterCharge   Fault = "hang_after_charge"
+	Malformed         Fault = "malformed"
+	Truncated         Fault = "truncated"
+	WrongReference    Fault = "wrong_reference"
+	NoTracking        Fault = "no_tracking"
+	OverPrice         Fault = "over_price"
+
+	// ChargeLate reports a timeout at once and charges after LateMS, so an early lookup misses it.
+	ChargeLate Fault = "charge_late"
+
+	// OutOfFunds and AccountRefused refuse the account, in each carrier's own way.
+	OutOfFunds     Fault = "out_of_funds"
+	AccountRefused Fault = "account_refused"
+
+	// RefuseGeneric refuses the order without a specific error code.
+	RefuseGeneric Fault = "refuse_generic"
+
+	// PaidButFailed charges for a label that is never made. Only the Easyship dialect has it.
+	PaidButFailed Fault = "paid_but_failed"
+)
+
+var allFaults = []Fault{
+	Refuse, RateLimited, ErrorBeforeCharge, ErrorAfterCharge, ResetBeforeCharge, ResetAfterCharge,
+	HangBeforeCharge, HangAfterCharge, Malformed, Truncated, WrongReference, NoTracking, OverPrice,
+	ChargeLate, OutOfFunds, AccountRefused, RefuseGeneric, PaidButFailed,
+}
+
+// Rule injects a fault into purchases.
+type Rule struct {
+	Fault Fault `json:"fault"`
+
+	// Probability is from 0 to 1. The zero value means 1.
+	Probability float64 `json:"probability,omitzero"`
+
+	// Count is the number of purchases left to fail. The zero value means all.
+	Count int `json:"count,omitzero"`
+}
+
+// Faults is the body of PUT /_sim/faults. The first matching rule applies to each purchase.
+type Faults struct {
+	// Mode is left unchanged if empty.
+	Mode Mode `json:"mode,omitzero"`
+
+	// Each API call takes LatencyMS plus a uniformly random delay of up to LatencySpreadMS.
+	LatencyMS       int `json:"latency_ms,omitzero"`
+	LatencySpreadMS int `json:"latency_spread_ms,omitzero"`
+
+	// LookupLagMS is how old a charge must be before a lookup shows it.
+	LookupLagMS int `json:"lookup_lag_ms,omitzero"`
+
+	// KeyWindowMS is how long a key is honoured. The zero value means forever.
+	KeyWindowMS int `json:"key_window_ms,omitzero"`
+
+	// LateMS is the delay of the fault charge_late.
+	LateMS int `json:"late_ms,omitzero"`
+
+	Rules []Rule `json:"rules,omitzero"`
+}
+
+// Validate reports the first invalid field.
+func (f Faults) Validate() error {
+	if !slices.Contains([]Mode{"", Keyed, Lookup, Blind}, f.Mode) {
+		return fmt.Errorf("mode %q is not one of keyed, lookup, blind", f.Mode)
+	}
+	if min(f.LatencyMS, f.LatencySpreadMS, f.LookupLagMS, f.KeyWindowMS, f.LateMS) < 0 {
+		return fmt.Errorf("milliseconds must not be negative")
+	}
+	for _, r := range f.Rules {
+		switch {
+		case !slices.Contains(allFaults, r.Fault):
+			return fmt.Errorf("fault %q is not one of %s", r.Fault, faultNames())
+		case !(r.Probability >= 0 && r.Probability <= 1):
+			return fmt.Errorf("probability of %s is not from 0 to 1", r.Fault)
+		case r.Count < 0:
+			return fmt.Errorf("count of %s is negative", r.Fault)
+		}
+	}
+	return nil
+}
+
+func faultNames() string {
+	names := make([]string, len(allFaults))
+	for i, f := range allFaults {
+		names[i] = string(f)
+	}
+	return strings.Join(names, ", ")
+}

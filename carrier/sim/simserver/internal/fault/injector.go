@@ -1,0 +1,84 @@
+package fault
+
+import (
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+)
+
+// Injector holds the current faults and draws from them. It is safe for concurrent use.
+type Injector struct {
+	mu          sync.Mutex
+	initialMode Mode
+	current     Faults
+	rand        *rand.Rand
+}
+
+// NewInjector returns an injector whose draws are determined by seed.
+func NewInjector(f Faults, seed uint64) *Injector {
+	f.Rules = slices.Clone(f.Rules)
+	return &Injector{initialMode: f.Mode, current: f, rand: rand.New(rand.NewPCG(seed, 0))} //nolint:gosec // G404: runs must be repeatable.
+}
+
+// Set validates and replaces the faults. An empty mode keeps the current one.
+func (in *Injector) Set(f Faults) error {
+	if err := f.Validate(); err != nil {
+		return err
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if f.Mode == "" {
+		f.Mode = in.current.Mode
+	}
+	f.Rules = slices.Clone(f.Rules)
+	in.current = f
+	return nil
+}
+
+// Clear removes all faults and restores the initial mode.
+func (in *Injector) Clear() {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.current = Faults{Mode: in.initialMode}
+}
+
+// Current returns a copy of the faults.
+func (in *Injector) Current() Faults {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	f := in.current
+	f.Rules = slices.Clone(f.Rules)
+	return f
+}
+
+// Draw returns the fault for one purchase, or "". It removes a rule whose count runs out.
+func (in *Injector) Draw() Fault {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	for i := range in.current.Rules {
+		r := &in.current.Rules[i]
+		if r.Probability > 0 && in.rand.Float64() >= r.Probability {
+			continue
+		}
+		fault := r.Fault
+		if r.Count > 0 {
+			if r.Count--; r.Count == 0 {
+				in.current.Rules = slices.Delete(in.current.Rules, i, i+1)
+			}
+		}
+		return fault
+	}
+	return ""
+}
+
+// Latency returns the delay for one call.
+func (in *Injector) Latency() time.Duration {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	ms := in.current.LatencyMS
+	if spread := in.current.LatencySpreadMS; spread > 0 {
+		ms += in.rand.IntN(spread + 1)
+	}
+	return time.Duration(ms) * time.Millisecond
+}

@@ -1,0 +1,101 @@
+package ledger
+
+import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
+	"fmt"
+	"time"
+)
+
+// Kind is the type of a ledger entry.
+type Kind string
+
+// The kinds of entries.
+const (
+	Charge Kind = "charge"
+	Void   Kind = "void"
+)
+
+// Entry is a charge or a void.
+type Entry struct {
+	Seq     int64  `json:"seq"`
+	Kind    Kind   `json:"kind"`
+	LabelID string `json:"label_id"`
+
+	// CarrierKey is the request's idempotency key. It is recorded even in modes that ignore keys.
+	CarrierKey string `json:"carrier_key"`
+	Reference  string `json:"reference"`
+	TrackingNo string `json:"tracking_no"`
+
+	// AmountCents is the amount charged or refunded. It is never negative.
+	AmountCents int64     `json:"amount_cents"`
+	Currency    string    `json:"currency"`
+	At          time.Time `json:"at"`
+}
+
+// Record is one line of the ledger file: an entry and the state that must survive a restart.
+type Record struct {
+	Entry
+
+	Order    *Order         `json:"order,omitzero"`     // charges only
+	Digest   string         `json:"digest,omitzero"`    // identifies the request that CarrierKey is bound to
+	RemoteID string         `json:"remote_id,omitzero"` // the shipment id, at a two-step carrier
+	Dialect  string         `json:"dialect,omitzero"`   // empty for the reference protocol
+	Request  jsontext.Value `json:"told,omitzero"`      // the order in the dialect's own format
+	Failed   bool           `json:"failed,omitzero"`    // charged, but no label was generated
+
+	// Voided is true for a charge that a later record voids.
+	Voided bool `json:"-"`
+}
+
+// DecodeRequest decodes r.Request. It panics if T is not the type that the dialect stored.
+func DecodeRequest[T any](r Record) T {
+	var t T
+	if err := json.Unmarshal(r.Request, &t); err != nil {
+		panic(fmt.Sprintf("simserver: reading back a %T: %v", t, err))
+	}
+	return t
+}
+
+// Order is a shipment in the format of the reference protocol. Every dialect converts to it.
+type Order struct {
+	Reference  string      `json:"reference"`
+	Service    string      `json:"service"`
+	WeightG    int64       `json:"weight_g"`
+	Dimensions *Dimensions `json:"dimensions_mm,omitzero"`
+	ShipFrom   *Address    `json:"ship_from"`
+	ShipTo     *Address    `json:"ship_to"`
+	Format     Format      `json:"label_format"`
+
+	Options jsontext.Value `json:"options,omitzero"`
+
+	// Printed holds the caller's references. Customs is true if the order has a declaration.
+	Printed []string `json:"printed,omitzero"`
+	Customs bool     `json:"customs,omitzero"`
+}
+
+// Format is a label's file format: pdf, png or zpl.
+type Format string
+
+// Dimensions are a parcel's sides in millimetres.
+type Dimensions struct {
+	Length int64 `json:"length"`
+	Width  int64 `json:"width"`
+	Height int64 `json:"height"`
+}
+
+// Address is a sender or a recipient.
+type Address struct {
+	Name       string `json:"name,omitzero"`
+	Company    string `json:"company,omitzero"`
+	Street1    string `json:"street1,omitzero"`
+	Street2    string `json:"street2,omitzero"`
+	City       string `json:"city,omitzero"`
+	State      string `json:"state,omitzero"`
+	PostalCode string `json:"postal_code,omitzero"`
+	Country    string `json:"country,omitzero"`
+	Phone      string `json:"phone,omitzero"`
+	Email      string `json:"email,omitzero"`
+
+	Residential *bool `json:"residential,omitzero"`
+}
