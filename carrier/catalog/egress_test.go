@@ -78,11 +78,10 @@ func TestProxyAndCA(t *testing.T) {
 	}
 
 	connect := func() *carrierhttp.Client {
-		client, err := carrierhttp.New(server.URL)
-		require.NoError(t, err)
 		network, err := egress.Settings{CAFile: ca, ProxyEnv: "PROXY"}.Transport(getenv)
 		require.NoError(t, err)
-		client.SetNetwork(network)
+		client, err := carrierhttp.New(carrierhttp.Config{BaseURL: server.URL, Network: network})
+		require.NoError(t, err)
 		return client
 	}
 	_, err = connect().Download(t.Context(), server.URL+"/label", nil, carrier.PDF)

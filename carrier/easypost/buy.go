@@ -32,7 +32,7 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if err != nil {
 		return carrierhttp.NotSent("the request could not be written")
 	}
-	req, err := a.newRequest(ctx, http.MethodPost, "shipments", shipmentID, "buy")
+	req, err := a.client.Request(ctx, http.MethodPost, "shipments", shipmentID, "buy")
 	if err != nil {
 		return carrierhttp.NotSent("the request could not be prepared")
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"strings"
 
@@ -45,12 +44,7 @@ func (a *Adapter) Document(ctx context.Context, r carrier.DocumentRequest) (carr
 
 // labelAddress asks for the shipment, or for a conversion of its label, which answers with the shipment.
 func (a *Adapter) labelAddress(ctx context.Context, r carrier.DocumentRequest, query url.Values, segments ...string) (string, error) {
-	req, err := a.newRequest(ctx, http.MethodGet, segments...)
-	if err != nil {
-		return "", err
-	}
-	req.URL.RawQuery = query.Encode()
-	answer, err := a.client.Do(req)
+	answer, err := a.client.Get(ctx, query, segments...)
 	if err != nil {
 		return "", err
 	}

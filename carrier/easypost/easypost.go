@@ -13,7 +13,7 @@
 package easypost
 
 import (
-	"context"
+	"cmp"
 	"errors"
 	"net/http"
 	"regexp"
@@ -78,22 +78,17 @@ var (
 	carrierAccountPattern = regexp.MustCompile(`^(ca_[A-Za-z0-9]{1,64})?$`)
 )
 
-// New builds an adapter. It opens no connection; an error names the member of the Config to mend.
+// New validates cfg and returns an adapter. It opens no connection.
 func New(cfg Config) (*Adapter, error) {
-	client, err := carrierhttp.New(cfg.BaseURL)
-	if err != nil {
-		return nil, err
-	}
-	client.SetNetwork(cfg.Network)
-	client.SetSecret(cfg.Secret, cfg.SecretFile)
-	if err := carrierhttp.CheckAccount(cfg.Name, cfg.Account, cfg.Currency); err != nil {
-		return nil, err
-	}
+	client, err := carrierhttp.New(carrierhttp.Config{
+		BaseURL: cfg.BaseURL, Network: cfg.Network, Secret: cfg.Secret, SecretFile: cfg.SecretFile,
+		Authorize: func(req *http.Request, key string) { req.SetBasicAuth(key, "") },
+	})
+	err = cmp.Or(err, carrierhttp.CheckAccount(cfg.Name, cfg.Account, cfg.Currency),
+		carrierhttp.CheckAggregator("EasyPost", cfg.Secret, cfg.Capabilities))
 	switch {
-	case cfg.Secret == "":
-		return nil, errors.New("secret is empty: EasyPost wants an API key")
-	case cfg.Capabilities.Key != nil:
-		return nil, errors.New("class: EasyPost honours no key, so it must be lookup or blind")
+	case err != nil:
+		return nil, err
 	case !carrierPattern.MatchString(cfg.Carrier):
 		return nil, errors.New("options: carrier is needed, as EasyPost spells it, e.g. USPS")
 	case !carrierAccountPattern.MatchString(cfg.CarrierAccount):
@@ -121,13 +116,3 @@ func (a *Adapter) Sandbox() bool { return strings.HasPrefix(a.client.Secret(), "
 
 // Close drops idle connections. Calls under way are not disturbed.
 func (a *Adapter) Close() { a.client.Close() }
-
-// newRequest prepares a call of a route below the base URL.
-func (a *Adapter) newRequest(ctx context.Context, method string, segments ...string) (*http.Request, error) {
-	req, err := a.client.Request(ctx, method, segments...)
-	if err != nil {
-		return nil, err
-	}
-	req.SetBasicAuth(a.client.Secret(), "") // the key is the user; there is no password
-	return req, nil
-}

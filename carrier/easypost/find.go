@@ -67,7 +67,7 @@ func (a *Adapter) findPrepared(ctx context.Context, q carrier.Query) ([]carrier.
 	if !ok {
 		return nil, errors.New("the remote id is not a shipment and a rate of this carrier")
 	}
-	answer, err := a.get(ctx, "shipments", id)
+	answer, err := a.client.Get(ctx, nil, "shipments", id)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func (a *Adapter) findPrepared(ctx context.Context, q carrier.Query) ([]carrier.
 	case s.PostageLabel != nil:
 		return a.soldLabel(s)
 	}
-	answer, err = a.get(ctx, "shipments", q.Reference)
+	answer, err = a.client.Get(ctx, nil, "shipments", q.Reference)
 	if err != nil {
 		return nil, err
 	}
@@ -125,14 +125,6 @@ func (a *Adapter) readByReference(answer carrierhttp.Answer, reference string) (
 		return nil, nil
 	}
 	return a.soldLabel(s)
-}
-
-func (a *Adapter) get(ctx context.Context, segments ...string) (carrierhttp.Answer, error) {
-	req, err := a.newRequest(ctx, http.MethodGet, segments...)
-	if err != nil {
-		return carrierhttp.Answer{}, err
-	}
-	return a.client.Do(req)
 }
 
 func readShipment(answer carrierhttp.Answer) (shipment, error) {
@@ -197,10 +189,6 @@ type page struct {
 }
 
 func (a *Adapter) list(ctx context.Context, from time.Time, before string) (page, error) {
-	req, err := a.newRequest(ctx, http.MethodGet, "shipments")
-	if err != nil {
-		return page{}, err
-	}
 	query := url.Values{"purchased": {"true"}, "page_size": {strconv.Itoa(pageSize)}}
 	if !from.IsZero() {
 		query.Set("start_datetime", from.Format(time.RFC3339))
@@ -208,8 +196,7 @@ func (a *Adapter) list(ctx context.Context, from time.Time, before string) (page
 	if before != "" {
 		query.Set("before_id", before)
 	}
-	req.URL.RawQuery = query.Encode()
-	answer, err := a.client.Do(req)
+	answer, err := a.client.Get(ctx, query, "shipments")
 	if err != nil {
 		return page{}, err
 	}

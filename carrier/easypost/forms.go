@@ -27,7 +27,7 @@ func (s shipment) linkedForms() []form {
 
 // Forms implements [carrier.FormFetcher].
 func (a *Adapter) Forms(ctx context.Context, r carrier.DocumentRequest) ([]carrier.Form, error) {
-	answer, err := a.get(ctx, "shipments", r.LabelID)
+	answer, err := a.client.Get(ctx, nil, "shipments", r.LabelID)
 	if err != nil {
 		return nil, err
 	}

@@ -34,7 +34,7 @@ func (a *Adapter) Prepare(ctx context.Context, p carrier.Purchase) carrier.Prepa
 	if err != nil {
 		return refused(carrier.Rejected, carrierhttp.CodeUnencodable, "the shipment holds text that is not UTF-8")
 	}
-	req, err := a.newRequest(ctx, http.MethodPost, "shipments")
+	req, err := a.client.Request(ctx, http.MethodPost, "shipments")
 	if err != nil {
 		return refused(carrier.NotBought, carrierhttp.CodeNotSent, "the request could not be prepared")
 	}

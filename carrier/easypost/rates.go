@@ -17,12 +17,8 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 	if err != nil {
 		return nil, err
 	}
-	req, err := a.newRequest(ctx, http.MethodPost, "shipments")
-	if err != nil {
-		return nil, err
-	}
 	var quote shipment
-	answer, err := a.client.DoJSON(req, jsontext.Value(body))
+	answer, err := a.client.Call(ctx, http.MethodPost, jsontext.Value(body), "shipments")
 	switch {
 	case err != nil:
 		return nil, err

@@ -39,7 +39,7 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if !shipmentPattern.MatchString(r.LabelID) {
 		return carrierhttp.VoidOfNoLabel("an id")
 	}
-	req, err := a.newRequest(ctx, http.MethodPost, "shipments", r.LabelID, "refund")
+	req, err := a.client.Request(ctx, http.MethodPost, "shipments", r.LabelID, "refund")
 	if err != nil {
 		return carrierhttp.VoidNotSent()
 	}
@@ -57,7 +57,7 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 		return result
 	}
 	// The refusal stands unless the shipment says that it is given back.
-	answer, err = a.get(ctx, "shipments", r.LabelID)
+	answer, err = a.client.Get(ctx, nil, "shipments", r.LabelID)
 	if err == nil && judgeVoid(answer, r.LabelID).State == carrier.Voided {
 		return carrier.VoidResult{State: carrier.Voided}
 	}

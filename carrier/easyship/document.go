@@ -58,11 +58,7 @@ func (a *Adapter) get(ctx context.Context, id string) (shipment, error) {
 	if !idPattern.MatchString(id) {
 		return shipment{}, errors.New("not an id of this carrier")
 	}
-	req, err := a.request(ctx, http.MethodGet, "shipments", id)
-	if err != nil {
-		return shipment{}, err
-	}
-	answer, err := a.client.Do(req)
+	answer, err := a.client.Get(ctx, nil, "shipments", id)
 	if err != nil {
 		return shipment{}, err
 	}

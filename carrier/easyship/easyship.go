@@ -15,7 +15,6 @@ package easyship
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -88,18 +87,16 @@ const (
 	keyWindow = 24 * time.Hour
 )
 
-// New builds an adapter. It opens no connection; an error names the member of the Config to mend.
+// New validates cfg and returns an adapter. It opens no connection.
 func New(cfg Config) (*Adapter, error) {
-	client, err := carrierhttp.New(cfg.BaseURL)
-	if err != nil {
-		return nil, err
-	}
-	client.SetNetwork(cfg.Network)
-	client.SetSecret(cfg.Secret, cfg.SecretFile)
 	cfg.Contents.Description = cmp.Or(cfg.Contents.Description, "Goods")
 	cfg.Contents.Category = cmp.Or(cfg.Contents.Category, "fashion")
 	cfg.Contents.Value = cmp.Or(cfg.Contents.Value, "1")
-	if err := errors.Join(cfg.check(), cfg.checkKey(), carrierhttp.CheckHosts(cfg.DocumentHosts)); err != nil {
+	client, err := carrierhttp.New(carrierhttp.Config{
+		BaseURL: cfg.BaseURL, Network: cfg.Network, Secret: cfg.Secret, SecretFile: cfg.SecretFile,
+		Authorize: carrierhttp.Bearer,
+	})
+	if err := cmp.Or(err, errors.Join(cfg.check(), cfg.checkKey(), carrierhttp.CheckHosts(cfg.DocumentHosts))); err != nil {
 		return nil, err
 	}
 	cfg.Capabilities.Void = true
@@ -173,13 +170,3 @@ func (a *Adapter) Sandbox() bool {
 func (a *Adapter) Close() { a.client.Close() }
 
 func (a *Adapter) services() []string { return slices.Sorted(maps.Keys(a.cfg.Services)) }
-
-// request prepares a call of a route below the base URL.
-func (a *Adapter) request(ctx context.Context, method string, segments ...string) (*http.Request, error) {
-	req, err := a.client.Request(ctx, method, segments...)
-	if err != nil {
-		return nil, err
-	}
-	req.Header.Set("Authorization", "Bearer "+a.client.Secret())
-	return req, nil
-}

@@ -93,16 +93,12 @@ func (a *Adapter) listAll(ctx context.Context, reference string) ([]shipment, er
 }
 
 func (a *Adapter) list(ctx context.Context, reference string, page int) (carrierhttp.Answer, error) {
-	req, err := a.request(ctx, http.MethodGet, "shipments")
-	if err != nil {
-		return carrierhttp.Answer{}, err
-	}
-	req.URL.RawQuery = url.Values{
+	query := url.Values{
 		"platform_order_number": {reference},
 		"per_page":              {strconv.Itoa(perPage)},
 		"page":                  {strconv.Itoa(page)},
-	}.Encode()
-	return a.client.Do(req)
+	}
+	return a.client.Get(ctx, query, "shipments")
 }
 
 // readPage also tells whether there is another. The carrier names it, in whatever way, or says null (seen

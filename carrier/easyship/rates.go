@@ -11,16 +11,12 @@ import (
 
 // Rates implements [carrier.Rater] for the couriers that are configured as services.
 func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
-	req, err := a.request(ctx, http.MethodPost, "rates")
-	if err != nil {
-		return nil, err
-	}
 	o := a.newOrder(carrier.Purchase{Shipment: s})
-	answer, err := a.client.DoJSON(req, carrierhttp.Object{
+	answer, err := a.client.Call(ctx, http.MethodPost, carrierhttp.Object{
 		"origin_address": o.Origin, "destination_address": o.Destination, "parcels": o.Parcels, "insurance": o.Insurance,
 		"courier_selection": map[string]bool{"apply_shipping_rules": false},
 		"shipping_settings": carrierhttp.Object{"units": o.Settings.Units},
-	})
+	}, "rates")
 	var quote struct {
 		Rates []struct {
 			Courier  string         `json:"courier_id"`

@@ -17,7 +17,7 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if !idPattern.MatchString(r.LabelID) {
 		return carrierhttp.VoidOfNoLabel("an id")
 	}
-	req, err := a.request(ctx, http.MethodPost, "shipments", r.LabelID, "cancel")
+	req, err := a.client.Request(ctx, http.MethodPost, "shipments", r.LabelID, "cancel")
 	if err != nil {
 		return carrierhttp.VoidNotSent()
 	}

@@ -71,16 +71,13 @@ var accountPattern = regexp.MustCompile(`^[0-9]{9}$`)
 
 var pickupTypes = []string{"USE_SCHEDULED_PICKUP", "CONTACT_FEDEX_TO_SCHEDULE", "DROPOFF_AT_FEDEX_LOCATION"}
 
-// New builds an adapter. It opens no connection; an error names the member of the Config to mend.
+// New validates cfg and returns an adapter. It opens no connection.
 func New(cfg Config) (*Adapter, error) {
-	client, err := carrierhttp.New(cfg.BaseURL)
-	if err != nil {
-		return nil, err
-	}
-	client.SetNetwork(cfg.Network)
-	client.SetSecret(cfg.ClientSecret, cfg.SecretFile)
 	cfg.PickupType = cmp.Or(cfg.PickupType, pickupTypes[0])
-	if err := cfg.check(); err != nil {
+	client, err := carrierhttp.New(carrierhttp.Config{
+		BaseURL: cfg.BaseURL, Network: cfg.Network, Secret: cfg.ClientSecret, SecretFile: cfg.SecretFile,
+	})
+	if err := cmp.Or(err, cfg.check()); err != nil {
 		return nil, err
 	}
 	cfg.Capabilities.Void = true

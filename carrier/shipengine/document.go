@@ -51,7 +51,7 @@ func (a *Adapter) getLabel(ctx context.Context, r carrier.DocumentRequest) (wire
 	if !idPattern.MatchString(r.LabelID) {
 		return wireLabel{}, errors.New("fetching the document: not an id of this carrier")
 	}
-	answer, err := a.get(ctx, "labels", r.LabelID)
+	answer, err := a.client.Get(ctx, nil, "labels", r.LabelID)
 	if err != nil {
 		return wireLabel{}, fmt.Errorf("asking for label %s: %w", r.LabelID, err)
 	}

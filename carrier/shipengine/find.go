@@ -103,16 +103,12 @@ type page struct {
 }
 
 func (a *Adapter) list(ctx context.Context, shipmentID string, n int) (page, error) {
-	req, err := a.newRequest(ctx, http.MethodGet, "labels")
-	if err != nil {
-		return page{}, err
-	}
-	req.URL.RawQuery = url.Values{
+	query := url.Values{
 		"shipment_id": {shipmentID},
 		"page":        {strconv.Itoa(n)},
 		"page_size":   {strconv.Itoa(pageSize)},
-	}.Encode()
-	answer, err := a.client.Do(req)
+	}
+	answer, err := a.client.Get(ctx, query, "labels")
 	if err != nil {
 		return page{}, err
 	}

@@ -38,7 +38,7 @@ func (a *Adapter) Prepare(ctx context.Context, p carrier.Purchase) carrier.Prepa
 	if err != nil {
 		return refused(carrier.Rejected, carrierhttp.CodeUnencodable, "the shipment holds text that is not UTF-8")
 	}
-	req, err := a.newRequest(ctx, http.MethodPost, "shipments")
+	req, err := a.client.Request(ctx, http.MethodPost, "shipments")
 	if err != nil {
 		return refused(carrier.NotBought, carrierhttp.CodeNotSent, "the request could not be prepared")
 	}
@@ -109,7 +109,7 @@ func (a *Adapter) recover(ctx context.Context, p carrier.Purchase, refusal carri
 // reroute changes the carrier or service of an unsold shipment. An order that fails over keeps its
 // reference, and ShipEngine allows one shipment per reference.
 func (a *Adapter) reroute(ctx context.Context, p carrier.Purchase, id string) carrier.Preparation {
-	answer, err := a.call(ctx, http.MethodPut, a.newShipment(p), "shipments", id)
+	answer, err := a.client.Call(ctx, http.MethodPut, a.newShipment(p), "shipments", id)
 	if err != nil {
 		return carrier.Preparation{Refusal: carrierhttp.Blocked(err)}
 	}
@@ -160,7 +160,7 @@ var errNoShipment = errors.New("the carrier has no shipment of the reference")
 
 // byReference asks for the one shipment that bears a reference.
 func (a *Adapter) byReference(ctx context.Context, reference string) (shipment, error) {
-	answer, err := a.get(ctx, "shipments", "external_shipment_id", reference)
+	answer, err := a.client.Get(ctx, nil, "shipments", "external_shipment_id", reference)
 	if err != nil {
 		return shipment{}, err
 	}

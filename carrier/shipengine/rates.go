@@ -35,7 +35,7 @@ func (r wireRate) total() (carrier.Money, bool) {
 
 // Rates implements [carrier.Rater].
 func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
-	answer, err := a.call(ctx, http.MethodPost, object{
+	answer, err := a.client.Call(ctx, http.MethodPost, object{
 		"shipment":     a.newShipment(carrier.Purchase{Shipment: s}),
 		"rate_options": object{"carrier_ids": []string{a.cfg.CarrierID}, "service_codes": strings.Fields(s.Service), "is_return": s.Return},
 	}, "rates")

@@ -14,7 +14,7 @@
 package shipengine
 
 import (
-	"context"
+	"cmp"
 	"errors"
 	"net/http"
 	"regexp"
@@ -73,22 +73,17 @@ var (
 // idPattern is how ShipEngine names everything: "se-28529731", and "se-test-2128732" in the sandbox.
 var idPattern = regexp.MustCompile(`^se(-[A-Za-z0-9]{1,40}){1,5}$`)
 
-// New builds an adapter. It opens no connection; an error names the member of the Config to mend.
+// New validates cfg and returns an adapter. It opens no connection.
 func New(cfg Config) (*Adapter, error) {
-	client, err := carrierhttp.New(cfg.BaseURL)
-	if err != nil {
-		return nil, err
-	}
-	client.SetNetwork(cfg.Network)
-	client.SetSecret(cfg.Secret, cfg.SecretFile)
-	if err := carrierhttp.CheckAccount(cfg.Name, cfg.Account, cfg.Currency); err != nil {
-		return nil, err
-	}
+	client, err := carrierhttp.New(carrierhttp.Config{
+		BaseURL: cfg.BaseURL, Network: cfg.Network, Secret: cfg.Secret, SecretFile: cfg.SecretFile,
+		Authorize: func(req *http.Request, key string) { req.Header.Set("API-Key", key) },
+	})
+	err = cmp.Or(err, carrierhttp.CheckAccount(cfg.Name, cfg.Account, cfg.Currency),
+		carrierhttp.CheckAggregator("ShipEngine", cfg.Secret, cfg.Capabilities))
 	switch {
-	case cfg.Secret == "":
-		return nil, errors.New("secret is empty: ShipEngine wants an API key")
-	case cfg.Capabilities.Key != nil:
-		return nil, errors.New("class: ShipEngine honours no key, so it must be lookup or blind")
+	case err != nil:
+		return nil, err
 	case !idPattern.MatchString(cfg.CarrierID):
 		return nil, errors.New("options: carrier_id is needed, and begins with se-")
 	}
@@ -113,27 +108,3 @@ func (a *Adapter) Sandbox() bool { return strings.HasPrefix(a.client.Secret(), "
 
 // Close drops idle connections. Calls under way are not disturbed.
 func (a *Adapter) Close() { a.client.Close() }
-
-// newRequest prepares a call of a route below the base URL.
-func (a *Adapter) newRequest(ctx context.Context, method string, segments ...string) (*http.Request, error) {
-	req, err := a.client.Request(ctx, method, segments...)
-	if err != nil {
-		return nil, err
-	}
-	req.Header.Set("API-Key", a.client.Secret())
-	return req, nil
-}
-
-// get asks for something by its path. Harmless to repeat.
-func (a *Adapter) get(ctx context.Context, segments ...string) (carrierhttp.Answer, error) {
-	return a.call(ctx, http.MethodGet, nil, segments...)
-}
-
-// call makes a request that is safe to repeat. The body may be nil.
-func (a *Adapter) call(ctx context.Context, method string, body any, segments ...string) (carrierhttp.Answer, error) {
-	req, err := a.newRequest(ctx, method, segments...)
-	if err != nil {
-		return carrierhttp.Answer{}, err
-	}
-	return a.client.DoJSON(req, body)
-}

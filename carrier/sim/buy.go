@@ -15,7 +15,7 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if err != nil {
 		return carrierhttp.Unencodable()
 	}
-	req, err := a.newRequest(ctx, http.MethodPost, "labels")
+	req, err := a.client.Request(ctx, http.MethodPost, "labels")
 	if err != nil {
 		return carrierhttp.NotSent("the request could not be prepared")
 	}

@@ -25,12 +25,8 @@ func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, e
 }
 
 func (a *Adapter) find(ctx context.Context, reference string) ([]carrier.Label, error) {
-	req, err := a.newRequest(ctx, http.MethodGet, "labels")
-	if err != nil {
-		return nil, err
-	}
-	req.URL.RawQuery = url.Values{"reference": {reference}}.Encode()
-	answer, err := a.client.Do(req)
+	query := url.Values{"reference": {reference}}
+	answer, err := a.client.Get(ctx, query, "labels")
 	if err != nil {
 		return nil, err
 	}

@@ -15,10 +15,6 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 	if err != nil {
 		return nil, err
 	}
-	req, err := a.newRequest(ctx, http.MethodPost, "rates")
-	if err != nil {
-		return nil, err
-	}
 	var quote struct {
 		Rates []struct {
 			Service  string `json:"service"`
@@ -27,7 +23,7 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 			Days     int    `json:"delivery_days"`
 		} `json:"rates"`
 	}
-	answer, err := a.client.DoJSON(req, jsontext.Value(body))
+	answer, err := a.client.Call(ctx, http.MethodPost, jsontext.Value(body), "rates")
 	switch {
 	case err != nil:
 		return nil, err

@@ -8,7 +8,7 @@
 package sim
 
 import (
-	"context"
+	"cmp"
 	"net/http"
 
 	"waybill/carrier"
@@ -48,15 +48,13 @@ type Adapter struct {
 
 var _ carrier.Carrier = (*Adapter)(nil)
 
-// New builds an adapter. It opens no connection; an error names the member of the Config to mend.
+// New validates cfg and returns an adapter. It opens no connection.
 func New(cfg Config) (*Adapter, error) {
-	client, err := carrierhttp.New(cfg.BaseURL)
-	if err != nil {
-		return nil, err
-	}
-	client.SetNetwork(cfg.Network)
-	client.SetSecret(cfg.Secret, cfg.SecretFile)
-	if err := carrierhttp.CheckAccount(cfg.Name, cfg.Account, cfg.Currency); err != nil {
+	client, err := carrierhttp.New(carrierhttp.Config{
+		BaseURL: cfg.BaseURL, Network: cfg.Network, Secret: cfg.Secret, SecretFile: cfg.SecretFile,
+		Authorize: carrierhttp.Bearer,
+	})
+	if err := cmp.Or(err, carrierhttp.CheckAccount(cfg.Name, cfg.Account, cfg.Currency)); err != nil {
 		return nil, err
 	}
 	return &Adapter{cfg: cfg, client: client}, nil
@@ -73,15 +71,3 @@ func (a *Adapter) Capabilities() carrier.Capabilities { return a.cfg.Capabilitie
 
 // Close drops idle connections. Calls under way are not disturbed.
 func (a *Adapter) Close() { a.client.Close() }
-
-// newRequest prepares a call of a route below the base URL.
-func (a *Adapter) newRequest(ctx context.Context, method string, segments ...string) (*http.Request, error) {
-	req, err := a.client.Request(ctx, method, segments...)
-	if err != nil {
-		return nil, err
-	}
-	if a.client.Secret() != "" {
-		req.Header.Set("Authorization", "Bearer "+a.client.Secret())
-	}
-	return req, nil
-}

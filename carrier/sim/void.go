@@ -24,7 +24,7 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if !labelIDPattern.MatchString(r.LabelID) {
 		return carrierhttp.VoidOfNoLabel("an id")
 	}
-	req, err := a.newRequest(ctx, http.MethodPost, "labels", r.LabelID, "void")
+	req, err := a.client.Request(ctx, http.MethodPost, "labels", r.LabelID, "void")
 	if err != nil {
 		return carrierhttp.VoidNotSent()
 	}

@@ -59,9 +59,11 @@ var (
 	trackingPattern = regexp.MustCompile(`^[A-Z0-9]{18}$`)
 )
 
-// New builds an adapter. It opens no connection.
+// New validates cfg and returns an adapter. It opens no connection.
 func New(cfg Config) (*Adapter, error) {
-	client, err := carrierhttp.New(cfg.BaseURL)
+	client, err := carrierhttp.New(carrierhttp.Config{
+		BaseURL: cfg.BaseURL, Network: cfg.Network, Secret: cfg.ClientSecret, SecretFile: cfg.SecretFile,
+	})
 	switch err = errors.Join(err, carrierhttp.CheckAccount(cfg.Name, cfg.Account, cfg.Currency)); {
 	case err != nil:
 		return nil, err
@@ -73,8 +75,6 @@ func New(cfg Config) (*Adapter, error) {
 		return nil, errors.New("options.client_id and a secret are required")
 	}
 	cfg.Capabilities.Void = true
-	client.SetNetwork(cfg.Network)
-	client.SetSecret(cfg.ClientSecret, cfg.SecretFile)
 	tokens := carrierhttp.NewTokens(client, "security/v1/oauth/token", cfg.ClientID, oauth2.AuthStyleInHeader)
 	return &Adapter{cfg: cfg, client: client, tokens: tokens}, nil
 }

@@ -16,6 +16,7 @@
 package usps
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -93,15 +94,12 @@ var (
 // maxMailingDays leaves a day of the seven that the carrier allows, for an order after the cutoff.
 const maxMailingDays = 6
 
-// New builds an adapter. It opens no connection; an error names the member of the Config to mend.
+// New validates cfg and returns an adapter. It opens no connection.
 func New(cfg Config) (*Adapter, error) {
-	client, err := carrierhttp.New(cfg.BaseURL)
-	if err != nil {
-		return nil, err
-	}
-	client.SetNetwork(cfg.Network)
-	client.SetSecret(cfg.ClientSecret, cfg.SecretFile)
-	if err := errors.Join(cfg.check(), cfg.checkPromises()); err != nil {
+	client, err := carrierhttp.New(carrierhttp.Config{
+		BaseURL: cfg.BaseURL, Network: cfg.Network, Secret: cfg.ClientSecret, SecretFile: cfg.SecretFile,
+	})
+	if err := cmp.Or(err, errors.Join(cfg.check(), cfg.checkPromises())); err != nil {
 		return nil, err
 	}
 	cfg.Capabilities.Void = true

@@ -23,6 +23,17 @@ func CheckAccount(name, account, currency string) error {
 	return nil
 }
 
+// CheckAggregator validates an account at a vendor that requires an API key and has no idempotency key.
+func CheckAggregator(vendor, secret string, c carrier.Capabilities) error {
+	switch {
+	case secret == "":
+		return fmt.Errorf("secret is empty: %s wants an API key", vendor)
+	case c.Key != nil:
+		return fmt.Errorf("class: %s honours no key, so it must be lookup or blind", vendor)
+	}
+	return nil
+}
+
 // CheckServices refuses what cannot be a service as the carrier spells it; the example can.
 func CheckServices(services []string, spelt *regexp.Regexp, example string) error {
 	for _, service := range services {

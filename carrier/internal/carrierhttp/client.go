@@ -35,12 +35,28 @@ type Client struct {
 
 	secret     atomic.Pointer[string]
 	secretFile string
+	authorize  func(*http.Request, string)
 }
 
-// New makes the client of the carrier at this address: http or https, without credentials. It opens
-// no connection.
-func New(baseURL string) (*Client, error) {
-	base, err := parseBaseURL(baseURL)
+// Config holds the connection settings that all adapters have.
+type Config struct {
+	// BaseURL is an http or https URL without credentials.
+	BaseURL string
+
+	// Network, if set, supplies the proxy and TLS settings.
+	Network *http.Transport
+
+	// Secret is the API key or OAuth client secret. SecretFile, if set, is read again whenever the
+	// carrier refuses the credentials, so rotation needs no restart.
+	Secret, SecretFile string
+
+	// Authorize adds the current secret to an API request. It is nil for carriers that use [Tokens].
+	Authorize func(req *http.Request, secret string)
+}
+
+// New returns a client. It opens no connection.
+func New(cfg Config) (*Client, error) {
+	base, err := parseBaseURL(cfg.BaseURL)
 	if err != nil {
 		return nil, err
 	}
@@ -53,11 +69,14 @@ func New(baseURL string) (*Client, error) {
 	transport.TLSClientConfig = nil // The clone's offers HTTP/2 to servers, whatever it speaks itself.
 	transport.Protocols = new(http.Protocols)
 	transport.Protocols.SetHTTP1(true)
-	return &Client{base: base, http: &http.Client{
+	copyNetwork(transport, cfg.Network)
+	c := &Client{base: base, secretFile: cfg.SecretFile, authorize: cfg.Authorize, http: &http.Client{
 		Transport: transport,
 		// A 307 would carry the address and the secret to whatever host it names.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}}, nil
+	}}
+	c.secret.Store(&cfg.Secret)
+	return c, nil
 }
 
 func parseBaseURL(raw string) (*url.URL, error) {
@@ -90,7 +109,29 @@ func (c *Client) Request(ctx context.Context, method string, segments ...string)
 		return nil, fmt.Errorf("preparing request: %w", err)
 	}
 	req.Header.Set("Accept", JSON)
+	if c.authorize != nil {
+		c.authorize(req, c.Secret())
+	}
 	return req, nil
+}
+
+// Get requests a route below the base URL. The query may be nil.
+func (c *Client) Get(ctx context.Context, query url.Values, segments ...string) (Answer, error) {
+	req, err := c.Request(ctx, http.MethodGet, segments...)
+	if err != nil {
+		return Answer{}, err
+	}
+	req.URL.RawQuery = query.Encode()
+	return c.Do(req)
+}
+
+// Call sends a JSON body in a request that is safe to repeat.
+func (c *Client) Call(ctx context.Context, method string, body any, segments ...string) (Answer, error) {
+	req, err := c.Request(ctx, method, segments...)
+	if err != nil {
+		return Answer{}, err
+	}
+	return c.DoJSON(req, body)
 }
 
 // escape makes one step of a path of any text.

@@ -14,7 +14,7 @@ import (
 // TestSegmentsStayInTheirPlace: whatever an id holds, it is one step of the path.
 func TestSegmentsStayInTheirPlace(t *testing.T) {
 	t.Parallel()
-	c, err := New("https://carrier.test/v2/")
+	c, err := New(Config{BaseURL: "https://carrier.test/v2/"})
 	require.NoError(t, err)
 	for segment, want := range map[string]string{
 		"shp_1":  "https://carrier.test/v2/labels/shp_1/void",
@@ -41,7 +41,7 @@ func TestEachCallHasItsConnection(t *testing.T) {
 	server.EnableHTTP2 = true
 	server.StartTLS()
 	t.Cleanup(server.Close)
-	c, err := New(server.URL)
+	c, err := New(Config{BaseURL: server.URL})
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
 	transport := c.http.Transport.(*http.Transport)

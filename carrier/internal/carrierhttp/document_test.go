@@ -29,7 +29,7 @@ func TestDownload(t *testing.T) {
 	files.Handle("/moved", http.RedirectHandler("/label.pdf", http.StatusFound))
 	server := httptest.NewServer(files)
 	t.Cleanup(server.Close)
-	c, err := New("http://carrier.test")
+	c, err := New(Config{BaseURL: "http://carrier.test"})
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
 	allowed := []string{strings.TrimPrefix(server.URL, "http://")}

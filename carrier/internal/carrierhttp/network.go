@@ -7,13 +7,11 @@ import (
 	"net/http"
 )
 
-// SetNetwork adopts the proxy and TLS settings of a transport, which may be nil. Call it before the
-// first request.
-func (c *Client) SetNetwork(from *http.Transport) {
+// copyNetwork copies the proxy and TLS settings of from, which may be nil.
+func copyNetwork(transport, from *http.Transport) {
 	if from == nil {
 		return
 	}
-	transport := c.http.Transport.(*http.Transport)
 	transport.Proxy = from.Proxy
 	if config := from.TLSClientConfig.Clone(); config != nil {
 		config.NextProtos = nil // HTTP/1.1 only; see New.

@@ -1,13 +1,15 @@
 package carrierhttp
 
 import (
+	"context"
 	"fmt"
 	"net/http"
+	"net/url"
 )
 
-// Probe makes a call that costs nothing, and is content with status 200, whatever comes with it.
-func (c *Client) Probe(req *http.Request) error {
-	answer, err := c.Do(req)
+// Probe makes a free GET request and requires status 200. It ignores the body.
+func (c *Client) Probe(ctx context.Context, query url.Values, segments ...string) error {
+	answer, err := c.Get(ctx, query, segments...)
 	switch {
 	case err != nil:
 		return fmt.Errorf("asking the carrier: %w", err)

@@ -11,21 +11,19 @@ import (
 func TestProbe(t *testing.T) {
 	t.Parallel()
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/dropped" {
+			panic(http.ErrAbortHandler)
+		}
 		if r.URL.Path != "/labels" {
 			w.WriteHeader(http.StatusForbidden)
 		}
 	}))
 	t.Cleanup(front.Close)
-	c, err := New(front.URL)
+	c, err := New(Config{BaseURL: front.URL})
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
-	probe := func(segment string) error {
-		req, err := c.Request(t.Context(), http.MethodGet, segment)
-		require.NoError(t, err)
-		return c.Probe(req)
-	}
+	probe := func(segment string) error { return c.Probe(t.Context(), nil, segment) }
 	require.NoError(t, probe("labels"))
 	require.EqualError(t, probe("secrets"), "the carrier responded with status 403: carrier account is bad_credentials")
-	front.Close()
-	require.ErrorContains(t, probe("labels"), "asking the carrier: ")
+	require.ErrorContains(t, probe("dropped"), "asking the carrier: ")
 }

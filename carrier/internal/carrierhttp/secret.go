@@ -1,26 +1,22 @@
 package carrierhttp
 
 import (
+	"net/http"
 	"os"
 	"strings"
 
 	"waybill/carrier"
 )
 
-// SetSecret sets the account's secret, before the first call. If file is not empty, the secret is
-// read from it again whenever the carrier refuses the credentials, so rotation needs no restart.
-func (c *Client) SetSecret(secret, file string) {
-	c.secret.Store(&secret)
-	c.secretFile = file
+// Bearer is a [Config.Authorize] that sends the secret, if there is one, as a bearer token.
+func Bearer(req *http.Request, secret string) {
+	if secret != "" {
+		req.Header.Set("Authorization", "Bearer "+secret)
+	}
 }
 
 // Secret returns the current secret.
-func (c *Client) Secret() string {
-	if secret := c.secret.Load(); secret != nil {
-		return *secret
-	}
-	return ""
-}
+func (c *Client) Secret() string { return *c.secret.Load() }
 
 // Host returns the host name of the base URL.
 func (c *Client) Host() string { return c.base.Hostname() }

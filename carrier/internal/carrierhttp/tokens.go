@@ -28,7 +28,7 @@ type Tokens struct {
 }
 
 // NewTokens makes the tokens of a client at the carrier's token endpoint, whose path is below the
-// client's base URL. The client secret is the one given to [Client.SetSecret].
+// client's base URL. The client secret is [Config.Secret].
 func NewTokens(c *Client, path, clientID string, style oauth2.AuthStyle) *Tokens {
 	return &Tokens{client: c, config: clientcredentials.Config{
 		ClientID:  clientID,

@@ -13,7 +13,7 @@ import (
 )
 
 // tokenServer hands out numbered tokens to whoever knows the secret.
-func tokenServer(t *testing.T) (*Client, *atomic.Int64) {
+func tokenServer(t *testing.T, clientSecret string) (*Client, *atomic.Int64) {
 	t.Helper()
 	var issued atomic.Int64
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -26,7 +26,7 @@ func tokenServer(t *testing.T) (*Client, *atomic.Int64) {
 		_, _ = fmt.Fprintf(w, `{"access_token": "token-%d", "token_type": "bearer", "expires_in": 3600}`, issued.Add(1))
 	}))
 	t.Cleanup(server.Close)
-	c, err := New(server.URL)
+	c, err := New(Config{BaseURL: server.URL, Secret: clientSecret})
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
 	return c, &issued
@@ -34,8 +34,7 @@ func tokenServer(t *testing.T) (*Client, *atomic.Int64) {
 
 func TestTokensAreFetchedOnce(t *testing.T) {
 	t.Parallel()
-	c, issued := tokenServer(t)
-	c.SetSecret("s3cret", "")
+	c, issued := tokenServer(t, "s3cret")
 	tokens := NewTokens(c, "oauth/token", "us", oauth2.AuthStyleInParams)
 	var waiting sync.WaitGroup
 	for range 20 {
@@ -58,8 +57,7 @@ func TestTokensAreFetchedOnce(t *testing.T) {
 
 func TestTokensKeepSecrets(t *testing.T) {
 	t.Parallel()
-	c, _ := tokenServer(t)
-	c.SetSecret("wr0ng", "")
+	c, _ := tokenServer(t, "wr0ng")
 	_, err := NewTokens(c, "oauth/token", "us", oauth2.AuthStyleInParams).Token(t.Context())
 	require.ErrorIs(t, err, errNoToken)
 	require.NotContains(t, err.Error(), "s3cret")
