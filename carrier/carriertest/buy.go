@@ -181,11 +181,19 @@ func requireBought(t *testing.T, r carrier.Result) {
 	require.NotEmpty(t, r.Label.TrackingNo)
 }
 
-// Nowhere is the address of a port that nobody listens at: for [Bench.Unreachable].
+// Nowhere returns a loopback address that refuses connections until the test ends, for [Bench.Unreachable].
 func Nowhere(t *testing.T) string {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	require.NoError(t, l.Close())
+	defer func() { require.NoError(t, l.Close()) }()
+
+	// An open connection keeps the port reserved. Otherwise another test's server could be given it.
+	client, err := new(net.Dialer).DialContext(t.Context(), "tcp", l.Addr().String())
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = client.Close() })
+	server, err := l.Accept()
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = server.Close() })
 	return l.Addr().String()
 }

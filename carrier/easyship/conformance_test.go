@@ -13,18 +13,20 @@ import (
 	"waybill/carrier/sim/simserver"
 )
 
-// classes are what each mode of the carrier lets an adapter be told.
-var classes = map[simserver.Mode]carrier.Capabilities{
-	simserver.Keyed: {
-		Key:    &carrier.Key{Window: 24 * time.Hour, Margin: time.Hour},
-		Lookup: &carrier.Lookup{Processing: time.Minute},
-	},
-	simserver.Lookup: {Lookup: &carrier.Lookup{Processing: time.Minute}},
+// classes returns the capabilities that match each simulator mode.
+func classes() map[simserver.Mode]carrier.Capabilities {
+	return map[simserver.Mode]carrier.Capabilities{
+		simserver.Keyed: {
+			Key:    &carrier.Key{Window: 24 * time.Hour, Margin: time.Hour},
+			Lookup: &carrier.Lookup{Processing: time.Minute},
+		},
+		simserver.Lookup: {Lookup: &carrier.Lookup{Processing: time.Minute}},
+	}
 }
 
 func TestConformance(t *testing.T) {
 	t.Parallel()
-	for mode, capabilities := range classes {
+	for mode, capabilities := range classes() {
 		t.Run(string(mode), func(t *testing.T) {
 			t.Parallel()
 			carriertest.Run(t, func(t *testing.T) carriertest.Bench {

@@ -21,7 +21,7 @@ func BenchmarkBuy(b *testing.B) {
 	require.NoError(b, err)
 	front := httptest.NewServer(server)
 	adapter, err := sim.New(sim.Config{
-		Name: "sim", BaseURL: front.URL, Account: "SIM-1", Currency: "USD", Capabilities: classes[simserver.Keyed],
+		Name: "sim", BaseURL: front.URL, Account: "SIM-1", Currency: "USD", Capabilities: classes()[simserver.Keyed],
 	})
 	require.NoError(b, err)
 	b.Cleanup(func() {

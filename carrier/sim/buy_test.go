@@ -26,7 +26,7 @@ func TestUntrustedCertificateIsNotBought(t *testing.T) {
 	server.StartTLS()
 	t.Cleanup(server.Close)
 
-	r := newAdapter(t, server.URL, classes[simserver.Blind]).Buy(t.Context(), onePurchase())
+	r := newAdapter(t, server.URL, classes()[simserver.Blind]).Buy(t.Context(), onePurchase())
 
 	require.Equal(t, carrier.NotBought, r.Outcome)
 	require.Contains(t, r.Message, "certificate")
@@ -42,7 +42,7 @@ func TestWrongSecretIsNotBought(t *testing.T) {
 		front.Close()
 		require.NoError(t, server.Close())
 	})
-	a := newAdapter(t, front.URL, classes[simserver.Keyed])
+	a := newAdapter(t, front.URL, classes()[simserver.Keyed])
 
 	r := a.Buy(t.Context(), onePurchase())
 
@@ -67,7 +67,7 @@ func TestLongAnswerIsUnknown(t *testing.T) {
 		}
 	}))
 	t.Cleanup(front.Close)
-	r := newAdapter(t, front.URL, classes[simserver.Keyed]).Buy(t.Context(), onePurchase())
+	r := newAdapter(t, front.URL, classes()[simserver.Keyed]).Buy(t.Context(), onePurchase())
 	require.Equal(t, carrier.Unknown, r.Outcome)
 	require.Equal(t, "malformed_answer", r.Code)
 }
@@ -85,7 +85,7 @@ func TestAnswerThatIsNoHTTPIsNotQuoted(t *testing.T) {
 		_ = conn.Close()
 	}))
 	t.Cleanup(front.Close)
-	a := newAdapter(t, front.URL, classes[simserver.Keyed])
+	a := newAdapter(t, front.URL, classes()[simserver.Keyed])
 	r := a.Buy(t.Context(), onePurchase())
 	require.Equal(t, carrier.Unknown, r.Outcome)
 	require.Equal(t, "sent, but no response: connection lost, or not an HTTP response", r.Message)

@@ -13,20 +13,22 @@ import (
 	"waybill/carrier/sim/simserver"
 )
 
-// classes are what each mode of the carrier lets an adapter be told.
-var classes = map[simserver.Mode]carrier.Capabilities{
-	simserver.Keyed: {
-		Key:    &carrier.Key{},
-		Lookup: &carrier.Lookup{Processing: time.Minute},
-		Void:   true,
-	},
-	simserver.Lookup: {Lookup: &carrier.Lookup{Processing: time.Minute}, Void: true},
-	simserver.Blind:  {},
+// classes returns the capabilities that match each simulator mode.
+func classes() map[simserver.Mode]carrier.Capabilities {
+	return map[simserver.Mode]carrier.Capabilities{
+		simserver.Keyed: {
+			Key:    &carrier.Key{},
+			Lookup: &carrier.Lookup{Processing: time.Minute},
+			Void:   true,
+		},
+		simserver.Lookup: {Lookup: &carrier.Lookup{Processing: time.Minute}, Void: true},
+		simserver.Blind:  {},
+	}
 }
 
 func TestConformance(t *testing.T) {
 	t.Parallel()
-	for mode, capabilities := range classes {
+	for mode, capabilities := range classes() {
 		t.Run(string(mode), func(t *testing.T) {
 			t.Parallel()
 			carriertest.Run(t, func(t *testing.T) carriertest.Bench {

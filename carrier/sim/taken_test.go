@@ -16,7 +16,7 @@ import (
 // TestWhatPassesCheckIsTaken: and a look-up then tells the same address, which adopting a label depends on.
 func TestWhatPassesCheckIsTaken(t *testing.T) {
 	t.Parallel()
-	b := newBench(t, simserver.Keyed, classes[simserver.Keyed])
+	b := newBench(t, simserver.Keyed, classes()[simserver.Keyed])
 	carriertest.Takes(t, b, drawShipment, func(rt *rapid.T, p carrier.Purchase) {
 		found, err := b.Carrier.Find(t.Context(), carrier.Query{Reference: p.Reference})
 		require.NoError(rt, err)

@@ -13,15 +13,17 @@ import (
 	"waybill/carrier/usps"
 )
 
-// classes are what each mode of the carrier lets an adapter be told.
-var classes = map[simserver.Mode]carrier.Capabilities{
-	simserver.Keyed: {Key: &carrier.Key{Window: 24 * time.Hour, Margin: time.Hour}},
-	simserver.Blind: {},
+// classes returns the capabilities that match each simulator mode.
+func classes() map[simserver.Mode]carrier.Capabilities {
+	return map[simserver.Mode]carrier.Capabilities{
+		simserver.Keyed: {Key: &carrier.Key{Window: 24 * time.Hour, Margin: time.Hour}},
+		simserver.Blind: {},
+	}
 }
 
 func TestConformance(t *testing.T) {
 	t.Parallel()
-	for mode, capabilities := range classes {
+	for mode, capabilities := range classes() {
 		t.Run(string(mode), func(t *testing.T) {
 			t.Parallel()
 			carriertest.Run(t, func(t *testing.T) carriertest.Bench {

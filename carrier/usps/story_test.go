@@ -14,7 +14,7 @@ import (
 // reprint, by key and by tracking number.
 func TestReprints(t *testing.T) {
 	t.Parallel()
-	for mode, capabilities := range classes {
+	for mode, capabilities := range classes() {
 		t.Run(string(mode), func(t *testing.T) {
 			t.Parallel()
 			b := newBench(t, mode, capabilities)
@@ -49,7 +49,7 @@ func TestReprints(t *testing.T) {
 // TestAnotherBodyUnderTheKey buys nothing, whatever it is answered with.
 func TestAnotherBodyUnderTheKey(t *testing.T) {
 	t.Parallel()
-	b := newBench(t, simserver.Keyed, classes[simserver.Keyed])
+	b := newBench(t, simserver.Keyed, classes()[simserver.Keyed])
 	adapter := b.Carrier.(*usps.Adapter)
 	p := carrier.Purchase{CarrierKey: "carrier:c:1", Reference: "STORY1", Shipment: shipment()}
 	p.RemoteID = adapter.Prepare(t.Context(), p).RemoteID

@@ -15,5 +15,5 @@ func TestWhatPassesCheckIsTaken(t *testing.T) {
 		SideMM:   1500,
 		Lines:    []int{28, 48, 50},
 	}
-	carriertest.Takes(t, newBench(t, simserver.Keyed, classes[simserver.Keyed]), edges.Draw, nil)
+	carriertest.Takes(t, newBench(t, simserver.Keyed, classes()[simserver.Keyed]), edges.Draw, nil)
 }
