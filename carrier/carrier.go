@@ -14,6 +14,7 @@ import (
 //
 // An adapter classifies what it saw and returns; it never sleeps, never retries and never decides
 // what follows. Whatever it does not recognise is [Unknown]. All methods are safe for concurrent use.
+// Callers never modify what a method returns, so an adapter may keep or share it.
 type Carrier interface {
 	// Name is the carrier's name as callers write it in a request, e.g. "sim".
 	Name() string

@@ -110,7 +110,7 @@ func TestFailover(t *testing.T) {
 		require.NoError(t, b.box.BeginRecovery(t.Context(), Recovery{LostSince: time.Now().Add(-time.Hour), Actor: "ops", Why: "restore"}))
 		b.workOn(id, 5)
 		require.Zero(t, b.carrier.callCount()+spare.callCount())
-		found := Settlement{IntentID: id, Verdict: VerdictBought, Carrier: "third", Account: "SPARE-1", Label: dearLabel(), Actor: "ops", Why: "portal"}
+		found := Settlement{IntentID: id, Verdict: VerdictBought, Carrier: "third\x00", Account: "SPARE-1", Label: dearLabel(), Actor: "ops", Why: "portal"}
 		require.ErrorIs(t, b.box.Settle(t.Context(), found), ErrOtherAccount)
 		found.Carrier = "spare"
 		require.NoError(t, b.box.Settle(t.Context(), found))

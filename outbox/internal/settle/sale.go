@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,13 +19,8 @@ import (
 func checkSale(ctx context.Context, tx pgx.Tx, s Settlement, current string, at time.Time) (string, error) {
 	sale := labelid.Sale{IntentID: s.IntentID, Carrier: cmp.Or(s.Carrier, current), Account: s.Account, Label: s.Label, At: at}
 	if sale.Carrier != current {
-		// After a restore, any of the order's choices may have sold the label.
-		tag, err := tx.Exec(ctx, `
-			UPDATE label_intents SET carrier = $2, called_account = $3
-			WHERE intent_id = $1 AND $2 IN (SELECT json_array_elements(choices -> 'list') ->> 'carrier')`,
-			s.IntentID, s.Carrier, s.Account)
-		if err != nil || tag.RowsAffected() == 0 {
-			return "", cmp.Or(err, fmt.Errorf("%w: %s", ErrOtherAccount, current))
+		if err := changeCarrier(ctx, tx, sale, current); err != nil {
+			return "", err
 		}
 	}
 	wrongAccount := checkAccount(ctx, tx, &sale)
@@ -39,6 +35,20 @@ func checkSale(ctx context.Context, tx pgx.Tx, s Settlement, current string, at 
 		return "", cmp.Or(err, ErrLabelKnown)
 	}
 	return sale.Account, wrongAccount
+}
+
+// changeCarrier attributes the sale to another of the order's choices. After a restore, any of them may
+// have sold the label.
+func changeCarrier(ctx context.Context, tx pgx.Tx, sale labelid.Sale, current string) error {
+	rows, _ := tx.Query(ctx, `
+		SELECT json_array_elements(choices -> 'list') ->> 'carrier' FROM label_intents WHERE intent_id = $1`, sale.IntentID)
+	choices, err := pgx.CollectRows(rows, pgx.RowTo[string])
+	if err != nil || !slices.Contains(choices, sale.Carrier) {
+		return cmp.Or(err, fmt.Errorf("%w: %s", ErrOtherAccount, current))
+	}
+	_, err = tx.Exec(ctx, `
+		UPDATE label_intents SET carrier = $2, called_account = $3 WHERE intent_id = $1`, sale.IntentID, sale.Carrier, sale.Account)
+	return err
 }
 
 // checkAccount refuses an account that was not called. Only the last call's account is stored, so any
