@@ -3,7 +3,6 @@ package httpapi
 import (
 	"cmp"
 	"context"
-	"encoding/json/jsontext"
 	"fmt"
 	"net/http"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"waybill/internal/problem"
+	"waybill/internal/strictjson"
 	"waybill/outbox"
 )
 
@@ -65,14 +65,12 @@ type pauseRequest struct {
 	Actor *string `json:"actor"`
 	Why   *string `json:"why"`
 
-	Unknown jsontext.Value `json:",embed"`
+	strictjson.Unknown
 }
 
-func (r *pauseRequest) addUnknown(found *faults) { addUnknown(found, "", r.Unknown) }
-
-func (r *pauseRequest) validate(found *faults) {
+func (r *pauseRequest) Validate(found *strictjson.Errors) {
 	if r.On == nil {
-		found.add("/on", "is required")
+		found.Add("/on", "is required")
 	}
 	requireWords(found, "/actor", r.Actor, maxActor)
 	requireWords(found, "/why", r.Why, maxWhy)
@@ -137,7 +135,7 @@ func (a *api) listUnreadable(w http.ResponseWriter, r *request) error {
 func (a *api) accountName(r *request) (string, error) {
 	name := r.PathValue("carrier")
 	if _, ok := a.carriers.Carrier(name); !ok {
-		return "", refuse(problem.NotFound, "Account not found. Configured accounts: "+strings.Join(a.carriers.Names(), ", ")+".")
+		return "", problem.Refuse(problem.NotFound, "Account not found. Configured accounts: "+strings.Join(a.carriers.Names(), ", ")+".")
 	}
 	return name, nil
 }

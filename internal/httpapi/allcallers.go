@@ -24,7 +24,7 @@ func (a *api) byCallers(own, all handler) handler {
 func onlyAll(h handler) handler {
 	return func(w http.ResponseWriter, r *request) error {
 		if given := r.URL.Query()["callers"]; len(given) != 1 || given[0] != "all" {
-			return refuse(problem.InvalidRequest, "Send callers=all, once, to read what every caller has ordered, or leave callers out to read your own.")
+			return problem.Refuse(problem.InvalidRequest, "Send callers=all, once, to read what every caller has ordered, or leave callers out to read your own.")
 		}
 		return h(w, r)
 	}
@@ -33,7 +33,7 @@ func onlyAll(h handler) handler {
 // listAllIntents is GET /v1/intents?callers=all.
 func (a *api) listAllIntents(w http.ResponseWriter, r *request) error {
 	if r.URL.Query().Has("idempotency_key") {
-		return refuse(problem.InvalidRequest, "Idempotency keys belong to one caller. With callers=all, filter by order_id.")
+		return problem.Refuse(problem.InvalidRequest, "Idempotency keys belong to one caller. With callers=all, filter by order_id.")
 	}
 	return listIntents(w, r, a.outbox.AnyIntents, newAnyIntentBody)
 }
@@ -91,7 +91,7 @@ func (a *api) discardedDocument(w http.ResponseWriter, r *request) error {
 		return fmt.Errorf("reading label %s: %w", id, err)
 	}
 	if label.Discarded == "" {
-		return refuse(problem.NotFound, "callers=all returns discarded labels only. Use the caller's own API key for this one.")
+		return problem.Refuse(problem.NotFound, "callers=all returns discarded labels only. Use the caller's own API key for this one.")
 	}
 	content, err := a.outbox.Document(r.Context(), label.CallerID, id)
 	if err != nil {

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"encoding/json/v2"
 	"fmt"
@@ -39,6 +40,26 @@ carriers:
   - {name: sim, kind: sim, base_url: "http://127.0.0.1:1", account: A-1, currency: USD, class: keyed}
 `
 
+// validBody is a whole request; tests change parts of it.
+const validBody = `{"order_id": 918273, "parcel_no": 1, "label_version": 1, "carrier": "sim", "service": "ground",
+ "weight_g": 1450, "dimensions_mm": {"length": 300, "width": 200, "height": 120},
+ "ship_from": {"name": "Ada", "company": "Mill", "street1": "1 High St", "city": "Bath", "postal_code": "BA1", "country": "GB"},
+ "ship_to": {"name": "Bob", "street1": "2 Low St", "street2": "Flat 3", "city": "Reno", "state": "NV", "postal_code": "89501", "country": "US", "phone": "1", "email": "b@example.com"},
+ "label_format": "pdf", "max_cost_cents": 2500}`
+
+// The published limits of an order.
+const (
+	maxKeyLen          = 255
+	maxText            = 200
+	maxWeightG         = 1_000_000
+	maxLengthMM        = 100_000
+	maxNote            = 500
+	maxCustomReference = 64
+)
+
+// testTimeout ends a test that hangs. No passing test waits for it.
+const testTimeout = 2 * time.Minute
+
 // testBundle is a whole API on a database of its own. Tests that share one use orders of their own.
 type testBundle struct {
 	api      *api
@@ -70,9 +91,8 @@ func setupOutbox(t *testing.T, cfg outbox.Config, change ...func(*api)) *testBun
 	b := &testBundle{pool: testdb.New(t), logs: logs, registry: prometheus.NewRegistry()}
 	cfg.Listen = true
 	cfg.Poll = 20 * time.Millisecond
-	if cfg.AcceptWait == 0 {
-		cfg.AcceptWait = time.Minute // A busy machine is no overload.
-	}
+	// A busy machine must not look like an overload or a database outage.
+	cfg.AcceptWait, cfg.Patience = cmp.Or(cfg.AcceptWait, testTimeout), cmp.Or(cfg.Patience, testTimeout)
 	cfg.Logger = logger.Named("outbox")
 	cfg.Metrics = outbox.NewMetrics(b.registry)
 	cfg.Now = time.Now
@@ -82,9 +102,10 @@ func setupOutbox(t *testing.T, cfg outbox.Config, change ...func(*api)) *testBun
 	stopping, stop := context.WithCancel(context.Background())
 	t.Cleanup(stop)
 	b.stop = stop
+	started := time.Now()
 	b.api = &api{
 		outbox:      box,
-		keys:        caller.New(b.pool, time.Now),
+		keys:        caller.New(b.pool, func() time.Time { return started }), // Cached keys never expire.
 		carriers:    loadCatalog(t, carriersYAML),
 		finance:     store.New(b.pool),
 		limits:      newLimiter(1e6, time.Now),
@@ -94,20 +115,33 @@ func setupOutbox(t *testing.T, cfg outbox.Config, change ...func(*api)) *testBun
 		logger:      logger,
 		refusals:    newRefusalLogger(logger),
 		now:         time.Now,
-		bodyTimeout: bodyTimeout,
+		bodyTimeout: testTimeout,
 		stopping:    stopping,
 	}
 	for _, f := range change {
 		f(b.api)
 	}
+	b.api.orders = b.api.newOrders()
 	b.key = b.newKey(t, "fulfilment", caller.AllScopes()...)
 	b.other = b.newKey(t, "returns", caller.LabelsWrite, caller.LabelsRead)
-	b.server = httptest.NewUnstartedServer(nil)
-	b.server.Config = b.api.mainServer()
-	b.server.Start()
-	t.Cleanup(b.server.Close)
+	b.server = startServer(t, b.api, func(*http.Server) {})
 	return b
 }
+
+// startServer serves the API with no timeouts but those that change sets.
+func startServer(t *testing.T, a *api, change func(*http.Server)) *httptest.Server {
+	t.Helper()
+	server := httptest.NewUnstartedServer(nil)
+	server.Config = a.mainServer()
+	server.Config.ReadHeaderTimeout, server.Config.ReadTimeout, server.Config.WriteTimeout = -1, 0, 0
+	change(server.Config)
+	server.Start()
+	t.Cleanup(server.Close)
+	return server
+}
+
+// shortBodyTimeout is only for tests whose bodies never arrive in full.
+func shortBodyTimeout(a *api) { a.bodyTimeout = 50 * time.Millisecond }
 
 func loadCatalog(t *testing.T, text string) *catalog.Catalog {
 	t.Helper()
@@ -125,16 +159,16 @@ func (b *testBundle) newKey(t *testing.T, callerID string, scopes ...caller.Scop
 	return key.Reveal()
 }
 
-// order is an order nobody else in the test's database has, with its body and its idempotency key.
-type order struct {
+// testOrder is an order nobody else in the test's database has, with its body and its idempotency key.
+type testOrder struct {
 	id   int64
 	body string
 	key  string
 }
 
-func (b *testBundle) order() order {
+func (b *testBundle) order() testOrder {
 	id := b.orders.Add(1)
-	return order{
+	return testOrder{
 		id:   id,
 		body: strings.Replace(validBody, "918273", fmt.Sprint(id), 1),
 		key:  fmt.Sprintf("label:%d:1:v1", id),
@@ -185,7 +219,7 @@ func (b *testBundle) get(t *testing.T, path string, changes ...change) answer {
 }
 
 // postLater posts without waiting for the answer.
-func (b *testBundle) postLater(t *testing.T, o order, changes ...change) <-chan answer {
+func (b *testBundle) postLater(t *testing.T, o testOrder, changes ...change) <-chan answer {
 	t.Helper()
 	answers := make(chan answer, 1)
 	go func() {
@@ -196,7 +230,7 @@ func (b *testBundle) postLater(t *testing.T, o order, changes ...change) <-chan 
 	return answers
 }
 
-func (b *testBundle) post(t *testing.T, o order, changes ...change) answer {
+func (b *testBundle) post(t *testing.T, o testOrder, changes ...change) answer {
 	t.Helper()
 	return b.do(t, http.MethodPost, labelsPath, o.body, append([]change{
 		header("Content-Type", "application/json"),
@@ -205,7 +239,7 @@ func (b *testBundle) post(t *testing.T, o order, changes ...change) answer {
 }
 
 // accepted posts an order that nobody knows yet and returns its intent.
-func (b *testBundle) accepted(t *testing.T, o order, changes ...change) uuid.UUID {
+func (b *testBundle) accepted(t *testing.T, o testOrder, changes ...change) uuid.UUID {
 	t.Helper()
 	got := b.post(t, o, changes...)
 	require.Equal(t, http.StatusAccepted, got.status, got.body)
@@ -365,7 +399,7 @@ func exec(ctx context.Context, t *testing.T, tx pgx.Tx, sql string, args ...any)
 }
 
 // stored counts what the database holds of an order: intents and jobs.
-func (b *testBundle) stored(t *testing.T, o order) (intents, jobs int) {
+func (b *testBundle) stored(t *testing.T, o testOrder) (intents, jobs int) {
 	t.Helper()
 	require.NoError(t, b.pool.QueryRow(t.Context(), `
 		SELECT (SELECT count(*) FROM label_intents WHERE order_id = $1),

@@ -22,7 +22,7 @@ func (a *api) allow(scope caller.Scope, what string, h handler) handler {
 		}
 		r.caller = who
 		if !who.Scopes.Has(scope) {
-			return refuse(problem.Forbidden, fmt.Sprintf("%s needs an API key with the scope %s.", what, scope))
+			return problem.Refuse(problem.Forbidden, fmt.Sprintf("%s needs an API key with the scope %s.", what, scope))
 		}
 		return h(w, r)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/internal/order"
 	"waybill/internal/problem"
 )
 
@@ -66,7 +67,7 @@ func TestBadBodies(t *testing.T) {
 		"OtherCase":         {replace(`"weight_g": 1450`, `"weight_g": 1450, "Weight_G": 1`), problem.InvalidRequest, "/Weight_G"},
 		"DeepArrays":        {replace(`"Bob"`, strings.Repeat("[", 1000)+strings.Repeat("]", 1000)), problem.MalformedJSON, "nested"},
 		"DeepObjects":       {strings.Repeat(`{"a":`, 10_000), problem.MalformedJSON, "nested"},
-		"NeverClosed":       {strings.Repeat("[", maxBody), problem.MalformedJSON, "nested"},
+		"NeverClosed":       {strings.Repeat("[", order.MaxBody), problem.MalformedJSON, "nested"},
 		"Truncated":         {validBody[:len(validBody)-1], problem.MalformedJSON, "incomplete"},
 		"TwoObjects":        {validBody + validBody, problem.MalformedJSON, "data after the end"},
 		"Empty":             {"", problem.MalformedJSON, "empty"},
@@ -76,7 +77,7 @@ func TestBadBodies(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got := b.post(t, order{body: tt.body, key: "bad:" + name})
+			got := b.post(t, testOrder{body: tt.body, key: "bad:" + name})
 			document := got.requireProblem(t, tt.code)
 			got.notReplayed(t, document)
 			if tt.code == problem.InvalidRequest {
@@ -96,7 +97,7 @@ func TestBigNumbersAreExact(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	for _, id := range []int64{1<<53 - 1, 1 << 53, 1<<53 + 1, 1<<63 - 1} {
-		o := order{id: id, body: strings.Replace(validBody, "918273", fmt.Sprint(id), 1), key: fmt.Sprint("big:", id)}
+		o := testOrder{id: id, body: strings.Replace(validBody, "918273", fmt.Sprint(id), 1), key: fmt.Sprint("big:", id)}
 		b.accepted(t, o)
 		intents, _ := b.stored(t, o)
 		require.Equal(t, 1, intents, id)
@@ -231,8 +232,8 @@ func TestSmuggling(t *testing.T) {
 // TestSlowClients: each of them is let go in time, and holds nothing meanwhile but its connection.
 func TestSlowClients(t *testing.T) {
 	t.Parallel()
-	b := setup(t, func(a *api) { a.bodyTimeout = 200 * time.Millisecond })
-	quick := b.serveWith(t, func(s *http.Server) { s.ReadHeaderTimeout, s.IdleTimeout = 200*time.Millisecond, 200*time.Millisecond })
+	b := setup(t, shortBodyTimeout)
+	quick := b.serveWith(t, func(s *http.Server) { s.ReadHeaderTimeout = 50 * time.Millisecond })
 
 	t.Run("HeadersThatNeverEnd", func(t *testing.T) {
 		t.Parallel()
@@ -246,12 +247,14 @@ func TestSlowClients(t *testing.T) {
 
 	t.Run("AnIdleConnectionAfterItsAnswer", func(t *testing.T) {
 		t.Parallel()
-		require.Len(t, quick.raw(t, "GET /healthz HTTP/1.1\r\nHost: api\r\n\r\n", 2), 1)
+		idle := b.serveWith(t, func(s *http.Server) { s.IdleTimeout = 50 * time.Millisecond })
+		require.Len(t, idle.raw(t, "GET /healthz HTTP/1.1\r\nHost: api\r\n\r\n", 2), 1)
 	})
 
 	t.Run("ABodyThatTricklesHasNoLongerThanOneThatStops", func(t *testing.T) {
 		t.Parallel()
 		o := b.order()
+		o.body += strings.Repeat(" ", 6000) // Sending all of it would take a minute.
 		conn := b.dial(t)
 		_, err := fmt.Fprint(conn, b.head(o, fmt.Sprint("Content-Length: ", len(o.body))))
 		require.NoError(t, err)

@@ -8,8 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
+	"waybill/internal/order"
 	"waybill/outbox"
 )
 
@@ -18,9 +17,6 @@ const (
 
 	// batchOrderRoute labels the log line and request count of each order in a batch.
 	batchOrderRoute = "POST " + batchPath + " (order)"
-
-	// batchConcurrency fills a group commit and leaves admission capacity for other requests.
-	batchConcurrency = 100
 
 	// batchStoreTimeout bounds storing a batch, so that the response fits into answerTimeout.
 	batchStoreTimeout = 15 * time.Second
@@ -54,21 +50,27 @@ func (a *api) submitBatch(w http.ResponseWriter, r *request) error {
 	if a.outbox.Full(r.caller.ID) {
 		return outbox.ErrOverloaded
 	}
-	orders, err := a.readBatch(w, r)
+	body, err := a.readJSON(w, r, order.MaxBatchBody)
 	if err != nil {
 		return err
 	}
-	for _, order := range orders[1:] {
+	items, err := order.DecodeBatch(body)
+	if err != nil {
+		return err
+	}
+	for _, item := range items[1:] {
 		if err := a.limits.take(r.caller.ID); err != nil {
-			order.err = err
+			item.Err = err
 		}
 	}
-	a.placeAll(r, orders)
+	ctx, cancel := context.WithTimeout(r.Context(), batchStoreTimeout)
+	defer cancel()
+	a.orders.SubmitBatch(ctx, r.caller.ID, r.id, items)
 
-	results := make([]batchResult, len(orders))
+	results := make([]batchResult, len(items))
 	var waiting sync.WaitGroup
-	for i, order := range orders {
-		waiting.Go(func() { results[i] = a.batchResult(*r, order, started) })
+	for i, item := range items {
+		waiting.Go(func() { results[i] = a.batchResult(*r, item, started) })
 	}
 	waiting.Wait()
 	for _, result := range results {
@@ -79,48 +81,19 @@ func (a *api) submitBatch(w http.ResponseWriter, r *request) error {
 	return writeJSON(w, http.StatusOK, batchResponse{results})
 }
 
-// placeAll places the orders concurrently. Orders that share a key run in sequence, so the first wins.
-func (a *api) placeAll(batch *request, orders []*batchOrder) {
-	ctx, cancel := context.WithTimeout(batch.Context(), batchStoreTimeout)
-	defer cancel()
-	r := *batch
-	r.Request = batch.WithContext(ctx)
-
-	byKey := make(map[string][]*batchOrder, len(orders))
-	for _, order := range orders {
-		if order.err == nil {
-			byKey[order.key] = append(byKey[order.key], order)
-		}
-	}
-	var group errgroup.Group
-	group.SetLimit(batchConcurrency)
-	for _, sameKey := range byKey {
-		group.Go(func() error {
-			for _, order := range sameKey {
-				order.err = a.guarded(func(_ http.ResponseWriter, r *request) (err error) {
-					order.placed, err = a.place(r, order.key, order.body)
-					return err
-				}, nil, &r)
-			}
-			return nil
-		})
-	}
-	_ = group.Wait() // Errors are kept per order.
-}
-
 // batchResult waits for one order if the caller asked to, then renders, counts and logs its response.
-func (a *api) batchResult(r request, order *batchOrder, started time.Time) batchResult {
+func (a *api) batchResult(r request, item *order.Item, started time.Time) batchResult {
 	w := &bufferedResponse{header: http.Header{}}
-	err := order.err
+	err := item.Err
 	if err == nil {
 		err = a.guarded(func(w http.ResponseWriter, r *request) error {
-			return a.answer(w, r, order.placed.submission, order.placed.answer)
+			return a.respond(w, r, item.Result)
 		}, w, &r)
 	}
 	a.finish(batchOrderRoute, &response{ResponseWriter: w, status: w.status}, &r, err, started)
 
 	result := batchResult{
-		Key: order.key, Status: w.status,
+		Key: item.Key, Status: w.status,
 		Replayed: w.header.Get("Idempotent-Replayed") != "", waited: w.header.Get("Preference-Applied"),
 	}
 	result.RetryAfter, _ = strconv.Atoi(w.header.Get("Retry-After"))

@@ -11,10 +11,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/internal/order"
 	"waybill/internal/problem"
 )
 
-func (o order) item() string {
+func (o testOrder) item() string {
 	return fmt.Sprintf(`{"idempotency_key": %q, "order": %s}`, o.key, o.body)
 }
 
@@ -37,12 +38,12 @@ func TestBatch(t *testing.T) {
 	t.Run("FullBatchIsStoredOnce", func(t *testing.T) {
 		t.Parallel()
 		var items []string
-		for range maxBatchOrders {
+		for range order.MaxBatchOrders {
 			items = append(items, b.order().item())
 		}
 		for _, want := range []int{202, 409} {
 			statuses, results := b.batch(t, items)
-			require.Equal(t, slices.Repeat([]int{want}, maxBatchOrders), statuses)
+			require.Equal(t, slices.Repeat([]int{want}, order.MaxBatchOrders), statuses)
 			for i, result := range results {
 				require.Contains(t, items[i], `"`+result.Key+`"`)
 				require.Positive(t, result.RetryAfter)
@@ -66,8 +67,8 @@ func TestBatch(t *testing.T) {
 		first := b.order()
 		bad := func(weight string) string { return strings.Replace(b.order().item(), `_g": 1450`, `_g": `+weight, 1) }
 		statuses, _ := b.batch(t, []string{
-			first.item(), first.item(), order{key: first.key, body: b.order().body}.item(),
-			bad("0"), bad(`1, "weight_g": 2`), bad("\"\xff\""), bad("1" + strings.Repeat(" ", maxBody)),
+			first.item(), first.item(), testOrder{key: first.key, body: b.order().body}.item(),
+			bad("0"), bad(`1, "weight_g": 2`), bad("\"\xff\""), bad("1" + strings.Repeat(" ", order.MaxBody)),
 			`null`, `{"order": {}}`, `{"idempotency_key": 1}`, `{"idempotency_key": "k"}`, "{\"\xff\": 1}",
 			b.order().item(),
 		})
@@ -79,7 +80,7 @@ func TestBatch(t *testing.T) {
 		o := b.order()
 		for _, body := range []string{
 			`[]`, `{}`, `{"orders": []}`, `{"orders": {}}`, `{"orders": [` + o.item() + `], "atomic": true}`,
-			`{"orders": [` + o.item() + strings.Repeat(",{}", maxBatchOrders) + `]}`,
+			`{"orders": [` + o.item() + strings.Repeat(",{}", order.MaxBatchOrders) + `]}`,
 		} {
 			b.ask(t, "POST "+batchPath, body).requireProblem(t, problem.InvalidRequest)
 		}

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -11,11 +12,27 @@ import (
 	"strings"
 	"time"
 
+	"waybill/internal/order"
 	"waybill/internal/problem"
+	"waybill/internal/strictjson"
 )
 
-// maxBody is ten times the largest request that makes sense.
-const maxBody = 64 << 10
+// readChange reads, decodes and validates the body of an operator's request.
+func (a *api) readChange(w http.ResponseWriter, r *request, into strictjson.Validator) error {
+	body, err := a.readJSON(w, r, order.MaxBody)
+	if err != nil {
+		return err
+	}
+	return strictjson.Unmarshal(body, into)
+}
+
+// readJSON checks the media type and reads the body.
+func (a *api) readJSON(w http.ResponseWriter, r *request, limit int64) ([]byte, error) {
+	if err := checkMediaType(r.Header); err != nil {
+		return nil, err
+	}
+	return a.readBody(w, r, limit)
+}
 
 // checkMediaType refuses bodies in another form than plain JSON in UTF-8: a compressed or recoded
 // body would be another request under the same fingerprint, or the same under another.
@@ -24,13 +41,13 @@ func checkMediaType(h http.Header) error {
 	charset, hasCharset := params["charset"]
 	switch {
 	case err != nil, mediaType != "application/json", len(h.Values("Content-Type")) > 1:
-		return refuse(problem.UnsupportedMediaType, "Send Content-Type: application/json.")
+		return problem.Refuse(problem.UnsupportedMediaType, "Send Content-Type: application/json.")
 	case hasCharset && !strings.EqualFold(charset, "utf-8") && !strings.EqualFold(charset, "utf8"):
-		return refuse(problem.UnsupportedMediaType, "Send the body in UTF-8.")
+		return problem.Refuse(problem.UnsupportedMediaType, "Send the body in UTF-8.")
 	}
 	for _, encoding := range h.Values("Content-Encoding") {
 		if !strings.EqualFold(strings.TrimSpace(encoding), "identity") {
-			return refuse(problem.UnsupportedMediaType, "Send the body uncompressed, without Content-Encoding.")
+			return problem.Refuse(problem.UnsupportedMediaType, "Send the body uncompressed, without Content-Encoding.")
 		}
 	}
 	return nil
@@ -46,15 +63,15 @@ func (a *api) readBody(w http.ResponseWriter, r *request, limit int64) ([]byte, 
 	var tooLarge *http.MaxBytesError
 	switch {
 	case errors.As(err, &tooLarge):
-		return nil, refuse(problem.BodyTooLarge, fmt.Sprintf("The body exceeds the limit of %d bytes.", limit))
+		return nil, problem.Refuse(problem.BodyTooLarge, fmt.Sprintf("The body exceeds the limit of %d bytes.", limit))
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		// What is left of the body is not waited for.
 		w.Header().Set("Connection", "close")
-		return nil, refuse(problem.RequestTimeout, fmt.Sprintf("The body must arrive within %s.", a.bodyTimeout))
+		return nil, problem.Refuse(problem.RequestTimeout, fmt.Sprintf("The body must arrive within %s.", a.bodyTimeout))
 	case err != nil:
 		w.Header().Set("Connection", "close")
 		// A body that was cut off says nothing about the one that was meant.
-		return nil, refuse(problem.RequestTimeout, "The body is incomplete. Retry the request.").because(err)
+		return nil, problem.Refuse(problem.RequestTimeout, "The body is incomplete. Retry the request.").Because(err)
 	}
 	// The deadline was the body's: a request that waits for its label has longer.
 	if err := control.SetReadDeadline(time.Time{}); err != nil {
@@ -62,3 +79,6 @@ func (a *api) readBody(w http.ResponseWriter, r *request, limit int64) ([]byte, 
 	}
 	return bytes.TrimPrefix(body, []byte("\uFEFF")), nil
 }
+
+// value returns *p, or the zero value if p is nil.
+func value[T any](p *T) T { return *cmp.Or(p, new(T)) }

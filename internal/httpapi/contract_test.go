@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"crypto/sha256"
 	"fmt"
 	"net/http"
 	"strings"
@@ -58,8 +57,6 @@ func TestContract(t *testing.T) {
 
 	t.Run("OneMethodAndOnePathMakeARequest", func(t *testing.T) {
 		t.Parallel()
-		wire := mustDecode(t, validBody)
-		require.Equal(t, sha256.Sum256([]byte("POST\n/v1/labels\n"+string(wire.canonical()))), wire.fingerprint())
 		o := b.order()
 		for _, path := range []string{"/v1/labels/", "//v1/labels", "/v1/./labels", "/v1/Labels", "/v1/labels%2F"} {
 			got := b.do(t, http.MethodPost, path, o.body, header("Content-Type", "application/json"), header(keyHeader, o.key))
@@ -101,7 +98,7 @@ func TestContract(t *testing.T) {
 		t.Parallel()
 		o := b.order()
 		send := func(name, key string) answer {
-			text := strings.Replace(b.head(order{key: key}, fmt.Sprint("Content-Length: ", len(o.body))), keyHeader, name, 1) + o.body
+			text := strings.Replace(b.head(testOrder{key: key}, fmt.Sprint("Content-Length: ", len(o.body))), keyHeader, name, 1) + o.body
 			require.Contains(t, text, "\r\n"+name+": "+key)
 			got := b.raw(t, text, 1)
 			require.Len(t, got, 1)

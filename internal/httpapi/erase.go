@@ -1,30 +1,29 @@
 package httpapi
 
 import (
-	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"net/http"
 
+	"waybill/internal/order"
 	"waybill/internal/problem"
+	"waybill/internal/strictjson"
 	"waybill/outbox"
 )
 
 const erasuresPath = "/v1/erasures"
 
 type erasureRequest struct {
-	OrderID orderID `json:"order_id"`
-	Shop    string  `json:"shop"`
-	Actor   *string `json:"actor"`
-	Why     *string `json:"why"`
+	order.Identity
 
-	Unknown jsontext.Value `json:",embed"`
+	Actor *string `json:"actor"`
+	Why   *string `json:"why"`
+
+	strictjson.Unknown
 }
 
-func (r *erasureRequest) addUnknown(found *faults) { addUnknown(found, "", r.Unknown) }
-
-func (r *erasureRequest) validate(found *faults) {
-	validateOrder(found, r.Shop, r.OrderID)
+func (r *erasureRequest) Validate(found *strictjson.Errors) {
+	r.Check(found)
 	requireWords(found, "/actor", r.Actor, maxActor)
 	requireWords(found, "/why", r.Why, maxWhy)
 }
@@ -41,9 +40,9 @@ func (a *api) erase(w http.ResponseWriter, r *request) error {
 	n, err := a.outbox.EraseOrder(r.Context(), body.Shop, body.OrderID.String(), r.caller.ID+"/"+*body.Actor, *body.Why)
 	switch {
 	case errors.Is(err, outbox.ErrNotFound):
-		return refuse(problem.NotFound, "Order not found. Check order_id and shop.")
+		return problem.Refuse(problem.NotFound, "Order not found. Check order_id and shop.")
 	case errors.Is(err, outbox.ErrUnresolved):
-		return refuse(problem.OrderUnresolved, "Nothing was erased. Retry when the order's purchases and voids have finished.")
+		return problem.Refuse(problem.OrderUnresolved, "Nothing was erased. Retry when the order's purchases and voids have finished.")
 	case err != nil:
 		return fmt.Errorf("erasing an order: %w", err)
 	}

@@ -36,7 +36,7 @@ func readMatch(h http.Header, name string) (match, error) {
 	lines := h.Values(name)
 	m, ok := parseMatch(lines)
 	if !ok {
-		return match{}, refuse(problem.InvalidRequest,
+		return match{}, problem.Refuse(problem.InvalidRequest,
 			fmt.Sprintf(`%s must be * or a list of up to %d entity tags, as they came in ETag, e.g. "v7".`, name, maxTags))
 	}
 	return m, nil
@@ -107,10 +107,10 @@ func required(h http.Header) (outbox.Condition, error) {
 	case err != nil:
 		return nil, err
 	case !m.given:
-		return nil, refuse(problem.PreconditionRequired,
+		return nil, problem.Refuse(problem.PreconditionRequired,
 			`Read the label, and send its ETag with the change, e.g. If-Match: "v7". Nothing was changed.`)
 	case m.any:
-		return nil, refuse(problem.PreconditionRequired,
+		return nil, problem.Refuse(problem.PreconditionRequired,
 			`If-Match: * names no revision. Send the ETag of the label you have read. Nothing was changed.`)
 	default:
 		return m.condition(), nil

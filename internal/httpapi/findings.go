@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"waybill/internal/problem"
+	"waybill/internal/strictjson"
 	"waybill/reconcile"
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
@@ -117,25 +118,23 @@ func (a *api) finding(w http.ResponseWriter, r *request) error {
 }
 
 type decisionRequest struct {
-	IDs    jsontext.Value `json:"finding_ids"`
-	Action *keyword       `json:"action"`
-	Actor  *string        `json:"actor"`
-	Why    *string        `json:"why"`
+	IDs    jsontext.Value      `json:"finding_ids"`
+	Action *strictjson.Keyword `json:"action"`
+	Actor  *string             `json:"actor"`
+	Why    *string             `json:"why"`
 
-	Unknown jsontext.Value `json:",embed"`
+	strictjson.Unknown
 
 	decision store.Decision
 }
 
-func (r *decisionRequest) addUnknown(found *faults) { addUnknown(found, "", r.Unknown) }
-
-func (r *decisionRequest) validate(found *faults) {
+func (r *decisionRequest) Validate(found *strictjson.Errors) {
 	d := &r.decision
 	if json.Unmarshal(r.IDs, &d.IDs) != nil || len(d.IDs) == 0 || len(d.IDs) > maxLimit {
-		found.add("/finding_ids", fmt.Sprintf("must be an array of 1 to %d finding ids", maxLimit))
+		found.Add("/finding_ids", fmt.Sprintf("must be an array of 1 to %d finding ids", maxLimit))
 	}
 	if d.Action = store.Action(value(r.Action)); d.Action != store.Note && d.Action.State() == "" {
-		found.add("/action", "must be ack, dispute, credit, accept, reopen or note")
+		found.Add("/action", "must be ack, dispute, credit, accept, reopen or note")
 	}
 	requireWords(found, "/actor", r.Actor, maxActor)
 	requireWords(found, "/why", r.Why, maxWhy)
@@ -166,9 +165,9 @@ func financeError(err error) error {
 	detail := strings.ToUpper(err.Error()[:1]) + err.Error()[1:] + "."
 	switch {
 	case errors.Is(err, store.ErrNotFound):
-		return refuse(problem.NotFound, detail)
+		return problem.Refuse(problem.NotFound, detail)
 	case errors.Is(err, store.ErrInvalid), errors.Is(err, store.ErrConflict):
-		return refuse(problem.InvalidRequest, detail)
+		return problem.Refuse(problem.InvalidRequest, detail)
 	}
 	return err
 }

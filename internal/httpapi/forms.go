@@ -54,5 +54,5 @@ func (a *api) form(w http.ResponseWriter, r *request) error {
 		writeDocument(w, fmt.Sprintf("%s-form-%d", id, f.No), content)
 		return nil
 	}
-	return refuse(problem.NotFound, "Form not found. List the label's forms for their numbers.")
+	return problem.Refuse(problem.NotFound, "Form not found. List the label's forms for their numbers.")
 }

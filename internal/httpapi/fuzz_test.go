@@ -1,9 +1,6 @@
 package httpapi
 
 import (
-	"encoding/json/jsontext"
-	"encoding/json/v2"
-	"math/rand/v2"
 	"net/http"
 	"reflect"
 	"regexp"
@@ -13,108 +10,6 @@ import (
 
 	"github.com/google/uuid"
 )
-
-// meaning reads a body the plain way, by names and not by types, and fills in the constants. It is
-// false for bodies without a member that every request must have: they are refused before anybody
-// asks for their fingerprint.
-func meaning(body []byte) (map[string]any, bool) {
-	var members map[string]jsontext.Value
-	if json.Unmarshal(body, &members) != nil {
-		return nil, false
-	}
-	m := map[string]any{"label_version": int64(1), "label_format": "pdf"}
-	for name, raw := range members {
-		switch value := plain(raw); {
-		case value == nil, (name == "label_format" || name == "shop") && value == "":
-		case name == "order_id" && raw.Kind() == '"':
-			m[name] = orderID{text: new(value.(string))}.canonical()
-		case name == "label_format":
-			m[name] = strings.ToLower(value.(string))
-		default:
-			m[name] = value
-		}
-	}
-	for _, name := range []string{"order_id", "parcel_no", "service", "weight_g", "ship_to"} {
-		if m[name] == nil {
-			return nil, false
-		}
-	}
-	if dimensions, ok := m["dimensions_mm"].(map[string]any); ok && len(dimensions) != 3 {
-		return nil, false
-	}
-	return m, true
-}
-
-// plain makes a value of a JSON text: an exact integer, a string, or an object of values that are not
-// empty, because an empty line of an address is none.
-func plain(raw jsontext.Value) any {
-	switch raw.Kind() {
-	case '"':
-		var s string
-		_ = json.Unmarshal(raw, &s)
-		return s
-	case '{':
-		var members map[string]jsontext.Value
-		_ = json.Unmarshal(raw, &members)
-		m := map[string]any{}
-		for name, raw := range members {
-			if value := plain(raw); value != "" && value != nil {
-				m[name] = value
-			}
-		}
-		return m
-	case 'n', 'f':
-		return nil
-	case 't':
-		return true
-	default:
-		n, _ := parseInteger(raw)
-		return n
-	}
-}
-
-// FuzzFingerprint holds that two requests have one fingerprint if and only if they mean the same, and
-// that one request has the same in any spelling.
-func FuzzFingerprint(f *testing.F) {
-	const smallest = `{"order_id":1,"parcel_no":1,"service":"ground","weight_g":1,"ship_to":{"name":"B"}}`
-	for _, pair := range [][2]string{
-		{validBody, smallest},
-		{smallest, `{"ship_to":{"name":"\u0042","city":""},"label_version":1,"label_format":"pdf","weight_g":1,"service":"ground","parcel_no":1,"order_id":1}`},
-		{`{"order_id":9007199254740993,"parcel_no":1,"service":"s","weight_g":1,"ship_to":{}}`, `{"order_id":9007199254740992,"parcel_no":1,"service":"s","weight_g":1,"ship_to":{}}`},
-		{`{"order_id":-0,"parcel_no":1,"service":"s","weight_g":1,"ship_to":{}}`, `{"order_id":0,"parcel_no":1,"service":"s","weight_g":1,"ship_to":{},"ship_from":{}}`},
-		{`{"order_id":1,"parcel_no":1,"service":"s\u2028","weight_g":1,"ship_to":{"name":"a","company":"b"}}`, `{"order_id":1,"parcel_no":1,"service":"s","weight_g":1,"ship_to":{"name":"b","company":"a"}}`},
-	} {
-		f.Add([]byte(pair[0]), []byte(pair[1]), uint64(1))
-	}
-	f.Fuzz(func(t *testing.T, one, other []byte, seed uint64) {
-		wire, meant, ok := understood(one)
-		if !ok {
-			return
-		}
-		random := rand.New(rand.NewPCG(seed, 0))
-		respelled, _, ok := understood([]byte(write(random, meant)))
-		if !ok || respelled.fingerprint() != wire.fingerprint() {
-			t.Fatalf("%s in another spelling is another request", one)
-		}
-		otherWire, otherMeant, ok := understood(other)
-		if !ok {
-			return
-		}
-		if same := wire.fingerprint() == otherWire.fingerprint(); same != reflect.DeepEqual(meant, otherMeant) {
-			t.Fatalf("fingerprints equal: %v\n%s\n%s", same, one, other)
-		}
-	})
-}
-
-// understood decodes a body both ways.
-func understood(body []byte) (*labelRequest, map[string]any, bool) {
-	var wire labelRequest
-	if found, err := decodeStrict(body, &wire); err != nil || len(found) > 0 {
-		return nil, nil, false
-	}
-	meant, ok := meaning(body)
-	return &wire, meant, ok
-}
 
 var printableID = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
 

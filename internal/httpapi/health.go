@@ -28,10 +28,10 @@ func (a *api) healthz(w http.ResponseWriter, _ *request) error {
 // process is not about to stop.
 func (a *api) readyz(w http.ResponseWriter, r *request) error {
 	if a.ready.Stopping() {
-		return refuse(problem.Unavailable, "The service is stopping.").after(retryBusy)
+		return problem.Refuse(problem.Unavailable, "The service is stopping.").After(retryBusy)
 	}
 	if err := a.ready.Err(r.Context()); err != nil {
-		return refuse(problem.Unavailable, "The database is not responding.").after(retryBusy).because(fmt.Errorf("checking readiness: %w", err))
+		return problem.Refuse(problem.Unavailable, "The database is not responding.").After(retryBusy).Because(fmt.Errorf("checking readiness: %w", err))
 	}
 	return writeJSON(w, http.StatusOK, healthBody{Status: "ready"})
 }

@@ -1,5 +1,5 @@
-// Package httpapi implements the HTTP contract in openapi.json. A handler authenticates, decodes,
-// validates, calls the outbox and writes the response. The package calls no carrier and has no SQL.
+// Package httpapi implements the HTTP contract in openapi.json. A handler authenticates, reads the request,
+// calls package order or the domain, and writes the response. The package calls no carrier and has no SQL.
 package httpapi
 
 import (
@@ -12,6 +12,7 @@ import (
 
 	"waybill/caller"
 	"waybill/carrier/catalog"
+	"waybill/internal/order"
 	"waybill/internal/platform/service"
 	"waybill/outbox"
 	"waybill/reconcile/store"
@@ -65,7 +66,12 @@ func NewServers(stopping context.Context, cfg Config) (public, admin *http.Serve
 		bodyTimeout: bodyTimeout,
 		stopping:    stopping,
 	}
+	a.orders = a.newOrders()
 	return a.mainServer(), service.AdminServer(cfg.Registry, a.newMux(a.healthRoutes()), cfg.Logger)
+}
+
+func (a *api) newOrders() *order.Service {
+	return &order.Service{Outbox: a.outbox, Carriers: a.carriers, Logger: a.logger, Now: a.now, AcceptSeconds: a.metrics.accept}
 }
 
 // mainServer is what callers reach.

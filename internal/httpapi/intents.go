@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"waybill/internal/order"
 	"waybill/internal/problem"
 	"waybill/outbox"
 )
@@ -108,7 +109,7 @@ func (a *api) cancel(w http.ResponseWriter, r *request) error {
 
 // intentByKey is GET /v1/intents?idempotency_key=…, for a client that lost every answer.
 func (a *api) intentByKey(w http.ResponseWriter, r *request) error {
-	key, err := parseIdempotencyKey(r.URL.Query()["idempotency_key"],
+	key, err := order.ParseKey(r.URL.Query()["idempotency_key"],
 		"Send idempotency_key for one intent. For a list, send limit or a filter such as state=in_doubt.")
 	if err != nil {
 		return err
@@ -198,7 +199,7 @@ func pathID(r *request, name string) (uuid.UUID, error) {
 func writeJSON(w http.ResponseWriter, status int, body any) error {
 	b, err := json.Marshal(body, json.Deterministic(true))
 	if err != nil {
-		return refuse(problem.Internal, "").because(fmt.Errorf("encoding an answer: %w", err))
+		return problem.Refuse(problem.Internal, "").Because(fmt.Errorf("encoding an answer: %w", err))
 	}
 	writeBody(w, status, b)
 	return nil

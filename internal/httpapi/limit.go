@@ -40,8 +40,8 @@ func (l *limiter) take(callerID string) error {
 	}
 	missing := 1 - bucket.TokensAt(now)
 	wait := time.Duration(missing / float64(l.perSecond) * float64(time.Second))
-	return refuse(problem.RateLimited, "Rate limit exceeded. Nothing was stored. "+
-		"Retry later with the same key.").after(max(wait, retryBusy))
+	return problem.Refuse(problem.RateLimited, "Rate limit exceeded. Nothing was stored. "+
+		"Retry later with the same key.").After(max(wait, retryBusy))
 }
 
 func (l *limiter) bucket(callerID string) *rate.Limiter {

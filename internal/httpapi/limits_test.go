@@ -6,7 +6,7 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptest"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -36,6 +36,7 @@ func (b *testBundle) exchange(t *testing.T, text string, answers int, halfClosed
 	for range answers {
 		response, err := http.ReadResponse(reader, nil)
 		if err != nil {
+			require.NotErrorIs(t, err, os.ErrDeadlineExceeded, "the server neither responded nor closed")
 			break
 		}
 		body, err := io.ReadAll(response.Body)
@@ -59,22 +60,17 @@ func (b *testBundle) dial(t *testing.T) *net.TCPConn {
 	conn, err := dialer.DialContext(t.Context(), "tcp", b.server.Listener.Addr().String())
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = conn.Close() }) // the server may have closed it
-	require.NoError(t, conn.SetDeadline(time.Now().Add(20*time.Second)))
+	require.NoError(t, conn.SetDeadline(time.Now().Add(testTimeout)))
 	return conn.(*net.TCPConn)
 }
 
 // serveWith is the same API behind a server with other settings.
 func (b *testBundle) serveWith(t *testing.T, change func(*http.Server)) *testBundle {
 	t.Helper()
-	server := httptest.NewUnstartedServer(nil)
-	server.Config = b.api.mainServer()
-	change(server.Config)
-	server.Start()
-	t.Cleanup(server.Close)
-	return &testBundle{api: b.api, pool: b.pool, server: server, key: b.key, other: b.other}
+	return &testBundle{api: b.api, pool: b.pool, server: startServer(t, b.api, change), key: b.key, other: b.other}
 }
 
-func (b *testBundle) head(o order, lines ...string) string {
+func (b *testBundle) head(o testOrder, lines ...string) string {
 	return "POST /v1/labels HTTP/1.1\r\nHost: api\r\nAuthorization: Bearer " + b.key +
 		"\r\nIdempotency-Key: " + o.key + "\r\nContent-Type: application/json\r\n" +
 		strings.Join(lines, "\r\n") + "\r\n\r\n"
@@ -82,12 +78,13 @@ func (b *testBundle) head(o order, lines ...string) string {
 
 func TestRawRequests(t *testing.T) {
 	t.Parallel()
-	b := setup(t, func(a *api) { a.bodyTimeout = 300 * time.Millisecond })
+	b := setup(t)
+	impatient := setup(t, shortBodyTimeout, func(a *api) { a.outbox = b.api.outbox })
 
 	t.Run("ASlowBodyIsAnswered408", func(t *testing.T) {
 		t.Parallel()
 		o := b.order()
-		got := b.raw(t, b.head(o, fmt.Sprint("Content-Length: ", len(o.body)))+o.body[:10], 2)
+		got := impatient.raw(t, impatient.head(o, fmt.Sprint("Content-Length: ", len(o.body)))+o.body[:10], 2)
 		require.Len(t, got, 1, "the connection is closed")
 		got[0].requireProblem(t, problem.RequestTimeout)
 		intents, _ := b.stored(t, o)
@@ -98,7 +95,7 @@ func TestRawRequests(t *testing.T) {
 		t.Parallel()
 		o := b.order()
 		b.accepted(t, o)
-		got := b.raw(t, b.head(o, fmt.Sprint("Content-Length: ", len(o.body)))+o.body[:10], 1)
+		got := impatient.raw(t, impatient.head(o, fmt.Sprint("Content-Length: ", len(o.body)))+o.body[:10], 1)
 		require.Len(t, got, 1)
 		got[0].requireProblem(t, problem.RequestTimeout)
 	})

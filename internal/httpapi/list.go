@@ -16,7 +16,9 @@ import (
 
 	"github.com/google/uuid"
 
+	"waybill/internal/order"
 	"waybill/internal/problem"
+	"waybill/internal/strictjson"
 	"waybill/outbox"
 )
 
@@ -51,10 +53,10 @@ func listLabels(
 		return err
 	}
 	filter := outbox.LabelFilter{
-		Order:      q.text("order_id", maxName),
-		Shop:       q.text("shop", maxName),
+		Order:      q.text("order_id", order.MaxName),
+		Shop:       q.text("shop", order.MaxName),
 		VoidState:  q.oneOf("state", "the label's void_state", "none", "requested", "voided", "refused", "in_doubt"),
-		Carrier:    q.text("carrier", maxName),
+		Carrier:    q.text("carrier", order.MaxName),
 		TrackingNo: q.text("tracking_no", maxTrackingNo),
 		From:       q.time("created_from"),
 		To:         q.time("created_to"),
@@ -109,10 +111,10 @@ func listIntents(
 		return err
 	}
 	filter := outbox.IntentFilter{
-		Order:   q.text("order_id", maxName),
-		Shop:    q.text("shop", maxName),
+		Order:   q.text("order_id", order.MaxName),
+		Shop:    q.text("shop", order.MaxName),
 		State:   outbox.State(q.oneOf("state", "the intent's state", "pending", "in_doubt", "purchased", "rejected", "failed")),
-		Carrier: q.text("carrier", maxName),
+		Carrier: q.text("carrier", order.MaxName),
 		From:    q.time("created_from"),
 		To:      q.time("created_to"),
 	}
@@ -142,7 +144,7 @@ func listError(what string, err error) error {
 }
 
 func invalidCursor() error {
-	return refuse(problem.InvalidRequest,
+	return problem.Refuse(problem.InvalidRequest,
 		"cursor is invalid. Send the previous page's next_cursor with the same filters, or omit it to start again.")
 }
 
@@ -158,16 +160,16 @@ type query struct {
 func readQuery(u *url.URL, what string, filters ...string) (*query, error) {
 	values, err := url.ParseQuery(u.RawQuery)
 	if err != nil {
-		return nil, refuse(problem.InvalidRequest, "The query string is not valid URL encoding.")
+		return nil, problem.Refuse(problem.InvalidRequest, "The query string is not valid URL encoding.")
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		given := values[name]
 		switch {
 		case name != "cursor" && name != "limit" && !slices.Contains(filters, name):
-			return nil, refuse(problem.InvalidRequest,
+			return nil, problem.Refuse(problem.InvalidRequest,
 				fmt.Sprintf("Unknown query parameter. Supported: %s, cursor and limit.", strings.Join(filters, ", ")))
 		case len(given) != 1 || given[0] == "":
-			return nil, refuse(problem.InvalidRequest, fmt.Sprintf("Send the query parameter %s once, with a value.", name))
+			return nil, problem.Refuse(problem.InvalidRequest, fmt.Sprintf("Send the query parameter %s once, with a value.", name))
 		}
 	}
 	named := url.Values{"": {what}}
@@ -181,7 +183,7 @@ func readQuery(u *url.URL, what string, filters ...string) (*query, error) {
 
 func (q *query) refuse(detail string) {
 	if q.err == nil {
-		q.err = refuse(problem.InvalidRequest, detail)
+		q.err = problem.Refuse(problem.InvalidRequest, detail)
 	}
 }
 
@@ -215,7 +217,7 @@ func (q *query) oneOf(name, what string, known ...string) string {
 func (q *query) text(name string, most int) string {
 	text := q.values.Get(name)
 	switch {
-	case !utf8.ValidString(text) || strings.ContainsFunc(text, unprintable):
+	case !utf8.ValidString(text) || strings.ContainsFunc(text, strictjson.Unprintable):
 		q.refuse(name + " must be printable text in UTF-8.")
 	case utf8.RuneCountInString(text) > most:
 		q.refuse(fmt.Sprintf("%s must be at most %d characters.", name, most))

@@ -116,7 +116,7 @@ func TestListIntents(t *testing.T) {
 	var ids []uuid.UUID
 	o := b.order()
 	for n := range 3 {
-		parcel := order{o.id, strings.Replace(o.body, `"parcel_no": 1`, fmt.Sprintf(`"parcel_no": %d`, n+1), 1), fmt.Sprint(o.key, n)}
+		parcel := testOrder{o.id, strings.Replace(o.body, `"parcel_no": 1`, fmt.Sprintf(`"parcel_no": %d`, n+1), 1), fmt.Sprint(o.key, n)}
 		id := b.accepted(t, parcel)
 		b.doubt(t, id)
 		ids = append(ids, id)

@@ -12,7 +12,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/internal/order"
 	"waybill/internal/problem"
+	"waybill/internal/strictjson"
 )
 
 // source is a body that counts what is read of it. It goes on for ever, or for as long as it is told.
@@ -46,7 +48,10 @@ func (recorder) SetReadDeadline(time.Time) error { return nil }
 //
 //nolint:paralleltest // The allocator's counter is the process's: nothing else may run.
 func TestMemoryStaysFlat(t *testing.T) {
-	const endless = 1 << 40
+	const (
+		endless   = 1 << 40
+		maxAnswer = strictjson.MaxErrors*(6*strictjson.MaxPointer+200) + 1000 // every byte of every pointer escaped
+	)
 	b := setup(t)
 	mux := b.api.newMux(b.api.routes())
 	for name, tt := range map[string]struct {
@@ -56,7 +61,7 @@ func TestMemoryStaysFlat(t *testing.T) {
 		"Endless":         {&source{text: " ", left: endless}, problem.BodyTooLarge},
 		"TenMegabytes":    {&source{text: validBody, left: 10 << 20}, problem.BodyTooLarge},
 		"EndlessBrackets": {&source{text: "[", left: endless}, problem.BodyTooLarge},
-		"Brackets":        {&source{text: "[", left: maxBody}, problem.MalformedJSON},
+		"Brackets":        {&source{text: "[", left: order.MaxBody}, problem.MalformedJSON},
 		"EndlessString":   {&source{text: `"`, left: endless}, problem.BodyTooLarge},
 		"ManyMembers":     {wholeBody(manyMembers()), problem.InvalidRequest},
 		"ManyNulls":       {wholeBody(`[null` + strings.Repeat(",null", 13_000) + `]`), problem.InvalidRequest},
@@ -78,10 +83,10 @@ func TestMemoryStaysFlat(t *testing.T) {
 			runtime.ReadMemStats(&after)
 
 			answer{w.Code, w.Header(), w.Body.String()}.requireProblem(t, tt.code)
-			require.LessOrEqual(t, tt.body.read, maxBody+1, "bytes read of the body")
+			require.LessOrEqual(t, tt.body.read, order.MaxBody+1, "bytes read of the body")
 			allocated := after.TotalAlloc - before.TotalAlloc
 			t.Logf("%d bytes read, %d allocated, %d answered", tt.body.read, allocated, w.Body.Len())
-			require.Less(t, allocated, uint64(64*maxBody), "bytes allocated")
+			require.Less(t, allocated, uint64(64*order.MaxBody), "bytes allocated")
 			require.Less(t, w.Body.Len(), maxAnswer)
 		})
 	}
@@ -93,7 +98,7 @@ func wholeBody(text string) *source { return &source{text: text, left: len(text)
 func manyMembers() string {
 	var body strings.Builder
 	body.WriteString(`{"a": 1`)
-	for i := 0; body.Len() < maxBody-20; i++ {
+	for i := 0; body.Len() < order.MaxBody-20; i++ {
 		fmt.Fprintf(&body, `,"m%x":1`, i)
 	}
 	body.WriteString("}")

@@ -19,7 +19,10 @@ import (
 	"waybill/caller"
 	"waybill/carrier"
 	"waybill/carrier/catalog"
+	"waybill/internal/order"
 	"waybill/internal/problem"
+	"waybill/internal/strictjson"
+	"waybill/outbox"
 )
 
 func TestContractDocument(t *testing.T) {
@@ -206,21 +209,20 @@ func TestEveryOperationFails(t *testing.T) {
 // TestEveryBodyFails: what can be wrong with any body is refused alike by each operation that reads one.
 func TestEveryBodyFails(t *testing.T) {
 	t.Parallel()
-	b := setup(t, func(a *api) { a.bodyTimeout = 300 * time.Millisecond })
-	patient := setup(t)
+	b, impatient := setup(t), setup(t, shortBodyTimeout)
 	for _, name := range operationsWith("requestBody") {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b.ask(t, name, "{").requireProblem(t, problem.MalformedJSON)
-			limit := maxBody
+			limit := order.MaxBody
 			if name == "POST "+batchPath {
-				limit = maxBatchBody
+				limit = order.MaxBatchBody
 			}
-			patient.ask(t, name, strings.Repeat(" ", limit+1)).requireProblem(t, problem.BodyTooLarge)
+			b.ask(t, name, strings.Repeat(" ", limit+1)).requireProblem(t, problem.BodyTooLarge)
 			b.ask(t, name, "{}", header("Content-Type", "text/json")).requireProblem(t, problem.UnsupportedMediaType)
-			slow := strings.Replace(b.head(order{key: uuid.NewString()}, `If-Match: "v1"`, "Content-Length: 9"),
+			slow := strings.Replace(impatient.head(testOrder{key: uuid.NewString()}, `If-Match: "v1"`, "Content-Length: 9"),
 				"POST /v1/labels", strings.NewReplacer("{label_id}", uuid.NewString(), "{intent_id}", uuid.NewString()).Replace(name), 1) + "{"
-			got := b.raw(t, slow, 1)
+			got := impatient.raw(t, slow, 1)
 			require.Len(t, got, 1)
 			got[0].requireProblem(t, problem.RequestTimeout)
 		})
@@ -240,18 +242,23 @@ func edit(object map[string]string, changes ...string) string {
 			members = append(members, fmt.Sprintf("%q: %s", name, value))
 		}
 	}
+	slices.Sort(members)
 	return "{" + strings.Join(members, ", ") + "}"
 }
 
-var (
-	someAddress = map[string]string{
+func someAddress() map[string]string {
+	return map[string]string{
 		"name": `"Bob"`, "street1": `"2 Low St"`, "city": `"Reno"`, "state": `"NV"`, "postal_code": `"89501"`, "country": `"US"`,
 	}
-	someRequest = map[string]string{
-		"order_id": "1", "parcel_no": "1", "service": `"ground"`, "weight_g": "1450", "ship_to": edit(someAddress),
-	}
-	someDimensions = map[string]string{"length": "300", "width": "200", "height": "120"}
-)
+}
+
+func someRequest() map[string]string {
+	return map[string]string{"order_id": "1", "parcel_no": "1", "service": `"ground"`, "weight_g": "1450", "ship_to": edit(someAddress())}
+}
+
+func someDimensions() map[string]string {
+	return map[string]string{"length": "300", "width": "200", "height": "120"}
+}
 
 // TestContractAndServiceTakeTheSameRequests sends bodies that the contract takes, and bodies that it does not.
 func TestContractAndServiceTakeTheSameRequests(t *testing.T) {
@@ -259,14 +266,14 @@ func TestContractAndServiceTakeTheSameRequests(t *testing.T) {
 	b := setup(t)
 	c := theContract()
 	schema := c.schema(c.at(c.root, "components", "schemas", "LabelRequest"))
-	to := func(changes ...string) []string { return []string{"ship_to", edit(someAddress, changes...)} }
-	parcel := func(changes ...string) []string { return []string{"dimensions_mm", edit(someDimensions, changes...)} }
+	to := func(changes ...string) []string { return []string{"ship_to", edit(someAddress(), changes...)} }
+	parcel := func(changes ...string) []string { return []string{"dimensions_mm", edit(someDimensions(), changes...)} }
 	for name, changes := range map[string][]string{
 		"GreatestOrder": {"order_id", "9223372036854775807"}, "GreatestParcel": {"parcel_no", "2147483647"},
 		"VersionOne": {"label_version", "1"}, "Carrier": {"carrier", `"sim"`}, "OneGram": {"weight_g", "1"},
 		"PDF": {"label_format", `"pdf"`}, "PNG": {"label_format", `"png"`}, "ZPL": {"label_format", `"zpl"`},
 		"OneCent": {"max_cost_cents", "1"}, "GreatestCost": {"max_cost_cents", "10000000"},
-		"Dimensions": parcel(), "OneMillimetre": parcel("height", "1"), "Sender": {"ship_from", edit(someAddress)},
+		"Dimensions": parcel(), "OneMillimetre": parcel("height", "1"), "Sender": {"ship_from", edit(someAddress())},
 		"Company": to("company", `"Mill"`), "Phone": to("phone", `"1"`), "NameAndEmptyCompany": to("company", `""`), "EmptyStreet2": to("street2", `""`), "EmptyPhone": to("phone", `""`),
 		"Canada": to("country", `"CA"`, "state", `"ON"`), "Accents": to("city", `"Zürich"`), "Escapes": to("street1", `"2 Low\u002fSt \"A\""`),
 		"NullCarrier": {"carrier", "null"}, "FormatInCapitals": {"label_format", `"ZPL"`},
@@ -280,7 +287,7 @@ func TestContractAndServiceTakeTheSameRequests(t *testing.T) {
 			if changes[0] != "order_id" {
 				changes = append(slices.Clone(changes), "order_id", fmt.Sprint(o.id))
 			}
-			o.body = edit(someRequest, changes...)
+			o.body = edit(someRequest(), changes...)
 			require.NoError(t, validate(t, schema, o.body))
 			require.Equal(t, http.StatusAccepted, b.post(t, o).status)
 		})
@@ -301,12 +308,12 @@ func TestContractAndServiceTakeTheSameRequests(t *testing.T) {
 		"NoCountry":   to("country", ""),
 		"LineTooLong": to("street2", `"`+strings.Repeat("x", maxText+1)+`"`), "NUL": to("city", `"Re\u0000no"`),
 		"C1":          to("city", `"\u0085Reno"`),
-		"UnknownLine": to("planet", `"Earth"`), "SenderWithoutStreet": {"ship_from", edit(someAddress, "street1", "")},
+		"UnknownLine": to("planet", `"Earth"`), "SenderWithoutStreet": {"ship_from", edit(someAddress(), "street1", "")},
 	} {
 		t.Run("Refuses"+name, func(t *testing.T) {
 			t.Parallel()
 			o := b.order()
-			o.body = edit(someRequest, changes...)
+			o.body = edit(someRequest(), changes...)
 			require.Error(t, validate(t, schema, o.body))
 			b.post(t, o).requireProblem(t, problem.InvalidRequest)
 		})
@@ -324,23 +331,24 @@ func validate(t *testing.T, schema *jsonschema.Schema, body string) error {
 // asks what is said before any carrier is.
 func TestContractHasTheServicesLimits(t *testing.T) {
 	t.Parallel()
+	ordered := orderChecker(t)
 	text := func(n int) string { return `"` + strings.Repeat("é", n) + `"` }
 	number := func(n int) string { return fmt.Sprint(n) }
 	within := func(member, line string, object map[string]string, value func(int) string) func(int) string {
-		return func(n int) string { return edit(someRequest, member, edit(object, line, value(n))) }
+		return func(n int) string { return edit(someRequest(), member, edit(object, line, value(n))) }
 	}
 	for name, tt := range map[string]struct {
 		most int
 		body func(n int) string
-		says func(t *testing.T, body string) faults
+		says func(t *testing.T, body string) strictjson.Errors
 	}{
-		"WeightG":      {maxWeightG, func(n int) string { return edit(someRequest, "weight_g", number(n)) }, ordered},
-		"MaxCostCents": {maxCostCents, func(n int) string { return edit(someRequest, "max_cost_cents", number(n)) }, ordered},
-		"Service":      {maxName, func(n int) string { return edit(someRequest, "service", text(n)) }, ordered},
-		"Length":       {maxLengthMM, within("dimensions_mm", "length", someDimensions, number), ordered},
-		"Width":        {maxLengthMM, within("dimensions_mm", "width", someDimensions, number), ordered},
-		"Email":        {maxText, within("ship_to", "email", someAddress, text), ordered},
-		"Sender":       {maxText, within("ship_from", "name", someAddress, text), ordered},
+		"WeightG":      {maxWeightG, func(n int) string { return edit(someRequest(), "weight_g", number(n)) }, ordered},
+		"MaxCostCents": {order.MaxCostCents, func(n int) string { return edit(someRequest(), "max_cost_cents", number(n)) }, ordered},
+		"Service":      {order.MaxName, func(n int) string { return edit(someRequest(), "service", text(n)) }, ordered},
+		"Length":       {maxLengthMM, within("dimensions_mm", "length", someDimensions(), number), ordered},
+		"Width":        {maxLengthMM, within("dimensions_mm", "width", someDimensions(), number), ordered},
+		"Email":        {maxText, within("ship_to", "email", someAddress(), text), ordered},
+		"Sender":       {maxText, within("ship_from", "name", someAddress(), text), ordered},
 		"Note":         {maxNote, func(n int) string { return `{"note": ` + text(n) + `}` }, patched},
 		"Reference":    {maxCustomReference, func(n int) string { return `{"custom_reference": ` + text(n) + `}` }, patched},
 		"PatchWeightG": {maxWeightG, func(n int) string { return `{"weight_g": ` + number(n) + `}` }, patched},
@@ -360,45 +368,49 @@ func TestContractHasTheServicesLimits(t *testing.T) {
 		require.NotEmpty(t, held(t, body), body)
 	}
 	for _, name := range []string{"", `""`} {
-		require.Empty(t, ordered(t, edit(someRequest, "ship_to", edit(someAddress, "name", name, "company", `"Mill"`))))
+		require.Empty(t, ordered(t, edit(someRequest(), "ship_to", edit(someAddress(), "name", name, "company", `"Mill"`))))
 	}
 	require.Empty(t, held(t, `{"on": false}`))
 	require.Empty(t, patched(t, `{"note": "", "custom_reference": ""}`))
 }
 
-// ordered is what the service says of a request for a label before it asks a carrier; the contract must say alike.
-func ordered(t *testing.T, body string) faults {
+// orderChecker returns a function that lists an order's errors, apart from any carrier's own. It
+// requires the contract to agree.
+func orderChecker(t *testing.T) func(*testing.T, string) strictjson.Errors {
 	t.Helper()
-	var r labelRequest
-	found, err := decodeStrict([]byte(body), &r)
-	require.NoError(t, err)
-	r.validate(&found, &catalog.Catalog{DefaultShipFrom: &carrier.Address{}}, time.Time{})
-	found = slices.DeleteFunc(found, func(f carrier.FieldError) bool { return f.Pointer == "/carrier" }) // there is none
-	requireAlike(t, "LabelRequest", body, found)
-	return found
+	b := setup(t, func(a *api) { a.carriers = &catalog.Catalog{DefaultShipFrom: &carrier.Address{}} })
+	return func(t *testing.T, body string) strictjson.Errors {
+		t.Helper()
+		found := b.post(t, testOrder{key: "k", body: body}).requireProblem(t, problem.InvalidRequest).Errors
+		found = slices.DeleteFunc(found, func(f carrier.FieldError) bool { return f.Pointer == "/carrier" }) // None is configured.
+		requireAlike(t, "LabelRequest", body, found)
+		return found
+	}
 }
 
-func patched(t *testing.T, body string) faults {
+func patched(t *testing.T, body string) strictjson.Errors {
 	t.Helper()
-	return changed(t, "PatchRequest", &patchRequest{}, body)
+	return changed(t, "PatchRequest", order.DecodePatch, body)
 }
 
-func held(t *testing.T, body string) faults {
+func held(t *testing.T, body string) strictjson.Errors {
 	t.Helper()
-	return changed(t, "HoldRequest", &holdRequest{}, body)
+	return changed(t, "HoldRequest", order.DecodeHold, body)
 }
 
 // changed is what the service says of a request for a change; the contract must say alike.
-func changed(t *testing.T, schema string, into changeBody, body string) faults {
+func changed(t *testing.T, schema string, decode func([]byte) (outbox.Change, error), body string) strictjson.Errors {
 	t.Helper()
-	found, err := decodeStrict([]byte(body), into)
-	require.NoError(t, err)
-	into.validate(&found)
+	var found strictjson.Errors
+	if _, err := decode([]byte(body)); err != nil {
+		found = toRefusal(err).Document.Errors
+		require.NotEmpty(t, found, err)
+	}
 	requireAlike(t, schema, body, found)
 	return found
 }
 
-func requireAlike(t *testing.T, schema, body string, found faults) {
+func requireAlike(t *testing.T, schema, body string, found strictjson.Errors) {
 	t.Helper()
 	c := theContract()
 	err := validate(t, c.schema(c.at(c.root, "components", "schemas", schema)), body)

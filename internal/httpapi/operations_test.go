@@ -32,7 +32,7 @@ func TestCancel(t *testing.T) {
 	}
 	o := b.order()
 	id := b.accepted(t, o)
-	next := order{key: "v2", body: strings.Replace(o.body, `"label_version": 1`, `"label_version": 2`, 1)}
+	next := testOrder{key: "v2", body: strings.Replace(o.body, `"label_version": 1`, `"label_version": 2`, 1)}
 	require.Contains(t, b.post(t, next).requireProblem(t, problem.LabelVersionConflict).Detail, "Version 1 is still pending")
 	cancel(id, http.StatusOK, `"reason":"cancelled"`)
 	require.Regexp(t, `"code":"carrier_rejected".*"reason":"cancelled"`, b.post(t, o).body)

@@ -10,11 +10,12 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"waybill/internal/order"
 	"waybill/internal/problem"
 )
 
-func orderWith(key string, changes ...string) order {
-	return order{key: key, body: edit(someRequest, changes...)}
+func orderWith(key string, changes ...string) testOrder {
+	return testOrder{key: key, body: edit(someRequest(), changes...)}
 }
 
 func TestTextOrderIDsAndShops(t *testing.T) {
@@ -22,7 +23,7 @@ func TestTextOrderIDsAndShops(t *testing.T) {
 	b := setup(t)
 	for _, id := range []string{
 		"#1001", "gid://shopify/Order/5550142000123", "113-5550142-7654321", "12-05550-14242", "000000123", "123", "S00042", "s00042",
-		"WH/OUT/00012", "order_01JB2Z4K7Q8R9S0T1V2W3X4Y5Z", "0", "+123", "9223372036854775808", `'"%_\`, strings.Repeat("é", maxName),
+		"WH/OUT/00012", "order_01JB2Z4K7Q8R9S0T1V2W3X4Y5Z", "0", "+123", "9223372036854775808", `'"%_\`, strings.Repeat("é", order.MaxName),
 	} {
 		for shop, filter := range map[string]string{"": "", "eu": "&shop=eu", "us": "&shop=us"} {
 			got := b.post(t, orderWith(uuid.NewString(), "order_id", strconv.Quote(id), "shop", strconv.Quote(shop)))
@@ -46,12 +47,14 @@ func TestDeadline(t *testing.T) {
 	b := setup(t, func(a *api) {
 		a.carriers = loadCatalog(t, strings.Replace(carriersYAML, "class: keyed", "class: keyed, buy_within: 4h", 1))
 	})
-	stored := func(o order) time.Time {
+	stored := func(o testOrder) time.Time {
 		intent, err := b.api.outbox.AnyIntent(t.Context(), b.accepted(t, o))
 		require.NoError(t, err)
 		return intent.BuyBy.UTC()
 	}
-	require.WithinDuration(t, time.Now().Add(4*time.Hour), stored(orderWith("default", "order_id", "2")), time.Minute)
+	before := time.Now().Truncate(time.Microsecond)
+	buyBy := stored(orderWith("default", "order_id", "2"))
+	require.WithinRange(t, buyBy.Add(-4*time.Hour), before, time.Now())
 	require.Equal(t, time.Date(2100, 1, 1, 8, 0, 0, 0, time.UTC), stored(orderWith("k", "buy_by", `"2100-01-01T00:00:00-08:00"`)))
 	b.post(t, orderWith("k", "buy_by", `"2100-01-02T00:00:00Z"`)).requireProblem(t, problem.IdempotencyKeyReused)
 
@@ -77,7 +80,7 @@ func TestFailoverChoices(t *testing.T) {
 func TestInvalidOrderTerms(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	long := strconv.Quote(strings.Repeat("x", maxName+1))
+	long := strconv.Quote(strings.Repeat("x", order.MaxName+1))
 	for pointer, values := range map[string][]string{
 		"/order_id":                        {`" "`, `"a\u0000"`, `"a\n"`, long, `true`, `[1]`},
 		"/shop":                            {`"a\u0000"`, long, `1`},

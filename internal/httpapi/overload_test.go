@@ -23,7 +23,8 @@ import (
 func TestOverload(t *testing.T) {
 	t.Parallel()
 	const room = 512 // of one caller, however slow the database is
-	b := setupOutbox(t, outbox.Config{AcceptWait: time.Millisecond, Patience: time.Minute})
+	b := setupOutbox(t, outbox.Config{AcceptWait: time.Millisecond})
+	b.get(t, labelsPath, as(b.other)) // Caches the API key before the load.
 	b.accepted(t, b.order())
 	tx, err := b.pool.Begin(t.Context())
 	require.NoError(t, err)
@@ -33,9 +34,9 @@ func TestOverload(t *testing.T) {
 	for range room {
 		admitted = append(admitted, b.postLater(t, b.order()))
 	}
-	require.Eventually(t, func() bool { return b.api.outbox.Full("fulfilment") }, 20*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return b.api.outbox.Full("fulfilment") }, testTimeout, time.Millisecond)
 
-	var refused []order
+	var refused []testOrder
 	for range 40 {
 		o := b.order()
 		got := b.post(t, o)
@@ -95,7 +96,7 @@ func TestWaitingHasItsPlaces(t *testing.T) {
 	first := b.order()
 	waits := b.postLater(t, first, header("Prefer", "wait=30"))
 	id := b.appears(t, first)
-	require.Eventually(t, func() bool { return len(b.api.waiting) == 1 }, 20*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return len(b.api.waiting) == 1 }, testTimeout, time.Millisecond)
 
 	second := b.order()
 	got := b.post(t, second, header("Prefer", "wait=30"))
@@ -104,7 +105,7 @@ func TestWaitingHasItsPlaces(t *testing.T) {
 
 	b.purchase(t, id, "")
 	require.Equal(t, http.StatusCreated, (<-waits).status)
-	require.Eventually(t, func() bool { return len(b.api.waiting) == 0 }, 20*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return len(b.api.waiting) == 0 }, testTimeout, time.Millisecond)
 }
 
 // TestABodyThatNeverComes: net/http reads the body of a request that is refused without it, so the

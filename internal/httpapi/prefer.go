@@ -29,8 +29,8 @@ func preferredWait(h http.Header) (seconds int, ok bool) {
 }
 
 func parseWait(text string) (int, bool) {
-	if unquoted, ok := unquote(text); ok && strings.HasPrefix(text, `"`) {
-		text = unquoted
+	if len(text) > 1 && text[0] == '"' && text[len(text)-1] == '"' {
+		text = text[1 : len(text)-1]
 	}
 	if text == "" || strings.Trim(text, "0123456789") != "" {
 		return 0, false

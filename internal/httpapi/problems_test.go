@@ -31,7 +31,7 @@ func TestToRefusal(t *testing.T) {
 		want       problem.Code
 		retryAfter bool
 	}{
-		"Refusal":           {refuse(problem.RateLimited, "slow down"), problem.RateLimited, false},
+		"Refusal":           {problem.Refuse(problem.RateLimited, "slow down"), problem.RateLimited, false},
 		"Unauthenticated":   {caller.ErrUnauthenticated, problem.Unauthenticated, false},
 		"Busy":              {caller.ErrBusy, problem.Overloaded, true},
 		"NotFound":          {outbox.ErrNotFound, problem.NotFound, false},
@@ -52,9 +52,9 @@ func TestToRefusal(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			got := toRefusal(fmt.Errorf("doing something secret: %w", tt.err))
-			require.Equal(t, tt.want, got.document.Code)
-			require.Equal(t, tt.retryAfter, got.retryAfter > 0)
-			require.NotContains(t, string(got.document.Encode()), "secret")
+			require.Equal(t, tt.want, got.Document.Code)
+			require.Equal(t, tt.retryAfter, got.RetryAfter > 0)
+			require.NotContains(t, string(got.Document.Encode()), "secret")
 		})
 	}
 }
@@ -89,19 +89,19 @@ func TestEveryCodeIsMade(t *testing.T) {
 	t.Parallel()
 
 	made := map[problem.Code]string{
-		problem.IdempotencyKeyMissing: "idemkey.go",
-		problem.IdempotencyKeyInvalid: "idemkey.go",
-		problem.MalformedJSON:         "decode.go",
-		problem.InvalidRequest:        "submit.go",
+		problem.IdempotencyKeyMissing: "order/key.go",
+		problem.IdempotencyKeyInvalid: "order/key.go",
+		problem.MalformedJSON:         "strictjson/syntax.go",
+		problem.InvalidRequest:        "order/submit.go",
 		problem.Unauthenticated:       "problems.go",
 		problem.Forbidden:             "auth.go",
 		problem.NotFound:              "problems.go",
 		problem.MethodNotAllowed:      "routes.go",
 		problem.RequestTimeout:        "body.go",
-		problem.RequestInProgress:     "answer.go",
-		problem.PurchaseInDoubt:       "answer.go",
-		problem.ParcelAlreadyLabelled: "answer.go",
-		problem.LabelVersionConflict:  "submit.go",
+		problem.RequestInProgress:     "order/result.go",
+		problem.PurchaseInDoubt:       "order/result.go",
+		problem.ParcelAlreadyLabelled: "order/result.go",
+		problem.LabelVersionConflict:  "order/submit.go",
 		problem.NotSettleable:         "settlement.go",
 		problem.DocumentPending:       "problems.go",
 		problem.DocumentExpired:       "problems.go",
@@ -110,7 +110,7 @@ func TestEveryCodeIsMade(t *testing.T) {
 		problem.PreconditionRequired:  "etag.go",
 		problem.BodyTooLarge:          "body.go",
 		problem.UnsupportedMediaType:  "body.go",
-		problem.IdempotencyKeyReused:  "answer.go",
+		problem.IdempotencyKeyReused:  "order/result.go",
 		problem.RateLimited:           "limit.go",
 		problem.Internal:              "problems.go",
 		problem.Overloaded:            "problems.go",

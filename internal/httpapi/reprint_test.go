@@ -12,8 +12,8 @@ import (
 )
 
 // reprint is the next version of an order's label.
-func (o order) reprint() order {
-	return order{id: o.id, body: strings.Replace(o.body, `"label_version": 1`, `"label_version": 2`, 1), key: strings.Replace(o.key, ":v1", ":v2", 1)}
+func (o testOrder) reprint() testOrder {
+	return testOrder{id: o.id, body: strings.Replace(o.body, `"label_version": 1`, `"label_version": 2`, 1), key: strings.Replace(o.key, ":v1", ":v2", 1)}
 }
 
 func TestReprint(t *testing.T) {
@@ -46,7 +46,7 @@ func TestReprint(t *testing.T) {
 	t.Run("MayWantTheLabelBeforeVoided", func(t *testing.T) {
 		t.Parallel()
 		o := b.order()
-		wish := func(o order) order {
+		wish := func(o testOrder) testOrder {
 			o.body = strings.Replace(o.body, `{`, `{"void_previous": true, `, 1)
 			return o
 		}

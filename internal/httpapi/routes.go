@@ -81,7 +81,7 @@ func (a *api) newMux(routes []route) http.Handler {
 		mux.Handle(pattern, a.byMethod(pattern, methods))
 	}
 	unknown := a.serve("unknown", func(http.ResponseWriter, *request) error {
-		return refuse(problem.NotFound, "There is no such route.")
+		return problem.Refuse(problem.NotFound, "There is no such route.")
 	})
 	mux.Handle("/", unknown)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -102,7 +102,7 @@ func (a *api) byMethod(pattern string, methods map[string]http.Handler) http.Han
 	allowed := strings.Join(slices.Sorted(maps.Keys(methods)), ", ")
 	refused := a.serve(pattern, func(w http.ResponseWriter, _ *request) error {
 		w.Header().Set("Allow", allowed)
-		return refuse(problem.MethodNotAllowed, fmt.Sprintf("Supported methods: %s.", allowed))
+		return problem.Refuse(problem.MethodNotAllowed, fmt.Sprintf("Supported methods: %s.", allowed))
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if h, ok := methods[r.Method]; ok {

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/caller"
+	"waybill/internal/order"
 	"waybill/internal/problem"
 )
 
@@ -222,7 +223,7 @@ func TestReads(t *testing.T) {
 	t.Run("LabelsOfAnOrderInOrder", func(t *testing.T) {
 		t.Parallel()
 		o := b.order()
-		second := order{o.id, strings.Replace(o.body, `"parcel_no": 1`, `"parcel_no": 2`, 1), o.key + ":2"}
+		second := testOrder{o.id, strings.Replace(o.body, `"parcel_no": 1`, `"parcel_no": 2`, 1), o.key + ":2"}
 		_, two := b.purchase(t, b.accepted(t, second), "")
 		_, one := b.purchase(t, b.accepted(t, o), "")
 		got := b.get(t, labelsPath+"?order_id="+strconv.FormatInt(o.id, 10))
@@ -235,7 +236,7 @@ func TestReads(t *testing.T) {
 	t.Run("LabelsOfAnOrderNeedOneOrder", func(t *testing.T) {
 		t.Parallel()
 		for _, query := range []string{
-			"?order_id=", "?order_id=" + strings.Repeat("1", maxName+1), "?order_id=1&order_id=1",
+			"?order_id=", "?order_id=" + strings.Repeat("1", order.MaxName+1), "?order_id=1&order_id=1",
 		} {
 			b.get(t, labelsPath+query).requireProblem(t, problem.InvalidRequest)
 		}
@@ -294,7 +295,7 @@ func TestRequestLog(t *testing.T) {
 
 	// The line is written after the answer, so the client may be faster.
 	require.Eventually(t, func() bool { return b.logs.FilterMessage("request").Len() == 3 },
-		20*time.Second, 5*time.Millisecond)
+		testTimeout, 5*time.Millisecond)
 	var lines []map[string]any
 	for _, entry := range b.logs.FilterMessage("request").All() {
 		lines = append(lines, entry.ContextMap())

@@ -16,6 +16,7 @@ import (
 
 	"waybill/caller"
 	"waybill/carrier/catalog"
+	"waybill/internal/order"
 	"waybill/internal/platform/service"
 	"waybill/internal/platform/tracing"
 	"waybill/internal/problem"
@@ -31,6 +32,7 @@ const statusClientGone = 499
 
 // api answers the HTTP contract. Everything it needs is given to it.
 type api struct {
+	orders   *order.Service
 	outbox   *outbox.Outbox
 	keys     *caller.Keys
 	carriers *catalog.Catalog
@@ -105,11 +107,11 @@ func (a *api) serve(route string, h handler) http.Handler {
 
 // finish writes a handler's error as a problem document, then counts and logs the request.
 func (a *api) finish(route string, w *response, r *request, err error, started time.Time) {
-	var refused *refusal
+	var refused *problem.Error
 	if err != nil {
 		refused = toRefusal(err)
 		// A client that half-closed the connection still reads, and must not get net/http's default 200.
-		gone := w.status == 0 && r.Context().Err() != nil && !errors.As(err, new(*refusal))
+		gone := w.status == 0 && r.Context().Err() != nil && !errors.As(err, new(*problem.Error))
 		if w.status == 0 {
 			writeRefusal(w, r, refused)
 		}
@@ -132,7 +134,7 @@ func (a *api) guarded(h handler, w http.ResponseWriter, r *request) (err error) 
 }
 
 // log writes the request's one line. It names nobody's data and no key.
-func (a *api) log(route string, r *request, status int, refused *refusal, took time.Duration) {
+func (a *api) log(route string, r *request, status int, refused *problem.Error, took time.Duration) {
 	entry := a.entry(status, refused)
 	if entry == nil {
 		return
@@ -151,18 +153,18 @@ func (a *api) log(route string, r *request, status int, refused *refusal, took t
 		fields = append(fields, zap.Stringer("intent_id", r.intent))
 	}
 	if refused != nil {
-		fields = append(fields, zap.String("code", string(refused.document.Code)))
-		if refused.cause != nil {
-			fields = append(fields, zap.Error(refused.cause))
+		fields = append(fields, zap.String("code", string(refused.Document.Code)))
+		if refused.Cause != nil {
+			fields = append(fields, zap.Error(refused.Cause))
 		}
 	}
 	entry.Write(fields...)
 }
 
 // entry is the line to write, nil for most of a flood's.
-func (a *api) entry(status int, refused *refusal) *zapcore.CheckedEntry {
+func (a *api) entry(status int, refused *problem.Error) *zapcore.CheckedEntry {
 	switch {
-	case refused != nil && tooMany(refused.document.Code):
+	case refused != nil && tooMany(refused.Document.Code):
 		return a.refusals.Check(zap.InfoLevel, "request")
 	case refused != nil && status >= http.StatusInternalServerError:
 		return a.logger.Check(zap.ErrorLevel, "request")
@@ -238,11 +240,11 @@ func validRequestID(id string) bool {
 	return true
 }
 
-func writeRefusal(w http.ResponseWriter, r *request, refused *refusal) {
-	document := refused.document
+func writeRefusal(w http.ResponseWriter, r *request, refused *problem.Error) {
+	document := refused.Document
 	document.Instance = r.id
-	if refused.retryAfter > 0 {
-		setRetryAfter(w.Header(), refused.retryAfter)
+	if refused.RetryAfter > 0 {
+		setRetryAfter(w.Header(), refused.RetryAfter)
 	}
 	if document.Code == problem.Unauthenticated {
 		w.Header().Set("WWW-Authenticate", "Bearer")

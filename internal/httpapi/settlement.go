@@ -2,17 +2,19 @@ package httpapi
 
 import (
 	"crypto/sha256"
-	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"math"
 	"net/http"
 	"regexp"
+	"strings"
 	"unicode/utf8"
 
 	"waybill/carrier"
+	"waybill/internal/order"
 	"waybill/internal/problem"
+	"waybill/internal/strictjson"
 	"waybill/outbox"
 )
 
@@ -25,9 +27,9 @@ const (
 // settleRequest is the body of POST /v1/intents/{intent_id}/settle: the decision, who made it and from what. Its
 // form is part of the fingerprint, which counts for ever: members that come later are left out when absent.
 type settleRequest struct {
-	Verdict *keyword `json:"verdict,omitzero"`
-	Actor   *string  `json:"actor,omitzero"`
-	Why     *string  `json:"why,omitzero"`
+	Verdict *strictjson.Keyword `json:"verdict,omitzero"`
+	Actor   *string             `json:"actor,omitzero"`
+	Why     *string             `json:"why,omitzero"`
 
 	// The label that was bought, for that verdict only.
 	Account        *string `json:"account,omitzero"`
@@ -43,36 +45,34 @@ type settleRequest struct {
 	// Carrier is the failover choice that sold the label.
 	Carrier *string `json:"carrier,omitzero"`
 
-	Unknown jsontext.Value `json:",embed"`
+	strictjson.Unknown
 }
 
-func (r *settleRequest) addUnknown(found *faults) { addUnknown(found, "", r.Unknown) }
-
-func (r *settleRequest) validate(found *faults) {
+func (r *settleRequest) Validate(found *strictjson.Errors) {
 	requireWords(found, "/actor", r.Actor, maxActor)
 	requireWords(found, "/why", r.Why, maxWhy)
 	switch outbox.Verdict(value(r.Verdict)) {
 	case outbox.VerdictBought:
-		optionalInt(found, "/attempts", r.Attempts, math.MaxInt32)
+		found.OptionalInt("/attempts", r.Attempts, math.MaxInt32)
 		r.validateLabel(found)
 	case outbox.VerdictTryAgain, outbox.VerdictGiveUp:
-		requireInt(found, "/attempts", r.Attempts, math.MaxInt32)
+		found.RequireInt("/attempts", r.Attempts, math.MaxInt32)
 		if r.Carrier != nil || r.Account != nil || r.CarrierLabelID != nil || r.TrackingNo != nil || r.Service != nil || r.CostCents != nil || r.Currency != nil {
-			found.add("", "must not describe a label unless the verdict is bought")
+			found.Add("", "must not describe a label unless the verdict is bought")
 		}
 	default:
-		found.add("/verdict", "must be bought, not_bought_try_again or not_bought_give_up")
+		found.Add("/verdict", "must be bought, not_bought_try_again or not_bought_give_up")
 	}
 }
 
-func (r *settleRequest) validateLabel(found *faults) {
+func (r *settleRequest) validateLabel(found *strictjson.Errors) {
 	requireForm(found, "/account", r.Account, carriersName, "1 to 100 visible ASCII characters")
 	requireForm(found, "/carrier_label_id", r.CarrierLabelID, carriersName, "1 to 100 visible ASCII characters")
 	requireForm(found, "/tracking_no", r.TrackingNo, carriersName, "1 to 100 visible ASCII characters")
 	requireForm(found, "/service", r.Service, carriersName, "1 to 100 visible ASCII characters")
 	requireForm(found, "/currency", r.Currency, currencyCode, "three capital letters, e.g. USD")
-	if r.CostCents == nil || *r.CostCents < 0 || *r.CostCents > maxCostCents {
-		found.add("/cost_cents", fmt.Sprintf("must be from 0 to %d", maxCostCents))
+	if r.CostCents == nil || *r.CostCents < 0 || *r.CostCents > order.MaxCostCents {
+		found.Add("/cost_cents", fmt.Sprintf("must be from 0 to %d", order.MaxCostCents))
 	}
 }
 
@@ -82,17 +82,17 @@ var (
 	currencyCode = regexp.MustCompile(`^[A-Z]{3}$`)
 )
 
-func requireForm(found *faults, at string, text *string, form *regexp.Regexp, says string) {
+func requireForm(found *strictjson.Errors, at string, text *string, form *regexp.Regexp, says string) {
 	if !form.MatchString(value(text)) {
-		found.add(at, "must be "+says)
+		found.Add(at, "must be "+says)
 	}
 }
 
 // requireWords takes what can be kept as it is: evidence that was cut off is none.
-func requireWords(found *faults, at string, text *string, most int) {
+func requireWords(found *strictjson.Errors, at string, text *string, most int) {
 	words := value(text)
-	if blank(words) || utf8.RuneCountInString(words) > most || carrier.Sanitise(words) != words {
-		found.add(at, fmt.Sprintf("must be 1 to %d characters, without space around them, and at most 300 bytes", most))
+	if strings.TrimSpace(words) == "" || utf8.RuneCountInString(words) > most || carrier.Sanitise(words) != words {
+		found.Add(at, fmt.Sprintf("must be 1 to %d characters, without space around them, and at most 300 bytes", most))
 	}
 }
 
@@ -157,24 +157,24 @@ func (a *api) settle(w http.ResponseWriter, r *request) error {
 	})
 	switch {
 	case errors.Is(err, outbox.ErrKeyReused):
-		refused := refuse(problem.IdempotencyKeyReused, "This key was used for a different settlement. Use a new key.")
-		refused.document.IntentID = settled.IntentID.String()
+		refused := problem.Refuse(problem.IdempotencyKeyReused, "This key was used for a different settlement. Use a new key.")
+		refused.Document.IntentID = settled.IntentID.String()
 		return refused
 	case errors.Is(err, outbox.ErrNotSettleable):
 		intent, err := a.outbox.AnyIntent(r.Context(), id)
 		if err != nil {
 			return fmt.Errorf("reading label intent %s: %w", id, err)
 		}
-		return refuse(problem.NotSettleable, ExplainNotSettleable(intent, int(value(body.Attempts))))
+		return problem.Refuse(problem.NotSettleable, ExplainNotSettleable(intent, int(value(body.Attempts))))
 	case errors.Is(err, outbox.ErrLabelKnown):
-		refused := refuse(problem.InvalidRequest, "This label belongs to another intent, possibly the previous version. "+
+		refused := problem.Refuse(problem.InvalidRequest, "This label belongs to another intent, possibly the previous version. "+
 			"Check which label was bought for this one. Nothing was changed.")
-		refused.document.Errors = faults{{Pointer: "/carrier_label_id", Detail: "must not be the label of another intent"}}
+		refused.Document.Errors = strictjson.Errors{{Pointer: "/carrier_label_id", Detail: "must not be the label of another intent"}}
 		return refused
 	case errors.Is(err, outbox.ErrOtherAccount):
-		refused := refuse(problem.InvalidRequest, "This intent was sent to a different account. "+
+		refused := problem.Refuse(problem.InvalidRequest, "This intent was sent to a different account. "+
 			"Check the account on the invoice. Nothing was changed.")
-		refused.document.Errors = faults{{Pointer: "/account", Detail: "must be the account that was called"}}
+		refused.Document.Errors = strictjson.Errors{{Pointer: "/account", Detail: "must be the account that was called"}}
 		return refused
 	case err != nil:
 		return fmt.Errorf("settling: %w", err)

@@ -20,7 +20,7 @@ const (
 )
 
 // doubtful is an intent that waits for a person, with its order.
-func (b *testBundle) doubtful(t *testing.T) (order, uuid.UUID) {
+func (b *testBundle) doubtful(t *testing.T) (testOrder, uuid.UUID) {
 	t.Helper()
 	o := b.order()
 	id := b.accepted(t, o)

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
+	"waybill/internal/order"
 	"waybill/internal/problem"
 	"waybill/outbox"
 )
@@ -230,9 +231,9 @@ func TestSubmit(t *testing.T) {
 	t.Run("413BodyTooLarge", func(t *testing.T) {
 		t.Parallel()
 		o := b.order()
-		o.body += strings.Repeat(" ", maxBody-len(o.body)+1)
+		o.body += strings.Repeat(" ", order.MaxBody-len(o.body)+1)
 		b.post(t, o).requireProblem(t, problem.BodyTooLarge)
-		o.body = o.body[:maxBody]
+		o.body = o.body[:order.MaxBody]
 		b.accepted(t, o)
 	})
 
@@ -277,7 +278,7 @@ func TestSubmit(t *testing.T) {
 			"malformed": o.body[:20],
 			"unknown":   strings.Replace(o.body, "{", `{"price": 1, `, 1),
 			"invalid":   strings.Replace(o.body, "1450", "0", 1),
-			"too large": o.body + strings.Repeat(" ", maxBody),
+			"too large": o.body + strings.Repeat(" ", order.MaxBody),
 			"carrier's": strings.Replace(o.body, "ground", "parachute", 1),
 		} {
 			o.body = body
@@ -351,14 +352,14 @@ func (b *testBundle) replaysProblem(t *testing.T, state outbox.State, code probl
 }
 
 // appears waits until a request of another goroutine has been accepted.
-func (b *testBundle) appears(t *testing.T, o order) (id uuid.UUID) {
+func (b *testBundle) appears(t *testing.T, o testOrder) (id uuid.UUID) {
 	t.Helper()
 	require.Eventually(t, func() bool {
 		return b.pool.QueryRow(context.WithoutCancel(t.Context()), `
 			SELECT intent_id
 			FROM label_intents
 			WHERE order_id = $1`, o.id).Scan(&id) == nil
-	}, 20*time.Second, 5*time.Millisecond)
+	}, testTimeout, 5*time.Millisecond)
 	return id
 }
 
@@ -407,14 +408,14 @@ func TestSubmitUnderOlderRules(t *testing.T) {
 		b := setup(t)
 		o := b.order()
 		saved, _ := b.purchase(t, b.accepted(t, o), "")
-		b.api.carriers = loadCatalog(t, renamedCarriers)
+		b = setup(t, func(a *api) { a.outbox, a.carriers = b.api.outbox, loadCatalog(t, renamedCarriers) })
 
 		got := b.post(t, o)
 		require.Equal(t, http.StatusCreated, got.status, got.body)
 		require.Equal(t, saved, got.body)
 		require.Equal(t, "true", got.header.Get("Idempotent-Replayed"))
 
-		fresh := b.order()
+		fresh := orderWith("fresh", "order_id", "2", "carrier", `"sim"`)
 		require.Equal(t, []string{"/carrier"}, pointers(b.post(t, fresh).requireProblem(t, problem.InvalidRequest)))
 	})
 }
@@ -452,9 +453,9 @@ func TestSubmitLimits(t *testing.T) {
 		require.NoError(t, err)
 		hanging, queued, turnedAway := b.order(), b.order(), b.order()
 		first := b.postLater(t, hanging)
-		require.Eventually(t, func() bool { return b.waitsForLock(t) }, 20*time.Second, 5*time.Millisecond)
+		require.Eventually(t, func() bool { return b.waitsForLock(t) }, testTimeout, 5*time.Millisecond)
 		second := b.postLater(t, queued)
-		require.Eventually(t, func() bool { return b.queueDepth(t) == 1 }, 20*time.Second, time.Millisecond)
+		require.Eventually(t, func() bool { return b.queueDepth(t) == 1 }, testTimeout, time.Millisecond)
 		got := b.post(t, turnedAway)
 		got.requireProblem(t, problem.Overloaded)
 		got.requireRetryAfter(t)
@@ -469,8 +470,8 @@ func TestSubmitLimits(t *testing.T) {
 
 	t.Run("503UnavailableWhenTheDatabaseIsAway", func(t *testing.T) {
 		t.Parallel()
-		b := setup(t)
-		b.accepted(t, b.order())
+		b := setupOutbox(t, outbox.Config{Patience: time.Second})
+		b.get(t, labelsPath) // Caches the API key.
 		b.pool.Close()
 		got := b.post(t, b.order())
 		got.requireProblem(t, problem.Unavailable)
@@ -505,7 +506,7 @@ func TestSubmitLimits(t *testing.T) {
 		<-done
 		require.Eventually(t, func() bool {
 			return b.logs.FilterField(zap.Int("status", statusClientGone)).Len() == 1
-		}, 20*time.Second, 5*time.Millisecond)
+		}, testTimeout, 5*time.Millisecond)
 		saved, _ := b.purchase(t, id, "")
 		require.Equal(t, saved, b.post(t, o).body)
 	})
@@ -517,14 +518,19 @@ func TestSubmitLimits(t *testing.T) {
 		first := b.postLater(t, o, header("Prefer", "wait=30"))
 		id := b.appears(t, o)
 		repeat := b.postLater(t, o, header("Prefer", "wait=30"))
-		started := time.Now()
 		b.stop()
 		for status, answers := range map[int]<-chan answer{http.StatusAccepted: first, http.StatusConflict: repeat} {
 			got := <-answers
 			require.Equal(t, status, got.status)
 			require.Equal(t, id, got.intentID(t))
 		}
-		require.Less(t, time.Since(started), 20*time.Second)
+		// Only the shutdown can end a wait of an hour before ctx does.
+		ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+		defer cancel()
+		pending, err := b.api.orders.Submit(ctx, order.Request{CallerID: "fulfilment", Key: o.key, Body: []byte(o.body)})
+		require.NoError(t, err)
+		require.Equal(t, outbox.InProgress, b.api.wait(ctx, 3600, pending.Answer).Kind)
+		require.NoError(t, ctx.Err())
 	})
 
 	t.Run("AWaitOutlastsTheBodysDeadline", func(t *testing.T) {
@@ -538,12 +544,12 @@ func TestSubmitConcurrently(t *testing.T) {
 	t.Parallel()
 	const clients = 64
 
-	race := func(t *testing.T, b *testBundle, o order, key func(int) string) map[int]int {
+	race := func(t *testing.T, b *testBundle, o testOrder, key func(int) string) map[int]int {
 		t.Helper()
 		var group sync.WaitGroup
 		answers := make([]answer, clients)
 		for i := range clients {
-			group.Go(func() { answers[i] = b.post(t, order{o.id, o.body, key(i)}) })
+			group.Go(func() { answers[i] = b.post(t, testOrder{o.id, o.body, key(i)}) })
 		}
 		group.Wait()
 		statuses := map[int]int{}

@@ -52,6 +52,7 @@ func TestJudge(t *testing.T) {
 		"ArrowsPointDown":                 {goPackage{"waybill/carrier/sim", []string{"waybill/outbox"}}, "waybill/outbox"},
 		"AdaptersKnowNoDatabase":          {goPackage{"waybill/carrier/sim", []string{"github.com/jackc/pgx/v5"}}, "pgx"},
 		"TestHelpersAreForTests":          {goPackage{"waybill/outbox", []string{"github.com/stretchr/testify/require"}}, "testify"},
+		"OrdersKnowNoTransport":           {goPackage{"waybill/internal/order", []string{"net/http"}}, "net/http"},
 		"ANewPackageNeedsARule":           {goPackage{"waybill/util", nil}, "no rule"},
 		"CarriersAreIndependent":          {goPackage{"waybill/carrier/new", []string{"waybill/carrier/internal/x", "waybill/carrier/usps"}}, "usps"},
 		"WhatIsAllowedPasses":             {goPackage{"waybill/internal/httpapi", []string{"net/http", "waybill/outbox"}}, ""},

@@ -14,7 +14,7 @@ const (
 	database = " database/sql github.com/jackc/pgx/... github.com/riverqueue/... "
 
 	// services are the internal packages above the domain. All others are shared utilities below it.
-	services = " internal/cli/... internal/httpapi/... internal/console/... internal/worker/... "
+	services = " internal/cli/... internal/httpapi/... internal/console/... internal/worker/... internal/order "
 	domain   = " outbox document/... webhook caller reconcile/... carrier carrier/catalog migrations "
 
 	// testOnly packages must not be linked into a program.
@@ -61,6 +61,12 @@ var rules = []rule{
 		allow:    domain + "internal/...",
 		deny:     "database/sql .../pgx/v5 .../pgxpool github.com/riverqueue/... internal/cli/... internal/worker/...",
 		why:      "the HTTP layer has no SQL, runs no job and names no carrier",
+	},
+	{
+		packages: "internal/order internal/strictjson",
+		allow:    "outbox carrier carrier/catalog internal/problem internal/strictjson",
+		deny:     database + "net/http/...",
+		why:      "order handling is shared by all transports and has no SQL",
 	},
 	{
 		packages: "internal/worker/...",

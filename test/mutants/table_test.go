@@ -128,11 +128,11 @@ var table = []mutant{
 		"nothing crosses callers",
 	},
 	{
-		"the fingerprint forgets a member", "internal/httpapi/fingerprint.go",
+		"the fingerprint forgets a member", "internal/order/fingerprint.go",
 		one(`		LabelFormat:  string(r.format()),
 `, `		LabelFormat:  string(defaultLabelFormat),
 `),
-		"./internal/httpapi", "TestFingerprintSeesEveryMember",
+		"./internal/order", "TestFingerprintSeesEveryMember",
 		"another body would get the first one's answer",
 	},
 	{

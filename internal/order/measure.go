@@ -1,8 +1,9 @@
-package httpapi
+package order
 
 import (
 	"cmp"
 	"encoding/json/jsontext"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -12,6 +13,7 @@ import (
 	"strings"
 
 	"waybill/carrier"
+	"waybill/internal/strictjson"
 )
 
 // decimal is a JSON number in billionths. Rounding there removes floating-point noise, so that
@@ -21,28 +23,23 @@ type decimal int64
 const decimalScale = 1_000_000_000
 
 // MarshalJSON writes a whole number as an integer, which fingerprints rely on.
-func (d decimal) MarshalJSON() ([]byte, error) {
-	return strconv.AppendFloat(nil, float64(d)/decimalScale, 'f', -1, 64), nil
+func (d *decimal) MarshalJSON() ([]byte, error) {
+	return strconv.AppendFloat(nil, float64(*d)/decimalScale, 'f', -1, 64), nil
 }
 
-func (f *faults) decimal(dec *jsontext.Decoder, into *decimal) error {
-	value, err := dec.ReadValue()
-	if err != nil {
-		return err
-	}
+func (d *decimal) ParseJSON(value jsontext.Value) error {
 	if value.Kind() != '0' {
-		f.add(string(dec.StackPointer()), "must be a number")
-		return nil
+		return errors.New("must be a number")
 	}
 	// A number out of range, even infinity, is clamped to one that validation refuses.
 	number, _ := strconv.ParseFloat(string(value), 64)
-	*into = decimal(math.Round(min(max(number, 0), 2*maxWeightG) * decimalScale))
+	*d = decimal(math.Round(min(max(number, 0), 2*maxWeightG) * decimalScale))
 	return nil
 }
 
 type wireWeight struct {
-	Value *decimal `json:"value"`
-	Unit  keyword  `json:"unit"`
+	Value *decimal           `json:"value"`
+	Unit  strictjson.Keyword `json:"unit"`
 }
 
 type wireSides struct {
@@ -54,12 +51,12 @@ type wireSides struct {
 type wireSize struct {
 	wireSides
 
-	Unit keyword `json:"unit"`
+	Unit strictjson.Keyword `json:"unit"`
 }
 
 // quantity describes weight or length. All sizes are in the units of [carrier.Measures].
 type quantity struct {
-	units            map[keyword]int64
+	units            map[strictjson.Keyword]int64
 	metric, imperial int64 // a gram and an ounce, or a millimetre and an inch
 	most             int64 // in metric units
 	metricName       string
@@ -67,35 +64,35 @@ type quantity struct {
 
 var (
 	weights = quantity{
-		units:  map[keyword]int64{"g": carrier.Gram, "kg": carrier.Kilogram, "oz": carrier.Ounce, "lb": carrier.Pound},
+		units:  map[strictjson.Keyword]int64{"g": carrier.Gram, "kg": carrier.Kilogram, "oz": carrier.Ounce, "lb": carrier.Pound},
 		metric: carrier.Gram, imperial: carrier.Ounce, most: maxWeightG, metricName: "grams",
 	}
 	lengths = quantity{
-		units:  map[keyword]int64{"mm": carrier.Millimetre, "cm": carrier.Centimetre, "in": carrier.Inch},
+		units:  map[strictjson.Keyword]int64{"mm": carrier.Millimetre, "cm": carrier.Centimetre, "in": carrier.Inch},
 		metric: carrier.Millimetre, imperial: carrier.Inch, most: maxLengthMM, metricName: "millimetres",
 	}
 )
 
-func (q quantity) unit(found *faults, at string, name keyword) int64 {
+func (q quantity) unit(found *strictjson.Errors, at string, name strictjson.Keyword) int64 {
 	size, ok := q.units[name]
 	if !ok {
 		names := fmt.Sprint(slices.Sorted(maps.Keys(q.units)))
-		found.add(at, "must be one of "+strings.ReplaceAll(strings.Trim(names, "[]"), " ", ", "))
+		found.Add(at, "must be one of "+strings.ReplaceAll(strings.Trim(names, "[]"), " ", ", "))
 	}
 	return cmp.Or(size, q.metric)
 }
 
 // convert returns the value in whole grams or millimetres, rounded up, and the exact value if that
 // differs.
-func (q quantity) convert(found *faults, at string, d *decimal, unit int64) (whole, exact int64) {
+func (q quantity) convert(found *strictjson.Errors, at string, d *decimal, unit int64) (whole, exact int64) {
 	if d == nil {
-		found.add(at, "is required")
+		found.Add(at, "is required")
 		return 0, 0
 	}
 	product := new(big.Int).Mul(big.NewInt(int64(*d)), big.NewInt(unit))
 	exact = product.Quo(product, big.NewInt(decimalScale)).Int64()
 	if exact < 1 || exact > q.most*q.metric {
-		found.add(at, fmt.Sprintf("must be above 0 and at most %d %s", q.most, q.metricName))
+		found.Add(at, fmt.Sprintf("must be above 0 and at most %d %s", q.most, q.metricName))
 		return 0, 0
 	}
 	whole = (exact + q.metric - 1) / q.metric
@@ -109,13 +106,13 @@ func (q quantity) convert(found *faults, at string, d *decimal, unit int64) (who
 	return whole, exact
 }
 
-// measure returns a shipment with only its weight and dimensions set, and notes their problems.
-func (r *shipmentRequest) measure(found *faults) carrier.Shipment {
+// measure returns a shipment with only its weight and dimensions set, and records their problems.
+func (r *shipmentRequest) measure(found *strictjson.Errors) carrier.Shipment {
 	if r.Weight != nil && r.WeightG != nil {
-		found.add("/weight", "cannot be combined with weight_g")
+		found.Add("/weight", "cannot be combined with weight_g")
 	}
 	if r.Dimensions != nil && r.DimensionsMM != nil {
-		found.add("/dimensions", "cannot be combined with dimensions_mm")
+		found.Add("/dimensions", "cannot be combined with dimensions_mm")
 	}
 	var s carrier.Shipment
 	at, weight, unit := "/weight_g", r.WeightG, carrier.Gram

@@ -1,4 +1,4 @@
-package httpapi
+package order
 
 import (
 	"errors"
@@ -13,6 +13,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/problem"
+	"waybill/internal/strictjson"
 )
 
 // validBody is a whole request; tests change parts of it.
@@ -26,7 +27,7 @@ func TestDecodeWholeRequest(t *testing.T) {
 	t.Parallel()
 
 	var got labelRequest
-	found, err := decodeStrict([]byte(validBody), &got)
+	found, err := decoder.Decode([]byte(validBody), &got)
 	require.NoError(t, err)
 	require.Empty(t, found)
 	shipment := got.shipment(nil)
@@ -75,22 +76,22 @@ func TestDecodeRefusesWhatIsNoJSON(t *testing.T) {
 		"UTF16":             {"{\x00}\x00", "not valid JSON at byte"},
 		"DeepArray":         {strings.Repeat("[", 33) + strings.Repeat("]", 33), "nested more than 32"},
 		"DeepObject":        {strings.Repeat(`{"a":`, 33) + "1" + strings.Repeat("}", 33), "nested more than 32"},
-		"HopelesslyDeep":    {strings.Repeat("[", maxBody), "nested more than 32"},
+		"HopelesslyDeep":    {strings.Repeat("[", MaxBody), "nested more than 32"},
 		"UnterminatedValue": {`{"service": "gro`, "incomplete"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var got labelRequest
-			_, err := decodeStrict([]byte(tt.body), &got)
-			var refused *refusal
+			_, err := decoder.Decode([]byte(tt.body), &got)
+			var refused *problem.Error
 			require.ErrorAs(t, err, &refused)
-			require.Equal(t, problem.MalformedJSON, refused.document.Code)
-			require.Contains(t, refused.document.Detail, tt.detail)
+			require.Equal(t, problem.MalformedJSON, refused.Document.Code)
+			require.Contains(t, refused.Document.Detail, tt.detail)
 		})
 	}
 }
 
-// TestDecodedFaultsStayTheirOwn: what decodes bodies is used again, and one caller's faults must never be told another.
+// Decoder state is pooled, and one caller's errors must never reach another.
 func TestDecodedFaultsStayTheirOwn(t *testing.T) {
 	t.Parallel()
 	for n := range 8 {
@@ -99,9 +100,9 @@ func TestDecodedFaultsStayTheirOwn(t *testing.T) {
 			for i := range 200 {
 				name := fmt.Sprintf("mine_%d_%d", n, i)
 				var refused, accepted labelRequest
-				mine, err := decodeStrict([]byte(`{"`+name+`": 1}`), &refused)
+				mine, err := decoder.Decode([]byte(`{"`+name+`": 1}`), &refused)
 				require.NoError(t, err)
-				found, err := decodeStrict([]byte(validBody), &accepted)
+				found, err := decoder.Decode([]byte(validBody), &accepted)
 				require.NoError(t, err)
 				require.Empty(t, found)
 				require.Len(t, mine, 1)
@@ -167,7 +168,7 @@ func TestDecodeReportsEveryFault(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var got labelRequest
-			found, err := decodeStrict([]byte(tt.body), &got)
+			found, err := decoder.Decode([]byte(tt.body), &got)
 			require.NoError(t, err)
 			faultsByPointer := map[string]string{}
 			for _, fault := range found {
@@ -195,16 +196,16 @@ func TestFaultsAreBounded(t *testing.T) {
 	}
 	body.WriteString("}")
 	var got labelRequest
-	found, err := decodeStrict([]byte(body.String()), &got)
+	found, err := decoder.Decode([]byte(body.String()), &got)
 	require.NoError(t, err)
-	require.Len(t, found, maxFaults)
+	require.Len(t, found, strictjson.MaxErrors)
 	for _, fault := range found {
-		require.LessOrEqual(t, len(fault.Pointer), maxPointer)
+		require.LessOrEqual(t, len(fault.Pointer), strictjson.MaxPointer)
 	}
 }
 
 // maxAnswer bounds a refusal: fifty faults whose pointers are all escapes, and room for the rest.
-const maxAnswer = maxFaults*(6*maxPointer+200) + 1000
+const maxAnswer = strictjson.MaxErrors*(6*strictjson.MaxPointer+200) + 1000
 
 // FuzzDecode looks for bodies that break the decoder, and for requests whose meaning the fingerprint
 // does not keep.
@@ -214,10 +215,10 @@ func FuzzDecode(f *testing.F) {
 	f.Add([]byte(`[{"a": [1.5e300, "\ud800"]}]`))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		var wire labelRequest
-		found, err := decodeStrict(body, &wire)
+		found, err := decoder.Decode(body, &wire)
 		if err != nil {
-			var refused *refusal
-			if !errors.As(err, &refused) || refused.document.Code != problem.MalformedJSON {
+			var refused *problem.Error
+			if !errors.As(err, &refused) || refused.Document.Code != problem.MalformedJSON {
 				t.Fatalf("%q: %v", body, err)
 			}
 			return
@@ -230,7 +231,7 @@ func FuzzDecode(f *testing.F) {
 			t.Fatalf("a member is named twice: %v", slices.Sorted(maps.Keys(pointers)))
 		}
 		if len(found) > 0 {
-			// What is echoed of the caller's own names can be said.
+			// Echoed field names must be encodable and bounded.
 			document := problem.New(problem.InvalidRequest, "")
 			document.Errors = found
 			if text := document.Encode(); len(text) > maxAnswer {
@@ -241,7 +242,7 @@ func FuzzDecode(f *testing.F) {
 		// The same request, decoded again from its canonical form, is the same request.
 		canonical := wire.canonical()
 		var again labelRequest
-		if found, err := decodeStrict(canonical, &again); err != nil || len(found) > 0 {
+		if found, err := decoder.Decode(canonical, &again); err != nil || len(found) > 0 {
 			t.Fatalf("%s: %v, %v", canonical, found, err)
 		}
 		if string(again.canonical()) != string(canonical) {

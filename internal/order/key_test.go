@@ -1,7 +1,6 @@
-package httpapi
+package order
 
 import (
-	"net/http"
 	"strings"
 	"testing"
 
@@ -50,20 +49,16 @@ func TestIdempotencyKey(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			h := http.Header{}
-			for _, line := range tt.lines {
-				h.Add("idempotency-key", line)
-			}
-			got, err := idempotencyKey(h, "it")
+			got, err := ParseKey(tt.lines, "Send a key.")
 			if tt.code == "" {
 				require.NoError(t, err)
 				require.Equal(t, tt.want, got)
 				return
 			}
-			var refused *refusal
+			var refused *problem.Error
 			require.ErrorAs(t, err, &refused)
-			require.Equal(t, tt.code, refused.document.Code)
-			require.NotEmpty(t, refused.document.Detail)
+			require.Equal(t, tt.code, refused.Document.Code)
+			require.NotEmpty(t, refused.Document.Detail)
 		})
 	}
 }
@@ -74,7 +69,7 @@ func FuzzIdempotencyKey(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, value string) {
-		key, err := parseIdempotencyKey([]string{value}, "")
+		key, err := ParseKey([]string{value}, "")
 		if err != nil {
 			return
 		}
@@ -82,7 +77,7 @@ func FuzzIdempotencyKey(f *testing.F) {
 			t.Fatalf("%q gave the key %q", value, key)
 		}
 		quoted := `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(key) + `"`
-		if again, err := parseIdempotencyKey([]string{quoted}, ""); err != nil || again != key {
+		if again, err := ParseKey([]string{quoted}, ""); err != nil || again != key {
 			t.Fatalf("%s gave %q, %v", quoted, again, err)
 		}
 		if value != key && value != quoted {
@@ -92,42 +87,3 @@ func FuzzIdempotencyKey(f *testing.F) {
 }
 
 const visible = "!\"#$%&'()*+,-./0123456789:;<=>?@ABCDEFGHIJKLMNOPQRSTUVWXYZ[\\]^_`abcdefghijklmnopqrstuvwxyz{|}~"
-
-func TestPreferredWait(t *testing.T) {
-	t.Parallel()
-
-	for name, tt := range map[string]struct {
-		lines []string
-		want  int
-		ok    bool
-	}{
-		"None":              {nil, 0, false},
-		"Wait":              {[]string{"wait=10"}, 10, true},
-		"Zero":              {[]string{"wait=0"}, 0, true},
-		"Quoted":            {[]string{`wait="10"`}, 10, true},
-		"OtherCase":         {[]string{"Wait=10"}, 10, true},
-		"Spaces":            {[]string{" wait = 10 "}, 10, true},
-		"AmongOthers":       {[]string{"respond-async, wait=10"}, 10, true},
-		"WithParameter":     {[]string{"wait=10; x=1"}, 10, true},
-		"OnAnotherLine":     {[]string{"respond-async", "wait=10"}, 10, true},
-		"FirstCounts":       {[]string{"wait=10, wait=20"}, 10, true},
-		"Capped":            {[]string{"wait=31"}, 30, true},
-		"CappedFarAway":     {[]string{"wait=99999999999999999999"}, 30, true},
-		"InQuotes":          {[]string{`x="wait=10, wait=20"`}, 0, false},
-		"Negative":          {[]string{"wait=-1"}, 0, false},
-		"Fraction":          {[]string{"wait=1.5"}, 0, false},
-		"Word":              {[]string{"wait=soon"}, 0, false},
-		"Empty":             {[]string{"wait="}, 0, false},
-		"NoValue":           {[]string{"wait"}, 0, false},
-		"OtherName":         {[]string{"await=10"}, 0, false},
-		"UnterminatedQuote": {[]string{`x="a, wait=10`}, 0, false},
-		"Nothing":           {[]string{"", ",", ";"}, 0, false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			got, ok := preferredWait(http.Header{"Prefer": tt.lines})
-			require.Equal(t, tt.ok, ok)
-			require.Equal(t, tt.want, got)
-		})
-	}
-}

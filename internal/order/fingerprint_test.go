@@ -1,6 +1,7 @@
-package httpapi
+package order
 
 import (
+	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
@@ -16,14 +17,13 @@ import (
 
 func mustDecode(t require.TestingT, body string) *labelRequest {
 	var wire labelRequest
-	found, err := decodeStrict([]byte(body), &wire)
+	found, err := decoder.Decode([]byte(body), &wire)
 	require.NoError(t, err)
 	require.Empty(t, found)
 	return &wire
 }
 
-// TestFingerprintGolden pins fingerprints for ever: stored intents are found by them. If this test
-// fails, the code is wrong, not the test.
+// TestFingerprintGolden pins fingerprints that stored intents depend on. Never change the expected values.
 func TestFingerprintGolden(t *testing.T) {
 	t.Parallel()
 
@@ -57,7 +57,7 @@ func TestFingerprintGolden(t *testing.T) {
 				`"ship_to":{"name":"B","street1":"s","city":"c","country":"US"},"label_format":"pdf","void_previous":true}`,
 			"e0428090f4b94da109b9a36da645da8e1698d4754b3c2544a303bf8a3b491d4e",
 		},
-		// A member that came later: a request that leaves it out is the one it always was.
+		// A field that was added later does not change the fingerprint when it has its default.
 		"NothingToVoid": {
 			`{"void_previous":false,"order_id":1,"parcel_no":1,"service":"ground","weight_g":1,"ship_to":{"name":"B","street1":"s","city":"c","country":"US"}}`,
 			`{"order_id":1,"parcel_no":1,"label_version":1,"service":"ground","weight_g":1,` +
@@ -70,6 +70,7 @@ func TestFingerprintGolden(t *testing.T) {
 			wire := mustDecode(t, tt.body)
 			require.Equal(t, tt.canonical, string(wire.canonical()))
 			hash := wire.fingerprint()
+			require.Equal(t, sha256.Sum256([]byte("POST\n/v1/labels\n"+tt.canonical)), hash)
 			require.Equal(t, tt.want, hex.EncodeToString(hash[:]))
 		})
 	}
@@ -178,7 +179,7 @@ func encode(v any) []byte {
 
 // write spells a request with its members in any order, any white space and any escapes.
 func write(random *rand.Rand, r map[string]any) string {
-	names := slices.Collect(maps.Keys(r))
+	names := slices.Sorted(maps.Keys(r))
 	random.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
 	var out strings.Builder
 	out.WriteString("{")

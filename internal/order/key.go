@@ -1,37 +1,28 @@
-package httpapi
+package order
 
 import (
 	"fmt"
-	"net/http"
 	"strings"
 
 	"waybill/internal/problem"
 )
 
-const (
-	keyHeader = "Idempotency-Key"
-	maxKeyLen = 255
-)
+const maxKeyLen = 255
 
-// idempotencyKey reads the key of a request. It may be bare (k) or a quoted string of RFC 8941
-// ("k"), which is how the IETF draft spells it: both are the same key. A value that begins with a
-// quotation mark but is no whole quoted string is refused, because somebody meant to quote it; a
-// mark further on is part of a bare key. names says what the key is to name.
-func idempotencyKey(h http.Header, names string) (string, error) {
-	return parseIdempotencyKey(h.Values(keyHeader), "Send the idempotency key that identifies "+names+
-		", and the same one with every retry.")
-}
-
-// parseIdempotencyKey reads the one key among the values that were sent; missing says what to do if there is none.
-func parseIdempotencyKey(lines []string, missing string) (string, error) {
-	if len(lines) == 0 {
-		return "", refuse(problem.IdempotencyKeyMissing, missing)
+// ParseKey returns the one idempotency key among the values sent. missing is the error detail if
+// there is none.
+//
+// A key is bare (k) or, as in the IETF draft, an RFC 8941 string ("k"). Both are the same key. A value
+// that starts with a quotation mark must be a complete string. A later mark is part of a bare key.
+func ParseKey(values []string, missing string) (string, error) {
+	if len(values) == 0 {
+		return "", problem.Refuse(problem.IdempotencyKeyMissing, missing)
 	}
-	if len(lines) > 1 {
-		// Joined, two lines would be a third key, and a repeat with one line another intent.
+	if len(values) > 1 {
+		// Joining them would make a third key, and a retry with one value would be a new order.
 		return "", invalidKey("The key was sent more than once; send it once.")
 	}
-	key := lines[0]
+	key := values[0]
 	if strings.HasPrefix(key, `"`) {
 		unquoted, ok := unquote(key)
 		if !ok {
@@ -74,5 +65,5 @@ func unquote(s string) (string, bool) {
 }
 
 func invalidKey(detail string) error {
-	return refuse(problem.IdempotencyKeyInvalid, detail)
+	return problem.Refuse(problem.IdempotencyKeyInvalid, detail)
 }

@@ -1,21 +1,19 @@
-package httpapi
+package order
 
 import (
 	"crypto/sha256"
 	"encoding/json/v2"
 	"fmt"
-	"net/http"
 	"time"
 
 	"waybill/carrier"
 )
 
-// canonicalRequest is a request written in one fixed way, so that order of members, white space and
-// omitted constants make no difference and nothing else is lost: numbers stay exact.
+// canonicalRequest is the encoding that is hashed. Field order, white space and omitted constant
+// defaults do not affect it, and numbers stay exact.
 //
-// What is left out by the caller and filled in from the configuration (carrier, ship_from) stays
-// out, so that changing the configuration changes no fingerprint. Members added later must be
-// omitted when absent and stand where the encoding of older requests does not move.
+// Defaults from the configuration (carrier, ship_from) are left out, so that a configuration change
+// alters no fingerprint. A new field must be omitted when absent, and existing fields must not move.
 type canonicalRequest struct {
 	OrderID      any              `json:"order_id"`
 	ParcelNo     int64            `json:"parcel_no"`
@@ -40,13 +38,12 @@ type canonicalRequest struct {
 	carrier.Options
 }
 
-// fingerprint is the SHA-256 over method, path and canonical body. It is stored for as long as
-// intents are kept: fingerprint_test.go pins some for ever.
+// fingerprint is stored with the intent and must never change. Every transport uses the same prefix,
+// so that a retry is recognised on any of them.
 func (r *labelRequest) fingerprint() [sha256.Size]byte {
-	return sha256.Sum256(fmt.Appendf(nil, "%s\n%s\n%s", http.MethodPost, labelsPath, r.canonical()))
+	return sha256.Sum256(append([]byte("POST\n/v1/labels\n"), r.canonical()...))
 }
 
-// canonical writes the request in its one fixed way.
 func (r *labelRequest) canonical() []byte {
 	c := canonicalRequest{
 		OrderID:      r.OrderID.canonical(),

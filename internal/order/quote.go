@@ -1,0 +1,145 @@
+package order
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+
+	"waybill/carrier"
+	"waybill/internal/strictjson"
+	"waybill/outbox"
+)
+
+// quoteTimeout bounds the wait for the slowest account, including its request limit.
+const quoteTimeout = 10 * time.Second
+
+// QuoteRequest is a shipment to price, and the accounts to ask. The default is all accounts.
+type QuoteRequest struct {
+	Carriers []string `json:"carriers"`
+
+	shipmentRequest
+
+	strictjson.Unknown
+}
+
+// DecodeQuote decodes a request for rates and runs the checks that apply to every carrier.
+func (s *Service) DecodeQuote(body []byte) (*QuoteRequest, error) {
+	r := new(QuoteRequest)
+	found, err := decoder.Decode(body, r)
+	if err != nil {
+		return nil, err
+	}
+	r.checkShape(&found, s.Carriers.DefaultShipFrom)
+	for i, name := range r.Carriers {
+		if _, ok := s.Carriers.Carrier(name); !ok && !found.Full() {
+			found.Add(fmt.Sprint("/carriers/", i), "must be one of "+strings.Join(s.Carriers.Names(), ", "))
+		}
+	}
+	return r, found.Err()
+}
+
+// Quotes lists rates by currency and price, and the accounts that gave none.
+type Quotes struct {
+	Rates  []Rate      `json:"rates"`
+	Errors []RateError `json:"errors"`
+}
+
+// Rate is the price of one service.
+type Rate struct {
+	Carrier      string `json:"carrier"`
+	Service      string `json:"service"`
+	CostCents    int64  `json:"cost_cents"`
+	Currency     string `json:"currency"`
+	DeliveryDays int    `json:"delivery_days,omitzero"`
+	DeliveryDate string `json:"delivery_date,omitzero"`
+}
+
+// RateError says why an account gave no rate.
+type RateError struct {
+	Carrier string            `json:"carrier"`
+	Code    string            `json:"code"`
+	Detail  string            `json:"detail"`
+	Errors  strictjson.Errors `json:"errors,omitzero"`
+}
+
+// Quote asks the accounts in parallel. It stores and buys nothing.
+func (s *Service) Quote(ctx context.Context, query *QuoteRequest) Quotes {
+	ctx, cancel := context.WithTimeout(ctx, quoteTimeout)
+	defer cancel()
+	names := s.Carriers.Names()
+	quotes := make([]Quotes, len(names))
+	var asking sync.WaitGroup
+	for i, name := range names {
+		if len(query.Carriers) == 0 || slices.Contains(query.Carriers, name) {
+			asking.Go(func() { quotes[i] = s.quoteAccount(ctx, name, &query.shipmentRequest) })
+		}
+	}
+	asking.Wait()
+	var all Quotes
+	for _, q := range quotes {
+		all.Rates, all.Errors = append(all.Rates, q.Rates...), append(all.Errors, q.Errors...)
+	}
+	slices.SortStableFunc(all.Rates, func(x, y Rate) int {
+		return cmp.Or(cmp.Compare(x.Currency, y.Currency), cmp.Compare(x.CostCents, y.CostCents))
+	})
+	return all
+}
+
+// quoteAccount returns either the account's rates or one error.
+func (s *Service) quoteAccount(ctx context.Context, name string, r *shipmentRequest) Quotes {
+	var found strictjson.Errors
+	failed := func(code, detail string) Quotes {
+		return Quotes{Errors: []RateError{{Carrier: name, Code: code, Detail: detail, Errors: found}}}
+	}
+	shipment, _, problems := s.Carriers.Normalize(name, r.shipment(s.Carriers.DefaultShipFrom), "", s.Now())
+	r.addProblems(&found, slices.DeleteFunc(problems, func(p carrier.FieldError) bool {
+		return p.Pointer == "/service" && shipment.Service == ""
+	}))
+	if len(found) > 0 {
+		return failed("invalid_shipment", "This account cannot ship the parcel as described.")
+	}
+	c, _ := s.Carriers.Carrier(name)
+	rater := &watchedRater{Rater: c.(carrier.Rater)}
+	account := outbox.Account{Carrier: rater, Timeout: quoteTimeout, RequestsPerMinute: s.Carriers.Settings(name).RequestsPerMinute}
+	rates, err := s.Outbox.Rates(ctx, account, shipment)
+	accountErr, refused := errors.AsType[*carrier.AccountError](err)
+	switch {
+	case refused:
+		return failed(string(accountErr.Fault), carrier.Sanitise(err.Error()))
+	case errors.Is(err, carrier.ErrNoRates):
+		return failed("not_supported", carrier.Sanitise(err.Error()))
+	case err != nil && ctx.Err() != nil:
+		return failed("timeout", "The carrier did not respond in time.")
+	case err != nil && !rater.asked:
+		s.Logger.Warn("quote was not requested", zap.String("carrier", name), zap.Error(err))
+		return failed("carrier_error", "The carrier could not be asked. Try again.")
+	case err != nil:
+		return failed("carrier_error", carrier.Sanitise(err.Error()))
+	case len(rates) == 0:
+		return failed("no_rates", "The carrier offers no matching service for the parcel.")
+	}
+	var quotes Quotes
+	for _, rate := range rates {
+		quotes.Rates = append(quotes.Rates, Rate{name, rate.Service, rate.Cost.Cents, rate.Cost.Currency, rate.DeliveryDays, rate.DeliveryDate})
+	}
+	return quotes
+}
+
+// watchedRater tells an adapter's errors, which callers may read, from internal ones before the call.
+type watchedRater struct {
+	carrier.Rater
+
+	asked bool
+}
+
+func (w *watchedRater) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
+	w.asked = true
+	return w.Rater.Rates(ctx, s)
+}

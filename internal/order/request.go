@@ -1,0 +1,76 @@
+package order
+
+import (
+	"encoding/json/jsontext"
+	"time"
+
+	"waybill/carrier"
+	"waybill/internal/strictjson"
+	"waybill/outbox"
+)
+
+// labelRequest is an order as it was sent. Pointers distinguish an omitted field from a zero.
+type labelRequest struct {
+	Identity
+
+	ParcelNo     *int64        `json:"parcel_no"`
+	LabelVersion *int64        `json:"label_version"`
+	Carrier      *string       `json:"carrier"`
+	MaxCostCents *int64        `json:"max_cost_cents"`
+	VoidPrevious *bool         `json:"void_previous"`
+	BuyBy        time.Time     `json:"buy_by"`
+	Failover     *wireFailover `json:"failover"`
+
+	shipmentRequest
+
+	strictjson.Unknown
+}
+
+// These defaults are part of the contract and of the fingerprint, so they never change.
+const (
+	defaultLabelVersion = 1
+	defaultLabelFormat  = carrier.PDF
+)
+
+// decoder reads orders and quotes.
+var decoder = strictjson.NewDecoder(
+	// Customers type or paste these fields. Normalisation replaces tabs and line breaks, and drops direction marks.
+	strictjson.FreeText("/ship_to", "/ship_from", "/references", "/customs"),
+	strictjson.Object[wireWeight], strictjson.Object[wireSides], strictjson.Object[wireSize],
+	strictjson.Object[carrier.Address], strictjson.Object[carrier.Amount], strictjson.Object[carrier.Billing],
+	strictjson.Object[carrier.Customs], strictjson.Object[carrier.CustomsItem], strictjson.Object[carrier.ProductIDs],
+	strictjson.Object[carrier.TaxID], strictjson.Object[carrier.ExportFiling],
+	strictjson.Container[[]string], strictjson.Container[[]carrier.CustomsItem], strictjson.Container[[]carrier.TaxID],
+	strictjson.Container[wireFailover], strictjson.Container[wireChoice], strictjson.Container[[]wireChoice],
+)
+
+func (r *labelRequest) ReportUnknown(found *strictjson.Errors, at jsontext.Pointer) {
+	r.Unknown.ReportUnknown(found, at)
+	if r.Failover != nil {
+		r.Failover.ReportUnknown(found, "/failover")
+		for i, choice := range r.Failover.Alternatives {
+			choice.ReportUnknown(found, jsontext.Pointer(choicePointer(i)))
+		}
+	}
+}
+
+// parcel identifies the label. The request must be valid.
+func (r *labelRequest) parcel() outbox.Parcel {
+	return outbox.Parcel{
+		ParcelNo:     int32(value(r.ParcelNo)),                            //nolint:gosec // G115: validated.
+		LabelVersion: int32(valueOr(r.LabelVersion, defaultLabelVersion)), //nolint:gosec // G115: validated.
+	}.WithOrder(r.Shop, r.OrderID.String(), r.OrderID.text != nil)
+}
+
+// value returns *p, or the zero value if p is nil.
+func value[T any](p *T) T {
+	var zero T
+	return valueOr(p, zero)
+}
+
+func valueOr[T any](p *T, fallback T) T {
+	if p == nil {
+		return fallback
+	}
+	return *p
+}

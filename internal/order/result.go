@@ -1,0 +1,61 @@
+package order
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/google/uuid"
+
+	"waybill/internal/problem"
+	"waybill/outbox"
+)
+
+// RetryInProgress is how long a caller should wait before asking about a pending order again.
+const RetryInProgress = time.Second
+
+// RetryInDoubt is longer, because an operator may have to decide.
+const RetryInDoubt = 30 * time.Second
+
+// Result is the outcome of submitting an order.
+type Result struct {
+	outbox.Answer
+
+	// Parcel and Carrier are set if the order is valid under the current rules.
+	Parcel  outbox.Parcel
+	Carrier string
+}
+
+// Err returns the problem to report, or nil if the order was accepted or has a saved response.
+func (r Result) Err() error {
+	var refused *problem.Error
+	switch r.Kind {
+	case outbox.Accepted, outbox.Final:
+		return nil
+	case outbox.InProgress:
+		detail := "The purchase is in progress. Retry with the same key, or poll the intent."
+		if r.Hold != "" {
+			detail = fmt.Sprintf(
+				"The order is on hold because the carrier account's state is %s. Retry with the same key, or cancel the order.", r.Hold)
+		}
+		refused = problem.Refuse(problem.RequestInProgress, detail).After(RetryInProgress)
+		refused.Document.Reason = string(r.Hold)
+	case outbox.Doubtful:
+		refused = problem.Refuse(problem.PurchaseInDoubt,
+			"The carrier may have sold the label. A lookup or an operator will settle it. "+
+				"Retry later with the same key, and do not use a new key for this parcel.").After(RetryInDoubt)
+	case outbox.KeyReused:
+		refused = problem.Refuse(problem.IdempotencyKeyReused,
+			"This key belongs permanently to an order with a different body. Nothing was stored. Check intent_id first, "+
+				"because its label may be bought. For a replacement, send the next label_version with a new key.")
+	case outbox.ParcelLabelled:
+		refused = problem.Refuse(problem.ParcelAlreadyLabelled,
+			"This order, parcel and version were already ordered with another key. "+
+				"For a replacement, the same caller must send the next label_version.")
+	default:
+		return fmt.Errorf("no answer for %q", r.Kind)
+	}
+	if r.IntentID != uuid.Nil { // The id of another caller's intent is withheld.
+		refused.Document.IntentID = r.IntentID.String()
+	}
+	return refused
+}

@@ -1,0 +1,126 @@
+package order
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"waybill/internal/problem"
+	"waybill/outbox"
+)
+
+// Submit validates and stores an order, or finds the earlier order with the same key.
+func (s *Service) Submit(ctx context.Context, r Request) (Result, error) {
+	submission, fingerprint, err := s.prepare(r)
+	if err == nil {
+		err = s.checkVersion(ctx, r.CallerID, submission.Parcel)
+	}
+	if err != nil {
+		return s.replayOrRefuse(ctx, r, fingerprint, err)
+	}
+	started := s.Now()
+	answer, err := s.Outbox.Accept(ctx, submission)
+	if err != nil {
+		return Result{}, fmt.Errorf("accepting: %w", err)
+	}
+	s.AcceptSeconds.Observe(s.Now().Sub(started).Seconds())
+	return Result{answer, submission.Parcel, submission.Carrier}, nil
+}
+
+// Refuse replaces Submit when the transport could not read the body. It returns cause, except that
+// an oversized body under a known key is reported as a reuse of that key.
+func (s *Service) Refuse(ctx context.Context, r Request, cause error) (Result, error) {
+	return s.replayOrRefuse(ctx, r, nil, cause)
+}
+
+// prepare decodes and validates an order. With an error it still returns the fingerprint if
+// the body may have been valid under earlier rules.
+func (s *Service) prepare(r Request) (_ outbox.Submission, fingerprint *[32]byte, _ error) {
+	var wire labelRequest
+	found, err := decoder.Decode(r.Body, &wire)
+	if err != nil {
+		return outbox.Submission{}, nil, err
+	}
+	hash := wire.fingerprint()
+	if len(found) == 0 {
+		fingerprint = &hash
+	}
+	shipment, normalized := wire.validate(&found, s.Carriers, s.Now())
+	buyBy, fallbacks := s.deadline(&found, &wire), s.fallbacks(&found, &wire)
+	if len(found) > 0 {
+		return outbox.Submission{}, fingerprint, found.Err()
+	}
+	return outbox.Submission{
+		CallerID:    r.CallerID,
+		Key:         r.Key,
+		Fingerprint: hash,
+		RequestID:   r.RequestID,
+		Parcel:      wire.parcel(),
+		Carrier:     valueOr(wire.Carrier, s.Carriers.DefaultCarrier),
+		Shipment:    shipment,
+		Normalized:  outbox.FieldList(strings.Join(normalized, " ")),
+
+		VoidPrevious: value(wire.VoidPrevious),
+		BuyBy:        buyBy,
+		Fallbacks:    fallbacks,
+	}, fingerprint, nil
+}
+
+// checkVersion refuses a reprint unless the caller's previous version has finished.
+func (s *Service) checkVersion(ctx context.Context, callerID string, parcel outbox.Parcel) error {
+	err := s.Outbox.MayOrder(ctx, callerID, parcel)
+	if !errors.Is(err, outbox.ErrVersionConflict) {
+		return err
+	}
+	previous := parcel.LabelVersion - 1
+	filter := outbox.IntentFilter{Shop: parcel.Shop, Order: parcel.Order()}
+	for page, more := (outbox.Page{Limit: 500}), true; more; {
+		var intents []outbox.Intent
+		if intents, more, err = s.Outbox.Intents(ctx, callerID, filter, page); err != nil {
+			return fmt.Errorf("reading the previous version: %w", err)
+		}
+		for _, i := range intents {
+			page.After = i.ID
+			if i.Parcel.ParcelNo != parcel.ParcelNo || i.Parcel.LabelVersion != previous {
+				continue
+			}
+			switch i.State {
+			case outbox.Pending:
+				return problem.Refuse(problem.LabelVersionConflict,
+					fmt.Sprintf("Version %d is still pending. Wait for it to finish, or cancel it.", previous))
+			case outbox.InDoubt:
+				return problem.Refuse(problem.LabelVersionConflict,
+					fmt.Sprintf("Version %d is in doubt. Wait until a lookup or an operator settles it.", previous))
+			default:
+				return nil // It finished since MayOrder.
+			}
+		}
+	}
+	// The text must not reveal whether another caller has ordered the parcel.
+	return problem.Refuse(problem.LabelVersionConflict, fmt.Sprintf(
+		"You have not ordered version %d. Order it first. If that returns parcel_already_labelled without an intent_id, "+
+			"another caller owns the parcel: ask that caller or an operator.", previous))
+}
+
+// replayOrRefuse looks up the key of an invalid order before refusing it. A retry of an order accepted
+// under earlier rules gets its saved response, and a different body gets idempotency_key_reused.
+func (s *Service) replayOrRefuse(ctx context.Context, r Request, fingerprint *[32]byte, cause error) (Result, error) {
+	var refused *problem.Error
+	if !errors.As(cause, &refused) {
+		return Result{}, cause
+	}
+	switch refused.Document.Code {
+	case problem.MalformedJSON, problem.InvalidRequest, problem.BodyTooLarge, problem.LabelVersionConflict:
+	default:
+		return Result{}, cause
+	}
+	answer, err := s.Outbox.Lookup(ctx, r.CallerID, r.Key, fingerprint)
+	switch {
+	case err != nil:
+		return Result{}, fmt.Errorf("looking up a refused request: %w", err)
+	case answer.Kind == outbox.NoSuchKey:
+		return Result{}, cause
+	}
+	return Result{Answer: answer}, nil
+}

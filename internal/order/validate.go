@@ -1,0 +1,103 @@
+package order
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"waybill/carrier"
+	"waybill/carrier/catalog"
+	"waybill/internal/strictjson"
+)
+
+// Limits for all carriers. Each adapter checks its own narrower limits.
+const (
+	maxText      = 200       // characters of one line of an address
+	maxExtension = 10        // digits of a phone extension
+	maxWeightG   = 1_000_000 // a tonne
+	maxLengthMM  = 100_000   // a hundred metres
+)
+
+// validate records every problem of a decoded order, including those with the carrier's limits. It
+// returns the normalised shipment and the pointers of the fields that normalisation changed.
+func (r *labelRequest) validate(found *strictjson.Errors, carriers *catalog.Catalog, now time.Time) (carrier.Shipment, []string) {
+	r.Check(found)
+	found.RequireInt("/parcel_no", r.ParcelNo, math.MaxInt32)
+	found.OptionalInt("/label_version", r.LabelVersion, math.MaxInt32)
+	if value(r.VoidPrevious) && valueOr(r.LabelVersion, defaultLabelVersion) == 1 {
+		found.Add("/void_previous", "requires a label_version above 1")
+	}
+	requireName(found, "/service", value(r.Service))
+	r.checkShape(found, carriers.DefaultShipFrom)
+	found.OptionalInt("/max_cost_cents", r.MaxCostCents, MaxCostCents)
+	given := r.shipment(carriers.DefaultShipFrom)
+	given.MaxCostCents = r.MaxCostCents
+	shipment, changed, problems := carriers.Normalize(valueOr(r.Carrier, carriers.DefaultCarrier), given, r.OrderID.String(), now)
+	r.addProblems(found, problems)
+	if r.ShipFrom == nil {
+		changed = slices.DeleteFunc(changed, func(pointer string) bool { return strings.HasPrefix(pointer, "/ship_from/") })
+	}
+	return shipment, changed
+}
+
+// deadline returns the order's buy_by, the default of its first carrier, or the zero time.
+func (s *Service) deadline(found *strictjson.Errors, r *labelRequest) time.Time {
+	within := s.Carriers.Settings(valueOr(r.Carrier, s.Carriers.DefaultCarrier)).BuyWithin
+	switch {
+	case r.BuyBy.IsZero() && within > 0:
+		return s.Now().Add(within)
+	case !r.BuyBy.IsZero() && r.BuyBy.Before(s.Now()):
+		found.Add("/buy_by", "must be in the future")
+	}
+	return r.BuyBy
+}
+
+func validateAddress(found *strictjson.Errors, at string, a carrier.Address) {
+	for _, line := range []struct{ name, text string }{
+		{"/name", a.Name},
+		{"/company", a.Company},
+		{"/street1", a.Street1},
+		{"/street2", a.Street2},
+		{"/city", a.City},
+		{"/state", a.State},
+		{"/postal_code", a.PostalCode},
+		{"/phone", a.Phone},
+		{"/email", a.Email},
+	} {
+		found.MaxLength(at+line.name, line.text, maxText)
+	}
+	if blank(a.Name) && blank(a.Company) {
+		found.Add(at+"/name", "is required unless company is given")
+	}
+	if blank(a.Street1) {
+		found.Add(at+"/street1", "is required")
+	}
+	if blank(a.City) {
+		found.Add(at+"/city", "is required")
+	}
+	if blank(a.Country) {
+		found.Add(at+"/country", "is required")
+	}
+	if len(a.PhoneExtension) > maxExtension || strings.Trim(a.PhoneExtension, "0123456789") != "" {
+		found.Add(at+"/phone_extension", fmt.Sprintf("must be at most %d digits", maxExtension))
+	}
+}
+
+func validateFormat(found *strictjson.Errors, format carrier.Format) {
+	switch format {
+	case carrier.PDF, carrier.PNG, carrier.ZPL:
+	default:
+		found.Add("/label_format", "must be pdf, png or zpl")
+	}
+}
+
+func requireName(found *strictjson.Errors, at, name string) {
+	if blank(name) {
+		found.Add(at, "is required")
+	}
+	found.MaxLength(at, name, MaxName)
+}
+
+func blank(s string) bool { return strings.TrimSpace(s) == "" }

@@ -1,0 +1,99 @@
+package strictjson
+
+import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
+	"errors"
+	"reflect"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// Hook decodes one type. It records a wrong value and continues, where the library would stop.
+type Hook func(*Errors) *json.Unmarshalers
+
+// Container is the hook for a slice, or for a struct that embeds [Unknown].
+func Container[T any](found *Errors) *json.Unmarshalers {
+	want, detail := jsontext.Kind('{'), "must be an object"
+	if reflect.TypeFor[T]().Kind() == reflect.Slice {
+		want, detail = '[', "must be an array"
+	}
+	return json.UnmarshalFromFunc(func(dec *jsontext.Decoder, _ *T) error {
+		if kind := dec.PeekKind(); kind == want || kind == 'n' {
+			return errors.ErrUnsupported
+		}
+		err := dec.SkipValue()
+		found.Add(string(dec.StackPointer()), detail)
+		return err
+	})
+}
+
+// Object is the hook for any other struct. It records unknown fields as it reads them.
+func Object[T any](found *Errors) *json.Unmarshalers {
+	fields := map[string][]int{}
+	for _, field := range reflect.VisibleFields(reflect.TypeFor[T]()) {
+		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" {
+			fields[name] = field.Index
+		}
+	}
+	return json.JoinUnmarshalers(Container[T](found), json.UnmarshalFromFunc(func(dec *jsontext.Decoder, into *T) error {
+		token, err := dec.ReadToken()
+		if token.Kind() == 'n' {
+			return err
+		}
+		for err == nil {
+			if token, err = dec.ReadToken(); err != nil || token.Kind() == '}' {
+				break
+			}
+			if index, known := fields[token.String()]; known {
+				err = json.UnmarshalDecode(dec, reflect.ValueOf(into).Elem().FieldByIndex(index).Addr().Interface())
+			} else if err = dec.SkipValue(); !found.Full() {
+				found.Add(string(dec.StackPointer()), unknownField)
+			}
+		}
+		return err
+	}))
+}
+
+// FreeText allows tabs, line breaks and bidirectional overrides in the strings at or below the given fields.
+func FreeText(fields ...jsontext.Pointer) Hook {
+	forbidden := func(r rune) bool { return unicode.IsControl(r) && !strings.ContainsRune("\t\r\n", r) }
+	return leaf(func(dec *jsontext.Decoder, value jsontext.Value, into *string) (err error) {
+		*into, err = ParseText(value)
+		if errors.Is(err, errControl) && slices.ContainsFunc(fields, func(p jsontext.Pointer) bool { return p.Contains(dec.StackPointer()) }) {
+			*into, err = parseString(value, forbidden)
+		}
+		return err
+	})
+}
+
+func builtinHooks() []Hook {
+	return []Hook{
+		scalar(ParseInteger), scalar(ParseText), scalar(parseBool), scalar(parseTime),
+		leaf(func(_ *jsontext.Decoder, value jsontext.Value, into Parser) error { return into.ParseJSON(value) }),
+	}
+}
+
+func scalar[T any](parse func(jsontext.Value) (T, error)) Hook {
+	return leaf(func(_ *jsontext.Decoder, value jsontext.Value, into *T) (err error) {
+		*into, err = parse(value)
+		return err
+	})
+}
+
+// leaf returns a hook that reads one value, skips null, and records the error of parse.
+func leaf[T any](parse func(*jsontext.Decoder, jsontext.Value, T) error) Hook {
+	return func(found *Errors) *json.Unmarshalers {
+		return json.UnmarshalFromFunc(func(dec *jsontext.Decoder, into T) error {
+			value, err := dec.ReadValue()
+			if err != nil || value.Kind() == 'n' {
+				return err
+			}
+			if err := parse(dec, value, into); err != nil {
+				found.Add(string(dec.StackPointer()), err.Error())
+			}
+			return nil
+		})
+	}
+}
