@@ -1,22 +1,27 @@
-# The last release. Its programs, clients, configuration and data must keep working.
-RELEASE := d895741
-RELEASED := $(CACHE)/release-$(RELEASE)
+# The released commits, oldest first. Their programs, clients, configuration and data must keep working.
+RELEASES := d895741 65a87fb
+RELEASE_TREES := $(RELEASES:%=$(CACHE)/release-%)
+
+# The baseline of lint and bench.
+RELEASE := $(firstword $(RELEASES))
+RELEASED := $(firstword $(RELEASE_TREES))
+
 APIDIFF_VERSION := v0.0.0-20261121134650-e1094eeca1b5
 OASDIFF_VERSION := v1.39.0
 APIDIFF := $(CACHE)/apidiff-$(APIDIFF_VERSION)/apidiff
 OASDIFF := $(CACHE)/oasdiff-$(OASDIFF_VERSION)/oasdiff
 
 .PHONY: compat
-compat: build $(RELEASED) $(APIDIFF) $(OASDIFF) ## Upgrade from the last release; compare its Go API, HTTP contract and settings
-	RELEASED=$(RELEASED) APIDIFF=$(APIDIFF) OASDIFF=$(OASDIFF) \
-		bin/dev postgres -- go test -tags compat -count=1 -parallel 4 $(TESTFLAGS) ./test/compat
-	RELEASED=$(RELEASED) bin/dev postgres -- go test -tags compat -count=1 -run TestReleasedRoles ./test/e2e
+compat: build seaweed $(RELEASE_TREES) $(APIDIFF) $(OASDIFF) ## Upgrade from each release; compare its Go API, HTTP contract and settings
+	RELEASE_TREES="$(RELEASE_TREES)" APIDIFF=$(APIDIFF) OASDIFF=$(OASDIFF) \
+		bin/dev postgres -- go test -tags compat -count=1 -parallel 4 -timeout 30m $(TESTFLAGS) ./test/compat
+	RELEASE_TREES="$(RELEASE_TREES)" bin/dev postgres -- go test -tags compat -count=1 -run TestReleasedRoles ./test/e2e
 
-$(RELEASED):
-	@git cat-file -e $(RELEASE) || { echo "make compat needs commit $(RELEASE): run git fetch --unshallow" >&2; exit 1; }
+$(RELEASE_TREES): $(CACHE)/release-%:
+	@git cat-file -e $* || { echo "Commit $* is missing: run git fetch --unshallow" >&2; exit 1; }
 	rm -rf $@.tmp && mkdir -p $@.tmp
-	git archive $(RELEASE) | tar -x -C $@.tmp
-	$(MAKE) -C $@.tmp build VERSION=$(RELEASE)
+	git archive $* | tar -x -C $@.tmp
+	$(MAKE) -C $@.tmp build VERSION=$*
 	mv $@.tmp $@
 
 $(APIDIFF):

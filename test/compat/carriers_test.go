@@ -39,6 +39,7 @@ var (
 			`options: {carrier_id: se-123456}`},
 		{"fedex", "/fedex", "FEDEX_GROUND", simserver.Blind, `account: "740561073", options: {client_id: us, pickup_type: USE_SCHEDULED_PICKUP}`},
 	}
+	upsKind = kind{"ups", "/ups", "03", simserver.Blind, `account: A12345, options: {client_id: us}`}
 )
 
 // order uses a weight, dimensions and text that a change in rounding or normalisation would alter.

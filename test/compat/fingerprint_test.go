@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"fmt"
 	"math/rand/v2"
@@ -12,9 +13,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestAcceptedRequestsKeepFingerprintAndReference sends the same random orders to both builds.
-func TestAcceptedRequestsKeepFingerprintAndReference(t *testing.T) {
-	t.Parallel()
+func testFingerprints(t *testing.T, released string) {
+	compareFingerprints(t, released, randomOrder)
+}
+
+func testFingerprintsWithOptions(t *testing.T, released string) {
+	compareFingerprints(t, released, randomOrderWithOptions)
+}
+
+// compareFingerprints sends the same random orders to both builds, and compares fingerprints and references.
+func compareFingerprints(t *testing.T, released string, draw func(*rand.Rand) map[string]any) {
 	carriers := startSimulator(t, simKind).carriersFile
 	old, fresh := newStack(t, released, carriers), newStack(t, current, carriers)
 	old.start("api", "serve")
@@ -22,7 +30,7 @@ func TestAcceptedRequestsKeepFingerprintAndReference(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var accepted []order
 	for n := range 400 {
-		body, err := json.Marshal(randomOrder(random))
+		body, err := json.Marshal(draw(random))
 		require.NoError(t, err)
 		if o := (order{fmt.Sprint("key-", n), string(body)}); old.post(o).status == http.StatusAccepted {
 			accepted = append(accepted, o)
@@ -80,4 +88,27 @@ func randomOrder(random *rand.Rand) map[string]any {
 		[]any{"max_cost_cents", nil, 1 + random.IntN(1e7)},
 		[]any{"void_previous", nil, false},
 	)
+}
+
+// randomOrderWithOptions adds one of the fields that the first release did not have.
+func randomOrderWithOptions(random *rand.Rand) map[string]any {
+	fields := randomOrder(random)
+	options := [][3]string{ // name, value, and the field that it replaces
+		{"order_id", fmt.Sprintf(`"#%d"`, fields["order_id"])},
+		{"order_id", fmt.Sprintf(`"%d"`, fields["order_id"])},
+		{"shop", `"eu"`},
+		{"buy_by", `"2100-01-01T00:00:00.5-08:00"`},
+		{"failover", `{"alternatives": [{"carrier": "sim", "service": "express"}], "strategy": "IN_ORDER"}`},
+		{"failover", `{"alternatives": [{"carrier": "sim", "service": "ground"}], "strategy": "cheapest"}`},
+		{"weight_g", `453.592`},
+		{"weight", `{"value": 1.50, "unit": "LB"}`, "weight_g"},
+		{"dimensions", `{"length": 12, "width": 8.25, "height": 4, "unit": "in"}`, "dimensions_mm"},
+		{"references", `["PO\t7", "é"]`},
+		{"signature", `"adult"`},
+		{"customs", customs},
+	}
+	option := options[random.IntN(len(options))]
+	fields[option[0]] = jsontext.Value(option[1])
+	delete(fields, option[2])
+	return fields
 }

@@ -3,17 +3,22 @@
 package compat
 
 import (
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
 )
 
-// TestInvoiceVersionsSurvive upgrades a database with an accepted version, an undecided one, an
+// testInvoiceVersionsSurvive upgrades a database with an accepted version, an undecided one, an
 // invoice in parts, a feed and an unreadable file.
-func TestInvoiceVersionsSurvive(t *testing.T) {
-	t.Parallel()
+func testInvoiceVersionsSurvive(t *testing.T, released string) {
 	const samples = "../../internal/cli/reconcile/testdata"
 	s := newStack(t, released, startSimulator(t, simKind).carriersFile)
 	night := func(status int, name string, args ...string) string {
@@ -50,4 +55,76 @@ func TestInvoiceVersionsSurvive(t *testing.T) {
 	night(3, "ups", "ups-correction.csv")
 	night(1, "easypost", "easypost-good.csv")
 	require.Equal(t, before, list(), "after the files are read again")
+}
+
+func testInvoicesAndDecisionsSurvive(t *testing.T, released string) {
+	sim := startSimulator(t, simKind)
+	s := newStack(t, released, sim.carriersFile)
+	s.start("api", "serve")
+	s.start("worker")
+	for id := range 4 {
+		s.finish(simKind.order(id+1), http.StatusCreated)
+	}
+	invoice := writeFile(t, "invoice.csv", s.get(sim.url+"/_sim/invoice?plant=double,orphan,wrong_amount").body)
+	today, rules := time.Now().UTC().Format(time.DateOnly), writeFile(t, "rules.yaml", "carriers:\n  sim: {}\n")
+	reconcile := func(wantStatus int) (columns string) {
+		out := t.TempDir() + "/report"
+		s.run(wantStatus, "reconcile", "run", "--carrier=sim", "--as-of", today, "--rules", rules, "--out", out, invoice)
+		columns, _, _ = strings.Cut(readFile(t, out, "exceptions.csv"), "\n")
+		return strings.TrimSpace(columns)
+	}
+	list := func() string { return s.run(0, "reconcile", "findings", "list", "--state=all") }
+	columns := reconcile(1)
+	ids := regexp.MustCompile(`(?m)^F-\S+`).FindAllString(list(), -1)
+	require.Len(t, ids, 3)
+	for i, decision := range []string{"ack", "dispute", "credit"} {
+		s.run(0, "reconcile", "findings", decision, ids[i], "--actor=finance", "--why=claim 4711")
+	}
+	reconcile(0)
+	decided := list()
+
+	s.switchTo(current)
+	require.Equal(t, decided, list())
+	require.Regexp(t, "^"+regexp.QuoteMeta(columns), reconcile(0), "new report columns come last")
+	require.Equal(t, decided, list(), "reading the invoice again changes nothing")
+	for _, id := range ids {
+		require.Contains(t, s.run(0, "reconcile", "findings", "show", id), "claim 4711")
+	}
+}
+
+func testNightlyCheckpoint(t *testing.T, released string) {
+	sim := startSimulator(t, simKind)
+	s := newStack(t, released, sim.carriersFile)
+	s.restart(released)
+	for id := range 4 {
+		s.finish(simKind.order(id+1), http.StatusCreated)
+	}
+	// A checkpoint covers only labels that are over an hour old.
+	s.query(`UPDATE labels SET bought_at = bought_at - interval '2 hours' RETURNING ''`)
+	invoice := writeFile(t, "invoice.csv", s.get(sim.url+"/_sim/invoice?plant=double,orphan,wrong_amount").body)
+	config := writeFile(t, "reconcile.yaml", fmt.Sprintf("{out: %q, timezone: UTC, carriers: %q, sources: [{folder: %q, carrier: sim}]}",
+		t.TempDir(), sim.carriersFile, filepath.Dir(invoice)))
+	night := func() (checkpoint gjson.Result, findings []string) {
+		s.run(1, "reconcile", "nightly", "--config", config)
+		return gjson.Parse(s.query(`SELECT checkpoint::text FROM reconcile_checkpoints`)[0]),
+			s.query(`SELECT concat_ws(' ', finding_id, kind, state) FROM findings ORDER BY 1`)
+	}
+	before, findings := night()
+	require.Len(t, findings, 3)
+	require.NotEmpty(t, before.Get("Bought").Map())
+
+	s.upgrade()
+	s.finish(simKind.order(5), http.StatusCreated)
+	resumed, resumedFindings := night()
+	require.Equal(t, before.Get("FullAt").Str, resumed.Get("FullAt").Str, "history was not examined again")
+	require.Greater(t, resumed.Get("Watermark").Time(), before.Get("Watermark").Time())
+	require.NotEqual(t, before.Get("Totals").Raw, resumed.Get("Totals").Raw, "the new label is counted")
+	require.Equal(t, findings, resumedFindings)
+
+	s.query(`UPDATE reconcile_checkpoints SET checkpoint = NULL RETURNING ''`)
+	full, fullFindings := night()
+	require.NotEqual(t, before.Get("FullAt").Str, full.Get("FullAt").Str)
+	require.Equal(t, full.Get("Bought").Raw, resumed.Get("Bought").Raw)
+	require.ElementsMatch(t, full.Get("Totals").Value(), resumed.Get("Totals").Value())
+	require.Equal(t, findings, fullFindings)
 }

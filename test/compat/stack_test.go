@@ -1,6 +1,5 @@
 //go:build compat
 
-// Package compat checks this build against the last release. Run it with "make compat".
 package compat
 
 import (
@@ -20,17 +19,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
+	"github.com/tidwall/sjson"
 
 	"waybill/test/testdb"
-)
-
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
-
-// Source trees, each with its programs in bin/.
-var (
-	released = os.Getenv("RELEASED")
-	current  = "../.."
 )
 
 // stack is one database, and the build that currently runs on it.
@@ -40,9 +31,10 @@ type stack struct {
 	db       *pgxpool.Pool
 	env      []string
 	url, key string
+	running  []service
 }
 
-func newStack(t *testing.T, tree, carriersFile string) *stack {
+func newStack(t *testing.T, tree, carriersFile string, env ...string) *stack {
 	t.Helper()
 	url := testdb.Empty(t)
 	s := &stack{t: t, db: testdb.Pool(t, url), env: []string{
@@ -50,6 +42,7 @@ func newStack(t *testing.T, tree, carriersFile string) *stack {
 		"WAYBILL_API_ADDR=127.0.0.1:0", "WAYBILL_ADMIN_ADDR=127.0.0.1:0", "WAYBILL_WEBHOOK_NETWORKS=127.0.0.0/8",
 		"WAYBILL_LEASE=12s", "WAYBILL_CARRIER_TIMEOUT=9s",
 	}}
+	s.env = append(s.env, env...)
 	s.switchTo(tree)
 	s.key = s.run(0, "api", "keys", "create", "--caller=shop", "--scopes=labels:write,labels:read")
 	return s
@@ -59,6 +52,22 @@ func newStack(t *testing.T, tree, carriersFile string) *stack {
 func (s *stack) switchTo(tree string) {
 	s.tree = tree
 	s.run(0, "api", "migrate")
+}
+
+// restart kills all services, then starts the API and a worker of a build.
+func (s *stack) restart(tree string) {
+	for _, running := range s.running {
+		running.kill()
+	}
+	s.tree = tree
+	s.start("api", "serve")
+	s.start("worker")
+}
+
+// upgrade migrates the database and replaces all services with this build's.
+func (s *stack) upgrade() {
+	s.switchTo(current)
+	s.restart(current)
 }
 
 func (s *stack) command(tree, program string, args ...string) *exec.Cmd {
@@ -108,7 +117,9 @@ func (s *stack) start(program string, args ...string) service {
 	if program == "api" {
 		s.url = "http://" + addrs[1]
 	}
-	return service{"http://" + addrs[2], kill}
+	started := service{"http://" + addrs[2], kill}
+	s.running = append(s.running, started)
+	return started
 }
 
 func (s *stack) await(what string, done func() bool) {
@@ -138,6 +149,15 @@ func (r response) field(name string) string {
 
 // order is a request body with its idempotency key.
 type order struct{ key, body string }
+
+// with returns the order with one field set to a JSON value.
+func (o order) with(name, value string) order {
+	body, err := sjson.SetRaw(o.body, name, value)
+	if err != nil {
+		panic(err)
+	}
+	return order{o.key, body}
+}
 
 func (s *stack) send(method, url string, o order) response {
 	s.t.Helper()

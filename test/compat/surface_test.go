@@ -27,33 +27,26 @@ func tool(t *testing.T, dir, program string, args ...string) string {
 	return string(out)
 }
 
-func TestExportedGo(t *testing.T) {
-	t.Parallel()
-	exports := filepath.Join(t.TempDir(), "released")
-	tool(t, released, os.Getenv("APIDIFF"), "-m", "-w", exports, "waybill")
-	report := tool(t, current, os.Getenv("APIDIFF"), "-m", "-incompatible", exports, "waybill")
-
-	// apidiff reports every use of a type that moved behind an alias. TestMovedTypes checks those types.
-	changed, internal := regexp.MustCompile(`.*: changed from (.*) to (.*)`), regexp.MustCompile(`waybill/\w+/internal/\w+\.`)
-	requireOnlyAllowed(t, "apidiff.allowed", changed.ReplaceAllStringFunc(report, func(line string) string {
-		if types := changed.FindStringSubmatch(line); types[1] == internal.ReplaceAllString(types[2], "") {
-			return ""
-		}
-		return line
-	}))
+func testHTTPContract(t *testing.T, released string) {
+	const contract = "internal/httpapi/openapi.json"
+	old := contract
+	if !includes(t, released, "65a87fb") {
+		old = "cmd/api/openapi.json"
+	}
+	requireOnlyAllowed(t, released, "oasdiff", `^(\d+ changes: |No (breaking )?changes)`,
+		tool(t, current, os.Getenv("OASDIFF"), "breaking", "--format=singleline", "--color=never", filepath.Join(released, old), contract))
 }
 
-func TestHTTPContract(t *testing.T) {
-	t.Parallel()
-	requireOnlyAllowed(t, "oasdiff.allowed", tool(t, current, os.Getenv("OASDIFF"), "breaking", "--format=singleline", "--color=never",
-		filepath.Join(released, "cmd/api/openapi.json"), "internal/httpapi/openapi.json"))
-}
-
-// requireOnlyAllowed fails for each line of a report that matches no pattern in the named file.
-func requireOnlyAllowed(t *testing.T, file, report string) {
+// requireOnlyAllowed fails for each line of a report that matches neither ignore nor a pattern in the
+// optional file testdata/<release>/<name>.allowed.
+func requireOnlyAllowed(t *testing.T, released, name, ignore, report string) {
 	t.Helper()
-	patterns := regexp.MustCompile(`(?m)^[^#\n].*`).FindAllString(readFile(t, "testdata", file), -1)
-	allowed := regexp.MustCompile(strings.Join(append(patterns, "^$"), "|"))
+	list, err := os.ReadFile(filepath.Join("testdata", commit(released), name+".allowed"))
+	if err != nil {
+		require.ErrorIs(t, err, os.ErrNotExist)
+	}
+	patterns := regexp.MustCompile(`(?m)^[^#\n].*`).FindAllString(string(list), -1)
+	allowed := regexp.MustCompile(strings.Join(append(patterns, ignore, "^$"), "|"))
 	for line := range strings.SplitSeq(report, "\n") {
 		if !allowed.MatchString(line) {
 			t.Error(line)
@@ -61,12 +54,14 @@ func requireOnlyAllowed(t *testing.T, file, report string) {
 	}
 }
 
-func TestCommandsFlagsAndSettings(t *testing.T) {
-	t.Parallel()
+func testCommandsFlagsAndSettings(t *testing.T, released string) {
 	commands := regexp.MustCompile(`(?m)^  [a-z]+( [a-z]+)*`)
-	names := regexp.MustCompile(`(?m)^ {6}--[a-z-]+|\$[A-Z_]+`)
+	names := regexp.MustCompile(`(?m)^ {6}--[a-z0-9-]+|\$[A-Z0-9_]+`)
 	before, after := &stack{t: t, tree: released}, &stack{t: t, tree: current}
-	for _, program := range []string{"api", "worker", "reconcile", "carriersim", "dev"} {
+	programs, err := os.ReadDir(filepath.Join(released, "cmd"))
+	require.NoError(t, err)
+	for _, entry := range programs {
+		program := entry.Name()
 		for _, command := range append(commands.FindAllString(before.run(0, program, "--help"), -1), "") {
 			args := append(strings.Fields(command), "--help")
 			require.Subset(t, names.FindAllString(after.run(0, program, args...), -1),
@@ -75,9 +70,8 @@ func TestCommandsFlagsAndSettings(t *testing.T) {
 	}
 }
 
-// TestReleasedClientAndMetrics runs the release's Go client against both builds.
-func TestReleasedClientAndMetrics(t *testing.T) {
-	t.Parallel()
+// testReleasedClientAndMetrics runs the release's Go client against both builds.
+func testReleasedClientAndMetrics(t *testing.T, released string) {
 	metrics := map[string][]string{}
 	for _, tree := range []string{released, current} {
 		s := newStack(t, tree, startSimulator(t, simKind).carriersFile)
@@ -95,8 +89,7 @@ func TestReleasedClientAndMetrics(t *testing.T) {
 	require.Subset(t, metrics[current], metrics[released])
 }
 
-func TestReleasedConfigurationLoads(t *testing.T) {
-	t.Parallel()
+func testReleasedConfigurationLoads(t *testing.T, released string) {
 	// The example's entries are commented out.
 	example := regexp.MustCompile(`(?m)^# (.*)`).ReplaceAllString(readFile(t, released, "carriers.example.yaml"), "$1")
 	for path, entries := range map[string]int{
@@ -110,8 +103,7 @@ func TestReleasedConfigurationLoads(t *testing.T) {
 	}
 }
 
-func TestReleasedClientTakesCancellationAndExpiryAsFinal(t *testing.T) {
-	t.Parallel()
+func testReleasedClientTakesCancellationAndExpiryAsFinal(t *testing.T, released string) {
 	for _, reason := range []string{"cancelled", "expired"} {
 		s := newStack(t, current, startSimulator(t, simKind).carriersFile)
 		s.start("api", "serve")

@@ -5,6 +5,7 @@ package e2e
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -13,26 +14,26 @@ import (
 	"waybill/test/testdb"
 )
 
-// TestReleasedRoles upgrades an installation whose roles were granted table by table for the release.
+// TestReleasedRoles upgrades an installation of each release whose programs run under restricted roles.
 func TestReleasedRoles(t *testing.T) {
 	t.Parallel()
-	released, ours := version{"released", filepath.Join(os.Getenv("RELEASED"), "bin")}, version{"ours", binaries}
+	trees := strings.Fields(os.Getenv("RELEASE_TREES"))
+	require.NotEmpty(t, trees, "RELEASE_TREES is not set: run make compat")
+	for _, tree := range trees {
+		t.Run(filepath.Base(tree), func(t *testing.T) {
+			t.Parallel()
+			upgradeWithRoles(t, version{"released", filepath.Join(tree, "bin")}, version{"ours", binaries})
+		})
+	}
+}
+
+func upgradeWithRoles(t *testing.T, released, ours version) {
 	database := testdb.Empty(t)
 	out, err := released.run(t, database, "api", "migrate")
 	require.NoError(t, err, out)
 	carrier := startCarrier(t, simserver.Faults{}, hooks{})
 	u := &upgrade{stack: newStack(t, carrier, settings{database: database}), dir: t.ArtifactDir(), apis: map[version]*process{}}
-	role := func(grants ...string) string {
-		return testdb.Role(t, u.db, append(grants,
-			`SELECT ON schema_migrations, river_migration, recoveries, webhook_endpoints, label_documents`,
-			`SELECT, UPDATE ON label_intents, idempotency_keys`, `DELETE ON idempotency_keys`,
-			`SELECT, INSERT, UPDATE ON labels, river_job, webhook_deliveries`,
-			`SELECT, INSERT ON carrier_calls`, `USAGE ON SEQUENCE river_job_id_seq`)...)
-	}
-	u.roles = map[string]string{
-		"api":    role(`INSERT ON label_intents, idempotency_keys`, `SELECT (key_id, caller_id, secret_hash, scopes, revoked_at) ON api_keys`),
-		"worker": role(`INSERT ON label_documents`, `ALL ON river_job, river_leader, river_queue, river_notification, webhook_deliveries`),
-	}
+	u.roles = releasedRoles(t, u, released, database)
 	u.beginAPI(released)
 	oldWorker := u.begin(released, "worker")
 	u.order(released, 1)
@@ -46,4 +47,28 @@ func TestReleasedRoles(t *testing.T) {
 	u.order(ours, 3)
 	require.Equal(t, 3, requireTruth(u.stack).purchased)
 	u.awaitCount(1, `SELECT count(last_used_at) FROM api_keys`)
+}
+
+// releasedRoles creates roles as a release's operator would: with migrate if it can, or else table by table.
+func releasedRoles(t *testing.T, u *upgrade, released version, database string) map[string]string {
+	t.Helper()
+	help, err := released.run(t, database, "api", "migrate", "--help")
+	require.NoError(t, err, help)
+	if strings.Contains(help, "--api-role") {
+		api, worker := testdb.Role(t, u.db), testdb.Role(t, u.db)
+		out, err := released.run(t, database, "api", "migrate", "--api-role", api, "--worker-role", worker)
+		require.NoError(t, err, out)
+		return map[string]string{"api": api, "worker": worker}
+	}
+	role := func(grants ...string) string {
+		return testdb.Role(t, u.db, append(grants,
+			`SELECT ON schema_migrations, river_migration, recoveries, webhook_endpoints, label_documents`,
+			`SELECT, UPDATE ON label_intents, idempotency_keys`, `DELETE ON idempotency_keys`,
+			`SELECT, INSERT, UPDATE ON labels, river_job, webhook_deliveries`,
+			`SELECT, INSERT ON carrier_calls`, `USAGE ON SEQUENCE river_job_id_seq`)...)
+	}
+	return map[string]string{
+		"api":    role(`INSERT ON label_intents, idempotency_keys`, `SELECT (key_id, caller_id, secret_hash, scopes, revoked_at) ON api_keys`),
+		"worker": role(`INSERT ON label_documents`, `ALL ON river_job, river_leader, river_queue, river_notification, webhook_deliveries`),
+	}
 }

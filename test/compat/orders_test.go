@@ -1,0 +1,126 @@
+//go:build compat
+
+package compat
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier/sim/simserver"
+)
+
+func testTextOrderIDs(t *testing.T, released string) {
+	sim, h := startSimulator(t, simKind), newHistory()
+	s := newStack(t, released, sim.carriersFile)
+	inShop := func(n int, shop string) order {
+		return simKind.order(n).with("order_id", `"WH/OUT/0012"`).with("shop", shop)
+	}
+	bought, pending := inShop(1, `"eu"`), inShop(2, `"us"`)
+	s.start("api", "serve")
+	worker := s.start("worker")
+	h.replays[bought] = s.finish(bought, http.StatusCreated)
+	const search = "/v1/labels?shop=eu&order_id=WH/OUT/0012"
+	h.read(s, search)
+	require.Contains(t, h.reads[search].body, h.replays[bought].field("label_id"))
+	worker.kill()
+	require.Equal(t, http.StatusAccepted, s.post(pending).status)
+
+	s.upgrade()
+	require.Equal(t, "WH/OUT/0012", s.finish(pending, http.StatusCreated).field("order_id"))
+	h.requireUnchanged(s)
+	require.Equal(t, "parcel_already_labelled", s.post(inShop(3, `"eu"`).with("weight_g", "1")).field("code"))
+	s.finish(inShop(4, `"eu"`).with("label_version", "2"), http.StatusCreated)
+	require.Len(t, sim.charged(), 3)
+}
+
+// testFailoverChoices upgrades with one order bought at its second choice, one with an open call there,
+// and one that has not started.
+func testFailoverChoices(t *testing.T, released string) {
+	first, second, h := startSimulator(t, simKind), startSimulator(t, simKind), newHistory()
+	require.NoError(t, first.SetFaults(simserver.Faults{Rules: []simserver.Rule{{Fault: simserver.Refuse, Count: 100}}}))
+	s := newStack(t, released, writeFile(t, "carriers.yaml", readFile(t, first.carriersFile)+fmt.Sprintf(
+		"  - {name: backup, kind: sim, class: keyed, base_url: %q, currency: USD, account: SIM-2}\n", second.url)))
+	withBackup := func(n int) order {
+		return simKind.order(n).with("failover", `{"alternatives": [{"carrier": "backup", "service": "express"}]}`)
+	}
+	bought, open, pending := withBackup(1), withBackup(2), withBackup(3)
+	s.start("api", "serve")
+	worker := s.start("worker")
+	h.replays[bought] = s.finish(bought, http.StatusCreated)
+	sent := openCall(s, second, open, simserver.HangAfterCharge)
+	worker.kill()
+	require.Equal(t, http.StatusAccepted, s.post(pending).status)
+	first.takeCalls()
+
+	s.upgrade()
+	h.requireUnchanged(s)
+	for _, o := range []order{bought, open, pending} {
+		label := s.finish(o, http.StatusCreated)
+		require.Equal(t, "backup express", label.field("carrier")+" "+label.field("service"))
+	}
+	require.Contains(t, second.takeCalls(), sent, "the same path, key and bytes")
+	require.Len(t, first.takeCalls(), 1, "only the pending order tries its first choice")
+	require.Len(t, second.charged(), 3)
+}
+
+// testCancellations upgrades with one finished cancellation, and one that waits for a charged call.
+func testCancellations(t *testing.T, released string) {
+	sim, h := startSimulator(t, simKind), newHistory()
+	s := newStack(t, released, sim.carriersFile)
+	cancel := func(o order) int {
+		return s.send(http.MethodDelete, s.url+"/v1/intents/"+s.post(o).field("intent_id"), order{}).status
+	}
+	open, unsent := simKind.order(1), simKind.order(2)
+	s.start("api", "serve")
+	worker := s.start("worker")
+	openCall(s, sim, open, simserver.HangAfterCharge)
+	worker.kill()
+	require.Equal(t, http.StatusAccepted, cancel(open))
+	require.Equal(t, http.StatusOK, cancel(unsent))
+	h.replays[unsent] = s.finish(unsent, http.StatusUnprocessableEntity)
+
+	s.upgrade()
+	for _, o := range []order{open, unsent} {
+		require.Equal(t, "cancelled", s.finish(o, http.StatusUnprocessableEntity).field("reason"))
+	}
+	s.await("the label is voided", func() bool {
+		return slices.ContainsFunc(sim.Entries(), func(e simserver.Entry) bool { return e.Kind == "void" })
+	})
+	h.requireUnchanged(s)
+	require.Len(t, sim.charged(), 1)
+}
+
+func testPausedAccount(t *testing.T, released string) {
+	sim, h := startSimulator(t, simKind), newHistory()
+	s := newStack(t, released, sim.carriersFile)
+	s.key = s.run(0, "api", "keys", "create", "--caller=shop", "--scopes=labels:write,labels:read,operator")
+	// hold places an order and waits until a worker has put it off.
+	hold := func(o order) {
+		id := s.post(o).field("intent_id")
+		s.await("a worker defers the order", func() bool {
+			return len(s.query(`SELECT '' FROM river_job WHERE args ->> 'intent_id' = $1 AND attempted_at IS NOT NULL AND state <> 'running'`, id)) > 0
+		})
+		require.Equal(t, "paused", s.post(o).field("reason"))
+	}
+	s.restart(released)
+	paused := s.send(http.MethodPut, s.url+"/v1/accounts/sim/pause", order{body: `{"on": true, "actor": "ada", "why": "audit"}`})
+	require.Equal(t, http.StatusOK, paused.status, paused.body)
+	s.restart(released) // The new worker has no cached account state.
+	hold(simKind.order(1))
+	h.read(s, "/v1/accounts")
+
+	s.upgrade()
+	hold(simKind.order(1))
+	hold(simKind.order(2))
+	h.requireUnchanged(s)
+	require.Empty(t, sim.takeCalls())
+
+	s.run(0, "api", "accounts", "resume", "sim", "--actor=ada", "--why=audit done")
+	s.finish(simKind.order(1), http.StatusCreated)
+	s.finish(simKind.order(2), http.StatusCreated)
+	require.Len(t, sim.charged(), 2)
+}

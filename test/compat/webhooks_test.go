@@ -1,0 +1,63 @@
+//go:build compat
+
+package compat
+
+import (
+	"bytes"
+	"encoding/base64"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+
+	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
+	"github.com/stretchr/testify/require"
+)
+
+func testUndeliveredWebhookSurvives(t *testing.T, released string) {
+	redeliverAfterUpgrade(t, newStack(t, released, startSimulator(t, simKind).carriersFile))
+}
+
+func testEncryptedWebhookSecret(t *testing.T, released string) {
+	key := base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{7}, 32))
+	s := newStack(t, released, startSimulator(t, simKind).carriersFile, "WAYBILL_WEBHOOK_ENCRYPTION_KEYS="+key)
+	redeliverAfterUpgrade(t, s)
+	require.Equal(t, []string{"aes-256-gcm"}, s.query(`SELECT encode(substr(secret, 1, 11), 'escape') FROM webhook_endpoints`))
+}
+
+// redeliverAfterUpgrade refuses the release's delivery, and verifies the retry that this build sends.
+func redeliverAfterUpgrade(t *testing.T, s *stack) {
+	type delivery struct {
+		header http.Header
+		body   []byte
+	}
+	var refused, accepted atomic.Pointer[delivery]
+	var upgraded atomic.Bool
+	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		if upgraded.Load() {
+			accepted.Store(&delivery{r.Header, body})
+			return
+		}
+		refused.Store(&delivery{r.Header, body})
+		w.WriteHeader(http.StatusServiceUnavailable)
+	}))
+	t.Cleanup(endpoint.Close)
+	verifier, err := standardwebhooks.NewWebhook(s.run(0, "api", "webhooks", "create", "--caller=shop", "--url", endpoint.URL))
+	require.NoError(t, err)
+	s.start("api", "serve")
+	worker := s.start("worker")
+	s.finish(simKind.order(1), http.StatusCreated)
+	s.await("a delivery fails", func() bool { return len(s.query(`SELECT '' FROM webhook_deliveries WHERE failures > 0`)) > 0 })
+	worker.kill()
+
+	s.switchTo(current)
+	upgraded.Store(true)
+	s.start("worker")
+	s.await("the event is delivered", func() bool { return accepted.Load() != nil })
+	before, after := refused.Load(), accepted.Load()
+	require.Equal(t, string(before.body), string(after.body))
+	require.Equal(t, before.header.Get("Webhook-Id"), after.header.Get("Webhook-Id"))
+	require.NoError(t, verifier.Verify(after.body, after.header))
+}
