@@ -1,6 +1,9 @@
 package accounts
 
-import "cmp"
+import (
+	"io/fs"
+	"os"
+)
 
 // vendorSources lists where some of the vendor files are published.
 var vendorSources = map[string]string{
@@ -16,7 +19,11 @@ var vendorSources = map[string]string{
 	"shipengine/rates-200.json":         "friendlycart/friendly_shipping@9f0a93ff04e2 spec/cassettes/shipengine/rates/success.yml",
 }
 
-// VendorFileHint is the failure message for a file that is missing from VENDOR_DATA.
-func VendorFileHint(name string) string {
-	return "VENDOR_DATA must contain " + name + ", from " + cmp.Or(vendorSources[name], "the vendor's specification or recordings")
+// MissingVendorFile says where to get a file that is not in VENDOR_DATA. It returns "" if the file is
+// there or its source is not listed.
+func MissingVendorFile(name string) string {
+	if _, err := fs.Stat(os.DirFS(os.Getenv("VENDOR_DATA")), name); err == nil || vendorSources[name] == "" {
+		return ""
+	}
+	return name + " is not in VENDOR_DATA; its source is " + vendorSources[name]
 }

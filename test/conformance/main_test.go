@@ -68,6 +68,6 @@ func vendorFile(t *testing.T, name string) []byte {
 		t.Skip("run make conformance VENDOR_DATA=DIR")
 	}
 	content, err := fs.ReadFile(os.DirFS(os.Getenv("VENDOR_DATA")), name)
-	require.NoError(t, err, accounts.VendorFileHint(name))
+	require.NoError(t, err, accounts.MissingVendorFile(name))
 	return content
 }

@@ -4,10 +4,10 @@ import (
 	"testing"
 	"time"
 
-	"waybill/internal/platform/pgcluster"
-
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
+
+	"waybill/internal/platform/pgcluster"
 )
 
 // TestClock: the server's clock is wrong by what was asked for, in sessions that were there before

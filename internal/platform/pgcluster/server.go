@@ -11,9 +11,9 @@ import (
 	"strings"
 	"syscall"
 
-	"waybill/internal/platform/daemon"
-
 	"github.com/jackc/pgx/v5"
+
+	"waybill/internal/platform/daemon"
 )
 
 // StopMode is how a server is asked to stop.
