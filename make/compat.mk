@@ -11,7 +11,6 @@ OASDIFF_VERSION := v1.39.0
 APIDIFF := $(CACHE)/apidiff-$(APIDIFF_VERSION)/apidiff
 OASDIFF := $(CACHE)/oasdiff-$(OASDIFF_VERSION)/oasdiff
 
-.PHONY: compat
 compat: build seaweed $(RELEASE_TREES) $(APIDIFF) $(OASDIFF) ## Upgrade from each release; compare its Go API, HTTP contract and settings
 	RELEASE_TREES="$(RELEASE_TREES)" APIDIFF=$(APIDIFF) OASDIFF=$(OASDIFF) \
 		bin/dev postgres -- go test -tags compat -count=1 -parallel 4 -timeout 30m $(TESTFLAGS) ./test/compat

@@ -21,7 +21,7 @@ import (
 // way is a way to break a point.
 type way struct {
 	name     string
-	quick    bool // played by make test too
+	quick    bool // played by make test-crash too
 	action   fault.Action
 	mode     mode
 	patience time.Duration

@@ -25,7 +25,7 @@ type scenario struct {
 	// objects stores documents in object storage, which outage makes unavailable until the purchase has ended.
 	objects, outage bool
 
-	// quickClass and quickEvents select the cells that make test plays.
+	// quickClass and quickEvents select the cells that make test-crash plays.
 	quickClass  carrier.Class
 	quickEvents []string
 }

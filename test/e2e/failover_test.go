@@ -119,9 +119,9 @@ func (s *stack) lost() []string {
 	return lost
 }
 
-// TestFailover: with a synchronous standby a failover loses nothing that was acknowledged, and buys
+// TestFailoverWithSynchronousStandby: with a synchronous standby a failover loses nothing that was acknowledged, and buys
 // nothing twice. The carrier tells no repeats apart, so that a call which was forgotten would show.
-func TestFailover(t *testing.T) {
+func TestFailoverWithSynchronousStandby(t *testing.T) {
 	t.Parallel()
 	const orders, before = 200, 60
 	r := startReplicated(t)
