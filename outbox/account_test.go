@@ -118,10 +118,22 @@ func TestRequestLimitIsSharedAndCountsEveryRequest(t *testing.T) {
 	require.NoError(t, err)
 	defer done()
 	const ahead = `SELECT round(extract(epoch FROM last_at - now()) / 600)::integer FROM carrier_request_slots`
-	for page := range 2 {
-		ctx, cancel := context.WithTimeout(ctx, 4*time.Second)
-		require.NoError(t, carrier.AwaitRequest(ctx))
-		cancel()
-		require.Equal(t, page, b.count(ahead))
+	require.NoError(t, carrier.AwaitRequest(ctx))
+	require.Zero(t, b.count(ahead), "the first request uses the job's slot")
+
+	// No deadline here: it would also limit the query that reserves the slot.
+	waiting, stop := context.WithCancel(ctx)
+	defer stop()
+	ended := make(chan error, 1)
+	go func() { ended <- carrier.AwaitRequest(waiting) }()
+	require.Eventually(t, func() bool { return b.count(ahead) == 1 }, 20*time.Second, time.Millisecond)
+	stop()
+	if err := <-ended; err != nil { // It is nil if the wait reached its own limit first.
+		require.ErrorIs(t, err, context.Canceled)
 	}
+	require.Equal(t, 1, b.count(ahead))
+
+	ctx, cancel := context.WithTimeout(ctx, 4*time.Second)
+	defer cancel()
+	require.NoError(t, carrier.AwaitRequest(ctx), "waiting does not use up the call's timeout")
 }

@@ -205,6 +205,9 @@ func (w *world) loseJobs() {
 // ring rings, and then every intent that a job can bring further has one.
 func (w *world) ring() {
 	w.pass(7 * time.Second) // younger intents are not missed
+	// A lease that expires after this instant may be left for the next run.
+	var began time.Time
+	require.NoError(w, w.db.QueryRow(w.ctx, `SELECT clock_timestamp()`).Scan(&began))
 	_, err := w.box.RequeueOrphans(w.ctx)
 	require.NoError(w, err)
 	var without int
@@ -214,10 +217,10 @@ func (w *world) ring() {
 		JOIN idempotency_keys AS k ON k.caller_id = i.caller_id AND k.idem_key = i.idem_key
 		WHERE i.caller_id = ANY ($1) AND i.state IN ('pending', 'in_doubt')
 			AND i.settled_by IS DISTINCT FROM 'person'
-			AND (k.locked_until IS NULL OR k.locked_until < clock_timestamp())
+			AND (k.locked_until IS NULL OR k.locked_until < $2)
 			AND (SELECT count(*) FROM river_job AS j
 				WHERE (j.args ->> 'intent_id')::uuid = i.intent_id AND j.state = 'available') <> 1`,
-		w.callers).Scan(&without))
+		w.callers, began).Scan(&without))
 	require.Zero(w, without, "L8: unfinished intents without their one job")
 }
 

@@ -329,12 +329,14 @@ func TestAClockSetBackKeepsNoJobWaiting(t *testing.T) {
 	date := `UPDATE river_job SET scheduled_at = now() + $2::interval WHERE args ->> 'intent_id' = $1::uuid::text`
 	b.exec(date, ahead, "1 hour")
 	b.exec(date, early, "5 seconds")
+	scheduled := `SELECT (extract(epoch FROM scheduled_at) * 1e6)::bigint FROM river_job WHERE args ->> 'intent_id' = $1::uuid::text`
+	before := b.count(scheduled, early)
 	n, err := b.box.RequeueOrphans(t.Context())
 	require.NoError(t, err)
 	require.Equal(t, 1, n)
 	due := `SELECT count(*) FROM river_job WHERE args ->> 'intent_id' = $1::uuid::text AND scheduled_at <= now()`
 	require.Equal(t, 1, b.count(due, ahead))
-	require.Zero(t, b.count(due, early))
+	require.Equal(t, before, b.count(scheduled, early))
 }
 
 // TestAServedQueueKeepsItsJobs: a carrier that is slow, and whose own workers are behind, gets none of everybody's.

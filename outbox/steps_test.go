@@ -238,9 +238,10 @@ func TestTwoSteps(t *testing.T) {
 
 	t.Run("ALeaseThatLeavesTooLittleForItGrows", func(t *testing.T) {
 		t.Parallel()
-		const lease, timeout = 600 * time.Millisecond, 500 * time.Millisecond
+		const lease = time.Minute
+		timeout := lease - margin(lease) - 60*time.Millisecond // The first lease leaves 60 ms to prepare.
 		b := setup(t, byLookup, func(c *Config) { c.Lease = lease })
-		c := &twoStepCarrier{fakeCarrier: b.carrier, needs: 400 * time.Millisecond}
+		c := &twoStepCarrier{fakeCarrier: b.carrier, needs: 20 * time.Second}
 		var err error
 		b.buyer, err = b.box.NewBuyer(map[string]Account{"sim": {Carrier: c, Timeout: timeout}})
 		require.NoError(t, err)

@@ -102,9 +102,10 @@ func TestTransaction(t *testing.T) {
 		b.carrier.onCall = func() {
 			called = true
 			require.Zero(t, b.count(`SELECT count(*) FROM pg_stat_activity
-				WHERE datname = current_database() AND xact_start IS NOT NULL AND pid <> pg_backend_pid()`))
+				WHERE datname = current_database() AND backend_type = 'client backend'
+					AND xact_start IS NOT NULL AND pid <> pg_backend_pid()`))
 			require.Zero(t, b.count(`SELECT count(*) FROM pg_locks AS l JOIN pg_stat_activity AS a USING (pid)
-				WHERE a.datname = current_database() AND pid <> pg_backend_pid()`))
+				WHERE a.datname = current_database() AND a.backend_type = 'client backend' AND pid <> pg_backend_pid()`))
 		}
 		require.NoError(t, b.work(id))
 		require.True(t, called)
