@@ -79,7 +79,7 @@ func TestNobodyTalks(t *testing.T) {
 	t.Parallel()
 	carrier := startCarrier(t, simserver.Faults{Rules: everyFault(1, 0.5)}, hooks{around: gossip})
 	s := newStack(t, carrier, settings{
-		lease: shortLease, timeout: shortTimeout, env: []string{"WAYBILL_LOG_LEVEL=debug"},
+		lease: shortLease, timeout: shortTimeout, env: []string{"WAYBILL_LOG_LEVEL=debug", neverPause},
 	})
 	s.keepJobs()
 	s.startAll()

@@ -112,7 +112,7 @@ func TestRealCarriers(t *testing.T) {
 		carriers: writeEntries(t, names[0], entries...), timeout: 1500 * time.Millisecond, env: []string{"CARRIER_SECRET=s3cret"},
 	})
 	s.startAPI()
-	s.startWorker()
+	worker := s.startPatientWorker()
 
 	orderIn := func(round, carrier int) order {
 		name := names[carrier]
@@ -121,6 +121,14 @@ func TestRealCarriers(t *testing.T) {
 	round := 0
 	// buy orders a label of each carrier, which fails like that, and returns what became of it.
 	buy := func(fault simserver.Fault) map[string]intent {
+		if fault == simserver.HangAfterCharge { // Only this round needs the short timeout.
+			worker.terminate()
+			worker = s.startWorker()
+			defer func() {
+				worker.terminate()
+				worker = s.startPatientWorker()
+			}()
+		}
 		round++
 		keys := map[string]string{}
 		for n, name := range names {

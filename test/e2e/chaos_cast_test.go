@@ -325,7 +325,7 @@ func get(ctx context.Context, url string) (*http.Response, error) {
 	}
 	// A connection of its own: a kept one would count as a descriptor of the program.
 	req.Close = true
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := oneShotClient().Do(req)
 	if err != nil {
 		cancel()
 		return nil, err

@@ -6,8 +6,6 @@ import (
 	"encoding/json/v2"
 	"flag"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -20,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/internal/platform/daemon"
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
 	"waybill/test/pgrig"
@@ -203,26 +202,17 @@ func (c *chaos) cast() {
 	}
 }
 
-// given are the addresses that stablePort has found: whoever has one may not be there at the moment.
-var given sync.Map
-
-// stablePort finds an address that stays free while its program is dead: the system hands out ports
-// for outgoing connections above these.
+// stablePort returns an address that stays free while its program is down.
 func stablePort(t *testing.T) string {
 	t.Helper()
-	for range 100 {
-		addr := fmt.Sprintf("127.0.0.1:%d", 10_000+rand.IntN(20_000))
-		if _, taken := given.LoadOrStore(addr, true); taken {
-			continue
-		}
-		l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", addr)
-		if err == nil {
-			require.NoError(t, l.Close())
-			return addr
-		}
-	}
-	require.Fail(t, "no free port")
-	return ""
+	port, err := daemon.FreePort(t.Context())
+	require.NoError(t, err)
+	return fmt.Sprintf("127.0.0.1:%d", port)
+}
+
+// oneShotClient avoids http.DefaultTransport, whose idle connections every httptest.Server.Close closes.
+func oneShotClient() *http.Client {
+	return &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 }
 
 func (c *chaos) players() []*player {
@@ -300,7 +290,7 @@ func (c *chaos) tellCarrier(ctx context.Context, rules []simserver.Rule) error {
 	if err != nil {
 		return err
 	}
-	sender := stack{client: http.DefaultClient}
+	sender := stack{client: oneShotClient()}
 	a, err := sender.do(ctx, http.MethodPut, "http://"+c.links[workerCarrier].upstream+"/_sim/faults", string(text))
 	if err == nil && a.status != http.StatusOK {
 		err = fmt.Errorf("the carrier answers %d: %s", a.status, a.body)

@@ -183,7 +183,9 @@ func TestRecordedPurchases(t *testing.T) {
 		t.Cleanup(server.Close)
 		entries = append(entries, recordedAccounts.Replace(realCarriers[tt.kind].yaml(name, server.URL, time.Second)))
 	}
-	s := newStack(t, nil, settings{carriers: writeEntries(t, "usps", entries...), timeout: 3 * time.Second, env: []string{"CARRIER_SECRET=s3cret"}})
+	s := newStack(t, nil, settings{
+		carriers: writeEntries(t, "usps", entries...), lease: patientLease, timeout: patientCall, env: []string{"CARRIER_SECRET=s3cret"},
+	})
 	s.startAPI()
 	s.startWorker()
 	for n, name := range slices.Sorted(maps.Keys(recordedPurchases)) {

@@ -199,7 +199,18 @@ func (s *stack) startAPI() *process {
 // startWorker starts a worker and returns when it works.
 func (s *stack) startWorker() *process {
 	s.t.Helper()
-	p := start(s.t, s.envOf("worker"), "worker")
+	return s.startWorkerWith()
+}
+
+// startPatientWorker overrides the stack's lease and timeout, for calls that must not time out.
+func (s *stack) startPatientWorker() *process {
+	s.t.Helper()
+	return s.startWorkerWith("WAYBILL_LEASE="+patientLease.String(), "WAYBILL_CARRIER_TIMEOUT="+patientCall.String())
+}
+
+func (s *stack) startWorkerWith(env ...string) *process {
+	s.t.Helper()
+	p := start(s.t, append(s.envOf("worker"), env...), "worker")
 	l := p.awaitLine("that it works", func(l line) bool { return l.Msg == "working" })
 	p.admin = "http://" + l.AdminAddr
 	p.awaitReady()

@@ -30,7 +30,7 @@ func TestTrace(t *testing.T) {
 		}
 	}))
 	t.Cleanup(collector.Close)
-	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{env: []string{
+	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{lease: patientLease, timeout: patientCall, env: []string{
 		allowLoopback, "OTEL_EXPORTER_OTLP_ENDPOINT=" + collector.URL, "OTEL_TRACES_SAMPLER=parentbased_always_off",
 	}})
 	s.listen("fulfilment", nil)

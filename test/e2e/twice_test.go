@@ -84,7 +84,9 @@ var operations = map[string]operation{
 func TestSafeToRunTwice(t *testing.T) {
 	t.Parallel()
 	requirePage(t)
-	s := &twice{stack: newStack(t, startCarrier(t, simserver.Faults{Mode: simserver.Blind}, hooks{}), settings{class: simserver.Blind})}
+	s := &twice{stack: newStack(t, startCarrier(t, simserver.Faults{Mode: simserver.Blind}, hooks{}), settings{
+		class: simserver.Blind, lease: patientLease, timeout: patientCall,
+	})}
 	s.operator = s.createKeyFor("support", "operator")
 	api := s.startAPI()
 	s.startWorker()

@@ -31,7 +31,7 @@ func TestVoids(t *testing.T) {
 		})
 	}
 	carrier := startCarrier(t, simserver.Faults{}, hooks{around: hangUpOnce})
-	s := newStack(t, carrier, settings{})
+	s := newStack(t, carrier, settings{lease: patientLease, timeout: patientCall})
 	s.startAll()
 	require.NoError(t, s.submitAll(1, orders+1))
 	require.Equal(t, ended{purchased: orders}, requireTruth(s))
@@ -80,11 +80,13 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 			carrier := startCarrier(t, simserver.Faults{Mode: class}, hooks{hangs: func() { hanging <- struct{}{} }})
 			s := newStack(t, carrier, settings{class: class, lease: shortLease, timeout: shortTimeout, processing: time.Second})
 			s.startAPI()
-			first := s.startWorker()
+			patient := s.startPatientWorker()
 			_, err := s.submit(t.Context(), orderOf(1))
 			require.NoError(t, err)
 			require.Equal(t, ended{purchased: 1}, requireTruth(s))
+			patient.terminate()
 
+			first := s.startWorker()
 			require.NoError(t, carrier.sim.SetFaults(simserver.Faults{Rules: []simserver.Rule{{Fault: simserver.HangAfterCharge, Count: 1}}}))
 			a, err := s.submit(t.Context(), orderOf(1).reprint())
 			require.NoError(t, err)

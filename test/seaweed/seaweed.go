@@ -6,10 +6,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -19,6 +19,8 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/stretchr/testify/require"
+
+	"waybill/internal/platform/daemon"
 )
 
 // The credentials, region and bucket of every server.
@@ -114,12 +116,11 @@ func FreePorts(tb testing.TB, n int) []string {
 func freePorts(ctx context.Context, n int) ([]string, error) {
 	ports := make([]string, n)
 	for i := range ports {
-		listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+		port, err := daemon.FreePort(ctx)
 		if err != nil {
 			return nil, err
 		}
-		defer func() { _ = listener.Close() }()
-		_, ports[i], _ = net.SplitHostPort(listener.Addr().String())
+		ports[i] = strconv.Itoa(port)
 	}
 	return ports, nil
 }

@@ -62,15 +62,16 @@ func TestNew(t *testing.T) {
 // TestNoSessionIsLeft: with the last database goes the session that made it.
 func TestNoSessionIsLeft(t *testing.T) {
 	db := testdb.New(t)
+	name := db.Config().ConnConfig.Database // Unique, because other runs may share the server.
 	sessions := func() (n int) {
-		require.NoError(t, db.QueryRow(t.Context(), `SELECT count(*) FROM pg_stat_activity WHERE application_name = 'lonely'`).Scan(&n))
+		require.NoError(t, db.QueryRow(t.Context(), `SELECT count(*) FROM pg_stat_activity WHERE application_name = $1`, name).Scan(&n))
 		return n
 	}
 	t.Run("Test", func(t *testing.T) {
 		server, err := url.Parse(cmp.Or(os.Getenv("WAYBILL_TEST_DATABASE_URL"), os.Getenv("DATABASE_URL")))
 		require.NoError(t, err)
 		settings := server.Query()
-		settings.Set("application_name", "lonely")
+		settings.Set("application_name", name)
 		server.RawQuery = settings.Encode()
 		t.Setenv("WAYBILL_TEST_DATABASE_URL", server.String())
 		testdb.Empty(t)
