@@ -90,8 +90,7 @@ func TestProxyAndCA(t *testing.T) {
 
 	proxyURL = proxy.URL
 	client := connect()
-	purchase, err := client.Request(t.Context(), http.MethodPost, "labels")
-	require.NoError(t, err)
+	purchase := client.Request(t.Context(), http.MethodPost, "labels")
 	_, result := client.SendOnce(purchase, carrierhttp.JSON, []byte("{}"))
 	require.Equal(t, carrier.NotBought, result.Outcome, "a refused tunnel is not in doubt")
 

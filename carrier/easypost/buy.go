@@ -32,10 +32,7 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if err != nil {
 		return carrierhttp.NotSent("the request could not be written")
 	}
-	req, err := a.client.Request(ctx, http.MethodPost, "shipments", shipmentID, "buy")
-	if err != nil {
-		return carrierhttp.NotSent("the request could not be prepared")
-	}
+	req := a.client.Request(ctx, http.MethodPost, "shipments", shipmentID, "buy")
 	answer, failed := a.client.SendOnce(req, carrierhttp.JSON, body)
 	if failed != nil {
 		return *failed

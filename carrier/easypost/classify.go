@@ -1,10 +1,10 @@
 package easypost
 
 import (
+	"cmp"
 	"encoding/json/jsontext"
 	"net/http"
 	"regexp"
-	"strconv"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
@@ -18,12 +18,6 @@ type refusal struct {
 	renew   bool // what was prepared can no longer be bought
 	order   bool // about this order, and nobody else's: [carrier.Result.AboutOrder]
 }
-
-// What refusal.code may say beside a code of the carrier.
-const (
-	statusAlone = ""  // by its status, whatever the body holds
-	anyCode     = "*" // only with EasyPost's {"error": {"code"}}: gateways answer so too
-)
 
 const (
 	codeNotFound       = "NOT_FOUND"
@@ -41,11 +35,11 @@ var refusals = []refusal{
 	// The statuses are documented, that nothing is bought under them is inferred: the caller is made
 	// out, and found able to pay, before a carrier is asked. A person mends it, then it may succeed. A page
 	// that forbids is a firewall's, and some judge the answer: the order may have been carried out.
-	{http.StatusUnauthorized, statusAlone, carrier.NotBought, false, false},
-	{http.StatusPaymentRequired, anyCode, carrier.NotBought, false, false},
-	{http.StatusForbidden, anyCode, carrier.NotBought, false, false},
+	{http.StatusUnauthorized, carrierhttp.AnyBody, carrier.NotBought, false, false},
+	{http.StatusPaymentRequired, carrierhttp.AnyCode, carrier.NotBought, false, false},
+	{http.StatusForbidden, carrierhttp.AnyCode, carrier.NotBought, false, false},
 	// Documented: limited by load. Retry-After is not documented, and obeyed if it comes.
-	{http.StatusTooManyRequests, statusAlone, carrier.NotBought, false, false},
+	{http.StatusTooManyRequests, carrierhttp.AnyBody, carrier.NotBought, false, false},
 	// Status documented; inferred that a shipment which is not there cannot have been sold by this call.
 	{http.StatusNotFound, codeNotFound, carrier.NotBought, true, true},
 	// Seen in clients, inferred from the name: the carrier behind EasyPost refused to sell. It does not say
@@ -115,19 +109,12 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 
 // result is what an error answer says, before it is judged.
 func (c complaint) result(p carrier.Purchase, answer carrierhttp.Answer) carrier.Result {
-	result := carrier.Result{
-		Code:       carrier.Sanitise(c.Code),
+	return carrier.Result{
+		Code:       cmp.Or(carrier.Sanitise(c.Code), answer.Code()),
 		Message:    carrierhttp.Redact(text(c.Message), p.Shipment),
 		RetryAfter: answer.RetryAfter(),
 	}
-	if result.Code == "" {
-		result.Code = noCode(answer.Status)
-	}
-	return result
 }
-
-// noCode stands for the code of an answer that has none.
-func noCode(status int) string { return "http_" + strconv.Itoa(status) }
 
 func classify(status int, code string) refusal {
 	if status == http.StatusBadRequest {
@@ -137,7 +124,7 @@ func classify(status int, code string) refusal {
 		if r.status != status {
 			continue
 		}
-		if r.code == statusAlone || r.code == code || (r.code == anyCode && code != "") {
+		if r.code == carrierhttp.AnyBody || r.code == code || (r.code == carrierhttp.AnyCode && code != "") {
 			return r
 		}
 	}

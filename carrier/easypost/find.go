@@ -51,18 +51,17 @@ func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, e
 	if a.cfg.Capabilities.Lookup == nil {
 		return nil, carrier.ErrNoLookup
 	}
-	find := a.findListed
-	if q.RemoteID != "" {
-		find = a.findPrepared
-	}
-	labels, err := find(ctx, q)
+	labels, err := a.find(ctx, q)
 	if err != nil {
 		return nil, fmt.Errorf("looking up reference %s: %w", q.Reference, err)
 	}
 	return labels, nil
 }
 
-func (a *Adapter) findPrepared(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
+func (a *Adapter) find(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
+	if q.RemoteID == "" {
+		return a.readList(ctx, q.Reference, listedFrom(q.Since, shipment{}))
+	}
 	id, _, ok := splitRemoteID(q.RemoteID)
 	if !ok {
 		return nil, errors.New("the remote id is not a shipment and a rate of this carrier")
@@ -142,7 +141,7 @@ func readShipment(answer carrierhttp.Answer) (shipment, error) {
 
 func (a *Adapter) soldLabel(s shipment) ([]carrier.Label, error) {
 	switch {
-	case s.check() != nil || s.TrackingCode == "":
+	case !s.valid() || s.TrackingCode == "":
 		return nil, errors.New("carrier's response contains a label that is not complete")
 	case !a.ours(*s.SelectedRate):
 		return nil, errors.New("carrier's response contains a label of another carrier, or of another account with it")
@@ -150,10 +149,6 @@ func (a *Adapter) soldLabel(s shipment) ([]carrier.Label, error) {
 		return nil, carrierhttp.ErrForeignMoney
 	}
 	return []carrier.Label{s.label()}, nil
-}
-
-func (a *Adapter) findListed(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
-	return a.readList(ctx, q.Reference, listedFrom(q.Since, shipment{}))
 }
 
 // readList looks through all that was bought since from.

@@ -1,7 +1,6 @@
 package easypost
 
 import (
-	"errors"
 	"regexp"
 
 	"waybill/carrier"
@@ -11,13 +10,8 @@ import (
 
 // Codes of an answer that says 200 and is not the label that was ordered. All of them are unknown.
 const (
-	codeNotSold        = "no_postage_label"
-	codeWrongShipment  = "wrong_shipment"
-	codeWrongReference = "wrong_reference"
-	codeNoTracking     = "no_tracking"
-	codeWrongCurrency  = "wrong_currency"
-	codeWrongService   = "wrong_service"
-	codeRefunded       = "refunded"
+	codeNotSold  = "no_postage_label"
+	codeRefunded = "refunded"
 )
 
 // judgeSuccess tells a sold shipment from an answer that only says 200. Any doubt is unknown, with what
@@ -30,7 +24,7 @@ func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) ca
 	if s.PostageLabel == nil {
 		return unknown(codeNotSold, "the carrier responded with a shipment that is not sold", nil)
 	}
-	if s.check() != nil {
+	if !s.valid() {
 		return unknown(carrierhttp.CodeMalformed, "the carrier responded without a readable label", nil)
 	}
 	label := s.label()
@@ -54,15 +48,15 @@ func (a *Adapter) compare(s shipment, l carrier.Label, p carrier.Purchase) (code
 	limit := p.Shipment.MaxCostCents
 	switch {
 	case s.ID != ordered:
-		return codeWrongShipment, "the label is for another shipment"
+		return carrierhttp.CodeWrongShipment, "the label is for another shipment"
 	case l.Reference != p.Reference:
-		return codeWrongReference, "the label is for another reference"
+		return carrierhttp.CodeWrongReference, "the label is for another reference"
 	case l.TrackingNo == "":
-		return codeNoTracking, "the label has no tracking number"
+		return carrierhttp.CodeNoTracking, "the label has no tracking number"
 	case l.Cost.Currency != a.cfg.Currency:
-		return codeWrongCurrency, "the price is not in the account's currency"
+		return carrierhttp.CodeWrongCurrency, "the price is not in the account's currency"
 	case l.Service != p.Shipment.Service || !a.ours(*s.SelectedRate):
-		return codeWrongService, "the label is for another service, or of another carrier"
+		return carrierhttp.CodeWrongService, "the label is for another service, or of another carrier"
 	case l.Voided:
 		return codeRefunded, "the label has already been refunded"
 	case limit != nil && l.Cost.Cents > *limit:
@@ -76,26 +70,21 @@ var (
 	referencePattern  = regexp.MustCompile(`^[!-~]{0,64}$`)
 )
 
-var errNotALabel = errors.New("not a complete label")
-
-// check finds sold shipments that lack a member, or hold one that must not be stored. A missing
-// tracking number passes: it has a code of its own.
-func (s shipment) check() error {
+// valid reports whether all required fields are present and safe to store. A missing tracking number
+// is allowed here, because it has its own code.
+func (s shipment) valid() bool {
 	if s.PostageLabel == nil || s.SelectedRate == nil {
-		return errNotALabel
+		return false
 	}
 	_, priced := s.SelectedRate.cost()
-	if priced &&
+	return priced &&
 		shipmentPattern.MatchString(s.ID) &&
 		trackingNoPattern.MatchString(s.TrackingCode) &&
 		referencePattern.MatchString(s.Reference) &&
-		servicePattern.MatchString(s.SelectedRate.Service) {
-		return nil
-	}
-	return errNotALabel
+		servicePattern.MatchString(s.SelectedRate.Service)
 }
 
-// label translates a sold shipment that passed check. Its cost is the postage and any insurance
+// label translates a sold shipment that is valid. Its cost is the postage and any insurance
 // premium; the fee of EasyPost itself is a line of its own on the invoice.
 //
 // ShipTo stays empty: EasyPost shows the address as the carrier corrected it, in capitals and with

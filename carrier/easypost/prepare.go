@@ -34,10 +34,7 @@ func (a *Adapter) Prepare(ctx context.Context, p carrier.Purchase) carrier.Prepa
 	if err != nil {
 		return refused(carrier.Rejected, carrierhttp.CodeUnencodable, "the shipment holds text that is not UTF-8")
 	}
-	req, err := a.client.Request(ctx, http.MethodPost, "shipments")
-	if err != nil {
-		return refused(carrier.NotBought, carrierhttp.CodeNotSent, "the request could not be prepared")
-	}
+	req := a.client.Request(ctx, http.MethodPost, "shipments")
 	answer, failed := a.client.SendOnce(req, carrierhttp.JSON, order)
 	if failed != nil {
 		return refused(carrier.NotBought, failed.Code, failed.Message)
@@ -64,7 +61,7 @@ func (a *Adapter) judgePrepared(p carrier.Purchase, answer carrierhttp.Answer) c
 		return refused(carrier.NotBought, carrierhttp.CodeMalformed, "the carrier's response is not a shipment")
 	}
 	if s.Reference != p.Reference {
-		return refused(carrier.NotBought, codeWrongReference, "the shipment is for another reference")
+		return refused(carrier.NotBought, carrierhttp.CodeWrongReference, "the shipment is for another reference")
 	}
 	if s.PostageLabel != nil {
 		return carrier.Preparation{RemoteID: s.ID + "," + s.soldRate(), Sold: true}

@@ -42,7 +42,7 @@ func TestJudgePrepared(t *testing.T) {
 		"NoRates":          {201, withRates(), "", carrier.NotBought, codeNoRates, true},
 		"OtherCurrency":    {201, strings.ReplaceAll(withRates(ground), "USD", "CAD"), "", carrier.Rejected, codeRateCurrency, false},
 		"UnreadablePrice":  {201, strings.ReplaceAll(withRates(ground), "5.93", "cheap"), "", carrier.Rejected, codeNoRate, false},
-		"OtherReference":   {201, strings.ReplaceAll(made, "REF1", "REF2"), "", carrier.NotBought, codeWrongReference, false},
+		"OtherReference":   {201, strings.ReplaceAll(made, "REF1", "REF2"), "", carrier.NotBought, carrierhttp.CodeWrongReference, false},
 		"NotAShipment":     {201, `{}`, "", carrier.NotBought, carrierhttp.CodeMalformed, false},
 		"IDIsAPath":        {201, strings.ReplaceAll(made, "shp_1", "../x"), "", carrier.NotBought, carrierhttp.CodeMalformed, false},
 		"BadAddress":       {422, errorBody("ADDRESS.VERIFY.FAILURE"), "", carrier.Rejected, "ADDRESS.VERIFY.FAILURE", false},
@@ -80,7 +80,7 @@ func TestShipmentMadeSoldIsNotBoughtAgain(t *testing.T) {
 		require.Equal(t, "shp_1", id)
 	}
 	other := adapter().judgePrepared(p, jsonAnswer(201, strings.Replace(sold, "REF1", "REF2", 1)))
-	require.Equal(t, codeWrongReference, other.Refusal.Code)
+	require.Equal(t, carrierhttp.CodeWrongReference, other.Refusal.Code)
 }
 
 func TestCarrierAccountChoosesTheRate(t *testing.T) {

@@ -1,6 +1,7 @@
 package easypost
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"strings"
@@ -39,11 +40,7 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if !shipmentPattern.MatchString(r.LabelID) {
 		return carrierhttp.VoidOfNoLabel("an id")
 	}
-	req, err := a.client.Request(ctx, http.MethodPost, "shipments", r.LabelID, "refund")
-	if err != nil {
-		return carrierhttp.VoidNotSent()
-	}
-	answer, err := a.client.Do(req)
+	answer, err := a.client.Do(a.client.Request(ctx, http.MethodPost, "shipments", r.LabelID, "refund"))
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
 	}
@@ -75,10 +72,7 @@ func judgeVoid(answer carrierhttp.Answer, id string) carrier.VoidResult {
 				return carrier.VoidResult{State: carrier.VoidRefused, Code: code, Message: "the carrier refuses the refund"}
 			}
 		}
-		if code == "" {
-			code = noCode(answer.Status)
-		}
-		return carrierhttp.VoidUnknown(code, "")
+		return carrierhttp.VoidUnknown(cmp.Or(code, answer.Code()), "")
 	}
 	var s shipment
 	if !answer.Decode(&s) || s.ID != id {

@@ -10,27 +10,20 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// refusal is an answer by which this call has bought nothing.
-type refusal struct {
-	status  int
-	code    string // of the API's error body; empty if the status is enough
-	outcome carrier.Outcome
-}
-
 // refusals is the whole table: an answer that is neither here nor a valid 200 or 201 is unknown. All codes
 // are documented with their status (reference, "errors"); that nothing was bought then is inferred.
 //
 // Absent are api_error, which comes with 400 and says nothing of what was done before;
 // internal_server_error; and resource_not_found, which is not what a purchase meets. No answer is known
 // by which Easyship says that a key was used with another body.
-var refusals = []refusal{
-	{http.StatusBadRequest, "invalid_request", carrier.Rejected},
-	{http.StatusUnprocessableEntity, "invalid_content", carrier.Rejected},
+var refusals = carrierhttp.Refusals{
+	http.StatusBadRequest:          {"invalid_request": carrier.Rejected},
+	http.StatusUnprocessableEntity: {"invalid_content": carrier.Rejected},
 	// The token is checked first. A person mends it, then the purchase may succeed.
-	{http.StatusUnauthorized, "", carrier.NotBought},
-	{http.StatusForbidden, "forbidden", carrier.NotBought},
-	{http.StatusPaymentRequired, "", carrier.NotBought}, // seen in a client
-	{http.StatusTooManyRequests, "", carrier.NotBought},
+	http.StatusUnauthorized:    {carrierhttp.AnyBody: carrier.NotBought},
+	http.StatusForbidden:       {"forbidden": carrier.NotBought},
+	http.StatusPaymentRequired: {carrierhttp.AnyBody: carrier.NotBought}, // seen in a client
+	http.StatusTooManyRequests: {carrierhttp.AnyBody: carrier.NotBought},
 }
 
 // judge decides what an answer to a purchase proves.
@@ -41,8 +34,8 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 	}
 	c := readComplaint(answer)
 	result := carrier.Result{
-		Outcome:    classify(answer.Status, c.Code),
-		Code:       cmp.Or(carrier.Sanitise(c.Code), "http_"+strconv.Itoa(answer.Status)),
+		Outcome:    refusals.Classify(answer.Status, c.Code),
+		Code:       cmp.Or(carrier.Sanitise(c.Code), answer.Code()),
 		Message:    carrierhttp.Redact(c.words(), p.Shipment),
 		RetryAfter: answer.RetryAfter(),
 		Answered:   true,
@@ -54,15 +47,6 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 		result.RetryAfter = cmp.Or(result.RetryAfter, untilReset(answer))
 	}
 	return result
-}
-
-func classify(status int, code string) carrier.Outcome {
-	for _, r := range refusals {
-		if r.status == status && (r.code == "" || r.code == code) {
-			return r.outcome
-		}
-	}
-	return carrier.Unknown
 }
 
 // The bounds of a pause that a 429 does not name itself. Limits are counted by the second and by the

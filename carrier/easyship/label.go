@@ -15,15 +15,8 @@ import (
 	"waybill/carrier/internal/units"
 )
 
-// Codes of an answer that says 2xx and is not the label that was ordered. All of them are unknown.
-const (
-	codeNotYet         = "label_not_ready"
-	codeNoTracking     = "no_tracking"
-	codeWrongReference = "wrong_reference"
-	codeWrongCurrency  = "wrong_currency"
-	codeWrongService   = "wrong_service"
-	codeWrongWeight    = "wrong_weight"
-)
+// codeNotYet marks a successful response without a usable label. The outcome is unknown.
+const codeNotYet = "label_not_ready"
 
 // The states of a label (documented). One that is pending, generating or technical_failed may still
 // come: Easyship tries again by itself.
@@ -204,17 +197,17 @@ func compare(l carrier.Label, p carrier.Purchase, currency string) (code, messag
 	limit := p.Shipment.MaxCostCents
 	switch {
 	case l.Reference != p.Reference:
-		return codeWrongReference, "the label is for another reference"
+		return carrierhttp.CodeWrongReference, "the label is for another reference"
 	case l.TrackingNo == "":
-		return codeNoTracking, "the label has no tracking number"
+		return carrierhttp.CodeNoTracking, "the label has no tracking number"
 	case l.Voided:
 		return codeNotYet, "the label is voided"
 	case l.Cost.Currency != currency:
-		return codeWrongCurrency, "the price is not in the account's currency"
+		return carrierhttp.CodeWrongCurrency, "the price is not in the account's currency"
 	case l.Service != p.Shipment.Service:
-		return codeWrongService, "the label is for another service"
+		return carrierhttp.CodeWrongService, "the label is for another service"
 	case max(l.WeightG-p.Shipment.WeightG, p.Shipment.WeightG-l.WeightG) > l.WeightStepG:
-		return codeWrongWeight, "the label is for another weight"
+		return carrierhttp.CodeWrongWeight, "the label is for another weight"
 	case limit != nil && l.Cost.Cents > *limit:
 		return carrier.CodeOverPrice, "bought above the price limit"
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json/jsontext"
 	"net/http"
-	"strconv"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
@@ -17,11 +16,7 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if !idPattern.MatchString(r.LabelID) {
 		return carrierhttp.VoidOfNoLabel("an id")
 	}
-	req, err := a.client.Request(ctx, http.MethodPost, "shipments", r.LabelID, "cancel")
-	if err != nil {
-		return carrierhttp.VoidNotSent()
-	}
-	answer, err := a.client.Do(req)
+	answer, err := a.client.Do(a.client.Request(ctx, http.MethodPost, "shipments", r.LabelID, "cancel"))
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
 	}
@@ -41,7 +36,7 @@ func judgeVoid(a carrierhttp.Answer) carrier.VoidResult {
 		Success jsontext.Value `json:"success"`
 	}
 	c := readComplaint(a)
-	code := cmp.Or(carrier.Sanitise(c.Code), "http_"+strconv.Itoa(a.Status))
+	code := cmp.Or(carrier.Sanitise(c.Code), a.Code())
 	switch a.Status {
 	case http.StatusOK:
 		if a.Decode(&v) && v.Success.Kind() == '{' && c.Code == "" {

@@ -18,10 +18,8 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if err != nil {
 		return carrierhttp.Blocked(err)
 	}
-	req, err := a.request(ctx, http.MethodPost, token, "shipments")
-	if err != nil {
-		return carrierhttp.NotSent("the request could not be prepared")
-	}
+	req := a.client.Request(ctx, http.MethodPost, "ship", "v1", "shipments")
+	req.Header.Set("Authorization", "Bearer "+token)
 	req.Header.Set("X-Customer-Transaction-Id", p.Reference)
 	answer, failed := a.client.SendOnce(req, carrierhttp.JSON, order)
 	if failed != nil {

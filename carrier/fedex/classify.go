@@ -12,26 +12,19 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// refusal is an answer by which this call has bought nothing.
-type refusal struct {
-	status     int
-	documented bool // only with the error body of the API: gateways answer so too
-	outcome    carrier.Outcome
-}
-
 // refusals is the whole table: an answer that is neither here nor a valid 200 is unknown.
 //
 // Absent are every 5xx, of which 500 and 503 are declared and say nothing of what was done before; and
 // 404, which is declared for "no longer available" and comes from whatever stands in the carrier's place
 // too. 200 with errors inside is unknown as well.
-var refusals = []refusal{
-	{http.StatusBadRequest, true, carrier.Rejected},          // second-hand: declared; but see unsure
-	{http.StatusUnprocessableEntity, true, carrier.Rejected}, // not declared; seen in clients
+var refusals = carrierhttp.Refusals{
+	http.StatusBadRequest:          {carrierhttp.AnyCode: carrier.Rejected}, // second-hand: declared; but see unsure
+	http.StatusUnprocessableEntity: {carrierhttp.AnyCode: carrier.Rejected}, // not declared; seen in clients
 	// Second-hand: declared, "access token expired". The token is checked before the order (inferred).
-	{http.StatusUnauthorized, false, carrier.NotBought},
+	http.StatusUnauthorized: {carrierhttp.AnyBody: carrier.NotBought},
 	// Second-hand: declared, "could not authorize your credentials". A person mends them.
-	{http.StatusForbidden, true, carrier.NotBought},
-	{http.StatusTooManyRequests, false, carrier.NotBought}, // documented: the rest of the window, or of the day
+	http.StatusForbidden:       {carrierhttp.AnyCode: carrier.NotBought},
+	http.StatusTooManyRequests: {carrierhttp.AnyBody: carrier.NotBought}, // documented: the rest of the window, or of the day
 }
 
 // unsure are how codes begin by which FedEx says that something of its own went wrong, whatever the status:
@@ -61,7 +54,7 @@ func judge(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Re
 	result := carrier.Result{
 		Outcome:    classify(a.Status, found),
 		Code:       found.code(a.Status),
-		Message:    carrierhttp.Redact(found.message(), p.Shipment),
+		Message:    carrierhttp.Redact(found.first().Message, p.Shipment),
 		RetryAfter: a.RetryAfter(),
 		Answered:   true,
 	}
@@ -79,12 +72,7 @@ func classify(status int, found complaints) carrier.Outcome {
 	if slices.ContainsFunc(found, func(e complaint) bool { return unsure.MatchString(e.Code) }) {
 		return carrier.Unknown
 	}
-	for _, r := range refusals {
-		if r.status == status && (len(found) > 0 || !r.documented) {
-			return r.outcome
-		}
-	}
-	return carrier.Unknown
+	return refusals.Classify(status, found.first().Code)
 }
 
 // complaint is one error of the API.
@@ -107,18 +95,14 @@ func readErrors(a carrierhttp.Answer) complaints {
 }
 
 func (c complaints) code(status int) string {
-	var first string
-	if len(c) > 0 {
-		first = carrier.Sanitise(c[0].Code)
-	}
-	return cmp.Or(first, "http_"+strconv.Itoa(status))
+	return cmp.Or(carrier.Sanitise(c.first().Code), "http_"+strconv.Itoa(status))
 }
 
-func (c complaints) message() string {
+func (c complaints) first() complaint {
 	if len(c) == 0 {
-		return ""
+		return complaint{}
 	}
-	return c[0].Message
+	return c[0]
 }
 
 func (c complaints) fault() carrier.AccountFault {

@@ -126,13 +126,3 @@ func (a *Adapter) Close() { a.client.Close() }
 func (a *Adapter) Find(context.Context, carrier.Query) ([]carrier.Label, error) {
 	return nil, carrier.ErrNoLookup
 }
-
-// request prepares a call below /ship/v1.
-func (a *Adapter) request(ctx context.Context, method, token string, segments ...string) (*http.Request, error) {
-	req, err := a.client.Request(ctx, method, append([]string{"ship", "v1"}, segments...)...)
-	if err != nil {
-		return nil, err
-	}
-	req.Header.Set("Authorization", "Bearer "+token)
-	return req, nil
-}

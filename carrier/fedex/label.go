@@ -1,6 +1,7 @@
 package fedex
 
 import (
+	"cmp"
 	"encoding/json/jsontext"
 	"errors"
 	"regexp"
@@ -10,14 +11,8 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// Codes of an answer that says 200 and is not the label that was ordered. All of them are unknown.
-const (
-	codeNoTracking     = "no_tracking"
-	codeWrongReference = "wrong_reference"
-	codeWrongCurrency  = "wrong_currency"
-	codeWrongService   = "wrong_service"
-	codeAsynchronous   = "asynchronous"
-)
+// codeAsynchronous marks a response that names a job instead of a label. The outcome is unknown.
+const codeAsynchronous = "asynchronous"
 
 // wireAnswer is the answer to a purchase. Its alerts are advice: they change nothing, and are not read.
 type wireAnswer struct {
@@ -76,7 +71,7 @@ func judgeSuccess(p carrier.Purchase, currency string, a carrierhttp.Answer) car
 	switch {
 	case readable && len(w.Errors) > 0:
 		result.Code = w.Errors.code(a.Status)
-		result.Message = carrierhttp.Redact(w.Errors.message(), p.Shipment)
+		result.Message = carrierhttp.Redact(w.Errors.first().Message, p.Shipment)
 	case readable && w.Output.JobID != "" && (err != nil || label.TrackingNo == ""):
 		result.Code, result.Message = codeAsynchronous, "the carrier will make the label later, and names a job"
 	case !readable || err != nil:
@@ -126,20 +121,11 @@ func (w wireAnswer) label(p carrier.Purchase, currency string) (carrier.Label, e
 	shipment := w.Output.Shipments[0]
 	piece := shipment.Pieces[0]
 	l := carrier.Label{
-		TrackingNo: piece.TrackingNo,
-		Reference:  w.Reference,
-		Service:    shipment.Service,
+		TrackingNo: cmp.Or(piece.TrackingNo, shipment.Master),
+		Reference:  cmp.Or(w.Reference, p.Reference), // The echo is known only second-hand, so it may be absent.
+		Service:    cmp.Or(shipment.Service, p.Shipment.Service),
 		Forms:      readForms(shipment.Documents),
 		Document:   readDocuments(p.Shipment.Format, piece.Documents),
-	}
-	if l.TrackingNo == "" {
-		l.TrackingNo = shipment.Master
-	}
-	if l.Reference == "" {
-		l.Reference = p.Reference // an echo is told of second-hand only: none is not another
-	}
-	if l.Service == "" {
-		l.Service = p.Shipment.Service
 	}
 	l.ID = l.TrackingNo
 	cost, err := shipment.price(currency)
@@ -160,13 +146,13 @@ func compare(l carrier.Label, p carrier.Purchase, currency string) (code, messag
 	limit := p.Shipment.MaxCostCents
 	switch {
 	case l.Reference != p.Reference:
-		return codeWrongReference, "the response is for another reference"
+		return carrierhttp.CodeWrongReference, "the response is for another reference"
 	case l.TrackingNo == "":
-		return codeNoTracking, "the label has no tracking number"
+		return carrierhttp.CodeNoTracking, "the label has no tracking number"
 	case l.Cost.Currency != currency:
-		return codeWrongCurrency, "the price is not in the account's currency"
+		return carrierhttp.CodeWrongCurrency, "the price is not in the account's currency"
 	case l.Service != p.Shipment.Service:
-		return codeWrongService, "the label is for another service"
+		return carrierhttp.CodeWrongService, "the label is for another service"
 	case limit != nil && l.Cost.Cents > *limit:
 		return carrier.CodeOverPrice, "bought above the price limit"
 	}

@@ -34,10 +34,7 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if err != nil {
 		return carrierhttp.NotSent("the request could not be written")
 	}
-	req, err := a.client.Request(ctx, http.MethodPost, "labels", "shipment", p.RemoteID)
-	if err != nil {
-		return carrierhttp.NotSent("the request could not be prepared")
-	}
+	req := a.client.Request(ctx, http.MethodPost, "labels", "shipment", p.RemoteID)
 	answer, failed := a.client.SendOnce(req, carrierhttp.JSON, body)
 	if failed != nil {
 		return *failed

@@ -1,10 +1,10 @@
 package shipengine
 
 import (
+	"cmp"
 	"net/http"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"waybill/carrier"
@@ -178,8 +178,6 @@ func (c wireErrors) result(p carrier.Purchase, answer carrierhttp.Answer) carrie
 		result.Code = carrier.Sanitise(c[0].Code)
 		result.Message = carrierhttp.Redact(c[0].Message, p.Shipment)
 	}
-	if result.Code == "" {
-		result.Code = "http_" + strconv.Itoa(answer.Status)
-	}
+	result.Code = cmp.Or(result.Code, answer.Code())
 	return result
 }

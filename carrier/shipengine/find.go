@@ -141,7 +141,7 @@ func (a *Adapter) readLabels(listed []wireLabel, shipmentID, reference string) (
 			continue
 		case w.Status == statusProcessing:
 			return nil, errors.New("a label is still being made")
-		case w.Status != statusCompleted && w.Status != statusVoided, w.check() != nil, w.TrackingNumber == "":
+		case w.Status != statusCompleted && w.Status != statusVoided, !w.valid(), w.TrackingNumber == "":
 			return nil, errors.New("carrier's list holds a label that is not complete")
 		case !a.ours(w):
 			return nil, errors.New("carrier's list holds a label of another account with a carrier")

@@ -2,7 +2,6 @@ package shipengine
 
 import (
 	"encoding/json/jsontext"
-	"errors"
 	"regexp"
 
 	"waybill/carrier"
@@ -21,14 +20,9 @@ const (
 // Codes of an answer that says 200 and is not the label that was ordered. All are unknown but one:
 // label_error says that no label was made.
 const (
-	codeProcessing     = "label_processing"
-	codeLabelError     = "label_error"
-	codeVoided         = "label_voided"
-	codeWrongShipment  = "wrong_shipment"
-	codeWrongReference = "wrong_reference"
-	codeNoTracking     = "no_tracking"
-	codeWrongCurrency  = "wrong_currency"
-	codeWrongService   = "wrong_service"
+	codeProcessing = "label_processing"
+	codeLabelError = "label_error"
+	codeVoided     = "label_voided"
 )
 
 // wireLabel is a label as ShipEngine writes it, in an answer to a purchase and in a look-up.
@@ -78,7 +72,7 @@ func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) ca
 			Outcome: carrier.NotBought, AboutOrder: true,
 			Code: codeLabelError, Message: "the carrier could not make the label",
 		}
-	case w.check() != nil:
+	case !w.valid():
 		return unknown(carrierhttp.CodeMalformed, "the carrier responded without a readable label", nil)
 	}
 	label := w.label(p.Reference)
@@ -105,9 +99,9 @@ func (a *Adapter) compare(w wireLabel, l carrier.Label, p carrier.Purchase) (cod
 	limit := p.Shipment.MaxCostCents
 	switch {
 	case w.ShipmentID != p.RemoteID:
-		return codeWrongShipment, "the label is for another shipment"
+		return carrierhttp.CodeWrongShipment, "the label is for another shipment"
 	case l.Reference != p.Reference:
-		return codeWrongReference, "the label is for another reference"
+		return carrierhttp.CodeWrongReference, "the label is for another reference"
 	case l.Voided:
 		return codeVoided, "the label is void already"
 	case w.Status != statusCompleted:
@@ -115,11 +109,11 @@ func (a *Adapter) compare(w wireLabel, l carrier.Label, p carrier.Purchase) (cod
 	case hasErrors(w.Errors):
 		return carrierhttp.CodeErrors, "the carrier responded with a label and with errors"
 	case l.TrackingNo == "":
-		return codeNoTracking, "the label has no tracking number"
+		return carrierhttp.CodeNoTracking, "the label has no tracking number"
 	case l.Cost.Currency != a.cfg.Currency:
-		return codeWrongCurrency, "the price is not in the account's currency"
+		return carrierhttp.CodeWrongCurrency, "the price is not in the account's currency"
 	case l.Service != p.Shipment.Service || !a.ours(w):
-		return codeWrongService, "the label is for another service, or of another carrier"
+		return carrierhttp.CodeWrongService, "the label is for another service, or of another carrier"
 	case limit != nil && l.Cost.Cents > *limit:
 		return carrier.CodeOverPrice, "bought above the price limit"
 	}
@@ -131,21 +125,16 @@ var (
 	referencePattern  = regexp.MustCompile(`^[!-~]{0,64}$`)
 )
 
-var errNotALabel = errors.New("not a complete label")
-
-// check finds labels that lack a member, or hold one that must not be stored. A missing tracking
-// number passes: it has a code of its own.
-func (w wireLabel) check() error {
+// valid reports whether all required fields are present and safe to store. A missing tracking number
+// is allowed here, because it has its own code.
+func (w wireLabel) valid() bool {
 	_, priced := w.cost()
-	if priced &&
+	return priced &&
 		idPattern.MatchString(w.LabelID) &&
 		idPattern.MatchString(w.ShipmentID) &&
 		trackingNoPattern.MatchString(w.TrackingNumber) &&
 		(w.ExternalShipmentID == nil || referencePattern.MatchString(*w.ExternalShipmentID)) &&
-		servicePattern.MatchString(w.ServiceCode) {
-		return nil
-	}
-	return errNotALabel
+		servicePattern.MatchString(w.ServiceCode)
 }
 
 func (w wireLabel) cost() (carrier.Money, bool) {
@@ -161,7 +150,7 @@ func (w wireLabel) cost() (carrier.Money, bool) {
 	return total, ok
 }
 
-// label translates a label that passed check. The reference is that of the shipment, under which we
+// label translates a label that is valid. The reference is that of the shipment, under which we
 // have made it, where the label does not show it.
 func (w wireLabel) label(reference string) carrier.Label {
 	if w.ExternalShipmentID != nil {

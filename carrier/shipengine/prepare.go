@@ -38,10 +38,7 @@ func (a *Adapter) Prepare(ctx context.Context, p carrier.Purchase) carrier.Prepa
 	if err != nil {
 		return refused(carrier.Rejected, carrierhttp.CodeUnencodable, "the shipment holds text that is not UTF-8")
 	}
-	req, err := a.client.Request(ctx, http.MethodPost, "shipments")
-	if err != nil {
-		return refused(carrier.NotBought, carrierhttp.CodeNotSent, "the request could not be prepared")
-	}
+	req := a.client.Request(ctx, http.MethodPost, "shipments")
 	answer, failed := a.client.SendOnce(req, carrierhttp.JSON, order)
 	if failed != nil {
 		return refused(carrier.NotBought, failed.Code, failed.Message)

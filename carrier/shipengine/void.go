@@ -20,11 +20,7 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if !idPattern.MatchString(r.LabelID) {
 		return carrierhttp.VoidOfNoLabel("an id")
 	}
-	req, err := a.client.Request(ctx, http.MethodPut, "labels", r.LabelID, "void")
-	if err != nil {
-		return carrierhttp.VoidNotSent()
-	}
-	answer, err := a.client.Do(req)
+	answer, err := a.client.Do(a.client.Request(ctx, http.MethodPut, "labels", r.LabelID, "void"))
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
 	}

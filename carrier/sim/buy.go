@@ -15,10 +15,7 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if err != nil {
 		return carrierhttp.Unencodable()
 	}
-	req, err := a.client.Request(ctx, http.MethodPost, "labels")
-	if err != nil {
-		return carrierhttp.NotSent("the request could not be prepared")
-	}
+	req := a.client.Request(ctx, http.MethodPost, "labels")
 	if a.cfg.Capabilities.Key != nil {
 		req.Header.Set("Idempotency-Key", carrierhttp.HeaderKey(p.CarrierKey))
 	}

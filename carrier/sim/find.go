@@ -47,7 +47,7 @@ func readLabels(a carrierhttp.Answer, reference, currency string) ([]carrier.Lab
 	labels := make([]carrier.Label, 0, len(*found.Labels))
 	for _, w := range *found.Labels {
 		switch {
-		case w.check() != nil || w.TrackingNo == "":
+		case !w.valid() || w.TrackingNo == "":
 			return nil, errors.New("carrier's response contains a label that is not complete")
 		case w.Reference != reference:
 			return nil, errors.New("carrier's response contains a label of another reference")

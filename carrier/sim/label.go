@@ -1,19 +1,10 @@
 package sim
 
 import (
-	"errors"
 	"regexp"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
-)
-
-// Codes of an answer that says 201 and is not the label that was ordered. All of them are unknown.
-const (
-	codeNoTracking     = "no_tracking"
-	codeWrongReference = "wrong_reference"
-	codeWrongCurrency  = "wrong_currency"
-	codeWrongService   = "wrong_service"
 )
 
 // wireLabel is a label as the carrier writes it, in an answer to a purchase and in a look-up.
@@ -42,7 +33,7 @@ type wireLabel struct {
 // read as evidence: the label exists and may have been paid for.
 func judgeSuccess(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Result {
 	var w wireLabel
-	if !a.Decode(&w) || w.check() != nil {
+	if !a.Decode(&w) || !w.valid() {
 		return carrier.Result{
 			Outcome: carrier.Unknown,
 			Code:    carrierhttp.CodeMalformed,
@@ -61,13 +52,13 @@ func compare(l carrier.Label, p carrier.Purchase, currency string) (code, messag
 	limit := p.Shipment.MaxCostCents
 	switch {
 	case l.Reference != p.Reference:
-		return codeWrongReference, "the label is for another reference"
+		return carrierhttp.CodeWrongReference, "the label is for another reference"
 	case l.TrackingNo == "":
-		return codeNoTracking, "the label has no tracking number"
+		return carrierhttp.CodeNoTracking, "the label has no tracking number"
 	case l.Cost.Currency != currency:
-		return codeWrongCurrency, "the price is not in the account's currency"
+		return carrierhttp.CodeWrongCurrency, "the price is not in the account's currency"
 	case l.Service != p.Shipment.Service:
-		return codeWrongService, "the label is for another service"
+		return carrierhttp.CodeWrongService, "the label is for another service"
 	case limit != nil && l.Cost.Cents > *limit:
 		return carrier.CodeOverPrice, "bought above the price limit"
 	}
@@ -82,24 +73,19 @@ var (
 	servicePattern    = regexp.MustCompile(`^[a-z0-9_]{1,64}$`)
 )
 
-var errNotALabel = errors.New("not a complete label")
-
-// check finds labels that lack a member, or hold one that must not be stored. A missing tracking
-// number passes: it has a code of its own.
-func (w wireLabel) check() error {
-	if labelIDPattern.MatchString(w.LabelID) &&
+// valid reports whether all required fields are present and safe to store. A missing tracking number
+// is allowed here, because it has its own code.
+func (w wireLabel) valid() bool {
+	return labelIDPattern.MatchString(w.LabelID) &&
 		trackingNoPattern.MatchString(w.TrackingNo) &&
 		referencePattern.MatchString(w.Reference) &&
 		servicePattern.MatchString(w.Service) &&
 		carrier.IsCurrency(w.Currency) &&
 		w.CostCents != nil && *w.CostCents >= 0 &&
-		w.WeightG > 0 {
-		return nil
-	}
-	return errNotALabel
+		w.WeightG > 0
 }
 
-// label translates a label that passed check.
+// label translates a label that is valid.
 func (w wireLabel) label() carrier.Label {
 	return carrier.Label{
 		Forms:      carrierhttp.Forms(carrier.CommercialInvoice, readDocument(w.Invoice)),

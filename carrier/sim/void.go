@@ -24,10 +24,7 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if !labelIDPattern.MatchString(r.LabelID) {
 		return carrierhttp.VoidOfNoLabel("an id")
 	}
-	req, err := a.client.Request(ctx, http.MethodPost, "labels", r.LabelID, "void")
-	if err != nil {
-		return carrierhttp.VoidNotSent()
-	}
+	req := a.client.Request(ctx, http.MethodPost, "labels", r.LabelID, "void")
 	if a.cfg.Capabilities.Key != nil {
 		req.Header.Set("Idempotency-Key", carrierhttp.HeaderKey(r.CarrierKey))
 	}

@@ -19,10 +19,7 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if err != nil {
 		return carrierhttp.Blocked(err)
 	}
-	req, err := a.client.Request(ctx, http.MethodPost, "api", "shipments", apiVersion, "ship")
-	if err != nil {
-		return carrierhttp.Blocked(err)
-	}
+	req := a.client.Request(ctx, http.MethodPost, "api", "shipments", apiVersion, "ship")
 	req.Header.Set("Authorization", "Bearer "+token)
 	answer, failed := a.client.SendOnce(req, carrierhttp.JSON, order)
 	if failed != nil {
@@ -72,11 +69,11 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 	case w.Response.Status.Code != "1" || len(w.Results.Packages) != 1:
 		r.Code, r.Message = carrierhttp.CodeMalformed, "the response is not a success for one package"
 	case r.Label.Reference != p.Reference:
-		r.Code, r.Message = "wrong_reference", "the label is for another reference"
+		r.Code, r.Message = carrierhttp.CodeWrongReference, "the label is for another reference"
 	case r.Label.TrackingNo == "":
-		r.Code, r.Message = "no_tracking", "the label has no tracking number"
+		r.Code, r.Message = carrierhttp.CodeNoTracking, "the label has no tracking number"
 	case r.Label.Cost.Currency != a.cfg.Currency:
-		r.Code, r.Message = "wrong_currency", "the price is not in the account's currency"
+		r.Code, r.Message = carrierhttp.CodeWrongCurrency, "the price is not in the account's currency"
 	case limit != nil && r.Label.Cost.Cents > *limit:
 		r.Code, r.Message = carrier.CodeOverPrice, "bought above the price limit"
 	default:

@@ -26,10 +26,7 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if err != nil {
 		return carrierhttp.Blocked(err)
 	}
-	req, err := a.request(ctx, http.MethodPost, tokens, purchaseRoute(p.Shipment))
-	if err != nil {
-		return carrierhttp.NotSent("the request could not be prepared")
-	}
+	req := a.request(ctx, http.MethodPost, tokens, purchaseRoute(p.Shipment))
 	if keyed {
 		req.Header.Set("X-Idempotency-Key", wireKey(p.CarrierKey))
 	}

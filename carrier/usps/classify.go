@@ -11,27 +11,20 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// refusal is an answer by which this call has bought nothing.
-type refusal struct {
-	status     int
-	documented bool // only with the error body of the API: gateways answer so too
-	outcome    carrier.Outcome
-}
-
 // refusals is the whole table: an answer that is neither here nor a valid 200 is unknown.
 //
 // Absent are 503, which the vendor says to repeat with the same key, so that the call may have bought;
 // every other 5xx; and 404 and 405, which are not documented for a purchase. There is no row for a key
 // that was used with another body either: no code for it is known, so a refusal of that kind is a 400
 // like any other, and final only if no earlier call is open.
-var refusals = []refusal{
-	{http.StatusBadRequest, true, carrier.Rejected}, // second-hand: declared, "an error in the request"
+var refusals = carrierhttp.Refusals{
+	http.StatusBadRequest: {carrierhttp.AnyCode: carrier.Rejected}, // second-hand: declared, "an error in the request"
 	// Second-hand: declared. The tokens are checked before the order (inferred); both are fetched anew.
-	{http.StatusUnauthorized, false, carrier.NotBought},
+	http.StatusUnauthorized: {carrierhttp.AnyBody: carrier.NotBought},
 	// Second-hand: declared, "access is denied". A person mends the account, then it may succeed.
-	{http.StatusForbidden, true, carrier.NotBought},
-	{http.StatusPaymentRequired, true, carrier.NotBought},  // inferred
-	{http.StatusTooManyRequests, false, carrier.NotBought}, // second-hand: declared, with Retry-After
+	http.StatusForbidden:       {carrierhttp.AnyCode: carrier.NotBought},
+	http.StatusPaymentRequired: {carrierhttp.AnyCode: carrier.NotBought}, // inferred
+	http.StatusTooManyRequests: {carrierhttp.AnyBody: carrier.NotBought}, // second-hand: declared, with Retry-After
 }
 
 // USPS sends all its errors with status 400. These are the codes of its error inventory
@@ -53,9 +46,9 @@ func judge(p carrier.Purchase, a carrierhttp.Answer) carrier.Result {
 	if a.Status == http.StatusOK || a.Status == http.StatusCreated && abroad(p.Shipment) {
 		return judgeSuccess(p, flatten(a))
 	}
-	c, documented := readComplaint(a)
+	c, _ := readComplaint(a)
 	result := carrier.Result{
-		Outcome:    classify(a.Status, documented),
+		Outcome:    refusals.Classify(a.Status, c.Error.Code),
 		Code:       c.code(a.Status),
 		Message:    carrierhttp.Redact(c.message(), p.Shipment),
 		RetryAfter: a.RetryAfter(),
@@ -72,15 +65,6 @@ func judge(p carrier.Purchase, a carrierhttp.Answer) carrier.Result {
 		result.Outcome = carrier.NotBought
 	}
 	return result
-}
-
-func classify(status int, documented bool) carrier.Outcome {
-	for _, r := range refusals {
-		if r.status == status && (documented || !r.documented) {
-			return r.outcome
-		}
-	}
-	return carrier.Unknown
 }
 
 // complaint is the API's error body.

@@ -2,7 +2,6 @@ package usps
 
 import (
 	"context"
-	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"net/http"
@@ -68,23 +67,16 @@ func (a *Adapter) reprint(ctx context.Context, r carrier.DocumentRequest) (carri
 		}
 		segments = append(segments, r.TrackingNo)
 	}
-	body, err := json.Marshal(map[string]image{"imageInfo": {Type: imageTypes[r.Format], Label: label4x6}})
-	if err != nil {
-		return carrierhttp.Answer{}, errors.New("no such format")
-	}
+	body := map[string]image{"imageInfo": {Type: imageTypes[r.Format], Label: label4x6}}
 	tokens, err := a.authorise(ctx)
 	if err != nil {
 		return carrierhttp.Answer{}, err
 	}
-	req, err := a.request(ctx, http.MethodPost, tokens, segments...)
-	if err != nil {
-		return carrierhttp.Answer{}, err
-	}
+	req := a.request(ctx, http.MethodPost, tokens, segments...)
 	if keyed {
 		req.Header.Set("X-Idempotency-Key", wireKey(r.CarrierKey))
 	}
-	carrierhttp.SetBody(req, carrierhttp.JSON, body)
-	answer, err := a.client.Do(req)
+	answer, err := a.client.DoJSON(req, body)
 	answer = a.observe(tokens, answer)
 	return flatten(answer), err
 }

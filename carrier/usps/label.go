@@ -12,12 +12,6 @@ import (
 	"waybill/carrier/internal/units"
 )
 
-// Codes of an answer that says 200 and is not the label that was ordered. All of them are unknown.
-const (
-	codeNoTracking  = "no_tracking"
-	codeWrongWeight = "wrong_weight"
-)
-
 // wireLabel is the answer to a purchase. Our reference and the mail class are not in it.
 type wireLabel struct {
 	tracking
@@ -171,9 +165,9 @@ func compare(l carrier.Label, p carrier.Purchase) (code, message string) {
 	off := l.WeightG - p.Shipment.WeightG
 	switch {
 	case l.TrackingNo == "":
-		return codeNoTracking, "the label has no tracking number"
+		return carrierhttp.CodeNoTracking, "the label has no tracking number"
 	case l.WeightG != 0 && (off < -roundedDownG || off > roundedUpG):
-		return codeWrongWeight, "the label is for another weight"
+		return carrierhttp.CodeWrongWeight, "the label is for another weight"
 	case limit != nil && l.Cost.Cents > *limit:
 		return carrier.CodeOverPrice, "bought above the price limit"
 	}

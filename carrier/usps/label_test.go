@@ -19,7 +19,7 @@ func TestJudgeSuccess(t *testing.T) {
 		evidence  bool
 	}{
 		"Good":             {"", "", "", true},
-		"NoTracking":       {`9205590006662200704797`, ``, codeNoTracking, true},
+		"NoTracking":       {`9205590006662200704797`, ``, carrierhttp.CodeNoTracking, true},
 		"TrackingIsAPath":  {`9205590006662200704797`, `../92`, carrierhttp.CodeMalformed, false},
 		"NoPostage":        {`"postage": 4.10,`, ``, "", true},
 		"PostageIsNull":    {`4.10`, `null`, "", true},
@@ -35,10 +35,10 @@ func TestJudgeSuccess(t *testing.T) {
 		"ErrorBeside":      {`"zone"`, `"error": {"code": "400", "message": "No."}, "zone"`, carrierhttp.CodeErrors, true},
 		"NullErrorBeside":  {`"zone"`, `"error": null, "errors": [], "zone"`, "", true},
 		"RoundedUp":        {`3.1968`, `4`, "", true},
-		"NextPound":        {`3.1968`, `4.2`, codeWrongWeight, true},
-		"Lighter":          {`3.1968`, `3.1`, codeWrongWeight, true},
+		"NextPound":        {`3.1968`, `4.2`, carrierhttp.CodeWrongWeight, true},
+		"Lighter":          {`3.1968`, `3.1`, carrierhttp.CodeWrongWeight, true},
 		"RoundedDown":      {`3.1968`, `3.19`, "", true},
-		"OtherWeight":      {`3.1968`, `5.4`, codeWrongWeight, true},
+		"OtherWeight":      {`3.1968`, `5.4`, carrierhttp.CodeWrongWeight, true},
 		"NoWeight":         {`, "weight": 3.1968`, ``, "", true},
 		"NullWeight":       {`3.1968`, `null`, "", true},
 		"WeightIsText":     {`3.1968`, `"3"`, carrierhttp.CodeMalformed, true},

@@ -3,7 +3,6 @@ package usps
 import (
 	"cmp"
 	"context"
-	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"net/http"
@@ -127,17 +126,10 @@ func (a *Adapter) authorisePayment(ctx context.Context, access string) (string, 
 	payer, owner := party, party
 	payer.Name, payer.AccountType, payer.AccountNumber = "PAYER", "EPS", a.cfg.Account
 	owner.Name = "LABEL_OWNER"
-	body, err := json.Marshal(map[string][]role{"roles": {payer, owner}})
-	if err != nil {
-		return "", errNoPayment // the configuration is not UTF-8
-	}
-	req, err := a.client.Request(ctx, http.MethodPost, "payments", "v3", "payment-authorization")
-	if err != nil {
-		return "", err
-	}
+	body := map[string][]role{"roles": {payer, owner}}
+	req := a.client.Request(ctx, http.MethodPost, "payments", "v3", "payment-authorization")
 	req.Header.Set("Authorization", "Bearer "+access)
-	carrierhttp.SetBody(req, carrierhttp.JSON, body)
-	answer, err := a.client.Do(req)
+	answer, err := a.client.DoJSON(req, body)
 	if err != nil {
 		return "", err
 	}

@@ -173,21 +173,18 @@ func (a *Adapter) Find(context.Context, carrier.Query) ([]carrier.Label, error) 
 const labelsJSON = "application/vnd.usps.labels+json"
 
 // request prepares a call to the domestic or the international API, with both tokens.
-func (a *Adapter) request(ctx context.Context, method string, t pair, segments ...string) (*http.Request, error) {
+func (a *Adapter) request(ctx context.Context, method string, t pair, segments ...string) *http.Request {
 	api := "labels"
 	if strings.HasPrefix(segments[0], abroadPrefix) {
 		api = abroadPrefix + api
 	}
-	req, err := a.client.Request(ctx, method, append([]string{api, "v3"}, segments...)...)
-	if err != nil {
-		return nil, err
-	}
+	req := a.client.Request(ctx, method, append([]string{api, "v3"}, segments...)...)
 	if method == http.MethodPost { // a cancellation is offered only as plain JSON
 		req.Header.Set("Accept", labelsJSON)
 	}
 	req.Header.Set("Authorization", "Bearer "+t.access)
 	req.Header.Set("X-Payment-Authorization-Token", t.payment)
-	return req, nil
+	return req
 }
 
 // abroadPrefix starts the routes of the international API. It also starts the ids of international

@@ -21,11 +21,7 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
 	}
-	req, err := a.request(ctx, http.MethodDelete, tokens, routeFor(r.LabelID, "label"), trackingNo)
-	if err != nil {
-		return carrierhttp.VoidNotSent()
-	}
-	answer, err := a.client.Do(req)
+	answer, err := a.client.Do(a.request(ctx, http.MethodDelete, tokens, routeFor(r.LabelID, "label"), trackingNo))
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
 	}

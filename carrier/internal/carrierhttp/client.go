@@ -4,11 +4,12 @@
 package carrierhttp
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
+	"strings"
 	"sync/atomic"
 	"time"
 )
@@ -95,43 +96,34 @@ func parseBaseURL(raw string) (*url.URL, error) {
 	case base.RawQuery != "" || base.Fragment != "":
 		return nil, errors.New("base URL has a query or a fragment")
 	}
+	base.Path = cmp.Or(base.Path, "/") // JoinPath would otherwise return a relative path.
 	return base, nil
 }
 
 // Request prepares a call of a route below the base URL. Each segment is one step of the path: a
 // slash in it, or "..", does not lead elsewhere.
-func (c *Client) Request(ctx context.Context, method string, segments ...string) (*http.Request, error) {
+func (c *Client) Request(ctx context.Context, method string, segments ...string) *http.Request {
 	for i, s := range segments {
 		segments[i] = escape(s)
 	}
-	req, err := http.NewRequestWithContext(ctx, method, c.base.JoinPath(segments...).String(), nil)
-	if err != nil {
-		return nil, fmt.Errorf("preparing request: %w", err)
-	}
-	req.Header.Set("Accept", JSON)
+	req := &http.Request{Method: method, URL: c.base.JoinPath(segments...), Header: http.Header{"Accept": {JSON}}}
+	req.URL.Host = strings.TrimSuffix(req.URL.Host, ":") // An empty port means the default.
 	if c.authorize != nil {
 		c.authorize(req, c.Secret())
 	}
-	return req, nil
+	return req.WithContext(ctx)
 }
 
 // Get requests a route below the base URL. The query may be nil.
 func (c *Client) Get(ctx context.Context, query url.Values, segments ...string) (Answer, error) {
-	req, err := c.Request(ctx, http.MethodGet, segments...)
-	if err != nil {
-		return Answer{}, err
-	}
+	req := c.Request(ctx, http.MethodGet, segments...)
 	req.URL.RawQuery = query.Encode()
 	return c.Do(req)
 }
 
 // Call sends a JSON body in a request that is safe to repeat.
 func (c *Client) Call(ctx context.Context, method string, body any, segments ...string) (Answer, error) {
-	req, err := c.Request(ctx, method, segments...)
-	if err != nil {
-		return Answer{}, err
-	}
-	return c.DoJSON(req, body)
+	return c.DoJSON(c.Request(ctx, method, segments...), body)
 }
 
 // escape makes one step of a path of any text.

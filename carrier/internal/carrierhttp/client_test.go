@@ -4,6 +4,8 @@ import (
 	"crypto/tls"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -24,8 +26,7 @@ func TestSegmentsStayInTheirPlace(t *testing.T) {
 		"a?b#c":  "https://carrier.test/v2/labels/a%3Fb%23c/void",
 		"50%":    "https://carrier.test/v2/labels/50%25/void",
 	} {
-		req, err := c.Request(t.Context(), http.MethodGet, "labels", segment, "void")
-		require.NoError(t, err)
+		req := c.Request(t.Context(), http.MethodGet, "labels", segment, "void")
 		require.Equal(t, want, req.URL.String())
 	}
 }
@@ -52,8 +53,7 @@ func TestEachCallHasItsConnection(t *testing.T) {
 
 	answers := make(chan *carrier.Result, 2)
 	for range 2 {
-		req, err := c.Request(t.Context(), http.MethodPost, "labels")
-		require.NoError(t, err)
+		req := c.Request(t.Context(), http.MethodPost, "labels")
 		go func() {
 			_, failed := c.SendOnce(req, JSON, []byte(`{}`))
 			if failed != nil {
@@ -67,5 +67,24 @@ func TestEachCallHasItsConnection(t *testing.T) {
 	close(both)
 	for range 2 {
 		require.Nil(t, <-answers)
+	}
+}
+
+func TestRequestMatchesNewRequest(t *testing.T) {
+	t.Parallel()
+	for _, raw := range []string{"http://localhost", "http://localhost:", "http://localhost/", "https://[::1]:8443/a%2Fb/v2/", "http://localhost/a b?"} {
+		c, err := New(Config{BaseURL: raw})
+		require.NoError(t, err)
+		base, err := url.Parse(raw)
+		require.NoError(t, err)
+		for _, segment := range []string{"id", "", "..", "a/b", "%zz", "a b?#", "\x00\xff\r\n"} {
+			req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, base.JoinPath("labels", escape(segment)).String(), nil)
+			require.NoError(t, err)
+			req.Header.Set("Accept", JSON)
+			var want, got strings.Builder
+			require.NoError(t, req.Write(&want))
+			require.NoError(t, c.Request(t.Context(), http.MethodPost, "labels", segment).Write(&got))
+			require.Equal(t, want.String(), got.String())
+		}
 	}
 }

@@ -15,21 +15,15 @@ import (
 	"waybill/carrier"
 )
 
-// SetBody gives a request its body. It is for calls that may be repeated; a purchase goes out with
-// [Client.SendOnce].
-func SetBody(req *http.Request, contentType string, body []byte) {
-	req.Body, req.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
-	req.Header.Set("Content-Type", contentType)
-}
-
-// DoJSON is [Client.Do] with a JSON body, or with none if body is nil.
+// DoJSON is [Client.Do] with a JSON body, or with none if body is nil. Purchases use [Client.SendOnce].
 func (c *Client) DoJSON(req *http.Request, body any) (Answer, error) {
 	if body != nil {
 		content, err := json.Marshal(body)
 		if err != nil {
 			return Answer{}, errors.New("the request contains text that is not UTF-8")
 		}
-		SetBody(req, JSON, content)
+		req.Body, req.ContentLength = io.NopCloser(bytes.NewReader(content)), int64(len(content))
+		req.Header.Set("Content-Type", JSON)
 	}
 	return c.Do(req)
 }

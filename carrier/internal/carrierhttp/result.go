@@ -13,6 +13,16 @@ import (
 	"waybill/carrier"
 )
 
+// Codes for a successful response whose label is not the one ordered.
+const (
+	CodeNoTracking     = "no_tracking"
+	CodeWrongShipment  = "wrong_shipment"
+	CodeWrongReference = "wrong_reference"
+	CodeWrongCurrency  = "wrong_currency"
+	CodeWrongService   = "wrong_service"
+	CodeWrongWeight    = "wrong_weight"
+)
+
 // Fault returns the account fault that the status code implies, if any.
 func (a Answer) Fault() carrier.AccountFault {
 	switch {

@@ -134,10 +134,7 @@ func (t *Tokens) Do(ctx context.Context, method string, body any, segments ...st
 	if err != nil {
 		return Answer{}, err
 	}
-	req, err := t.client.Request(ctx, method, segments...)
-	if err != nil {
-		return Answer{}, err
-	}
+	req := t.client.Request(ctx, method, segments...)
 	req.Header.Set("Authorization", "Bearer "+token)
 	answer, err := t.client.DoJSON(req, body)
 	return t.Observe(token, answer), err

@@ -20,11 +20,6 @@ func VoidRefused(code string) carrier.VoidResult {
 	}
 }
 
-// VoidNotSent is the result of a void that could not even be prepared: the label is as it was.
-func VoidNotSent() carrier.VoidResult {
-	return VoidUnknown(CodeNotSent, "the request could not be prepared")
-}
-
 // VoidNotOffered refuses every void, for a carrier that is configured without.
 func VoidNotOffered() carrier.VoidResult {
 	return carrier.VoidResult{State: carrier.VoidRefused, Code: "not_offered", Message: "this carrier voids no labels"}

@@ -14,7 +14,6 @@ func TestVoids(t *testing.T) {
 		got, want carrier.VoidResult
 	}{
 		"Unknown":    {VoidUnknown("c", "a\nb"), carrier.VoidResult{State: carrier.VoidUnknown, Code: "c", Message: carrier.Sanitise("a\nb")}},
-		"NotSent":    {VoidNotSent(), carrier.VoidResult{State: carrier.VoidUnknown, Code: CodeNotSent, Message: "the request could not be prepared"}},
 		"NotOffered": {VoidNotOffered(), carrier.VoidResult{State: carrier.VoidRefused, Code: "not_offered", Message: "this carrier voids no labels"}},
 		"OfNoLabel":  {VoidOfNoLabel("an id"), carrier.VoidResult{State: carrier.VoidRefused, Code: "not_a_label_id", Message: "not an id of this carrier"}},
 	} {
