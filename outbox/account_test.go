@@ -92,12 +92,13 @@ func TestDailySpendLimit(t *testing.T) {
 		_, id := b.accepted()
 		require.NoError(t, b.work(id))
 	}
+	b.exec(`UPDATE purchase_stats SET hour = hour + interval '2 hours'`) // Still counts if midnight passes now.
 	_, id := b.accepted()
 	requireSnooze(t, b.work(id))
 	all, err := b.box.Accounts().List(t.Context())
 	require.NoError(t, err)
 	require.Equal(t, []AccountStatus{{Carrier: "sim", State: AccountSpendLimit, SpentTodayCents: 1200, DailyLimitCents: 1200}}, all)
-	b.exec(`UPDATE purchase_stats SET hour = hour - interval '1 day'`)
+	b.exec(`UPDATE purchase_stats SET hour = hour - interval '26 hours'`)
 	require.NoError(t, b.work(id))
 }
 

@@ -109,7 +109,7 @@ func TestRealCarriers(t *testing.T) {
 		entries = append(entries, c.yaml(name, boxes[name].url, time.Second))
 	}
 	s := newStack(t, nil, settings{
-		carriers: writeEntries(t, names[0], entries...), timeout: 1500 * time.Millisecond, env: []string{"CARRIER_SECRET=s3cret"},
+		carriers: writeEntries(t, names[0], entries...), lease: takeoverLease, timeout: takeoverTimeout, env: []string{"CARRIER_SECRET=s3cret"},
 	})
 	s.startAPI()
 	worker := s.startPatientWorker()

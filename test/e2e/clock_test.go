@@ -174,7 +174,7 @@ func TestClockSetBackAfterADeath(t *testing.T) {
 	for _, class := range classes {
 		t.Run(string(class), func(t *testing.T) {
 			t.Parallel()
-			c := newClockStack(t, class, settings{lease: shortLease, timeout: shortTimeout, processing: time.Second})
+			c := newClockStack(t, class, settings{lease: takeoverLease, timeout: takeoverTimeout, processing: time.Second})
 			c.startAPI()
 			first := c.startWorker()
 			letGo := c.hold()

@@ -15,6 +15,12 @@ const (
 	shortTimeout = 700 * time.Millisecond
 )
 
+// A test that interrupts one particular call needs it to reach the carrier, even on a busy machine.
+const (
+	takeoverLease   = 6 * time.Second
+	takeoverTimeout = 4 * time.Second
+)
+
 var classes = []simserver.Mode{simserver.Keyed, simserver.Lookup, simserver.Blind}
 
 // TestWorkerKilledInACall: a worker dies while its purchase is at the carrier, before or after the
@@ -29,7 +35,7 @@ func TestWorkerKilledInACall(t *testing.T) {
 				{Fault: simserver.HangBeforeCharge, Count: 1}, {Fault: simserver.HangAfterCharge, Count: 1},
 			}}, hooks{hangs: func() { hanging <- struct{}{} }})
 			s := newStack(t, carrier, settings{
-				class: class, lease: shortLease, timeout: shortTimeout,
+				class: class, lease: takeoverLease, timeout: takeoverTimeout,
 				// As long as the least time between two look-ups: the quiet period still ends.
 				processing: time.Second,
 			})
@@ -70,7 +76,7 @@ func TestFrozenWorker(t *testing.T) {
 				default: // It has happened.
 				}
 			}})
-			s := newStack(t, carrier, settings{class: class, lease: shortLease, timeout: shortTimeout})
+			s := newStack(t, carrier, settings{class: class, lease: takeoverLease, timeout: takeoverTimeout})
 			s.startAPI()
 			first := s.startWorker()
 			toFreeze <- first

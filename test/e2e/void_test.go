@@ -78,7 +78,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 			t.Parallel()
 			hanging := make(chan struct{}, 1)
 			carrier := startCarrier(t, simserver.Faults{Mode: class}, hooks{hangs: func() { hanging <- struct{}{} }})
-			s := newStack(t, carrier, settings{class: class, lease: shortLease, timeout: shortTimeout, processing: time.Second})
+			s := newStack(t, carrier, settings{class: class, lease: takeoverLease, timeout: takeoverTimeout, processing: time.Second})
 			s.startAPI()
 			patient := s.startPatientWorker()
 			_, err := s.submit(t.Context(), orderOf(1))

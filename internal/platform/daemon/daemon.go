@@ -6,11 +6,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"strings"
-	"sync/atomic"
 	"time"
 )
 
@@ -68,19 +66,3 @@ func (p *Process) Stop(signal os.Signal) {
 
 // Tail returns the end of a program's output, for an error message.
 func Tail(out []byte) string { return strings.TrimSpace(string(out[max(0, len(out)-2000):])) }
-
-// FreePort returns an unused loopback port. It is below the ephemeral range, so that the kernel cannot
-// give it to another socket before the server starts or while it restarts.
-func FreePort(ctx context.Context) (port int, err error) {
-	for range 100 {
-		port = 20000 + int(nextPort.Add(1)+uint32(os.Getpid())*997)%12000 //nolint:gosec // G115: wrapping is harmless.
-		var l net.Listener
-		if l, err = new(net.ListenConfig).Listen(ctx, "tcp", fmt.Sprintf("127.0.0.1:%d", port)); err == nil {
-			return port, l.Close()
-		}
-	}
-	return 0, fmt.Errorf("finding a free port: %w", err)
-}
-
-// nextPort keeps FreePort from returning the port of a server that this process has stopped.
-var nextPort atomic.Uint32
