@@ -50,6 +50,7 @@ func breakUnderLoad(t *testing.T, c *pgcluster.Cluster, fail, mend func()) {
 	s := newStack(t, carrier, settings{
 		class: simserver.Lookup, processing: time.Second, database: c.URL("postgres"),
 		lease: 4 * time.Second, timeout: time.Second,
+		connections: 32, // The worker's default. With slow commits, leases would expire in the queue for two.
 	})
 	s.startAll()
 	accepted := make(chan error, 1)

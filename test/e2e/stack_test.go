@@ -39,6 +39,9 @@ type settings struct {
 	// database is where the database is; a fresh one if empty.
 	database string
 
+	// connections is each program's pool size; 2 if zero.
+	connections int
+
 	// pooled puts a PgBouncer between the programs and the database.
 	pooled bool
 
@@ -115,7 +118,7 @@ func newStack(t *testing.T, c *carrierBox, s settings) *stack {
 	}
 	st.env = append([]string{
 		// Many stacks share one Postgres, and a new session plans every statement anew.
-		"DATABASE_URL=" + s.database + "&pool_max_conns=2",
+		fmt.Sprintf("DATABASE_URL=%s&pool_max_conns=%d", s.database, cmp.Or(s.connections, 2)),
 		"WAYBILL_CARRIERS=" + s.carriers,
 		"WAYBILL_API_ADDR=127.0.0.1:0",
 		"WAYBILL_ADMIN_ADDR=127.0.0.1:0",
