@@ -115,6 +115,13 @@ type Query struct {
 	// Since is when the first purchase that is asked about can have begun, by our own clock. Who has to read a list need
 	// look no further back. It is the zero time if that is not known.
 	Since time.Time
+
+	// CarrierKey is the key that the purchase carried. Only a [Lookup.ByKey] lookup uses it.
+	CarrierKey string
+
+	// Shipment is the order, for its route, ship date and label format. It is the zero value when a
+	// void is being confirmed.
+	Shipment Shipment
 }
 
 // Purchase is one order to a carrier, the same bytes on every attempt for one intent.
@@ -145,9 +152,15 @@ const (
 	// RequestFormat1 is the encoding of orders accepted under schema 17.
 	RequestFormat1 RequestFormat = 1
 
+	// RequestFormat2 is the encoding of orders accepted under schema 28.
+	RequestFormat2 RequestFormat = 2
+
 	// CurrentRequestFormat is the encoding of new orders.
-	CurrentRequestFormat RequestFormat = 2
+	CurrentRequestFormat RequestFormat = 3
 )
+
+// AtMost reports whether f is the given format or an older one.
+func (f RequestFormat) AtMost(last RequestFormat) bool { return f != 0 && f <= last }
 
 // Capabilities says what a carrier promises beyond taking an order. They are configuration as much
 // as nature: the same carrier may honour a key for one account and not for another.
@@ -160,6 +173,9 @@ type Capabilities struct {
 
 	// Void is true if labels can be cancelled through the API.
 	Void bool
+
+	// Search is set if the carrier is a [Searcher]. It is used only if Lookup is nil.
+	Search *Search
 }
 
 // Key describes an idempotency key that a carrier honours.
@@ -184,6 +200,11 @@ type Lookup struct {
 	// Processing is the carrier's longest processing time: a purchase that was sent may take
 	// effect this long after we stopped waiting for it.
 	Processing time.Duration
+
+	// ByKey is true if the carrier finds a purchase by its carrier key instead of its reference. The
+	// lookup then sees only calls that carried the key, and the key is not trusted to deduplicate a
+	// repeated call.
+	ByKey bool
 }
 
 // QuietPeriod is how long look-ups must have found nothing, since the last purchase call ended,
@@ -209,6 +230,8 @@ const (
 // Past the key's window a keyed carrier is as good as its look-up, or blind.
 func (c Capabilities) Class(keyAge time.Duration) Class {
 	switch {
+	case c.Lookup != nil && c.Lookup.ByKey:
+		return ByLookup
 	case c.Key != nil && (c.Key.Window == 0 || keyAge < c.Key.Window-c.Key.Margin):
 		return Keyed
 	case c.Lookup != nil:

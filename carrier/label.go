@@ -38,7 +38,15 @@ type Label struct {
 
 	// Forms are the customs documents that are not part of Document.
 	Forms []Form
+
+	// Warning is a code such as [WarningDutiesNotPrepaid] if the label can be shipped but lacks
+	// something that was ordered.
+	Warning string
 }
+
+// WarningDutiesNotPrepaid means that the sender asked to pay the duties, but the carrier did not charge
+// for them. The recipient will be asked to pay.
+const WarningDutiesNotPrepaid = "duties_not_prepaid"
 
 // Format is the file format of a label's document.
 type Format string

@@ -50,6 +50,10 @@ type Limits struct {
 type AddressLimits struct {
 	Name, Company, Street, City, State, PostalCode, Phone, Email int
 
+	// StreetLines is the number of street lines that the carrier prints, if it is more than two. Street2
+	// then holds all lines after the first, and the adapter splits it with [Address.Streets].
+	StreetLines int
+
 	// StateIn lists the countries whose addresses need a state.
 	StateIn []string
 

@@ -116,6 +116,10 @@ type VoidResult struct {
 // ErrNoLookup is returned by Find where the carrier shows no labels by reference.
 var ErrNoLookup = errors.New("carrier offers no lookup by reference")
 
+// ErrInconclusive is wrapped by the error of a lookup that can neither return the label nor prove that
+// there is none, however often it is repeated. The intent needs manual review.
+var ErrInconclusive = errors.New("the carrier can no longer show the purchase")
+
 // ErrNoDocument is what an error of [Documents] wraps where asking again could only cost: the carrier has
 // counted a print, and what it sent is no document of the label. It is left to a person.
 var ErrNoDocument = errors.New("the carrier's response is not the label's document")

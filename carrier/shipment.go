@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
+	"unicode/utf8"
 )
 
 // Shipment is what a label is bought for. Weights are grams, lengths millimetres: carriers' own
@@ -116,6 +118,23 @@ type Address struct {
 
 // IsResidential reports whether the address is known to be a home.
 func (a Address) IsResidential() bool { return a.Residential != nil && *a.Residential }
+
+// Streets returns the street lines that are not empty. It breaks Street2 between words into lines of at
+// most width characters. A longer word keeps a line to itself.
+func (a Address) Streets(width int) []string {
+	var lines []string
+	for word := range strings.FieldsSeq(a.Street2) {
+		if n := len(lines) - 1; n >= 0 && utf8.RuneCountInString(lines[n])+1+utf8.RuneCountInString(word) <= width {
+			lines[n] += " " + word
+		} else {
+			lines = append(lines, word)
+		}
+	}
+	if a.Street1 == "" {
+		return lines
+	}
+	return slices.Insert(lines, 0, a.Street1)
+}
 
 // String keeps an address out of logs and error texts when it is printed by mistake.
 func (Address) String() string { return "(address)" }

@@ -38,6 +38,9 @@ type entry struct {
 	DailySpendLimitCents int64         `yaml:"daily_spend_limit_cents"`
 	BuyWithin            time.Duration `yaml:"buy_within"`
 
+	// ExtraServices are service codes that the adapter does not list yet.
+	ExtraServices []string `yaml:"extra_services"`
+
 	Defaults defaults `yaml:",inline"`
 
 	SecretFile string `yaml:"secret_file"`

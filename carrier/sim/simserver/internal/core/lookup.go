@@ -41,3 +41,14 @@ func (c *Carrier) Visible(charge ledger.Record) bool {
 func (c *Carrier) Lookup(dialect string, charges ...ledger.Record) []ledger.Record {
 	return slices.DeleteFunc(charges, func(r ledger.Record) bool { return r.Dialect != dialect || !c.Visible(r) })
 }
+
+// Search returns the dialect's visible charges with a reference. Unlike a lookup, it may miss them.
+func (c *Carrier) Search(dialect, reference string) []ledger.Record {
+	if c.Blind() || c.Injector.Misses() {
+		return nil
+	}
+	return c.Lookup(dialect, c.Ledger.ByReference(reference)...)
+}
+
+// SearchRefused reports whether searches should get the dialect's response for an unlicensed account.
+func (c *Carrier) SearchRefused() bool { return c.Injector.Current().SearchRefused }

@@ -2,6 +2,7 @@
 package fault
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -79,6 +80,12 @@ type Faults struct {
 	// LookupLagMS is how old a charge must be before a lookup shows it.
 	LookupLagMS int `json:"lookup_lag_ms,omitzero"`
 
+	// SearchMiss is the probability, from 0 to 1, that a UPS or FedEx search misses a label that exists.
+	SearchMiss float64 `json:"search_miss,omitzero"`
+
+	// SearchRefused makes UPS and FedEx refuse searches, as they do for an unlicensed account.
+	SearchRefused bool `json:"search_refused,omitzero"`
+
 	// KeyWindowMS is how long a key is honoured. The zero value means forever.
 	KeyWindowMS int `json:"key_window_ms,omitzero"`
 
@@ -95,6 +102,9 @@ func (f Faults) Validate() error {
 	}
 	if min(f.LatencyMS, f.LatencySpreadMS, f.LookupLagMS, f.KeyWindowMS, f.LateMS) < 0 {
 		return fmt.Errorf("milliseconds must not be negative")
+	}
+	if !(f.SearchMiss >= 0 && f.SearchMiss <= 1) {
+		return errors.New("search_miss is not from 0 to 1")
 	}
 	for _, r := range f.Rules {
 		switch {

@@ -72,6 +72,13 @@ func (in *Injector) Draw() Fault {
 	return ""
 }
 
+// Misses reports whether one search should miss a label that exists.
+func (in *Injector) Misses() bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.current.SearchMiss > 0 && in.rand.Float64() < in.current.SearchMiss
+}
+
 // Latency returns the delay for one call.
 func (in *Injector) Latency() time.Duration {
 	in.mu.Lock()
