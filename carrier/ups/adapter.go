@@ -1,8 +1,9 @@
 // Package ups is the adapter of the UPS Shipping and Rating APIs, version 2409, and the reader of UPS
 // invoices. It follows UPS's OpenAPI files and responses recorded by friendly_shipping.
 //
-// UPS honours no idempotency key, so an account is blind by default. Label Recovery can search by
-// reference, but its lag is not documented. An account may be configured as lookup after measuring it.
+// UPS honours no idempotency key, so an account is blind by default. A lost purchase is searched for by
+// its reference, which can prove only that a label exists. An account may be configured as lookup after
+// measuring the lag of Label Recovery, which UPS does not document.
 package ups
 
 import (
@@ -36,6 +37,9 @@ type Config struct {
 	ClientID     string `yaml:"client_id"`
 	ClientSecret string `yaml:"-"`
 
+	// Search says whether lost purchases are searched for by reference. The default is true.
+	Search *bool `yaml:"search"`
+
 	// SecretFile, if set, is read again whenever a token is fetched.
 	SecretFile string `yaml:"-"`
 
@@ -50,7 +54,10 @@ type Adapter struct {
 	tokens *carrierhttp.Tokens
 }
 
-var _ carrier.Documents = (*Adapter)(nil)
+var (
+	_ carrier.Documents = (*Adapter)(nil)
+	_ carrier.Searcher  = (*Adapter)(nil)
+)
 
 const apiVersion = "v2409"
 
@@ -74,7 +81,10 @@ func New(cfg Config) (*Adapter, error) {
 	case cfg.ClientID == "" || cfg.ClientSecret == "":
 		return nil, errors.New("options.client_id and a secret are required")
 	}
-	cfg.Capabilities.Void = true
+	cfg.Capabilities.Void, cfg.Capabilities.Search = true, nil
+	if cfg.Search == nil || *cfg.Search {
+		cfg.Capabilities.Search = &carrier.Search{Reprints: true}
+	}
 	tokens := carrierhttp.NewTokens(client, "security/v1/oauth/token", cfg.ClientID, oauth2.AuthStyleInHeader)
 	return &Adapter{cfg: cfg, client: client, tokens: tokens}, nil
 }

@@ -43,17 +43,22 @@ func TestLookupProvesAbsenceOnlyByNotFound(t *testing.T) {
 	require.Empty(t, found)
 	_, err = find(time.Now().AddDate(0, 0, -31))
 	require.ErrorContains(t, err, "30 days")
+	require.ErrorIs(t, err, carrier.ErrInconclusive)
 
 	bought := c.Buy(t.Context(), p).Label
 	found, err = find(time.Now())
 	require.NoError(t, err)
 	require.Equal(t, []carrier.Label{{
 		ID: bought.ID, TrackingNo: bought.TrackingNo, Reference: "REF1", Cost: carrier.Money{Currency: "USD"}, CostUnknown: true,
+		Document: bought.Document,
 	}}, found)
 
 	c.Void(t.Context(), carrier.VoidRequest{LabelID: bought.ID})
-	_, err = find(time.Now())
-	require.ErrorContains(t, err, "300033")
+	found, err = find(time.Now())
+	require.NoError(t, err)
+	require.Len(t, found, 1)
+	require.Equal(t, bought.ID, found[0].ID)
+	require.True(t, found[0].Voided)
 	c.Buy(t.Context(), p)
 	_, err = find(time.Now())
 	require.ErrorContains(t, err, "300001")

@@ -7,17 +7,22 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"time"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// errNotFound is the only result of Label Recovery that means absence. Its other errors, such as
-// "several found" and "voided", prove that a label exists.
-var errNotFound = errors.New("UPS has no such label yet")
+var (
+	errNotFound = errors.New("UPS has no such label yet")
+	errVoided   = errors.New("the label has been voided")
+)
 
-const codeNotFound = "300007"
+// recoveryErrors lists the errors of Label Recovery that say something about the label. The
+// seven-digit codes were seen in production, and the others are from UPS's error appendix.
+var recoveryErrors = map[string]error{
+	"9801031": errNotFound, "300007": errNotFound,
+	"9801040": errVoided, "300033": errVoided,
+}
 
 type recovery struct {
 	Labels     list[recoveredLabel] `json:"LabelResults"`
@@ -30,74 +35,73 @@ type recoveredLabel struct {
 	Image      wireImage `json:"LabelImage"`
 }
 
-func (a *Adapter) recoverLabel(ctx context.Context, query object, format carrier.Format) (recovery, error) {
-	query["Request"], query["LabelSpecification"] = object{"SubVersion": "1903"}, labelSpecification(format)
+// recoverLabels calls Label Recovery. It returns at least one label, or an error.
+func (a *Adapter) recoverLabels(ctx context.Context, query object, reference string, format carrier.Format) ([]carrier.Label, error) {
+	specification := labelSpecification(format)
+	if format != carrier.ZPL {
+		delete(specification, "LabelStockSize") // refused with error 9801050
+		specification["HTTPUserAgent"] = userAgent
+	}
+	query["Request"], query["LabelSpecification"] = object{"SubVersion": "1903"}, specification
 	answer, err := a.tokens.Do(ctx, http.MethodPost, object{"LabelRecoveryRequest": query}, "api", "labels", "v1", "recovery")
 	var body struct {
 		Found recovery `json:"LabelRecoveryResponse"`
 	}
 	switch code := readError(answer).Code; {
 	case err != nil:
-		return recovery{}, err
-	case answer.Status == http.StatusBadRequest && code == codeNotFound:
-		return recovery{}, errNotFound
+		return nil, err
+	case answer.Status == http.StatusBadRequest && recoveryErrors[code] != nil:
+		return nil, fmt.Errorf("%w (error %s)", recoveryErrors[code], code)
 	case answer.Status != http.StatusOK:
-		return recovery{}, fmt.Errorf("label recovery error %s: %w", cmp.Or(code, answer.Code()), answer.Err())
+		return nil, fmt.Errorf("label recovery error %s: %w", cmp.Or(code, answer.Code()), answer.Err())
 	case !answer.Decode(&body) || len(body.Found.Labels)+len(body.Found.Candidates) == 0:
-		return recovery{}, errors.New("the label recovery response is not readable")
-	}
-	return body.Found, nil
-}
-
-// Document implements [carrier.Documents] by recovering the label by its tracking number.
-func (a *Adapter) Document(ctx context.Context, r carrier.DocumentRequest) (carrier.Document, error) {
-	found, err := a.recoverLabel(ctx, object{"TrackingNumber": r.TrackingNo}, r.Format)
-	if err != nil {
-		return carrier.Document{}, err
-	}
-	for _, l := range found.Labels {
-		if d := l.Image.document(r.Format); clean(l.TrackingNo) == r.TrackingNo && len(d.Content) > 0 {
-			return d, nil
-		}
-	}
-	return carrier.Document{}, fmt.Errorf("label recovery returned no %s document for the tracking number", r.Format)
-}
-
-// searchWindow is how far back Label Recovery searches by reference, less a day's margin.
-const searchWindow = 29 * 24 * time.Hour
-
-// Find implements [carrier.Carrier] by recovering labels by reference. UPS states no price for them.
-func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
-	if a.cfg.Capabilities.Lookup == nil {
-		return nil, carrier.ErrNoLookup
-	}
-	query := object{"ReferenceValues": object{"ReferenceNumber": object{"Value": q.Reference}, "ShipperNumber": a.cfg.Account}}
-	found, err := a.recoverLabel(ctx, query, carrier.ZPL)
-	switch {
-	case errors.Is(err, errNotFound) && !q.Since.IsZero() && time.Since(q.Since) > searchWindow: //nolint:forbidigo // UPS uses the real calendar.
-		return nil, errors.New("the purchase is older than the 30 days that UPS searches")
-	case errors.Is(err, errNotFound):
-		return nil, nil
-	case err != nil:
-		return nil, fmt.Errorf("looking up reference %s: %w", q.Reference, err)
+		return nil, errors.New("the label recovery response is not readable")
 	}
 	var labels []carrier.Label
-	for _, l := range slices.Concat(found.Labels, found.Candidates) {
-		trackingNo := clean(l.TrackingNo)
-		if !trackingPattern.MatchString(trackingNo) {
+	for _, found := range slices.Concat(body.Found.Labels, body.Found.Candidates) {
+		l := a.foundLabel(clean(found.TrackingNo), reference)
+		if !trackingPattern.MatchString(l.ID) {
 			return nil, errors.New("label recovery returned a label without a tracking number")
 		}
-		labels = append(labels, carrier.Label{
-			ID: trackingNo, TrackingNo: trackingNo, Reference: q.Reference, Forms: found.Form.forms(),
-			Cost: carrier.Money{Currency: a.cfg.Currency}, CostUnknown: true, Test: a.Sandbox(),
-		})
+		l.Document, l.Forms = found.Image.document(format), body.Found.Form.forms()
+		labels = append(labels, l)
 	}
 	return carrierhttp.Once(labels), nil
 }
 
-// WithLookup returns the account with lookups enabled, so that their lag can be measured.
-func (a *Adapter) WithLookup() carrier.Carrier {
-	trial := *a
-	trial.cfg.Capabilities.Lookup = &carrier.Lookup{}
-	return &trial
+// foundLabel has no price, because only a purchase states one. It has no address either: UPS shows
+// postal codes shortened or corrected, so they cannot be compared with the order.
+func (a *Adapter) foundLabel(trackingNo, reference string) carrier.Label {
+	return carrier.Label{
+		ID: trackingNo, TrackingNo: trackingNo, Reference: reference,
+		Cost: carrier.Money{Currency: a.cfg.Currency}, CostUnknown: true, Test: a.Sandbox(),
+	}
+}
+
+func (a *Adapter) recoverByReference(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
+	query := object{"ReferenceValues": object{"ReferenceNumber": object{"Value": q.Reference}, "ShipperNumber": a.cfg.Account}}
+	return a.recoverLabels(ctx, query, q.Reference, formatOf(q))
+}
+
+// formatOf returns the order's format, or the smallest one if the query has no order.
+func formatOf(q carrier.Query) carrier.Format { return cmp.Or(q.Shipment.Format, carrier.ZPL) }
+
+// recoverByNumber returns the label with its document, or an error.
+func (a *Adapter) recoverByNumber(ctx context.Context, trackingNo, reference string, format carrier.Format) (carrier.Label, error) {
+	labels, err := a.recoverLabels(ctx, object{"TrackingNumber": trackingNo}, reference, format)
+	if err != nil {
+		return carrier.Label{}, err
+	}
+	for _, l := range labels {
+		if l.TrackingNo == trackingNo && len(l.Document.Content) > 0 {
+			return l, nil
+		}
+	}
+	return carrier.Label{}, fmt.Errorf("label recovery returned no %s document for the tracking number", format)
+}
+
+// Document implements [carrier.Documents] by recovering the label by its tracking number.
+func (a *Adapter) Document(ctx context.Context, r carrier.DocumentRequest) (carrier.Document, error) {
+	l, err := a.recoverByNumber(ctx, r.TrackingNo, "", r.Format)
+	return l.Document, err
 }

@@ -164,6 +164,9 @@ func (a *Adapter) payers(s carrier.Shipment) []object {
 	return []object{transport}
 }
 
+// userAgent is required with GIF labels. The value is UPS's default.
+const userAgent = "Mozilla/4.5"
+
 // labelSpecification asks for GIF in place of PDF and PNG, which UPS does not offer.
 func labelSpecification(format carrier.Format) object {
 	code := "GIF"

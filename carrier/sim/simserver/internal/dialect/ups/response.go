@@ -22,6 +22,9 @@ var failures = core.Failures{
 	core.Internal:       refusal(http.StatusInternalServerError, "20001", "General process failure."),
 }
 
+// unauthorized is the response to a bad token, and to an API that the application does not include.
+var unauthorized = refusal(http.StatusUnauthorized, "250002", "Invalid Authentication Information.")
+
 func refusal(status int, code, message string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) { refuse(w, status, code, message) }
 }

@@ -1,4 +1,4 @@
-// Package ups simulates the UPS Shipping and Rating APIs, version 2409.
+// Package ups simulates the UPS Shipping and Rating APIs, version 2409, and tracking by reference.
 package ups
 
 import (
@@ -26,11 +26,12 @@ func Register(mux *http.ServeMux, c *core.Carrier) {
 	s := &server{c}
 	mux.HandleFunc("POST /ups/security/v1/oauth/token", s.token)
 	wire.Routes{
-		"POST /ups/api/shipments/v2409/ship":               s.buy,
-		"DELETE /ups/api/shipments/v2409/void/cancel/{id}": s.void,
-		"POST /ups/api/labels/v1/recovery":                 s.recoverLabel,
-		"POST /ups/api/rating/v2409/{option}":              s.Quoting(s.rates),
-	}.Require(s.HasBearer(name), refusal(http.StatusUnauthorized, "250002", "Invalid Authentication Information.")).Register(mux)
+		"POST /ups/api/shipments/v2409/ship":                  s.buy,
+		"DELETE /ups/api/shipments/v2409/void/cancel/{id}":    s.void,
+		"POST /ups/api/labels/v1/recovery":                    s.recoverLabel,
+		"GET /ups/api/track/v1/reference/details/{reference}": s.track,
+		"POST /ups/api/rating/v2409/{option}":                 s.Quoting(s.rates),
+	}.Require(s.HasBearer(name), unauthorized).Register(mux)
 }
 
 var dialect = core.Dialect{
@@ -85,33 +86,6 @@ func (s *server) void(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusBadRequest, "190117", "The shipment has already been voided.")
 	default:
 		wire.Reply(w, http.StatusOK, wire.Object{"VoidShipmentResponse": wire.Object{"Response": successResponse, "SummaryResult": wire.Object{"Status": success}}})
-	}
-}
-
-// recoverLabel finds a label by its tracking number, or by its reference unless the mode is blind.
-func (s *server) recoverLabel(w http.ResponseWriter, r *http.Request) {
-	s.Delay()
-	body, _ := wire.ReadValue(w, r) // an unreadable request finds nothing
-	query := gjson.GetBytes(body, "LabelRecoveryRequest")
-	var found []ledger.Record
-	if charge, ok := s.Ledger.ByLabel(query.Get("TrackingNumber").Str); ok {
-		found = []ledger.Record{charge}
-	} else if !s.Blind() {
-		charges := s.Ledger.ByReference(query.Get("ReferenceValues.ReferenceNumber.Value").Str)
-		found = s.Lookup(name, charges...)
-	}
-	switch {
-	case len(found) == 0:
-		refuse(w, http.StatusBadRequest, "300007", "The shipment was not found, or is not processed yet.")
-	case len(found) > 1:
-		refuse(w, http.StatusBadRequest, "300001", "Several shipments were found.")
-	case found[0].Voided:
-		refuse(w, http.StatusBadRequest, "300033", "The shipment has been voided.")
-	default:
-		code, content := labelImage(found[0], formats[query.Get("LabelSpecification.LabelImageFormat.Code").Str])
-		wire.Reply(w, http.StatusOK, wire.Object{"LabelRecoveryResponse": wire.Object{"Response": successResponse, "LabelResults": []wire.Object{{
-			"TrackingNumber": found[0].TrackingNo, "LabelImage": wire.Object{"LabelImageFormat": wire.Object{"Code": code}, "GraphicImage": content},
-		}}}})
 	}
 }
 
