@@ -9,6 +9,7 @@ import (
 	"context"
 	"net/http"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -125,6 +126,7 @@ func Run(t *testing.T, setup func(t *testing.T) Bench) {
 		"EndedBeforeTheCallIsNotBought":      endedBefore,
 		"FindsAllLabelsOfAReference":         findsAll,
 		"FindsWhatALostAnswerBought":         findsLost,
+		"FindsByKey":                         findsByKey,
 		"EndedLookupIsAnError":               endedLookup,
 		"VoidsAndVoidsAgain":                 voids,
 		"VoidOfNothingIsRefused":             voidsNothing,
@@ -155,4 +157,19 @@ func (b Bench) purchase(n string) carrier.Purchase {
 		Reference:  "CARRIERTEST" + n,
 		Shipment:   b.Shipment,
 	}
+}
+
+// byKey reports whether the carrier finds a purchase by its key instead of its reference.
+func (b Bench) byKey() bool {
+	lookup := b.Carrier.Capabilities().Lookup
+	return lookup != nil && lookup.ByKey
+}
+
+// query asks for a purchase that began moments ago.
+func (b Bench) query(p carrier.Purchase) carrier.Query {
+	q := carrier.Query{Reference: p.Reference, RemoteID: p.RemoteID}
+	if b.byKey() {
+		q.CarrierKey, q.Shipment, q.Since = p.CarrierKey, p.Shipment, time.Now() //nolint:forbidigo // Benches use the real calendar.
+	}
+	return q
 }

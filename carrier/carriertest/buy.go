@@ -86,7 +86,7 @@ func keyHeader(t *testing.T, b Bench) {
 }
 
 func sameKey(t *testing.T, b Bench) {
-	if b.Carrier.Capabilities().Key == nil {
+	if b.Carrier.Capabilities().Class(0) != carrier.Keyed {
 		return // the promise is not made
 	}
 	for _, p := range []carrier.Purchase{b.purchase("1"), withLongKey(b.purchase("2"))} {

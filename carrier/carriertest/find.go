@@ -19,6 +19,9 @@ func findsAll(t *testing.T, b Bench) {
 		require.ErrorIs(t, err, carrier.ErrNoLookup)
 		return
 	}
+	if b.byKey() {
+		return
+	}
 	none, err := b.Carrier.Find(t.Context(), carrier.Query{Reference: first.Reference})
 	require.NoError(t, err)
 	require.Empty(t, none)
@@ -55,7 +58,7 @@ func findsLost(t *testing.T, b Bench) {
 	b.Fail(HangAfterCharge)
 	require.Equal(t, carrier.Unknown, b.buyUntilItHangs(t, p).Outcome)
 
-	found, err := b.Carrier.Find(t.Context(), carrier.Query{Reference: p.Reference, RemoteID: p.RemoteID})
+	found, err := b.Carrier.Find(t.Context(), b.query(p))
 	require.NoError(t, err)
 	require.Len(t, found, 1)
 	require.Equal(t, []Charge{{found[0].TrackingNo, found[0].Cost}}, b.Charges(p.Reference))
@@ -66,6 +69,28 @@ func findsLost(t *testing.T, b Bench) {
 	if found[0].ShipTo != nil {
 		require.Equal(t, p.Shipment.ShipTo, *found[0].ShipTo)
 	}
+}
+
+func findsByKey(t *testing.T, b Bench) {
+	if !b.byKey() {
+		return
+	}
+	p := b.prepared(t, b.purchase("1"))
+	r := b.buy(t.Context(), p)
+	requireBought(t, r)
+
+	found, err := b.Carrier.Find(t.Context(), b.query(p))
+	require.NoError(t, err)
+	require.Len(t, found, 1)
+	requireSameLabel(t, *r.Label, found[0])
+
+	p.CarrierKey += "other"
+	found, err = b.Carrier.Find(t.Context(), b.query(p))
+	require.NoError(t, err)
+	require.Empty(t, found)
+
+	_, err = b.Carrier.Find(t.Context(), carrier.Query{Reference: p.Reference})
+	require.Error(t, err, "a reference alone proves nothing")
 }
 
 // requireSameLabel compares what a look-up and a purchase both tell.
@@ -84,9 +109,9 @@ func endedLookup(t *testing.T, b Bench) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err := b.Carrier.Find(ctx, carrier.Query{Reference: b.purchase("1").Reference})
+	_, err := b.Carrier.Find(ctx, b.query(b.purchase("1")))
 	require.ErrorIs(t, err, context.Canceled)
-	_, err = b.Unreachable.Find(t.Context(), carrier.Query{Reference: b.purchase("1").Reference})
+	_, err = b.Unreachable.Find(t.Context(), b.query(b.purchase("1")))
 	require.Error(t, err)
 }
 
@@ -105,7 +130,7 @@ func voids(t *testing.T, b Bench) {
 	if b.Carrier.Capabilities().Lookup == nil {
 		return
 	}
-	found, err := b.Carrier.Find(t.Context(), carrier.Query{Reference: r.Label.Reference})
+	found, err := b.Carrier.Find(t.Context(), b.query(b.purchase("1")))
 	require.NoError(t, err)
 	require.Len(t, found, 1)
 	require.True(t, found[0].Voided)

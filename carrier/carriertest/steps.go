@@ -18,10 +18,8 @@ func prepares(t *testing.T, b Bench) {
 	first, second := b.prepared(t, p), b.prepared(t, p)
 	require.Empty(t, b.Charges(p.Reference))
 	if b.Carrier.Capabilities().Lookup != nil {
-		for _, q := range []carrier.Query{
-			{Reference: p.Reference}, {Reference: p.Reference, RemoteID: first.RemoteID}, {Reference: p.Reference, RemoteID: second.RemoteID},
-		} {
-			found, err := b.Carrier.Find(t.Context(), q)
+		for _, asked := range []carrier.Purchase{p, first, second} {
+			found, err := b.Carrier.Find(t.Context(), b.query(asked))
 			require.NoError(t, err)
 			require.Empty(t, found)
 		}

@@ -12,10 +12,7 @@ import (
 
 // Buy implements [carrier.Carrier]. The order goes out at most once however the connection fails.
 func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
-	keyed := a.cfg.Capabilities.Key != nil
-	// Where a key is honoured a passed date goes out all the same: an earlier call may have bought, and
-	// only the carrier can say so.
-	if !isDate(p.RemoteID) || !keyed && a.expired(p) {
+	if !isDate(p.RemoteID) || a.expired(p) {
 		return runOut()
 	}
 	order, err := encodeOrder(p)
@@ -27,8 +24,8 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 		return carrierhttp.Blocked(err)
 	}
 	req := a.request(ctx, http.MethodPost, tokens, purchaseRoute(p.Shipment))
-	if keyed {
-		req.Header.Set("X-Idempotency-Key", wireKey(p.CarrierKey))
+	if a.cfg.Capabilities.Key != nil {
+		req.Header.Set(keyHeader, wireKey(p.CarrierKey))
 	}
 	answer, failed := a.client.SendOnce(req, carrierhttp.JSON, order)
 	if failed != nil {
@@ -37,10 +34,12 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	answer = a.observe(tokens, answer)
 	result := judge(p, answer)
 	if result.Outcome == carrier.Rejected && a.expired(p) {
-		return runOut() // refused for its date, as far as anybody can tell
+		return runOut() // The date passed during the call, which may be why it was refused.
 	}
 	return answer.Conclude(result, a.Sandbox())
 }
+
+const keyHeader = "X-Idempotency-Key"
 
 // keySpace makes our keys UUIDs of a name space of their own (RFC 9562, section 5.5).
 var keySpace = uuid.MustParse("0b8b4c1e-6d0f-5f0a-9a52-3f2f4e6d7c11")

@@ -93,7 +93,7 @@ func TestPaymentIsAuthorisedOnce(t *testing.T) {
 	require.EqualValues(t, 1, s.access.Load())
 }
 
-// TestMailingDate: the date is chosen once, and a repeat past midnight has the bytes of the first call.
+// TestMailingDate: the date is chosen once, and is not sent after it has passed.
 func TestMailingDate(t *testing.T) {
 	t.Parallel()
 	evening := time.Date(2026, 12, 1, 23, 59, 0, 0, time.UTC)
@@ -101,7 +101,7 @@ func TestMailingDate(t *testing.T) {
 		config func(*Config)
 		sent   int64 // calls that went out
 	}{
-		"Keyed": {keyed, 2},
+		"Keyed": {keyed, 1},
 		"Blind": {blind, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -146,7 +146,7 @@ func TestNothingIsBoughtWithoutADate(t *testing.T) {
 	}
 }
 
-// TestReprintOfAnother: a key that names another label prints nothing on this one's parcel.
+// TestReprintOfAnother: a response about another label prints nothing on this one's parcel.
 func TestReprintOfAnother(t *testing.T) {
 	t.Parallel()
 	for body, want := range map[string]string{
@@ -190,14 +190,13 @@ func TestReprintThatIsCutOffIsAskedForAgain(t *testing.T) {
 	}
 }
 
-// TestReprint: by key where one is honoured, else by tracking number.
-func TestReprint(t *testing.T) {
+func TestDocumentIsReprintedByTrackingNumber(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		config    func(*Config)
 		path, key string
 	}{
-		"Keyed": {keyed, "/labels/v3/label-reprint", wireKey("carrier:c:k")},
+		"Keyed": {keyed, "/labels/v3/label-reprint/92055", ""},
 		"Blind": {blind, "/labels/v3/label-reprint/92055", ""},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -87,7 +87,6 @@ func TestNewRefuses(t *testing.T) {
 		"BadMID":       {func(c *Config) { c.MID = "1234567" }, "mid"},
 		"TooFarAhead":  {func(c *Config) { c.MailingDays = 7 }, "mailing_days"},
 		"NoClock":      {func(c *Config) { c.Now = nil }, "clock"},
-		"Lookup":       {func(c *Config) { c.Capabilities.Lookup = &carrier.Lookup{} }, "shows no labels by reference"},
 		"KeyedTooOld":  {func(c *Config) { c.Capabilities.Key = &carrier.Key{Window: time.Hour} }, "honours_key: true"},
 		"KeyedForEver": {func(c *Config) { c.HonoursKey, c.Capabilities.Key = true, &carrier.Key{} }, "key_window is needed"},
 	} {

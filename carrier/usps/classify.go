@@ -2,6 +2,7 @@ package usps
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
@@ -123,4 +124,17 @@ func (c complaint) fault() carrier.AccountFault {
 		return carrier.BadCredentials
 	}
 	return ""
+}
+
+// refusalError describes a response other than 200. It wraps a [*carrier.AccountError] if the account is at fault.
+func refusalError(a carrierhttp.Answer) error {
+	c, documented := readComplaint(a)
+	code := c.code(a.Status)
+	switch fault := c.fault(); {
+	case !documented:
+		return a.Err()
+	case a.Status == http.StatusBadRequest && fault != "":
+		return fmt.Errorf("%w: %w", a.Err(), &carrier.AccountError{Fault: fault, Code: code})
+	}
+	return fmt.Errorf("%w (error %s)", a.Err(), code)
 }

@@ -16,8 +16,9 @@ import (
 // classes returns the capabilities that match each simulator mode.
 func classes() map[simserver.Mode]carrier.Capabilities {
 	return map[simserver.Mode]carrier.Capabilities{
-		simserver.Keyed: {Key: &carrier.Key{Window: 24 * time.Hour, Margin: time.Hour}},
-		simserver.Blind: {},
+		simserver.Keyed:  {Key: &carrier.Key{Window: 24 * time.Hour, Margin: time.Hour}},
+		simserver.Lookup: {Lookup: &carrier.Lookup{}},
+		simserver.Blind:  {},
 	}
 }
 
@@ -57,7 +58,7 @@ func newAdapter(t *testing.T, baseURL string, capabilities carrier.Capabilities)
 		Account:      "1000405525",
 		Currency:     "USD",
 		Capabilities: capabilities,
-		HonoursKey:   true,
+		HonoursKey:   capabilities.Key != nil,
 		ClientID:     "waybill",
 		ClientSecret: secret,
 		CRID:         "12345678",

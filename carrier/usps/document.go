@@ -1,6 +1,7 @@
 package usps
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,73 +11,65 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// Document implements [carrier.Documents] by a reprint, of the key where one is honoured. USPS reprints
-// a label three times at most, up to its mailing date, and not once it is cancelled; it charges nothing. A
-// whole answer of another shape, or for another label, has used up one of the three and would be no better
-// the next time: those that are left are a person's. One that was cut off is asked for
-// again, and so is a gateway's page.
+// Document implements [carrier.Documents]. It reprints by tracking number, because a key may name
+// several labels. Reprints are free, but limited to three, and end on the mailing date. A complete
+// response without the label's document has used one of them, so it is not requested again.
 func (a *Adapter) Document(ctx context.Context, r carrier.DocumentRequest) (carrier.Document, error) {
-	answer, err := a.reprint(ctx, r)
+	if !trackingPattern.MatchString(r.TrackingNo) {
+		return carrier.Document{}, errors.New("reprinting: not a tracking number of this carrier")
+	}
+	answer, err := a.reprint(ctx, imageTypes[r.Format], "", routeFor(r.LabelID, reprintRoute), r.TrackingNo)
 	switch {
 	case err != nil:
 		return carrier.Document{}, fmt.Errorf("reprinting: %w", err)
 	case answer.Status != http.StatusOK:
-		return carrier.Document{}, fmt.Errorf("reprinting: %w", answer.Err())
-	case !answer.Whole || !answer.IsJSON():
-		return carrier.Document{}, errors.New("reprinting: the response was cut off, or is not the carrier's")
+		return carrier.Document{}, fmt.Errorf("reprinting: %w", refusalError(answer))
 	}
-	return readReprint(answer, r)
-}
-
-// reprinted is the answer to a reprint. How it is laid out is known of second-hand only, and whether it
-// names the label not for certain: where it does, in either place, it must be the one that was asked for.
-type reprinted struct {
-	TrackingNo string `json:"trackingNumber"`
-	Metadata   struct {
-		TrackingNo string `json:"trackingNumber"`
-	} `json:"labelMetadata"`
-	Image carrierhttp.Base64 `json:"labelImage"`
-}
-
-func readReprint(answer carrierhttp.Answer, r carrier.DocumentRequest) (carrier.Document, error) {
-	var printed reprinted
+	w, ok := readReprint(answer)
 	switch {
-	case !answer.Decode(&printed):
+	case !ok:
 		return carrier.Document{}, fmt.Errorf("reprinting: %w: not readable", carrier.ErrNoDocument)
-	case printed.isAnother(r.TrackingNo):
+	case cmp.Or(w.number(), r.TrackingNo) != r.TrackingNo:
 		return carrier.Document{}, fmt.Errorf("reprinting: %w: another label", carrier.ErrNoDocument)
 	}
-	d := carrierhttp.DocumentOf(r.Format, printed.Image)
+	d := w.document(r.Format)
 	if len(d.Content) == 0 {
 		return carrier.Document{}, fmt.Errorf("reprinting: %w: not a file of format %s", carrier.ErrNoDocument, r.Format)
 	}
 	return d, nil
 }
 
-func (r reprinted) isAnother(trackingNo string) bool {
-	named := func(no string) bool { return no != "" && no != trackingNo }
-	return named(r.TrackingNo) || named(r.Metadata.TrackingNo)
-}
+// reprintRoute serves outbound and return labels.
+const reprintRoute = "label-reprint"
 
-func (a *Adapter) reprint(ctx context.Context, r carrier.DocumentRequest) (carrierhttp.Answer, error) {
-	segments := []string{routeFor(r.LabelID, "label-reprint")}
-	keyed := a.cfg.Capabilities.Key != nil
-	if !keyed {
-		if !trackingPattern.MatchString(r.TrackingNo) {
-			return carrierhttp.Answer{}, errors.New("not a tracking number of this carrier")
-		}
-		segments = append(segments, r.TrackingNo)
-	}
-	body := map[string]image{"imageInfo": {Type: imageTypes[r.Format], Label: label4x6}}
+// reprint requests a label again. The key may be empty. A 200 that is cut off or is not JSON is an error.
+func (a *Adapter) reprint(ctx context.Context, imageType, key string, segments ...string) (carrierhttp.Answer, error) {
 	tokens, err := a.authorise(ctx)
 	if err != nil {
 		return carrierhttp.Answer{}, err
 	}
 	req := a.request(ctx, http.MethodPost, tokens, segments...)
-	if keyed {
-		req.Header.Set("X-Idempotency-Key", wireKey(r.CarrierKey))
+	if key != "" {
+		req.Header.Set(keyHeader, key)
 	}
-	answer, err := a.client.DoJSON(req, body)
-	answer = a.observe(tokens, answer)
-	return flatten(answer), err
+	answer, err := a.client.DoJSON(req, map[string]image{"imageInfo": {Type: imageType, Label: label4x6}})
+	answer = flatten(a.observe(tokens, answer))
+	if err == nil && answer.Status == http.StatusOK && (!answer.Whole || !answer.IsJSON()) {
+		err = errors.New("the response was cut off, or is not the carrier's")
+	}
+	return answer, err
+}
+
+// readReprint merges the metadata and the image of a reprint. A flattened multipart response has the
+// metadata at its top level.
+func readReprint(answer carrierhttp.Answer) (wireLabel, bool) {
+	var w wireLabel
+	nested := struct {
+		Outbound *wireLabel `json:"labelMetadata"`
+		Return   *wireLabel `json:"returnLabelMetadata"`
+	}{&w, &w}
+	ok := answer.Decode(&nested)
+	w.Image, w.ReturnImage = nil, nil // Images are never part of the metadata.
+	ok = ok && answer.Decode(&w)
+	return w, ok
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json/jsontext"
 	"errors"
 	"regexp"
-	"slices"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
@@ -25,13 +24,7 @@ type wireLabel struct {
 	Image       carrierhttp.Base64 `json:"labelImage"`
 	ReturnImage carrierhttp.Base64 `json:"returnLabelImage"`
 
-	Duties struct {
-		Fee   jsontext.Value `json:"packageFee"`
-		Items []struct {
-			Duty jsontext.Value `json:"dutyPrice"`
-			Tax  jsontext.Value `json:"taxPrice"`
-		} `json:"itemCosts"`
-	} `json:"prepaidDutiesTaxesFees"`
+	Duties duties `json:"prepaidDutiesTaxesFees"`
 }
 
 type tracking struct {
@@ -40,10 +33,6 @@ type tracking struct {
 }
 
 func (t tracking) number() string { return cmp.Or(t.Domestic, t.International) }
-
-type charge struct {
-	Price jsontext.Value `json:"price"`
-}
 
 var errNotALabel = errors.New("not a complete label")
 
@@ -91,52 +80,36 @@ func readLabel(p carrier.Purchase, a carrierhttp.Answer) (carrier.Label, error) 
 	if w.number() == "" && carrierhttp.Absent(w.Postage) {
 		return carrier.Label{}, errNotALabel
 	}
-	cents, err := w.total()
-	if err != nil {
-		return carrier.Label{}, err
-	}
-	weight, err := w.weight()
-	if err != nil {
-		return carrier.Label{}, err
-	}
-	if len(w.Image) == 0 {
-		w.Image = w.ReturnImage
-	}
-	return carrier.Label{
-		ID:          labelID(p.Shipment, w.number()),
+	return w.label(p.Reference, p.Shipment)
+}
+
+// label converts the response. USPS echoes neither the reference nor the service. If the price or the
+// weight is not readable, label returns an error, and a label in which that value is unknown.
+func (w wireLabel) label(reference string, s carrier.Shipment) (carrier.Label, error) {
+	cents, known, priceErr := w.total()
+	weight, weightErr := w.weight()
+	l := carrier.Label{
+		ID:          labelID(s, w.number()),
 		TrackingNo:  w.number(),
-		Reference:   p.Reference, // the carrier echoes none: it is the answer to this very order
-		Service:     p.Shipment.Service,
+		Reference:   reference,
+		Service:     s.Service,
 		WeightG:     weight,
 		WeightStepG: units.Pound.Step(poundDecimals),
 		Cost:        carrier.Money{Cents: cents, Currency: "USD"},
-		CostUnknown: carrierhttp.Absent(w.Postage) || p.Shipment.Return && cents == 0,
-		Document:    carrierhttp.DocumentOf(p.Shipment.Format, w.Image),
-	}, nil
+		CostUnknown: !known || s.Return && cents == 0,
+		Document:    w.document(s.Format),
+	}
+	if prepaysDuties(s) && !w.prepaid() {
+		l.Warning = carrier.WarningDutiesNotPrepaid
+	}
+	return l, cmp.Or(priceErr, weightErr)
 }
 
-// total is postage and everything on top of it: the postage alone is not what is charged.
-func (w wireLabel) total() (int64, error) {
-	if carrierhttp.Absent(w.Postage) {
-		return 0, nil
+func (w wireLabel) document(f carrier.Format) carrier.Document {
+	if len(w.Image) == 0 {
+		return carrierhttp.DocumentOf(f, w.ReturnImage)
 	}
-	prices := []jsontext.Value{w.Duties.Fee}
-	for _, item := range w.Duties.Items {
-		prices = append(prices, item.Duty, item.Tax)
-	}
-	prices = append(slices.DeleteFunc(prices, carrierhttp.Absent), w.Postage)
-	for _, c := range slices.Concat(w.Extras, w.Fees) {
-		prices = append(prices, c.Price)
-	}
-	var sum int64
-	for _, price := range prices {
-		cents, err := carrierhttp.Cents(price, "USD")
-		if err != nil || cents < 0 {
-			return 0, errNotALabel
-		}
-		sum += cents
-	}
-	return sum, nil
+	return carrierhttp.DocumentOf(f, w.Image)
 }
 
 // weight is 0 if the answer does not say it in pounds.

@@ -47,6 +47,17 @@ func insuredValue(s carrier.Shipment) jsontext.Value {
 	return carrierhttp.Number(carrier.Money(*s.InsuredValue))
 }
 
+func imageType(s carrier.Shipment) string {
+	if s.LabelDPI == 300 {
+		return "ZPL300DPI"
+	}
+	return imageTypes[s.Format]
+}
+
+func prepaysDuties(s carrier.Shipment) bool {
+	return s.Customs != nil && s.Customs.DutiesPaidBy == carrier.Sender
+}
+
 // addOptions completes the request for the domestic, the return or the international route.
 // Saturday delivery needs no field: USPS always delivers then.
 func (o *order) addOptions(s carrier.Shipment) {
@@ -60,15 +71,13 @@ func (o *order) addOptions(s carrier.Shipment) {
 	for _, reference := range s.PrintedReferences() {
 		p.References = append(p.References, customerValue{Number: reference, Print: true})
 	}
-	if s.LabelDPI == 300 {
-		o.Image.Type = "ZPL300DPI"
-	}
+	o.Image.Type = imageType(s)
 	if c := s.Customs; c != nil {
 		o.Customs = customsForm(s)
 		o.From.Firm = cmp.Or(o.From.Firm, s.ShipFrom.Name)      // error 160023
 		p.References = p.References[:min(len(p.References), 2)] // error 160315
 		p.Options["nonDeliveryOption"] = strings.ToUpper(c.Undeliverable)
-		p.PrepayDuties = c.DutiesPaidBy == carrier.Sender
+		p.PrepayDuties = prepaysDuties(s)
 	}
 	switch {
 	case abroad(s):

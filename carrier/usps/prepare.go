@@ -31,10 +31,12 @@ func (a *Adapter) mailingDate(s carrier.Shipment) string {
 	return s.ShipDate
 }
 
-// now returns the time at the warehouse, or in Central Time if a new day has begun there. USPS refuses
+func (a *Adapter) now(s carrier.Shipment) time.Time { return localTime(a.cfg.Now(), s) }
+
+// localTime returns t at the warehouse, or in Central Time if a new day has begun there. USPS refuses
 // a past mailing date, and is assumed to judge that in Central Time.
-func (a *Adapter) now(s carrier.Shipment) time.Time {
-	local := calendar.In(a.cfg.Now(), s.TimeZone)
+func localTime(t time.Time, s carrier.Shipment) time.Time {
+	local := calendar.In(t, s.TimeZone)
 	if central := calendar.In(local, "America/Chicago"); central.Format(time.DateOnly) > local.Format(time.DateOnly) {
 		return central
 	}

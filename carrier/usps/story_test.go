@@ -10,8 +10,7 @@ import (
 	"waybill/carrier/usps"
 )
 
-// TestReprints: three at most, and none of a cancelled label. The bench's carrier has both spellings of a
-// reprint, by key and by tracking number.
+// TestReprints: three at most, and none of a cancelled label.
 func TestReprints(t *testing.T) {
 	t.Parallel()
 	for mode, capabilities := range classes() {

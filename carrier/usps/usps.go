@@ -1,18 +1,12 @@
-// Package usps is the adapter of the United States Postal Service's Labels API, version 3 (domestic,
-// return and international labels). Its sources are the vendor's description of version 3.9.13, as others redistribute it, and
-// what clients in the open do; nothing in it was confirmed by the vendor. It is the adapter of
+// Package usps is the adapter for version 3 of the USPS Labels API: domestic, return and international
+// labels. It follows USPS's specification 3.9.13 and public reports; USPS has confirmed none of it.
 //
-//   - a keyed carrier, where the account's version of the API honours X-Idempotency-Key (3.9.13 and
-//     later): the same key with the same body is answered with the same label. How long a key is
-//     remembered is not stated, so the configuration must set a window;
-//   - a blind carrier otherwise: no label can be found by our reference.
+// Sources disagree on whether a repeated X-Idempotency-Key sells a second label, so the key is never
+// trusted to deduplicate. Accounts of class lookup or keyed send it, and recover a lost purchase by
+// reprinting with it. Accounts of class blind send no key.
 //
-// A label needs the date on which it will be mailed, and a repeat must have the bytes of the first
-// attempt, also past midnight. So the date is fixed before the purchase, as what [Adapter.Prepare]
-// made, together with the authorisation of the payment.
-//
-// It never sleeps, retries, follows a redirect, or repeats what an answer said except through
-// [carrier.Sanitise]. Phone numbers are sent only abroad, and email addresses never.
+// A label needs a mailing date. [Adapter.Prepare] fixes it before the purchase, so that a repeated
+// call has the same bytes and a lookup knows until when USPS reprints the label.
 package usps
 
 import (
@@ -43,10 +37,11 @@ type Config struct {
 	Account  string `yaml:"-"`
 	Currency string `yaml:"-"`
 
-	// Capabilities say what this account honours. Without Key, no idempotency header is sent.
+	// Capabilities with Key or Lookup make the account send a key and recover purchases with it. The
+	// adapter then reports both. Lookup.Lag defaults to 10 seconds and Lookup.Processing to 2 minutes.
 	Capabilities carrier.Capabilities `yaml:"-"`
 
-	// HonoursKey says that the account's version of the API is 3.9.13 or later.
+	// HonoursKey is required with Capabilities.Key. It says that the account's API accepts the key.
 	HonoursKey bool `yaml:"honours_key"`
 
 	// ClientID and ClientSecret are the application's credentials.
@@ -102,6 +97,7 @@ func New(cfg Config) (*Adapter, error) {
 	if err := cmp.Or(err, errors.Join(cfg.check(), cfg.checkPromises())); err != nil {
 		return nil, err
 	}
+	cfg.Capabilities = withRecovery(cfg.Capabilities)
 	cfg.Capabilities.Void = true
 	a := &Adapter{
 		cfg:    cfg,
@@ -138,10 +134,8 @@ func (cfg Config) check() error {
 func (cfg Config) checkPromises() error {
 	key := cfg.Capabilities.Key
 	switch {
-	case cfg.Capabilities.Lookup != nil:
-		return errors.New("usps shows no labels by reference: leave lookup_lag and lookup_processing out")
 	case key != nil && !cfg.HonoursKey:
-		return errors.New("class keyed needs honours_key: true, and that is true of Labels API 3.9.13 and later only")
+		return errors.New("class keyed needs honours_key: true; class lookup is recommended and needs no such setting")
 	case key != nil && key.Window == 0:
 		return errors.New("key_window is needed: usps does not say for how long it remembers a key")
 	}
@@ -162,11 +156,6 @@ func (a *Adapter) Sandbox() bool { return a.client.Host() == "apis-tem.usps.com"
 
 // Close drops idle connections. Calls under way are not disturbed.
 func (a *Adapter) Close() { a.client.Close() }
-
-// Find implements [carrier.Carrier]: USPS lists no labels.
-func (a *Adapter) Find(context.Context, carrier.Query) ([]carrier.Label, error) {
-	return nil, carrier.ErrNoLookup
-}
 
 // labelsJSON asks for one JSON document: the default is a multipart message, and application/json
 // changes only the type of its first part.

@@ -2,6 +2,7 @@ package usps
 
 import (
 	"net/http"
+	"strings"
 	"time"
 
 	"waybill/carrier/sim/simserver/internal/core"
@@ -12,7 +13,10 @@ import (
 // labelHandler handles a request about an existing label.
 type labelHandler func(w http.ResponseWriter, r *http.Request, charge ledger.Record)
 
-// byKey finds the label by its idempotency key. These routes exist only in keyed mode.
+// keyMemory is how long after its mailing date a label can be found by its key.
+const keyMemory = 7 * 24 * time.Hour
+
+// byKey finds the latest label that was bought with the request's key. Blind mode finds none.
 func (s *server) byKey(next labelHandler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		s.Delay()
@@ -20,27 +24,34 @@ func (s *server) byKey(next labelHandler) http.HandlerFunc {
 		if !ok {
 			return
 		}
-		switch charge, found := s.ByKey(key); {
-		case !s.Keyed() || key == "":
-			refuse(w, http.StatusNotFound, "", keyHeader, "There is no such resource.")
-		case !found || charge.Dialect != name:
-			refuse(w, http.StatusBadRequest, "", keyHeader, "Order not found")
-		default:
-			w.Header().Set(keyHeader, key)
-			next(w, r, charge)
+		if key == "" {
+			refuse(w, http.StatusBadRequest, "", keyParameter, "It is required.")
+			return
 		}
+		charge, found := s.Ledger.ByKey(key)
+		if !found || !servedBy(r, charge) || s.Blind() || !s.Visible(charge) || s.KeyExpired(charge.At) || s.sinceMailing(charge) >= keyMemory {
+			refuse(w, http.StatusBadRequest, "160412", keyParameter, "Idempotency-Key not found for a mailing date within the last 7 days")
+			return
+		}
+		w.Header().Set(keyHeader, key)
+		next(w, r, charge)
 	}
 }
 
 func (s *server) byTrackingNo(next labelHandler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		s.Delay()
-		if charge, found := s.ByLabel(name, r.PathValue("trackingNumber")); found {
+		if charge, found := s.ByLabel(name, r.PathValue("trackingNumber")); found && servedBy(r, charge) {
 			next(w, r, charge)
 		} else {
-			refuse(w, http.StatusBadRequest, "", "trackingNumber", "Order not found")
+			refuse(w, http.StatusBadRequest, "160378", "trackingNumber", "Tracking number not found for a mailing date within the last 45 days")
 		}
 	}
+}
+
+// servedBy reports whether the label was sold by the API, domestic or international, that r calls.
+func servedBy(r *http.Request, charge ledger.Record) bool {
+	return charge.Dialect == name && strings.Contains(r.URL.Path, internationalRoute) == (classes[charge.Order.Service] == internationalRoute)
 }
 
 type cancelResponse struct {
@@ -65,14 +76,22 @@ func (s *server) cancel(w http.ResponseWriter, r *http.Request, charge ledger.Re
 }
 
 // mailed reports whether the mailing date has passed.
-func (s *server) mailed(charge ledger.Record) bool {
+func (s *server) mailed(charge ledger.Record) bool { return s.sinceMailing(charge) >= 0 }
+
+// sinceMailing returns the time since the end of the label's mailing date.
+func (s *server) sinceMailing(charge ledger.Record) time.Duration {
 	day, _ := time.Parse(time.DateOnly, ledger.DecodeRequest[orderRequest](charge).Package.MailingDate)
-	return !s.Now().Before(day.Add(35 * time.Hour)) // midnight in American Samoa
+	return s.Now().Sub(day.Add(35 * time.Hour)) // midnight in American Samoa
 }
 
 func (s *server) reprint(w http.ResponseWriter, r *http.Request, charge ledger.Record) {
 	var body struct {
-		ImageInfo imageInfo `json:"imageInfo"`
+		ImageInfo struct {
+			ImageType        string `json:"imageType"`
+			LabelType        string `json:"labelType"`
+			SuppressPostage  bool   `json:"suppressPostage"`
+			SuppressMailDate bool   `json:"suppressMailDate"`
+		} `json:"imageInfo"`
 	}
 	_, err := wire.ReadJSON(w, r, &body)
 	f := formats[body.ImageInfo.ImageType]
@@ -81,26 +100,28 @@ func (s *server) reprint(w http.ResponseWriter, r *http.Request, charge ledger.R
 		refuse(w, http.StatusBadRequest, "", "body", err.Error())
 	case f == "":
 		refuse(w, http.StatusBadRequest, "", "imageInfo.imageType", "The simulator prints PDF, PNG, ZPL203DPI and ZPL300DPI.")
+	case f == "png" && charge.Order.Customs:
+		refuse(w, http.StatusBadRequest, "", "imageInfo.imageType", "A label with a customs form cannot be printed as PNG.")
 	case charge.Voided:
-		refuse(w, http.StatusBadRequest, "", "trackingNumber", "Canceled labels are not eligible for reprint")
+		refuse(w, http.StatusBadRequest, "160979", "trackingNumber", "Canceled labels are unavailable for reprint")
 	case s.mailed(charge):
-		refuse(w, http.StatusBadRequest, "", "trackingNumber", "The mailing date is over")
-	case !s.countReprint(charge.LabelID):
-		refuse(w, http.StatusBadRequest, "", "trackingNumber", "The label was printed as often as can be")
+		refuse(w, http.StatusBadRequest, "160381", "trackingNumber", "Labels past their mailingDate are unavailable for reprint")
 	default:
-		wire.Reply(w, http.StatusOK, newReprint(charge, f))
+		if n := s.countReprint(charge.LabelID); n <= maxReprints {
+			wire.Reply(w, http.StatusOK, newReprint(charge, f, n))
+		} else {
+			refuse(w, http.StatusBadRequest, "160382", "reprintInfo.reprintCount", "This label has reached the reprint limit of 3 reprints")
+		}
 	}
 }
 
+// maxReprints is shared by reprints by key and by tracking number.
 const maxReprints = 3
 
-// countReprint counts a reprint, or returns false if the label has reached the limit.
-func (s *server) countReprint(id string) bool {
+// countReprint returns the number of the label's next reprint.
+func (s *server) countReprint(id string) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.reprints[id] >= maxReprints {
-		return false
-	}
 	s.reprints[id]++
-	return true
+	return s.reprints[id]
 }

@@ -67,15 +67,17 @@ func newLabel(charge ledger.Record, f ledger.Format) labelResponse {
 	return label
 }
 
-// reprintResponse separates the image from the label's other fields.
-type reprintResponse struct {
-	Metadata labelResponse `json:"labelMetadata"`
-	Image    string        `json:"labelImage"`
-}
-
-func newReprint(charge ledger.Record, f ledger.Format) reprintResponse {
+// newReprint separates the image from the label's other fields. A return has its own field names.
+func newReprint(charge ledger.Record, f ledger.Format, number int) wire.Object {
 	label := newLabel(charge, f)
 	image := label.LabelImage + label.ReturnImage
 	label.LabelImage, label.ReturnImage = "", ""
-	return reprintResponse{Metadata: label, Image: image}
+	prefix := "label"
+	if classes[charge.Order.Service] == returnRoute {
+		prefix = "returnLabel"
+	}
+	return wire.Object{
+		prefix + "Metadata": label, prefix + "Image": image,
+		"reprintInfo": wire.Object{"reprintNumber": number, "reprintLimit": maxReprints},
+	}
 }

@@ -22,6 +22,9 @@ const (
 	name      = "usps"
 	keyHeader = "X-Idempotency-Key"
 
+	// keyParameter is how errors name the key.
+	keyParameter = "Header: " + keyHeader
+
 	// jsonMediaType selects a JSON response. The default at USPS is multipart, which is not simulated.
 	jsonMediaType = "application/vnd.usps.labels+json"
 )
@@ -50,6 +53,7 @@ func Register(mux *http.ServeMux, c *core.Carrier) {
 		"POST /usps/labels/v3/return-label":                   s.buy,
 
 		"POST /usps/international-labels/v3/international-label":                          s.buy,
+		"DELETE /usps/international-labels/v3/international-label":                        s.byKey(s.cancel),
 		"DELETE /usps/international-labels/v3/international-label/{trackingNumber}":       s.byTrackingNo(s.cancel),
 		"POST /usps/international-labels/v3/international-label-reprint":                  s.byKey(s.reprint),
 		"POST /usps/international-labels/v3/international-label-reprint/{trackingNumber}": s.byTrackingNo(s.reprint),
@@ -71,11 +75,11 @@ var dialect = core.Dialect{
 	},
 }
 
-// readKey returns the idempotency key, or responds with an error. Modes other than keyed simulate API
-// versions before 3.9.13, which ignore the header.
+// readKey returns the idempotency key, or responds with an error. In keyed mode a repeated key returns
+// the same label. In lookup mode it sells another, but finds the label. Blind mode ignores it.
 func (s *server) readKey(w http.ResponseWriter, r *http.Request) (key string, ok bool) {
 	key = r.Header.Get(keyHeader)
-	if key != "" && s.Keyed() && !wire.IsUUID(key) {
+	if key != "" && !s.Blind() && !wire.IsUUID(key) {
 		refuse(w, http.StatusBadRequest, "", keyHeader, "The key must be a UUID.")
 		return "", false
 	}

@@ -92,8 +92,40 @@ func TestKey(t *testing.T) {
 	require.NoError(t, s.SetFaults(simserver.Faults{Mode: simserver.Blind}))
 	buy(t, s, keyHeader, key1)
 	require.Len(t, s.Entries(), 2, "an older version knows no key")
-	status, _, _ = s.Send(t, newRequest(t, s, "POST", "/label-reprint", `{}`, keyHeader, key1))
-	require.Equal(t, 404, status)
+	requireReprintRefused(t, s, "160412")
+
+	require.NoError(t, s.SetFaults(simserver.Faults{Mode: simserver.Lookup}))
+	third := buy(t, s, keyHeader, key1)
+	require.Len(t, s.Entries(), 3, "a repeated key sells another label")
+	_, _, resp = s.Send(t, newRequest(t, s, "POST", "/label-reprint", `{}`, keyHeader, key1))
+	require.Equal(t, third["trackingNumber"], simtest.At(resp, "labelMetadata", "trackingNumber"))
+}
+
+func requireReprintRefused(t *testing.T, s *simtest.Server, code string) {
+	t.Helper()
+	status, _, resp := s.Send(t, newRequest(t, s, "POST", "/label-reprint", `{}`, keyHeader, key1))
+	require.Equal(t, 400, status)
+	require.Equal(t, code, simtest.At(resp, "error", "errors", 0, "code"))
+}
+
+func TestReprintByKeyOverTime(t *testing.T) {
+	t.Parallel()
+	s := simtest.New(t, nil)
+	require.NoError(t, s.SetFaults(simserver.Faults{Mode: simserver.Lookup, LookupLagMS: 1000}))
+	buy(t, s, keyHeader, key1)
+	requireReprintRefused(t, s, "160412")
+	s.Advance(time.Second)
+	for n := 1; n <= 3; n++ {
+		_, _, resp := s.Send(t, newRequest(t, s, "POST", "/label-reprint", `{}`, keyHeader, key1))
+		require.EqualValues(t, n, simtest.At(resp, "reprintInfo", "reprintNumber"))
+	}
+	requireReprintRefused(t, s, "160382")
+	s.Advance(48 * time.Hour)
+	requireReprintRefused(t, s, "160381")
+	s.Send(t, newRequest(t, s, "DELETE", "/label", "", keyHeader, key1))
+	requireReprintRefused(t, s, "160979")
+	s.Advance(7 * 24 * time.Hour)
+	requireReprintRefused(t, s, "160412")
 }
 
 func TestMeasuresTheLongestSide(t *testing.T) {
