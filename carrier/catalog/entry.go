@@ -46,14 +46,20 @@ type entry struct {
 	SecretFile string `yaml:"secret_file"`
 	SecretEnv  string `yaml:"secret_env"`
 
+	// The secret of a separate tracking project, for kinds that have one.
+	TrackingSecretFile string `yaml:"tracking_secret_file"`
+	TrackingSecretEnv  string `yaml:"tracking_secret_env"`
+	trackingSecret     string
+
 	Egress  egress.Settings `yaml:",inline"`
 	network *http.Transport // built from Egress
 
 	// Options are what only this kind of carrier needs.
 	Options map[string]any `yaml:"options"`
 
-	// Secret is here to be refused with advice.
-	Secret any `yaml:"secret"`
+	// Secret and TrackingSecret are here to be refused with advice.
+	Secret         any `yaml:"secret"`
+	TrackingSecret any `yaml:"tracking_secret"`
 }
 
 // namePattern keeps names fit for requests, metrics, queues and file names.
@@ -67,11 +73,13 @@ func (e entry) build(src source) (listed, error) {
 		return listed{}, fmt.Errorf("kind: must be one of %s", strings.Join(slices.Sorted(maps.Keys(adapters)), ", "))
 	}
 	secret, err := src.secret(e)
+	trackingSecret, trackingErr := src.resolve("tracking_secret", e.TrackingSecret, e.TrackingSecretFile, e.TrackingSecretEnv)
 	orderDefaults, defaultsErr := e.Defaults.parse()
-	if err = errors.Join(e.check(), e.checkClass(), defaultsErr, err); err != nil {
+	if err = errors.Join(e.check(), e.checkClass(), defaultsErr, err, trackingErr); err != nil {
 		return listed{}, err
 	}
 	e.SecretFile = src.path(e.SecretFile)
+	e.trackingSecret, e.TrackingSecretFile = trackingSecret, src.path(e.TrackingSecretFile)
 	e.Egress.CAFile = src.path(e.Egress.CAFile)
 	if e.network, err = e.Egress.Transport(src.getenv); err != nil {
 		return listed{}, err
@@ -175,21 +183,26 @@ type source struct {
 	getenv func(string) string
 }
 
-// secret returns "" if the carrier needs none. Its errors never hold one.
 func (s source) secret(e entry) (string, error) {
+	return s.resolve("secret", e.Secret, e.SecretFile, e.SecretEnv)
+}
+
+// resolve reads the settings NAME, NAME_file and NAME_env. It returns "" if none is set. Its errors
+// never hold a secret.
+func (s source) resolve(name string, inline any, file, variable string) (string, error) {
 	switch {
-	case e.Secret != nil:
-		return "", errors.New("secret: is not allowed in this file: name a file in secret_file, or a variable in secret_env")
-	case e.SecretFile != "" && e.SecretEnv != "":
-		return "", errors.New("secret_file, secret_env: give only one of them")
-	case e.SecretEnv != "":
-		secret := s.getenv(e.SecretEnv)
+	case inline != nil:
+		return "", fmt.Errorf("%[1]s: is not allowed in this file: name a file in %[1]s_file, or a variable in %[1]s_env", name)
+	case file != "" && variable != "":
+		return "", fmt.Errorf("%[1]s_file, %[1]s_env: give only one of them", name)
+	case variable != "":
+		secret := s.getenv(variable)
 		if secret == "" {
-			return "", fmt.Errorf("secret_env: the variable %s is not set", e.SecretEnv)
+			return "", fmt.Errorf("%s_env: the variable %s is not set", name, variable)
 		}
 		return secret, nil
-	case e.SecretFile != "":
-		return readSecret(s.path(e.SecretFile))
+	case file != "":
+		return readSecret(name+"_file", s.path(file))
 	}
 	return "", nil
 }
@@ -201,14 +214,14 @@ func (s source) path(name string) string {
 	return filepath.Join(s.folder, name)
 }
 
-func readSecret(path string) (string, error) {
+func readSecret(setting, path string) (string, error) {
 	content, err := os.ReadFile(path) //nolint:gosec // G304: the operator names it, in a file that holds secrets' places.
 	if err != nil {
-		return "", fmt.Errorf("secret_file: %w", err)
+		return "", fmt.Errorf("%s: %w", setting, err)
 	}
 	secret := strings.TrimSpace(string(content))
 	if secret == "" {
-		return "", fmt.Errorf("secret_file: %s is empty", path)
+		return "", fmt.Errorf("%s: %s is empty", setting, path)
 	}
 	return secret, nil
 }

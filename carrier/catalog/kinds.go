@@ -48,13 +48,17 @@ func kind[Config any, A adapter](build func(Config) (A, error)) func(entry, stri
 		if err != nil {
 			return nil, fmt.Errorf("options: %w", err)
 		}
+		fields := reflect.ValueOf(&cfg).Elem()
+		if e.trackingSecret != "" && !fields.FieldByName("TrackingSecret").IsValid() {
+			return nil, fmt.Errorf("tracking_secret_file, tracking_secret_env: %s has no separate tracking credentials", e.Kind)
+		}
 		for name, value := range map[string]any{
 			"Name": e.Name, "BaseURL": e.BaseURL, "Account": e.Account, "Currency": e.Currency, "Network": e.network,
 			"Capabilities": e.capabilities(), "Secret": secret, "ClientSecret": secret, "SecretFile": e.SecretFile,
-			"ExtraServices": e.ExtraServices,
+			"ExtraServices": e.ExtraServices, "TrackingSecret": e.trackingSecret, "TrackingSecretFile": e.TrackingSecretFile,
 			"Now": time.Now, //nolint:forbidigo // Carriers use the real calendar; tests build the adapter themselves.
 		} {
-			if field := reflect.ValueOf(&cfg).Elem().FieldByName(name); field.IsValid() {
+			if field := fields.FieldByName(name); field.IsValid() {
 				field.Set(reflect.ValueOf(value))
 			}
 		}

@@ -86,13 +86,16 @@ func TestJudgeVoid(t *testing.T) {
 		want   carrier.VoidState
 	}{
 		"Cancelled":     {200, `{"output": {"cancelledShipment": true, "cancelledHistory": true, "successMessage": "Success"}}`, carrier.Voided},
-		"Before":        {200, `{"output": {"cancelledShipment": false, "cancelledHistory": true}}`, carrier.Voided},
+		"Before":        {200, `{"output": {"cancelledShipment": false, "cancelledHistory": true, "message": "It is already in a deleted state."}}`, carrier.Voided},
+		"HistoryOnly":   {200, `{"output": {"cancelledShipment": false, "cancelledHistory": true}}`, carrier.VoidUnknown},
+		"EmptyOutput":   {200, `{"output": {}}`, carrier.VoidUnknown},
 		"NotCancelled":  {200, `{"output": {"cancelledShipment": false, "cancelledHistory": false}}`, carrier.VoidRefused},
 		"ErrorsInside":  {200, `{"errors": [{"code": "A.B"}], "output": {"cancelledShipment": true}}`, carrier.VoidUnknown},
 		"NoOutput":      {200, `{}`, carrier.VoidUnknown},
 		"BooleanAsText": {200, `{"output": {"cancelledShipment": "true"}}`, carrier.VoidUnknown},
 		"NotJSON":       {200, `true`, carrier.VoidUnknown},
-		"Refused":       {400, failure("SHIPMENT.USER.UNAUTHORIZED"), carrier.VoidRefused},
+		"Refused":       {400, failure("SHIPMENT.ALREADY.TENDERED"), carrier.VoidRefused},
+		"AccountFault":  {400, failure("SHIPMENT.USER.UNAUTHORIZED"), carrier.VoidUnknown},
 		"400OfItsOwn":   {400, failure("SYSTEM.UNEXPECTED.ERROR"), carrier.VoidUnknown},
 		"400Nothing":    {400, `{}`, carrier.VoidUnknown},
 		"OfAPerson":     {400, `{"errors": [{"code": "A.B", "message": "Ada Jones"}]}`, carrier.VoidRefused},

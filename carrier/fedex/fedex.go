@@ -1,12 +1,11 @@
-// Package fedex is the adapter of FedEx's Ship API, version 1. Its sources are the vendor's models as
-// others redistribute them, the vendor's page on rate limits, and what clients in the open do.
+// Package fedex is the adapter for FedEx's Ship, Rate and Track APIs, version 1.
 //
-// FedEx is a blind carrier: it honours no key, lists no labels, and prints none again.
-// x-customer-transaction-id is only echoed, and bears our reference. After an unknown outcome nothing
-// may be sent again; an invoice or a person decides.
+// FedEx is a blind carrier: it has no idempotency key and cannot reprint a label. It only echoes
+// x-customer-transaction-id, which holds our reference. With tracking credentials, [Adapter.Search] can
+// show that a lost purchase was sold, but never that it was not.
 //
-// The adapter never sleeps, retries, follows a redirect, or repeats what an answer said except through
-// [carrier.Sanitise]. E-mail addresses are not sent.
+// The adapter never sleeps, repeats a purchase or follows a redirect. It passes FedEx's text through
+// [carrier.Sanitise].
 package fedex
 
 import (
@@ -18,6 +17,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/oauth2"
 
@@ -45,6 +45,16 @@ type Config struct {
 	ClientID     string `yaml:"client_id"`
 	ClientSecret string `yaml:"-"`
 
+	// TrackingClientID and TrackingSecret are the keys of a separate project with the Track API. They are
+	// optional and enable [Adapter.Search]. TrackingSecretFile works like SecretFile.
+	TrackingClientID   string `yaml:"tracking_client_id"`
+	TrackingSecret     string `yaml:"-"`
+	TrackingSecretFile string `yaml:"-"`
+
+	// ReplaceLostLabels allows a label that a search has found to be cancelled and bought again. It needs
+	// tracking credentials.
+	ReplaceLostLabels bool `yaml:"replace_lost_labels"`
+
 	// PickupType is how parcels get to FedEx; empty for USE_SCHEDULED_PICKUP.
 	PickupType string `yaml:"pickup_type"`
 
@@ -53,6 +63,9 @@ type Config struct {
 
 	// Network, if set, supplies the Proxy and TLSClientConfig of all calls. Its other fields are ignored.
 	Network *http.Transport `yaml:"-"`
+
+	// Now is the clock. The default is [time.Now].
+	Now func() time.Time `yaml:"-"`
 }
 
 // Adapter is a [carrier.Carrier] that speaks FedEx Ship v1.
@@ -60,11 +73,15 @@ type Adapter struct {
 	cfg    Config
 	client *carrierhttp.Client
 	tokens *carrierhttp.Tokens
+
+	// Both are nil without tracking credentials.
+	trackingClient *carrierhttp.Client
+	tracking       *carrierhttp.Tokens
 }
 
 var (
-	_ carrier.Carrier = (*Adapter)(nil)
-	_ carrier.Prober  = (*Adapter)(nil)
+	_ carrier.Searcher = (*Adapter)(nil)
+	_ carrier.Prober   = (*Adapter)(nil)
 )
 
 var accountPattern = regexp.MustCompile(`^[0-9]{9}$`)
@@ -77,15 +94,24 @@ func New(cfg Config) (*Adapter, error) {
 	client, err := carrierhttp.New(carrierhttp.Config{
 		BaseURL: cfg.BaseURL, Network: cfg.Network, Secret: cfg.ClientSecret, SecretFile: cfg.SecretFile,
 	})
-	if err := cmp.Or(err, cfg.check()); err != nil {
+	trackingClient, trackingErr := newTrackingClient(cfg)
+	if err := cmp.Or(err, cfg.check(), trackingErr); err != nil {
 		return nil, err
 	}
-	cfg.Capabilities.Void = true
-	return &Adapter{
-		cfg:    cfg,
-		client: client,
-		tokens: carrierhttp.NewTokens(client, "oauth/token", cfg.ClientID, oauth2.AuthStyleInParams),
-	}, nil
+	if cfg.Now == nil {
+		cfg.Now = time.Now //nolint:forbidigo // Carriers use the real calendar.
+	}
+	cfg.Capabilities.Void, cfg.Capabilities.Search = true, nil
+	a := &Adapter{cfg: cfg, client: client, tokens: newTokens(client, cfg.ClientID)}
+	if trackingClient != nil {
+		a.trackingClient, a.tracking = trackingClient, newTokens(trackingClient, cfg.TrackingClientID)
+		a.cfg.Capabilities.Search = &carrier.Search{Replace: cfg.ReplaceLostLabels}
+	}
+	return a, nil
+}
+
+func newTokens(client *carrierhttp.Client, clientID string) *carrierhttp.Tokens {
+	return carrierhttp.NewTokens(client, "oauth/token", clientID, oauth2.AuthStyleInParams)
 }
 
 func (cfg Config) check() error {
@@ -118,11 +144,15 @@ func (a *Adapter) Capabilities() carrier.Capabilities { return a.cfg.Capabilitie
 // Sandbox implements [carrier.Sandboxer].
 func (a *Adapter) Sandbox() bool { return a.client.Host() == "apis-sandbox.fedex.com" }
 
-// Close drops idle connections. Calls under way are not disturbed.
-func (a *Adapter) Close() { a.client.Close() }
+// Close drops idle connections. Calls in flight are not disturbed.
+func (a *Adapter) Close() {
+	a.client.Close()
+	if a.trackingClient != nil {
+		a.trackingClient.Close()
+	}
+}
 
-// Find implements [carrier.Carrier]: FedEx lists no labels. Tracking by reference needs a window of
-// dates, is late and only approximate, which proves nothing.
+// Find implements [carrier.Carrier]. FedEx has no lookup that proves absence; see [Adapter.Search].
 func (a *Adapter) Find(context.Context, carrier.Query) ([]carrier.Label, error) {
 	return nil, carrier.ErrNoLookup
 }

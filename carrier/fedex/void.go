@@ -3,6 +3,7 @@ package fedex
 import (
 	"context"
 	"net/http"
+	"regexp"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
@@ -31,29 +32,39 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	return answer.ConcludeVoid(judgeVoid(answer))
 }
 
-// judgeVoid: either boolean says that the shipment is gone, now or before (second-hand). A refusal is a
-// 200 with neither, a 400, or the 404 that is declared for a shipment that is not there (second-hand); both
-// with an error body, and no error of the carrier's own.
+// alreadyCancelled matches the message with which FedEx confirms an earlier cancellation.
+var alreadyCancelled = regexp.MustCompile(`(?i)\balready (in a |been )?(deleted|cancell?ed)\b`)
+
+// judgeVoid reports Voided only if FedEx says that the shipment is cancelled, because a replacement may
+// be bought next. cancelledHistory alone says only that it was deleted from the shipping history.
+// A refusal of the account leaves the void open, so that it is sent again.
 func judgeVoid(a carrierhttp.Answer) carrier.VoidResult {
 	var v struct {
 		Errors complaints `json:"errors"`
-		Output *struct {
-			Shipment bool `json:"cancelledShipment"`
-			History  bool `json:"cancelledHistory"`
+		Output struct {
+			Shipment *bool  `json:"cancelledShipment"`
+			History  bool   `json:"cancelledHistory"`
+			Message  string `json:"message"`
 		} `json:"output"`
 	}
 	if !a.Decode(&v) {
 		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's response is not readable")
 	}
-	found := readErrors(a)
+	found, out := readErrors(a), v.Output
+	success := a.Status == http.StatusOK && len(v.Errors) == 0 && out.Shipment != nil
+	rejected := classify(a.Status, found) == carrier.Rejected
 	switch {
-	case a.Status == http.StatusOK && len(v.Errors) == 0 && v.Output != nil:
-		if v.Output.Shipment || v.Output.History {
-			return carrier.VoidResult{State: carrier.Voided}
-		}
+	case success && (*out.Shipment || out.History && alreadyCancelled.MatchString(out.Message)):
+		return carrier.VoidResult{State: carrier.Voided}
+	case success && out.History:
+		return carrierhttp.VoidUnanswered("not_confirmed")
+	case success:
 		return carrierhttp.VoidRefused("not_cancelled")
-	case classify(a.Status, found) == carrier.Rejected,
-		a.Status == http.StatusNotFound && len(found) > 0 && found[0].Code == codeNotFound:
+	case rejected && found.fault() != "":
+		result := carrierhttp.VoidUnknown(found.code(a.Status), "the carrier refused the account")
+		result.AccountFault = found.fault()
+		return result
+	case rejected, a.Status == http.StatusNotFound && found.first().Code == codeNotFound:
 		return carrierhttp.VoidRefused(found.code(a.Status))
 	}
 	return carrierhttp.VoidUnanswered(found.code(a.Status))

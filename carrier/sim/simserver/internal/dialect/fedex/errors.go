@@ -17,6 +17,11 @@ var failures = core.Failures{
 	core.Internal:       refusal(http.StatusInternalServerError, "INTERNAL.SERVER.ERROR", "An unexpected error was encountered."),
 }
 
+var (
+	unauthorized = refusal(http.StatusUnauthorized, "NOT.AUTHORIZED.ERROR", "Access token expired.")
+	forbidden    = refusal(http.StatusForbidden, "FORBIDDEN.ERROR", "We could not authorize your credentials.")
+)
+
 type apiError struct {
 	Code          string      `json:"code"`
 	ParameterList []parameter `json:"parameterList"`

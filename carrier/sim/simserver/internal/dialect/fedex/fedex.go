@@ -1,4 +1,5 @@
-// Package fedex simulates the FedEx Ship and Rate APIs, version 1. They have no idempotency key and no lookup.
+// Package fedex simulates the FedEx Ship, Rate and Track APIs, version 1. They have no idempotency key
+// and no lookup that proves absence.
 package fedex
 
 import (
@@ -20,6 +21,9 @@ const (
 	name          = "fedex"
 	tokenLifetime = time.Hour - time.Second
 
+	// trackingProject is the kind of token that a client id starting with "track" gets.
+	trackingProject = "fedextrack"
+
 	// transactionHeader holds the client's id for a call. Responses echo it, including errors.
 	transactionHeader = "x-customer-transaction-id"
 )
@@ -34,7 +38,15 @@ func Register(mux *http.ServeMux, c *core.Carrier) {
 		"POST /fedex/ship/v1/shipments":       s.buy,
 		"PUT /fedex/ship/v1/shipments/cancel": s.cancel,
 		"POST /fedex/rate/v1/rates/quotes":    s.Quoting(s.rates),
-	}.Require(s.HasBearer(name), refusal(http.StatusUnauthorized, "NOT.AUTHORIZED.ERROR", "Access token expired.")).Register(mux)
+	}.Require(s.HasBearer(name), unauthorized).Require(notFrom(trackingProject), forbidden).Register(mux)
+	wire.Routes{
+		"POST /fedex/track/v1/referencenumbers": s.track,
+	}.Require(s.HasBearer(trackingProject), unauthorized).Require(notFrom(name), forbidden).Register(mux)
+}
+
+// notFrom returns an access check that refuses the tokens of a project.
+func notFrom(project string) func(*http.Request) bool {
+	return func(r *http.Request) bool { return !strings.HasPrefix(wire.Bearer(r), project+"-") }
 }
 
 var dialect = core.Dialect{
@@ -63,12 +75,16 @@ func (s *server) token(w http.ResponseWriter, r *http.Request) {
 	case code != "":
 		refuse(w, r, http.StatusBadRequest, "BAD.REQUEST.ERROR", "The form is not complete.")
 	default:
+		project := name
+		if strings.HasPrefix(g.ClientID, "track") {
+			project = trackingProject
+		}
 		wire.Reply(w, http.StatusOK, struct {
 			AccessToken string `json:"access_token"`
 			TokenType   string `json:"token_type"`
 			ExpiresIn   int64  `json:"expires_in"`
 			Scope       string `json:"scope"`
-		}{s.IssueToken(name, tokenLifetime), "bearer", int64(tokenLifetime.Seconds()), "CXS"})
+		}{s.IssueToken(project, tokenLifetime), "bearer", int64(tokenLifetime.Seconds()), "CXS"})
 	}
 }
 
@@ -120,10 +136,11 @@ type cancelRequest struct {
 type cancelResponse struct {
 	CancelledShipment bool   `json:"cancelledShipment"`
 	CancelledHistory  bool   `json:"cancelledHistory"`
-	SuccessMessage    string `json:"successMessage"`
+	Message           string `json:"message"`
 }
 
-// cancel voids a label for the account that bought it. A second cancellation sets only cancelledHistory.
+// cancel voids a label for the account that bought it. A second cancellation sets only cancelledHistory,
+// and says why in its message.
 func (s *server) cancel(w http.ResponseWriter, r *http.Request) {
 	s.Delay()
 	var body cancelRequest
@@ -149,14 +166,12 @@ func (s *server) cancel(w http.ResponseWriter, r *http.Request) {
 		failures[core.Internal](w, r)
 		return
 	}
-	out := cancelResponse{CancelledShipment: true, CancelledHistory: true, SuccessMessage: "Shipment is successfully cancelled"}
+	out := cancelResponse{CancelledShipment: true, CancelledHistory: true, Message: "Shipment is successfully cancelled"}
 	if result != core.Voided {
 		out.CancelledShipment = false
-		out.SuccessMessage = "Shipment Delete was requested for a tracking number already in a deleted state."
+		out.Message = "Shipment Delete was requested for a tracking number already in a deleted state."
 	}
-	wire.Reply(w, http.StatusOK, envelope{
-		TransactionID: wire.NewID(""), CustomerTransactionID: r.Header.Get(transactionHeader), Output: out,
-	})
+	reply(w, r, out)
 }
 
 func (s *server) rates(body gjson.Result) wire.Object {

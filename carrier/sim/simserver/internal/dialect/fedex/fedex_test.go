@@ -97,7 +97,7 @@ func TestCancel(t *testing.T) {
 		require.Equal(t, 200, status)
 		require.Equal(t, cancelled, simtest.At(resp, "output", "cancelledShipment"))
 		require.Equal(t, true, simtest.At(resp, "output", "cancelledHistory"))
-		require.NotEmpty(t, simtest.At(resp, "output", "successMessage"))
+		require.NotEmpty(t, simtest.At(resp, "output", "message"))
 	}
 	status, _ = cancel("740561073", "none")
 	require.Equal(t, 404, status)

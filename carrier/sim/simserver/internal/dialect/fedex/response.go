@@ -16,6 +16,12 @@ type envelope struct {
 	Errors                []apiError `json:"errors,omitzero"`
 }
 
+func reply(w http.ResponseWriter, r *http.Request, out any) {
+	wire.Reply(w, http.StatusOK, envelope{
+		TransactionID: wire.NewID(""), CustomerTransactionID: r.Header.Get(transactionHeader), Output: out,
+	})
+}
+
 type output struct {
 	TransactionShipments []transactionShipment `json:"transactionShipments"`
 }
@@ -102,7 +108,7 @@ func shipResponse(_ *http.Request, charge ledger.Record) any {
 	if charge.Order.Customs {
 		shipment.Documents = []document{{"COMMERCIAL_INVOICE", 3, "PDF", render.CommercialInvoiceBase64(charge)}}
 	}
-	shipment.Detail.CarrierCode = "FDXG"
+	shipment.Detail.CarrierCode = carrierCode(charge)
 	shipment.Detail.ShipmentRating.ActualRateType = "PAYOR_ACCOUNT_SHIPMENT"
 	shipment.Detail.ShipmentRating.ShipmentRateDetails = []rate{
 		{"PAYOR_LIST_SHIPMENT", list, list, charge.Currency},

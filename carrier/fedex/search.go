@@ -1,0 +1,133 @@
+package fedex
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/calendar"
+	"waybill/carrier/internal/carrierhttp"
+)
+
+// searchTypes are the types under which tracking may file a purchase's CUSTOMER_REFERENCE.
+var searchTypes = []string{"CUSTOMER_REFERENCE", "SHIPPER_REFERENCE"}
+
+const (
+	// maxSearchDays keeps a range within FedEx's limit of 30 days, whether or not it counts both ends.
+	maxSearchDays = 29
+
+	// fedexZone is the time zone of FedEx's head office.
+	fedexZone = "America/Chicago"
+)
+
+// Search implements [carrier.Searcher] with tracking by reference. If a parcel has been scanned, or FedEx
+// has several matches and does not name them, it returns the labels found and [carrier.ErrInconclusive].
+//
+// No error is a [carrier.AccountError], because tracking has its own credentials and quota.
+func (a *Adapter) Search(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
+	if a.tracking == nil {
+		return nil, carrier.ErrNoLookup
+	}
+	var rows []trackResult
+	var failure error
+	now := a.cfg.Now()
+	begin, end := searchRange(q, now)
+	for _, referenceType := range searchTypes {
+		found, err := a.track(ctx, q.Reference, referenceType, begin, end)
+		if errors.Is(err, errFutureRange) {
+			// FedEx lists this error, although its own default range ends tomorrow.
+			end = calendar.In(now, fedexZone).Format(time.DateOnly)
+			found, err = a.track(ctx, q.Reference, referenceType, min(begin, end), end)
+		}
+		if rows, failure = append(rows, found...), err; failure != nil {
+			break
+		}
+	}
+	labels, err := a.matches(q, rows)
+	if len(labels) > 0 || err != nil {
+		return labels, err // A match stands even if another request failed.
+	}
+	return nil, failure
+}
+
+// searchRange returns the ship dates that a label can have, with a day's margin for time zones. FedEx
+// replaces a past ship date with the day of the purchase, which may be today.
+func searchRange(q carrier.Query, now time.Time) (begin, end string) {
+	last := now.UTC()
+	if planned, err := time.Parse(time.DateOnly, q.Shipment.ShipDate); err == nil && planned.After(last) {
+		last = planned
+	}
+	last = last.AddDate(0, 0, 1)
+	first := last.AddDate(0, 0, -maxSearchDays)
+	if !q.Since.IsZero() && q.Since.Before(last) {
+		first = q.Since.UTC().AddDate(0, 0, -1)
+	}
+	return first.Format(time.DateOnly), min(last.Format(time.DateOnly), first.AddDate(0, 0, maxSearchDays).Format(time.DateOnly))
+}
+
+// track makes one request and returns its rows, except those that report a miss.
+func (a *Adapter) track(ctx context.Context, reference, referenceType, begin, end string) ([]trackResult, error) {
+	answer, err := a.tracking.Do(ctx, http.MethodPost, object{
+		"includeDetailedScans": true,
+		"referencesInformation": object{
+			"type": referenceType, "value": reference, "accountNumber": a.cfg.Account, "shipDateBegin": begin,
+			"shipDateEndDate": end, // the name in the schema
+			"shipDateEnd":     end, // the name in the example and the descriptions
+		},
+	}, "track", "v1", "referencenumbers")
+	if refusal, ok := errors.AsType[*carrier.AccountError](err); ok {
+		return nil, fmt.Errorf("FedEx gave no token for tracking (%s): check tracking_client_id and its secret", refusal.Fault)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("tracking by reference: %w", err)
+	}
+	return readTracking(answer)
+}
+
+// matches returns the labels among the rows that belong to the query, each once.
+func (a *Adapter) matches(q carrier.Query, rows []trackResult) ([]carrier.Label, error) {
+	var labels []carrier.Label
+	var doubt error
+	for _, row := range rows {
+		if row.Error.Code == codeNotUnique {
+			doubt = fmt.Errorf("%w: FedEx has several shipments with the reference", carrier.ErrInconclusive)
+		}
+		if !row.belongsTo(q) {
+			continue
+		}
+		if row.scanned() {
+			doubt = fmt.Errorf("%w: FedEx has scanned the parcel %s", carrier.ErrInconclusive, row.Info.Number)
+		}
+		// One number can have several rows. It counts as cancelled only if all of them say so.
+		if i := slices.IndexFunc(labels, func(l carrier.Label) bool { return l.ID == row.Info.Number }); i >= 0 {
+			labels[i].Voided = labels[i].Voided && row.cancelled()
+			continue
+		}
+		labels = append(labels, carrier.Label{
+			ID: row.Info.Number, TrackingNo: row.Info.Number, Reference: q.Reference,
+			Service: cmp.Or(q.Shipment.Service, carrier.Sanitise(row.Service.Type)),
+			Cost:    carrier.Money{Currency: a.cfg.Currency}, CostUnknown: true, Voided: row.cancelled(), Test: a.Sandbox(),
+		})
+	}
+	return labels, doubt
+}
+
+// newTrackingClient returns a client with the tracking project's secret, or nil if there is none.
+func newTrackingClient(cfg Config) (*carrierhttp.Client, error) {
+	switch {
+	case (cfg.TrackingClientID == "") != (cfg.TrackingSecret == ""):
+		return nil, errors.New("tracking needs both the option tracking_client_id and tracking_secret_env or tracking_secret_file")
+	case cfg.TrackingClientID != "":
+		return carrierhttp.New(carrierhttp.Config{
+			BaseURL: cfg.BaseURL, Network: cfg.Network, Secret: cfg.TrackingSecret, SecretFile: cfg.TrackingSecretFile,
+		})
+	case cfg.ReplaceLostLabels:
+		return nil, errors.New("replace_lost_labels needs tracking credentials: set tracking_client_id and its secret")
+	}
+	return nil, nil //nolint:nilnil // Tracking is optional.
+}

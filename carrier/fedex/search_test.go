@@ -1,0 +1,125 @@
+package fedex
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
+
+	"waybill/carrier"
+)
+
+// newSearchStand returns an adapter with tracking credentials whose clock shows 2 March 2026.
+func newSearchStand(t *testing.T, track http.HandlerFunc) *Adapter {
+	t.Helper()
+	plain, _ := newStand(t, track)
+	cfg := plain.cfg
+	cfg.TrackingClientID, cfg.TrackingSecret = "track", "hunter3"
+	cfg.Now = func() time.Time { return time.Date(2026, 3, 2, 15, 0, 0, 0, time.UTC) }
+	a, err := New(cfg)
+	require.NoError(t, err)
+	t.Cleanup(a.Close)
+	return a
+}
+
+func row(number, status, more string) string {
+	return fmt.Sprintf(`{"trackingNumberInfo": {"trackingNumber": %q}, "latestStatusDetail": {"code": %q}%s}`, number, status, more)
+}
+
+func trackingBody(rows ...string) string {
+	return `{"output": {"completeTrackResults": [{"trackResults": [` + strings.Join(rows, ",") + `]}]}}`
+}
+
+func TestSearchResponses(t *testing.T) {
+	t.Parallel()
+	identifier := func(kind, value string) string {
+		return fmt.Sprintf(`, "additionalTrackingInfo": {"packageIdentifiers": [{"type": %q, "values": [%q]}]}`, kind, value)
+	}
+	rowError := func(code string) string { return row("REF1", "", `, "error": {"code": "`+code+`"}`) }
+	const failed, inconclusive = "failed", "inconclusive"
+	for name, tt := range map[string]struct {
+		status          int
+		body, want, err string
+	}{
+		"Ground":            {200, trackingBody(row("1", "OC", identifier("CUSTOMER_REFERENCE", "REF1"))), "1", ""},
+		"Express":           {200, trackingBody(row("1", "OC", identifier("STANDARD_MPS", "1"))), "1", ""},
+		"Replaced":          {200, trackingBody(row("1", "CA", ""), row("2", "OC", "")), "1 voided 2", ""},
+		"RowsDisagree":      {200, trackingBody(row("1", "CA", ""), row("1", "OC", "")), "1", ""},
+		"Miss":              {200, trackingBody(rowError("TRACKING.REFERENCENUMBER.NOTFOUND")), "", ""},
+		"MissAsStatus":      {404, failure("TRACKING.REFERENCENUMBER.NOTFOUND"), "", ""},
+		"EchoWithoutError":  {200, trackingBody(row("ref1", "", "")), "", ""},
+		"LongerReference":   {200, trackingBody(row("1", "OC", identifier("CUSTOMER_REFERENCE", "REF12"))), "", ""},
+		"OursAsOrderNumber": {200, trackingBody(row("1", "OC", identifier("PURCHASE_ORDER", "REF1"))), "", ""},
+		"OtherCountry":      {200, trackingBody(row("1", "OC", `, "recipientInformation": {"address": {"countryCode": "FR"}}`)), "", ""},
+		"Delivered":         {200, trackingBody(row("1", "DL", "")), "1", inconclusive},
+		"EarlierPickup":     {200, trackingBody(row("1", "OC", `, "scanEvents": [{"eventType": "OC"}, {"eventType": "PU"}]`)), "1", inconclusive},
+		"PickupDate":        {200, trackingBody(row("1", "OC", `, "dateAndTimes": [{"type": "ACTUAL_PICKUP"}]`)), "1", inconclusive},
+		"CancelledButMoved": {200, trackingBody(row("1", "CA", `, "scanEvents": [{"eventType": "AR"}]`)), "1 voided", inconclusive},
+		"NotUnique":         {200, trackingBody(rowError(codeNotUnique)), "", inconclusive},
+		"NotUniqueAsStatus": {400, failure(codeNotUnique), "", inconclusive},
+		"OtherRowError":     {200, trackingBody(rowError("INTERNAL.SERVER.ERROR")), "", failed},
+		"NoOutput":          {200, `{}`, "", failed},
+		"Unauthorized":      {401, ``, "", failed},
+		"NotLicensed":       {403, failure("FORBIDDEN.ERROR"), "", failed},
+		"Throttled":         {429, failure("TOO.MANY.REQUESTS"), "", failed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			a := newSearchStand(t, func(w http.ResponseWriter, _ *http.Request) {
+				w.WriteHeader(tt.status)
+				_, _ = io.WriteString(w, tt.body)
+			})
+			labels, err := a.Search(t.Context(), carrier.Query{Reference: "REF1", Shipment: carrier.Shipment{ShipTo: carrier.Address{Country: "US"}}})
+			var got []string
+			for _, l := range labels {
+				if got = append(got, l.ID); l.Voided {
+					got = append(got, "voided")
+				}
+			}
+			require.Equal(t, tt.want, strings.Join(got, " "))
+			require.Equal(t, tt.err != "", err != nil, err)
+			require.Equal(t, tt.err == inconclusive, errors.Is(err, carrier.ErrInconclusive))
+			require.NotErrorAs(t, err, new(*carrier.AccountError))
+		})
+	}
+}
+
+func TestSearchRange(t *testing.T) {
+	t.Parallel()
+	now := time.Date(2026, 3, 2, 15, 0, 0, 0, time.UTC)
+	for name, tt := range map[string]struct {
+		since          time.Time
+		shipDate, want string
+	}{
+		"Today":          {now, "2026-03-02", "2026-03-01 2026-03-03"},
+		"FutureShipDate": {now, "2026-03-09", "2026-03-01 2026-03-10"},
+		"PastShipDate":   {now.AddDate(0, 0, -3), "2026-02-27", "2026-02-26 2026-03-03"},
+		"UnknownStart":   {time.Time{}, "", "2026-02-02 2026-03-03"},
+		"OldPurchase":    {now.AddDate(0, -2, 0), "2026-01-02", "2026-01-01 2026-01-30"},
+	} {
+		begin, end := searchRange(carrier.Query{Since: tt.since, Shipment: carrier.Shipment{ShipDate: tt.shipDate}}, now)
+		require.Equal(t, tt.want, begin+" "+end, name)
+	}
+}
+
+func TestSearchEndsTodayIfFedExRefusesTheFuture(t *testing.T) {
+	t.Parallel()
+	a := newSearchStand(t, func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		if gjson.GetBytes(body, "referencesInformation.shipDateEnd").Str > "2026-03-02" {
+			w.WriteHeader(http.StatusBadRequest)
+			_, _ = io.WriteString(w, failure(codeFutureRange))
+			return
+		}
+		_, _ = io.WriteString(w, trackingBody(row("1", "OC", "")))
+	})
+	labels, err := a.Search(t.Context(), carrier.Query{Reference: "REF1", Since: a.cfg.Now()})
+	require.NoError(t, err)
+	require.Len(t, labels, 1)
+}
