@@ -9,6 +9,7 @@ package ups
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"regexp"
 
@@ -37,6 +38,9 @@ type Config struct {
 	ClientID     string `yaml:"client_id"`
 	ClientSecret string `yaml:"-"`
 
+	// ExtraServices are service codes to offer beyond those that the adapter lists.
+	ExtraServices []string `yaml:"-"`
+
 	// Search says whether lost purchases are searched for by reference. The default is true.
 	Search *bool `yaml:"search"`
 
@@ -63,6 +67,7 @@ const apiVersion = "v2409"
 
 var (
 	accountPattern  = regexp.MustCompile(`^[A-Z0-9]{6}$`)
+	servicePattern  = regexp.MustCompile(`^[A-Z0-9]{2}$`)
 	trackingPattern = regexp.MustCompile(`^[A-Z0-9]{18}$`)
 )
 
@@ -80,6 +85,11 @@ func New(cfg Config) (*Adapter, error) {
 		return nil, errors.New("class: UPS honours no idempotency key, so it must be blind or lookup")
 	case cfg.ClientID == "" || cfg.ClientSecret == "":
 		return nil, errors.New("options.client_id and a secret are required")
+	}
+	for _, code := range cfg.ExtraServices {
+		if !servicePattern.MatchString(code) {
+			return nil, fmt.Errorf("extra_services: %q is not a UPS service code of two digits or capital letters", code)
+		}
 	}
 	cfg.Capabilities.Void, cfg.Capabilities.Search = true, nil
 	if cfg.Search == nil || *cfg.Search {

@@ -42,7 +42,8 @@ type shipResponse struct {
 		} `json:"ShipmentCharges"`
 		Negotiated negotiatedCharges `json:"NegotiatedRateCharges"`
 		Packages   list[shipPackage] `json:"PackageResults"`
-		Form       wireForm          `json:"Form"`
+
+		responseForms
 	} `json:"ShipmentResults"`
 }
 
@@ -95,6 +96,6 @@ func (a *Adapter) label(p carrier.Purchase, w shipResponse) *carrier.Label {
 	return &carrier.Label{
 		ID: trackingNo, TrackingNo: trackingNo, Reference: cmp.Or(carrier.Sanitise(clean(reference)), p.Reference),
 		Service: p.Shipment.Service, Cost: cost, CostUnknown: !priced,
-		Document: parcel.Label.document(p.Shipment.Format), Forms: w.Results.Form.forms(),
+		Document: parcel.Label.document(p.Shipment.Format), Forms: w.Results.forms(),
 	}
 }

@@ -8,7 +8,14 @@ import (
 	"strings"
 
 	"waybill/carrier"
-	"waybill/carrier/internal/geo"
+)
+
+const (
+	formInvoice        = "01"
+	formPartialInvoice = "05" // the only invoice that a return may have
+	formEEI            = "11"
+
+	maxPartNumber = 35
 )
 
 var (
@@ -16,37 +23,83 @@ var (
 	partyTypes    = map[string]string{"business": "01", "consumer": "02"}
 )
 
-// addCustoms asks UPS for a commercial invoice.
+// addCustoms asks UPS for the customs forms.
 func (r request) addCustoms(p carrier.Purchase) {
 	s, c := p.Shipment, *p.Shipment.Customs
+	entersEU := routeOf(s).entersEU()
 	var products []object
-	for _, item := range c.Items {
-		products = append(products, newProduct(c, item))
+	for i, item := range c.Items {
+		product := newProduct(c, item, entersEU)
+		// An invoice needs a part number. The line number stands in for a missing one.
+		if product["PartNumber"] = strconv.Itoa(i + 1); item.ProductIDs.Merchant != "" && len(item.ProductIDs.Merchant) <= maxPartNumber {
+			product["PartNumber"] = item.ProductIDs.Merchant
+		}
+		products = append(products, product)
 	}
-	r.services["InternationalForms"] = object{
-		"FormType": []string{"01"}, "Product": products, "CurrencyCode": c.Currency,
-		"InvoiceNumber": cmp.Or(c.InvoiceNo, p.Reference), "InvoiceDate": compact(s.ShipDate),
+	forms := r.addInvoice(p, products)
+	if s.Return {
+		forms["FormType"] = []string{formPartialInvoice}
+	} else {
+		forms["FormType"], forms["InvoiceDate"] = []string{formInvoice}, shipDay(s)
+		forms["Contacts"] = object{"SoldTo": addContact(newParty(s.ShipTo), s.ShipTo)}
+		if c.ExportFiling.ITN != "" {
+			r.addFiling(s, forms, products)
+		}
+	}
+	if entersEU {
+		r.shipment["ShipperType"], r.shipment["ConsigneeType"] = partyTypes["business"], cmp.Or(partyTypes[c.Buyer], "NA")
+		r.services["EUDeMinimisIndicator"] = deMinimis(c)
+	}
+	r.addTaxIDs(s)
+}
+
+// addInvoice adds the fields that all invoices have, and returns the object that holds the forms.
+func (r request) addInvoice(p carrier.Purchase, products []object) object {
+	s, c := p.Shipment, *p.Shipment.Customs
+	forms := object{
+		"Product": products, "CurrencyCode": c.Currency, "InvoiceNumber": cmp.Or(c.InvoiceNo, p.Reference),
 		"ReasonForExport": cmp.Or(exportReasons[c.Contents], strings.ToUpper(c.Contents)), "TermsOfShipment": c.Incoterm(),
-		"Contacts": object{"SoldTo": newParty(s.ShipTo)}, "EEIFilingOption": filingOption(c.ExportFiling),
 		"Comments": strings.TrimSpace(c.Explanation + " " + c.ExportFiling.Statement("AES ", "NO EEI ")),
 	}
+	r.services["InternationalForms"] = forms
 	if len(c.Items) > 0 && c.Items[0].Description != "" {
 		r.shipment["Description"] = descriptionLines(c.Items[0].Description)[0]
 	}
-	r.shipment["DocumentsOnlyIndicator"] = indicator(c.Contents == "documents")
-	if to := geo.CourierCountry(s.ShipTo); !s.Return && geo.CourierCountry(s.ShipFrom) == "US" && (to == "CA" || to == "PR") {
+	if !s.Return && routeOf(s).needsInvoiceTotal() {
 		r.shipment["InvoiceLineTotal"] = invoiceTotal(c)
 	}
 	if c.Buyer != "" {
 		r.shipment["ShipperType"], r.shipment["ConsigneeType"] = partyTypes["business"], partyTypes[c.Buyer]
 	}
-	r.addTaxIDs(c.TaxIDs)
+	return forms
 }
 
-// invoiceTotal rounds up, because UPS takes only a whole number here (error 120539).
-func invoiceTotal(c carrier.Customs) object {
+// wholeUnits returns the value of the goods rounded up, because UPS takes only a whole number as the
+// total (error 120539).
+func wholeUnits(c carrier.Customs) int64 {
 	unit := int64(math.Pow10(carrier.Decimals(c.Currency)))
-	return object{"CurrencyCode": c.Currency, "MonetaryValue": strconv.FormatInt((c.Total().Cents+unit-1)/unit, 10)}
+	return (c.Total().Cents + unit - 1) / unit
+}
+
+func invoiceTotal(c carrier.Customs) object {
+	return object{"CurrencyCode": c.Currency, "MonetaryValue": strconv.FormatInt(wholeUnits(c), 10)}
+}
+
+// euLowValue approximates 150 euros in other currencies.
+var euLowValue = map[string]int64{
+	"EUR": 150, "USD": 170, "GBP": 130, "CAD": 235, "CHF": 140, "AUD": 255, "NZD": 285, "NOK": 1700, "SEK": 1600, "DKK": 1120,
+	"PLN": 630, "CZK": 3600, "JPY": 26_000, "CNY": 1200, "HKD": 1320, "SGD": 220, "KRW": 240_000, "INR": 15_000, "MXN": 3100,
+	"BRL": 900, "AED": 620,
+}
+
+// deMinimis states whether the goods are worth at most 150 euros. In an unlisted currency, only an
+// IOSS number shows that, because it is valid for no other goods.
+func deMinimis(c carrier.Customs) string {
+	ioss := slices.ContainsFunc(c.TaxIDs, func(id carrier.TaxID) bool { return id.Type == "ioss" })
+	if limit, listed := euLowValue[c.Currency]; wholeUnits(c) <= limit || ioss && !listed {
+		return "Y"
+	}
+	return "N"
 }
 
 func descriptionLines(text string) []string {
@@ -57,7 +110,7 @@ func descriptionLines(text string) []string {
 	return lines
 }
 
-func newProduct(c carrier.Customs, item carrier.CustomsItem) object {
+func newProduct(c carrier.Customs, item carrier.CustomsItem, entersEU bool) object {
 	var ids []object
 	for _, id := range [][2]string{{"0100", item.ProductIDs.Merchant}, {"0200", item.ProductIDs.Manufacturer}, {"0300", item.ProductIDs.GTIN}} {
 		if id[1] != "" {
@@ -69,43 +122,8 @@ func newProduct(c carrier.Customs, item carrier.CustomsItem) object {
 		"Unit":              object{"Number": strconv.FormatInt(item.Quantity, 10), "Value": c.UnitValue(item).Decimal(), "UnitOfMeasurement": coded("PCS")},
 		"ProductIdentifier": ids,
 	}
-	if len(ids) > 0 && item.ProductIDs.GTIN == "" {
+	if (entersEU || len(ids) > 0) && item.ProductIDs.GTIN == "" {
 		product["CommodityFieldSpecialConditionCode"] = "01" // the product has no GTIN
 	}
 	return product
-}
-
-func filingOption(f carrier.ExportFiling) object {
-	switch {
-	case f.ITN != "":
-		return object{"Code": "1", "ShipperFiled": object{"Code": "A", "PreDepartureITNNumber": f.ITN}}
-	case f.Exemption != "":
-		return object{"Code": "1", "ShipperFiled": object{"Code": "B", "ExemptionLegend": f.Exemption}}
-	}
-	return nil
-}
-
-// taxRoles holds UPS's codes for the holder of a tax id.
-var taxRoles = map[string]struct{ agent, customer, idType string }{
-	carrier.Sender:    {"20", "37", "0001"},
-	carrier.Recipient: {"30", "18", "1002"},
-}
-
-func (r request) addTaxIDs(ids []carrier.TaxID) {
-	var agents []object
-	for _, id := range ids {
-		role, purpose := taxRoles[id.Party], "01"
-		switch id.Type {
-		case "ioss":
-			r.from["VendorInfo"] = object{"VendorCollectIDTypeCode": "0356", "VendorCollectIDNumber": id.Number}
-			continue
-		case "eori":
-			purpose = "02"
-		}
-		agents = append(agents, object{"AgentRole": role.agent, "TaxIdentificationNumber": []object{{
-			"IdentificationNumber": id.Number, "IDNumberIssuingCntryCd": id.Country, "IDNumberEncryptionIndicator": "0",
-			"IDNumberCustomerRole": role.customer, "IDNumberTypeCode": role.idType, "IDNumberPurposeCode": purpose,
-		}}})
-	}
-	r.shipment["GlobalTaxInformation"] = object{"AgentTaxIdentificationNumber": agents}
 }

@@ -1,19 +1,32 @@
 package ups
 
 import (
+	"slices"
+
 	"waybill/carrier"
 	"waybill/carrier/internal/geo"
 	"waybill/carrier/internal/limits"
 )
 
+const (
+	standard    = "11"
+	earlyAir    = "14"
+	groundSaver = "93"
+)
+
 var (
 	// services are Next Day Air, 2nd Day Air, Ground, Worldwide Express, Worldwide Expedited, Standard,
-	// 3 Day Select, Next Day Air Saver, Next Day Air Early, Express Plus, 2nd Day Air A.M. and Saver.
-	services       = []string{"01", "02", "03", "07", "08", "11", "12", "13", "14", "54", "59", "65"}
-	exportServices = []string{"07", "08", "11", "54", "65"}
+	// 3 Day Select, Next Day Air Saver, Next Day Air Early, Express Plus, 2nd Day Air A.M., Saver,
+	// Express 12:00 and Ground Saver.
+	services       = []string{"01", "02", "03", "07", "08", standard, "12", "13", earlyAir, "54", "59", "65", "74", groundSaver}
+	exportServices = []string{"07", "08", standard, "54", "65"}
+	outboundOnly   = []string{"13", "59", "82", "83", "84", "85", "86", "C6", "C7", "C8"}
 
 	// packaging is Letter, Tube, Pak, Express Box, the 25 kg and 10 kg boxes, and three sizes of Express Box.
-	packaging = []string{"01", "03", "04", "21", "24", "25", "2a", "2b", "2c"}
+	packaging       = []string{"01", "03", "04", "21", "24", "25", "2a", "2b", "2c"}
+	returnPackaging = without(packaging, "24", "25")
+
+	statesNeeded = []string{"US", "CA", "IE", "VN"}
 )
 
 var features = []carrier.Feature{
@@ -23,17 +36,22 @@ var features = []carrier.Feature{
 	carrier.FeatureMerchantID, carrier.FeatureProductIDs,
 }
 
+func without(codes []string, lacking ...string) []string {
+	return slices.DeleteFunc(slices.Clone(codes), func(code string) bool { return slices.Contains(lacking, code) })
+}
+
 // Limits implements [carrier.Describer].
 func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
+	r := routeOf(s)
 	l := carrier.Limits{
 		Currency:       a.cfg.Currency,
-		Services:       services,
+		Services:       a.services(s),
 		MaxWeight:      150 * carrier.Pound,
 		MaxSide:        108 * carrier.Inch,
 		MaxGirthInches: 165,
 		Address: carrier.AddressLimits{
-			Name: maxLine, Company: maxLine, Street: maxLine, City: 30, State: 5, PostalCode: 10, Phone: maxPhone,
-			StateIn: limits.NorthAmerica, DigitsOnly: true, NeedsPhone: crossesBorder(s) || s.Service == "14",
+			Name: maxLine, Company: maxLine, Street: maxLine, StreetLines: 3, City: 30, State: 5, PostalCode: 10, Phone: maxPhone,
+			StateIn: statesNeeded, DigitsOnly: true, NeedsPhone: r.crossesBorder() || s.Customs != nil || s.Service == earlyAir,
 		},
 		Network:    carrier.Courier,
 		Features:   features,
@@ -42,24 +60,45 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 		Packaging:  packaging,
 		Customs:    carrier.CustomsLimits{Items: 50, TaxIDs: 3, Description: 3 * maxLine, InvoiceNo: 35},
 	}
-	if s.ShipFrom.Country == "US" && s.ShipTo.Country != "US" && geo.IsCountry(s.ShipTo.Country) {
-		l.Services = exportServices
+	if s.Service == groundSaver || slices.Contains(a.cfg.ExtraServices, s.Service) && !slices.Contains(services, s.Service) {
+		l.Network = "" // The post may deliver it, also to a PO box.
+	}
+	if r.from != "" && r.to == "" {
+		// Only default_ship_from is checked without a recipient. A missing county must not prevent start-up.
+		l.Address.StateIn = limits.NorthAmerica
+	}
+	if s.Customs != nil {
+		l.Address.Email = maxEmail // UPS collects duties by email, so an unusable address needs the fallback.
 	}
 	if s.Return {
-		l.Features = limits.Without(features, carrier.FeatureSignature)
+		l.Features, l.Packaging = limits.Without(features, carrier.FeatureSignature, carrier.FeatureSaturday, carrier.FeatureITN), returnPackaging
+	}
+	if r.from != "" && s.ShipFrom.Country != "US" {
+		l.Features = limits.Without(l.Features, carrier.FeatureITN)
+	}
+	if geo.NeedsCustoms(s, carrier.Courier) && !r.billsDuties() {
+		l.Features = limits.Without(l.Features, carrier.FeatureDDP)
+	}
+	if r.from != "" && isMetric(accountHolder(s)) {
+		l.MaxSide = maxLengthCM * carrier.Centimetre
 	}
 	return l
 }
 
-func crossesBorder(s carrier.Shipment) bool {
-	return s.ShipTo.Country != "" && geo.CourierCountry(s.ShipFrom) != geo.CourierCountry(s.ShipTo)
-}
-
-// Check implements [carrier.Carrier].
-func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError {
-	p := limits.Check(a.Limits(s), s)
-	territory := s.ShipFrom.Country == s.ShipTo.Country && crossesBorder(s)
-	p.Unless(!territory || s.Customs != nil, "/customs", "is required: UPS needs an invoice to and from US territories")
-	p.Unless(s.Billing == nil || accountPattern.MatchString(s.Billing.Account), "/billing/account", "must be a UPS account number of six characters")
-	return p
+// services returns the codes that may be ordered. The account's extra services apply to every route.
+func (a *Adapter) services(s carrier.Shipment) []string {
+	offered := services
+	switch from, to := s.ShipFrom.Country, s.ShipTo.Country; {
+	case from == "US" && to != "US" && geo.IsCountry(to):
+		offered = exportServices
+	case from != "US" && geo.IsCountry(from):
+		offered = without(services, groundSaver)
+	}
+	if len(a.cfg.ExtraServices) > 0 {
+		offered = slices.Compact(slices.Sorted(slices.Values(slices.Concat(offered, a.cfg.ExtraServices))))
+	}
+	if s.Return {
+		return without(offered, outboundOnly...)
+	}
+	return offered
 }

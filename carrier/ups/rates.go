@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/calendar"
@@ -32,11 +33,8 @@ type transit struct {
 
 // Rates implements [carrier.Rater] with the Rating API.
 func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
-	option := "Ratetimeintransit"
-	if s.Service == "" {
-		option = "Shoptimeintransit"
-	}
-	answer, err := a.tokens.Do(ctx, http.MethodPost, a.rateQuery(s, option), "api", "rating", apiVersion, option)
+	option, query := a.rateQuery(s)
+	answer, err := a.tokens.Do(ctx, http.MethodPost, query, "api", "rating", apiVersion, option)
 	var quote struct {
 		Response struct {
 			Rated list[ratedShipment] `json:"RatedShipment"`
@@ -61,18 +59,37 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 	return carrierhttp.SelectRates(a, a.cfg.Currency, s, rates)
 }
 
-func (a *Adapter) rateQuery(s carrier.Shipment, option string) object {
-	s.ShipFrom.Phone, s.ShipTo.Phone = "", "" // the Rating API has no such field
+// rateQuery returns the route and the body of a quote. Transit times between countries need the value of
+// the goods, so they are not requested for an order without a declaration.
+func (a *Adapter) rateQuery(s carrier.Shipment) (option string, body object) {
 	r := a.newRequest(s)
+	for _, party := range []object{r.shipper, r.from, r.to} {
+		address := party["Address"].(object)
+		// The Rating API takes only state codes of two characters.
+		state := strings.TrimPrefix(address["StateProvinceCode"].(string), "VN-")
+		if address["StateProvinceCode"] = state; len(state) > 2 {
+			delete(address, "StateProvinceCode")
+		}
+	}
 	r.parcel["PackagingType"] = packagingOf(s)
-	r.shipment["ShipmentTotalWeight"] = r.parcel["PackageWeight"]
-	const nonDocument = "03"
-	r.shipment["DeliveryTimeInformation"] = object{"PackageBillType": nonDocument, "Pickup": object{"Date": compact(calendar.Upcoming(s))}}
+	r.shipment["PaymentDetails"] = a.payers(s, routeOf(s).billsDuties())
 	if s.Return {
 		r.services["ReturnService"] = coded(printReturnLabel)
 	}
 	if s.Customs != nil {
 		r.shipment["InvoiceLineTotal"] = invoiceTotal(*s.Customs)
 	}
-	return object{"RateRequest": object{"Request": object{"SubVersion": "2409", "RequestOption": option}, "Shipment": r.shipment}}
+	if option = "Rate"; s.Service == "" {
+		option = "Shop"
+	}
+	if s.Customs != nil || !routeOf(s).crossesBorder() {
+		option += "timeintransit"
+		billType := "03" // goods
+		if documentsOnly(s) {
+			billType = "02"
+		}
+		r.shipment["ShipmentTotalWeight"] = r.parcel["PackageWeight"]
+		r.shipment["DeliveryTimeInformation"] = object{"PackageBillType": billType, "Pickup": object{"Date": compact(calendar.Upcoming(s))}}
+	}
+	return option, object{"RateRequest": object{"Request": object{"SubVersion": "2409", "RequestOption": option}, "Shipment": r.shipment}}
 }

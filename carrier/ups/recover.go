@@ -27,7 +27,8 @@ var recoveryErrors = map[string]error{
 type recovery struct {
 	Labels     list[recoveredLabel] `json:"LabelResults"`
 	Candidates list[recoveredLabel] `json:"TrackingCandidate"`
-	Form       wireForm             `json:"Form"`
+
+	responseForms
 }
 
 type recoveredLabel struct {
@@ -40,7 +41,6 @@ func (a *Adapter) recoverLabels(ctx context.Context, query object, reference str
 	specification := labelSpecification(format)
 	if format != carrier.ZPL {
 		delete(specification, "LabelStockSize") // refused with error 9801050
-		specification["HTTPUserAgent"] = userAgent
 	}
 	query["Request"], query["LabelSpecification"] = object{"SubVersion": "1903"}, specification
 	answer, err := a.tokens.Do(ctx, http.MethodPost, object{"LabelRecoveryRequest": query}, "api", "labels", "v1", "recovery")
@@ -63,7 +63,7 @@ func (a *Adapter) recoverLabels(ctx context.Context, query object, reference str
 		if !trackingPattern.MatchString(l.ID) {
 			return nil, errors.New("label recovery returned a label without a tracking number")
 		}
-		l.Document, l.Forms = found.Image.document(format), body.Found.Form.forms()
+		l.Document, l.Forms = found.Image.document(format), body.Found.forms()
 		labels = append(labels, l)
 	}
 	return carrierhttp.Once(labels), nil

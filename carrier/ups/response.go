@@ -30,14 +30,6 @@ type wireImage struct {
 	Content carrierhttp.Base64 `json:"GraphicImage"`
 }
 
-type wireForm struct {
-	Image wireImage `json:"Image"`
-}
-
-func (f wireForm) forms() []carrier.Form {
-	return carrierhttp.Forms(carrier.CommercialInvoice, carrierhttp.DocumentOf(carrier.PDF, f.Image.Content))
-}
-
 type wireMoney struct {
 	Currency string         `json:"CurrencyCode"`
 	Value    jsontext.Value `json:"MonetaryValue"`

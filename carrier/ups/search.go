@@ -24,6 +24,11 @@ func (a *Adapter) Search(ctx context.Context, q carrier.Query) ([]carrier.Label,
 	if a.cfg.Capabilities.Search == nil {
 		return nil, carrier.ErrNoLookup
 	}
+	labels, err := a.search(ctx, q)
+	return flagMissingForms(q.Shipment, labels), searchError(err)
+}
+
+func (a *Adapter) search(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
 	labels, recoveryErr := a.recoverByReference(ctx, q)
 	if recoveryErr == nil {
 		return a.addDocuments(ctx, q, labels), nil
@@ -36,11 +41,11 @@ func (a *Adapter) Search(ctx context.Context, q carrier.Query) ([]carrier.Label,
 	case len(labels) > 0:
 		return labels, nil
 	case errors.Is(recoveryErr, errNotFound):
-		return nil, searchError(trackingErr)
+		return nil, trackingErr
 	case trackingErr != nil:
-		return nil, searchError(fmt.Errorf("%w; %w", recoveryErr, trackingErr))
+		return nil, fmt.Errorf("%w; %w", recoveryErr, trackingErr)
 	}
-	return nil, searchError(recoveryErr)
+	return nil, recoveryErr
 }
 
 // searchError hides an account fault. UPS licenses and limits each API separately, so a refused
@@ -88,7 +93,7 @@ func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, e
 	labels, err := a.recoverByReference(ctx, q)
 	switch {
 	case err == nil:
-		return labels, nil
+		return flagMissingForms(q.Shipment, labels), nil
 	case errors.Is(err, errNotFound) && !q.Since.IsZero() && time.Since(q.Since) > recoveryWindow: //nolint:forbidigo // UPS uses the real calendar.
 		return nil, fmt.Errorf("%w: it is older than the 30 days that UPS searches", carrier.ErrInconclusive)
 	case errors.Is(err, errNotFound):

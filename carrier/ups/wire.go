@@ -4,23 +4,16 @@ import (
 	"cmp"
 	"encoding/json/v2"
 	"slices"
-	"strings"
+	"time"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/calendar"
 	"waybill/carrier/internal/carrierhttp"
-	"waybill/carrier/internal/geo"
 	"waybill/carrier/internal/limits"
 	"waybill/carrier/internal/units"
 )
 
 type object = carrierhttp.Object
-
-const (
-	maxLine      = 35
-	maxPhone     = 15
-	maxExtension = 4
-)
 
 // indicator is true by its presence, whatever it holds.
 func indicator(set bool) string {
@@ -36,65 +29,60 @@ func newMoney(m carrier.Money) object {
 	return object{"CurrencyCode": m.Currency, "MonetaryValue": m.Decimal()}
 }
 
-// compact removes the separators from a postal code, a date or a phone number.
-var compact = strings.NewReplacer(" ", "", "-", "", "+", "").Replace
-
-func newParty(a carrier.Address) object {
-	a = carrierhttp.Trimmed(a)
-	phone := compact(limits.PlainPhone(a.Phone))
-	if phone == "" || len(a.PhoneExtension) > min(maxExtension, maxPhone-len(phone)) {
-		a.PhoneExtension = ""
-	}
-	return object{
-		"Name": cmp.Or(a.Company, a.Name), "AttentionName": a.Name,
-		"Phone": object{"Number": phone, "Extension": a.PhoneExtension},
-		"Address": object{
-			"AddressLine": slices.DeleteFunc([]string{a.Street1, a.Street2}, func(line string) bool { return line == "" }),
-			"City":        a.City, "StateProvinceCode": a.State, "PostalCode": compact(a.PostalCode), "CountryCode": geo.CourierCountry(a),
-		},
-	}
+// shipDay returns the ship date, or today if that has passed.
+func shipDay(s carrier.Shipment) string {
+	today := calendar.In(time.Now(), s.TimeZone).Format(time.DateOnly) //nolint:forbidigo // UPS uses the real calendar.
+	return compact(max(s.ShipDate, today))
 }
 
 // request holds the objects that the Shipping and the Rating API have in common. The others are
 // already part of shipment.
-type request struct{ shipment, from, services, parcel object }
-
-// packageLevel reports whether references and signatures belong to the package. On all other lanes they
-// belong to the shipment, and UPS refuses the wrong level.
-func packageLevel(s carrier.Shipment) bool { return s.ShipFrom.Country == "US" && !crossesBorder(s) }
+type request struct{ shipment, shipper, from, to, services, parcel object }
 
 func (a *Adapter) newRequest(s carrier.Shipment) request {
-	shipper, to := newParty(s.ShipFrom), newParty(s.ShipTo)
-	r := request{from: newParty(s.ShipFrom), parcel: newParcel(s), services: object{"SaturdayDeliveryIndicator": indicator(s.SaturdayDelivery)}}
-	if s.Return {
-		shipper = newParty(s.ShipTo) // the account holder
-	}
-	shipper["ShipperNumber"] = a.cfg.Account
-	to["Address"].(object)["ResidentialAddressIndicator"] = indicator(s.ShipTo.IsResidential())
+	holder := accountHolder(s)
+	r := request{shipper: newParty(holder), from: newParty(s.ShipFrom), to: newParty(s.ShipTo), parcel: newParcel(s, holder)}
+	a.assemble(&r, s, routeOf(s).signatureOnPackage())
+	r.shipment["DocumentsOnlyIndicator"] = indicator(documentsOnly(s))
+	return r
+}
+
+func documentsOnly(s carrier.Shipment) bool {
+	return s.Customs != nil && s.Customs.Contents == "documents" && routeOf(s).takesDocumentsOnly()
+}
+
+// assemble builds the shipment from the request's parties and parcel, and adds the options.
+func (a *Adapter) assemble(r *request, s carrier.Shipment, signatureOnPackage bool) {
+	r.shipper["ShipperNumber"] = a.cfg.Account
+	r.to["Address"].(object)["ResidentialAddressIndicator"] = indicator(s.ShipTo.IsResidential())
+	r.services = object{"SaturdayDeliveryIndicator": indicator(s.SaturdayDelivery)}
 	parcelServices := object{}
 	if v := s.InsuredValue; v != nil {
 		parcelServices["DeclaredValue"] = newMoney(carrier.Money(*v))
 	}
-	// The same signature has a different code at each level. Within Canada it is on the package too.
+	// The same signature has a different code at each level.
 	level, codes := r.services, map[string]string{carrier.SignatureStandard: "1", carrier.SignatureAdult: "2"}
-	if s.ShipFrom.Country == s.ShipTo.Country && slices.Contains(limits.NorthAmerica, s.ShipTo.Country) {
+	if signatureOnPackage {
 		level, codes = parcelServices, map[string]string{carrier.SignatureStandard: "2", carrier.SignatureAdult: "3"}
 	}
 	level["DeliveryConfirmation"] = object{"DCISType": codes[s.Signature]}
 	r.parcel["PackageServiceOptions"] = parcelServices
 	r.shipment = object{
-		"Shipper": shipper, "ShipFrom": r.from, "ShipTo": to, "Service": coded(s.Service),
+		"Shipper": r.shipper, "ShipFrom": r.from, "ShipTo": r.to, "Service": coded(s.Service),
 		"Package": []object{r.parcel}, "ShipmentServiceOptions": r.services,
 		"ShipmentRatingOptions": object{"NegotiatedRatesIndicator": indicator(true)},
 	}
-	return r
 }
 
-// newParcel uses the units of the country of origin, as UPS requires.
-func newParcel(s carrier.Shipment) object {
-	weight, length, weightCode, lengthCode := units.Kilogram, units.Centimetre, "KGS", "CM"
-	if slices.Contains(limits.NorthAmerica, s.ShipFrom.Country) {
-		weight, length, weightCode, lengthCode = units.Pound, units.Inch, "LBS", "IN"
+func isMetric(shipper carrier.Address) bool {
+	return !slices.Contains(limits.NorthAmerica, shipper.Country)
+}
+
+// newParcel uses the units of the shipper's country, as UPS requires.
+func newParcel(s carrier.Shipment, shipper carrier.Address) object {
+	weight, length, weightCode, lengthCode := units.Pound, units.Inch, "LBS", "IN"
+	if isMetric(shipper) {
+		weight, length, weightCode, lengthCode = units.Kilogram, units.Centimetre, "KGS", "CM"
 	}
 	m := s.Measures()
 	parcel := object{"PackageWeight": object{
@@ -117,18 +105,47 @@ func packagingOf(s carrier.Shipment) object { return coded(cmp.Or(s.Packaging, "
 const printReturnLabel = "9"
 
 func (a *Adapter) encodeOrder(p carrier.Purchase) ([]byte, error) {
+	encode := a.newOrder
+	if p.RequestFormat.AtMost(carrier.RequestFormat2) {
+		encode = a.format2Order
+	}
+	shipment, label := encode(p)
+	return json.Marshal(object{"ShipmentRequest": object{
+		"Request":            object{"RequestOption": "nonvalidate", "TransactionReference": object{"CustomerContext": p.Reference}},
+		"Shipment":           shipment,
+		"LabelSpecification": label,
+	}})
+}
+
+func (a *Adapter) newOrder(p carrier.Purchase) (shipment, label object) {
 	s := p.Shipment
-	r := a.newRequest(s)
+	r, holder := a.newRequest(s), accountHolder(s)
+	addContact(r.shipper, holder)
+	addContact(r.to, s.ShipTo)
+	r.from["Phone"] = newPhone(s.ShipFrom)
+	if country := r.shipper["Address"].(object)["CountryCode"]; country != "US" && country != "PR" && country != "CA" {
+		delete(r.shipper["Phone"].(object), "Extension") // refused with error 120117
+	}
+	r.addOrder(p, routeOf(s).referencesOnPackage())
+	r.shipment["PaymentInformation"] = a.payers(s, routeOf(s).billsDuties())
+	if s.Customs != nil {
+		r.addCustoms(p)
+	}
+	return r.shipment, labelSpecification(s.Format)
+}
+
+// addOrder adds the packaging, the ship date, the references and the return service.
+func (r request) addOrder(p carrier.Purchase, referencesOnPackage bool) {
+	s := p.Shipment
 	r.parcel["Packaging"] = packagingOf(s)
-	r.shipment["PaymentInformation"] = object{"ShipmentCharge": a.payers(s)}
 	r.shipment["ShipmentDate"] = compact(calendar.Upcoming(s))
 
-	// UPS takes two references, and the first is needed to match invoices.
+	// UPS takes two references, and the first is needed for searches and to match invoices.
 	references := []object{{"Value": p.Reference}}
 	if printed := s.PrintedReferences(); len(printed) > 0 {
 		references = append(references, object{"Value": printed[0]})
 	}
-	if packageLevel(s) {
+	if referencesOnPackage {
 		r.parcel["ReferenceNumber"] = references
 	} else {
 		r.shipment["ReferenceNumber"], r.shipment["Description"] = references, "Goods"
@@ -136,18 +153,10 @@ func (a *Adapter) encodeOrder(p carrier.Purchase) ([]byte, error) {
 	if s.Return {
 		r.shipment["ReturnService"], r.parcel["Description"] = coded(printReturnLabel), "Returned goods"
 	}
-	if s.Customs != nil {
-		r.addCustoms(p)
-	}
-	return json.Marshal(object{"ShipmentRequest": object{
-		"Request":            object{"RequestOption": "nonvalidate", "TransactionReference": object{"CustomerContext": p.Reference}},
-		"Shipment":           r.shipment,
-		"LabelSpecification": labelSpecification(s.Format),
-	}})
 }
 
 // payers says who pays for transport (type 01) and for duties (type 02, by default the recipient).
-func (a *Adapter) payers(s carrier.Shipment) []object {
+func (a *Adapter) payers(s carrier.Shipment, billsDuties bool) object {
 	own := object{"AccountNumber": a.cfg.Account}
 	transport := object{"Type": "01"}
 	switch b := s.Billing; {
@@ -158,20 +167,19 @@ func (a *Adapter) payers(s carrier.Shipment) []object {
 	default:
 		transport["BillThirdParty"] = object{"AccountNumber": b.Account, "Address": object{"PostalCode": compact(b.PostalCode), "CountryCode": b.Country}}
 	}
-	if s.Customs != nil && s.Customs.DutiesPaidBy == carrier.Sender {
-		return []object{transport, {"Type": "02", "BillShipper": own}}
+	charges := []object{transport}
+	if billsDuties && s.Customs != nil && s.Customs.DutiesPaidBy == carrier.Sender {
+		charges = append(charges, object{"Type": "02", "BillShipper": own})
 	}
-	return []object{transport}
+	return object{"ShipmentCharge": charges}
 }
 
-// userAgent is required with GIF labels. The value is UPS's default.
-const userAgent = "Mozilla/4.5"
-
-// labelSpecification asks for GIF in place of PDF and PNG, which UPS does not offer.
+// labelSpecification asks for GIF in place of PDF and PNG, which UPS does not offer. GIF needs a user
+// agent, for which UPS's default is sent.
 func labelSpecification(format carrier.Format) object {
-	code := "GIF"
-	if format == carrier.ZPL {
-		code = "ZPL"
+	specification := object{"LabelImageFormat": coded("ZPL"), "LabelStockSize": object{"Height": "6", "Width": "4"}}
+	if format != carrier.ZPL {
+		specification["LabelImageFormat"], specification["HTTPUserAgent"] = coded("GIF"), "Mozilla/4.5"
 	}
-	return object{"LabelImageFormat": coded(code), "LabelStockSize": object{"Height": "6", "Width": "4"}}
+	return specification
 }

@@ -65,8 +65,28 @@ func shipResponse(_ *http.Request, charge ledger.Record) any {
 	if charge.Order.Customs {
 		results["Form"] = wire.Object{"Code": "01", "Image": wire.Object{"ImageFormat": wire.Object{"Code": "PDF"}, "GraphicImage": render.CommercialInvoiceBase64(charge)}}
 	}
+	addHighValueReport(results, charge)
 	return wire.Object{"ShipmentResponse": wire.Object{
 		"Response":        wire.Object{"ResponseStatus": success, "TransactionReference": wire.Object{"CustomerContext": charge.Reference}},
 		"ShipmentResults": results,
 	}}
+}
+
+// addHighValueReport adds the report for a declared value above $999: a PDF for a return, and otherwise
+// HTML or ZPL, according to the label.
+func addHighValueReport(results wire.Object, charge ledger.Record) {
+	s := newShipment(gjson.ParseBytes(charge.Request))
+	image := func(code string, content []byte) wire.Object {
+		return wire.Object{"ImageFormat": wire.Object{"Code": code}, "GraphicImage": base64.StdEncoding.EncodeToString(content)}
+	}
+	text := "SAMPLE HIGH VALUE REPORT " + charge.TrackingNo
+	switch {
+	case s.Get("Package.0.PackageServiceOptions.DeclaredValue.MonetaryValue").Float() <= 999:
+	case s.isReturn:
+		results["HighValueReport"] = wire.Object{"Image": image("PDF", render.Label(charge, "pdf"))} // any PDF serves as a placeholder
+	case charge.Order.Format == "zpl":
+		results["ControlLogReceipt"] = []wire.Object{image("ZPL", []byte("^XA^FO30,30^FD"+text+"^FS^XZ"))}
+	default:
+		results["ControlLogReceipt"] = []wire.Object{image("HTML", []byte("<html><body>"+text+"</body></html>"))}
+	}
 }

@@ -40,9 +40,6 @@ func (s *server) recoverLabel(w http.ResponseWriter, r *http.Request) {
 	case s.SearchRefused():
 		unauthorized(w, r)
 		return
-	case values.Get("ShipperNumber").Str == "":
-		refuse(w, http.StatusBadRequest, "10002", "A reference number needs a shipper number.")
-		return
 	default:
 		found = s.search(values.Get("ReferenceNumber.Value").Str, values.Get("ShipperNumber").Str)
 	}

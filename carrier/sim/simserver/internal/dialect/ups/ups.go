@@ -2,18 +2,15 @@
 package ups
 
 import (
-	"cmp"
 	"encoding/json/jsontext"
 	"fmt"
 	"net/http"
-	"strconv"
 	"time"
 
 	"github.com/tidwall/gjson"
 
 	"waybill/carrier/sim/simserver/internal/core"
 	"waybill/carrier/sim/simserver/internal/ledger"
-	"waybill/carrier/sim/simserver/internal/tariff"
 	"waybill/carrier/sim/simserver/internal/wire"
 )
 
@@ -30,27 +27,28 @@ func Register(mux *http.ServeMux, c *core.Carrier) {
 		"DELETE /ups/api/shipments/v2409/void/cancel/{id}":    s.void,
 		"POST /ups/api/labels/v1/recovery":                    s.recoverLabel,
 		"GET /ups/api/track/v1/reference/details/{reference}": s.track,
-		"POST /ups/api/rating/v2409/{option}":                 s.Quoting(s.rates),
+		"POST /ups/api/rating/v2409/{option}":                 s.rates,
 	}.Require(s.HasBearer(name), unauthorized).Register(mux)
 }
 
 var dialect = core.Dialect{
-	Name:       name,
-	Status:     http.StatusOK,
-	Label:      shipResponse,
-	Failures:   failures,
-	StreetOnly: true,
-	AssignIDs: func(r *ledger.Record) {
-		r.TrackingNo = fmt.Sprintf("1Z%s%010d", r.TrackingNo[len(r.TrackingNo)-6:], r.Seq)
-		r.LabelID = r.TrackingNo
-	},
+	Name:      name,
+	Status:    http.StatusOK,
+	Label:     shipResponse,
+	Failures:  failures,
+	AssignIDs: assignIDs,
 	Paths: &core.Paths{
 		From:    "ShipFrom",
 		To:      "ShipTo",
-		Address: "AttentionName Name Address.AddressLine.0 Address.AddressLine.1 Address.City Address.StateProvinceCode Address.PostalCode Address.CountryCode",
+		Address: "AttentionName Name Address.AddressLine.0 Address.[AddressLine.1,AddressLine.2] Address.City Address.StateProvinceCode Address.PostalCode Address.CountryCode",
 		Printed: referencesPath,
-		Customs: "ShipmentServiceOptions.InternationalForms",
+		Customs: formsPath,
 	},
+}
+
+func assignIDs(r *ledger.Record) {
+	r.TrackingNo = fmt.Sprintf("1Z%s%010d", r.TrackingNo[len(r.TrackingNo)-6:], r.Seq)
+	r.LabelID = r.TrackingNo
 }
 
 func (s *server) token(w http.ResponseWriter, r *http.Request) {
@@ -64,15 +62,24 @@ func (s *server) token(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *server) buy(w http.ResponseWriter, r *http.Request) {
-	body, err := wire.ReadValue(w, r)
-	shipment := gjson.GetBytes(body, "ShipmentRequest.Shipment")
+	body, _ := wire.ReadValue(w, r) // an unreadable request has no label format
+	shipment := newShipment(gjson.GetBytes(body, "ShipmentRequest.Shipment"))
 	f := formats[gjson.GetBytes(body, "ShipmentRequest.LabelSpecification.LabelImageFormat.Code").Str]
-	if code := errorCode(shipment); err != nil || f == "" || code != "" {
-		refuse(w, http.StatusBadRequest, cmp.Or(code, "10002"), "The request is not valid.")
+	if broken, ok := firstBroken([]rule{{f == "", "10002", "The request is not valid."}}, shipment.purchaseRules()); ok {
+		refuse(w, http.StatusBadRequest, broken.code, broken.message)
 		return
 	}
-	o := ledger.Order{Reference: shipment.Get(referencesPath + "|0").Str, Service: shipment.Get("Service.Code").Str, WeightG: weightG(shipment), Format: f}
-	s.Sell(w, r, core.Purchase{Dialect: dialect, Order: o, Digest: core.Digest(body), Request: jsontext.Value(shipment.Raw)})
+	o := ledger.Order{Reference: shipment.text(referencesPath + "|0"), Service: shipment.text("Service.Code"), WeightG: shipment.weightG(), Format: f}
+	d := dialect
+	d.StreetOnly = o.Service != groundSaver
+	if cents := shipment.surcharge("PaymentInformation"); cents > 0 {
+		// This hook is the only one that sees the charge before it is written.
+		d.AssignIDs = func(r *ledger.Record) {
+			assignIDs(r)
+			r.AmountCents += cents
+		}
+	}
+	s.Sell(w, r, core.Purchase{Dialect: d, Order: o, Digest: core.Digest(body), Request: jsontext.Value(shipment.Raw)})
 }
 
 func (s *server) void(w http.ResponseWriter, r *http.Request) {
@@ -87,21 +94,4 @@ func (s *server) void(w http.ResponseWriter, r *http.Request) {
 	default:
 		wire.Reply(w, http.StatusOK, wire.Object{"VoidShipmentResponse": wire.Object{"Response": successResponse, "SummaryResult": wire.Object{"Status": success}}})
 	}
-}
-
-func (s *server) rates(body gjson.Result) wire.Object {
-	shipment, offered := body.Get("RateRequest.Shipment"), services[:3]
-	if code := shipment.Get("Service.Code").Str; code != "" {
-		offered = []string{code}
-	} else if shipment.Get("ShipTo.Address.CountryCode").Str != "US" {
-		offered = services
-	}
-	rated := tariff.Quotes(offered, weightG(shipment), func(service string, cents int64) wire.Object {
-		return wire.Object{
-			"Service": wire.Object{"Code": service}, "TotalCharges": money(cents*5/4, s.Currency),
-			"NegotiatedRateCharges": wire.Object{"TotalCharge": money(cents, s.Currency)},
-			"GuaranteedDelivery":    wire.Object{"BusinessDaysInTransit": strconv.Itoa(tariff.TransitDays(service))},
-		}
-	})
-	return wire.Object{"RateResponse": wire.Object{"Response": successResponse, "RatedShipment": rated}}
 }

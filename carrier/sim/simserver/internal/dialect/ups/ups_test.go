@@ -33,7 +33,7 @@ func TestFaults(t *testing.T) {
 		Lookup: func(t *testing.T, s *simtest.Server, reference string) int {
 			t.Helper()
 			_, resp := s.Call(t, "POST", "/ups/api/labels/v1/recovery",
-				`{"LabelRecoveryRequest": {"ReferenceValues": {"ShipperNumber": "A1B2C3", "ReferenceNumber": {"Value": "`+reference+`"}}}}`)
+				`{"LabelRecoveryRequest": {"ReferenceValues": {"ReferenceNumber": {"Value": "`+reference+`"}}}}`)
 			labels, _ := simtest.At(resp, "LabelRecoveryResponse", "LabelResults").([]any)
 			return len(labels)
 		},

@@ -1,0 +1,65 @@
+package ups
+
+import (
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/tidwall/gjson"
+
+	"waybill/carrier/sim/simserver/internal/tariff"
+	"waybill/carrier/sim/simserver/internal/wire"
+)
+
+// dutyForwardingCents is surcharge 378, for billing duties to the shipper.
+const dutyForwardingCents = 15_00
+
+// surcharge returns what the shipment costs beyond the tariff.
+func (s shipment) surcharge(payment string) int64 {
+	if s.paysDuties(payment) {
+		return dutyForwardingCents
+	}
+	return 0
+}
+
+// quoteRules returns the rules of the Rating API.
+func (s shipment) quoteRules(shop, transit bool) []rule {
+	abroad, to := s.from != s.to, s.Get("ShipTo.Address")
+	exportsPak := oneOf(s.from, "US PR") && !oneOf(s.to, "US PR") && s.text("Package.0.PackagingType.Code") == "04"
+	return slices.Concat(s.commonRules("PaymentDetails"), []rule{
+		{!shop && !servicePattern.MatchString(s.text("Service.Code")), "111100", "The service code is not valid."},
+		{(abroad && transit || exportsPak) && !invoiceTotalPattern.MatchString(s.text("InvoiceLineTotal.MonetaryValue")), "111549", "The value of the contents is not valid."},
+		{transit && !s.has("DeliveryTimeInformation.PackageBillType"), "10002", "Transit times need the delivery time information."},
+		{abroad && transit && !s.has("ShipmentTotalWeight"), "111546", "The total weight is required."},
+		{!abroad && oneOf(s.from, "GB PL") && !s.has("Package.0.Dimensions"), "110609", "The dimensions are required."},
+		{max(len(to.Get("StateProvinceCode").Str), len(s.text("ShipFrom.Address.StateProvinceCode"))) > 2, "110206", "A state code has more than two characters."},
+		{wire.LacksPostalCode(s.to, to.Get("PostalCode").Str), "111285", "The postal code is required."},
+	})
+}
+
+func (s *server) rates(w http.ResponseWriter, r *http.Request) {
+	s.Delay()
+	body, _ := wire.ReadValue(w, r) // an unreadable request breaks a rule
+	shipment, option := newShipment(gjson.GetBytes(body, "RateRequest.Shipment")), strings.ToLower(r.PathValue("option"))
+	shop := strings.HasPrefix(option, "shop")
+	if broken, ok := firstBroken(shipment.quoteRules(shop, strings.HasSuffix(option, "timeintransit"))); ok {
+		refuse(w, http.StatusBadRequest, broken.code, broken.message)
+		return
+	}
+	offered := services
+	if !shop {
+		offered = []string{shipment.text("Service.Code")}
+	} else if shipment.to == "US" && shipment.from == "US" {
+		offered = services[:3]
+	}
+	rated := tariff.Quotes(offered, shipment.weightG(), func(service string, cents int64) wire.Object {
+		cents += shipment.surcharge("PaymentDetails")
+		return wire.Object{
+			"Service": wire.Object{"Code": service}, "TotalCharges": money(cents*5/4, s.Currency),
+			"NegotiatedRateCharges": wire.Object{"TotalCharge": money(cents, s.Currency)},
+			"GuaranteedDelivery":    wire.Object{"BusinessDaysInTransit": strconv.Itoa(tariff.TransitDays(service))},
+		}
+	})
+	wire.Reply(w, http.StatusOK, wire.Object{"RateResponse": wire.Object{"Response": successResponse, "RatedShipment": rated}})
+}

@@ -1,0 +1,44 @@
+package ups
+
+import (
+	"waybill/carrier"
+	"waybill/carrier/internal/geo"
+)
+
+// route holds the countries of origin and destination as UPS writes them.
+type route struct{ from, to string }
+
+func routeOf(s carrier.Shipment) route {
+	return route{geo.CourierCountry(s.ShipFrom), geo.CourierCountry(s.ShipTo)}
+}
+
+func (r route) crossesBorder() bool { return r.to != "" && r.from != r.to }
+
+// withinUS is true within and between the 50 states and Puerto Rico.
+func (r route) withinUS() bool {
+	return (r.from == "US" || r.from == "PR") && (r.to == "US" || r.to == "PR")
+}
+
+func (r route) entersEU() bool { return geo.InEU(r.to) && !geo.InEU(r.from) }
+
+// referencesOnPackage reports whether references belong to the package rather than the shipment. UPS
+// refuses the wrong level, and searches both.
+func (r route) referencesOnPackage() bool { return r.withinUS() && !r.crossesBorder() }
+
+// signatureOnPackage reports whether a signature belongs to the package rather than the shipment.
+func (r route) signatureOnPackage() bool { return r.withinUS() || r == route{"CA", "CA"} }
+
+// billsDuties is false for what UPS calls a qualified domestic shipment, which must not name a payer of
+// duties.
+func (r route) billsDuties() bool {
+	return r.from != r.to && !r.withinUS() && (!geo.InEU(r.from) || !geo.InEU(r.to))
+}
+
+// takesDocumentsOnly reports whether a shipment may be marked as documents only. The specification can
+// be read as excluding all shipments from the US, or only those to Canada, Puerto Rico and Mexico.
+func (r route) takesDocumentsOnly() bool {
+	return r.crossesBorder() && r.from != "US" && r.to != "CA" && r.to != "PR" && r.to != "MX"
+}
+
+// needsInvoiceTotal reports whether an outbound purchase must state the value of the goods.
+func (r route) needsInvoiceTotal() bool { return r.from == "US" && (r.to == "CA" || r.to == "PR") }

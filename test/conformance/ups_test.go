@@ -1,0 +1,301 @@
+package conformance
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
+
+	"waybill/carrier"
+	"waybill/carrier/catalog"
+	"waybill/test/accounts"
+)
+
+const (
+	upsForms = "ShipmentServiceOptions.InternationalForms."
+	upsTaxID = "GlobalTaxInformation.AgentTaxIdentificationNumber.0.TaxIdentificationNumber.0."
+)
+
+func upsAddress(country, state, postalCode, phone string) carrier.Address {
+	return carrier.Address{Name: "Ana Lima", Street1: "5 High Street", City: "Newtown", State: state, PostalCode: postalCode, Country: country, Phone: phone, Email: "ana@example.org"}
+}
+
+var (
+	upsLondon = upsAddress("GB", "", "N1 9GU", "+44 20 7946 0000 ext. 12")
+	upsMunich = upsAddress("DE", "", "80331", "+49 89 99998 000")
+)
+
+// upsCase is an order, given as changes to an export from Reno to Lyon.
+type upsCase struct {
+	change func(*carrier.Shipment)
+
+	// purchase and quote map paths below Shipment to their values. "" means that a field is absent.
+	purchase, quote map[string]string
+
+	// oldRefused is true if UPS refuses the order in request format 2.
+	oldRefused bool
+}
+
+func upsFiled(s *carrier.Shipment) {
+	s.Customs.ExportFiling, s.Customs.Items[0].HSCode = carrier.ExportFiling{ITN: "X20261201123456"}, "6110.20.1010"
+	s.Customs.TaxIDs = []carrier.TaxID{{Party: "sender", Type: "other", Number: "12-3456789", Country: "US"}}
+}
+
+func upsReturnFromLondon(s *carrier.Shipment) {
+	s.Return, s.ShipTo, s.ShipFrom = true, s.ShipFrom, upsLondon
+	s.Customs.Contents, s.Customs.ExportFiling = "return", carrier.ExportFiling{}
+}
+
+func upsDomestic(s *carrier.Shipment) { *s = plain("ups") }
+
+var upsCases = map[string]upsCase{
+	"IntoTheEU": {
+		change: func(*carrier.Shipment) {}, oldRefused: true,
+		purchase: map[string]string{
+			"ShipTo.EMailAddress": "z@example.org", upsForms + "Contacts.SoldTo.EMailAddress": "z@example.org", "ShipmentServiceOptions.EUDeMinimisIndicator": "Y",
+			upsForms + "Product.0.CommodityFieldSpecialConditionCode": "01", upsForms + "EEIFilingOption": "", upsForms + "Comments": "NO EEI 30.37(a)",
+		},
+	},
+	"ValuableGift": {
+		change: func(s *carrier.Shipment) {
+			s.Customs.Contents, s.Customs.Buyer, s.Customs.Items[0].Quantity = "gift", "", 9
+		},
+		purchase: map[string]string{"ShipmentServiceOptions.EUDeMinimisIndicator": "N", "ConsigneeType": "NA"}, oldRefused: true,
+	},
+	"MalformedEmail": {
+		change:   func(s *carrier.Shipment) { upsDomestic(s); s.ShipTo.Email = "none" },
+		purchase: map[string]string{"ShipTo.EMailAddress": ""},
+	},
+	"ReturnFromAbroad": {
+		change: upsReturnFromLondon, oldRefused: true,
+		purchase: map[string]string{"Package.0.PackageWeight.UnitOfMeasurement.Code": "LBS", upsForms + "FormType": `["05"]`, upsForms + "Contacts": ""},
+		quote:    map[string]string{"Package.0.Dimensions.UnitOfMeasurement.Code": "IN"},
+	},
+	"ReturnToAbroad": {
+		change:   func(s *carrier.Shipment) { s.Return, s.ShipTo = true, upsLondon },
+		purchase: map[string]string{"Package.0.PackageWeight.UnitOfMeasurement.Code": "KGS", "Shipper.Phone.Extension": ""}, oldRefused: true,
+	},
+	"ExportFiling": {
+		change: upsFiled, oldRefused: true,
+		purchase: map[string]string{
+			upsForms + "FormType": `["01","11"]`, upsForms + "EEIFilingOption.ShipperFiled.PreDepartureITNNumber": "X20261201123456",
+			"ShipFrom.TaxIdentificationNumber": "123456789", upsForms + "Product.0.ExportType": "F", upsForms + "Product.0.SEDTotalValue": "80.50",
+		},
+	},
+	"WithinTheEU": {
+		change: func(s *carrier.Shipment) { s.ShipFrom, s.Service, s.Customs = upsMunich, "11", nil },
+		quote:  map[string]string{"InvoiceLineTotal": "", "DeliveryTimeInformation": ""},
+	},
+	"DutiesPaid": {
+		change: func(s *carrier.Shipment) { s.Customs.DutiesPaidBy = "sender" }, oldRefused: true,
+		quote: map[string]string{"PaymentDetails.ShipmentCharge.#.Type": `["01","02"]`},
+	},
+	"NoDutiesToPuertoRico": {
+		change: func(s *carrier.Shipment) {
+			s.Service, s.ShipTo, s.Customs.DutiesPaidBy, s.Signature = "02", upsAddress("PR", "", "00901", "787 555 0100"), "sender", "adult"
+		},
+		purchase:   map[string]string{"PaymentInformation.ShipmentCharge.#.Type": `["01"]`, "Package.0.PackageServiceOptions.DeliveryConfirmation.DCISType": "3"},
+		oldRefused: true,
+	},
+	"SignatureToGuam": {
+		change: func(s *carrier.Shipment) {
+			s.ShipTo, s.Signature = upsAddress("GU", "", "96910", "671 555 0100"), "adult"
+		},
+		purchase: map[string]string{"ShipmentServiceOptions.DeliveryConfirmation.DCISType": "2"}, oldRefused: true,
+	},
+	"WithinGuam": {
+		change: func(s *carrier.Shipment) {
+			s.ShipFrom, s.ShipTo, s.Customs = upsAddress("GU", "", "96910", ""), upsAddress("GU", "", "96913", ""), nil
+		},
+		purchase: map[string]string{"ReferenceNumber.1.Value": "#1001"}, oldRefused: true,
+	},
+	"Documents": {
+		change:   func(s *carrier.Shipment) { s.ShipFrom, s.Customs.Contents = upsLondon, "documents" },
+		purchase: map[string]string{"DocumentsOnlyIndicator": "Y"}, oldRefused: true,
+		quote: map[string]string{"DocumentsOnlyIndicator": "Y", "DeliveryTimeInformation.PackageBillType": "02"},
+	},
+	"DocumentsToCanada": {
+		change: func(s *carrier.Shipment) {
+			s.ShipTo, s.Customs.Contents = upsAddress("CA", "QC", "H2X 1Y4", "514 555 0100"), "documents"
+		},
+		purchase: map[string]string{"DocumentsOnlyIndicator": ""}, oldRefused: true,
+	},
+	"CPF": {
+		change: func(s *carrier.Shipment) {
+			s.ShipTo, s.Customs.TaxIDs = upsAddress("BR", "SP", "01310-100", "+55 11 5555 0100"), []carrier.TaxID{{Party: "recipient", Type: "other", Number: "123.456.789-09", Country: "BR"}}
+		},
+		purchase: map[string]string{upsTaxID + "IDNumberTypeCode": "0005", upsTaxID + "IDNumberRequestingCntryCd": "BR"}, oldRefused: true,
+	},
+	"CNPJ": {
+		change: func(s *carrier.Shipment) {
+			s.ShipTo, s.Customs.TaxIDs = upsAddress("BR", "SP", "01310-100", "+55 11 5555 0100"), []carrier.TaxID{{Party: "recipient", Type: "other", Number: "12.345.678/0001-95", Country: "BR"}}
+		},
+		purchase: map[string]string{upsTaxID + "IDNumberTypeCode": "1002"}, oldRefused: true,
+	},
+	"Vietnam": {
+		change:   func(s *carrier.Shipment) { s.ShipTo = upsAddress("VN", "VN-44", "880000", "+84 24 3555 0100") },
+		purchase: map[string]string{"ShipTo.Address.StateProvinceCode": "VN-44"}, oldRefused: true,
+		quote: map[string]string{"ShipTo.Address.StateProvinceCode": "44"},
+	},
+	"Australia": {
+		change:   func(s *carrier.Shipment) { s.ShipTo = upsAddress("AU", "New South Wales", "2000", "+61 2 5550 0100") },
+		purchase: map[string]string{"ShipTo.Address.StateProvinceCode": "NSW"}, oldRefused: true,
+		quote: map[string]string{"ShipTo.Address.StateProvinceCode": ""},
+	},
+	"GroundSaverToPOBox": {
+		change: func(s *carrier.Shipment) {
+			upsDomestic(s)
+			s.Service, s.ShipTo.Street1, s.ShipTo.Street2 = "93", "PO Box 142", ""
+		},
+		purchase: map[string]string{"Service.Code": "93"},
+	},
+	"ExtraService": {
+		change:   func(s *carrier.Shipment) { s.Service = "72" },
+		purchase: map[string]string{"Service.Code": "72"}, quote: map[string]string{"Service.Code": "72"}, oldRefused: true,
+	},
+}
+
+func startUPS(t *testing.T) *accounts.Set {
+	t.Helper()
+	return accounts.Start(t, "account: A12345,", "account: A12345, extra_services: ['72'],")
+}
+
+func upsOrder(set *accounts.Set, change func(*carrier.Shipment)) (carrier.Shipment, []carrier.FieldError) {
+	return option{change: func(s *carrier.Shipment, kind string) { toFrance(s, kind); change(s) }}.normalized(set, "ups")
+}
+
+func lastRequest(set *accounts.Set) []byte {
+	exchanges := set.Exchanges()
+	return exchanges[len(exchanges)-1].Request
+}
+
+func TestUPSOrders(t *testing.T) {
+	t.Parallel()
+	for name, tt := range upsCases {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			set := startUPS(t)
+			requireSent := func(root string, want map[string]string) {
+				shipment := gjson.GetBytes(lastRequest(set), root)
+				for path, value := range want {
+					require.Equal(t, value, shipment.Get(path).String(), path)
+				}
+			}
+			s, problems := upsOrder(set, tt.change)
+			require.Empty(t, problems)
+			rates, err := set.Adapter("ups").Rates(t.Context(), s)
+			require.NoError(t, err)
+			requireSent("RateRequest.Shipment", tt.quote)
+			label := bought(t, set.Buy(t.Context(), "ups", s))
+			requireSent("ShipmentRequest.Shipment", tt.purchase)
+			require.Len(t, rates, 1)
+			require.Equal(t, rates[0].Cost, label.Cost)
+
+			old := set.Adapter("ups").Buy(t.Context(), carrier.Purchase{Reference: "OLD", Shipment: s, RequestFormat: carrier.RequestFormat2})
+			require.Equal(t, tt.oldRefused, old.Outcome == carrier.Rejected, old.Message)
+		})
+	}
+}
+
+func TestUPSOrdersMatchTheSchemas(t *testing.T) {
+	t.Parallel()
+	shipping, rating, set := loadSpec(t, "ups/Shipping.yaml"), loadSpec(t, "ups/Rating.yaml"), startUPS(t)
+	for name, tt := range upsCases {
+		s, _ := upsOrder(set, tt.change)
+		_, err := set.Adapter("ups").Rates(t.Context(), s)
+		require.NoError(t, err, name)
+		require.NoError(t, rating.validate(t, lastRequest(set), rating.route("POST", "/rating/v2409/Rate"), "POST", "requestBody"), name)
+		bought(t, set.Buy(t.Context(), "ups", s))
+		require.NoError(t, shipping.validate(t, lastRequest(set), shipping.route("POST", "/shipments/v2409/ship"), "POST", "requestBody"), name)
+	}
+}
+
+func TestUPSRefusals(t *testing.T) {
+	t.Parallel()
+	set := startUPS(t)
+	for _, tt := range []struct {
+		pointer string
+		change  func(*carrier.Shipment)
+	}{
+		{"/billing/payer", func(s *carrier.Shipment) {
+			upsReturnFromLondon(s)
+			s.Billing = &carrier.Billing{Payer: "recipient", Account: "654321", PostalCode: "97205", Country: "US"}
+		}},
+		{"/billing/postal_code", func(s *carrier.Shipment) {
+			s.Billing = &carrier.Billing{Payer: "third_party", Account: "654321", PostalCode: "972", Country: "US"}
+		}},
+		{"/service", func(s *carrier.Shipment) { upsDomestic(s); s.Return, s.Service = true, "13" }},
+		{"/service", func(s *carrier.Shipment) { s.Service = "93" }},
+		{"/packaging", func(s *carrier.Shipment) { upsReturnFromLondon(s); s.Packaging = "24" }},
+		{"/saturday_delivery", func(s *carrier.Shipment) { upsReturnFromLondon(s); s.SaturdayDelivery = true }},
+		{"/customs/export_filing/itn", func(s *carrier.Shipment) { upsFiled(s); s.Return = true }},
+		{"/customs/tax_ids", func(s *carrier.Shipment) { upsFiled(s); s.Customs.TaxIDs = nil }},
+		{"/customs/currency", func(s *carrier.Shipment) { upsFiled(s); s.Customs.Currency = "EUR" }},
+		{"/customs/items/0/hs_code", func(s *carrier.Shipment) { upsFiled(s); s.Customs.Items[0].HSCode = "611020" }},
+		{"/customs/duties_paid_by", func(s *carrier.Shipment) {
+			s.ShipFrom, s.ShipTo, s.Customs.DutiesPaidBy = upsMunich, upsAddress("ES", "", "35001", "+34 928 555 010"), "sender"
+		}},
+		{"/ship_to/state", func(s *carrier.Shipment) { s.ShipTo = upsAddress("IE", "", "", "+353 91 555 010") }},
+		{"/ship_to/postal_code", func(s *carrier.Shipment) { s.ShipTo = upsAddress("CA", "QC", "12345", "514 555 0100") }},
+		{"/insured_value/amount_cents", func(s *carrier.Shipment) { s.InsuredValue = &carrier.Amount{Cents: 50_000_01, Currency: "USD"} }},
+		{"/dimensions_mm", func(s *carrier.Shipment) {
+			s.ShipFrom, s.Dimensions = upsLondon, &carrier.Dimensions{Length: 1310, Width: 500, Height: 500}
+		}},
+		{"/dimensions_mm", func(s *carrier.Shipment) {
+			s.ShipFrom, s.ShipTo, s.Customs, s.Dimensions, s.MaxCostCents = upsLondon, upsLondon, nil, nil, new(int64(900))
+		}},
+	} {
+		_, problems := upsOrder(set, tt.change)
+		require.Equal(t, tt.pointer, pointers(problems))
+	}
+}
+
+func TestUPSHighValueReport(t *testing.T) {
+	t.Parallel()
+	set := startUPS(t)
+	for want, change := range map[carrier.Format]func(*carrier.Shipment){
+		"html":      func(s *carrier.Shipment) { s.Format = carrier.PNG },
+		carrier.ZPL: func(*carrier.Shipment) {},
+		carrier.PDF: upsReturnFromLondon,
+	} {
+		s, _ := upsOrder(set, change)
+		s.InsuredValue = &carrier.Amount{Cents: 1500_00, Currency: "USD"}
+		label := bought(t, set.Buy(t.Context(), "ups", s))
+		require.Len(t, label.Forms, 2)
+		require.Equal(t, "high_value_report", label.Forms[1].Kind)
+		require.Equal(t, want, label.Forms[1].Document.Format)
+		require.Empty(t, label.Warning)
+
+		found, err := searchUPS(t, set, label.Reference, s)
+		require.NoError(t, err)
+		require.Equal(t, "forms_not_recovered", found[0].Warning)
+	}
+}
+
+func TestUPSRecordedPurchases(t *testing.T) {
+	t.Parallel()
+	set, s := accounts.Start(t), plain("ups")
+	s.Service = "93"
+	set.Respond("/ship", http.StatusOK, vendorFile(t, "ups/ship-200-ground-saver.json"))
+	label := bought(t, set.Adapter("ups").Buy(t.Context(), carrier.Purchase{Reference: "request-id-12345", Shipment: s}))
+	require.EqualValues(t, 18_23, label.Cost.Cents)
+}
+
+func TestUPSSettings(t *testing.T) {
+	t.Parallel()
+	load := func(text string) error {
+		path := filepath.Join(t.TempDir(), "carriers.yaml")
+		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+		_, err := catalog.Load(path, func(string) string { return "secret" })
+		return err
+	}
+	const file = `default_ship_from: {name: Dispatch, street1: 1 Dock Road, city: Galway, country: IE}
+carriers: [{name: ups, kind: ups, base_url: "http://127.0.0.1:1", account: A12345, currency: EUR, class: blind, secret_env: S,
+  extra_services: ["70"], options: {client_id: id}}]`
+	require.NoError(t, load(file), "a warehouse without a county still starts")
+	require.ErrorContains(t, load(strings.Replace(file, `"70"`, "ground", 1)), "extra_services")
+}
