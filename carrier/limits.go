@@ -54,8 +54,12 @@ type AddressLimits struct {
 	// then holds all lines after the first, and the adapter splits it with [Address.Streets].
 	StreetLines int
 
-	// StateIn lists the countries whose addresses need a state.
+	// StateIn lists the countries whose addresses need a state. It is normalised to its ISO 3166-2 code,
+	// without the country.
 	StateIn []string
+
+	// PostalCodeIn lists the countries in which the carrier needs a postal code although the post does not.
+	PostalCodeIn []string
 
 	// NeedsPhone and NeedsEmail apply to both addresses. With DigitsOnly, Phone counts digits.
 	NeedsPhone, NeedsEmail, DigitsOnly bool

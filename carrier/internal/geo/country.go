@@ -1,9 +1,13 @@
 // Package geo holds the facts about countries, states and customs borders that addresses are checked
-// against. The list of countries without postal codes follows Google's libaddressinput (June 2025).
+// against. Subdivisions and postal code requirements are generated from ISO 3166-2, Unicode CLDR and
+// Google's address metadata. See data/NOTICE.
 package geo
+
+//go:generate node data/generate.mjs
 
 import (
 	"cmp"
+	_ "embed"
 	"strings"
 	"sync"
 	"unicode"
@@ -31,16 +35,16 @@ var countries = set(`AD AE AF AG AI AL AM AO AQ AR AS AT AU AW AX AZ BA BB BD BE
 	SH SI SJ SK SL SM SN SO SR SS ST SV SX SY SZ TC TD TF TG TH TJ TK TL TM TN TO TR TT TV TW TZ UA UG UM
 	US UY UZ VA VC VE VG VI VN VU WF WS XK YE YT ZA ZM ZW`)
 
-// postalCodeOptional lists the countries without postal codes, and Ireland.
-var postalCodeOptional = set(`AE AG AO AQ AW BF BI BJ BO BQ BS BV BW BZ CD CF CG CI CK CM CW DJ DM ER FJ
-	GA GD GH GM GQ GY HK IE JM KI KM KN LC LY ML MO MR MS MW NR NU PA PS QA RW SB SC SL SR SS ST SX SY TD
-	TF TG TK TL TO TV UG VU WS YE ZW`)
+//go:embed data/postal_code_required.txt
+var postalCodeData string
+
+var postalCodeRequired = set(postalCodeData)
 
 // IsCountry reports whether code is a two-letter country code in capitals.
 func IsCountry(code string) bool { return countries[code] }
 
 // NeedsPostalCode reports whether addresses in the country must have a postal code.
-func NeedsPostalCode(country string) bool { return !postalCodeOptional[country] }
+func NeedsPostalCode(country string) bool { return postalCodeRequired[country] || !countries[country] }
 
 // CountryName returns the English name of a country, or the code if it is not one.
 func CountryName(code string) string {
@@ -71,12 +75,15 @@ func Country(text string) string {
 	return cmp.Or(countriesByName()[nameKey(text)], text)
 }
 
+// plainLetters replaces what Unicode does not decompose into a letter and an accent.
+var plainLetters = strings.NewReplacer("&", "and", "Đ", "D", "đ", "d", "Ł", "L", "ł", "l", "Ħ", "H", "ħ", "h", "Ə", "A", "ə", "a", "Ø", "O", "ø", "o", "臺", "台")
+
 // nameKey reduces a name to its letters and digits, in capitals and without accents.
 func nameKey(name string) string {
 	return strings.Map(func(r rune) rune {
-		if unicode.IsLetter(r) || unicode.IsDigit(r) {
+		if unicode.IsLetter(r) && !unicode.Is(unicode.Lm, r) || unicode.IsDigit(r) {
 			return unicode.ToUpper(r)
 		}
 		return -1
-	}, norm.NFD.String(strings.ReplaceAll(name, "&", "and")))
+	}, norm.NFD.String(plainLetters.Replace(name)))
 }

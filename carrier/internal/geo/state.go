@@ -2,88 +2,103 @@ package geo
 
 import (
 	"cmp"
+	_ "embed"
 	"strings"
-
-	"waybill/carrier"
+	"sync"
 )
 
-// stateTable lists each country's states under the time zone in which most of their people live.
-// An entry is a code followed by its names.
-var stateTable = map[string]map[string]string{
-	"US": {
-		"America/New_York": `CT Connecticut, DE Delaware, DC District of Columbia/Washington DC, FL Florida,
-			GA Georgia, IN Indiana, KY Kentucky, ME Maine, MD Maryland, MA Massachusetts, MI Michigan,
-			NH New Hampshire, NJ New Jersey, NY New York, NC North Carolina, OH Ohio, PA Pennsylvania,
-			RI Rhode Island, SC South Carolina, VT Vermont, VA Virginia, WV West Virginia`,
-		"America/Chicago": `AL Alabama, AR Arkansas, IL Illinois, IA Iowa, KS Kansas, LA Louisiana, MN Minnesota,
-			MS Mississippi, MO Missouri, NE Nebraska, ND North Dakota, OK Oklahoma, SD South Dakota,
-			TN Tennessee, TX Texas, WI Wisconsin`,
-		"America/Denver":      "CO Colorado, ID Idaho, MT Montana, NM New Mexico, UT Utah, WY Wyoming",
-		"America/Phoenix":     "AZ Arizona",
-		"America/Los_Angeles": "CA California, NV Nevada, OR Oregon, WA Washington",
-		"America/Anchorage":   "AK Alaska",
-		"America/Puerto_Rico": "PR Puerto Rico, VI Virgin Islands/US Virgin Islands",
-		"Pacific/Honolulu":    "HI Hawaii",
-		"Pacific/Pago_Pago":   "AS American Samoa",
-		"Pacific/Guam":        "GU Guam, MP Northern Mariana Islands, FM Micronesia/Federated States of Micronesia",
-		"Pacific/Majuro":      "MH Marshall Islands",
-		"Pacific/Palau":       "PW Palau",
-		"":                    "AA Armed Forces Americas, AE Armed Forces Europe, AP Armed Forces Pacific",
-	},
-	"CA": {
-		"America/St_Johns":   "NL Newfoundland and Labrador/Newfoundland",
-		"America/Halifax":    "NB New Brunswick, NS Nova Scotia, PE Prince Edward Island/PEI",
-		"America/Toronto":    "ON Ontario, QC Quebec/PQ, NU Nunavut",
-		"America/Winnipeg":   "MB Manitoba",
-		"America/Regina":     "SK Saskatchewan",
-		"America/Edmonton":   "AB Alberta, NT Northwest Territories",
-		"America/Vancouver":  "BC British Columbia",
-		"America/Whitehorse": "YT Yukon/Yukon Territory",
-	},
-	"AU": {
-		"Australia/Sydney":   "NSW New South Wales, ACT Australian Capital Territory, VIC Victoria, TAS Tasmania",
-		"Australia/Brisbane": "QLD Queensland",
-		"Australia/Adelaide": "SA South Australia",
-		"Australia/Darwin":   "NT Northern Territory",
-		"Australia/Perth":    "WA Western Australia",
-	},
+// subdivisionData has one line per subdivision, sorted: its ISO 3166-2 code, its English name and its other
+// names, separated by tabs.
+//
+//go:embed data/subdivisions.tsv
+var subdivisionData string
+
+// stateIndex holds one country's subdivisions. Codes have no country prefix.
+type stateIndex struct {
+	names map[string]string // English names by code
+
+	// exact and bare map a [nameKey] and a [bareKey] to a code, or to "" if the key is ambiguous.
+	exact, bare map[string]string
 }
 
-type (
-	stateKey struct{ country, name string }
-	state    struct{ code, zone string }
-)
+// indexes builds each country's index on first use.
+var indexes = sync.OnceValue(func() map[string]func() *stateIndex {
+	lines := map[string][]string{}
+	for line := range strings.Lines(subdivisionData) {
+		lines[line[:2]] = append(lines[line[:2]], strings.TrimSpace(line))
+	}
+	all := map[string]func() *stateIndex{}
+	for country := range lines {
+		all[country] = sync.OnceValue(func() *stateIndex { return newStateIndex(country, lines[country]) })
+	}
+	return all
+})
 
-var states = indexStates()
-
-func indexStates() map[stateKey]state {
-	index := map[stateKey]state{}
-	for country, zones := range stateTable {
-		for zone, entries := range zones {
-			for entry := range strings.SplitSeq(entries, ",") {
-				code, names, _ := strings.Cut(strings.TrimSpace(entry), " ")
-				for _, name := range append(strings.Split(names, "/"), code, country+code) {
-					index[stateKey{country, nameKey(name)}] = state{code, zone}
-				}
+func newStateIndex(country string, lines []string) *stateIndex {
+	x := &stateIndex{names: map[string]string{}, exact: map[string]string{}, bare: map[string]string{}}
+	add := func(keys map[string]string, key, code string) {
+		if other, taken := keys[key]; taken && other != code {
+			keys[key] = ""
+		} else if key != "" {
+			keys[key] = code
+		}
+	}
+	for _, line := range lines {
+		fields := strings.Split(line, "\t")
+		code := fields[0][3:]
+		x.names[code] = fields[1]
+		for _, name := range append(fields[1:], strings.Split(aliases[fields[0]], "/")...) {
+			add(x.exact, nameKey(name), code)
+			if country != "US" { // Kansas City is not Kansas.
+				add(x.bare, bareKey(name), code)
 			}
 		}
 	}
-	return index
+	for code := range x.names { // A code takes precedence over a name with the same spelling.
+		x.exact[country+code] = cmp.Or(x.exact[country+code], code)
+		x.exact[code] = code
+	}
+	return x
 }
 
-// State returns the code for a state's code, ISO 3166-2 code or name, in any case. Other text is
-// returned unchanged.
+var noStates = &stateIndex{}
+
+func statesOf(country string) *stateIndex {
+	if index, ok := indexes()[country]; ok {
+		return index()
+	}
+	return noStates
+}
+
+// State returns the ISO 3166-2 code, without the country, for a subdivision's code, name or common
+// abbreviation. It ignores case, accents and words such as County. Other text is returned unchanged.
 func State(country, text string) string {
-	if IsState(country, text) {
+	if text == "" || IsState(country, text) {
 		return text
 	}
-	return cmp.Or(states[stateKey{country, nameKey(text)}].code, text)
+	x := statesOf(country)
+	if code, known := x.exact[nameKey(text)]; known {
+		return cmp.Or(code, text)
+	}
+	return cmp.Or(x.bare[bareKey(text)], text)
 }
 
-// IsState reports whether code is the code of a state of the US, Canada or Australia.
-func IsState(country, code string) bool {
-	return code != "" && states[stateKey{country, code}].code == code
-}
+// IsState reports whether code is the code of one of the country's subdivisions.
+func IsState(country, code string) bool { return StateName(country, code) != "" }
 
-// TimeZone returns the main time zone of the address's state, or "" if it is not known.
-func TimeZone(a carrier.Address) string { return states[stateKey{a.Country, a.State}].zone }
+// HasStates reports whether the country's subdivisions are known.
+func HasStates(country string) bool { return statesOf(country) != noStates }
+
+// StateName returns the English name of a subdivision, or "" if code is not one.
+func StateName(country, code string) string { return statesOf(country).names[code] }
+
+// cityNamesState lists the countries in which a city that has a subdivision's name lies in that subdivision.
+var cityNamesState = set("AE IE VN")
+
+// StateOfCity returns the code of the subdivision that the city's name implies, or "".
+func StateOfCity(country, city string) string {
+	if code := State(country, city); cityNamesState[country] && IsState(country, code) {
+		return code
+	}
+	return ""
+}

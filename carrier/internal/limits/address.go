@@ -1,6 +1,8 @@
 package limits
 
 import (
+	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -24,16 +26,18 @@ func checkAddress(l carrier.AddressLimits, a carrier.Address) Problems {
 	p.text("/name", a.Name, l.Name)
 	p.text("/company", a.Company, l.Company)
 	p.required("/street1", a.Street1, l.Street)
-	p.text("/street2", a.Street2, l.Street)
+	p.street2(l, a.Street2)
 	p.required("/city", a.City, l.City)
 	if state := strings.TrimSpace(a.State); state == "" {
 		p.Unless(!slices.Contains(l.StateIn, a.Country), "/state", "is required")
 	} else if slices.Contains(NorthAmerica, a.Country) {
 		p.Unless(geo.IsState(a.Country, state), "/state", "must be a state or province of the country, such as NV or ON")
+	} else if slices.Contains(l.StateIn, a.Country) && geo.HasStates(a.Country) {
+		p.Unless(geo.IsState(a.Country, state), "/state", "must be the name or ISO 3166-2 code of a state, province or county of the country")
 	}
 	p.text("/state", a.State, l.State)
 	if code := strings.TrimSpace(a.PostalCode); code == "" {
-		p.Unless(!geo.NeedsPostalCode(a.Country), "/postal_code", "is required")
+		p.Unless(!needsPostalCode(l, a.Country), "/postal_code", "is required")
 	} else if a.Country == "US" {
 		p.Unless(zipPattern.MatchString(code), "/postal_code", "must be a ZIP code such as 02134 or 89501-1234")
 	}
@@ -42,6 +46,30 @@ func checkAddress(l carrier.AddressLimits, a carrier.Address) Problems {
 	p.phone(l, a)
 	p.email(l, a)
 	return p
+}
+
+func needsPostalCode(l carrier.AddressLimits, country string) bool {
+	return geo.NeedsPostalCode(country) || slices.Contains(l.PostalCodeIn, country)
+}
+
+func (p *Problems) street2(l carrier.AddressLimits, street2 string) {
+	if l.StreetLines <= 2 {
+		p.text("/street2", street2, l.Street)
+		return
+	}
+	p.text("/street2", street2, math.MaxInt)
+	if !FitsStreet2(street2, l) {
+		p.Add("/street2", fmt.Sprintf("must fit on %d lines of %d characters, broken between words", l.StreetLines-1, l.Street))
+	}
+}
+
+// FitsStreet2 reports whether text fits the carrier's street lines after the first.
+func FitsStreet2(text string, l carrier.AddressLimits) bool {
+	if l.StreetLines <= 2 {
+		return Fits(text, l.Street)
+	}
+	lines := carrier.Address{Street2: text}.Streets(l.Street)
+	return len(lines) < l.StreetLines && !slices.ContainsFunc(lines, func(line string) bool { return !Fits(line, l.Street) })
 }
 
 func (p *Problems) phone(l carrier.AddressLimits, a carrier.Address) {

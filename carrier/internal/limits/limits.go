@@ -18,11 +18,14 @@ var (
 	NorthAmerica = []string{"US", "CA"}
 )
 
+// FedExPostalCodeIn holds the countries that FedEx lists as postal aware, but whose post needs no postal code.
+var FedExPostalCodeIn = []string{"CL", "CO", "EC", "ID", "PH", "SA", "SI", "TH"}
+
 // Aggregator returns the limits of a reseller that documents none: the strictest of UPS and FedEx,
 // so that no text is cut off a label that was paid for. The product is the reseller's name for the
 // carrier and service, such as ups_ground.
 func Aggregator(product string) carrier.Limits {
-	return carrier.Limits{
+	l := carrier.Limits{
 		MaxWeight: 150 * carrier.Pound,
 		MaxSide:   108 * carrier.Inch,
 		Address: carrier.AddressLimits{
@@ -32,6 +35,10 @@ func Aggregator(product string) carrier.Limits {
 		Formats: AllFormats,
 		Customs: carrier.CustomsLimits{Items: 99, TaxIDs: 3, Description: 100, InvoiceNo: 35},
 	}
+	if l.Network != carrier.Postal {
+		l.Address.PostalCodeIn = FedExPostalCodeIn
+	}
+	return l
 }
 
 var (

@@ -14,6 +14,9 @@ import (
 	"waybill/carrier/internal/limits"
 )
 
+// writtenAsCode lists the countries whose states are sent as codes to every carrier.
+var writtenAsCode = []string{"US", "CA", "AU"}
+
 // place normalises the fields of an address that decide which of a carrier's limits apply.
 func place(a *carrier.Address) {
 	a.Country = geo.Country(Text(a.Country))
@@ -21,7 +24,9 @@ func place(a *carrier.Address) {
 	if geo.IsTerritory(a.Country) {
 		a.Country, a.State = "US", a.Country // its own subdivisions are not part of an address
 	}
-	a.State = geo.State(a.Country, a.State)
+	if slices.Contains(writtenAsCode, a.Country) {
+		a.State = geo.State(a.Country, a.State)
+	}
 	a.PostalCode = postalCode(a.Country, a.PostalCode)
 }
 
@@ -51,17 +56,12 @@ func postalCode(country, text string) string {
 	return text
 }
 
-// maxStateCode is the size of a field that takes a state's code but not its name.
-const maxStateCode = 5
-
 // address fits an address that went through place to the carrier's limits.
 func (d Defaults) address(a *carrier.Address, l carrier.AddressLimits) {
 	a.Company, a.City = Text(a.Company), Text(a.City)
 	a.Name = cmp.Or(Text(a.Name), a.Company)
-	a.Street1, a.Street2 = streetLines(a.Street1, a.Street2, l.Street)
-	if l.State <= maxStateCode && !limits.Fits(a.State, l.State) && !slices.Contains(l.StateIn, a.Country) {
-		a.State = ""
-	}
+	a.Street1, a.Street2 = streetLines(a.Street1, a.Street2, l)
+	a.State = state(*a, l)
 	number, extension := phone(a.Phone, a.Country)
 	a.Phone, a.PhoneExtension = number, cmp.Or(Text(a.PhoneExtension), extension)
 	// Changing a letter of an email address would name another mailbox.
@@ -76,21 +76,22 @@ func (d Defaults) address(a *carrier.Address, l carrier.AddressLimits) {
 	}
 }
 
-// streetLines distributes a street address over two lines. It breaks only between words, keeps their
-// order, and leaves lines that cannot fit for validation to refuse.
-func streetLines(first, second string, width int) (string, string) {
+// streetLines distributes a street address over the carrier's lines. It breaks only between words, keeps
+// their order, and leaves lines that cannot fit for validation to refuse.
+func streetLines(first, second string, l carrier.AddressLimits) (string, string) {
+	width := l.Street
 	second = Text(second)
 	if at := strings.IndexAny(first, "\r\n"); at >= 0 && second == "" {
 		first, second = first[:at], Text(first[at:])
 	}
 	first = Text(first)
-	if first == "" || limits.Fits(first, width) && limits.Fits(second, width) {
+	if first == "" || limits.Fits(first, width) && limits.FitsStreet2(second, l) {
 		return first, second
 	}
 	words := strings.Fields(first + " " + second)
 	for n := min(len(words), width); n > 0; n-- {
 		head, tail := strings.Join(words[:n], " "), strings.Join(words[n:], " ")
-		if limits.Fits(head, width) && limits.Fits(tail, width) {
+		if limits.Fits(head, width) && limits.FitsStreet2(tail, l) {
 			return head, tail
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
 
@@ -16,7 +17,12 @@ var substitutes = map[rune]string{
 	'“': `"`, '”': `"`, '„': `"`, '‟': `"`, '″': `"`, '−': "-", '•': "-", '⁄': "/", '∕': "/", '、': ",", '。': ".",
 	'Ł': "L", 'ł': "l", 'Đ': "D", 'đ': "d", 'Ħ': "H", 'ħ': "h", 'ı': "i", 'Œ': "OE", 'œ': "oe", 'ẞ': "SS",
 	'Ŧ': "T", 'ŧ': "t", 'Ŋ': "N", 'ŋ': "n", 'Ə': "A", 'ə': "a", '€': "EUR", '™': "",
+	'⁃': "-", '˗': "-", '､': ",", '｡': ".", '،': ",", '「': "(", '」': ")", '『': "(", '』': ")", '【': "(", '】': ")",
 }
+
+// dashLookalikes are letters and symbols that Japanese, Chinese, Korean and Arabic keyboards produce in
+// place of a hyphen. They count as one only between Latin letters or digits.
+const dashLookalikes = "ーｰ一ㅡ─━・･ـ"
 
 // Text rewrites text as Latin-1 on one line. It replaces typographic punctuation, removes the accents
 // that label printers lack, and drops invisible characters and emoji. Letters of other scripts are
@@ -26,11 +32,40 @@ func Text(s string) string {
 		return s
 	}
 	var b strings.Builder
-	for _, r := range norm.NFC.String(s) {
-		b.WriteString(printable(r))
+	s = norm.NFC.String(s)
+	for i, r := range s {
+		if strings.ContainsRune(dashLookalikes, r) && joinsWords(b.String(), s[i+utf8.RuneLen(r):]) {
+			b.WriteByte('-')
+		} else {
+			b.WriteString(printable(r))
+		}
 	}
 	// Dropping a character can bring two together that compose.
 	return norm.NFC.String(strings.Join(strings.Fields(b.String()), " "))
+}
+
+// joinsWords reports whether the rewritten text before a character ends, and the text after it begins,
+// with an ASCII letter or digit. Spaces are ignored.
+func joinsWords(before, after string) bool {
+	before = strings.TrimRight(before, " ")
+	if before == "" || !isAlphanumeric(before[len(before)-1:]) {
+		return false
+	}
+	for _, r := range after {
+		if next := strings.TrimLeft(printable(r), " "); next != "" {
+			return isAlphanumeric(next[:1])
+		}
+	}
+	return false
+}
+
+// digitValue returns the value of a decimal digit of any script. Unicode encodes each script's digits in order.
+func digitValue(r rune) rune {
+	zero := r
+	for unicode.IsDigit(zero - 1) {
+		zero--
+	}
+	return (r - zero) % 10
 }
 
 // isPlain reports whether s is printable ASCII with single spaces between its words.
@@ -57,6 +92,8 @@ func printable(r rune) string {
 		return string(r)
 	case unicode.Is(unicode.Pd, r):
 		return "-"
+	case unicode.IsDigit(r):
+		return string('0' + digitValue(r))
 	}
 	if parts := norm.NFKD.String(string(r)); parts != string(r) {
 		var base strings.Builder
