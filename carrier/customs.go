@@ -60,13 +60,24 @@ type TaxID struct {
 	Country string `json:"country"`
 }
 
-// ExportFiling is the proof of a US export filing, or the exemption from it. One field is set.
+// FeatureB13A is the Canadian export declaration: [ExportFiling.B13A] and its number.
+const FeatureB13A Feature = "customs.export_filing.b13a"
+
+// ExportFiling is the proof of an export filing, or the exemption from it. An export from the US has
+// either ITN or Exemption. An export from Canada has B13A.
 type ExportFiling struct {
 	// ITN is the internal transaction number: X and 14 digits.
 	ITN string `json:"itn,omitzero"`
 
 	// Exemption is a section of the Foreign Trade Regulations, such as 30.37(a).
 	Exemption string `json:"exemption,omitzero"`
+
+	// B13A is how the Canadian export declaration is filed: not_required, manually_attached,
+	// filed_electronically or summary_reporting.
+	B13A string `json:"b13a,omitzero"`
+
+	// B13ANumber is the proof of report number, summary reporting number or exemption number.
+	B13ANumber string `json:"b13a_number,omitzero"`
 }
 
 // Statement returns the ITN or the exemption with the carrier's prefix for it, or "" for neither.

@@ -58,6 +58,9 @@ type Config struct {
 	// PickupType is how parcels get to FedEx; empty for USE_SCHEDULED_PICKUP.
 	PickupType string `yaml:"pickup_type"`
 
+	// ExtraServices are service codes to offer besides those that the adapter lists.
+	ExtraServices []string `yaml:"-"`
+
 	// SecretFile, if set, is read again when the carrier refuses the secret.
 	SecretFile string `yaml:"-"`
 
@@ -129,7 +132,7 @@ func (cfg Config) check() error {
 	case !slices.Contains(pickupTypes, cfg.PickupType):
 		return fmt.Errorf("pickup_type must be one of %s", strings.Join(pickupTypes, ", "))
 	}
-	return nil
+	return checkExtraServices(cfg.ExtraServices)
 }
 
 // Name implements [carrier.Carrier].

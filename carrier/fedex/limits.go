@@ -1,50 +1,51 @@
 package fedex
 
 import (
-	"slices"
+	"cmp"
+	"strconv"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/limits"
 )
 
+var packaging = []string{
+	"FEDEX_ENVELOPE", "FEDEX_PAK", "FEDEX_TUBE", "FEDEX_BOX", "FEDEX_SMALL_BOX", "FEDEX_MEDIUM_BOX",
+	"FEDEX_LARGE_BOX", "FEDEX_EXTRA_LARGE_BOX", "FEDEX_10KG_BOX", "FEDEX_25KG_BOX",
+}
+
+// weightLimit is a packaging's limit in each system of units, from FedEx's guide.
+type weightLimit struct{ pounds, grams int64 }
+
 var (
-	domesticServices = []string{
-		"FEDEX_GROUND", homeDelivery, "FEDEX_EXPRESS_SAVER", "FEDEX_2_DAY", "FEDEX_2_DAY_AM",
-		"STANDARD_OVERNIGHT", "PRIORITY_OVERNIGHT", "FIRST_OVERNIGHT",
+	weightLimits = map[string]weightLimit{
+		"": {150, 68_000}, "FEDEX_ENVELOPE": {1, 500}, "FEDEX_10KG_BOX": {22, 10_000}, "FEDEX_25KG_BOX": {55, 25_000},
 	}
-	internationalServices = []string{
-		"FEDEX_INTERNATIONAL_PRIORITY", "FEDEX_INTERNATIONAL_PRIORITY_EXPRESS", "INTERNATIONAL_ECONOMY",
-		"INTERNATIONAL_FIRST", "FEDEX_INTERNATIONAL_CONNECT_PLUS",
-	}
-	services = slices.Concat(domesticServices, internationalServices)
-
-	packaging = []string{
-		"FEDEX_ENVELOPE", "FEDEX_PAK", "FEDEX_TUBE", "FEDEX_BOX", "FEDEX_SMALL_BOX", "FEDEX_MEDIUM_BOX",
-		"FEDEX_LARGE_BOX", "FEDEX_EXTRA_LARGE_BOX", "FEDEX_10KG_BOX", "FEDEX_25KG_BOX",
-	}
-
-	// FedEx's own packaging and Saturday delivery are for its express services.
-	groundFeatures = limits.Without(features, carrier.FeaturePackaging, carrier.FeatureSaturday)
-
-	addressLimits = carrier.AddressLimits{
-		Name: 70, Company: 35, Street: 35, City: 35, State: 2, PostalCode: 10, Phone: 15,
-		StateIn: []string{"US", "CA", "PR"}, NeedsPhone: true, DigitsOnly: true,
-	}
+	boxLimit = weightLimit{20, 9000}
 )
 
 var features = []carrier.Feature{
 	carrier.FeatureReferences, carrier.FeatureResidential, carrier.FeatureShipDate, carrier.FeatureSignature,
 	carrier.FeatureInsurance, carrier.FeatureSaturday, carrier.FeaturePackaging, carrier.FeatureBilling,
 	carrier.Feature300DPI, carrier.FeatureReturn, carrier.FeatureCustoms, carrier.FeatureDDP,
-	carrier.FeatureITN, carrier.FeatureMerchantID,
+	carrier.FeatureITN, carrier.FeatureB13A, carrier.FeatureMerchantID, carrier.FeatureProductIDs,
 }
+
+// FedEx's own packaging and Saturday delivery are for its express services.
+var groundFeatures = limits.Without(features, carrier.FeaturePackaging, carrier.FeatureSaturday)
+
+// The lengths of fields that [carrier.Limits] does not describe.
+const (
+	maxAccount = 9
+	maxTaxID   = 18
+)
 
 // Limits implements [carrier.Describer].
 func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
+	heaviest := cmp.Or(weightLimits[s.Packaging], boxLimit)
 	l := carrier.Limits{
 		Currency:       a.cfg.Currency,
-		Services:       services,
-		MaxWeight:      150 * carrier.Pound,
+		Services:       a.services(s),
+		MaxWeight:      heaviest.pounds * carrier.Pound,
 		MaxSide:        119 * carrier.Inch,
 		MaxGirthInches: 165,
 		InchDecimals:   inchDecimals,
@@ -56,14 +57,37 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 		Packaging:      packaging,
 		Customs:        carrier.CustomsLimits{Items: 99, TaxIDs: 3, Description: 450, InvoiceNo: 30},
 	}
-	if s.Service == "FEDEX_GROUND" || s.Service == homeDelivery {
-		l.Features = groundFeatures
+	if isMetric(s) {
+		l.MaxWeight = heaviest.grams * carrier.Gram
 	}
-	if s.Customs != nil && s.ShipFrom.Country != s.ShipTo.Country {
-		l.Services = append([]string{"FEDEX_GROUND"}, internationalServices...) // Ground connects the US and Canada
+	if isGround(s.Service) {
+		l.Features, l.MaxSide = groundFeatures, 108*carrier.Inch
 	}
 	return l
 }
 
 // Check implements [carrier.Carrier].
-func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError { return limits.Check(a.Limits(s), s) }
+func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError {
+	p := limits.Check(a.Limits(s), s)
+	checkPlace(&p, "/ship_from", s.ShipFrom)
+	checkPlace(&p, "/ship_to", s.ShipTo)
+	if b := s.Billing; b != nil {
+		p.Unless(len(b.Account) <= maxAccount, "/billing/account", "must be a FedEx account number of at most 9 digits")
+	}
+	if v := s.InsuredValue; v != nil {
+		p.Unless(fitsAmount(carrier.Money(*v)), "/insured_value/amount_cents", "must be less than 100,000 units of the currency")
+	}
+	if s.Customs == nil {
+		p.Unless(!needsCommodities(s), "/customs", "is required: FedEx needs a list of the goods on this route")
+		return p
+	}
+	if v, goods := s.InsuredValue, s.Customs.Total(); v != nil {
+		p.Unless(v.Currency == goods.Currency, "/customs/currency", "must be the currency of insured_value for this carrier")
+		p.Unless(v.Currency != goods.Currency || v.Cents <= goods.Cents, "/insured_value/amount_cents", "must not exceed the value of the customs items")
+	}
+	for i, id := range s.Customs.TaxIDs {
+		p.Unless(limits.Fits(id.Number, maxTaxID), "/customs/tax_ids/"+strconv.Itoa(i)+"/number", "must be at most 18 characters")
+	}
+	checkExportFiling(&p, s)
+	return p
+}

@@ -27,6 +27,21 @@ func newMoney(m carrier.Money) object {
 	return object{"amount": carrierhttp.Number(m), "currency": currency}
 }
 
+// fitsAmount reports whether m has at most five digits before the decimal point, as most of FedEx's
+// amounts must.
+func fitsAmount(m carrier.Money) bool {
+	whole, _, _ := strings.Cut(m.Decimal(), ".")
+	return len(whole) <= 5
+}
+
+// optionalMoney omits an amount that is too large for its field. In yen or won, ordinary prices are.
+func optionalMoney(m carrier.Money) object {
+	if !fitsAmount(m) {
+		return nil
+	}
+	return newMoney(m)
+}
+
 // readMoney translates the currency first, because the number of decimals depends on it.
 func readMoney(amount jsontext.Value, currency string) (carrier.Money, error) {
 	currency = cmp.Or(isoCurrencies[currency], currency)

@@ -62,23 +62,50 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 	return carrierhttp.SelectRates(a, a.cfg.Currency, s, rates)
 }
 
-// rateQuery is the part of a purchase request that decides the price.
+// rateAddress always has a postal code, which the schema requires even in countries without any.
+type rateAddress struct {
+	City        string `json:"city"`
+	State       string `json:"stateOrProvinceCode,omitzero"`
+	PostalCode  string `json:"postalCode"`
+	Country     string `json:"countryCode"`
+	Residential bool   `json:"residential,omitzero"`
+}
+
+func rateParty(p party) object {
+	a := p.Address
+	return object{"address": rateAddress{a.City, a.State, a.PostalCode, a.Country, a.Residential}}
+}
+
+// rateQuery is the part of a purchase request that the Rate API takes.
 func (a *Adapter) rateQuery(s carrier.Shipment) object {
 	w := a.newShipment(carrier.Purchase{Shipment: s})
-	w.Packages[0].References, w.Shipper.Address.Lines, w.Recipients[0].Address.Lines = nil, nil, nil
-	commodities, _ := w.Customs["commodities"].([]object)
-	for _, commodity := range commodities {
-		delete(commodity, "purpose")
-	}
+	w.Packages[0].References, w.Packages[0].Description = nil, ""
 	return object{
 		"accountNumber":                value{a.cfg.Account},
 		"rateRequestControlParameters": object{"returnTransitTimes": true},
 		"requestedShipment": object{
-			"shipper": object{"address": w.Shipper.Address}, "recipient": object{"address": w.Recipients[0].Address},
+			"shipper": rateParty(w.Shipper), "recipient": rateParty(w.Recipients[0]),
 			"serviceType": w.Service, "packagingType": w.Packaging, "pickupType": w.Pickup,
 			"shipDateStamp": calendar.Upcoming(s), "rateRequestType": []string{"ACCOUNT"},
 			"requestedPackageLineItems": w.Packages, "shipmentSpecialServices": w.Services,
-			"customsClearanceDetail": object{"commodities": commodities},
+			"customsClearanceDetail": rateCustoms(w.Customs), "documentShipment": w.Customs["isDocumentOnly"],
 		},
 	}
+}
+
+func rateCustoms(purchase object) object {
+	commodities, _ := purchase["commodities"].([]object)
+	for _, commodity := range commodities {
+		delete(commodity, "purpose")
+		delete(commodity, "regulatoryDetails")
+	}
+	invoice, _ := purchase["commercialInvoice"].(object)
+	customs := object{
+		"commodities": commodities, "freightOnValue": purchase["freightOnValue"],
+		"commercialInvoice": object{"shipmentPurpose": invoice["shipmentPurpose"]},
+	}
+	if duties, _ := purchase["dutiesPayment"].(payment); duties.Type == "SENDER" { // the only payer that a quote takes
+		customs["dutiesPayment"] = payment{Type: duties.Type}
+	}
+	return customs
 }

@@ -51,6 +51,7 @@ type contact struct {
 	Phone     string `json:"phoneNumber"`
 	Company   string `json:"companyName,omitzero"`
 	Extension string `json:"phoneExtension,omitzero"`
+	Email     string `json:"emailAddress,omitzero"`
 }
 
 type address struct {
@@ -79,6 +80,9 @@ type lineItem struct {
 	References []reference `json:"customerReferences,omitzero"`
 	Value      object      `json:"declaredValue,omitzero"`
 	Services   object      `json:"packageSpecialServices,omitzero"`
+
+	SubPackaging string `json:"subPackagingType,omitzero"`
+	Description  string `json:"itemDescriptionForClearance,omitzero"`
 }
 
 type weight struct {
@@ -107,15 +111,13 @@ var labelSpecs = map[carrier.Format]labelSpec{
 
 // The steps in which weights and lengths go out. The total has one decimal, and lengths have none.
 const (
-	poundDecimals = 2
-	totalDecimals = 1
-	inchDecimals  = 0
+	poundDecimals    = 2
+	kilogramDecimals = 3
+	totalDecimals    = 1
+	inchDecimals     = 0
 )
 
 const maxExtension = 6
-
-// homeDelivery is the service that goes to dwellings only.
-const homeDelivery = "GROUND_HOME_DELIVERY"
 
 // encodeOrder gives the same bytes for the same purchase. It fails only on text that is not UTF-8.
 func (a *Adapter) encodeOrder(p carrier.Purchase) ([]byte, error) {
@@ -146,8 +148,19 @@ func (a *Adapter) newShipment(p carrier.Purchase) shipment {
 		Label:       labelSpecs[s.Format],
 		Packages:    []lineItem{parcel},
 	}
-	if p.RequestFormat != carrier.RequestFormat1 {
+	switch p.RequestFormat {
+	case carrier.RequestFormat1:
+	case carrier.RequestFormat2:
 		w.addOptions(s)
+		if s.Customs != nil {
+			w.addFormat2Customs(s)
+		}
+	default:
+		w.addOptions(s)
+		w.addRouteDetails(s)
+		if s.Customs != nil {
+			w.addCustoms(s, a.cfg.Account)
+		}
 	}
 	return w
 }
@@ -155,6 +168,8 @@ func (a *Adapter) newShipment(p carrier.Purchase) shipment {
 func pounds(ng int64) weight { return weight{"LB", units.Pound.Number(ng, poundDecimals)} }
 
 func inches(nm int64) jsontext.Value { return units.Inch.Number(nm, inchDecimals) }
+
+func centimetres(nm int64) jsontext.Value { return units.Centimetre.Number(nm, 0) }
 
 func newParty(a carrier.Address) party {
 	a = carrierhttp.Trimmed(a)

@@ -3,17 +3,12 @@
 package fedex
 
 import (
-	"maps"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/tidwall/gjson"
-
 	"waybill/carrier/sim/simserver/internal/core"
 	"waybill/carrier/sim/simserver/internal/ledger"
-	"waybill/carrier/sim/simserver/internal/tariff"
 	"waybill/carrier/sim/simserver/internal/wire"
 )
 
@@ -37,7 +32,7 @@ func Register(mux *http.ServeMux, c *core.Carrier) {
 	wire.Routes{
 		"POST /fedex/ship/v1/shipments":       s.buy,
 		"PUT /fedex/ship/v1/shipments/cancel": s.cancel,
-		"POST /fedex/rate/v1/rates/quotes":    s.Quoting(s.rates),
+		"POST /fedex/rate/v1/rates/quotes":    s.rates,
 	}.Require(s.HasBearer(name), unauthorized).Require(notFrom(trackingProject), forbidden).Register(mux)
 	wire.Routes{
 		"POST /fedex/track/v1/referencenumbers": s.track,
@@ -101,7 +96,11 @@ func (s *server) buy(w http.ResponseWriter, r *http.Request) {
 		refuseInvalid(w, r, "body", err.Error())
 		return
 	}
-	if field, message := body.validate(); field != "" {
+	field, message := body.validate()
+	if field == "" {
+		field, message = check(newView(raw, "recipients.0"), sharedRules, purchaseRules)
+	}
+	if field != "" {
 		refuseInvalid(w, r, field, message)
 		return
 	}
@@ -172,24 +171,4 @@ func (s *server) cancel(w http.ResponseWriter, r *http.Request) {
 		out.Message = "Shipment Delete was requested for a tracking number already in a deleted state."
 	}
 	reply(w, r, out)
-}
-
-func (s *server) rates(body gjson.Result) wire.Object {
-	shipment := body.Get("requestedShipment")
-	offered := slices.Sorted(maps.Keys(services))
-	if !shipment.Get("customsClearanceDetail").Exists() {
-		offered = slices.DeleteFunc(offered, func(service string) bool { return strings.Contains(service, "INTERNATIONAL") })
-	}
-	weightG := wire.Grams(shipment.Get("requestedPackageLineItems.0.weight.value").Float(), wire.Pound)
-	return wire.Object{"output": wire.Object{"rateReplyDetails": tariff.Quotes(offered, weightG, func(service string, cents int64) wire.Object {
-		detail := wire.Object{"currency": s.Currency}
-		arrival := s.Now().AddDate(0, 0, tariff.TransitDays(service)).Format("2006-01-02T15:04:05")
-		return wire.Object{
-			"serviceType": service, "commit": wire.Object{"dateDetail": wire.Object{"dayFormat": arrival}},
-			"ratedShipmentDetails": []wire.Object{
-				{"rateType": "LIST", "totalNetCharge": wire.Amount(cents * 5 / 4), "shipmentRateDetail": detail},
-				{"rateType": "ACCOUNT", "totalNetCharge": wire.Amount(cents), "shipmentRateDetail": detail},
-			},
-		}
-	})}}
 }

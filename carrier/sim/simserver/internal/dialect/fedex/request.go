@@ -84,6 +84,9 @@ type lineItem struct {
 	Dimensions        *dimensions `json:"dimensions,omitzero"`
 	References        []reference `json:"customerReferences"`
 
+	SubPackaging string `json:"subPackagingType,omitzero"`
+	Description  string `json:"itemDescriptionForClearance,omitzero"`
+
 	Value    jsontext.Value `json:"declaredValue,omitzero"`
 	Services jsontext.Value `json:"packageSpecialServices,omitzero"`
 }
@@ -107,15 +110,6 @@ type reference struct {
 }
 
 var formats = map[string]ledger.Format{"PDF": "pdf", "PNG": "png", "ZPLII": "zpl"}
-
-var services = map[string]bool{
-	"FEDEX_GROUND": true, "GROUND_HOME_DELIVERY": true, "FEDEX_2_DAY": true, "FEDEX_EXPRESS_SAVER": true,
-	"STANDARD_OVERNIGHT": true, "PRIORITY_OVERNIGHT": true, "FEDEX_2_DAY_AM": true, "FIRST_OVERNIGHT": true,
-	"FEDEX_INTERNATIONAL_PRIORITY": true, "FEDEX_INTERNATIONAL_PRIORITY_EXPRESS": true, "INTERNATIONAL_ECONOMY": true,
-	"INTERNATIONAL_FIRST": true, "FEDEX_INTERNATIONAL_CONNECT_PLUS": true,
-}
-
-const maxPounds = 150
 
 // validate returns the first invalid field and the reason, or empty strings.
 func (o orderRequest) validate() (field, message string) {
@@ -146,8 +140,8 @@ func (o orderRequest) validate() (field, message string) {
 
 func (f requestedShipment) validate() (field, message string) {
 	switch {
-	case !services[f.ServiceType]:
-		return "serviceType", "It is not one that is offered."
+	case f.ServiceType == "":
+		return "serviceType", "It is required."
 	case f.PackagingType == "":
 		return "packagingType", "It is required."
 	case f.PickupType == "":
@@ -168,12 +162,12 @@ func (p lineItem) validate() (field, message string) {
 	switch d := p.Dimensions; {
 	case p.Weight.Units != "LB" && p.Weight.Units != "KG":
 		return "weight.units", "They must be LB or KG."
-	case p.Weight.Value <= 0 || p.weightG() > wire.Grams(maxPounds, wire.Pound):
-		return "weight.value", "It must be above 0 and at most 150 pounds."
+	case p.Weight.Value <= 0:
+		return "weight.value", "It must be above 0."
 	case d != nil && d.Units != "IN" && d.Units != "CM":
 		return "dimensions.units", "They must be IN or CM."
-	case d != nil && (min(d.Length, d.Width, d.Height) < 1 || (d.Units == "IN" && d.Length > 108)):
-		return "dimensions", "They must be from 1 to 108 inches."
+	case d != nil && min(d.Length, d.Width, d.Height) < 1:
+		return "dimensions", "They must be at least 1."
 	}
 	for _, r := range p.References {
 		if r.Type == "" || r.Value == "" || len(r.Value) > 40 {
@@ -204,9 +198,7 @@ func (p party) invalidField() string {
 		return "address.streetLines"
 	case address.City == "", wire.TooLong(address.City, 35):
 		return "address.city"
-	case address.CountryCode == "US" && len(address.StateOrProvinceCode) != 2:
-		return "address.stateOrProvinceCode"
-	case wire.LacksPostalCode(address.CountryCode, address.PostalCode), wire.TooLong(address.PostalCode, 10):
+	case wire.TooLong(address.PostalCode, 10):
 		return "address.postalCode"
 	case len(address.CountryCode) != 2:
 		return "address.countryCode"
