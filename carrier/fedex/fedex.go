@@ -105,16 +105,18 @@ func New(cfg Config) (*Adapter, error) {
 		cfg.Now = time.Now //nolint:forbidigo // Carriers use the real calendar.
 	}
 	cfg.Capabilities.Void, cfg.Capabilities.Search = true, nil
-	a := &Adapter{cfg: cfg, client: client, tokens: newTokens(client, cfg.ClientID)}
+	a := &Adapter{cfg: cfg, client: client, tokens: newTokens(client, cfg.ClientID, cfg.Now)}
 	if trackingClient != nil {
-		a.trackingClient, a.tracking = trackingClient, newTokens(trackingClient, cfg.TrackingClientID)
+		a.trackingClient, a.tracking = trackingClient, newTokens(trackingClient, cfg.TrackingClientID, cfg.Now)
 		a.cfg.Capabilities.Search = &carrier.Search{Replace: cfg.ReplaceLostLabels}
 	}
 	return a, nil
 }
 
-func newTokens(client *carrierhttp.Client, clientID string) *carrierhttp.Tokens {
-	return carrierhttp.NewTokens(client, "oauth/token", clientID, oauth2.AuthStyleInParams)
+func newTokens(client *carrierhttp.Client, clientID string, now func() time.Time) *carrierhttp.Tokens {
+	tokens := carrierhttp.NewTokens(client, "oauth/token", clientID, oauth2.AuthStyleInParams)
+	tokens.Now = now
+	return tokens
 }
 
 func (cfg Config) check() error {

@@ -61,9 +61,7 @@ func judgeVoid(a carrierhttp.Answer) carrier.VoidResult {
 	case success:
 		return carrierhttp.VoidRefused("not_cancelled")
 	case rejected && found.fault() != "":
-		result := carrierhttp.VoidUnknown(found.code(a.Status), "the carrier refused the account")
-		result.AccountFault = found.fault()
-		return result
+		return carrierhttp.VoidAccountFault(found.code(a.Status), found.fault())
 	case rejected, a.Status == http.StatusNotFound && found.first().Code == codeNotFound:
 		return carrierhttp.VoidRefused(found.code(a.Status))
 	}

@@ -24,9 +24,13 @@ type Answer struct {
 	// Whole is true if the body came to its proper end within the limit of 5 MiB.
 	Whole bool
 
-	// StaleToken is true for a 401 to an access token that had worked before. The next call fetches
-	// a new token, so the response says nothing about the credentials.
+	// StaleToken is true for a 401 to an access token that had worked before. The response then says
+	// nothing about the credentials.
 	StaleToken bool
+
+	// denied is true for a 401 from an API that also refused an earlier token, or a token that purchases
+	// have used since. The account probably lacks access to that API.
+	denied bool
 }
 
 // readAnswer takes the response in, to its end so that the connection can serve again.

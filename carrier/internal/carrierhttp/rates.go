@@ -16,7 +16,7 @@ var ErrUnreadableRates = errors.New("the carrier's response is not a list of rat
 // RatesError describes a refused quote, with the carrier's redacted message.
 func (a Answer) RatesError(message string, s carrier.Shipment) error {
 	err := a.Err()
-	if a.Fault() == carrier.BadCredentials {
+	if a.denied || a.Fault() == carrier.BadCredentials {
 		// Carriers grant access to rating separately, so this must not hold the account's purchases.
 		err = fmt.Errorf("%w: access was denied with status %d", carrier.ErrNoRates, a.Status)
 	}

@@ -47,9 +47,9 @@ func TestTokensAreFetchedOnce(t *testing.T) {
 	waiting.Wait()
 	require.EqualValues(t, 1, issued.Load())
 
-	tokens.Forget("another")
-	tokens.Forget("token-1")
-	tokens.Forget("token-1")
+	for _, refused := range []string{"token-1", "token-1", "another"} {
+		tokens.Observe(refused, Answer{Status: http.StatusUnauthorized})
+	}
 	token, err := tokens.Token(t.Context())
 	require.NoError(t, err)
 	require.Equal(t, "token-2", token)

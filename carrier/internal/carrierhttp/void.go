@@ -20,6 +20,13 @@ func VoidRefused(code string) carrier.VoidResult {
 	}
 }
 
+// VoidAccountFault is the result of a void that the carrier refused because of the account. It stays open.
+func VoidAccountFault(code string, fault carrier.AccountFault) carrier.VoidResult {
+	result := VoidUnknown(carrier.Sanitise(code), "the carrier refused the account")
+	result.AccountFault = fault
+	return result
+}
+
 // VoidNotOffered refuses every void, for a carrier that is configured without.
 func VoidNotOffered() carrier.VoidResult {
 	return carrier.VoidResult{State: carrier.VoidRefused, Code: "not_offered", Message: "this carrier voids no labels"}
