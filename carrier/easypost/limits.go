@@ -4,6 +4,7 @@ import (
 	"regexp"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/geo"
 	"waybill/carrier/internal/limits"
 )
 
@@ -25,7 +26,11 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 	l.Features, l.LabelSizes, l.Address.Email = features, []string{"4x6", "letter"}, 50
 	if l.Network == carrier.Postal {
 		l.Features = postalFeatures
+		if s.ShipFrom.Country != s.ShipTo.Country { // USPS collects returns only in the US
+			l.Features = limits.Without(l.Features, carrier.FeatureReturn)
+		}
 	}
+	l.Address.NeedsPhone = l.Network == carrier.Courier && geo.CourierCountry(s.ShipFrom) != geo.CourierCountry(s.ShipTo)
 	return l
 }
 

@@ -53,10 +53,10 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if result.State != carrier.VoidRefused || answer.Status == http.StatusOK {
 		return result
 	}
-	// The refusal stands unless the shipment says that it is given back.
+	// The refusal stands unless the shipment shows a refund, or an account fault keeps us from reading it.
 	answer, err = a.client.Get(ctx, nil, "shipments", r.LabelID)
-	if err == nil && judgeVoid(answer, r.LabelID).State == carrier.Voided {
-		return carrier.VoidResult{State: carrier.Voided}
+	if shown := answer.ConcludeVoid(judgeVoid(answer, r.LabelID)); err == nil && (shown.State == carrier.Voided || shown.AccountFault != "") {
+		return shown
 	}
 	return result
 }
@@ -66,9 +66,12 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 func judgeVoid(answer carrierhttp.Answer, id string) carrier.VoidResult {
 	if answer.Status != http.StatusOK {
 		code := carrier.Sanitise(readComplaint(answer).Code)
+		if fault := accountFault(carrier.Result{Outcome: classify(answer.Status, code).outcome, Code: code}); fault != "" {
+			return carrierhttp.VoidAccountFault(code, fault)
+		}
 		switch answer.Status {
 		case http.StatusBadRequest, http.StatusNotFound, http.StatusUnprocessableEntity:
-			if code != "" && !strings.HasSuffix(code, ".NO_RESPONSE") {
+			if code != "" && !strings.HasSuffix(code, ".NO_RESPONSE") && !strings.HasSuffix(code, ".TIMED_OUT") {
 				return carrier.VoidResult{State: carrier.VoidRefused, Code: code, Message: "the carrier refuses the refund"}
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json/jsontext"
+	"errors"
 	"net/http"
 
 	"waybill/carrier"
@@ -24,8 +25,12 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if result.State != carrier.VoidRefused {
 		return result
 	}
-	if s, err := a.get(ctx, r.LabelID); err == nil && s.cancelled() {
+	s, err := a.get(ctx, r.LabelID)
+	if err == nil && s.cancelled() {
 		return carrier.VoidResult{State: carrier.Voided}
+	}
+	if _, fault := errors.AsType[*carrier.AccountError](err); fault {
+		return carrierhttp.VoidFailed(err)
 	}
 	return result
 }
@@ -44,6 +49,9 @@ func judgeVoid(a carrierhttp.Answer) carrier.VoidResult {
 		}
 		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's response is not readable")
 	case http.StatusBadRequest, http.StatusNotFound, http.StatusUnprocessableEntity:
+		if carrierhttp.MentionsFunds(c.words()) {
+			return carrierhttp.VoidAccountFault(code, carrier.OutOfFunds)
+		}
 		if c.Code != "" && c.Code != "api_error" {
 			return carrierhttp.VoidRefused(code)
 		}

@@ -4,12 +4,25 @@ import (
 	"regexp"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/geo"
 	"waybill/carrier/internal/limits"
 )
 
-var servicePattern = regexp.MustCompile(`^[a-z0-9_]{1,64}$`)
+var (
+	servicePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,63}$`)
+	packagePattern = regexp.MustCompile(`^(?i)([a-z0-9]+(_[a-z0-9]+)*)?$`)
 
-var postalFeatures = limits.Without(features, carrier.FeatureBilling)
+	// withoutPNG matches the services of carriers that the specification lists for ZPL but not for PNG.
+	withoutPNG = regexp.MustCompile(`^(access_worldwide|apc|asendia|dhl|dpd|firstmile|imex|newgistics|ontrac|rr_donnelley)_`)
+)
+
+const (
+	maxEmail       = 80 // the longest that FedEx takes
+	maxPackageCode = 50
+)
+
+// Only UPS, FedEx and DHL Express support delivered_duty_paid.
+var postalFeatures = limits.Without(features, carrier.FeatureBilling, carrier.FeatureDDP)
 
 var features = []carrier.Feature{
 	carrier.FeatureReferences, carrier.FeatureResidential, carrier.FeatureShipDate, carrier.FeatureSignature,
@@ -23,11 +36,28 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 	l := limits.Aggregator(s.Service)
 	l.Currency, l.Services, l.ServicePattern = a.cfg.Currency, a.cfg.Services, servicePattern
 	l.Features, l.LabelSizes = features, []string{"4x6", "a6", "a4", "letter"}
+	l.Address.Email, l.Address.NeedsPhone = maxEmail, l.Network == carrier.Courier && geo.CourierCountry(s.ShipFrom) != geo.CourierCountry(s.ShipTo)
 	if l.Network == carrier.Postal {
 		l.Features = postalFeatures
+	}
+	if s.ShipFrom.Country != s.ShipTo.Country {
+		l.Features = limits.Without(l.Features, carrier.FeatureReturn)
+	}
+	if withoutPNG.MatchString(s.Service) {
+		l.Formats = []carrier.Format{carrier.PDF, carrier.ZPL}
 	}
 	return l
 }
 
 // Check implements [carrier.Carrier].
-func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError { return limits.Check(a.Limits(s), s) }
+func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError {
+	p := limits.Check(a.Limits(s), s)
+	p.Unless(packagePattern.MatchString(s.Packaging) && len(s.Packaging) <= maxPackageCode, "/packaging",
+		"must be one of the carrier's packaging codes, such as small_flat_rate_box")
+	p.Unless(s.Customs != nil || !touchesMexico(s), "/customs", "is required: parcels in Mexico need a description of their contents")
+	return p
+}
+
+func touchesMexico(s carrier.Shipment) bool {
+	return s.ShipFrom.Country == "MX" || s.ShipTo.Country == "MX"
+}

@@ -32,7 +32,10 @@ func judgeVoid(answer carrierhttp.Answer) carrier.VoidResult {
 	if answer.Status != http.StatusOK {
 		c := readErrors(answer)
 		result := c.result(carrier.Purchase{}, answer)
-		if answer.Status == http.StatusNotFound && len(c) > 0 {
+		switch {
+		case result.AccountFault != "":
+			return carrierhttp.VoidAccountFault(result.Code, result.AccountFault)
+		case answer.Status == http.StatusNotFound && len(c) > 0:
 			return carrierhttp.VoidRefused(result.Code)
 		}
 		return carrierhttp.VoidUnanswered(result.Code)

@@ -49,12 +49,14 @@ type orderedPackage struct {
 	Value    *amount            `json:"insured_value,omitzero"`
 	Messages map[string]*string `json:"label_messages,omitzero"`
 	Products []object           `json:"products,omitzero"`
+	Contents string             `json:"content_description,omitzero"`
 }
 
 type address struct {
 	Name          string `json:"name,omitzero"`
 	CompanyName   string `json:"company_name,omitzero"`
 	Phone         string `json:"phone,omitzero"`
+	Email         string `json:"email,omitzero"`
 	AddressLine1  string `json:"address_line1,omitzero"`
 	AddressLine2  string `json:"address_line2,omitzero"`
 	CityLocality  string `json:"city_locality,omitzero"`
@@ -102,6 +104,9 @@ func (a *Adapter) newShipment(p carrier.Purchase) orderedShipment {
 		Packages:           []orderedPackage{{parcels: newParcel(s)}},
 	}
 	w.addOptions(s)
+	if !p.RequestFormat.AtMost(carrier.RequestFormat2) {
+		w.addFormat3(s)
+	}
 	return w
 }
 

@@ -56,6 +56,7 @@ type parcel struct {
 
 	Value    jsontext.Value `json:"insured_value,omitzero"`
 	Products jsontext.Value `json:"products,omitzero"`
+	Contents string         `json:"content_description,omitzero"`
 }
 
 type weight struct {
@@ -108,7 +109,7 @@ func (sh shipment) validate() (field, message string) {
 	case d != nil && (min(d.Length, d.Width, d.Height) <= 0 || (d.Unit == "inch" && d.Length > 108)):
 		return "packages.dimensions", "They must be above 0 and at most 108 inches."
 	}
-	return "", ""
+	return sh.brokenRule()
 }
 
 func (p parcel) weightG() int64 {
@@ -126,7 +127,7 @@ func (a *address) invalidField() string {
 		return "city_locality"
 	case a.StateProvince == "" && a.CountryCode == "US":
 		return "state_province"
-	case wire.LacksPostalCode(a.CountryCode, a.PostalCode):
+	case a.PostalCode == "":
 		return "postal_code"
 	case len(a.CountryCode) != 2:
 		return "country_code"

@@ -91,6 +91,8 @@ func (s *server) buy(w http.ResponseWriter, r *http.Request) {
 		refuseInvalid(w, "body", err.Error())
 	case f == "":
 		refuseInvalid(w, "label_format", "It must be pdf, png or zpl.")
+	case f != "pdf" && body.LabelLayout == "letter":
+		refuseInvalid(w, "label_layout", "letter is supported only for pdf.")
 	case !slices.Contains([]string{"", "url", "inline"}, body.LabelDownloadType):
 		refuseInvalid(w, "label_download_type", "It must be url or inline.")
 	case !ok:

@@ -1,0 +1,41 @@
+package shipengine
+
+import (
+	"cmp"
+	"strings"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
+)
+
+const (
+	// noPostalCode fills a field that the specification requires even in countries without postal codes.
+	noPostalCode = "00000"
+
+	maxContents = 35
+)
+
+// addFormat3 makes every change since [carrier.RequestFormat2], whose bytes must stay as they are.
+func (w *orderedShipment) addFormat3(s carrier.Shipment) {
+	w.ShipFrom.complete(s.ShipFrom)
+	w.ShipTo.complete(s.ShipTo)
+	parcel := &w.Packages[0]
+	parcel.Code = strings.ToLower(parcel.Code)
+	if b := s.Billing; b != nil {
+		w.Advanced["bill_to_postal_code"] = cmp.Or(b.PostalCode, noPostalCode)
+	}
+	if s.Customs == nil {
+		return
+	}
+	delete(w.Advanced, "invoice_number") // deprecated there
+	w.Customs["invoice_additional_details"] = object{"invoice_number": s.Customs.InvoiceNo}
+	if touchesMexico(s) && len(s.Customs.Items) > 0 {
+		// This is a summary. The products have the full descriptions.
+		description := []rune(s.Customs.Items[0].Description)
+		parcel.Contents = strings.TrimSpace(string(description[:min(len(description), maxContents)]))
+	}
+}
+
+func (w *address) complete(a carrier.Address) {
+	w.Email, w.PostalCode = carrierhttp.Email(a, maxEmail), cmp.Or(w.PostalCode, noPostalCode)
+}

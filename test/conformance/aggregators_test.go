@@ -1,0 +1,136 @@
+package conformance
+
+import (
+	"cmp"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+	"waybill/test/accounts"
+)
+
+// aggregatorOrder is an export to France. Want is a part of the request, or the pointer of the refusal.
+type aggregatorOrder struct {
+	kind, service string
+	change        func(*carrier.Shipment)
+	want          string
+}
+
+func comingBack(s *carrier.Shipment) { s.Return, s.ShipFrom, s.ShipTo = true, s.ShipTo, s.ShipFrom }
+
+func withoutPhone(s *carrier.Shipment) { s.ShipTo.Phone = "" }
+
+func toMexico(s *carrier.Shipment) {
+	s.ShipTo.Country, s.ShipTo.State, s.ShipTo.PostalCode, s.ShipTo.Phone = "MX", "Jalisco", "44100", "+52 33 1234 5678"
+	s.Customs.Items[0].Description = "Knitted cotton jumper with long sleeves"
+}
+
+const byPost = "usps_priority_mail_international"
+
+var aggregatorOrders = map[string]aggregatorOrder{
+	"Email":            {"shipengine", "ups_ground", func(*carrier.Shipment) {}, `"email":"z@example.org"`},
+	"InvoiceNumber":    {"shipengine", "ups_ground", func(*carrier.Shipment) {}, `"invoice_additional_details":{"invoice_number":"#1001"}`},
+	"Return":           {"shipengine", "ups_ground", comingBack, "/return"},
+	"CourierPhone":     {"shipengine", "ups_ground", withoutPhone, "/ship_to/phone"},
+	"PostalPhone":      {"shipengine", byPost, withoutPhone, `"country_code":"FR"`},
+	"PostalDutiesPaid": {"shipengine", byPost, func(s *carrier.Shipment) { s.Customs.DutiesPaidBy = "sender" }, "/customs/duties_paid_by"},
+	"Mexico":           {"shipengine", "ups_ground", toMexico, `"content_description":"Knitted cotton jumper with long sle"`},
+	"WithinMexico":     {"shipengine", "ups_ground", func(s *carrier.Shipment) { toMexico(s); s.ShipFrom, s.Customs = s.ShipTo, nil }, "/customs"},
+	"NoPostalCode":     {"shipengine", "ups_ground", func(s *carrier.Shipment) { s.ShipTo.Country, s.ShipTo.PostalCode = "HK", "" }, `"postal_code":"00000"`},
+	"PackageCase":      {"shipengine", "ups_ground", func(s *carrier.Shipment) { s.Packaging = "UPS_TUBE" }, `"package_code":"ups_tube"`},
+	"PackageCode":      {"shipengine", "ups_ground", func(s *carrier.Shipment) { s.Packaging = "ups-tube" }, "/packaging"},
+	"PNG":              {"shipengine", "dhl_express_worldwide", func(s *carrier.Shipment) { s.Format = carrier.PNG }, "/label_format"},
+
+	"EasyPostEmail":        {"easypost", "", func(*carrier.Shipment) {}, `"email":"z@example.org"`},
+	"EasyPostPostalReturn": {"easypost", "", comingBack, "/return"},
+	"EasyPostPostalPhone":  {"easypost", "", withoutPhone, `"country":"FR"`},
+	"EasyPostCourierPhone": {"easypost", "NextDayAir", withoutPhone, "/ship_to/phone"},
+}
+
+// place checks the order, and quotes and buys it if it is accepted.
+func (o aggregatorOrder) place(t *testing.T) []accounts.Exchange {
+	t.Helper()
+	var edits []string
+	if o.service != "" {
+		edits = throughUPS
+	}
+	set, s := accounts.Start(t, edits...), plain(o.kind)
+	toFrance(&s, o.kind)
+	s.Service = cmp.Or(o.service, s.Service)
+	o.change(&s)
+	s, _, problems := set.Normalize(o.kind, s, "#1001", time.Now())
+	if strings.HasPrefix(o.want, "/") {
+		require.Equal(t, o.want, pointers(problems))
+		return nil
+	}
+	require.Empty(t, problems)
+	_, err := set.Adapter(o.kind).Rates(t.Context(), s)
+	require.NoError(t, err)
+	bought(t, set.Buy(t.Context(), o.kind, s))
+	exchanges := set.Exchanges()
+	for _, quoteOrOrder := range exchanges[:2] {
+		require.Contains(t, string(quoteOrOrder.Request), o.want)
+	}
+	return exchanges
+}
+
+func TestAggregatorOrders(t *testing.T) {
+	t.Parallel()
+	for name, o := range aggregatorOrders {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			o.place(t)
+		})
+	}
+}
+
+func TestShipEngineOrdersMatchTheSchema(t *testing.T) {
+	t.Parallel()
+	s := loadSpec(t, "shipengine/openapi.yaml")
+	for name, o := range aggregatorOrders {
+		for _, e := range o.place(t) {
+			if route := s.route(e.Method, strings.TrimPrefix(e.Path, "/shipengine")); route != "" {
+				require.NoError(t, s.validate(t, e.Request, route, e.Method, "requestBody"), name)
+			}
+		}
+	}
+}
+
+func TestAccountFaultsLeaveAggregatorVoidsOpen(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		kind, path, body string
+		want             carrier.AccountFault
+	}{
+		{"shipengine", "/void", `{"errors": [{"error_code": "carrier_disconnected"}]}`, carrier.BadCredentials},
+		{"easypost", "/refund", `{"error": {"code": "CARRIER_ACCOUNT.INVALID_CREDENTIALS"}}`, carrier.BadCredentials},
+		{"easypost", "/refund", `{"error": {"code": "PAYMENT_REQUIRED"}}`, carrier.OutOfFunds},
+		{"easyship", "/cancel", `{"error": {"code": "invalid_content", "message": "Insufficient balance"}}`, carrier.OutOfFunds},
+	} {
+		set := accounts.Start(t)
+		label := bought(t, set.Buy(t.Context(), tt.kind, plain(tt.kind)))
+		set.Respond(tt.path, http.StatusUnprocessableEntity, []byte(tt.body))
+		r := set.Adapter(tt.kind).Void(t.Context(), carrier.VoidRequest{LabelID: label.ID})
+		require.Equal(t, carrier.VoidUnknown, r.State, tt.body)
+		require.Equal(t, tt.want, r.AccountFault, tt.body)
+	}
+}
+
+// These vendors refuse a repeated void, so the adapter reads the shipment to tell that from a real refusal.
+func TestARefusalThatCannotBeCheckedLeavesAVoidOpen(t *testing.T) {
+	t.Parallel()
+	for kind, path := range map[string]string{"easypost": "/refund", "easyship": "/cancel"} {
+		set := accounts.Start(t)
+		label := bought(t, set.Buy(t.Context(), kind, plain(kind)))
+		set.WriteSecret(t, "revoked")
+		set.Reload(t)
+		set.Respond(path, http.StatusUnprocessableEntity, []byte(`{"error": {"code": "refused"}}`))
+		r := set.Adapter(kind).Void(t.Context(), carrier.VoidRequest{LabelID: label.ID})
+		require.Equal(t, carrier.VoidUnknown, r.State, kind)
+		require.Equal(t, carrier.BadCredentials, r.AccountFault, kind)
+	}
+}
