@@ -141,6 +141,29 @@ var upsCases = map[string]upsCase{
 		purchase: map[string]string{"ShipTo.Address.StateProvinceCode": "VN-44"}, oldRefused: true,
 		quote: map[string]string{"ShipTo.Address.StateProvinceCode": "44"},
 	},
+	"Hanoi": {
+		change:   func(s *carrier.Shipment) { s.ShipTo = upsAddress("VN", "Hà Nội", "", "+84 24 3555 0100") },
+		purchase: map[string]string{"ShipTo.Address.StateProvinceCode": "VN-HN"}, oldRefused: true,
+	},
+	"Ireland": {
+		change:   func(s *carrier.Shipment) { s.ShipTo = upsAddress("IE", "Co. Galway", "", "+353 91 555 010") },
+		purchase: map[string]string{"ShipTo.Address.StateProvinceCode": "G"}, oldRefused: true,
+	},
+	"Mexico": {
+		change:   func(s *carrier.Shipment) { s.ShipTo = upsAddress("MX", "Q ROO", "77500", "+52 998 555 0100") },
+		purchase: map[string]string{"ShipTo.Address.StateProvinceCode": "ROO"}, oldRefused: true,
+	},
+	"Kuwait": {
+		change:   func(s *carrier.Shipment) { s.ShipTo = upsAddress("KW", "", "", "+965 2255 0100") },
+		purchase: map[string]string{"ShipTo.Address.PostalCode": ""}, oldRefused: true,
+	},
+	"ThreeStreetLines": {
+		change: func(s *carrier.Shipment) {
+			upsDomestic(s)
+			s.ShipTo.Street1, s.ShipTo.Street2 = "Northern Innovation Campus Building Seven, 1200 Old Riverside Parkway, Suite 410", ""
+		},
+		purchase: map[string]string{"ShipTo.Address.AddressLine.#": "3"}, oldRefused: true,
+	},
 	"Australia": {
 		change:   func(s *carrier.Shipment) { s.ShipTo = upsAddress("AU", "New South Wales", "2000", "+61 2 5550 0100") },
 		purchase: map[string]string{"ShipTo.Address.StateProvinceCode": "NSW"}, oldRefused: true,

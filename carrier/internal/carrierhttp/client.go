@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"waybill/internal/platform/httptap"
 )
 
 // maxIdle is how many connections are kept for the next calls: more than calls are under way at once in
@@ -71,6 +73,7 @@ func New(cfg Config) (*Client, error) {
 	transport.Protocols = new(http.Protocols)
 	transport.Protocols.SetHTTP1(true)
 	copyNetwork(transport, cfg.Network)
+	httptap.Install(transport)
 	c := &Client{base: base, secretFile: cfg.SecretFile, authorize: cfg.Authorize, http: &http.Client{
 		Transport: transport,
 		// A 307 would carry the address and the secret to whatever host it names.

@@ -11,17 +11,20 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/catalog"
 	"waybill/internal/carrierverify"
+	"waybill/internal/carrierverify/recording"
 	"waybill/internal/platform/command"
 )
 
 type verifyCarrier struct {
 	Name       string        `arg:"" help:"The account's name in carriers.yaml."`
 	Carriers   string        `env:"WAYBILL_CARRIERS" required:"" placeholder:"FILE" help:"Path of carriers.yaml."`
-	Service    string        `help:"The service to buy. Default: the cheapest quoted."`
-	Format     string        `default:"pdf" enum:"pdf,png,zpl" help:"The label format: pdf, png or zpl."`
+	Service    string        `help:"The service to buy. Default: the order's, or else the cheapest quoted."`
+	Format     *string       `enum:"pdf,png,zpl" help:"The label format: pdf, png or zpl. Default: the order's, or else pdf."`
+	Order      string        `placeholder:"FILE" help:"Buy this order, a body of POST /v1/labels, instead of a test parcel."`
+	Save       string        `placeholder:"PATH" help:"Save the redacted exchanges for make conformance, in a directory or in a file named *.json."`
 	Production bool          `help:"Allow a production account. The label is charged, then voided."`
 	Timeout    time.Duration `default:"65s" placeholder:"DURATION" help:"Time limit per carrier call (default ${default})."`
-	LookupWait time.Duration `default:"5m" placeholder:"DURATION" help:"How long to wait for the label to appear in a lookup (default ${default})."`
+	LookupWait time.Duration `default:"5m" placeholder:"DURATION" help:"How long to wait for the label to appear in a lookup or a search (default ${default})."`
 }
 
 // Run prints one line per check. It uses no database.
@@ -36,46 +39,49 @@ func (c verifyCarrier) Run(p *command.Process) error {
 		return fmt.Errorf("no account is named %q; choose one of %s", c.Name, strings.Join(carriers.Names(), ", "))
 	case carriers.IsProduction(c.Name) && !c.Production:
 		return fmt.Errorf("%s is not a sandbox account; add --production to buy and void a real label", c.Name)
-	case carriers.DefaultShipFrom == nil:
-		return errors.New("default_ship_from is not set; the test parcel is sent from and to that address")
+	case carriers.DefaultShipFrom == nil && c.Order == "":
+		return errors.New("default_ship_from is not set; the test parcel is sent from and to that address unless you give --order")
 	}
-	if err := probe(p.Ctx, account, c.Timeout); err != nil {
-		return fmt.Errorf("checking the credentials: %w", err)
-	}
-	shipment, err := c.shipment(p, carriers, account)
+	shipment, err := c.shipment(p, carriers)
 	if err != nil {
 		return err
 	}
+	if c.Save == "" {
+		return c.verify(p, account, shipment, nil)
+	}
+	recorder, out, err := c.startRecording(p)
+	if err != nil {
+		return fmt.Errorf("--save: %w", err)
+	}
+	return errors.Join(c.verify(p, account, shipment, recorder), saveRecording(p, recorder.File(), out))
+}
+
+func printCheck(p *command.Process, check carrierverify.Check) {
+	fmt.Fprintf(p.Stdout, "%-9s %-8s %s\n", check.Name, check.Status, check.Detail)
+}
+
+func (c verifyCarrier) verify(p *command.Process, account carrier.Carrier, shipment carrier.Shipment, recorder *recording.Recorder) error {
+	perform := func(call recording.Call) recording.Return {
+		ctx, cancel := context.WithTimeout(p.Ctx, c.Timeout)
+		defer cancel()
+		return recorder.Perform(ctx, account, call)
+	}
+	if err := perform(recording.Call{Op: recording.Probe}).Err; err != nil {
+		return fmt.Errorf("checking the credentials: %w", err)
+	}
+	if shipment.Service == "" {
+		quoted := perform(recording.Call{Op: recording.Rates, Shipment: shipment})
+		if len(quoted.Rates) == 0 {
+			return fmt.Errorf("name a service with --service: %w", cmp.Or(quoted.Err, carrier.ErrNoRates))
+		}
+		shipment.Service = quoted.Rates[0].Service
+	}
 	if !carrierverify.Run(p.Ctx, carrierverify.Config{
-		Carrier: account, Shipment: shipment, Now: p.Now,
+		Carrier: account, Shipment: shipment, Now: p.Now, Recorder: recorder,
 		Timeout: c.Timeout, LookupWait: c.LookupWait, LookupEvery: time.Second,
-		Report: func(check carrierverify.Check) {
-			fmt.Fprintf(p.Stdout, "%-9s %-8s %s\n", check.Name, check.Status, check.Detail)
-		},
+		Report: func(check carrierverify.Check) { printCheck(p, check) },
 	}) {
 		return errors.New("at least one check failed")
 	}
 	return nil
-}
-
-// shipment returns a small parcel from the warehouse to itself.
-func (c verifyCarrier) shipment(p *command.Process, carriers *catalog.Catalog, account carrier.Carrier) (carrier.Shipment, error) {
-	s, _, problems := carriers.Normalize(c.Name, carrier.Shipment{
-		Service: c.Service, Format: carrier.Format(c.Format),
-		WeightG: 400, Dimensions: &carrier.Dimensions{Length: 200, Width: 150, Height: 100},
-		ShipFrom: *carriers.DefaultShipFrom, ShipTo: *carriers.DefaultShipFrom,
-	}, "TEST - DO NOT SHIP", p.Now())
-	if rater, ok := account.(carrier.Rater); ok && s.Service == "" {
-		ctx, cancel := context.WithTimeout(p.Ctx, c.Timeout)
-		defer cancel()
-		rates, err := rater.Rates(ctx, s)
-		if len(rates) == 0 {
-			return s, fmt.Errorf("name a service with --service: %w", cmp.Or(err, carrier.ErrNoRates))
-		}
-		s.Service, problems = rates[0].Service, nil
-	}
-	if len(problems) > 0 {
-		return s, fmt.Errorf("the test parcel is not valid: %s %s", problems[0].Pointer, problems[0].Detail)
-	}
-	return s, nil
 }

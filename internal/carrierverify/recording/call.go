@@ -1,0 +1,95 @@
+// Package recording saves an adapter's calls and their HTTP exchanges without secrets or personal data,
+// and replays them through the adapter without a network.
+package recording
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"waybill/carrier"
+)
+
+// Op names a method of an adapter.
+type Op string
+
+// The methods.
+const (
+	Probe    Op = "probe"
+	Rates    Op = "rates"
+	Prepare  Op = "prepare"
+	Buy      Op = "buy"
+	Find     Op = "find"
+	Search   Op = "search"
+	Document Op = "document"
+	Void     Op = "void"
+)
+
+// Call is one call of an adapter. Each method uses only some of the fields.
+type Call struct {
+	Op         Op               `json:"op"`
+	Shipment   carrier.Shipment `json:"shipment,omitzero"`
+	Reference  string           `json:"reference,omitzero"`
+	CarrierKey string           `json:"carrier_key,omitzero"`
+	RemoteID   string           `json:"remote_id,omitzero"`
+	Since      time.Time        `json:"since,omitzero"`
+	LabelID    string           `json:"label_id,omitzero"`
+	TrackingNo string           `json:"tracking_no,omitzero"`
+}
+
+// Return holds what a call returned.
+type Return struct {
+	Err      error
+	Rates    []carrier.Rate
+	RemoteID string
+	Result   carrier.Result // of a purchase, or of a refused preparation
+	Labels   []carrier.Label
+	Document carrier.Document
+	Void     carrier.VoidResult
+}
+
+// lookupTrial is a carrier that is blind by default but can be tried with lookups.
+type lookupTrial interface{ WithLookup() carrier.Carrier }
+
+// Perform makes the call. The error is [errors.ErrUnsupported] if the adapter lacks the method.
+func (c Call) Perform(ctx context.Context, account carrier.Carrier) Return {
+	purchase := carrier.Purchase{CarrierKey: c.CarrierKey, RemoteID: c.RemoteID, Reference: c.Reference, Shipment: c.Shipment}
+	query := carrier.Query{CarrierKey: c.CarrierKey, RemoteID: c.RemoteID, Reference: c.Reference, Shipment: c.Shipment, Since: c.Since}
+	r := Return{Err: fmt.Errorf("%s: %w", c.Op, errors.ErrUnsupported)}
+	switch c.Op {
+	case Probe:
+		if prober, ok := account.(carrier.Prober); ok {
+			r.Err = prober.Probe(ctx)
+		}
+	case Rates:
+		if rater, ok := account.(carrier.Rater); ok {
+			r.Rates, r.Err = rater.Rates(ctx, c.Shipment)
+		}
+	case Prepare:
+		if preparer, ok := account.(carrier.Preparer); ok {
+			made := preparer.Prepare(ctx, purchase)
+			r = Return{RemoteID: made.RemoteID, Result: made.Refusal}
+		}
+	case Buy:
+		r = Return{Result: account.Buy(ctx, purchase)}
+	case Find:
+		if trial, ok := account.(lookupTrial); ok {
+			account = trial.WithLookup()
+		}
+		r.Labels, r.Err = account.Find(ctx, query)
+	case Search:
+		if searcher, ok := account.(carrier.Searcher); ok {
+			r.Labels, r.Err = searcher.Search(ctx, query)
+		}
+	case Document:
+		if documents, ok := account.(carrier.Documents); ok {
+			r.Document, r.Err = documents.Document(ctx, carrier.DocumentRequest{
+				LabelID: c.LabelID, TrackingNo: c.TrackingNo, CarrierKey: c.CarrierKey, Format: c.Shipment.Format,
+			})
+		}
+	case Void:
+		r = Return{Void: account.Void(ctx, carrier.VoidRequest{LabelID: c.LabelID, CarrierKey: c.CarrierKey})}
+	}
+	return r
+}
