@@ -94,7 +94,8 @@ func FuzzVoid(f *testing.F) {
 		a.Whole = whole
 		r := judgeVoid(a)
 		carriertest.RequireSafe(t, r.Code, r.Message)
-		gone := string(at(body, "output", "cancelledShipment")) == "true" || string(at(body, "output", "cancelledHistory")) == "true"
+		gone := string(at(body, "output", "cancelledShipment")) == "true" ||
+			string(at(body, "output", "cancelledHistory")) == "true" && len(at(body, "output", "message")) > 0
 		if r.State == carrier.Voided && (!whole || !a.IsJSON() || status != 200 || !gone) {
 			t.Fatalf("%d %q is taken for %s", status, body, r.State)
 		}

@@ -20,7 +20,7 @@ func isGround(service string) bool { return service == ground || service == home
 // every route, and FedEx decides.
 var serviceGroups = []struct {
 	codes    []string
-	domestic bool
+	domestic bool // not offered across a border
 	on       func(route) bool
 }{
 	{codes: []string{ground}},

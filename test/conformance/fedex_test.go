@@ -176,7 +176,7 @@ var fedexOrders = map[string]fedexOrder{
 		change: func(s *carrier.Shipment) { s.Customs.Currency, s.Customs.Items[0].UnitValueCents = "JPY", 120_000 },
 		sent:   map[string]string{fedexItem + "customsValue.amount": "240000", fedexItem + "unitPrice": ""},
 	},
-	"HeavyEnvelope": {change: func(s *carrier.Shipment) { s.Packaging = "FEDEX_ENVELOPE" }, refused: "/weight_g"},
+	"HeavyPak": {change: func(s *carrier.Shipment) { s.Packaging, s.WeightG = "FEDEX_PAK", 9001 }, refused: "/weight_g"},
 	"LongPayer": {
 		change: func(s *carrier.Shipment) {
 			s.Billing = &carrier.Billing{Payer: "recipient", Account: "1234567890", PostalCode: "97205", Country: "US"}

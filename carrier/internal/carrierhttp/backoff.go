@@ -44,14 +44,11 @@ func (b *Backoff) Err(now time.Time) error {
 	}
 	remaining := *account
 	remaining.RetryAfter = b.until.Sub(now)
-	return &repeatedError{text: b.err.Error(), cause: &remaining}
+	return &repeatedError{earlier: b.err, account: &remaining}
 }
 
-// repeatedError has an earlier error's text and a new cause.
-type repeatedError struct {
-	text  string
-	cause error
-}
+// repeatedError is an earlier error with an updated account error.
+type repeatedError struct{ earlier, account error }
 
-func (e *repeatedError) Error() string { return e.text }
-func (e *repeatedError) Unwrap() error { return e.cause }
+func (e *repeatedError) Error() string   { return e.earlier.Error() }
+func (e *repeatedError) Unwrap() []error { return []error{e.account, e.earlier} }

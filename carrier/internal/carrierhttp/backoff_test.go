@@ -148,8 +148,8 @@ func TestRefusedTokensAreRenewedSparingly(t *testing.T) {
 		for range 30 {
 			require.Equal(t, carrier.BadCredentials, s.call(t, api).Fault())
 		}
-		require.EqualValues(t, 2, s.requests.Load())
-		s.revoked.Store(2)
+		require.EqualValues(t, 3, s.requests.Load())
+		s.revoked.Store(3)
 		s.elapsed.Add(1)
 		require.Equal(t, http.StatusOK, s.call(t, api).Status)
 	}

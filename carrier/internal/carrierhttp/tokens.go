@@ -44,7 +44,10 @@ type refusal struct {
 	// first and token are the first token refused, and the one that needs renewal. Both are cleared when a
 	// purchase shows that the token is good.
 	first, token string
-	renewals     Backoff
+
+	// The first renewal is routine. Later ones back off.
+	renewed  bool
+	renewals Backoff
 }
 
 type tokenFetch struct {
@@ -98,7 +101,10 @@ func (t *Tokens) cachedLocked(api string) (string, error) {
 	if r.renewals.Waiting(now) {
 		return t.current.AccessToken, nil
 	}
-	r.renewals.Fail(now, nil, 0)
+	if r.renewed {
+		r.renewals.Fail(now, nil, 0)
+	}
+	r.renewed = true
 	return "", nil
 }
 
