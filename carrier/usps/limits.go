@@ -3,7 +3,6 @@ package usps
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/geo"
@@ -25,13 +24,21 @@ var (
 	domesticServices      = slices.Concat(returnServices, []string{"MEDIA_MAIL", "LIBRARY_MAIL"})
 	internationalServices = []string{firstClassAbroad, "PRIORITY_MAIL_INTERNATIONAL", "PRIORITY_MAIL_EXPRESS_INTERNATIONAL"}
 
-	domesticFeatures      = limits.Without(features, carrier.FeatureDDP)
+	// The domestic API accepts ABANDON, but ignores it.
+	domesticFeatures = limits.Without(features, carrier.FeatureDDP, carrier.FeatureAbandon, carrier.FeatureMerchantID, carrier.FeatureProductIDs)
+
 	internationalFeatures = limits.Without(features, carrier.FeatureSignature, carrier.FeatureSaturday, carrier.FeatureReturn)
 
 	// flatRate maps packaging types to their rate indicators.
 	flatRate = map[string][]string{
 		"FLAT_RATE_ENVELOPE": {"FE", "E4"}, "LEGAL_FLAT_RATE_ENVELOPE": {"FA", "E6"}, "PADDED_FLAT_RATE_ENVELOPE": {"FP"},
 		"SM_FLAT_RATE_BOX": {"FS"}, "MD_FLAT_RATE_BOX": {"FB"}, "LG_FLAT_RATE_BOX": {"PL"},
+	}
+
+	// flatRatePoundsAbroad holds the weight limits of the International Mail Manual.
+	flatRatePoundsAbroad = map[string]int64{
+		"FLAT_RATE_ENVELOPE": 4, "LEGAL_FLAT_RATE_ENVELOPE": 4, "PADDED_FLAT_RATE_ENVELOPE": 4,
+		"SM_FLAT_RATE_BOX": 4, "MD_FLAT_RATE_BOX": 20, "LG_FLAT_RATE_BOX": 20,
 	}
 )
 
@@ -59,6 +66,7 @@ var features = []carrier.Feature{
 	carrier.FeatureReferences, carrier.FeatureShipDate, carrier.FeatureSignature, carrier.FeatureInsurance,
 	carrier.FeatureSaturday, carrier.FeaturePackaging, carrier.Feature300DPI, carrier.FeatureReturn,
 	carrier.FeatureCustoms, carrier.FeatureDDP, carrier.FeatureAbandon, carrier.FeatureITN,
+	carrier.FeatureMerchantID, carrier.FeatureProductIDs,
 }
 
 // Limits implements [carrier.Describer].
@@ -67,18 +75,19 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 	l.LeadDays = a.cfg.MailingDays
 	switch {
 	case abroad(s):
-		l.Services, l.Features = internationalServices, internationalFeatures
-		l.Address.Phone, l.Address.DigitsOnly = 15, true
+		limitAbroad(&l, s)
 	case s.Return:
 		l.Services, l.Features = returnServices, domesticFeatures
 	case s.ShipTo.Country == "US":
 		l.Services, l.Features = domesticServices, domesticFeatures
 	}
-	if s.Service != "" && s.Service != groundAdvantage {
-		l.MaxGirthInches = 108
+	for _, code := range a.cfg.ExtraServices {
+		if !isListed(code) && !slices.Contains(l.Services, code) {
+			l.Services = append(slices.Clip(l.Services), code)
+		}
 	}
-	if s.Service == firstClassAbroad {
-		l.MaxWeight = 4 * carrier.Pound
+	if isListed(s.Service) && s.Service != groundAdvantage {
+		l.MaxGirthInches = 108
 	}
 	if s.Customs != nil {
 		l.Formats = []carrier.Format{carrier.PDF, carrier.ZPL}
@@ -86,23 +95,25 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 	return l
 }
 
+func limitAbroad(l *carrier.Limits, s carrier.Shipment) {
+	l.Services, l.Features = internationalServices, internationalFeatures
+	l.Address.Phone, l.Address.DigitsOnly = 15, true
+	// Offering identifiers makes them mandatory for consumers, so an order without any is not offered them.
+	if !geo.InEU(s.ShipTo.Country) || s.Customs != nil && !hasProductIDs(s) {
+		l.Features = limits.Without(l.Features, carrier.FeatureMerchantID, carrier.FeatureProductIDs)
+	}
+	if pounds, ok := flatRatePoundsAbroad[s.Packaging]; ok {
+		l.MaxWeight = pounds * carrier.Pound
+	}
+	if s.Service == firstClassAbroad {
+		l.MaxWeight, l.MaxSide = 4*carrier.Pound, 24*carrier.Inch
+		l.Features = limits.Without(l.Features, carrier.FeatureInsurance) // error 160053
+	}
+}
+
+// isListed reports whether the adapter knows the service's limits. An extra service gets the most permissive ones.
+func isListed(service string) bool { return slices.Contains(general.Services, service) }
+
 func abroad(s carrier.Shipment) bool {
 	return s.ShipTo.Country != "US" && geo.IsCountry(s.ShipTo.Country)
-}
-
-// Check implements [carrier.Carrier].
-func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError {
-	p := limits.Check(a.Limits(s), s)
-	p.Unless(s.ShipFrom.Country == "US", "/ship_from/country", "must be US")
-	const nameLimit = "must have at most 50 characters before its last word, and 50 in it"
-	p.Unless(nameFits(s.ShipFrom.Name), "/ship_from/name", nameLimit)
-	p.Unless(nameFits(s.ShipTo.Name), "/ship_to/name", nameLimit)
-	p.Unless(s.Packaging == "" || s.Service == "" || strings.HasPrefix(s.Service, "PRIORITY_MAIL"), "/packaging", "is offered only with Priority Mail services")
-	p.Unless(s.Signature != carrier.SignatureAdult || !geo.IsMilitary(s.ShipTo), "/signature", "must not be adult for a military address")
-	return p
-}
-
-func nameFits(name string) bool {
-	first, last := splitName(name)
-	return limits.Fits(first, maxLine) && limits.Fits(last, maxLine)
 }

@@ -16,7 +16,7 @@ import (
 )
 
 // flatten converts a multipart response, which USPS sends by default, to the JSON form: the fields of
-// the metadata part, and each image as base64. Any other response is returned unchanged. A damaged
+// the metadata part, the prepaid duties, and each image as base64. Any other response is returned unchanged. A damaged
 // image part does not lose the metadata before it.
 func flatten(a carrierhttp.Answer) carrierhttp.Answer {
 	mediaType, params, err := mime.ParseMediaType(a.Header.Get("Content-Type"))
@@ -38,6 +38,10 @@ func flatten(a carrierhttp.Answer) carrierhttp.Answer {
 		case "labelMetadata", "returnLabelMetadata":
 			if json.Unmarshal(content, &fields) != nil || fields == nil {
 				return a
+			}
+		case "prepaidDutiesTaxesFees":
+			if jsontext.Value(content).IsValid() {
+				fields[name] = content
 			}
 		case "labelImage", "returnLabelImage":
 			if decoded, err := base64.StdEncoding.DecodeString(strings.TrimSpace(string(content))); err == nil {

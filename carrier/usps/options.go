@@ -10,7 +10,6 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 	"waybill/carrier/internal/geo"
 	"waybill/carrier/internal/limits"
-	"waybill/carrier/internal/units"
 )
 
 // Extra service codes.
@@ -47,6 +46,22 @@ func insuredValue(s carrier.Shipment) jsontext.Value {
 	return carrierhttp.Number(carrier.Money(*s.InsuredValue))
 }
 
+const returnSuffix = "_RETURN_SERVICE"
+
+func mailClass(s carrier.Shipment) string {
+	if s.Return {
+		return strings.TrimSuffix(s.Service, returnSuffix) + returnSuffix
+	}
+	return s.Service
+}
+
+func categoryOf(s carrier.Shipment) string {
+	if strings.HasSuffix(s.Packaging, "ENVELOPE") {
+		return "FLATS"
+	}
+	return category(s.Measures())
+}
+
 func imageType(s carrier.Shipment) string {
 	if s.LabelDPI == 300 {
 		return "ZPL300DPI"
@@ -64,9 +79,7 @@ func (o *order) addOptions(s carrier.Shipment) {
 	p, to := &o.Package, addressOrFirm(s.ShipTo)
 	o.To, o.From = to, addressOrFirm(s.ShipFrom)
 	p.Packaging, p.Shape = cmp.Or(s.Packaging, "VARIABLE"), "RECTANGULAR"
-	if strings.HasSuffix(s.Packaging, "ENVELOPE") {
-		p.Category = "FLATS"
-	}
+	p.Category = categoryOf(s)
 	p.Extras, p.Options = extraServices(s), carrierhttp.Object{"packageValue": insuredValue(s)}
 	for _, reference := range s.PrintedReferences() {
 		p.References = append(p.References, customerValue{Number: reference, Print: true})
@@ -87,7 +100,7 @@ func (o *order) addOptions(s carrier.Shipment) {
 			p.References[i].Print = false // the field does not exist abroad
 		}
 	case s.Return:
-		p.MailClass += "_RETURN_SERVICE"
+		p.MailClass = mailClass(s)
 		p.MailingDate, p.Entry = "", ""
 	case slices.ContainsFunc(p.Extras, func(code int) bool { return code != insurance }):
 		p.PhysicalSignature = new(false) // required with these codes; false also allows signing online
@@ -112,39 +125,4 @@ func foreignAddress(w address, a carrier.Address) carrierhttp.Object {
 		"streetAddress": w.Street, "secondaryAddress": w.Secondary, "city": w.City, "province": w.State,
 		"postalCode": a.PostalCode, "country": geo.CountryName(a.Country), "countryISOAlpha2Code": a.Country,
 	}
-}
-
-var (
-	contentTypes   = map[string]string{"documents": "DOCUMENT", "sample": "COMMERCIAL_SAMPLE", "return": "RETURNED_GOODS"}
-	referenceTypes = map[string]string{"vat": "VAT_NUMBER", "ioss": "VAT_NUMBER", "eori": "IMPORTER_CODE", "other": "TAX_CODE"}
-	referenceField = map[string]string{carrier.Sender: "exportersReference", carrier.Recipient: "importersReference"}
-)
-
-// customsForm is printed as part of the label.
-func customsForm(s carrier.Shipment) carrierhttp.Object {
-	c := s.Customs
-	var contents []carrierhttp.Object
-	for _, item := range c.Items {
-		weight := units.Pound.NumberDown(s.ItemWeight(item), poundDecimals)
-		contents = append(contents, carrierhttp.Object{
-			"itemDescription": item.Description, "itemQuantity": item.Quantity,
-			"itemTotalValue": carrierhttp.Number(c.LineValue(item)), "weightUOM": "lb", "itemTotalWeight": weight,
-			"HSTariffNumber": item.HSCode, "countryofOrigin": item.Origin,
-		})
-	}
-	form := carrierhttp.Object{
-		"customsContentType": cmp.Or(contentTypes[c.Contents], strings.ToUpper(c.Contents)),
-		"contentComments":    c.Explanation,
-		"AESITN":             c.ExportFiling.Statement("", "NO EEI "),
-		"invoiceNumber":      c.InvoiceNo,
-		"contents":           contents,
-	}
-	for _, id := range c.TaxIDs {
-		var reference any = id.Number
-		if abroad(s) {
-			reference = carrierhttp.Object{"referenceType": referenceTypes[id.Type], "reference": id.Number}
-		}
-		form[referenceField[id.Party]] = reference
-	}
-	return form
 }

@@ -3,6 +3,7 @@ package usps
 import (
 	"encoding/json/jsontext"
 	"slices"
+	"strconv"
 	"strings"
 
 	"waybill/carrier/internal/carrierhttp"
@@ -16,19 +17,21 @@ type charge struct {
 
 // The extra services of a label with prepaid duties.
 const (
-	dutiesFee   = "370"
-	dutiesTotal = "371" // its price is the sum of the breakdown
+	dutiesFee   = 370
+	dutiesTotal = 371 // its price is the sum of the breakdown
 )
 
-func (c charge) is(id string) bool { return strings.Trim(string(c.ID), `"`) == id }
+func (c charge) is(code int) bool { return strings.Trim(string(c.ID), `"`) == strconv.Itoa(code) }
 
 // duties is the breakdown of prepaid duties. A reprint lacks it.
 type duties struct {
 	Fee   jsontext.Value `json:"packageFee"`
-	Items []struct {
-		Duty jsontext.Value `json:"dutyPrice"`
-		Tax  jsontext.Value `json:"taxPrice"`
-	} `json:"itemCosts"`
+	Items []itemDuties   `json:"itemCosts"`
+}
+
+type itemDuties struct {
+	Duty jsontext.Value `json:"dutyPrice"`
+	Tax  jsontext.Value `json:"taxPrice"`
 }
 
 func (d duties) prices() []jsontext.Value {
@@ -61,12 +64,17 @@ func (w wireLabel) total() (cents int64, known bool, err error) {
 	if w.prepaid() && len(dutyPrices) == 0 {
 		return 0, false, nil
 	}
-	for _, price := range slices.Concat(prices, dutyPrices) {
+	cents, err = sum(slices.Concat(prices, dutyPrices))
+	return cents, err == nil, err
+}
+
+func sum(prices []jsontext.Value) (cents int64, err error) {
+	for _, price := range prices {
 		amount, err := carrierhttp.Cents(price, "USD")
 		if err != nil || amount < 0 {
-			return 0, false, errNotALabel
+			return 0, errNotALabel
 		}
 		cents += amount
 	}
-	return cents, true, nil
+	return cents, nil
 }

@@ -11,27 +11,53 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/geo"
 )
 
 // rateOption is one way of pricing a parcel. USPS lists them all, whatever the packaging.
 type rateOption struct {
 	Commitment struct {
-		Name string `json:"name"` // such as "3 Days"
-		Date string `json:"scheduleDeliveryDate"`
+		Name      string `json:"name"` // such as "3 Days"
+		Expected  string `json:"expectedDeliveryDate"`
+		Scheduled string `json:"scheduleDeliveryDate"` // deprecated
 	} `json:"commitment"`
-	Total jsontext.Value `json:"totalPrice"`
+
+	// Total is returned only if the request has extra services.
+	Total  jsontext.Value `json:"totalPrice"`
+	Base   jsontext.Value `json:"totalBasePrice"`
+	Extras []struct {
+		Code jsontext.Value `json:"extraService"`
+	} `json:"extraServices"`
+	Duties struct {
+		Fee   jsontext.Value `json:"packageFee"`
+		Items []itemDuties   `json:"itemQuotes"`
+	} `json:"dutiesTaxesFeesQuote"`
+
 	Rates []struct {
 		Class     string `json:"mailClass"`
 		Indicator string `json:"rateIndicator"`
+		Category  string `json:"processingCategory"`
 		Entry     string `json:"destinationEntryFacilityType"`
 	} `json:"rates"`
 }
 
-// ownPackaging lists the rate indicators of a rectangular parcel in the sender's own box.
-var ownPackaging = []string{"SP", "DR", "OS", "PA"}
-
 // Rates implements [carrier.Rater] with the Shipping Options API.
 func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
+	rates, err := a.quote(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	if s.Service == "" && s.Signature == carrier.SignatureStandard && !abroad(s) {
+		// Priority Mail Express has its own code for a signature. If its quote fails, the others still hold.
+		byExpress := s
+		byExpress.Service = express
+		more, _ := a.quote(ctx, byExpress)
+		rates = append(slices.DeleteFunc(rates, func(r carrier.Rate) bool { return r.Service == express }), more...)
+	}
+	return carrierhttp.SelectRates(a, "USD", s, rates)
+}
+
+func (a *Adapter) quote(ctx context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
 	answer, err := a.tokens.Do(ctx, http.MethodPost, a.rateQuery(s), "shipments", "v3", "options", "search")
 	var quote struct {
 		Pricing []struct {
@@ -51,46 +77,65 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 	}
 	var rates []carrier.Rate
 	for _, class := range quote.Pricing[0].Classes {
-		for _, o := range class.Options {
-			if cents, err := carrierhttp.Cents(o.Total, "USD"); err == nil && o.appliesTo(s) {
+		for _, o := range applicable(class.Options, s) {
+			if cents, err := sum(o.prices(s)); err == nil {
 				number, _, _ := strings.Cut(o.Commitment.Name, " ")
 				days, _ := strconv.Atoi(number) // 0 means no estimate
 				rates = append(rates, carrier.Rate{
-					Service: o.Rates[0].Class, Cost: carrier.Money{Cents: cents, Currency: "USD"},
-					DeliveryDays: days, DeliveryDate: o.Commitment.Date,
+					Service: a.serviceOf(o.Rates[0].Class), Cost: carrier.Money{Cents: cents, Currency: "USD"},
+					DeliveryDays: days, DeliveryDate: cmp.Or(o.Commitment.Expected, o.Commitment.Scheduled),
 				})
 			}
 		}
 	}
-	return carrierhttp.SelectRates(a, "USD", s, rates)
+	return rates, nil
 }
 
-func (o rateOption) appliesTo(s carrier.Shipment) bool {
+// serviceOf reverses [mailClass].
+func (a *Adapter) serviceOf(class string) string {
+	if slices.Contains(a.cfg.ExtraServices, class) {
+		return class
+	}
+	return strings.TrimSuffix(class, returnSuffix)
+}
+
+// prices returns the amounts that add up to the price of the label.
+func (o rateOption) prices(s carrier.Shipment) []jsontext.Value {
+	total := o.Total
+	if carrierhttp.Absent(total) && len(extraServices(s)) == 0 {
+		total = o.Base
+	}
+	for _, extra := range o.Extras {
+		if (charge{ID: extra.Code}).is(dutiesTotal) {
+			return []jsontext.Value{o.Total}
+		}
+	}
+	return append(duties(o.Duties).prices(), total)
+}
+
+// ownPackaging lists the rate indicators of a rectangular parcel in the sender's own box. NP, the
+// nonpresorted rate, serves mail classes that have no single-piece rate.
+var ownPackaging = []string{"SP", "DR", "OS", "PA", "NP"}
+
+// militaryLargeBox is the rate indicator of the large flat rate box to a military address.
+const militaryLargeBox = "PM"
+
+// applicable returns the options of one mail class at which the label could be sold. Those in the label's
+// processing category take precedence.
+func applicable(options []rateOption, s carrier.Shipment) []rateOption {
 	indicators := ownPackaging
 	if s.Packaging != "" {
 		indicators = flatRate[s.Packaging]
 	}
-	return len(o.Rates) > 0 && slices.Contains(indicators, o.Rates[0].Indicator) && (abroad(s) || cmp.Or(o.Rates[0].Entry, "NONE") == "NONE")
-}
-
-func (a *Adapter) rateQuery(s carrier.Shipment) carrierhttp.Object {
-	m := s.Measures()
-	origin, _ := splitZIP(s.ShipFrom.PostalCode)
-	parcel := carrierhttp.Object{
-		"weight": pounds(m.Weight), "length": inches(m.Length), "width": inches(m.Width), "height": inches(m.Height),
-		"mailClass": cmp.Or(s.Service, "ALL"), "extraServices": extraServices(s), "packageValue": insuredValue(s),
-		"mailingDate": a.mailingDate(s),
+	if s.Packaging == "LG_FLAT_RATE_BOX" && geo.IsMilitary(s.ShipTo) {
+		indicators = append(slices.Clip(indicators), militaryLargeBox)
 	}
-	query := carrierhttp.Object{
-		"originZIPCode": origin, "packageDescription": parcel,
-		"pricingOptions": []carrierhttp.Object{{
-			"priceType": "COMMERCIAL", "paymentAccount": carrierhttp.Object{"accountType": "EPS", "accountNumber": a.cfg.Account},
-		}},
+	options = slices.DeleteFunc(options, func(o rateOption) bool {
+		return len(o.Rates) == 0 || !slices.Contains(indicators, o.Rates[0].Indicator) || !abroad(s) && cmp.Or(o.Rates[0].Entry, "NONE") != "NONE"
+	})
+	wanted := categoryOf(s)
+	if slices.ContainsFunc(options, func(o rateOption) bool { return o.Rates[0].Category == wanted }) {
+		return slices.DeleteFunc(options, func(o rateOption) bool { return o.Rates[0].Category != wanted })
 	}
-	if abroad(s) {
-		query["destinationCountryCode"], query["foreignPostalCode"] = s.ShipTo.Country, s.ShipTo.PostalCode
-	} else {
-		query["destinationZIPCode"], _ = splitZIP(s.ShipTo.PostalCode)
-	}
-	return query
+	return options
 }

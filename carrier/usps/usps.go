@@ -13,8 +13,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -57,6 +59,13 @@ type Config struct {
 	// MailingDays is how many days after today, 0 to 6, labels will be mailed.
 	MailingDays int `yaml:"mailing_days"`
 
+	// PriceType selects the prices of quotes: commercial (the default), contract or retail. Labels are
+	// always sold at the account's own prices.
+	PriceType string `yaml:"price_type"`
+
+	// ExtraServices are mail classes to offer besides those that the adapter lists.
+	ExtraServices []string `yaml:"-"`
+
 	// Now is the clock.
 	Now func() time.Time `yaml:"-"`
 
@@ -82,8 +91,9 @@ var (
 )
 
 var (
-	digits     = regexp.MustCompile(`^[0-9]{1,20}$`)
-	midPattern = regexp.MustCompile(`^([0-9]{6}|[0-9]{9})$`)
+	digits       = regexp.MustCompile(`^[0-9]{1,20}$`)
+	midPattern   = regexp.MustCompile(`^([0-9]{6}|[0-9]{9})$`)
+	classPattern = regexp.MustCompile(`^[A-Z][A-Z0-9_-]{0,63}$`)
 )
 
 // maxMailingDays leaves a day of the seven that the carrier allows, for an order after the cutoff.
@@ -126,9 +136,18 @@ func (cfg Config) check() error {
 		return errors.New("mailing_days must be from 0 to 6")
 	case cfg.Now == nil:
 		return errors.New("there is no clock")
+	case !slices.Contains([]string{"COMMERCIAL", "CONTRACT", "RETAIL"}, cfg.priceType()):
+		return errors.New("price_type must be commercial, contract or retail")
+	}
+	for _, code := range cfg.ExtraServices {
+		if !classPattern.MatchString(code) {
+			return fmt.Errorf("extra_services: %q is not a mail class such as BOUND_PRINTED_MATTER", code)
+		}
 	}
 	return nil
 }
+
+func (cfg Config) priceType() string { return strings.ToUpper(cmp.Or(cfg.PriceType, "commercial")) }
 
 // checkPromises refuses what the carrier cannot honour.
 func (cfg Config) checkPromises() error {

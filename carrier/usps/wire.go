@@ -113,6 +113,9 @@ func encodeOrder(p carrier.Purchase) ([]byte, error) {
 	} else {
 		o.addOptions(s)
 	}
+	if s.Customs != nil && !p.RequestFormat.AtMost(carrier.RequestFormat2) {
+		o.addCustomsDetails(s)
+	}
 	body, err := json.Marshal(o)
 	if err != nil {
 		return nil, fmt.Errorf("encoding order %s: %w", p.Reference, err)

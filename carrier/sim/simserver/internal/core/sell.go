@@ -25,6 +25,9 @@ type Purchase struct {
 	RemoteID string         // the shipment id, at a two-step carrier
 	Once     bool           // RemoteID can be bought only once
 
+	// AdjustCents is added to the tariff's price, for duties or a contract's discount.
+	AdjustCents int64
+
 	fault fault.Fault
 }
 
@@ -93,7 +96,7 @@ func (c *Carrier) record(p Purchase) (ledger.Record, error) {
 		}
 		defer c.release(p.RemoteID)
 	}
-	cents := tariff.Price(p.Order.Service, p.Order.WeightG)
+	cents := tariff.Price(p.Order.Service, p.Order.WeightG) + p.AdjustCents
 	if p.fault == fault.OverPrice {
 		cents += surchargeCents
 	}

@@ -112,5 +112,23 @@ func (s *server) authorizePayment(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	body.Token = s.IssueToken(paymentTokenKind, paymentTokenLifetime)
+	s.mu.Lock()
+	for _, role := range body.Roles {
+		if role.RoleName == "PAYER" && discount(role.AccountNumber)+discount(role.MID) > 0 {
+			s.payers[body.Token] = role
+		}
+	}
+	s.mu.Unlock()
 	wire.Reply(w, http.StatusOK, body)
+}
+
+// payerDiscount applies the payer's contract, which for returns belongs to the mailer id.
+func (s *server) payerDiscount(r *http.Request, route string) int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	payer := s.payers[r.Header.Get(paymentTokenHeader)]
+	if route == returnRoute {
+		return discount(payer.MID)
+	}
+	return discount(payer.AccountNumber)
 }

@@ -81,7 +81,7 @@ func (s *server) mailed(charge ledger.Record) bool { return s.sinceMailing(charg
 // sinceMailing returns the time since the end of the label's mailing date.
 func (s *server) sinceMailing(charge ledger.Record) time.Duration {
 	day, _ := time.Parse(time.DateOnly, ledger.DecodeRequest[orderRequest](charge).Package.MailingDate)
-	return s.Now().Sub(day.Add(35 * time.Hour)) // midnight in American Samoa
+	return s.Now().Sub(day.Add(endOfDate))
 }
 
 func (s *server) reprint(w http.ResponseWriter, r *http.Request, charge ledger.Record) {

@@ -49,6 +49,8 @@ type address struct {
 	PostalCode  jsontext.Value `json:"postalCode,omitzero"`
 	Country     jsontext.Value `json:"country,omitzero"`
 	CountryCode string         `json:"countryISOAlpha2Code,omitzero"`
+
+	ProvinceCode string `json:"provinceISOAlpha2Code,omitzero"`
 }
 
 type packageDescription struct {
@@ -85,7 +87,7 @@ var formats = map[string]ledger.Format{"": "pdf", "PDF": "pdf", "PNG": "png", "Z
 // classes maps each mail class to the route that sells it.
 var classes = map[string]string{
 	"USPS_GROUND_ADVANTAGE": "label", "PRIORITY_MAIL": "label", "PRIORITY_MAIL_EXPRESS": "label",
-	"MEDIA_MAIL": "label", "LIBRARY_MAIL": "label",
+	"MEDIA_MAIL": "label", "LIBRARY_MAIL": "label", "BOUND_PRINTED_MATTER": "label",
 	"USPS_GROUND_ADVANTAGE_RETURN_SERVICE": returnRoute, "PRIORITY_MAIL_RETURN_SERVICE": returnRoute,
 	"PRIORITY_MAIL_EXPRESS_RETURN_SERVICE": returnRoute, "FIRST-CLASS_PACKAGE_INTERNATIONAL_SERVICE": internationalRoute,
 	"PRIORITY_MAIL_INTERNATIONAL": internationalRoute, "PRIORITY_MAIL_EXPRESS_INTERNATIONAL": internationalRoute,
@@ -99,7 +101,10 @@ const (
 const (
 	maxPounds      = 70
 	maxGirthInches = 130
-	maxAdvance     = 7 * 24 * time.Hour
+
+	// A date begins in Guam 10 hours before it does in UTC, and ends in American Samoa 35 hours after midnight UTC.
+	maxAdvance = (7*24 + 10) * time.Hour
+	endOfDate  = 35 * time.Hour
 )
 
 // validate returns the first invalid field and the reason, or empty strings.
@@ -134,7 +139,7 @@ func (o orderRequest) validate(now time.Time, route string) (parameter, detail s
 		return "packageDescription.processingCategory", "It must be MACHINABLE or NONSTANDARD for a parcel."
 	case p.DestinationEntry == "":
 		return "packageDescription.destinationEntryFacilityType", "It is required."
-	case err != nil || day.Before(now.Add(-48*time.Hour)) || day.After(now.Add(maxAdvance)):
+	case err != nil || !now.Before(day.Add(endOfDate)) || day.After(now.Add(maxAdvance)):
 		return "packageDescription.mailingDate", "It must be a date from today to seven days from now."
 	case len(p.CustomerReference) > 4:
 		return "packageDescription.customerReference", "There can be four."
@@ -176,6 +181,8 @@ func (a *address) invalidField() string {
 		return "secondaryAddress"
 	case a.City == "", wire.TooLong(a.City, 28):
 		return "city"
+	case !phonePattern.MatchString(a.Phone):
+		return "phone"
 	case a.CountryCode != "": // an international address has no state or ZIP code
 	case !statePattern.MatchString(a.State):
 		return "state"
@@ -183,8 +190,6 @@ func (a *address) invalidField() string {
 		return "ZIPCode"
 	case !plus4Pattern.MatchString(a.ZIPPlus4):
 		return "ZIPPlus4"
-	case !phonePattern.MatchString(a.Phone):
-		return "phone"
 	case wire.TooLong(a.Email, 50):
 		return "email"
 	}

@@ -16,7 +16,7 @@ type labelResponse struct {
 	ConstructCode      string         `json:"constructCode"`
 	SKU                string         `json:"SKU"`
 	Postage            jsontext.Value `json:"postage"`
-	ExtraServices      []fee          `json:"extraServices"`
+	ExtraServices      []any          `json:"extraServices"`
 	Fees               []fee          `json:"fees"`
 	Zone               string         `json:"zone"`
 	MailingDate        string         `json:"mailingDate"`
@@ -26,6 +26,8 @@ type labelResponse struct {
 
 	InternationalNumber string `json:"internationalTrackingNumber,omitzero"`
 	ReturnImage         string `json:"returnLabelImage,omitzero"`
+
+	Duties wire.Object `json:"prepaidDutiesTaxesFees,omitzero"`
 }
 
 type fee struct {
@@ -49,7 +51,7 @@ func newLabel(charge ledger.Record, f ledger.Format) labelResponse {
 		ConstructCode:      "C03",
 		SKU:                "DUXP0XXXXC01010",
 		Postage:            wire.Amount(charge.AmountCents - trackingCents - feeCents),
-		ExtraServices:      []fee{{"USPS Tracking", "DXTP0EXXXCX0000", wire.Amount(trackingCents)}},
+		ExtraServices:      []any{fee{"USPS Tracking", "DXTP0EXXXCX0000", wire.Amount(trackingCents)}},
 		Fees:               []fee{{"Nonstandard Length", "D811XUXXXXX0000", wire.Amount(feeCents)}},
 		Zone:               "05",
 		MailingDate:        body.Package.MailingDate + "T00:00:00Z",
@@ -61,17 +63,28 @@ func newLabel(charge ledger.Record, f ledger.Format) labelResponse {
 	case internationalRoute:
 		label.MailingDate = body.Package.MailingDate
 		label.InternationalNumber, label.TrackingNumber = label.TrackingNumber, ""
+		label.ExtraServices = []any{}
+		duties := readFacts(internationalRoute, charge.Request).prepaid()
+		label.Postage = wire.Amount(charge.AmountCents - feeCents - duties.total())
+		if duties.total() > 0 {
+			label.Duties = duties.breakdown("itemCosts")
+			label.ExtraServices = []any{
+				wire.Object{"serviceID": "370", "serviceName": "USPS Delivery Duties Paid Fee", "price": 0},
+				wire.Object{"serviceID": "371", "serviceName": "Prepaid Duties, Taxes, and Fees", "price": wire.Amount(duties.total())},
+			}
+		}
 	case returnRoute:
 		label.ReturnImage, label.LabelImage = label.LabelImage, ""
 	}
 	return label
 }
 
-// newReprint separates the image from the label's other fields. A return has its own field names.
+// newReprint separates the image from the label's other fields. A return has its own field names, and
+// the breakdown of prepaid duties is left out.
 func newReprint(charge ledger.Record, f ledger.Format, number int) wire.Object {
 	label := newLabel(charge, f)
 	image := label.LabelImage + label.ReturnImage
-	label.LabelImage, label.ReturnImage = "", ""
+	label.LabelImage, label.ReturnImage, label.Duties = "", "", nil
 	prefix := "label"
 	if classes[charge.Order.Service] == returnRoute {
 		prefix = "returnLabel"

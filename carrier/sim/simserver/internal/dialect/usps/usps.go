@@ -3,18 +3,13 @@ package usps
 
 import (
 	"fmt"
-	"maps"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/tidwall/gjson"
-
 	"waybill/carrier/sim/simserver/internal/core"
 	"waybill/carrier/sim/simserver/internal/ledger"
-	"waybill/carrier/sim/simserver/internal/tariff"
 	"waybill/carrier/sim/simserver/internal/wire"
 )
 
@@ -33,16 +28,17 @@ type server struct {
 	*core.Carrier
 
 	mu       sync.Mutex
-	reprints map[string]int // by label id; reset by a restart
+	reprints map[string]int         // by label id; reset by a restart
+	payers   map[string]paymentRole // by payment token, for payers with a contract
 }
 
 // Register adds the dialect's routes to mux.
 func Register(mux *http.ServeMux, c *core.Carrier) {
-	s := &server{Carrier: c, reprints: map[string]int{}}
+	s := &server{Carrier: c, reprints: map[string]int{}, payers: map[string]paymentRole{}}
 	mux.HandleFunc("POST /usps/oauth2/v3/token", s.token)
 	wire.Routes{
 		"POST /usps/payments/v3/payment-authorization": s.authorizePayment,
-		"POST /usps/shipments/v3/options/search":       s.Quoting(rates),
+		"POST /usps/shipments/v3/options/search":       s.rates,
 	}.Require(s.HasBearer(name), noAccessToken).Register(mux)
 	wire.Routes{
 		"POST /usps/labels/v3/label":                          s.buy,
@@ -115,6 +111,11 @@ func (s *server) buy(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusBadRequest, "", parameter, detail)
 		return
 	}
+	f := readFacts(route, raw)
+	if broken := f.brokenRule(); broken != nil {
+		refuse(w, http.StatusBadRequest, broken.code, broken.parameter, broken.detail)
+		return
+	}
 	o := ledger.Order{
 		Service: body.Package.MailClass,
 		WeightG: wire.Grams(body.Package.Weight, wire.Pound),
@@ -123,29 +124,8 @@ func (s *server) buy(w http.ResponseWriter, r *http.Request) {
 	if references := body.Package.CustomerReference; len(references) > 0 {
 		o.Reference = references[0].ReferenceNumber
 	}
-	s.Sell(w, r, core.Purchase{Dialect: d, Order: o, Key: key, Digest: core.Digest(raw), Request: wire.Encode(body)})
-}
-
-// rates lists cheaper flat rates beside the parcel's own, as USPS does.
-func rates(body gjson.Result) wire.Object {
-	route := "label"
-	if body.Get("destinationCountryCode").Exists() {
-		route = internationalRoute
-	}
-	offered := slices.DeleteFunc(slices.Sorted(maps.Keys(classes)), func(class string) bool { return classes[class] != route })
-	options := tariff.Quotes(offered, wire.Grams(body.Get("packageDescription.weight").Float(), wire.Pound), func(class string, cents int64) wire.Object {
-		var variants []wire.Object
-		for i, indicator := range []string{"SP", "FE", "FA", "FP", "FS", "FB", "PL"} {
-			variant := wire.Object{
-				"totalPrice": wire.Amount(cents - int64(min(i, 1))*100),
-				"rates":      []wire.Object{{"mailClass": class, "rateIndicator": indicator, "destinationEntryFacilityType": "NONE"}},
-			}
-			if route != internationalRoute {
-				variant["commitment"] = wire.Object{"name": fmt.Sprint(tariff.TransitDays(class), " Days")}
-			}
-			variants = append(variants, variant)
-		}
-		return wire.Object{"mailClass": class, "rateOptions": variants}
+	s.Sell(w, r, core.Purchase{
+		Dialect: d, Order: o, Key: key, Digest: core.Digest(raw), Request: wire.Encode(body),
+		AdjustCents: f.prepaid().total() - s.payerDiscount(r, route),
 	})
-	return wire.Object{"pricingOptions": []wire.Object{{"shippingOptions": options}}}
 }
