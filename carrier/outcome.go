@@ -59,6 +59,10 @@ type Result struct {
 	// AccountFault is set if the carrier refused the call because of the account. Only with NotBought.
 	AccountFault AccountFault
 
+	// FaultMayBeOrder is true if the carrier reports the same AccountFault for some orders at a healthy
+	// account. Such an order is rejected if it keeps getting the fault while others succeed.
+	FaultMayBeOrder bool
+
 	// Unreadable is set if the carrier sent a complete response that the adapter could not interpret.
 	// It is nil for timeouts, broken connections and server errors. Only with Unknown.
 	Unreadable *UnreadableResponse

@@ -139,6 +139,9 @@ type BoughtLabel struct {
 
 	// Test is true for a label from the carrier's test mode, which is not valid for shipping.
 	Test bool `json:"test,omitzero"`
+
+	// Warning is set if the label lacks something that was ordered, such as "duties_not_prepaid".
+	Warning string `json:"warning,omitzero"`
 }
 
 func (l BoughtLabel) ours() bool { return l.LabelID != "" }

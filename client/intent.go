@@ -79,6 +79,10 @@ type Intent struct {
 
 	// Erased is true once the order's personal data has been erased.
 	Erased bool `json:"erased,omitzero"`
+
+	// NextSearchAt is set while Waybill searches the carrier for a lost purchase. The intent can be
+	// settled meanwhile.
+	NextSearchAt time.Time `json:"next_search_at,omitzero"`
 }
 
 func (i Intent) ours() bool { return i.IntentID != "" }

@@ -49,7 +49,7 @@ type Label struct {
 	// Revision increases with every change. Revise uses it to detect conflicts.
 	Revision int64 `json:"revision"`
 
-	// Discarded is set, to the reason, if the label was charged for a rejected order. Do not ship with it.
+	// Discarded is set, to the reason, if the label was charged but not delivered. Do not ship with it.
 	Discarded string `json:"discarded,omitzero"`
 }
 

@@ -36,6 +36,12 @@ groups:
         annotations:
           runbook_url: docs/operators/runbook.md#documents
           summary: "Object storage is failing, so documents are filling Postgres. Check the workers' logs."
+      - alert: LabelNotAsOrdered
+        expr: sum by (carrier, warning) (increase(waybill_label_warnings_total[1h])) > 0
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#label-warnings
+          summary: "{{ $labels.carrier }} sold labels with the warning {{ $labels.warning }}"
       - alert: VoidInDoubt
         expr: max(waybill_voids{state="in_doubt"}) > 0
         for: 10m

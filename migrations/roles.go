@@ -25,7 +25,7 @@ const financeTables = `reconcile_runs, invoice_files, invoices, invoice_lines, i
 var (
 	// Every program can finish an intent, which records a label and enqueues events.
 	commonGrants = []string{
-		`SELECT ON schema_migrations, river_migration, recoveries`,
+		`SELECT ON schema_migrations, river_migration, recoveries, intent_searches`,
 		`SELECT, UPDATE ON label_intents, idempotency_keys`,
 		`SELECT, INSERT, UPDATE ON labels, river_job, purchase_stats`,
 		`SELECT, INSERT ON carrier_calls`,
@@ -52,7 +52,7 @@ var (
 	workerGrants = slices.Concat(serviceGrants, []string{
 		`SELECT, INSERT, UPDATE, DELETE ON river_job, river_leader, river_queue, river_notification,
 			webhook_deliveries, worker_heartbeats, erasure_queue`,
-		`SELECT, INSERT, UPDATE ON database_lineage, maintenance_cursors`,
+		`SELECT, INSERT, UPDATE ON database_lineage, maintenance_cursors, intent_searches`,
 		`SELECT, INSERT, DELETE ON object_deletions, unreadable_responses, purchase_stats`,
 		`UPDATE ON label_documents, label_forms`,
 		`SELECT, UPDATE (failures, rests_until, disabled_at) ON webhook_endpoints`,

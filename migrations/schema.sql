@@ -50,6 +50,7 @@ CREATE TABLE public.carrier_accounts (
     paused_at timestamp with time zone,
     unreadable_run integer DEFAULT 0 NOT NULL,
     daily_limit_cents bigint DEFAULT 0 NOT NULL,
+    recovered_at timestamp with time zone,
     CONSTRAINT carrier_accounts_fault_check CHECK ((fault = ANY (ARRAY['out_of_funds'::text, 'bad_credentials'::text])))
 );
 
@@ -205,6 +206,16 @@ CREATE TABLE public.idempotency_keys (
     CONSTRAINT idempotency_keys_state_check CHECK ((state = ANY (ARRAY['started'::text, 'completed'::text])))
 )
 WITH (fillfactor='50');
+
+CREATE TABLE public.intent_searches (
+    intent_id uuid NOT NULL,
+    carrier text NOT NULL,
+    calls integer NOT NULL,
+    began_at timestamp with time zone NOT NULL,
+    steps integer DEFAULT 0 NOT NULL,
+    next_at timestamp with time zone,
+    lost_label_id uuid
+);
 
 CREATE TABLE public.invoice_contents (
     carrier text NOT NULL,
@@ -456,6 +467,8 @@ CREATE TABLE public.labels (
     discarded text,
     billed_on_use boolean DEFAULT false NOT NULL,
     forms_due boolean DEFAULT false NOT NULL,
+    lost_no smallint DEFAULT 0 NOT NULL,
+    warning text DEFAULT ''::text NOT NULL,
     CONSTRAINT labels_cost_cents_check CHECK ((cost_cents >= 0)),
     CONSTRAINT labels_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text)),
     CONSTRAINT labels_document_state_check CHECK ((document_state = ANY (ARRAY['stored'::text, 'due'::text, 'none'::text]))),
@@ -686,6 +699,9 @@ ALTER TABLE ONLY public.findings
 ALTER TABLE ONLY public.idempotency_keys
     ADD CONSTRAINT idempotency_keys_pkey PRIMARY KEY (caller_id, idem_key);
 
+ALTER TABLE ONLY public.intent_searches
+    ADD CONSTRAINT intent_searches_pkey PRIMARY KEY (intent_id);
+
 ALTER TABLE ONLY public.invoice_contents
     ADD CONSTRAINT invoice_contents_pkey PRIMARY KEY (carrier, account, invoice_no, currency, digest);
 
@@ -744,13 +760,16 @@ ALTER TABLE public.labels
     ADD CONSTRAINT labels_custom_reference_check CHECK ((length(custom_reference) <= 64)) NOT VALID;
 
 ALTER TABLE ONLY public.labels
-    ADD CONSTRAINT labels_intent UNIQUE (intent_id);
+    ADD CONSTRAINT labels_intent UNIQUE (intent_id, lost_no);
+
+ALTER TABLE public.labels
+    ADD CONSTRAINT labels_lost CHECK (((lost_no = 0) OR (discarded IS NOT NULL))) NOT VALID;
 
 ALTER TABLE public.labels
     ADD CONSTRAINT labels_note_check CHECK ((length(note) <= 500)) NOT VALID;
 
 ALTER TABLE ONLY public.labels
-    ADD CONSTRAINT labels_parcel UNIQUE (order_id, parcel_no, label_version);
+    ADD CONSTRAINT labels_parcel UNIQUE (order_id, parcel_no, label_version, lost_no);
 
 ALTER TABLE ONLY public.labels
     ADD CONSTRAINT labels_pkey PRIMARY KEY (label_id);
@@ -832,6 +851,8 @@ CREATE INDEX idempotency_keys_expiry ON public.idempotency_keys USING btree (exp
 
 CREATE INDEX idempotency_keys_started ON public.idempotency_keys USING btree (created_at) WHERE (expires_at IS NULL);
 
+CREATE INDEX intent_searches_due ON public.intent_searches USING btree (next_at) WHERE (next_at IS NOT NULL);
+
 CREATE UNIQUE INDEX invoice_files_current ON public.invoice_files USING btree (sha256, carrier) WHERE (NOT superseded);
 
 CREATE INDEX invoice_lines_invoice ON public.invoice_lines USING btree (invoice_id);
@@ -872,7 +893,7 @@ CREATE INDEX labels_listed_by_void ON public.labels USING btree (caller_id, boug
 
 CREATE INDEX labels_replaced ON public.labels USING btree (replaced_at) WHERE ((replaced_at IS NOT NULL) AND (void_state <> 'voided'::text));
 
-CREATE UNIQUE INDEX labels_text_parcel ON public.labels USING btree (order_text, shop, parcel_no, label_version) WHERE (order_text IS NOT NULL);
+CREATE UNIQUE INDEX labels_text_parcel ON public.labels USING btree (order_text, shop, parcel_no, label_version, lost_no) WHERE (order_text IS NOT NULL);
 
 CREATE INDEX labels_tracking ON public.labels USING btree (carrier, tracking_no);
 
@@ -914,6 +935,9 @@ ALTER TABLE ONLY public.console_uploads
 
 ALTER TABLE ONLY public.finding_changes
     ADD CONSTRAINT finding_changes_finding_id_fkey FOREIGN KEY (finding_id) REFERENCES public.findings(finding_id);
+
+ALTER TABLE ONLY public.intent_searches
+    ADD CONSTRAINT intent_searches_intent_id_fkey FOREIGN KEY (intent_id) REFERENCES public.label_intents(intent_id);
 
 ALTER TABLE ONLY public.invoice_rejections
     ADD CONSTRAINT invoice_rejections_file_id_fkey FOREIGN KEY (file_id) REFERENCES public.invoice_files(file_id);

@@ -138,3 +138,36 @@ func TestRequestLimitIsSharedAndCountsEveryRequest(t *testing.T) {
 	defer cancel()
 	require.NoError(t, carrier.AwaitRequest(ctx), "waiting does not use up the call's timeout")
 }
+
+func TestOrderThatCausesAnAccountFault(t *testing.T) {
+	t.Parallel()
+	for name, othersSucceed := range map[string]bool{"IsRejectedOnceOthersSucceed": true, "WaitsIfNoOtherSucceeds": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := setup(t, blind)
+			_, id := b.accepted()
+			for round := range 3 {
+				if round > 0 && othersSucceed {
+					_, other := b.accepted()
+					b.age(other, time.Hour)
+					require.NoError(t, b.work(other))
+				} else {
+					require.NoError(t, b.box.Accounts().Resume(t.Context(), "sim", "ops", "retry"))
+				}
+				b.exec(`UPDATE label_intents SET not_before = NULL`)
+				b.carrier.will(reply{answer: carrier.Result{
+					Outcome: carrier.NotBought, Code: "120121", AccountFault: carrier.BadCredentials, FaultMayBeOrder: true,
+				}})
+				if err := b.work(id); round < 2 || !othersSucceed {
+					requireSnooze(t, err)
+				}
+			}
+			want, faulty := Pending, 1
+			if othersSucceed {
+				want, faulty = Rejected, 0
+			}
+			require.Equal(t, want, b.row(id).State)
+			require.Equal(t, faulty, b.count(`SELECT count(*) FROM carrier_accounts WHERE fault IS NOT NULL`))
+		})
+	}
+}

@@ -101,7 +101,7 @@ func (a *attempt) step(ctx context.Context, ship carrier.Shipment) (machine.Conc
 	var concl machine.Conclusion
 	if made.Sold {
 		a.done("")
-		concl = machine.ConcludeSoldBefore(a.account.Carrier.Capabilities())
+		concl = machine.ConcludeSoldBefore(a.outbox.capabilities(a.account.Carrier))
 		a.log("preparation", concl)
 	} else {
 		concl = a.call(ctx, ship)
@@ -138,7 +138,13 @@ func (a *attempt) call(ctx context.Context, ship carrier.Shipment) machine.Concl
 	a.done(health(res))
 	a.outbox.cfg.Metrics.carrierCalls.
 		WithLabelValues(a.order.carrier, string(res.Outcome)).Observe(took.Seconds())
-	concl := machine.ConcludeCall(a.before, res, a.account.Carrier.Capabilities(), a.outbox.cfg.Policy)
+	if res.FaultMayBeOrder {
+		a.before.OthersSold = a.outbox.tracker(a.account).RecoveredSince(context.WithoutCancel(ctx), a.before.LastCallUntil)
+	}
+	concl := machine.ConcludeCall(a.before, res, a.outbox.capabilities(a.account.Carrier), a.outbox.cfg.Policy)
+	if concl.Reason == machine.RefusedRepeatedly {
+		a.result.AccountFault = "" // The order was the cause.
+	}
 	a.log("purchase call", concl, zap.String("outcome", string(res.Outcome)),
 		zap.String("carrier_code", res.Code), zap.Duration("took", took))
 	return concl
@@ -192,7 +198,7 @@ func (a *attempt) lookUp(ctx context.Context, ship carrier.Shipment) machine.Con
 	defer cancel()
 	sent := a.outbox.cfg.Now()
 	_, span := tracing.Call(ctx, "carrier lookup")
-	found, err := a.find(ctx)
+	found, err := a.find(ctx, ship)
 	span.Failed(err != nil).End()
 	took := a.outbox.cfg.Now().Sub(sent)
 	a.outbox.tracker(a.account).ObserveError(ctx, err)
@@ -204,7 +210,7 @@ func (a *attempt) lookUp(ctx context.Context, ship carrier.Shipment) machine.Con
 }
 
 // find is the look-up itself.
-func (a *attempt) find(ctx context.Context) ([]carrier.Label, error) {
+func (a *attempt) find(ctx context.Context, ship carrier.Shipment) ([]carrier.Label, error) {
 	if err := fault.Point(ctx, "look_up", "before_send"); err != nil {
 		return nil, err
 	}
@@ -214,6 +220,7 @@ func (a *attempt) find(ctx context.Context) ([]carrier.Label, error) {
 	}
 	found, err := a.account.Carrier.Find(ctx, carrier.Query{
 		Reference: a.order.reference, RemoteID: a.order.remoteID, Since: since,
+		CarrierKey: carrierKey(a.lease.slot, a.order.generation), Shipment: ship,
 	})
 	if err == nil {
 		err = fault.Point(ctx, "look_up", "after_answer")

@@ -570,7 +570,7 @@ func TestLostLease(t *testing.T) {
 		require.ErrorIs(t, b.box.Settle(t.Context(), word), ErrNotSettleable)
 		word.Attempts = b.row(id).Attempts
 		require.NoError(t, b.box.Settle(t.Context(), word))
-		require.Equal(t, lostLease, offer(), "who knew of the label had another one bought")
+		require.Equal(t, dismissed, offer(), "who knew of the label had another one bought")
 		require.NoError(t, b.work(id))
 		require.Equal(t, Purchased, b.row(id).State)
 		require.Zero(t, b.count(`SELECT count(*) FROM labels WHERE tracking_no = 'T1'`))

@@ -12,6 +12,7 @@ import (
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
 
+	"waybill/carrier"
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/tracing"
 	"waybill/outbox/internal/txn"
@@ -35,6 +36,8 @@ func (o *Outbox) NewBuyer(accounts map[string]Account) (*Buyer, error) {
 			return nil, fmt.Errorf("carrier %s: timeout %s and a margin of %s do not fit into the lease of %s: "+
 				"shorten the timeout or lengthen the lease", name, a.Timeout, margin(lease), lease)
 		}
+		// An alert on the counter's increase needs the series to exist before the first warning.
+		o.cfg.Metrics.warnings.WithLabelValues(name, carrier.WarningDutiesNotPrepaid)
 	}
 	return &Buyer{
 		outbox: o, accounts: accounts, shares: newShares(accounts), logger: o.cfg.Logger.Named("buyer"),

@@ -38,7 +38,7 @@ type claimStatus string
 
 const (
 	granted      claimStatus = "granted"  // the lease is ours, for one step
-	endedAlready claimStatus = "ended"    // final, or in manual review: no job is needed
+	endedAlready claimStatus = "ended"    // final, searched for or in manual review: no job is needed
 	heldByOther  claimStatus = "held"     // another attempt acts on it
 	rerouted     claimStatus = "rerouted" // the intent has failed over to another carrier
 	tooEarly     claimStatus = "early"    // nothing to do before wait has passed
@@ -98,7 +98,7 @@ func (o *Outbox) claimLease(ctx context.Context, id uuid.UUID, account carrier.C
 	// expired.
 	item := claimItem{
 		intentID: id, token: token,
-		carrier: account.Name(), account: account.Account(), caps: account.Capabilities(), held: held,
+		carrier: account.Name(), account: account.Account(), caps: o.capabilities(account), held: held,
 	}
 	_, item.twoSteps = account.(carrier.Preparer)
 	_, item.quotes = account.(carrier.Rater)
@@ -129,10 +129,8 @@ func (o *Outbox) claimLease(ctx context.Context, id uuid.UUID, account carrier.C
 func (o *Outbox) claimAll(ctx context.Context, items []claimItem) ([]claimed, error) {
 	var results []claimed
 	err := o.txn.InTx(ctx, "claim", func(ctx context.Context, tx pgx.Tx) error {
-		if o.cfg.DetectLostCommits {
-			if err := o.lineage.Require(ctx, tx); err != nil {
-				return err
-			}
+		if err := o.requireLineage(ctx, tx); err != nil {
+			return err
 		}
 		taken, rows, err := o.takeLeases(ctx, tx, items)
 		if err != nil {
@@ -226,6 +224,9 @@ func (o *Outbox) decide(it claimItem, row claimRow, takeover bool, j *journal) c
 	case machine.WaitStep:
 		c.status, c.wait = tooEarly, c.plan.Delay
 		j.release(c)
+	case machine.SearchStep:
+		c.status = endedAlready
+		j.search(c)
 	case machine.ReviewStep:
 		c.status = endedAlready
 		j.leave(c)

@@ -70,6 +70,14 @@ func (it *completeItem) files() []document.File {
 	return document.Files(it.labelID, l.Document, l.Forms)
 }
 
+// documentState is the initial state of the label's document. Nothing is fetched for a lost label.
+func (it *completeItem) documentState() string {
+	if it.conclusion.LostNo > 0 {
+		return fetch.None
+	}
+	return fetch.InitialState(it.conclusion.Label)
+}
+
 // completion is how storing a conclusion ended.
 type completion string
 
@@ -77,6 +85,7 @@ const (
 	stored    completion = "stored"
 	lostLease completion = "lost_lease" // another attempt holds the intent: only evidence was written
 	tooLate   completion = "too_late"   // the intent is final: only evidence was written
+	dismissed completion = "dismissed"  // the label has been dealt with: only evidence was written
 )
 
 // completer commits the conclusions of attempts, cancellations and settlements.
@@ -239,7 +248,8 @@ func (it *completeItem) label() *Label {
 		CallerID:    it.lease.slot.caller,
 		CostUnknown: bought.CostUnknown,
 		Test:        bought.Test,
-		Discarded:   it.conclusion.End,
+		Discarded:   it.conclusion.Discarded(),
+		Warning:     carrier.Sanitise(bought.Warning),
 		BoughtAt:    query.DBTime(it.boughtAt),
 	}
 }

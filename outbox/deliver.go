@@ -33,13 +33,14 @@ func (a *attempt) deliver(ctx context.Context, concl machine.Conclusion) error {
 	if err != nil {
 		return fmt.Errorf("making a label id: %w", err)
 	}
+	caps := a.account.Carrier.Capabilities()
 	item := completeItem{
 		lease:      a.lease,
 		order:      a.order,
 		conclusion: concl,
 		jobID:      a.jobID,
 		account:    a.account.Carrier.Account(),
-		keyed:      a.keyed(a.account.Carrier.Capabilities()),
+		keyed:      a.keyed(caps) && caps.Class(0) == carrier.Keyed,
 		began:      a.before.Now,
 		boughtAt:   a.before.Now.Add(a.outbox.cfg.Now().Sub(a.told)), // never later than by the database's clock
 		labelID:    labelID,
@@ -143,6 +144,10 @@ func (a *attempt) followUp(concl machine.Conclusion, result completion) error {
 	if concl.State == Purchased {
 		a.outbox.cfg.Metrics.intentToLabel.Observe(a.before.Now.
 			Add(a.outbox.cfg.Now().Sub(a.began)).Sub(a.order.createdAt).Seconds())
+	}
+	if l := concl.Label; l != nil && l.Warning != "" {
+		a.logger.Warn("the label lacks something that was ordered", zap.String("carrier", a.order.carrier), zap.String("warning", l.Warning))
+		a.outbox.cfg.Metrics.warnings.WithLabelValues(a.order.carrier, l.Warning).Inc()
 	}
 	if concl.State.Final() {
 		a.outbox.cfg.Metrics.ended.WithLabelValues(a.order.carrier, string(concl.State), string(concl.End)).Inc()

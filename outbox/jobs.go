@@ -36,12 +36,15 @@ type (
 	FetchDocument = jobs.FetchDocument
 	// VoidLabel is the job of a label whose void is requested.
 	VoidLabel = jobs.VoidLabel
+	// SearchLabel is the job of a search whose next step is due.
+	SearchLabel = jobs.SearchLabel
 	// SendEvents is the job of a webhook endpoint with due deliveries.
 	SendEvents = jobs.SendEvents
 )
 
-// The River queues of purchases and webhook deliveries.
+// The River queues of purchases, searches and webhook deliveries.
 const (
+	SearchQueue = jobs.SearchQueue
 	SharedQueue = jobs.SharedQueue
 	SendQueue   = jobs.SendQueue
 )

@@ -13,7 +13,9 @@ import (
 	"waybill/carrier"
 	"waybill/internal/platform/fault"
 	"waybill/outbox/internal/events"
+	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/search"
 	"waybill/outbox/internal/settle"
 	"waybill/outbox/internal/txn"
 )
@@ -43,6 +45,8 @@ type journal struct {
 	// Intents left to a person.
 	left     events.Ended
 	evidence evidenceRows
+
+	searches search.Starts
 }
 
 // call records a purchase call as open. It may be in flight until its lease ends, plus one quiet
@@ -60,7 +64,7 @@ func (j *journal) call(c claimed, it claimItem, leaseEnd time.Time) {
 	j.generations = append(j.generations, int32(c.order.generation)) //nolint:gosec // G115: an integer column.
 }
 
-// keyed reports whether the carrier will deduplicate the planned call against all open ones.
+// keyed reports whether the planned call and all open ones carry the same key.
 func (c *claimed) keyed(caps carrier.Capabilities) bool {
 	return caps.Key != nil && (c.before.OpenCalls == 0 || c.before.WithKey)
 }
@@ -95,6 +99,12 @@ func (j *journal) lose(c claimed, l loss) {
 }
 
 func (j *journal) release(c claimed) { j.released.add(c.lease) }
+
+// search hands an intent's open call over to a search.
+func (j *journal) search(c claimed) {
+	j.released.add(c.lease)
+	j.searches.Add(c.lease.intentID, c.order.carrier)
+}
 
 // leave sends an intent to manual review.
 func (j *journal) leave(c claimed) {
@@ -205,12 +215,16 @@ func (j *journal) write(ctx context.Context, tx pgx.Tx, client *river.Client[pgx
 		).Exec(txn.Exactly("leaving intents to a person", len(left)))
 		j.left.Notify(batch)
 	}
+	j.searches.Queue(batch)
 	j.released.queue(batch)
 	j.evidence.queue(batch)
 	if batch.Len() == 0 {
 		return nil
 	}
 	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
+		return err
+	}
+	if err := jobs.Insert(ctx, tx, client, j.searches.Jobs); err != nil {
 		return err
 	}
 	return j.left.Publish(ctx, tx, client)

@@ -32,27 +32,27 @@ const (
 
 // NewVoider returns a Voider for the named accounts. Jobs of other carriers wait.
 func (o *Outbox) NewVoider(accounts map[string]Account) *Voider {
-	return void.NewVoider(o.txn, o.river, o.labelJobs("voider", accounts))
+	return void.NewVoider(o.txn, o.river, o.labelJobs("voider", "label_id", accounts))
 }
 
 // NewFetcher returns a Fetcher for the named accounts. Jobs of other carriers wait.
 func (o *Outbox) NewFetcher(accounts map[string]Account) *Fetcher {
-	return fetch.NewFetcher(o.documents, o.labelJobs("fetcher", accounts))
+	return fetch.NewFetcher(o.documents, o.labelJobs("fetcher", "label_id", accounts))
 }
 
 // otherAccountWait postpones a job until the configuration names the label's account again.
 const otherAccountWait = time.Minute
 
-func (o *Outbox) labelJobs(name string, accounts map[string]Account) labeljob.Config {
+func (o *Outbox) labelJobs(name, idField string, accounts map[string]Account) labeljob.Config {
 	logger := o.cfg.Logger.Named(name)
-	admit := func(ctx context.Context, labelID uuid.UUID, carrierName, soldTo string) (context.Context, labeljob.Permit, error) {
+	admit := func(ctx context.Context, id uuid.UUID, carrierName, soldTo string) (context.Context, labeljob.Permit, error) {
 		a, known := accounts[carrierName]
 		if !known {
 			return ctx, labeljob.Permit{}, river.JobSnooze(unknownCarrierWait)
 		}
 		if soldTo != a.Carrier.Account() {
-			logger.Warn("label was sold to another account than the configured one; its void or download is postponed",
-				zap.Stringer("label_id", labelID), zap.String("carrier", carrierName))
+			logger.Warn("label was sold to another account than the configured one; its job is postponed",
+				zap.Stringer(idField, id), zap.String("carrier", carrierName))
 			return ctx, labeljob.Permit{}, river.JobSnooze(otherAccountWait)
 		}
 		ctx, done, err := o.admitRequest(ctx, a)

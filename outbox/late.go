@@ -33,8 +33,9 @@ func (c completer) completeLost(
 	}
 	var late []completeItem
 	for _, i := range lost {
-		results[i] = found[items[i].lease.token].completion()
-		if results[i] == lostLease && items[i].conclusion.Label != nil {
+		f := found[items[i].lease.token]
+		results[i] = f.completion()
+		if results[i] == lostLease && items[i].conclusion.Label != nil && !f.dismissed {
 			items[i].conclusion.LearnedBy = machine.LearnedLate
 			late = append(late, items[i])
 		}
@@ -57,6 +58,9 @@ func (c completer) completeLost(
 		case !found[items[i].lease.token].noted:
 			w.addLost(items[i], results[i])
 		}
+		if results[i] == lostLease && found[items[i].lease.token].dismissed {
+			results[i] = dismissed
+		}
 	}
 	return w.run(ctx, tx, c.river)
 }
@@ -65,8 +69,8 @@ func (c completer) completeLost(
 const unheld = `(k.lease_token IS NULL OR k.locked_until <= clock_timestamp())`
 
 // adoptable filters the late labels that may still end their intent. A label remains only evidence if
-// an operator has dismissed it, if the intent has failed over, or if a later call that could have
-// bought a second label is in doubt. A pending intent adopts it, to stop further calls.
+// the intent has failed over, or if a later call that could have bought a second label is in doubt.
+// A pending intent adopts it, to stop further calls.
 func adoptable(ctx context.Context, tx pgx.Tx, late []completeItem) ([]completeItem, error) {
 	if len(late) == 0 {
 		return nil, nil
@@ -75,26 +79,23 @@ func adoptable(ctx context.Context, tx pgx.Tx, late []completeItem) ([]completeI
 	var generations []int32
 	var accounts []string
 	var keyed []bool
-	var sold []string
 	for _, it := range late {
 		ids, tokens = append(ids, it.lease.intentID), append(tokens, it.lease.token)
 		calls = append(calls, cmp.Or(it.call, it.lease.token))
 		generations = append(generations, int32(it.order.generation)) //nolint:gosec // G115: an integer column.
 		accounts, keyed = append(accounts, it.account), append(keyed, it.keyed)
-		sold = append(sold, machine.LabelKey(*it.conclusion.Label))
 	}
 	rows, _ := tx.Query(ctx, `
 		SELECT t.token
-		FROM unnest($1::uuid[], $2::uuid[], $3::integer[], $4::text[], $5::boolean[], $6::uuid[], $7::text[], $8::integer[])
-			AS t (intent_id, token, generation, account, keyed, call, sold, choice)
+		FROM unnest($1::uuid[], $2::uuid[], $3::integer[], $4::text[], $5::boolean[], $6::uuid[], $7::integer[])
+			AS t (intent_id, token, generation, account, keyed, call, choice)
 		CROSS JOIN LATERAL (
 			SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1
 		) AS i
-		WHERE t.sold = ANY (ARRAY(`+settle.DismissedLabels("t.intent_id")+`))
-			OR (i.choices ->> 'current')::integer <> t.choice
+		WHERE (i.choices ->> 'current')::integer <> t.choice
 			OR i.state = 'in_doubt' AND i.open_calls > 0 AND i.call_token <> t.call
 				AND NOT (t.keyed AND i.called_with_key AND i.key_generation = t.generation AND i.called_account = t.account)`,
-		ids, tokens, generations, accounts, keyed, calls, sold,
+		ids, tokens, generations, accounts, keyed, calls,
 		txn.Column(late, func(it *completeItem) int { return it.order.choices.current() }))
 	unwelcome, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
 	if err != nil {
@@ -130,6 +131,9 @@ type lostRow struct {
 	done  bool // this very conclusion is stored
 	final bool // the intent has another end
 	noted bool // the evidence was written when it was offered before
+
+	// dismissed is true if an operator or a search has dealt with the label, so it is never adopted.
+	dismissed bool
 }
 
 func (f lostRow) completion() completion {
@@ -147,7 +151,9 @@ func readLost(
 	ctx context.Context, tx pgx.Tx, items []completeItem, lost []int,
 ) (map[uuid.UUID]lostRow, error) {
 	var ids, tokens, labels []uuid.UUID
+	var sold []string
 	for _, i := range lost {
+		sold = append(sold, machine.LabelKey(deref(items[i].conclusion.Label)))
 		ids = append(ids, items[i].lease.intentID)
 		tokens = append(tokens, items[i].lease.token)
 		labels = append(labels, items[i].labelID)
@@ -166,18 +172,19 @@ func readLost(
 				SELECT 1 FROM carrier_calls AS c
 				WHERE c.intent_id = t.intent_id AND c.lease_token = t.token
 					AND c.reason = CASE WHEN i.finished_at IS NULL THEN 'lost_lease' ELSE 'too_late' END
-			)
-		FROM unnest($1::uuid[], $2::uuid[], $3::uuid[]) AS t (intent_id, token, label_id)
+			),
+			t.sold = ANY (ARRAY(`+settle.DismissedLabels("t.intent_id")+`))
+		FROM unnest($1::uuid[], $2::uuid[], $3::uuid[], $4::text[]) AS t (intent_id, token, label_id, sold)
 		CROSS JOIN LATERAL (
 			SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1
-		) AS i`, ids, tokens, labels)
+		) AS i`, ids, tokens, labels, sold)
 	if err != nil {
 		return nil, fmt.Errorf("reading what became of %d leases: %w", len(lost), err)
 	}
 	found := make(map[uuid.UUID]lostRow, len(lost))
 	var token uuid.UUID
 	var f lostRow
-	if _, err := pgx.ForEachRow(rows, []any{&token, &f.done, &f.final, &f.noted}, func() error {
+	if _, err := pgx.ForEachRow(rows, []any{&token, &f.done, &f.final, &f.noted, &f.dismissed}, func() error {
 		found[token] = f
 		return nil
 	}); err != nil {

@@ -23,6 +23,7 @@ type Metrics struct {
 	intentToLabel    prometheus.Histogram
 	carrierCalls     *prometheus.HistogramVec
 	ended            *prometheus.CounterVec
+	warnings         *prometheus.CounterVec
 	fallbacks        prometheus.Counter
 	gauges           *maintenance.Gauges
 }
@@ -56,11 +57,14 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		ended: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "waybill_intents_ended_total", Help: "Intents that a worker's attempt ended, by carrier, state and end reason.",
 		}, []string{"carrier", "state", "reason"}),
+		warnings: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "waybill_label_warnings_total", Help: "Labels that lack something that was ordered, by carrier and warning.",
+		}, []string{"carrier", "warning"}),
 		fallbacks: counter("waybill_document_fallbacks_total", "Labels whose documents went to Postgres because object storage failed."),
 		gauges:    maintenance.NewGauges(reg),
 	}
 	reg.MustRegister(m.batchSize, m.replays, m.parcelConflicts, m.lateRepeats, m.callerMismatches,
-		m.takeovers, m.lostLeases, m.sweptKeys, m.rungJobs, m.intentToLabel, m.carrierCalls, m.ended, m.fallbacks)
+		m.takeovers, m.lostLeases, m.sweptKeys, m.rungJobs, m.intentToLabel, m.carrierCalls, m.ended, m.warnings, m.fallbacks)
 	return m
 }
 

@@ -15,6 +15,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
@@ -141,6 +142,7 @@ type Outbox struct {
 	hub        *waiters.Hub[Answer]
 	lineage    *lineage.Monitor
 	trackers   sync.Map               // from carrier name to *accountstate.Tracker
+	searching  atomic.Bool            // set by NewSearcher
 	changes    *admission.ConnLimiter // of their own: a list may take seconds
 }
 

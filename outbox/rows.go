@@ -114,7 +114,7 @@ func queueLabels(batch *pgx.Batch, items []completeItem) {
 			label_id, intent_id, caller_id, order_id, shop, order_text, order_quoted, parcel_no, label_version,
 			carrier, account, service, tracking_no, cost_cents, cost_unknown, currency, label_format,
 			created_by_key, carrier_key, reference, carrier_label_id, learned_by, bought_at, document_state,
-			forms_due, test_mode, billed_on_use, discarded`
+			forms_due, test_mode, billed_on_use, discarded, lost_no, warning`
 	batch.Queue(`
 		INSERT INTO labels (`+columns+`, void_state, void_requested_at)
 		SELECT *, CASE WHEN discarded IS NULL THEN 'none' ELSE 'requested' END, CASE WHEN discarded IS NOT NULL THEN now() END
@@ -123,7 +123,7 @@ func queueLabels(batch *pgx.Batch, items []completeItem) {
 			$8::integer[], $9::integer[], $10::text[], $11::text[], $12::text[], $13::text[], $14::bigint[],
 			$15::boolean[], $16::text[], $17::text[], $18::text[], $19::text[], $20::text[], $21::text[],
 			$22::text[], $23::timestamptz[], $24::text[], $25::boolean[], $26::boolean[], $27::boolean[],
-			$28::text[]
+			$28::text[], $29::smallint[], $30::text[]
 		) AS t (`+columns+`)`,
 		txn.Column(items, func(it *completeItem) uuid.UUID { return it.labelID }),
 		txn.Column(items, func(it *completeItem) uuid.UUID { return it.lease.intentID }),
@@ -148,11 +148,13 @@ func queueLabels(batch *pgx.Batch, items []completeItem) {
 		txn.Column(items, func(it *completeItem) string { return it.conclusion.Label.ID }),
 		txn.Column(items, func(it *completeItem) string { return it.conclusion.LearnedBy }),
 		txn.Column(items, func(it *completeItem) time.Time { return query.DBTime(it.boughtAt) }),
-		txn.Column(items, func(it *completeItem) string { return fetch.InitialState(it.conclusion.Label) }),
+		txn.Column(items, func(it *completeItem) string { return it.documentState() }),
 		txn.Column(items, func(it *completeItem) bool { return fetch.FormsDue(it.conclusion.Label) }),
 		txn.Column(items, func(it *completeItem) bool { return it.conclusion.Label.Test }),
 		txn.Column(items, func(it *completeItem) bool { return it.order.billedOnUse }),
-		txn.Column(items, func(it *completeItem) *string { return nonZero(string(it.conclusion.End)) }),
+		txn.Column(items, func(it *completeItem) *string { return nonZero(string(it.conclusion.Discarded())) }),
+		txn.Column(items, func(it *completeItem) int { return it.conclusion.LostNo }),
+		txn.Column(items, func(it *completeItem) string { return carrier.Sanitise(it.conclusion.Label.Warning) }),
 	).Exec(txn.Exactly("storing labels", len(items)))
 }
 

@@ -16,7 +16,7 @@ import (
 
 // The refusals of a settlement.
 var (
-	ErrNotSettleable = settle.ErrNotSettleable // The intent is not in manual review, or has changed.
+	ErrNotSettleable = settle.ErrNotSettleable // The intent cannot be settled now, or has changed.
 	ErrLabelKnown    = settle.ErrLabelKnown    // The label belongs to another intent.
 	ErrOtherAccount  = settle.ErrOtherAccount  // The account is not the one that was called.
 	ErrKeyReused     = settle.ErrKeyReused     // The key was used for another settlement.
@@ -41,8 +41,8 @@ const (
 	VerdictGiveUp   = settle.GiveUp   // Nothing was sold; the intent fails.
 )
 
-// Settle applies a verdict to an intent in manual review. The errors are ErrNotSettleable (also for a
-// repeat), ErrLabelKnown, ErrOtherAccount, ErrNotFound and ErrUnavailable.
+// Settle applies a verdict to an intent that is in manual review or being searched for. The errors are
+// ErrNotSettleable (also for a repeat), ErrLabelKnown, ErrOtherAccount, ErrNotFound and ErrUnavailable.
 func (o *Outbox) Settle(ctx context.Context, s Settlement) error {
 	_, err := o.SettleOnce(ctx, SettlementKey{}, s)
 	return err
@@ -57,6 +57,14 @@ func (o *Outbox) SettleOnce(ctx context.Context, key SettlementKey, s Settlement
 
 // completeSettlement implements [settle.Service.Complete].
 func (c completer) completeSettlement(ctx context.Context, tx pgx.Tx, d settle.Decision) error {
+	if err := c.completeDecision(ctx, tx, d); err != nil {
+		return err
+	}
+	return meetLosses(ctx, tx, d.IntentID)
+}
+
+// completeDecision stores a conclusion that was reached without a lease, by a settlement or a search.
+func (c completer) completeDecision(ctx context.Context, tx pgx.Tx, d settle.Decision) error {
 	rows, batch := make(map[uuid.UUID]claimRow, 1), &pgx.Batch{}
 	queueReadIntents(batch, []uuid.UUID{d.IntentID}, time.Time{}, rows)
 	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
@@ -71,6 +79,7 @@ func (c completer) completeSettlement(ctx context.Context, tx pgx.Tx, d settle.D
 		var ship carrier.Shipment
 		_ = json.Unmarshal(row.order.request, &ship) // An unreadable request must not prevent a settlement.
 		label := *d.Conclusion.Label
+		label.Service = cmp.Or(label.Service, ship.Service)
 		label.Document.Format = cmp.Or(label.Document.Format, ship.Format)
 		it.conclusion.Label, it.order.billedOnUse = &label, ship.BilledOnUse()
 	}
@@ -86,8 +95,5 @@ func (c completer) completeSettlement(ctx context.Context, tx pgx.Tx, d settle.D
 	if err := w.run(ctx, tx, c.river); err != nil {
 		return err
 	}
-	if err := fault.Point(ctx, "settle", "rows_written"); err != nil {
-		return err
-	}
-	return meetLosses(ctx, tx, d.IntentID)
+	return fault.Point(ctx, "settle", "rows_written")
 }

@@ -100,8 +100,12 @@ func (b *testBundle) remoteID(id uuid.UUID) (stored string) {
 func (b *testBundle) query(id uuid.UUID, remoteID string) carrier.Query {
 	b.t.Helper()
 	q := carrier.Query{RemoteID: remoteID}
+	var owner slot
+	var generation int
 	require.NoError(b.t, b.db.QueryRow(b.t.Context(), `
-		SELECT reference, created_at FROM label_intents WHERE intent_id = $1`, id).Scan(&q.Reference, &q.Since))
+		SELECT reference, created_at, request, caller_id, idem_key, key_generation FROM label_intents WHERE intent_id = $1`,
+		id).Scan(&q.Reference, &q.Since, &q.Shipment, &owner.caller, &owner.key, &generation))
+	q.CarrierKey = carrierKey(owner, generation)
 	return q
 }
 

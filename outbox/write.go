@@ -14,6 +14,7 @@ import (
 	"waybill/outbox/internal/fetch"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/search"
 	"waybill/outbox/internal/void"
 )
 
@@ -26,11 +27,12 @@ type write struct {
 	fetches   []FetchDocument
 	evidence  evidenceRows
 	reprints  void.Reprints
+	searches  search.Starts
 
 	// learned are the intents for which a late label was recorded as evidence.
 	learned []uuid.UUID
 
-	// ended are the intents that no job will change any more, and jobs those that brought them there.
+	// ended are the intents that no job will change any more, and jobs the purchase jobs that are finished.
 	ended events.Ended
 	jobs  []int64
 }
@@ -40,7 +42,7 @@ func (w *write) add(it completeItem) {
 	if label := it.label(); label != nil {
 		w.labels = append(w.labels, it)
 		w.documents = append(w.documents, it.files()...)
-		if fetch.InitialState(it.conclusion.Label) == fetch.Due {
+		if it.documentState() == fetch.Due {
 			w.fetches = append(w.fetches, FetchDocument{LabelID: label.ID, Carrier: label.Carrier})
 		}
 		if label.Discarded == "" {
@@ -52,11 +54,16 @@ func (w *write) add(it completeItem) {
 	for _, ev := range it.conclusion.Evidence {
 		w.evidence.add(it.lease, ev)
 	}
-	if it.conclusion.State.Final() || it.conclusion.SettledBy == SettledByPerson {
-		w.ended.Add(it.lease.intentID, it.lease.slot.caller, string(it.conclusion.State))
-		if it.jobID != 0 {
-			w.jobs = append(w.jobs, it.jobID)
-		}
+	switch c := &it.conclusion; {
+	case c.Search:
+		w.searches.Add(it.lease.intentID, it.order.carrier)
+	case c.State.Final() || c.SettledBy == SettledByPerson && !c.Announced:
+		w.ended.Add(it.lease.intentID, it.lease.slot.caller, string(c.State))
+	default:
+		return
+	}
+	if it.jobID != 0 {
+		w.jobs = append(w.jobs, it.jobID)
 	}
 }
 
@@ -89,6 +96,7 @@ func (w *write) run(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx]
 	queueLabels(batch, w.labels)
 	queueIntents(batch, w.intents)
 	queueStats(batch, w.intents)
+	w.searches.Queue(batch)
 	w.evidence.queue(batch)
 	w.dateDoubts(batch)
 	w.reprints.Queue(batch)
@@ -107,6 +115,9 @@ func (w *write) run(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx]
 		return err
 	}
 	if err := jobs.Insert(ctx, tx, client, w.fetches); err != nil {
+		return err
+	}
+	if err := jobs.Insert(ctx, tx, client, w.searches.Jobs); err != nil {
 		return err
 	}
 	return w.ended.Publish(ctx, tx, client)

@@ -99,13 +99,14 @@ func (s *Sender) take(ctx context.Context, id uuid.UUID, most int) ([]delivery, 
 			coalesce(i.shop, ''), i.parcel_no, i.label_version, i.carrier,
 			CASE WHEN t.type IN ('intent.rejected', 'intent.failed') THEN coalesce(i.end_reason, '') ELSE '' END,
 			l.label_id, l.tracking_no, CASE WHEN NOT l.cost_unknown THEN l.cost_cents END, l.currency,
-			coalesce(l.discarded, ''), l.cost_unknown IS TRUE, l.test_mode IS TRUE, coalesce(i.trace_parent, '')
+			coalesce(l.discarded, ''), l.cost_unknown IS TRUE, l.test_mode IS TRUE, coalesce(l.warning, ''),
+			coalesce(i.trace_parent, '')
 		FROM taken AS t
 		-- One by one: a planner that knows nothing of young tables would read them whole.
 		LEFT JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1) AS i ON true
 		LEFT JOIN LATERAL (
 			-- An event of before the label was bought knows none, however late it is sent.
-			SELECT * FROM labels AS l WHERE l.intent_id = t.intent_id AND t.revision IS NOT NULL LIMIT 1
+			SELECT * FROM labels AS l WHERE l.intent_id = t.intent_id AND l.lost_no = 0 AND t.revision IS NOT NULL LIMIT 1
 		) AS l ON true`,
 		id, most, lease.Seconds())
 	if err != nil {
@@ -117,7 +118,7 @@ func (s *Sender) take(ctx context.Context, id uuid.UUID, most int) ([]delivery, 
 		err := row.Scan(&d.eventID, &d.failures, &d.event.Type, &d.event.Timestamp, &about.Revision,
 			&about.IntentID, &about.OrderID, &about.OrderText, &about.Shop, &about.ParcelNo, &about.LabelVersion, &about.Carrier,
 			&about.Reason, &about.LabelID, &about.TrackingNo, &about.CostCents, &about.Currency,
-			&about.Discarded, &about.CostUnknown, &about.Test, &d.traceParent)
+			&about.Discarded, &about.CostUnknown, &about.Test, &about.Warning, &d.traceParent)
 		d.event.Timestamp = d.event.Timestamp.UTC()
 		return d, err
 	})

@@ -44,3 +44,13 @@ func TestUnknownPriceIsNotZero(t *testing.T) {
 	require.Contains(t, string(r.all()[0].body), `"cost_unknown":true,"test":true`)
 	require.NotContains(t, string(r.all()[0].body), "cost_cents")
 }
+
+func TestEventCarriesTheLabelsWarning(t *testing.T) {
+	t.Parallel()
+	w, r := newWorld(t), newReceiver(t)
+	endpoint, _ := w.endpoint(r.url)
+	w.buy()
+	w.exec(`UPDATE labels SET warning = 'duties_not_prepaid'`)
+	w.ring(endpoint)
+	require.Contains(t, string(r.all()[0].body), `"warning":"duties_not_prepaid"`)
+}

@@ -51,6 +51,9 @@ type Data struct {
 	// CostUnknown is true if the carrier stated no price. Test marks a label from a carrier's test mode.
 	CostUnknown bool `json:"cost_unknown,omitzero"`
 	Test        bool `json:"test,omitzero"`
+
+	// Warning is set if the label lacks something that was ordered, such as "duties_not_prepaid".
+	Warning string `json:"warning,omitzero"`
 }
 
 // dataFields is Data without its JSON methods.

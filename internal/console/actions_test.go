@@ -43,6 +43,27 @@ func TestBulkSettlementFollowsEvidence(t *testing.T) {
 	require.Equal(t, "SEEN 1240,BILLED1 700", v.value(`SELECT string_agg(tracking_no || ' ' || cost_cents, ',' ORDER BY order_id) FROM labels`))
 }
 
+func TestSearchPrefillsTheSettlement(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	id := v.doubtful("1", "")
+	v.exec(`UPDATE label_intents SET settled_by = 'lookup'`)
+	require.NotContains(t, v.get("/doubt/"+id).body, `name="verdict"`, "a lookup settles the intent by itself")
+	v.exec(`INSERT INTO intent_searches (intent_id, carrier, calls, began_at, next_at) VALUES ($1, 'sim', 1, now(), now())`, id)
+	page := v.get("/doubt/" + id).body
+	require.Contains(t, page, "Waybill searches again at")
+	require.Contains(t, page, `name="verdict"`)
+
+	v.exec(`
+		INSERT INTO carrier_calls (intent_id, kind, outcome, reason, tracking_no, carrier_label_id)
+		VALUES ($1, 'find', 'found', 'search_found_label', '794600000001', '794600000001')`, id)
+	page = v.get("/doubt/" + id).body
+	require.Contains(t, page, `value="794600000001"`)
+	require.Contains(t, page, `value="unknown"`)
+	v.post("/doubt/settle", "item", id+":1", "verdict", "bought", "why", "Search").requireStatus(t, http.StatusSeeOther)
+	require.Equal(t, "(794600000001,t)", v.value(`SELECT (tracking_no, cost_unknown) FROM labels`))
+}
+
 func TestSettlementNamesTheCarrier(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.Operator)

@@ -26,6 +26,9 @@ type doubt struct {
 // draft holds the label fields of the settlement form.
 type draft struct{ Carrier, Account, TrackingNo, LabelID, Service, Cost, Currency string }
 
+// unknownCost is entered as the cost if the carrier has not stated it.
+const unknownCost = "unknown"
+
 // Fields maps form names to fields. A form appends the intent's id to each name.
 func (d *draft) Fields() map[string]*string {
 	return map[string]*string{
@@ -46,11 +49,17 @@ func (d *draft) label() (*carrier.Label, error) {
 	if !carrier.IsCurrency(d.Currency) {
 		return nil, invalid("Enter the currency as three letters, such as USD.")
 	}
+	l := &carrier.Label{ID: d.LabelID, TrackingNo: d.TrackingNo, Service: d.Service, Cost: carrier.Money{Currency: d.Currency}}
+	if l.CostUnknown = strings.EqualFold(d.Cost, unknownCost); l.CostUnknown {
+		return l, nil
+	}
 	cents, err := carrier.ParseCents(d.Cost, d.Currency)
 	if err != nil || cents < 0 {
-		return nil, invalid("Enter the cost as a plain amount, such as %s.", carrier.Money{Cents: 1240, Currency: d.Currency}.Decimal())
+		return nil, invalid("Enter the cost as a plain amount, such as %s, or as %q.",
+			carrier.Money{Cents: 1240, Currency: d.Currency}.Decimal(), unknownCost)
 	}
-	return &carrier.Label{ID: d.LabelID, TrackingNo: d.TrackingNo, Service: d.Service, Cost: carrier.Money{Cents: cents, Currency: d.Currency}}, nil
+	l.Cost.Cents = cents
+	return l, nil
 }
 
 func (c *Console) loadDoubt(r *request, id uuid.UUID) (*doubt, error) {
@@ -72,7 +81,7 @@ func (d *doubt) evidence() (labels []carrier.Label) {
 	unrelated := []string{"lookup_found_another_shipment", "sold_before"}
 	for _, e := range d.Timeline {
 		switch {
-		case e.Outcome == string(outbox.VerdictTryAgain):
+		case e.Outcome == string(outbox.VerdictTryAgain), e.Reason == "cancelling_lost_label": // These labels are dealt with.
 			labels = nil
 		case e.TrackingNo+e.CarrierLabelID != "" && e.Outcome != "found_void" && !slices.Contains(unrelated, e.Reason):
 			labels = append(labels, carrier.Label{ID: e.CarrierLabelID, TrackingNo: e.TrackingNo, Cost: carrier.Money{Cents: e.CostCents, Currency: e.Currency}})
@@ -101,6 +110,8 @@ func (d *doubt) prefill() {
 	d.Draft.LabelID, d.Draft.TrackingNo = label.ID, label.TrackingNo
 	if label.Cost.Currency != "" {
 		d.Draft.Cost, d.Draft.Currency = label.Cost.Decimal(), label.Cost.Currency
+	} else if slices.ContainsFunc(d.Timeline, func(e outbox.TimelineEntry) bool { return e.Reason == "search_found_label" }) {
+		d.Draft.Cost = unknownCost
 	}
 }
 

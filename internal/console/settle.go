@@ -45,7 +45,7 @@ func (c *Console) proposals(r *request) ([]proposal, error) {
 }
 
 func (d *doubt) settlement(r *request, attempts string) (s outbox.Settlement, err error) {
-	if d.SettledBy != outbox.SettledByPerson || strconv.Itoa(d.Attempts) != attempts {
+	if !d.Settleable || strconv.Itoa(d.Attempts) != attempts {
 		return s, errStale
 	}
 	s = outbox.Settlement{IntentID: d.ID, Attempts: d.Attempts, Verdict: outbox.Verdict(r.field("verdict")), Actor: r.user.Actor}

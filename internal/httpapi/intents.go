@@ -43,6 +43,7 @@ type intentBody struct {
 	DiscardedLabelID uuid.UUID           `json:"discarded_label_id,omitzero"`
 	Normalized       []string            `json:"normalized,omitempty"`
 	Erased           bool                `json:"erased,omitzero"`
+	NextSearchAt     time.Time           `json:"next_search_at,omitzero"`
 
 	// Timeline is shown of an intent that is read by itself, not in lists.
 	Timeline []eventBody `json:"timeline,omitempty"`
@@ -148,6 +149,7 @@ func newIntentBody(i outbox.Intent) intentBody {
 		DiscardedLabelID: i.DiscardedLabelID,
 		Normalized:       i.Normalized.Pointers(),
 		Erased:           i.Erased,
+		NextSearchAt:     value(i.NextSearch).UTC(),
 	}
 	if i.FinishedAt != nil {
 		finished := i.FinishedAt.UTC()

@@ -45,6 +45,9 @@ type settleRequest struct {
 	// Carrier is the failover choice that sold the label.
 	Carrier *string `json:"carrier,omitzero"`
 
+	// CostUnknown replaces CostCents if the carrier has not stated the price.
+	CostUnknown *bool `json:"cost_unknown,omitzero"`
+
 	strictjson.Unknown
 }
 
@@ -57,7 +60,8 @@ func (r *settleRequest) Validate(found *strictjson.Errors) {
 		r.validateLabel(found)
 	case outbox.VerdictTryAgain, outbox.VerdictGiveUp:
 		found.RequireInt("/attempts", r.Attempts, math.MaxInt32)
-		if r.Carrier != nil || r.Account != nil || r.CarrierLabelID != nil || r.TrackingNo != nil || r.Service != nil || r.CostCents != nil || r.Currency != nil {
+		if r.Carrier != nil || r.Account != nil || r.CarrierLabelID != nil || r.TrackingNo != nil || r.Service != nil || r.CostCents != nil || r.Currency != nil ||
+			r.CostUnknown != nil {
 			found.Add("", "must not describe a label unless the verdict is bought")
 		}
 	default:
@@ -71,7 +75,11 @@ func (r *settleRequest) validateLabel(found *strictjson.Errors) {
 	requireForm(found, "/tracking_no", r.TrackingNo, carriersName, "1 to 100 visible ASCII characters")
 	requireForm(found, "/service", r.Service, carriersName, "1 to 100 visible ASCII characters")
 	requireForm(found, "/currency", r.Currency, currencyCode, "three capital letters, e.g. USD")
-	if r.CostCents == nil || *r.CostCents < 0 || *r.CostCents > order.MaxCostCents {
+	switch {
+	case value(r.CostUnknown) && r.CostCents != nil:
+		found.Add("/cost_cents", "must be omitted if cost_unknown is true")
+	case value(r.CostUnknown):
+	case r.CostCents == nil || *r.CostCents < 0 || *r.CostCents > order.MaxCostCents:
 		found.Add("/cost_cents", fmt.Sprintf("must be from 0 to %d", order.MaxCostCents))
 	}
 }
@@ -102,7 +110,7 @@ func (r *settleRequest) label() *carrier.Label {
 	}
 	return &carrier.Label{
 		ID: value(r.CarrierLabelID), TrackingNo: value(r.TrackingNo), Service: value(r.Service),
-		Cost: carrier.Money{Cents: value(r.CostCents), Currency: value(r.Currency)},
+		Cost: carrier.Money{Cents: value(r.CostCents), Currency: value(r.Currency)}, CostUnknown: value(r.CostUnknown),
 	}
 }
 
@@ -167,7 +175,8 @@ func (a *api) settle(w http.ResponseWriter, r *request) error {
 		}
 		return problem.Refuse(problem.NotSettleable, ExplainNotSettleable(intent, int(value(body.Attempts))))
 	case errors.Is(err, outbox.ErrLabelKnown):
-		refused := problem.Refuse(problem.InvalidRequest, "This label belongs to another intent, possibly the previous version. "+
+		refused := problem.Refuse(problem.InvalidRequest, "This label belongs to another intent, possibly the previous version, "+
+			"or has been discarded. "+
 			"Check which label was bought for this one. Nothing was changed.")
 		refused.Document.Errors = strictjson.Errors{{Pointer: "/carrier_label_id", Detail: "must not be the label of another intent"}}
 		return refused
@@ -193,7 +202,7 @@ func ExplainNotSettleable(i outbox.Intent, attempts int) string {
 	switch {
 	case i.State != outbox.InDoubt:
 		return fmt.Sprintf("This intent is %s. Only intents in doubt can be settled.", i.State)
-	case i.SettledBy != outbox.SettledByPerson:
+	case i.SettledBy != outbox.SettledByPerson && !i.Settleable:
 		return "A carrier lookup is still resolving this intent. Wait for its result."
 	case attempts != 0 && attempts != i.Attempts:
 		return fmt.Sprintf("This intent now has %d attempts, not %d. Check with the carrier again, then retry.", i.Attempts, attempts)

@@ -64,6 +64,18 @@ func TestSettle(t *testing.T) {
 		require.Equal(t, []string{"fulfilment/jane", "invoice 4711, line 12"}, []string{actor, why})
 	})
 
+	t.Run("AnUnknownCostIsNotZero", func(t *testing.T) {
+		t.Parallel()
+		o, id := b.doubtful(t)
+		key, body := "settle:"+id.String(), strings.ReplaceAll(sold, "LABEL", id.String())
+		for _, cost := range []string{`"cost_cents": 600, "cost_unknown": true`, `"cost_unknown": false`} {
+			refused := b.settle(t, id, key, strings.Replace(body, `"cost_cents": 600`, cost, 1)).requireProblem(t, problem.InvalidRequest)
+			require.Equal(t, []string{"/cost_cents"}, pointers(refused))
+		}
+		require.Equal(t, http.StatusOK, b.settle(t, id, key, strings.Replace(body, `"cost_cents": 600`, `"cost_unknown": true`, 1)).status)
+		require.Contains(t, b.post(t, o).body, `"cost_unknown":true`)
+	})
+
 	t.Run("AnotherBodyOrIntentUnderTheKeyIsRefused", func(t *testing.T) {
 		t.Parallel()
 		_, id := b.doubtful(t)

@@ -43,6 +43,7 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 		return err
 	})
 	loop("check commits", time.Second, o.CheckCommits)
+	loop("enqueue searches", time.Second, o.EnqueueSearches)
 	loop("sweep", sweepEvery, drain(o.SweepKeys))
 	loop("gauge", gaugeEvery, o.Gauge)
 	loop("ring for events", ringEvery, o.RequeueEvents)

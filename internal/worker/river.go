@@ -64,14 +64,19 @@ const (
 	// endpointsAtOnce is how many endpoints a worker sends events to at the same time. One that hangs holds one
 	// of the places for 15 seconds, and rests for longer.
 	endpointsAtOnce = 200
+
+	// Searches are rare, so their queue is small and polled less often.
+	searchesAtOnce = 200
+	searchPoll     = 250 * time.Millisecond
 )
 
 // crew is who works the jobs, one for each kind.
 type crew struct {
-	buyer   *outbox.Buyer
-	fetcher *outbox.Fetcher
-	voider  *outbox.Voider
-	sender  *webhook.Sender
+	buyer    *outbox.Buyer
+	fetcher  *outbox.Fetcher
+	voider   *outbox.Voider
+	searcher *outbox.Searcher
+	sender   *webhook.Sender
 }
 
 func newRiver(pool *pgxpool.Pool, c crew, s riverSettings) (*river.Client[pgx.Tx], error) {
@@ -80,6 +85,7 @@ func newRiver(pool *pgxpool.Pool, c crew, s riverSettings) (*river.Client[pgx.Tx
 		river.AddWorkerSafely(workers, c.buyer),
 		river.AddWorkerSafely(workers, c.fetcher),
 		river.AddWorkerSafely(workers, c.voider),
+		river.AddWorkerSafely(workers, c.searcher),
 		river.AddWorkerSafely(workers, c.sender),
 	)
 	if err != nil {
@@ -102,8 +108,8 @@ func newRiver(pool *pgxpool.Pool, c crew, s riverSettings) (*river.Client[pgx.Tx
 	return client, nil
 }
 
-// queues are the shared one, one for each carrier with the workers that its share is short of, and that of
-// the events.
+// queues are the shared one, one for each carrier with the workers that its share is short of, and those of
+// events and searches.
 func (s riverSettings) queues() map[string]river.QueueConfig {
 	share := shareOf(s.maxWorkers, len(s.carriers))
 	queues := map[string]river.QueueConfig{outbox.SharedQueue: {
@@ -114,6 +120,10 @@ func (s riverSettings) queues() map[string]river.QueueConfig {
 		MaxWorkers:        endpointsAtOnce,
 		FetchCooldown:     asidePoll,
 		FetchPollInterval: asidePoll,
+	}, outbox.SearchQueue: {
+		MaxWorkers:        searchesAtOnce,
+		FetchCooldown:     asidePoll,
+		FetchPollInterval: searchPoll,
 	}}
 	for _, name := range s.carriers {
 		queues[outbox.Queue(name)] = river.QueueConfig{

@@ -103,6 +103,7 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog) (err error
 		Objects:  w.objects,
 		Policy: outbox.Policy{
 			MaxChargeableCalls: w.settings.MaxChargeableCalls, MaxUnreadableCalls: w.settings.MaxUnreadableCalls,
+			ReviewAfter: w.settings.ReviewAfter,
 		},
 		DetectLostCommits:    true,
 		PauseAfterUnreadable: w.settings.PauseAfterUnreadable,
@@ -127,7 +128,8 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog) (err error
 		Now:      w.now,
 	})
 	w.river, err = newRiver(w.riverPool, crew{
-		buyer: buyer, fetcher: w.outbox.NewFetcher(w.accounts), voider: w.outbox.NewVoider(w.accounts), sender: w.sender,
+		buyer: buyer, fetcher: w.outbox.NewFetcher(w.accounts), voider: w.outbox.NewVoider(w.accounts),
+		searcher: w.outbox.NewSearcher(w.accounts), sender: w.sender,
 	}, w.settingsForRiver())
 	return err
 }

@@ -31,6 +31,8 @@ type Settings struct {
 	MaxUnreadableCalls   int `name:"max-unreadable-calls" env:"WAYBILL_MAX_UNREADABLE_CALLS" default:"2" placeholder:"N" help:"The lower cap on chargeable calls after an unreadable response (default ${default})."`
 	PauseAfterUnreadable int `name:"pause-after-unreadable" env:"WAYBILL_PAUSE_AFTER_UNREADABLE" default:"5" placeholder:"N" help:"Consecutive unreadable success responses that pause an account (default ${default})."`
 
+	ReviewAfter time.Duration `name:"review-after" env:"WAYBILL_REVIEW_AFTER" default:"30s" placeholder:"DURATION" help:"How long UPS or FedEx is searched for a lost purchase before manual review is requested (default ${default}). The search then continues for a day."`
+
 	KeepDocumentsDays    int `name:"keep-documents-days" env:"WAYBILL_KEEP_DOCUMENTS_DAYS" placeholder:"DAYS" help:"Delete label documents and customs forms after this many days (default: never)."`
 	KeepPersonalDataDays int `name:"keep-personal-data-days" env:"WAYBILL_KEEP_PERSONAL_DATA_DAYS" placeholder:"DAYS" help:"Erase addresses, notes and documents this many days after an intent ends (default: never)."`
 }
@@ -47,6 +49,9 @@ func (s Settings) Validate() error {
 	if s.CarrierTimeout <= 0 || s.CarrierTimeout >= s.Lease {
 		errs = append(errs, fmt.Errorf("WAYBILL_CARRIER_TIMEOUT: %s must be more than 0 and less than the lease of %s",
 			s.CarrierTimeout, s.Lease))
+	}
+	if s.ReviewAfter <= 0 || s.ReviewAfter > time.Hour {
+		errs = append(errs, fmt.Errorf("WAYBILL_REVIEW_AFTER: %s must be more than 0 and at most 1h", s.ReviewAfter))
 	}
 	if s.MaxWorkers < 1 || s.MaxWorkers > maxWorkers {
 		errs = append(errs, fmt.Errorf("WAYBILL_MAX_WORKERS: %d is not between 1 and %d", s.MaxWorkers, maxWorkers))

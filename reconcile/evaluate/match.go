@@ -22,7 +22,7 @@ const lineQuery = `
 	FROM (SELECT s.* FROM staged_lines s JOIN staged_numbers n USING (key) WHERE NOT n.plain OFFSET 0) AS s
 	LEFT JOIN staged_shipments sh USING (key)
 	LEFT JOIN LATERAL (
-		SELECT *, (SELECT true FROM labels l WHERE l.intent_id = i.intent_id) AS labelled
+		SELECT *, (SELECT true FROM labels l WHERE l.intent_id = i.intent_id AND l.lost_no = 0) AS labelled
 		FROM label_intents i WHERE s.reference <> '' AND i.reference = s.reference LIMIT 1
 	) AS i ON true
 	ORDER BY shipment, s.account COLLATE "C", s.invoice_no COLLATE "C", s.line_no COLLATE "C", s.part_no, s.row_no`

@@ -38,7 +38,7 @@ const otherQuery = `
 		coalesce(c.tracking_no, '')
 	FROM (SELECT *, coalesce(carrier_label_id, tracking_no, '') AS other_id FROM scope_calls) c
 	JOIN label_intents i ON i.intent_id = c.intent_id
-	LEFT JOIN labels s ON s.intent_id = c.intent_id
+	LEFT JOIN labels s ON s.intent_id = c.intent_id AND s.lost_no = 0
 	CROSS JOIN LATERAL (
 		SELECT s.label_id, i.intent_id, i.carrier, coalesce(s.account, i.called_account) AS account, s.tracking_no,
 			i.reference, i.order_id, i.order_text, i.shop, i.parcel_no, i.label_version, i.caller_id, i.idem_key AS created_by_key,
@@ -95,7 +95,7 @@ const settledQuery = `
 	SELECT DISTINCT ON (l.label_id) ` + labelColumns + `,
 		(SELECT name FROM invoice_files f WHERE f.file_id = s.file_id), s.row_no, s.invoice_no, s.invoice_date, s.line_no, s.charge_text
 	FROM scope_calls c
-	JOIN scope_labels l ON l.intent_id = c.intent_id
+	JOIN scope_labels l ON l.intent_id = c.intent_id AND l.lost_no = 0
 	JOIN staged_lines s ON s.reference = l.reference AND s.kind = 'freight'
 	WHERE l.carrier = @carrier AND c.kind = 'settle' AND c.actor = @actor AND c.outcome = 'bought'
 	ORDER BY l.label_id, s.invoice_date, s.invoice_no COLLATE "C", s.line_no COLLATE "C", s.part_no, s.row_no`

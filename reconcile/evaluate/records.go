@@ -45,7 +45,7 @@ const keyQuery = `
 	SELECT ` + labelColumns + `, k.caller_id, k.idem_key, k.response_status, k.response_body
 	FROM idempotency_keys k
 	LEFT JOIN label_intents i USING (caller_id, idem_key)
-	LEFT JOIN labels l ON l.intent_id = i.intent_id
+	LEFT JOIN labels l ON l.intent_id = i.intent_id AND l.lost_no = 0
 	WHERE k.state = 'completed' AND k.response_status = 201 AND k.created_at < @end AND (i.carrier = @carrier OR i.intent_id IS NULL)
 	ORDER BY k.caller_id COLLATE "C", k.idem_key COLLATE "C"`
 

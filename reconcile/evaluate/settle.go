@@ -72,12 +72,12 @@ const provedQuery = `
 		AND p.cents <= coalesce((d.request ->> 'max_cost_cents')::bigint, p.cents)
 		AND NOT EXISTS (SELECT 1 FROM scope_labels l WHERE l.carrier = @carrier AND ` + labelKey + ` = reconcile_key(n.tracking_no))
 		-- The carrier has shown us this very label, and it was not taken: void, or for another address, or service. One whose
-		-- answer could not be read has no price, and one that only came too late no code.
+		-- answer could not be read has no price, and one that only came too late no code. A search's match is what is being proved.
 		AND NOT EXISTS (
 			SELECT 1
 			FROM carrier_calls c
 			WHERE c.intent_id = n.intent_id AND reconcile_key(c.tracking_no) = reconcile_key(n.tracking_no)
-				AND (c.kind = 'find' OR c.kind = 'buy' AND c.cost_cents IS NOT NULL AND c.carrier_code <> '')
+				AND (c.kind = 'find' AND c.reason <> 'search_found_label' OR c.kind = 'buy' AND c.cost_cents IS NOT NULL AND c.carrier_code <> '')
 		)
 		-- This label was left aside because a later call is in doubt as well, of which it says nothing.
 		AND NOT EXISTS (

@@ -32,6 +32,8 @@ func TestAccountFaultsNeverRejectTheOrder(t *testing.T) {
 			require.Equal(t, carrier.NotBought, r.Outcome, fault)
 			require.Equal(t, want, r.AccountFault)
 			require.False(t, r.AboutOrder)
+			validation := fault == simserver.AccountRefused && slices.Contains([]string{"usps", "ups", "fedex", "shipengine"}, kind)
+			require.Equal(t, validation, r.FaultMayBeOrder, fault)
 		}
 	})
 }

@@ -281,9 +281,7 @@ var table = []mutant{
 	// What follows an unknown.
 	{
 		"blind resend", "outbox/internal/machine/plan.go",
-		one(`	case caps.Lookup == nil:
-		return Plan{Step: ReviewStep, Reason: NothingToAsk}`, `	case caps.Lookup == nil:
-		return Plan{Step: CallStep, Reason: SameKeyRepeat}`),
+		one(`Plan{Step: ReviewStep, Reason: NothingToAsk}`, `Plan{Step: CallStep, Reason: SameKeyRepeat}`),
 		"./outbox", "TestTakeover/Blind/Charged=yes",
 		"nobody can tell a repeat from an order",
 	},
@@ -326,6 +324,30 @@ var table = []mutant{
 `, ``),
 		"./outbox/internal/machine", "TestConcludeLookup/another_weight",
 		"references are not unique everywhere",
+	},
+	{
+		"a call without a key is looked up by key", "outbox/internal/machine/plan.go",
+		one(` && (p.WithKey || !caps.Lookup.ByKey)`, ``),
+		"./outbox", "TestLookupByKey/ACallWithoutAKeyIsNotLookedUp",
+		"the carrier would report no such key for a label that it sold",
+	},
+	{
+		"the last missed search allows a purchase", "outbox/internal/machine/search.go",
+		one(`c := s.end(SearchesSpent)`, `c := SearchConclusion{Conclusion: Conclusion{State: Pending, Closes: 1}}`),
+		"./outbox", "TestSearchMissesNeverAllowAPurchase/Missed",
+		"a search proves only presence",
+	},
+	{
+		"a requested void allows a replacement", "outbox/internal/search/state.go",
+		one(`return machine.CancellationPending`, `return machine.CancellationConfirmed`),
+		"./outbox", "TestSearchReplacesOnlyAfterAConfirmedVoid",
+		"the first label may still be live",
+	},
+	{
+		"a match does not outdate a verdict", "outbox/internal/machine/search.go",
+		one(`c.Matched = true`, ``),
+		"./outbox", "TestOperatorSettlesDuringASearch/AMatchOutdatesTheVerdict",
+		"the operator decided before the label was found",
 	},
 
 	// Complete, settle, reconcile.
@@ -401,8 +423,8 @@ var table = []mutant{
 		"whoever takes silence for proof would buy a second label",
 	},
 	{
-		"settled while a look-up may decide", "outbox/internal/settle/settle.go",
-		one(`i.state = 'in_doubt' AND i.settled_by = 'person'`, `i.state = 'in_doubt'`),
+		"settled while a look-up may decide", "outbox/internal/query/intent.go",
+		one(`i.settled_by IS NOT DISTINCT FROM 'person'`, `i.state = 'in_doubt'`),
 		"./outbox", "TestSettle/IsRefusedWhileAJobCanDecide",
 		"a person's guess would overtake the carrier's response",
 	},
@@ -550,7 +572,7 @@ var table = []mutant{
 	},
 	{
 		"a doubt that is looked up is announced", "outbox/write.go",
-		one(`.Final() || it.conclusion.SettledBy == SettledByPerson`, `.Final() || it.conclusion.SettledBy != ""`),
+		one(`.Final() || c.SettledBy == SettledByPerson`, `.Final() || c.SettledBy != ""`),
 		"./outbox", "TestEveryEndIsAnnounced/ADoubtThatIsLookedUpIsNoEnd",
 		"it ends by itself, and receivers would act on it",
 	},

@@ -32,6 +32,7 @@ type settleCommand struct {
 	TrackingNo     string `name:"tracking-no" placeholder:"NUMBER" help:"The label's tracking number; for bought."`
 	Service        string `help:"The service that was bought; for bought."`
 	CostCents      int64  `name:"cost-cents" default:"-1" placeholder:"N" help:"What it cost, in minor units; for bought."`
+	CostUnknown    bool   `name:"cost-unknown" help:"The carrier has not stated the cost; for bought, instead of --cost-cents."`
 	Currency       string `placeholder:"USD" help:"The currency of the cost; for bought."`
 }
 
@@ -49,10 +50,10 @@ func (c settleCommand) Validate() error {
 		return fmt.Errorf("--verdict %s needs --attempts: the intent's attempt count when you checked with the carrier", c.Verdict)
 	}
 	described := c.Account != "" && c.CarrierLabelID != "" && c.TrackingNo != "" && c.Service != "" &&
-		c.CostCents >= 0 && c.Currency != ""
+		(c.CostCents >= 0) != c.CostUnknown && c.Currency != ""
 	if bought && !described {
 		return errors.New("--verdict bought needs --account, --carrier-label-id, --tracking-no, --service, " +
-			"--cost-cents and --currency")
+			"--cost-cents and --currency; --cost-unknown can replace --cost-cents")
 	}
 	return nil
 }
@@ -69,7 +70,7 @@ func (c settleCommand) Run(p *command.Process) error {
 			}
 			return errors.New(httpapi.ExplainNotSettleable(intent, c.Attempts))
 		case errors.Is(err, outbox.ErrLabelKnown):
-			return fmt.Errorf("label %s belongs to another intent, possibly the previous version: "+
+			return fmt.Errorf("label %s belongs to another intent, possibly the previous version, or has been discarded: "+
 				"find out what was bought for %s; nothing was changed", c.CarrierLabelID, c.Intent)
 		case errors.Is(err, outbox.ErrOtherAccount):
 			return fmt.Errorf("%w, not %s: check the account on the invoice; nothing was changed", err, c.Account)
@@ -92,7 +93,7 @@ func (c settleCommand) settlement() outbox.Settlement {
 		s.Carrier, s.Account = c.Carrier, c.Account
 		s.Label = &carrier.Label{
 			ID: c.CarrierLabelID, TrackingNo: c.TrackingNo, Service: c.Service,
-			Cost: carrier.Money{Cents: c.CostCents, Currency: c.Currency},
+			Cost: carrier.Money{Cents: max(c.CostCents, 0), Currency: c.Currency}, CostUnknown: c.CostUnknown,
 		}
 	}
 	return s

@@ -47,6 +47,20 @@ func TestSettleCommand(t *testing.T) {
 		require.Contains(t, stderr, "label L77 belongs to another intent")
 	})
 
+	t.Run("CostUnknown", func(t *testing.T) {
+		t.Parallel()
+		b, o, id, env := doubtful(t)
+		args := []string{
+			"settle", id, "--verdict", "bought", "--actor", "jane", "--why", "search", "--account", "SIM-1",
+			"--carrier-label-id", "L77", "--tracking-no", "GRD77", "--service", "ground", "--currency", "USD", "--cost-unknown",
+		}
+		code, _, _ := execute(t.Context(), env, append(args, "--cost-cents", "600")...)
+		require.Equal(t, command.Usage, code)
+		code, _, stderr := execute(t.Context(), env, args...)
+		require.Equal(t, command.OK, code, stderr)
+		require.Contains(t, b.post(t, o).body, `"cost_unknown":true`)
+	})
+
 	t.Run("GivingUpIsSaved", func(t *testing.T) {
 		t.Parallel()
 		b, o, id, env := doubtful(t)

@@ -15,7 +15,7 @@ import (
 // doubt is a carrier that can be asked nothing: it honours no key and shows no labels.
 func (s *story) doubt(ctx context.Context) error {
 	s.step("A carrier without idempotency keys charges and never responds",
-		"FedEx has no idempotency key and no lookup. A retry could pay twice,",
+		"FedEx has no idempotency key and cannot prove that it sold nothing. A retry could pay twice,",
 		"so the order is marked in doubt for manual review.")
 	if err := s.client.fail(ctx, "hang_after_charge"); err != nil {
 		return err

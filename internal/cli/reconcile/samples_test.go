@@ -293,6 +293,39 @@ func TestUnusualLabels(t *testing.T) {
 	require.Contains(t, b.reported(report.AccrualsName), ",SIM-1,,,0,,,,1,0\n2026-03-31,sim,SIM-1,,USD,0,0.00,0.00,0.00,0,1\n")
 }
 
+// A label that was cancelled and replaced after a lost response shares its intent and reference with the replacement.
+func TestReplacedLostLabel(t *testing.T) {
+	t.Parallel()
+	own, lost := row{tracking: tracking(1), ref: reference(1), amount: "8.40"}, row{tracking: "LOST1", ref: reference(1), amount: "8.40"}
+	for name, tt := range map[string]struct {
+		total string
+		rows  []row
+		want  []string
+	}{
+		"NotBilled":         {"8.40", []row{own}, nil},
+		"Billed":            {"16.80", []row{own, lost}, []string{"error billed_voided LOST1 8.40"}},
+		"BilledAndCredited": {"8.40", []row{own, lost, {kind: "void_credit", tracking: "LOST1", ref: reference(1), amount: "-8.40"}}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := setup(t)
+			b.buy(label{n: 1})
+			b.exec(`
+				INSERT INTO labels
+				SELECT (jsonb_populate_record(l, jsonb_build_object(
+					'label_id', gen_random_uuid(), 'tracking_no', 'LOST1', 'carrier_label_id', 'LOST1', 'lost_no', 1, 'learned_by', 'lookup',
+					'discarded', 'response_lost', 'cost_cents', 0, 'cost_unknown', true, 'void_state', 'voided', 'voided_at', l.bought_at
+				))).* FROM labels AS l`)
+			b.exec(`
+				INSERT INTO carrier_calls (intent_id, kind, outcome, reason, carrier_label_id, tracking_no, recorded_at)
+				VALUES ($1, 'find', 'found', 'cancelling_lost_label', 'LOST1', 'LOST1', $2)`, label{n: 1}.intentID(), bought)
+			b.invoiceFile("march.csv", "INV-1", tt.total, tt.rows...)
+			require.Empty(t, b.run().stderr)
+			require.ElementsMatch(t, tt.want, b.exceptions())
+		})
+	}
+}
+
 func TestCanonicalFormIsTheSameInSQL(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

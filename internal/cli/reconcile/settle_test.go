@@ -63,6 +63,24 @@ func TestAnInvoiceLineSettlesAnIntentInDoubt(t *testing.T) {
 	require.Contains(t, why, "INV-1")
 }
 
+func TestAnInvoiceLineSettlesTheMatchOfASearch(t *testing.T) {
+	t.Parallel()
+	for reason, want := range map[string]string{"search_found_label": "purchased", "lookup_found_another_shipment": "in_doubt"} {
+		t.Run(reason, func(t *testing.T) {
+			t.Parallel()
+			b := setup(t)
+			b.doubt(1, "SIM-1")
+			b.exec(`
+				INSERT INTO carrier_calls (intent_id, kind, outcome, reason, carrier_label_id, tracking_no, recorded_at)
+				VALUES ($1, 'find', 'found', $2, 'SIM000077', 'SIM000077', $3)`, label{n: 1}.intentID(), reason, bought)
+			b.invoiceFile("march.csv", "INV-1", "8.40", row{tracking: "SIM000077", ref: reference(1), amount: "8.40"})
+			got := b.run("--settle")
+			require.Equal(t, want, b.intentState(), got.stderr)
+			require.Equal(t, want == "purchased", got.status == exitClean, b.exceptions())
+		})
+	}
+}
+
 // stored is a line of an earlier run's invoice, whose parcel belongs to a shipment or replaced another.
 func (b *bundle) stored(invoiceNo, tracking, master, original string) {
 	b.t.Helper()

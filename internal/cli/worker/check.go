@@ -61,6 +61,10 @@ func afterUnknown(c carrier.Capabilities) string {
 		return "same key again"
 	case class == carrier.ByLookup:
 		return fmt.Sprintf("look up, for %s", c.Lookup.QuietPeriod())
+	case c.Search != nil && c.Search.Replace:
+		return "search, then cancel and replace"
+	case c.Search != nil:
+		return "search, then a person"
 	default:
 		return "in doubt, for a person"
 	}

@@ -130,7 +130,7 @@ func (s Store) parcels(ctx context.Context, ids, order string, args ...any) ([]P
 			coalesce(l.tracking_no, ''), coalesce(l.cost_cents, 0), CASE WHEN NOT l.cost_unknown THEN l.currency ELSE '' END,
 			i.created_at
 		FROM label_intents AS i
-		LEFT JOIN LATERAL (SELECT * FROM labels WHERE intent_id = i.intent_id LIMIT 1) AS l ON true
+		LEFT JOIN LATERAL (SELECT * FROM labels WHERE intent_id = i.intent_id AND lost_no = 0 LIMIT 1) AS l ON true
 		WHERE i.intent_id = ANY (ARRAY(`+ids+`))
 		ORDER BY `+order, args...)
 }

@@ -142,7 +142,8 @@ func (t *Tracker) Observe(ctx context.Context, intentID uuid.UUID, res carrier.R
 		}
 		// A purchase that was already in flight when the fault began does not show that it has ended.
 		_, err = t.store.exec(ctx, `
-			UPDATE carrier_accounts SET unreadable_run = 0, `+clearFault+`
+			UPDATE carrier_accounts
+			SET unreadable_run = 0, recovered_at = CASE WHEN fault IS NULL THEN recovered_at ELSE now() END, `+clearFault+`
 			WHERE carrier = $1 AND (fault_at IS NULL OR fault_at < now() - make_interval(secs => $2))`,
 			t.cfg.Name, t.cfg.Now().Sub(sent).Seconds())
 	default:
@@ -179,4 +180,11 @@ func (t *Tracker) recordFault(ctx context.Context, res carrier.Result) (err erro
 		SET fault = $2, fault_code = $3, fault_at = coalesce(a.fault_at, now()), trial_at = coalesce(a.trial_at, excluded.trial_at)`,
 		t.cfg.Name, string(res.AccountFault), carrier.Sanitise(res.Code), trialEvery.Seconds())
 	return err
+}
+
+// RecoveredSince reports whether a purchase has ended a fault of the account after the given time, by
+// the database's clock. It reports false if the database does not respond.
+func (t *Tracker) RecoveredSince(ctx context.Context, since time.Time) bool {
+	recovered, _ := t.store.exec(ctx, `SELECT FROM carrier_accounts WHERE carrier = $1 AND recovered_at > $2`, t.cfg.Name, since)
+	return recovered
 }

@@ -64,7 +64,7 @@ func Publish(
 		JOIN webhook_endpoints AS e ON e.caller_id = i.caller_id AND e.disabled_at IS NULL
 			AND (e.types = '{}' OR t.type = ANY (e.types))
 		LEFT JOIN LATERAL (
-			SELECT l.revision FROM labels AS l WHERE l.intent_id = t.intent_id LIMIT 1
+			SELECT l.revision FROM labels AS l WHERE l.intent_id = t.intent_id AND l.lost_no = 0 LIMIT 1
 		) AS l ON true
 		RETURNING endpoint_id`, events, intentIDs, types)
 	if err != nil {

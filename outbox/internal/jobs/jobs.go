@@ -85,6 +85,21 @@ func (VoidLabel) Kind() string { return "void_label" }
 // InsertOpts implements [river.JobArgsWithInsertOpts].
 func (v VoidLabel) InsertOpts() river.InsertOpts { return oneLiveLabelJob(v.Carrier) }
 
+// SearchQueue is the queue of searches. Workers of earlier releases do not fetch from it.
+const SearchQueue = "searches"
+
+// SearchLabel is the job of a search whose next step is due.
+type SearchLabel struct {
+	IntentID uuid.UUID `json:"intent_id" river:"unique"`
+	Carrier  string    `json:"carrier"`
+}
+
+// Kind implements [river.JobArgs].
+func (SearchLabel) Kind() string { return "search_label" }
+
+// InsertOpts implements [river.JobArgsWithInsertOpts].
+func (SearchLabel) InsertOpts() river.InsertOpts { return oneLiveJob(SearchQueue) }
+
 // SendQueue is the queue of webhook deliveries.
 const SendQueue = "webhooks"
 

@@ -15,7 +15,7 @@ import (
 // Source describes the rows of a table that need a job.
 type Source struct {
 	table, id string
-	waiting   string // which rows w have waited for longer than $2
+	waiting   string // which rows w need a job
 }
 
 var (
@@ -27,19 +27,23 @@ var (
 			CROSS JOIN LATERAL (
 				SELECT * FROM label_intents AS w WHERE w.caller_id = k.caller_id AND w.idem_key = k.idem_key LIMIT 1
 			) AS w
-			WHERE k.expires_at IS NULL AND k.created_at < now() - $2::interval
+			WHERE k.expires_at IS NULL AND k.created_at < now() - interval '` + grace + `'
 				AND (k.locked_until IS NULL OR k.locked_until <= now())
-				AND w.settled_by IS DISTINCT FROM 'person'`,
+				AND w.settled_by IS DISTINCT FROM 'person'
+				AND (w.settled_by IS NULL OR NOT EXISTS (
+					SELECT FROM intent_searches AS s WHERE s.intent_id = w.intent_id AND s.calls = w.calls AND s.next_at IS NOT NULL
+				))`,
 	}
 	// Documents are the labels whose document must be fetched.
 	Documents = Source{
 		table: "labels", id: "label_id",
-		waiting: "labels AS w WHERE w.document_state = 'due' AND w.bought_at < now() - $2::interval",
+		waiting: "labels AS w WHERE w.document_state = 'due' AND w.bought_at < now() - interval '" + grace + "'",
 	}
 	voids = Source{
 		table: "labels", id: "label_id",
-		waiting: "labels AS w WHERE w.void_state = 'requested' AND w.void_requested_at < now() - $2::interval",
+		waiting: "labels AS w WHERE w.void_state = 'requested' AND w.void_requested_at < now() - interval '" + grace + "'",
 	}
+	searches = Source{table: "intent_searches", id: "intent_id", waiting: "intent_searches AS w WHERE w.next_at <= now()"}
 )
 
 func (r Requeuer) requeueIntents(ctx context.Context) (int, error) {
@@ -62,32 +66,46 @@ func (r Requeuer) requeueIntents(ctx context.Context) (int, error) {
 	return len(jobs), nil
 }
 
-func (r Requeuer) requeueDocuments(ctx context.Context) (int, error) {
-	var jobs []FetchDocument
-	err := r.Txn.InTx(ctx, "ring_documents", func(ctx context.Context, tx pgx.Tx) (err error) {
-		jobs, err = Orphans(ctx, tx, Documents, batchSize, func(id uuid.UUID, carrier string) FetchDocument {
-			return FetchDocument{LabelID: id, Carrier: carrier}
-		})
-		return errors.Join(err, Insert(ctx, tx, r.Client, jobs))
-	})
+func (r Requeuer) requeueDocuments(ctx context.Context) (n int, err error) {
+	err = r.Txn.InTx(ctx, "ring_documents", insertMissing(r.Client, Documents, &n, func(id uuid.UUID, carrier string) FetchDocument {
+		return FetchDocument{LabelID: id, Carrier: carrier}
+	}))
 	if err != nil {
 		return 0, fmt.Errorf("inserting lost jobs for documents: %w", err)
 	}
-	return len(jobs), nil
+	return n, nil
 }
 
-func (r Requeuer) requeueVoids(ctx context.Context) (int, error) {
-	var jobs []VoidLabel
-	err := r.Txn.InTx(ctx, "ring_voids", func(ctx context.Context, tx pgx.Tx) (err error) {
-		jobs, err = Orphans(ctx, tx, voids, batchSize, func(id uuid.UUID, carrier string) VoidLabel {
-			return VoidLabel{LabelID: id, Carrier: carrier}
-		})
-		return errors.Join(err, Insert(ctx, tx, r.Client, jobs))
-	})
+func (r Requeuer) requeueVoids(ctx context.Context) (n int, err error) {
+	err = r.Txn.InTx(ctx, "ring_voids", insertMissing(r.Client, voids, &n, func(id uuid.UUID, carrier string) VoidLabel {
+		return VoidLabel{LabelID: id, Carrier: carrier}
+	}))
 	if err != nil {
 		return 0, fmt.Errorf("inserting lost jobs for voids: %w", err)
 	}
-	return len(jobs), nil
+	return n, nil
+}
+
+// EnqueueSearches gives a job to each search whose next step is due.
+func (r Requeuer) EnqueueSearches(ctx context.Context) error {
+	err := r.Txn.InTx(ctx, "enqueue_searches", insertMissing(r.Client, searches, new(int), func(id uuid.UUID, carrier string) SearchLabel {
+		return SearchLabel{IntentID: id, Carrier: carrier}
+	}))
+	if err != nil {
+		return fmt.Errorf("inserting jobs for searches: %w", err)
+	}
+	return nil
+}
+
+// insertMissing returns a transaction that inserts the jobs that a source lacks, and counts them in n.
+func insertMissing[T river.JobArgs](
+	client *river.Client[pgx.Tx], w Source, n *int, job func(id uuid.UUID, carrier string) T,
+) func(context.Context, pgx.Tx) error {
+	return func(ctx context.Context, tx pgx.Tx) error {
+		jobs, err := Orphans(ctx, tx, w, batchSize, job)
+		*n = len(jobs)
+		return errors.Join(err, Insert(ctx, tx, client, jobs))
+	}
 }
 
 // Orphans returns jobs for the oldest rows that have no live job.
@@ -111,7 +129,7 @@ func Orphans[T river.JobArgs](
 			SELECT * FROM `+w.table+` AS w WHERE w.`+w.id+` = orphaned.id::uuid LIMIT 1
 		) AS w
 		ORDER BY w.`+w.id+` -- The oldest first: ids grow with time.
-		LIMIT $3`, job(uuid.Nil, "").Kind(), grace, most)
+		LIMIT $2`, job(uuid.Nil, "").Kind(), most)
 	if err != nil {
 		return nil, err
 	}

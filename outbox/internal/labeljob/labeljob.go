@@ -1,5 +1,5 @@
-// Package labeljob holds what the jobs on purchased labels share. The label's row says whether work is
-// due, so these jobs may be lost, repeated or late.
+// Package labeljob holds what void, document and search jobs share. A row says whether work is due,
+// so these jobs may be lost, repeated or late.
 package labeljob
 
 import (
@@ -17,7 +17,7 @@ import (
 type Config struct {
 	// Admit asks to send a request to the account that sold a label. The request must use the returned
 	// context. If the job has to wait, the error snoozes it.
-	Admit func(ctx context.Context, labelID uuid.UUID, carrierName, account string) (context.Context, Permit, error)
+	Admit func(ctx context.Context, id uuid.UUID, carrierName, account string) (context.Context, Permit, error)
 
 	Logger *zap.Logger
 	Now    func() time.Time

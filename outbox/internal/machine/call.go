@@ -17,8 +17,11 @@ func ConcludeCall(before Progress, res carrier.Result, caps carrier.Capabilities
 	}
 	unreadable := res.Unreadable != nil || res.Code == CodeUnusable
 	var streak Streak
-	if unreadable || res.AboutOrder && !res.Renew {
-		streak = before.Streak.add(res.Code + " " + res.Message)
+	switch response := res.Code + " " + res.Message; {
+	case res.FaultMayBeOrder && !before.OthersSold && before.Streak.Response == response:
+		streak = before.Streak // The repeat says nothing about the order, because no other has succeeded.
+	case unreadable, res.FaultMayBeOrder, res.AboutOrder && !res.Renew:
+		streak = before.Streak.add(response)
 	}
 	before.Streak = streak
 
@@ -75,9 +78,9 @@ func concludeNotBought(before Progress, res carrier.Result, caps carrier.Capabil
 		c = doubt(caps, FailureReplayed)
 	case res.AccountFault == carrier.Throttled:
 		c = deferral(AskedToWait, cmp.Or(res.RetryAfter, time.Second))
-	case res.AccountFault != "":
+	case res.AccountFault != "" && (!res.FaultMayBeOrder || before.Streak.Count < maxRepeats):
 		c = deferral(AccountHeld, max(res.RetryAfter, heldDelay))
-	case res.RetryAfter > 0 && before.Deferrals < policy.MaxDeferrals:
+	case res.AccountFault == "" && res.RetryAfter > 0 && before.Deferrals < policy.MaxDeferrals:
 		c = deferral(AskedToWait, res.RetryAfter)
 	case before.Streak.Count >= maxRepeats:
 		c = concludeRejected(before, res, caps, RefusedRepeatedly)

@@ -39,6 +39,15 @@ type Conclusion struct {
 	Label     *carrier.Label
 	LearnedBy string
 
+	// LostNo numbers a Label that is discarded as [ResponseLost]. It is 0 for the intent's own label.
+	LostNo int
+
+	// Search begins a search for the open call, which then replaces the intent's job.
+	Search bool
+
+	// Announced is true if the intent was in manual review already, so that no event is due.
+	Announced bool
+
 	// End, Code and Message explain a rejection or failure to the caller.
 	End           EndReason
 	Code, Message string
@@ -96,6 +105,14 @@ func ConcludeRanked() Conclusion {
 	return Conclusion{State: Pending, Reason: ChoicesRanked, Follow: Later}.note("ranked")
 }
 
+// Discarded returns why the conclusion's label is not delivered, or "".
+func (c Conclusion) Discarded() EndReason {
+	if c.LostNo > 0 {
+		return ResponseLost
+	}
+	return c.End
+}
+
 // Cancel turns a purchase into a cancellation that discards the label.
 func (c Conclusion) Cancel() Conclusion { return c.withdraw(EndCancelled) }
 
@@ -140,12 +157,16 @@ func OverPriceMessage(price carrier.Money) string {
 		price.Decimal(), price.Currency, price.Cents)
 }
 
-// doubt puts an intent in doubt, for lookups if the carrier offers them.
+// doubt puts an intent in doubt, for lookups or a search if the carrier offers them.
 func doubt(caps carrier.Capabilities, reason Reason) Conclusion {
-	if caps.Lookup == nil {
+	switch {
+	case caps.Lookup != nil:
+		return Conclusion{State: InDoubt, SettledBy: SettledByLookup, Reason: reason, Follow: Later}
+	case caps.Search != nil:
+		return Conclusion{State: InDoubt, SettledBy: SettledByLookup, Reason: reason, Search: true, Follow: Stop}
+	default:
 		return review(reason)
 	}
-	return Conclusion{State: InDoubt, SettledBy: SettledByLookup, Reason: reason, Follow: Later}
 }
 
 func review(reason Reason) Conclusion {

@@ -51,6 +51,8 @@ func concludeFailedLookup(before Progress, err error, lookup carrier.Lookup, pol
 	c := lookAgain(LookupFailed, policy.spacing(lookup))
 	if _, held := errors.AsType[*carrier.AccountError](err); held {
 		c.Reason = AccountHeld
+	} else if errors.Is(err, carrier.ErrInconclusive) {
+		c = review(LookupInconclusive)
 	} else if before.FailedLookups+1 >= policy.MaxFailedLookups {
 		c = review(LookupFailed)
 	}

@@ -13,7 +13,8 @@ type Step string
 const (
 	CallStep    Step = "call"    // Send the purchase that the claim has recorded.
 	PrepareStep Step = "prepare" // Quote or create the shipment at no cost, then record and send the purchase.
-	LookupStep  Step = "lookup"  // Search the carrier for the result of an open call.
+	LookupStep  Step = "lookup"  // Look up the result of an open call.
+	SearchStep  Step = "search"  // Hand the open call over to a search, which can prove only a sale.
 	RankStep    Step = "rank"    // Quote the order's choices and sort them by price.
 	IdleStep    Step = "idle"    // Apply [ConcludeIdle] without contacting the carrier.
 	WaitStep    Step = "wait"    // Return after the delay.
@@ -46,10 +47,12 @@ func Next(p Progress, account string, caps carrier.Capabilities, policy Policy) 
 		return Plan{Step: ReviewStep, Reason: AnotherAccount}
 	case repeatable(p, caps):
 		return call(p, SameKeyRepeat)
-	case caps.Lookup == nil:
-		return Plan{Step: ReviewStep, Reason: NothingToAsk}
-	default:
+	case caps.Lookup != nil && (p.WithKey || !caps.Lookup.ByKey):
 		return nextLookup(p, *caps.Lookup, policy)
+	case caps.Search != nil:
+		return Plan{Step: SearchStep, Reason: SearchFirst}
+	default:
+		return Plan{Step: ReviewStep, Reason: NothingToAsk}
 	}
 }
 

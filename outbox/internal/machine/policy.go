@@ -32,6 +32,10 @@ type Policy struct {
 	// MaxDeferrals is the number of Retry-After responses after which they count against MaxCalls.
 	// Account faults never count. Default 500.
 	MaxDeferrals int
+
+	// ReviewAfter is how long a search may take before manual review is requested. The search continues
+	// afterwards. Default 30 s.
+	ReviewAfter time.Duration
 }
 
 const (
@@ -55,6 +59,7 @@ func (p Policy) WithDefaults() Policy {
 	p.MaxDeferrals = cmp.Or(p.MaxDeferrals, 500)
 	p.MaxChargeableCalls = cmp.Or(p.MaxChargeableCalls, 3)
 	p.MaxUnreadableCalls = cmp.Or(p.MaxUnreadableCalls, 2)
+	p.ReviewAfter = cmp.Or(p.ReviewAfter, 30*time.Second)
 	return p
 }
 

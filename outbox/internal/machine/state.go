@@ -30,7 +30,7 @@ func (s State) Final() bool { return s == Purchased || s == Rejected || s == Fai
 // Settler says what resolves an intent in doubt.
 type Settler string
 
-// An intent in doubt is resolved by a job's lookups, or by manual review or an invoice.
+// An intent in doubt is resolved by a job's lookups or searches, or by manual review or an invoice.
 const (
 	SettledByLookup Settler = "lookup"
 	SettledByPerson Settler = "person"
@@ -49,6 +49,10 @@ const (
 	EndUnavailable   EndReason = "unavailable"
 	EndGivenUp       EndReason = "given_up"
 )
+
+// ResponseLost is why a label is discarded while its intent goes on: a search found it, but the carrier
+// cannot print it again.
+const ResponseLost EndReason = "response_lost"
 
 // Reason says why a step was planned or an attempt ended. It appears in the timeline and the log.
 type Reason string
@@ -89,6 +93,19 @@ const (
 	Withdrawn            Reason = "withdrawn"
 	FailedOver           Reason = "failed_over"
 	ChoicesRanked        Reason = "choices_ranked"
+	LookupInconclusive   Reason = "lookup_inconclusive"
+)
+
+// The reasons of a search.
+const (
+	SearchFirst           Reason = "search_first"
+	SearchFoundNone       Reason = "search_found_none"
+	SearchFoundLabel      Reason = "search_found_label"
+	SearchPostponed       Reason = "search_postponed"
+	SearchesSpent         Reason = "searches_spent"
+	CancellingLostLabel   Reason = "cancelling_lost_label"
+	LostLabelCancelled    Reason = "lost_label_cancelled"
+	LostLabelNotCancelled Reason = "lost_label_not_cancelled"
 )
 
 // Progress is everything about an intent that decisions depend on. Times are the database's.
@@ -127,7 +144,8 @@ type Progress struct {
 	// Sold is true if a label arrived too late to be stored and no operator has dismissed it.
 	Sold bool
 
-	// Dismissed lists, by [LabelKey], the labels that were known when an operator ordered another call.
+	// Dismissed lists, by [LabelKey], the labels that were known when an operator ordered another call,
+	// and those that were discarded after a search.
 	Dismissed []string
 
 	// Cancelled and BuyBy withdraw the order: no new purchase starts. BuyBy may be zero.
@@ -143,6 +161,10 @@ type Progress struct {
 
 	// CanVoid is true if the carrier can void labels.
 	CanVoid bool
+
+	// OthersSold is true if the account has recovered from a fault, by selling another order's label,
+	// since this intent's last call. It is read only when a response needs it.
+	OthersSold bool
 }
 
 // Streak counts identical consecutive responses.

@@ -48,6 +48,12 @@ type Intent struct {
 
 	// Erased is true once the intent's personal data has been removed.
 	Erased bool
+
+	// Settleable is true if the intent is in manual review or being searched for.
+	Settleable bool
+
+	// NextSearch is when the search for a lost purchase takes its next step, or nil if none is running.
+	NextSearch *time.Time
 }
 
 // FieldList is a space-separated list of JSON pointers.
@@ -61,6 +67,14 @@ const HoldColumn = `coalesce(CASE WHEN i.finished_at IS NULL THEN (
 	SELECT nullif(` + accountstate.StateSQL + `, 'active') FROM carrier_accounts AS a WHERE a.carrier = i.carrier
 ) END, '')`
 
+// nextSearch selects [Intent.NextSearch] for an intent i.
+const nextSearch = `CASE WHEN i.state = 'in_doubt' THEN (
+	SELECT s.next_at FROM intent_searches AS s WHERE s.intent_id = i.intent_id AND s.calls = i.calls
+) END`
+
+// Settleable selects [Intent.Settleable] for an intent i.
+const Settleable = `(i.settled_by IS NOT DISTINCT FROM 'person' OR ` + nextSearch + ` IS NOT NULL)`
+
 const lastEntry = ` FROM carrier_calls AS c WHERE c.intent_id = i.intent_id AND c.kind <> 'void' ORDER BY c.call_id + 0 DESC LIMIT 1`
 
 const intentColumns = ParcelColumns + `,
@@ -68,11 +82,12 @@ const intentColumns = ParcelColumns + `,
 	coalesce(i.label_id, '00000000-0000-0000-0000-000000000000'),
 	coalesce(i.carrier_code, ''), coalesce(i.carrier_message, ''), i.created_at, i.finished_at,
 	coalesce(i.end_reason, ''),
-	coalesce(CASE WHEN i.state = 'rejected' THEN (SELECT l.label_id FROM labels AS l WHERE l.intent_id = i.intent_id) END,
-		'00000000-0000-0000-0000-000000000000'),
+	coalesce(CASE WHEN i.state = 'rejected' THEN (
+		SELECT l.label_id FROM labels AS l WHERE l.intent_id = i.intent_id ORDER BY l.lost_no LIMIT 1
+	) END, '00000000-0000-0000-0000-000000000000'),
 	coalesce((SELECT c.reason` + lastEntry + `), ''), coalesce((SELECT c.carrier_code` + lastEntry + `), ''),
 	` + HoldColumn + `,
-	i.cancelled_by IS NOT NULL, i.buy_by, i.normalized, i.erased_at IS NOT NULL`
+	i.cancelled_by IS NOT NULL, i.buy_by, i.normalized, i.erased_at IS NOT NULL, ` + Settleable + `, ` + nextSearch
 
 func scanIntent(row pgx.CollectableRow) (Intent, error) {
 	var i Intent
@@ -80,6 +95,6 @@ func scanIntent(row pgx.CollectableRow) (Intent, error) {
 		&i.ID, &i.CallerID, &i.Carrier, &i.Reference, &i.State, &i.SettledBy, &i.Attempts, &i.Calls, &i.LabelID,
 		&i.CarrierCode, &i.CarrierMessage, &i.CreatedAt, &i.FinishedAt,
 		&i.End, &i.DiscardedLabelID, &i.LastReason, &i.LastCode, &i.Hold,
-		&i.CancelRequested, &i.BuyBy, &i.Normalized, &i.Erased)...)
+		&i.CancelRequested, &i.BuyBy, &i.Normalized, &i.Erased, &i.Settleable, &i.NextSearch)...)
 	return i, err
 }

@@ -35,6 +35,9 @@ type Label struct {
 	// Discarded says why the label was charged but not delivered to the caller, or is empty.
 	Discarded machine.EndReason
 
+	// Warning is a code if the label lacks something that was ordered; see [carrier.Label.Warning].
+	Warning string
+
 	// The remaining fields can change after the purchase and are not part of the saved response.
 	VoidState string
 
@@ -75,6 +78,7 @@ type labelBody struct {
 	BoughtAt     time.Time         `json:"bought_at"`
 	Test         bool              `json:"test,omitzero"`
 	Discarded    machine.EndReason `json:"discarded,omitzero"`
+	Warning      string            `json:"warning,omitzero"`
 
 	Changeable *changeable `json:",embed"`
 }
@@ -111,6 +115,7 @@ func (l *Label) body() labelBody {
 		CostUnknown:  l.CostUnknown,
 		Test:         l.Test,
 		Discarded:    l.Discarded,
+		Warning:      l.Warning,
 		Currency:     l.Currency,
 		LabelFormat:  l.Format,
 		Document:     "/v1/labels/" + l.ID.String() + "/document",
@@ -157,7 +162,7 @@ const LabelColumns = `
 	coalesce(l.tracking_no, ''), coalesce(l.cost_cents, 0), coalesce(l.currency, ''),
 	coalesce(l.label_format, ''), coalesce(l.bought_at, 'epoch'), coalesce(l.caller_id, ''),
 	coalesce(l.shop, ''), coalesce(l.order_text, ''), coalesce(l.order_quoted, false),
-	coalesce(l.cost_unknown, false), coalesce(l.test_mode, false), coalesce(l.discarded, '')`
+	coalesce(l.cost_unknown, false), coalesce(l.test_mode, false), coalesce(l.discarded, ''), coalesce(l.warning, '')`
 
 // LabelTargets returns the scan targets of [LabelColumns].
 func LabelTargets(l *Label) []any {
@@ -165,7 +170,7 @@ func LabelTargets(l *Label) []any {
 		&l.ID, &l.IntentID, &l.Parcel.OrderID, &l.Parcel.ParcelNo, &l.Parcel.LabelVersion,
 		&l.Carrier, &l.Account, &l.Service, &l.TrackingNo, &l.CostCents, &l.Currency,
 		&l.Format, &l.BoughtAt, &l.CallerID,
-		&l.Parcel.Shop, &l.Parcel.OrderText, &l.Parcel.Quoted, &l.CostUnknown, &l.Test, &l.Discarded,
+		&l.Parcel.Shop, &l.Parcel.OrderText, &l.Parcel.Quoted, &l.CostUnknown, &l.Test, &l.Discarded, &l.Warning,
 	}
 }
 

@@ -45,7 +45,7 @@ func (r *Reader) Labels(ctx context.Context, callerID string, f LabelFilter, pag
 	return listed(ctx, r, l, page, CurrentColumns, scanLabel)
 }
 
-// AllDiscardedLabels returns a page of the labels that were charged for rejected intents.
+// AllDiscardedLabels returns a page of the labels that were charged but not delivered.
 func (r *Reader) AllDiscardedLabels(ctx context.Context, f LabelFilter, page Page) ([]Label, bool, error) {
 	l := labelListing(nil, f)
 	l.where("discarded IS NOT NULL")

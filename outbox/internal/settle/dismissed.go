@@ -3,9 +3,10 @@ package settle
 import "waybill/carrier"
 
 // A TryAgain verdict dismisses the labels that were known before it: the operator has dealt with them,
-// and they say nothing about later calls. These functions return SQL, given SQL for an intent's id.
+// and they say nothing about later calls. So does discarding a label after a search. These functions
+// return SQL, given SQL for an intent's id.
 
-// labelKey is machine.LabelKey for a row c of carrier_calls, or NULL if it has no label.
+// labelKey is machine.LabelKey for a row c of carrier_calls or labels, or NULL if it has no label.
 const labelKey = `(c.carrier_label_id || ' ' || coalesce(c.tracking_no, ''))`
 
 // lastTryAgain selects the call_id of the latest TryAgain verdict, or NULL.
@@ -17,7 +18,17 @@ func lastTryAgain(intentID string) string {
 // DismissedLabels selects the machine.LabelKey of each dismissed label.
 func DismissedLabels(intentID string) string {
 	return `SELECT ` + labelKey + ` FROM carrier_calls AS c
-		WHERE c.intent_id = ` + intentID + ` AND c.carrier_label_id IS NOT NULL AND c.call_id < (` + lastTryAgain(intentID) + `)`
+		WHERE c.intent_id = ` + intentID + ` AND c.carrier_label_id IS NOT NULL AND c.call_id < (` + lastTryAgain(intentID) + `)
+		UNION ALL
+		SELECT ` + labelKey + ` FROM labels AS c WHERE c.intent_id = ` + intentID + ` AND c.lost_no > 0`
+}
+
+// SeenLabels selects the tracking numbers of the live labels in the timeline that are not dismissed.
+func SeenLabels(intentID string) string {
+	return `SELECT seen.tracking_no FROM (
+		SELECT c.tracking_no, ` + labelKey + ` AS key FROM carrier_calls AS c
+		WHERE c.intent_id = ` + intentID + ` AND c.tracking_no IS NOT NULL AND c.outcome <> 'found_void'
+	) AS seen WHERE seen.key <> ALL (ARRAY(` + DismissedLabels(intentID) + `))`
 }
 
 // sold is true if a row c of carrier_calls meets the condition and has a label that is not dismissed.
@@ -32,13 +43,16 @@ func sold(intentID, condition string) string {
 // SoldLate is true if an attempt that had lost its lease reported a label that is not dismissed.
 func SoldLate(intentID string) string { return sold(intentID, `c.reason = 'lost_lease'`) }
 
-// keyUsedUp is true if the current carrier key can only replay a known label or a key mismatch. Attempts
-// that lost their lease are ignored, because they may have used an earlier key.
+// keyUsedUp is true if the current carrier key can only replay a known or cancelled label, or a key
+// mismatch. Attempts that lost their lease are ignored, because they may have used an earlier key.
 func keyUsedUp(intentID string) string {
 	return `EXISTS (
 		SELECT 1 FROM carrier_calls AS c
-		WHERE c.intent_id = ` + intentID + ` AND c.kind = 'buy' AND c.reason <> 'lost_lease'
+		WHERE c.intent_id = ` + intentID + ` AND c.reason <> 'lost_lease'
 			AND c.call_id > coalesce((` + lastTryAgain(intentID) + `), 0)
-			AND (c.tracking_no IS NOT NULL OR c.carrier_code = '` + carrier.CodeKeyMismatch + `')
+			AND (
+				c.kind = 'buy' AND (c.tracking_no IS NOT NULL OR c.carrier_code = '` + carrier.CodeKeyMismatch + `')
+				OR c.outcome = 'found_void'
+			)
 	)`
 }

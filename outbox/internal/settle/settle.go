@@ -14,6 +14,7 @@ import (
 	"waybill/outbox/internal/admission"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
 
@@ -59,12 +60,7 @@ func (svc Service) Settle(ctx context.Context, key SettlementKey, s Settlement) 
 	// A client that disconnects must not interrupt a COMMIT that is waiting for a standby.
 	err = svc.Txn.InTx(context.WithoutCancel(ctx), "settle", func(ctx context.Context, tx pgx.Tx) error {
 		settled = Settled{IntentID: s.IntentID, Verdict: s.Verdict, LabelID: d.LabelID}
-		// The key of a finished intent may be purged. Then nothing is locked, and apply refuses.
-		if _, err := tx.Exec(ctx, `
-			SELECT FROM label_intents AS i
-			JOIN idempotency_keys AS k ON k.caller_id = i.caller_id AND k.idem_key = i.idem_key
-			WHERE i.intent_id = $1
-			FOR UPDATE OF k`, s.IntentID); err != nil {
+		if err := Lock(ctx, tx, s.IntentID); err != nil {
 			return err
 		}
 		if used, err := key.load(ctx, tx, d.Token, &settled); used || err != nil {
@@ -84,13 +80,23 @@ func (svc Service) Settle(ctx context.Context, key SettlementKey, s Settlement) 
 	return settled, fault.Point(ctx, "settle", "before_answer")
 }
 
+// Lock locks an intent's key. A finished intent's key may have been purged, and then nothing is locked.
+func Lock(ctx context.Context, tx pgx.Tx, intentID uuid.UUID) error {
+	_, err := tx.Exec(ctx, `
+		SELECT FROM label_intents AS i
+		JOIN idempotency_keys AS k ON k.caller_id = i.caller_id AND k.idem_key = i.idem_key
+		WHERE i.intent_id = $1
+		FOR UPDATE OF k`, intentID)
+	return err
+}
+
 // apply reads the intent after its key is locked, to see the changes of the lock's previous holder.
 func (svc Service) apply(ctx context.Context, tx pgx.Tx, s Settlement, d Decision) error {
 	var inReview, applied, usedUp bool
 	var carrierName string
 	err := tx.QueryRow(ctx, `
 		SELECT
-			i.state = 'in_doubt' AND i.settled_by = 'person' AND $3 IN (0, i.attempts),
+			`+query.Settleable+` AND $3 IN (0, i.attempts),
 			EXISTS (SELECT FROM carrier_calls AS c WHERE c.intent_id = i.intent_id AND c.lease_token = $2),
 			CASE WHEN i.called_with_key THEN `+keyUsedUp("i.intent_id")+` ELSE `+sold("i.intent_id", "true")+` END,
 			-- The label is dated at the call, as it is on the carrier's invoice.

@@ -1,4 +1,4 @@
-// Package settle applies an operator's or an invoice's verdict to an intent in manual review. It owns
+// Package settle applies an operator's or an invoice's verdict to an intent in doubt. It owns
 // the settlement keys and the rules on dismissed labels. It never calls a carrier.
 package settle
 

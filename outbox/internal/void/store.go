@@ -33,6 +33,7 @@ type pending struct {
 
 	overdue    bool // It was requested more than retryFor ago.
 	tooLate    bool // It was requested when the carrier may have reused the label's id.
+	lost       bool // The label was found by a search. Its caller never had it, and gets no event.
 	sentBefore bool // The timeline has an earlier attempt, possibly from another job.
 }
 
@@ -48,12 +49,12 @@ func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
 			coalesce(i.remote_id, ''), l.void_requested_at < now() - make_interval(secs => $2),
 			l.void_requested_at > `+labelid.LatestSale+` + make_interval(secs => $3),
 			EXISTS (SELECT 1 FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.kind = 'void'),
-			greatest(now() - l.bought_at, '1 microsecond'), coalesce(i.trace_parent, '')
+			greatest(now() - l.bought_at, '1 microsecond'), coalesce(i.trace_parent, ''), l.lost_no > 0
 		FROM labels AS l
 		JOIN label_intents AS i USING (intent_id)
 		WHERE l.label_id = $1 AND l.void_state = 'requested'`, labelID, retryFor.Seconds(), labelid.UniqueFor.Seconds()).Scan(
 		&p.intentID, &caller, &key, &p.account, &p.request.LabelID, &p.query.Reference,
-		&p.query.RemoteID, &p.overdue, &p.tooLate, &p.sentBefore, &p.request.Age, &p.traceParent)
+		&p.query.RemoteID, &p.overdue, &p.tooLate, &p.sentBefore, &p.request.Age, &p.traceParent, &p.lost)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}
@@ -88,7 +89,7 @@ func (s store) record(ctx context.Context, p *pending, state, reason string, res
 		_, err = tx.Exec(ctx, `
 			INSERT INTO carrier_calls (intent_id, kind, outcome, reason, carrier_code, carrier_message)
 			VALUES ($1, 'void', $2, $3, $4, $5)`, p.intentID, string(result.State), reason, code, message)
-		if err != nil || state == Requested {
+		if err != nil || state == Requested || p.lost {
 			return err
 		}
 		return events.Publish(ctx, tx, s.river, []uuid.UUID{p.intentID}, []string{eventTypes[state]})

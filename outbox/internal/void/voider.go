@@ -91,9 +91,9 @@ func (v *Voider) Work(ctx context.Context, job *river.Job[jobs.VoidLabel]) error
 }
 
 // alreadyVoided looks the label up before a repeat, because the adapter might take the carrier's
-// "already voided" for a refusal.
+// "already voided" for a refusal. A lookup by key does not name a voided label.
 func alreadyVoided(ctx context.Context, permit labeljob.Permit, p *pending) bool {
-	if permit.Carrier.Capabilities().Lookup == nil {
+	if lookup := permit.Carrier.Capabilities().Lookup; lookup == nil || lookup.ByKey {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, permit.Timeout/2) // A lookup that hangs must not block the void.

@@ -1,0 +1,177 @@
+package machine
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"waybill/carrier"
+)
+
+// searchSchedule lists when a search is repeated, counted from the first. Carriers do not state how
+// long a new label takes to appear, so the intervals grow until a day has passed.
+var searchSchedule = []time.Duration{
+	2 * time.Second, 10 * time.Second, 30 * time.Second, 2 * time.Minute, 10 * time.Minute,
+	30 * time.Minute, 2 * time.Hour, 6 * time.Hour, 24 * time.Hour,
+}
+
+// Search is everything about the search for an open call that decisions depend on.
+type Search struct {
+	// Elapsed is the time since the search began.
+	Elapsed time.Duration
+
+	// SettledBy is SettledByPerson once manual review has been requested.
+	SettledBy Settler
+
+	OpenCalls             int
+	Cancelled, Unreadable bool
+
+	// Restored is true if the intent's history may be incomplete, because the database was restored.
+	// A label that is found may then be on a parcel already.
+	Restored bool
+
+	// Lost counts the intent's labels that were discarded after a search.
+	Lost int
+
+	// Seen lists the tracking numbers that responses have shown, and Dismissed the labels, by
+	// [LabelKey], that have been dealt with. The two do not overlap.
+	Seen, Dismissed []string
+}
+
+// SearchConclusion is the change that one step of a search makes.
+type SearchConclusion struct {
+	Conclusion
+
+	// Again is the delay before the next step. Zero ends the search.
+	Again time.Duration
+
+	// Matched is true if a live label was found, which outdates any verdict that is being prepared.
+	Matched bool
+}
+
+// Live returns the labels of a search that are neither cancelled nor dismissed.
+func (s Search) Live(found []carrier.Label) []carrier.Label {
+	return slices.DeleteFunc(slices.Clone(found), func(l carrier.Label) bool { return l.Voided || s.dismissed(l) })
+}
+
+func (s Search) dismissed(l carrier.Label) bool { return slices.Contains(s.Dismissed, LabelKey(l)) }
+
+// ConcludeSearch interprets the result of a search. No result closes the open call without a label.
+func ConcludeSearch(
+	s Search, ship carrier.Shipment, ref string, found []carrier.Label, err error, caps carrier.Search, policy Policy,
+) SearchConclusion {
+	live := s.Live(found)
+	if len(live) == 0 {
+		miss := Evidence{Kind: "find", Outcome: "none", Reason: SearchFoundNone}
+		if i := slices.IndexFunc(found, func(l carrier.Label) bool { return l.Voided && !s.dismissed(l) }); i >= 0 {
+			miss.Outcome, miss.Reason, miss.Label = "found_void", LookupFoundVoided, &found[i]
+		} else if err != nil {
+			miss.Outcome, miss.Reason, miss.Message = "failed", LookupFailed, err.Error()
+		}
+		return s.searchAgain(policy, miss)
+	}
+	label := &live[0]
+	var c SearchConclusion
+	switch {
+	case len(live) > 1 || slices.ContainsFunc(s.Seen, func(no string) bool { return no != label.TrackingNo }):
+		c = s.end(LookupFoundSeveral)
+	case !matches(ship, ref, label):
+		c = s.end(LookupFoundOther)
+	case errors.Is(err, carrier.ErrInconclusive):
+		c = s.end(SearchFoundLabel)
+	case caps.Reprints || s.Cancelled: // A cancelled order's label is discarded and voided.
+		c.Conclusion = Conclusion{State: Purchased, Label: label, LearnedBy: LearnedByLookup, Closes: 1, Reason: FoundByLookup}
+	case !caps.Replace || s.Restored || s.OpenCalls > 1 || s.Lost+1 >= policy.chargeableCalls(s.Unreadable):
+		c = s.end(SearchFoundLabel)
+	default:
+		c = s.wait(CancellingLostLabel, minCancelPoll, policy)
+		c.Label, c.LearnedBy, c.LostNo = label, LearnedByLookup, s.Lost+1
+	}
+	for i := range live {
+		c.Evidence = append(c.Evidence, Evidence{Kind: "find", Outcome: "found", Reason: c.Reason, Label: &live[i]})
+	}
+	c.Matched = true
+	return c
+}
+
+// ConcludeTaken replaces a conclusion whose label is already stored for another intent.
+func (s Search) ConcludeTaken(l *carrier.Label) SearchConclusion {
+	c := s.end(LookupFoundOther)
+	c.Evidence = []Evidence{{Kind: "find", Outcome: "found", Reason: c.Reason, Label: l}}
+	return c
+}
+
+// ConcludePostponed keeps to the schedule when a search could not be sent.
+func (s Search) ConcludePostponed(why string, policy Policy) SearchConclusion {
+	return s.searchAgain(policy, Evidence{Kind: "find", Outcome: "failed", Reason: SearchPostponed, Message: why})
+}
+
+// ConcludeUnsearchable ends a search at an account that no longer offers one.
+func (s Search) ConcludeUnsearchable() SearchConclusion { return s.end(NothingToAsk).noted("review") }
+
+// Cancellation is the progress of a lost label's void.
+type Cancellation int
+
+// A cancellation fails if the carrier refuses it or never confirms it.
+const (
+	CancellationPending Cancellation = iota
+	CancellationConfirmed
+	CancellationFailed
+)
+
+// The void of a lost label is checked at intervals that grow from the first of these to the second.
+const (
+	minCancelPoll = 500 * time.Millisecond
+	maxCancelPoll = time.Minute
+)
+
+// ConcludeCancellation decides about an intent whose lost label has been void-requested for the given
+// time. Only the carrier's confirmation closes the call, and so allows a replacement.
+func (s Search) ConcludeCancellation(state Cancellation, waited time.Duration, policy Policy) SearchConclusion {
+	switch {
+	case s.Restored: // The replacement may have been bought after the backup.
+		return s.end(LostWithRestore).noted("review")
+	case state == CancellationConfirmed:
+		c := SearchConclusion{Conclusion: Conclusion{State: Pending, Reason: LostLabelCancelled, Closes: 1, Renew: true}}
+		return c.noted("replace")
+	case state == CancellationFailed:
+		return s.end(LostLabelNotCancelled).noted("review")
+	default:
+		return s.wait(CancellingLostLabel, min(max(waited/10, minCancelPoll), maxCancelPoll), policy)
+	}
+}
+
+// searchAgain records a search without a match and plans the next.
+func (s Search) searchAgain(policy Policy, result Evidence) SearchConclusion {
+	i := slices.IndexFunc(searchSchedule, func(at time.Duration) bool { return at > s.Elapsed })
+	if i < 0 {
+		c := s.end(SearchesSpent)
+		c.Evidence = []Evidence{result}
+		return c.noted("review")
+	}
+	c := s.wait(result.Reason, searchSchedule[i]-s.Elapsed, policy)
+	c.Evidence = []Evidence{result}
+	return c
+}
+
+// wait keeps the intent in doubt until the next step, and requests manual review when that is due.
+func (s Search) wait(reason Reason, delay time.Duration, policy Policy) SearchConclusion {
+	c := s.end(reason)
+	c.Again = delay
+	if left := policy.ReviewAfter - s.Elapsed; left > 0 && s.SettledBy != SettledByPerson {
+		c.SettledBy, c.Again = SettledByLookup, min(delay, left)
+	}
+	return c
+}
+
+// end stops the search and leaves the intent in manual review.
+func (s Search) end(reason Reason) SearchConclusion {
+	c := SearchConclusion{Conclusion: review(reason)}
+	c.Announced = s.SettledBy == SettledByPerson
+	return c
+}
+
+func (c SearchConclusion) noted(outcome string) SearchConclusion {
+	c.Conclusion = c.note(outcome)
+	return c
+}

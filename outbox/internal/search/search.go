@@ -1,0 +1,43 @@
+// Package search looks for purchases whose response was lost, at carriers that can prove only that a
+// label exists. It owns the table intent_searches. The decisions are in package machine.
+//
+// A search buys nothing and takes no lease, so an operator can settle the intent at any time. Each step
+// is stored under the lock of the intent's key, and only if the intent is still in the same doubt.
+package search
+
+import (
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox/internal/jobs"
+)
+
+// Starts collects the intents of a batch whose open call is to be searched for.
+type Starts struct {
+	// Jobs must be inserted in the transaction that sends the batch.
+	Jobs []jobs.SearchLabel
+}
+
+// Add records an intent whose key is locked.
+func (s *Starts) Add(intentID uuid.UUID, carrierName string) {
+	s.Jobs = append(s.Jobs, jobs.SearchLabel{IntentID: intentID, Carrier: carrierName})
+}
+
+// Queue puts the intents in doubt and begins their searches, unless one is running for the same call.
+// It must follow the batch's other changes to these intents.
+func (s *Starts) Queue(batch *pgx.Batch) {
+	for _, job := range s.Jobs {
+		batch.Queue(`
+			WITH i AS (
+				UPDATE label_intents SET state = 'in_doubt', settled_by = 'lookup'
+				WHERE intent_id = $1
+				RETURNING intent_id, carrier, calls
+			)
+			INSERT INTO intent_searches AS s (intent_id, carrier, calls, began_at, next_at)
+			SELECT intent_id, carrier, calls, now(), now() FROM i
+			ON CONFLICT (intent_id) DO UPDATE
+			SET carrier = excluded.carrier, calls = excluded.calls, began_at = now(), next_at = now(),
+				steps = s.steps + 1, lost_label_id = NULL
+			WHERE s.calls <> excluded.calls OR s.next_at IS NULL`, job.IntentID)
+	}
+}

@@ -1,0 +1,117 @@
+package search
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
+
+	"waybill/carrier"
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/labelid"
+	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/settle"
+	"waybill/outbox/internal/txn"
+)
+
+// Store saves the steps of searches. All fields are required.
+type Store struct {
+	Txn    txn.Runner
+	River  *river.Client[pgx.Tx]
+	Policy machine.Policy
+
+	// Guard fails if the database may have lost commits. A label that is found may then be in use.
+	Guard func(context.Context, pgx.Tx) error
+
+	// Complete stores a decision like the result of a purchase attempt. The intent's key is locked.
+	Complete func(context.Context, pgx.Tx, settle.Decision) error
+}
+
+// save commits one step: the timeline, the intent's new state, its label and the next step's time. It
+// decides on the state that it reads under the lock. A step that is already stored changes nothing.
+func (st Store) save(ctx context.Context, before *state, r result) (concl machine.SearchConclusion, err error) {
+	d := settle.Decision{IntentID: before.intentID, Token: uuid.New(), Account: before.account, BoughtAt: before.since}
+	if d.LabelID, err = uuid.NewV7(); err != nil {
+		return concl, fmt.Errorf("making a label id: %w", err)
+	}
+	err = st.Txn.InTx(ctx, "search", func(ctx context.Context, tx pgx.Tx) error {
+		if err := st.Guard(ctx, tx); err != nil {
+			return err
+		}
+		if err := settle.Lock(ctx, tx, d.IntentID); err != nil {
+			return err
+		}
+		s, err := load(ctx, tx, d.IntentID)
+		if err != nil || s == nil || s.steps != before.steps {
+			return err
+		}
+		if !s.current {
+			return endObsolete(ctx, tx, s, r.found)
+		}
+		concl = r.conclude(s, st.Policy)
+		if concl, err = checkLabel(ctx, tx, s, concl); err != nil {
+			return err
+		}
+		d.Conclusion = concl.Conclusion
+		if err := st.Complete(ctx, tx, d); err != nil {
+			return err
+		}
+		return st.schedule(ctx, tx, s, concl, d.LabelID)
+	})
+	return concl, err
+}
+
+// checkLabel asks for manual review if the label that was found belongs to another intent.
+func checkLabel(ctx context.Context, tx pgx.Tx, s *state, c machine.SearchConclusion) (machine.SearchConclusion, error) {
+	if c.Label == nil {
+		return c, nil
+	}
+	sale := labelid.Sale{IntentID: s.intentID, Carrier: s.carrier, Account: s.account, Label: c.Label, At: s.since}
+	if _, err := sale.Release(ctx, tx); err != nil {
+		return c, err
+	}
+	taken, err := sale.Taken(ctx, tx)
+	if taken {
+		c = s.ConcludeTaken(c.Label)
+	}
+	return c, err
+}
+
+// schedule stores what follows a step: another step, the replacement's purchase, or nothing.
+func (st Store) schedule(ctx context.Context, tx pgx.Tx, s *state, c machine.SearchConclusion, labelID uuid.UUID) error {
+	_, err := tx.Exec(ctx, `
+		WITH outdated AS (
+			UPDATE label_intents SET attempts = attempts + 1 WHERE intent_id = $1 AND finished_at IS NULL AND $4
+		)
+		UPDATE intent_searches
+		SET steps = steps + 1,
+			next_at = clock_timestamp() + make_interval(secs => nullif($2::float8, 0)),
+			lost_label_id = coalesce($3, lost_label_id)
+		WHERE intent_id = $1`,
+		s.intentID, c.Again.Seconds(), uuid.NullUUID{UUID: labelID, Valid: c.LostNo > 0}, c.Matched)
+	if err != nil || c.State != machine.Pending {
+		return err
+	}
+	return jobs.Insert(ctx, tx, st.River, []jobs.BuyLabel{{IntentID: s.intentID, Carrier: s.carrier}})
+}
+
+// endObsolete ends the search of an intent that has been settled. Labels that it found in the meantime
+// are recorded like late responses, which stops a retry that has not begun and informs reconciliation.
+func endObsolete(ctx context.Context, tx pgx.Tx, s *state, found []carrier.Label) error {
+	reason := "lost_lease"
+	if s.finished {
+		reason = "too_late"
+	}
+	batch := &pgx.Batch{}
+	for _, l := range s.Live(found) {
+		batch.Queue(`
+			INSERT INTO carrier_calls (intent_id, kind, outcome, reason, carrier_label_id, tracking_no)
+			SELECT $1, 'buy', 'bought', $2, $3, $4
+			WHERE NOT EXISTS (SELECT FROM labels WHERE intent_id = $1 AND tracking_no = $4)`,
+			s.intentID, reason, carrier.Sanitise(l.ID), carrier.Sanitise(l.TrackingNo))
+	}
+	batch.Queue(`UPDATE intent_searches SET steps = steps + 1, next_at = NULL WHERE intent_id = $1`, s.intentID)
+	return tx.SendBatch(ctx, batch).Close()
+}

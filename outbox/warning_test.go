@@ -1,0 +1,30 @@
+package outbox
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+)
+
+func TestLabelWarningIsStoredAndCounted(t *testing.T) {
+	t.Parallel()
+	b := setup(t, carrier.Capabilities{})
+	order, id := b.accepted()
+	b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Bought, Label: &carrier.Label{
+		ID: "L1", TrackingNo: "T1", Service: order.Shipment.Service, Cost: carrier.Money{Cents: 600, Currency: "USD"},
+		Document: carrier.Document{Format: order.Shipment.Format, Content: []byte("%PDF")}, Warning: carrier.WarningDutiesNotPrepaid,
+	}}})
+	require.NoError(t, b.work(id))
+
+	var saved string
+	require.NoError(t, b.db.QueryRow(t.Context(), `SELECT convert_from(response_body, 'UTF8') FROM idempotency_keys`).Scan(&saved))
+	require.Contains(t, saved, `"warning":"duties_not_prepaid"`)
+	intent, err := b.box.AnyIntent(t.Context(), id)
+	require.NoError(t, err)
+	label, err := b.box.AnyLabel(t.Context(), intent.LabelID)
+	require.NoError(t, err)
+	require.Equal(t, carrier.WarningDutiesNotPrepaid, label.Warning)
+	require.InDelta(t, 1, value(b.box.cfg.Metrics.warnings.WithLabelValues("sim", label.Warning)), 0)
+}
