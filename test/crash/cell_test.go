@@ -199,7 +199,7 @@ func (st *stage) play(c cell) outcome {
 		o.failure += "\n" + log.String()
 	}
 	s.listener.server.Close()
-	for _, sql := range []string{`DELETE FROM river_job`, `DELETE FROM recoveries`, `DELETE FROM carrier_accounts`, `DELETE FROM webhook_endpoints`, `DELETE FROM webhook_deliveries`} {
+	for _, sql := range []string{`DELETE FROM river_job`, `DELETE FROM intent_searches`, `DELETE FROM recoveries`, `DELETE FROM carrier_accounts`, `DELETE FROM webhook_endpoints`, `DELETE FROM webhook_deliveries`} {
 		if _, err := st.db.Exec(ctx, sql); err != nil {
 			o.failure += "\n" + err.Error()
 		}

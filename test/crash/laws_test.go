@@ -43,15 +43,16 @@ func (s *story) requireLaws() {
 	s.requireEvents(e)
 	r.Zero(s.count(`SELECT count(*) FROM river_job WHERE state NOT IN ('completed', 'cancelled', 'discarded')`),
 		"L1: a job is left over")
+	r.Zero(s.count(`SELECT count(*) FROM intent_searches WHERE next_at IS NOT NULL`), "L1: a search is left over")
 }
 
 func (s *story) end() end {
 	rows, err := s.db.Query(ctx, `
 		SELECT
 			i.intent_id, i.state, i.reference, k.lease_token IS NOT NULL,
-			(SELECT count(*) FROM labels AS l WHERE l.intent_id = i.intent_id),
-			coalesce((SELECT max(l.carrier_label_id) FROM labels AS l WHERE l.intent_id = i.intent_id), ''),
-			coalesce((SELECT sum(l.cost_cents) FROM labels AS l WHERE l.intent_id = i.intent_id), 0)::bigint,
+			(SELECT count(*) FROM labels AS l WHERE l.intent_id = i.intent_id AND l.lost_no = 0),
+			coalesce((SELECT max(l.carrier_label_id) FROM labels AS l WHERE l.intent_id = i.intent_id AND l.lost_no = 0), ''),
+			coalesce((SELECT sum(l.cost_cents) FROM labels AS l WHERE l.intent_id = i.intent_id AND l.lost_no = 0), 0)::bigint,
 			i.finished_at IS NOT NULL
 		FROM label_intents AS i
 		LEFT JOIN idempotency_keys AS k ON k.caller_id = i.caller_id AND k.idem_key = i.idem_key
@@ -65,9 +66,15 @@ func (s *story) end() end {
 func (s *story) requireLedger(e end) {
 	r := s.require()
 	sold, calls := s.witness.ledger()
+	replaced := len(s.lostLabels())
+	r.False(s.cancelling(), "L2: a lost label is still live")
+	r.False(s.witness.soldTwice(), "L2: a label was sold before the void of the previous one was confirmed")
 	var charged int64
 	for reference, labels := range sold {
 		r.Equal(e.Reference, reference, "L3: a charge that we do not know of")
+		if labels = s.kept(labels); len(labels) == 0 {
+			continue
+		}
 		r.Len(labels, 1, "L2: charged twice")
 		r.Equal(labels[0].ID, e.Label, "L3: a charge without its label")
 		charged += labels[0].Cost.Cents
@@ -91,9 +98,9 @@ func (s *story) requireLedger(e end) {
 	r.Equal(1, s.count(`SELECT count(*) FROM labels WHERE caller_id = $1 AND label_version = 1 AND void_state = $2`, s.caller, first),
 		"the label before is void if, and only if, the next was bought")
 	r.False(s.witness.voidedEarly(), "the label before was void before the next was sold")
-	r.Equal(2*e.Labels, s.witness.voided(), "L5: the carrier and we disagree on what is void")
+	r.Equal(2*e.Labels+replaced, s.witness.voided(), "L5: the carrier and we disagree on what is void")
 	if s.class == string(carrier.Blind) {
-		r.LessOrEqual(calls, max(1+s.deferred, s.tryAgain+1), "L2: a blind carrier was called again after an unknown")
+		r.LessOrEqual(calls, max(1+s.deferred, s.tryAgain+1)+replaced, "L2: a blind carrier was called again after an unknown")
 	}
 }
 

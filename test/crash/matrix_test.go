@@ -97,7 +97,7 @@ func TestEveryPoint(t *testing.T) {
 	var whole []cell
 	for class := range classes {
 		for name, sc := range scenarios {
-			if *full || sc.quickClass == class {
+			if *full && sc.caps == nil || sc.quickClass == class {
 				whole = append(whole, cell{class: class, script: name, way: way{name: "unbroken"}})
 			}
 		}
@@ -118,7 +118,7 @@ func TestEveryPoint(t *testing.T) {
 			if varied && !sc.covers(h) {
 				continue
 			}
-			if !h.alike() || hardest && h.n == 1 { // Once in each class says all of them.
+			if varied || !h.alike() || hardest && h.n == 1 { // Once in each class says all of them.
 				cells = append(cells, broken(o.cell, h)...)
 			}
 		}
@@ -199,6 +199,25 @@ func TestSleepersMeet(t *testing.T) {
 	}
 	outcomes := playPairs(t, whole, crossed, chosen)
 	t.Logf("%d ordered pairs of sleepers:\n%sin %s", len(outcomes), table(outcomes), time.Since(began).Round(time.Second))
+}
+
+// TestSearchesMeet breaks a search twice: with two deaths, and with two pauses that overlap.
+func TestSearchesMeet(t *testing.T) {
+	t.Parallel()
+	began := time.Now()
+	var whole []cell
+	for _, script := range []string{"Found", "Replaced"} {
+		whole = append(whole, cell{class: carrier.Blind, script: script, way: way{name: "unbroken"}})
+	}
+	chosen := func(h hit) bool {
+		event, _, _ := strings.Cut(h.point, ".")
+		if *full {
+			return slices.Contains([]string{"claim", "call", "complete", "search"}, event)
+		}
+		return h.point == "call.after_answer" || h.point == "search.after_answer"
+	}
+	outcomes := slices.Concat(playPairs(t, whole, death, chosen), playPairs(t, whole, crossed, chosen))
+	t.Logf("%d ordered pairs around searches:\n%sin %s", len(outcomes), table(outcomes), time.Since(began).Round(time.Second))
 }
 
 // playPairs breaks stories at every chosen moment, and whoever recovers at every chosen moment too.

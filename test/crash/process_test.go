@@ -35,14 +35,15 @@ var errGrave = errors.New("this process is dead")
 // without a goodbye and none of its goroutines goes on: each stops at the next point, connection or
 // carrier that it reaches, until the story is over and they may go.
 type process struct {
-	name    string
-	ctx     context.Context //nolint:containedctx // It is the process's own, as main's is.
-	stop    context.CancelFunc
-	box     *outbox.Outbox
-	buyer   *outbox.Buyer
-	fetcher *outbox.Fetcher
-	voider  *outbox.Voider
-	sender  *webhook.Sender
+	name     string
+	ctx      context.Context //nolint:containedctx // It is the process's own, as main's is.
+	stop     context.CancelFunc
+	box      *outbox.Outbox
+	buyer    *outbox.Buyer
+	fetcher  *outbox.Fetcher
+	voider   *outbox.Voider
+	searcher *outbox.Searcher
+	sender   *webhook.Sender
 
 	died, asleep, awake, buried chan struct{}
 	once                        sync.Once
@@ -90,6 +91,7 @@ func (w *world) start(faults ...breakage) *process {
 	p.buyer, err = p.box.NewBuyer(accounts)
 	require.NoError(w.t, err)
 	p.fetcher, p.voider = p.box.NewFetcher(accounts), p.box.NewVoider(accounts)
+	p.searcher = p.box.NewSearcher(accounts)
 	p.sender = webhook.NewSender(w.lent, webhook.Config{
 		Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")},
 		Logger:   w.logger.With(zap.String("process", p.name)), Registry: prometheus.NewRegistry(), Now: time.Now,

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
 	"waybill/outbox"
@@ -25,6 +26,9 @@ type scenario struct {
 	// objects stores documents in object storage, which outage makes unavailable until the purchase has ended.
 	objects, outage bool
 
+	// caps replace those of the class. The scenario is then played only in quickClass.
+	caps *carrier.Capabilities
+
 	// quickClass and quickEvents select the cells that make test-crash plays.
 	quickClass  carrier.Class
 	quickEvents []string
@@ -33,6 +37,11 @@ type scenario struct {
 var (
 	lost  = []reply{{charge: true, answer: unknown}}
 	never = []reply{{answer: unknown}}
+
+	// These are UPS, FedEx with replacements, and USPS if it sells a second label for a repeated key.
+	reprinting = &carrier.Capabilities{Void: true, Search: &carrier.Search{Reprints: true}}
+	replacing  = &carrier.Capabilities{Void: true, Search: &carrier.Search{Replace: true}}
+	byKey      = &carrier.Capabilities{Void: true, Key: &carrier.Key{}, Lookup: &carrier.Lookup{Lag: lag, Processing: processing, ByKey: true}}
 )
 
 var scenarios = map[string]scenario{
@@ -44,6 +53,15 @@ var scenarios = map[string]scenario{
 	"FailoverLate":    {replies: scripts["Late"], fallback: true, quickClass: carrier.ByLookup, quickEvents: []string{"call"}},
 	"Uploaded":        {objects: true, quickClass: carrier.Blind, quickEvents: []string{"upload"}},
 	"Moved":           {objects: true, outage: true, quickClass: carrier.Keyed, quickEvents: []string{"upload", "move"}},
+
+	"Found":          {replies: lost, caps: reprinting, quickClass: carrier.Blind, quickEvents: []string{"search", "enqueue_searches"}},
+	"FoundLate":      {replies: scripts["Late"], caps: reprinting, quickClass: carrier.Blind},
+	"NeverFound":     {replies: never, caps: replacing, quickClass: carrier.Blind, quickEvents: []string{"settle"}},
+	"Replaced":       {replies: lost, caps: replacing, quickClass: carrier.Blind, quickEvents: []string{"search", "call", "void"}},
+	"FoundCancelled": {replies: lost, cancelBefore: 2, caps: replacing, quickClass: carrier.Blind, quickEvents: []string{"cancel"}},
+	"Reprinted":      {replies: lost, caps: byKey, quickClass: carrier.ByLookup, quickEvents: []string{"call"}},
+	"ReprintedLate":  {replies: scripts["Late"], caps: byKey, quickClass: carrier.ByLookup},
+	"Resent":         {replies: never, caps: byKey, quickClass: carrier.ByLookup, quickEvents: []string{"journal"}},
 }
 
 // covers reports whether a scenario is broken at a point.
@@ -55,6 +73,9 @@ func (sc scenario) covers(h hit) bool {
 func (s *story) vary(sc scenario) {
 	s.scenario = sc
 	s.witness.script = append(s.witness.script, sc.replies...)
+	if sc.caps != nil {
+		s.witness.caps = *sc.caps
+	}
 	if sc.fallback {
 		s.order.Fallbacks = &outbox.Fallbacks{Choices: []outbox.Choice{{Carrier: spare, Shipment: s.order.Shipment}}}
 		s.deferred = 1 // The first carrier's refusal allows one more call.
@@ -112,17 +133,37 @@ func (s *story) moveDocuments() {
 func (s *story) requireVoided(e end) {
 	r := s.require()
 	r.Equal(e.Labels, s.count(`
-		SELECT count(*) FROM labels WHERE intent_id = $1 AND void_state = 'voided' AND (discarded IS NULL) = $2`,
+		SELECT count(*) FROM labels WHERE intent_id = $1 AND lost_no = 0 AND void_state = 'voided' AND (discarded IS NULL) = $2`,
 		e.ID, e.State == "purchased"), "a paid label was not voided")
 	want := e.Labels
 	if e.State == "purchased" {
 		want++
 	}
-	r.Equal(want, s.witness.voided())
+	r.Equal(want+len(s.lostLabels()), s.witness.voided())
 }
 
 // unwanted reports whether the caller never gets a label to use.
 func (s *story) unwanted() bool {
 	return s.scenario.cancelBefore > 0 ||
-		s.count(`SELECT count(*) FROM labels WHERE caller_id = $1 AND discarded IS NOT NULL`, s.caller) > 0
+		s.count(`SELECT count(*) FROM labels WHERE caller_id = $1 AND discarded IS NOT NULL AND lost_no = 0`, s.caller) > 0
+}
+
+// lostLabels returns the carrier's ids of the labels that a search found and discarded.
+func (s *story) lostLabels() []string {
+	rows, _ := s.db.Query(ctx, `
+		SELECT carrier_label_id FROM labels WHERE caller_id = $1 AND lost_no > 0 AND discarded = 'response_lost'`, s.caller)
+	ids, err := pgx.CollectRows(rows, pgx.RowTo[string])
+	s.require().NoError(err)
+	return ids
+}
+
+// kept returns the sold labels that have not been discarded as lost.
+func (s *story) kept(sold []carrier.Label) []carrier.Label {
+	discarded := s.lostLabels()
+	return slices.DeleteFunc(sold, func(l carrier.Label) bool { return slices.Contains(discarded, l.ID) })
+}
+
+// cancelling reports whether the carrier has yet to confirm the void of a lost label.
+func (s *story) cancelling() bool {
+	return s.count(`SELECT count(*) FROM labels WHERE caller_id = $1 AND lost_no > 0 AND void_state <> 'voided'`, s.caller) > 0
 }

@@ -218,7 +218,7 @@ func (s *story) settle() {
 		switch {
 		case state != string(outbox.Pending) && state != string(outbox.InDoubt):
 			return
-		case settler == string(outbox.SettledByPerson):
+		case settler == string(outbox.SettledByPerson) && !s.cancelling():
 			if s.mode != napping || !s.wakeAll() {
 				s.decide()
 			}
@@ -251,7 +251,7 @@ func (s *story) decide() {
 		IntentID: id, Verdict: outbox.VerdictTryAgain, Actor: "ops", Why: "the invoice of the day",
 	}
 	sold, calls := s.witness.ledger()
-	if labels := sold[reference]; len(labels) > 0 {
+	if labels := s.kept(sold[reference]); len(labels) > 0 {
 		settlement.Verdict, settlement.Account, settlement.Label = outbox.VerdictBought, account, &labels[0]
 	} else {
 		s.tryAgain = calls
@@ -302,7 +302,7 @@ func (s *story) void() { s.change(outbox.Change{Void: true}, nil) }
 func (s *story) change(change outbox.Change, when outbox.Condition) *outbox.Label {
 	var id uuid.UUID
 	err := s.db.QueryRow(ctx, `
-		SELECT label_id FROM labels WHERE caller_id = $1 AND created_by_key = $2`, s.caller, s.order.Key).Scan(&id)
+		SELECT label_id FROM labels WHERE caller_id = $1 AND created_by_key = $2 AND lost_no = 0`, s.caller, s.order.Key).Scan(&id)
 	if errors.Is(err, pgx.ErrNoRows) || s.unwanted() {
 		return nil
 	}
@@ -405,6 +405,11 @@ func (s *story) compete(p *process) {
 		}
 		_ = p.buyer.Work(p.ctx, &river.Job[outbox.BuyLabel]{ // What it came to is in the tables.
 			JobRow: &rivertype.JobRow{Attempt: 1}, Args: outbox.BuyLabel{IntentID: a.IntentID, Carrier: "sim"},
+		})
+	}
+	if err == nil && s.witness.caps.Search != nil {
+		_ = p.searcher.Work(p.ctx, &river.Job[outbox.SearchLabel]{
+			JobRow: &rivertype.JobRow{Attempt: 1}, Args: outbox.SearchLabel{IntentID: a.IntentID, Carrier: "sim"},
 		})
 	}
 	_, _ = p.box.RequeueOrphans(p.ctx) // Both are

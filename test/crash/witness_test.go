@@ -52,6 +52,7 @@ type charge struct {
 	label  carrier.Label
 	at     time.Time
 	seller string
+	key    string
 }
 
 // witness is the carrier, and its ledger is the evidence against us. It outlives all processes.
@@ -65,6 +66,7 @@ type witness struct {
 	sold   map[string][]charge // by reference
 	byKey  map[string]carrier.Label
 	voids  map[string]int // calls, by the carrier's id of the label
+	twice  bool           // a label was sold while the void of another was not confirmed
 	early  bool           // the first label was to be void while there was no other
 
 	// prepared is what a two-step carrier has made, by its id: the reference. Nothing keeps it from
@@ -117,8 +119,11 @@ func (w *witness) buy(seller string, p carrier.Purchase) carrier.Result {
 
 // charge sells a label; once for a key that is honoured, and otherwise as often as it is asked to.
 func (w *witness) charge(seller string, p carrier.Purchase, late time.Duration) carrier.Label {
-	if label, known := w.byKey[seller+p.CarrierKey]; known && w.caps.Key != nil {
+	if label, known := w.byKey[seller+p.CarrierKey]; known && w.caps.Class(0) == carrier.Keyed {
 		return label
+	}
+	for _, c := range w.sold[p.Reference] {
+		w.twice = w.twice || w.voids[c.label.ID] < 2 // The response to the first void is lost.
 	}
 	n := len(w.sold[p.Reference]) + 1
 	label := carrier.Label{
@@ -130,7 +135,7 @@ func (w *witness) charge(seller string, p carrier.Purchase, late time.Duration) 
 		label.Document = printable(p.Shipment.Format)
 	}
 	w.byKey[seller+p.CarrierKey] = label
-	w.sold[p.Reference] = append(w.sold[p.Reference], charge{seller: seller, label: label, at: w.now().Add(late)})
+	w.sold[p.Reference] = append(w.sold[p.Reference], charge{seller: seller, key: p.CarrierKey, label: label, at: w.now().Add(late)})
 	return label
 }
 
@@ -139,21 +144,19 @@ func printable(f carrier.Format) carrier.Document {
 }
 
 // find shows what has taken effect and is in the index by now.
-func (w *witness) find(seller, reference string) ([]carrier.Label, error) {
+func (w *witness) find(seller string, q carrier.Query) []carrier.Label {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.caps.Lookup == nil {
-		return nil, carrier.ErrNoLookup
-	}
+	byKey := w.caps.Lookup != nil && w.caps.Lookup.ByKey
 	var found []carrier.Label
-	for _, c := range w.sold[reference] {
-		if c.seller == seller && !w.now().Before(c.at.Add(w.caps.Lookup.Lag)) {
+	for _, c := range w.sold[q.Reference] {
+		if c.seller == seller && (!byKey || c.key == q.CarrierKey) && !w.now().Before(c.at.Add(lag)) {
 			label := c.label
 			label.Voided = w.voids[label.ID] > 0
 			found = append(found, label)
 		}
 	}
-	return found, nil
+	return found
 }
 
 // ledger is everything that was sold or is about to be, by reference.
@@ -185,6 +188,12 @@ func (w *witness) voided() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return len(w.voids)
+}
+
+func (w *witness) soldTwice() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.twice
 }
 
 func (w *witness) voidedEarly() bool {
@@ -225,7 +234,17 @@ func (l line) Find(_ context.Context, q carrier.Query) ([]carrier.Label, error) 
 	if l.proc.grave() {
 		return nil, errGrave
 	}
-	return l.find(l.name, q.Reference)
+	if l.caps.Lookup == nil {
+		return nil, carrier.ErrNoLookup
+	}
+	return l.find(l.name, q), nil
+}
+
+func (l line) Search(_ context.Context, q carrier.Query) ([]carrier.Label, error) {
+	if l.proc.grave() {
+		return nil, errGrave
+	}
+	return l.find(l.name, q), nil
 }
 
 // twoStepLine is the line to a two-step carrier.

@@ -276,6 +276,9 @@ func (w *world) turn(d time.Duration) {
 			scheduled_at = scheduled_at - $1::interval`, d.String())
 	batch.Queue(`
 		UPDATE webhook_deliveries SET next_at = next_at - $1::interval, due_since = due_since - $1::interval`, d.String())
+	if w.witness.caps.Search != nil {
+		batch.Queue(`UPDATE intent_searches SET began_at = began_at - $1::interval, next_at = next_at - $1::interval`, d.String())
+	}
 	batch.Queue(`UPDATE carrier_accounts SET throttled_until = throttled_until - $1::interval`, d.String())
 	batch.Queue(`UPDATE webhook_endpoints SET rests_until = rests_until - $1::interval`, d.String())
 	batch.Queue(`
@@ -348,6 +351,8 @@ func (j job) run(p *process) error {
 		return workWith(p.ctx, p.fetcher, row, j.Args)
 	case outbox.VoidLabel{}.Kind():
 		return workWith(p.ctx, p.voider, row, j.Args)
+	case outbox.SearchLabel{}.Kind():
+		return workWith(p.ctx, p.searcher, row, j.Args)
 	case outbox.SendEvents{}.Kind():
 		return workWith(p.ctx, p.sender, row, j.Args)
 	default:
@@ -370,6 +375,9 @@ func (w *world) round() bool {
 	if !due {
 		err := w.ask(func(p *process) error {
 			_, err := p.box.RequeueOrphans(p.ctx)
+			if w.witness.caps.Search != nil {
+				err = errors.Join(err, p.box.EnqueueSearches(p.ctx))
+			}
 			return errors.Join(err, p.box.RequeueEvents(p.ctx))
 		})
 		if err != nil {

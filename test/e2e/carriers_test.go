@@ -31,10 +31,10 @@ type realCarrier struct {
 // realCarriers has every kind, and USPS twice: whether a key is honoured depends on the account.
 var realCarriers = map[string]realCarrier{
 	"usps": {
-		kind: "usps", mode: simserver.Keyed, class: simserver.Keyed, path: "",
+		kind: "usps", mode: simserver.Lookup, class: simserver.Lookup, path: "",
 		service: "USPS_GROUND_ADVANTAGE", other: "PRIORITY_MAIL",
-		entry: `class: keyed, key_window: 24h, key_margin: 1h, account: "1000405525", options: {client_id: us, honours_key: true, ` +
-			`crid: "12345678", mid: "123456789", manifest_mid: "987654321"}`,
+		entry: `class: keyed, key_window: 24h, key_margin: 1h, lookup_lag: 1ms, lookup_processing: %s, account: "1000405525", ` +
+			`options: {client_id: us, honours_key: true, crid: "12345678", mid: "123456789", manifest_mid: "987654321"}`,
 	},
 	"usps-older": {
 		kind: "usps", mode: simserver.Blind, class: simserver.Blind, path: "",
@@ -72,7 +72,7 @@ var realCarriers = map[string]realCarrier{
 
 // worldOf is the carrier that stands for its class where one must do.
 var worldOf = map[simserver.Mode]*realCarrier{
-	simserver.Keyed: new(realCarriers["usps"]), simserver.Lookup: new(realCarriers["easypost"]), simserver.Blind: new(realCarriers["fedex"]),
+	simserver.Keyed: new(realCarriers["easyship"]), simserver.Lookup: new(realCarriers["easypost"]), simserver.Blind: new(realCarriers["fedex"]),
 }
 
 // yaml is the carrier's entry, under the name that orders say.
@@ -109,7 +109,8 @@ func TestRealCarriers(t *testing.T) {
 		entries = append(entries, c.yaml(name, boxes[name].url, time.Second))
 	}
 	s := newStack(t, nil, settings{
-		carriers: writeEntries(t, names[0], entries...), lease: takeoverLease, timeout: takeoverTimeout, env: []string{"CARRIER_SECRET=s3cret"},
+		carriers: writeEntries(t, names[0], entries...), lease: takeoverLease, timeout: takeoverTimeout,
+		env: []string{"CARRIER_SECRET=s3cret", "WAYBILL_REVIEW_AFTER=1s"},
 	})
 	s.startAPI()
 	worker := s.startPatientWorker()

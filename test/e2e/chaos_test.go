@@ -29,7 +29,7 @@ var (
 	chaosSeed     = flag.Uint64("chaos.seed", 1, "seed of everything that the chaos test does; 0 takes one from the clock")
 	chaosDuration = flag.Duration("chaos.duration", 0, "how long the chaos lasts at least; it goes on, three times as long at most, until all that must happen has. 0 is a short run, in which the classes share what must happen")
 	chaosCarrier  = flag.String("chaos.carrier", "", "use this carrier's dialect for its class, such as ups")
-	chaosWorld    = flag.Bool("chaos.world", false, "play with carriers of the world, as they speak: USPS (keyed), EasyPost (lookup), FedEx (blind)")
+	chaosWorld    = flag.Bool("chaos.world", false, "play with carriers of the world, as they speak: Easyship (keyed), EasyPost (lookup), FedEx (blind)")
 	chaosClass    = flag.String("chaos.class", "", "run the chaos for one class of carrier only: keyed, lookup or blind")
 )
 

@@ -68,7 +68,7 @@ func reaches(class simserver.Mode, event string) bool {
 		return class == simserver.Blind
 	case "revise", "void":
 		return class != simserver.Blind
-	case "document", "prepare", "cancel", "upload", "move":
+	case "document", "prepare", "cancel", "upload", "move", "search":
 		return false
 	default:
 		return true
@@ -157,7 +157,7 @@ func dieInAPI(s *stack, event, point string) {
 func dieInWorker(s *stack, event, point string) {
 	s.t.Helper()
 	n := 1
-	if strings.HasPrefix(event, "ring") || event == "revive" || event == "sweep" {
+	if strings.HasPrefix(event, "ring") || event == "revive" || event == "sweep" || event == "enqueue_searches" {
 		n = 2 // The first time comes before the worker says that it is ready.
 	}
 	s.startAPI()

@@ -72,7 +72,7 @@ func (s *stack) intents() map[string]intent {
 			l.discarded IS NOT NULL AND l.void_state = 'voided'
 		FROM label_intents AS i
 		LEFT JOIN idempotency_keys AS k ON k.caller_id = i.caller_id AND k.idem_key = i.idem_key
-		LEFT JOIN labels AS l ON l.intent_id = i.intent_id`)
+		LEFT JOIN labels AS l ON l.intent_id = i.intent_id AND l.lost_no = 0`)
 	require.NoError(s.t, err)
 	list, err := pgx.CollectRows(rows, pgx.RowToStructByPos[intent])
 	require.NoError(s.t, err)

@@ -10,14 +10,16 @@
  * neither it is blind. -DPERSON adds somebody who settles doubts and cancels labels; with -DRECONFIGURED
  * workers disagree about the carrier's account, with -DREKEYED about whether it honours a key; with
  * -DRESTORED the tables are once those of a backup. -DCANCEL adds cancellation and expiry, and
- * -DFAILOVER a second carrier. BUG_ and LIMIT_ are mistakes and broken
+ * -DFAILOVER a second carrier. -DSEARCH gives a blind carrier a search that may miss, and -DREPLACE
+ * cancels and replaces a match instead of delivering it. With -DBYKEY a lookup sees only the calls
+ * that carried our key, and the key does not deduplicate. BUG_ and LIMIT_ are mistakes and broken
  * assumptions: each must be found out. */
 
 #ifndef W
 #define W 2
 #endif
 
-#if !defined(LOOKUP) || defined(RECONFIGURED) || (defined(FAILOVER) && defined(RESTORED) && !defined(BUG_RESTORE_ASKS_ONE_CARRIER))
+#if !defined(LOOKUP) || defined(BYKEY) || defined(RECONFIGURED) || (defined(FAILOVER) && defined(RESTORED) && !defined(BUG_RESTORE_ASKS_ONE_CARRIER))
 #define PARKS /* there are calls about which nothing can be asked */
 #endif
 
@@ -48,6 +50,10 @@ bool unmet = false;      /* calls may have been lost with a restore that nobody 
 bool cancelled = false;  /* the caller has cancelled the unfinished intent */
 bool discarded = false;  /* the label is stored with its void requested */
 byte choice = 1;         /* the current carrier */
+bool searching = false;  /* a search is running for the open call */
+bool obsolete = false;   /* another call was recorded since the search asked the carrier */
+bool lost = false;       /* the sold label is stored as discarded by a search, with its void requested */
+bool restored = false;   /* a recovery concerns the intent */
 bool recorded[W + 1];    /* the tables bear what this worker's attempt concluded */
 bool engaged[W + 1];     /* this worker has an attempt */
 
@@ -55,6 +61,9 @@ bool engaged[W + 1];     /* this worker has an attempt */
 bool ordered = false;    /* the parcel has had an intent, at some time */
 bool accepted = false;   /* a caller was told so */
 bool asked_late = false; /* a caller has repeated the request after the key was purged */
+bool shipped = false;    /* the caller had the label before a restore */
+bool holds_lost[W + 1];  /* this worker's attempt may hold a label that a search has discarded */
+bool revived = false;    /* a discarded label was delivered after all */
 mtype told = none;       /* the final answer */
 
 /* The carrier, and what is on its way there. */
@@ -78,12 +87,14 @@ byte late[3];            /* requests on their way whose worker waits no more, by
 /* The laws, true in every state. A mistake is refuted by the one it breaks. */
 #define CHARGED_ONCE (charges <= 1)
 #define LABEL_ONCE (labels <= 1)
-#define CHARGE_KNOWN (charges <= labels || voided || unmet || (UNFINISHED && open_calls > 0))
+#define CHARGE_KNOWN (charges <= labels || voided || lost || unmet || (UNFINISHED && open_calls > 0))
 #define PURCHASED_HAS_LABEL ((state == purchased || discarded) == (labels > 0))
 #define CANCELLED_IS_VOIDED (!cancelled || labels == 0 || discarded)
 #define UNFINISHED_HAS_KEY (UNFINISHED == (key == started))
 #define REFUSAL_IS_PROVED ((state != rejected && state != failed) || open_calls == 0)
 #define ANSWER_STAYS_TRUE (told == none || told == state)
+#define LOST_STAYS_DISCARDED (!revived)
+#define SHIPPED_IS_KEPT (!(shipped && lost))
 
 inline laws() {
 	d_step {
@@ -97,6 +108,8 @@ inline laws() {
 		assert(CANCELLED_IS_VOIDED);
 		assert(UNFINISHED_HAS_KEY);
 		assert(REFUSAL_IS_PROVED);
+		assert(LOST_STAYS_DISCARDED);
+		assert(SHIPPED_IS_KEPT);
 		assert(ANSWER_STAYS_TRUE)
 #endif
 	}
@@ -164,7 +177,11 @@ inline next() {
 	:: open_calls > 0 && SAME_ACCOUNT && KEY_HONOURED -> plan = call
 #endif
 	:: open_calls > 0 && SAME_ACCOUNT && !KEY_HONOURED ->
-#if defined(LOOKUP)
+#if defined(BYKEY) && !defined(BUG_KEYLESS_CALL_LOOKED_UP)
+		plan = (mine == 2 && called == 2 -> find : leave)
+#elif defined(BYKEY)
+		plan = (mine == 2 -> find : leave)
+#elif defined(LOOKUP)
 		plan = find
 #elif defined(BUG_BLIND_RESEND)
 		plan = call
@@ -184,6 +201,10 @@ inline planCall(opened) {
 		called = (opened == 0 || mine < called -> mine : called);
 		state = pending;
 		settled_by = nobody;
+#ifdef SEARCH
+		searching = false;
+		obsolete = true;
+#endif
 #ifndef BUG_JOURNAL_AFTER_SEND
 		open_calls = opened + 1
 #endif
@@ -235,7 +256,12 @@ inline claim() {
 #ifdef PARKS
 	:: plan == leave ->
 		state = in_doubt;
+#ifdef SEARCH
+		settled_by = lookup;
+		searching = true;
+#else
 		settled_by = person;
+#endif
 		token = 0;
 		lease = unheld;
 		job = gone
@@ -296,7 +322,7 @@ inline buy() {
 	fi
 }
 
-#if defined(RECONFIGURED) || defined(FAILOVER)
+#if defined(RECONFIGURED) || defined(FAILOVER) || defined(BYKEY)
 #define SHOWS (shown > 0 && charged == mine)
 #else
 #define SHOWS (shown > 0)
@@ -320,7 +346,7 @@ inline lookUp() {
 
 inline doubt() {
 	to = in_doubt;
-#ifdef LOOKUP
+#if defined(LOOKUP) || defined(SEARCH)
 	by = lookup
 #else
 	by = person
@@ -392,6 +418,10 @@ inline write() {
 		state = to;
 		DISCARD;
 		settled_by = by;
+#ifdef SEARCH
+		searching = by == lookup;
+		revived = revived || (to == purchased && holds_lost[me]);
+#endif
 		open_calls = (open_calls > closes -> open_calls - closes : 0);
 		token = 0;
 		lease = unheld;
@@ -412,6 +442,12 @@ inline write() {
 #define HELD (key == started && token == me)
 #endif
 
+#ifdef BUG_LOST_LABEL_ADOPTED
+#define ADOPTABLE (to == purchased)
+#else
+#define ADOPTABLE (to == purchased && !holds_lost[me])
+#endif
+
 /* Whoever lost the lease writes nothing but evidence. A label that was bought may still settle, but
  * only what nobody holds. */
 inline complete() {
@@ -422,9 +458,9 @@ inline complete() {
 #else
 	:: !HELD && recorded[me] -> skip
 #endif
-	:: !HELD && !recorded[me] && key == started && to == purchased && lease != live -> write()
-	:: !HELD && !recorded[me] && key == started && to == purchased && lease == live -> held = true
-	:: !HELD && !recorded[me] && (key != started || to != purchased) -> skip
+	:: !HELD && !recorded[me] && key == started && ADOPTABLE && lease != live -> write()
+	:: !HELD && !recorded[me] && key == started && ADOPTABLE && lease == live -> held = true
+	:: !HELD && !recorded[me] && (key != started || !ADOPTABLE) -> skip
 	fi;
 	laws()
 }
@@ -446,6 +482,7 @@ inline rest() {
 		token = (token == me -> 0 : token);
 		engaged[me] = false;
 		recorded[me] = false;
+		holds_lost[me] = false;
 		plan = call; to = none; by = nobody; closes = 0; mine = 1;
 		earlier = false; after_quiet = false; proved = false; held = false
 	}
@@ -566,7 +603,7 @@ end:
 	:: atomic { late[2] > 0 -> late[2]--; arrive(2) }
 	:: atomic { late[2] > 0 -> late[2]-- }
 #endif
-#ifdef LOOKUP
+#if defined(LOOKUP) || defined(SEARCH)
 	:: atomic { shown < charges -> shown = charges }
 #endif
 #ifdef KEYED
@@ -577,6 +614,9 @@ end:
 #else
 	:: atomic { charges > 0 && old && !forgotten && !UNDER_WAY && lease != live -> forgotten = true }
 #endif
+#endif
+#ifdef REPLACE
+	:: atomic { lost && !voided -> voided = true }
 #endif
 	/* the database's clock */
 	:: atomic { lease == live -> lease = ended }
@@ -658,7 +698,7 @@ end:
 	:: atomic { job == running && UNFINISHED && lease != live -> reviveAbandoned() }
 	:: atomic { job == running && lease == live -> job = ready } /* River rescues what is not dead */
 #ifndef BUG_NO_RINGER
-	:: atomic { job == gone && UNFINISHED && settled_by != person && lease != live -> insertLost() }
+	:: atomic { job == gone && UNFINISHED && settled_by != person && !(searching && state == in_doubt) && lease != live -> insertLost() }
 #endif
 	:: atomic { job != gone -> job = gone } /* lost, discarded, deleted */
 	od
@@ -669,6 +709,9 @@ end:
 /* Once, with every worker stopped, the tables are those of a backup. The carrier's are not. */
 inline restore() {
 	d_step {
+#ifdef SEARCH
+		shipped = state == purchased; restored = true; searching = false; obsolete = true; lost = false;
+#endif
 		settled_by = nobody; lease = unheld; token = 0; open_calls = 0; called = 1;
 		labels = 0; told = none; asked_late = false; choice = 1; cancelled = false; discarded = false;
 #ifndef BUG_RESTORE_NOT_RECKONED_WITH
@@ -696,7 +739,7 @@ end:
 
 /* ---- settle.go, and the carrier's own site ---- */
 
-#ifdef PERSON
+#if defined(PERSON) || defined(SEARCH)
 
 inline settle(verdict) {
 	d_step {
@@ -713,6 +756,82 @@ inline settle(verdict) {
 	}
 }
 
+#endif
+
+#ifdef SEARCH
+
+/* ---- internal/search: a step asks the carrier without a lease, then stores its result ---- */
+
+#define CURRENT (searching && state == in_doubt && lease == unheld)
+
+#ifdef BUG_REPLACED_AFTER_RESTORE
+#define REPLACEABLE (open_calls == 1)
+#else
+#define REPLACEABLE (open_calls == 1 && !restored)
+#endif
+
+#ifdef BUG_REPLACED_WITHOUT_CONFIRMATION
+#define CONFIRMED lost
+#else
+#define CONFIRMED (lost && voided)
+#endif
+
+/* A search may miss at any time. */
+inline search() {
+	obsolete = false;
+	if
+	:: match = shown > 0 && !voided
+	:: match = false
+	fi
+}
+
+inline concludeSearch() {
+	if
+	:: !CURRENT || obsolete || lost -> skip
+	:: CURRENT && !obsolete && !lost ->
+		if
+		:: settled_by = person /* review is due, and the search goes on */
+		:: settled_by = person; searching = false
+#ifdef BUG_MISS_ALLOWS_A_CALL
+		:: !match -> settle(pending)
+#endif
+#ifdef REPLACE
+		:: match && REPLACEABLE ->
+			lost = true;
+			holds_lost[1] = engaged[1]; holds_lost[2] = engaged[2]; holds_lost[W] = engaged[W]
+#else
+		:: match -> settle(purchased)
+#endif
+		fi
+	fi;
+	match = false;
+	laws()
+}
+
+#ifdef REPLACE
+/* A cancelled label is no longer a charge. */
+inline concludeCancellation() {
+	charges = (voided -> 0 : charges); shown = 0; dear = false; voided = false; lost = false;
+	settle(pending)
+}
+#endif
+
+proctype Searcher() {
+	bool match = false;
+end:
+	do
+	:: atomic { CURRENT && !lost -> search() }; atomic { concludeSearch() }
+#ifdef REPLACE
+	:: atomic { CURRENT && CONFIRMED -> concludeCancellation() }
+	:: atomic { CURRENT && lost -> settled_by = person; searching = false } /* the void is refused */
+#endif
+	od
+}
+
+#endif
+
+#ifdef PERSON
+
 /* What a person may call proof that nothing was bought, or that all of it was cancelled. */
 #if defined(BUG_SETTLE_WITHOUT_LOOKUP)
 #define NOT_BOUGHT true
@@ -725,17 +844,20 @@ inline settle(verdict) {
 #ifdef BUG_SETTLE_WITHOUT_LOOKUP
 #define SETTLEABLE (state == in_doubt)
 #else
-#define SETTLEABLE (state == in_doubt && settled_by == person && lease == unheld)
+#define SETTLEABLE (state == in_doubt && (settled_by == person || searching) && lease == unheld)
 #endif
 
 proctype Person() {
 end:
 	do
 	:: atomic { charges == 1 && !voided -> voided = true }
-	:: atomic { SETTLEABLE && charges > labels -> settle(purchased) }
+	:: atomic { SETTLEABLE && charges > labels && !lost -> settle(purchased) }
 	:: atomic { SETTLEABLE && NOT_BOUGHT -> settle(failed) }
 	/* A key that is remembered stands for the label that was cancelled: trying again would get it again. */
 	:: atomic { SETTLEABLE && NOT_BOUGHT && !(voided && REMEMBERED(charged)) ->
+#ifdef SEARCH
+		lost = false; obsolete = true;
+#endif
 		ghost = voided; voided = false; charges = 0; shown = 0; dear = false; charged = 1;
 		settle(pending) }
 	od
@@ -764,6 +886,9 @@ init {
 #endif
 #ifdef PERSON
 		run Person();
+#endif
+#ifdef SEARCH
+		run Searcher();
 #endif
 		run Quiet();
 		w = 0

@@ -31,6 +31,9 @@ var (
 	byLookup    = []string{"LOOKUP"}
 	keyedLookup = []string{"KEYED", "LOOKUP"}
 	blind       = []string{}
+	byKey       = []string{"LOOKUP", "BYKEY", "REKEYED"}
+	searched    = []string{"SEARCH"}
+	replaced    = []string{"SEARCH", "REPLACE"}
 )
 
 // with is a carrier in a variant of the model.
@@ -65,6 +68,15 @@ var holds = []variant{
 	{name: "blind, failover", file: intent, define: with(blind, "FAILOVER", "PERSON")},
 	{name: "lookup, failover and restore", file: intent, define: with(byLookup, "FAILOVER", "RESTORED")},
 	{name: "lookup, cancelled and restored", file: intent, define: with(byLookup, "CANCEL", "RESTORED")},
+	{name: "lookup by key, reconfigured from blind", file: intent, define: byKey},
+	{name: "search", file: intent, define: searched},
+	{name: "search, manual settlement and voids", file: intent, define: with(searched, "PERSON")},
+	{name: "search, cancelled", file: intent, define: with(searched, "CANCEL", "PERSON")},
+	{name: "search, restored from a backup", file: intent, define: with(searched, "RESTORED")},
+	{name: "search and replacement", file: intent, define: replaced},
+	{name: "search and replacement, manual settlement and voids", file: intent, define: with(replaced, "PERSON")},
+	{name: "search and replacement, failover", file: intent, define: with(replaced, "FAILOVER", "PERSON")},
+	{name: "search and replacement, restored from a backup", file: intent, define: with(replaced, "RESTORED")},
 	{name: "lookup", file: intent, define: byLookup, workers: 3, heavy: true},
 	{name: "blind", file: intent, define: blind, workers: 3},
 	{name: "blind, manual settlement and voids", file: intent, define: with(blind, "PERSON"), workers: 3},
@@ -113,6 +125,11 @@ var bugs = []variant{
 	{name: "open call judged by the current key", file: intent, define: with(keyed, "REKEYED", "BUG_KEY_OF_TODAY"), law: "CHARGED_ONCE", alone: true},
 	{name: "restore ignored (blind)", file: intent, define: with(blind, "RESTORED", "BUG_RESTORE_NOT_RECKONED_WITH"), law: "CHARGED_ONCE", alone: true},
 	{name: "restore ignored (lookup)", file: intent, define: with(byLookup, "RESTORED", "BUG_RESTORE_NOT_RECKONED_WITH"), law: "CHARGED_ONCE", alone: true},
+	{name: "call without a key looked up by key", file: intent, define: with(byKey, "BUG_KEYLESS_CALL_LOOKED_UP"), law: "CHARGED_ONCE", alone: true},
+	{name: "search's miss taken for proof", file: intent, define: with(searched, "BUG_MISS_ALLOWS_A_CALL"), law: "CHARGED_ONCE", alone: true},
+	{name: "replacement without a confirmed void", file: intent, define: with(replaced, "BUG_REPLACED_WITHOUT_CONFIRMATION"), law: "CHARGED_ONCE", alone: true},
+	{name: "late response revives a discarded label", file: intent, define: with(replaced, "BUG_LOST_LABEL_ADOPTED"), law: "LOST_STAYS_DISCARDED", alone: true},
+	{name: "label replaced after a restore", file: intent, define: with(replaced, "RESTORED", "BUG_REPLACED_AFTER_RESTORE"), law: "SHIPPED_IS_KEPT", alone: true},
 
 	{name: "quiet period without the lag", file: clock, define: with(byLookup, "BUG_LAG_LEFT_OUT"), law: "CHARGED_ONCE"},
 	{name: "quiet period without the processing time", file: clock, define: with(byLookup, "BUG_PROCESSING_LEFT_OUT"), law: "CHARGED_ONCE"},

@@ -1,0 +1,218 @@
+package e2e
+
+import (
+	"bytes"
+	"encoding/json/v2"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier/sim/simserver"
+)
+
+var (
+	purchaseRoute = regexp.MustCompile(`/(label|ship|shipments)$`)
+	ourReference  = regexp.MustCompile(`WB[0-9A-V]{26}`)
+)
+
+// lossyGateway responds with 504 to the first purchase of every third parcel, alternately after and
+// before the sale. The other parcels keep the circuit breaker closed.
+type lossyGateway struct {
+	mu   sync.Mutex
+	seen map[string]bool
+	sold []string // the references whose response was lost after the sale
+}
+
+func (g *lossyGateway) around(carrier http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		lose, sell := false, false
+		if purchaseRoute.MatchString(r.URL.Path) {
+			lose, sell = g.decide(string(ourReference.Find(body)))
+		}
+		if !lose {
+			carrier.ServeHTTP(w, r)
+			return
+		}
+		if sell {
+			carrier.ServeHTTP(httptest.NewRecorder(), r)
+		}
+		w.WriteHeader(http.StatusGatewayTimeout)
+	})
+}
+
+func (g *lossyGateway) decide(reference string) (lose, sell bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.seen[reference] {
+		return false, false
+	}
+	g.seen[reference] = true
+	if len(g.seen)%6 == 1 {
+		g.sold = append(g.sold, reference)
+	}
+	return len(g.seen)%3 == 1, len(g.seen)%6 == 1
+}
+
+// replacingFedEx searches, and replaces the labels that it finds.
+func replacingFedEx() realCarrier {
+	c := realCarriers["fedex"]
+	c.entry = `class: blind, account: "740561073", tracking_secret_env: CARRIER_SECRET, ` +
+		`options: {client_id: us, tracking_client_id: track, replace_lost_labels: true}`
+	return c
+}
+
+// TestLostResponses loses two responses at each carrier.
+func TestLostResponses(t *testing.T) {
+	t.Parallel()
+	loseResponses(t, 2, time.Second)
+}
+
+// TestManyLostResponses logs how many of 200 lost responses need an operator.
+func TestManyLostResponses(t *testing.T) {
+	t.Parallel()
+	loseResponses(t, 200, 30*time.Second)
+}
+
+func loseResponses(t *testing.T, losses int, reviewAfter time.Duration) {
+	t.Helper()
+	for name, tt := range map[string]struct {
+		carrier realCarrier
+		faults  simserver.Faults
+	}{
+		"USPSHonoursTheKey":  {realCarriers["usps"], simserver.Faults{Mode: simserver.Keyed}},
+		"USPSIgnoresTheKey":  {realCarriers["usps"], simserver.Faults{Mode: simserver.Lookup}},
+		"UPS":                {realCarriers["ups"], simserver.Faults{}},
+		"UPSMissesFalsely":   {realCarriers["ups"], simserver.Faults{SearchMiss: 0.9}},
+		"FedEx":              {replacingFedEx(), simserver.Faults{}},
+		"FedExMissesFalsely": {replacingFedEx(), simserver.Faults{SearchMiss: 0.9}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			gateway := &lossyGateway{seen: map[string]bool{}}
+			box := startCarrier(t, tt.faults, hooks{around: gateway.around})
+			s := newStack(t, box, settings{
+				carriers: writeEntries(t, "real", tt.carrier.yaml("real", box.url, time.Second)), lease: patientLease, timeout: patientCall,
+				env: []string{"CARRIER_SECRET=s3cret", "WAYBILL_REVIEW_AFTER=" + reviewAfter.String()},
+			})
+			s.startAPI()
+			s.startWorker()
+			for n := range 3 * losses {
+				a, err := s.submit(t.Context(), tt.carrier.order("real", 40*(n+1)))
+				require.NoError(t, err)
+				require.Equal(t, http.StatusAccepted, a.status, "%s", a.body)
+			}
+			truthful := tt.faults.SearchMiss == 0
+			var sold, unsold int
+			eventually(t, 3*time.Minute, "only manual review is left", func() bool {
+				if s.count(`SELECT count(*) FROM label_intents WHERE finished_at IS NULL AND settled_by IS DISTINCT FROM 'person'`) > 0 {
+					return false
+				}
+				sold, unsold = s.awaitingReview(gateway)
+				return !truthful || sold == 0 && s.count(`SELECT count(*) FROM label_intents WHERE state = 'pending'`) == 0
+			})
+			t.Logf("%d responses lost, %d after the sale; an operator is needed for %d sold and %d unsold", losses, losses/2, sold, unsold)
+			if tt.carrier.kind == "usps" {
+				require.Zero(t, unsold)
+			} else {
+				require.Equal(t, losses/2, unsold, "a miss never allows a purchase")
+			}
+
+			s.key = s.createKeyFor("operations", "operator")
+			eventually(t, 3*time.Minute, "every parcel has its label", func() bool {
+				s.settleFromLedger(tt.carrier)
+				return s.count(`SELECT count(*) FROM label_intents WHERE state = 'purchased'`) == 3*losses
+			})
+			s.requireOneLiveLabelEach()
+			if truthful {
+				s.awaitCount(3*losses, `SELECT count(*) FROM label_documents`)
+			}
+		})
+	}
+}
+
+type doubtful struct {
+	ID, Reference, Account string
+	Attempts               int
+}
+
+func (s *stack) inReview() []doubtful {
+	s.t.Helper()
+	rows, _ := s.db.Query(s.t.Context(), `
+		SELECT intent_id::text, reference, called_account, attempts FROM label_intents WHERE settled_by = 'person'`)
+	list, err := pgx.CollectRows(rows, pgx.RowToStructByPos[doubtful])
+	require.NoError(s.t, err)
+	return list
+}
+
+func (s *stack) awaitingReview(g *lossyGateway) (sold, unsold int) {
+	s.t.Helper()
+	list := s.inReview()
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, i := range list {
+		if slices.Contains(g.sold, i.Reference) {
+			sold++
+		}
+	}
+	return sold, len(list) - sold
+}
+
+// live returns the labels in the ledger that are not void, by reference.
+func (c *carrierBox) live() map[string][]simserver.Entry {
+	c.t.Helper()
+	voids, charges := c.voids(), c.charges()
+	for reference, labels := range charges {
+		charges[reference] = slices.DeleteFunc(labels, func(l simserver.Entry) bool {
+			return slices.ContainsFunc(voids[reference], func(v simserver.Entry) bool { return v.LabelID == l.LabelID })
+		})
+	}
+	return charges
+}
+
+// settleFromLedger acts as an operator with the carrier's portal, while the searches continue. A
+// verdict that a search has outdated is refused.
+func (s *stack) settleFromLedger(c realCarrier) {
+	s.t.Helper()
+	list, live := s.inReview(), s.carrier.live()
+	for _, i := range list {
+		verdict := map[string]any{"verdict": "not_bought_try_again", "actor": "ops", "why": "portal", "attempts": i.Attempts}
+		for _, l := range live[i.Reference] {
+			verdict["verdict"], verdict["account"], verdict["service"] = "bought", i.Account, c.service
+			verdict["carrier_label_id"], verdict["tracking_no"], verdict["currency"], verdict["cost_unknown"] = l.LabelID, l.TrackingNo, "USD", true
+		}
+		body, err := json.Marshal(verdict)
+		require.NoError(s.t, err)
+		a, err := s.do(s.t.Context(), http.MethodPost, s.api().url+"/v1/intents/"+i.ID+"/settle", string(body),
+			"Idempotency-Key", fmt.Sprint(i.ID, ":", i.Attempts), "Content-Type", "application/json")
+		require.NoError(s.t, err)
+		require.Contains(s.t, []string{"200", "409 not_settleable", "400 invalid_request"}, a.said(), "%s", a.body)
+	}
+}
+
+// requireOneLiveLabelEach compares the ledger with the database: each parcel's only live label is the
+// delivered one, and every other charge is on record as discarded.
+func (s *stack) requireOneLiveLabelEach() {
+	s.t.Helper()
+	s.awaitSettled()
+	live := s.carrier.live()
+	for _, i := range s.intents() {
+		require.Len(s.t, live[i.Reference], 1, i.Key)
+		require.Equal(s.t, i.TrackingNo, live[i.Reference][0].TrackingNo, i.Key)
+	}
+	charges := 0
+	for _, labels := range s.carrier.charges() {
+		charges += len(labels)
+	}
+	require.Equal(s.t, charges-len(live), s.count(`SELECT count(*) FROM labels WHERE discarded = 'response_lost' AND void_state = 'voided'`))
+}
