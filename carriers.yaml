@@ -27,8 +27,8 @@ carriers:
 
     # How an unknown outcome is resolved. A class that the carrier does not honour buys labels twice.
     #   keyed   resend the purchase with the same idempotency key
-    #   lookup  search for the label by reference
-    #   blind   keep the intent in doubt until an invoice or an operator settles it
+    #   lookup  look the purchase up, and resend only if the carrier shows none
+    #   blind   never resend; a search, an invoice or an operator settles the intent
     class: keyed
 
     # keyed: how long the carrier remembers a key (default: forever), and a margin for clock skew.
@@ -44,6 +44,8 @@ carriers:
     # The time limit of one call, and the longer lease of one attempt. Default: the worker's settings.
     # timeout: 20s
     # lease: 30s
+
+    # extra_services: [NEW_SERVICE] # USPS, UPS or FedEx service codes that this release does not list
 
     # Limits; all are off by default.
     # requests_per_minute: 3000 # API requests of all processes, including lookups and quotes
