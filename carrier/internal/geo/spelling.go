@@ -22,7 +22,7 @@ var aliases = map[string]string{
 	"MX-OAX": "OA", "MX-PUE": "PU", "MX-QUE": "QE/Qro", "MX-ROO": "QR/Q Roo", "MX-SIN": "SI", "MX-SLP": "SL",
 	"MX-SON": "SO", "MX-TAB": "TB", "MX-TAM": "TM/Tamps", "MX-TLA": "TL/Tlax", "MX-VER": "VE", "MX-YUC": "YU", "MX-ZAC": "ZA",
 
-	"IN-CG": "Chattisgarh", "IN-DH": "DD/DN/Daman and Diu/Dadra and Nagar Haveli", "IN-DL": "New Delhi/NCT of Delhi",
+	"IN-CG": "Chattisgarh", "IN-DH": "Daman and Diu/Dadra and Nagar Haveli", "IN-DL": "New Delhi/NCT of Delhi",
 	"IN-OD": "Orissa", "IN-PY": "Pondicherry", "IN-UK": "UA/Uttaranchal",
 
 	"AE-AZ": "AB/Al Ain", "AE-RK": "RA/RAK", "AE-UQ": "UM/UAQ",
