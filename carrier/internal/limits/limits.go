@@ -18,8 +18,8 @@ var (
 	NorthAmerica = []string{"US", "CA"}
 )
 
-// FedExPostalCodeIn holds the countries that FedEx lists as postal aware, but whose post needs no postal code.
-var FedExPostalCodeIn = []string{"CL", "CO", "EC", "ID", "PH", "SA", "SI", "TH"}
+// fedExPostalCodeIn holds the countries that FedEx lists as postal aware, but whose post needs no postal code.
+var fedExPostalCodeIn = []string{"CL", "CO", "EC", "ID", "PH", "SA", "SI", "TH"}
 
 // Aggregator returns the limits of a reseller that documents none: the strictest of UPS and FedEx,
 // so that no text is cut off a label that was paid for. The product is the reseller's name for the
@@ -35,14 +35,15 @@ func Aggregator(product string) carrier.Limits {
 		Formats: AllFormats,
 		Customs: carrier.CustomsLimits{Items: 99, TaxIDs: 3, Description: 100, InvoiceNo: 35},
 	}
-	if l.Network != carrier.Postal {
-		l.Address.PostalCodeIn = FedExPostalCodeIn
+	if fedExProduct.MatchString(product) {
+		l.Address.PostalCodeIn = fedExPostalCodeIn
 	}
 	return l
 }
 
 var (
 	postalProduct  = regexp.MustCompile(`(?i)^usps`)
+	fedExProduct   = regexp.MustCompile(`(?i)^fedex`)
 	courierProduct = regexp.MustCompile(`(?i)^(ups|fedex|dhl_?express)`)
 
 	// hybridProduct matches the courier services that may hand parcels to the post.
