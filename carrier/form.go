@@ -4,7 +4,7 @@ import "context"
 
 // Form is a document that accompanies a label, such as a commercial invoice.
 type Form struct {
-	// Kind is [CommercialInvoice] or [CustomsForm]. A label may have several forms of one kind.
+	// Kind is [CommercialInvoice], [CustomsForm] or "high_value_report". A label may have several forms of one kind.
 	Kind string
 
 	// Document has no content if the form must still be fetched with [FormFetcher.Forms].

@@ -44,9 +44,15 @@ type Label struct {
 	Warning string
 }
 
-// WarningDutiesNotPrepaid means that the sender asked to pay the duties, but the carrier did not charge
-// for them. The recipient will be asked to pay.
-const WarningDutiesNotPrepaid = "duties_not_prepaid"
+const (
+	// WarningDutiesNotPrepaid means that the sender asked to pay the duties, but the carrier did not charge
+	// for them. The recipient will be asked to pay.
+	WarningDutiesNotPrepaid = "duties_not_prepaid"
+
+	// WarningFormsNotRecovered means that the label was recovered after a lost response, but that a form
+	// came only with that response.
+	WarningFormsNotRecovered = "forms_not_recovered"
+)
 
 // Format is the file format of a label's document.
 type Format string

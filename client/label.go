@@ -94,7 +94,7 @@ func (c *Client) download(ctx context.Context, labelID string, file ...string) (
 type Form struct {
 	Document
 
-	// Kind is "commercial_invoice" or "customs_form".
+	// Kind is "commercial_invoice", "customs_form" or "high_value_report".
 	Kind string
 }
 

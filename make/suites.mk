@@ -17,10 +17,10 @@ test-long: test-tools c-compiler ## Run the tests in test/long-tests.txt, such a
 	@$(GOTEST) -p 1 -run '^($(LONG))$$' $$(grep -rlE --include='*_test.go' '^func ($(LONG))\(' . | xargs -n 1 dirname | sort -u) $(TESTFLAGS)
 
 # Only make conformance reads the vendors' files.
-unexport VENDOR_DATA
-conformance: test-tools ## Scan barcodes; with VENDOR_DATA=DIR, also check vendors' schemas and recordings
+unexport VENDOR_DATA RECORDINGS
+conformance: test-tools ## Scan barcodes; VENDOR_DATA=DIR checks vendors' files, RECORDINGS=DIR replays saved runs
 	scripts/need zbarimg zbar-tools pdftoppm poppler-utils
-	SCAN_BARCODES=1 VENDOR_DATA=$(abspath $(VENDOR_DATA)) $(GOTEST) ./test/conformance $(TESTFLAGS)
+	SCAN_BARCODES=1 RECORDINGS=$(abspath $(RECORDINGS)) VENDOR_DATA=$(abspath $(VENDOR_DATA)) $(GOTEST) ./test/conformance $(TESTFLAGS)
 ifeq ($(VENDOR_DATA),)
 	@echo 'VENDOR_DATA is not set: schemas and recordings were not checked.'
 else

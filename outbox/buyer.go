@@ -38,6 +38,7 @@ func (o *Outbox) NewBuyer(accounts map[string]Account) (*Buyer, error) {
 		}
 		// An alert on the counter's increase needs the series to exist before the first warning.
 		o.cfg.Metrics.warnings.WithLabelValues(name, carrier.WarningDutiesNotPrepaid)
+		o.cfg.Metrics.warnings.WithLabelValues(name, carrier.WarningFormsNotRecovered)
 	}
 	return &Buyer{
 		outbox: o, accounts: accounts, shares: newShares(accounts), logger: o.cfg.Logger.Named("buyer"),

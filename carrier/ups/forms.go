@@ -18,10 +18,6 @@ const (
 	// html is the format of that report for a GIF label.
 	html carrier.Format = "html"
 
-	// warningFormsMissing marks a recovered label whose invoice or high-value report came only with the
-	// lost response.
-	warningFormsMissing = "forms_not_recovered"
-
 	highValueCents = 999_00
 )
 
@@ -71,7 +67,7 @@ func flagMissingForms(s carrier.Shipment, labels []carrier.Label) []carrier.Labe
 			return !slices.ContainsFunc(l.Forms, func(f carrier.Form) bool { return f.Kind == kind })
 		}
 		if !l.Voided && (s.Customs != nil && lacks(carrier.CommercialInvoice) || highValue && lacks(highValueReport)) {
-			labels[i].Warning = warningFormsMissing
+			labels[i].Warning = carrier.WarningFormsNotRecovered
 		}
 	}
 	return labels

@@ -5,7 +5,8 @@ var tones = map[string]string{
 	"purchased": "good", "bought": "good", "found": "good", "active": "good", "delivered": "good", "credited": "good",
 	"pending": "info", "void_requested": "info", "disputed": "info", "due": "info",
 	"in_doubt": "warn", "void_in_doubt": "warn", "unknown": "warn", "paused": "warn", "throttled": "warn",
-	"new": "warn", "open": "warn", "warning": "warn", "held": "warn", "duties_not_prepaid": "warn",
+	"new": "warn", "open": "warn", "warning": "warn", "held": "warn",
+	"duties_not_prepaid": "warn", "forms_not_recovered": "warn",
 	"rejected": "bad", "failed": "bad", "void_refused": "bad", "out_of_funds": "bad", "bad_credentials": "bad",
 	"spend_limit": "bad", "given_up": "bad", "error": "bad",
 }

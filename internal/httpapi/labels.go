@@ -60,7 +60,7 @@ func writeDocument(w http.ResponseWriter, name string, d carrier.Document) {
 // extension never comes from what a carrier said.
 func extension(f carrier.Format) string {
 	switch f {
-	case carrier.PDF, carrier.PNG, carrier.ZPL:
+	case carrier.PDF, carrier.PNG, carrier.ZPL, "html":
 		return string(f)
 	default:
 		return "bin"

@@ -141,7 +141,10 @@ var options = map[string]option{
 		[7]string{`"abandon"`, `"ABANDON"`, "/customs/undeliverable", "/customs/undeliverable", `"abandon"`, `treat_as_abandoned`, "/customs"},
 	},
 	"ITN": {
-		declaring(func(c *carrier.Customs) { c.ExportFiling = carrier.ExportFiling{ITN: "AES X20261201123456"} }),
+		declaring(func(c *carrier.Customs) {
+			c.ExportFiling, c.Items[0].HSCode = carrier.ExportFiling{ITN: "AES X20261201123456"}, "6110.20.1010"
+			c.TaxIDs = []carrier.TaxID{{Party: "sender", Type: "other", Number: "12-3456789", Country: "US"}}
+		}),
 		[7]string{`"X2026`, `"AESITN":"X2026`, `ITNNumber":"X2026`, `"AESX2026`, `"AES X2026`, "/customs/export_filing/itn", "/customs"},
 	},
 	"TaxIDs": {
