@@ -101,8 +101,12 @@ type TaxID struct {
 	Country string `json:"country"`
 }
 
-// ExportFiling holds either the ITN of a US export filing or an exemption such as 30.37(a).
+// ExportFiling holds either the ITN of a US export filing or an exemption such as 30.37(a). For an export
+// from Canada it holds B13A: not_required, manually_attached, filed_electronically or summary_reporting.
 type ExportFiling struct {
 	ITN       string `json:"itn,omitzero"`
 	Exemption string `json:"exemption,omitzero"`
+
+	B13A       string `json:"b13a,omitzero"`
+	B13ANumber string `json:"b13a_number,omitzero"`
 }

@@ -55,6 +55,10 @@ type payments struct {
 	mu    sync.Mutex
 	token string
 	until time.Time
+
+	// failures spaces out requests with the access token of the latest failure.
+	failures   carrierhttp.Backoff
+	failedWith string
 }
 
 func (p *payments) get(ctx context.Context, access string) (string, error) {
@@ -89,14 +93,28 @@ func (p *payments) kept() string {
 }
 
 func (p *payments) refresh(ctx context.Context, access string) (string, error) {
-	token, err := p.fetch(ctx, access)
-	if err != nil {
+	if err := p.recentFailure(access); err != nil {
 		return "", err
 	}
+	token, err := p.fetch(ctx, access)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.token, p.until = token, p.now().Add(paymentAge)
+	if err != nil {
+		p.failures.Fail(p.now(), err, carrierhttp.Blocked(err).RetryAfter)
+		p.failedWith = access
+		return "", err
+	}
+	p.token, p.until, p.failures = token, p.now().Add(paymentAge), carrierhttp.Backoff{}
 	return token, nil
+}
+
+func (p *payments) recentFailure(access string) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if access != p.failedWith {
+		return nil
+	}
+	return p.failures.Err(p.now())
 }
 
 func (p *payments) forget(token string) {

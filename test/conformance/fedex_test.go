@@ -123,8 +123,11 @@ var fedexOrders = map[string]fedexOrder{
 	"Britain":          {from: fedexLondon, service: "FEDEX_ECONOMY_SELECT", change: fedexNoCustoms},
 	"BritishInGermany": {from: fedexMunich, to: fedexMunich, service: "FEDEX_ECONOMY_SELECT", change: fedexNoCustoms, refused: "/service"},
 	"Regional":         {from: fedexMunich, to: fedexLyon, service: "FEDEX_REGIONAL_ECONOMY"},
-	"RegionalFromUS":   {service: "FEDEX_REGIONAL_ECONOMY", refused: "/service"},
-	"ExtraService":     {service: "FEDEX_NEW", sent: map[string]string{"serviceType": "FEDEX_NEW"}},
+	"RegionalWithoutHSCode": {
+		from: fedexMunich, to: fedexLyon, service: "FEDEX_REGIONAL_ECONOMY", change: func(s *carrier.Shipment) { s.Customs.Items[0].HSCode = "" },
+	},
+	"RegionalFromUS": {service: "FEDEX_REGIONAL_ECONOMY", refused: "/service"},
+	"ExtraService":   {service: "FEDEX_NEW", sent: map[string]string{"serviceType": "FEDEX_NEW"}},
 
 	"BareInEU":         {from: fedexMunich, to: fedexLyon, change: fedexNoCustoms, refused: "/customs"},
 	"BareInIndia":      {from: "IN|MH|400001", to: "IN|DL|110001", change: fedexNoCustoms, refused: "/customs"},

@@ -118,7 +118,7 @@ var options = map[string]option{
 			toFrance(s, kind)
 			s.ShipTo.State, s.ShipTo.PostalCode, s.ShipTo.Country, s.ShipTo.Phone = "Québec", "h2x1y4", "Canada", "514 555 0100"
 		},
-		[7]string{`"H2X 1Y4"`, `"country":"Canada"`, `"MonetaryValue":"81"`, `"NO EEI 30.37(a)"`, `"NOEEI 30.37(a)"`, `"QC"`, "/customs"},
+		[7]string{`"H2X 1Y4"`, `"country":"Canada"`, `"MonetaryValue":"81"`, `"NO_EEI_30_37_A"`, `"NOEEI 30.37(a)"`, `"QC"`, "/customs"},
 	},
 	"Military": {
 		func(s *carrier.Shipment, _ string) {
@@ -147,6 +147,14 @@ var options = map[string]option{
 		}),
 		[7]string{`"X2026`, `"AESITN":"X2026`, `ITNNumber":"X2026`, `"AESX2026`, `"AES X2026`, "/customs/export_filing/itn", "/customs"},
 	},
+	"B13A": {
+		func(s *carrier.Shipment, kind string) {
+			toFrance(s, kind)
+			s.ShipFrom.State, s.ShipFrom.PostalCode, s.ShipFrom.Country = "ON", "M5V 2T6", "CA"
+			s.Customs.ExportFiling = carrier.ExportFiling{B13A: "NOT_REQUIRED"}
+		},
+		[7]string{noB13A, noB13A + " /ship_from/country", noB13A, `"b13AFilingOption":"NOT_REQUIRED"`, noB13A, noB13A, "/customs"},
+	},
 	"TaxIDs": {
 		declaring(func(c *carrier.Customs) {
 			c.TaxIDs = []carrier.TaxID{{Party: "sender", Type: "ioss", Number: "IM1", Country: "FR"}, {Party: "recipient", Type: "eori", Number: "FR2", Country: "FR"}}
@@ -159,9 +167,11 @@ var options = map[string]option{
 	},
 	"GTIN": {
 		declaring(func(c *carrier.Customs) { c.Items[0].ProductIDs.GTIN = "12345670" }),
-		[7]string{`"gtin"`, noGTIN, `"0300"`, noGTIN, `"standardized_product_id":"12345670"`, noGTIN, "/customs"},
+		[7]string{`"gtin"`, noGTIN, `"0300"`, `"standardManufacturerProductId":"12345670"`, `"standardized_product_id":"12345670"`, noGTIN, "/customs"},
 	},
 }
+
+const noB13A = "/customs/export_filing/b13a"
 
 const noGTIN = "/customs/items/0/product_ids/gtin"
 

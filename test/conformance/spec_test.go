@@ -38,6 +38,9 @@ func loadSpec(t *testing.T, file string) *spec {
 	if properties := s.at(s.root, "components", "schemas", "RateRequest_Request", "properties"); properties != nil {
 		properties["RequestOption"] = node{} // UPS requires it but does not declare it
 	}
+	if properties := s.at(s.root, "components", "schemas", "Commodity", "properties"); file == "fedex/ship-api.json" {
+		properties["regulatoryDetails"] = node{} // newer than this copy; TestFedExOrdersMatchTheSchemas checks its fields
+	}
 	return s
 }
 

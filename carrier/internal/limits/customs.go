@@ -85,7 +85,7 @@ func checkItem(l *carrier.Limits, s *carrier.Shipment, item carrier.CustomsItem)
 	p.positive("/net_weight_g", item.NetWeightG, l.MaxWeight/carrier.Gram, 1, " grams")
 	if to := s.ShipTo.Country; item.HSCode != "" {
 		p.Unless(hsPattern.MatchString(item.HSCode), "/hs_code", "must have 6 to 12 digits")
-	} else if s.Customs.Contents != "documents" && (geo.InEU(to) || to == "NO" || to == "CH") {
+	} else if s.Customs.Contents != "documents" && (geo.InEU(to) || to == "NO" || to == "CH") && geo.NeedsCustoms(*s, l.Network) {
 		p.Add("/hs_code", "is required for goods sent to the EU, Norway and Switzerland")
 	}
 	p.country("/origin", item.Origin)
@@ -108,6 +108,7 @@ func (p *Problems) exportFiling(l *carrier.Limits, s *carrier.Shipment) {
 	p.Unless(!export || f != carrier.ExportFiling{}, "/export_filing", "is required for exports from the US: give an itn, or an exemption such as 30.37(a)")
 	p.Unless(f.ITN == "" || f.Exemption == "", "/export_filing", "must have either itn or exemption")
 	p.offered(l, carrier.FeatureITN, f.ITN != "", "/export_filing/itn")
+	p.offered(l, carrier.FeatureB13A, f.B13A != "" || f.B13ANumber != "", "/export_filing/b13a")
 	p.Unless(itnPattern.MatchString(f.ITN), "/export_filing/itn", "must be X followed by 14 digits")
 	p.Unless(exemptionPattern.MatchString(f.Exemption), "/export_filing/exemption", "must be a section such as 30.37(a) or 30.36")
 	if f.Exemption != "30.37(a)" || c.Currency != "USD" {

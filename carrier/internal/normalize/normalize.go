@@ -100,6 +100,7 @@ func customs(c carrier.Customs) *carrier.Customs {
 	c.Currency = code(c.Currency)
 	c.ExportFiling.ITN = filingPrefix.ReplaceAllString(code(c.ExportFiling.ITN), "")
 	c.ExportFiling.Exemption = filingPrefix.ReplaceAllString(keyword(c.ExportFiling.Exemption), "")
+	c.ExportFiling.B13A, c.ExportFiling.B13ANumber = keyword(c.ExportFiling.B13A), separators.Replace(code(c.ExportFiling.B13ANumber))
 	c.Items, c.TaxIDs = slices.Clone(c.Items), slices.Clone(c.TaxIDs)
 	for i := range c.Items {
 		item, ids := &c.Items[i], &c.Items[i].ProductIDs
