@@ -20,8 +20,8 @@
 
 # carriers:
 
-## USPS. Ask USPS whether your account has Labels API 3.9.13 or later. If not, use class blind and omit
-## honours_key, key_window and key_margin. USPS does not state how long it remembers a key.
+## USPS. A lost purchase is recovered by reprinting with its key. If "carriers verify" cannot do that for
+## your account, use class blind and omit lookup_lag and lookup_processing.
 ## Keys belong to one customer: changing account, client_id, crid, mid or manifest_mid while an intent
 ## is pending or in doubt can buy its label twice. GET /v1/carriers lists the services.
 #   - name: usps
@@ -29,22 +29,23 @@
 #     base_url: https://apis.usps.com # sandbox: https://apis-tem.usps.com
 #     account: "1000405525" # the Enterprise Payment account
 #     currency: USD
-#     class: keyed
-#     key_window: 24h
-#     key_margin: 1h
+#     class: lookup
+#     lookup_lag: 10s # neither time is stated by USPS
+#     lookup_processing: 2m
 #     timeout: 65s
 #     lease: 90s
 #     # requests_per_minute: 1 # new applications are reported to get 60 an hour; ask USPS for more
 #     secret_env: USPS_CLIENT_SECRET
 #     options:
 #       client_id: your-consumer-key
-#       honours_key: true
 #       crid: "12345678" # of both the payer and the label owner
 #       mid: "123456789"
 #       manifest_mid: "987654321"
 #       mailing_days: 0 # days from the order to the earliest default ship date, at most 6
+#       price_type: commercial # the prices of quotes: commercial, contract or retail
 
 ## FedEx. Always blind. Both addresses need a phone number; fallback_phone supplies a missing one.
+## To search for lost purchases, add the credentials of a second FedEx project that has the Track API.
 #   - name: fedex
 #     kind: fedex
 #     base_url: https://apis.fedex.com # sandbox: https://apis-sandbox.fedex.com
@@ -55,8 +56,11 @@
 #     lease: 90s
 #     requests_per_minute: 6000 # FedEx allows a project 1,400 per 10 seconds
 #     secret_env: FEDEX_SECRET_KEY
+#     tracking_secret_env: FEDEX_TRACKING_SECRET # or tracking_secret_file
 #     options:
 #       client_id: your-api-key
+#       tracking_client_id: your-tracking-api-key
+#       replace_lost_labels: false # true cancels a lost label and buys another
 #       pickup_type: USE_SCHEDULED_PICKUP # or CONTACT_FEDEX_TO_SCHEDULE, DROPOFF_AT_FEDEX_LOCATION
 
 ## Easyship, API version 2023-01, for domestic labels. Both addresses need a phone number and an email
@@ -121,9 +125,11 @@
 #       services: [usps_ground_advantage, usps_priority_mail] # omit to allow all
 #       # document_hosts: [labels.example.com] # further hosts that labels may be fetched from
 
-## UPS. Use class lookup only after measuring the lag with "waybill worker carriers verify ups".
-## Services: 03 Ground, 12 3 Day Select, 02 2nd Day Air, 59 2nd Day Air A.M., 13 Next Day Air Saver,
-## 01 Next Day Air, 14 Next Day Air Early; abroad 11 Standard, 08 Expedited, 65 Saver, 07 Express, 54 Express Plus.
+## UPS. Add the Rating and Tracking APIs to your application. Class blind searches for lost purchases.
+## Use class lookup, which also resends, only after measuring the lag with "waybill worker carriers verify ups".
+## Services: 03 Ground, 93 Ground Saver, 12 3 Day Select, 02 2nd Day Air, 59 2nd Day Air A.M., 13 Next Day Air Saver,
+## 01 Next Day Air, 14 Next Day Air Early; abroad 11 Standard, 08 Expedited, 65 Saver, 07 Express, 74 Express 12:00,
+## 54 Express Plus. List any other code in extra_services.
 #   - name: ups
 #     kind: ups
 #     base_url: https://onlinetools.ups.com # sandbox: https://wwwcie.ups.com
@@ -135,3 +141,4 @@
 #     secret_env: UPS_CLIENT_SECRET
 #     options:
 #       client_id: your-client-id
+#       search: true

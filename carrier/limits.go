@@ -75,6 +75,9 @@ type CustomsLimits struct {
 
 	// Optional is true if the carrier sells cross-border labels without a declaration.
 	Optional bool
+
+	// ProductIDsOptional is true if goods for consumers in the EU are accepted without product identifiers.
+	ProductIDsOptional bool
 }
 
 // Network is the kind of operator that delivers a service. The zero value means that it is not known.

@@ -33,8 +33,13 @@ func TestExampleOfRealCarriers(t *testing.T) {
 	require.NoError(t, err)
 
 	for name, want := range map[string]carrier.Capabilities{
-		"usps":  {Key: &carrier.Key{Window: 24 * time.Hour, Margin: time.Hour}, Void: true},
-		"fedex": {Void: true},
+		"usps": {
+			Key:    &carrier.Key{Window: 7 * 24 * time.Hour, Margin: time.Hour},
+			Lookup: &carrier.Lookup{Lag: 10 * time.Second, Processing: 2 * time.Minute, ByKey: true},
+			Void:   true,
+		},
+		"ups":   {Void: true, Search: &carrier.Search{Reprints: true}},
+		"fedex": {Void: true, Search: &carrier.Search{}},
 		"easyship": {
 			Key:    &carrier.Key{Window: 24 * time.Hour, Margin: time.Hour, ReplaysFailures: true},
 			Lookup: &carrier.Lookup{Lag: 30 * time.Second, Processing: 3 * time.Minute},
@@ -53,8 +58,9 @@ func TestExampleRefusesMore(t *testing.T) {
 	t.Parallel()
 	all := example(t)
 	for name, tt := range map[string]struct{ old, with, want string }{
-		"USPSTooOld":      {"honours_key: true", "honours_key: false", "honours_key: true"},
-		"USPSForEver":     {"class: keyed\n    key_window: 24h\n    key_margin: 1h\n    timeout", "class: keyed\n    timeout", "key_window is needed"},
+		"USPSKeyed":       {"class: lookup", "class: keyed", "honours_key: true"},
+		"USPSPriceType":   {"price_type: commercial", "price_type: cheap", "price_type must be"},
+		"FedExTracking":   {"tracking_client_id: your-tracking-api-key", "", "tracking needs both"},
 		"USPSOption":      {"mailing_days:", "mailing_weeks:", `unknown field "mailing_weeks"`},
 		"FedExKeyed":      {"class: blind", "class: keyed", "class must be blind"},
 		"EasyshipVersion": {"/2023-01", "/2024-09", "must end in /2023-01"},

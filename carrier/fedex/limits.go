@@ -55,7 +55,7 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 		Formats:        limits.AllFormats,
 		LabelSizes:     []string{"4x6", "letter"},
 		Packaging:      packaging,
-		Customs:        carrier.CustomsLimits{Items: 99, TaxIDs: 3, Description: 450, InvoiceNo: 30},
+		Customs:        carrier.CustomsLimits{Items: 99, TaxIDs: 3, Description: 450, InvoiceNo: 30, ProductIDsOptional: true},
 	}
 	if isMetric(s) {
 		l.MaxWeight = heaviest.grams * carrier.Gram

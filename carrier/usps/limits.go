@@ -98,8 +98,8 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 func limitAbroad(l *carrier.Limits, s carrier.Shipment) {
 	l.Services, l.Features = internationalServices, internationalFeatures
 	l.Address.Phone, l.Address.DigitsOnly = 15, true
-	// Offering identifiers makes them mandatory for consumers, so an order without any is not offered them.
-	if !geo.InEU(s.ShipTo.Country) || s.Customs != nil && !hasProductIDs(s) {
+	l.Customs.ProductIDsOptional = !hasProductIDs(s) // All items have them, or none.
+	if !geo.InEU(s.ShipTo.Country) {
 		l.Features = limits.Without(l.Features, carrier.FeatureMerchantID, carrier.FeatureProductIDs)
 	}
 	if pounds, ok := flatRatePoundsAbroad[s.Packaging]; ok {

@@ -156,6 +156,7 @@ var fedexOrders = map[string]fedexOrder{
 	"B13AFromUS":    {change: fedexFiling(carrier.ExportFiling{B13A: "not_required"}), refused: "/customs/export_filing/b13a"},
 	"CanadaOnlyEEI": {change: fedexFiling(carrier.ExportFiling{Exemption: "30.36"}), refused: "/customs/export_filing/exemption"},
 
+	"ConsumerWithoutProductIDs": {to: fedexLyon, change: func(s *carrier.Shipment) { s.Customs.Buyer = "consumer" }},
 	"ProductIDs": {
 		to: fedexLyon, change: func(s *carrier.Shipment) {
 			s.Customs.Buyer, s.Customs.Items[0].ProductIDs = "consumer", carrier.ProductIDs{Merchant: "J7", Manufacturer: "M7"}

@@ -35,13 +35,18 @@ func loadSpec(t *testing.T, file string) *spec {
 	}
 	require.NoError(t, json.Unmarshal(content, &s.root))
 	s.ups = filepath.Dir(file) == "ups"
-	if properties := s.at(s.root, "components", "schemas", "RateRequest_Request", "properties"); properties != nil {
-		properties["RequestOption"] = node{} // UPS requires it but does not declare it
-	}
-	if properties := s.at(s.root, "components", "schemas", "Commodity", "properties"); file == "fedex/ship-api.json" {
-		properties["regulatoryDetails"] = node{} // newer than this copy; TestFedExOrdersMatchTheSchemas checks its fields
+	for schema, field := range undeclaredFields[file] {
+		s.at(s.root, "components", "schemas", schema, "properties")[field] = node{}
 	}
 	return s
+}
+
+// undeclaredFields lists, by file and schema, the fields that a vendor takes but our copy of its
+// specification lacks. Other tests check their contents.
+var undeclaredFields = map[string]map[string]string{
+	"ups/Rating.yaml":                {"RateRequest_Request": "RequestOption"},
+	"fedex/ship-api.json":            {"Commodity": "regulatoryDetails"},
+	"usps/international-labels.yaml": {"CustomsForm": "incoterm", "ShippingContents": "europeanUnionProductID"},
 }
 
 // at follows a path of keys, and every $ref on the way.
