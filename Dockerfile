@@ -18,6 +18,8 @@ RUN go build -trimpath -buildvcs=false -ldflags "-s -w -X waybill/internal/platf
         ./cmd/waybill ./cmd/api ./cmd/worker ./cmd/reconcile ./cmd/carriersim
 # Carriers and databases are reached over TLS, and an empty image knows no authority.
 RUN mkdir -p /out/etc/ssl/certs && cp /etc/ssl/certs/ca-certificates.crt /out/etc/ssl/certs/
+# The licences of the embedded address data.
+RUN mkdir -p /out/usr/share/doc/waybill && cp carrier/internal/geo/data/NOTICE /out/usr/share/doc/waybill/
 # A new volume takes its owner from the folder it covers: carriersim keeps its ledger in /data.
 RUN mkdir -p /owned/data /owned/tmp /owned/var/lib/waybill/reports
 
