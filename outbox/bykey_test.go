@@ -52,6 +52,22 @@ func TestLookupByKey(t *testing.T) {
 		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
 		require.Equal(t, 1, b.carrier.finds)
 	})
+	t.Run("ACancelledLabelUsesUpTheKey", func(t *testing.T) {
+		t.Parallel()
+		b := setup(t, lookupByKey())
+		b.carrier.will(neverSold())
+		_, id := b.accepted()
+		require.Error(t, b.work(id))
+		reference := b.carrier.calls[0].Reference
+		b.carrier.sold[reference] = []carrier.Label{{Reference: reference, Voided: true}}
+		b.workUntilSettled(id)
+		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+		delete(b.carrier.sold, reference)
+		b.again(id)
+		b.workUntilSettled(id)
+		require.Equal(t, Purchased, b.row(id).State)
+		require.NotEqual(t, b.carrier.keys()[0], b.carrier.keys()[1], "the old key would return the cancelled label")
+	})
 	t.Run("ACallWithoutAKeyIsNotLookedUp", func(t *testing.T) {
 		t.Parallel()
 		db := testdb.New(t)

@@ -130,6 +130,17 @@ func (a *attempt) offer(ctx context.Context, item completeItem, patience time.Du
 	return result, err
 }
 
+// reportStored counts a conclusion that an attempt or a search has committed, and logs its label's warning.
+func (o *Outbox) reportStored(logger *zap.Logger, carrierName string, concl machine.Conclusion) {
+	if l := concl.Label; l != nil && l.Warning != "" {
+		logger.Warn("the label lacks something that was ordered", zap.String("carrier", carrierName), zap.String("warning", l.Warning))
+		o.cfg.Metrics.warnings.WithLabelValues(carrierName, l.Warning).Inc()
+	}
+	if concl.State.Final() {
+		o.cfg.Metrics.ended.WithLabelValues(carrierName, string(concl.State), string(concl.End)).Inc()
+	}
+}
+
 // followUp returns the job's result for River.
 func (a *attempt) followUp(concl machine.Conclusion, result completion) error {
 	if result != stored {
@@ -145,13 +156,7 @@ func (a *attempt) followUp(concl machine.Conclusion, result completion) error {
 		a.outbox.cfg.Metrics.intentToLabel.Observe(a.before.Now.
 			Add(a.outbox.cfg.Now().Sub(a.began)).Sub(a.order.createdAt).Seconds())
 	}
-	if l := concl.Label; l != nil && l.Warning != "" {
-		a.logger.Warn("the label lacks something that was ordered", zap.String("carrier", a.order.carrier), zap.String("warning", l.Warning))
-		a.outbox.cfg.Metrics.warnings.WithLabelValues(a.order.carrier, l.Warning).Inc()
-	}
-	if concl.State.Final() {
-		a.outbox.cfg.Metrics.ended.WithLabelValues(a.order.carrier, string(concl.State), string(concl.End)).Inc()
-	}
+	a.outbox.reportStored(a.logger, a.order.carrier, concl)
 	switch concl.Follow {
 	case machine.Stop:
 		return nil

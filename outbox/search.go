@@ -19,7 +19,7 @@ type Searcher = search.Searcher
 func (o *Outbox) NewSearcher(accounts map[string]Account) *Searcher {
 	o.searching.Store(true)
 	store := search.Store{Txn: o.txn, River: o.river, Policy: o.cfg.Policy, Guard: o.requireLineage, Complete: o.completer.completeDecision}
-	return search.NewSearcher(store, o.labelJobs("searcher", "intent_id", accounts))
+	return search.NewSearcher(store, o.labelJobs("searcher", "intent_id", accounts), o.reportStored)
 }
 
 // EnqueueSearches enqueues a job for every search whose next step is due. Call it about once a second.

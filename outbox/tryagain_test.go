@@ -308,7 +308,7 @@ func TestALateLabelThatWasDismissed(t *testing.T) {
 	b.again(id)
 	got, err := b.box.completing.Do(t.Context(), late)
 	require.NoError(t, err)
-	require.Equal(t, lostLease, got)
+	require.Equal(t, dismissed, got)
 	require.Zero(t, b.row(id).Labels, "a void label is on the parcel")
 }
 
@@ -401,7 +401,7 @@ func TestDismissedWhileItsCallWaits(t *testing.T) {
 	require.Equal(t, SettledByPerson, b.row(id).SettledBy)
 
 	s := Settlement{IntentID: id, Verdict: VerdictTryAgain, Attempts: b.row(id).Attempts, Actor: "jane", Why: "it is void"}
-	require.Equal(t, lostLease, b.completeDuring(s, late))
+	require.Equal(t, dismissed, b.completeDuring(s, late))
 	require.Zero(t, b.row(id).Labels, "a void label is on the parcel")
 }
 

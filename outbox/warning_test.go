@@ -28,3 +28,13 @@ func TestLabelWarningIsStoredAndCounted(t *testing.T) {
 	require.Equal(t, carrier.WarningDutiesNotPrepaid, label.Warning)
 	require.InDelta(t, 1, value(b.box.cfg.Metrics.warnings.WithLabelValues("sim", label.Warning)), 0)
 }
+
+func TestWarningOfASearchIsCounted(t *testing.T) {
+	t.Parallel()
+	b := setupSearch(t, carrier.Search{Reprints: true}, soldButLost())
+	b.carrier.sold[b.intent().Reference][0].Warning = carrier.WarningFormsNotRecovered
+	require.Equal(t, Purchased, b.step().State)
+	b.runSearch()
+	require.InDelta(t, 1, value(b.box.cfg.Metrics.warnings.WithLabelValues("sim", carrier.WarningFormsNotRecovered)), 0)
+	require.InDelta(t, 1, value(b.box.cfg.Metrics.ended.WithLabelValues("sim", "purchased", "")), 0)
+}

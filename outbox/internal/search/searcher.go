@@ -23,13 +23,17 @@ import (
 type Searcher struct {
 	river.WorkerDefaults[jobs.SearchLabel]
 
-	store Store
-	cfg   labeljob.Config
+	store  Store
+	cfg    labeljob.Config
+	report Reporter
 }
 
+// Reporter is told of each conclusion once it has been committed.
+type Reporter func(logger *zap.Logger, carrierName string, c machine.Conclusion)
+
 // NewSearcher returns a Searcher.
-func NewSearcher(store Store, cfg labeljob.Config) *Searcher {
-	return &Searcher{store: store, cfg: cfg}
+func NewSearcher(store Store, cfg labeljob.Config, report Reporter) *Searcher {
+	return &Searcher{store: store, cfg: cfg, report: report}
 }
 
 // NextRetry backs off exponentially, up to a minute.
@@ -57,8 +61,10 @@ func (w *Searcher) Work(ctx context.Context, job *river.Job[jobs.SearchLabel]) e
 		return fmt.Errorf("storing the search for label intent %s: %w", before.intentID, err)
 	}
 	if len(concl.Evidence) > 0 {
-		w.cfg.Logger.Info("search", zap.Stringer("intent_id", before.intentID), zap.String("carrier", before.carrier),
+		logger := w.cfg.Logger.With(zap.Stringer("intent_id", before.intentID))
+		logger.Info("search", zap.String("carrier", before.carrier),
 			zap.String("state", string(concl.State)), zap.String("reason", string(concl.Reason)), zap.Error(result.err))
+		w.report(logger, before.carrier, concl.Conclusion)
 	}
 	return nil
 }

@@ -43,8 +43,9 @@ func sold(intentID, condition string) string {
 // SoldLate is true if an attempt that had lost its lease reported a label that is not dismissed.
 func SoldLate(intentID string) string { return sold(intentID, `c.reason = 'lost_lease'`) }
 
-// keyUsedUp is true if the current carrier key can only replay a known or cancelled label, or a key
-// mismatch. Attempts that lost their lease are ignored, because they may have used an earlier key.
+// keyUsedUp is true if the current carrier key can only replay a known label or a key mismatch, or a
+// voided label that has no number by which to recognise it. Attempts that lost their lease are ignored,
+// because they may have used an earlier key.
 func keyUsedUp(intentID string) string {
 	return `EXISTS (
 		SELECT 1 FROM carrier_calls AS c
@@ -52,7 +53,7 @@ func keyUsedUp(intentID string) string {
 			AND c.call_id > coalesce((` + lastTryAgain(intentID) + `), 0)
 			AND (
 				c.kind = 'buy' AND (c.tracking_no IS NOT NULL OR c.carrier_code = '` + carrier.CodeKeyMismatch + `')
-				OR c.outcome = 'found_void'
+				OR c.outcome = 'found_void' AND c.tracking_no IS NULL
 			)
 	)`
 }

@@ -90,26 +90,41 @@ func Lock(ctx context.Context, tx pgx.Tx, intentID uuid.UUID) error {
 	return err
 }
 
+// requireSearch fails unless the intent is being searched for. It is a statement of its own so that a
+// role that settles only intents in manual review needs no privilege on the searches.
+func requireSearch(ctx context.Context, tx pgx.Tx, intentID uuid.UUID) error {
+	var settleable bool
+	err := tx.QueryRow(ctx, `SELECT `+query.Settleable+` FROM label_intents AS i WHERE i.intent_id = $1`, intentID).Scan(&settleable)
+	if err == nil && !settleable {
+		return ErrNotSettleable
+	}
+	return err
+}
+
 // apply reads the intent after its key is locked, to see the changes of the lock's previous holder.
 func (svc Service) apply(ctx context.Context, tx pgx.Tx, s Settlement, d Decision) error {
-	var inReview, applied, usedUp bool
+	var unchanged, inReview, applied, usedUp bool
 	var carrierName string
 	err := tx.QueryRow(ctx, `
 		SELECT
-			`+query.Settleable+` AND $3 IN (0, i.attempts),
+			$3 IN (0, i.attempts), i.settled_by IS NOT DISTINCT FROM 'person',
 			EXISTS (SELECT FROM carrier_calls AS c WHERE c.intent_id = i.intent_id AND c.lease_token = $2),
 			CASE WHEN i.called_with_key THEN `+keyUsedUp("i.intent_id")+` ELSE `+sold("i.intent_id", "true")+` END,
 			-- The label is dated at the call, as it is on the carrier's invoice.
 			coalesce(i.first_called_at, clock_timestamp()), i.carrier
 		FROM label_intents AS i
-		WHERE i.intent_id = $1`, s.IntentID, d.Token, s.Attempts).Scan(&inReview, &applied, &usedUp, &d.BoughtAt, &carrierName)
+		WHERE i.intent_id = $1`, s.IntentID, d.Token, s.Attempts).Scan(&unchanged, &inReview, &applied, &usedUp, &d.BoughtAt, &carrierName)
 	switch {
 	case errors.Is(err, pgx.ErrNoRows):
 		return txn.ErrNotFound
 	case err != nil, applied:
 		return err
-	case !inReview:
+	case !unchanged:
 		return ErrNotSettleable
+	case !inReview:
+		if err := requireSearch(ctx, tx, s.IntentID); err != nil {
+			return err
+		}
 	}
 	if s.Verdict == Bought {
 		if d.Account, err = checkSale(ctx, tx, s, carrierName, d.BoughtAt); err != nil {
