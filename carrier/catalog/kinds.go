@@ -55,8 +55,9 @@ func kind[Config any, A adapter](build func(Config) (A, error)) func(entry, stri
 		for name, value := range map[string]any{
 			"Name": e.Name, "BaseURL": e.BaseURL, "Account": e.Account, "Currency": e.Currency, "Network": e.network,
 			"Capabilities": e.capabilities(), "Secret": secret, "ClientSecret": secret, "SecretFile": e.SecretFile,
-			"ExtraServices": e.ExtraServices, "TrackingSecret": e.trackingSecret, "TrackingSecretFile": e.TrackingSecretFile,
-			"Now": time.Now, //nolint:forbidigo // Carriers use the real calendar; tests build the adapter themselves.
+			"TrackingSecret": e.trackingSecret, "TrackingSecretFile": e.TrackingSecretFile,
+			"ExtraServices": carrier.NewServiceList(e.ExtraServices...),
+			"Now":           time.Now, //nolint:forbidigo // Carriers use the real calendar; tests build the adapter themselves.
 		} {
 			if field := fields.FieldByName(name); field.IsValid() {
 				field.Set(reflect.ValueOf(value))

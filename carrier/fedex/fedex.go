@@ -17,7 +17,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"golang.org/x/oauth2"
 
@@ -59,16 +58,13 @@ type Config struct {
 	PickupType string `yaml:"pickup_type"`
 
 	// ExtraServices are service codes to offer besides those that the adapter lists.
-	ExtraServices []string `yaml:"-"`
+	ExtraServices carrier.ServiceList `yaml:"-"`
 
 	// SecretFile, if set, is read again when the carrier refuses the secret.
 	SecretFile string `yaml:"-"`
 
 	// Network, if set, supplies the Proxy and TLSClientConfig of all calls. Its other fields are ignored.
 	Network *http.Transport `yaml:"-"`
-
-	// Now is the clock. The default is [time.Now].
-	Now func() time.Time `yaml:"-"`
 }
 
 // Adapter is a [carrier.Carrier] that speaks FedEx Ship v1.
@@ -101,22 +97,17 @@ func New(cfg Config) (*Adapter, error) {
 	if err := cmp.Or(err, cfg.check(), trackingErr); err != nil {
 		return nil, err
 	}
-	if cfg.Now == nil {
-		cfg.Now = time.Now //nolint:forbidigo // Carriers use the real calendar.
-	}
 	cfg.Capabilities.Void, cfg.Capabilities.Search = true, nil
-	a := &Adapter{cfg: cfg, client: client, tokens: newTokens(client, cfg.ClientID, cfg.Now)}
+	a := &Adapter{cfg: cfg, client: client, tokens: newTokens(client, cfg.ClientID)}
 	if trackingClient != nil {
-		a.trackingClient, a.tracking = trackingClient, newTokens(trackingClient, cfg.TrackingClientID, cfg.Now)
+		a.trackingClient, a.tracking = trackingClient, newTokens(trackingClient, cfg.TrackingClientID)
 		a.cfg.Capabilities.Search = &carrier.Search{Replace: cfg.ReplaceLostLabels}
 	}
 	return a, nil
 }
 
-func newTokens(client *carrierhttp.Client, clientID string, now func() time.Time) *carrierhttp.Tokens {
-	tokens := carrierhttp.NewTokens(client, "oauth/token", clientID, oauth2.AuthStyleInParams)
-	tokens.Now = now
-	return tokens
+func newTokens(client *carrierhttp.Client, clientID string) *carrierhttp.Tokens {
+	return carrierhttp.NewTokens(client, "oauth/token", clientID, oauth2.AuthStyleInParams)
 }
 
 func (cfg Config) check() error {
@@ -134,7 +125,7 @@ func (cfg Config) check() error {
 	case !slices.Contains(pickupTypes, cfg.PickupType):
 		return fmt.Errorf("pickup_type must be one of %s", strings.Join(pickupTypes, ", "))
 	}
-	return checkExtraServices(cfg.ExtraServices)
+	return checkExtraServices(cfg.ExtraServices.Codes())
 }
 
 // Name implements [carrier.Carrier].

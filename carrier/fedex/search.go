@@ -35,7 +35,7 @@ func (a *Adapter) Search(ctx context.Context, q carrier.Query) ([]carrier.Label,
 	}
 	var rows []trackResult
 	var failure error
-	now := a.cfg.Now()
+	now := a.tracking.Now()
 	begin, end := searchRange(q, now)
 	for _, referenceType := range searchTypes {
 		found, err := a.track(ctx, q.Reference, referenceType, begin, end)

@@ -21,9 +21,9 @@ func newSearchStand(t *testing.T, track http.HandlerFunc) *Adapter {
 	plain, _ := newStand(t, track)
 	cfg := plain.cfg
 	cfg.TrackingClientID, cfg.TrackingSecret = "track", "hunter3"
-	cfg.Now = func() time.Time { return time.Date(2026, 3, 2, 15, 0, 0, 0, time.UTC) }
 	a, err := New(cfg)
 	require.NoError(t, err)
+	a.tracking.Now = func() time.Time { return time.Date(2026, 3, 2, 15, 0, 0, 0, time.UTC) }
 	t.Cleanup(a.Close)
 	return a
 }
@@ -119,7 +119,7 @@ func TestSearchEndsTodayIfFedExRefusesTheFuture(t *testing.T) {
 		}
 		_, _ = io.WriteString(w, trackingBody(row("1", "OC", "")))
 	})
-	labels, err := a.Search(t.Context(), carrier.Query{Reference: "REF1", Since: a.cfg.Now()})
+	labels, err := a.Search(t.Context(), carrier.Query{Reference: "REF1", Since: a.tracking.Now()})
 	require.NoError(t, err)
 	require.Len(t, labels, 1)
 }

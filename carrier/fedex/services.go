@@ -48,7 +48,7 @@ func (a *Adapter) services(s carrier.Shipment) []string {
 			codes = append(codes, group.codes...)
 		}
 	}
-	for _, code := range a.cfg.ExtraServices {
+	for _, code := range a.cfg.ExtraServices.Codes() {
 		if !slices.Contains(codes, code) {
 			codes = append(codes, code)
 		}

@@ -39,7 +39,7 @@ type Config struct {
 	ClientSecret string `yaml:"-"`
 
 	// ExtraServices are service codes to offer beyond those that the adapter lists.
-	ExtraServices []string `yaml:"-"`
+	ExtraServices carrier.ServiceList `yaml:"-"`
 
 	// Search says whether lost purchases are searched for by reference. The default is true.
 	Search *bool `yaml:"search"`
@@ -86,7 +86,7 @@ func New(cfg Config) (*Adapter, error) {
 	case cfg.ClientID == "" || cfg.ClientSecret == "":
 		return nil, errors.New("options.client_id and a secret are required")
 	}
-	for _, code := range cfg.ExtraServices {
+	for _, code := range cfg.ExtraServices.Codes() {
 		if !servicePattern.MatchString(code) {
 			return nil, fmt.Errorf("extra_services: %q is not a UPS service code of two digits or capital letters", code)
 		}

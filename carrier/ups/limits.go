@@ -60,7 +60,7 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 		Packaging:  packaging,
 		Customs:    carrier.CustomsLimits{Items: 50, TaxIDs: 3, Description: 3 * maxLine, InvoiceNo: 35},
 	}
-	if s.Service == groundSaver || slices.Contains(a.cfg.ExtraServices, s.Service) && !slices.Contains(services, s.Service) {
+	if s.Service == groundSaver || slices.Contains(a.cfg.ExtraServices.Codes(), s.Service) && !slices.Contains(services, s.Service) {
 		l.Network = "" // The post may deliver it, also to a PO box.
 	}
 	if r.from != "" && r.to == "" {
@@ -94,8 +94,8 @@ func (a *Adapter) services(s carrier.Shipment) []string {
 	case from != "US" && geo.IsCountry(from):
 		offered = without(services, groundSaver)
 	}
-	if len(a.cfg.ExtraServices) > 0 {
-		offered = slices.Compact(slices.Sorted(slices.Values(slices.Concat(offered, a.cfg.ExtraServices))))
+	if len(a.cfg.ExtraServices.Codes()) > 0 {
+		offered = slices.Compact(slices.Sorted(slices.Values(slices.Concat(offered, a.cfg.ExtraServices.Codes()))))
 	}
 	if s.Return {
 		return without(offered, outboundOnly...)

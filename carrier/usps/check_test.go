@@ -87,7 +87,7 @@ func TestNewRefuses(t *testing.T) {
 		"BadMID":       {func(c *Config) { c.MID = "1234567" }, "mid"},
 		"TooFarAhead":  {func(c *Config) { c.MailingDays = 7 }, "mailing_days"},
 		"PriceType":    {func(c *Config) { c.PriceType = "cheap" }, "price_type"},
-		"ExtraService": {func(c *Config) { c.ExtraServices = []string{"parcel select"} }, "extra_services"},
+		"ExtraService": {func(c *Config) { c.ExtraServices = carrier.NewServiceList("parcel select") }, "extra_services"},
 		"NoClock":      {func(c *Config) { c.Now = nil }, "clock"},
 		"KeyedTooOld":  {func(c *Config) { c.Capabilities.Key = &carrier.Key{Window: time.Hour} }, "honours_key: true"},
 		"KeyedForEver": {func(c *Config) { c.HonoursKey, c.Capabilities.Key = true, &carrier.Key{} }, "key_window is needed"},

@@ -81,7 +81,7 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 	case s.ShipTo.Country == "US":
 		l.Services, l.Features = domesticServices, domesticFeatures
 	}
-	for _, code := range a.cfg.ExtraServices {
+	for _, code := range a.cfg.ExtraServices.Codes() {
 		if !isListed(code) && !slices.Contains(l.Services, code) {
 			l.Services = append(slices.Clip(l.Services), code)
 		}

@@ -172,7 +172,7 @@ func TestCustomsDetailsAreSent(t *testing.T) {
 func TestQuotePurchaseAndLookupAgree(t *testing.T) {
 	t.Parallel()
 	contract := func(c *Config) { c.Account, c.MID, c.PriceType = "9900000001", "990001", "contract" }
-	extra := func(c *Config) { c.ExtraServices = []string{"BOUND_PRINTED_MATTER"} }
+	extra := func(c *Config) { c.ExtraServices = carrier.NewServiceList("BOUND_PRINTED_MATTER") }
 	for name, tt := range map[string]struct {
 		config func(*Config)
 		edits  []edit

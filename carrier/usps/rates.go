@@ -93,7 +93,7 @@ func (a *Adapter) quote(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 
 // serviceOf reverses [mailClass].
 func (a *Adapter) serviceOf(class string) string {
-	if slices.Contains(a.cfg.ExtraServices, class) {
+	if slices.Contains(a.cfg.ExtraServices.Codes(), class) {
 		return class
 	}
 	return strings.TrimSuffix(class, returnSuffix)

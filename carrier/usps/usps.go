@@ -64,7 +64,7 @@ type Config struct {
 	PriceType string `yaml:"price_type"`
 
 	// ExtraServices are mail classes to offer besides those that the adapter lists.
-	ExtraServices []string `yaml:"-"`
+	ExtraServices carrier.ServiceList `yaml:"-"`
 
 	// Now is the clock.
 	Now func() time.Time `yaml:"-"`
@@ -139,7 +139,7 @@ func (cfg Config) check() error {
 	case !slices.Contains([]string{"COMMERCIAL", "CONTRACT", "RETAIL"}, cfg.priceType()):
 		return errors.New("price_type must be commercial, contract or retail")
 	}
-	for _, code := range cfg.ExtraServices {
+	for _, code := range cfg.ExtraServices.Codes() {
 		if !classPattern.MatchString(code) {
 			return fmt.Errorf("extra_services: %q is not a mail class such as BOUND_PRINTED_MATTER", code)
 		}

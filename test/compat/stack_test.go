@@ -122,9 +122,10 @@ func (s *stack) start(program string, args ...string) service {
 	return started
 }
 
+// await allows for the quiet period of a USPS account, which a released configuration cannot shorten.
 func (s *stack) await(what string, done func() bool) {
 	s.t.Helper()
-	require.Eventually(s.t, done, 90*time.Second, 50*time.Millisecond, what)
+	require.Eventually(s.t, done, 5*time.Minute, 50*time.Millisecond, what)
 }
 
 // query returns the single text column of a query.

@@ -52,8 +52,10 @@ func upgradeKind(t *testing.T, released string, k kind) {
 		s.finish(unpaid, http.StatusCreated)
 		resent := sim.takeCalls()
 		require.Contains(t, resent, unpaidCall, "the same path, key and bytes")
-		if k.class == simserver.Keyed {
+		if k.class == simserver.Keyed && k.name != "usps" {
 			require.Contains(t, resent, paidCall, "the same path, key and bytes")
+		} else {
+			require.NotContains(t, resent, paidCall, "a lookup finds the label")
 		}
 	}
 	require.ElementsMatch(t, s.query(`SELECT reference FROM label_intents WHERE state = 'purchased' OR idem_key = $1`, paid.key),
