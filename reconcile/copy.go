@@ -84,6 +84,9 @@ func (k InvoiceKey) Canonical() InvoiceKey {
 // digest tells a line's content, wherever it was read. Digests of an invoice's lines are added up, so
 // that their order plays no part.
 func digest(l invoice.Line) uint64 {
+	if strings.HasPrefix(l.Reference, "WBX") {
+		l.Reference = "" // Stored digests were computed without the references of text ids.
+	}
 	h := make([]byte, 0, 512)
 	for _, text := range []string{
 		l.Carrier, l.Account, l.InvoiceNo, l.OriginalInvoiceNo, l.LineNo, string(l.Kind), l.TrackingNo,

@@ -49,8 +49,8 @@ func CleanID(s string) string {
 	}, s)
 }
 
-// ours is the shape of the references that Waybill gives its labels.
-var ours = regexp.MustCompile(`^WB[0-9A-V]{26}$`)
+// ours is the shape of the references that Waybill gives its labels. WBX starts that of a text id.
+var ours = regexp.MustCompile(`^WB[0-9A-VX][0-9A-V]{25}$`)
 
 // OurReference picks, of all the references that a line carries, the one that has the shape of ours;
 // where none has, it is empty. Others are their senders' own words: a customer types a name there, which

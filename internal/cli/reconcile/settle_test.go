@@ -63,6 +63,18 @@ func TestAnInvoiceLineSettlesAnIntentInDoubt(t *testing.T) {
 	require.Contains(t, why, "INV-1")
 }
 
+func TestAnInvoiceLineSettlesAnOrderWithATextID(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.doubt(1, "SIM-1")
+	const ref = "WBX5KR0NMQ0Q0MDIKKVEO19D5DSC"
+	b.exec(`UPDATE label_intents SET order_id = NULL, order_text = 'S42', order_quoted = true, reference = $1`, ref)
+	b.invoiceFile("march.csv", "INV-1", "8.40", row{tracking: "SIM000077", ref: ref, amount: "8.40"})
+	got := b.run("--settle")
+	require.Equal(t, exitClean, got.status, got.stderr)
+	require.Equal(t, "purchased", b.intentState())
+}
+
 func TestAnInvoiceLineSettlesTheMatchOfASearch(t *testing.T) {
 	t.Parallel()
 	for reason, want := range map[string]string{"search_found_label": "purchased", "lookup_found_another_shipment": "in_doubt"} {
