@@ -85,7 +85,9 @@ func checkCustoms(p *limits.Problems, s carrier.Shipment) {
 	for i, item := range c.Items[:min(len(c.Items), general.Customs.Items)] {
 		at := fmt.Sprint("/customs/items/", i)
 		p.Unless(c.LineValue(item).Cents <= maxLineValueCents, at+"/unit_value_cents", "times the quantity must be less than $1,000,000")
-		checkProductIDs(p, at+"/product_ids/", item.ProductIDs)
+		if geo.InEU(s.ShipTo.Country) {
+			checkProductIDs(p, at+"/product_ids/", item.ProductIDs)
+		}
 	}
 }
 

@@ -81,6 +81,9 @@ func (o *order) addCustomsDetails(s carrier.Shipment) {
 	}
 	importer["contact"] = carrierhttp.Object{"email": usableEmail(s.ShipTo, maxEmail)}
 	o.Customs["importersReference"], o.Customs["incoterm"] = importer, commerceType(s)
+	if !geo.InEU(s.ShipTo.Country) {
+		return // Product identifiers have no meaning elsewhere.
+	}
 	contents, _ := o.Customs["contents"].([]carrierhttp.Object)
 	for i, item := range s.Customs.Items {
 		contents[i]["europeanUnionProductID"] = carrierhttp.Object{

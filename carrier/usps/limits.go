@@ -99,9 +99,6 @@ func limitAbroad(l *carrier.Limits, s carrier.Shipment) {
 	l.Services, l.Features = internationalServices, internationalFeatures
 	l.Address.Phone, l.Address.DigitsOnly = 15, true
 	l.Customs.ProductIDsOptional = !hasProductIDs(s) // All items have them, or none.
-	if !geo.InEU(s.ShipTo.Country) {
-		l.Features = limits.Without(l.Features, carrier.FeatureMerchantID, carrier.FeatureProductIDs)
-	}
 	if pounds, ok := flatRatePoundsAbroad[s.Packaging]; ok {
 		l.MaxWeight = pounds * carrier.Pound
 	}

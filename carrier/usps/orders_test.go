@@ -116,6 +116,7 @@ func TestRefusesWhatUSPSRefuses(t *testing.T) {
 		"LongMilitaryEmail":     {[]edit{toMilitary, func(s *carrier.Shipment) { s.ShipTo.Email = strings.Repeat("a", 19) + "@example.org" }}, ""},
 		"ConsumerWithoutIDs":    {[]edit{toGermany, consumer}, ""},
 		"ConsumerWithIDs":       {[]edit{toGermany, consumer, identified("SKU-1/A", "M 7", "12345670")}, ""},
+		"IDsOutsideTheEU":       {[]edit{toCanada, identified("SKU1", "", "")}, ""},
 		"OnlyMerchantID":        {[]edit{toGermany, identified("SKU1", "", "")}, "/customs/items/0/product_ids/merchant"},
 		"PunctuationID":         {[]edit{toGermany, identified("SKU1", "--", "")}, "/customs/items/0/product_ids/manufacturer"},
 		"LongMerchantID":        {[]edit{toGermany, identified(strings.Repeat("A", 51), "M7", "")}, "/customs/items/0/product_ids/merchant"},
@@ -137,9 +138,8 @@ func TestRefusesWhatUSPSRefuses(t *testing.T) {
 func TestRefusesWhatUSPSIgnores(t *testing.T) {
 	t.Parallel()
 	for pointer, edits := range map[string][]edit{
-		"/customs/tax_ids/0":                    {toGermany, prepay, taxID(carrier.Sender)},
-		"/customs/undeliverable":                {toMilitary, func(s *carrier.Shipment) { s.Customs.Undeliverable = "abandon" }},
-		"/customs/items/0/product_ids/merchant": {toCanada, identified("SKU1", "", "")},
+		"/customs/tax_ids/0":     {toGermany, prepay, taxID(carrier.Sender)},
+		"/customs/undeliverable": {toMilitary, func(s *carrier.Shipment) { s.Customs.Undeliverable = "abandon" }},
 	} {
 		carriertest.RequirePointers(t, []string{pointer}, (&Adapter{}).Check(purchaseOf("", edits...).Shipment))
 	}
