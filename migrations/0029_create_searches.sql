@@ -49,7 +49,7 @@ BEGIN
         SELECT format('GRANT %s TO %s', needed, role)
         FROM held JOIN (VALUES
             ('river_leader'::regclass, 'INSERT', 'SELECT, INSERT, UPDATE ON intent_searches'),
-            ('label_intents', 'INSERT', 'SELECT ON intent_searches'),
+            ('label_intents', 'INSERT', 'SELECT, UPDATE (next_at) ON intent_searches'),
             ('labels', 'INSERT', 'SELECT ON intent_searches')
         ) AS needs (relation, privilege, needed) USING (relation, privilege)
         UNION

@@ -43,6 +43,7 @@ var (
 	})
 	apiGrants = slices.Concat(serviceGrants, []string{
 		`SELECT, UPDATE (last_used_at) ON api_keys`,
+		`UPDATE (next_at) ON intent_searches`,
 		`INSERT ON label_intents, idempotency_keys, finding_changes`,
 		`SELECT, INSERT ON settlement_keys`,
 		`SELECT ON ` + financeTables,

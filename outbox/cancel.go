@@ -7,9 +7,11 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"waybill/carrier"
 	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/search"
 )
 
 // Cancel withdraws one of the caller's orders and returns the intent. It is safe to repeat.
@@ -61,7 +63,8 @@ func (o *Outbox) intervene(ctx context.Context, change intervention) (state Stat
 		state = ""
 		rows := make(map[uuid.UUID]claimRow, 1)
 		batch := &pgx.Batch{}
-		change.queueLock(batch)
+		var first bool
+		change.queueLock(batch, &first)
 		queueReadIntents(batch, []uuid.UUID{id}, o.cfg.Now(), rows)
 		var lost bool
 		batch.Queue(`SELECT EXISTS (SELECT FROM database_lineage WHERE lost_reason <> '')`).
@@ -70,6 +73,9 @@ func (o *Outbox) intervene(ctx context.Context, change intervention) (state Stat
 			return err
 		}
 		row, found := rows[id]
+		if first && row.progress.State == InDoubt {
+			return search.Resume(ctx, tx, id)
+		}
 		row.progress.Held = row.order.carrier == change.unavailable
 		concl, ok := machine.ConcludeIdle(row.progress)
 		if !found || !ok || row.progress.State != Pending || lost || row.loss.unmet() {
@@ -90,8 +96,9 @@ func (o *Outbox) intervene(ctx context.Context, change intervention) (state Stat
 	return state, nil
 }
 
-// queueLock locks the key of an unfinished intent and records the first cancellation.
-func (c intervention) queueLock(batch *pgx.Batch) {
+// queueLock locks the key of an unfinished intent and records the first cancellation. It sets first
+// if this is that cancellation.
+func (c intervention) queueLock(batch *pgx.Batch, first *bool) {
 	batch.Queue(`
 		UPDATE idempotency_keys AS k SET cancelled = k.cancelled OR $2
 		FROM label_intents AS i
@@ -107,7 +114,11 @@ func (c intervention) queueLock(batch *pgx.Batch) {
 			RETURNING intent_id
 		)
 		INSERT INTO carrier_calls (intent_id, kind, outcome, reason, actor)
-		SELECT intent_id, 'settle', 'cancel_requested', $3, $2 FROM first`, c.intentID, c.cancelledBy, string(machine.Withdrawn))
+		SELECT intent_id, 'settle', 'cancel_requested', $3, $2 FROM first`, c.intentID, c.cancelledBy, string(machine.Withdrawn),
+	).Exec(func(tag pgconn.CommandTag) error {
+		*first = tag.RowsAffected() > 0
+		return nil
+	})
 }
 
 // discardCancelled replaces the response that fence has just saved for a purchase whose order was

@@ -42,6 +42,9 @@ type completeItem struct {
 	// labelID is made before the transaction, so that running it again recognises its own label.
 	labelID uuid.UUID
 
+	// restores is true if labelID names a lost label, whose row is overwritten.
+	restores bool
+
 	// staged are the label's files if they were offered to object storage, or nil.
 	staged []document.File
 

@@ -115,6 +115,12 @@ func queueLabels(batch *pgx.Batch, items []completeItem) {
 			carrier, account, service, tracking_no, cost_cents, cost_unknown, currency, label_format,
 			created_by_key, carrier_key, reference, carrier_label_id, learned_by, bought_at, document_state,
 			forms_due, test_mode, billed_on_use, discarded, lost_no, warning`
+	var onConflict string
+	if items[0].restores { // A settlement is written alone.
+		all := columns + ", void_state, void_requested_at, void_code, void_message"
+		onConflict = ` ON CONFLICT (label_id) DO UPDATE
+			SET revision = labels.revision + 1, (` + all + `) = (SELECT ` + all + ` FROM (SELECT excluded.*) AS e)`
+	}
 	batch.Queue(`
 		INSERT INTO labels (`+columns+`, void_state, void_requested_at)
 		SELECT *, CASE WHEN discarded IS NULL THEN 'none' ELSE 'requested' END, CASE WHEN discarded IS NOT NULL THEN now() END
@@ -124,7 +130,7 @@ func queueLabels(batch *pgx.Batch, items []completeItem) {
 			$15::boolean[], $16::text[], $17::text[], $18::text[], $19::text[], $20::text[], $21::text[],
 			$22::text[], $23::timestamptz[], $24::text[], $25::boolean[], $26::boolean[], $27::boolean[],
 			$28::text[], $29::smallint[], $30::text[]
-		) AS t (`+columns+`)`,
+		) AS t (`+columns+`)`+onConflict,
 		txn.Column(items, func(it *completeItem) uuid.UUID { return it.labelID }),
 		txn.Column(items, func(it *completeItem) uuid.UUID { return it.lease.intentID }),
 		txn.Column(items, func(it *completeItem) string { return it.lease.slot.caller }),

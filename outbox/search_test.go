@@ -11,6 +11,8 @@ import (
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
 
 	"waybill/carrier"
 )
@@ -256,6 +258,17 @@ func TestOperatorSettlesDuringASearch(t *testing.T) {
 		b.step()
 		require.ErrorIs(t, b.verdict(VerdictTryAgain, seen), ErrNotSettleable)
 	})
+	t.Run("AMatchAfterGivingUpIsLogged", func(t *testing.T) {
+		t.Parallel()
+		b := setupSearch(t, carrier.Search{Reprints: true}, soldButLost())
+		core, logs := observer.New(zap.WarnLevel)
+		b.box.cfg.Logger = zap.New(core)
+		b.searcher = b.box.NewSearcher(map[string]Account{"sim": {Carrier: b.carrier, Timeout: time.Minute}})
+		b.carrier.onSearch = func() { require.NoError(t, b.verdict(VerdictGiveUp, 0)) }
+		require.Equal(t, Failed, b.step().State)
+		require.Equal(t, 1, logs.FilterMessageSnippet("found a label after").Len())
+		require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls WHERE reason = 'too_late' AND tracking_no <> ''`))
+	})
 	t.Run("AMatchStopsTheRetry", func(t *testing.T) {
 		t.Parallel()
 		b := setupSearch(t, carrier.Search{Reprints: true}, soldButLost())
@@ -364,6 +377,37 @@ func TestSearchBuysNothingAfterARefusedVoid(t *testing.T) {
 	require.Equal(t, "lost_label_not_cancelled", intent.LastReason)
 	require.NoError(t, b.verdict(VerdictGiveUp, intent.Attempts))
 	require.Equal(t, VoidRefused, b.discarded()[0].VoidState)
+}
+
+func TestLabelThatWasNotCancelledCanBeSettledAsBought(t *testing.T) {
+	t.Parallel()
+	b := setupSearch(t, carrier.Search{Replace: true}, soldButLost())
+	b.carrier.voidAnswers = []carrier.VoidResult{{State: carrier.VoidRefused, Code: "not_cancelled"}}
+	b.step()
+	require.NoError(t, b.voidLatest())
+	b.step()
+	lost, sold := b.discarded()[0], b.carrier.sold[b.intent().Reference][0]
+	sold.Document = carrier.Document{}
+	settled, err := b.box.SettleOnce(t.Context(), SettlementKey{}, Settlement{
+		IntentID: b.id, Verdict: VerdictBought, Account: "SIM-1", Label: &sold, Actor: "ops", Why: "it has shipped",
+	})
+	require.NoError(t, err)
+	require.Equal(t, []uuid.UUID{lost.ID, lost.ID}, []uuid.UUID{settled.LabelID, b.intent().LabelID})
+	require.Empty(t, b.discarded())
+	require.Equal(t, 1, b.count(`
+		SELECT count(*) FROM labels
+		WHERE lost_no = 0 AND void_state = 'none' AND void_code = '' AND cost_cents = 600 AND NOT cost_unknown`))
+	require.Equal(t, []string{"intent.in_doubt", "intent.purchased"}, b.events())
+}
+
+func TestCancellingVoidsAMatchInManualReview(t *testing.T) {
+	t.Parallel()
+	b := setupSearch(t, carrier.Search{}, soldButLost())
+	require.Nil(t, b.step().NextSearch)
+	_, err := b.box.Cancel(t.Context(), b.order.CallerID, b.id, "")
+	require.NoError(t, err)
+	require.Equal(t, EndCancelled, b.step().End)
+	require.Equal(t, VoidRequested, b.discarded()[0].VoidState)
 }
 
 func TestSearchVoidsTheLabelOfACancelledOrder(t *testing.T) {

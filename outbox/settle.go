@@ -73,7 +73,7 @@ func (c completer) completeDecision(ctx context.Context, tx pgx.Tx, d settle.Dec
 	row := rows[d.IntentID]
 	it := completeItem{
 		lease: lease{intentID: d.IntentID, slot: row.owner, token: d.Token}, order: row.order,
-		conclusion: d.Conclusion, account: d.Account, labelID: d.LabelID, boughtAt: d.BoughtAt,
+		conclusion: d.Conclusion, account: d.Account, labelID: d.LabelID, restores: d.Restores, boughtAt: d.BoughtAt,
 	}
 	if d.Conclusion.Label != nil {
 		var ship carrier.Shipment

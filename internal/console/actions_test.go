@@ -64,6 +64,18 @@ func TestSearchPrefillsTheSettlement(t *testing.T) {
 	require.Equal(t, "(794600000001,t)", v.value(`SELECT (tracking_no, cost_unknown) FROM labels`))
 }
 
+func TestLostLabelIsEvidenceUntilItIsCancelled(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	live, cancelled := v.doubtful("1", ""), v.doubtful("2", "")
+	v.exec(`
+		INSERT INTO carrier_calls (intent_id, kind, outcome, reason, tracking_no)
+		VALUES ($1, 'find', 'found', 'cancelling_lost_label', 'A'), ($1, 'settle', 'review', 'lost_label_not_cancelled', NULL),
+			($2, 'find', 'found', 'cancelling_lost_label', 'B'), ($2, 'settle', 'replace', 'lost_label_cancelled', NULL)`, live, cancelled)
+	v.post("/doubt/settle", "verdict", "not_bought_try_again", "why", "Outage", "item", live+":1", "item", cancelled+":1")
+	require.Equal(t, "in_doubt,pending", v.value(`SELECT string_agg(state, ',' ORDER BY order_id) FROM label_intents`))
+}
+
 func TestSettlementNamesTheCarrier(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.Operator)

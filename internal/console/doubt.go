@@ -81,7 +81,7 @@ func (d *doubt) evidence() (labels []carrier.Label) {
 	unrelated := []string{"lookup_found_another_shipment", "sold_before"}
 	for _, e := range d.Timeline {
 		switch {
-		case e.Outcome == string(outbox.VerdictTryAgain), e.Reason == "cancelling_lost_label": // These labels are dealt with.
+		case e.Outcome == string(outbox.VerdictTryAgain), e.Reason == "lost_label_cancelled": // These labels are dealt with.
 			labels = nil
 		case e.TrackingNo+e.CarrierLabelID != "" && e.Outcome != "found_void" && !slices.Contains(unrelated, e.Reason):
 			labels = append(labels, carrier.Label{ID: e.CarrierLabelID, TrackingNo: e.TrackingNo, Cost: carrier.Money{Cents: e.CostCents, Currency: e.Currency}})
@@ -93,6 +93,11 @@ func (d *doubt) evidence() (labels []carrier.Label) {
 		}
 	}
 	return labels
+}
+
+// isSearchMatch reports whether a search found a label, which has no price.
+func isSearchMatch(e outbox.TimelineEntry) bool {
+	return e.Reason == "search_found_label" || e.Reason == "cancelling_lost_label"
 }
 
 // prefill copies the label into the draft if the evidence shows exactly one.
@@ -110,7 +115,7 @@ func (d *doubt) prefill() {
 	d.Draft.LabelID, d.Draft.TrackingNo = label.ID, label.TrackingNo
 	if label.Cost.Currency != "" {
 		d.Draft.Cost, d.Draft.Currency = label.Cost.Decimal(), label.Cost.Currency
-	} else if slices.ContainsFunc(d.Timeline, func(e outbox.TimelineEntry) bool { return e.Reason == "search_found_label" }) {
+	} else if slices.ContainsFunc(d.Timeline, isSearchMatch) {
 		d.Draft.Cost = unknownCost
 	}
 }

@@ -430,7 +430,7 @@ var table = []mutant{
 	},
 	{
 		"what was found out about one call decides the next", "outbox/internal/settle/settle.go",
-		one(` AND $3 IN (0, i.attempts)`, ` AND $3::integer IS NOT NULL`),
+		one(`$3 IN (0, i.attempts)`, `$3::integer >= 0`),
 		"./outbox", "TestAVerdictIsOfOneDoubt",
 		"not bought, said of the first call, would buy again after the second",
 	},

@@ -6,6 +6,8 @@
 package search
 
 import (
+	"context"
+
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
@@ -40,4 +42,14 @@ func (s *Starts) Queue(batch *pgx.Batch) {
 				steps = s.steps + 1, lost_label_id = NULL
 			WHERE s.calls <> excluded.calls OR s.next_at IS NULL`, job.IntentID)
 	}
+}
+
+// Resume runs an ended search once more, unless its label is already discarded. After a cancellation,
+// this voids a match that was left for manual review. The intent's key must be locked.
+func Resume(ctx context.Context, tx pgx.Tx, intentID uuid.UUID) error {
+	_, err := tx.Exec(ctx, `
+		UPDATE intent_searches AS s SET next_at = now()
+		FROM label_intents AS i
+		WHERE s.intent_id = $1 AND i.intent_id = $1 AND s.calls = i.calls AND s.next_at IS NULL AND s.lost_label_id IS NULL`, intentID)
+	return err
 }

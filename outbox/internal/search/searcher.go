@@ -56,12 +56,15 @@ func (w *Searcher) Work(ctx context.Context, job *river.Job[jobs.SearchLabel]) e
 			return err
 		}
 	}
-	concl, err := w.store.save(context.WithoutCancel(ctx), before, result)
+	concl, late, err := w.store.save(context.WithoutCancel(ctx), before, result)
 	if err != nil {
 		return fmt.Errorf("storing the search for label intent %s: %w", before.intentID, err)
 	}
+	logger := w.cfg.Logger.With(zap.Stringer("intent_id", before.intentID))
+	for _, l := range late {
+		logger.Warn("a search found a label after its intent was settled", zap.String("carrier", before.carrier), zap.String("carrier_label_id", l.ID))
+	}
 	if len(concl.Evidence) > 0 {
-		logger := w.cfg.Logger.With(zap.Stringer("intent_id", before.intentID))
 		logger.Info("search", zap.String("carrier", before.carrier),
 			zap.String("state", string(concl.State)), zap.String("reason", string(concl.Reason)), zap.Error(result.err))
 		w.report(logger, before.carrier, concl.Conclusion)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/riverqueue/river"
 
 	"waybill/carrier"
@@ -31,12 +32,14 @@ type Store struct {
 
 // save commits one step: the timeline, the intent's new state, its label and the next step's time. It
 // decides on the state that it reads under the lock. A step that is already stored changes nothing.
-func (st Store) save(ctx context.Context, before *state, r result) (concl machine.SearchConclusion, err error) {
+// It also returns the labels that were found too late to be stored.
+func (st Store) save(ctx context.Context, before *state, r result) (concl machine.SearchConclusion, late []carrier.Label, err error) {
 	d := settle.Decision{IntentID: before.intentID, Token: uuid.New(), Account: before.account, BoughtAt: before.since}
 	if d.LabelID, err = uuid.NewV7(); err != nil {
-		return concl, fmt.Errorf("making a label id: %w", err)
+		return concl, nil, fmt.Errorf("making a label id: %w", err)
 	}
 	err = st.Txn.InTx(ctx, "search", func(ctx context.Context, tx pgx.Tx) error {
+		concl, late = machine.SearchConclusion{}, nil
 		if err := st.Guard(ctx, tx); err != nil {
 			return err
 		}
@@ -48,7 +51,8 @@ func (st Store) save(ctx context.Context, before *state, r result) (concl machin
 			return err
 		}
 		if !s.current {
-			return endObsolete(ctx, tx, s, r.found)
+			late, err = endObsolete(ctx, tx, s, r.found)
+			return err
 		}
 		concl = r.conclude(s, st.Policy)
 		if concl, err = checkLabel(ctx, tx, s, concl); err != nil {
@@ -60,7 +64,7 @@ func (st Store) save(ctx context.Context, before *state, r result) (concl machin
 		}
 		return st.schedule(ctx, tx, s, concl, d.LabelID)
 	})
-	return concl, err
+	return concl, late, err
 }
 
 // checkLabel asks for manual review if the label that was found belongs to another intent.
@@ -99,7 +103,8 @@ func (st Store) schedule(ctx context.Context, tx pgx.Tx, s *state, c machine.Sea
 
 // endObsolete ends the search of an intent that has been settled. Labels that it found in the meantime
 // are recorded like late responses, which stops a retry that has not begun and informs reconciliation.
-func endObsolete(ctx context.Context, tx pgx.Tx, s *state, found []carrier.Label) error {
+// They are returned and not voided, because one of them may be the retry's own label.
+func endObsolete(ctx context.Context, tx pgx.Tx, s *state, found []carrier.Label) (late []carrier.Label, err error) {
 	reason := "lost_lease"
 	if s.finished {
 		reason = "too_late"
@@ -110,8 +115,15 @@ func endObsolete(ctx context.Context, tx pgx.Tx, s *state, found []carrier.Label
 			INSERT INTO carrier_calls (intent_id, kind, outcome, reason, carrier_label_id, tracking_no)
 			SELECT $1, 'buy', 'bought', $2, $3, $4
 			WHERE NOT EXISTS (SELECT FROM labels WHERE intent_id = $1 AND tracking_no = $4)`,
-			s.intentID, reason, carrier.Sanitise(l.ID), carrier.Sanitise(l.TrackingNo))
+			s.intentID, reason, carrier.Sanitise(l.ID), carrier.Sanitise(l.TrackingNo),
+		).Exec(func(tag pgconn.CommandTag) error {
+			if tag.RowsAffected() > 0 {
+				late = append(late, l)
+			}
+			return nil
+		})
 	}
 	batch.Queue(`UPDATE intent_searches SET steps = steps + 1, next_at = NULL WHERE intent_id = $1`, s.intentID)
-	return tx.SendBatch(ctx, batch).Close()
+	err = tx.SendBatch(ctx, batch).Close()
+	return late, err
 }

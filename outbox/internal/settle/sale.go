@@ -7,34 +7,50 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"waybill/outbox/internal/labelid"
 )
 
-// checkSale guards against mistakes in a Bought verdict, which cannot be undone. It returns the account
-// as the configuration spells it. ErrLabelKnown takes precedence over a wrong account number.
-func checkSale(ctx context.Context, tx pgx.Tx, s Settlement, current string, at time.Time) (string, error) {
-	sale := labelid.Sale{IntentID: s.IntentID, Carrier: cmp.Or(s.Carrier, current), Account: s.Account, Label: s.Label, At: at}
+// checkSale guards against mistakes in a Bought verdict, which cannot be undone. It sets the decision's
+// account as the configuration spells it. ErrLabelKnown takes precedence over a wrong account number.
+func checkSale(ctx context.Context, tx pgx.Tx, s Settlement, current string, d *Decision) error {
+	sale := labelid.Sale{IntentID: s.IntentID, Carrier: cmp.Or(s.Carrier, current), Account: s.Account, Label: s.Label, At: d.BoughtAt}
 	if sale.Carrier != current {
 		if err := changeCarrier(ctx, tx, sale, current); err != nil {
-			return "", err
+			return err
 		}
 	}
 	wrongAccount := checkAccount(ctx, tx, &sale)
 	if wrongAccount != nil && !errors.Is(wrongAccount, ErrOtherAccount) {
-		return "", wrongAccount
+		return wrongAccount
+	}
+	d.Account = sale.Account
+	if err := findUncancelled(ctx, tx, sale, d); err != nil || d.Restores {
+		return cmp.Or(err, wrongAccount)
 	}
 	if _, err := sale.Release(ctx, tx); err != nil {
-		return "", err
+		return err
 	}
 	// An operator who searches for a reprint may find the previous label, which the reprint would void.
 	if taken, err := sale.Taken(ctx, tx); err != nil || taken {
-		return "", cmp.Or(err, ErrLabelKnown)
+		return cmp.Or(err, ErrLabelKnown)
 	}
-	return sale.Account, wrongAccount
+	return wrongAccount
+}
+
+// findUncancelled makes the decision restore the intent's own lost label, if the sale is that label and
+// its void has failed.
+func findUncancelled(ctx context.Context, tx pgx.Tx, sale labelid.Sale, d *Decision) error {
+	err := tx.QueryRow(ctx, `
+		SELECT label_id FROM labels
+		WHERE intent_id = $1 AND lost_no > 0 AND carrier = $2 AND tracking_no = $3 AND void_state IN ('refused', 'in_doubt')
+		FOR UPDATE`, sale.IntentID, sale.Carrier, sale.Label.TrackingNo).Scan(&d.LabelID)
+	if d.Restores = err == nil; errors.Is(err, pgx.ErrNoRows) {
+		return nil
+	}
+	return err
 }
 
 // changeCarrier attributes the sale to another of the order's choices. After a restore, any of them may

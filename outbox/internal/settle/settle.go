@@ -37,6 +37,9 @@ type Decision struct {
 	// Token and LabelID are created before the transaction, so that a retry recognises its own rows.
 	Token, LabelID uuid.UUID
 
+	// Restores is true if LabelID names the intent's own lost label, which becomes its label after all.
+	Restores bool
+
 	Account  string
 	BoughtAt time.Time
 }
@@ -69,9 +72,10 @@ func (svc Service) Settle(ctx context.Context, key SettlementKey, s Settlement) 
 		if err := fault.Point(ctx, "settle", "key_locked"); err != nil {
 			return err
 		}
-		if err := svc.apply(ctx, tx, s, d); err != nil {
+		if err := svc.apply(ctx, tx, s, &d); err != nil {
 			return err
 		}
+		settled.LabelID = d.LabelID
 		return key.save(ctx, tx, d.Token, settled)
 	})
 	if err != nil {
@@ -102,7 +106,7 @@ func requireSearch(ctx context.Context, tx pgx.Tx, intentID uuid.UUID) error {
 }
 
 // apply reads the intent after its key is locked, to see the changes of the lock's previous holder.
-func (svc Service) apply(ctx context.Context, tx pgx.Tx, s Settlement, d Decision) error {
+func (svc Service) apply(ctx context.Context, tx pgx.Tx, s Settlement, d *Decision) error {
 	var unchanged, inReview, applied, usedUp bool
 	var carrierName string
 	err := tx.QueryRow(ctx, `
@@ -127,14 +131,14 @@ func (svc Service) apply(ctx context.Context, tx pgx.Tx, s Settlement, d Decisio
 		}
 	}
 	if s.Verdict == Bought {
-		if d.Account, err = checkSale(ctx, tx, s, carrierName, d.BoughtAt); err != nil {
+		if err := checkSale(ctx, tx, s, carrierName, d); err != nil {
 			return err
 		}
 	}
 	// The carrier key and the preparation are kept unless they are used up, so that a wrong "not bought"
 	// is still charged only once.
 	d.Conclusion.Renew = usedUp && s.Verdict == TryAgain
-	if err := svc.Complete(ctx, tx, d); err != nil || s.Verdict != TryAgain {
+	if err := svc.Complete(ctx, tx, *d); err != nil || s.Verdict != TryAgain {
 		return err
 	}
 	if _, err := tx.Exec(ctx, `
