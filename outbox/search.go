@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"context"
+	"maps"
 
 	"github.com/jackc/pgx/v5"
 
@@ -18,8 +19,14 @@ type Searcher = search.Searcher
 // blind carrier goes straight to manual review.
 func (o *Outbox) NewSearcher(accounts map[string]Account) *Searcher {
 	o.searching.Store(true)
+	// Lost responses open the circuit breaker, so searches must not wait for it.
+	ungated := maps.Clone(accounts)
+	for name, a := range ungated {
+		a.Gate = nil
+		ungated[name] = a
+	}
 	store := search.Store{Txn: o.txn, River: o.river, Policy: o.cfg.Policy, Guard: o.requireLineage, Complete: o.completer.completeDecision}
-	return search.NewSearcher(store, o.labelJobs("searcher", "intent_id", accounts), o.reportStored)
+	return search.NewSearcher(store, o.labelJobs("searcher", "intent_id", ungated), o.reportStored)
 }
 
 // EnqueueSearches enqueues a job for every search whose next step is due. Call it about once a second.

@@ -433,6 +433,17 @@ func TestNoReplacementAfterTheDeadline(t *testing.T) {
 	require.Equal(t, 1, b.carrier.callCount())
 }
 
+type openBreaker struct{}
+
+func (openBreaker) Enter() (func(carrier.Outcome), time.Duration) { return nil, time.Second }
+
+func TestSearchPassesAnOpenCircuitBreaker(t *testing.T) {
+	t.Parallel()
+	b := setupSearch(t, carrier.Search{Reprints: true}, soldButLost())
+	b.searcher = b.box.NewSearcher(map[string]Account{"sim": {Carrier: b.carrier, Timeout: time.Minute, Gate: openBreaker{}}})
+	require.Equal(t, Purchased, b.step().State)
+}
+
 func TestSearchOfARemovedAccountRequestsReview(t *testing.T) {
 	t.Parallel()
 	b := setupSearch(t, carrier.Search{Reprints: true}, soldButLost())

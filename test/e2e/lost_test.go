@@ -24,8 +24,10 @@ var (
 	ourReference  = regexp.MustCompile(`WB[0-9A-V]{26}`)
 )
 
-// lossyGateway responds with 504 to the first purchase of every third parcel, alternately after and
-// before the sale. The other parcels keep the circuit breaker closed.
+const lossEvery = 4
+
+// lossyGateway responds with 504 to the first purchase of every fourth parcel, alternately after and
+// before the sale. The three parcels in between can close the circuit breaker.
 type lossyGateway struct {
 	mu   sync.Mutex
 	seen map[string]bool
@@ -58,10 +60,10 @@ func (g *lossyGateway) decide(reference string) (lose, sell bool) {
 		return false, false
 	}
 	g.seen[reference] = true
-	if len(g.seen)%6 == 1 {
+	if len(g.seen)%(2*lossEvery) == 1 {
 		g.sold = append(g.sold, reference)
 	}
-	return len(g.seen)%3 == 1, len(g.seen)%6 == 1
+	return len(g.seen)%lossEvery == 1, len(g.seen)%(2*lossEvery) == 1
 }
 
 // replacingFedEx searches, and replaces the labels that it finds.
@@ -107,21 +109,24 @@ func loseResponses(t *testing.T, losses int, reviewAfter time.Duration) {
 			})
 			s.startAPI()
 			s.startWorker()
-			for n := range 3 * losses {
+			for n := range lossEvery * losses {
 				a, err := s.submit(t.Context(), tt.carrier.order("real", 40*(n+1)))
 				require.NoError(t, err)
 				require.Equal(t, http.StatusAccepted, a.status, "%s", a.body)
 			}
 			truthful := tt.faults.SearchMiss == 0
-			var sold, unsold int
-			eventually(t, 3*time.Minute, "only manual review is left", func() bool {
-				if s.count(`SELECT count(*) FROM label_intents WHERE finished_at IS NULL AND settled_by IS DISTINCT FROM 'person'`) > 0 {
-					return false
-				}
+			var unsold int
+			reviewed := map[string]bool{} // includes the sold labels that a later search resolved
+			eventually(t, 5*time.Minute, "only manual review is left", func() bool {
+				busy := s.count(`SELECT count(*) FROM label_intents WHERE finished_at IS NULL AND settled_by IS DISTINCT FROM 'person'`)
+				var sold []string
 				sold, unsold = s.awaitingReview(gateway)
-				return !truthful || sold == 0 && s.count(`SELECT count(*) FROM label_intents WHERE state = 'pending'`) == 0
+				for _, reference := range sold {
+					reviewed[reference] = true
+				}
+				return busy == 0 && (!truthful || len(sold) == 0)
 			})
-			t.Logf("%d responses lost, %d after the sale; an operator is needed for %d sold and %d unsold", losses, losses/2, sold, unsold)
+			t.Logf("%d responses lost, %d after the sale; an operator was needed for %d sold and %d unsold", losses, losses/2, len(reviewed), unsold)
 			if tt.carrier.kind == "usps" {
 				require.Zero(t, unsold)
 			} else {
@@ -131,11 +136,11 @@ func loseResponses(t *testing.T, losses int, reviewAfter time.Duration) {
 			s.key = s.createKeyFor("operations", "operator")
 			eventually(t, 3*time.Minute, "every parcel has its label", func() bool {
 				s.settleFromLedger(tt.carrier)
-				return s.count(`SELECT count(*) FROM label_intents WHERE state = 'purchased'`) == 3*losses
+				return s.count(`SELECT count(*) FROM label_intents WHERE state = 'purchased'`) == lossEvery*losses
 			})
 			s.requireOneLiveLabelEach()
 			if truthful {
-				s.awaitCount(3*losses, `SELECT count(*) FROM label_documents`)
+				s.awaitCount(lossEvery*losses, `SELECT count(*) FROM label_documents`)
 			}
 		})
 	}
@@ -155,17 +160,17 @@ func (s *stack) inReview() []doubtful {
 	return list
 }
 
-func (s *stack) awaitingReview(g *lossyGateway) (sold, unsold int) {
+func (s *stack) awaitingReview(g *lossyGateway) (sold []string, unsold int) {
 	s.t.Helper()
 	list := s.inReview()
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, i := range list {
 		if slices.Contains(g.sold, i.Reference) {
-			sold++
+			sold = append(sold, i.Reference)
 		}
 	}
-	return sold, len(list) - sold
+	return sold, len(list) - len(sold)
 }
 
 // live returns the labels in the ledger that are not void, by reference.
