@@ -24,7 +24,7 @@ var (
 
 	// packaging is Letter, Tube, Pak, Express Box, the 25 kg and 10 kg boxes, and three sizes of Express Box.
 	packaging       = []string{"01", "03", "04", "21", "24", "25", "2a", "2b", "2c"}
-	returnPackaging = without(packaging, "24", "25")
+	returnPackaging = limits.Without(packaging, "24", "25")
 
 	statesNeeded = []string{"US", "CA", "IE", "VN"}
 )
@@ -34,10 +34,6 @@ var features = []carrier.Feature{
 	carrier.FeatureInsurance, carrier.FeatureSaturday, carrier.FeaturePackaging, carrier.FeatureBilling,
 	carrier.FeatureReturn, carrier.FeatureCustoms, carrier.FeatureDDP, carrier.FeatureITN,
 	carrier.FeatureMerchantID, carrier.FeatureProductIDs,
-}
-
-func without(codes []string, lacking ...string) []string {
-	return slices.DeleteFunc(slices.Clone(codes), func(code string) bool { return slices.Contains(lacking, code) })
 }
 
 // Limits implements [carrier.Describer].
@@ -92,13 +88,13 @@ func (a *Adapter) services(s carrier.Shipment) []string {
 	case from == "US" && to != "US" && geo.IsCountry(to):
 		offered = exportServices
 	case from != "US" && geo.IsCountry(from):
-		offered = without(services, groundSaver)
+		offered = limits.Without(services, groundSaver)
 	}
 	if len(a.cfg.ExtraServices.Codes()) > 0 {
 		offered = slices.Compact(slices.Sorted(slices.Values(slices.Concat(offered, a.cfg.ExtraServices.Codes()))))
 	}
 	if s.Return {
-		return without(offered, outboundOnly...)
+		return limits.Without(offered, outboundOnly...)
 	}
 	return offered
 }

@@ -60,9 +60,9 @@ func networkOf(product string) carrier.Network {
 	return ""
 }
 
-// Without returns a copy of features that lacks the given ones.
-func Without(features []carrier.Feature, lacking ...carrier.Feature) []carrier.Feature {
-	return slices.DeleteFunc(slices.Clone(features), func(f carrier.Feature) bool { return slices.Contains(lacking, f) })
+// Without returns a copy of a list of features or codes that lacks the given ones.
+func Without[T comparable](list []T, lacking ...T) []T {
+	return slices.DeleteFunc(slices.Clone(list), func(item T) bool { return slices.Contains(lacking, item) })
 }
 
 // Check returns every way in which the shipment exceeds the limits.

@@ -58,3 +58,6 @@ func TooLong(s string, limit int) bool { return utf8.RuneCountInString(s) > limi
 func LacksPostalCode(country, code string) bool {
 	return strings.TrimSpace(code) == "" && slices.Contains([]string{"US", "CA", "GB", "DE", "FR", "AU", "JP"}, country)
 }
+
+// OneOf reports whether value is in a space-separated list.
+func OneOf(value, list string) bool { return slices.Contains(strings.Fields(list), value) }

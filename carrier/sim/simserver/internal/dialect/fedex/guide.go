@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"regexp"
 	"strings"
+
+	"waybill/carrier/sim/simserver/internal/wire"
 )
 
 // This file holds the tables of FedEx's API reference guide.
@@ -36,13 +38,13 @@ var serviceCode = regexp.MustCompile(`^[A-Z0-9_]+$`)
 func (v view) offers(service string) bool {
 	switch {
 	case service == "FEDEX_REGIONAL_ECONOMY":
-		return v.from != v.to && oneOf(v.from, europe) && oneOf(v.to, europe)
+		return v.from != v.to && wire.OneOf(v.from, europe) && wire.OneOf(v.to, europe)
 	case service == "FEDEX_ECONOMY_SELECT":
 		return v.within("GB")
 	case service == "FEDEX_ECONOMY":
 		return v.within("CL") || v.within("ZA")
-	case oneOf(service, nationalServices):
-		return v.from == v.to && oneOf(v.from, europe+" CL MY TH ZA")
+	case wire.OneOf(service, nationalServices):
+		return v.from == v.to && wire.OneOf(v.from, europe+" CL MY TH ZA")
 	}
 	return serviceCode.MatchString(service)
 }
@@ -50,11 +52,11 @@ func (v view) offers(service string) bool {
 // usualServices lists the services that a quote without a service considers.
 func (v view) usualServices() []string {
 	switch {
-	case v.from != v.to && oneOf(v.from, "US CA") && oneOf(v.to, "US CA PR"):
+	case v.from != v.to && wire.OneOf(v.from, "US CA") && wire.OneOf(v.to, "US CA PR"):
 		return strings.Fields("FEDEX_GROUND " + internationalServices)
 	case v.from != v.to:
 		return strings.Fields(internationalServices)
-	case oneOf(v.from, "US CA"):
+	case wire.OneOf(v.from, "US CA"):
 		return strings.Fields(usServices)
 	}
 	return strings.Fields("PRIORITY_OVERNIGHT " + nationalServices)

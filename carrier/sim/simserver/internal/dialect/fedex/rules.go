@@ -93,7 +93,7 @@ var sharedRules = []rule{
 	}},
 	{"address.postalCode", "It is required in a postal-aware country.", func(v view) bool {
 		return v.eitherParty(func(p gjson.Result) bool {
-			return oneOf(country(p), postalAware) && p.Get("address.postalCode").Str == ""
+			return wire.OneOf(country(p), postalAware) && p.Get("address.postalCode").Str == ""
 		})
 	}},
 	{"address.stateOrProvinceCode", "It must be one of FedEx's codes.", func(v view) bool { return v.eitherParty(invalidState) }},
@@ -126,7 +126,7 @@ var purchaseRules = []rule{
 	{"contact.phoneNumber", "It has 10 to 15 characters, and 10 digits in the US and Canada.", func(v view) bool {
 		return v.eitherParty(func(p gjson.Result) bool {
 			phone := p.Get("contact.phoneNumber").Str
-			return len(phone) < 10 || oneOf(country(p), "US CA") && !northAmericanPhone.MatchString(phone)
+			return len(phone) < 10 || wire.OneOf(country(p), "US CA") && !northAmericanPhone.MatchString(phone)
 		})
 	}},
 	{"contact", "An email address has at most 80 characters, and an extension 6.", func(v view) bool {
@@ -166,11 +166,11 @@ var purchaseRules = []rule{
 	}},
 	{"customsOption", "A return needs an inbound reason, and OTHER needs a description.", func(v view) bool {
 		reason := v.customs.Get("customsOption.type").Str
-		inbound := oneOf(reason, "EXHIBITION_TRADE_SHOW FAULTY_ITEM FOR_REPAIR ITEM_FOR_LOAN OTHER REJECTED TRIAL")
+		inbound := wire.OneOf(reason, "EXHIBITION_TRADE_SHOW FAULTY_ITEM FOR_REPAIR ITEM_FOR_LOAN OTHER REJECTED TRIAL")
 		return v.isReturn() && v.customs.Exists() && !inbound || reason == "OTHER" && v.customs.Get("customsOption.description").Str == ""
 	}},
 	{"b13AFilingOption", "It is required for goods that leave Canada, except to the US.", func(v view) bool {
-		return v.from == "CA" && !oneOf(v.to, "CA US PR VI") && !v.customs.Get("isDocumentOnly").Bool() &&
+		return v.from == "CA" && !wire.OneOf(v.to, "CA US PR VI") && !v.customs.Get("isDocumentOnly").Bool() &&
 			!v.customs.Get("exportDetail.b13AFilingOption").Exists()
 	}},
 	{"exportComplianceStatement", "It does not suit the origin, the destination or the filing option.", invalidStatement},
@@ -208,7 +208,7 @@ var (
 
 func invalidStatement(v view) bool {
 	statement := v.customs.Get("exportDetail.exportComplianceStatement").Str
-	if oneOf(v.from, "US PR VI GU AS MP") {
+	if wire.OneOf(v.from, "US PR VI GU AS MP") {
 		return !usStatement.MatchString(statement) || statement == "NO_EEI_30_36" && v.to != "CA"
 	}
 	if form := canadianStatements[v.customs.Get("exportDetail.b13AFilingOption").Str]; form != nil && v.from == "CA" {
@@ -220,14 +220,11 @@ func invalidStatement(v view) bool {
 func invalidState(party gjson.Result) bool {
 	country, state := country(party), party.Get("address.stateOrProvinceCode").Str
 	if state == "" {
-		return oneOf(country, "US CA PR MX")
+		return wire.OneOf(country, "US CA PR MX")
 	}
-	return len(state) > 2 || stateCodes[country] != "" && !oneOf(state, stateCodes[country])
+	return len(state) > 2 || stateCodes[country] != "" && !wire.OneOf(state, stateCodes[country])
 }
 
 func anyTooLong(list gjson.Result, limit int) bool {
 	return slices.ContainsFunc(list.Array(), func(text gjson.Result) bool { return wire.TooLong(text.Str, limit) })
 }
-
-// oneOf reports whether code is in a space-separated list.
-func oneOf(code, list string) bool { return slices.Contains(strings.Fields(list), code) }

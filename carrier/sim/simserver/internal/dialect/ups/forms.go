@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/tidwall/gjson"
+
+	"waybill/carrier/sim/simserver/internal/wire"
 )
 
 const formsPath = "ShipmentServiceOptions.InternationalForms"
@@ -27,11 +29,11 @@ func (s shipment) formRules() []rule {
 	if !forms.Exists() {
 		return nil
 	}
-	invoice, intoEU := s.hasForm("01"), oneOf(s.to, euMembers) && !oneOf(s.from, euMembers)
+	invoice, intoEU := s.hasForm("01"), wire.OneOf(s.to, euMembers) && !wire.OneOf(s.from, euMembers)
 	unmarked := func(product gjson.Result) bool {
 		return !product.Get(`ProductIdentifier.#(ProductIDTypeCode=="0300")`).Exists() && product.Get("CommodityFieldSpecialConditionCode").Str != "01"
 	}
-	wrongIDType := func(id gjson.Result) bool { return !oneOf(id.Str, "1002 1005 0005") }
+	wrongIDType := func(id gjson.Result) bool { return !wire.OneOf(id.Str, "1002 1005 0005") }
 	consigneeIDs := s.Get(`GlobalTaxInformation.AgentTaxIdentificationNumber.#(AgentRole=="30")#.TaxIdentificationNumber.#.IDNumberTypeCode|@flatten`)
 	ids := s.Get("GlobalTaxInformation.AgentTaxIdentificationNumber.#.TaxIdentificationNumber|@flatten")
 	rules := []rule{

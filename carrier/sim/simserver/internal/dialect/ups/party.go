@@ -45,7 +45,7 @@ func (s shipment) partyRules() []rule {
 		rules = append(rules, rulesOfParty(s.Get("Shipper"), "1201", "Shipper")...)
 	}
 	return append(rules,
-		rule{s.has("Shipper.Phone.Extension") && !oneOf(s.shipper, "US PR CA"), "120117", "The shipper's phone cannot have an extension in this country."},
+		rule{s.has("Shipper.Phone.Extension") && !wire.OneOf(s.shipper, "US PR CA"), "120117", "The shipper's phone cannot have an extension in this country."},
 		rule{payer.Exists() && !fits(postalPatterns, payer.Get("CountryCode").Str, payer.Get("PostalCode").Str), "120437", "The payer's postal code is not valid."})
 }
 

@@ -26,13 +26,13 @@ func (s shipment) surcharge(payment string) int64 {
 // quoteRules returns the rules of the Rating API.
 func (s shipment) quoteRules(shop, transit bool) []rule {
 	abroad, to := s.from != s.to, s.Get("ShipTo.Address")
-	exportsPak := oneOf(s.from, "US PR") && !oneOf(s.to, "US PR") && s.text("Package.0.PackagingType.Code") == "04"
+	exportsPak := wire.OneOf(s.from, "US PR") && !wire.OneOf(s.to, "US PR") && s.text("Package.0.PackagingType.Code") == "04"
 	return slices.Concat(s.commonRules("PaymentDetails"), []rule{
 		{!shop && !servicePattern.MatchString(s.text("Service.Code")), "111100", "The service code is not valid."},
 		{(abroad && transit || exportsPak) && !invoiceTotalPattern.MatchString(s.text("InvoiceLineTotal.MonetaryValue")), "111549", "The value of the contents is not valid."},
 		{transit && !s.has("DeliveryTimeInformation.PackageBillType"), "10002", "Transit times need the delivery time information."},
 		{abroad && transit && !s.has("ShipmentTotalWeight"), "111546", "The total weight is required."},
-		{!abroad && oneOf(s.from, "GB PL") && !s.has("Package.0.Dimensions"), "110609", "The dimensions are required."},
+		{!abroad && wire.OneOf(s.from, "GB PL") && !s.has("Package.0.Dimensions"), "110609", "The dimensions are required."},
 		{max(len(to.Get("StateProvinceCode").Str), len(s.text("ShipFrom.Address.StateProvinceCode"))) > 2, "110206", "A state code has more than two characters."},
 		{wire.LacksPostalCode(s.to, to.Get("PostalCode").Str), "111285", "The postal code is required."},
 	})

@@ -53,9 +53,6 @@ func hasAll(value gjson.Result, paths string) bool {
 	return !slices.ContainsFunc(strings.Fields(paths), func(path string) bool { return !value.Get(path).Exists() })
 }
 
-// oneOf reports whether value is in a space-separated list.
-func oneOf(value, list string) bool { return slices.Contains(strings.Fields(list), value) }
-
 func (s shipment) weightG() int64 {
 	weight := s.Get("Package.0.PackageWeight")
 	return wire.Grams(weight.Get("Weight").Float(), map[string]float64{"LBS": wire.Pound, "KGS": 1000}[weight.Get("UnitOfMeasurement.Code").Str])
@@ -87,15 +84,15 @@ func (s shipment) commonRules(payment string) []rule {
 	if lengthUnit == "CM" {
 		maxLength, maxGirth = 270, 330
 	}
-	usLane := oneOf(s.from, "US PR") && oneOf(s.to, "US PR")
+	usLane := wire.OneOf(s.from, "US PR") && wire.OneOf(s.to, "US PR")
 	onPackage := usLane || s.from == "CA" && s.to == "CA"
 	packageSignature, shipmentSignature := s.has("Package.0.PackageServiceOptions.DeliveryConfirmation"), s.has("ShipmentServiceOptions.DeliveryConfirmation")
-	noDuties := s.from == s.to || usLane || oneOf(s.from, euMembers) && oneOf(s.to, euMembers)
+	noDuties := s.from == s.to || usLane || wire.OneOf(s.from, euMembers) && wire.OneOf(s.to, euMembers)
 	transport, value := payment+`.ShipmentCharge.#(Type=="01")`, s.Get("Package.0.PackageServiceOptions.DeclaredValue")
 	return []rule{
 		{len(s.text("Shipper.ShipperNumber")) != 6, "120100", "The shipper number is not valid."},
 		{s.weightG() < 1 || s.weightG() > wire.Grams(150, wire.Pound)+100, "120601", "The package weight is not valid."},
-		{s.shipper != "CA" && (weightUnit == "LBS") != oneOf(s.shipper, "US PR VI GU AS MP FM MH PW"), "120546", "The unit of weight is not valid for the shipper's country."},
+		{s.shipper != "CA" && (weightUnit == "LBS") != wire.OneOf(s.shipper, "US PR VI GU AS MP FM MH PW"), "120546", "The unit of weight is not valid for the shipper's country."},
 		{lengthUnit != "" && (lengthUnit == "IN") != (weightUnit == "LBS"), "120548", "The units of weight and length do not match."},
 		{length < max(width, height) || length > maxLength, "121055", "The length must be the longest side, and within the limit."},
 		{length+2*(width+height) > maxGirth, "121050", "The package exceeds the maximum size."},
@@ -103,7 +100,7 @@ func (s shipment) commonRules(payment string) []rule {
 		{packageSignature && !onPackage || shipmentSignature && onPackage, "120598", "Delivery confirmation is at the wrong level for the route."},
 		{s.isReturn && (packageSignature || shipmentSignature), "121020", "A return cannot have delivery confirmation."},
 		{s.isReturn && s.has("ShipmentServiceOptions.SaturdayDeliveryIndicator"), "121015", "A return cannot have Saturday delivery."},
-		{s.isReturn && oneOf(s.text("Service.Code"), "13 59 82 83 84 85 86 C6 C7 C8"), "121320", "The service is not available for returns."},
+		{s.isReturn && wire.OneOf(s.text("Service.Code"), "13 59 82 83 84 85 86 C6 C7 C8"), "121320", "The service is not available for returns."},
 		{s.isReturn && s.has(transport+".BillReceiver"), "121526", "The receiver cannot pay for a return."},
 		{s.has(transport+".BillShipper") && s.text(transport+".BillShipper.AccountNumber") != s.text("Shipper.ShipperNumber"), "120415", "The payer must be the shipper."},
 		{noDuties && s.paysDuties(payment), "121521", "A domestic shipment cannot have a payer of duties."},
@@ -116,8 +113,8 @@ func (s shipment) paysDuties(payment string) bool {
 
 // purchaseRules returns the rules of the Shipping API.
 func (s shipment) purchaseRules() []rule {
-	onPackage := s.from == s.to && oneOf(s.from, "US PR")
-	needsTotal, total := !s.isReturn && s.from == "US" && oneOf(s.to, "CA PR"), s.Get("InvoiceLineTotal.MonetaryValue")
+	onPackage := s.from == s.to && wire.OneOf(s.from, "US PR")
+	needsTotal, total := !s.isReturn && s.from == "US" && wire.OneOf(s.to, "CA PR"), s.Get("InvoiceLineTotal.MonetaryValue")
 	needsContact := s.from != s.to || s.text("Service.Code") == "14"
 	return slices.Concat(s.commonRules("PaymentInformation"), s.partyRules(), []rule{
 		{!servicePattern.MatchString(s.text("Service.Code")), "120500", "The service code is not valid."},
@@ -128,8 +125,8 @@ func (s shipment) purchaseRules() []rule {
 		{needsContact && !s.has("ShipTo.AttentionName ShipTo.Phone.Number"), "120209", "The recipient's name and phone number are required."},
 		{s.from != s.to && !s.has("Shipper.AttentionName Shipper.Phone.Number"), "120109", "The shipper's name and phone number are required."},
 		{s.isReturn && !s.has("Package.0.Description"), "120623", "A return needs a package description."},
-		{s.isReturn && oneOf(s.text("Package.0.Packaging.Code"), "24 25"), "121510", "The packaging is not available for returns."},
-		{s.has("DocumentsOnlyIndicator") && (s.from == s.to || s.from == "US" || oneOf(s.to, "CA PR MX")), "120523", "Documents only is not valid on this route."},
+		{s.isReturn && wire.OneOf(s.text("Package.0.Packaging.Code"), "24 25"), "121510", "The packaging is not available for returns."},
+		{s.has("DocumentsOnlyIndicator") && (s.from == s.to || s.from == "US" || wire.OneOf(s.to, "CA PR MX")), "120523", "Documents only is not valid on this route."},
 		{!needsTotal && total.Exists(), "120504", "An invoice total is not allowed on this route."},
 		{needsTotal && !invoiceTotalPattern.MatchString(total.Str), "120539", "The invoice total must be a whole number from 1 to 99999999."},
 	}, s.formRules())

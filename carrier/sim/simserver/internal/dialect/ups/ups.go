@@ -72,14 +72,10 @@ func (s *server) buy(w http.ResponseWriter, r *http.Request) {
 	o := ledger.Order{Reference: shipment.text(referencesPath + "|0"), Service: shipment.text("Service.Code"), WeightG: shipment.weightG(), Format: f}
 	d := dialect
 	d.StreetOnly = o.Service != groundSaver
-	if cents := shipment.surcharge("PaymentInformation"); cents > 0 {
-		// This hook is the only one that sees the charge before it is written.
-		d.AssignIDs = func(r *ledger.Record) {
-			assignIDs(r)
-			r.AmountCents += cents
-		}
-	}
-	s.Sell(w, r, core.Purchase{Dialect: d, Order: o, Digest: core.Digest(body), Request: jsontext.Value(shipment.Raw)})
+	s.Sell(w, r, core.Purchase{
+		Dialect: d, Order: o, Digest: core.Digest(body), Request: jsontext.Value(shipment.Raw),
+		AdjustCents: shipment.surcharge("PaymentInformation"),
+	})
 }
 
 func (s *server) void(w http.ResponseWriter, r *http.Request) {
