@@ -72,7 +72,15 @@ var realCarriers = map[string]realCarrier{
 
 // worldOf is the carrier that stands for its class where one must do.
 var worldOf = map[simserver.Mode]*realCarrier{
-	simserver.Keyed: new(realCarriers["easyship"]), simserver.Lookup: new(realCarriers["easypost"]), simserver.Blind: new(realCarriers["fedex"]),
+	simserver.Keyed: easyshipByCourierID(), simserver.Lookup: new(realCarriers["easypost"]), simserver.Blind: new(realCarriers["fedex"]),
+}
+
+// easyshipByCourierID names its services by their courier ids, so that orders can be compared with the ledger.
+func easyshipByCourierID() *realCarrier {
+	c := realCarriers["easyship"]
+	c.service, c.other = "c3e97b11-2842-44f1-84d1-afaa6b3f0a7c", "d3e97b11-2842-44f1-84d1-afaa6b3f0a7d"
+	c.entry = strings.NewReplacer("ground:", c.service+":", "express:", c.other+":").Replace(c.entry)
+	return &c
 }
 
 // yaml is the carrier's entry, under the name that orders say.
