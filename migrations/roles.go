@@ -34,7 +34,8 @@ var (
 		`SELECT (endpoint_id), INSERT ON webhook_deliveries`,
 	}
 	serviceGrants = slices.Concat(commonGrants, []string{
-		`SELECT, INSERT, UPDATE ON carrier_accounts, carrier_request_slots`,
+		`SELECT, INSERT, UPDATE ON carrier_accounts, carrier_request_slots, dispatch_accounts`,
+		`SELECT ON dispatch_tickets, dispatch_permits, spend_reservations`,
 		`SELECT ON unreadable_responses, database_lineage`,
 		`DELETE ON idempotency_keys`,
 		`INSERT ON audit_log, object_deletions`,
@@ -44,6 +45,7 @@ var (
 	apiGrants = slices.Concat(serviceGrants, []string{
 		`SELECT, UPDATE (last_used_at) ON api_keys`,
 		`UPDATE (next_at) ON intent_searches`,
+		`UPDATE (wake_at) ON dispatch_tickets`,
 		`INSERT ON label_intents, idempotency_keys, finding_changes`,
 		`SELECT, INSERT ON settlement_keys`,
 		`SELECT ON ` + financeTables,
@@ -52,7 +54,7 @@ var (
 	})
 	workerGrants = slices.Concat(serviceGrants, []string{
 		`SELECT, INSERT, UPDATE, DELETE ON river_job, river_leader, river_queue, river_notification,
-			webhook_deliveries, worker_heartbeats, erasure_queue`,
+			webhook_deliveries, worker_heartbeats, erasure_queue, dispatch_tickets, dispatch_permits, spend_reservations`,
 		`SELECT, INSERT, UPDATE ON database_lineage, maintenance_cursors, intent_searches`,
 		`SELECT, INSERT, DELETE ON object_deletions, unreadable_responses, purchase_stats`,
 		`UPDATE ON label_documents, label_forms`,

@@ -51,6 +51,8 @@ CREATE TABLE public.carrier_accounts (
     unreadable_run integer DEFAULT 0 NOT NULL,
     daily_limit_cents bigint DEFAULT 0 NOT NULL,
     recovered_at timestamp with time zone,
+    throttled_at timestamp with time zone,
+    limit_time_zone text DEFAULT 'UTC'::text NOT NULL,
     CONSTRAINT carrier_accounts_fault_check CHECK ((fault = ANY (ARRAY['out_of_funds'::text, 'bad_credentials'::text])))
 );
 
@@ -69,6 +71,8 @@ CREATE TABLE public.carrier_calls (
     currency text,
     actor text,
     recorded_at timestamp with time zone DEFAULT now() NOT NULL,
+    choice_carrier text,
+    choice_service text,
     CONSTRAINT carrier_calls_kind_check CHECK ((kind = ANY (ARRAY['buy'::text, 'find'::text, 'void'::text, 'settle'::text])))
 );
 
@@ -118,6 +122,43 @@ CREATE TABLE public.database_lineage (
     acknowledged_at timestamp with time zone DEFAULT '1970-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
     CONSTRAINT database_lineage_singleton_check CHECK (singleton)
 );
+
+CREATE TABLE public.dispatch_accounts (
+    carrier text NOT NULL,
+    memory jsonb DEFAULT '{}'::jsonb NOT NULL,
+    bottleneck text DEFAULT ''::text NOT NULL,
+    down boolean DEFAULT false NOT NULL,
+    pace_seconds double precision DEFAULT 0 NOT NULL
+)
+WITH (fillfactor='20', autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='1000');
+
+CREATE TABLE public.dispatch_permits (
+    kind text NOT NULL,
+    work_id uuid NOT NULL,
+    carrier text NOT NULL,
+    purchase boolean NOT NULL,
+    slot_at timestamp with time zone NOT NULL,
+    expires_at timestamp with time zone NOT NULL,
+    holder uuid
+)
+WITH (fillfactor='50', autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='1000');
+
+CREATE TABLE public.dispatch_tickets (
+    kind text NOT NULL,
+    work_id uuid NOT NULL,
+    carrier text NOT NULL,
+    need smallint NOT NULL,
+    class smallint NOT NULL,
+    caller_id text NOT NULL COLLATE pg_catalog."C",
+    since timestamp with time zone NOT NULL,
+    idem_key text NOT NULL COLLATE pg_catalog."C",
+    service text NOT NULL,
+    quote_cents bigint NOT NULL,
+    retries integer NOT NULL,
+    route text[],
+    wake_at timestamp with time zone
+)
+WITH (autovacuum_vacuum_scale_factor='0.02', autovacuum_vacuum_threshold='1000');
 
 CREATE TABLE public.erasure_queue (
     intent_id uuid NOT NULL
@@ -411,6 +452,7 @@ CREATE TABLE public.label_intents (
     streak_count integer DEFAULT 0 NOT NULL,
     choices json,
     erased_at timestamp with time zone,
+    priority smallint DEFAULT 2 NOT NULL,
     CONSTRAINT label_intents_called CHECK (((calls = 0) = (first_called_at IS NULL))),
     CONSTRAINT label_intents_doubt CHECK (((state = 'in_doubt'::text) = (settled_by IS NOT NULL))),
     CONSTRAINT label_intents_finished CHECK (((state = ANY (ARRAY['purchased'::text, 'rejected'::text, 'failed'::text])) = (finished_at IS NOT NULL))),
@@ -596,6 +638,16 @@ CREATE TABLE public.settlement_keys (
     CONSTRAINT settlement_keys_request_hash_check CHECK ((length(request_hash) = 32))
 );
 
+CREATE TABLE public.spend_reservations (
+    intent_id uuid NOT NULL,
+    carrier text NOT NULL,
+    cents bigint NOT NULL,
+    doubt_cents bigint NOT NULL,
+    in_doubt boolean DEFAULT false NOT NULL,
+    reserved_at timestamp with time zone DEFAULT now() NOT NULL
+)
+WITH (autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='1000');
+
 CREATE TABLE public.unreadable_responses (
     carrier text NOT NULL,
     response_id bigint NOT NULL,
@@ -686,6 +738,15 @@ ALTER TABLE ONLY public.console_uploads
 
 ALTER TABLE ONLY public.database_lineage
     ADD CONSTRAINT database_lineage_pkey PRIMARY KEY (singleton);
+
+ALTER TABLE ONLY public.dispatch_accounts
+    ADD CONSTRAINT dispatch_accounts_pkey PRIMARY KEY (carrier);
+
+ALTER TABLE ONLY public.dispatch_permits
+    ADD CONSTRAINT dispatch_permits_pkey PRIMARY KEY (work_id, kind);
+
+ALTER TABLE ONLY public.dispatch_tickets
+    ADD CONSTRAINT dispatch_tickets_pkey PRIMARY KEY (work_id, kind);
 
 ALTER TABLE ONLY public.erasure_queue
     ADD CONSTRAINT erasure_queue_pkey PRIMARY KEY (intent_id);
@@ -813,6 +874,9 @@ ALTER TABLE ONLY public.schema_migrations
 ALTER TABLE ONLY public.settlement_keys
     ADD CONSTRAINT settlement_keys_pkey PRIMARY KEY (caller_id, idem_key);
 
+ALTER TABLE ONLY public.spend_reservations
+    ADD CONSTRAINT spend_reservations_pkey PRIMARY KEY (intent_id);
+
 ALTER TABLE ONLY public.unreadable_responses
     ADD CONSTRAINT unreadable_responses_pkey PRIMARY KEY (carrier, response_id);
 
@@ -832,6 +896,14 @@ CREATE INDEX audit_log_recorded ON public.audit_log USING btree (recorded_at);
 CREATE INDEX carrier_calls_decisions ON public.carrier_calls USING btree (recorded_at) WHERE (actor IS NOT NULL);
 
 CREATE INDEX carrier_calls_intent ON public.carrier_calls USING btree (intent_id);
+
+CREATE INDEX dispatch_permits_carrier ON public.dispatch_permits USING btree (carrier);
+
+CREATE INDEX dispatch_tickets_queue ON public.dispatch_tickets USING btree (carrier, need, class, caller_id, since);
+
+CREATE INDEX dispatch_tickets_route ON public.dispatch_tickets USING btree (carrier, route, class, since) WHERE (route IS NOT NULL);
+
+CREATE INDEX dispatch_tickets_wake ON public.dispatch_tickets USING btree (wake_at) WHERE (wake_at IS NOT NULL);
 
 CREATE INDEX finding_changes_decisions ON public.finding_changes USING btree (changed_at) WHERE (actor <> 'reconcile'::text);
 
@@ -908,6 +980,8 @@ CREATE INDEX reconcile_results_key ON public.reconcile_results USING btree (carr
 CREATE INDEX reconcile_results_recheck ON public.reconcile_results USING btree (carrier) WHERE (outcome = 'recheck'::text);
 
 CREATE UNIQUE INDEX recoveries_open ON public.recoveries USING btree ((true)) WHERE (ended_at IS NULL);
+
+CREATE INDEX spend_reservations_carrier ON public.spend_reservations USING btree (carrier);
 
 CREATE INDEX webhook_deliveries_due ON public.webhook_deliveries USING btree (endpoint_id, due_since) WHERE (state = 'due'::text);
 

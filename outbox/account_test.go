@@ -97,7 +97,7 @@ func TestDailySpendLimit(t *testing.T) {
 	requireSnooze(t, b.work(id))
 	all, err := b.box.Accounts().List(t.Context())
 	require.NoError(t, err)
-	require.Equal(t, []AccountStatus{{Carrier: "sim", State: AccountSpendLimit, SpentTodayCents: 1200, DailyLimitCents: 1200}}, all)
+	require.Equal(t, []AccountStatus{{Carrier: "sim", State: AccountSpendLimit, SpentTodayCents: 1200, DailyLimitCents: 1200, LimitTimeZone: "UTC"}}, all)
 	b.exec(`UPDATE purchase_stats SET hour = hour - interval '26 hours'`)
 	require.NoError(t, b.work(id))
 }

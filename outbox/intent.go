@@ -37,6 +37,9 @@ type Submission struct {
 
 	// Fallbacks are further choices after Carrier and Shipment, or nil.
 	Fallbacks *Fallbacks
+
+	// Priority is the order's place among those that wait for its account.
+	Priority Priority
 }
 
 // carrierKey is the key sent downstream. It names the caller: keys are scoped per caller, so two

@@ -37,6 +37,10 @@ type (
 	LabelFilter = query.LabelFilter
 	// IntentFilter selects intents.
 	IntentFilter = query.IntentFilter
+	// Priority decides which of the orders that wait for a carrier account goes first.
+	Priority = query.Priority
+	// Waiting says why an unfinished intent is not being worked on.
+	Waiting = query.Waiting
 	// Page selects a part of a list.
 	Page = query.Page
 )
@@ -65,6 +69,13 @@ const (
 	EndExpired       = machine.EndExpired
 	EndUnavailable   = machine.EndUnavailable
 	EndGivenUp       = machine.EndGivenUp
+)
+
+// The priorities. The zero value means PriorityNormal.
+const (
+	PriorityHigh   = query.PriorityHigh
+	PriorityNormal = query.PriorityNormal
+	PriorityLow    = query.PriorityLow
 )
 
 // FirstRevision is the revision of a label when it is bought.

@@ -66,6 +66,12 @@ type Status struct {
 
 	// DailyLimitCents is 0 if there is no limit.
 	SpentTodayCents, DailyLimitCents int64
+
+	// ReservedCents is the estimated price of the calls in flight and in doubt, if there is a limit.
+	ReservedCents int64
+
+	// LimitTimeZone is the IANA zone whose midnight begins the account's day.
+	LimitTimeZone string
 }
 
 // Store is the operator's view of the accounts.
@@ -79,6 +85,15 @@ func (s Store) Register(ctx context.Context, name string, dailyLimitCents int64)
 	return err
 }
 
+// SetLimitTimeZone sets the IANA zone whose midnight resets a registered account's daily spend limit.
+// It fails if the database does not know the zone.
+func (s Store) SetLimitTimeZone(ctx context.Context, name, zone string) error {
+	_, err := s.exec(ctx, `
+		UPDATE carrier_accounts SET limit_time_zone = $2
+		WHERE carrier = $1 AND date_trunc('day', now(), $2) IS NOT NULL`, name, zone)
+	return err
+}
+
 // List returns the accounts that a worker has registered or an operator has paused, by name.
 func (s Store) List(ctx context.Context) ([]Status, error) {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
@@ -87,7 +102,7 @@ func (s Store) List(ctx context.Context) ([]Status, error) {
 		SELECT
 			a.carrier, `+StateSQL+`, a.fault_code, coalesce(a.paused_by, ''), a.pause_reason,
 			coalesce(a.paused_at, a.fault_at), CASE WHEN a.throttled_until > now() THEN a.throttled_until END,
-			`+spentSQL+`, a.daily_limit_cents
+			`+spentSQL+`, a.daily_limit_cents, 0, a.limit_time_zone
 		FROM carrier_accounts AS a
 		ORDER BY a.carrier`)
 	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Status])

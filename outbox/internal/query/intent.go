@@ -54,6 +54,9 @@ type Intent struct {
 
 	// NextSearch is when the search for a lost purchase takes its next step, or nil if none is running.
 	NextSearch *time.Time
+
+	Priority Priority
+	Waiting  Waiting
 }
 
 // FieldList is a space-separated list of JSON pointers.

@@ -30,6 +30,9 @@ type TimelineEntry struct {
 	CarrierLabelID, TrackingNo string
 	CostCents                  int64
 	Currency                   string
+
+	// Carrier and Service name the choice that was quoted, taken or skipped. CostCents is then its quote.
+	Carrier, Service string
 }
 
 // Timeline returns the history of one of the caller's intents, oldest first. A successful purchase has
@@ -39,14 +42,15 @@ func (r *Reader) Timeline(ctx context.Context, callerID string, id uuid.UUID) ([
 	defer cancel()
 	rows, err := r.db.Query(ctx, `
 		SELECT e.at, e.kind, e.outcome, e.reason, e.carrier_code, e.words, e.actor,
-			e.label, e.tracking_no, e.cents, e.currency
+			e.label, e.tracking_no, e.cents, e.currency, e.carrier, e.service
 		FROM (
 			(
 				SELECT
 					c.call_id, c.recorded_at AS at, c.kind, c.outcome, c.reason, c.carrier_code,
 					c.carrier_message AS words, coalesce(c.actor, '') AS actor,
 					coalesce(c.carrier_label_id, '') AS label, coalesce(c.tracking_no, '') AS tracking_no,
-					coalesce(c.cost_cents, 0) AS cents, CASE WHEN c.cost_cents IS NULL THEN '' ELSE c.currency END AS currency
+					coalesce(c.cost_cents, 0) AS cents, CASE WHEN c.cost_cents IS NULL THEN '' ELSE c.currency END AS currency,
+					coalesce(c.choice_carrier, '') AS carrier, coalesce(c.choice_service, '') AS service
 				FROM label_intents AS i
 				JOIN carrier_calls AS c ON c.intent_id = i.intent_id
 				WHERE i.caller_id = $1 AND i.intent_id = $2
@@ -54,7 +58,7 @@ func (r *Reader) Timeline(ctx context.Context, callerID string, id uuid.UUID) ([
 				LIMIT $3 - 1
 			)
 			UNION ALL
-			SELECT 0, l.bought_at, 'buy', 'bought', '', '', '', '', '', '', 0, ''
+			SELECT 0, l.bought_at, 'buy', 'bought', '', '', '', '', '', '', 0, '', '', ''
 			FROM labels AS l
 			WHERE l.caller_id = $1 AND l.intent_id = $2 AND l.learned_by IN ('call', 'late_call')
 		) AS e
