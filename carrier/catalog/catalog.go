@@ -57,6 +57,9 @@ type Settings struct {
 
 	// BuyWithin is the default deadline of an order, counted from acceptance; 0 means none.
 	BuyWithin time.Duration
+
+	// SpendTimeZone is the IANA zone whose midnight resets the daily spend limit. The default is "UTC".
+	SpendTimeZone string
 }
 
 // Carrier returns the carrier of a name.

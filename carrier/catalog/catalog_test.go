@@ -39,7 +39,7 @@ func TestExample(t *testing.T) {
 	require.Equal(t, []string{"sim"}, c.Names())
 	require.Equal(t, "sim", c.DefaultCarrier)
 	require.Equal(t, "89501", c.DefaultShipFrom.PostalCode)
-	require.Equal(t, Settings{}, c.Settings("sim"))
+	require.Equal(t, Settings{SpendTimeZone: "UTC"}, c.Settings("sim"))
 	sim, ok := c.Carrier("sim")
 	require.True(t, ok)
 	require.Equal(t, "SIM-1", sim.Account())
@@ -51,12 +51,29 @@ func TestExample(t *testing.T) {
 	require.NoError(t, err)
 	all := strings.NewReplacer(
 		"# key_", "key_", "# timeout", "timeout", "# lease", "lease", "# rate_", "rate_", "# secret_env", "secret_env",
+		"# time_zone", "time_zone", "# spend_limit_day", "spend_limit_day",
 	).Replace(string(content))
 	c, err = Load(write(t, all), func(string) string { return "s" })
 	require.NoError(t, err)
-	require.Equal(t, Settings{Timeout: 20 * time.Second, Lease: 30 * time.Second, RatePerSecond: 50}, c.Settings("sim"))
+	require.Equal(t, Settings{
+		Timeout: 20 * time.Second, Lease: 30 * time.Second, RatePerSecond: 50, SpendTimeZone: "America/Los_Angeles",
+	}, c.Settings("sim"))
 	sim, _ = c.Carrier("sim")
 	require.Equal(t, carrier.ByLookup, sim.Capabilities().Class(23*time.Hour))
+}
+
+func TestSpendTimeZone(t *testing.T) {
+	t.Parallel()
+	for lines, want := range map[string]string{
+		"time_zone: Asia/Kolkata":                             "UTC",
+		"spend_limit_day: utc":                                "UTC",
+		"spend_limit_day: local":                              "Europe/Berlin",
+		"spend_limit_day: local\n    time_zone: Asia/Kolkata": "Asia/Kolkata",
+	} {
+		c, err := Load(write(t, "time_zone: Europe/Berlin"+good+"    "+lines), noEnv)
+		require.NoError(t, err, lines)
+		require.Equal(t, want, c.Settings("sim").SpendTimeZone, lines)
+	}
 }
 
 func TestLoadClasses(t *testing.T) {
@@ -117,6 +134,8 @@ func TestLoadRefuses(t *testing.T) {
 		"WindowAlone":      {and("key_window: 24h"), "key_margin: is needed"},
 		"MarginTooLong":    {and("key_window: 1h\n    key_margin: 1h"), "key_margin: must be shorter"},
 		"NegativeTimeout":  {and("timeout: -1s"), "timeout: must not be negative"},
+		"LocalDayNoZone":   {and("spend_limit_day: local"), "spend_limit_day: local requires a time_zone"},
+		"UnknownDay":       {and("spend_limit_day: Asia/Tokyo"), `spend_limit_day: "Asia/Tokyo" is not utc or local`},
 		"TimeoutIsLease":   {and("timeout: 30s\n    lease: 30s"), "timeout: must be shorter"},
 		"NegativeRate":     {and("rate_per_second: -1"), "rate_per_second"},
 		"RateIsNoNumber":   {and("rate_per_second: .nan"), "rate_per_second"},

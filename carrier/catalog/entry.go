@@ -36,6 +36,7 @@ type entry struct {
 
 	RequestsPerMinute    float64       `yaml:"requests_per_minute"`
 	DailySpendLimitCents int64         `yaml:"daily_spend_limit_cents"`
+	SpendLimitDay        string        `yaml:"spend_limit_day"`
 	BuyWithin            time.Duration `yaml:"buy_within"`
 
 	// ExtraServices are service codes that the adapter does not list yet.
@@ -75,7 +76,8 @@ func (e entry) build(src source) (listed, error) {
 	secret, err := src.secret(e)
 	trackingSecret, trackingErr := src.resolve("tracking_secret", e.TrackingSecret, e.TrackingSecretFile, e.TrackingSecretEnv)
 	orderDefaults, defaultsErr := e.Defaults.parse()
-	if err = errors.Join(e.check(), e.checkClass(), defaultsErr, err, trackingErr); err != nil {
+	spendZone, spendErr := e.spendTimeZone()
+	if err = errors.Join(e.check(), e.checkClass(), defaultsErr, spendErr, err, trackingErr); err != nil {
 		return listed{}, err
 	}
 	e.SecretFile = src.path(e.SecretFile)
@@ -95,6 +97,7 @@ func (e entry) build(src source) (listed, error) {
 		settings: Settings{
 			Timeout: e.Timeout, Lease: e.Lease, RatePerSecond: e.RatePerSecond,
 			RequestsPerMinute: e.RequestsPerMinute, DailySpendLimitCents: e.DailySpendLimitCents, BuyWithin: e.BuyWithin,
+			SpendTimeZone: spendZone,
 		},
 	}, nil
 }
@@ -136,6 +139,19 @@ func (e entry) check() error {
 		mistakes = append(mistakes, errors.New("daily_spend_limit_cents: must not be negative"))
 	}
 	return errors.Join(mistakes...)
+}
+
+// spendTimeZone returns the zone that spend_limit_day selects.
+func (e entry) spendTimeZone() (string, error) {
+	switch {
+	case e.SpendLimitDay == "" || strings.EqualFold(e.SpendLimitDay, "utc"):
+		return "UTC", nil
+	case e.SpendLimitDay != "local":
+		return "", fmt.Errorf("spend_limit_day: %q is not utc or local", e.SpendLimitDay)
+	case e.Defaults.TimeZone == "":
+		return "", errors.New("spend_limit_day: local requires a time_zone: set one for this account or at the top of the file")
+	}
+	return e.Defaults.TimeZone, nil
 }
 
 // checkClass holds the class against what is said of it. Whatever is missing here would be a
