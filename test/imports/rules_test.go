@@ -93,6 +93,11 @@ var rules = []rule{
 		why:      "the state machine is pure",
 	},
 	{
+		packages:   "outbox/internal/dispatch/policy",
+		stdlibOnly: true,
+		why:        "the scheduling policy is pure",
+	},
+	{
 		packages: "outbox/... document/...",
 		allow:    "outbox/internal/... document/... carrier internal/...",
 		deny:     services,

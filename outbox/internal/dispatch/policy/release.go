@@ -1,0 +1,154 @@
+package policy
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+)
+
+// maxSkips is how often a waiting class may be passed over before it gets a turn. Nothing passes Resolve
+// except for those turns.
+var maxSkips = [classes]int{Resolve: math.MaxInt, High: 4, Normal: 9, Low: 19, Background: 9}
+
+// Released is parked work that may go.
+type Released struct {
+	// Index is the work's position in the list that was offered.
+	Index int
+
+	Grant
+}
+
+// Room returns how much work with this need one call of Release can grant at most, up to limit.
+func (a *Account) Room(need Need, limit int, now time.Time) int {
+	if a.Obstacle(need, now) != "" {
+		return 0
+	}
+	if spacing := a.Spacing(); spacing > 0 {
+		limit = min(limit, int(Horizon/spacing)+1)
+	}
+	switch {
+	case !need.Buys() || a.Unmetered(need, now):
+		return limit
+	case a.suspicion(now) != "":
+		return 1
+	default:
+		return min(limit, a.window(now)-a.InFlight)
+	}
+}
+
+// Release grants as much parked work as the budgets allow, up to limit, in the order of service: by
+// class, then each caller in turn, then oldest first. For each need, class and caller, parked must
+// include the oldest work, up to one more than [Account.Room].
+func (a *Account) Release(parked []Work, limit int, now time.Time) []Released {
+	lanes := lanesOf(parked)
+	var released []Released
+	for len(released) < limit {
+		l := a.nextLane(lanes, now)
+		if l == nil {
+			break
+		}
+		i := l.indexes[0]
+		l.indexes = l.indexes[1:]
+		released = append(released, Released{i, a.Take(parked[i], now)})
+	}
+	// Trial purchases say nothing about the pace.
+	a.Pace.add(len(released), len(released) < len(parked) && a.suspicion(now) == "", a.Spacing(), now)
+	return released
+}
+
+// lane is the parked work of one need, class and caller, oldest first.
+type lane struct {
+	parked  []Work
+	indexes []int
+}
+
+func (l *lane) head() *Work { return &l.parked[l.indexes[0]] }
+
+func lanesOf(parked []Work) []*lane {
+	type key struct {
+		need   Need
+		class  Class
+		caller string
+	}
+	byKey := map[key]*lane{}
+	var lanes []*lane
+	for i, w := range parked {
+		k := key{w.Need, w.Class, w.Caller}
+		if byKey[k] == nil {
+			byKey[k] = &lane{parked: parked}
+			lanes = append(lanes, byKey[k])
+		}
+		byKey[k].indexes = append(byKey[k].indexes, i)
+	}
+	for _, l := range lanes {
+		slices.SortStableFunc(l.indexes, func(i, j int) int { return parked[i].Since.Compare(parked[j].Since) })
+	}
+	return lanes
+}
+
+// nextLane returns the lane whose head goes next, and records the turn. It returns nil if none may go.
+func (a *Account) nextLane(lanes []*lane, now time.Time) *lane {
+	ready := slices.DeleteFunc(slices.Clone(lanes), func(l *lane) bool {
+		return len(l.indexes) == 0 || a.Obstacle(l.head().Need, now) != ""
+	})
+	if len(ready) == 0 {
+		return nil
+	}
+	if a.suspicion(now) != "" {
+		ready = a.trialCandidates(ready)
+	}
+	class := a.nextClass(ready)
+	ready = slices.DeleteFunc(ready, func(l *lane) bool { return l.head().Class != class })
+	last := a.LastCaller[class]
+	next := slices.MinFunc(ready, func(x, y *lane) int {
+		w, v := x.head(), y.head()
+		// Callers are served in a circle, beginning after the last one.
+		return cmp.Or(compareBool(w.Caller <= last, v.Caller <= last), cmp.Compare(w.Caller, v.Caller), w.Since.Compare(v.Since))
+	})
+	a.LastCaller[class] = next.head().Caller
+	return next
+}
+
+// trialCandidates alternates trials between new orders and those that have failed before, so that
+// orders which always fail cannot keep an account down.
+func (a *Account) trialCandidates(ready []*lane) []*lane {
+	due := func(l *lane) bool { return l.head().Need.Buys() && (l.head().Need != Purchase) == a.TrialRetries }
+	if !slices.ContainsFunc(ready, due) {
+		return ready
+	}
+	return slices.DeleteFunc(ready, func(l *lane) bool { return l.head().Need.Buys() && !due(l) })
+}
+
+// nextClass returns the most urgent class that is overdue or, failing that, the most urgent of all.
+func (a *Account) nextClass(ready []*lane) Class {
+	var present [classes]bool
+	for _, l := range ready {
+		present[l.head().Class] = true
+	}
+	next := Class(slices.Index(present[:], true)) //nolint:gosec // G115: less than classes.
+	for c := range Class(classes) {
+		if present[c] && a.Skipped[c] >= maxSkips[c] {
+			next = c
+			break
+		}
+	}
+	for c := next + 1; c < classes; c++ {
+		if present[c] {
+			a.Skipped[c]++
+		}
+	}
+	a.Skipped[next] = 0
+	return next
+}
+
+func compareBool(x, y bool) int {
+	switch {
+	case x == y:
+		return 0
+	case x:
+		return 1
+	default:
+		return -1
+	}
+}

@@ -1,0 +1,95 @@
+// Package policy decides whether a request may go to a carrier account now and, if not, what goes next.
+// It is pure: an [Account] holds the account's state and budgets, and the time is a parameter.
+//
+// It decides only when a request is sent. The state machine and the lease decide whether it is safe.
+package policy
+
+import "time"
+
+// Class is a rank in the order of service. The values are stored.
+type Class int16
+
+// The classes, most urgent first.
+const (
+	Resolve    Class = iota // Lookups, searches and repeats of open calls.
+	High                    // Orders whose caller is waiting.
+	Normal                  // Bulk orders.
+	Low                     // Orders that may wait for all others.
+	Background              // Voids.
+
+	classes = iota
+)
+
+// Need is what work asks of an account. The values are stored.
+type Need int16
+
+// The needs.
+const (
+	Request  Need = iota // A request that buys nothing.
+	Purchase             // An order's purchase.
+	Retry                // The purchase of an order that has failed before.
+	Repeat               // A purchase whose price is already reserved, because its earlier call is open.
+)
+
+// Needs lists all needs.
+var Needs = []Need{Request, Purchase, Retry, Repeat}
+
+// Buys reports whether the work may send a purchase.
+func (n Need) Buys() bool { return n != Request }
+
+func (n Need) spends() bool { return n == Purchase || n == Retry }
+
+// Work is a job that wants to use an account.
+type Work struct {
+	Need   Need
+	Class  Class
+	Caller string
+
+	// Since is when the work was ordered.
+	Since time.Time
+
+	// Service is what a purchase buys, and Quote its price in minor units, or 0 if it has no quote.
+	Service string
+	Quote   int64
+}
+
+// Grant allows work to use an account.
+type Grant struct {
+	// Unmetered is true if the work uses no budget. The other fields are then empty.
+	Unmetered bool
+
+	// Slot is the earliest time for the work's first request.
+	Slot time.Time
+
+	// Reservation is nil unless the work counts towards a spend limit.
+	Reservation *Reservation
+}
+
+// Reservation is the part of the spend limit that a purchase holds, in minor units.
+type Reservation struct {
+	// InFlight counts until the attempt ends, and InDoubt afterwards if its outcome is unknown.
+	InFlight, InDoubt int64
+}
+
+// Reason says why work must wait. The values appear in the API.
+type Reason string
+
+// These reasons lie with the carrier or the account. An order with an alternative may leave for them.
+const (
+	Paused         Reason = "paused"
+	SpendLimit     Reason = "spend_limit"
+	OutOfFunds     Reason = "out_of_funds"
+	BadCredentials Reason = "bad_credentials" //nolint:gosec // G101: a state, not a secret.
+	Throttled      Reason = "throttled"
+	CarrierDown    Reason = "carrier_down"
+	NotConfigured  Reason = "not_configured"
+)
+
+// These reasons lie with Waybill's own queue. No order pays more because of them.
+const (
+	RequestLimit  Reason = "request_limit"
+	PurchaseRate  Reason = "purchase_rate"
+	Concurrency   Reason = "concurrency"
+	SpendReserved Reason = "spend_reserved"
+	Queued        Reason = "queued"
+)
