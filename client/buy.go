@@ -65,6 +65,7 @@ type LabelRequest struct {
 	LabelFormat  Format     `json:"label_format,omitzero"`
 
 	// MaxCostCents is the most that the label may cost, in minor units; 0 for any price.
+	// With Failover, all choices must charge in the same currency.
 	MaxCostCents int `json:"max_cost_cents,omitzero"`
 
 	// VoidPrevious voids the parcel's previous label once this one is bought.
@@ -83,10 +84,24 @@ type LabelRequest struct {
 	Failover *Failover `json:"failover,omitzero"`
 
 	ShipmentOptions
+
+	// Priority is the order's place among those that wait for its account. It must be the same in every
+	// retry. The default is PriorityHigh for [Client.Buy], and otherwise PriorityNormal.
+	Priority Priority `json:"priority,omitzero"`
 }
 
-// Failover lists further carriers to try. Waybill moves on only when the current choice is proved not
-// to have sold a label.
+// Priority decides which of the orders that wait for a carrier account goes first.
+type Priority string
+
+// The priorities.
+const (
+	PriorityHigh   Priority = "high"
+	PriorityNormal Priority = "normal"
+	PriorityLow    Priority = "low"
+)
+
+// Failover lists further carriers to try. The order goes to the first choice that is available. It
+// moves only when the current choice is proved not to have sold a label.
 type Failover struct {
 	Alternatives []Choice `json:"alternatives"`
 

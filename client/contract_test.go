@@ -106,6 +106,7 @@ func TestMembers(t *testing.T) {
 		"Label":        Label{},
 		"LabelPage":    labelPage{},
 		"Intent":       Intent{},
+		"Waiting":      Waiting{},
 		"Event":        Event{},
 		"IntentPage":   intentPage{},
 		"Problem":      Problem{},
@@ -187,7 +188,7 @@ func TestNames(t *testing.T) {
 	t.Parallel()
 	c, declared := readContract(t), constants(t)
 	for of, name := range map[string]string{
-		"Code": "ProblemCode", "Format": "LabelFormat", "VoidState": "VoidState", "IntentState": "IntentState",
+		"Code": "ProblemCode", "Format": "LabelFormat", "VoidState": "VoidState", "IntentState": "IntentState", "Priority": "Priority",
 	} {
 		require.NotEmpty(t, declared[of])
 		require.ElementsMatch(t, c.Components.Schemas[name].Enum, declared[of], of)

@@ -83,6 +83,25 @@ type Intent struct {
 	// NextSearchAt is set while Waybill searches the carrier for a lost purchase. The intent can be
 	// settled meanwhile.
 	NextSearchAt time.Time `json:"next_search_at,omitzero"`
+
+	Priority Priority `json:"priority,omitzero"`
+
+	// Waiting is set while the intent is queued for a carrier account.
+	Waiting Waiting `json:"waiting,omitzero"`
+}
+
+// Waiting says what an intent waits for.
+type Waiting struct {
+	// Reason is a code such as "request_limit" or "paused".
+	Reason string `json:"reason"`
+
+	// Carrier is the account. While an order collects quotes, it may be any of its choices.
+	Carrier string `json:"carrier"`
+
+	// Ahead is the number of waiting requests that go first. EstimatedSeconds is the expected time until
+	// the intent's turn, or 0 if it is unknown. Lists omit both.
+	Ahead            int `json:"ahead,omitzero"`
+	EstimatedSeconds int `json:"estimated_seconds,omitzero"`
 }
 
 func (i Intent) ours() bool { return i.IntentID != "" }
@@ -97,15 +116,20 @@ type Event struct {
 	Reason      string `json:"reason,omitzero"`
 	CarrierCode string `json:"carrier_code,omitzero"`
 
-	// The remaining fields are shown to operators only.
+	// These fields are shown to operators only.
 	CarrierMessage string `json:"carrier_message,omitzero"`
 	Actor          string `json:"actor,omitzero"`
 	Why            string `json:"why,omitzero"`
-
 	CarrierLabelID string `json:"carrier_label_id,omitzero"`
 	TrackingNo     string `json:"tracking_no,omitzero"`
-	CostCents      int64  `json:"cost_cents,omitzero"`
-	Currency       string `json:"currency,omitzero"`
+
+	// CostCents is the quote of a choice. Operators also see the price of a label that the carrier reported.
+	CostCents int64  `json:"cost_cents,omitzero"`
+	Currency  string `json:"currency,omitzero"`
+
+	// Carrier and Service name the choice that was quoted, taken or skipped.
+	Carrier string `json:"carrier,omitzero"`
+	Service string `json:"service,omitzero"`
 }
 
 // Intent reads an intent with its timeline.

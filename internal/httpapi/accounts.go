@@ -28,6 +28,8 @@ type accountBody struct {
 	ThrottledUntil  time.Time           `json:"throttled_until,omitzero"`
 	SpentTodayCents int64               `json:"spent_today_cents"`
 	DailyLimitCents int64               `json:"daily_limit_cents,omitzero"`
+	ReservedCents   int64               `json:"reserved_cents"`
+	LimitTimeZone   string              `json:"limit_time_zone"`
 }
 
 // accounts describes the named accounts. One that no worker has registered yet is active.
@@ -38,7 +40,7 @@ func (a *api) accounts(ctx context.Context, names ...string) ([]accountBody, err
 	}
 	bodies := make([]accountBody, len(names))
 	for i, name := range names {
-		s := outbox.AccountStatus{State: outbox.AccountActive}
+		s := outbox.AccountStatus{State: outbox.AccountActive, LimitTimeZone: a.carriers.Settings(name).SpendTimeZone}
 		if at := slices.IndexFunc(stored, func(s outbox.AccountStatus) bool { return s.Carrier == name }); at >= 0 {
 			s = stored[at]
 		}
@@ -46,6 +48,7 @@ func (a *api) accounts(ctx context.Context, names ...string) ([]accountBody, err
 			Carrier: name, State: s.State, CarrierCode: s.CarrierCode, PausedBy: s.PausedBy, PauseReason: s.PauseReason,
 			Since: value(s.Since).UTC(), ThrottledUntil: value(s.ThrottledUntil).UTC(),
 			SpentTodayCents: s.SpentTodayCents, DailyLimitCents: s.DailyLimitCents,
+			ReservedCents: s.ReservedCents, LimitTimeZone: s.LimitTimeZone,
 		}
 	}
 	return bodies, nil

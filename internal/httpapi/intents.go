@@ -1,9 +1,11 @@
 package httpapi
 
 import (
+	"cmp"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"fmt"
+	"math"
 	"net/http"
 	"time"
 
@@ -44,9 +46,26 @@ type intentBody struct {
 	Normalized       []string            `json:"normalized,omitempty"`
 	Erased           bool                `json:"erased,omitzero"`
 	NextSearchAt     time.Time           `json:"next_search_at,omitzero"`
+	Priority         outbox.Priority     `json:"priority"`
+	Waiting          waitingBody         `json:"waiting,omitzero"`
 
 	// Timeline is shown of an intent that is read by itself, not in lists.
 	Timeline []eventBody `json:"timeline,omitempty"`
+}
+
+// waitingBody says what a parked intent waits for.
+type waitingBody struct {
+	Reason           string `json:"reason"`
+	Carrier          string `json:"carrier"`
+	Ahead            int    `json:"ahead,omitzero"`
+	EstimatedSeconds int    `json:"estimated_seconds,omitzero"`
+}
+
+func newWaitingBody(w outbox.Waiting) waitingBody {
+	if w.Reason == "" {
+		return waitingBody{}
+	}
+	return waitingBody{Reason: w.Reason, Carrier: w.Carrier, Ahead: w.Ahead, EstimatedSeconds: int(math.Ceil(w.Estimate.Seconds()))}
 }
 
 // eventBody is one event of an intent's timeline.
@@ -57,6 +76,10 @@ type eventBody struct {
 	Reason      string    `json:"reason,omitzero"`
 	CarrierCode string    `json:"carrier_code,omitzero"`
 
+	// The choice that was quoted, taken or skipped.
+	Carrier string `json:"carrier,omitzero"`
+	Service string `json:"service,omitzero"`
+
 	// For operators: the carrier's own words, or who decided, and why.
 	CarrierMessage string `json:"carrier_message,omitzero"`
 	Actor          string `json:"actor,omitzero"`
@@ -65,12 +88,21 @@ type eventBody struct {
 	// For operators: the label that the carrier reported.
 	CarrierLabelID string `json:"carrier_label_id,omitzero"`
 	TrackingNo     string `json:"tracking_no,omitzero"`
-	CostCents      *int64 `json:"cost_cents,omitzero"`
-	Currency       string `json:"currency,omitzero"`
+
+	// The choice's quote or, for operators, the price of that label.
+	CostCents *int64 `json:"cost_cents,omitzero"`
+	Currency  string `json:"currency,omitzero"`
 }
 
 func newEventBody(e outbox.TimelineEntry) eventBody {
-	return eventBody{At: e.At.UTC(), Kind: e.Kind, Outcome: e.Outcome, Reason: e.Reason, CarrierCode: e.CarrierCode}
+	body := eventBody{
+		At: e.At.UTC(), Kind: e.Kind, Outcome: e.Outcome, Reason: e.Reason, CarrierCode: e.CarrierCode,
+		Carrier: e.Carrier, Service: e.Service,
+	}
+	if e.Carrier != "" && e.Currency != "" {
+		body.CostCents, body.Currency = &e.CostCents, e.Currency
+	}
+	return body
 }
 
 // intent is GET /v1/intents/{intent_id}.
@@ -150,6 +182,8 @@ func newIntentBody(i outbox.Intent) intentBody {
 		Normalized:       i.Normalized.Pointers(),
 		Erased:           i.Erased,
 		NextSearchAt:     value(i.NextSearch).UTC(),
+		Priority:         cmp.Or(i.Priority, outbox.PriorityNormal),
+		Waiting:          newWaitingBody(i.Waiting),
 	}
 	if i.FinishedAt != nil {
 		finished := i.FinishedAt.UTC()

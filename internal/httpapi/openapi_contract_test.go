@@ -280,6 +280,7 @@ func TestContractAndServiceTakeTheSameRequests(t *testing.T) {
 		"LineBreak": to("street2", `"a\nb"`), "Reversed": to("name", `"Bob\u202e"`), "Isolated": to("name", `"Bob\u2066"`), "CountryInLowerCase": to("country", `"us"`),
 		"Pounds": {"weight_g", "", "weight", `{"value": 1.5, "unit": "LB"}`}, "DecimalGrams": {"weight_g", "453.592"},
 		"SpaceAround": to("name", `" Bob "`), "NothingToVoid": {"void_previous", "false"},
+		"Priority": {"priority", `"low"`}, "PriorityInCapitals": {"priority", `"HIGH"`}, "NullPriority": {"priority", "null"},
 	} {
 		t.Run("Takes"+name, func(t *testing.T) {
 			t.Parallel()
@@ -301,6 +302,7 @@ func TestContractAndServiceTakeTheSameRequests(t *testing.T) {
 		"EmptyCarrier": {"carrier", `""`}, "NoWeight": {"weight_g", ""},
 		"NoMass": {"weight_g", "0"}, "TooHeavy": {"weight_g", "1000001"}, "OtherFormat": {"label_format", `"gif"`},
 		"NoCost": {"max_cost_cents", "0"}, "TooDear": {"max_cost_cents", "10000001"},
+		"OtherPriority": {"priority", `"urgent"`}, "NumericPriority": {"priority", "1"},
 		"UnknownMember": {"colour", `"red"`}, "MemberInCapitals": {"Service", `"ground"`}, "NoRecipient": {"ship_to", ""},
 		"RecipientInText": {"ship_to", `"Bob"`}, "NoLength": parcel("length", ""), "NoHeight": parcel("height", "0"),
 		"TooLong": parcel("length", "100001"), "UnknownDimension": parcel("depth", "1"), "Nobody": to("name", ""),

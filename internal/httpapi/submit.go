@@ -28,7 +28,8 @@ func (a *api) submit(w http.ResponseWriter, r *request) error {
 	if err := checkMediaType(r.Header); err != nil {
 		return err
 	}
-	req := order.Request{CallerID: r.caller.ID, RequestID: r.id, Key: key}
+	wait, _ := preferredWait(r.Header)
+	req := order.Request{CallerID: r.caller.ID, RequestID: r.id, Key: key, Awaited: wait > 0}
 	var result order.Result
 	if req.Body, err = a.readBody(w, r, order.MaxBody); err != nil {
 		result, err = a.orders.Refuse(r.Context(), req, err)

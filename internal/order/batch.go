@@ -76,7 +76,7 @@ func (s *Service) SubmitBatch(ctx context.Context, callerID, requestID string, i
 				item.Err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
 			}
 		}()
-		item.Result, item.Err = s.Submit(ctx, Request{callerID, requestID, item.Key, item.Body})
+		item.Result, item.Err = s.Submit(ctx, Request{CallerID: callerID, RequestID: requestID, Key: item.Key, Body: item.Body})
 	}
 	byKey := make(map[string][]*Item, len(items))
 	for _, item := range items {

@@ -68,5 +68,25 @@ func (s *Service) fallbacks(found *strictjson.Errors, r *labelRequest) *outbox.F
 		}
 		fallbacks.Choices = append(fallbacks.Choices, outbox.Choice{Carrier: choice.Carrier, Shipment: shipment})
 	}
+	s.checkLimitCurrency(found, r)
 	return fallbacks
+}
+
+// checkLimitCurrency refuses a price limit over choices that charge in different currencies, because
+// max_cost_cents names no currency and would be another amount of money at each of them.
+func (s *Service) checkLimitCurrency(found *strictjson.Errors, r *labelRequest) {
+	if r.MaxCostCents == nil {
+		return
+	}
+	first := valueOr(r.Carrier, s.Carriers.DefaultCarrier)
+	want := s.Carriers.Limits(first).Currency
+	for _, choice := range r.Failover.Alternatives {
+		// An unknown account has no currency, and is reported elsewhere.
+		if got := s.Carriers.Limits(choice.Carrier).Currency; want != "" && got != "" && got != want {
+			found.Add("/max_cost_cents", fmt.Sprintf(
+				"requires choices in one currency, but %s charges in %s and %s in %s: remove the limit or that alternative",
+				first, want, choice.Carrier, got))
+			return
+		}
+	}
 }

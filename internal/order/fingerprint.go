@@ -36,6 +36,9 @@ type canonicalRequest struct {
 	ShipDate     string           `json:"ship_date,omitzero"`
 
 	carrier.Options
+
+	// Priority has no constant default, so a stated "normal" differs from an omitted field.
+	Priority string `json:"priority,omitzero"`
 }
 
 // fingerprint is stored with the intent and must never change. Every transport uses the same prefix,
@@ -66,6 +69,7 @@ func (r *labelRequest) canonical() []byte {
 		References:   r.References,
 		ShipDate:     r.ShipDate,
 		Options:      r.Options,
+		Priority:     string(r.Priority),
 	}
 	body, err := json.Marshal(c, json.Deterministic(true))
 	if err != nil {

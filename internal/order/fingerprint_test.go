@@ -57,6 +57,12 @@ func TestFingerprintGolden(t *testing.T) {
 				`"ship_to":{"name":"B","street1":"s","city":"c","country":"US"},"label_format":"pdf","void_previous":true}`,
 			"e0428090f4b94da109b9a36da645da8e1698d4754b3c2544a303bf8a3b491d4e",
 		},
+		"Priority": {
+			`{"priority":"LOW","order_id":1,"parcel_no":1,"service":"ground","weight_g":1,"ship_to":{"name":"B","street1":"s","city":"c","country":"US"}}`,
+			`{"order_id":1,"parcel_no":1,"label_version":1,"service":"ground","weight_g":1,` +
+				`"ship_to":{"name":"B","street1":"s","city":"c","country":"US"},"label_format":"pdf","priority":"low"}`,
+			"1190ee4926c7133895d6ffb16da37a88b054ff8c280c0f0cfb0c1c64cf5c0eb3",
+		},
 		// A field that was added later does not change the fingerprint when it has its default.
 		"NothingToVoid": {
 			`{"void_previous":false,"order_id":1,"parcel_no":1,"service":"ground","weight_g":1,"ship_to":{"name":"B","street1":"s","city":"c","country":"US"}}`,
@@ -114,6 +120,8 @@ func TestFingerprintSeesEveryMember(t *testing.T) {
 		{`"max_cost_cents": 2500`, `"max_cost_cents": 2501`},
 		{`, "max_cost_cents": 2500`, ``},
 		{`"max_cost_cents": 2500`, `"max_cost_cents": 2500, "void_previous": true`},
+		{`"max_cost_cents": 2500`, `"max_cost_cents": 2500, "priority": "high"`},
+		{`"max_cost_cents": 2500`, `"max_cost_cents": 2500, "priority": "normal"`},
 	} {
 		require.Contains(t, validBody, change[0])
 		hash := mustDecode(t, strings.Replace(validBody, change[0], change[1], 1)).fingerprint()

@@ -43,4 +43,7 @@ type Request struct {
 	RequestID string
 	Key       string // as returned by ParseKey
 	Body      []byte // at most MaxBody bytes
+
+	// Awaited is true if the caller waits for the result of this single order. Its default priority is then high.
+	Awaited bool
 }

@@ -13,13 +13,14 @@ import (
 type labelRequest struct {
 	Identity
 
-	ParcelNo     *int64        `json:"parcel_no"`
-	LabelVersion *int64        `json:"label_version"`
-	Carrier      *string       `json:"carrier"`
-	MaxCostCents *int64        `json:"max_cost_cents"`
-	VoidPrevious *bool         `json:"void_previous"`
-	BuyBy        time.Time     `json:"buy_by"`
-	Failover     *wireFailover `json:"failover"`
+	ParcelNo     *int64             `json:"parcel_no"`
+	LabelVersion *int64             `json:"label_version"`
+	Carrier      *string            `json:"carrier"`
+	MaxCostCents *int64             `json:"max_cost_cents"`
+	VoidPrevious *bool              `json:"void_previous"`
+	BuyBy        time.Time          `json:"buy_by"`
+	Failover     *wireFailover      `json:"failover"`
+	Priority     strictjson.Keyword `json:"priority"`
 
 	shipmentRequest
 

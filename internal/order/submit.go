@@ -48,6 +48,7 @@ func (s *Service) prepare(r Request) (_ outbox.Submission, fingerprint *[32]byte
 	}
 	shipment, normalized := wire.validate(&found, s.Carriers, s.Now())
 	buyBy, fallbacks := s.deadline(&found, &wire), s.fallbacks(&found, &wire)
+	priority := wire.priority(&found, r.Awaited)
 	if len(found) > 0 {
 		return outbox.Submission{}, fingerprint, found.Err()
 	}
@@ -64,6 +65,7 @@ func (s *Service) prepare(r Request) (_ outbox.Submission, fingerprint *[32]byte
 		VoidPrevious: value(wire.VoidPrevious),
 		BuyBy:        buyBy,
 		Fallbacks:    fallbacks,
+		Priority:     priority,
 	}, fingerprint, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 )
 
 type accountsCommands struct {
-	List      listAccountsCommand  `cmd:"" help:"Show each account's state and its spend since midnight UTC."`
+	List      listAccountsCommand  `cmd:"" help:"Show each account's state and its spend today."`
 	Pause     pauseAccountCommand  `cmd:"" help:"Hold an account's purchases. Lookups, documents and voids continue."`
 	Resume    resumeAccountCommand `cmd:"" help:"Clear an account's pause or fault. The daily spend limit still applies."`
 	Responses responsesCommand     `cmd:"" help:"Show an account's latest unreadable carrier responses, redacted."`
@@ -40,19 +41,33 @@ func printAccounts(p *command.Process, accounts outbox.Accounts) error {
 	table := tabwriter.NewWriter(p.Stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "CARRIER\tSTATE\tCENTS TODAY\tDAILY LIMIT\tDETAIL")
 	for _, a := range all {
-		limit, detail := "-", cmp.Or(a.CarrierCode, "-")
+		limit := "-"
 		if a.DailyLimitCents > 0 {
 			limit = strconv.FormatInt(a.DailyLimitCents, 10)
 		}
-		switch {
-		case a.PausedBy != "":
-			detail = a.PausedBy + ": " + a.PauseReason
-		case a.State == outbox.AccountThrottled && a.ThrottledUntil != nil:
-			detail = "until " + a.ThrottledUntil.UTC().Format(time.RFC3339)
-		}
-		fmt.Fprintf(table, "%s\t%s\t%d\t%s\t%s\n", a.Carrier, a.State, a.SpentTodayCents, limit, detail)
+		fmt.Fprintf(table, "%s\t%s\t%d\t%s\t%s\n", a.Carrier, a.State, a.SpentTodayCents, limit, accountDetail(a))
 	}
 	return table.Flush()
+}
+
+// accountDetail is the table's last column. It holds free text, so scripts can rely on the others.
+func accountDetail(a outbox.AccountStatus) string {
+	var parts []string
+	switch {
+	case a.PausedBy != "":
+		parts = append(parts, a.PausedBy+": "+a.PauseReason)
+	case a.State == outbox.AccountThrottled && a.ThrottledUntil != nil:
+		parts = append(parts, "until "+a.ThrottledUntil.UTC().Format(time.RFC3339))
+	case a.CarrierCode != "":
+		parts = append(parts, a.CarrierCode)
+	}
+	if a.ReservedCents > 0 {
+		parts = append(parts, fmt.Sprintf("%d cents reserved", a.ReservedCents))
+	}
+	if a.LimitTimeZone != "UTC" {
+		parts = append(parts, "day starts at midnight in "+a.LimitTimeZone)
+	}
+	return cmp.Or(strings.Join(parts, "; "), "-")
 }
 
 type oneAccount struct {

@@ -23,7 +23,7 @@ func TestAccountsCommands(t *testing.T) {
 		status     int
 	}{
 		{"pause smi --actor=jane --why=test", `account named "smi"`, 1},
-		{"list", `sim +active +0 +5000`, 0},
+		{"list", `sim +active +0 +5000 +-\n`, 0},
 		{"pause sim --actor=jane --why=test", `sim +paused .* jane: test`, 0},
 		{"resume sim --actor=jane --why=test", `sim +active`, 0},
 		{"responses sim", `HTTP 200 .*\n  "a\\nb"`, 0},
@@ -32,4 +32,10 @@ func TestAccountsCommands(t *testing.T) {
 		require.Equal(t, step.status, status, stderr)
 		require.Regexp(t, step.want, stdout+stderr)
 	}
+}
+
+func TestAccountDetail(t *testing.T) {
+	t.Parallel()
+	require.Equal(t, "no_funds; 1200 cents reserved; day starts at midnight in Asia/Kolkata",
+		accountDetail(outbox.AccountStatus{CarrierCode: "no_funds", ReservedCents: 1200, LimitTimeZone: "Asia/Kolkata"}))
 }
