@@ -26,8 +26,10 @@ var (
 	only = flag.String("cell", "", "only the cells whose name matches this regular expression, to see one fail again")
 )
 
-// picked leaves the cells that were asked for.
-func picked(cells []cell) []cell {
+// picked returns the cells that -cell selects. A pattern that matches none only counts them.
+func picked(t *testing.T, cells []cell) []cell {
+	t.Helper()
+	t.Logf("%d cells in all", len(cells))
 	wanted := regexp.MustCompile(*only)
 	return slices.DeleteFunc(cells, func(c cell) bool { return !wanted.MatchString(c.String()) })
 }
@@ -123,7 +125,7 @@ func TestEveryPoint(t *testing.T) {
 			}
 		}
 	}
-	outcomes := th.playAll(t, picked(cells))
+	outcomes := th.playAll(t, picked(t, cells))
 	if *only == "" {
 		requireAll(t, reached, outcomes)
 	}
@@ -247,7 +249,7 @@ func playPairs(t *testing.T, whole []cell, w way, chosen func(hit) bool) []outco
 			}
 		}
 	}
-	return th.playAll(t, picked(pairs))
+	return th.playAll(t, picked(t, pairs))
 }
 
 // table counts cells by way and class.

@@ -10,10 +10,12 @@
  * neither it is blind. -DPERSON adds somebody who settles doubts and cancels labels; with -DRECONFIGURED
  * workers disagree about the carrier's account, with -DREKEYED about whether it honours a key; with
  * -DRESTORED the tables are once those of a backup. -DCANCEL adds cancellation and expiry, and
- * -DFAILOVER a second carrier. -DSEARCH gives a blind carrier a search that may miss, and -DREPLACE
- * cancels and replaces a match instead of delivering it. With -DBYKEY a lookup sees only the calls
- * that carried our key, and the key does not deduplicate. BUG_ and LIMIT_ are mistakes and broken
- * assumptions: each must be found out. */
+ * -DFAILOVER a second carrier, from which -DRETURN lets the order move back to the first. With
+ * -DEARLY_LOOKUP a keyed account may look an open call up at any time instead of repeating it.
+ * -DSEARCH gives a blind carrier a search that may miss, and -DREPLACE cancels and replaces a match
+ * instead of delivering it. With -DBYKEY a lookup sees only the calls that carried our key, and the
+ * key does not deduplicate. BUG_ and LIMIT_ are mistakes and broken assumptions: each must be found
+ * out. */
 
 #ifndef W
 #define W 2
@@ -23,7 +25,15 @@
 #define PARKS /* there are calls about which nothing can be asked */
 #endif
 
-#define MOST_OPEN 3 /* no call is planned while so many are open: the one bound of this model */
+#define MOST_OPEN 3 /* no call is planned while so many are open */
+
+/* Every move starts a new generation of the carrier key. Generations 1 and 3 are at the first choice. */
+#ifdef RETURN
+#define LAST_GENERATION 3
+#else
+#define LAST_GENERATION 2
+#endif
+#define CHOICE(g) (g == 2 -> 2 : 1)
 
 /* Named mtypes would be shared by all workers where they are local (Spin 6.5.2), so there are none. */
 mtype = { none, pending, in_doubt, purchased, rejected, failed };          /* state */
@@ -31,7 +41,7 @@ mtype = { nobody, lookup, person };                                        /* se
 mtype = { absent, started, completed };                                    /* key */
 mtype = { unheld, live, ended };                                           /* lease */
 mtype = { gone, ready, running };                                          /* job */
-mtype = { call, find, leave };                                              /* step */
+mtype = { call, prepare, find, leave };                                    /* step */
 mtype = { bought, refused, busy, odd, unknown, found_none };               /* result */
 
 /* The tables. Whatever changes them is one atomic: one transaction. */
@@ -49,13 +59,14 @@ bool keyless = false;    /* the open call may not have borne our key: it was los
 bool unmet = false;      /* calls may have been lost with a restore that nobody has reckoned with yet */
 bool cancelled = false;  /* the caller has cancelled the unfinished intent */
 bool discarded = false;  /* the label is stored with its void requested */
-byte choice = 1;         /* the current carrier */
+byte generation = 1;     /* of the carrier key; it also names the current choice */
 bool searching = false;  /* a search is running for the open call */
 bool obsolete = false;   /* another call was recorded since the search asked the carrier */
 bool lost = false;       /* the sold label is stored as discarded by a search, with its void requested */
 bool restored = false;   /* a recovery concerns the intent */
 bool recorded[W + 1];    /* the tables bear what this worker's attempt concluded */
 bool engaged[W + 1];     /* this worker has an attempt */
+bool superseded[W + 1];  /* call_token no longer names the call that this worker's attempt is about */
 
 /* What callers did and know. */
 bool ordered = false;    /* the parcel has had an intent, at some time */
@@ -64,6 +75,8 @@ bool asked_late = false; /* a caller has repeated the request after the key was 
 bool shipped = false;    /* the caller had the label before a restore */
 bool holds_lost[W + 1];  /* this worker's attempt may hold a label that a search has discarded */
 bool revived = false;    /* a discarded label was delivered after all */
+bool misfiled = false;   /* a label was stored while the intent was at another choice */
+bool masked = false;     /* a late label ended a doubt about a call that was charged under another key */
 mtype told = none;       /* the final answer */
 
 /* The carrier, and what is on its way there. */
@@ -77,11 +90,11 @@ bool old = false;        /* by our clock the key's window has ended, less its ma
 bool forgotten = false;  /* the carrier remembers the key no more */
 byte sending = 0;        /* workers between the check of their lease and the send */
 byte waiting = 0;        /* workers that have sent, and wait for the answer */
-byte late[3];            /* requests on their way whose worker waits no more, by their terms */
+byte late[4];            /* requests on their way whose worker waits no more, by their terms */
 
 #define UNFINISHED (state == pending || state == in_doubt)
 #define FINAL (state == purchased || state == rejected || state == failed)
-#define LATE (late[1] + late[2] > 0)
+#define LATE (late[1] + late[2] + late[3] > 0)
 #define UNDER_WAY (sending > 0 || waiting > 0 || LATE)
 
 /* The laws, true in every state. A mistake is refuted by the one it breaks. */
@@ -95,6 +108,8 @@ byte late[3];            /* requests on their way whose worker waits no more, by
 #define ANSWER_STAYS_TRUE (told == none || told == state)
 #define LOST_STAYS_DISCARDED (!revived)
 #define SHIPPED_IS_KEPT (!(shipped && lost))
+#define LABEL_MATCHES_CHOICE (!misfiled)
+#define DOUBT_IS_KEPT (!masked)
 
 inline laws() {
 	d_step {
@@ -110,6 +125,8 @@ inline laws() {
 		assert(REFUSAL_IS_PROVED);
 		assert(LOST_STAYS_DISCARDED);
 		assert(SHIPPED_IS_KEPT);
+		assert(LABEL_MATCHES_CHOICE);
+		assert(DOUBT_IS_KEPT);
 		assert(ANSWER_STAYS_TRUE)
 #endif
 	}
@@ -126,7 +143,7 @@ inline laws() {
 #if defined(RECONFIGURED) || defined(REKEYED)
 #define READ_TERMS if :: mine = 1 :: mine = 2 fi
 #elif defined(FAILOVER)
-#define READ_TERMS mine = choice
+#define READ_TERMS mine = generation
 #elif defined(RESTORED)
 #define READ_TERMS mine = ordered_with
 #else
@@ -153,6 +170,8 @@ inline laws() {
 /* The end of the quiet period: by then whatever was sent has taken effect, and shows. */
 #if defined(BUG_NO_QUIET_PERIOD)
 #define QUIET true
+#elif defined(BUG_EARLY_MISS_TRUSTED)
+#define QUIET (KEY_HONOURED || (!UNDER_WAY && shown == charges))
 #elif defined(BUG_LAG_LEFT_OUT)
 #define QUIET (!UNDER_WAY)
 #elif defined(LIMIT_LONG_SLEEP)
@@ -173,8 +192,14 @@ inline laws() {
 inline next() {
 	if
 	:: open_calls == 0 -> plan = call
+#ifdef RETURN
+	:: open_calls == 0 -> plan = prepare /* a lease without an open call, which a move can revoke */
+#endif
 #ifdef KEYED
 	:: open_calls > 0 && SAME_ACCOUNT && KEY_HONOURED -> plan = call
+#endif
+#ifdef EARLY_LOOKUP
+	:: open_calls > 0 && SAME_ACCOUNT && KEY_HONOURED -> plan = find /* held, down, or after unknown outcomes */
 #endif
 	:: open_calls > 0 && SAME_ACCOUNT && !KEY_HONOURED ->
 #if defined(BYKEY) && !defined(BUG_KEYLESS_CALL_LOOKED_UP)
@@ -201,6 +226,10 @@ inline planCall(opened) {
 		called = (opened == 0 || mine < called -> mine : called);
 		state = pending;
 		settled_by = nobody;
+#ifdef RETURN
+		superseded[1] = engaged[1]; superseded[2] = engaged[2]; superseded[W] = engaged[W];
+		superseded[me] = false;
+#endif
 #ifdef SEARCH
 		searching = false;
 		obsolete = true;
@@ -250,6 +279,9 @@ inline claim() {
 #endif
 	if
 	:: plan == call -> planCall(open_calls)
+#ifdef RETURN
+	:: plan == prepare
+#endif
 #ifdef LOOKUP
 	:: plan == find -> after_quiet = QUIET
 #endif
@@ -322,7 +354,9 @@ inline buy() {
 	fi
 }
 
-#if defined(RECONFIGURED) || defined(FAILOVER) || defined(BYKEY)
+#if defined(RETURN)
+#define SHOWS (shown > 0 && CHOICE(charged) == CHOICE(mine)) /* the reference outlasts a move */
+#elif defined(RECONFIGURED) || defined(FAILOVER) || defined(BYKEY)
 #define SHOWS (shown > 0 && charged == mine)
 #else
 #define SHOWS (shown > 0)
@@ -343,6 +377,13 @@ inline lookUp() {
 }
 
 /* ---- conclude.go: what a result makes of the intent: its state, who settles, what it closes ---- */
+
+/* A label keeps its terms, by which it is judged if it comes late. */
+#ifdef RETURN
+#define LABEL_TERMS (to == purchased -> mine : 1)
+#else
+#define LABEL_TERMS 1
+#endif
 
 inline doubt() {
 	to = in_doubt;
@@ -367,7 +408,7 @@ inline concludeCall() {
 	:: (result == refused || result == busy) && earlier -> doubt(); closes = 1
 #endif
 #endif
-	:: result == busy -> to = pending; closes = 1
+	:: result == busy -> to = pending; closes = 1 /* also a refusal that only drops the choice */
 	:: result == busy && !earlier -> to = failed; closes = 1 /* the calls are spent */
 	:: result == odd -> to = in_doubt; by = person
 #ifdef BUG_UNKNOWN_IS_FAILED
@@ -381,7 +422,7 @@ inline concludeCall() {
 	fi;
 	result = unknown;
 	earlier = false;
-	mine = 1
+	mine = LABEL_TERMS
 }
 
 inline concludeNotBegun() {
@@ -401,7 +442,7 @@ inline concludeLookup() {
 	proved = result == found_none && after_quiet && by == lookup;
 	after_quiet = false;
 	result = unknown;
-	mine = (proved -> mine : 1)
+	mine = (proved -> mine : LABEL_TERMS)
 }
 
 /* ---- complete.go, write.go: one transaction stores the conclusion ---- */
@@ -415,6 +456,10 @@ inline concludeLookup() {
 
 inline write() {
 	d_step {
+#ifdef RETURN
+		misfiled = to == purchased && CHOICE(mine) != CHOICE(generation);
+		masked = to == purchased && state == in_doubt && charges > 0 && !voided && charged != mine;
+#endif
 		state = to;
 		DISCARD;
 		settled_by = by;
@@ -442,8 +487,27 @@ inline write() {
 #define HELD (key == started && token == me)
 #endif
 
-#ifdef BUG_LOST_LABEL_ADOPTED
+#ifdef BUG_ADOPTED_AT_ANY_CHOICE
+#define SAME_CHOICE true
+#else
+#define SAME_CHOICE (CHOICE(mine) == CHOICE(generation))
+#endif
+
+#if !defined(KEYED)
+#define SAME_KEY false
+#elif defined(BUG_GENERATION_IGNORED)
+#define SAME_KEY true
+#else
+#define SAME_KEY (mine == generation)
+#endif
+
+/* After a return the choice is the same again. The call's token and the key's generation are not. */
+#define LATER_DOUBT (state == in_doubt && open_calls > 0 && superseded[me] && !SAME_KEY)
+
+#if defined(BUG_LOST_LABEL_ADOPTED)
 #define ADOPTABLE (to == purchased)
+#elif defined(RETURN)
+#define ADOPTABLE (to == purchased && !holds_lost[me] && SAME_CHOICE && !LATER_DOUBT)
 #else
 #define ADOPTABLE (to == purchased && !holds_lost[me])
 #endif
@@ -483,6 +547,7 @@ inline rest() {
 		engaged[me] = false;
 		recorded[me] = false;
 		holds_lost[me] = false;
+		superseded[me] = false;
 		plan = call; to = none; by = nobody; closes = 0; mine = 1;
 		earlier = false; after_quiet = false; proved = false; held = false
 	}
@@ -515,11 +580,23 @@ end:
 		:: plan == leave -> rest(); goto end
 #endif
 		:: plan == call -> goto claimed
+#ifdef RETURN
+		:: plan == prepare -> goto preparing
+#endif
 #ifdef LOOKUP
 		:: plan == find -> goto looking
 #endif
 		fi }
 	fi;
+
+#ifdef RETURN
+preparing:
+	if
+	:: atomic { token == me && lease == live -> plan = call; journalCall(); goto claimed }
+	:: atomic { plan = call; mine = 1; to = pending; goto delivering }
+	:: atomic { rest(); goto end }
+	fi;
+#endif
 
 #ifdef LOOKUP
 looking:
@@ -603,6 +680,10 @@ end:
 	:: atomic { late[2] > 0 -> late[2]--; arrive(2) }
 	:: atomic { late[2] > 0 -> late[2]-- }
 #endif
+#ifdef RETURN
+	:: atomic { late[3] > 0 -> late[3]--; arrive(3) }
+	:: atomic { late[3] > 0 -> late[3]-- }
+#endif
 #if defined(LOOKUP) || defined(SEARCH)
 	:: atomic { shown < charges -> shown = charges }
 #endif
@@ -664,8 +745,21 @@ inline withdraw() {
 	laws()
 }
 
-inline failOver() {
-	choice = 2; open_calls = 0; token = 0; lease = unheld;
+#ifdef BUG_RETURN_WITH_CALL_OPEN
+#define MOVABLE (IDLE || (state == pending && generation == 2))
+#else
+#define MOVABLE IDLE
+#endif
+
+/* The move needs no lease and revokes any. The code also stays if it knows of a late label. */
+inline move() {
+	generation++; open_calls = 0;
+#ifdef RETURN
+	old = false; forgotten = false; /* the new key has its own window */
+#endif
+#ifndef BUG_MOVE_KEEPS_LEASE
+	token = 0; lease = unheld;
+#endif
 	laws()
 }
 
@@ -677,7 +771,7 @@ end:
 	:: atomic { IDLE -> withdraw() }
 #endif
 #ifdef FAILOVER
-	:: atomic { IDLE && choice == 1 -> failOver() }
+	:: atomic { MOVABLE && generation < LAST_GENERATION -> move() }
 #endif
 	:: atomic { key == absent && !asked_late && (state != none || !accepted) -> accept() }
 #ifdef BUG_PARCEL_NOT_UNIQUE
@@ -713,7 +807,7 @@ inline restore() {
 		shipped = state == purchased; restored = true; searching = false; obsolete = true; lost = false;
 #endif
 		settled_by = nobody; lease = unheld; token = 0; open_calls = 0; called = 1;
-		labels = 0; told = none; asked_late = false; choice = 1; cancelled = false; discarded = false;
+		labels = 0; told = none; asked_late = false; generation = 1; cancelled = false; discarded = false;
 #ifndef BUG_RESTORE_NOT_RECKONED_WITH
 		unmet = true
 #endif

@@ -36,6 +36,9 @@ var (
 	replaced    = []string{"SEARCH", "REPLACE"}
 )
 
+// returning lets an order move to its second choice and back.
+var returning = []string{"FAILOVER", "RETURN"}
+
 // with is a carrier in a variant of the model.
 func with(carrier []string, more ...string) []string {
 	return append(append([]string{}, carrier...), more...)
@@ -77,6 +80,13 @@ var holds = []variant{
 	{name: "search and replacement, manual settlement and voids", file: intent, define: with(replaced, "PERSON")},
 	{name: "search and replacement, failover", file: intent, define: with(replaced, "FAILOVER", "PERSON")},
 	{name: "search and replacement, restored from a backup", file: intent, define: with(replaced, "RESTORED")},
+	{name: "keyed, return to the first choice", file: intent, define: with(returning, "KEYED")},
+	{name: "lookup, return to the first choice", file: intent, define: with(returning, "LOOKUP")},
+	{name: "keyed, return and manual settlement", file: intent, define: with(returning, "KEYED", "PERSON"), heavy: true},
+	{name: "lookup, return and manual settlement", file: intent, define: with(returning, "LOOKUP", "PERSON"), heavy: true},
+	{name: "blind, return and manual settlement", file: intent, define: with(returning, "PERSON")},
+	{name: "search and replacement, return", file: intent, define: with(returning, replaced...)},
+	{name: "keyed with early lookups, return", file: intent, define: with(returning, "KEYED", "LOOKUP", "EARLY_LOOKUP"), heavy: true},
 	{name: "lookup", file: intent, define: byLookup, workers: 3, heavy: true},
 	{name: "blind", file: intent, define: blind, workers: 3},
 	{name: "blind, manual settlement and voids", file: intent, define: with(blind, "PERSON"), workers: 3},
@@ -98,6 +108,11 @@ var bugs = []variant{
 	{name: "cancelled with a call open", file: intent, define: with(keyed, "CANCEL", "BUG_OPEN_CALL_IGNORED"), law: "CHARGE_KNOWN", alone: true},
 	{name: "completion misses a cancellation", file: intent, define: with(blind, "CANCEL", "BUG_CANCEL_NOT_SEEN"), law: "CANCELLED_IS_VOIDED", alone: true},
 	{name: "failover with a call open", file: intent, define: with(keyed, "FAILOVER", "BUG_OPEN_CALL_IGNORED"), law: "CHARGED_ONCE", alone: true},
+	{name: "return with a call open", file: intent, define: with(returning, "KEYED", "BUG_RETURN_WITH_CALL_OPEN"), law: "CHARGED_ONCE", alone: true},
+	{name: "move leaves the lease in place", file: intent, define: with(returning, "KEYED", "BUG_MOVE_KEEPS_LEASE"), law: "CHARGED_ONCE", alone: true},
+	{name: "early lookup without quiet period", file: intent, define: with(keyedLookup, "FAILOVER", "EARLY_LOOKUP", "BUG_EARLY_MISS_TRUSTED"), law: "CHARGED_ONCE", alone: true},
+	{name: "late label adopted at another choice", file: intent, define: with(returning, "PERSON", "BUG_ADOPTED_AT_ANY_CHOICE"), law: "LABEL_MATCHES_CHOICE", alone: true},
+	{name: "late label judged without the key's generation", file: intent, define: with(returning, "KEYED", "PERSON", "BUG_GENERATION_IGNORED"), law: "DOUBT_IS_KEPT", alone: true},
 	{name: "only the first choice looked up after a restore", file: intent, define: with(byLookup, "FAILOVER", "RESTORED", "BUG_RESTORE_ASKS_ONE_CARRIER"), law: "CHARGED_ONCE", alone: true},
 	{name: "completion without the token", file: intent, define: with(keyed, "BUG_NO_TOKEN"), law: "CHARGE_KNOWN", alone: true},
 	{name: "completion without token and state", file: intent, define: with(blind, "BUG_NO_TOKEN_NO_STATE"), law: "LABEL_ONCE", alone: true},
