@@ -27,6 +27,8 @@ func templateFuncs(now func() time.Time) template.FuncMap {
 		"tone":      func(state any) string { return tones[fmt.Sprint(state)] },
 		"event":     func(code string) string { return cmp.Or(events[code], words(code)) },
 		"reason":    func(code string) string { return cmp.Or(reasons[code], words(code)) },
+		"wait":      func(code string) string { return cmp.Or(waits[code], words(code)+".") },
+		"span":      func(d time.Duration) string { return duration(max(d.Round(time.Second).Seconds(), 1)) },
 	}
 }
 

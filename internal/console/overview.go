@@ -45,7 +45,7 @@ func (c *Console) accounts(ctx context.Context) ([]account, error) {
 	stored, err := c.Outbox.Accounts().List(ctx)
 	var all []account
 	for _, name := range c.Carriers.Names() {
-		status := outbox.AccountStatus{Carrier: name, State: outbox.AccountActive}
+		status := outbox.AccountStatus{Carrier: name, State: outbox.AccountActive, LimitTimeZone: c.Carriers.Settings(name).SpendTimeZone}
 		if i := slices.IndexFunc(stored, func(s outbox.AccountStatus) bool { return s.Carrier == name }); i >= 0 {
 			status = stored[i]
 		}

@@ -61,9 +61,11 @@ type Total struct {
 	Purchased, Unsuccessful, Cents, Seconds float64
 }
 
-// Totals returns the hourly totals from a time (inclusive) to another (exclusive).
+// Totals returns the hourly totals from a time (inclusive) to another (exclusive). The table's
+// rows cover 15 minutes each.
 func (s Store) Totals(ctx context.Context, from, to time.Time) ([]Total, error) {
 	return list[Total](ctx, s, `
-		SELECT hour, currency, sum(purchased)::float8, sum(unsuccessful)::float8, sum(cost_cents)::float8, sum(seconds_to_label)
+		SELECT date_trunc('hour', hour, 'UTC'), currency,
+			sum(purchased)::float8, sum(unsuccessful)::float8, sum(cost_cents)::float8, sum(seconds_to_label)
 		FROM purchase_stats WHERE hour >= $1 AND hour < $2 GROUP BY 1, 2`, from, to)
 }
