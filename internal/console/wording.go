@@ -61,7 +61,7 @@ var events = map[string]string{
 }
 
 // reasons explains the outbox's reason codes.
-var reasons = map[string]string{
+var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a reason code.
 	"nothing_open":                  "No earlier request was unresolved.",
 	"sold_meanwhile":                "A late response showed that a label was sold.",
 	"same_key_repeat":               "The request was repeated with the same carrier key, which cannot charge twice.",
@@ -130,7 +130,7 @@ var reasons = map[string]string{
 }
 
 // waits explains why an intent is queued for its account, and what ends the wait.
-var waits = map[string]string{
+var waits = map[string]string{ //nolint:gosec // G101: bad_credentials is a reason code.
 	"paused":          "The account is paused until an operator resumes it.",
 	"spend_limit":     "The account has reached its daily spend limit. Purchases continue when its day ends or the limit is raised.",
 	"out_of_funds":    "The account is out of funds. Add funds at the carrier.",
