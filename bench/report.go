@@ -20,17 +20,18 @@ type figure struct {
 	Value float64 `json:"value"`
 	Unit  string  `json:"unit,omitzero"`
 
-	// AtLeast and Below are the aims; 0 is none.
+	// AtLeast, AtMost and Below are the aims; 0 is none.
 	AtLeast float64 `json:"at_least,omitzero"`
+	AtMost  float64 `json:"at_most,omitzero"`
 	Below   float64 `json:"below,omitzero"`
 }
 
 // verdict says whether the aim is met; nothing without one.
 func (f figure) verdict() string {
 	switch {
-	case f.AtLeast == 0 && f.Below == 0:
+	case f.aim() == "":
 		return ""
-	case f.AtLeast != 0 && f.Value < f.AtLeast, f.Below != 0 && f.Value >= f.Below:
+	case f.AtLeast != 0 && f.Value < f.AtLeast, f.AtMost != 0 && f.Value > f.AtMost, f.Below != 0 && f.Value >= f.Below:
 		return "NOT MET"
 	default:
 		return "met"
@@ -41,6 +42,8 @@ func (f figure) aim() string {
 	switch {
 	case f.AtLeast != 0:
 		return "at least " + short(f.AtLeast)
+	case f.AtMost != 0:
+		return "at most " + short(f.AtMost)
 	case f.Below != 0:
 		return "below " + short(f.Below)
 	default:

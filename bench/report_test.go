@@ -22,6 +22,8 @@ func TestVerdict(t *testing.T) {
 		"WithoutAnAimThereIsNone": {figure{Value: 1}, ""},
 		"AtLeastIsEnough":         {figure{Value: 6, AtLeast: 6}, "met"},
 		"LessIsNot":               {figure{Value: 5.99, AtLeast: 6}, "NOT MET"},
+		"AtMostIncludesTheLimit":  {figure{Value: 300, AtMost: 300}, "met"},
+		"MoreIsTooMuch":           {figure{Value: 301, AtMost: 300}, "NOT MET"},
 		"BelowIsBelow":            {figure{Value: 249, Below: 250}, "met"},
 		"TheLimitIsNot":           {figure{Value: 250, Below: 250}, "NOT MET"},
 	} {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"waybill/internal/platform/command"
@@ -17,6 +18,11 @@ type part struct {
 	name     string
 	run      func(*run) error
 	workload workload
+}
+
+// selectedBy reports whether a name of --only is the part's own or its group's.
+func (p part) selectedBy(name string) bool {
+	return p.name == name || strings.HasPrefix(p.name, name+"/")
 }
 
 // parts are all of them, in their order.
@@ -34,6 +40,12 @@ var parts = []part{
 	{"takeover", (*run).takeover, light},
 	{"growth", (*run).growth, light},
 	{"console", (*run).console, realistic},
+	{"dispatch/wave", (*run).wave, light},
+	{"dispatch/cheapest", (*run).cheapest, light},
+	{"dispatch/limit", (*run).spendLimit, light},
+	{"dispatch/unreadable", (*run).unreadable, light},
+	{"dispatch/writes", (*run).writes, light},
+	{"dispatch/held", (*run).held, light},
 	{"against", (*run).against, light},
 }
 
@@ -75,7 +87,7 @@ func (s settings) Run(p *command.Process) error {
 func (s settings) chosen() []part {
 	var chosen []part
 	for _, p := range parts {
-		if slices.Contains(s.Only, p.name) || len(s.Only) == 0 && p.name != "against" {
+		if slices.ContainsFunc(s.Only, p.selectedBy) || len(s.Only) == 0 && p.name != "against" {
 			chosen = append(chosen, p)
 		}
 	}

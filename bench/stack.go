@@ -78,6 +78,10 @@ func (r *run) newStack(name string, postgres map[string]string) (_ *stack, err e
 	return s, s.startCarrier(r.workload.latency, r.workload.spread)
 }
 
+// defaultShipFrom begins every carriers.yaml.
+const defaultShipFrom = `default_ship_from: {name: Dispatch, street1: 1 Dock Road, city: Reno, state: NV, postal_code: "89501", country: US,
+  phone: "7755550100", email: dock@example.com}`
+
 // startCarrier starts a carrier that answers after latency, and up to spread more.
 func (s *stack) startCarrier(latency, spread time.Duration) (err error) {
 	var certificate string
@@ -106,9 +110,7 @@ func (s *stack) startCarrier(latency, spread time.Duration) (err error) {
 		"CARRIER_SECRET":      "benchmark",
 	}
 	maps.Copy(s.env, s.run.settings.Env)
-	return os.WriteFile(carriers, fmt.Appendf(nil, `
-default_ship_from: {name: Dispatch, street1: 1 Dock Road, city: Reno, state: NV, postal_code: "89501", country: US,
-  phone: "7755550100", email: dock@example.com}
+	return os.WriteFile(carriers, fmt.Appendf(nil, defaultShipFrom+`
 carriers:
   - {name: sim, %s, base_url: %q, account: SIM-1, currency: USD, lookup_lag: 1s, lookup_processing: 30s}
 `, s.run.workload.account, s.carrier.url), 0o600)
