@@ -8,7 +8,9 @@
 package simserver
 
 import (
+	"errors"
 	"net/http"
+	"strings"
 
 	"waybill/carrier/sim/simserver/internal/core"
 	"waybill/carrier/sim/simserver/internal/dialect/easypost"
@@ -19,12 +21,14 @@ import (
 	"waybill/carrier/sim/simserver/internal/dialect/ups"
 	"waybill/carrier/sim/simserver/internal/dialect/usps"
 	"waybill/carrier/sim/simserver/internal/invoice"
+	"waybill/carrier/sim/simserver/internal/requestlog"
 )
 
 // Server is the simulator. It is an [http.Handler], safe for concurrent use.
 type Server struct {
-	carrier *core.Carrier
-	mux     *http.ServeMux
+	carrier  *core.Carrier
+	mux      *http.ServeMux
+	requests *requestlog.Log // nil unless Config.RequestLogPath is set
 }
 
 // Open loads the ledger and starts a simulator. The caller must close it.
@@ -34,6 +38,11 @@ func Open(cfg Config) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{carrier: c, mux: http.NewServeMux()}
+	if c.RequestLogPath != "" {
+		if s.requests, err = requestlog.Open(c.RequestLogPath, c.Now, c.Logger); err != nil {
+			return nil, errors.Join(err, c.Close())
+		}
+	}
 	native.Register(s.mux, c)
 	easypost.Register(s.mux, c)
 	easyship.Register(s.mux, c)
@@ -46,7 +55,13 @@ func Open(cfg Config) (*Server, error) {
 }
 
 // ServeHTTP implements [http.Handler].
-func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.mux.ServeHTTP(w, r) }
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if s.requests == nil || strings.HasPrefix(r.URL.Path, "/_sim/") {
+		s.mux.ServeHTTP(w, r)
+		return
+	}
+	s.requests.Serve(s.mux, w, r)
+}
 
 // Entries returns a copy of the ledger entries that are on disk, oldest first.
 func (s *Server) Entries() []Entry { return s.carrier.Ledger.Entries() }
@@ -69,4 +84,4 @@ func (s *Server) Drain() { s.carrier.Drain() }
 
 // Close drains, completes pending late charges and closes the ledger. Close the HTTP server first,
 // because a charge after Close fails.
-func (s *Server) Close() error { return s.carrier.Close() }
+func (s *Server) Close() error { return errors.Join(s.carrier.Close(), s.requests.Close()) }

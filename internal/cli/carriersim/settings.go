@@ -15,6 +15,7 @@ import (
 type settings struct {
 	Addr          string        `env:"CARRIERSIM_ADDR" default:"127.0.0.1:8090" help:"Address to listen on; port 0 takes a free one."`
 	Ledger        string        `env:"CARRIERSIM_LEDGER" default:"run/carriersim.jsonl" help:"Append-only ledger file, reloaded at start."`
+	RequestLog    string        `env:"CARRIERSIM_REQUEST_LOG" placeholder:"FILE" help:"Append one JSON line per request to this file: its times, route and status."`
 	Mode          string        `env:"CARRIERSIM_MODE" default:"keyed" enum:"keyed,lookup,blind" help:"What the carrier honours: keyed (an idempotency key, and lookups), lookup (lookups by reference), blind (neither)."`
 	Latency       time.Duration `env:"CARRIERSIM_LATENCY" default:"0s" help:"Minimum duration of a call."`
 	LatencySpread time.Duration `env:"CARRIERSIM_LATENCY_SPREAD" default:"0s" help:"Maximum random addition to the latency."`
@@ -71,14 +72,15 @@ func (s settings) faults() simserver.Faults {
 
 func (s settings) config(now func() time.Time, log *zap.Logger) simserver.Config {
 	return simserver.Config{
-		LedgerPath: s.Ledger,
-		Carrier:    s.Carrier,
-		Account:    s.Account,
-		Currency:   s.Currency,
-		Secret:     s.Secret,
-		Faults:     s.faults(),
-		Seed:       s.Seed,
-		Now:        now,
-		Logger:     log,
+		LedgerPath:     s.Ledger,
+		RequestLogPath: s.RequestLog,
+		Carrier:        s.Carrier,
+		Account:        s.Account,
+		Currency:       s.Currency,
+		Secret:         s.Secret,
+		Faults:         s.faults(),
+		Seed:           s.Seed,
+		Now:            now,
+		Logger:         log,
 	}
 }

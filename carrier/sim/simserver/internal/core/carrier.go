@@ -20,6 +20,9 @@ type Config struct {
 	// LedgerPath is the ledger's file. It is created if absent and loaded if present.
 	LedgerPath string
 
+	// RequestLogPath, if set, is a file that gets one JSON line for each request to a carrier's route.
+	RequestLogPath string
+
 	// Carrier, Account and Currency appear on invoices. The defaults are "sim", "SIM-1" and "USD".
 	Carrier  string
 	Account  string

@@ -12,6 +12,7 @@ import (
 
 	"waybill/carrier/sim/simserver/internal/fault"
 	"waybill/carrier/sim/simserver/internal/ledger"
+	"waybill/carrier/sim/simserver/internal/requestlog"
 	"waybill/carrier/sim/simserver/internal/tariff"
 )
 
@@ -43,6 +44,7 @@ func (c *Carrier) Sell(w http.ResponseWriter, r *http.Request, p Purchase) {
 		p.Dialect.Paths.fill(&p.Order, p.Request)
 	}
 	if _, known := c.ByKey(p.Key); !known && !p.Dialect.serves(p.Order) {
+		requestlog.NotePurchase(r, p.Order.Reference, "")
 		p.fail(w, r, Undeliverable)
 		return
 	}
@@ -51,7 +53,8 @@ func (c *Carrier) Sell(w http.ResponseWriter, r *http.Request, p Purchase) {
 	if _, known := c.ByKey(p.Key); known && (p.fault == fault.Refuse || p.fault == fault.RefuseGeneric || p.fault == fault.OverPrice) {
 		p.fault = "" // A replay is never refused or repriced.
 	}
-	// This is the only record of purchases that are not charged.
+	requestlog.NotePurchase(r, p.Order.Reference, p.fault)
+	// Without a request log, this is the only record of purchases that are not charged.
 	c.Logger.Info("purchase", zap.String("reference", p.Order.Reference), zap.String("fault", string(p.fault)))
 	if c.failBeforeCharge(w, r, p) {
 		return
