@@ -52,6 +52,16 @@ FAULTS ?= 21
 ha: ## Fail over a Patroni cluster under load (Linux; FAULTS=21, or 3 in make test-all)
 	go test -tags ha ./test/e2e -run '^TestHighAvailability$$' -count=1 -v -timeout 2h $(TESTFLAGS) -args -ha.faults=$(FAULTS)
 
+# BIN names a directory with another build's api, worker and reconcile. The simulator is always this checkout's.
+DAY ?= 3m
+BIN = bin
+test-all: DAY = 1m
+test-all: day
+day: bin/dev ## Check every promise over a day in a warehouse (SEED=, BIN=DIR, DAY=3m, or 1m in make test-all)
+	$(GOBUILD) -o bin/ ./cmd/carriersim $(if $(filter bin,$(BIN)),./cmd/api ./cmd/worker ./cmd/reconcile)
+	$(WITH_POSTGRES) go test ./test/day -run '^TestDay$$' -count=1 -v -timeout 3h \
+		-args -day.length=$(DAY) -day.seed=$(SEED) -day.bin=$(abspath $(BIN))
+
 # Aliases for existing scripts.
 test-raced: test-race
 test-unraced: test

@@ -1,0 +1,18 @@
+package day
+
+import (
+	"waybill/carrier/sim/simserver"
+)
+
+// outage takes the cheap account down just as a batch arrives. Some of its orders have no alternative.
+func outage(a *activity) error {
+	start := a.between(0.33, 0.36)
+	moving, staying := several(12, a.cheapestParcel), a.parcelsFor(2, marketplace, budget)
+	a.at(start, func() error {
+		if err := a.incident(budget, "outage", simserver.ErrorBeforeCharge, start+0.2); err != nil {
+			return err
+		}
+		return a.placeBatches(append(moving, staying...))
+	})
+	return nil
+}

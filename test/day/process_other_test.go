@@ -1,0 +1,8 @@
+//go:build !linux
+
+package day
+
+import "syscall"
+
+// processAttributes is empty, because only Linux has a parent-death signal.
+func processAttributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{} }

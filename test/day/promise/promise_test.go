@@ -1,0 +1,169 @@
+package promise
+
+import (
+	"net/http"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"go.uber.org/goleak"
+
+	"waybill/test/day/record"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func is(reference string) func(string) bool { return func(r string) bool { return r == reference } }
+
+func startsWith(prefix string) func(string) bool {
+	return func(r string) bool { return strings.HasPrefix(r, prefix) }
+}
+
+func purchase(reference string, status int, seconds float64) record.Request {
+	return record.Request{At: at(seconds), Route: record.Purchase, Reference: reference, Status: status}
+}
+
+// plants each change the fixture. The check must report want, or nothing if want is empty.
+var plants = []struct {
+	name  string
+	check func(*record.Day, *Result)
+	want  string
+	plant func(fixture)
+}{
+	{"SecondCarrier", chargedOnce, "charged 2 times", func(f fixture) { f.sell(f.get("dear"), "budget", "ground", at(26)) }},
+	{"UnrecordedCharge", chargedOnce, "without a record", func(f fixture) { f.get("plain").Labels = nil }},
+	{"ChargeInDoubt", chargedOnce, "", func(f fixture) { f.get("plain").Labels, f.get("plain").Intent.State = nil, record.InDoubt }},
+	{"WrongCost", chargedOnce, "did not sell", func(f fixture) { f.get("plain").Labels[0].Cents++ }},
+	{"ForeignLabel", chargedOnce, "was given label", func(f fixture) { f.get("plain").Printed = "postal0" }},
+	{"UnorderedCharge", chargedOnce, "no caller ordered", func(f fixture) { f.entry("plain").Reference = "other" }},
+
+	{"CancelledButLive", liveAsAsked, "1 live labels instead of 0", func(f fixture) { f.get("plain").Cancelled = true }},
+	{"ReplacedButLive", liveAsAsked, "replaced: true", func(f fixture) {
+		a := f.Account("courier")
+		a.Ledger = slices.DeleteFunc(a.Ledger, func(e record.Entry) bool { return e.Kind == record.Void })
+	}},
+	{"VoidedUnasked", liveAsAsked, "0 live labels instead of 1", func(f fixture) { f.void(f.get("plain")) }},
+
+	{"DroppedOption", asOrdered, `signature "adult"`, func(f fixture) { delete(f.entry("plain").Order, "options") }},
+	{"AddedOption", asOrdered, "did not order signature", func(f fixture) { delete(f.get("plain").Body.Shipment, "signature") }},
+	{"WrongService", asOrdered, "not among its choices", func(f fixture) { f.entry("plain").Order["service"] = "express" }},
+
+	{"NoIncident", worseChoiceJustified, "budget/ground could sell", func(f fixture) { f.Account("budget").Incidents = nil }},
+	{"LongRecovered", worseChoiceJustified, "could sell", func(f fixture) { f.get("dear").Sent, f.entry("dear").At = at(46), at(47) }},
+	{"JustRecovered", worseChoiceJustified, "", func(f fixture) { f.get("dear").Sent, f.entry("dear").At = at(35), at(36) }},
+	{"ShortThrottle", worseChoiceJustified, "could sell", func(f fixture) {
+		f.Account("budget").Incidents = nil
+		f.request("budget", purchase("dear", http.StatusTooManyRequests, 22))
+	}},
+	{"OwnFailure", worseChoiceJustified, "", func(f fixture) {
+		f.Account("budget").Incidents = nil
+		f.request("budget", purchase("dear", http.StatusInternalServerError, 22))
+	}},
+	{"OutOfOrder", worseChoiceJustified, "courier/express could sell", func(f fixture) { f.get("cheap").Body.Failover.Strategy = "" }},
+	{"OwnQueueAsReason", choicesRecorded, "why budget/ground was skipped", func(f fixture) { f.get("dear").Intent.Timeline[2].Reason = "request_limit" }},
+	{"MissingQuote", choicesRecorded, "neither the price", func(f fixture) { f.get("cheap").Intent.Timeline = nil }},
+	{"OverPrice", priceLimitHeld, "limit of 5.99", func(f fixture) { f.get("plain").Body.MaxCost = 599 }},
+
+	{"OneRequestTooMany", requestLimitHeld, "received 128 requests", func(f fixture) { f.Account("postal").RequestsPerMinute = 127 }},
+	{"AtTheRequestLimit", requestLimitHeld, "", func(f fixture) {
+		f.Account("postal").RequestsPerMinute = 128
+		f.request("postal", record.Request{At: slot(0).Add(time.Minute)})
+	}},
+	{"SecondLabelOverTheLimit", spendLimitHeld, "12.00 was already spent", func(f fixture) { f.Account("capped").LimitRaised = at(200) }},
+	{"LatePurchase", deadlinesHeld, "after its deadline", func(f fixture) { f.get("plain").Body.BuyBy = at(-2) }},
+	{"LateRetry", deadlinesHeld, "after its deadline", func(f fixture) {
+		f.Account("courier").Requests = []record.Request{purchase("plain", http.StatusPaymentRequired, 1), purchase("plain", http.StatusCreated, 20)}
+	}},
+	{"LateRepeatOfOpenCall", deadlinesHeld, "", func(f fixture) {
+		f.Account("courier").Requests = []record.Request{purchase("plain", 0, 1), purchase("plain", http.StatusCreated, 20)}
+	}},
+	{"EarlyExpiry", deadlinesHeld, "before its deadline", func(f fixture) { f.get("plain").Intent.Reason = "expired" }},
+
+	{"PackerBehindWave", priorityFirst, "packer:v1 (high", func(f fixture) { f.delay(30, is("packer")) }},
+	{"PackerBehindReleasedOrders", priorityFirst, "", func(f fixture) { f.delay(15, is("packer")) }},
+	{"PackerOfKilledWorker", priorityFirst, "", func(f fixture) { f.delay(60, is("packer")); f.Kills = []time.Time{slot(10)} }},
+	{"PackerAfterKill", priorityFirst, "packer:v1", func(f fixture) { f.delay(60, is("packer")); f.Kills = []time.Time{at(-1)} }},
+	{"LowStarves", noStarvation, "while low orders waited", func(f fixture) { f.delay(40, startsWith("low")) }},
+	{"OldOrderLast", oldestFirst, "shop-0:v1 was passed by 40", func(f fixture) { f.delay(200, is("shop-0")) }},
+	{"ShuffledBatch", oldestFirst, "", func(f fixture) { f.delay(36, is("shop-0")) }},
+	{"KillExcusesOnlyTheHead", oldestFirst, "shop-20:v1", func(f fixture) { f.delay(200, is("shop-20")); f.Kills = []time.Time{slot(1)} }},
+	{"OneCallerFirst", callersTakeTurns, "than market", func(f fixture) { f.delay(30, startsWith("market")) }},
+	{"QuotesTakeOver", quotesBounded, "more than a quarter", func(f fixture) {
+		for range 30 {
+			f.request("postal", record.Request{At: slot(20), Route: record.Quote})
+		}
+	}},
+	{"QuotesAtIdleAccount", quotesBounded, "", func(f fixture) {
+		for range 30 {
+			f.request("postal", record.Request{At: at(90), Route: record.Quote})
+		}
+	}},
+
+	{"SilentQueue", waitsNamed, "without saying why", func(f fixture) { silence(f.Samples[0]); silence(f.Samples[1]) }},
+	{"NotYetParked", waitsNamed, "", func(f fixture) { silence(f.Samples[0]) }},
+	{"LeftWithoutReason", leftoversExplained, "no operator can end", func(f fixture) { silence(f.Leftovers) }},
+	{"StrandedReservation", leftoversExplained, "charged only 12.00", func(f fixture) { f.Account("capped").SpendLimit = 1800 }},
+	{"PaidButHeld", leftoversExplained, "has sold its label", func(f fixture) { f.entry("held").At = at(3) }},
+	{"NeedsReview", leftoversExplained, "", func(f fixture) {
+		f.Leftovers.Intents[0] = record.Intent{ID: "held", Reference: "held", Carrier: "capped", State: record.InDoubt, SettledBy: "person"}
+	}},
+	{"NeverFinished", allFinished, "still pending", func(f fixture) { f.get("held").Intent.State = record.Pending }},
+	{"GaveUp", allFinished, "failed (unavailable)", func(f fixture) { f.get("held").Intent = record.Intent{State: "failed", Reason: "unavailable"} }},
+	{"OpenVoid", allFinished, "void of reprint:v1", func(f fixture) { f.get("reprint").Labels[0].VoidState = "requested" }},
+
+	{"OneCentApproved", accountedFor, "budget: approved 0.01", func(f fixture) { f.Account("budget").Books.Approved++ }},
+}
+
+func silence(s record.Sample) {
+	for i := range s.Intents {
+		s.Intents[i].Waiting = record.Waiting{}
+	}
+}
+
+func TestFixtureKeepsEveryPromise(t *testing.T) {
+	t.Parallel()
+	for _, v := range Judge(newFixture().Day) {
+		require.False(t, v.Failed(), v.String())
+	}
+}
+
+func TestEmptyDayFailsEveryCheck(t *testing.T) {
+	t.Parallel()
+	for _, v := range Judge(&record.Day{}) {
+		require.Equal(t, len(v.Results), strings.Count(v.String(), "nothing in the day exercised"), v.String())
+		require.True(t, v.Failed(), v.Promise)
+	}
+}
+
+func TestPlants(t *testing.T) {
+	t.Parallel()
+	for _, p := range plants {
+		t.Run(p.name, func(t *testing.T) {
+			t.Parallel()
+			f := newFixture()
+			p.plant(f)
+			var r Result
+			p.check(f.Day, &r)
+			require.Equal(t, p.want != "", r.Failed(), "%+v", r)
+			require.Contains(t, strings.Join(r.Violations, "\n"), p.want)
+		})
+	}
+}
+
+func TestEveryCheckHasAPlantedViolation(t *testing.T) {
+	t.Parallel()
+	planted := map[uintptr]bool{}
+	for _, p := range plants {
+		if p.want != "" {
+			planted[reflect.ValueOf(p.check).Pointer()] = true
+		}
+	}
+	for _, p := range promises {
+		for _, c := range p.checks {
+			require.True(t, planted[reflect.ValueOf(c.run).Pointer()], c.name)
+		}
+	}
+}

@@ -1,0 +1,158 @@
+package day
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier/sim/simserver"
+	"waybill/test/day/record"
+	"waybill/test/testdb"
+)
+
+// The accounts.
+const (
+	postal  = "postal"  // Rate-limited and busy all day. The order of service is judged here.
+	budget  = "budget"  // Rate-limited, and the cheap choice. It has an outage.
+	courier = "courier" // Unlimited, and the dear choice.
+	prepaid = "prepaid" // Runs out of funds.
+	capped  = "capped"  // Has a daily spend limit.
+	freight = "freight" // Has neither keys nor lookups.
+)
+
+// account describes a carrier account. The spend limit is in cents per minute of the day.
+type account struct {
+	name              string
+	class             simserver.Mode
+	latency           time.Duration
+	requestsPerMinute int
+	spendLimit        int
+}
+
+var accounts = []account{
+	{name: postal, class: simserver.Keyed, latency: 100 * time.Millisecond, requestsPerMinute: 300},
+	{name: budget, class: simserver.Lookup, latency: 100 * time.Millisecond, requestsPerMinute: 300},
+	{name: courier, class: simserver.Keyed, latency: 50 * time.Millisecond},
+	{name: prepaid, class: simserver.Keyed, latency: 50 * time.Millisecond},
+	{name: capped, class: simserver.Keyed, latency: 500 * time.Millisecond, spendLimit: 8000},
+	{name: freight, class: simserver.Blind, latency: 50 * time.Millisecond},
+}
+
+// The callers.
+const (
+	shop        = "shop"
+	marketplace = "marketplace"
+	station     = "station"
+	operator    = "operator"
+)
+
+// warehouse is the running system, and the record of its day.
+type warehouse struct {
+	t        *testing.T
+	dir      string
+	env      []string
+	client   *http.Client
+	apiURL   string
+	keys     map[string]string // API keys by caller
+	carriers map[string]*carrier
+	workers  [2]*process
+
+	// mu guards day while the activities run.
+	mu  sync.Mutex
+	day *record.Day
+}
+
+// openWarehouse starts a simulator for each account, the API and the workers, on a new database.
+func openWarehouse(t *testing.T, seed uint64, dir string) *warehouse {
+	t.Helper()
+	ctx := t.Context()
+	transport := &http.Transport{MaxIdleConnsPerHost: 64}
+	t.Cleanup(transport.CloseIdleConnections)
+	w := &warehouse{
+		t: t, dir: dir, client: &http.Client{Transport: transport, Timeout: time.Minute},
+		keys: map[string]string{}, carriers: map[string]*carrier{}, day: &record.Day{Seed: seed},
+		env: []string{
+			"DATABASE_URL=" + testdb.Empty(t),
+			"WAYBILL_CARRIERS=" + filepath.Join(dir, "carriers.yaml"),
+			"WAYBILL_API_ADDR=127.0.0.1:0",
+			"WAYBILL_ADMIN_ADDR=127.0.0.1:0",
+			"WAYBILL_LEASE=6s",
+			"WAYBILL_CARRIER_TIMEOUT=3s",
+			"WAYBILL_ACCEPT_WAIT=30s", // A busy machine must not shed orders.
+		},
+	}
+	for _, a := range accounts {
+		c, err := w.startCarrier(ctx, a)
+		require.NoError(t, err)
+		w.carriers[a.name], w.day.Accounts = c, append(w.day.Accounts, c.Account)
+	}
+	require.NoError(t, w.writeCarriers())
+	_, err := w.run(ctx, "api", "migrate")
+	require.NoError(t, err)
+	for _, name := range []string{shop, marketplace, station, operator} {
+		scopes := "labels:write,labels:read"
+		if name == operator {
+			scopes = "operator"
+		}
+		w.keys[name], err = w.run(ctx, "api", "keys", "create", "--caller", name, "--scopes", scopes)
+		require.NoError(t, err)
+	}
+	api, err := w.start(ctx, "api", `"api_addr":"([^"]+)"`, filepath.Join(*programs, "api"), "serve")
+	require.NoError(t, err)
+	w.apiURL = "http://" + api.announced
+	for n := range w.workers {
+		require.NoError(t, w.startWorker(ctx, n))
+	}
+	return w
+}
+
+func (w *warehouse) startWorker(ctx context.Context, n int) (err error) {
+	w.workers[n], err = w.start(ctx, fmt.Sprint("worker-", n+1), `"msg":"(working)"`, filepath.Join(*programs, "worker"))
+	return err
+}
+
+func (w *warehouse) writeCarriers() error {
+	var b strings.Builder
+	b.WriteString("default_carrier: " + postal + `
+default_ship_from: {name: Dispatch, street1: 1 Dock Road, city: Reno, state: NV, postal_code: "89501", country: US}
+carriers:
+`)
+	for _, a := range accounts {
+		c := w.carriers[a.name]
+		fmt.Fprintf(&b, "  - {name: %s, kind: sim, base_url: %q, account: %s, currency: USD, class: %s", a.name, c.url, c.number(), a.class)
+		if a.class != simserver.Blind {
+			b.WriteString(", lookup_processing: 3s")
+		}
+		if a.requestsPerMinute > 0 {
+			fmt.Fprintf(&b, ", requests_per_minute: %d", a.requestsPerMinute)
+		}
+		if limit := c.SpendLimit; limit > 0 {
+			if !c.LimitRaised.IsZero() {
+				limit *= 100
+			}
+			fmt.Fprintf(&b, ", daily_spend_limit_cents: %d", limit)
+		}
+		b.WriteString("}\n")
+	}
+	return os.WriteFile(filepath.Join(w.dir, "carriers.yaml"), []byte(b.String()), 0o600)
+}
+
+// record changes the day's record from an activity.
+func (w *warehouse) record(change func(*record.Day)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	change(w.day)
+}
+
+// note adds a line to the summary.
+func (w *warehouse) note(format string, args ...any) {
+	w.record(func(d *record.Day) { d.Notes = append(d.Notes, fmt.Sprintf(format, args...)) })
+}
