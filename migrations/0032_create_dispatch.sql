@@ -31,7 +31,7 @@ CREATE TABLE dispatch_tickets (
     PRIMARY KEY (work_id, kind)
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_threshold = 1000);
 
-CREATE INDEX dispatch_tickets_queue ON dispatch_tickets (carrier, need, class, caller_id, since);
+CREATE INDEX dispatch_tickets_queue ON dispatch_tickets (carrier, need, class, caller_id, since, work_id);
 CREATE INDEX dispatch_tickets_route ON dispatch_tickets (carrier, route, class, since) WHERE route IS NOT NULL;
 CREATE INDEX dispatch_tickets_wake ON dispatch_tickets (wake_at) WHERE wake_at IS NOT NULL;
 

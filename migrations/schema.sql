@@ -899,7 +899,7 @@ CREATE INDEX carrier_calls_intent ON public.carrier_calls USING btree (intent_id
 
 CREATE INDEX dispatch_permits_carrier ON public.dispatch_permits USING btree (carrier);
 
-CREATE INDEX dispatch_tickets_queue ON public.dispatch_tickets USING btree (carrier, need, class, caller_id, since);
+CREATE INDEX dispatch_tickets_queue ON public.dispatch_tickets USING btree (carrier, need, class, caller_id, since, work_id);
 
 CREATE INDEX dispatch_tickets_route ON public.dispatch_tickets USING btree (carrier, route, class, since) WHERE (route IS NOT NULL);
 

@@ -129,13 +129,16 @@ func (a acceptor) accept(ctx context.Context, tx pgx.Tx, items []acceptItem) ([]
 	if err := returnKeys(ctx, tx, taken, accepted); err != nil {
 		return nil, err
 	}
-	purchases := make([]BuyLabel, 0, len(accepted))
+	purchases := make([]river.InsertManyParams, 0, len(accepted))
 	for _, it := range taken {
 		if accepted[it.intentID] {
-			purchases = append(purchases, BuyLabel{IntentID: it.intentID, Carrier: it.Carrier})
+			purchases = append(purchases, river.InsertManyParams{
+				Args:       BuyLabel{IntentID: it.intentID, Carrier: it.Carrier},
+				InsertOpts: &river.InsertOpts{Priority: int(classOf(it.Priority))},
+			})
 		}
 	}
-	if err := jobs.Insert(ctx, tx, a.river, purchases); err != nil {
+	if err := jobs.InsertParams(ctx, tx, a.river, purchases); err != nil {
 		return nil, err
 	}
 	if err := fault.Point(ctx, "accept", "jobs_rung"); err != nil {
@@ -190,13 +193,13 @@ func insertIntents(ctx context.Context, tx pgx.Tx, items []acceptItem) (map[uuid
 	const columns = `
 			intent_id, caller_id, idem_key, request_hash, request_id, order_id, shop, order_text, order_quoted,
 			parcel_no, label_version, carrier, reference, request, void_previous, normalized, buy_by, choices,
-			trace_parent`
+			trace_parent, priority`
 	rows, err := tx.Query(ctx, `
 		INSERT INTO label_intents (`+columns+`, request_format)
-		SELECT *, $20::smallint FROM unnest(
+		SELECT *, $21::smallint FROM unnest(
 			$1::uuid[], $2::text[], $3::text[], $4::bytea[], $5::text[], $6::bigint[], $7::text[], $8::text[],
 			$9::boolean[], $10::integer[], $11::integer[], $12::text[], $13::text[], $14::json[],
-			$15::boolean[], $16::text[], $17::timestamptz[], $18::text[]::json[], $19::text[]
+			$15::boolean[], $16::text[], $17::timestamptz[], $18::text[]::json[], $19::text[], $20::smallint[]
 		) AS t (`+columns+`)
 		ORDER BY reference COLLATE "C"
 		-- The parcel is taken by another key, or the key had an intent before it was purged.
@@ -221,6 +224,7 @@ func insertIntents(ctx context.Context, tx pgx.Tx, items []acceptItem) (map[uuid
 		txn.Column(items, func(it *acceptItem) *time.Time { return nonZero(it.BuyBy) }),
 		txn.Column(items, func(it *acceptItem) *string { return nonZero(it.choices) }),
 		txn.Column(items, func(it *acceptItem) *string { return nonZero(it.traceParent) }),
+		txn.Column(items, func(it *acceptItem) int16 { return int16(classOf(it.Priority)) }),
 		int16(carrier.CurrentRequestFormat))
 	if err != nil {
 		return nil, fmt.Errorf("inserting %d intents: %w", len(items), err)

@@ -1,7 +1,6 @@
 package outbox
 
 import (
-	"context"
 	"testing"
 	"time"
 
@@ -100,43 +99,6 @@ func TestDailySpendLimit(t *testing.T) {
 	require.Equal(t, []AccountStatus{{Carrier: "sim", State: AccountSpendLimit, SpentTodayCents: 1200, DailyLimitCents: 1200, LimitTimeZone: "UTC"}}, all)
 	b.exec(`UPDATE purchase_stats SET hour = hour - interval '26 hours'`)
 	require.NoError(t, b.work(id))
-}
-
-func TestRequestLimitIsSharedAndCountsEveryRequest(t *testing.T) {
-	t.Parallel()
-	b := setup(t, byLookup)
-	other := setupOn(t, b.db, b.carrier)
-	account := Account{Carrier: b.carrier, Timeout: time.Second, RequestsPerMinute: 0.1}
-	b.buyer.accounts["sim"], other.buyer.accounts["sim"] = account, account
-	_, id := b.accepted()
-	b.carrier.will(reply{charge: true, answer: unknown})
-	requireSnooze(t, b.work(id))
-	requireSnooze(t, other.work(id))
-	require.Zero(t, b.carrier.finds, "the lookup needs a slot too")
-
-	b.exec(`UPDATE carrier_request_slots SET last_at = last_at - interval '10 minutes'`)
-	ctx, done, err := other.box.admitRequest(t.Context(), account)
-	require.NoError(t, err)
-	defer done()
-	const ahead = `SELECT round(extract(epoch FROM last_at - now()) / 600)::integer FROM carrier_request_slots`
-	require.NoError(t, carrier.AwaitRequest(ctx))
-	require.Zero(t, b.count(ahead), "the first request uses the job's slot")
-
-	// No deadline here: it would also limit the query that reserves the slot.
-	waiting, stop := context.WithCancel(ctx)
-	defer stop()
-	ended := make(chan error, 1)
-	go func() { ended <- carrier.AwaitRequest(waiting) }()
-	require.Eventually(t, func() bool { return b.count(ahead) == 1 }, 20*time.Second, time.Millisecond)
-	stop()
-	if err := <-ended; err != nil { // It is nil if the wait reached its own limit first.
-		require.ErrorIs(t, err, context.Canceled)
-	}
-	require.Equal(t, 1, b.count(ahead))
-
-	ctx, cancel := context.WithTimeout(ctx, 4*time.Second)
-	defer cancel()
-	require.NoError(t, carrier.AwaitRequest(ctx), "waiting does not use up the call's timeout")
 }
 
 func TestOrderThatCausesAnAccountFault(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/tracing"
+	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/machine"
 )
 
@@ -23,23 +24,21 @@ type attempt struct {
 	*Buyer
 	claimed
 
+	pass    *pass
 	account Account
 	jobID   int64
 	logger  *zap.Logger
-	done    func(carrier.Outcome)
 
-	// result is the carrier's response to the purchase or preparation that was sent at sentAt.
-	result carrier.Result
-	sentAt time.Time
+	// report is what the dispatcher is told when the attempt ends.
+	report dispatch.Report
 
-	// ranked is the new order of the intent's choices, after a RankStep.
-	ranked *choices
+	// quoted are the intent's choices after a RankStep.
+	quoted *choices
 }
 
 func (a *attempt) run(ctx context.Context) error {
 	var ship carrier.Shipment
 	if err := json.Unmarshal(a.order.request, &ship); err != nil {
-		a.done("")
 		err = fmt.Errorf("decoding the request of label intent %s: %w", a.lease.intentID, err)
 		a.logger.Error("request cannot be read; another build may", zap.Error(err))
 		if a.plan.Step != machine.CallStep {
@@ -47,7 +46,7 @@ func (a *attempt) run(ctx context.Context) error {
 		}
 		return errors.Join(err, a.deliver(ctx, machine.ConcludeNotBegun()))
 	}
-	a.order.billedOnUse = ship.BilledOnUse()
+	a.order.billedOnUse, a.report.Service = ship.BilledOnUse(), ship.Service
 	concl, err := a.step(ctx, ship)
 	if err != nil {
 		return err
@@ -58,7 +57,6 @@ func (a *attempt) run(ctx context.Context) error {
 		label.Service = cmp.Or(label.Service, ship.Service)
 		label.Document.Format = cmp.Or(label.Document.Format, ship.Format)
 	}
-	defer a.outbox.tracker(a.account).Observe(ctx, a.lease.intentID, a.result, a.sentAt)
 	return a.deliver(ctx, concl)
 }
 
@@ -68,17 +66,20 @@ func (a *attempt) step(ctx context.Context, ship carrier.Shipment) (machine.Conc
 	var looked machine.Conclusion
 	switch a.plan.Step {
 	case machine.CallStep:
-		return a.call(ctx, ship), nil
+		limited, err := a.reserve(ctx)
+		if err != nil {
+			return a.notBegun(noSlot), nil //nolint:nilerr // The call is closed as not sent.
+		}
+		return a.call(limited, ship), nil
 	case machine.IdleStep:
 		concl, _ := machine.ConcludeIdle(a.before)
 		return concl, nil
 	case machine.RankStep:
-		a.done("")
-		a.ranked = a.rank(ctx)
-		return machine.ConcludeRanked(), nil
+		var concl machine.Conclusion
+		a.quoted, concl = a.rank(ctx)
+		return concl, nil
 	case machine.LookupStep:
 		if looked = a.lookUp(ctx, ship); looked.Reason != machine.QuietPeriodOver {
-			a.done("")
 			return looked, nil
 		}
 	default:
@@ -90,9 +91,12 @@ func (a *attempt) step(ctx context.Context, ship carrier.Shipment) (machine.Conc
 	if unsent != nil {
 		return *unsent, nil
 	}
+	limited, err := a.reserve(ctx)
+	if err != nil {
+		return a.unprepared(looked, noSlot), nil //nolint:nilerr // Nothing was sent.
+	}
 	held, err := a.outbox.journalCall(ctx, &a.claimed, a.account.Carrier, made.RemoteID)
 	if err != nil {
-		a.done("")
 		return looked, err
 	}
 	if !held {
@@ -100,14 +104,18 @@ func (a *attempt) step(ctx context.Context, ship carrier.Shipment) (machine.Conc
 	}
 	var concl machine.Conclusion
 	if made.Sold {
-		a.done("")
 		concl = machine.ConcludeSoldBefore(a.outbox.capabilities(a.account.Carrier))
 		a.log("preparation", concl)
 	} else {
-		concl = a.call(ctx, ship)
+		concl = a.call(limited, ship)
 	}
 	concl.Evidence = append(looked.Evidence, concl.Evidence...)
 	return concl, nil
+}
+
+// reserve waits for the slot of the next call, for as long as the lease leaves time for the call itself.
+func (a *attempt) reserve(ctx context.Context) (context.Context, error) {
+	return a.pass.permit.Reserve(ctx, a.timeLeft()-a.account.Timeout)
 }
 
 // purchase is the order as the carrier gets it.
@@ -128,22 +136,23 @@ func (a *attempt) call(ctx context.Context, ship carrier.Shipment) machine.Concl
 		return a.notBegun(leaseTooShort)
 	case a.keyRanOut():
 		return a.notBegun(keyTooOld)
+	case a.pastDeadline():
+		return a.notBegun(deadlinePassed)
 	}
 	ctx, cancel := context.WithTimeout(ctx, a.account.Timeout)
 	defer cancel()
 	sent := a.outbox.cfg.Now()
 	res := a.buy(ctx, a.purchase(ship))
 	took := a.outbox.cfg.Now().Sub(sent)
-	a.result, a.sentAt = res, sent
-	a.done(health(res))
+	a.report.Result, a.report.SentAt = res, sent
 	a.outbox.cfg.Metrics.carrierCalls.
 		WithLabelValues(a.order.carrier, string(res.Outcome)).Observe(took.Seconds())
 	if res.FaultMayBeOrder {
-		a.before.OthersSold = a.outbox.tracker(a.account).RecoveredSince(context.WithoutCancel(ctx), a.before.LastCallUntil)
+		a.before.OthersSold = a.outbox.faults.RecoveredSince(context.WithoutCancel(ctx), a.order.carrier, a.before.LastCallUntil)
 	}
 	concl := machine.ConcludeCall(a.before, res, a.outbox.capabilities(a.account.Carrier), a.outbox.cfg.Policy)
 	if concl.Reason == machine.RefusedRepeatedly {
-		a.result.AccountFault = "" // The order was the cause.
+		a.report.Result.AccountFault = "" // The order was the cause.
 	}
 	a.log("purchase call", concl, zap.String("outcome", string(res.Outcome)),
 		zap.String("carrier_code", res.Code), zap.Duration("took", took))
@@ -157,6 +166,12 @@ func (a *attempt) keyRanOut() bool {
 	}
 	age := a.before.Now.Sub(a.before.FirstCalledAt) + a.outbox.cfg.Now().Sub(a.began)
 	return a.account.Carrier.Capabilities().Class(age) != carrier.Keyed
+}
+
+// pastDeadline reports whether buy_by has passed since a new purchase was planned.
+func (a *attempt) pastDeadline() bool {
+	now := a.before.Now.Add(a.outbox.cfg.Now().Sub(a.told))
+	return a.before.OpenCalls == 0 && !a.before.BuyBy.IsZero() && !now.Before(a.before.BuyBy)
 }
 
 // timeLeft is how much of the lease is left for calls, its margin kept free.
@@ -194,6 +209,10 @@ func plain(res carrier.Result) carrier.Result {
 
 // lookUp asks the carrier what it holds under our reference.
 func (a *attempt) lookUp(ctx context.Context, ship carrier.Shipment) machine.Conclusion {
+	ctx, err := a.reserve(ctx)
+	if err != nil {
+		return machine.ConcludeLookupPostponed()
+	}
 	ctx, cancel := context.WithTimeout(ctx, a.account.Timeout)
 	defer cancel()
 	sent := a.outbox.cfg.Now()
@@ -201,7 +220,7 @@ func (a *attempt) lookUp(ctx context.Context, ship carrier.Shipment) machine.Con
 	found, err := a.find(ctx, ship)
 	span.Failed(err != nil).End()
 	took := a.outbox.cfg.Now().Sub(sent)
-	a.outbox.tracker(a.account).ObserveError(ctx, err)
+	a.pass.permit.ObserveError(ctx, err)
 	found = slices.DeleteFunc(slices.Clone(found), a.before.IsDismissed)
 	lookup := a.account.Carrier.Capabilities().Lookup
 	concl := machine.ConcludeLookup(a.before, ship, a.order.reference, found, err, *lookup, a.outbox.cfg.Policy)

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
@@ -760,7 +761,7 @@ func TestAClaimRunAgainAfterOthersHasNoCallOnRecord(t *testing.T) {
 	caps := carrier.Capabilities{Lookup: &carrier.Lookup{Lag: 2 * time.Minute, Processing: 3 * time.Minute}}
 	b := setup(t, caps)
 	_, id := b.accepted()
-	item := claimItem{intentID: id, token: uuid.New(), carrier: "sim", account: "SIM-1", caps: caps}
+	item := claimItem{pass: fullPass(nil), intentID: id, token: uuid.New(), carrier: "sim", account: "SIM-1", caps: caps}
 	_, err := b.box.claiming.Do(t.Context(), item)
 	require.NoError(t, err)
 	b.expireLease(id)
@@ -787,7 +788,7 @@ func TestClaimRunTwiceCountsOneCall(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind)
 	_, id := b.accepted()
-	items := []claimItem{{intentID: id, token: uuid.New(), carrier: "sim", account: "SIM-1", caps: blind}}
+	items := []claimItem{{pass: fullPass(nil), intentID: id, token: uuid.New(), carrier: "sim", account: "SIM-1", caps: blind}}
 	first, err := b.box.claimAll(t.Context(), items)
 	require.NoError(t, err)
 	again, err := b.box.claimAll(t.Context(), items)
@@ -896,6 +897,7 @@ func TestAKeyIsNotTrustedLateInALongLease(t *testing.T) {
 	b.age(id, 50*time.Minute)
 	token := uuid.New()
 	c, err := b.box.claiming.Do(t.Context(), claimItem{
+		pass:     fullPass(nil),
 		intentID: id, token: token, carrier: "sim", account: "SIM-1", caps: caps,
 	})
 	require.NoError(t, err)
@@ -903,7 +905,7 @@ func TestAKeyIsNotTrustedLateInALongLease(t *testing.T) {
 	late.Store(int64(15 * time.Minute)) // the process stood still
 	a := &attempt{
 		Buyer: b.buyer, claimed: c, account: Account{Carrier: b.carrier, Timeout: 20 * time.Second},
-		logger: b.box.cfg.Logger, done: func(carrier.Outcome) {},
+		logger: b.box.cfg.Logger, pass: fullPass(nil),
 	}
 	requireSnooze(t, a.run(t.Context()))
 	require.Equal(t, 1, b.carrier.callCount())
@@ -924,6 +926,6 @@ func TestBuyerRefusesATimeoutThatDoesNotFitTheLease(t *testing.T) {
 func TestALabelAboveThePriceLimitIsNoFailureOfTheCarriers(t *testing.T) {
 	t.Parallel()
 	sold := &carrier.Label{ID: "L1"}
-	require.Equal(t, carrier.Rejected, health(carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodeOverPrice, Label: sold}))
-	require.Equal(t, carrier.Unknown, health(carrier.Result{Outcome: carrier.Unknown, Code: machine.CodeUnusable, Label: sold}))
+	require.Equal(t, carrier.Rejected, dispatch.Health(carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodeOverPrice, Label: sold}))
+	require.Equal(t, carrier.Unknown, dispatch.Health(carrier.Result{Outcome: carrier.Unknown, Code: machine.CodeUnusable, Label: sold}))
 }

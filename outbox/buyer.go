@@ -4,34 +4,37 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/cenkalti/backoff/v4"
 	"github.com/google/uuid"
-	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
 
 	"waybill/carrier"
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/tracing"
-	"waybill/outbox/internal/txn"
+	"waybill/outbox/internal/dispatch"
+	"waybill/outbox/internal/dispatch/policy"
 )
 
-// Buyer works purchase jobs: it takes a lease, performs the planned step and stores the result. Any
-// number may run at once.
+// Buyer works purchase jobs: it asks the dispatcher, takes a lease, performs the planned step and stores the
+// result. Any number may run at once.
 type Buyer struct {
 	river.WorkerDefaults[BuyLabel]
 
 	outbox   *Outbox
 	accounts map[string]Account
-	shares   map[string]*share
+	busy     map[string]*atomic.Int64 // the workers of the shared queue that each account is using
 	logger   *zap.Logger
 }
 
 // NewBuyer makes a Buyer for the carriers it knows, by name. Jobs of other carriers wait.
 func (o *Outbox) NewBuyer(accounts map[string]Account) (*Buyer, error) {
+	busy := make(map[string]*atomic.Int64, len(accounts))
 	for name, a := range accounts {
+		busy[name] = new(atomic.Int64)
 		if lease := o.leases.Of(name); a.Timeout+margin(lease) >= lease {
 			return nil, fmt.Errorf("carrier %s: timeout %s and a margin of %s do not fit into the lease of %s: "+
 				"shorten the timeout or lengthen the lease", name, a.Timeout, margin(lease), lease)
@@ -40,9 +43,8 @@ func (o *Outbox) NewBuyer(accounts map[string]Account) (*Buyer, error) {
 		o.cfg.Metrics.warnings.WithLabelValues(name, carrier.WarningDutiesNotPrepaid)
 		o.cfg.Metrics.warnings.WithLabelValues(name, carrier.WarningFormsNotRecovered)
 	}
-	return &Buyer{
-		outbox: o, accounts: accounts, shares: newShares(accounts), logger: o.cfg.Logger.Named("buyer"),
-	}, nil
+	o.serve(accounts)
+	return &Buyer{outbox: o, accounts: accounts, busy: busy, logger: o.cfg.Logger.Named("buyer")}, nil
 }
 
 // margin is the part of a lease that is reserved for storing the result.
@@ -65,7 +67,7 @@ func (b *Buyer) NextRetry(job *river.Job[BuyLabel]) time.Time {
 		backoff.WithMaxElapsedTime(0),
 	)
 	delay := schedule.NextBackOff()
-	for range min(len(job.Errors), 20) {
+	for range min(retries(job), 20) {
 		delay = schedule.NextBackOff()
 	}
 	return b.outbox.cfg.Now().Add(min(delay, maxBackoff))
@@ -73,115 +75,110 @@ func (b *Buyer) NextRetry(job *river.Job[BuyLabel]) time.Time {
 
 // Work makes one attempt. A step that has begun is finished even if the process is asked to stop.
 func (b *Buyer) Work(ctx context.Context, job *river.Job[BuyLabel]) error {
-	// The job's carrier is a hint. It is out of date after a failover.
-	err := b.workAt(ctx, job, job.Args.Carrier)
-	if moved, ok := errors.AsType[movedError](err); ok {
-		err = b.workAt(ctx, job, moved.carrier)
-	}
-	return err
-}
-
-// movedError reports that an intent belongs to another carrier than the one that was tried.
-type movedError struct{ carrier string }
-
-func (e movedError) Error() string { return "the intent has moved to carrier " + e.carrier }
-
-func (b *Buyer) workAt(ctx context.Context, job *river.Job[BuyLabel], name string) error {
-	id := job.Args.IntentID
-	account, known := b.accounts[name]
-	if !known {
-		if _, finished, err := b.whileWaiting(ctx, id, name, false); finished {
-			return err
-		}
-		b.logger.Warn("carrier is not configured here", zap.String("carrier", name))
-		return river.JobSnooze(unknownCarrierWait)
-	}
-	leave, err := b.shareWorkers(ctx, job.ID, job.Queue, name)
-	if err != nil {
-		return err
-	}
-	defer leave()
 	if err := fault.Point(ctx, "claim", "before_queue"); err != nil {
 		return err
 	}
-
-	tracker := b.outbox.tracker(account)
-	if b.outbox.lineage.Lost() {
-		return river.JobSnooze(tracker.Postpone(2 * time.Second))
-	}
-	hold, err := tracker.Hold(ctx, true)
+	p, err := b.unmetered(ctx, job)
 	if err != nil {
 		return err
 	}
-	if hold.Purchases {
-		open, finished, err := b.whileWaiting(ctx, id, name, true)
-		if finished {
+	for range maxAdmissions {
+		if p == nil {
+			if p, err = b.admit(ctx, job); p == nil {
+				return err
+			}
+		}
+		if err := b.workWith(ctx, job, p); !errors.Is(err, errNotCovered) {
 			return err
 		}
-		if hold.All || !open { // An open call may still be looked up.
-			return river.JobSnooze(tracker.Postpone(hold.Wait))
-		}
+		p = nil
 	}
-	ctx, done, postponed := b.outbox.admit(ctx, account, purchaseHorizon)
-	if postponed != nil {
-		if _, finished, err := b.whileWaiting(ctx, id, name, account.down()); finished {
-			return err
-		}
-		return postponed
-	}
-	defer done("") // Also after a panic, or the gate would lose the slot.
+	return river.JobSnooze(time.Second)
+}
 
-	c, err := b.outbox.claimLease(ctx, id, account.Carrier, hold.Purchases)
-	if err != nil {
+// errNotCovered means that a job's pass does not allow the step that its intent needs now.
+var errNotCovered = errors.New("the step needs another pass")
+
+// maxAdmissions bounds the passes that one run of a job asks for.
+const maxAdmissions = 3
+
+// unmetered returns a pass if the job's account needs no budget, and otherwise nil. The job's carrier is
+// a hint: the claim checks it.
+func (b *Buyer) unmetered(ctx context.Context, job *river.Job[BuyLabel]) (*pass, error) {
+	name := job.Args.Carrier
+	account, known := b.accounts[name]
+	if !known || job.Args.Resumed.Permit || b.crowded(job, name) || account.gateDown() || b.outbox.lineage.Lost() {
+		return nil, nil
+	}
+	permit, err := b.outbox.dispatcher.Unmetered(ctx, b.outbox.dispatchAccount(account), policy.Purchase)
+	if permit == nil {
+		return nil, err
+	}
+	return &pass{account: account, permit: permit}, nil
+}
+
+// admit asks the dispatcher. Without a pass, the error is the job's result.
+func (b *Buyer) admit(ctx context.Context, job *river.Job[BuyLabel]) (*pass, error) {
+	// An abandoned request would leave its permit to expire.
+	a, err := b.outbox.admitting.Do(context.WithoutCancel(ctx), admitItem{buyer: b, job: job, holder: uuid.New()})
+	switch {
+	case err != nil:
+		return nil, err
+	case a.ended != nil:
+		b.outbox.reportStored(b.logger, a.carrier, *a.ended)
+	case errors.Is(a.result, dispatch.Parked):
+		b.outbox.dispatcher.Nudge()
+	}
+	return a.pass, a.result
+}
+
+// limited reports whether the job counts towards an account's share of the shared queue. Without
+// shares, a carrier that hangs would fill that queue's workers.
+func (b *Buyer) limited(job *river.Job[BuyLabel], name string) bool {
+	return job.Queue == SharedQueue && b.accounts[name].Share > 0 && Queue(name) != SharedQueue
+}
+
+// crowded reports whether the account has used up its share, so that the job must be parked.
+func (b *Buyer) crowded(job *river.Job[BuyLabel], name string) bool {
+	return b.limited(job, name) && b.busy[name].Load() >= int64(b.accounts[name].Share)
+}
+
+func (b *Buyer) workWith(ctx context.Context, job *river.Job[BuyLabel], p *pass) error {
+	id, name := job.Args.IntentID, p.account.Carrier.Name()
+	a := &attempt{Buyer: b, pass: p, account: p.account, jobID: job.ID, report: dispatch.Report{IntentID: id}}
+	if p.permit != nil {
+		defer func() { p.permit.Done(ctx, a.report) }() // Also after a panic.
+	}
+	if b.limited(job, name) && (p.permit != nil || p.quotes != nil) {
+		defer b.busy[name].Add(-1)
+		if b.busy[name].Add(1) > int64(p.account.Share) {
+			return errNotCovered
+		}
+	}
+	if p.permit != nil {
+		leave, wait := p.account.enterGate()
+		if leave == nil {
+			return river.JobSnooze(wait)
+		}
+		defer func() { leave(dispatch.Health(a.report.Result)) }()
+		if err := p.permit.Wait(ctx); err != nil {
+			return err
+		}
+	}
+	var err error
+	if a.claimed, err = b.outbox.claimLease(ctx, id, p); err != nil {
 		return err
 	}
-	if c.status != granted {
-		return c.withoutLease()
+	if a.status != granted {
+		return a.withoutLease()
 	}
 	if err := fault.Point(ctx, "claim", "lease_granted"); err != nil {
 		return err
 	}
-	ctx, span := tracing.Start(tracing.Resume(ctx, c.order.traceParent), "buy_label")
-	defer span.End("waybill.carrier", name, "waybill.step", string(c.plan.Step))
-	a := &attempt{
-		Buyer: b, account: account, claimed: c, jobID: job.ID, done: done,
-		logger: b.logger.WithLazy(zap.Stringer("intent_id", id), zap.Int64("job_id", job.ID), tracing.Field(ctx)),
-	}
+	ctx, span := tracing.Start(tracing.Resume(ctx, a.order.traceParent), "buy_label")
+	defer span.End("waybill.carrier", name, "waybill.step", string(a.plan.Step))
+	a.logger = b.logger.WithLazy(zap.Stringer("intent_id", id), zap.Int64("job_id", job.ID), tracing.Field(ctx))
 	return a.run(context.WithoutCancel(ctx))
-}
-
-// whileWaiting does what is possible for an intent whose carrier cannot be called now: it ends a
-// withdrawn order and, if the carrier is unavailable, fails over. If finished is true, err is the job's
-// result. Otherwise open says whether a call is open.
-func (b *Buyer) whileWaiting(ctx context.Context, id uuid.UUID, name string, unavailable bool) (open, finished bool, err error) {
-	reading, cancel := context.WithTimeout(ctx, txn.Timeout)
-	defer cancel()
-	var current string
-	var ended, withdrawn, hasFallback bool
-	err = b.outbox.db.QueryRow(reading, `
-		SELECT carrier, finished_at IS NOT NULL OR settled_by IS NOT DISTINCT FROM 'person', open_calls > 0,
-			cancelled_by IS NOT NULL OR coalesce(buy_by <= now(), false),
-			coalesce((choices ->> 'current')::integer + 1 < json_array_length(choices -> 'list'), false)
-		FROM label_intents WHERE intent_id = $1`, id).Scan(&current, &ended, &open, &withdrawn, &hasFallback)
-	switch {
-	case errors.Is(err, pgx.ErrNoRows):
-		return false, true, river.JobCancel(fmt.Errorf("there is no label intent %s", id))
-	case err != nil, ended:
-		return false, true, txn.ReadError("label intent", err)
-	case current != name:
-		return false, true, movedError{current}
-	case open, !withdrawn && (!unavailable || !hasFallback):
-		return open, false, nil
-	}
-	change := intervention{intentID: id}
-	if unavailable {
-		change.unavailable = name
-	}
-	state, err := b.outbox.intervene(ctx, change)
-	if err == nil && state == Pending {
-		err = river.JobSnooze(0)
-	}
-	return false, err != nil || state != "", err
 }
 
 // withoutLease is the job's result after a claim that granted no lease.
@@ -189,8 +186,8 @@ func (c *claimed) withoutLease() error {
 	switch c.status {
 	case heldByOther, tooEarly:
 		return river.JobSnooze(c.wait)
-	case rerouted:
-		return movedError{c.order.carrier}
+	case notCovered:
+		return errNotCovered
 	default:
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/search"
 )
@@ -30,7 +31,7 @@ func (o *Outbox) Cancel(ctx context.Context, callerID string, id uuid.UUID, acto
 	if err != nil {
 		return Intent{}, err
 	}
-	_, err = o.intervene(ctx, intervention{intentID: id, cancelledBy: cmp.Or(carrier.Sanitise(actor), callerID)})
+	err = o.withdraw(ctx, id, cmp.Or(carrier.Sanitise(actor), callerID))
 	leave()
 	if err != nil {
 		return Intent{}, err
@@ -42,33 +43,17 @@ func (o *Outbox) Cancel(ctx context.Context, callerID string, id uuid.UUID, acto
 	return intent, err
 }
 
-// intervention is a change to an intent that needs neither a lease nor a carrier request.
-type intervention struct {
-	intentID uuid.UUID
-
-	// cancelledBy, if set, cancels the order.
-	cancelledBy string
-
-	// unavailable names a carrier that cannot sell now.
-	unavailable string
-}
-
-// intervene records a cancellation and applies [machine.ConcludeIdle]. It returns the intent's new
-// state, or "" if nothing could be concluded. It may revoke a lease: with no call open, the holder has
-// sent no purchase and can no longer record one.
-func (o *Outbox) intervene(ctx context.Context, change intervention) (state State, err error) {
-	id := change.intentID
+// withdraw records a cancellation, and ends the intent if no call is open. It needs no lease.
+func (o *Outbox) withdraw(ctx context.Context, id uuid.UUID, actor string) error {
 	// A client that disconnects must not interrupt a COMMIT that is waiting for a standby.
-	err = o.txn.InTx(context.WithoutCancel(ctx), "cancel", func(ctx context.Context, tx pgx.Tx) error {
-		state = ""
+	err := o.txn.InTx(context.WithoutCancel(ctx), "cancel", func(ctx context.Context, tx pgx.Tx) error {
 		rows := make(map[uuid.UUID]claimRow, 1)
 		batch := &pgx.Batch{}
-		var first bool
-		change.queueLock(batch, &first)
+		var first, lost bool
+		queueCancel(batch, id, actor, &first)
 		queueReadIntents(batch, []uuid.UUID{id}, o.cfg.Now(), rows)
-		var lost bool
-		batch.Queue(`SELECT EXISTS (SELECT FROM database_lineage WHERE lost_reason <> '')`).
-			QueryRow(func(row pgx.Row) error { return row.Scan(&lost) })
+		queueReadLost(batch, &lost)
+		dispatch.QueueWake(batch, id)
 		if err := tx.SendBatch(ctx, batch).Close(); err != nil {
 			return err
 		}
@@ -76,37 +61,25 @@ func (o *Outbox) intervene(ctx context.Context, change intervention) (state Stat
 		if first && row.progress.State == InDoubt {
 			return search.Resume(ctx, tx, id)
 		}
-		row.progress.Held = row.order.carrier == change.unavailable
 		concl, ok := machine.ConcludeIdle(row.progress)
 		if !found || !ok || row.progress.State != Pending || lost || row.loss.unmet() {
 			return nil
 		}
-		it := completeItem{lease: lease{intentID: id, slot: row.owner}, order: row.order, conclusion: concl}
-		if _, err := o.completer.fence(ctx, tx, []completeItem{it}, `true`); err != nil {
-			return err
-		}
-		state = concl.State
-		var w write
-		w.add(it)
-		return w.run(ctx, tx, o.river)
+		return o.concludeUnleased(ctx, tx, []completeItem{{lease: lease{intentID: id, slot: row.owner}, order: row.order, conclusion: concl}})
 	})
 	if err != nil {
-		return "", fmt.Errorf("updating label intent %s: %w", id, err)
+		return fmt.Errorf("updating label intent %s: %w", id, err)
 	}
-	return state, nil
+	return nil
 }
 
-// queueLock locks the key of an unfinished intent and records the first cancellation. It sets first
+// queueCancel locks the key of an unfinished intent and records the first cancellation. It sets first
 // if this is that cancellation.
-func (c intervention) queueLock(batch *pgx.Batch, first *bool) {
+func queueCancel(batch *pgx.Batch, id uuid.UUID, actor string, first *bool) {
 	batch.Queue(`
-		UPDATE idempotency_keys AS k SET cancelled = k.cancelled OR $2
+		UPDATE idempotency_keys AS k SET cancelled = true
 		FROM label_intents AS i
-		WHERE i.intent_id = $1 AND k.caller_id = i.caller_id AND k.idem_key = i.idem_key AND k.state = 'started'`,
-		c.intentID, c.cancelledBy != "")
-	if c.cancelledBy == "" {
-		return
-	}
+		WHERE i.intent_id = $1 AND k.caller_id = i.caller_id AND k.idem_key = i.idem_key AND k.state = 'started'`, id)
 	batch.Queue(`
 		WITH first AS (
 			UPDATE label_intents SET cancelled_by = $2
@@ -114,7 +87,7 @@ func (c intervention) queueLock(batch *pgx.Batch, first *bool) {
 			RETURNING intent_id
 		)
 		INSERT INTO carrier_calls (intent_id, kind, outcome, reason, actor)
-		SELECT intent_id, 'settle', 'cancel_requested', $3, $2 FROM first`, c.intentID, c.cancelledBy, string(machine.Withdrawn),
+		SELECT intent_id, 'settle', 'cancel_requested', $3, $2 FROM first`, id, actor, string(machine.Withdrawn),
 	).Exec(func(tag pgconn.CommandTag) error {
 		*first = tag.RowsAffected() > 0
 		return nil

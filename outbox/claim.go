@@ -13,6 +13,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/platform/fault"
+	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/txn"
 )
@@ -31,17 +32,20 @@ type claimItem struct {
 
 	// quotes is true if the carrier can quote, and held while its account allows no purchases.
 	quotes, held bool
+
+	// pass limits the steps that may be planned.
+	pass *pass
 }
 
 // claimStatus is how a claim ended.
 type claimStatus string
 
 const (
-	granted      claimStatus = "granted"  // the lease is ours, for one step
-	endedAlready claimStatus = "ended"    // final, searched for or in manual review: no job is needed
-	heldByOther  claimStatus = "held"     // another attempt acts on it
-	rerouted     claimStatus = "rerouted" // the intent has failed over to another carrier
-	tooEarly     claimStatus = "early"    // nothing to do before wait has passed
+	granted      claimStatus = "granted"   // the lease is ours, for one step
+	endedAlready claimStatus = "ended"     // final, searched for or in manual review: no job is needed
+	heldByOther  claimStatus = "held"      // another attempt acts on it
+	notCovered   claimStatus = "uncovered" // the step needs another account, or more than the pass allows
+	tooEarly     claimStatus = "early"     // nothing to do before wait has passed
 )
 
 // claimed is the result of a claim: a lease with a plan, or a time to wait.
@@ -84,11 +88,20 @@ type order struct {
 	choices     *choices // nil without fallbacks
 	traceParent string
 	billedOnUse bool
+	class       policy.Class
+}
+
+func (o *Outbox) claimItem(account carrier.Carrier, held bool) claimItem {
+	item := claimItem{carrier: account.Name(), account: account.Account(), caps: o.capabilities(account), held: held}
+	_, item.twoSteps = account.(carrier.Preparer)
+	_, item.quotes = account.(carrier.Rater)
+	return item
 }
 
 // claimLease takes a lease. It outlives the job's context, because an abandoned claim would leave an
 // open call that was never sent.
-func (o *Outbox) claimLease(ctx context.Context, id uuid.UUID, account carrier.Carrier, held bool) (claimed, error) {
+func (o *Outbox) claimLease(ctx context.Context, id uuid.UUID, p *pass) (claimed, error) {
+	account := p.account.Carrier
 	ctx = context.WithoutCancel(ctx)
 	token, err := uuid.NewRandom()
 	if err != nil {
@@ -96,12 +109,8 @@ func (o *Outbox) claimLease(ctx context.Context, id uuid.UUID, account carrier.C
 	}
 	// After an unknown commit the lease may be ours, so the same claim is retried until it would have
 	// expired.
-	item := claimItem{
-		intentID: id, token: token,
-		carrier: account.Name(), account: account.Account(), caps: o.capabilities(account), held: held,
-	}
-	_, item.twoSteps = account.(carrier.Preparer)
-	_, item.quotes = account.(carrier.Rater)
+	item := o.claimItem(account, p.held)
+	item.intentID, item.token, item.pass = id, token, p
 	pause := backoff.NewExponentialBackOff(
 		backoff.WithInitialInterval(100*time.Millisecond),
 		backoff.WithMaxInterval(time.Second),
@@ -187,7 +196,7 @@ func (o *Outbox) decide(it claimItem, row claimRow, takeover bool, j *journal) c
 	}
 	if row.order.carrier != it.carrier {
 		j.release(c)
-		c.status = rerouted
+		c.status = notCovered
 		return c
 	}
 	c.before.Held, c.before.CanVoid = it.held, it.caps.Void
@@ -198,22 +207,14 @@ func (o *Outbox) decide(it claimItem, row claimRow, takeover bool, j *journal) c
 		c.before.Calls--
 		return c
 	}
+	o.plan(&c, it, row)
 	if row.loss.unmet() {
-		c.before = withLostCall(c.before, row.loss.since, row.leaseEnd, it)
-		c.order.remoteID = "" // What was bought may be another thing than the backup knows of.
 		j.lose(c, row.loss)
 	}
-	if it.twoSteps {
-		c.judgePreparation(it.account)
-	}
-	c.plan = machine.Next(c.before, it.account, it.caps, o.cfg.Policy)
-	if row.loss.unmet() && c.order.choices != nil {
-		// The lost call may have gone to any of the order's carriers.
-		c.plan = machine.Plan{Step: machine.ReviewStep, Reason: machine.LostWithRestore}
-	}
-	quote := it.quotes && c.before.OpenCalls == 0 && bytes.Contains(c.order.request, []byte(`"max_cost_cents":`))
-	if c.plan.Step == machine.CallStep && (it.twoSteps || quote) && c.order.remoteID == "" {
-		c.plan.Step = machine.PrepareStep
+	if !it.pass.covers(&c) {
+		j.release(c)
+		c.status = notCovered
+		return c
 	}
 	switch c.plan.Step {
 	case machine.CallStep:
@@ -231,6 +232,34 @@ func (o *Outbox) decide(it claimItem, row claimRow, takeover bool, j *journal) c
 		c.status = endedAlready
 		j.leave(c)
 	}
+	return c
+}
+
+// plan sets the step of a claim, and the progress on which it is planned.
+func (o *Outbox) plan(c *claimed, it claimItem, row claimRow) {
+	if row.loss.unmet() {
+		c.before = withLostCall(c.before, row.loss.since, row.leaseEnd, it)
+		c.order.remoteID = "" // What was bought may be another thing than the backup knows of.
+	}
+	if it.twoSteps {
+		c.judgePreparation(it.account)
+	}
+	c.plan = machine.Next(c.before, it.account, it.caps, o.cfg.Policy)
+	if row.loss.unmet() && c.order.choices != nil {
+		// The lost call may have gone to any of the order's carriers.
+		c.plan = machine.Plan{Step: machine.ReviewStep, Reason: machine.LostWithRestore}
+	}
+	quote := it.quotes && c.before.OpenCalls == 0 && (it.pass.unpriced() || bytes.Contains(c.order.request, []byte(`"max_cost_cents":`)))
+	if c.plan.Step == machine.CallStep && (it.twoSteps || quote) && c.order.remoteID == "" {
+		c.plan.Step = machine.PrepareStep
+	}
+}
+
+// preview returns the plan that a claim would make now.
+func (o *Outbox) preview(row claimRow, account carrier.Carrier, held bool) claimed {
+	c := claimed{before: row.progress, order: row.order}
+	c.before.Held, row.leaseEnd = held, row.progress.Now.Add(o.leases.Of(account.Name()))
+	o.plan(&c, o.claimItem(account, held), row)
 	return c
 }
 

@@ -48,8 +48,8 @@ type completeItem struct {
 	// staged are the label's files if they were offered to object storage, or nil.
 	staged []document.File
 
-	// ranked is the new order of the intent's choices, or nil.
-	ranked *choices
+	// choices are the intent's choices after quotes or a move, or nil.
+	choices *choices
 }
 
 // maxDocumentBytes ends a batch of completions: labels carry documents of up to some megabytes, and

@@ -44,7 +44,7 @@ func (a *attempt) deliver(ctx context.Context, concl machine.Conclusion) error {
 		began:      a.before.Now,
 		boughtAt:   a.before.Now.Add(a.outbox.cfg.Now().Sub(a.told)), // never later than by the database's clock
 		labelID:    labelID,
-		ranked:     a.ranked,
+		choices:    a.quoted,
 	}
 	item.staged = item.files()
 	a.outbox.documents.Stage(ctx, item.staged, a.timeLeft())
@@ -161,6 +161,9 @@ func (a *attempt) followUp(concl machine.Conclusion, result completion) error {
 	case machine.Stop:
 		return nil
 	case machine.Later:
+		if concl.Deferred && a.before.HasFallback {
+			return river.JobSnooze(0) // The dispatcher decides whether the order waits or moves.
+		}
 		return river.JobSnooze(concl.Delay)
 	case machine.Retry:
 		return fmt.Errorf("label intent %s: %s", a.lease.intentID, concl.Reason)

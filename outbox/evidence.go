@@ -1,6 +1,8 @@
 package outbox
 
 import (
+	"cmp"
+
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
@@ -15,6 +17,7 @@ type evidenceRows struct {
 	tokens                                    []*uuid.UUID
 	kinds, outcomes, reasons, codes, messages []string
 	labelIDs, trackingNos, currencies, actors []*string
+	carriers, services                        []*string
 	costs                                     []*int64
 }
 
@@ -31,6 +34,9 @@ func (r *evidenceRows) add(l lease, ev machine.Evidence) {
 	if ev.Label != nil {
 		label = *ev.Label
 	}
+	choice := deref(ev.Choice)
+	r.carriers, r.services = append(r.carriers, nonZero(choice.Carrier)), append(r.services, nonZero(carrier.Sanitise(choice.Service)))
+	label.Cost = cmp.Or(label.Cost, choice.Price)
 	r.labelIDs = append(r.labelIDs, nonZero(carrier.Sanitise(label.ID)))
 	r.trackingNos = append(r.trackingNos, nonZero(carrier.Sanitise(label.TrackingNo)))
 	r.currencies = append(r.currencies, nonZero(carrier.Sanitise(label.Cost.Currency)))
@@ -57,13 +63,13 @@ func (r *evidenceRows) queue(batch *pgx.Batch) {
 	batch.Queue(`
 		INSERT INTO carrier_calls (
 			intent_id, lease_token, kind, outcome, reason, carrier_code, carrier_message,
-			carrier_label_id, tracking_no, cost_cents, currency, actor
+			carrier_label_id, tracking_no, cost_cents, currency, actor, choice_carrier, choice_service
 		)
 		SELECT * FROM unnest(
 			$1::uuid[], $2::uuid[], $3::text[], $4::text[], $5::text[], $6::text[], $7::text[],
-			$8::text[], $9::text[], $10::bigint[], $11::text[], $12::text[]
+			$8::text[], $9::text[], $10::bigint[], $11::text[], $12::text[], $13::text[], $14::text[]
 		)`,
 		r.ids, r.tokens, r.kinds, r.outcomes, r.reasons, r.codes, r.messages,
-		r.labelIDs, r.trackingNos, r.costs, r.currencies, r.actors,
+		r.labelIDs, r.trackingNos, r.costs, r.currencies, r.actors, r.carriers, r.services,
 	).Exec(txn.Exactly("recording evidence", len(r.ids)))
 }

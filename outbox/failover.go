@@ -1,20 +1,17 @@
 package outbox
 
 import (
-	"cmp"
-	"context"
 	"encoding/json/v2"
-	"math"
 	"slices"
-	"sync"
 
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/txn"
 )
 
-// Fallbacks are the choices that an order tries after its first. The outbox moves to the next choice
+// Fallbacks are the choices that an order may use instead of its first. The outbox changes the choice
 // only when the current one is proved not to have sold a label.
 type Fallbacks struct {
 	Choices []Choice
@@ -29,7 +26,8 @@ type Choice struct {
 	Shipment carrier.Shipment `json:"shipment"`
 }
 
-// choices is the content of label_intents.choices.
+// choices is the content of label_intents.choices. The list never changes its order after the first
+// call, because late labels are matched by index.
 type choices struct {
 	List     []storedChoice `json:"list"`
 	Current  int            `json:"current"`
@@ -40,6 +38,18 @@ type choices struct {
 type storedChoice struct {
 	Carrier string `json:"carrier"`
 	Request string `json:"request"`
+
+	// Cents and Currency are the choice's quote. Unquoted says why it has none, and Throttles how often the
+	// carrier has throttled it.
+	Cents     int64  `json:"cents,omitzero"`
+	Currency  string `json:"currency,omitzero"`
+	Unquoted  Reason `json:"unquoted,omitzero"`
+	Throttles int    `json:"throttles,omitzero"`
+
+	// Spent is the part of the choice's call budget that was used when the order last left it.
+	Spent   int    `json:"spent,omitzero"`
+	Strikes int    `json:"strikes,omitzero"`
+	Dropped Reason `json:"dropped,omitzero"`
 }
 
 // encodeChoices returns "" for an order without fallbacks.
@@ -53,10 +63,26 @@ func encodeChoices(s Submission) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		all.List = append(all.List, storedChoice{c.Carrier, string(request)})
+		all.List = append(all.List, storedChoice{Carrier: c.Carrier, Request: string(request)})
 	}
 	encoded, err := json.Marshal(all)
 	return string(encoded), err
+}
+
+// serviceOf returns the service of an encoded shipment, or "" if it cannot be read.
+func serviceOf(request []byte) string {
+	var ship struct {
+		Service string `json:"service"`
+	}
+	_ = json.Unmarshal(request, &ship)
+	return ship.Service
+}
+
+func (c *storedChoice) choice() machine.Choice {
+	return machine.Choice{
+		Carrier: c.Carrier, Service: serviceOf([]byte(c.Request)), Price: carrier.Money{Cents: c.Cents, Currency: c.Currency},
+		Strikes: c.Strikes, Dropped: c.Dropped,
+	}
 }
 
 // current is 0 for an order without fallbacks.
@@ -67,56 +93,57 @@ func (c *choices) current() int {
 	return c.Current
 }
 
-// rank quotes the remaining choices in parallel and sorts them by price. Choices without a quote, or
-// in another currency than the first quote, keep their order at the end.
-func (a *attempt) rank(ctx context.Context) *choices {
-	ctx, cancel := context.WithTimeout(ctx, a.timeLeft())
-	defer cancel()
-	ranked := choices{List: slices.Clone(a.order.choices.List), Current: a.order.choices.Current}
-	rest := ranked.List[ranked.Current:]
-	quotes := make([]carrier.Money, len(rest))
-	var quoting sync.WaitGroup
-	for i, c := range rest {
-		var ship carrier.Shipment
-		if account, known := a.accounts[c.Carrier]; known && json.Unmarshal([]byte(c.Request), &ship) == nil {
-			if account.down() {
-				continue
-			}
-			account.Gate = nil // The attempt has passed one gate already; the shared limit still applies.
-			quoting.Go(func() {
-				rates, _ := a.outbox.Rates(ctx, account, ship) // A failed quote only ranks the choice last.
-				quotes[i], _ = priceOf(rates, ship.Service)
-			})
-		}
-	}
-	quoting.Wait()
-	currency := cmp.Or(quotes...).Currency
-	prices := make(map[storedChoice]int64, len(rest))
-	for i, c := range rest {
-		prices[c] = math.MaxInt64
-		if quotes[i].Currency == currency {
-			prices[c] = quotes[i].Cents
-		}
-	}
-	slices.SortStableFunc(rest, func(x, y storedChoice) int { return cmp.Compare(prices[x], prices[y]) })
-	return &ranked
+// route returns the indexes of the eligible choices, in order of preference.
+func (c *choices) route() []int {
+	return machine.Route(txn.Column(c.List, func(s *storedChoice) machine.Choice { return machine.Choice{Strikes: s.Strikes, Dropped: s.Dropped} }))
 }
 
-// queueChoice commits the intent's new choice, if any, with a new carrier key and a new call budget.
+// hasFallback reports whether a choice other than the current one is eligible.
+func (c *choices) hasFallback() bool {
+	return slices.ContainsFunc(c.route(), func(i int) bool { return i != c.Current })
+}
+
+// atFirst reports whether the order would stay with its current choice whatever the others' accounts do.
+func (c *choices) atFirst() bool {
+	return c == nil || !c.Unranked && slices.Index(c.route(), c.Current) == 0
+}
+
+// dropped reports whether the current choice is no longer eligible.
+func (c *choices) dropped() bool { return c != nil && c.List[c.Current].Dropped != "" }
+
+func (c *choices) clone() *choices {
+	return &choices{List: slices.Clone(c.List), Current: c.Current, Unranked: c.Unranked}
+}
+
+// moved returns the choices after a move that leaves the given number of calls spent.
+func (c *choices) moved(to, spent int) *choices {
+	next := c.clone()
+	next.List[c.Current].Spent, next.Current = spent, to
+	return next
+}
+
+// queueChoice commits the changes to an intent's choices. A new current choice gets a new carrier key,
+// and its own call budget.
 func queueChoice(batch *pgx.Batch, it *completeItem) {
-	next := it.ranked
-	if it.conclusion.FailOver {
-		next = new(*it.order.choices)
-		next.Current++
+	c, next := &it.conclusion, it.choices
+	if c.Strike || c.Drop != "" {
+		next = it.order.choices.clone()
+		current := &next.List[next.Current]
+		if current.Dropped = c.Drop; c.Strike {
+			current.Strikes++
+		}
 	}
-	if next == nil {
-		return
+	switch {
+	case next == nil:
+	case c.Move || c.Reason == machine.ChoicesRanked:
+		choice := next.List[next.Current]
+		batch.Queue(`
+			UPDATE label_intents
+			SET choices = $2, carrier = $3, request = $4, remote_id = NULL, not_before = NULL,
+				key_generation = key_generation + 1, deferrals = greatest(0, calls - unbegun - $5)
+			WHERE intent_id = $1 AND open_calls = 0`, it.lease.intentID, next, choice.Carrier, choice.Request, choice.Spent,
+		).Exec(txn.Exactly("changing the carrier", 1))
+	default:
+		batch.Queue(`UPDATE label_intents SET choices = $2 WHERE intent_id = $1`, it.lease.intentID, next)
 	}
-	choice := next.List[next.Current]
-	batch.Queue(`
-		UPDATE label_intents
-		SET choices = $2, carrier = $3, request = $4, remote_id = NULL, not_before = NULL,
-			key_generation = key_generation + 1, deferrals = calls - unbegun
-		WHERE intent_id = $1 AND open_calls = 0`, it.lease.intentID, next, choice.Carrier, choice.Request,
-	).Exec(txn.Exactly("changing the carrier", 1))
 }

@@ -299,7 +299,7 @@ func TestOppositeOrders(t *testing.T) {
 	round := func(box *Outbox, ids []uuid.UUID) {
 		claims := make([]claimItem, len(ids))
 		for i, id := range ids {
-			claims[i] = claimItem{intentID: id, token: uuid.New(), carrier: "sim", account: "SIM-1", caps: byLookup}
+			claims[i] = claimItem{pass: fullPass(nil), intentID: id, token: uuid.New(), carrier: "sim", account: "SIM-1", caps: byLookup}
 		}
 		granting, err := box.claimAll(t.Context(), claims)
 		require.NoError(t, err)

@@ -49,7 +49,7 @@ const (
 	SendQueue   = jobs.SendQueue
 )
 
-// Queue returns a carrier's own queue, for its documents, voids and overflow purchases.
+// Queue returns a carrier's own queue, for its documents, voids and released purchases.
 func Queue(carrierName string) string { return jobs.Queue(carrierName) }
 
 // RiverLogger adapts a zap logger for River.

@@ -29,11 +29,22 @@ func (o *Outbox) RequeueOrphans(ctx context.Context) (int, error) {
 	return n, err
 }
 
+// ReviveJobs is the part of RequeueOrphans that frees the jobs of dead workers. Its cost does not depend on
+// the backlog, so it can run more often.
+func (o *Outbox) ReviveJobs(ctx context.Context) (int, error) {
+	n, err := jobs.Requeuer{Txn: o.txn, Client: o.river, Leases: o.leases}.ReviveAbandoned(ctx)
+	o.cfg.Metrics.rungJobs.Add(float64(n))
+	return n, err
+}
+
 // RequeueEvents enqueues a job for every webhook endpoint with due deliveries.
 func (o *Outbox) RequeueEvents(ctx context.Context) error { return events.Requeue(ctx, o.txn, o.river) }
 
 // Gauge updates the metrics that are computed from the database.
 func (o *Outbox) Gauge(ctx context.Context) error { return o.cfg.Metrics.gauges.Update(ctx, o.db) }
+
+// Parked returns the number of jobs that were waiting for a carrier account when Gauge last ran.
+func (o *Outbox) Parked() int { return int(o.cfg.Metrics.gauges.Parked.Load()) }
 
 // SweepStats deletes hourly purchase statistics after 90 days.
 func (o *Outbox) SweepStats(ctx context.Context) error { return maintenance.SweepStats(ctx, o.txn) }

@@ -1,8 +1,9 @@
 // Package outbox buys each accepted label once and keeps its response. It never holds a transaction
 // across a carrier call and knows no carrier by name.
 //
-// A purchase passes through accept.go, buyer.go, claim.go, attempt.go and complete.go. Decisions are
-// made in internal/machine. Every transaction keeps two rules:
+// A purchase passes through accept.go, buyer.go, admit.go, claim.go, attempt.go and complete.go.
+// internal/dispatch decides when it may go, and internal/machine whether it is safe.
+// Every transaction keeps two rules:
 //
 //   - An unfinished intent changes only under the row lock of its idempotency key. The key's lease
 //     token says which attempt may store a result.
@@ -14,7 +15,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -27,7 +27,9 @@ import (
 
 	"waybill/document"
 	"waybill/internal/platform/groupcommit"
+	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/admission"
+	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/fetch"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/lineage"
@@ -94,6 +96,10 @@ type Config struct {
 	// program must then call that method about once a second.
 	DetectLostCommits bool
 
+	// ManualDispatch stops the workers from releasing parked work in the background. The program must then
+	// call [Outbox.Dispatch]. It is meant for tests.
+	ManualDispatch bool
+
 	// Objects stores documents outside Postgres; default none.
 	Objects document.ObjectStore
 
@@ -136,12 +142,14 @@ type Outbox struct {
 
 	admission  *admission.Controller
 	accepting  *groupcommit.Batcher[acceptItem, Answer]
+	admitting  *groupcommit.Batcher[admitItem, admitted]
 	claiming   *groupcommit.Batcher[claimItem, claimed]
 	completing *groupcommit.Batcher[completeItem, completion]
 	answering  *groupcommit.Batcher[uuid.UUID, Answer]
 	hub        *waiters.Hub[Answer]
 	lineage    *lineage.Monitor
-	trackers   sync.Map               // from carrier name to *accountstate.Tracker
+	dispatcher *dispatch.Dispatcher
+	faults     accountstate.Recorder
 	searching  atomic.Bool            // set by NewSearcher
 	changes    *admission.ConnLimiter // of their own: a list may take seconds
 }
@@ -172,6 +180,12 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	o.completer = completer{txn: o.txn, river: inserter, keyTTL: cfg.KeyTTL}
 	o.settlements = settle.Service{Txn: o.txn, River: inserter, Conns: o.changes, Complete: o.completer.completeSettlement}
 	o.accepting = groupcommit.New(ctx, o.batch("accept"), o.acceptor.acceptAdmitted)
+	o.faults = accountstate.Recorder{Store: o.Accounts(), PauseAfter: cfg.PauseAfterUnreadable}
+	o.dispatcher = dispatch.New(ctx, dispatch.Config{
+		Txn: o.txn, River: inserter, Batch: o.batch("account"), Faults: o.faults, Logger: cfg.Logger, Now: cfg.Now,
+		Refresh: cfg.AccountRefresh, Suspended: o.lineage.Lost, Manual: cfg.ManualDispatch,
+	})
+	o.admitting = groupcommit.New(ctx, o.batch("admit"), o.admitAll)
 	o.claiming = groupcommit.New(ctx, o.batch("claim"), o.claimAll)
 	completing := o.batch("complete")
 	completing.MaxWeight = maxDocumentBytes
@@ -188,6 +202,7 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	cfg.Metrics.watchAdmission(o.admission)
 	cfg.Metrics.watchQueues(map[string]func() int{
 		"accept":   o.accepting.Depth,
+		"admit":    o.admitting.Depth,
 		"claim":    o.claiming.Depth,
 		"complete": o.completing.Depth,
 		"answer":   o.answering.Depth,
@@ -200,8 +215,10 @@ func (o *Outbox) Close(ctx context.Context) error {
 	o.hub.Close()
 	return errors.Join(
 		o.accepting.Close(ctx),
+		o.admitting.Close(ctx),
 		o.claiming.Close(ctx),
 		o.completing.Close(ctx),
+		o.dispatcher.Close(ctx),
 		o.documents.Close(ctx),
 		o.answering.Close(ctx),
 	)

@@ -22,6 +22,7 @@ import (
 	"go.uber.org/zap/zaptest"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/dispatch"
 	"waybill/test/testdb"
 )
 
@@ -63,6 +64,7 @@ func setupOn(t *testing.T, db *pgxpool.Pool, fake *fakeCarrier, options ...optio
 		// On a machine that does much else at once nothing is quick, and it is no matter here.
 		AcceptWait:     time.Minute,
 		AccountRefresh: time.Nanosecond,
+		ManualDispatch: true,
 		Logger:         zaptest.NewLogger(t),
 		Metrics:        NewMetrics(prometheus.NewRegistry()),
 		Now:            time.Now,
@@ -122,9 +124,13 @@ func (b *testBundle) accepted() (Submission, uuid.UUID) {
 	return s, a.IntentID
 }
 
-// work runs one attempt and returns what River is told.
+// work runs one attempt and returns what River is told. A parked intent first gets a round of the dispatcher.
 func (b *testBundle) work(id uuid.UUID) error {
 	b.t.Helper()
+	var parked bool
+	if b.db.QueryRow(b.t.Context(), `SELECT true FROM dispatch_tickets WHERE work_id = $1`, id).Scan(&parked) == nil {
+		require.NoError(b.t, b.box.Dispatch(b.t.Context()))
+	}
 	return b.buyer.Work(b.t.Context(), jobOf(b.t.Context(), b.db, id))
 }
 
@@ -213,7 +219,11 @@ func (b *testBundle) age(id uuid.UUID, by time.Duration) {
 			last_lookup_at = last_lookup_at - $2::interval,
 			not_before = not_before - $2::interval
 		WHERE intent_id = $1`, id, by.String())
-	b.exec(`UPDATE carrier_accounts SET throttled_until = throttled_until - $1::interval, trial_at = trial_at - $1::interval`, by.String())
+	b.exec(`UPDATE carrier_accounts SET 
+		throttled_at = throttled_at - $1::interval, throttled_until = throttled_until - $1::interval, trial_at = trial_at - $1::interval`, by.String())
+	b.exec(`
+		UPDATE dispatch_accounts SET memory = jsonb_set(memory, '{trial_at}', to_jsonb((memory ->> 'trial_at')::timestamptz - $1::interval))
+		WHERE memory ->> 'trial_at' > '2'`, by.String())
 }
 
 // batches is how many flushes a step has begun.
@@ -229,5 +239,10 @@ func value(c prometheus.Collector) float64 { return testutil.ToFloat64(c) }
 func itoa(n int64) string { return strconv.FormatInt(n, 10) }
 
 func (o *Outbox) claim(ctx context.Context, id uuid.UUID, account carrier.Carrier) (claimed, error) {
-	return o.claimLease(ctx, id, account, false)
+	return o.claimLease(ctx, id, fullPass(account))
+}
+
+// fullPass allows any step at an account.
+func fullPass(account carrier.Carrier) *pass {
+	return &pass{account: Account{Carrier: account}, permit: &dispatch.Permit{Purchase: true}}
 }

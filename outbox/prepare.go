@@ -20,8 +20,9 @@ func (a *attempt) prepared(ctx context.Context, ship carrier.Shipment, looked ma
 	if !twoSteps || a.order.remoteID != "" {
 		return carrier.Preparation{RemoteID: a.order.remoteID}, nil
 	}
+	ctx, err := a.reserve(ctx)
 	limit := min(a.timeLeft()-a.account.Timeout, a.account.Timeout)
-	if limit <= 0 {
+	if err != nil || limit <= 0 {
 		unsent := a.unprepared(looked, leaseTooShort)
 		return carrier.Preparation{}, &unsent
 	}
@@ -41,8 +42,7 @@ func (a *attempt) prepared(ctx context.Context, ship carrier.Shipment, looked ma
 // refusedUnsent ends an attempt that was refused before its purchase call, with no call open.
 func (a *attempt) refusedUnsent(refusal carrier.Result, looked machine.Conclusion) machine.Conclusion {
 	refusal.Unreadable = nil // Nothing can have been charged.
-	a.result = refusal
-	a.done(health(refusal))
+	a.report.Result = refusal
 	before := a.before
 	before.OpenCalls = 0
 	concl := machine.ConcludeCall(before, refusal, a.account.Carrier.Capabilities(), a.outbox.cfg.Policy)
@@ -52,27 +52,22 @@ func (a *attempt) refusedUnsent(refusal carrier.Result, looked machine.Conclusio
 	return concl
 }
 
-// quoteOverLimit checks the price limit against a quote. Without a quote the purchase goes ahead, and
-// a label above the limit is voided.
+// quoteOverLimit gets a quote if the order's price limit or the account's spend limit needs one, and
+// checks the former. Without a quote the purchase goes ahead, and a label above the limit is voided.
 func (a *attempt) quoteOverLimit(ctx context.Context, ship carrier.Shipment) (carrier.Result, bool) {
 	rater, ok := a.account.Carrier.(carrier.Rater)
 	limit := min(a.timeLeft()-a.account.Timeout, a.account.Timeout) / 2
-	if !ok || ship.MaxCostCents == nil || limit <= 0 {
+	if !ok || ship.MaxCostCents == nil && !a.pass.unpriced() || limit <= 0 {
 		return carrier.Result{}, false
 	}
-	rates, err := a.outbox.quote(ctx, a.account, rater, ship, limit)
+	rates, err := quote(ctx, a.pass.permit, rater, ship, limit, limit)
 	price, quoted := priceOf(rates, ship.Service)
-	refusal := carrier.Result{Outcome: carrier.Rejected, Code: carrier.CodeOverPrice, Message: machine.OverPriceMessage(price)}
-	return refusal, err == nil && quoted && price.Cents > *ship.MaxCostCents
-}
-
-// health is the outcome that the circuit breaker sees. Problems with one order must not block all
-// others.
-func health(res carrier.Result) carrier.Outcome {
-	if res.AboutOrder || res.Code == carrier.CodeOverPrice || res.Code == carrier.CodePaidButFailed {
-		return carrier.Rejected
+	if err != nil || !quoted {
+		return carrier.Result{}, false
 	}
-	return res.Outcome
+	a.report.Quote = price.Cents
+	refusal := carrier.Result{Outcome: carrier.Rejected, Code: carrier.CodeOverPrice, Message: machine.OverPriceMessage(price)}
+	return refusal, ship.MaxCostCents != nil && price.Cents > *ship.MaxCostCents
 }
 
 // unprepared ends an attempt that did not reach its call, keeping the result of its lookup.
@@ -88,14 +83,15 @@ func (a *attempt) unprepared(looked machine.Conclusion, why string) machine.Conc
 
 // Why a call was not begun, as it is logged.
 const (
-	leaseTooShort = "call not begun: the lease does not cover it any more"
-	leaseGone     = "call not begun: the lease was gone, or a label known, before the call could be journalled"
-	keyTooOld     = "call not begun: the carrier may have forgotten the key by now"
+	leaseTooShort  = "call not begun: the lease does not cover it any more"
+	leaseGone      = "call not begun: the lease was gone, or a label known, before the call could be journalled"
+	keyTooOld      = "call not begun: the carrier may have forgotten the key by now"
+	noSlot         = "call not begun: the request limit left no slot within the lease"
+	deadlinePassed = "call not begun: buy_by has passed"
 )
 
 // notBegun ends an attempt that has sent no purchase.
 func (a *attempt) notBegun(why string) machine.Conclusion {
-	a.done("")
 	a.logger.Warn(why, zap.Duration("left", a.timeLeft()),
 		zap.Duration("took", a.outbox.cfg.Now().Sub(a.began)), zap.Int("times_before", a.before.Unbegun))
 	return machine.ConcludeNotBegun()

@@ -30,7 +30,7 @@ func queueReadIntents(batch *pgx.Batch, ids []uuid.UUID, asked time.Time, rows m
 	batch.Queue(`
 		SELECT
 			`+query.ParcelColumns+`,
-			i.request_format, i.choices, coalesce(i.trace_parent, ''), k.cancelled, i.buy_by,
+			i.priority, i.request_format, i.choices, coalesce(i.trace_parent, ''), k.cancelled, i.buy_by,
 			i.written_off, i.unreadable, i.streak_response, i.streak_count,
 			i.intent_id, i.caller_id, i.idem_key, i.state, coalesce(i.settled_by, ''),
 			i.calls, i.open_calls, i.deferrals, i.unbegun, i.empty_lookups, i.failed_lookups,
@@ -53,6 +53,12 @@ func queueReadIntents(batch *pgx.Batch, ids []uuid.UUID, asked time.Time, rows m
 	).Query(func(r pgx.Rows) error { return readClaimRows(r, asked, rows) })
 }
 
+// queueReadLost reads whether the database may have lost commits.
+func queueReadLost(batch *pgx.Batch, lost *bool) {
+	batch.Queue(`SELECT EXISTS (SELECT FROM database_lineage WHERE lost_reason <> '')`).
+		QueryRow(func(row pgx.Row) error { return row.Scan(lost) })
+}
+
 func readClaimRows(r pgx.Rows, asked time.Time, into map[uuid.UUID]claimRow) error {
 	for r.Next() {
 		var (
@@ -64,7 +70,7 @@ func readClaimRows(r pgx.Rows, asked time.Time, into map[uuid.UUID]claimRow) err
 			callToken, leaseToken *uuid.UUID
 		)
 		if err := r.Scan(append(query.ParcelTargets(&c.order.parcel),
-			&c.order.format, &c.order.choices, &c.order.traceParent, &c.progress.Cancelled, &buyBy,
+			&c.order.class, &c.order.format, &c.order.choices, &c.order.traceParent, &c.progress.Cancelled, &buyBy,
 			&c.progress.WrittenOff, &c.progress.Unreadable, &c.progress.Streak.Response, &c.progress.Streak.Count,
 			&id, &c.owner.caller, &c.owner.key, &c.progress.State, &c.settledBy,
 			&c.progress.Calls, &c.progress.OpenCalls, &c.progress.Deferrals, &c.progress.Unbegun,
@@ -84,7 +90,7 @@ func readClaimRows(r pgx.Rows, asked time.Time, into map[uuid.UUID]claimRow) err
 		c.callToken, c.leaseToken = deref(callToken), deref(leaseToken)
 		c.progress.BuyBy = deref(buyBy)
 		if all := c.order.choices; all != nil {
-			c.progress.HasFallback, c.progress.Unranked = all.Current+1 < len(all.List), all.Unranked
+			c.progress.HasFallback, c.progress.Unranked = all.hasFallback(), all.Unranked
 		}
 		into[id] = c
 	}

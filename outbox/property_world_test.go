@@ -220,7 +220,7 @@ func (w *world) stall(id uuid.UUID) {
 		sendable: began.Add(w.box.cfg.Lease + slept),
 		attempt: &attempt{
 			Buyer: w.buyer, account: w.buyer.accounts["sim"], claimed: c,
-			logger: zap.NewNop(), done: func(carrier.Outcome) {},
+			logger: zap.NewNop(), pass: fullPass(nil),
 		},
 	})
 }

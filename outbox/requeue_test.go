@@ -280,7 +280,8 @@ func TestShareOfWorkers(t *testing.T) {
 		b.carrier.mu.Lock()
 		b.carrier.onCall = nil
 		b.carrier.mu.Unlock()
-		require.Zero(t, requireSnooze(t, work(second)))
+		requireSnooze(t, work(second))
+		require.NoError(t, b.box.Dispatch(t.Context()))
 		require.Equal(t, "labels-sim", queueOf(second))
 		require.NoError(t, work(second))
 	}

@@ -164,7 +164,8 @@ func queueLabels(batch *pgx.Batch, items []completeItem) {
 	).Exec(txn.Exactly("storing labels", len(items)))
 }
 
-// queueStats adds final intents to the hourly totals, from which the daily spend is computed.
+// queueStats adds final intents to the totals from which the daily spend is computed. They are kept by
+// the quarter of an hour, because every time zone's midnight begins one.
 func queueStats(batch *pgx.Batch, items []completeItem) {
 	type group struct{ carrier, currency string }
 	type total struct {
@@ -192,7 +193,7 @@ func queueStats(batch *pgx.Batch, items []completeItem) {
 	for g, t := range totals {
 		batch.Queue(`
 			INSERT INTO purchase_stats AS s (hour, carrier, currency, backend, purchased, unsuccessful, cost_cents, seconds_to_label)
-			VALUES (date_trunc('hour', now(), 'UTC'), $1, $2, pg_backend_pid(), $3, $4, $5, $6)
+			VALUES (date_bin('15 minutes', now(), 'epoch'), $1, $2, pg_backend_pid(), $3, $4, $5, $6)
 			ON CONFLICT (hour, carrier, currency, backend) DO UPDATE
 			SET purchased = s.purchased + $3, unsuccessful = s.unsuccessful + $4,
 				cost_cents = s.cost_cents + $5, seconds_to_label = s.seconds_to_label + $6`,

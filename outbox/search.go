@@ -19,7 +19,7 @@ type Searcher = search.Searcher
 // blind carrier goes straight to manual review.
 func (o *Outbox) NewSearcher(accounts map[string]Account) *Searcher {
 	o.searching.Store(true)
-	// Lost responses open the circuit breaker, so searches must not wait for it.
+	// Lost responses may close a program's own gate, so searches must not wait for it.
 	ungated := maps.Clone(accounts)
 	for name, a := range ungated {
 		a.Gate = nil

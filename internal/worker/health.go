@@ -9,8 +9,8 @@ import (
 type standing struct {
 	Status string `json:"status"`
 
-	// Breakers is each carrier's circuit breaker: closed, half-open or open. One that is open makes a
-	// worker no less ready: there are other carriers, and only a call can find out that this one is back.
+	// Breakers says for each carrier whether it sells (closed), is down (open) or is due a trial purchase
+	// (half-open). A carrier that is down does not make the worker less ready.
 	Breakers map[string]string `json:"breakers,omitzero"`
 }
 
@@ -34,9 +34,16 @@ func (w *worker) health() http.Handler {
 }
 
 func (w *worker) breakers() map[string]string {
-	states := make(map[string]string, len(w.gates))
-	for name, g := range w.gates {
-		states[name] = g.breaker.State().String()
+	states := make(map[string]string, len(w.accounts))
+	for name := range w.accounts {
+		switch down, trial := w.outbox.CarrierDown(name); {
+		case trial:
+			states[name] = "half-open"
+		case down:
+			states[name] = "open"
+		default:
+			states[name] = "closed"
+		}
 	}
 	return states
 }

@@ -11,12 +11,17 @@ import (
 
 // Housekeeping runs in every worker, each task in a loop of its own, whether or not there is traffic.
 const (
-	// ringEvery bounds how long an expired lease or a lost job goes unnoticed, unless there is a backlog: the ringer
-	// reads all of it, and of a large one it would take a processor from those who work it off. So it rests for
-	// ringRest times as long as it took, but ringSeldom at most.
-	ringEvery  = 2 * time.Second
-	ringRest   = 20
-	ringSeldom = 15 * time.Second
+	// requeueEvery bounds how long an expired lease or a lost job goes unnoticed.
+	requeueEvery = 2 * time.Second
+
+	// The search for lost jobs reads the whole backlog. So that it does not slow the workers down, it rests
+	// for requeueRest times as long as it took, up to requeueSeldom.
+	requeueRest   = 20
+	requeueSeldom = 15 * time.Second
+
+	// Tasks that read all parked orders also rest for so long per order, so that those cost almost nothing.
+	requeuePerParked = time.Millisecond
+	gaugePerParked   = 300 * time.Microsecond
 
 	// sweepEvery is how often expired keys are looked for; while there are more, there is no pause.
 	sweepEvery = 5 * time.Second
@@ -35,18 +40,22 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 	loop := func(name string, every time.Duration, task func(context.Context) error) {
 		start(name, pace{every: every}, task)
 	}
-	start("ring", pace{every: ringEvery, rest: ringRest, seldom: ringSeldom}, func(ctx context.Context) error {
-		n, err := o.RequeueOrphans(ctx)
-		if n > 0 {
-			logger.Info("requeued work that had no live job", zap.Int("jobs", n))
+	requeue := func(task func(context.Context) (int, error)) func(context.Context) error {
+		return func(ctx context.Context) error {
+			n, err := task(ctx)
+			if n > 0 {
+				logger.Info("requeued work that had no live job", zap.Int("jobs", n))
+			}
+			return err
 		}
-		return err
-	})
+	}
+	loop("revive", requeueEvery, requeue(o.ReviveJobs))
+	start("ring", pace{every: requeueEvery, rest: requeueRest, seldom: requeueSeldom, perParked: requeuePerParked}, requeue(o.RequeueOrphans))
 	loop("check commits", time.Second, o.CheckCommits)
 	loop("enqueue searches", time.Second, o.EnqueueSearches)
 	loop("sweep", sweepEvery, drain(o.SweepKeys))
-	loop("gauge", gaugeEvery, o.Gauge)
-	loop("ring for events", ringEvery, o.RequeueEvents)
+	start("gauge", pace{every: gaugeEvery, perParked: gaugePerParked}, o.Gauge)
+	loop("ring for events", requeueEvery, o.RequeueEvents)
 	loop("sweep events", sweepEvery, s.Sweep)
 	loop("gauge events", gaugeEvery, s.Gauge)
 	loop("sweep statistics", time.Hour, o.SweepStats)
@@ -86,7 +95,13 @@ type pace struct {
 	every  time.Duration
 	rest   int
 	seldom time.Duration
+
+	// perParked is the least rest for each parked order, counting up to maxParked.
+	perParked time.Duration
 }
+
+// maxParked keeps the gauges within a minute of the truth however large the backlog is.
+const maxParked = 150_000
 
 // after is how long the next turn is away, of a task that took so long.
 func (p pace) after(took time.Duration) time.Duration {
@@ -99,7 +114,7 @@ func (w *worker) repeat(ctx context.Context, logger *zap.Logger, p pace, task fu
 	for {
 		began := w.now()
 		err := task(ctx)
-		pause := p.after(w.now().Sub(began))
+		pause := max(p.after(w.now().Sub(began)), p.perParked*time.Duration(min(w.outbox.Parked(), maxParked)))
 		if err != nil && ctx.Err() == nil {
 			logger.Warn("housekeeping will be tried again", zap.Error(err))
 			pause = p.every // It has waited for the database, not worked it.

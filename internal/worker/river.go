@@ -58,7 +58,7 @@ const (
 	fetchCooldown = 45 * time.Millisecond
 	fetchPoll     = 50 * time.Millisecond
 
-	// asidePoll is how often a carrier's own queue is looked into: what is there has waited already.
+	// asidePoll is how often the queue of webhooks is polled.
 	asidePoll = 100 * time.Millisecond
 
 	// endpointsAtOnce is how many endpoints a worker sends events to at the same time. One that hangs holds one
@@ -128,8 +128,8 @@ func (s riverSettings) queues() map[string]river.QueueConfig {
 	for _, name := range s.carriers {
 		queues[outbox.Queue(name)] = river.QueueConfig{
 			MaxWorkers:        max(1, s.maxWorkers-share, s.maxWorkers/2), // Every label may need a download.
-			FetchCooldown:     asidePoll,
-			FetchPollInterval: asidePoll,
+			FetchCooldown:     fetchCooldown,
+			FetchPollInterval: fetchPoll,
 		}
 	}
 	return queues

@@ -1,4 +1,4 @@
-// Package worker runs the River client, the account gates and periodic maintenance.
+// Package worker runs the River client and periodic maintenance.
 package worker
 
 import (
@@ -40,7 +40,6 @@ type worker struct {
 	objects         document.ObjectStore
 	outbox          *outbox.Outbox
 	accounts        map[string]outbox.Account
-	gates           map[string]*gate
 	longestLease    time.Duration
 	keyring         *webhook.Keyring
 	sender          *webhook.Sender
@@ -112,7 +111,7 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog) (err error
 		return err
 	}
 	for _, name := range carriers.Names() {
-		if err := w.outbox.Accounts().Register(ctx, name, carriers.Settings(name).DailySpendLimitCents); err != nil {
+		if err := w.register(ctx, name, carriers.Settings(name)); err != nil {
 			return fmt.Errorf("registering account %s: %w", name, err)
 		}
 	}
@@ -134,24 +133,37 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog) (err error
 	return err
 }
 
+// register stores an account's spend limit, and exports whether its carrier is down.
+func (w *worker) register(ctx context.Context, name string, s catalog.Settings) error {
+	w.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name:        "waybill_breaker_open",
+		Help:        "1 while the carrier is down: its latest ten purchases have failed.",
+		ConstLabels: prometheus.Labels{"carrier": name},
+	}, func() float64 {
+		if down, _ := w.outbox.CarrierDown(name); down {
+			return 1
+		}
+		return 0
+	}))
+	if err := w.outbox.Accounts().Register(ctx, name, s.DailySpendLimitCents); err != nil {
+		return err
+	}
+	return w.outbox.Accounts().SetLimitTimeZone(ctx, name, s.SpendTimeZone)
+}
+
 // addAccounts makes an account of each configured carrier, and returns the leases that differ.
 func (w *worker) addAccounts(carriers *catalog.Catalog) map[string]time.Duration {
-	open := prometheus.NewGaugeVec(prometheus.GaugeOpts{
-		Name: "waybill_breaker_open",
-		Help: "1 while the carrier's circuit breaker is open.",
-	}, []string{"carrier"})
-	w.registry.MustRegister(open)
 	w.accounts = make(map[string]outbox.Account)
-	w.gates = make(map[string]*gate)
 	leases := make(map[string]time.Duration)
 	w.longestLease = w.settings.Lease
 	for _, name := range carriers.Names() {
 		c, _ := carriers.Carrier(name)
 		own := carriers.Settings(name)
-		w.gates[name] = newGate(name, own.RatePerSecond, open.WithLabelValues(name), w.now)
 		account := outbox.Account{
-			Carrier: c, Timeout: w.settings.CarrierTimeout, Gate: w.gates[name],
-			Share: shareOf(w.settings.MaxWorkers, len(carriers.Names())), RequestsPerMinute: own.RequestsPerMinute,
+			Carrier: c, Timeout: w.settings.CarrierTimeout, RequestsPerMinute: own.RequestsPerMinute, RatePerSecond: own.RatePerSecond,
+		}
+		if n := len(carriers.Names()); n > 1 {
+			account.Share = shareOf(w.settings.MaxWorkers, n)
 		}
 		if own.Timeout > 0 {
 			account.Timeout = own.Timeout

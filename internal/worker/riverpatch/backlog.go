@@ -14,7 +14,7 @@ import (
 )
 
 // cacheTTL is the longest that a secondary queue is assumed to be empty.
-const cacheTTL = 100 * time.Millisecond
+const cacheTTL = 60 * time.Millisecond
 
 // backlog caches which queues have jobs. One read-only query replaces a locking fetch per queue, of
 // which an idle worker with ten carriers would send 100 per second.

@@ -1,5 +1,5 @@
-// Package accountstate keeps the state of carrier accounts that all workers share: faults, pauses,
-// the request rate and the day's spend.
+// Package accountstate keeps the state of carrier accounts that all workers share: faults, pauses
+// and the day's spend.
 package accountstate
 
 import (
@@ -30,16 +30,10 @@ const (
 // States lists all states.
 var States = []State{Active, Throttled, OutOfFunds, BadCredentials, Paused, SpendLimit}
 
-// spentSQL is what account a has been charged since midnight UTC. Voids are not deducted.
-const spentSQL = `(
-	SELECT coalesce(sum(s.cost_cents), 0)::bigint FROM purchase_stats AS s
-	WHERE s.carrier = a.carrier AND s.hour >= date_trunc('day', now(), 'UTC')
-)`
-
 // StateSQL computes the State of a row a of carrier_accounts.
 const StateSQL = `CASE
 	WHEN a.paused_by IS NOT NULL THEN 'paused'
-	WHEN a.daily_limit_cents > 0 AND ` + spentSQL + ` >= a.daily_limit_cents THEN 'spend_limit'
+	WHEN a.daily_limit_cents > 0 AND ` + ChargedSQL + ` >= a.daily_limit_cents THEN 'spend_limit'
 	WHEN a.fault IS NOT NULL THEN a.fault
 	WHEN a.throttled_until > now() THEN 'throttled'
 	ELSE 'active'
@@ -102,7 +96,7 @@ func (s Store) List(ctx context.Context) ([]Status, error) {
 		SELECT
 			a.carrier, `+StateSQL+`, a.fault_code, coalesce(a.paused_by, ''), a.pause_reason,
 			coalesce(a.paused_at, a.fault_at), CASE WHEN a.throttled_until > now() THEN a.throttled_until END,
-			`+spentSQL+`, a.daily_limit_cents, 0, a.limit_time_zone
+			`+spentSQL+`, a.daily_limit_cents, least(`+doubtSQL+` + `+InFlightSQL+`, a.daily_limit_cents), a.limit_time_zone
 		FROM carrier_accounts AS a
 		ORDER BY a.carrier`)
 	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Status])
@@ -122,7 +116,8 @@ func (s Store) Pause(ctx context.Context, name, actor, reason string) error {
 func (s Store) Resume(ctx context.Context, name, actor, reason string) error {
 	return s.audited(ctx, "account.resume", name, actor, reason, `
 		UPDATE carrier_accounts
-		SET paused_by = NULL, paused_at = NULL, pause_reason = '', unreadable_run = 0, throttled_until = NULL, `+clearFault+`
+		SET paused_by = NULL, paused_at = NULL, pause_reason = '', unreadable_run = 0, throttled_until = NULL, throttled_at = NULL,
+			`+clearFault+`
 		WHERE carrier = $1 AND (paused_by IS NOT NULL OR fault IS NOT NULL OR throttled_until > now())`)
 }
 

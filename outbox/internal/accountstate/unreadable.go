@@ -43,10 +43,10 @@ func (s Store) UnreadableResponses(ctx context.Context, name string, limit int) 
 
 // recordUnreadable stores the response and pauses the account after a run of successes that could
 // not be read, each of which was probably charged.
-func (t *Tracker) recordUnreadable(ctx context.Context, intentID uuid.UUID, res carrier.Result) error {
-	r := res.Unreadable
-	excerpt := strings.ToValidUTF8(r.Excerpt[:min(len(r.Excerpt), carrier.MaxExcerpt)], "")
-	_, err := t.store.exec(ctx, `
+func (r Recorder) recordUnreadable(ctx context.Context, name string, intentID uuid.UUID, res carrier.Result) error {
+	response := res.Unreadable
+	excerpt := strings.ToValidUTF8(response.Excerpt[:min(len(response.Excerpt), carrier.MaxExcerpt)], "")
+	_, err := r.Store.exec(ctx, `
 		WITH trimmed AS (
 			DELETE FROM unreadable_responses
 			WHERE carrier = $1 AND response_id <= (
@@ -56,21 +56,21 @@ func (t *Tracker) recordUnreadable(ctx context.Context, intentID uuid.UUID, res 
 		)
 		INSERT INTO unreadable_responses (carrier, intent_id, code, status, content_type, excerpt)
 		VALUES ($1, $2, $3, $4, $5, $6)`,
-		t.cfg.Name, intentID, res.Code, r.Status, carrier.Sanitise(r.ContentType),
+		name, intentID, res.Code, response.Status, carrier.Sanitise(response.ContentType),
 		strings.ReplaceAll(excerpt, "\x00", ""), keptResponses-1)
-	if r.Status/100 != 2 {
+	if response.Status/100 != 2 {
 		return err
 	}
-	long, countErr := t.store.exec(ctx, `
+	long, countErr := r.Store.exec(ctx, `
 		WITH counted AS (
 			INSERT INTO carrier_accounts AS a (carrier, unreadable_run) VALUES ($1, 1)
 			ON CONFLICT (carrier) DO UPDATE SET unreadable_run = a.unreadable_run + 1
 			RETURNING unreadable_run
 		)
-		SELECT FROM counted WHERE unreadable_run >= $2`, t.cfg.Name, t.cfg.PauseAfter)
+		SELECT FROM counted WHERE unreadable_run >= $2`, name, r.PauseAfter)
 	if !long {
 		return errors.Join(err, countErr)
 	}
-	return errors.Join(err, t.store.Pause(ctx, t.cfg.Name, SystemActor,
-		fmt.Sprintf("%d consecutive success responses could not be read", t.cfg.PauseAfter)))
+	return errors.Join(err, r.Store.Pause(ctx, name, SystemActor,
+		fmt.Sprintf("%d consecutive success responses could not be read", r.PauseAfter)))
 }

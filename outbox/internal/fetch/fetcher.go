@@ -16,6 +16,7 @@ import (
 	"waybill/document"
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/tracing"
+	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/labelid"
 	"waybill/outbox/internal/labeljob"
@@ -39,7 +40,7 @@ func NewFetcher(store *Store, cfg labeljob.Config) *Fetcher { return &Fetcher{st
 
 // NextRetry backs off exponentially, but only up to a minute, because a parcel is waiting.
 func (f *Fetcher) NextRetry(job *river.Job[jobs.FetchDocument]) time.Time {
-	return f.cfg.RetryAt(job.Attempt, time.Minute)
+	return f.cfg.RetryAt(labeljob.Attempt(job.JobRow, job.Args.Resumed), time.Minute)
 }
 
 // Work fetches and stores the label's document or, once that is stored, its forms.
@@ -52,7 +53,10 @@ func (f *Fetcher) Work(ctx context.Context, job *river.Job[jobs.FetchDocument]) 
 	if p.obsolete { // Checked before Admit, because a removed account may never return.
 		return f.giveUp(ctx, job.Args)
 	}
-	ctx, permit, err := f.cfg.Admit(ctx, id, job.Args.Carrier, p.account)
+	ctx, permit, err := f.cfg.Admit(ctx, labeljob.Request{
+		Job: job.JobRow, Resumed: job.Args.Resumed, Kind: job.Args.Kind(), ID: id, Carrier: job.Args.Carrier, Account: p.account,
+		Class: p.class, Caller: p.caller, Since: p.orderedAt, Patience: labeljob.Recheck,
+	})
 	if err != nil {
 		return err
 	}
@@ -107,6 +111,11 @@ type pending struct {
 	account, traceParent string
 	request              carrier.DocumentRequest
 
+	// A label is of no use without its document, so the download takes its order's place.
+	class     policy.Class
+	caller    string
+	orderedAt time.Time
+
 	obsolete  bool // The download should be abandoned.
 	printable bool // The label's own document is stored.
 	formsDue  bool
@@ -124,12 +133,13 @@ func (f *Fetcher) load(ctx context.Context, labelID uuid.UUID) (*pending, error)
 			i.finished_at < now() - make_interval(secs => $2)
 				-- A reused id would return another parcel's document.
 				OR `+labelid.LatestSale+` < now() - make_interval(secs => $3)
-				OR l.discarded IS NOT NULL AND l.void_state = 'voided'
+				OR l.discarded IS NOT NULL AND l.void_state = 'voided',
+			i.priority, i.caller_id, i.created_at
 		FROM labels AS l
 		JOIN label_intents AS i USING (intent_id)
 		WHERE l.label_id = $1 AND l.document_state = 'due'`, labelID, RetryFor.Seconds(), labelid.UniqueFor.Seconds()).Scan(
 		&p.account, &p.request.LabelID, &p.request.TrackingNo, &p.request.CarrierKey, &p.request.Format,
-		&p.printable, &p.formsDue, &p.traceParent, &p.obsolete)
+		&p.printable, &p.formsDue, &p.traceParent, &p.obsolete, &p.class, &p.caller, &p.orderedAt)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}

@@ -49,14 +49,15 @@ func Logger(logger *zap.Logger) *slog.Logger {
 
 // Insert enqueues jobs in the caller's transaction.
 func Insert[T river.JobArgs](ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], jobs []T) error {
+	return InsertParams(ctx, tx, client, txn.Column(jobs, func(job *T) river.InsertManyParams { return river.InsertManyParams{Args: *job} }))
+}
+
+// InsertParams is Insert for jobs with their own queue or priority.
+func InsertParams(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], jobs []river.InsertManyParams) error {
 	if len(jobs) == 0 {
 		return nil
 	}
-	params := make([]river.InsertManyParams, len(jobs))
-	for i, job := range jobs {
-		params[i] = river.InsertManyParams{Args: job}
-	}
-	if _, err := client.InsertManyTx(ctx, tx, params); err != nil {
+	if _, err := client.InsertManyTx(ctx, tx, jobs); err != nil {
 		return fmt.Errorf("inserting %d jobs: %w", len(jobs), err)
 	}
 	return nil
@@ -68,14 +69,4 @@ func QueueDelete(batch *pgx.Batch, ids []int64) {
 	if len(ids) > 0 {
 		batch.Queue(`DELETE FROM river_job WHERE id = ANY ($1)`, ids)
 	}
-}
-
-// Move puts a running job in another queue, where it is fetched after it snoozes.
-func Move(ctx context.Context, db *pgxpool.Pool, id int64, queue string) error {
-	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
-	defer cancel()
-	if _, err := db.Exec(ctx, `UPDATE river_job SET queue = $2 WHERE id = $1`, id, queue); err != nil {
-		return fmt.Errorf("moving job %d to queue %s: %w", id, queue, err)
-	}
-	return nil
 }

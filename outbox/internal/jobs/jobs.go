@@ -12,7 +12,7 @@ import (
 	"github.com/riverqueue/river/rivertype"
 )
 
-// Queue returns a carrier's own queue, for its documents, voids and overflow purchases.
+// Queue returns a carrier's own queue, for its documents, voids and released purchases.
 func Queue(carrierName string) string {
 	if !queueName.MatchString(carrierName) {
 		return SharedQueue
@@ -29,12 +29,40 @@ const SharedQueue = "labels"
 // maxJobAttempts is never reached in practice: the intent's own counters decide when to stop.
 const maxJobAttempts = 10_000
 
+// Resumed is what a job carries over from being parked.
+type Resumed struct {
+	// Retries counts the failed attempts of the work's earlier jobs.
+	Retries int `json:"retries,omitzero"`
+
+	// Permit is true if the dispatcher has granted the job a share of its account's budgets.
+	Permit bool `json:"permit,omitzero"`
+}
+
+// Kinds lists the kinds of job that call a carrier, and so can be parked.
+var Kinds = []string{BuyLabel{}.Kind(), FetchDocument{}.Kind(), VoidLabel{}.Kind(), SearchLabel{}.Kind()}
+
+// Resume returns the job of parked work. The kind must be one of Kinds.
+func Resume(kind string, id uuid.UUID, carrierName string, r Resumed) river.JobArgs {
+	switch kind {
+	case FetchDocument{}.Kind():
+		return FetchDocument{LabelID: id, Carrier: carrierName, Resumed: r}
+	case VoidLabel{}.Kind():
+		return VoidLabel{LabelID: id, Carrier: carrierName, Resumed: r}
+	case SearchLabel{}.Kind():
+		return SearchLabel{IntentID: id, Carrier: carrierName, Resumed: r}
+	default:
+		return BuyLabel{IntentID: id, Carrier: carrierName, Resumed: r}
+	}
+}
+
 // BuyLabel is the job of an unfinished intent.
 type BuyLabel struct {
 	IntentID uuid.UUID `json:"intent_id" river:"unique"`
 
 	// Carrier lets a worker check the account's limits without reading the intent.
 	Carrier string `json:"carrier"`
+
+	Resumed Resumed `json:"resumed,omitzero"`
 }
 
 // Kind implements [river.JobArgs].
@@ -65,6 +93,7 @@ func oneLiveJob(queue string) river.InsertOpts {
 type FetchDocument struct {
 	LabelID uuid.UUID `json:"label_id" river:"unique"`
 	Carrier string    `json:"carrier"`
+	Resumed Resumed   `json:"resumed,omitzero"`
 }
 
 // Kind implements [river.JobArgs].
@@ -77,6 +106,7 @@ func (f FetchDocument) InsertOpts() river.InsertOpts { return oneLiveLabelJob(f.
 type VoidLabel struct {
 	LabelID uuid.UUID `json:"label_id" river:"unique"`
 	Carrier string    `json:"carrier"`
+	Resumed Resumed   `json:"resumed,omitzero"`
 }
 
 // Kind implements [river.JobArgs].
@@ -92,6 +122,7 @@ const SearchQueue = "searches"
 type SearchLabel struct {
 	IntentID uuid.UUID `json:"intent_id" river:"unique"`
 	Carrier  string    `json:"carrier"`
+	Resumed  Resumed   `json:"resumed,omitzero"`
 }
 
 // Kind implements [river.JobArgs].

@@ -23,13 +23,18 @@ var (
 	// updates.
 	purchases = Source{
 		table: "label_intents", id: "intent_id",
-		waiting: `idempotency_keys AS k
+		waiting: `(
+				SELECT caller_id, idem_key FROM idempotency_keys
+				WHERE expires_at IS NULL AND created_at < now() - interval '` + grace + `'
+					AND (locked_until IS NULL OR locked_until <= now())
+				-- Skipping parked orders here saves reading their intents.
+				EXCEPT
+				SELECT caller_id, idem_key FROM dispatch_tickets
+			) AS k
 			CROSS JOIN LATERAL (
 				SELECT * FROM label_intents AS w WHERE w.caller_id = k.caller_id AND w.idem_key = k.idem_key LIMIT 1
 			) AS w
-			WHERE k.expires_at IS NULL AND k.created_at < now() - interval '` + grace + `'
-				AND (k.locked_until IS NULL OR k.locked_until <= now())
-				AND w.settled_by IS DISTINCT FROM 'person'
+			WHERE w.settled_by IS DISTINCT FROM 'person'
 				AND (w.settled_by IS NULL OR NOT EXISTS (
 					SELECT FROM intent_searches AS s WHERE s.intent_id = w.intent_id AND s.calls = w.calls AND s.next_at IS NOT NULL
 				))`,
@@ -108,13 +113,13 @@ func insertMissing[T river.JobArgs](
 	}
 }
 
-// Orphans returns jobs for the oldest rows that have no live job.
+// Orphans returns jobs for the oldest rows that have no live job and are not parked.
 func Orphans[T river.JobArgs](
 	ctx context.Context, tx pgx.Tx, w Source, most int, job func(id uuid.UUID, carrier string) T,
 ) ([]T, error) {
 	// Both sides are large during a backlog. EXCEPT reads each once, whatever the planner estimates.
 	rows, err := tx.Query(ctx, `
-		WITH orphaned AS MATERIALIZED (
+		WITH jobless AS MATERIALIZED (
 			-- As text: what a job names may be no id at all.
 			SELECT w.`+w.id+`::text AS id
 			FROM `+w.waiting+`
@@ -124,10 +129,11 @@ func Orphans[T river.JobArgs](
 			WHERE j.state IN ('available', 'pending', 'retryable', 'running', 'scheduled') AND j.kind = $1
 		)
 		SELECT w.`+w.id+`, w.carrier
-		FROM orphaned
+		FROM jobless
 		CROSS JOIN LATERAL (
-			SELECT * FROM `+w.table+` AS w WHERE w.`+w.id+` = orphaned.id::uuid LIMIT 1
+			SELECT * FROM `+w.table+` AS w WHERE w.`+w.id+` = jobless.id::uuid LIMIT 1
 		) AS w
+		WHERE (SELECT true FROM dispatch_tickets AS t WHERE t.work_id = jobless.id::uuid AND t.kind = $1) IS NULL
 		ORDER BY w.`+w.id+` -- The oldest first: ids grow with time.
 		LIMIT $2`, job(uuid.Nil, "").Kind(), most)
 	if err != nil {

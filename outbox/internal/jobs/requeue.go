@@ -37,7 +37,7 @@ END`
 // unreachable.
 func (r Requeuer) RequeueOrphans(ctx context.Context) (total int, err error) {
 	for _, step := range []func(context.Context) (int, error){
-		r.reviveAbandoned, r.requeueIntents, r.requeueDocuments, r.requeueVoids,
+		r.ReviveAbandoned, r.requeueIntents, r.requeueDocuments, r.requeueVoids,
 	} {
 		n, failed := step(ctx)
 		total, err = total+n, errors.Join(err, failed)
@@ -48,9 +48,9 @@ func (r Requeuer) RequeueOrphans(ctx context.Context) (total int, err error) {
 	return total, err
 }
 
-// reviveAbandoned releases running jobs whose lease has expired, sooner than River's rescuer would.
+// ReviveAbandoned releases running jobs whose lease has expired, sooner than River's rescuer would.
 // The lease fences off the earlier attempt if it is only stalled.
-func (r Requeuer) reviveAbandoned(ctx context.Context) (int, error) {
+func (r Requeuer) ReviveAbandoned(ctx context.Context) (int, error) {
 	var n int
 	err := r.Txn.InTx(ctx, "revive", func(ctx context.Context, tx pgx.Tx) error {
 		tag, err := tx.Exec(ctx, `
@@ -133,7 +133,7 @@ func freeMisdated(ctx context.Context, tx pgx.Tx) (int, error) {
 	return wake(ctx, tx, makeDue, `
 		state IN ('retryable', 'scheduled') AND kind = ANY ($1)
 			AND attempted_at < now() - $2::interval AND scheduled_at > now() + $3::interval`,
-		[]string{BuyLabel{}.Kind(), VoidLabel{}.Kind(), FetchDocument{}.Kind(), SearchLabel{}.Kind()}, unserved, riverAhead)
+		Kinds, unserved, riverAhead)
 }
 
 const makeDue = `state = 'available', scheduled_at = now()`

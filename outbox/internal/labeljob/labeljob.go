@@ -4,24 +4,57 @@ package labeljob
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/riverqueue/river/rivertype"
 	"go.uber.org/zap"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/jobs"
 )
 
 // Config connects a job's worker to its process.
 type Config struct {
-	// Admit asks to send a request to the account that sold a label. The request must use the returned
-	// context. If the job has to wait, the error snoozes it.
-	Admit func(ctx context.Context, id uuid.UUID, carrierName, account string) (context.Context, Permit, error)
+	// Admit asks the dispatcher to send a request. The request must use the returned context. If the job
+	// has to wait, the error is its result.
+	Admit func(context.Context, Request) (context.Context, Permit, error)
 
 	Logger *zap.Logger
 	Now    func() time.Time
 }
+
+// Request is a job that wants to call the account that sold its label.
+type Request struct {
+	Job     *rivertype.JobRow
+	Resumed jobs.Resumed
+	Kind    string
+
+	// ID is the job's label or intent. Account is the carrier's name for the account that was called.
+	ID               uuid.UUID
+	Carrier, Account string
+
+	// Class, Caller and Since are the job's place among those that wait.
+	Class  policy.Class
+	Caller string
+	Since  time.Time
+
+	// Patience is how long the job may be parked before it runs again. If it is not positive, a job that
+	// cannot go at once gets ErrBusy.
+	Patience time.Duration
+}
+
+// ErrBusy means that a job without patience could not go at once.
+var ErrBusy = errors.New("the carrier account is busy")
+
+// Recheck is the patience of a job that must notice when it is obsolete, even if its account never returns.
+const Recheck = time.Hour
+
+// Attempt returns the number of a job's attempt, counting those before it was parked.
+func Attempt(job *rivertype.JobRow, resumed jobs.Resumed) int { return job.Attempt + resumed.Retries }
 
 // Permit allows a job to call a carrier account until Release is called.
 type Permit struct {

@@ -47,8 +47,8 @@ func ConcludeCall(before Progress, res carrier.Result, caps carrier.Capabilities
 		Code: res.Code, Message: res.Message, Label: res.Label,
 	}}
 	unsold := before.OpenCalls == 0 && res.Outcome != carrier.Unknown
-	if before.HasFallback && unsold && (c.Follow != Retry || before.spent()+1 >= callsPerChoice) {
-		return c.failOver()
+	if before.HasFallback && unsold {
+		return c.markChoice(before, res)
 	}
 	return c
 }

@@ -65,8 +65,13 @@ type Conclusion struct {
 	// Renew makes the next call use a new carrier key and a new preparation.
 	Renew bool
 
-	// FailOver moves the intent to its next choice. No call may remain open.
-	FailOver bool
+	// Strike makes the current choice less preferred, and Drop says why it is no longer eligible.
+	Strike bool
+	Drop   Reason
+
+	// Move makes the choice with the index To current. No call may be open.
+	Move bool
+	To   int
 
 	Evidence []Evidence
 
@@ -83,26 +88,15 @@ type Evidence struct {
 	Message string
 	Label   *carrier.Label
 	Actor   string
+	Choice  *Choice
 }
 
-// ConcludeIdle decides about an intent that provably has no label: a withdrawn order ends, and an
-// order whose account is held moves to its next choice. It returns false if neither applies.
+// ConcludeIdle ends a withdrawn order that provably has no label. Otherwise it returns false.
 func ConcludeIdle(p Progress) (Conclusion, bool) {
-	switch {
-	case p.OpenCalls > 0 || p.Sold:
-		return Conclusion{}, false
-	case p.withdrawal() != "":
-		return Conclusion{}.withdraw(p.withdrawal()), true
-	case p.Held && p.HasFallback:
-		return Conclusion{}.failOver(), true
-	default:
+	if p.OpenCalls > 0 || p.Sold || p.withdrawal() == "" {
 		return Conclusion{}, false
 	}
-}
-
-// ConcludeRanked ends an attempt that has sorted the order's choices.
-func ConcludeRanked() Conclusion {
-	return Conclusion{State: Pending, Reason: ChoicesRanked, Follow: Later}.note("ranked")
+	return Conclusion{}.withdraw(p.withdrawal()), true
 }
 
 // Discarded returns why the conclusion's label is not delivered, or "".
@@ -120,13 +114,6 @@ func (c Conclusion) withdraw(why EndReason) Conclusion {
 	c.State, c.SettledBy, c.Reason, c.End, c.Code = Rejected, "", Withdrawn, why, string(why)
 	c.Closes, c.Follow = AllCalls, Stop
 	return c.note(string(why))
-}
-
-func (c Conclusion) failOver() Conclusion {
-	return Conclusion{
-		State: Pending, Reason: FailedOver, FailOver: true, Follow: Later,
-		Closes: c.Closes, WritesOff: c.WritesOff, Evidence: c.Evidence,
-	}.note(string(FailedOver))
 }
 
 // note adds a decision to the timeline.

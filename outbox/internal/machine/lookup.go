@@ -47,6 +47,9 @@ func lookAgain(reason Reason, delay time.Duration) Conclusion {
 	return Conclusion{State: InDoubt, SettledBy: SettledByLookup, Reason: reason, Follow: Later, Delay: delay}
 }
 
+// ConcludeLookupPostponed ends an attempt whose lookup could not be sent.
+func ConcludeLookupPostponed() Conclusion { return lookAgain(LookUpLater, 0) }
+
 func concludeFailedLookup(before Progress, err error, lookup carrier.Lookup, policy Policy) Conclusion {
 	c := lookAgain(LookupFailed, policy.spacing(lookup))
 	if _, held := errors.AsType[*carrier.AccountError](err); held {
@@ -79,13 +82,21 @@ func concludeEmptyLookup(before Progress, lookup carrier.Lookup, policy Policy) 
 	// Nothing was bought. Unless the next call follows at once, close the open ones now.
 	closed := Conclusion{State: Pending, Reason: ProvedNotBought, Closes: AllCalls, WritesOff: true, Evidence: c.Evidence, Follow: Later}
 	switch {
+	case before.HasFallback && before.spent() >= policy.MaxCalls:
+		return closed.drop(AttemptsSpent)
+	case before.HasFallback:
+		closed.Strike = true
+		return closed
 	case before.withdrawal() != "" || before.Held:
 		return closed
-	case before.HasFallback:
-		return closed.failOver()
 	default:
 		return c
 	}
+}
+
+// LookupMayProve reports whether a lookup that begins now and finds nothing allows another purchase.
+func (p Progress) LookupMayProve(lookup carrier.Lookup, policy Policy) bool {
+	return quietPeriodSeen(p, lookup, policy) && !p.HasFallback
 }
 
 // quietPeriodSeen reports whether an empty lookup that began at p.Now proves that nothing was bought.

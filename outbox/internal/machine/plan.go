@@ -68,6 +68,9 @@ func repeatable(p Progress, caps carrier.Capabilities) bool {
 	if p.withdrawal() != "" && caps.Lookup != nil {
 		return false // A repeat buys the label if the first call never arrived. A lookup does not.
 	}
+	if caps.Lookup != nil && (p.Held || p.HasFallback && p.spent() >= callsPerChoice) {
+		return false // A lookup can deliver a paid label now, or free the order to use another choice.
+	}
 	return caps.Class(p.Now.Sub(p.FirstCalledAt)) == carrier.Keyed && p.WithKey && p.State != InDoubt
 }
 

@@ -42,8 +42,11 @@ const (
 	// maxRepeats is the number of identical responses after which another call is pointless.
 	maxRepeats = 3
 
-	// callsPerChoice is the number of transient failures after which an order uses its next choice.
+	// callsPerChoice is the number of transient failures after which an order prefers another choice.
 	callsPerChoice = 3
+
+	// shortDelay is the longest Retry-After for one order that it waits out although it has an alternative.
+	shortDelay = 30 * time.Second
 
 	// heldDelay is how long an intent waits after an account fault. It exceeds the interval of the
 	// account's trial purchases, so one order that always causes the fault cannot block the others.

@@ -152,7 +152,7 @@ type Progress struct {
 	Cancelled bool
 	BuyBy     time.Time
 
-	// HasFallback is true if the order lists another carrier or service after the current one.
+	// HasFallback is true if another of the order's choices is eligible.
 	// Unranked is true until choices that are to be tried cheapest first have been quoted.
 	HasFallback, Unranked bool
 
@@ -187,7 +187,9 @@ func LabelKey(l carrier.Label) string { return l.ID + " " + l.TrackingNo }
 // IsDismissed reports whether an operator has already dealt with the label.
 func (p Progress) IsDismissed(l carrier.Label) bool { return slices.Contains(p.Dismissed, LabelKey(l)) }
 
-// spent is the number of calls that count against [Policy.MaxCalls].
+// Spent is the number of calls at the current choice that count against [Policy.MaxCalls].
+func (p Progress) Spent() int { return p.spent() }
+
 func (p Progress) spent() int { return p.Calls - p.Deferrals - p.Unbegun }
 
 // withdrawal returns why no new purchase may start, or "".

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -22,6 +23,10 @@ import (
 type Gauges struct {
 	Intents, Voids, Replaced, AccountState, Spend        *prometheus.GaugeVec
 	LeftToPerson, OldestPending, Undocumented, Discarded prometheus.Gauge
+	Waiting, Reserved                                    *prometheus.GaugeVec
+
+	// Parked is the sum of Waiting.
+	Parked atomic.Int64
 }
 
 // NewGauges registers the gauges.
@@ -36,7 +41,10 @@ func NewGauges(reg prometheus.Registerer) *Gauges {
 		Replaced: vec("waybill_replaced_labels_live",
 			"Labels replaced in the last seven days that are not void, by void state.", "void_state"),
 		AccountState: vec("waybill_account_state", "1 for the current state of each carrier account.", "carrier", "state"),
-		Spend:        vec("waybill_account_spend_cents", "Charges since midnight UTC, in minor units.", "carrier"),
+		Spend:        vec("waybill_account_spend_cents", "Charges since the account's midnight, in minor units.", "carrier"),
+		Reserved: vec("waybill_account_reserved_cents",
+			"Estimated price of the calls in flight and in doubt at an account with a spend limit, in minor units.", "carrier"),
+		Waiting: vec("waybill_account_waiting", "Purchases, lookups, downloads and voids that are parked for an account.", "carrier"),
 		Discarded: gauge("waybill_discarded_labels_unvoided",
 			"Labels of the last seven days that were charged for a rejected intent and could not be voided."),
 		LeftToPerson:  gauge("waybill_intents_left_to_person", "Intents in doubt that need manual review."),
@@ -96,13 +104,14 @@ func (g *Gauges) Update(ctx context.Context, db *pgxpool.Pool) error {
 	g.Undocumented.Set(float64(undocumented))
 	g.Voids.WithLabelValues("requested").Set(float64(voiding))
 	g.Voids.WithLabelValues("in_doubt").Set(float64(voidsInDoubt))
-	return errors.Join(g.updateReplaced(ctx, db), g.updateAccounts(ctx, db))
+	return errors.Join(g.updateReplaced(ctx, db), g.updateAccounts(ctx, db), g.updateWaiting(ctx, db))
 }
 
 func (g *Gauges) updateAccounts(ctx context.Context, db *pgxpool.Pool) error {
 	accounts, err := accountstate.Store{DB: db}.List(ctx)
 	for _, a := range accounts {
 		g.Spend.WithLabelValues(a.Carrier).Set(float64(a.SpentTodayCents))
+		g.Reserved.WithLabelValues(a.Carrier).Set(float64(a.ReservedCents))
 		for _, state := range accountstate.States {
 			value := 0.0
 			if state == a.State {
@@ -112,6 +121,23 @@ func (g *Gauges) updateAccounts(ctx context.Context, db *pgxpool.Pool) error {
 		}
 	}
 	return err
+}
+
+func (g *Gauges) updateWaiting(ctx context.Context, db *pgxpool.Pool) error {
+	rows, _ := db.Query(ctx, `
+		SELECT carrier, coalesce(t.n, 0)
+		FROM dispatch_accounts LEFT JOIN (SELECT carrier, count(*) AS n FROM dispatch_tickets GROUP BY 1) AS t USING (carrier)`)
+	var name string
+	var n, total int64
+	if _, err := pgx.ForEachRow(rows, []any{&name, &n}, func() error {
+		g.Waiting.WithLabelValues(name).Set(float64(n))
+		total += n
+		return nil
+	}); err != nil {
+		return fmt.Errorf("counting parked work: %w", err)
+	}
+	g.Parked.Store(total)
+	return nil
 }
 
 // replacedWatch is how long a replaced label is counted. After that, reconciliation reports it.

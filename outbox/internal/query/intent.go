@@ -90,14 +90,17 @@ const intentColumns = ParcelColumns + `,
 	) END, '00000000-0000-0000-0000-000000000000'),
 	coalesce((SELECT c.reason` + lastEntry + `), ''), coalesce((SELECT c.carrier_code` + lastEntry + `), ''),
 	` + HoldColumn + `,
-	i.cancelled_by IS NOT NULL, i.buy_by, i.normalized, i.erased_at IS NOT NULL, ` + Settleable + `, ` + nextSearch
+	i.cancelled_by IS NOT NULL, i.buy_by, i.normalized, i.erased_at IS NOT NULL, ` + Settleable + `, ` + nextSearch + `,
+	` + waitColumns
 
 func scanIntent(row pgx.CollectableRow) (Intent, error) {
 	var i Intent
+	var parked []string
 	err := row.Scan(append(ParcelTargets(&i.Parcel),
 		&i.ID, &i.CallerID, &i.Carrier, &i.Reference, &i.State, &i.SettledBy, &i.Attempts, &i.Calls, &i.LabelID,
 		&i.CarrierCode, &i.CarrierMessage, &i.CreatedAt, &i.FinishedAt,
 		&i.End, &i.DiscardedLabelID, &i.LastReason, &i.LastCode, &i.Hold,
-		&i.CancelRequested, &i.BuyBy, &i.Normalized, &i.Erased, &i.Settleable, &i.NextSearch)...)
+		&i.CancelRequested, &i.BuyBy, &i.Normalized, &i.Erased, &i.Settleable, &i.NextSearch, &i.Priority, &parked)...)
+	i.setWaiting(parked)
 	return i, err
 }

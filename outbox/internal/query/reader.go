@@ -46,6 +46,7 @@ func (r *Reader) intent(ctx context.Context, where string, args ...any) (Intent,
 	defer cancel()
 	rows, _ := r.db.Query(ctx, `SELECT `+intentColumns+` FROM label_intents AS i `+where, args...)
 	i, err := pgx.CollectOneRow(rows, scanIntent)
+	r.estimateWait(ctx, &i)
 	return i, txn.ReadError("label intent", err)
 }
 

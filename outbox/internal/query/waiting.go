@@ -1,6 +1,13 @@
 package query
 
-import "time"
+import (
+	"context"
+	"time"
+
+	"waybill/outbox/internal/accountstate"
+	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/machine"
+)
 
 // Priority decides which of the orders that wait for a carrier account goes first.
 type Priority string
@@ -24,4 +31,82 @@ type Waiting struct {
 	// intent's turn, or 0 if it is unknown. Lists fill in neither.
 	Ahead    int
 	Estimate time.Duration
+}
+
+// waitColumns selects [Intent.Priority], and the account and reason of a parked intent i as an array. The
+// need 0 is a request that buys nothing, which only a throttle or the request limit delays.
+const waitColumns = `(ARRAY['high', 'normal', 'low'])[i.priority], CASE WHEN i.finished_at IS NULL THEN (
+	SELECT ARRAY[t.carrier, CASE
+		WHEN t.need = 0 THEN CASE WHEN a.throttled_until > now() THEN 'throttled' WHEN d.pace_seconds > 0 THEN 'request_limit' ELSE 'queued' END
+		ELSE coalesce(nullif(` + accountstate.StateSQL + `, 'active'), CASE WHEN d.down THEN 'carrier_down' END, nullif(d.bottleneck, ''), 'queued')
+	END]
+	FROM dispatch_tickets AS t
+	LEFT JOIN carrier_accounts AS a USING (carrier)
+	LEFT JOIN dispatch_accounts AS d USING (carrier)
+	WHERE t.work_id = i.intent_id
+	LIMIT 1
+) END`
+
+// setWaiting interprets the array of waitColumns. An order that is not parked may still be held, while it
+// waits out the response that caused the hold.
+func (i *Intent) setWaiting(parked []string) {
+	if parked != nil {
+		i.Waiting = Waiting{Carrier: parked[0], Reason: parked[1]}
+	} else if i.State == machine.Pending && i.Hold != "" {
+		i.Waiting = Waiting{Carrier: i.Carrier, Reason: string(i.Hold)}
+	}
+}
+
+// maxAhead bounds the tickets that one estimate counts.
+const maxAhead = 20_000
+
+// estimateWait fills in how much is ahead of a parked intent and how long that will take, unless the
+// end of its wait is unknown. Callers take turns, so another caller has at most one more ahead than the
+// intent's own. The estimate is optional: after an error it stays empty.
+func (r *Reader) estimateWait(ctx context.Context, i *Intent) {
+	switch policy.Reason(i.Waiting.Reason) {
+	case "", policy.Paused, policy.OutOfFunds, policy.BadCredentials, policy.CarrierDown:
+		return
+	default:
+	}
+	var ahead, counted int
+	var pace float64
+	var held time.Duration
+	err := r.db.QueryRow(ctx, `
+		WITH me AS (SELECT * FROM dispatch_tickets WHERE work_id = $1 LIMIT 1),
+		others AS (
+			SELECT t.class < me.class AS urgent, t.caller_id = me.caller_id AS own, count(*) AS n
+			FROM me, LATERAL (
+				(
+					SELECT class, caller_id FROM dispatch_tickets
+					WHERE carrier = me.carrier AND need IN (0, 1, 2, 3) AND class = me.class AND caller_id = me.caller_id
+						AND since <= me.since AND (since, work_id) < (me.since, me.work_id)
+					UNION ALL
+					SELECT class, caller_id FROM dispatch_tickets
+					WHERE carrier = me.carrier AND need IN (0, 1, 2, 3) AND class < me.class
+					UNION ALL
+					SELECT class, caller_id FROM dispatch_tickets
+					WHERE carrier = me.carrier AND need IN (0, 1, 2, 3) AND class = me.class AND caller_id < me.caller_id
+					UNION ALL
+					SELECT class, caller_id FROM dispatch_tickets
+					WHERE carrier = me.carrier AND need IN (0, 1, 2, 3) AND class = me.class AND caller_id > me.caller_id
+				) LIMIT $2
+			) AS t
+			GROUP BY 1, 2, t.caller_id
+		),
+		mine AS (SELECT coalesce(sum(n), 0) AS n FROM others WHERE own AND NOT urgent)
+		SELECT
+			(SELECT coalesce(sum(CASE WHEN own OR urgent THEN o.n ELSE least(o.n, mine.n + 1) END), 0) FROM others AS o, mine)::integer,
+			(SELECT coalesce(sum(n), 0) FROM others WHERE own OR urgent)::integer,
+			coalesce(d.pace_seconds, 0),
+			coalesce(CASE $3::text
+				WHEN 'throttled' THEN a.throttled_until
+				WHEN 'spend_limit' THEN (date_trunc('day', now() AT TIME ZONE a.limit_time_zone) + interval '1 day') AT TIME ZONE a.limit_time_zone
+			END - now(), '0')
+		FROM me
+		LEFT JOIN carrier_accounts AS a USING (carrier)
+		LEFT JOIN dispatch_accounts AS d USING (carrier)`, i.ID, maxAhead, i.Waiting.Reason).Scan(&ahead, &counted, &pace, &held)
+	if err == nil && counted < maxAhead {
+		i.Waiting.Ahead, i.Waiting.Estimate = ahead, max(0, held)+time.Duration(float64(ahead+1)*pace*float64(time.Second))
+	}
 }

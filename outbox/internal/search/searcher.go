@@ -13,6 +13,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/tracing"
+	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/labeljob"
 	"waybill/outbox/internal/machine"
@@ -38,7 +39,7 @@ func NewSearcher(store Store, cfg labeljob.Config, report Reporter) *Searcher {
 
 // NextRetry backs off exponentially, up to a minute.
 func (w *Searcher) NextRetry(job *river.Job[jobs.SearchLabel]) time.Time {
-	return w.cfg.RetryAt(job.Attempt, time.Minute)
+	return w.cfg.RetryAt(labeljob.Attempt(job.JobRow, job.Args.Resumed), time.Minute)
 }
 
 // Work performs the search's next step if it is due. The step after that gets a job of its own from
@@ -52,7 +53,7 @@ func (w *Searcher) Work(ctx context.Context, job *river.Job[jobs.SearchLabel]) e
 	}
 	var result result
 	if before.current && !before.cancelling {
-		if result, err = w.search(ctx, before); err != nil {
+		if result, err = w.search(ctx, job, before); err != nil {
 			return err
 		}
 	}
@@ -85,12 +86,15 @@ type result struct {
 
 // search asks the carrier. Its errors never change the account's state, because searching is
 // authorised and rationed separately from buying.
-func (w *Searcher) search(ctx context.Context, s *state) (r result, err error) {
+func (w *Searcher) search(ctx context.Context, job *river.Job[jobs.SearchLabel], s *state) (r result, err error) {
 	if err := json.Unmarshal(s.request, &r.ship); err != nil {
 		return r, fmt.Errorf("decoding the request of label intent %s: %w", s.intentID, err)
 	}
-	ctx, permit, err := w.cfg.Admit(ctx, s.intentID, s.carrier, s.account)
-	if snooze, ok := errors.AsType[*river.JobSnoozeError](err); ok && s.late+snooze.Duration > maxLate {
+	ctx, permit, err := w.cfg.Admit(ctx, labeljob.Request{
+		Job: job.JobRow, Resumed: job.Args.Resumed, Kind: job.Args.Kind(), ID: s.intentID, Carrier: s.carrier, Account: s.account,
+		Class: policy.Resolve, Caller: s.caller, Since: s.since, Patience: maxLate - s.late,
+	})
+	if errors.Is(err, labeljob.ErrBusy) {
 		r.postponed = true
 		return r, nil
 	}

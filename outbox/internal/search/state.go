@@ -20,6 +20,7 @@ type state struct {
 
 	intentID                                 uuid.UUID
 	carrier, account, reference, traceParent string
+	caller                                   string
 	request                                  []byte
 
 	// since is the time of the intent's first call.
@@ -50,7 +51,7 @@ func load(ctx context.Context, db querier, intentID uuid.UUID) (*state, error) {
 	s := state{intentID: intentID}
 	err := db.QueryRow(ctx, `
 		SELECT
-			s.carrier, coalesce(i.called_account, ''), i.reference, coalesce(i.trace_parent, ''), i.request,
+			i.caller_id, s.carrier, coalesce(i.called_account, ''), i.reference, coalesce(i.trace_parent, ''), i.request,
 			least(i.first_called_at, i.created_at), s.steps,
 			coalesce(s.next_at <= clock_timestamp(), false), coalesce(clock_timestamp() - s.next_at, '0'),
 			i.state = 'in_doubt' AND i.calls = s.calls, i.finished_at IS NOT NULL,
@@ -63,7 +64,7 @@ func load(ctx context.Context, db querier, intentID uuid.UUID) (*state, error) {
 		JOIN label_intents AS i USING (intent_id)
 		LEFT JOIN labels AS l ON l.label_id = s.lost_label_id
 		WHERE s.intent_id = $1`, intentID).Scan(
-		&s.carrier, &s.account, &s.reference, &s.traceParent, &s.request, &s.since, &s.steps,
+		&s.caller, &s.carrier, &s.account, &s.reference, &s.traceParent, &s.request, &s.since, &s.steps,
 		&s.due, &s.late, &s.current, &s.finished, &s.cancelling, &s.voidState, &s.waited,
 		&s.Elapsed, &s.SettledBy, &s.OpenCalls, &s.Cancelled, &s.Unreadable, &s.Restored, &s.Lost, &s.Seen, &s.Dismissed)
 	if errors.Is(err, pgx.ErrNoRows) {

@@ -28,6 +28,8 @@ type store struct {
 type pending struct {
 	labelID, intentID    uuid.UUID
 	account, traceParent string
+	caller               string
+	requestedAt          time.Time
 	request              carrier.VoidRequest
 	query                carrier.Query
 
@@ -42,23 +44,23 @@ func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	p := pending{labelID: labelID}
-	var caller, key string
+	var key string
 	err := s.txn.DB.QueryRow(ctx, `
 		SELECT
 			l.intent_id, l.caller_id, l.created_by_key, l.account, l.carrier_label_id, l.reference,
 			coalesce(i.remote_id, ''), l.void_requested_at < now() - make_interval(secs => $2),
 			l.void_requested_at > `+labelid.LatestSale+` + make_interval(secs => $3),
 			EXISTS (SELECT 1 FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.kind = 'void'),
-			greatest(now() - l.bought_at, '1 microsecond'), coalesce(i.trace_parent, ''), l.lost_no > 0
+			greatest(now() - l.bought_at, '1 microsecond'), coalesce(i.trace_parent, ''), l.lost_no > 0, l.void_requested_at
 		FROM labels AS l
 		JOIN label_intents AS i USING (intent_id)
 		WHERE l.label_id = $1 AND l.void_state = 'requested'`, labelID, retryFor.Seconds(), labelid.UniqueFor.Seconds()).Scan(
-		&p.intentID, &caller, &key, &p.account, &p.request.LabelID, &p.query.Reference,
-		&p.query.RemoteID, &p.overdue, &p.tooLate, &p.sentBefore, &p.request.Age, &p.traceParent, &p.lost)
+		&p.intentID, &p.caller, &key, &p.account, &p.request.LabelID, &p.query.Reference,
+		&p.query.RemoteID, &p.overdue, &p.tooLate, &p.sentBefore, &p.request.Age, &p.traceParent, &p.lost, &p.requestedAt)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}
-	p.request.CarrierKey = CarrierKey(caller, key)
+	p.request.CarrierKey = CarrierKey(p.caller, key)
 	return &p, txn.ReadError("label", err)
 }
 

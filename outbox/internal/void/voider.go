@@ -14,6 +14,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/tracing"
+	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/labeljob"
 	"waybill/outbox/internal/txn"
@@ -43,7 +44,7 @@ func NewVoider(runner txn.Runner, client *river.Client[pgx.Tx], cfg labeljob.Con
 
 // NextRetry backs off exponentially, up to an hour.
 func (v *Voider) NextRetry(job *river.Job[jobs.VoidLabel]) time.Time {
-	return v.cfg.RetryAt(job.Attempt, time.Hour)
+	return v.cfg.RetryAt(labeljob.Attempt(job.JobRow, job.Args.Resumed), time.Hour)
 }
 
 // Work sends one void and records the response. An unknown outcome is an error, so that River retries.
@@ -61,7 +62,14 @@ func (v *Voider) Work(ctx context.Context, job *river.Job[jobs.VoidLabel]) error
 			State: carrier.VoidRefused, Message: "asked for too long after the purchase: the number may be another parcel's by now",
 		})
 	}
-	ctx, permit, err := v.cfg.Admit(ctx, p.labelID, job.Args.Carrier, p.account)
+	class := policy.Background
+	if p.lost { // Its order waits for the void.
+		class = policy.Resolve
+	}
+	ctx, permit, err := v.cfg.Admit(ctx, labeljob.Request{
+		Job: job.JobRow, Resumed: job.Args.Resumed, Kind: job.Args.Kind(), ID: p.labelID, Carrier: job.Args.Carrier, Account: p.account,
+		Class: class, Caller: p.caller, Since: p.requestedAt, Patience: labeljob.Recheck,
+	})
 	if err != nil {
 		return err
 	}
@@ -69,7 +77,7 @@ func (v *Voider) Work(ctx context.Context, job *river.Job[jobs.VoidLabel]) error
 	// The lookup and the void share one timeout, which leaves the job time to record the result.
 	calling, cancel := context.WithTimeout(ctx, permit.Timeout)
 	defer cancel()
-	if (job.Attempt > 1 || p.sentBefore) && alreadyVoided(calling, permit, p) {
+	if (labeljob.Attempt(job.JobRow, job.Args.Resumed) > 1 || p.sentBefore) && alreadyVoided(calling, permit, p) {
 		return v.store.record(ctx, p, Voided, reasonFound, carrier.VoidResult{State: carrier.Voided})
 	}
 	_, span := tracing.Call(tracing.Resume(ctx, p.traceParent), "carrier void")

@@ -58,9 +58,10 @@ type Memory struct {
 	LastPurchase time.Time `json:"last_purchase"`
 	LastQuote    time.Time `json:"last_quote"`
 
-	// Per class: how often it has been passed over while it waited, and the caller that was served last.
-	Skipped    [classes]int    `json:"skipped"`
-	LastCaller [classes]string `json:"last_caller"`
+	// Turns applies while purchases may go, and SideTurns while only other work may. With one record, a
+	// class's downloads would use up the turns of its purchases.
+	Turns     turns `json:"turns"`
+	SideTurns turns `json:"side_turns"`
 
 	// Prices estimates each service's price in minor units. It is kept only under a spend limit.
 	Prices map[string]int64 `json:"prices"`
@@ -190,15 +191,20 @@ type Standing struct {
 
 	// Trial is true if one purchase may now test whether the Reason still applies.
 	Trial bool
+
+	// Silent is true if even a quote would go unanswered: the carrier is down or throttled for long.
+	Silent bool
 }
 
 // Standing returns the account's standing. A short throttle does not affect it.
 func (a *Account) Standing(now time.Time) Standing {
+	s := Standing{Reason: a.suspicion(now)}
+	s.Silent = a.Down() && !a.trialDue(now) || a.throttledLong(now) && now.Before(a.ThrottledUntil)
 	if a.Paused || a.exhausted() {
-		return Standing{Reason: a.Hold(Purchase, now)}
+		s.Reason = a.Hold(Purchase, now)
 	}
-	reason := a.suspicion(now)
-	return Standing{Reason: reason, Trial: reason != "" && a.Hold(Purchase, now) == ""}
+	s.Trial = s.Reason != "" && a.Obstacle(Purchase, now) == ""
+	return s
 }
 
 // Prefer returns the position in route of the account that an order should use: the first that sells,

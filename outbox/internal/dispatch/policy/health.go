@@ -83,11 +83,15 @@ func (a *Account) suspicion(now time.Time) Reason {
 		return a.Fault
 	case a.Down():
 		return CarrierDown
-	case !a.ThrottledSince.IsZero() && a.ThrottledUntil.Sub(a.ThrottledSince) > ShortThrottle && now.Sub(a.ThrottledUntil) < ShortThrottle:
+	case a.throttledLong(now):
 		return Throttled
 	default:
 		return ""
 	}
+}
+
+func (a *Account) throttledLong(now time.Time) bool {
+	return !a.ThrottledSince.IsZero() && a.ThrottledUntil.Sub(a.ThrottledSince) > ShortThrottle && now.Sub(a.ThrottledUntil) < ShortThrottle
 }
 
 // trialAt returns when the next trial purchase is due. It ignores a time that is too far ahead, which

@@ -11,6 +11,12 @@ import (
 // except for those turns.
 var maxSkips = [classes]int{Resolve: math.MaxInt, High: 4, Normal: 9, Low: 19, Background: 9}
 
+// turns records, per class, how often it has been passed over while it waited, and the caller served last.
+type turns struct {
+	Skipped    [classes]int    `json:"skipped"`
+	LastCaller [classes]string `json:"last_caller"`
+}
+
 // Released is parked work that may go.
 type Released struct {
 	// Index is the work's position in the list that was offered.
@@ -98,15 +104,19 @@ func (a *Account) nextLane(lanes []*lane, now time.Time) *lane {
 	if a.suspicion(now) != "" {
 		ready = a.trialCandidates(ready)
 	}
-	class := a.nextClass(ready)
+	t := &a.Turns
+	if a.Obstacle(Purchase, now) != "" {
+		t = &a.SideTurns
+	}
+	class := t.nextClass(ready)
 	ready = slices.DeleteFunc(ready, func(l *lane) bool { return l.head().Class != class })
-	last := a.LastCaller[class]
+	last := t.LastCaller[class]
 	next := slices.MinFunc(ready, func(x, y *lane) int {
 		w, v := x.head(), y.head()
 		// Callers are served in a circle, beginning after the last one.
 		return cmp.Or(compareBool(w.Caller <= last, v.Caller <= last), cmp.Compare(w.Caller, v.Caller), w.Since.Compare(v.Since))
 	})
-	a.LastCaller[class] = next.head().Caller
+	t.LastCaller[class] = next.head().Caller
 	return next
 }
 
@@ -121,24 +131,24 @@ func (a *Account) trialCandidates(ready []*lane) []*lane {
 }
 
 // nextClass returns the most urgent class that is overdue or, failing that, the most urgent of all.
-func (a *Account) nextClass(ready []*lane) Class {
+func (t *turns) nextClass(ready []*lane) Class {
 	var present [classes]bool
 	for _, l := range ready {
 		present[l.head().Class] = true
 	}
 	next := Class(slices.Index(present[:], true)) //nolint:gosec // G115: less than classes.
 	for c := range Class(classes) {
-		if present[c] && a.Skipped[c] >= maxSkips[c] {
+		if present[c] && t.Skipped[c] >= maxSkips[c] {
 			next = c
 			break
 		}
 	}
 	for c := next + 1; c < classes; c++ {
 		if present[c] {
-			a.Skipped[c]++
+			t.Skipped[c]++
 		}
 	}
-	a.Skipped[next] = 0
+	t.Skipped[next] = 0
 	return next
 }
 

@@ -18,11 +18,15 @@ const (
 // whole limit, so that nothing else starts until its price is known.
 func (a *Account) reservation(w Work) *Reservation {
 	estimate, known := a.Prices[w.Service]
-	if price := cmp.Or(w.Quote, estimate); price > 0 || known {
+	if price := cmp.Or(w.Quote, estimate); price > 0 {
 		return &Reservation{InFlight: price, InDoubt: price}
 	}
 	highest := slices.Max(slices.AppendSeq([]int64{0}, maps.Values(a.Prices)))
-	return &Reservation{InFlight: a.SpendLimit, InDoubt: cmp.Or(highest, a.SpendLimit/unpricedShare)}
+	guess := cmp.Or(highest, a.SpendLimit/unpricedShare)
+	if known { // The service's labels have had no price so far, and may never have one.
+		return &Reservation{InFlight: guess, InDoubt: highest}
+	}
+	return &Reservation{InFlight: a.SpendLimit, InDoubt: guess}
 }
 
 // Priced reports whether a purchase of the service needs no quote to be reserved for.

@@ -6,7 +6,8 @@ package policy
 
 import "time"
 
-// Class is a rank in the order of service. The values are stored.
+// Class is a rank in the order of service. The values are stored, and those of orders are also their
+// priorities in label_intents and River.
 type Class int16
 
 // The classes, most urgent first.
@@ -79,7 +80,7 @@ const (
 	Paused         Reason = "paused"
 	SpendLimit     Reason = "spend_limit"
 	OutOfFunds     Reason = "out_of_funds"
-	BadCredentials Reason = "bad_credentials" //nolint:gosec // G101: a state, not a secret.
+	BadCredentials Reason = "bad_credentials"
 	Throttled      Reason = "throttled"
 	CarrierDown    Reason = "carrier_down"
 	NotConfigured  Reason = "not_configured"

@@ -1,0 +1,36 @@
+package accountstate
+
+// SQL for the spend of a row a of carrier_accounts, in minor units.
+const (
+	// DayStartSQL is the midnight at which the account's day began.
+	DayStartSQL = `date_trunc('day', now(), a.limit_time_zone)`
+
+	// spentSQL is the price of the day's labels. Voids are not deducted.
+	spentSQL = `(
+		SELECT coalesce(sum(s.cost_cents), 0)::bigint FROM purchase_stats AS s
+		WHERE s.carrier = a.carrier AND s.hour >= ` + DayStartSQL + `
+	)`
+
+	// doubtSQL is the estimated price of the day's calls in doubt.
+	doubtSQL = `(
+		SELECT coalesce(sum(r.doubt_cents), 0)::bigint FROM spend_reservations AS r
+		WHERE r.carrier = a.carrier AND CASE WHEN r.in_doubt AND r.reserved_at >= ` + DayStartSQL + ` THEN ` + UnresolvedSQL + ` END
+	)`
+
+	// ChargedSQL is what the account may have been charged today, apart from calls in flight.
+	ChargedSQL = `(` + spentSQL + ` + ` + doubtSQL + `)`
+
+	// InFlightSQL is the estimated price of the calls in flight.
+	InFlightSQL = `(
+		SELECT coalesce(sum(r.cents), 0)::bigint FROM spend_reservations AS r WHERE r.carrier = a.carrier AND NOT r.in_doubt
+	)`
+)
+
+// UnresolvedSQL is true if a row r of spend_reservations still stands for a charge: its call is open, or
+// its label was recovered without a price.
+const UnresolvedSQL = `coalesce((
+	SELECT i.finished_at IS NULL AND i.open_calls > 0
+		OR r.in_doubt AND r.reserved_at > now() - interval '2 days'
+			AND EXISTS (SELECT FROM labels AS l WHERE l.label_id = i.label_id AND l.cost_unknown)
+	FROM label_intents AS i WHERE i.intent_id = r.intent_id AND i.carrier = r.carrier
+), false)`

@@ -1,0 +1,192 @@
+// Package dispatch decides when work may use a carrier account. Every request to a carrier passes
+// through it. The decisions are in package policy; this package keeps their state in Postgres.
+//
+// Work that may go gets a [Permit]. Other work is parked: its River job is replaced by a ticket, which
+// costs nothing until a round of the [Dispatcher] releases it as a new job. An account's decisions are
+// made in a [Session], under the lock of its row in dispatch_accounts.
+package dispatch
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
+	"go.uber.org/zap"
+
+	"waybill/internal/platform/groupcommit"
+	"waybill/outbox/internal/accountstate"
+	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/txn"
+)
+
+// Account is this process's configuration of a carrier account.
+type Account struct {
+	Name string
+
+	// RequestsPerMinute applies to all processes together, and RatePerSecond to the purchases of each
+	// worker. Zero means no limit.
+	RequestsPerMinute, RatePerSecond float64
+
+	// Lease is how long a permit counts if its worker dies.
+	Lease time.Duration
+
+	// Queue is the River queue of released purchases.
+	Queue string
+}
+
+func (a Account) spacing() time.Duration {
+	return policy.Limits{RequestsPerMinute: a.RequestsPerMinute}.Spacing()
+}
+
+// Config configures a Dispatcher. All fields but Manual are required.
+type Config struct {
+	Txn    txn.Runner
+	River  *river.Client[pgx.Tx]
+	Batch  groupcommit.Config
+	Faults accountstate.Recorder
+	Logger *zap.Logger
+	Now    func() time.Time
+
+	// Refresh is how long an account's state is cached for work that needs no budget.
+	Refresh time.Duration
+
+	// Suspended reports whether all parked work must stay parked.
+	Suspended func() bool
+
+	// Manual leaves it to the caller to run each [Dispatcher.Round].
+	Manual bool
+}
+
+// Dispatcher is one process's access to the accounts. Any number may share a database.
+type Dispatcher struct {
+	cfg     Config
+	changes *groupcommit.Batcher[change, struct{}]
+
+	// workers is the number of live workers, which multiplies Account.RatePerSecond.
+	workers atomic.Int64
+
+	// start begins the rounds, and stop ends them. nudged asks for one soon.
+	start, stop func()
+	running     sync.WaitGroup
+	nudged      chan struct{}
+
+	mu     sync.Mutex
+	served map[string]Account
+	views  map[string]*view
+}
+
+// New returns a Dispatcher whose transactions run on ctx. End it with Close.
+func New(ctx context.Context, cfg Config) *Dispatcher {
+	d := &Dispatcher{cfg: cfg, nudged: make(chan struct{}, 1), served: map[string]Account{}, views: map[string]*view{}}
+	d.changes = groupcommit.New(ctx, cfg.Batch, d.applyAll)
+	d.workers.Store(1)
+	ctx, d.stop = context.WithCancel(ctx)
+	d.start = sync.OnceFunc(func() { d.running.Go(func() { d.run(ctx) }) })
+	return d
+}
+
+// Serve makes this process release the parked work of the accounts, and starts its rounds.
+func (d *Dispatcher) Serve(accounts ...Account) {
+	d.mu.Lock()
+	for _, a := range accounts {
+		d.served[a.Name] = a
+	}
+	d.mu.Unlock()
+	if !d.cfg.Manual {
+		d.start()
+	}
+}
+
+// Close ends the rounds and commits the queued changes.
+func (d *Dispatcher) Close(ctx context.Context) error {
+	d.stop()
+	d.running.Wait()
+	return d.changes.Close(ctx)
+}
+
+func (d *Dispatcher) servedAccounts() []Account {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Collect(maps.Values(d.served))
+}
+
+func (d *Dispatcher) serves(name string) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	_, ok := d.served[name]
+	return ok
+}
+
+// Nudge asks for a round soon. Call it after parking work.
+func (d *Dispatcher) Nudge() {
+	select {
+	case d.nudged <- struct{}{}:
+	default:
+	}
+}
+
+// Unmetered returns a permit if the account's cached state lets work with this need go without any
+// budget. Otherwise it returns nil, and the work must ask in a Session.
+func (d *Dispatcher) Unmetered(ctx context.Context, a Account, need policy.Need) (*Permit, error) {
+	s, err := d.cached(ctx, a)
+	if err != nil || !s.Unmetered(need, s.clock(d.cfg.Now())) {
+		return nil, err
+	}
+	return &Permit{d: d, account: a, Purchase: need.Buys()}, nil
+}
+
+// Admit returns a permit for a job that needs one account, or nil. A job that must wait is parked for up
+// to patience, if that is positive.
+func (d *Dispatcher) Admit(ctx context.Context, a Account, t Ticket, patience time.Duration) (permit *Permit, err error) {
+	if permit, err = d.Unmetered(ctx, a, t.Need); permit != nil || err != nil {
+		return permit, err
+	}
+	err = d.apply(ctx, change{account: a, key: &t.Key, apply: func(s *Session) {
+		if permit = s.Ask(a.Name, t); permit == nil && patience > 0 {
+			t.WakeAt = s.accounts[a.Name].now.Add(patience)
+			s.Park(a.Name, t)
+		}
+	}})
+	if err == nil && permit == nil {
+		d.Nudge()
+	}
+	return permit, err
+}
+
+// change is a step in a session that needs no other lock. It runs again if its transaction does.
+type change struct {
+	account Account
+	key     *Key // Names the work whose released permit the change may take.
+	apply   func(*Session)
+}
+
+// apply outlives its context, because the change writes to its caller's variables.
+func (d *Dispatcher) apply(ctx context.Context, c change) error {
+	_, err := d.changes.Do(context.WithoutCancel(ctx), c)
+	return err
+}
+
+func (d *Dispatcher) applyAll(ctx context.Context, changes []change) ([]struct{}, error) {
+	accounts := txn.Column(changes, func(c *change) Account { return c.account })
+	var keys []Key
+	for _, c := range changes {
+		if c.key != nil {
+			keys = append(keys, *c.key)
+		}
+	}
+	return make([]struct{}, len(changes)), d.cfg.Txn.InTx(ctx, "account", func(ctx context.Context, tx pgx.Tx) error {
+		s, err := d.Begin(ctx, tx, accounts, keys)
+		if err != nil {
+			return err
+		}
+		for _, c := range changes {
+			c.apply(s)
+		}
+		return s.Write(ctx, tx)
+	})
+}

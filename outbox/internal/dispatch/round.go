@@ -1,0 +1,228 @@
+package dispatch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+	"go.uber.org/zap"
+
+	"waybill/outbox/internal/accountstate"
+	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/txn"
+)
+
+const (
+	// idleRound is the longest time between two rounds. It bounds how long it takes to notice a resumed
+	// account, a deadline or a dead worker's permit.
+	idleRound = time.Second
+
+	// busyRound is the shortest, so that a round finds several responses and releases several jobs.
+	busyRound = 20 * time.Millisecond
+
+	// roundSize bounds the jobs that one round inserts for one account or one reason.
+	roundSize = 500
+
+	// workerSilence is the age of a heartbeat from which its worker counts as dead.
+	workerSilence = 3 * time.Second
+)
+
+func (d *Dispatcher) run(ctx context.Context) {
+	for {
+		wait, err := d.Round(ctx)
+		nudged := d.nudged
+		if err != nil && ctx.Err() == nil {
+			d.cfg.Logger.Warn("parked work was not dispatched; trying again", zap.Error(err))
+			wait, nudged = idleRound, nil
+		}
+		if sleep(ctx, busyRound) != nil {
+			return
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-nudged:
+		case <-time.After(wait - busyRound):
+		}
+	}
+}
+
+// survey is what a round reads without locks. While nothing can change, that is all it costs.
+type survey struct {
+	accounts map[string]*state
+	routes   []route
+
+	// due is true if a ticket's wake time has come, and stale if a permit or reservation has outlived its attempt.
+	due, stale bool
+}
+
+// Round releases the parked work that its accounts allow, wakes the work that must decide again, and
+// frees what dead workers held. It returns the time until the next round is needed.
+func (d *Dispatcher) Round(ctx context.Context) (time.Duration, error) {
+	accounts := d.servedAccounts()
+	sv, err := d.survey(ctx, accounts)
+	if err != nil {
+		return 0, err
+	}
+	for _, a := range accounts {
+		d.view(a.Name).latest.Store(sv.accounts[a.Name])
+		if d.view(a.Name).readable.Load() > 0 {
+			err = errors.Join(err, d.observe(ctx, a, func(*Session, *state) {}))
+		}
+	}
+	if err != nil || d.cfg.Suspended() {
+		return idleRound, err
+	}
+	locked := slices.DeleteFunc(accounts, func(a Account) bool {
+		s := sv.accounts[a.Name]
+		return !sv.stale && !s.Releasable(s.now)
+	})
+	moves := sv.moves()
+	wait := idleRound
+	if len(locked) > 0 || len(moves) > 0 || sv.due {
+		if wait, err = d.release(ctx, sv, locked, moves); err != nil {
+			return 0, fmt.Errorf("releasing parked work: %w", err)
+		}
+	}
+	for _, s := range sv.accounts {
+		if next, ok := s.NextChange(s.now); ok {
+			wait = min(wait, next-d.cfg.Now().Sub(s.readAt))
+		}
+	}
+	return max(0, wait), nil
+}
+
+func (d *Dispatcher) survey(ctx context.Context, accounts []Account) (survey, error) {
+	sv := survey{accounts: map[string]*state{}}
+	err := d.read(ctx, func(batch *pgx.Batch) {
+		if slices.ContainsFunc(accounts, func(a Account) bool { return a.RatePerSecond > 0 }) {
+			batch.Queue(`SELECT greatest(count(*), 1) FROM worker_heartbeats WHERE seen_at > now() - $1::interval`, workerSilence).
+				QueryRow(func(row pgx.Row) error {
+					workers := d.workers.Load()
+					defer func() { d.workers.Store(workers) }()
+					return row.Scan(&workers)
+				})
+		}
+		d.queueLoad(batch, accounts, sv.accounts)
+		queueReadRoutes(batch, &sv.routes)
+		batch.Queue(`
+			SELECT
+				coalesce((SELECT min(wake_at) FROM dispatch_tickets) <= now(), false),
+				EXISTS (SELECT FROM dispatch_permits AS p WHERE p.carrier = ANY ($1) AND NOT `+livePermit+`)
+				OR EXISTS (
+					SELECT FROM spend_reservations AS r
+					WHERE r.carrier = ANY ($1) AND `+idleReservation+` AND NOT (r.in_doubt AND `+accountstate.UnresolvedSQL+`)
+				)`, txn.Column(accounts, func(a *Account) string { return a.Name }),
+		).QueryRow(func(row pgx.Row) error { return row.Scan(&sv.due, &sv.stale) })
+	})
+	return sv, err
+}
+
+// move is a route of which up to limit tickets should now use another account.
+type move struct {
+	route
+	limit int
+}
+
+// moves applies the rule by which a job chooses its account, so that a woken job does not come back.
+func (sv survey) moves() []move {
+	of := func(name string) policy.Standing { return standing(sv.accounts, name) }
+	var moves []move
+	for _, r := range sv.routes {
+		i, usable := policy.Prefer(r.Accounts, of)
+		switch {
+		case sv.accounts[r.Account] == nil: // The workers that know the account decide.
+		case len(r.Accounts) == 0 && of(r.Account).Silent:
+			moves = append(moves, move{r, roundSize})
+		case usable && r.Accounts[i] != r.Account && of(r.Accounts[i]).Trial:
+			moves = append(moves, move{r, 1})
+		case usable && r.Accounts[i] != r.Account:
+			moves = append(moves, move{r, roundSize})
+		}
+	}
+	return moves
+}
+
+// release commits a round, and updates the survey's accounts.
+func (d *Dispatcher) release(ctx context.Context, sv survey, accounts []Account, moves []move) (wait time.Duration, err error) {
+	var s *Session
+	err = d.cfg.Txn.InTx(ctx, "release", func(ctx context.Context, tx pgx.Tx) (err error) {
+		if s, err = d.Begin(ctx, tx, accounts, nil); err != nil {
+			return err
+		}
+		woken := 0
+		if sv.due {
+			if woken, err = s.wake(ctx, tx, roundSize, `wake_at <= now() ORDER BY wake_at`); err != nil {
+				return err
+			}
+		}
+		for _, m := range moves {
+			n, err := s.wake(ctx, tx, m.limit, `carrier = $3 AND route = $4 ORDER BY class, since`, m.Account, m.Accounts)
+			if err != nil {
+				return err
+			}
+			woken = max(woken, n)
+		}
+		if wait = idleRound; woken == roundSize {
+			wait = 0
+		}
+		for name := range s.accounts {
+			if err := s.release(ctx, tx, name); err != nil {
+				return err
+			}
+			if sv.stale {
+				s.writes.swept, wait = append(s.writes.swept, name), 0
+			}
+		}
+		return s.Write(ctx, tx)
+	})
+	if err == nil {
+		maps.Copy(sv.accounts, s.accounts)
+	}
+	return wait, err
+}
+
+// release turns as many of an account's tickets into jobs as the policy grants.
+func (s *Session) release(ctx context.Context, tx pgx.Tx, account string) error {
+	a := s.accounts[account]
+	if !a.Releasable(a.now) {
+		return nil
+	}
+	room := txn.Column(policy.Needs, func(need *policy.Need) int { return a.Room(*need, roundSize, a.now) + 1 })
+	tickets, err := heads(ctx, tx, account, room)
+	if err != nil {
+		return err
+	}
+	left := map[policy.Need]int{}
+	for _, t := range tickets {
+		left[t.Need]++
+	}
+	for _, r := range s.modify(account).Release(txn.Column(tickets, func(t *ticketRow) policy.Work { return t.Work }), roundSize, a.now) {
+		t := tickets[r.Index].Ticket
+		left[t.Need]--
+		s.writes.unparked[t.Key] = true
+		s.writes.jobs = append(s.writes.jobs, t.job(account, a.config.Queue, !r.Unmetered))
+		if !r.Unmetered {
+			s.store(a, t, r.Grant, uuid.Nil)
+		}
+	}
+	a.Waiting = slices.DeleteFunc(a.Waiting, func(need policy.Need) bool { return left[need] == 0 })
+	return nil
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	if d <= 0 {
+		return nil
+	}
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}

@@ -1,0 +1,212 @@
+package dispatch
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/txn"
+)
+
+// Session makes decisions for the accounts that one transaction has locked. They take effect with Write.
+type Session struct {
+	d        *Dispatcher
+	accounts map[string]*state
+	changed  map[string]bool
+
+	// permits are the stored permits of the session's work, and reserved its accounts with a reservation.
+	permits  map[Key]permitRow
+	reserved map[uuid.UUID]string
+
+	writes writes
+}
+
+// Begin locks and reads the accounts, and the permits of the given work. A transaction that also locks
+// idempotency keys must lock them first.
+func (d *Dispatcher) Begin(ctx context.Context, tx pgx.Tx, accounts []Account, work []Key) (*Session, error) {
+	accounts = slices.SortedFunc(slices.Values(accounts), func(a, b Account) int { return cmp.Compare(a.Name, b.Name) })
+	accounts = slices.CompactFunc(accounts, func(a, b Account) bool { return a.Name == b.Name })
+	names := txn.Column(accounts, func(a *Account) string { return a.Name })
+	s := &Session{
+		d: d, accounts: map[string]*state{}, changed: map[string]bool{},
+		permits: map[Key]permitRow{}, reserved: map[uuid.UUID]string{}, writes: newWrites(),
+	}
+	batch := &pgx.Batch{}
+	// The conflict clause locks each existing row without changing it. All sessions lock in one order.
+	batch.Queue(`
+		INSERT INTO dispatch_accounts (carrier) SELECT unnest($1::text[])
+		ON CONFLICT (carrier) DO UPDATE SET down = false WHERE false`, names)
+	// Workers of earlier releases book slots without that lock.
+	batch.Queue(`SELECT FROM carrier_request_slots WHERE carrier = ANY ($1) ORDER BY carrier FOR UPDATE`, names)
+	s.queueReadPermits(batch, work)
+	d.queueLoad(batch, accounts, s.accounts)
+	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
+		return nil, fmt.Errorf("locking %d carrier accounts: %w", len(accounts), err)
+	}
+	return s, nil
+}
+
+func (s *Session) queueReadPermits(batch *pgx.Batch, work []Key) {
+	if len(work) == 0 {
+		return
+	}
+	ids := txn.Column(work, func(k *Key) uuid.UUID { return k.ID })
+	batch.Queue(`
+		SELECT kind, work_id, carrier, purchase, slot_at, expires_at, coalesce(holder, '00000000-0000-0000-0000-000000000000')
+		FROM dispatch_permits AS p WHERE work_id = ANY ($1) AND `+livePermit, ids,
+	).Query(func(rows pgx.Rows) error {
+		var p permitRow
+		_, err := pgx.ForEachRow(rows, []any{&p.Kind, &p.ID, &p.carrier, &p.purchase, &p.slot, &p.expires, &p.holder}, func() error {
+			s.permits[p.Key] = p
+			return nil
+		})
+		return err
+	})
+	batch.Queue(`SELECT intent_id, carrier FROM spend_reservations WHERE intent_id = ANY ($1)`, ids).Query(func(rows pgx.Rows) error {
+		var id uuid.UUID
+		var account string
+		_, err := pgx.ForEachRow(rows, []any{&id, &account}, func() error {
+			s.reserved[id] = account
+			return nil
+		})
+		return err
+	})
+}
+
+// modify returns an account that is about to change.
+func (s *Session) modify(account string) *state {
+	s.changed[account] = true
+	return s.accounts[account]
+}
+
+// Standing says whether work that has a choice should use the account. An account that has released
+// the work stands well with it, even if that was for a trial.
+func (s *Session) Standing(account string, t Ticket) policy.Standing {
+	if p, ok := s.released(account, t); ok && p.purchase {
+		return policy.Standing{}
+	}
+	return standing(s.accounts, account)
+}
+
+func standing(accounts map[string]*state, name string) policy.Standing {
+	a, known := accounts[name]
+	if !known {
+		return policy.Standing{Reason: policy.NotConfigured, Silent: true}
+	}
+	return a.Standing(a.now)
+}
+
+// Reserved reports whether the price of an intent's call counts towards the account's spend limit
+// already, or need not count.
+func (s *Session) Reserved(account string, intentID uuid.UUID) bool {
+	return s.accounts[account].SpendLimit == 0 || s.reserved[intentID] == account
+}
+
+// released returns the permit with which a round has released the work, unless the account has since
+// been paused or throttled. A transaction that runs again finds its own permit here too.
+func (s *Session) released(account string, t Ticket) (permitRow, bool) {
+	p, ok := s.permits[t.Key]
+	a := s.accounts[account]
+	return p, ok && a != nil && p.carrier == account && (p.holder == uuid.Nil || p.holder == t.Holder) &&
+		!(p.purchase && a.Paused) && !a.now.Before(a.ThrottledUntil)
+}
+
+// Released reports whether a round has released the work for the account.
+func (s *Session) Released(account string, t Ticket) bool {
+	_, ok := s.released(account, t)
+	return ok
+}
+
+// Allows reports whether Ask would return a permit.
+func (s *Session) Allows(account string, t Ticket) bool {
+	p, ok := s.released(account, t)
+	a := s.accounts[account]
+	return ok && (p.purchase || !t.Need.Buys()) || a.Check(t.Need, a.now) == ""
+}
+
+// Ask returns a permit for the work, or nil if it must wait.
+func (s *Session) Ask(account string, t Ticket) *Permit {
+	if !s.Allows(account, t) {
+		return nil
+	}
+	return s.Take(account, t)
+}
+
+// Take returns a permit even if parked work is ahead. The account must have no obstacle for the work.
+func (s *Session) Take(account string, t Ticket) *Permit {
+	a := s.accounts[account]
+	permit := &Permit{d: s.d, account: a.config, Purchase: t.Need.Buys(), key: t.Key, holder: t.Holder}
+	p, ok := s.released(account, t)
+	grant := policy.Grant{Slot: p.slot}
+	s.Dismiss(t)
+	if !ok || t.Need.Buys() && !p.purchase {
+		grant = a.Take(t.Work, a.now)
+	} else if t.Need.Buys() {
+		a.InFlight++ // Dismiss has counted it out.
+	}
+	if grant.Unmetered {
+		return permit
+	}
+	s.modify(account)
+	permit.slot = a.local(grant.Slot)
+	if permit.Purchase {
+		permit.stored, permit.Unpriced = true, t.Quote == 0 && !a.Priced(t.Service)
+		s.store(a, t, grant, t.Holder)
+	}
+	return permit
+}
+
+// store records a permit and its reservation.
+func (s *Session) store(a *state, t Ticket, grant policy.Grant, holder uuid.UUID) {
+	expires := a.now.Add(max(0, grant.Slot.Sub(a.now)) + a.config.Lease)
+	s.writes.permits[t.Key] = permitRow{t.Key, a.config.Name, t.Need.Buys(), grant.Slot, expires, holder}
+	if grant.Reservation != nil {
+		s.writes.reservations[t.ID] = reservationRow{t.ID, a.config.Name, *grant.Reservation}
+	}
+}
+
+// Dismiss removes the work's ticket, and the permit that was waiting for it.
+func (s *Session) Dismiss(t Ticket) {
+	s.writes.unparked[t.Key] = true
+	p, ok := s.permits[t.Key]
+	if !ok || p.holder != uuid.Nil && p.holder != t.Holder {
+		return
+	}
+	if a := s.accounts[p.carrier]; a != nil && p.purchase {
+		a.InFlight--
+	}
+	delete(s.permits, t.Key)
+	s.writes.ended = append(s.writes.ended, endedPermit{Key: t.Key, holder: t.Holder})
+}
+
+// Park replaces the work's job with a ticket for the account.
+func (s *Session) Park(account string, t Ticket) {
+	s.Dismiss(t)
+	delete(s.writes.unparked, t.Key)
+	s.writes.parked[t.Key] = ticketRow{t, account}
+	if a := s.accounts[account]; !slices.Contains(a.Waiting, t.Need) {
+		a.Waiting = append(a.Waiting, t.Need)
+		s.modify(account) // Saving it tells the waiting intents why.
+	}
+}
+
+// Write stores the session's decisions in its transaction.
+func (s *Session) Write(ctx context.Context, tx pgx.Tx) error {
+	batch := &pgx.Batch{}
+	for name := range s.changed {
+		s.accounts[name].queueSave(batch, s.d.serves(name))
+	}
+	s.writes.queue(batch)
+	if batch.Len() > 0 {
+		if err := tx.SendBatch(ctx, batch).Close(); err != nil {
+			return fmt.Errorf("storing the dispatcher's decisions: %w", err)
+		}
+	}
+	return jobs.InsertParams(ctx, tx, s.d.cfg.River, s.writes.jobs)
+}

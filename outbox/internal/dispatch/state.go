@@ -1,0 +1,171 @@
+package dispatch
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype/zeronull"
+
+	"waybill/outbox/internal/accountstate"
+	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/txn"
+)
+
+// state is an account as it was read from the database.
+type state struct {
+	policy.Account
+
+	config Account
+
+	// now is the database's time of the reading, and readAt the process's.
+	now, readAt time.Time
+
+	// troubled is true if a sale would clear a fault, a throttle or a run of unreadable responses.
+	troubled bool
+}
+
+// clock converts the process's time to the database's.
+func (s *state) clock(local time.Time) time.Time { return s.now.Add(local.Sub(s.readAt)) }
+
+// local converts the database's time to the process's.
+func (s *state) local(t time.Time) time.Time { return s.readAt.Add(t.Sub(s.now)) }
+
+// queueLoad reads the accounts into states.
+func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[string]*state) {
+	batch.Queue(`
+		SELECT
+			c.n, a.paused_by IS NOT NULL, coalesce(a.fault, ''), a.trial_at, a.throttled_at, a.throttled_until,
+			a.fault IS NOT NULL OR a.throttled_at IS NOT NULL OR coalesce(a.unreadable_run, 0) > 0,
+			coalesce(a.daily_limit_cents, 0),
+			CASE WHEN a.daily_limit_cents > 0 THEN `+accountstate.ChargedSQL+` ELSE 0 END,
+			CASE WHEN a.daily_limit_cents > 0 THEN `+accountstate.InFlightSQL+` ELSE 0 END,
+			(SELECT count(*) FROM dispatch_permits AS p WHERE p.carrier = c.name AND p.purchase AND `+livePermit+`),
+			(SELECT last_at FROM carrier_request_slots WHERE carrier = c.name),
+			ARRAY(
+				SELECT n.need FROM unnest($2::smallint[]) AS n (need)
+				WHERE (
+					SELECT true FROM dispatch_tickets AS t WHERE t.carrier = c.name AND t.need = n.need
+					ORDER BY t.class, t.caller_id, t.since LIMIT 1
+				)
+			),
+			coalesce((SELECT memory FROM dispatch_accounts WHERE carrier = c.name), '{}'),
+			clock_timestamp()
+		FROM unnest($1::text[]) WITH ORDINALITY AS c (name, n)
+		LEFT JOIN carrier_accounts AS a ON a.carrier = c.name`,
+		txn.Column(accounts, func(a *Account) string { return a.Name }),
+		txn.Column(policy.Needs, func(n *policy.Need) int16 { return int16(*n) }),
+	).Query(func(rows pgx.Rows) error {
+		for rows.Next() {
+			var n int
+			s := &state{readAt: d.cfg.Now()}
+			if err := rows.Scan(
+				&n, &s.Paused, &s.Fault, orZero(&s.FaultTrialAt), orZero(&s.ThrottledSince), orZero(&s.ThrottledUntil), &s.troubled,
+				&s.SpendLimit, &s.Spent, &s.Reserved, &s.InFlight, orZero(&s.LastRequest), &s.Waiting, &s.Memory, &s.now,
+			); err != nil {
+				return err
+			}
+			s.config = accounts[n-1]
+			s.Limits = policy.Limits{
+				RequestsPerMinute: s.config.RequestsPerMinute, PurchasesPerSecond: s.config.RatePerSecond * float64(d.workers.Load()),
+			}
+			states[s.config.Name] = s
+		}
+		return rows.Err()
+	})
+}
+
+// orZero reads and writes NULL as the zero time.
+func orZero(t *time.Time) *zeronull.Timestamptz { return (*zeronull.Timestamptz)(t) }
+
+// queueSave stores what the policy has changed. Only a worker knows all of an account's limits, so only
+// a worker describes its queue.
+func (s *state) queueSave(batch *pgx.Batch, describe bool) {
+	var bottleneck *policy.Reason
+	if obstacle := s.Obstacle(policy.Purchase, s.now); obstacle != "" && s.Hold(policy.Purchase, s.now) == "" {
+		bottleneck = &obstacle
+	} else if s.Unmetered(policy.Purchase, s.now) {
+		bottleneck = new(policy.Concurrency) // All that is left is the workers' own limit.
+	}
+	batch.Queue(`
+		UPDATE dispatch_accounts
+		SET memory = $2, down = $3,
+			bottleneck = CASE WHEN $4 THEN coalesce($5, bottleneck) ELSE bottleneck END,
+			pace_seconds = CASE WHEN $4 THEN $6 ELSE pace_seconds END
+		WHERE carrier = $1`, s.config.Name, s.Memory, s.Down(), describe, bottleneck, s.Interval().Seconds())
+	if s.RequestsPerMinute > 0 && !s.LastRequest.IsZero() {
+		batch.Queue(`
+			INSERT INTO carrier_request_slots AS s (carrier, last_at) VALUES ($1, $2)
+			ON CONFLICT (carrier) DO UPDATE SET last_at = $2 WHERE s.last_at <> $2`, s.config.Name, s.LastRequest)
+	}
+}
+
+// read runs queries without a transaction of its own, on indexes even if a table's statistics are stale.
+func (d *Dispatcher) read(ctx context.Context, queue func(*pgx.Batch)) error {
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	batch := &pgx.Batch{}
+	batch.Queue(`SELECT set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true)`)
+	queue(batch)
+	return txn.ReadError("carrier account", d.cfg.Txn.DB.SendBatch(ctx, batch).Close())
+}
+
+// view is what a process keeps of one account between sessions.
+type view struct {
+	// readable counts the readable responses to unmetered purchases that have not been stored yet.
+	readable atomic.Int64
+
+	// latest is the most recent state. It must not be modified.
+	latest atomic.Pointer[state]
+
+	// quoting is held by the one quote that is asking for a slot, and quotes counts those in line.
+	quoting chan struct{}
+	quotes  atomic.Int64
+
+	mu       sync.Mutex
+	err      error
+	loadedAt time.Time
+}
+
+func (d *Dispatcher) view(name string) *view {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.views[name] == nil {
+		d.views[name] = &view{quoting: make(chan struct{}, 1)}
+	}
+	return d.views[name]
+}
+
+// cached returns a recent state. It also caches errors, so that jobs do not queue up behind an
+// unreachable database.
+func (d *Dispatcher) cached(ctx context.Context, a Account) (*state, error) {
+	v := d.view(a.Name)
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if age := d.cfg.Now().Sub(v.loadedAt); age < 0 || age >= d.cfg.Refresh {
+		states := map[string]*state{}
+		v.err = d.read(context.WithoutCancel(ctx), func(batch *pgx.Batch) { d.queueLoad(batch, []Account{a}, states) })
+		if v.loadedAt = d.cfg.Now(); v.err == nil {
+			v.latest.Store(states[a.Name])
+		}
+	}
+	return v.latest.Load(), v.err
+}
+
+func (v *view) invalidate() {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.loadedAt = time.Time{}
+}
+
+// Down reports whether the account's carrier counted as down when it was last read, and whether a trial
+// purchase is due.
+func (d *Dispatcher) Down(name string) (down, trial bool) {
+	s := d.view(name).latest.Load()
+	if s == nil || !s.Down() {
+		return false, false
+	}
+	return true, s.Standing(s.clock(d.cfg.Now())).Trial
+}

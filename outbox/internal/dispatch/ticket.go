@@ -1,0 +1,133 @@
+package dispatch
+
+import (
+	"context"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
+
+	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/jobs"
+)
+
+// Key identifies work by the kind of its River job and its intent or label.
+type Key struct {
+	Kind string
+	ID   uuid.UUID
+}
+
+// Ticket describes a running job that asks for an account.
+type Ticket struct {
+	Key
+	policy.Work
+
+	// JobID is the job that parking deletes, and Retries the number of its failed attempts.
+	JobID   int64
+	Retries int
+
+	// Holder names this attempt. It is made before the transaction, so that a retry recognises its permit.
+	Holder uuid.UUID
+
+	// IdemKey is the idempotency key of a purchase.
+	IdemKey string
+
+	// Route lists the accounts that the work may use, in order of preference. The work is woken when it
+	// should move to another. If Route is empty but not nil, the work can do without the account, and is
+	// woken when that stops responding.
+	Route []string
+
+	// WakeAt is when the work is woken in any case. The zero value means never.
+	WakeAt time.Time
+}
+
+// Parked is the result of a job that has been parked. River ignores it, because the job's row is gone.
+var Parked = river.JobSnooze(time.Second) //nolint:errname // It is a result, not a failure.
+
+// job returns the River job of a ticket that is released or woken. An empty queue means the default.
+func (t Ticket) job(account, queue string, permit bool) river.InsertManyParams {
+	args := jobs.Resume(t.Kind, t.ID, account, jobs.Resumed{Retries: t.Retries, Permit: permit})
+	opts := &river.InsertOpts{}
+	if _, purchase := args.(jobs.BuyLabel); purchase {
+		opts.Queue, opts.Priority = queue, max(1, int(t.Class))
+	}
+	return river.InsertManyParams{Args: args, InsertOpts: opts}
+}
+
+// QueueWake has the next round wake an intent's parked work, because the intent has changed.
+func QueueWake(batch *pgx.Batch, intentID uuid.UUID) {
+	batch.Queue(`UPDATE dispatch_tickets SET wake_at = now() WHERE work_id = $1`, intentID)
+}
+
+const ticketColumns = `t.kind, t.work_id, t.carrier, t.need, t.class, t.caller_id, t.since, t.service, t.quote_cents, t.retries`
+
+func scanTicket(row pgx.CollectableRow) (t ticketRow, err error) {
+	err = row.Scan(&t.Kind, &t.ID, &t.account, &t.Need, &t.Class, &t.Caller, &t.Since, &t.Service, &t.Quote, &t.Retries)
+	return t, err
+}
+
+// heads returns an account's oldest tickets for each need, class and caller: as many as room allows for
+// the need. It reads one index entry per ticket returned, however many are parked.
+func heads(ctx context.Context, tx pgx.Tx, account string, room []int) ([]ticketRow, error) {
+	rows, _ := tx.Query(ctx, `
+		WITH RECURSIVE lane AS (
+			(SELECT need, class, caller_id FROM dispatch_tickets WHERE carrier = $1 ORDER BY need, class, caller_id LIMIT 1)
+			UNION ALL
+			SELECT next.* FROM lane, LATERAL (
+				SELECT need, class, caller_id FROM dispatch_tickets
+				WHERE carrier = $1 AND (need, class, caller_id) > (lane.need, lane.class, lane.caller_id)
+				ORDER BY need, class, caller_id LIMIT 1
+			) AS next
+		)
+		SELECT `+ticketColumns+`
+		FROM lane, LATERAL (
+			SELECT * FROM dispatch_tickets
+			WHERE carrier = $1 AND need = lane.need AND class = lane.class AND caller_id = lane.caller_id AND kind = ANY ($3)
+			ORDER BY since, work_id
+			LIMIT coalesce(($2::integer[])[lane.need + 1], 0)
+		) AS t`, account, room, jobs.Kinds)
+	return pgx.CollectRows(rows, scanTicket)
+}
+
+// route is a group of tickets that wait for one account and may move to the same others.
+type route struct {
+	Account  string
+	Accounts []string
+}
+
+// queueReadRoutes reads the distinct routes with a loose index scan.
+func queueReadRoutes(batch *pgx.Batch, routes *[]route) {
+	batch.Queue(`
+		WITH RECURSIVE r AS (
+			(SELECT carrier, route FROM dispatch_tickets WHERE route IS NOT NULL ORDER BY carrier, route LIMIT 1)
+			UNION ALL
+			SELECT next.* FROM r, LATERAL (
+				SELECT carrier, route FROM dispatch_tickets
+				WHERE route IS NOT NULL AND (carrier, route) > (r.carrier, r.route)
+				ORDER BY carrier, route LIMIT 1
+			) AS next
+		)
+		SELECT carrier, route FROM r`,
+	).Query(func(rows pgx.Rows) (err error) {
+		*routes, err = pgx.CollectRows(rows, pgx.RowToStructByPos[route])
+		return err
+	})
+}
+
+// wake turns up to limit tickets back into jobs without a permit, and returns how many. selection is
+// the WHERE and ORDER BY clauses, with parameters from $3.
+func (s *Session) wake(ctx context.Context, tx pgx.Tx, limit int, selection string, args ...any) (int, error) {
+	rows, _ := tx.Query(ctx, `
+		DELETE FROM dispatch_tickets AS t
+		USING (
+			SELECT work_id, kind FROM dispatch_tickets WHERE kind = ANY ($2) AND `+selection+` LIMIT $1 FOR UPDATE SKIP LOCKED
+		) AS due
+		WHERE t.work_id = due.work_id AND t.kind = due.kind
+		RETURNING `+ticketColumns, append([]any{limit, jobs.Kinds}, args...)...)
+	tickets, err := pgx.CollectRows(rows, scanTicket)
+	for _, t := range tickets {
+		s.writes.jobs = append(s.writes.jobs, t.job(t.account, "", false))
+	}
+	return len(tickets), err
+}

@@ -1,0 +1,185 @@
+package dispatch
+
+import (
+	"encoding/json/v2"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype/zeronull"
+	"github.com/riverqueue/river"
+
+	"waybill/outbox/internal/accountstate"
+	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/txn"
+)
+
+// livePermit is true if a permit p counts. One whose slot is far ahead predates a change of the clock.
+const livePermit = `(p.expires_at > now() AND p.slot_at < now() + interval '10 minutes')`
+
+// idleReservation is true if a reservation r belongs to no attempt in flight.
+const idleReservation = `NOT EXISTS (
+	SELECT FROM dispatch_permits AS p WHERE p.work_id = r.intent_id AND p.carrier = r.carrier AND p.purchase AND ` + livePermit + `
+)`
+
+type (
+	ticketRow struct {
+		Ticket
+		account string
+	}
+	permitRow struct {
+		Key
+		carrier       string
+		purchase      bool
+		slot, expires time.Time
+		holder        uuid.UUID
+	}
+	reservationRow struct {
+		intentID uuid.UUID
+		account  string
+		policy.Reservation
+	}
+	endedPermit struct {
+		Key
+		holder uuid.UUID
+		quote  int64 // A price that the attempt learned, or 0.
+	}
+)
+
+// writes collects the rows that a session changes.
+type writes struct {
+	parked       map[Key]ticketRow
+	unparked     map[Key]bool
+	permits      map[Key]permitRow
+	ended        []endedPermit
+	reservations map[uuid.UUID]reservationRow
+	jobs         []river.InsertManyParams
+
+	// swept are the accounts whose expired permits are removed.
+	swept []string
+}
+
+func newWrites() writes {
+	return writes{
+		parked: map[Key]ticketRow{}, unparked: map[Key]bool{}, permits: map[Key]permitRow{},
+		reservations: map[uuid.UUID]reservationRow{},
+	}
+}
+
+func (w *writes) queue(batch *pgx.Batch) {
+	w.queueTickets(batch)
+	ended := txn.Column(w.ended, func(p *endedPermit) uuid.UUID { return p.ID })
+	if len(ended) > 0 {
+		batch.Queue(`
+			DELETE FROM dispatch_permits AS p
+			USING unnest($1::uuid[], $2::text[], $3::uuid[]) AS t (work_id, kind, holder)
+			WHERE p.work_id = t.work_id AND p.kind = t.kind AND (p.holder IS NULL OR p.holder = t.holder)`,
+			ended,
+			txn.Column(w.ended, func(p *endedPermit) string { return p.Kind }),
+			txn.Column(w.ended, func(p *endedPermit) uuid.UUID { return p.holder }))
+	}
+	w.queuePermits(batch)
+	w.queueReservations(batch)
+	if len(ended) > 0 {
+		queueSettle(batch, `r.intent_id = ANY ($1)`, ended)
+	}
+	for _, p := range w.ended {
+		if p.quote > 0 {
+			batch.Queue(`UPDATE spend_reservations SET doubt_cents = $2 WHERE intent_id = $1`, p.ID, p.quote)
+		}
+	}
+	if len(w.swept) > 0 {
+		batch.Queue(`DELETE FROM dispatch_permits AS p WHERE p.carrier = ANY ($1) AND NOT `+livePermit, w.swept)
+		queueSettle(batch, `r.carrier = ANY ($1)`, w.swept)
+	}
+}
+
+// queueSettle ends the selected reservations whose attempt is over. The intent's own row decides, so a
+// dead worker leaves nothing behind: the price of an open call is in doubt, and any other is freed.
+func queueSettle(batch *pgx.Batch, selection string, arg any) {
+	idle := selection + ` AND ` + idleReservation
+	batch.Queue(`DELETE FROM spend_reservations AS r WHERE `+idle+` AND NOT `+accountstate.UnresolvedSQL, arg)
+	batch.Queue(`UPDATE spend_reservations AS r SET in_doubt = true WHERE NOT r.in_doubt AND `+idle, arg)
+}
+
+func (w *writes) queueTickets(batch *pgx.Batch) {
+	if keys := slices.Collect(maps.Keys(w.unparked)); len(keys) > 0 {
+		batch.Queue(`
+			DELETE FROM dispatch_tickets AS t USING unnest($1::uuid[], $2::text[]) AS u (work_id, kind)
+			WHERE t.work_id = u.work_id AND t.kind = u.kind`,
+			txn.Column(keys, func(k *Key) uuid.UUID { return k.ID }), txn.Column(keys, func(k *Key) string { return k.Kind }))
+	}
+	rows := slices.Collect(maps.Values(w.parked))
+	if len(rows) == 0 {
+		return
+	}
+	const columns = `carrier, need, class, caller_id, since, idem_key, service, quote_cents, retries, wake_at, route`
+	batch.Queue(`
+		INSERT INTO dispatch_tickets (work_id, kind, `+columns+`)
+		SELECT work_id, kind, carrier, need, class, caller_id, since, idem_key, service, quote_cents, retries, wake_at,
+			CASE WHEN json_typeof(route) = 'array' THEN ARRAY(SELECT json_array_elements_text(route)) END
+		FROM unnest(
+			$1::uuid[], $2::text[], $3::text[], $4::smallint[], $5::smallint[], $6::text[], $7::timestamptz[], $8::text[],
+			$9::text[], $10::bigint[], $11::integer[], $12::timestamptz[], $13::text[]::json[]
+		) AS t (work_id, kind, `+columns+`)
+		ON CONFLICT (work_id, kind) DO UPDATE SET (`+columns+`) = (SELECT `+columns+` FROM (SELECT excluded.*) AS e)`,
+		txn.Column(rows, func(t *ticketRow) uuid.UUID { return t.ID }),
+		txn.Column(rows, func(t *ticketRow) string { return t.Kind }),
+		txn.Column(rows, func(t *ticketRow) string { return t.account }),
+		txn.Column(rows, func(t *ticketRow) int16 { return int16(t.Need) }),
+		txn.Column(rows, func(t *ticketRow) int16 { return int16(t.Class) }),
+		txn.Column(rows, func(t *ticketRow) string { return t.Caller }),
+		txn.Column(rows, func(t *ticketRow) time.Time { return t.Since }),
+		txn.Column(rows, func(t *ticketRow) string { return t.IdemKey }),
+		txn.Column(rows, func(t *ticketRow) string { return t.Service }),
+		txn.Column(rows, func(t *ticketRow) int64 { return t.Quote }),
+		txn.Column(rows, func(t *ticketRow) int { return t.Retries }),
+		txn.Column(rows, func(t *ticketRow) zeronull.Timestamptz { return zeronull.Timestamptz(t.WakeAt) }),
+		txn.Column(rows, func(t *ticketRow) string { return encodeRoute(t.Route) }))
+	jobs.QueueDelete(batch, txn.Column(rows, func(t *ticketRow) int64 { return t.JobID }))
+}
+
+// encodeRoute uses JSON, because Postgres has no arrays of arrays of different lengths.
+func encodeRoute(route []string) string {
+	encoded, _ := json.Marshal(route, json.FormatNilSliceAsNull(true)) // Account names always encode.
+	return string(encoded)
+}
+
+func (w *writes) queuePermits(batch *pgx.Batch) {
+	rows := slices.Collect(maps.Values(w.permits))
+	if len(rows) == 0 {
+		return
+	}
+	batch.Queue(`
+		INSERT INTO dispatch_permits (work_id, kind, carrier, purchase, slot_at, expires_at, holder)
+		SELECT * FROM unnest($1::uuid[], $2::text[], $3::text[], $4::boolean[], $5::timestamptz[], $6::timestamptz[], $7::uuid[])
+		ON CONFLICT (work_id, kind) DO UPDATE
+		SET carrier = excluded.carrier, purchase = excluded.purchase, slot_at = excluded.slot_at,
+			expires_at = excluded.expires_at, holder = excluded.holder`,
+		txn.Column(rows, func(p *permitRow) uuid.UUID { return p.ID }),
+		txn.Column(rows, func(p *permitRow) string { return p.Kind }),
+		txn.Column(rows, func(p *permitRow) string { return p.carrier }),
+		txn.Column(rows, func(p *permitRow) bool { return p.purchase }),
+		txn.Column(rows, func(p *permitRow) time.Time { return p.slot }),
+		txn.Column(rows, func(p *permitRow) time.Time { return p.expires }),
+		txn.Column(rows, func(p *permitRow) uuid.NullUUID { return uuid.NullUUID{UUID: p.holder, Valid: p.holder != uuid.Nil} }))
+}
+
+func (w *writes) queueReservations(batch *pgx.Batch) {
+	rows := slices.Collect(maps.Values(w.reservations))
+	if len(rows) == 0 {
+		return
+	}
+	batch.Queue(`
+		INSERT INTO spend_reservations (intent_id, carrier, cents, doubt_cents)
+		SELECT * FROM unnest($1::uuid[], $2::text[], $3::bigint[], $4::bigint[])
+		ON CONFLICT (intent_id) DO UPDATE
+		SET carrier = excluded.carrier, cents = excluded.cents, doubt_cents = excluded.doubt_cents, in_doubt = false, reserved_at = now()`,
+		txn.Column(rows, func(r *reservationRow) uuid.UUID { return r.intentID }),
+		txn.Column(rows, func(r *reservationRow) string { return r.account }),
+		txn.Column(rows, func(r *reservationRow) int64 { return r.InFlight }),
+		txn.Column(rows, func(r *reservationRow) int64 { return r.InDoubt }))
+}

@@ -1,0 +1,105 @@
+package outbox
+
+import (
+	"cmp"
+	"context"
+	"encoding/json/v2"
+	"errors"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"waybill/carrier"
+	"waybill/outbox/internal/dispatch"
+	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/machine"
+)
+
+// rankTimeout bounds one quote for ranking, so that a carrier that hangs delays an order only so long.
+const rankTimeout = 10 * time.Second
+
+// maxQuoteThrottles is how often one choice's quote is repeated after the carrier has throttled it.
+const maxQuoteThrottles = 30
+
+// wantsQuote reports whether the choice's account should be asked for a price.
+func (c *storedChoice) wantsQuote() bool { return c.Currency == "" && c.Unquoted != machine.NoRates }
+
+// awaitsQuote reports whether the ranking must wait for that price. A quote that the carrier has failed
+// to give is tried again only while the order waits for another.
+func (c *storedChoice) awaitsQuote() bool { return c.Currency == "" && c.Unquoted == "" }
+
+// rank quotes the choices whose accounts have given a permit. While another quote is only delayed, it
+// saves the prices and the order waits for it. Otherwise it sorts the choices by price.
+func (a *attempt) rank(ctx context.Context) (*choices, machine.Conclusion) {
+	ctx, cancel := context.WithTimeout(ctx, a.timeLeft())
+	defer cancel()
+	all := a.order.choices.clone()
+	var quoting sync.WaitGroup
+	for i := range all.List {
+		if c := &all.List[i]; c.wantsQuote() && a.pass.quotes[c.Carrier] != nil {
+			quoting.Go(func() { a.quoteChoice(ctx, c) })
+		}
+	}
+	quoting.Wait()
+	if slices.ContainsFunc(all.List, func(c storedChoice) bool { return c.awaitsQuote() && a.pass.unquotable[c.Carrier] == "" }) {
+		return all, machine.ConcludeQuoting()
+	}
+	quotes := all.sortByPrice(a.pass.unquotable)
+	return all, machine.ConcludeRanked(quotes, all.List[0].choice())
+}
+
+// quoteChoice sets the choice's price, or why it has none. It sets neither if the quote was only delayed.
+func (a *attempt) quoteChoice(ctx context.Context, c *storedChoice) {
+	account := a.accounts[c.Carrier]
+	rater, ok := account.Carrier.(carrier.Rater)
+	var ship carrier.Shipment
+	if !ok || json.Unmarshal([]byte(c.Request), &ship) != nil {
+		c.Unquoted = machine.NoRates
+		return
+	}
+	rates, err := quote(ctx, a.pass.quotes[c.Carrier], rater, ship, min(account.Timeout, rankTimeout), a.timeLeft()/2)
+	price, quoted := priceOf(rates, ship.Service)
+	fault, _ := errors.AsType[*carrier.AccountError](err)
+	switch {
+	case err == nil && quoted && carrier.IsCurrency(price.Currency):
+		c.Cents, c.Currency, c.Unquoted = price.Cents, price.Currency, ""
+	case err == nil, errors.Is(err, carrier.ErrNoRates):
+		c.Unquoted = machine.NoRates
+	case errors.Is(err, dispatch.ErrNoSlot), errors.Is(err, ErrUnavailable):
+	case fault != nil && fault.Fault == carrier.Throttled:
+		// A carrier may throttle quotes alone, so that sales keep ending the account's throttle.
+		if c.Throttles++; c.Throttles > maxQuoteThrottles {
+			c.Unquoted = Reason(policy.Throttled)
+		}
+	default:
+		c.Unquoted = machine.QuoteFailed
+	}
+}
+
+// sortByPrice ranks the choices, and returns a timeline entry for each. Choices without a quote, or in
+// another currency than the first quote, keep their order at the end.
+func (c *choices) sortByPrice(unquotable map[string]Reason) []machine.Evidence {
+	var currency string
+	entries := make([]machine.Evidence, len(c.List))
+	for i, choice := range c.List {
+		currency = cmp.Or(currency, choice.Currency)
+		switch choice.Currency {
+		case "":
+			entries[i] = choice.choice().Entry("unquoted", cmp.Or(choice.Unquoted, unquotable[choice.Carrier]))
+		case currency:
+			entries[i] = choice.choice().Entry("quoted", machine.Quoted)
+		default:
+			entries[i] = choice.choice().Entry("unquoted", machine.OtherCurrency)
+		}
+	}
+	price := func(choice storedChoice) int64 {
+		if choice.Currency != currency {
+			return math.MaxInt64
+		}
+		return choice.Cents
+	}
+	slices.SortStableFunc(c.List, func(x, y storedChoice) int { return cmp.Compare(price(x), price(y)) })
+	c.Current, c.Unranked = 0, false
+	return entries
+}
