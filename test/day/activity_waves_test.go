@@ -10,8 +10,8 @@ func waves(a *activity) error {
 	}{
 		{shop, 0.01, 110},
 		{marketplace, 0.05, 30},
-		{shop, 0.55, 25},
-		{marketplace, 0.6, 15},
+		{shop, 0.55, 45},
+		{marketplace, 0.6, 20},
 	} {
 		orders := a.parcelsFor(scaled(wave.size), wave.caller, postal)
 		a.at(a.between(wave.at, wave.at+0.02), func() error { return a.placeBatches(orders) })

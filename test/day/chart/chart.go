@@ -104,7 +104,7 @@ func (c *canvas) drawSpend() {
 		if a.SpendLimit > 0 {
 			y := c.y(float64(a.SpendLimit) / 100)
 			c.printf(`<path d="M%d %.1fH%.1f" stroke="%s" stroke-dasharray="4 3"/>`, left, y, c.x(a.LimitRaised), colour)
-			c.text(left+4, y-4, "start", "limit of "+a.Name)
+			c.text(c.x(a.LimitRaised), y-4, "end", "limit of "+a.Name)
 		}
 	}
 }
@@ -137,7 +137,7 @@ func (c *canvas) y(value float64) float64 { return c.top + panelHeight*(1-value/
 func (c *canvas) panel(top float64, title string, largest float64) {
 	step := tick(largest)
 	c.top, c.scale = top, step*max(1, math.Ceil(largest/step))
-	c.printf(`<text x="%d" y="%.0f" font-size="15" font-weight="bold">%s</text>`, left, top-40, html.EscapeString(title))
+	c.printf(`<text x="%d" y="%.0f" font-size="15" font-weight="bold">%s</text>`, left, top-28, html.EscapeString(title))
 	for value := 0.0; value <= c.scale; value += step {
 		c.printf(`<path d="M%d %.1fH%d" stroke="#ddd"/>`, left, c.y(value), right)
 		c.text(left-8, c.y(value)+4, "end", fmt.Sprint(value))
@@ -148,7 +148,7 @@ func (c *canvas) panel(top float64, title string, largest float64) {
 	for _, a := range c.day.Accounts {
 		for _, i := range a.Incidents {
 			c.printf(`<rect x="%.1f" y="%.0f" width="%.1f" height="%d" fill-opacity="0.06"/>`, c.x(i.From), top, c.x(i.To)-c.x(i.From), panelHeight)
-			c.text((c.x(i.From)+c.x(i.To))/2, top-5, "middle", a.Name+": "+i.Name)
+			c.printf(`<text transform="translate(%.1f %.0f) rotate(90)" fill="#555">%s</text>`, c.x(i.From)+4, top+4, html.EscapeString(a.Name+": "+i.Name))
 		}
 	}
 	for _, at := range c.day.Kills {
@@ -159,7 +159,7 @@ func (c *canvas) panel(top float64, title string, largest float64) {
 
 func (c *canvas) mark(at time.Time, name string) {
 	c.printf(`<path d="M%.1f %.0fv%d" stroke="#666" stroke-dasharray="2 3"/>`, c.x(at), c.top, panelHeight)
-	c.text(c.x(at), c.top-20, "middle", name)
+	c.text(c.x(at), c.top-6, "middle", name)
 }
 
 // legend draws the nth entry of the panel's legend and returns its colour.
