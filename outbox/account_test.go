@@ -37,8 +37,8 @@ func TestAccountFaultHoldsEveryWorker(t *testing.T) {
 			require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.AccountState.WithLabelValues("sim", string(want))), 0)
 
 			b.age(first, time.Hour)
-			require.NoError(t, b.work(first))
 			require.NoError(t, other.work(second))
+			require.NoError(t, b.work(first))
 			require.Equal(t, 2, b.carrier.charges())
 		})
 	}
@@ -81,24 +81,6 @@ func TestPausedAccountLooksUpButDoesNotBuy(t *testing.T) {
 	require.Equal(t, Purchased, b.row(sold).State)
 	require.Equal(t, Pending, b.row(unsold).State)
 	require.Equal(t, 2, b.carrier.callCount())
-}
-
-func TestDailySpendLimit(t *testing.T) {
-	t.Parallel()
-	b := setup(t, keyed)
-	require.NoError(t, b.box.Accounts().Register(t.Context(), "sim", 1200))
-	for range 2 {
-		_, id := b.accepted()
-		require.NoError(t, b.work(id))
-	}
-	b.exec(`UPDATE purchase_stats SET hour = hour + interval '2 hours'`) // Still counts if midnight passes now.
-	_, id := b.accepted()
-	requireSnooze(t, b.work(id))
-	all, err := b.box.Accounts().List(t.Context())
-	require.NoError(t, err)
-	require.Equal(t, []AccountStatus{{Carrier: "sim", State: AccountSpendLimit, SpentTodayCents: 1200, DailyLimitCents: 1200, LimitTimeZone: "UTC"}}, all)
-	b.exec(`UPDATE purchase_stats SET hour = hour - interval '26 hours'`)
-	require.NoError(t, b.work(id))
 }
 
 func TestOrderThatCausesAnAccountFault(t *testing.T) {

@@ -115,6 +115,9 @@ func (a *attempt) step(ctx context.Context, ship carrier.Shipment) (machine.Conc
 
 // reserve waits for the slot of the next call, for as long as the lease leaves time for the call itself.
 func (a *attempt) reserve(ctx context.Context) (context.Context, error) {
+	if a.account.RequestsPerMinute == 0 {
+		return ctx, nil
+	}
 	return a.pass.permit.Reserve(ctx, a.timeLeft()-a.account.Timeout)
 }
 

@@ -852,6 +852,7 @@ func TestCallIsNotBegunWithoutRoomInTheLease(t *testing.T) {
 					return now
 				}
 			})
+			b.warm()
 			_, id := b.accepted()
 			for n := range tt.unbegun {
 				require.Equal(t, time.Second, requireSnooze(t, b.work(id)))

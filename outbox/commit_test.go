@@ -134,6 +134,7 @@ func TestLostCommit(t *testing.T) {
 		t.Run("ClaimWithoutPatience/"+applied, func(t *testing.T) {
 			t.Parallel()
 			b, cut := setupCut(t, time.Nanosecond)
+			b.warm()
 			_, id := b.accepted()
 			cut.armed.Store(true)
 			require.NoError(t, b.work(id))

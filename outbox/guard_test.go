@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"testing"
@@ -14,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/machine"
 	"waybill/test/testdb"
 )
@@ -344,7 +346,10 @@ func TestOneConnectionIsEnough(t *testing.T) {
 			s := submission()
 			a, err := b.box.Accept(t.Context(), s)
 			require.NoError(t, err)
-			err = b.buyer.Work(t.Context(), rung(BuyLabel{IntentID: a.IntentID, Carrier: "sim"}))
+			require.Eventually(t, func() bool { // It is parked while the account's first calls are in flight.
+				err = b.work(a.IntentID)
+				return !errors.Is(err, dispatch.Parked)
+			}, time.Minute, 50*time.Millisecond)
 			require.NoError(t, err)
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 			defer cancel()

@@ -18,6 +18,7 @@ func TestReprintsVoidsAndEventsMeet(t *testing.T) {
 	t.Parallel()
 	const parcels, versions = 40, 3
 	b := setup(t, keyed)
+	b.warm()
 	second := setupOn(t, b.db, b.carrier)
 	voider := b.box.NewVoider(map[string]Account{"sim": {Carrier: b.carrier, Timeout: b.box.cfg.Lease / 3}})
 	b.exec(`INSERT INTO callers (caller_id) VALUES ('fulfilment')`)

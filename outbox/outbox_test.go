@@ -138,9 +138,11 @@ func (b *testBundle) work(id uuid.UUID) error {
 func jobOf(ctx context.Context, db *pgxpool.Pool, id uuid.UUID) *river.Job[BuyLabel] {
 	row := &rivertype.JobRow{Attempt: 1}
 	// Without an answer there is none.
-	_ = db.QueryRow(ctx, `SELECT id FROM river_job WHERE args ->> 'intent_id' = $1 AND finalized_at IS NULL`, id.String()).
-		Scan(&row.ID)
-	return &river.Job[BuyLabel]{JobRow: row, Args: BuyLabel{IntentID: id, Carrier: "sim"}}
+	args := BuyLabel{IntentID: id, Carrier: "sim"}
+	_ = db.QueryRow(ctx, `
+		SELECT id, coalesce(args -> 'resumed', '{}') FROM river_job WHERE args ->> 'intent_id' = $1 AND finalized_at IS NULL`, id.String()).
+		Scan(&row.ID, &args.Resumed)
+	return &river.Job[BuyLabel]{JobRow: row, Args: args}
 }
 
 // workUntilSettled runs attempts as River would, without its pauses.
@@ -224,6 +226,12 @@ func (b *testBundle) age(id uuid.UUID, by time.Duration) {
 	b.exec(`
 		UPDATE dispatch_accounts SET memory = jsonb_set(memory, '{trial_at}', to_jsonb((memory ->> 'trial_at')::timestamptz - $1::interval))
 		WHERE memory ->> 'trial_at' > '2'`, by.String())
+}
+
+// warm gives the account a lasting record of readable responses, so that its purchases need no permit.
+func (b *testBundle) warm() {
+	b.t.Helper()
+	b.exec(`INSERT INTO dispatch_accounts (carrier, memory) VALUES ('sim', jsonb_build_object('trust', 2000, 'trust_at', now() + interval '1 day'))`)
 }
 
 // batches is how many flushes a step has begun.

@@ -83,6 +83,7 @@ func TestDoorbell(t *testing.T) {
 	t.Run("AJobOfNoIntentEnds", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
+		b.warm()
 		require.NoError(t, b.work(uuid.New()))
 		var cancelled *river.JobCancelError
 		require.ErrorAs(t, b.buyer.Work(t.Context(), rung(BuyLabel{IntentID: uuid.New()})), &cancelled)
@@ -94,7 +95,10 @@ func TestDoorbell(t *testing.T) {
 		s := submission()
 		s.Carrier = "dove"
 		id := b.accept(s).IntentID
-		require.ErrorIs(t, b.work(id), txn.ErrBroken) // which says that it is sim's
+		require.Equal(t, unknownCarrierWait, requireSnooze(t, b.work(id))) // The job says that it is sim's.
+		b.exec(`DELETE FROM dispatch_accounts`)
+		b.warm()
+		require.ErrorIs(t, b.work(id), txn.ErrBroken)
 		require.Zero(t, b.carrier.callCount())
 		require.Equal(t, row{State: Pending, KeyState: "started", Jobs: 1}, b.row(id))
 	})
@@ -227,6 +231,7 @@ func TestEveryExit(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := setup(t, byLookup)
+			b.warm()
 			_, id := b.accepted()
 			prepare(b, id)
 			var gate openGate

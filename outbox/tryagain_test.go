@@ -2,11 +2,13 @@ package outbox
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
@@ -74,10 +76,14 @@ func (b *testBundle) again(id uuid.UUID) {
 func (b *testBundle) workOn(id uuid.UUID, most int) {
 	b.t.Helper()
 	for range most {
-		if b.work(id) == nil {
+		err := b.work(id)
+		if err == nil {
 			return
 		}
-		b.age(id, time.Minute)
+		// A deferred order with an alternative is looked at again before any time passes.
+		if snooze, ok := errors.AsType[*river.JobSnoozeError](err); !ok || snooze.Duration > 0 || b.row(id).State != Pending {
+			b.age(id, time.Minute)
+		}
 	}
 }
 

@@ -75,9 +75,6 @@ type call struct {
 
 // wait returns once the call has a slot that has begun and is still valid.
 func (c *call) wait(ctx context.Context, patience time.Duration) error {
-	if c.slot.IsZero() && c.permit.account.RequestsPerMinute == 0 {
-		return nil
-	}
 	now := c.permit.d.cfg.Now
 	deadline := now().Add(patience)
 	for booked := 0; ; booked++ {

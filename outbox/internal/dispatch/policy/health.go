@@ -24,6 +24,9 @@ const (
 	// TrialEvery is how often one purchase tests whether an account sells again.
 	TrialEvery = 5 * time.Second
 
+	// maxTrialLead bounds how long a clock that was set back can delay a trial.
+	maxTrialLead = 2 * time.Minute
+
 	// ShortThrottle is the longest throttle that an order waits out although it has an alternative.
 	ShortThrottle = 30 * time.Second
 )
@@ -99,7 +102,7 @@ func (a *Account) throttledLong(now time.Time) bool {
 func (a *Account) trialAt(now time.Time) time.Time {
 	at := now
 	for _, t := range []time.Time{a.TrialAt, a.FaultTrialAt} {
-		if t.Sub(now) <= 2*TrialEvery {
+		if t.Sub(now) <= maxTrialLead {
 			at = latest(at, t)
 		}
 	}

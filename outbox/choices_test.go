@@ -1,0 +1,254 @@
+package outbox
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+	"waybill/outbox/internal/dispatch/policy"
+)
+
+// decisions returns the timeline's entries about choices.
+func (b *testBundle) decisions(id uuid.UUID) (entries []string) {
+	b.t.Helper()
+	timeline, err := b.box.Timeline(b.t.Context(), "fulfilment", id)
+	require.NoError(b.t, err)
+	for _, e := range timeline {
+		if e.Carrier != "" {
+			entries = append(entries, strings.TrimSuffix(fmt.Sprint(e.Outcome, " ", e.Carrier, " ", e.Reason, " ", e.CostCents), " 0"))
+		}
+	}
+	return entries
+}
+
+func throttled(d time.Duration) reply {
+	return reply{answer: carrier.Result{Outcome: carrier.NotBought, AccountFault: carrier.Throttled, RetryAfter: d}}
+}
+
+func TestShortThrottleIsWaitedOut(t *testing.T) {
+	t.Parallel()
+	b, spare, s := setupFailover(t, blind)
+	id := b.accept(s).IntentID
+	b.carrier.will(throttled(policy.ShortThrottle - time.Second))
+	for range 3 {
+		requireSnooze(t, b.work(id))
+	}
+	other := b.parked(func(o *Submission) { o.Fallbacks = s.Fallbacks })
+	require.Equal(t, "throttled", b.waiting(other).Reason)
+	require.Empty(t, b.released())
+	b.age(id, time.Minute)
+	require.NoError(t, b.work(other))
+	require.NoError(t, b.work(id))
+	require.Zero(t, spare.callCount())
+}
+
+func TestLongThrottleIsLeft(t *testing.T) {
+	t.Parallel()
+	for name, replies := range map[string][]reply{
+		"One":      {throttled(time.Hour)},
+		"Repeated": {throttled(20 * time.Second), throttled(20 * time.Second)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b, spare, s := setupFailover(t, blind)
+			id := b.accept(s).IntentID
+			b.carrier.will(replies...)
+			for i := range replies {
+				b.age(id, time.Duration(i)*20*time.Second)
+				requireSnooze(t, b.work(id))
+			}
+			require.NoError(t, b.work(id))
+			require.Equal(t, 1, spare.charges())
+			require.Equal(t, []string{"skipped sim throttled", "failed_over spare failed_over"}, b.decisions(id))
+		})
+	}
+}
+
+func TestOrderNeverMovesToAHeldAccount(t *testing.T) {
+	t.Parallel()
+	for _, resumed := range []string{"sim", "spare"} {
+		t.Run(resumed, func(t *testing.T) {
+			t.Parallel()
+			b, _, s := setupFailover(t, blind)
+			b.pause("sim")
+			b.pause("spare")
+			id := b.accept(s).IntentID
+			b.requireParks(id)
+			require.Empty(t, b.decisions(id))
+			require.Empty(t, b.released())
+			b.resume(resumed)
+			require.Equal(t, []uuid.UUID{id}, b.released())
+			require.NoError(t, b.work(id))
+			require.Equal(t, resumed, b.intent(id).Carrier)
+		})
+	}
+}
+
+func TestOrderReturnsAfterTheAlternativeRefuses(t *testing.T) {
+	t.Parallel()
+	b, spare, s := setupFailover(t, keyed)
+	id := b.accept(s).IntentID
+	b.carrier.will(slices.Repeat([]reply{{answer: notBought}}, 3)...)
+	spare.will(reply{answer: rejected})
+	b.workOn(id, 10)
+	require.Equal(t, 1, b.carrier.charges())
+	require.Equal(t, 1, spare.callCount())
+	require.NotEqual(t, b.carrier.calls[0].CarrierKey, b.carrier.calls[3].CarrierKey)
+	require.Equal(t, []string{"skipped sim failing", "failed_over spare failed_over", "skipped spare refused", "returned sim returned"}, b.decisions(id))
+}
+
+func TestRefusedChoiceIsNotTriedAgain(t *testing.T) {
+	t.Parallel()
+	b, spare, s := setupFailover(t, blind)
+	b.warm()
+	b.pause("spare")
+	id := b.accept(s).IntentID
+	b.carrier.will(reply{answer: rejected})
+	b.workOn(id, 4)
+	require.Equal(t, Waiting{Reason: "paused", Carrier: "spare"}, b.waiting(id))
+	require.Empty(t, b.released())
+	b.resume("spare")
+	spare.will(reply{answer: rejected})
+	require.NoError(t, b.work(id))
+	require.Equal(t, EndRefused, b.intent(id).End)
+	require.Equal(t, 1, b.carrier.callCount())
+}
+
+func TestEachChoiceHasOneCallBudget(t *testing.T) {
+	t.Parallel()
+	b, spare, s := setupFailover(t, blind)
+	b.box.cfg.Policy.MaxCalls = 7
+	id := b.accept(s).IntentID
+	b.always(notBought)
+	spare.will(slices.Repeat([]reply{{answer: notBought}}, 20)...)
+	b.workOn(id, 40)
+	require.Equal(t, EndUnavailable, b.intent(id).End)
+	require.Equal(t, []int{7, 7}, []int{b.carrier.callCount(), spare.callCount()})
+}
+
+// setupCheapest returns an order whose cheap choice, "spare", has a request limit and no slot yet.
+func setupCheapest(t *testing.T, dear func(carrier.Carrier) carrier.Carrier) (*testBundle, *fakeCarrier, uuid.UUID) {
+	t.Helper()
+	b, spare := setup(t, blind, frozen), newFakeCarrier(t, blind)
+	b.use(map[string]Account{
+		"sim":   {Carrier: dear(b.carrier), Timeout: time.Second},
+		"spare": {Carrier: quoting{spare, "spare", 600}, Timeout: time.Second, RequestsPerMinute: slowRate},
+	})
+	b.exec(`INSERT INTO carrier_request_slots VALUES ('spare', now())`)
+	s := submission()
+	s.Fallbacks = &Fallbacks{Choices: []Choice{{"spare", s.Shipment}}, Cheapest: true}
+	return b, spare, b.accept(s).IntentID
+}
+
+type brokenRater struct{ carrier.Carrier }
+
+func (brokenRater) Rates(context.Context, carrier.Shipment) ([]carrier.Rate, error) {
+	return nil, errPlanted
+}
+
+func TestCheapestWaitsForItsQuote(t *testing.T) {
+	t.Parallel()
+	for want, dear := range map[string]func(carrier.Carrier) carrier.Carrier{
+		"quoted sim quoted 900":     func(c carrier.Carrier) carrier.Carrier { return quoting{c.(*fakeCarrier), "sim", 900} },
+		"unquoted sim no_rates":     func(c carrier.Carrier) carrier.Carrier { return c },
+		"unquoted sim quote_failed": func(c carrier.Carrier) carrier.Carrier { return brokenRater{c} },
+	} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			b, spare, id := setupCheapest(t, dear)
+			for range 2 { // for the quote, and for the purchase
+				b.requireParks(id)
+				require.Equal(t, []string{"spare", "request_limit"}, []string{b.waiting(id).Carrier, b.waiting(id).Reason})
+				b.nextSlot()
+				require.Equal(t, []uuid.UUID{id}, b.released())
+				b.nextSlot() // The released slot may have passed.
+				_ = b.work(id)
+				b.exec(`UPDATE carrier_request_slots SET last_at = now()`)
+			}
+			require.Equal(t, 1, spare.charges())
+			require.Zero(t, b.carrier.callCount())
+			require.Equal(t, []string{want, "quoted spare quoted 600", "ranked spare choices_ranked 600"}, b.decisions(id))
+		})
+	}
+}
+
+func TestCheapestDoesNotWaitForALongThrottle(t *testing.T) {
+	t.Parallel()
+	b, _, id := setupCheapest(t, func(c carrier.Carrier) carrier.Carrier { return quoting{c.(*fakeCarrier), "sim", 900} })
+	b.requireParks(id)
+	b.exec(`INSERT INTO carrier_accounts (carrier, throttled_at, throttled_until) VALUES ('spare', now(), now() + interval '1 hour')`)
+	b.workOn(id, 2)
+	require.Equal(t, 1, b.carrier.charges())
+	require.Equal(t, []string{"quoted sim quoted 900", "unquoted spare throttled", "ranked sim choices_ranked 900"}, b.decisions(id))
+}
+
+func TestQueuedOrderReturnsToAResumedAccount(t *testing.T) {
+	t.Parallel()
+	b, spare, _ := setupCheapest(t, func(c carrier.Carrier) carrier.Carrier { return c })
+	b.pause("sim")
+	id := b.parked(func(s *Submission) { s.Fallbacks = &Fallbacks{Choices: []Choice{{"spare", s.Shipment}}} })
+	require.Equal(t, "spare", b.intent(id).Carrier)
+	require.Empty(t, b.released())
+	b.resume("sim")
+	require.NoError(t, b.work(id))
+	require.Zero(t, spare.callCount())
+	require.Equal(t, []string{"skipped sim paused", "failed_over spare failed_over", "returned sim returned"}, b.decisions(id))
+}
+
+func TestCheapestReturnsToARecoveredCarrier(t *testing.T) {
+	t.Parallel()
+	b, spare, s := setupFailover(t, blind)
+	s.Fallbacks.Cheapest = true
+	order := func() Intent {
+		next := submission()
+		next.Fallbacks = s.Fallbacks
+		id := b.accept(next).IntentID
+		for range 2 { // to rank, and to buy
+			_ = b.work(id)
+		}
+		return b.intent(id)
+	}
+	spare.will(slices.Repeat([]reply{{answer: unknown}}, policy.DownAfter)...)
+	for range policy.DownAfter {
+		require.Equal(t, InDoubt, order().State)
+	}
+	b.exec(`UPDATE dispatch_accounts SET memory = jsonb_set(memory, '{trial_at}', to_jsonb(now() + interval '1 minute')) WHERE down`)
+	during := order()
+	require.Equal(t, "sim", during.Carrier)
+	require.Contains(t, b.decisions(during.ID), "unquoted spare carrier_down")
+	b.age(during.ID, time.Hour)
+	for range 2 {
+		after := order()
+		require.Equal(t, []any{Purchased, "spare"}, []any{after.State, after.Carrier})
+	}
+}
+
+func TestOneOrderMovesForATrial(t *testing.T) {
+	t.Parallel()
+	b, _, _ := setupCheapest(t, func(c carrier.Carrier) carrier.Carrier { return c })
+	b.exec(`INSERT INTO carrier_accounts (carrier, fault, fault_at, trial_at) VALUES ('sim', 'out_of_funds', now() - interval '1 hour', now() + interval '1 minute')`)
+	withSpare := func(s *Submission) { s.Fallbacks = &Fallbacks{Choices: []Choice{{"spare", s.Shipment}}} }
+	first, second, third := b.parked(withSpare), b.parked(withSpare), b.parked(withSpare)
+	b.age(first, time.Hour)
+	require.Equal(t, []uuid.UUID{first}, b.released())
+	require.NoError(t, b.work(first))
+	require.ElementsMatch(t, []uuid.UUID{second, third}, b.released())
+}
+
+func TestKeyedOrderLooksUpInOrderToMove(t *testing.T) {
+	t.Parallel()
+	b, spare, s := setupFailover(t, carrier.Capabilities{Key: keyed.Key, Lookup: byLookup.Lookup})
+	id := b.accept(s).IntentID
+	b.always(unknown)
+	b.workOn(id, 15)
+	require.Equal(t, 3, b.carrier.callCount())
+	require.GreaterOrEqual(t, b.carrier.finds, 3)
+	require.Equal(t, 1, spare.charges())
+}
