@@ -28,9 +28,13 @@ func (r *run) cheapest() error {
 		if dear+cheap != orders {
 			return fmt.Errorf("the carriers charged for %d labels instead of %d", dear+cheap, orders)
 		}
+		arrivals, err := w.carriers["cheap"].arrivals()
+		if err != nil {
+			return err
+		}
 		r.report.add(
 			figure{What: fmt.Sprintf("paid for %d orders with cheapest", orders), Value: float64(dearCents + cheapCents), Unit: "cents", AtMost: orders * groundCents},
-			figure{What: "requests in the fullest 60 s, with quotes", Value: float64(fullestWindow(w.carriers["cheap"].arrivals(), time.Minute)), AtMost: requestsPerMinute},
+			figure{What: "requests in the fullest 60 s, with quotes", Value: float64(fullestWindow(arrivals, time.Minute)), AtMost: requestsPerMinute},
 		)
 		return nil
 	})

@@ -34,13 +34,15 @@ func (r *run) wave() error {
 		if err := errors.Join(err, <-ordered); err != nil {
 			return err
 		}
-		end := began.Add(r.settings.Wave)
-		if err := w.sleep(r.settings.Wave - time.Since(began)); err != nil {
+		// The carrier logs a request when it ends.
+		if err := w.sleep(r.settings.Wave + 2*dispatchLatency - time.Since(began)); err != nil {
 			return err
 		}
-
-		arrivals := w.carriers["sim"].arrivals()
-		sent, _ := slices.BinarySearchFunc(arrivals, end, time.Time.Compare)
+		arrivals, err := w.carriers["sim"].arrivals()
+		if err != nil {
+			return err
+		}
+		sent, _ := slices.BinarySearchFunc(arrivals, began.Add(r.settings.Wave), time.Time.Compare)
 		a, latency := summarise(shots), float64(dispatchLatency.Milliseconds())
 		r.report.add(
 			figure{What: fmt.Sprintf("packers who got their label, share of %d", a.all()), Value: float64(a.created) / float64(a.all()), AtLeast: 1},

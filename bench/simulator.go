@@ -1,14 +1,14 @@
 package main
 
 import (
+	"bytes"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
-	"sync"
 	"time"
 
 	"waybill/carrier/sim/simserver"
@@ -19,45 +19,43 @@ import (
 type simulator struct {
 	carrier *simserver.Server
 	http    *httptest.Server
-
-	mu       sync.Mutex
-	log      *os.File
-	requests []time.Time
+	log     string
 }
 
 // startSimulator serves an empty account on loopback. Its ledger and log are kept in dir.
-func startSimulator(dir, name string, faults simserver.Faults) (_ *simulator, err error) {
+func startSimulator(dir, name string, faults simserver.Faults) (*simulator, error) {
 	dir = filepath.Join(dir, "carrier-"+name)
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o750)); err != nil {
 		return nil, fmt.Errorf("preparing the simulator's folder: %w", err)
 	}
-	sim := new(simulator)
-	if sim.log, err = os.Create(filepath.Join(dir, "requests.log")); err != nil {
+	log := filepath.Join(dir, "requests.jsonl")
+	carrier, err := simserver.Open(simserver.Config{
+		LedgerPath: filepath.Join(dir, "ledger.jsonl"), RequestLogPath: log, Faults: faults, Now: time.Now,
+	})
+	if err != nil {
 		return nil, err
 	}
-	sim.carrier, err = simserver.Open(simserver.Config{LedgerPath: filepath.Join(dir, "ledger.jsonl"), Faults: faults, Now: time.Now})
+	return &simulator{carrier: carrier, http: httptest.NewServer(carrier), log: log}, nil
+}
+
+// arrivals returns the arrival times of the requests that have ended, oldest first.
+func (sim *simulator) arrivals() ([]time.Time, error) {
+	text, err := os.ReadFile(sim.log)
 	if err != nil {
-		return nil, errors.Join(err, sim.log.Close())
+		return nil, err
 	}
-	sim.http = httptest.NewServer(sim)
-	return sim, nil
-}
-
-// ServeHTTP records a request's arrival and passes it to the carrier.
-func (sim *simulator) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	sim.mu.Lock()
-	now := time.Now()
-	sim.requests = append(sim.requests, now)
-	fmt.Fprintf(sim.log, "%s %s %q\n", now.UTC().Format(time.RFC3339Nano), r.Method, r.URL.Path)
-	sim.mu.Unlock()
-	sim.carrier.ServeHTTP(w, r)
-}
-
-// arrivals returns the times of all requests so far, oldest first.
-func (sim *simulator) arrivals() []time.Time {
-	sim.mu.Lock()
-	defer sim.mu.Unlock()
-	return slices.Clone(sim.requests)
+	var times []time.Time
+	for line := range bytes.Lines(text[:bytes.LastIndexByte(text, '\n')+1]) { // The last line may be incomplete.
+		var request struct {
+			At time.Time `json:"at"`
+		}
+		if err := json.Unmarshal(line, &request); err != nil {
+			return nil, fmt.Errorf("reading %s: %w", sim.log, err)
+		}
+		times = append(times, request.At)
+	}
+	slices.SortFunc(times, time.Time.Compare)
+	return times, nil
 }
 
 // charged returns the number and the sum of the ledger's charges.
@@ -74,7 +72,7 @@ func (sim *simulator) charged() (labels int, cents int64) {
 func (sim *simulator) close() error {
 	sim.carrier.Drain()
 	sim.http.Close()
-	return errors.Join(sim.carrier.Close(), sim.log.Close())
+	return sim.carrier.Close()
 }
 
 // fullestWindow returns the largest number of sorted times in any interval of a length, including both ends.
