@@ -99,7 +99,7 @@ type Waiting struct {
 	Carrier string `json:"carrier"`
 
 	// Ahead is the number of waiting requests that go first. EstimatedSeconds is the expected time until
-	// the intent's turn, or 0 if it is unknown. Lists omit both.
+	// the intent's turn. Both are 0 in lists, and if they are unknown.
 	Ahead            int `json:"ahead,omitzero"`
 	EstimatedSeconds int `json:"estimated_seconds,omitzero"`
 }

@@ -10,25 +10,29 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/caller"
-	"waybill/outbox"
 )
 
-func TestWaitingNotice(t *testing.T) {
+func TestOrderPageSaysWhatItWaitsFor(t *testing.T) {
 	t.Parallel()
-	now := time.Now()
-	page := parsePages(func() time.Time { return now })["order"]
-	for want, waiting := range map[string]outbox.Waiting{
-		"are all in use. It was ordered 3 min ago. It is behind 1,412 requests. Its turn is expected in about 5 min. </p>": {
-			Reason: "request_limit", Carrier: "ups", Ahead: 1412, Estimate: 287 * time.Second,
-		},
-		"waiting for ups.</strong> The account is paused until an operator resumes it. It was ordered 3 min ago. </p>": {
-			Reason: "paused", Carrier: "ups",
-		},
-	} {
-		var notice strings.Builder
-		require.NoError(t, page.ExecuteTemplate(&notice, "waiting", outbox.Intent{CreatedAt: now.Add(-3 * time.Minute), Waiting: waiting}))
-		require.Contains(t, strings.Join(strings.Fields(notice.String()), " "), want)
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	var id string
+	for _, order := range []string{"1", "2", "3"} {
+		id = v.doubtful(order, "")
+		v.post("/doubt/settle", "item", id+":1", "verdict", "not_bought_try_again", "why", "Checked")
 	}
+	page := func() string { return strings.Join(strings.Fields(v.get("/orders/"+id).body), " ") }
+	require.NotContains(t, page(), "is waiting for")
+	require.Contains(t, page(), "Priority<dd>Normal")
+
+	v.exec(`
+		UPDATE label_intents SET created_at = created_at - interval '3 hours';
+		INSERT INTO dispatch_accounts (carrier, bottleneck, pace_seconds) VALUES ('sim', 'request_limit', 60);
+		INSERT INTO dispatch_tickets (kind, work_id, carrier, need, class, caller_id, since, idem_key, service, quote_cents, retries)
+		SELECT 'buy_label', intent_id, carrier, 1, priority, caller_id, created_at, idem_key, 'ground', 0, 0 FROM label_intents`)
+	require.Contains(t, page(), "are all in use. It was ordered 3 h ago. It is behind 2 requests. Its turn is expected in about 3 min. </p>")
+
+	require.NoError(t, v.Outbox.Accounts().Pause(t.Context(), "sim", "jane", "test"))
+	require.Contains(t, page(), "waiting for sim.</strong> The account is paused until an operator resumes it. It was ordered 3 h ago. </p>")
 }
 
 func TestTimelineExplainsChoices(t *testing.T) {
@@ -72,10 +76,11 @@ func TestTotalsAreHourly(t *testing.T) {
 	require.Equal(t, map[time.Duration]float64{0: 4, time.Hour: 1}, labels)
 }
 
-func TestOverviewNamesTheLimitsTimeZone(t *testing.T) {
+func TestOverviewShowsReservationsAndTimeZone(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.Operator)
 	require.Contains(t, v.get("/").body, "since 00:00 UTC")
-	v.exec(`INSERT INTO carrier_accounts (carrier, limit_time_zone) VALUES ('sim', 'Asia/Kolkata')`)
-	require.Contains(t, v.get("/").body, "since 00:00 Asia/Kolkata")
+	v.exec(`INSERT INTO carrier_accounts (carrier, daily_limit_cents, limit_time_zone) VALUES ('sim', 5000, 'Asia/Kolkata')`)
+	v.exec(`INSERT INTO spend_reservations (intent_id, carrier, cents, doubt_cents, in_doubt) VALUES ($1, 'sim', 600, 600, true)`, v.doubtful("1", ""))
+	require.Regexp(t, `and 6\.00.USD reserved</small>\s*<small>since 00:00 Asia/Kolkata`, v.get("/").body)
 }

@@ -1,18 +1,16 @@
 package httpapi
 
 import (
-	"encoding/json/v2"
 	"fmt"
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
 	"waybill/internal/problem"
-	"waybill/outbox"
 )
 
 func TestPriorityIsFingerprintedOnlyIfStated(t *testing.T) {
@@ -26,19 +24,52 @@ func TestPriorityIsFingerprintedOnlyIfStated(t *testing.T) {
 	require.Equal(t, []string{"/priority"}, pointers(b.post(t, orderWith("new", "priority", `"urgent"`)).requireProblem(t, problem.InvalidRequest)))
 }
 
-func TestWaitingBody(t *testing.T) {
+func TestDefaultPriority(t *testing.T) {
 	t.Parallel()
-	for want, waiting := range map[string]outbox.Waiting{
-		``:                                    {},
-		`{"reason":"paused","carrier":"ups"}`: {Reason: "paused", Carrier: "ups"},
-		`{"reason":"request_limit","carrier":"ups","ahead":1,"estimated_seconds":1}`: {
-			Reason: "request_limit", Carrier: "ups", Ahead: 1, Estimate: 200 * time.Millisecond,
-		},
-	} {
-		body, err := json.Marshal(newIntentBody(outbox.Intent{Waiting: waiting}))
-		require.NoError(t, err)
-		require.Equal(t, want, gjson.GetBytes(body, "waiting").Raw)
+	b := setup(t)
+	b.stop() // Requests that ask to wait return at once.
+	priority := func(o testOrder) string {
+		return gjson.Get(b.get(t, intentsPath+"?idempotency_key="+o.key).body, "priority").Str
 	}
+	for _, tt := range []struct{ prefer, stated, single, batched string }{
+		{"", "", "normal", "normal"},
+		{"wait=20", "", "high", "normal"},
+		{"wait=0", "", "normal", "normal"},
+		{"wait=soon", "", "normal", "normal"},
+		{"wait=20", `"LOW"`, "low", "low"},
+		{"wait=20", `"normal"`, "normal", "normal"},
+		{"", `"high"`, "high", "high"},
+	} {
+		single, batched := b.order(), b.order()
+		for _, o := range []*testOrder{&single, &batched} {
+			o.body = edit(someRequest(), "order_id", fmt.Sprint(o.id), "priority", tt.stated)
+		}
+		b.accepted(t, single, header("Prefer", tt.prefer))
+		b.batch(t, []string{batched.item()}, header("Prefer", tt.prefer))
+		b.post(t, single, header("Prefer", "wait=1")).requireProblem(t, problem.RequestInProgress) // A retry changes nothing.
+		require.Equal(t, []string{tt.single, tt.batched}, []string{priority(single), priority(batched)}, tt)
+	}
+}
+
+func TestIntentSaysWhatItWaitsFor(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	first, second := b.accepted(t, b.order()), b.accepted(t, b.order())
+	waiting := func(id uuid.UUID) string { return gjson.Get(b.get(t, intentsPath+"/"+id.String()).body, "waiting").Raw }
+	require.Empty(t, waiting(first))
+
+	b.sql(t, `
+		INSERT INTO dispatch_accounts (carrier, bottleneck, pace_seconds) VALUES ('sim', 'request_limit', 0.7);
+		INSERT INTO dispatch_tickets (kind, work_id, carrier, need, class, caller_id, since, idem_key, service, quote_cents, retries)
+		SELECT 'buy_label', intent_id, carrier, 1, priority, caller_id, created_at, idem_key, 'ground', 0, 0 FROM label_intents`)
+	const limited = `{"reason":"request_limit","carrier":"sim"`
+	require.Equal(t, limited+`,"ahead":0,"estimated_seconds":1}`, waiting(first))
+	require.Equal(t, limited+`,"ahead":1,"estimated_seconds":2}`, waiting(second))
+	require.Equal(t, limited+`}`, gjson.Get(b.get(t, intentsPath+"?state=pending").body, "intents.1.waiting").Raw)
+
+	require.NoError(t, b.api.outbox.Accounts().Pause(t.Context(), "sim", "jane", "test"))
+	require.Equal(t, `{"reason":"paused","carrier":"sim"}`, waiting(second))
+	require.NotContains(t, b.ask(t, "DELETE /v1/intents/"+second.String(), "").body, "waiting")
 }
 
 func TestCallersSeeTheirQuotes(t *testing.T) {
@@ -93,11 +124,13 @@ func TestPriceLimitNeedsOneCurrency(t *testing.T) {
 	b.accepted(t, orderWith("unlimited", "order_id", "2", "failover", failover("cheapest", "mx")))
 }
 
-func TestAccountShowsItsLimitTimeZone(t *testing.T) {
+func TestAccountShowsReservationsAndTimeZone(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	require.Contains(t, b.get(t, accountsPath).body, `"reserved_cents":0,"limit_time_zone":"UTC"`)
 	require.NoError(t, b.api.outbox.Accounts().Register(t.Context(), "sim", 5000))
 	require.NoError(t, b.api.outbox.Accounts().SetLimitTimeZone(t.Context(), "sim", "Asia/Kolkata"))
-	require.Contains(t, b.get(t, accountsPath).body, `"limit_time_zone":"Asia/Kolkata"`)
+	b.sql(t, `INSERT INTO spend_reservations (intent_id, carrier, cents, doubt_cents) VALUES ($1, 'sim', 600, 600)`,
+		b.accepted(t, b.order()))
+	require.Contains(t, b.get(t, accountsPath).body, `"reserved_cents":600,"limit_time_zone":"Asia/Kolkata"`)
 }

@@ -57,7 +57,7 @@ type intentBody struct {
 type waitingBody struct {
 	Reason           string `json:"reason"`
 	Carrier          string `json:"carrier"`
-	Ahead            int    `json:"ahead,omitzero"`
+	Ahead            *int   `json:"ahead,omitzero"`
 	EstimatedSeconds int    `json:"estimated_seconds,omitzero"`
 }
 
@@ -65,7 +65,11 @@ func newWaitingBody(w outbox.Waiting) waitingBody {
 	if w.Reason == "" {
 		return waitingBody{}
 	}
-	return waitingBody{Reason: w.Reason, Carrier: w.Carrier, Ahead: w.Ahead, EstimatedSeconds: int(math.Ceil(w.Estimate.Seconds()))}
+	body := waitingBody{Reason: w.Reason, Carrier: w.Carrier, EstimatedSeconds: int(math.Ceil(w.Estimate.Seconds()))}
+	if w.Ahead > 0 || w.Estimate > 0 { // Without an estimate, 0 may mean that the queue was not counted.
+		body.Ahead = &w.Ahead
+	}
+	return body
 }
 
 // eventBody is one event of an intent's timeline.
