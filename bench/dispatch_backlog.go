@@ -63,8 +63,7 @@ func (r *run) held() error {
 		if _, err := w.operate("accounts", "pause", "sim", "--actor=bench", "--why=benchmark"); err != nil {
 			return err
 		}
-		window := 6 * r.settings.Duration
-		idle, err := w.restingCPU(r.settings.Duration, window)
+		idle, err := w.restingCPU(r.settings.Duration, 6*r.settings.Duration)
 		if err != nil {
 			return err
 		}
@@ -74,8 +73,9 @@ func (r *run) held() error {
 		if err := w.awaitIntake(); err != nil {
 			return err
 		}
-		// Autovacuum starts within a minute of the intake, and is no cost of waiting.
-		holding, err := w.restingCPU(7*r.settings.Duration, window)
+		// Autovacuum starts within a minute of the intake, and is no cost of waiting. The window must include
+		// the search for lost jobs, which rests for up to 125 s with 100,000 parked orders.
+		holding, err := w.restingCPU(7*r.settings.Duration, 15*r.settings.Duration)
 		if err != nil {
 			return err
 		}
