@@ -91,9 +91,15 @@ func (c cell) String() string {
 // alike are the events that know nothing of a carrier's class, nor of what it does with a call.
 var alike = []string{"accept", "look_up_key", "read_answers", "revise", "revive", "ring", "ring_documents", "ring_events", "ring_voids", "sweep", "void", "webhook"}
 
-func (h hit) alike() bool {
+func (h hit) alike() bool { return slices.Contains(alike, h.event()) }
+
+// beforeBegin reports whether the point precedes a transaction. A death there leaves the same tables as one
+// before its COMMIT.
+func (h hit) beforeBegin() bool { return strings.HasSuffix(h.point, ".before_begin") }
+
+func (h hit) event() string {
 	event, _, _ := strings.Cut(h.point, ".")
-	return slices.Contains(alike, event)
+	return event
 }
 
 // chosen tells whether the cell is played: by make crash all are. In a hurry, what knows nothing of classes dies and
@@ -144,6 +150,12 @@ func newStage(t *testing.T) *stage {
 	return &stage{t: t, db: testdb.Pool(t, url), lent: lend(t, url)}
 }
 
+// sharedTables are emptied after each cell, because their rows belong to no caller.
+var sharedTables = []string{
+	"river_job", "intent_searches", "recoveries", "carrier_accounts", "webhook_endpoints", "webhook_deliveries",
+	"dispatch_accounts", "dispatch_tickets", "dispatch_permits", "spend_reservations", "carrier_request_slots",
+}
+
 // orders makes order ids.
 var orders atomic.Int64
 
@@ -181,6 +193,7 @@ func (st *stage) play(c cell) outcome {
 		defer close(done)
 		s.play()
 		s.requireLaws()
+		s.requireDispatched(c.hit.point == "")
 	}()
 	<-done
 	o := outcome{cell: c, failure: r.text, broken: w.broke(c)}
@@ -199,10 +212,8 @@ func (st *stage) play(c cell) outcome {
 		o.failure += "\n" + log.String()
 	}
 	s.listener.server.Close()
-	for _, sql := range []string{`DELETE FROM river_job`, `DELETE FROM intent_searches`, `DELETE FROM recoveries`, `DELETE FROM carrier_accounts`, `DELETE FROM webhook_endpoints`, `DELETE FROM webhook_deliveries`} {
-		if _, err := st.db.Exec(ctx, sql); err != nil {
-			o.failure += "\n" + err.Error()
-		}
+	if _, err := st.db.Exec(ctx, "DELETE FROM "+strings.Join(sharedTables, "; DELETE FROM ")); err != nil {
+		o.failure += "\n" + err.Error()
 	}
 	o.took = time.Since(began)
 	return o

@@ -117,7 +117,7 @@ func TestEveryPoint(t *testing.T) {
 		sc, varied := scenarios[o.cell.script]
 		for _, h := range hits(o.first, *full && (hardest || varied && sc.quickClass == o.cell.class)) {
 			reached[h.point] = true
-			if varied && !sc.covers(h) {
+			if varied && !sc.covers(h) || !varied && h.dispatches() {
 				continue
 			}
 			if varied || !h.alike() || hardest && h.n == 1 { // Once in each class says all of them.
@@ -176,7 +176,12 @@ func TestEveryPairOfDeaths(t *testing.T) {
 	for class, script := range hard {
 		whole = append(whole, cell{class: class, script: script, way: way{name: "unbroken"}})
 	}
-	chosen := func(h hit) bool { return *full || slices.Contains(worst, h.point) }
+	chosen := func(h hit) bool {
+		if h.dispatches() || h.beforeBegin() {
+			return false
+		}
+		return *full || slices.Contains(worst, h.point)
+	}
 	outcomes := playPairs(t, whole, death, chosen)
 	t.Logf("%d ordered pairs of deaths:\n%sin %s", len(outcomes), table(outcomes), time.Since(began).Round(time.Second))
 }
@@ -193,11 +198,10 @@ func TestSleepersMeet(t *testing.T) {
 		}
 	}
 	chosen := func(h hit) bool {
-		event, _, _ := strings.Cut(h.point, ".")
 		if *full {
-			return slices.Contains([]string{"claim", "look_up", "journal", "call", "complete"}, event)
+			return slices.Contains([]string{"claim", "look_up", "journal", "call", "complete"}, h.event())
 		}
-		return event == "call"
+		return h.event() == "call"
 	}
 	outcomes := playPairs(t, whole, crossed, chosen)
 	t.Logf("%d ordered pairs of sleepers:\n%sin %s", len(outcomes), table(outcomes), time.Since(began).Round(time.Second))
@@ -212,14 +216,31 @@ func TestSearchesMeet(t *testing.T) {
 		whole = append(whole, cell{class: carrier.Blind, script: script, way: way{name: "unbroken"}})
 	}
 	chosen := func(h hit) bool {
-		event, _, _ := strings.Cut(h.point, ".")
 		if *full {
-			return slices.Contains([]string{"claim", "call", "complete", "search"}, event)
+			return slices.Contains([]string{"claim", "call", "complete", "search"}, h.event())
 		}
 		return h.point == "call.after_answer" || h.point == "search.after_answer"
 	}
 	outcomes := slices.Concat(playPairs(t, whole, death, chosen), playPairs(t, whole, crossed, chosen))
 	t.Logf("%d ordered pairs around searches:\n%sin %s", len(outcomes), table(outcomes), time.Since(began).Round(time.Second))
+}
+
+// TestDispatchersMeet breaks the dispatcher twice: with two deaths, and with two pauses that overlap.
+func TestDispatchersMeet(t *testing.T) {
+	t.Parallel()
+	began := time.Now()
+	var whole []cell
+	for _, script := range []string{"Parked", "Reserved", "Returned"} {
+		whole = append(whole, cell{class: scenarios[script].quickClass, script: script, way: way{name: "unbroken"}})
+	}
+	chosen := func(h hit) bool {
+		if h.point == "admit.after_commit" || h.point == "release.before_commit" {
+			return true
+		}
+		return *full && (h.point == "call.after_answer" || h.dispatches() && !h.beforeBegin())
+	}
+	outcomes := slices.Concat(playPairs(t, whole, death, chosen), playPairs(t, whole, crossed, chosen))
+	t.Logf("%d ordered pairs around the dispatcher:\n%sin %s", len(outcomes), table(outcomes), time.Since(began).Round(time.Second))
 }
 
 // playPairs breaks stories at every chosen moment, and whoever recovers at every chosen moment too.

@@ -82,11 +82,13 @@ func (w *world) start(faults ...breakage) *process {
 		Logger:   w.logger.With(zap.String("process", p.name)),
 		Metrics:  outbox.NewMetrics(prometheus.NewRegistry()),
 		Now:      w.now,
+
+		ManualDispatch: true,
 	})
 	require.NoError(w.t, err)
 	accounts := map[string]outbox.Account{}
 	for _, name := range []string{"sim", spare} {
-		accounts[name] = outbox.Account{Carrier: w.witness.lineOf(p, name), Timeout: timeout}
+		accounts[name] = outbox.Account{Carrier: w.witness.lineOf(p, name), Timeout: timeout, RequestsPerMinute: w.requestsPerMinute}
 	}
 	p.buyer, err = p.box.NewBuyer(accounts)
 	require.NoError(w.t, err)

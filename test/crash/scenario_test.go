@@ -4,7 +4,6 @@ package crash
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
@@ -29,6 +28,8 @@ type scenario struct {
 	// caps replace those of the class. The scenario is then played only in quickClass.
 	caps *carrier.Capabilities
 
+	dispatching
+
 	// quickClass and quickEvents select the cells that make test-crash plays.
 	quickClass  carrier.Class
 	quickEvents []string
@@ -42,6 +43,8 @@ var (
 	reprinting = &carrier.Capabilities{Void: true, Search: &carrier.Search{Reprints: true}}
 	replacing  = &carrier.Capabilities{Void: true, Search: &carrier.Search{Replace: true}}
 	byKey      = &carrier.Capabilities{Void: true, Key: &carrier.Key{}, Lookup: &carrier.Lookup{Lag: lag, Processing: processing, ByKey: true}}
+
+	keyAndLookup = &carrier.Capabilities{Void: true, Key: &carrier.Key{}, Lookup: &carrier.Lookup{Lag: lag, Processing: processing}}
 )
 
 var scenarios = map[string]scenario{
@@ -62,12 +65,35 @@ var scenarios = map[string]scenario{
 	"Reprinted":      {replies: lost, caps: byKey, quickClass: carrier.ByLookup, quickEvents: []string{"call"}},
 	"ReprintedLate":  {replies: scripts["Late"], caps: byKey, quickClass: carrier.ByLookup},
 	"Resent":         {replies: never, caps: byKey, quickClass: carrier.ByLookup, quickEvents: []string{"journal"}},
+
+	"Parked":   {replies: never, dispatching: dispatching{queued: true}, quickClass: carrier.ByLookup, quickEvents: []string{"account", "release"}},
+	"Reserved": {replies: never, dispatching: dispatching{limited: true}, quickClass: carrier.Keyed, quickEvents: []string{"admit", "call"}},
+	"Returned": {
+		replies: []reply{busy, busy, lost[0]}, fallback: true, dispatching: dispatching{returns: true},
+		quickClass: carrier.Blind, quickEvents: []string{"admit", "call"},
+	},
+	"LookedUpEarly": {
+		replies: slices.Concat(never, never, scripts["Late"]), fallback: true, caps: keyAndLookup,
+		quickClass: carrier.Keyed, quickEvents: []string{"look_up"},
+	},
 }
 
 // covers reports whether a scenario is broken at a point.
 func (sc scenario) covers(h hit) bool {
-	event, _, _ := strings.Cut(h.point, ".")
-	return slices.Contains(sc.quickEvents, event) || *full && !h.alike() && (!sc.objects || event == "complete" || event == "document")
+	switch event := h.event(); {
+	case h.beforeBegin() && h.n > 1:
+		return false
+	case slices.Contains(sc.quickEvents, event):
+		return true
+	case !*full || h.alike():
+		return false
+	case sc.objects:
+		return event == "complete" || event == "document"
+	case sc.dispatching != dispatching{} || sc.caps == keyAndLookup:
+		return h.dispatches() || event == "call" || h.point == "claim.after_commit" || h.point == "complete.after_commit"
+	default:
+		return !h.dispatches() || sc.fallback && event == "admit"
+	}
 }
 
 func (s *story) vary(sc scenario) {
@@ -78,7 +104,7 @@ func (s *story) vary(sc scenario) {
 	}
 	if sc.fallback {
 		s.order.Fallbacks = &outbox.Fallbacks{Choices: []outbox.Choice{{Carrier: spare, Shipment: s.order.Shipment}}}
-		s.deferred = 1 // The first carrier's refusal allows one more call.
+		s.deferred = max(1, len(sc.replies)-1) // Each call that proves no sale allows one more.
 	}
 	if sc.objects {
 		s.bucket.Down.Store(sc.outage)

@@ -175,6 +175,7 @@ func (s *story) sellFirst() {
 
 // play tells the story to its end.
 func (s *story) play() {
+	s.prepareAccounts()
 	s.sellFirst()
 	if s.restored {
 		s.beginRecovery()
@@ -388,12 +389,6 @@ func (s *story) endRecovery() {
 	s.require().Fail("the recovery does not end")
 }
 
-func (s *story) count(sql string, args ...any) int {
-	var n int
-	s.require().NoError(s.db.QueryRow(ctx, sql, args...).Scan(&n))
-	return n
-}
-
 // compete is what another process does at the same moment: the same request, the same purchase, the
 // same housekeeping.
 func (s *story) compete(p *process) {
@@ -412,6 +407,10 @@ func (s *story) compete(p *process) {
 			JobRow: &rivertype.JobRow{Attempt: 1}, Args: outbox.SearchLabel{IntentID: a.IntentID, Carrier: "sim"},
 		})
 	}
-	_, _ = p.box.RequeueOrphans(p.ctx) // Both are
-	_, _ = p.box.SweepKeys(p.ctx)      // done again.
+	// The story repeats all of these.
+	if s.aroundJob != nil {
+		_ = p.box.Dispatch(p.ctx)
+	}
+	_, _ = p.box.RequeueOrphans(p.ctx)
+	_, _ = p.box.SweepKeys(p.ctx)
 }

@@ -67,6 +67,10 @@ type world struct {
 	sleepers    []*sleeper
 	mode        mode
 
+	// requestsPerMinute limits every account. aroundJob, if set, is given each job and must run it.
+	requestsPerMinute float64
+	aroundJob         func(j job, run func())
+
 	// rival is what another process does at the moment in which one is held up.
 	rival func(*process)
 
@@ -280,6 +284,10 @@ func (w *world) turn(d time.Duration) {
 		batch.Queue(`UPDATE intent_searches SET began_at = began_at - $1::interval, next_at = next_at - $1::interval`, d.String())
 	}
 	batch.Queue(`UPDATE carrier_accounts SET throttled_until = throttled_until - $1::interval`, d.String())
+	batch.Queue(`UPDATE dispatch_permits SET slot_at = slot_at - $1::interval, expires_at = expires_at - $1::interval`, d.String())
+	if w.aroundJob != nil {
+		batch.Queue(`UPDATE dispatch_tickets SET wake_at = wake_at - $1::interval`, d.String())
+	}
 	batch.Queue(`UPDATE webhook_endpoints SET rests_until = rests_until - $1::interval`, d.String())
 	batch.Queue(`
 		UPDATE recoveries SET
@@ -291,6 +299,12 @@ func (w *world) turn(d time.Duration) {
 func (w *world) exec(sql string, args ...any) {
 	_, err := w.db.Exec(ctx, sql, args...)
 	w.require().NoError(err)
+}
+
+func (w *world) count(sql string, args ...any) int {
+	var n int
+	w.require().NoError(w.db.QueryRow(ctx, sql, args...).Scan(&n))
+	return n
 }
 
 func (w *world) require() *require.Assertions { return require.New(w.t) }
@@ -368,10 +382,16 @@ func workWith[T river.JobArgs](ctx context.Context, worker river.Worker[T], row 
 	return worker.Work(ctx, &river.Job[T]{JobRow: row, Args: args})
 }
 
-// round is what workers do all the time: work a job, and if none is due see to lost ones. It tells
-// whether there was something to do.
+// round is what workers do all the time: work a job and, if none is due, release parked work and
+// requeue lost jobs. It reports whether there was something to do.
 func (w *world) round() bool {
 	j, due := w.fetch()
+	if !due && w.count(dispatchRows) > 0 {
+		if w.ask(func(p *process) error { return p.box.Dispatch(p.ctx) }) != nil {
+			return true
+		}
+		j, due = w.fetch()
+	}
 	if !due {
 		err := w.ask(func(p *process) error {
 			_, err := p.box.RequeueOrphans(p.ctx)
@@ -387,6 +407,13 @@ func (w *world) round() bool {
 			return false
 		}
 	}
-	_ = w.ask(func(p *process) error { return w.work(p, j) }) // What it came to is in the tables.
+	run := func() {
+		_ = w.ask(func(p *process) error { return w.work(p, j) }) // What it came to is in the tables.
+	}
+	if w.aroundJob != nil {
+		w.aroundJob(j, run)
+	} else {
+		run()
+	}
 	return true
 }

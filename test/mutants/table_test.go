@@ -24,8 +24,8 @@ var table = []mutant{
 	// Accept.
 	{
 		"job outside of the transaction", "outbox/accept.go",
-		one(`jobs.Insert(ctx, tx, a.river, purchases); err`,
-			`a.txn.InTx(ctx, "bell", func(ctx context.Context, tx pgx.Tx) error { return jobs.Insert(ctx, tx, a.river, purchases) }); err`),
+		one(`jobs.InsertParams(ctx, tx, a.river, purchases); err`,
+			`a.txn.InTx(ctx, "bell", func(ctx context.Context, tx pgx.Tx) error { return jobs.InsertParams(ctx, tx, a.river, purchases) }); err`),
 		"./outbox", "TestLostCommit/AcceptWithoutPatience/Applied",
 		"a job without an intent, or an intent without a job",
 	},
@@ -442,7 +442,7 @@ var table = []mutant{
 	},
 	{
 		"lost jobs are not rung again", "outbox/internal/jobs/orphans.go",
-		one(`k.expires_at IS NULL AND`, `k.expires_at IS NULL AND false AND`),
+		one(`WHERE expires_at IS NULL AND`, `WHERE expires_at IS NULL AND false AND`),
 		"./outbox", "TestRing/EveryUnfinishedIntentGetsALostJobBack",
 		"an intent whose job is lost would wait for ever",
 	},
