@@ -49,7 +49,7 @@ carriers:
 
     # Limits; all are off by default.
     # requests_per_minute: 3000 # API requests of all processes, including lookups and quotes
-    # rate_per_second: 50 # purchase attempts of one worker
+    # rate_per_second: 50 # purchases per worker
     # daily_spend_limit_cents: 500000 # orders are held once it is reached
     # spend_limit_day: local # resets that limit at midnight in time_zone; the default is utc
     # buy_within: 24h # the deadline of orders without buy_by

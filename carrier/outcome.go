@@ -53,7 +53,7 @@ type Result struct {
 	Renew bool
 
 	// AboutOrder is true if the refusal is about this very order, and says nothing of the carrier's
-	// health: no circuit breaker counts it. Only beside NotBought.
+	// health: it does not count towards the carrier being down. Only beside NotBought.
 	AboutOrder bool
 
 	// AccountFault is set if the carrier refused the call because of the account. Only with NotBought.

@@ -69,7 +69,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           runbook_url: docs/operators/runbook.md#orders-are-waiting
-          summary: "Calls to {{ $labels.carrier }} are failing, and its circuit breaker is open."
+          summary: "Calls to {{ $labels.carrier }} are failing. Only trial purchases are sent."
       - alert: CommitsLost
         expr: max(waybill_lost_commits) > 0
         labels: {severity: page}
@@ -111,7 +111,7 @@ groups:
         labels: {severity: page}
         annotations:
           runbook_url: docs/operators/runbook.md#accounts
-          summary: "Account {{ $labels.carrier }} reached its daily spend limit. Raise it, or its orders wait until midnight UTC."
+          summary: "Account {{ $labels.carrier }} reached its daily spend limit. Raise it, or its orders wait until the account's day ends."
       - alert: AccountThrottled
         expr: max by (carrier) (avg_over_time(waybill_account_state{state="throttled"}[10m])) > 0.5
         for: 5m

@@ -76,6 +76,7 @@ func TestJobsEmptied(t *testing.T) {
 	hold := newGate()
 	carrier := startCarrier(t, simserver.Faults{}, hooks{gate: hold})
 	s := newStack(t, carrier, settings{lease: shortLease, timeout: shortTimeout, env: []string{"WAYBILL_MAX_WORKERS=30"}})
+	s.warm()
 	s.startAPI()
 	first := s.startWorker()
 	require.NoError(t, s.submitAll(1, orders+1))

@@ -261,6 +261,14 @@ func (s *stack) awaitCount(want int, query string) {
 	eventually(s.t, 40*time.Second, what, func() bool { return s.count(query) == want })
 }
 
+// warm gives the account a record of readable responses, so that only the workers limit its calls in flight.
+func (s *stack) warm() {
+	s.t.Helper()
+	_, err := s.db.Exec(s.t.Context(), `
+		INSERT INTO dispatch_accounts (carrier, memory) VALUES ('sim', jsonb_build_object('trust', 2000, 'trust_at', now() + interval '1 day'))`)
+	require.NoError(s.t, err)
+}
+
 // keepJobs has every job that is deleted from now on kept in the table done_jobs, as it was last.
 func (s *stack) keepJobs() {
 	s.t.Helper()

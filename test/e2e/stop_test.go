@@ -63,6 +63,7 @@ func TestGracefulStopOfAWorker(t *testing.T) {
 	s := newStack(t, carrier, settings{
 		lease: patientLease, timeout: patientCall, env: []string{"WAYBILL_MAX_WORKERS=30"},
 	})
+	s.warm()
 	s.startAPI()
 	first := s.startWorker()
 	require.NoError(t, s.submitAll(1, orders+1))

@@ -133,6 +133,9 @@ func (d *Dispatcher) Nudge() {
 // Unmetered returns a permit if the account's cached state lets work with this need go without any
 // budget. Otherwise it returns nil, and the work must ask in a Session.
 func (d *Dispatcher) Unmetered(ctx context.Context, a Account, need policy.Need) (*Permit, error) {
+	if a.RequestsPerMinute > 0 || need.Buys() && a.RatePerSecond > 0 {
+		return nil, nil
+	}
 	s, err := d.cached(ctx, a)
 	if err != nil || !s.Unmetered(need, s.clock(d.cfg.Now())) {
 		return nil, err
