@@ -185,6 +185,18 @@ func TestNewOrderDoesNotOvertake(t *testing.T) {
 	require.Equal(t, []uuid.UUID{first}, b.released())
 }
 
+func TestEndedOrderUsesNoSlot(t *testing.T) {
+	t.Parallel()
+	b, _ := setupLimited(t, keyed)
+	ended, next := b.parked(), b.parked()
+	_, err := b.box.Cancel(t.Context(), "fulfilment", ended, "")
+	require.NoError(t, err)
+	b.exec(`UPDATE dispatch_tickets SET wake_at = NULL`) // An API of an earlier release wakes nothing.
+	b.nextSlot()
+	require.Equal(t, []uuid.UUID{next}, b.released())
+	require.Zero(t, b.count(`SELECT count(*) FROM dispatch_tickets`))
+}
+
 func TestWithdrawalWakesAParkedOrder(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -13,9 +14,14 @@ import (
 	"waybill/outbox/internal/txn"
 )
 
-// reconsiderEvery is how often an order decides again while it waits for something that it might do
-// without: a Retry-After of its own if it has an alternative, or a repeat if it could use a lookup.
-const reconsiderEvery = 5 * time.Second
+const (
+	// reconsiderEvery is how often an order decides again while it waits for something that it might do
+	// without: a Retry-After of its own if it has an alternative, or a repeat if it could use a lookup.
+	reconsiderEvery = 5 * time.Second
+
+	// reconsiderSeldom applies to repeats during an outage, when there can be thousands.
+	reconsiderSeldom = time.Minute
+)
 
 // router decides for the jobs of one admission transaction.
 type router struct {
@@ -37,17 +43,23 @@ type applicant struct {
 	ticket dispatch.Ticket
 }
 
+// wakeBy ends the order's parking at the given time at the latest, unless that has passed.
+func (a *applicant) wakeBy(t time.Time) {
+	if t.After(a.progress.Now) && (a.ticket.WakeAt.IsZero() || t.Before(a.ticket.WakeAt)) {
+		a.ticket.WakeAt = t
+	}
+}
+
 func (r *router) admit(it admitItem, row claimRow) admitted {
 	a := &applicant{admitItem: it, claimRow: row, ticket: dispatch.Ticket{
 		Key:   dispatch.Key{Kind: it.job.Args.Kind(), ID: it.job.Args.IntentID},
 		Work:  policy.Work{Need: policy.Purchase, Class: row.order.class, Caller: row.owner.caller, Since: row.order.createdAt},
 		JobID: it.job.ID, Retries: retries(it.job), Holder: it.holder, IdemKey: row.owner.key,
 	}}
-	if row.progress.BuyBy.After(row.progress.Now) {
-		a.ticket.WakeAt = row.progress.BuyBy
-	}
+	a.wakeBy(row.progress.BuyBy)
 	result := r.decide(a)
-	if result.carrier = a.order.carrier; result.result != dispatch.Parked && (result.pass == nil || result.pass.permit == nil) { //nolint:errorlint // It is never wrapped.
+	result.carrier = a.order.carrier
+	if !errors.Is(result.result, dispatch.Parked) && (result.pass == nil || result.pass.permit == nil) {
 		r.session.Dismiss(a.ticket)
 	}
 	return result
@@ -71,6 +83,7 @@ func (r *router) decide(a *applicant) admitted {
 		return admitted{result: river.JobSnooze(unknownCarrierWait)}
 	}
 	if r.outbox.lineage.Lost() {
+		a.wakeBy(a.progress.Now.Add(time.Second)) // Nothing is woken before the recovery begins.
 		return r.park(a, a.order.carrier)
 	}
 	trial := false
@@ -183,8 +196,10 @@ func (r *router) admitStep(a *applicant, trial bool) admitted {
 		}
 	case step == machine.CallStep, step == machine.PrepareStep, step == machine.WaitStep:
 		t.Need = r.purchaseNeed(a, open)
-		if open && lookup != nil {
-			t.WakeAt = a.progress.Now.Add(reconsiderEvery)
+		if open && lookup != nil && standing.Reason == "" {
+			a.wakeBy(a.progress.Now.Add(reconsiderEvery))
+		} else if open && lookup != nil {
+			a.wakeBy(a.progress.Now.Add(reconsiderSeldom))
 		}
 	default:
 		return admitted{pass: &pass{account: account, held: held, routed: true}}

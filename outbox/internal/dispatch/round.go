@@ -200,8 +200,11 @@ func (s *Session) release(ctx context.Context, tx pgx.Tx, account string) error 
 	}
 	left := map[policy.Need]int{}
 	for _, t := range tickets {
-		left[t.Need]++
+		if left[t.Need]++; t.obsolete {
+			s.writes.unparked[t.Key] = true
+		}
 	}
+	tickets = slices.DeleteFunc(tickets, func(t ticketRow) bool { return t.obsolete })
 	for _, r := range s.modify(account).Release(txn.Column(tickets, func(t *ticketRow) policy.Work { return t.Work }), roundSize, a.now) {
 		t := tickets[r.Index].Ticket
 		left[t.Need]--

@@ -189,7 +189,7 @@ func (s *Session) Dismiss(t Ticket) {
 func (s *Session) Park(account string, t Ticket) {
 	s.Dismiss(t)
 	delete(s.writes.unparked, t.Key)
-	s.writes.parked[t.Key] = ticketRow{t, account}
+	s.writes.parked[t.Key] = ticketRow{Ticket: t, account: account}
 	if a := s.accounts[account]; !slices.Contains(a.Waiting, t.Need) {
 		a.Waiting = append(a.Waiting, t.Need)
 		s.modify(account) // Saving it tells the waiting intents why.

@@ -62,8 +62,9 @@ func QueueWake(batch *pgx.Batch, intentID uuid.UUID) {
 
 const ticketColumns = `t.kind, t.work_id, t.carrier, t.need, t.class, t.caller_id, t.since, t.service, t.quote_cents, t.retries`
 
+// scanTicket reads ticketColumns and one more for ticketRow.obsolete.
 func scanTicket(row pgx.CollectableRow) (t ticketRow, err error) {
-	err = row.Scan(&t.Kind, &t.ID, &t.account, &t.Need, &t.Class, &t.Caller, &t.Since, &t.Service, &t.Quote, &t.Retries)
+	err = row.Scan(&t.Kind, &t.ID, &t.account, &t.Need, &t.Class, &t.Caller, &t.Since, &t.Service, &t.Quote, &t.Retries, &t.obsolete)
 	return t, err
 }
 
@@ -80,13 +81,14 @@ func heads(ctx context.Context, tx pgx.Tx, account string, room []int) ([]ticket
 				ORDER BY need, class, caller_id LIMIT 1
 			) AS next
 		)
-		SELECT `+ticketColumns+`
+		SELECT `+ticketColumns+`,
+			t.kind = $4 AND coalesce((SELECT finished_at IS NOT NULL FROM label_intents WHERE intent_id = t.work_id), true)
 		FROM lane, LATERAL (
 			SELECT * FROM dispatch_tickets
 			WHERE carrier = $1 AND need = lane.need AND class = lane.class AND caller_id = lane.caller_id AND kind = ANY ($3)
 			ORDER BY since, work_id
 			LIMIT coalesce(($2::integer[])[lane.need + 1], 0)
-		) AS t`, account, room, jobs.Kinds)
+		) AS t`, account, room, jobs.Kinds, jobs.BuyLabel{}.Kind())
 	return pgx.CollectRows(rows, scanTicket)
 }
 
@@ -124,7 +126,7 @@ func (s *Session) wake(ctx context.Context, tx pgx.Tx, limit int, selection stri
 			SELECT work_id, kind FROM dispatch_tickets WHERE kind = ANY ($2) AND `+selection+` LIMIT $1 FOR UPDATE SKIP LOCKED
 		) AS due
 		WHERE t.work_id = due.work_id AND t.kind = due.kind
-		RETURNING `+ticketColumns, append([]any{limit, jobs.Kinds}, args...)...)
+		RETURNING `+ticketColumns+`, false`, append([]any{limit, jobs.Kinds}, args...)...)
 	tickets, err := pgx.CollectRows(rows, scanTicket)
 	for _, t := range tickets {
 		s.writes.jobs = append(s.writes.jobs, t.job(t.account, "", false))

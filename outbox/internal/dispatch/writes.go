@@ -29,6 +29,9 @@ type (
 	ticketRow struct {
 		Ticket
 		account string
+
+		// obsolete is true if the order has ended without the ticket, as a program of an earlier release does it.
+		obsolete bool
 	}
 	permitRow struct {
 		Key
