@@ -68,7 +68,7 @@ func reaches(class simserver.Mode, event string) bool {
 		return class == simserver.Blind
 	case "revise", "void":
 		return class != simserver.Blind
-	case "document", "prepare", "cancel", "upload", "move", "search":
+	case "document", "prepare", "cancel", "upload", "move", "search", "release":
 		return false
 	default:
 		return true

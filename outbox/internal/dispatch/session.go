@@ -114,7 +114,7 @@ func (s *Session) released(account string, t Ticket) (permitRow, bool) {
 	p, ok := s.permits[t.Key]
 	a := s.accounts[account]
 	return p, ok && a != nil && p.carrier == account && (p.holder == uuid.Nil || p.holder == t.Holder) &&
-		!(p.purchase && a.Paused) && !a.now.Before(a.ThrottledUntil)
+		(!p.purchase || !a.Paused) && !a.now.Before(a.ThrottledUntil)
 }
 
 // Released reports whether a round has released the work for the account.
