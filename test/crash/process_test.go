@@ -177,6 +177,15 @@ func (p *process) sleep() error {
 	return nil
 }
 
+// wake ends the process's sleep. It may be repeated.
+func (p *process) wake() {
+	select {
+	case <-p.awake:
+	default:
+		close(p.awake)
+	}
+}
+
 // end ends the process, however it fared, and all its goroutines.
 func (p *process) end() error {
 	select {
@@ -184,11 +193,7 @@ func (p *process) end() error {
 		p.stop()
 	default:
 	}
-	select {
-	case <-p.awake:
-	default:
-		close(p.awake)
-	}
+	p.wake()
 	close(p.buried)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(p.ctx), 5*time.Second)
 	defer cancel()

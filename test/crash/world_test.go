@@ -214,7 +214,7 @@ func (w *world) overtake(s *sleeper) error {
 // cross wakes the first sleeper while the second, which took over from it, is held up. The first may
 // have to wait for the second's lease.
 func (w *world) cross(first, second *sleeper) error {
-	close(first.process.awake)
+	first.process.wake()
 	select {
 	case err := <-first.result:
 		first.result <- err
@@ -225,11 +225,7 @@ func (w *world) cross(first, second *sleeper) error {
 
 // wake wakes a sleeper and waits for the end of its event; time goes by meanwhile.
 func (w *world) wake(s *sleeper) error {
-	select {
-	case <-s.process.awake:
-	default:
-		close(s.process.awake)
-	}
+	s.process.wake()
 	deadline := time.After(hung)
 	for {
 		select {

@@ -204,6 +204,8 @@ func runTest(ctx context.Context, pkg, test, overlay string) (verdict, error) {
 	}
 	cmd := exec.CommandContext(ctx, "go", append(args, flags()...)...)
 	cmd.Dir = module
+	// A property that fails on purpose is neither minimised nor saved.
+	cmd.Env = append(os.Environ(), "RAPID_NOFAILFILE=true", "RAPID_SHRINKTIME=1ns")
 	out, err := cmd.Output()
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 		return verdict{}, fmt.Errorf("testing %s: %w", pkg, err)

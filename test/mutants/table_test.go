@@ -461,7 +461,10 @@ var table = []mutant{
 	},
 	{
 		"failover after an unknown outcome", "outbox/internal/machine/call.go",
-		one(` && res.Outcome != carrier.Unknown`, ``),
+		[]edit{
+			{` && res.Outcome != carrier.Unknown`, ``},
+			{`c.markChoice(before, res)`, `Conclusion{Closes: 1, Evidence: c.Evidence}.drop(ChoiceRefused)`},
+		},
 		"./outbox", "TestFailover/NotIfUnknown",
 		"two carriers could charge",
 	},
@@ -470,6 +473,106 @@ var table = []mutant{
 		one(`min(c.before.OpenCalls, 1)`, `0`),
 		"./outbox", "TestChargeableCallsAreCapped/Timeouts",
 		"an unreliable lookup would allow 50 charges",
+	},
+
+	// Choices.
+	{
+		"choice: a move while a call is open", "outbox/internal/machine/choice.go",
+		[]edit{
+			{`p.State == Pending && p.OpenCalls == 0 &&`, `p.State == Pending &&`},
+			{`Move: true,`, `Move: true, Closes: AllCalls,`},
+		},
+		"./outbox", "TestFailover/NotWhileACallIsOpen",
+		"two carriers could charge",
+	},
+	{
+		"choice: no return to an earlier one", "outbox/internal/machine/choice.go",
+		one(`from == to ||`, `from >= to ||`),
+		"./outbox", "TestQueuedOrderReturnsToAResumedAccount",
+		"a short pause would leave the order with the dearer choice",
+	},
+	{
+		"choice: a return reuses the carrier key", "outbox/failover.go",
+		one(`key_generation = key_generation + 1, `, ``),
+		"./outbox", "TestOrderReturnsAfterTheAlternativeRefuses",
+		"the carrier could replay an earlier response, and a late label would pass for the current call's",
+	},
+	{
+		"choice: a return renews the call budget", "outbox/failover.go",
+		one(`next.Current = spent, to`, `next.Current = 0, to`),
+		"./outbox", "TestEachChoiceHasOneCallBudget",
+		"an order could alternate between two failing choices for ever",
+	},
+	{
+		"choice: a refusal leaves it eligible", "outbox/internal/machine/choice.go",
+		one(`return c.drop(ChoiceRefused)`, `return c.drop("")`),
+		"./outbox", "TestRefusedChoiceIsNotTriedAgain",
+		"the same refusal would be requested again and again",
+	},
+	{
+		"choice: a move to a held account", "outbox/route.go",
+		one(`return all.Current, false`, `return route[len(route)-1], false`),
+		"./outbox", "TestOrderNeverMovesToAHeldAccount/sim",
+		"the order would leave its preferred choice for one that cannot sell either",
+	},
+
+	// Spend reservations.
+	{
+		"reservation: calls in flight are not counted", "outbox/internal/dispatch/state.go",
+		one("THEN `+accountstate.InFlightSQL", "THEN 0 * `+accountstate.InFlightSQL"),
+		"./outbox", "TestCallsInFlightCountTowardsTheLimit",
+		"one batch could spend many times the limit",
+	},
+	{
+		"reservation: freed although its call is open", "outbox/internal/dispatch/writes.go",
+		one("` AND NOT `+accountstate.UnresolvedSQL", "` AND NOT (false AND `+accountstate.UnresolvedSQL+`)`"),
+		"./outbox", "TestCallsInDoubtCountTowardsTheLimit",
+		"charges with lost responses would not count",
+	},
+	{
+		"reservation: a dead worker's is kept", "outbox/internal/dispatch/writes.go",
+		one("queueSettle(batch, `r.carrier = ANY ($1)`, w.swept)", ``),
+		"./outbox", "TestDeadWorkerStrandsNoReservation",
+		"each crash would lower the limit permanently",
+	},
+	{
+		"reservation: not counted within a round", "outbox/internal/dispatch/policy/account.go",
+		one(`a.Reserved += g.Reservation.InFlight`, ``),
+		"./outbox/internal/dispatch/policy", "TestSpendLimitIsExceededByLessThanOneLabel",
+		"one round could release a whole batch",
+	},
+
+	// The request limit.
+	{
+		"request limit: no room for late requests", "outbox/internal/dispatch/policy/rate.go",
+		one(`period = 61 * time.Second`, `period = 60 * time.Second`),
+		"./outbox/internal/dispatch/policy", "TestNoMinuteExceedsTheLimit",
+		"a late request and a punctual one would crowd the carrier's window",
+	},
+	{
+		"request limit: follow-up requests are not counted", "outbox/internal/dispatch/policy/rate.go",
+		one(`a.LastRequest = slot
+`, ``),
+		"./outbox/internal/dispatch/policy", "TestNoMinuteExceedsTheLimit",
+		"a two-step purchase would use twice its share",
+	},
+	{
+		"request limit: slots are not stored", "outbox/internal/dispatch/state.go",
+		one(`if s.RequestsPerMinute > 0 && !s.LastRequest.IsZero() {`, `if false {`),
+		"./outbox", "TestRequestLimitCountsEveryRequest",
+		"every transaction would find the schedule empty",
+	},
+	{
+		"request limit: quotes take every slot", "outbox/internal/dispatch/policy/rate.go",
+		one(`quoteEvery*a.Spacing(), now)`, `a.Spacing(), now)`),
+		"./outbox/internal/dispatch/policy", "TestQuotesAndOrdersShareTheLimit",
+		"one client asking for rates would stop all purchases",
+	},
+	{
+		"request limit: downloads use up the turns of purchases", "outbox/internal/dispatch/policy/release.go",
+		one(`t = &a.SideTurns`, `t = &a.Turns`),
+		"./outbox/internal/dispatch/policy", "TestNothingStarves",
+		"a class or a caller could starve",
 	},
 
 	// After buying.
