@@ -114,10 +114,11 @@ func (c cell) chosen() bool {
 
 // promised tells whether the laws are promised for the cell. A carrier without a key is not safe from
 // a process that sleeps between its last look at the lease and the send until everybody else has
-// given up on it (docs/contributors/lifecycle.md, "What is not promised").
+// given up on it (docs/contributors/lifecycle.md, "What is not promised"). Nor is an order that
+// leaves a keyed carrier because lookups found nothing: the other carrier does not know the key.
 func (c cell) promised() bool {
 	sleepsLong := c.way.mode == oversleeping || c.way.mode == crossing
-	return !sleepsLong || c.hit.point != "call.before_send" || c.class == carrier.Keyed
+	return !sleepsLong || c.hit.point != "call.before_send" || c.class == carrier.Keyed && scenarios[c.script].caps != keyAndLookup
 }
 
 // outcome is what a cell showed.
