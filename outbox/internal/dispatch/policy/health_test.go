@@ -149,6 +149,21 @@ func TestPrefer(t *testing.T) {
 	}
 }
 
+func TestOnlyAnOutageOrALongThrottleStopsQuotes(t *testing.T) {
+	t.Parallel()
+	var down policy.Account
+	down.Observe(policy.Failed, policy.DownAfter, epoch)
+	require.True(t, down.Standing(epoch).Silent)
+	require.False(t, down.Standing(epoch.Add(policy.TrialEvery)).Silent, "a quote must precede the trial purchase")
+
+	throttled := policy.Account{ThrottledSince: epoch, ThrottledUntil: epoch.Add(time.Hour)}
+	require.True(t, throttled.Standing(epoch).Silent)
+	require.False(t, throttled.Standing(throttled.ThrottledUntil).Silent)
+
+	held := policy.Account{Paused: true, Fault: policy.OutOfFunds, ThrottledSince: epoch, ThrottledUntil: epoch.Add(time.Second)}
+	require.Equal(t, policy.Standing{Reason: policy.Paused}, held.Standing(epoch))
+}
+
 // A clock that is set back delays work by the jump, unless the jump is too large to be a booked slot.
 func TestClockJumpsStrandNothing(t *testing.T) {
 	t.Parallel()

@@ -55,6 +55,7 @@ func TestReservations(t *testing.T) {
 		"HigherPriceCountsAtOnce": {map[string][]int64{"ground": {600, 1000}}, 0, policy.Reservation{InFlight: 1000, InDoubt: 1000}},
 		"LowerPriceCountsSlowly":  {map[string][]int64{"ground": {1000, 600}}, 0, policy.Reservation{InFlight: 980, InDoubt: 980}},
 		"LabelWithoutAPrice":      {map[string][]int64{"ground": {600, 0}}, 0, policy.Reservation{InFlight: 600, InDoubt: 600}},
+		"NeverAPrice":             {map[string][]int64{"ground": {0}, "express": {1500}}, 0, policy.Reservation{InFlight: 1500, InDoubt: 1500}},
 		"NewServiceGoesAlone":     {map[string][]int64{"express": {1500}}, 0, policy.Reservation{InFlight: limit, InDoubt: 1500}},
 	} {
 		t.Run(name, func(t *testing.T) {
