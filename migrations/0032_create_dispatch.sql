@@ -15,8 +15,8 @@ CREATE TABLE dispatch_tickets (
     -- The idempotency key of a purchase. The search for lost jobs skips parked keys.
     idem_key text COLLATE "C" NOT NULL,
 
-    -- The service and its quoted price, for the spend limit.
-    service text NOT NULL,
+    -- The kind of shipment and its quoted price, for the spend limit.
+    price_class text NOT NULL,
     quote_cents bigint NOT NULL,
 
     -- The failed attempts of the work's earlier jobs, so that its backoff keeps growing.

@@ -152,7 +152,7 @@ CREATE TABLE public.dispatch_tickets (
     caller_id text NOT NULL COLLATE pg_catalog."C",
     since timestamp with time zone NOT NULL,
     idem_key text NOT NULL COLLATE pg_catalog."C",
-    service text NOT NULL,
+    price_class text NOT NULL,
     quote_cents bigint NOT NULL,
     retries integer NOT NULL,
     route text[],

@@ -45,7 +45,7 @@ type pass struct {
 
 // covers reports whether the pass allows the step that a claim has planned.
 func (p *pass) covers(c *claimed) bool {
-	if c.before.MayMove() && (c.order.choices.dropped() || !p.routed && !c.order.choices.atFirst()) {
+	if c.before.MayMove() && (c.order.choices.dropped() || !p.routed && !c.order.choices.atFirst(c.before)) {
 		return false
 	}
 	switch c.plan.Step {
@@ -119,7 +119,8 @@ func inTurn(ids []uuid.UUID, rows map[uuid.UUID]claimRow) []int {
 		positions[i] = i
 	}
 	slices.SortStableFunc(positions, func(i, j int) int {
-		return cmp.Or(cmp.Compare(orders[i].class, orders[j].class), orders[i].createdAt.Compare(orders[j].createdAt))
+		return cmp.Or(cmp.Compare(orders[i].class, orders[j].class),
+			dispatch.OrderedAt(ids[i], orders[i].createdAt).Compare(dispatch.OrderedAt(ids[j], orders[j].createdAt)))
 	})
 	return positions
 }
@@ -186,12 +187,23 @@ func (o *Outbox) concludeUnleased(ctx context.Context, tx pgx.Tx, items []comple
 func (o *Outbox) dispatchAccount(a Account) dispatch.Account {
 	name := a.Carrier.Name()
 	d := dispatch.Account{
-		Name: name, RequestsPerMinute: a.RequestsPerMinute, RatePerSecond: a.RatePerSecond, Lease: o.leases.Of(name), Queue: SharedQueue,
+		Name: name, RequestsPerMinute: a.RequestsPerMinute, RatePerSecond: a.RatePerSecond,
+		Lease: o.leases.Of(name) + a.slotWaits(), Queue: SharedQueue,
 	}
 	if a.Share > 0 {
 		d.Queue = Queue(name)
 	}
 	return d
+}
+
+// slotWaits is how much longer an attempt's lease is at an account with a low request limit, so that a
+// quote, a preparation and the purchase each have time to wait for their slot.
+func (a Account) slotWaits() time.Duration {
+	spacing := policy.Limits{RequestsPerMinute: a.RequestsPerMinute}.Spacing()
+	if spacing < 2*time.Second || spacing > 2*time.Minute {
+		return 0
+	}
+	return 4 * spacing
 }
 
 // classOf returns the dispatcher's class for a priority.

@@ -46,7 +46,7 @@ func (a *attempt) run(ctx context.Context) error {
 		}
 		return errors.Join(err, a.deliver(ctx, machine.ConcludeNotBegun()))
 	}
-	a.order.billedOnUse, a.report.Service = ship.BilledOnUse(), ship.Service
+	a.order.billedOnUse = ship.BilledOnUse()
 	concl, err := a.step(ctx, ship)
 	if err != nil {
 		return err
@@ -154,6 +154,7 @@ func (a *attempt) call(ctx context.Context, ship carrier.Shipment) machine.Concl
 		a.before.OthersSold = a.outbox.faults.RecoveredSince(context.WithoutCancel(ctx), a.order.carrier, a.before.LastCallUntil)
 	}
 	concl := machine.ConcludeCall(a.before, res, a.outbox.capabilities(a.account.Carrier), a.outbox.cfg.Policy)
+	a.report.InDoubt = concl.State == InDoubt
 	if concl.Reason == machine.RefusedRepeatedly {
 		a.report.Result.AccountFault = "" // The order was the cause.
 	}

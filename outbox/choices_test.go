@@ -252,3 +252,118 @@ func TestKeyedOrderLooksUpInOrderToMove(t *testing.T) {
 	require.GreaterOrEqual(t, b.carrier.finds, 3)
 	require.Equal(t, 1, spare.charges())
 }
+
+// recovering is a carrier whose quotes fail until it is told otherwise.
+type recovering struct {
+	quoting
+
+	err *error
+}
+
+func (r recovering) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
+	if *r.err != nil {
+		return nil, *r.err
+	}
+	return r.quoting.Rates(ctx, s)
+}
+
+// setupOutage returns a function that ranks and parks an order. Its cheap choice, "sim", cannot quote until
+// *quoteErr is cleared, and the dear one, "spare", allows no further purchase.
+func setupOutage(t *testing.T) (b *testBundle, quoteErr *error, order func() uuid.UUID) {
+	t.Helper()
+	b, quoteErr = setup(t, blind), new(errPlanted)
+	b.use(map[string]Account{
+		"sim":   {Carrier: recovering{quoting{b.carrier, "sim", 600}, quoteErr}, Timeout: time.Second},
+		"spare": {Carrier: quoting{newFakeCarrier(t, blind), "spare", 2900}, Timeout: time.Second, RatePerSecond: 0.001},
+	})
+	b.exec(`INSERT INTO dispatch_accounts (carrier, memory) VALUES ('spare', jsonb_build_object('last_purchase', now()))`)
+	return b, quoteErr, func() uuid.UUID {
+		s := submission()
+		s.Fallbacks = &Fallbacks{Choices: []Choice{{"spare", s.Shipment}}, Cheapest: true}
+		id := b.accept(s).IntentID
+		requireSnooze(t, b.work(id))
+		b.exec(`
+			UPDATE label_intents SET choices = regexp_replace(choices::text, '"requote_at":"\d+', '"requote_at":"2999')::json
+			WHERE intent_id = $1`, id) // A slow machine must not make the quote due.
+		b.requireParks(id)
+		require.Equal(t, "spare", b.intent(id).Carrier)
+		return id
+	}
+}
+
+func TestWaitingOrderQuotesARecoveredCarrier(t *testing.T) {
+	t.Parallel()
+	b, quoteErr, order := setupOutage(t)
+	b.exec(`
+		INSERT INTO dispatch_accounts (carrier, memory)
+		VALUES ('sim', jsonb_build_object('failures', 10, 'trial_at', now() + interval '1 minute'))`)
+	first, second, third := order(), order(), order()
+	require.Empty(t, b.released())
+
+	b.age(first, time.Hour)
+	require.Equal(t, []uuid.UUID{first}, b.released())
+	requireSnooze(t, b.work(first))
+	require.Equal(t, 1, b.count(`SELECT count(*) FROM dispatch_accounts WHERE (memory ->> 'trial_at')::timestamptz > now() - interval '1 minute'`),
+		"the failed quote was the trial")
+
+	*quoteErr = nil
+	b.age(first, time.Hour)
+	for _, id := range []uuid.UUID{second, third} {
+		b.workOn(id, 3)
+		require.Equal(t, []any{Purchased, "sim"}, []any{b.row(id).State, b.intent(id).Carrier})
+	}
+}
+
+func TestWaitingOrderRepeatsAFailedQuote(t *testing.T) {
+	t.Parallel()
+	b, quoteErr, order := setupOutage(t)
+	id := order()
+	require.Equal(t, 1, b.count(`SELECT count(wake_at) FROM dispatch_tickets`))
+	*quoteErr = nil
+	b.exec(`UPDATE label_intents SET choices = replace(choices::text, '"2999', '"2000')::json; UPDATE dispatch_tickets SET wake_at = now()`)
+	b.workOn(id, 3)
+	require.Equal(t, 1, b.carrier.charges())
+	require.Equal(t, "ranked sim choices_ranked 600", b.decisions(id)[5])
+}
+
+func TestBatchIsBoughtAsItIsQuoted(t *testing.T) {
+	t.Parallel()
+	b, _, first := setupCheapest(t, func(c carrier.Carrier) carrier.Carrier { return c })
+	s := submission()
+	s.Fallbacks = &Fallbacks{Choices: []Choice{{"spare", s.Shipment}}, Cheapest: true}
+	second := b.accept(s).IntentID
+	b.exec(`UPDATE label_intents SET created_at = now()`)
+	b.requireParks(first)
+	b.requireParks(second)
+	for range 2 { // for the quote, and for the purchase
+		b.nextSlot()
+		require.Equal(t, []uuid.UUID{first}, b.released())
+		b.nextSlot()
+		_ = b.work(first)
+		b.exec(`UPDATE carrier_request_slots SET last_at = now()`)
+		_ = b.work(first)
+	}
+	require.Equal(t, Purchased, b.row(first).State)
+}
+
+func TestQuietPeriodCountsFromTheLastResponse(t *testing.T) {
+	t.Parallel()
+	for name, firstReturns := range map[string]bool{"AllCallsReturned": true, "AWorkerMayBePaused": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := setup(t, carrier.Capabilities{Key: keyed.Key, Lookup: byLookup.Lookup})
+			_, id := b.accepted()
+			b.always(unknown)
+			if firstReturns {
+				requireRetry(t, b.work(id))
+			} else {
+				b.exec(`UPDATE label_intents SET calls = 3, unbegun = 3, first_called_at = now()`) // for a lease of four minutes
+				b.claimed(id)
+				b.expireLease(id)
+			}
+			requireRetry(t, b.work(id))
+			requireRetry(t, b.work(id))
+			require.Equal(t, firstReturns, b.count(`SELECT count(*) FROM label_intents WHERE open_calls = 3 AND last_call_until <= now()`) == 1)
+		})
+	}
+}

@@ -244,6 +244,9 @@ func (o *Outbox) plan(c *claimed, it claimItem, row claimRow) {
 	if it.twoSteps {
 		c.judgePreparation(it.account)
 	}
+	if it.pass != nil && it.pass.quotes != nil && c.before.Calls == 0 {
+		c.before.Unranked = true // A choice that had no price can be quoted now.
+	}
 	c.plan = machine.Next(c.before, it.account, it.caps, o.cfg.Policy)
 	if row.loss.unmet() && c.order.choices != nil {
 		// The lost call may have gone to any of the order's carriers.
@@ -310,9 +313,9 @@ func (o *Outbox) takeLeases(
 		FROM (
 			SELECT
 				t.lease_token, i.intent_id, i.caller_id, i.idem_key, i.call_token,
-				coalesce(($3::jsonb ->> i.carrier)::float8, $4) * (1 + least(i.unbegun, $5)) AS lease,
+				coalesce(($3::jsonb ->> i.carrier)::float8, $4) * (1 + least(i.unbegun, $5)) + t.extra AS lease,
 				was.lease_token AS was
-			FROM unnest($1::uuid[], $2::uuid[]) AS t (intent_id, lease_token)
+			FROM unnest($1::uuid[], $2::uuid[], $6::float8[]) AS t (intent_id, lease_token, extra)
 			CROSS JOIN LATERAL (
 				SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1
 			) AS i
@@ -337,6 +340,7 @@ func (o *Outbox) takeLeases(
 			)
 		RETURNING t.intent_id, t.was IS NOT NULL AND t.was <> t.lease_token`,
 		ids, tokens, o.leases.JSON(), o.cfg.Lease.Seconds(), maxStretch,
+		txn.Column(items, func(it *claimItem) float64 { return it.pass.account.slotWaits().Seconds() }),
 	).Query(func(r pgx.Rows) error {
 		var id uuid.UUID
 		var takeover bool

@@ -39,6 +39,9 @@ type completeItem struct {
 	began    time.Time
 	boughtAt time.Time
 
+	// earlierUntil is the last moment at which a call before this attempt's can have been in flight, or zero.
+	earlierUntil time.Time
+
 	// labelID is made before the transaction, so that running it again recognises its own label.
 	labelID uuid.UUID
 

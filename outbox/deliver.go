@@ -35,16 +35,17 @@ func (a *attempt) deliver(ctx context.Context, concl machine.Conclusion) error {
 	}
 	caps := a.account.Carrier.Capabilities()
 	item := completeItem{
-		lease:      a.lease,
-		order:      a.order,
-		conclusion: concl,
-		jobID:      a.jobID,
-		account:    a.account.Carrier.Account(),
-		keyed:      a.keyed(caps) && caps.Class(0) == carrier.Keyed,
-		began:      a.before.Now,
-		boughtAt:   a.before.Now.Add(a.outbox.cfg.Now().Sub(a.told)), // never later than by the database's clock
-		labelID:    labelID,
-		choices:    a.quoted,
+		lease:        a.lease,
+		order:        a.order,
+		conclusion:   concl,
+		jobID:        a.jobID,
+		account:      a.account.Carrier.Account(),
+		keyed:        a.keyed(caps) && caps.Class(0) == carrier.Keyed,
+		began:        a.before.Now,
+		earlierUntil: a.before.LastCallUntil,
+		boughtAt:     a.before.Now.Add(a.outbox.cfg.Now().Sub(a.told)), // never later than by the database's clock
+		labelID:      labelID,
+		choices:      a.quoted,
 	}
 	item.staged = item.files()
 	a.outbox.documents.Stage(ctx, item.staged, a.timeLeft())

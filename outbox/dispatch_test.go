@@ -268,6 +268,26 @@ func TestPurchaseWaitsForASlotAfterItsQuote(t *testing.T) {
 	require.Zero(t, b.row(id).OpenCalls)
 }
 
+func TestLeaseCoversTheWaitForSlots(t *testing.T) {
+	t.Parallel()
+	b := setup(t, blind, frozen)
+	b.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: time.Second, RequestsPerMinute: 1}})
+	b.carrier.onCall = func() {
+		require.Equal(t, 1, b.count(`SELECT count(*) FROM idempotency_keys WHERE locked_until > now() + interval '4 minutes'`))
+	}
+	b.buy()
+	require.Equal(t, 1, b.carrier.charges())
+}
+
+func TestWaitForARecovery(t *testing.T) {
+	t.Parallel()
+	b, _ := setupLimited(t, keyed)
+	id := b.parked()
+	require.NoError(t, b.box.CheckCommits(t.Context()))
+	b.exec(`UPDATE database_lineage SET lost_reason = 'loaded from a dump'`)
+	require.Equal(t, Waiting{Reason: "lost_commits", Carrier: "sim"}, b.waiting(id))
+}
+
 func TestQuoteYieldsToWaitingOrders(t *testing.T) {
 	t.Parallel()
 	b, _ := setupLimited(t, keyed)

@@ -3,6 +3,7 @@ package outbox
 import (
 	"encoding/json/v2"
 	"slices"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -32,6 +33,9 @@ type choices struct {
 	List     []storedChoice `json:"list"`
 	Current  int            `json:"current"`
 	Unranked bool           `json:"unranked"`
+
+	// Ranked is true if List has been sorted by price.
+	Ranked bool `json:"ranked,omitzero"`
 }
 
 // storedChoice keeps the shipment encoded, so that fields from a newer release survive a rewrite.
@@ -39,12 +43,15 @@ type storedChoice struct {
 	Carrier string `json:"carrier"`
 	Request string `json:"request"`
 
-	// Cents and Currency are the choice's quote. Unquoted says why it has none, and Throttles how often the
-	// carrier has throttled it.
-	Cents     int64  `json:"cents,omitzero"`
-	Currency  string `json:"currency,omitzero"`
-	Unquoted  Reason `json:"unquoted,omitzero"`
-	Throttles int    `json:"throttles,omitzero"`
+	// Cents and Currency are the choice's quote, and Unquoted says why it has none.
+	Cents    int64  `json:"cents,omitzero"`
+	Currency string `json:"currency,omitzero"`
+	Unquoted Reason `json:"unquoted,omitzero"`
+
+	// These count the quotes that the carrier has throttled and failed. The next is due at RequoteAt.
+	Throttles int       `json:"throttles,omitzero"`
+	Failures  int       `json:"failures,omitzero"`
+	RequoteAt time.Time `json:"requote_at,omitzero"`
 
 	// Spent is the part of the choice's call budget that was used when the order last left it.
 	Spent   int    `json:"spent,omitzero"`
@@ -104,15 +111,17 @@ func (c *choices) hasFallback() bool {
 }
 
 // atFirst reports whether the order would stay with its current choice whatever the others' accounts do.
-func (c *choices) atFirst() bool {
-	return c == nil || !c.Unranked && slices.Index(c.route(), c.Current) == 0
+func (c *choices) atFirst(p machine.Progress) bool {
+	return c == nil || !c.Unranked && len(c.unpriced(p)) == 0 && slices.Index(c.route(), c.Current) == 0
 }
 
 // dropped reports whether the current choice is no longer eligible.
 func (c *choices) dropped() bool { return c != nil && c.List[c.Current].Dropped != "" }
 
 func (c *choices) clone() *choices {
-	return &choices{List: slices.Clone(c.List), Current: c.Current, Unranked: c.Unranked}
+	clone := *c
+	clone.List = slices.Clone(c.List)
+	return &clone
 }
 
 // moved returns the choices after a move that leaves the given number of calls spent.

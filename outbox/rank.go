@@ -19,15 +19,31 @@ import (
 // rankTimeout bounds one quote for ranking, so that a carrier that hangs delays an order only so long.
 const rankTimeout = 10 * time.Second
 
-// maxQuoteThrottles is how often one choice's quote is repeated after the carrier has throttled it.
-const maxQuoteThrottles = 30
+const (
+	// maxQuoteThrottles is how often one choice's quote is repeated after the carrier has throttled it.
+	maxQuoteThrottles = 30
 
-// wantsQuote reports whether the choice's account should be asked for a price.
-func (c *storedChoice) wantsQuote() bool { return c.Currency == "" && c.Unquoted != machine.NoRates }
+	// While an order waits, a quote that failed is repeated up to maxQuoteFailures times. The intervals
+	// double from requoteAfter.
+	maxQuoteFailures = 8
+	requoteAfter     = 5 * time.Second
+)
 
-// awaitsQuote reports whether the ranking must wait for that price. A quote that the carrier has failed
-// to give is tried again only while the order waits for another.
-func (c *storedChoice) awaitsQuote() bool { return c.Currency == "" && c.Unquoted == "" }
+// quotable reports whether the choice has no price but may still get one.
+func (c *storedChoice) quotable() bool {
+	return c.Currency == "" && (c.Unquoted == "" || c.Unquoted == machine.QuoteFailed && c.Failures < maxQuoteFailures)
+}
+
+func (c *storedChoice) quoteDue(now time.Time) bool { return c.quotable() && !now.Before(c.RequoteAt) }
+
+// unpriced returns the choices that were ranked without a price and may still get one. The ranking is
+// final once a call has been made.
+func (c *choices) unpriced(p machine.Progress) []storedChoice {
+	if !c.Ranked || p.Calls > 0 {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(c.List), func(choice storedChoice) bool { return !choice.quotable() })
+}
 
 // rank quotes the choices whose accounts have given a permit. While another quote is only delayed, it
 // saves the prices and the order waits for it. Otherwise it sorts the choices by price.
@@ -37,12 +53,12 @@ func (a *attempt) rank(ctx context.Context) (*choices, machine.Conclusion) {
 	all := a.order.choices.clone()
 	var quoting sync.WaitGroup
 	for i := range all.List {
-		if c := &all.List[i]; c.wantsQuote() && a.pass.quotes[c.Carrier] != nil {
+		if c := &all.List[i]; c.quoteDue(a.before.Now) && a.pass.quotes[c.Carrier] != nil {
 			quoting.Go(func() { a.quoteChoice(ctx, c) })
 		}
 	}
 	quoting.Wait()
-	if slices.ContainsFunc(all.List, func(c storedChoice) bool { return c.awaitsQuote() && a.pass.unquotable[c.Carrier] == "" }) {
+	if slices.ContainsFunc(all.List, func(c storedChoice) bool { return c.quoteDue(a.before.Now) && a.pass.unquotable[c.Carrier] == "" }) {
 		return all, machine.ConcludeQuoting()
 	}
 	quotes := all.sortByPrice(a.pass.unquotable)
@@ -73,7 +89,9 @@ func (a *attempt) quoteChoice(ctx context.Context, c *storedChoice) {
 			c.Unquoted = Reason(policy.Throttled)
 		}
 	default:
-		c.Unquoted = machine.QuoteFailed
+		c.Unquoted, c.RequoteAt = machine.QuoteFailed, a.before.Now.Add(requoteAfter<<c.Failures)
+		c.Failures++
+		a.pass.quotes[c.Carrier].QuoteFailed(ctx)
 	}
 }
 
@@ -100,6 +118,6 @@ func (c *choices) sortByPrice(unquotable map[string]Reason) []machine.Evidence {
 		return choice.Cents
 	}
 	slices.SortStableFunc(c.List, func(x, y storedChoice) int { return cmp.Compare(price(x), price(y)) })
-	c.Current, c.Unranked = 0, false
+	c.Current, c.Unranked, c.Ranked = 0, false, true
 	return entries
 }

@@ -1,13 +1,17 @@
 package outbox
 
 import (
+	"encoding/json/v2"
 	"errors"
+	"fmt"
+	"math/bits"
 	"slices"
 	"time"
 
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
 
+	"waybill/carrier"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/machine"
@@ -53,7 +57,7 @@ func (a *applicant) wakeBy(t time.Time) {
 func (r *router) admit(it admitItem, row claimRow) admitted {
 	a := &applicant{admitItem: it, claimRow: row, ticket: dispatch.Ticket{
 		Key:   dispatch.Key{Kind: it.job.Args.Kind(), ID: it.job.Args.IntentID},
-		Work:  policy.Work{Need: policy.Purchase, Class: row.order.class, Caller: row.owner.caller, Since: row.order.createdAt},
+		Work:  policy.Work{Need: policy.Purchase, Class: row.order.class, Caller: row.owner.caller, Since: dispatch.OrderedAt(it.job.Args.IntentID, row.order.createdAt)},
 		JobID: it.job.ID, Retries: retries(it.job), Holder: it.holder, IdemKey: row.owner.key,
 	}}
 	a.wakeBy(row.progress.BuyBy)
@@ -88,10 +92,15 @@ func (r *router) decide(a *applicant) admitted {
 	}
 	trial := false
 	if a.order.choices != nil && a.progress.MayMove() && certain {
-		if a.order.choices.Unranked {
+		to, sells := r.prefer(a)
+		switch {
+		case to == requote, a.order.choices.Unranked && sells:
 			return r.admitQuotes(a)
+		case a.order.choices.Unranked:
+			// Ranking during a pause or an outage of all choices would leave them without prices.
+			return r.park(a, a.order.carrier)
 		}
-		trial = r.choose(a)
+		trial = r.move(a, to)
 	}
 	return r.admitStep(a, trial)
 }
@@ -121,19 +130,31 @@ func (r *router) standing(a *applicant, name string) policy.Standing {
 	return s
 }
 
+// requote stands for a choice that must be quoted before the order can decide.
+const requote = -1
+
 // prefer returns the index of the choice that the order should use, and false if none can sell now. It
 // also tells the order's ticket which accounts to watch.
 func (r *router) prefer(a *applicant) (int, bool) {
 	all := a.order.choices
+	var names []string
+	var indexes []int
+	for _, c := range all.unpriced(a.progress) { // Any of them may be the cheapest.
+		if a.wakeBy(c.RequoteAt); c.quoteDue(a.progress.Now) {
+			names, indexes = append(names, c.Carrier), append(indexes, requote)
+		}
+	}
 	route := all.route()
-	names := txn.Column(route, func(i *int) string { return all.List[*i].Carrier })
+	for _, i := range route {
+		names, indexes = append(names, all.List[i].Carrier), append(indexes, i)
+	}
 	for _, name := range names {
 		if account, known := a.buyer.accounts[name]; known && !account.gateDown() && !slices.Contains(a.ticket.Route, name) {
 			a.ticket.Route = append(a.ticket.Route, name)
 		}
 	}
 	if i, ok := policy.Prefer(names, func(name string) policy.Standing { return r.standing(a, name) }); ok {
-		return route[i], true
+		return indexes[i], true
 	}
 	if all.dropped() && len(route) > 0 {
 		return route[0], false
@@ -141,11 +162,10 @@ func (r *router) prefer(a *applicant) (int, bool) {
 	return all.Current, false
 }
 
-// choose moves the order to the choice that it should use. It reports whether the order has moved in
-// order to be that account's trial purchase.
-func (r *router) choose(a *applicant) (trial bool) {
+// move makes a choice current. It reports whether the order has moved in order to be that account's
+// trial purchase.
+func (r *router) move(a *applicant, to int) (trial bool) {
 	all := a.order.choices
-	to, _ := r.prefer(a)
 	if to == all.Current {
 		return false
 	}
@@ -177,7 +197,7 @@ func (r *router) admitStep(a *applicant, trial bool) admitted {
 	if open {
 		t.Class = policy.Resolve
 	}
-	t.Service = serviceOf(a.order.request)
+	t.PriceClass = priceClass(a.order.request)
 	if all := a.order.choices; all != nil {
 		t.Quote = all.List[all.Current].Cents
 	}
@@ -229,33 +249,27 @@ func (r *router) purchaseNeed(a *applicant, open bool) policy.Need {
 	}
 }
 
-// admitQuotes asks for the quotes of an order that is to buy its cheapest choice. It waits until a choice
-// can sell, so that a pause or an outage of all of them does not leave the choices unpriced.
+// admitQuotes asks for the quotes of an order that is to buy its cheapest choice.
 func (r *router) admitQuotes(a *applicant) admitted {
-	if _, sells := r.prefer(a); !sells {
-		return r.park(a, a.order.carrier)
-	}
 	p := &pass{account: a.buyer.accounts[a.order.carrier], routed: true, quotes: map[string]*dispatch.Permit{}, unquotable: map[string]Reason{}}
 	t := &a.ticket
-	var wanted, awaited []string
+	var wanted []string
 	for _, c := range a.order.choices.List {
 		switch s := r.standing(a, c.Carrier); {
-		case !c.wantsQuote():
+		case !c.quoteDue(a.progress.Now):
 		case s.Silent:
 			p.unquotable[c.Carrier] = Reason(s.Reason)
-		case c.awaitsQuote():
-			wanted, awaited = append(wanted, c.Carrier), append(awaited, c.Carrier)
 		default:
 			wanted = append(wanted, c.Carrier)
 		}
 	}
 	t.Need, t.Route = policy.Request, []string{}
 	// Unless its turn has come at one account, the order takes no slot while it must wait for another.
-	busy := slices.IndexFunc(awaited, func(name string) bool { return !r.session.Allows(name, *t) })
+	busy := slices.IndexFunc(wanted, func(name string) bool { return !r.session.Allows(name, *t) })
 	released := slices.IndexFunc(wanted, func(name string) bool { return r.session.Released(name, *t) })
 	switch {
 	case busy >= 0 && released < 0:
-		return r.park(a, awaited[busy])
+		return r.park(a, wanted[busy])
 	case a.buyer.crowded(a.job, a.order.carrier):
 		t.Route = nil
 		return r.park(a, a.order.carrier)
@@ -272,3 +286,21 @@ func (r *router) admitQuotes(a *applicant) admitted {
 
 // retries returns the number of failed attempts of a purchase job and its predecessors.
 func retries(job *river.Job[BuyLabel]) int { return job.Args.Resumed.Retries + len(job.Errors) }
+
+// priceClass groups the shipments that cost about the same: those of one service, domestic or not, whose
+// billable weights are within a factor of two.
+func priceClass(request []byte) string {
+	var ship struct {
+		Service    string              `json:"service"`
+		WeightG    int64               `json:"weight_g"`
+		Dimensions *carrier.Dimensions `json:"dimensions_mm"`
+		ShipFrom   carrier.Address     `json:"ship_from"`
+		ShipTo     carrier.Address     `json:"ship_to"`
+	}
+	_ = json.Unmarshal(request, &ship) // An unreadable request is never sent.
+	grams := ship.WeightG
+	if d := ship.Dimensions; d != nil {
+		grams = max(grams, d.Length*d.Width*d.Height/5000) // The usual volumetric weight of 5,000 cm³ per kg.
+	}
+	return fmt.Sprintf("%s %t %d", ship.Service, ship.ShipFrom.Country == ship.ShipTo.Country, bits.Len64(uint64(max(0, grams/500))))
+}

@@ -53,7 +53,7 @@ func queueIntents(batch *pgx.Batch, items []completeItem) {
 			-- process may still sleep before its send.
 			last_call_until = CASE
 				WHEN t.called AND i.open_calls <= 1 THEN clock_timestamp()
-				WHEN t.called THEN greatest(i.last_call_until, clock_timestamp())
+				WHEN t.called THEN greatest(coalesce(t.earlier_until, i.last_call_until), clock_timestamp())
 				ELSE i.last_call_until
 			END,
 			not_before = CASE
@@ -68,11 +68,11 @@ func queueIntents(batch *pgx.Batch, items []completeItem) {
 			$1::uuid[], $2::text[], $3::text[], $4::uuid[], $5::text[], $6::text[], $7::text[], $8::boolean[],
 			$9::integer[], $10::boolean[], $11::boolean[], $12::boolean[], $13::timestamptz[], $14::boolean[],
 			$15::float8[], $16::boolean[], $17::boolean[], $18::boolean[], $19::boolean[], $20::boolean[],
-			$21::text[], $22::integer[]
+			$21::text[], $22::integer[], $23::timestamptz[]
 		) AS t (
 			intent_id, state, settled_by, label_id, end_reason, carrier_code, carrier_message, called, closes,
 			refused, deferred, looked_up, began, lookup_failed, delay, unbegun, renewed, counts, writes_off,
-			unreadable, streak_response, streak_count
+			unreadable, streak_response, streak_count, earlier_until
 		)
 		WHERE i.intent_id = t.intent_id AND i.finished_at IS NULL`,
 		txn.Column(items, func(it *completeItem) uuid.UUID { return it.lease.intentID }),
@@ -99,6 +99,7 @@ func queueIntents(batch *pgx.Batch, items []completeItem) {
 		txn.Column(items, func(it *completeItem) bool { return it.conclusion.Unreadable }),
 		txn.Column(items, func(it *completeItem) string { return it.conclusion.Streak.Response }),
 		txn.Column(items, func(it *completeItem) int { return it.conclusion.Streak.Count }),
+		txn.Column(items, func(it *completeItem) *time.Time { return nonZero(it.earlierUntil) }),
 	).Exec(txn.Exactly("concluding label intents", len(items)))
 	for i := range items {
 		queueChoice(batch, &items[i])

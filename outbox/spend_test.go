@@ -150,3 +150,25 @@ func TestDeadWorkerStrandsNoReservation(t *testing.T) {
 	b.requireSpend(AccountSpendLimit, 1800, 0)
 	require.Zero(t, b.count(`SELECT (SELECT count(*) FROM dispatch_permits) + (SELECT count(*) FROM spend_reservations)`))
 }
+
+func TestLightParcelsDoNotPriceHeavyOnes(t *testing.T) {
+	t.Parallel()
+	b := setupSpend(t, blind, 10_000)
+	b.buy()
+	for _, change := range []func(*carrier.Shipment){
+		func(s *carrier.Shipment) { s.WeightG = 30_000 },
+		func(s *carrier.Shipment) { s.Dimensions = &carrier.Dimensions{Length: 600, Width: 500, Height: 500} },
+		func(s *carrier.Shipment) { s.ShipTo.Country = "CA" },
+		func(s *carrier.Shipment) { s.Service = "overnight" },
+	} {
+		s := submission()
+		change(&s.Shipment)
+		id := b.accept(s).IntentID
+		p, err := b.buyer.admit(t.Context(), jobOf(t.Context(), b.db, id))
+		require.NoError(t, err)
+		require.True(t, p.unpriced())
+		b.requireSpend(AccountActive, 600, 10_000)
+		b.carrier.will(reply{answer: rejected})
+		require.NoError(t, b.finish(id, p))
+	}
+}

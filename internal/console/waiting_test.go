@@ -27,7 +27,7 @@ func TestOrderPageSaysWhatItWaitsFor(t *testing.T) {
 	v.exec(`
 		UPDATE label_intents SET created_at = created_at - interval '3 hours';
 		INSERT INTO dispatch_accounts (carrier, bottleneck, pace_seconds) VALUES ('sim', 'request_limit', 60);
-		INSERT INTO dispatch_tickets (kind, work_id, carrier, need, class, caller_id, since, idem_key, service, quote_cents, retries)
+		INSERT INTO dispatch_tickets (kind, work_id, carrier, need, class, caller_id, since, idem_key, price_class, quote_cents, retries)
 		SELECT 'buy_label', intent_id, carrier, 1, priority, caller_id, created_at, idem_key, 'ground', 0, 0 FROM label_intents`)
 	require.Contains(t, page(), "are all in use. It was ordered 3 h ago. It is behind 2 requests. Its turn is expected in about 3 min. </p>")
 

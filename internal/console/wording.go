@@ -140,6 +140,7 @@ var waits = map[string]string{ //nolint:gosec // G101: bad_credentials is a reas
 	"request_limit":   "The account's requests per minute are all in use.",
 	"purchase_rate":   "The account's purchases per second are all in use.",
 	"concurrency":     "Waybill is waiting for the carrier to respond to earlier purchases.",
+	"lost_commits":    "The database may have lost commits. Purchases are held until a recovery begins.",
 	"spend_reserved":  "Purchases in flight or in doubt have reserved the rest of the daily spend limit.",
 	"queued":          "It is in the account's queue.",
 }

@@ -60,7 +60,7 @@ func TestIntentSaysWhatItWaitsFor(t *testing.T) {
 
 	b.sql(t, `
 		INSERT INTO dispatch_accounts (carrier, bottleneck, pace_seconds) VALUES ('sim', 'request_limit', 0.7);
-		INSERT INTO dispatch_tickets (kind, work_id, carrier, need, class, caller_id, since, idem_key, service, quote_cents, retries)
+		INSERT INTO dispatch_tickets (kind, work_id, carrier, need, class, caller_id, since, idem_key, price_class, quote_cents, retries)
 		SELECT 'buy_label', intent_id, carrier, 1, priority, caller_id, created_at, idem_key, 'ground', 0, 0 FROM label_intents`)
 	const limited = `{"reason":"request_limit","carrier":"sim"`
 	require.Equal(t, limited+`,"ahead":0,"estimated_seconds":1}`, waiting(first))

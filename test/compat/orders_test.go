@@ -99,11 +99,10 @@ func testPausedAccount(t *testing.T, released string) {
 	s := newStack(t, released, sim.carriersFile)
 	s.key = s.run(0, "api", "keys", "create", "--caller=shop", "--scopes=labels:write,labels:read,operator")
 	// hold places an order and waits until a worker has put it off.
+	deferred := `SELECT '' FROM river_job WHERE args ->> 'intent_id' = $1 AND attempted_at IS NOT NULL AND state <> 'running'`
 	hold := func(o order) {
 		id := s.post(o).field("intent_id")
-		s.await("a worker defers the order", func() bool {
-			return len(s.query(`SELECT '' FROM river_job WHERE args ->> 'intent_id' = $1 AND attempted_at IS NOT NULL AND state <> 'running'`, id)) > 0
-		})
+		s.await("a worker defers the order", func() bool { return len(s.query(deferred, id)) > 0 })
 		require.Equal(t, "paused", s.post(o).field("reason"))
 	}
 	s.restart(released)
@@ -114,6 +113,7 @@ func testPausedAccount(t *testing.T, released string) {
 	h.read(s, "/v1/accounts")
 
 	s.upgrade()
+	deferred = `SELECT '' FROM dispatch_tickets WHERE work_id::text = $1`
 	hold(simKind.order(1))
 	hold(simKind.order(2))
 	h.requireUnchanged(s)

@@ -58,6 +58,7 @@ byte empty_lookups = 0;
 byte token = 0;            /* whose lease it is; 0 if nobody's that lives */
 byte lease_left = 0;       /* locked_until less now */
 byte since_call = 0;       /* now less last_call_until, plus AHEAD because that may lie ahead */
+byte since_earlier = 0;    /* the same before the lease holder's call, while earlier ones are open; at most AHEAD */
 byte since_lookup = 0;     /* now less last_lookup_at */
 byte since_first = NEVER;  /* now less first_called_at; NEVER before that */
 
@@ -129,6 +130,7 @@ inline planCall(opened) {
 		since_first = (since_first == NEVER -> 0 : since_first);
 #endif
 #ifdef LOOKUP
+		since_earlier = (opened == 0 || since_call > AHEAD -> AHEAD : since_call);
 #ifdef BUG_QUIET_PERIOD_FROM_CLAIM
 		since_call = AHEAD
 #else
@@ -175,7 +177,7 @@ inline release() {
 #elif defined(BUG_OTHER_CALL_FORGOTTEN)
 #define CALL_ENDED since_call = AHEAD
 #else
-#define CALL_ENDED since_call = (open_calls <= 1 || since_call > AHEAD -> AHEAD : since_call)
+#define CALL_ENDED since_call = (open_calls <= 1 -> AHEAD : since_earlier); since_earlier = AHEAD
 #endif
 
 inline complete() {
@@ -297,6 +299,9 @@ delivering:
 inline tick() {
 	lease_left = (lease_left > 0 -> lease_left - 1 : 0);
 	since_call = TICKED(since_call, MOST_SINCE_CALL);
+#ifdef LOOKUP
+	since_earlier = TICKED(since_earlier, AHEAD);
+#endif
 	since_lookup = TICKED(since_lookup, MOST_SINCE_LOOKUP);
 	since_first = (since_first == NEVER -> NEVER : TICKED(since_first, MOST_SINCE_FIRST));
 	since_charge = TICKED(since_charge, MOST_SINCE_CHARGE);

@@ -515,6 +515,12 @@ var table = []mutant{
 		"./outbox", "TestOrderNeverMovesToAHeldAccount/sim",
 		"the order would leave its preferred choice for one that cannot sell either",
 	},
+	{
+		"choice: a late label is adopted at another one", "outbox/late.go",
+		one(`::integer <> t.choice`, `::integer <> t.choice AND false`),
+		"./outbox", "TestLateLabelIsAdoptedOnlyAtItsChoice/Moved",
+		"the intent would name one carrier and its label another",
+	},
 
 	// Spend reservations.
 	{
@@ -561,6 +567,12 @@ var table = []mutant{
 		one(`if s.RequestsPerMinute > 0 && !s.LastRequest.IsZero() {`, `if false {`),
 		"./outbox", "TestRequestLimitCountsEveryRequest",
 		"every transaction would find the schedule empty",
+	},
+	{
+		"request limit: a slot never expires", "outbox/internal/dispatch/permit.go",
+		one(` && now().Sub(c.slot) <= policy.Tolerance`, ``),
+		"./outbox", "TestStalledWorkerNeedsANewSlot",
+		"workers that resume after a stall would all send at once",
 	},
 	{
 		"request limit: quotes take every slot", "outbox/internal/dispatch/policy/rate.go",

@@ -22,11 +22,12 @@ type Permit struct {
 	// account has a spend limit and no estimate of the price.
 	Purchase, Unpriced bool
 
-	d       *Dispatcher
-	account Account
-	key     Key
-	holder  uuid.UUID
-	stored  bool // It has a row in dispatch_permits.
+	d          *Dispatcher
+	account    Account
+	key        Key
+	holder     uuid.UUID
+	priceClass string
+	stored     bool // It has a row in dispatch_permits.
 
 	// refused is set if a request was not sent for lack of a slot.
 	refused atomic.Bool

@@ -20,9 +20,11 @@ type Report struct {
 	Result   carrier.Result
 	SentAt   time.Time
 
-	// Service is what was ordered, and Quote its price if the attempt asked for one.
-	Service string
-	Quote   int64
+	// InDoubt is true if the call has left its order in doubt.
+	InDoubt bool
+
+	// Quote is the order's price if the attempt asked for one.
+	Quote int64
 }
 
 // Health is what a result says about the carrier. Problems with one order count as refusals, so that
@@ -56,6 +58,9 @@ func (p *Permit) Done(ctx context.Context, r Report) {
 	if p.refused.Load() && r.Result.Outcome == carrier.NotBought {
 		v = policy.NoVerdict
 	}
+	if v == policy.Failed && r.InDoubt {
+		v = policy.Lost
+	}
 	if !p.stored && v == policy.Readable {
 		d.view(p.account.Name).readable.Add(1) // The next round stores it.
 	}
@@ -65,9 +70,9 @@ func (p *Permit) Done(ctx context.Context, r Report) {
 	err := d.observe(ctx, p.account, func(s *Session, a *state) {
 		a.Observe(v, 1, a.now)
 		if label := r.Result.Label; label != nil {
-			a.LearnPrice(r.Service, cmp.Or(label.Cost.Cents, r.Quote))
+			a.LearnPrice(p.priceClass, cmp.Or(label.Cost.Cents, r.Quote))
 		} else if r.Quote > 0 {
-			a.LearnPrice(r.Service, r.Quote)
+			a.LearnPrice(p.priceClass, r.Quote)
 		}
 		if p.stored {
 			a.InFlight--
@@ -98,6 +103,13 @@ func (d *Dispatcher) observe(ctx context.Context, account Account, apply func(*S
 		d.Nudge()
 	}
 	return err
+}
+
+// QuoteFailed reports that the carrier failed to quote. If it is down, that counts as its trial.
+func (p *Permit) QuoteFailed(ctx context.Context) {
+	if s, err := p.d.cached(ctx, p.account); err == nil && s.Down() {
+		_ = p.d.observe(ctx, p.account, func(_ *Session, a *state) { a.PostponeTrial(a.now) }) // The trial then stays due.
+	}
 }
 
 // ObserveError updates the account if the error of a request that buys nothing is an account fault.

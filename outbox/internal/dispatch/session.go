@@ -141,7 +141,7 @@ func (s *Session) Ask(account string, t Ticket) *Permit {
 // Take returns a permit even if parked work is ahead. The account must have no obstacle for the work.
 func (s *Session) Take(account string, t Ticket) *Permit {
 	a := s.accounts[account]
-	permit := &Permit{d: s.d, account: a.config, Purchase: t.Need.Buys(), key: t.Key, holder: t.Holder}
+	permit := &Permit{d: s.d, account: a.config, Purchase: t.Need.Buys(), key: t.Key, holder: t.Holder, priceClass: t.PriceClass}
 	p, ok := s.released(account, t)
 	grant := policy.Grant{Slot: p.slot}
 	s.Dismiss(t)
@@ -156,7 +156,7 @@ func (s *Session) Take(account string, t Ticket) *Permit {
 	s.modify(account)
 	permit.slot = a.local(grant.Slot)
 	if permit.Purchase {
-		permit.stored, permit.Unpriced = true, t.Quote == 0 && !a.Priced(t.Service)
+		permit.stored, permit.Unpriced = true, t.Quote == 0 && !a.Priced(t.PriceClass)
 		s.store(a, t, grant, t.Holder)
 	}
 	return permit

@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"context"
+	"encoding/binary"
 	"time"
 
 	"github.com/google/uuid"
@@ -42,6 +43,18 @@ type Ticket struct {
 	WakeAt time.Time
 }
 
+// OrderedAt returns an order's place in the queue. The orders of a batch are created at the same time, so
+// it uses the time in the intent's id. All steps of one order then go before those of the next.
+func OrderedAt(intentID uuid.UUID, createdAt time.Time) time.Time {
+	// A version 7 id begins with 48 bits of milliseconds. After the version follow 12 bits of 256 ns.
+	head := binary.BigEndian.Uint64(intentID[:8])
+	at := time.UnixMilli(int64(head >> 16)).Add(time.Duration(head&0xfff) << 8) //nolint:gosec // G115: 48 bits.
+	if intentID.Version() != 7 || at.Sub(createdAt).Abs() > time.Minute {       // The API's clock may be wrong.
+		return createdAt
+	}
+	return at
+}
+
 // Parked is the result of a job that has been parked. River ignores it, because the job's row is gone.
 var Parked = river.JobSnooze(time.Second) //nolint:errname // It is a result, not a failure.
 
@@ -60,11 +73,11 @@ func QueueWake(batch *pgx.Batch, intentID uuid.UUID) {
 	batch.Queue(`UPDATE dispatch_tickets SET wake_at = now() WHERE work_id = $1`, intentID)
 }
 
-const ticketColumns = `t.kind, t.work_id, t.carrier, t.need, t.class, t.caller_id, t.since, t.service, t.quote_cents, t.retries`
+const ticketColumns = `t.kind, t.work_id, t.carrier, t.need, t.class, t.caller_id, t.since, t.price_class, t.quote_cents, t.retries`
 
 // scanTicket reads ticketColumns and one more for ticketRow.obsolete.
 func scanTicket(row pgx.CollectableRow) (t ticketRow, err error) {
-	err = row.Scan(&t.Kind, &t.ID, &t.account, &t.Need, &t.Class, &t.Caller, &t.Since, &t.Service, &t.Quote, &t.Retries, &t.obsolete)
+	err = row.Scan(&t.Kind, &t.ID, &t.account, &t.Need, &t.Class, &t.Caller, &t.Since, &t.PriceClass, &t.Quote, &t.Retries, &t.obsolete)
 	return t, err
 }
 

@@ -119,10 +119,10 @@ func (w *writes) queueTickets(batch *pgx.Batch) {
 	if len(rows) == 0 {
 		return
 	}
-	const columns = `carrier, need, class, caller_id, since, idem_key, service, quote_cents, retries, wake_at, route`
+	const columns = `carrier, need, class, caller_id, since, idem_key, price_class, quote_cents, retries, wake_at, route`
 	batch.Queue(`
 		INSERT INTO dispatch_tickets (work_id, kind, `+columns+`)
-		SELECT work_id, kind, carrier, need, class, caller_id, since, idem_key, service, quote_cents, retries, wake_at,
+		SELECT work_id, kind, carrier, need, class, caller_id, since, idem_key, price_class, quote_cents, retries, wake_at,
 			CASE WHEN json_typeof(route) = 'array' THEN ARRAY(SELECT json_array_elements_text(route)) END
 		FROM unnest(
 			$1::uuid[], $2::text[], $3::text[], $4::smallint[], $5::smallint[], $6::text[], $7::timestamptz[], $8::text[],
@@ -137,7 +137,7 @@ func (w *writes) queueTickets(batch *pgx.Batch) {
 		txn.Column(rows, func(t *ticketRow) string { return t.Caller }),
 		txn.Column(rows, func(t *ticketRow) time.Time { return t.Since }),
 		txn.Column(rows, func(t *ticketRow) string { return t.IdemKey }),
-		txn.Column(rows, func(t *ticketRow) string { return t.Service }),
+		txn.Column(rows, func(t *ticketRow) string { return t.PriceClass }),
 		txn.Column(rows, func(t *ticketRow) int64 { return t.Quote }),
 		txn.Column(rows, func(t *ticketRow) int { return t.Retries }),
 		txn.Column(rows, func(t *ticketRow) zeronull.Timestamptz { return zeronull.Timestamptz(t.WakeAt) }),

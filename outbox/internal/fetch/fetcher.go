@@ -16,6 +16,7 @@ import (
 	"waybill/document"
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/tracing"
+	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/labelid"
@@ -55,7 +56,7 @@ func (f *Fetcher) Work(ctx context.Context, job *river.Job[jobs.FetchDocument]) 
 	}
 	ctx, permit, err := f.cfg.Admit(ctx, labeljob.Request{
 		Job: job.JobRow, Resumed: job.Args.Resumed, Kind: job.Args.Kind(), ID: id, Carrier: job.Args.Carrier, Account: p.account,
-		Class: p.class, Caller: p.caller, Since: p.orderedAt, Patience: labeljob.Recheck,
+		Class: p.class, Caller: p.caller, Since: dispatch.OrderedAt(p.intentID, p.orderedAt), Patience: labeljob.Recheck,
 	})
 	if err != nil {
 		return err
@@ -114,6 +115,7 @@ type pending struct {
 	// A label is of no use without its document, so the download takes its order's place.
 	class     policy.Class
 	caller    string
+	intentID  uuid.UUID
 	orderedAt time.Time
 
 	obsolete  bool // The download should be abandoned.
@@ -134,12 +136,12 @@ func (f *Fetcher) load(ctx context.Context, labelID uuid.UUID) (*pending, error)
 				-- A reused id would return another parcel's document.
 				OR `+labelid.LatestSale+` < now() - make_interval(secs => $3)
 				OR l.discarded IS NOT NULL AND l.void_state = 'voided',
-			i.priority, i.caller_id, i.created_at
+			i.priority, i.caller_id, i.intent_id, i.created_at
 		FROM labels AS l
 		JOIN label_intents AS i USING (intent_id)
 		WHERE l.label_id = $1 AND l.document_state = 'due'`, labelID, RetryFor.Seconds(), labelid.UniqueFor.Seconds()).Scan(
 		&p.account, &p.request.LabelID, &p.request.TrackingNo, &p.request.CarrierKey, &p.request.Format,
-		&p.printable, &p.formsDue, &p.traceParent, &p.obsolete, &p.class, &p.caller, &p.orderedAt)
+		&p.printable, &p.formsDue, &p.traceParent, &p.obsolete, &p.class, &p.caller, &p.intentID, &p.orderedAt)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}

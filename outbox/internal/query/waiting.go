@@ -37,6 +37,7 @@ type Waiting struct {
 // need 0 is a request that buys nothing, which only a throttle or the request limit delays.
 const waitColumns = `(ARRAY['high', 'normal', 'low'])[i.priority], CASE WHEN i.finished_at IS NULL THEN (
 	SELECT ARRAY[t.carrier, CASE
+		WHEN EXISTS (SELECT FROM database_lineage WHERE singleton AND lost_reason <> '') THEN 'lost_commits'
 		WHEN t.need = 0 THEN CASE WHEN a.throttled_until > now() THEN 'throttled' WHEN d.pace_seconds > 0 THEN 'request_limit' ELSE 'queued' END
 		ELSE coalesce(nullif(` + accountstate.StateSQL + `, 'active'), CASE WHEN d.down THEN 'carrier_down' END, nullif(d.bottleneck, ''), 'queued')
 	END]
@@ -65,7 +66,7 @@ const maxAhead = 20_000
 // intent's own. The estimate is optional: after an error it stays empty.
 func (r *Reader) estimateWait(ctx context.Context, i *Intent) {
 	switch policy.Reason(i.Waiting.Reason) {
-	case "", policy.Paused, policy.OutOfFunds, policy.BadCredentials, policy.CarrierDown:
+	case "", "lost_commits", policy.Paused, policy.OutOfFunds, policy.BadCredentials, policy.CarrierDown:
 		return
 	default:
 	}

@@ -48,9 +48,14 @@ type Memory struct {
 	Trust   float64   `json:"trust"`
 	TrustAt time.Time `json:"trust_at"`
 
-	// Failures counts consecutive failed purchases. The next trial purchase is due at TrialAt, and goes
-	// to an order that has failed before if TrialRetries is set.
-	Failures     int       `json:"failures"`
+	// Failures counts consecutive failed purchases, which made the carrier count as down at DownAt.
+	// LeftInDoubt is true if the latest has left its order in doubt.
+	Failures    int       `json:"failures"`
+	DownAt      time.Time `json:"down_at"`
+	LeftInDoubt bool      `json:"left_in_doubt"`
+
+	// The next trial purchase is due at TrialAt, and goes to an order that has failed before if
+	// TrialRetries is set.
 	TrialAt      time.Time `json:"trial_at"`
 	TrialRetries bool      `json:"trial_retries"`
 
@@ -63,7 +68,7 @@ type Memory struct {
 	Turns     turns `json:"turns"`
 	SideTurns turns `json:"side_turns"`
 
-	// Prices estimates each service's price in minor units. It is kept only under a spend limit.
+	// Prices estimates each price class in minor units. It is kept only under a spend limit.
 	Prices map[string]int64 `json:"prices"`
 
 	Pace pace `json:"pace"`
@@ -146,7 +151,8 @@ func (a *Account) Take(w Work, now time.Time) Grant {
 		g.Slot = latest(g.Slot, a.LastPurchase)
 		a.InFlight++
 		if a.suspicion(now) != "" {
-			a.TrialAt, a.TrialRetries = now.Add(TrialEvery), w.Need == Purchase
+			a.PostponeTrial(now)
+			a.TrialRetries = w.Need == Purchase
 		}
 	}
 	if w.Need.spends() && a.SpendLimit > 0 {

@@ -24,6 +24,10 @@ const (
 	// TrialEvery is how often one purchase tests whether an account sells again.
 	TrialEvery = 5 * time.Second
 
+	// A trial that leaves its order in doubt can need manual review. After one, the interval grows to 10%
+	// of the outage so far, up to maxTrialEvery.
+	maxTrialEvery = 30 * time.Second
+
 	// maxTrialLead bounds how long a clock that was set back can delay a trial.
 	maxTrialLead = 2 * time.Minute
 
@@ -39,6 +43,7 @@ const (
 	NoVerdict  Verdict = iota // No purchase was sent, or the response was about the account's state.
 	Readable                  // The carrier sold a label or refused the order.
 	Failed                    // The call failed or timed out.
+	Lost                      // Likewise, and the order is in doubt.
 	Unreadable                // The carrier reported a success that the adapter could not interpret.
 )
 
@@ -53,15 +58,24 @@ func (a *Account) Observe(v Verdict, n int, now time.Time) {
 		return
 	}
 	if !a.Down() && a.Failures+n >= DownAfter {
-		a.TrialAt = now.Add(TrialEvery)
+		a.DownAt, a.TrialAt = now, now.Add(TrialEvery)
 	}
-	a.Failures += n
+	a.Failures, a.LeftInDoubt = a.Failures+n, v != Failed
 	switch {
 	case a.Down():
 		a.Trust = 0
 	case v == Unreadable:
 		a.Trust /= math.Exp2(float64(n))
 	}
+}
+
+// PostponeTrial records that the account is being tested now.
+func (a *Account) PostponeTrial(now time.Time) {
+	interval := TrialEvery
+	if a.Down() && a.LeftInDoubt {
+		interval = min(max(interval, now.Sub(a.DownAt)/10), maxTrialEvery)
+	}
+	a.TrialAt = now.Add(interval)
 }
 
 // Down reports whether the carrier's latest purchases have all failed.

@@ -23,11 +23,11 @@ var (
 func drawBacklog(t *rapid.T, needs ...policy.Need) []policy.Work {
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) policy.Work {
 		return policy.Work{
-			Need:    rapid.SampledFrom(needs).Draw(t, "need"),
-			Class:   rapid.SampledFrom(allClasses).Draw(t, "class"),
-			Caller:  rapid.SampledFrom(callers).Draw(t, "caller"),
-			Since:   epoch.Add(-drawDuration(t, "age", 0, time.Hour)),
-			Service: "ground",
+			Need:       rapid.SampledFrom(needs).Draw(t, "need"),
+			Class:      rapid.SampledFrom(allClasses).Draw(t, "class"),
+			Caller:     rapid.SampledFrom(callers).Draw(t, "caller"),
+			Since:      epoch.Add(-drawDuration(t, "age", 0, time.Hour)),
+			PriceClass: "ground",
 		}
 	}), 40, 120).Draw(t, "backlog")
 }

@@ -88,7 +88,7 @@ func perMinute(t *rapid.T, from, to int) policy.Limits {
 }
 
 func order(class policy.Class, caller string) policy.Work {
-	return policy.Work{Need: policy.Purchase, Class: class, Caller: caller, Service: "ground"}
+	return policy.Work{Need: policy.Purchase, Class: class, Caller: caller, PriceClass: "ground"}
 }
 
 func request(class policy.Class, caller string) policy.Work {
@@ -232,7 +232,7 @@ func (s *sim) finish(j *job, g policy.Grant) {
 	}
 	if verdict == policy.Readable {
 		s.Spent += s.price
-		s.LearnPrice(j.Service, s.price)
+		s.LearnPrice(j.PriceClass, s.price)
 		s.Fault, s.ThrottledSince = "", time.Time{}
 	}
 	s.Observe(verdict, 1, s.now())

@@ -7,43 +7,46 @@ import (
 )
 
 const (
-	// maxServices bounds the number of estimates per account.
-	maxServices = 200
+	// maxPriceClasses bounds the number of estimates per account.
+	maxPriceClasses = 300
+
+	// unpricedFactor is how many times the highest known price a purchase of unknown price reserves.
+	unpricedFactor = 20
 
 	// unpricedShare is the part of the limit that a call in doubt counts for if no price was ever seen.
 	unpricedShare = 10
 )
 
-// reservation prices a purchase at its quote or its service's estimate. Without either it reserves the
-// whole limit, so that nothing else starts until its price is known.
+// reservation prices a purchase at its quote or its estimate. Without either it reserves far more than
+// any known price or, if there is none, the whole limit.
 func (a *Account) reservation(w Work) *Reservation {
-	estimate, known := a.Prices[w.Service]
+	estimate, known := a.Prices[w.PriceClass]
 	if price := cmp.Or(w.Quote, estimate); price > 0 {
 		return &Reservation{InFlight: price, InDoubt: price}
 	}
 	highest := slices.Max(slices.AppendSeq([]int64{0}, maps.Values(a.Prices)))
 	guess := cmp.Or(highest, a.SpendLimit/unpricedShare)
-	if known { // The service's labels have had no price so far, and may never have one.
+	if known { // Such labels have had no price so far, and may never have one.
 		return &Reservation{InFlight: guess, InDoubt: highest}
 	}
-	return &Reservation{InFlight: a.SpendLimit, InDoubt: guess}
+	return &Reservation{InFlight: min(a.SpendLimit, cmp.Or(unpricedFactor*highest, a.SpendLimit)), InDoubt: guess}
 }
 
-// Priced reports whether a purchase of the service needs no quote to be reserved for.
-func (a *Account) Priced(service string) bool {
-	_, known := a.Prices[service]
+// Priced reports whether a purchase of the price class needs no quote to be reserved for.
+func (a *Account) Priced(class string) bool {
+	_, known := a.Prices[class]
 	return known || a.SpendLimit == 0
 }
 
-// LearnPrice updates a service's estimate from a sale or a quote. The estimate follows a higher price
+// LearnPrice updates a price class's estimate from a sale or a quote. The estimate follows a higher price
 // at once and a lower one slowly. A label without a price is reported as 0.
-func (a *Account) LearnPrice(service string, cents int64) {
-	estimate, known := a.Prices[service]
+func (a *Account) LearnPrice(class string, cents int64) {
+	estimate, known := a.Prices[class]
 	if a.SpendLimit == 0 || known && cents == 0 {
 		return
 	}
-	if a.Prices == nil || !known && len(a.Prices) >= maxServices {
+	if a.Prices == nil || !known && len(a.Prices) >= maxPriceClasses {
 		a.Prices = map[string]int64{}
 	}
-	a.Prices[service] = max(cents, estimate-(estimate-cents)/20)
+	a.Prices[class] = max(cents, estimate-(estimate-cents)/20)
 }

@@ -24,10 +24,10 @@ func TestSpendLimitIsExceededByLessThanOneLabel(t *testing.T) {
 		case "quote":
 			w.Quote = s.price
 		case "estimate":
-			s.LearnPrice(w.Service, s.price)
+			s.LearnPrice(w.PriceClass, s.price)
 		}
 		s.verdict = func(*job) policy.Verdict {
-			if known := w.Quote > 0 || s.Priced(w.Service); known && s.random.IntN(100) < lost {
+			if known := w.Quote > 0 || s.Priced(w.PriceClass); known && s.random.IntN(100) < lost {
 				return policy.Failed
 			}
 			return policy.Readable

@@ -49,9 +49,10 @@ type Work struct {
 	// Since is when the work was ordered.
 	Since time.Time
 
-	// Service is what a purchase buys, and Quote its price in minor units, or 0 if it has no quote.
-	Service string
-	Quote   int64
+	// PriceClass groups the purchases that cost about the same. Quote is this one's price in minor units,
+	// or 0 if it has no quote.
+	PriceClass string
+	Quote      int64
 }
 
 // Grant allows work to use an account.

@@ -1,0 +1,51 @@
+package outbox
+
+import (
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/outbox/internal/dispatch"
+	"waybill/outbox/internal/dispatch/policy"
+)
+
+func TestLateLabelIsAdoptedOnlyAtItsChoice(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]completion{"Moved": lostLease, "Returned": stored} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b, spare, s := setupFailover(t, blind)
+			id := b.accept(s).IntentID
+			first, err := b.box.claim(t.Context(), id, b.carrier)
+			require.NoError(t, err)
+			b.tryAgain(id)
+			b.always(notBought)
+			spare.will(reply{answer: notBought})
+			b.pause("sim")
+			b.workOn(id, 1)
+			require.Equal(t, "spare", b.intent(id).Carrier)
+			if name == "Returned" {
+				b.resume("sim")
+				b.workOn(id, 1)
+				require.Equal(t, "sim", b.intent(id).Carrier)
+			}
+			got, err := b.box.completing.Do(t.Context(), bought(first))
+			require.NoError(t, err)
+			require.Equal(t, want, got)
+		})
+	}
+}
+
+func TestStalledWorkerNeedsANewSlot(t *testing.T) {
+	t.Parallel()
+	var stalled atomic.Int64
+	began := time.Now()
+	b := setup(t, keyed, func(c *Config) { c.Now = func() time.Time { return began.Add(time.Duration(stalled.Load())) } })
+	b.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: time.Second, RequestsPerMinute: slowRate}})
+	_, p := b.inFlight()
+	stalled.Store(int64(2 * policy.Tolerance))
+	_, err := p.permit.Reserve(t.Context(), time.Second)
+	require.ErrorIs(t, err, dispatch.ErrNoSlot)
+}
