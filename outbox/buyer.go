@@ -73,6 +73,9 @@ func (b *Buyer) NextRetry(job *river.Job[BuyLabel]) time.Time {
 	return b.outbox.cfg.Now().Add(min(delay, maxBackoff))
 }
 
+// retries returns the number of failed attempts of a purchase job and its predecessors.
+func retries(job *river.Job[BuyLabel]) int { return job.Args.Resumed.Retries + len(job.Errors) }
+
 // Work makes one attempt. A step that has begun is finished even if the process is asked to stop.
 func (b *Buyer) Work(ctx context.Context, job *river.Job[BuyLabel]) error {
 	if err := fault.Point(ctx, "claim", "before_queue"); err != nil {

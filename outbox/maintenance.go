@@ -29,8 +29,8 @@ func (o *Outbox) RequeueOrphans(ctx context.Context) (int, error) {
 	return n, err
 }
 
-// ReviveJobs is the part of RequeueOrphans that frees the jobs of dead workers. Its cost does not depend on
-// the backlog, so it can run more often.
+// ReviveJobs is the part of RequeueOrphans that frees the jobs of dead workers. It does not read parked
+// orders, so it can run more often.
 func (o *Outbox) ReviveJobs(ctx context.Context) (int, error) {
 	n, err := jobs.Requeuer{Txn: o.txn, Client: o.river, Leases: o.leases}.ReviveAbandoned(ctx)
 	o.cfg.Metrics.rungJobs.Add(float64(n))

@@ -45,6 +45,41 @@ func (c *choices) unpriced(p machine.Progress) []storedChoice {
 	return slices.DeleteFunc(slices.Clone(c.List), func(choice storedChoice) bool { return !choice.quotable() })
 }
 
+// admitQuotes asks for the quotes of an order that is to buy its cheapest choice.
+func (r *router) admitQuotes(a *applicant) admitted {
+	p := &pass{account: a.buyer.accounts[a.order.carrier], routed: true, quotes: map[string]*dispatch.Permit{}, unquotable: map[string]Reason{}}
+	t := &a.ticket
+	var wanted []string
+	for _, c := range a.order.choices.List {
+		switch s := r.standing(a, c.Carrier); {
+		case !c.quoteDue(a.progress.Now):
+		case s.Silent:
+			p.unquotable[c.Carrier] = Reason(s.Reason)
+		default:
+			wanted = append(wanted, c.Carrier)
+		}
+	}
+	t.Need, t.Route = policy.Request, []string{}
+	// Unless its turn has come at one account, the order takes no slot while it must wait for another.
+	busy := slices.IndexFunc(wanted, func(name string) bool { return !r.session.Allows(name, *t) })
+	released := slices.IndexFunc(wanted, func(name string) bool { return r.session.Released(name, *t) })
+	switch {
+	case busy >= 0 && released < 0:
+		return r.park(a, wanted[busy])
+	case a.buyer.crowded(a.job, a.order.carrier):
+		t.Route = nil
+		return r.park(a, a.order.carrier)
+	case released > 0: // Asking another account first would give the released permit back.
+		wanted[0], wanted[released] = wanted[released], wanted[0]
+	}
+	for _, name := range wanted {
+		if _, asked := p.quotes[name]; !asked {
+			p.quotes[name] = r.session.Ask(name, *t)
+		}
+	}
+	return admitted{pass: p}
+}
+
 // rank quotes the choices whose accounts have given a permit. While another quote is only delayed, it
 // saves the prices and the order waits for it. Otherwise it sorts the choices by price.
 func (a *attempt) rank(ctx context.Context) (*choices, machine.Conclusion) {

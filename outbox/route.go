@@ -1,17 +1,13 @@
 package outbox
 
 import (
-	"encoding/json/v2"
 	"errors"
-	"fmt"
-	"math/bits"
 	"slices"
 	"time"
 
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
 
-	"waybill/carrier"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/machine"
@@ -247,60 +243,4 @@ func (r *router) purchaseNeed(a *applicant, open bool) policy.Need {
 	default:
 		return policy.Purchase
 	}
-}
-
-// admitQuotes asks for the quotes of an order that is to buy its cheapest choice.
-func (r *router) admitQuotes(a *applicant) admitted {
-	p := &pass{account: a.buyer.accounts[a.order.carrier], routed: true, quotes: map[string]*dispatch.Permit{}, unquotable: map[string]Reason{}}
-	t := &a.ticket
-	var wanted []string
-	for _, c := range a.order.choices.List {
-		switch s := r.standing(a, c.Carrier); {
-		case !c.quoteDue(a.progress.Now):
-		case s.Silent:
-			p.unquotable[c.Carrier] = Reason(s.Reason)
-		default:
-			wanted = append(wanted, c.Carrier)
-		}
-	}
-	t.Need, t.Route = policy.Request, []string{}
-	// Unless its turn has come at one account, the order takes no slot while it must wait for another.
-	busy := slices.IndexFunc(wanted, func(name string) bool { return !r.session.Allows(name, *t) })
-	released := slices.IndexFunc(wanted, func(name string) bool { return r.session.Released(name, *t) })
-	switch {
-	case busy >= 0 && released < 0:
-		return r.park(a, wanted[busy])
-	case a.buyer.crowded(a.job, a.order.carrier):
-		t.Route = nil
-		return r.park(a, a.order.carrier)
-	case released > 0: // Asking another account first would give the released permit back.
-		wanted[0], wanted[released] = wanted[released], wanted[0]
-	}
-	for _, name := range wanted {
-		if _, asked := p.quotes[name]; !asked {
-			p.quotes[name] = r.session.Ask(name, *t)
-		}
-	}
-	return admitted{pass: p}
-}
-
-// retries returns the number of failed attempts of a purchase job and its predecessors.
-func retries(job *river.Job[BuyLabel]) int { return job.Args.Resumed.Retries + len(job.Errors) }
-
-// priceClass groups the shipments that cost about the same: those of one service, domestic or not, whose
-// billable weights are within a factor of two.
-func priceClass(request []byte) string {
-	var ship struct {
-		Service    string              `json:"service"`
-		WeightG    int64               `json:"weight_g"`
-		Dimensions *carrier.Dimensions `json:"dimensions_mm"`
-		ShipFrom   carrier.Address     `json:"ship_from"`
-		ShipTo     carrier.Address     `json:"ship_to"`
-	}
-	_ = json.Unmarshal(request, &ship) // An unreadable request is never sent.
-	grams := ship.WeightG
-	if d := ship.Dimensions; d != nil {
-		grams = max(grams, d.Length*d.Width*d.Height/5000) // The usual volumetric weight of 5,000 cm³ per kg.
-	}
-	return fmt.Sprintf("%s %t %d", ship.Service, ship.ShipFrom.Country == ship.ShipTo.Country, bits.Len64(uint64(max(0, grams/500))))
 }

@@ -49,7 +49,13 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 			return err
 		}
 	}
-	loop("revive", requeueEvery, requeue(o.ReviveJobs))
+	// While parked orders make the whole task rare, the jobs of dead workers are freed separately.
+	start("revive", pace{every: requeueEvery, rest: requeueRest, seldom: requeueSeldom}, requeue(func(ctx context.Context) (int, error) {
+		if time.Duration(o.Parked())*requeuePerParked <= requeueEvery {
+			return 0, nil
+		}
+		return o.ReviveJobs(ctx)
+	}))
 	start("ring", pace{every: requeueEvery, rest: requeueRest, seldom: requeueSeldom, perParked: requeuePerParked}, requeue(o.RequeueOrphans))
 	loop("check commits", time.Second, o.CheckCommits)
 	loop("enqueue searches", time.Second, o.EnqueueSearches)
