@@ -15,10 +15,11 @@ import (
 
 // Report is what an attempt has learned about its account.
 type Report struct {
-	// Result is the response to the purchase or preparation that was sent at SentAt, if any.
 	IntentID uuid.UUID
-	Result   carrier.Result
-	SentAt   time.Time
+
+	// Result is the response to the purchase or preparation that was sent at SentAt, if any.
+	Result carrier.Result
+	SentAt time.Time
 
 	// InDoubt is true if the call has left its order in doubt.
 	InDoubt bool
@@ -108,7 +109,7 @@ func (d *Dispatcher) observe(ctx context.Context, account Account, apply func(*S
 // QuoteFailed reports that the carrier failed to quote. If it is down, that counts as its trial.
 func (p *Permit) QuoteFailed(ctx context.Context) {
 	if s, err := p.d.cached(ctx, p.account); err == nil && s.Down() {
-		_ = p.d.observe(ctx, p.account, func(_ *Session, a *state) { a.PostponeTrial(a.now) }) // The trial then stays due.
+		_ = p.d.observe(ctx, p.account, func(_ *Session, a *state) { a.PostponeTrial(a.now) }) // After an error, the trial stays due.
 	}
 }
 

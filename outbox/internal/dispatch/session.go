@@ -20,7 +20,7 @@ type Session struct {
 	accounts map[string]*state
 	changed  map[string]bool
 
-	// permits are the stored permits of the session's work, and reserved its accounts with a reservation.
+	// permits are the stored permits of the session's work, and reserved the account of each reservation.
 	permits  map[Key]permitRow
 	reserved map[uuid.UUID]string
 
@@ -86,7 +86,7 @@ func (s *Session) modify(account string) *state {
 }
 
 // Standing says whether work that has a choice should use the account. An account that has released
-// the work stands well with it, even if that was for a trial.
+// the work as a purchase counts as available to it, even if that was for a trial.
 func (s *Session) Standing(account string, t Ticket) policy.Standing {
 	if p, ok := s.released(account, t); ok && p.purchase {
 		return policy.Standing{}

@@ -30,7 +30,7 @@ type (
 		Ticket
 		account string
 
-		// obsolete is true if the order has ended without the ticket, as a program of an earlier release does it.
+		// obsolete is true if the order has ended. Programs of earlier releases leave its ticket behind.
 		obsolete bool
 	}
 	permitRow struct {

@@ -43,7 +43,7 @@ const (
 	NoVerdict  Verdict = iota // No purchase was sent, or the response was about the account's state.
 	Readable                  // The carrier sold a label or refused the order.
 	Failed                    // The call failed or timed out.
-	Lost                      // Likewise, and the order is in doubt.
+	Lost                      // The call failed and left its order in doubt.
 	Unreadable                // The carrier reported a success that the adapter could not interpret.
 )
 
