@@ -49,7 +49,7 @@ func OrderedAt(intentID uuid.UUID, createdAt time.Time) time.Time {
 	// A version 7 id begins with 48 bits of milliseconds. After the version follow 12 bits of 256 ns.
 	head := binary.BigEndian.Uint64(intentID[:8])
 	at := time.UnixMilli(int64(head >> 16)).Add(time.Duration(head&0xfff) << 8)
-	if intentID.Version() != 7 || at.Sub(createdAt).Abs() > time.Minute {       // The API's clock may be wrong.
+	if intentID.Version() != 7 || at.Sub(createdAt).Abs() > time.Minute { // The API's clock may be wrong.
 		return createdAt
 	}
 	return at
