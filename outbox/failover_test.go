@@ -64,6 +64,8 @@ func TestFailover(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b, spare, s := setupFailover(t, tt.caps)
+			// On a slow machine, a trial purchase could otherwise become due before the order has moved.
+			b.exec(`INSERT INTO dispatch_accounts (carrier, memory) VALUES ('sim', jsonb_build_object('trial_at', now() + interval '1 minute'))`)
 			id := b.accept(s).IntentID
 			b.carrier.will(slices.Repeat([]reply{tt.reply}, 10)...)
 			spare.onCall = func() { require.Equal(t, "spare", b.intent(id).Carrier, "the choice is committed first") }

@@ -202,7 +202,7 @@ func (w *world) loseJobs() {
 			SELECT intent_id FROM label_intents WHERE caller_id = ANY ($1))`, w.callers)
 }
 
-// ring rings, and then every intent that a job can bring further has one.
+// ring rings, and then every intent that a job can bring further has one, or is parked.
 func (w *world) ring() {
 	w.pass(7 * time.Second) // younger intents are not missed
 	// A lease that expires after this instant may be left for the next run.
@@ -219,7 +219,8 @@ func (w *world) ring() {
 			AND i.settled_by IS DISTINCT FROM 'person'
 			AND (k.locked_until IS NULL OR k.locked_until < $2)
 			AND (SELECT count(*) FROM river_job AS j
-				WHERE (j.args ->> 'intent_id')::uuid = i.intent_id AND j.state = 'available') <> 1`,
+				WHERE (j.args ->> 'intent_id')::uuid = i.intent_id AND j.state = 'available') <> 1
+			AND NOT EXISTS (SELECT FROM dispatch_tickets AS t WHERE t.work_id = i.intent_id)`,
 		w.callers, began).Scan(&without))
 	require.Zero(w, without, "L8: unfinished intents without their one job")
 }

@@ -67,6 +67,7 @@ func newWorld(t *rapid.T, ctx context.Context, db *pgxpool.Pool, caps carrier.Ca
 	w.callers = []string{fmt.Sprintf("a%d", w.number), fmt.Sprintf("b%d", w.number)}
 	w.carrier = newLedgerCarrier(caps, w.now)
 	w.recorder = history.NewRecorder(time.Now)
+	w.exec(`DELETE FROM dispatch_tickets; DELETE FROM dispatch_permits; DELETE FROM dispatch_accounts; DELETE FROM carrier_accounts`)
 	w.start()
 	return w
 }
@@ -83,6 +84,9 @@ func (w *world) start() {
 		Logger:   zap.NewNop(),
 		Metrics:  NewMetrics(prometheus.NewRegistry()),
 		Now:      w.now,
+
+		AccountRefresh: time.Nanosecond,
+		ManualDispatch: true,
 	})
 	require.NoError(w, err)
 	w.box = box
@@ -116,7 +120,13 @@ func (w *world) pass(by time.Duration) {
 			not_before = not_before - $2::interval
 		WHERE caller_id = ANY ($1)`, w.callers, by.String())
 	// Also resumes an account that a run of invalid labels has paused, as an operator would.
-	w.exec(`UPDATE carrier_accounts SET throttled_until = throttled_until - $1::interval, paused_by = NULL`, by.String())
+	w.exec(`
+		WITH trials AS (
+			UPDATE dispatch_accounts SET memory = jsonb_set(memory, '{trial_at}', to_jsonb((memory ->> 'trial_at')::timestamptz - $1::interval))
+			WHERE memory ->> 'trial_at' > '2'
+		)
+		UPDATE carrier_accounts
+		SET throttled_at = throttled_at - $1::interval, throttled_until = throttled_until - $1::interval, paused_by = NULL`, by.String())
 }
 
 // submission draws from so few callers, keys, parcels and bodies that they meet.
@@ -200,6 +210,7 @@ func atOnce(one, other func()) {
 
 // work runs one attempt from its claim to its end, whatever River would say of the time.
 func (w *world) work(id uuid.UUID) {
+	require.NoError(w, w.box.Dispatch(w.ctx))
 	// What it returns is for River. Errors that matter show in the tables.
 	_ = w.buyer.Work(w.ctx, jobOf(w.ctx, w.db, id))
 }
