@@ -28,8 +28,8 @@ type accountBody struct {
 	ThrottledUntil  time.Time           `json:"throttled_until,omitzero"`
 	SpentTodayCents int64               `json:"spent_today_cents"`
 	DailyLimitCents int64               `json:"daily_limit_cents,omitzero"`
-	ReservedCents   int64               `json:"reserved_cents"`
-	LimitTimeZone   string              `json:"limit_time_zone"`
+	ReservedCents   int64               `json:"reserved_cents,omitzero"`
+	LimitTimeZone   string              `json:"limit_time_zone,omitzero"`
 }
 
 // accounts describes the named accounts. One that no worker has registered yet is active.
@@ -48,7 +48,10 @@ func (a *api) accounts(ctx context.Context, names ...string) ([]accountBody, err
 			Carrier: name, State: s.State, CarrierCode: s.CarrierCode, PausedBy: s.PausedBy, PauseReason: s.PauseReason,
 			Since: value(s.Since).UTC(), ThrottledUntil: value(s.ThrottledUntil).UTC(),
 			SpentTodayCents: s.SpentTodayCents, DailyLimitCents: s.DailyLimitCents,
-			ReservedCents: s.ReservedCents, LimitTimeZone: s.LimitTimeZone,
+			ReservedCents: s.ReservedCents,
+		}
+		if s.LimitTimeZone != "UTC" {
+			bodies[i].LimitTimeZone = s.LimitTimeZone
 		}
 	}
 	return bodies, nil

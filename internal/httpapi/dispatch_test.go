@@ -127,7 +127,7 @@ func TestPriceLimitNeedsOneCurrency(t *testing.T) {
 func TestAccountShowsReservationsAndTimeZone(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	require.Contains(t, b.get(t, accountsPath).body, `"reserved_cents":0,"limit_time_zone":"UTC"`)
+	require.NotRegexp(t, `reserved_cents|limit_time_zone`, b.get(t, accountsPath).body)
 	require.NoError(t, b.api.outbox.Accounts().Register(t.Context(), "sim", 5000))
 	require.NoError(t, b.api.outbox.Accounts().SetLimitTimeZone(t.Context(), "sim", "Asia/Kolkata"))
 	b.sql(t, `INSERT INTO spend_reservations (intent_id, carrier, cents, doubt_cents) VALUES ($1, 'sim', 600, 600)`,
