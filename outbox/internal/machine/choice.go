@@ -57,7 +57,7 @@ func ConcludeMove(p Progress, choices []Choice, from, to int, unavailable func(a
 	if !p.MayMove() || from == to || choices[to].Dropped != "" {
 		return Conclusion{}, false
 	}
-	c := Conclusion{State: Pending, Reason: FailedOver, Move: true, To: to, Follow: Later}
+	c := Conclusion{State: Pending, Reason: FailedOver, Move: true, Follow: Later}
 	if to < from {
 		c.Reason = Returned
 	}

@@ -69,9 +69,8 @@ type Conclusion struct {
 	Strike bool
 	Drop   Reason
 
-	// Move makes the choice with the index To current. No call may be open.
+	// Move changes the intent's current choice. No call may be open.
 	Move bool
-	To   int
 
 	Evidence []Evidence
 
