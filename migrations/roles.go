@@ -25,7 +25,7 @@ const financeTables = `reconcile_runs, invoice_files, invoices, invoice_lines, i
 var (
 	// Every program can finish an intent, which records a label and enqueues events.
 	commonGrants = []string{
-		`SELECT ON schema_migrations, river_migration, recoveries, intent_searches`,
+		`SELECT ON schema_migrations, river_migration, recoveries, intent_searches, database_lineage, clean_start`,
 		`SELECT, UPDATE ON label_intents, idempotency_keys`,
 		`SELECT, INSERT, UPDATE ON labels, river_job, purchase_stats`,
 		`SELECT, INSERT ON carrier_calls`,
@@ -36,7 +36,7 @@ var (
 	serviceGrants = slices.Concat(commonGrants, []string{
 		`SELECT, INSERT, UPDATE ON carrier_accounts, carrier_request_slots, dispatch_accounts`,
 		`SELECT ON dispatch_tickets, dispatch_permits, spend_reservations`,
-		`SELECT ON unreadable_responses, database_lineage`,
+		`SELECT ON unreadable_responses`,
 		`DELETE ON idempotency_keys`,
 		`INSERT ON audit_log, object_deletions`,
 		`SELECT, INSERT, DELETE ON label_documents, label_forms`,
@@ -58,6 +58,7 @@ var (
 		`SELECT, INSERT, UPDATE ON database_lineage, maintenance_cursors, intent_searches`,
 		`SELECT, INSERT, DELETE ON object_deletions, unreadable_responses, purchase_stats`,
 		`UPDATE ON label_documents, label_forms`,
+		`INSERT ON clean_start`,
 		`SELECT, UPDATE (failures, rests_until, disabled_at) ON webhook_endpoints`,
 	})
 	reconcileGrants = slices.Concat(commonGrants, []string{

@@ -90,6 +90,11 @@ CREATE UNLOGGED TABLE public.carrier_request_slots (
     last_at timestamp with time zone NOT NULL
 );
 
+CREATE UNLOGGED TABLE public.clean_start (
+    singleton boolean DEFAULT true NOT NULL,
+    CONSTRAINT clean_start_singleton_check CHECK (singleton)
+);
+
 CREATE TABLE public.console_sessions (
     token_hash bytea NOT NULL,
     actor text NOT NULL,
@@ -120,6 +125,7 @@ CREATE TABLE public.database_lineage (
     seen_at timestamp with time zone DEFAULT now() NOT NULL,
     lost_reason text DEFAULT ''::text NOT NULL,
     acknowledged_at timestamp with time zone DEFAULT '1970-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
+    place jsonb DEFAULT '{}'::jsonb NOT NULL,
     CONSTRAINT database_lineage_singleton_check CHECK (singleton)
 );
 
@@ -726,6 +732,9 @@ ALTER TABLE ONLY public.carrier_calls
 
 ALTER TABLE ONLY public.carrier_request_slots
     ADD CONSTRAINT carrier_request_slots_pkey PRIMARY KEY (carrier);
+
+ALTER TABLE ONLY public.clean_start
+    ADD CONSTRAINT clean_start_pkey PRIMARY KEY (singleton);
 
 ALTER TABLE ONLY public.console_sessions
     ADD CONSTRAINT console_sessions_pkey PRIMARY KEY (token_hash);

@@ -42,13 +42,21 @@ func (o *Outbox) NewFetcher(accounts map[string]Account) *Fetcher {
 	return fetch.NewFetcher(o.documents, o.labelJobs("fetcher", "label_id", accounts))
 }
 
-// otherAccountWait postpones a job until the configuration names the label's account again.
-const otherAccountWait = time.Minute
+const (
+	// otherAccountWait postpones a job until the configuration names the label's account again.
+	otherAccountWait = time.Minute
+
+	// inertWait postpones a job while the database's lineage is in question.
+	inertWait = 2 * time.Second
+)
 
 func (o *Outbox) labelJobs(name, idField string, accounts map[string]Account) labeljob.Config {
 	logger := o.cfg.Logger.Named(name)
 	o.serve(accounts)
 	admit := func(ctx context.Context, r labeljob.Request) (context.Context, labeljob.Permit, error) {
+		if o.Inert() {
+			return ctx, labeljob.Permit{}, river.JobSnooze(inertWait)
+		}
 		a, known := accounts[r.Carrier]
 		if !known {
 			return ctx, labeljob.Permit{}, postpone(r, unknownCarrierWait)

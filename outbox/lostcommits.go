@@ -8,20 +8,24 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
-	"waybill/outbox/internal/lineage"
+	"waybill/internal/lineage"
 )
 
-// CheckCommits looks for signs that the database has lost commits. If it finds one, purchases are held
-// until BeginRecovery or DismissLostCommits. See [Config.DetectLostCommits].
+// CheckCommits looks for signs that the database is a copy or has lost commits. If it finds one, no job
+// calls a carrier until BeginRecovery or DismissLostCommits. See [Config.DetectLostCommits].
 func (o *Outbox) CheckCommits(ctx context.Context) error {
 	known := o.lineage.Lost()
 	reason, err := o.lineage.Check(ctx)
 	if reason != "" && !known {
-		o.cfg.Logger.Error("commits may have been lost; purchases are held until `api recovery begin` or `api recovery dismiss`",
-			zap.String("reason", reason))
+		o.cfg.Logger.Error("commits may have been lost; purchases, voids, webhooks and deletions are held until "+
+			"`api recovery begin` or `api recovery dismiss`", zap.String("reason", reason))
 	}
 	return err
 }
+
+// Inert reports whether nothing outside the database may be changed, because CheckCommits has not
+// verified the server. It is always false without [Config.DetectLostCommits].
+func (o *Outbox) Inert() bool { return o.cfg.DetectLostCommits && !o.lineage.Verified() }
 
 // DismissLostCommits releases held purchases without a recovery. It is for a planned switchover or
 // upgrade in which nothing was lost, and is recorded in the audit log.

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/internal/lineage"
 )
 
 func TestLostCommitsHoldPurchases(t *testing.T) {
@@ -18,6 +20,9 @@ func TestLostCommitsHoldPurchases(t *testing.T) {
 		"MissingHeartbeat":        {`UPDATE worker_heartbeats SET beats = beats - 1`, false, true},
 		"PointInTimeRestore":      {promoted + `, seen_at = 'epoch'`, true, true},
 		"SynchronousFailover":     {promoted, true, false},
+		"PhysicalCopy":            {`UPDATE database_lineage SET place = place || '{"started_at": "2020-01-01T00:00:00Z", "host": "db1"}'; DELETE FROM clean_start`, true, true},
+		"RescheduledServer":       {`UPDATE database_lineage SET place = place || '{"started_at": "2020-01-01T00:00:00Z", "host": "db1"}'`, true, false},
+		"Template":                {`UPDATE database_lineage SET place = place || '{"database": 1}'`, true, true},
 		"LongSynchronousFailover": {promoted + `, seen_at = 'epoch'`, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -30,9 +35,15 @@ func TestLostCommitsHoldPurchases(t *testing.T) {
 			if tt.restarted {
 				b = setupOn(t, b.db, b.carrier, detect)
 			}
+			reason, err := lineage.Question(t.Context(), b.db)
+			require.NoError(t, err)
+			if tt.restarted {
+				require.Equal(t, tt.lost, reason != "", "a program without a heartbeat agrees: %s", reason)
+			}
 			for range 2 {
 				require.NoError(t, b.box.CheckCommits(t.Context()))
 			}
+			require.Equal(t, tt.lost, b.box.Inert())
 			if tt.lost {
 				requireSnooze(t, b.work(id))
 				_, cancelled := b.accepted()

@@ -26,13 +26,13 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/document"
+	"waybill/internal/lineage"
 	"waybill/internal/platform/groupcommit"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/admission"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/fetch"
 	"waybill/outbox/internal/jobs"
-	"waybill/outbox/internal/lineage"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/settle"
 	"waybill/outbox/internal/txn"
@@ -173,7 +173,7 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 		Reader:  query.NewReader(db),
 		changes: admission.NewConnLimiter(conns / 2),
 	}
-	o.lineage = lineage.New(o.txn)
+	o.lineage = lineage.New(o.txn.InPlainTx)
 	cfg.Metrics.watchLineage(o.lineage)
 	o.admission = admission.New(cfg.AcceptWait, cfg.Queue+cfg.Flushers*cfg.MaxBatch, cfg.Now)
 	o.acceptor = acceptor{txn: o.txn, river: inserter, admission: o.admission}

@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/outbox/internal/lineage"
+	"waybill/internal/lineage"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/txn"
 )

@@ -27,13 +27,16 @@ const atOnce = 32
 // one batch per job would limit an endpoint to about 150 events per second.
 const turn = time.Second
 
-// Config of a Sender. Networks and Keyring are optional.
+// Config of a Sender. Networks, Keyring and Held are optional.
 type Config struct {
 	// Networks are those in which endpoints may be, besides all public addresses.
 	Networks []netip.Prefix
 
 	// Keyring decrypts signing secrets.
 	Keyring *Keyring
+
+	// Held reports whether nothing may be sent now, as [outbox.Outbox.Inert] does. Events then stay due.
+	Held func() bool
 
 	Logger   *zap.Logger
 	Registry prometheus.Registerer
@@ -111,6 +114,9 @@ func (s *Sender) leave(id uuid.UUID) bool {
 
 // round sends one batch, and tells whether there may be more.
 func (s *Sender) round(ctx context.Context, id uuid.UUID) (more bool, err error) {
+	if s.cfg.Held != nil && s.cfg.Held() {
+		return false, nil
+	}
 	e, err := s.endpoint(ctx, id)
 	if err != nil || e == nil {
 		return false, err

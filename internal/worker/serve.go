@@ -122,6 +122,7 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog) (err error
 	w.sender = webhook.NewSender(w.pool, webhook.Config{
 		Networks: w.settings.WebhookNetworks,
 		Keyring:  w.keyring,
+		Held:     w.outbox.Inert,
 		Logger:   w.logger.Named("webhook"),
 		Registry: w.registry,
 		Now:      w.now,
@@ -180,6 +181,9 @@ func (w *worker) addAccounts(carriers *catalog.Catalog) map[string]time.Duration
 // serve works until the signal comes or the admin listener fails, and stops in reverse order.
 func (w *worker) serve(ctx, alive context.Context, admin *service.Admin) (err error) {
 	admin.Handle(service.AdminServer(w.registry, w.health(), w.logger).Handler)
+
+	// Jobs wait until the server is verified. If this check fails, housekeeping repeats it.
+	_ = w.outbox.CheckCommits(ctx)
 
 	// River must not see the signal itself: it would cut off calls that are under way.
 	if err := w.river.Start(alive); err != nil {
