@@ -26,6 +26,7 @@ var (
 	// Every program can finish an intent, which records a label and enqueues events.
 	commonGrants = []string{
 		`SELECT ON schema_migrations, river_migration, recoveries, intent_searches, database_lineage, clean_start`,
+		`SELECT ON recovery_intents, recovery_checks`,
 		`SELECT, UPDATE ON label_intents, idempotency_keys`,
 		`SELECT, INSERT, UPDATE ON labels, river_job, purchase_stats`,
 		`SELECT, INSERT ON carrier_calls`,
@@ -59,6 +60,8 @@ var (
 		`SELECT, INSERT, DELETE ON object_deletions, unreadable_responses, purchase_stats`,
 		`UPDATE ON label_documents, label_forms`,
 		`INSERT ON clean_start`,
+		`INSERT, UPDATE, DELETE ON recovery_intents, recovery_checks`,
+		`UPDATE (prepared) ON recoveries`,
 		`SELECT, UPDATE (failures, rests_until, disabled_at) ON webhook_endpoints`,
 	})
 	reconcileGrants = slices.Concat(commonGrants, []string{

@@ -612,6 +612,10 @@ CREATE TABLE public.recoveries (
     ended_at timestamp with time zone,
     ended_by text,
     ended_why text,
+    by_parcel boolean DEFAULT false NOT NULL,
+    last_heartbeat timestamp with time zone,
+    check_labels integer DEFAULT 0 NOT NULL,
+    prepared boolean DEFAULT false NOT NULL,
     CONSTRAINT recoveries_ended CHECK ((((ended_at IS NULL) = (ended_by IS NULL)) AND ((ended_at IS NULL) = (ended_why IS NULL)))),
     CONSTRAINT recoveries_lost CHECK ((lost_since <= began_at))
 );
@@ -623,6 +627,31 @@ ALTER TABLE public.recoveries ALTER COLUMN recovery_id ADD GENERATED ALWAYS AS I
     NO MINVALUE
     NO MAXVALUE
     CACHE 1
+);
+
+CREATE TABLE public.recovery_checks (
+    check_id uuid NOT NULL,
+    recovery_id bigint NOT NULL,
+    intent_id uuid NOT NULL,
+    label_version integer NOT NULL,
+    reference text NOT NULL,
+    carrier text NOT NULL,
+    account text NOT NULL,
+    due_at timestamp with time zone NOT NULL,
+    expires_at timestamp with time zone NOT NULL,
+    result text,
+    tracking_no text DEFAULT ''::text NOT NULL,
+    CONSTRAINT recovery_checks_result_check CHECK ((result = ANY (ARRAY['none'::text, 'live'::text, 'voided'::text, 'unknown'::text])))
+);
+
+CREATE TABLE public.recovery_intents (
+    intent_id uuid NOT NULL,
+    recovery_id bigint NOT NULL,
+    calls integer NOT NULL,
+    by_key boolean NOT NULL,
+    cleared integer[] DEFAULT '{}'::integer[] NOT NULL,
+    stage text NOT NULL,
+    CONSTRAINT recovery_intents_stage_check CHECK ((stage = ANY (ARRAY['new'::text, 'planned'::text, 'done'::text])))
 );
 
 CREATE TABLE public.schema_migrations (
@@ -877,6 +906,15 @@ ALTER TABLE ONLY public.reconcile_runs
 ALTER TABLE ONLY public.recoveries
     ADD CONSTRAINT recoveries_pkey PRIMARY KEY (recovery_id);
 
+ALTER TABLE ONLY public.recovery_checks
+    ADD CONSTRAINT recovery_checks_intent_id_recovery_id_label_version_carrier_key UNIQUE (intent_id, recovery_id, label_version, carrier);
+
+ALTER TABLE ONLY public.recovery_checks
+    ADD CONSTRAINT recovery_checks_pkey PRIMARY KEY (check_id);
+
+ALTER TABLE ONLY public.recovery_intents
+    ADD CONSTRAINT recovery_intents_pkey PRIMARY KEY (intent_id);
+
 ALTER TABLE ONLY public.schema_migrations
     ADD CONSTRAINT schema_migrations_pkey PRIMARY KEY (version);
 
@@ -989,6 +1027,12 @@ CREATE INDEX reconcile_results_key ON public.reconcile_results USING btree (carr
 CREATE INDEX reconcile_results_recheck ON public.reconcile_results USING btree (carrier) WHERE (outcome = 'recheck'::text);
 
 CREATE UNIQUE INDEX recoveries_open ON public.recoveries USING btree ((true)) WHERE (ended_at IS NULL);
+
+CREATE INDEX recovery_checks_due ON public.recovery_checks USING btree (due_at) WHERE (result IS NULL);
+
+CREATE INDEX recovery_checks_found ON public.recovery_checks USING btree (reference) WHERE (result = ANY (ARRAY['live'::text, 'voided'::text]));
+
+CREATE INDEX recovery_intents_open ON public.recovery_intents USING btree (stage, intent_id) WHERE (stage <> 'done'::text);
 
 CREATE INDEX spend_reservations_carrier ON public.spend_reservations USING btree (carrier);
 

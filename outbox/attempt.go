@@ -34,6 +34,9 @@ type attempt struct {
 
 	// quoted are the intent's choices after a RankStep.
 	quoted *choices
+
+	// relocation is set if the attempt has moved a lost call to another choice.
+	relocation *relocation
 }
 
 func (a *attempt) run(ctx context.Context) error {
@@ -78,6 +81,8 @@ func (a *attempt) step(ctx context.Context, ship carrier.Shipment) (machine.Conc
 		var concl machine.Conclusion
 		a.quoted, concl = a.rank(ctx)
 		return concl, nil
+	case machine.MoveStep:
+		return a.lookElsewhere(looked, false), nil
 	case machine.LookupStep:
 		if looked = a.lookUp(ctx, ship); looked.Reason != machine.QuietPeriodOver {
 			return looked, nil
@@ -228,6 +233,11 @@ func (a *attempt) lookUp(ctx context.Context, ship carrier.Shipment) machine.Con
 	found = slices.DeleteFunc(slices.Clone(found), a.before.IsDismissed)
 	lookup := a.account.Carrier.Capabilities().Lookup
 	concl := machine.ConcludeLookup(a.before, ship, a.order.reference, found, err, *lookup, a.outbox.cfg.Policy)
+	if to, ok := a.otherService(ship, found); ok && err == nil {
+		concl = a.relocate(machine.Conclusion{}, to)
+	} else if concl.Reason == machine.LookElsewhere {
+		concl = a.lookElsewhere(concl, true)
+	}
 	a.log("look-up", concl, zap.Int("found", len(found)), zap.Duration("took", took), zap.Error(err))
 	return concl
 }

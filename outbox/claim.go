@@ -33,6 +33,9 @@ type claimItem struct {
 	// quotes is true if the carrier can quote, and held while its account allows no purchases.
 	quotes, held bool
 
+	// checks is true if a recovery looks up the parcel's other versions.
+	checks bool
+
 	// pass limits the steps that may be planned.
 	pass *pass
 }
@@ -65,6 +68,9 @@ type claimed struct {
 
 	// lastCall is the token of the last purchase call before this claim.
 	lastCall uuid.UUID
+
+	// suspects are the other choices that may have received a lost call.
+	suspects []int
 }
 
 // lease is the right of one attempt to act on an intent, until the database's clock says otherwise.
@@ -95,6 +101,7 @@ func (o *Outbox) claimItem(account carrier.Carrier, held bool) claimItem {
 	item := claimItem{carrier: account.Name(), account: account.Account(), caps: o.capabilities(account), held: held}
 	_, item.twoSteps = account.(carrier.Preparer)
 	_, item.quotes = account.(carrier.Rater)
+	item.checks = o.planner.Load() != nil
 	return item
 }
 
@@ -209,7 +216,7 @@ func (o *Outbox) decide(it claimItem, row claimRow, takeover bool, j *journal) c
 	}
 	o.plan(&c, it, row)
 	if row.loss.unmet() {
-		j.lose(c, row.loss)
+		j.lose(c, row.loss, it.checks)
 	}
 	if !it.pass.covers(&c) {
 		j.release(c)
@@ -220,7 +227,7 @@ func (o *Outbox) decide(it claimItem, row claimRow, takeover bool, j *journal) c
 	case machine.CallStep:
 		c.order.generation = nextGeneration(c, it.caps)
 		j.call(c, it, row.leaseEnd)
-	case machine.LookupStep, machine.PrepareStep, machine.RankStep, machine.IdleStep:
+	case machine.LookupStep, machine.PrepareStep, machine.RankStep, machine.IdleStep, machine.MoveStep:
 		j.attempt(c)
 	case machine.WaitStep:
 		c.status, c.wait = tooEarly, c.plan.Delay
@@ -238,8 +245,13 @@ func (o *Outbox) decide(it claimItem, row claimRow, takeover bool, j *journal) c
 // plan sets the step of a claim, and the progress on which it is planned.
 func (o *Outbox) plan(c *claimed, it claimItem, row claimRow) {
 	if row.loss.unmet() {
-		c.before = withLostCall(c.before, row.loss.since, row.leaseEnd, it)
+		c.before, row.loss.Cleared = withLostCall(row, c.before, it), nil
 		c.order.remoteID = "" // What was bought may be another thing than the backup knows of.
+	}
+	if c.before.Restored {
+		c.suspects = c.order.choices.suspects(row.loss.Cleared)
+		_, elsewhere := c.sameAccount()
+		c.before.Elsewhere = len(elsewhere) > 0
 	}
 	if it.twoSteps {
 		c.judgePreparation(it.account)
@@ -248,10 +260,6 @@ func (o *Outbox) plan(c *claimed, it claimItem, row claimRow) {
 		c.before.Unranked = true // A choice that had no price can be quoted now.
 	}
 	c.plan = machine.Next(c.before, it.account, it.caps, o.cfg.Policy)
-	if row.loss.unmet() && c.order.choices != nil {
-		// The lost call may have gone to any of the order's carriers.
-		c.plan = machine.Plan{Step: machine.ReviewStep, Reason: machine.LostWithRestore}
-	}
 	quote := it.quotes && c.before.OpenCalls == 0 && (it.pass.unpriced() || bytes.Contains(c.order.request, []byte(`"max_cost_cents":`)))
 	if c.plan.Step == machine.CallStep && (it.twoSteps || quote) && c.order.remoteID == "" {
 		c.plan.Step = machine.PrepareStep

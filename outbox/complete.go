@@ -53,6 +53,9 @@ type completeItem struct {
 
 	// choices are the intent's choices after quotes or a move, or nil.
 	choices *choices
+
+	// relocation moves a lost call to another choice, or is nil.
+	relocation *relocation
 }
 
 // maxDocumentBytes ends a batch of completions: labels carry documents of up to some megabytes, and
@@ -76,12 +79,18 @@ func (it *completeItem) files() []document.File {
 	return document.Files(it.labelID, l.Document, l.Forms)
 }
 
-// documentState is the initial state of the label's document. Nothing is fetched for a lost label.
+// documentState is the initial state of the label's document. Nothing is fetched for a lost or void label.
 func (it *completeItem) documentState() string {
-	if it.conclusion.LostNo > 0 {
+	if l := it.conclusion.Label; it.conclusion.LostNo > 0 || it.foundVoid() && fetch.InitialState(l) == fetch.Due {
 		return fetch.None
 	}
 	return fetch.InitialState(it.conclusion.Label)
+}
+
+// foundVoid reports whether a lookup has found the conclusion's label void, as it can after a restore.
+func (it *completeItem) foundVoid() bool {
+	l := it.conclusion.Label
+	return l != nil && l.Voided && it.conclusion.LearnedBy == machine.LearnedByLookup
 }
 
 // completion is how storing a conclusion ended.

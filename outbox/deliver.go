@@ -46,6 +46,7 @@ func (a *attempt) deliver(ctx context.Context, concl machine.Conclusion) error {
 		boughtAt:     a.before.Now.Add(a.outbox.cfg.Now().Sub(a.told)), // never later than by the database's clock
 		labelID:      labelID,
 		choices:      a.quoted,
+		relocation:   a.relocation,
 	}
 	item.staged = item.files()
 	a.outbox.documents.Stage(ctx, item.staged, a.timeLeft())

@@ -143,6 +143,8 @@ func queueChoice(batch *pgx.Batch, it *completeItem) {
 		}
 	}
 	switch {
+	case it.relocation != nil:
+		it.relocation.queue(batch, it)
 	case next == nil:
 	case c.Move || c.Reason == machine.ChoicesRanked:
 		choice := next.List[next.Current]

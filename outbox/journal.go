@@ -15,6 +15,7 @@ import (
 	"waybill/outbox/internal/events"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/recovery"
 	"waybill/outbox/internal/search"
 	"waybill/outbox/internal/settle"
 	"waybill/outbox/internal/txn"
@@ -40,7 +41,7 @@ type journal struct {
 	released releases
 
 	// Calls that may have been made before a restore.
-	lost lostCalls
+	lost []lostCall
 
 	// Intents left to a person.
 	left     events.Ended
@@ -90,8 +91,10 @@ func (j *journal) attempt(c claimed) {
 }
 
 // lose counts a call that may have been lost with a restore.
-func (j *journal) lose(c claimed, l loss) {
-	j.lost.add(c.lease.intentID, l.recovery, c.before)
+func (j *journal) lose(c claimed, l loss, checked bool) {
+	j.lost = append(j.lost, lostCall{recovery.Enrolment{
+		IntentID: c.lease.intentID, Recovery: l.Recovery, Calls: c.before.Calls - c.before.Unbegun, ByKey: c.before.WithKey, Checked: checked,
+	}, c.before})
 	// Without a lease token: no attempt of ours says this.
 	j.evidence.add(lease{intentID: c.lease.intentID}, machine.Evidence{
 		Kind: "buy", Outcome: string(carrier.Unknown), Reason: machine.LostWithRestore,
@@ -122,7 +125,7 @@ func (j *journal) leave(c claimed) {
 func (o *Outbox) journalCall(ctx context.Context, c *claimed, account carrier.Carrier, remoteID string) (bool, error) {
 	held := false
 	before := c.before
-	before.State, before.OpenCalls = Pending, 0
+	before.State, before.OpenCalls, before.Restored = Pending, 0, false
 	again := *c
 	again.before, again.order.remoteID = before, remoteID
 	again.order.generation = nextGeneration(again, account.Capabilities())
@@ -178,7 +181,7 @@ func (o *Outbox) journalCall(ctx context.Context, c *claimed, account carrier.Ca
 
 func (j *journal) write(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx]) error {
 	batch := &pgx.Batch{}
-	j.lost.queue(batch)
+	queueLostCalls(batch, j.lost)
 	if len(j.ids) > 0 {
 		batch.Queue(`
 			UPDATE label_intents AS i

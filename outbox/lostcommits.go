@@ -23,6 +23,11 @@ func (o *Outbox) CheckCommits(ctx context.Context) error {
 	return err
 }
 
+// LineageQuestion returns why the database may be a copy or may have lost commits, or "". It changes nothing.
+func (o *Outbox) LineageQuestion(ctx context.Context) (string, error) {
+	return lineage.Question(ctx, o.db)
+}
+
 // Inert reports whether nothing outside the database may be changed, because CheckCommits has not
 // verified the server. It is always false without [Config.DetectLostCommits].
 func (o *Outbox) Inert() bool { return o.cfg.DetectLostCommits && !o.lineage.Verified() }

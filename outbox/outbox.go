@@ -34,6 +34,7 @@ import (
 	"waybill/outbox/internal/fetch"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/query"
+	"waybill/outbox/internal/recovery"
 	"waybill/outbox/internal/settle"
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/internal/waiters"
@@ -150,8 +151,9 @@ type Outbox struct {
 	lineage    *lineage.Monitor
 	dispatcher *dispatch.Dispatcher
 	faults     accountstate.Recorder
-	searching  atomic.Bool            // set by NewSearcher
-	changes    *admission.ConnLimiter // of their own: a list may take seconds
+	searching  atomic.Bool                      // set by NewSearcher
+	planner    atomic.Pointer[recovery.Planner] // set by NewChecker
+	changes    *admission.ConnLimiter           // of their own: a list may take seconds
 }
 
 // New starts an Outbox on a migrated database. Transactions run on ctx, so it must outlive the

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -8,6 +9,7 @@ import (
 
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/query"
+	"waybill/outbox/internal/recovery"
 	"waybill/outbox/internal/settle"
 )
 
@@ -41,7 +43,7 @@ func queueReadIntents(batch *pgx.Batch, ids []uuid.UUID, asked time.Time, rows m
 			k.state, k.lease_token, k.locked_until, clock_timestamp(),
 			-- Most intents have no calls yet.
 			CASE WHEN i.calls > 0 THEN `+settle.SoldLate("i.intent_id")+` ELSE false END,
-			CASE WHEN i.calls > 0 THEN ARRAY(`+settle.DismissedLabels("i.intent_id")+`) END, `+lossColumns+`
+			CASE WHEN i.calls > 0 THEN ARRAY(`+settle.DismissedLabels("i.intent_id")+`) END, `+recovery.Columns+`
 		FROM unnest($1::uuid[]) AS t (intent_id)
 		CROSS JOIN LATERAL (
 			SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1
@@ -49,7 +51,7 @@ func queueReadIntents(batch *pgx.Batch, ids []uuid.UUID, asked time.Time, rows m
 		CROSS JOIN LATERAL (
 			SELECT k.state, k.lease_token, k.locked_until, k.cancelled FROM idempotency_keys AS k
 			WHERE k.caller_id = i.caller_id AND k.idem_key = i.idem_key LIMIT 1
-		) AS k`+lossJoin, ids,
+		) AS k`+recovery.Join, ids,
 	).Query(func(r pgx.Rows) error { return readClaimRows(r, asked, rows) })
 }
 
@@ -66,10 +68,10 @@ func readClaimRows(r pgx.Rows, asked time.Time, into map[uuid.UUID]claimRow) err
 			c                     = claimRow{asked: asked}
 			first, until, lookup  *time.Time
 			notBefore, leaseEnd   *time.Time
-			lostSince, buyBy      *time.Time
+			buyBy                 *time.Time
 			callToken, leaseToken *uuid.UUID
 		)
-		if err := r.Scan(append(query.ParcelTargets(&c.order.parcel),
+		if err := r.Scan(slices.Concat(query.ParcelTargets(&c.order.parcel), []any{
 			&c.order.class, &c.order.format, &c.order.choices, &c.order.traceParent, &c.progress.Cancelled, &buyBy,
 			&c.progress.WrittenOff, &c.progress.Unreadable, &c.progress.Streak.Response, &c.progress.Streak.Count,
 			&id, &c.owner.caller, &c.owner.key, &c.progress.State, &c.settledBy,
@@ -80,13 +82,13 @@ func readClaimRows(r pgx.Rows, asked time.Time, into map[uuid.UUID]claimRow) err
 			&c.order.generation, &c.order.remoteID,
 			&c.keyState, &leaseToken, &leaseEnd, &c.progress.Now, &c.progress.Sold,
 			&c.progress.Dismissed,
-			&c.loss.recovery, &c.loss.met, &lostSince,
-		)...); err != nil {
+		}, c.loss.Targets())...); err != nil {
 			return err
 		}
 		c.progress.FirstCalledAt, c.progress.LastCallUntil = deref(first), deref(until)
 		c.progress.LastLookupAt, c.progress.NotBefore = deref(lookup), deref(notBefore)
-		c.leaseEnd, c.loss.since = deref(leaseEnd), deref(lostSince)
+		c.leaseEnd = deref(leaseEnd)
+		c.progress.Restored, c.progress.Superseded, c.progress.Undecided = c.loss.Restored, c.loss.Superseded, c.loss.Undecided
 		c.callToken, c.leaseToken = deref(callToken), deref(leaseToken)
 		c.progress.BuyBy = deref(buyBy)
 		if all := c.order.choices; all != nil {

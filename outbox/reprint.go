@@ -4,8 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/jackc/pgx/v5"
-
+	"waybill/outbox/internal/recovery"
 	"waybill/outbox/internal/txn"
 )
 
@@ -15,23 +14,23 @@ var ErrVersionConflict = errors.New("the previous label version is missing or un
 
 // MayOrder tells whether the caller may order a parcel's label in this version. The first one is always
 // free; a later one is a reprint, and two versions under way, or in doubt, could both be bought for one box.
-// An end is never taken back, so what may be ordered now may be ordered later. The errors are
-// ErrVersionConflict and ErrUnavailable.
+// During a recovery, lost orders may be repeated in any order, and the workers keep the versions apart.
+// The errors are ErrVersionConflict and ErrUnavailable.
 func (o *Outbox) MayOrder(ctx context.Context, callerID string, p Parcel) error {
 	if p.LabelVersion <= 1 {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
-	var ended bool
+	var allowed bool
 	err := o.db.QueryRow(ctx, `
-		SELECT finished_at IS NOT NULL FROM label_intents
-		WHERE (order_id = $1 OR order_text = $5 AND shop = $6) AND parcel_no = $2 AND label_version = $3 AND caller_id = $4`,
-		p.OrderID, p.ParcelNo, p.LabelVersion-1, callerID, p.OrderText, p.Shop).Scan(&ended)
-	switch {
-	case errors.Is(err, pgx.ErrNoRows), err == nil && !ended:
+		SELECT coalesce(bool_or(label_version = $3 AND caller_id = $4 AND finished_at IS NOT NULL), false)
+			OR `+recovery.OpenSQL+` AND coalesce(bool_and(caller_id = $4), true)
+		FROM label_intents
+		WHERE (order_id = $1 OR order_text = $5 AND shop = $6) AND parcel_no = $2`,
+		p.OrderID, p.ParcelNo, p.LabelVersion-1, callerID, p.OrderText, p.Shop).Scan(&allowed)
+	if err == nil && !allowed {
 		return ErrVersionConflict
-	default:
-		return txn.ReadError("label version", err)
 	}
+	return txn.ReadError("label version", err)
 }

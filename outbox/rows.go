@@ -106,7 +106,8 @@ func queueIntents(batch *pgx.Batch, items []completeItem) {
 	}
 }
 
-// queueLabels inserts the items' labels. A discarded label starts with its void requested.
+// queueLabels inserts the items' labels. A discarded label starts with its void requested, unless it was
+// found void.
 func queueLabels(batch *pgx.Batch, items []completeItem) {
 	if len(items) == 0 {
 		return
@@ -123,15 +124,15 @@ func queueLabels(batch *pgx.Batch, items []completeItem) {
 			SET revision = labels.revision + 1, (` + all + `) = (SELECT ` + all + ` FROM (SELECT excluded.*) AS e)`
 	}
 	batch.Queue(`
-		INSERT INTO labels (`+columns+`, void_state, void_requested_at)
-		SELECT *, CASE WHEN discarded IS NULL THEN 'none' ELSE 'requested' END, CASE WHEN discarded IS NOT NULL THEN now() END
+		INSERT INTO labels (`+columns+`, void_state, void_requested_at, voided_at)
+		SELECT *, CASE WHEN void_state <> 'none' THEN now() END, CASE WHEN void_state = 'voided' THEN now() END
 		FROM unnest(
 			$1::uuid[], $2::uuid[], $3::text[], $4::bigint[], $5::text[], $6::text[], $7::boolean[],
 			$8::integer[], $9::integer[], $10::text[], $11::text[], $12::text[], $13::text[], $14::bigint[],
 			$15::boolean[], $16::text[], $17::text[], $18::text[], $19::text[], $20::text[], $21::text[],
 			$22::text[], $23::timestamptz[], $24::text[], $25::boolean[], $26::boolean[], $27::boolean[],
-			$28::text[], $29::smallint[], $30::text[]
-		) AS t (`+columns+`)`+onConflict,
+			$28::text[], $29::smallint[], $30::text[], $31::text[]
+		) AS t (`+columns+`, void_state)`+onConflict,
 		txn.Column(items, func(it *completeItem) uuid.UUID { return it.labelID }),
 		txn.Column(items, func(it *completeItem) uuid.UUID { return it.lease.intentID }),
 		txn.Column(items, func(it *completeItem) string { return it.lease.slot.caller }),
@@ -162,7 +163,20 @@ func queueLabels(batch *pgx.Batch, items []completeItem) {
 		txn.Column(items, func(it *completeItem) *string { return nonZero(string(it.conclusion.Discarded())) }),
 		txn.Column(items, func(it *completeItem) int { return it.conclusion.LostNo }),
 		txn.Column(items, func(it *completeItem) string { return carrier.Sanitise(it.conclusion.Label.Warning) }),
+		txn.Column(items, (*completeItem).voidState),
 	).Exec(txn.Exactly("storing labels", len(items)))
+}
+
+// voidState is the initial state of the label's void.
+func (it *completeItem) voidState() string {
+	switch {
+	case it.foundVoid():
+		return VoidVoided
+	case it.conclusion.Discarded() != "":
+		return VoidRequested
+	default:
+		return VoidNone
+	}
 }
 
 // queueStats adds final intents to the totals from which the daily spend is computed. They are kept by

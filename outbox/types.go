@@ -67,6 +67,7 @@ const (
 	EndPaidButFailed = machine.EndPaidButFailed
 	EndCancelled     = machine.EndCancelled
 	EndExpired       = machine.EndExpired
+	EndSuperseded    = machine.EndSuperseded
 	EndUnavailable   = machine.EndUnavailable
 	EndGivenUp       = machine.EndGivenUp
 )

@@ -29,6 +29,9 @@ type write struct {
 	reprints  void.Reprints
 	searches  search.Starts
 
+	// voided are the intents whose label was found void.
+	voided []uuid.UUID
+
 	// learned are the intents for which a late label was recorded as evidence.
 	learned []uuid.UUID
 
@@ -45,10 +48,13 @@ func (w *write) add(it completeItem) {
 		if it.documentState() == fetch.Due {
 			w.fetches = append(w.fetches, FetchDocument{LabelID: label.ID, Carrier: label.Carrier})
 		}
-		if label.Discarded == "" {
+		switch it.voidState() {
+		case VoidNone:
 			w.reprints.Add(label)
-		} else {
+		case VoidRequested:
 			w.voids = append(w.voids, VoidLabel{LabelID: label.ID, Carrier: label.Carrier})
+		default:
+			w.voided = append(w.voided, label.IntentID)
 		}
 	}
 	for _, ev := range it.conclusion.Evidence {
@@ -120,5 +126,8 @@ func (w *write) run(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx]
 	if err := jobs.Insert(ctx, tx, client, w.searches.Jobs); err != nil {
 		return err
 	}
-	return w.ended.Publish(ctx, tx, client)
+	if err := w.ended.Publish(ctx, tx, client); err != nil {
+		return err
+	}
+	return void.Announce(ctx, tx, client, w.voided)
 }

@@ -86,7 +86,10 @@ func (m *Monitor) Check(ctx context.Context) (reason string, err error) {
 			), started AS (
 				INSERT INTO clean_start DEFAULT VALUES ON CONFLICT DO NOTHING
 			)
-			UPDATE database_lineage SET identity = $3, timeline = $4, synchronous = $5, seen_at = now(), lost_reason = $6, place = $7`,
+			UPDATE database_lineage
+			SET identity = $3, timeline = $4, synchronous = $5, lost_reason = $6, place = $7,
+				-- A recovery needs the time of the last heartbeat before the loss.
+				seen_at = CASE WHEN $6 = '' THEN now() ELSE seen_at END`,
 			m.id, m.beats+1, now.identity, now.timeline, now.synchronous, reason, now.place)
 		return err
 	})

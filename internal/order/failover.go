@@ -3,6 +3,7 @@ package order
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"waybill/internal/strictjson"
 	"waybill/outbox"
@@ -41,7 +42,7 @@ func (f *wireFailover) canonical() *wireFailover {
 }
 
 // fallbacks validates the order for each alternative, as if it had named that carrier and service.
-func (s *Service) fallbacks(found *strictjson.Errors, r *labelRequest) *outbox.Fallbacks {
+func (s *Service) fallbacks(found *strictjson.Errors, r *labelRequest, now time.Time) *outbox.Fallbacks {
 	f := r.Failover
 	if f == nil {
 		return nil
@@ -58,7 +59,7 @@ func (s *Service) fallbacks(found *strictjson.Errors, r *labelRequest) *outbox.F
 		alternative := *r
 		alternative.Carrier, alternative.Service = &choice.Carrier, &choice.Service
 		var own strictjson.Errors
-		shipment, _ := alternative.validate(&own, s.Carriers, s.Now())
+		shipment, _ := alternative.validate(&own, s.Carriers, now)
 		for _, fault := range own {
 			if fault.Pointer == "/carrier" || fault.Pointer == "/service" {
 				found.Add(choicePointer(i)+fault.Pointer, fault.Detail)
@@ -68,14 +69,13 @@ func (s *Service) fallbacks(found *strictjson.Errors, r *labelRequest) *outbox.F
 		}
 		fallbacks.Choices = append(fallbacks.Choices, outbox.Choice{Carrier: choice.Carrier, Shipment: shipment})
 	}
-	s.checkLimitCurrency(found, r)
 	return fallbacks
 }
 
 // checkLimitCurrency refuses a price limit over choices that charge in different currencies, because
 // max_cost_cents names no currency and would be another amount of money at each of them.
 func (s *Service) checkLimitCurrency(found *strictjson.Errors, r *labelRequest) {
-	if r.MaxCostCents == nil {
+	if r.MaxCostCents == nil || r.Failover == nil {
 		return
 	}
 	first := valueOr(r.Carrier, s.Carriers.DefaultCarrier)

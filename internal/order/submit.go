@@ -12,7 +12,10 @@ import (
 
 // Submit validates and stores an order, or finds the earlier order with the same key.
 func (s *Service) Submit(ctx context.Context, r Request) (Result, error) {
-	submission, fingerprint, err := s.prepare(r)
+	submission, fingerprint, err := s.prepare(r, false)
+	if err != nil && fingerprint != nil {
+		submission, err = s.prepareLapsed(ctx, r, err)
+	}
 	if err == nil {
 		err = s.checkVersion(ctx, r.CallerID, submission.Parcel)
 	}
@@ -35,8 +38,9 @@ func (s *Service) Refuse(ctx context.Context, r Request, cause error) (Result, e
 }
 
 // prepare decodes and validates an order. With an error it still returns the fingerprint if
-// the body may have been valid under earlier rules.
-func (s *Service) prepare(r Request) (_ outbox.Submission, fingerprint *[32]byte, _ error) {
+// the body may have been valid under earlier rules. With lapsed, it skips the rules that an order may
+// have met when it was first sent.
+func (s *Service) prepare(r Request, lapsed bool) (_ outbox.Submission, fingerprint *[32]byte, _ error) {
 	var wire labelRequest
 	found, err := decoder.Decode(r.Body, &wire)
 	if err != nil {
@@ -46,8 +50,15 @@ func (s *Service) prepare(r Request) (_ outbox.Submission, fingerprint *[32]byte
 	if len(found) == 0 {
 		fingerprint = &hash
 	}
-	shipment, normalized := wire.validate(&found, s.Carriers, s.Now())
-	buyBy, fallbacks := s.deadline(&found, &wire), s.fallbacks(&found, &wire)
+	now := s.Now()
+	if lapsed {
+		now = wire.lastValidAt(now)
+	}
+	shipment, normalized := wire.validate(&found, s.Carriers, now)
+	buyBy, fallbacks := s.deadline(&found, &wire, now), s.fallbacks(&found, &wire, now)
+	if !lapsed {
+		s.checkLimitCurrency(&found, &wire)
+	}
 	priority := wire.priority(&found, r.Awaited)
 	if len(found) > 0 {
 		return outbox.Submission{}, fingerprint, found.Err()

@@ -43,12 +43,12 @@ func (r *labelRequest) validate(found *strictjson.Errors, carriers *catalog.Cata
 }
 
 // deadline returns the order's buy_by, the default of its first carrier, or the zero time.
-func (s *Service) deadline(found *strictjson.Errors, r *labelRequest) time.Time {
+func (s *Service) deadline(found *strictjson.Errors, r *labelRequest, now time.Time) time.Time {
 	within := s.Carriers.Settings(valueOr(r.Carrier, s.Carriers.DefaultCarrier)).BuyWithin
 	switch {
 	case r.BuyBy.IsZero() && within > 0:
-		return s.Now().Add(within)
-	case !r.BuyBy.IsZero() && r.BuyBy.Before(s.Now()):
+		return now.Add(within)
+	case !r.BuyBy.IsZero() && r.BuyBy.Before(now):
 		found.Add("/buy_by", "must be in the future")
 	}
 	return r.BuyBy

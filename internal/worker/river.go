@@ -76,6 +76,7 @@ type crew struct {
 	fetcher  *outbox.Fetcher
 	voider   *outbox.Voider
 	searcher *outbox.Searcher
+	checker  *outbox.Checker
 	sender   *webhook.Sender
 }
 
@@ -86,6 +87,7 @@ func newRiver(pool *pgxpool.Pool, c crew, s riverSettings) (*river.Client[pgx.Tx
 		river.AddWorkerSafely(workers, c.fetcher),
 		river.AddWorkerSafely(workers, c.voider),
 		river.AddWorkerSafely(workers, c.searcher),
+		river.AddWorkerSafely(workers, c.checker),
 		river.AddWorkerSafely(workers, c.sender),
 	)
 	if err != nil {

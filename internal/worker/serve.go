@@ -129,7 +129,7 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog) (err error
 	})
 	w.river, err = newRiver(w.riverPool, crew{
 		buyer: buyer, fetcher: w.outbox.NewFetcher(w.accounts), voider: w.outbox.NewVoider(w.accounts),
-		searcher: w.outbox.NewSearcher(w.accounts), sender: w.sender,
+		searcher: w.outbox.NewSearcher(w.accounts), checker: w.outbox.NewChecker(w.accounts), sender: w.sender,
 	}, w.settingsForRiver())
 	return err
 }

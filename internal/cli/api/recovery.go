@@ -9,11 +9,12 @@ import (
 	"waybill/outbox"
 )
 
-// recoveryCommands frame the time after a restore from a backup: see docs/operators/operating.md.
+// recoveryCommands frame the time after a restore from a backup: see docs/operators/restore.md.
 type recoveryCommands struct {
-	Begin   beginRecoveryCommand `cmd:"" help:"Start recovery after a restore, before starting any worker. Workers then assume that carrier calls may be unrecorded."`
-	Dismiss dismissCommand       `cmd:"" help:"Release purchases that are held for lost commits, after a planned switchover or upgrade that lost nothing."`
-	End     endRecoveryCommand   `cmd:"" help:"End recovery once every carrier charge since the backup is accounted for."`
+	Begin   beginRecoveryCommand  `cmd:"" help:"Start recovery after a restore, before starting any worker. Workers then assume that carrier calls may be unrecorded."`
+	Dismiss dismissCommand        `cmd:"" help:"Release purchases that are held for lost commits, after a planned switchover or upgrade that lost nothing."`
+	Status  recoveryStatusCommand `cmd:"" help:"Show what the latest recovery has done, and what remains."`
+	End     endRecoveryCommand    `cmd:"" help:"End recovery once every carrier charge since the backup is accounted for."`
 }
 
 type beginRecoveryCommand struct {
@@ -22,6 +23,8 @@ type beginRecoveryCommand struct {
 	LostSince time.Time `name:"lost-since" required:"" placeholder:"TIME" help:"Time of the backup, such as 2026-03-01T02:00:00Z. If unsure, give an earlier time."`
 	Actor     string    `required:"" placeholder:"NAME" help:"Your name, for the audit trail."`
 	Why       string    `required:"" placeholder:"TEXT" help:"The reason, such as 'db1 disk failure, restored the 02:00 backup'."`
+
+	CheckLabels uint16 `name:"check-labels" default:"10000" placeholder:"N" help:"How many of the backup's latest labels to look up, to find voids that were lost (default ${default}, at most 65535)."`
 }
 
 type endRecoveryCommand struct {
@@ -34,7 +37,7 @@ type endRecoveryCommand struct {
 // Run begins the recovery. Repeating it is refused and changes nothing.
 func (c beginRecoveryCommand) Run(p *command.Process) error {
 	return withOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
-		err := box.BeginRecovery(p.Ctx, outbox.Recovery{LostSince: c.LostSince, Actor: c.Actor, Why: c.Why})
+		err := box.BeginRecovery(p.Ctx, outbox.Recovery{LostSince: c.LostSince, Actor: c.Actor, Why: c.Why, CheckLabels: int(c.CheckLabels)})
 		if err == nil {
 			fmt.Fprintf(p.Stderr, "Recovery has begun: what happened after %s may be lost. Workers may start.\n",
 				c.LostSince.UTC().Format(time.RFC3339))
@@ -47,10 +50,15 @@ func (c beginRecoveryCommand) Run(p *command.Process) error {
 func (c endRecoveryCommand) Run(p *command.Process) error {
 	return withOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
 		waiting, err := box.EndRecovery(p.Ctx, c.Actor, c.Why)
-		if err == nil {
-			fmt.Fprintf(p.Stderr, "Recovery has ended. Intents that need manual review: %d.\n", waiting)
+		if err != nil {
+			return err
 		}
-		return err
+		fmt.Fprintf(p.Stderr, "Recovery has ended. Intents that need manual review: %d.\n", waiting)
+		// The recovery has ended even if the role may not read its status.
+		if status, err := box.RecoveryStatus(p.Ctx); err == nil && !status.Settled() {
+			fmt.Fprintln(p.Stderr, `Some parcels are unresolved. They stay protected: see "api recovery status".`)
+		}
+		return nil
 	})
 }
 

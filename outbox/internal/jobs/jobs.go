@@ -39,7 +39,7 @@ type Resumed struct {
 }
 
 // Kinds lists the kinds of job that call a carrier, and so can be parked.
-var Kinds = []string{BuyLabel{}.Kind(), FetchDocument{}.Kind(), VoidLabel{}.Kind(), SearchLabel{}.Kind()}
+var Kinds = []string{BuyLabel{}.Kind(), FetchDocument{}.Kind(), VoidLabel{}.Kind(), SearchLabel{}.Kind(), CheckLabel{}.Kind()}
 
 // Resume returns the job of parked work. The kind must be one of Kinds.
 func Resume(kind string, id uuid.UUID, carrierName string, r Resumed) river.JobArgs {
@@ -50,6 +50,8 @@ func Resume(kind string, id uuid.UUID, carrierName string, r Resumed) river.JobA
 		return VoidLabel{LabelID: id, Carrier: carrierName, Resumed: r}
 	case SearchLabel{}.Kind():
 		return SearchLabel{IntentID: id, Carrier: carrierName, Resumed: r}
+	case CheckLabel{}.Kind():
+		return CheckLabel{CheckID: id, Carrier: carrierName, Resumed: r}
 	default:
 		return BuyLabel{IntentID: id, Carrier: carrierName, Resumed: r}
 	}
@@ -115,7 +117,7 @@ func (VoidLabel) Kind() string { return "void_label" }
 // InsertOpts implements [river.JobArgsWithInsertOpts].
 func (v VoidLabel) InsertOpts() river.InsertOpts { return oneLiveLabelJob(v.Carrier) }
 
-// SearchQueue is the queue of searches. Workers of earlier releases do not fetch from it.
+// SearchQueue is the queue of searches and of a recovery's checks. Workers of earlier releases do not fetch from it.
 const SearchQueue = "searches"
 
 // SearchLabel is the job of a search whose next step is due.
@@ -130,6 +132,23 @@ func (SearchLabel) Kind() string { return "search_label" }
 
 // InsertOpts implements [river.JobArgsWithInsertOpts].
 func (SearchLabel) InsertOpts() river.InsertOpts { return oneLiveJob(SearchQueue) }
+
+// CheckLabel is the job of a recovery's lookup that is due.
+type CheckLabel struct {
+	CheckID uuid.UUID `json:"check_id" river:"unique"`
+	Carrier string    `json:"carrier"`
+	Resumed Resumed   `json:"resumed,omitzero"`
+}
+
+// Kind implements [river.JobArgs].
+func (CheckLabel) Kind() string { return "check_label" }
+
+// InsertOpts implements [river.JobArgsWithInsertOpts].
+func (CheckLabel) InsertOpts() river.InsertOpts {
+	opts := oneLiveJob(SearchQueue)
+	opts.Priority = 2 // after the searches
+	return opts
+}
 
 // SendQueue is the queue of webhook deliveries.
 const SendQueue = "webhooks"

@@ -49,6 +49,9 @@ var (
 		waiting: "labels AS w WHERE w.void_state = 'requested' AND w.void_requested_at < now() - interval '" + grace + "'",
 	}
 	searches = Source{table: "intent_searches", id: "intent_id", waiting: "intent_searches AS w WHERE w.next_at <= now()"}
+
+	// Checks are the lookups of a recovery that are due.
+	Checks = Source{table: "recovery_checks", id: "check_id", waiting: "recovery_checks AS w WHERE w.result IS NULL AND w.due_at <= now()"}
 )
 
 func (r Requeuer) requeueIntents(ctx context.Context) (int, error) {

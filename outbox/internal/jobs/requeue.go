@@ -101,12 +101,12 @@ func (r Requeuer) ReviveAbandoned(ctx context.Context) (int, error) {
 	return n, nil
 }
 
-// reviveForLabels releases void, document and search jobs, which time out after the longest lease.
+// reviveForLabels releases void, document, search and check jobs, which time out after the longest lease.
 func (r Requeuer) reviveForLabels(ctx context.Context, tx pgx.Tx) (int, error) {
 	return wake(ctx, tx, makeDue, `
 		state = 'running' AND kind = ANY ($1)
 			AND attempted_at < now() - make_interval(secs => $2) - $3::interval`,
-		[]string{VoidLabel{}.Kind(), FetchDocument{}.Kind(), SearchLabel{}.Kind()}, slices.Max(r.Leases.all()).Seconds(), grace)
+		[]string{VoidLabel{}.Kind(), FetchDocument{}.Kind(), SearchLabel{}.Kind(), CheckLabel{}.Kind()}, slices.Max(r.Leases.all()).Seconds(), grace)
 }
 
 // riverAhead exceeds the five seconds by which River makes scheduled jobs available early.

@@ -84,7 +84,7 @@ func concludeNotBought(before Progress, res carrier.Result, caps carrier.Capabil
 		c = deferral(AskedToWait, res.RetryAfter)
 	case before.Streak.Count >= maxRepeats:
 		c = concludeRejected(before, res, caps, RefusedRepeatedly)
-	case before.spent()+1 < policy.MaxCalls:
+	case before.Spent()+1 < policy.MaxCalls:
 		c = Conclusion{State: Pending, Reason: ProvedNotBought, Follow: Retry}
 	case before.OpenCalls == 0:
 		c = Conclusion{State: Failed, Reason: AttemptsSpent, End: EndUnavailable, Follow: Stop}
@@ -111,7 +111,7 @@ func concludeUnknown(before Progress, res carrier.Result, caps carrier.Capabilit
 	case ReplaysFailures(caps) && res.Answered, before.Streak.Count >= maxRepeats:
 		// The same key would return the same response.
 		return doubt(caps, FailureReplayed)
-	case before.spent()+1 >= policy.MaxCalls:
+	case before.Spent()+1 >= policy.MaxCalls:
 		return doubt(caps, AttemptsSpent)
 	default:
 		return Conclusion{State: Pending, Reason: OutcomeUnknown, Follow: Retry}

@@ -101,7 +101,7 @@ func (c Conclusion) markChoice(before Progress, res carrier.Result) Conclusion {
 		return c.drop(ChoiceRefused)
 	case c.State == Failed:
 		return c.drop(AttemptsSpent)
-	case c.Follow == Retry && (before.spent()+1)%callsPerChoice == 0:
+	case c.Follow == Retry && (before.Spent()+1)%callsPerChoice == 0:
 		c.Strike, c.Follow = true, Later
 	case c.Deferred: // A delay that is not the account's would meet this order again.
 		c.Strike = res.FaultMayBeOrder || res.AboutOrder && res.RetryAfter > shortDelay

@@ -10,7 +10,8 @@ import (
 )
 
 // ConcludeLookup interprets the result of a lookup. Only the reason QuietPeriodOver allows another
-// purchase under the same lease.
+// purchase under the same lease. LookElsewhere means that the account is ruled out, and the caller must
+// choose the next.
 func ConcludeLookup(
 	before Progress, ship carrier.Shipment, ref string,
 	found []carrier.Label, err error, lookup carrier.Lookup, policy Policy,
@@ -38,6 +39,10 @@ func ConcludeLookup(
 		c = Conclusion{State: Purchased, Label: label, LearnedBy: LearnedByLookup, Closes: 1, Reason: reason, Follow: Stop}
 	case label != nil && live == 1:
 		c = discard(before, label, reason, LearnedByLookup)
+	case live == 0 && before.Restored:
+		if adopted, ok := concludeVoided(before, ship, ref, found); ok {
+			c = adopted
+		}
 	}
 	c.Evidence = rows
 	return c
@@ -68,9 +73,11 @@ func concludeEmptyLookup(before Progress, lookup carrier.Lookup, policy Policy) 
 	switch {
 	case !quietPeriodSeen(before, lookup, policy):
 		c.Reason = LookupFoundNone
+	case before.Elsewhere:
+		c.Reason = LookElsewhere
 	case before.WrittenOff+1 >= policy.chargeableCalls(before.Unreadable):
 		c = review(ChargeableCallsSpent)
-	case before.spent() >= policy.MaxCalls && !before.HasFallback:
+	case before.Spent() >= policy.MaxCalls && !before.HasFallback:
 		c = review(AttemptsSpent)
 	}
 	c.LookedUp = true
@@ -82,12 +89,12 @@ func concludeEmptyLookup(before Progress, lookup carrier.Lookup, policy Policy) 
 	// Nothing was bought. Unless the next call follows at once, close the open ones now.
 	closed := Conclusion{State: Pending, Reason: ProvedNotBought, Closes: AllCalls, WritesOff: true, Evidence: c.Evidence, Follow: Later}
 	switch {
-	case before.HasFallback && before.spent() >= policy.MaxCalls:
+	case before.HasFallback && before.Spent() >= policy.MaxCalls:
 		return closed.drop(AttemptsSpent)
 	case before.HasFallback:
-		closed.Strike = true
+		closed.Strike = !before.Restored // A call that was only assumed says nothing about the choice.
 		return closed
-	case before.withdrawal() != "" || before.Held:
+	case before.withdrawal() != "" || before.Held || before.Undecided:
 		return closed
 	default:
 		return c
@@ -96,7 +103,7 @@ func concludeEmptyLookup(before Progress, lookup carrier.Lookup, policy Policy) 
 
 // LookupMayProve reports whether a lookup that begins now and finds nothing allows another purchase.
 func (p Progress) LookupMayProve(lookup carrier.Lookup, policy Policy) bool {
-	return quietPeriodSeen(p, lookup, policy) && !p.HasFallback
+	return quietPeriodSeen(p, lookup, policy) && !p.HasFallback && !p.Undecided
 }
 
 // quietPeriodSeen reports whether an empty lookup that began at p.Now proves that nothing was bought.

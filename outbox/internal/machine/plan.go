@@ -15,6 +15,7 @@ const (
 	PrepareStep Step = "prepare" // Quote or create the shipment at no cost, then record and send the purchase.
 	LookupStep  Step = "lookup"  // Look up the result of an open call.
 	SearchStep  Step = "search"  // Hand the open call over to a search, which can prove only a sale.
+	MoveStep    Step = "move"    // Take a lost call to another choice, where it can be looked up.
 	RankStep    Step = "rank"    // Quote the order's choices and sort them by price.
 	IdleStep    Step = "idle"    // Apply [ConcludeIdle] without contacting the carrier.
 	WaitStep    Step = "wait"    // Return after the delay.
@@ -49,6 +50,8 @@ func Next(p Progress, account string, caps carrier.Capabilities, policy Policy) 
 		return call(p, SameKeyRepeat)
 	case caps.Lookup != nil && (p.WithKey || !caps.Lookup.ByKey):
 		return nextLookup(p, *caps.Lookup, policy)
+	case p.Elsewhere && p.OpenCalls == 1:
+		return Plan{Step: MoveStep, Reason: LookElsewhere}
 	case caps.Search != nil:
 		return Plan{Step: SearchStep, Reason: SearchFirst}
 	default:
@@ -57,18 +60,24 @@ func Next(p Progress, account string, caps carrier.Capabilities, policy Policy) 
 }
 
 func call(p Progress, reason Reason) Plan {
-	if p.Held {
+	switch {
+	case p.Held:
 		return Plan{Step: WaitStep, Reason: AccountHeld, Delay: heldDelay}
+	case p.Undecided:
+		return Plan{Step: WaitStep, Reason: CheckingParcel, Delay: undecidedDelay}
+	default:
+		return Plan{Step: CallStep, Reason: reason}
 	}
-	return Plan{Step: CallStep, Reason: reason}
 }
 
 // repeatable reports whether an open call should be resolved by sending it again with the same key.
 func repeatable(p Progress, caps carrier.Capabilities) bool {
-	if p.withdrawal() != "" && caps.Lookup != nil {
-		return false // A repeat buys the label if the first call never arrived. A lookup does not.
+	// A repeat buys the label if the first call never arrived. A lookup does not. After a restore there may
+	// have been no first call at all, and only a cancellation would void that label.
+	if why := p.withdrawal(); why != "" && (caps.Lookup != nil || p.Restored && why != EndCancelled) {
+		return false
 	}
-	if caps.Lookup != nil && (p.Held || p.HasFallback && p.spent() >= callsPerChoice) {
+	if caps.Lookup != nil && (p.Held || p.HasFallback && p.Spent() >= callsPerChoice) {
 		return false // A lookup can deliver a paid label now, or free the order to use another choice.
 	}
 	return caps.Class(p.Now.Sub(p.FirstCalledAt)) == carrier.Keyed && p.WithKey && p.State != InDoubt

@@ -46,6 +46,7 @@ const (
 	EndPaidButFailed EndReason = "paid_but_failed"
 	EndCancelled     EndReason = "cancelled"
 	EndExpired       EndReason = "expired"
+	EndSuperseded    EndReason = "superseded"
 	EndUnavailable   EndReason = "unavailable"
 	EndGivenUp       EndReason = "given_up"
 )
@@ -152,6 +153,14 @@ type Progress struct {
 	Cancelled bool
 	BuyBy     time.Time
 
+	// Restored is true while the latest open call is one that a restore may have lost. Elsewhere is true
+	// if that call may also have gone to another account, which has not been ruled out.
+	Restored, Elsewhere bool
+
+	// Superseded withdraws the order, because its parcel has a later version. Undecided holds its
+	// purchases until that is known and the earlier versions have finished. Both occur only after a restore.
+	Superseded, Undecided bool
+
 	// HasFallback is true if another of the order's choices is eligible.
 	// Unranked is true until choices that are to be tried cheapest first have been quoted.
 	HasFallback, Unranked bool
@@ -188,9 +197,7 @@ func LabelKey(l carrier.Label) string { return l.ID + " " + l.TrackingNo }
 func (p Progress) IsDismissed(l carrier.Label) bool { return slices.Contains(p.Dismissed, LabelKey(l)) }
 
 // Spent is the number of calls at the current choice that count against [Policy.MaxCalls].
-func (p Progress) Spent() int { return p.spent() }
-
-func (p Progress) spent() int { return p.Calls - p.Deferrals - p.Unbegun }
+func (p Progress) Spent() int { return p.Calls - p.Deferrals - p.Unbegun }
 
 // withdrawal returns why no new purchase may start, or "".
 func (p Progress) withdrawal() EndReason {
@@ -199,6 +206,8 @@ func (p Progress) withdrawal() EndReason {
 		return EndCancelled
 	case !p.BuyBy.IsZero() && !p.Now.Before(p.BuyBy):
 		return EndExpired
+	case p.Superseded:
+		return EndSuperseded
 	default:
 		return ""
 	}

@@ -82,3 +82,17 @@ func SameParcel(a, b string) string {
 	return fmt.Sprintf(`((%[1]s.order_id = %[2]s.order_id OR %[1]s.order_text = %[2]s.order_text AND %[1]s.shop = %[2]s.shop)
 		AND %[1]s.parcel_no = %[2]s.parcel_no)`, a, b)
 }
+
+// OtherVersion is true if the caller of an intent i has ordered a version o of its parcel that compares
+// as given, such as "<" for an earlier one, and meets the condition.
+func OtherVersion(i, comparison, condition string) string {
+	return fmt.Sprintf(`EXISTS (
+		SELECT FROM label_intents AS o
+		WHERE %s AND o.label_version %s %[3]s.label_version AND o.caller_id = %[3]s.caller_id AND %s
+		OFFSET 0
+	)`, SameParcel("o", i), comparison, i, condition)
+}
+
+// EarlierUnfinished is true if an earlier version of an intent i is unfinished. Only a recovery accepts
+// such an order.
+var EarlierUnfinished = `(i.label_version > 1 AND ` + OtherVersion("i", "<", "o.finished_at IS NULL") + `)`

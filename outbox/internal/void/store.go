@@ -36,7 +36,7 @@ type pending struct {
 	overdue    bool // It was requested more than retryFor ago.
 	tooLate    bool // It was requested when the carrier may have reused the label's id.
 	lost       bool // The label was found by a search. Its caller never had it, and gets no event.
-	sentBefore bool // The timeline has an earlier attempt, possibly from another job.
+	sentBefore bool // The timeline has an earlier attempt, or a restore may have lost one.
 }
 
 // load returns nil unless the label's void is requested.
@@ -50,7 +50,8 @@ func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
 			l.intent_id, l.caller_id, l.created_by_key, l.account, l.carrier_label_id, l.reference,
 			coalesce(i.remote_id, ''), l.void_requested_at < now() - make_interval(secs => $2),
 			l.void_requested_at > `+labelid.LatestSale+` + make_interval(secs => $3),
-			EXISTS (SELECT 1 FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.kind = 'void'),
+			EXISTS (SELECT 1 FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.kind = 'void')
+				OR EXISTS (SELECT FROM recoveries AS r WHERE l.bought_at < r.began_at AND l.void_requested_at < coalesce(r.ended_at, 'infinity')),
 			greatest(now() - l.bought_at, '1 microsecond'), coalesce(i.trace_parent, ''), l.lost_no > 0, l.void_requested_at
 		FROM labels AS l
 		JOIN label_intents AS i USING (intent_id)

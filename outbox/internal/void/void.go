@@ -35,7 +35,7 @@ func Request(l *query.Label) {
 
 // Reprints collects the new labels of a batch that may replace an earlier version.
 type Reprints struct {
-	intents []uuid.UUID
+	Intents []uuid.UUID
 
 	// Jobs is filled when the batch is sent. The same transaction must insert them.
 	Jobs []jobs.VoidLabel
@@ -44,33 +44,45 @@ type Reprints struct {
 // Add records a new label.
 func (r *Reprints) Add(l *query.Label) {
 	if l.Parcel.LabelVersion > 1 {
-		r.intents = append(r.intents, l.IntentID)
+		r.Intents = append(r.Intents, l.IntentID)
 	}
 }
 
 // Queue marks each parcel's latest earlier label as replaced. If the order has void_previous, it also
 // requests the void, by the rule of [Request]. The batch must be the one that stores the new labels, so
 // that a crash cannot leave both live.
+//
+// After a restore, a version in between may be missing or unfinished, and be the one that was meant. The
+// void then waits until the recovery has ruled that out and calls Queue again.
 func (r *Reprints) Queue(batch *pgx.Batch) {
-	if len(r.intents) == 0 {
+	if len(r.Intents) == 0 {
 		return
 	}
 	batch.Queue(`
 		UPDATE labels AS l
-		SET replaced_at = now(),
+		SET replaced_at = coalesce(l.replaced_at, now()),
 			revision = l.revision + before.asked::integer,
 			void_state = CASE WHEN before.asked THEN 'requested' ELSE l.void_state END,
 			void_requested_at = CASE WHEN before.asked THEN now() ELSE l.void_requested_at END,
 			void_code = CASE WHEN before.asked THEN '' ELSE l.void_code END,
 			void_message = CASE WHEN before.asked THEN '' ELSE l.void_message END
 		FROM (
-			SELECT l.label_id, i.void_previous AND l.void_state IN ('none', 'in_doubt') AS asked
+			SELECT l.label_id, i.void_previous AND l.void_state IN ('none', 'in_doubt') AND NOT EXISTS (
+				-- In a select list, the series ends with its first match.
+				SELECT FROM (SELECT generate_series(l.label_version + 1, i.label_version - 1) AS version) AS gap
+				WHERE NOT coalesce(
+					(SELECT o.finished_at IS NOT NULL FROM label_intents AS o WHERE `+query.SameParcel("o", "i")+` AND o.label_version = gap.version),
+					(
+						SELECT bool_and(c.result IS NOT DISTINCT FROM 'none') FROM recovery_checks AS c
+						WHERE c.intent_id = i.intent_id AND c.label_version = gap.version
+					), false)
+			) AS asked
 			FROM unnest($1::uuid[]) AS t (intent_id)
 			CROSS JOIN LATERAL (
 				SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1
 			) AS i
 			CROSS JOIN LATERAL (
-				SELECT l.label_id, l.void_state FROM labels AS l
+				SELECT l.label_id, l.void_state, l.label_version FROM labels AS l
 				WHERE `+query.SameParcel("l", "i")+` AND l.discarded IS NULL
 					AND l.label_version < i.label_version AND l.caller_id = i.caller_id
 				ORDER BY l.label_version DESC
@@ -80,7 +92,7 @@ func (r *Reprints) Queue(batch *pgx.Batch) {
 			) AS l
 		) AS before
 		WHERE l.label_id = before.label_id
-		RETURNING l.label_id, l.carrier, before.asked`, r.intents,
+		RETURNING l.label_id, l.carrier, before.asked`, r.Intents,
 	).Query(func(rows pgx.Rows) error {
 		var job jobs.VoidLabel
 		var asked bool

@@ -1,0 +1,44 @@
+package order
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"waybill/outbox"
+)
+
+// clockSlack exceeds any difference between this process's clock and the database's.
+const clockSlack = time.Hour
+
+// prepareLapsed accepts, during a recovery, an order that was valid once but is no longer, because its
+// label may have been paid for. The order gets a deadline in the past, so it is looked up but never
+// bought. In any other case the error is refusal.
+func (s *Service) prepareLapsed(ctx context.Context, r Request, refusal error) (outbox.Submission, error) {
+	submission, _, err := s.prepare(r, true)
+	if err != nil {
+		return outbox.Submission{}, refusal
+	}
+	switch recovering, err := s.Outbox.Recovering(ctx); {
+	case err != nil:
+		return outbox.Submission{}, fmt.Errorf("checking for a recovery: %w", err)
+	case !recovering:
+		return outbox.Submission{}, refusal
+	}
+	if now := s.Now(); submission.BuyBy.IsZero() || submission.BuyBy.After(now) {
+		submission.BuyBy = now.Add(-clockSlack)
+	}
+	return submission, nil
+}
+
+// lastValidAt returns a time, now at the latest, at which the order's deadline and ship date had not passed.
+func (r *labelRequest) lastValidAt(now time.Time) time.Time {
+	if !r.BuyBy.IsZero() && r.BuyBy.Before(now) {
+		now = r.BuyBy
+	}
+	// Half a day before the date begins in UTC, it has ended in no time zone.
+	if day, err := time.Parse(time.DateOnly, r.ShipDate); err == nil && day.Add(-12*time.Hour).Before(now) {
+		now = day.Add(-12 * time.Hour)
+	}
+	return now
+}

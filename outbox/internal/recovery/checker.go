@@ -1,0 +1,146 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
+
+	"waybill/carrier"
+	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/labeljob"
+	"waybill/outbox/internal/txn"
+	"waybill/outbox/internal/void"
+)
+
+// The results of a check.
+const (
+	foundNone   = "none"
+	foundLive   = "live"
+	foundVoided = "voided"
+	unknown     = "unknown"
+)
+
+// Checker works the jobs that look up one version of a parcel at one account. Any number may run at once.
+type Checker struct {
+	river.WorkerDefaults[jobs.CheckLabel]
+
+	txn   txn.Runner
+	river *river.Client[pgx.Tx]
+	cfg   labeljob.Config
+}
+
+// NewChecker returns a Checker that enqueues webhook deliveries with client.
+func NewChecker(runner txn.Runner, client *river.Client[pgx.Tx], cfg labeljob.Config) *Checker {
+	return &Checker{txn: runner, river: client, cfg: cfg}
+}
+
+// NextRetry backs off exponentially, up to ten minutes.
+func (w *Checker) NextRetry(job *river.Job[jobs.CheckLabel]) time.Time {
+	return w.cfg.RetryAt(labeljob.Attempt(job.JobRow, job.Args.Resumed), 10*time.Minute)
+}
+
+// openCheck is a check without a result.
+type openCheck struct {
+	id                       uuid.UUID
+	carrier, account, caller string
+	query                    carrier.Query
+	dueAt                    time.Time
+	left                     time.Duration
+
+	// later is true for a later version than the intent's, and finished once the intent has ended.
+	later, finished bool
+}
+
+// Work performs one lookup and stores its result. A failed lookup is repeated until the check expires.
+func (w *Checker) Work(ctx context.Context, job *river.Job[jobs.CheckLabel]) error {
+	c, err := w.load(ctx, job.Args.CheckID)
+	switch {
+	case err != nil || c == nil:
+		return err
+	case c.left <= 0 || c.later && c.finished:
+		return w.save(ctx, c, unknown, nil)
+	}
+	class := policy.Background
+	if c.later {
+		class = policy.Normal
+	}
+	ctx, permit, err := w.cfg.Admit(ctx, labeljob.Request{
+		Job: job.JobRow, Resumed: job.Args.Resumed, Kind: job.Args.Kind(), ID: c.id, Carrier: c.carrier, Account: c.account,
+		Class: class, Caller: c.caller, Since: c.dueAt, Patience: min(c.left, labeljob.Recheck),
+	})
+	if errors.Is(err, labeljob.ErrBusy) {
+		return w.save(ctx, c, unknown, nil)
+	}
+	if err != nil {
+		return err
+	}
+	defer permit.Release()
+	calling, cancel := context.WithTimeout(ctx, permit.Timeout)
+	defer cancel()
+	found, err := permit.Carrier.Find(calling, c.query)
+	permit.Observe(ctx, err)
+	switch {
+	case errors.Is(err, carrier.ErrInconclusive), errors.Is(err, carrier.ErrNoLookup):
+		return w.save(ctx, c, unknown, nil)
+	case err != nil:
+		return fmt.Errorf("looking up reference %s: %s", c.query.Reference, carrier.Sanitise(err.Error()))
+	}
+	return w.save(ctx, c, foundNone, found)
+}
+
+// load returns nil if the check has a result or is no longer needed.
+func (w *Checker) load(ctx context.Context, id uuid.UUID) (*openCheck, error) {
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	c := openCheck{id: id}
+	err := w.txn.DB.QueryRow(ctx, `
+		SELECT c.carrier, c.account, i.caller_id, c.reference,
+			CASE WHEN c.reference = i.reference THEN coalesce(i.remote_id, '') ELSE '' END,
+			least(i.created_at, i.first_called_at, `+sinceSQL+`), c.due_at, c.expires_at - now(),
+			c.label_version > i.label_version, i.finished_at IS NOT NULL
+		FROM recovery_checks AS c
+		JOIN recoveries AS r USING (recovery_id)
+		JOIN label_intents AS i USING (intent_id)
+		WHERE c.check_id = $1 AND c.result IS NULL`, id).Scan(
+		&c.carrier, &c.account, &c.caller, &c.query.Reference, &c.query.RemoteID, &c.query.Since, &c.dueAt, &c.left, &c.later, &c.finished)
+	if errors.Is(err, pgx.ErrNoRows) {
+		return nil, nil
+	}
+	return &c, txn.ReadError("check", err)
+}
+
+// save stores the result, which is the given one unless a label was found. A stored label that the
+// carrier shows as void becomes void.
+func (w *Checker) save(ctx context.Context, c *openCheck, result string, found []carrier.Label) error {
+	var trackingNo string
+	var voided []carrier.Label
+	for _, l := range found {
+		switch {
+		case l.Reference != c.query.Reference:
+		case !l.Voided:
+			result, trackingNo = foundLive, l.TrackingNo
+		case result != foundLive:
+			result, trackingNo = foundVoided, l.TrackingNo
+			fallthrough
+		default:
+			voided = append(voided, l)
+		}
+	}
+	err := w.txn.InPlainTx(context.WithoutCancel(ctx), func(ctx context.Context, tx pgx.Tx) error {
+		if _, err := tx.Exec(ctx, `UPDATE recovery_checks SET result = $2, tracking_no = $3 WHERE check_id = $1 AND result IS NULL`,
+			c.id, result, carrier.Sanitise(trackingNo)); err != nil {
+			return err
+		}
+		return void.Adopt(ctx, tx, w.river, c.carrier, voided)
+	})
+	if err != nil {
+		return fmt.Errorf("storing the check of reference %s: %w", c.query.Reference, err)
+	}
+	return nil
+}

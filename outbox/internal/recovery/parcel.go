@@ -1,0 +1,108 @@
+package recovery
+
+import (
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox/internal/query"
+)
+
+// OpenSQL is true while a recovery is open.
+const OpenSQL = `EXISTS (SELECT FROM recoveries WHERE ended_at IS NULL)`
+
+// sinceSQL is the earliest time of a call that a row r of recoveries may have lost.
+const sinceSQL = `least(r.lost_since, r.last_heartbeat)`
+
+// Standing is what recoveries say about one intent.
+type Standing struct {
+	// Recovery is the latest one that concerns the intent, and Met the latest for which a lost call has
+	// been assumed. Both are 0 if there is none.
+	Recovery, Met int64
+
+	// Since is the earliest time of a lost call.
+	Since *time.Time
+
+	// Restored is true if the intent has made no call since the lost one. Cleared lists the choices
+	// that are proved not to have received that call.
+	Restored bool
+	Cleared  []int
+
+	// Superseded is true if the parcel has a later version. Undecided is true while that is being checked,
+	// or an earlier version is unfinished.
+	Superseded, Undecided bool
+}
+
+// Unmet reports whether a call may have been lost that no claim has counted yet.
+func (s Standing) Unmet() bool { return s.Recovery > s.Met }
+
+// Targets returns the scan targets of [Columns].
+func (s *Standing) Targets() []any {
+	return []any{&s.Recovery, &s.Met, &s.Since, &s.Restored, &s.Cleared, &s.Superseded, &s.Undecided}
+}
+
+// Columns selects the Standing of an intent i, given [Join].
+const Columns = `
+	coalesce(loss.recovery_id, 0), coalesce(i.recovery_id, 0), loss.since,
+	coalesce(parcel.restored, false), parcel.cleared, coalesce(parcel.superseded, false), coalesce(parcel.undecided, false)`
+
+// Join costs nothing per row until the database has been restored once. A recovery concerns the intents
+// ordered before its end, and any later one whose label a check has found.
+var Join = `
+	CROSS JOIN LATERAL (
+		SELECT max(r.recovery_id) AS recovery_id, min(` + sinceSQL + `) AS since
+		FROM recoveries AS r
+		WHERE i.created_at < coalesce(r.ended_at, 'infinity') OR EXISTS (
+			SELECT FROM recovery_checks AS c
+			WHERE c.reference = i.reference AND c.result IN ('live', 'voided') AND c.recovery_id = r.recovery_id
+			OFFSET 0
+		)
+	) AS loss
+	LEFT JOIN LATERAL (
+		SELECT
+			ri.calls = i.calls - i.unbegun AND i.open_calls > 0 AS restored, ri.cleared,
+			` + query.OtherVersion("i", ">", "true") + ` OR ` + laterCheck(`c.result IN ('live', 'voided')`) + ` AS superseded,
+			ri.stage = 'new' OR ` + laterCheck(`c.result IS NULL AND c.expires_at > now()`) + ` OR ` + query.EarlierUnfinished + ` AS undecided
+		FROM (SELECT) AS one
+		LEFT JOIN recovery_intents AS ri ON ri.intent_id = i.intent_id AND ri.recovery_id = i.recovery_id
+		WHERE EXISTS (SELECT FROM recoveries)
+		LIMIT 1
+	) AS parcel ON true`
+
+// laterCheck is true if a check c of a later version of an intent i meets the condition.
+func laterCheck(condition string) string {
+	return `EXISTS (
+		SELECT FROM recovery_checks AS c WHERE c.intent_id = i.intent_id AND c.label_version > i.label_version AND ` + condition + ` OFFSET 0
+	)`
+}
+
+// Enrolment is an intent for which a claim has assumed a lost call.
+type Enrolment struct {
+	IntentID uuid.UUID
+	Recovery int64
+
+	// Calls counts the begun calls, including the lost one. ByKey is true if it will be repeated under its carrier key.
+	Calls int
+	ByKey bool
+
+	// Checked is true if the process runs a [Planner], for which the intent then waits.
+	Checked bool
+}
+
+// Queue stores the enrolment, in place of one for an earlier recovery.
+func (e Enrolment) Queue(batch *pgx.Batch) {
+	batch.Queue(`
+		INSERT INTO recovery_intents (intent_id, recovery_id, calls, by_key, stage)
+		VALUES ($1, $2, $3, $4, CASE WHEN $5 THEN 'new' ELSE 'planned' END)
+		ON CONFLICT (intent_id) DO UPDATE
+		SET recovery_id = $2, calls = $3, by_key = $4, stage = excluded.stage, cleared = '{}'`,
+		e.IntentID, e.Recovery, e.Calls, e.ByKey, e.Checked)
+}
+
+// QueueCleared records choices that are proved not to have received an intent's lost call.
+func QueueCleared(batch *pgx.Batch, intentID uuid.UUID, choices []int) {
+	if len(choices) > 0 {
+		batch.Queue(`UPDATE recovery_intents SET cleared = cleared || $2::integer[] WHERE intent_id = $1`, intentID, choices)
+	}
+}

@@ -1,0 +1,248 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
+
+	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/query"
+	"waybill/outbox/internal/txn"
+)
+
+const (
+	// versionsAhead is how many later versions are looked up before an order buys. Each costs one request
+	// per account and order. A label beyond them is dealt with by [Planner.review].
+	versionsAhead = 3
+
+	// versionsBehind bounds the missing earlier versions that are looked up.
+	versionsBehind = 10
+
+	// An order waits at most orderPatience for its checks, so that one slow account cannot stop all
+	// purchases. No order waits for the other checks.
+	orderPatience = 2 * time.Minute
+	otherPatience = 24 * time.Hour
+
+	// planBatch bounds the intents of one transaction.
+	planBatch = 500
+)
+
+// Account is a carrier account as checks need it.
+type Account struct {
+	// Name is the account's name in the configuration, and Number its name at the carrier.
+	Name, Number string
+
+	// Lookup is true if the account finds labels by reference.
+	Lookup bool
+
+	// Settles is how long after the start of a call its label can be found at the latest.
+	Settles time.Duration
+}
+
+// Planner plans the checks of a recovery and reviews its parcels. Any number may run at once.
+type Planner struct {
+	Txn      txn.Runner
+	River    *river.Client[pgx.Tx]
+	Accounts []Account
+}
+
+// Advance takes the steps that are due, and returns the number of intents that it dealt with. Without
+// a recovery, it costs one query.
+func (p Planner) Advance(ctx context.Context) (n int, err error) {
+	reading, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	var busy bool
+	if err := p.Txn.DB.QueryRow(reading, `
+		SELECT EXISTS (SELECT FROM recoveries WHERE NOT prepared) OR EXISTS (SELECT FROM recovery_intents WHERE stage <> 'done')
+			OR EXISTS (SELECT FROM recovery_checks WHERE result IS NULL)`).Scan(&busy); err != nil || !busy {
+		return 0, err
+	}
+	for _, step := range []func(context.Context, pgx.Tx) (int, error){p.prepare, p.plan, p.review, p.enqueue} {
+		done := 0
+		err = errors.Join(err, p.Txn.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) (err error) {
+			done, err = step(ctx, tx)
+			return err
+		}))
+		n += done
+	}
+	if err != nil {
+		return n, fmt.Errorf("advancing the recovery: %w", err)
+	}
+	return n, nil
+}
+
+// prepare runs once per recovery. It wakes the parked orders, whose labels can be looked up even at a
+// paused account, and plans the checks of the backup's latest labels.
+func (p Planner) prepare(ctx context.Context, tx pgx.Tx) (int, error) {
+	// Tickets are woken in batches, because there may be millions. One that returns waits to resolve its lost call.
+	tag, err := tx.Exec(ctx, `
+		UPDATE dispatch_tickets AS t SET wake_at = now()
+		FROM (
+			SELECT t.work_id, t.kind FROM dispatch_tickets AS t
+			WHERE t.kind = $1 AND t.class <> $3 AND (t.wake_at IS NULL OR t.wake_at > now()) AND EXISTS (
+				SELECT FROM label_intents AS i, recoveries AS r
+				WHERE i.intent_id = t.work_id AND NOT r.prepared AND r.recovery_id > coalesce(i.recovery_id, 0)
+					AND i.created_at < r.began_at AND r.ended_at IS NULL AND i.finished_at IS NULL
+			) AND EXISTS (SELECT FROM recoveries WHERE NOT prepared AND ended_at IS NULL)
+			LIMIT $2 FOR UPDATE SKIP LOCKED
+		) AS parked
+		WHERE t.work_id = parked.work_id AND t.kind = parked.kind`, jobs.BuyLabel{}.Kind(), wakeBatch, int(policy.Resolve))
+	if err != nil || tag.RowsAffected() == wakeBatch {
+		return int(tag.RowsAffected()), err
+	}
+	rows, _ := tx.Query(ctx, `
+		WITH r AS (UPDATE recoveries SET prepared = true WHERE NOT prepared RETURNING recovery_id, began_at, ended_at, check_labels)
+		SELECT r.recovery_id, l.intent_id, l.label_version, l.reference, l.carrier, l.account
+		FROM r, LATERAL (SELECT * FROM labels ORDER BY label_id DESC LIMIT r.check_labels) AS l
+		WHERE r.ended_at IS NULL AND l.void_state = 'none' AND l.bought_at BETWEEN r.began_at - $1::interval AND r.began_at`, voidWindow)
+	checks, err := pgx.CollectRows(rows, scanLabelCheck)
+	if err != nil {
+		return 0, err
+	}
+	return 0, p.insert(ctx, tx, checks)
+}
+
+const (
+	wakeBatch = 10_000
+
+	// voidWindow is the age up to which a label is likely to have been voided since the backup.
+	voidWindow = 90 * 24 * time.Hour
+)
+
+// check is a row of recovery_checks that is about to be inserted.
+type check struct {
+	recovery                    int64
+	intentID                    uuid.UUID
+	version                     int32
+	reference, carrier, account string
+
+	// later is true if the intent waits for the result.
+	later bool
+}
+
+func scanLabelCheck(row pgx.CollectableRow) (c check, err error) {
+	err = row.Scan(&c.recovery, &c.intentID, &c.version, &c.reference, &c.carrier, &c.account)
+	return c, err
+}
+
+// plan gives newly enrolled intents their checks: of the next versions, of the missing earlier ones, and
+// of the earlier labels, which a lost order may have voided.
+func (p Planner) plan(ctx context.Context, tx pgx.Tx) (int, error) {
+	rows, _ := tx.Query(ctx, `
+		WITH planned AS (
+			UPDATE recovery_intents SET stage = 'planned'
+			WHERE intent_id = ANY (ARRAY(SELECT intent_id FROM recovery_intents WHERE stage = 'new' LIMIT $1 FOR UPDATE SKIP LOCKED))
+			RETURNING intent_id, recovery_id
+		)
+		SELECT `+query.ParcelColumns+`, i.intent_id, planned.recovery_id, i.finished_at IS NULL,
+			ARRAY(SELECT o.label_version FROM label_intents AS o WHERE `+query.SameParcel("o", "i")+`)
+		FROM planned JOIN label_intents AS i USING (intent_id)`, planBatch)
+	var ids []uuid.UUID
+	var checks []check
+	var e enrolled
+	if _, err := pgx.ForEachRow(rows, append(query.ParcelTargets(&e.parcel), &e.intentID, &e.recovery, &e.unfinished, &e.known), func() error {
+		ids, checks = append(ids, e.intentID), append(checks, e.checks(p.Accounts)...)
+		return nil
+	}); err != nil || len(ids) == 0 {
+		return 0, err
+	}
+	rows, _ = tx.Query(ctx, `
+		SELECT r.recovery_id, l.intent_id, l.label_version, l.reference, l.carrier, l.account
+		FROM recovery_intents AS ri
+		JOIN recoveries AS r USING (recovery_id)
+		JOIN label_intents AS i USING (intent_id)
+		JOIN labels AS l ON `+query.SameParcel("l", "i")+` AND l.label_version < i.label_version
+		WHERE ri.intent_id = ANY ($1) AND l.void_state = 'none' AND l.bought_at < r.began_at`, ids)
+	checks, err := pgx.AppendRows(checks, rows, scanLabelCheck)
+	if err != nil {
+		return 0, err
+	}
+	return len(ids), p.insert(ctx, tx, checks)
+}
+
+// enrolled is an intent whose checks are being planned.
+type enrolled struct {
+	intentID   uuid.UUID
+	recovery   int64
+	parcel     query.Parcel
+	unfinished bool
+
+	// known lists the versions of the parcel that have an intent.
+	known []int32
+}
+
+// checks returns the lookups of the parcel's unknown versions. Any account may have sold them.
+func (e enrolled) checks(accounts []Account) (checks []check) {
+	own := int64(e.parcel.LabelVersion)
+	last := own - 1
+	if e.unfinished && int64(slices.Max(e.known)) == own {
+		last = min(own+versionsAhead, math.MaxInt32)
+	}
+	for version := max(1, own-versionsBehind); version <= last; version++ {
+		other := e.parcel
+		if other.LabelVersion = int32(version); slices.Contains(e.known, other.LabelVersion) { //nolint:gosec // G115: bounded above.
+			continue
+		}
+		for _, a := range accounts {
+			if a.Lookup || version < own {
+				checks = append(checks, check{e.recovery, e.intentID, other.LabelVersion, query.Reference(other), a.Name, a.Number, version > own})
+			}
+		}
+	}
+	return checks
+}
+
+// insert stores checks. Each is due once every lost call can be found. At an account without lookups,
+// its result is unknown from the start.
+func (p Planner) insert(ctx context.Context, tx pgx.Tx, checks []check) error {
+	if len(checks) == 0 {
+		return nil
+	}
+	account := func(c *check) (a Account) {
+		if i := slices.IndexFunc(p.Accounts, func(a Account) bool { return a.Name == c.carrier }); i >= 0 {
+			a = p.Accounts[i]
+		}
+		return a
+	}
+	_, err := tx.Exec(ctx, `
+		INSERT INTO recovery_checks (check_id, recovery_id, intent_id, label_version, reference, carrier, account, due_at, expires_at, result)
+		SELECT t.check_id, t.recovery_id, t.intent_id, t.version, t.reference, t.carrier, t.account, due.at,
+			due.at + CASE WHEN t.later THEN $11::interval ELSE $12::interval END, CASE WHEN NOT t.lookup THEN 'unknown' END
+		FROM unnest($1::uuid[], $2::bigint[], $3::uuid[], $4::integer[], $5::text[], $6::text[], $7::text[], $8::boolean[], $9::boolean[], $10::interval[])
+			AS t (check_id, recovery_id, intent_id, version, reference, carrier, account, later, lookup, settles)
+		JOIN recoveries AS r USING (recovery_id)
+		CROSS JOIN LATERAL (SELECT greatest(now(), r.began_at + t.settles) AS at) AS due
+		ORDER BY t.intent_id, t.version, t.carrier -- One order for all planners.
+		ON CONFLICT DO NOTHING`,
+		txn.Column(checks, func(*check) uuid.UUID { return uuid.Must(uuid.NewV7()) }),
+		txn.Column(checks, func(c *check) int64 { return c.recovery }),
+		txn.Column(checks, func(c *check) uuid.UUID { return c.intentID }),
+		txn.Column(checks, func(c *check) int32 { return c.version }),
+		txn.Column(checks, func(c *check) string { return c.reference }),
+		txn.Column(checks, func(c *check) string { return c.carrier }),
+		txn.Column(checks, func(c *check) string { return c.account }),
+		txn.Column(checks, func(c *check) bool { return c.later }),
+		txn.Column(checks, func(c *check) bool { return account(c).Lookup }),
+		txn.Column(checks, func(c *check) time.Duration { return account(c).Settles }),
+		orderPatience, otherPatience)
+	return err
+}
+
+// enqueue gives each check that is due a job.
+func (p Planner) enqueue(ctx context.Context, tx pgx.Tx) (int, error) {
+	due, err := jobs.Orphans(ctx, tx, jobs.Checks, 4*planBatch, func(id uuid.UUID, carrier string) jobs.CheckLabel {
+		return jobs.CheckLabel{CheckID: id, Carrier: carrier}
+	})
+	if err != nil {
+		return 0, err
+	}
+	return 0, jobs.Insert(ctx, tx, p.River, due)
+}

@@ -1,0 +1,109 @@
+// Package recovery makes a restored database agree with the carriers, parcel by parcel. It owns the
+// tables recoveries, recovery_intents and recovery_checks.
+//
+// The purchase path assumes a lost call for each intent that a recovery concerns, and resolves it like
+// any open call. That finds the intent's own label. It cannot tell an order that is new from one that
+// ended without a label and was replaced, so this package adds what the parcel's other versions say:
+//
+//   - An intent buys nothing if a later version has been ordered or is found at a carrier.
+//   - A version does not buy while an earlier one is unfinished.
+//   - A label that was bought although a later version existed is voided when that version is recovered.
+//   - A void that was lost is taken over from the carrier.
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"waybill/carrier"
+	"waybill/internal/lineage"
+	"waybill/outbox/internal/txn"
+)
+
+// LostAttempts is more than an intent's attempts can have grown since the backup. Adding it refuses a
+// settlement from before the restore, which says nothing about the lost calls.
+const LostAttempts = 1000
+
+// The refusals of Begin and End.
+var (
+	ErrNone = errors.New("no recovery is open")
+	ErrOpen = errors.New("a recovery since this very moment is open already, and nothing was changed: " +
+		"if the database was restored once more, say up to which moment this backup goes")
+)
+
+// Restore describes the restore of a backup.
+type Restore struct {
+	LostSince   time.Time
+	Actor, Why  string
+	CheckLabels int
+}
+
+// Begin opens a recovery and accepts the database's lineage. A recovery that the backup holds open
+// stays in force until both end.
+func Begin(ctx context.Context, db *pgxpool.Pool, r Restore) error {
+	if r.Actor == "" || r.Why == "" || r.LostSince.IsZero() {
+		return errors.New("a recovery needs since when things are lost, who says so, and why")
+	}
+	actor, why := carrier.Sanitise(r.Actor), carrier.Sanitise(r.Why)
+	err := pgx.BeginFunc(ctx, db, func(tx pgx.Tx) error {
+		if _, err := tx.Exec(ctx, `
+			UPDATE recoveries SET ended_at = 'infinity', ended_by = $2, ended_why = 'restored again: ' || $3::text
+			WHERE ended_at IS NULL AND lost_since <> $1`, r.LostSince, actor, why); err != nil {
+			return err
+		}
+		tag, err := tx.Exec(ctx, `
+			INSERT INTO recoveries (lost_since, began_by, began_why, check_labels, by_parcel, last_heartbeat)
+			VALUES ($1, $2, $3, $4, true, (SELECT seen_at FROM database_lineage))
+			ON CONFLICT DO NOTHING`, r.LostSince, actor, why, r.CheckLabels)
+		switch {
+		case err != nil:
+			return err
+		case tag.RowsAffected() == 0:
+			return ErrOpen
+		}
+		if _, err := tx.Exec(ctx, lineage.Acknowledge); err != nil {
+			return err
+		}
+		// Intents in manual review are never claimed, so no claim can outdate their settlements.
+		_, err = tx.Exec(ctx, `UPDATE label_intents SET attempts = attempts + $1 WHERE settled_by = 'person'`, LostAttempts)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("beginning a recovery: %w", err)
+	}
+	return nil
+}
+
+// End closes the open recoveries and returns the number of intents in manual review.
+func End(ctx context.Context, db *pgxpool.Pool, actor, why string) (waiting int, err error) {
+	if actor == "" || why == "" {
+		return 0, errors.New("ending a recovery needs who decides, and why")
+	}
+	err = db.QueryRow(ctx, `
+		UPDATE recoveries
+		SET ended_at = clock_timestamp(), ended_by = coalesce(ended_by, $1), ended_why = coalesce(ended_why, $2)
+		WHERE ended_at IS NULL OR ended_at = 'infinity' -- those whose place it has taken
+		RETURNING (SELECT count(*) FROM label_intents WHERE state = 'in_doubt' AND settled_by = 'person')`,
+		carrier.Sanitise(actor), carrier.Sanitise(why)).Scan(&waiting)
+	switch {
+	case errors.Is(err, pgx.ErrNoRows):
+		return 0, ErrNone
+	case err != nil:
+		return 0, fmt.Errorf("ending the recovery: %w", err)
+	default:
+		return waiting, nil
+	}
+}
+
+// Open reports whether a recovery is open.
+func Open(ctx context.Context, db *pgxpool.Pool) (open bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	err = db.QueryRow(ctx, `SELECT `+OpenSQL).Scan(&open)
+	return open, txn.ReadError("recovery", err)
+}

@@ -1,0 +1,135 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"waybill/outbox/internal/query"
+)
+
+// Status describes the latest recovery.
+type Status struct {
+	LostSince, BeganAt time.Time
+	BeganBy            string
+
+	// EndedAt is nil while the recovery is open.
+	EndedAt *time.Time
+
+	// Recovered counts the orders whose label was found, Repeated those that were sent again under their
+	// carrier key, Bought those with a new label, and Unlabelled those that ended without one.
+	Recovered, Repeated, Bought, Unlabelled int
+
+	// Unfinished counts the orders that workers are resolving, and InReview those that need an operator.
+	Unfinished, InReview int
+
+	// Checks counts the lookups of other versions and of the backup's labels that are still to be made.
+	Checks int
+
+	// Problems lists up to MaxProblems parcels that need attention, and MoreProblems counts the rest.
+	Problems     []Problem
+	MoreProblems int
+}
+
+// MaxProblems bounds [Status.Problems].
+const MaxProblems = 100
+
+// ProblemKind says why a parcel needs attention.
+type ProblemKind string
+
+// The kinds of problem.
+const (
+	// Unclaimed is a live label at a carrier whose order has not been repeated.
+	Unclaimed ProblemKind = "unclaimed_label"
+
+	// Unchecked is a missing earlier version that an account could not be asked about.
+	Unchecked ProblemKind = "unchecked_version"
+
+	// Duplicate is a live label that has a live later version, where one of them may be new.
+	Duplicate ProblemKind = "two_live_labels"
+)
+
+// Problem is one version of a parcel. TrackingNo is empty for Unchecked.
+type Problem struct {
+	Kind                ProblemKind
+	Parcel              query.Parcel
+	Carrier, TrackingNo string
+}
+
+// Settled reports whether nothing is known to remain. Only the carriers' invoices can show an order that
+// has not been repeated at all.
+func (s Status) Settled() bool { return s.Unfinished+s.InReview+s.Checks+len(s.Problems) == 0 }
+
+// ReadStatus returns ErrNone if there has never been a recovery.
+func ReadStatus(ctx context.Context, db *pgxpool.Pool) (s Status, err error) {
+	var id int64
+	err = db.QueryRow(ctx, `
+		SELECT r.recovery_id, `+sinceSQL+`, r.began_at, r.began_by, r.ended_at, ended.*, unfinished.*,
+			(SELECT count(*) FROM recovery_checks WHERE result IS NULL)
+		FROM (SELECT * FROM recoveries ORDER BY recovery_id DESC LIMIT 1) AS r,
+		LATERAL (
+			SELECT
+				count(*) FILTER (WHERE i.state = 'purchased' AND i.calls - i.unbegun = ri.calls),
+				count(*) FILTER (WHERE i.state = 'purchased' AND i.calls - i.unbegun > ri.calls AND ri.by_key),
+				count(*) FILTER (WHERE i.state = 'purchased' AND i.calls - i.unbegun > ri.calls AND NOT ri.by_key),
+				count(*) FILTER (WHERE i.state IN ('rejected', 'failed'))
+			FROM recovery_intents AS ri JOIN label_intents AS i USING (intent_id)
+			WHERE ri.recovery_id = r.recovery_id
+		) AS ended,
+		LATERAL (
+			SELECT count(*) FILTER (WHERE i.settled_by IS DISTINCT FROM 'person'), count(*) FILTER (WHERE i.settled_by = 'person')
+			FROM idempotency_keys AS k JOIN label_intents AS i USING (caller_id, idem_key)
+			WHERE k.expires_at IS NULL AND (i.created_at < coalesce(r.ended_at, 'infinity') OR i.recovery_id = r.recovery_id)
+		) AS unfinished`).Scan(&id, &s.LostSince, &s.BeganAt, &s.BeganBy, &s.EndedAt,
+		&s.Recovered, &s.Repeated, &s.Bought, &s.Unlabelled, &s.Unfinished, &s.InReview, &s.Checks)
+	if errors.Is(err, pgx.ErrNoRows) {
+		return s, ErrNone
+	}
+	if err == nil {
+		err = s.readProblems(ctx, db, id)
+	}
+	if err != nil {
+		return s, fmt.Errorf("reading the recovery's status: %w", err)
+	}
+	return s, nil
+}
+
+func (s *Status) readProblems(ctx context.Context, db *pgxpool.Pool, id int64) error {
+	rows, _ := db.Query(ctx, `
+		WITH problems AS (
+			(
+				SELECT DISTINCT ON (c.reference)
+					CASE c.result WHEN 'live' THEN $3 ELSE $4 END AS kind, c.intent_id, c.label_version, c.carrier, c.tracking_no
+				FROM recovery_checks AS c JOIN label_intents AS i USING (intent_id)
+				WHERE (c.result = 'live' OR c.result = 'unknown' AND c.label_version < i.label_version AND c.recovery_id = $1)
+					AND NOT EXISTS (SELECT FROM label_intents AS own WHERE own.reference = c.reference)
+					AND (c.result = 'live' OR NOT EXISTS (SELECT FROM recovery_checks AS o WHERE o.reference = c.reference AND o.result = 'voided'))
+				ORDER BY c.reference, c.result, c.carrier
+			)
+			UNION ALL
+			SELECT $5, l.intent_id, l.label_version, l.carrier, l.tracking_no
+			FROM recovery_intents AS ri
+			JOIN label_intents AS i USING (intent_id)
+			JOIN labels AS l ON l.label_id = i.label_id
+			WHERE ri.recovery_id = $1 AND ri.by_key AND l.void_state = 'none' AND EXISTS (
+				SELECT FROM labels AS later
+				WHERE `+query.SameParcel("later", "l")+` AND later.label_version > l.label_version AND later.void_state = 'none'
+			)
+		)
+		SELECT `+query.ParcelColumns+`, p.label_version, p.kind, p.carrier, p.tracking_no, count(*) OVER ()
+		FROM problems AS p JOIN label_intents AS i USING (intent_id)
+		ORDER BY i.created_at, i.intent_id, p.label_version
+		LIMIT $2`, id, MaxProblems, string(Unclaimed), string(Unchecked), string(Duplicate))
+	var p Problem
+	var total int
+	_, err := pgx.ForEachRow(rows, append(query.ParcelTargets(&p.Parcel), &p.Parcel.LabelVersion, &p.Kind, &p.Carrier, &p.TrackingNo, &total), func() error {
+		s.Problems = append(s.Problems, p)
+		return nil
+	})
+	s.MoreProblems = total - len(s.Problems)
+	return err
+}
