@@ -1,5 +1,76 @@
 -- The tables as the migrations make them, for reading only: made by `make db/schema`.
 
+CREATE TABLE public.label_intents (
+    intent_id uuid NOT NULL,
+    caller_id text NOT NULL COLLATE pg_catalog."C",
+    idem_key text NOT NULL COLLATE pg_catalog."C",
+    request_hash bytea NOT NULL,
+    request_id text NOT NULL,
+    order_id bigint,
+    parcel_no integer NOT NULL,
+    label_version integer NOT NULL,
+    carrier text NOT NULL,
+    reference text NOT NULL,
+    request json NOT NULL,
+    state text DEFAULT 'pending'::text NOT NULL,
+    settled_by text,
+    attempts integer DEFAULT 0 NOT NULL,
+    calls integer DEFAULT 0 NOT NULL,
+    open_calls integer DEFAULT 0 NOT NULL,
+    refusals integer DEFAULT 0 NOT NULL,
+    deferrals integer DEFAULT 0 NOT NULL,
+    empty_lookups integer DEFAULT 0 NOT NULL,
+    failed_lookups integer DEFAULT 0 NOT NULL,
+    not_before timestamp with time zone,
+    first_called_at timestamp with time zone,
+    call_token uuid,
+    called_account text,
+    called_with_key boolean,
+    last_call_until timestamp with time zone,
+    last_lookup_at timestamp with time zone,
+    label_id uuid,
+    carrier_code text,
+    carrier_message text,
+    created_at timestamp with time zone DEFAULT now() NOT NULL,
+    finished_at timestamp with time zone,
+    recovery_id bigint,
+    unbegun integer DEFAULT 0 NOT NULL,
+    remote_id text,
+    key_generation integer DEFAULT 1 NOT NULL,
+    void_previous boolean DEFAULT false NOT NULL,
+    request_format smallint DEFAULT 1 NOT NULL,
+    shop text DEFAULT ''::text NOT NULL,
+    order_text text COLLATE pg_catalog."C",
+    order_quoted boolean DEFAULT false NOT NULL,
+    end_reason text,
+    cancelled_by text,
+    buy_by timestamp with time zone,
+    normalized text DEFAULT ''::text NOT NULL,
+    trace_parent text,
+    written_off integer DEFAULT 0 NOT NULL,
+    unreadable boolean DEFAULT false NOT NULL,
+    streak_response text DEFAULT ''::text NOT NULL,
+    streak_count integer DEFAULT 0 NOT NULL,
+    choices json,
+    erased_at timestamp with time zone,
+    priority smallint DEFAULT 2 NOT NULL,
+    default_ship_date boolean DEFAULT false NOT NULL,
+    CONSTRAINT label_intents_called CHECK (((calls = 0) = (first_called_at IS NULL))),
+    CONSTRAINT label_intents_doubt CHECK (((state = 'in_doubt'::text) = (settled_by IS NOT NULL))),
+    CONSTRAINT label_intents_finished CHECK (((state = ANY (ARRAY['purchased'::text, 'rejected'::text, 'failed'::text])) = (finished_at IS NOT NULL))),
+    CONSTRAINT label_intents_key_generation_check CHECK ((key_generation > 0)),
+    CONSTRAINT label_intents_label_version_check CHECK ((label_version > 0)),
+    CONSTRAINT label_intents_not_bought CHECK (((state <> ALL (ARRAY['rejected'::text, 'failed'::text])) OR (open_calls = 0))),
+    CONSTRAINT label_intents_open_calls CHECK (((open_calls >= 0) AND (open_calls <= calls))),
+    CONSTRAINT label_intents_order_id_check CHECK ((order_id > 0)),
+    CONSTRAINT label_intents_parcel_no_check CHECK ((parcel_no > 0)),
+    CONSTRAINT label_intents_purchased CHECK (((state = 'purchased'::text) = (label_id IS NOT NULL))),
+    CONSTRAINT label_intents_request_hash_check CHECK ((length(request_hash) = 32)),
+    CONSTRAINT label_intents_settled_by_check CHECK ((settled_by = ANY (ARRAY['lookup'::text, 'person'::text]))),
+    CONSTRAINT label_intents_state_check CHECK ((state = ANY (ARRAY['pending'::text, 'purchased'::text, 'rejected'::text, 'failed'::text, 'in_doubt'::text])))
+)
+WITH (fillfactor='50');
+
 CREATE TABLE public.api_keys (
     key_id text NOT NULL,
     caller_id text NOT NULL,
@@ -404,76 +475,6 @@ CREATE TABLE public.label_forms (
     CONSTRAINT label_documents_place CHECK (((content IS NULL) <> (object_key IS NULL)))
 );
 ALTER TABLE ONLY public.label_forms ALTER COLUMN content SET STORAGE EXTERNAL;
-
-CREATE TABLE public.label_intents (
-    intent_id uuid NOT NULL,
-    caller_id text NOT NULL COLLATE pg_catalog."C",
-    idem_key text NOT NULL COLLATE pg_catalog."C",
-    request_hash bytea NOT NULL,
-    request_id text NOT NULL,
-    order_id bigint,
-    parcel_no integer NOT NULL,
-    label_version integer NOT NULL,
-    carrier text NOT NULL,
-    reference text NOT NULL,
-    request json NOT NULL,
-    state text DEFAULT 'pending'::text NOT NULL,
-    settled_by text,
-    attempts integer DEFAULT 0 NOT NULL,
-    calls integer DEFAULT 0 NOT NULL,
-    open_calls integer DEFAULT 0 NOT NULL,
-    refusals integer DEFAULT 0 NOT NULL,
-    deferrals integer DEFAULT 0 NOT NULL,
-    empty_lookups integer DEFAULT 0 NOT NULL,
-    failed_lookups integer DEFAULT 0 NOT NULL,
-    not_before timestamp with time zone,
-    first_called_at timestamp with time zone,
-    call_token uuid,
-    called_account text,
-    called_with_key boolean,
-    last_call_until timestamp with time zone,
-    last_lookup_at timestamp with time zone,
-    label_id uuid,
-    carrier_code text,
-    carrier_message text,
-    created_at timestamp with time zone DEFAULT now() NOT NULL,
-    finished_at timestamp with time zone,
-    recovery_id bigint,
-    unbegun integer DEFAULT 0 NOT NULL,
-    remote_id text,
-    key_generation integer DEFAULT 1 NOT NULL,
-    void_previous boolean DEFAULT false NOT NULL,
-    request_format smallint DEFAULT 1 NOT NULL,
-    shop text DEFAULT ''::text NOT NULL,
-    order_text text COLLATE pg_catalog."C",
-    order_quoted boolean DEFAULT false NOT NULL,
-    end_reason text,
-    cancelled_by text,
-    buy_by timestamp with time zone,
-    normalized text DEFAULT ''::text NOT NULL,
-    trace_parent text,
-    written_off integer DEFAULT 0 NOT NULL,
-    unreadable boolean DEFAULT false NOT NULL,
-    streak_response text DEFAULT ''::text NOT NULL,
-    streak_count integer DEFAULT 0 NOT NULL,
-    choices json,
-    erased_at timestamp with time zone,
-    priority smallint DEFAULT 2 NOT NULL,
-    CONSTRAINT label_intents_called CHECK (((calls = 0) = (first_called_at IS NULL))),
-    CONSTRAINT label_intents_doubt CHECK (((state = 'in_doubt'::text) = (settled_by IS NOT NULL))),
-    CONSTRAINT label_intents_finished CHECK (((state = ANY (ARRAY['purchased'::text, 'rejected'::text, 'failed'::text])) = (finished_at IS NOT NULL))),
-    CONSTRAINT label_intents_key_generation_check CHECK ((key_generation > 0)),
-    CONSTRAINT label_intents_label_version_check CHECK ((label_version > 0)),
-    CONSTRAINT label_intents_not_bought CHECK (((state <> ALL (ARRAY['rejected'::text, 'failed'::text])) OR (open_calls = 0))),
-    CONSTRAINT label_intents_open_calls CHECK (((open_calls >= 0) AND (open_calls <= calls))),
-    CONSTRAINT label_intents_order_id_check CHECK ((order_id > 0)),
-    CONSTRAINT label_intents_parcel_no_check CHECK ((parcel_no > 0)),
-    CONSTRAINT label_intents_purchased CHECK (((state = 'purchased'::text) = (label_id IS NOT NULL))),
-    CONSTRAINT label_intents_request_hash_check CHECK ((length(request_hash) = 32)),
-    CONSTRAINT label_intents_settled_by_check CHECK ((settled_by = ANY (ARRAY['lookup'::text, 'person'::text]))),
-    CONSTRAINT label_intents_state_check CHECK ((state = ANY (ARRAY['pending'::text, 'purchased'::text, 'rejected'::text, 'failed'::text, 'in_doubt'::text])))
-)
-WITH (fillfactor='50');
 
 CREATE TABLE public.labels (
     label_id uuid NOT NULL,
@@ -1044,9 +1045,15 @@ CREATE INDEX webhook_deliveries_given_up ON public.webhook_deliveries USING btre
 
 CREATE UNIQUE INDEX webhook_endpoints_active ON public.webhook_endpoints USING btree (caller_id, url) WHERE (disabled_at IS NULL);
 
+CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 35))) EXECUTE FUNCTION public.gate_worker();
+
 CREATE TRIGGER invoices_take_their_lines AFTER DELETE ON public.invoices REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION public.delete_lines_of_invoices();
 
+CREATE CONSTRAINT TRIGGER label_intents_cancelled_purchase AFTER UPDATE OF finished_at ON public.label_intents DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN (((new.state = 'purchased'::text) AND (old.state <> 'purchased'::text) AND (new.cancelled_by IS NOT NULL))) EXECUTE FUNCTION public.void_cancelled_purchase();
+
 CREATE TRIGGER label_intents_end_reason AFTER UPDATE OF finished_at ON public.label_intents FOR EACH ROW WHEN (((new.state = ANY (ARRAY['rejected'::text, 'failed'::text])) AND (new.end_reason IS NULL))) EXECUTE FUNCTION public.default_end_reason();
+
+CREATE TRIGGER labels_forms_due AFTER UPDATE OF document_state ON public.labels FOR EACH ROW WHEN ((new.forms_due AND (old.document_state = 'due'::text) AND (new.document_state = 'stored'::text))) EXECUTE FUNCTION public.refuse_missing_forms();
 
 ALTER TABLE ONLY public.api_keys
     ADD CONSTRAINT api_keys_caller_id_fkey FOREIGN KEY (caller_id) REFERENCES public.callers(caller_id);

@@ -193,13 +193,14 @@ func insertIntents(ctx context.Context, tx pgx.Tx, items []acceptItem) (map[uuid
 	const columns = `
 			intent_id, caller_id, idem_key, request_hash, request_id, order_id, shop, order_text, order_quoted,
 			parcel_no, label_version, carrier, reference, request, void_previous, normalized, buy_by, choices,
-			trace_parent, priority`
+			trace_parent, priority, default_ship_date`
 	rows, err := tx.Query(ctx, `
 		INSERT INTO label_intents (`+columns+`, request_format)
-		SELECT *, $21::smallint FROM unnest(
+		SELECT *, $22::smallint FROM unnest(
 			$1::uuid[], $2::text[], $3::text[], $4::bytea[], $5::text[], $6::bigint[], $7::text[], $8::text[],
 			$9::boolean[], $10::integer[], $11::integer[], $12::text[], $13::text[], $14::json[],
-			$15::boolean[], $16::text[], $17::timestamptz[], $18::text[]::json[], $19::text[], $20::smallint[]
+			$15::boolean[], $16::text[], $17::timestamptz[], $18::text[]::json[], $19::text[], $20::smallint[],
+			$21::boolean[]
 		) AS t (`+columns+`)
 		ORDER BY reference COLLATE "C"
 		-- The parcel is taken by another key, or the key had an intent before it was purged.
@@ -225,6 +226,7 @@ func insertIntents(ctx context.Context, tx pgx.Tx, items []acceptItem) (map[uuid
 		txn.Column(items, func(it *acceptItem) *string { return nonZero(it.choices) }),
 		txn.Column(items, func(it *acceptItem) *string { return nonZero(it.traceParent) }),
 		txn.Column(items, func(it *acceptItem) int16 { return int16(classOf(it.Priority)) }),
+		txn.Column(items, func(it *acceptItem) bool { return it.DefaultShipDate }),
 		int16(carrier.CurrentRequestFormat))
 	if err != nil {
 		return nil, fmt.Errorf("inserting %d intents: %w", len(items), err)

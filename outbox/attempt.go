@@ -3,9 +3,6 @@ package outbox
 import (
 	"cmp"
 	"context"
-	"encoding/json/v2"
-	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"time"
@@ -40,15 +37,7 @@ type attempt struct {
 }
 
 func (a *attempt) run(ctx context.Context) error {
-	var ship carrier.Shipment
-	if err := json.Unmarshal(a.order.request, &ship); err != nil {
-		err = fmt.Errorf("decoding the request of label intent %s: %w", a.lease.intentID, err)
-		a.logger.Error("request cannot be read; another build may", zap.Error(err))
-		if a.plan.Step != machine.CallStep {
-			return err
-		}
-		return errors.Join(err, a.deliver(ctx, machine.ConcludeNotBegun()))
-	}
+	ship := a.order.shipment
 	a.order.billedOnUse = ship.BilledOnUse()
 	concl, err := a.step(ctx, ship)
 	if err != nil {

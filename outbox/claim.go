@@ -10,11 +10,13 @@ import (
 	"github.com/cenkalti/backoff/v4"
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+	"go.uber.org/zap"
 
 	"waybill/carrier"
 	"waybill/internal/platform/fault"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
 
@@ -87,6 +89,7 @@ type order struct {
 	reference   string
 	requestID   string
 	request     []byte
+	shipment    carrier.Shipment // decoded from request by a claim
 	createdAt   time.Time
 	generation  int    // of the carrier key
 	remoteID    string // of what a two-step carrier made
@@ -206,6 +209,14 @@ func (o *Outbox) decide(it claimItem, row claimRow, takeover bool, j *journal) c
 		c.status = notCovered
 		return c
 	}
+	if _, withdrawn := machine.ConcludeIdle(c.before); !withdrawn || row.loss.unmet() {
+		if err := c.order.understand(); err != nil {
+			o.cfg.Logger.Error("the order cannot be read; it waits for a newer worker", zap.Stringer("intent_id", it.intentID), zap.Error(err))
+			j.refused.add(c.lease)
+			c.status, c.wait = tooEarly, refusedWait
+			return c
+		}
+	}
 	c.before.Held, c.before.CanVoid = it.held, it.caps.Void
 	if row.callToken == it.token {
 		// An earlier try of this transaction had committed: the call is on record already.
@@ -310,6 +321,7 @@ func (o *Outbox) takeLeases(
 	taken := make(map[uuid.UUID]bool, len(items))
 	rows := make(map[uuid.UUID]claimRow, len(items))
 	batch := &pgx.Batch{}
+	batch.Queue(declareSchema)
 	batch.Queue(`
 		UPDATE idempotency_keys AS k
 		SET lease_token = t.lease_token,
@@ -346,7 +358,7 @@ func (o *Outbox) takeLeases(
 				-- have waited out that call. A new call needs another token.
 				AND t.call_token IS DISTINCT FROM t.lease_token
 			)
-		RETURNING t.intent_id, t.was IS NOT NULL AND t.was <> t.lease_token`,
+		RETURNING t.intent_id, t.was IS NOT NULL AND t.was NOT IN (t.lease_token, `+query.RefusedToken+`)`,
 		ids, tokens, o.leases.JSON(), o.cfg.Lease.Seconds(), maxStretch,
 		txn.Column(items, func(it *claimItem) float64 { return it.pass.account.slotWaits().Seconds() }),
 	).Query(func(r pgx.Rows) error {

@@ -40,6 +40,9 @@ type Submission struct {
 
 	// Priority is the order's place among those that wait for its account.
 	Priority Priority
+
+	// DefaultShipDate is true if Shipment.ShipDate was filled in, and not given by the caller.
+	DefaultShipDate bool
 }
 
 // carrierKey is the key sent downstream. It names the caller: keys are scoped per caller, so two

@@ -40,6 +40,9 @@ type journal struct {
 	// Leases given back at once: there was nothing to do.
 	released releases
 
+	// Leases on orders that this worker does not understand.
+	refused releases
+
 	// Calls that may have been made before a restore.
 	lost []lostCall
 
@@ -220,6 +223,7 @@ func (j *journal) write(ctx context.Context, tx pgx.Tx, client *river.Client[pgx
 	}
 	j.searches.Queue(batch)
 	j.released.queue(batch)
+	queueRefused(batch, j.refused)
 	j.evidence.queue(batch)
 	if batch.Len() == 0 {
 		return nil

@@ -83,7 +83,7 @@ func (c completer) completeDecision(ctx context.Context, tx pgx.Tx, d settle.Dec
 		label.Document.Format = cmp.Or(label.Document.Format, ship.Format)
 		it.conclusion.Label, it.order.billedOnUse = &label, ship.BilledOnUse()
 	}
-	held, err := c.fence(ctx, tx, []completeItem{it}, `k.lease_token IS NULL`)
+	held, err := c.fence(ctx, tx, []completeItem{it}, unleased)
 	if err != nil || len(held) == 0 {
 		return cmp.Or(err, ErrNotSettleable)
 	}

@@ -77,6 +77,8 @@ func (s *Service) prepare(r Request, lapsed bool) (_ outbox.Submission, fingerpr
 		BuyBy:        buyBy,
 		Fallbacks:    fallbacks,
 		Priority:     priority,
+
+		DefaultShipDate: wire.ShipDate == "",
 	}, fingerprint, nil
 }
 

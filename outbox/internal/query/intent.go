@@ -80,7 +80,7 @@ const Settleable = `(i.settled_by IS NOT DISTINCT FROM 'person' OR ` + nextSearc
 
 const lastEntry = ` FROM carrier_calls AS c WHERE c.intent_id = i.intent_id AND c.kind <> 'void' ORDER BY c.call_id + 0 DESC LIMIT 1`
 
-const intentColumns = ParcelColumns + `,
+var intentColumns = ParcelColumns + `,
 	i.intent_id, i.caller_id, i.carrier, i.reference, i.state, coalesce(i.settled_by, ''), i.attempts, i.calls,
 	coalesce(i.label_id, '00000000-0000-0000-0000-000000000000'),
 	coalesce(i.carrier_code, ''), coalesce(i.carrier_message, ''), i.created_at, i.finished_at,
@@ -91,16 +91,17 @@ const intentColumns = ParcelColumns + `,
 	coalesce((SELECT c.reason` + lastEntry + `), ''), coalesce((SELECT c.carrier_code` + lastEntry + `), ''),
 	` + HoldColumn + `,
 	i.cancelled_by IS NOT NULL, i.buy_by, i.normalized, i.erased_at IS NOT NULL, ` + Settleable + `, ` + nextSearch + `,
-	` + waitColumns
+	` + waitColumns + `, ` + blockedColumn
 
 func scanIntent(row pgx.CollectableRow) (Intent, error) {
 	var i Intent
 	var parked []string
+	var blocked string
 	err := row.Scan(append(ParcelTargets(&i.Parcel),
 		&i.ID, &i.CallerID, &i.Carrier, &i.Reference, &i.State, &i.SettledBy, &i.Attempts, &i.Calls, &i.LabelID,
 		&i.CarrierCode, &i.CarrierMessage, &i.CreatedAt, &i.FinishedAt,
 		&i.End, &i.DiscardedLabelID, &i.LastReason, &i.LastCode, &i.Hold,
-		&i.CancelRequested, &i.BuyBy, &i.Normalized, &i.Erased, &i.Settleable, &i.NextSearch, &i.Priority, &parked)...)
-	i.setWaiting(parked)
+		&i.CancelRequested, &i.BuyBy, &i.Normalized, &i.Erased, &i.Settleable, &i.NextSearch, &i.Priority, &parked, &blocked)...)
+	i.setWaiting(parked, blocked)
 	return i, err
 }

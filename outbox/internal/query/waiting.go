@@ -21,10 +21,10 @@ const (
 
 // Waiting says why an unfinished intent is not being worked on.
 type Waiting struct {
-	// Reason is empty unless the intent waits for a carrier account.
+	// Reason is empty unless the intent waits for a carrier account, a newer worker or an earlier version.
 	Reason string
 
-	// Carrier is that account. While an order collects quotes, it may differ from the order's carrier.
+	// Carrier is the account. While an order collects quotes, it may differ from the order's carrier.
 	Carrier string
 
 	// Ahead is the number of waiting requests that go first, and Estimate the expected time until the
@@ -48,13 +48,28 @@ const waitColumns = `(ARRAY['high', 'normal', 'low'])[i.priority], CASE WHEN i.f
 	LIMIT 1
 ) END`
 
-// setWaiting interprets the array of waitColumns. An order that is not parked may still be held, while it
-// waits out the response that caused the hold.
-func (i *Intent) setWaiting(parked []string) {
-	if parked != nil {
-		i.Waiting = Waiting{Carrier: parked[0], Reason: parked[1]}
-	} else if i.State == machine.Pending && i.Hold != "" {
+// RefusedToken is the lease token, in SQL, of an order that the last worker did not understand.
+const RefusedToken = `'ffffffff-ffff-ffff-ffff-ffffffffffff'::uuid`
+
+// blockedColumn selects why an intent i cannot be bought whatever its account allows, or "".
+var blockedColumn = `CASE
+	WHEN i.finished_at IS NOT NULL OR i.settled_by = 'person' THEN ''
+	WHEN (SELECT k.lease_token FROM idempotency_keys AS k WHERE k.caller_id = i.caller_id AND k.idem_key = i.idem_key) = ` + RefusedToken + `
+		THEN 'worker_outdated'
+	WHEN ` + EarlierUnfinished + ` THEN 'earlier_version'
+	ELSE ''
+END`
+
+// setWaiting interprets waitColumns and blockedColumn. An order that is not parked may still be held, while
+// it waits out the response that caused the hold.
+func (i *Intent) setWaiting(parked []string, blocked string) {
+	switch {
+	case i.State == machine.Pending && i.Hold != "" && (parked == nil || blocked != ""):
 		i.Waiting = Waiting{Carrier: i.Carrier, Reason: string(i.Hold)}
+	case blocked != "":
+		i.Waiting = Waiting{Carrier: i.Carrier, Reason: blocked}
+	case parked != nil:
+		i.Waiting = Waiting{Carrier: parked[0], Reason: parked[1]}
 	}
 }
 
@@ -66,7 +81,7 @@ const maxAhead = 20_000
 // intent's own. The estimate is optional: after an error it stays empty.
 func (r *Reader) estimateWait(ctx context.Context, i *Intent) {
 	switch policy.Reason(i.Waiting.Reason) {
-	case "", "lost_commits", policy.Paused, policy.OutOfFunds, policy.BadCredentials, policy.CarrierDown:
+	case "", "lost_commits", "worker_outdated", "earlier_version", policy.Paused, policy.OutOfFunds, policy.BadCredentials, policy.CarrierDown:
 		return
 	default:
 	}
