@@ -93,9 +93,10 @@ func closePool(ctx context.Context, pool *pgxpool.Pool) error {
 	return nil
 }
 
-// returned waits until all connections are given back.
+// returned waits until all connections are idle. The pool goes on opening one after its query is cancelled,
+// and restore would end that session and leave it in the pool for the next test.
 func returned(ctx context.Context, pool *pgxpool.Pool) error {
-	for pool.Stat().AcquiredConns() > 0 {
+	for stat := pool.Stat(); stat.AcquiredConns()+stat.ConstructingConns() > 0; stat = pool.Stat() {
 		if err := pause(ctx, time.Millisecond); err != nil {
 			return err
 		}
