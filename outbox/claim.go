@@ -281,7 +281,9 @@ func (o *Outbox) plan(c *claimed, it claimItem, row claimRow) {
 func (o *Outbox) preview(row claimRow, account carrier.Carrier, held bool) claimed {
 	c := claimed{before: row.progress, order: row.order}
 	c.before.Held, row.leaseEnd = held, row.progress.Now.Add(o.leases.Of(account.Name()))
-	o.plan(&c, o.claimItem(account, held), row)
+	it := o.claimItem(account, held)
+	it.checks = false // They begin with the claim, so a job must not wait for them before it.
+	o.plan(&c, it, row)
 	return c
 }
 

@@ -154,6 +154,13 @@ func (p Planner) plan(ctx context.Context, tx pgx.Tx) (int, error) {
 	}); err != nil || len(ids) == 0 {
 		return 0, err
 	}
+	// An earlier version that is parked can end now.
+	if _, err := tx.Exec(ctx, `
+		UPDATE dispatch_tickets AS t SET wake_at = now()
+		FROM label_intents AS i JOIN label_intents AS o ON `+query.SameParcel("o", "i")+` AND o.label_version < i.label_version
+		WHERE i.intent_id = ANY ($1) AND t.work_id = o.intent_id`, ids); err != nil {
+		return 0, err
+	}
 	rows, _ = tx.Query(ctx, `
 		SELECT r.recovery_id, l.intent_id, l.label_version, l.reference, l.carrier, l.account
 		FROM recovery_intents AS ri

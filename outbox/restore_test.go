@@ -1,0 +1,317 @@
+package outbox
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+)
+
+func TestRecoveryOfVersions(t *testing.T) {
+	t.Parallel()
+	first := submission()
+	v1, v2, v3 := version(first, 1, "sim"), replacing(version(first, 2, "b")), replacing(version(first, 3, "sim"))
+	for name, scenario := range map[string]func(*testing.T, *restoreRig){
+		"AFailedVersionIsNotBought": func(t *testing.T, r *restoreRig) {
+			r.backUp()
+			r.fail(v1)
+			r.order(v2)
+			r.restore()
+			require.Equal(t, EndSuperseded, r.order(v1).End)
+			require.Equal(t, []RecoveryProblem{{Kind: UnclaimedLabel, Parcel: v2.Parcel, Carrier: "b", TrackingNo: "T1"}}, r.status().Problems)
+			require.Equal(t, Purchased, r.order(v2).State)
+			r.requireLedger(1, "T1")
+			require.Contains(t, string(r.accept(v1).Body), `"reason":"superseded"`)
+			status := r.status()
+			require.True(t, status.Settled())
+			require.Equal(t, [3]int{1, 0, 1}, [3]int{status.Recovered, status.Bought, status.Unlabelled})
+		},
+		"OnlyTheLatestIsRepeated": func(t *testing.T, r *restoreRig) {
+			r.order(v1)
+			r.backUp()
+			r.order(v2)
+			r.order(v3)
+			r.restore()
+			require.Equal(t, Purchased, r.order(v3).State)
+			r.requireLedger(3, "T3")
+			require.True(t, r.status().Settled())
+		},
+		"AMissingVersionKeepsTheOneBeforeIt": func(t *testing.T, r *restoreRig) {
+			r.order(v1)
+			r.backUp()
+			r.order(version(first, 2, "b"))
+			r.order(v3)
+			r.restore()
+			r.order(v3)
+			r.requireLedger(3, "T1", "T3")
+		},
+		"ANewReprintVoidsAcrossAFailedVersion": func(t *testing.T, r *restoreRig) {
+			r.order(v1)
+			r.backUp()
+			r.fail(v2)
+			r.restore()
+			r.order(v3)
+			r.requireLedger(2, "T2")
+		},
+		"ANewReprintVoidsALabelThatIsRecoveredLater": func(t *testing.T, r *restoreRig) {
+			r.backUp()
+			r.order(v1)
+			r.restore()
+			r.order(v2)
+			require.Equal(t, UnclaimedLabel, r.status().Problems[0].Kind)
+			r.order(v1)
+			r.requireLedger(2, "T2")
+		},
+		"AVoidedLabelIsRecoveredAsVoid": func(t *testing.T, r *restoreRig) {
+			endpoint := r.listen(v1.CallerID)
+			r.backUp()
+			r.order(v1)
+			r.order(v2)
+			r.restore()
+			r.exec(`DELETE FROM webhook_deliveries`)
+			require.Equal(t, Purchased, r.order(v1).State)
+			require.Len(t, r.announced(endpoint), 2, "purchased and voided")
+			r.order(v2)
+			r.requireLedger(2, "T2")
+		},
+		"ACancelledReprintVoidsNothing": func(t *testing.T, r *restoreRig) {
+			r.order(v1)
+			r.backUp()
+			r.sellers["b"].Buy(t.Context(), carrier.Purchase{Reference: referenceOf(v2), Shipment: v2.Shipment})
+			r.ledger.labels[1].Voided = true // It was cancelled during its call.
+			r.restore()
+			r.order(v2)
+			r.requireLedger(2, "T1")
+		},
+		"ALostVoidIsFound": func(t *testing.T, r *restoreRig) {
+			bought := r.order(v1)
+			r.backUp()
+			r.void(bought)
+			r.restore()
+			r.drain()
+			r.requireLedger(1)
+		},
+		"ARepeatedVoidIsNotRefused": func(t *testing.T, r *restoreRig) {
+			bought := r.order(v1)
+			r.backUp()
+			r.void(bought)
+			r.restore()
+			r.void(bought)
+			r.requireLedger(1)
+		},
+		"ALabelBeyondTheChecksVoidsTheExtraOne": func(t *testing.T, r *restoreRig) {
+			r.backUp()
+			for n := range int32(4) {
+				r.fail(version(first, n+1, "sim"))
+			}
+			r.order(version(first, 5, "b"))
+			r.restore()
+			require.Equal(t, Purchased, r.order(v1).State)
+			r.order(version(first, 5, "b"))
+			r.requireLedger(2, "T1")
+		},
+		"AnAccountThatDoesNotRespondDelaysAnOrder": func(t *testing.T, r *restoreRig) {
+			r.backUp()
+			r.restore()
+			r.sellers["b"].findErr = errPlanted
+			id := r.submit(v1)
+			for range 8 {
+				r.round()
+			}
+			r.requireLedger(0)
+			r.exec(`UPDATE recovery_checks SET expires_at = now()`)
+			r.drain()
+			require.Equal(t, Purchased, r.intent(id).State)
+			require.Zero(t, r.count(`SELECT count(*) FROM recovery_checks`))
+		},
+		"ProtectionOutlastsTheRecovery": func(t *testing.T, r *restoreRig) {
+			r.backUp()
+			r.fail(v1)
+			r.order(version(first, 2, "sim"))
+			r.restore()
+			r.order(v1)
+			r.must(r.box.EndRecovery(t.Context(), "ops", "a test"))
+			require.Equal(t, Purchased, r.order(version(first, 2, "sim")).State)
+			r.requireLedger(1, "T1")
+		},
+		"AnEarlierVersionAfterTheRecoveryBuysNothing": func(t *testing.T, r *restoreRig) {
+			r.backUp()
+			r.fail(v1)
+			r.order(v2)
+			r.restore()
+			r.order(v2)
+			r.must(r.box.EndRecovery(t.Context(), "ops", "a test"))
+			require.Equal(t, EndSuperseded, r.order(v1).End)
+			r.requireLedger(1, "T1")
+			require.ErrorIs(t, r.box.MayOrder(t.Context(), v1.CallerID, version(first, 4).Parcel), ErrVersionConflict)
+		},
+		"AnotherCallerCannotSupersede": func(t *testing.T, r *restoreRig) {
+			r.submit(v1)
+			r.backUp()
+			r.restore()
+			require.ErrorIs(t, r.box.MayOrder(t.Context(), "returns", v2.Parcel), ErrVersionConflict)
+		},
+		"ALapsedOrderIsOnlyLookedUp": func(t *testing.T, r *restoreRig) {
+			paid, unpaid := v1, version(submission(), 1, "sim")
+			r.backUp()
+			r.order(paid)
+			r.restore()
+			paid.BuyBy, unpaid.BuyBy = time.Now().Add(-time.Hour), time.Now().Add(-time.Hour)
+			require.Equal(t, Purchased, r.order(paid).State)
+			require.Equal(t, EndExpired, r.order(unpaid).End)
+			r.requireLedger(1, "T1")
+		},
+		"AParkedVersionDoesNotHoldTheNext": func(t *testing.T, r *restoreRig) {
+			r.backUp()
+			r.restore()
+			r.pause("sim")
+			parked := r.order(v1)
+			require.Equal(t, Purchased, r.order(v2).State)
+			require.Equal(t, EndSuperseded, r.intent(parked.ID).End)
+			r.requireLedger(1, "T1")
+		},
+		"AParkedOrderIsLookedUpAtAPausedAccount": func(t *testing.T, r *restoreRig) {
+			r.pause("sim")
+			id := r.order(v1).ID
+			r.backUp()
+			r.resume("sim")
+			r.drain()
+			r.pause("sim")
+			r.restore()
+			r.drain()
+			require.Equal(t, Purchased, r.intent(id).State)
+			r.requireLedger(1, "T1")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			scenario(t, setupRestore(t, nil))
+		})
+	}
+}
+
+func TestRecoveryWithoutLookups(t *testing.T) {
+	t.Parallel()
+	first := submission()
+	accounts := map[string]carrier.Capabilities{"key": keyed, "blind": blind}
+	for name, scenario := range map[string]func(*testing.T, *restoreRig){
+		"AKeyIsNotRepeatedForASupersededOrder": func(t *testing.T, r *restoreRig) {
+			r.backUp()
+			r.fail(version(first, 1, "key"))
+			r.order(version(first, 2, "b"))
+			r.restore()
+			require.Equal(t, SettledByPerson, r.order(version(first, 1, "key")).SettledBy)
+			r.requireLedger(1, "T1")
+		},
+		"TwoLiveLabelsAreReported": func(t *testing.T, r *restoreRig) {
+			r.backUp()
+			r.fail(version(first, 1, "key"))
+			r.order(version(first, 2, "key"))
+			r.restore()
+			r.order(version(first, 1, "key"))
+			r.order(version(first, 2, "key"))
+			require.Equal(t, []RecoveryProblem{{Kind: TwoLiveLabels, Parcel: first.Parcel, Carrier: "key", TrackingNo: "T2"}}, r.status().Problems)
+		},
+		"ASettledLabelVoidsTheExtraOne": func(t *testing.T, r *restoreRig) {
+			r.backUp()
+			r.fail(version(first, 1, "sim"))
+			r.order(version(first, 2, "blind"))
+			r.restore()
+			r.order(version(first, 1, "sim"))
+			doubt := r.order(version(first, 2, "blind"))
+			require.Equal(t, 1, r.status().InReview)
+			require.NoError(t, r.box.Settle(t.Context(), Settlement{
+				IntentID: doubt.ID, Verdict: VerdictBought, Account: "BLIND", Label: &r.ledger.labels[0].Label, Actor: "ops", Why: "portal",
+			}))
+			r.drain()
+			r.requireLedger(2, "T1")
+		},
+		"AVersionWaitsForTheOneBeforeIt": func(t *testing.T, r *restoreRig) {
+			r.backUp()
+			r.restore()
+			doubt := r.order(version(first, 1, "blind"))
+			id := r.submit(version(first, 2, "sim"))
+			for range 8 {
+				r.round()
+			}
+			require.Equal(t, "earlier_version", r.waiting(id).Reason)
+			r.requireLedger(0)
+			require.NoError(t, r.box.Settle(t.Context(), Settlement{IntentID: doubt.ID, Verdict: VerdictTryAgain, Actor: "ops", Why: "portal"}))
+			r.drain()
+			require.Equal(t, EndSuperseded, r.intent(doubt.ID).End)
+			r.requireLedger(1, "T1")
+		},
+		"AnUncheckedVersionIsReported": func(t *testing.T, r *restoreRig) {
+			r.order(version(first, 1, "sim"))
+			r.backUp()
+			r.order(version(first, 2, "blind"))
+			r.restore()
+			r.order(replacing(version(first, 3, "sim")))
+			r.requireLedger(3, "T1", "T2", "T3")
+			require.Equal(t, []RecoveryProblem{{Kind: UncheckedVersion, Parcel: version(first, 2).Parcel, Carrier: "blind"}}, r.status().Problems)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			scenario(t, setupRestore(t, accounts))
+		})
+	}
+}
+
+func TestRecoveryOfFailover(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		choices []string
+
+		// refused counts the choices that rejected the lost order. It is -1 if the order is new.
+		refused int
+		carrier string
+		state   State
+	}{
+		"First":               {[]string{"sim", "b"}, 0, "sim", Purchased},
+		"Last":                {[]string{"sim", "b", "c"}, 2, "c", Purchased},
+		"AnotherService":      {[]string{"sim", "b", "sim/express"}, 2, "sim", Purchased},
+		"AfterABlindChoice":   {[]string{"blind", "sim"}, 1, "sim", Purchased},
+		"NewOrder":            {[]string{"sim", "sim/express", "b"}, -1, "sim", Purchased},
+		"BlindIsLookedAtLast": {[]string{"sim", "blind", "b"}, 1, "blind", InDoubt},
+		"KeyAloneIsNoProof":   {[]string{"key", "sim"}, 0, "key", InDoubt},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := setupRestore(t, map[string]carrier.Capabilities{"c": byLookup, "blind": blind, "key": keyed})
+			s := version(submission(), 1, tt.choices...)
+			r.backUp()
+			if tt.refused >= 0 {
+				r.refuse(s, tt.refused)
+				r.order(s)
+				clear(r.ledger.refused)
+			}
+			r.restore()
+			got := r.order(s)
+			require.Equal(t, tt.state, got.State)
+			require.Equal(t, tt.carrier, got.Carrier)
+			r.requireLedger(1, "T1")
+			if tt.state == Purchased {
+				require.Equal(t, r.ledger.labels[0].Service, r.label(s.CallerID, got.LabelID).Service)
+			}
+			if tt.refused < 0 {
+				require.Equal(t, "ground", r.ledger.labels[0].Service, "the first choice is still preferred")
+			}
+		})
+	}
+}
+
+func TestLastHeartbeatCorrectsLostSince(t *testing.T) {
+	t.Parallel()
+	b := setup(t, keyed)
+	b.exec(`INSERT INTO database_lineage (seen_at, lost_reason) VALUES (now() - interval '3 days', 'a dump')`)
+	require.NoError(t, b.box.CheckCommits(t.Context()))
+	b.recover(b.clock())
+	require.NoError(t, b.box.CheckCommits(t.Context()))
+	_, id := b.accepted()
+	b.workUntilSettled(id)
+	require.Equal(t, SettledByPerson, b.row(id).SettledBy, "the carrier may have forgotten the key")
+	require.Zero(t, b.carrier.callCount())
+}

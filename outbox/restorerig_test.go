@@ -1,0 +1,303 @@
+package outbox
+
+import (
+	"context"
+	"encoding/json/v2"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
+	"github.com/riverqueue/river/rivertype"
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/query"
+)
+
+// ledger is what all accounts of a restore test have sold. It outlives the database.
+type ledger struct {
+	mu     sync.Mutex
+	labels []*sale
+
+	// refused holds "account reference service" for each purchase that is to be rejected.
+	refused map[string]bool
+}
+
+type sale struct {
+	carrier.Label
+
+	account, key string
+}
+
+// live returns the tracking numbers of the labels that are not void.
+func (l *ledger) live() (numbers []string) {
+	for _, s := range l.labels {
+		if !s.Voided {
+			numbers = append(numbers, s.TrackingNo)
+		}
+	}
+	return numbers
+}
+
+// seller is one account of a ledger.
+type seller struct {
+	*ledger
+
+	name    string
+	caps    carrier.Capabilities
+	findErr error
+}
+
+func (s *seller) Name() string                                { return s.name }
+func (s *seller) Account() string                             { return strings.ToUpper(s.name) }
+func (s *seller) Capabilities() carrier.Capabilities          { return s.caps }
+func (s *seller) Check(carrier.Shipment) []carrier.FieldError { return nil }
+
+func (s *seller) Buy(_ context.Context, p carrier.Purchase) carrier.Result {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, sold := range s.labels {
+		if s.caps.Key != nil && sold.account == s.name && sold.key == p.CarrierKey {
+			return carrier.Result{Outcome: carrier.Bought, Label: new(sold.Label)}
+		}
+	}
+	if s.refused[s.name+" "+p.Reference+" "+p.Shipment.Service] {
+		return rejected
+	}
+	number := fmt.Sprint("T", len(s.labels)+1)
+	label := carrier.Label{
+		ID: number, TrackingNo: number, Reference: p.Reference, Service: p.Shipment.Service, Cost: carrier.Money{Cents: 600, Currency: "USD"},
+		Document: carrier.Document{Format: carrier.PDF, Content: []byte("%PDF " + number)},
+	}
+	s.labels = append(s.labels, &sale{label, s.name, p.CarrierKey})
+	return carrier.Result{Outcome: carrier.Bought, Label: &label}
+}
+
+func (s *seller) Find(_ context.Context, q carrier.Query) (found []carrier.Label, _ error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, sold := range s.labels {
+		if s.findErr == nil && sold.account == s.name && sold.Reference == q.Reference {
+			found = append(found, sold.Label)
+		}
+	}
+	return found, s.findErr
+}
+
+// Void refuses a second void, as some carriers do.
+func (s *seller) Void(_ context.Context, r carrier.VoidRequest) carrier.VoidResult {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, sold := range s.labels {
+		if sold.account == s.name && sold.ID == r.LabelID && !sold.Voided {
+			sold.Voided = true
+			return carrier.VoidResult{State: carrier.Voided}
+		}
+	}
+	return carrier.VoidResult{State: carrier.VoidRefused}
+}
+
+// restoreRig is an outbox with every worker, whose tables can be saved and restored.
+type restoreRig struct {
+	*testBundle
+
+	ledger  *ledger
+	sellers map[string]*seller
+	voider  *Voider
+	checker *Checker
+	savedAt time.Time
+	saved   map[string]string
+}
+
+// setupRestore has the accounts "sim" and "b" with lookups, unless accounts gives others.
+func setupRestore(t *testing.T, accounts map[string]carrier.Capabilities) *restoreRig {
+	t.Helper()
+	r := &restoreRig{testBundle: setup(t, blind), ledger: &ledger{refused: map[string]bool{}}, sellers: map[string]*seller{}}
+	all := map[string]carrier.Capabilities{"sim": byLookup, "b": both}
+	maps.Copy(all, accounts)
+	configured := map[string]Account{}
+	for name, caps := range all {
+		caps.Void = true
+		r.sellers[name] = &seller{ledger: r.ledger, name: name, caps: caps}
+		configured[name] = Account{Carrier: r.sellers[name], Timeout: time.Second}
+	}
+	r.use(configured)
+	r.voider, r.checker = r.box.NewVoider(configured), r.box.NewChecker(configured)
+	return r
+}
+
+var restoredTables = []string{
+	"idempotency_keys", "label_intents", "labels", "label_documents", "carrier_calls", "river_job", "dispatch_tickets",
+	"dispatch_permits", "recoveries", "recovery_intents", "recovery_checks",
+}
+
+// backUp saves the tables that hold orders and work.
+func (r *restoreRig) backUp() {
+	r.t.Helper()
+	r.savedAt, r.saved = r.clock(), map[string]string{}
+	for _, table := range restoredTables {
+		var rows string
+		require.NoError(r.t, r.db.QueryRow(r.t.Context(), `SELECT coalesce(array_agg(t), '{}')::text FROM `+table+` AS t`).Scan(&rows))
+		r.saved[table] = rows
+	}
+}
+
+// restore returns to the backup and begins a recovery.
+func (r *restoreRig) restore() {
+	r.t.Helper()
+	require.NoError(r.t, pgx.BeginFunc(r.t.Context(), r.db, func(tx pgx.Tx) error {
+		batch := &pgx.Batch{}
+		batch.Queue(`SET LOCAL session_replication_role = replica`)
+		for table, rows := range r.saved {
+			batch.Queue(`DELETE FROM ` + table)
+			batch.Queue(`INSERT INTO `+table+` OVERRIDING SYSTEM VALUE SELECT * FROM unnest($1::text::`+table+`[])`, rows)
+		}
+		return tx.SendBatch(r.t.Context(), batch).Close()
+	}))
+	require.NoError(r.t, r.box.BeginRecovery(r.t.Context(), Recovery{LostSince: r.savedAt, Actor: "ops", Why: "a test", CheckLabels: 100}))
+}
+
+// round lets an hour pass for lookups, and works every job once. It reports whether there was one.
+func (r *restoreRig) round() bool {
+	r.t.Helper()
+	ctx := r.t.Context()
+	r.exec(`
+		UPDATE label_intents SET last_call_until = last_call_until - interval '1 hour', last_lookup_at = last_lookup_at - interval '1 hour'
+		WHERE finished_at IS NULL;
+		UPDATE recovery_checks SET due_at = now() WHERE result IS NULL`)
+	advanced := r.must(r.box.AdvanceRecovery(ctx))
+	r.dispatch()
+	rows, _ := r.db.Query(ctx, `SELECT id, kind, args::text FROM river_job WHERE kind <> 'send_events' ORDER BY id`)
+	queued, err := pgx.CollectRows(rows, pgx.RowToStructByPos[queuedJob])
+	require.NoError(r.t, err)
+	for _, job := range queued {
+		switch job.Kind {
+		case BuyLabel{}.Kind():
+			err = workQueued(r.t, job, r.buyer.Work)
+		case VoidLabel{}.Kind():
+			err = workQueued(r.t, job, r.voider.Work)
+		case jobs.CheckLabel{}.Kind():
+			err = workQueued(r.t, job, r.checker.Work)
+		default:
+			r.t.Fatalf("unexpected job %s", job.Kind)
+		}
+		if err == nil {
+			r.exec(`DELETE FROM river_job WHERE id = $1`, job.ID)
+		}
+	}
+	return advanced+len(queued) > 0 || r.count(`SELECT count(*) FROM recovery_checks WHERE result IS NULL`) > 0
+}
+
+type queuedJob struct {
+	ID         int64
+	Kind, Args string
+}
+
+func workQueued[T river.JobArgs](t *testing.T, queued queuedJob, work func(context.Context, *river.Job[T]) error) error {
+	t.Helper()
+	job := &river.Job[T]{JobRow: &rivertype.JobRow{ID: queued.ID, Attempt: 1}}
+	require.NoError(t, json.Unmarshal([]byte(queued.Args), &job.Args))
+	return work(t.Context(), job)
+}
+
+// drain works until nothing is left to do.
+func (r *restoreRig) drain() {
+	r.t.Helper()
+	for range 60 {
+		if !r.round() {
+			return
+		}
+	}
+	r.t.Fatal("work remains after 60 rounds")
+}
+
+// version returns the order of one version of the parcel of first. Each choice is "account" or "account/service".
+func version(first Submission, n int32, choices ...string) Submission {
+	s := first
+	s.Parcel.LabelVersion, s.Key, s.Fallbacks = n, fmt.Sprintf("%s:%d", first.Key, n), nil
+	for i, choice := range choices {
+		account, service, named := strings.Cut(choice, "/")
+		ship := first.Shipment
+		if named {
+			ship.Service = service
+		}
+		if i == 0 {
+			s.Carrier, s.Shipment = account, ship
+			continue
+		}
+		s.Fallbacks = &Fallbacks{Choices: append(slices.Clone(deref(s.Fallbacks).Choices), Choice{account, ship})}
+	}
+	return s.withBody(s.Key)
+}
+
+func replacing(s Submission) Submission {
+	s.VoidPrevious = true
+	return s
+}
+
+// submit accepts an order as the API would.
+func (r *restoreRig) submit(s Submission) uuid.UUID {
+	r.t.Helper()
+	if a, err := r.box.Lookup(r.t.Context(), s.CallerID, s.Key, &s.Fingerprint); err == nil && a.Kind != NoSuchKey {
+		return a.IntentID
+	}
+	require.NoError(r.t, r.box.MayOrder(r.t.Context(), s.CallerID, s.Parcel))
+	return r.accept(s).IntentID
+}
+
+// order submits an order and works until it has ended.
+func (r *restoreRig) order(s Submission) Intent {
+	r.t.Helper()
+	id := r.submit(s)
+	r.drain()
+	return r.intent(id)
+}
+
+// refuse makes the first n choices of an order reject it.
+func (r *restoreRig) refuse(s Submission, n int) {
+	for _, c := range append([]Choice{{s.Carrier, s.Shipment}}, deref(s.Fallbacks).Choices...)[:n] {
+		r.ledger.refused[c.Carrier+" "+referenceOf(s)+" "+c.Shipment.Service] = true
+	}
+}
+
+// fail orders a version that its only choice rejects, but would sell the next time.
+func (r *restoreRig) fail(s Submission) {
+	r.t.Helper()
+	r.refuse(s, 1)
+	require.Equal(r.t, Rejected, r.order(s).State)
+	clear(r.ledger.refused)
+}
+
+func (r *restoreRig) void(i Intent) {
+	r.t.Helper()
+	_, err := r.box.Revise(r.t.Context(), i.CallerID, i.LabelID, Change{Void: true}, nil)
+	require.NoError(r.t, err)
+	r.drain()
+}
+
+// requireLedger checks the number of charges and the live labels, and that every stored label agrees.
+func (r *restoreRig) requireLedger(charges int, live ...string) {
+	r.t.Helper()
+	require.ElementsMatch(r.t, live, r.ledger.live())
+	require.Len(r.t, r.ledger.labels, charges)
+	require.Zero(r.t, r.count(`
+		SELECT count(*) FROM labels WHERE void_state <> CASE WHEN tracking_no = ANY ($1) THEN 'none' ELSE 'voided' END`, live),
+		"labels whose void state differs from the carrier's")
+}
+
+func (r *restoreRig) status() RecoveryStatus {
+	r.t.Helper()
+	status, err := r.box.RecoveryStatus(r.t.Context())
+	require.NoError(r.t, err)
+	return status
+}
+
+func referenceOf(s Submission) string { return query.Reference(s.Parcel) }
