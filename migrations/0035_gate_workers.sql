@@ -2,8 +2,9 @@
 -- because released binaries cannot be changed. A migration that adds a feature to orders must replace
 -- required_schema and raise the number in the trigger's condition.
 
--- True if the caller gave no ship date, so that a worker without ship dates loses nothing.
-ALTER TABLE label_intents ADD COLUMN default_ship_date boolean NOT NULL DEFAULT false;
+-- True if the API, not the caller, supplied the references, ship date and exact measures. A worker that
+-- ignores them then buys what was ordered.
+ALTER TABLE label_intents ADD COLUMN defaults_only boolean NOT NULL DEFAULT false;
 
 -- The first schema whose workers send all of a shipment. Fields are listed, so a new one is refused.
 CREATE FUNCTION shipment_schema(shipment jsonb, request_format integer) RETURNS integer LANGUAGE sql IMMUTABLE AS $$
@@ -44,14 +45,9 @@ BEGIN
         RETURN 35;
     END IF;
 
-    -- Defaults that the API filled in.
-    IF shipment -> 'references' = jsonb_build_array(i.order_id::text, '') THEN
-        shipment := shipment - 'references';
+    IF i.defaults_only THEN
+        shipment := shipment - '{references,ship_date,exact}'::text[];
     END IF;
-    IF i.default_ship_date OR shipment ->> 'ship_date' <= to_char(now() AT TIME ZONE 'UTC', 'YYYY-MM-DD') THEN
-        shipment := shipment - 'ship_date';
-    END IF;
-
     RETURN greatest(
         shipment_schema(shipment, i.request_format),
         (SELECT max(shipment_schema((choice ->> 'request')::jsonb, i.request_format)) FROM json_array_elements(i.choices -> 'list') AS choice),

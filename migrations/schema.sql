@@ -54,7 +54,7 @@ CREATE TABLE public.label_intents (
     choices json,
     erased_at timestamp with time zone,
     priority smallint DEFAULT 2 NOT NULL,
-    default_ship_date boolean DEFAULT false NOT NULL,
+    defaults_only boolean DEFAULT false NOT NULL,
     CONSTRAINT label_intents_called CHECK (((calls = 0) = (first_called_at IS NULL))),
     CONSTRAINT label_intents_doubt CHECK (((state = 'in_doubt'::text) = (settled_by IS NOT NULL))),
     CONSTRAINT label_intents_finished CHECK (((state = ANY (ARRAY['purchased'::text, 'rejected'::text, 'failed'::text])) = (finished_at IS NOT NULL))),

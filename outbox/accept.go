@@ -193,7 +193,7 @@ func insertIntents(ctx context.Context, tx pgx.Tx, items []acceptItem) (map[uuid
 	const columns = `
 			intent_id, caller_id, idem_key, request_hash, request_id, order_id, shop, order_text, order_quoted,
 			parcel_no, label_version, carrier, reference, request, void_previous, normalized, buy_by, choices,
-			trace_parent, priority, default_ship_date`
+			trace_parent, priority, defaults_only`
 	rows, err := tx.Query(ctx, `
 		INSERT INTO label_intents (`+columns+`, request_format)
 		SELECT *, $22::smallint FROM unnest(
@@ -226,7 +226,7 @@ func insertIntents(ctx context.Context, tx pgx.Tx, items []acceptItem) (map[uuid
 		txn.Column(items, func(it *acceptItem) *string { return nonZero(it.choices) }),
 		txn.Column(items, func(it *acceptItem) *string { return nonZero(it.traceParent) }),
 		txn.Column(items, func(it *acceptItem) int16 { return int16(classOf(it.Priority)) }),
-		txn.Column(items, func(it *acceptItem) bool { return it.DefaultShipDate }),
+		txn.Column(items, func(it *acceptItem) bool { return it.DefaultsOnly }),
 		int16(carrier.CurrentRequestFormat))
 	if err != nil {
 		return nil, fmt.Errorf("inserting %d intents: %w", len(items), err)

@@ -31,7 +31,7 @@ func (b *testBundle) oldestWorker(id uuid.UUID) int {
 
 func TestOldWorkersGetOnlyWhatTheyUnderstand(t *testing.T) {
 	t.Parallel()
-	tomorrow := time.Now().AddDate(0, 0, 2).Format(time.DateOnly)
+	tomorrow := time.Now().AddDate(0, 0, 1).Format(time.DateOnly)
 	for name, tt := range map[string]struct {
 		change func(*Submission)
 		after  string
@@ -40,7 +40,7 @@ func TestOldWorkersGetOnlyWhatTheyUnderstand(t *testing.T) {
 		"Plain": {want: 17, change: func(s *Submission) {
 			s.Shipment.Dimensions, s.Shipment.MaxCostCents = &carrier.Dimensions{Length: 3, Width: 2, Height: 1}, new(int64(900))
 			s.Shipment.References[0], s.Shipment.TimeZone, s.Priority = s.Parcel.Order(), "America/Chicago", PriorityHigh
-			s.Shipment.ShipDate, s.DefaultShipDate = tomorrow, true
+			s.Shipment.ShipDate, s.Shipment.Exact.Weight, s.DefaultsOnly = tomorrow, carrier.Pound, true
 		}},
 		"Signature":   {want: 28, change: func(s *Submission) { s.Shipment.Signature = carrier.SignatureAdult }},
 		"Insurance":   {want: 28, change: func(s *Submission) { s.Shipment.InsuredValue = &carrier.Amount{Cents: 1, Currency: "USD"} }},

@@ -41,8 +41,9 @@ type Submission struct {
 	// Priority is the order's place among those that wait for its account.
 	Priority Priority
 
-	// DefaultShipDate is true if Shipment.ShipDate was filled in, and not given by the caller.
-	DefaultShipDate bool
+	// DefaultsOnly is true if the caller gave none of the shipment's references, ship date and exact
+	// measures. A worker that knows none of them may then buy the order.
+	DefaultsOnly bool
 }
 
 // carrierKey is the key sent downstream. It names the caller: keys are scoped per caller, so two

@@ -77,8 +77,7 @@ func (s *Service) prepare(r Request, lapsed bool) (_ outbox.Submission, fingerpr
 		BuyBy:        buyBy,
 		Fallbacks:    fallbacks,
 		Priority:     priority,
-
-		DefaultShipDate: wire.ShipDate == "",
+		DefaultsOnly: wire.defaultsOnly(),
 	}, fingerprint, nil
 }
 
