@@ -55,7 +55,7 @@ test: test-tools ## Run the quick tier: all packages and end-to-end tests (PACKA
 	@$(GOTEST) -shuffle=on $(SKIP_LONG) $(PACKAGES) $(TESTFLAGS)
 
 test-all: FAULTS = 3
-test-all: test test-race test-crash test-long compat conformance objects test-reconcile test-browser \
+test-all: test test-race test-crash test-long compat drills conformance objects test-reconcile test-browser \
 	test-deploy test-install ha
 test-all: ## Run make test and every suite in the "Full tier" group
 

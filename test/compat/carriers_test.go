@@ -57,6 +57,7 @@ type call struct{ path, key, body string }
 type simulator struct {
 	*simserver.Server
 
+	t                 *testing.T
 	url, carriersFile string
 	hanging           chan struct{}
 
@@ -66,7 +67,7 @@ type simulator struct {
 
 func startSimulator(t *testing.T, k kind) *simulator {
 	t.Helper()
-	sim := &simulator{hanging: make(chan struct{}, 2)}
+	sim := &simulator{t: t, hanging: make(chan struct{}, 2)}
 	var err error
 	sim.Server, err = simserver.Open(simserver.Config{
 		LedgerPath: filepath.Join(t.TempDir(), "ledger.jsonl"), Faults: simserver.Faults{Mode: k.class}, Now: time.Now,

@@ -1,6 +1,7 @@
 //go:build compat
 
-// Package compat checks this build against every release. Run it with "make compat".
+// Package compat checks this build against every release ("make compat"), and rehearses restores, copies,
+// upgrades and changes of settings ("make drills").
 package compat
 
 import (

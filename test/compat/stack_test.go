@@ -36,7 +36,11 @@ type stack struct {
 
 func newStack(t *testing.T, tree, carriersFile string, env ...string) *stack {
 	t.Helper()
-	url := testdb.Empty(t)
+	return newStackOn(t, testdb.Empty(t), tree, carriersFile, env...)
+}
+
+func newStackOn(t *testing.T, url, tree, carriersFile string, env ...string) *stack {
+	t.Helper()
 	s := &stack{t: t, db: testdb.Pool(t, url), env: []string{
 		"DATABASE_URL=" + url, "WAYBILL_CARRIERS=" + carriersFile, "CARRIER_SECRET=s3cret",
 		"WAYBILL_API_ADDR=127.0.0.1:0", "WAYBILL_ADMIN_ADDR=127.0.0.1:0", "WAYBILL_WEBHOOK_NETWORKS=127.0.0.0/8",
@@ -54,11 +58,17 @@ func (s *stack) switchTo(tree string) {
 	s.run(0, "api", "migrate")
 }
 
-// restart kills all services, then starts the API and a worker of a build.
-func (s *stack) restart(tree string) {
+// stop kills all services.
+func (s *stack) stop() {
 	for _, running := range s.running {
 		running.kill()
 	}
+	s.running = nil
+}
+
+// restart kills all services, then starts the API and a worker of a build.
+func (s *stack) restart(tree string) {
+	s.stop()
 	s.tree = tree
 	s.start("api", "serve")
 	s.start("worker")

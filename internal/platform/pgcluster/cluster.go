@@ -42,6 +42,9 @@ type Config struct {
 	// Nothing else may be in it. Empty makes a temporary one.
 	Dir string
 
+	// Bin is the folder of the server's programs. Empty means [BinDir].
+	Bin string
+
 	// Init replaces initdb. It is a command line to which --pgdata=DIR is added.
 	Init []string
 
@@ -76,9 +79,11 @@ func Start(ctx context.Context, config Config) (_ *Cluster, err error) {
 	if config.Log == nil {
 		config.Log = io.Discard
 	}
-	bin, err := BinDir(ctx, config.Log)
-	if err != nil {
-		return nil, err
+	bin := config.Bin
+	if bin == "" {
+		if bin, err = BinDir(ctx, config.Log); err != nil {
+			return nil, err
+		}
 	}
 	user, err := daemon.Unprivileged()
 	if err != nil {
