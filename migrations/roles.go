@@ -65,6 +65,7 @@ var (
 		`SELECT, UPDATE (failures, rests_until, disabled_at) ON webhook_endpoints`,
 	})
 	reconcileGrants = slices.Concat(commonGrants, []string{
+		`INSERT ON audit_log`,
 		`SELECT, INSERT, UPDATE, DELETE ON ` + financeTables,
 	})
 	consoleGrants = slices.Concat(apiGrants, reconcileGrants, []string{

@@ -71,10 +71,13 @@ func TestUpgradeExtendsGrants(t *testing.T) {
 	analyst := testdb.Role(t, pool, `SELECT ON labels`)
 	reconcile := testdb.Role(t, pool, `SELECT, INSERT, UPDATE, DELETE ON invoices`, `INSERT ON labels`)
 	operator := testdb.Role(t, pool, `INSERT ON recoveries`)
+	importer, voider := testdb.Role(t, pool, `INSERT ON invoice_files`), testdb.Role(t, pool, `UPDATE (void_state) ON labels`)
 	worker := testdb.Role(t, pool, `INSERT ON river_leader`, `UPDATE (state) ON label_intents`)
 	require.NoError(t, migrations.Migrate(t.Context(), url))
 
 	require.Equal(t, []string{"SELECT labels"}, privileges(t, pool, analyst))
+	require.Subset(t, privileges(t, pool, importer), []string{"INSERT audit_log", "SELECT database_lineage", "SELECT clean_start"})
+	require.Equal(t, []string{"INSERT audit_log"}, privileges(t, pool, voider))
 	require.Subset(t, privileges(t, pool, operator), []string{"UPDATE database_lineage", "INSERT audit_log"})
 	require.Subset(t, privileges(t, pool, worker), []string{"DELETE worker_heartbeats", "UPDATE carrier_accounts", "INSERT label_forms"})
 	for _, table := range []string{

@@ -52,7 +52,7 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/console/session internal/console/records",
-		allow:    domain,
+		allow:    domain + "internal/audit",
 		deny:     "net/http",
 		why:      "the console's SQL is separate from its handlers",
 	},
