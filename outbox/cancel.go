@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"waybill/carrier"
+	"waybill/internal/audit"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/search"
@@ -22,7 +23,8 @@ import (
 //     and a label that was sold is discarded and voided.
 //   - A purchased intent stays purchased, and its label's void is requested.
 //
-// The actor is recorded in the timeline. The errors are ErrNotFound and ErrUnavailable.
+// The actor is recorded in the timeline, and in the audit log unless [WithActor] gives another. The errors
+// are ErrNotFound and ErrUnavailable.
 func (o *Outbox) Cancel(ctx context.Context, callerID string, id uuid.UUID, actor string) (Intent, error) {
 	if _, err := o.Intent(ctx, callerID, id); err != nil {
 		return Intent{}, err
@@ -31,7 +33,9 @@ func (o *Outbox) Cancel(ctx context.Context, callerID string, id uuid.UUID, acto
 	if err != nil {
 		return Intent{}, err
 	}
-	err = o.withdraw(ctx, id, cmp.Or(carrier.Sanitise(actor), callerID))
+	actor = cmp.Or(carrier.Sanitise(actor), callerID)
+	ctx = audit.WithDefaultActor(ctx, actor)
+	err = o.withdraw(ctx, id, actor)
 	leave()
 	if err != nil {
 		return Intent{}, err
@@ -56,6 +60,11 @@ func (o *Outbox) withdraw(ctx context.Context, id uuid.UUID, actor string) error
 		dispatch.QueueWake(batch, id)
 		if err := tx.SendBatch(ctx, batch).Close(); err != nil {
 			return err
+		}
+		if first {
+			if err := audit.Record(ctx, tx, audit.Cancel, id.String(), ""); err != nil {
+				return err
+			}
 		}
 		row, found := rows[id]
 		if first && row.progress.State == InDoubt {

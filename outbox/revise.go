@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 
+	"waybill/internal/audit"
 	"waybill/internal/platform/fault"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/query"
@@ -45,6 +46,8 @@ type Condition []int64
 // lost succeeds, although the revision it was made for is gone, as long as nobody has changed the same
 // since.
 //
+// A void request is recorded in the audit log, under the caller's name unless [WithActor] gives another.
+//
 // The errors are ErrNotFound, also for another caller's label; ErrRevised, with the label as it stands,
 // and nothing changed; and ErrUnavailable, after which the change may or may not have been made.
 func (o *Outbox) Revise(
@@ -57,7 +60,7 @@ func (o *Outbox) Revise(
 	}
 	defer leave()
 	// A client that hangs up must not cut a COMMIT off: it may be waiting for a standby.
-	err = o.txn.InTx(context.WithoutCancel(ctx), "revise", r.run)
+	err = o.txn.InTx(context.WithoutCancel(audit.WithDefaultActor(ctx, callerID)), "revise", r.run)
 	switch {
 	case err != nil:
 		return Label{}, fmt.Errorf("revising label %s: %w", id, err)
@@ -134,6 +137,9 @@ func (r *revising) run(ctx context.Context, tx pgx.Tx) error {
 	r.written, r.label = true, wanted
 	if wanted.VoidState == l.VoidState {
 		return nil
+	}
+	if err := audit.Record(ctx, tx, audit.Void, l.IntentID.String(), ""); err != nil {
+		return err
 	}
 	// The job and what it is for commit together.
 	return jobs.Insert(ctx, tx, r.river, []VoidLabel{{LabelID: r.id, Carrier: l.Carrier}})

@@ -38,55 +38,6 @@ func (s *Endpoints) Log(ctx context.Context, id uuid.UUID, undelivered bool, mos
 	return found, nil
 }
 
-// Redeliver sends an event again to one endpoint, whatever became of it before.
-func (s *Endpoints) Redeliver(ctx context.Context, id, eventID uuid.UUID) error {
-	n, err := s.redeliver(ctx, id, `d.event_id = $2`, eventID)
-	if err == nil && n == 0 {
-		return fmt.Errorf("event %s was not for endpoint %s, or is too long ago", eventID, id)
-	}
-	return err
-}
-
-// RedeliverSince sends all again that has happened since then and was not delivered, at once, and returns how
-// much that is.
-func (s *Endpoints) RedeliverSince(ctx context.Context, id uuid.UUID, since time.Time) (int64, error) {
-	return s.redeliver(ctx, id, `d.state <> 'delivered' AND d.occurred_at >= $2`, since)
-}
-
-// redeliver makes events due; the ringer does the rest, in a moment.
-func (s *Endpoints) redeliver(ctx context.Context, id uuid.UUID, which string, arg any) (int64, error) {
-	if err := s.wake(ctx, id); err != nil {
-		return 0, err
-	}
-	tag, err := s.db.Exec(ctx, `
-		UPDATE webhook_deliveries AS d
-		SET state = 'due', ended_at = NULL, due_since = now(), next_at = now(), failures = 0
-		WHERE d.endpoint_id = $1 AND `+which, id, arg)
-	if err != nil {
-		return 0, fmt.Errorf("making events due to endpoint %s: %w", id, err)
-	}
-	return tag.RowsAffected(), nil
-}
-
-// wake ends an endpoint's rest: somebody who knows better says that it is back. One that is disabled is sent
-// nothing, however long one waits.
-func (s *Endpoints) wake(ctx context.Context, id uuid.UUID) error {
-	var disabled bool
-	err := s.db.QueryRow(ctx, `
-		UPDATE webhook_endpoints SET failures = 0, rests_until = NULL WHERE endpoint_id = $1
-		RETURNING disabled_at IS NOT NULL`, id).Scan(&disabled)
-	switch {
-	case errors.Is(err, pgx.ErrNoRows):
-		err = ErrUnknownEndpoint
-	case err == nil && disabled:
-		err = ErrDisabled
-	}
-	if err != nil {
-		return fmt.Errorf("waking endpoint %s: %w", id, err)
-	}
-	return nil
-}
-
 // Test sends a test to an endpoint by way of the workers, as everything is sent, and returns what became of
 // the first try. It waits for that until ctx ends.
 func (s *Endpoints) Test(ctx context.Context, id uuid.UUID) (Try, error) {
@@ -94,7 +45,10 @@ func (s *Endpoints) Test(ctx context.Context, id uuid.UUID) (Try, error) {
 	if err != nil {
 		return Try{}, fmt.Errorf("making an event id: %w", err)
 	}
-	if err := s.wake(ctx, id); err != nil {
+	if err := pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error {
+		_, err := wake(ctx, tx, id)
+		return err
+	}); err != nil {
 		return Try{}, err
 	}
 	if err := s.change(ctx, "testing", id, `

@@ -14,6 +14,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/document"
+	"waybill/internal/audit"
 	"waybill/internal/console/records"
 	"waybill/outbox"
 	"waybill/reconcile"
@@ -183,7 +184,7 @@ func (c *Console) cancelOrder(r *request) (string, error) {
 	case err != nil:
 		return "", err
 	case intent.State == outbox.Purchased:
-		return "The label had just been bought. Its void was requested.", c.audit(r, "intent.void", intent.ID.String(), "Parcel cancelled")
+		return "The label had just been bought. Its void was requested.", nil
 	case intent.FinishedAt == nil:
 		return "Cancellation requested. It completes when the open carrier request is resolved.", nil
 	}
@@ -199,8 +200,9 @@ func (c *Console) voidLabel(r *request) (string, error) {
 	if strconv.FormatInt(label.Revision, 10) != r.field("seen") {
 		return "", errStale
 	}
-	if _, err := c.Outbox.Revise(r.Context(), label.CallerID, label.ID, outbox.Change{Void: true}, outbox.Condition{label.Revision}); err != nil {
+	ctx := audit.WithReason(r.Context(), why)
+	if _, err := c.Outbox.Revise(ctx, label.CallerID, label.ID, outbox.Change{Void: true}, outbox.Condition{label.Revision}); err != nil {
 		return "", err
 	}
-	return "Void requested. The timeline will show the carrier's response.", c.audit(r, "intent.void", label.IntentID.String(), why)
+	return "Void requested. The timeline will show the carrier's response.", nil
 }

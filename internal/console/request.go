@@ -15,7 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
-	"waybill/internal/console/records"
+	"waybill/internal/audit"
 	"waybill/internal/console/session"
 )
 
@@ -109,6 +109,7 @@ func (c *Console) dispatch(route route, r *request) error {
 	if r.Method == http.MethodPost && route.role != anyone && !matches(r.PostFormValue("csrf"), "csrf", r.token) {
 		return fail(http.StatusForbidden, "This form is from another session. Reload the page and try again.")
 	}
+	r.Request = r.WithContext(audit.WithActor(r.Context(), r.user.Actor))
 	return route.handle(r)
 }
 
@@ -156,12 +157,6 @@ func (c *Console) once(action func(*request) (notice string, err error)) handler
 		}
 		return r.redirect(r.field("next"))
 	}
-}
-
-func (c *Console) audit(r *request, action, subject, reason string) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), pageTimeout)
-	defer cancel()
-	return c.Records.Audit(ctx, records.Decision{Actor: r.user.Actor, Action: action, Subject: subject, Reason: reason})
 }
 
 // redirect goes to a console page. Any other target is replaced by the overview.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"waybill/caller"
+	"waybill/internal/audit"
 	"waybill/internal/console/session"
 )
 
@@ -45,7 +46,7 @@ func (c *Console) signInWithKey(r *request) error {
 	key, err := c.checkKey(r)
 	switch {
 	case err == nil:
-		return c.signIn(r, session.Session{Actor: key.ID + "/key:" + key.KeyID, KeyID: key.KeyID}, r.field("next"))
+		return c.signIn(r, session.Session{Actor: audit.KeyActor(key.ID, key.KeyID), KeyID: key.KeyID}, r.field("next"))
 	case r.report(err):
 		return c.showSignIn(r)
 	}

@@ -99,11 +99,6 @@ func (c *Console) importUpload(r *request) (string, error) {
 	for _, f := range files {
 		maps.Copy(carriers, f.IDs)
 		results = append(results, importResult(f))
-		if len(f.IDs) > 0 && !f.Known {
-			if err := c.audit(r, "invoice.import", f.Name, count(f.Lines, "line")); err != nil {
-				return "", err
-			}
-		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(carriers)) {
 		results = append(results, c.refresh(r, name))

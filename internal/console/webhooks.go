@@ -42,14 +42,10 @@ func (c *Console) redeliver(r *request) (string, error) {
 	if err := c.Webhooks.Redeliver(r.Context(), endpoint, event); err != nil {
 		return "", err
 	}
-	return "Queued 1 event for redelivery.", c.audit(r, "webhook.redeliver", endpoint.String(), "Event "+event.String())
+	return "Queued 1 event for redelivery.", nil
 }
 
 func (c *Console) redeliverAll(r *request) (string, error) {
-	endpoint := r.pathID("id")
-	n, err := c.Webhooks.RedeliverSince(r.Context(), endpoint, time.Time{})
-	if err == nil && n > 0 {
-		err = c.audit(r, "webhook.redeliver", endpoint.String(), count(n, "undelivered event"))
-	}
+	n, err := c.Webhooks.RedeliverSince(r.Context(), r.pathID("id"), time.Time{})
 	return "Queued " + count(n, "event") + " for redelivery.", err
 }

@@ -49,6 +49,7 @@ var events = map[string]string{
 	"intent.not_bought_try_again": "Settled as not bought, retried",
 	"intent.not_bought_give_up":   "Settled as not bought, gave up",
 	"intent.cancel_requested":     "Cancelled parcel",
+	"intent.cancel":               "Cancelled parcel",
 	"intent.void":                 "Requested void",
 	"account.pause":               "Paused account",
 	"account.resume":              "Resumed account",
@@ -61,6 +62,8 @@ var events = map[string]string{
 	"invoice.import":              "Imported invoice file",
 	"webhook.redeliver":           "Redelivered webhook",
 	"recovery.begin":              "Began recovery",
+	"recovery.dismiss":            "Dismissed lost commits",
+	"session.end":                 "Ended sessions",
 	"recovery.end":                "Ended recovery",
 }
 

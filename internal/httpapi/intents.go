@@ -132,7 +132,7 @@ func (a *api) cancel(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	r.intent = id
-	intent, err := a.outbox.Cancel(r.Context(), r.caller.ID, id, r.caller.ID)
+	intent, err := a.outbox.Cancel(r.audited(), r.caller.ID, id, r.caller.ID)
 	if err != nil {
 		return fmt.Errorf("cancelling label intent %s: %w", id, err)
 	}

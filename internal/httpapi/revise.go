@@ -1,10 +1,12 @@
 package httpapi
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
 
+	"waybill/internal/audit"
 	"waybill/internal/order"
 	"waybill/internal/problem"
 	"waybill/outbox"
@@ -39,6 +41,11 @@ func (a *api) revise(w http.ResponseWriter, r *request, condition readCondition,
 	})
 }
 
+// audited returns the request's context, with its API key as the audit log's actor.
+func (r *request) audited() context.Context {
+	return audit.WithActor(r.Context(), audit.KeyActor(r.caller.ID, r.caller.KeyID))
+}
+
 // readCondition reads the revisions of which a request wants its change made.
 type readCondition func(http.Header) (outbox.Condition, error)
 
@@ -65,7 +72,7 @@ func (a *api) change(
 	if err != nil {
 		return err
 	}
-	label, err := a.outbox.Revise(r.Context(), r.caller.ID, id, wanted, when)
+	label, err := a.outbox.Revise(r.audited(), r.caller.ID, id, wanted, when)
 	if errors.Is(err, outbox.ErrRevised) {
 		w.Header().Set("ETag", etag(label.Revision))
 		// An earlier try may have made the change, and somebody else undone a part of it since: nobody can tell.

@@ -8,10 +8,12 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/internal/audit"
 	"waybill/reconcile"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/internal/record"
@@ -56,7 +58,8 @@ type Ingestion struct {
 }
 
 // Ingest stores each file of an input in one transaction. It is idempotent. Reading the same bytes
-// with other options supersedes the earlier reading, unless the new one fails on more rows.
+// with other options supersedes the earlier reading, unless the new one fails on more rows. Each new
+// reading is recorded in the audit log; see outbox.WithActor.
 func (s *Store) Ingest(ctx context.Context, in Ingestion) ([]File, error) {
 	var files []File
 	err := ingest.Unpack(ctx, in.Name, in.Content, func(f *ingest.File) error {
@@ -118,7 +121,22 @@ func (w *writer) write(ctx context.Context, tx pgx.Tx) (err error) {
 	if err != nil {
 		return err
 	}
-	return w.finish(ctx)
+	if err := w.finish(ctx); err != nil || len(r.IDs) == 0 {
+		return err
+	}
+	return audit.Record(ctx, tx, audit.Import, r.Name, r.auditDetail())
+}
+
+// auditDetail identifies the content, because a name can be reused for another file.
+func (f File) auditDetail() string {
+	detail := audit.Count(f.Lines, "line") + " for " + strings.Join(slices.Sorted(maps.Keys(f.IDs)), ", ")
+	if f.Rejected > 0 {
+		detail += "; " + audit.Count(f.Rejected, "row") + " rejected"
+	}
+	if f.Refused != nil {
+		detail += "; not read to its end"
+	}
+	return fmt.Sprintf("%s; SHA-256 %.12s", detail, f.SHA256)
 }
 
 // supersede retires earlier readings of the file, unless they used the same options.

@@ -24,6 +24,7 @@ type commands struct {
 	Erase    eraseCommand     `cmd:"" help:"Permanently erase an order's addresses, notes and documents."`
 	Accounts accountsCommands `cmd:"" help:"List, pause and resume carrier accounts."`
 	Webhooks webhooksCommands `cmd:"" help:"Manage webhook endpoints."`
+	Sessions sessionsCommands `cmd:"" help:"List and end console sessions."`
 	Recovery recoveryCommands `cmd:"" help:"Recover after restoring the database from a backup."`
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"waybill/internal/audit"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 	"waybill/outbox"
@@ -206,6 +207,7 @@ func say(t webhook.Try) string {
 
 type redeliverWebhookCommand struct {
 	oneWebhook `embed:""`
+	Audit      audit.Flags `embed:""`
 
 	Event uuid.UUID `xor:"what" required:"" placeholder:"ID" help:"The event to redeliver, even if it was delivered."`
 	Since time.Time `xor:"what" required:"" placeholder:"TIME" help:"Redeliver undelivered events since this time, such as 2026-03-01T02:00:00Z."`
@@ -214,7 +216,7 @@ type redeliverWebhookCommand struct {
 // Run has events sent again, by the next worker that looks.
 func (c redeliverWebhookCommand) Run(p *command.Process) error {
 	return withEndpoints(p, c.Database, func(ctx context.Context, endpoints *webhook.Endpoints) error {
-		n, err := c.redeliver(ctx, endpoints)
+		n, err := c.redeliver(c.Audit.Context(ctx), endpoints)
 		if err == nil {
 			fmt.Fprintf(p.Stderr, "Events queued for redelivery: %d.\n", n)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/audit"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/invoice"
@@ -37,6 +38,7 @@ type runCommand struct {
 	DecimalMark string `placeholder:"MARK" help:"point or comma, for files whose amounts are ambiguous."`
 	Account     string `placeholder:"NUMBER" help:"The account of files that have no account column."`
 
+	Audit    audit.Flags   `embed:""`
 	Database databaseFlags `embed:""`
 	Files    []string      `arg:"" optional:"" name:"file" help:"Invoice files, or folders of them."`
 }

@@ -22,7 +22,7 @@ import (
 func (c *runCommand) Run(p *command.Process, x *exit) error { return x.with(p.Ctx, c.run(p, x)) }
 
 func (c *runCommand) run(process *command.Process, x *exit) error {
-	ctx := process.Ctx
+	ctx := c.Audit.Context(process.Ctx)
 	p, err := c.plan()
 	if err != nil {
 		return err

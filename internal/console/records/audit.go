@@ -5,8 +5,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"waybill/carrier"
 )
 
 // Decision is an entry of the audit log.
@@ -29,8 +27,12 @@ func (d Decision) Topic() string {
 // auditSources are the tables in which the console, the API and the commands record decisions.
 var auditSources = []string{
 	`SELECT recorded_at, entry_id * 5, actor, action, subject, reason FROM audit_log`,
+	// A cancellation is in the timeline and, unless an older release made it, in audit_log. One transaction writes both.
 	`SELECT recorded_at, call_id * 5 + 1, actor, 'intent.' || outcome, intent_id::text, carrier_message
-		FROM carrier_calls WHERE actor IS NOT NULL`,
+		FROM carrier_calls AS c WHERE actor IS NOT NULL AND (outcome <> 'cancel_requested' OR NOT EXISTS (
+			SELECT FROM audit_log AS a
+			WHERE a.recorded_at = c.recorded_at AND a.action = 'intent.cancel' AND a.subject = c.intent_id::text OFFSET 0
+		))`,
 	`SELECT changed_at, change_id * 5 + 2, actor, 'finding.' || CASE WHEN state = 'new' OR state = coalesce((
 			SELECT state FROM finding_changes WHERE finding_id = c.finding_id AND change_id + 0 < c.change_id ORDER BY change_id + 0 DESC LIMIT 1
 		), 'open') THEN 'note' ELSE state END, finding_id, why
@@ -57,11 +59,4 @@ func (s Store) Decisions(ctx context.Context, actor, cursor string) (Page[Decisi
 		) END, '')
 		FROM (`+strings.Join(parts, " UNION ALL ")+`) AS d`+newest, at, seq, actor, PageSize+1)
 	return paginate(items, func(d Decision) string { return formatCursor(d.At, strconv.Itoa(d.Seq)) }), err
-}
-
-// Audit records a decision that the application code does not record itself.
-func (s Store) Audit(ctx context.Context, d Decision) error {
-	_, err := s.DB.Exec(ctx, `INSERT INTO audit_log (actor, action, subject, reason) VALUES ($1, $2, $3, $4)`,
-		d.Actor, d.Action, carrier.Sanitise(d.Subject), d.Reason)
-	return err
 }

@@ -17,6 +17,9 @@ import (
 // Lifetime is how long a sign-in lasts: one shift.
 const Lifetime = 8 * time.Hour
 
+// MaxUserName is the number of characters that an actor keeps of an unverified user name.
+const MaxUserName = 50
+
 // ErrNotFound means that a session or an upload does not exist or has expired.
 var ErrNotFound = errors.New("not found or expired")
 

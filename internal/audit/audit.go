@@ -1,0 +1,87 @@
+// Package audit writes the audit log. The code that makes a change records it, in the same transaction.
+// A transport or command only says who is acting, with [WithActor].
+package audit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"waybill/carrier"
+)
+
+// Action is "topic.verb". Its topic determines the kind of an entry's subject.
+type Action string
+
+// The actions. Their values are stored.
+const (
+	Void        Action = "intent.void"       // The subject is the intent's id.
+	Cancel      Action = "intent.cancel"     // The subject is the intent's id.
+	Import      Action = "invoice.import"    // The subject is the file's name.
+	Redeliver   Action = "webhook.redeliver" // The subject is the endpoint's id.
+	EndSessions Action = "session.end"       // The subject is the person's name.
+)
+
+type (
+	actorKey  struct{}
+	reasonKey struct{}
+)
+
+// WithActor attributes the changes made under the returned context to actor. A blank actor is ignored.
+func WithActor(ctx context.Context, actor string) context.Context {
+	return with(ctx, actorKey{}, actor)
+}
+
+// WithDefaultActor is [WithActor] for a context that has no actor yet.
+func WithDefaultActor(ctx context.Context, actor string) context.Context {
+	return WithActor(ctx, cmp.Or(get(ctx, actorKey{}), actor))
+}
+
+// KeyActor names the holder of an API key.
+func KeyActor(callerID, keyID string) string { return callerID + "/key:" + keyID }
+
+// WithReason adds the actor's reason to the changes made under the returned context.
+func WithReason(ctx context.Context, reason string) context.Context {
+	return with(ctx, reasonKey{}, reason)
+}
+
+func with(ctx context.Context, key any, text string) context.Context {
+	if text = strings.TrimSpace(carrier.Sanitise(text)); text == "" {
+		return ctx
+	}
+	return context.WithValue(ctx, key, text)
+}
+
+func get(ctx context.Context, key any) string {
+	text, _ := ctx.Value(key).(string)
+	return text
+}
+
+// Record adds an entry in the transaction that makes the change. Call it only if something changed. The
+// optional detail is stored after the context's reason. Without an actor in the context, the entry names the
+// database role.
+func Record(ctx context.Context, tx pgx.Tx, action Action, subject, detail string) error {
+	reason, detail := get(ctx, reasonKey{}), carrier.Sanitise(detail)
+	if reason != "" && detail != "" {
+		reason += " (" + detail + ")"
+	}
+	_, err := tx.Exec(ctx, `
+		INSERT INTO audit_log (actor, action, subject, reason)
+		VALUES (coalesce(nullif($1, ''), 'postgres:' || current_user), $2, $3, $4)`,
+		get(ctx, actorKey{}), string(action), carrier.Sanitise(subject), cmp.Or(reason, detail))
+	if err != nil {
+		return fmt.Errorf("writing the audit log: %w", err)
+	}
+	return nil
+}
+
+// Count formats a number of things for an entry's detail, such as "1 line" or "2 lines".
+func Count(n int64, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
+}

@@ -1,0 +1,67 @@
+package api
+
+import (
+	"fmt"
+	"text/tabwriter"
+
+	"waybill/internal/audit"
+	"waybill/internal/console/session"
+	"waybill/internal/platform/command"
+	"waybill/internal/platform/service"
+)
+
+type sessionsCommands struct {
+	List listSessionsCommand `cmd:"" help:"List who is signed in to the console."`
+	End  endSessionsCommand  `cmd:"" help:"End a person's console sessions on all replicas, at once."`
+}
+
+type listSessionsCommand struct {
+	service.Database `embed:""`
+}
+
+// Run prints one row per actor.
+func (c listSessionsCommand) Run(p *command.Process) error {
+	return withSessions(p, c.Database, func(sessions session.Store) error {
+		found, err := sessions.List(p.Ctx)
+		if err != nil {
+			return err
+		}
+		table := tabwriter.NewWriter(p.Stdout, 0, 0, 2, ' ', 0)
+		fmt.Fprintln(table, "NAME\tSESSIONS\tEXPIRES")
+		for _, s := range found {
+			fmt.Fprintf(table, "%s\t%d\t%s\n", s.Actor, s.Sessions, timeCell(&s.Until))
+		}
+		return table.Flush()
+	})
+}
+
+type endSessionsCommand struct {
+	service.Database `embed:""`
+	Audit            audit.Flags `embed:""`
+
+	Name string `arg:"" help:"An email address, a user name, the caller of an API key, or a name from \"api sessions list\"."`
+}
+
+// Run succeeds if the person has no session, so that it is safe to repeat.
+func (c endSessionsCommand) Run(p *command.Process) error {
+	return withSessions(p, c.Database, func(sessions session.Store) error {
+		ended, err := sessions.EndAll(c.Audit.Context(p.Ctx), c.Name)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(p.Stderr, "Sessions ended: %d.\n", ended)
+		if ended == 0 {
+			fmt.Fprintln(p.Stderr, `Nobody of that name is signed in. Check the name with "waybill api sessions list".`)
+		}
+		return nil
+	})
+}
+
+func withSessions(p *command.Process, db service.Database, do func(session.Store) error) error {
+	pool, err := db.Open(p.Ctx)
+	if err != nil {
+		return err
+	}
+	defer pool.Close()
+	return do(session.Store{DB: pool})
+}
