@@ -1,21 +1,18 @@
 package console
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
-
-	"waybill/carrier"
-	"waybill/internal/console/session"
 )
 
 // flowCookie holds the page to return to, and the secret from which a sign-in's state, nonce and PKCE
@@ -64,9 +61,9 @@ func (c *Console) finishOIDC(r *request) error {
 	if err != nil {
 		return errors.Join(errProvider, err)
 	}
-	user := session.Session{Actor: claims.actor(), Groups: claims.list(c.GroupsClaim)}
-	if c.roleOfGroups(user.Groups) == anyone {
-		return fail(http.StatusForbidden, "%s is in no group that has a Waybill role. Ask your administrator for access.", user.Actor)
+	user, err := c.admit(claims)
+	if err != nil {
+		return err
 	}
 	next, _ = url.QueryUnescape(next) // A damaged target leads to the overview.
 	return c.signIn(r, user, next)
@@ -91,8 +88,12 @@ func (c *Console) exchange(ctx context.Context, code, secret string) (claims, er
 		return nil, errors.New("the ID token has the wrong nonce or no subject")
 	}
 	found := claims{}
-	if err := id.Claims(&found); err != nil || found[c.GroupsClaim] != nil || provider.UserInfoEndpoint() == "" {
-		return found, err
+	if err := id.Claims(&found); err != nil {
+		return nil, err
+	}
+	absent := func(name string) bool { return !found.has(name) && !found.overage(name) }
+	if !slices.ContainsFunc(c.groupClaims(), absent) || provider.UserInfoEndpoint() == "" {
+		return found, nil
 	}
 	// A provider may return the claims of requested scopes from UserInfo only (OIDC Core, 5.4).
 	info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(token))
@@ -103,30 +104,4 @@ func (c *Console) exchange(ctx context.Context, code, secret string) (claims, er
 		return nil, errors.New("the UserInfo response is for another subject")
 	}
 	return found, info.Claims(&found)
-}
-
-type claims map[string]any
-
-func (c claims) text(name string) string {
-	text, _ := c[name].(string)
-	return carrier.Sanitise(text)
-}
-
-// list accepts a single string too, which some providers send for one group.
-func (c claims) list(name string) (names []string) {
-	values, _ := c[name].([]any)
-	for _, value := range append(values, c[name]) {
-		if text, ok := value.(string); ok {
-			names = append(names, text)
-		}
-	}
-	return names
-}
-
-// actor is the verified email address. Users may choose their other names, so those get the subject too.
-func (c claims) actor() string {
-	if verified, _ := c["email_verified"].(bool); verified && c.text("email") != "" {
-		return c.text("email")
-	}
-	return fmt.Sprintf("%.50s (%s)", cmp.Or(c.text("preferred_username"), c.text("email"), c.text("name"), "user"), c.text("sub"))
 }

@@ -55,6 +55,8 @@ func TestOIDC(t *testing.T) {
 		{claims{"groups": []string{"payables", "dispatch"}}, "<small>Operator, finance"},
 		{claims{"email_verified": false}, "user@example.com (17)"},
 		{claims{"groups": []string{"sales"}}, "is in no group"},
+		{claims{"groups": nil}, "sent no &#34;groups&#34; claim"},
+		{claims{"groups": nil, "_claim_names": claims{"groups": "src1"}, "_claim_sources": claims{"src1": claims{"endpoint": f.Issuer}}}, "is in too many groups"},
 		{claims{"nonce": "other"}, "Single sign-on failed"},
 		{claims{"aud": "other"}, "Single sign-on failed"},
 		{claims{"exp": 1}, "Single sign-on failed"},

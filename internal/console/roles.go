@@ -37,13 +37,28 @@ func roleOfKey(scopes caller.Scopes) (r role) {
 	return r
 }
 
+// roleOfGroups compares names exactly, except for email addresses.
 func (s Settings) roleOfGroups(groups []string) (r role) {
+	byEmail := slices.Contains(s.groupClaims(), emailClaim)
 	for granted, names := range map[role][]string{viewer: s.ViewerGroups, operator: s.OperatorGroups, finance: s.FinanceGroups} {
 		for _, name := range names {
-			if name = strings.TrimSpace(name); name != "" && slices.Contains(groups, name) {
+			name = strings.TrimSpace(name)
+			if name != "" && slices.ContainsFunc(groups, func(group string) bool {
+				return group == name || byEmail && strings.Contains(name, "@") && lowerASCII(group) == lowerASCII(name)
+			}) {
 				r |= granted
 			}
 		}
 	}
 	return r
+}
+
+// lowerASCII leaves other letters alone, because Unicode folding would equate different addresses.
+func lowerASCII(text string) string {
+	return strings.Map(func(r rune) rune {
+		if 'A' <= r && r <= 'Z' {
+			return r + 'a' - 'A'
+		}
+		return r
+	}, text)
 }

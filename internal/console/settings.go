@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"net/url"
+	"slices"
 	"strings"
 )
 
@@ -15,7 +16,7 @@ type Settings struct {
 	Issuer         string   `name:"oidc-issuer" env:"WAYBILL_OIDC_ISSUER" placeholder:"URL" help:"The OIDC issuer for console sign-in."`
 	ClientID       string   `name:"oidc-client-id" env:"WAYBILL_OIDC_CLIENT_ID" placeholder:"ID" help:"The OIDC client id. The secret is read from WAYBILL_OIDC_CLIENT_SECRET."`
 	Scopes         []string `name:"oidc-scopes" env:"WAYBILL_OIDC_SCOPES" default:"email,profile" placeholder:"SCOPE" help:"Scopes to request besides openid (default ${default})."`
-	GroupsClaim    string   `name:"oidc-groups-claim" env:"WAYBILL_OIDC_GROUPS_CLAIM" default:"groups" placeholder:"NAME" help:"The claim that lists a user's groups (default ${default})."`
+	GroupsClaim    string   `name:"oidc-groups-claim" env:"WAYBILL_OIDC_GROUPS_CLAIM" default:"groups" placeholder:"NAME" help:"The claims that list a user's groups, separated by commas (default ${default}). For Google use email,hd, and for Entra app roles use roles."`
 	ViewerGroups   []string `name:"oidc-viewer-groups" env:"WAYBILL_OIDC_VIEWER_GROUPS" placeholder:"GROUP" help:"Groups with the viewer role."`
 	OperatorGroups []string `name:"oidc-operator-groups" env:"WAYBILL_OIDC_OPERATOR_GROUPS" placeholder:"GROUP" help:"Groups with the operator role."`
 	FinanceGroups  []string `name:"oidc-finance-groups" env:"WAYBILL_OIDC_FINANCE_GROUPS" placeholder:"GROUP" help:"Groups with the finance role."`
@@ -40,6 +41,26 @@ func (s Settings) Check() error {
 		errs = append(errs, errors.New("no group has a role: set WAYBILL_OIDC_OPERATOR_GROUPS, WAYBILL_OIDC_FINANCE_GROUPS or WAYBILL_OIDC_VIEWER_GROUPS"))
 	}
 	return errors.Join(errs...)
+}
+
+// Warning describes settings that are valid but admit nobody. It is empty if there are none.
+func (s Settings) Warning() string {
+	if !s.Enabled || s.Issuer != googleIssuer {
+		return ""
+	}
+	if slices.Equal(s.groupClaims(), []string{"groups"}) || slices.Contains(s.Scopes, "groups") {
+		return "Google has no groups claim or scope, so single sign-on admits nobody: set WAYBILL_OIDC_GROUPS_CLAIM=email,hd " +
+			"and WAYBILL_OIDC_SCOPES=email,profile, and list email addresses or domains as the groups"
+	}
+	return ""
+}
+
+func (s Settings) groupClaims() []string {
+	names := strings.Split(s.GroupsClaim, ",")
+	for i, name := range names {
+		names[i] = strings.TrimSpace(name)
+	}
+	return names
 }
 
 func (s Settings) origin() string { return strings.TrimSuffix(strings.TrimSuffix(s.URL, "/"), root) }

@@ -35,6 +35,9 @@ func (c serveCommand) mountConsole(p *command.Process, cfg httpapi.Config, serve
 	if err := cmp.Or(entriesErr, err); err != nil {
 		return nil, fmt.Errorf("configuring the console: %w", err)
 	}
+	if warning := c.Console.Warning(); warning != "" {
+		cfg.Logger.Warn(warning)
+	}
 	var evaluator *evaluate.Service
 	if !c.ThroughPooler() {
 		evaluator = &evaluate.Service{Config: config.ConnConfig.Copy()}
