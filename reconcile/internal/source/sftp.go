@@ -12,6 +12,7 @@ import (
 	"os"
 	"path"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/pkg/sftp"
@@ -133,5 +134,22 @@ func (s *SFTP) auth(getenv func(string) string) (methods []ssh.AuthMethod, err e
 		return methods, nil
 	}
 	password, err := secret(getenv, s.PasswordEnv)
-	return append(methods, ssh.Password(password)), err
+	return append(methods, ssh.Password(password), ssh.KeyboardInteractive(answerWith(password))), err
+}
+
+// answerWith gives the password to the first prompt for hidden input. Any other prompt asks for something
+// else, such as a one-time code or a new password. A round without prompts only shows a message.
+func answerWith(password string) ssh.KeyboardInteractiveChallenge {
+	answered := false
+	return func(_, _ string, prompts []string, echoed []bool) ([]string, error) {
+		switch {
+		case len(prompts) == 0:
+			return nil, nil
+		case answered || len(prompts) > 1 || echoed[0]:
+			return nil, fmt.Errorf("the server asks for %.80q, and Waybill can give only the password, once: "+
+				"check password_env, or use key_file", strings.Join(prompts, " "))
+		}
+		answered = true
+		return []string{password}, nil
+	}
 }
