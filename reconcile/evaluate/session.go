@@ -47,6 +47,10 @@ func Open(ctx context.Context, config *pgx.ConnConfig, mode Mode) (*Session, err
 		return nil, fmt.Errorf("connecting to the database: %w", err)
 	}
 	s := &Session{conn: conn, mode: mode, db: conn}
+	if err := refuseSharedSession(ctx, conn); err != nil {
+		s.Close(ctx)
+		return nil, err
+	}
 	// The defaults suit many small connections: a million lines would be sorted on disk.
 	_, err = conn.Exec(ctx, `
 		SELECT set_config(name, bytes, false)
@@ -68,15 +72,15 @@ func Open(ctx context.Context, config *pgx.ConnConfig, mode Mode) (*Session, err
 	return s, nil
 }
 
-// shadowTables hides reconciliation's tables behind empty temporary ones. Unlike CREATE TABLE LIKE,
-// it needs no rights on them.
+// shadowTables hides the tables that reconciliation writes behind empty temporary ones. Unlike CREATE TABLE
+// LIKE, it needs no rights on them.
 const shadowTables = `
 	SELECT set_config('search_path', 'pg_temp, ' || current_setting('search_path'), false);
 	DO $$
 	DECLARE name text;
 	BEGIN
 		FOREACH name IN ARRAY '{invoice_files, invoices, invoice_lines, invoice_rejections, invoice_contents, findings,
-			reconcile_runs, reconcile_merges}'::text[]
+			reconcile_runs, reconcile_merges, audit_log}'::text[]
 		LOOP
 			EXECUTE format('CREATE TEMPORARY TABLE %I (%s)', name, (
 				SELECT string_agg(concat_ws(' ', quote_ident(attname), format_type(atttypid, atttypmod),

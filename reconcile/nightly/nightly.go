@@ -12,10 +12,14 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/audit"
 	"waybill/outbox"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/invoice"
 )
+
+// auditActor is the audit log's name for a nightly run.
+const auditActor = "nightly"
 
 // Night is one run.
 type Night struct {
@@ -32,11 +36,24 @@ type Night struct {
 
 // Run does all that it can: no failure stops another source or carrier, or the summary from being
 // sent. Failures are in the summary, and also returned.
+//
+// While the database may be a copy or a restore, Run sends nothing, writes its reports to a separate
+// folder, and fails.
 func (n Night) Run(ctx context.Context) (*Summary, error) {
 	s := &Summary{AsOf: n.AsOf.String()}
-	s.fail(n.reconcile(ctx, s))
+	inQuestion, err := n.question(ctx)
+	if inQuestion != "" {
+		n.Config = n.Config.unconfirmed()
+	}
+	if err == nil {
+		err = n.reconcile(audit.WithDefaultActor(ctx, auditActor), s)
+	}
+	s.fail(err)
+	if inQuestion != "" {
+		s.fail(fmt.Errorf("the database may be a copy or a restore, so no summary was sent and the reports are in %s: %s", n.dir(), inQuestion))
+	}
 	s.fail(s.write(n.dir()))
-	if ctx.Err() == nil {
+	if ctx.Err() == nil && inQuestion == "" {
 		s.fail(n.Config.Notify.Send(ctx, n.Getenv, s.message()))
 	}
 	return s, s.err

@@ -1,0 +1,105 @@
+package reconcile
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os/user"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/internal/lineage"
+	"waybill/test/pgrig"
+)
+
+func TestImportsAreAudited(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	me, err := user.Current()
+	require.NoError(t, err)
+	add := func(n int) {
+		b.buy(label{n: n})
+		b.invoiceFile(fmt.Sprint(n, ".csv"), fmt.Sprint("INV-", n), "8.40", row{tracking: tracking(n), amount: "8.40"})
+	}
+	add(1)
+	b.run("--no-store")
+	b.run("--as-of=2999-01-01")
+	require.Zero(t, b.count("audit_log"), "nothing was stored")
+	b.run("--actor=ada", "--why=March")
+	add(2)
+	b.run()
+	add(3)
+	for range 2 {
+		require.Equal(t, exitClean, b.nightly(b.nightlyConfig(""), 31).status)
+	}
+	var entries string
+	require.NoError(t, b.pool.QueryRow(t.Context(), `
+		SELECT string_agg(concat_ws(' ', actor, subject, reason), E'\n' ORDER BY entry_id) FROM audit_log WHERE action = 'invoice.import'`).Scan(&entries))
+	require.Regexp(t, `^ada 1.csv March \(1 line for sim; SHA-256 \w{12}\)\n\Q`+me.Username+`\E 2.csv 1 line .*\n(nightly .*\n)*nightly 3.csv 1 line .*$`, entries)
+	require.Equal(t, b.count("invoice_files"), b.count("audit_log"), "one entry per stored reading")
+
+	add(4)
+	b.exec(`ALTER TABLE audit_log ADD CHECK (false) NOT VALID`)
+	require.Equal(t, exitInternal, b.run().status)
+	require.Equal(t, b.count("invoice_files"), b.count("audit_log"), "no file is stored without its entry")
+}
+
+func TestNightlyOnACopyChangesNothingOutside(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.buy(label{n: 1})
+	b.file("a.csv", priced("9.90"))
+	var sent atomic.Int64
+	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { sent.Add(1) }))
+	defer receiver.Close()
+	box, port := startMail(t)
+	config := b.nightlyConfig(fmt.Sprintf(`notify:
+  smtp: {host: 127.0.0.1, port: %s, tls: none, from: waybill@example.com, to: [finance@example.com]}
+  webhook: {url: %q}`, port, receiver.URL))
+	b.exec(`INSERT INTO database_lineage DEFAULT VALUES`)
+	b.as(manualGrants(t)[:4])
+	require.Equal(t, exitFindings, b.nightly(config, 20).status)
+	reports := func() []string {
+		return []string{b.reported("2026-03-20/nightly.json"), b.reported("2026-03-20/sim/disputes-sim-SIM-1.csv")}
+	}
+	original := reports()
+
+	require.NoError(t, lineage.Raise(t.Context(), b.pool, "loaded from a dump"))
+	b.exec(`UPDATE labels SET cost_cents = 990`) // The claim would be withdrawn.
+	got := b.nightly(config, 20, "--full")
+	require.Equal(t, exitInternal, got.status)
+	require.Contains(t, got.stderr, "loaded from a dump")
+	require.Equal(t, original, reports())
+	require.Contains(t, b.reported("unconfirmed/2026-03-20/nightly.json"), "sim: clean")
+	require.Equal(t, []int{1, 1}, []int{int(sent.Load()), len(box)})
+
+	b.exec(lineage.Acknowledge)
+	require.Equal(t, exitClean, b.nightly(config, 20).status)
+	require.Equal(t, []int{2, 2}, []int{int(sent.Load()), len(box)})
+}
+
+func TestTransactionPoolerIsRefused(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.buy(label{n: 1})
+	b.file("a.csv", priced("8.40"))
+	b.url = pgrig.PgBouncer(t, b.url)
+	for _, got := range []result{b.run("--no-store"), b.run(), b.nightly(b.nightlyConfig(""), 20), b.nightly(b.nightlyConfig(""), 20)} {
+		require.Equal(t, exitInternal, got.status)
+		require.Contains(t, got.stderr, "pooler in transaction mode")
+	}
+	require.Zero(t, b.count("invoice_files"))
+}
+
+func TestBothUPSDownloadsOfAnInvoiceCountOnce(t *testing.T) {
+	t.Parallel()
+	b := withSampleLabels(t)
+	for _, name := range []string{"ups-summary.csv", "ups-correction.csv"} {
+		b.file(name, sample(t, name))
+	}
+	require.Equal(t, exitInput, b.run("--carrier=ups").status)
+	require.Contains(t, kinds(b), "error invoice_changed")
+	require.Len(t, b.table("invoices.csv"), 1)
+}
