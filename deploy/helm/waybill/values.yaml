@@ -1,6 +1,7 @@
 # Build the image from the repository's Dockerfile and push it to your registry.
 image:
   repository: waybill
+  # To upgrade, change this and run helm upgrade. A hook migrates the database first.
   tag: latest
   pullSecrets: []
 
@@ -29,7 +30,7 @@ tolerations: []
 
 api:
   replicas: 2
-  # Keeps the API on an older image while the workers are upgraded.
+  # Overrides image.tag for the API. Upgrades do not need it.
   tag: ""
   databaseSecret: ""
   # A kubernetes.io/tls Secret. With it, the API serves HTTPS.
