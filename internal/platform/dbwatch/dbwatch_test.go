@@ -1,0 +1,115 @@
+package dbwatch
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
+	"go.uber.org/goleak"
+
+	"waybill/test/pgrig"
+	"waybill/test/testdb"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+// scrape returns the values by name, without its prefix, and label.
+func scrape(t *testing.T, c *Collector) map[string]float64 {
+	t.Helper()
+	registry := prometheus.NewPedanticRegistry()
+	registry.MustRegister(c)
+	families, err := registry.Gather()
+	require.NoError(t, err)
+	values := map[string]float64{}
+	for _, family := range families {
+		for _, m := range family.GetMetric() {
+			name := strings.TrimPrefix(family.GetName(), "waybill_db_")
+			for _, label := range m.GetLabel() {
+				name += " " + label.GetValue()
+			}
+			values[name] = m.GetGauge().GetValue() + m.GetCounter().GetValue()
+		}
+	}
+	return values
+}
+
+func TestSettingsAreThoseOfTheProcess(t *testing.T) {
+	t.Parallel()
+	url := testdb.URL(t)
+	owner := testdb.Pool(t, url)
+	got := scrape(t, New(owner, time.Now))
+	require.Subset(t, got, map[string]float64{"unsafe_setting synchronous_commit": 0, "clock_steps_total": 0})
+	require.Contains(t, got, "unsafe_setting fsync")
+	require.Contains(t, got, "unsafe_setting full_page_writes")
+
+	_, err := owner.Exec(t.Context(), `ALTER DATABASE "`+owner.Config().ConnConfig.Database+`" SET synchronous_commit = off`)
+	require.NoError(t, err)
+	require.Subset(t, scrape(t, New(testdb.Pool(t, url), time.Now)), map[string]float64{"unsafe_setting synchronous_commit": 1})
+}
+
+func TestRestrictedRoleSeesOtherSessions(t *testing.T) {
+	t.Parallel()
+	url := pgrig.Primary(t).URL("postgres")
+	owner := testdb.Pool(t, url)
+	c := New(testdb.Pool(t, testdb.As(url, testdb.Role(t, owner))), time.Now)
+	require.Subset(t, scrape(t, c), map[string]float64{"asynchronous_standby": 0})
+
+	open, err := owner.Begin(t.Context())
+	require.NoError(t, err)
+	defer func() { require.NoError(t, open.Rollback(t.Context())) }()
+	_, err = open.Exec(t.Context(), `SELECT pg_current_xact_id()`)
+	require.NoError(t, err)
+	for range 50 {
+		_, err := owner.Exec(t.Context(), `SELECT pg_current_xact_id()`)
+		require.NoError(t, err)
+	}
+	config := owner.Config().ConnConfig.Config.Copy()
+	config.RuntimeParams["replication"] = "true"
+	standby, err := pgconn.ConnectConfig(t.Context(), config)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, standby.Close(context.WithoutCancel(t.Context()))) }()
+
+	got := scrape(t, c)
+	require.Greater(t, got["oldest_transaction_age"], 50.0)
+	require.Subset(t, got, map[string]float64{"asynchronous_standby": 1})
+}
+
+func TestStepIsCountedAndSurvivesAnOutage(t *testing.T) {
+	t.Parallel()
+	pool := testdb.Pool(t, testdb.URL(t))
+	var shift time.Duration
+	c := New(pool, func() time.Time { return time.Now().Add(shift) })
+	scrape(t, c)
+	shift = time.Hour
+	scrape(t, c)
+	scrape(t, c)
+	pool.Close()
+	require.Equal(t, map[string]float64{"clock_steps_total": 1}, scrape(t, c))
+}
+
+func TestClockWatch(t *testing.T) {
+	t.Parallel()
+	const s = time.Second
+	for name, tt := range map[string]struct {
+		sent, server, received time.Duration
+		steps                  int64
+	}{
+		"steady":          {15 * s, 15 * s, 15 * s, 0},
+		"fast slew":       {60 * s, 65 * s, 60 * s, 0},
+		"slow response":   {15 * s, 15 * s, 45 * s, 0},
+		"slow request":    {15 * s, 45 * s, 45 * s, 0},
+		"scrapes overlap": {-s, -s, s, 0},
+		"forwards":        {15 * s, 20 * s, 15 * s, 1},
+		"backwards":       {15 * s, 10 * s, 15 * s, 1},
+	} {
+		var w clockWatch
+		own, server := time.Unix(1000, 0), time.Unix(9000, 0) // A constant offset is no step.
+		w.observe(reading{own, server, own})
+		w.observe(reading{own.Add(tt.sent), server.Add(tt.server), own.Add(tt.received)})
+		require.Equal(t, tt.steps, w.steps.Load(), name)
+	}
+}
