@@ -8,6 +8,8 @@ import (
 type metrics struct {
 	requests *prometheus.CounterVec
 	accept   prometheus.Histogram
+
+	voidDownloads prometheus.Counter
 }
 
 func newMetrics(reg prometheus.Registerer) *metrics {
@@ -22,7 +24,11 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 			// Fine around a group commit, coarse up to the patience of a client.
 			Buckets: []float64{.001, .002, .005, .01, .02, .05, .1, .2, .5, 1, 2, 5, 10},
 		}),
+		voidDownloads: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "waybill_void_label_downloads_total",
+			Help: "Downloads of labels that are void or being voided.",
+		}),
 	}
-	reg.MustRegister(m.requests, m.accept)
+	reg.MustRegister(m.requests, m.accept, m.voidDownloads)
 	return m
 }

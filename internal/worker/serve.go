@@ -16,6 +16,7 @@ import (
 	"waybill/carrier/catalog"
 	"waybill/document"
 	"waybill/internal/platform/command"
+	"waybill/internal/platform/dbwatch"
 	"waybill/internal/platform/service"
 	"waybill/internal/platform/tracing/otlp"
 	"waybill/migrations"
@@ -89,6 +90,7 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog) (err error
 	}
 	w.ready = service.NewReadiness(w.pool.Ping, w.now)
 	service.RegisterProcess(w.registry, map[string]*pgxpool.Pool{"outbox": w.pool, "river": w.riverPool})
+	w.registry.MustRegister(dbwatch.New(w.pool, w.now))
 	leases := w.addAccounts(carriers)
 	w.outbox, err = outbox.New(ctx, w.pool, outbox.Config{
 		KeyTTL:   w.settings.KeyTTL,

@@ -17,6 +17,7 @@ import (
 	"waybill/document"
 	"waybill/internal/httpapi"
 	"waybill/internal/platform/command"
+	"waybill/internal/platform/dbwatch"
 	"waybill/internal/platform/service"
 	"waybill/internal/platform/tracing/otlp"
 	"waybill/migrations"
@@ -64,6 +65,7 @@ func (c serveCommand) serve(
 	}
 	registry := prometheus.NewRegistry()
 	service.RegisterProcess(registry, map[string]*pgxpool.Pool{"api": pool})
+	registry.MustRegister(dbwatch.New(pool, p.Now))
 	box, err := outbox.New(alive, pool, outbox.Config{
 		Objects:    objects,
 		KeyTTL:     c.KeyTTL,

@@ -45,6 +45,7 @@ func (c doctorCommand) checkCarriers(p *command.Process, r *report) {
 	if !r.check("configuration", err, `Correct the file. "waybill init" writes an example for each carrier.`) {
 		return
 	}
+	checkTiming(carriers, p.Getenv, r)
 	for _, name := range carriers.Names() {
 		account, _ := carriers.Carrier(name)
 		prober, ok := account.(carrier.Prober)
