@@ -56,6 +56,12 @@ groups:
         annotations:
           runbook_url: docs/operators/runbook.md#voids
           summary: "{{ $value }} parcels have two live labels; the void of the older one is: {{ $labels.void_state }}"
+      - alert: VoidLabelDownloaded
+        expr: sum(increase(waybill_void_label_downloads_total[30m])) > 0
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#voids
+          summary: "A caller downloaded a void label, and may ship a parcel with it. The API's log names the label."
       - alert: EventsUndelivered
         expr: max(waybill_webhook_oldest_due_seconds) > 3600
         for: 10m
@@ -222,3 +228,43 @@ groups:
         annotations:
           runbook_url: docs/operators/runbook.md#reconciliation
           summary: "The API cannot read the reconciliation tables. Check its database rights."
+      - alert: CarrierNeverReconciled
+        # ReconciliationStale has no series until the first run.
+        expr: >-
+          sum by (carrier) (increase(waybill_intents_ended_total{state="purchased"}[1d] offset 2d)) > 0
+          unless on (carrier) waybill_reconcile_last_success_timestamp_seconds
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#reconciliation
+          summary: "{{ $labels.carrier }} sold labels two days ago and has never been reconciled. Schedule waybill reconcile nightly."
+
+  - name: database
+    rules:
+      - alert: DatabaseNotDurable
+        expr: max by (setting) (waybill_db_unsafe_setting) > 0
+        labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#database-settings
+          summary: "{{ $labels.setting }} is off, so a crash can lose the record of a paid label. Turn it on."
+      - alert: StandbyNotSynchronous
+        # A base backup counts as a standby while it runs.
+        expr: max(waybill_db_asynchronous_standby) > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#database-settings
+          summary: "Commits wait for no standby, so a failover can lose purchases. Set synchronous_standby_names."
+      - alert: DatabaseClockStepped
+        expr: sum(increase(waybill_db_clock_steps_total[30m])) > 0
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#database-settings
+          summary: "The database server's clock jumped, which can shorten leases and quiet periods. Make it slew instead."
+      - alert: TransactionLeftOpen
+        expr: max(waybill_db_oldest_transaction_age) > 100000
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#database-settings
+          summary: "A long transaction keeps vacuum from cleaning the job queue. Find it in pg_stat_activity."

@@ -223,3 +223,47 @@ tests:
     promql_expr_test:
       - {eval_time: 10m, expr: 'ALERTS{alertname="ReconciliationMetricsDown"}', exp_samples: []}
       - {eval_time: 90m, expr: 'count(ALERTS{alertname="ReconciliationMetricsDown", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: CarrierNeverReconciled
+    interval: 5m
+    input_series:
+      - {series: 'waybill_intents_ended_total{carrier="a", state="purchased"}', values: 0+1x700}
+      - {series: 'waybill_intents_ended_total{carrier="b", state="purchased"}', values: 0+1x700}
+      - {series: 'waybill_reconcile_last_success_timestamp_seconds{carrier="b"}', values: 0+300x700}
+    promql_expr_test:
+      - {eval_time: 47h, expr: 'ALERTS{alertname="CarrierNeverReconciled"}', exp_samples: []}
+      - {eval_time: 52h, expr: 'count(ALERTS{alertname="CarrierNeverReconciled", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: DatabaseNotDurable
+    interval: 1m
+    input_series:
+      - {series: 'waybill_db_unsafe_setting{setting="fsync"}', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="DatabaseNotDurable"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="DatabaseNotDurable", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: StandbyNotSynchronous
+    interval: 1m
+    input_series:
+      - {series: 'waybill_db_asynchronous_standby', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="StandbyNotSynchronous"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="StandbyNotSynchronous", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: DatabaseClockStepped
+    interval: 1m
+    input_series:
+      - {series: 'waybill_db_clock_steps_total', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="DatabaseClockStepped"}', exp_samples: []}
+      - {eval_time: 20m, expr: 'count(ALERTS{alertname="DatabaseClockStepped", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: TransactionLeftOpen
+    interval: 1m
+    input_series:
+      - {series: 'waybill_db_oldest_transaction_age', values: 50x10 200000x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="TransactionLeftOpen"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="TransactionLeftOpen", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: VoidLabelDownloaded
+    interval: 1m
+    input_series:
+      - {series: 'waybill_void_label_downloads_total', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="VoidLabelDownloaded"}', exp_samples: []}
+      - {eval_time: 20m, expr: 'count(ALERTS{alertname="VoidLabelDownloaded", alertstate="firing"})', exp_samples: [{value: 1}]}
