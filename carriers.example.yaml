@@ -1,5 +1,5 @@
 ## Entries for real carriers. Copy those you need into carriers.yaml, which explains the common
-## settings, and remove the leading "# ". Keep timeouts long: a short one only creates unknown outcomes.
+## settings, and remove the leading "# ". "waybill doctor" warns of a short timeout or quiet period.
 
 ## Test an entry with "waybill worker carriers verify NAME"; see docs/operators/carriers.md.
 ## For a proxy or a private CA, add proxy_env or ca_file to an entry; see docs/operators/security.md.
@@ -22,8 +22,8 @@
 
 ## USPS. A lost purchase is recovered by reprinting with its key. If "carriers verify" cannot do that for
 ## your account, use class blind and omit lookup_lag and lookup_processing.
-## Keys belong to one customer: changing account, client_id, crid, mid or manifest_mid while an intent
-## is pending or in doubt can buy its label twice. GET /v1/carriers lists the services.
+## Keys belong to one customer: before changing client_id, crid, mid or manifest_mid, see
+## docs/operators/undetectable.md. GET /v1/carriers lists the services.
 #   - name: usps
 #     kind: usps
 #     base_url: https://apis.usps.com # sandbox: https://apis-tem.usps.com
@@ -64,8 +64,8 @@
 #       pickup_type: USE_SCHEDULED_PICKUP # or CONTACT_FEDEX_TO_SCHEDULE, DROPOFF_AT_FEDEX_LOCATION
 
 ## Easyship, API version 2023-01, for domestic labels. Both addresses need a phone number and an email
-## address. Services map your own names to courier ids. A resent key needs an identical request, so change
-## ids, currency or contents only while no intent is pending or in doubt. Adding a service is always safe.
+## address. Services map your own names to courier ids. A resent key needs an identical request: before changing
+## ids, currency or contents, see docs/operators/undetectable.md.
 #   - name: easyship
 #     kind: easyship
 #     base_url: https://public-api.easyship.com/2023-01

@@ -25,7 +25,7 @@ carriers:
     account: SIM-1 # as on the carrier's invoices
     currency: USD # a label priced in another currency needs manual review
 
-    # How an unknown outcome is resolved. A class that the carrier does not honour buys labels twice.
+    # How an unknown outcome is resolved. A class that the carrier does not offer is refused.
     #   keyed   resend the purchase with the same idempotency key
     #   lookup  look the purchase up, and resend only if the carrier shows none
     #   blind   never resend; a search, an invoice or an operator settles the intent
