@@ -54,6 +54,7 @@ func TestRecoveryOfVersions(t *testing.T) {
 			r.restore()
 			r.order(v3)
 			r.requireLedger(2, "T2")
+			require.Equal(t, 1, r.count(`SELECT count(*) FROM audit_log WHERE actor = 'fulfilment' AND reason = 'void_previous of version 3'`))
 		},
 		"ANewReprintVoidsALabelThatIsRecoveredLater": func(t *testing.T, r *restoreRig) {
 			r.backUp()
@@ -111,6 +112,7 @@ func TestRecoveryOfVersions(t *testing.T) {
 			require.Equal(t, Purchased, r.order(v1).State)
 			r.order(version(first, 5, "b"))
 			r.requireLedger(2, "T1")
+			require.Equal(t, 1, r.count(`SELECT count(*) FROM audit_log WHERE actor = 'waybill' AND action = 'intent.void'`))
 		},
 		"AnAccountThatDoesNotRespondDelaysAnOrder": func(t *testing.T, r *restoreRig) {
 			r.backUp()

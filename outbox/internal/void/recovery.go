@@ -10,6 +10,8 @@ import (
 	"github.com/riverqueue/river"
 
 	"waybill/carrier"
+	"waybill/internal/audit"
+	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/events"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/machine"
@@ -67,8 +69,11 @@ func (r *Reprints) QueueSuperseded(batch *pgx.Batch, intents []uuid.UUID) {
 			RETURNING label_id, intent_id, carrier
 		), noted AS (
 			INSERT INTO carrier_calls (intent_id, kind, outcome, reason) SELECT intent_id, 'settle', 'void_requested', $2 FROM requested
+		), audited AS (
+			INSERT INTO audit_log (actor, action, subject, reason)
+			SELECT $3, $4, intent_id::text, 'a later version was recovered' FROM requested
 		)
-		SELECT label_id, carrier FROM requested`, intents, string(machine.EndSuperseded),
+		SELECT label_id, carrier FROM requested`, intents, string(machine.EndSuperseded), accountstate.SystemActor, string(audit.Void),
 	).Query(func(rows pgx.Rows) error {
 		var job jobs.VoidLabel
 		_, err := pgx.ForEachRow(rows, []any{&job.LabelID, &job.Carrier}, func() error {

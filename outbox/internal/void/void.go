@@ -6,6 +6,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/audit"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/query"
 )
@@ -59,40 +60,46 @@ func (r *Reprints) Queue(batch *pgx.Batch) {
 		return
 	}
 	batch.Queue(`
-		UPDATE labels AS l
-		SET replaced_at = coalesce(l.replaced_at, now()),
-			revision = l.revision + before.asked::integer,
-			void_state = CASE WHEN before.asked THEN 'requested' ELSE l.void_state END,
-			void_requested_at = CASE WHEN before.asked THEN now() ELSE l.void_requested_at END,
-			void_code = CASE WHEN before.asked THEN '' ELSE l.void_code END,
-			void_message = CASE WHEN before.asked THEN '' ELSE l.void_message END
-		FROM (
-			SELECT l.label_id, i.void_previous AND l.void_state IN ('none', 'in_doubt') AND NOT EXISTS (
-				-- In a select list, the series ends with its first match.
-				SELECT FROM (SELECT generate_series(l.label_version + 1, i.label_version - 1) AS version) AS gap
-				WHERE NOT coalesce(
-					(SELECT o.finished_at IS NOT NULL FROM label_intents AS o WHERE `+query.SameParcel("o", "i")+` AND o.label_version = gap.version),
-					(
-						SELECT bool_and(c.result IS NOT DISTINCT FROM 'none') FROM recovery_checks AS c
-						WHERE c.intent_id = i.intent_id AND c.label_version = gap.version
-					), false)
-			) AS asked
-			FROM unnest($1::uuid[]) AS t (intent_id)
-			CROSS JOIN LATERAL (
-				SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1
-			) AS i
-			CROSS JOIN LATERAL (
-				SELECT l.label_id, l.void_state, l.label_version FROM labels AS l
-				WHERE `+query.SameParcel("l", "i")+` AND l.discarded IS NULL
-					AND l.label_version < i.label_version AND l.caller_id = i.caller_id
-				ORDER BY l.label_version DESC
-				LIMIT 1
-				-- Its caller may be changing it.
-				FOR NO KEY UPDATE
-			) AS l
-		) AS before
-		WHERE l.label_id = before.label_id
-		RETURNING l.label_id, l.carrier, before.asked`, r.Intents,
+		WITH replaced AS (
+			UPDATE labels AS l
+			SET replaced_at = coalesce(l.replaced_at, now()),
+				revision = l.revision + before.asked::integer,
+				void_state = CASE WHEN before.asked THEN 'requested' ELSE l.void_state END,
+				void_requested_at = CASE WHEN before.asked THEN now() ELSE l.void_requested_at END,
+				void_code = CASE WHEN before.asked THEN '' ELSE l.void_code END,
+				void_message = CASE WHEN before.asked THEN '' ELSE l.void_message END
+			FROM (
+				SELECT l.label_id, i.label_version AS version, i.void_previous AND l.void_state IN ('none', 'in_doubt') AND NOT EXISTS (
+					-- In a select list, the series ends with its first match.
+					SELECT FROM (SELECT generate_series(l.label_version + 1, i.label_version - 1) AS version) AS gap
+					WHERE NOT coalesce(
+						(SELECT o.finished_at IS NOT NULL FROM label_intents AS o WHERE `+query.SameParcel("o", "i")+` AND o.label_version = gap.version),
+						(
+							SELECT bool_and(c.result IS NOT DISTINCT FROM 'none') FROM recovery_checks AS c
+							WHERE c.intent_id = i.intent_id AND c.label_version = gap.version
+						), false)
+				) AS asked
+				FROM unnest($1::uuid[]) AS t (intent_id)
+				CROSS JOIN LATERAL (
+					SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1
+				) AS i
+				CROSS JOIN LATERAL (
+					SELECT l.label_id, l.void_state, l.label_version FROM labels AS l
+					WHERE `+query.SameParcel("l", "i")+` AND l.discarded IS NULL
+						AND l.label_version < i.label_version AND l.caller_id = i.caller_id
+					ORDER BY l.label_version DESC
+					LIMIT 1
+					-- Its caller may be changing it.
+					FOR NO KEY UPDATE
+				) AS l
+			) AS before
+			WHERE l.label_id = before.label_id
+			RETURNING l.label_id, l.intent_id, l.caller_id, l.carrier, before.asked, before.version
+		), audited AS (
+			INSERT INTO audit_log (actor, action, subject, reason)
+			SELECT caller_id, $2, intent_id::text, 'void_previous of version ' || version FROM replaced WHERE asked
+		)
+		SELECT label_id, carrier, asked FROM replaced`, r.Intents, string(audit.Void),
 	).Query(func(rows pgx.Rows) error {
 		var job jobs.VoidLabel
 		var asked bool
