@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 
+	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/machine"
@@ -68,7 +69,7 @@ type admitted struct {
 	pass   *pass
 	result error
 
-	// carrier is the intent's account, and ended is set if the order was withdrawn.
+	// carrier is the intent's account, and ended is set if the order was withdrawn or needs manual review.
 	carrier string
 	ended   *machine.Conclusion
 }
@@ -83,12 +84,20 @@ func (o *Outbox) admitAll(ctx context.Context, items []admitItem) ([]admitted, e
 		if err != nil {
 			return err
 		}
-		session, err := o.dispatcher.Begin(ctx, tx, o.accountsOf(items, rows),
+		r := router{outbox: o, lost: lost}
+		accounts, unknown := o.accountsOf(items, rows)
+		if len(unknown) > 0 {
+			batch := &pgx.Batch{}
+			accountstate.QueueReadRemoved(batch, &r.removed)
+			if err := tx.SendBatch(ctx, batch).Close(); err != nil {
+				return err
+			}
+		}
+		r.session, err = o.dispatcher.Begin(ctx, tx, append(accounts, unknown...),
 			txn.Column(ids, func(id *uuid.UUID) dispatch.Key { return dispatch.Key{Kind: BuyLabel{}.Kind(), ID: *id} }))
 		if err != nil {
 			return err
 		}
-		r := router{outbox: o, session: session, lost: lost}
 		seen := make(map[uuid.UUID]bool, len(items))
 		for _, i := range inTurn(ids, rows) {
 			switch row, found := rows[ids[i]]; {
@@ -103,7 +112,7 @@ func (o *Outbox) admitAll(ctx context.Context, items []admitItem) ([]admitted, e
 		if err := o.concludeUnleased(ctx, tx, r.concluded); err != nil {
 			return err
 		}
-		return session.Write(ctx, tx)
+		return r.session.Write(ctx, tx)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("dispatching %d intents: %w", len(items), err)
@@ -151,11 +160,14 @@ func (o *Outbox) lockIntents(ctx context.Context, tx pgx.Tx, ids []uuid.UUID) (r
 	return rows, lost, err
 }
 
-// accountsOf returns the configured accounts that the batch's intents may use.
-func (o *Outbox) accountsOf(items []admitItem, rows map[uuid.UUID]claimRow) []dispatch.Account {
-	var accounts []dispatch.Account
+// accountsOf returns the configured accounts that the batch's intents may use, and their current accounts
+// that are not configured. An order may be parked for those.
+func (o *Outbox) accountsOf(items []admitItem, rows map[uuid.UUID]claimRow) (accounts, unknown []dispatch.Account) {
 	for _, it := range items {
 		order := rows[it.job.Args.IntentID].order
+		if _, known := it.buyer.accounts[order.carrier]; !known && order.carrier != "" {
+			unknown = append(unknown, dispatch.Account{Name: order.carrier})
+		}
 		names := []string{order.carrier}
 		if order.choices != nil {
 			names = txn.Column(order.choices.List, func(c *storedChoice) string { return c.Carrier })
@@ -167,11 +179,11 @@ func (o *Outbox) accountsOf(items []admitItem, rows map[uuid.UUID]claimRow) []di
 			}
 		}
 	}
-	return accounts
+	return accounts, unknown
 }
 
-// concludeUnleased stores conclusions about intents whose keys are locked and that have no open call. It
-// revokes any lease: its holder has sent no purchase and can no longer record one.
+// concludeUnleased stores conclusions about intents whose keys are locked and that have no open call or
+// no current lease. It revokes any lease, so its holder can no longer record a purchase.
 func (o *Outbox) concludeUnleased(ctx context.Context, tx pgx.Tx, items []completeItem) error {
 	if _, err := o.completer.fence(ctx, tx, items, `true`); err != nil {
 		return err

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/riverqueue/river"
-	"go.uber.org/zap"
 
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
@@ -30,6 +29,9 @@ type router struct {
 
 	// lost is true if the database may have lost commits.
 	lost bool
+
+	// removed lists the removed accounts. It is read only if an order needs an account that this worker lacks.
+	removed []string
 
 	// concluded collects the withdrawals and moves.
 	concluded []completeItem
@@ -79,8 +81,7 @@ func (r *router) decide(a *applicant) admitted {
 		return admitted{ended: &concl}
 	}
 	if _, known := a.buyer.accounts[a.order.carrier]; !known {
-		a.buyer.logger.Warn("carrier is not configured here", zap.String("carrier", a.order.carrier))
-		return admitted{result: river.JobSnooze(unknownCarrierWait)}
+		return r.admitUnknown(a, certain)
 	}
 	if r.outbox.lineage.Lost() {
 		a.wakeBy(a.progress.Now.Add(time.Second)) // Nothing is woken before the recovery begins.

@@ -30,11 +30,13 @@ type Catalog struct {
 	// DefaultShipFrom is used where a request names none; nil if there is no default.
 	DefaultShipFrom *carrier.Address
 
+	// carriers holds each account under its name and its former names.
 	carriers map[string]listed
 }
 
 type listed struct {
 	carrier  adapter
+	entry    entry
 	baseURL  string
 	defaults normalize.Defaults
 	settings Settings
@@ -69,7 +71,9 @@ func (c *Catalog) Carrier(name string) (carrier.Carrier, bool) {
 }
 
 // Names are the carriers' names in alphabetical order.
-func (c *Catalog) Names() []string { return slices.Sorted(maps.Keys(c.carriers)) }
+func (c *Catalog) Names() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.carriers)), func(name string) bool { return c.carriers[name].entry.Name != name })
+}
 
 // Settings returns the settings of a name, and the zero Settings for an unknown one.
 func (c *Catalog) Settings(name string) Settings { return c.carriers[name].settings }
@@ -135,6 +139,9 @@ func parse(content []byte, src source) (*Catalog, error) {
 		built, err := e.build(src)
 		if _, taken := c.carriers[e.Name]; taken {
 			err = errors.Join(err, errors.New("name: used twice"))
+		}
+		if e.ID != "" && slices.ContainsFunc(f.Carriers[:i], func(other entry) bool { return other.ID == e.ID }) {
+			err = errors.Join(err, errors.New("id: used twice"))
 		}
 		if err != nil {
 			mistakes = append(mistakes, fmt.Errorf("carriers[%d] (%q): %w", i, e.Name, err))

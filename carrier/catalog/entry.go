@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -19,6 +20,7 @@ import (
 // entry is one carrier in the file.
 type entry struct {
 	Name     string `yaml:"name"`
+	ID       string `yaml:"id"`
 	Kind     string `yaml:"kind"`
 	BaseURL  string `yaml:"base_url"`
 	Account  string `yaml:"account"`
@@ -46,6 +48,7 @@ type entry struct {
 
 	SecretFile string `yaml:"secret_file"`
 	SecretEnv  string `yaml:"secret_env"`
+	secret     string
 
 	// The secret of a separate tracking project, for kinds that have one.
 	TrackingSecretFile string `yaml:"tracking_secret_file"`
@@ -69,8 +72,7 @@ var namePattern = regexp.MustCompile(`^[a-z0-9]+([_-][a-z0-9]+)*$`)
 const maxName = 32
 
 func (e entry) build(src source) (listed, error) {
-	newAdapter, ok := adapters[e.Kind]
-	if !ok {
+	if _, ok := adapters[e.Kind]; !ok {
 		return listed{}, fmt.Errorf("kind: must be one of %s", strings.Join(slices.Sorted(maps.Keys(adapters)), ", "))
 	}
 	secret, err := src.secret(e)
@@ -80,18 +82,19 @@ func (e entry) build(src source) (listed, error) {
 	if err = errors.Join(e.check(), e.checkClass(), defaultsErr, spendErr, err, trackingErr); err != nil {
 		return listed{}, err
 	}
-	e.SecretFile = src.path(e.SecretFile)
+	e.secret, e.SecretFile = secret, src.path(e.SecretFile)
 	e.trackingSecret, e.TrackingSecretFile = trackingSecret, src.path(e.TrackingSecretFile)
 	e.Egress.CAFile = src.path(e.Egress.CAFile)
 	if e.network, err = e.Egress.Transport(src.getenv); err != nil {
 		return listed{}, err
 	}
-	c, err := newAdapter(e, secret)
+	c, err := e.adapter()
 	if err != nil {
 		return listed{}, err
 	}
 	return listed{
 		carrier:  c,
+		entry:    e,
 		defaults: orderDefaults,
 		baseURL:  e.BaseURL,
 		settings: Settings{
@@ -102,10 +105,19 @@ func (e entry) build(src source) (listed, error) {
 	}, nil
 }
 
+// adapter builds the entry's adapter. The outbox stores work under the adapter's name, so that is the id.
+func (e entry) adapter() (adapter, error) {
+	e.Name = cmp.Or(e.ID, e.Name)
+	return adapters[e.Kind](e, e.secret)
+}
+
 func (e entry) check() error {
 	var mistakes []error
 	if !namePattern.MatchString(e.Name) || len(e.Name) > maxName {
 		mistakes = append(mistakes, errors.New("name: must be 1 to 32 of a-z and 0-9, with single _ or - between them"))
+	}
+	if e.ID != "" && (!namePattern.MatchString(e.ID) || len(e.ID) > maxName) {
+		mistakes = append(mistakes, errors.New("id: must be 1 to 32 of a-z and 0-9, with single _ or - between them"))
 	}
 	for _, d := range []struct {
 		name  string

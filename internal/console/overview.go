@@ -19,6 +19,12 @@ type account struct {
 	outbox.AccountStatus
 	records.Backlog
 	Currency string
+
+	// Name is the configured name. It differs from Carrier, the id, after a rename.
+	Name string
+
+	// Removed is true if no running worker has the account.
+	Removed bool
 }
 
 // Actions lists what an operator can do. Resuming clears a pause or a fault, but not the spend limit.
@@ -45,11 +51,12 @@ func (c *Console) accounts(ctx context.Context) ([]account, error) {
 	stored, err := c.Outbox.Accounts().List(ctx)
 	var all []account
 	for _, name := range c.Carriers.Names() {
-		status := outbox.AccountStatus{Carrier: name, State: outbox.AccountActive, LimitTimeZone: c.Carriers.Settings(name).SpendTimeZone}
-		if i := slices.IndexFunc(stored, func(s outbox.AccountStatus) bool { return s.Carrier == name }); i >= 0 {
+		id := c.Carriers.ID(name)
+		status := outbox.AccountStatus{Carrier: id, State: outbox.AccountActive, LimitTimeZone: c.Carriers.Settings(name).SpendTimeZone}
+		if i := slices.IndexFunc(stored, func(s outbox.AccountStatus) bool { return s.Carrier == id }); i >= 0 {
 			status = stored[i]
 		}
-		all = append(all, account{AccountStatus: status, Currency: c.Carriers.Limits(name).Currency})
+		all = append(all, account{AccountStatus: status, Name: name, Currency: c.Carriers.Limits(name).Currency})
 	}
 	return all, err
 }
@@ -66,9 +73,18 @@ func (c *Console) showOverview(r *request) error {
 	attention, attentionErr := c.Records.Attention(ctx)
 	exposures, exposureErr := c.Finance.Exposures(ctx)
 	totals, totalsErr := c.Records.Totals(ctx, from, to)
-	if err := cmp.Or(accountsErr, backlogErr, attentionErr, exposureErr, totalsErr); err != nil {
+	removed, removedErr := c.Outbox.Accounts().Removed(ctx)
+	running, runningErr := c.Records.Processes(ctx)
+	if err := cmp.Or(accountsErr, backlogErr, attentionErr, exposureErr, totalsErr, removedErr, runningErr); err != nil {
 		return err
 	}
+	for i, a := range accounts { // This API may still have an account that the workers lack.
+		if slices.ContainsFunc(removed, func(r outbox.RemovedAccount) bool { return r.Carrier == a.Carrier }) {
+			accounts[i].Removed = true
+		}
+	}
+	removed = slices.DeleteFunc(removed, func(r outbox.RemovedAccount) bool { return r.Open() == 0 })
+	disagreements := running.Disagreements()
 	var held, delayed []account
 	for i := range accounts {
 		a := &accounts[i]
@@ -81,7 +97,8 @@ func (c *Console) showOverview(r *request) error {
 	}
 	return c.render(r, "overview", "Overview", data{
 		"Accounts": accounts, "Capped": capped, "Held": held, "Delayed": delayed, "Attention": attention, "Exposures": exposures,
-		"Calm": attention == records.Attention{} && len(held)+len(delayed)+len(exposures) == 0, "Charts": period.charts(from, totals),
+		"Calm":    attention == records.Attention{} && len(held)+len(delayed)+len(exposures)+len(removed)+len(disagreements) == 0,
+		"Removed": removed, "Running": running, "Disagreements": disagreements, "Charts": period.charts(from, totals),
 	})
 }
 
@@ -91,16 +108,16 @@ func (c *Console) changeAccount(r *request) (string, error) {
 	if err := cmp.Or(listErr, err); err != nil {
 		return "", err
 	}
-	name := r.PathValue("name")
-	switch i := slices.IndexFunc(accounts, func(a account) bool { return a.Carrier == name }); {
+	id := r.PathValue("name") // The form names the id, because the next request may reach an API with other names.
+	switch i := slices.IndexFunc(accounts, func(a account) bool { return a.Carrier == id }); {
 	case i < 0:
 		return "", errNotFound
 	case accounts[i].Pause() != r.field("seen"):
 		return "", errStale
 	case r.field("action") == "pause":
-		return "Paused " + name + ".", c.Outbox.Accounts().Pause(r.Context(), name, r.user.Actor, why)
+		return "Paused " + accounts[i].Name + ".", c.Outbox.Accounts().Pause(r.Context(), id, r.user.Actor, why)
 	case r.field("action") == "resume":
-		return "Resumed " + name + ".", c.Outbox.Accounts().Resume(r.Context(), name, r.user.Actor, why)
+		return "Resumed " + accounts[i].Name + ".", c.Outbox.Accounts().Resume(r.Context(), id, r.user.Actor, why)
 	}
 	return "", errMalformed
 }

@@ -15,6 +15,7 @@ import (
 
 	"waybill/carrier/catalog"
 	"waybill/document"
+	"waybill/internal/fleet"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/dbwatch"
 	"waybill/internal/platform/service"
@@ -38,6 +39,7 @@ type worker struct {
 	pool, riverPool *pgxpool.Pool
 	registry        *prometheus.Registry
 	ready           *service.Readiness
+	member          *fleet.Member
 	objects         document.ObjectStore
 	outbox          *outbox.Outbox
 	accounts        map[string]outbox.Account
@@ -91,6 +93,14 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog) (err error
 	w.ready = service.NewReadiness(w.pool.Ping, w.now)
 	service.RegisterProcess(w.registry, map[string]*pgxpool.Pool{"outbox": w.pool, "river": w.riverPool})
 	w.registry.MustRegister(dbwatch.New(w.pool, w.now))
+	w.member, err = fleet.Join(ctx, fleet.Config{
+		DB: w.pool, Program: fleet.Worker, Carriers: carriers, DocumentStore: w.settings.Storage.DocumentStore,
+		Registry: w.registry, Logger: w.logger,
+	})
+	if err != nil {
+		return err
+	}
+	carriers = w.member.Carriers
 	leases := w.addAccounts(carriers)
 	w.outbox, err = outbox.New(ctx, w.pool, outbox.Config{
 		KeyTTL:   w.settings.KeyTTL,
@@ -113,7 +123,7 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog) (err error
 		return err
 	}
 	for _, name := range carriers.Names() {
-		if err := w.register(ctx, name, carriers.Settings(name)); err != nil {
+		if err := w.register(ctx, carriers.ID(name), carriers.Settings(name)); err != nil {
 			return fmt.Errorf("registering account %s: %w", name, err)
 		}
 	}
@@ -154,7 +164,7 @@ func (w *worker) register(ctx context.Context, name string, s catalog.Settings) 
 	return w.outbox.Accounts().SetLimitTimeZone(ctx, name, s.SpendTimeZone)
 }
 
-// addAccounts makes an account of each configured carrier, and returns the leases that differ.
+// addAccounts makes an account of each configured carrier, and returns the leases that differ. Both are keyed by id.
 func (w *worker) addAccounts(carriers *catalog.Catalog) map[string]time.Duration {
 	w.accounts = make(map[string]outbox.Account)
 	leases := make(map[string]time.Duration)
@@ -172,10 +182,10 @@ func (w *worker) addAccounts(carriers *catalog.Catalog) map[string]time.Duration
 			account.Timeout = own.Timeout
 		}
 		if own.Lease > 0 {
-			leases[name] = own.Lease
+			leases[c.Name()] = own.Lease
 			w.longestLease = max(w.longestLease, own.Lease)
 		}
-		w.accounts[name] = account
+		w.accounts[c.Name()] = account
 	}
 	return leases
 }
@@ -225,6 +235,9 @@ func (w *worker) close(alive context.Context) (err error) {
 	}
 	if w.outbox != nil {
 		err = w.outbox.Close(ctx)
+	}
+	if w.member != nil {
+		w.member.Leave(ctx)
 	}
 	for _, pool := range []*pgxpool.Pool{w.riverPool, w.pool} {
 		if pool != nil {

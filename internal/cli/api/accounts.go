@@ -16,7 +16,7 @@ import (
 )
 
 type accountsCommands struct {
-	List      listAccountsCommand  `cmd:"" help:"Show each account's state and its spend today."`
+	List      listAccountsCommand  `cmd:"" help:"Show each account's state and its spend today, and the open work of removed accounts."`
 	Pause     pauseAccountCommand  `cmd:"" help:"Hold an account's purchases. Lookups, documents and voids continue."`
 	Resume    resumeAccountCommand `cmd:"" help:"Clear an account's pause or fault. The daily spend limit still applies."`
 	Responses responsesCommand     `cmd:"" help:"Show an account's latest unreadable carrier responses, redacted."`
@@ -34,10 +34,18 @@ func (c listAccountsCommand) Run(p *command.Process) error {
 }
 
 func printAccounts(p *command.Process, accounts outbox.Accounts) error {
-	all, err := accounts.List(p.Ctx)
-	if err != nil {
+	all, listErr := accounts.List(p.Ctx)
+	removed, removedErr := accounts.Removed(p.Ctx)
+	names, err := accounts.Names(p.Ctx)
+	if err := cmp.Or(listErr, removedErr, err); err != nil {
 		return err
 	}
+	for _, r := range removed { // It has no state if no worker ever registered it.
+		if !slices.ContainsFunc(all, func(a outbox.AccountStatus) bool { return a.Carrier == r.Carrier }) {
+			all = append(all, outbox.AccountStatus{Carrier: r.Carrier, LimitTimeZone: "UTC"})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b outbox.AccountStatus) int { return cmp.Compare(names.Name(a.Carrier), names.Name(b.Carrier)) })
 	table := tabwriter.NewWriter(p.Stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "CARRIER\tSTATE\tCENTS TODAY\tDAILY LIMIT\tDETAIL")
 	for _, a := range all {
@@ -45,13 +53,20 @@ func printAccounts(p *command.Process, accounts outbox.Accounts) error {
 		if a.DailyLimitCents > 0 {
 			limit = strconv.FormatInt(a.DailyLimitCents, 10)
 		}
-		fmt.Fprintf(table, "%s\t%s\t%d\t%s\t%s\n", a.Carrier, a.State, a.SpentTodayCents, limit, accountDetail(a))
+		name, details := names.Name(a.Carrier), accountDetails(a)
+		if i := slices.IndexFunc(removed, func(r outbox.RemovedAccount) bool { return r.Carrier == a.Carrier }); i >= 0 {
+			a.State, details = "removed", append([]string{removed[i].Work()}, details...)
+		}
+		if name != a.Carrier {
+			details = append(details, "id "+a.Carrier)
+		}
+		fmt.Fprintf(table, "%s\t%s\t%d\t%s\t%s\n", name, a.State, a.SpentTodayCents, limit, cmp.Or(strings.Join(details, "; "), "-"))
 	}
 	return table.Flush()
 }
 
-// accountDetail is the table's last column. It holds free text, so scripts can rely on the others.
-func accountDetail(a outbox.AccountStatus) string {
+// accountDetails returns the parts of the table's last column. It holds free text, so scripts can rely on the others.
+func accountDetails(a outbox.AccountStatus) []string {
 	var parts []string
 	switch {
 	case a.PausedBy != "":
@@ -67,7 +82,7 @@ func accountDetail(a outbox.AccountStatus) string {
 	if a.LimitTimeZone != "UTC" {
 		parts = append(parts, "day starts at midnight in "+a.LimitTimeZone)
 	}
-	return cmp.Or(strings.Join(parts, "; "), "-")
+	return parts
 }
 
 type oneAccount struct {
@@ -76,17 +91,19 @@ type oneAccount struct {
 	Name string `arg:"" help:"The account's name in carriers.yaml."`
 }
 
-// with runs do if the account exists, so that a mistyped name cannot look like a successful pause.
-func (c oneAccount) with(p *command.Process, do func(outbox.Accounts) error) error {
+// with runs do with the id of the account if it exists, so that a mistyped name cannot look like a successful pause.
+func (c oneAccount) with(p *command.Process, do func(accounts outbox.Accounts, id string) error) error {
 	return withOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
-		all, err := box.Accounts().List(p.Ctx)
-		if err != nil {
+		all, listErr := box.Accounts().List(p.Ctx)
+		names, err := box.Accounts().Names(p.Ctx)
+		if err := cmp.Or(listErr, err); err != nil {
 			return err
 		}
-		if !slices.ContainsFunc(all, func(a outbox.AccountStatus) bool { return a.Carrier == c.Name }) {
+		id := names.ID(c.Name)
+		if !slices.ContainsFunc(all, func(a outbox.AccountStatus) bool { return a.Carrier == id }) {
 			return fmt.Errorf(`no worker has started with an account named %q: see "api accounts list"`, c.Name)
 		}
-		return do(box.Accounts())
+		return do(box.Accounts(), id)
 	})
 }
 
@@ -98,8 +115,8 @@ type accountChange struct {
 }
 
 func (c accountChange) apply(p *command.Process, change func(outbox.Accounts, context.Context, string, string, string) error) error {
-	return c.with(p, func(accounts outbox.Accounts) error {
-		if err := change(accounts, p.Ctx, c.Name, c.Actor, c.Why); err != nil {
+	return c.with(p, func(accounts outbox.Accounts, id string) error {
+		if err := change(accounts, p.Ctx, id, c.Actor, c.Why); err != nil {
 			return err
 		}
 		return printAccounts(p, accounts)
@@ -130,8 +147,8 @@ type responsesCommand struct {
 
 // Run prints the responses, newest first. Quoting keeps the carrier's control characters off the terminal.
 func (c responsesCommand) Run(p *command.Process) error {
-	return c.with(p, func(accounts outbox.Accounts) error {
-		responses, err := accounts.UnreadableResponses(p.Ctx, c.Name, int(c.Limit))
+	return c.with(p, func(accounts outbox.Accounts, id string) error {
+		responses, err := accounts.UnreadableResponses(p.Ctx, id, int(c.Limit))
 		for _, r := range responses {
 			fmt.Fprintf(p.Stdout, "%s  intent %s  %q  HTTP %d %q\n  %#q\n",
 				r.At.UTC().Format(time.RFC3339), r.IntentID, r.Code, r.Status, r.ContentType, r.Excerpt)

@@ -15,6 +15,7 @@ import (
 	"waybill/caller"
 	"waybill/carrier/catalog"
 	"waybill/document"
+	"waybill/internal/fleet"
 	"waybill/internal/httpapi"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/dbwatch"
@@ -66,6 +67,13 @@ func (c serveCommand) serve(
 	registry := prometheus.NewRegistry()
 	service.RegisterProcess(registry, map[string]*pgxpool.Pool{"api": pool})
 	registry.MustRegister(dbwatch.New(pool, p.Now))
+	member, err := fleet.Join(p.Ctx, fleet.Config{
+		DB: pool, Program: fleet.API, Carriers: carriers, DocumentStore: c.Storage.DocumentStore, Registry: registry, Logger: logger,
+	})
+	if err != nil {
+		return err
+	}
+	defer member.Leave(alive)
 	box, err := outbox.New(alive, pool, outbox.Config{
 		Objects:    objects,
 		KeyTTL:     c.KeyTTL,
@@ -91,7 +99,7 @@ func (c serveCommand) serve(
 		Finance:    finance,
 		Outbox:     box,
 		Keys:       caller.New(pool, p.Now),
-		Carriers:   carriers,
+		Carriers:   member.Carriers,
 		CallerRate: c.CallerRate,
 		MaxWaiting: c.MaxWaiting,
 		Ready:      service.NewReadiness(pool.Ping, p.Now),

@@ -3,6 +3,8 @@ package records
 import (
 	"context"
 	"time"
+
+	"waybill/internal/fleet"
 )
 
 // Attention counts what needs an operator.
@@ -27,6 +29,9 @@ func (s Store) Attention(ctx context.Context) (a Attention, err error) {
 		&a.InDoubt, &a.OldestDoubt, &a.Unvoided, &a.FailingEndpoints, &a.Recovering, &a.LostCommits, &a.FailedRuns)
 	return a, err
 }
+
+// Processes returns the running APIs and workers.
+func (s Store) Processes(ctx context.Context) (fleet.Snapshot, error) { return fleet.Read(ctx, s.DB) }
 
 // maxBacklog bounds the cost of counting during an outage.
 const maxBacklog = 50_000

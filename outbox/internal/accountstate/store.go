@@ -44,7 +44,7 @@ const SystemActor = "waybill"
 
 // Status describes an account.
 type Status struct {
-	// Carrier is the account's name in the configuration.
+	// Carrier is the account's id: its name in the configuration, unless it has been renamed.
 	Carrier string
 	State   State
 

@@ -56,6 +56,7 @@ func (d *Dispatcher) run(ctx context.Context) {
 type survey struct {
 	accounts map[string]*state
 	routes   []route
+	removed  []string
 
 	// due is true if a ticket's wake time has come, and stale if a permit or reservation has outlived its attempt.
 	due, stale bool
@@ -110,6 +111,7 @@ func (d *Dispatcher) survey(ctx context.Context, accounts []Account) (survey, er
 		}
 		d.queueLoad(batch, accounts, sv.accounts)
 		queueReadRoutes(batch, &sv.routes)
+		accountstate.QueueReadRemoved(batch, &sv.removed)
 		batch.Queue(`
 			SELECT
 				coalesce((SELECT min(wake_at) FROM dispatch_tickets) <= now(), false),
@@ -136,7 +138,7 @@ func (sv survey) moves() []move {
 	for _, r := range sv.routes {
 		i, usable := policy.Prefer(r.Accounts, of)
 		switch {
-		case sv.accounts[r.Account] == nil: // The workers that know the account decide.
+		case sv.accounts[r.Account] == nil && !slices.Contains(sv.removed, r.Account): // The workers that know the account decide.
 		case len(r.Accounts) == 0 && of(r.Account).Silent:
 			moves = append(moves, move{r, roundSize})
 		case usable && r.Accounts[i] != r.Account && of(r.Accounts[i]).Trial:

@@ -73,6 +73,15 @@ func QueueWake(batch *pgx.Batch, intentID uuid.UUID) {
 	batch.Queue(`UPDATE dispatch_tickets SET wake_at = now() WHERE work_id = $1`, intentID)
 }
 
+// WakeAccounts has the next rounds wake all work that is parked for the accounts.
+func WakeAccounts(ctx context.Context, tx pgx.Tx, accounts []string) error {
+	if len(accounts) == 0 {
+		return nil
+	}
+	_, err := tx.Exec(ctx, `UPDATE dispatch_tickets SET wake_at = now() WHERE carrier = ANY ($1)`, accounts)
+	return err
+}
+
 const ticketColumns = `t.kind, t.work_id, t.carrier, t.need, t.class, t.caller_id, t.since, t.price_class, t.quote_cents, t.retries`
 
 // scanTicket reads ticketColumns and one more for ticketRow.obsolete.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -23,10 +25,14 @@ import (
 type Gauges struct {
 	Intents, Voids, Replaced, AccountState, Spend        *prometheus.GaugeVec
 	LeftToPerson, OldestPending, Undocumented, Discarded prometheus.Gauge
-	Waiting, Reserved                                    *prometheus.GaugeVec
+	Waiting, Reserved, Removed                           *prometheus.GaugeVec
 
 	// Parked is the sum of Waiting.
 	Parked atomic.Int64
+
+	// mu guards removed, the accounts that have series in Removed.
+	mu      sync.Mutex
+	removed []accountstate.Removed
 }
 
 // NewGauges registers the gauges.
@@ -45,6 +51,7 @@ func NewGauges(reg prometheus.Registerer) *Gauges {
 		Reserved: vec("waybill_account_reserved_cents",
 			"Estimated price of the calls in flight and in doubt at an account with a spend limit, in minor units.", "carrier"),
 		Waiting: vec("waybill_account_waiting", "Purchases, lookups, downloads and voids that are parked for an account.", "carrier"),
+		Removed: vec("waybill_removed_account_work", "Open work of an account that no running worker has configured, by kind.", "carrier", "kind"),
 		Discarded: gauge("waybill_discarded_labels_unvoided",
 			"Labels of the last seven days that were charged for a rejected intent and could not be voided."),
 		LeftToPerson:  gauge("waybill_intents_left_to_person", "Intents in doubt that need manual review."),
@@ -104,7 +111,7 @@ func (g *Gauges) Update(ctx context.Context, db *pgxpool.Pool) error {
 	g.Undocumented.Set(float64(undocumented))
 	g.Voids.WithLabelValues("requested").Set(float64(voiding))
 	g.Voids.WithLabelValues("in_doubt").Set(float64(voidsInDoubt))
-	return errors.Join(g.updateReplaced(ctx, db), g.updateAccounts(ctx, db), g.updateWaiting(ctx, db))
+	return errors.Join(g.updateReplaced(ctx, db), g.updateAccounts(ctx, db), g.updateWaiting(ctx, db), g.updateRemoved(ctx, db))
 }
 
 func (g *Gauges) updateAccounts(ctx context.Context, db *pgxpool.Pool) error {
@@ -121,6 +128,29 @@ func (g *Gauges) updateAccounts(ctx context.Context, db *pgxpool.Pool) error {
 		}
 	}
 	return err
+}
+
+func (g *Gauges) updateRemoved(ctx context.Context, db *pgxpool.Pool) error {
+	removed, err := accountstate.Store{DB: db}.Removed(ctx)
+	if err != nil {
+		return err
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, was := range g.removed {
+		if !slices.ContainsFunc(removed, func(a accountstate.Removed) bool { return a.Carrier == was.Carrier }) {
+			g.Removed.DeletePartialMatch(prometheus.Labels{"carrier": was.Carrier})
+		}
+	}
+	g.removed = removed
+	for _, a := range removed {
+		for kind, n := range map[string]int64{
+			"order": a.Orders, "in_doubt": a.InDoubt, "search": a.Searches, "void": a.Voids, "download": a.Downloads,
+		} {
+			g.Removed.WithLabelValues(a.Carrier, kind).Set(float64(n))
+		}
+	}
+	return nil
 }
 
 func (g *Gauges) updateWaiting(ctx context.Context, db *pgxpool.Pool) error {

@@ -10,13 +10,24 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/accountid"
 	"waybill/outbox/internal/labelid"
 )
 
 // checkSale guards against mistakes in a Bought verdict, which cannot be undone. It sets the decision's
 // account as the configuration spells it. ErrLabelKnown takes precedence over a wrong account number.
 func checkSale(ctx context.Context, tx pgx.Tx, s Settlement, current string, d *Decision) error {
-	sale := labelid.Sale{IntentID: s.IntentID, Carrier: cmp.Or(s.Carrier, current), Account: s.Account, Label: s.Label, At: d.BoughtAt}
+	sale := labelid.Sale{IntentID: s.IntentID, Carrier: current, Account: s.Account, Label: s.Label, At: d.BoughtAt}
+	if s.Carrier != "" {
+		names, err := accountid.Load(ctx, tx)
+		if err != nil {
+			return err
+		}
+		// A removed account may share its name with a later one.
+		if s.Carrier != names.Name(current) {
+			sale.Carrier = names.ID(s.Carrier)
+		}
+	}
 	if sale.Carrier != current {
 		if err := changeCarrier(ctx, tx, sale, current); err != nil {
 			return err

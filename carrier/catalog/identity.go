@@ -1,0 +1,110 @@
+package catalog
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"net/url"
+	"reflect"
+	"strings"
+
+	"waybill/internal/platform/egress"
+)
+
+// Identity describes an account for comparison with the accounts of other processes and earlier starts.
+// It holds no secret.
+type Identity struct {
+	Name string
+
+	// ID is the name under which the account's work is stored. It is empty unless the file states it or
+	// [Catalog.WithIDs] has set it.
+	ID string
+
+	// Kind is the adapter, and Number the account number at the carrier.
+	Kind, Number string
+
+	// Fingerprint is a hash of the kind, base URL and account number.
+	Fingerprint string
+
+	// Settings is a hash of all settings except the name, the id, the secrets and the network settings.
+	Settings string
+}
+
+// Identities describes the accounts, ordered by name.
+func (c *Catalog) Identities() []Identity {
+	var all []Identity
+	for _, name := range c.Names() {
+		all = append(all, c.carriers[name].entry.identity())
+	}
+	return all
+}
+
+// DefaultsHash is a hash of the default carrier and the default sender.
+func (c *Catalog) DefaultsHash() string {
+	return hash(c.DefaultCarrier, describe(reflect.ValueOf(c.DefaultShipFrom)))
+}
+
+// ID returns the name under which the named account's work is stored. An unknown name is returned unchanged.
+func (c *Catalog) ID(name string) string { return cmp.Or(c.carriers[name].entry.ID, name) }
+
+// WithIDs returns a catalog whose adapters are named by their account's id. ids maps each configured name
+// to its id. It may also map former names, which the catalog then accepts but does not list.
+func (c *Catalog) WithIDs(ids map[string]string) (*Catalog, error) {
+	bound := *c
+	bound.carriers = maps.Clone(c.carriers)
+	byID := map[string]listed{}
+	for _, name := range c.Names() {
+		account := c.carriers[name]
+		account.entry.ID = cmp.Or(ids[name], c.ID(name))
+		if account.carrier.Name() != account.entry.ID {
+			var err error
+			if account.carrier, err = account.entry.adapter(); err != nil {
+				return nil, fmt.Errorf("account %s: %w", name, err)
+			}
+		}
+		bound.carriers[name], byID[account.entry.ID] = account, account
+	}
+	for name, id := range ids {
+		_, configured := c.carriers[name]
+		if account, known := byID[id]; known && !configured {
+			bound.carriers[name] = account
+		}
+	}
+	return &bound, nil
+}
+
+func (e entry) identity() Identity {
+	id := Identity{Name: e.Name, ID: e.ID, Kind: e.Kind, Number: e.Account}
+	if u, err := url.Parse(e.BaseURL); err == nil {
+		e.BaseURL = u.Scheme + "://" + strings.ToLower(u.Host) + strings.TrimRight(u.Path, "/")
+	}
+	id.Fingerprint = hash(e.Kind, e.BaseURL, e.Account)
+	// Where secrets and certificates are kept may differ between hosts.
+	e.Name, e.ID, e.Egress = "", "", egress.Settings{}
+	e.SecretFile, e.SecretEnv, e.TrackingSecretFile, e.TrackingSecretEnv = "", "", "", ""
+	id.Settings = hash(describe(reflect.ValueOf(e)))
+	return id
+}
+
+// describe encodes the exported fields of a struct, which excludes the secrets of an entry. It omits zero
+// values, so that a release that adds a setting computes the same hash for the same file.
+func describe(v reflect.Value) string {
+	if v = reflect.Indirect(v); !v.IsValid() {
+		return ""
+	}
+	if v.Kind() != reflect.Struct {
+		return fmt.Sprint(v.Interface())
+	}
+	fields := map[string]string{}
+	for i := range v.NumField() {
+		if f := v.Type().Field(i); f.IsExported() && !v.Field(i).IsZero() {
+			fields[f.Name] = describe(v.Field(i))
+		}
+	}
+	return fmt.Sprintf("%q", fields)
+}
+
+func hash(parts ...string) string {
+	return fmt.Sprintf("%.12x", sha256.Sum256(fmt.Appendf(nil, "%q", parts)))
+}

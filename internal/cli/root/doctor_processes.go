@@ -1,0 +1,118 @@
+package root
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"waybill/carrier/catalog"
+	"waybill/internal/accountid"
+	"waybill/internal/fleet"
+	"waybill/internal/platform/command"
+	"waybill/internal/platform/service"
+	"waybill/migrations"
+	"waybill/outbox"
+)
+
+const queryRemedy = "Connect with the role of an API or a worker."
+
+// checkProcesses compares the running processes with each other and with the carriers file. It is skipped
+// if the database is unusable, which checkDatabase reports.
+func (c doctorCommand) checkProcesses(p *command.Process, r *report) {
+	if c.DatabaseURL == "" {
+		return
+	}
+	ctx, cancel := context.WithTimeout(p.Ctx, c.Timeout)
+	defer cancel()
+	pool, err := service.Database{DatabaseURL: c.DatabaseURL, DBPooler: c.DBPooler}.Open(ctx)
+	if err != nil {
+		return
+	}
+	defer pool.Close()
+	if migrations.Check(ctx, pool) != nil {
+		return
+	}
+	running, err := fleet.Read(ctx, pool)
+	if err != nil {
+		r.check("processes", err, queryRemedy)
+		return
+	}
+	reportProcesses(r, running)
+	if carriers, err := catalog.Load(c.Carriers, p.Getenv); err == nil {
+		checkFile(ctx, r, pool, carriers, running)
+	}
+	checkRemoved(ctx, r, pool)
+}
+
+// reportProcesses only warns, because processes disagree during every rolling change.
+func reportProcesses(r *report, running fleet.Snapshot) {
+	disagreements := running.Disagreements()
+	if len(disagreements) == 0 {
+		r.check("processes", nil, "")
+	}
+	for _, d := range disagreements {
+		r.warn("processes", d.Setting+" differs: "+d.Detail, d.Remedy())
+	}
+	for _, p := range running.Processes {
+		fmt.Fprintf(r.out, "      %s %s on %s, since %s\n", p.Program, p.Version, p.Host, p.StartedAt.UTC().Format(time.RFC3339))
+	}
+	if running.EarlierAt != nil {
+		fmt.Fprintf(r.out, "      worker of %s with %s, last seen %s (it reports every ten minutes, and may have stopped)\n",
+			fleet.EarlierRelease, strings.Join(running.EarlierAccounts, ", "), running.EarlierAt.UTC().Format(time.RFC3339))
+	}
+}
+
+// checkFile shows what starting a process with the file would change.
+func checkFile(ctx context.Context, r *report, pool *pgxpool.Pool, carriers *catalog.Catalog, running fleet.Snapshot) {
+	const name = "carriers.yaml"
+	plan, err := accountid.Preview(ctx, pool, fleet.AccountsOf(carriers))
+	if errors.Is(err, accountid.ErrAmbiguous) {
+		r.check(name, err, `No API or worker starts with this file. "waybill api accounts list" shows the ids.`)
+		return
+	}
+	if err == nil {
+		carriers, err = carriers.WithIDs(plan.IDs)
+	}
+	if err != nil {
+		r.check(name, err, queryRemedy)
+		return
+	}
+	before := r.total
+	for _, rename := range plan.Renames {
+		r.warn(name, "this file renames account "+rename.From+" to "+rename.To,
+			"It keeps its work, pause and spend. If it is another account, give it a new id.")
+	}
+	for _, s := range plan.Suspects {
+		r.warn(name, "account "+s.To+" is new, but "+s.From+" has sold labels under its account number",
+			`If it was renamed, add "id: `+s.ID+`" to it. Otherwise it starts without that account's work, pause and spend.`)
+	}
+	known := running.Disagreements()
+	for _, d := range running.DisagreementsWith(fleet.Configured(carriers)) {
+		remedy := "Restart the APIs and workers to apply this file."
+		if slices.ContainsFunc(known, func(k fleet.Disagreement) bool { return k.Setting == d.Setting }) {
+			remedy = d.Remedy()
+		}
+		r.warn(name, d.Setting+" differs: "+d.Detail, remedy)
+	}
+	if r.total == before {
+		r.check(name, nil, "")
+	}
+}
+
+func checkRemoved(ctx context.Context, r *report, pool *pgxpool.Pool) {
+	removed, err := outbox.Accounts{DB: pool}.Removed(ctx)
+	if err != nil {
+		r.check("removed accounts", err, queryRemedy)
+	}
+	for _, a := range removed {
+		if a.Open() > 0 {
+			r.warn("account "+a.Name, "no running worker has it, but it has "+a.Work(),
+				`Configure it again with "id: `+a.Carrier+`", or cancel the waiting orders and settle those in doubt.`)
+		}
+	}
+}
