@@ -17,6 +17,9 @@ type Plan struct {
 	// Renames lists the accounts whose name changes.
 	Renames []Rename
 
+	// Changed lists the ids of the accounts whose base URL or account number changes.
+	Changed []string
+
 	// Suspects lists the new accounts that may be renamed ones. Their From has sold labels under the same
 	// account number but has no record, because only earlier releases have used it.
 	Suspects []Rename
@@ -67,6 +70,9 @@ func (h History) plan(accounts []Account, used []usage) (p Plan, err error) {
 		if known && h.Name(id) != a.Name {
 			p.Renames = append(p.Renames, Rename{id, h.Name(id), a.Name})
 		}
+		if was := h.latest(id); was.Latest && was.Fingerprint != a.Fingerprint {
+			p.Changed = append(p.Changed, id)
+		}
 		for _, u := range used {
 			if !known && a.ID == "" && u.Number == a.Number && slices.Contains(unrecorded, u.ID) && p.IDs[u.ID] == "" {
 				p.Suspects = append(p.Suspects, Rename{u.ID, u.ID, a.Name})
@@ -77,7 +83,7 @@ func (h History) plan(accounts []Account, used []usage) (p Plan, err error) {
 }
 
 // Register finds the ids of a starting process's accounts, makes their names the current ones, and writes
-// each rename to the audit log. The error wraps ErrAmbiguous if an account needs an explicit id.
+// each change to the audit log. The error wraps ErrAmbiguous if an account needs an explicit id.
 func Register(ctx context.Context, db *pgxpool.Pool, accounts []Account, actor string) (p Plan, err error) {
 	// The reads must see the commit of the process that held the lock before.
 	err = pgx.BeginTxFunc(ctx, db, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) error {
@@ -95,9 +101,12 @@ func Register(ctx context.Context, db *pgxpool.Pool, accounts []Account, actor s
 				ON CONFLICT (carrier, name, fingerprint) DO UPDATE SET settings = $5, named_at = clock_timestamp(), latest = true`,
 				p.IDs[a.Name], a.Name, a.Kind, a.Fingerprint, a.Settings)
 		}
+		const audit = `INSERT INTO audit_log (actor, action, subject, reason) VALUES ($1, $2, $3, $4)`
 		for _, r := range p.Renames {
-			batch.Queue(`INSERT INTO audit_log (actor, action, subject, reason) VALUES ($1, 'account.rename', $2, $3)`,
-				actor, r.ID, "renamed from "+r.From+" to "+r.To+" in carriers.yaml")
+			batch.Queue(audit, actor, "account.rename", r.ID, "renamed from "+r.From+" to "+r.To+" in carriers.yaml")
+		}
+		for _, id := range p.Changed {
+			batch.Queue(audit, actor, "account.change", id, "base_url or account changed in carriers.yaml")
 		}
 		return tx.SendBatch(ctx, batch).Close()
 	})

@@ -87,6 +87,10 @@ func checkFile(ctx context.Context, r *report, pool *pgxpool.Pool, carriers *cat
 		r.warn(name, "this file renames account "+rename.From+" to "+rename.To,
 			"It keeps its work, pause and spend. If it is another account, give it a new id.")
 	}
+	for _, id := range plan.Changed {
+		r.warn(name, "this file changes the base_url or account number of account "+id,
+			"It keeps its work, pause and spend. If it is another account, give it a new id.")
+	}
 	for _, s := range plan.Suspects {
 		r.warn(name, "account "+s.To+" is new, but "+s.From+" has sold labels under its account number",
 			`If it was renamed, add "id: `+s.ID+`" to it. Otherwise it starts without that account's work, pause and spend.`)

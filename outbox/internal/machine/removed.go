@@ -6,7 +6,7 @@ const AccountRemoved Reason = "account_removed"
 // ConcludeRemoved sends an intent to manual review because it may have a label at a removed account. Its
 // open calls stay open.
 func ConcludeRemoved(p Progress) Conclusion {
-	c := review(AccountRemoved).note("needs_review")
+	c := review(AccountRemoved).note("review")
 	c.Streak = p.Streak
 	return c
 }
