@@ -16,6 +16,8 @@ type Entry struct {
 	// Kind is the adapter, such as "fedex". It is empty if unknown.
 	Kind     string
 	Accounts []string
+	// Aliases are the other names of a renamed account.
+	Aliases []string `db:"-"`
 }
 
 // LoadEntries reads the names, kinds and accounts in a carriers file. It needs no credentials, and
@@ -40,6 +42,10 @@ func (o Options) route(named, account string, builtIn bool) (entry, number strin
 		account = o.Account
 	}
 	best, top := Entry{Name: named}, 0
+	isNamed := func(alias string) bool { return strings.EqualFold(alias, named) }
+	if i := slices.IndexFunc(o.Entries, func(e Entry) bool { return slices.ContainsFunc(e.Aliases, isNamed) }); i >= 0 && !builtIn {
+		named = o.Entries[i].Name
+	}
 	for _, e := range o.Entries {
 		if !builtIn && strings.EqualFold(e.Name, named) {
 			best = e

@@ -72,6 +72,11 @@ func (n Night) withSession(ctx context.Context, do func(*evaluate.Session) error
 
 func (n Night) reconcile(ctx context.Context, s *Summary) error {
 	return n.withSession(ctx, func(session *evaluate.Session) error {
+		history, err := session.Names(ctx)
+		if err != nil {
+			return err
+		}
+		n.Config = n.Config.byID(history)
 		entries, err := session.Entries(ctx, n.Config.entries)
 		if err != nil {
 			return err

@@ -39,8 +39,13 @@ var (
 // Unassigned is the carrier of files that could not be read far enough to tell whose they are.
 const Unassigned = "unassigned"
 
-// Entries adds the carriers and accounts found on labels to the configured entries.
+// Entries adds the carriers and accounts found on labels to the configured entries, and replaces each
+// name with its account's id.
 func (s *Store) Entries(ctx context.Context, configured []ingest.Entry) ([]ingest.Entry, error) {
+	names, err := s.Names(ctx)
+	if err != nil {
+		return nil, err
+	}
 	// A loose index scan: one probe per account.
 	rows, _ := s.db.Query(ctx, `
 		WITH RECURSIVE found AS (
@@ -51,7 +56,7 @@ func (s *Store) Entries(ctx context.Context, configured []ingest.Entry) ([]inges
 			) AS n
 		)
 		SELECT carrier, '', ARRAY[account] FROM found`)
-	all, err := pgx.AppendRows(slices.Clone(configured), rows, pgx.RowToStructByPos[ingest.Entry])
+	all, err := pgx.AppendRows(byID(names, configured), rows, pgx.RowToStructByPos[ingest.Entry])
 	if err != nil {
 		return nil, fmt.Errorf("listing carrier accounts: %w", err)
 	}
@@ -59,7 +64,7 @@ func (s *Store) Entries(ctx context.Context, configured []ingest.Entry) ([]inges
 	var entries []ingest.Entry
 	for _, e := range all {
 		if len(entries) == 0 || entries[len(entries)-1].Name != e.Name {
-			entries = append(entries, ingest.Entry{Name: e.Name})
+			entries = append(entries, ingest.Entry{Name: e.Name, Aliases: aliases(names, e.Name)})
 		}
 		last := &entries[len(entries)-1]
 		last.Kind = cmp.Or(last.Kind, e.Kind)

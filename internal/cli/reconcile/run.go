@@ -36,6 +36,11 @@ func (c *runCommand) run(process *command.Process, x *exit) error {
 		return err
 	}
 	defer session.Close(ctx)
+	names, err := session.Names(ctx)
+	if err != nil {
+		return err
+	}
+	p.request.Carrier, p.options.Carrier = names.ID(c.Carrier), names.ID(c.Carrier)
 	out, err := p.request.OpenReport(c.Out)
 	if err != nil {
 		return usageError(fmt.Errorf("--out: %w", err))

@@ -1,0 +1,34 @@
+package store
+
+import (
+	"context"
+	"slices"
+
+	"waybill/internal/accountid"
+	"waybill/reconcile/ingest"
+)
+
+// Names returns the current and former names of the carrier accounts. Invoices, labels and findings are
+// stored under an account's id, so that a rename does not separate them.
+func (s *Store) Names(ctx context.Context) (accountid.History, error) {
+	return accountid.Load(ctx, s.db)
+}
+
+// byID returns a copy of the entries with ids in place of their names.
+func byID(names accountid.History, entries []ingest.Entry) []ingest.Entry {
+	entries = slices.Clone(entries)
+	for i := range entries {
+		entries[i].Name = names.ID(entries[i].Name)
+	}
+	return entries
+}
+
+// aliases returns the names other than its id that refer to an account.
+func aliases(names accountid.History, id string) (all []string) {
+	for _, r := range names {
+		if r.Name != id && names.ID(r.Name) == id && !slices.Contains(all, r.Name) {
+			all = append(all, r.Name)
+		}
+	}
+	return all
+}
