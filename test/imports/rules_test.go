@@ -52,7 +52,7 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/console/session internal/console/records",
-		allow:    domain + "internal/audit",
+		allow:    domain + "internal/accountid internal/audit internal/fleet",
 		deny:     "net/http",
 		why:      "the console's SQL is separate from its handlers",
 	},
@@ -73,6 +73,11 @@ var rules = []rule{
 		allow:    domain + "internal/...",
 		deny:     "internal/cli/... internal/httpapi/... internal/console/... caller",
 		why:      "the worker serves no caller and names no carrier",
+	},
+	{
+		packages: "internal/fleet",
+		allow:    "carrier carrier/catalog internal/accountid internal/platform/command",
+		why:      "processes are compared by their configuration alone",
 	},
 	{
 		packages:   "client/...",

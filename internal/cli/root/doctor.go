@@ -29,6 +29,7 @@ func (doctorCommand) Help() string {
 func (c doctorCommand) Run(p *command.Process) error {
 	r := &report{out: p.Stdout}
 	c.checkDatabase(p.Ctx, r)
+	c.checkProcesses(p, r)
 	c.checkCarriers(p, r)
 	if r.failed > 0 {
 		return fmt.Errorf("%d of %d checks failed", r.failed, r.total)

@@ -1,4 +1,4 @@
-// Package riverpatch changes three queries of River's pgx driver. It is the only code that depends on
+// Package riverpatch changes four queries of River's pgx driver. It is the only code that depends on
 // riverdriver, which River does not keep stable. No option, hook or middleware reaches these queries.
 // The tests fail if River stops calling an override, or no longer needs one.
 package riverpatch
