@@ -86,6 +86,7 @@ type lease struct {
 type order struct {
 	parcel      Parcel
 	carrier     string
+	carrierName string // the account's current name, if that is not its id
 	reference   string
 	requestID   string
 	request     []byte

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -253,7 +254,7 @@ func (it *completeItem) label() *Label {
 		ID:          it.labelID,
 		IntentID:    it.lease.intentID,
 		Parcel:      it.order.parcel,
-		Carrier:     it.order.carrier,
+		Carrier:     cmp.Or(it.order.carrierName, it.order.carrier),
 		Account:     it.account,
 		Service:     bought.Service,
 		TrackingNo:  bought.TrackingNo,

@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/accountid"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/recovery"
@@ -38,7 +39,7 @@ func queueReadIntents(batch *pgx.Batch, ids []uuid.UUID, asked time.Time, rows m
 			i.calls, i.open_calls, i.deferrals, i.unbegun, i.empty_lookups, i.failed_lookups,
 			coalesce(i.called_account, ''), coalesce(i.called_with_key, false),
 			i.first_called_at, i.last_call_until, i.last_lookup_at, i.not_before, i.call_token,
-			i.carrier, i.reference, i.request_id,
+			i.carrier, coalesce(nullif(`+accountid.NameSQL("i.carrier")+`, i.carrier), ''), i.reference, i.request_id,
 			i.request, i.created_at, i.key_generation, coalesce(i.remote_id, ''),
 			k.state, k.lease_token, k.locked_until, clock_timestamp(),
 			-- Most intents have no calls yet.
@@ -78,7 +79,7 @@ func readClaimRows(r pgx.Rows, asked time.Time, into map[uuid.UUID]claimRow) err
 			&c.progress.Calls, &c.progress.OpenCalls, &c.progress.Deferrals, &c.progress.Unbegun,
 			&c.progress.EmptyLookups, &c.progress.FailedLookups, &c.progress.Account, &c.progress.WithKey,
 			&first, &until, &lookup, &notBefore, &callToken,
-			&c.order.carrier, &c.order.reference, &c.order.requestID, &c.order.request, &c.order.createdAt,
+			&c.order.carrier, &c.order.carrierName, &c.order.reference, &c.order.requestID, &c.order.request, &c.order.createdAt,
 			&c.order.generation, &c.order.remoteID,
 			&c.keyState, &leaseToken, &leaseEnd, &c.progress.Now, &c.progress.Sold,
 			&c.progress.Dismissed,

@@ -142,7 +142,11 @@ func (r *revising) run(ctx context.Context, tx pgx.Tx) error {
 		return err
 	}
 	// The job and what it is for commit together.
-	return jobs.Insert(ctx, tx, r.river, []VoidLabel{{LabelID: r.id, Carrier: l.Carrier}})
+	job := VoidLabel{LabelID: r.id}
+	if err := tx.QueryRow(ctx, `SELECT carrier FROM labels WHERE label_id = $1`, r.id).Scan(&job.Carrier); err != nil {
+		return fmt.Errorf("reading the id of the label's account: %w", err)
+	}
+	return jobs.Insert(ctx, tx, r.river, []VoidLabel{job})
 }
 
 // allows tells whether the label may be changed, or left, at the revision it is at. One that is as it

@@ -46,13 +46,13 @@ func (w *write) add(it completeItem) {
 		w.labels = append(w.labels, it)
 		w.documents = append(w.documents, it.files()...)
 		if it.documentState() == fetch.Due {
-			w.fetches = append(w.fetches, FetchDocument{LabelID: label.ID, Carrier: label.Carrier})
+			w.fetches = append(w.fetches, FetchDocument{LabelID: label.ID, Carrier: it.order.carrier})
 		}
 		switch it.voidState() {
 		case VoidNone:
 			w.reprints.Add(label)
 		case VoidRequested:
-			w.voids = append(w.voids, VoidLabel{LabelID: label.ID, Carrier: label.Carrier})
+			w.voids = append(w.voids, VoidLabel{LabelID: label.ID, Carrier: it.order.carrier})
 		default:
 			w.voided = append(w.voided, label.IntentID)
 		}

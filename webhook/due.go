@@ -12,6 +12,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
+
+	"waybill/internal/accountid"
 )
 
 const (
@@ -96,7 +98,7 @@ func (s *Sender) take(ctx context.Context, id uuid.UUID, most int) ([]delivery, 
 			i.intent_id,
 			CASE WHEN NOT i.order_quoted THEN coalesce(i.order_id, i.order_text::bigint) END,
 			CASE WHEN i.order_quoted THEN coalesce(i.order_text, i.order_id::text) ELSE '' END,
-			coalesce(i.shop, ''), i.parcel_no, i.label_version, i.carrier,
+			coalesce(i.shop, ''), i.parcel_no, i.label_version, `+accountid.NameSQL("i.carrier")+`,
 			CASE WHEN t.type IN ('intent.rejected', 'intent.failed') THEN coalesce(i.end_reason, '') ELSE '' END,
 			l.label_id, l.tracking_no, CASE WHEN NOT l.cost_unknown THEN l.cost_cents END, l.currency,
 			coalesce(l.discarded, ''), l.cost_unknown IS TRUE, l.test_mode IS TRUE, coalesce(l.warning, ''),

@@ -41,7 +41,7 @@ func (a *api) accounts(ctx context.Context, names ...string) ([]accountBody, err
 	bodies := make([]accountBody, len(names))
 	for i, name := range names {
 		s := outbox.AccountStatus{State: outbox.AccountActive, LimitTimeZone: a.carriers.Settings(name).SpendTimeZone}
-		if at := slices.IndexFunc(stored, func(s outbox.AccountStatus) bool { return s.Carrier == name }); at >= 0 {
+		if at := slices.IndexFunc(stored, func(s outbox.AccountStatus) bool { return s.Carrier == a.carriers.ID(name) }); at >= 0 {
 			s = stored[at]
 		}
 		bodies[i] = accountBody{
@@ -99,7 +99,7 @@ func (a *api) pauseAccount(w http.ResponseWriter, r *request) error {
 	if *body.On {
 		change = a.outbox.Accounts().Pause
 	}
-	if err := change(r.Context(), name, r.caller.ID+"/"+*body.Actor, *body.Why); err != nil {
+	if err := change(r.Context(), a.carriers.ID(name), r.caller.ID+"/"+*body.Actor, *body.Why); err != nil {
 		return fmt.Errorf("changing account %s: %w", name, err)
 	}
 	accounts, err := a.accounts(r.Context(), name)
@@ -126,7 +126,7 @@ func (a *api) listUnreadable(w http.ResponseWriter, r *request) error {
 	if q.err != nil {
 		return q.err
 	}
-	found, err := a.outbox.Accounts().UnreadableResponses(r.Context(), name, limit)
+	found, err := a.outbox.Accounts().UnreadableResponses(r.Context(), a.carriers.ID(name), limit)
 	if err != nil {
 		return fmt.Errorf("listing the unreadable responses of %s: %w", name, err)
 	}

@@ -56,7 +56,7 @@ func listLabels(
 		Order:      q.text("order_id", order.MaxName),
 		Shop:       q.text("shop", order.MaxName),
 		VoidState:  q.oneOf("state", "the label's void_state", "none", "requested", "voided", "refused", "in_doubt"),
-		Carrier:    q.text("carrier", order.MaxName),
+		Carrier:    a.carriers.ID(q.text("carrier", order.MaxName)),
 		TrackingNo: q.text("tracking_no", maxTrackingNo),
 		From:       q.time("created_from"),
 		To:         q.time("created_to"),
@@ -114,7 +114,7 @@ func listIntents(
 		Order:   q.text("order_id", order.MaxName),
 		Shop:    q.text("shop", order.MaxName),
 		State:   outbox.State(q.oneOf("state", "the intent's state", "pending", "in_doubt", "purchased", "rejected", "failed")),
-		Carrier: q.text("carrier", order.MaxName),
+		Carrier: a.carriers.ID(q.text("carrier", order.MaxName)),
 		From:    q.time("created_from"),
 		To:      q.time("created_to"),
 	}

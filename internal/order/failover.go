@@ -67,7 +67,7 @@ func (s *Service) fallbacks(found *strictjson.Errors, r *labelRequest, now time.
 				found.Add(fault.Pointer, fault.Detail+" (for "+choicePointer(i)+")")
 			}
 		}
-		fallbacks.Choices = append(fallbacks.Choices, outbox.Choice{Carrier: choice.Carrier, Shipment: shipment})
+		fallbacks.Choices = append(fallbacks.Choices, outbox.Choice{Carrier: s.Carriers.ID(choice.Carrier), Shipment: shipment})
 	}
 	return fallbacks
 }

@@ -77,7 +77,7 @@ func (s *Service) Quote(ctx context.Context, query *QuoteRequest) Quotes {
 	quotes := make([]Quotes, len(names))
 	var asking sync.WaitGroup
 	for i, name := range names {
-		if len(query.Carriers) == 0 || slices.Contains(query.Carriers, name) {
+		if len(query.Carriers) == 0 || slices.ContainsFunc(query.Carriers, func(asked string) bool { return s.Carriers.ID(asked) == s.Carriers.ID(name) }) {
 			asking.Go(func() { quotes[i] = s.quoteAccount(ctx, name, &query.shipmentRequest) })
 		}
 	}

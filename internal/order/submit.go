@@ -28,7 +28,7 @@ func (s *Service) Submit(ctx context.Context, r Request) (Result, error) {
 		return Result{}, fmt.Errorf("accepting: %w", err)
 	}
 	s.AcceptSeconds.Observe(s.Now().Sub(started).Seconds())
-	return Result{answer, submission.Parcel, submission.Carrier}, nil
+	return Result{answer, submission.Parcel, s.Carriers.Name(submission.Carrier)}, nil
 }
 
 // Refuse replaces Submit when the transport could not read the body. It returns cause, except that
@@ -69,7 +69,7 @@ func (s *Service) prepare(r Request, lapsed bool) (_ outbox.Submission, fingerpr
 		Fingerprint: hash,
 		RequestID:   r.RequestID,
 		Parcel:      wire.parcel(),
-		Carrier:     valueOr(wire.Carrier, s.Carriers.DefaultCarrier),
+		Carrier:     s.Carriers.ID(valueOr(wire.Carrier, s.Carriers.DefaultCarrier)),
 		Shipment:    shipment,
 		Normalized:  outbox.FieldList(strings.Join(normalized, " ")),
 

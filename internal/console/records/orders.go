@@ -10,6 +10,7 @@ import (
 	"github.com/google/uuid"
 
 	"waybill/carrier"
+	"waybill/internal/accountid"
 	"waybill/outbox"
 )
 
@@ -116,7 +117,7 @@ func (s Store) Order(ctx context.Context, p outbox.Parcel) ([]Parcel, error) {
 func (s Store) parcels(ctx context.Context, ids, order string, args ...any) ([]Parcel, error) {
 	return list[Parcel](ctx, s, `
 		SELECT i.intent_id, i.shop, coalesce(i.order_text, i.order_id::text), i.parcel_no, i.label_version, i.attempts,
-			i.carrier, coalesce(l.service, i.request ->> 'service', ''), i.reference,
+			`+accountid.NameSQL("i.carrier")+`, coalesce(l.service, i.request ->> 'service', ''), i.reference,
 			CASE
 				WHEN i.end_reason IN ('cancelled', 'expired') THEN i.end_reason
 				WHEN i.state <> 'purchased' OR l.void_state = 'none' THEN i.state
@@ -155,7 +156,7 @@ func (s Store) Request(ctx context.Context, id uuid.UUID) (r Request, err error)
 	var shipment []byte
 	err = s.DB.QueryRow(ctx, `
 		SELECT idem_key, request, coalesce(called_account, ''), first_called_at, coalesce((choices ->> 'current')::int, 0), (
-			SELECT json_agg(json_build_object('Carrier', c -> 'carrier', 'Service', (c ->> 'request')::json -> 'service'))
+			SELECT json_agg(json_build_object('Carrier', `+accountid.NameSQL("c ->> 'carrier'")+`, 'Service', (c ->> 'request')::json -> 'service'))
 			FROM json_array_elements(choices -> 'list') AS c
 		)
 		FROM label_intents WHERE intent_id = $1`, id).Scan(&r.Key, &shipment, &r.Account, &r.CalledAt, &r.Current, &r.Choices)

@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/accountid"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/machine"
 )
@@ -81,7 +82,7 @@ const Settleable = `(i.settled_by IS NOT DISTINCT FROM 'person' OR ` + nextSearc
 const lastEntry = ` FROM carrier_calls AS c WHERE c.intent_id = i.intent_id AND c.kind <> 'void' ORDER BY c.call_id + 0 DESC LIMIT 1`
 
 var intentColumns = ParcelColumns + `,
-	i.intent_id, i.caller_id, i.carrier, i.reference, i.state, coalesce(i.settled_by, ''), i.attempts, i.calls,
+	i.intent_id, i.caller_id, ` + accountid.NameSQL("i.carrier") + `, i.reference, i.state, coalesce(i.settled_by, ''), i.attempts, i.calls,
 	coalesce(i.label_id, '00000000-0000-0000-0000-000000000000'),
 	coalesce(i.carrier_code, ''), coalesce(i.carrier_message, ''), i.created_at, i.finished_at,
 	coalesce(i.end_reason, ''),

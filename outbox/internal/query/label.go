@@ -158,7 +158,7 @@ const LabelColumns = `
 	coalesce(l.label_id, '00000000-0000-0000-0000-000000000000'),
 	coalesce(l.intent_id, '00000000-0000-0000-0000-000000000000'),
 	coalesce(l.order_id, 0), coalesce(l.parcel_no, 0), coalesce(l.label_version, 0),
-	coalesce(l.carrier, ''), coalesce(l.account, ''), coalesce(l.service, ''),
+	coalesce(l.carrier_name, l.carrier, ''), coalesce(l.account, ''), coalesce(l.service, ''),
 	coalesce(l.tracking_no, ''), coalesce(l.cost_cents, 0), coalesce(l.currency, ''),
 	coalesce(l.label_format, ''), coalesce(l.bought_at, 'epoch'), coalesce(l.caller_id, ''),
 	coalesce(l.shop, ''), coalesce(l.order_text, ''), coalesce(l.order_quoted, false),

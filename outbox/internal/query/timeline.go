@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/accountid"
 	"waybill/outbox/internal/txn"
 )
 
@@ -50,7 +51,7 @@ func (r *Reader) Timeline(ctx context.Context, callerID string, id uuid.UUID) ([
 					c.carrier_message AS words, coalesce(c.actor, '') AS actor,
 					coalesce(c.carrier_label_id, '') AS label, coalesce(c.tracking_no, '') AS tracking_no,
 					coalesce(c.cost_cents, 0) AS cents, CASE WHEN c.cost_cents IS NULL THEN '' ELSE c.currency END AS currency,
-					coalesce(c.choice_carrier, '') AS carrier, coalesce(c.choice_service, '') AS service
+					coalesce(`+accountid.NameSQL("c.choice_carrier")+`, '') AS carrier, coalesce(c.choice_service, '') AS service
 				FROM label_intents AS i
 				JOIN carrier_calls AS c ON c.intent_id = i.intent_id
 				WHERE i.caller_id = $1 AND i.intent_id = $2

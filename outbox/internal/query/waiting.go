@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"waybill/internal/accountid"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/machine"
@@ -35,9 +36,10 @@ type Waiting struct {
 
 // waitColumns selects [Intent.Priority], and the account and reason of a parked intent i as an array. The
 // need 0 is a request that buys nothing, which only a throttle or the request limit delays.
-const waitColumns = `(ARRAY['high', 'normal', 'low'])[i.priority], CASE WHEN i.finished_at IS NULL THEN (
-	SELECT ARRAY[t.carrier, CASE
+var waitColumns = `(ARRAY['high', 'normal', 'low'])[i.priority], CASE WHEN i.finished_at IS NULL THEN (
+	SELECT ARRAY[` + accountid.NameSQL("t.carrier") + `, CASE
 		WHEN EXISTS (SELECT FROM database_lineage WHERE singleton AND lost_reason <> '') THEN 'lost_commits'
+		WHEN t.carrier IN (SELECT carrier FROM removed_accounts) THEN 'account_removed'
 		WHEN t.need = 0 THEN CASE WHEN a.throttled_until > now() THEN 'throttled' WHEN d.pace_seconds > 0 THEN 'request_limit' ELSE 'queued' END
 		ELSE coalesce(nullif(` + accountstate.StateSQL + `, 'active'), CASE WHEN d.down THEN 'carrier_down' END, nullif(d.bottleneck, ''), 'queued')
 	END]
@@ -81,7 +83,7 @@ const maxAhead = 20_000
 // intent's own. The estimate is optional: after an error it stays empty.
 func (r *Reader) estimateWait(ctx context.Context, i *Intent) {
 	switch policy.Reason(i.Waiting.Reason) {
-	case "", "lost_commits", "worker_outdated", "earlier_version", policy.Paused, policy.OutOfFunds, policy.BadCredentials, policy.CarrierDown:
+	case "", "lost_commits", "account_removed", "worker_outdated", "earlier_version", policy.Paused, policy.OutOfFunds, policy.BadCredentials, policy.CarrierDown:
 		return
 	default:
 	}
