@@ -48,6 +48,16 @@ func (c *Catalog) DefaultsHash() string {
 // ID returns the name under which the named account's work is stored. An unknown name is returned unchanged.
 func (c *Catalog) ID(name string) string { return cmp.Or(c.carriers[name].entry.ID, name) }
 
+// Name returns the configured name of the account with the given id. An unknown id is returned unchanged.
+func (c *Catalog) Name(id string) string {
+	for _, account := range c.carriers {
+		if account.entry.ID == id {
+			return account.entry.Name
+		}
+	}
+	return id
+}
+
 // WithIDs returns a catalog whose adapters are named by their account's id. ids maps each configured name
 // to its id. It may also map former names, which the catalog then accepts but does not list.
 func (c *Catalog) WithIDs(ids map[string]string) (*Catalog, error) {

@@ -61,6 +61,15 @@ func (c *Console) accounts(ctx context.Context) ([]account, error) {
 	return all, err
 }
 
+// accountIDs lists the values of the carrier filters.
+func (c *Console) accountIDs() []string {
+	ids := c.Carriers.Names()
+	for i, name := range ids {
+		ids[i] = c.Carriers.ID(name)
+	}
+	return ids
+}
+
 func (c *Console) showOverview(r *request) error {
 	period, ok := periods[r.field("period")]
 	if !ok {
