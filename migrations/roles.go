@@ -27,6 +27,7 @@ var (
 	commonGrants = []string{
 		`SELECT ON schema_migrations, river_migration, recoveries, intent_searches, database_lineage, clean_start`,
 		`SELECT ON recovery_intents, recovery_checks`,
+		`SELECT ON account_names`,
 		`SELECT, UPDATE ON label_intents, idempotency_keys`,
 		`SELECT, INSERT, UPDATE ON labels, river_job, purchase_stats`,
 		`SELECT, INSERT ON carrier_calls`,

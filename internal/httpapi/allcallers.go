@@ -35,7 +35,7 @@ func (a *api) listAllIntents(w http.ResponseWriter, r *request) error {
 	if r.URL.Query().Has("idempotency_key") {
 		return problem.Refuse(problem.InvalidRequest, "Idempotency keys belong to one caller. With callers=all, filter by order_id.")
 	}
-	return listIntents(w, r, a.outbox.AnyIntents, newAnyIntentBody)
+	return a.listIntents(w, r, a.outbox.AnyIntents, newAnyIntentBody)
 }
 
 // anyIntent is GET /v1/intents/{intent_id}?callers=all, in whatever state the intent is.
@@ -76,7 +76,7 @@ func newAnyEventBody(e outbox.TimelineEntry) eventBody {
 
 // listDiscardedLabels is GET /v1/discarded-labels.
 func (a *api) listDiscardedLabels(w http.ResponseWriter, r *request) error {
-	return listLabels(w, r, "discarded labels", a.outbox.AllDiscardedLabels)
+	return a.labelPage(w, r, "discarded labels", a.outbox.AllDiscardedLabels)
 }
 
 // discardedDocument is GET /v1/labels/{label_id}/document?callers=all. Documents show addresses, so

@@ -39,12 +39,12 @@ type labelsBody struct {
 // listLabels is GET /v1/labels: the caller's labels, oldest first; those of one order by parcel and
 // version.
 func (a *api) listLabels(w http.ResponseWriter, r *request) error {
-	return listLabels(w, r, "labels", func(ctx context.Context, f outbox.LabelFilter, p outbox.Page) ([]outbox.Label, bool, error) {
+	return a.labelPage(w, r, "labels", func(ctx context.Context, f outbox.LabelFilter, p outbox.Page) ([]outbox.Label, bool, error) {
 		return a.outbox.Labels(ctx, r.caller.ID, f, p)
 	})
 }
 
-func listLabels(
+func (a *api) labelPage(
 	w http.ResponseWriter, r *request, what string,
 	read func(context.Context, outbox.LabelFilter, outbox.Page) ([]outbox.Label, bool, error),
 ) error {
@@ -97,11 +97,11 @@ func (a *api) intents(w http.ResponseWriter, r *request) error {
 	own := func(ctx context.Context, f outbox.IntentFilter, p outbox.Page) ([]outbox.Intent, bool, error) {
 		return a.outbox.Intents(ctx, r.caller.ID, f, p)
 	}
-	return listIntents(w, r, own, newIntentBody)
+	return a.listIntents(w, r, own, newIntentBody)
 }
 
 // listIntents responds with a page of the intents that read finds, rendered by show.
-func listIntents(
+func (a *api) listIntents(
 	w http.ResponseWriter, r *request,
 	read func(context.Context, outbox.IntentFilter, outbox.Page) ([]outbox.Intent, bool, error),
 	show func(outbox.Intent) intentBody,

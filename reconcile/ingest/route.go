@@ -16,8 +16,8 @@ type Entry struct {
 	// Kind is the adapter, such as "fedex". It is empty if unknown.
 	Kind     string
 	Accounts []string
-	// Aliases are the other names of a renamed account.
-	Aliases []string `db:"-"`
+	// Aliases are the other names of a renamed account. They are not encoded, so a rename rereads no file.
+	Aliases []string `db:"-" json:"-"`
 }
 
 // LoadEntries reads the names, kinds and accounts in a carriers file. It needs no credentials, and
