@@ -87,7 +87,10 @@ func (h History) plan(accounts []Account, used []usage) (p Plan, err error) {
 func Register(ctx context.Context, db *pgxpool.Pool, accounts []Account, actor string) (p Plan, err error) {
 	// The reads must see the commit of the process that held the lock before.
 	err = pgx.BeginTxFunc(ctx, db, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) error {
-		if _, err := tx.Exec(ctx, `LOCK TABLE account_names IN SHARE ROW EXCLUSIVE MODE`); err != nil {
+		// The timeout keeps a frozen process from blocking the start of all others.
+		if _, err := tx.Exec(ctx, `
+			SET LOCAL idle_in_transaction_session_timeout = '30s';
+			LOCK TABLE account_names IN SHARE ROW EXCLUSIVE MODE`); err != nil {
 			return err
 		}
 		if p, err = Preview(ctx, tx, accounts); err != nil {

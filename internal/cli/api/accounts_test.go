@@ -37,5 +37,5 @@ func TestAccountsCommands(t *testing.T) {
 func TestAccountDetail(t *testing.T) {
 	t.Parallel()
 	require.Equal(t, "no_funds; 1200 cents reserved; day starts at midnight in Asia/Kolkata",
-		accountDetail(outbox.AccountStatus{CarrierCode: "no_funds", ReservedCents: 1200, LimitTimeZone: "Asia/Kolkata"}))
+		strings.Join(accountDetails(outbox.AccountStatus{CarrierCode: "no_funds", ReservedCents: 1200, LimitTimeZone: "Asia/Kolkata"}), "; "))
 }

@@ -1,0 +1,69 @@
+package catalog
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+const oneAccount = `carriers: [{name: a, kind: sim, base_url: "http://127.0.0.1:1", account: X, currency: USD, class: keyed, secret_env: ONE}]`
+
+func parseEdited(t *testing.T, edits ...string) (*Catalog, error) {
+	t.Helper()
+	secrets := source{getenv: func(name string) string { return "secret of " + name }}
+	return parse([]byte(strings.NewReplacer(edits...).Replace(oneAccount)), secrets)
+}
+
+func TestIdentity(t *testing.T) {
+	t.Parallel()
+	identity := func(edits ...string) Identity {
+		c, err := parseEdited(t, edits...)
+		require.NoError(t, err)
+		return c.Identities()[0]
+	}
+	base := identity()
+	for _, tt := range []struct {
+		from, to                  string
+		sameAccount, sameSettings bool
+	}{
+		{"name: a", "name: b, id: c", true, true},
+		{"ONE", "TWO", true, true},
+		{`:1"`, `:1/"`, true, true},
+		{"USD", "USD, requests_per_minute: 5", true, false},
+		{"USD", `USD, cutoff: "16:30"`, true, false},
+		{`:1"`, `:2"`, false, false},
+		{"account: X", "account: Z", false, false},
+	} {
+		got := identity(tt.from, tt.to)
+		require.Equal(t, tt.sameAccount, got.Fingerprint == base.Fingerprint, tt.to)
+		require.Equal(t, tt.sameSettings, got.Settings == base.Settings, tt.to)
+	}
+	require.Equal(t, "b3426fc9355b0dbd94d25af6", base.Fingerprint, "fingerprints are stored, and must never change")
+}
+
+func TestWithIDs(t *testing.T) {
+	t.Parallel()
+	loaded, err := parseEdited(t)
+	require.NoError(t, err)
+	c, err := loaded.WithIDs(map[string]string{"a": "first", "first": "first", "stray": "other"})
+	require.NoError(t, err)
+	require.Equal(t, []string{"a"}, c.Names())
+	for _, name := range []string{"a", "first"} {
+		account, ok := c.Carrier(name)
+		require.True(t, ok)
+		require.Equal(t, []string{"first", "first"}, []string{account.Name(), c.ID(name)})
+	}
+	require.Equal(t, "a", c.Name("first"))
+	_, ok := c.Carrier("stray")
+	require.False(t, ok)
+	require.Equal(t, "a", loaded.ID("a"), "the original is unchanged")
+}
+
+func TestInvalidID(t *testing.T) {
+	t.Parallel()
+	_, err := parseEdited(t, "name: a", "name: a, id: A B")
+	require.ErrorContains(t, err, "id: must be")
+	_, err = parseEdited(t, "name: a", "name: a, id: c", "}]", `}, {name: b, id: c, kind: sim, base_url: "http://127.0.0.1:1", account: X, currency: USD, class: keyed}]`)
+	require.ErrorContains(t, err, "id: used twice")
+}

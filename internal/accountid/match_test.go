@@ -1,0 +1,132 @@
+package accountid
+
+import (
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"go.uber.org/goleak"
+
+	"waybill/test/testdb"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: m}) }
+
+// file parses accounts of the form NAME:NUMBER[/SETTINGS][@KIND][=ID].
+func file(text string) (accounts []Account) {
+	for field := range strings.FieldsSeq(text) {
+		var a Account
+		field, a.ID, _ = strings.Cut(field, "=")
+		field, a.Kind, _ = strings.Cut(field, "@")
+		field, a.Settings, _ = strings.Cut(field, "/")
+		a.Name, a.Number, _ = strings.Cut(field, ":")
+		a.Fingerprint = a.Kind + a.Number
+		accounts = append(accounts, a)
+	}
+	return accounts
+}
+
+func TestRegisterFindsIDs(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		starts string // The files of successive starts.
+		want   string // The last start's NAME=ID pairs, or "" if it is refused.
+	}{
+		"Unchanged":              {"a:X b:Y, a:X b:Y", "a=a b=b"},
+		"Renamed":                {"a:X, b:X", "a=a b=a"},
+		"RenamedTwice":           {"a:X, b:X, c:X/other", "a=a b=a c=a"},
+		"RenamedBack":            {"a:X, b:X, a:X", "a=a b=a"},
+		"RenamedWhileRemoved":    {"a:X z:Z, z:Z, b:X z:Z", "a=a b=a z=z"},
+		"Swapped":                {"a:X b:Y, a:Y b:X", "a=b b=a"},
+		"SwappedAndRolledBack":   {"a:X b:Y, a:Y b:X, a:X b:Y", "a=a b=b"},
+		"NameReused":             {"a:X, b:X a:Y", "a=a-2 a-2=a-2 b=a"},
+		"NameReusedLater":        {"a:X, b:X, a:Y", "a=a-2 a-2=a-2"},
+		"ReuseRolledBack":        {"a:X, b:X a:Y, a:X", "a=a b=a"},
+		"ReuseSkipsOtherNames":   {"a:X, a:Y b:X a-2:Z", "a=a-3 a-3=a-3 a-2=a-2 b=a"},
+		"NumberCorrected":        {"a:X, a:Y", "a=a"},
+		"OtherKind":              {"a:X@ups, a:X@fedex", "a=a-2 a-2=a-2"},
+		"SecondNameAdded":        {"a:X, b:X a:X", "a=a b=b"},
+		"OneOfTwoNamesRemoved":   {"a:X b:X, b:X", "b=b"},
+		"OneOfTwoNamesRenamed":   {"a:X b:X, c:X b:X", "a=a b=b c=a"},
+		"ToldApartBySettings":    {"a:X/1 b:X/2, c:X/2 d:X/1", "a=a b=b c=b d=a"},
+		"BothRenamed":            {"a:X b:X, c:X d:X", ""},
+		"Merged":                 {"a:X b:X, c:X", ""},
+		"Split":                  {"a:X, b:X c:X", ""},
+		"SplitWithID":            {"a:X, b:X c:X=a", "a=a b=b c=a"},
+		"RenamedAndMoved":        {"a:X, b:Y", "b=b"},
+		"RenamedAndMovedWithID":  {"a:X, b:Y=a", "a=a b=a"},
+		"IDDroppedAgain":         {"a:X, b:Y=a, b:Y", "a=a b=a"},
+		"IDRolledBack":           {"a:X, b:Y=a, a:X", "a=a b=a"},
+		"NewIDPreventsARename":   {"a:X, b:X=b", "b=b"},
+		"IDFromBeforeAnyRecord":  {"b:X=a", "a=a b=a"},
+		"IDIsAnotherAccountName": {"b:X=a a:Y", "a=a-2 a-2=a-2 b=a"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			db := testdb.New(t)
+			var plan Plan
+			var err error
+			for start := range strings.SplitSeq(tt.starts, ",") {
+				require.NoError(t, err)
+				plan, err = Register(t.Context(), db, file(start), "test")
+			}
+			if tt.want == "" {
+				require.ErrorIs(t, err, ErrAmbiguous)
+				return
+			}
+			require.NoError(t, err)
+			want := map[string]string{}
+			for pair := range strings.FieldsSeq(tt.want) {
+				name, id, _ := strings.Cut(pair, "=")
+				want[name] = id
+			}
+			require.Equal(t, want, plan.IDs)
+			h, err := Load(t.Context(), db)
+			require.NoError(t, err)
+			for name, id := range want {
+				require.Equal(t, id, h.ID(name), "programs without the file agree on %s", name)
+			}
+		})
+	}
+}
+
+func TestChangesAreAuditedOnce(t *testing.T) {
+	t.Parallel()
+	db := testdb.New(t)
+	for _, start := range []string{"a:X", "b:X", "b:Y"} {
+		var processes sync.WaitGroup
+		for range 4 {
+			processes.Go(func() {
+				plan, err := Register(t.Context(), db, file(start), "test")
+				assert.NoError(t, err)
+				assert.Equal(t, "a", plan.IDs[start[:1]])
+			})
+		}
+		processes.Wait()
+	}
+	rows, _ := db.Query(t.Context(), `SELECT concat_ws(' ', action, subject, reason) FROM audit_log ORDER BY entry_id`)
+	entries, err := pgx.CollectRows(rows, pgx.RowTo[string])
+	require.NoError(t, err)
+	require.Equal(t, []string{
+		"account.rename a renamed from a to b in carriers.yaml", "account.change a base_url or account changed in carriers.yaml",
+	}, entries)
+}
+
+func TestRenameDuringTheUpgradeIsSuspected(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]Plan{
+		"b:X":     {Suspects: []Rename{{"a", "a", "b"}}},
+		"b:X=a":   {Renames: []Rename{{"a", "a", "b"}}},
+		"b:X=b":   {},
+		"b:Y":     {},
+		"a:X b:X": {},
+	} {
+		got, err := History{}.plan(file(text), []usage{{"a", "X"}, {"a", ""}})
+		require.NoError(t, err)
+		got.IDs = nil
+		require.Equal(t, want, got, text)
+	}
+}

@@ -1,0 +1,27 @@
+package reconcile
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/internal/accountid"
+)
+
+func TestRenamedAccountIsReconciledUnderItsID(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.buy(label{n: 1})
+	b.file("a.csv", priced("8.40"))
+	_, err := accountid.Register(t.Context(), b.pool, []accountid.Account{{Name: "main", ID: "sim"}}, "test")
+	require.NoError(t, err)
+
+	got := b.nightly(b.nightlyConfig("  carrier: main"), 20)
+	require.Equal(t, exitClean, got.status, got)
+	require.Len(t, b.summary(20).Carriers, 1)
+	require.Equal(t, "8.40", b.table("2026-03-20/sim/invoices.csv")[0]["matched"])
+
+	got = b.run("--carrier=main")
+	require.Equal(t, exitClean, got.status, got)
+	require.Equal(t, "8.40", b.table("invoices.csv")[0]["matched"])
+}

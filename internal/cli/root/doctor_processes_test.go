@@ -1,0 +1,55 @@
+package root
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
+	"go.uber.org/zap/zaptest"
+
+	"waybill/carrier/catalog"
+	"waybill/internal/fleet"
+	"waybill/test/testdb"
+)
+
+func TestDoctorComparesProcesses(t *testing.T) {
+	t.Parallel()
+	carrier := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(carrier.Close)
+	url, path := testdb.URL(t), filepath.Join(t.TempDir(), "carriers.yaml")
+	pool := testdb.Pool(t, url)
+	write := func(names ...string) {
+		text := "default_carrier: " + names[0] + "\ncarriers:\n"
+		for _, name := range names {
+			text += "- {name: " + name + `, kind: sim, account: A, currency: USD, class: keyed, base_url: "` + carrier.URL + "\"}\n"
+		}
+		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+	}
+	doctor := func() string { return run(t, 1, "doctor", "--database-url", url, "--carriers", path) } // The carrier's check fails.
+	write("a")
+	carriers, err := catalog.Load(path, noEnv)
+	require.NoError(t, err)
+	member, err := fleet.Join(t.Context(), fleet.Config{
+		DB: pool, Program: fleet.Worker, Carriers: carriers, Registry: prometheus.NewRegistry(), Logger: zaptest.NewLogger(t),
+	})
+	require.NoError(t, err)
+	defer member.Leave(t.Context())
+	require.Regexp(t, `ok    processes\n +worker unknown on .*\nok    carriers.yaml\n`, doctor())
+
+	write("b")
+	require.Regexp(t, `(?s)warn  carriers.yaml: this file renames account a to b.*account a differs: named b with settings \w+ \(this file\)`, doctor())
+	write("b", "c")
+	require.Contains(t, doctor(), "FAIL  carriers.yaml: account b: the rename is ambiguous")
+
+	_, err = pool.Exec(t.Context(), `
+		INSERT INTO river_queue (name, updated_at) VALUES ('labels-a', now());
+		INSERT INTO unserved_accounts (carrier, removed) VALUES ('idle', true)`)
+	require.NoError(t, err)
+	out := doctor()
+	require.Contains(t, out, "warn  processes: version differs: an earlier release (worker)")
+	require.NotContains(t, out, "idle", "a removed account without work needs no attention")
+}

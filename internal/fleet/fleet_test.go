@@ -1,0 +1,97 @@
+package fleet
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/testutil"
+	"github.com/stretchr/testify/require"
+	"go.uber.org/goleak"
+	"go.uber.org/zap/zaptest"
+
+	"waybill/carrier/catalog"
+	"waybill/test/testdb"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: m}) }
+
+func join(t *testing.T, db *pgxpool.Pool, program, settings, store string) *Member {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "carriers.yaml")
+	require.NoError(t, os.WriteFile(path, []byte(`carriers: [{`+settings+
+		`, kind: sim, base_url: "http://127.0.0.1:1", account: X, currency: USD, class: keyed, secret_env: SECRET}]`), 0o600))
+	carriers, err := catalog.Load(path, func(string) string { return "secret of " + program })
+	require.NoError(t, err)
+	m, err := Join(t.Context(), Config{
+		DB: db, Program: program, Carriers: carriers, DocumentStore: store, Registry: prometheus.NewRegistry(), Logger: zaptest.NewLogger(t),
+	})
+	require.NoError(t, err)
+	t.Cleanup(func() { m.Leave(t.Context()) })
+	return m
+}
+
+func disagreements(t *testing.T, db *pgxpool.Pool) (all []string) {
+	t.Helper()
+	s, err := Read(t.Context(), db)
+	require.NoError(t, err)
+	for _, d := range s.Disagreements() {
+		all = append(all, d.Setting+": "+d.Detail)
+	}
+	return all
+}
+
+func TestDisagreements(t *testing.T) {
+	t.Parallel()
+	const store = "http://127.0.0.1:1/bucket"
+	for name, tt := range map[string]struct {
+		settings, store string
+		subject         Subject
+		want            string
+	}{
+		"Settings": {"name: a, requests_per_minute: 5", store, Carriers, `^account a: settings \w{8} \(.*; settings \w{8} \(`},
+		"Name":     {"name: b", store, Carriers, `^account a: named b with settings \w{8} \(api on `},
+		"Account":  {"name: b, id: b", store, Carriers, `^account a: not configured \(api on `},
+		"Store":    {"name: a", "", DocumentStore, `^document store: Postgres \(api on .*; http://127.0.0.1:1/bucket \(worker on `},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			db := testdb.New(t)
+			worker := join(t, db, Worker, "name: a", store+"?region=r")
+			join(t, db, API, "name: a", store).Leave(t.Context())
+			api := join(t, db, API, tt.settings, tt.store)
+			require.Regexp(t, tt.want, disagreements(t, db)[0])
+			require.NoError(t, worker.beat(t.Context()))
+			require.Positive(t, testutil.ToFloat64(worker.disagreements.WithLabelValues(string(tt.subject))))
+
+			api.Leave(t.Context())
+			join(t, db, API, "name: a", store)
+			require.Empty(t, disagreements(t, db), "secrets and the store's parameters may differ")
+			require.NoError(t, worker.beat(t.Context()))
+			require.Zero(t, testutil.ToFloat64(worker.disagreements.WithLabelValues(string(tt.subject))))
+		})
+	}
+}
+
+func TestVersions(t *testing.T) {
+	t.Parallel()
+	db := testdb.New(t)
+	exec := func(sql string) {
+		_, err := db.Exec(t.Context(), sql)
+		require.NoError(t, err)
+	}
+	join(t, db, API, "name: a", "")
+	exec(`
+		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store)
+		SELECT gen_random_uuid(), 'worker', 'v9', 'h' || n, accounts, defaults, '' FROM processes, generate_series(1, 5) AS n`)
+	require.Regexp(t, `^version: .*v9 \(worker on h1, worker on h2, worker on h3, 2 more\)`, disagreements(t, db)[0])
+	exec(`UPDATE processes SET seen_at = now() - interval '1 minute' WHERE version = 'v9'`)
+	require.Empty(t, disagreements(t, db), "a killed process expires")
+
+	exec(`INSERT INTO river_queue (name, updated_at) VALUES ('labels-a', now() - interval '9 minutes')`)
+	require.Regexp(t, `^version: an earlier release \(worker\)`, disagreements(t, db)[0])
+	exec(`UPDATE river_queue SET updated_at = now() - interval '12 minutes'`)
+	require.Empty(t, disagreements(t, db))
+}
