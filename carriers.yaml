@@ -19,7 +19,7 @@ default_ship_from:
 # time_zone: America/Los_Angeles
 
 carriers:
-  - name: sim # used in orders, metrics and reports; do not rename it once labels exist
+  - name: sim # used in orders, metrics and reports
     kind: sim # the adapter
     base_url: http://127.0.0.1:8090
     account: SIM-1 # as on the carrier's invoices

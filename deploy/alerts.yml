@@ -118,6 +118,20 @@ groups:
         annotations:
           runbook_url: docs/operators/runbook.md#accounts
           summary: "Account {{ $labels.carrier }} reached its daily spend limit. Raise it, or its orders wait until the account's day ends."
+      - alert: RemovedAccountHasWork
+        expr: sum by (carrier) (max by (carrier, kind) (waybill_removed_account_work)) > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#accounts
+          summary: "No worker has account {{ $labels.carrier }}, but it has open work. For details, run: waybill api accounts list"
+      - alert: ProcessesDisagree
+        expr: max by (subject) (waybill_config_disagreements) > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#processes
+          summary: "The APIs and workers differ in their {{ $labels.subject }}. For details, run: waybill doctor"
       - alert: AccountThrottled
         expr: max by (carrier) (avg_over_time(waybill_account_state{state="throttled"}[10m])) > 0.5
         for: 5m

@@ -117,6 +117,20 @@ tests:
     promql_expr_test:
       - {eval_time: 10m, expr: 'ALERTS{alertname="AccountSpendLimit"}', exp_samples: []}
       - {eval_time: 90m, expr: 'count(ALERTS{alertname="AccountSpendLimit", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: RemovedAccountHasWork
+    interval: 1m
+    input_series:
+      - {series: 'waybill_removed_account_work{carrier="ups",kind="order"}', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="RemovedAccountHasWork"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="RemovedAccountHasWork", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: ProcessesDisagree
+    interval: 1m
+    input_series:
+      - {series: 'waybill_config_disagreements{subject="version"}', values: 1x100}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="ProcessesDisagree", alertstate="firing"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="ProcessesDisagree", alertstate="firing"})', exp_samples: [{value: 1}]}
   - name: AccountThrottled
     interval: 1m
     input_series:
