@@ -71,7 +71,7 @@ CREATE VIEW removed_accounts AS
     WHERE removed AND carrier NOT IN (SELECT carrier FROM served_accounts);
 
 -- Existing roles get the privileges that their program now needs. Only a worker inserts into river_leader,
--- and only an API into label_intents.
+-- and only an API into label_intents. Every program reads idempotency_keys.
 DO $$
 DECLARE
     statement text;
@@ -85,12 +85,12 @@ BEGIN
             FROM unnest(ARRAY['river_leader', 'label_intents']::regclass[]) AS relation, unnest(ARRAY[
                 'SELECT, INSERT, UPDATE ON account_names',
                 'SELECT, INSERT, UPDATE, DELETE ON processes',
-                'SELECT ON live_processes, earlier_release_accounts, served_accounts, removed_accounts'
+                'SELECT ON unserved_accounts, live_processes, earlier_release_accounts, served_accounts, removed_accounts'
             ]) AS needed
             UNION ALL
             VALUES
                 ('river_leader'::regclass, 'INSERT', 'SELECT, INSERT, UPDATE, DELETE ON unserved_accounts'),
-                ('labels', 'SELECT', 'SELECT ON account_names')
+                ('idempotency_keys', 'SELECT', 'SELECT ON account_names')
         ) AS needs (relation, held, needed) ON needs.relation = c.oid AND needs.held = a.privilege_type
         WHERE a.grantee <> c.relowner
     LOOP

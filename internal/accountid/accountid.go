@@ -55,6 +55,15 @@ func (h History) ID(name string) string {
 	return name
 }
 
+// IDs maps every name to its id.
+func (h History) IDs() map[string]string {
+	ids := map[string]string{}
+	for _, r := range h {
+		ids[r.Name] = h.ID(r.Name)
+	}
+	return ids
+}
+
 // Name returns an account's current name.
 func (h History) Name(id string) string { return cmp.Or(h.latest(id).Name, id) }
 
