@@ -41,7 +41,7 @@ var (
 		`SELECT ON unreadable_responses`,
 		`INSERT, UPDATE ON account_names`,
 		`SELECT, INSERT, UPDATE, DELETE ON processes`,
-		`SELECT ON live_processes, earlier_release_accounts, served_accounts, removed_accounts`,
+		`SELECT ON unserved_accounts, live_processes, earlier_release_accounts, served_accounts, removed_accounts`,
 		`DELETE ON idempotency_keys`,
 		`INSERT ON audit_log, object_deletions`,
 		`SELECT, INSERT, DELETE ON label_documents, label_forms`,

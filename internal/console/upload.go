@@ -49,11 +49,12 @@ func (c *Console) receiveUpload(r *request) error {
 func (c *Console) ingestion(r *request) (store.Ingestion, error) {
 	upload, uploadErr := c.Sessions.Upload(r.Context(), r.token, r.pathID("id"))
 	entries, err := c.Finance.Entries(r.Context(), c.Entries)
-	if err := cmp.Or(uploadErr, err); err != nil {
+	names, namesErr := c.Finance.Names(r.Context())
+	if err := cmp.Or(uploadErr, err, namesErr); err != nil {
 		return store.Ingestion{}, err
 	}
 	options := ingest.Options{
-		Format: r.field("format"), Carrier: r.field("carrier"), Entries: entries,
+		Format: r.field("format"), Carrier: r.field("carrier"), Entries: entries, IDs: names.IDs(),
 		Options: sheet.Options{DateOrder: r.field("dates"), DecimalMark: r.field("decimals"), Account: r.field("account")},
 	}
 	if err := options.Validate(); err != nil {

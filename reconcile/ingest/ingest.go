@@ -28,6 +28,8 @@ type Options struct {
 	Carrier string
 	// Entries are the known carrier entries.
 	Entries []Entry
+	// IDs maps the names of accounts to those of their entries. It is not encoded, so a rename rereads no file.
+	IDs map[string]string `json:"-"`
 }
 
 // readerVersion must be raised when a change makes any file read differently. Stored files are then

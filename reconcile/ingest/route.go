@@ -16,8 +16,6 @@ type Entry struct {
 	// Kind is the adapter, such as "fedex". It is empty if unknown.
 	Kind     string
 	Accounts []string
-	// Aliases are the other names of a renamed account. They are not encoded, so a rename rereads no file.
-	Aliases []string `db:"-" json:"-"`
 }
 
 // LoadEntries reads the names, kinds and accounts in a carriers file. It needs no credentials, and
@@ -41,11 +39,10 @@ func (o Options) route(named, account string, builtIn bool) (entry, number strin
 	if account == named {
 		account = o.Account
 	}
-	best, top := Entry{Name: named}, 0
-	isNamed := func(alias string) bool { return strings.EqualFold(alias, named) }
-	if i := slices.IndexFunc(o.Entries, func(e Entry) bool { return slices.ContainsFunc(e.Aliases, isNamed) }); i >= 0 && !builtIn {
-		named = o.Entries[i].Name
+	if !builtIn {
+		named = cmp.Or(o.IDs[strings.ToLower(named)], named)
 	}
+	best, top := Entry{Name: named}, 0
 	for _, e := range o.Entries {
 		if !builtIn && strings.EqualFold(e.Name, named) {
 			best = e

@@ -23,7 +23,7 @@ func (c *Config) byID(names accountid.History) *Config {
 	for i := range next.Sources {
 		s := &next.Sources[i]
 		s.Carrier = names.ID(s.Carrier)
-		s.options.Carrier = s.Carrier
+		s.options.Carrier, s.options.IDs = s.Carrier, names.IDs()
 	}
 	return &next
 }

@@ -22,13 +22,3 @@ func byID(names accountid.History, entries []ingest.Entry) []ingest.Entry {
 	}
 	return entries
 }
-
-// aliases returns the names other than its id that refer to an account.
-func aliases(names accountid.History, id string) (all []string) {
-	for _, r := range names {
-		if r.Name != id && names.ID(r.Name) == id && !slices.Contains(all, r.Name) {
-			all = append(all, r.Name)
-		}
-	}
-	return all
-}

@@ -64,7 +64,7 @@ func (s *Store) Entries(ctx context.Context, configured []ingest.Entry) ([]inges
 	var entries []ingest.Entry
 	for _, e := range all {
 		if len(entries) == 0 || entries[len(entries)-1].Name != e.Name {
-			entries = append(entries, ingest.Entry{Name: e.Name, Aliases: aliases(names, e.Name)})
+			entries = append(entries, ingest.Entry{Name: e.Name})
 		}
 		last := &entries[len(entries)-1]
 		last.Kind = cmp.Or(last.Kind, e.Kind)

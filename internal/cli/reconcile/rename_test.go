@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -21,6 +22,7 @@ func TestRenamedAccountIsReconciledUnderItsID(t *testing.T) {
 	require.Len(t, b.summary(20).Carriers, 1)
 	require.Equal(t, "8.40", b.table("2026-03-20/sim/invoices.csv")[0]["matched"])
 
+	b.file("a.csv", strings.ReplaceAll(priced("8.40"), "sim,", "main,")) // A file may use the new name too.
 	got = b.run("--carrier=main")
 	require.Equal(t, exitClean, got.status, got)
 	require.Equal(t, "8.40", b.table("invoices.csv")[0]["matched"])

@@ -40,7 +40,7 @@ func (c *runCommand) run(process *command.Process, x *exit) error {
 	if err != nil {
 		return err
 	}
-	p.request.Carrier, p.options.Carrier = names.ID(c.Carrier), names.ID(c.Carrier)
+	p.request.Carrier, p.options.Carrier, p.options.IDs = names.ID(c.Carrier), names.ID(c.Carrier), names.IDs()
 	out, err := p.request.OpenReport(c.Out)
 	if err != nil {
 		return usageError(fmt.Errorf("--out: %w", err))

@@ -39,7 +39,7 @@ type Waiting struct {
 var waitColumns = `(ARRAY['high', 'normal', 'low'])[i.priority], CASE WHEN i.finished_at IS NULL THEN (
 	SELECT ARRAY[` + accountid.NameSQL("t.carrier") + `, CASE
 		WHEN EXISTS (SELECT FROM database_lineage WHERE singleton AND lost_reason <> '') THEN 'lost_commits'
-		WHEN t.carrier IN (SELECT carrier FROM removed_accounts) THEN 'account_removed'
+		WHEN (SELECT u.removed FROM unserved_accounts AS u WHERE u.carrier = t.carrier) THEN 'account_removed'
 		WHEN t.need = 0 THEN CASE WHEN a.throttled_until > now() THEN 'throttled' WHEN d.pace_seconds > 0 THEN 'request_limit' ELSE 'queued' END
 		ELSE coalesce(nullif(` + accountstate.StateSQL + `, 'active'), CASE WHEN d.down THEN 'carrier_down' END, nullif(d.bottleneck, ''), 'queued')
 	END]
