@@ -71,6 +71,16 @@ CREATE TABLE public.label_intents (
 )
 WITH (fillfactor='50');
 
+CREATE TABLE public.account_names (
+    carrier text NOT NULL,
+    name text NOT NULL,
+    kind text NOT NULL,
+    fingerprint text NOT NULL,
+    settings text NOT NULL,
+    named_at timestamp with time zone DEFAULT clock_timestamp() NOT NULL,
+    latest boolean NOT NULL
+);
+
 CREATE TABLE public.api_keys (
     key_id text NOT NULL,
     caller_id text NOT NULL,
@@ -518,6 +528,7 @@ CREATE TABLE public.labels (
     forms_due boolean DEFAULT false NOT NULL,
     lost_no smallint DEFAULT 0 NOT NULL,
     warning text DEFAULT ''::text NOT NULL,
+    carrier_name text,
     CONSTRAINT labels_cost_cents_check CHECK ((cost_cents >= 0)),
     CONSTRAINT labels_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text)),
     CONSTRAINT labels_document_state_check CHECK ((document_state = ANY (ARRAY['stored'::text, 'due'::text, 'none'::text]))),
@@ -525,6 +536,19 @@ CREATE TABLE public.labels (
     CONSTRAINT labels_void_state_check CHECK ((void_state = ANY (ARRAY['none'::text, 'requested'::text, 'voided'::text, 'refused'::text, 'in_doubt'::text]))),
     CONSTRAINT labels_voided CHECK (((void_state = 'voided'::text) = (voided_at IS NOT NULL)))
 );
+
+CREATE TABLE public.processes (
+    process_id uuid NOT NULL,
+    program text NOT NULL,
+    version text NOT NULL,
+    host text NOT NULL,
+    accounts jsonb NOT NULL,
+    defaults text NOT NULL,
+    document_store text NOT NULL,
+    started_at timestamp with time zone DEFAULT now() NOT NULL,
+    seen_at timestamp with time zone DEFAULT now() NOT NULL
+)
+WITH (fillfactor='20');
 
 CREATE TABLE public.maintenance_cursors (
     singleton boolean DEFAULT true NOT NULL,
@@ -655,6 +679,13 @@ CREATE TABLE public.recovery_intents (
     CONSTRAINT recovery_intents_stage_check CHECK ((stage = ANY (ARRAY['new'::text, 'planned'::text, 'done'::text])))
 );
 
+CREATE TABLE public.unserved_accounts (
+    carrier text NOT NULL,
+    since timestamp with time zone DEFAULT now() NOT NULL,
+    checked_at timestamp with time zone DEFAULT now() NOT NULL,
+    removed boolean DEFAULT false NOT NULL
+);
+
 CREATE TABLE public.schema_migrations (
     version integer NOT NULL,
     name text NOT NULL,
@@ -744,6 +775,9 @@ CREATE TABLE public.worker_heartbeats (
     beats bigint NOT NULL,
     seen_at timestamp with time zone NOT NULL
 );
+
+ALTER TABLE ONLY public.account_names
+    ADD CONSTRAINT account_names_pkey PRIMARY KEY (carrier, name, fingerprint);
 
 ALTER TABLE ONLY public.api_keys
     ADD CONSTRAINT api_keys_pkey PRIMARY KEY (key_id);
@@ -889,6 +923,9 @@ ALTER TABLE ONLY public.maintenance_cursors
 ALTER TABLE ONLY public.object_deletions
     ADD CONSTRAINT object_deletions_pkey PRIMARY KEY (object_key);
 
+ALTER TABLE ONLY public.processes
+    ADD CONSTRAINT processes_pkey PRIMARY KEY (process_id);
+
 ALTER TABLE ONLY public.purchase_stats
     ADD CONSTRAINT purchase_stats_pkey PRIMARY KEY (hour, carrier, currency, backend);
 
@@ -928,6 +965,9 @@ ALTER TABLE ONLY public.spend_reservations
 ALTER TABLE ONLY public.unreadable_responses
     ADD CONSTRAINT unreadable_responses_pkey PRIMARY KEY (carrier, response_id);
 
+ALTER TABLE ONLY public.unserved_accounts
+    ADD CONSTRAINT unserved_accounts_pkey PRIMARY KEY (carrier);
+
 ALTER TABLE ONLY public.webhook_deliveries
     ADD CONSTRAINT webhook_deliveries_pkey PRIMARY KEY (endpoint_id, event_id);
 
@@ -936,6 +976,8 @@ ALTER TABLE ONLY public.webhook_endpoints
 
 ALTER TABLE ONLY public.worker_heartbeats
     ADD CONSTRAINT worker_heartbeats_pkey PRIMARY KEY (worker_id);
+
+CREATE UNIQUE INDEX account_names_latest ON public.account_names USING btree (carrier) WHERE latest;
 
 CREATE INDEX api_keys_caller ON public.api_keys USING btree (caller_id);
 
