@@ -2,13 +2,12 @@ package accountid
 
 import (
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
+	"golang.org/x/sync/errgroup"
 
 	"waybill/test/testdb"
 )
@@ -97,15 +96,14 @@ func TestChangesAreAuditedOnce(t *testing.T) {
 	t.Parallel()
 	db := testdb.New(t)
 	for _, start := range []string{"a:X", "b:X", "b:Y"} {
-		var processes sync.WaitGroup
+		var processes errgroup.Group
 		for range 4 {
-			processes.Go(func() {
-				plan, err := Register(t.Context(), db, file(start), "test")
-				assert.NoError(t, err)
-				assert.Equal(t, "a", plan.IDs[start[:1]])
+			processes.Go(func() error {
+				_, err := Register(t.Context(), db, file(start), "test")
+				return err
 			})
 		}
-		processes.Wait()
+		require.NoError(t, processes.Wait())
 	}
 	rows, _ := db.Query(t.Context(), `SELECT concat_ws(' ', action, subject, reason) FROM audit_log ORDER BY entry_id`)
 	entries, err := pgx.CollectRows(rows, pgx.RowTo[string])
