@@ -55,6 +55,7 @@ CREATE TABLE public.label_intents (
     erased_at timestamp with time zone,
     priority smallint DEFAULT 2 NOT NULL,
     defaults_only boolean DEFAULT false NOT NULL,
+    called_options integer,
     CONSTRAINT label_intents_called CHECK (((calls = 0) = (first_called_at IS NULL))),
     CONSTRAINT label_intents_doubt CHECK (((state = 'in_doubt'::text) = (settled_by IS NOT NULL))),
     CONSTRAINT label_intents_finished CHECK (((state = ANY (ARRAY['purchased'::text, 'rejected'::text, 'failed'::text])) = (finished_at IS NOT NULL))),

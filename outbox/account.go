@@ -26,6 +26,10 @@ type Account struct {
 	// RequestsPerMinute limits API requests across all workers, and RatePerSecond the purchases per
 	// worker. Zero means no limit.
 	RequestsPerMinute, RatePerSecond float64
+
+	// OptionsSum identifies the adapter's options, or is 0. A call that was sent under other options is
+	// neither repeated nor looked up, but needs manual review.
+	OptionsSum int32
 }
 
 // The state of carrier accounts that all workers share.

@@ -89,7 +89,7 @@ func (a *attempt) step(ctx context.Context, ship carrier.Shipment) (machine.Conc
 	if err != nil {
 		return a.unprepared(looked, noSlot), nil //nolint:nilerr // Nothing was sent.
 	}
-	held, err := a.outbox.journalCall(ctx, &a.claimed, a.account.Carrier, made.RemoteID)
+	held, err := a.outbox.journalCall(ctx, &a.claimed, a.account, made.RemoteID)
 	if err != nil {
 		return looked, err
 	}

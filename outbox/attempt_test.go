@@ -930,3 +930,27 @@ func TestALabelAboveThePriceLimitIsNoFailureOfTheCarriers(t *testing.T) {
 	require.Equal(t, carrier.Rejected, dispatch.Health(carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodeOverPrice, Label: sold}))
 	require.Equal(t, carrier.Unknown, dispatch.Health(carrier.Result{Outcome: carrier.Unknown, Code: machine.CodeUnusable, Label: sold}))
 }
+
+func TestACallUnderOtherOptionsNeedsReview(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		called, now int32
+		want        State
+	}{"Same": {1, 1, Purchased}, "Changed": {1, 3, InDoubt}, "EarlierRelease": {0, 3, Purchased}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := setup(t, both)
+			configure := func(sum int32) {
+				b.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: time.Second, OptionsSum: sum}})
+			}
+			_, id := b.accepted()
+			configure(tt.called)
+			b.carrier.will(reply{charge: true, answer: unknown})
+			require.Error(t, b.work(id))
+			configure(tt.now)
+			b.workUntilSettled(id)
+			require.Equal(t, tt.want, b.row(id).State)
+			require.Equal(t, 1, b.carrier.charges())
+		})
+	}
+}

@@ -27,6 +27,7 @@ type claimItem struct {
 	token    uuid.UUID
 	carrier  string
 	account  string
+	options  int32
 	caps     carrier.Capabilities
 
 	// twoSteps is true if the carrier sells only prepared shipments.
@@ -101,8 +102,9 @@ type order struct {
 	class       policy.Class
 }
 
-func (o *Outbox) claimItem(account carrier.Carrier, held bool) claimItem {
-	item := claimItem{carrier: account.Name(), account: account.Account(), caps: o.capabilities(account), held: held}
+func (o *Outbox) claimItem(a Account, held bool) claimItem {
+	account := a.Carrier
+	item := claimItem{carrier: account.Name(), account: account.Account(), options: a.OptionsSum, caps: o.capabilities(account), held: held}
 	_, item.twoSteps = account.(carrier.Preparer)
 	_, item.quotes = account.(carrier.Rater)
 	item.checks = o.planner.Load() != nil
@@ -120,7 +122,7 @@ func (o *Outbox) claimLease(ctx context.Context, id uuid.UUID, p *pass) (claimed
 	}
 	// After an unknown commit the lease may be ours, so the same claim is retried until it would have
 	// expired.
-	item := o.claimItem(account, p.held)
+	item := o.claimItem(p.account, p.held)
 	item.intentID, item.token, item.pass = id, token, p
 	pause := backoff.NewExponentialBackOff(
 		backoff.WithInitialInterval(100*time.Millisecond),
@@ -256,6 +258,9 @@ func (o *Outbox) decide(it claimItem, row claimRow, takeover bool, j *journal) c
 
 // plan sets the step of a claim, and the progress on which it is planned.
 func (o *Outbox) plan(c *claimed, it claimItem, row claimRow) {
+	if row.calledOptions != 0 && it.options != 0 && row.calledOptions != it.options {
+		c.before.Account = "" // Under other options, it may be another account at the carrier.
+	}
 	if row.loss.unmet() {
 		c.before, row.loss.Cleared = withLostCall(row, c.before, it), nil
 		c.order.remoteID = "" // What was bought may be another thing than the backup knows of.
@@ -279,9 +284,9 @@ func (o *Outbox) plan(c *claimed, it claimItem, row claimRow) {
 }
 
 // preview returns the plan that a claim would make now.
-func (o *Outbox) preview(row claimRow, account carrier.Carrier, held bool) claimed {
+func (o *Outbox) preview(row claimRow, account Account, held bool) claimed {
 	c := claimed{before: row.progress, order: row.order}
-	c.before.Held, row.leaseEnd = held, row.progress.Now.Add(o.leases.Of(account.Name()))
+	c.before.Held, row.leaseEnd = held, row.progress.Now.Add(o.leases.Of(account.Carrier.Name()))
 	it := o.claimItem(account, held)
 	it.checks = false // They begin with the claim, so a job must not wait for them before it.
 	o.plan(&c, it, row)

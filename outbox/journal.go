@@ -29,6 +29,7 @@ type journal struct {
 	openCalls []int32
 	callUntil []*time.Time
 	accounts  []string
+	options   []int32
 	withKey   []bool
 
 	// generations are those of the carrier keys in use from now on.
@@ -64,6 +65,7 @@ func (j *journal) call(c claimed, it claimItem, leaseEnd time.Time) {
 	j.openCalls = append(j.openCalls, int32(c.before.OpenCalls)+1) //nolint:gosec // G115: an integer column, read and written again.
 	j.callUntil = append(j.callUntil, &leaseEnd)
 	j.accounts = append(j.accounts, it.account)
+	j.options = append(j.options, it.options)
 	j.withKey = append(j.withKey, c.keyed(it.caps))
 	j.generations = append(j.generations, int32(c.order.generation)) //nolint:gosec // G115: an integer column.
 }
@@ -89,6 +91,7 @@ func (j *journal) attempt(c claimed) {
 	j.openCalls = append(j.openCalls, int32(c.before.OpenCalls)) //nolint:gosec // G115: as above.
 	j.callUntil = append(j.callUntil, nil)
 	j.accounts = append(j.accounts, "")
+	j.options = append(j.options, 0)
 	j.withKey = append(j.withKey, false)
 	j.generations = append(j.generations, int32(c.order.generation)) //nolint:gosec // G115: as above.
 }
@@ -125,7 +128,8 @@ func (j *journal) leave(c claimed) {
 
 // journalCall records a call under a lease that was taken for a lookup or a preparation, and stores
 // the preparation's id. Nothing may be sent unless it returns true. It is idempotent.
-func (o *Outbox) journalCall(ctx context.Context, c *claimed, account carrier.Carrier, remoteID string) (bool, error) {
+func (o *Outbox) journalCall(ctx context.Context, c *claimed, a Account, remoteID string) (bool, error) {
+	account := a.Carrier
 	held := false
 	before := c.before
 	before.State, before.OpenCalls, before.Restored = Pending, 0, false
@@ -168,7 +172,7 @@ func (o *Outbox) journalCall(ctx context.Context, c *claimed, account carrier.Ca
 			return err
 		}
 		var j journal
-		j.call(again, claimItem{account: account.Account(), caps: account.Capabilities()}, until)
+		j.call(again, claimItem{account: account.Account(), options: a.OptionsSum, caps: account.Capabilities()}, until)
 		j.sameAttempt = true
 		return j.write(ctx, tx, o.river)
 	})
@@ -197,6 +201,7 @@ func (j *journal) write(ctx context.Context, tx pgx.Tx, client *river.Client[pgx
 				call_token = coalesce(t.token, i.call_token),
 				empty_lookups = CASE WHEN t.token IS NULL THEN i.empty_lookups ELSE 0 END,
 				called_account = CASE WHEN t.token IS NULL THEN i.called_account ELSE t.account END,
+				called_options = CASE WHEN t.token IS NULL THEN i.called_options ELSE nullif(t.options, 0) END,
 				called_with_key = CASE WHEN t.token IS NULL THEN i.called_with_key ELSE t.with_key END,
 				first_called_at = CASE
 					WHEN t.token IS NULL THEN i.first_called_at
@@ -205,10 +210,10 @@ func (j *journal) write(ctx context.Context, tx pgx.Tx, client *river.Client[pgx
 				last_call_until = coalesce(t.call_until, i.last_call_until),
 				key_generation = t.generation
 			FROM unnest(
-				$1::uuid[], $2::uuid[], $3::integer[], $4::timestamptz[], $5::text[], $6::boolean[], $8::integer[]
-			) AS t (intent_id, token, open_calls, call_until, account, with_key, generation)
+				$1::uuid[], $2::uuid[], $3::integer[], $4::timestamptz[], $5::text[], $6::boolean[], $8::integer[], $9::integer[]
+			) AS t (intent_id, token, open_calls, call_until, account, with_key, generation, options)
 			WHERE i.intent_id = t.intent_id AND i.finished_at IS NULL`,
-			j.ids, j.tokens, j.openCalls, j.callUntil, j.accounts, j.withKey, j.sameAttempt, j.generations,
+			j.ids, j.tokens, j.openCalls, j.callUntil, j.accounts, j.withKey, j.sameAttempt, j.generations, j.options,
 		).Exec(txn.Exactly("journalling attempts", len(j.ids)))
 	}
 	if left := j.left.IDs; len(left) > 0 {

@@ -65,7 +65,7 @@ func queueLostCalls(batch *pgx.Batch, calls []lostCall) {
 		UPDATE label_intents AS i
 		SET attempts = i.attempts + $7, calls = i.calls + 1, open_calls = i.open_calls + 1, empty_lookups = 0,
 			recovery_id = t.recovery_id, first_called_at = t.first, last_call_until = t.until,
-			called_account = t.account, called_with_key = t.with_key, remote_id = NULL
+			called_account = t.account, called_options = NULL, called_with_key = t.with_key, remote_id = NULL
 		FROM unnest($1::uuid[], $2::bigint[], $3::timestamptz[], $4::timestamptz[], $5::text[], $6::boolean[])
 			AS t (intent_id, recovery_id, first, until, account, with_key)
 		WHERE i.intent_id = t.intent_id AND i.finished_at IS NULL
@@ -182,8 +182,8 @@ func (r *relocation) queue(batch *pgx.Batch, it *completeItem) {
 	next.Current = r.to
 	batch.Queue(`
 		UPDATE label_intents
-		SET choices = $2, carrier = $3, request = $4, called_account = $5, called_with_key = false, open_calls = 1,
-			empty_lookups = 0, remote_id = NULL, not_before = NULL, key_generation = key_generation + 1
+		SET choices = $2, carrier = $3, request = $4, called_account = $5, called_options = NULL, called_with_key = false,
+			open_calls = 1, empty_lookups = 0, remote_id = NULL, not_before = NULL, key_generation = key_generation + 1
 		WHERE intent_id = $1 AND open_calls > 0`, it.lease.intentID, next, next.List[r.to].Carrier, next.List[r.to].Request, r.account,
 	).Exec(txn.Exactly("moving a lost call", 1))
 	recovery.QueueCleared(batch, it.lease.intentID, r.cleared)

@@ -25,7 +25,11 @@ type claimRow struct {
 	leaseToken uuid.UUID
 	leaseEnd   time.Time
 	loss       loss
-	asked      time.Time // our clock before any of it was read
+
+	// calledOptions is the Account.OptionsSum of the last call, or 0.
+	calledOptions int32
+
+	asked time.Time // our clock before any of it was read
 }
 
 // queueReadIntents reads intents whose keys an earlier statement has locked.
@@ -37,7 +41,7 @@ func queueReadIntents(batch *pgx.Batch, ids []uuid.UUID, asked time.Time, rows m
 			i.written_off, i.unreadable, i.streak_response, i.streak_count,
 			i.intent_id, i.caller_id, i.idem_key, i.state, coalesce(i.settled_by, ''),
 			i.calls, i.open_calls, i.deferrals, i.unbegun, i.empty_lookups, i.failed_lookups,
-			coalesce(i.called_account, ''), coalesce(i.called_with_key, false),
+			coalesce(i.called_account, ''), coalesce(i.called_with_key, false), coalesce(i.called_options, 0),
 			i.first_called_at, i.last_call_until, i.last_lookup_at, i.not_before, i.call_token,
 			i.carrier, coalesce(nullif(`+accountid.NameSQL("i.carrier")+`, i.carrier), ''), i.reference, i.request_id,
 			i.request, i.created_at, i.key_generation, coalesce(i.remote_id, ''),
@@ -77,7 +81,7 @@ func readClaimRows(r pgx.Rows, asked time.Time, into map[uuid.UUID]claimRow) err
 			&c.progress.WrittenOff, &c.progress.Unreadable, &c.progress.Streak.Response, &c.progress.Streak.Count,
 			&id, &c.owner.caller, &c.owner.key, &c.progress.State, &c.settledBy,
 			&c.progress.Calls, &c.progress.OpenCalls, &c.progress.Deferrals, &c.progress.Unbegun,
-			&c.progress.EmptyLookups, &c.progress.FailedLookups, &c.progress.Account, &c.progress.WithKey,
+			&c.progress.EmptyLookups, &c.progress.FailedLookups, &c.progress.Account, &c.progress.WithKey, &c.calledOptions,
 			&first, &until, &lookup, &notBefore, &callToken,
 			&c.order.carrier, &c.order.carrierName, &c.order.reference, &c.order.requestID, &c.order.request, &c.order.createdAt,
 			&c.order.generation, &c.order.remoteID,

@@ -189,7 +189,7 @@ func (r *router) admitStep(a *applicant, trial bool) admitted {
 	standing := r.standing(a, name)
 	// An outage is waited out with repeats, which need no quiet period, unless the order could leave.
 	held := standing.Reason != "" && standing.Reason != policy.Throttled && (standing.Reason != policy.CarrierDown || a.progress.HasFallback)
-	c := r.outbox.preview(a.claimRow, account.Carrier, held)
+	c := r.outbox.preview(a.claimRow, account, held)
 	open := c.before.OpenCalls > 0
 	if open {
 		t.Class = policy.Resolve

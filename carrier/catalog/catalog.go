@@ -57,6 +57,9 @@ type Settings struct {
 	// DailySpendLimitCents holds orders once the account has spent this much in a day; 0 means no limit.
 	DailySpendLimitCents int64
 
+	// OptionsSum is a checksum of the account's currency and options. It is never 0.
+	OptionsSum int32
+
 	// BuyWithin is the default deadline of an order, counted from acceptance; 0 means none.
 	BuyWithin time.Duration
 

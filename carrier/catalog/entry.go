@@ -100,7 +100,7 @@ func (e entry) build(src source) (listed, error) {
 		settings: Settings{
 			Timeout: e.Timeout, Lease: e.Lease, RatePerSecond: e.RatePerSecond,
 			RequestsPerMinute: e.RequestsPerMinute, DailySpendLimitCents: e.DailySpendLimitCents, BuyWithin: e.BuyWithin,
-			SpendTimeZone: spendZone,
+			SpendTimeZone: spendZone, OptionsSum: e.optionsSum(),
 		},
 	}, nil
 }

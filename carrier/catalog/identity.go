@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"net/url"
 	"reflect"
@@ -95,6 +96,11 @@ func (e entry) identity() Identity {
 	e.SecretFile, e.SecretEnv, e.TrackingSecretFile, e.TrackingSecretEnv = "", "", "", ""
 	id.Settings = hash(describe(reflect.ValueOf(e)))
 	return id
+}
+
+// optionsSum is stored with open calls, so it must stay the same in every release.
+func (e entry) optionsSum() int32 {
+	return int32(crc32.ChecksumIEEE(fmt.Appendf(nil, "%s %v", e.Currency, e.Options))>>1) | 1
 }
 
 // describe encodes the exported fields of a struct, which excludes the secrets of an entry. It omits zero

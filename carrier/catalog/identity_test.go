@@ -67,3 +67,13 @@ func TestInvalidID(t *testing.T) {
 	_, err = parseEdited(t, "name: a", "name: a, id: c", "}]", `}, {name: b, id: c, kind: sim, base_url: "http://127.0.0.1:1", account: X, currency: USD, class: keyed}]`)
 	require.ErrorContains(t, err, "id: used twice")
 }
+
+// TestOptionsSum pins a value, because open calls carry it across upgrades.
+func TestOptionsSum(t *testing.T) {
+	t.Parallel()
+	sum := func(mid string) int32 {
+		return entry{Currency: "USD", Options: map[string]any{"mid": mid, "services": map[string]any{"b": 1, "a": true}}}.optionsSum()
+	}
+	require.EqualValues(t, 1395380645, sum("123456789"))
+	require.NotEqual(t, sum("123456789"), sum("123456780"))
+}

@@ -79,7 +79,7 @@ var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a re
 	"look_up_later":                 "Waybill is waiting for the carrier's records to catch up.",
 	"nothing_to_ask":                "The carrier offers no safe way to repeat or look up this purchase.",
 	"account_removed":               "The account was removed from carriers.yaml, so Waybill cannot ask the carrier.",
-	"another_account":               "The account number was changed while a request was unresolved.",
+	"another_account":               "The account number or options were changed while a request was unresolved.",
 	"bought_at_once":                "The carrier confirmed the purchase.",
 	"found_by_lookup":               "The label was found under the parcel's reference.",
 	"refused_for_good":              "Sending the same order again would not help.",

@@ -174,6 +174,7 @@ func (w *worker) addAccounts(carriers *catalog.Catalog) map[string]time.Duration
 		own := carriers.Settings(name)
 		account := outbox.Account{
 			Carrier: c, Timeout: w.settings.CarrierTimeout, RequestsPerMinute: own.RequestsPerMinute, RatePerSecond: own.RatePerSecond,
+			OptionsSum: own.OptionsSum,
 		}
 		if n := len(carriers.Names()); n > 1 {
 			account.Share = shareOf(w.settings.MaxWorkers, n)
