@@ -230,7 +230,7 @@ var table = []mutant{
 		"what was bought since is hidden behind what was not",
 	},
 	{
-		"a key is called again after a restore, whatever it was then", "outbox/recovery.go",
+		"a key is called again after a restore, whatever it was then", "outbox/lostcall.go",
 		one(` && !machine.ReplaysFailures(caps) && !it.twoSteps`, ``),
 		"./outbox", "TestFailuresThatStayWithTheKey/AfterARestoreAnEarlierKeyIsNotCalledAgain",
 		"the carrier may know the order under a later key",
@@ -271,8 +271,8 @@ var table = []mutant{
 	},
 	{
 		"unknown is filed as failed", "outbox/internal/machine/call.go",
-		one(`	case before.spent()+1 >= policy.MaxCalls:
-		return doubt(caps, AttemptsSpent)`, `	case before.spent()+1 >= policy.MaxCalls:
+		one(`	case before.Spent()+1 >= policy.MaxCalls:
+		return doubt(caps, AttemptsSpent)`, `	case before.Spent()+1 >= policy.MaxCalls:
 		return Conclusion{State: Failed, Reason: AttemptsSpent, Follow: Stop}`),
 		"./outbox/internal/machine", "TestConcludeCall/unknown,_keyed,_spent",
 		"the label may exist",
@@ -435,7 +435,7 @@ var table = []mutant{
 		"not bought, said of the first call, would buy again after the second",
 	},
 	{
-		"a second restore forgets the first", "outbox/recovery.go",
+		"a second restore forgets the first", "outbox/internal/recovery/recovery.go",
 		one(`UPDATE recoveries SET ended_at = 'infinity'`, `UPDATE recoveries SET ended_at = clock_timestamp()`),
 		"./outbox", "TestASecondRestoreForgetsNoFirst",
 		"a key that the carrier has forgotten would be trusted",
@@ -590,7 +590,7 @@ var table = []mutant{
 	// After buying.
 	{
 		"a reprint does not wait for the version before", "outbox/reprint.go",
-		one(`err == nil && !ended`, `err == nil && ended && !ended`),
+		one(`err == nil && !allowed`, `err == nil && allowed && !allowed`),
 		"./internal/httpapi", "TestReprint/WaitsForTheEndOfTheVersionBefore",
 		"both versions could be bought for one box",
 	},
@@ -720,5 +720,31 @@ var table = []mutant{
 		one(`SET next_at = clock_timestamp() + make_interval(secs => $3)`, `SET next_at = now() + make_interval(secs => 0 * $3)`),
 		"./webhook", "TestSendAgain/WhenItIsNotWrittenDownWhatBecameOfIt",
 		"two workers would send everything twice",
+	},
+
+	// Restores and upgrades.
+	{
+		"a recovery looks up no later version", "outbox/internal/recovery/plan.go",
+		one(`versionsAhead = 3`, `versionsAhead = 0`),
+		"./outbox", "TestRestoreAtAnyPoint",
+		"a version that had failed would be bought beside its replacement",
+	},
+	{
+		"a lost call is looked up at one choice only", "outbox/claim.go",
+		one(`c.before.Elsewhere = len(elsewhere) > 0`, `c.before.Elsewhere = len(elsewhere) < 0`),
+		"./outbox", "TestRestoreAtAnyPoint",
+		"an order that had failed over would be bought again",
+	},
+	{
+		"a reprint voids across a missing version", "outbox/internal/void/void.go",
+		one(`), false)`, `), false) AND false`),
+		"./outbox", "TestRecoveryOfVersions/AMissingVersionKeepsTheOneBeforeIt",
+		"a label that is on a parcel would be voided",
+	},
+	{
+		"a worker ignores unknown fields", "outbox/gate.go",
+		one(`json.RejectUnknownMembers(true)`, `json.RejectUnknownMembers(false)`),
+		"./outbox", "TestThisWorkerRefusesALaterOrder/Field",
+		"a later release's option would be dropped",
 	},
 }
