@@ -4,11 +4,13 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+
+	"waybill/internal/lineage"
+	"waybill/internal/storage"
 )
 
 const (
@@ -17,25 +19,7 @@ const (
 	OrphanGrace = 7 * 24 * time.Hour
 
 	cleanBatch = 1000
-
-	// keyTime starts every object key, so that keys sort by upload time.
-	keyTime = "2006/01/02/15/0405"
 )
-
-func newKey(now time.Time, labelID uuid.UUID) string {
-	return now.UTC().Format(keyTime) + "_" + labelID.String() + "_" + uuid.NewString()[24:]
-}
-
-// parseKey returns false for a key that Waybill did not make.
-func parseKey(key string) (labelID uuid.UUID, ok bool) {
-	parts := strings.Split(key, "_")
-	if len(parts) != 3 {
-		return labelID, false
-	}
-	_, timeErr := time.Parse(keyTime, parts[0])
-	labelID, idErr := uuid.Parse(parts[1])
-	return labelID, timeErr == nil && idErr == nil
-}
 
 // Delete removes the documents and forms of the labels in tx, and queues their objects for
 // [Store.DeleteObjects].
@@ -43,7 +27,9 @@ func Delete(ctx context.Context, tx pgx.Tx, labelIDs []uuid.UUID) error {
 	for _, table := range tables {
 		if _, err := tx.Exec(ctx, `
 			WITH deleted AS (DELETE FROM `+table+` WHERE label_id = ANY ($1) RETURNING object_key)
-			INSERT INTO object_deletions (object_key) SELECT object_key FROM deleted WHERE object_key IS NOT NULL`,
+			INSERT INTO document_deletions (object_key, store_id)
+			SELECT object_key, document_store_id(object_key) FROM deleted WHERE object_key IS NOT NULL
+			ON CONFLICT DO NOTHING`,
 			labelIDs); err != nil {
 			return fmt.Errorf("deleting documents: %w", err)
 		}
@@ -51,34 +37,45 @@ func Delete(ctx context.Context, tx pgx.Tx, labelIDs []uuid.UUID) error {
 	return nil
 }
 
-// DeleteObjects deletes a batch of queued objects and returns its size.
+// DeleteObjects deletes a batch of queued objects and returns its size. It deletes nothing while the
+// database may be a copy or a restore, or from a store that the database does not own.
 func (s *Store) DeleteObjects(ctx context.Context) (int, error) {
+	if s.stores != nil {
+		return s.stores.DeleteQueued(ctx)
+	}
 	if s.objects == nil {
 		return 0, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	rows, _ := s.db.Query(ctx, `SELECT object_key FROM object_deletions ORDER BY object_key LIMIT $1`, cleanBatch)
+	rows, _ := s.db.Query(ctx, `SELECT object_key FROM document_deletions WHERE store_id IS NULL ORDER BY object_key LIMIT $1`, cleanBatch)
 	keys, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	if err != nil || len(keys) == 0 {
 		return 0, err
 	}
-	if err := inParallel(keys, func(key string) error { return s.objects.Delete(ctx, key) }); err != nil {
+	if question, err := lineage.Question(ctx, s.db); err != nil || question != "" {
+		return 0, err
+	}
+	if err := storage.InParallel(keys, func(key string) error { return s.objects.Delete(ctx, key) }); err != nil {
 		return 0, fmt.Errorf("deleting objects: %w", err)
 	}
-	_, err = s.db.Exec(ctx, `DELETE FROM object_deletions WHERE object_key = ANY ($1)`, keys)
+	_, err = s.db.Exec(ctx, `DELETE FROM document_deletions WHERE object_key = ANY ($1)`, keys)
 	return len(keys), err
 }
 
 // FindOrphans examines the next batch of objects older than [OrphanGrace], queues those without a row
 // for deletion, and returns how many it examined. A stored cursor makes it visit each object once. It
-// does nothing during a recovery, and ignores objects that predate its first run on this database.
+// does nothing during a recovery or in a store that the database does not own, and ignores objects that
+// predate its first run on this database.
 func (s *Store) FindOrphans(ctx context.Context) (int, error) {
-	if s.objects == nil {
+	if !s.uploads() {
 		return 0, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
+	if question, err := lineage.Question(ctx, s.db); err != nil || question != "" {
+		return 0, err
+	}
 	var cursor string
 	var now time.Time
 	var recovering bool
@@ -88,28 +85,30 @@ func (s *Store) FindOrphans(ctx context.Context) (int, error) {
 	if err != nil || recovering {
 		return 0, err
 	}
+	var storeID *int32
+	if s.stores != nil {
+		id, err := s.stores.Owned(ctx)
+		if err != nil {
+			return 0, unlessNotOwner(err)
+		}
+		storeID = &id
+	}
 	listed, err := s.objects.List(ctx, cursor, cleanBatch)
 	if err != nil {
 		return 0, fmt.Errorf("listing objects: %w", err)
 	}
-	cutoff := now.Add(-OrphanGrace).UTC().Format(keyTime)
+	cutoff := storage.KeyAt(now.Add(-OrphanGrace))
 	listed = slices.DeleteFunc(listed, func(key string) bool { return key >= cutoff })
 	if len(listed) == 0 {
 		return 0, nil
 	}
-	var keys []string
-	var labels []uuid.UUID
-	for _, key := range listed {
-		if labelID, ok := parseKey(key); ok {
-			keys, labels = append(keys, key), append(labels, labelID)
-		}
-	}
+	keys, labels := storage.ParseKeys(listed)
 	_, err = s.db.Exec(ctx, `
 		WITH advanced AS (UPDATE maintenance_cursors SET orphans_after = greatest(orphans_after, $3))
-		INSERT INTO object_deletions (object_key)
-		SELECT t.key FROM unnest($1::text[], $2::uuid[]) AS t (key, label_id)
+		INSERT INTO document_deletions (object_key, store_id)
+		SELECT t.key, $4::integer FROM unnest($1::text[], $2::uuid[]) AS t (key, label_id)
 		WHERE NOT EXISTS (SELECT FROM label_documents AS d WHERE d.label_id = t.label_id AND d.object_key = t.key)
 			AND NOT EXISTS (SELECT FROM label_forms AS f WHERE f.label_id = t.label_id AND f.object_key = t.key)
-		ON CONFLICT DO NOTHING`, keys, labels, listed[len(listed)-1])
+		ON CONFLICT DO NOTHING`, keys, labels, listed[len(listed)-1], storeID)
 	return len(listed), err
 }

@@ -11,6 +11,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -21,6 +22,8 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/platform/fault"
+	"waybill/internal/platform/s3bucket"
+	"waybill/internal/storage"
 )
 
 var (
@@ -29,9 +32,16 @@ var (
 
 	// ErrStorage means that a document is in object storage and could not be read intact.
 	ErrStorage = errors.New("object storage is unavailable")
+
+	// ErrMissing means that object storage responded, but the document's object is gone or damaged. The
+	// error is also an ErrStorage.
+	ErrMissing = errors.New("the document's object is missing or damaged")
 )
 
 // ObjectStore is a bucket, or a prefix in one, that a single Waybill database uses exclusively.
+//
+// A database must prove that it owns a store from package s3 before it uploads or deletes. For any other
+// implementation, the caller must ensure that no copy of the database is given the same store.
 type ObjectStore interface {
 	// Put returns nil only when the object is durable and the server has verified its checksum.
 	Put(ctx context.Context, key string, content []byte) error
@@ -78,13 +88,26 @@ type Store struct {
 	objects ObjectStore
 	now     func() time.Time
 
+	// stores is the same as objects, or nil if objects is the caller's own implementation.
+	stores *storage.Stores
+
 	// downUntil is the Unix time in nanoseconds until which Stage skips object storage.
 	downUntil atomic.Int64
 }
 
 // NewStore returns a Store. If objects is nil, documents stay in Postgres.
 func NewStore(db *pgxpool.Pool, objects ObjectStore, now func() time.Time) *Store {
-	return &Store{db: db, objects: objects, now: now}
+	if bucket, ok := objects.(*s3bucket.Bucket); ok {
+		url, getenv := bucket.Source()
+		objects, _ = storage.New(storage.Config{DB: db, Now: now, URL: url, Getenv: getenv}) // The URL has been opened before.
+	}
+	stores, _ := objects.(*storage.Stores)
+	return &Store{db: db, objects: objects, stores: stores, now: now}
+}
+
+// uploads reports whether new documents belong in object storage.
+func (s *Store) uploads() bool {
+	return s.objects != nil && (s.stores == nil || s.stores.Configured())
 }
 
 const (
@@ -96,9 +119,10 @@ const (
 )
 
 // Stage uploads files before the transaction that stores them. After an error, the files that were
-// not uploaded keep their content, so [Insert] stores them in Postgres and nothing is lost.
+// not uploaded keep their content, so [Insert] stores them in Postgres and nothing is lost. They
+// also stay in Postgres, without an error, while the database does not own the store.
 func (s *Store) Stage(ctx context.Context, files []File, limit time.Duration) error {
-	if s.objects == nil || len(files) == 0 {
+	if !s.uploads() || len(files) == 0 {
 		return nil
 	}
 	if limit <= 0 || s.now().UnixNano() < s.downUntil.Load() {
@@ -107,7 +131,9 @@ func (s *Store) Stage(ctx context.Context, files []File, limit time.Duration) er
 	ctx, cancel := context.WithTimeout(ctx, min(limit, stageTimeout))
 	defer cancel()
 	for i := range files {
-		if err := s.upload(ctx, &files[i]); err != nil {
+		if err := s.upload(ctx, &files[i]); errors.Is(err, storage.ErrNotOwner) {
+			return nil
+		} else if err != nil {
 			s.downUntil.Store(s.now().Add(downFor).UnixNano())
 			return err
 		}
@@ -116,9 +142,15 @@ func (s *Store) Stage(ctx context.Context, files []File, limit time.Duration) er
 }
 
 // upload uses a new key every time, so an object is never overwritten and has at most one row.
-func (s *Store) upload(ctx context.Context, f *File) error {
-	key := newKey(s.now(), f.LabelID)
-	if err := s.objects.Put(ctx, key, f.Content); err != nil {
+func (s *Store) upload(ctx context.Context, f *File) (err error) {
+	key := storage.NewKey(s.now(), f.LabelID)
+	if s.stores != nil {
+		key, err = s.stores.Place(key)
+	}
+	if err == nil {
+		err = s.objects.Put(ctx, key, f.Content)
+	}
+	if err != nil {
 		return fmt.Errorf("uploading a document of label %s: %w", f.LabelID, err)
 	}
 	if err := fault.Point(ctx, "upload", "after_answer"); err != nil {
@@ -160,6 +192,17 @@ func Size(files []File) (n int) {
 
 // Load returns a label's document (no is 0) or one of its forms, and verifies an object's checksum.
 func (s *Store) Load(ctx context.Context, labelID uuid.UUID, no int) (carrier.Document, error) {
+	doc, err := s.load(ctx, labelID, no)
+	if errors.Is(err, ErrMissing) {
+		doc, err = s.load(ctx, labelID, no) // The document may have been moved or erased after its row was read.
+	}
+	if errors.Is(err, ErrMissing) && s.stores != nil {
+		s.stores.ReportMissing(err)
+	}
+	return doc, err
+}
+
+func (s *Store) load(ctx context.Context, labelID uuid.UUID, no int) (carrier.Document, error) {
 	var f File
 	err := s.db.QueryRow(ctx, `
 		SELECT format, content, object_key, sha256 FROM `+table(max(no, 0))+`
@@ -178,14 +221,24 @@ func (s *Store) download(ctx context.Context, f File) ([]byte, error) {
 		return nil, fmt.Errorf("%w: this process has none configured; set WAYBILL_DOCUMENT_STORE", ErrStorage)
 	}
 	content, err := s.objects.Get(ctx, *f.objectKey)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, missingError(*f.objectKey + " does not exist")
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: reading %s: %w", ErrStorage, *f.objectKey, err)
 	}
 	if sum := sha256.Sum256(content); !bytes.Equal(sum[:], f.sum) {
-		return nil, fmt.Errorf("%w: %s does not match its checksum", ErrStorage, *f.objectKey)
+		return nil, missingError(*f.objectKey + " does not match its checksum")
 	}
 	return content, nil
 }
+
+// missingError is both an ErrMissing and an ErrStorage.
+type missingError string
+
+func (e missingError) Error() string { return "the object " + string(e) }
+
+func (missingError) Unwrap() []error { return []error{ErrMissing, ErrStorage} }
 
 // Forms lists a label's stored forms, without their content.
 func (s *Store) Forms(ctx context.Context, labelID uuid.UUID) ([]File, error) {

@@ -2,22 +2,18 @@ package document
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"golang.org/x/sync/errgroup"
 
 	"waybill/internal/platform/fault"
+	"waybill/internal/storage"
 )
 
-const (
-	// moveBatch is the number of documents that Move holds in memory per table.
-	moveBatch = 64
-
-	// parallelRequests bounds the concurrent object storage requests of a background task.
-	parallelRequests = 16
-)
+// moveBatch is the number of documents that Move holds in memory per table.
+const moveBatch = 64
 
 // InPostgres counts the documents that are not in object storage.
 func (s *Store) InPostgres(ctx context.Context) (n int64, err error) {
@@ -28,13 +24,19 @@ func (s *Store) InPostgres(ctx context.Context) (n int64, err error) {
 }
 
 // Move moves a batch of documents from Postgres to object storage and returns its size, which is 0
-// when none are left. It is safe to interrupt, repeat and run concurrently.
+// when none are left or the database does not own the store. It is safe to interrupt, repeat and run
+// concurrently.
 func (s *Store) Move(ctx context.Context) (int, error) {
-	if s.objects == nil {
+	if !s.uploads() {
 		return 0, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
+	if s.stores != nil {
+		if _, err := s.stores.Owned(ctx); err != nil {
+			return 0, unlessNotOwner(err)
+		}
+	}
 	var files []File
 	for _, table := range tables {
 		// A random sample of the oldest rows keeps concurrent movers from uploading the same documents.
@@ -49,11 +51,16 @@ func (s *Store) Move(ctx context.Context) (int, error) {
 			return 0, fmt.Errorf("reading documents to move: %w", err)
 		}
 	}
-	return len(files), inParallel(files, func(f File) error { return s.move(ctx, f) })
+	return len(files), storage.InParallel(files, func(f File) error { return s.move(ctx, f) })
 }
 
 // move reads the object back before it removes the only other copy.
 func (s *Store) move(ctx context.Context, f File) error {
+	if s.stores != nil {
+		if _, err := s.stores.Owned(ctx); err != nil { // A slow batch outlasts one proof.
+			return err
+		}
+	}
 	if err := s.upload(ctx, &f); err != nil {
 		return err
 	}
@@ -75,11 +82,10 @@ func (s *Store) move(ctx context.Context, f File) error {
 	return nil
 }
 
-func inParallel[T any](items []T, do func(T) error) error {
-	var g errgroup.Group
-	g.SetLimit(parallelRequests)
-	for _, item := range items {
-		g.Go(func() error { return do(item) })
+// unlessNotOwner hides the lack of ownership from a periodic task. Package storage reports it.
+func unlessNotOwner(err error) error {
+	if errors.Is(err, storage.ErrNotOwner) {
+		return nil
 	}
-	return g.Wait()
+	return err
 }

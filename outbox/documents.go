@@ -19,13 +19,19 @@ var (
 
 	// ErrDocumentExpired means that retention or an erasure has deleted the document. It is an ErrNoDocument.
 	ErrDocumentExpired = fetch.ErrExpired
+
+	// ErrDocumentStorage means that object storage did not supply the document. It comes with ErrUnavailable.
+	ErrDocumentStorage = document.ErrStorage
+
+	// ErrDocumentMissing means that the document's object is gone or damaged. It comes with ErrDocumentStorage.
+	ErrDocumentMissing = document.ErrMissing
 )
 
 // Documents returns the document store, for maintenance.
 func (o *Outbox) Documents() *document.Store { return o.documents.Files }
 
 // Document returns the printable document of one of the caller's labels. The errors are ErrNotFound,
-// ErrDocumentDue, ErrDocumentExpired, ErrNoDocument and ErrUnavailable.
+// ErrDocumentDue, ErrDocumentExpired, ErrNoDocument, ErrDocumentMissing and ErrUnavailable.
 func (o *Outbox) Document(ctx context.Context, callerID string, labelID uuid.UUID) (carrier.Document, error) {
 	return o.documents.Load(ctx, callerID, labelID, 0)
 }

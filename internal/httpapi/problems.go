@@ -36,6 +36,12 @@ func toRefusal(err error) *problem.Error {
 			"Repeat the request until it is there; do not order the label again.").After(retryInProgress)
 	case errors.Is(err, outbox.ErrDocumentExpired):
 		return problem.Refuse(problem.DocumentExpired, "The document was deleted by retention or erasure. The label's record remains.")
+	case errors.Is(err, outbox.ErrDocumentMissing):
+		return problem.Refuse(problem.DocumentMissing, "The label was bought, but its document is missing or damaged in object storage. "+
+			"Print it from the carrier's portal, or ask an operator to restore it; do not order it again.").Because(err)
+	case errors.Is(err, outbox.ErrDocumentStorage):
+		return problem.Refuse(problem.Unavailable, "The document is in object storage, which could not be read. Retry the request.").
+			After(retryBusy).Because(err)
 	case errors.Is(err, outbox.ErrNoDocument):
 		return problem.Refuse(problem.NotFound, "The label was bought, but no document is stored. "+
 			"Print it from the carrier's portal; do not order it again.")

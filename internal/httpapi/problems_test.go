@@ -105,6 +105,7 @@ func TestEveryCodeIsMade(t *testing.T) {
 		problem.NotSettleable:         "settlement.go",
 		problem.DocumentPending:       "problems.go",
 		problem.DocumentExpired:       "problems.go",
+		problem.DocumentMissing:       "problems.go",
 		problem.OrderUnresolved:       "erase.go",
 		problem.PreconditionFailed:    "revise.go",
 		problem.PreconditionRequired:  "etag.go",

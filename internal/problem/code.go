@@ -23,6 +23,7 @@ const (
 	NotSettleable         Code = "not_settleable"
 	DocumentPending       Code = "document_pending"
 	DocumentExpired       Code = "document_expired"
+	DocumentMissing       Code = "document_missing"
 	OrderUnresolved       Code = "order_unresolved"
 	PreconditionFailed    Code = "precondition_failed"
 	BodyTooLarge          Code = "body_too_large"
@@ -60,6 +61,7 @@ var kinds = map[Code]kind{
 	NotSettleable:         {http.StatusConflict, "The intent cannot be settled"},
 	DocumentPending:       {http.StatusConflict, "The label's document is still being fetched"},
 	DocumentExpired:       {http.StatusGone, "The document has been deleted"},
+	DocumentMissing:       {http.StatusInternalServerError, "The document is missing from object storage"},
 	OrderUnresolved:       {http.StatusConflict, "The order has an unfinished purchase or void"},
 	PreconditionFailed:    {http.StatusPreconditionFailed, "The label has changed"},
 	BodyTooLarge:          {http.StatusRequestEntityTooLarge, "The body is too large"},

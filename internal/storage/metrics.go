@@ -1,0 +1,63 @@
+package storage
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"go.uber.org/zap"
+)
+
+type metrics struct {
+	missing prometheus.Counter
+
+	// The gauges are vectors, so that a process that never sets them exports nothing.
+	owned, queued, oldest *prometheus.GaugeVec
+}
+
+func newMetrics(reg prometheus.Registerer) *metrics {
+	m := &metrics{
+		missing: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "waybill_documents_missing_total",
+			Help: "Reads of a document whose object is missing from object storage or does not match its checksum.",
+		}),
+		owned: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "waybill_document_store_owned",
+			Help: "1 while this database has proved that it owns the store. At 0, nothing is uploaded to it or deleted from it.",
+		}, []string{"store"}),
+		queued: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "waybill_document_deletions_queued",
+			Help: "Objects that wait to be deleted from object storage.",
+		}, nil),
+		oldest: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "waybill_oldest_document_deletion_seconds",
+			Help: "Age of the oldest queued deletion of an object.",
+		}, nil),
+	}
+	if reg != nil {
+		reg.MustRegister(m.missing, m.owned, m.queued, m.oldest)
+	}
+	return m
+}
+
+// ReportMissing counts and logs a document that cannot be served from its object.
+func (s *Stores) ReportMissing(err error) {
+	s.metrics.missing.Inc()
+	s.Logger.Error("a document is missing from object storage", zap.Error(err))
+}
+
+// Gauge updates the metrics of the deletion queue. It ignores the entries of forgotten stores.
+func (s *Stores) Gauge(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	var queued, oldest float64
+	if err := s.DB.QueryRow(ctx, `
+		SELECT count(*), coalesce(extract(epoch FROM now() - min(queued_at)), 0) FROM document_deletions AS d
+		WHERE NOT EXISTS (SELECT FROM document_stores AS s WHERE s.store_id = d.store_id AND s.forgotten_at IS NOT NULL)`,
+	).Scan(&queued, &oldest); err != nil {
+		return fmt.Errorf("measuring the deletion queue: %w", err)
+	}
+	s.metrics.queued.WithLabelValues().Set(queued)
+	s.metrics.oldest.WithLabelValues().Set(oldest)
+	return nil
+}
