@@ -20,11 +20,9 @@ func Run(ctx context.Context, args []string, getenv func(string) string, stdout,
 
 // commands is the command line: without a command it works.
 type commands struct {
-	Work      worker.Settings `cmd:"" default:"withargs" help:"Buy labels until SIGTERM or SIGINT (the default command)."`
-	Documents struct {
-		Move moveDocuments `cmd:"" help:"Move documents from Postgres to object storage. Safe to interrupt and repeat."`
-	} `cmd:"" help:"Manage stored documents."`
-	Carriers struct {
+	Work      worker.Settings  `cmd:"" default:"withargs" help:"Buy labels until SIGTERM or SIGINT (the default command)."`
+	Documents documentCommands `cmd:"" help:"Manage stored documents."`
+	Carriers  struct {
 		Check  checkCarriers `cmd:"" help:"Check the credentials of every account without buying. Exits with status 1 if one fails."`
 		Verify verifyCarrier `cmd:"" help:"Buy and void one sandbox label to test the configured capabilities of an account."`
 	} `cmd:"" help:"Check the accounts in carriers.yaml."`
