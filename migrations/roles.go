@@ -44,6 +44,8 @@ var (
 		`SELECT ON unserved_accounts, live_processes, earlier_release_accounts, served_accounts, removed_accounts`,
 		`DELETE ON idempotency_keys`,
 		`INSERT ON audit_log, object_deletions`,
+		`SELECT ON document_stores`,
+		`SELECT, INSERT ON document_deletions`,
 		`SELECT, INSERT, DELETE ON label_documents, label_forms`,
 		`UPDATE (carrier_message) ON carrier_calls`, // for erasure
 	})
@@ -64,6 +66,7 @@ var (
 		`SELECT, INSERT, DELETE ON object_deletions, unreadable_responses, purchase_stats`,
 		`UPDATE ON label_documents, label_forms`,
 		`SELECT, INSERT, UPDATE, DELETE ON unserved_accounts`,
+		`INSERT, UPDATE, DELETE ON document_stores, document_deletions`,
 		`INSERT ON clean_start`,
 		`INSERT, UPDATE, DELETE ON recovery_intents, recovery_checks`,
 		`UPDATE (prepared) ON recoveries`,

@@ -43,6 +43,8 @@ var knownErrors = []struct {
 }{
 	{outbox.ErrDocumentExpired, http.StatusGone, "The document has expired or was erased."},
 	{outbox.ErrDocumentDue, http.StatusNotFound, "The document is still being fetched from the carrier."},
+	{outbox.ErrDocumentMissing, http.StatusInternalServerError, "The document is missing from object storage. Print the label from the carrier's site."},
+	{outbox.ErrDocumentStorage, http.StatusServiceUnavailable, "The document is in object storage, which could not be read. Try again."},
 	{outbox.ErrNoDocument, http.StatusNotFound, "The carrier supplied no document. Print the label from the carrier's site."},
 	{outbox.ErrNotFound, http.StatusNotFound, "Order or label not found."},
 	{outbox.ErrRevised, http.StatusConflict, errStale.Error()},

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+
+	"waybill/internal/storage"
 )
 
 // Housekeeping runs in every worker, each task in a loop of its own, whether or not there is traffic.
@@ -67,6 +69,8 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 	loop("sweep events", sweepEvery, s.Sweep)
 	loop("gauge events", gaugeEvery, s.Gauge)
 	loop("sweep statistics", time.Hour, o.SweepStats)
+	loop("prove storage ownership", storage.MaintainEvery, w.stores.Maintain)
+	loop("gauge deletions", 30*time.Second, w.stores.Gauge)
 	loop("move documents", sweepEvery, drain(o.Documents().Move))
 	loop("delete objects", sweepEvery, drain(o.Documents().DeleteObjects))
 	loop("find orphaned objects", time.Hour, drain(o.Documents().FindOrphans))

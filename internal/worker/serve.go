@@ -14,12 +14,12 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier/catalog"
-	"waybill/document"
 	"waybill/internal/fleet"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/dbwatch"
 	"waybill/internal/platform/service"
 	"waybill/internal/platform/tracing/otlp"
+	"waybill/internal/storage"
 	"waybill/migrations"
 	"waybill/outbox"
 	"waybill/webhook"
@@ -40,7 +40,7 @@ type worker struct {
 	registry        *prometheus.Registry
 	ready           *service.Readiness
 	member          *fleet.Member
-	objects         document.ObjectStore
+	stores          *storage.Stores
 	outbox          *outbox.Outbox
 	accounts        map[string]outbox.Account
 	longestLease    time.Duration
@@ -66,13 +66,13 @@ func (s Settings) Run(p *command.Process) (err error) {
 	if w.keyring, err = webhook.ParseKeyring(p.Getenv(webhook.KeysVariable)); err != nil {
 		return err
 	}
-	if w.objects, err = s.Storage.Objects(p.Getenv); err != nil {
+	if _, err = s.Storage.Objects(p.Getenv); err != nil {
 		return err
 	}
 	// What a call has bought must be stored even after the signal: only the loops end with it.
 	alive := context.WithoutCancel(p.Ctx)
 	return s.Start(p.Ctx, s.Database, s.AdminAddr, logger, func(admin *service.Admin) error {
-		if err := w.open(alive, carriers); err != nil {
+		if err := w.open(alive, carriers, p.Getenv); err != nil {
 			return errors.Join(err, w.close(alive))
 		}
 		return errors.Join(w.serve(p.Ctx, alive, admin), w.close(alive))
@@ -80,7 +80,7 @@ func (s Settings) Run(p *command.Process) (err error) {
 }
 
 // open makes all parts, checks what can be checked, and starts nothing that works.
-func (w *worker) open(ctx context.Context, carriers *catalog.Catalog) (err error) {
+func (w *worker) open(ctx context.Context, carriers *catalog.Catalog, getenv func(string) string) (err error) {
 	if w.pool, err = w.settings.Open(ctx); err != nil {
 		return err
 	}
@@ -92,6 +92,11 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog) (err error
 	}
 	w.ready = service.NewReadiness(w.pool.Ping, w.now)
 	service.RegisterProcess(w.registry, map[string]*pgxpool.Pool{"outbox": w.pool, "river": w.riverPool})
+	if w.stores, err = storage.Start(ctx, storage.Config{
+		DB: w.pool, Now: w.now, URL: w.settings.Storage.DocumentStore, Getenv: getenv, Logger: w.logger.Named("storage"), Registry: w.registry,
+	}); err != nil {
+		return err
+	}
 	w.registry.MustRegister(dbwatch.New(w.pool, w.now))
 	w.member, err = fleet.Join(ctx, fleet.Config{
 		DB: w.pool, Program: fleet.Worker, Carriers: carriers, DocumentStore: w.settings.Storage.DocumentStore,
@@ -111,7 +116,7 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog) (err error
 		Logger:   w.logger.Named("outbox"),
 		Metrics:  outbox.NewMetrics(w.registry),
 		Now:      w.now,
-		Objects:  w.objects,
+		Objects:  w.stores,
 		Policy: outbox.Policy{
 			MaxChargeableCalls: w.settings.MaxChargeableCalls, MaxUnreadableCalls: w.settings.MaxUnreadableCalls,
 			ReviewAfter: w.settings.ReviewAfter,

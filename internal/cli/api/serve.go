@@ -14,13 +14,13 @@ import (
 
 	"waybill/caller"
 	"waybill/carrier/catalog"
-	"waybill/document"
 	"waybill/internal/fleet"
 	"waybill/internal/httpapi"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/dbwatch"
 	"waybill/internal/platform/service"
 	"waybill/internal/platform/tracing/otlp"
+	"waybill/internal/storage"
 	"waybill/migrations"
 	"waybill/outbox"
 	"waybill/reconcile/store"
@@ -39,21 +39,20 @@ func (c serveCommand) Run(p *command.Process) error {
 	}
 	defer otlp.Start(p.Ctx, "waybill-api", p.Getenv, logger)()
 	defer service.SpareCollections()()
-	objects, err := c.Storage.Objects(p.Getenv)
-	if err != nil {
+	if _, err := c.Storage.Objects(p.Getenv); err != nil {
 		return err
 	}
 	if c.tlsConfig, err = c.TLS.Config(logger, p.Now); err != nil {
 		return err
 	}
 	return c.Start(p.Ctx, c.Database, c.AdminAddr, logger, func(admin *service.Admin) error {
-		return c.serve(p, admin, carriers, objects, logger)
+		return c.serve(p, admin, carriers, logger)
 	})
 }
 
 // serve runs once the database is reachable.
 func (c serveCommand) serve(
-	p *command.Process, admin *service.Admin, carriers *catalog.Catalog, objects document.ObjectStore, logger *zap.Logger,
+	p *command.Process, admin *service.Admin, carriers *catalog.Catalog, logger *zap.Logger,
 ) (err error) {
 	alive := context.WithoutCancel(p.Ctx)
 	pool, err := c.Open(p.Ctx)
@@ -66,6 +65,12 @@ func (c serveCommand) serve(
 	}
 	registry := prometheus.NewRegistry()
 	service.RegisterProcess(registry, map[string]*pgxpool.Pool{"api": pool})
+	stores, err := storage.Start(p.Ctx, storage.Config{
+		DB: pool, Now: p.Now, URL: c.Storage.DocumentStore, Getenv: p.Getenv, Logger: logger.Named("storage"), Registry: registry,
+	})
+	if err != nil {
+		return err
+	}
 	registry.MustRegister(dbwatch.New(pool, p.Now))
 	member, err := fleet.Join(p.Ctx, fleet.Config{
 		DB: pool, Program: fleet.API, Carriers: carriers, DocumentStore: c.Storage.DocumentStore, Registry: registry, Logger: logger,
@@ -75,7 +80,7 @@ func (c serveCommand) serve(
 	}
 	defer member.Leave(alive)
 	box, err := outbox.New(alive, pool, outbox.Config{
-		Objects:    objects,
+		Objects:    stores,
 		KeyTTL:     c.KeyTTL,
 		Listen:     !c.ThroughPooler(),
 		AcceptWait: c.AcceptWait,

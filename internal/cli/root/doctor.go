@@ -9,6 +9,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
+	"waybill/document/s3"
 	"waybill/internal/platform/command"
 )
 
@@ -18,6 +19,7 @@ type doctorCommand struct {
 	DBPooler    string        `name:"db-pooler" env:"WAYBILL_DB_POOLER" default:"none" enum:"none,transaction" help:"none, or transaction for PgBouncer in transaction mode."`
 	Carriers    string        `env:"WAYBILL_CARRIERS" placeholder:"FILE" help:"Path of carriers.yaml."`
 	Timeout     time.Duration `default:"15s" help:"Time limit for the database and for each carrier."`
+	Storage     s3.Settings   `embed:""`
 }
 
 // Help is shown by --help.
@@ -30,6 +32,7 @@ func (c doctorCommand) Run(p *command.Process) error {
 	r := &report{out: p.Stdout}
 	c.checkDatabase(p.Ctx, r)
 	c.checkProcesses(p, r)
+	c.checkStorage(p, r)
 	c.checkCarriers(p, r)
 	if r.failed > 0 {
 		return fmt.Errorf("%d of %d checks failed", r.failed, r.total)

@@ -10,6 +10,8 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"waybill/internal/platform/s3bucket"
 )
 
 // S3 is every object under a prefix of a bucket.
@@ -54,6 +56,7 @@ func (s *S3) Each(ctx context.Context, getenv func(string) string, visit func(Fi
 	if err != nil {
 		return err
 	}
+	s3bucket.KeepHost(client)
 	for object := range client.ListObjectsIter(ctx, s.Bucket, minio.ListObjectsOptions{Prefix: s.Prefix, Recursive: true}) {
 		if err = object.Err; err == nil && !strings.HasSuffix(object.Key, "/") {
 			err = visit(File{object.Key, object.ETag, func() (io.ReadCloser, error) {

@@ -1,0 +1,57 @@
+package root
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"waybill/internal/platform/command"
+	"waybill/internal/platform/service"
+	"waybill/internal/storage"
+	"waybill/migrations"
+)
+
+// checkStorage checks every document store. It is skipped if checkDatabase has reported that the
+// database cannot be used.
+func (c doctorCommand) checkStorage(p *command.Process, r *report) {
+	if _, err := c.Storage.Objects(p.Getenv); err != nil {
+		r.check("document storage", err, "Correct the setting.")
+		return
+	}
+	if c.DatabaseURL == "" {
+		return
+	}
+	ctx, cancel := context.WithTimeout(p.Ctx, c.Timeout)
+	defer cancel()
+	pool, err := service.Database{DatabaseURL: c.DatabaseURL, DBPooler: c.DBPooler}.Open(ctx)
+	if err != nil {
+		return
+	}
+	defer pool.Close()
+	if migrations.Check(ctx, pool) != nil {
+		return
+	}
+	stores, err := storage.Start(ctx, storage.Config{DB: pool, Now: p.Now, URL: c.Storage.DocumentStore, Getenv: p.Getenv})
+	var status storage.Status
+	if err == nil {
+		status, err = stores.Status(ctx)
+	}
+	if !r.check("document storage", err, "The API and the worker do not start with these settings.") {
+		return
+	}
+	for _, s := range status.Stores {
+		name := "document store " + s.Location
+		switch meaning, remedy := s.State.Explain(); {
+		case s.Err != nil, s.State == storage.Owner:
+			r.check(name, s.Err, "Check that the bucket exists and is reachable, and that the credentials may get and list its objects.")
+		case s.State.Temporary():
+			r.warn(name, meaning, remedy)
+		default:
+			r.check(name, errors.New(meaning), remedy)
+		}
+	}
+	if status.NotFound > 0 {
+		r.warn("document deletions", fmt.Sprintf("%d objects to delete are in no known store", status.NotFound),
+			`Take over the store that has them. If they are gone, run "waybill worker documents dismiss-deletions".`)
+	}
+}
