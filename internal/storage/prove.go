@@ -56,6 +56,10 @@ func (s *Stores) prove(ctx context.Context, r record, minAge time.Duration) (Sta
 		return Unchecked, err
 	}
 	state, err := c.run(ctx)
+	if errors.Is(ctx.Err(), context.Canceled) {
+		// A process that is stopping has learned nothing about the store.
+		return Unchecked, errors.Join(ctx.Err(), c.end(ctx, ""))
+	}
 	if err != nil {
 		// An outage hides a running original, so a watch must start again.
 		state, c.watched = Unreachable, ""
@@ -150,12 +154,13 @@ func (c *check) raise(ctx context.Context) error {
 	return lineage.Raise(ctx, c.DB, "another copy of this database, or a later state of it, has used the document store "+c.record.location)
 }
 
-// end stores the result and releases the lease, even after ctx has ended.
+// end stores the result, if there is one, and releases the lease, even after ctx has ended.
 func (c *check) end(ctx context.Context, state State) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaseFor-checkTimeout)
 	defer cancel()
 	_, err := c.DB.Exec(ctx, `
-		UPDATE document_stores SET state = $3, checked_at = now(), watched = $4, watch_until = $5, lease = NULL, lease_until = 'epoch'
+		UPDATE document_stores SET lease = NULL, lease_until = 'epoch', watched = $4, watch_until = $5,
+			state = coalesce(nullif($3, ''), state), checked_at = CASE $3 WHEN '' THEN checked_at ELSE now() END
 		WHERE store_id = $1 AND lease = $2`, c.id, c.lease, state, c.watched, c.watchUntil)
 	return err
 }

@@ -1,6 +1,7 @@
 package storage_test
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -162,6 +163,19 @@ func TestPausedWorkerDoesNotAccuseItsOwnDatabase(t *testing.T) {
 	}))
 	require.Equal(t, storage.Owner, paused.tick())
 	require.Empty(t, d.question())
+}
+
+func TestStoppingWorkerLeavesTheStoreToTheOthers(t *testing.T) {
+	t.Parallel()
+	d := newDatabase(t)
+	p := d.owner(first)
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	d.buckets[first].onGet.Store(new(func() { stop() }))
+	d.pass(6 * time.Second)
+	require.ErrorIs(t, p.Maintain(ctx), context.Canceled)
+	require.Equal(t, storage.Owner, p.state())
+	require.Zero(t, d.count(`document_stores WHERE lease IS NOT NULL`))
 }
 
 func TestConcurrentWorkers(t *testing.T) {

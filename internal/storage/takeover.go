@@ -184,7 +184,7 @@ func (s *Stores) seize(ctx context.Context, d Decision, r record) error {
 		return err
 	}
 	if err := s.requireLineage(ctx); err != nil {
-		return errors.Join(err, c.end(ctx, c.state))
+		return errors.Join(err, c.end(ctx, ""))
 	}
 	writing, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
