@@ -3,11 +3,15 @@
 package e2e
 
 import (
+	"fmt"
 	"net/http"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
+	"github.com/minio/minio-go/v7"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
@@ -74,11 +78,89 @@ func TestObjectStorage(t *testing.T) {
 
 	s.operate("erase", "1", "--actor", "ops", "--why", "customer request")
 	require.Equal(t, http.StatusGone, download(1).status)
-	s.awaitCount(0, `SELECT count(*) FROM object_deletions`)
+	s.awaitCount(0, `SELECT count(*) FROM document_deletions`)
 	require.Equal(t, keys[1:], list("", 10))
 
 	server.Stop()
 	buy(3)
 	require.Equal(t, 1, s.count(inPostgres))
 	require.Equal(t, http.StatusServiceUnavailable, download(2).status)
+	require.Contains(t, string(download(2).body), "object storage")
+}
+
+// TestObjectStorageChange moves to another prefix with other credentials, acknowledges a restore, and loses an object.
+func TestObjectStorageChange(t *testing.T) {
+	t.Parallel()
+	server := seaweed.Start(t)
+	url := func(prefix, credentials string) string {
+		return server.URL + "/" + seaweed.Bucket + "/" + prefix + "?region=" + seaweed.Region + "&credentials=" + credentials
+	}
+	keys := func(prefix string) (keys []string) {
+		for object := range server.Client.ListObjectsIter(t.Context(), seaweed.Bucket, minio.ListObjectsOptions{Prefix: prefix + "/2", Recursive: true}) {
+			require.NoError(t, object.Err)
+			keys = append(keys, object.Key)
+		}
+		return keys
+	}
+	s := newStack(t, startCarrier(t, simserver.Faults{Mode: simserver.Keyed}, hooks{}), settings{class: simserver.Keyed})
+	s.restrict()
+	base := s.env
+	configure := func(store string, credentials ...string) {
+		s.env = append(slices.Clone(base), "WAYBILL_DOCUMENT_STORE="+store)
+		for _, name := range credentials {
+			s.env = append(s.env, name+"_ACCESS_KEY_ID="+seaweed.AccessKey, name+"_SECRET_ACCESS_KEY="+seaweed.SecretKey)
+		}
+	}
+	worker := func(succeeds bool, args ...string) string {
+		cmd := exec.CommandContext(t.Context(), filepath.Join(binaries, "worker"), args...)
+		cmd.Env = s.envOf("worker")
+		out, err := cmd.CombinedOutput()
+		require.Equal(t, succeeds, err == nil, string(out))
+		return string(out)
+	}
+	var api *process
+	download := func(order int) answer {
+		id := s.text(fmt.Sprintf(`SELECT label_id::text FROM labels WHERE order_id = %d`, order))
+		a, err := s.do(t.Context(), "GET", api.url+"/v1/labels/"+strings.TrimSpace(id)+"/document", "")
+		require.NoError(t, err)
+		return a
+	}
+	audit := []string{"--actor", "ops", "--why", "test"}
+
+	configure(url("old", "OLD"), "OLD")
+	api = s.startAPI()
+	old := s.startWorker()
+	require.NoError(t, s.submitAll(1, 4))
+	s.awaitCount(3, `SELECT count(object_key) FROM label_documents`)
+	want := download(2).body
+	old.terminate()
+
+	configure(url("new", "NEW"), "NEW")
+	require.Contains(t, worker(false, "work"), "set OLD_ACCESS_KEY_ID")
+	configure(url("new", "NEW"), "OLD", "NEW")
+	api = s.startAPI()
+	s.startWorker()
+	require.Equal(t, want, download(2).body)
+	s.operate(append([]string{"erase", "1"}, audit...)...)
+	forget := append([]string{"documents", "forget", url("old", "OLD")}, audit...)
+	require.Contains(t, worker(false, forget...), "still has documents")
+	require.Contains(t, worker(true, "documents", "move"), "Moved 2 ")
+	s.awaitCount(0, `SELECT count(*) FROM document_deletions`)
+	require.Empty(t, keys("old"))
+	worker(true, forget...)
+	require.Equal(t, want, download(2).body)
+
+	s.operate(append([]string{"recovery", "dismiss"}, audit...)...)
+	s.operate(append([]string{"erase", "3"}, audit...)...)
+	s.awaitCount(1, `SELECT count(*) FROM document_stores WHERE state = 'restored'`)
+	require.Regexp(t, `(?s)State: restored.*take-over.*Queued deletions: 1`, worker(true, "documents", "status"))
+	require.Contains(t, worker(false, "documents", "move"), "take-over")
+	require.Len(t, keys("new"), 2)
+	worker(true, append([]string{"documents", "take-over", "--force"}, audit...)...)
+	s.awaitCount(0, `SELECT count(*) FROM document_deletions`)
+	require.Len(t, keys("new"), 1)
+
+	require.NoError(t, server.Client.RemoveObject(t.Context(), seaweed.Bucket, keys("new")[0], minio.RemoveObjectOptions{}))
+	require.Contains(t, string(download(2).body), `"code":"document_missing"`)
+	require.Contains(t, s.metrics(api), "waybill_documents_missing_total 1")
 }

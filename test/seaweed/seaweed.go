@@ -98,10 +98,16 @@ func (s *Server) connect(ctx context.Context) (err error) {
 	defer cancel()
 	return backoff.Retry(func() error {
 		_ = s.Client.MakeBucket(ctx, Bucket, minio.MakeBucketOptions{}) // It exists on a retry.
-		if _, err := s.Client.PutObject(ctx, Bucket, "ready", strings.NewReader("x"), 1, minio.PutObjectOptions{}); err != nil {
-			return err
+		// A new server can stall its second write for more than ten seconds.
+		for range 2 {
+			if _, err := s.Client.PutObject(ctx, Bucket, "ready", strings.NewReader("x"), 1, minio.PutObjectOptions{}); err != nil {
+				return err
+			}
+			if err := s.Client.RemoveObject(ctx, Bucket, "ready", minio.RemoveObjectOptions{}); err != nil {
+				return err
+			}
 		}
-		return s.Client.RemoveObject(ctx, Bucket, "ready", minio.RemoveObjectOptions{})
+		return nil
 	}, backoff.WithContext(backoff.NewConstantBackOff(200*time.Millisecond), ctx))
 }
 
