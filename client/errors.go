@@ -46,6 +46,7 @@ const (
 	NotSettleable         Code = "not_settleable"
 	DocumentPending       Code = "document_pending"
 	DocumentExpired       Code = "document_expired"
+	DocumentMissing       Code = "document_missing"
 	OrderUnresolved       Code = "order_unresolved"
 	PreconditionFailed    Code = "precondition_failed"
 	BodyTooLarge          Code = "body_too_large"
@@ -80,6 +81,7 @@ var meanings = map[Code]meaning{
 	LabelVersionConflict:  {class: ErrRefused},
 	NotSettleable:         {class: ErrRefused},
 	DocumentExpired:       {class: ErrRefused},
+	DocumentMissing:       {class: ErrRefused},
 	OrderUnresolved:       {class: ErrRefused},
 	PreconditionFailed:    {class: ErrRefused},
 	PreconditionRequired:  {class: ErrRefused},

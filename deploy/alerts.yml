@@ -36,6 +36,26 @@ groups:
         annotations:
           runbook_url: docs/operators/runbook.md#documents
           summary: "Object storage is failing, so documents are filling Postgres. Check the workers' logs."
+      - alert: DocumentMissing
+        expr: sum(increase(waybill_documents_missing_total[1h])) > 0
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#documents
+          summary: "Object storage has lost documents. The API's log names them."
+      - alert: DocumentStoreNotOwned
+        expr: max by (store) (waybill_document_store_owned) == 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#documents
+          summary: "This database does not own {{ $labels.store }}, so nothing is uploaded to it or deleted from it"
+      - alert: DocumentDeletionsStuck
+        expr: max(waybill_oldest_document_deletion_seconds) > 3600
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#documents
+          summary: "Erased or expired documents have been in object storage for more than an hour"
       - alert: LabelNotAsOrdered
         expr: sum by (carrier, warning) (increase(waybill_label_warnings_total[1h])) > 0
         labels: {severity: ticket}

@@ -39,6 +39,27 @@ tests:
     promql_expr_test:
       - {eval_time: 10m, expr: 'ALERTS{alertname="ObjectStorageFailing"}', exp_samples: []}
       - {eval_time: 90m, expr: 'count(ALERTS{alertname="ObjectStorageFailing", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: DocumentMissing
+    interval: 1m
+    input_series:
+      - {series: 'waybill_documents_missing_total', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="DocumentMissing"}', exp_samples: []}
+      - {eval_time: 15m, expr: 'count(ALERTS{alertname="DocumentMissing", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: DocumentStoreNotOwned
+    interval: 1m
+    input_series:
+      - {series: 'waybill_document_store_owned{store="s3.test/bucket"}', values: 1x10 0x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="DocumentStoreNotOwned"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="DocumentStoreNotOwned", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: DocumentDeletionsStuck
+    interval: 1m
+    input_series:
+      - {series: 'waybill_oldest_document_deletion_seconds', values: 0x10 4000x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="DocumentDeletionsStuck"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="DocumentDeletionsStuck", alertstate="firing"})', exp_samples: [{value: 1}]}
   - name: LabelNotAsOrdered
     interval: 1m
     input_series:

@@ -248,6 +248,44 @@ CREATE TABLE public.dispatch_tickets (
 )
 WITH (autovacuum_vacuum_scale_factor='0.02', autovacuum_vacuum_threshold='1000');
 
+CREATE TABLE public.document_deletions (
+    object_key text NOT NULL COLLATE pg_catalog."C",
+    store_id integer,
+    queued_at timestamp with time zone DEFAULT now() NOT NULL,
+    retry_at timestamp with time zone DEFAULT now() NOT NULL,
+    not_found boolean DEFAULT false NOT NULL
+);
+
+CREATE TABLE public.document_stores (
+    store_id integer NOT NULL,
+    location text NOT NULL,
+    url text NOT NULL,
+    in_use boolean DEFAULT false NOT NULL,
+    forgotten_at timestamp with time zone,
+    owner_id text DEFAULT ''::text NOT NULL,
+    generation bigint DEFAULT 0 NOT NULL,
+    token text DEFAULT ''::text NOT NULL,
+    pending_token text DEFAULT ''::text NOT NULL,
+    acknowledged_at timestamp with time zone DEFAULT '1970-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
+    server text DEFAULT ''::text NOT NULL,
+    watched text DEFAULT ''::text NOT NULL,
+    watch_until timestamp with time zone DEFAULT '1970-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
+    lease uuid,
+    lease_until timestamp with time zone DEFAULT '1970-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
+    state text DEFAULT 'unchecked'::text NOT NULL,
+    checked_at timestamp with time zone DEFAULT '1970-01-01 00:00:00+00'::timestamp with time zone NOT NULL
+)
+WITH (fillfactor='20');
+
+ALTER TABLE public.document_stores ALTER COLUMN store_id ADD GENERATED ALWAYS AS IDENTITY (
+    SEQUENCE NAME public.document_stores_store_id_seq
+    START WITH 1
+    INCREMENT BY 1
+    NO MINVALUE
+    NO MAXVALUE
+    CACHE 1
+);
+
 CREATE TABLE public.erasure_queue (
     intent_id uuid NOT NULL
 );
@@ -822,6 +860,15 @@ ALTER TABLE ONLY public.dispatch_permits
 ALTER TABLE ONLY public.dispatch_tickets
     ADD CONSTRAINT dispatch_tickets_pkey PRIMARY KEY (work_id, kind);
 
+ALTER TABLE ONLY public.document_deletions
+    ADD CONSTRAINT document_deletions_pkey PRIMARY KEY (object_key);
+
+ALTER TABLE ONLY public.document_stores
+    ADD CONSTRAINT document_stores_location_key UNIQUE (location);
+
+ALTER TABLE ONLY public.document_stores
+    ADD CONSTRAINT document_stores_pkey PRIMARY KEY (store_id);
+
 ALTER TABLE ONLY public.erasure_queue
     ADD CONSTRAINT erasure_queue_pkey PRIMARY KEY (intent_id);
 
@@ -996,6 +1043,8 @@ CREATE INDEX dispatch_tickets_route ON public.dispatch_tickets USING btree (carr
 
 CREATE INDEX dispatch_tickets_wake ON public.dispatch_tickets USING btree (wake_at) WHERE (wake_at IS NOT NULL);
 
+CREATE INDEX document_deletions_due ON public.document_deletions USING btree (COALESCE(store_id, 0), retry_at);
+
 CREATE INDEX finding_changes_decisions ON public.finding_changes USING btree (changed_at) WHERE (actor <> 'reconcile'::text);
 
 CREATE INDEX finding_changes_finding ON public.finding_changes USING btree (finding_id, change_id);
@@ -1097,6 +1146,8 @@ CREATE CONSTRAINT TRIGGER label_intents_cancelled_purchase AFTER UPDATE OF finis
 CREATE TRIGGER label_intents_end_reason AFTER UPDATE OF finished_at ON public.label_intents FOR EACH ROW WHEN (((new.state = ANY (ARRAY['rejected'::text, 'failed'::text])) AND (new.end_reason IS NULL))) EXECUTE FUNCTION public.default_end_reason();
 
 CREATE TRIGGER labels_forms_due AFTER UPDATE OF document_state ON public.labels FOR EACH ROW WHEN ((new.forms_due AND (old.document_state = 'due'::text) AND (new.document_state = 'stored'::text))) EXECUTE FUNCTION public.refuse_missing_forms();
+
+CREATE TRIGGER redirect BEFORE INSERT ON public.object_deletions FOR EACH ROW EXECUTE FUNCTION public.redirect_object_deletion();
 
 ALTER TABLE ONLY public.api_keys
     ADD CONSTRAINT api_keys_caller_id_fkey FOREIGN KEY (caller_id) REFERENCES public.callers(caller_id);

@@ -51,6 +51,7 @@ func TestReleases(t *testing.T) {
 			{"PausedAccount", testPausedAccount, "65a87fb"},
 			{"CustomsForms", testCustomsForms, "65a87fb"},
 			{"DocumentsInS3", testDocumentsInS3, "65a87fb"},
+			{"ErasureInS3", testErasureInS3, "65a87fb"},
 		} {
 			if includes(t, released, check.since) {
 				t.Run(commit(released)+"/"+check.name, func(t *testing.T) {
