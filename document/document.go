@@ -22,7 +22,6 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/platform/fault"
-	"waybill/internal/platform/s3bucket"
 	"waybill/internal/storage"
 )
 
@@ -95,9 +94,14 @@ type Store struct {
 	downUntil atomic.Int64
 }
 
+// s3Store is implemented by the stores of package s3.
+type s3Store interface {
+	Source() (url string, getenv func(string) string)
+}
+
 // NewStore returns a Store. If objects is nil, documents stay in Postgres.
 func NewStore(db *pgxpool.Pool, objects ObjectStore, now func() time.Time) *Store {
-	if bucket, ok := objects.(*s3bucket.Bucket); ok {
+	if bucket, ok := objects.(s3Store); ok {
 		url, getenv := bucket.Source()
 		objects, _ = storage.New(storage.Config{DB: db, Now: now, URL: url, Getenv: getenv}) // The URL has been opened before.
 	}

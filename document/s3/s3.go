@@ -2,10 +2,12 @@
 package s3
 
 import (
+	"context"
 	"fmt"
 
 	"waybill/document"
 	"waybill/internal/platform/s3bucket"
+	"waybill/internal/storage"
 )
 
 // Settings are the flags and environment variables that configure object storage.
@@ -23,5 +25,12 @@ func (s Settings) Objects(getenv func(string) string) (document.ObjectStore, err
 	if err != nil {
 		return nil, fmt.Errorf("WAYBILL_DOCUMENT_STORE: %w", err)
 	}
-	return store, nil
+	return bucket{store}, nil
+}
+
+type bucket struct{ *s3bucket.Bucket }
+
+// List leaves out the ownership marker.
+func (b bucket) List(ctx context.Context, after string, limit int) ([]string, error) {
+	return storage.ListDocuments(ctx, b.Bucket, after, limit)
 }

@@ -190,7 +190,12 @@ func (s *Stores) List(ctx context.Context, after string, limit int) ([]string, e
 	if !s.Configured() {
 		return nil, nil
 	}
-	keys, err := s.configured.List(ctx, after, limit+1)
+	return ListDocuments(ctx, s.configured, after, limit)
+}
+
+// ListDocuments lists a bucket without its marker.
+func ListDocuments(ctx context.Context, b Bucket, after string, limit int) ([]string, error) {
+	keys, err := b.List(ctx, after, limit+1)
 	keys = slices.DeleteFunc(keys, func(key string) bool { return key == MarkerKey })
 	return keys[:min(len(keys), limit)], err
 }
