@@ -10,11 +10,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/google/uuid"
 	"github.com/minio/minio-go/v7"
 	"github.com/stretchr/testify/require"
 
+	"waybill/carrier"
 	"waybill/carrier/sim/simserver"
+	"waybill/document"
 	"waybill/document/s3"
 	"waybill/test/seaweed"
 )
@@ -163,4 +167,41 @@ func TestObjectStorageChange(t *testing.T) {
 	require.NoError(t, server.Client.RemoveObject(t.Context(), seaweed.Bucket, keys("new")[0], minio.RemoveObjectOptions{}))
 	require.Contains(t, string(download(2).body), `"code":"document_missing"`)
 	require.Contains(t, s.metrics(api), "waybill_documents_missing_total 1")
+}
+
+// TestObjectStorageInUse points a second database at the prefix of a running installation.
+func TestObjectStorageInUse(t *testing.T) {
+	t.Parallel()
+	location := seaweed.Start(t).URL + "/" + seaweed.Bucket + "/labels?region=" + seaweed.Region
+	env := map[string]string{
+		"WAYBILL_DOCUMENT_STORE": location, "AWS_ACCESS_KEY_ID": seaweed.AccessKey, "AWS_SECRET_ACCESS_KEY": seaweed.SecretKey,
+	}
+	install := func(state string) *stack {
+		s := newStack(t, startCarrier(t, simserver.Faults{Mode: simserver.Keyed}, hooks{}), settings{class: simserver.Keyed})
+		for name, value := range env {
+			s.env = append(s.env, name+"="+value)
+		}
+		s.startWorker()
+		s.awaitCount(1, `SELECT count(*) FROM document_stores WHERE state = '`+state+`'`)
+		return s
+	}
+	original, other := install("owner"), install("other_owner")
+
+	takeOver := exec.CommandContext(t.Context(), filepath.Join(binaries, "worker"), "documents", "take-over", "--actor", "ops", "--why", "test")
+	takeOver.Env = other.env
+	out, err := takeOver.CombinedOutput()
+	require.Error(t, err)
+	require.Contains(t, string(out), "another database is using")
+
+	// A program that embeds the exported packages is bound by ownership too.
+	bucket, err := s3.Settings{DocumentStore: location}.Objects(func(name string) string { return env[name] })
+	require.NoError(t, err)
+	for s, uploads := range map[*stack]bool{original: true, other: false} {
+		store := document.NewStore(s.db, bucket, time.Now)
+		_, err := store.Move(t.Context())
+		require.NoError(t, err)
+		files := document.Files(uuid.New(), carrier.Document{Format: carrier.PDF, Content: []byte("%PDF")}, nil)
+		require.NoError(t, store.Stage(t.Context(), files, time.Minute))
+		require.Equal(t, uploads, document.Size(files) == 0)
+	}
 }
