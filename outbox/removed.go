@@ -25,7 +25,7 @@ type RemovedAccount = accountstate.Removed
 // again. It returns how many jobs it requeued. Call it about every five seconds.
 func (o *Outbox) CheckAccounts(ctx context.Context) (freed int, err error) {
 	var removed []string
-	err = o.txn.InTx(ctx, "check_accounts", func(ctx context.Context, tx pgx.Tx) (err error) {
+	err = o.txn.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) (err error) {
 		if removed, err = accountstate.MarkRemoved(ctx, tx); err != nil {
 			return err
 		}

@@ -67,6 +67,10 @@ var events = map[string]string{
 	"recovery.dismiss":            "Dismissed lost commits",
 	"session.end":                 "Ended sessions",
 	"recovery.end":                "Ended recovery",
+	"documents.take_over":         "Took over document store",
+	"documents.relocate":          "Changed document store address",
+	"documents.forget":            "Removed document store",
+	"documents.dismiss_deletions": "Dismissed document deletions",
 }
 
 // reasons explains the outbox's reason codes.

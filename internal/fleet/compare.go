@@ -32,7 +32,7 @@ func (d Disagreement) Remedy() string {
 	case Version:
 		return "Finish the upgrade or the rollback."
 	case DocumentStore:
-		return "Give every API and worker the same WAYBILL_DOCUMENT_STORE. An API without it cannot serve what workers upload."
+		return "Give every API and worker the same WAYBILL_DOCUMENT_STORE."
 	default:
 		return "Give every API and worker the same carriers.yaml, and restart those that have an older one."
 	}

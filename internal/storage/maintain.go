@@ -67,7 +67,7 @@ func (s *Stores) renew(ctx context.Context) error {
 	s.reportAll(records, question)
 	for _, r := range records {
 		if r.location == s.location {
-			p.id, p.state, p.until = r.id, r.standing(question), readAt.Add(proofLasts-r.current.now.Sub(r.checkedAt))
+			p.id, p.state, p.until = r.id, r.forUploads(question), readAt.Add(proofLasts-r.current.now.Sub(r.checkedAt))
 		}
 	}
 	s.permit.Store(p)
@@ -76,7 +76,7 @@ func (s *Stores) renew(ctx context.Context) error {
 
 func (s *Stores) reportAll(records []record, question string) {
 	for _, r := range records {
-		s.report(r.location, r.standing(question))
+		s.report(r.location, r.forUploads(question))
 	}
 	for location := range s.logged.Range {
 		if !slices.ContainsFunc(records, func(r record) bool { return r.location == location }) {
@@ -98,9 +98,12 @@ func (s *Stores) report(location string, state State) {
 	}
 	meaning, remedy := state.Explain()
 	logger := s.Logger.With(zap.String("store", location), zap.String("state", string(state)))
-	if state == Owner || state.Temporary() {
+	switch {
+	case state == Owner || state.Temporary():
 		logger.Info(meaning)
-	} else {
+	case state == APIOutdated:
+		logger.Warn("uploads are stopped: "+meaning, zap.String("remedy", remedy))
+	default:
 		logger.Error("uploads and deletions are stopped: "+meaning, zap.String("remedy", remedy))
 	}
 }

@@ -31,13 +31,23 @@ type record struct {
 	current struct {
 		now, acknowledgedAt time.Time
 		server              string
+		outdatedAPI         bool
 	}
 }
 
 // currentColumns read record.current. The server changes with a restart, a failover and every kind of copy.
 const currentColumns = `now(), coalesce((SELECT l.acknowledged_at FROM database_lineage AS l), 'epoch'),
 	concat_ws('/', extract(epoch FROM pg_postmaster_start_time()),
-		(SELECT oid FROM pg_database WHERE datname = current_database()), 'document_stores'::regclass::oid)`
+		(SELECT oid FROM pg_database WHERE datname = current_database()), 'document_stores'::regclass::oid), ` + outdatedAPI
+
+// outdatedAPI tests for an API of schema 17, which serves an uploaded document as an empty file. Such an API
+// does not register itself, but only it writes request format 1. It counts as replaced once a newer API has
+// started after its last order, or has run for ten minutes without another.
+const outdatedAPI = `EXISTS (
+	SELECT FROM (SELECT created_at, request_format FROM label_intents ORDER BY created_at DESC LIMIT 100) AS i
+	WHERE i.request_format = 1 AND NOT EXISTS (
+		SELECT FROM processes AS p
+		WHERE p.program = 'api' AND (p.started_at > i.created_at OR i.created_at < now() - interval '10 minutes')))`
 
 const recordColumns = `store_id, location, url, in_use, owner_id, generation, token, pending_token, acknowledged_at, server,
 	watched, watch_until, state, checked_at, ` + currentColumns
@@ -45,7 +55,7 @@ const recordColumns = `store_id, location, url, in_use, owner_id, generation, to
 func scanRecord(row pgx.CollectableRow) (r record, err error) {
 	err = row.Scan(&r.id, &r.location, &r.url, &r.inUse, &r.confirmed.Owner, &r.confirmed.Generation, &r.confirmed.Token,
 		&r.pendingToken, &r.acknowledgedAt, &r.server, &r.watched, &r.watchUntil, &r.state, &r.checkedAt,
-		&r.current.now, &r.current.acknowledgedAt, &r.current.server)
+		&r.current.now, &r.current.acknowledgedAt, &r.current.server, &r.current.outdatedAPI)
 	return r, err
 }
 
@@ -103,4 +113,13 @@ func (r record) standing(question string) State {
 	default:
 		return r.state
 	}
+}
+
+// forUploads is standing, unless uploads must wait for the APIs.
+func (r record) forUploads(question string) State {
+	state := r.standing(question)
+	if state == Owner && r.current.outdatedAPI {
+		return APIOutdated
+	}
+	return state
 }

@@ -2,7 +2,80 @@
 
 package compat
 
-import "testing"
+import (
+	"net/http"
+	"slices"
+	"testing"
 
-func drillChangeBucket(t *testing.T, s *site)  {}
-func drillRenameAccount(t *testing.T, s *site) {}
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier/sim/simserver"
+)
+
+// drillChangeBucket points the installation at another store, and then empties the first.
+func drillChangeBucket(t *testing.T, s *site) {
+	first, second := s.prefix, s.prefix+"-new"
+	erased := simKind.order(1)
+	s.buy(erased)
+	s.buy(simKind.order(2))
+	s.buy(simKind.order(3))
+	s.awaitUploads()
+
+	s.set("WAYBILL_DOCUMENT_STORE", s.store(second))
+	s.restart(current)
+	s.buy(simKind.order(4))
+	s.awaitUploads()
+	require.Len(t, s.objects(first), 3)
+	require.Len(t, s.objects(second), 1)
+	s.requireDocuments()
+
+	s.operate(0, "api", "erase", "1")
+	delete(s.sums, erased)
+	s.await("the erasure reaches the first store", func() bool { return len(s.objects(first)) == 2 })
+
+	s.operate(1, "worker", "documents", "forget", s.store(first))
+	s.run(0, "worker", "documents", "move")
+	s.awaitTrue(`NOT EXISTS (SELECT FROM document_deletions)`)
+	s.operate(0, "worker", "documents", "forget", s.store(first))
+	require.Empty(t, s.objects(first))
+	require.Len(t, s.objects(second), 3)
+	s.restart(current)
+	s.requireDocuments()
+	s.requireOnce()
+}
+
+// drillRenameAccount renames a paused account that has a label, a lost response, a waiting order and a spend limit.
+func drillRenameAccount(t *testing.T, s *site) {
+	bought, lost, waiting, overLimit := simKind.order(1), simKind.order(2), simKind.order(3), simKind.order(4)
+	label := s.buy(bought)
+	price := s.query(`SELECT cost_cents::text FROM labels`)[0]
+
+	// The worker dies while the carrier sells the second label.
+	require.NoError(t, s.a.SetFaults(simserver.Faults{LatencyMS: 2000}))
+	s.post(lost)
+	s.await("the carrier is called", func() bool {
+		return len(s.query(`SELECT '' FROM label_intents WHERE order_id = 2 AND calls > 0`)) == 1 && len(s.a.Entries()) == 2
+	})
+	s.running[len(s.running)-1].kill()
+	require.NoError(t, s.a.SetFaults(simserver.Faults{}))
+	s.operate(0, "api", "accounts", "pause", "a")
+	s.post(waiting)
+
+	limit := s.query(`SELECT ($1::int * 3)::text`, price)[0]
+	s.set("WAYBILL_CARRIERS", s.carriers("east", ", daily_spend_limit_cents: "+limit))
+	s.restart(current)
+	s.awaitWaiting(waiting, "paused")
+	require.Contains(t, s.run(0, "api", "accounts", "list"), "east")
+	require.Len(t, s.ledger(), 2)
+
+	s.operate(0, "api", "accounts", "resume", "east")
+	s.buy(lost)
+	s.buy(waiting)
+	require.Equal(t, http.StatusAccepted, s.post(overLimit).status)
+	s.awaitWaiting(overLimit, "spend_limit")
+	s.void(label)
+	require.True(t, slices.Contains(s.query(`SELECT action FROM audit_log`), "account.rename"))
+	s.requireDocuments()
+	s.requireOnce()
+	require.Len(t, s.ledger(), 4)
+}

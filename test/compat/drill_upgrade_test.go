@@ -19,7 +19,7 @@ func laterOrders(t *testing.T, released string) map[order]string {
 	orders := map[order]string{exportOrder(20): "Cotton jumper"}
 	if !includes(t, released, "65a87fb") {
 		orders[simKind.order(21).with("signature", `"adult"`).with("insured_value", `{"amount_cents": 90000, "currency": "USD"}`)] = `"adult"`
-		orders[simKind.order(22).with("billing", `{"payer": "third_party", "account": "A-77", "postal_code": "97205", "country": "US"}`)] = "A-77"
+		orders[simKind.order(22).with("billing", `{"payer": "third_party", "account": "A77", "postal_code": "97205", "country": "US"}`)] = "A77"
 		orders[simKind.order(23).with("buy_by", strconv.Quote(time.Now().Add(time.Hour).Format(time.RFC3339)))] = ""
 	}
 	return orders
