@@ -67,7 +67,7 @@ func describe(ctx context.Context, tx pgx.Tx, last server) (s server, err error)
 	}
 	if s.place.StartedAt.Equal(last.place.StartedAt) && s.place.Database == last.place.Database {
 		s.place = last.place
-	} else if err := s.place.locate(ctx, tx); err != nil {
+	} else if err := locate(ctx, tx, &s.place); err != nil {
 		return s, err
 	}
 	err = pgx.BeginFunc(ctx, tx, func(tx pgx.Tx) error {
@@ -87,7 +87,7 @@ func unavailableFunction(pg *pgconn.PgError) bool {
 	return pg.Code == "55000" || !slices.Contains([]string{"08", "25", "40", "53", "55", "57", "58"}, pg.Code[:2])
 }
 
-func (p *place) locate(ctx context.Context, tx pgx.Tx) error {
+func locate(ctx context.Context, tx pgx.Tx, p *place) error {
 	// pg_settings omits what the role may not read.
 	err := tx.QueryRow(ctx, `
 		SELECT coalesce(host(inet_server_addr()), ''), current_setting('port'),

@@ -88,9 +88,9 @@ func (s *site) copyAt(url string) *site {
 }
 
 // operate runs a command that is audited.
-func (s *site) operate(wantStatus int, program string, args ...string) string {
+func (s *site) operate(wantStatus int, program string, args ...string) {
 	s.t.Helper()
-	return s.run(wantStatus, program, append(args, "--actor=ops", "--why=drill")...)
+	s.run(wantStatus, program, append(args, "--actor=ops", "--why=drill")...)
 }
 
 // buy places an order, records its document's checksum, and returns the label's path.

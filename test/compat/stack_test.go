@@ -172,10 +172,10 @@ func (o order) with(name, value string) order {
 
 func (s *stack) send(method, url string, o order) response {
 	s.t.Helper()
-	r, err := http.NewRequestWithContext(s.t.Context(), method, url, strings.NewReader(o.body))
+	r, err := http.NewRequestWithContext(s.t.Context(), method, url, strings.NewReader(o.body)) //nolint:gosec // G704: a test server.
 	require.NoError(s.t, err)
 	r.Header = http.Header{"Authorization": {"Bearer " + s.key}, "Content-Type": {"application/json"}, "Idempotency-Key": {o.key}}
-	got, err := http.DefaultClient.Do(r)
+	got, err := http.DefaultClient.Do(r) //nolint:gosec // G704: a test server.
 	require.NoError(s.t, err)
 	defer got.Body.Close()
 	body, err := io.ReadAll(got.Body)

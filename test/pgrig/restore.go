@@ -85,6 +85,6 @@ func Load(t testing.TB, c *pgcluster.Cluster, database, dump string) string {
 
 func run(t testing.TB, program string, args ...string) {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput() //nolint:gosec // G204: the cluster's own programs.
+	out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 }

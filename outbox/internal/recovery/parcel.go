@@ -35,7 +35,7 @@ type Standing struct {
 }
 
 // Unmet reports whether a call may have been lost that no claim has counted yet.
-func (s Standing) Unmet() bool { return s.Recovery > s.Met }
+func (s *Standing) Unmet() bool { return s.Recovery > s.Met }
 
 // Targets returns the scan targets of [Columns].
 func (s *Standing) Targets() []any {

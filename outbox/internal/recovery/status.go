@@ -90,7 +90,7 @@ func ReadStatus(ctx context.Context, db *pgxpool.Pool) (s Status, err error) {
 		return s, ErrNone
 	}
 	if err == nil {
-		err = s.readProblems(ctx, db, id)
+		err = readProblems(ctx, db, id, &s)
 	}
 	if err != nil {
 		return s, fmt.Errorf("reading the recovery's status: %w", err)
@@ -98,7 +98,7 @@ func ReadStatus(ctx context.Context, db *pgxpool.Pool) (s Status, err error) {
 	return s, nil
 }
 
-func (s *Status) readProblems(ctx context.Context, db *pgxpool.Pool, id int64) error {
+func readProblems(ctx context.Context, db *pgxpool.Pool, id int64, s *Status) error {
 	rows, _ := db.Query(ctx, `
 		WITH problems AS (
 			(
