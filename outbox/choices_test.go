@@ -297,7 +297,9 @@ func TestWaitingOrderQuotesARecoveredCarrier(t *testing.T) {
 	b.exec(`
 		INSERT INTO dispatch_accounts (carrier, memory)
 		VALUES ('sim', jsonb_build_object('failures', 10, 'trial_at', now() + interval '1 minute'))`)
-	first, second, third := order(), order(), order()
+	first := order()
+	b.exec(`ANALYZE dispatch_tickets`) // With one row, Postgres plans a nested loop, which repeats a limited subquery.
+	second, third := order(), order()
 	require.Empty(t, b.released())
 
 	b.age(first, time.Hour)

@@ -142,11 +142,12 @@ func queueReadRoutes(batch *pgx.Batch, routes *[]route) {
 // wake turns up to limit tickets back into jobs without a permit, and returns how many. selection is
 // the WHERE and ORDER BY clauses, with parameters from $3.
 func (s *Session) wake(ctx context.Context, tx pgx.Tx, limit int, selection string, args ...any) (int, error) {
+	// A plain subquery may run once per ticket, and take further rows each time.
 	rows, _ := tx.Query(ctx, `
-		DELETE FROM dispatch_tickets AS t
-		USING (
+		WITH due AS MATERIALIZED (
 			SELECT work_id, kind FROM dispatch_tickets WHERE kind = ANY ($2) AND `+selection+` LIMIT $1 FOR UPDATE SKIP LOCKED
-		) AS due
+		)
+		DELETE FROM dispatch_tickets AS t USING due
 		WHERE t.work_id = due.work_id AND t.kind = due.kind
 		RETURNING `+ticketColumns+`, false`, append([]any{limit, jobs.Kinds}, args...)...)
 	tickets, err := pgx.CollectRows(rows, scanTicket)

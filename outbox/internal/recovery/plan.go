@@ -84,8 +84,7 @@ func (p Planner) Advance(ctx context.Context) (n int, err error) {
 func (p Planner) prepare(ctx context.Context, tx pgx.Tx) (int, error) {
 	// Tickets are woken in batches, because there may be millions. One that returns waits to resolve its lost call.
 	tag, err := tx.Exec(ctx, `
-		UPDATE dispatch_tickets AS t SET wake_at = now()
-		FROM (
+		WITH parked AS MATERIALIZED (
 			SELECT t.work_id, t.kind FROM dispatch_tickets AS t
 			WHERE t.kind = $1 AND t.class <> $3 AND (t.wake_at IS NULL OR t.wake_at > now()) AND EXISTS (
 				SELECT FROM label_intents AS i, recoveries AS r
@@ -93,7 +92,8 @@ func (p Planner) prepare(ctx context.Context, tx pgx.Tx) (int, error) {
 					AND i.created_at < r.began_at AND r.ended_at IS NULL AND i.finished_at IS NULL
 			) AND EXISTS (SELECT FROM recoveries WHERE NOT prepared AND ended_at IS NULL)
 			LIMIT $2 FOR UPDATE SKIP LOCKED
-		) AS parked
+		)
+		UPDATE dispatch_tickets AS t SET wake_at = now() FROM parked
 		WHERE t.work_id = parked.work_id AND t.kind = parked.kind`, jobs.BuyLabel{}.Kind(), wakeBatch, int(policy.Resolve))
 	if err != nil || tag.RowsAffected() == wakeBatch {
 		return int(tag.RowsAffected()), err
