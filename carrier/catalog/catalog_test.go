@@ -39,7 +39,7 @@ func TestExample(t *testing.T) {
 	require.Equal(t, []string{"sim"}, c.Names())
 	require.Equal(t, "sim", c.DefaultCarrier)
 	require.Equal(t, "89501", c.DefaultShipFrom.PostalCode)
-	require.Equal(t, Settings{SpendTimeZone: "UTC"}, c.Settings("sim"))
+	require.Equal(t, Settings{SpendTimeZone: "UTC", OptionsSum: 610838905}, c.Settings("sim"))
 	sim, ok := c.Carrier("sim")
 	require.True(t, ok)
 	require.Equal(t, "SIM-1", sim.Account())
@@ -56,7 +56,7 @@ func TestExample(t *testing.T) {
 	c, err = Load(write(t, all), func(string) string { return "s" })
 	require.NoError(t, err)
 	require.Equal(t, Settings{
-		Timeout: 20 * time.Second, Lease: 30 * time.Second, RatePerSecond: 50, SpendTimeZone: "America/Los_Angeles",
+		Timeout: 20 * time.Second, Lease: 30 * time.Second, RatePerSecond: 50, OptionsSum: 610838905, SpendTimeZone: "America/Los_Angeles",
 	}, c.Settings("sim"))
 	sim, _ = c.Carrier("sim")
 	require.Equal(t, carrier.ByLookup, sim.Capabilities().Class(23*time.Hour))

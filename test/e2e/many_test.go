@@ -75,11 +75,12 @@ func TestJobsEmptied(t *testing.T) {
 	const orders, held = 200, 30
 	hold := newGate()
 	carrier := startCarrier(t, simserver.Faults{}, hooks{gate: hold})
-	s := newStack(t, carrier, settings{lease: shortLease, timeout: shortTimeout, env: []string{"WAYBILL_MAX_WORKERS=30"}})
+	s := newStack(t, carrier, settings{lease: takeoverLease, timeout: takeoverTimeout, env: []string{"WAYBILL_MAX_WORKERS=30"}})
 	s.warm()
 	s.startAPI()
-	first := s.startWorker()
+	// If the held calls timed out while orders were still being submitted, the rest would be parked without jobs.
 	require.NoError(t, s.submitAll(1, orders+1))
+	first := s.startWorker()
 	for range held {
 		<-hold.reached
 	}

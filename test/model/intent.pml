@@ -241,7 +241,7 @@ inline planCall(opened) {
 }
 
 #ifdef RESTORED
-/* recovery.go */
+/* lostcall.go */
 inline withLostCall() {
 	unmet = false;
 #if defined(KEYED) && defined(LOOKUP)
