@@ -34,6 +34,11 @@ func Delete(ctx context.Context, tx pgx.Tx, labelIDs []uuid.UUID) error {
 			return fmt.Errorf("deleting documents: %w", err)
 		}
 	}
+	// The objects from before a move go too.
+	if _, err := tx.Exec(ctx, `UPDATE document_deletions SET queued_at = now(), retry_at = now(), kept_for = NULL WHERE kept_for = ANY ($1)`,
+		labelIDs); err != nil {
+		return fmt.Errorf("deleting documents: %w", err)
+	}
 	return nil
 }
 

@@ -44,8 +44,11 @@ CREATE TABLE document_deletions (
     queued_at timestamptz NOT NULL DEFAULT now(),
     retry_at timestamptz NOT NULL DEFAULT now(),
     -- True if every store was searched for the object, and none has it.
-    not_found boolean NOT NULL DEFAULT false
+    not_found boolean NOT NULL DEFAULT false,
+    -- The label, if its document has moved and this old object is kept for backups until queued_at.
+    kept_for uuid
 );
+CREATE INDEX document_deletions_kept ON document_deletions (kept_for) WHERE kept_for IS NOT NULL;
 CREATE INDEX document_deletions_due ON document_deletions (coalesce(store_id, 0), retry_at);
 
 -- Older workers delete whatever object_deletions names, without proof of ownership. It now stays empty.
@@ -73,7 +76,7 @@ BEGIN
         JOIN (VALUES
             ('river_leader'::regclass, 'SELECT, INSERT, UPDATE, DELETE ON document_stores, document_deletions'),
             ('label_intents', 'SELECT ON document_stores'),
-            ('label_intents', 'SELECT, INSERT ON document_deletions'),
+            ('label_intents', 'SELECT, INSERT, UPDATE (queued_at, retry_at, kept_for) ON document_deletions'),
             ('object_deletions', 'INSERT ON document_deletions')
         ) AS needs (relation, needed) ON needs.relation = c.oid
         WHERE a.grantee <> c.relowner AND a.privilege_type = 'INSERT'

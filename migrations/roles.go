@@ -45,7 +45,7 @@ var (
 		`DELETE ON idempotency_keys`,
 		`INSERT ON audit_log, object_deletions`,
 		`SELECT ON document_stores`,
-		`SELECT, INSERT ON document_deletions`,
+		`SELECT, INSERT, UPDATE (queued_at, retry_at, kept_for) ON document_deletions`,
 		`SELECT, INSERT, DELETE ON label_documents, label_forms`,
 		`UPDATE (carrier_message) ON carrier_calls`, // for erasure
 	})

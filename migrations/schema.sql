@@ -253,7 +253,8 @@ CREATE TABLE public.document_deletions (
     store_id integer,
     queued_at timestamp with time zone DEFAULT now() NOT NULL,
     retry_at timestamp with time zone DEFAULT now() NOT NULL,
-    not_found boolean DEFAULT false NOT NULL
+    not_found boolean DEFAULT false NOT NULL,
+    kept_for uuid
 );
 
 CREATE TABLE public.document_stores (
@@ -1044,6 +1045,8 @@ CREATE INDEX dispatch_tickets_route ON public.dispatch_tickets USING btree (carr
 CREATE INDEX dispatch_tickets_wake ON public.dispatch_tickets USING btree (wake_at) WHERE (wake_at IS NOT NULL);
 
 CREATE INDEX document_deletions_due ON public.document_deletions USING btree (COALESCE(store_id, 0), retry_at);
+
+CREATE INDEX document_deletions_kept ON public.document_deletions USING btree (kept_for) WHERE (kept_for IS NOT NULL);
 
 CREATE INDEX finding_changes_decisions ON public.finding_changes USING btree (changed_at) WHERE (actor <> 'reconcile'::text);
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -64,19 +65,23 @@ func (s *Stores) requireUnused(ctx context.Context, r record) error {
 			return nil
 		}
 		keys, labels := ParseKeys(listed)
-		var documents, deletions bool
+		var documents bool
+		var deletedAt *time.Time
 		err = s.DB.QueryRow(ctx, `
 			SELECT EXISTS (
 				SELECT FROM unnest($1::text[], $2::uuid[]) AS t (key, label_id)
 				WHERE EXISTS (SELECT FROM label_documents AS d WHERE d.label_id = t.label_id AND d.object_key = t.key)
 					OR EXISTS (SELECT FROM label_forms AS f WHERE f.label_id = t.label_id AND f.object_key = t.key)
-			), EXISTS (SELECT FROM document_deletions WHERE object_key = ANY ($1))`, keys, labels).Scan(&documents, &deletions)
+			), (SELECT max(queued_at) FROM document_deletions WHERE object_key = ANY ($1))`, keys, labels).Scan(&documents, &deletedAt)
 		switch {
 		case err != nil:
 			return err
 		case documents:
 			return fmt.Errorf(`%s still has documents; run "waybill worker documents move"`, r.location)
-		case deletions:
+		case deletedAt != nil && deletedAt.After(s.Now()):
+			return fmt.Errorf(`%s keeps objects for earlier backups until %s; "waybill worker documents move --keep-old 0" ends that`,
+				r.location, deletedAt.UTC().Format(time.RFC3339))
+		case deletedAt != nil:
 			return fmt.Errorf("%s still has objects to delete; wait for the workers to delete them", r.location)
 		}
 		after = listed[len(listed)-1]

@@ -46,14 +46,14 @@ func (s *Stores) ReportMissing(err error) {
 	s.Logger.Error("a document is missing from object storage", zap.Error(err))
 }
 
-// Gauge updates the metrics of the deletion queue. It ignores the entries of forgotten stores.
+// Gauge updates the metrics of the deletion queue. It ignores forgotten stores, and objects that are kept for backups.
 func (s *Stores) Gauge(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	var queued, oldest float64
 	if err := s.DB.QueryRow(ctx, `
 		SELECT count(*), coalesce(extract(epoch FROM now() - min(queued_at)), 0) FROM document_deletions AS d
-		WHERE NOT EXISTS (SELECT FROM document_stores AS s WHERE s.store_id = d.store_id AND s.forgotten_at IS NOT NULL)`,
+		WHERE d.queued_at <= now() AND NOT EXISTS (SELECT FROM document_stores AS s WHERE s.store_id = d.store_id AND s.forgotten_at IS NOT NULL)`,
 	).Scan(&queued, &oldest); err != nil {
 		return fmt.Errorf("measuring the deletion queue: %w", err)
 	}

@@ -26,12 +26,18 @@ type object struct {
 }
 
 // Transfer moves the documents in earlier stores to the configured one, or to Postgres if there is none,
-// and queues the old objects for deletion. It reports each batch's size to progress, and returns how many
-// documents it skipped because their objects are missing. It is safe to interrupt and repeat.
-func (s *Stores) Transfer(ctx context.Context, progress func(moved int)) (missing int64, err error) {
+// and has the old objects deleted after keep, because backups still refer to them. A shorter keep also
+// applies to earlier moves. It reports each batch's size to progress, and returns how many documents it
+// skipped because their objects are missing. It is safe to interrupt and repeat.
+func (s *Stores) Transfer(ctx context.Context, keep time.Duration, progress func(moved int)) (missing int64, err error) {
 	records, err := s.records(ctx)
 	if err != nil || !slices.ContainsFunc(records, func(r record) bool { return r.location != s.location }) {
 		return 0, err
+	}
+	if _, err := s.DB.Exec(ctx, `
+		UPDATE document_deletions SET queued_at = now() + $1, retry_at = now() + $1 WHERE kept_for IS NOT NULL AND queued_at > now() + $1`,
+		keep); err != nil {
+		return 0, fmt.Errorf("rescheduling the deletion of old objects: %w", err)
 	}
 	for _, table := range []string{"label_documents", "label_forms"} {
 		for last := (object{No: -1}); ; {
@@ -49,7 +55,7 @@ func (s *Stores) Transfer(ctx context.Context, progress func(moved int)) (missin
 			}
 			var moved, skipped atomic.Int64
 			err = InParallel(batch, func(o object) error {
-				done, err := s.transfer(ctx, table, o)
+				done, err := s.transfer(ctx, table, o, keep)
 				if errors.Is(err, fs.ErrNotExist) {
 					s.ReportMissing(fmt.Errorf("label %s: %s: %w", o.LabelID, o.Key, err))
 					skipped.Add(1)
@@ -70,7 +76,7 @@ func (s *Stores) Transfer(ctx context.Context, progress func(moved int)) (missin
 	return missing, nil
 }
 
-func (s *Stores) transfer(ctx context.Context, table string, o object) (moved bool, err error) {
+func (s *Stores) transfer(ctx context.Context, table string, o object, keep time.Duration) (moved bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	if s.Configured() && storeOf(o.Key) == 0 {
@@ -99,12 +105,13 @@ func (s *Stores) transfer(ctx context.Context, table string, o object) (moved bo
 			UPDATE `+table+` SET object_key = $4, content = $5 WHERE label_id = $1 AND file_no = $2 AND object_key = $3
 			RETURNING $3::text AS object_key
 		), queued AS (
-			INSERT INTO document_deletions (object_key, store_id)
-			SELECT object_key, document_store_id(object_key) FROM coalesce((SELECT object_key FROM moved), $4) AS object_key
-			WHERE object_key IS NOT NULL
+			INSERT INTO document_deletions (object_key, store_id, queued_at, retry_at, kept_for)
+			SELECT object_key, document_store_id(object_key), now() + $6, now() + $6, $1 FROM moved
+			UNION ALL
+			SELECT $4, document_store_id($4), now(), now(), NULL WHERE $4 IS NOT NULL AND NOT EXISTS (SELECT FROM moved)
 			ON CONFLICT DO NOTHING
 		)
-		SELECT EXISTS (SELECT FROM moved)`, o.LabelID, o.No, o.Key, key, content).Scan(&moved)
+		SELECT EXISTS (SELECT FROM moved)`, o.LabelID, o.No, o.Key, key, content, keep).Scan(&moved)
 	return moved, err
 }
 

@@ -2,6 +2,7 @@ package storage_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -11,7 +12,7 @@ import (
 
 func (p *process) transfer() (moved int, missing int64) {
 	p.t.Helper()
-	missing, err := p.Transfer(p.t.Context(), func(n int) { moved += n })
+	missing, err := p.Transfer(p.t.Context(), 0, func(n int) { moved += n })
 	require.NoError(p.t, err)
 	return moved, missing
 }
@@ -107,7 +108,7 @@ func TestTransferNeedsOwnershipOfTheDestination(t *testing.T) {
 	d := newDatabase(t)
 	d.owner(first).buy()
 	d.stranger().owner(second)
-	_, err := d.process(second).Transfer(t.Context(), func(int) {})
+	_, err := d.process(second).Transfer(t.Context(), 0, func(int) {})
 	require.ErrorIs(t, err, storage.ErrNotOwner)
 	require.Empty(t, d.buckets[second].documents())
 }
@@ -149,4 +150,36 @@ func TestMissingObject(t *testing.T) {
 	require.NoError(t, d.buckets[first].Delete(t.Context(), key))
 	require.ErrorIs(t, load(), document.ErrMissing)
 	require.InDelta(t, 2, p.metric("documents_missing_total"), 0)
+}
+
+func TestTransferKeepsOldObjectsForBackups(t *testing.T) {
+	t.Parallel()
+	for name, url := range map[string]string{"ToABucket": second, "ToPostgres": ""} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d := newDatabase(t)
+			erased, _ := d.buyAsReleased(first)
+			kept := d.owner(first).buy()
+			backup := d.clone().process(url)
+			p := d.process(url)
+			p.tick()
+			_, err := p.Transfer(t.Context(), 48*time.Hour, func(int) {})
+			require.NoError(t, err)
+			d.pass(24 * time.Hour)
+			require.Zero(t, p.run(p.files.DeleteObjects))
+			backup.requireReadable(erased, kept)
+			require.NoError(t, p.Gauge(t.Context()))
+			require.Zero(t, p.metric("document_deletions_queued"))
+			require.ErrorContains(t, p.Forget(t.Context(), operator, first), "for earlier backups")
+
+			d.erase(erased)
+			p.run(p.files.DeleteObjects)
+			require.Len(t, d.buckets[first].documents(), 1, "an erasure does not wait")
+
+			p.transfer()
+			require.Equal(t, 1, p.run(p.files.DeleteObjects))
+			require.Empty(t, d.buckets[first].documents())
+			p.requireReadable(kept)
+		})
+	}
 }

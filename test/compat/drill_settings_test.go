@@ -35,6 +35,9 @@ func drillChangeBucket(t *testing.T, s *site) {
 
 	s.operate(1, "worker", "documents", "forget", s.store(first))
 	s.run(0, "worker", "documents", "move")
+	s.operate(1, "worker", "documents", "forget", s.store(first))
+	require.Len(t, s.objects(first), 2, "a backup from before the move needs them")
+	s.run(0, "worker", "documents", "move", "--keep-old=0")
 	s.awaitTrue(`NOT EXISTS (SELECT FROM document_deletions)`)
 	s.operate(0, "worker", "documents", "forget", s.store(first))
 	require.Empty(t, s.objects(first))

@@ -59,11 +59,15 @@ type moveDocuments struct {
 	Stores storeSettings `embed:""`
 
 	ToPostgres bool `name:"to-postgres" help:"Move all documents from object storage back to Postgres. WAYBILL_DOCUMENT_STORE must be unset."`
+
+	KeepOld time.Duration `name:"keep-old" default:"168h" help:"How long objects stay in an earlier store. A backup from before the move needs them."`
 }
 
 // Run moves documents until none are left. Each is committed separately, so it resumes where it stopped.
 func (c moveDocuments) Run(p *command.Process) error {
 	switch configured := c.Stores.Storage.DocumentStore != ""; {
+	case c.KeepOld < 0:
+		return errors.New("--keep-old must not be negative")
 	case c.ToPostgres && configured:
 		return errors.New("first unset WAYBILL_DOCUMENT_STORE here and on all workers, or they will move the documents back")
 	case !c.ToPostgres && !configured:
@@ -91,7 +95,7 @@ func (c moveDocuments) Run(p *command.Process) error {
 			destination, err = "object storage", moveFromPostgres(p, stores, progress)
 		}
 		if err == nil {
-			missing, err = stores.Transfer(p.Ctx, progress)
+			missing, err = stores.Transfer(p.Ctx, c.KeepOld, progress)
 		}
 		_ = bar.Finish()
 		if err != nil {
