@@ -71,7 +71,7 @@ func (a *attempt) step(ctx context.Context, ship carrier.Shipment) (machine.Conc
 		a.quoted, concl = a.rank(ctx)
 		return concl, nil
 	case machine.MoveStep:
-		return a.lookElsewhere(looked, false), nil
+		return a.moveLostCall(), nil
 	case machine.LookupStep:
 		if looked = a.lookUp(ctx, ship); looked.Reason != machine.QuietPeriodOver {
 			return looked, nil

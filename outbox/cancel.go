@@ -11,9 +11,11 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/audit"
+	"waybill/internal/lineage"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/search"
+	"waybill/outbox/internal/txn"
 )
 
 // Cancel withdraws one of the caller's orders and returns the intent. It is safe to repeat.
@@ -49,8 +51,15 @@ func (o *Outbox) Cancel(ctx context.Context, callerID string, id uuid.UUID, acto
 
 // withdraw records a cancellation, and ends the intent if no call is open. It needs no lease.
 func (o *Outbox) withdraw(ctx context.Context, id uuid.UUID, actor string) error {
+	// A restored database may not have been seen by a worker yet.
+	reading, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	question, err := lineage.Question(reading, o.db)
+	if err != nil {
+		return txn.ReadError("lineage", err)
+	}
 	// A client that disconnects must not interrupt a COMMIT that is waiting for a standby.
-	err := o.txn.InTx(context.WithoutCancel(ctx), "cancel", func(ctx context.Context, tx pgx.Tx) error {
+	err = o.txn.InTx(context.WithoutCancel(ctx), "cancel", func(ctx context.Context, tx pgx.Tx) error {
 		rows := make(map[uuid.UUID]claimRow, 1)
 		batch := &pgx.Batch{}
 		var first, lost bool
@@ -71,7 +80,7 @@ func (o *Outbox) withdraw(ctx context.Context, id uuid.UUID, actor string) error
 			return search.Resume(ctx, tx, id)
 		}
 		concl, ok := machine.ConcludeIdle(row.progress)
-		if !found || !ok || row.progress.State != Pending || lost || row.loss.unmet() {
+		if !found || !ok || row.progress.State != Pending || lost || question != "" || row.loss.unmet() {
 			return nil
 		}
 		return o.concludeUnleased(ctx, tx, []completeItem{{lease: lease{intentID: id, slot: row.owner}, order: row.order, conclusion: concl}})

@@ -74,6 +74,9 @@ type claimed struct {
 
 	// suspects are the other choices that may have received a lost call.
 	suspects []int
+
+	// found is [recovery.Standing.Found].
+	found []string
 }
 
 // lease is the right of one attempt to act on an intent, until the database's clock says otherwise.
@@ -269,6 +272,8 @@ func (o *Outbox) plan(c *claimed, it claimItem, row claimRow) {
 		c.suspects = c.order.choices.suspects(row.loss.Cleared)
 		_, elsewhere := c.sameAccount()
 		c.before.Elsewhere = len(elsewhere) > 0
+		c.found = row.loss.Found
+		c.before.Located = c.found != nil && !c.order.names(c.found[0])
 	}
 	if it.twoSteps {
 		c.judgePreparation(it.account)

@@ -46,7 +46,8 @@ func withLostCall(row claimRow, p machine.Progress, it claimItem) machine.Progre
 	if caps.Lookup != nil {
 		p.LastCallUntil = row.leaseEnd.Add(caps.Lookup.QuietPeriod())
 	}
-	p.EmptyLookups, p.Restored, p.Undecided = 0, true, p.Undecided || it.checks
+	p.EmptyLookups, p.Restored = 0, true
+	p.Undecided, p.Locating = p.Undecided || it.checks, p.Locating || it.checks
 	return p
 }
 
@@ -106,13 +107,37 @@ func (c *choices) suspects(cleared []int) (indexes []int) {
 	return indexes
 }
 
-// relocation moves a lost call to another of the order's choices.
+// relocation moves a lost call to another account or choice.
 type relocation struct {
-	to      int
+	to      storedChoice
 	account string
+
+	// choices are the order's afterwards, or nil if it has only one.
+	choices *choices
 
 	// cleared are the choices that a lookup has just ruled out.
 	cleared []int
+}
+
+// names reports whether one of the order's choices uses the account.
+func (o *order) names(account string) bool {
+	return o.carrier == account || slices.ContainsFunc(deref(o.choices).List, func(c storedChoice) bool { return c.Carrier == account })
+}
+
+// moveLostCall takes the lost call to the account at which a check has found its label, or else to the
+// order's next choice.
+func (a *attempt) moveLostCall() machine.Conclusion {
+	if !a.before.Located {
+		return a.lookElsewhere(machine.Conclusion{}, false)
+	}
+	to := storedChoice{Carrier: a.found[0], Request: string(a.order.request)}
+	a.relocation = &relocation{to: to, account: a.found[1]}
+	if a.order.choices != nil {
+		next := a.order.choices.clone()
+		next.Current, next.List = len(next.List), append(next.List, to)
+		a.relocation.choices = next
+	}
+	return machine.ConcludeRelocated(machine.Conclusion{}, to.choice())
 }
 
 // sameAccount returns the suspects at the current choice's account, which one lookup covers, and the rest.
@@ -171,20 +196,19 @@ func (a *attempt) lookElsewhere(looked machine.Conclusion, absent bool) machine.
 
 func (a *attempt) relocate(looked machine.Conclusion, to int) machine.Conclusion {
 	choice := a.order.choices.List[to]
-	a.relocation = &relocation{to: to, account: a.accounts[choice.Carrier].Carrier.Account()}
+	a.relocation = &relocation{to: choice, account: a.accounts[choice.Carrier].Carrier.Account(), choices: a.order.choices.clone()}
+	a.relocation.choices.Current = to
 	return machine.ConcludeRelocated(looked, choice.choice())
 }
 
 // queue makes the other choice current, with the lost call as its only open one. It must follow the
 // batch's other changes to the intent.
 func (r *relocation) queue(batch *pgx.Batch, it *completeItem) {
-	next := it.order.choices.clone()
-	next.Current = r.to
 	batch.Queue(`
 		UPDATE label_intents
 		SET choices = $2, carrier = $3, request = $4, called_account = $5, called_options = NULL, called_with_key = false,
 			open_calls = 1, empty_lookups = 0, remote_id = NULL, not_before = NULL, key_generation = key_generation + 1
-		WHERE intent_id = $1 AND open_calls > 0`, it.lease.intentID, next, next.List[r.to].Carrier, next.List[r.to].Request, r.account,
+		WHERE intent_id = $1 AND open_calls > 0`, it.lease.intentID, r.choices, r.to.Carrier, r.to.Request, r.account,
 	).Exec(txn.Exactly("moving a lost call", 1))
 	recovery.QueueCleared(batch, it.lease.intentID, r.cleared)
 }

@@ -94,6 +94,7 @@ func readClaimRows(r pgx.Rows, asked time.Time, into map[uuid.UUID]claimRow) err
 		c.progress.LastLookupAt, c.progress.NotBefore = deref(lookup), deref(notBefore)
 		c.leaseEnd = deref(leaseEnd)
 		c.progress.Restored, c.progress.Superseded, c.progress.Undecided = c.loss.Restored, c.loss.Superseded, c.loss.Undecided
+		c.progress.Locating = c.loss.Locating && c.loss.Restored
 		c.callToken, c.leaseToken = deref(callToken), deref(leaseToken)
 		c.progress.BuyBy = deref(buyBy)
 		if all := c.order.choices; all != nil {

@@ -53,8 +53,11 @@ func (o *Outbox) EndRecovery(ctx context.Context, actor, why string) (waiting in
 	return recovery.End(ctx, o.db, actor, why)
 }
 
-// Recovering reports whether a recovery is open.
-func (o *Outbox) Recovering(ctx context.Context) (bool, error) { return recovery.Open(ctx, o.db) }
+// MayBeLost reports whether an order may repeat one that a restore has lost: a recovery is open, or an
+// earlier one has found its label.
+func (o *Outbox) MayBeLost(ctx context.Context, p Parcel) (bool, error) {
+	return recovery.MayBeLost(ctx, o.db, p)
+}
 
 // RecoveryStatus returns what the latest recovery has done and what remains, or ErrNoRecovery.
 func (o *Outbox) RecoveryStatus(ctx context.Context) (RecoveryStatus, error) {

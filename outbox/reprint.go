@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/recovery"
 	"waybill/outbox/internal/txn"
 )
@@ -14,7 +15,7 @@ var ErrVersionConflict = errors.New("the previous label version is missing or un
 
 // MayOrder tells whether the caller may order a parcel's label in this version. The first one is always
 // free; a later one is a reprint, and two versions under way, or in doubt, could both be bought for one box.
-// During a recovery, lost orders may be repeated in any order, and the workers keep the versions apart.
+// After a restore, lost orders may be repeated in any order, and the workers keep the versions apart.
 // The errors are ErrVersionConflict and ErrUnavailable.
 func (o *Outbox) MayOrder(ctx context.Context, callerID string, p Parcel) error {
 	if p.LabelVersion <= 1 {
@@ -25,10 +26,10 @@ func (o *Outbox) MayOrder(ctx context.Context, callerID string, p Parcel) error 
 	var allowed bool
 	err := o.db.QueryRow(ctx, `
 		SELECT coalesce(bool_or(label_version = $3 AND caller_id = $4 AND finished_at IS NOT NULL), false)
-			OR `+recovery.OpenSQL+` AND coalesce(bool_and(caller_id = $4), true)
+			OR `+recovery.MayBeLostSQL("$7")+` AND coalesce(bool_and(caller_id = $4), true)
 		FROM label_intents
 		WHERE (order_id = $1 OR order_text = $5 AND shop = $6) AND parcel_no = $2`,
-		p.OrderID, p.ParcelNo, p.LabelVersion-1, callerID, p.OrderText, p.Shop).Scan(&allowed)
+		p.OrderID, p.ParcelNo, p.LabelVersion-1, callerID, p.OrderText, p.Shop, query.Reference(p)).Scan(&allowed)
 	if err == nil && !allowed {
 		return ErrVersionConflict
 	}

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -27,6 +28,48 @@ func TestRecoveryOfVersions(t *testing.T) {
 			status := r.status()
 			require.True(t, status.Settled())
 			require.Equal(t, [3]int{1, 0, 1}, [3]int{status.Recovered, status.Bought, status.Unlabelled})
+		},
+		"AnUnclaimedLabelOutlastsTheRecovery": func(t *testing.T, r *restoreRig) {
+			r.backUp()
+			r.fail(v1)
+			r.fail(v2)
+			r.order(v3)
+			r.restore()
+			r.order(v1)
+			_, err := r.box.EndRecovery(t.Context(), "ops", "a test")
+			require.NoError(t, err)
+			for s, want := range map[*Submission]bool{&v2: false, &v3: true} {
+				lost, err := r.box.MayBeLost(t.Context(), s.Parcel)
+				require.NoError(t, err)
+				require.Equal(t, want, lost)
+			}
+			require.NoError(t, r.box.MayOrder(t.Context(), v3.CallerID, v3.Parcel))
+			require.Equal(t, EndSuperseded, r.order(v2).End)
+			r.order(v3)
+			r.requireLedger(1, "T1")
+		},
+		"LaterVersionsOfARecoveredLabelAreListed": func(t *testing.T, r *restoreRig) {
+			r.backUp()
+			r.order(v1)
+			r.order(version(first, 2, "b"))
+			r.restore()
+			r.order(v1)
+			require.Equal(t, []RecoveryProblem{{Kind: UnclaimedLabel, Parcel: v2.Parcel, Carrier: "b", TrackingNo: "T2"}}, r.status().Problems)
+		},
+		"ARemovedAccountMayHaveTheMissingVersion": func(t *testing.T, r *restoreRig) {
+			r.exec(`
+				INSERT INTO account_names (carrier, name, kind, fingerprint, settings, latest)
+				SELECT name, name, 'sim', name, '', true FROM unnest('{gone,long_gone}'::text[]) AS name;
+				INSERT INTO unserved_accounts (carrier, since, removed) VALUES ('long_gone', now() - interval '1 day', true)`)
+			r.order(v1)
+			r.backUp()
+			r.restore()
+			r.exec(`INSERT INTO unserved_accounts (carrier, removed) VALUES ('gone', true)`)
+			r.order(v3)
+			r.requireLedger(2, "T1", "T2")
+			status := r.status()
+			require.Equal(t, []RecoveryProblem{{Kind: UncheckedVersion, Parcel: v2.Parcel, Carrier: "gone"}}, status.Problems)
+			require.Equal(t, []string{"gone"}, status.Removed)
 		},
 		"OnlyTheLatestIsRepeated": func(t *testing.T, r *restoreRig) {
 			r.order(v1)
@@ -316,4 +359,40 @@ func TestLastHeartbeatCorrectsLostSince(t *testing.T) {
 	b.workUntilSettled(id)
 	require.Equal(t, SettledByPerson, b.row(id).SettledBy, "the carrier may have forgotten the key")
 	require.Zero(t, b.carrier.callCount())
+}
+
+// TestRecoveryAtAnotherAccount repeats an order after the default account has changed.
+func TestRecoveryAtAnotherAccount(t *testing.T) {
+	t.Parallel()
+	for name, choices := range map[string][]string{"Lookup": {"b"}, "Keyed": {"key"}, "Blind": {"blind"}, "Failover": {"b", "key"}} {
+		for _, cancelled := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, "/cancelled=", cancelled), func(t *testing.T) {
+				t.Parallel()
+				r, first := setupRestore(t, map[string]carrier.Capabilities{"key": keyed, "blind": blind}), submission()
+				r.backUp()
+				r.order(version(first, 1, "sim"))
+				r.restore()
+				id, live := r.submit(version(first, 1, choices...)), []string{"T1"}
+				if cancelled {
+					_, err := r.box.Cancel(t.Context(), first.CallerID, id, "")
+					require.NoError(t, err)
+					live = []string{}
+				}
+				r.drain()
+				require.Equal(t, "sim", r.intent(id).Carrier)
+				r.requireLedger(1, live...)
+				require.True(t, r.status().Settled())
+			})
+		}
+	}
+}
+
+func TestCancelBeforeAWorkerHasSeenTheRestore(t *testing.T) {
+	t.Parallel()
+	r, first := setupRestore(t, nil), submission()
+	id := r.submit(version(first, 1, "sim"))
+	r.exec(`INSERT INTO database_lineage (identity) VALUES ('another cluster')`)
+	intent, err := r.box.Cancel(t.Context(), first.CallerID, id, "")
+	require.NoError(t, err)
+	require.Equal(t, Pending, intent.State)
 }

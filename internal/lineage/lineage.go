@@ -13,7 +13,7 @@ import (
 )
 
 // Acknowledge is the statement that ends the question and accepts the current server.
-const Acknowledge = `UPDATE database_lineage SET identity = '', lost_reason = '', acknowledged_at = now()`
+const Acknowledge = `UPDATE database_lineage SET identity = '', place = '{}', lost_reason = '', acknowledged_at = now()`
 
 // Question returns why the database may be a copy or may have lost commits, or "". It changes nothing,
 // and does not depend on a worker having checked the server.

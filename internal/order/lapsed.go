@@ -11,7 +11,7 @@ import (
 // clockSlack exceeds any difference between this process's clock and the database's.
 const clockSlack = time.Hour
 
-// prepareLapsed accepts, during a recovery, an order that was valid once but is no longer, because its
+// prepareLapsed accepts, after a restore, an order that was valid once but is no longer, because its
 // label may have been paid for. The order gets a deadline in the past, so it is looked up but never
 // bought. In any other case the error is refusal.
 func (s *Service) prepareLapsed(ctx context.Context, r Request, refusal error) (outbox.Submission, error) {
@@ -19,10 +19,10 @@ func (s *Service) prepareLapsed(ctx context.Context, r Request, refusal error) (
 	if err != nil {
 		return outbox.Submission{}, refusal
 	}
-	switch recovering, err := s.Outbox.Recovering(ctx); {
+	switch lost, err := s.Outbox.MayBeLost(ctx, submission.Parcel); {
 	case err != nil:
 		return outbox.Submission{}, fmt.Errorf("checking for a recovery: %w", err)
-	case !recovering:
+	case !lost:
 		return outbox.Submission{}, refusal
 	}
 	if now := s.Now(); submission.BuyBy.IsZero() || submission.BuyBy.After(now) {

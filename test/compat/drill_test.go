@@ -35,5 +35,6 @@ func TestDrills(t *testing.T) {
 		drill(commit(released)+"/APIFirst", released, drillAPIFirst)
 		drill(commit(released)+"/WorkersFirst", released, drillWorkersFirst)
 		drill(commit(released)+"/RollBack", released, drillRollBack)
+		drill(commit(released)+"/Recover", released, drillRecoverBesideRelease)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/pgrig"
 )
 
 // laterOrders returns orders that the release does not fully understand, each with a text that must reach
@@ -138,4 +139,29 @@ func drillRollBack(t *testing.T, s *site) {
 
 	s.restart(current)
 	requireAsOrdered(s, later)
+}
+
+// drillRecoverBesideRelease lets the release's worker be the first to see a restored database.
+func drillRecoverBesideRelease(t *testing.T, s *site) {
+	released, lost := s.tree, simKind.order(2)
+	s.set("WAYBILL_DOCUMENT_STORE", "")
+	s.upgrade()
+	s.buy(simKind.order(1))
+	dump, lostSince := pgrig.Dump(t, s.cluster, "postgres"), time.Now()
+	s.buy(lost)
+
+	s.moveTo(pgrig.Load(t, s.cluster, "restored", dump))
+	s.operate(0, "api", "recovery", "begin", "--lost-since", lostSince.Format(time.RFC3339))
+	s.start("api", "serve")
+	s.tree = released
+	s.start("worker")
+	if includes(t, released, "65a87fb") {
+		s.awaitTrue(`(SELECT identity FROM database_lineage) <> ''`)
+	}
+	s.post(lost)
+	s.awaitWaiting(lost, "worker_outdated")
+	s.tree = current
+	s.start("worker")
+	s.requireDocuments()
+	s.requireOnce()
 }

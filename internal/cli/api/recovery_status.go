@@ -76,6 +76,9 @@ func printRecovery(out io.Writer, s outbox.RecoveryStatus) error {
 	if s.MoreProblems > 0 {
 		fmt.Fprintf(table, "and %d more\n", s.MoreProblems)
 	}
+	for _, account := range s.Removed {
+		fmt.Fprintf(table, "\nThe account %s was removed after the backup, so its labels cannot be found. Configure it again.\n", account)
+	}
 	if s.Settled() {
 		fmt.Fprintln(table, "\nNothing remains that Waybill knows of. Reconcile the carriers' charges to find orders that were not repeated.")
 	}

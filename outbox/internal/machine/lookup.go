@@ -108,7 +108,7 @@ func (p Progress) LookupMayProve(lookup carrier.Lookup, policy Policy) bool {
 
 // quietPeriodSeen reports whether an empty lookup that began at p.Now proves that nothing was bought.
 func quietPeriodSeen(p Progress, lookup carrier.Lookup, policy Policy) bool {
-	return p.EmptyLookups+1 >= policy.MinLookups &&
+	return p.EmptyLookups+1 >= policy.MinLookups && !p.Locating &&
 		p.Now.Sub(p.LastCallUntil) >= lookup.QuietPeriod()
 }
 

@@ -44,12 +44,16 @@ func Next(p Progress, account string, caps carrier.Capabilities, policy Policy) 
 		return Plan{Step: RankStep, Reason: NothingOpen}
 	case p.OpenCalls == 0:
 		return call(p, NothingOpen)
+	case p.Located && p.OpenCalls == 1:
+		return Plan{Step: MoveStep, Reason: LookElsewhere}
 	case p.Account != account:
 		return Plan{Step: ReviewStep, Reason: AnotherAccount}
 	case repeatable(p, caps):
 		return call(p, SameKeyRepeat)
 	case caps.Lookup != nil && (p.WithKey || !caps.Lookup.ByKey):
 		return nextLookup(p, *caps.Lookup, policy)
+	case p.Locating:
+		return Plan{Step: WaitStep, Reason: CheckingParcel, Delay: undecidedDelay}
 	case p.Elsewhere && p.OpenCalls == 1:
 		return Plan{Step: MoveStep, Reason: LookElsewhere}
 	case caps.Search != nil:
@@ -63,7 +67,7 @@ func call(p Progress, reason Reason) Plan {
 	switch {
 	case p.Held:
 		return Plan{Step: WaitStep, Reason: AccountHeld, Delay: heldDelay}
-	case p.Undecided:
+	case p.Undecided || p.Locating:
 		return Plan{Step: WaitStep, Reason: CheckingParcel, Delay: undecidedDelay}
 	default:
 		return Plan{Step: CallStep, Reason: reason}

@@ -157,6 +157,10 @@ type Progress struct {
 	// if that call may also have gone to another account, which has not been ruled out.
 	Restored, Elsewhere bool
 
+	// The lost call may have gone to an account that the order no longer names, such as an earlier default.
+	// Locating is true while those accounts are asked, and Located if one of them has the label.
+	Locating, Located bool
+
 	// Superseded withdraws the order, because its parcel has a later version. Undecided holds its
 	// purchases until that is known and the earlier versions have finished. Both occur only after a restore.
 	Superseded, Undecided bool

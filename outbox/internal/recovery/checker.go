@@ -53,8 +53,8 @@ type openCheck struct {
 	dueAt                    time.Time
 	left                     time.Duration
 
-	// later is true for a later version than the intent's, and finished once the intent has ended.
-	later, finished bool
+	// awaited is true if an unfinished intent waits for the result.
+	awaited bool
 }
 
 // Work performs one lookup and stores its result. A failed lookup is repeated until the check expires.
@@ -63,11 +63,11 @@ func (w *Checker) Work(ctx context.Context, job *river.Job[jobs.CheckLabel]) err
 	switch {
 	case err != nil || c == nil:
 		return err
-	case c.left <= 0 || c.later && c.finished:
+	case c.left <= 0:
 		return w.save(ctx, c, unknown, nil)
 	}
 	class := policy.Background
-	if c.later {
+	if c.awaited {
 		class = policy.Normal
 	}
 	ctx, permit, err := w.cfg.Admit(ctx, labeljob.Request{
@@ -101,14 +101,14 @@ func (w *Checker) load(ctx context.Context, id uuid.UUID) (*openCheck, error) {
 	c := openCheck{id: id}
 	err := w.txn.DB.QueryRow(ctx, `
 		SELECT c.carrier, c.account, i.caller_id, c.reference,
-			CASE WHEN c.reference = i.reference THEN coalesce(i.remote_id, '') ELSE '' END,
+			CASE WHEN c.reference = i.reference AND c.carrier = i.carrier THEN coalesce(i.remote_id, '') ELSE '' END,
 			least(i.created_at, i.first_called_at, `+sinceSQL+`), c.due_at, c.expires_at - now(),
-			c.label_version > i.label_version, i.finished_at IS NOT NULL
+			c.label_version >= i.label_version AND i.finished_at IS NULL
 		FROM recovery_checks AS c
 		JOIN recoveries AS r USING (recovery_id)
 		JOIN label_intents AS i USING (intent_id)
 		WHERE c.check_id = $1 AND c.result IS NULL`, id).Scan(
-		&c.carrier, &c.account, &c.caller, &c.query.Reference, &c.query.RemoteID, &c.query.Since, &c.dueAt, &c.left, &c.later, &c.finished)
+		&c.carrier, &c.account, &c.caller, &c.query.Reference, &c.query.RemoteID, &c.query.Since, &c.dueAt, &c.left, &c.awaited)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}

@@ -32,6 +32,11 @@ type Standing struct {
 	// Superseded is true if the parcel has a later version. Undecided is true while that is being checked,
 	// or an earlier version is unfinished.
 	Superseded, Undecided bool
+
+	// Locating is true while other accounts are asked for the intent's own label. Found holds the id and
+	// the number of an account that has it, or is nil.
+	Locating bool
+	Found    []string
 }
 
 // Unmet reports whether a call may have been lost that no claim has counted yet.
@@ -39,13 +44,14 @@ func (s *Standing) Unmet() bool { return s.Recovery > s.Met }
 
 // Targets returns the scan targets of [Columns].
 func (s *Standing) Targets() []any {
-	return []any{&s.Recovery, &s.Met, &s.Since, &s.Restored, &s.Cleared, &s.Superseded, &s.Undecided}
+	return []any{&s.Recovery, &s.Met, &s.Since, &s.Restored, &s.Cleared, &s.Superseded, &s.Undecided, &s.Locating, &s.Found}
 }
 
 // Columns selects the Standing of an intent i, given [Join].
 const Columns = `
 	coalesce(loss.recovery_id, 0), coalesce(i.recovery_id, 0), loss.since,
-	coalesce(parcel.restored, false), parcel.cleared, coalesce(parcel.superseded, false), coalesce(parcel.undecided, false)`
+	coalesce(parcel.restored, false), parcel.cleared, coalesce(parcel.superseded, false), coalesce(parcel.undecided, false),
+	coalesce(parcel.locating, false), parcel.found`
 
 // Join costs nothing per row until the database has been restored once. A recovery concerns the intents
 // ordered before its end, and any later one whose label a check has found.
@@ -62,19 +68,37 @@ var Join = `
 	LEFT JOIN LATERAL (
 		SELECT
 			ri.calls = i.calls - i.unbegun AND i.open_calls > 0 AS restored, ri.cleared,
-			` + query.OtherVersion("i", ">", "true") + ` OR ` + laterCheck(`c.result IN ('live', 'voided')`) + ` AS superseded,
-			ri.stage = 'new' OR ` + laterCheck(`c.result IS NULL AND c.expires_at > now()`) + ` OR ` + query.EarlierUnfinished + ` AS undecided
+			` + query.OtherVersion("i", ">", "true") + ` OR EXISTS (
+				SELECT FROM label_intents AS o JOIN recovery_checks AS c USING (intent_id)
+				WHERE ` + query.SameParcel("o", "i") + ` AND c.label_version > i.label_version AND c.result IN ('live', 'voided')
+				OFFSET 0
+			) AS superseded,
+			` + checking(">") + ` OR ` + query.EarlierUnfinished + ` AS undecided,
+			` + checking("=") + ` AS locating,
+			(
+				SELECT ARRAY[c.carrier, c.account] FROM recovery_checks AS c
+				WHERE c.reference = i.reference AND c.result IN ('live', 'voided')
+				ORDER BY c.result, c.carrier LIMIT 1
+			) AS found
 		FROM (SELECT) AS one
 		LEFT JOIN recovery_intents AS ri ON ri.intent_id = i.intent_id AND ri.recovery_id = i.recovery_id
 		WHERE EXISTS (SELECT FROM recoveries)
 		LIMIT 1
 	) AS parcel ON true`
 
-// laterCheck is true if a check c of a later version of an intent i meets the condition.
-func laterCheck(condition string) string {
-	return `EXISTS (
-		SELECT FROM recovery_checks AS c WHERE c.intent_id = i.intent_id AND c.label_version > i.label_version AND ` + condition + ` OFFSET 0
-	)`
+// checking is true until the checks of the versions that compare as given with an intent i have ended.
+func checking(comparison string) string {
+	return `(ri.stage = 'new' OR EXISTS (
+		SELECT FROM recovery_checks AS c
+		WHERE c.intent_id = i.intent_id AND c.label_version ` + comparison + ` i.label_version AND c.result IS NULL AND c.expires_at > now()
+		OFFSET 0
+	))`
+}
+
+// MayBeLostSQL is true if the order with the given reference may repeat a lost one: a recovery is open, or
+// a check has found its label.
+func MayBeLostSQL(reference string) string {
+	return `(` + OpenSQL + ` OR EXISTS (SELECT FROM recovery_checks WHERE reference = ` + reference + ` AND result IN ('live', 'voided')))`
 }
 
 // Enrolment is an intent for which a claim has assumed a lost call.

@@ -124,8 +124,8 @@ type check struct {
 	version                     int32
 	reference, carrier, account string
 
-	// later is true if the intent waits for the result.
-	later bool
+	// awaited is true if the intent waits for the result.
+	awaited bool
 }
 
 func scanLabelCheck(row pgx.CollectableRow) (c check, err error) {
@@ -133,9 +133,13 @@ func scanLabelCheck(row pgx.CollectableRow) (c check, err error) {
 	return c, err
 }
 
-// plan gives newly enrolled intents their checks: of the next versions, of the missing earlier ones, and
-// of the earlier labels, which a lost order may have voided.
+// plan gives newly enrolled intents their checks: of their own label at other accounts, of the next versions,
+// of the missing earlier ones, and of the earlier labels, which a lost order may have voided.
 func (p Planner) plan(ctx context.Context, tx pgx.Tx) (int, error) {
+	accounts, err := p.possibleSellers(ctx, tx)
+	if err != nil {
+		return 0, err
+	}
 	rows, _ := tx.Query(ctx, `
 		WITH planned AS (
 			UPDATE recovery_intents SET stage = 'planned'
@@ -143,13 +147,15 @@ func (p Planner) plan(ctx context.Context, tx pgx.Tx) (int, error) {
 			RETURNING intent_id, recovery_id
 		)
 		SELECT `+query.ParcelColumns+`, i.intent_id, planned.recovery_id, i.finished_at IS NULL,
-			ARRAY(SELECT o.label_version FROM label_intents AS o WHERE `+query.SameParcel("o", "i")+`)
+			ARRAY(SELECT o.label_version FROM label_intents AS o WHERE `+query.SameParcel("o", "i")+`),
+			i.carrier || ARRAY(SELECT choice ->> 'carrier' FROM json_array_elements(i.choices -> 'list') AS choice)
 		FROM planned JOIN label_intents AS i USING (intent_id)`, planBatch)
 	var ids []uuid.UUID
 	var checks []check
 	var e enrolled
-	if _, err := pgx.ForEachRow(rows, append(query.ParcelTargets(&e.parcel), &e.intentID, &e.recovery, &e.unfinished, &e.known), func() error {
-		ids, checks = append(ids, e.intentID), append(checks, e.checks(p.Accounts)...)
+	targets := append(query.ParcelTargets(&e.parcel), &e.intentID, &e.recovery, &e.unfinished, &e.known, &e.named)
+	if _, err := pgx.ForEachRow(rows, targets, func() error {
+		ids, checks = append(ids, e.intentID), append(checks, e.checks(accounts)...)
 		return nil
 	}); err != nil || len(ids) == 0 {
 		return 0, err
@@ -168,11 +174,31 @@ func (p Planner) plan(ctx context.Context, tx pgx.Tx) (int, error) {
 		JOIN label_intents AS i USING (intent_id)
 		JOIN labels AS l ON `+query.SameParcel("l", "i")+` AND l.label_version < i.label_version
 		WHERE ri.intent_id = ANY ($1) AND l.void_state = 'none' AND l.bought_at < r.began_at`, ids)
-	checks, err := pgx.AppendRows(checks, rows, scanLabelCheck)
+	checks, err = pgx.AppendRows(checks, rows, scanLabelCheck)
 	if err != nil {
 		return 0, err
 	}
 	return len(ids), p.insert(ctx, tx, checks)
+}
+
+// sellersSQL lists the accounts that can have sold a label since the backup: all but those removed before it.
+const sellersSQL = `
+	SELECT n.carrier FROM account_names AS n
+	WHERE n.latest AND NOT EXISTS (
+		SELECT FROM unserved_accounts AS u
+		WHERE u.carrier = n.carrier AND u.removed AND u.since < (SELECT ` + sinceSQL + ` FROM recoveries AS r ORDER BY recovery_id DESC LIMIT 1)
+	)`
+
+// possibleSellers adds the accounts that this worker does not have to its own. They count as having no lookups.
+func (p Planner) possibleSellers(ctx context.Context, tx pgx.Tx) ([]Account, error) {
+	accounts := slices.Clone(p.Accounts)
+	var name string
+	rows, _ := tx.Query(ctx, sellersSQL+` AND n.carrier <> ALL ($1)`, txn.Column(accounts, func(a *Account) string { return a.Name }))
+	_, err := pgx.ForEachRow(rows, []any{&name}, func() error {
+		accounts = append(accounts, Account{Name: name})
+		return nil
+	})
+	return accounts, err
 }
 
 // enrolled is an intent whose checks are being planned.
@@ -184,13 +210,21 @@ type enrolled struct {
 
 	// known lists the versions of the parcel that have an intent.
 	known []int32
+
+	// named lists the accounts of the order's choices, where the purchase path looks itself.
+	named []string
 }
 
-// checks returns the lookups of the parcel's unknown versions. Any account may have sold them.
+// checks returns the lookups of the parcel's unknown versions, and of the order's own. Any account may have sold them.
 func (e enrolled) checks(accounts []Account) (checks []check) {
+	for _, a := range accounts {
+		if e.unfinished && a.Lookup && !slices.Contains(e.named, a.Name) {
+			checks = append(checks, check{e.recovery, e.intentID, e.parcel.LabelVersion, query.Reference(e.parcel), a.Name, a.Number, true})
+		}
+	}
 	own := int64(e.parcel.LabelVersion)
 	last := own - 1
-	if e.unfinished && int64(slices.Max(e.known)) == own {
+	if int64(slices.Max(e.known)) == own {
 		last = min(own+versionsAhead, math.MaxInt32)
 	}
 	for version := max(1, own-versionsBehind); version <= last; version++ {
@@ -222,9 +256,9 @@ func (p Planner) insert(ctx context.Context, tx pgx.Tx, checks []check) error {
 	_, err := tx.Exec(ctx, `
 		INSERT INTO recovery_checks (check_id, recovery_id, intent_id, label_version, reference, carrier, account, due_at, expires_at, result)
 		SELECT t.check_id, t.recovery_id, t.intent_id, t.version, t.reference, t.carrier, t.account, due.at,
-			due.at + CASE WHEN t.later THEN $11::interval ELSE $12::interval END, CASE WHEN NOT t.lookup THEN 'unknown' END
+			due.at + CASE WHEN t.awaited THEN $11::interval ELSE $12::interval END, CASE WHEN NOT t.lookup THEN 'unknown' END
 		FROM unnest($1::uuid[], $2::bigint[], $3::uuid[], $4::integer[], $5::text[], $6::text[], $7::text[], $8::boolean[], $9::boolean[], $10::interval[])
-			AS t (check_id, recovery_id, intent_id, version, reference, carrier, account, later, lookup, settles)
+			AS t (check_id, recovery_id, intent_id, version, reference, carrier, account, awaited, lookup, settles)
 		JOIN recoveries AS r USING (recovery_id)
 		CROSS JOIN LATERAL (SELECT greatest(now(), r.began_at + t.settles) AS at) AS due
 		ORDER BY t.intent_id, t.version, t.carrier -- One order for all planners.
@@ -236,7 +270,7 @@ func (p Planner) insert(ctx context.Context, tx pgx.Tx, checks []check) error {
 		txn.Column(checks, func(c *check) string { return c.reference }),
 		txn.Column(checks, func(c *check) string { return c.carrier }),
 		txn.Column(checks, func(c *check) string { return c.account }),
-		txn.Column(checks, func(c *check) bool { return c.later }),
+		txn.Column(checks, func(c *check) bool { return c.awaited }),
 		txn.Column(checks, func(c *check) bool { return account(c).Lookup }),
 		txn.Column(checks, func(c *check) time.Duration { return account(c).Settles }),
 		orderPatience, otherPatience)

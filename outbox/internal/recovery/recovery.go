@@ -5,6 +5,7 @@
 // any open call. That finds the intent's own label. It cannot tell an order that is new from one that
 // ended without a label and was replaced, so this package adds what the parcel's other versions say:
 //
+//   - An intent whose label is at an account that it does not name is moved there.
 //   - An intent buys nothing if a later version has been ordered or is found at a carrier.
 //   - A version does not buy while an earlier one is unfinished.
 //   - A label that was bought although a later version existed is voided when that version is recovered.
@@ -22,6 +23,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/lineage"
+	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
 
@@ -100,10 +102,10 @@ func End(ctx context.Context, db *pgxpool.Pool, actor, why string) (waiting int,
 	}
 }
 
-// Open reports whether a recovery is open.
-func Open(ctx context.Context, db *pgxpool.Pool) (open bool, err error) {
+// MayBeLost evaluates [MayBeLostSQL] for one version of a parcel.
+func MayBeLost(ctx context.Context, db *pgxpool.Pool, p query.Parcel) (lost bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
-	err = db.QueryRow(ctx, `SELECT `+OpenSQL).Scan(&open)
-	return open, txn.ReadError("recovery", err)
+	err = db.QueryRow(ctx, `SELECT `+MayBeLostSQL("$1"), query.Reference(p)).Scan(&lost)
+	return lost, txn.ReadError("recovery", err)
 }

@@ -20,7 +20,7 @@ func (p Planner) review(ctx context.Context, tx pgx.Tx) (int, error) {
 			SELECT ri.intent_id FROM recovery_intents AS ri
 			JOIN label_intents AS i USING (intent_id)
 			WHERE ri.stage = 'planned' AND i.finished_at IS NOT NULL AND NOT EXISTS (
-				SELECT FROM recovery_checks AS c WHERE c.intent_id = i.intent_id AND c.label_version < i.label_version AND c.result IS NULL
+				SELECT FROM recovery_checks AS c WHERE c.intent_id = i.intent_id AND c.result IS NULL
 			)
 			LIMIT $1 FOR UPDATE OF ri SKIP LOCKED
 		))
@@ -40,8 +40,8 @@ func (p Planner) review(ctx context.Context, tx pgx.Tx) (int, error) {
 	// A parcel has many checks ahead, and those that found nothing have served their purpose.
 	batch.Queue(`
 		DELETE FROM recovery_checks AS c USING label_intents AS i
-		WHERE i.intent_id = ANY ($1) AND c.intent_id = i.intent_id AND c.label_version > i.label_version
-			AND coalesce(c.result, '') NOT IN ('live', 'voided')`, ids)
+		WHERE i.intent_id = ANY ($1) AND c.intent_id = i.intent_id AND c.label_version >= i.label_version
+			AND c.result IN ('none', 'unknown')`, ids)
 	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
 		return 0, err
 	}

@@ -30,6 +30,9 @@ type Status struct {
 	// Checks counts the lookups of other versions and of the backup's labels that are still to be made.
 	Checks int
 
+	// Removed lists the accounts that were in use at the backup, and that no worker can ask now.
+	Removed []string
+
 	// Problems lists up to MaxProblems parcels that need attention, and MoreProblems counts the rest.
 	Problems     []Problem
 	MoreProblems int
@@ -62,14 +65,15 @@ type Problem struct {
 
 // Settled reports whether nothing is known to remain. Only the carriers' invoices can show an order that
 // has not been repeated at all.
-func (s Status) Settled() bool { return s.Unfinished+s.InReview+s.Checks+len(s.Problems) == 0 }
+func (s Status) Settled() bool { return s.Unfinished+s.InReview+s.Checks+len(s.Removed)+len(s.Problems) == 0 }
 
 // ReadStatus returns ErrNone if there has never been a recovery.
 func ReadStatus(ctx context.Context, db *pgxpool.Pool) (s Status, err error) {
 	var id int64
 	err = db.QueryRow(ctx, `
 		SELECT r.recovery_id, `+sinceSQL+`, r.began_at, r.began_by, r.ended_at, ended.*, unfinished.*,
-			(SELECT count(*) FROM recovery_checks WHERE result IS NULL)
+			(SELECT count(*) FROM recovery_checks WHERE result IS NULL),
+			ARRAY(`+sellersSQL+` AND n.carrier IN (SELECT carrier FROM removed_accounts) ORDER BY 1)
 		FROM (SELECT * FROM recoveries ORDER BY recovery_id DESC LIMIT 1) AS r,
 		LATERAL (
 			SELECT
@@ -85,7 +89,7 @@ func ReadStatus(ctx context.Context, db *pgxpool.Pool) (s Status, err error) {
 			FROM idempotency_keys AS k JOIN label_intents AS i USING (caller_id, idem_key)
 			WHERE k.expires_at IS NULL AND (i.created_at < coalesce(r.ended_at, 'infinity') OR i.recovery_id = r.recovery_id)
 		) AS unfinished`).Scan(&id, &s.LostSince, &s.BeganAt, &s.BeganBy, &s.EndedAt,
-		&s.Recovered, &s.Repeated, &s.Bought, &s.Unlabelled, &s.Unfinished, &s.InReview, &s.Checks)
+		&s.Recovered, &s.Repeated, &s.Bought, &s.Unlabelled, &s.Unfinished, &s.InReview, &s.Checks, &s.Removed)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return s, ErrNone
 	}
