@@ -306,8 +306,7 @@ var table = []mutant{
 	},
 	{
 		"one empty look-up proves absence", "outbox/internal/machine/lookup.go",
-		one(`	return p.EmptyLookups+1 >= policy.MinLookups &&
-		p.Now`, `	return p.Now`),
+		one(`p.EmptyLookups+1 >= policy.MinLookups && `, ``),
 		"./outbox/internal/machine", "TestQuietPeriodSeen/one_look-up_is_not_enough",
 		"an index may forget for a moment",
 	},

@@ -65,7 +65,9 @@ type Problem struct {
 
 // Settled reports whether nothing is known to remain. Only the carriers' invoices can show an order that
 // has not been repeated at all.
-func (s Status) Settled() bool { return s.Unfinished+s.InReview+s.Checks+len(s.Removed)+len(s.Problems) == 0 }
+func (s Status) Settled() bool {
+	return s.Unfinished+s.InReview+s.Checks+len(s.Removed)+len(s.Problems) == 0
+}
 
 // ReadStatus returns ErrNone if there has never been a recovery.
 func ReadStatus(ctx context.Context, db *pgxpool.Pool) (s Status, err error) {
