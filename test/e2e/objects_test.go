@@ -148,7 +148,7 @@ func TestObjectStorageChange(t *testing.T) {
 	s.operate(append([]string{"erase", "1"}, audit...)...)
 	forget := append([]string{"documents", "forget", url("old", "OLD")}, audit...)
 	require.Contains(t, worker(false, forget...), "still has documents")
-	require.Contains(t, worker(true, "documents", "move"), "Moved 2 ")
+	require.Contains(t, worker(true, "documents", "move", "--keep-old=0"), "Moved 2 ")
 	s.awaitCount(0, `SELECT count(*) FROM document_deletions`)
 	require.Empty(t, keys("old"))
 	worker(true, forget...)
