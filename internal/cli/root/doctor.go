@@ -31,7 +31,7 @@ func (doctorCommand) Help() string {
 func (c doctorCommand) Run(p *command.Process) error {
 	r := &report{out: p.Stdout}
 	c.checkDatabase(p.Ctx, r)
-	c.checkProcesses(p, r)
+	c.withDatabase(p, r, c.checkProcesses)
 	c.checkStorage(p, r)
 	c.checkCarriers(p, r)
 	if r.failed > 0 {

@@ -14,29 +14,13 @@ import (
 	"waybill/internal/accountid"
 	"waybill/internal/fleet"
 	"waybill/internal/platform/command"
-	"waybill/internal/platform/service"
-	"waybill/migrations"
 	"waybill/outbox"
 )
 
 const queryRemedy = "Connect with the role of an API or a worker."
 
-// checkProcesses compares the running processes with each other and with the carriers file. It is skipped
-// if the database is unusable, which checkDatabase reports.
-func (c doctorCommand) checkProcesses(p *command.Process, r *report) {
-	if c.DatabaseURL == "" {
-		return
-	}
-	ctx, cancel := context.WithTimeout(p.Ctx, c.Timeout)
-	defer cancel()
-	pool, err := service.Database{DatabaseURL: c.DatabaseURL, DBPooler: c.DBPooler}.Open(ctx)
-	if err != nil {
-		return
-	}
-	defer pool.Close()
-	if migrations.Check(ctx, pool) != nil {
-		return
-	}
+// checkProcesses compares the running processes with each other and with the carriers file.
+func (c doctorCommand) checkProcesses(ctx context.Context, p *command.Process, r *report, pool *pgxpool.Pool) {
 	running, err := fleet.Read(ctx, pool)
 	if err != nil {
 		r.check("processes", err, queryRemedy)

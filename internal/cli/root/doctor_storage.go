@@ -5,32 +5,22 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/jackc/pgx/v5/pgxpool"
+
 	"waybill/internal/platform/command"
-	"waybill/internal/platform/service"
 	"waybill/internal/storage"
-	"waybill/migrations"
 )
 
-// checkStorage checks every document store. It is skipped if checkDatabase has reported that the
-// database cannot be used.
+// checkStorage checks the setting, and then every document store.
 func (c doctorCommand) checkStorage(p *command.Process, r *report) {
 	if _, err := c.Storage.Objects(p.Getenv); err != nil {
 		r.check("document storage", err, "Correct the setting.")
 		return
 	}
-	if c.DatabaseURL == "" {
-		return
-	}
-	ctx, cancel := context.WithTimeout(p.Ctx, c.Timeout)
-	defer cancel()
-	pool, err := service.Database{DatabaseURL: c.DatabaseURL, DBPooler: c.DBPooler}.Open(ctx)
-	if err != nil {
-		return
-	}
-	defer pool.Close()
-	if migrations.Check(ctx, pool) != nil {
-		return
-	}
+	c.withDatabase(p, r, c.checkStores)
+}
+
+func (c doctorCommand) checkStores(ctx context.Context, p *command.Process, r *report, pool *pgxpool.Pool) {
 	stores, err := storage.Start(ctx, storage.Config{DB: pool, Now: p.Now, URL: c.Storage.DocumentStore, Getenv: p.Getenv})
 	var status storage.Status
 	if err == nil {

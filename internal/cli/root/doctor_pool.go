@@ -1,0 +1,30 @@
+package root
+
+import (
+	"context"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"waybill/internal/platform/command"
+	"waybill/internal/platform/service"
+	"waybill/migrations"
+)
+
+// withDatabase runs a check that needs the current schema. It skips the check if the database is unusable,
+// which checkDatabase reports.
+func (c doctorCommand) withDatabase(p *command.Process, r *report, check func(context.Context, *command.Process, *report, *pgxpool.Pool)) {
+	if c.DatabaseURL == "" {
+		return
+	}
+	ctx, cancel := context.WithTimeout(p.Ctx, c.Timeout)
+	defer cancel()
+	pool, err := service.Database{DatabaseURL: c.DatabaseURL, DBPooler: c.DBPooler}.Open(ctx)
+	if err != nil {
+		return
+	}
+	defer pool.Close()
+	if migrations.Check(ctx, pool) != nil {
+		return
+	}
+	check(ctx, p, r, pool)
+}
