@@ -24,9 +24,7 @@ type permit struct {
 }
 
 // Maintain advances the marker of every store that is due, and renews the process's permit to upload.
-func (s *Stores) Maintain(ctx context.Context) error { return s.maintain(ctx, advanceEvery) }
-
-func (s *Stores) maintain(ctx context.Context, minAge time.Duration) error {
+func (s *Stores) Maintain(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*checkTimeout)
 	defer cancel()
 	if err := s.register(ctx); err != nil {
@@ -44,7 +42,7 @@ func (s *Stores) maintain(ctx context.Context, minAge time.Duration) error {
 		return nil
 	}
 	err = InParallel(records, func(r record) error {
-		if _, err := s.prove(ctx, r, minAge); !errors.Is(err, errBusy) {
+		if _, err := s.prove(ctx, r, advanceEvery); !errors.Is(err, errBusy) {
 			return err
 		}
 		return nil

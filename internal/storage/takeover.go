@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/internal/audit"
 	"waybill/internal/lineage"
 	"waybill/internal/platform/s3bucket"
 )
@@ -33,13 +34,11 @@ func (d Decision) validate() error {
 	return nil
 }
 
-func (d Decision) audit(ctx context.Context, tx pgx.Tx, action, subject string) error {
+func (d Decision) audit(ctx context.Context, tx pgx.Tx, action audit.Action, subject string) error {
 	if d.Force {
 		subject += " (forced)"
 	}
-	_, err := tx.Exec(ctx, `INSERT INTO audit_log (actor, action, subject, reason) VALUES ($1, $2, $3, $4)`,
-		carrier.Sanitise(d.Actor), action, subject, carrier.Sanitise(d.Why))
-	return err
+	return audit.Record(audit.WithReason(audit.WithActor(ctx, d.Actor), d.Why), tx, action, subject, "")
 }
 
 // TakeOver makes this database the owner of the configured store, under a new owner id. It reports
