@@ -26,7 +26,7 @@ type object struct {
 }
 
 // Transfer moves the documents in earlier stores to the configured one, or to Postgres if there is none,
-// and has the old objects deleted after keep, because backups still refer to them. A shorter keep also
+// and has the old objects deleted after keep, because backups still refer to them. A keep of 0 also
 // applies to earlier moves. It reports each batch's size to progress, and returns how many documents it
 // skipped because their objects are missing. It is safe to interrupt and repeat.
 func (s *Stores) Transfer(ctx context.Context, keep time.Duration, progress func(moved int)) (missing int64, err error) {
@@ -34,10 +34,11 @@ func (s *Stores) Transfer(ctx context.Context, keep time.Duration, progress func
 	if err != nil || !slices.ContainsFunc(records, func(r record) bool { return r.location != s.location }) {
 		return 0, err
 	}
-	if _, err := s.DB.Exec(ctx, `
-		UPDATE document_deletions SET queued_at = now() + $1, retry_at = now() + $1 WHERE kept_for IS NOT NULL AND queued_at > now() + $1`,
-		keep); err != nil {
-		return 0, fmt.Errorf("rescheduling the deletion of old objects: %w", err)
+	if keep == 0 {
+		if _, err := s.DB.Exec(ctx, `
+			UPDATE document_deletions SET queued_at = now(), retry_at = now() WHERE kept_for IS NOT NULL AND queued_at > now()`); err != nil {
+			return 0, fmt.Errorf("rescheduling the deletion of old objects: %w", err)
+		}
 	}
 	for _, table := range []string{"label_documents", "label_forms"} {
 		for last := (object{No: -1}); ; {

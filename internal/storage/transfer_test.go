@@ -163,8 +163,10 @@ func TestTransferKeepsOldObjectsForBackups(t *testing.T) {
 			backup := d.clone().process(url)
 			p := d.process(url)
 			p.tick()
-			_, err := p.Transfer(t.Context(), 48*time.Hour, func(int) {})
-			require.NoError(t, err)
+			for _, keep := range []time.Duration{48 * time.Hour, time.Hour} { // A repeat does not shorten the period.
+				_, err := p.Transfer(t.Context(), keep, func(int) {})
+				require.NoError(t, err)
+			}
 			d.pass(24 * time.Hour)
 			require.Zero(t, p.run(p.files.DeleteObjects))
 			backup.requireReadable(erased, kept)

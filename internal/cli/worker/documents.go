@@ -60,7 +60,7 @@ type moveDocuments struct {
 
 	ToPostgres bool `name:"to-postgres" help:"Move all documents from object storage back to Postgres. WAYBILL_DOCUMENT_STORE must be unset."`
 
-	KeepOld time.Duration `name:"keep-old" default:"168h" help:"How long objects stay in an earlier store. A backup from before the move needs them."`
+	KeepOld time.Duration `name:"keep-old" default:"168h" help:"How long objects stay in an earlier store. A backup from before the move needs them. 0 also deletes those of earlier moves."`
 }
 
 // Run moves documents until none are left. Each is committed separately, so it resumes where it stopped.
