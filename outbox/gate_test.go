@@ -10,8 +10,8 @@ import (
 	"waybill/carrier"
 )
 
-// releasedClaims maps a release's schema to the comment by which its claim is recognised. make drills
-// runs the real binaries.
+// releasedClaims quotes a comment from each release's claim statement, by schema. The trigger tells the
+// releases apart by this text, so it must stay verbatim. make drills runs the real binaries.
 var releasedClaims = map[int]string{17: "Whoever still wants to make one needs another token.", 28: "A new call needs another token."}
 
 // oldestWorker returns the schema of the oldest worker that is given the intent's lease.

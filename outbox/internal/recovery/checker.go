@@ -94,7 +94,7 @@ func (w *Checker) Work(ctx context.Context, job *river.Job[jobs.CheckLabel]) err
 	return w.save(ctx, c, foundNone, found)
 }
 
-// load returns nil if the check has a result or is no longer needed.
+// load returns nil if the check has a result or has been deleted.
 func (w *Checker) load(ctx context.Context, id uuid.UUID) (*openCheck, error) {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
