@@ -25,6 +25,8 @@ type Copy struct {
 	Fingerprint int64
 	// Preferred is true for the version that was in use when the database was upgraded.
 	Preferred bool
+	// Due is the earliest due date that its lines state, or 0.
+	Due invoice.Date
 }
 
 // NewCopy returns an empty copy of the invoice that a line belongs to.
@@ -38,6 +40,7 @@ func NewCopy(l invoice.Line) *Copy {
 func (c *Copy) Add(l invoice.Line) {
 	c.Contradicts = c.Contradicts || c.StatedCents != l.StatedCents || c.Unstated != l.Unstated
 	c.Date = min(c.Date, l.InvoiceDate)
+	c.Due = min(cmp.Or(c.Due, l.DueDate), cmp.Or(l.DueDate, c.Due))
 	if l.Informative {
 		c.Informative.add(l.Amount.Cents)
 	} else {

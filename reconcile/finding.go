@@ -156,6 +156,15 @@ type Finding struct {
 
 	// Received, if set, replaces InvoiceDate as the start of the dispute period.
 	Received invoice.Date
+
+	// Tax is the tax on the amount in question, and is held with it. Credited is what the carrier has
+	// credited so far; Billed and Difference are net of it. Both are in minor units of Billed's currency.
+	Tax, Credited int64
+	// ChargeKind is the kind of the finding's largest line. It is not stored.
+	ChargeKind invoice.Kind
+
+	// DisputedOn and WrittenOffOn are the days of those decisions, or 0 if another has replaced them.
+	DisputedOn, WrittenOffOn invoice.Date
 }
 
 // Order returns the order id as text, or "" if the finding has none.
@@ -216,6 +225,7 @@ func aboutLine(kind Kind, severity Severity, why Reason, c Charge) Finding {
 		Text:        c.Text,
 		Source:      c.Source,
 		Received:    c.Received,
+		ChargeKind:  c.Kind,
 	}
 }
 
@@ -227,7 +237,7 @@ func aboutLines(kind Kind, severity Severity, why Reason, charges []*Charge) Fin
 	largest := slices.MaxFunc(charges, func(a, b *Charge) int {
 		return cmp.Compare(magnitude(a.Amount.Cents), magnitude(b.Amount.Cents))
 	})
-	f.Text, f.LineNo = largest.Text, largest.LineNo
+	f.Text, f.LineNo, f.ChargeKind = largest.Text, largest.LineNo, largest.Kind
 	return f
 }
 

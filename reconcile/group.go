@@ -25,6 +25,9 @@ type Charge struct {
 
 	// Received is the day the file was ingested, for a line of an [invoice.UndatedFeed]; otherwise 0.
 	Received invoice.Date
+
+	// Invoice is optional. Without it, fees are checked one by one, and tax on a whole invoice is approved.
+	Invoice *InvoiceSums
 }
 
 // Group is everything that bears one tracking number at one carrier, or belongs to one shipment: what

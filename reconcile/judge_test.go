@@ -2,6 +2,7 @@ package reconcile_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -51,6 +52,8 @@ func voided(at string) func(*reconcile.Label) {
 	return func(l *reconcile.Label) { l.VoidedAt = day(at).Start(time.UTC).Add(9 * time.Hour) }
 }
 
+func exempt(l *reconcile.Label) { l.Exempt = true }
+
 // charge returns a freight line of 8.40 USD, changed by the options.
 func charge(change ...func(*reconcile.Charge)) reconcile.Charge {
 	c := reconcile.Charge{Line: invoice.Line{
@@ -83,6 +86,12 @@ func lineNo(n int) func(*reconcile.Charge) {
 // told is what a table expects of a verdict: "bucket amount" for each charge, "severity kind why
 // difference" for each finding, the state of each label.
 type told struct{ placed, found, stand []string }
+
+// diff ignores the order of placements, which no output depends on.
+func (want told) diff(got told) string {
+	want.placed, got.placed = slices.Sorted(slices.Values(want.placed)), slices.Sorted(slices.Values(got.placed))
+	return cmp.Diff(want, got, cmp.AllowUnexported(told{}))
+}
 
 func tell(v reconcile.Verdict) told {
 	var t told
@@ -207,8 +216,18 @@ func TestJudge(t *testing.T) {
 			},
 		},
 		{
-			"AdjustmentAloneMeansBilledBefore",
+			"AdjustmentAloneLeavesTheLabelUnbilled",
 			labels{label()},
+			charges{charge(adjustment, amount(-100))},
+			told{
+				lines{"adjustments -1.00"},
+				lines{"info late_adjustment carrier_corrected_the_price -1.00", "warning never_billed grace_days_are_over -8.40"},
+				lines{"never_billed"},
+			},
+		},
+		{
+			"AdjustmentAloneMeansBilledBefore",
+			labels{label(exempt)},
 			charges{charge(adjustment, amount(-100))},
 			told{
 				lines{"adjustments -1.00"},
@@ -263,7 +282,7 @@ func TestJudge(t *testing.T) {
 			"ReferenceOnTaxAloneSuggestsAnIntentInDoubt", nil,
 			charges{charge(kind(invoice.Tax), func(c *reconcile.Charge) { c.Hint = &reconcile.Hint{IntentID: "I9"} })},
 			told{
-				lines{"no_label 8.40"},
+				lines{"tax 8.40"},
 				lines{"error billed_no_label reference_names_an_intent_without_label 8.40"},
 				nil,
 			},
@@ -272,10 +291,10 @@ func TestJudge(t *testing.T) {
 			"TaxBesideTheFreightOfAnIntentInDoubtIsTax", nil,
 			charges{
 				charge(func(c *reconcile.Charge) { c.Hint = &reconcile.Hint{IntentID: "I9"} }),
-				charge(kind(invoice.Tax), lineNo(2), func(c *reconcile.Charge) { c.Hint = &reconcile.Hint{IntentID: "I9"} }),
+				charge(kind(invoice.Tax), amount(168), lineNo(2), func(c *reconcile.Charge) { c.Hint = &reconcile.Hint{IntentID: "I9"} }),
 			},
 			told{
-				lines{"tax 8.40", "no_label 8.40"},
+				lines{"tax 1.68", "no_label 8.40"},
 				lines{"error billed_no_label reference_names_an_intent_without_label 8.40"},
 				nil,
 			},
@@ -388,9 +407,15 @@ func TestJudge(t *testing.T) {
 		},
 		{
 			"VoidCreditOfAnEarlierInvoice",
-			labels{label(voided("2026-03-05"))},
+			labels{label(voided("2026-03-05"), exempt)},
 			charges{charge(credit, amount(-840))},
 			told{lines{"voided -8.40"}, nil, lines{"voided"}},
+		},
+		{
+			"VoidCreditWithoutACharge",
+			labels{label(voided("2026-03-05"))},
+			charges{charge(credit, amount(-840))},
+			told{lines{"voided -8.40"}, lines{"warning credit_unexpected credited_more_than_was_billed -8.40"}, lines{"voided"}},
 		},
 		{
 			"VoidNeverBilledIsFine",
@@ -450,7 +475,7 @@ func TestJudge(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			got := rules.Judge(reconcile.Group{TrackingNo: "T1", Labels: tt.labels, Charges: tt.charges})
-			require.Empty(t, cmp.Diff(tt.want, tell(got), cmp.AllowUnexported(told{})))
+			require.Empty(t, tt.want.diff(tell(got)))
 		})
 	}
 }
@@ -467,7 +492,7 @@ func TestJudgeNamesWhoseLabelItIs(t *testing.T) {
 		InvoiceDate: day("2026-03-07"), LineNo: "2", TrackingNo: "T1", Reference: "R1", OrderID: 918273,
 		ParcelNo: 1, LabelVersion: 1, LabelID: "L1", IntentID: "I1", CallerID: "fulfilment",
 		IdempotencyKey: "k1", Billed: usd(840), Expected: usd(0), Difference: usd(840), OtherInvoiceNo: "INV1",
-		Source: invoice.Source{File: "march.csv", Row: 3},
+		Source: invoice.Source{File: "march.csv", Row: 3}, ChargeKind: invoice.Freight,
 	}, v.Findings[0]))
 }
 

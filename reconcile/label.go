@@ -6,7 +6,8 @@
 // grows with the number of invoices, never with the number of lines or labels.
 //
 // It promises that every line lands in exactly one bucket, so that an invoice's buckets add up to
-// the total it states, to the cent, or the invoice is reported.
+// the total it states, to the cent, or the invoice is reported. Every line also posts to one
+// [Balance], from which all holds, claims and accruals follow. See [Rules.Judge].
 package reconcile
 
 import (
@@ -50,6 +51,9 @@ type Label struct {
 	BilledOnUse bool
 	// Discarded is true for a label that was charged but not given to the caller.
 	Discarded bool
+	// Exempt is true if no stored invoice needs to have the label's freight, such as for a label from
+	// before the first reconciled day.
+	Exempt bool
 }
 
 // KeyRecord is an idempotency key's saved state.

@@ -3,7 +3,6 @@ package reconcile_test
 import (
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/stretchr/testify/require"
 
 	"waybill/reconcile"
@@ -226,7 +225,7 @@ func TestJudgePricesInParts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			got := rules.Judge(reconcile.Group{TrackingNo: "T1", Labels: tt.labels, Charges: tt.charges})
-			require.Empty(t, cmp.Diff(tt.want, tell(got), cmp.AllowUnexported(told{})))
+			require.Empty(t, tt.want.diff(tell(got)))
 		})
 	}
 }

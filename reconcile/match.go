@@ -35,6 +35,12 @@ type Rules struct {
 
 	// KeysSince is the instant after which a label's key record cannot have been purged.
 	KeysSince time.Time
+
+	// Limits bound the charges that have no price to be compared with.
+	Limits Limits
+
+	// Approvals has the amount that a person approved, by finding id.
+	Approvals map[string]Stake
 }
 
 const (

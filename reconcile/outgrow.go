@@ -18,6 +18,9 @@ type Stake struct {
 // Stake is what the finding is about now. The currency is that of the difference, else of what was billed.
 func (f Finding) Stake() Stake {
 	s := Stake{Severity: f.Severity, Billed: f.Billed.Cents, Difference: f.Difference.Cents}
+	if f.Tax > 0 && f.questioned() == 0 {
+		s.Billed, s.Difference = f.Tax, f.Tax
+	}
 	for _, m := range []carrier.Money{f.Difference, f.Billed, f.Expected} {
 		if s.Currency == "" {
 			s.Currency = m.Currency
@@ -33,7 +36,7 @@ func (f Finding) Stake() Stake {
 // A finding's id holds no amount, so that it is the same every night; without this the decision about
 // one unit would hide a thousand.
 func (s Stake) Outgrows(was Stake) (why string, outgrown bool) {
-	now, before := s.amount(), was.amount()
+	now, before := s.Amount(), was.Amount()
 	switch {
 	case s.Currency != was.Currency:
 		return fmt.Sprintf("was about %s, is about %s", was.text(), s.text()), true
@@ -45,8 +48,8 @@ func (s Stake) Outgrows(was Stake) (why string, outgrown bool) {
 	return "", false
 }
 
-// amount is what is in dispute; where nothing is, as between two currencies, what was billed.
-func (s Stake) amount() int64 {
+// Amount is what is in dispute; where nothing is, as between two currencies, what was billed.
+func (s Stake) Amount() int64 {
 	if s.Difference != 0 {
 		return s.Difference
 	}
@@ -57,5 +60,5 @@ func (s Stake) text() string {
 	if s.Currency == "" {
 		return "no money"
 	}
-	return carrier.Money{Cents: s.amount(), Currency: s.Currency}.Decimal() + " " + s.Currency
+	return carrier.Money{Cents: s.Amount(), Currency: s.Currency}.Decimal() + " " + s.Currency
 }

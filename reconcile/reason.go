@@ -37,6 +37,8 @@ const (
 	ChargeUnknown      Reason = "no_known_charge"
 	InsideTolerance    Reason = "difference_is_within_the_tolerance"
 	OfTheInvoice       Reason = "belongs_to_the_invoice"
+	AboveLimit         Reason = "above_the_limit_in_the_rules"
+	CreditAboveCharges Reason = "credited_more_than_was_billed"
 )
 
 // Why a label is in question.

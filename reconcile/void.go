@@ -6,55 +6,49 @@ import (
 	"waybill/reconcile/invoice"
 )
 
-// voided judges a label that was cancelled: what is charged must come back. Credits that give back a
-// part reduce what is asked for, the earliest bill first.
-func (j *judgement) voided(l *Label, bills []*bill) LabelState {
-	back := make(map[string]int64)
-	var asked [][]*Charge
-	for _, b := range bills {
-		var charged []*Charge
-		for _, c := range slices.Concat(b.price, b.corrections, b.voids, b.services, b.chargebacks) {
-			j.place(c, VoidCharged)
-			if role := roleOf(c.Line); role == ofVoid || role == ofService {
-				back[c.Amount.Currency] -= c.Amount.Cents
-			} else {
-				charged = append(charged, c)
+// postVoid posts the entries of a void label. Nothing is expected, so every credit counts against
+// every charge, whatever their order.
+func (a *audit) postVoid(l *Label, entries []*entry) func() LabelState {
+	var charges []*posting
+	for _, e := range entries {
+		for _, lines := range append([][]*Charge{
+			slices.Concat(e.price(), e.lines[classCorrection], e.lines[classChargeback]), e.lines[classCustoms],
+			e.lines[classRefund], e.lines[classServiceCredit],
+		}, e.reversals...) {
+			switch {
+			case len(lines) == 0:
+			case sum(lines).Cents > 0:
+				charges = append(charges, a.question(l, lines, VoidCharged, a.aboutVoidCharge(l, lines), 0))
+			default:
+				a.credit(l, lines, VoidCharged, Finding{}).anyDate = true
 			}
 		}
-		switch total := sum(charged); {
-		case total.Cents > 0:
-			asked = append(asked, charged)
-		default:
-			back[total.Currency] -= total.Cents
-		}
 	}
-	state := VoidedClean
-	for _, charged := range asked {
-		total := sum(charged)
-		taken := min(total.Cents, back[total.Currency])
-		back[total.Currency] -= taken
-		if taken == total.Cents {
-			continue
+	return func() LabelState {
+		if slices.ContainsFunc(charges, func(p *posting) bool { return p.open+p.openTax > 0 }) {
+			return VoidedBilled
 		}
-		state = VoidedBilled
-		f := j.afterVoid(l, charged)
-		expected := total
-		expected.Cents = taken
-		j.find(f.naming(*l).expecting(expected))
+		return VoidedClean
 	}
-	return state
 }
 
-// afterVoid is the finding for a charge that has to come back. An invoice that is older than the void
-// could not know of it: the credit comes on a later one.
-func (j *judgement) afterVoid(l *Label, charged []*Charge) Finding {
-	day := invoice.DateOf(l.VoidedAt, j.Zone)
-	if charged[0].InvoiceDate >= day {
-		return aboutLines(BilledVoided, Error, InvoicedAfterVoid, charged)
+// aboutVoidCharge explains a charge for a void label. One that was made before the void is approved
+// for the grace period, in which its credit should arrive.
+func (a *audit) aboutVoidCharge(l *Label, lines []*Charge) Finding {
+	voided := invoice.DateOf(l.VoidedAt, a.Zone)
+	lastBefore := voided - 1
+	if lines[0].prepaid() {
+		// Postage is debited at purchase. The feed's day may be ahead of ours.
+		lastBefore = max(voided, invoice.DateOf(l.BoughtAt, a.Zone)+1)
+	}
+	if lines[0].InvoiceDate > lastBefore {
+		return aboutLines(BilledVoided, Error, InvoicedAfterVoid, lines).nothingExpected()
 	}
 	severity := Warning
-	if int(j.AsOf-day) < j.GraceDays {
+	if int(a.AsOf-voided) < a.GraceDays {
 		severity = Info
 	}
-	return aboutLines(VoidCreditMissing, severity, InvoicedBeforeVoid, charged)
+	return aboutLines(VoidCreditMissing, severity, InvoicedBeforeVoid, lines).nothingExpected()
 }
+
+func (c *Charge) prepaid() bool { return c.Origin != "" || c.Invoice != nil && c.Invoice.Prepaid }

@@ -163,6 +163,9 @@ type Line struct {
 
 	// Origin is empty for a line of an invoice.
 	Origin Origin
+
+	// DueDate is the day by which the invoice must be paid, or 0 if the file does not say.
+	DueDate Date
 }
 
 // Origin distinguishes transaction feeds from invoices. In a feed, LineNo is the transaction

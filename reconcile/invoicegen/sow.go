@@ -129,6 +129,9 @@ func afterVoid(b *builder) {
 	l.VoidedAt = l.BoughtAt.Add(time.Hour)
 	// Not on the Monday after a void on a Sunday night, somewhere: a week later.
 	w := week(l) + b.chance.IntN(2)
+	if b.Options.Dialect == USPS || b.Options.Dialect == EasyPostLog {
+		w = week(l) + 1 // A debit within a day of the purchase is the purchase itself.
+	}
 	b.bill(l, w, b.price(l.Cost.Cents)...)
 	b.expect("billed_voided", l, b.weekly(b.accountOf(l), w), l.Cost.Cents)
 }
@@ -166,6 +169,7 @@ func corrected(b *builder) {
 	var l *Label
 	if b.Options.Dialect == EasyPostInvoice {
 		l = b.buy(b.account())
+		b.expect("never_billed", l, nil, -l.Cost.Cents) // The report has no postage, which stays accrued.
 	} else {
 		l = b.billed()
 	}

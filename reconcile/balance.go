@@ -1,0 +1,147 @@
+package reconcile
+
+import (
+	"cmp"
+	"slices"
+
+	"waybill/reconcile/invoice"
+)
+
+// Balance is the money of one shipment in one currency, in minor units and including tax. Lines
+// without a tracking number form the balance of their account.
+//
+// Billed - Credited always equals Approved + Held, and Held is never negative.
+type Balance struct {
+	Account, Currency string
+	// TrackingNo is empty for the balance of an account.
+	TrackingNo string
+
+	// Expected is the cost of the shipment's live labels.
+	Expected         int64
+	Billed, Credited int64
+	// Approved is what a label's price, a rule or a person allows. Held awaits a credit or a decision.
+	Approved, Held int64
+}
+
+type balanceKey struct{ account, currency string }
+
+func (p *posting) balanceKey() balanceKey {
+	return balanceKey{bare(p.lines[0].Account), p.lines[0].Amount.Currency}
+}
+
+// close turns the postings into placements, findings and balances.
+func (a *audit) close() Verdict {
+	for _, state := range a.states {
+		a.Standings = append(a.Standings, state())
+	}
+	a.flagExcessCredits()
+	for _, p := range a.postings {
+		for _, c := range p.lines {
+			a.Placements = append(a.Placements, Placement{Charge: c, Bucket: bucketOf(c, p.bucket), Label: a.labelOf[c]})
+		}
+		if !p.isCredit && len(p.applications) > 0 {
+			a.Credited = append(a.Credited, p.lines[0])
+		}
+		if p.finding = a.explain(p); p.finding.ID != "" {
+			a.Findings = append(a.Findings, p.finding)
+		}
+	}
+	for _, postings := range groupBy(filter(a.postings, func(p *posting) bool { return len(p.lines) > 0 }), (*posting).balanceKey) {
+		a.Balances = append(a.Balances, a.balance(postings))
+	}
+	return a.Verdict
+}
+
+// bucketOf keeps tax and duty in their own bucket, whatever their treatment.
+func bucketOf(c *Charge, posted Bucket) Bucket {
+	if classOf(c.Line) == classCustoms {
+		return Taxes
+	}
+	return posted
+}
+
+// explain returns the posting's finding with the amounts that remain open, or none if nothing does.
+func (a *audit) explain(p *posting) Finding {
+	f := p.finding
+	var applied int64
+	switch {
+	case f.ID == "", !p.isCredit && p.questioned == 0:
+		return f
+	case p.open+p.openTax == 0:
+		return Finding{}
+	case p.isCredit:
+		applied = p.amount + p.open
+	default:
+		applied = p.questioned - p.open
+		f.Tax, f.Credited = p.openTax, applied+p.questionedTax-p.openTax
+	}
+	if f.Billed.Cents -= applied; f.Difference.Currency != "" {
+		f.Difference.Cents -= applied
+	}
+	if a.DisputeDays > 0 && f.Hold() > 0 && f.Difference.Currency != "" {
+		f.DisputeBy = max(f.InvoiceDate, f.Received) + invoice.Date(a.DisputeDays) //nolint:gosec // G115: at most a few years.
+	}
+	return f
+}
+
+// flagExcessCredits raises a warning for each credit that exceeds what its label was charged.
+func (a *audit) flagExcessCredits() {
+	type key struct {
+		label    *Label
+		currency string
+	}
+	labelled := filter(a.postings, func(p *posting) bool { return p.label != nil && len(p.lines) > 0 })
+	for _, postings := range groupBy(labelled, func(p *posting) key { return key{p.label, p.lines[0].Amount.Currency} }) {
+		l := postings[0].label
+		var charged int64
+		for _, p := range filter(postings, func(p *posting) bool { return !p.isCredit }) {
+			charged += p.amount + p.tax.cents - p.questioned - p.questionedTax
+		}
+		// The freight may be on an invoice that is not stored, or has not arrived yet.
+		if (l.VoidedAt.IsZero() || l.Exempt) && !slices.ContainsFunc(postings, func(p *posting) bool { return slices.ContainsFunc(p.lines, isFreight) }) {
+			charged += l.Cost.Cents
+		}
+		for _, p := range filter(postings, func(p *posting) bool { return p.isCredit && p.open > 0 }) {
+			if charged -= p.open; charged < 0 && !p.finding.needsReview() {
+				if p.finding.Kind == CreditUnexpected {
+					p.finding.Severity, p.finding.Why = Warning, CreditAboveCharges
+					continue
+				}
+				p.finding = a.identify(aboutLines(CreditUnexpected, Warning, CreditAboveCharges, p.lines).nothingExpected(), l)
+			}
+		}
+	}
+}
+
+func (f Finding) needsReview() bool { return f.ID != "" && f.Severity != Info }
+
+func (a *audit) balance(postings []*posting) Balance {
+	first := postings[0].lines[0]
+	b := Balance{Account: first.Account, Currency: first.Amount.Currency, TrackingNo: cmp.Or(first.MasterTrackingNo, first.TrackingNo)}
+	for _, l := range a.group.Labels {
+		if l.VoidedAt.IsZero() && l.Cost.Currency == b.Currency && SameAccount(l.Account, b.Account) {
+			b.Expected += l.Cost.Cents
+		}
+	}
+	for _, p := range postings {
+		if gross := p.amount + p.tax.cents; gross < 0 {
+			b.Credited -= gross
+		} else {
+			b.Billed += gross
+		}
+		if !a.approvedByPerson(p.finding) {
+			b.Held += p.finding.Hold()
+		}
+	}
+	b.Approved = b.Billed - b.Credited - b.Held
+	return b
+}
+
+func (r Rules) approvedByPerson(f Finding) bool {
+	approved, ok := r.Approvals[f.ID]
+	if !ok {
+		return false
+	}
+	_, outgrown := f.Stake().Outgrows(approved)
+	return !outgrown
+}

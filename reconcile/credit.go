@@ -1,0 +1,133 @@
+package reconcile
+
+import (
+	"cmp"
+	"slices"
+
+	"waybill/reconcile/invoice"
+)
+
+// applyCredits applies each credit, oldest first, to the questioned charges of its account and currency.
+func (a *audit) applyCredits() {
+	all := filter(a.postings, func(p *posting) bool { return p.open > 0 })
+	slices.SortStableFunc(all, func(x, y *posting) int { return cmp.Compare(x.date(), y.date()) })
+	for _, postings := range groupBy(all, (*posting).balanceKey) {
+		charges := filter(postings, func(p *posting) bool { return !p.isCredit })
+		for _, credit := range filter(postings, func(p *posting) bool { return p.isCredit }) {
+			// A later charge is a new claim. It must not hide behind a credit for something else.
+			a.applyCredit(credit, filter(charges, func(p *posting) bool {
+				return p.open+p.openTax > 0 && (credit.anyDate || p.date() <= credit.date())
+			}))
+		}
+	}
+	a.pairRefunds()
+}
+
+// applyCredit prefers a charge of the credit's exact amount. Otherwise it reduces held amounts, oldest
+// first, and only then amounts that a person has approved.
+func (a *audit) applyCredit(credit *posting, charges []*posting) {
+	own := filter(charges, func(p *posting) bool { return p.label == credit.label })
+	exact := filter(nearestFirst(own, credit.date(), (*posting).date), func(p *posting) bool {
+		return slices.Contains([]int64{p.open, p.open + p.openTax, p.openTax}, credit.open)
+	})
+	if len(exact) > 0 {
+		p := exact[max(slices.IndexFunc(exact, func(p *posting) bool { return a.unapproved(p) > 0 }), 0)]
+		credit.applyTo(p, p.open+p.openTax)
+	}
+	held := slices.Clone(charges)
+	rank := func(p *posting) int {
+		_, decided := a.Approvals[p.finding.ID]
+		// A decision may rest on this credit, and must not lose it to another charge.
+		return slices.Index([]bool{decided, p.label == credit.label && p.shareKind(credit), p.label == credit.label, true}, true)
+	}
+	slices.SortStableFunc(held, func(x, y *posting) int { return cmp.Compare(rank(x), rank(y)) })
+	for _, p := range held {
+		credit.applyTo(p, a.unapproved(p))
+	}
+	for _, p := range own {
+		credit.applyTo(p, p.open+p.openTax)
+	}
+}
+
+// unapproved returns the open amount of a charge beyond what a person has approved.
+func (a *audit) unapproved(p *posting) int64 {
+	if approved, ok := a.Approvals[p.finding.ID]; ok {
+		return max(p.open-approved.Amount(), 0)
+	}
+	return p.open + p.openTax
+}
+
+func (p *posting) shareKind(o *posting) bool {
+	return slices.ContainsFunc(p.lines, func(c *Charge) bool {
+		return slices.ContainsFunc(o.lines, func(d *Charge) bool { return c.Kind == d.Kind })
+	})
+}
+
+// applyTo moves up to limit of the credit p to a charge. A credit that carries tax releases the tax on
+// what it settles. One that does not may itself be a credit of tax, or include it.
+func (p *posting) applyTo(charge *posting, limit int64) {
+	amount := min(p.open, limit)
+	var net, tax int64
+	switch {
+	case p.tax.cents < 0:
+		net = min(amount, charge.open)
+		tax = p.taxReleased(charge, net)
+		p.open -= net
+	case !slices.ContainsFunc(p.lines, func(c *Charge) bool { return c.Kind != invoice.Tax }):
+		tax = min(amount, charge.openTax)
+		net = min(amount-tax, charge.open)
+		p.open -= net + tax
+	default:
+		net = min(amount, charge.open)
+		tax = min(amount-net, charge.openTax)
+		p.open -= net + tax
+	}
+	if net+tax == 0 {
+		return
+	}
+	charge.open, charge.openTax = charge.open-net, charge.openTax-tax
+	if charge.open == 0 && charge.openTax <= taxRounding {
+		charge.openTax = 0
+	}
+	if !slices.Contains(p.applications, charge) {
+		p.applications, charge.applications = append(p.applications, charge), append(charge.applications, p)
+	}
+}
+
+// taxRounding is the difference, in minor units, that rounding causes between two shares of a tax.
+const taxRounding = 1
+
+// taxReleased returns the tax of a charge that is settled along with net of the taxed credit p. It uses the
+// charge's own rate, so that rounding leaves no remainder, unless the credit has clearly less tax.
+func (p *posting) taxReleased(charge *posting, net int64) int64 {
+	share := func(open int64) int64 { return prorate(charge.questionedTax, open, charge.questioned) }
+	due := share(charge.open) - share(charge.open-net)
+	if credited := prorate(-p.tax.cents, net, -p.amount); credited < due-taxRounding && !p.tax.estimated && !charge.tax.estimated {
+		due = credited
+	}
+	return min(due, charge.openTax)
+}
+
+// pairRefunds moves each charge that was credited in full, and its credits, to the bucket [Cancelled].
+func (a *audit) pairRefunds() {
+	for _, p := range a.postings {
+		if p.isCredit || p.questioned == 0 || p.questioned != p.amount || p.open > 0 || p.bucket == Taxes ||
+			slices.ContainsFunc(p.applications, func(c *posting) bool { return c.open > 0 || len(c.applications) > 1 }) {
+			continue
+		}
+		var credited int64
+		for _, c := range p.applications {
+			credited -= c.amount
+		}
+		if credited == p.amount {
+			p.cancel(p.applications...)
+		}
+	}
+}
+
+func (p *posting) cancel(credits ...*posting) {
+	p.bucket = Cancelled
+	for _, c := range credits {
+		c.bucket = Cancelled
+	}
+}

@@ -1,0 +1,154 @@
+package reconcile
+
+import (
+	"cmp"
+	"slices"
+
+	"waybill/carrier"
+	"waybill/reconcile/invoice"
+)
+
+// class is the accounting treatment of an invoice line.
+type class int
+
+const (
+	// classPrice lines together are compared with the label's cost.
+	classPrice class = iota
+	// classCorrection changes the price afterwards, in either direction.
+	classCorrection
+	// classRefund returns the price of a void label.
+	classRefund
+	// classServiceCredit is a credit for another reason, such as a late delivery.
+	classServiceCredit
+	classChargeback
+	// classCustoms is duty, brokerage, and tax that was not levied on a charge of the carrier.
+	classCustoms
+	// classFee is charged to the account. It includes rounding lines and transfers.
+	classFee
+	classUnknown
+	classes
+)
+
+func classOf(l invoice.Line) class {
+	switch {
+	case l.Kind.InPrice() && l.Correction:
+		return classCorrection
+	case l.Kind.InPrice():
+		return classPrice
+	}
+	switch l.Kind {
+	case invoice.Adjustment, invoice.AddressCorrection, invoice.Weight:
+		return classCorrection
+	case invoice.VoidCredit:
+		return classRefund
+	case invoice.ServiceCredit:
+		return classServiceCredit
+	case invoice.Chargeback:
+		return classChargeback
+	case invoice.Tax, invoice.Duty, invoice.Brokerage:
+		return classCustoms
+	case invoice.InvoiceLevel, invoice.Transfer, invoice.Rounding:
+		return classFee
+	default:
+		return classUnknown
+	}
+}
+
+// entry is the lines of one invoice for one label, in one currency, by class.
+type entry struct {
+	key   InvoiceKey
+	date  invoice.Date
+	lines [classes][]*Charge
+	// reversals hold the price lines that mirror another charge. See [audit.separateReversals].
+	reversals [][]*Charge
+}
+
+// entriesOf groups lines by invoice, earliest first. Lines keep their order, because the first one
+// identifies a finding.
+func entriesOf(charges []*Charge) []*entry {
+	var entries []*entry
+	for _, lines := range groupBy(charges, (*Charge).invoiceKey) {
+		e := &entry{key: lines[0].invoiceKey(), date: lines[0].InvoiceDate}
+		for _, c := range lines {
+			e.lines[classOf(c.Line)] = append(e.lines[classOf(c.Line)], c)
+		}
+		entries = append(entries, e)
+	}
+	slices.SortFunc(entries, func(a, b *entry) int { return cmp.Or(cmp.Compare(a.date, b.date), a.key.compare(b.key)) })
+	return entries
+}
+
+func (e *entry) price() []*Charge { return e.lines[classPrice] }
+
+func (e *entry) hasFreight() bool { return slices.ContainsFunc(e.price(), isFreight) }
+
+// billsFreight reports whether the entry charges for carriage. A label needs exactly one such entry.
+func (e *entry) billsFreight() bool { return e.hasFreight() && sum(e.price()).Cents >= 0 }
+
+func isFreight(c *Charge) bool { return c.Kind == invoice.Freight && c.Amount.Cents >= 0 }
+
+func (c *Charge) invoiceKey() InvoiceKey { return keyOf(c.Line) }
+
+// number is the tracking number of the line's parcel, or else of its shipment.
+func (c *Charge) number() string { return cmp.Or(c.TrackingNo, c.MasterTrackingNo) }
+
+// sameCharge reports whether two lines differ only in their position.
+func sameCharge(a, b *Charge) bool {
+	return a.Kind == b.Kind && a.Text == b.Text && a.Amount == b.Amount && a.TrackingNo == b.TrackingNo
+}
+
+// repeatedLines returns the second occurrences of equal lines, then the third, and so on.
+func repeatedLines(lines []*Charge) (repeats [][]*Charge) {
+	for i, c := range lines {
+		earlier := count(lines[:i], func(o *Charge) bool { return sameCharge(o, c) })
+		if earlier == 0 || c.Amount.Cents == 0 {
+			continue
+		}
+		for len(repeats) < earlier {
+			repeats = append(repeats, nil)
+		}
+		repeats[earlier-1] = append(repeats[earlier-1], c)
+	}
+	return repeats
+}
+
+// sum adds lines of one currency.
+func sum(charges []*Charge) carrier.Money {
+	var total carrier.Money
+	for _, c := range charges {
+		total.Currency = c.Amount.Currency
+		total.Cents += c.Amount.Cents
+	}
+	return total
+}
+
+// without returns the charges that are not among others.
+func without(charges []*Charge, others ...*Charge) []*Charge {
+	return filter(charges, func(c *Charge) bool { return !slices.Contains(others, c) })
+}
+
+func filter[T any](all []T, keep func(T) bool) []T {
+	var kept []T
+	for _, item := range all {
+		if keep(item) {
+			kept = append(kept, item)
+		}
+	}
+	return kept
+}
+
+func count[T any](all []T, matches func(T) bool) int { return len(filter(all, matches)) }
+
+// groupBy partitions items by key, in order of first appearance.
+func groupBy[T any, K comparable](all []T, key func(T) K) [][]T {
+	var groups [][]T
+	index := make(map[K]int)
+	for _, item := range all {
+		k := key(item)
+		if _, seen := index[k]; !seen {
+			index[k], groups = len(groups), append(groups, nil)
+		}
+		groups[index[k]] = append(groups[index[k]], item)
+	}
+	return groups
+}

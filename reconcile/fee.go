@@ -1,0 +1,58 @@
+package reconcile
+
+import (
+	"cmp"
+
+	"waybill/reconcile/invoice"
+)
+
+// Limits are the largest amounts, in minor units, that are approved without a price to compare them
+// with. A nil field has its default.
+type Limits struct {
+	// AccountFees applies to the fees of one invoice. The default is 25,000.
+	AccountFees *int64
+	// Customs applies to the duty, brokerage and import tax of one label. The default is 100,000.
+	Customs *int64
+	// Unpriced applies to a label whose price is unknown. The default is 25,000.
+	Unpriced *int64
+}
+
+// FeeLimit returns the limit on the account fees of one invoice.
+func (l Limits) FeeLimit() int64 { return *cmp.Or(l.AccountFees, new(int64(25_000))) }
+
+func (l Limits) customs() int64 { return *cmp.Or(l.Customs, new(int64(100_000))) }
+
+func (l Limits) unpriced() int64 { return *cmp.Or(l.Unpriced, new(int64(25_000))) }
+
+// MaxParcelFee is the largest fee, in minor units, that a tracking number assigns to its parcel. Such
+// fees grow with the number of labels, so they do not count towards [Limits.AccountFees].
+const MaxParcelFee = 500
+
+// MaxRounding is the largest rounding line, in minor units. A larger one counts as an account fee.
+const MaxRounding = 5
+
+func (c *Charge) isParcelFee() bool {
+	return c.Kind == invoice.InvoiceLevel && c.number() != "" && c.Amount.Cents <= MaxParcelFee
+}
+
+// postFee posts a fee, a rounding line or a transfer. l is nil unless the line names a label.
+func (a *audit) postFee(l *Label, c *Charge) {
+	lines, amount, limit := []*Charge{c}, c.Amount.Cents, a.Limits.FeeLimit()
+	bucket, f := InvoiceLevel, aboutLine(InvoiceLevelCharge, Info, OfTheInvoice, *c).nothingExpected()
+	if c.Kind == invoice.Rounding {
+		bucket, f = Rounding, aboutLine(RoundedTotal, Info, CarrierRounds, *c).nothingExpected()
+	}
+	switch {
+	case c.Kind == invoice.Transfer && (c.Unstated || amount <= 0):
+		// A top-up is no cost. It counts only as a fee, on an invoice whose total asks for it.
+		a.Placements = append(a.Placements, Placement{Charge: c, Bucket: bucket})
+	case c.Kind == invoice.Rounding && magnitude(amount) <= MaxRounding, amount == 0, amount > 0 && c.isParcelFee():
+		a.post(l, lines, bucket, f)
+	case amount < 0:
+		a.credit(l, lines, bucket, f)
+	case amount > limit, c.Invoice != nil && c.Invoice.Fees > limit:
+		a.question(l, lines, bucket, aboutLine(InvoiceLevelCharge, Warning, AboveLimit, *c).nothingExpected(), 0)
+	default:
+		a.post(l, lines, bucket, f)
+	}
+}

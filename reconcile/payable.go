@@ -1,0 +1,127 @@
+package reconcile
+
+import (
+	"cmp"
+	"slices"
+
+	"waybill/reconcile/invoice"
+)
+
+// HoldAll is a hold that exceeds any invoice.
+const HoldAll = 1 << 50
+
+// Hold returns how much of its invoice should not be paid while the finding is open or disputed, in
+// minor units and including tax.
+func (f Finding) Hold() int64 {
+	switch {
+	case f.Severity == Info || f.InvoiceNo == "":
+		return 0
+	case f.Kind == InvoiceNotFooting, f.Kind == InvoiceChanged, f.Kind == AccountUnknown:
+		return HoldAll
+	}
+	return f.questioned() + f.Tax
+}
+
+// questioned returns the amount in question, before tax.
+func (f Finding) questioned() int64 {
+	if f.Kind == CurrencyMismatch || f.Kind == AmbiguousMatch {
+		return max(f.Billed.Cents, 0)
+	}
+	return max(f.Difference.Cents, 0)
+}
+
+// Held returns the finding's hold, or 0 once it is cleared or a person has released it.
+func (f Finding) Held() int64 {
+	if f.State == Acknowledged || f.State == CreditedBack || f.State == Cleared {
+		return 0
+	}
+	return f.Hold()
+}
+
+// Total returns what the invoice asks for: its stated total, or else the sum of its lines.
+func (i *Invoice) Total() int64 {
+	if i.Unstated {
+		return i.Lines.Cents
+	}
+	return i.StatedCents
+}
+
+// Hold is what the findings of one invoice hold.
+type Hold struct {
+	// Cents is the sum held from its lines. All is true if the invoice as a whole is in question.
+	Cents int64
+	All   bool
+}
+
+// With returns the hold with that of another finding added.
+func (h Hold) With(f Finding) Hold {
+	if held := f.Held(); held == HoldAll {
+		h.All = true
+	} else {
+		h.Cents += held
+	}
+	return h
+}
+
+// Of returns the amount held from an invoice with the given total. It exceeds the total if credits
+// for other shipments have reduced that.
+func (h Hold) Of(total int64) int64 {
+	if h.All {
+		return max(total, h.Cents)
+	}
+	return h.Cents
+}
+
+// Payable is what is owed on one invoice, in minor units.
+type Payable struct {
+	InvoiceKey
+	Date invoice.Date
+	// Due is 0 for a prepaid invoice.
+	Due invoice.Date
+	// Prepaid is true if the carrier has already debited the lines from a prepaid account.
+	Prepaid bool
+
+	Total, Held int64
+	// Paid is the sum of the recorded payments. [SettlePayables] sets it for a prepaid invoice.
+	Paid int64
+	// CreditApplied is the credit that other invoices give to this one. It is negative on those.
+	CreditApplied int64
+}
+
+// Approved returns the part of the total that is not held.
+func (p Payable) Approved() int64 { return p.Total - p.Held }
+
+// ToPay returns the remaining balance. It is negative if the carrier owes money.
+func (p Payable) ToPay() int64 { return p.Approved() - p.Paid - p.CreditApplied }
+
+// SettlePayables counts prepaid invoices as paid, and applies credit notes and overpayments to the
+// oldest open invoices of the same account and currency. No invoice is then left to pay while its
+// account has unused credit. It needs all invoices of an account.
+func SettlePayables(all []*Payable) {
+	all = slices.SortedFunc(slices.Values(all), func(a, b *Payable) int {
+		return cmp.Or(cmp.Compare(a.Date, b.Date), a.compare(b.InvoiceKey))
+	})
+	for _, p := range all {
+		if p.CreditApplied = 0; p.Prepaid {
+			p.Paid = p.Approved()
+		}
+	}
+	for _, account := range groupBy(all, func(p *Payable) InvoiceKey { return InvoiceKey{p.Carrier, bare(p.Account), "", p.Currency} }) {
+		open := filter(account, func(p *Payable) bool { return p.ToPay() > 0 })
+		for _, credit := range account {
+			for credit.ToPay() < 0 && len(open) > 0 {
+				applied := min(-credit.ToPay(), open[0].ToPay())
+				credit.CreditApplied, open[0].CreditApplied = credit.CreditApplied-applied, open[0].CreditApplied+applied
+				if open[0].ToPay() == 0 {
+					open = open[1:]
+				}
+			}
+		}
+	}
+}
+
+// ID returns a stable identifier that is equal for all spellings and versions of the invoice.
+func (k InvoiceKey) ID() string {
+	k = k.Canonical()
+	return "I" + findingID("invoice", k.Carrier, k.Account, k.InvoiceNo, k.Currency)[1:]
+}

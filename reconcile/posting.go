@@ -1,0 +1,123 @@
+package reconcile
+
+import "waybill/reconcile/invoice"
+
+// audit is the state of [Rules.Judge] for one group.
+type audit struct {
+	Rules
+	Verdict
+	group Group
+
+	labelOf map[*Charge]*Label
+	// tax is the tax that was levied on each line. levied marks the tax lines that it came from.
+	tax    map[*Charge]levy
+	levied map[*Charge]bool
+
+	postings []*posting
+	// states give each label's state once the credits have been applied.
+	states []func() Standing
+	// ids counts the findings of each id.
+	ids map[string]int
+}
+
+// posting is lines of one invoice that are approved, questioned or credited together.
+type posting struct {
+	// lines is empty if the posting only carries a finding.
+	lines  []*Charge
+	label  *Label
+	bucket Bucket
+	// finding explains the open amount. It may be empty.
+	finding Finding
+
+	// amount is the sum of the lines. tax is the tax levied on them.
+	amount int64
+	tax    levy
+	// questioned is the part of a charge that neither the label's price nor a rule approves, and
+	// questionedTax is the tax on it.
+	questioned, questionedTax int64
+	// open and openTax start as the questioned part of a charge, or as the size of a credit. Both
+	// shrink as credits are applied.
+	open, openTax int64
+
+	isCredit bool
+	// anyDate lets a credit apply to charges that are dated after it.
+	anyDate bool
+	// applications lists the credits applied to a charge, or the charges that a credit was applied to.
+	applications []*posting
+}
+
+func (p *posting) date() invoice.Date { return p.lines[0].InvoiceDate }
+
+// post adds lines to the balance as approved. f is reported as it is, unless it is empty.
+func (a *audit) post(l *Label, lines []*Charge, b Bucket, f Finding) *posting {
+	p := &posting{lines: lines, label: l, bucket: b, finding: a.identify(f, l), amount: sum(lines).Cents}
+	for _, c := range lines {
+		p.tax.cents += a.tax[c].cents
+		p.tax.estimated = p.tax.estimated || a.tax[c].estimated
+	}
+	a.postings = append(a.postings, p)
+	return p
+}
+
+// approve posts lines that need no explanation.
+func (a *audit) approve(l *Label, lines []*Charge, b Bucket) *posting {
+	return a.post(l, lines, b, Finding{})
+}
+
+// report adds a finding that affects no amount.
+func (a *audit) report(f Finding) { a.post(nil, nil, 0, f) }
+
+// question posts a charge of which only allowed is approved. The rest is held, with its share of
+// the tax, until it is credited or a person approves it. If f is informational, a rule approves the
+// rest for now.
+func (a *audit) question(l *Label, lines []*Charge, b Bucket, f Finding, allowed int64) *posting {
+	p := a.post(l, lines, b, f)
+	p.questioned = p.amount - allowed
+	p.questionedTax = max(prorate(p.tax.cents, p.questioned, p.amount), 0)
+	p.open, p.openTax = p.questioned, p.questionedTax
+	return p
+}
+
+// credit posts lines with a negative sum. f is reported for the part that settles no charge.
+func (a *audit) credit(l *Label, lines []*Charge, b Bucket, f Finding) *posting {
+	p := a.post(l, lines, b, f)
+	p.isCredit, p.open = true, -p.amount
+	return p
+}
+
+// questionOrCredit posts lines for which nothing is expected, according to their sign.
+func (a *audit) questionOrCredit(l *Label, lines []*Charge, b Bucket, f Finding) *posting {
+	switch amount := sum(lines).Cents; {
+	case amount > 0:
+		return a.question(l, lines, b, f, 0)
+	case amount < 0:
+		return a.credit(l, lines, b, f)
+	}
+	return a.approve(l, lines, b)
+}
+
+// identify names the label in a finding, and makes its id unique in the group. Lines that an invoice
+// prints several times may have the same number. The first keeps the id.
+func (a *audit) identify(f Finding, l *Label) Finding {
+	if f.ID == "" {
+		return f
+	}
+	if l != nil {
+		f = f.naming(*l)
+	}
+	if a.ids == nil {
+		a.ids = make(map[string]int)
+	}
+	id := f.ID
+	if n := a.ids[id]; n > 0 {
+		f.ID = findingID(f.Kind, id, decimal(n))
+	}
+	a.ids[id]++
+	return f
+}
+
+func (a *audit) stand(l *Label, state func() LabelState) {
+	a.states = append(a.states, func() Standing { return Standing{Label: l, State: state()} })
+}
+
+func always(state LabelState) func() LabelState { return func() LabelState { return state } }

@@ -1,0 +1,108 @@
+package reconcile
+
+import (
+	"math/big"
+	"slices"
+
+	"waybill/reconcile/invoice"
+)
+
+// InvoiceSums describes a line's invoice, for the rules that look beyond one shipment. Amounts are
+// in minor units.
+type InvoiceSums struct {
+	// Tax is the sum of the tax lines that have no tracking number. TaxBase is the sum of the taxable
+	// lines that have no tax of their own.
+	Tax, TaxBase int64
+	// Fees is the sum of the account fees that are each within [Limits.AccountFees].
+	Fees int64
+	// Prepaid is true if the lines were debited from a prepaid account.
+	Prepaid bool
+}
+
+// levy is the tax on a line. It is estimated if it is a share of the tax on a whole invoice.
+type levy struct {
+	cents     int64
+	estimated bool
+}
+
+// maxTaxPercent is above the highest standard VAT rate, Hungary's 27%. A higher tax was not levied
+// on the carrier's charges, but on the goods.
+const maxTaxPercent = 30
+
+func isLevied(tax, base int64) bool {
+	return tax == 0 || (tax < 0) == (base < 0) && magnitude(tax) <= prorate(magnitude(base), maxTaxPercent, 100)+taxRounding
+}
+
+// UntaxedKinds are the kinds of lines on which no tax is levied.
+func UntaxedKinds() []invoice.Kind {
+	return []invoice.Kind{invoice.Tax, invoice.Duty, invoice.Transfer, invoice.Rounding}
+}
+
+// allocateTax shares each invoice's tax among the lines that it was levied on, in proportion to
+// their amounts. Tax lines that no charge explains stay, and are treated like duty.
+func (a *audit) allocateTax(lines []*Charge) {
+	a.tax, a.levied = make(map[*Charge]levy), make(map[*Charge]bool)
+	untaxed := UntaxedKinds()
+	for _, lines := range groupBy(lines, (*Charge).invoiceKey) {
+		taxes := filter(lines, func(c *Charge) bool { return c.Kind == invoice.Tax })
+		base := filter(lines, func(c *Charge) bool { return !slices.Contains(untaxed, c.Kind) })
+		if lines[0].number() == "" || len(taxes) == 0 {
+			a.allocateInvoiceTax(lines[0].Invoice, taxes, base)
+			continue
+		}
+		taxes = withoutRepeatedTax(taxes, base)
+		tax, net := sum(taxes).Cents, sum(base).Cents
+		if !isLevied(tax, net) || len(base) == 0 {
+			continue
+		}
+		if net == 0 { // The invoice reverses its own charge, or replaces it with an equal one.
+			positive := func(c *Charge) bool { return c.Amount.Cents > 0 }
+			tax, net = sum(filter(taxes, positive)).Cents, sum(filter(base, positive)).Cents
+		}
+		a.levy(taxes, base, tax, net, false)
+	}
+}
+
+func (a *audit) allocateInvoiceTax(sums *InvoiceSums, taxes, base []*Charge) {
+	switch {
+	case sums == nil:
+		a.levy(taxes, nil, 0, 0, true)
+	case isLevied(sums.Tax, sums.TaxBase):
+		a.levy(taxes, base, sums.Tax, sums.TaxBase, sums.Tax != 0)
+	}
+}
+
+// levy gives each line of base its share at the rate tax/net. Rounding the running total makes the shares add up.
+func (a *audit) levy(taxes, base []*Charge, tax, net int64, estimated bool) {
+	for _, c := range taxes {
+		a.levied[c] = true
+	}
+	var running, allocated int64
+	for _, c := range base {
+		running += c.Amount.Cents
+		share := prorate(tax, running, net) - allocated
+		a.tax[c], allocated = levy{share, estimated}, allocated+share
+	}
+}
+
+// withoutRepeatedTax drops equal tax lines beyond the number of similar charges that could cause them.
+func withoutRepeatedTax(taxes, base []*Charge) []*Charge {
+	// At a rate of 4% or more, charges with equal tax differ by no more than this.
+	const similar = 25
+	causes := 1
+	for _, c := range base {
+		causes = max(causes, count(base, func(o *Charge) bool { return magnitude(o.Amount.Cents-c.Amount.Cents) <= similar }))
+	}
+	repeats := repeatedLines(taxes)
+	return without(taxes, slices.Concat(repeats[min(causes-1, len(repeats)):]...)...)
+}
+
+// prorate returns amount * part / whole, rounded half away from zero, or 0 if whole is 0.
+func prorate(amount, part, whole int64) int64 {
+	if amount == 0 || part == 0 || whole == 0 {
+		return 0
+	}
+	product := new(big.Int).Mul(big.NewInt(amount), big.NewInt(part))
+	product.Add(product, big.NewInt(int64(product.Sign())*(magnitude(whole)/2)))
+	return product.Quo(product, big.NewInt(whole)).Int64()
+}

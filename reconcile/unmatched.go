@@ -1,0 +1,66 @@
+package reconcile
+
+import "slices"
+
+// unmatchedLine is a line that matches no label, or several.
+type unmatchedLine struct {
+	*Charge
+	match match
+}
+
+// postUnmatched questions lines that no single label explains. One finding covers an invoice's
+// charges for one number. Lines without a number are unrelated, so each has its own.
+func (a *audit) postUnmatched(lines []unmatchedLine) {
+	type key struct {
+		InvoiceKey
+		number string
+		line   *Charge
+		why    Reason
+		class  class
+	}
+	for _, group := range groupBy(lines, func(u unmatchedLine) key {
+		k := key{InvoiceKey: u.invoiceKey(), number: u.TrackingNo, why: u.match.why}
+		if class := classOf(u.Line); class == classChargeback || class == classCustoms {
+			k.class = class
+		}
+		if u.number() == "" {
+			k.line = u.Charge
+		}
+		return k
+	}) {
+		charges := make([]*Charge, len(group))
+		for i, u := range group {
+			charges[i] = u.Charge
+		}
+		bucket, f := NoLabel, aboutUnmatched(charges, group[0].match.why)
+		if len(group[0].match.labels) > 0 {
+			bucket, f = Ambiguous, aboutLines(AmbiguousMatch, Error, group[0].match.why, charges)
+		}
+		if !slices.ContainsFunc(charges, func(c *Charge) bool { return c.Amount.Cents != 0 || classOf(c.Line) == classCustoms }) {
+			a.post(nil, charges, bucket, f) // A free label is still one that Waybill does not know.
+			continue
+		}
+		a.questionOrCredit(nil, charges, bucket, f).anyDate = charges[0].number() != ""
+	}
+}
+
+// aboutUnmatched explains charges for a parcel that Waybill did not buy. Their reference only suggests an order.
+func aboutUnmatched(charges []*Charge, why Reason) Finding {
+	kind, severity := BilledNoLabel, Error
+	switch {
+	case sum(charges).Cents <= 0:
+		severity = Warning
+	case classOf(charges[0].Line) == classChargeback:
+		kind = Chargeback
+	}
+	f := aboutLines(kind, severity, why, charges).nothingExpected()
+	if i := slices.IndexFunc(charges, func(c *Charge) bool { return c.Hint != nil }); i >= 0 {
+		h := charges[i].Hint
+		if f.Why = ReferenceOfIntent; h.Labelled {
+			f.Why = ReferenceOfLabel
+		}
+		f.IntentID, f.CallerID, f.Shop, f.OrderText = h.IntentID, h.CallerID, h.Shop, h.OrderText
+		f.OrderID, f.ParcelNo, f.LabelVersion = h.OrderID, h.ParcelNo, h.LabelVersion
+	}
+	return f
+}
