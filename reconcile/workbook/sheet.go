@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"regexp"
 	"strconv"
 	"strings"
@@ -94,13 +95,27 @@ var (
 	// dayShown is what a day is shown as, in any order and with any marks.
 	dayShown = regexp.MustCompile(`^[0-9]{1,4}[-/. ]([0-9]{1,2}|\p{L}{3,9})[-/. ,]+[0-9]{2,4}\b|^\p{L}{3,9},? [0-9]{1,2},? [0-9]{2,4}`)
 
-	fraction = regexp.MustCompile(`^-?[0-9]+\.[0-9]+$|^-?[0-9](\.[0-9]+)?E-[0-9]+$`)
+	fraction = regexp.MustCompile(`^-?[0-9]+\.[0-9]+$`)
+	exponent = regexp.MustCompile(`^[-+]?([0-9]+\.?[0-9]*|\.[0-9]+)[eE][-+]?[0-9]+$`)
 )
 
-// text is a cell as text: a day as YYYY-MM-DD, and a fraction with the digits that a workbook guarantees, which are
-// fifteen: 8.4000000000000004 is 8.4. A long number whose digits end after the fifteenth has lost the others, and is
-// written in the form that says so. Everything else is as it is held.
+// text converts a cell. A date becomes YYYY-MM-DD, and a number a plain decimal with the 15 digits that a
+// workbook guarantees: 8.4000000000000004 is 8.4, and 2.0260302E7 is 20260302. A longer whole number has lost
+// digits, and gets a signed exponent so that [invoice.Corrupted] recognises it. Anything else is unchanged.
 func (s *sheet) text(raw, shown string) string {
+	// The library does not report a cell's type. It shows text verbatim, at most padded, and reformats numbers.
+	reformatted := shown != "" && !strings.Contains(shown, raw)
+	switch {
+	case isZeroFilled(raw), reformatted && isRoundedInteger(raw):
+		return scientific(raw)
+	case reformatted && exponent.MatchString(raw):
+		if number, _ := strconv.ParseFloat(raw, 64); math.Abs(number) >= 1e15 {
+			return scientific(raw)
+		}
+		raw = trimmed(raw)
+	case len(raw) > 15 && fraction.MatchString(raw):
+		raw = trimmed(raw)
+	}
 	if raw != shown && dayNumber.MatchString(raw) && dayShown.MatchString(shown) {
 		if number, err := strconv.ParseFloat(raw, 64); err == nil {
 			if day, err := excelize.ExcelDateToTime(number, s.since1904); err == nil {
@@ -108,25 +123,33 @@ func (s *sheet) text(raw, shown string) string {
 			}
 		}
 	}
-	if isZeroFilled(raw) {
-		number, _ := strconv.ParseFloat(raw, 64)
-		return strconv.FormatFloat(number, 'E', -1, 64)
-	}
-	if len(raw) > 15 && fraction.MatchString(raw) || strings.Contains(raw, "E-") && fraction.MatchString(raw) {
-		return trimmed(raw)
-	}
 	return raw
 }
 
-// zeroFilled is longer by three than the digits that a workbook keeps: a number that ends in so many zeros by chance
-// is one of a thousand at most.
-const zeroFilled = 18
+// longInteger is three digits more than a workbook keeps. Few numbers of that length look rounded by chance.
+const longInteger = 18
 
-func isZeroFilled(raw string) bool {
-	return len(raw) >= zeroFilled && strings.Trim(raw, "0123456789") == "" && strings.Trim(raw[15:], "0") == ""
+func isLongInteger(raw string) bool {
+	return len(raw) >= longInteger && strings.Trim(raw, "0123456789") == ""
 }
 
-// trimmed rounds a fraction to fifteen digits.
+func isZeroFilled(raw string) bool { return isLongInteger(raw) && strings.Trim(raw[15:], "0") == "" }
+
+// isRoundedInteger reports whether raw is a long integer as a program prints it from a float64.
+func isRoundedInteger(raw string) bool {
+	if !isLongInteger(raw) {
+		return false
+	}
+	number, _ := strconv.ParseFloat(raw, 64)
+	return strings.Trim(raw[17:], "0") == "" || raw == strconv.FormatFloat(number, 'f', 0, 64)
+}
+
+func scientific(raw string) string {
+	number, _ := strconv.ParseFloat(raw, 64)
+	return strconv.FormatFloat(number, 'E', -1, 64)
+}
+
+// trimmed writes a number without an exponent, rounded to 15 significant digits. A float64 keeps that many exactly.
 func trimmed(raw string) string {
 	number, err := strconv.ParseFloat(raw, 64)
 	if err != nil {

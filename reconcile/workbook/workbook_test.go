@@ -95,3 +95,62 @@ func TestRefusesAWorkbook(t *testing.T) {
 		})
 	}
 }
+
+// storedCell reads a cell whose stored value is exactly the given text.
+func storedCell(t *testing.T, value, format string, numeric bool) string {
+	t.Helper()
+	f := excelize.NewFile()
+	defer func() { require.NoError(t, f.Close()) }()
+	set := f.SetCellStr
+	if numeric {
+		set = f.SetCellDefault
+	}
+	require.NoError(t, set("Sheet1", "A1", value))
+	if format != "" {
+		style, err := f.NewStyle(&excelize.Style{CustomNumFmt: &format})
+		require.NoError(t, err)
+		require.NoError(t, f.SetCellStyle("Sheet1", "A1", "A1", style))
+	}
+	var b bytes.Buffer
+	require.NoError(t, f.Write(&b))
+	return strings.TrimSuffix(text(t, &b), "\n")
+}
+
+var cellFormats = []string{"", "General", "@", "0", "#,##0.00", "0.00E+00", `_(* #,##0.00_);_(* \(#,##0.00\);_(* "-"??_);_(@_)`}
+
+func TestNumbersWithAnExponent(t *testing.T) {
+	t.Parallel()
+	for stored, want := range map[string]string{
+		"2.0260302E7": "20260302", "8.12300001E8": "812300001", "5.10087E8": "510087000", "7.70000000011E11": "770000000011",
+		"7.70000000011e+11": "770000000011", "9.99999999999999E14": "999999999999999", "1E3": "1000", "0E0": "0",
+		"1.24E1": "12.4", "-1.24E1": "-12.4", "5E-2": "0.05", "1240e-2": "12.4", "7.0000000000000007E-2": "0.07",
+		"8.4000000000000004E0": "8.4", "1.234567891E7": "12345678.91",
+	} {
+		for _, format := range cellFormats {
+			require.Equal(t, want, storedCell(t, stored, format, true), "%s as %s", stored, format)
+		}
+	}
+	require.Equal(t, "2026-03-02", storedCell(t, "4.6083E4", "dd.mm.yyyy", true))
+}
+
+func TestNumbersThatLostDigitsAreCorrupted(t *testing.T) {
+	t.Parallel()
+	for _, stored := range []string{
+		"9.4001118992231975E21", "9.4001118992232E+21", "9.4001E21", "1.234567890123456E15",
+		"9400111899223190000000", "9400111899223197500000", "9400111899223197220864",
+	} {
+		for _, format := range []string{"", "General", "0.00E+00"} {
+			got := storedCell(t, stored, format, true)
+			require.True(t, invoice.Corrupted(got), "%s as %q gives %s", stored, format, got)
+		}
+	}
+}
+
+func TestTextCellsStayText(t *testing.T) {
+	t.Parallel()
+	for _, stored := range []string{"376E74425", "12E3", "1.24E1", "1E-5", "7.94E+11", "9400111899223197500000", "9400111899223197428490"} {
+		for _, format := range cellFormats {
+			require.Equal(t, stored, storedCell(t, stored, format, false), format)
+		}
+	}
+}
