@@ -8,7 +8,7 @@ import (
 )
 
 var extraCodes = map[string]invoice.Kind{
-	"FF": invoice.Fuel, "XX": invoice.Duty, "XB": invoice.Tax, "CA": invoice.Accessorial, "YK": invoice.Accessorial,
+	"FF": invoice.Fuel, "XX": invoice.Duty, "XB": invoice.Duty, "CA": invoice.Accessorial, "YK": invoice.Accessorial,
 }
 
 var extraNames = invoice.NewChargeTable(map[invoice.Kind]string{
@@ -16,10 +16,9 @@ var extraNames = invoice.NewChargeTable(map[invoice.Kind]string{
 	invoice.AddressCorrection: "Address Correction",
 	invoice.Residential:       "Residential Address, Residential Delivery, Residential Surcharge",
 	invoice.Area:              "Remote Area, Remote Area Delivery, Remote Area Pickup, Remote Area Surcharge",
-	invoice.Duty:              "Import Export Duties, Duties, Regulatory Charges",
-	invoice.Tax:               "Import Export Taxes, VAT, Import VAT",
-	invoice.Brokerage: `Duty Tax Paid, Duties and Taxes Paid, Duty Tax Processing, Duty Tax Importer, Duty Tax Receiver,
-		Clearance Processing, Clearance Authorization, Disbursement, Multiline Entry, Bonded Storage, Bonded Transit`,
+	invoice.Duty:              "Regulatory Charges",
+	invoice.Brokerage: `Duty Tax Paid, Duties and Taxes Paid, Duty Tax Importer, Duty Tax Receiver,
+		Multiline Entry, Bonded Storage, Bonded Transit`,
 	invoice.Return: "Return, Return to Seller, Return to Origin",
 	invoice.Accessorial: `GoGreen, GoGreen Plus, GoGreen Plus - Carbon Reduced, GoGreen Climate Neutral, Demand Surcharge,
 		Emergency Situation, Elevated Risk, Restricted Destination, Exporter Validation, Oversize Piece, Overweight Piece,
@@ -30,5 +29,5 @@ var extraNames = invoice.NewChargeTable(map[invoice.Kind]string{
 
 // extraKind classifies an extra charge by its code, or else by its name.
 func extraKind(code, name string) invoice.Kind {
-	return cmp.Or(extraCodes[strings.ToUpper(code)], extraNames.Kind(name))
+	return cmp.Or(extraCodes[strings.ToUpper(code)], extraNames.Classify(name))
 }

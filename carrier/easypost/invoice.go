@@ -90,6 +90,9 @@ func (a adjustment) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 		Unstated:    true,
 		Origin:      invoice.UndatedFeed,
 	}
+	if levy := invoice.TaxKind(r.Words(a.reason)); levy != invoice.Unknown {
+		line.Kind, line.Correction = levy, false
+	}
 	line.ShipDate = line.InvoiceDate
 	// The report has no number for what it lists together. A carrier's own is not always there.
 	line.InvoiceNo = orElse(r.ID(a.invoiceNo), "adjustments-"+line.InvoiceDate.String())

@@ -117,7 +117,7 @@ func (p payment) signed(r *sheet.Row) carrier.Money {
 	return amount
 }
 
-// sort says what a movement is for. A service_fee with a shipment is the purchase of its label; without, it is
+// sort says what a movement is for. A service_fee with a shipment or with postage buys a label; any other is
 // a fee. What is paid into the wallet or out of it to the bank is a transfer.
 func (p payment) sort(r *sheet.Row, shipment bool, cents int64) (kind invoice.Kind, correction bool) {
 	charge := strings.ToLower(r.Text(p.charge))
@@ -126,7 +126,7 @@ func (p payment) sort(r *sheet.Row, shipment bool, cents int64) (kind invoice.Ki
 		return invoice.Adjustment, true
 	case (charge == "refund" || charge == "partial_refund") && cents <= 0:
 		return invoice.VoidCredit, false
-	case charge == "service_fee" && shipment:
+	case charge == "service_fee" && (shipment || r.Money(p.postage, billedIn).Cents > 0):
 		return invoice.Freight, false
 	case charge == "insurance" && shipment:
 		return invoice.Accessorial, false
@@ -139,5 +139,5 @@ func (p payment) sort(r *sheet.Row, shipment bool, cents int64) (kind invoice.Ki
 	case "recharge", "payment_refund", "payment_failure_deduction":
 		return invoice.Transfer, false
 	}
-	return invoice.Unknown, false
+	return invoice.TaxKind(charge), false
 }

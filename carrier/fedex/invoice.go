@@ -3,6 +3,7 @@ package fedex
 import (
 	"cmp"
 	"io"
+	"slices"
 
 	"waybill/carrier"
 	"waybill/reconcile/invoice"
@@ -169,13 +170,19 @@ func (b billing) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 // some beside them, so the transportation charge is a line only where the row adds up better with it.
 func (b billing) breakDown(r *sheet.Row, base invoice.Line, net carrier.Money) []invoice.Line {
 	var lines []invoice.Line
-	sum := int64(0)
+	sum, parcel := int64(0), b.isShipment(r, base, net.Currency)
+	chargeLine := func(label string, amount carrier.Money) invoice.Line {
+		line := base
+		line.Text, line.LineNo, line.Amount = label, lineName(label), amount
+		line.Kind, line.Correction = sortCharge(label, amount.Cents, parcel)
+		return line
+	}
 	for _, p := range b.pairs {
 		label, amount := r.Words(p.Label), r.Money(p.Amount, net.Currency)
 		if isSubtotal(label) || label == "" && amount.Cents == 0 {
 			continue
 		}
-		lines = append(lines, chargeLine(base, label, amount))
+		lines = append(lines, chargeLine(label, amount))
 		sum += amount.Cents
 	}
 	if transportation := r.Money(b.transportation, net.Currency); transportation.Cents != 0 && sum != net.Cents {
@@ -183,7 +190,7 @@ func (b billing) breakDown(r *sheet.Row, base invoice.Line, net carrier.Money) [
 		if service == "" {
 			service = r.Words(b.ground)
 		}
-		line := chargeLine(base, "Transportation Charge", transportation)
+		line := chargeLine("Transportation Charge", transportation)
 		line.Text = "Transportation Charge " + service
 		if len(lines) == 0 || abs(net.Cents-sum-transportation.Cents) < abs(net.Cents-sum) {
 			lines = append(lines, line)
@@ -192,20 +199,21 @@ func (b billing) breakDown(r *sheet.Row, base invoice.Line, net carrier.Money) [
 	}
 	switch rest := (carrier.Money{Cents: net.Cents - sum, Currency: net.Currency}); {
 	case len(lines) == 0:
-		return append(lines, chargeLine(base, "Transportation Charge", rest))
+		return append(lines, chargeLine("Transportation Charge", rest))
 	case rest.Cents != 0:
-		return append(lines, chargeLine(base, "Not itemised", rest))
+		return append(lines, chargeLine("Not itemised", rest))
 	}
 	return lines
 }
 
-// chargeLine is the line of one charge of a row.
-func chargeLine(base invoice.Line, label string, amount carrier.Money) invoice.Line {
-	base.Text = label
-	base.LineNo = lineName(label)
-	base.Amount = amount
-	base.Kind, base.Correction = sortCharge(label, amount.Cents, base.TrackingNo != "" || base.MasterTrackingNo != "")
-	return base
+// isShipment distinguishes shipments from account fees. A shipment whose tracking number is missing still has
+// Waybill's reference or a transportation charge.
+func (b billing) isShipment(r *sheet.Row, base invoice.Line, currency string) bool {
+	return base.TrackingNo != "" || base.MasterTrackingNo != "" || base.Reference != "" ||
+		r.Money(b.transportation, currency).Cents != 0 ||
+		slices.ContainsFunc(b.pairs, func(p sheet.Pair) bool {
+			return chargeNames.Kind(r.Words(p.Label)) == invoice.Freight && r.Money(p.Amount, currency).Cents != 0
+		})
 }
 
 func abs(n int64) int64 { return max(n, -n) }

@@ -42,11 +42,7 @@ var chargeNames = invoice.NewChargeTable(map[invoice.Kind]string{
 	invoice.ServiceCredit:     "Money Back Guarantee, Money Back Guarantee Refund, Money Back Guarantee Credit, Service Guarantee",
 	invoice.VoidCredit:        "Void, Void Credit, Voided Shipment",
 	invoice.Chargeback:        "Rebill, Rebill Fee, Payor Rebill, Chargeback",
-	invoice.Brokerage: `Clearance, Clearance Fee, Clearance Entry Fee, Customs Clearance, Entry Fee, Disbursement Fee,
-		Advancement Fee, Brokerage, Brokerage Fee`,
-	invoice.Duty: "Duty, Duties, Customs Duty, Import Duty, Original Duty, Duty and Tax, Duties and Taxes, Zoll, Droits de douane",
-	invoice.Tax: `Tax, Sales Tax, State Sales Tax, VAT, Original VAT, Import VAT, UK VAT, GST, HST, QST, Canada GST, Canada HST,
-		MwSt., USt., TVA, IVA, BTW, KDV`,
+	invoice.Brokerage:         "Entry Fee",
 	invoice.InvoiceLevel: `Late Fee, Late Payment Fee, Pickup Fee, Weekly Pickup, Weekly Pickup Fee, Weekly Service Charge,
 		Regularly Scheduled Pickup Mon-Fri`,
 })
@@ -57,7 +53,10 @@ var correctionSuffix = regexp.MustCompile(`(?i)\b(adjustment|correction)$`)
 // sortCharge says what kind of line a charge of a row is, and whether it corrects one.
 func sortCharge(label string, cents int64, parcel bool) (kind invoice.Kind, correction bool) {
 	base := correctionSuffix.ReplaceAllString(label, "")
-	kind, correction = chargeNames.Kind(label, base), base != label
+	kind, correction = chargeNames.Kind(label), base != label
+	if kind == invoice.Unknown {
+		kind = chargeNames.Classify(base)
+	}
 	switch {
 	case kind == invoice.VoidCredit && cents > 0:
 		kind, correction = invoice.Adjustment, true

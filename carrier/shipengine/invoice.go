@@ -35,10 +35,13 @@ func (Adjustments) Read(r io.Reader, sink invoice.Sink) error {
 		return err
 	}
 	return rows.Each(sink, func(row *sheet.Row, lines []invoice.Line) []invoice.Line {
-		day := row.NeedDate(date)
+		day, kind := row.NeedDate(date), invoice.TaxKind(row.Words(reason))
+		if kind == invoice.Unknown {
+			kind = invoice.Adjustment
+		}
 		return append(lines, invoice.Line{
 			Carrier: "shipengine", Account: "shipengine", InvoiceNo: "adjustments-" + day.String(), InvoiceDate: day,
-			LineNo: cmp.Or(row.ID(adjustment), row.NeedID(id)), Kind: invoice.Adjustment, Correction: true,
+			LineNo: cmp.Or(row.ID(adjustment), row.NeedID(id)), Kind: kind, Correction: kind == invoice.Adjustment,
 			TrackingNo: row.NeedID(tracking), Text: "adjustment " + row.Words(reason),
 			Amount: row.NeedMoney(amount, "USD"), Unstated: true, Origin: invoice.Feed,
 		})

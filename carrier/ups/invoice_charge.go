@@ -45,16 +45,28 @@ func (c charge) sort(line *invoice.Line) {
 	line.Informative = c.class == "INF"
 	line.Correction = c.category == "ADJ" && named != invoice.Freight
 	line.Kind = c.kind(named, line.Correction)
+	if levy := invoice.TaxKind(line.Text); levy != invoice.Unknown && c.yieldsTo(levy) {
+		line.Kind = levy
+	}
+	shipment := line.TrackingNo != "" || line.MasterTrackingNo != "" || line.Reference != "" ||
+		c.category == "SHP" || c.category == "RTN" || named == invoice.Freight
 	switch {
 	case named == invoice.VoidCredit && line.Amount.Cents > 0:
 		// A reversed void charges again.
 		line.Kind, line.Correction = invoice.Adjustment, true
 	case named == invoice.VoidCredit, named == invoice.Chargeback, named == invoice.ServiceCredit && line.Amount.Cents < 0:
 		line.Kind, line.Correction = named, false
-	case line.Kind.InPrice() && line.TrackingNo == "" && line.MasterTrackingNo == "":
+	case line.Kind.InPrice() && !shipment:
 		// UPS classifies weekly fees as freight or fuel.
 		line.Kind, line.Correction = invoice.InvoiceLevel, false
 	}
+}
+
+// yieldsTo reports whether a name that denotes a tax, duty or brokerage overrides the classification code.
+// It does if the code has no kind, and for import tax. A surcharge stays in the label's price, which includes it.
+func (c charge) yieldsTo(levy invoice.Kind) bool {
+	class, known := chargeClasses[c.class]
+	return !known || class == invoice.Tax && levy == invoice.Duty
 }
 
 func (c charge) kind(named invoice.Kind, correction bool) invoice.Kind {

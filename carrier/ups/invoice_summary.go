@@ -70,13 +70,26 @@ func (c summaryColumns) read(r *sheet.Row, lines []invoice.Line) []invoice.Line 
 		Unstated:    r.Text(c.due) == "",
 	}
 	section, detail, _ := strings.Cut(line.Text, "/")
-	line.Kind = summarySections.Kind(detail, section)
+	line.Kind = summarySections.Classify(detail, section)
 	switch {
-	case line.TrackingNo == "" && line.Kind != invoice.Unknown:
+	case line.Kind == invoice.Adjustment && line.TrackingNo == "" && line.Reference == "":
+		// Every other section says whether its rows are about shipments.
 		line.Kind = invoice.InvoiceLevel
 	case line.Kind == invoice.VoidCredit && line.Amount.Cents > 0:
 		line.Kind = invoice.Adjustment
 	}
-	line.LineNo = string(line.Kind)
+	line.LineNo = summaryLineNo(line, summarySections.Kind(detail, section))
 	return append(lines, line)
+}
+
+// summaryLineNo names a row by the kind of its section. The name identifies stored rows and their findings, so
+// it must not change when the row's classification does.
+func summaryLineNo(line invoice.Line, section invoice.Kind) string {
+	switch {
+	case line.TrackingNo == "" && section != invoice.Unknown:
+		section = invoice.InvoiceLevel
+	case section == invoice.VoidCredit && line.Amount.Cents > 0:
+		section = invoice.Adjustment
+	}
+	return string(section)
 }

@@ -93,7 +93,7 @@ var transactionTypes = invoice.NewChargeTable(map[invoice.Kind]string{
 // sortTransaction sets the kind of a line. The type decides the sign of a refund, because exports
 // print refunds both with and without a minus.
 func sortTransaction(r *sheet.Row, line *invoice.Line, disputed bool) {
-	line.Kind = transactionTypes.Kind(line.Text)
+	line.Kind = transactionTypes.Classify(line.Text)
 	switch {
 	case line.Text == "":
 		r.Complain(invoice.FieldMissing, "Transaction Type", "Transaction Type is empty")

@@ -30,6 +30,20 @@ func (t ChargeTable) Kind(names ...string) Kind {
 	return Unknown
 }
 
+// Classify returns the kind of the first name that is listed or that [TaxKind] recognises, or [Unknown].
+func (t ChargeTable) Classify(names ...string) Kind {
+	for _, name := range names {
+		kind, listed := t[chargeKey(name)]
+		if !listed {
+			kind = TaxKind(name)
+		}
+		if kind != Unknown {
+			return kind
+		}
+	}
+	return Unknown
+}
+
 // Leading returns the kind of the longest name that text starts with, in whole words. It is for
 // carriers that append the service to the name of a charge.
 func (t ChargeTable) Leading(text string) Kind {

@@ -49,7 +49,7 @@ const (
 	// Chargeback bills the shipper for what another should have paid, often months later.
 	Chargeback Kind = "chargeback"
 
-	// Tax, Duty and Brokerage are not in a label's price.
+	// Tax, Duty and Brokerage are not in a label's price. See [TaxKind] for how they differ.
 	Tax       Kind = "tax"
 	Duty      Kind = "duty"
 	Brokerage Kind = "brokerage"
