@@ -40,6 +40,8 @@ type (
 	AccountState = accountstate.State
 	// AccountStatus describes an account.
 	AccountStatus = accountstate.Status
+	// AccountSpend is an account's charges in each currency.
+	AccountSpend = accountstate.Spend
 	// UnreadableResponse is the redacted record of a response that an adapter could not interpret.
 	UnreadableResponse = accountstate.Unreadable
 )

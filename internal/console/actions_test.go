@@ -90,6 +90,31 @@ func TestSettlementNamesTheCarrier(t *testing.T) {
 	require.Regexp(t, `backup, ground <span[^>]*>Current`, v.get("/orders/"+id).body)
 }
 
+func TestSettlementInAnotherCurrency(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	require.NoError(t, v.Outbox.Accounts().Register(t.Context(), "sim", 0))
+	v.bought("1", "DOLLARS")
+	id := v.doubtful("2", "EUROS")
+	post := func(path, currency, confirmed string) response {
+		return v.post(path, "item", id+":1", "verdict", "bought", "why", "Portal",
+			"cost."+id, "8.25", "currency."+id, currency, "confirm_currency."+id, confirmed)
+	}
+	require.NotContains(t, post("/doubt/review", "usd", "").requireStatus(t, http.StatusOK).body, "confirm_currency")
+	review := post("/doubt/review", "eur", "").requireStatus(t, http.StatusOK).body
+	require.Contains(t, review, "is in EUR, but the account sim uses USD")
+	require.Contains(t, review, `name="confirm_currency.`+id+`" value="EUR" required>`)
+	for _, confirmed := range []string{"", "GBP"} {
+		require.Contains(t, post("/doubt/settle", "EUR", confirmed).requireStatus(t, http.StatusBadRequest).body, "the account uses USD")
+	}
+	post("/doubt/settle", "EUR", "EUR").requireStatus(t, http.StatusSeeOther)
+
+	v.exec(`UPDATE purchase_stats SET hour = hour + interval '1 day'`) // Midnight may pass during the test.
+	overview := v.get("/").body
+	require.Regexp(t, `<td class="num">6.45\x{a0}USD\s*<small>and 8.25\x{a0}EUR</small>`, overview)
+	require.NotContains(t, overview, "14.70")
+}
+
 func TestRepeatedAndStaleForms(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.AllScopes()...)

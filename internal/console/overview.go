@@ -20,6 +20,10 @@ type account struct {
 	records.Backlog
 	Currency string
 
+	// Spent is the day's spend in Currency, and OtherSpend that in each other currency.
+	Spent      int64
+	OtherSpend outbox.AccountSpend
+
 	// Name is the configured name. It differs from Carrier, the id, after a rename.
 	Name string
 
@@ -84,7 +88,8 @@ func (c *Console) showOverview(r *request) error {
 	totals, totalsErr := c.Records.Totals(ctx, from, to)
 	removed, removedErr := c.Outbox.Accounts().Removed(ctx)
 	running, runningErr := c.Records.Processes(ctx)
-	if err := cmp.Or(accountsErr, backlogErr, attentionErr, exposureErr, totalsErr, removedErr, runningErr); err != nil {
+	spend, spendErr := c.Outbox.Accounts().SpendToday(ctx)
+	if err := cmp.Or(accountsErr, backlogErr, attentionErr, exposureErr, totalsErr, removedErr, runningErr, spendErr); err != nil {
 		return err
 	}
 	for i, a := range accounts { // This API may still have an account that the workers lack.
@@ -98,6 +103,7 @@ func (c *Console) showOverview(r *request) error {
 	for i := range accounts {
 		a := &accounts[i]
 		a.Backlog = backlogs[a.Carrier]
+		a.Spent, a.OtherSpend = spend[a.Carrier].Split(a.Currency)
 		if a.State != outbox.AccountActive {
 			held = append(held, *a)
 		} else if a.Oldest != nil && c.Now().Sub(*a.Oldest) > maxWait {

@@ -20,6 +20,8 @@ type proposal struct {
 	settlement outbox.Settlement
 	// Problem says why the settlement cannot be applied, or is nil.
 	Problem error
+	// AccountCurrency is set if the label is in another currency than its account. That needs a confirmation.
+	AccountCurrency string
 }
 
 // proposals reads a form whose items are "intent id:attempts seen".
@@ -40,6 +42,9 @@ func (c *Console) proposals(r *request) ([]proposal, error) {
 			return nil, err
 		}
 		p.settlement, p.Problem = p.Doubt.settlement(r, attempts)
+		if own := c.Carriers.Limits(p.settlement.Carrier).Currency; p.settlement.Label != nil && own != p.Doubt.Draft.Currency {
+			p.AccountCurrency = own
+		}
 	}
 	return all, nil
 }
@@ -88,6 +93,9 @@ func (c *Console) settle(r *request) (string, error) {
 	var skipped []string
 	for _, p := range all {
 		if p.Problem == nil {
+			p.Problem = p.checkCurrency(r)
+		}
+		if p.Problem == nil {
 			p.Problem = c.Outbox.Settle(r.Context(), p.settlement)
 		}
 		if p.Problem == nil {
@@ -100,6 +108,16 @@ func (c *Console) settle(r *request) (string, error) {
 		skipped = append(skipped, fmt.Sprintf(" Skipped order %s: %s", p.Doubt.Parcel.Order(), message))
 	}
 	return "Settled " + count(len(all)-len(skipped), "parcel") + "." + strings.Join(skipped, ""), nil
+}
+
+// checkCurrency refuses a label in another currency than its account's, unless the user confirmed that currency.
+func (p proposal) checkCurrency(r *request) error {
+	currency := p.Doubt.Draft.Currency
+	if p.AccountCurrency == "" || r.field("confirm_currency."+p.Doubt.ID.String()) == currency {
+		return nil
+	}
+	return invalid("The cost is in %s, but the account uses %s. Correct the currency, or confirm it when you review the settlement.",
+		currency, p.AccountCurrency)
 }
 
 // settlementError is the problem of one proposal.

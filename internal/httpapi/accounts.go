@@ -30,12 +30,19 @@ type accountBody struct {
 	DailyLimitCents int64               `json:"daily_limit_cents,omitzero"`
 	ReservedCents   int64               `json:"reserved_cents,omitzero"`
 	LimitTimeZone   string              `json:"limit_time_zone,omitzero"`
+	OtherSpend      []spendBody         `json:"spent_today_other_currencies,omitzero"`
+}
+
+type spendBody struct {
+	Cents    int64  `json:"amount_cents"`
+	Currency string `json:"currency"`
 }
 
 // accounts describes the named accounts. One that no worker has registered yet is active.
 func (a *api) accounts(ctx context.Context, names ...string) ([]accountBody, error) {
-	stored, err := a.outbox.Accounts().List(ctx)
-	if err != nil {
+	stored, listErr := a.outbox.Accounts().List(ctx)
+	spend, err := a.outbox.Accounts().SpendToday(ctx)
+	if err := cmp.Or(listErr, err); err != nil {
 		return nil, fmt.Errorf("listing accounts: %w", err)
 	}
 	bodies := make([]accountBody, len(names))
@@ -44,11 +51,15 @@ func (a *api) accounts(ctx context.Context, names ...string) ([]accountBody, err
 		if at := slices.IndexFunc(stored, func(s outbox.AccountStatus) bool { return s.Carrier == a.carriers.ID(name) }); at >= 0 {
 			s = stored[at]
 		}
+		spent, others := spend[a.carriers.ID(name)].Split(a.carriers.Limits(name).Currency)
 		bodies[i] = accountBody{
 			Carrier: name, State: s.State, CarrierCode: s.CarrierCode, PausedBy: s.PausedBy, PauseReason: s.PauseReason,
 			Since: value(s.Since).UTC(), ThrottledUntil: value(s.ThrottledUntil).UTC(),
-			SpentTodayCents: s.SpentTodayCents, DailyLimitCents: s.DailyLimitCents,
+			SpentTodayCents: spent, DailyLimitCents: s.DailyLimitCents,
 			ReservedCents: s.ReservedCents,
+		}
+		for _, total := range others {
+			bodies[i].OtherSpend = append(bodies[i].OtherSpend, spendBody(total))
 		}
 		if s.LimitTimeZone != "UTC" {
 			bodies[i].LimitTimeZone = s.LimitTimeZone

@@ -36,8 +36,9 @@ func (c listAccountsCommand) Run(p *command.Process) error {
 func printAccounts(p *command.Process, accounts outbox.Accounts) error {
 	all, listErr := accounts.List(p.Ctx)
 	removed, removedErr := accounts.Removed(p.Ctx)
+	spend, spendErr := accounts.SpendToday(p.Ctx)
 	names, err := accounts.Names(p.Ctx)
-	if err := cmp.Or(listErr, removedErr, err); err != nil {
+	if err := cmp.Or(listErr, removedErr, spendErr, err); err != nil {
 		return err
 	}
 	for _, r := range removed { // It has no state if no worker ever registered it.
@@ -57,12 +58,23 @@ func printAccounts(p *command.Process, accounts outbox.Accounts) error {
 		if i := slices.IndexFunc(removed, func(r outbox.RemovedAccount) bool { return r.Carrier == a.Carrier }); i >= 0 {
 			a.State, details = "removed", append([]string{removed[i].Work()}, details...)
 		}
+		if totals := spend[a.Carrier]; len(totals) > 1 {
+			details = append(details, describeSpend(totals))
+		}
 		if name != a.Carrier {
 			details = append(details, "id "+a.Carrier)
 		}
 		fmt.Fprintf(table, "%s\t%s\t%d\t%s\t%s\n", name, a.State, a.SpentTodayCents, limit, cmp.Or(strings.Join(details, "; "), "-"))
 	}
 	return table.Flush()
+}
+
+func describeSpend(totals outbox.AccountSpend) string {
+	amounts := make([]string, len(totals))
+	for i, total := range totals {
+		amounts[i] = total.Decimal() + " " + total.Currency
+	}
+	return "spent " + strings.Join(amounts, " and ")
 }
 
 // accountDetails returns the parts of the table's last column. It holds free text, so scripts can rely on the others.

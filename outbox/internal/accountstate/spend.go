@@ -5,11 +5,15 @@ const (
 	// DayStartSQL is the midnight at which the account's day began.
 	DayStartSQL = `date_trunc('day', now(), a.limit_time_zone)`
 
-	// spentSQL is the price of the day's labels. Voids are not deducted.
-	spentSQL = `(
-		SELECT coalesce(sum(s.cost_cents), 0)::bigint FROM purchase_stats AS s
+	// spentByCurrencySQL is the price of the day's labels in each currency. Voids are not deducted.
+	spentByCurrencySQL = `(
+		SELECT s.currency, sum(s.cost_cents)::bigint AS cents FROM purchase_stats AS s
 		WHERE s.carrier = a.carrier AND s.hour >= ` + DayStartSQL + `
+		GROUP BY s.currency
 	)`
+
+	// spentSQL is the largest of those totals, because the spend limit applies to each currency separately.
+	spentSQL = `(SELECT coalesce(max(t.cents), 0) FROM ` + spentByCurrencySQL + ` AS t)`
 
 	// doubtSQL is the estimated price of the day's calls in doubt.
 	doubtSQL = `(

@@ -58,7 +58,8 @@ type Status struct {
 	Since          *time.Time
 	ThrottledUntil *time.Time
 
-	// DailyLimitCents is 0 if there is no limit.
+	// SpentTodayCents counts towards the limit. After labels in several currencies, it is the largest of
+	// their totals; see [Store.SpendToday]. DailyLimitCents is 0 if there is no limit.
 	SpentTodayCents, DailyLimitCents int64
 
 	// ReservedCents is the estimated price of the calls in flight and in doubt, if there is a limit.
@@ -101,6 +102,40 @@ func (s Store) List(ctx context.Context) ([]Status, error) {
 		ORDER BY a.carrier`)
 	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Status])
 	return all, txn.ReadError("list of accounts", err)
+}
+
+// Spend is an account's charges, with one total for each currency. A settlement may record a label in
+// another currency than the account's.
+type Spend []carrier.Money
+
+// Split returns the total in one currency, and the totals in the others.
+func (s Spend) Split(currency string) (cents int64, others Spend) {
+	for _, total := range s {
+		if total.Currency == currency {
+			cents = total.Cents
+		} else {
+			others = append(others, total)
+		}
+	}
+	return cents, others
+}
+
+// SpendToday returns the charges since each account's midnight, by account id.
+func (s Store) SpendToday(ctx context.Context) (map[string]Spend, error) {
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	rows, _ := s.DB.Query(ctx, `
+		SELECT a.carrier, t.currency, t.cents FROM carrier_accounts AS a, LATERAL `+spentByCurrencySQL+` AS t
+		WHERE t.cents > 0
+		ORDER BY t.currency`)
+	all := make(map[string]Spend)
+	var id string
+	var total carrier.Money
+	_, err := pgx.ForEachRow(rows, []any{&id, &total.Currency, &total.Cents}, func() error {
+		all[id] = append(all[id], total)
+		return nil
+	})
+	return all, txn.ReadError("spend of accounts", err)
 }
 
 // Pause holds an account's purchases until it is resumed. Lookups, documents and voids continue.
