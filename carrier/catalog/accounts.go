@@ -2,8 +2,8 @@ package catalog
 
 import (
 	"fmt"
-	"os"
 
+	"waybill/internal/platform/settingsfile"
 	"waybill/internal/platform/yamlconf"
 )
 
@@ -12,7 +12,7 @@ type Account struct{ Name, Kind, Number string }
 
 // Accounts lists the entries of a carriers file without reading their credentials.
 func Accounts(path string) ([]Account, error) {
-	content, err := os.ReadFile(path) //nolint:gosec // G304: the operator names the file.
+	content, err := settingsfile.Read(path, settingsfile.YAML)
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,6 @@ import (
 	"maps"
 	"net"
 	"net/url"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,6 +18,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/internal/normalize"
+	"waybill/internal/platform/settingsfile"
 	"waybill/internal/platform/yamlconf"
 )
 
@@ -112,7 +112,7 @@ type file struct {
 // Load reads the file and builds every carrier in it. It opens no connection. An error says where
 // in the file the mistake is; all mistakes of the carriers are told at once.
 func Load(path string, getenv func(string) string) (*Catalog, error) {
-	content, err := os.ReadFile(path) //nolint:gosec // G304: the operator names it.
+	content, err := settingsfile.Read(path, settingsfile.YAML)
 	if err != nil {
 		return nil, fmt.Errorf("reading the carriers' file: %w", err)
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -15,6 +14,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/platform/egress"
+	"waybill/internal/platform/settingsfile"
 )
 
 // entry is one carrier in the file.
@@ -243,7 +243,7 @@ func (s source) path(name string) string {
 }
 
 func readSecret(setting, path string) (string, error) {
-	content, err := os.ReadFile(path) //nolint:gosec // G304: the operator names it, in a file that holds secrets' places.
+	content, err := settingsfile.Read(path, settingsfile.Credentials)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", setting, err)
 	}

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
-	"os"
 	"slices"
 	"time"
 
+	"waybill/internal/platform/settingsfile"
 	"waybill/internal/platform/yamlconf"
 	"waybill/reconcile"
 	"waybill/reconcile/ingest"
@@ -63,7 +63,7 @@ func LoadRules(path string) (map[string]Rules, error) {
 	if path == "" {
 		return file.Carriers, nil
 	}
-	content, err := os.ReadFile(path) //nolint:gosec // G304: the operator names the file.
+	content, err := settingsfile.Read(path, settingsfile.YAML)
 	if err == nil {
 		err = yamlconf.Decode(content, &file)
 	}

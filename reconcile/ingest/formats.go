@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
 	"waybill/carrier/dhl"
@@ -15,6 +14,7 @@ import (
 	"waybill/carrier/shipengine"
 	"waybill/carrier/ups"
 	"waybill/carrier/usps"
+	"waybill/internal/platform/settingsfile"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/neutral"
 	"waybill/reconcile/sheet"
@@ -42,7 +42,7 @@ func LoadMap(path string) (*neutral.Map, error) {
 	if path == "" {
 		return nil, nil //nolint:nilnil // The map is optional.
 	}
-	content, err := os.ReadFile(path) //nolint:gosec // G304: the operator names the file.
+	content, err := settingsfile.Read(path, settingsfile.YAML)
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"waybill/internal/platform/settingsfile"
 	"waybill/internal/platform/yamlconf"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/sheet"
@@ -53,7 +54,7 @@ var dateForms = map[string]string{
 // ReadMap reads a map from YAML and refuses what it does not understand: a misspelt column would be an empty one.
 func ReadMap(r io.Reader) (Map, error) {
 	var m Map
-	content, err := io.ReadAll(r)
+	content, err := settingsfile.ReadAll(r, settingsfile.YAML)
 	if err == nil {
 		err = yamlconf.Decode(content, &m)
 	}

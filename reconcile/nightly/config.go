@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
+	"waybill/internal/platform/settingsfile"
 	"waybill/internal/platform/yamlconf"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/ingest"
@@ -61,7 +61,7 @@ type sourceConfig struct {
 // Load reads and checks a configuration and the files it names. Paths in it are relative to its folder.
 func Load(path string) (*Config, error) {
 	var c Config
-	content, err := os.ReadFile(path) //nolint:gosec // G304: the operator names the file.
+	content, err := settingsfile.Read(path, settingsfile.YAML)
 	if err != nil {
 		return nil, err
 	}

@@ -2,10 +2,10 @@ package carrierhttp
 
 import (
 	"net/http"
-	"os"
 	"strings"
 
 	"waybill/carrier"
+	"waybill/internal/platform/settingsfile"
 )
 
 // Bearer is a [Config.Authorize] that sends the secret, if there is one, as a bearer token.
@@ -34,7 +34,7 @@ func (c *Client) rereadSecret() {
 	if c.secretFile == "" {
 		return
 	}
-	content, err := os.ReadFile(c.secretFile)
+	content, err := settingsfile.Read(c.secretFile, settingsfile.Credentials)
 	if secret := strings.TrimSpace(string(content)); err == nil && secret != "" {
 		c.secret.Store(&secret)
 	}

@@ -15,6 +15,7 @@ import (
 	"syscall"
 
 	"waybill"
+	"waybill/internal/platform/settingsfile"
 )
 
 // runCmd keeps the service up in the foreground. Its state stays in a folder between runs.
@@ -159,10 +160,12 @@ const standardCarrier = "http://127.0.0.1:8090"
 // carriersFile returns the configuration to use: the user's file, or a copy with the simulator's
 // actual address. Without a carriers.yaml it uses the starter configuration.
 func (c *runCmd) carriersFile(dir, carrier string) (string, error) {
-	text, err := os.ReadFile(c.Carriers)
+	text, err := settingsfile.Read(c.Carriers, settingsfile.YAML)
 	switch {
 	case errors.Is(err, os.ErrNotExist) && c.Carriers == "carriers.yaml":
 		text, err = waybill.StarterConfig.ReadFile(c.Carriers)
+	case errors.Is(err, settingsfile.ErrTooLarge):
+		return "", fmt.Errorf("--carriers: %w", err)
 	case carrier == standardCarrier, !strings.Contains(string(text), standardCarrier):
 		return filepath.Abs(c.Carriers)
 	}

@@ -13,11 +13,12 @@ import (
 	"waybill/internal/carrierverify"
 	"waybill/internal/carrierverify/recording"
 	"waybill/internal/platform/command"
+	"waybill/internal/platform/settingsfile"
 )
 
 // startRecording creates the file before anything is bought. It never replaces an existing one.
 func (c verifyCarrier) startRecording(p *command.Process) (*recording.Recorder, *os.File, error) {
-	carriersFile, err := os.ReadFile(c.Carriers)
+	carriersFile, err := settingsfile.Read(c.Carriers, settingsfile.YAML)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/alecthomas/kong"
+
+	"waybill/internal/platform/settingsfile"
 )
 
 // Version is what --version prints; the build sets it.
@@ -60,6 +62,11 @@ func Run(p *Process, name, description string, cli any, args []string) (code int
 	if err != nil {
 		fmt.Fprintf(p.Stderr, "%s: %v\nSee %s --help: it also names the environment variable of each flag.\n",
 			name, err, meant(err, name))
+		return Usage
+	}
+	// Go reads this file at the first TLS connection, which any command may make.
+	if err := settingsfile.CheckEnv(p.Getenv, "SSL_CERT_FILE"); err != nil {
+		fmt.Fprintf(p.Stderr, "%s: %v\n", name, err)
 		return Usage
 	}
 	if err := chosen.Run(p); err != nil {

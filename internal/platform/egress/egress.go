@@ -9,7 +9,8 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
+
+	"waybill/internal/platform/settingsfile"
 )
 
 // Settings are the network settings of one account. The zero value uses the system's defaults.
@@ -49,7 +50,7 @@ func (s Settings) Transport(getenv func(string) string) (*http.Transport, error)
 }
 
 func loadRoots(path string) (*x509.CertPool, error) {
-	content, readErr := os.ReadFile(path) //nolint:gosec // G304: the operator names it.
+	content, readErr := settingsfile.Read(path, settingsfile.Credentials)
 	roots, err := x509.SystemCertPool()
 	if err := cmp.Or(readErr, err); err != nil {
 		return nil, err

@@ -16,6 +16,8 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"waybill/internal/platform/settingsfile"
 )
 
 // maxConnections bounds the connections to the service. Further requests wait for one.
@@ -67,6 +69,9 @@ func Open(rawURL string, getenv func(string) string) (*Bucket, error) {
 	id, secret := getenv(env+"_ACCESS_KEY_ID"), getenv(env+"_SECRET_ACCESS_KEY")
 	creds := credentials.NewStaticV4(id, secret, getenv(env+"_SESSION_TOKEN"))
 	if u.Query().Get("auth") == "iam" {
+		if err := settingsfile.CheckEnv(getenv, "AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"); err != nil {
+			return nil, err
+		}
 		creds = credentials.NewIAM("")
 	} else if id == "" || secret == "" {
 		return nil, fmt.Errorf("set %[1]s_ACCESS_KEY_ID and %[1]s_SECRET_ACCESS_KEY, or add auth=iam to the URL", env)

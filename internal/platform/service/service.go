@@ -35,6 +35,9 @@ const defaultConns = 16
 // PoolConfig reads the settings. Connections are named after the program, unless the URL names them. Errors never
 // show the password.
 func (d Database) PoolConfig() (*pgxpool.Config, error) {
+	if err := checkConnectionFiles(d.DatabaseURL); err != nil {
+		return nil, err
+	}
 	cfg, err := pgxpool.ParseConfig(d.DatabaseURL)
 	if err != nil {
 		return nil, complainOf(d.DatabaseURL, err)

@@ -7,11 +7,12 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"os"
 	"sync"
 	"time"
 
 	"go.uber.org/zap"
+
+	"waybill/internal/platform/settingsfile"
 )
 
 // checkInterval is the minimum time between two reads of the files.
@@ -68,8 +69,8 @@ func (r *reloader) certificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 
 // load compares content, because a renewal need not change the modification time.
 func (r *reloader) load() error {
-	chain, chainErr := os.ReadFile(r.files.CertFile)
-	key, err := os.ReadFile(r.files.KeyFile)
+	chain, chainErr := settingsfile.Read(r.files.CertFile, settingsfile.Credentials)
+	key, err := settingsfile.Read(r.files.KeyFile, settingsfile.Credentials)
 	if err := cmp.Or(chainErr, err); err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 	"golang.org/x/text/encoding/unicode"
@@ -32,7 +33,11 @@ func Decode(content []byte, v any) error {
 	if err != nil {
 		return fmt.Errorf("decoding the file's text: %w", err)
 	}
-	file, err := parser.ParseBytes([]byte(strings.ReplaceAll(text, "\r\n", "\n")), 0)
+	tokens := lexer.Tokenize(strings.ReplaceAll(text, "\r\n", "\n"))
+	if err := checkTokens(tokens); err != nil {
+		return err
+	}
+	file, err := parser.Parse(tokens, 0)
 	if err != nil {
 		return errors.New(yaml.FormatError(err, false, false))
 	}
@@ -44,6 +49,9 @@ func Decode(content []byte, v any) error {
 		return ErrEmpty
 	case len(docs) > 1:
 		return errors.New("the file holds more than one document")
+	}
+	if err := checkAliases(docs[0].Body); err != nil {
+		return err
 	}
 	var r retyper
 	body := r.retype(docs[0].Body, reflect.TypeOf(v))

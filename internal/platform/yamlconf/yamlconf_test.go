@@ -1,6 +1,8 @@
 package yamlconf
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -45,4 +47,33 @@ func TestErrors(t *testing.T) {
 	} {
 		require.ErrorContains(t, Decode([]byte(content), new(config)), want)
 	}
+}
+
+func TestLimits(t *testing.T) {
+	t.Parallel()
+	bomb := func(level string) string {
+		text := "a0: &a0 {k: v}\n"
+		for i := range 40 {
+			text += fmt.Sprintf(level, i+1, i)
+		}
+		return text
+	}
+	for content, want := range map[string]string{
+		bomb("a%[1]d: &a%[1]d [*a%[2]d, *a%[2]d, *a%[2]d]\n"):       "aliases expand",
+		bomb("a%[1]d: &a%[1]d {<<: [*a%[2]d, *a%[2]d, *a%[2]d]}\n"): "aliases expand",
+		strings.Repeat("[", 100_000):                                "nested deeper",
+		strings.Repeat("-\n", 100_001):                              "the limit is 100000",
+		strings.Repeat("{a: ", 1000):                                "nested deeper",
+		strings.Repeat("- ", 1000) + "a":                            "nested deeper",
+		strings.Repeat("k", 2000) + ": [a]":                         "key is longer",
+	} {
+		require.ErrorContains(t, Decode([]byte(content), new(any)), want)
+	}
+}
+
+func TestManyEntriesMayShareDefaults(t *testing.T) {
+	t.Parallel()
+	var entries []config
+	require.NoError(t, Decode([]byte("- &base\n  text: a\n  list: [b, c]\n"+strings.Repeat("- <<: *base\n  days: 3\n", 1000)), &entries))
+	require.Equal(t, config{Text: "a", List: []string{"b", "c"}, Days: new(3)}, entries[1000])
 }

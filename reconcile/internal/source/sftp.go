@@ -18,6 +18,8 @@ import (
 	"github.com/pkg/sftp"
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
+
+	"waybill/internal/platform/settingsfile"
 )
 
 // SFTP is a folder on an SFTP server. Its subfolders are not read.
@@ -82,7 +84,7 @@ func (s *SFTP) Each(ctx context.Context, getenv func(string) string, visit func(
 }
 
 func (s *SFTP) connect(ctx context.Context, getenv func(string) string) (*ssh.Client, error) {
-	verify, hostsErr := knownhosts.New(s.KnownHosts)
+	verify, hostsErr := loadKnownHosts(s.KnownHosts)
 	auth, err := s.auth(getenv)
 	if err := cmp.Or(hostsErr, err); err != nil {
 		return nil, err
@@ -106,6 +108,27 @@ func (s *SFTP) connect(ctx context.Context, getenv func(string) string) (*ssh.Cl
 	return ssh.NewClient(conn, channels, requests), nil
 }
 
+// loadKnownHosts applies the size limit. The library takes only paths, so a pipe is copied to a file.
+func loadKnownHosts(path string) (ssh.HostKeyCallback, error) {
+	content, err := settingsfile.Read(path, settingsfile.Credentials)
+	if err != nil {
+		return nil, fmt.Errorf("known_hosts: %w", err)
+	}
+	if info, err := os.Stat(path); err == nil && info.Mode()&os.ModeNamedPipe == 0 {
+		return knownhosts.New(path)
+	}
+	copied, err := os.CreateTemp("", "known_hosts")
+	if err != nil {
+		return nil, fmt.Errorf("known_hosts: %w", err)
+	}
+	defer func() { _ = os.Remove(copied.Name()) }()
+	_, err = copied.Write(content)
+	if err := errors.Join(err, copied.Close()); err != nil {
+		return nil, fmt.Errorf("known_hosts: %w", err)
+	}
+	return knownhosts.New(copied.Name())
+}
+
 // knownAlgorithms returns the key types that known_hosts lists for the server. Otherwise a server
 // with several keys may present one that is not listed.
 func (s *SFTP) knownAlgorithms(verify ssh.HostKeyCallback, remote net.Addr) (algorithms []string) {
@@ -123,7 +146,7 @@ func (s *SFTP) knownAlgorithms(verify ssh.HostKeyCallback, remote net.Addr) (alg
 
 func (s *SFTP) auth(getenv func(string) string) (methods []ssh.AuthMethod, err error) {
 	if s.KeyFile != "" {
-		pem, readErr := os.ReadFile(s.KeyFile)
+		pem, readErr := settingsfile.Read(s.KeyFile, settingsfile.Credentials)
 		signer, err := ssh.ParsePrivateKey(pem)
 		if err := cmp.Or(readErr, err); err != nil {
 			return nil, fmt.Errorf("key_file: %w", err)

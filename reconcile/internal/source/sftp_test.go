@@ -3,6 +3,7 @@ package source
 import (
 	"crypto/ed25519"
 	"errors"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -118,4 +119,29 @@ func TestSFTPPassword(t *testing.T) {
 			require.Equal(t, []string{"a.csv"}, names)
 		})
 	}
+}
+
+func TestSFTPFilesHaveASizeLimit(t *testing.T) {
+	t.Parallel()
+	for setting, s := range map[string]*SFTP{
+		"known_hosts": {Host: "127.0.0.1:1", KnownHosts: "/dev/zero"},
+		"key_file":    {Host: "127.0.0.1:1", KnownHosts: os.DevNull, KeyFile: "/dev/zero"},
+	} {
+		_, err := s.connect(t.Context(), nil)
+		require.ErrorContains(t, err, setting+": /dev/zero: the file is larger than the limit")
+	}
+}
+
+func TestKnownHostsMayBeAPipe(t *testing.T) {
+	t.Parallel()
+	r, w, err := os.Pipe()
+	require.NoError(t, err)
+	defer func() { require.NoError(t, r.Close()) }()
+	key, err := ssh.NewPublicKey(make(ed25519.PublicKey, ed25519.PublicKeySize))
+	require.NoError(t, err)
+	_, err = fmt.Fprintln(w, knownhosts.Line([]string{"127.0.0.1"}, key))
+	require.NoError(t, errors.Join(err, w.Close()))
+	verify, err := loadKnownHosts(fmt.Sprint("/dev/fd/", r.Fd()))
+	require.NoError(t, err)
+	require.NoError(t, verify("127.0.0.1:22", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 22}, key))
 }

@@ -16,6 +16,7 @@ import (
 	"go.opentelemetry.io/otel/sdk/trace"
 	"go.uber.org/zap"
 
+	"waybill/internal/platform/settingsfile"
 	"waybill/internal/platform/tracing"
 )
 
@@ -59,6 +60,11 @@ func newExporter(ctx context.Context, getenv func(string) string) (trace.SpanExp
 		return nil, nil
 	case kind != "" && kind != "otlp":
 		return nil, fmt.Errorf("OTEL_TRACES_EXPORTER is %q; use otlp or none", kind)
+	}
+	for _, file := range []string{"CERTIFICATE", "CLIENT_CERTIFICATE", "CLIENT_KEY"} {
+		if err := settingsfile.CheckEnv(getenv, "OTEL_EXPORTER_OTLP_"+file, "OTEL_EXPORTER_OTLP_TRACES_"+file); err != nil {
+			return nil, err
+		}
 	}
 	switch protocol := setting("PROTOCOL"); protocol {
 	case "", "http/protobuf":
