@@ -21,6 +21,9 @@ type Roles struct {
 const financeTables = `reconcile_runs, invoice_files, invoices, invoice_lines, invoice_contents, findings, finding_changes,
 	invoice_rejections, invoice_downloads, invoice_totals, reconcile_log, reconcile_checkpoints, reconcile_results, reconcile_merges`
 
+// financeFacts are append-only.
+const financeFacts = `invoice_withdrawals, invoice_payments, closed_months, journal_entries`
+
 // The privileges of each program. A row lock (FOR UPDATE) needs UPDATE on its table.
 var (
 	// Every program can finish an intent, which records a label and enqueues events.
@@ -56,6 +59,7 @@ var (
 		`INSERT ON label_intents, idempotency_keys, finding_changes`,
 		`SELECT, INSERT ON settlement_keys`,
 		`SELECT ON ` + financeTables,
+		`SELECT, INSERT ON ` + financeFacts,
 		`UPDATE ON findings`,
 		`INSERT, UPDATE, DELETE ON invoice_contents`,
 	})
@@ -75,6 +79,7 @@ var (
 	reconcileGrants = slices.Concat(commonGrants, []string{
 		`INSERT ON audit_log`,
 		`SELECT, INSERT, UPDATE, DELETE ON ` + financeTables,
+		`SELECT, INSERT ON ` + financeFacts,
 	})
 	consoleGrants = slices.Concat(apiGrants, reconcileGrants, []string{
 		`SELECT, INSERT, UPDATE, DELETE ON console_sessions, console_submissions, console_uploads`,

@@ -177,6 +177,15 @@ CREATE UNLOGGED TABLE public.clean_start (
     CONSTRAINT clean_start_singleton_check CHECK (singleton)
 );
 
+CREATE TABLE public.closed_months (
+    month date NOT NULL,
+    actor text NOT NULL,
+    why text NOT NULL,
+    closed_at timestamp with time zone DEFAULT now() NOT NULL,
+    CONSTRAINT closed_months_actor_check CHECK ((actor <> ''::text)),
+    CONSTRAINT closed_months_month_check CHECK ((EXTRACT(day FROM month) = (1)::numeric))
+);
+
 CREATE TABLE public.console_sessions (
     token_hash bytea NOT NULL,
     actor text NOT NULL,
@@ -349,6 +358,12 @@ CREATE TABLE public.findings (
     source_row integer DEFAULT 0 NOT NULL,
     provisional boolean DEFAULT false NOT NULL,
     hold_cents bigint DEFAULT 0 NOT NULL,
+    tax_cents bigint DEFAULT 0 NOT NULL,
+    credited_cents bigint DEFAULT 0 NOT NULL,
+    decided_cents bigint,
+    cleared_from text,
+    disputed_on date,
+    written_off_on date,
     CONSTRAINT findings_cleared CHECK (((state = 'cleared'::text) = (cleared_on IS NOT NULL))),
     CONSTRAINT findings_finding_id_check CHECK ((finding_id ~ '^F-[0-9a-f]{20}$'::text)),
     CONSTRAINT findings_seen CHECK ((first_seen <= last_seen)),
@@ -444,6 +459,34 @@ CREATE TABLE public.invoice_lines (
     carrier_label_id text DEFAULT ''::text NOT NULL
 );
 
+CREATE TABLE public.invoice_payments (
+    payment_id bigint NOT NULL,
+    carrier text NOT NULL,
+    account text NOT NULL,
+    invoice_no text NOT NULL,
+    currency text NOT NULL,
+    cents bigint NOT NULL,
+    paid_on date NOT NULL,
+    reference text NOT NULL,
+    reverses bigint,
+    actor text NOT NULL,
+    why text NOT NULL,
+    recorded_at timestamp with time zone DEFAULT now() NOT NULL,
+    CONSTRAINT invoice_payments_actor_check CHECK ((actor <> ''::text)),
+    CONSTRAINT invoice_payments_cents_check CHECK ((cents <> 0)),
+    CONSTRAINT invoice_payments_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text)),
+    CONSTRAINT invoice_payments_reference_check CHECK ((reference <> ''::text))
+);
+
+ALTER TABLE public.invoice_payments ALTER COLUMN payment_id ADD GENERATED ALWAYS AS IDENTITY (
+    SEQUENCE NAME public.invoice_payments_payment_id_seq
+    START WITH 1
+    INCREMENT BY 1
+    NO MINVALUE
+    NO MAXVALUE
+    CACHE 1
+);
+
 CREATE TABLE public.invoice_rejections (
     file_id bigint NOT NULL,
     row_no integer NOT NULL,
@@ -464,7 +507,30 @@ CREATE TABLE public.invoice_totals (
     lines bigint NOT NULL,
     cents bigint NOT NULL,
     transfer_cents bigint NOT NULL,
-    foots boolean NOT NULL
+    foots boolean NOT NULL,
+    due_date date,
+    prepaid boolean DEFAULT false NOT NULL,
+    detail jsonb
+);
+
+CREATE TABLE public.invoice_withdrawals (
+    withdrawal_id bigint NOT NULL,
+    sha256 text NOT NULL,
+    withdrawn boolean NOT NULL,
+    actor text NOT NULL,
+    why text NOT NULL,
+    recorded_at timestamp with time zone DEFAULT now() NOT NULL,
+    CONSTRAINT invoice_withdrawals_actor_check CHECK ((actor <> ''::text)),
+    CONSTRAINT invoice_withdrawals_why_check CHECK ((why <> ''::text))
+);
+
+ALTER TABLE public.invoice_withdrawals ALTER COLUMN withdrawal_id ADD GENERATED ALWAYS AS IDENTITY (
+    SEQUENCE NAME public.invoice_withdrawals_withdrawal_id_seq
+    START WITH 1
+    INCREMENT BY 1
+    NO MINVALUE
+    NO MAXVALUE
+    CACHE 1
 );
 
 CREATE TABLE public.invoices (
@@ -489,6 +555,7 @@ CREATE TABLE public.invoices (
     fingerprint bigint DEFAULT 0 NOT NULL,
     preferred boolean DEFAULT false NOT NULL,
     superseded boolean DEFAULT false NOT NULL,
+    due_date date,
     CONSTRAINT invoices_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text))
 );
 
@@ -499,6 +566,23 @@ ALTER TABLE public.invoices ALTER COLUMN invoice_id ADD GENERATED ALWAYS AS IDEN
     NO MINVALUE
     NO MAXVALUE
     CACHE 1
+);
+
+CREATE TABLE public.journal_entries (
+    month date NOT NULL,
+    entry_no integer NOT NULL,
+    period text NOT NULL,
+    type text NOT NULL,
+    carrier text NOT NULL,
+    account text NOT NULL,
+    shop text NOT NULL,
+    currency text NOT NULL,
+    debit text NOT NULL,
+    credit text NOT NULL,
+    debit_code text NOT NULL,
+    credit_code text NOT NULL,
+    cents bigint NOT NULL,
+    CONSTRAINT journal_entries_cents_check CHECK ((cents <> 0))
 );
 
 CREATE TABLE public.label_documents (
@@ -618,7 +702,9 @@ CREATE TABLE public.reconcile_checkpoints (
     carrier text NOT NULL,
     settings jsonb NOT NULL,
     last_copy bigint NOT NULL,
-    checkpoint jsonb
+    checkpoint jsonb,
+    sources jsonb DEFAULT '{}'::jsonb NOT NULL,
+    skipped boolean DEFAULT false NOT NULL
 );
 
 CREATE TABLE public.reconcile_log (
@@ -629,7 +715,8 @@ CREATE TABLE public.reconcile_log (
     exit_status integer NOT NULL,
     files integer NOT NULL,
     to_review bigint NOT NULL,
-    error text NOT NULL
+    error text NOT NULL,
+    report bytea
 );
 
 ALTER TABLE public.reconcile_log ALTER COLUMN run_id ADD GENERATED ALWAYS AS IDENTITY (
@@ -840,6 +927,9 @@ ALTER TABLE ONLY public.carrier_request_slots
 ALTER TABLE ONLY public.clean_start
     ADD CONSTRAINT clean_start_pkey PRIMARY KEY (singleton);
 
+ALTER TABLE ONLY public.closed_months
+    ADD CONSTRAINT closed_months_pkey PRIMARY KEY (month);
+
 ALTER TABLE ONLY public.console_sessions
     ADD CONSTRAINT console_sessions_pkey PRIMARY KEY (token_hash);
 
@@ -894,11 +984,23 @@ ALTER TABLE ONLY public.invoice_downloads
 ALTER TABLE ONLY public.invoice_files
     ADD CONSTRAINT invoice_files_pkey PRIMARY KEY (file_id);
 
+ALTER TABLE ONLY public.invoice_payments
+    ADD CONSTRAINT invoice_payments_pkey PRIMARY KEY (payment_id);
+
+ALTER TABLE ONLY public.invoice_payments
+    ADD CONSTRAINT invoice_payments_reverses_key UNIQUE (reverses);
+
 ALTER TABLE ONLY public.invoice_totals
     ADD CONSTRAINT invoice_totals_pkey PRIMARY KEY (invoice_id);
 
+ALTER TABLE ONLY public.invoice_withdrawals
+    ADD CONSTRAINT invoice_withdrawals_pkey PRIMARY KEY (withdrawal_id);
+
 ALTER TABLE ONLY public.invoices
     ADD CONSTRAINT invoices_pkey PRIMARY KEY (invoice_id);
+
+ALTER TABLE ONLY public.journal_entries
+    ADD CONSTRAINT journal_entries_pkey PRIMARY KEY (month, entry_no);
 
 ALTER TABLE ONLY public.label_documents
     ADD CONSTRAINT label_documents_pkey PRIMARY KEY (label_id);
@@ -1056,6 +1158,8 @@ CREATE INDEX findings_carrier ON public.findings USING btree (carrier, state);
 
 CREATE INDEX findings_cleared_on ON public.findings USING btree (carrier, cleared_on) WHERE (cleared_on IS NOT NULL);
 
+CREATE INDEX findings_credited ON public.findings USING btree (carrier) WHERE (credited_cents > 0);
+
 CREATE INDEX findings_held ON public.findings USING btree (carrier, public.reconcile_key(invoice_no)) WHERE (hold_cents > 0);
 
 CREATE INDEX findings_intent ON public.findings USING btree (intent_id);
@@ -1079,6 +1183,10 @@ CREATE INDEX invoice_lines_master ON public.invoice_lines USING btree (public.re
 CREATE INDEX invoice_lines_number ON public.invoice_lines USING btree (public.reconcile_key(COALESCE(NULLIF(tracking_no, ''::text), NULLIF(master_no, ''::text), carrier_label_id)) COLLATE "C");
 
 CREATE INDEX invoice_lines_original ON public.invoice_lines USING btree (public.reconcile_key(original_no) COLLATE "C") WHERE (original_no <> ''::text);
+
+CREATE INDEX invoice_lines_reference ON public.invoice_lines USING hash (reference) WHERE (reference <> ''::text);
+
+CREATE INDEX invoice_payments_invoice ON public.invoice_payments USING btree (carrier, public.reconcile_key(invoice_no));
 
 CREATE INDEX invoice_rejections_file ON public.invoice_rejections USING btree (file_id);
 
@@ -1170,11 +1278,17 @@ ALTER TABLE ONLY public.finding_changes
 ALTER TABLE ONLY public.intent_searches
     ADD CONSTRAINT intent_searches_intent_id_fkey FOREIGN KEY (intent_id) REFERENCES public.label_intents(intent_id);
 
+ALTER TABLE ONLY public.invoice_payments
+    ADD CONSTRAINT invoice_payments_reverses_fkey FOREIGN KEY (reverses) REFERENCES public.invoice_payments(payment_id);
+
 ALTER TABLE ONLY public.invoice_rejections
     ADD CONSTRAINT invoice_rejections_file_id_fkey FOREIGN KEY (file_id) REFERENCES public.invoice_files(file_id);
 
 ALTER TABLE ONLY public.invoices
     ADD CONSTRAINT invoices_file_id_fkey FOREIGN KEY (file_id) REFERENCES public.invoice_files(file_id);
+
+ALTER TABLE ONLY public.journal_entries
+    ADD CONSTRAINT journal_entries_month_fkey FOREIGN KEY (month) REFERENCES public.closed_months(month);
 
 ALTER TABLE ONLY public.label_documents
     ADD CONSTRAINT label_documents_label_id_fkey FOREIGN KEY (label_id) REFERENCES public.labels(label_id);

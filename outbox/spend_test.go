@@ -46,17 +46,15 @@ func TestDailySpendLimit(t *testing.T) {
 	b.requireNothingHeld()
 }
 
-func TestSpendLimitAppliesToEachCurrency(t *testing.T) {
+func TestOtherCurrenciesUseTheLimitButAreShownApart(t *testing.T) {
 	t.Parallel()
 	b := setupSpend(t, keyed, 1200)
 	b.exec(`INSERT INTO purchase_stats VALUES (now(), 'sim', 'EUR', 0, 1, 0, 825, 0)`)
 	b.buy()
-	b.requireSpend(AccountActive, 825, 0)
-	b.buy()
-	b.requireSpend(AccountSpendLimit, 1200, 0)
+	b.requireSpend(AccountSpendLimit, 825, 0)
 	spend, err := b.box.Accounts().SpendToday(t.Context())
 	require.NoError(t, err)
-	require.Equal(t, map[string]AccountSpend{"sim": {{Cents: 825, Currency: "EUR"}, {Cents: 1200, Currency: "USD"}}}, spend)
+	require.Equal(t, map[string]AccountSpend{"sim": {{Cents: 825, Currency: "EUR"}, {Cents: 600, Currency: "USD"}}}, spend)
 }
 
 func TestSpendDayFollowsTheTimeZone(t *testing.T) {

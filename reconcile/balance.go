@@ -39,8 +39,8 @@ func (a *audit) close() Verdict {
 		for _, c := range p.lines {
 			a.Placements = append(a.Placements, Placement{Charge: c, Bucket: bucketOf(c, p.bucket), Label: a.labelOf[c]})
 		}
-		if !p.isCredit && len(p.applications) > 0 {
-			a.Credited = append(a.Credited, p.lines[0])
+		if p.questioned > 0 && p.open+p.openTax == 0 {
+			a.Settled = append(a.Settled, p.finding)
 		}
 		if p.finding = a.explain(p); p.finding.ID != "" {
 			a.Findings = append(a.Findings, p.finding)

@@ -27,6 +27,8 @@ type Copy struct {
 	Preferred bool
 	// Due is the earliest due date that its lines state, or 0.
 	Due invoice.Date
+	// Reader is the version of the reader that classified its lines.
+	Reader string
 }
 
 // NewCopy returns an empty copy of the invoice that a line belongs to.

@@ -54,8 +54,8 @@ type Verdict struct {
 
 	// Balances has one balance for each account and currency of the group.
 	Balances []Balance
-	// Credited has the first line of each questioned charge to which a credit was applied.
-	Credited []*Charge
+	// Settled has the findings that credits have removed in full, with their original amounts.
+	Settled []Finding
 }
 
 // Judge computes the balances of one group, and the findings that explain them.

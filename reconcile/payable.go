@@ -38,6 +38,15 @@ func (f Finding) Held() int64 {
 	return f.Hold()
 }
 
+// Accrued returns the expected cost of the finding's label if that is unbilled and not written off, in
+// minor units of Expected's currency. A return label that is billed on use is not accrued.
+func (f Finding) Accrued() int64 {
+	if f.Kind != Pending && f.Kind != NeverBilled || f.Why == AwaitingUse || f.DisputeStatus() == WrittenOff {
+		return 0
+	}
+	return f.Expected.Cents
+}
+
 // Total returns what the invoice asks for: its stated total, or else the sum of its lines.
 func (i *Invoice) Total() int64 {
 	if i.Unstated {

@@ -57,7 +57,10 @@ func (r Resolver) Resolve(copies []*Copy) (Resolution, error) {
 	}
 	var out Resolution
 	for _, key := range slices.SortedFunc(maps.Keys(groups), InvoiceKey.compare) {
-		distinct := r.distinct(groups[key], &out)
+		distinct, err := r.distinct(groups[key], &out)
+		if err != nil {
+			return out, err
+		}
 		if len(distinct) == 0 {
 			continue
 		}
@@ -71,10 +74,13 @@ func (r Resolver) Resolve(copies []*Copy) (Resolution, error) {
 }
 
 // distinct drops the copies that repeat another or are dated after the as-of day.
-func (r Resolver) distinct(copies []*Copy, out *Resolution) []*Copy {
+func (r Resolver) distinct(copies []*Copy, out *Resolution) ([]*Copy, error) {
 	var kept []*Copy
 	for _, c := range copies {
-		i := slices.IndexFunc(kept, c.repeats)
+		i, err := r.repeated(kept, c)
+		if err != nil {
+			return nil, err
+		}
 		if i < 0 {
 			kept = append(kept, c)
 			continue
@@ -93,7 +99,23 @@ func (r Resolver) distinct(copies []*Copy, out *Resolution) []*Copy {
 			out.add(InvoiceOutsidePeriod, Info, AfterAsOf, concatenate(c))
 		}
 		return c.Date > r.AsOf
-	})
+	}), nil
+}
+
+// repeated returns the index of the copy that c repeats, or -1. Two versions of the reader may give a
+// line different kinds, so their copies are compared by rows and amounts alone.
+func (r Resolver) repeated(kept []*Copy, c *Copy) (int, error) {
+	for i, o := range kept {
+		if c.repeats(o) {
+			return i, nil
+		}
+		if c.Reader != o.Reader && c.Origin == "" && c.Date == o.Date && c.Lines == o.Lines && c.StatedCents == o.StatedCents && c.footed().Foots() {
+			if union, err := r.Merge([]*Copy{o, c}); err != nil || union.Lines == c.Lines {
+				return i, err
+			}
+		}
+	}
+	return -1, nil
 }
 
 // versions assembles copies. All exports of a feed are one version. So is each copy of an invoice

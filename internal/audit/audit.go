@@ -21,6 +21,11 @@ const (
 	Void        Action = "intent.void"       // The subject is the intent's id.
 	Cancel      Action = "intent.cancel"     // The subject is the intent's id.
 	Import      Action = "invoice.import"    // The subject is the file's name.
+	Withdraw    Action = "invoice.withdraw"  // The subject is the file's name.
+	Restore     Action = "invoice.restore"   // The subject is the file's name.
+	Pay         Action = "payment.record"    // The subject is the invoice's number.
+	Reverse     Action = "payment.reverse"   // The subject is the invoice's number.
+	CloseMonth  Action = "month.close"       // The subject is the month, as YYYY-MM.
 	Redeliver   Action = "webhook.redeliver" // The subject is the endpoint's id.
 	EndSessions Action = "session.end"       // The subject is the person's name.
 )

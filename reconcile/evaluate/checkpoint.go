@@ -22,11 +22,13 @@ type checkpoint struct {
 	// Bought sums the labels before Watermark by currency. Totals sums reconcile_results.
 	Bought map[string]reconcile.Sum
 	Totals []result
+	// Sums has the tax and fees of the invoices that have any, by bill number.
+	Sums map[int64]reconcile.InvoiceSums
 }
 
 const (
 	// checkpointVersion must be raised when the matching rules change.
-	checkpointVersion = 1
+	checkpointVersion = 2
 	// commitLag is far longer than a purchase or void takes to commit after its timestamp.
 	commitLag = time.Hour
 	// auditEvery bounds how long a manual change to old rows can go unnoticed.
@@ -37,6 +39,7 @@ const (
 func (e *evaluation) resume(ctx context.Context, now time.Time) error {
 	e.next = checkpoint{
 		Version: checkpointVersion, FullAt: now, Copies: make(map[int64]string), Bought: make(map[string]reconcile.Sum),
+		Sums:      make(map[int64]reconcile.InvoiceSums),
 		Watermark: slices.MinFunc([]time.Time{e.end, now.Add(-commitLag)}, time.Time.Compare),
 	}
 	e.tally = tally{sums: make(map[resultKey]reconcile.Sum), keeps: e.Incremental}

@@ -3,6 +3,7 @@ package evaluate
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -14,17 +15,6 @@ import (
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
 )
-
-// Settings are the parameters that persist from one evaluation to the next.
-type Settings struct {
-	Rules Rules
-	// Since is the first day whose labels must be billed, or 0 for all.
-	Since invoice.Date
-	// Timezone is the IANA zone that turns instants into days. The default is UTC.
-	Timezone string
-	// KeyTTL is the service's retention of idempotency keys.
-	KeyTTL time.Duration
-}
 
 // Request describes one evaluation.
 type Request struct {
@@ -43,7 +33,13 @@ type Request struct {
 	Settle func(context.Context, outbox.Settlement) error
 	// Progress is optional.
 	Progress *report.Progress
+	// OnBalance, if set, is called with the balance of each shipment that was not simply billed at its price.
+	OnBalance func(reconcile.Balance) error
+	// Books computes [Outcome.Costs], and omits the checks of Waybill's own records. It needs mode [DryRun].
+	Books bool
 
+	// saved is what to save as the carrier's settings, if that is not Settings. See [Session.Configure].
+	saved *savedSettings
 	// withoutShortcut passes plain numbers to the rules too. Tests compare both ways.
 	withoutShortcut bool
 }
@@ -53,6 +49,8 @@ type Outcome struct {
 	report.Run
 	// LookBack is true if a later day had already been evaluated. No finding changed state.
 	LookBack bool
+	// Costs has the amounts billed, in minor units, if [Request.Books] is set.
+	Costs map[Cost]int64
 }
 
 // evaluation is the state of one pass over a snapshot.
@@ -68,8 +66,7 @@ type evaluation struct {
 
 	copies   []*reconcile.Copy
 	resolved reconcile.Resolution
-	// bills gives the bill number of each invoice: the id of its first copy.
-	bills map[reconcile.InvoiceKey]int64
+	bills    map[reconcile.InvoiceKey]*bill
 
 	// previous is the checkpoint to resume from, or nil to examine everything.
 	previous *checkpoint
@@ -78,8 +75,12 @@ type evaluation struct {
 	findings tracker
 }
 
-// Evaluate passes every finding to emit and, in mode [Keep], saves the result.
+// Evaluate passes every finding to emit and, in mode [Keep], saves the result. In mode [DryRun] it
+// may be called several times, and sees the same snapshot each time.
 func (s *Session) Evaluate(ctx context.Context, r Request, emit func(reconcile.Finding) error) (Outcome, error) {
+	if r.Books && s.mode != DryRun {
+		return Outcome{}, errors.New("evaluate: Books needs a dry run")
+	}
 	if err := s.lock(ctx, r.Carrier); err != nil {
 		return Outcome{}, err
 	}
@@ -97,10 +98,15 @@ func (s *Session) Evaluate(ctx context.Context, r Request, emit func(reconcile.F
 		return Outcome{}, err
 	}
 	defer e.rollback(ctx)
-	err = inOrder(ctx, e.checkInputs, e.stage, e.byHash(e.matchPlain, e.matchRest), e.total, e.checkAccounts, e.checkRecords,
-		e.byHash(e.checkDoubts), e.carryPurged, e.findings.flush, e.tx.Commit)
+	steps := []step{e.checkInputs, e.stage, e.loadApprovals, e.byHash(e.sumInvoices, e.matchPlain, e.matchRest), e.total, e.checkAccounts}
+	if !r.Books {
+		steps = append(steps, e.checkRecords, e.byHash(e.checkDoubts), e.carryPurged)
+	}
+	err = inOrder(ctx, append(steps, e.findings.flush)...)
 	if err == nil && e.saves {
-		err = pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error { return e.save(ctx, tx) })
+		err = inOrder(ctx, e.tx.Commit, func(ctx context.Context) error {
+			return pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error { return e.save(ctx, tx) })
+		})
 	}
 	return e.Outcome, err
 }
@@ -112,6 +118,9 @@ func (s *Session) begin(ctx context.Context, r Request, emit func(reconcile.Find
 	}
 	r.Progress = cmp.Or(r.Progress, new(report.Progress))
 	e := &evaluation{Request: r, rules: rules, end: (r.AsOf + 1).Start(rules.Zone)}
+	if r.Books {
+		e.Costs = make(map[Cost]int64)
+	}
 	if r.Since != 0 {
 		e.begin = r.Since.Start(rules.Zone)
 	}
@@ -125,10 +134,7 @@ func (s *Session) begin(ctx context.Context, r Request, emit func(reconcile.Find
 	e.rules.KeysSince = now.Add(-r.KeyTTL)
 	e.saves = s.mode == Keep && !e.LookBack
 	e.Incremental = r.Incremental && e.saves
-	e.findings = tracker{
-		tx: e.tx, asOf: r.AsOf, emit: emit, stateless: s.mode == Isolated, reopens: e.saves,
-		unreliable: make(map[reconcile.InvoiceKey]bool),
-	}
+	e.findings = tracker{tx: e.tx, asOf: r.AsOf, emit: emit, stateless: s.mode == Isolated, unreliable: make(map[reconcile.InvoiceKey]bool)}
 	if err == nil {
 		err = inOrder(ctx, e.createTables, func(ctx context.Context) error { return e.resume(ctx, now) })
 	}

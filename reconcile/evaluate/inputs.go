@@ -19,7 +19,7 @@ const rejectionQuery = `
 	SELECT f.file_id, f.name, f.id_name, f.sha256, min(r.row_no), r.fault, (array_agg(r.advice ORDER BY r.row_no))[1],
 		count(*), array_agg(DISTINCT r.invoice_hash)
 	FROM invoice_rejections r JOIN invoice_files f USING (file_id)
-	WHERE f.carrier = @carrier AND NOT f.superseded
+	WHERE f.carrier = @carrier AND NOT f.superseded AND f.sha256 NOT IN ` + record.Withdrawn + `
 	GROUP BY f.file_id, r.fault, r.column_name, CASE WHEN f.lines > 0 THEN r.row_no END
 	ORDER BY f.name COLLATE "C", f.sha256, 5`
 
@@ -33,7 +33,8 @@ const unstoredQuery = `
 			SELECT FROM invoices i WHERE i.carrier = f.carrier AND f.content = ANY (i.digests || i.content))
 		WHEN kind IN ('row_rejected', 'id_corrupted', 'file_unreadable', 'column_missing') THEN why <> 'row_foreign' AND advice = '' AND EXISTS (
 			SELECT FROM invoice_files i
-			WHERE i.carrier = f.carrier AND i.options = '' AND NOT i.superseded AND ('x' || left(i.sha256, 16))::bit(64)::bigint = f.content)
+			WHERE i.carrier = f.carrier AND i.options = '' AND NOT i.superseded AND i.sha256 NOT IN ` + record.Withdrawn + `
+				AND ('x' || left(i.sha256, 16))::bit(64)::bigint = f.content)
 	END
 	ORDER BY finding_id`
 
@@ -56,6 +57,9 @@ func (e *evaluation) listFiles(ctx context.Context) error {
 		listed := report.File{
 			Name: f.Name, SHA256: f.SHA256, Format: f.Format, Lines: f.Lines, Rejected: f.Rejected + f.Foreign,
 			Ignored: f.Ignored, Rows: f.Rows - f.Foreign, Skipped: f.Skipped, Notes: f.Notes,
+		}
+		if f.Withdrawn {
+			listed.Notes = append(slices.Clip(listed.Notes), "withdrawn, so it does not count: see `reconcile files restore`")
 		}
 		if f.Refused != nil {
 			listed.Refused = f.Refused.Advice

@@ -18,15 +18,21 @@ func (e *evaluation) resolve(ctx context.Context) (err error) {
 	rows, _ := e.tx.Query(ctx, `
 		SELECT invoice_id, coalesce(file_id, 0), coalesce(f.name, ''), i.carrier, account, invoice_no, currency, invoice_date,
 			coalesce(stated_cents, 0), stated_cents IS NULL, contradicts, i.lines, cents, informative_lines, informative_cents,
-			digests, content, fingerprint, preferred, origin, i.first_as_of
+			digests, content, fingerprint, preferred, origin, i.first_as_of, due_date, split_part(coalesce(f.options, ''), ' ', 1)
 		FROM invoices i LEFT JOIN invoice_files f USING (file_id)
-		WHERE i.carrier = $1 AND NOT i.superseded
+		WHERE i.carrier = $1 AND NOT i.superseded AND coalesce(f.sha256, '') NOT IN `+record.Withdrawn+`
+			-- An earlier release stored an invoice in parts as one copy.
+			AND (cardinality(digests) <= 1 OR NOT EXISTS (
+				SELECT FROM invoice_files w
+				WHERE w.sha256 IN `+record.Withdrawn+`
+					AND EXISTS (SELECT FROM invoice_lines s WHERE s.invoice_id = i.invoice_id AND s.file_id = w.file_id OFFSET 0)
+			))
 		ORDER BY invoice_id`, e.Carrier)
 	e.copies, err = pgx.CollectRows(rows, func(row pgx.CollectableRow) (*reconcile.Copy, error) {
 		c := new(reconcile.Copy)
 		return c, row.Scan(&c.ID, &c.FileID, &c.File, &c.Carrier, &c.Account, &c.InvoiceNo, &c.Currency, record.Date(&c.Date),
 			&c.StatedCents, &c.Unstated, &c.Contradicts, &c.Lines.Count, &c.Lines.Cents, &c.Informative.Count, &c.Informative.Cents,
-			&c.Digests, &c.Content, &c.Fingerprint, &c.Preferred, &c.Origin, record.Date(&c.Received))
+			&c.Digests, &c.Content, &c.Fingerprint, &c.Preferred, &c.Origin, record.Date(&c.Received), record.Date(&c.Due), &c.Reader)
 	})
 	if err != nil {
 		return fmt.Errorf("reading invoices: %w", err)

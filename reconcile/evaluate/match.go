@@ -3,6 +3,8 @@ package evaluate
 import (
 	"cmp"
 	"context"
+	"iter"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -32,7 +34,7 @@ const mustBeBilled = `(l.bought_at >= @begin AND l.bought_at < @end AND NOT l.te
 
 const labelQuery = `
 	SELECT ` + labelColumns + `, ` + labelNumber + `, coalesce(sh.shipment, ` + labelKey + `) COLLATE "C" AS shipment,
-		l.billed_on_use, l.discarded IS NOT NULL
+		l.billed_on_use, l.discarded IS NOT NULL, NOT ` + mustBeBilled + `
 	FROM scope_labels l
 	LEFT JOIN staged_numbers n ON n.key = ` + labelKey + `
 	LEFT JOIN staged_shipments sh ON sh.key = n.key
@@ -43,19 +45,61 @@ const labelQuery = `
 func (e *evaluation) matchRest(ctx context.Context) error {
 	e.Progress.BeginCounting("matching", report.UnknownTotal)
 	defer e.Progress.End()
-	lines, labels := stream(ctx, e, "lines", lineQuery, e.scanCharge), stream(ctx, e, "labels", labelQuery, scanLabelToBill)
-	for group, err := range reconcile.Groups(lines, labels) {
-		if err != nil {
-			return err
+	lines, labels := stream(ctx, e, "lines", lineQuery, e.scanCharge), stream(ctx, e, "labels", labelQuery, e.scanLabelToBill)
+	for group, err := range byAccount(reconcile.Groups(lines, labels)) {
+		if err == nil {
+			err = e.match(ctx, group)
 		}
-		e.Progress.Add(len(group.Charges))
-		verdict := e.rules.Judge(group)
-		e.tally.addVerdict(group.TrackingNo, verdict, e.bills)
-		if err := cmp.Or(e.find(ctx, verdict.Findings...), e.tally.flush(ctx, e.tx, batchRows)); err != nil {
+		if err != nil {
 			return err
 		}
 	}
 	return e.tally.flush(ctx, e.tx, 0)
+}
+
+func (e *evaluation) match(ctx context.Context, group reconcile.Group) error {
+	e.Progress.Add(len(group.Charges))
+	group, repeats, conflicts := group.WithoutRepeats()
+	verdict := e.rules.Judge(group)
+	verdict.Findings = append(verdict.Findings, conflicts...)
+	e.tally.addVerdict(group.TrackingNo, verdict, repeats, e.billOf)
+	e.addCosts(verdict)
+	for _, b := range verdict.Balances {
+		if e.OnBalance == nil {
+			break
+		}
+		if err := e.OnBalance(b); err != nil {
+			return err
+		}
+	}
+	return cmp.Or(e.find(ctx, verdict.Findings...), e.tally.flush(ctx, e.tx, batchRows))
+}
+
+// maxAccountLines bounds the memory of an account's balance. It is reached only by files that lack their tracking numbers.
+const maxAccountLines = 5000
+
+// byAccount joins the lines without a tracking number, which come first, so that an account's credits meet its fees.
+func byAccount(groups iter.Seq2[reconcile.Group, error]) iter.Seq2[reconcile.Group, error] {
+	return func(yield func(reconcile.Group, error) bool) {
+		var pending reconcile.Group
+		for g, err := range groups {
+			joins := err == nil && g.TrackingNo == "" && len(g.Labels) == 0
+			if len(pending.Charges) > 0 && (!joins || len(pending.Charges) >= maxAccountLines) {
+				if !yield(pending, nil) {
+					return
+				}
+				pending = reconcile.Group{}
+			}
+			if joins {
+				pending.Charges = append(pending.Charges, g.Charges...)
+			} else if !yield(g, err) {
+				return
+			}
+		}
+		if len(pending.Charges) > 0 {
+			yield(pending, nil)
+		}
+	}
 }
 
 func (e *evaluation) scanCharge(row pgx.CollectableRow) (c reconcile.Charge, err error) {
@@ -67,12 +111,19 @@ func (e *evaluation) scanCharge(row pgx.CollectableRow) (c reconcile.Charge, err
 	if c.Carrier = e.Carrier; h.IntentID != "" {
 		c.Hint = &h
 	}
+	if b := e.billOf(&c); b != nil {
+		c.Invoice, c.Unstated = &b.sums, b.Unstated
+	}
 	return c, err
 }
 
-func scanLabelToBill(row pgx.CollectableRow) (reconcile.Label, error) {
+// scanLabelToBill reads a label as it was on the as-of day.
+func (e *evaluation) scanLabelToBill(row pgx.CollectableRow) (reconcile.Label, error) {
 	var more reconcile.Label
-	l, err := scanLabel(row, &more.TrackingNo, &more.Shipment, &more.BilledOnUse, &more.Discarded)
-	l.TrackingNo, l.Shipment, l.BilledOnUse, l.Discarded = more.TrackingNo, more.Shipment, more.BilledOnUse, more.Discarded
+	l, err := scanLabel(row, &more.TrackingNo, &more.Shipment, &more.BilledOnUse, &more.Discarded, &more.Exempt)
+	l.TrackingNo, l.Shipment, l.BilledOnUse, l.Discarded, l.Exempt = more.TrackingNo, more.Shipment, more.BilledOnUse, more.Discarded, more.Exempt
+	if !l.VoidedAt.Before(e.end) {
+		l.VoidedAt = time.Time{}
+	}
 	return l, err
 }

@@ -31,13 +31,13 @@ const numbersQuery = `
 		UNION
 		SELECT shipment, true FROM staged_shipments
 	), bought AS (
-		SELECT ` + labelKey + ` COLLATE "C" AS key, account, currency, cost_cents,
+		SELECT ` + labelKey + ` COLLATE "C" AS key, account, currency, cost_cents, shop,
 			(bought_at AT TIME ZONE 'UTC')::date - date '1970-01-01' AS day,
 			voided_at IS NULL AND discarded IS NULL AND NOT test_mode AS ordinary
 		FROM scope_labels l
 		WHERE carrier = @carrier
 	)
-	SELECT key, min(n.bill_no) AS bill_no, min(n.lines) AS lines, min(n.cents) AS cents,
+	SELECT key, min(n.bill_no) AS bill_no, min(n.lines) AS lines, min(n.cents) AS cents, min(l.shop) AS shop,
 		@shortcut AND count(*) = 1 AND bool_and(
 			n.plain AND s.together IS NULL AND l.ordinary AND l.currency = b.currency AND l.cost_cents = n.cents
 			AND (l.account = b.account OR reconcile_key(l.account) = reconcile_key(b.account))
@@ -53,6 +53,9 @@ const numbersQuery = `
 // matchPlain counts the plain numbers as matched.
 func (e *evaluation) matchPlain(ctx context.Context) error {
 	if err := e.exec(ctx, "matching numbers", numbersQuery, `ANALYZE staged_numbers`); err != nil {
+		return err
+	}
+	if err := e.addPlainCosts(ctx); err != nil {
 		return err
 	}
 	var bill, labels, lines, cents int64

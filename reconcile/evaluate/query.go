@@ -27,6 +27,7 @@ func (e *evaluation) args() pgx.NamedArgs {
 		"early": reconcile.EarlyDays, "late": e.rules.LateBy(), "keys_since": e.rules.KeysSince, "key_ttl": e.KeyTTL,
 		"price_kinds": invoice.PriceKinds(), "charges": e.Rules.Charges, "actor": Actor, "shortcut": !e.withoutShortcut,
 		"watermark": previous.Watermark, "last_call": previous.LastCall, "next_watermark": e.next.Watermark,
+		"undecidable": e.findings.undecidable, "hold_all": reconcile.HoldAll,
 	}
 }
 
@@ -41,7 +42,11 @@ func (e *evaluation) exec(ctx context.Context, what string, statements ...string
 
 // each scans every row of a short result into targets and calls do, which must not use the connection.
 func (e *evaluation) each(ctx context.Context, query string, targets []any, do func()) error {
-	rows, _ := e.tx.Query(ctx, query, e.args())
+	return e.eachWith(ctx, query, e.args(), targets, do)
+}
+
+func (e *evaluation) eachWith(ctx context.Context, query string, args pgx.NamedArgs, targets []any, do func()) error {
+	rows, _ := e.tx.Query(ctx, query, args)
 	_, err := pgx.ForEachRow(rows, targets, func() error {
 		do()
 		return nil

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"waybill/internal/ledger"
 	"waybill/internal/platform/settingsfile"
 	"waybill/internal/platform/yamlconf"
 	"waybill/reconcile"
@@ -36,6 +37,25 @@ type Rules struct {
 
 	// Charges gives the kind of charges by whole name or code. It overrides the built-in tables.
 	Charges map[string]string `yaml:"charges"`
+
+	// Limits bound the charges that have no price to be compared with.
+	Limits limitRules `yaml:"limits"`
+
+	// PaymentDays is the payment term of invoices that state no due date. The default is 30.
+	PaymentDays *int `yaml:"payment_days"`
+	// Prepaid says that the carrier debits a prepaid account. By default, that is true of transaction feeds.
+	Prepaid *bool `yaml:"prepaid"`
+
+	// Ledger gives the journal's ledger codes by name. ShopLedger overrides them for single shops.
+	Ledger     map[string]string            `yaml:"ledger"`
+	ShopLedger map[string]map[string]string `yaml:"shop_ledger"`
+}
+
+// limitRules are [reconcile.Limits].
+type limitRules struct {
+	AccountFees *int64 `yaml:"account_fees"`
+	Customs     *int64 `yaml:"customs"`
+	Unpriced    *int64 `yaml:"unpriced"`
 }
 
 type accountRules struct {
@@ -107,6 +127,7 @@ const maxDays = 1000
 func (c Rules) check() error {
 	for name, days := range map[string]int{
 		"grace_days": c.grace(), "late_days": c.LateDays, "dispute_days": c.DisputeDays, "doubt_days": c.DoubtDays,
+		"payment_days": *cmp.Or(c.PaymentDays, new(0)),
 	} {
 		if days < 0 || days > maxDays {
 			return fmt.Errorf("%s must be 0 to %d", name, maxDays)
@@ -120,8 +141,13 @@ func (c Rules) check() error {
 			return errors.New("accounts need a number and invoice_every_days of 0 or more")
 		}
 	}
+	for _, limit := range []*int64{c.Limits.AccountFees, c.Limits.Customs, c.Limits.Unpriced} {
+		if limit != nil && *limit < 0 {
+			return errors.New("limits must not be negative")
+		}
+	}
 	_, err := c.tolerances()
-	return cmp.Or(err, c.checkCharges())
+	return cmp.Or(err, c.checkCharges(), ledger.Codes{Default: c.Ledger, ByShop: c.ShopLedger}.Validate())
 }
 
 // tolerances are the tolerances as the rules take them.
@@ -163,7 +189,7 @@ func (r Request) matching() (reconcile.Rules, error) {
 	tolerances, err := r.Rules.tolerances()
 	return reconcile.Rules{
 		AsOf: r.AsOf, GraceDays: r.Rules.grace(), Zone: zone, Tolerances: tolerances,
-		LateDays: r.Rules.LateDays, DisputeDays: r.Rules.DisputeDays, DoubtDays: r.Rules.DoubtDays,
+		LateDays: r.Rules.LateDays, DisputeDays: r.Rules.DisputeDays, DoubtDays: r.Rules.DoubtDays, Limits: reconcile.Limits(r.Rules.Limits),
 	}, cmp.Or(zoneErr, err)
 }
 

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -19,7 +21,7 @@ const Actor = "reconcile"
 // person may have decided since the snapshot.
 func (e *evaluation) save(ctx context.Context, tx pgx.Tx) error {
 	e.tx = tx
-	err := e.exec(ctx, "locking findings", `ANALYZE staged_findings (finding_id)`,
+	err := e.exec(ctx, "locking findings", `ANALYZE staged_findings (finding_id), staged_settled`,
 		`SELECT FROM findings WHERE carrier = @carrier AND state IN `+activeStates+` ORDER BY finding_id FOR UPDATE`)
 	if err != nil {
 		return err
@@ -29,47 +31,76 @@ func (e *evaluation) save(ctx context.Context, tx pgx.Tx) error {
 
 // reopenOutgrown reopens findings that exceed what a person decided about.
 func (e *evaluation) reopenOutgrown(ctx context.Context) error {
-	reasons := make(map[string]string)
-	var id, state string
-	var was, is reconcile.Stake
+	var ids []string
+	var id string
 	err := e.each(ctx, `
-		SELECT finding_id, f.state, f.severity, f.billed_cents, f.difference_cents, f.currency,
-			s.severity, s.billed_cents, s.difference_cents, s.currency
-		FROM findings f JOIN staged_findings s USING (finding_id)
-		WHERE f.carrier = @carrier AND f.state IN ('acknowledged', 'disputed', 'credited')`,
-		[]any{&id, &state, &was.Severity, &was.Billed, &was.Difference, &was.Currency, &is.Severity, &is.Billed, &is.Difference, &is.Currency},
-		func() {
-			if why, outgrown := is.Outgrows(was); outgrown {
-				reasons[id] = fmt.Sprintf("reopened, it was %s: it %s", state, why)
-			}
-		})
-	for id, why := range reasons {
-		err = cmp.Or(err, record.Change(ctx, e.tx, id, reconcile.Open, Actor, why))
+		SELECT finding_id FROM findings f JOIN staged_findings s USING (finding_id)
+		WHERE f.carrier = @carrier AND (f.state IN ('acknowledged', 'disputed', 'credited') OR f.cleared_from IS NOT NULL)
+			AND (f.severity, f.currency, f.billed_cents, f.difference_cents, f.tax_cents)
+				<> (s.severity, s.currency, s.billed_cents, s.difference_cents, s.tax_cents)`, []any{&id}, func() { ids = append(ids, id) })
+	for batch := range slices.Chunk(ids, batchRows) {
+		err = cmp.Or(err, e.reopenBatch(ctx, batch))
 	}
 	return err
 }
 
-// saveFindings updates what was found and clears what was not. A never_billed finding stays if its
-// label is from before --since and so was not examined.
-func (e *evaluation) saveFindings(ctx context.Context) error {
-	facts := strings.TrimSuffix(strings.TrimPrefix(record.Columns, "finding_id,"), ", state, first_seen")
-	return e.exec(ctx, "saving findings", `
-		INSERT INTO findings AS f (`+record.Columns+`, last_seen)
-		SELECT DISTINCT ON (finding_id) *, @as_of::date FROM staged_findings ORDER BY finding_id, abs(difference_cents) DESC
-		ON CONFLICT (finding_id) DO UPDATE
-		SET (`+facts+`) = (excluded.`+strings.ReplaceAll(facts, ",", ", excluded.")+`),
-			state = CASE WHEN f.state = 'cleared' OR f.state = 'new' AND f.first_seen < excluded.last_seen THEN 'open' ELSE f.state END,
-			last_seen = greatest(excluded.last_seen, f.first_seen), cleared_on = NULL`, `
+func (e *evaluation) reopenBatch(ctx context.Context, ids []string) error {
+	rows, _ := e.tx.Query(ctx, `SELECT `+record.Columns+` FROM staged_findings WHERE finding_id = ANY ($1)`, ids)
+	changed, err := pgx.CollectRows(rows, record.Scan)
+	if err != nil {
+		return err
+	}
+	stored, err := storedFindings(ctx, e.tx, ids)
+	for _, f := range changed {
+		was := stored[f.ID]
+		if why, outgrown := f.Stake().Outgrows(was.Covered); outgrown && was.Decision != "" {
+			err = cmp.Or(err, record.Change(ctx, e.tx, f, reconcile.Open, Actor, fmt.Sprintf("reopened, it was %s: it %s", was.Decision, why)))
+		}
+	}
+	return err
+}
+
+// returnQuery gives a cleared finding that is found again the decision that it had.
+const returnQuery = `
+	WITH returned AS (
 		UPDATE findings f
-		SET state = 'cleared', cleared_on = @as_of
-		WHERE carrier = @carrier AND state IN `+activeStates+` AND first_seen <= @as_of
+		SET state = CASE WHEN finding_id = ANY (@undecidable) THEN 'open' ELSE coalesce(cleared_from, 'open') END,
+			cleared_on = NULL, cleared_from = NULL
+		WHERE state = 'cleared' AND finding_id = ANY (ARRAY(SELECT finding_id FROM staged_findings))
+		RETURNING finding_id, state
+	)
+	INSERT INTO finding_changes (finding_id, state, actor, why) SELECT finding_id, state, @actor, 'found again' FROM returned`
+
+// clearQuery clears what was not found. If a credit is the cause, the open amount counts as credited.
+// A never_billed finding stays if its label is from before --since and so was not examined.
+const clearQuery = `
+	WITH cleared AS (
+		UPDATE findings f
+		SET state = 'cleared', cleared_on = @as_of, cleared_from = CASE WHEN state NOT IN ('new', 'open') THEN state END,
+			credited_cents = CASE WHEN (invoice_no, tracking_no, line_no) IN (TABLE staged_settled) AND hold_cents < @hold_all
+				THEN credited_cents + greatest(hold_cents, difference_cents + tax_cents) ELSE 0 END
+		WHERE carrier = @carrier AND state IN ` + activeStates + ` AND first_seen <= @as_of
 			AND NOT EXISTS (SELECT FROM staged_findings s WHERE s.finding_id = f.finding_id)
 			AND NOT EXISTS (
 				SELECT FROM scope_labels l
-				WHERE f.kind = 'never_billed' AND l.label_id = `+labelOfFinding+` AND l.bought_at < @begin
-					AND NOT EXISTS (SELECT FROM staged_numbers n WHERE n.key = `+labelKey+`)
-			)`,
-		`INSERT INTO reconcile_runs (carrier, as_of) VALUES (@carrier, @as_of) ON CONFLICT DO NOTHING`)
+				WHERE f.kind = 'never_billed' AND l.label_id = ` + labelOfFinding + ` AND l.bought_at < @begin
+					AND NOT EXISTS (SELECT FROM staged_numbers n WHERE n.key = ` + labelKey + `)
+			)
+		RETURNING finding_id, credited_cents
+	)
+	INSERT INTO finding_changes (finding_id, state, actor, why)
+	SELECT finding_id, 'cleared', @actor, CASE WHEN credited_cents > 0 THEN 'credited by the carrier' ELSE 'no longer found' END FROM cleared`
+
+// saveFindings updates what was found and clears what was not.
+func (e *evaluation) saveFindings(ctx context.Context) error {
+	return e.exec(ctx, "saving findings", returnQuery, `
+		INSERT INTO findings AS f (`+record.Columns+`, last_seen)
+		SELECT DISTINCT ON (finding_id) *, @as_of::date FROM staged_findings ORDER BY finding_id, abs(difference_cents) DESC
+		ON CONFLICT (finding_id) DO UPDATE
+		SET (`+record.Facts+`) = (excluded.`+strings.ReplaceAll(record.Facts, ",", ", excluded.")+`),
+			state = CASE WHEN f.state = 'new' AND f.first_seen < excluded.last_seen THEN 'open' ELSE f.state END,
+			last_seen = greatest(excluded.last_seen, f.first_seen)`,
+		clearQuery, `INSERT INTO reconcile_runs (carrier, as_of) VALUES (@carrier, @as_of) ON CONFLICT DO NOTHING`)
 }
 
 func (e *evaluation) readCleared(ctx context.Context) (err error) {
@@ -91,13 +122,21 @@ func (e *evaluation) saveInvoices(ctx context.Context) error {
 		if v.Unstated {
 			stated = nil
 		}
+		b, payable := e.bills[v.InvoiceKey], e.Rules.payable(v)
+		detail := b.detail()
+		detail.Buckets, detail.Repeated = make(map[string]reconcile.Sum), e.tally.sums[resultKey{Bill: b.id, Outcome: repeated}]
+		for bucket, sum := range v.Buckets {
+			if sum != (reconcile.Sum{}) {
+				detail.Buckets[reconcile.Bucket(bucket).String()] = sum
+			}
+		}
 		rows = append(rows, []any{
 			v.Parts[0].ID, v.Carrier, v.Account, v.InvoiceNo, v.Currency, record.Day(v.Date), stated, v.Lines.Count, v.Lines.Cents,
-			v.Transfers.Cents, v.Foots(),
+			v.Transfers.Cents, v.Foots(), record.Day(payable.Due), payable.Prepaid, detail,
 		})
 	}
 	return copyRows(ctx, e.tx, "invoice_totals",
-		"invoice_id, carrier, account, invoice_no, currency, invoice_date, stated_cents, lines, cents, transfer_cents, foots", rows)
+		"invoice_id, carrier, account, invoice_no, currency, invoice_date, stated_cents, lines, cents, transfer_cents, foots, due_date, prepaid, detail", rows)
 }
 
 // saveCheckpoint stores the settings. An evaluation that is not incremental discards the checkpoint.
@@ -118,8 +157,13 @@ func (e *evaluation) saveCheckpoint(ctx context.Context) error {
 	if len(e.copies) > 0 {
 		lastCopy = e.copies[len(e.copies)-1].ID
 	}
+	saved := cmp.Or(e.saved, &savedSettings{Settings: e.Settings, sources: map[string]string{}})
+	if !reflect.DeepEqual(saved.Settings, e.Settings) {
+		next = nil // It would be resumed with other settings.
+	}
 	_, err := e.tx.Exec(ctx, `
-		INSERT INTO reconcile_checkpoints (carrier, settings, last_copy, checkpoint) VALUES ($1, $2, $3, $4)
-		ON CONFLICT (carrier) DO UPDATE SET settings = $2, last_copy = $3, checkpoint = $4`, e.Carrier, e.Settings, lastCopy, next)
+		INSERT INTO reconcile_checkpoints (carrier, settings, sources, last_copy, checkpoint) VALUES ($1, $2, $3, $4, $5)
+		ON CONFLICT (carrier) DO UPDATE SET settings = $2, sources = $3, last_copy = $4, checkpoint = $5`,
+		e.Carrier, saved.Settings, saved.sources, lastCopy, next)
 	return err
 }

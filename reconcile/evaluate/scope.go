@@ -33,8 +33,8 @@ func (e *evaluation) scope(ctx context.Context) error {
 		CREATE TEMPORARY VIEW scope_calls AS TABLE carrier_calls`)
 }
 
-// seedScope collects the keys of changed invoices, of new and newly voided labels, and of everything
-// that was left open.
+// seedScope collects the keys of changed invoices, of new and newly voided labels, of lines that name an
+// intent in doubt, and of everything that was left open.
 func (e *evaluation) seedScope(ctx context.Context) error {
 	err := e.exec(ctx, "selecting what changed", `
 		CREATE TEMPORARY TABLE scope_keys (key text COLLATE "C" PRIMARY KEY);
@@ -63,6 +63,10 @@ func (e *evaluation) seedScope(ctx context.Context) error {
 			SELECT l.* FROM active_intents JOIN labels l USING (intent_id)
 		) AS l
 		WHERE l.carrier = @carrier
+		UNION ALL
+		SELECT `+lineKey+`
+		FROM label_intents i JOIN invoice_lines s ON s.reference <> '' AND s.reference = i.reference
+		WHERE i.carrier = @carrier AND i.settled_by = 'person'
 		UNION ALL
 		SELECT key FROM reconcile_results WHERE carrier = @carrier AND outcome = 'recheck'`)
 	if err == nil {

@@ -25,7 +25,7 @@ type Mode int
 const (
 	// Keep stores files and findings.
 	Keep Mode = iota
-	// DryRun sees stored data, and rolls everything back on Close.
+	// DryRun sees one snapshot of the stored data, and rolls everything back on Close. It does not wait for other runs.
 	DryRun
 	// Isolated neither sees nor changes stored reconciliation data.
 	Isolated
@@ -60,7 +60,9 @@ func Open(ctx context.Context, config *pgx.ConnConfig, mode Mode) (*Session, err
 	switch {
 	case err != nil:
 	case mode == DryRun:
-		s.db, err = conn.BeginTx(ctx, pgx.TxOptions{IsoLevel: pgx.RepeatableRead})
+		if s.db, err = conn.BeginTx(ctx, pgx.TxOptions{IsoLevel: pgx.RepeatableRead}); err == nil {
+			_, err = s.db.Exec(ctx, privateMerges)
+		}
 	case mode == Isolated:
 		_, err = conn.Exec(ctx, shadowTables)
 	}
@@ -72,6 +74,12 @@ func Open(ctx context.Context, config *pgx.ConnConfig, mode Mode) (*Session, err
 	return s, nil
 }
 
+// privateMerges gives a dry run its own copy of the cache, which is the only table that an evaluation writes before it saves.
+const privateMerges = `
+	CREATE TEMPORARY TABLE reconcile_merges AS TABLE reconcile_merges;
+	CREATE INDEX ON pg_temp.reconcile_merges (merge_key);
+	SELECT set_config('search_path', 'pg_temp, ' || current_setting('search_path'), false)`
+
 // shadowTables hides the tables that reconciliation writes behind empty temporary ones. Unlike CREATE TABLE
 // LIKE, it needs no rights on them.
 const shadowTables = `
@@ -80,7 +88,7 @@ const shadowTables = `
 	DECLARE name text;
 	BEGIN
 		FOREACH name IN ARRAY '{invoice_files, invoices, invoice_lines, invoice_rejections, invoice_contents, findings,
-			reconcile_runs, reconcile_merges, audit_log}'::text[]
+			reconcile_runs, reconcile_merges, invoice_withdrawals, invoice_payments, audit_log}'::text[]
 		LOOP
 			EXECUTE format('CREATE TEMPORARY TABLE %I (%s)', name, (
 				SELECT string_agg(concat_ws(' ', quote_ident(attname), format_type(atttypid, atttypmod),
@@ -110,10 +118,10 @@ func (s *Session) snapshot(ctx context.Context) (pgx.Tx, error) {
 // ErrBusy is returned if the carrier is already being evaluated.
 var ErrBusy = errors.New("another run for this carrier is in progress: wait for it to finish")
 
-// lock excludes other evaluations of the carrier until Close. It waits briefly, because the server
+// lock excludes other stored evaluations of the carrier until Close. It waits briefly, because the server
 // may not have noticed yet that a killed run is gone.
 func (s *Session) lock(ctx context.Context, name string) error {
-	if s.mode == Isolated {
+	if s.mode != Keep {
 		return nil
 	}
 	_, err := s.db.Exec(ctx, `SET lock_timeout = '10s'`)

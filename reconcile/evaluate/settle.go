@@ -135,7 +135,7 @@ func (e *evaluation) proved(ctx context.Context) (proved []outbox.Settlement, er
 	if err != nil || !waiting || !e.saves {
 		return nil, err
 	}
-	e.previous = nil // Any stored line with the reference may contradict the proof.
+	// The scope has every line with an intent's reference, and every line of those lines' numbers.
 	if err := inOrder(ctx, e.checkInputs, e.stage); err != nil {
 		return nil, err
 	}

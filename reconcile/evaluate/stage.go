@@ -13,9 +13,10 @@ func (e *evaluation) createTables(ctx context.Context) error {
 		SET LOCAL default_statistics_target = 10;
 		CREATE TEMPORARY TABLE staged_findings AS SELECT `+record.Columns+` FROM findings LIMIT 0;
 		CREATE TEMPORARY TABLE staged_results (key text, bill_no bigint, outcome text, currency text, count bigint, cents bigint);
+		CREATE TEMPORARY TABLE staged_settled (invoice_no text, tracking_no text, line_no text);
 		CREATE TEMPORARY TABLE staged_bills (
 			invoice_id bigint, bill_no bigint, part_no integer, account text, invoice_no text, currency text, invoice_date integer,
-			with_informative boolean, merge_key text, origin text, received integer
+			with_informative boolean, merge_key text, origin text, received integer, unstated boolean
 		)`)
 }
 
@@ -25,7 +26,7 @@ const linesView = `
 	CREATE TEMPORARY VIEW staged_lines AS
 	SELECT s.*, ` + lineKey + ` COLLATE "C" AS key
 	FROM (
-		SELECT b.bill_no, b.part_no, b.account, b.invoice_no, b.currency, b.invoice_date, b.origin, b.received, s.file_id, s.row_no,
+		SELECT b.bill_no, b.part_no, b.account, b.invoice_no, b.currency, b.invoice_date, b.origin, b.received, b.unstated, s.file_id, s.row_no,
 			s.line_no, %s AS kind, s.correction, s.master_no, s.original_no, s.carrier_label_id, s.reference, s.charge_text, s.cents,
 			coalesce(a.number, nullif(s.tracking_no, ''), s.carrier_label_id) AS tracking_no,
 			coalesce(s.ship_date - date '1970-01-01', 0) AS ship_date
@@ -81,21 +82,44 @@ func (e *evaluation) stageLines(ctx context.Context) error {
 		ANALYZE staged_shipments`)
 }
 
+// bill is an invoice that counts. Its id, the bill number, is that of its first copy.
+type bill struct {
+	*reconcile.Version
+	id   int64
+	sums reconcile.InvoiceSums
+}
+
+func (e *evaluation) billOf(c *reconcile.Charge) *bill {
+	return e.bills[reconcile.InvoiceKey{Carrier: c.Carrier, Account: c.Account, InvoiceNo: c.InvoiceNo, Currency: c.Amount.Currency}]
+}
+
+// detail says which of the stored lines count.
+func (b *bill) detail() record.InvoiceDetail {
+	key, ids := mergeKey(b.Parts)
+	d := record.InvoiceDetail{Copies: ids, Informative: b.Informative.Count == 0}
+	if b.Merged {
+		d.MergeKey = key
+	}
+	return d
+}
+
 // stageBills lists the copies that count, each with its invoice.
 func (e *evaluation) stageBills(ctx context.Context) error {
-	e.bills = make(map[reconcile.InvoiceKey]int64)
+	e.bills = make(map[reconcile.InvoiceKey]*bill)
 	var rows [][]any
 	for _, v := range e.resolved.Versions {
-		bill, merge := v.Parts[0].ID, ""
-		if v.Merged {
-			merge, _ = mergeKey(v.Parts)
-		}
-		e.bills[v.InvoiceKey] = bill
+		b := &bill{Version: v, id: v.Parts[0].ID}
+		e.bills[v.InvoiceKey] = b
+		d := b.detail()
+		parts, _ := mergeKey(v.Parts)
 		for i, p := range v.Parts {
-			rows = append(rows, []any{p.ID, bill, i, v.Account, v.InvoiceNo, v.Currency, int32(v.Date), v.Informative.Count == 0, merge, p.Origin, int32(p.Received)})
-			e.next.Copies[p.ID] = fmt.Sprintf("%d %d %s", bill, v.Informative.Count, merge)
+			rows = append(rows, []any{
+				p.ID, b.id, i, v.Account, v.InvoiceNo, v.Currency, int32(v.Date), d.Informative, d.MergeKey, p.Origin, int32(p.Received), v.Unstated,
+			})
+			// A change to any part brings the whole invoice into scope.
+			e.next.Copies[p.ID] = fmt.Sprintf("%.12s %t %t", parts, d.Informative, v.Merged)
 		}
 	}
 	return copyRows(ctx, e.tx, "staged_bills",
-		"invoice_id, bill_no, part_no, account, invoice_no, currency, invoice_date, with_informative, merge_key, origin, received", rows)
+		"invoice_id, bill_no, part_no, account, invoice_no, currency, invoice_date, with_informative, merge_key, origin, received, unstated", rows)
 }

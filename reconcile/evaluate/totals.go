@@ -1,6 +1,7 @@
 package evaluate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -27,6 +28,8 @@ type result struct {
 // Outcomes besides buckets and label states.
 const (
 	transfer = "transfer"
+	// repeated counts feed transactions that count on another day.
+	repeated = "repeated"
 	// recheck marks a key that the next evaluation must examine again.
 	recheck = "recheck"
 	// unexpected counts labels that are billed although they need not be.
@@ -43,6 +46,8 @@ type tally struct {
 	sums  map[resultKey]reconcile.Sum
 	keeps bool
 	rows  [][]any
+	// settled are the rows of staged_settled.
+	settled [][]any
 }
 
 func plus(a, b reconcile.Sum) reconcile.Sum {
@@ -55,7 +60,7 @@ func minus(a, b reconcile.Sum) reconcile.Sum {
 
 func (t *tally) add(k resultKey, s reconcile.Sum) { t.sums[k] = plus(t.sums[k], s) }
 
-func (t *tally) addVerdict(key string, v reconcile.Verdict, bills map[reconcile.InvoiceKey]int64) {
+func (t *tally) addVerdict(key string, v reconcile.Verdict, repeats []reconcile.Charge, billOf func(*reconcile.Charge) *bill) {
 	add := func(k resultKey, cents int64) {
 		t.add(k, reconcile.Sum{Count: 1, Cents: cents})
 		if t.keeps && !k.implied() {
@@ -67,8 +72,13 @@ func (t *tally) addVerdict(key string, v reconcile.Verdict, bills map[reconcile.
 		if c.Kind == invoice.Transfer {
 			outcome = transfer
 		}
-		bill := bills[reconcile.InvoiceKey{Carrier: c.Carrier, Account: c.Account, InvoiceNo: c.InvoiceNo, Currency: c.Amount.Currency}]
-		add(resultKey{Bill: bill, Outcome: outcome}, c.Amount.Cents)
+		add(resultKey{Bill: billOf(c).id, Outcome: outcome}, c.Amount.Cents)
+	}
+	for _, c := range repeats {
+		add(resultKey{Bill: billOf(&c).id, Outcome: repeated}, c.Amount.Cents)
+	}
+	for _, f := range v.Settled {
+		t.settled = append(t.settled, []any{f.InvoiceNo, f.TrackingNo, f.LineNo})
 	}
 	for _, s := range v.Standings {
 		add(resultKey{Outcome: string(s.State), Currency: s.Label.Cost.Currency}, s.Label.Cost.Cents)
@@ -80,12 +90,13 @@ func (t *tally) addVerdict(key string, v reconcile.Verdict, bills map[reconcile.
 
 // flush writes the staged rows once there are at least so many.
 func (t *tally) flush(ctx context.Context, tx pgx.Tx, atLeast int) error {
-	if len(t.rows) < atLeast {
+	if len(t.rows)+len(t.settled) < atLeast {
 		return nil
 	}
-	rows := t.rows
-	t.rows = nil
-	return copyRows(ctx, tx, "staged_results", "key, bill_no, outcome, currency, count, cents", rows)
+	rows, settled := t.rows, t.settled
+	t.rows, t.settled = nil, nil
+	return cmp.Or(copyRows(ctx, tx, "staged_results", "key, bill_no, outcome, currency, count, cents", rows),
+		copyRows(ctx, tx, "staged_settled", "invoice_no, tracking_no, line_no", settled))
 }
 
 // total computes the totals of invoices and labels. A full evaluation has counted everything, and
@@ -108,7 +119,7 @@ func (e *evaluation) total(ctx context.Context) error {
 			}
 		}
 	}
-	err := e.Check()
+	err := cmp.Or(e.Check(), e.listPayables(ctx))
 	if e.OnlyFiles {
 		e.dropUnlisted()
 	}
@@ -146,7 +157,8 @@ func (e *evaluation) addResults(ctx context.Context, query string) error {
 }
 
 func (e *evaluation) totalInvoice(i *reconcile.Invoice) {
-	bill := e.bills[i.InvoiceKey]
+	bill := e.bills[i.InvoiceKey].id
+	i.Lines = minus(i.Lines, e.tally.sums[resultKey{Bill: bill, Outcome: repeated}])
 	transfers := e.tally.sums[resultKey{Bill: bill, Outcome: transfer}]
 	rest := minus(i.Lines, transfers)
 	for b := range reconcile.Buckets {

@@ -18,8 +18,8 @@ type tracker struct {
 	tx   pgx.Tx
 	asOf invoice.Date
 	emit func(reconcile.Finding) error
-	// stateless leaves findings without a state. reopens lets a finding outgrow its decision.
-	stateless, reopens bool
+	// stateless leaves findings without a state.
+	stateless bool
 	// undecidable lists findings about this run's failed inputs, which no decision may hide.
 	undecidable []string
 
@@ -46,7 +46,7 @@ func (t *tracker) flush(ctx context.Context) error {
 	for _, f := range t.batch {
 		f.Provisional = t.unreliable[f.InvoiceKey()]
 		if f.Tracked() && !t.stateless {
-			f.State, f.FirstSeen = t.state(f, stored[f.ID])
+			f = t.withState(f, stored[f.ID])
 			rows = append(rows, record.Values(f))
 		}
 		if f.Kind.Distrusts() && !f.State.Decided() {
@@ -62,29 +62,54 @@ func (t *tracker) flush(ctx context.Context) error {
 	return copyRows(ctx, t.tx, "staged_findings", record.Columns, rows)
 }
 
-func (t *tracker) stored(ctx context.Context) (map[string]reconcile.Finding, error) {
+func (t *tracker) stored(ctx context.Context) (map[string]record.Stored, error) {
 	var ids []string
 	for _, f := range t.batch {
 		if f.Tracked() {
 			ids = append(ids, f.ID)
 		}
 	}
-	rows, _ := t.tx.Query(ctx, `SELECT `+record.Columns+` FROM findings WHERE finding_id = ANY ($1)`, ids)
-	found, err := pgx.CollectRows(rows, record.Scan)
-	byID := make(map[string]reconcile.Finding, len(found))
+	return storedFindings(ctx, t.tx, ids)
+}
+
+func storedFindings(ctx context.Context, tx pgx.Tx, ids []string) (map[string]record.Stored, error) {
+	rows, _ := tx.Query(ctx, `SELECT `+record.StoredColumns+` FROM findings WHERE finding_id = ANY ($1)`, ids)
+	found, err := pgx.CollectRows(rows, record.ScanStored)
+	byID := make(map[string]record.Stored, len(found))
 	for _, f := range found {
 		byID[f.ID] = f
 	}
 	return byID, err
 }
 
-func (t *tracker) state(f, stored reconcile.Finding) (reconcile.State, invoice.Date) {
-	_, outgrown := f.Stake().Outgrows(stored.Stake())
+// withState applies the stored decision, whenever it was made, if it covers the finding's amount.
+// Only the write-off of an accrual has an effective day.
+func (t *tracker) withState(f reconcile.Finding, stored record.Stored) reconcile.Finding {
+	_, outgrown := f.Stake().Outgrows(stored.Covered)
+	f.State, f.FirstSeen = reconcile.Open, min(stored.FirstSeen, t.asOf)
 	switch {
+	case stored.Decision != "" && !outgrown && !slices.Contains(t.undecidable, f.ID):
+		f.State, f.DisputedOn = stored.Decision, stored.DisputedOn
+		if f.Kind != reconcile.NeverBilled || stored.WrittenOffOn <= t.asOf {
+			f.WrittenOffOn = stored.WrittenOffOn
+		}
 	case stored.ID == "", stored.FirstSeen > t.asOf, stored.State == reconcile.New && stored.FirstSeen == t.asOf:
-		return reconcile.New, t.asOf
-	case !stored.State.Decided(), outgrown && t.reopens, slices.Contains(t.undecidable, f.ID):
-		return reconcile.Open, stored.FirstSeen
+		f.State, f.FirstSeen = reconcile.New, t.asOf
 	}
-	return stored.State, stored.FirstSeen
+	return f
+}
+
+// loadApprovals reads the held amounts that people have approved, so that credits go to the others first.
+func (e *evaluation) loadApprovals(ctx context.Context) error {
+	e.rules.Approvals = make(map[string]reconcile.Stake)
+	for s, err := range stream(ctx, e, "approvals", `
+		SELECT `+record.StoredColumns+` FROM findings
+		WHERE carrier = @carrier AND hold_cents > 0
+			AND (state IN ('acknowledged', 'credited') OR state = 'cleared' AND cleared_from IN ('acknowledged', 'credited'))`, record.ScanStored) {
+		if err != nil {
+			return err
+		}
+		e.rules.Approvals[s.ID] = s.Covered
+	}
+	return nil
 }

@@ -81,6 +81,7 @@ func (n Night) reconcile(ctx context.Context, s *Summary) error {
 		if err != nil {
 			return err
 		}
+		s.fail(session.Skip(ctx, n.Config.Skip))
 		var collected []collection
 		for _, from := range n.Config.Sources {
 			from.options.Entries = entries
@@ -110,27 +111,42 @@ func (n Night) reconcile(ctx context.Context, s *Summary) error {
 }
 
 func (n Night) evaluate(ctx context.Context, name string, collected []collection, s *Summary) error {
-	r := evaluate.Request{Carrier: name, AsOf: n.AsOf, Incremental: !n.Full, Settings: evaluate.Settings{
-		Rules: n.Config.rules[name], Since: n.Config.since, Timezone: n.Config.Timezone, KeyTTL: n.KeyTTL,
-	}}
+	r := evaluate.Request{Carrier: name, AsOf: n.AsOf, Incremental: !n.Full}
 	if n.Config.Settle {
 		r.Settle = n.Settle
 	}
 	for _, c := range collected {
 		r.Files = append(r.Files, c.filesOf(name)...)
 	}
-	// The name may come from a file.
-	dir := filepath.Join(n.dir(), strings.ReplaceAll(url.PathEscape(name), ".", "%2E"))
-	out, err := r.OpenReport(dir)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = out.Close() }()
 	return n.withSession(ctx, func(session *evaluate.Session) error {
-		_, err := session.Publish(ctx, r, out)
-		if err == nil {
+		if err := session.Configure(ctx, &r, n.overrides(name)); err != nil {
+			return err
+		}
+		// The name may come from a file.
+		dir := filepath.Join(n.dir(), strings.ReplaceAll(url.PathEscape(name), ".", "%2E"))
+		out, err := r.OpenReport(dir)
+		if err != nil {
+			return err
+		}
+		defer func() { _ = out.Close() }()
+		if _, err = session.Publish(ctx, r, out); err == nil {
 			s.addCarrier(name, dir, out)
 		}
 		return err
 	})
+}
+
+// overrides returns the settings that the configuration has for a carrier.
+func (n Night) overrides(name string) evaluate.Overrides {
+	c, o := n.Config, evaluate.Overrides{FromConfig: true, KeyTTL: &n.KeyTTL}
+	if rules, listed := c.rules[name]; listed {
+		o.Rules = &rules
+	}
+	if c.Since != "" {
+		o.Since = &c.since
+	}
+	if c.Timezone != "" {
+		o.Timezone = &c.Timezone
+	}
+	return o
 }

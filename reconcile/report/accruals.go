@@ -22,9 +22,9 @@ type accrual struct {
 	unpriced                int64
 }
 
-// Add counts a finding if it is about an unbilled label, whatever was decided about it.
+// Add counts a finding if it is about an unbilled label that has not been written off.
 func (a *Accruals) Add(f reconcile.Finding) {
-	if f.Kind != reconcile.Pending && f.Kind != reconcile.NeverBilled {
+	if f.Kind != reconcile.Pending && f.Kind != reconcile.NeverBilled || f.DisputeStatus() == reconcile.WrittenOff {
 		return
 	}
 	if a.rows == nil {
@@ -46,7 +46,7 @@ func (a *Accruals) Add(f reconcile.Finding) {
 		sum = &r.overdue
 	}
 	sum.Count++
-	sum.Cents += f.Expected.Cents
+	sum.Cents += f.Accrued()
 }
 
 // WriteCSV writes the export. Unused return labels are listed but not accrued.
@@ -65,6 +65,17 @@ func (a *Accruals) WriteCSV(w io.Writer, asOf invoice.Date) error {
 		}))
 	}
 	return csv.NewWriter(w).WriteAll(records)
+}
+
+// byCurrency returns the accrued totals.
+func (a *Accruals) byCurrency() map[string]int64 {
+	totals := make(map[string]int64)
+	for key, r := range a.rows {
+		if cents := r.pending.Cents + r.overdue.Cents; cents != 0 {
+			totals[key[3]] += cents
+		}
+	}
+	return totals
 }
 
 func (r *Report) writeAccruals() error {

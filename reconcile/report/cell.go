@@ -1,13 +1,10 @@
 package report
 
 import (
-	"regexp"
 	"strconv"
-	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"waybill/carrier"
+	"waybill/internal/platform/spreadsheet"
 	"waybill/reconcile/invoice"
 )
 
@@ -35,7 +32,7 @@ type (
 	noCell struct{}
 )
 
-func (c textCell) csv() string { return guard(clean(string(c))) }
+func (c textCell) csv() string { return spreadsheet.Text(string(c)) }
 
 func (c countCell) csv() string {
 	if c == 0 {
@@ -64,36 +61,7 @@ func (c dateCell) csv() string { return invoice.Date(c).String() }
 
 func (noCell) csv() string { return "" }
 
-// formulaMarks begin what a spreadsheet takes for a formula. The full-width ones are signs of the
-// same meaning where East Asian text is typed.
-const formulaMarks = "=+-@＝＋－＠"
-
-// formulaAfterSemicolon matches what becomes a formula where spreadsheets split at semicolons.
-var formulaAfterSemicolon = regexp.MustCompile(`;("*[-=+@＝＋－＠])`)
-
-// guard keeps a spreadsheet from running a cell as a formula. Such text comes from carriers and
-// callers, and finance opens the file with a click.
-func guard(s string) string {
-	if strings.Contains(s, ";") {
-		s = formulaAfterSemicolon.ReplaceAllString(s, ";'$1")
-	}
-	if first, _ := utf8.DecodeRuneInString(s); s != "" && strings.ContainsRune(formulaMarks, first) {
-		return "'" + s
-	}
-	return s
-}
-
-// clean shows in place of each control character, and of each mark that turns the direction of
-// writing, that something was there. They break lines, hide text or show it backwards.
-func clean(s string) string {
-	s = strings.ToValidUTF8(s, string(unicode.ReplacementChar))
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) || unicode.In(r, unicode.Bidi_Control, unicode.Zl, unicode.Zp, unicode.Noncharacter_Code_Point) {
-			return unicode.ReplacementChar
-		}
-		return r
-	}, s)
-}
+func clean(s string) string { return spreadsheet.Printable(s) }
 
 // row is the text of cells.
 func row(cells []cell) []string {

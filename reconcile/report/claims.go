@@ -18,7 +18,7 @@ import (
 var claimHeader = []string{
 	"finding_id", "tracking_no", "invoice_no", "invoice_date", "line_no", "amount_claimed", "currency",
 	"reason", "evidence", "voided_at", "other_invoice_no", "billed", "expected", "charge_text", "reference",
-	"dispute_by", "state",
+	"dispute_by", "state", "tax", "credited",
 }
 
 // claimant is whom claims are made by, and to: each has a file of its own.
@@ -46,31 +46,57 @@ type claims struct {
 	parameters Parameters
 	tables     map[claimant]*table
 	totals     map[claimKey]*claimTotal
+	omitted    map[omissionKey]*reconcile.Sum
 }
+
+type omissionKey struct{ why, currency string }
 
 func newClaims(to *files, p Parameters) *claims {
 	return &claims{
 		files: to, parameters: p,
-		tables: make(map[claimant]*table), totals: make(map[claimKey]*claimTotal),
+		tables: make(map[claimant]*table), totals: make(map[claimKey]*claimTotal), omitted: make(map[omissionKey]*reconcile.Sum),
 	}
 }
 
-// isClaim reports whether a finding is ready to send to the carrier. One that a person must check
-// first is ready once it is marked as disputed.
+// isClaim reports whether a finding's held amount is ready to send to the carrier. Charges that are
+// plainly wrong are ready at once, and all others once a person has marked them as disputed.
 func isClaim(f reconcile.Finding) bool {
 	switch {
-	case guideTo(f.Kind).claim == "", f.Severity == reconcile.Info, f.Difference.Cents <= 0, settled(f), ourLabelAdvice[f.Why] != "":
+	case !holdsLines(f), ourLabelAdvice[f.Why] != "":
 		return false
-	case f.Provisional, f.Kind == reconcile.PossibleDuplicateLine, f.Kind == reconcile.BilledNoLabel:
+	case f.Provisional, guideTo(f.Kind).claim == "", f.Kind == reconcile.PossibleDuplicateLine, f.Kind == reconcile.BilledNoLabel:
 		return f.State == reconcile.Disputed
 	default:
 		return true
 	}
 }
 
+func holdsLines(f reconcile.Finding) bool { return f.Held() > 0 && f.Held() != reconcile.HoldAll }
+
+// Omission says why a finding that is held or disputed is not in the dispute file. It is empty for a
+// finding that is in the file, and for one that has no bearing on it.
+func Omission(f reconcile.Finding) string {
+	switch {
+	case isClaim(f), f.Held() == 0 && f.State != reconcile.Disputed:
+		return ""
+	case f.Held() == reconcile.HoldAll:
+		return "concerns a whole invoice"
+	case f.Kind == reconcile.VoidCreditMissing && f.Held() == 0:
+		return "still in the grace period"
+	case f.Held() == 0:
+		return "no overbilled amount"
+	case ourLabelAdvice[f.Why] != "":
+		return "leads to one of our own orders"
+	}
+	return "not marked as disputed yet"
+}
+
 // add takes a finding, and writes it down if it is a claim.
 func (c *claims) add(f reconcile.Finding) error {
 	if !isClaim(f) {
+		if why := Omission(f); why != "" {
+			addTo(c.omitted, omissionKey{why, f.Billed.Currency}, f.Held()%reconcile.HoldAll)
+		}
 		return nil
 	}
 	who := claimant{f.Carrier, f.Account}
@@ -82,14 +108,14 @@ func (c *claims) add(f reconcile.Finding) error {
 		}
 		c.tables[who] = t
 	}
-	key := claimKey{who, f.Difference.Currency}
+	key := claimKey{who, f.Billed.Currency}
 	total := c.totals[key]
 	if total == nil {
 		total = new(claimTotal)
 		c.totals[key] = total
 	}
 	total.Count++
-	total.Cents += f.Difference.Cents
+	total.Cents += f.Held()
 	if f.DisputeBy != 0 && (total.disputeBy == 0 || f.DisputeBy < total.disputeBy) {
 		total.disputeBy = f.DisputeBy
 	}
@@ -103,17 +129,32 @@ func (c *claims) cells(f reconcile.Finding) []cell {
 	}
 	return []cell{
 		textCell(f.ID), textCell(f.TrackingNo), textCell(f.InvoiceNo), dateCell(f.InvoiceDate),
-		textCell(f.LineNo), moneyCell(f.Difference), textCell(f.Difference.Currency),
-		textCell(guideTo(f.Kind).claim), textCell(evidence(f, voided)), textCell(voided),
+		textCell(f.LineNo), billedIn(f, f.Held()), textCell(f.Billed.Currency),
+		textCell(cmp.Or(guideTo(f.Kind).claim, "We dispute this charge: "+strings.ToLower(Title(f.Kind)))), textCell(evidence(f, voided) + amountNote(f)), textCell(voided),
 		textCell(f.OtherInvoiceNo), moneyCell(f.Billed), moneyCell(f.Expected), textCell(f.Text),
-		textCell(f.Reference), dateCell(f.DisputeBy), textCell(string(f.State)),
+		textCell(f.Reference), dateCell(f.DisputeBy), textCell(string(f.State)), billedIn(f, f.Tax), billedIn(f, f.Credited),
 	}
+}
+
+func billedIn(f reconcile.Finding, cents int64) moneyCell {
+	return moneyCell{Cents: cents, Currency: f.Billed.Currency}
+}
+
+// amountNote explains an amount claimed that differs from the invoice line.
+func amountNote(f reconcile.Finding) (note string) {
+	if f.Tax > 0 {
+		note += ". Includes " + billedIn(f, f.Tax).csv() + " tax"
+	}
+	if f.Credited > 0 {
+		note += ". You have already credited " + billedIn(f, f.Credited).csv()
+	}
+	return note
 }
 
 // evidence is what the carrier can check, in a sentence.
 func evidence(f reconcile.Finding, voided string) string {
 	switch {
-	case f.Kind == reconcile.PossibleDuplicateLine, f.OtherInvoiceNo != "" && f.OtherInvoiceNo == f.InvoiceNo:
+	case f.Kind == reconcile.PossibleDuplicateLine && f.OtherInvoiceNo == "", f.OtherInvoiceNo != "" && f.OtherInvoiceNo == f.InvoiceNo:
 		return "This invoice charges the same shipment more than once"
 	case f.OtherInvoiceNo != "":
 		return "The same shipment is charged on invoice " + f.OtherInvoiceNo
@@ -126,7 +167,7 @@ func evidence(f reconcile.Finding, voided string) string {
 	case f.Kind == reconcile.BilledNoLabel:
 		return "We bought no label with this tracking number on this account: please show the shipment"
 	default:
-		return ""
+		return "Please show what this charge is for, or credit it"
 	}
 }
 

@@ -47,6 +47,9 @@ var exceptionColumns = []findingColumn{
 	{"dispute_by", 12, dateOf(func(f reconcile.Finding) dateCell { return dateCell(f.DisputeBy) })},
 	{"age_days", 10, ageOf},
 	{"shop", 16, textOf(func(f reconcile.Finding) string { return f.Shop })},
+	{"tax", 12, moneyOf(func(f reconcile.Finding) moneyCell { return billedIn(f, f.Tax) })},
+	{"credited", 12, moneyOf(func(f reconcile.Finding) moneyCell { return billedIn(f, f.Credited) })},
+	{"dispute_status", 15, textOf(func(f reconcile.Finding) string { return string(f.DisputeStatus()) })},
 }
 
 func textOf(of func(reconcile.Finding) string) func(reconcile.Finding, Parameters) cell {

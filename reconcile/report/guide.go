@@ -15,7 +15,7 @@ type guide struct {
 	title string
 	// action is what to do about it.
 	action string
-	// claim is the reason to give to the carrier, and empty for what cannot be claimed.
+	// claim is the reason to give to the carrier. It is empty for what is claimed only after review.
 	claim string
 }
 
@@ -36,7 +36,7 @@ func Advice(f reconcile.Finding) string {
 	if f.Provisional && f.Advice == "" && guideTo(f.Kind).claim != "" {
 		return "Resolve the problem with this invoice first: it may explain the difference."
 	}
-	return cmp.Or(f.Advice, ourLabelAdvice[f.Why], guideTo(f.Kind).action)
+	return cmp.Or(f.Advice, ourLabelAdvice[f.Why], reasonAdvice[f.Why], guideTo(f.Kind).action)
 }
 
 // ourLabelAdvice covers unmatched charges that do lead to a purchase of ours. They are never claims.
@@ -45,6 +45,13 @@ var ourLabelAdvice = map[reconcile.Reason]string{
 	reconcile.ReferenceOfLabel:  "This is our order, but its label has another tracking number. Void the unused label.",
 	reconcile.OtherAccount:      "We bought this label on another account. Check the account numbers.",
 	reconcile.OutsideWindow:     "We bought a label with this number at another time. Check the dates in the file.",
+}
+
+// reasonAdvice applies to findings of any kind that have the reason.
+var reasonAdvice = map[reconcile.Reason]string{
+	reconcile.AboveLimit: "The amount is above its limit in the rules, and is held. Acknowledge the finding to approve it, or dispute it.",
+	reconcile.CreditAboveCharges: "The carrier credited more than it billed for this label, and may take the excess back. " +
+		"Check for a missing invoice.",
 }
 
 var guides = map[reconcile.Kind]guide{
@@ -141,7 +148,7 @@ var guides = map[reconcile.Kind]guide{
 	},
 	reconcile.NeverBilled: {
 		title:  "Never billed",
-		action: "Check for a missing invoice. If the label was not used, void it.",
+		action: "Check for a missing invoice. If the label was not used, void it. If no charge will come, write it off.",
 	},
 	reconcile.Pending: {
 		title:  "Not billed yet",
@@ -227,6 +234,15 @@ var guides = map[reconcile.Kind]guide{
 
 // words is a name of the schema as a person reads it.
 func words(name string) string { return strings.ReplaceAll(name, "_", " ") }
+
+// TrackedKinds lists the names of the kinds that stored findings can have.
+func TrackedKinds() []string {
+	return slices.DeleteFunc(Kinds(), func(name string) bool {
+		return slices.Contains([]reconcile.Kind{
+			reconcile.Pending, reconcile.WithinTolerance, reconcile.RoundedTotal, reconcile.InvoiceResent, reconcile.IntentSettled,
+		}, reconcile.Kind(name))
+	})
+}
 
 // Kinds lists the names of all kinds of finding.
 func Kinds() []string {

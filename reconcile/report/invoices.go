@@ -15,7 +15,8 @@ func invoiceHeader() []string {
 	for b := range reconcile.Buckets {
 		names = append(names, b.String())
 	}
-	return append(names, "sum_of_buckets", "difference", "lines", "foots", "pay", "hold", "transfers")
+	return append(names, "sum_of_buckets", "difference", "lines", "foots", "pay", "hold", "transfers",
+		"paid", "credit_applied", "to_pay", "due_date", "prepaid")
 }
 
 // invoiceCells is an invoice as a row.
@@ -28,6 +29,10 @@ func invoiceCells(i *reconcile.Invoice, s summaryInvoice) []cell {
 	case !i.Foots():
 		foots = "no"
 	}
+	prepaid := "no"
+	if s.Prepaid {
+		prepaid = "yes"
+	}
 	cells := []cell{
 		textCell(i.Carrier), textCell(i.Account), textCell(i.InvoiceNo), dateCell(i.Date), textCell(i.Currency), stated,
 	}
@@ -35,7 +40,8 @@ func invoiceCells(i *reconcile.Invoice, s summaryInvoice) []cell {
 		cells = append(cells, money(sum.Cents))
 	}
 	return append(cells, money(total(&i.Buckets).Cents), money(i.Difference()), wholeCell(i.Lines.Count), textCell(foots),
-		money(s.Pay.Minor), money(s.Hold.Minor), money(s.Transfers.Minor))
+		money(s.Pay.Minor), money(s.Hold.Minor), money(s.Transfers.Minor),
+		money(s.Paid.Minor), money(s.CreditApplied.Minor), money(s.ToPay.Minor), dateCell(s.due), textCell(prepaid))
 }
 
 func (f *files) writeInvoices(invoices []*reconcile.Invoice, s *summary) error {

@@ -4,6 +4,7 @@ import (
 	_ "embed" // The page's template is part of the program.
 	"fmt"
 	"html/template"
+	"io"
 	"net/url"
 )
 
@@ -26,6 +27,9 @@ var pageTemplate = template.Must(template.New(PageName).Funcs(template.FuncMap{"
 
 // page is what the template shows. All is text and whole numbers by then.
 type page struct {
+	Totals     []totalRow
+	NotClaimed []summaryOmission
+
 	Carrier string
 	AsOf    string
 	Tone    string
@@ -85,9 +89,11 @@ type footingOf struct {
 	Bars     []bar
 }
 
+type totalRow struct{ Currency, Billed, Held, Approved, Paid, ToPay, Accrued string }
+
 type invoiceRow struct {
-	Carrier, InvoiceNo, Date, Account, Currency, Stated, Sum, Difference, Pay, Hold string
-	Foots                                                                           bool
+	Carrier, InvoiceNo, Date, Account, Currency, Stated, Sum, Difference, Pay, Hold, Paid, Due string
+	Foots                                                                                      bool
 }
 
 type labelsOf struct {
@@ -148,6 +154,7 @@ func newPage(t *tally, run Run, s *summary) *page {
 		p.MoreCleared = grouped(more)
 	}
 	p.Invoices, p.MoreInvoices = pageInvoices(s.Invoices)
+	p.Totals, p.NotClaimed = pageTotals(s.Totals), s.NotClaimed
 	return p
 }
 
@@ -155,12 +162,12 @@ var tones = map[Result]string{Clean: "good", Findings: "look", Distrusted: "stop
 
 var badges = map[Result]string{Clean: "Clean", Findings: "Needs review", Distrusted: "Fix the inputs first"}
 
-func writePage(to *files, p *page) error {
-	o, err := to.create(PageName)
+func (r *Report) writePage(p *page) error {
+	o, err := r.files.create(PageName)
 	if err != nil {
 		return err
 	}
-	if err := pageTemplate.Execute(o, p); err != nil {
+	if err := pageTemplate.Execute(io.MultiWriter(o, r.page), p); err != nil {
 		return fmt.Errorf("writing %s: %w", PageName, err)
 	}
 	return o.close()

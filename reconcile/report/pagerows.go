@@ -80,6 +80,13 @@ func bucketTone(bucket string) string {
 	}
 }
 
+func pageTotals(totals []summaryTotal) (rows []totalRow) {
+	for _, t := range totals {
+		rows = append(rows, totalRow{t.Currency, printed(t.Billed), printed(t.Held), printed(t.Approved), printed(t.Paid), printed(t.ToPay), printed(t.Accrued)})
+	}
+	return rows
+}
+
 // pageInvoices shows what does not foot first, then the largest holds, then the newest.
 func pageInvoices(all []summaryInvoice) (shown []invoiceRow, more string) {
 	sorted := slices.SortedStableFunc(slices.Values(all), func(a, b summaryInvoice) int {
@@ -94,7 +101,8 @@ func pageInvoices(all []summaryInvoice) (shown []invoiceRow, more string) {
 		shown = append(shown, invoiceRow{
 			Carrier: clean(i.Carrier), InvoiceNo: clean(i.InvoiceNo), Date: i.Date, Account: clean(i.Account),
 			Currency: i.Currency, Stated: stated, Sum: printed(i.Sum), Difference: printed(i.Difference),
-			Foots: i.Foots, Pay: printed(i.Pay), Hold: printed(i.Hold),
+			Foots: i.Foots, Pay: printed(i.ToPay), Hold: printed(i.Hold), Due: i.due.String(),
+			Paid: printed(money(i.Paid.Minor+i.CreditApplied.Minor, i.Currency)),
 		})
 	}
 	if rest := len(all) - len(shown); rest > 0 {

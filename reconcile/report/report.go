@@ -7,6 +7,7 @@
 package report
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json/v2"
 	"errors"
@@ -81,6 +82,10 @@ type Run struct {
 
 	// MoreCleared counts the cleared findings that are not listed in Cleared.
 	MoreCleared int64
+
+	// Payables has the payments and due dates of all of the carrier's invoices, also those that are not
+	// in Invoices. The report adds the holds. An invoice that is missing here counts as unpaid.
+	Payables []reconcile.Payable
 }
 
 // Check refuses totals that do not add up. Who keeps a run's findings asks it first: Publish would
@@ -110,6 +115,9 @@ type Report struct {
 	claims     *claims
 	tally      *tally
 	accruals   *Accruals
+	// balances is nil until the first balance.
+	balances *table
+	page     *bytes.Buffer
 
 	// published is set by Publish.
 	published *summary
@@ -122,7 +130,7 @@ func Open(dir string, p Parameters) (*Report, error) {
 		return nil, fmt.Errorf("making the folder: %w", err)
 	}
 	all := &files{dir: dir}
-	r := &Report{dir: dir, parameters: p, files: all, claims: newClaims(all, p), tally: newTally(p), accruals: new(Accruals)}
+	r := &Report{dir: dir, parameters: p, files: all, claims: newClaims(all, p), tally: newTally(p), accruals: new(Accruals), page: new(bytes.Buffer)}
 	var err error
 	if r.exceptions, err = all.createTable(ExceptionsName, exceptionHeader()); err != nil {
 		return nil, errors.Join(err, r.Close())
@@ -149,6 +157,9 @@ func (r *Report) Find(f reconcile.Finding) error {
 
 // Result is what the findings taken so far come to.
 func (r *Report) Result() Result { return r.tally.result() }
+
+// Page returns report.html after Publish.
+func (r *Report) Page() []byte { return r.page.Bytes() }
 
 // ToReview returns how many of the findings so far need review.
 func (r *Report) ToReview() int64 { return r.tally.urgent }
@@ -177,7 +188,7 @@ func (r *Report) write(run Run, s *summary) error {
 	if err := r.exceptions.close(); err != nil {
 		return err
 	}
-	if err := r.claims.close(); err != nil {
+	if err := cmp.Or(r.claims.close(), r.closeBalances()); err != nil {
 		return err
 	}
 	if err := cmp.Or(r.files.writeInvoices(run.Invoices, s), r.writeAccruals()); err != nil {
@@ -186,7 +197,7 @@ func (r *Report) write(run Run, s *summary) error {
 	if err := r.workbook.write(r.files, run, s); err != nil {
 		return err
 	}
-	if err := writePage(r.files, newPage(r.tally, run, s)); err != nil {
+	if err := r.writePage(newPage(r.tally, run, s)); err != nil {
 		return err
 	}
 	for _, o := range r.files.outputs {
@@ -196,7 +207,7 @@ func (r *Report) write(run Run, s *summary) error {
 	return writeSummary(r.files, s)
 }
 
-// stale are the dispute files that the summary standing in the folder names and this report has not:
+// stale are the optional files that the summary standing in the folder names and this report has not:
 // who finds one there would claim what was settled since. A file that no summary names is not ours.
 func (r *Report) stale() []string {
 	var before struct {
@@ -210,7 +221,7 @@ func (r *Report) stale() []string {
 	var names []string
 	for _, o := range before.Outputs {
 		mine := slices.ContainsFunc(r.files.outputs, func(n *output) bool { return n.name == o.Name })
-		if isDisputes(o.Name) && !mine {
+		if (isDisputes(o.Name) || o.Name == BalancesName) && !mine {
 			names = append(names, o.Name)
 		}
 	}

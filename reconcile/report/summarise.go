@@ -36,9 +36,11 @@ func (r *Report) summarise(run Run) *summary {
 	for _, f := range run.Files {
 		s.Files = append(s.Files, summaryFile(f))
 	}
+	payables := r.payables(run)
 	for _, i := range run.Invoices {
-		s.Invoices = append(s.Invoices, summariseInvoice(i, r.tally.holds[i.Canonical()]))
+		s.Invoices = append(s.Invoices, summariseInvoice(i, payables[i.Canonical()]))
 	}
+	s.Totals, s.NotClaimed = summariseTotals(s.Invoices, r.accruals.byCurrency()), r.claims.summariseOmissions()
 	for _, f := range r.tally.totals.Findings() {
 		entry := summaryFindings{
 			Kind: f.Kind, Severity: f.Severity, Count: f.Count, Currency: f.Currency,
@@ -53,8 +55,7 @@ func (r *Report) summarise(run Run) *summary {
 	return s
 }
 
-func summariseInvoice(i *reconcile.Invoice, hold int64) summaryInvoice {
-	hold = min(hold, max(i.Total(), 0))
+func summariseInvoice(i *reconcile.Invoice, p *reconcile.Payable) summaryInvoice {
 	out := summaryInvoice{
 		Carrier:    i.Carrier,
 		InvoiceNo:  i.InvoiceNo,
@@ -66,9 +67,12 @@ func summariseInvoice(i *reconcile.Invoice, hold int64) summaryInvoice {
 		Sum:        money(total(&i.Buckets).Cents, i.Currency),
 		Difference: money(i.Difference(), i.Currency),
 		Foots:      i.Foots(),
-		Pay:        money(i.Total()-hold, i.Currency),
-		Hold:       money(hold, i.Currency),
+		Pay:        money(p.Approved(), i.Currency),
+		Hold:       money(p.Held, i.Currency),
 		Transfers:  money(i.Transfers.Cents, i.Currency),
+
+		Paid: money(p.Paid, i.Currency), CreditApplied: money(p.CreditApplied, i.Currency), ToPay: money(p.ToPay(), i.Currency),
+		DueDate: p.Due.String(), due: p.Due, Prepaid: p.Prepaid,
 	}
 	if !i.Unstated {
 		stated := money(i.StatedCents, i.Currency)
@@ -211,6 +215,26 @@ func (c *claims) summarise() []summaryClaim {
 			cmp.Compare(a.Currency, b.Currency))
 	})
 	return out
+}
+
+func (c *claims) summariseOmissions() []summaryOmission {
+	var out []summaryOmission
+	for key, sum := range c.omitted {
+		out = append(out, summaryOmission{Why: key.why, Currency: key.currency, Count: sum.Count, Amount: money(sum.Cents, key.currency)})
+	}
+	slices.SortFunc(out, func(a, b summaryOmission) int {
+		return cmp.Or(cmp.Compare(a.Currency, b.Currency), cmp.Compare(a.Why, b.Why))
+	})
+	return out
+}
+
+// String describes the omission in a phrase.
+func (o summaryOmission) String() string {
+	text := count(o.Count, "finding")
+	if o.Amount.Minor != 0 {
+		text += " for " + o.Amount.Decimal + " " + o.Currency
+	}
+	return text + ": " + o.Why
 }
 
 func money(cents int64, currency string) summaryMoney {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"waybill/reconcile"
+	"waybill/reconcile/invoice"
 )
 
 // SummaryName is the file with the run's parameters and totals, for machines. It is put in its place
@@ -41,6 +42,8 @@ type summary struct {
 	Changes       summaryChanges      `json:"changes"`
 	Claims        []summaryClaim      `json:"claims"`
 	VoidCredits   []summaryVoidCredit `json:"void_credits"`
+	Totals        []summaryTotal      `json:"totals"`
+	NotClaimed    []summaryOmission   `json:"not_claimed"`
 	Outputs       []summaryOutput     `json:"outputs"`
 }
 
@@ -94,6 +97,33 @@ type summaryInvoice struct {
 	Pay        summaryMoney    `json:"pay"`
 	Hold       summaryMoney    `json:"hold"`
 	Transfers  summaryMoney    `json:"transfers"`
+
+	Paid          summaryMoney `json:"paid"`
+	CreditApplied summaryMoney `json:"credit_applied"`
+	ToPay         summaryMoney `json:"to_pay"`
+	DueDate       string       `json:"due_date,omitzero"`
+	Prepaid       bool         `json:"prepaid"`
+
+	due invoice.Date
+}
+
+// summaryTotal is the listed invoices of one currency, and the accrual. Billed is net of credits.
+type summaryTotal struct {
+	Currency string       `json:"currency"`
+	Billed   summaryMoney `json:"billed"`
+	Approved summaryMoney `json:"approved"`
+	Held     summaryMoney `json:"held"`
+	Paid     summaryMoney `json:"paid"`
+	ToPay    summaryMoney `json:"to_pay"`
+	Accrued  summaryMoney `json:"accrued"`
+}
+
+// summaryOmission is the held or disputed findings that the dispute files leave out for one reason.
+type summaryOmission struct {
+	Why      string       `json:"why"`
+	Currency string       `json:"currency,omitzero"`
+	Count    int64        `json:"count"`
+	Amount   summaryMoney `json:"amount"`
 }
 
 // summaryFooting is all invoices of one currency together: stated total + unstated - difference = sum of

@@ -32,7 +32,7 @@ type tally struct {
 	distrusted bool
 
 	// holds is the amount to withhold by invoice; causes counts rejected rows by causeOf.
-	holds  map[reconcile.InvoiceKey]int64
+	holds  map[reconcile.InvoiceKey]reconcile.Hold
 	causes map[string]int64
 	// outside names the first invoices dated after the as-of day.
 	outside []string
@@ -68,7 +68,7 @@ var ageBands = [...]int{0, 15, 31, 61, 91}
 func newTally(p Parameters) *tally {
 	return &tally{
 		parameters: p,
-		holds:      make(map[reconcile.InvoiceKey]int64),
+		holds:      make(map[reconcile.InvoiceKey]reconcile.Hold),
 		causes:     make(map[string]int64),
 		totals:     reconcile.NewTotals(),
 		states:     make(map[reconcile.State]int64),
@@ -84,8 +84,8 @@ func (t *tally) add(f reconcile.Finding) {
 	t.totals.Find(f)
 	t.states[f.State]++
 	t.distrusted = t.distrusted || f.Kind.Distrusts() && urgent(f)
-	if hold := f.Hold(); hold > 0 && !settled(f) {
-		t.holds[f.InvoiceKey()] = min(t.holds[f.InvoiceKey()]+hold, reconcile.HoldAll)
+	if f.Held() > 0 {
+		t.holds[f.InvoiceKey()] = t.holds[f.InvoiceKey()].With(f)
 	}
 	if f.Kind == reconcile.InvoiceOutsidePeriod && len(t.outside) < maxUrgent {
 		t.outside = append(t.outside, clean(f.InvoiceNo)+" of "+f.InvoiceDate.String())

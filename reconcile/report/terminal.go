@@ -30,11 +30,13 @@ func (r *Report) Print(to io.Writer) error {
 	r.printUrgent(w)
 	printFiles(w, s.Files)
 	printInvoices(w, s.Invoices)
+	printTotals(w, s.Totals)
 	printRollforward(w, s.Rollforward)
 	fmt.Fprintf(w, "Record check\n  %s checked\n\n", count(s.CompletedKeys, "recent purchase"))
 	printFindings(w, s.Findings)
 	printChanges(w, s.Changes)
 	printClaims(w, s.Claims)
+	printOmissions(w, s.NotClaimed)
 	fmt.Fprintf(w, "Result: %s (exit status %d)\nReport: %s\nAll findings: %s\n", verdict(s.Result), s.ExitStatus,
 		filepath.Join(r.dir, PageName), filepath.Join(r.dir, ExceptionsName))
 	if err := w.Flush(); err != nil {
@@ -97,8 +99,14 @@ func printInvoices(w io.Writer, invoices []summaryInvoice) {
 }
 
 func printInvoice(w io.Writer, i summaryInvoice) {
-	fmt.Fprintf(w, "Invoice %s of %s, account %s, %s: pay %s, hold %s\n", clean(i.InvoiceNo), i.Date, clean(i.Account), i.Currency,
-		i.Pay.Decimal, i.Hold.Decimal)
+	pay := "pay " + i.Pay.Decimal
+	switch {
+	case i.Prepaid:
+		pay = "prepaid " + i.Pay.Decimal
+	case i.ToPay != i.Pay:
+		pay = fmt.Sprintf("approved %s, paid %s, credit applied %s, to pay %s", i.Pay.Decimal, i.Paid.Decimal, i.CreditApplied.Decimal, i.ToPay.Decimal)
+	}
+	fmt.Fprintf(w, "Invoice %s of %s, account %s, %s: %s, hold %s\n", clean(i.InvoiceNo), i.Date, clean(i.Account), i.Currency, pay, i.Hold.Decimal)
 	for _, b := range i.Buckets {
 		if b.Lines > 0 {
 			fmt.Fprintf(w, "  %-18s %14s  %s\n", words(b.Bucket), b.Amount.Decimal, count(b.Lines, "line"))
@@ -118,6 +126,27 @@ func printInvoice(w io.Writer, i summaryInvoice) {
 	}
 	fmt.Fprintf(w, "  %-18s %14s\n", "stated total", i.Stated.Decimal)
 	fmt.Fprintf(w, "  %-18s %14s  %s\n\n", "difference", i.Difference.Decimal, foots)
+}
+
+func printTotals(w io.Writer, totals []summaryTotal) {
+	for _, t := range totals {
+		fmt.Fprintf(w, "Totals in %s\n", t.Currency)
+		for i, amount := range []summaryMoney{t.Billed, t.Held, t.Approved, t.Paid, t.ToPay, t.Accrued} {
+			fmt.Fprintf(w, "  %-18s %14s\n", []string{"billed", "held", "approved", "paid", "to pay", "accrued"}[i], amount.Decimal)
+		}
+		fmt.Fprintln(w)
+	}
+}
+
+func printOmissions(w io.Writer, omissions []summaryOmission) {
+	if len(omissions) == 0 {
+		return
+	}
+	fmt.Fprintln(w, "Not in the dispute files")
+	for _, o := range omissions {
+		fmt.Fprintf(w, "  %s\n", o)
+	}
+	fmt.Fprintln(w)
 }
 
 func printRollforward(w io.Writer, all []rollforward) {

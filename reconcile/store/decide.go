@@ -25,6 +25,8 @@ const (
 	Reopen      Action = "reopen"
 	// Accept chooses the invoice version that an invoice_changed finding is about.
 	Accept Action = "accept"
+	// WriteOff gives up a claim, which approves its amount, or stops the accrual of a label that was never billed.
+	WriteOff Action = "write_off"
 	// Note adds to the history without changing the state.
 	Note Action = "note"
 )
@@ -33,7 +35,7 @@ const (
 func (a Action) State() reconcile.State {
 	return map[Action]reconcile.State{
 		Acknowledge: reconcile.Acknowledged, Accept: reconcile.Acknowledged, Dispute: reconcile.Disputed,
-		Credit: reconcile.CreditedBack, Reopen: reconcile.Open,
+		Credit: reconcile.CreditedBack, Reopen: reconcile.Open, WriteOff: reconcile.Acknowledged,
 	}[a]
 }
 
@@ -51,20 +53,28 @@ func (d Decision) validate() error {
 	case len(d.IDs) == 0:
 		return fmt.Errorf("%w: name at least one finding", ErrInvalid)
 	case d.Action != Note && d.Action.State() == "":
-		return fmt.Errorf("%w: action must be ack, dispute, credit, accept, reopen or note", ErrInvalid)
-	case d.Why == "" || utf8.RuneCountInString(d.Why) > maxWhy:
-		return fmt.Errorf("%w: why must give a reason of 1 to %d characters", ErrInvalid, maxWhy)
-	case d.Actor == "":
-		return fmt.Errorf("%w: actor must name who decides", ErrInvalid)
+		return fmt.Errorf("%w: action must be ack, dispute, credit, write_off, accept, reopen or note", ErrInvalid)
 	}
-	return checkText(append([]string{d.Why}, d.IDs...)...)
+	return checkText(d.IDs...)
+}
+
+// signature normalises and checks who makes a change and why.
+func signature(actor, why string) (cleanActor, cleanWhy string, err error) {
+	actor, why = strings.TrimSpace(carrier.Sanitise(actor)), strings.Join(strings.Fields(why), " ")
+	switch {
+	case why == "" || utf8.RuneCountInString(why) > maxWhy:
+		return "", "", fmt.Errorf("%w: why must give a reason of 1 to %d characters", ErrInvalid, maxWhy)
+	case actor == "":
+		return "", "", fmt.Errorf("%w: actor must name who decides", ErrInvalid)
+	}
+	return actor, why, checkText(why)
 }
 
 // Decide applies a decision to all of its findings or to none, and returns how many changed.
 // Repeating a decision changes nothing.
 func (s *Store) Decide(ctx context.Context, d Decision) (changed int, err error) {
-	d.Actor, d.Why = strings.TrimSpace(carrier.Sanitise(d.Actor)), strings.Join(strings.Fields(d.Why), " ")
-	if err := d.validate(); err != nil {
+	d.Actor, d.Why, err = signature(d.Actor, d.Why)
+	if err := cmp.Or(d.validate(), err); err != nil {
 		return 0, err
 	}
 	err = pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error {
@@ -80,7 +90,7 @@ func (s *Store) Decide(ctx context.Context, d Decision) (changed int, err error)
 			changes, err := d.prepare(ctx, tx, f)
 			if err == nil && changes {
 				changed++
-				err = record.Change(ctx, tx, id, cmp.Or(d.Action.State(), f.State), d.Actor, d.Why)
+				err = d.apply(ctx, tx, f)
 			}
 			if err != nil {
 				return err
@@ -93,6 +103,27 @@ func (s *Store) Decide(ctx context.Context, d Decision) (changed int, err error)
 	}
 	return changed, nil
 }
+
+// apply records the decision. A write-off takes effect on the latest day that has been reconciled, so
+// that the accruals of earlier days stay as they were.
+func (d Decision) apply(ctx context.Context, tx pgx.Tx, f reconcile.Finding) error {
+	if d.Action == Note {
+		return record.Note(ctx, tx, f.ID, f.State, d.Actor, d.Why)
+	}
+	if d.Action != WriteOff {
+		return record.Change(ctx, tx, f, d.Action.State(), d.Actor, d.Why)
+	}
+	if err := record.Change(ctx, tx, f, d.Action.State(), d.Actor, WriteOffPrefix+d.Why); err != nil {
+		return err
+	}
+	_, err := tx.Exec(ctx, `
+		UPDATE findings f SET written_off_on = greatest(last_seen, (SELECT max(as_of) FROM reconcile_runs WHERE carrier = f.carrier))
+		WHERE finding_id = $1`, f.ID)
+	return err
+}
+
+// WriteOffPrefix starts the reason of a write-off in a finding's history.
+const WriteOffPrefix = "written off: "
 
 // prepare updates the choice of invoice version, and reports whether the decision changes anything.
 func (d Decision) prepare(ctx context.Context, tx pgx.Tx, f reconcile.Finding) (bool, error) {
@@ -113,6 +144,10 @@ func (d Decision) prepare(ctx context.Context, tx pgx.Tx, f reconcile.Finding) (
 		return false, fmt.Errorf("%w: finding %s is already cleared", ErrConflict, f.ID)
 	case d.Action == Accept:
 		return true, accept(ctx, tx, f)
+	case d.Action == WriteOff && !f.CanWriteOff():
+		return false, fmt.Errorf("%w: finding %s is %s, which has no amount to write off", ErrConflict, f.ID, f.Kind)
+	case d.Action == WriteOff:
+		return f.DisputeStatus() != reconcile.WrittenOff, nil
 	}
 	return f.State != d.Action.State(), nil
 }

@@ -27,6 +27,8 @@ type File struct {
 	IDs map[string]int64
 	// Known is true if the same bytes had already been read with the same options.
 	Known bool
+	// Withdrawn is true if a person has withdrawn these bytes. They are stored, but do not count.
+	Withdrawn bool
 }
 
 // Problem returns a fault that is not stored, and that the caller must therefore report, or nil.
@@ -67,6 +69,9 @@ func (s *Store) Ingest(ctx context.Context, in Ingestion) ([]File, error) {
 		err := pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error { return w.write(ctx, tx) })
 		if errors.Is(err, errDiscard) {
 			w.result.IDs, w.result.Lines, err = nil, 0, nil
+		}
+		if err == nil {
+			err = s.db.QueryRow(ctx, `SELECT $1 IN `+record.Withdrawn, f.SHA256).Scan(&w.result.Withdrawn)
 		}
 		files = append(files, w.result)
 		return err
@@ -214,7 +219,7 @@ func (w *writer) finish(ctx context.Context) error {
 		batch.Queue(`
 			UPDATE invoices i
 			SET lines = $2, cents = $3, informative_lines = $4, informative_cents = $5, contradicts = $6, foots = $7,
-				invoice_date = $8, fingerprint = $9, digests = ARRAY[$10::bigint],
+				invoice_date = $8, due_date = $12, fingerprint = $9, digests = ARRAY[$10::bigint],
 				(content, preferred) = (
 					SELECT CASE count(*) WHEN 1 THEN min(o.content) ELSE $10 END, coalesce(bool_or(o.preferred), false)
 					FROM invoices o
@@ -222,7 +227,7 @@ func (w *writer) finish(ctx context.Context) error {
 						AND reconcile_key(o.account) = reconcile_key(i.account)
 				)
 			WHERE invoice_id = $1`, c.ID, c.Lines.Count, c.Lines.Cents, c.Informative.Count, c.Informative.Cents, c.Contradicts,
-			c.Foots(), record.Day(c.Date), c.Fingerprint, c.Digests[0], w.earlier)
+			c.Foots(), record.Day(c.Date), c.Fingerprint, c.Digests[0], w.earlier, record.Day(c.Due))
 	}
 	reading, ids := w.result.Reading, slices.Collect(maps.Values(w.result.IDs))
 	if f := reading.Refused; f != nil {

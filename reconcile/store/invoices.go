@@ -3,6 +3,8 @@ package store
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 
@@ -11,7 +13,8 @@ import (
 	"waybill/reconcile/invoice"
 )
 
-// Invoice is an invoice, or one day of a feed, as last evaluated. Amounts are in minor units.
+// Invoice is an invoice, or one day of a feed, as last evaluated. Amounts are in minor units, and
+// reflect decisions and payments immediately.
 type Invoice struct {
 	reconcile.InvoiceKey
 	Date invoice.Date
@@ -19,9 +22,18 @@ type Invoice struct {
 	StatedCents                     *int64
 	Lines, LineCents, TransferCents int64
 	Foots                           bool
-	// PayCents and HoldCents add up to TotalCents. They reflect decisions immediately.
+	// PayCents is the approved amount. With HoldCents, it adds up to TotalCents.
 	TotalCents, PayCents, HoldCents int64
 
+	// ToPayCents is the remaining balance: PayCents less PaidCents and CreditAppliedCents. See [reconcile.Payable].
+	PaidCents, CreditAppliedCents, ToPayCents int64
+	// Due is 0 for a prepaid invoice.
+	Due     invoice.Date
+	Prepaid bool
+	// Withdrawn is true if the invoice no longer counts. It is then listed only while it has payments.
+	Withdrawn bool
+
+	// id is the row of invoice_totals, as text.
 	id string
 }
 
@@ -30,38 +42,118 @@ type InvoiceFilter struct {
 	Carrier, Account, InvoiceNo string
 	// From and To are the first and last invoice date.
 	From, To invoice.Date
+	// Open selects the invoices that have a remaining balance or a hold.
+	Open bool
 	Paging
+}
+
+// InvoiceTotal sums the invoices of one currency, in minor units.
+type InvoiceTotal struct {
+	Currency string
+	Invoices int64
+	// PayCents + HoldCents is TotalCents. PaidCents includes prepaid postage.
+	TotalCents, PayCents, HoldCents, PaidCents, ToPayCents int64
+}
+
+// invoiceQuery reads the invoices of accounts, with their holds and payments. An invoice whose file
+// or version has changed since its evaluation is held in full.
+const invoiceQuery = `
+	WITH holds AS (
+		SELECT carrier, reconcile_key(account) AS account_key, reconcile_key(invoice_no) AS invoice_key, currency,
+			coalesce(sum(hold_cents) FILTER (WHERE hold_cents < $3), 0) AS cents, bool_or(hold_cents = $3) AS everything
+		FROM findings f
+		WHERE $1 IN ('', carrier) AND hold_cents > 0 AND state IN ('new', 'open', 'disputed', 'acknowledged', 'credited')
+			AND (state IN ('new', 'open', 'disputed') OR kind = 'invoice_changed' AND EXISTS (
+				SELECT FROM invoice_contents c WHERE c.carrier = f.carrier AND c.digest = f.content AND c.accepted
+			))
+		GROUP BY 1, 2, 3, 4
+	), payments AS (
+		SELECT carrier, reconcile_key(account) AS account_key, reconcile_key(invoice_no) AS invoice_key, currency,
+			min(account) AS account, min(invoice_no) AS invoice_no, min(paid_on) AS day, sum(cents) AS cents
+		FROM invoice_payments WHERE $1 IN ('', carrier) GROUP BY 1, 2, 3, 4 HAVING sum(cents) <> 0
+	), withdrawn AS (
+		SELECT invoice_id FROM invoices JOIN invoice_files USING (file_id) WHERE sha256 IN ` + record.Withdrawn + `
+	), totals AS (
+		SELECT *, reconcile_key(account) AS account_key, reconcile_key(invoice_no) AS invoice_key
+		FROM invoice_totals WHERE $1 IN ('', carrier)
+	)
+	SELECT coalesce(i.invoice_id::text, ''), carrier, coalesce(i.account, p.account), coalesce(i.invoice_no, p.invoice_no), currency,
+		coalesce(i.invoice_date, p.day), i.stated_cents, coalesce(i.lines, 0), coalesce(i.cents, 0), coalesce(i.transfer_cents, 0),
+		i.foots IS NOT FALSE, i.due_date, i.prepaid IS TRUE, coalesce(p.cents, 0), coalesce(h.cents, 0),
+		h.everything IS TRUE OR coalesce(i.invoice_id, 0) IN (TABLE withdrawn)
+	FROM totals i
+	FULL JOIN payments p USING (carrier, account_key, invoice_key, currency)
+	LEFT JOIN holds h USING (carrier, account_key, invoice_key, currency)
+	WHERE reconcile_key($2) IN ('', account_key)`
+
+// AllInvoices returns the invoices that match, newest first, ignoring the paging.
+func (s *Store) AllInvoices(ctx context.Context, f InvoiceFilter) ([]Invoice, error) {
+	if err := checkText(f.Carrier, f.Account, f.InvoiceNo); err != nil {
+		return nil, err
+	}
+	// Credits apply across an account, so the other filters come afterwards.
+	var payables []*reconcile.Payable
+	rows, _ := s.db.Query(ctx, invoiceQuery, f.Carrier, f.Account, int64(reconcile.HoldAll))
+	all, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (i Invoice, err error) {
+		var hold reconcile.Hold
+		err = row.Scan(&i.id, &i.Carrier, &i.Account, &i.InvoiceNo, &i.Currency, record.Date(&i.Date), &i.StatedCents, &i.Lines,
+			&i.LineCents, &i.TransferCents, &i.Foots, record.Date(&i.Due), &i.Prepaid, &i.PaidCents, &hold.Cents, &hold.All)
+		i.TotalCents, i.Withdrawn, i.id = *cmp.Or(i.StatedCents, &i.LineCents), i.id == "", cmp.Or(i.id, i.ID())
+		payables = append(payables, &reconcile.Payable{
+			InvoiceKey: i.InvoiceKey, Date: i.Date, Prepaid: i.Prepaid, Total: i.TotalCents, Held: hold.Of(i.TotalCents), Paid: i.PaidCents,
+		})
+		return i, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	reconcile.SettlePayables(payables)
+	for n, p := range payables {
+		i := &all[n]
+		i.PayCents, i.HoldCents, i.PaidCents, i.CreditAppliedCents, i.ToPayCents = p.Approved(), p.Held, p.Paid, p.CreditApplied, p.ToPay()
+	}
+	slices.SortFunc(all, func(a, b Invoice) int { return cmp.Or(cmp.Compare(b.Date, a.Date), cmp.Compare(b.id, a.id)) })
+	return slices.DeleteFunc(all, func(i Invoice) bool { return !f.matches(i) }), nil
+}
+
+func (f InvoiceFilter) matches(i Invoice) bool {
+	return (f.InvoiceNo == "" || invoice.Canonical(f.InvoiceNo) == invoice.Canonical(i.InvoiceNo)) &&
+		i.Date >= f.From && i.Date <= cmp.Or(f.To, i.Date) && (!f.Open || i.ToPayCents != 0 || i.HoldCents != 0)
 }
 
 // Invoices returns one page of invoices, newest first.
 func (s *Store) Invoices(ctx context.Context, f InvoiceFilter) (Page[Invoice], error) {
+	page, _, err := s.InvoicesWithTotals(ctx, f)
+	return page, err
+}
+
+// InvoicesWithTotals is [Store.Invoices] with the totals of all pages, by currency.
+func (s *Store) InvoicesWithTotals(ctx context.Context, f InvoiceFilter) (Page[Invoice], []InvoiceTotal, error) {
 	after, err := f.after("invoices")
-	if err := cmp.Or(err, checkText(f.Carrier, f.Account, f.InvoiceNo)); err != nil {
-		return Page[Invoice]{}, err
+	if err != nil {
+		return Page[Invoice]{}, nil, err
 	}
-	rows, _ := s.db.Query(ctx, `
-		SELECT invoice_id::text, carrier, account, invoice_no, currency, invoice_date, stated_cents, lines, cents, transfer_cents, foots,
-			coalesce(stated_cents, cents), (
-				SELECT least(coalesce(sum(f.hold_cents), 0), greatest(coalesce(i.stated_cents, i.cents), 0))::bigint
-				FROM findings f
-				WHERE f.carrier = i.carrier AND f.currency = i.currency AND f.hold_cents > 0
-					AND reconcile_key(f.invoice_no) = reconcile_key(i.invoice_no) AND reconcile_key(f.account) = reconcile_key(i.account)
-					-- An accepted version stays on hold until it has been evaluated.
-					AND (f.state IN ('new', 'open', 'disputed') OR f.state <> 'cleared' AND EXISTS (
-						SELECT FROM invoice_contents c WHERE c.carrier = f.carrier AND c.digest = f.content AND c.accepted
-					))
-			)
-		FROM invoice_totals i
-		WHERE $1 IN ('', carrier) AND reconcile_key($2) IN ('', reconcile_key(account)) AND reconcile_key($3) IN ('', reconcile_key(invoice_no))
-			AND invoice_date BETWEEN coalesce($4, invoice_date) AND coalesce($5, invoice_date)
-			AND ($7 = '' OR (invoice_date - date '1970-01-01', invoice_id::text) < ($6::bigint, $7))
-		ORDER BY invoice_date DESC, 1 DESC
-		LIMIT $8`, f.Carrier, f.Account, f.InvoiceNo, record.Day(f.From), record.Day(f.To), after.key, after.id, f.limit()+1)
-	items, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (i Invoice, err error) {
-		err = row.Scan(&i.id, &i.Carrier, &i.Account, &i.InvoiceNo, &i.Currency, record.Date(&i.Date), &i.StatedCents, &i.Lines,
-			&i.LineCents, &i.TransferCents, &i.Foots, &i.TotalCents, &i.HoldCents)
-		i.PayCents = i.TotalCents - i.HoldCents
-		return i, err
+	all, err := s.AllInvoices(ctx, f)
+	byCurrency := make(map[string]InvoiceTotal)
+	for _, i := range all {
+		t := byCurrency[i.Currency]
+		byCurrency[i.Currency] = InvoiceTotal{
+			Currency: i.Currency, Invoices: t.Invoices + 1, TotalCents: t.TotalCents + i.TotalCents, PayCents: t.PayCents + i.PayCents,
+			HoldCents: t.HoldCents + i.HoldCents, PaidCents: t.PaidCents + i.PaidCents, ToPayCents: t.ToPayCents + i.ToPayCents,
+		}
+	}
+	totals := slices.SortedFunc(maps.Values(byCurrency), func(a, b InvoiceTotal) int { return cmp.Compare(a.Currency, b.Currency) })
+	rest := slices.DeleteFunc(all, func(i Invoice) bool {
+		return after.id != "" && cmp.Or(cmp.Compare(int64(i.Date), after.key), cmp.Compare(i.id, after.id)) >= 0
 	})
-	return pageOf(items, f.Paging, func(i Invoice) cursor { return cursor{"invoices", int64(i.Date), i.id} }), err
+	return pageOf(rest, f.Paging, func(i Invoice) cursor { return cursor{"invoices", int64(i.Date), i.id} }), totals, err
+}
+
+// Invoice returns the invoice with the given [reconcile.InvoiceKey.ID].
+func (s *Store) Invoice(ctx context.Context, id string) (Invoice, error) {
+	all, err := s.AllInvoices(ctx, InvoiceFilter{})
+	if i := slices.IndexFunc(all, func(i Invoice) bool { return i.ID() == id }); i >= 0 {
+		return all[i], nil
+	}
+	return Invoice{}, cmp.Or(err, NotFound("invoice"))
 }

@@ -1,8 +1,12 @@
 package store
 
 import (
+	"bytes"
 	"cmp"
+	"compress/gzip"
 	"context"
+	"errors"
+	"io"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -23,14 +27,43 @@ type Run struct {
 	Files      int
 	ToReview   int64
 	Error      string
+	// HasReport is true if [Store.RunReport] has the run's report.
+	HasReport bool
 }
 
 // LogRun appends to the run history. The database sets ID and FinishedAt.
-func (s *Store) LogRun(ctx context.Context, r Run) error {
+func (s *Store) LogRun(ctx context.Context, r Run) error { return s.LogReport(ctx, r, nil) }
+
+// LogReport is [Store.LogRun] for a run that has an HTML report.
+func (s *Store) LogReport(ctx context.Context, r Run, page []byte) error {
+	var packed bytes.Buffer
+	if len(page) > 0 {
+		w := gzip.NewWriter(&packed)
+		if _, err := w.Write(page); cmp.Or(err, w.Close()) != nil {
+			return errors.New("compressing the report failed")
+		}
+	}
 	_, err := s.db.Exec(ctx, `
-		INSERT INTO reconcile_log (carrier, as_of, exit_status, files, to_review, error) VALUES ($1, $2, $3, $4, $5, $6)`,
-		r.Carrier, record.Day(r.AsOf), r.ExitStatus, r.Files, r.ToReview, carrier.Sanitise(r.Error))
+		INSERT INTO reconcile_log (carrier, as_of, exit_status, files, to_review, error, report) VALUES ($1, $2, $3, $4, $5, $6, $7)`,
+		r.Carrier, record.Day(r.AsOf), r.ExitStatus, r.Files, r.ToReview, carrier.Sanitise(r.Error), packed.Bytes())
 	return err
+}
+
+// RunReport returns the HTML report of a run, as it was written at the time.
+func (s *Store) RunReport(ctx context.Context, id int64) ([]byte, error) {
+	var packed []byte
+	err := s.db.QueryRow(ctx, `SELECT report FROM reconcile_log WHERE run_id = $1 AND report IS NOT NULL`, id).Scan(&packed)
+	if errors.Is(err, pgx.ErrNoRows) {
+		return nil, NotFound("report")
+	}
+	if err != nil {
+		return nil, err
+	}
+	r, err := gzip.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(r)
 }
 
 // Runs returns one page of the run history, newest first. An empty name matches all carriers.
@@ -40,7 +73,7 @@ func (s *Store) Runs(ctx context.Context, carrierName string, p Paging) (Page[Ru
 		return Page[Run]{}, err
 	}
 	rows, _ := s.db.Query(ctx, `
-		SELECT run_id, carrier, as_of - date '1970-01-01', finished_at, exit_status, files, to_review, error
+		SELECT run_id, carrier, as_of - date '1970-01-01', finished_at, exit_status, files, to_review, error, report IS NOT NULL
 		FROM reconcile_log
 		WHERE $1 IN ('', carrier) AND ($2::bigint = 0 OR run_id < $2)
 		ORDER BY run_id DESC
@@ -55,7 +88,7 @@ type Exposure struct {
 	// Currency is empty for findings that are not about money.
 	Currency string
 	Findings int64
-	// Cents is the amount billed above what was expected.
+	// Cents is the amount billed above what was expected, with its tax.
 	Cents int64
 	// Deadline is the earliest dispute deadline, or 0.
 	Deadline invoice.Date
@@ -65,7 +98,7 @@ type Exposure struct {
 func (s *Store) Exposures(ctx context.Context) ([]Exposure, error) {
 	rows, _ := s.db.Query(ctx, `
 		SELECT carrier, currency, count(*),
-			coalesce(sum(difference_cents) FILTER (WHERE difference_cents > 0 AND kind <> 'invoice_not_footing'), 0)::bigint,
+			coalesce(sum(difference_cents + tax_cents) FILTER (WHERE difference_cents >= 0 AND kind <> 'invoice_not_footing'), 0)::bigint,
 			coalesce(min(dispute_by) - date '1970-01-01', 0)
 		FROM findings
 		WHERE state IN ('new', 'open') AND severity <> 'info'

@@ -36,6 +36,15 @@ var (
 	ErrConflict = errors.New("nothing was changed")
 )
 
+// NotFound returns an error that matches [ErrNotFound], for a record other than a finding.
+func NotFound(what string) error { return notFoundError(what) }
+
+type notFoundError string
+
+func (e notFoundError) Error() string { return string(e) + " not found" }
+
+func (notFoundError) Is(target error) bool { return target == ErrNotFound }
+
 // Unassigned is the carrier of files that could not be read far enough to tell whose they are.
 const Unassigned = "unassigned"
 
@@ -78,6 +87,19 @@ func (s *Store) Carriers(ctx context.Context) ([]string, error) {
 	rows, _ := s.db.Query(ctx, `
 		SELECT carrier FROM invoice_files WHERE NOT superseded UNION SELECT carrier FROM reconcile_runs ORDER BY 1`)
 	return pgx.CollectRows(rows, pgx.RowTo[string])
+}
+
+// Billers lists the carriers that have labels or files, except those that the nightly configuration skips.
+func (s *Store) Billers(ctx context.Context) ([]string, error) {
+	entries, entriesErr := s.Entries(ctx, nil)
+	names, namesErr := s.Carriers(ctx)
+	rows, _ := s.db.Query(ctx, `SELECT carrier FROM reconcile_checkpoints WHERE skipped`)
+	skipped, err := pgx.AppendRows([]string{Unassigned}, rows, pgx.RowTo[string])
+	for _, e := range entries {
+		names = append(names, e.Name)
+	}
+	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(skipped, name) })
+	return slices.Compact(slices.Sorted(slices.Values(names))), cmp.Or(entriesErr, namesErr, err)
 }
 
 // Downloads returns the version of each file already collected from a source, by name.

@@ -75,6 +75,18 @@ var rules = []rule{
 		why:      "the worker serves no caller and names no carrier",
 	},
 	{
+		packages: "internal/finance",
+		allow:    "carrier reconcile reconcile/evaluate reconcile/invoice reconcile/store internal/audit internal/ledger internal/platform/spreadsheet",
+		deny:     "net/http",
+		why:      "payments and months build on reconciliation, and serve every transport",
+	},
+	{
+		packages: "internal/ledger",
+		allow:    "reconcile/invoice",
+		deny:     database,
+		why:      "the chart of accounts is a vocabulary",
+	},
+	{
 		packages: "internal/fleet",
 		allow:    "carrier carrier/catalog internal/accountid internal/platform/command",
 		why:      "processes are compared by their configuration alone",

@@ -10,8 +10,10 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"waybill/internal/finance"
 	"waybill/internal/platform/service"
 	"waybill/outbox"
+	"waybill/reconcile/evaluate"
 	"waybill/reconcile/store"
 )
 
@@ -32,6 +34,16 @@ func (d databaseFlags) config() (*pgx.ConnConfig, error) {
 }
 
 func (d databaseFlags) withStore(ctx context.Context, do func(*store.Store) error) error {
+	return d.withBooks(ctx, func(b finance.Books) error { return do(store.New(b.DB)) })
+}
+
+// carrierID returns the id under which a carrier's current or former name is stored.
+func carrierID(ctx context.Context, b finance.Books, name string) (string, error) {
+	names, err := store.New(b.DB).Names(ctx)
+	return names.ID(name), err
+}
+
+func (d databaseFlags) withBooks(ctx context.Context, do func(finance.Books) error) error {
 	config, err := d.config()
 	if err != nil {
 		return err
@@ -41,7 +53,7 @@ func (d databaseFlags) withStore(ctx context.Context, do func(*store.Store) erro
 		return fmt.Errorf("connecting to the database: %w", err)
 	}
 	defer func() { _ = conn.Close(ctx) }()
-	return do(store.New(conn))
+	return do(finance.Books{DB: conn, Evaluator: &evaluate.Service{Config: config}, Now: time.Now})
 }
 
 // settler returns a function that settles an intent through the outbox. Settlements are rare, so

@@ -15,14 +15,15 @@ import (
 )
 
 type findingsCommand struct {
-	List    listCommand   `cmd:"" help:"List findings, oldest first."`
-	Show    showCommand   `cmd:"" help:"Show a finding and its history."`
-	Ack     decideCommand `cmd:"" help:"Acknowledge findings: nothing is to be done. They stay in the totals."`
-	Dispute decideCommand `cmd:"" help:"Mark findings as claimed from the carrier."`
-	Credit  decideCommand `cmd:"" help:"Mark findings as credited by the carrier."`
-	Accept  decideCommand `cmd:"" help:"Use the invoice version of an invoice_changed finding, from the next run."`
-	Reopen  decideCommand `cmd:"" help:"Undo a decision."`
-	Note    decideCommand `cmd:"" help:"Add a note without changing the state."`
+	List     listCommand   `cmd:"" help:"List findings, oldest first."`
+	Show     showCommand   `cmd:"" help:"Show a finding and its history."`
+	Ack      decideCommand `cmd:"" help:"Acknowledge findings: nothing is to be done. They stay in the totals."`
+	Dispute  decideCommand `cmd:"" help:"Mark findings as claimed from the carrier."`
+	Credit   decideCommand `cmd:"" help:"Mark findings as credited by the carrier."`
+	WriteOff decideCommand `cmd:"" help:"Give up claims, which approves their amounts, or stop accruing labels that were never billed."`
+	Accept   decideCommand `cmd:"" help:"Use the invoice version of an invoice_changed finding, from the next run."`
+	Reopen   decideCommand `cmd:"" help:"Undo a decision."`
+	Note     decideCommand `cmd:"" help:"Add a note without changing the state."`
 }
 
 type listCommand struct {
@@ -46,20 +47,22 @@ func (c *listCommand) Run(p *command.Process, x *exit) error {
 type decideCommand struct {
 	IDs      []string      `arg:"" name:"finding-id" help:"Ids from the report or from findings list."`
 	Why      string        `required:"" placeholder:"TEXT" help:"The reason, such as 'claim 4711 filed'."`
-	Actor    string        `placeholder:"NAME" help:"Who decides. Default: your user name."`
+	Actor    actorFlag     `embed:""`
 	Database databaseFlags `embed:""`
 }
 
 // Run changes all of the findings or none.
 func (c *decideCommand) Run(p *command.Process, k *kong.Context, x *exit) error {
-	d := store.Decision{IDs: c.IDs, Action: store.Action(k.Selected().Name), Actor: c.Actor, Why: c.Why}
-	if who, err := user.Current(); err == nil {
-		d.Actor = cmp.Or(d.Actor, who.Username)
+	action := store.Action(strings.ReplaceAll(k.Selected().Name, "-", "_"))
+	d := store.Decision{IDs: c.IDs, Action: action, Actor: c.Actor.name(), Why: c.Why}
+	result := cmp.Or(action.State(), "noted")
+	if action == store.WriteOff {
+		result = "written off"
 	}
 	return x.with(p.Ctx, c.Database.withStore(p.Ctx, func(s *store.Store) error {
 		changed, err := s.Decide(p.Ctx, d)
 		if err == nil {
-			fmt.Fprintln(p.Stderr, told(changed, len(d.IDs), cmp.Or(d.Action.State(), "noted")))
+			fmt.Fprintln(p.Stderr, told(changed, len(d.IDs), result))
 		}
 		return err
 	}))
@@ -96,4 +99,15 @@ func told(changed, all int, to reconcile.State) string {
 	default:
 		return fmt.Sprintf("%s: %s; %d already.", what(changed), to, all-changed)
 	}
+}
+
+type actorFlag struct {
+	Actor string `placeholder:"NAME" help:"Who decides. Default: your user name."`
+}
+
+func (a actorFlag) name() string {
+	if who, err := user.Current(); err == nil && a.Actor == "" {
+		return who.Username
+	}
+	return a.Actor
 }

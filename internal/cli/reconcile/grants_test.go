@@ -62,7 +62,7 @@ func TestTheGrantsOfTheManualAreEnough(t *testing.T) {
 		args   []string
 	}{
 		{"NoStore", all[:1], []string{"--no-store"}},
-		{"Store", all[:3], nil},
+		{"Store", all[:4], nil},
 		{"Settle", all, []string{"--settle"}},
 		{"SettleWithMigrateRole", nil, []string{"--settle"}},
 	} {

@@ -30,6 +30,13 @@ type commands struct {
 	Nightly  nightlyCommand  `cmd:"" help:"Collect files from all sources, reconcile every carrier and send a summary."`
 	Run      runCommand      `cmd:"" help:"Ingest files and reconcile one carrier. Exit status: 0 clean, 1 findings, 2 usage or configuration, 3 input problem, 4 internal error."`
 	Findings findingsCommand `cmd:"" help:"List findings and record decisions."`
+	Files    filesCommand    `cmd:"" help:"List imported files, and withdraw or restore one."`
+	Invoices invoicesCommand `cmd:"" help:"Print invoices with their due dates and remaining balances, as CSV."`
+	Payments paymentsCommand `cmd:"" help:"Record, list and reverse payments."`
+	Disputes disputesCommand `cmd:"" help:"Show the amounts awaiting credit by age, recovered and written off."`
+	Close    closeCommand    `cmd:"" help:"Freeze a month's figures. Later changes become adjustments in the next month."`
+	Journal  journalCommand  `cmd:"" help:"Print the journal of a closed month as CSV."`
+	Months   monthsCommand   `cmd:"" help:"List the closed months."`
 
 	exit exit
 }

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/alecthomas/kong"
+
 	"waybill/internal/platform/command"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/ingest"
@@ -19,18 +21,17 @@ import (
 )
 
 // Run ingests the files and then evaluates.
-func (c *runCommand) Run(p *command.Process, x *exit) error { return x.with(p.Ctx, c.run(p, x)) }
+func (c *runCommand) Run(p *command.Process, k *kong.Context, x *exit) error {
+	return x.with(p.Ctx, c.run(p, k, x))
+}
 
-func (c *runCommand) run(process *command.Process, x *exit) error {
+func (c *runCommand) run(process *command.Process, k *kong.Context, x *exit) error {
 	ctx := c.Audit.Context(process.Ctx)
-	p, err := c.plan()
+	p, err := c.plan(givenFlags(k, process.Getenv))
 	if err != nil {
 		return err
 	}
 	p.request.Progress = report.NewProgress(process.Stderr)
-	if c.Settle {
-		p.request.Settle = c.Database.settler(c.KeyTTL, process.Stderr)
-	}
 	session, err := evaluate.Open(ctx, p.database, p.mode)
 	if err != nil {
 		return err
@@ -41,6 +42,13 @@ func (c *runCommand) run(process *command.Process, x *exit) error {
 		return err
 	}
 	p.request.Carrier, p.options.Carrier, p.options.IDs = names.ID(c.Carrier), names.ID(c.Carrier), names.IDs()
+	if err := session.Configure(ctx, &p.request, p.settings); err != nil {
+		return err
+	}
+	p.options.Entries = append(p.options.Entries, p.request.Rules.Entry(c.Carrier))
+	if c.Settle {
+		p.request.Settle = c.Database.settler(p.request.KeyTTL, process.Stderr)
+	}
 	out, err := p.request.OpenReport(c.Out)
 	if err != nil {
 		return usageError(fmt.Errorf("--out: %w", err))
@@ -58,6 +66,8 @@ func (c *runCommand) run(process *command.Process, x *exit) error {
 	switch {
 	case p.mode == evaluate.Isolated:
 		fmt.Fprintln(process.Stdout, "Nothing was stored (--no-store).")
+	case c.onlyReads():
+		fmt.Fprintln(process.Stdout, "Nothing was stored, because no file was given. To update the findings, add --save.")
 	case p.mode == evaluate.DryRun:
 		fmt.Fprintln(process.Stdout, "Nothing was stored, because --as-of is in the future.")
 	case outcome.LookBack:

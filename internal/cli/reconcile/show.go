@@ -39,11 +39,17 @@ func (c *showCommand) Run(p *command.Process, x *exit) error {
 
 // shown are a finding's fields, called as in exceptions.csv.
 func shown(f reconcile.Finding) [][2]string {
-	money := func(m carrier.Money) string {
+	known := func(m carrier.Money) string {
 		if m.Currency == "" {
 			return ""
 		}
-		return m.Decimal() + " " + m.Currency
+		return money(m.Cents, m.Currency)
+	}
+	nonzero := func(cents int64) string {
+		if cents == 0 {
+			return ""
+		}
+		return money(cents, f.Billed.Currency)
 	}
 	return [][2]string{
 		{"finding_id", f.ID},
@@ -62,9 +68,12 @@ func shown(f reconcile.Finding) [][2]string {
 		{"shop", f.Shop},
 		{"label_id", f.LabelID},
 		{"intent_id", f.IntentID},
-		{"billed", money(f.Billed)},
-		{"expected", money(f.Expected)},
-		{"difference", money(f.Difference)},
+		{"billed", known(f.Billed)},
+		{"expected", known(f.Expected)},
+		{"difference", known(f.Difference)},
+		{"tax", nonzero(f.Tax)},
+		{"credited", nonzero(f.Credited)},
+		{"dispute_status", string(f.DisputeStatus())},
 		{"charge_text", f.Text},
 		{"source", f.Source.String()},
 		{"dispute_by", f.DisputeBy.String()},

@@ -12,8 +12,15 @@ const (
 		GROUP BY s.currency
 	)`
 
-	// spentSQL is the largest of those totals, because the spend limit applies to each currency separately.
-	spentSQL = `(SELECT coalesce(max(t.cents), 0) FROM ` + spentByCurrencySQL + ` AS t)`
+	// largestSpendSQL is the largest of those totals.
+	largestSpendSQL = `(SELECT coalesce(max(t.cents), 0) FROM ` + spentByCurrencySQL + ` AS t)`
+
+	// spentSQL is how much of the limit the day's labels use. It is never shown as an amount: a label that
+	// was settled in another currency counts unit for unit, so that it cannot escape the limit.
+	spentSQL = `(
+		SELECT coalesce(sum(s.cost_cents), 0)::bigint FROM purchase_stats AS s
+		WHERE s.carrier = a.carrier AND s.hour >= ` + DayStartSQL + `
+	)`
 
 	// doubtSQL is the estimated price of the day's calls in doubt.
 	doubtSQL = `(

@@ -97,7 +97,7 @@ func (s Store) List(ctx context.Context) ([]Status, error) {
 		SELECT
 			a.carrier, `+StateSQL+`, a.fault_code, coalesce(a.paused_by, ''), a.pause_reason,
 			coalesce(a.paused_at, a.fault_at), CASE WHEN a.throttled_until > now() THEN a.throttled_until END,
-			`+spentSQL+`, a.daily_limit_cents, least(`+doubtSQL+` + `+InFlightSQL+`, a.daily_limit_cents), a.limit_time_zone
+			`+largestSpendSQL+`, a.daily_limit_cents, least(`+doubtSQL+` + `+InFlightSQL+`, a.daily_limit_cents), a.limit_time_zone
 		FROM carrier_accounts AS a
 		ORDER BY a.carrier`)
 	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Status])

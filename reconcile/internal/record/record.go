@@ -12,11 +12,19 @@ import (
 	"waybill/reconcile/invoice"
 )
 
-// Columns are the columns of the findings table that [Scan] reads.
-const Columns = `finding_id, carrier, kind, severity, why, account, invoice_no, invoice_date, line_no, tracking_no,
+// Facts are the columns of the findings table that an evaluation computes.
+const Facts = `carrier, kind, severity, why, account, invoice_no, invoice_date, line_no, tracking_no,
 	reference, order_id, order_text, shop, parcel_no, label_version, label_id, intent_id, billed_cents, expected_cents,
 	difference_cents, currency, expected_currency, charge_text, dispute_by, other_invoice_no, voided_at, advice,
-	source_file, source_row, provisional, content, hold_cents, state, first_seen`
+	source_file, source_row, provisional, content, hold_cents, tax_cents, credited_cents`
+
+// Columns are the columns of the findings table that [Scan] reads.
+const Columns = `finding_id, ` + Facts + `, state, first_seen, disputed_on, written_off_on`
+
+// Withdrawn selects the hashes of the files that do not count.
+const Withdrawn = `(
+	SELECT sha256 FROM (SELECT DISTINCT ON (sha256) * FROM invoice_withdrawals ORDER BY sha256, withdrawal_id DESC) AS w WHERE withdrawn
+)`
 
 // Values returns a finding in the order of [Columns].
 func Values(f reconcile.Finding) []any {
@@ -28,24 +36,56 @@ func Values(f reconcile.Finding) []any {
 		f.ID, f.Carrier, f.Kind, f.Severity, f.Why, f.Account, f.InvoiceNo, Day(f.InvoiceDate), f.LineNo, f.TrackingNo,
 		f.Reference, f.OrderID, f.OrderText, f.Shop, f.ParcelNo, f.LabelVersion, f.LabelID, f.IntentID, f.Billed.Cents, f.Expected.Cents,
 		f.Difference.Cents, f.Stake().Currency, f.Expected.Currency, f.Text, Day(f.DisputeBy), f.OtherInvoiceNo, voided, f.Advice,
-		f.Source.File, f.Source.Row, f.Provisional, f.Content, f.Hold(), f.State, Day(f.FirstSeen),
+		f.Source.File, f.Source.Row, f.Provisional, f.Content, f.Hold(), f.Tax, f.Credited,
+		f.State, Day(f.FirstSeen), Day(f.DisputedOn), Day(f.WrittenOffOn),
 	}
 }
 
 // Scan reads [Columns].
-func Scan(row pgx.CollectableRow) (f reconcile.Finding, err error) {
+func Scan(row pgx.CollectableRow) (reconcile.Finding, error) { return scan(row) }
+
+func scan(row pgx.CollectableRow, more ...any) (f reconcile.Finding, err error) {
 	var voided pgtype.Timestamptz
 	var content pgtype.Int8
-	err = row.Scan(
+	err = row.Scan(append([]any{
 		&f.ID, &f.Carrier, &f.Kind, &f.Severity, &f.Why, &f.Account, &f.InvoiceNo, Date(&f.InvoiceDate), &f.LineNo, &f.TrackingNo,
 		&f.Reference, &f.OrderID, &f.OrderText, &f.Shop, &f.ParcelNo, &f.LabelVersion, &f.LabelID, &f.IntentID, &f.Billed.Cents, &f.Expected.Cents,
 		&f.Difference.Cents, &f.Billed.Currency, &f.Expected.Currency, &f.Text, Date(&f.DisputeBy), &f.OtherInvoiceNo, &voided, &f.Advice,
-		&f.Source.File, &f.Source.Row, &f.Provisional, &content, nil, &f.State, Date(&f.FirstSeen))
+		&f.Source.File, &f.Source.Row, &f.Provisional, &content, nil, &f.Tax, &f.Credited,
+		&f.State, Date(&f.FirstSeen), Date(&f.DisputedOn), Date(&f.WrittenOffOn),
+	}, more...)...)
 	f.VoidedAt, f.Content = voided.Time, content.Int64
 	if f.Difference.Cents != 0 {
 		f.Difference.Currency = f.Billed.Currency
 	}
 	return f, err
+}
+
+// Stored is a finding with the decision that it has, or had when it cleared.
+type Stored struct {
+	reconcile.Finding
+	// Decision is empty if there is none. Covered is what it was about.
+	Decision reconcile.State
+	Covered  reconcile.Stake
+}
+
+// StoredColumns are the columns that [ScanStored] reads.
+const StoredColumns = Columns + `, coalesce(cleared_from, ''), decided_cents`
+
+// ScanStored reads [StoredColumns].
+func ScanStored(row pgx.CollectableRow) (s Stored, err error) {
+	var decided *int64
+	s.Finding, err = scan(row, &s.Decision, &decided)
+	if s.State != reconcile.Cleared {
+		s.Decision = s.State
+	}
+	if !s.Decision.Decided() {
+		s.Decision = ""
+	}
+	if s.Covered = s.Stake(); decided != nil {
+		s.Covered.Billed, s.Covered.Difference = *decided, *decided
+	}
+	return s, err
 }
 
 // Day returns a date as a query argument; 0 is NULL.
@@ -64,10 +104,34 @@ func (d *date) ScanDate(v pgtype.Date) error {
 	return nil
 }
 
-// Change sets the state of a finding and appends to its history.
-func Change(ctx context.Context, tx pgx.Tx, id string, to reconcile.State, actor, why string) error {
+// Change gives a finding a new state, which covers its current amount, and appends to its history.
+func Change(ctx context.Context, tx pgx.Tx, f reconcile.Finding, to reconcile.State, actor, why string) error {
 	_, err := tx.Exec(ctx, `
-		WITH changed AS (UPDATE findings SET state = $2, cleared_on = NULL WHERE finding_id = $1 AND state <> $2)
-		INSERT INTO finding_changes (finding_id, state, actor, why) VALUES ($1, $2, $3, $4)`, id, to, actor, why)
+		UPDATE findings
+		SET state = $2, decided_cents = $3, cleared_on = NULL, cleared_from = NULL, written_off_on = NULL,
+			disputed_on = CASE $2 WHEN 'disputed' THEN (now() AT TIME ZONE 'UTC')::date END
+		WHERE finding_id = $1`, f.ID, to, f.Stake().Amount())
+	if err != nil {
+		return err
+	}
+	return Note(ctx, tx, f.ID, to, actor, why)
+}
+
+// Note appends to a finding's history.
+func Note(ctx context.Context, tx pgx.Tx, id string, state reconcile.State, actor, why string) error {
+	_, err := tx.Exec(ctx, `INSERT INTO finding_changes (finding_id, state, actor, why) VALUES ($1, $2, $3, $4)`, id, state, actor, why)
 	return err
+}
+
+// InvoiceDetail is the detail column of invoice_totals.
+type InvoiceDetail struct {
+	// Copies are the ids of the copies that count. MergeKey names their duplicate rows in reconcile_merges.
+	Copies   []int64 `json:"copies"`
+	MergeKey string  `json:"merge_key,omitempty"`
+	// Informative is true if the informative lines count.
+	Informative bool `json:"informative,omitempty"`
+	// Buckets has the totals by bucket name.
+	Buckets map[string]reconcile.Sum `json:"buckets"`
+	// Repeated sums the feed transactions that count on another day.
+	Repeated reconcile.Sum `json:"repeated"`
 }

@@ -1,0 +1,89 @@
+package evaluate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"waybill/reconcile"
+	"waybill/reconcile/internal/record"
+	"waybill/reconcile/invoice"
+)
+
+// Cost names what one invoice charges to one shop for one kind of line. Shop is empty for lines
+// without a label. The price of a label that is billed as expected counts as [invoice.Freight].
+type Cost struct {
+	reconcile.InvoiceKey
+	Shop string
+	Kind invoice.Kind
+}
+
+// addCosts adds a verdict's lines to the costs, if they were requested. Top-ups are no cost.
+func (e *evaluation) addCosts(v reconcile.Verdict) {
+	if !e.Books {
+		return
+	}
+	for _, p := range v.Placements {
+		if c := p.Charge; c.Kind != invoice.Transfer || !c.Unstated {
+			e.Costs[Cost{e.billOf(c).InvoiceKey, cmp.Or(p.Label, new(reconcile.Label)).Shop, c.Kind}] += c.Amount.Cents
+		}
+	}
+}
+
+// addPlainCosts adds the lines that never left the database.
+func (e *evaluation) addPlainCosts(ctx context.Context) error {
+	if !e.Books {
+		return nil
+	}
+	invoices := make(map[int64]reconcile.InvoiceKey)
+	for key, b := range e.bills {
+		invoices[b.id] = key
+	}
+	var id, cents int64
+	var shop string
+	return e.each(ctx, `SELECT bill_no, shop, sum(cents) FROM staged_numbers WHERE plain GROUP BY 1, 2`, []any{&id, &shop, &cents},
+		func() { e.Costs[Cost{invoices[id], shop, invoice.Freight}] += cents })
+}
+
+// listPayables lists every invoice with its payments up to the as-of day. A payment whose invoice does
+// not count, for example after a withdrawal, is listed with a total of 0.
+func (e *evaluation) listPayables(ctx context.Context) error {
+	index := make(map[reconcile.InvoiceKey]int)
+	for _, v := range e.resolved.Versions {
+		index[v.Canonical()] = len(e.Payables)
+		e.Payables = append(e.Payables, e.Rules.payable(v))
+	}
+	paid := reconcile.Payable{InvoiceKey: reconcile.InvoiceKey{Carrier: e.Carrier}}
+	err := e.each(ctx, `
+		SELECT min(account), min(invoice_no), currency, min(paid_on), sum(cents)
+		FROM invoice_payments WHERE carrier = @carrier AND paid_on <= @as_of
+		GROUP BY reconcile_key(account), reconcile_key(invoice_no), currency
+		HAVING sum(cents) <> 0`, []any{&paid.Account, &paid.InvoiceNo, &paid.Currency, record.Date(&paid.Date), &paid.Paid}, func() {
+		if i, ok := index[paid.Canonical()]; ok {
+			e.Payables[i].Paid = paid.Paid
+		} else {
+			e.Payables = append(e.Payables, paid)
+		}
+	})
+	if err != nil {
+		return fmt.Errorf("reading payments: %w", err)
+	}
+	return nil
+}
+
+const defaultPaymentDays = 30
+
+// payable returns an invoice's total and due date. The file's own due date takes precedence over the rules.
+func (c Rules) payable(v *reconcile.Version) reconcile.Payable {
+	p := reconcile.Payable{InvoiceKey: v.InvoiceKey, Date: v.Date, Total: v.Total(), Prepaid: c.prepaid(v)}
+	if !p.Prepaid {
+		days := *cmp.Or(c.PaymentDays, new(defaultPaymentDays))
+		p.Due = cmp.Or(v.Parts[0].Due, v.Date+invoice.Date(days)) //nolint:gosec // G115: at most maxDays.
+	}
+	return p
+}
+
+// prepaid is true for transaction feeds, unless the rules say otherwise.
+func (c Rules) prepaid(v *reconcile.Version) bool {
+	return *cmp.Or(c.Prepaid, new(v.Parts[0].Origin != ""))
+}

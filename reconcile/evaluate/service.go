@@ -1,0 +1,105 @@
+package evaluate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"waybill/reconcile"
+	"waybill/reconcile/internal/record"
+	"waybill/reconcile/invoice"
+	"waybill/reconcile/report"
+)
+
+// ErrNeverRun is returned for a carrier whose settings are not known. Other settings would change its findings.
+var ErrNeverRun = errors.New("this carrier has not been reconciled yet: run `reconcile nightly` first")
+
+// Service evaluates on demand, with each carrier's saved settings. It opens a connection per call, and
+// adds nothing to the run history, where it would hide a nightly job that has stopped.
+type Service struct{ Config *pgx.ConnConfig }
+
+// Refresh updates a carrier's findings and invoices after an upload or a decision. It keeps the
+// as-of day of the latest run, so later invoices count from the next run.
+func (s Service) Refresh(ctx context.Context, name string) error {
+	return s.refresh(ctx, name, Settings{}, time.Time{})
+}
+
+// RefreshToday is [Service.Refresh] as of the current day, so that a new invoice counts at once. A
+// carrier's first evaluation uses the initial settings.
+func (s Service) RefreshToday(ctx context.Context, name string, now time.Time, initial Settings) error {
+	return s.refresh(ctx, name, initial, now)
+}
+
+func (s Service) refresh(ctx context.Context, name string, initial Settings, now time.Time) error {
+	session, err := Open(ctx, s.Config, Keep)
+	if err != nil {
+		return err
+	}
+	defer session.Close(ctx)
+	// The lock comes first, so that a run in progress cannot change the settings or the day.
+	if err := session.lock(ctx, name); err != nil {
+		return err
+	}
+	r, err := session.Saved(ctx, name)
+	if err != nil {
+		return err
+	}
+	if r.AsOf == 0 && r.saved == nil {
+		r.Settings = initial
+	}
+	zone, err := time.LoadLocation(r.Timezone)
+	if err != nil {
+		return err
+	}
+	if r.AsOf = max(r.AsOf, invoice.DateOf(now, zone)); r.AsOf == 0 {
+		return ErrNeverRun
+	}
+	r.Incremental = true
+	_, err = session.Evaluate(ctx, r, func(reconcile.Finding) error { return nil })
+	return err
+}
+
+// Saved returns a request with the carrier's saved settings, as of its latest evaluation. A carrier
+// that has never been evaluated has the defaults and an AsOf of 0. It returns [ErrNeverRun] if only
+// a release that did not save settings has evaluated it.
+func (s *Session) Saved(ctx context.Context, name string) (Request, error) {
+	saved, found, err := s.savedSettings(ctx, name)
+	r := Request{Carrier: name, Settings: saved.Settings}
+	if err == nil {
+		err = s.db.QueryRow(ctx, `SELECT max(as_of) FROM reconcile_runs WHERE carrier = $1`, name).Scan(record.Date(&r.AsOf))
+	}
+	switch {
+	case err == nil && found:
+		r.saved = &saved
+	case err == nil && r.AsOf != 0:
+		err = ErrNeverRun
+	}
+	return r, err
+}
+
+// Accruals writes the accrual export of the carriers as of a day. It changes nothing.
+func (s Service) Accruals(ctx context.Context, w io.Writer, asOf invoice.Date, names ...string) error {
+	session, err := Open(ctx, s.Config, DryRun)
+	if err != nil {
+		return err
+	}
+	defer session.Close(ctx)
+	var accruals report.Accruals
+	for _, name := range names {
+		r, err := session.Saved(ctx, name)
+		if r.AsOf, r.Books = asOf, true; err == nil {
+			_, err = session.Evaluate(ctx, r, func(f reconcile.Finding) error {
+				accruals.Add(f)
+				return nil
+			})
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	return accruals.WriteCSV(w, asOf)
+}

@@ -1,0 +1,73 @@
+package evaluate
+
+import (
+	"context"
+	"fmt"
+
+	"waybill/reconcile"
+)
+
+// sumsQuery adds up the tax on each whole invoice, and its account fees. See [reconcile.InvoiceSums].
+const sumsQuery = `
+	SELECT bill_no,
+		coalesce(sum(cents) FILTER (WHERE kind = 'tax'), 0),
+		coalesce(sum(cents) FILTER (WHERE kind <> 'tax' AND cents BETWEEN 1 AND @fee_limit), 0)
+	FROM staged_lines
+	WHERE bill_no = ANY (@changed_bills) AND CASE kind
+		WHEN 'tax' THEN key = ''
+		WHEN 'invoice_level' THEN key = '' OR cents > @max_parcel_fee
+		WHEN 'rounding' THEN cents > @max_rounding
+		WHEN 'transfer' THEN NOT unstated
+	END
+	GROUP BY 1`
+
+// taxBaseQuery adds up the taxable lines that have no tax of their own.
+const taxBaseQuery = `
+	SELECT bill_no, coalesce(sum(cents), 0)
+	FROM (
+		SELECT bill_no, sum(cents) FILTER (WHERE kind <> ALL (@untaxed_kinds)) AS cents
+		FROM staged_lines
+		WHERE bill_no = ANY (@taxed_bills)
+		GROUP BY bill_no, key
+		HAVING key = '' OR NOT bool_or(kind = 'tax')
+	) AS untaxed
+	GROUP BY 1`
+
+// sumInvoices computes the sums of the invoices that changed, whose lines are all in scope. Those of the
+// others come from the checkpoint.
+func (e *evaluation) sumInvoices(ctx context.Context) error {
+	var changed, taxed []int64
+	for _, b := range e.bills {
+		if e.previous == nil || e.previous.Copies[b.id] != e.next.Copies[b.id] {
+			changed = append(changed, b.id)
+		} else if sums, ok := e.previous.Sums[b.id]; ok {
+			e.next.Sums[b.id] = sums
+		}
+	}
+	var id int64
+	var sums reconcile.InvoiceSums
+	args := e.args()
+	args["changed_bills"], args["fee_limit"] = changed, e.rules.Limits.FeeLimit()
+	args["max_parcel_fee"], args["max_rounding"], args["untaxed_kinds"] = reconcile.MaxParcelFee, reconcile.MaxRounding, reconcile.UntaxedKinds()
+	err := e.eachWith(ctx, sumsQuery, args, []any{&id, &sums.Tax, &sums.Fees}, func() {
+		if e.next.Sums[id] = sums; sums.Tax != 0 {
+			taxed = append(taxed, id)
+		}
+	})
+	if args["taxed_bills"] = taxed; err == nil && len(taxed) > 0 {
+		var base int64
+		err = e.eachWith(ctx, taxBaseQuery, args, []any{&id, &base}, func() {
+			sums := e.next.Sums[id]
+			sums.TaxBase = base
+			e.next.Sums[id] = sums
+		})
+	}
+	if err != nil {
+		return fmt.Errorf("adding up tax and fees: %w", err)
+	}
+	for _, b := range e.bills {
+		b.sums = e.next.Sums[b.id]
+		b.sums.Prepaid = e.Rules.prepaid(b.Version)
+	}
+	return nil
+}

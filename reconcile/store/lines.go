@@ -1,0 +1,106 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strconv"
+
+	"github.com/jackc/pgx/v5"
+
+	"waybill/reconcile"
+	"waybill/reconcile/internal/record"
+	"waybill/reconcile/invoice"
+)
+
+// InvoiceContent describes what an invoice consists of.
+type InvoiceContent struct {
+	// Buckets are those that have lines, in the order of reports. An invoice that only an earlier release
+	// has evaluated has none.
+	Buckets []BucketTotal
+	// Files are the files that its lines come from.
+	Files []StoredFile
+	// Repeated sums the listed feed transactions that count on another day instead.
+	Repeated reconcile.Sum
+}
+
+// BucketTotal is the lines of an invoice in one bucket.
+type BucketTotal struct {
+	Bucket string
+	reconcile.Sum
+}
+
+// Line is a stored invoice line. Kind is the reader's; the charges in the rules may override it.
+type Line struct {
+	File             string
+	Row              int
+	LineNo           string
+	Kind             invoice.Kind
+	TrackingNo, Text string
+	ShipDate         invoice.Date
+	Cents            int64
+}
+
+func (s *Store) detail(ctx context.Context, i Invoice) (d record.InvoiceDetail, err error) {
+	id, _ := strconv.ParseInt(i.id, 10, 64) // A withdrawn invoice has no row.
+	err = s.db.QueryRow(ctx, `SELECT coalesce(detail, jsonb_build_object('copies', ARRAY[invoice_id])) FROM invoice_totals WHERE invoice_id = $1`, id).Scan(&d)
+	if errors.Is(err, pgx.ErrNoRows) {
+		err = nil
+	}
+	return d, err
+}
+
+// InvoiceContent returns the bucket totals and source files of an invoice from [Store.Invoice] or a list.
+func (s *Store) InvoiceContent(ctx context.Context, i Invoice) (InvoiceContent, error) {
+	d, err := s.detail(ctx, i)
+	if err != nil {
+		return InvoiceContent{}, err
+	}
+	content := InvoiceContent{Repeated: d.Repeated}
+	for b := range reconcile.Buckets {
+		if sum, ok := d.Buckets[b.String()]; ok {
+			content.Buckets = append(content.Buckets, BucketTotal{b.String(), sum})
+		}
+	}
+	content.Files, err = s.storedFiles(ctx, `
+		f.sha256 IN (SELECT sha256 FROM invoices JOIN invoice_files USING (file_id) WHERE invoice_id = ANY ($1))`, nil, d.Copies)
+	return content, err
+}
+
+// InvoiceLines returns one page of an invoice's lines, in the order of its files.
+func (s *Store) InvoiceLines(ctx context.Context, i Invoice, p Paging) (Page[Line], error) {
+	after, err := p.after("lines")
+	if err != nil {
+		return Page[Line]{}, err
+	}
+	var items []Line
+	err = s.eachLine(ctx, i, max(after.key, 0), new(p.limit()+1), func(l Line) error {
+		items = append(items, l)
+		return nil
+	})
+	return pageOf(items, p, func(Line) cursor { return cursor{"lines", max(after.key, 0) + int64(p.limit()), "-"} }), err
+}
+
+// EachInvoiceLine streams all lines of an invoice.
+func (s *Store) EachInvoiceLine(ctx context.Context, i Invoice, each func(Line) error) error {
+	return s.eachLine(ctx, i, 0, nil, each)
+}
+
+func (s *Store) eachLine(ctx context.Context, i Invoice, offset int64, limit *int, each func(Line) error) error {
+	d, detailErr := s.detail(ctx, i)
+	rows, _ := s.db.Query(ctx, `
+		SELECT (SELECT name FROM invoice_files f WHERE f.file_id = s.file_id), row_no, line_no, kind,
+			coalesce(nullif(tracking_no, ''), nullif(master_no, ''), carrier_label_id), charge_text, ship_date, cents
+		FROM (
+			SELECT * FROM invoice_lines s
+			WHERE invoice_id = ANY ($1) AND ($2 OR NOT informative)
+				AND (invoice_id, row_no) NOT IN (SELECT invoice_id, unnest(duplicate_rows) FROM reconcile_merges WHERE merge_key = $3)
+			ORDER BY file_id, row_no, line_no, cents
+			OFFSET $4 LIMIT $5
+		) AS s
+		ORDER BY file_id, row_no, line_no, cents`, d.Copies, d.Informative, d.MergeKey, offset, limit)
+	var l Line
+	_, err := pgx.ForEachRow(rows, []any{&l.File, &l.Row, &l.LineNo, &l.Kind, &l.TrackingNo, &l.Text, record.Date(&l.ShipDate), &l.Cents},
+		func() error { return each(l) })
+	return cmp.Or(detailErr, err)
+}
