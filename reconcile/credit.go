@@ -15,36 +15,41 @@ func (a *audit) applyCredits() {
 		charges := filter(postings, func(p *posting) bool { return !p.isCredit })
 		for _, credit := range filter(postings, func(p *posting) bool { return p.isCredit }) {
 			// A later charge is a new claim. It must not hide behind a credit for something else.
-			a.applyCredit(credit, filter(charges, func(p *posting) bool {
-				return p.open+p.openTax > 0 && (credit.anyDate || p.date() <= credit.date())
-			}))
+			open := filter(charges, func(p *posting) bool { return p.open+p.openTax > 0 && (credit.anyDate || p.date() <= credit.date()) })
+			a.applyExactly(credit, open)
+			for _, sameSide := range groupBy(open, func(p *posting) bool { return p.date() <= credit.date() }) {
+				a.spread(credit, sameSide)
+			}
 		}
 	}
-	a.pairRefunds()
+	a.cancelCredited()
 }
 
-// applyCredit prefers a charge of the credit's exact amount. Otherwise it reduces held amounts, oldest
-// first, and only then amounts that a person has approved.
-func (a *audit) applyCredit(credit *posting, charges []*posting) {
-	own := filter(charges, func(p *posting) bool { return p.label == credit.label })
-	exact := filter(nearestFirst(own, credit.date(), (*posting).date), func(p *posting) bool {
-		return slices.Contains([]int64{p.open, p.open + p.openTax, p.openTax}, credit.open)
+// applyExactly applies a credit to the nearest charge of its own label that has its exact amount. Among
+// equally likely charges, it prefers a held one.
+func (a *audit) applyExactly(credit *posting, charges []*posting) {
+	exact := filter(nearestFirst(charges, credit.date(), (*posting).date), func(p *posting) bool {
+		return p.label == credit.label && slices.Contains([]int64{p.open, p.open + p.openTax, p.openTax}, credit.open)
 	})
-	if len(exact) > 0 {
-		p := exact[max(slices.IndexFunc(exact, func(p *posting) bool { return a.unapproved(p) > 0 }), 0)]
-		credit.applyTo(p, p.open+p.openTax)
+	if len(exact) == 0 {
+		return
 	}
-	held := slices.Clone(charges)
+	likely := groupBy(exact, func(p *posting) int { return cmp.Compare(p.date(), credit.date()) })[0]
+	p := likely[max(slices.IndexFunc(likely, func(p *posting) bool { return a.unapproved(p) > 0 }), 0)]
+	credit.applyTo(p, p.open+p.openTax)
+}
+
+// spread reduces held amounts, oldest first, and only then amounts that a person has approved.
+func (a *audit) spread(credit *posting, charges []*posting) {
 	rank := func(p *posting) int {
-		_, decided := a.Approvals[p.finding.ID]
 		// A decision may rest on this credit, and must not lose it to another charge.
-		return slices.Index([]bool{decided, p.label == credit.label && p.shareKind(credit), p.label == credit.label, true}, true)
+		_, decided := a.Approvals[p.finding.ID]
+		return slices.Index([]bool{decided, p.label == credit.label && p.sharesKind(credit), p.label == credit.label, true}, true)
 	}
-	slices.SortStableFunc(held, func(x, y *posting) int { return cmp.Compare(rank(x), rank(y)) })
-	for _, p := range held {
+	for _, p := range slices.SortedStableFunc(slices.Values(charges), func(x, y *posting) int { return cmp.Compare(rank(x), rank(y)) }) {
 		credit.applyTo(p, a.unapproved(p))
 	}
-	for _, p := range own {
+	for _, p := range filter(charges, func(p *posting) bool { return p.label == credit.label }) {
 		credit.applyTo(p, p.open+p.openTax)
 	}
 }
@@ -57,7 +62,7 @@ func (a *audit) unapproved(p *posting) int64 {
 	return p.open + p.openTax
 }
 
-func (p *posting) shareKind(o *posting) bool {
+func (p *posting) sharesKind(o *posting) bool {
 	return slices.ContainsFunc(p.lines, func(c *Charge) bool {
 		return slices.ContainsFunc(o.lines, func(d *Charge) bool { return c.Kind == d.Kind })
 	})
@@ -108,8 +113,8 @@ func (p *posting) taxReleased(charge *posting, net int64) int64 {
 	return min(due, charge.openTax)
 }
 
-// pairRefunds moves each charge that was credited in full, and its credits, to the bucket [Cancelled].
-func (a *audit) pairRefunds() {
+// cancelCredited moves each charge that was credited in full, and its credits, to the bucket [Cancelled].
+func (a *audit) cancelCredited() {
 	for _, p := range a.postings {
 		if p.isCredit || p.questioned == 0 || p.questioned != p.amount || p.open > 0 || p.bucket == Taxes ||
 			slices.ContainsFunc(p.applications, func(c *posting) bool { return c.open > 0 || len(c.applications) > 1 }) {

@@ -42,7 +42,7 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/cli/dev",
-		allow:    "internal/platform/command internal/platform/daemon internal/platform/pgcluster",
+		allow:    "internal/platform/command internal/platform/daemon internal/platform/pgcluster internal/platform/settingsfile",
 		why:      "the demo runs the programs as a user would",
 	},
 	{

@@ -239,7 +239,7 @@ func TestAnothersLabelEndsNoDoubt(t *testing.T) {
 		want     []string
 	}{
 		"Another":       {bought, []string{"warning doubt_unbilled"}},
-		"OfAnotherYear": {bought.AddDate(-2, 0, 0), []string{"error billed_no_label SIM000077 8.40", "warning never_billed SIM000077 -8.40"}},
+		"OfAnotherYear": {bought.AddDate(-2, 0, 0), []string{"error billed_no_label SIM000077 8.40"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

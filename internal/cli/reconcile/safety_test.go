@@ -59,7 +59,7 @@ func TestNightlyOnACopyChangesNothingOutside(t *testing.T) {
   smtp: {host: 127.0.0.1, port: %s, tls: none, from: waybill@example.com, to: [finance@example.com]}
   webhook: {url: %q}`, port, receiver.URL))
 	b.exec(`INSERT INTO database_lineage DEFAULT VALUES`)
-	b.as(manualGrants(t)[:4])
+	b.as(manualGrants(t)[:5])
 	require.Equal(t, exitFindings, b.nightly(config, 20).status)
 	reports := func() []string {
 		return []string{b.reported("2026-03-20/nightly.json"), b.reported("2026-03-20/sim/disputes-sim-SIM-1.csv")}

@@ -126,7 +126,7 @@ func TestSampleFiles(t *testing.T) {
 		{"usps-routed-26.csv", uspsGood, ""},
 		{"easypost-shipment-id-only.csv", easypostGood, ""},
 		{"easypost-shipment-id-only.csv easypost-good.csv", easypostGood, ""},
-		{"easypost-recharge.csv", easypostGood + " transfers -500.00", "pay 12.42"},
+		{"easypost-recharge.csv", easypostGood + " transfers -500.00", "prepaid 12.42"},
 		{"easypost-label-fee.csv", "4 lines matched 12.42 invoice_level 0.16", ""},
 		{"easypost-default-columns.csv easypost-good.csv", easypostGood + "; column_missing", "lacks the shipment columns"},
 		{

@@ -221,8 +221,8 @@ func TestADecisionCoversNoMoreThanWasDecided(t *testing.T) {
 
 			bill("18.40")
 			looked := b.run("--as-of=2026-04-01")
-			require.Equal(t, exitClean, looked.status, "a look back decides nothing")
-			require.Equal(t, 1, b.count("finding_changes"))
+			require.Equal(t, exitFindings, looked.status, "no report approves more than was decided")
+			require.Equal(t, 1, b.count("finding_changes"), "a look back decides nothing")
 			for range 2 { // Twice is once.
 				require.Equal(t, exitFindings, b.run("--as-of=2026-04-03").status)
 				require.Equal(t, []string{"over_billed SIM000001 open"}, b.states())
@@ -238,7 +238,7 @@ func TestADecisionCoversNoMoreThanWasDecided(t *testing.T) {
 			require.Equal(t, exitClean, shown.status, shown.stderr)
 			require.Regexp(t, `(?s)kind +over_billed\n.*difference +10.00 USD\n.*advice +Claim the difference\.[^\n]*\n.* by ann: small\n.* open by reconcile: reopened`, shown.stdout)
 			require.Equal(t, exitUsage, b.command("findings", "show", "F-00000000000000000000").status)
-			require.Contains(t, why, "grew from 0.60 USD to 10.00 USD")
+			require.Contains(t, why, "grew from 1.00 USD to 10.00 USD")
 		})
 	}
 }

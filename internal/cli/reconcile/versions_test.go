@@ -48,7 +48,7 @@ func TestChoosingAVersionNeedsNoFile(t *testing.T) {
 			require.Equal(t, step.status, b.run("--allow-empty").status, step.action)
 			require.Equal(t, step.want, b.outcome(), step.action)
 		}
-		require.Equal(t, 5, b.count("finding_changes"), "the repeat is not recorded")
+		require.Equal(t, 5, b.count("finding_changes WHERE actor <> 'reconcile'"), "the repeat is not recorded")
 
 		require.Equal(t, exitInput, b.deliver(priced("7.00")), "a third version is a new conflict")
 		require.Equal(t, "1.00", b.finding("over_billed")["difference"])
