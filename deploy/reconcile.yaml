@@ -6,9 +6,9 @@ timezone: UTC
 
 # Assigns files to carrier entries by kind and account number. No credentials are read.
 carriers: carriers.yaml
-# rules: rules.yaml    # tolerances, deadlines and charge kinds
+# rules: rules.yaml    # tolerances, limits, deadlines, charge kinds and ledger codes
 # since: 2026-01-01    # labels bought earlier need not be billed
-# skip: [sim]          # carriers that are not reconciled
+# skip: [sim]          # carriers that are left out of reconciliation and journals
 # settle: true         # settle in-doubt intents that an invoice proves were bought
 
 sources:

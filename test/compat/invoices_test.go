@@ -92,6 +92,28 @@ func testInvoicesAndDecisionsSurvive(t *testing.T, released string) {
 	}
 }
 
+// testDisputesSurvive upgrades a dispute that is open, and one whose finding had cleared.
+func testDisputesSurvive(t *testing.T, released string) {
+	s := newStack(t, released, startSimulator(t, simKind).carriersFile)
+	const header = "invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,amount,invoice_total\n"
+	run := func(status int, name, rows string) {
+		s.run(status, "reconcile", "run", "--carrier=acme", "--as-of=2026-03-31", "--out", t.TempDir(), writeFile(t, name, header+rows))
+	}
+	states := func() []string {
+		return s.query(`SELECT tracking_no || ' ' || state FROM findings WHERE kind = 'billed_no_label' ORDER BY 1`)
+	}
+	run(1, "first.csv", "I1,2026-03-09,acme,A1,USD,1,freight,T1,14.00,24.00\nI1,2026-03-09,acme,A1,USD,2,freight,T2,10.00,24.00\n")
+	s.run(0, "reconcile", append([]string{"findings", "dispute", "--actor=ann", "--why=claim"}, s.query(`SELECT finding_id FROM findings`)...)...)
+	run(3, "second.csv", "I1,2026-03-09,acme,A1,USD,2,freight,T2,10.00,10.00\n")
+	require.Equal(t, []string{"T1 cleared", "T2 disputed"}, states())
+
+	s.switchTo(current)
+	require.Contains(t, s.run(0, "reconcile", "disputes"), "acme\tUSD\t1\t10.00\t10.00\t")
+	s.run(0, "reconcile", "files", "withdraw", "second.csv", "--why=a draft")
+	require.Equal(t, []string{"T1 disputed", "T2 disputed"}, states())
+	require.Regexp(t, `held +0.00 +0.00 +24.00 +24.00`, s.run(0, "reconcile", "close", "2026-03"))
+}
+
 func testNightlyCheckpoint(t *testing.T, released string) {
 	sim := startSimulator(t, simKind)
 	s := newStack(t, released, sim.carriersFile)
@@ -114,6 +136,12 @@ func testNightlyCheckpoint(t *testing.T, released string) {
 	require.NotEmpty(t, before.Get("Bought").Map())
 
 	s.upgrade()
+	upgraded, upgradedFindings := night()
+	require.NotEqual(t, before.Get("FullAt").Str, upgraded.Get("FullAt").Str, "the matching rules changed, so history is examined once")
+	require.Equal(t, before.Get("Bought").Raw, upgraded.Get("Bought").Raw)
+	require.Equal(t, findings, upgradedFindings)
+
+	before = upgraded
 	s.finish(simKind.order(5), http.StatusCreated)
 	resumed, resumedFindings := night()
 	require.Equal(t, before.Get("FullAt").Str, resumed.Get("FullAt").Str, "history was not examined again")

@@ -43,6 +43,7 @@ func TestReleases(t *testing.T) {
 			{"UndeliveredWebhookSurvives", testUndeliveredWebhookSurvives, ""},
 			{"UpgradeUPS", testUpgradeUPS, "65a87fb"},
 			{"FingerprintsWithOptions", testFingerprintsWithOptions, "65a87fb"},
+			{"DisputesSurvive", testDisputesSurvive, "65a87fb"},
 			{"NightlyCheckpoint", testNightlyCheckpoint, "65a87fb"},
 			{"EncryptedWebhookSecret", testEncryptedWebhookSecret, "65a87fb"},
 			{"TextOrderIDs", testTextOrderIDs, "65a87fb"},
