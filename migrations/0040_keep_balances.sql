@@ -29,6 +29,8 @@ ALTER TABLE invoices ADD COLUMN due_date date;
 ALTER TABLE invoice_totals
     ADD COLUMN due_date date,
     ADD COLUMN prepaid boolean NOT NULL DEFAULT false,
+    -- How much of its questioned charges has been credited, on any invoice.
+    ADD COLUMN credited_cents bigint NOT NULL DEFAULT 0,
     -- What the invoice page needs to list the lines that count. NULL until the next evaluation.
     ADD COLUMN detail jsonb;
 UPDATE invoice_totals t SET prepaid = true FROM invoices i WHERE i.invoice_id = t.invoice_id AND i.origin <> '';

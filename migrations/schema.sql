@@ -510,6 +510,7 @@ CREATE TABLE public.invoice_totals (
     foots boolean NOT NULL,
     due_date date,
     prepaid boolean DEFAULT false NOT NULL,
+    credited_cents bigint DEFAULT 0 NOT NULL,
     detail jsonb
 );
 

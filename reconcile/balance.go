@@ -39,8 +39,11 @@ func (a *audit) close() Verdict {
 		for _, c := range p.lines {
 			a.Placements = append(a.Placements, Placement{Charge: c, Bucket: bucketOf(c, p.bucket), Label: a.labelOf[c]})
 		}
-		if p.questioned > 0 && p.open+p.openTax == 0 {
-			a.Settled = append(a.Settled, p.finding)
+		if !p.isCredit && p.credited() > 0 {
+			a.Credits = append(a.Credits, Credit{p.lines[0], p.credited()})
+			if p.open+p.openTax == 0 {
+				a.Settled = append(a.Settled, p.finding)
+			}
 		}
 		if p.finding = a.explain(p); p.finding.ID != "" {
 			a.Findings = append(a.Findings, p.finding)
@@ -73,7 +76,7 @@ func (a *audit) explain(p *posting) Finding {
 		applied = p.amount + p.open
 	default:
 		applied = p.questioned - p.open
-		f.Tax, f.Credited = p.openTax, applied+p.questionedTax-p.openTax
+		f.Tax, f.Credited = p.openTax, p.credited()
 	}
 	if f.Billed.Cents -= applied; f.Difference.Currency != "" {
 		f.Difference.Cents -= applied

@@ -217,5 +217,9 @@ func TestSettlePayables(t *testing.T) {
 	for _, p := range all {
 		toPay = append(toPay, p.ToPay())
 	}
-	require.Equal(t, []int64{0, 500, 0, 1000, -500, 0}, toPay)
+	require.Equal(t, []int64{0, 0, 500, 1000, -500, 0}, toPay, "the nearest invoice takes the credit")
+
+	all[2].Credited = 3000
+	reconcile.SettlePayables(all)
+	require.Equal(t, []int64{100, 400}, []int64{all[1].ToPay(), all[2].ToPay()}, "the invoice that was credited comes first")
 }

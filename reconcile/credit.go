@@ -18,7 +18,9 @@ func (a *audit) applyCredits() {
 			open := filter(charges, func(p *posting) bool { return p.open+p.openTax > 0 && (credit.anyDate || p.date() <= credit.date()) })
 			a.applyExactly(credit, open)
 			for _, sameSide := range groupBy(open, func(p *posting) bool { return p.date() <= credit.date() }) {
-				a.spread(credit, sameSide)
+				if credit.open > 0 {
+					a.spread(credit, sameSide)
+				}
 			}
 		}
 	}

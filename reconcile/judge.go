@@ -56,6 +56,15 @@ type Verdict struct {
 	Balances []Balance
 	// Settled has the findings that credits have removed in full, with their original amounts.
 	Settled []Finding
+	// Credits lists the questioned charges that have been credited, in part or in full.
+	Credits []Credit
+}
+
+// Credit is how much of a questioned charge has been credited, in minor units and including tax.
+type Credit struct {
+	// Charge is its first line.
+	Charge *Charge
+	Cents  int64
 }
 
 // Judge computes the balances of one group, and the findings that explain them.

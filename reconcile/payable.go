@@ -91,6 +91,8 @@ type Payable struct {
 	Prepaid bool
 
 	Total, Held int64
+	// Credited is how much of its questioned charges the carrier has credited, on any invoice.
+	Credited int64
 	// Paid is the sum of the recorded payments. [SettlePayables] sets it for a prepaid invoice.
 	Paid int64
 	// CreditApplied is the credit that other invoices give to this one. It is negative on those.
@@ -103,9 +105,9 @@ func (p Payable) Approved() int64 { return p.Total - p.Held }
 // ToPay returns the remaining balance. It is negative if the carrier owes money.
 func (p Payable) ToPay() int64 { return p.Approved() - p.Paid - p.CreditApplied }
 
-// SettlePayables counts prepaid invoices as paid, and applies credit notes and overpayments to the
-// oldest open invoices of the same account and currency. No invoice is then left to pay while its
-// account has unused credit. It needs all invoices of an account.
+// SettlePayables counts prepaid invoices as paid, and applies credit notes and overpayments within
+// each account and currency: first to the invoices whose charges were credited, then to the nearest open
+// ones. No invoice is then left to pay while its account has unused credit. It needs all invoices of an account.
 func SettlePayables(all []*Payable) {
 	all = slices.SortedFunc(slices.Values(all), func(a, b *Payable) int {
 		return cmp.Or(cmp.Compare(a.Date, b.Date), a.compare(b.InvoiceKey))
@@ -117,16 +119,24 @@ func SettlePayables(all []*Payable) {
 	}
 	for _, account := range groupBy(all, func(p *Payable) InvoiceKey { return InvoiceKey{p.Carrier, bare(p.Account), "", p.Currency} }) {
 		open := filter(account, func(p *Payable) bool { return p.ToPay() > 0 })
-		for _, credit := range account {
-			for credit.ToPay() < 0 && len(open) > 0 {
-				applied := min(-credit.ToPay(), open[0].ToPay())
-				credit.CreditApplied, open[0].CreditApplied = credit.CreditApplied-applied, open[0].CreditApplied+applied
-				if open[0].ToPay() == 0 {
-					open = open[1:]
-				}
+		credits := filter(account, func(p *Payable) bool { return p.ToPay() < 0 })
+		for _, credit := range credits {
+			for _, p := range filter(open, func(p *Payable) bool { return p.Credited > 0 && p.Date <= credit.Date }) {
+				credit.applyTo(p, p.Credited-p.CreditApplied)
+			}
+		}
+		for _, credit := range credits {
+			for _, p := range nearestFirst(open, credit.Date, func(p *Payable) invoice.Date { return p.Date }) {
+				credit.applyTo(p, p.ToPay())
 			}
 		}
 	}
+}
+
+// applyTo moves up to limit of p's negative balance to an open invoice.
+func (p *Payable) applyTo(open *Payable, limit int64) {
+	applied := min(-p.ToPay(), open.ToPay(), limit)
+	p.CreditApplied, open.CreditApplied = p.CreditApplied-applied, open.CreditApplied+applied
 }
 
 // ID returns a stable identifier that is equal for all spellings and versions of the invoice.

@@ -48,6 +48,9 @@ type posting struct {
 
 func (p *posting) date() invoice.Date { return p.lines[0].InvoiceDate }
 
+// credited returns how much of a charge, with its tax, credits have settled.
+func (p *posting) credited() int64 { return p.questioned + p.questionedTax - p.open - p.openTax }
+
 // post adds lines to the balance as approved. f is reported as it is, unless it is empty.
 func (a *audit) post(l *Label, lines []*Charge, b Bucket, f Finding) *posting {
 	p := &posting{lines: lines, label: l, bucket: b, finding: a.identify(f, l), amount: sum(lines).Cents}

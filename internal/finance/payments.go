@@ -109,6 +109,34 @@ func (n NewPayment) fits(i store.Invoice) error {
 		amount(i.ToPayCents, i.Currency), amount(n.Cents, i.Currency), ErrOverpayment)
 }
 
+// PayThrough records that a carrier's invoices up to a day were paid as approved, each on its due date or
+// today if that is earlier. It is for invoices from before payments were recorded, and skips those that
+// have one. Credit notes get negative payments, so that they do not offset later invoices.
+func (b Books) PayThrough(ctx context.Context, carrierName string, last invoice.Date, by Signature) (recorded []Payment, err error) {
+	if by, err = by.checked(true); err != nil {
+		return nil, err
+	}
+	today := invoice.DateOf(b.Now(), time.UTC)
+	err = b.changePayments(ctx, func(tx pgx.Tx) error {
+		invoices, err := store.New(tx).AllInvoices(ctx, store.InvoiceFilter{Carrier: carrierName, To: last})
+		if err != nil || len(invoices) == 0 {
+			return cmp.Or(err, invalid("carrier %.60q has no invoice up to %s", carrierName, last))
+		}
+		for _, i := range slices.Backward(invoices) {
+			if i.PayCents == 0 || i.PaidCents != 0 {
+				continue
+			}
+			p := Payment{InvoiceKey: i.InvoiceKey, Cents: i.PayCents, PaidOn: min(cmp.Or(i.Due, i.Date), today), Reference: "opening balance", Signature: by}
+			if err := insertPayment(ctx, tx, &p, nil, audit.Pay); err != nil {
+				return err
+			}
+			recorded = append(recorded, p)
+		}
+		return nil
+	})
+	return recorded, err
+}
+
 // ReversePayment undoes a payment that was recorded by mistake, as of its own date, and reports whether
 // it still counted.
 func (b Books) ReversePayment(ctx context.Context, id int64, by Signature) (p Payment, changed bool, err error) {

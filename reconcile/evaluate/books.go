@@ -51,7 +51,7 @@ func (e *evaluation) listPayables(ctx context.Context) error {
 	index := make(map[reconcile.InvoiceKey]int)
 	for _, v := range e.resolved.Versions {
 		index[v.Canonical()] = len(e.Payables)
-		e.Payables = append(e.Payables, e.Rules.payable(v))
+		e.Payables = append(e.Payables, e.payable(v))
 	}
 	paid := reconcile.Payable{InvoiceKey: reconcile.InvoiceKey{Carrier: e.Carrier}}
 	err := e.each(ctx, `
@@ -74,10 +74,13 @@ func (e *evaluation) listPayables(ctx context.Context) error {
 const defaultPaymentDays = 30
 
 // payable returns an invoice's total and due date. The file's own due date takes precedence over the rules.
-func (c Rules) payable(v *reconcile.Version) reconcile.Payable {
-	p := reconcile.Payable{InvoiceKey: v.InvoiceKey, Date: v.Date, Total: v.Total(), Prepaid: c.prepaid(v)}
+func (e *evaluation) payable(v *reconcile.Version) reconcile.Payable {
+	p := reconcile.Payable{
+		InvoiceKey: v.InvoiceKey, Date: v.Date, Total: v.Total(), Prepaid: e.Rules.prepaid(v),
+		Credited: e.tally.sums[resultKey{Bill: e.bills[v.InvoiceKey].id, Outcome: credited}].Cents,
+	}
 	if !p.Prepaid {
-		days := *cmp.Or(c.PaymentDays, new(defaultPaymentDays))
+		days := *cmp.Or(e.Rules.PaymentDays, new(defaultPaymentDays))
 		p.Due = cmp.Or(v.Parts[0].Due, v.Date+invoice.Date(days)) //nolint:gosec // G115: at most maxDays.
 	}
 	return p

@@ -27,7 +27,8 @@ const lineQuery = `
 		SELECT *, (SELECT true FROM labels l WHERE l.intent_id = i.intent_id AND l.lost_no = 0) AS labelled
 		FROM label_intents i WHERE s.reference <> '' AND i.reference = s.reference LIMIT 1
 	) AS i ON true
-	ORDER BY shipment, s.account COLLATE "C", s.invoice_no COLLATE "C", s.line_no COLLATE "C", s.part_no, s.row_no`
+	ORDER BY shipment, CASE key WHEN '' THEN reconcile_key(s.account) END COLLATE "C",
+		s.account COLLATE "C", s.invoice_no COLLATE "C", s.line_no COLLATE "C", s.part_no, s.row_no`
 
 // mustBeBilled is true of a label "l" that is expected on an invoice. Others count only if billed.
 const mustBeBilled = `(l.bought_at >= @begin AND l.bought_at < @end AND NOT l.test_mode)`
@@ -76,15 +77,15 @@ func (e *evaluation) match(ctx context.Context, group reconcile.Group) error {
 }
 
 // maxAccountLines bounds the memory of an account's balance. It is reached only by files that lack their tracking numbers.
-const maxAccountLines = 5000
+const maxAccountLines = 20_000
 
-// byAccount joins the lines without a tracking number, which come first, so that an account's credits meet its fees.
+// byAccount joins each account's lines without a tracking number, which come first, so that its credits meet its fees.
 func byAccount(groups iter.Seq2[reconcile.Group, error]) iter.Seq2[reconcile.Group, error] {
 	return func(yield func(reconcile.Group, error) bool) {
 		var pending reconcile.Group
 		for g, err := range groups {
 			joins := err == nil && g.TrackingNo == "" && len(g.Labels) == 0
-			if len(pending.Charges) > 0 && (!joins || len(pending.Charges) >= maxAccountLines) {
+			if n := len(pending.Charges); n > 0 && (!joins || n >= maxAccountLines || !reconcile.SameAccount(g.Charges[0].Account, pending.Charges[0].Account)) {
 				if !yield(pending, nil) {
 					return
 				}

@@ -122,7 +122,7 @@ func (e *evaluation) saveInvoices(ctx context.Context) error {
 		if v.Unstated {
 			stated = nil
 		}
-		b, payable := e.bills[v.InvoiceKey], e.Rules.payable(v)
+		b, payable := e.bills[v.InvoiceKey], e.payable(v)
 		detail := b.detail()
 		detail.Buckets, detail.Repeated = make(map[string]reconcile.Sum), e.tally.sums[resultKey{Bill: b.id, Outcome: repeated}]
 		for bucket, sum := range v.Buckets {
@@ -132,11 +132,11 @@ func (e *evaluation) saveInvoices(ctx context.Context) error {
 		}
 		rows = append(rows, []any{
 			v.Parts[0].ID, v.Carrier, v.Account, v.InvoiceNo, v.Currency, record.Day(v.Date), stated, v.Lines.Count, v.Lines.Cents,
-			v.Transfers.Cents, v.Foots(), record.Day(payable.Due), payable.Prepaid, detail,
+			v.Transfers.Cents, v.Foots(), record.Day(payable.Due), payable.Prepaid, payable.Credited, detail,
 		})
 	}
-	return copyRows(ctx, e.tx, "invoice_totals",
-		"invoice_id, carrier, account, invoice_no, currency, invoice_date, stated_cents, lines, cents, transfer_cents, foots, due_date, prepaid, detail", rows)
+	return copyRows(ctx, e.tx, "invoice_totals", `invoice_id, carrier, account, invoice_no, currency, invoice_date, stated_cents,
+		lines, cents, transfer_cents, foots, due_date, prepaid, credited_cents, detail`, rows)
 }
 
 // saveCheckpoint stores the settings. An evaluation that is not incremental discards the checkpoint.

@@ -28,6 +28,8 @@ type result struct {
 // Outcomes besides buckets and label states.
 const (
 	transfer = "transfer"
+	// credited sums the credits applied to a bill's questioned charges.
+	credited = "credited"
 	// repeated counts feed transactions that count on another day.
 	repeated = "repeated"
 	// recheck marks a key that the next evaluation must examine again.
@@ -76,6 +78,9 @@ func (t *tally) addVerdict(key string, v reconcile.Verdict, repeats []reconcile.
 	}
 	for _, c := range repeats {
 		add(resultKey{Bill: billOf(&c).id, Outcome: repeated}, c.Amount.Cents)
+	}
+	for _, c := range v.Credits {
+		add(resultKey{Bill: billOf(c.Charge).id, Outcome: credited}, c.Cents)
 	}
 	for _, f := range v.Settled {
 		t.settled = append(t.settled, []any{f.InvoiceNo, f.TrackingNo, f.LineNo})

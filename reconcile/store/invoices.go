@@ -79,7 +79,7 @@ const invoiceQuery = `
 	)
 	SELECT coalesce(i.invoice_id::text, ''), carrier, coalesce(i.account, p.account), coalesce(i.invoice_no, p.invoice_no), currency,
 		coalesce(i.invoice_date, p.day), i.stated_cents, coalesce(i.lines, 0), coalesce(i.cents, 0), coalesce(i.transfer_cents, 0),
-		i.foots IS NOT FALSE, i.due_date, i.prepaid IS TRUE, coalesce(p.cents, 0), coalesce(h.cents, 0),
+		i.foots IS NOT FALSE, i.due_date, i.prepaid IS TRUE, coalesce(i.credited_cents, 0), coalesce(p.cents, 0), coalesce(h.cents, 0),
 		h.everything IS TRUE OR coalesce(i.invoice_id, 0) IN (TABLE withdrawn)
 	FROM totals i
 	FULL JOIN payments p USING (carrier, account_key, invoice_key, currency)
@@ -96,11 +96,13 @@ func (s *Store) AllInvoices(ctx context.Context, f InvoiceFilter) ([]Invoice, er
 	rows, _ := s.db.Query(ctx, invoiceQuery, f.Carrier, f.Account, int64(reconcile.HoldAll))
 	all, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (i Invoice, err error) {
 		var hold reconcile.Hold
+		var credited int64
 		err = row.Scan(&i.id, &i.Carrier, &i.Account, &i.InvoiceNo, &i.Currency, record.Date(&i.Date), &i.StatedCents, &i.Lines,
-			&i.LineCents, &i.TransferCents, &i.Foots, record.Date(&i.Due), &i.Prepaid, &i.PaidCents, &hold.Cents, &hold.All)
+			&i.LineCents, &i.TransferCents, &i.Foots, record.Date(&i.Due), &i.Prepaid, &credited, &i.PaidCents, &hold.Cents, &hold.All)
 		i.TotalCents, i.Withdrawn, i.id = *cmp.Or(i.StatedCents, &i.LineCents), i.id == "", cmp.Or(i.id, i.ID())
 		payables = append(payables, &reconcile.Payable{
-			InvoiceKey: i.InvoiceKey, Date: i.Date, Prepaid: i.Prepaid, Total: i.TotalCents, Held: hold.Of(i.TotalCents), Paid: i.PaidCents,
+			InvoiceKey: i.InvoiceKey, Date: i.Date, Prepaid: i.Prepaid, Total: i.TotalCents, Held: hold.Of(i.TotalCents),
+			Credited: credited, Paid: i.PaidCents,
 		})
 		return i, err
 	})

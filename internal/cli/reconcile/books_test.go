@@ -129,7 +129,7 @@ func TestTaxAndFeesOfAWholeInvoice(t *testing.T) {
 	b.bill("CN1", "2026-03-16", "adjustment 2 -20.00", "tax - -4.00")
 	b.bill("CN2", "2026-03-17", "invoice_level - -5000.00")
 	b.nightly(config, 17)
-	require.Equal(t, []string{"CN2 0.00 0.00", "CN1 0.00 0.00", "TAX 900.00 0.00", "SPLIT 400.00 0.00", "BIG 0.00 330.00", "VAT 36.00 0.00"}, b.owed())
+	require.Equal(t, []string{"CN2 0.00 0.00", "CN1 0.00 0.00", "TAX 900.00 0.00", "SPLIT 400.00 0.00", "BIG 0.00 30.00", "VAT 36.00 300.00"}, b.owed())
 
 	b.nightly(b.nightlyConfig("rules: "+b.rulesFile("carriers: {sim: {limits: {account_fees: 40000}}}")), 18)
 	require.Contains(t, b.owed(), "SPLIT 0.00 400.00")

@@ -18,11 +18,11 @@ func TestPayments(t *testing.T) {
 	require.Equal(t, []string{"2026-03-16 open"}, b.columns(b.must("invoices"), "due_date", "status"))
 	for says, args := range map[string][]string{
 		"has 10.00 USD left to pay, not 14.00 USD": {"I1", "--amount=14"},
-		"not -1.00 USD":                            {"I1", "--amount=-1"},
-		"must not be zero":                         {"I1", "--amount=0"},
-		"--amount":                                 {"I1", "--amount=1.005"},
-		"in the future":                            {"I1", "--amount=1", "--date=2999-01-01"},
-		`invoice "I9" not found`:                   {"I9", "--amount=1"},
+		"not -1.00 USD":          {"I1", "--amount=-1"},
+		"must not be zero":       {"I1", "--amount=0"},
+		"--amount":               {"I1", "--amount=1.005"},
+		"in the future":          {"I1", "--amount=1", "--date=2999-01-01"},
+		`invoice "I9" not found`: {"I9", "--amount=1"},
 	} {
 		got := b.command(append([]string{"payments", "record", "--reference=r"}, args...)...)
 		require.Equal(t, exitUsage, got.status)
@@ -50,6 +50,29 @@ func TestPayments(t *testing.T) {
 	require.Equal(t, []string{"I1 4.00 4.00"}, b.owed())
 	require.Contains(t, b.must("payments", "list"), "2\treversed\t")
 	require.Equal(t, 5, b.count("audit_log WHERE action LIKE 'payment.%'"))
+}
+
+func TestCreditGoesToTheInvoiceThatItCorrects(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	for n := 1; n <= 3; n++ {
+		b.buy(label{n: n, cents: 1000})
+	}
+	b.bill("OLD", "2026-03-02", "freight 1 10.00")
+	b.bill("OLDCN", "2026-03-03", "service_credit 1 -3.00")
+	b.bill("I1", "2026-03-09", "freight 2 14.00")
+	b.bill("I2", "2026-03-16", "freight 3 10.00")
+	b.bill("CN", "2026-03-23", "adjustment 2 -4.00")
+	b.run()
+	require.Equal(t, []string{"CN 0.00 0.00", "I2 0.00 10.00", "I1 0.00 10.00", "OLDCN 0.00 0.00", "OLD 0.00 7.00"}, b.owed())
+	require.Equal(t, []string{"0.00", "10.00", "10.00", "7.00", "0.00"}, b.columns(b.reported("invoices.csv"), "to_pay"))
+
+	for range 2 {
+		b.must("payments", "opening", "--carrier=sim", "--through=2026-03-03", "--why=paid before the upgrade")
+	}
+	require.Equal(t, 2, b.count("invoice_payments"))
+	require.Equal(t, []string{"CN 0.00 0.00", "I2 0.00 10.00", "I1 0.00 10.00", "OLDCN 0.00 0.00", "OLD 0.00 0.00"}, b.owed())
+	require.Equal(t, exitUsage, b.command("payments", "opening", "--carrier=smi", "--through=2026-03-03", "--why=x").status)
 }
 
 func TestClosedMonthNeverChanges(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"waybill/carrier"
+	"waybill/internal/audit"
 	"waybill/internal/finance"
 	"waybill/internal/platform/command"
 	"waybill/reconcile/invoice"
@@ -36,9 +37,10 @@ func (c *invoicesCommand) Run(p *command.Process, x *exit) error {
 }
 
 type paymentsCommand struct {
-	Record  recordPaymentCommand  `cmd:"" help:"Record a payment against an invoice. It is safe to repeat."`
-	List    listPaymentsCommand   `cmd:"" help:"List payments, oldest first."`
-	Reverse reversePaymentCommand `cmd:"" help:"Undo a payment that was recorded by mistake."`
+	Record  recordPaymentCommand   `cmd:"" help:"Record a payment against an invoice. It is safe to repeat."`
+	List    listPaymentsCommand    `cmd:"" help:"List payments, oldest first."`
+	Reverse reversePaymentCommand  `cmd:"" help:"Undo a payment that was recorded by mistake."`
+	Opening openingPaymentsCommand `cmd:"" help:"Mark a carrier's older invoices as paid, when you start to record payments."`
 }
 
 type recordPaymentCommand struct {
@@ -155,5 +157,32 @@ func (c *reversePaymentCommand) Run(p *command.Process, x *exit) error {
 		}
 		fmt.Fprintf(p.Stderr, "Payment %d of %s on invoice %s %s.\n", paid.ID, money(paid.Cents, paid.Currency), paid.InvoiceNo, verb)
 		return nil
+	}))
+}
+
+type openingPaymentsCommand struct {
+	Carrier  string        `required:"" placeholder:"NAME" help:"The carrier."`
+	Through  string        `required:"" placeholder:"YYYY-MM-DD" help:"The date of the last invoice that has been paid."`
+	Why      string        `required:"" placeholder:"TEXT" help:"The reason, such as 'matches the statement of 31 March'."`
+	Actor    actorFlag     `embed:""`
+	Database databaseFlags `embed:""`
+}
+
+// Run records the approved amount of each invoice that has no payment yet.
+func (c *openingPaymentsCommand) Run(p *command.Process, x *exit) error {
+	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) error {
+		last, err := invoice.ParseDate(c.Through)
+		if err != nil || c.Carrier == "" {
+			return usageError(errors.New("give a carrier, and --through as YYYY-MM-DD"))
+		}
+		name, err := carrierID(p.Ctx, b, c.Carrier)
+		if err != nil {
+			return err
+		}
+		recorded, err := b.PayThrough(p.Ctx, name, last, finance.Signature{Actor: c.Actor.name(), Why: c.Why})
+		if err == nil {
+			fmt.Fprintf(p.Stderr, "Recorded %s. See `waybill reconcile payments list`.\n", audit.Count(int64(len(recorded)), "payment"))
+		}
+		return err
 	}))
 }
