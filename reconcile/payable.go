@@ -122,21 +122,21 @@ func SettlePayables(all []*Payable) {
 		credits := filter(account, func(p *Payable) bool { return p.ToPay() < 0 })
 		for _, credit := range credits {
 			for _, p := range filter(open, func(p *Payable) bool { return p.Credited > 0 && p.Date <= credit.Date }) {
-				credit.applyTo(p, p.Credited-p.CreditApplied)
+				offset(credit, p, p.Credited-p.CreditApplied)
 			}
 		}
 		for _, credit := range credits {
 			for _, p := range nearestFirst(open, credit.Date, func(p *Payable) invoice.Date { return p.Date }) {
-				credit.applyTo(p, p.ToPay())
+				offset(credit, p, p.ToPay())
 			}
 		}
 	}
 }
 
-// applyTo moves up to limit of p's negative balance to an open invoice.
-func (p *Payable) applyTo(open *Payable, limit int64) {
-	applied := min(-p.ToPay(), open.ToPay(), limit)
-	p.CreditApplied, open.CreditApplied = p.CreditApplied-applied, open.CreditApplied+applied
+// offset moves up to limit of a negative balance to an open invoice.
+func offset(credit, open *Payable, limit int64) {
+	applied := min(-credit.ToPay(), open.ToPay(), limit)
+	credit.CreditApplied, open.CreditApplied = credit.CreditApplied-applied, open.CreditApplied+applied
 }
 
 // ID returns a stable identifier that is equal for all spellings and versions of the invoice.

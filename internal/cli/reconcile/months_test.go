@@ -44,11 +44,13 @@ func TestPayments(t *testing.T) {
 	b.must("payments", "record", "I1", "--amount=5", "--reference=too much", "--overpay")
 	require.Equal(t, []string{"I1 4.00 -5.00"}, b.owed())
 	b.must("payments", "record", "I1", "--amount=-5", "--reference=refund")
+	var id string
+	require.NoError(t, b.pool.QueryRow(t.Context(), `SELECT payment_id::text FROM invoice_payments WHERE reference = 'rest'`).Scan(&id))
 	for range 2 {
-		b.must("payments", "reverse", "2", "--why=it bounced")
+		b.must("payments", "reverse", id, "--why=it bounced")
 	}
 	require.Equal(t, []string{"I1 4.00 4.00"}, b.owed())
-	require.Contains(t, b.must("payments", "list"), "2\treversed\t")
+	require.Contains(t, b.must("payments", "list"), id+"\treversed\t")
 	require.Equal(t, 5, b.count("audit_log WHERE action LIKE 'payment.%'"))
 }
 
