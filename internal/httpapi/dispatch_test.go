@@ -138,12 +138,12 @@ func TestAccountShowsReservationsAndTimeZone(t *testing.T) {
 func TestAccountSpendKeepsCurrenciesApart(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	require.NoError(t, b.api.outbox.Accounts().Register(t.Context(), "sim", 2000))
+	require.NoError(t, b.api.outbox.Accounts().Register(t.Context(), "sim", 3000))
 	require.NotContains(t, b.get(t, accountsPath).body, "other_currencies")
 	// The rows are dated tomorrow, so that they still count if midnight passes during the test.
 	b.sql(t, `
 		INSERT INTO purchase_stats
 		SELECT now() + interval '1 day', 'sim', currency, 0, 1, 0, cents, 0 FROM (VALUES ('USD', 825), ('EUR', 1650)) AS v (currency, cents)`)
-	require.Contains(t, b.get(t, accountsPath).body, `"carrier":"sim","state":"active","spent_today_cents":825,"daily_limit_cents":2000,`+
+	require.Contains(t, b.get(t, accountsPath).body, `"carrier":"sim","state":"active","spent_today_cents":825,"daily_limit_cents":3000,`+
 		`"spent_today_other_currencies":[{"amount_cents":1650,"currency":"EUR"}]`)
 }

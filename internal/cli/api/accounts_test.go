@@ -38,13 +38,13 @@ func TestAccountListKeepsCurrenciesApart(t *testing.T) {
 	t.Parallel()
 	url := testdb.URL(t)
 	pool := testdb.Pool(t, url)
-	require.NoError(t, outbox.Accounts{DB: pool}.Register(t.Context(), "sim", 2000))
+	require.NoError(t, outbox.Accounts{DB: pool}.Register(t.Context(), "sim", 3000))
 	_, err := pool.Exec(t.Context(), `
 		INSERT INTO purchase_stats
 		SELECT now() + interval '1 day', 'sim', currency, 0, 1, 0, cents, 0 FROM (VALUES ('USD', 1650), ('EUR', 825)) AS v (currency, cents)`)
 	require.NoError(t, err)
 	_, stdout, stderr := execute(t.Context(), map[string]string{"DATABASE_URL": url}, "accounts", "list")
-	require.Regexp(t, `sim +active +1650 +2000 +spent 8.25 EUR and 16.50 USD\n`, stdout, stderr)
+	require.Regexp(t, `sim +active +1650 +3000 +spent 8.25 EUR and 16.50 USD\n`, stdout, stderr)
 }
 
 func TestAccountDetail(t *testing.T) {
