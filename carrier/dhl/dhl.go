@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"waybill/carrier"
+	"waybill/internal/duedate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/sheet"
 )
@@ -37,7 +38,7 @@ const groups = 20
 
 // columns are where a file keeps what we read.
 type columns struct {
-	lineType, originalInvoiceNo, invoiceNo, invoiceType, invoiceDate, account, shipmentNo, shipmentDate, product,
+	lineType, originalInvoiceNo, invoiceNo, invoiceType, invoiceDate, dueDate, account, shipmentNo, shipmentDate, product,
 	currency, total, tax, fee, weightCharge sheet.Col
 	references []sheet.Col
 	discounts  []sheet.Col
@@ -55,6 +56,7 @@ func readColumns(h *sheet.Header) columns {
 		invoiceNo:         h.Need("Invoice Number"),
 		invoiceType:       h.Optional("Invoice Type"),
 		invoiceDate:       h.Need("Invoice Date"),
+		dueDate:           duedate.Column(h, "Due Date"),
 		account:           h.Account("Billing Account"),
 		shipmentNo:        h.Need("Shipment Number"),
 		shipmentDate:      h.Optional("Shipment Date"),
@@ -147,6 +149,7 @@ func (b *book) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 		OriginalInvoiceNo: r.ID(b.originalInvoiceNo),
 		Amount:            carrier.Money{Currency: r.Currency(b.currency)},
 	}
+	line.DueDate = duedate.Read(r, b.dueDate, line.InvoiceDate)
 	if line.OriginalInvoiceNo == line.InvoiceNo {
 		line.OriginalInvoiceNo = ""
 	}

@@ -1,6 +1,7 @@
 package dhl
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -19,6 +20,7 @@ func (b *book) shipment(r *sheet.Row, key billKey, base invoice.Line, total carr
 		of = &bill{absent: true}
 	}
 	base.Unstated, base.StatedCents = of.absent, of.line.StatedCents
+	base.DueDate = cmp.Or(base.DueDate, of.line.DueDate)
 	s := charges{base: base}
 	s.add(invoice.Freight, "weight", "Weight charge "+r.Words(b.product), r.Money(b.weightCharge, key.currency))
 	for i, c := range b.discounts {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"waybill/carrier"
+	"waybill/internal/duedate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/sheet"
 )
@@ -56,7 +57,7 @@ func (BillingOnlineIntl) Read(r io.Reader, sink invoice.Sink) error {
 type billing struct {
 	dateOrder string
 
-	account, invoiceNo, invoiceDate, currency, total, prefix, trackingNo, net, transportation,
+	account, invoiceNo, invoiceDate, dueDate, currency, total, prefix, trackingNo, net, transportation,
 	service, ground, shipDate, master, crossRef, crossRefPrefix sheet.Col
 	references []sheet.Col
 	pairs      []sheet.Pair
@@ -114,6 +115,7 @@ func readBilling(r io.Reader, sink invoice.Sink, columns func(*sheet.Header) bil
 		return err
 	}
 	b := columns(h)
+	b.dueDate = duedate.Column(h, "Due Date")
 	if err := h.Check(); err != nil {
 		return err
 	}
@@ -155,6 +157,7 @@ func (b billing) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 		ShipDate:         r.Date(b.shipDate),
 		StatedCents:      r.NeedMoney(b.total, currency).Cents,
 	}
+	base.DueDate = duedate.Read(r, b.dueDate, base.InvoiceDate)
 	if other := r.ID(b.crossRefPrefix) + r.ID(b.crossRef); other != base.TrackingNo {
 		base.OriginalTrackingNo = other
 	}

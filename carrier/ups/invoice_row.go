@@ -3,6 +3,7 @@ package ups
 import (
 	"strings"
 
+	"waybill/internal/duedate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/sheet"
 )
@@ -44,6 +45,7 @@ var (
 	description         = sheet.At(46, "charge description")
 	transactionCurrency = sheet.At(51, "transaction currency code")
 	netAmount           = sheet.At(netAmountAt, "net amount")
+	invoiceDueDate      = sheet.At(63, "invoice due date")
 	originalTracking    = sheet.At(201, "original tracking number")
 )
 
@@ -68,6 +70,7 @@ func readRow(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 	if line.InvoiceDate == 0 {
 		r.Complain(invoice.FieldMissing, "invoice date", "invoice date is empty")
 	}
+	line.DueDate = duedate.Read(r, invoiceDueDate, line.InvoiceDate)
 	if line.MasterTrackingNo == line.TrackingNo {
 		line.MasterTrackingNo = ""
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"waybill/internal/duedate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/sheet"
 )
@@ -22,8 +23,8 @@ var summarySections = invoice.NewChargeTable(map[invoice.Kind]string{
 
 // summaryColumns are the columns of the summary CSV, which has one row per shipment or correction.
 type summaryColumns struct {
-	account, number, date, due, currency, tracking, pickup, charge, section sheet.Col
-	references                                                              []sheet.Col
+	account, number, date, dueDate, due, currency, tracking, pickup, charge, section sheet.Col
+	references                                                                       []sheet.Col
 }
 
 func isSummary(fields []string) bool {
@@ -39,6 +40,7 @@ func readSummary(rows *sheet.Rows, sink invoice.Sink) error {
 		account:    h.Account("Account Number"),
 		number:     h.Need("Invoice Number"),
 		date:       h.Need("Invoice Date"),
+		dueDate:    duedate.Column(h, "Invoice Due Date"),
 		due:        h.Optional("Amount Due"),
 		currency:   cmp.Or(h.Optional("Invoice Currency Code", "Currency"), sheet.Constant("Currency", "USD")),
 		tracking:   h.Need("Tracking Number"),
@@ -69,6 +71,7 @@ func (c summaryColumns) read(r *sheet.Row, lines []invoice.Line) []invoice.Line 
 		StatedCents: r.Money(c.due, currency).Cents,
 		Unstated:    r.Text(c.due) == "",
 	}
+	line.DueDate = duedate.Read(r, c.dueDate, line.InvoiceDate)
 	section, detail, _ := strings.Cut(line.Text, "/")
 	line.Kind = summarySections.Classify(detail, section)
 	switch {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"waybill/internal/duedate"
 	"waybill/internal/platform/settingsfile"
 	"waybill/internal/platform/yamlconf"
 	"waybill/reconcile/invoice"
@@ -37,7 +38,7 @@ type Map struct {
 // names are our columns.
 var names = []string{
 	"invoice_no", "invoice_date", "carrier", "account", "currency", "line_no", "kind", "tracking_no", "reference",
-	"ship_date", "description", "amount", "invoice_total", "transaction_id", "carrier_label_id",
+	"ship_date", "description", "amount", "invoice_total", "transaction_id", "carrier_label_id", "due_date",
 }
 
 // dateForms are the ways to write days that a map can name, with the layouts of package time.
@@ -138,6 +139,15 @@ func (f finder) need(name string) sheet.Col {
 func (f finder) optional(name string) sheet.Col {
 	if f.Constants[name] == "" && f.Columns[name] == "" {
 		return f.header.Optional(name)
+	}
+	return f.need(name)
+}
+
+// dueDate is [finder.optional] for the due date. Only a column that the map names can be missing or repeated in error.
+func (f finder) dueDate() sheet.Col {
+	const name = "due_date"
+	if f.Constants[name] == "" && f.Columns[name] == "" {
+		return duedate.Column(f.header, name)
 	}
 	return f.need(name)
 }

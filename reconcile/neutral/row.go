@@ -3,13 +3,14 @@ package neutral
 import (
 	"strings"
 
+	"waybill/internal/duedate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/sheet"
 )
 
 // columns are where a file keeps what we read.
 type columns struct {
-	invoiceNo, invoiceDate, carrier, account, currency, lineNo, kind,
+	invoiceNo, invoiceDate, dueDate, carrier, account, currency, lineNo, kind,
 	trackingNo, reference, shipDate, description, amount, total, transaction, labelID sheet.Col
 
 	mapping Map
@@ -20,6 +21,7 @@ func readColumns(h *sheet.Header, m Map) (columns, error) {
 	f := finder{h, m}
 	c := columns{
 		invoiceDate: f.need("invoice_date"),
+		dueDate:     f.dueDate(),
 		carrier:     f.need("carrier"),
 		account:     f.need("account"),
 		currency:    f.need("currency"),
@@ -58,6 +60,7 @@ func (c columns) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 		ShipDate:    r.Date(c.shipDate, c.layouts...),
 		Text:        r.Words(c.description),
 	}
+	line.DueDate = duedate.Read(r, c.dueDate, line.InvoiceDate, c.layouts...)
 	line.LineNo = c.readLineNo(r, line.Kind)
 	currency := r.Currency(c.mapping.translated(r, "currency", c.currency))
 	line.Amount = r.NeedMoney(c.amount, currency)

@@ -87,6 +87,12 @@ var rules = []rule{
 		why:      "the chart of accounts is a vocabulary",
 	},
 	{
+		packages: "internal/duedate",
+		allow:    "reconcile/invoice reconcile/sheet",
+		deny:     database,
+		why:      "the invoice readers share it",
+	},
+	{
 		packages: "internal/fleet",
 		allow:    "carrier carrier/catalog internal/accountid internal/platform/command",
 		why:      "processes are compared by their configuration alone",
