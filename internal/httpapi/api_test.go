@@ -29,7 +29,6 @@ import (
 	"waybill/internal/platform/service"
 	"waybill/internal/problem"
 	"waybill/outbox"
-	"waybill/reconcile/store"
 	"waybill/test/testdb"
 )
 
@@ -107,7 +106,7 @@ func setupOutbox(t *testing.T, cfg outbox.Config, change ...func(*api)) *testBun
 		outbox:      box,
 		keys:        caller.New(b.pool, func() time.Time { return started }), // Cached keys never expire.
 		carriers:    loadCatalog(t, carriersYAML),
-		finance:     store.New(b.pool),
+		evaluations: newPlaces(maxEvaluations),
 		limits:      newLimiter(1e6, time.Now),
 		waiting:     newPlaces(1000),
 		ready:       service.NewReadiness(b.pool.Ping, time.Now),
@@ -118,6 +117,7 @@ func setupOutbox(t *testing.T, cfg outbox.Config, change ...func(*api)) *testBun
 		bodyTimeout: testTimeout,
 		stopping:    stopping,
 	}
+	b.api.useBooks(b.pool)
 	for _, f := range change {
 		f(b.api)
 	}

@@ -48,7 +48,10 @@ func TestContract(t *testing.T) {
 			case http.MethodDelete: // Asked for once; TestVoid and TestCancel repeat it.
 				require.Contains(t, []string{labelsPath + "/{label_id}", intentsPath + "/{intent_id}"}, rt.path)
 			case http.MethodPut: // Absolute; its own test repeats it.
-				require.Contains(t, []string{labelsPath + "/{label_id}/hold", accountsPath + "/{carrier}/pause", erasuresPath, "/v1/finding-decisions"}, rt.path)
+				require.Contains(t, []string{
+					labelsPath + "/{label_id}/hold", accountsPath + "/{carrier}/pause", erasuresPath,
+					"/v1/finding-decisions", paymentsPath, reversalPath, closePath,
+				}, rt.path)
 			default:
 				require.Fail(t, "who says that it is safe?", "%s %s", rt.method, rt.path)
 			}

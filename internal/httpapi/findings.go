@@ -1,26 +1,17 @@
 package httpapi
 
 import (
-	"cmp"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
-	"errors"
 	"fmt"
 	"net/http"
 	"strings"
 	"time"
 
-	"waybill/internal/problem"
 	"waybill/internal/strictjson"
 	"waybill/reconcile"
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
-)
-
-const (
-	findingsPath = "/v1/findings"
-	// maxFinanceFilter limits the length of a filter value.
-	maxFinanceFilter = 255
 )
 
 type findingBody struct {
@@ -47,7 +38,14 @@ type findingBody struct {
 	Billed     amountBody         `json:"billed,omitzero"`
 	Expected   amountBody         `json:"expected,omitzero"`
 	Difference amountBody         `json:"difference,omitzero"`
-	History    []findingChange    `json:"history,omitzero"`
+
+	Tax           amountBody              `json:"tax,omitzero"`
+	Credited      amountBody              `json:"credited,omitzero"`
+	Held          amountBody              `json:"held,omitzero"`
+	HoldsInvoice  bool                    `json:"holds_invoice,omitzero"`
+	DisputeStatus reconcile.DisputeStatus `json:"dispute_status,omitzero"`
+
+	History []findingChange `json:"history,omitzero"`
 }
 
 type amountBody struct {
@@ -63,12 +61,20 @@ type findingChange struct {
 }
 
 func newFindingBody(f reconcile.Finding) findingBody {
+	amount := func(cents int64) amountBody {
+		if cents == 0 || cents == reconcile.HoldAll {
+			return amountBody{}
+		}
+		return amountBody{cents, f.Billed.Currency}
+	}
 	return findingBody{
 		ID: f.ID, Kind: f.Kind, Severity: f.Severity, Why: f.Why, State: f.State, Advice: report.Advice(f),
 		FirstSeen: f.FirstSeen.String(), DisputeBy: f.DisputeBy.String(), Carrier: f.Carrier, Account: f.Account,
 		InvoiceNo: f.InvoiceNo, Date: f.InvoiceDate.String(), LineNo: f.LineNo, ChargeText: f.Text, Source: f.Source.String(),
 		TrackingNo: f.TrackingNo, Shop: f.Shop, OrderID: f.Order(), LabelID: f.LabelID, IntentID: f.IntentID,
 		Billed: amountBody(f.Billed), Expected: amountBody(f.Expected), Difference: amountBody(f.Difference),
+		Tax: amount(f.Tax), Credited: amount(f.Credited), Held: amount(f.Held()), HoldsInvoice: f.Held() == reconcile.HoldAll,
+		DisputeStatus: f.DisputeStatus(),
 	}
 }
 
@@ -134,7 +140,7 @@ func (r *decisionRequest) Validate(found *strictjson.Errors) {
 		found.Add("/finding_ids", fmt.Sprintf("must be an array of 1 to %d finding ids", maxLimit))
 	}
 	if d.Action = store.Action(value(r.Action)); d.Action != store.Note && d.Action.State() == "" {
-		found.Add("/action", "must be ack, dispute, credit, accept, reopen or note")
+		found.Add("/action", "must be ack, dispute, credit, write_off, accept, reopen or note")
 	}
 	requireWords(found, "/actor", r.Actor, maxActor)
 	requireWords(found, "/why", r.Why, maxWhy)
@@ -142,32 +148,15 @@ func (r *decisionRequest) Validate(found *strictjson.Errors) {
 
 // decideFindings is PUT /v1/finding-decisions.
 func (a *api) decideFindings(w http.ResponseWriter, r *request) error {
-	if err := a.limits.take(r.caller.ID); err != nil {
-		return err
-	}
 	var body decisionRequest
 	if err := a.readChange(w, r, &body); err != nil {
 		return err
 	}
-	body.decision.Actor, body.decision.Why = r.caller.ID+"/"+*body.Actor, *body.Why
+	by := r.signature(body.Actor, body.Why)
+	body.decision.Actor, body.decision.Why = by.Actor, by.Why
 	changed, err := a.finance.Decide(r.Context(), body.decision)
 	if err != nil {
 		return financeError(err)
 	}
 	return writeJSON(w, http.StatusOK, map[string]int{"changed": changed})
-}
-
-func (q *query) financePaging() store.Paging {
-	return store.Paging{Limit: cmp.Or(int(q.number("limit", maxLimit)), defaultLimit), Cursor: q.values.Get("cursor")}
-}
-
-func financeError(err error) error {
-	detail := strings.ToUpper(err.Error()[:1]) + err.Error()[1:] + "."
-	switch {
-	case errors.Is(err, store.ErrNotFound):
-		return problem.Refuse(problem.NotFound, detail)
-	case errors.Is(err, store.ErrInvalid), errors.Is(err, store.ErrConflict):
-		return problem.Refuse(problem.InvalidRequest, detail)
-	}
-	return err
 }

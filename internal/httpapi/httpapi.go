@@ -12,6 +12,7 @@ import (
 
 	"waybill/caller"
 	"waybill/carrier/catalog"
+	"waybill/internal/finance"
 	"waybill/internal/order"
 	"waybill/internal/platform/service"
 	"waybill/outbox"
@@ -34,7 +35,7 @@ type Config struct {
 	Outbox   *outbox.Outbox
 	Keys     *caller.Keys
 	Carriers *catalog.Catalog
-	Finance  *store.Store
+	Books    finance.Books
 
 	// CallerRate is the number of writes per second that one caller may send.
 	CallerRate float64
@@ -55,7 +56,9 @@ func NewServers(stopping context.Context, cfg Config) (public, admin *http.Serve
 		outbox:      cfg.Outbox,
 		keys:        cfg.Keys,
 		carriers:    cfg.Carriers,
-		finance:     cfg.Finance,
+		finance:     store.New(cfg.Books.DB),
+		books:       cfg.Books,
+		evaluations: newPlaces(maxEvaluations),
 		limits:      newLimiter(cfg.CallerRate, cfg.Now),
 		waiting:     newPlaces(cfg.MaxWaiting),
 		ready:       cfg.Ready,

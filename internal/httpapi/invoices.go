@@ -3,61 +3,203 @@ package httpapi
 import (
 	"net/http"
 
+	"waybill/internal/finance"
+	"waybill/reconcile"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/store"
 )
 
 type invoiceBody struct {
-	Carrier       string `json:"carrier"`
-	Account       string `json:"account"`
-	InvoiceNo     string `json:"invoice_no"`
-	Date          string `json:"invoice_date"`
-	Currency      string `json:"currency"`
-	StatedCents   *int64 `json:"stated_cents,omitzero"`
-	Lines         int64  `json:"lines"`
-	LineCents     int64  `json:"line_cents"`
-	TransferCents int64  `json:"transfer_cents"`
-	Foots         bool   `json:"foots"`
-	TotalCents    int64  `json:"total_cents"`
-	PayCents      int64  `json:"pay_cents"`
-	HoldCents     int64  `json:"hold_cents"`
+	ID                 string `json:"invoice_id"`
+	Carrier            string `json:"carrier"`
+	Account            string `json:"account"`
+	InvoiceNo          string `json:"invoice_no"`
+	Date               string `json:"invoice_date"`
+	DueDate            string `json:"due_date,omitzero"`
+	Currency           string `json:"currency"`
+	Prepaid            bool   `json:"prepaid"`
+	Status             string `json:"status"`
+	StatedCents        *int64 `json:"stated_cents,omitzero"`
+	Lines              int64  `json:"lines"`
+	LineCents          int64  `json:"line_cents"`
+	TransferCents      int64  `json:"transfer_cents"`
+	Foots              bool   `json:"foots"`
+	TotalCents         int64  `json:"total_cents"`
+	PayCents           int64  `json:"pay_cents"`
+	HoldCents          int64  `json:"hold_cents"`
+	PaidCents          int64  `json:"paid_cents"`
+	CreditAppliedCents int64  `json:"credit_applied_cents"`
+	ToPayCents         int64  `json:"to_pay_cents"`
+}
+
+func newInvoiceBody(i store.Invoice) invoiceBody {
+	return invoiceBody{
+		ID: i.ID(), Carrier: i.Carrier, Account: i.Account, InvoiceNo: i.InvoiceNo, Date: i.Date.String(), DueDate: i.Due.String(),
+		Currency: i.Currency, Prepaid: i.Prepaid, Status: finance.InvoiceStatus(i),
+		StatedCents: i.StatedCents, Lines: i.Lines, LineCents: i.LineCents, TransferCents: i.TransferCents, Foots: i.Foots,
+		TotalCents: i.TotalCents, PayCents: i.PayCents, HoldCents: i.HoldCents,
+		PaidCents: i.PaidCents, CreditAppliedCents: i.CreditAppliedCents, ToPayCents: i.ToPayCents,
+	}
+}
+
+type invoiceTotalBody struct {
+	Currency   string `json:"currency"`
+	Invoices   int64  `json:"invoices"`
+	TotalCents int64  `json:"total_cents"`
+	PayCents   int64  `json:"pay_cents"`
+	HoldCents  int64  `json:"hold_cents"`
+	PaidCents  int64  `json:"paid_cents"`
+	ToPayCents int64  `json:"to_pay_cents"`
+}
+
+var invoiceFilters = []string{"carrier", "account", "invoice_no", "from", "to", "open"}
+
+func (q *query) invoiceFilter() store.InvoiceFilter {
+	return store.InvoiceFilter{
+		Carrier: q.text("carrier", maxFinanceFilter), Account: q.text("account", maxFinanceFilter),
+		InvoiceNo: q.text("invoice_no", maxFinanceFilter), From: q.day("from"), To: q.day("to"), Open: q.flag("open"),
+		Paging: q.financePaging(),
+	}
 }
 
 // listInvoices is GET /v1/invoices.
 func (a *api) listInvoices(w http.ResponseWriter, r *request) error {
-	q, err := readQuery(r.URL, "invoices", "carrier", "account", "invoice_no", "from", "to")
+	q, err := readQuery(r.URL, "invoices", invoiceFilters...)
 	if err != nil {
 		return err
 	}
-	filter := store.InvoiceFilter{
-		Carrier: q.text("carrier", maxFinanceFilter), Account: q.text("account", maxFinanceFilter),
-		InvoiceNo: q.text("invoice_no", maxFinanceFilter), From: q.day("from"), To: q.day("to"), Paging: q.financePaging(),
-	}
+	filter := q.invoiceFilter()
 	if q.err != nil {
 		return q.err
 	}
-	page, err := a.finance.Invoices(r.Context(), filter)
+	page, totals, err := a.finance.InvoicesWithTotals(r.Context(), filter)
 	if err != nil {
 		return financeError(err)
 	}
-	body := struct {
-		Invoices []invoiceBody `json:"invoices"`
-		Next     string        `json:"next_cursor,omitzero"`
-	}{Next: page.Next}
-	for _, i := range page.Items {
-		body.Invoices = append(body.Invoices, invoiceBody{
-			Carrier: i.Carrier, Account: i.Account, InvoiceNo: i.InvoiceNo, Date: i.Date.String(), Currency: i.Currency,
-			StatedCents: i.StatedCents, Lines: i.Lines, LineCents: i.LineCents, TransferCents: i.TransferCents, Foots: i.Foots,
-			TotalCents: i.TotalCents, PayCents: i.PayCents, HoldCents: i.HoldCents,
-		})
+	return writeJSON(w, http.StatusOK, struct {
+		Invoices []invoiceBody      `json:"invoices"`
+		Totals   []invoiceTotalBody `json:"totals"`
+		Next     string             `json:"next_cursor,omitzero"`
+	}{
+		bodies(page.Items, newInvoiceBody),
+		bodies(totals, func(t store.InvoiceTotal) invoiceTotalBody { return invoiceTotalBody(t) }),
+		page.Next,
+	})
+}
+
+// exportInvoices is GET /v1/invoices.csv.
+func (a *api) exportInvoices(w http.ResponseWriter, r *request) error {
+	q, err := readParameters(r.URL, invoiceFilters...)
+	if err != nil {
+		return err
+	}
+	filter := q.invoiceFilter()
+	if q.err != nil {
+		return q.err
+	}
+	invoices, err := a.finance.AllInvoices(r.Context(), filter)
+	if err != nil {
+		return financeError(err)
+	}
+	return download(w, csvType, "invoices.csv", func() error { return finance.WriteInvoices(w, invoices) })
+}
+
+type bucketBody struct {
+	Bucket string `json:"bucket"`
+	Lines  int64  `json:"lines"`
+	Cents  int64  `json:"cents"`
+}
+
+type invoiceDetailBody struct {
+	Invoice       invoiceBody       `json:"invoice"`
+	Buckets       []bucketBody      `json:"buckets"`
+	RepeatedLines int64             `json:"repeated_lines"`
+	RepeatedCents int64             `json:"repeated_cents"`
+	Files         []invoiceFileBody `json:"files"`
+	Holds         []findingBody     `json:"holds"`
+	HoldCount     int               `json:"hold_count"`
+	Payments      []paymentBody     `json:"payments"`
+}
+
+// invoice is GET /v1/invoices/{invoice_id}.
+func (a *api) invoice(w http.ResponseWriter, r *request) error {
+	ctx := r.Context()
+	i, err := a.finance.Invoice(ctx, r.PathValue("invoice_id"))
+	if err != nil {
+		return financeError(err)
+	}
+	content, err := a.finance.InvoiceContent(ctx, i)
+	if err != nil {
+		return err
+	}
+	payments, err := a.books.Payments(ctx, i.InvoiceKey)
+	if err != nil {
+		return err
+	}
+	body := invoiceDetailBody{
+		Invoice:       newInvoiceBody(i),
+		Buckets:       bodies(content.Buckets, func(b store.BucketTotal) bucketBody { return bucketBody{b.Bucket, b.Count, b.Cents} }),
+		RepeatedLines: content.Repeated.Count, RepeatedCents: content.Repeated.Cents,
+		Files: bodies(content.Files, newInvoiceFileBody), Payments: bodies(payments, newPaymentBody),
+	}
+	filter := store.FindingFilter{Carrier: i.Carrier, Account: i.Account, InvoiceNo: i.InvoiceNo, State: "all", Sort: "amount"}
+	err = a.finance.EachFinding(ctx, filter, func(f reconcile.Finding) error {
+		if f.Held() == 0 || f.InvoiceKey() != i.Canonical() {
+			return nil
+		}
+		if body.HoldCount++; len(body.Holds) < maxLimit || f.Held() == reconcile.HoldAll {
+			body.Holds = append(body.Holds, newFindingBody(f))
+		}
+		return nil
+	})
+	if err != nil {
+		return err
 	}
 	return writeJSON(w, http.StatusOK, body)
 }
 
-func (q *query) day(name string) invoice.Date {
-	day, err := invoice.ParseDate(q.values.Get(name))
-	if err != nil && q.values.Has(name) {
-		q.refuse(name + " must be a date such as 2026-03-31.")
+type invoiceLineBody struct {
+	File       string       `json:"file"`
+	Row        int          `json:"row"`
+	LineNo     string       `json:"line_no"`
+	Kind       invoice.Kind `json:"kind"`
+	TrackingNo string       `json:"tracking_no,omitzero"`
+	ShipDate   string       `json:"ship_date,omitzero"`
+	ChargeText string       `json:"charge_text,omitzero"`
+	Amount     amountBody   `json:"amount"`
+}
+
+// listInvoiceLines is GET /v1/invoices/{invoice_id}/lines.
+func (a *api) listInvoiceLines(w http.ResponseWriter, r *request) error {
+	q, err := readQuery(r.URL, "lines")
+	if err != nil {
+		return err
 	}
-	return day
+	paging := q.financePaging()
+	if q.err != nil {
+		return q.err
+	}
+	i, err := a.finance.Invoice(r.Context(), r.PathValue("invoice_id"))
+	if err != nil {
+		return financeError(err)
+	}
+	page, err := a.finance.InvoiceLines(r.Context(), i, paging)
+	if err != nil {
+		return financeError(err)
+	}
+	return writeJSON(w, http.StatusOK, struct {
+		Lines []invoiceLineBody `json:"lines"`
+		Next  string            `json:"next_cursor,omitzero"`
+	}{bodies(page.Items, func(l store.Line) invoiceLineBody {
+		return invoiceLineBody{l.File, l.Row, l.LineNo, l.Kind, l.TrackingNo, l.ShipDate.String(), l.Text, amountBody{l.Cents, i.Currency}}
+	}), page.Next})
+}
+
+// exportInvoiceLines is GET /v1/invoices/{invoice_id}/lines.csv.
+func (a *api) exportInvoiceLines(w http.ResponseWriter, r *request) error {
+	i, err := a.finance.Invoice(r.Context(), r.PathValue("invoice_id"))
+	if err != nil {
+		return financeError(err)
+	}
+	return download(w, csvType, "lines-"+i.ID()+".csv", func() error { return a.books.WriteLines(r.Context(), w, i) })
 }

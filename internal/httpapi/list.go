@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"encoding/json/jsontext"
 	"errors"
@@ -155,9 +156,9 @@ type query struct {
 	err    error
 }
 
-// readQuery refuses what is not known, said twice or said without a value: a filter that was meant and
-// is passed over would make a list of too much.
-func readQuery(u *url.URL, what string, filters ...string) (*query, error) {
+// readParameters refuses parameters that are unknown, repeated or empty. Ignoring a misspelt filter would
+// return too much.
+func readParameters(u *url.URL, known ...string) (*query, error) {
 	values, err := url.ParseQuery(u.RawQuery)
 	if err != nil {
 		return nil, problem.Refuse(problem.InvalidRequest, "The query string is not valid URL encoding.")
@@ -165,20 +166,30 @@ func readQuery(u *url.URL, what string, filters ...string) (*query, error) {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		given := values[name]
 		switch {
-		case name != "cursor" && name != "limit" && !slices.Contains(filters, name):
+		case !slices.Contains(known, name):
 			return nil, problem.Refuse(problem.InvalidRequest,
-				fmt.Sprintf("Unknown query parameter. Supported: %s, cursor and limit.", strings.Join(filters, ", ")))
+				fmt.Sprintf("Unknown query parameter. Supported: %s.", cmp.Or(strings.Join(known, ", "), "none")))
 		case len(given) != 1 || given[0] == "":
 			return nil, problem.Refuse(problem.InvalidRequest, fmt.Sprintf("Send the query parameter %s once, with a value.", name))
 		}
 	}
+	return &query{values: values}, nil
+}
+
+// readQuery is readParameters for a paged list, which also takes cursor and limit.
+func readQuery(u *url.URL, what string, filters ...string) (*query, error) {
+	q, err := readParameters(u, slices.Concat(filters, []string{"cursor", "limit"})...)
+	if err != nil {
+		return nil, err
+	}
 	named := url.Values{"": {what}}
 	for _, name := range filters {
-		if values.Has(name) {
-			named[name] = values[name]
+		if q.values.Has(name) {
+			named[name] = q.values[name]
 		}
 	}
-	return &query{values: values, list: newListID(named.Encode())}, nil
+	q.list = newListID(named.Encode())
+	return q, nil
 }
 
 func (q *query) refuse(detail string) {

@@ -30,7 +30,7 @@ type route struct {
 
 // routes is the whole surface of the main listener.
 func (a *api) routes() []route {
-	return append(a.healthRoutes(), []route{
+	return slices.Concat(a.healthRoutes(), a.financeRoutes(), []route{
 		{http.MethodPost, labelsPath, caller.LabelsWrite, a.submit, nil},
 		{http.MethodPost, batchPath, caller.LabelsWrite, a.submitBatch, nil},
 		{http.MethodGet, labelsPath, caller.LabelsRead, a.listLabels, nil},
@@ -52,12 +52,8 @@ func (a *api) routes() []route {
 		{http.MethodGet, accountsPath, caller.Operator, a.listAccounts, nil},
 		{http.MethodPut, accountsPath + "/{carrier}/pause", caller.Operator, a.pauseAccount, nil},
 		{http.MethodGet, accountsPath + "/{carrier}/unreadable-responses", caller.Operator, a.listUnreadable, nil},
-		{http.MethodGet, findingsPath, caller.FinanceRead, a.listFindings, nil},
-		{http.MethodGet, findingsPath + "/{finding_id}", caller.FinanceRead, a.finding, nil},
-		{http.MethodPut, "/v1/finding-decisions", caller.FinanceWrite, a.decideFindings, nil},
-		{http.MethodGet, "/v1/invoices", caller.FinanceRead, a.listInvoices, nil},
 		{method: http.MethodGet, path: contractPath, handler: a.contract},
-	}...)
+	})
 }
 
 // newMux serves the routes. Everything else is answered with a problem document too.

@@ -16,6 +16,7 @@ import (
 
 	"waybill/caller"
 	"waybill/carrier/catalog"
+	"waybill/internal/finance"
 	"waybill/internal/order"
 	"waybill/internal/platform/service"
 	"waybill/internal/platform/tracing"
@@ -37,6 +38,7 @@ type api struct {
 	keys     *caller.Keys
 	carriers *catalog.Catalog
 	finance  *store.Store
+	books    finance.Books
 	limits   *limiter
 	waiting  places
 	ready    *service.Readiness
@@ -44,6 +46,9 @@ type api struct {
 	logger   *zap.Logger
 	refusals *zap.Logger // of requests that are turned away because there are too many
 	now      func() time.Time
+
+	// evaluations limits the months that are previewed or closed at once.
+	evaluations places
 
 	// bodyTimeout is how long a body may take to arrive.
 	bodyTimeout time.Duration

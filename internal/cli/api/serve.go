@@ -8,12 +8,14 @@ import (
 	"net"
 	"net/http"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
 
 	"waybill/caller"
 	"waybill/carrier/catalog"
+	"waybill/internal/finance"
 	"waybill/internal/fleet"
 	"waybill/internal/httpapi"
 	"waybill/internal/platform/command"
@@ -23,6 +25,7 @@ import (
 	"waybill/internal/storage"
 	"waybill/migrations"
 	"waybill/outbox"
+	"waybill/reconcile/evaluate"
 	"waybill/reconcile/store"
 )
 
@@ -98,10 +101,14 @@ func (c serveCommand) serve(
 		defer cancel()
 		err = errors.Join(err, box.Close(closing))
 	}()
-	finance := store.New(pool)
-	registry.MustRegister(finance.Collector())
+	registry.MustRegister(store.New(pool).Collector())
+	books, closeBooks, err := c.openBooks(p)
+	if err != nil {
+		return err
+	}
+	defer closeBooks()
 	return c.listen(p, admin, httpapi.Config{
-		Finance:    finance,
+		Books:      books,
 		Outbox:     box,
 		Keys:       caller.New(pool, p.Now),
 		Carriers:   member.Carriers,
@@ -112,6 +119,32 @@ func (c serveCommand) serve(
 		Logger:     logger,
 		Now:        p.Now,
 	})
+}
+
+// financeConns is the size of the finance routes' own pool, which keeps their lists and exports from
+// taking connections that orders need.
+const financeConns = 4
+
+// openBooks prepares what the finance routes use. It connects on first use.
+func (c serveCommand) openBooks(p *command.Process) (books finance.Books, closeBooks func(), err error) {
+	config, err := c.PoolConfig()
+	if err != nil {
+		return books, nil, err
+	}
+	if !c.ThroughPooler() {
+		books.Evaluator = &evaluate.Service{Config: config.ConnConfig.Copy()}
+		// A page reads few rows, so compiling a query costs more than running it.
+		config.ConnConfig.RuntimeParams["jit"] = "off"
+	}
+	// Optional filters and partial indexes need a plan for the actual parameters.
+	config.ConnConfig.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
+	config.MaxConns, config.MinConns, config.MinIdleConns = min(config.MaxConns, financeConns), 0, 0
+	pool, err := pgxpool.NewWithConfig(p.Ctx, config)
+	if err != nil {
+		return books, nil, fmt.Errorf("opening the finance routes' pool: %w", err)
+	}
+	books.DB, books.Now = pool, p.Now
+	return books, pool.Close, nil
 }
 
 // listen serves both listeners until the process is asked to stop or one of them fails.
