@@ -34,10 +34,25 @@ func TestPayments(t *testing.T) {
 	requireBalance(`{"pay_cents": 400, "paid_cents": 300, "to_pay_cents": 100}`)
 
 	for _, changes := range [][]string{
-		{"reference", `"T1"`}, {"reference", ""}, {"reference", `" "`}, {"actor", ""}, {"why", `""`}, {"memo", `"x"`},
-		{"amount_cents", ""}, {"amount_cents", "0"}, {"amount_cents", "0.5"}, {"amount_cents", `"1"`}, {"amount_cents", "-1"},
-		{"amount_cents", "9223372036854775807", "overpay", "true"}, {"amount_cents", "-9223372036854775808", "overpay", "true"},
-		{"currency", `"EUR"`}, {"currency", `""`}, {"paid_on", `"2026-06-01"`}, {"paid_on", `"04/02/2026"`}, {"paid_on", `""`}, {"overpay", "1"},
+		{"reference", `"T1"`},
+		{"reference", ""},
+		{"reference", `" "`},
+		{"actor", ""},
+		{"why", `""`},
+		{"memo", `"x"`},
+		{"amount_cents", ""},
+		{"amount_cents", "0"},
+		{"amount_cents", "0.5"},
+		{"amount_cents", `"1"`},
+		{"amount_cents", "-1"},
+		{"amount_cents", "9223372036854775807", "overpay", "true"},
+		{"amount_cents", "-9223372036854775808", "overpay", "true"},
+		{"currency", `"EUR"`},
+		{"currency", `""`},
+		{"paid_on", `"2026-06-01"`},
+		{"paid_on", `"04/02/2026"`},
+		{"paid_on", `""`},
+		{"overpay", "1"},
 	} {
 		got := b.pay(t, path, 50, "T2", changes...)
 		require.Equal(t, http.StatusBadRequest, got.status, changes)
