@@ -23,6 +23,7 @@ type visit struct {
 func visits(v *visitor) []visit {
 	doubt := v.doubtful(markup, markup)
 	intent, label := v.bought("2", "TRACK2")
+	ids := v.financeRecords()
 	finding := v.finding(intent)
 	endpoint, event, redelivery := v.delivery()
 	id, _ := v.Sessions.SaveUpload(v.t.Context(), v.cookie.Value, session.Upload{Name: markup, Content: []byte(markup)}) // Fails if signed out.
@@ -53,7 +54,22 @@ func visits(v *visitor) []visit {
 		{"GET /uploads/{id}", upload, "finance", 200, nil},
 		{"POST /uploads/{id}", upload, "finance", 303, nil},
 		{"GET /invoices", "/invoices", "viewer", 200, nil},
+		{"GET /disputes", "/disputes", "viewer", 200, nil},
+		{"POST /invoices/{id}", ids.invoice, "finance", 303, []string{"amount", "1.00", "reference", "Second " + markup, "why", markup}},
+		{"POST /payments/{id}/reverse", "/payments/1/reverse", "finance", 303, []string{"why", markup}},
+		{"GET /invoices/{id}", ids.invoice, "viewer", 200, nil},
+		{"GET /invoices/{id}/lines.csv", ids.invoice + "/lines.csv", "finance", 200, nil},
+		{"POST /files/{id}", ids.file, "finance", 303, []string{"action", "withdraw", "why", markup}},
+		{"GET /files", "/files", "viewer", 200, nil},
+		{"GET /files/{id}", ids.file, "viewer", 200, nil},
+		{"GET /months", "/months", "viewer", 200, nil},
+		{"GET /months/preview", "/months/preview?month=" + thisMonth().String(), "viewer", 200, nil},
+		{"POST /months/{month}", ids.month, "finance", 303, []string{"confirm", "yes"}},
+		{"GET /months/{month}", ids.month, "viewer", 200, nil},
+		{"GET /months/{month}/journal.csv", ids.month + "/journal.csv", "finance", 200, nil},
 		{"GET /runs", "/runs", "viewer", 200, nil},
+		{"GET /runs/{id}/report.html", "/runs/1/report.html", "viewer", 200, nil},
+		{"GET /runs/{id}/{file}", "/runs/1/exceptions.csv", "viewer", 200, nil},
 		{"GET /webhooks", "/webhooks", "viewer", 200, nil},
 		{"POST /webhooks/{id}/events/{event}", endpoint + event, "operator", 303, redelivery},
 		{"POST /webhooks/{id}/undelivered", endpoint + "/undelivered", "operator", 303, nil},
@@ -107,7 +123,9 @@ func (visit visit) check(t *testing.T, v *visitor, roles string) string {
 		visit.status = refusal
 	}
 	require.Equal(t, visit.status, got.status, visit.route)
-	require.NotContains(t, got.body, "<i>", visit.route)
+	if !strings.HasPrefix(got.header.Get("Content-Type"), "text/csv") {
+		require.NotContains(t, got.body, "<i>", visit.route)
+	}
 	require.Regexp(t, `script-src '(self|none)';`, got.header.Get("Content-Security-Policy"))
 	return got.body
 }
@@ -168,8 +186,14 @@ func TestBadInput(t *testing.T) {
 		400: {
 			"/?period=x", "/orders?q=%00", "/orders?q=%ff", "/orders?view=x", "/orders?cursor=x", "/audit?cursor=9000000000000000000_1",
 			"/findings?state=x", "/findings?cursor=x", "/invoices?from=x", "/exports/disputes.csv", "/exports/findings.csv?sort=x",
+			"/invoices?cursor=x", "/exports/invoices.csv?to=x", "/files?cursor=x", "/files?name=%01", "/months/preview", "/months/preview?month=2026-13",
+			"/exports/accruals.csv?as_of=x", "/exports/accruals.csv?carrier=x",
 		},
-		404: {"/orders/x", "/doubt/x", "/findings/%00", "/uploads/x", "/labels/x/files/0", "/exports/x", "/static/x"},
+		404: {
+			"/orders/x", "/doubt/x", "/findings/%00", "/uploads/x", "/labels/x/files/0", "/exports/x", "/static/x",
+			"/invoices/%00", "/invoices/x/lines.csv", "/files/x", "/files/%00", "/files/%ff", "/months/x", "/months/2026-01", "/months/2026-01/journal.csv",
+			"/runs/x/report.html", "/runs/1/report.html", "/runs/1/invoices.csv",
+		},
 	} {
 		for _, path := range paths {
 			require.Equal(t, status, v.get(path).status, path)

@@ -15,6 +15,7 @@ import (
 	"waybill/carrier/catalog"
 	"waybill/internal/console/records"
 	"waybill/internal/console/session"
+	books "waybill/internal/finance"
 	"waybill/outbox"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/ingest"
@@ -35,6 +36,7 @@ type Config struct {
 	Carriers *catalog.Catalog
 	Webhooks *webhook.Endpoints
 	Finance  *store.Store
+	Books    books.Books
 	// Entries are the configured accounts, to which uploaded invoices are assigned.
 	Entries []ingest.Entry
 	// Evaluator is nil behind a transaction pooler, where evaluation cannot run.
@@ -50,7 +52,7 @@ type Config struct {
 type Console struct {
 	Config
 	pages map[string]*template.Template
-	// slowSlots limits concurrent uploads, imports and exports.
+	// slowSlots limits concurrent uploads, exports and evaluations.
 	slowSlots chan struct{}
 }
 
@@ -94,8 +96,23 @@ func (c *Console) routes() []route {
 		{get, "/findings", viewer, c.listFindings, false},
 		{get, "/findings/{id}", viewer, c.showFinding, false},
 		{post, "/findings", finance, c.once(c.decideFindings), false},
+		{get, "/disputes", viewer, c.showDisputes, false},
 		{get, "/invoices", viewer, c.listInvoices, false},
+		{get, "/invoices/{id}", viewer, c.showInvoice, false},
+		{post, "/invoices/{id}", finance, c.correctablePayment(c.once(c.recordPayment)), false},
+		{get, "/invoices/{id}/lines.csv", finance, c.exportLines, true},
+		{post, "/payments/{id}/reverse", finance, c.once(c.reversePayment), false},
+		{get, "/files", viewer, c.listFiles, false},
+		{get, "/files/{id}", viewer, c.showFile, false},
+		{post, "/files/{id}", finance, c.once(c.withdrawFile), true},
+		{get, "/months", viewer, c.listMonths, false},
+		{get, "/months/preview", viewer, c.previewMonth, true},
+		{get, "/months/{month}", viewer, c.showMonth, false},
+		{post, "/months/{month}", finance, c.once(c.closeMonth), true},
+		{get, "/months/{month}/journal.csv", finance, c.exportJournal, true},
 		{get, "/runs", viewer, c.listRuns, false},
+		{get, "/runs/{id}/report.html", viewer, c.serveReport, false},
+		{get, "/runs/{id}/{file}", viewer, c.explainReportFile, false},
 		{get, "/exports/{file}", finance, c.export, true},
 		{get, "/uploads", finance, c.showUpload, false},
 		{post, "/uploads", finance, c.receiveUpload, true},

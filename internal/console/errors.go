@@ -51,7 +51,7 @@ var knownErrors = []struct {
 	{outbox.ErrNotSettleable, http.StatusConflict, errStale.Error()},
 	{outbox.ErrLabelKnown, http.StatusBadRequest, "This label belongs to another parcel or version. Check which label was bought for this one."},
 	{outbox.ErrOtherAccount, http.StatusBadRequest, "This parcel was sent to a different account. Check the carrier and account number."},
-	{store.ErrNotFound, http.StatusNotFound, "Finding not found."},
+	{store.ErrNotFound, http.StatusNotFound, ""},
 	{store.ErrInvalid, http.StatusBadRequest, ""},
 	{store.ErrConflict, http.StatusConflict, ""},
 	{evaluate.ErrBusy, http.StatusConflict, ""},

@@ -6,37 +6,25 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"slices"
 	"time"
 
+	books "waybill/internal/finance"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/report"
 )
 
 func (c *Console) today() invoice.Date { return invoice.DateOf(c.Now(), time.UTC) }
 
-// export spools a CSV file before sending it. A failure then never looks like a short file, and a slow
+// download spools a CSV file before sending it. A failure then never looks like a short file, and a slow
 // download holds no database connection.
-func (c *Console) export(r *request) error {
+func (r *request) download(name string, write func(io.Writer) error) error {
 	spool, err := os.CreateTemp("", "waybill-export-")
 	if err != nil {
 		return err
 	}
 	defer func() { _, _ = spool.Close(), os.Remove(spool.Name()) }()
-	name := r.PathValue("file")
-	switch name {
-	case "findings.csv":
-		err = c.exportFindings(r, report.ExportFindings(spool, c.today()))
-	case "disputes.csv":
-		if r.field("carrier") == "" {
-			return invalid("A dispute file goes to one carrier. Choose the carrier first.")
-		}
-		err = c.exportFindings(r, report.ExportDisputes(spool))
-	case "accruals.csv":
-		err = c.exportAccruals(r, spool)
-	default:
-		err = errNotFound
-	}
-	if err != nil {
+	if err := write(spool); err != nil {
 		return err
 	}
 	r.w.Header().Set("Content-Type", "text/csv; charset=utf-8")
@@ -45,27 +33,61 @@ func (c *Console) export(r *request) error {
 	return nil
 }
 
-func (c *Console) exportFindings(r *request, out *report.Export) error {
-	filter := r.findingFilter()
+func (c *Console) export(r *request) error {
+	name := r.PathValue("file")
+	write, ok := map[string]func(*request, io.Writer) error{
+		"findings.csv": c.exportFindings, "disputes.csv": c.exportDisputes, "invoices.csv": c.exportInvoices, "accruals.csv": c.exportAccruals,
+	}[name]
+	if !ok {
+		return errNotFound
+	}
+	return r.download(name, func(w io.Writer) error { return write(r, w) })
+}
+
+func (c *Console) exportFindings(r *request, w io.Writer) error {
+	filter, out := r.findingFilter(), report.ExportFindings(w, c.today())
 	filter.Cursor = ""
 	return cmp.Or(c.Finance.EachFinding(r.Context(), filter, out.Add), out.Flush())
 }
 
-func (c *Console) exportAccruals(r *request, w io.Writer) error {
-	if c.Evaluator == nil {
-		return fail(http.StatusConflict, "Accruals need a direct database connection. Use the nightly report instead.")
-	}
-	asOf, dateErr := r.date("as_of")
-	// Carriers with labels but no run are included, so that they cause an error and not a low total.
-	entries, err := c.Finance.Entries(r.Context(), nil)
-	if err := cmp.Or(dateErr, err); err != nil {
+func (c *Console) exportInvoices(r *request, w io.Writer) error {
+	filter, err := r.invoiceFilter()
+	if err != nil {
 		return err
 	}
-	var names []string
-	for _, e := range entries {
-		if only := r.field("carrier"); only == "" || only == e.Name {
-			names = append(names, e.Name)
-		}
+	invoices, err := c.Finance.AllInvoices(r.Context(), filter)
+	if err != nil {
+		return err
 	}
-	return c.Evaluator.Accruals(r.Context(), w, cmp.Or(asOf, c.today()), names...)
+	return books.WriteInvoices(w, invoices)
+}
+
+// accrualForm is the input of the "accruals" template.
+type accrualForm struct {
+	Carriers []string
+	AsOf     invoice.Date
+	// Available is false behind a transaction pooler.
+	Available bool
+}
+
+func (c *Console) accrualForm(r *request) (accrualForm, error) {
+	names, err := c.Finance.Billers(r.Context())
+	return accrualForm{Carriers: names, AsOf: c.lastMonth().LastDay(), Available: c.Evaluator != nil}, err
+}
+
+func (c *Console) exportAccruals(r *request, w io.Writer) error {
+	asOf, dateErr := r.date("as_of")
+	form, err := c.accrualForm(r)
+	switch only := r.field("carrier"); {
+	case dateErr != nil || err != nil:
+		return cmp.Or(dateErr, err)
+	case !form.Available:
+		return fail(http.StatusConflict, "Accruals need a direct database connection, but this console uses a transaction pooler. "+
+			"Use accruals.csv from the nightly report instead.")
+	case slices.Contains(form.Carriers, only):
+		form.Carriers = []string{only}
+	case only != "":
+		return invalid("This carrier has no labels or invoices, or reconciliation skips it. Choose another carrier.")
+	}
+	return c.Evaluator.Accruals(r.Context(), w, cmp.Or(asOf, form.AsOf), form.Carriers...)
 }

@@ -11,6 +11,8 @@ import (
 	"unicode/utf8"
 
 	"waybill/carrier"
+	books "waybill/internal/finance"
+	"waybill/internal/ledger"
 	"waybill/reconcile"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/report"
@@ -19,6 +21,7 @@ import (
 func templateFuncs(now func() time.Time) template.FuncMap {
 	return template.FuncMap{
 		"money": money, "number": number, "count": count, "words": words, "host": host, "findingOrder": findingOrder,
+		"held": held, "omission": report.Omission, "invoiceLink": invoiceLink, "invoiceStatus": books.InvoiceStatus, "monthName": monthName,
 		"withParam": withParam, "options": options, "findingTitle": report.Title, "advice": report.Advice,
 		"optionsOf": func(selected string, pairs []string) []option { return options(selected, pairs...) },
 		"amount":    func(m carrier.Money) string { return money(m.Cents, m.Currency) },
@@ -28,6 +31,8 @@ func templateFuncs(now func() time.Time) template.FuncMap {
 		"event":     func(code string) string { return cmp.Or(events[code], words(code)) },
 		"reason":    func(code string) string { return cmp.Or(reasons[code], words(code)) },
 		"wait":      func(code string) string { return cmp.Or(waits[code], words(code)+".") },
+		"bucket":    func(name string) string { return cmp.Or(buckets[name], words(name)) },
+		"ledger":    func(a ledger.Account) string { return cmp.Or(ledgerAccounts[a], words(a)) },
 		"span":      func(d time.Duration) string { return duration(max(d.Round(time.Second).Seconds(), 1)) },
 	}
 }
@@ -97,3 +102,21 @@ func findingOrder(f reconcile.Finding) string {
 	}
 	return f.OrderText
 }
+
+// held formats what a finding holds from its invoice.
+func held(f reconcile.Finding) string {
+	if f.Held() == reconcile.HoldAll {
+		return "Whole invoice"
+	}
+	return money(f.Held(), f.Billed.Currency)
+}
+
+// invoiceLink leads to an invoice's page. Without a currency the invoice has no id, so it leads to a search.
+func invoiceLink(k reconcile.InvoiceKey) string {
+	if k.Currency == "" {
+		return root + "/invoices?" + url.Values{"carrier": {k.Carrier}, "invoice": {k.InvoiceNo}}.Encode()
+	}
+	return root + "/invoices/" + k.ID()
+}
+
+func monthName(m books.Month) string { return m.FirstDay().Start(time.UTC).Format("January 2006") }

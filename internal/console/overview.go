@@ -85,11 +85,12 @@ func (c *Console) showOverview(r *request) error {
 	backlogs, capped, backlogErr := c.Records.Backlogs(ctx)
 	attention, attentionErr := c.Records.Attention(ctx)
 	exposures, exposureErr := c.Finance.Exposures(ctx)
+	disputes, disputesErr := c.Books.Disputes(ctx)
 	totals, totalsErr := c.Records.Totals(ctx, from, to)
 	removed, removedErr := c.Outbox.Accounts().Removed(ctx)
 	running, runningErr := c.Records.Processes(ctx)
 	spend, spendErr := c.Outbox.Accounts().SpendToday(ctx)
-	if err := cmp.Or(accountsErr, backlogErr, attentionErr, exposureErr, totalsErr, removedErr, runningErr, spendErr); err != nil {
+	if err := cmp.Or(accountsErr, backlogErr, attentionErr, exposureErr, disputesErr, totalsErr, removedErr, runningErr, spendErr); err != nil {
 		return err
 	}
 	for i, a := range accounts { // This API may still have an account that the workers lack.
@@ -113,7 +114,7 @@ func (c *Console) showOverview(r *request) error {
 	return c.render(r, "overview", "Overview", data{
 		"Accounts": accounts, "Capped": capped, "Held": held, "Delayed": delayed, "Attention": attention, "Exposures": exposures,
 		"Calm":    attention == records.Attention{} && len(held)+len(delayed)+len(exposures)+len(removed)+len(disagreements) == 0,
-		"Removed": removed, "Running": running, "Disagreements": disagreements, "Charts": period.charts(from, totals),
+		"Removed": removed, "Running": running, "Disagreements": disagreements, "Charts": period.charts(from, totals), "Disputes": disputes,
 	})
 }
 

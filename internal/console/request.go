@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -17,6 +18,8 @@ import (
 	"waybill/carrier"
 	"waybill/internal/audit"
 	"waybill/internal/console/session"
+	"waybill/reconcile/invoice"
+	"waybill/reconcile/store"
 )
 
 const (
@@ -96,7 +99,7 @@ func (c *Console) dispatch(route route, r *request) error {
 		case c.slowSlots <- struct{}{}:
 			defer func() { <-c.slowSlots }()
 		default:
-			return fail(http.StatusTooManyRequests, "Other uploads or exports are running. Try again in a moment.")
+			return fail(http.StatusTooManyRequests, "Other uploads, exports or month previews are running. Try again in a moment.")
 		}
 		limit += maxUpload
 		deadline, _ := r.Context().Deadline()
@@ -170,6 +173,29 @@ func (r *request) redirect(target string) error {
 }
 
 func (r *request) field(name string) string { return strings.TrimSpace(r.Form.Get(name)) }
+
+func (r *request) paging() store.Paging { return store.Paging{Cursor: r.field("cursor")} }
+
+// date returns 0 for an empty field.
+func (r *request) date(name string) (invoice.Date, error) {
+	if r.field(name) == "" {
+		return 0, nil
+	}
+	day, err := invoice.ParseDate(r.field(name))
+	if err != nil {
+		return 0, invalid("Enter dates as YYYY-MM-DD.")
+	}
+	return day, nil
+}
+
+// pathNumber returns 0, which no record has, for a malformed id.
+func (r *request) pathNumber(name string) int64 {
+	id, err := strconv.ParseInt(r.PathValue(name), 10, 64)
+	if err != nil {
+		return 0
+	}
+	return id
+}
 
 // pathID returns uuid.Nil, which no record has, for a malformed id.
 func (r *request) pathID(name string) uuid.UUID {

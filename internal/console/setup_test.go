@@ -23,6 +23,7 @@ import (
 	"waybill/carrier/catalog"
 	"waybill/internal/console/records"
 	"waybill/internal/console/session"
+	books "waybill/internal/finance"
 	"waybill/migrations"
 	"waybill/outbox"
 	"waybill/reconcile/evaluate"
@@ -43,6 +44,7 @@ type fixture struct {
 	t *testing.T
 	// replicas share only the database. Consecutive requests go to different ones.
 	replicas [2]http.Handler
+	consoles [2]*Console
 	requests atomic.Int64
 }
 
@@ -63,13 +65,22 @@ func setup(t *testing.T, settings Settings) *fixture {
 		Finance: store.New(pool), Sessions: session.Store{DB: pool}, Records: records.Store{DB: pool}, Logger: logger, Now: time.Now,
 		Evaluator: &evaluate.Service{Config: pool.Config().ConnConfig}, KeyTTL: time.Hour,
 	}}
+	f.Books = books.Books{DB: pool, Evaluator: f.Evaluator, Now: time.Now}
 	for i := range f.replicas {
-		f.replicas[i] = New(f.Config).Mount(http.NotFoundHandler())
+		f.consoles[i] = New(f.Config)
+		f.replicas[i] = f.consoles[i].Mount(http.NotFoundHandler())
 	}
 	// The replicas keep the restricted role. Fixtures are written as the owner.
 	f.Keys, f.Webhooks, f.Records = caller.New(owner, time.Now), webhook.NewEndpoints(owner), records.Store{DB: owner}
 	f.exec(`INSERT INTO callers VALUES ('shop')`)
 	return f
+}
+
+// behindPooler removes the evaluator, as a transaction pooler does.
+func (f *fixture) behindPooler() {
+	for _, c := range f.consoles {
+		c.Evaluator, c.Books.Evaluator = nil, nil
+	}
 }
 
 func (f *fixture) exec(sql string, args ...any) {

@@ -108,6 +108,9 @@ func (c *Console) importUpload(r *request) (string, error) {
 }
 
 func importResult(f store.File) string {
+	if f.Withdrawn {
+		return f.Name + " was withdrawn and stays withdrawn, so it does not count. To count it, restore it under Files."
+	}
 	if f.Known {
 		return f.Name + " was already imported."
 	}

@@ -17,13 +17,20 @@ import (
 // upload sends today's invoice for one label, and returns the path of its preview.
 func (v *visitor) upload(number, reference string) string {
 	v.t.Helper()
+	return v.uploadFile(number+".csv", invoiceHeader+fmt.Sprintf("%[1]s,%[2]s,sim,SIM-1,USD,1,freight,TRACK%[1]s,%[3]s,%[2]s,Freight,9.50,9.50\n",
+		number, time.Now().UTC().Format(time.DateOnly), reference))
+}
+
+const invoiceHeader = "invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,reference,ship_date,description,amount,invoice_total\n"
+
+func (v *visitor) uploadFile(name, content string) string {
+	v.t.Helper()
 	var body bytes.Buffer
 	form := multipart.NewWriter(&body)
 	require.NoError(v.t, form.WriteField("csrf", derive("csrf", v.cookie.Value)))
-	file, err := form.CreateFormFile("file", number+".csv")
+	file, err := form.CreateFormFile("file", name)
 	require.NoError(v.t, err)
-	fmt.Fprintf(file, "invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,reference,ship_date,description,amount,invoice_total\n"+
-		"%[1]s,%[2]s,sim,SIM-1,USD,1,freight,TRACK%[1]s,%[3]s,%[2]s,Freight,9.50,9.50\n", number, time.Now().UTC().Format(time.DateOnly), reference)
+	fmt.Fprint(file, content)
 	require.NoError(v.t, form.Close())
 	sender := *v
 	sender.header = http.Header{"Content-Type": {form.FormDataContentType()}}

@@ -1,5 +1,7 @@
 package console
 
+import "waybill/internal/ledger"
+
 // tones gives the colour of a state's badge. Other states are grey.
 var tones = map[string]string{
 	"purchased": "good", "bought": "good", "found": "good", "active": "good", "delivered": "good", "credited": "good",
@@ -10,6 +12,7 @@ var tones = map[string]string{
 	"duties_not_prepaid": "warn", "forms_not_recovered": "warn",
 	"rejected": "bad", "failed": "bad", "void_refused": "bad", "out_of_funds": "bad", "bad_credentials": "bad",
 	"spend_limit": "bad", "given_up": "bad", "error": "bad",
+	"settled": "good", "prepaid": "good", "credit": "info", "claimed": "info", "partly_credited": "info", "withdrawn": "bad",
 }
 
 // events names timeline entries ("kind.outcome") and audit actions.
@@ -61,7 +64,13 @@ var events = map[string]string{
 	"finding.acknowledged":        "Acknowledged finding",
 	"finding.disputed":            "Disputed finding",
 	"finding.credited":            "Marked finding credited",
+	"finding.write_off":           "Wrote off finding",
 	"invoice.import":              "Imported invoice file",
+	"invoice.withdraw":            "Withdrew invoice file",
+	"invoice.restore":             "Restored invoice file",
+	"payment.record":              "Recorded payment",
+	"payment.reverse":             "Reversed payment",
+	"month.close":                 "Closed month",
 	"webhook.redeliver":           "Redelivered webhook",
 	"recovery.begin":              "Began recovery",
 	"recovery.dismiss":            "Dismissed lost commits",
@@ -164,4 +173,30 @@ var waits = map[string]string{ //nolint:gosec // G101: bad_credentials is a reas
 	"earlier_version": "An earlier version of the parcel is unfinished. Settle or cancel it.",
 	"spend_reserved":  "Purchases in flight have reserved the rest of the daily spend limit.",
 	"queued":          "It is in the account's queue.",
+}
+
+// buckets names the groups of an invoice's lines.
+var buckets = map[string]string{
+	"matched":          "Billed as expected",
+	"amount_differs":   "Differs from the label's price",
+	"no_label":         "Matches no label",
+	"ambiguous":        "Matches several labels",
+	"duplicate":        "Billed more than once",
+	"voided":           "For voided labels",
+	"cancelled":        "Charged and credited in full",
+	"adjustments":      "Corrections and credits",
+	"tax":              "Tax and duty",
+	"invoice_level":    "Account fees",
+	"unknown":          "Unknown charges",
+	"within_tolerance": "Differs within the tolerance",
+}
+
+var ledgerAccounts = map[ledger.Account]string{
+	ledger.Fees:      "Account fees",
+	ledger.Duty:      "Duty and brokerage",
+	ledger.WriteOffs: "Write-offs",
+	ledger.Held:      "Held charges",
+	ledger.Prepaid:   "Prepaid postage",
+	ledger.Payable:   "Accounts payable",
+	ledger.Accrued:   "Accrued freight",
 }

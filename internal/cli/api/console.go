@@ -13,6 +13,7 @@ import (
 	"waybill/internal/console"
 	"waybill/internal/console/records"
 	"waybill/internal/console/session"
+	"waybill/internal/finance"
 	"waybill/internal/httpapi"
 	"waybill/internal/platform/command"
 	"waybill/reconcile/evaluate"
@@ -55,6 +56,7 @@ func (c serveCommand) mountConsole(p *command.Process, cfg httpapi.Config, serve
 		Settings: c.Console, ClientSecret: p.Getenv("WAYBILL_OIDC_CLIENT_SECRET"),
 		Outbox: cfg.Outbox, Keys: cfg.Keys, Carriers: cfg.Carriers, Webhooks: webhook.NewEndpoints(pool),
 		Finance: store.New(pool), Entries: entries, Evaluator: evaluator, KeyTTL: c.KeyTTL,
+		Books:    finance.Books{DB: pool, Evaluator: evaluator, Now: p.Now},
 		Sessions: session.Store{DB: pool}, Records: records.Store{DB: pool},
 		Logger: cfg.Logger.Named("console"), Now: p.Now,
 	})

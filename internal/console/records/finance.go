@@ -13,15 +13,16 @@ import (
 
 // Charge is an invoice line.
 type Charge struct {
-	InvoiceNo, Date, File, Kind, Text string
-	Cents                             int64
-	Currency                          string
+	reconcile.InvoiceKey
+	Date, File, Kind, Text string
+	Cents                  int64
 }
 
-// Charges returns the stored invoice lines that bear a label's tracking number or carrier id.
+// Charges returns the stored invoice lines that bear a label's tracking number or carrier id, except
+// those of withdrawn files.
 func (s Store) Charges(ctx context.Context, labelID uuid.UUID) ([]Charge, error) {
 	return list[Charge](ctx, s, `
-		SELECT i.invoice_no, to_char(i.invoice_date, 'YYYY-MM-DD'), f.name, c.kind, c.charge_text, c.cents, i.currency
+		SELECT i.carrier, i.account, i.invoice_no, i.currency, to_char(i.invoice_date, 'YYYY-MM-DD'), f.name, c.kind, c.charge_text, c.cents
 		FROM labels AS l
 		CROSS JOIN LATERAL (
 			SELECT * FROM invoice_lines
@@ -32,6 +33,7 @@ func (s Store) Charges(ctx context.Context, labelID uuid.UUID) ([]Charge, error)
 		JOIN invoices AS i ON i.invoice_id = c.invoice_id AND i.carrier = l.carrier AND NOT i.superseded
 		JOIN invoice_files AS f ON f.file_id = c.file_id
 		WHERE l.label_id = $1
+			AND (SELECT withdrawn FROM invoice_withdrawals WHERE sha256 = f.sha256 ORDER BY withdrawal_id DESC LIMIT 1) IS NOT TRUE
 		ORDER BY i.invoice_date, c.invoice_id, c.row_no
 		LIMIT 200`, labelID)
 }

@@ -6,24 +6,10 @@ import (
 	"strings"
 
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
+	"waybill/reconcile/evaluate"
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
 )
-
-func (r *request) paging() store.Paging { return store.Paging{Cursor: r.field("cursor")} }
-
-// date returns 0 for an empty field.
-func (r *request) date(name string) (invoice.Date, error) {
-	if r.field(name) == "" {
-		return 0, nil
-	}
-	day, err := invoice.ParseDate(r.field(name))
-	if err != nil {
-		return 0, invalid("Enter dates as YYYY-MM-DD.")
-	}
-	return day, nil
-}
 
 func (r *request) findingFilter() store.FindingFilter {
 	return store.FindingFilter{
@@ -40,11 +26,13 @@ func (c *Console) listFindings(r *request) error {
 		return err
 	}
 	var kinds []option
-	for _, kind := range report.Kinds() {
+	for _, kind := range report.TrackedKinds() {
 		kinds = append(kinds, option{kind, report.Title(reconcile.Kind(kind)), kind == r.field("kind")})
 	}
 	slices.SortFunc(kinds, func(a, b option) int { return cmp.Compare(a.Label, b.Label) })
-	return c.render(r, "findings", "Findings", data{"Page": page, "Billers": billers, "Exposures": exposures, "Kinds": kinds})
+	return c.render(r, "findings", "Findings", data{
+		"Page": page, "Billers": billers, "Exposures": exposures, "Kinds": kinds, "WriteOff": slices.ContainsFunc(page.Items, offersWriteOff),
+	})
 }
 
 func (c *Console) showFinding(r *request) error {
@@ -52,7 +40,34 @@ func (c *Console) showFinding(r *request) error {
 	if err != nil {
 		return err
 	}
-	return c.render(r, "finding", report.Title(finding.Kind), data{"F": finding, "History": history})
+	return c.render(r, "finding", report.Title(finding.Kind), data{
+		"F": finding, "History": describeHistory(history), "WriteOff": offersWriteOff(finding),
+	})
+}
+
+// offersWriteOff reports whether a write-off would change the finding.
+func offersWriteOff(f reconcile.Finding) bool {
+	return f.CanWriteOff() && f.State != reconcile.Cleared && f.DisputeStatus() != reconcile.WrittenOff
+}
+
+// historyEntry is a change of a finding, as its page shows it.
+type historyEntry struct {
+	store.Change
+	Title string
+}
+
+func describeHistory(changes []store.Change) []historyEntry {
+	entries := make([]historyEntry, len(changes))
+	for i, change := range changes {
+		e := historyEntry{change, words(change.State)}
+		if why, ok := strings.CutPrefix(e.Why, store.WriteOffPrefix); ok && e.State == reconcile.Acknowledged {
+			e.Title, e.Why = "Written off", why
+		} else if e.Actor == evaluate.Actor {
+			e.Actor, e.Why = "Automatic, by reconciliation", capitalize(e.Why)+"."
+		}
+		entries[i] = e
+	}
+	return entries
 }
 
 // decideFindings reads a form whose items are "finding id:state seen".
@@ -69,28 +84,4 @@ func (c *Console) decideFindings(r *request) (string, error) {
 		notice += " The accepted version counts from the next reconciliation run."
 	}
 	return notice, err
-}
-
-func (c *Console) listInvoices(r *request) error {
-	from, fromErr := r.date("from")
-	to, toErr := r.date("to")
-	billers, err := c.Finance.Carriers(r.Context())
-	if err := cmp.Or(fromErr, toErr, err); err != nil {
-		return err
-	}
-	page, err := c.Finance.Invoices(r.Context(), store.InvoiceFilter{
-		Carrier: r.field("carrier"), InvoiceNo: r.field("invoice"), From: from, To: to, Paging: r.paging(),
-	})
-	if err != nil {
-		return err
-	}
-	return c.render(r, "invoices", "Invoices", data{"Page": page, "Billers": billers, "Today": c.today()})
-}
-
-func (c *Console) listRuns(r *request) error {
-	page, err := c.Finance.Runs(r.Context(), "", r.paging())
-	if err != nil {
-		return err
-	}
-	return c.render(r, "runs", "Reconciliation runs", data{"Page": page})
 }

@@ -1,0 +1,111 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"net/http"
+
+	"waybill/reconcile"
+	"waybill/reconcile/store"
+)
+
+// maxListedFindings limits a list of findings that has no pages.
+const maxListedFindings = 50
+
+func (r *request) invoiceFilter() (store.InvoiceFilter, error) {
+	from, fromErr := r.date("from")
+	to, toErr := r.date("to")
+	return store.InvoiceFilter{
+		Carrier: r.field("carrier"), InvoiceNo: r.field("invoice"), From: from, To: to, Open: r.field("open") != "", Paging: r.paging(),
+	}, cmp.Or(fromErr, toErr)
+}
+
+// invoiceTotal is a row of the list's totals.
+type invoiceTotal struct {
+	store.InvoiceTotal
+	// CreditAppliedCents is not 0 if the filter separates a credit from the invoices that it is applied to.
+	CreditAppliedCents int64
+}
+
+func (c *Console) listInvoices(r *request) error {
+	filter, filterErr := r.invoiceFilter()
+	billers, billersErr := c.Finance.Carriers(r.Context())
+	accruals, err := c.accrualForm(r)
+	if err := cmp.Or(filterErr, billersErr, err); err != nil {
+		return err
+	}
+	page, sums, err := c.Finance.InvoicesWithTotals(r.Context(), filter)
+	if err != nil {
+		return err
+	}
+	var totals []invoiceTotal
+	for _, t := range sums {
+		totals = append(totals, invoiceTotal{t, t.PayCents - t.PaidCents - t.ToPayCents})
+	}
+	return c.render(r, "invoices", "Invoices", data{"Page": page, "Totals": totals, "Billers": billers, "Accruals": accruals})
+}
+
+// invoice returns the invoice that the path names.
+func (c *Console) invoice(r *request) (store.Invoice, error) {
+	i, err := c.Finance.Invoice(r.Context(), r.PathValue("id"))
+	if errors.Is(err, store.ErrNotFound) {
+		err = fail(http.StatusNotFound, "Invoice not found. Its file may have been withdrawn, or may not have been reconciled yet.")
+	}
+	return i, err
+}
+
+func (c *Console) showInvoice(r *request) error { return c.renderInvoice(r, nil) }
+
+// renderInvoice takes the reason why the submitted payment was refused, or nil.
+func (c *Console) renderInvoice(r *request, refusal error) error {
+	i, err := c.invoice(r)
+	if err != nil {
+		return err
+	}
+	content, contentErr := c.Finance.InvoiceContent(r.Context(), i)
+	lines, linesErr := c.Finance.InvoiceLines(r.Context(), i, r.paging())
+	payments, paymentsErr := c.Books.Payments(r.Context(), i.InvoiceKey)
+	holds, err := c.holds(r, i)
+	if err := cmp.Or(contentErr, linesErr, paymentsErr, err); err != nil {
+		return err
+	}
+	return c.render(r, "invoice", "Invoice "+i.InvoiceNo, data{
+		"I": i, "Content": content, "Page": lines, "Payments": payments, "Holds": holds, "Payment": c.paymentForm(r, i, refusal),
+	})
+}
+
+// holds is the findings behind an invoice's held amount.
+type holds struct {
+	// Findings are the largest ones. More counts the rest.
+	Findings []reconcile.Finding
+	More     int
+	// Unexplained is held until the next evaluation, because a file or a version of the invoice has changed.
+	Unexplained int64
+}
+
+func (c *Console) holds(r *request, i store.Invoice) (h holds, err error) {
+	var sum reconcile.Hold
+	filter := store.FindingFilter{Carrier: i.Carrier, Account: i.Account, InvoiceNo: i.InvoiceNo, State: "all", Sort: "amount"}
+	err = c.Finance.EachFinding(r.Context(), filter, func(f reconcile.Finding) error {
+		if f.Held() == 0 || f.InvoiceKey() != i.Canonical() {
+			return nil
+		}
+		if sum = sum.With(f); len(h.Findings) < maxListedFindings || f.Held() == reconcile.HoldAll {
+			h.Findings = append(h.Findings, f)
+		} else {
+			h.More++
+		}
+		return nil
+	})
+	h.Unexplained = max(i.HoldCents-sum.Of(i.TotalCents), 0)
+	return h, err
+}
+
+func (c *Console) exportLines(r *request) error {
+	i, err := c.invoice(r)
+	if err != nil {
+		return err
+	}
+	return r.download("lines-"+i.ID()+".csv", func(w io.Writer) error { return c.Books.WriteLines(r.Context(), w, i) })
+}

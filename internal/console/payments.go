@@ -1,0 +1,94 @@
+package console
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+
+	"waybill/carrier"
+	books "waybill/internal/finance"
+	"waybill/reconcile/store"
+)
+
+// paymentForm holds the values of the form that records a payment.
+type paymentForm struct {
+	Amount, Date, Reference, Why string
+	// Overpay is the value of the checkbox that confirms an overpayment. It is empty if none is needed.
+	Overpay string
+}
+
+// paymentForm proposes the remaining balance and today, or repeats the input that was refused.
+func (c *Console) paymentForm(r *request, i store.Invoice, refusal error) paymentForm {
+	if refusal == nil {
+		form := paymentForm{Date: c.today().String()}
+		if i.ToPayCents != 0 {
+			form.Amount = carrier.Money{Cents: i.ToPayCents, Currency: i.Currency}.Decimal()
+		}
+		return form
+	}
+	form := paymentForm{Amount: r.field("amount"), Date: r.field("date"), Reference: r.field("reference"), Why: r.field("why")}
+	if errors.Is(refusal, books.ErrOverpayment) {
+		form.Overpay = overpayment(form.Amount, i)
+	}
+	return form
+}
+
+// overpayment identifies what the user confirms. Another amount or balance needs a new confirmation.
+func overpayment(amount string, i store.Invoice) string {
+	return fmt.Sprintf("%s:%d", amount, i.ToPayCents)
+}
+
+func (r *request) signature() books.Signature {
+	return books.Signature{Actor: r.user.Actor, Why: r.field("why")}
+}
+
+func (c *Console) recordPayment(r *request) (string, error) {
+	i, err := c.invoice(r)
+	if err != nil {
+		return "", err
+	}
+	n := books.NewPayment{
+		InvoiceID: i.ID(), Reference: r.field("reference"), Signature: r.signature(),
+		Overpay: r.field("overpay") == overpayment(r.field("amount"), i),
+	}
+	if n.Cents, err = carrier.ParseCents(r.field("amount"), i.Currency); err != nil {
+		example := carrier.Money{Cents: 123450, Currency: i.Currency}.Decimal()
+		return "", invalid("Enter the amount in %s, such as %s, without a currency sign or thousands separators.", i.Currency, example)
+	}
+	if n.PaidOn, err = r.date("date"); err != nil {
+		return "", err
+	}
+	p, created, err := c.Books.Pay(r.Context(), n)
+	switch {
+	case err != nil:
+		return "", err
+	case !created:
+		return "This payment was already recorded, so it was not added again.", nil
+	case p.Cents < 0:
+		return "Recorded a refund of " + money(-p.Cents, p.Currency) + ".", nil
+	}
+	return "Recorded a payment of " + money(p.Cents, p.Currency) + ".", nil
+}
+
+// correctablePayment shows the invoice again, with the user's input, if that input was refused.
+func (c *Console) correctablePayment(handle handler) handler {
+	return func(r *request) error {
+		err := handle(r)
+		if err != nil && r.report(err) && r.status != http.StatusNotFound {
+			return c.renderInvoice(r, err)
+		}
+		return err
+	}
+}
+
+func (c *Console) reversePayment(r *request) (string, error) {
+	why, err := r.reason()
+	if err != nil {
+		return "", err
+	}
+	p, changed, err := c.Books.ReversePayment(r.Context(), r.pathNumber("id"), books.Signature{Actor: r.user.Actor, Why: why})
+	if !changed {
+		return "This payment was already reversed.", err
+	}
+	return "Reversed the payment of " + money(p.Cents, p.Currency) + ".", err
+}
