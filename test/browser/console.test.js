@@ -5,7 +5,9 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import axe from 'axe-core';
 import { freeAddress, startBrowser, startProvider, startWaybill } from './stack.js';
 
-const LISTS = ['', 'orders', 'doubt', 'findings', 'invoices', 'runs', 'webhooks', 'audit'];
+const LISTS = ['', 'orders', 'doubt', 'findings', 'disputes', 'invoices', 'files', 'months', 'runs', 'webhooks', 'audit'];
+const FINANCE_PAGE = /\/console\/(findings|disputes|invoices|files|months|runs)/;
+const INVOICE_HEADER = 'invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,reference,ship_date,description,amount,invoice_total\n';
 const MARKUP = '<b>Dock & "door"</b>';
 const problems = [];
 let browser, provider, app, page;
@@ -65,12 +67,14 @@ async function download(target) {
   return readFileSync(await file.path(), 'utf8');
 }
 
-// Checks that the page fits a tablet and a desktop, and that axe-core finds nothing serious.
+// Checks that the page fits a phone, a tablet and a desktop, and that axe-core finds nothing serious.
+// On a phone, only the cards of pages outside finance may scroll sideways.
 async function inspect(name) {
   await page.waitForLoadState();
-  for (const width of [768, 1360]) {
+  for (const width of [390, 768, 1360]) {
     await page.setViewportSize({ width, height: 860 });
-    const overflows = await page.evaluate(() => [...document.querySelectorAll('html, .card')].some((e) => e.scrollWidth > e.clientWidth + 1));
+    const boxes = width > 390 || FINANCE_PAGE.test(page.url()) ? 'html, .card' : 'html';
+    const overflows = await page.evaluate((boxes) => [...document.querySelectorAll(boxes)].some((e) => e.scrollWidth > e.clientWidth + 1), boxes);
     if (overflows) problems.push(`${name} overflows at ${width}px`);
     if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/${width}-${name}.png`, fullPage: true });
   }
@@ -92,6 +96,21 @@ async function upload(name, text) {
   await field('Invoice file').setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) });
   await button('Preview').click();
 }
+
+// Imports a FedEx invoice whose lines are [kind, tracking number, description, cents].
+async function importInvoice(number, day, lines) {
+  const decimal = (cents) => (cents / 100).toFixed(2);
+  const total = decimal(lines.reduce((sum, line) => sum + line[3], 0));
+  const account = app.sql("SELECT min(account) FROM labels WHERE carrier = 'fedex'");
+  await link('Invoices').click();
+  await link('Upload invoice').click();
+  await upload(`${number}.csv`, INVOICE_HEADER + lines.map(([kind, tracking, text, cents], i) =>
+    `${number},${day},fedex,${account},USD,${i + 1},${kind},${tracking},,,${text},${decimal(cents)},${total}\n`).join(''));
+  await button('Import as shown').click();
+}
+
+// Returns an element's text with single spaces.
+const textOf = async (target) => (await target.innerText()).replace(/\s+/g, ' ');
 
 describe('console', () => {
   before(async () => {
@@ -242,7 +261,7 @@ describe('console', () => {
     await see('This file cannot be read');
     await link('Choose another file').click();
     const day = app.sql('SELECT max(as_of) FROM reconcile_runs');
-    await upload('extra.csv', 'invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,reference,ship_date,description,amount,invoice_total\n'
+    await upload('extra.csv', INVOICE_HEADER
       + `EXTRA-1,${day},sim,SIM-1,USD,1,freight,SIM404,,${day},"${MARKUP.replaceAll('"', '""')}",1250.40,1250.40\n`);
     await see(MARKUP);
     await inspect('upload-preview');
@@ -252,8 +271,7 @@ describe('console', () => {
     await see('1,250.40');
     assert.equal(app.sql('SELECT count(*) FROM console_uploads'), '0');
     await button('Export accruals').click();
-    await page.getByRole('dialog').getByLabel('Carrier').selectOption('sim');
-    assert.match(await download(button('Download')), /carrier/);
+    assert.match(await download(button('Download')), /^as_of,carrier/, 'with the defaults, although fedex has had no run');
   });
 
   test('dispute a finding, export it and acknowledge the rest', async () => {
@@ -267,8 +285,9 @@ describe('console', () => {
     await inspect('finding');
     await open('findings?state=disputed');
     assert.match(await download(link('Export CSV')), /^.*\n.*SIM404.*\n$/);
-    await button('Dispute file').click();
-    assert.match(await download(button('Download')), /SIM404/);
+    await link('Dispute file').click();
+    await inspect('disputes');
+    assert.match(await download(link('Download')), /SIM404/);
     await open('findings');
     await field('Select all').check();
     await field('Decision').selectOption('ack');
@@ -277,10 +296,119 @@ describe('console', () => {
     await see('No findings match');
   });
 
+  test('from upload through dispute, credit and payment to a closed month', async () => {
+    const month = app.sql("SELECT to_char(now() AT TIME ZONE 'UTC' - interval '1 month', 'YYYY-MM')");
+    const tracking = app.sql('SELECT tracking_no FROM labels WHERE order_id = 50020');
+    app.sql(`UPDATE labels SET bought_at = '${month}-05 12:00Z', cost_cents = 3000 WHERE order_id = 50020`);
+    await importInvoice('FX-1', `${month}-10`, [['freight', tracking, 'Ground', 4200], ['invoice_level', '', 'Weekly pickup', 1500]]);
+    await link('FX-1').click();
+    assert.match(await textOf(page.locator('#balance')), /Total 57.00 USD .* 12.00 USD Approved 45.00 USD .* To pay 45.00 USD/);
+    await inspect('invoice');
+    assert.match(await download(link('Export lines')), /Weekly pickup,15.00,USD/);
+
+    await page.locator('#holds tbody a').click();
+    await field('Decision').selectOption('dispute');
+    await page.getByRole('textbox', { name: 'Note' }).fill('Claim 4712');
+    await button('Save').click();
+    await link('Overview').click();
+    assert.match(await textOf(page.getByRole('row', { name: 'fedex 1 disputed finding' })), /12.00 USD Oldest: 0 days 12.00 USD/);
+    await inspect('overview-disputes');
+    await link('Disputes').click();
+    assert.match(await download(link('Download')), /,FX-1,.*,12.00,USD,/);
+
+    await importInvoice('FX-2', `${month}-15`, [['service_credit', tracking, 'Refund', -800]]);
+    await open('findings?state=disputed&carrier=fedex');
+    await see('Partly credited');
+    await inspect('findings-credited');
+    await page.locator('tbody a').first().click();
+    await inspect('finding-credited');
+    await importInvoice('FX-3', `${month}-20`, [['service_credit', tracking, 'Refund', -400]]);
+    await link('Disputes').click();
+    assert.match(await textOf(page.getByRole('row', { name: 'fedex No open disputes' })), /0.00 USD – – – – 12.00 USD 0.00 USD/);
+
+    await link('Invoices').click();
+    await link('FX-1').click();
+    assert.equal(await field('Amount in USD').inputValue(), '45.00');
+    await field('Amount in USD').fill('54.00');
+    await field('Paid on').fill(`${month}-25`);
+    await field('Payment reference').fill(MARKUP);
+    await button('Record payment').click();
+    await see('has 45.00 USD left to pay');
+    await inspect('invoice-overpayment');
+    await field('Record 54.00 USD although').check();
+    await button('Record payment').click();
+    await see('Recorded a payment of 54.00 USD.');
+    await button(`Reverse payment ${MARKUP}`).click();
+    await field('Reason').fill('Digits swapped');
+    await inspect('payment-reversal');
+    await button('Confirm reversal').click();
+    await see('Reversed the payment of 54.00 USD.');
+    await field('Paid on').fill(`${month}-25`);
+    await field('Payment reference').fill('BANK-77');
+    await button('Record payment').dblclick();
+    await see('Recorded a payment of 45.00 USD.');
+    assert.match(await textOf(page.locator('#balance')), /Approved 57.00 USD .* 12.00 USD Less paid 45.00 USD To pay 0.00 USD/);
+    await inspect('invoice-paid');
+    await link('Invoices').click();
+    await inspect('invoices-paid');
+    assert.match(await download(link('Export CSV')), /,FX-1,.*,57.00,0.00,57.00,45.00,12.00,0.00,settled/);
+
+    await link('Months').click();
+    await button('Preview').click();
+    await inspect('month-preview');
+    await page.getByRole('button', { name: /^Close \w+ \d{4}$/ }).click();
+    await see('Closing is permanent.');
+    await field('I have checked the figures').check();
+    await inspect('month-confirm');
+    await button('Close permanently').click();
+    await see('These figures are frozen.');
+    await inspect('month');
+    const balances = {};
+    for (const row of (await download(link('Download journal'))).trim().split('\n').slice(1)) {
+      const [account, , , debit, credit] = row.split(',').slice(-5);
+      balances[account] = (balances[account] ?? 0) + Math.round((debit - credit) * 100);
+    }
+    assert.deepEqual(balances, { freight: 3000, fees: 1500, payable: 0, cash: -4500 });
+    await link('Months').click();
+    await inspect('months-closed');
+  });
+
+  test('withdraw a file, which then stays withdrawn', async () => {
+    const mistake = () => importInvoice('FX-9', app.sql('SELECT max(as_of) FROM reconcile_runs'), [['invoice_level', '', 'Not ours', 900]]);
+    await mistake();
+    await link('FX-9').click();
+    await link('Withdraw').click();
+    await field('Reason').fill('Belongs to another company');
+    await button('Withdraw file').click();
+    await see('FX-9.csv is now withdrawn.');
+    await inspect('file');
+    await mistake();
+    await see('stays withdrawn');
+    assert.equal(await link('FX-9').count(), 0);
+    await link('Files').click();
+    await inspect('files');
+    await link('FX-9.csv').click();
+    await field('Reason').fill('It is ours');
+    await button('Restore file').click();
+    await see('FX-9.csv is now restored.');
+  });
+
+  test("open a run's own report", async () => {
+    await link('Runs').click();
+    await link('Open report').click();
+    await link('exceptions.csv').last().waitFor();
+    assert.equal(await page.evaluate(() => window.origin), 'null', 'the report is sandboxed');
+    assert.notEqual(await page.evaluate(() => getComputedStyle(document.body).margin), '8px', 'its styles apply');
+    await link('exceptions.csv').last().click();
+    await see('This file is not stored');
+    await inspect('report-file');
+  });
+
   test('the audit log has every decision', async () => {
     await open('audit');
     for (const text of ['Settled as bought', 'Cancelled parcel', 'Requested void', 'Resumed account', 'Redelivered webhook', 'Imported invoice file', MARKUP]) await see(text);
-    assert.match(await page.getByRole('row', { name: 'Disputed finding' }).innerText(), /payables@example.com\s+Claim 4711/);
+    for (const text of ['Recorded payment', 'Reversed payment', 'Closed month', 'Withdrew invoice file', 'Restored invoice file']) await see(text);
+    assert.match(await page.getByRole('row', { name: 'Disputed finding' }).last().innerText(), /payables@example.com\s+Claim 4711/);
     await inspect('full-audit');
     await button('Sign out').click();
     await see('Continue with single sign-on');
