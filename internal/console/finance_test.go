@@ -364,7 +364,7 @@ func TestCloseMonth(t *testing.T) {
 	require.Equal(t, today() == thisMonth().LastDay(), strings.Contains(next.text(), "Close permanently"))
 	current, err := v.Books.Preview(t.Context(), thisMonth())
 	require.NoError(t, err)
-	refused := v.post("/months/"+thisMonth().String(), "confirm", "yes", "seen", fingerprint(current)).requireStatus(t, http.StatusConflict)
+	refused := v.post("/months/"+thisMonth().String(), "confirm", "yes", "seen", current.Digest()).requireStatus(t, http.StatusConflict)
 	require.Contains(t, refused.text(), "has not ended yet")
 	require.Contains(t, v.get("/months/preview?month="+thisMonth().Next().String()).requireStatus(t, http.StatusConflict).text(), "in order")
 }

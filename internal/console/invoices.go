@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/http"
 
-	"waybill/reconcile"
 	"waybill/reconcile/store"
 )
 
@@ -66,40 +65,13 @@ func (c *Console) renderInvoice(r *request, refusal error) error {
 	content, contentErr := c.Finance.InvoiceContent(r.Context(), i)
 	lines, linesErr := c.Finance.InvoiceLines(r.Context(), i, r.paging())
 	payments, paymentsErr := c.Books.Payments(r.Context(), i.InvoiceKey)
-	holds, err := c.holds(r, i)
+	holds, err := c.Finance.InvoiceHolds(r.Context(), i, maxListedFindings)
 	if err := cmp.Or(contentErr, linesErr, paymentsErr, err); err != nil {
 		return err
 	}
 	return c.render(r, "invoice", "Invoice "+i.InvoiceNo, data{
 		"I": i, "Content": content, "Page": lines, "Payments": payments, "Holds": holds, "Payment": c.paymentForm(r, i, refusal),
 	})
-}
-
-// holds is the findings behind an invoice's held amount.
-type holds struct {
-	// Findings are the largest ones. More counts the rest.
-	Findings []reconcile.Finding
-	More     int
-	// Unexplained is held until the next evaluation, because a file or a version of the invoice has changed.
-	Unexplained int64
-}
-
-func (c *Console) holds(r *request, i store.Invoice) (h holds, err error) {
-	var sum reconcile.Hold
-	filter := store.FindingFilter{Carrier: i.Carrier, Account: i.Account, InvoiceNo: i.InvoiceNo, State: "all", Sort: "amount"}
-	err = c.Finance.EachFinding(r.Context(), filter, func(f reconcile.Finding) error {
-		if f.Held() == 0 || f.InvoiceKey() != i.Canonical() {
-			return nil
-		}
-		if sum = sum.With(f); len(h.Findings) < maxListedFindings || f.Held() == reconcile.HoldAll {
-			h.Findings = append(h.Findings, f)
-		} else {
-			h.More++
-		}
-		return nil
-	})
-	h.Unexplained = max(i.HoldCents-sum.Of(i.TotalCents), 0)
-	return h, err
 }
 
 func (c *Console) exportLines(r *request) error {

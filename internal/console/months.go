@@ -2,8 +2,6 @@ package console
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"fmt"
 	"net/http"
 
 	books "waybill/internal/finance"
@@ -33,20 +31,21 @@ func (c *Console) listMonths(r *request) error {
 	return c.render(r, "months", "Months", data{"Closed": closed, "Next": next, "Unavailable": unavailable, "Accruals": accruals})
 }
 
-// preview returns the journal that closing the month would freeze, or the frozen one.
-func (c *Console) preview(r *request, text string) (books.Journal, error) {
+// evaluableMonth parses a month that is to be previewed or closed.
+func (c *Console) evaluableMonth(text string) (books.Month, error) {
 	month, err := books.ParseMonth(text)
-	switch {
-	case err != nil:
-		return books.Journal{}, err
-	case c.Books.Evaluator == nil:
-		return books.Journal{}, errNeedsDirectConnection
+	if err == nil && c.Books.Evaluator == nil {
+		err = errNeedsDirectConnection
 	}
-	return c.Books.Preview(r.Context(), month)
+	return month, err
 }
 
 func (c *Console) previewMonth(r *request) error {
-	journal, err := c.preview(r, r.field("month"))
+	month, err := c.evaluableMonth(r.field("month"))
+	if err != nil {
+		return err
+	}
+	journal, err := c.Books.Preview(r.Context(), month)
 	if err != nil {
 		return err
 	}
@@ -63,15 +62,10 @@ func (c *Console) previewMonth(r *request) error {
 		toReview += e.Findings
 	}
 	return c.render(r, "closing", "Preview of "+monthName(journal.Month), data{
-		"J": journal, "Ledgers": byCurrency(journal.Balances), "ToReview": toReview, "Seen": fingerprint(journal), "First": len(closed) == 0,
+		"J": journal, "Ledgers": byCurrency(journal.Balances), "ToReview": toReview, "Seen": journal.Digest(), "First": len(closed) == 0,
 		// On its last day in UTC, a month may have ended in the carriers' time zones. Books.Close decides.
 		"Closable": journal.Month.LastDay() <= c.today(),
 	})
-}
-
-// fingerprint identifies a journal's entries, so that a month is closed only with the figures that the user saw.
-func fingerprint(j books.Journal) string {
-	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%s %#v", j.Month, j.Entries)))
 }
 
 // byCurrency splits balances, which are sorted by currency, into one list for each.
@@ -89,14 +83,11 @@ func (c *Console) closeMonth(r *request) (string, error) {
 	if r.field("confirm") == "" {
 		return "", invalid("Closing a month is permanent. Tick the box to confirm it.")
 	}
-	journal, err := c.preview(r, r.PathValue("month"))
+	month, err := c.evaluableMonth(r.PathValue("month"))
 	if err != nil {
 		return "", err
 	}
-	if journal.Closed == nil && fingerprint(journal) != r.field("seen") {
-		return "", fail(http.StatusConflict, "The figures changed after you loaded the preview, so the month was not closed. Preview it again.")
-	}
-	journal, changed, err := c.Books.Close(r.Context(), journal.Month, r.signature())
+	journal, changed, err := c.Books.CloseAsPreviewed(r.Context(), month, r.field("seen"), r.signature())
 	switch {
 	case err != nil:
 		return "", err

@@ -2,6 +2,7 @@ package finance
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -125,12 +126,29 @@ func (b Books) prepare(ctx context.Context, month Month, mustHaveEnded bool) (j 
 // Close freezes a month's journal, and reports whether this call did so. It cannot be undone: whatever
 // changes later is an adjustment in the next month. The signature's reason is optional.
 func (b Books) Close(ctx context.Context, month Month, by Signature) (j Journal, changed bool, err error) {
+	return b.close(ctx, month, by, func(Journal) bool { return true })
+}
+
+// CloseAsPreviewed is [Books.Close], on the condition that the journal has the [Journal.Digest] of a preview.
+func (b Books) CloseAsPreviewed(ctx context.Context, month Month, digest string, by Signature) (j Journal, changed bool, err error) {
+	return b.close(ctx, month, by, func(j Journal) bool { return j.Digest() == digest })
+}
+
+// Digest identifies the journal's entries.
+func (j Journal) Digest() string {
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%s %#v", j.Month, j.Entries)))
+}
+
+func (b Books) close(ctx context.Context, month Month, by Signature, expected func(Journal) bool) (j Journal, changed bool, err error) {
 	if by, err = by.checked(false); err != nil {
 		return j, false, err
 	}
 	j, latest, err := b.prepare(ctx, month, true)
 	if err != nil || j.Closed != nil {
 		return j, false, err
+	}
+	if !expected(j) {
+		return j, false, conflict("the figures changed after the preview, so the month was not closed; preview it again")
 	}
 	err = pgx.BeginFunc(ctx, b.DB, func(tx pgx.Tx) error {
 		if _, err := tx.Exec(ctx, `SELECT pg_advisory_xact_lock(hashtextextended('waybill close', 0))`); err != nil {

@@ -63,8 +63,8 @@ func (b Books) Pay(ctx context.Context, n NewPayment) (p Payment, created bool, 
 	switch p.Signature, err = n.checked(false); {
 	case err != nil:
 		return p, false, err
-	case p.Cents == 0 || max(p.Cents, -p.Cents) > maxCents:
-		return p, false, invalid("the amount must not be zero, and must be below 10^15 minor units")
+	case p.Cents == 0 || p.Cents < -maxCents || p.Cents > maxCents:
+		return p, false, invalid("the amount must not be zero, and must be at most 10^15 minor units")
 	case p.Reference == "" || utf8.RuneCountInString(p.Reference) > maxReference || invoice.Damaged(p.Reference):
 		return p, false, invalid("the reference must identify the payment in 1 to %d characters", maxReference)
 	case p.PaidOn > today+1: // It is already tomorrow in some time zones.

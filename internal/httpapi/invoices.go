@@ -4,7 +4,6 @@ import (
 	"net/http"
 
 	"waybill/internal/finance"
-	"waybill/reconcile"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/store"
 )
@@ -142,19 +141,11 @@ func (a *api) invoice(w http.ResponseWriter, r *request) error {
 		RepeatedLines: content.Repeated.Count, RepeatedCents: content.Repeated.Cents,
 		Files: bodies(content.Files, newInvoiceFileBody), Payments: bodies(payments, newPaymentBody),
 	}
-	filter := store.FindingFilter{Carrier: i.Carrier, Account: i.Account, InvoiceNo: i.InvoiceNo, State: "all", Sort: "amount"}
-	err = a.finance.EachFinding(ctx, filter, func(f reconcile.Finding) error {
-		if f.Held() == 0 || f.InvoiceKey() != i.Canonical() {
-			return nil
-		}
-		if body.HoldCount++; len(body.Holds) < maxLimit || f.Held() == reconcile.HoldAll {
-			body.Holds = append(body.Holds, newFindingBody(f))
-		}
-		return nil
-	})
+	holds, err := a.finance.InvoiceHolds(ctx, i, maxLimit)
 	if err != nil {
 		return err
 	}
+	body.Holds, body.HoldCount = bodies(holds.Findings, newFindingBody), len(holds.Findings)+holds.More
 	return writeJSON(w, http.StatusOK, body)
 }
 

@@ -61,7 +61,7 @@ func TestInvoiceWithManyHolds(t *testing.T) {
 	b.reconcile(t, "b.csv", rows...)
 	got := b.get(t, b.invoicePath(t, "9"))
 	got.requireJSON(t, http.StatusOK, `{"invoice": {"foots": false, "hold_cents": 50250}, "hold_count": 503}`)
-	require.Equal(t, maxLimit+1, strings.Count(got.body, `"finding_id"`))
+	require.Equal(t, maxLimit, strings.Count(got.body, `"finding_id"`))
 	b.get(t, findingsPath+"?kind=invoice_not_footing").requireJSON(t, http.StatusOK, `{"findings": [{"holds_invoice": true, "held": null}]}`)
 	require.Contains(t, got.body, `"holds_invoice":true`)
 	b.decideAll(t, "write_off", "kind=invoice_not_footing").requireProblem(t, problem.InvalidRequest)

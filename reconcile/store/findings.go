@@ -93,6 +93,10 @@ func (s *Store) findings(ctx context.Context, f FindingFilter, limit *int, each 
 			AND ($11 = '' OR (`+sort.sql+`, finding_id) > ($10::bigint, $11))
 		ORDER BY `+sort.sql+`, finding_id
 		LIMIT $12`, states, f.Carrier, f.Kind, f.Severity, f.Shop, f.OrderID, f.Account, f.InvoiceNo, f.TrackingNo, after.key, after.id, limit)
+	return eachFinding(rows, each)
+}
+
+func eachFinding(rows pgx.Rows, each func(reconcile.Finding) error) error {
 	defer rows.Close()
 	for rows.Next() {
 		found, err := record.Scan(rows)
@@ -134,4 +138,33 @@ func readFinding(ctx context.Context, db DB, id string) (reconcile.Finding, erro
 		err = fmt.Errorf("%w: %.40q", ErrNotFound, id)
 	}
 	return f, err
+}
+
+// Holds is the findings behind an invoice's held amount.
+type Holds struct {
+	// Findings are those that hold the most, largest first. More counts the rest.
+	Findings []reconcile.Finding
+	More     int
+	// UnexplainedCents is held until the next evaluation, because a file or a version of the invoice has changed.
+	UnexplainedCents int64
+}
+
+// InvoiceHolds returns up to limit of the findings that hold an amount from an invoice.
+func (s *Store) InvoiceHolds(ctx context.Context, i Invoice, limit int) (h Holds, err error) {
+	rows, _ := s.db.Query(ctx, `
+		SELECT `+record.Columns+` FROM findings
+		WHERE carrier = $1 AND reconcile_key(invoice_no) = reconcile_key($2) AND reconcile_key(account) = reconcile_key($3)
+			AND currency = $4 AND hold_cents > 0 AND state IN ('new', 'open', 'disputed')
+		ORDER BY hold_cents DESC, finding_id`, i.Carrier, i.InvoiceNo, i.Account, i.Currency)
+	var sum reconcile.Hold
+	err = eachFinding(rows, func(f reconcile.Finding) error {
+		if sum = sum.With(f); len(h.Findings) < limit {
+			h.Findings = append(h.Findings, f)
+		} else {
+			h.More++
+		}
+		return nil
+	})
+	h.UnexplainedCents = max(i.HoldCents-sum.Of(i.TotalCents), 0)
+	return h, err
 }

@@ -134,7 +134,7 @@ func TestSampleFiles(t *testing.T) {
 			"1 lines adjustments 1.50 hold 1.50; " + easypostGood + "; 1 lines adjustments 1.50 hold 1.50; mixed_sources; late_adjustment 1.50; late_adjustment 1.50", "",
 		},
 		{"shipengine-wallet.csv --columns wallet-map.yaml", "2 lines matched 15.50; 1 lines adjustments 1.20 hold 1.20; late_adjustment 1.20", ""},
-		{"shipengine-adjustments.csv", "1 lines adjustments 1.20 hold 1.20; never_billed -6.40; late_adjustment 1.20", "account main"},
+		{"shipengine-adjustments.csv", "1 lines adjustments 1.20 hold 1.20; never_billed -6.40; late_adjustment 1.20; never_billed -9.10", "account main"},
 	} {
 		name, _, _ := strings.Cut(tt.args, "-")
 		got := b.night("31 " + name + " --no-store " + tt.args)
