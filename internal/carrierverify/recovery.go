@@ -18,6 +18,8 @@ type route struct {
 
 	// unusedErr is the result of trying the route before the purchase. Nil shows that it filters by reference.
 	unusedErr error
+
+	missed bool // a request after the purchase did not find the label
 }
 
 // tryUnused checks that a route finds nothing under a reference that has not been used.
@@ -26,7 +28,7 @@ func (r *run) tryUnused(ctx context.Context, op recording.Op) route {
 	if len(found.Labels) > 0 {
 		found.Err = errors.New("it returned a label")
 	}
-	return route{op, found.Err}
+	return route{op: op, unusedErr: found.Err}
 }
 
 // look remembers the labels of a route for voiding only if the route is known to filter.
@@ -48,9 +50,9 @@ var errMissed = errors.New("not found")
 
 // await polls until the label appears. The lag runs from the end of the purchase to the first
 // successful request.
-func (r *run) await(ctx context.Context, via route) (carrier.Label, time.Duration, error) {
+func (r *run) await(ctx context.Context, via *route) (carrier.Label, time.Duration, error) {
 	for lag := r.Now().Sub(r.bought).Round(time.Millisecond); ; lag = r.Now().Sub(r.bought).Round(time.Millisecond) {
-		labels, err := r.look(ctx, via)
+		labels, err := r.look(ctx, *via)
 		other := func(l carrier.Label) bool { return len(r.labels) > 0 && l.ID != r.labels[0].ID }
 		switch {
 		case slices.ContainsFunc(labels, func(l carrier.Label) bool { return l.Voided }):
@@ -64,6 +66,7 @@ func (r *run) await(ctx context.Context, via route) (carrier.Label, time.Duratio
 		case lag >= r.LookupWait || !pause(ctx, max(r.LookupEvery, lag/4)):
 			return carrier.Label{}, 0, cmp.Or(err, fmt.Errorf("%w within %s", errMissed, lag))
 		}
+		via.missed = true
 	}
 }
 
@@ -82,7 +85,7 @@ func (r *run) checkLookup(ctx context.Context) {
 		r.report("lookup", negative, "a lookup of an unused reference failed: %v", r.lookup.unusedErr)
 		return
 	}
-	label, lag, err := r.await(ctx, r.lookup)
+	label, lag, err := r.await(ctx, &r.lookup)
 	found := "found"
 	if r.byKey() {
 		found, r.reprint = "reprinted by key", label.Document
@@ -94,7 +97,7 @@ func (r *run) checkLookup(ctx context.Context) {
 		r.report("lookup", negative, "%v; do not rely on lookups", err)
 	case configured == nil:
 		r.report("lookup", Held, "found after %s; measure again on a busy day before setting class lookup, with a wide margin", lag)
-	case lag > configured.Lag:
+	case r.lookup.missed && lag > configured.Lag: // Without a miss, the delay was ours.
 		r.report("lookup", Failed, "%s after %s; raise lookup_lag, which is %s", found, lag, configured.Lag)
 	default:
 		r.report("lookup", Held, "%s after %s; lookup_lag is %s", found, lag, configured.Lag)
@@ -115,7 +118,7 @@ func (r *run) checkSearch(ctx context.Context) {
 		r.report("search", Skipped, "the account is not configured for searches")
 		return
 	}
-	label, lag, err := r.await(ctx, r.search)
+	label, lag, err := r.await(ctx, &r.search)
 	switch {
 	case err != nil:
 		r.report("search", Failed, "%v; a lost purchase would need manual review", err)
