@@ -1,0 +1,111 @@
+package books
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+)
+
+var (
+	firstSeed = flag.Uint64("books.seed", 1, "the first seed")
+	seedCount = flag.Uint64("books.seeds", 1, "the number of seeds")
+	nightGap  = flag.Int("books.gap", 8, "the average number of days between nights")
+)
+
+func TestThreeMonths(t *testing.T) {
+	t.Parallel()
+	seen := &events{}
+	t.Cleanup(func() {
+		// A seed that is repeated alone may lack a rare event.
+		if (*firstSeed == 1 || *seedCount > 1) && !t.Failed() {
+			seen.requireAll(t)
+		}
+	})
+	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			t.Parallel()
+			newPlay(t, seed, seen).run()
+		})
+	}
+}
+
+// play takes one generated world through an installation, day by day.
+type play struct {
+	*world
+	*waybill
+	rng      *rand.Rand
+	seen     *events
+	today    day
+	exported *bill // the last day in the feed's latest export
+	closed   []closedMonth
+}
+
+func newPlay(t *testing.T, seed uint64, seen *events) *play {
+	t.Helper()
+	rng := rand.New(rand.NewPCG(seed, 0))
+	return &play{world: generate(rng), waybill: install(t), rng: rng, seen: seen}
+}
+
+func (p *play) run() {
+	nextNight := day(7)
+	for p.today = 1; p.today <= lastDay; p.today++ {
+		p.ship()
+		if p.today != nextNight && p.today != lastDay {
+			continue
+		}
+		nextNight += day(*nightGap - *nightGap/2 + p.rng.IntN(*nightGap/2*2+1))
+		p.deliverInvoices()
+		p.exportFeed()
+		p.reconcile("nightly", "--config", p.path("reconcile.yaml"), "--as-of", p.today.String())
+		t := p.truth(p.today)
+		p.checkNight(t)
+		p.reviewDecisions(t)
+		p.work(t)
+		p.closeIfDue()
+	}
+}
+
+func (p *play) oneIn(n int) bool { return p.rng.IntN(n) == 0 }
+
+// ship buys and voids today's labels.
+func (p *play) ship() {
+	for _, b := range p.balances {
+		if b.label != nil && b.label.bought == p.today {
+			p.insertLabel(b)
+		}
+		if b.label != nil && b.label.voided == p.today {
+			p.voidLabel(b)
+		}
+	}
+}
+
+func (p *play) deliverInvoices() {
+	for _, b := range p.invoices {
+		if !b.account.prepaid && !b.imported && b.arrives <= p.today {
+			p.write("invoices/"+b.fileName(), invoiceCSV(b))
+			b.imported = true
+			p.seen.addIf(len(p.closed) > 0 && b.date <= p.closed[len(p.closed)-1].end, "file for a closed month")
+		}
+	}
+}
+
+// exportFeed writes the new transactions. It repeats the last day of the previous export, dated a day later.
+func (p *play) exportFeed() {
+	var rows string
+	previous := p.exported
+	for _, b := range p.invoices {
+		if b.account.prepaid && !b.imported && b.arrives <= p.today {
+			rows += feedRows(b, b.date)
+			b.imported, p.exported = true, b
+		}
+	}
+	if rows == "" {
+		return
+	}
+	if previous != nil {
+		rows += feedRows(previous, previous.date+1)
+		p.seen.add("transaction with two dates")
+	}
+	p.write(fmt.Sprintf("feed/%s.csv", p.today), feedHeader+rows)
+}

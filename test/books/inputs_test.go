@@ -1,0 +1,74 @@
+package books
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/stretchr/testify/require"
+)
+
+// insertLabel stores a label and its intent as a purchase leaves them.
+func (w *waybill) insertLabel(b *balance) {
+	w.t.Helper()
+	l := b.label
+	_, err := w.pool.Exec(w.t.Context(), `
+		WITH intent AS (
+			INSERT INTO label_intents (
+				intent_id, label_id, caller_id, idem_key, request_hash, request_id, order_text, shop, parcel_no,
+				label_version, carrier, reference, request, state, created_at, finished_at
+			) VALUES ($1, $2, 'shop', $3, sha256(''), 'r', $3, $4, 1, 1, $5, $3, '{}', 'purchased', $6, $6)
+			RETURNING *
+		)
+		INSERT INTO labels (
+			label_id, intent_id, caller_id, order_text, shop, parcel_no, label_version, carrier, account, service,
+			tracking_no, cost_cents, currency, label_format, created_by_key, carrier_key, reference,
+			carrier_label_id, learned_by, bought_at
+		)
+		SELECT label_id, intent_id, caller_id, order_text, shop, 1, 1, carrier, $7, 'ground',
+			$8, $9, $10, 'pdf', idem_key, idem_key, reference, reference, 'call', finished_at
+		FROM intent`,
+		fmt.Sprintf("0195b000-0000-7000-8000-%012d", l.n), fmt.Sprintf("0195a000-0000-7000-8000-%012d", l.n),
+		fmt.Sprint("SO", l.n), l.shop, b.account.carrier, l.bought.at(l.hour, w.zone),
+		b.account.number, b.tracking, l.cost, b.account.currency)
+	require.NoError(w.t, err)
+}
+
+func (w *waybill) voidLabel(b *balance) {
+	w.t.Helper()
+	_, err := w.pool.Exec(w.t.Context(), `UPDATE labels SET void_state = 'voided', voided_at = $2 WHERE tracking_no = $1`,
+		b.tracking, b.label.voided.at(b.label.hour+1, w.zone))
+	require.NoError(w.t, err)
+}
+
+// invoiceCSV prints an invoice in the neutral format.
+func invoiceCSV(b *bill) string {
+	rows := []string{"invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,amount,invoice_total"}
+	add := func(kind, tracking string, cents int64) {
+		if cents != 0 {
+			rows = append(rows, fmt.Sprintf("%s,%s,%s,%s,%s,%d,%s,%s,%s,%s", b.number(), b.date, b.account.carrier,
+				b.account.number, b.account.currency, len(rows), kind, tracking, decimal(cents), decimal(b.total())))
+		}
+	}
+	var invoiceTax int64
+	for _, l := range b.lines {
+		add(l.kind, l.balance.tracking, l.net)
+		if b.account.tax == taxPerShipment {
+			add("tax", l.balance.tracking, l.tax)
+		} else {
+			invoiceTax += l.tax
+		}
+	}
+	add("tax", "", invoiceTax)
+	return strings.Join(rows, "\n") + "\n"
+}
+
+const feedHeader = "ID,Date,Type,Tracking,Amount\n"
+
+// feedRows prints a day's transactions under the given date.
+func feedRows(b *bill, date day) string {
+	var out strings.Builder
+	for _, l := range b.lines {
+		fmt.Fprintf(&out, "%d,%s,%s,%s,%s\n", l.id, date, l.kind, l.balance.tracking, decimal(l.net))
+	}
+	return out.String()
+}

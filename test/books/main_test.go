@@ -1,0 +1,14 @@
+// Package books plays three months of shipping and bookkeeping against `waybill reconcile`.
+//
+// The test keeps its own record of what is owed. It shares no code with the evaluator: it inserts labels, runs
+// commands and reads their output.
+package books
+
+import (
+	"testing"
+
+	"go.uber.org/goleak"
+)
+
+// TestMain fails if a test leaves a goroutine behind.
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -1,0 +1,116 @@
+package books
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/stretchr/testify/require"
+)
+
+// checkReport checks a full report against the design's identities, and then against the truth.
+func (p *play) checkReport(t *truth, r report) {
+	p.checkIdentities(r)
+	p.checkBalances(t, r)
+	p.checkInvoices(t, r)
+	p.checkAccruals(t, r)
+	p.checkExcessCredits(t, r)
+}
+
+func (r row) balanceKey() string {
+	return fmt.Sprintf("%s [%s]", r.key("account", "currency"), r["tracking_no"])
+}
+
+// checkIdentities uses only the report. It also ties the totals to the tables.
+func (p *play) checkIdentities(r report) {
+	fromBalances, fromInvoices, held := amounts{}, amounts{}, amounts{}
+	for _, b := range r.balances {
+		require.Equal(p.t, b.cents("billed")-b.cents("credited"), b.cents("approved")+b.cents("held"), "%s: %v", p.today, b)
+		require.GreaterOrEqual(p.t, b.cents("held"), int64(0), "%s: %v", p.today, b)
+		held.add(b.cents("held"), b.key("currency", "tracking_no"))
+		fromBalances.add(b.cents("held"), b.key("carrier", "currency"), "held")
+	}
+	for _, c := range r.claims {
+		p.seen.add("claim")
+		require.Positive(p.t, c.cents("amount_claimed"), "%s: %v", p.today, c)
+		held.add(-c.cents("amount_claimed"), c.key("currency", "tracking_no"))
+		require.GreaterOrEqual(p.t, held[c.key("currency", "tracking_no")], int64(0), "%s: claims exceed the hold: %v", p.today, c)
+	}
+	for _, i := range r.invoices {
+		require.Equal(p.t, i.cents("sum_of_buckets"), i.cents("pay")+i.cents("hold"), "%s: %v", p.today, i)
+		require.GreaterOrEqual(p.t, i.cents("hold"), int64(0), "%s: %v", p.today, i)
+		require.Equal(p.t, i.cents("pay")-i.cents("paid")-i.cents("credit_applied"), i.cents("to_pay"), "%s: %v", p.today, i)
+		fromInvoices.add(i.cents("hold"), i.key("carrier", "currency"), "held")
+	}
+	p.requireAmounts(fromInvoices, fromBalances, "balances differ from invoices")
+	for _, i := range r.invoices {
+		key := i.key("carrier", "currency")
+		fromInvoices.add(i.cents("sum_of_buckets"), key, "billed")
+		fromInvoices.add(i.cents("pay"), key, "approved")
+		fromInvoices.add(i.cents("paid"), key, "paid")
+		fromInvoices.add(i.cents("pay")-i.cents("paid"), key, "to_pay")
+	}
+	for _, a := range r.accruals {
+		fromInvoices.add(a.cents("accrual"), a.key("carrier", "currency"), "accrued")
+	}
+	p.requireAmounts(fromInvoices, r.totals, "totals differ from invoices and accruals")
+}
+
+// checkBalances checks the listed balances, and that every hold is listed. The report omits shipments billed at their price.
+func (p *play) checkBalances(t *truth, r report) {
+	want, got, listed := amounts{}, amounts{}, map[string]bool{}
+	for _, b := range r.balances {
+		listed[b.balanceKey()] = true
+		got.add(b.cents("approved"), b.balanceKey(), "approved")
+		got.add(b.cents("held"), b.balanceKey(), "held")
+	}
+	for _, l := range t.lines {
+		if key := balanceKey(l.balance); listed[key] {
+			want.add(l.net+l.tax, key, "approved")
+		}
+	}
+	for _, f := range t.faults {
+		want.add(-f.held(), balanceKey(f.line.balance), "approved")
+		want.add(f.held(), balanceKey(f.line.balance), "held")
+	}
+	p.requireAmounts(want, got, "balances as of "+t.asOf.String())
+}
+
+func (p *play) checkInvoices(t *truth, r report) {
+	want := amounts{}
+	for _, o := range t.invoices {
+		key := o.invoice.key()
+		want.add(o.held, key, "held")
+		want.add(o.approved(), key, "approved")
+		want.add(o.paid, key, "paid")
+		want.add(o.creditApplied, key, "credit_applied")
+		want.add(o.toPay(), key, "to_pay")
+	}
+	p.requireAmounts(want, invoiceAmounts(r.invoices, "hold", "pay"), "invoices as of "+t.asOf.String())
+}
+
+func (p *play) checkAccruals(t *truth, r report) {
+	want, got := amounts{}, amounts{}
+	for _, b := range t.accrued {
+		want.add(b.label.cost, b.account.number, b.account.currency, b.shop())
+	}
+	for _, a := range r.accruals {
+		got.add(a.cents("accrual"), a.key("account", "currency", "shop"))
+	}
+	p.requireAmounts(want, got, "accruals as of "+t.asOf.String())
+}
+
+// checkExcessCredits requires a finding for every shipment that was credited more than it was billed.
+func (p *play) checkExcessCredits(t *truth, r report) {
+	net := map[*balance]int64{}
+	for _, l := range t.lines {
+		net[l.balance] += l.net
+	}
+	for b, cents := range net {
+		if cents < 0 && b.tracking != "" {
+			p.seen.add("excess credit")
+			if !slices.ContainsFunc(r.exceptions, func(e row) bool { return e["kind"] == "credit_unexpected" && e["tracking_no"] == b.tracking }) {
+				p.t.Errorf("%s: no credit_unexpected finding as of %s for %s", p.today, t.asOf, describe(b))
+			}
+		}
+	}
+}
