@@ -30,10 +30,10 @@ endif
 objects: test-tools seaweed ## Test document storage on a real S3 server
 	$(GOTEST) -tags objects -run '^TestObjectStorage' ./test/e2e $(TESTFLAGS)
 
-test-reconcile: test-tools seaweed ## Reconcile files from SFTP, S3 and LibreOffice
-	scripts/need /usr/sbin/sshd openssh-server soffice libreoffice-calc-nogui
+test-reconcile: test-tools seaweed ## Reconcile files from SFTP, S3 and LibreOffice; import journals into hledger
+	scripts/need /usr/sbin/sshd openssh-server soffice libreoffice-calc-nogui hledger hledger
 	@[ "$$(id -u)" != 0 ] || mkdir -p /run/sshd # sshd needs it when started by root
-	$(GOTEST) -tags integration -run '^TestIntegration' ./internal/cli/reconcile $(TESTFLAGS)
+	$(GOTEST) -tags integration -run '^TestIntegration' ./internal/cli/reconcile ./test/books $(TESTFLAGS)
 
 test-browser: bin/waybill bin/dev ## Test the console in headless Chromium (SCREENSHOTS=DIR)
 	scripts/need $(or $(CHROMIUM),chromium) chromium npm npm psql postgresql-client
