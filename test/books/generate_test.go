@@ -126,8 +126,9 @@ func (g *generator) credit(charge, after *line, net int64) *line {
 	if b.label != nil && b.label.voided != 0 {
 		from, kind = max(from, b.label.voided), "void_credit"
 	}
-	if b.tracking == "" {
-		kind = "invoice_level"
+	// The credit names its kind where nothing else would show the ledger account.
+	if b.tracking == "" || isDuty(charge.kind) && charge != first(b.lines, charge.kind) {
+		kind = charge.kind
 	}
 	s := []series{regular, creditNotes}[g.rng.IntN(2)]
 	if isDuty(charge.kind) {

@@ -29,7 +29,7 @@ func (w *world) ledger(asOf day) amounts {
 		if b.account.prepaid {
 			source = "prepaid"
 		}
-		post(b.account, b.shop(), expense(l), source, l.net)
+		post(b.account, b.shop(), expense(l, asOf), source, l.net)
 		post(b.account, b.shop(), "tax", source, l.tax)
 	}
 	for _, f := range t.faults {
@@ -40,7 +40,7 @@ func (w *world) ledger(asOf day) amounts {
 			continue
 		}
 		b := f.line.balance
-		post(b.account, b.shop(), to, expense(f.line), f.net)
+		post(b.account, b.shop(), to, expense(f.line, asOf), f.net)
 		post(b.account, b.shop(), to, "tax", f.tax)
 	}
 	for _, b := range t.accrued {
@@ -54,11 +54,11 @@ func (w *world) ledger(asOf day) amounts {
 	return ledger
 }
 
-// expense is the ledger account of a line. A credit goes to the account of the charge that it refunds.
-func expense(l *line) string {
+// expense is the ledger account of a line. A credit goes to the account of the charge that it refunds, if that is known.
+func expense(l *line, asOf day) string {
 	switch {
-	case l.refunds != nil:
-		return expense(l.refunds)
+	case l.refunds != nil && l.refunds.invoice.counts(asOf):
+		return expense(l.refunds, asOf)
 	case isDuty(l.kind):
 		return "duty"
 	case l.kind == "invoice_level":
