@@ -93,6 +93,9 @@ func TestBalances(t *testing.T) {
 		{"live", "freight 14, tax 2.80 | adjustment -4.80", "12.00 0.00"},
 		{"live", "freight 14, tax 2.80 | adjustment -4", "12.00 0.80; over_billed I1 0.80"},
 		{"live", "freight 14, tax 2.80 | adjustment -4 | tax -0.80", "12.00 0.00"},
+		{"live", "freight 20, tax 4 | adjustment -2 | adjustment -8, tax -2", "12.00 0.00"},
+		{"live", "freight 20, tax 4 | adjustment -2 | adjustment -4, tax -1.20", "12.00 4.80; over_billed I1 4.80"},
+		{"void", "freight 10, tax 2 | void_credit -10 | void_credit -10, tax -2", "-10.00 0.00; credit_unexpected I3 0.00"},
 		{"live", "freight 13.33, tax 2.53 | adjustment -1.11, tax -0.21 | adjustment -2.22, tax -0.42", "11.90 0.00"},
 		{"live", "freight 14, tax 2.80 | freight -14, freight 10, tax -0.80", "12.00 0.00"},
 
@@ -144,6 +147,19 @@ func TestCreditGoesToTheHeldChargeBeforeTheApprovedOne(t *testing.T) {
 
 	before := judge(rules, charges+"| adjustment -2")
 	require.Equal(t, before.Findings, judge(approving(before.Findings[0]), charges+"| adjustment -2").Findings, "approving a remainder moves no credit")
+}
+
+func TestTaxFollowsTheDecisionAboutItsCharge(t *testing.T) {
+	t.Parallel()
+	const charges = "freight 18.40, tax 3.68 | adjustment -9"
+	stake := func(text string) reconcile.Stake {
+		return rules.Judge(reconcile.Group{Labels: []reconcile.Label{label()}, Charges: statement(t, text)}).Findings[0].Stake()
+	}
+	some, onlyTax := stake(charges), stake(charges+"| adjustment -1")
+	_, outgrown := onlyTax.Outgrows(some)
+	require.False(t, outgrown)
+	_, outgrown = some.Outgrows(onlyTax)
+	require.True(t, outgrown)
 }
 
 func TestPrepaidChargeOnTheDayOfTheVoidWaitsForItsRefund(t *testing.T) {

@@ -22,6 +22,9 @@ func (a *audit) applyCredits() {
 					a.spread(credit, sameSide)
 				}
 			}
+			if credit.tax.cents < 0 {
+				a.settleTax(credit, open)
+			}
 		}
 	}
 	a.cancelCredited()
@@ -38,7 +41,7 @@ func (a *audit) applyExactly(credit *posting, charges []*posting) {
 	}
 	likely := groupBy(exact, func(p *posting) int { return cmp.Compare(p.date(), credit.date()) })[0]
 	p := likely[max(slices.IndexFunc(likely, func(p *posting) bool { return a.unapproved(p) > 0 }), 0)]
-	credit.applyTo(p, p.open+p.openTax)
+	a.apply(credit, p, p.open+p.openTax)
 }
 
 // spread reduces held amounts, oldest first, and only then amounts that a person has approved.
@@ -49,10 +52,10 @@ func (a *audit) spread(credit *posting, charges []*posting) {
 		return slices.Index([]bool{decided, p.label == credit.label && p.sharesKind(credit), p.label == credit.label, true}, true)
 	}
 	for _, p := range slices.SortedStableFunc(slices.Values(charges), func(x, y *posting) int { return cmp.Compare(rank(x), rank(y)) }) {
-		credit.applyTo(p, a.unapproved(p))
+		a.apply(credit, p, a.unapproved(p))
 	}
 	for _, p := range filter(charges, func(p *posting) bool { return p.label == credit.label }) {
-		credit.applyTo(p, p.open+p.openTax)
+		a.apply(credit, p, p.open+p.openTax)
 	}
 }
 
@@ -70,25 +73,42 @@ func (p *posting) sharesKind(o *posting) bool {
 	})
 }
 
-// applyTo moves up to limit of the credit p to a charge. A credit that carries tax releases the tax on
+// apply moves up to limit of a credit to a charge. A credit that carries tax releases the tax on
 // what it settles. One that does not may itself be a credit of tax, or include it.
-func (p *posting) applyTo(charge *posting, limit int64) {
-	amount := min(p.open, limit)
+func (a *audit) apply(credit, charge *posting, limit int64) {
+	amount := min(credit.open, limit)
 	var net, tax int64
 	switch {
-	case p.tax.cents < 0:
+	case credit.tax.cents < 0:
 		net = min(amount, charge.open)
-		tax = p.taxReleased(charge, net)
-		p.open -= net
-	case !slices.ContainsFunc(p.lines, func(c *Charge) bool { return c.Kind != invoice.Tax }):
+		tax = credit.taxReleased(charge, net)
+		credit.open, credit.spareTax = credit.open-net, max(credit.spareTax-tax, 0)
+	case !slices.ContainsFunc(credit.lines, func(c *Charge) bool { return c.Kind != invoice.Tax }):
 		tax = min(amount, charge.openTax)
 		net = min(amount-tax, charge.open)
-		p.open -= net + tax
+		credit.open -= net + tax
 	default:
 		net = min(amount, charge.open)
 		tax = min(amount-net, charge.openTax)
-		p.open -= net + tax
+		credit.open -= net + tax
 	}
+	a.settle(credit, charge, net, tax)
+}
+
+// settleTax applies what is left of a taxed credit to the tax that earlier credits did not return.
+func (a *audit) settleTax(credit *posting, charges []*posting) {
+	for _, charge := range charges {
+		fromTax, fromNet := min(credit.spareTax, charge.openTax), int64(0)
+		if charge.open == 0 {
+			fromNet = min(credit.open, charge.openTax-fromTax)
+		}
+		credit.spareTax, credit.open = credit.spareTax-fromTax, credit.open-fromNet
+		a.settle(credit, charge, 0, fromTax+fromNet)
+	}
+}
+
+// settle reduces the open amounts of a charge.
+func (a *audit) settle(credit, charge *posting, net, tax int64) {
 	if net+tax == 0 {
 		return
 	}
@@ -96,8 +116,11 @@ func (p *posting) applyTo(charge *posting, limit int64) {
 	if charge.open == 0 && charge.openTax <= taxRounding {
 		charge.openTax = 0
 	}
-	if !slices.Contains(p.applications, charge) {
-		p.applications, charge.applications = append(p.applications, charge), append(charge.applications, p)
+	if net > 0 {
+		a.Applications = append(a.Applications, Application{largest(credit.lines), largest(charge.lines), net})
+	}
+	if !slices.Contains(credit.applications, charge) {
+		credit.applications, charge.applications = append(credit.applications, charge), append(charge.applications, credit)
 	}
 }
 

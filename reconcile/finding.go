@@ -233,12 +233,14 @@ func aboutLine(kind Kind, severity Severity, why Reason, c Charge) Finding {
 func aboutLines(kind Kind, severity Severity, why Reason, charges []*Charge) Finding {
 	f := aboutLine(kind, severity, why, *charges[0])
 	f.Billed = sum(charges)
-	// What the most of the money is for says best what it is about.
-	largest := slices.MaxFunc(charges, func(a, b *Charge) int {
-		return cmp.Compare(magnitude(a.Amount.Cents), magnitude(b.Amount.Cents))
-	})
-	f.Text, f.LineNo, f.ChargeKind = largest.Text, largest.LineNo, largest.Kind
+	c := largest(charges)
+	f.Text, f.LineNo, f.ChargeKind = c.Text, c.LineNo, c.Kind
 	return f
+}
+
+// largest returns the line that best describes several.
+func largest(charges []*Charge) *Charge {
+	return slices.MaxFunc(charges, func(a, b *Charge) int { return cmp.Compare(magnitude(a.Amount.Cents), magnitude(b.Amount.Cents)) })
 }
 
 func magnitude(cents int64) int64 { return max(cents, -cents) }

@@ -58,6 +58,15 @@ type Verdict struct {
 	Settled []Finding
 	// Credits lists the questioned charges that have been credited, in part or in full.
 	Credits []Credit
+	// Applications says which credits did that.
+	Applications []Application
+}
+
+// Application is the part of a credit that settled a charge, in minor units and before tax. Each is
+// represented by its largest line.
+type Application struct {
+	Credit, Charge *Charge
+	Cents          int64
 }
 
 // Credit is how much of a questioned charge has been credited, in minor units and including tax.

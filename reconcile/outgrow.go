@@ -19,7 +19,7 @@ type Stake struct {
 func (f Finding) Stake() Stake {
 	s := Stake{Severity: f.Severity, Billed: f.Billed.Cents, Difference: f.Difference.Cents}
 	if f.Tax > 0 && f.questioned() == 0 {
-		s.Billed, s.Difference = f.Tax, f.Tax
+		s.Billed = 0 // Only tax is left, and that follows the decision about its charge.
 	}
 	for _, m := range []carrier.Money{f.Difference, f.Billed, f.Expected} {
 		if s.Currency == "" {

@@ -40,6 +40,8 @@ type posting struct {
 	open, openTax int64
 
 	isCredit bool
+	// spareTax is the part of a credit's tax that has settled nothing yet.
+	spareTax int64
 	// anyDate lets a credit apply to charges that are dated after it.
 	anyDate bool
 	// applications lists the credits applied to a charge, or the charges that a credit was applied to.
@@ -84,7 +86,7 @@ func (a *audit) question(l *Label, lines []*Charge, b Bucket, f Finding, allowed
 // credit posts lines with a negative sum. f is reported for the part that settles no charge.
 func (a *audit) credit(l *Label, lines []*Charge, b Bucket, f Finding) *posting {
 	p := a.post(l, lines, b, f)
-	p.isCredit, p.open = true, -p.amount
+	p.isCredit, p.open, p.spareTax = true, -p.amount, max(-p.tax.cents, 0)
 	return p
 }
 

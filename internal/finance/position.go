@@ -87,6 +87,22 @@ func (i *invoiceBooks) addFinding(f reconcile.Finding) {
 	to[expense{f.Shop, ledger.Tax}] += f.Tax
 }
 
+// allocateTax moves to a shop the part of a whole invoice's tax that is held or written off for that shop.
+func (i *invoiceBooks) allocateTax() {
+	moved := make(map[expense]int64)
+	for _, amounts := range []map[expense]int64{i.held, i.writtenOff} {
+		for e, cents := range amounts {
+			if e.account == ledger.Tax && i.billed[e] == 0 {
+				moved[e] += cents
+			}
+		}
+	}
+	for e, cents := range moved {
+		i.billed[e] += cents
+		i.billed[expense{"", ledger.Tax}] -= cents
+	}
+}
+
 func (p position) addInvoice(payable reconcile.Payable, i *invoiceBooks) {
 	post := func(t EntryType, shop string, debit, credit ledger.Account, cents int64) {
 		p[Posting{t, payable.Carrier, payable.Account, shop, payable.Currency, debit, credit}] += cents
@@ -100,6 +116,7 @@ func (p position) addInvoice(payable reconcile.Payable, i *invoiceBooks) {
 	if i.hold.Of(payable.Total) > i.hold.Cents {
 		i.held, i.writtenOff = i.billed, nil
 	}
+	i.allocateTax()
 	owedTo := ledger.Payable
 	if payable.Prepaid {
 		owedTo = ledger.Prepaid

@@ -18,15 +18,25 @@ type Cost struct {
 	Kind invoice.Kind
 }
 
-// addCosts adds a verdict's lines to the costs, if they were requested. Top-ups are no cost.
+// addCosts adds a verdict's lines to the costs, if they were requested. Top-ups are no cost. A credit
+// reduces the cost that it settles, whatever its own kind.
 func (e *evaluation) addCosts(v reconcile.Verdict) {
 	if !e.Books {
 		return
 	}
+	costs := make(map[*reconcile.Charge]Cost, len(v.Placements))
 	for _, p := range v.Placements {
-		if c := p.Charge; c.Kind != invoice.Transfer || !c.Unstated {
-			e.Costs[Cost{e.billOf(c).InvoiceKey, cmp.Or(p.Label, new(reconcile.Label)).Shop, c.Kind}] += c.Amount.Cents
+		c := p.Charge
+		costs[c] = Cost{e.billOf(c).InvoiceKey, cmp.Or(p.Label, new(reconcile.Label)).Shop, c.Kind}
+		if c.Kind != invoice.Transfer || !c.Unstated {
+			e.Costs[costs[c]] += c.Amount.Cents
 		}
+	}
+	for _, a := range v.Applications {
+		own, settled := costs[a.Credit], costs[a.Charge]
+		settled.InvoiceKey = own.InvoiceKey
+		e.Costs[own] += a.Cents
+		e.Costs[settled] -= a.Cents
 	}
 }
 

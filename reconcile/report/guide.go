@@ -36,7 +36,11 @@ func Advice(f reconcile.Finding) string {
 	if f.Provisional && f.Advice == "" && guideTo(f.Kind).claim != "" {
 		return "Resolve the problem with this invoice first: it may explain the difference."
 	}
-	return cmp.Or(f.Advice, ourLabelAdvice[f.Why], reasonAdvice[f.Why], guideTo(f.Kind).action)
+	action := guideTo(f.Kind).action
+	if f.Kind == reconcile.BilledNoLabel && f.Billed.Cents < 0 {
+		action = "This credit exceeds the charges for a number that is not one of our labels. Ask the carrier what it is for."
+	}
+	return cmp.Or(f.Advice, ourLabelAdvice[f.Why], reasonAdvice[f.Why], action)
 }
 
 // ourLabelAdvice covers unmatched charges that do lead to a purchase of ours. They are never claims.

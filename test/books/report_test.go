@@ -108,8 +108,15 @@ func (p *play) checkExcessCredits(t *truth, r report) {
 	for b, cents := range net {
 		if cents < 0 && b.tracking != "" {
 			p.seen.add("excess credit")
-			if !slices.ContainsFunc(r.exceptions, func(e row) bool { return e["kind"] == "credit_unexpected" && e["tracking_no"] == b.tracking }) {
-				p.t.Errorf("%s: no credit_unexpected finding as of %s for %s", p.today, t.asOf, describe(b))
+			kinds := []string{"credit_unexpected"}
+			switch {
+			case b.label == nil:
+				kinds = []string{"billed_no_label"}
+			case slices.Contains(t.accrued, b) && -cents <= b.label.cost: // The freight may still arrive.
+				kinds = append(kinds, "late_adjustment", "within_tolerance")
+			}
+			if !slices.ContainsFunc(r.exceptions, func(e row) bool { return slices.Contains(kinds, e["kind"]) && e["tracking_no"] == b.tracking }) {
+				p.t.Errorf("%s: no %s finding as of %s for %s", p.today, kinds, t.asOf, describe(b))
 			}
 		}
 	}

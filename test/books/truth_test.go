@@ -44,6 +44,7 @@ type truth struct {
 	faults   []*fault
 	accrued  []*balance
 	invoices []*owed
+	credited map[*bill]int64 // how much of an invoice's wrong charges has been refunded
 }
 
 // owed is the position of one invoice.
@@ -57,11 +58,11 @@ func (o *owed) approved() int64 { return o.invoice.total() - o.held }
 func (o *owed) toPay() int64 { return o.approved() - o.paid - o.creditApplied }
 
 func (w *world) truth(asOf day) *truth {
-	t := &truth{asOf: asOf}
+	t := &truth{asOf: asOf, credited: map[*bill]int64{}}
 	for _, b := range w.balances {
 		lines := slices.DeleteFunc(slices.Clone(b.lines), func(l *line) bool { return !l.invoice.counts(asOf) })
 		t.lines = append(t.lines, lines...)
-		t.faults = append(t.faults, faultsOf(b, lines, asOf)...)
+		t.faults = append(t.faults, t.faultsOf(b, lines)...)
 		if l := b.label; l != nil && l.bought.by(asOf) && !l.voided.by(asOf) && !l.writtenOff.by(asOf) && first(lines, "freight") == nil {
 			t.accrued = append(t.accrued, b)
 		}
@@ -86,16 +87,18 @@ func first(lines []*line, kind string) *line {
 }
 
 // faultsOf judges each charge of a balance, and then deducts the credits.
-func faultsOf(b *balance, lines []*line, asOf day) (faults []*fault) {
+func (t *truth) faultsOf(b *balance, lines []*line) (faults []*fault) {
 	for _, l := range lines {
 		if l.net < 0 {
 			continue
 		}
-		if reason, net := judge(l, lines, asOf); net > 0 {
-			faults = append(faults, &fault{line: l, reason: reason, net: net, tax: l.tax * net / l.net})
+		if reason, net := judge(l, lines, t.asOf); net > 0 {
+			f := &fault{line: l, reason: reason, net: net, tax: l.tax * net / l.net}
+			faults = append(faults, f)
+			t.credited[l.invoice] += f.amount()
 		}
 	}
-	void := b.label != nil && b.label.voided.by(asOf)
+	void := b.label != nil && b.label.voided.by(t.asOf)
 	for _, credit := range lines {
 		if credit.net > 0 {
 			continue
@@ -111,7 +114,10 @@ func faultsOf(b *balance, lines []*line, asOf day) (faults []*fault) {
 		}
 		deduct(-credit.net, -credit.tax, order)
 	}
-	return slices.DeleteFunc(faults, func(f *fault) bool { return f.amount() == 0 })
+	for _, f := range faults {
+		t.credited[f.line.invoice] -= f.amount()
+	}
+	return slices.DeleteFunc(faults, func(f *fault) bool { return f.amount() == 0 || f.reason == "" })
 }
 
 // deduct applies a credit to faults, in order. What no charge needs goes to tax that earlier credits lacked.
@@ -129,7 +135,7 @@ func deduct(net, tax int64, faults []*fault) {
 	}
 }
 
-// judge returns how much of a charge is not owed, and why.
+// judge returns how much of a charge is not owed, and why. The reason is empty while a credit is not yet due.
 func judge(l *line, lines []*line, asOf day) (reason string, net int64) {
 	b, freight := l.balance, first(lines, "freight")
 	switch {
@@ -146,7 +152,7 @@ func judge(l *line, lines []*line, asOf day) (reason string, net int64) {
 		if asOf >= b.label.voided+graceDays {
 			return "void not credited", l.net
 		}
-		return "", 0
+		return "", l.net
 	case l == freight:
 		return "overcharge", max(0, l.net-b.label.cost)
 	case l.kind == "freight":
@@ -190,14 +196,30 @@ func (t *truth) position(b *bill, payments []*payment) *owed {
 	return o
 }
 
-// applyNegativeBalances moves credit notes and overpayments to the account's oldest open invoices.
+// applyNegativeBalances moves credit notes and overpayments to the account's open invoices: first to
+// those whose charges were credited, then to the latest earlier ones, and then to later ones.
 func (t *truth) applyNegativeBalances() {
+	move := func(from, to *owed, limit int64) {
+		if part := min(-from.toPay(), to.toPay(), limit); part > 0 && from.invoice.account == to.invoice.account {
+			from.creditApplied -= part
+			to.creditApplied += part
+		}
+	}
 	for _, from := range t.invoices {
 		for _, to := range t.invoices {
-			if part := min(-from.toPay(), to.toPay()); part > 0 && from.invoice.account == to.invoice.account {
-				from.creditApplied -= part
-				to.creditApplied += part
+			if to.invoice.date <= from.invoice.date {
+				move(from, to, t.credited[to.invoice]-to.creditApplied)
 			}
+		}
+	}
+	for _, from := range t.invoices {
+		for _, to := range slices.Backward(t.invoices) {
+			if to.invoice.date < from.invoice.date {
+				move(from, to, to.toPay())
+			}
+		}
+		for _, to := range t.invoices {
+			move(from, to, to.toPay())
 		}
 	}
 }
