@@ -6,7 +6,7 @@ ALTER TABLE findings
     ADD COLUMN credited_cents bigint NOT NULL DEFAULT 0,
     -- The amount that the current decision was about.
     ADD COLUMN decided_cents bigint,
-    -- The decision that a cleared finding returns with.
+    -- The decision that applies again if the finding returns after clearing, or shrinks after exceeding it.
     ADD COLUMN cleared_from text,
     ADD COLUMN disputed_on date,
     ADD COLUMN written_off_on date;
@@ -29,7 +29,7 @@ ALTER TABLE invoices ADD COLUMN due_date date;
 ALTER TABLE invoice_totals
     ADD COLUMN due_date date,
     ADD COLUMN prepaid boolean NOT NULL DEFAULT false,
-    -- How much of its questioned charges has been credited, on any invoice.
+    -- What other invoices credit for its questioned charges, less what it credits for theirs.
     ADD COLUMN credited_cents bigint NOT NULL DEFAULT 0,
     -- What the invoice page needs to list the lines that count. NULL until the next evaluation.
     ADD COLUMN detail jsonb;

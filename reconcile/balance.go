@@ -39,11 +39,8 @@ func (a *audit) close() Verdict {
 		for _, c := range p.lines {
 			a.Placements = append(a.Placements, Placement{Charge: c, Bucket: bucketOf(c, p.bucket), Label: a.labelOf[c]})
 		}
-		if !p.isCredit && p.credited() > 0 {
-			a.Credits = append(a.Credits, Credit{p.lines[0], p.credited()})
-			if p.open+p.openTax == 0 {
-				a.Settled = append(a.Settled, p.finding)
-			}
+		if !p.isCredit && p.credited() > 0 && p.open+p.openTax == 0 {
+			a.Settled = append(a.Settled, p.finding)
 		}
 		if p.finding = a.explain(p); p.finding.ID != "" {
 			a.Findings = append(a.Findings, p.finding)

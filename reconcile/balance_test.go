@@ -116,6 +116,10 @@ func TestBalances(t *testing.T) {
 		{"live", "freight 10, rounding 5000", "10.00 5000.00; invoice_level_charge I1 5000.00"},
 		{"live", "freight 10, transfer 5000", "10.00 5000.00; invoice_level_charge I1 5000.00"},
 		{"live", "freight 10 | service_credit 40", "10.00 40.00; credit_unexpected I2 40.00"},
+		{"live", "freight 10 | invoice_level 3, invoice_level 2", "15.00 0.00"},
+		{"live", "freight 10 | invoice_level 3, invoice_level 3", "10.00 6.00; invoice_level_charge I2 3.00; invoice_level_charge I2 3.00"},
+		{"live", "freight 10, invoice_level 400 | invoice_level 30, invoice_level -30", "10.00 400.00; invoice_level_charge I1 400.00"},
+		{"live", "freight 10, invoice_level 400 | invoice_level 30, invoice_level -400", "40.00 0.00"},
 		{"unpriced", "freight 250", "250.00 0.00"},
 		{"unpriced", "freight 250.01", "0.00 250.01; price_unknown I1 250.01"},
 

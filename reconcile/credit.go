@@ -16,7 +16,9 @@ func (a *audit) applyCredits() {
 		for _, credit := range filter(postings, func(p *posting) bool { return p.isCredit }) {
 			// A later charge is a new claim. It must not hide behind a credit for something else.
 			open := filter(charges, func(p *posting) bool { return p.open+p.openTax > 0 && (credit.anyDate || p.date() <= credit.date()) })
-			a.applyExactly(credit, open)
+			if a.applyExactly(credit, open); len(credit.applications) == 0 && a.reversesApproved(credit) {
+				continue
+			}
 			for _, sameSide := range groupBy(open, func(p *posting) bool { return p.date() <= credit.date() }) {
 				if credit.open > 0 {
 					a.spread(credit, sameSide)
@@ -28,6 +30,18 @@ func (a *audit) applyCredits() {
 		}
 	}
 	a.cancelCredited()
+}
+
+// reversesApproved pairs a credit with an equal, approved charge of its own invoice, if there is one.
+func (a *audit) reversesApproved(credit *posting) bool {
+	i := slices.IndexFunc(a.postings, func(p *posting) bool {
+		return p.amount == credit.open && p.questioned == 0 && len(p.applications) == 0 &&
+			p.label == credit.label && p.lines[0].invoiceKey() == credit.lines[0].invoiceKey() && p.sharesKind(credit)
+	})
+	if i >= 0 {
+		a.postings[i].applications = []*posting{credit}
+	}
+	return i >= 0
 }
 
 // applyExactly applies a credit to the nearest charge of its own label that has its exact amount. Among
@@ -112,13 +126,11 @@ func (a *audit) settle(credit, charge *posting, net, tax int64) {
 	if net+tax == 0 {
 		return
 	}
+	if net == charge.open && charge.openTax-tax <= taxRounding {
+		tax = charge.openTax
+	}
 	charge.open, charge.openTax = charge.open-net, charge.openTax-tax
-	if charge.open == 0 && charge.openTax <= taxRounding {
-		charge.openTax = 0
-	}
-	if net > 0 {
-		a.Applications = append(a.Applications, Application{largest(credit.lines), largest(charge.lines), net})
-	}
+	a.Applications = append(a.Applications, Application{largest(credit.lines), largest(charge.lines), net, tax})
 	if !slices.Contains(credit.applications, charge) {
 		credit.applications, charge.applications = append(credit.applications, charge), append(charge.applications, credit)
 	}

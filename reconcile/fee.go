@@ -24,7 +24,7 @@ func (l Limits) customs() int64 { return *cmp.Or(l.Customs, new(int64(100_000)))
 
 func (l Limits) unpriced() int64 { return *cmp.Or(l.Unpriced, new(int64(25_000))) }
 
-// MaxParcelFee is the largest fee, in minor units, that a tracking number assigns to its parcel. Such
+// MaxParcelFee is the limit, in minor units, on the fees of one invoice for one tracking number. Such
 // fees grow with the number of labels, so they do not count towards [Limits.AccountFees].
 const MaxParcelFee = 500
 
@@ -35,9 +35,32 @@ func (c *Charge) isParcelFee() bool {
 	return c.Kind == invoice.InvoiceLevel && c.number() != "" && c.Amount.Cents <= MaxParcelFee
 }
 
+type parcelKey struct {
+	InvoiceKey
+	number string
+}
+
+func (a *audit) sumParcelFees(lines []*Charge) {
+	for _, c := range filter(lines, (*Charge).isParcelFee) {
+		if a.parcelFees == nil {
+			a.parcelFees = make(map[parcelKey]int64)
+		}
+		a.parcelFees[parcelKey{c.invoiceKey(), c.number()}] += c.Amount.Cents
+	}
+}
+
+// exceedsFeeLimit reports whether a fee is above its limit, by itself or with the other fees of its invoice.
+func (a *audit) exceedsFeeLimit(c *Charge) bool {
+	if c.isParcelFee() {
+		return a.parcelFees[parcelKey{c.invoiceKey(), c.number()}] > MaxParcelFee
+	}
+	limit := a.Limits.FeeLimit()
+	return c.Amount.Cents > limit || c.Invoice != nil && c.Invoice.Fees > limit
+}
+
 // postFee posts a fee, a rounding line or a transfer. l is nil unless the line names a label.
 func (a *audit) postFee(l *Label, c *Charge) {
-	lines, amount, limit := []*Charge{c}, c.Amount.Cents, a.Limits.FeeLimit()
+	lines, amount := []*Charge{c}, c.Amount.Cents
 	bucket, f := InvoiceLevel, aboutLine(InvoiceLevelCharge, Info, OfTheInvoice, *c).nothingExpected()
 	if c.Kind == invoice.Rounding {
 		bucket, f = Rounding, aboutLine(RoundedTotal, Info, CarrierRounds, *c).nothingExpected()
@@ -46,11 +69,11 @@ func (a *audit) postFee(l *Label, c *Charge) {
 	case c.Kind == invoice.Transfer && (c.Unstated || amount <= 0):
 		// A top-up is no cost. It counts only as a fee, on an invoice whose total asks for it.
 		a.Placements = append(a.Placements, Placement{Charge: c, Bucket: bucket})
-	case c.Kind == invoice.Rounding && magnitude(amount) <= MaxRounding, amount == 0, amount > 0 && c.isParcelFee():
+	case c.Kind == invoice.Rounding && magnitude(amount) <= MaxRounding, amount == 0:
 		a.post(l, lines, bucket, f)
 	case amount < 0:
 		a.credit(l, lines, bucket, f)
-	case amount > limit, c.Invoice != nil && c.Invoice.Fees > limit:
+	case a.exceedsFeeLimit(c):
 		a.question(l, lines, bucket, aboutLine(InvoiceLevelCharge, Warning, AboveLimit, *c).nothingExpected(), 0)
 	default:
 		a.post(l, lines, bucket, f)

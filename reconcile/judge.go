@@ -56,24 +56,15 @@ type Verdict struct {
 	Balances []Balance
 	// Settled has the findings that credits have removed in full, with their original amounts.
 	Settled []Finding
-	// Credits lists the questioned charges that have been credited, in part or in full.
-	Credits []Credit
-	// Applications says which credits did that.
+	// Applications lists the credits that reduced questioned charges.
 	Applications []Application
 }
 
-// Application is the part of a credit that settled a charge, in minor units and before tax. Each is
-// represented by its largest line.
+// Application is the part of a credit that settled a charge, in minor units. The credit and the charge
+// are each represented by their largest line.
 type Application struct {
 	Credit, Charge *Charge
-	Cents          int64
-}
-
-// Credit is how much of a questioned charge has been credited, in minor units and including tax.
-type Credit struct {
-	// Charge is its first line.
-	Charge *Charge
-	Cents  int64
+	Net, Tax       int64
 }
 
 // Judge computes the balances of one group, and the findings that explain them.
@@ -87,6 +78,7 @@ func (r Rules) Judge(g Group) Verdict {
 		lines[i] = &g.Charges[i]
 	}
 	a.allocateTax(lines)
+	a.sumParcelFees(lines)
 	owned, contested := make([][]*Charge, len(g.Labels)), make([]bool, len(g.Labels))
 	var unmatched []unmatchedLine
 	for _, c := range lines {

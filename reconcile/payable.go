@@ -72,11 +72,12 @@ func (h Hold) With(f Finding) Hold {
 	return h
 }
 
-// Of returns the amount held from an invoice with the given total. It exceeds the total if credits
-// for other shipments have reduced that.
-func (h Hold) Of(total int64) int64 {
+// Of returns the amount held from an invoice. It exceeds the total if credits for other shipments
+// have reduced that. A whole invoice is held without the credits that cross invoices, because the holds
+// that those have released depend on them.
+func (h Hold) Of(p Payable) int64 {
 	if h.All {
-		return max(total, h.Cents)
+		return max(p.Total-p.Credited, h.Cents)
 	}
 	return h.Cents
 }
@@ -91,7 +92,7 @@ type Payable struct {
 	Prepaid bool
 
 	Total, Held int64
-	// Credited is how much of its questioned charges the carrier has credited, on any invoice.
+	// Credited is what other invoices credit for its questioned charges, less what it credits for theirs.
 	Credited int64
 	// Paid is the sum of the recorded payments. [SettlePayables] sets it for a prepaid invoice.
 	Paid int64
@@ -104,6 +105,12 @@ func (p Payable) Approved() int64 { return p.Total - p.Held }
 
 // ToPay returns the remaining balance. It is negative if the carrier owes money.
 func (p Payable) ToPay() int64 { return p.Approved() - p.Paid - p.CreditApplied }
+
+// unusedCredit returns what the invoice can give to others. That excludes a payment for an amount that is now
+// held, because the carrier has granted no credit for it.
+func (p Payable) unusedCredit() int64 {
+	return -p.ToPay() - min(p.Held, max(p.Paid-max(p.Approved(), 0), 0))
+}
 
 // SettlePayables counts prepaid invoices as paid, and applies credit notes and overpayments within
 // each account and currency: first to the invoices whose charges were credited, then to the nearest open
@@ -119,7 +126,7 @@ func SettlePayables(all []*Payable) {
 	}
 	for _, account := range groupBy(all, func(p *Payable) InvoiceKey { return InvoiceKey{p.Carrier, bare(p.Account), "", p.Currency} }) {
 		open := filter(account, func(p *Payable) bool { return p.ToPay() > 0 })
-		credits := filter(account, func(p *Payable) bool { return p.ToPay() < 0 })
+		credits := filter(account, func(p *Payable) bool { return p.unusedCredit() > 0 })
 		for _, credit := range credits {
 			for _, p := range filter(open, func(p *Payable) bool { return p.Credited > 0 && p.Date <= credit.Date }) {
 				offset(credit, p, p.Credited-p.CreditApplied)
@@ -135,7 +142,7 @@ func SettlePayables(all []*Payable) {
 
 // offset moves up to limit of a negative balance to an open invoice.
 func offset(credit, open *Payable, limit int64) {
-	applied := min(-credit.ToPay(), open.ToPay(), limit)
+	applied := min(credit.unusedCredit(), open.ToPay(), limit)
 	credit.CreditApplied, open.CreditApplied = credit.CreditApplied-applied, open.CreditApplied+applied
 }
 

@@ -13,6 +13,9 @@ type audit struct {
 	tax    map[*Charge]levy
 	levied map[*Charge]bool
 
+	// parcelFees is the sum of each invoice's small fees for each parcel.
+	parcelFees map[parcelKey]int64
+
 	postings []*posting
 	// states give each label's state once the credits have been applied.
 	states []func() Standing

@@ -2,6 +2,7 @@ package finance
 
 import (
 	"context"
+	"maps"
 
 	"waybill/internal/ledger"
 	"waybill/reconcile"
@@ -39,8 +40,8 @@ type expense struct {
 
 // invoiceBooks is the amounts of one invoice by expense.
 type invoiceBooks struct {
-	billed, held, writtenOff map[expense]int64
-	hold                     reconcile.Hold
+	billed, credited, held, writtenOff map[expense]int64
+	hold                               reconcile.Hold
 }
 
 // addCarrier evaluates a carrier as of a day, and adds its balances.
@@ -48,7 +49,9 @@ func (p position) addCarrier(ctx context.Context, s *evaluate.Session, r evaluat
 	invoices := make(map[reconcile.InvoiceKey]*invoiceBooks)
 	of := func(key reconcile.InvoiceKey) *invoiceBooks {
 		if key = key.Canonical(); invoices[key] == nil {
-			invoices[key] = &invoiceBooks{billed: map[expense]int64{}, held: map[expense]int64{}, writtenOff: map[expense]int64{}}
+			invoices[key] = &invoiceBooks{
+				billed: map[expense]int64{}, credited: map[expense]int64{}, held: map[expense]int64{}, writtenOff: map[expense]int64{},
+			}
 		}
 		return invoices[key]
 	}
@@ -64,6 +67,9 @@ func (p position) addCarrier(ctx context.Context, s *evaluate.Session, r evaluat
 	})
 	for cost, cents := range outcome.Costs {
 		of(cost.InvoiceKey).billed[expense{cost.Shop, ledger.For(cost.Kind)}] += cents
+	}
+	for cost, cents := range outcome.Credited {
+		of(cost.InvoiceKey).credited[expense{cost.Shop, ledger.For(cost.Kind)}] += cents
 	}
 	for _, payable := range outcome.Payables {
 		p.addInvoice(payable, of(payable.InvoiceKey))
@@ -113,8 +119,11 @@ func (p position) addInvoice(payable reconcile.Payable, i *invoiceBooks) {
 		unexplained -= cents
 	}
 	i.billed[expense{"", ledger.Fees}] += unexplained
-	if i.hold.Of(payable.Total) > i.hold.Cents {
-		i.held, i.writtenOff = i.billed, nil
+	if i.hold.Of(payable) > i.hold.Cents {
+		i.held, i.writtenOff = maps.Clone(i.billed), nil
+		for e, cents := range i.credited {
+			i.held[e] -= cents
+		}
 	}
 	i.allocateTax()
 	owedTo := ledger.Payable

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -123,4 +124,17 @@ func download(w http.ResponseWriter, contentType, name string, write func() erro
 		_ = http.NewResponseController(w).SetWriteDeadline(time.Unix(1, 0))
 	}
 	return err
+}
+
+// resolveCarrier replaces the current or former name in a filter with the id that finance records use.
+func (a *api) resolveCarrier(ctx context.Context, name *string) error {
+	if *name == "" {
+		return nil
+	}
+	names, err := a.finance.Names(ctx)
+	if err != nil {
+		return financeError(err)
+	}
+	*name = names.ID(*name)
+	return nil
 }

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"fmt"
@@ -91,8 +92,8 @@ func (a *api) listFindings(w http.ResponseWriter, r *request) error {
 		Severity: q.oneOf("severity", "the finding's severity", "error", "warning", "info"),
 		State:    strings.ToLower(text("state")), Sort: strings.ToLower(text("sort")), Paging: q.financePaging(),
 	}
-	if q.err != nil {
-		return q.err
+	if err := cmp.Or(q.err, a.resolveCarrier(r.Context(), &filter.Carrier)); err != nil {
+		return err
 	}
 	page, err := a.finance.Findings(r.Context(), filter)
 	if err != nil {

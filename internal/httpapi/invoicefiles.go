@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"net/http"
 	"time"
 
@@ -36,8 +37,8 @@ func (a *api) listInvoiceFiles(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	filter := store.FileFilter{Carrier: q.text("carrier", maxFinanceFilter), Name: q.text("name", maxFinanceFilter), Paging: q.financePaging()}
-	if q.err != nil {
-		return q.err
+	if err := cmp.Or(q.err, a.resolveCarrier(r.Context(), &filter.Carrier)); err != nil {
+		return err
 	}
 	page, err := a.finance.Files(r.Context(), filter)
 	if err != nil {

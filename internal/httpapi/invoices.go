@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"net/http"
 
 	"waybill/internal/finance"
@@ -68,8 +69,8 @@ func (a *api) listInvoices(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	filter := q.invoiceFilter()
-	if q.err != nil {
-		return q.err
+	if err := cmp.Or(q.err, a.resolveCarrier(r.Context(), &filter.Carrier)); err != nil {
+		return err
 	}
 	page, totals, err := a.finance.InvoicesWithTotals(r.Context(), filter)
 	if err != nil {
@@ -93,8 +94,8 @@ func (a *api) exportInvoices(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	filter := q.invoiceFilter()
-	if q.err != nil {
-		return q.err
+	if err := cmp.Or(q.err, a.resolveCarrier(r.Context(), &filter.Carrier)); err != nil {
+		return err
 	}
 	invoices, err := a.finance.AllInvoices(r.Context(), filter)
 	if err != nil {

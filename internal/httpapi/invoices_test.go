@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/internal/accountid"
 	"waybill/internal/problem"
 )
 
@@ -30,6 +31,16 @@ func TestInvoiceTotalsAndExport(t *testing.T) {
 	rows := strings.Split(b.get(t, invoicesPath+".csv?open=true&to=2026-03-16").body, "\n")
 	require.Len(t, rows, 3)
 	require.Contains(t, rows[1], ",2026-03-16,2026-03-30,USD,4.00,1.00,3.00,0.00,0.00,3.00,open")
+}
+
+func TestFinanceFiltersTakeANewCarrierName(t *testing.T) {
+	t.Parallel()
+	b := setupFinance(t)
+	_, err := accountid.Register(t.Context(), b.pool, []accountid.Account{{Name: "main", ID: "sim"}}, "test")
+	require.NoError(t, err)
+	for _, path := range []string{invoicesPath, invoicesPath + ".csv", findingsPath, "/v1/invoice-files", runsPath} {
+		require.Equal(t, b.get(t, path).body, b.get(t, path+"?carrier=main").body, path)
+	}
 }
 
 func TestInvoiceDetail(t *testing.T) {

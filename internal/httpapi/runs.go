@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"time"
@@ -38,8 +39,8 @@ func (a *api) listRuns(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	name, paging := q.text("carrier", maxFinanceFilter), q.financePaging()
-	if q.err != nil {
-		return q.err
+	if err := cmp.Or(q.err, a.resolveCarrier(r.Context(), &name)); err != nil {
+		return err
 	}
 	page, err := a.finance.Runs(r.Context(), name, paging)
 	if err != nil {

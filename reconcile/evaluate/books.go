@@ -34,9 +34,14 @@ func (e *evaluation) addCosts(v reconcile.Verdict) {
 	}
 	for _, a := range v.Applications {
 		own, settled := costs[a.Credit], costs[a.Charge]
-		settled.InvoiceKey = own.InvoiceKey
-		e.Costs[own] += a.Cents
-		e.Costs[settled] -= a.Cents
+		e.Costs[own] += a.Net
+		e.Costs[Cost{own.InvoiceKey, settled.Shop, settled.Kind}] -= a.Net
+		credit := func(kind invoice.Kind, cents int64) {
+			e.Credited[Cost{settled.InvoiceKey, settled.Shop, kind}] += cents
+			e.Credited[Cost{own.InvoiceKey, settled.Shop, kind}] -= cents
+		}
+		credit(settled.Kind, a.Net)
+		credit(invoice.Tax, a.Tax)
 	}
 }
 

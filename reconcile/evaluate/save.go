@@ -3,9 +3,7 @@ package evaluate
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"reflect"
-	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -26,38 +24,7 @@ func (e *evaluation) save(ctx context.Context, tx pgx.Tx) error {
 	if err != nil {
 		return err
 	}
-	return inOrder(ctx, e.byHash(e.reopenOutgrown, e.saveFindings), e.readCleared, e.saveInvoices, e.saveCheckpoint)
-}
-
-// reopenOutgrown reopens findings that exceed what a person decided about.
-func (e *evaluation) reopenOutgrown(ctx context.Context) error {
-	var ids []string
-	var id string
-	err := e.each(ctx, `
-		SELECT finding_id FROM findings f JOIN staged_findings s USING (finding_id)
-		WHERE f.carrier = @carrier AND (f.state IN ('acknowledged', 'disputed', 'credited') OR f.cleared_from IS NOT NULL)
-			AND (f.severity, f.currency, f.billed_cents, f.difference_cents, f.tax_cents)
-				<> (s.severity, s.currency, s.billed_cents, s.difference_cents, s.tax_cents)`, []any{&id}, func() { ids = append(ids, id) })
-	for batch := range slices.Chunk(ids, batchRows) {
-		err = cmp.Or(err, e.reopenBatch(ctx, batch))
-	}
-	return err
-}
-
-func (e *evaluation) reopenBatch(ctx context.Context, ids []string) error {
-	rows, _ := e.tx.Query(ctx, `SELECT `+record.Columns+` FROM staged_findings WHERE finding_id = ANY ($1)`, ids)
-	changed, err := pgx.CollectRows(rows, record.Scan)
-	if err != nil {
-		return err
-	}
-	stored, err := storedFindings(ctx, e.tx, ids)
-	for _, f := range changed {
-		was := stored[f.ID]
-		if why, outgrown := f.Stake().Outgrows(was.Covered); outgrown && was.Decision != "" {
-			err = cmp.Or(err, record.Change(ctx, e.tx, f, reconcile.Open, Actor, fmt.Sprintf("reopened, it was %s: it %s", was.Decision, why)))
-		}
-	}
-	return err
+	return inOrder(ctx, e.byHash(e.reviewDecisions, e.saveFindings), e.readCleared, e.saveInvoices, e.saveCheckpoint)
 }
 
 // returnQuery gives a cleared finding that is found again the decision that it had.
@@ -76,7 +43,8 @@ const returnQuery = `
 const clearQuery = `
 	WITH cleared AS (
 		UPDATE findings f
-		SET state = 'cleared', cleared_on = @as_of, cleared_from = CASE WHEN state NOT IN ('new', 'open') THEN state END,
+		SET state = 'cleared', cleared_on = @as_of,
+			cleared_from = CASE WHEN state IN ('new', 'open') THEN cleared_from ELSE state END,
 			credited_cents = CASE WHEN (invoice_no, tracking_no, line_no) IN (TABLE staged_settled) AND hold_cents < @hold_all
 				THEN credited_cents + greatest(hold_cents, difference_cents + tax_cents) ELSE 0 END
 		WHERE carrier = @carrier AND state IN ` + activeStates + ` AND first_seen <= @as_of

@@ -28,7 +28,7 @@ type result struct {
 // Outcomes besides buckets and label states.
 const (
 	transfer = "transfer"
-	// credited sums the credits applied to a bill's questioned charges.
+	// credited sums [reconcile.Payable.Credited].
 	credited = "credited"
 	// repeated counts feed transactions that count on another day.
 	repeated = "repeated"
@@ -79,8 +79,9 @@ func (t *tally) addVerdict(key string, v reconcile.Verdict, repeats []reconcile.
 	for _, c := range repeats {
 		add(resultKey{Bill: billOf(&c).id, Outcome: repeated}, c.Amount.Cents)
 	}
-	for _, c := range v.Credits {
-		add(resultKey{Bill: billOf(c.Charge).id, Outcome: credited}, c.Cents)
+	for _, a := range v.Applications {
+		add(resultKey{Bill: billOf(a.Charge).id, Outcome: credited}, a.Net+a.Tax)
+		add(resultKey{Bill: billOf(a.Credit).id, Outcome: credited}, -a.Net-a.Tax)
 	}
 	for _, f := range v.Settled {
 		t.settled = append(t.settled, []any{f.InvoiceNo, f.TrackingNo, f.LineNo})

@@ -105,7 +105,7 @@ func (e *evaluation) loadApprovals(ctx context.Context) error {
 	for s, err := range stream(ctx, e, "approvals", `
 		SELECT `+record.StoredColumns+` FROM findings
 		WHERE carrier = @carrier AND hold_cents > 0
-			AND (state IN ('acknowledged', 'credited') OR state = 'cleared' AND cleared_from IN ('acknowledged', 'credited'))`, record.ScanStored) {
+			AND (state IN ('acknowledged', 'credited') OR state IN ('open', 'cleared') AND cleared_from IN ('acknowledged', 'credited'))`, record.ScanStored) {
 		if err != nil {
 			return err
 		}

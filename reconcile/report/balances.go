@@ -44,7 +44,7 @@ func (r *Report) payables(run Run) map[reconcile.InvoiceKey]*reconcile.Payable {
 		all[p.Canonical()] = &p
 	}
 	for key, p := range all {
-		p.Held = r.tally.holds[key].Of(p.Total)
+		p.Held = r.tally.holds[key].Of(*p)
 	}
 	reconcile.SettlePayables(slices.Collect(maps.Values(all)))
 	return all

@@ -38,7 +38,7 @@ func Advice(f reconcile.Finding) string {
 	}
 	action := guideTo(f.Kind).action
 	if f.Kind == reconcile.BilledNoLabel && f.Billed.Cents < 0 {
-		action = "This credit exceeds the charges for a number that is not one of our labels. Ask the carrier what it is for."
+		action = "This credit matches no charge. If it refunds a held amount, mark that finding as credited. Otherwise ask the carrier."
 	}
 	return cmp.Or(f.Advice, ourLabelAdvice[f.Why], reasonAdvice[f.Why], action)
 }

@@ -165,6 +165,6 @@ func (s *Store) InvoiceHolds(ctx context.Context, i Invoice, limit int) (h Holds
 		}
 		return nil
 	})
-	h.UnexplainedCents = max(i.HoldCents-sum.Of(i.TotalCents), 0)
+	h.UnexplainedCents = max(i.HoldCents-sum.Of(i.payable()), 0)
 	return h, err
 }

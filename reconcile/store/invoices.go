@@ -34,7 +34,12 @@ type Invoice struct {
 	Withdrawn bool
 
 	// id is the row of invoice_totals, as text.
-	id string
+	id       string
+	credited int64
+}
+
+func (i Invoice) payable() reconcile.Payable {
+	return reconcile.Payable{InvoiceKey: i.InvoiceKey, Date: i.Date, Prepaid: i.Prepaid, Total: i.TotalCents, Credited: i.credited, Paid: i.PaidCents}
 }
 
 // InvoiceFilter selects invoices. Empty fields match everything.
@@ -96,14 +101,12 @@ func (s *Store) AllInvoices(ctx context.Context, f InvoiceFilter) ([]Invoice, er
 	rows, _ := s.db.Query(ctx, invoiceQuery, f.Carrier, f.Account, int64(reconcile.HoldAll))
 	all, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (i Invoice, err error) {
 		var hold reconcile.Hold
-		var credited int64
 		err = row.Scan(&i.id, &i.Carrier, &i.Account, &i.InvoiceNo, &i.Currency, record.Date(&i.Date), &i.StatedCents, &i.Lines,
-			&i.LineCents, &i.TransferCents, &i.Foots, record.Date(&i.Due), &i.Prepaid, &credited, &i.PaidCents, &hold.Cents, &hold.All)
+			&i.LineCents, &i.TransferCents, &i.Foots, record.Date(&i.Due), &i.Prepaid, &i.credited, &i.PaidCents, &hold.Cents, &hold.All)
 		i.TotalCents, i.Withdrawn, i.id = *cmp.Or(i.StatedCents, &i.LineCents), i.id == "", cmp.Or(i.id, i.ID())
-		payables = append(payables, &reconcile.Payable{
-			InvoiceKey: i.InvoiceKey, Date: i.Date, Prepaid: i.Prepaid, Total: i.TotalCents, Held: hold.Of(i.TotalCents),
-			Credited: credited, Paid: i.PaidCents,
-		})
+		p := i.payable()
+		p.Held = hold.Of(p)
+		payables = append(payables, &p)
 		return i, err
 	})
 	if err != nil {

@@ -74,13 +74,13 @@ func (p *play) decide(f *fault, finding row) {
 	}
 	p.reconcile("findings", action, finding["finding_id"], "--why", "reviewed", "--actor", "clerk")
 	p.seen.add(action)
-	f.line.decided[f.reason] = &decision{action: action, amount: f.amount(), on: p.today}
+	f.line.decided[f.reason] = &decision{action: action, amount: f.net, on: p.today}
 	if action == "reopen" {
 		delete(f.line.decided, f.reason)
 	}
 }
 
-// reviewDecisions drops the decisions that the current amounts exceed.
+// reviewDecisions records which decisions have no fault, or one that exceeds them.
 func (p *play) reviewDecisions(t *truth) {
 	current := map[*decision]bool{}
 	for _, f := range t.faults {
@@ -90,10 +90,7 @@ func (p *play) reviewDecisions(t *truth) {
 		}
 		current[d] = true
 		p.seen.addIf(d.cleared && f.action() != "", "decision survives clearing")
-		if f.action() == "" {
-			delete(f.line.decided, f.reason)
-			p.seen.add("amount exceeds decision")
-		}
+		p.seen.addIf(f.action() == "", "amount exceeds decision")
 	}
 	for _, b := range p.balances {
 		for _, l := range b.lines {

@@ -108,7 +108,7 @@ func (p *play) checkExcessCredits(t *truth, r report) {
 	for b, cents := range net {
 		if cents < 0 && b.tracking != "" {
 			p.seen.add("excess credit")
-			kinds := []string{"credit_unexpected"}
+			kinds := []string{"credit_unexpected", "chargeback", "unknown_charge"} // The last two may be negative.
 			switch {
 			case b.label == nil:
 				kinds = []string{"billed_no_label"}

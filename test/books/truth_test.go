@@ -22,9 +22,9 @@ type fault struct {
 
 func (f *fault) amount() int64 { return f.net + f.tax }
 
-// action is the clerk's decision, unless more is now at stake than was decided.
+// action is the clerk's decision, unless more is now at stake than was decided. Tax follows its charge.
 func (f *fault) action() string {
-	if d := f.line.decided[f.reason]; d != nil && f.amount() <= d.amount {
+	if d := f.line.decided[f.reason]; d != nil && f.net <= d.amount {
 		return d.action
 	}
 	return ""
@@ -44,7 +44,7 @@ type truth struct {
 	faults   []*fault
 	accrued  []*balance
 	invoices []*owed
-	credited map[*bill]int64 // how much of an invoice's wrong charges has been refunded
+	credited map[*bill]int64 // refunds of an invoice's wrong charges, less those that it gives
 }
 
 // owed is the position of one invoice.
@@ -56,6 +56,11 @@ type owed struct {
 func (o *owed) approved() int64 { return o.invoice.total() - o.held }
 
 func (o *owed) toPay() int64 { return o.approved() - o.paid - o.creditApplied }
+
+// spare is credit that the carrier has granted, or a payment beyond what it asked for.
+func (o *owed) spare() int64 {
+	return max(-o.approved(), 0) + max(o.paid-max(o.approved(), 0)-o.held, 0) + o.creditApplied
+}
 
 func (w *world) truth(asOf day) *truth {
 	t := &truth{asOf: asOf, credited: map[*bill]int64{}}
@@ -112,12 +117,21 @@ func (t *truth) faultsOf(b *balance, lines []*line) (faults []*fault) {
 				order = append(order, f)
 			}
 		}
+		before := total(order)
 		deduct(-credit.net, -credit.tax, order)
+		t.credited[credit.invoice] -= before - total(order)
 	}
 	for _, f := range faults {
 		t.credited[f.line.invoice] -= f.amount()
 	}
 	return slices.DeleteFunc(faults, func(f *fault) bool { return f.amount() == 0 || f.reason == "" })
+}
+
+func total(faults []*fault) (cents int64) {
+	for _, f := range faults {
+		cents += f.amount()
+	}
+	return cents
 }
 
 // deduct applies a credit to faults, in order. What no charge needs goes to tax that earlier credits lacked.
@@ -200,7 +214,7 @@ func (t *truth) position(b *bill, payments []*payment) *owed {
 // those whose charges were credited, then to the latest earlier ones, and then to later ones.
 func (t *truth) applyNegativeBalances() {
 	move := func(from, to *owed, limit int64) {
-		if part := min(-from.toPay(), to.toPay(), limit); part > 0 && from.invoice.account == to.invoice.account {
+		if part := min(from.spare(), -from.toPay(), to.toPay(), limit); part > 0 && from.invoice.account == to.invoice.account {
 			from.creditApplied -= part
 			to.creditApplied += part
 		}

@@ -27,3 +27,15 @@ func TestRenamedAccountIsReconciledUnderItsID(t *testing.T) {
 	require.Equal(t, exitClean, got.status, got)
 	require.Equal(t, "8.40", b.table("invoices.csv")[0]["matched"])
 }
+
+func TestFindingsAreListedUnderEitherName(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.bill("I1", "2026-03-09", "freight Z9 4.00")
+	b.run()
+	_, err := accountid.Register(t.Context(), b.pool, []accountid.Account{{Name: "main", ID: "sim"}}, "test")
+	require.NoError(t, err)
+	for _, name := range []string{"sim", "main"} {
+		require.Contains(t, b.must("findings", "list", "--carrier", name), "billed_no_label")
+	}
+}

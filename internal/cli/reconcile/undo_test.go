@@ -70,3 +70,28 @@ func TestDecisionReturnsWithItsFinding(t *testing.T) {
 	b.run()
 	require.Equal(t, "open", b.stateOf(id), "a decision does not cover a larger amount")
 }
+
+func TestDecisionReturnsWithItsCredit(t *testing.T) {
+	t.Parallel()
+	for action, want := range map[string]string{"dispute": "I1 3.00 10.00", "write-off": "I1 0.00 13.00"} {
+		b := setup(t)
+		b.buy(label{n: 1, cents: 1000})
+		b.bill("I1", "2026-03-09", "freight 1 14.00")
+		b.bill("C1", "2026-03-12", "adjustment 1 -1.00")
+		config := b.nightlyConfig("")
+		b.nightly(config, 20)
+		id := b.findingID("over_billed")
+		b.decide(action, id)
+		decided, disputes := b.stateOf(id), b.must("disputes")
+
+		b.must("files", "withdraw", "C1.csv", "--why=a mistake")
+		b.nightly(config, 21)
+		require.Equal(t, "open", b.stateOf(id))
+		require.Equal(t, []string{"I1 4.00 10.00"}, b.owed())
+
+		b.must("files", "restore", "C1.csv", "--why=no mistake")
+		require.Equal(t, decided, b.stateOf(id))
+		require.Equal(t, disputes, b.must("disputes"))
+		require.Contains(t, b.owed(), want)
+	}
+}

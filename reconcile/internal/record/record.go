@@ -2,6 +2,7 @@
 package record
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -61,7 +62,7 @@ func scan(row pgx.CollectableRow, more ...any) (f reconcile.Finding, err error) 
 	return f, err
 }
 
-// Stored is a finding with the decision that it has, or had when it cleared.
+// Stored is a finding with the decision that it has, or had when it cleared or grew.
 type Stored struct {
 	reconcile.Finding
 	// Decision is empty if there is none. Covered is what it was about.
@@ -76,7 +77,7 @@ const StoredColumns = Columns + `, coalesce(cleared_from, ''), decided_cents`
 func ScanStored(row pgx.CollectableRow) (s Stored, err error) {
 	var decided *int64
 	s.Finding, err = scan(row, &s.Decision, &decided)
-	if s.State != reconcile.Cleared {
+	if s.State.Decided() {
 		s.Decision = s.State
 	}
 	if !s.Decision.Decided() {
@@ -115,6 +116,20 @@ func Change(ctx context.Context, tx pgx.Tx, f reconcile.Finding, to reconcile.St
 		return err
 	}
 	return Note(ctx, tx, f.ID, to, actor, why)
+}
+
+// Suspend opens a finding that exceeds its decision, and keeps the decision for when it no longer does.
+func Suspend(ctx context.Context, tx pgx.Tx, s Stored, actor, why string) error {
+	_, err := tx.Exec(ctx, `
+		UPDATE findings SET state = 'open', cleared_on = NULL, cleared_from = $2, decided_cents = $3 WHERE finding_id = $1`,
+		s.ID, s.Decision, s.Covered.Amount())
+	return cmp.Or(err, Note(ctx, tx, s.ID, reconcile.Open, actor, why))
+}
+
+// Resume gives a finding its suspended decision again.
+func Resume(ctx context.Context, tx pgx.Tx, s Stored, actor, why string) error {
+	_, err := tx.Exec(ctx, `UPDATE findings SET state = $2, cleared_from = NULL WHERE finding_id = $1`, s.ID, s.Decision)
+	return cmp.Or(err, Note(ctx, tx, s.ID, s.Decision, actor, why))
 }
 
 // Note appends to a finding's history.
