@@ -101,9 +101,10 @@ func (p *play) checkAccruals(t *truth, r report) {
 
 // checkExcessCredits requires a finding for every shipment that was credited more than it was billed.
 func (p *play) checkExcessCredits(t *truth, r report) {
-	net := map[*balance]int64{}
+	net, billed := map[*balance]int64{}, map[*balance]bool{}
 	for _, l := range t.lines {
 		net[l.balance] += l.net
+		billed[l.balance] = billed[l.balance] || l.kind == "freight" && l.net > 0
 	}
 	for b, cents := range net {
 		if cents < 0 && b.tracking != "" {
@@ -112,7 +113,7 @@ func (p *play) checkExcessCredits(t *truth, r report) {
 			switch {
 			case b.label == nil:
 				kinds = []string{"billed_no_label"}
-			case slices.Contains(t.accrued, b) && -cents <= b.label.cost: // The freight may still arrive.
+			case !b.label.voided.by(t.asOf) && !billed[b] && -cents <= b.label.cost: // The freight may still arrive.
 				kinds = append(kinds, "late_adjustment", "within_tolerance")
 			}
 			if !slices.ContainsFunc(r.exceptions, func(e row) bool { return slices.Contains(kinds, e["kind"]) && e["tracking_no"] == b.tracking }) {
