@@ -73,8 +73,8 @@ func (h Hold) With(f Finding) Hold {
 }
 
 // Of returns the amount held from an invoice. It exceeds the total if credits for other shipments
-// have reduced that. A whole invoice is held without the credits that cross invoices, because the holds
-// that those have released depend on them.
+// have reduced that. A hold on the whole invoice leaves out credits between invoices. Each such credit has
+// already released the hold on its charge, so it must be deducted exactly once.
 func (h Hold) Of(p Payable) int64 {
 	if h.All {
 		return max(p.Total-p.Credited, h.Cents)

@@ -50,9 +50,10 @@ type NewPayment struct {
 // ErrOverpayment is wrapped, with [store.ErrConflict], by the error for a payment that needs [NewPayment.Overpay].
 var ErrOverpayment = errors.New("confirm the overpayment to record it anyway")
 
+// The limits of a payment: characters in its reference, and minor units in either direction.
 const (
-	maxReference = 100
-	maxCents     = 1e15
+	MaxReference = 100
+	MaxCents     = 1e15
 )
 
 // Pay records a payment, and reports whether it is new. A repeat with the same invoice, reference and
@@ -63,10 +64,10 @@ func (b Books) Pay(ctx context.Context, n NewPayment) (p Payment, created bool, 
 	switch p.Signature, err = n.checked(false); {
 	case err != nil:
 		return p, false, err
-	case p.Cents == 0 || p.Cents < -maxCents || p.Cents > maxCents:
+	case p.Cents == 0 || p.Cents < -MaxCents || p.Cents > MaxCents:
 		return p, false, invalid("the amount must not be zero, and must be at most 10^15 minor units")
-	case p.Reference == "" || utf8.RuneCountInString(p.Reference) > maxReference || invoice.Damaged(p.Reference):
-		return p, false, invalid("the reference must identify the payment in 1 to %d characters", maxReference)
+	case p.Reference == "" || utf8.RuneCountInString(p.Reference) > MaxReference || invoice.Damaged(p.Reference):
+		return p, false, invalid("the reference must identify the payment in 1 to %d characters", MaxReference)
 	case p.PaidOn > today+1: // It is already tomorrow in some time zones.
 		return p, false, invalid("the payment date %s is in the future: record a payment once it is made", p.PaidOn)
 	}

@@ -127,14 +127,7 @@ func download(w http.ResponseWriter, contentType, name string, write func() erro
 }
 
 // resolveCarrier replaces the current or former name in a filter with the id that finance records use.
-func (a *api) resolveCarrier(ctx context.Context, name *string) error {
-	if *name == "" {
-		return nil
-	}
-	names, err := a.finance.Names(ctx)
-	if err != nil {
-		return financeError(err)
-	}
-	*name = names.ID(*name)
-	return nil
+func (a *api) resolveCarrier(ctx context.Context, name *string) (err error) {
+	*name, err = a.finance.CarrierID(ctx, *name)
+	return financeError(err)
 }

@@ -12,11 +12,6 @@ import (
 	"waybill/reconcile/invoice"
 )
 
-const (
-	maxPaymentReference = 100
-	maxPaymentCents     = 1e15
-)
-
 type paymentBody struct {
 	ID          int64         `json:"payment_id"`
 	InvoiceID   string        `json:"invoice_id"`
@@ -57,7 +52,7 @@ type paymentRequest struct {
 }
 
 func (r *paymentRequest) Validate(found *strictjson.Errors) {
-	if cents := value(r.AmountCents); cents == 0 || cents < -maxPaymentCents || cents > maxPaymentCents {
+	if cents := value(r.AmountCents); cents == 0 || cents < -finance.MaxCents || cents > finance.MaxCents {
 		found.Add("/amount_cents", "must be an amount in minor units from -10^15 to 10^15, other than 0")
 	}
 	if r.Currency != nil && len(*r.Currency) != 3 {
@@ -69,7 +64,7 @@ func (r *paymentRequest) Validate(found *strictjson.Errors) {
 			found.Add("/paid_on", "must be a date such as 2026-03-31")
 		}
 	}
-	requireWords(found, "/reference", r.Reference, maxPaymentReference)
+	requireWords(found, "/reference", r.Reference, finance.MaxReference)
 	requireWords(found, "/actor", r.Actor, maxActor)
 	if r.Why != nil {
 		requireWords(found, "/why", r.Why, maxWhy)

@@ -65,12 +65,11 @@ func (e *evaluation) match(ctx context.Context, group reconcile.Group) error {
 	verdict.Findings = append(verdict.Findings, conflicts...)
 	e.tally.addVerdict(group.TrackingNo, verdict, repeats, e.billOf)
 	e.addCosts(verdict)
-	for _, b := range verdict.Balances {
-		if e.OnBalance == nil {
-			break
-		}
-		if err := e.OnBalance(b); err != nil {
-			return err
+	if e.OnBalance != nil {
+		for _, b := range verdict.Balances {
+			if err := e.OnBalance(b); err != nil {
+				return err
+			}
 		}
 	}
 	return cmp.Or(e.find(ctx, verdict.Findings...), e.tally.flush(ctx, e.tx, batchRows))

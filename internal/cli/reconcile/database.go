@@ -37,12 +37,6 @@ func (d databaseFlags) withStore(ctx context.Context, do func(*store.Store) erro
 	return d.withBooks(ctx, func(b finance.Books) error { return do(store.New(b.DB)) })
 }
 
-// carrierID returns the id under which a carrier's current or former name is stored.
-func carrierID(ctx context.Context, b finance.Books, name string) (string, error) {
-	names, err := store.New(b.DB).Names(ctx)
-	return names.ID(name), err
-}
-
 func (d databaseFlags) withBooks(ctx context.Context, do func(finance.Books) error) error {
 	config, err := d.config()
 	if err != nil {

@@ -26,7 +26,7 @@ type listFilesCommand struct {
 func (c *listFilesCommand) Run(p *command.Process, x *exit) error {
 	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) (err error) {
 		var filter store.FileFilter
-		if filter.Carrier, err = carrierID(p.Ctx, b, c.Carrier); err != nil {
+		if filter.Carrier, err = store.New(b.DB).CarrierID(p.Ctx, c.Carrier); err != nil {
 			return err
 		}
 		printRow(p.Stderr, "file_id", "state", "received", "carrier", "name", "lines", "rejected_rows", "invoices", "actor", "why")

@@ -35,12 +35,12 @@ type listCommand struct {
 // Run prints one finding per line. The header goes to standard error, so that scripts see only findings.
 func (c *listCommand) Run(p *command.Process, x *exit) error {
 	return x.with(p.Ctx, c.Database.withStore(p.Ctx, func(s *store.Store) error {
-		names, err := s.Names(p.Ctx)
+		id, err := s.CarrierID(p.Ctx, c.Carrier)
 		if err != nil {
 			return err
 		}
 		fmt.Fprintln(p.Stderr, "finding_id\tstate\tfirst_seen\tseverity\tkind\tcarrier\taccount\tinvoice_no\ttracking_no\tdifference\tdispute_by")
-		return s.EachFinding(p.Ctx, store.FindingFilter{Carrier: names.ID(c.Carrier), State: c.State}, func(f reconcile.Finding) error {
+		return s.EachFinding(p.Ctx, store.FindingFilter{Carrier: id, State: c.State}, func(f reconcile.Finding) error {
 			_, err := fmt.Fprintln(p.Stdout, listed(f))
 			return err
 		})

@@ -24,7 +24,7 @@ type invoicesCommand struct {
 // Run prints the invoices as CSV, newest first.
 func (c *invoicesCommand) Run(p *command.Process, x *exit) error {
 	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) error {
-		name, err := carrierID(p.Ctx, b, c.Carrier)
+		name, err := store.New(b.DB).CarrierID(p.Ctx, c.Carrier)
 		if err != nil {
 			return err
 		}
@@ -94,7 +94,7 @@ func (c *recordPaymentCommand) Run(p *command.Process, x *exit) error {
 }
 
 func (c *recordPaymentCommand) invoice(ctx context.Context, b finance.Books) (store.Invoice, error) {
-	name, nameErr := carrierID(ctx, b, c.Carrier)
+	name, nameErr := store.New(b.DB).CarrierID(ctx, c.Carrier)
 	all, err := store.New(b.DB).AllInvoices(ctx, store.InvoiceFilter{Carrier: name})
 	var found store.Invoice
 	var choices []string
@@ -120,7 +120,7 @@ type listPaymentsCommand struct {
 // Run prints one payment per line.
 func (c *listPaymentsCommand) Run(p *command.Process, x *exit) error {
 	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) error {
-		name, err := carrierID(p.Ctx, b, c.Carrier)
+		name, err := store.New(b.DB).CarrierID(p.Ctx, c.Carrier)
 		if err != nil {
 			return err
 		}
@@ -175,7 +175,7 @@ func (c *openingPaymentsCommand) Run(p *command.Process, x *exit) error {
 		if err != nil || c.Carrier == "" {
 			return usageError(errors.New("give a carrier, and --through as YYYY-MM-DD"))
 		}
-		name, err := carrierID(p.Ctx, b, c.Carrier)
+		name, err := store.New(b.DB).CarrierID(p.Ctx, c.Carrier)
 		if err != nil {
 			return err
 		}
