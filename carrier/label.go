@@ -39,6 +39,10 @@ type Label struct {
 	// Forms are the customs documents that are not part of Document.
 	Forms []Form
 
+	// Pieces lists all pieces of a multi-piece shipment in order, and is empty for other labels. TrackingNo and
+	// Document repeat those of the first piece. Cost and WeightG are those of the whole shipment.
+	Pieces []LabelPiece
+
 	// Warning is a code such as [WarningDutiesNotPrepaid] if the label can be shipped but lacks
 	// something that was ordered.
 	Warning string
@@ -73,6 +77,8 @@ func (f Format) ContentType() string {
 		return "image/png"
 	case ZPL:
 		return "application/zpl"
+	case Text:
+		return "text/plain; charset=utf-8"
 	default:
 		return "application/octet-stream"
 	}

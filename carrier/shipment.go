@@ -36,6 +36,10 @@ type Shipment struct {
 
 	Options
 
+	// Pieces is nil unless the shipment has two or more parcels. WeightG and Exact then hold their total weight,
+	// and Dimensions and InsuredValue are nil. Read it through [Shipment.Parcels].
+	Pieces *Pieces `json:"pieces,omitzero"`
+
 	// PayOnUse is set on acceptance for a return label that is billed only when it is scanned.
 	PayOnUse bool `json:"pay_on_use,omitzero"`
 }

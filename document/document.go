@@ -247,6 +247,7 @@ func (missingError) Unwrap() []error { return []error{ErrMissing, ErrStorage} }
 // Forms lists a label's stored forms, without their content.
 func (s *Store) Forms(ctx context.Context, labelID uuid.UUID) ([]File, error) {
 	rows, _ := s.db.Query(ctx, `
-		SELECT label_id, file_no, kind, format, NULL::bytea FROM label_forms WHERE label_id = $1 ORDER BY file_no`, labelID)
+		SELECT label_id, file_no, kind, format, NULL::bytea FROM label_forms WHERE label_id = $1 AND kind <> $2 ORDER BY file_no`,
+		labelID, PieceKind)
 	return pgx.CollectRows(rows, pgx.RowToStructByPos[File])
 }

@@ -1,0 +1,111 @@
+package carrier
+
+import (
+	"context"
+	"time"
+)
+
+// Manifester is a carrier that takes an end-of-day manifest, such as a USPS SCAN form.
+type Manifester interface {
+	Carrier
+
+	// ManifestRules never changes while the process runs.
+	ManifestRules() ManifestRules
+
+	// ManifestGroup returns a key that is equal for the shipments that may share a manifest, or false if the
+	// carrier does not manifest this one. The key includes the ship date. It may contain parts of the origin
+	// address, so store only its hash. It calls no carrier.
+	ManifestGroup(s Shipment) (key string, ok bool)
+
+	// Manifest sends one manifest. After an unknown outcome, call FindManifest before sending it again.
+	Manifest(ctx context.Context, r ManifestRequest) ManifestResult
+
+	// FindManifest learns what an earlier call with the same request did. The outcome is ManifestNotCreated if
+	// the carrier shows no such manifest, which may then be sent again. It is safe to repeat, and puts no parcel
+	// on a second manifest. A carrier without a lookup may complete the manifest instead.
+	FindManifest(ctx context.Context, r ManifestRequest) ManifestResult
+}
+
+// ManifestRules describes an account's manifests.
+type ManifestRules struct {
+	// MaxParcels limits the parcels of one request. Zero means no limit.
+	MaxParcels int
+
+	// WholeAccount is true if the carrier takes no list, but closes every live label of the group that is not
+	// yet on a manifest.
+	WholeAccount bool
+}
+
+// ManifestRequest lists parcels of one group.
+type ManifestRequest struct {
+	// Shipment is one of the group's shipments, for its origin, service and ship date.
+	Shipment Shipment
+	Parcels  []ParcelRef
+
+	// RemoteID is the [ManifestResult.RemoteID] of an earlier call, if any.
+	RemoteID string
+
+	// Since is when the first call for this manifest began, or the zero time for the first call.
+	Since time.Time
+}
+
+// ManifestOutcome is the result of a manifest call.
+type ManifestOutcome string
+
+// The outcomes of a manifest call.
+const (
+	// ManifestCreated means that the carrier has made at least one form.
+	ManifestCreated ManifestOutcome = "created"
+
+	// ManifestPending means that the carrier has accepted the request, and that FindManifest will return the result.
+	ManifestPending ManifestOutcome = "pending"
+
+	// ManifestRejected means that the carrier has made no form, and would refuse the same request again.
+	ManifestRejected ManifestOutcome = "rejected"
+
+	// ManifestNotCreated means that the carrier has made no form, and that a later call may succeed.
+	ManifestNotCreated ManifestOutcome = "not_created"
+
+	// ManifestUnknown means that a form may exist.
+	ManifestUnknown ManifestOutcome = "unknown"
+)
+
+// ManifestResult is the result of [Manifester.Manifest] or [Manifester.FindManifest].
+type ManifestResult struct {
+	Outcome ManifestOutcome
+
+	// Forms is set with ManifestCreated. A carrier may split one request into several forms, and may leave
+	// parcels off all of them.
+	Forms []ManifestForm
+
+	// Refused lists the tracking numbers that the carrier named as the reason for ManifestRejected. The other
+	// parcels may be sent again without them.
+	Refused []string
+
+	// RemoteID is the carrier's id of a pending request.
+	RemoteID string
+
+	// Code is the carrier's or ours. Message never quotes a shipment.
+	Code, Message string
+
+	// AccountFault and RetryAfter are as in [Result].
+	AccountFault AccountFault
+	RetryAfter   time.Duration
+}
+
+// ManifestForm is one manifest at the carrier.
+type ManifestForm struct {
+	// ID is the carrier's id or number of the form, if it has one.
+	ID string
+
+	// TrackingNos lists the requested parcels that are on the form.
+	TrackingNos []string
+
+	// Document is the form for the driver. If it has no content, FindManifest may supply it later, unless
+	// DocumentLost is true.
+	Document     Document
+	DocumentLost bool
+}
+
+// Text is the format of a manifest in plain text. Labels cannot be ordered in it.
+const Text Format = "txt"
