@@ -28,6 +28,9 @@ type Limits struct {
 	InchDecimals    int
 	NeedsDimensions bool
 
+	// MaxPieces is the number of pieces in a multi-piece shipment. It is 0 if the service sells none.
+	MaxPieces int
+
 	Address AddressLimits
 	Network Network
 

@@ -44,6 +44,22 @@ func (s Shipment) PieceCount() int {
 	return len(*s.Pieces)
 }
 
+// WithPieces returns the shipment with the given pieces and their total weight.
+func (s Shipment) WithPieces(pieces Pieces) Shipment {
+	// Far beyond any shipment, and small enough not to overflow.
+	const most = 1_000_000_000 * Gram
+	s.Pieces = &pieces
+	var total int64
+	for _, parcel := range s.Parcels() {
+		total = min(total+min(max(parcel.Measures().Weight, 0), most), most)
+	}
+	s.WeightG, s.Exact = (total+Gram-1)/Gram, Measures{}
+	if total%Gram != 0 {
+		s.Exact.Weight = total
+	}
+	return s
+}
+
 // Parcels returns each piece as a shipment of its own, with the piece's measures and insured value. An
 // ordinary shipment is its own only parcel.
 func (s Shipment) Parcels() []Shipment {

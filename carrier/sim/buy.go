@@ -15,7 +15,7 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if err != nil {
 		return carrierhttp.Unencodable()
 	}
-	req := a.client.Request(ctx, http.MethodPost, "labels")
+	req := a.client.Request(carrierhttp.ForPieces(ctx, p.Shipment.PieceCount()), http.MethodPost, "labels")
 	if a.cfg.Capabilities.Key != nil {
 		req.Header.Set("Idempotency-Key", carrierhttp.HeaderKey(p.CarrierKey))
 	}

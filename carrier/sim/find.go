@@ -26,7 +26,7 @@ func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, e
 
 func (a *Adapter) find(ctx context.Context, reference string) ([]carrier.Label, error) {
 	query := url.Values{"reference": {reference}}
-	answer, err := a.client.Get(ctx, query, "labels")
+	answer, err := a.client.Get(carrierhttp.ForPieces(ctx, carrier.MaxPieces), query, "labels")
 	if err != nil {
 		return nil, err
 	}

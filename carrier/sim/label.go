@@ -23,6 +23,7 @@ type wireLabel struct {
 	Document wireDocument `json:"document"`
 
 	Invoice wireDocument `json:"commercial_invoice"`
+	Pieces  []wirePiece  `json:"pieces"`
 
 	// Status and ShipTo come in look-ups only.
 	Status string           `json:"status"`
@@ -50,11 +51,14 @@ func judgeSuccess(p carrier.Purchase, currency string, a carrierhttp.Answer) car
 // compare returns a code and a sentence if the label is not the one that was ordered.
 func compare(l carrier.Label, p carrier.Purchase, currency string) (code, message string) {
 	limit := p.Shipment.MaxCostCents
+	piecesCode, piecesMessage := carrierhttp.ComparePieces(l, p.Shipment)
 	switch {
 	case l.Reference != p.Reference:
 		return carrierhttp.CodeWrongReference, "the label is for another reference"
 	case l.TrackingNo == "":
 		return carrierhttp.CodeNoTracking, "the label has no tracking number"
+	case piecesCode != "":
+		return piecesCode, piecesMessage
 	case l.Cost.Currency != currency:
 		return carrierhttp.CodeWrongCurrency, "the price is not in the account's currency"
 	case l.Service != p.Shipment.Service:
@@ -82,7 +86,7 @@ func (w wireLabel) valid() bool {
 		servicePattern.MatchString(w.Service) &&
 		carrier.IsCurrency(w.Currency) &&
 		w.CostCents != nil && *w.CostCents >= 0 &&
-		w.WeightG > 0
+		w.WeightG > 0 && validPieces(w.Pieces)
 }
 
 // label translates a label that is valid.
@@ -96,6 +100,7 @@ func (w wireLabel) label() carrier.Label {
 		WeightG:    w.WeightG,
 		Cost:       carrier.Money{Cents: *w.CostCents, Currency: w.Currency},
 		Document:   readDocument(w.Document),
+		Pieces:     readPieces(w.Pieces),
 		ShipTo:     w.ShipTo,
 		Voided:     w.Status == statusVoided,
 	}

@@ -21,6 +21,7 @@ func (a *Adapter) Limits(carrier.Shipment) carrier.Limits {
 		Services:   services,
 		MaxWeight:  70 * carrier.Kilogram,
 		MaxSide:    200 * carrier.Centimetre,
+		MaxPieces:  carrier.MaxPieces,
 		Address:    carrier.AddressLimits{Name: 35, Company: 35, Street: 35, City: 35, State: 35, PostalCode: 12, Phone: 20, Email: 80},
 		Features:   features,
 		Formats:    limits.AllFormats,

@@ -46,7 +46,12 @@ type Adapter struct {
 	client *carrierhttp.Client
 }
 
-var _ carrier.Carrier = (*Adapter)(nil)
+var _ interface {
+	carrier.MultiPiece
+	carrier.PieceFetcher
+	carrier.Manifester
+	carrier.Tracker
+} = (*Adapter)(nil)
 
 // New validates cfg and returns an adapter. It opens no connection.
 func New(cfg Config) (*Adapter, error) {

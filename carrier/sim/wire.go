@@ -18,6 +18,13 @@ type order struct {
 	ShipTo     carrier.Address `json:"ship_to"`
 	Format     string          `json:"label_format"`
 	Options    carrier.Options `json:"options,omitzero"`
+	Pieces     []piece         `json:"pieces,omitempty"`
+}
+
+type piece struct {
+	WeightG      int64           `json:"weight_g"`
+	Dimensions   *dimensions     `json:"dimensions_mm,omitzero"`
+	InsuredValue *carrier.Amount `json:"insured_value,omitzero"`
 }
 
 type dimensions struct {
@@ -31,6 +38,12 @@ type dimensions struct {
 func encodeOrder(p carrier.Purchase) ([]byte, error) {
 	s := p.Shipment
 	s.ShipFrom.PhoneExtension, s.ShipTo.PhoneExtension = "", "" // the protocol has no such field
+	var pieces []piece
+	if s.Pieces != nil {
+		for _, p := range *s.Pieces {
+			pieces = append(pieces, piece{p.WeightG, (*dimensions)(p.Dimensions), p.InsuredValue})
+		}
+	}
 	body, err := json.Marshal(order{
 		Reference:  p.Reference,
 		Service:    s.Service,
@@ -40,6 +53,7 @@ func encodeOrder(p carrier.Purchase) ([]byte, error) {
 		ShipTo:     s.ShipTo,
 		Format:     string(s.Format),
 		Options:    s.Options,
+		Pieces:     pieces,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("encoding order %s: %w", p.Reference, err)

@@ -21,7 +21,7 @@ type Answer struct {
 	Header http.Header
 	Body   []byte
 
-	// Whole is true if the body came to its proper end within the limit of 5 MiB.
+	// Whole is true if the body came to its proper end within the limit: 5 MiB, or more after [ForPieces].
 	Whole bool
 
 	// StaleToken is true for a 401 to an access token that had worked before. The response then says
@@ -35,14 +35,15 @@ type Answer struct {
 
 // readAnswer takes the response in, to its end so that the connection can serve again.
 func readAnswer(resp *http.Response) Answer {
-	buffer := bytes.NewBuffer(make([]byte, 0, min(max(resp.ContentLength, 0), maxAnswer)+bytes.MinRead))
-	_, err := buffer.ReadFrom(io.LimitReader(resp.Body, maxAnswer+1))
+	limit := answerLimit(resp.Request)
+	buffer := bytes.NewBuffer(make([]byte, 0, min(max(resp.ContentLength, 0), limit)+bytes.MinRead))
+	_, err := buffer.ReadFrom(io.LimitReader(resp.Body, limit+1))
 	body := buffer.Bytes()
 	return Answer{
 		Status: resp.StatusCode,
 		Header: resp.Header,
 		Body:   body,
-		Whole:  err == nil && len(body) <= maxAnswer,
+		Whole:  err == nil && int64(len(body)) <= limit,
 	}
 }
 

@@ -82,7 +82,7 @@ func checkItem(l *carrier.Limits, s *carrier.Shipment, item carrier.CustomsItem)
 	p.Unless(!vagueDescription.MatchString(item.Description), "/description", "must say what the item is, such as Cotton T-shirt")
 	p.positive("/quantity", item.Quantity, 9999, 1, "")
 	p.positive("/unit_value_cents", item.UnitValueCents, maxValueCents, 1, "")
-	p.positive("/net_weight_g", item.NetWeightG, l.MaxWeight/carrier.Gram, 1, " grams")
+	p.positive("/net_weight_g", item.NetWeightG, l.MaxWeight/carrier.Gram*int64(s.PieceCount()), 1, " grams")
 	if to := s.ShipTo.Country; item.HSCode != "" {
 		p.Unless(hsPattern.MatchString(item.HSCode), "/hs_code", "must have 6 to 12 digits")
 	} else if s.Customs.Contents != "documents" && (geo.InEU(to) || to == "NO" || to == "CH") && geo.NeedsCustoms(*s, l.Network) {

@@ -73,7 +73,8 @@ func Check(l carrier.Limits, s carrier.Shipment) Problems {
 	} else {
 		p.Unless(l.ServicePattern.MatchString(s.Service), "/service", "must be one of the carrier's service codes; POST /v1/rates lists them")
 	}
-	p.parcel(&l, &s)
+	p.pieces(&l, &s)
+	p.EachParcel(s, func(p *Problems, parcel carrier.Shipment) { p.parcel(&l, &parcel) })
 	p.under("/ship_from", checkAddress(l.Address, s.ShipFrom))
 	p.under("/ship_to", checkAddress(l.Address, s.ShipTo))
 	if l.Network == carrier.Courier {

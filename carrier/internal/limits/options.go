@@ -48,11 +48,7 @@ func (p *Problems) options(l *carrier.Limits, s *carrier.Shipment) {
 	p.offered(l, carrier.FeatureShipDate, s.ShipDate != "", "/ship_date")
 	p.offered(l, carrier.FeatureSaturday, s.SaturdayDelivery, "/saturday_delivery")
 	p.offered(l, carrier.FeatureReturn, s.Return, "/return")
-	if v := s.InsuredValue; v != nil {
-		p.offered(l, carrier.FeatureInsurance, true, "/insured_value")
-		p.positive("/insured_value/amount_cents", v.Cents, maxValueCents, 1, "")
-		p.Unless(v.Currency == l.Currency, "/insured_value/currency", "must be the account's currency, "+l.Currency)
-	}
+	p.EachParcel(*s, func(p *Problems, parcel carrier.Shipment) { p.insurance(l, parcel.InsuredValue) })
 	if s.Packaging != "" {
 		p.offered(l, carrier.FeaturePackaging, true, "/packaging")
 		if len(l.Packaging) > 0 {
@@ -68,5 +64,13 @@ func (p *Problems) options(l *carrier.Limits, s *carrier.Shipment) {
 		p.text("/billing/postal_code", b.PostalCode, l.Address.PostalCode)
 		p.country("/billing/country", b.Country)
 		p.Unless(s.MaxCostCents == nil, "/max_cost_cents", "cannot be enforced when another party pays; omit it or billing")
+	}
+}
+
+func (p *Problems) insurance(l *carrier.Limits, v *carrier.Amount) {
+	if v != nil {
+		p.offered(l, carrier.FeatureInsurance, true, "/insured_value")
+		p.positive("/insured_value/amount_cents", v.Cents, maxValueCents, 1, "")
+		p.Unless(v.Currency == l.Currency, "/insured_value/currency", "must be the account's currency, "+l.Currency)
 	}
 }

@@ -43,8 +43,13 @@ func (d Defaults) Shipment(c carrier.Describer, s carrier.Shipment, orderID stri
 	s.References = [2]string{Text(s.References[0]), Text(s.References[1])}
 	s.Signature, s.LabelSize = keyword(s.Signature), keyword(s.LabelSize)
 	s.Packaging = spelledAs(l.Packaging, s.Packaging)
-	if v := s.InsuredValue; v != nil {
-		s.InsuredValue = &carrier.Amount{Cents: v.Cents, Currency: code(v.Currency)}
+	s.InsuredValue = amount(s.InsuredValue)
+	if s.Pieces != nil {
+		pieces := slices.Clone(*s.Pieces)
+		for i := range pieces {
+			pieces[i].InsuredValue = amount(pieces[i].InsuredValue)
+		}
+		s = s.WithPieces(pieces)
 	}
 	if s.Billing != nil {
 		s.Billing = billing(*s.Billing)
@@ -80,6 +85,13 @@ func (d Defaults) fill(s *carrier.Shipment, l *carrier.Limits, orderID string, n
 	if s.ShipDate == "" && l.Offers(carrier.FeatureShipDate) {
 		s.ShipDate = d.Schedule.Next(calendar.In(now, s.TimeZone), s.ShipFrom.Country, l)
 	}
+}
+
+func amount(v *carrier.Amount) *carrier.Amount {
+	if v == nil {
+		return nil
+	}
+	return &carrier.Amount{Cents: v.Cents, Currency: code(v.Currency)}
 }
 
 func billing(b carrier.Billing) *carrier.Billing {

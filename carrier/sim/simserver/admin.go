@@ -15,6 +15,8 @@ func (s *Server) registerAdmin() {
 	s.mux.HandleFunc("DELETE /_sim/faults", s.clearFaults)
 	s.mux.HandleFunc("GET /_sim/ledger", s.showLedger)
 	s.mux.HandleFunc("GET /_sim/invoice", s.printInvoice)
+	s.mux.HandleFunc("GET /_sim/manifests", s.showManifests)
+	s.mux.HandleFunc("POST /_sim/scans", s.addScans)
 }
 
 func (s *Server) showFaults(w http.ResponseWriter, _ *http.Request) {
@@ -47,6 +49,25 @@ func (s *Server) showLedger(w http.ResponseWriter, _ *http.Request) {
 			return // The client has disconnected.
 		}
 	}
+}
+
+func (s *Server) showManifests(w http.ResponseWriter, _ *http.Request) {
+	wire.Reply(w, http.StatusOK, wire.Object{"manifests": s.Manifests()})
+}
+
+func (s *Server) addScans(w http.ResponseWriter, r *http.Request) {
+	var body struct {
+		TrackingNos []string `json:"tracking_nos"`
+	}
+	err := json.UnmarshalRead(http.MaxBytesReader(w, r.Body, wire.MaxBody), &body, json.RejectUnknownMembers(true))
+	if err == nil {
+		err = s.Scan(body.TrackingNos...)
+	}
+	if err != nil {
+		wire.Error(w, http.StatusBadRequest, "invalid_scans", err.Error())
+		return
+	}
+	w.WriteHeader(http.StatusNoContent)
 }
 
 func (s *Server) printInvoice(w http.ResponseWriter, r *http.Request) {

@@ -66,6 +66,13 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // Entries returns a copy of the ledger entries that are on disk, oldest first.
 func (s *Server) Entries() []Entry { return s.carrier.Ledger.Entries() }
 
+// Manifests returns the forms of all dialects, oldest first.
+func (s *Server) Manifests() []Manifest { return s.carrier.Handovers.Manifests() }
+
+// Scan records a physical scan of each parcel at the current time, as POST /_sim/scans does. A voided label can be
+// scanned too. An unknown tracking number is an error.
+func (s *Server) Scan(trackingNos ...string) error { return s.carrier.Scan(trackingNos...) }
+
 // SetFaults replaces the faults, as PUT /_sim/faults does. An empty mode keeps the current one.
 func (s *Server) SetFaults(f Faults) error { return s.carrier.Injector.Set(f) }
 

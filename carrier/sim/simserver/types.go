@@ -11,6 +11,8 @@ type (
 	Config = core.Config
 	// Entry is a charge or a void in the ledger.
 	Entry = ledger.Entry
+	// Manifest is an end-of-day form in the ledger.
+	Manifest = ledger.Manifest
 	// Kind is the type of an entry.
 	Kind = ledger.Kind
 	// Faults is the body of PUT /_sim/faults.
@@ -56,4 +58,6 @@ const (
 	AccountRefused    = fault.AccountRefused
 	RefuseGeneric     = fault.RefuseGeneric
 	PaidButFailed     = fault.PaidButFailed
+	MissingPieces     = fault.MissingPieces
+	Pending           = fault.Pending
 )

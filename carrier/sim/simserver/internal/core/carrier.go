@@ -47,6 +47,9 @@ type Config struct {
 	// when a call begins to hang. Both may be nil. Tests use them to avoid sleeping.
 	OnCharge func(ledger.Entry)
 	OnHang   func()
+
+	// OnManifest is called after each form is stored and before the response. It may be nil.
+	OnManifest func(ledger.Manifest)
 }
 
 // Carrier is the state behind all dialects. It is safe for concurrent use.
@@ -55,6 +58,9 @@ type Carrier struct {
 	Ledger   *ledger.Ledger
 	Prepared *ledger.Prepared
 	Injector *fault.Injector
+
+	Handovers   *ledger.Handovers
+	manifesting sync.Mutex // serialises the choice of parcels with the creation of their forms
 
 	flights singleflight.Group // merges concurrent purchases by key, and voids by label
 
@@ -89,7 +95,7 @@ func Open(cfg Config) (*Carrier, error) {
 		return nil, errors.Join(err, l.Close())
 	}
 	return &Carrier{
-		Config: cfg, Ledger: l, Prepared: prepared, Injector: fault.NewInjector(cfg.Faults, cfg.Seed),
+		Config: cfg, Ledger: l, Prepared: prepared, Handovers: ledger.OpenHandovers(prepared), Injector: fault.NewInjector(cfg.Faults, cfg.Seed),
 		claimed: map[string]bool{}, tokens: map[string]time.Time{}, draining: make(chan struct{}),
 	}, nil
 }

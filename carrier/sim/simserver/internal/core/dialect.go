@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"net/http"
+	"strings"
 
 	"waybill/carrier/sim/simserver/internal/ledger"
 )
@@ -74,6 +75,13 @@ func (d Dialect) assignIDs(r *ledger.Record) {
 	sum := sha256.Sum256(fmt.Append(nil, r.Seq, r.Reference, r.At.UnixNano()))
 	suffix := base32.StdEncoding.EncodeToString(sum[:5])[:6]
 	r.TrackingNo = fmt.Sprintf("SIM%09d%s", r.Seq, suffix)
+	if n := len(r.Order.Pieces); n > 0 {
+		numbers := make([]string, n)
+		for i := range numbers {
+			numbers[i] = fmt.Sprintf("SIM%09d%s%02d", r.Seq, suffix[:4], i+1)
+		}
+		r.TrackingNo, r.OtherPieces = numbers[0], strings.Join(numbers[1:], " ")
+	}
 	r.LabelID = "lbl_" + r.TrackingNo[3:]
 	if d.AssignIDs != nil {
 		d.AssignIDs(r)

@@ -25,11 +25,18 @@ func (c *Carrier) Quoting(rates func(body gjson.Result) wire.Object) http.Handle
 }
 
 // ServeFile serves the document in the path value "file": ID.pdf, ID.png, ID.zpl or ID.invoice.pdf.
+// The ID is a label's id, a piece's tracking number or, in ID.manifest.pdf, a manifest's id.
 func (c *Carrier) ServeFile(w http.ResponseWriter, r *http.Request) {
 	id, extension, _ := strings.Cut(r.PathValue("file"), ".")
 	format := ledger.Format(extension)
 	var content []byte
-	switch charge, found := c.Ledger.ByLabel(id); {
+	charge, found := c.Ledger.ByLabel(id)
+	if !found {
+		charge, found = c.piece(id)
+	}
+	switch form, isForm := c.ManifestByID(id); {
+	case isForm && extension == "manifest.pdf":
+		format, content = "pdf", render.Manifest(form)
 	case found && extension == "invoice.pdf":
 		format, content = "pdf", render.CommercialInvoice(charge)
 	case found && render.MediaType(format) != "":

@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"go.uber.org/zap"
@@ -83,6 +84,8 @@ func (c *Carrier) respond(w http.ResponseWriter, r *http.Request, charge ledger.
 		charge.Reference = "X" + charge.Reference[min(1, len(charge.Reference)):] + "X"
 	case fault.NoTracking:
 		charge.TrackingNo = ""
+	case fault.MissingPieces:
+		charge.OtherPieces = charge.OtherPieces[:max(strings.LastIndex(charge.OtherPieces, " "), 0)]
 	default: // No fault affects the response.
 	}
 	wire.Reply(w, p.Dialect.Status, p.Dialect.Label(r, charge))

@@ -99,7 +99,7 @@ func (c *Carrier) record(p Purchase) (ledger.Record, error) {
 		}
 		defer c.release(p.RemoteID)
 	}
-	cents := tariff.Price(p.Order.Service, p.Order.WeightG) + p.AdjustCents
+	cents := tariff.Total(p.Order.Service, p.Order.Weights()) + p.AdjustCents
 	if p.fault == fault.OverPrice {
 		cents += surchargeCents
 	}

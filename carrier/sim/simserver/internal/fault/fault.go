@@ -2,6 +2,7 @@
 package fault
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -49,13 +50,25 @@ const (
 
 	// PaidButFailed charges for a label that is never made. Only the Easyship dialect has it.
 	PaidButFailed Fault = "paid_but_failed"
+
+	// MissingPieces charges for all pieces and omits the last from the response. A manifest leaves its last
+	// parcel off.
+	MissingPieces Fault = "missing_pieces"
+
+	// Pending makes a manifest, but responds that it is in progress, where the dialect can.
+	Pending Fault = "pending"
 )
 
 var allFaults = []Fault{
 	Refuse, RateLimited, ErrorBeforeCharge, ErrorAfterCharge, ResetBeforeCharge, ResetAfterCharge,
 	HangBeforeCharge, HangAfterCharge, Malformed, Truncated, WrongReference, NoTracking, OverPrice,
-	ChargeLate, OutOfFunds, AccountRefused, RefuseGeneric, PaidButFailed,
+	ChargeLate, OutOfFunds, AccountRefused, RefuseGeneric, PaidButFailed, MissingPieces,
 }
+
+var trackFaults = []Fault{RateLimited, AccountRefused, ErrorBeforeCharge, ResetBeforeCharge, HangBeforeCharge}
+
+// For a manifest, "charge" means the creation of its forms.
+var manifestFaults = append([]Fault{Refuse, ErrorAfterCharge, ResetAfterCharge, HangAfterCharge, MissingPieces, Pending}, trackFaults...)
 
 // Rule injects a fault into purchases.
 type Rule struct {
@@ -93,6 +106,16 @@ type Faults struct {
 	LateMS int `json:"late_ms,omitzero"`
 
 	Rules []Rule `json:"rules,omitzero"`
+
+	// ManifestRules and TrackRules apply to manifest and tracking requests as Rules do to purchases.
+	ManifestRules []Rule `json:"manifest_rules,omitzero"`
+	TrackRules    []Rule `json:"track_rules,omitzero"`
+
+	// FormSize splits a manifest into forms of this many parcels, where the dialect can. Zero means its default.
+	FormSize int `json:"form_size,omitzero"`
+
+	// TrackMiss is the probability, from 0 to 1, that tracking reports a parcel that exists as not found.
+	TrackMiss float64 `json:"track_miss,omitzero"`
 }
 
 // Validate reports the first invalid field.
@@ -106,10 +129,26 @@ func (f Faults) Validate() error {
 	if !(f.SearchMiss >= 0 && f.SearchMiss <= 1) {
 		return errors.New("search_miss is not from 0 to 1")
 	}
-	for _, r := range f.Rules {
+	if !(f.TrackMiss >= 0 && f.TrackMiss <= 1) {
+		return errors.New("track_miss is not from 0 to 1")
+	}
+	if f.FormSize < 0 {
+		return errors.New("form_size is negative")
+	}
+	return cmp.Or(validateRules(f.Rules, allFaults), validateRules(f.ManifestRules, manifestFaults), validateRules(f.TrackRules, trackFaults))
+}
+
+// clone returns a copy that shares no rules.
+func (f Faults) clone() Faults {
+	f.Rules, f.ManifestRules, f.TrackRules = slices.Clone(f.Rules), slices.Clone(f.ManifestRules), slices.Clone(f.TrackRules)
+	return f
+}
+
+func validateRules(rules []Rule, allowed []Fault) error {
+	for _, r := range rules {
 		switch {
-		case !slices.Contains(allFaults, r.Fault):
-			return fmt.Errorf("fault %q is not one of %s", r.Fault, faultNames())
+		case !slices.Contains(allowed, r.Fault):
+			return fmt.Errorf("fault %q is not one of %s", r.Fault, faultNames(allowed))
 		case !(r.Probability >= 0 && r.Probability <= 1):
 			return fmt.Errorf("probability of %s is not from 0 to 1", r.Fault)
 		case r.Count < 0:
@@ -119,9 +158,9 @@ func (f Faults) Validate() error {
 	return nil
 }
 
-func faultNames() string {
-	names := make([]string, len(allFaults))
-	for i, f := range allFaults {
+func faultNames(faults []Fault) string {
+	names := make([]string, len(faults))
+	for i, f := range faults {
 		names[i] = string(f)
 	}
 	return strings.Join(names, ", ")

@@ -17,8 +17,7 @@ type Injector struct {
 
 // NewInjector returns an injector whose draws are determined by seed.
 func NewInjector(f Faults, seed uint64) *Injector {
-	f.Rules = slices.Clone(f.Rules)
-	return &Injector{initialMode: f.Mode, current: f, rand: rand.New(rand.NewPCG(seed, 0))} //nolint:gosec // G404: runs must be repeatable.
+	return &Injector{initialMode: f.Mode, current: f.clone(), rand: rand.New(rand.NewPCG(seed, 0))} //nolint:gosec // G404: runs must be repeatable.
 }
 
 // Set validates and replaces the faults. An empty mode keeps the current one.
@@ -31,8 +30,7 @@ func (in *Injector) Set(f Faults) error {
 	if f.Mode == "" {
 		f.Mode = in.current.Mode
 	}
-	f.Rules = slices.Clone(f.Rules)
-	in.current = f
+	in.current = f.clone()
 	return nil
 }
 
@@ -47,24 +45,30 @@ func (in *Injector) Clear() {
 func (in *Injector) Current() Faults {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	f := in.current
-	f.Rules = slices.Clone(f.Rules)
-	return f
+	return in.current.clone()
 }
 
 // Draw returns the fault for one purchase, or "". It removes a rule whose count runs out.
-func (in *Injector) Draw() Fault {
+func (in *Injector) Draw() Fault { return in.draw(&in.current.Rules) }
+
+// DrawManifest is [Injector.Draw] for a manifest request.
+func (in *Injector) DrawManifest() Fault { return in.draw(&in.current.ManifestRules) }
+
+// DrawTrack is [Injector.Draw] for a tracking request.
+func (in *Injector) DrawTrack() Fault { return in.draw(&in.current.TrackRules) }
+
+func (in *Injector) draw(rules *[]Rule) Fault {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	for i := range in.current.Rules {
-		r := &in.current.Rules[i]
+	for i := range *rules {
+		r := &(*rules)[i]
 		if r.Probability > 0 && in.rand.Float64() >= r.Probability {
 			continue
 		}
 		fault := r.Fault
 		if r.Count > 0 {
 			if r.Count--; r.Count == 0 {
-				in.current.Rules = slices.Delete(in.current.Rules, i, i+1)
+				*rules = slices.Delete(*rules, i, i+1)
 			}
 		}
 		return fault
@@ -77,6 +81,13 @@ func (in *Injector) Misses() bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return in.current.SearchMiss > 0 && in.rand.Float64() < in.current.SearchMiss
+}
+
+// MissesParcel reports whether tracking should miss one parcel that exists.
+func (in *Injector) MissesParcel() bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.current.TrackMiss > 0 && in.rand.Float64() < in.current.TrackMiss
 }
 
 // Latency returns the delay for one call.

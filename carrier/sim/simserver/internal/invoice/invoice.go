@@ -56,7 +56,8 @@ func Print(account Account, entries []ledger.Entry, planted ...string) ([]byte, 
 	return writeNeutral(account, d, len(entries)), nil
 }
 
-// bill returns a line for every charge and a credit for every void.
+// bill returns a line for every charge and a credit for every void. As at UPS and FedEx, each piece of a
+// shipment has a line with its share of the price.
 func bill(entries []ledger.Entry) []lineItem {
 	lines := make([]lineItem, 0, len(entries))
 	for _, e := range entries {
@@ -71,7 +72,14 @@ func bill(entries []ledger.Entry) []lineItem {
 		if e.Kind == ledger.Void {
 			line.kind, line.description, line.amountCents = voidCredit, "Credit for void label", -e.AmountCents
 		}
-		lines = append(lines, line)
+		numbers, total := e.TrackingNos(), line.amountCents
+		for i, no := range numbers {
+			line.trackingNo, line.amountCents = no, total/int64(len(numbers))
+			if i == 0 {
+				line.amountCents += total % int64(len(numbers))
+			}
+			lines = append(lines, line)
+		}
 	}
 	return lines
 }

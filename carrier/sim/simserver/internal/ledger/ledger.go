@@ -32,6 +32,7 @@ type Ledger struct {
 	// These hold only records that are on disk.
 	records     []Record
 	byLabel     map[string]int
+	byTracking  map[string]int
 	byKey       map[string]int
 	byReference map[string][]int
 	byRemoteID  map[string][]int
@@ -65,6 +66,7 @@ func Open(path string, log *zap.Logger) (*Ledger, error) {
 		done:        make(chan struct{}),
 		next:        newBatch(),
 		byLabel:     map[string]int{},
+		byTracking:  map[string]int{},
 		byKey:       map[string]int{},
 		byReference: map[string][]int{},
 		byRemoteID:  map[string][]int{},

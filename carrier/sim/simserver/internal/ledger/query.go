@@ -13,6 +13,9 @@ func (l *Ledger) index(r Record) {
 		return
 	}
 	l.byLabel[r.LabelID] = at
+	for _, no := range r.TrackingNos() {
+		l.byTracking[no] = at
+	}
 	l.byDialect[r.Dialect] = append(l.byDialect[r.Dialect], at)
 	l.byReference[r.Reference] = append(l.byReference[r.Reference], at)
 	if r.RemoteID != "" {
@@ -52,6 +55,9 @@ func (l *Ledger) ByKey(key string) (Record, bool) { return l.one(l.byKey, key) }
 
 // ByLabel returns the charge for a label.
 func (l *Ledger) ByLabel(id string) (Record, bool) { return l.one(l.byLabel, id) }
+
+// ByTracking returns the charge that has a piece with the tracking number.
+func (l *Ledger) ByTracking(no string) (Record, bool) { return l.one(l.byTracking, no) }
 
 // ByReference returns the charges with a reference, oldest first.
 func (l *Ledger) ByReference(reference string) []Record { return l.all(l.byReference, reference) }

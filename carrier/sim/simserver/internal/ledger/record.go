@@ -4,6 +4,7 @@ import (
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -27,10 +28,19 @@ type Entry struct {
 	Reference  string `json:"reference"`
 	TrackingNo string `json:"tracking_no"`
 
+	// OtherPieces holds the tracking numbers of a multi-piece shipment after the first, separated by spaces.
+	// Read it through [Entry.TrackingNos].
+	OtherPieces string `json:"other_pieces,omitzero"`
+
 	// AmountCents is the amount charged or refunded. It is never negative.
 	AmountCents int64     `json:"amount_cents"`
 	Currency    string    `json:"currency"`
 	At          time.Time `json:"at"`
+}
+
+// TrackingNos returns the tracking number of each piece, in order. An ordinary label has one.
+func (e Entry) TrackingNos() []string {
+	return append([]string{e.TrackingNo}, strings.Fields(e.OtherPieces)...)
 }
 
 // Record is one line of the ledger file: an entry and the state that must survive a restart.
@@ -46,6 +56,23 @@ type Record struct {
 
 	// Voided is true for a charge that a later record voids.
 	Voided bool `json:"-"`
+}
+
+// Parcels returns each piece of a charge as a record with the piece's tracking number and weight. An ordinary
+// label is its own only parcel.
+func (r Record) Parcels() []Record {
+	if len(r.Order.Pieces) == 0 {
+		return []Record{r}
+	}
+	var parcels []Record
+	for i, no := range r.TrackingNos() {
+		parcel, order := r, *r.Order
+		order.WeightG, order.Dimensions, order.Pieces = r.Order.Pieces[i].WeightG, r.Order.Pieces[i].Dimensions, nil
+		order.Printed = append([]string{fmt.Sprintf("PIECE %d OF %d", i+1, len(r.Order.Pieces))}, order.Printed...)
+		parcel.TrackingNo, parcel.OtherPieces, parcel.Order = no, "", &order
+		parcels = append(parcels, parcel)
+	}
+	return parcels
 }
 
 // DecodeRequest decodes r.Request. It panics if T is not the type that the dialect stored.
@@ -69,9 +96,42 @@ type Order struct {
 
 	Options jsontext.Value `json:"options,omitzero"`
 
+	// Pieces is empty unless the shipment has several parcels. WeightG is then their total.
+	Pieces []Piece `json:"pieces,omitempty"`
+
 	// Printed holds the caller's references. Customs is true if the order has a declaration.
 	Printed []string `json:"printed,omitzero"`
 	Customs bool     `json:"customs,omitzero"`
+}
+
+// Weights returns the weight of each parcel in grams.
+func (o Order) Weights() []int64 {
+	if len(o.Pieces) == 0 {
+		return []int64{o.WeightG}
+	}
+	weights := make([]int64, len(o.Pieces))
+	for i, p := range o.Pieces {
+		weights[i] = p.WeightG
+	}
+	return weights
+}
+
+// SetWeights is the inverse of [Order.Weights].
+func (o *Order) SetWeights(weights []int64) {
+	o.WeightG, o.Pieces = 0, nil
+	for _, weight := range weights {
+		o.WeightG += weight
+		if len(weights) > 1 {
+			o.Pieces = append(o.Pieces, Piece{WeightG: weight})
+		}
+	}
+}
+
+// Piece is one parcel of a multi-piece shipment.
+type Piece struct {
+	WeightG      int64          `json:"weight_g"`
+	Dimensions   *Dimensions    `json:"dimensions_mm,omitzero"`
+	InsuredValue jsontext.Value `json:"insured_value,omitzero"`
 }
 
 // Format is a label's file format: pdf, png or zpl.

@@ -44,6 +44,12 @@ func CommercialInvoiceBase64(charge ledger.Record) string {
 	return base64.StdEncoding.EncodeToString(CommercialInvoice(charge))
 }
 
+// Manifest renders a form as a PDF with the barcode of its id.
+func Manifest(m ledger.Manifest) []byte {
+	lines := []textLine{{30, 3, "SAMPLE MANIFEST"}, {120, 2, fmt.Sprintf("%s  %d parcels", m.ShipDate, len(m.TrackingNos))}, {barTop + barHeight + 20, 3, m.ID}}
+	return drawPDF(lines, bars(m.ID))
+}
+
 var zplEscapes = strings.NewReplacer("_", "_5F", "^", "_5E", "~", "_7E")
 
 func printZPL(charge ledger.Record) []byte {

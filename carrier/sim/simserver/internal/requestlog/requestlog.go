@@ -27,8 +27,9 @@ type Request struct {
 	// Status is 0 if the connection was dropped without a response.
 	Status int `json:"status"`
 
-	// Reference and Fault are set for valid purchases only.
+	// Reference is set for valid purchases, Parcels for manifests and tracking, and Fault for all three.
 	Reference string      `json:"reference,omitzero"`
+	Parcels   int         `json:"parcels,omitzero"`
 	Fault     fault.Fault `json:"fault,omitzero"`
 }
 
@@ -78,6 +79,13 @@ func (l *Log) Serve(mux *http.ServeMux, w http.ResponseWriter, r *http.Request) 
 func NotePurchase(r *http.Request, reference string, f fault.Fault) {
 	if entry, ok := r.Context().Value(contextKey{}).(*Request); ok {
 		entry.Reference, entry.Fault = reference, f
+	}
+}
+
+// NoteParcels adds the size and fault of a manifest or tracking request to the entry of r, if r is being logged.
+func NoteParcels(r *http.Request, parcels int, f fault.Fault) {
+	if entry, ok := r.Context().Value(contextKey{}).(*Request); ok {
+		entry.Parcels, entry.Fault = parcels, f
 	}
 }
 

@@ -26,6 +26,11 @@ func Register(mux *http.ServeMux, c *core.Carrier) {
 		"GET /labels":            s.find,
 		"POST /labels/{id}/void": s.void,
 		"POST /rates":            s.Quoting(s.rates),
+
+		"GET /labels/{id}/pieces": s.pieces,
+		"POST /manifests":         s.manifest,
+		"POST /manifests/search":  s.findManifests,
+		"POST /tracking":          s.track,
 	}.Require(s.authorized, refusal(http.StatusUnauthorized, "unauthenticated", "The token is missing or wrong.")).Register(mux)
 }
 
@@ -109,6 +114,16 @@ func (s *server) find(w http.ResponseWriter, r *http.Request) {
 	wire.Reply(w, http.StatusOK, wire.Object{"labels": labels})
 }
 
+func (s *server) pieces(w http.ResponseWriter, r *http.Request) {
+	s.Delay()
+	charge, found := s.ByLabel(dialect.Name, r.PathValue("id"))
+	if !found {
+		wire.Error(w, http.StatusNotFound, "not_found", "There is no such label.")
+		return
+	}
+	wire.Reply(w, http.StatusOK, wire.Object{"pieces": newPieces(charge)})
+}
+
 func (s *server) void(w http.ResponseWriter, r *http.Request) {
 	s.Delay()
 	key, ok := readKey(w, r)
@@ -130,7 +145,14 @@ func (s *server) void(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *server) rates(body gjson.Result) wire.Object {
-	return wire.Object{"rates": tariff.Quotes(services, body.Get("weight_g").Int(), func(service string, cents int64) wire.Object {
+	weights := []int64{body.Get("weight_g").Int()}
+	if pieces := body.Get("pieces.#.weight_g").Array(); len(pieces) > 0 {
+		weights = nil
+		for _, weight := range pieces {
+			weights = append(weights, weight.Int())
+		}
+	}
+	return wire.Object{"rates": tariff.QuotePieces(services, weights, func(service string, cents int64) wire.Object {
 		return wire.Object{"service": service, "cost_cents": cents, "currency": s.Currency, "delivery_days": tariff.TransitDays(service)}
 	})}
 }

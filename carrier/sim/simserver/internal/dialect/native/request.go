@@ -12,6 +12,8 @@ import (
 	"waybill/carrier/sim/simserver/internal/wire"
 )
 
+const maxPieces = 40
+
 var services = []string{"express", "ground", "overnight"}
 
 var orderReference = regexp.MustCompile(`^[A-Za-z0-9-]{1,35}$`)
@@ -27,11 +29,13 @@ func parseOrder(body []byte) (ledger.Order, error) {
 		return ledger.Order{}, errors.New("reference must be 1 to 35 letters, digits and hyphens")
 	case !slices.Contains(services, o.Service):
 		return ledger.Order{}, errors.New("service must be ground, express or overnight")
-	case o.WeightG < 1 || o.WeightG > 70_000:
+	case len(o.Pieces) == 1 || len(o.Pieces) > maxPieces:
+		return ledger.Order{}, errors.New("pieces must have 2 to 40 items")
+	case slices.Min(o.Weights()) < 1 || slices.Max(o.Weights()) > 70_000:
 		return ledger.Order{}, errors.New("weight_g must be from 1 to 70000")
 	case render.MediaType(o.Format) == "":
 		return ledger.Order{}, errors.New("label_format must be pdf, png or zpl")
-	case o.Dimensions != nil && min(o.Dimensions.Length, o.Dimensions.Width, o.Dimensions.Height) < 1:
+	case flat(o.Dimensions) || slices.ContainsFunc(o.Pieces, func(p ledger.Piece) bool { return flat(p.Dimensions) }):
 		return ledger.Order{}, errors.New("dimensions_mm must be positive")
 	case !validAddress(o.ShipFrom):
 		return ledger.Order{}, errors.New("ship_from is not a complete address with lines of at most 35 characters")
@@ -40,6 +44,8 @@ func parseOrder(body []byte) (ledger.Order, error) {
 	}
 	return o, nil
 }
+
+func flat(d *ledger.Dimensions) bool { return d != nil && min(d.Length, d.Width, d.Height) < 1 }
 
 func validAddress(p *ledger.Address) bool {
 	if p == nil {

@@ -16,10 +16,23 @@ type label struct {
 	Document   document `json:"document"`
 
 	Invoice document `json:"commercial_invoice,omitzero"`
+	Pieces  []piece  `json:"pieces,omitempty"`
 
 	// Status and ShipTo are set only in lookups.
 	Status string          `json:"status,omitzero"`
 	ShipTo *ledger.Address `json:"ship_to,omitzero"`
+}
+
+type piece struct {
+	TrackingNo string   `json:"tracking_no"`
+	Document   document `json:"document"`
+}
+
+func newPieces(charge ledger.Record) (pieces []piece) {
+	for _, parcel := range charge.Parcels() {
+		pieces = append(pieces, piece{parcel.TrackingNo, document{charge.Order.Format, render.LabelBase64(parcel, charge.Order.Format)}})
+	}
+	return pieces
 }
 
 type document struct {
@@ -36,10 +49,11 @@ func newLabel(charge ledger.Record) label {
 		Currency:   charge.Currency,
 		Service:    charge.Order.Service,
 		WeightG:    charge.Order.WeightG,
-		Document: document{
-			Format: charge.Order.Format,
-			Base64: render.LabelBase64(charge, charge.Order.Format),
-		},
+	}
+	pieces := newPieces(charge)
+	l.Document = pieces[0].Document
+	if len(charge.Order.Pieces) > 0 {
+		l.Pieces = pieces
 	}
 	if charge.Order.Customs {
 		l.Invoice = document{Format: "pdf", Base64: render.CommercialInvoiceBase64(charge)}

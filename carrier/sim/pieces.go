@@ -1,0 +1,54 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
+)
+
+type wirePiece struct {
+	TrackingNo string       `json:"tracking_no"`
+	Document   wireDocument `json:"document"`
+}
+
+func validPieces(pieces []wirePiece) bool {
+	return !slices.ContainsFunc(pieces, func(p wirePiece) bool { return !trackingNoPattern.MatchString(p.TrackingNo) })
+}
+
+func readPieces(wire []wirePiece) (pieces []carrier.LabelPiece) {
+	for _, p := range wire {
+		pieces = append(pieces, carrier.LabelPiece{TrackingNo: p.TrackingNo, Document: readDocument(p.Document)})
+	}
+	return pieces
+}
+
+// MaxPieces implements [carrier.MultiPiece].
+func (a *Adapter) MaxPieces() int { return carrier.MaxPieces }
+
+// PieceDocuments implements [carrier.PieceFetcher].
+func (a *Adapter) PieceDocuments(ctx context.Context, r carrier.DocumentRequest) ([]carrier.LabelPiece, error) {
+	if !labelIDPattern.MatchString(r.LabelID) {
+		return nil, errors.New("fetching pieces: not a label id of this carrier")
+	}
+	answer, err := a.client.Get(carrierhttp.ForPieces(ctx, carrier.MaxPieces), nil, "labels", r.LabelID, "pieces")
+	if err == nil && answer.Status != http.StatusOK {
+		err = answer.Err()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("fetching the pieces of label %s: %w", r.LabelID, err)
+	}
+	var body struct {
+		Pieces []wirePiece `json:"pieces"`
+	}
+	valid := answer.Decode(&body) && len(body.Pieces) > 0 && validPieces(body.Pieces)
+	pieces := readPieces(body.Pieces)
+	if !valid || slices.ContainsFunc(pieces, func(p carrier.LabelPiece) bool { return len(p.Document.Content) == 0 }) {
+		return nil, fmt.Errorf("fetching the pieces of label %s: the response lacks a document", r.LabelID)
+	}
+	return pieces, nil
+}

@@ -1,0 +1,106 @@
+package native
+
+import (
+	"encoding/base64"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+
+	"waybill/carrier/sim/simserver/internal/core"
+	"waybill/carrier/sim/simserver/internal/ledger"
+	"waybill/carrier/sim/simserver/internal/render"
+	"waybill/carrier/sim/simserver/internal/wire"
+)
+
+const (
+	maxManifested = 5000
+	maxTracked    = 50
+)
+
+type parcelList struct {
+	ShipDate    string   `json:"ship_date"`
+	TrackingNos []string `json:"tracking_nos"`
+}
+
+// readParcels decodes a list of 1 to limit tracking numbers, or responds with an error.
+func readParcels(w http.ResponseWriter, r *http.Request, limit int) (list parcelList, ok bool) {
+	if _, err := wire.ReadJSON(w, r, &list); err != nil || len(list.TrackingNos) == 0 || len(list.TrackingNos) > limit {
+		wire.Error(w, http.StatusBadRequest, "invalid_request", fmt.Sprintf("The body must have 1 to %d tracking_nos.", limit))
+		return parcelList{}, false
+	}
+	return list, true
+}
+
+// manifest accepts voided and already manifested parcels, so that a client's mistakes show in the ledger.
+func (s *server) manifest(w http.ResponseWriter, r *http.Request) {
+	list, ok := readParcels(w, r, maxManifested)
+	if !ok {
+		return
+	}
+	refuse := func(numbers []string) {
+		wire.Reply(w, http.StatusUnprocessableEntity, wire.Object{"code": "parcels_refused", "message": "Some parcels cannot be manifested.", "refused": numbers})
+	}
+	d := dialect
+	d.Failures = maps.Clone(d.Failures)
+	d.Failures[core.Undeliverable] = func(http.ResponseWriter, *http.Request) { refuse(list.TrackingNos[:1]) }
+	s.Manifest(w, r, core.ManifestOrder{
+		Dialect: d, ShipDate: list.ShipDate, FormSize: maxManifested,
+		Choose: func() []string {
+			unknown := slices.DeleteFunc(slices.Clone(list.TrackingNos), func(no string) bool {
+				_, found := s.Parcel(dialect.Name, no)
+				return found
+			})
+			if len(unknown) > 0 {
+				refuse(unknown)
+				return nil
+			}
+			return list.TrackingNos
+		},
+		Respond: func(forms []ledger.Manifest, pending bool) {
+			if pending {
+				wire.Reply(w, http.StatusAccepted, wire.Object{"request_id": forms[0].RequestID})
+				return
+			}
+			wire.Reply(w, http.StatusCreated, newManifests(forms))
+		},
+	})
+}
+
+func (s *server) findManifests(w http.ResponseWriter, r *http.Request) {
+	s.Delay()
+	if list, ok := readParcels(w, r, maxManifested); ok {
+		wire.Reply(w, http.StatusOK, newManifests(s.Handovers.ManifestsOf(list.TrackingNos...)))
+	}
+}
+
+func newManifests(forms []ledger.Manifest) wire.Object {
+	var list []wire.Object
+	for _, form := range forms {
+		pdf := document{"pdf", base64.StdEncoding.EncodeToString(render.Manifest(form))}
+		list = append(list, wire.Object{"id": form.ID, "tracking_nos": form.TrackingNos, "document": pdf})
+	}
+	return wire.Object{"manifests": list}
+}
+
+func (s *server) track(w http.ResponseWriter, r *http.Request) {
+	list, ok := readParcels(w, r, maxTracked)
+	if !ok {
+		return
+	}
+	parcels, ok := s.Track(w, r, dialect, list.TrackingNos...)
+	if !ok {
+		return
+	}
+	var results []wire.Object
+	for _, no := range list.TrackingNos {
+		result := wire.Object{"tracking_no": no, "status": "not_found"}
+		if parcel, found := parcels[no]; found && parcel.ScannedAt.IsZero() {
+			result["status"] = "created"
+		} else if found {
+			result["status"], result["scanned_at"] = "scanned", parcel.ScannedAt
+		}
+		results = append(results, result)
+	}
+	wire.Reply(w, http.StatusOK, wire.Object{"parcels": results})
+}
