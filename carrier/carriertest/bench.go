@@ -34,6 +34,9 @@ const (
 	WrongReference    Fault = "wrong_reference"
 	NoTracking        Fault = "no_tracking"
 	OverPrice         Fault = "over_price"
+	MissingPieces     Fault = "missing_pieces"
+	AccountRefused    Fault = "account_refused"
+	Pending           Fault = "pending"
 )
 
 // Charge is one line of the carrier's account.
@@ -81,6 +84,27 @@ type Bench struct {
 
 	// Overhear has every request told of before the carrier sees it.
 	Overhear func(func(*http.Request))
+
+	// Handover controls the carrier's manifests and tracking, for [RunPieces], [RunManifests] and [RunTracking].
+	Handover Handover
+}
+
+// Handover is the carrier's side of what happens after a purchase.
+type Handover struct {
+	// FailManifest and FailTracking make the next such request, and only that, go wrong.
+	FailManifest, FailTracking func(Fault)
+
+	// Manifested returns the tracking numbers on all of the carrier's forms.
+	Manifested func() []string
+
+	// Scan records a physical scan.
+	Scan func(trackingNo string)
+
+	// LoseParcels makes tracking report every parcel as not found.
+	LoseParcels func()
+
+	// Pieces returns the tracking numbers of all charges under the reference that are not voided.
+	Pieces func(reference string) []string
 }
 
 // buy buys as the outbox does: of a two-step carrier, what was prepared before.

@@ -39,6 +39,17 @@ func TestConformance(t *testing.T) {
 	}
 }
 
+func TestAfterPurchase(t *testing.T) {
+	t.Parallel()
+	setup := func(t *testing.T) carriertest.Bench {
+		t.Helper()
+		return newBench(t, simserver.Keyed, classes()[simserver.Keyed])
+	}
+	t.Run("Pieces", func(t *testing.T) { t.Parallel(); carriertest.RunPieces(t, setup) })
+	t.Run("Manifests", func(t *testing.T) { t.Parallel(); carriertest.RunManifests(t, setup) })
+	t.Run("Tracking", func(t *testing.T) { t.Parallel(); carriertest.RunTracking(t, setup) })
+}
+
 const secret = "sim-secret"
 
 func newBench(t *testing.T, mode simserver.Mode, capabilities carrier.Capabilities) carriertest.Bench {

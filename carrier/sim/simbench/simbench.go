@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -81,6 +82,7 @@ func New(t *testing.T, cfg Config, shipment carrier.Shipment, adapter func(baseU
 		Overhear:  func(tell func(*http.Request)) { overhear.Store(&tell) },
 		Charges:   func(reference string) []carriertest.Charge { return charges(server, reference) },
 		Hanging:   hanging,
+		Handover:  handover(t, server),
 	}
 }
 
@@ -95,4 +97,35 @@ func charges(server *simserver.Server, reference string) []carriertest.Charge {
 		}
 	}
 	return found
+}
+
+func handover(t *testing.T, server *simserver.Server) carriertest.Handover {
+	set := func(f simserver.Faults) { require.NoError(t, server.SetFaults(f)) }
+	once := func(f carriertest.Fault) []simserver.Rule {
+		return []simserver.Rule{{Fault: simserver.Fault(f), Count: 1}}
+	}
+	return carriertest.Handover{
+		FailManifest: func(f carriertest.Fault) { set(simserver.Faults{ManifestRules: once(f)}) },
+		FailTracking: func(f carriertest.Fault) { set(simserver.Faults{TrackRules: once(f)}) },
+		LoseParcels:  func() { set(simserver.Faults{TrackMiss: 1}) },
+		Scan:         func(trackingNo string) { require.NoError(t, server.Scan(trackingNo)) },
+		Manifested: func() (numbers []string) {
+			for _, form := range server.Manifests() {
+				numbers = append(numbers, form.TrackingNos...)
+			}
+			return numbers
+		},
+		Pieces: func(reference string) (numbers []string) {
+			for _, e := range server.Entries() {
+				switch {
+				case e.Reference != reference:
+				case e.Kind == simserver.Charge:
+					numbers = append(numbers, e.TrackingNos()...)
+				default:
+					numbers = slices.DeleteFunc(numbers, func(no string) bool { return slices.Contains(e.TrackingNos(), no) })
+				}
+			}
+			return numbers
+		},
+	}
 }
