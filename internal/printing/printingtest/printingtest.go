@@ -1,0 +1,57 @@
+// Package printingtest stores purchased labels for tests of printing.
+package printingtest
+
+import (
+	"testing"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+	"waybill/document"
+)
+
+// Caller owns the labels.
+const Caller = "shop"
+
+// Intent stores a pending intent.
+func Intent(t testing.TB, db *pgxpool.Pool) uuid.UUID {
+	t.Helper()
+	id := uuid.New()
+	_, err := db.Exec(t.Context(), `
+		WITH caller AS (INSERT INTO callers VALUES ($2) ON CONFLICT DO NOTHING)
+		INSERT INTO label_intents (intent_id, caller_id, idem_key, request_hash, request_id, order_text, parcel_no, label_version, carrier, reference, request)
+		VALUES ($1::text::uuid, $2, $1, sha256(''), '', $1, 1, 1, 'sim', upper(md5($1)), '{}')`, id.String(), Caller)
+	require.NoError(t, err)
+	return id
+}
+
+// Label stores a label with one document per piece, and returns its id.
+func Label(t testing.TB, db *pgxpool.Pool, pieces []carrier.Document, forms ...carrier.Form) uuid.UUID {
+	t.Helper()
+	intent, id := Intent(t, db), uuid.New()
+	files := document.Files(id, pieces[0], forms)
+	for i, piece := range pieces[1:] {
+		files = append(files, document.File{LabelID: id, No: document.PieceFile(i + 2), Kind: document.PieceKind, Format: piece.Format, Content: piece.Content})
+	}
+	require.NoError(t, pgx.BeginFunc(t.Context(), db, func(tx pgx.Tx) error {
+		_, err := tx.Exec(t.Context(), `
+			WITH i AS (
+				UPDATE label_intents SET state = 'purchased', label_id = $2, finished_at = now() WHERE intent_id = $1 RETURNING *
+			), pieces AS (
+				INSERT INTO label_pieces SELECT $2, n, $1::uuid::text || n, '' FROM generate_series(1, $4::int) AS n WHERE $4 > 1
+			)
+			INSERT INTO labels (label_id, intent_id, caller_id, order_text, parcel_no, label_version, carrier, account, service, tracking_no,
+				cost_cents, currency, label_format, created_by_key, carrier_key, reference, carrier_label_id, learned_by, bought_at)
+			SELECT label_id, intent_id, caller_id, order_text, 1, 1, carrier, 'SIM-1', 'ground', reference,
+				645, 'USD', $3, idem_key, reference, reference, reference, 'call', now()
+			FROM i`, intent, id, pieces[0].Format, len(pieces))
+		if err != nil {
+			return err
+		}
+		return document.Insert(t.Context(), tx, files)
+	}))
+	return id
+}
