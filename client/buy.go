@@ -145,6 +145,10 @@ type BoughtLabel struct {
 	Document    string    `json:"document"`
 	BoughtAt    time.Time `json:"bought_at"`
 
+	// Pieces is nil unless the label has several. TrackingNo and Document are then those of the first piece,
+	// and CostCents is the price of all.
+	Pieces *LabelPieces `json:"pieces,omitzero"`
+
 	// OrderText is the order id if it was sent as a string. OrderID is then 0, unless the text is a number.
 	OrderText string `json:"order_text,omitzero"`
 	Shop      string `json:"shop,omitzero"`

@@ -86,6 +86,9 @@ type Intent struct {
 
 	Priority Priority `json:"priority,omitzero"`
 
+	// Pieces is the number of pieces of a multi-piece order, or 0.
+	Pieces int `json:"pieces,omitzero"`
+
 	// Waiting is set while the intent is queued for a carrier account.
 	Waiting Waiting `json:"waiting,omitzero"`
 }

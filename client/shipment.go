@@ -7,6 +7,9 @@ type ShipmentOptions struct {
 	Weight     Weight `json:"weight,omitzero"`
 	Dimensions Size   `json:"dimensions,omitzero"`
 
+	// Pieces makes a multi-piece shipment. It replaces the weight, dimensions and insured value.
+	Pieces *Pieces `json:"pieces,omitzero"`
+
 	// References are printed on the label. The default is the order id.
 	References [2]string `json:"references,omitzero"`
 

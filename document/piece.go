@@ -1,5 +1,11 @@
 package document
 
+import (
+	"github.com/google/uuid"
+
+	"waybill/carrier"
+)
+
 // PieceKind is the kind of the file of a piece after the first.
 const PieceKind = "piece"
 
@@ -14,4 +20,13 @@ func PieceFile(piece int) int {
 		return 0
 	}
 	return pieceBase + piece
+}
+
+// OfPiece returns the file of a piece's document.
+func OfPiece(labelID uuid.UUID, piece int, d carrier.Document) File {
+	f := File{LabelID: labelID, No: PieceFile(piece), Kind: PieceKind, Format: d.Format, Content: d.Content}
+	if piece == 1 {
+		f.Kind = "label"
+	}
+	return f
 }

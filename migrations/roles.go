@@ -32,7 +32,7 @@ var (
 		`SELECT ON recovery_intents, recovery_checks`,
 		`SELECT ON account_names`,
 		`SELECT, UPDATE ON label_intents, idempotency_keys`,
-		`SELECT, INSERT, UPDATE ON labels, river_job, purchase_stats`,
+		`SELECT, INSERT, UPDATE ON labels, label_pieces, river_job, purchase_stats`,
 		`SELECT, INSERT ON carrier_calls`,
 		`USAGE ON SEQUENCE river_job_id_seq`,
 		`SELECT (endpoint_id, caller_id, types, disabled_at) ON webhook_endpoints`,

@@ -193,16 +193,18 @@ func insertIntents(ctx context.Context, tx pgx.Tx, items []acceptItem) (map[uuid
 	const columns = `
 			intent_id, caller_id, idem_key, request_hash, request_id, order_id, shop, order_text, order_quoted,
 			parcel_no, label_version, carrier, reference, request, void_previous, normalized, buy_by, choices,
-			trace_parent, priority, defaults_only`
+			trace_parent, priority, defaults_only, pieces`
 	rows, err := tx.Query(ctx, `
 		INSERT INTO label_intents (`+columns+`, request_format)
-		SELECT *, $22::smallint FROM unnest(
+		SELECT *, $23::smallint FROM unnest(
 			$1::uuid[], $2::text[], $3::text[], $4::bytea[], $5::text[], $6::bigint[], $7::text[], $8::text[],
 			$9::boolean[], $10::integer[], $11::integer[], $12::text[], $13::text[], $14::json[],
 			$15::boolean[], $16::text[], $17::timestamptz[], $18::text[]::json[], $19::text[], $20::smallint[],
-			$21::boolean[]
+			$21::boolean[], $22::smallint[]
 		) AS t (`+columns+`)
-		ORDER BY reference COLLATE "C"
+		-- The trigger label_intents_overlap takes its locks in this order, exclusive ones first.
+		ORDER BY CASE WHEN parcel_no > 1 OR label_version > 1 OR pieces > 1 THEN parcel_lock(order_id, order_text) END,
+			pieces DESC, reference COLLATE "C"
 		-- The parcel is taken by another key, or the key had an intent before it was purged.
 		ON CONFLICT DO NOTHING
 		RETURNING intent_id`,
@@ -227,6 +229,7 @@ func insertIntents(ctx context.Context, tx pgx.Tx, items []acceptItem) (map[uuid
 		txn.Column(items, func(it *acceptItem) *string { return nonZero(it.traceParent) }),
 		txn.Column(items, func(it *acceptItem) int16 { return int16(classOf(it.Priority)) }),
 		txn.Column(items, func(it *acceptItem) bool { return it.DefaultsOnly }),
+		txn.Column(items, func(it *acceptItem) int { return it.Shipment.PieceCount() }),
 		int16(carrier.CurrentRequestFormat))
 	if err != nil {
 		return nil, fmt.Errorf("inserting %d intents: %w", len(items), err)
@@ -273,7 +276,7 @@ func (a acceptor) resolveRest(
 	var rest []statusQuery
 	for _, it := range items {
 		if !accepted[it.intentID] {
-			rest = append(rest, statusQuery{slot: it.slot(), parcel: it.Parcel})
+			rest = append(rest, statusQuery{slot: it.slot(), parcel: it.Parcel, pieces: it.Shipment.PieceCount()})
 		}
 	}
 	standing, err := readStatuses(ctx, tx, rest)

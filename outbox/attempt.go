@@ -188,7 +188,7 @@ func (a *attempt) buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if err := fault.Point(ctx, "call", "after_answer"); err != nil {
 		return carrier.Result{Outcome: carrier.Unknown, Message: err.Error()}
 	}
-	return plain(res)
+	return plain(machine.RequirePieces(res, p.Shipment))
 }
 
 // plain sanitises an adapter's result for storage, logs and metrics.

@@ -334,7 +334,7 @@ func (o *Outbox) takeLeases(
 	taken := make(map[uuid.UUID]bool, len(items))
 	rows := make(map[uuid.UUID]claimRow, len(items))
 	batch := &pgx.Batch{}
-	batch.Queue(declareSchema)
+	batch.Queue(txn.DeclareSchema)
 	batch.Queue(`
 		UPDATE idempotency_keys AS k
 		SET lease_token = t.lease_token,

@@ -74,10 +74,17 @@ func (it *completeItem) files() []document.File {
 	if it.staged != nil {
 		return it.staged
 	}
+	forms := l.Forms
 	if fetch.FormsDue(l) { // They are fetched and numbered together.
-		return document.Files(it.labelID, l.Document, nil)
+		forms = nil
 	}
-	return document.Files(it.labelID, l.Document, l.Forms)
+	files := document.Files(it.labelID, l.Document, forms)
+	for i, p := range l.Pieces {
+		if i > 0 && len(p.Document.Content) > 0 {
+			files = append(files, document.OfPiece(it.labelID, i+1, p.Document))
+		}
+	}
+	return files
 }
 
 // documentState is the initial state of the label's document. Nothing is fetched for a lost or void label.
@@ -266,6 +273,7 @@ func (it *completeItem) label() *Label {
 		Test:        bought.Test,
 		Discarded:   it.conclusion.Discarded(),
 		Warning:     carrier.Sanitise(bought.Warning),
+		Pieces:      query.ListTracking(bought),
 		BoughtAt:    query.DBTime(it.boughtAt),
 	}
 }

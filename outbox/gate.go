@@ -16,9 +16,6 @@ import (
 // order needs a later schema than the worker declares (migration 0035). The worker refuses by itself if it
 // cannot decode every field, so a new field of a shipment needs no migration.
 
-// declareSchema tells the trigger the latest schema that has changed what workers must understand.
-const declareSchema = `SET LOCAL waybill.worker_schema = 35`
-
 // refusedWait is how long an order that was refused waits for another worker.
 const refusedWait = 5 * time.Second
 

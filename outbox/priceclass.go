@@ -8,8 +8,8 @@ import (
 	"waybill/carrier"
 )
 
-// priceClass groups the shipments that cost about the same: those of one service, domestic or not, whose
-// billable weights are within a factor of two.
+// priceClass groups the shipments that cost about the same: those of one service and number of pieces,
+// domestic or not, whose billable weights are within a factor of two.
 func priceClass(request []byte) string {
 	var ship struct {
 		Service    string              `json:"service"`
@@ -17,11 +17,22 @@ func priceClass(request []byte) string {
 		Dimensions *carrier.Dimensions `json:"dimensions_mm"`
 		ShipFrom   carrier.Address     `json:"ship_from"`
 		ShipTo     carrier.Address     `json:"ship_to"`
+		Pieces     carrier.Pieces      `json:"pieces"`
 	}
 	_ = json.Unmarshal(request, &ship) // An unreadable request is never sent.
-	grams := ship.WeightG
-	if d := ship.Dimensions; d != nil {
-		grams = max(grams, d.Length*d.Width*d.Height/5000) // The usual volumetric weight of 5,000 cm³ per kg.
+	grams, pieces := billableGrams(ship.WeightG, ship.Dimensions), ""
+	if len(ship.Pieces) > 0 {
+		grams, pieces = 0, fmt.Sprint(" x", len(ship.Pieces))
+		for _, p := range ship.Pieces {
+			grams += billableGrams(p.WeightG, p.Dimensions)
+		}
 	}
-	return fmt.Sprintf("%s %t %d", ship.Service, ship.ShipFrom.Country == ship.ShipTo.Country, bits.Len64(uint64(max(0, grams/500))))
+	return fmt.Sprintf("%s %t %d%s", ship.Service, ship.ShipFrom.Country == ship.ShipTo.Country, bits.Len64(uint64(max(0, grams/500))), pieces)
+}
+
+func billableGrams(grams int64, d *carrier.Dimensions) int64 {
+	if d == nil {
+		return grams
+	}
+	return max(grams, d.Length*d.Width*d.Height/5000) // The usual volumetric weight of 5,000 cm³ per kg.
 }

@@ -59,6 +59,9 @@ type Answer struct {
 	// caller, with the same body.
 	OtherKey bool
 
+	// OtherShipment is true for ParcelLabelled if the two orders share a parcel, but are not the same pieces.
+	OtherShipment bool
+
 	// Hold is the state of the carrier account while it holds the unfinished intent, or empty.
 	Hold AccountState
 
@@ -107,7 +110,7 @@ func (s *intentStatus) answer(sub Submission) (Answer, error) {
 		// counted, and told nothing.
 		return Answer{Kind: ParcelLabelled, mismatch: !s.byParcel}, nil
 	case !sameBody && s.byParcel:
-		return Answer{Kind: ParcelLabelled, IntentID: s.intentID}, nil
+		return Answer{Kind: ParcelLabelled, IntentID: s.intentID, OtherShipment: s.overlaps}, nil
 	case !sameBody:
 		return Answer{Kind: KeyReused, IntentID: s.intentID, lateReuse: !s.keyPresent}, nil
 	}

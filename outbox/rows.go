@@ -116,7 +116,7 @@ func queueLabels(batch *pgx.Batch, items []completeItem) {
 			label_id, intent_id, caller_id, order_id, shop, order_text, order_quoted, parcel_no, label_version,
 			carrier, account, service, tracking_no, cost_cents, cost_unknown, currency, label_format,
 			created_by_key, carrier_key, reference, carrier_label_id, learned_by, bought_at, document_state,
-			forms_due, test_mode, billed_on_use, discarded, lost_no, warning, carrier_name`
+			forms_due, test_mode, billed_on_use, discarded, lost_no, warning, carrier_name, pieces`
 	var onConflict string
 	if items[0].restores { // A settlement is written alone.
 		all := columns + ", void_state, void_requested_at, void_code, void_message"
@@ -131,7 +131,7 @@ func queueLabels(batch *pgx.Batch, items []completeItem) {
 			$8::integer[], $9::integer[], $10::text[], $11::text[], $12::text[], $13::text[], $14::bigint[],
 			$15::boolean[], $16::text[], $17::text[], $18::text[], $19::text[], $20::text[], $21::text[],
 			$22::text[], $23::timestamptz[], $24::text[], $25::boolean[], $26::boolean[], $27::boolean[],
-			$28::text[], $29::smallint[], $30::text[], $31::text[], $32::text[]
+			$28::text[], $29::smallint[], $30::text[], $31::text[], $32::smallint[], $33::text[]
 		) AS t (`+columns+`, void_state)`+onConflict,
 		txn.Column(items, func(it *completeItem) uuid.UUID { return it.labelID }),
 		txn.Column(items, func(it *completeItem) uuid.UUID { return it.lease.intentID }),
@@ -164,6 +164,7 @@ func queueLabels(batch *pgx.Batch, items []completeItem) {
 		txn.Column(items, func(it *completeItem) int { return it.conclusion.LostNo }),
 		txn.Column(items, func(it *completeItem) string { return carrier.Sanitise(it.conclusion.Label.Warning) }),
 		txn.Column(items, func(it *completeItem) *string { return nonZero(it.order.carrierName) }),
+		txn.Column(items, func(it *completeItem) int { return max(1, len(it.conclusion.Label.Pieces)) }),
 		txn.Column(items, (*completeItem).voidState),
 	).Exec(txn.Exactly("storing labels", len(items)))
 }

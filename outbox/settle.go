@@ -19,6 +19,7 @@ var (
 	ErrNotSettleable = settle.ErrNotSettleable // The intent cannot be settled now, or has changed.
 	ErrLabelKnown    = settle.ErrLabelKnown    // The label belongs to another intent.
 	ErrOtherAccount  = settle.ErrOtherAccount  // The account is not the one that was called.
+	ErrPieces        = settle.ErrPieces        // The label does not have the order's number of pieces.
 	ErrKeyReused     = settle.ErrKeyReused     // The key was used for another settlement.
 )
 
@@ -42,7 +43,7 @@ const (
 )
 
 // Settle applies a verdict to an intent that is in manual review or being searched for. The errors are
-// ErrNotSettleable (also for a repeat), ErrLabelKnown, ErrOtherAccount, ErrNotFound and ErrUnavailable.
+// ErrNotSettleable (also for a repeat), ErrLabelKnown, ErrOtherAccount, ErrPieces, ErrNotFound and ErrUnavailable.
 func (o *Outbox) Settle(ctx context.Context, s Settlement) error {
 	_, err := o.SettleOnce(ctx, SettlementKey{}, s)
 	return err

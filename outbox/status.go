@@ -15,6 +15,9 @@ import (
 type statusQuery struct {
 	slot
 	parcel Parcel
+
+	// pieces is the number of parcels that an order takes, or 0 to look for no overlap.
+	pieces int
 }
 
 // intentStatus is the stored intent that a statusQuery found.
@@ -27,6 +30,7 @@ type intentStatus struct {
 	hold        AccountState
 	labelID     uuid.UUID
 	byParcel    bool
+	overlaps    bool // It shares a parcel, but has other pieces.
 
 	// The saved response, unless the key has been purged.
 	keyPresent bool
@@ -63,7 +67,10 @@ func readStatuses(ctx context.Context, tx pgx.Tx, questions []statusQuery) ([]*i
 	if err != nil || !slices.Contains(found, nil) {
 		return found, err // Most repeats are of a key that is known.
 	}
-	return found, readStatusesByParcel(ctx, tx, questions, found)
+	if err := readStatusesByParcel(ctx, tx, questions, found); err != nil {
+		return nil, err
+	}
+	return found, readOverlapping(ctx, tx, questions, found)
 }
 
 func readStatusesByKey(ctx context.Context, tx pgx.Tx, questions []statusQuery) ([]*intentStatus, error) {

@@ -100,6 +100,7 @@ func (w *write) dateDoubts(batch *pgx.Batch) {
 func (w *write) run(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx]) error {
 	batch := &pgx.Batch{}
 	queueLabels(batch, w.labels)
+	queuePieces(batch, w.labels)
 	queueIntents(batch, w.intents)
 	queueStats(batch, w.intents)
 	w.searches.Queue(batch)

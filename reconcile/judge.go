@@ -125,12 +125,20 @@ func (g Group) isOnlyEvidence(c *Charge) bool {
 
 // postLabel posts the lines of one label.
 func (a *audit) postLabel(l *Label, charges []*Charge, contested bool) {
+	if !l.VoidedAt.IsZero() {
+		a.stand(l, a.postVoid(l, a.checkedEntries(l, charges)))
+		return
+	}
+	var state func() LabelState // A shipment has the state of its last part.
+	for _, p := range a.partsOf(l, charges) {
+		state = a.postLive(p.label, a.checkedEntries(p.label, p.lines), contested)
+	}
+	a.stand(l, state)
+}
+
+func (a *audit) checkedEntries(l *Label, charges []*Charge) []*entry {
 	entries := entriesOf(charges)
 	a.checkSources(l, entries)
 	a.separateReversals(l, entries)
-	if l.VoidedAt.IsZero() {
-		a.stand(l, a.postLive(l, entries, contested))
-	} else {
-		a.stand(l, a.postVoid(l, entries))
-	}
+	return entries
 }

@@ -54,6 +54,9 @@ type Label struct {
 	// Exempt is true if no stored invoice needs to have the label's freight, such as for a label from
 	// before the first reconciled day.
 	Exempt bool
+
+	// Pieces lists the tracking numbers of a multi-piece label after the first, separated by spaces.
+	Pieces string
 }
 
 // KeyRecord is an idempotency key's saved state.

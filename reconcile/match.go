@@ -77,7 +77,7 @@ func (r Rules) match(c *Charge, labels []Label) match {
 		if by.number == "" {
 			continue
 		}
-		if same := among(labels, func(l Label) bool { return bare(l.TrackingNo) == bare(by.number) }); same != nil {
+		if same := among(labels, func(l Label) bool { return l.hasNumber(by.number) }); same != nil {
 			return r.matchAmong(c, labels, same, by.why)
 		}
 	}

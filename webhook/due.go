@@ -102,6 +102,7 @@ func (s *Sender) take(ctx context.Context, id uuid.UUID, most int) ([]delivery, 
 			CASE WHEN t.type IN ('intent.rejected', 'intent.failed') THEN coalesce(i.end_reason, '') ELSE '' END,
 			l.label_id, l.tracking_no, CASE WHEN NOT l.cost_unknown THEN l.cost_cents END, l.currency,
 			coalesce(l.discarded, ''), l.cost_unknown IS TRUE, l.test_mode IS TRUE, coalesce(l.warning, ''),
+			CASE WHEN l.pieces > 1 THEN ARRAY(SELECT p.tracking_no FROM label_pieces AS p WHERE p.label_id = l.label_id ORDER BY p.piece_no) END,
 			coalesce(i.trace_parent, '')
 		FROM taken AS t
 		-- One by one: a planner that knows nothing of young tables would read them whole.
@@ -120,7 +121,7 @@ func (s *Sender) take(ctx context.Context, id uuid.UUID, most int) ([]delivery, 
 		err := row.Scan(&d.eventID, &d.failures, &d.event.Type, &d.event.Timestamp, &about.Revision,
 			&about.IntentID, &about.OrderID, &about.OrderText, &about.Shop, &about.ParcelNo, &about.LabelVersion, &about.Carrier,
 			&about.Reason, &about.LabelID, &about.TrackingNo, &about.CostCents, &about.Currency,
-			&about.Discarded, &about.CostUnknown, &about.Test, &about.Warning, &d.traceParent)
+			&about.Discarded, &about.CostUnknown, &about.Test, &about.Warning, &about.PieceTrackingNos, &d.traceParent)
 		d.event.Timestamp = d.event.Timestamp.UTC()
 		return d, err
 	})

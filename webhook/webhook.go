@@ -35,6 +35,9 @@ type Data struct {
 	CostCents  *int64     `json:"cost_cents,omitzero"`
 	Currency   *string    `json:"currency,omitzero"`
 
+	// PieceTrackingNos is nil unless the label has several pieces. It is a pointer so that Data stays comparable.
+	PieceTrackingNos *[]string `json:"piece_tracking_nos,omitzero"`
+
 	// Revision is the label's by then: of two events of a label, the greater happened later.
 	Revision *int32 `json:"revision,omitzero"`
 

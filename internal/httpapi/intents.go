@@ -25,6 +25,7 @@ type intentBody struct {
 	OrderID        jsontext.Value `json:"order_id"`
 	Shop           string         `json:"shop,omitzero"`
 	ParcelNo       int32          `json:"parcel_no"`
+	Pieces         int            `json:"pieces,omitzero"`
 	LabelVersion   int32          `json:"label_version"`
 	Carrier        string         `json:"carrier"`
 	Reference      string         `json:"reference"`
@@ -166,6 +167,7 @@ func newIntentBody(i outbox.Intent) intentBody {
 		OrderID:        i.Parcel.OrderJSON(),
 		Shop:           i.Parcel.Shop,
 		ParcelNo:       i.Parcel.ParcelNo,
+		Pieces:         i.Pieces,
 		LabelVersion:   i.Parcel.LabelVersion,
 		Carrier:        i.Carrier,
 		Reference:      i.Reference,

@@ -39,6 +39,7 @@ func (a *api) routes() []route {
 		{http.MethodDelete, labelsPath + "/{label_id}", caller.LabelsWrite, a.voidLabel, nil},
 		{http.MethodPut, labelsPath + "/{label_id}/hold", caller.LabelsWrite, a.holdLabel, nil},
 		{http.MethodGet, labelsPath + "/{label_id}/document", caller.LabelsRead, a.document, a.discardedDocument},
+		{http.MethodGet, labelsPath + "/{label_id}/pieces/{piece_no}/document", caller.LabelsRead, a.pieceDocument, nil},
 		{http.MethodGet, labelsPath + "/{label_id}/forms", caller.LabelsRead, a.listForms, nil},
 		{http.MethodGet, labelsPath + "/{label_id}/forms/{form_no}", caller.LabelsRead, a.form, nil},
 		{http.MethodGet, intentsPath, caller.LabelsRead, a.intents, a.listAllIntents},

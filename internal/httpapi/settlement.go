@@ -48,6 +48,9 @@ type settleRequest struct {
 	// CostUnknown replaces CostCents if the carrier has not stated the price.
 	CostUnknown *bool `json:"cost_unknown,omitzero"`
 
+	// OtherTrackingNos are those of a multi-piece label's pieces after the first.
+	OtherTrackingNos []string `json:"other_tracking_nos,omitempty"`
+
 	strictjson.Unknown
 }
 
@@ -61,7 +64,7 @@ func (r *settleRequest) Validate(found *strictjson.Errors) {
 	case outbox.VerdictTryAgain, outbox.VerdictGiveUp:
 		found.RequireInt("/attempts", r.Attempts, math.MaxInt32)
 		if r.Carrier != nil || r.Account != nil || r.CarrierLabelID != nil || r.TrackingNo != nil || r.Service != nil || r.CostCents != nil || r.Currency != nil ||
-			r.CostUnknown != nil {
+			r.CostUnknown != nil || r.OtherTrackingNos != nil {
 			found.Add("", "must not describe a label unless the verdict is bought")
 		}
 	default:
@@ -73,6 +76,13 @@ func (r *settleRequest) validateLabel(found *strictjson.Errors) {
 	requireForm(found, "/account", r.Account, carriersName, "1 to 100 visible ASCII characters")
 	requireForm(found, "/carrier_label_id", r.CarrierLabelID, carriersName, "1 to 100 visible ASCII characters")
 	requireForm(found, "/tracking_no", r.TrackingNo, carriersName, "1 to 100 visible ASCII characters")
+	if len(r.OtherTrackingNos) >= carrier.MaxPieces {
+		found.Add("/other_tracking_nos", fmt.Sprintf("must have at most %d entries", carrier.MaxPieces-1))
+	} else {
+		for i := range r.OtherTrackingNos {
+			requireForm(found, fmt.Sprint("/other_tracking_nos/", i), &r.OtherTrackingNos[i], pieceNumber, "1 to 100 letters, digits or hyphens")
+		}
+	}
 	requireForm(found, "/service", r.Service, carriersName, "1 to 100 visible ASCII characters")
 	requireForm(found, "/currency", r.Currency, currencyCode, "three capital letters, e.g. USD")
 	switch {
@@ -87,6 +97,7 @@ func (r *settleRequest) validateLabel(found *strictjson.Errors) {
 var (
 	// carriersName is how carriers name accounts, labels and services; spaces may stand inside.
 	carriersName = regexp.MustCompile(`^[!-~]([ -~]{0,98}[!-~])?$`)
+	pieceNumber  = regexp.MustCompile(`^[A-Za-z0-9-]{1,100}$`)
 	currencyCode = regexp.MustCompile(`^[A-Z]{3}$`)
 )
 
@@ -159,6 +170,8 @@ func (a *api) settle(w http.ResponseWriter, r *request) error {
 		Account:  value(body.Account),
 		Carrier:  value(body.Carrier),
 		Label:    body.label(),
+
+		OtherPieces: strings.Join(body.OtherTrackingNos, " "),
 		// The key tells whose word it is, the body which person's.
 		Actor: r.caller.ID + "/" + value(body.Actor),
 		Why:   value(body.Why),
@@ -179,6 +192,10 @@ func (a *api) settle(w http.ResponseWriter, r *request) error {
 			"or has been discarded. "+
 			"Check which label was bought for this one. Nothing was changed.")
 		refused.Document.Errors = strictjson.Errors{{Pointer: "/carrier_label_id", Detail: "must not be the label of another intent"}}
+		return refused
+	case errors.Is(err, outbox.ErrPieces):
+		refused := problem.Refuse(problem.InvalidRequest, "Each piece of the order needs its own tracking number. Nothing was changed.")
+		refused.Document.Errors = strictjson.Errors{{Pointer: "/other_tracking_nos", Detail: "must list the intent's pieces after the first"}}
 		return refused
 	case errors.Is(err, outbox.ErrOtherAccount):
 		refused := problem.Refuse(problem.InvalidRequest, "This intent was sent to a different account. "+

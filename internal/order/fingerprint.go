@@ -39,6 +39,8 @@ type canonicalRequest struct {
 
 	// Priority has no constant default, so a stated "normal" differs from an omitted field.
 	Priority string `json:"priority,omitzero"`
+
+	Pieces []wirePiece `json:"pieces,omitempty"`
 }
 
 // fingerprint is stored with the intent and must never change. Every transport uses the same prefix,
@@ -70,6 +72,7 @@ func (r *labelRequest) canonical() []byte {
 		ShipDate:     r.ShipDate,
 		Options:      r.Options,
 		Priority:     string(r.Priority),
+		Pieces:       r.Pieces,
 	}
 	body, err := json.Marshal(c, json.Deterministic(true))
 	if err != nil {

@@ -106,30 +106,50 @@ func (q quantity) convert(found *strictjson.Errors, at string, d *decimal, unit 
 	return whole, exact
 }
 
-// measure returns a shipment with only its weight and dimensions set, and records their problems.
-func (r *shipmentRequest) measure(found *strictjson.Errors) carrier.Shipment {
+// wireMeasures are the weight and dimensions of a parcel, as they were sent.
+type wireMeasures struct {
+	WeightG      *decimal    `json:"weight_g,omitzero"`
+	Weight       *wireWeight `json:"weight,omitzero"`
+	DimensionsMM *wireSides  `json:"dimensions_mm,omitzero"`
+	Dimensions   *wireSize   `json:"dimensions,omitzero"`
+}
+
+// pointer renames a field of a [carrier.Shipment] to the one that the caller used.
+func (r *wireMeasures) pointer(field string) string {
+	switch {
+	case r.Weight != nil && field == "/weight_g":
+		return "/weight/value"
+	case r.Dimensions != nil:
+		return strings.Replace(field, "/dimensions_mm", "/dimensions", 1)
+	}
+	return field
+}
+
+// measure returns a shipment with only its weight and dimensions set, and records their problems under
+// the parcel's pointer.
+func (r *wireMeasures) measure(found *strictjson.Errors, parcel string) carrier.Shipment {
 	if r.Weight != nil && r.WeightG != nil {
-		found.Add("/weight", "cannot be combined with weight_g")
+		found.Add(parcel+"/weight", "cannot be combined with weight_g")
 	}
 	if r.Dimensions != nil && r.DimensionsMM != nil {
-		found.Add("/dimensions", "cannot be combined with dimensions_mm")
+		found.Add(parcel+"/dimensions", "cannot be combined with dimensions_mm")
 	}
 	var s carrier.Shipment
 	at, weight, unit := "/weight_g", r.WeightG, carrier.Gram
 	if w := r.Weight; w != nil {
-		at, weight, unit = "/weight/value", w.Value, weights.unit(found, "/weight/unit", w.Unit)
+		at, weight, unit = "/weight/value", w.Value, weights.unit(found, parcel+"/weight/unit", w.Unit)
 	}
-	s.WeightG, s.Exact.Weight = weights.convert(found, at, weight, unit)
+	s.WeightG, s.Exact.Weight = weights.convert(found, parcel+at, weight, unit)
 
 	at, sides, unit := "/dimensions_mm", r.DimensionsMM, carrier.Millimetre
 	if d := r.Dimensions; d != nil {
-		at, sides, unit = "/dimensions", &d.wireSides, lengths.unit(found, "/dimensions/unit", d.Unit)
+		at, sides, unit = "/dimensions", &d.wireSides, lengths.unit(found, parcel+"/dimensions/unit", d.Unit)
 	}
 	if sides != nil {
 		s.Dimensions = &carrier.Dimensions{}
-		s.Dimensions.Length, s.Exact.Length = lengths.convert(found, at+"/length", sides.Length, unit)
-		s.Dimensions.Width, s.Exact.Width = lengths.convert(found, at+"/width", sides.Width, unit)
-		s.Dimensions.Height, s.Exact.Height = lengths.convert(found, at+"/height", sides.Height, unit)
+		s.Dimensions.Length, s.Exact.Length = lengths.convert(found, parcel+at+"/length", sides.Length, unit)
+		s.Dimensions.Width, s.Exact.Width = lengths.convert(found, parcel+at+"/width", sides.Width, unit)
+		s.Dimensions.Height, s.Exact.Height = lengths.convert(found, parcel+at+"/height", sides.Height, unit)
 	}
 	return s
 }

@@ -42,6 +42,7 @@ var decoder = strictjson.NewDecoder(
 	strictjson.Object[carrier.Customs], strictjson.Object[carrier.CustomsItem], strictjson.Object[carrier.ProductIDs],
 	strictjson.Object[carrier.TaxID], strictjson.Object[carrier.ExportFiling],
 	strictjson.Container[[]string], strictjson.Container[[]carrier.CustomsItem], strictjson.Container[[]carrier.TaxID],
+	strictjson.Object[wirePiece], strictjson.Container[[]wirePiece],
 	strictjson.Container[wireFailover], strictjson.Container[wireChoice], strictjson.Container[[]wireChoice],
 )
 

@@ -51,6 +51,11 @@ func (r Result) Err() error {
 		refused = problem.Refuse(problem.ParcelAlreadyLabelled,
 			"This order, parcel and version were already ordered with another key. "+
 				"For a replacement, the same caller must send the next label_version.")
+		if r.OtherShipment {
+			refused.Document.Detail = "A parcel of this order was already ordered with other pieces. To replace a multi-piece label, " +
+				"send all of its pieces with the next label_version. To group the parcels differently, first void their labels and wait " +
+				"for the result, then send the next label_version."
+		}
 	default:
 		return fmt.Errorf("no answer for %q", r.Kind)
 	}

@@ -2,8 +2,9 @@ package order
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
-	"strings"
+	"strconv"
 
 	"waybill/carrier"
 	"waybill/internal/strictjson"
@@ -11,16 +12,15 @@ import (
 
 // shipmentRequest holds the fields that orders and quotes share, as they were sent.
 type shipmentRequest struct {
-	Service      *string            `json:"service"`
-	WeightG      *decimal           `json:"weight_g"`
-	Weight       *wireWeight        `json:"weight"`
-	DimensionsMM *wireSides         `json:"dimensions_mm"`
-	Dimensions   *wireSize          `json:"dimensions"`
-	ShipFrom     *carrier.Address   `json:"ship_from"`
-	ShipTo       *carrier.Address   `json:"ship_to"`
-	LabelFormat  strictjson.Keyword `json:"label_format"`
-	References   []string           `json:"references"`
-	ShipDate     string             `json:"ship_date"`
+	wireMeasures
+
+	Service     *string            `json:"service"`
+	Pieces      []wirePiece        `json:"pieces"`
+	ShipFrom    *carrier.Address   `json:"ship_from"`
+	ShipTo      *carrier.Address   `json:"ship_to"`
+	LabelFormat strictjson.Keyword `json:"label_format"`
+	References  []string           `json:"references"`
+	ShipDate    string             `json:"ship_date"`
 
 	carrier.Options
 }
@@ -31,7 +31,7 @@ func (r *shipmentRequest) format() carrier.Format {
 
 // checkShape records the problems that do not depend on a carrier.
 func (r *shipmentRequest) checkShape(found *strictjson.Errors, defaultShipFrom *carrier.Address) {
-	r.measure(found)
+	r.contents(found)
 	if r.ShipTo == nil {
 		found.Add("/ship_to", "is required")
 	} else {
@@ -53,8 +53,9 @@ func (r *shipmentRequest) checkShape(found *strictjson.Errors, defaultShipFrom *
 
 // shipment returns the shipment before normalisation, with the configured sender if none was given.
 func (r *shipmentRequest) shipment(defaultShipFrom *carrier.Address) carrier.Shipment {
-	s := r.measure(new(strictjson.Errors))
-	s.Service, s.Format, s.ShipDate, s.Options = value(r.Service), r.format(), r.ShipDate, r.Options
+	s, options := r.contents(new(strictjson.Errors)), r.Options
+	options.InsuredValue = s.InsuredValue
+	s.Service, s.Format, s.ShipDate, s.Options = value(r.Service), r.format(), r.ShipDate, options
 	s.ShipFrom, s.ShipTo = value(cmp.Or(r.ShipFrom, defaultShipFrom)), value(r.ShipTo)
 	copy(s.References[:], r.References)
 	return s
@@ -65,19 +66,29 @@ func (r *shipmentRequest) shipment(defaultShipFrom *carrier.Address) carrier.Shi
 func (r *shipmentRequest) defaultsOnly() bool {
 	sides := value(r.DimensionsMM)
 	fractional := func(d *decimal) bool { return value(d)%decimalScale != 0 }
-	return len(r.References) == 0 && r.ShipDate == "" && r.Weight == nil && r.Dimensions == nil &&
+	return len(r.References) == 0 && r.ShipDate == "" && r.Weight == nil && r.Dimensions == nil && r.Pieces == nil &&
 		!slices.ContainsFunc([]*decimal{r.WeightG, sides.Length, sides.Width, sides.Height}, fractional)
 }
 
 // addProblems records a carrier's problems under the names of the fields that the caller used.
 func (r *shipmentRequest) addProblems(found *strictjson.Errors, problems []carrier.FieldError) {
 	for _, p := range problems {
-		if r.Weight != nil && p.Pointer == "/weight_g" {
-			p.Pointer = "/weight/value"
-		}
-		if r.Dimensions != nil {
-			p.Pointer = strings.Replace(p.Pointer, "/dimensions_mm", "/dimensions", 1)
-		}
-		found.Add(p.Pointer, p.Detail)
+		found.Add(r.callersPointer(p.Pointer), p.Detail)
 	}
+}
+
+var (
+	pieceField  = regexp.MustCompile(`^/pieces/(\d+)(/.*)$`)
+	parcelField = regexp.MustCompile(`^/(weight_g|dimensions_mm|insured_value)`)
+)
+
+func (r *shipmentRequest) callersPointer(at string) string {
+	if m := pieceField.FindStringSubmatch(at); m != nil {
+		i, _ := strconv.Atoi(m[1])
+		return piecePointer(i) + r.Pieces[i].pointer(m[2])
+	}
+	if len(r.Pieces) == 1 && parcelField.MatchString(at) {
+		return piecePointer(0) + r.Pieces[0].pointer(at)
+	}
+	return r.pointer(at)
 }

@@ -24,7 +24,7 @@ const (
 // returns the normalised shipment and the pointers of the fields that normalisation changed.
 func (r *labelRequest) validate(found *strictjson.Errors, carriers *catalog.Catalog, now time.Time) (carrier.Shipment, []string) {
 	r.Check(found)
-	found.RequireInt("/parcel_no", r.ParcelNo, math.MaxInt32)
+	found.RequireInt("/parcel_no", r.ParcelNo, math.MaxInt32-int64(max(0, len(r.Pieces)-1)))
 	found.OptionalInt("/label_version", r.LabelVersion, math.MaxInt32)
 	if value(r.VoidPrevious) && valueOr(r.LabelVersion, defaultLabelVersion) == 1 {
 		found.Add("/void_previous", "requires a label_version above 1")

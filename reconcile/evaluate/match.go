@@ -35,7 +35,10 @@ const mustBeBilled = `(l.bought_at >= @begin AND l.bought_at < @end AND NOT l.te
 
 const labelQuery = `
 	SELECT ` + labelColumns + `, ` + labelNumber + `, coalesce(sh.shipment, ` + labelKey + `) COLLATE "C" AS shipment,
-		l.billed_on_use, l.discarded IS NOT NULL, NOT ` + mustBeBilled + `
+		l.billed_on_use, l.discarded IS NOT NULL, NOT ` + mustBeBilled + `,
+		CASE WHEN l.pieces > 1 THEN (
+			SELECT string_agg(p.tracking_no, ' ' ORDER BY p.piece_no) FROM label_pieces p WHERE p.label_id = l.label_id AND p.piece_no > 1
+		) ELSE '' END
 	FROM scope_labels l
 	LEFT JOIN staged_numbers n ON n.key = ` + labelKey + `
 	LEFT JOIN staged_shipments sh ON sh.key = n.key
@@ -120,8 +123,9 @@ func (e *evaluation) scanCharge(row pgx.CollectableRow) (c reconcile.Charge, err
 // scanLabelToBill reads a label as it was on the as-of day.
 func (e *evaluation) scanLabelToBill(row pgx.CollectableRow) (reconcile.Label, error) {
 	var more reconcile.Label
-	l, err := scanLabel(row, &more.TrackingNo, &more.Shipment, &more.BilledOnUse, &more.Discarded, &more.Exempt)
+	l, err := scanLabel(row, &more.TrackingNo, &more.Shipment, &more.BilledOnUse, &more.Discarded, &more.Exempt, &more.Pieces)
 	l.TrackingNo, l.Shipment, l.BilledOnUse, l.Discarded, l.Exempt = more.TrackingNo, more.Shipment, more.BilledOnUse, more.Discarded, more.Exempt
+	l.Pieces = more.Pieces
 	if !l.VoidedAt.Before(e.end) {
 		l.VoidedAt = time.Time{}
 	}

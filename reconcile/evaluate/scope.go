@@ -10,11 +10,12 @@ import (
 )
 
 // A key is a tracking number in canonical form. These expressions match the indexes of
-// invoice_lines (s) and labels (l).
+// invoice_lines (s), labels (l) and label_pieces (p).
 const (
 	lineKey     = `reconcile_key(coalesce(nullif(s.tracking_no, ''), nullif(s.master_no, ''), s.carrier_label_id))`
 	labelNumber = `coalesce(nullif(l.tracking_no, ''), l.carrier_label_id)`
 	labelKey    = `reconcile_key(` + labelNumber + `)`
+	pieceKey    = `reconcile_key(p.tracking_no) COLLATE "C"`
 
 	// labelOfFinding is the label of a finding "f". A corrupt saved response may name any text.
 	labelOfFinding = `CASE WHEN f.label_id ~ '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN f.label_id::uuid END`
@@ -76,7 +77,7 @@ func (e *evaluation) seedScope(ctx context.Context) error {
 }
 
 // expandQuery adds the lines and labels of the frontier to the scope. The keys that they link to, as
-// a shipment, a replaced number or a carrier's label id, become the next candidates.
+// a shipment, a piece, a replaced number or a carrier's label id, become the next candidates.
 const expandQuery = `
 	WITH lines AS (
 		INSERT INTO scope_lines
@@ -89,7 +90,7 @@ const expandQuery = `
 		SELECT l.* FROM frontier k, LATERAL (
 			SELECT * FROM labels l WHERE ` + labelKey + ` = k.key AND l.tracking_no <> ` + labelKey + ` OFFSET 0
 		) AS l WHERE l.carrier = @carrier
-		RETURNING carrier_label_id
+		RETURNING label_id, pieces, carrier_label_id
 	)
 	INSERT INTO candidates
 	SELECT reconcile_key(master_no) FROM lines WHERE master_no <> ''
@@ -99,6 +100,10 @@ const expandQuery = `
 	SELECT ` + lineKey + ` FROM frontier k JOIN invoice_lines s ON s.master_no <> '' AND reconcile_key(s.master_no) = k.key
 	UNION ALL
 	SELECT ` + lineKey + ` FROM frontier k JOIN invoice_lines s ON s.original_no <> '' AND reconcile_key(s.original_no) = k.key
+	UNION ALL
+	SELECT ` + pieceKey + ` FROM found JOIN label_pieces p USING (label_id) WHERE found.pieces > 1
+	UNION ALL
+	SELECT ` + labelKey + ` FROM frontier k JOIN label_pieces p ON ` + pieceKey + ` = k.key JOIN labels l USING (label_id) WHERE l.carrier = @carrier
 	UNION ALL
 	SELECT ` + lineKey + ` FROM found JOIN invoice_lines s USING (carrier_label_id) WHERE s.carrier_label_id <> ''
 	UNION ALL

@@ -27,6 +27,8 @@ const provedQuery = `
 			AND i.state = 'in_doubt'
 			AND i.settled_by = 'person'
 			AND i.first_called_at < @end
+			-- One line does not prove all pieces.
+			AND i.pieces = 1
 	), named AS (
 		SELECT
 			d.intent_id,

@@ -75,9 +75,13 @@ func (e *evaluation) stageLines(ctx context.Context) error {
 			SELECT key, reconcile_key(coalesce(nullif(master_no, ''), original_no)) COLLATE "C" AS shipment
 			FROM staged_lines
 			WHERE tracking_no <> '' AND (master_no <> '' OR original_no <> '')
+			UNION ALL
+			SELECT `+pieceKey+`, `+labelKey+`
+			FROM scope_labels l JOIN label_pieces p USING (label_id)
+			WHERE l.carrier = @carrier AND l.pieces > 1 AND `+pieceKey+` IN (SELECT key FROM staged_lines)
 		) AS named
 		WHERE shipment <> key
-		GROUP BY key;
+		GROUP BY key`, `
 		UPDATE staged_shipments s SET shipment = t.shipment FROM staged_shipments t WHERE t.key = s.shipment AND t.shipment <> s.key;
 		ANALYZE staged_shipments`)
 }

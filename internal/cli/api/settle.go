@@ -30,6 +30,7 @@ type settleCommand struct {
 	Account        string `help:"The account that was charged; for bought."`
 	CarrierLabelID string `name:"carrier-label-id" placeholder:"ID" help:"The carrier's own id of the label; for bought."`
 	TrackingNo     string `name:"tracking-no" placeholder:"NUMBER" help:"The label's tracking number; for bought."`
+	OtherPieces    string `name:"other-tracking-nos" placeholder:"A,B" help:"The tracking numbers of the pieces after the first; for a multi-piece label."`
 	Service        string `help:"The service that was bought; for bought."`
 	CostCents      int64  `name:"cost-cents" default:"-1" placeholder:"N" help:"What it cost, in minor units; for bought."`
 	CostUnknown    bool   `name:"cost-unknown" help:"The carrier has not stated the cost; for bought, instead of --cost-cents."`
@@ -74,6 +75,8 @@ func (c settleCommand) Run(p *command.Process) error {
 				"find out what was bought for %s; nothing was changed", c.CarrierLabelID, c.Intent)
 		case errors.Is(err, outbox.ErrOtherAccount):
 			return fmt.Errorf("%w, not %s: check the account on the invoice; nothing was changed", err, c.Account)
+		case errors.Is(err, outbox.ErrPieces):
+			return fmt.Errorf("%w; use --other-tracking-nos for those after the first", err)
 		case err == nil:
 			fmt.Fprintf(p.Stderr, "Intent %s is settled: %s.\n", c.Intent, c.Verdict)
 		}
@@ -90,7 +93,7 @@ func (c settleCommand) settlement() outbox.Settlement {
 		Why:      c.Why,
 	}
 	if s.Verdict == outbox.VerdictBought {
-		s.Carrier, s.Account = c.Carrier, c.Account
+		s.Carrier, s.Account, s.OtherPieces = c.Carrier, c.Account, c.OtherPieces
 		s.Label = &carrier.Label{
 			ID: c.CarrierLabelID, TrackingNo: c.TrackingNo, Service: c.Service,
 			Cost: carrier.Money{Cents: max(c.CostCents, 0), Currency: c.Currency}, CostUnknown: c.CostUnknown,

@@ -52,7 +52,7 @@ func (f *Fetcher) Work(ctx context.Context, job *river.Job[jobs.FetchDocument]) 
 		return err
 	}
 	if p.obsolete { // Checked before Admit, because a removed account may never return.
-		return f.giveUp(ctx, job.Args)
+		return f.giveUp(ctx, job.Args, p)
 	}
 	ctx, permit, err := f.cfg.Admit(ctx, labeljob.Request{
 		Job: job.JobRow, Resumed: job.Args.Resumed, Kind: job.Args.Kind(), ID: id, Carrier: job.Args.Carrier, Account: p.account,
@@ -69,20 +69,27 @@ func (f *Fetcher) Work(ctx context.Context, job *river.Job[jobs.FetchDocument]) 
 	switch {
 	case errors.Is(err, carrier.ErrNoDocument):
 		f.cfg.Logger.Warn("the carrier returned no usable document", zap.Error(err))
-		return f.giveUp(ctx, job.Args)
+		return f.giveUp(ctx, job.Args, p)
 	case err != nil:
 		return fmt.Errorf("fetching the document of label %s: %w", id, err)
-	case p.formsDue && !p.printable:
+	case p.formsDue && !p.printable && p.pieces == nil:
 		// Store the label first: some carriers limit how often it can be fetched.
 		return cmp.Or(f.store.Save(ctx, id, files, Due), river.JobSnooze(0))
 	}
-	return f.store.Save(ctx, id, files, Stored)
+	return f.finish(ctx, p, update{id, files, Stored})
 }
 
-func (f *Fetcher) giveUp(ctx context.Context, args jobs.FetchDocument) error {
+func (f *Fetcher) finish(ctx context.Context, p *pending, u update) error {
+	if p.pieces != nil {
+		return f.store.savePieces(ctx, u, p.fetched)
+	}
+	return f.store.Save(ctx, u.labelID, u.files, u.state)
+}
+
+func (f *Fetcher) giveUp(ctx context.Context, args jobs.FetchDocument, p *pending) error {
 	f.cfg.Logger.Warn("no document is available; print the label from the carrier's portal",
 		zap.Stringer("label_id", args.LabelID), zap.String("carrier", args.Carrier))
-	return f.store.Save(ctx, args.LabelID, nil, None)
+	return f.finish(ctx, p, update{args.LabelID, nil, None})
 }
 
 func download(ctx context.Context, permit labeljob.Permit, labelID uuid.UUID, p *pending) ([]document.File, error) {
@@ -90,6 +97,9 @@ func download(ctx context.Context, permit labeljob.Permit, labelID uuid.UUID, p 
 	defer cancel()
 	if err := fault.Point(ctx, "document", "before_send"); err != nil {
 		return nil, err
+	}
+	if p.pieces != nil {
+		return downloadPieces(ctx, permit.Carrier, labelID, p)
 	}
 	var doc carrier.Document
 	var forms []carrier.Form
@@ -121,6 +131,10 @@ type pending struct {
 	obsolete  bool // The download should be abandoned.
 	printable bool // The label's own document is stored.
 	formsDue  bool
+
+	// pieces is nil for an ordinary label. fetched is what the carrier has returned for them.
+	pieces  []piece
+	fetched []carrier.LabelPiece
 }
 
 // load returns nil unless the label's document is due.
@@ -128,6 +142,7 @@ func (f *Fetcher) load(ctx context.Context, labelID uuid.UUID) (*pending, error)
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	var p pending
+	var multiPiece bool
 	err := f.store.Txn.DB.QueryRow(ctx, `
 		SELECT l.account, l.carrier_label_id, l.tracking_no, l.carrier_key, l.label_format,
 			EXISTS (SELECT FROM label_documents AS d WHERE d.label_id = l.label_id), l.forms_due, coalesce(i.trace_parent, ''),
@@ -136,14 +151,17 @@ func (f *Fetcher) load(ctx context.Context, labelID uuid.UUID) (*pending, error)
 				-- A reused id would return another parcel's document.
 				OR `+labelid.LatestSale+` < now() - make_interval(secs => $3)
 				OR l.discarded IS NOT NULL AND l.void_state = 'voided',
-			i.priority, i.caller_id, i.intent_id, i.created_at
+			i.priority, i.caller_id, i.intent_id, i.created_at, l.pieces > 1
 		FROM labels AS l
 		JOIN label_intents AS i USING (intent_id)
 		WHERE l.label_id = $1 AND l.document_state = 'due'`, labelID, RetryFor.Seconds(), labelid.UniqueFor.Seconds()).Scan(
 		&p.account, &p.request.LabelID, &p.request.TrackingNo, &p.request.CarrierKey, &p.request.Format,
-		&p.printable, &p.formsDue, &p.traceParent, &p.obsolete, &p.class, &p.caller, &p.intentID, &p.orderedAt)
+		&p.printable, &p.formsDue, &p.traceParent, &p.obsolete, &p.class, &p.caller, &p.intentID, &p.orderedAt, &multiPiece)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
+	}
+	if err == nil && multiPiece {
+		p.pieces, err = f.loadPieces(ctx, labelID)
 	}
 	return &p, txn.ReadError("label", err)
 }

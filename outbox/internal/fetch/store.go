@@ -32,7 +32,8 @@ func InitialState(l *carrier.Label) string {
 	switch {
 	case l.Failure != "":
 		return None
-	case len(l.Document.Content) == 0 || FormsDue(l):
+	case len(l.Document.Content) == 0 || FormsDue(l),
+		slices.ContainsFunc(l.Pieces, func(p carrier.LabelPiece) bool { return len(p.Document.Content) == 0 }):
 		return Due
 	default:
 		return Stored
@@ -102,26 +103,30 @@ func (s *Store) Save(ctx context.Context, labelID uuid.UUID, files []document.Fi
 
 func (s *Store) saveAll(ctx context.Context, items []update) ([]struct{}, error) {
 	return make([]struct{}, len(items)), s.Txn.InTx(ctx, "document", func(ctx context.Context, tx pgx.Tx) error {
-		rows, _ := tx.Query(ctx, `
-			UPDATE labels AS l SET document_state = t.state, forms_due = l.forms_due AND t.state <> 'stored'
-			FROM (
-				SELECT * FROM unnest($1::uuid[], $2::text[]) WITH ORDINALITY AS t (label_id, state, n) ORDER BY label_id
-			) AS t
-			-- Not "= 'due'", which would let the planner scan the index of all missing documents.
-			WHERE l.label_id = t.label_id AND starts_with(l.document_state, 'due')
-				-- A label whose forms are still due may have its own document already.
-				AND NOT (t.state = 'due' AND EXISTS (SELECT FROM label_documents AS d WHERE d.label_id = l.label_id LIMIT 1 OFFSET 0))
-			RETURNING t.n`,
-			txn.Column(items, func(u *update) uuid.UUID { return u.labelID }),
-			txn.Column(items, func(u *update) string { return u.state }))
-		var files []document.File
-		var n int
-		if _, err := pgx.ForEachRow(rows, []any{&n}, func() error {
-			files = append(files, items[n-1].files...)
-			return nil
-		}); err != nil {
-			return err
-		}
-		return document.Insert(ctx, tx, files)
+		return save(ctx, tx, items)
 	})
+}
+
+func save(ctx context.Context, tx pgx.Tx, items []update) error {
+	rows, _ := tx.Query(ctx, `
+		UPDATE labels AS l SET document_state = t.state, forms_due = l.forms_due AND t.state <> 'stored'
+		FROM (
+			SELECT * FROM unnest($1::uuid[], $2::text[]) WITH ORDINALITY AS t (label_id, state, n) ORDER BY label_id
+		) AS t
+		-- Not "= 'due'", which would let the planner scan the index of all missing documents.
+		WHERE l.label_id = t.label_id AND starts_with(l.document_state, 'due')
+			-- A label whose forms are still due may have its own document already.
+			AND NOT (t.state = 'due' AND EXISTS (SELECT FROM label_documents AS d WHERE d.label_id = l.label_id LIMIT 1 OFFSET 0))
+		RETURNING t.n`,
+		txn.Column(items, func(u *update) uuid.UUID { return u.labelID }),
+		txn.Column(items, func(u *update) string { return u.state }))
+	var files []document.File
+	var n int
+	if _, err := pgx.ForEachRow(rows, []any{&n}, func() error {
+		files = append(files, items[n-1].files...)
+		return nil
+	}); err != nil {
+		return err
+	}
+	return document.Insert(ctx, tx, files)
 }

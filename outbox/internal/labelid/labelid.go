@@ -47,13 +47,18 @@ func (s Sale) Release(ctx context.Context, tx pgx.Tx) (bool, error) {
 	return tag.RowsAffected() > 0, nil
 }
 
-// Taken reports whether a stored label has the sale's id, or has its tracking number and is not
+// Taken reports whether a stored label has the sale's id, or has one of its tracking numbers and is not
 // reusable. The tracking number catches a label whose account or id is spelled differently.
 func (s Sale) Taken(ctx context.Context, tx pgx.Tx) (taken bool, err error) {
 	err = tx.QueryRow(ctx, `
 		SELECT EXISTS (SELECT FROM labels WHERE carrier = $1 AND account = $2 AND carrier_label_id = $3)
-			OR EXISTS (SELECT FROM labels AS l WHERE l.carrier = $1 AND l.tracking_no = $6 AND NOT `+reusable+`)`,
-		s.Carrier, s.Account, s.Label.ID, s.At.Add(-UniqueFor), s.IntentID, s.Label.TrackingNo).Scan(&taken)
+			OR EXISTS (SELECT FROM labels AS l WHERE l.carrier = $1 AND l.tracking_no = ANY ($6) AND NOT `+reusable+`)
+			OR EXISTS (
+				SELECT FROM label_pieces AS p JOIN labels AS l USING (label_id)
+				WHERE l.carrier = $1 AND p.tracking_no = ANY ($6) AND NOT `+reusable+`
+			)`,
+		s.Carrier, s.Account, s.Label.ID, s.At.Add(-UniqueFor), s.IntentID,
+		append(query.ListTracking(s.Label).Numbers(), s.Label.TrackingNo)).Scan(&taken)
 	if err != nil {
 		return false, fmt.Errorf("looking for the label: %w", err)
 	}

@@ -15,7 +15,7 @@ func ConcludeCall(before Progress, res carrier.Result, caps carrier.Capabilities
 	if res.Outcome == carrier.Bought && (!Storable(res.Label) || res.Label.Failure != "" || before.IsDismissed(*res.Label)) {
 		res = carrier.Result{Outcome: carrier.Unknown, Code: CodeUnusable, Label: res.Label}
 	}
-	unreadable := res.Unreadable != nil || res.Code == CodeUnusable
+	unreadable := res.Unreadable != nil || res.Code == CodeUnusable || res.Code == carrier.CodeMissingPieces
 	var streak Streak
 	switch response := res.Code + " " + res.Message; {
 	case res.FaultMayBeOrder && !before.OthersSold && before.Streak.Response == response:
@@ -151,7 +151,14 @@ func Storable(l *carrier.Label) bool {
 	if l == nil || l.ID == "" || l.TrackingNo == "" && l.Failure == "" || l.Cost.Cents < 0 || !carrier.IsCurrency(l.Cost.Currency) {
 		return false
 	}
-	for _, text := range []string{l.ID, l.TrackingNo, l.Service, string(l.Document.Format)} {
+	texts := []string{l.ID, l.TrackingNo, l.Service, string(l.Document.Format)}
+	for _, p := range l.Pieces {
+		if p.TrackingNo == "" && l.Failure == "" {
+			return false
+		}
+		texts = append(texts, p.ID, p.TrackingNo, string(p.Document.Format))
+	}
+	for _, text := range texts {
 		if len(text) > maxLabelText || text != carrier.Sanitise(text) {
 			return false
 		}

@@ -126,6 +126,8 @@ func choose(ship carrier.Shipment, ref string, found []carrier.Label) (unusable 
 			unusable, reason = label, BoughtOtherwise
 		case ship.MaxCostCents != nil && label.Cost.Cents > *ship.MaxCostCents:
 			unusable, reason = label, LookupOverPrice
+		case !HasAllPieces(label, ship.PieceCount()):
+			reason = LookupFoundOther
 		case len(found) > 1:
 			return label, LookupFoundSeveral
 		default:

@@ -77,7 +77,7 @@ func ConcludeSearch(
 		c = s.end(LookupFoundSeveral)
 	case !matches(ship, ref, label):
 		c = s.end(LookupFoundOther)
-	case errors.Is(err, carrier.ErrInconclusive):
+	case errors.Is(err, carrier.ErrInconclusive), caps.Reprints && !s.Cancelled && !HasAllPieces(label, ship.PieceCount()):
 		c = s.end(SearchFoundLabel)
 	case caps.Reprints || s.Cancelled: // A cancelled order's label is discarded and voided.
 		c.Conclusion = Conclusion{State: Purchased, Label: label, LearnedBy: LearnedByLookup, Closes: 1, Reason: FoundByLookup}

@@ -138,6 +138,9 @@ func erase(ctx context.Context, tx pgx.Tx, ids []uuid.UUID) (bool, error) {
 	if len(ids) == 0 {
 		return false, nil
 	}
+	if _, err := tx.Exec(ctx, txn.DeclareSchema); err != nil {
+		return false, err
+	}
 	tag, err := tx.Exec(ctx, `
 		WITH messages AS (
 			UPDATE carrier_calls SET carrier_message = ''

@@ -56,6 +56,9 @@ type Intent struct {
 	// NextSearch is when the search for a lost purchase takes its next step, or nil if none is running.
 	NextSearch *time.Time
 
+	// Pieces is the number of parcels in a multi-piece shipment, starting with Parcel, or 0.
+	Pieces int
+
 	Priority Priority
 	Waiting  Waiting
 }
@@ -91,7 +94,7 @@ var intentColumns = ParcelColumns + `,
 	) END, '00000000-0000-0000-0000-000000000000'),
 	coalesce((SELECT c.reason` + lastEntry + `), ''), coalesce((SELECT c.carrier_code` + lastEntry + `), ''),
 	` + HoldColumn + `,
-	i.cancelled_by IS NOT NULL, i.buy_by, i.normalized, i.erased_at IS NOT NULL, ` + Settleable + `, ` + nextSearch + `,
+	i.cancelled_by IS NOT NULL, i.buy_by, i.normalized, coalesce(nullif(i.pieces, 1), 0), i.erased_at IS NOT NULL, ` + Settleable + `, ` + nextSearch + `,
 	` + waitColumns + `, ` + blockedColumn
 
 func scanIntent(row pgx.CollectableRow) (Intent, error) {
@@ -102,7 +105,7 @@ func scanIntent(row pgx.CollectableRow) (Intent, error) {
 		&i.ID, &i.CallerID, &i.Carrier, &i.Reference, &i.State, &i.SettledBy, &i.Attempts, &i.Calls, &i.LabelID,
 		&i.CarrierCode, &i.CarrierMessage, &i.CreatedAt, &i.FinishedAt,
 		&i.End, &i.DiscardedLabelID, &i.LastReason, &i.LastCode, &i.Hold,
-		&i.CancelRequested, &i.BuyBy, &i.Normalized, &i.Erased, &i.Settleable, &i.NextSearch, &i.Priority, &parked, &blocked)...)
+		&i.CancelRequested, &i.BuyBy, &i.Normalized, &i.Pieces, &i.Erased, &i.Settleable, &i.NextSearch, &i.Priority, &parked, &blocked)...)
 	i.setWaiting(parked, blocked)
 	return i, err
 }

@@ -38,6 +38,9 @@ type Label struct {
 	// Warning is a code if the label lacks something that was ordered; see [carrier.Label.Warning].
 	Warning string
 
+	// Pieces lists the tracking numbers of a multi-piece label. The first is TrackingNo.
+	Pieces TrackingList
+
 	// The remaining fields can change after the purchase and are not part of the saved response.
 	VoidState string
 
@@ -79,6 +82,7 @@ type labelBody struct {
 	Test         bool              `json:"test,omitzero"`
 	Discarded    machine.EndReason `json:"discarded,omitzero"`
 	Warning      string            `json:"warning,omitzero"`
+	Pieces       []pieceBody       `json:"pieces,omitempty"`
 
 	Changeable *changeable `json:",embed"`
 }
@@ -116,6 +120,7 @@ func (l *Label) body() labelBody {
 		Test:         l.Test,
 		Discarded:    l.Discarded,
 		Warning:      l.Warning,
+		Pieces:       l.pieceBodies(),
 		Currency:     l.Currency,
 		LabelFormat:  l.Format,
 		Document:     "/v1/labels/" + l.ID.String() + "/document",
@@ -162,7 +167,8 @@ const LabelColumns = `
 	coalesce(l.tracking_no, ''), coalesce(l.cost_cents, 0), coalesce(l.currency, ''),
 	coalesce(l.label_format, ''), coalesce(l.bought_at, 'epoch'), coalesce(l.caller_id, ''),
 	coalesce(l.shop, ''), coalesce(l.order_text, ''), coalesce(l.order_quoted, false),
-	coalesce(l.cost_unknown, false), coalesce(l.test_mode, false), coalesce(l.discarded, ''), coalesce(l.warning, '')`
+	coalesce(l.cost_unknown, false), coalesce(l.test_mode, false), coalesce(l.discarded, ''), coalesce(l.warning, ''),
+	` + piecesColumn
 
 // LabelTargets returns the scan targets of [LabelColumns].
 func LabelTargets(l *Label) []any {
@@ -170,7 +176,7 @@ func LabelTargets(l *Label) []any {
 		&l.ID, &l.IntentID, &l.Parcel.OrderID, &l.Parcel.ParcelNo, &l.Parcel.LabelVersion,
 		&l.Carrier, &l.Account, &l.Service, &l.TrackingNo, &l.CostCents, &l.Currency,
 		&l.Format, &l.BoughtAt, &l.CallerID,
-		&l.Parcel.Shop, &l.Parcel.OrderText, &l.Parcel.Quoted, &l.CostUnknown, &l.Test, &l.Discarded, &l.Warning,
+		&l.Parcel.Shop, &l.Parcel.OrderText, &l.Parcel.Quoted, &l.CostUnknown, &l.Test, &l.Discarded, &l.Warning, &l.Pieces,
 	}
 }
 

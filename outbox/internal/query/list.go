@@ -61,7 +61,11 @@ func labelListing(callerID *string, f LabelFilter) listing {
 		l.where("void_state <> 'none'") // The predicate of the partial index.
 	}
 	l.equal("carrier", f.Carrier)
-	l.equal("tracking_no", f.TrackingNo)
+	if f.TrackingNo != "" { // A piece's number stands for that of its label.
+		l.where(`tracking_no = ANY (?::text || ARRAY(
+			SELECT whole.tracking_no FROM label_pieces AS p JOIN labels AS whole USING (label_id) WHERE p.tracking_no = ? AND p.piece_no > 1
+		))`, f.TrackingNo, f.TrackingNo)
+	}
 	l.between(f.From, f.To)
 	return l
 }

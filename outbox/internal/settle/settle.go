@@ -46,6 +46,7 @@ type Decision struct {
 
 // Settle commits a settlement, its timeline entry and its key together.
 func (svc Service) Settle(ctx context.Context, key SettlementKey, s Settlement) (settled Settled, err error) {
+	s = s.withPieces()
 	d := Decision{IntentID: s.IntentID, Token: uuid.New(), Account: s.Account}
 	if d.Conclusion, err = s.conclusion(); err != nil {
 		return settled, err
@@ -109,15 +110,16 @@ func requireSearch(ctx context.Context, tx pgx.Tx, intentID uuid.UUID) error {
 func (svc Service) apply(ctx context.Context, tx pgx.Tx, s Settlement, d *Decision) error {
 	var unchanged, inReview, applied, usedUp bool
 	var carrierName string
+	var pieces int
 	err := tx.QueryRow(ctx, `
 		SELECT
 			$3 IN (0, i.attempts), i.settled_by IS NOT DISTINCT FROM 'person',
 			EXISTS (SELECT FROM carrier_calls AS c WHERE c.intent_id = i.intent_id AND c.lease_token = $2),
 			CASE WHEN i.called_with_key THEN `+keyUsedUp("i.intent_id")+` ELSE `+sold("i.intent_id", "true")+` END,
 			-- The label is dated at the call, as it is on the carrier's invoice.
-			coalesce(i.first_called_at, clock_timestamp()), i.carrier
+			coalesce(i.first_called_at, clock_timestamp()), i.carrier, i.pieces
 		FROM label_intents AS i
-		WHERE i.intent_id = $1`, s.IntentID, d.Token, s.Attempts).Scan(&unchanged, &inReview, &applied, &usedUp, &d.BoughtAt, &carrierName)
+		WHERE i.intent_id = $1`, s.IntentID, d.Token, s.Attempts).Scan(&unchanged, &inReview, &applied, &usedUp, &d.BoughtAt, &carrierName, &pieces)
 	switch {
 	case errors.Is(err, pgx.ErrNoRows):
 		return txn.ErrNotFound
@@ -131,6 +133,9 @@ func (svc Service) apply(ctx context.Context, tx pgx.Tx, s Settlement, d *Decisi
 		}
 	}
 	if s.Verdict == Bought {
+		if err := checkPieces(s.Label, pieces); err != nil {
+			return err
+		}
 		if err := checkSale(ctx, tx, s, carrierName, d); err != nil {
 			return err
 		}

@@ -5,6 +5,7 @@ package settle
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/google/uuid"
 
@@ -18,6 +19,7 @@ var (
 	ErrNotSettleable = txn.Refusal("the intent is not waiting for manual review")
 	ErrLabelKnown    = txn.Refusal("the label belongs to another intent")
 	ErrOtherAccount  = txn.Refusal("the carrier was called for another account")
+	ErrPieces        = txn.Refusal("the tracking numbers do not match the order's pieces")
 	ErrKeyReused     = txn.Refusal("the key names another settlement")
 )
 
@@ -46,6 +48,9 @@ type Settlement struct {
 	Account string
 	Label   *carrier.Label
 
+	// OtherPieces lists the tracking numbers of a multi-piece label after the first, separated by spaces or commas.
+	OtherPieces string
+
 	// Carrier names the choice that sold the label, for an order with fallbacks. Default: the current one.
 	Carrier string
 
@@ -73,6 +78,33 @@ func (s Settled) State() machine.State {
 		panic(fmt.Sprintf("outbox: label intent %s: unknown verdict %q", s.IntentID, s.Verdict))
 	}
 	return state
+}
+
+// withPieces returns the settlement with OtherPieces in its label.
+func (s Settlement) withPieces() Settlement {
+	others := strings.Fields(strings.ReplaceAll(s.OtherPieces, ",", " "))
+	if s.Label == nil || len(others) == 0 {
+		return s
+	}
+	label := *s.Label
+	label.Pieces = []carrier.LabelPiece{{TrackingNo: label.TrackingNo}}
+	for _, number := range others {
+		label.Pieces = append(label.Pieces, carrier.LabelPiece{TrackingNo: number})
+	}
+	s.Label = &label
+	return s
+}
+
+// checkPieces refuses a label unless it has its own number for each of the order's pieces.
+func checkPieces(l *carrier.Label, pieces int) error {
+	distinct := map[string]bool{l.TrackingNo: true}
+	for _, p := range l.Pieces {
+		distinct[p.TrackingNo] = true
+	}
+	if len(distinct) != pieces || !machine.HasAllPieces(l, pieces) {
+		return fmt.Errorf("%w: give %d different numbers, including the first", ErrPieces, pieces)
+	}
+	return nil
 }
 
 const reason machine.Reason = "settled_by_hand"

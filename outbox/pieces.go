@@ -1,0 +1,65 @@
+package outbox
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"waybill/carrier"
+	"waybill/document"
+	"waybill/outbox/internal/txn"
+)
+
+// ErrNoSuchPiece means that the label exists but has no piece with that number. It is an ErrNotFound.
+var ErrNoSuchPiece = fmt.Errorf("%w: the label has no such piece", ErrNotFound)
+
+// PieceDocument returns the document of a piece of one of the caller's labels. Pieces count from 1, and an
+// ordinary label is its own only piece. The errors are ErrNoSuchPiece and those of [Outbox.Document].
+func (o *Outbox) PieceDocument(ctx context.Context, callerID string, labelID uuid.UUID, piece int) (carrier.Document, error) {
+	l, err := o.Label(ctx, callerID, labelID)
+	if err != nil {
+		return carrier.Document{}, err
+	}
+	if piece < 1 || piece > max(1, len(l.Pieces.Numbers())) {
+		return carrier.Document{}, ErrNoSuchPiece
+	}
+	return o.documents.Load(ctx, callerID, labelID, document.PieceFile(piece))
+}
+
+// queuePieces stores the pieces of the items' multi-piece labels. A lost label that is restored has rows already.
+func queuePieces(batch *pgx.Batch, items []completeItem) {
+	for _, it := range items {
+		if pieces := it.conclusion.Label.Pieces; len(pieces) > 1 {
+			batch.Queue(`
+				INSERT INTO label_pieces (label_id, tracking_no, carrier_piece_id, piece_no)
+				SELECT $1, * FROM unnest($2::text[], $3::text[]) WITH ORDINALITY
+				ON CONFLICT (label_id, piece_no) DO UPDATE SET tracking_no = excluded.tracking_no, carrier_piece_id = excluded.carrier_piece_id`,
+				it.labelID,
+				txn.Column(pieces, func(p *carrier.LabelPiece) string { return p.TrackingNo }),
+				txn.Column(pieces, func(p *carrier.LabelPiece) string { return p.ID }))
+		}
+	}
+}
+
+// readOverlapping fills in the results that are still nil with an intent that shares a parcel.
+func readOverlapping(ctx context.Context, tx pgx.Tx, questions []statusQuery, found []*intentStatus) error {
+	for i, q := range questions {
+		if found[i] != nil || q.pieces == 0 {
+			continue
+		}
+		p := q.parcel
+		rows, _ := tx.Query(ctx, `
+			SELECT $1::bigint, `+statusColumns+` FROM label_intents AS i`+statusJoins+`
+			WHERE i.intent_id = (SELECT overlapping_intent($2, $3, $4, $5, $6, $7, $8))`,
+			i+1, q.caller, nonZero(p.OrderID), nonZero(p.OrderText), p.Shop, p.ParcelNo, q.pieces, p.LabelVersion)
+		if err := scanStatuses(rows, found, true); err != nil {
+			return fmt.Errorf("reading the shipment that has a parcel: %w", err)
+		}
+		if found[i] != nil {
+			found[i].overlaps = true
+		}
+	}
+	return nil
+}
