@@ -19,6 +19,20 @@ import (
 // the metadata part, the prepaid duties, and each image as base64. Any other response is returned unchanged. A damaged
 // image part does not lose the metadata before it.
 func flatten(a carrierhttp.Answer) carrierhttp.Answer {
+	return flattenParts(a, func(name, _ string) string { return name })
+}
+
+// flattenScanForm selects parts by their type, because USPS's specification and example name them differently.
+func flattenScanForm(a carrierhttp.Answer) carrierhttp.Answer {
+	return flattenParts(a, func(_, contentType string) string {
+		if strings.HasPrefix(contentType, carrierhttp.JSON) {
+			return "SCANFormMetaData"
+		}
+		return "SCANFormImage"
+	})
+}
+
+func flattenParts(a carrierhttp.Answer, nameOf func(name, contentType string) string) carrierhttp.Answer {
 	mediaType, params, err := mime.ParseMediaType(a.Header.Get("Content-Type"))
 	if err != nil || !strings.HasPrefix(mediaType, "multipart/") {
 		return a
@@ -34,8 +48,8 @@ func flatten(a carrierhttp.Answer) carrierhttp.Answer {
 			break
 		}
 		_, disposition, _ := mime.ParseMediaType(part.Header.Get("Content-Disposition"))
-		switch name := disposition["name"]; name {
-		case "labelMetadata", "returnLabelMetadata":
+		switch name := nameOf(disposition["name"], part.Header.Get("Content-Type")); name {
+		case "labelMetadata", "returnLabelMetadata", "SCANFormMetaData":
 			if json.Unmarshal(content, &fields) != nil || fields == nil {
 				return a
 			}
@@ -43,7 +57,7 @@ func flatten(a carrierhttp.Answer) carrierhttp.Answer {
 			if jsontext.Value(content).IsValid() {
 				fields[name] = content
 			}
-		case "labelImage", "returnLabelImage":
+		case "labelImage", "returnLabelImage", "SCANFormImage":
 			if decoded, err := base64.StdEncoding.DecodeString(strings.TrimSpace(string(content))); err == nil {
 				content = decoded
 			}

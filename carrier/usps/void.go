@@ -50,6 +50,8 @@ func judgeVoid(a carrierhttp.Answer, trackingNo string) carrier.VoidResult {
 		result := carrierhttp.VoidUnanswered(c.code(a.Status))
 		result.AccountFault = c.fault()
 		return result
+	case c.has([]string{codeOnScanForm}):
+		return carrierhttp.VoidUnknown(codeOnScanForm, "the label is on a SCAN form: its refund can be requested once USPS has processed the form")
 	case c.has(cancelledCodes), alreadyAsked.MatchString(c.message()):
 		return carrier.VoidResult{State: carrier.Voided, Code: c.code(a.Status)}
 	default:

@@ -1,0 +1,175 @@
+package usps
+
+import (
+	"context"
+	"net/http"
+	"regexp"
+	"slices"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
+)
+
+var _ carrier.Manifester = (*Adapter)(nil)
+
+// ManifestRules implements [carrier.Manifester].
+func (*Adapter) ManifestRules() carrier.ManifestRules { return carrier.ManifestRules{MaxParcels: 40_000} }
+
+// ManifestGroup implements [carrier.Manifester]. A SCAN form has one mailing date and one entry ZIP Code.
+func (*Adapter) ManifestGroup(s carrier.Shipment) (string, bool) {
+	return s.ShipDate + " " + newAddress(s.ShipFrom).ZIP, !s.Return
+}
+
+// maxFormCalls bounds the requests of one call to Manifest.
+const maxFormCalls = 3
+
+// Manifest implements [carrier.Manifester]. USPS has no lookup, but refuses a label that is on a form and names
+// that form. A repeat therefore recovers the form's number, although not its image.
+//
+// USPS does not say whether a refusal names all such labels or only the first. After one that names a single
+// label, the rest are sent in reverse order. If the last is on the same form, so are those in between.
+func (a *Adapter) Manifest(ctx context.Context, r carrier.ManifestRequest) carrier.ManifestResult {
+	var left []string
+	for _, p := range r.Parcels {
+		left = append(left, p.TrackingNo)
+	}
+	var forms []carrier.ManifestForm
+	for range maxFormCalls {
+		res, listed := a.sendScanForm(ctx, r.Shipment, left)
+		for _, l := range listed {
+			i := slices.IndexFunc(forms, func(f carrier.ManifestForm) bool { return f.ID == l.form })
+			switch {
+			case i < 0:
+				forms = append(forms, carrier.ManifestForm{ID: l.form, TrackingNos: []string{l.number}, DocumentLost: true})
+			case len(listed) == 1:
+				forms[i].TrackingNos, left = append(forms[i].TrackingNos, left...), nil
+			default:
+				forms[i].TrackingNos = append(forms[i].TrackingNos, l.number)
+			}
+			res.Refused = append(res.Refused, l.number)
+		}
+		if len(forms) == 0 {
+			return res
+		}
+		if res.Outcome != carrier.ManifestCreated && res.Outcome != carrier.ManifestRejected {
+			res.Outcome = carrier.ManifestUnknown // The forms found so far will be found again.
+			return res
+		}
+		forms, left = append(forms, res.Forms...), without(left, res.Refused)
+		if len(left) == 0 || len(res.Refused) == 0 {
+			break
+		}
+		slices.Reverse(left)
+	}
+	return carrier.ManifestResult{Outcome: carrier.ManifestCreated, Forms: forms}
+}
+
+// FindManifest implements [carrier.Manifester] by repeating the request.
+func (a *Adapter) FindManifest(ctx context.Context, r carrier.ManifestRequest) carrier.ManifestResult {
+	res := a.Manifest(ctx, r)
+	if res.Outcome == carrier.ManifestNotCreated { // This says nothing about the earlier call.
+		res.Outcome = carrier.ManifestUnknown
+	}
+	return res
+}
+
+func without(numbers, others []string) []string {
+	drop := setOf(others)
+	return slices.DeleteFunc(numbers, func(n string) bool { return drop[n] })
+}
+
+func setOf(numbers []string) map[string]bool {
+	set := make(map[string]bool, len(numbers))
+	for _, n := range numbers {
+		set[n] = true
+	}
+	return set
+}
+
+// listing is a label that is already on a form.
+type listing struct{ number, form string }
+
+func (a *Adapter) sendScanForm(ctx context.Context, s carrier.Shipment, numbers []string) (carrier.ManifestResult, []listing) {
+	from := newAddress(s.ShipFrom)
+	answer, err := a.tokens.Do(ctx, http.MethodPost, carrierhttp.Object{
+		"imageInfo":   image{Type: "PDF", Label: "8.5X11LABEL"},
+		"mailingDate": a.mailingDate(s),
+		// A label that was bought after its ship date has a later mailing date.
+		"overwriteMailingDate":         true,
+		"entryFacilityZIPCode":         from.ZIP,
+		"destinationEntryFacilityType": "NONE",
+		"shipment":                     carrierhttp.Object{"trackingNumbers": numbers},
+		"fromAddress":                  from,
+	}, "scan-forms", "v3", "scan-form")
+	if err != nil {
+		return carrier.ManifestResult{Outcome: carrier.ManifestUnknown, Code: carrierhttp.CodeNoAnswer, Message: err.Error()}, nil
+	}
+	if answer.Status == http.StatusOK {
+		return judgeScanForm(flattenScanForm(answer), numbers), nil
+	}
+	c, documented := readComplaint(answer)
+	res := carrier.ManifestResult{Outcome: carrier.ManifestUnknown, Code: c.code(answer.Status), Message: carrierhttp.Redact(c.message(), s)}
+	switch {
+	// USPS limits and authorises each API separately, so neither refusal is a fault of the account.
+	case answer.Status == http.StatusTooManyRequests, answer.Status == http.StatusUnauthorized, c.has(transientCodes):
+		res.Outcome, res.RetryAfter = carrier.ManifestNotCreated, answer.RetryAfter()
+	case documented && (answer.Status == http.StatusBadRequest || answer.Status == http.StatusForbidden):
+		var listed []listing
+		res.Outcome = carrier.ManifestRejected
+		res.Refused, listed = readRefused(c, numbers)
+		return res, listed
+	}
+	return res, nil
+}
+
+const (
+	codeOnAnotherForm = "160040"
+
+	// codeOnScanForm refuses the cancellation of a label on a form. About 15 minutes after the form, USPS
+	// manifests the label and takes a refund request instead.
+	codeOnScanForm = "160174"
+)
+
+var (
+	barcodeInError = regexp.MustCompile(`(?i)barcode\W*([0-9A-Z]{13,34})\b`)
+	formInError    = regexp.MustCompile(`(?i)\befn\W*([0-9]{1,34})\b`)
+)
+
+// readRefused returns the requested labels that errors name, apart from those on a form, which it lists.
+func readRefused(c complaint, numbers []string) (refused []string, listed []listing) {
+	requested := setOf(numbers)
+	for _, e := range c.Error.Errors {
+		barcode := barcodeInError.FindStringSubmatch(e.Detail + " " + e.Title)
+		if barcode == nil || !requested[barcode[1]] {
+			continue
+		}
+		delete(requested, barcode[1])
+		if form := formInError.FindStringSubmatch(e.Detail + " " + e.Title); e.Code == codeOnAnotherForm && form != nil {
+			listed = append(listed, listing{barcode[1], form[1]})
+		} else {
+			refused = append(refused, barcode[1])
+		}
+	}
+	return refused, listed
+}
+
+func judgeScanForm(answer carrierhttp.Answer, numbers []string) carrier.ManifestResult {
+	var w struct {
+		Number      string             `json:"manifestNumber"`
+		TrackingNos []string           `json:"trackingNumbers"`
+		Image       carrierhttp.Base64 `json:"SCANFormImage"`
+	}
+	nested := struct {
+		Metadata any `json:"SCANFormMetaData"`
+	}{&w}
+	requested := setOf(numbers)
+	ok := answer.Decode(&nested) && answer.Decode(&w)
+	included := slices.DeleteFunc(w.TrackingNos, func(n string) bool { return !requested[n] })
+	if !ok || w.Number == "" || len(included) == 0 {
+		return carrier.ManifestResult{Outcome: carrier.ManifestUnknown, Code: carrierhttp.CodeMalformed, Message: "the carrier's response is not readable"}
+	}
+	document := carrierhttp.DocumentOf(carrier.PDF, w.Image)
+	return carrier.ManifestResult{Outcome: carrier.ManifestCreated, Forms: []carrier.ManifestForm{{
+		ID: carrier.Sanitise(w.Number), TrackingNos: included, Document: document, DocumentLost: len(document.Content) == 0,
+	}}}
+}

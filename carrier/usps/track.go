@@ -1,0 +1,96 @@
+package usps
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"waybill/carrier"
+)
+
+var _ carrier.Tracker = (*Adapter)(nil)
+
+// TrackingRules implements [carrier.Tracker].
+func (*Adapter) TrackingRules() carrier.TrackingRules { return carrier.TrackingRules{BatchSize: 35} }
+
+// RefundTerms implements [carrier.Tracker]. USPS states no last day. Resellers say 28 to 60 days.
+func (*Adapter) RefundTerms(string) carrier.RefundTerms {
+	return carrier.RefundTerms{Prepaid: true, Window: 28 * 24 * time.Hour}
+}
+
+// The event codes of Publication 199, appendix G.
+var (
+	// paperEvents are the label's creation, its manifest, and the scan of its SCAN form.
+	paperEvents = []string{"GX", "MA", "TM"}
+
+	// physicalEvents are acceptance, processing, transport, delivery and attempts at it.
+	physicalEvents = []string{
+		"01", "02", "03", "04", "05", "06", "07", "08", "09", "10", "14", "16", "17", "A1", "L1", "OA", "OF", "PC", "SF", "T1", "TL", "U1",
+	}
+)
+
+type wireTracking struct {
+	TrackingNo string `json:"trackingNumber"`
+	Events     []struct {
+		Code string `json:"eventCode"`
+		At   string `json:"GMTTimestamp"`
+	} `json:"trackingEvents"`
+}
+
+// Track implements [carrier.Tracker], with version 3r2 of the Tracking API. USPS limits and authorises that
+// separately, so its errors are never faults of the account.
+func (a *Adapter) Track(ctx context.Context, parcels []carrier.ParcelRef) ([]carrier.Scan, error) {
+	var request []map[string]string
+	for _, p := range parcels {
+		request = append(request, map[string]string{"trackingNumber": p.TrackingNo})
+	}
+	answer, err := a.tokens.Do(ctx, http.MethodPost, request, "tracking", "v3r2", "tracking")
+	if err != nil {
+		return nil, fmt.Errorf("tracking: %w", err)
+	}
+	var results []wireTracking
+	c, documented := readComplaint(answer)
+	switch {
+	case documented && (answer.Status == http.StatusNotFound || c.has([]string{"150001", "150002", "150003", "150009"})):
+		// No number is known yet.
+	case answer.Status != http.StatusOK && answer.Status != http.StatusMultiStatus:
+		return nil, fmt.Errorf("tracking: the carrier responded with status %d (%s)", answer.Status, c.code(answer.Status))
+	case !answer.Decode(&results):
+		return nil, errors.New("tracking: the carrier's response is not readable")
+	}
+	scans := make([]carrier.Scan, len(parcels))
+	for i, p := range parcels {
+		scans[i] = scanOf(p.TrackingNo, results)
+	}
+	return scans, nil
+}
+
+// scanOf reads all results for a number, because USPS reuses numbers.
+func scanOf(number string, results []wireTracking) carrier.Scan {
+	scan, known, unrecognised := carrier.Scan{State: carrier.ScanUnknown}, false, false
+	for _, r := range results {
+		if r.TrackingNo != number {
+			continue
+		}
+		for _, e := range r.Events {
+			switch {
+			case slices.Contains(physicalEvents, e.Code):
+				scan.State = carrier.Scanned
+				if at, err := time.Parse(time.RFC3339, e.At); err == nil && (scan.At.IsZero() || at.Before(scan.At)) {
+					scan.At = at
+				}
+			case slices.Contains(paperEvents, e.Code):
+				known = true
+			default:
+				unrecognised = true
+			}
+		}
+	}
+	if scan.State != carrier.Scanned && known && !unrecognised {
+		scan.State = carrier.NotScanned
+	}
+	return scan
+}
