@@ -26,7 +26,8 @@ func (a *audit) postAfterPrice(l *Label, entries []*entry, primary *entry) {
 		for _, reversal := range e.reversals {
 			a.postAdjustment(l, reversal, CreditUnexpected, Warning, CreditWithoutVoid).anyDate = true
 		}
-		a.postAdjustment(l, refunds, CreditUnexpected, Warning, CreditWithoutVoid)
+		// The carrier may take the refund of a used label back.
+		a.postAdjustment(l, refunds, CreditUnexpected, Warning, CreditWithoutVoid).anyDate = l.usedAfterVoid()
 		a.postAdjustment(l, e.lines[classServiceCredit], CreditUnexpected, Info, CreditForService)
 		a.postAdjustment(l, e.lines[classChargeback], Chargeback, Error, ChargedLater)
 	}

@@ -98,7 +98,7 @@ func (a *audit) flagExcessCredits() {
 			charged += p.amount + p.tax.cents - p.questioned - p.questionedTax
 		}
 		// The freight may be on an invoice that is not stored, or has not arrived yet.
-		if (l.VoidedAt.IsZero() || l.Exempt) && !slices.ContainsFunc(postings, func(p *posting) bool { return slices.ContainsFunc(p.lines, isFreight) }) {
+		if (!l.free() || l.Exempt) && !slices.ContainsFunc(postings, func(p *posting) bool { return slices.ContainsFunc(p.lines, isFreight) }) {
 			charged += l.Cost.Cents
 		}
 		for _, p := range filter(postings, func(p *posting) bool { return p.isCredit && p.open > 0 }) {
@@ -119,7 +119,7 @@ func (a *audit) balance(postings []*posting) Balance {
 	first := postings[0].lines[0]
 	b := Balance{Account: first.Account, Currency: first.Amount.Currency, TrackingNo: cmp.Or(first.MasterTrackingNo, first.TrackingNo)}
 	for _, l := range a.group.Labels {
-		if l.VoidedAt.IsZero() && l.Cost.Currency == b.Currency && SameAccount(l.Account, b.Account) {
+		if !l.free() && l.Cost.Currency == b.Currency && SameAccount(l.Account, b.Account) {
 			b.Expected += l.Cost.Cents
 		}
 	}

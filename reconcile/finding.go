@@ -62,6 +62,8 @@ const (
 	NeverBilled Kind = "never_billed"
 	Pending     Kind = "pending"
 
+	VoidedLabelScanned Kind = "voided_label_scanned"
+
 	// About our own records.
 
 	LabelWithoutKey     Kind = "label_without_key"

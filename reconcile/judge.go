@@ -125,9 +125,12 @@ func (g Group) isOnlyEvidence(c *Charge) bool {
 
 // postLabel posts the lines of one label.
 func (a *audit) postLabel(l *Label, charges []*Charge, contested bool) {
-	if !l.VoidedAt.IsZero() {
+	if l.free() {
 		a.stand(l, a.postVoid(l, a.checkedEntries(l, charges)))
 		return
+	}
+	if l.usedAfterVoid() {
+		a.report(aboutLabel(VoidedLabelScanned, Warning, ScannedAlthoughVoid, *l))
 	}
 	var state func() LabelState // A shipment has the state of its last part.
 	for _, p := range a.partsOf(l, charges) {

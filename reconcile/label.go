@@ -57,7 +57,15 @@ type Label struct {
 
 	// Pieces lists the tracking numbers of a multi-piece label after the first, separated by spaces.
 	Pieces string
+	// Scanned is true if the carrier has physically scanned a parcel of a void label.
+	Scanned bool
 }
+
+// free reports whether nothing is owed for the label: it is void and was not used.
+func (l *Label) free() bool { return !l.VoidedAt.IsZero() && !l.Scanned }
+
+// usedAfterVoid reports whether the label was shipped although it is void. Its price is then owed.
+func (l *Label) usedAfterVoid() bool { return !l.VoidedAt.IsZero() && l.Scanned }
 
 // KeyRecord is an idempotency key's saved state.
 type KeyRecord struct {

@@ -48,6 +48,8 @@ const (
 	AwaitingUse Reason = "billed_only_when_used"
 	NoPrice     Reason = "carrier_stated_no_price"
 	NotVoided   Reason = "discarded_label_is_not_void"
+
+	ScannedAlthoughVoid Reason = "carrier_scanned_a_void_label"
 )
 
 // Why a record of ours is in question.

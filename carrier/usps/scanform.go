@@ -13,7 +13,9 @@ import (
 var _ carrier.Manifester = (*Adapter)(nil)
 
 // ManifestRules implements [carrier.Manifester].
-func (*Adapter) ManifestRules() carrier.ManifestRules { return carrier.ManifestRules{MaxParcels: 40_000} }
+func (*Adapter) ManifestRules() carrier.ManifestRules {
+	return carrier.ManifestRules{MaxParcels: 40_000}
+}
 
 // ManifestGroup implements [carrier.Manifester]. A SCAN form has one mailing date and one entry ZIP Code.
 func (*Adapter) ManifestGroup(s carrier.Shipment) (string, bool) {
@@ -21,7 +23,7 @@ func (*Adapter) ManifestGroup(s carrier.Shipment) (string, bool) {
 }
 
 // maxFormCalls bounds the requests of one call to Manifest.
-const maxFormCalls = 3
+const maxFormCalls = 4
 
 // Manifest implements [carrier.Manifester]. USPS has no lookup, but refuses a label that is on a form and names
 // that form. A repeat therefore recovers the form's number, although not its image.
@@ -29,10 +31,7 @@ const maxFormCalls = 3
 // USPS does not say whether a refusal names all such labels or only the first. After one that names a single
 // label, the rest are sent in reverse order. If the last is on the same form, so are those in between.
 func (a *Adapter) Manifest(ctx context.Context, r carrier.ManifestRequest) carrier.ManifestResult {
-	var left []string
-	for _, p := range r.Parcels {
-		left = append(left, p.TrackingNo)
-	}
+	left := carrierhttp.TrackingNumbers(r.Parcels)
 	var forms []carrier.ManifestForm
 	for range maxFormCalls {
 		res, listed := a.sendScanForm(ctx, r.Shipment, left)
@@ -102,24 +101,24 @@ func (a *Adapter) sendScanForm(ctx context.Context, s carrier.Shipment, numbers 
 		"fromAddress":                  from,
 	}, "scan-forms", "v3", "scan-form")
 	if err != nil {
-		return carrier.ManifestResult{Outcome: carrier.ManifestUnknown, Code: carrierhttp.CodeNoAnswer, Message: err.Error()}, nil
+		return carrierhttp.ManifestLookupFailed(err), nil
 	}
 	if answer.Status == http.StatusOK {
 		return judgeScanForm(flattenScanForm(answer), numbers), nil
 	}
 	c, documented := readComplaint(answer)
-	res := carrier.ManifestResult{Outcome: carrier.ManifestUnknown, Code: c.code(answer.Status), Message: carrierhttp.Redact(c.message(), s)}
-	switch {
-	// USPS limits and authorises each API separately, so neither refusal is a fault of the account.
-	case answer.Status == http.StatusTooManyRequests, answer.Status == http.StatusUnauthorized, c.has(transientCodes):
-		res.Outcome, res.RetryAfter = carrier.ManifestNotCreated, answer.RetryAfter()
-	case documented && (answer.Status == http.StatusBadRequest || answer.Status == http.StatusForbidden):
-		var listed []listing
-		res.Outcome = carrier.ManifestRejected
-		res.Refused, listed = readRefused(c, numbers)
-		return res, listed
+	var code string
+	if documented {
+		code = c.code(answer.Status)
 	}
-	return res, nil
+	res := answer.ManifestFailure(carrierhttp.OwnQuota, code, carrierhttp.Redact(c.message(), s))
+	var listed []listing
+	if c.has(transientCodes) {
+		res.Outcome = carrier.ManifestUnknown
+	} else if res.Outcome == carrier.ManifestRejected {
+		res.Refused, listed = readRefused(c, numbers)
+	}
+	return res, listed
 }
 
 const (
@@ -166,7 +165,7 @@ func judgeScanForm(answer carrierhttp.Answer, numbers []string) carrier.Manifest
 	ok := answer.Decode(&nested) && answer.Decode(&w)
 	included := slices.DeleteFunc(w.TrackingNos, func(n string) bool { return !requested[n] })
 	if !ok || w.Number == "" || len(included) == 0 {
-		return carrier.ManifestResult{Outcome: carrier.ManifestUnknown, Code: carrierhttp.CodeMalformed, Message: "the carrier's response is not readable"}
+		return answer.ManifestUnknown(carrierhttp.OwnQuota, carrierhttp.CodeMalformed, "")
 	}
 	document := carrierhttp.DocumentOf(carrier.PDF, w.Image)
 	return carrier.ManifestResult{Outcome: carrier.ManifestCreated, Forms: []carrier.ManifestForm{{

@@ -3,12 +3,11 @@ package usps
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
-	"time"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 var _ carrier.Tracker = (*Adapter)(nil)
@@ -18,7 +17,7 @@ func (*Adapter) TrackingRules() carrier.TrackingRules { return carrier.TrackingR
 
 // RefundTerms implements [carrier.Tracker]. USPS states no last day. Resellers say 28 to 60 days.
 func (*Adapter) RefundTerms(string) carrier.RefundTerms {
-	return carrier.RefundTerms{Prepaid: true, Window: 28 * 24 * time.Hour}
+	return carrier.RefundTerms{Prepaid: true, Window: 28 * carrierhttp.Day}
 }
 
 // The event codes of Publication 199, appendix G.
@@ -43,13 +42,16 @@ type wireTracking struct {
 // Track implements [carrier.Tracker], with version 3r2 of the Tracking API. USPS limits and authorises that
 // separately, so its errors are never faults of the account.
 func (a *Adapter) Track(ctx context.Context, parcels []carrier.ParcelRef) ([]carrier.Scan, error) {
+	if err := carrierhttp.CheckBatch(parcels, a.TrackingRules().BatchSize); err != nil {
+		return nil, err
+	}
 	var request []map[string]string
 	for _, p := range parcels {
 		request = append(request, map[string]string{"trackingNumber": p.TrackingNo})
 	}
 	answer, err := a.tokens.Do(ctx, http.MethodPost, request, "tracking", "v3r2", "tracking")
 	if err != nil {
-		return nil, fmt.Errorf("tracking: %w", err)
+		return nil, errors.New("tracking: " + err.Error()) // A refused token must not hold purchases.
 	}
 	var results []wireTracking
 	c, documented := readComplaint(answer)
@@ -57,9 +59,9 @@ func (a *Adapter) Track(ctx context.Context, parcels []carrier.ParcelRef) ([]car
 	case documented && (answer.Status == http.StatusNotFound || c.has([]string{"150001", "150002", "150003", "150009"})):
 		// No number is known yet.
 	case answer.Status != http.StatusOK && answer.Status != http.StatusMultiStatus:
-		return nil, fmt.Errorf("tracking: the carrier responded with status %d (%s)", answer.Status, c.code(answer.Status))
+		return nil, answer.TrackingError(carrierhttp.OwnQuota)
 	case !answer.Decode(&results):
-		return nil, errors.New("tracking: the carrier's response is not readable")
+		return nil, carrierhttp.ErrUnreadableTracking
 	}
 	scans := make([]carrier.Scan, len(parcels))
 	for i, p := range parcels {
@@ -70,27 +72,24 @@ func (a *Adapter) Track(ctx context.Context, parcels []carrier.ParcelRef) ([]car
 
 // scanOf reads all results for a number, because USPS reuses numbers.
 func scanOf(number string, results []wireTracking) carrier.Scan {
-	scan, known, unrecognised := carrier.Scan{State: carrier.ScanUnknown}, false, false
+	var history carrierhttp.History
 	for _, r := range results {
 		if r.TrackingNo != number {
 			continue
 		}
 		for _, e := range r.Events {
-			switch {
-			case slices.Contains(physicalEvents, e.Code):
-				scan.State = carrier.Scanned
-				if at, err := time.Parse(time.RFC3339, e.At); err == nil && (scan.At.IsZero() || at.Before(scan.At)) {
-					scan.At = at
-				}
-			case slices.Contains(paperEvents, e.Code):
-				known = true
-			default:
-				unrecognised = true
-			}
+			history.Add(kindOf(e.Code), e.At)
 		}
 	}
-	if scan.State != carrier.Scanned && known && !unrecognised {
-		scan.State = carrier.NotScanned
+	return history.Scan()
+}
+
+func kindOf(eventCode string) carrier.ScanState {
+	switch {
+	case slices.Contains(physicalEvents, eventCode):
+		return carrier.Scanned
+	case slices.Contains(paperEvents, eventCode):
+		return carrier.NotScanned
 	}
-	return scan
+	return carrier.ScanUnknown
 }

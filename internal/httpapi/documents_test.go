@@ -30,7 +30,7 @@ func TestObjectStorageProblems(t *testing.T) {
 	b.sql(t, `UPDATE label_documents SET content = NULL, object_key = 'key';
 		INSERT INTO label_forms SELECT * FROM label_documents;
 		UPDATE label_forms SET file_no = 1, kind = 'customs_form'`)
-	for _, path := range []string{"/document", "/forms/1"} {
+	for _, path := range []string{"/document", "/forms/1", "/pieces/1/document"} {
 		path = labelsPath + "/" + id.String() + path
 		objects.Down.Store(false)
 		b.get(t, path).requireProblem(t, problem.DocumentMissing)

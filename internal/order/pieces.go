@@ -42,21 +42,14 @@ func (r *shipmentRequest) contents(found *strictjson.Errors) carrier.Shipment {
 		found.Add("/pieces", fmt.Sprintf("must list 1 to %d pieces", carrier.MaxPieces))
 		return carrier.Shipment{WeightG: 1}
 	}
-	var whole carrier.Shipment
-	var weight int64
 	pieces := make(carrier.Pieces, len(r.Pieces))
 	for i, p := range r.Pieces {
-		whole = p.measure(found, piecePointer(i))
-		whole.InsuredValue = p.InsuredValue
-		pieces[i] = carrier.Piece{WeightG: whole.WeightG, Dimensions: whole.Dimensions, Exact: whole.Exact, InsuredValue: p.InsuredValue}
-		weight += whole.Measures().Weight
+		s := p.measure(found, piecePointer(i))
+		pieces[i] = carrier.Piece{WeightG: s.WeightG, Dimensions: s.Dimensions, Exact: s.Exact, InsuredValue: p.InsuredValue}
 	}
+	whole := carrier.Shipment{}.WithPieces(pieces)
 	if len(pieces) == 1 {
-		return whole
-	}
-	whole = carrier.Shipment{Pieces: &pieces, WeightG: (weight + carrier.Gram - 1) / carrier.Gram}
-	if weight%carrier.Gram != 0 {
-		whole.Exact.Weight = weight
+		return whole.Parcels()[0]
 	}
 	return whole
 }

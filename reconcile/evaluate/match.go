@@ -38,7 +38,10 @@ const labelQuery = `
 		l.billed_on_use, l.discarded IS NOT NULL, NOT ` + mustBeBilled + `,
 		CASE WHEN l.pieces > 1 THEN (
 			SELECT string_agg(p.tracking_no, ' ' ORDER BY p.piece_no) FROM label_pieces p WHERE p.label_id = l.label_id AND p.piece_no > 1
-		) ELSE '' END
+		) ELSE '' END,
+		CASE WHEN l.voided_at IS NOT NULL THEN (
+			SELECT least(t.scanned_at, t.scan_recorded_at) < @end FROM label_tracking t WHERE t.label_id = l.label_id AND t.scan_recorded_at IS NOT NULL
+		) END IS TRUE
 	FROM scope_labels l
 	LEFT JOIN staged_numbers n ON n.key = ` + labelKey + `
 	LEFT JOIN staged_shipments sh ON sh.key = n.key
@@ -123,9 +126,9 @@ func (e *evaluation) scanCharge(row pgx.CollectableRow) (c reconcile.Charge, err
 // scanLabelToBill reads a label as it was on the as-of day.
 func (e *evaluation) scanLabelToBill(row pgx.CollectableRow) (reconcile.Label, error) {
 	var more reconcile.Label
-	l, err := scanLabel(row, &more.TrackingNo, &more.Shipment, &more.BilledOnUse, &more.Discarded, &more.Exempt, &more.Pieces)
+	l, err := scanLabel(row, &more.TrackingNo, &more.Shipment, &more.BilledOnUse, &more.Discarded, &more.Exempt, &more.Pieces, &more.Scanned)
 	l.TrackingNo, l.Shipment, l.BilledOnUse, l.Discarded, l.Exempt = more.TrackingNo, more.Shipment, more.BilledOnUse, more.Discarded, more.Exempt
-	l.Pieces = more.Pieces
+	l.Pieces, l.Scanned = more.Pieces, more.Scanned
 	if !l.VoidedAt.Before(e.end) {
 		l.VoidedAt = time.Time{}
 	}

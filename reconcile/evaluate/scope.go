@@ -34,8 +34,8 @@ func (e *evaluation) scope(ctx context.Context) error {
 		CREATE TEMPORARY VIEW scope_calls AS TABLE carrier_calls`)
 }
 
-// seedScope collects the keys of changed invoices, of new and newly voided labels, of lines that name an
-// intent in doubt, and of everything that was left open.
+// seedScope collects the keys of changed invoices, of new and newly voided labels, of void labels that were
+// scanned, of lines that name an intent in doubt, and of everything that was left open.
 func (e *evaluation) seedScope(ctx context.Context) error {
 	err := e.exec(ctx, "selecting what changed", `
 		CREATE TEMPORARY TABLE scope_keys (key text COLLATE "C" PRIMARY KEY);
@@ -60,6 +60,8 @@ func (e *evaluation) seedScope(ctx context.Context) error {
 			SELECT l.* FROM buyers b, LATERAL (SELECT * FROM labels WHERE caller_id = b.id AND bought_at >= @watermark OFFSET 0) AS l
 			UNION ALL
 			SELECT * FROM labels WHERE voided_at >= @watermark
+			UNION ALL
+			SELECT l.* FROM label_tracking t JOIN labels l USING (label_id) WHERE t.scan_recorded_at >= @watermark AND l.voided_at IS NOT NULL
 			UNION ALL
 			SELECT l.* FROM active_intents JOIN labels l USING (intent_id)
 		) AS l

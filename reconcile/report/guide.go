@@ -138,6 +138,10 @@ var guides = map[reconcile.Kind]guide{
 		title:  "Unused label billed",
 		action: "The label was never used and is not void. Void it in the carrier's portal and ask for a refund.",
 	},
+	reconcile.VoidedLabelScanned: {
+		title:  "Voided label was shipped",
+		action: "The carrier scanned the parcel, so its price is owed and is not claimed. Find out why a voided label was used.",
+	},
 	reconcile.TaxOrDuty: {
 		title:  "Tax and duty",
 		action: "No action needed.",

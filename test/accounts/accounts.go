@@ -119,7 +119,7 @@ func (s *Set) serve(w http.ResponseWriter, r *http.Request) {
 	for part, canned := range s.canned {
 		if strings.Contains(r.URL.Path, part) {
 			handler = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-				w.Header().Set("Content-Type", "application/json")
+				maps.Copy(w.Header(), canned.Header)
 				w.WriteHeader(canned.Status)
 				_, _ = w.Write(canned.Response)
 			})
@@ -134,10 +134,13 @@ func (s *Set) serve(w http.ResponseWriter, r *http.Request) {
 }
 
 // Respond replaces the simulator's response to every request whose path contains part.
-func (s *Set) Respond(part string, status int, body []byte) {
+func (s *Set) Respond(part string, status int, body []byte) { s.RespondAs(part, status, "application/json", body) }
+
+// RespondAs is Respond for a body of another type.
+func (s *Set) RespondAs(part string, status int, contentType string, body []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.canned[part] = Exchange{Status: status, Response: body}
+	s.canned[part] = Exchange{Header: http.Header{"Content-Type": {contentType}}, Status: status, Response: body}
 }
 
 // Exchanges returns the traffic since its last call.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/google/uuid"
+
 	"waybill/outbox/internal/machine"
 )
 
@@ -39,7 +41,11 @@ type IntentFilter struct {
 // Labels returns a page of the caller's labels, without discarded ones, and whether more follow. Lists
 // are sorted oldest first, or by parcel and version within one order.
 func (r *Reader) Labels(ctx context.Context, callerID string, f LabelFilter, page Page) ([]Label, bool, error) {
-	l := labelListing(&callerID, f)
+	withPiece, err := r.labelsWithPiece(ctx, f.TrackingNo)
+	if err != nil {
+		return nil, false, err
+	}
+	l := labelListing(&callerID, f, withPiece)
 	// Without statistics, Postgres expects IS NULL to match almost nothing and would not use the index's order.
 	l.where("caller_id = ? AND num_nulls(discarded) <> 0", callerID)
 	return listed(ctx, r, l, page, CurrentColumns, scanLabel)
@@ -47,12 +53,13 @@ func (r *Reader) Labels(ctx context.Context, callerID string, f LabelFilter, pag
 
 // AllDiscardedLabels returns a page of the labels that were charged but not delivered.
 func (r *Reader) AllDiscardedLabels(ctx context.Context, f LabelFilter, page Page) ([]Label, bool, error) {
-	l := labelListing(nil, f)
+	l := labelListing(nil, f, nil)
 	l.where("discarded IS NOT NULL")
 	return listed(ctx, r, l, page, CurrentColumns, scanLabel)
 }
 
-func labelListing(callerID *string, f LabelFilter) listing {
+// labelListing lists the labels of a filter. withPiece are those that have its tracking number on a later piece.
+func labelListing(callerID *string, f LabelFilter, withPiece []uuid.UUID) listing {
 	l := listing{table: "labels AS l", id: "label_id", at: "bought_at", callerID: callerID}
 	l.ofOrder(f.Shop, f.OrderID, f.Order)
 	l.broad = !l.byParcel && f.TrackingNo == ""
@@ -61,10 +68,10 @@ func labelListing(callerID *string, f LabelFilter) listing {
 		l.where("void_state <> 'none'") // The predicate of the partial index.
 	}
 	l.equal("carrier", f.Carrier)
-	if f.TrackingNo != "" { // A piece's number stands for that of its label.
-		l.where(`tracking_no = ANY (?::text || ARRAY(
-			SELECT whole.tracking_no FROM label_pieces AS p JOIN labels AS whole USING (label_id) WHERE p.tracking_no = ? AND p.piece_no > 1
-		))`, f.TrackingNo, f.TrackingNo)
+	if len(withPiece) == 0 {
+		l.equal("tracking_no", f.TrackingNo)
+	} else {
+		l.where(`label_id = ANY (?::uuid[] || ARRAY(SELECT label_id FROM labels WHERE caller_id = ? AND tracking_no = ?))`, withPiece, callerID, f.TrackingNo)
 	}
 	l.between(f.From, f.To)
 	return l

@@ -1,10 +1,15 @@
 package query
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
 	"waybill/carrier"
+	"waybill/outbox/internal/txn"
 )
 
 // TrackingList holds the tracking numbers of a multi-piece label, one per line. Unlike a slice, it leaves
@@ -35,6 +40,18 @@ func (t TrackingList) Numbers() []string {
 const piecesColumn = `CASE WHEN l.pieces > 1 THEN (
 	SELECT string_agg(p.tracking_no, E'\n' ORDER BY p.piece_no) FROM label_pieces AS p WHERE p.label_id = l.label_id
 ) ELSE '' END`
+
+// labelsWithPiece returns the labels of any caller that have a tracking number on a piece after the first.
+func (r *Reader) labelsWithPiece(ctx context.Context, trackingNo string) ([]uuid.UUID, error) {
+	if trackingNo == "" {
+		return nil, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	rows, _ := r.db.Query(ctx, `SELECT label_id FROM label_pieces WHERE tracking_no = $1 AND piece_no > 1`, trackingNo)
+	ids, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
+	return ids, txn.ReadError("pieces", err)
+}
 
 type pieceBody struct {
 	PieceNo    int    `json:"piece_no"`

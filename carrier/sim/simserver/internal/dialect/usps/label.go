@@ -60,15 +60,19 @@ type cancelResponse struct {
 	DisputeID      string `json:"disputeId,omitzero"`
 }
 
-// cancel responds CANCELED, or DISPUTED once the label is manifested, on the night after its mailing date.
+// cancel responds CANCELED, or DISPUTED once the label is manifested, by a SCAN form or on the night after its mailing date.
 func (s *server) cancel(w http.ResponseWriter, r *http.Request, charge ledger.Record) {
+	if s.formPending(charge) {
+		refuse(w, http.StatusBadRequest, "160174", "trackingNumber", "Labels associated with a scan form cannot be canceled")
+		return
+	}
 	switch result := s.Void(charge.LabelID, ""); {
 	case result == core.VoidFailed:
 		failures[core.Internal](w, r)
 	case result != core.Voided:
 		refuse(w, http.StatusBadRequest, "", "trackingNumber",
 			"A refund request for this order has already been submitted today")
-	case s.mailed(charge):
+	case s.mailed(charge), len(s.Handovers.ManifestsOf(charge.TrackingNo)) > 0:
 		wire.Reply(w, http.StatusOK, cancelResponse{charge.TrackingNo, "DISPUTED", "103789"})
 	default:
 		wire.Reply(w, http.StatusOK, cancelResponse{charge.TrackingNo, "CANCELED", ""})

@@ -27,18 +27,21 @@ const (
 type server struct {
 	*core.Carrier
 
-	mu       sync.Mutex
-	reprints map[string]int         // by label id; reset by a restart
-	payers   map[string]paymentRole // by payment token, for payers with a contract
+	mu        sync.Mutex
+	reprints  map[string]int         // by label id; reset by a restart
+	payers    map[string]paymentRole // by payment token, for payers with a contract
+	processed map[string]bool        // by label id, for labels on a SCAN form
 }
 
 // Register adds the dialect's routes to mux.
 func Register(mux *http.ServeMux, c *core.Carrier) {
-	s := &server{Carrier: c, reprints: map[string]int{}, payers: map[string]paymentRole{}}
+	s := &server{Carrier: c, reprints: map[string]int{}, payers: map[string]paymentRole{}, processed: map[string]bool{}}
 	mux.HandleFunc("POST /usps/oauth2/v3/token", s.token)
 	wire.Routes{
 		"POST /usps/payments/v3/payment-authorization": s.authorizePayment,
 		"POST /usps/shipments/v3/options/search":       s.rates,
+		"POST /usps/scan-forms/v3/scan-form":           s.scanForm,
+		"POST /usps/tracking/v3r2/tracking":            s.track,
 	}.Require(s.HasBearer(name), noAccessToken).Register(mux)
 	wire.Routes{
 		"POST /usps/labels/v3/label":                          s.buy,

@@ -1,0 +1,146 @@
+package usps_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+	"waybill/carrier/carriertest"
+	"waybill/carrier/sim/simserver"
+)
+
+func TestTracking(t *testing.T) {
+	t.Parallel()
+	carriertest.RunTracking(t, func(t *testing.T) carriertest.Bench {
+		t.Helper()
+		return newBench(t, simserver.Blind, carrier.Capabilities{})
+	})
+}
+
+// handover is an account with purchased labels.
+type handover struct {
+	carrier.Manifester
+
+	t       *testing.T
+	parcels []carrier.ParcelRef
+	numbers []string
+}
+
+func newHandover(t *testing.T, labels int) handover {
+	t.Helper()
+	account := newBench(t, simserver.Blind, carrier.Capabilities{}).Carrier
+	h := handover{Manifester: account.(carrier.Manifester), t: t}
+	for i := range labels {
+		p := carrier.Purchase{Reference: fmt.Sprint("REF", i), Shipment: shipment()}
+		p.RemoteID = account.(carrier.Preparer).Prepare(t.Context(), p).RemoteID
+		l := account.Buy(t.Context(), p).Label
+		h.parcels, h.numbers = append(h.parcels, carrier.ParcelRef{LabelID: l.ID, TrackingNo: l.TrackingNo}), append(h.numbers, l.TrackingNo)
+	}
+	return h
+}
+
+func (h handover) request(from, to int) carrier.ManifestRequest {
+	return carrier.ManifestRequest{Shipment: shipment(), Parcels: h.parcels[from:to]}
+}
+
+func (h handover) form(from, to int) carrier.ManifestForm {
+	h.t.Helper()
+	res := h.Manifest(h.t.Context(), h.request(from, to))
+	require.Equal(h.t, carrier.ManifestCreated, res.Outcome, res.Message)
+	require.Len(h.t, res.Forms, 1)
+	return res.Forms[0]
+}
+
+func TestScanFormIsRecoveredWithoutItsImage(t *testing.T) {
+	t.Parallel()
+	for _, labels := range []int{1, 2, 6} {
+		h := newHandover(t, labels)
+		form := h.form(0, labels)
+		require.Equal(t, h.numbers, form.TrackingNos)
+		require.Equal(t, carrier.PDF, form.Document.Format)
+
+		found := h.FindManifest(t.Context(), h.request(0, labels))
+		require.Equal(t, carrier.ManifestCreated, found.Outcome)
+		require.Len(t, found.Forms, 1)
+		require.Equal(t, form.ID, found.Forms[0].ID)
+		require.ElementsMatch(t, h.numbers, found.Forms[0].TrackingNos)
+		require.True(t, found.Forms[0].DocumentLost)
+	}
+}
+
+func TestLabelsOnAnotherFormDoNotBlockTheRest(t *testing.T) {
+	t.Parallel()
+	h := newHandover(t, 5)
+	other := h.form(0, 1)
+	res := h.Manifest(t.Context(), h.request(0, 5))
+	require.Len(t, res.Forms, 2)
+	require.Equal(t, carrier.ManifestForm{ID: other.ID, TrackingNos: h.numbers[:1], DocumentLost: true}, res.Forms[0])
+	require.ElementsMatch(t, h.numbers[1:], res.Forms[1].TrackingNos)
+	require.NotEmpty(t, res.Forms[1].Document.Content)
+}
+
+func TestLabelsBesideAnotherFormAreNotTakenForListed(t *testing.T) {
+	t.Parallel()
+	h := newHandover(t, 6)
+	other := h.form(0, 3)
+	res := h.Manifest(t.Context(), h.request(0, 6))
+	for _, form := range res.Forms {
+		if form.ID == other.ID {
+			require.Subset(t, h.numbers[:3], form.TrackingNos)
+		}
+	}
+	require.ElementsMatch(t, h.numbers[3:], res.Forms[len(res.Forms)-1].TrackingNos)
+}
+
+func TestScanFormNamesACancelledLabel(t *testing.T) {
+	t.Parallel()
+	h := newHandover(t, 3)
+	require.Equal(t, carrier.Voided, h.Void(t.Context(), carrier.VoidRequest{LabelID: h.parcels[1].LabelID}).State)
+	res := h.Manifest(t.Context(), h.request(0, 3))
+	require.Equal(t, carrier.ManifestRejected, res.Outcome)
+	require.Equal(t, h.numbers[1:2], res.Refused)
+	require.Equal(t, "160397", res.Code)
+}
+
+func TestVoidOfALabelOnAFormIsRetried(t *testing.T) {
+	t.Parallel()
+	h := newHandover(t, 1)
+	h.form(0, 1)
+	void := carrier.VoidRequest{LabelID: h.parcels[0].LabelID}
+	first := h.Void(t.Context(), void)
+	require.Equal(t, carrier.VoidUnknown, first.State)
+	require.Equal(t, "160174", first.Code)
+	require.Empty(t, first.AccountFault)
+	second := h.Void(t.Context(), void)
+	require.Equal(t, carrier.Voided, second.State)
+	require.Equal(t, "DISPUTED", second.Code)
+}
+
+func TestScanOfAFormIsNotPhysical(t *testing.T) {
+	t.Parallel()
+	h := newHandover(t, 1)
+	h.form(0, 1)
+	scans, err := h.Manifester.(carrier.Tracker).Track(t.Context(), h.parcels)
+	require.NoError(t, err)
+	require.Equal(t, []carrier.Scan{{State: carrier.NotScanned}}, scans)
+}
+
+func TestManifestGroups(t *testing.T) {
+	t.Parallel()
+	h := newHandover(t, 0)
+	group := func(change func(*carrier.Shipment)) string {
+		s := shipment()
+		change(&s)
+		key, ok := h.ManifestGroup(s)
+		return fmt.Sprint(key, ok)
+	}
+	same := group(func(*carrier.Shipment) {})
+	require.Equal(t, same, group(func(s *carrier.Shipment) {
+		s.ShipFrom.Name, s.ShipFrom.PostalCode = "Dock 2", s.ShipFrom.PostalCode[:5]+"-1234"
+	}))
+	require.NotEqual(t, same, group(func(s *carrier.Shipment) { s.ShipFrom.PostalCode = "10001" }))
+	require.NotEqual(t, same, group(func(s *carrier.Shipment) { s.ShipDate = "2031-01-02" }))
+	require.Contains(t, group(func(s *carrier.Shipment) { s.Return = true }), "false")
+}
