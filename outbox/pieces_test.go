@@ -142,7 +142,7 @@ func TestMultiPieceLabel(t *testing.T) {
 		require.Empty(t, ids)
 	}
 
-	_, err = b.box.EraseOrder(t.Context(), s.Parcel, "ops", "request")
+	_, err = b.box.EraseOrder(t.Context(), "", s.Parcel.Order(), "ops", "request")
 	require.NoError(t, err)
 	_, err = b.box.PieceDocument(t.Context(), s.CallerID, l.ID, 2)
 	require.ErrorIs(t, err, ErrDocumentExpired)

@@ -26,8 +26,11 @@ func (a *audit) postAfterPrice(l *Label, entries []*entry, primary *entry) {
 		for _, reversal := range e.reversals {
 			a.postAdjustment(l, reversal, CreditUnexpected, Warning, CreditWithoutVoid).anyDate = true
 		}
-		// The carrier may take the refund of a used label back.
-		a.postAdjustment(l, refunds, CreditUnexpected, Warning, CreditWithoutVoid).anyDate = l.usedAfterVoid()
+		if l.usedAfterVoid() && sum(refunds).Cents < 0 {
+			a.credit(l, refunds, Adjusted, Finding{}).anyDate = true // The carrier may take this refund back.
+		} else {
+			a.postAdjustment(l, refunds, CreditUnexpected, Warning, CreditWithoutVoid)
+		}
 		a.postAdjustment(l, e.lines[classServiceCredit], CreditUnexpected, Info, CreditForService)
 		a.postAdjustment(l, e.lines[classChargeback], Chargeback, Error, ChargedLater)
 	}

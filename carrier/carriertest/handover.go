@@ -183,8 +183,10 @@ func tracks(t *testing.T, b Bench) {
 		require.Equal(t, want, b.states(t, parcels), "a manifest is not a physical scan")
 	}
 
-	// A voided label is shipped.
-	require.Equal(t, carrier.Voided, b.Carrier.Void(t.Context(), carrier.VoidRequest{LabelID: parcels[0].LabelID, CarrierKey: "void"}).State)
+	// A voided label is shipped. USPS postpones the first void of a label on a form.
+	void := carrier.VoidRequest{LabelID: parcels[0].LabelID, CarrierKey: "void"}
+	b.Carrier.Void(t.Context(), void)
+	require.Equal(t, carrier.Voided, b.Carrier.Void(t.Context(), void).State)
 	for _, i := range []int{0, len(parcels) - 1} {
 		b.Handover.Scan(parcels[i].TrackingNo)
 		want[i] = carrier.Scanned

@@ -86,12 +86,10 @@ func TestLabelsBesideAnotherFormAreNotTakenForListed(t *testing.T) {
 	h := newHandover(t, 6)
 	other := h.form(0, 3)
 	res := h.Manifest(t.Context(), h.request(0, 6))
-	for _, form := range res.Forms {
-		if form.ID == other.ID {
-			require.Subset(t, h.numbers[:3], form.TrackingNos)
-		}
-	}
-	require.ElementsMatch(t, h.numbers[3:], res.Forms[len(res.Forms)-1].TrackingNos)
+	require.Len(t, res.Forms, 2)
+	require.Equal(t, other.ID, res.Forms[0].ID)
+	require.Equal(t, h.numbers[:3], res.Forms[0].TrackingNos)
+	require.ElementsMatch(t, h.numbers[3:], res.Forms[1].TrackingNos)
 }
 
 func TestScanFormNamesACancelledLabel(t *testing.T) {

@@ -23,29 +23,28 @@ func (*Adapter) ManifestGroup(s carrier.Shipment) (string, bool) {
 }
 
 // maxFormCalls bounds the requests of one call to Manifest.
-const maxFormCalls = 4
+const maxFormCalls = 5
 
 // Manifest implements [carrier.Manifester]. USPS has no lookup, but refuses a label that is on a form and names
 // that form. A repeat therefore recovers the form's number, although not its image.
 //
-// USPS does not say whether a refusal names all such labels or only the first. After one that names a single
-// label, the rest are sent in reverse order. If the last is on the same form, so are those in between.
+// USPS does not say whether a refusal names all such labels or only the first. The rest are therefore sent
+// again in reverse order. If a single error then names the same form, the labels in between are on it too.
 func (a *Adapter) Manifest(ctx context.Context, r carrier.ManifestRequest) carrier.ManifestResult {
-	left := carrierhttp.TrackingNumbers(r.Parcels)
+	all := carrierhttp.TrackingNumbers(r.Parcels)
+	left := slices.Clone(all)
 	var forms []carrier.ManifestForm
 	for range maxFormCalls {
 		res, listed := a.sendScanForm(ctx, r.Shipment, left)
 		for _, l := range listed {
 			i := slices.IndexFunc(forms, func(f carrier.ManifestForm) bool { return f.ID == l.form })
-			switch {
-			case i < 0:
-				forms = append(forms, carrier.ManifestForm{ID: l.form, TrackingNos: []string{l.number}, DocumentLost: true})
-			case len(listed) == 1:
-				forms[i].TrackingNos, left = append(forms[i].TrackingNos, left...), nil
-			default:
-				forms[i].TrackingNos = append(forms[i].TrackingNos, l.number)
+			numbers := []string{l.number}
+			if i < 0 {
+				i, forms = len(forms), append(forms, carrier.ManifestForm{ID: l.form, DocumentLost: true})
+			} else if len(listed) == 1 {
+				numbers = only(between(all, forms[i].TrackingNos[0], l.number), left)
 			}
-			res.Refused = append(res.Refused, l.number)
+			forms[i].TrackingNos, res.Refused = append(forms[i].TrackingNos, numbers...), append(res.Refused, numbers...)
 		}
 		if len(forms) == 0 {
 			return res
@@ -54,8 +53,9 @@ func (a *Adapter) Manifest(ctx context.Context, r carrier.ManifestRequest) carri
 			res.Outcome = carrier.ManifestUnknown // The forms found so far will be found again.
 			return res
 		}
-		forms, left = append(forms, res.Forms...), without(left, res.Refused)
-		if len(left) == 0 || len(res.Refused) == 0 {
+		done := setOf(res.Refused)
+		forms, left = append(forms, res.Forms...), slices.DeleteFunc(left, func(n string) bool { return done[n] })
+		if len(left) == 0 || len(done) == 0 {
 			break
 		}
 		slices.Reverse(left)
@@ -72,9 +72,16 @@ func (a *Adapter) FindManifest(ctx context.Context, r carrier.ManifestRequest) c
 	return res
 }
 
-func without(numbers, others []string) []string {
-	drop := setOf(others)
-	return slices.DeleteFunc(numbers, func(n string) bool { return drop[n] })
+// between returns the part of numbers from one to the other, inclusive.
+func between(numbers []string, one, other string) []string {
+	i, j := slices.Index(numbers, one), slices.Index(numbers, other)
+	return numbers[min(i, j) : max(i, j)+1]
+}
+
+// only returns the numbers that are also among the allowed ones.
+func only(numbers, allowed []string) []string {
+	keep := setOf(allowed)
+	return slices.DeleteFunc(slices.Clone(numbers), func(n string) bool { return !keep[n] })
 }
 
 func setOf(numbers []string) map[string]bool {
@@ -161,9 +168,8 @@ func judgeScanForm(answer carrierhttp.Answer, numbers []string) carrier.Manifest
 	nested := struct {
 		Metadata any `json:"SCANFormMetaData"`
 	}{&w}
-	requested := setOf(numbers)
 	ok := answer.Decode(&nested) && answer.Decode(&w)
-	included := slices.DeleteFunc(w.TrackingNos, func(n string) bool { return !requested[n] })
+	included := only(w.TrackingNos, numbers)
 	if !ok || w.Number == "" || len(included) == 0 {
 		return answer.ManifestUnknown(carrierhttp.OwnQuota, carrierhttp.CodeMalformed, "")
 	}

@@ -2,7 +2,7 @@ package usps
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 
@@ -51,7 +51,7 @@ func (a *Adapter) Track(ctx context.Context, parcels []carrier.ParcelRef) ([]car
 	}
 	answer, err := a.tokens.Do(ctx, http.MethodPost, request, "tracking", "v3r2", "tracking")
 	if err != nil {
-		return nil, errors.New("tracking: " + err.Error()) // A refused token must not hold purchases.
+		return nil, fmt.Errorf("tracking: %w", err)
 	}
 	var results []wireTracking
 	c, documented := readComplaint(answer)
