@@ -56,6 +56,7 @@ CREATE TABLE public.label_intents (
     priority smallint DEFAULT 2 NOT NULL,
     defaults_only boolean DEFAULT false NOT NULL,
     called_options integer,
+    pieces smallint DEFAULT 1 NOT NULL,
     CONSTRAINT label_intents_called CHECK (((calls = 0) = (first_called_at IS NULL))),
     CONSTRAINT label_intents_doubt CHECK (((state = 'in_doubt'::text) = (settled_by IS NOT NULL))),
     CONSTRAINT label_intents_finished CHECK (((state = ANY (ARRAY['purchased'::text, 'rejected'::text, 'failed'::text])) = (finished_at IS NOT NULL))),
@@ -611,6 +612,36 @@ CREATE TABLE public.label_forms (
 );
 ALTER TABLE ONLY public.label_forms ALTER COLUMN content SET STORAGE EXTERNAL;
 
+CREATE TABLE public.label_pieces (
+    label_id uuid NOT NULL,
+    piece_no smallint NOT NULL,
+    tracking_no text NOT NULL,
+    carrier_piece_id text NOT NULL,
+    CONSTRAINT label_pieces_piece_no_check CHECK ((piece_no > 0))
+);
+
+CREATE TABLE public.label_tracking (
+    label_id uuid NOT NULL,
+    carrier text NOT NULL,
+    caller_id text NOT NULL COLLATE pg_catalog."C",
+    ship_date date NOT NULL,
+    ships_at timestamp with time zone NOT NULL,
+    refund_by timestamp with time zone,
+    state text DEFAULT 'unchecked'::text NOT NULL,
+    checked_at timestamp with time zone,
+    unused boolean DEFAULT false NOT NULL,
+    scanned_at timestamp with time zone,
+    scan_recorded_at timestamp with time zone,
+    next_at timestamp with time zone,
+    rank smallint NOT NULL,
+    check_began_at timestamp with time zone,
+    pieces_checked smallint DEFAULT 0 NOT NULL,
+    pieces_unknown boolean DEFAULT false NOT NULL,
+    CONSTRAINT label_tracking_scanned CHECK (((state = 'scanned'::text) = (scan_recorded_at IS NOT NULL))),
+    CONSTRAINT label_tracking_state_check CHECK ((state = ANY (ARRAY['unchecked'::text, 'not_scanned'::text, 'unknown'::text, 'scanned'::text]))),
+    CONSTRAINT label_tracking_unused CHECK (((NOT unused) OR ((state = 'not_scanned'::text) AND (refund_by IS NOT NULL))))
+);
+
 CREATE TABLE public.labels (
     label_id uuid NOT NULL,
     intent_id uuid NOT NULL,
@@ -654,6 +685,7 @@ CREATE TABLE public.labels (
     lost_no smallint DEFAULT 0 NOT NULL,
     warning text DEFAULT ''::text NOT NULL,
     carrier_name text,
+    pieces smallint DEFAULT 1 NOT NULL,
     CONSTRAINT labels_cost_cents_check CHECK ((cost_cents >= 0)),
     CONSTRAINT labels_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text)),
     CONSTRAINT labels_document_state_check CHECK ((document_state = ANY (ARRAY['stored'::text, 'due'::text, 'none'::text]))),
@@ -681,6 +713,69 @@ CREATE TABLE public.maintenance_cursors (
     erased_at timestamp with time zone DEFAULT '1970-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
     erased_id uuid DEFAULT '00000000-0000-0000-0000-000000000000'::uuid NOT NULL,
     CONSTRAINT maintenance_cursors_singleton_check CHECK (singleton)
+);
+
+CREATE TABLE public.manifest_batches (
+    batch_id uuid NOT NULL,
+    manifest_id uuid NOT NULL,
+    batch_no integer NOT NULL,
+    carrier text NOT NULL,
+    account text NOT NULL,
+    ship_date date NOT NULL,
+    group_hash bytea NOT NULL,
+    whole_account boolean NOT NULL,
+    state text DEFAULT 'pending'::text NOT NULL,
+    reason text DEFAULT ''::text NOT NULL,
+    carrier_code text DEFAULT ''::text NOT NULL,
+    carrier_message text DEFAULT ''::text NOT NULL,
+    next_at timestamp with time zone DEFAULT now(),
+    steps integer DEFAULT 0 NOT NULL,
+    lease_token uuid,
+    locked_until timestamp with time zone,
+    calls integer DEFAULT 0 NOT NULL,
+    call_open boolean DEFAULT false NOT NULL,
+    first_called_at timestamp with time zone,
+    last_call_until timestamp with time zone,
+    remote_id text DEFAULT ''::text NOT NULL,
+    created_at timestamp with time zone DEFAULT now() NOT NULL,
+    finished_at timestamp with time zone,
+    CONSTRAINT manifest_batches_finished CHECK (((state = 'pending'::text) = (finished_at IS NULL))),
+    CONSTRAINT manifest_batches_lease CHECK (((lease_token IS NULL) = (locked_until IS NULL))),
+    CONSTRAINT manifest_batches_scheduled CHECK (((state = 'created'::text) OR ((state = 'pending'::text) = (next_at IS NOT NULL)))),
+    CONSTRAINT manifest_batches_state_check CHECK ((state = ANY (ARRAY['pending'::text, 'created'::text, 'failed'::text, 'in_doubt'::text])))
+);
+
+CREATE TABLE public.manifest_forms (
+    manifest_id uuid NOT NULL,
+    form_no integer NOT NULL,
+    batch_id uuid NOT NULL,
+    carrier_form_id text NOT NULL,
+    caller_id text COLLATE pg_catalog."C",
+    document_state text NOT NULL,
+    format text NOT NULL,
+    content bytea,
+    created_at timestamp with time zone DEFAULT now() NOT NULL,
+    CONSTRAINT manifest_forms_content CHECK (((document_state = 'stored'::text) = (content IS NOT NULL))),
+    CONSTRAINT manifest_forms_document_state_check CHECK ((document_state = ANY (ARRAY['stored'::text, 'pending'::text, 'lost'::text, 'expired'::text])))
+);
+
+CREATE TABLE public.manifest_labels (
+    manifest_id uuid NOT NULL,
+    caller_id text NOT NULL COLLATE pg_catalog."C",
+    label_id uuid NOT NULL,
+    batch_id uuid,
+    left_off text,
+    form_no integer,
+    CONSTRAINT manifest_labels_batched CHECK (((left_off IS NOT NULL) OR (batch_id IS NOT NULL)))
+);
+
+CREATE TABLE public.manifests (
+    manifest_id uuid NOT NULL,
+    caller_id text NOT NULL COLLATE pg_catalog."C",
+    idem_key text NOT NULL COLLATE pg_catalog."C",
+    request_hash bytea NOT NULL,
+    truncated boolean NOT NULL,
+    created_at timestamp with time zone DEFAULT now() NOT NULL
 );
 
 CREATE TABLE public.object_deletions (
@@ -842,6 +937,17 @@ CREATE TABLE public.spend_reservations (
     reserved_at timestamp with time zone DEFAULT now() NOT NULL
 )
 WITH (autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='1000');
+
+CREATE TABLE public.tracking_accounts (
+    carrier text NOT NULL,
+    budget_day date DEFAULT '1970-01-01'::date NOT NULL,
+    requests integer DEFAULT 0 NOT NULL,
+    failures integer DEFAULT 0 NOT NULL,
+    retry_at timestamp with time zone DEFAULT '1970-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
+    newest_id uuid DEFAULT '00000000-0000-0000-0000-000000000000'::uuid NOT NULL,
+    sweep_id uuid DEFAULT '00000000-0000-0000-0000-000000000000'::uuid NOT NULL
+)
+WITH (fillfactor='20');
 
 CREATE TABLE public.unreadable_responses (
     carrier text NOT NULL,
@@ -1039,6 +1145,12 @@ ALTER TABLE public.label_intents
 ALTER TABLE public.label_intents
     ADD CONSTRAINT label_intents_remote_id_check CHECK (((remote_id ~ '^[\x21-\x7e]+$'::text) AND (length(remote_id) <= 255))) NOT VALID;
 
+ALTER TABLE ONLY public.label_pieces
+    ADD CONSTRAINT label_pieces_pkey PRIMARY KEY (label_id, piece_no);
+
+ALTER TABLE ONLY public.label_tracking
+    ADD CONSTRAINT label_tracking_pkey PRIMARY KEY (label_id);
+
 ALTER TABLE ONLY public.labels
     ADD CONSTRAINT labels_carrier_label UNIQUE (carrier, account, carrier_label_id);
 
@@ -1071,6 +1183,24 @@ ALTER TABLE public.labels
 
 ALTER TABLE ONLY public.maintenance_cursors
     ADD CONSTRAINT maintenance_cursors_pkey PRIMARY KEY (singleton);
+
+ALTER TABLE ONLY public.manifest_batches
+    ADD CONSTRAINT manifest_batches_number UNIQUE (manifest_id, batch_no);
+
+ALTER TABLE ONLY public.manifest_batches
+    ADD CONSTRAINT manifest_batches_pkey PRIMARY KEY (batch_id);
+
+ALTER TABLE ONLY public.manifest_forms
+    ADD CONSTRAINT manifest_forms_pkey PRIMARY KEY (manifest_id, form_no);
+
+ALTER TABLE ONLY public.manifest_labels
+    ADD CONSTRAINT manifest_labels_pkey PRIMARY KEY (manifest_id, caller_id, label_id);
+
+ALTER TABLE ONLY public.manifests
+    ADD CONSTRAINT manifests_key UNIQUE (caller_id, idem_key);
+
+ALTER TABLE ONLY public.manifests
+    ADD CONSTRAINT manifests_pkey PRIMARY KEY (manifest_id);
 
 ALTER TABLE ONLY public.object_deletions
     ADD CONSTRAINT object_deletions_pkey PRIMARY KEY (object_key);
@@ -1113,6 +1243,9 @@ ALTER TABLE ONLY public.settlement_keys
 
 ALTER TABLE ONLY public.spend_reservations
     ADD CONSTRAINT spend_reservations_pkey PRIMARY KEY (intent_id);
+
+ALTER TABLE ONLY public.tracking_accounts
+    ADD CONSTRAINT tracking_accounts_pkey PRIMARY KEY (carrier);
 
 ALTER TABLE ONLY public.unreadable_responses
     ADD CONSTRAINT unreadable_responses_pkey PRIMARY KEY (carrier, response_id);
@@ -1205,6 +1338,18 @@ CREATE UNIQUE INDEX label_intents_text_parcel ON public.label_intents USING btre
 
 CREATE INDEX label_intents_unsuccessful ON public.label_intents USING btree (created_at, intent_id) WHERE (end_reason IS NOT NULL);
 
+CREATE INDEX label_pieces_key ON public.label_pieces USING btree (public.reconcile_key(tracking_no) COLLATE "C");
+
+CREATE INDEX label_pieces_tracking ON public.label_pieces USING btree (tracking_no);
+
+CREATE INDEX label_tracking_deadline ON public.label_tracking USING btree (carrier, refund_by) WHERE ((next_at IS NOT NULL) AND (rank = 2));
+
+CREATE INDEX label_tracking_due ON public.label_tracking USING btree (carrier, rank, next_at) WHERE (next_at IS NOT NULL);
+
+CREATE INDEX label_tracking_report ON public.label_tracking USING btree (refund_by, label_id) WHERE unused;
+
+CREATE INDEX label_tracking_scans ON public.label_tracking USING btree (scan_recorded_at) WHERE (scan_recorded_at IS NOT NULL);
+
 CREATE INDEX labels_discarded ON public.labels USING btree (bought_at, label_id) WHERE (discarded IS NOT NULL);
 
 CREATE INDEX labels_irregular_number ON public.labels USING btree (public.reconcile_key(COALESCE(NULLIF(tracking_no, ''::text), carrier_label_id)) COLLATE "C") WHERE (tracking_no <> public.reconcile_key(COALESCE(NULLIF(tracking_no, ''::text), carrier_label_id)));
@@ -1226,6 +1371,22 @@ CREATE INDEX labels_void_open ON public.labels USING btree (void_requested_at) W
 CREATE INDEX labels_voided_at ON public.labels USING btree (voided_at) WHERE (voided_at IS NOT NULL);
 
 CREATE INDEX labels_without_document ON public.labels USING btree (bought_at) WHERE (document_state <> 'stored'::text);
+
+CREATE INDEX manifest_batches_day ON public.manifest_batches USING btree (carrier, ship_date);
+
+CREATE INDEX manifest_batches_due ON public.manifest_batches USING btree (next_at) WHERE (next_at IS NOT NULL);
+
+CREATE INDEX manifest_batches_finished_at ON public.manifest_batches USING btree (finished_at);
+
+CREATE UNIQUE INDEX manifest_batches_one_close ON public.manifest_batches USING btree (carrier, group_hash) WHERE (whole_account AND (state = 'pending'::text));
+
+CREATE INDEX manifest_forms_batch ON public.manifest_forms USING btree (batch_id);
+
+CREATE INDEX manifest_forms_stored ON public.manifest_forms USING btree (created_at) WHERE (document_state = 'stored'::text);
+
+CREATE INDEX manifest_labels_batch ON public.manifest_labels USING btree (batch_id) WHERE (left_off IS NULL);
+
+CREATE UNIQUE INDEX manifest_labels_once ON public.manifest_labels USING btree (label_id) WHERE (left_off IS NULL);
 
 CREATE INDEX reconcile_results_key ON public.reconcile_results USING btree (carrier, key);
 
@@ -1257,7 +1418,13 @@ CREATE CONSTRAINT TRIGGER label_intents_cancelled_purchase AFTER UPDATE OF finis
 
 CREATE TRIGGER label_intents_end_reason AFTER UPDATE OF finished_at ON public.label_intents FOR EACH ROW WHEN (((new.state = ANY (ARRAY['rejected'::text, 'failed'::text])) AND (new.end_reason IS NULL))) EXECUTE FUNCTION public.default_end_reason();
 
+CREATE TRIGGER label_intents_erase_forms AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL) AND (old.label_id IS NOT NULL))) EXECUTE FUNCTION public.erase_manifest_forms();
+
+CREATE TRIGGER label_intents_overlap BEFORE INSERT ON public.label_intents FOR EACH ROW WHEN (((new.parcel_no > 1) OR (new.label_version > 1) OR (new.pieces > 1))) EXECUTE FUNCTION public.skip_overlapping_intent();
+
 CREATE TRIGGER labels_forms_due AFTER UPDATE OF document_state ON public.labels FOR EACH ROW WHEN ((new.forms_due AND (old.document_state = 'due'::text) AND (new.document_state = 'stored'::text))) EXECUTE FUNCTION public.refuse_missing_forms();
+
+CREATE TRIGGER labels_pieces BEFORE UPDATE OF document_state, void_state ON public.labels FOR EACH ROW WHEN (((old.pieces > 1) AND (((old.document_state = 'due'::text) AND (new.document_state <> 'due'::text)) OR ((old.void_state = 'requested'::text) AND (new.void_state = 'refused'::text))) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 42))) EXECUTE FUNCTION public.refuse_unknown_pieces();
 
 CREATE TRIGGER redirect BEFORE INSERT ON public.object_deletions FOR EACH ROW EXECUTE FUNCTION public.redirect_object_deletion();
 
@@ -1302,6 +1469,18 @@ ALTER TABLE ONLY public.label_intents
 
 ALTER TABLE ONLY public.labels
     ADD CONSTRAINT labels_intent_id_fkey FOREIGN KEY (intent_id) REFERENCES public.label_intents(intent_id);
+
+ALTER TABLE ONLY public.manifest_batches
+    ADD CONSTRAINT manifest_batches_manifest_id_fkey FOREIGN KEY (manifest_id) REFERENCES public.manifests(manifest_id);
+
+ALTER TABLE ONLY public.manifest_forms
+    ADD CONSTRAINT manifest_forms_batch_id_fkey FOREIGN KEY (batch_id) REFERENCES public.manifest_batches(batch_id);
+
+ALTER TABLE ONLY public.manifest_forms
+    ADD CONSTRAINT manifest_forms_manifest_id_fkey FOREIGN KEY (manifest_id) REFERENCES public.manifests(manifest_id);
+
+ALTER TABLE ONLY public.manifest_labels
+    ADD CONSTRAINT manifest_labels_manifest_id_fkey FOREIGN KEY (manifest_id) REFERENCES public.manifests(manifest_id);
 
 ALTER TABLE ONLY public.settlement_keys
     ADD CONSTRAINT settlement_keys_intent_id_fkey FOREIGN KEY (intent_id) REFERENCES public.label_intents(intent_id);

@@ -75,6 +75,12 @@ var rules = []rule{
 		why:      "the worker serves no caller and names no carrier",
 	},
 	{
+		packages: "internal/printing/...",
+		allow:    "carrier document",
+		deny:     "net/http",
+		why:      "printing reads documents and serves every transport",
+	},
+	{
 		packages: "internal/finance",
 		allow:    "carrier reconcile reconcile/evaluate reconcile/invoice reconcile/store internal/audit internal/ledger internal/platform/spreadsheet",
 		deny:     "net/http",

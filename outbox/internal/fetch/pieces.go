@@ -70,7 +70,8 @@ func arrange(stored []piece, fetched []carrier.LabelPiece) ([]carrier.LabelPiece
 		if j < 0 {
 			return nil, fmt.Errorf("the carrier's response contains no document for piece %d", i+1)
 		}
-		arranged[i], left = left[j], slices.Delete(left, j, j+1)
+		arranged[i] = left[j]
+		left = slices.Delete(left, j, j+1)
 	}
 	return arranged, nil
 }
