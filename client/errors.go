@@ -48,6 +48,7 @@ const (
 	DocumentExpired       Code = "document_expired"
 	DocumentMissing       Code = "document_missing"
 	OrderUnresolved       Code = "order_unresolved"
+	LabelsNotPrintable    Code = "labels_not_printable"
 	PreconditionFailed    Code = "precondition_failed"
 	BodyTooLarge          Code = "body_too_large"
 	UnsupportedMediaType  Code = "unsupported_media_type"
@@ -83,6 +84,7 @@ var meanings = map[Code]meaning{
 	DocumentExpired:       {class: ErrRefused},
 	DocumentMissing:       {class: ErrRefused},
 	OrderUnresolved:       {class: ErrRefused},
+	LabelsNotPrintable:    {class: ErrRefused},
 	PreconditionFailed:    {class: ErrRefused},
 	PreconditionRequired:  {class: ErrRefused},
 	BodyTooLarge:          {class: ErrRefused},
@@ -138,6 +140,9 @@ type Problem struct {
 
 	// Reason says why an order ended, such as "cancelled", or which account state holds it.
 	Reason string `json:"reason,omitzero"`
+
+	// Unprintable lists the labels that keep a wave from being printed.
+	Unprintable []Unprintable `json:"unprintable,omitzero"`
 }
 
 // FieldError describes one invalid field.

@@ -18,6 +18,9 @@ const (
 	// answerTime is how long an answer may take, beyond what the service was asked to wait.
 	answerTime = 10 * time.Second
 
+	// slowTime is how long the service may work on a wave of labels.
+	slowTime = 30 * time.Second
+
 	// longestWait is how long the service is asked to wait for a label. It would wait for 30 s, which is when many
 	// proxies hang up.
 	longestWait = 20 * time.Second
@@ -45,6 +48,9 @@ type request struct {
 
 	// awaits is true if only a purchase that has ended is an answer.
 	awaits bool
+
+	// slow is true if the service may need slowTime to respond.
+	slow bool
 
 	// read reads what is not a problem. An error means that the answer was damaged on its way.
 	read func(http.Header, []byte) error
@@ -87,7 +93,11 @@ func (c *Client) send(ctx context.Context, r request, body []byte) *Error {
 	if r.awaits {
 		wait = patience(ctx)
 	}
-	ctx, cancel := context.WithTimeout(ctx, wait+answerTime)
+	limit := wait + answerTime
+	if r.slow {
+		limit += slowTime
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, r.method, c.base+r.path+r.queryString(), bytes.NewReader(body))
 	if err != nil {

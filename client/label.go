@@ -79,15 +79,19 @@ func (c *Client) download(ctx context.Context, labelID string, file ...string) (
 	err := c.do(ctx, request{
 		doing:  "reading the document of label " + labelID,
 		method: http.MethodGet, path: labelPath(labelID, file...),
-		read: func(h http.Header, body []byte) error {
-			if !slices.Contains(printable, mediaType(h)) {
-				return errForeign // It may ask to sign in.
-			}
-			d = Document{ContentType: mediaType(h), Content: body}
-			return nil
-		},
+		read: readDocument(&d),
 	})
 	return d, err
+}
+
+func readDocument(into *Document) func(http.Header, []byte) error {
+	return func(h http.Header, body []byte) error {
+		if !slices.Contains(printable, mediaType(h)) {
+			return errForeign // It may ask to sign in.
+		}
+		*into = Document{ContentType: mediaType(h), Content: body}
+		return nil
+	}
 }
 
 // Form is a customs document to print with a label.

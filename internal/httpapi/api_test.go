@@ -27,6 +27,7 @@ import (
 	"waybill/caller"
 	"waybill/carrier/catalog"
 	"waybill/internal/platform/service"
+	"waybill/internal/printing"
 	"waybill/internal/problem"
 	"waybill/outbox"
 	"waybill/test/testdb"
@@ -104,6 +105,7 @@ func setupOutbox(t *testing.T, cfg outbox.Config, change ...func(*api)) *testBun
 	started := time.Now()
 	b.api = &api{
 		outbox:      box,
+		printer:     printing.New(b.pool, box.Documents()),
 		keys:        caller.New(b.pool, func() time.Time { return started }), // Cached keys never expire.
 		carriers:    loadCatalog(t, carriersYAML),
 		evaluations: newPlaces(maxEvaluations),

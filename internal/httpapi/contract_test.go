@@ -29,8 +29,8 @@ func TestContract(t *testing.T) {
 			switch rt.method {
 			case http.MethodGet:
 			case http.MethodPost:
-				if rt.path == "/v1/rates" {
-					continue // It changes nothing; see TestRates.
+				if rt.path == "/v1/rates" || rt.path == printsPath {
+					continue // These change nothing.
 				}
 				if rt.path == batchPath {
 					_, results := b.batch(t, []string{`{"order": ` + o.body + `}`})

@@ -15,6 +15,7 @@ import (
 	"waybill/internal/finance"
 	"waybill/internal/order"
 	"waybill/internal/platform/service"
+	"waybill/internal/printing"
 	"waybill/outbox"
 	"waybill/reconcile/store"
 )
@@ -36,6 +37,7 @@ type Config struct {
 	Keys     *caller.Keys
 	Carriers *catalog.Catalog
 	Books    finance.Books
+	Printer  *printing.Printer
 
 	// CallerRate is the number of writes per second that one caller may send.
 	CallerRate float64
@@ -58,6 +60,7 @@ func NewServers(stopping context.Context, cfg Config) (public, admin *http.Serve
 		carriers:    cfg.Carriers,
 		finance:     store.New(cfg.Books.DB),
 		books:       cfg.Books,
+		printer:     cfg.Printer,
 		evaluations: newPlaces(maxEvaluations),
 		limits:      newLimiter(cfg.CallerRate, cfg.Now),
 		waiting:     newPlaces(cfg.MaxWaiting),

@@ -94,6 +94,7 @@ func TestEveryCodeIsMade(t *testing.T) {
 		problem.MalformedJSON:         "strictjson/syntax.go",
 		problem.InvalidRequest:        "order/submit.go",
 		problem.Unauthenticated:       "problems.go",
+		problem.LabelsNotPrintable:    "print.go",
 		problem.Forbidden:             "auth.go",
 		problem.NotFound:              "problems.go",
 		problem.MethodNotAllowed:      "routes.go",

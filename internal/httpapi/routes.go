@@ -42,6 +42,7 @@ func (a *api) routes() []route {
 		{http.MethodGet, labelsPath + "/{label_id}/pieces/{piece_no}/document", caller.LabelsRead, a.pieceDocument, nil},
 		{http.MethodGet, labelsPath + "/{label_id}/forms", caller.LabelsRead, a.listForms, nil},
 		{http.MethodGet, labelsPath + "/{label_id}/forms/{form_no}", caller.LabelsRead, a.form, nil},
+		{http.MethodPost, printsPath, caller.LabelsRead, a.printLabels, nil},
 		{http.MethodGet, intentsPath, caller.LabelsRead, a.intents, a.listAllIntents},
 		{http.MethodGet, intentsPath + "/{intent_id}", caller.LabelsRead, a.intent, a.anyIntent},
 		{http.MethodPost, intentsPath + "/{intent_id}/settle", caller.Operator, a.settle, nil},

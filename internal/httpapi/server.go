@@ -20,6 +20,7 @@ import (
 	"waybill/internal/order"
 	"waybill/internal/platform/service"
 	"waybill/internal/platform/tracing"
+	"waybill/internal/printing"
 	"waybill/internal/problem"
 	"waybill/outbox"
 	"waybill/reconcile/store"
@@ -39,6 +40,7 @@ type api struct {
 	carriers *catalog.Catalog
 	finance  *store.Store
 	books    finance.Books
+	printer  *printing.Printer
 	limits   *limiter
 	waiting  places
 	ready    *service.Readiness

@@ -25,6 +25,7 @@ const (
 	DocumentExpired       Code = "document_expired"
 	DocumentMissing       Code = "document_missing"
 	OrderUnresolved       Code = "order_unresolved"
+	LabelsNotPrintable    Code = "labels_not_printable"
 	PreconditionFailed    Code = "precondition_failed"
 	BodyTooLarge          Code = "body_too_large"
 	UnsupportedMediaType  Code = "unsupported_media_type"
@@ -63,6 +64,7 @@ var kinds = map[Code]kind{
 	DocumentExpired:       {http.StatusGone, "The document has been deleted"},
 	DocumentMissing:       {http.StatusInternalServerError, "The document is missing from object storage"},
 	OrderUnresolved:       {http.StatusConflict, "The order has an unfinished purchase or void"},
+	LabelsNotPrintable:    {http.StatusConflict, "Some labels cannot be printed"},
 	PreconditionFailed:    {http.StatusPreconditionFailed, "The label has changed"},
 	BodyTooLarge:          {http.StatusRequestEntityTooLarge, "The body is too large"},
 	UnsupportedMediaType:  {http.StatusUnsupportedMediaType, "The body must be application/json"},

@@ -30,6 +30,16 @@ type Document struct {
 
 	// Reason says why an intent ended without a label, or why its account holds it.
 	Reason string `json:"reason,omitzero"`
+
+	Unprintable []Unprintable `json:"unprintable,omitzero"`
+}
+
+// Unprintable is a label that keeps a wave from being printed.
+type Unprintable struct {
+	Index  int    `json:"index"`
+	ID     string `json:"id"`
+	Reason string `json:"reason"`
+	Detail string `json:"detail"`
 }
 
 // New starts the document of a code, with the status and title the code always has.

@@ -39,6 +39,7 @@ func (s *story) requireLaws() {
 	r.Contains([]string{"purchased", "rejected", "failed"}, e.State, "L1")
 	r.True(e.Final, "L1")
 	s.requireLedger(e)
+	s.requirePieces(e)
 	s.requireAnswers(e)
 	s.requireEvents(e)
 	r.Zero(s.count(`SELECT count(*) FROM river_job WHERE state NOT IN ('completed', 'cancelled', 'discarded')`),

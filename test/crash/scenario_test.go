@@ -28,6 +28,9 @@ type scenario struct {
 	// caps replace those of the class. The scenario is then played only in quickClass.
 	caps *carrier.Capabilities
 
+	// pieces makes the order a shipment of three.
+	pieces bool
+
 	dispatching
 
 	// quickClass and quickEvents select the cells that make test-crash plays.
@@ -66,6 +69,11 @@ var scenarios = map[string]scenario{
 	"ReprintedLate":  {replies: scripts["Late"], caps: byKey, quickClass: carrier.ByLookup},
 	"Resent":         {replies: never, caps: byKey, quickClass: carrier.ByLookup, quickEvents: []string{"journal"}},
 
+	"Pieces":      {pieces: true, replies: lost, quickClass: carrier.ByLookup, quickEvents: []string{"complete", "document"}},
+	"PiecesShort": {pieces: true, replies: []reply{{charge: true, short: true}}, quickClass: carrier.Blind, quickEvents: []string{"call", "settle"}},
+	"PiecesMoved": {pieces: true, replies: scripts["Refused"], fallback: true, quickClass: carrier.Keyed, quickEvents: []string{"call"}},
+	"PiecesFound": {pieces: true, replies: lost, caps: reprinting, quickClass: carrier.Blind, quickEvents: []string{"search"}},
+
 	"Parked":   {replies: never, dispatching: dispatching{queued: true}, quickClass: carrier.ByLookup, quickEvents: []string{"account", "release"}},
 	"Reserved": {replies: never, dispatching: dispatching{limited: true}, quickClass: carrier.Keyed, quickEvents: []string{"admit", "call"}},
 	"Returned": {
@@ -101,6 +109,9 @@ func (s *story) vary(sc scenario) {
 	s.witness.script = append(s.witness.script, sc.replies...)
 	if sc.caps != nil {
 		s.witness.caps = *sc.caps
+	}
+	if sc.pieces {
+		s.order.Shipment = s.order.Shipment.WithPieces(carrier.Pieces{{WeightG: 700}, {WeightG: 500}, {WeightG: 250}})
 	}
 	if sc.fallback {
 		s.order.Fallbacks = &outbox.Fallbacks{Choices: []outbox.Choice{{Carrier: spare, Shipment: s.order.Shipment}}}

@@ -43,6 +43,9 @@ type reply struct {
 	late      time.Duration
 	overPrice bool
 
+	// short leaves the last piece out of the response.
+	short bool
+
 	// answer is what the caller hears; the zero value is the truth.
 	answer carrier.Result
 }
@@ -111,6 +114,9 @@ func (w *witness) buy(seller string, p carrier.Purchase) carrier.Result {
 	if do.overPrice {
 		return carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodeOverPrice, Label: &label}
 	}
+	if do.short {
+		label.Pieces = label.Pieces[:len(label.Pieces)-1]
+	}
 	if do.answer.Outcome != "" {
 		return do.answer
 	}
@@ -133,6 +139,9 @@ func (w *witness) charge(seller string, p carrier.Purchase, late time.Duration) 
 	}
 	if !w.twoStep() {
 		label.Document = printable(p.Shipment.Format)
+	}
+	if p.Shipment.Pieces != nil {
+		label.Pieces = piecesOf(label.TrackingNo, label.Document)
 	}
 	w.byKey[seller+p.CarrierKey] = label
 	w.sold[p.Reference] = append(w.sold[p.Reference], charge{seller: seller, key: p.CarrierKey, label: label, at: w.now().Add(late)})

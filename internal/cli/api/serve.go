@@ -22,6 +22,7 @@ import (
 	"waybill/internal/platform/dbwatch"
 	"waybill/internal/platform/service"
 	"waybill/internal/platform/tracing/otlp"
+	"waybill/internal/printing"
 	"waybill/internal/storage"
 	"waybill/migrations"
 	"waybill/outbox"
@@ -110,6 +111,7 @@ func (c serveCommand) serve(
 	return c.listen(p, admin, httpapi.Config{
 		Books:      books,
 		Outbox:     box,
+		Printer:    printing.New(pool, box.Documents()),
 		Keys:       caller.New(pool, p.Now),
 		Carriers:   member.Carriers,
 		CallerRate: c.CallerRate,
