@@ -37,6 +37,7 @@ var (
 		`USAGE ON SEQUENCE river_job_id_seq`,
 		`SELECT (endpoint_id, caller_id, types, disabled_at) ON webhook_endpoints`,
 		`SELECT (endpoint_id), INSERT ON webhook_deliveries`,
+		`SELECT (created_at, intent_id), UPDATE (stale, identifiers, personal, personal_words, trigrams) ON order_search`, // for a trigger
 	}
 	serviceGrants = slices.Concat(commonGrants, []string{
 		`SELECT, INSERT, UPDATE ON carrier_accounts, carrier_request_slots, dispatch_accounts`,
@@ -86,6 +87,7 @@ var (
 	})
 	consoleGrants = slices.Concat(apiGrants, reconcileGrants, []string{
 		`SELECT, INSERT, UPDATE, DELETE ON console_sessions, console_submissions, console_uploads`,
+		`SELECT, INSERT, UPDATE ON order_search, order_search_progress`,
 		`SELECT ON audit_log, callers, worker_heartbeats`,
 		`SELECT, UPDATE ON webhook_deliveries`,
 		`SELECT (url, created_at, failures, rests_until), UPDATE (failures, rests_until, disabled_at) ON webhook_endpoints`,

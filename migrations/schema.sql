@@ -782,6 +782,30 @@ CREATE TABLE public.object_deletions (
     object_key text NOT NULL COLLATE pg_catalog."C"
 );
 
+CREATE TABLE public.order_search (
+    created_at timestamp with time zone NOT NULL,
+    intent_id uuid NOT NULL,
+    stale boolean NOT NULL,
+    carrier text NOT NULL,
+    shop text NOT NULL,
+    identifiers text NOT NULL,
+    personal text NOT NULL,
+    personal_words text NOT NULL,
+    trigrams smallint[] NOT NULL
+);
+
+CREATE TABLE public.order_search_progress (
+    singleton boolean DEFAULT true NOT NULL,
+    indexed_at timestamp with time zone DEFAULT '0001-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
+    indexed_id uuid DEFAULT '00000000-0000-0000-0000-000000000000'::uuid NOT NULL,
+    verified_at timestamp with time zone DEFAULT '0001-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
+    verified_id uuid DEFAULT '00000000-0000-0000-0000-000000000000'::uuid NOT NULL,
+    rebuilt_at timestamp with time zone DEFAULT '0001-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
+    rebuilt_id uuid DEFAULT '00000000-0000-0000-0000-000000000000'::uuid NOT NULL,
+    rests_until timestamp with time zone DEFAULT now() NOT NULL,
+    CONSTRAINT order_search_progress_singleton_check CHECK (singleton)
+);
+
 CREATE TABLE public.purchase_stats (
     hour timestamp with time zone NOT NULL,
     carrier text NOT NULL,
@@ -1205,6 +1229,12 @@ ALTER TABLE ONLY public.manifests
 ALTER TABLE ONLY public.object_deletions
     ADD CONSTRAINT object_deletions_pkey PRIMARY KEY (object_key);
 
+ALTER TABLE ONLY public.order_search
+    ADD CONSTRAINT order_search_pkey PRIMARY KEY (created_at, intent_id);
+
+ALTER TABLE ONLY public.order_search_progress
+    ADD CONSTRAINT order_search_progress_pkey PRIMARY KEY (singleton);
+
 ALTER TABLE ONLY public.processes
     ADD CONSTRAINT processes_pkey PRIMARY KEY (process_id);
 
@@ -1388,6 +1418,14 @@ CREATE INDEX manifest_labels_batch ON public.manifest_labels USING btree (batch_
 
 CREATE UNIQUE INDEX manifest_labels_once ON public.manifest_labels USING btree (label_id) WHERE (left_off IS NULL);
 
+CREATE INDEX order_search_carrier ON public.order_search USING btree (carrier, created_at, intent_id);
+
+CREATE INDEX order_search_shop ON public.order_search USING btree (shop, created_at, intent_id) WHERE (shop <> ''::text);
+
+CREATE INDEX order_search_stale ON public.order_search USING btree (created_at, intent_id) WHERE stale;
+
+CREATE INDEX order_search_trigrams ON public.order_search USING gin (trigrams);
+
 CREATE INDEX reconcile_results_key ON public.reconcile_results USING btree (carrier, key);
 
 CREATE INDEX reconcile_results_recheck ON public.reconcile_results USING btree (carrier) WHERE (outcome = 'recheck'::text);
@@ -1416,11 +1454,15 @@ CREATE TRIGGER invoices_take_their_lines AFTER DELETE ON public.invoices REFEREN
 
 CREATE CONSTRAINT TRIGGER label_intents_cancelled_purchase AFTER UPDATE OF finished_at ON public.label_intents DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN (((new.state = 'purchased'::text) AND (old.state <> 'purchased'::text) AND (new.cancelled_by IS NOT NULL))) EXECUTE FUNCTION public.void_cancelled_purchase();
 
+CREATE TRIGGER label_intents_clear_search AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN ((old.erased_at IS DISTINCT FROM new.erased_at)) EXECUTE FUNCTION public.clear_order_search();
+
 CREATE TRIGGER label_intents_end_reason AFTER UPDATE OF finished_at ON public.label_intents FOR EACH ROW WHEN (((new.state = ANY (ARRAY['rejected'::text, 'failed'::text])) AND (new.end_reason IS NULL))) EXECUTE FUNCTION public.default_end_reason();
 
 CREATE TRIGGER label_intents_erase_forms AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL) AND (old.label_id IS NOT NULL))) EXECUTE FUNCTION public.erase_manifest_forms();
 
 CREATE TRIGGER label_intents_overlap BEFORE INSERT ON public.label_intents FOR EACH ROW WHEN (((new.parcel_no > 1) OR (new.label_version > 1) OR (new.pieces > 1))) EXECUTE FUNCTION public.skip_overlapping_intent();
+
+CREATE TRIGGER labels_clear_search AFTER UPDATE OF custom_reference, tracking_no ON public.labels FOR EACH ROW WHEN (((old.custom_reference <> new.custom_reference) OR (old.tracking_no <> new.tracking_no))) EXECUTE FUNCTION public.clear_order_search();
 
 CREATE TRIGGER labels_forms_due AFTER UPDATE OF document_state ON public.labels FOR EACH ROW WHEN ((new.forms_due AND (old.document_state = 'due'::text) AND (new.document_state = 'stored'::text))) EXECUTE FUNCTION public.refuse_missing_forms();
 
