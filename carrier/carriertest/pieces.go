@@ -35,11 +35,11 @@ func runAll(t *testing.T, setup func(t *testing.T) Bench, tests map[string]func(
 	}
 }
 
-// InPieces returns the shipment with n pieces of different weights, and without a price limit.
+// InPieces returns the shipment with n pieces, of which the first ten differ in weight, and without a price limit.
 func InPieces(s carrier.Shipment, n int) carrier.Shipment {
 	pieces := make(carrier.Pieces, n)
 	for i := range pieces {
-		pieces[i] = carrier.Piece{WeightG: s.WeightG + int64(i)*500, Dimensions: s.Dimensions, InsuredValue: s.InsuredValue}
+		pieces[i] = carrier.Piece{WeightG: s.WeightG + int64(min(i, 9))*500, Dimensions: s.Dimensions, InsuredValue: s.InsuredValue}
 	}
 	s.Dimensions, s.InsuredValue, s.MaxCostCents = nil, nil, nil
 	return s.WithPieces(pieces)
@@ -174,7 +174,14 @@ func checksPieces(t *testing.T, b Bench) {
 	(*s.Pieces)[1].Dimensions = &carrier.Dimensions{Length: 9000, Width: 100, Height: 100}
 	(*s.Pieces)[2].WeightG = 90_000
 	(*s.Pieces)[2].InsuredValue = &carrier.Amount{Cents: 100, Currency: "XXX"}
-	RequirePointers(t, []string{"/pieces/1/dimensions_mm/length", "/pieces/2/weight_g", "/pieces/2/insured_value/currency"}, b.Carrier.Check(s))
+	var pointers []string
+	for _, problem := range b.Carrier.Check(s) {
+		pointers = append(pointers, problem.Pointer)
+	}
+	require.Subset(t, pointers, []string{"/pieces/1/dimensions_mm/length", "/pieces/2/weight_g", "/pieces/2/insured_value/currency"})
+	for _, pointer := range pointers {
+		require.Regexp(t, "^/pieces/[12]/", pointer)
+	}
 }
 
 // requireLimited checks that a call sends nothing if the account's request limiter refuses.

@@ -12,6 +12,9 @@ import (
 // Buy implements [carrier.Carrier]: it buys the rate that Prepare found. The order goes out at most
 // once however the connection fails.
 func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
+	if orderID, ok := splitOrderID(p.RemoteID); ok {
+		return a.buyOrder(ctx, p, orderID)
+	}
 	shipmentID, rateID, ok := splitRemoteID(p.RemoteID)
 	if !ok {
 		result := carrierhttp.NotSent("the stored preparation is not a shipment and a rate of this carrier")

@@ -49,6 +49,7 @@ var refusals = []refusal{
 	{http.StatusUnprocessableEntity, "SHIPMENT.RATE.EXPIRED", carrier.NotBought, true, true},
 	{http.StatusUnprocessableEntity, "SHIPMENT.RATE.UNAVAILABLE", carrier.NotBought, true, true},
 	{http.StatusUnprocessableEntity, "SHIPMENT.RATES.UNAVAILABLE", carrier.NotBought, true, true},
+	{http.StatusUnprocessableEntity, "ORDER.RATE.UNAVAILABLE", carrier.NotBought, true, true},
 	{http.StatusUnprocessableEntity, "SHIPMENT.MISSING_RATE", carrier.NotBought, true, true},
 	{http.StatusUnprocessableEntity, "SHIPMENT.RATE.CARRIER_ACCOUNT_INVALID", carrier.NotBought, true, false},
 	// Codes seen in clients, inferred from their names: the order was found wanting before it was sold.

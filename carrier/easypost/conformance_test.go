@@ -44,3 +44,10 @@ func newAdapter(t *testing.T, baseURL string) *easypost.Adapter {
 }
 
 func shipment() carrier.Shipment { return simbench.Shipment("GroundAdvantage") }
+
+func TestAfterPurchase(t *testing.T) {
+	t.Parallel()
+	t.Run("Pieces", func(t *testing.T) { t.Parallel(); carriertest.RunPieces(t, newBench) })
+	t.Run("Manifests", func(t *testing.T) { t.Parallel(); carriertest.RunManifests(t, newBench) })
+	t.Run("Tracking", func(t *testing.T) { t.Parallel(); carriertest.RunTracking(t, newBench) })
+}

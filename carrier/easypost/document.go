@@ -25,11 +25,27 @@ var fileTypes = map[carrier.Format]string{
 // change, and fetches the file from one of the allowed hosts. Carriers that print in one format only
 // leave it at that, whatever was ordered: EasyPost makes another of it when it is asked to [documented].
 func (a *Adapter) Document(ctx context.Context, r carrier.DocumentRequest) (carrier.Document, error) {
+	if orderPattern.MatchString(r.LabelID) {
+		o, err := a.getOrder(ctx, r.LabelID)
+		if err != nil {
+			return carrier.Document{}, err
+		}
+		r.LabelID = o.Shipments[0].ID
+	}
 	if !shipmentPattern.MatchString(r.LabelID) {
 		return carrier.Document{}, errors.New("fetching the document: not an id of this carrier")
 	}
 	address, err := a.labelAddress(ctx, r, nil, "shipments", r.LabelID)
-	if err == nil && address == "" && (r.Format == carrier.PDF || r.Format == carrier.ZPL) {
+	if err != nil {
+		return carrier.Document{}, fmt.Errorf("asking for label %s: %w", r.LabelID, err)
+	}
+	return a.download(ctx, r, address)
+}
+
+// download fetches a shipment's label. If the address is empty, it first asks for a conversion.
+func (a *Adapter) download(ctx context.Context, r carrier.DocumentRequest, address string) (carrier.Document, error) {
+	var err error
+	if address == "" && (r.Format == carrier.PDF || r.Format == carrier.ZPL) {
 		convert := url.Values{"file_format": {strings.ToUpper(string(r.Format))}}
 		address, err = a.labelAddress(ctx, r, convert, "shipments", r.LabelID, "label")
 	}

@@ -51,7 +51,7 @@ func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, e
 	if a.cfg.Capabilities.Lookup == nil {
 		return nil, carrier.ErrNoLookup
 	}
-	labels, err := a.find(ctx, q)
+	labels, err := a.findWithOrders(ctx, q)
 	if err != nil {
 		return nil, fmt.Errorf("looking up reference %s: %w", q.Reference, err)
 	}
@@ -141,6 +141,8 @@ func readShipment(answer carrierhttp.Answer) (shipment, error) {
 
 func (a *Adapter) soldLabel(s shipment) ([]carrier.Label, error) {
 	switch {
+	case orderPattern.MatchString(s.OrderID):
+		return []carrier.Label{{ID: s.OrderID}}, nil // findWithOrders reads the rest.
 	case !s.valid() || s.TrackingCode == "":
 		return nil, errors.New("carrier's response contains a label that is not complete")
 	case !a.ours(*s.SelectedRate):

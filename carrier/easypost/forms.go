@@ -27,16 +27,12 @@ func (s shipment) linkedForms() []form {
 
 // Forms implements [carrier.FormFetcher].
 func (a *Adapter) Forms(ctx context.Context, r carrier.DocumentRequest) ([]carrier.Form, error) {
-	answer, err := a.client.Get(ctx, nil, "shipments", r.LabelID)
-	if err != nil {
-		return nil, err
-	}
-	s, err := readShipment(answer)
+	linked, err := a.linkedForms(ctx, r.LabelID)
 	if err != nil {
 		return nil, err
 	}
 	var forms []carrier.Form
-	for _, f := range s.linkedForms() {
+	for _, f := range linked {
 		d, err := a.client.Download(ctx, f.URL, a.cfg.DocumentHosts, carrier.PDF)
 		if err != nil {
 			return nil, err
@@ -44,4 +40,17 @@ func (a *Adapter) Forms(ctx context.Context, r carrier.DocumentRequest) ([]carri
 		forms = append(forms, carrier.Form{Kind: f.kind(), Document: d})
 	}
 	return forms, nil
+}
+
+func (a *Adapter) linkedForms(ctx context.Context, labelID string) ([]form, error) {
+	if orderPattern.MatchString(labelID) {
+		o, err := a.getOrder(ctx, labelID)
+		return o.linkedForms(), err
+	}
+	answer, err := a.client.Get(ctx, nil, "shipments", labelID)
+	if err != nil {
+		return nil, err
+	}
+	s, err := readShipment(answer)
+	return s.linkedForms(), err
 }

@@ -31,8 +31,19 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 		}
 	}
 	l.Address.NeedsPhone = l.Network == carrier.Courier && geo.CourierCountry(s.ShipFrom) != geo.CourierCountry(s.ShipTo)
+	// An order needs a declaration for each piece, and a shipment has only one for all.
+	if s.Customs == nil && !geo.NeedsCustoms(s, l.Network) {
+		l.MaxPieces = carrier.MaxPieces
+	}
 	return l
 }
 
 // Check implements [carrier.Carrier].
-func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError { return limits.Check(a.Limits(s), s) }
+func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError {
+	p := limits.Check(a.Limits(s), s)
+	p.NotWithPieces(s, s.Return, "/return")
+	p.EachParcel(s, func(p *limits.Problems, parcel carrier.Shipment) {
+		p.NotWithPieces(s, parcel.InsuredValue != nil, "/insured_value") // The purchase of an order takes no insurance.
+	})
+	return p
+}

@@ -30,11 +30,11 @@ var (
 // Prepare implements [carrier.Preparer]: it makes a shipment and finds the rate of the ordered service
 // in it. A rate above the price limit goes no further: nothing has been bought yet.
 func (a *Adapter) Prepare(ctx context.Context, p carrier.Purchase) carrier.Preparation {
-	order, err := encodeOrder(p)
+	route, order, err := a.encodeCreation(p)
 	if err != nil {
 		return refused(carrier.Rejected, carrierhttp.CodeUnencodable, "the shipment holds text that is not UTF-8")
 	}
-	req := a.client.Request(ctx, http.MethodPost, "shipments")
+	req := a.client.Request(ctx, http.MethodPost, route)
 	answer, failed := a.client.SendOnce(req, carrierhttp.JSON, order)
 	if failed != nil {
 		return refused(carrier.NotBought, failed.Code, failed.Message)
@@ -55,6 +55,9 @@ func (a *Adapter) judgePrepared(p carrier.Purchase, answer carrierhttp.Answer) c
 		refusal.Outcome, refusal.AboutOrder = classifyPrepared(answer.Status, c.Code)
 		refusal.AccountFault = accountFault(refusal)
 		return carrier.Preparation{Refusal: answer.Refusal(refusal)}
+	}
+	if p.Shipment.Pieces != nil {
+		return a.judgePreparedOrder(p, answer)
 	}
 	var s shipment
 	if !answer.Decode(&s) || !shipmentPattern.MatchString(s.ID) {

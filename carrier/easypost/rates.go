@@ -13,12 +13,12 @@ import (
 // Rates implements [carrier.Rater]. It creates a shipment without a reference, which costs nothing
 // and matches no lookup. The rates exclude EasyPost's insurance premium.
 func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
-	body, err := encodeOrder(carrier.Purchase{Shipment: s})
+	route, body, err := a.encodeCreation(carrier.Purchase{Shipment: s})
 	if err != nil {
 		return nil, err
 	}
-	var quote shipment
-	answer, err := a.client.Call(ctx, http.MethodPost, jsontext.Value(body), "shipments")
+	var quote shipment // An order has the same fields for rates and messages.
+	answer, err := a.client.Call(ctx, http.MethodPost, jsontext.Value(body), route)
 	switch {
 	case err != nil:
 		return nil, err

@@ -37,9 +37,16 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if !a.cfg.Capabilities.Void {
 		return carrierhttp.VoidNotOffered()
 	}
-	if !shipmentPattern.MatchString(r.LabelID) {
+	switch {
+	case orderPattern.MatchString(r.LabelID):
+		return a.refundOrder(ctx, r)
+	case !shipmentPattern.MatchString(r.LabelID):
 		return carrierhttp.VoidOfNoLabel("an id")
 	}
+	return a.refund(ctx, r)
+}
+
+func (a *Adapter) refund(ctx context.Context, r carrier.VoidRequest) carrier.VoidResult {
 	answer, err := a.client.Do(a.client.Request(ctx, http.MethodPost, "shipments", r.LabelID, "refund"))
 	if err != nil {
 		return carrierhttp.VoidFailed(err)

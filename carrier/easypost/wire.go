@@ -59,20 +59,23 @@ type parcel struct {
 
 // encodeOrder fails only on text that is not UTF-8.
 func encodeOrder(p carrier.Purchase) ([]byte, error) {
-	s := p.Shipment
+	body, err := json.Marshal(order{newShipment(p.Reference, p.Shipment)})
+	if err != nil {
+		return nil, fmt.Errorf("encoding order %s: %w", p.Reference, err)
+	}
+	return body, nil
+}
+
+func newShipment(reference string, s carrier.Shipment) orderedShipment {
 	w := orderedShipment{
-		Reference:   p.Reference,
+		Reference:   reference,
 		ToAddress:   newAddress(s.ShipTo),
 		FromAddress: newAddress(s.ShipFrom),
 		Parcel:      newParcel(s),
 		Options:     object{"label_format": strings.ToUpper(string(s.Format))},
 	}
 	w.addOptions(s)
-	body, err := json.Marshal(order{w})
-	if err != nil {
-		return nil, fmt.Errorf("encoding order %s: %w", p.Reference, err)
-	}
-	return body, nil
+	return w
 }
 
 func newAddress(a carrier.Address) address {
@@ -99,6 +102,9 @@ type shipment struct {
 	ID           string `json:"id"`
 	Reference    string `json:"reference"`
 	TrackingCode string `json:"tracking_code"`
+
+	// OrderID is set for a piece of a multi-piece shipment.
+	OrderID string `json:"order_id"`
 
 	// CreatedAt is text of RFC 3339, and only bounds a look-up: it need not be readable.
 	CreatedAt jsontext.Value `json:"created_at"`

@@ -18,7 +18,7 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if err != nil {
 		return carrierhttp.Blocked(err)
 	}
-	req := a.client.Request(ctx, http.MethodPost, "ship", "v1", "shipments")
+	req := a.client.Request(carrierhttp.ForPieces(ctx, p.Shipment.PieceCount()), http.MethodPost, "ship", "v1", "shipments")
 	req.Header.Set("Authorization", "Bearer "+token)
 	req.Header.Set("X-Customer-Transaction-Id", p.Reference)
 	answer, failed := a.client.SendOnce(req, carrierhttp.JSON, order)

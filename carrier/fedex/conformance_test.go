@@ -23,7 +23,7 @@ const secret = "fedex-secret"
 func newBench(t *testing.T) carriertest.Bench {
 	t.Helper()
 	return simbench.New(t, simbench.Config{
-		Mode: simserver.Blind, Secret: secret, Now: time.Now,
+		Mode: simserver.Lookup, Secret: secret, Now: time.Now,
 		Purchase: simbench.PostTo("/fedex/ship/v1/shipments"), // tokens are fetched on the way to it
 	}, shipment(), func(baseURL string) carrier.Carrier {
 		return newAdapter(t, baseURL)
@@ -39,6 +39,9 @@ func newAdapter(t *testing.T, baseURL string) *fedex.Adapter {
 		Currency:     "USD",
 		ClientID:     "waybill",
 		ClientSecret: secret,
+
+		TrackingClientID: "track",
+		TrackingSecret:   secret,
 	})
 	require.NoError(t, err)
 	t.Cleanup(a.Close)
@@ -46,3 +49,19 @@ func newAdapter(t *testing.T, baseURL string) *fedex.Adapter {
 }
 
 func shipment() carrier.Shipment { return simbench.Shipment("FEDEX_GROUND") }
+
+func TestAfterPurchase(t *testing.T) {
+	t.Parallel()
+	t.Run("Pieces", func(t *testing.T) { t.Parallel(); carriertest.RunPieces(t, newBench) })
+	t.Run("Manifests", func(t *testing.T) { t.Parallel(); carriertest.RunManifests(t, newBench) })
+	t.Run("Tracking", func(t *testing.T) { t.Parallel(); carriertest.RunTracking(t, newBench) })
+	t.Run("ExpressPieces", func(t *testing.T) {
+		t.Parallel()
+		carriertest.RunPieces(t, func(t *testing.T) carriertest.Bench {
+			t.Helper()
+			b := newBench(t)
+			b.Shipment.Service = "FEDEX_2_DAY"
+			return b
+		})
+	})
+}

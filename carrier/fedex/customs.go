@@ -47,10 +47,12 @@ func (w *shipment) addCustoms(s carrier.Shipment, account string) {
 		w.Customs["customsOption"] = object{"type": "OTHER", "description": cmp.Or(c.Explanation, "Returned goods")}
 	}
 	if r.within("IN") {
-		w.Customs["freightOnValue"] = map[bool]string{false: "OWN_RISK", true: "CARRIER_RISK"}[s.InsuredValue != nil]
+		w.Customs["freightOnValue"] = map[bool]string{false: "OWN_RISK", true: "CARRIER_RISK"}[totalInsured(s) != nil]
 	}
 	if r.within("AE") && len(c.Items) > 0 {
-		w.Packages[0].Description = c.Items[0].Description
+		for i := range w.Packages {
+			w.Packages[i].Description = c.Items[0].Description
+		}
 	}
 	w.Documents = object{
 		"shippingDocumentTypes":   []string{"COMMERCIAL_INVOICE"},

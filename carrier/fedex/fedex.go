@@ -45,7 +45,7 @@ type Config struct {
 	ClientSecret string `yaml:"-"`
 
 	// TrackingClientID and TrackingSecret are the keys of a separate project with the Track API. They are
-	// optional and enable [Adapter.Search]. TrackingSecretFile works like SecretFile.
+	// optional and enable [Adapter.Search] and [Adapter.Track]. TrackingSecretFile works like SecretFile.
 	TrackingClientID   string `yaml:"tracking_client_id"`
 	TrackingSecret     string `yaml:"-"`
 	TrackingSecretFile string `yaml:"-"`
@@ -79,8 +79,11 @@ type Adapter struct {
 }
 
 var (
-	_ carrier.Searcher = (*Adapter)(nil)
-	_ carrier.Prober   = (*Adapter)(nil)
+	_ carrier.Searcher   = (*Adapter)(nil)
+	_ carrier.Prober     = (*Adapter)(nil)
+	_ carrier.MultiPiece = (*Adapter)(nil)
+	_ carrier.Manifester = (*Adapter)(nil)
+	_ carrier.Tracker    = (*Adapter)(nil)
 )
 
 var accountPattern = regexp.MustCompile(`^[0-9]{9}$`)

@@ -39,6 +39,7 @@ type wireShipment struct {
 
 type wirePiece struct {
 	TrackingNo string         `json:"trackingNumber"`
+	Sequence   int            `json:"packageSequenceNumber"`
 	Charge     jsontext.Value `json:"netChargeAmount"`
 	Rate       jsontext.Value `json:"netRateAmount"`
 	Currency   string         `json:"currency"`
@@ -113,12 +114,13 @@ func readTrackingNo(p carrier.Purchase, a carrierhttp.Answer) *carrier.Label {
 	return nil
 }
 
-// label reads the one parcel that was ordered.
+// label reads the one shipment that was ordered. It may have too few pieces.
 func (w wireAnswer) label(p carrier.Purchase, currency string) (carrier.Label, error) {
-	if len(w.Output.Shipments) != 1 || len(w.Output.Shipments[0].Pieces) != 1 {
+	if len(w.Output.Shipments) != 1 || len(w.Output.Shipments[0].Pieces) == 0 || len(w.Output.Shipments[0].Pieces) > p.Shipment.PieceCount() {
 		return carrier.Label{}, errNotALabel
 	}
 	shipment := w.Output.Shipments[0]
+	slices.SortStableFunc(shipment.Pieces, func(a, b wirePiece) int { return cmp.Compare(a.Sequence, b.Sequence) })
 	piece := shipment.Pieces[0]
 	l := carrier.Label{
 		TrackingNo: cmp.Or(piece.TrackingNo, shipment.Master),
@@ -128,7 +130,10 @@ func (w wireAnswer) label(p carrier.Purchase, currency string) (carrier.Label, e
 		Document:   readDocuments(p.Shipment.Format, piece.Documents),
 	}
 	l.ID = l.TrackingNo
-	cost, err := shipment.price(currency)
+	if p.Shipment.Pieces != nil {
+		l.Pieces = readPieces(shipment.Pieces, p.Shipment.Format)
+	}
+	cost, err := shipment.price(currency, p.Shipment.PieceCount())
 	l.Cost, l.CostUnknown = cost, cost.Cents == 0
 	if err != nil || cost.Cents < 0 || piece.Successful != nil && !*piece.Successful || !storable(l) {
 		return carrier.Label{}, errNotALabel
@@ -144,11 +149,14 @@ func storable(l carrier.Label) bool {
 // compare returns a code and a sentence if the label is not the one that was ordered.
 func compare(l carrier.Label, p carrier.Purchase, currency string) (code, message string) {
 	limit := p.Shipment.MaxCostCents
+	piecesCode, piecesMessage := carrierhttp.ComparePieces(l, p.Shipment)
 	switch {
 	case l.Reference != p.Reference:
 		return carrierhttp.CodeWrongReference, "the response is for another reference"
 	case l.TrackingNo == "":
 		return carrierhttp.CodeNoTracking, "the label has no tracking number"
+	case piecesCode != "":
+		return piecesCode, piecesMessage
 	case l.Cost.Currency != currency:
 		return carrierhttp.CodeWrongCurrency, "the price is not in the account's currency"
 	case l.Service != p.Shipment.Service:

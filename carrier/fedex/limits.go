@@ -49,6 +49,7 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 		MaxSide:        119 * carrier.Inch,
 		MaxGirthInches: 165,
 		InchDecimals:   inchDecimals,
+		MaxPieces:      carrier.MaxPieces,
 		Address:        addressLimits,
 		Network:        carrier.Courier,
 		Features:       features,
@@ -74,16 +75,23 @@ func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError {
 	if b := s.Billing; b != nil {
 		p.Unless(len(b.Account) <= maxAccount, "/billing/account", "must be a FedEx account number of at most 9 digits")
 	}
-	if v := s.InsuredValue; v != nil {
-		p.Unless(fitsAmount(carrier.Money(*v)), "/insured_value/amount_cents", "must be less than 100,000 units of the currency")
-	}
+	p.EachParcel(s, func(p *limits.Problems, parcel carrier.Shipment) {
+		if v := parcel.InsuredValue; v != nil {
+			p.Unless(fitsAmount(carrier.Money(*v)), "/insured_value/amount_cents", "must be less than 100,000 units of the currency")
+		}
+	})
+	checkLineItems(&p, s)
 	if s.Customs == nil {
 		p.Unless(!needsCommodities(s), "/customs", "is required: FedEx needs a list of the goods on this route")
 		return p
 	}
-	if v, goods := s.InsuredValue, s.Customs.Total(); v != nil {
+	if v, goods := totalInsured(s), s.Customs.Total(); v != nil {
+		pointer, detail := "/insured_value/amount_cents", "must not exceed the value of the customs items"
+		if s.Pieces != nil {
+			pointer, detail = "/pieces", "must not be insured for more in total than the value of the customs items"
+		}
 		p.Unless(v.Currency == goods.Currency, "/customs/currency", "must be the currency of insured_value for this carrier")
-		p.Unless(v.Currency != goods.Currency || v.Cents <= goods.Cents, "/insured_value/amount_cents", "must not exceed the value of the customs items")
+		p.Unless(v.Currency != goods.Currency || v.Cents <= goods.Cents, pointer, detail)
 	}
 	for i, id := range s.Customs.TaxIDs {
 		p.Unless(limits.Fits(id.Number, maxTaxID), "/customs/tax_ids/"+strconv.Itoa(i)+"/number", "must be at most 18 characters")

@@ -20,19 +20,12 @@ var (
 
 // addOptions adds the options that all request formats since the second have in common.
 func (w *shipment) addOptions(s carrier.Shipment) {
-	parcel := &w.Packages[0]
 	w.Date = s.ShipDate // FedEx replaces a past date with today's
 	if from, to := geo.CourierCountry(s.ShipFrom), geo.CourierCountry(s.ShipTo); from == to || s.Customs != nil {
 		w.Shipper.Address.Country, w.Recipients[0].Address.Country = from, to
 	}
-	for i, text := range s.PrintedReferences() {
-		parcel.References = append(parcel.References, reference{referenceTypes[i], text})
-	}
-	if s.Signature != "" {
-		parcel.Services = object{"specialServiceTypes": []string{"SIGNATURE_OPTION"}, "signatureOptionType": signatures[s.Signature]}
-	}
-	if v := s.InsuredValue; v != nil {
-		parcel.Value = newMoney(carrier.Money(*v))
+	for i, parcel := range s.Parcels() {
+		w.Packages[i].addOptions(parcel)
 	}
 	if b := s.Billing; b != nil {
 		w.Payment = newPayment(b.Payer, b.Account)
@@ -42,6 +35,18 @@ func (w *shipment) addOptions(s carrier.Shipment) {
 		w.Label.Stock = "PAPER_85X11_TOP_HALF_LABEL"
 	}
 	w.Services = specialServices(s)
+}
+
+func (parcel *lineItem) addOptions(s carrier.Shipment) {
+	for i, text := range s.PrintedReferences() {
+		parcel.References = append(parcel.References, reference{referenceTypes[i], text})
+	}
+	if s.Signature != "" {
+		parcel.Services = object{"specialServiceTypes": []string{"SIGNATURE_OPTION"}, "signatureOptionType": signatures[s.Signature]}
+	}
+	if v := s.InsuredValue; v != nil {
+		parcel.Value = newMoney(carrier.Money(*v))
+	}
 }
 
 func specialServices(s carrier.Shipment) object {
@@ -62,12 +67,20 @@ func newPayment(payer, account string) payment {
 
 // addRouteDetails adds what depends on the countries: address codes, units and the kind of package.
 func (w *shipment) addRouteDetails(s carrier.Shipment) {
-	parcel, m, r := &w.Packages[0], s.Measures(), routeOf(s)
 	w.Shipper.complete(s.ShipFrom)
 	w.Recipients[0].complete(s.ShipTo)
 	if isMetric(s) {
+		w.TotalWeight = units.Kilogram.Number(s.Measures().Weight, totalDecimals)
+	}
+	for i, parcel := range s.Parcels() {
+		w.Packages[i].addRouteDetails(parcel)
+	}
+}
+
+func (parcel *lineItem) addRouteDetails(s carrier.Shipment) {
+	m, r := s.Measures(), routeOf(s)
+	if isMetric(s) {
 		parcel.Weight = weight{"KG", units.Kilogram.Number(m.Weight, kilogramDecimals)}
-		w.TotalWeight = units.Kilogram.Number(m.Weight, totalDecimals)
 		if s.Dimensions != nil {
 			parcel.Dimensions = &dimensions{centimetres(m.Length), centimetres(m.Width), centimetres(m.Height), "CM"}
 		}

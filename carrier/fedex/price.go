@@ -55,11 +55,15 @@ type wireRate struct {
 	Currency string         `json:"currency"`
 }
 
-// price returns what the account pays for a shipment of one piece, or 0 if the response does not say.
+// price returns what the account pays for the shipment, or 0 if the response does not say.
 // FedEx fills unused amounts with 0: in a recorded response, netChargeAmount is one of them.
-func (s wireShipment) price(accountCurrency string) (carrier.Money, error) {
+// The amounts of several pieces are ignored, because each may be a share or the whole price.
+func (s wireShipment) price(accountCurrency string, pieces int) (carrier.Money, error) {
 	var actual wireRate
 	rating, piece := s.Detail.Rating, s.Pieces[0]
+	if pieces > 1 {
+		piece.Rate, piece.Charge = nil, nil
+	}
 	for _, rate := range rating.Rates {
 		if rate.Type == rating.Actual || rating.Actual == "" && !strings.Contains(rate.Type, "LIST") {
 			actual = rate

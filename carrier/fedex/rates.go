@@ -79,7 +79,9 @@ func rateParty(p party) object {
 // rateQuery is the part of a purchase request that the Rate API takes.
 func (a *Adapter) rateQuery(s carrier.Shipment) object {
 	w := a.newShipment(carrier.Purchase{Shipment: s})
-	w.Packages[0].References, w.Packages[0].Description = nil, ""
+	for i := range w.Packages {
+		w.Packages[i].References, w.Packages[i].Description = nil, ""
+	}
 	return object{
 		"accountNumber":                value{a.cfg.Account},
 		"rateRequestControlParameters": object{"returnTransitTimes": true},
@@ -87,7 +89,7 @@ func (a *Adapter) rateQuery(s carrier.Shipment) object {
 			"shipper": rateParty(w.Shipper), "recipient": rateParty(w.Recipients[0]),
 			"serviceType": w.Service, "packagingType": w.Packaging, "pickupType": w.Pickup,
 			"shipDateStamp": calendar.Upcoming(s), "rateRequestType": []string{"ACCOUNT"},
-			"requestedPackageLineItems": w.Packages, "shipmentSpecialServices": w.Services,
+			"requestedPackageLineItems": w.Packages, "totalPackageCount": w.Count, "shipmentSpecialServices": w.Services,
 			"customsClearanceDetail": rateCustoms(w.Customs), "documentShipment": w.Customs["isDocumentOnly"],
 		},
 	}

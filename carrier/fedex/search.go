@@ -72,27 +72,34 @@ func searchRange(q carrier.Query, now time.Time) (begin, end string) {
 
 // track makes one request and returns its rows, except those that report a miss.
 func (a *Adapter) track(ctx context.Context, reference, referenceType, begin, end string) ([]trackResult, error) {
-	answer, err := a.tracking.Do(ctx, http.MethodPost, object{
+	answer, err := a.askTracking(ctx, "referencenumbers", object{
 		"includeDetailedScans": true,
 		"referencesInformation": object{
 			"type": referenceType, "value": reference, "accountNumber": a.cfg.Account, "shipDateBegin": begin,
 			"shipDateEndDate": end, // the name in the schema
 			"shipDateEnd":     end, // the name in the example and the descriptions
 		},
-	}, "track", "v1", "referencenumbers")
-	if refusal, ok := errors.AsType[*carrier.AccountError](err); ok {
-		return nil, fmt.Errorf("FedEx gave no token for tracking (%s): check tracking_client_id and its secret", refusal.Fault)
-	}
+	})
 	if err != nil {
 		return nil, fmt.Errorf("tracking by reference: %w", err)
 	}
 	return readTracking(answer)
 }
 
+// askTracking calls the Track API. No error is a [carrier.AccountError].
+func (a *Adapter) askTracking(ctx context.Context, route string, body object) (carrierhttp.Answer, error) {
+	answer, err := a.tracking.Do(ctx, http.MethodPost, body, "track", "v1", route)
+	if refusal, ok := errors.AsType[*carrier.AccountError](err); ok {
+		err = fmt.Errorf("FedEx gave no token for tracking (%s): check tracking_client_id and its secret", refusal.Fault)
+	}
+	return answer, err
+}
+
 // matches returns the labels among the rows that belong to the query, each once.
 func (a *Adapter) matches(q carrier.Query, rows []trackResult) ([]carrier.Label, error) {
 	var labels []carrier.Label
 	var doubt error
+	slices.SortStableFunc(rows, func(a, b trackResult) int { return cmp.Compare(a.sequence(), b.sequence()) })
 	for _, row := range rows {
 		if row.Error.Code == codeNotUnique {
 			doubt = fmt.Errorf("%w: FedEx has several shipments with the reference", carrier.ErrInconclusive)
@@ -104,17 +111,17 @@ func (a *Adapter) matches(q carrier.Query, rows []trackResult) ([]carrier.Label,
 			doubt = fmt.Errorf("%w: FedEx has scanned the parcel %s", carrier.ErrInconclusive, row.Info.Number)
 		}
 		// One number can have several rows. It counts as cancelled only if all of them say so.
-		if i := slices.IndexFunc(labels, func(l carrier.Label) bool { return l.ID == row.Info.Number }); i >= 0 {
+		if i := slices.IndexFunc(labels, func(l carrier.Label) bool { return l.TrackingNo == row.Info.Number }); i >= 0 {
 			labels[i].Voided = labels[i].Voided && row.cancelled()
 			continue
 		}
 		labels = append(labels, carrier.Label{
-			ID: row.Info.Number, TrackingNo: row.Info.Number, Reference: q.Reference,
+			ID: row.master(q, rows), TrackingNo: row.Info.Number, Reference: q.Reference,
 			Service: cmp.Or(q.Shipment.Service, carrier.Sanitise(row.Service.Type)),
 			Cost:    carrier.Money{Currency: a.cfg.Currency}, CostUnknown: true, Voided: row.cancelled(), Test: a.Sandbox(),
 		})
 	}
-	return labels, doubt
+	return carrierhttp.JoinPieces(labels), doubt
 }
 
 // newTrackingClient returns a client with the tracking project's secret, or nil if there is none.

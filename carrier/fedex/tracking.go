@@ -63,10 +63,15 @@ type trackResult struct {
 	} `json:"latestStatusDetail"`
 	Events []struct {
 		Type string `json:"eventType"`
+		Date string `json:"date"`
 	} `json:"scanEvents"`
 	Dates []struct {
 		Type string `json:"type"`
 	} `json:"dateAndTimes"`
+	Package struct {
+		Sequence carrierhttp.Lenient[string] `json:"sequenceNumber"`
+		Count    carrierhttp.Lenient[string] `json:"count"`
+	} `json:"packageDetails"`
 }
 
 // readTracking returns the rows that name a parcel or report several matches. A miss is left out, and any

@@ -34,6 +34,7 @@ type shipment struct {
 	Label       labelSpec      `json:"labelSpecification"`
 	Packages    []lineItem     `json:"requestedPackageLineItems"`
 
+	Count     int    `json:"totalPackageCount,omitzero"`
 	Date      string `json:"shipDatestamp,omitzero"`
 	Services  object `json:"shipmentSpecialServices,omitzero"`
 	Customs   object `json:"customsClearanceDetail,omitzero"`
@@ -83,6 +84,9 @@ type lineItem struct {
 
 	SubPackaging string `json:"subPackagingType,omitzero"`
 	Description  string `json:"itemDescriptionForClearance,omitzero"`
+
+	// Count is the number of identical pieces that the item stands for, or 0 for one.
+	Count int `json:"groupPackageCount,omitzero"`
 }
 
 type weight struct {
@@ -133,10 +137,6 @@ func (a *Adapter) newShipment(p carrier.Purchase) shipment {
 	s, m := p.Shipment, p.Shipment.Measures()
 	recipient := newParty(s.ShipTo)
 	recipient.Address.Residential = s.Service == homeDelivery || s.ShipTo.IsResidential()
-	parcel := lineItem{Weight: pounds(m.Weight), References: []reference{{"CUSTOMER_REFERENCE", p.Reference}}}
-	if s.Dimensions != nil {
-		parcel.Dimensions = &dimensions{Length: inches(m.Length), Width: inches(m.Width), Height: inches(m.Height), Units: "IN"}
-	}
 	w := shipment{
 		Shipper:     newParty(s.ShipFrom),
 		Recipients:  []party{recipient},
@@ -146,7 +146,9 @@ func (a *Adapter) newShipment(p carrier.Purchase) shipment {
 		TotalWeight: units.Pound.Number(m.Weight, totalDecimals),
 		Payment:     payment{Type: "SENDER"},
 		Label:       labelSpecs[s.Format],
-		Packages:    []lineItem{parcel},
+	}
+	for _, parcel := range s.Parcels() {
+		w.Packages = append(w.Packages, newLineItem(parcel, p.Reference))
 	}
 	switch p.RequestFormat {
 	case carrier.RequestFormat1:
@@ -162,7 +164,19 @@ func (a *Adapter) newShipment(p carrier.Purchase) shipment {
 			w.addCustoms(s, a.cfg.Account)
 		}
 	}
+	if s.Pieces != nil {
+		w.Count, w.Packages = s.PieceCount(), groupLineItems(w.Packages, s)
+	}
 	return w
+}
+
+func newLineItem(parcel carrier.Shipment, ours string) lineItem {
+	m := parcel.Measures()
+	item := lineItem{Weight: pounds(m.Weight), References: []reference{{"CUSTOMER_REFERENCE", ours}}}
+	if parcel.Dimensions != nil {
+		item.Dimensions = &dimensions{Length: inches(m.Length), Width: inches(m.Width), Height: inches(m.Height), Units: "IN"}
+	}
+	return item
 }
 
 func pounds(ng int64) weight { return weight{"LB", units.Pound.Number(ng, poundDecimals)} }

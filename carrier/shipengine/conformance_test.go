@@ -46,3 +46,16 @@ func newAdapter(t *testing.T, baseURL string) *shipengine.Adapter {
 }
 
 func shipment() carrier.Shipment { return simbench.Shipment("usps_ground_advantage") }
+
+func TestAfterPurchase(t *testing.T) {
+	t.Parallel()
+	throughUPS := func(t *testing.T) carriertest.Bench {
+		t.Helper()
+		b := newBench(t)
+		b.Shipment.Service = "ups_ground"
+		return b
+	}
+	t.Run("Pieces", func(t *testing.T) { t.Parallel(); carriertest.RunPieces(t, throughUPS) })
+	t.Run("Manifests", func(t *testing.T) { t.Parallel(); carriertest.RunManifests(t, throughUPS) })
+	t.Run("Tracking", func(t *testing.T) { t.Parallel(); carriertest.RunTracking(t, throughUPS) })
+}

@@ -17,6 +17,13 @@ func (a *Adapter) Document(ctx context.Context, r carrier.DocumentRequest) (carr
 	if err != nil {
 		return carrier.Document{}, err
 	}
+	if packages := w.packages(); len(packages) > 1 {
+		w.LabelDownload = packages[0].Download // The label's own file holds all pieces.
+	}
+	return a.download(ctx, r, w)
+}
+
+func (a *Adapter) download(ctx context.Context, r carrier.DocumentRequest, w wireLabel) (carrier.Document, error) {
 	address := w.address(r.Format)
 	if address == "" {
 		return carrier.Document{}, fmt.Errorf("asking for label %s: it has no document of format %s", r.LabelID, r.Format)

@@ -19,8 +19,9 @@ const (
 func (w *orderedShipment) addFormat3(s carrier.Shipment) {
 	w.ShipFrom.complete(s.ShipFrom)
 	w.ShipTo.complete(s.ShipTo)
-	parcel := &w.Packages[0]
-	parcel.Code = strings.ToLower(parcel.Code)
+	for i := range w.Packages {
+		w.Packages[i].Code = strings.ToLower(w.Packages[i].Code)
+	}
 	if b := s.Billing; b != nil {
 		w.Advanced["bill_to_postal_code"] = cmp.Or(b.PostalCode, noPostalCode)
 	}
@@ -32,7 +33,9 @@ func (w *orderedShipment) addFormat3(s carrier.Shipment) {
 	if touchesMexico(s) && len(s.Customs.Items) > 0 {
 		// This is a summary. The products have the full descriptions.
 		description := []rune(s.Customs.Items[0].Description)
-		parcel.Contents = strings.TrimSpace(string(description[:min(len(description), maxContents)]))
+		for i := range w.Packages {
+			w.Packages[i].Contents = strings.TrimSpace(string(description[:min(len(description), maxContents)]))
+		}
 	}
 }
 

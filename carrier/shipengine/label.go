@@ -42,7 +42,7 @@ type wireLabel struct {
 	InsuranceCost *amount `json:"insurance_cost"`
 
 	Voided        bool           `json:"voided"`
-	Packages      []parcels      `json:"packages"`
+	Packages      []labelPackage `json:"packages"`
 	LabelFormat   string         `json:"label_format"`
 	LabelDownload *labelDownload `json:"label_download"`
 	FormDownload  labelDownload  `json:"form_download"`
@@ -97,6 +97,7 @@ func (a *Adapter) ours(w wireLabel) bool { return w.CarrierID == "" || w.Carrier
 // compare returns a code and a sentence if the label is not the one that was ordered.
 func (a *Adapter) compare(w wireLabel, l carrier.Label, p carrier.Purchase) (code, message string) {
 	limit := p.Shipment.MaxCostCents
+	piecesCode, piecesMessage := carrierhttp.ComparePieces(l, p.Shipment)
 	switch {
 	case w.ShipmentID != p.RemoteID:
 		return carrierhttp.CodeWrongShipment, "the label is for another shipment"
@@ -110,6 +111,8 @@ func (a *Adapter) compare(w wireLabel, l carrier.Label, p carrier.Purchase) (cod
 		return carrierhttp.CodeErrors, "the carrier responded with a label and with errors"
 	case l.TrackingNo == "":
 		return carrierhttp.CodeNoTracking, "the label has no tracking number"
+	case piecesCode != "":
+		return piecesCode, piecesMessage
 	case l.Cost.Currency != a.cfg.Currency:
 		return carrierhttp.CodeWrongCurrency, "the price is not in the account's currency"
 	case l.Service != p.Shipment.Service || !a.ours(w):
@@ -162,7 +165,7 @@ func (w wireLabel) label(reference string) carrier.Label {
 		TrackingNo:  w.TrackingNumber,
 		Reference:   reference,
 		Service:     w.ServiceCode,
-		WeightG:     grams(w.Packages),
+		WeightG:     w.grams(),
 		Cost:        cost,
 		CostUnknown: cost.Cents == 0, // stated for labels that are billed later, or to another party
 		Voided:      w.Voided || w.Status == statusVoided,
@@ -171,7 +174,10 @@ func (w wireLabel) label(reference string) carrier.Label {
 		l.Forms = []carrier.Form{{Kind: carrier.CustomsForm}}
 	}
 	if l.WeightG != 0 {
-		l.WeightStepG = units.Ounce.Step(decimals)
+		l.WeightStepG = units.Ounce.Step(decimals) * int64(len(w.Packages))
+	}
+	if l.Pieces = w.pieces(); len(l.Pieces) > 0 && l.Pieces[0].TrackingNo != "" {
+		l.TrackingNo = l.Pieces[0].TrackingNo
 	}
 	return l
 }

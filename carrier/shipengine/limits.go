@@ -2,6 +2,7 @@ package shipengine
 
 import (
 	"regexp"
+	"strings"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/geo"
@@ -37,8 +38,8 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 	l.Currency, l.Services, l.ServicePattern = a.cfg.Currency, a.cfg.Services, servicePattern
 	l.Features, l.LabelSizes = features, []string{"4x6", "a6", "a4", "letter"}
 	l.Address.Email, l.Address.NeedsPhone = maxEmail, l.Network == carrier.Courier && geo.CourierCountry(s.ShipFrom) != geo.CourierCountry(s.ShipTo)
-	if l.Network == carrier.Postal {
-		l.Features = postalFeatures
+	if l.MaxPieces = carrier.MaxPieces; l.Network == carrier.Postal {
+		l.Features, l.MaxPieces = postalFeatures, 0
 	}
 	if s.ShipFrom.Country != s.ShipTo.Country {
 		l.Features = limits.Without(l.Features, carrier.FeatureReturn)
@@ -54,6 +55,8 @@ func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError {
 	p := limits.Check(a.Limits(s), s)
 	p.Unless(packagePattern.MatchString(s.Packaging) && len(s.Packaging) <= maxPackageCode, "/packaging",
 		"must be one of the carrier's packaging codes, such as small_flat_rate_box")
+	// ShipEngine silently replaces a carrier's packaging in a multi-package shipment.
+	p.NotWithPieces(s, s.Packaging != "" && !strings.EqualFold(s.Packaging, "package"), "/packaging")
 	p.Unless(s.Customs != nil || !touchesMexico(s), "/customs", "is required: parcels in Mexico need a description of their contents")
 	return p
 }

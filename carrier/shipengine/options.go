@@ -28,20 +28,13 @@ func newAmount(m carrier.Money) *amount {
 
 // addOptions adds nothing for a shipment without options, which keeps [carrier.RequestFormat1].
 func (w *orderedShipment) addOptions(s carrier.Shipment) {
-	parcel := &w.Packages[0]
-	w.IsReturn, w.Confirmation, parcel.Code = s.Return, confirmations[s.Signature], s.Packaging
+	w.IsReturn, w.Confirmation = s.Return, confirmations[s.Signature]
 	w.Advanced = object{"saturday_delivery": s.SaturdayDelivery}
 	if date := calendar.Upcoming(s); date != "" {
 		w.ShipDate = date + "T00:00:00Z"
 	}
-	if references := s.PrintedReferences(); len(references) > 0 {
-		parcel.Messages = map[string]*string{"reference1": nil, "reference2": nil, "reference3": nil} // all are required
-		for i, reference := range references {
-			parcel.Messages["reference"+strconv.Itoa(i+1)] = &reference
-		}
-	}
-	if v := s.InsuredValue; v != nil {
-		w.Insurer, parcel.Value = "carrier", newAmount(carrier.Money(*v))
+	for i, parcel := range s.Parcels() {
+		w.addParcelOptions(&w.Packages[i], parcel)
 	}
 	if b := s.Billing; b != nil {
 		maps.Copy(w.Advanced, object{
@@ -53,6 +46,20 @@ func (w *orderedShipment) addOptions(s carrier.Shipment) {
 	}
 }
 
+func (w *orderedShipment) addParcelOptions(parcel *orderedPackage, s carrier.Shipment) {
+	parcel.Code = s.Packaging
+	if references := s.PrintedReferences(); len(references) > 0 {
+		parcel.Messages = map[string]*string{"reference1": nil, "reference2": nil, "reference3": nil} // all are required
+		for i, reference := range references {
+			parcel.Messages["reference"+strconv.Itoa(i+1)] = &reference
+		}
+	}
+	if v := s.InsuredValue; v != nil {
+		w.Insurer, parcel.Value = "carrier", newAmount(carrier.Money(*v))
+	}
+}
+
+// addCustoms lists all goods on the first package, so that each is declared once.
 func (w *orderedShipment) addCustoms(s carrier.Shipment) {
 	c := *s.Customs
 	for _, item := range c.Items {

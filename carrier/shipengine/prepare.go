@@ -134,11 +134,12 @@ func (a *Adapter) judgeShipment(p carrier.Purchase, s shipment) carrier.Preparat
 
 // matches compares what a look-up of a label compares too; what the carrier does not show is not.
 func (a *Adapter) matches(p carrier.Purchase, s shipment) bool {
-	weighed, ordered := grams(s.Packages), grams([]parcels{newParcel(p.Shipment)})
+	weighed, ordered := grams(s.Packages), grams(newParcels(p.Shipment))
 	return s.ExternalShipmentID == p.Reference &&
 		(s.CarrierID == "" || s.CarrierID == a.cfg.CarrierID) &&
 		(s.ServiceCode == "" || s.ServiceCode == p.Shipment.Service) &&
 		samePostalCode(s.ShipTo.PostalCode, p.Shipment.ShipTo.PostalCode) &&
+		(len(s.Packages) == 0 || len(s.Packages) == p.Shipment.PieceCount()) &&
 		(weighed == 0 || weighed == ordered)
 }
 

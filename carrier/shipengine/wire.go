@@ -101,7 +101,9 @@ func (a *Adapter) newShipment(p carrier.Purchase) orderedShipment {
 		ServiceCode:        s.Service,
 		ShipTo:             newAddress(s.ShipTo, p.RequestFormat),
 		ShipFrom:           newAddress(s.ShipFrom, p.RequestFormat),
-		Packages:           []orderedPackage{{parcels: newParcel(s)}},
+	}
+	for _, parcel := range newParcels(s) {
+		w.Packages = append(w.Packages, orderedPackage{parcels: parcel})
 	}
 	w.addOptions(s)
 	if !p.RequestFormat.AtMost(carrier.RequestFormat2) {
@@ -125,6 +127,13 @@ func newAddress(a carrier.Address, format carrier.RequestFormat) address {
 	return w
 }
 
+func newParcels(s carrier.Shipment) (list []parcels) {
+	for _, parcel := range s.Parcels() {
+		list = append(list, newParcel(parcel))
+	}
+	return list
+}
+
 func newParcel(s carrier.Shipment) parcels {
 	m := s.Measures()
 	p := parcels{Weight: weight{Value: units.Ounce.Number(m.Weight, decimals), Unit: ounce}}
@@ -139,16 +148,16 @@ func newParcel(s carrier.Shipment) parcels {
 	return p
 }
 
-// grams reads a weight of ours back; 0 stands for one in another unit, or for none.
-func grams(packages []parcels) int64 {
-	if len(packages) != 1 || packages[0].Weight.Unit != ounce {
-		return 0
+// grams returns the packages' total weight, or 0 if one has no weight in the unit that was sent.
+func grams(packages []parcels) (total int64) {
+	for _, p := range packages {
+		g, err := units.Ounce.ToMetric(string(p.Weight.Value))
+		if err != nil || p.Weight.Unit != ounce {
+			return 0
+		}
+		total += g
 	}
-	g, err := units.Ounce.ToMetric(string(packages[0].Weight.Value))
-	if err != nil {
-		return 0
-	}
-	return g
+	return total
 }
 
 // shipment is a shipment as ShipEngine shows it.

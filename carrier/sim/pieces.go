@@ -47,7 +47,7 @@ func (a *Adapter) PieceDocuments(ctx context.Context, r carrier.DocumentRequest)
 	}
 	valid := answer.Decode(&body) && len(body.Pieces) > 0 && validPieces(body.Pieces)
 	pieces := readPieces(body.Pieces)
-	if !valid || slices.ContainsFunc(pieces, func(p carrier.LabelPiece) bool { return len(p.Document.Content) == 0 }) {
+	if !valid || slices.ContainsFunc(pieces, carrierhttp.LacksDocument) {
 		return nil, fmt.Errorf("fetching the pieces of label %s: the response lacks a document", r.LabelID)
 	}
 	return pieces, nil

@@ -19,7 +19,7 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if err != nil {
 		return carrierhttp.Blocked(err)
 	}
-	req := a.client.Request(ctx, http.MethodPost, "api", "shipments", apiVersion, "ship")
+	req := a.client.Request(carrierhttp.ForPieces(ctx, p.Shipment.PieceCount()), http.MethodPost, "api", "shipments", apiVersion, "ship")
 	req.Header.Set("Authorization", "Bearer "+token)
 	answer, failed := a.client.SendOnce(req, carrierhttp.JSON, order)
 	if failed != nil {
@@ -66,13 +66,16 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 	}
 	w, limit := body.Shipment, p.Shipment.MaxCostCents
 	r.Label = a.label(p, w)
+	piecesCode, piecesMessage := carrierhttp.ComparePieces(*r.Label, p.Shipment, maskedNumber)
 	switch {
-	case w.Response.Status.Code != "1" || len(w.Results.Packages) != 1:
-		r.Code, r.Message = carrierhttp.CodeMalformed, "the response is not a success for one package"
+	case w.Response.Status.Code != "1" || len(w.Results.Packages) > p.Shipment.PieceCount():
+		r.Code, r.Message = carrierhttp.CodeMalformed, "the response is not a success for the ordered packages"
 	case r.Label.Reference != p.Reference:
 		r.Code, r.Message = carrierhttp.CodeWrongReference, "the label is for another reference"
 	case r.Label.TrackingNo == "":
 		r.Code, r.Message = carrierhttp.CodeNoTracking, "the label has no tracking number"
+	case piecesCode != "":
+		r.Code, r.Message = piecesCode, piecesMessage
 	case r.Label.Cost.Currency != a.cfg.Currency:
 		r.Code, r.Message = carrierhttp.CodeWrongCurrency, "the price is not in the account's currency"
 	case limit != nil && r.Label.Cost.Cents > *limit:
@@ -85,8 +88,11 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 
 // label uses the tracking number as the id: a shipment's number is that of its first package.
 func (a *Adapter) label(p carrier.Purchase, w shipResponse) *carrier.Label {
-	parcel := w.Results.Packages[0]
-	trackingNo := trackingPattern.FindString(clean(parcel.TrackingNo))
+	pieces := readPieces(w.Results.Packages, p.Shipment)
+	first := pieces[0]
+	if p.Shipment.Pieces == nil {
+		pieces = nil
+	}
 	echo, _ := w.Response.Echo.(map[string]any)
 	reference, _ := echo["CustomerContext"].(string)
 	cost, priced := w.Results.Negotiated.price(w.Results.Published.Total)
@@ -94,8 +100,8 @@ func (a *Adapter) label(p carrier.Purchase, w shipResponse) *carrier.Label {
 		cost = carrier.Money{Currency: a.cfg.Currency}
 	}
 	return &carrier.Label{
-		ID: trackingNo, TrackingNo: trackingNo, Reference: cmp.Or(carrier.Sanitise(clean(reference)), p.Reference),
+		ID: first.TrackingNo, TrackingNo: first.TrackingNo, Reference: cmp.Or(carrier.Sanitise(clean(reference)), p.Reference),
 		Service: p.Shipment.Service, Cost: cost, CostUnknown: !priced,
-		Document: parcel.Label.document(p.Shipment.Format), Forms: w.Results.forms(),
+		Document: first.Document, Pieces: pieces, Forms: w.Results.forms(),
 	}
 }

@@ -24,10 +24,7 @@ func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError {
 	p.Unless(!territory || s.Customs != nil, "/customs", "is required: UPS needs an invoice to and from US territories")
 	checkPostalCode(&p, "/ship_from", s.ShipFrom.Country, s.ShipFrom.PostalCode)
 	checkPostalCode(&p, "/ship_to", s.ShipTo.Country, s.ShipTo.PostalCode)
-	checkSize(&p, s)
-	if v := s.InsuredValue; v != nil && v.Currency == "USD" {
-		p.Unless(v.Cents <= maxDeclaredUSD*100, "/insured_value/amount_cents", fmt.Sprintf("must be at most %d", maxDeclaredUSD*100))
-	}
+	p.EachParcel(s, checkParcel)
 	if b := s.Billing; b != nil {
 		p.Unless(accountPattern.MatchString(b.Account), "/billing/account", "must be a UPS account number of six characters")
 		p.Unless(!s.Return || b.Payer != carrier.Recipient, "/billing/payer", "cannot be recipient for a return; omit billing to charge this account, or use third_party")
@@ -59,6 +56,13 @@ func checkPostalCode(p *limits.Problems, at, country, code string) {
 	}
 	code = compact(strings.TrimSpace(code))
 	p.Unless(code == "" || format.pattern.MatchString(code), at+"/postal_code", format.detail)
+}
+
+func checkParcel(p *limits.Problems, s carrier.Shipment) {
+	checkSize(p, s)
+	if v := s.InsuredValue; v != nil && v.Currency == "USD" {
+		p.Unless(v.Cents <= maxDeclaredUSD*100, "/insured_value/amount_cents", fmt.Sprintf("must be at most %d", maxDeclaredUSD*100))
+	}
 }
 
 func checkSize(p *limits.Problems, s carrier.Shipment) {

@@ -63,3 +63,9 @@ func TestLookupProvesAbsenceOnlyByNotFound(t *testing.T) {
 	_, err = find(time.Now())
 	require.ErrorContains(t, err, "300001")
 }
+
+func TestAfterPurchase(t *testing.T) {
+	t.Parallel()
+	t.Run("Pieces", func(t *testing.T) { t.Parallel(); carriertest.RunPieces(t, newBench) })
+	t.Run("Tracking", func(t *testing.T) { t.Parallel(); carriertest.RunTracking(t, newBench) })
+}

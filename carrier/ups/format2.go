@@ -11,7 +11,7 @@ import (
 // format2Order is the frozen encoding of orders up to [carrier.RequestFormat2], faults included.
 func (a *Adapter) format2Order(p carrier.Purchase) (shipment, label object) {
 	s := p.Shipment
-	r := request{from: format2Party(s.ShipFrom), to: format2Party(s.ShipTo), shipper: format2Party(accountHolder(s)), parcel: newParcel(s, s.ShipFrom)}
+	r := request{from: format2Party(s.ShipFrom), to: format2Party(s.ShipTo), shipper: format2Party(accountHolder(s)), parcels: newParcels(s, s.ShipFrom)}
 	a.assemble(&r, s, s.ShipFrom.Country == s.ShipTo.Country && slices.Contains(limits.NorthAmerica, s.ShipTo.Country))
 	r.addOrder(p, s.ShipFrom.Country == "US" && !routeOf(s).crossesBorder())
 	r.shipment["PaymentInformation"] = a.payers(s, true)

@@ -61,7 +61,9 @@ func (i formImage) document() carrier.Document {
 
 // flagMissingForms sets a warning on the recovered labels that lack a form which the purchase returns.
 func flagMissingForms(s carrier.Shipment, labels []carrier.Label) []carrier.Label {
-	highValue := s.InsuredValue != nil && s.InsuredValue.Currency == "USD" && s.InsuredValue.Cents > highValueCents
+	highValue := slices.ContainsFunc(s.Parcels(), func(p carrier.Shipment) bool {
+		return p.InsuredValue != nil && p.InsuredValue.Currency == "USD" && p.InsuredValue.Cents > highValueCents
+	})
 	for i, l := range labels {
 		lacks := func(kind string) bool {
 			return !slices.ContainsFunc(l.Forms, func(f carrier.Form) bool { return f.Kind == kind })

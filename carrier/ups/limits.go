@@ -45,6 +45,7 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 		MaxWeight:      150 * carrier.Pound,
 		MaxSide:        108 * carrier.Inch,
 		MaxGirthInches: 165,
+		MaxPieces:      maxPieces(s),
 		Address: carrier.AddressLimits{
 			Name: maxLine, Company: maxLine, Street: maxLine, StreetLines: 3, City: 30, State: 5, PostalCode: 10, Phone: maxPhone,
 			StateIn: statesNeeded, DigitsOnly: true, NeedsPhone: r.crossesBorder() || s.Customs != nil || s.Service == earlyAir,

@@ -71,7 +71,7 @@ func (a *Adapter) rateQuery(s carrier.Shipment) (option string, body object) {
 			delete(address, "StateProvinceCode")
 		}
 	}
-	r.parcel["PackagingType"] = packagingOf(s)
+	r.setOnParcels("PackagingType", packagingOf(s))
 	r.shipment["PaymentDetails"] = a.payers(s, routeOf(s).billsDuties())
 	if s.Return {
 		r.services["ReturnService"] = coded(printReturnLabel)
@@ -88,7 +88,7 @@ func (a *Adapter) rateQuery(s carrier.Shipment) (option string, body object) {
 		if documentsOnly(s) {
 			billType = "02"
 		}
-		r.shipment["ShipmentTotalWeight"] = r.parcel["PackageWeight"]
+		r.shipment["ShipmentTotalWeight"] = newParcel(s, accountHolder(s))["PackageWeight"]
 		r.shipment["DeliveryTimeInformation"] = object{"PackageBillType": billType, "Pickup": object{"Date": compact(calendar.Upcoming(s))}}
 	}
 	return option, object{"RateRequest": object{"Request": object{"SubVersion": "2409", "RequestOption": option}, "Shipment": r.shipment}}

@@ -25,6 +25,8 @@ var recoveryErrors = map[string]error{
 }
 
 type recovery struct {
+	// Lead is the tracking number of the first package of the shipment in Labels.
+	Lead       string               `json:"ShipmentIdentificationNumber"`
 	Labels     list[recoveredLabel] `json:"LabelResults"`
 	Candidates list[recoveredLabel] `json:"TrackingCandidate"`
 
@@ -36,14 +38,14 @@ type recoveredLabel struct {
 	Image      wireImage `json:"LabelImage"`
 }
 
-// recoverLabels calls Label Recovery. It returns at least one label, or an error.
+// recoverLabels calls Label Recovery. It returns at least one package for [carrierhttp.JoinPieces], or an error.
 func (a *Adapter) recoverLabels(ctx context.Context, query object, reference string, format carrier.Format) ([]carrier.Label, error) {
 	specification := labelSpecification(format)
 	if format != carrier.ZPL {
 		delete(specification, "LabelStockSize") // refused with error 9801050
 	}
 	query["Request"], query["LabelSpecification"] = object{"SubVersion": "1903"}, specification
-	answer, err := a.tokens.Do(ctx, http.MethodPost, object{"LabelRecoveryRequest": query}, "api", "labels", "v1", "recovery")
+	answer, err := a.tokens.Do(carrierhttp.ForPieces(ctx, carrier.MaxPieces), http.MethodPost, object{"LabelRecoveryRequest": query}, "api", "labels", "v1", "recovery")
 	var body struct {
 		Found recovery `json:"LabelRecoveryResponse"`
 	}
@@ -58,15 +60,18 @@ func (a *Adapter) recoverLabels(ctx context.Context, query object, reference str
 		return nil, errors.New("the label recovery response is not readable")
 	}
 	var labels []carrier.Label
-	for _, found := range slices.Concat(body.Found.Labels, body.Found.Candidates) {
+	for i, found := range slices.Concat(body.Found.Labels, body.Found.Candidates) {
 		l := a.foundLabel(clean(found.TrackingNo), reference)
 		if !trackingPattern.MatchString(l.ID) {
 			return nil, errors.New("label recovery returned a label without a tracking number")
 		}
+		if lead := clean(body.Found.Lead); i < len(body.Found.Labels) && trackingPattern.MatchString(lead) {
+			l.ID = lead
+		}
 		l.Document, l.Forms = found.Image.document(format), body.Found.forms()
 		labels = append(labels, l)
 	}
-	return carrierhttp.Once(labels), nil
+	return labels, nil
 }
 
 // foundLabel has no price, because only a purchase states one. It has no address either: UPS shows
@@ -86,22 +91,26 @@ func (a *Adapter) recoverByReference(ctx context.Context, q carrier.Query) ([]ca
 // formatOf returns the order's format, or the smallest one if the query has no order.
 func formatOf(q carrier.Query) carrier.Format { return cmp.Or(q.Shipment.Format, carrier.ZPL) }
 
-// recoverByNumber returns the label with its document, or an error.
-func (a *Adapter) recoverByNumber(ctx context.Context, trackingNo, reference string, format carrier.Format) (carrier.Label, error) {
+// recoverByNumber returns the package's position among those of its shipment that UPS has sent. The package has
+// a document.
+func (a *Adapter) recoverByNumber(ctx context.Context, trackingNo, reference string, format carrier.Format) ([]carrier.Label, int, error) {
 	labels, err := a.recoverLabels(ctx, object{"TrackingNumber": trackingNo}, reference, format)
 	if err != nil {
-		return carrier.Label{}, err
+		return nil, 0, err
 	}
-	for _, l := range labels {
+	for i, l := range labels {
 		if l.TrackingNo == trackingNo && len(l.Document.Content) > 0 {
-			return l, nil
+			return labels, i, nil
 		}
 	}
-	return carrier.Label{}, fmt.Errorf("label recovery returned no %s document for the tracking number", format)
+	return nil, 0, fmt.Errorf("label recovery returned no %s document for the tracking number", format)
 }
 
 // Document implements [carrier.Documents] by recovering the label by its tracking number.
 func (a *Adapter) Document(ctx context.Context, r carrier.DocumentRequest) (carrier.Document, error) {
-	l, err := a.recoverByNumber(ctx, r.TrackingNo, "", r.Format)
-	return l.Document, err
+	packages, i, err := a.recoverByNumber(ctx, r.TrackingNo, "", r.Format)
+	if err != nil {
+		return carrier.Document{}, err
+	}
+	return packages[i].Document, nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 const (
@@ -57,20 +58,25 @@ func searchError(err error) error {
 	return err
 }
 
-// addDocuments recovers the live labels that lack a document. A label that cannot be recovered is
-// still a match.
-func (a *Adapter) addDocuments(ctx context.Context, q carrier.Query, labels []carrier.Label) []carrier.Label {
-	for i, l := range labels[:min(len(labels), maxReprints)] {
-		if l.Voided || len(l.Document.Content) > 0 {
+// addDocuments recovers the live packages that lack a document, and returns one label per shipment. A package
+// that cannot be recovered is still a match.
+func (a *Adapter) addDocuments(ctx context.Context, q carrier.Query, packages []carrier.Label) []carrier.Label {
+	var done []carrier.Label
+	for i, p := range packages {
+		if slices.ContainsFunc(done, func(l carrier.Label) bool { return l.TrackingNo == p.TrackingNo }) {
 			continue
 		}
-		if recovered, err := a.recoverByNumber(ctx, l.TrackingNo, q.Reference, formatOf(q)); err == nil {
-			labels[i] = recovered
-		} else if errors.Is(err, errVoided) {
-			labels[i].Voided = true
+		if !p.Voided && len(p.Document.Content) == 0 && i < maxReprints*q.Shipment.PieceCount() {
+			recovered, _, err := a.recoverByNumber(ctx, p.TrackingNo, q.Reference, formatOf(q))
+			if err == nil {
+				done = append(done, recovered...)
+				continue
+			}
+			p.Voided = errors.Is(err, errVoided)
 		}
+		done = append(done, p)
 	}
-	return labels
+	return carrierhttp.JoinPieces(done)
 }
 
 // afterVoid returns the labels of a reference that Label Recovery has reported as voided. Tracking
@@ -93,7 +99,7 @@ func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, e
 	labels, err := a.recoverByReference(ctx, q)
 	switch {
 	case err == nil:
-		return flagMissingForms(q.Shipment, labels), nil
+		return flagMissingForms(q.Shipment, carrierhttp.JoinPieces(labels)), nil
 	case errors.Is(err, errNotFound) && !q.Since.IsZero() && time.Since(q.Since) > recoveryWindow: //nolint:forbidigo // UPS uses the real calendar.
 		return nil, fmt.Errorf("%w: it is older than the 30 days that UPS searches", carrier.ErrInconclusive)
 	case errors.Is(err, errNotFound):

@@ -30,9 +30,10 @@ type trackedPackage struct {
 	Status     trackedStatus      `json:"currentStatus"`
 
 	// Activity has the latest event first.
-	Activity []struct {
-		Status trackedStatus `json:"status"`
-	} `json:"activity"`
+	Activity []activity `json:"activity"`
+
+	// Count is the number of packages in the shipment.
+	Count int `json:"packageCount"`
 }
 
 type trackedReference struct {
@@ -87,6 +88,9 @@ func (a *Adapter) trackedLabels(shipments []trackedShipment, reference string) (
 		for _, p := range shipment.Packages {
 			if p.matches(reference) {
 				l := a.foundLabel(p.TrackingNo, reference)
+				if first := shipment.Packages[0]; p.Count > 1 && first.matches(reference) {
+					l.ID = first.TrackingNo
+				}
 				l.Voided = p.Status.voided() || len(p.Activity) > 0 && p.Activity[0].Status.voided()
 				labels = append(labels, l)
 			}
@@ -100,7 +104,7 @@ func (a *Adapter) trackedLabels(shipments []trackedShipment, reference string) (
 	if len(labels) == 0 {
 		return nil, warning
 	}
-	return carrierhttp.Once(labels), nil
+	return labels, nil
 }
 
 // askTracking keeps the token after a 401, which an application without the Tracking API always gets.
@@ -113,6 +117,10 @@ func (a *Adapter) askTracking(ctx context.Context, q carrier.Query) (carrierhttp
 	req := a.client.Request(ctx, http.MethodGet, "api", "track", "v1", "reference", "details", q.Reference)
 	req.URL.RawQuery = url.Values{"shipperNum": {a.cfg.Account}, "fromPickUpDate": {from}, "toPickUpDate": {to}}.Encode()
 	req.Header.Set("Authorization", "Bearer "+token)
+	return a.sendTracking(req)
+}
+
+func (a *Adapter) sendTracking(req *http.Request) (carrierhttp.Answer, error) {
 	req.Header.Set("transId", rand.Text())
 	req.Header.Set("transactionSrc", "waybill")
 	return a.client.Do(req)

@@ -3,6 +3,7 @@ package ups
 import (
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	"waybill/carrier"
@@ -16,6 +17,12 @@ const (
 	// voidLag is how long a new shipment may be unknown to the void service (inferred).
 	voidLag = 10 * time.Minute
 )
+
+type voidedPackage struct {
+	Status wireCode `json:"Status"`
+}
+
+func (p voidedPackage) live() bool { return clean(p.Status.Code) != "1" }
 
 // Void implements [carrier.Carrier].
 func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidResult {
@@ -31,13 +38,16 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 			Summary struct {
 				Status wireCode `json:"Status"`
 			} `json:"SummaryResult"`
+			Packages list[voidedPackage] `json:"PackageLevelResults"`
 		} `json:"VoidShipmentResponse"`
 	}
 	refusal := judgeRefusal(carrier.Shipment{}, answer)
 	tooEarly := refusal.Code == codeNotVoidable && r.Age > 0 && r.Age < voidLag
+	success := answer.Status == http.StatusOK && answer.Decode(&body) && clean(body.Response.Summary.Status.Code) == "1"
 	switch {
-	case answer.Status == http.StatusOK && answer.Decode(&body) && clean(body.Response.Summary.Status.Code) == "1",
-		refusal.Outcome == carrier.Rejected && refusal.Code == codeAlreadyVoided:
+	case success && slices.ContainsFunc(body.Response.Packages, voidedPackage.live):
+		return carrierhttp.VoidUnknown(carrierhttp.CodePartlyVoided, "UPS has voided only some pieces of the shipment")
+	case success, refusal.Outcome == carrier.Rejected && refusal.Code == codeAlreadyVoided:
 		return carrier.VoidResult{State: carrier.Voided}
 	case refusal.Outcome == carrier.Rejected && !tooEarly:
 		return carrierhttp.VoidRefused(refusal.Code)

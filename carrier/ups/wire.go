@@ -37,11 +37,21 @@ func shipDay(s carrier.Shipment) string {
 
 // request holds the objects that the Shipping and the Rating API have in common. The others are
 // already part of shipment.
-type request struct{ shipment, shipper, from, to, services, parcel object }
+type request struct {
+	shipment, shipper, from, to, services object
+	parcels                               []object
+}
+
+// setOnParcels gives every parcel the same value of a field.
+func (r request) setOnParcels(field string, value any) {
+	for _, parcel := range r.parcels {
+		parcel[field] = value
+	}
+}
 
 func (a *Adapter) newRequest(s carrier.Shipment) request {
 	holder := accountHolder(s)
-	r := request{shipper: newParty(holder), from: newParty(s.ShipFrom), to: newParty(s.ShipTo), parcel: newParcel(s, holder)}
+	r := request{shipper: newParty(holder), from: newParty(s.ShipFrom), to: newParty(s.ShipTo), parcels: newParcels(s, holder)}
 	a.assemble(&r, s, routeOf(s).signatureOnPackage())
 	r.shipment["DocumentsOnlyIndicator"] = indicator(documentsOnly(s))
 	return r
@@ -56,26 +66,35 @@ func (a *Adapter) assemble(r *request, s carrier.Shipment, signatureOnPackage bo
 	r.shipper["ShipperNumber"] = a.cfg.Account
 	r.to["Address"].(object)["ResidentialAddressIndicator"] = indicator(s.ShipTo.IsResidential())
 	r.services = object{"SaturdayDeliveryIndicator": indicator(s.SaturdayDelivery)}
-	parcelServices := object{}
-	if v := s.InsuredValue; v != nil {
-		parcelServices["DeclaredValue"] = newMoney(carrier.Money(*v))
+	for i, parcel := range s.Parcels() {
+		parcelServices := object{}
+		if v := parcel.InsuredValue; v != nil {
+			parcelServices["DeclaredValue"] = newMoney(carrier.Money(*v))
+		}
+		// The same signature has a different code at each level.
+		level, codes := r.services, map[string]string{carrier.SignatureStandard: "1", carrier.SignatureAdult: "2"}
+		if signatureOnPackage {
+			level, codes = parcelServices, map[string]string{carrier.SignatureStandard: "2", carrier.SignatureAdult: "3"}
+		}
+		level["DeliveryConfirmation"] = object{"DCISType": codes[s.Signature]}
+		r.parcels[i]["PackageServiceOptions"] = parcelServices
 	}
-	// The same signature has a different code at each level.
-	level, codes := r.services, map[string]string{carrier.SignatureStandard: "1", carrier.SignatureAdult: "2"}
-	if signatureOnPackage {
-		level, codes = parcelServices, map[string]string{carrier.SignatureStandard: "2", carrier.SignatureAdult: "3"}
-	}
-	level["DeliveryConfirmation"] = object{"DCISType": codes[s.Signature]}
-	r.parcel["PackageServiceOptions"] = parcelServices
 	r.shipment = object{
 		"Shipper": r.shipper, "ShipFrom": r.from, "ShipTo": r.to, "Service": coded(s.Service),
-		"Package": []object{r.parcel}, "ShipmentServiceOptions": r.services,
+		"Package": r.parcels, "ShipmentServiceOptions": r.services,
 		"ShipmentRatingOptions": object{"NegotiatedRatesIndicator": indicator(true)},
 	}
 }
 
 func isMetric(shipper carrier.Address) bool {
 	return !slices.Contains(limits.NorthAmerica, shipper.Country)
+}
+
+func newParcels(s carrier.Shipment, shipper carrier.Address) (parcels []object) {
+	for _, parcel := range s.Parcels() {
+		parcels = append(parcels, newParcel(parcel, shipper))
+	}
+	return parcels
 }
 
 // newParcel uses the units of the shipper's country, as UPS requires.
@@ -137,7 +156,7 @@ func (a *Adapter) newOrder(p carrier.Purchase) (shipment, label object) {
 // addOrder adds the packaging, the ship date, the references and the return service.
 func (r request) addOrder(p carrier.Purchase, referencesOnPackage bool) {
 	s := p.Shipment
-	r.parcel["Packaging"] = packagingOf(s)
+	r.setOnParcels("Packaging", packagingOf(s))
 	r.shipment["ShipmentDate"] = compact(calendar.Upcoming(s))
 
 	// UPS takes two references, and the first is needed for searches and to match invoices.
@@ -146,12 +165,13 @@ func (r request) addOrder(p carrier.Purchase, referencesOnPackage bool) {
 		references = append(references, object{"Value": printed[0]})
 	}
 	if referencesOnPackage {
-		r.parcel["ReferenceNumber"] = references
+		r.setOnParcels("ReferenceNumber", references)
 	} else {
 		r.shipment["ReferenceNumber"], r.shipment["Description"] = references, "Goods"
 	}
 	if s.Return {
-		r.shipment["ReturnService"], r.parcel["Description"] = coded(printReturnLabel), "Returned goods"
+		r.shipment["ReturnService"] = coded(printReturnLabel)
+		r.setOnParcels("Description", "Returned goods")
 	}
 }
 

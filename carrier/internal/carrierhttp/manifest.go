@@ -49,7 +49,9 @@ func (a Answer) ManifestFailure(quota Quota, code, message string) carrier.Manif
 	r := a.ManifestUnknown(quota, code, message)
 	switch a.Status {
 	case http.StatusUnauthorized, http.StatusTooManyRequests:
-		r.Outcome = carrier.ManifestNotCreated
+		if r.Outcome = carrier.ManifestNotCreated; a.denied {
+			r.Outcome = carrier.ManifestRejected
+		}
 	case http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusUnprocessableEntity:
 		if code != "" {
 			r.Outcome = carrier.ManifestRejected

@@ -203,6 +203,11 @@ func (t *Tokens) observe(api, token string, a Answer) Answer {
 // Do makes a repeatable call with a bearer token. The body is sent as JSON unless it is nil. The first
 // two segments name the API. If it refuses the token, purchases go on using that token.
 func (t *Tokens) Do(ctx context.Context, method string, body any, segments ...string) (Answer, error) {
+	return t.Send(ctx, method, segments, func(req *http.Request) (Answer, error) { return t.client.DoJSON(req, body) })
+}
+
+// Send is [Tokens.Do] for a request that the caller completes and sends. Without a token, send is not called.
+func (t *Tokens) Send(ctx context.Context, method string, segments []string, send func(*http.Request) (Answer, error)) (Answer, error) {
 	api := path.Join(segments[:min(len(segments), 2)]...)
 	token, err := t.token(ctx, api)
 	if err != nil {
@@ -210,7 +215,7 @@ func (t *Tokens) Do(ctx context.Context, method string, body any, segments ...st
 	}
 	req := t.client.Request(ctx, method, segments...)
 	req.Header.Set("Authorization", "Bearer "+token)
-	answer, err := t.client.DoJSON(req, body)
+	answer, err := send(req)
 	return t.observe(api, token, answer), err
 }
 

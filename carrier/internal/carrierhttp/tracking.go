@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"time"
 
 	"waybill/carrier"
@@ -37,8 +38,8 @@ func (a Answer) TrackingError(quota Quota) error {
 
 // History reduces a parcel's statuses and events to a scan. The zero value is [carrier.ScanUnknown].
 type History struct {
-	physical, created, unrecognised bool
-	first                           time.Time
+	physical, created, unrecognised, formScanned bool
+	first                                        time.Time
 }
 
 // Add records a status or event: [carrier.Scanned] if it is physical, [carrier.NotScanned] if it concerns only
@@ -56,6 +57,21 @@ func (h *History) Add(kind carrier.ScanState, timestamp string) {
 		h.unrecognised = true
 	}
 }
+
+// formScanMessage is USPS's text for the event that a SCAN form creates.
+var formScanMessage = regexp.MustCompile(`(?i)acceptance pending`)
+
+// AddRelayed is [History.Add] for an event that an aggregator relays, with the carrier's own code and message.
+// Aggregators report the scan of a SCAN form as a movement of every parcel on it, even one that was left behind.
+func (h *History) AddRelayed(kind carrier.ScanState, timestamp, code, message string) {
+	if code == "TM" || formScanMessage.MatchString(message) {
+		kind, h.formScanned = carrier.NotScanned, true
+	}
+	h.Add(kind, timestamp)
+}
+
+// FormScanned reports whether an event was the scan of a form, which explains a status of "in transit".
+func (h *History) FormScanned() bool { return h.formScanned }
 
 // Scan returns the result. One physical event is enough, and one unrecognised event rules out NotScanned.
 func (h *History) Scan() carrier.Scan {

@@ -22,12 +22,19 @@ type server struct {
 	prepared    map[string]shipment // by id, as created
 	byReference map[string][]string
 	ids         []string // oldest first
+
+	orders   map[string]order  // by id and by reference, as created
+	orderOf  map[string]string // order ids by the ids of their shipments
+	refunded map[string]bool   // the refunded shipments of orders
 }
 
 // Register adds the dialect's routes to mux.
 func Register(mux *http.ServeMux, c *core.Carrier) {
 	s := &server{Carrier: c, prepared: map[string]shipment{}, byReference: map[string][]string{}}
+	s.orders, s.orderOf, s.refunded = map[string]order{}, map[string]string{}, map[string]bool{}
 	ledger.Restore(c.Prepared, name, s.add)
+	ledger.Restore(c.Prepared, orderSection, s.addOrder)
+	ledger.Restore(c.Prepared, refundSection, func(id string) { s.refunded[id] = true })
 	wire.Routes{
 		"POST /easypost/v2/shipments":             s.create,
 		"GET /easypost/v2/shipments":              s.list,
@@ -35,6 +42,13 @@ func Register(mux *http.ServeMux, c *core.Carrier) {
 		"POST /easypost/v2/shipments/{id}/buy":    s.buy,
 		"POST /easypost/v2/shipments/{id}/refund": s.refund,
 		"GET /easypost/v2/shipments/{id}/label":   s.convert,
+		"POST /easypost/v2/orders":                s.createOrder,
+		"GET /easypost/v2/orders/{id}":            s.showOrder,
+		"POST /easypost/v2/orders/{id}/buy":       s.buyOrder,
+		"POST /easypost/v2/scan_forms":            s.createForm,
+		"GET /easypost/v2/scan_forms":             s.listForms,
+		"GET /easypost/v2/scan_forms/{id}":        s.showForm,
+		"POST /easypost/v2/trackers/batch":        s.trackers,
 		"/easypost/v2/":                           notFound,
 	}.Require(s.authorized, refusal(http.StatusUnauthorized, "APIKEY.INACTIVE", "This api key is not active.")).Register(mux)
 	mux.HandleFunc("GET /easypost/files/{file}", s.file)
@@ -137,6 +151,10 @@ func (s *server) sell(w http.ResponseWriter, r *http.Request, status int, sh shi
 func (s *server) refund(w http.ResponseWriter, r *http.Request) {
 	s.Delay()
 	id := r.PathValue("id")
+	if charge, ok := s.orderCharge(id); ok {
+		s.refundPiece(w, r, charge, id)
+		return
+	}
 	charges := s.Ledger.ByRemoteID(id)
 	if len(charges) == 0 {
 		if _, ok := s.findPrepared(id); ok {

@@ -31,7 +31,7 @@ func (s *server) findPrepared(id string) (shipment, bool) {
 func (s *server) merge(r *http.Request, charges []ledger.Record, ids []string) (all []shipment) {
 	sold := map[string]bool{}
 	for _, charge := range s.Lookup(name, charges...) {
-		all = append(all, purchased(r, charge))
+		all = append(all, s.shipmentsOf(r, charge)...)
 		sold[charge.RemoteID] = true
 	}
 	for _, id := range ids {
@@ -57,6 +57,9 @@ func (s *server) findAll(r *http.Request) []shipment {
 // shipment a shared reference selects. This returns the newest, which may not be the purchased one.
 func (s *server) find(r *http.Request) (shipment, bool) {
 	id := r.PathValue("id")
+	if charge, ok := s.orderCharge(id); ok {
+		return s.pieceOf(r, charge, id), s.Visible(charge) && !s.Blind()
+	}
 	charges := s.Ledger.ByRemoteID(id)
 	if len(charges) == 0 {
 		charges = s.Ledger.ByReference(id)
@@ -91,8 +94,9 @@ func (s *server) convert(w http.ResponseWriter, r *http.Request) {
 		notFound(w, r)
 		return
 	}
-	charges := s.Ledger.ByRemoteID(sh.ID)
-	url := func(f ledger.Format) *string { return new(fileURL(r, charges[0], f)) }
+	url := func(f ledger.Format) *string {
+		return new(wire.URL(r, "/easypost/files/"+*sh.TrackingCode+"."+string(f)))
+	}
 	switch r.URL.Query().Get("file_format") {
 	case "PDF":
 		sh.PostageLabel.LabelPDFURL = url("pdf")

@@ -12,18 +12,20 @@ import (
 
 // orderRequest is the body of POST /shipments.
 type orderRequest struct {
-	Shipment *struct {
-		Reference       string         `json:"reference"`
-		ToAddress       *address       `json:"to_address"`
-		FromAddress     *address       `json:"from_address"`
-		Parcel          *parcel        `json:"parcel"`
-		Options         options        `json:"options"`
-		IsReturn        bool           `json:"is_return"`
-		CustomsInfo     jsontext.Value `json:"customs_info"`
-		TaxIDs          jsontext.Value `json:"tax_identifiers,omitzero"`
-		CarrierAccounts []string       `json:"carrier_accounts"`
-		Service         string         `json:"service"`
-	} `json:"shipment"`
+	Shipment *shipmentRequest `json:"shipment"`
+}
+
+type shipmentRequest struct {
+	Reference       string         `json:"reference"`
+	ToAddress       *address       `json:"to_address"`
+	FromAddress     *address       `json:"from_address"`
+	Parcel          *parcel        `json:"parcel"`
+	Options         options        `json:"options"`
+	IsReturn        bool           `json:"is_return"`
+	CustomsInfo     jsontext.Value `json:"customs_info"`
+	TaxIDs          jsontext.Value `json:"tax_identifiers,omitzero"`
+	CarrierAccounts []string       `json:"carrier_accounts"`
+	Service         string         `json:"service"`
 }
 
 // chosenRate is the rate in a purchase. Only its id is used.

@@ -23,6 +23,7 @@ type shipment struct {
 	IsReturn     bool           `json:"is_return"`
 	Status       string         `json:"status"`
 	BatchID      *string        `json:"batch_id"`
+	OrderID      *string        `json:"order_id"`
 	TrackingCode *string        `json:"tracking_code"`
 	RefundStatus *string        `json:"refund_status"`
 	ToAddress    address        `json:"to_address"`
@@ -173,7 +174,10 @@ func (sh shipment) ledgerOrder(service string) ledger.Order {
 
 // purchased returns the shipment with its label. It uses the charge's values, which a fault may have changed.
 func purchased(r *http.Request, charge ledger.Record) shipment {
-	sh := ledger.DecodeRequest[shipment](charge)
+	return withLabel(r, ledger.DecodeRequest[shipment](charge), charge)
+}
+
+func withLabel(r *http.Request, sh shipment, charge ledger.Record) shipment {
 	sh.UpdatedAt = charge.At
 	sh.Reference = nilIfEmpty(charge.Reference)
 	sh.TrackingCode = nilIfEmpty(charge.TrackingNo)

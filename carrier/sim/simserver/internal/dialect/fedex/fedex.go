@@ -1,4 +1,4 @@
-// Package fedex simulates the FedEx Ship, Rate and Track APIs, version 1. They have no idempotency key
+// Package fedex simulates the FedEx Ship, Rate, Close and Track APIs, version 1. They have no idempotency key
 // and no lookup that proves absence.
 package fedex
 
@@ -33,9 +33,12 @@ func Register(mux *http.ServeMux, c *core.Carrier) {
 		"POST /fedex/ship/v1/shipments":       s.buy,
 		"PUT /fedex/ship/v1/shipments/cancel": s.cancel,
 		"POST /fedex/rate/v1/rates/quotes":    s.rates,
+		"PUT /fedex/ship/v1/endofday/{$}":     s.closeGround,
+		"POST /fedex/ship/v1/endofday/{$}":    s.reprint,
 	}.Require(s.HasBearer(name), unauthorized).Require(notFrom(trackingProject), forbidden).Register(mux)
 	wire.Routes{
 		"POST /fedex/track/v1/referencenumbers": s.track,
+		"POST /fedex/track/v1/trackingnumbers":  s.trackNumbers,
 	}.Require(s.HasBearer(trackingProject), unauthorized).Require(notFrom(name), forbidden).Register(mux)
 }
 
@@ -108,9 +111,9 @@ func (s *server) buy(w http.ResponseWriter, r *http.Request) {
 	o := ledger.Order{
 		Reference: r.Header.Get(transactionHeader),
 		Service:   body.RequestedShipment.ServiceType,
-		WeightG:   parcel.weightG(),
 		Format:    formats[body.RequestedShipment.LabelSpecification.ImageType],
 	}
+	o.SetWeights(weights(body.RequestedShipment.RequestedPackageLineItems))
 	for _, reference := range parcel.References {
 		if reference.Type == "CUSTOMER_REFERENCE" {
 			o.Reference = reference.Value

@@ -24,8 +24,11 @@ func (s *server) rates(w http.ResponseWriter, r *http.Request) {
 	if v.service == "" {
 		offered = slices.DeleteFunc(v.usualServices(), func(service string) bool { return !v.offers(service) })
 	}
-	parcel := lineItem{Weight: weight{Units: v.parcel.Get("weight.units").Str, Value: v.parcel.Get("weight.value").Float()}}
-	reply(w, r, wire.Object{"rateReplyDetails": tariff.Quotes(offered, parcel.weightG(), s.rate)})
+	var items []lineItem
+	for _, p := range v.Get("requestedPackageLineItems").Array() {
+		items = append(items, lineItem{Weight: weight{p.Get("weight.units").Str, p.Get("weight.value").Float()}, GroupPackageCount: p.Get("groupPackageCount").Int()})
+	}
+	reply(w, r, wire.Object{"rateReplyDetails": tariff.QuotePieces(offered, weights(items), s.rate)})
 }
 
 func (s *server) rate(service string, cents int64) wire.Object {

@@ -109,6 +109,8 @@ type reference struct {
 	Value string `json:"value"`
 }
 
+const maxLineItems, maxPieces = 30, 40
+
 var formats = map[string]ledger.Format{"PDF": "pdf", "PNG": "png", "ZPLII": "zpl"}
 
 // validate returns the first invalid field and the reason, or empty strings.
@@ -123,8 +125,12 @@ func (o orderRequest) validate() (field, message string) {
 		return "requestedShipment", "It is required."
 	case len(shipment.Recipients) != 1:
 		return "requestedShipment.recipients", "There must be one."
-	case len(shipment.RequestedPackageLineItems) != 1:
-		return "requestedShipment.requestedPackageLineItems", "The simulator takes one parcel."
+	case len(shipment.RequestedPackageLineItems) == 0 || len(shipment.RequestedPackageLineItems) > maxLineItems:
+		return "requestedShipment.requestedPackageLineItems", "There must be 1 to 30."
+	case len(weights(shipment.RequestedPackageLineItems)) > maxPieces:
+		return "processingOptionType", "More than 40 packages need ALLOW_ASYNCHRONOUS."
+	case shipment.TotalPackageCount != 0 && shipment.TotalPackageCount != int64(len(weights(shipment.RequestedPackageLineItems))):
+		return "requestedShipment.totalPackageCount", "It is not the number of packages."
 	}
 	if field := shipment.Shipper.invalidField(); field != "" {
 		return "shipper." + field, "It is missing or too long."
@@ -135,7 +141,12 @@ func (o orderRequest) validate() (field, message string) {
 	if field, message := shipment.validate(); field != "" {
 		return "requestedShipment." + field, message
 	}
-	return shipment.RequestedPackageLineItems[0].validate()
+	for _, item := range shipment.RequestedPackageLineItems {
+		if field, message := item.validate(); field != "" {
+			return field, message
+		}
+	}
+	return "", ""
 }
 
 func (f requestedShipment) validate() (field, message string) {
@@ -182,6 +193,16 @@ func (p lineItem) weightG() int64 {
 		return wire.Grams(p.Weight.Value, 1000)
 	}
 	return wire.Grams(p.Weight.Value, wire.Pound)
+}
+
+// weights returns the weight of each package. An item may stand for several.
+func weights(items []lineItem) (grams []int64) {
+	for _, item := range items {
+		for range min(max(item.GroupPackageCount, 1), maxPieces+1) {
+			grams = append(grams, item.weightG())
+		}
+	}
+	return grams
 }
 
 // invalidField returns the name of the first missing or invalid field, or "".

@@ -87,10 +87,13 @@ func shipResponse(_ *http.Request, charge ledger.Record) any {
 		ServiceType:          charge.Order.Service,
 		ShipDatestamp:        wire.Date(charge.At),
 		MasterTrackingNumber: charge.TrackingNo,
-		PieceResponses: []piece{{
+	}
+	for i, p := range charge.Parcels() {
+		// As in recorded responses, each piece repeats the price of the whole shipment.
+		shipment.PieceResponses = append(shipment.PieceResponses, piece{
 			MasterTrackingNumber:  charge.TrackingNo,
-			TrackingNumber:        charge.TrackingNo,
-			PackageSequenceNumber: 1,
+			TrackingNumber:        p.TrackingNo,
+			PackageSequenceNumber: i + 1,
 			BaseRateAmount:        list,
 			NetListRateAmount:     list,
 			NetRateAmount:         price,
@@ -101,9 +104,9 @@ func shipResponse(_ *http.Request, charge ledger.Record) any {
 				ContentType:   "LABEL",
 				CopiesToPrint: 1,
 				DocType:       stored.RequestedShipment.LabelSpecification.ImageType,
-				EncodedLabel:  render.LabelBase64(charge, charge.Order.Format),
+				EncodedLabel:  render.LabelBase64(p, charge.Order.Format),
 			}},
-		}},
+		})
 	}
 	if charge.Order.Customs {
 		shipment.Documents = []document{{"COMMERCIAL_INVOICE", 3, "PDF", render.CommercialInvoiceBase64(charge)}}

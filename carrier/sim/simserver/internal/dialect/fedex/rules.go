@@ -64,9 +64,15 @@ type rule struct {
 
 // check returns the field and message of the first broken rule, or empty strings.
 func check(v view, lists ...[]rule) (field, message string) {
+	parcels := v.Get("requestedPackageLineItems").Array()
+	if len(parcels) == 0 {
+		return "requestedPackageLineItems", "It is required."
+	}
 	for _, r := range slices.Concat(lists...) {
-		if r.broken(v) {
-			return r.field, r.message
+		for _, v.parcel = range parcels {
+			if r.broken(v) {
+				return r.field, r.message
+			}
 		}
 	}
 	return "", ""

@@ -1,11 +1,16 @@
 package fedex
 
 import (
+	"maps"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
+	"github.com/tidwall/gjson"
+
+	"waybill/carrier/sim/simserver/internal/core"
 	"waybill/carrier/sim/simserver/internal/ledger"
 	"waybill/carrier/sim/simserver/internal/wire"
 )
@@ -78,7 +83,9 @@ func (s *server) track(w http.ResponseWriter, r *http.Request) {
 	var results []wire.Object
 	for _, charge := range s.Search(name, q.Value) {
 		if q.selects(charge) {
-			results = append(results, trackResult(charge.TrackingNo, trackRow(charge, body.Scans)))
+			for _, no := range charge.TrackingNos() {
+				results = append(results, trackResult(no, s.trackRow(no, body.Scans)))
+			}
 		}
 	}
 	switch {
@@ -86,6 +93,35 @@ func (s *server) track(w http.ResponseWriter, r *http.Request) {
 		results = trackError(q, "TRACKING.REFERENCENUMBER.NOTFOUND", "Reference number cannot be found.")
 	case len(results) > 1 && q.Account == "":
 		results = trackError(q, "TRACKING.DATA.NOTUNIQUE", "A unique match was not found.")
+	}
+	reply(w, r, wire.Object{"completeTrackResults": results})
+}
+
+// trackNumbers shows up to 30 packages. A miss is a row with an error.
+func (s *server) trackNumbers(w http.ResponseWriter, r *http.Request) {
+	raw, _ := wire.ReadValue(w, r) // An unreadable request has no numbers.
+	var numbers []string
+	for _, no := range gjson.GetBytes(raw, "trackingInfo.#.trackingNumberInfo.trackingNumber").Array() {
+		numbers = append(numbers, no.Str)
+	}
+	if len(numbers) == 0 || len(numbers) > 30 {
+		refuseInvalid(w, r, "trackingInfo", "It must have 1 to 30 numbers.")
+		return
+	}
+	d := dialect
+	d.Failures = maps.Clone(failures)
+	d.Failures[core.AccountRefused] = forbidden
+	parcels, ok := s.Track(w, r, d, numbers...)
+	if !ok {
+		return
+	}
+	var results []wire.Object
+	for _, no := range numbers {
+		row := wire.Object{"error": wire.Object{"code": "TRACKING.TRACKINGNUMBER.NOTFOUND", "message": "Tracking number cannot be found."}}
+		if _, found := parcels[no]; found {
+			row = s.trackRow(no, gjson.GetBytes(raw, "includeDetailedScans").Bool())
+		}
+		results = append(results, trackResult(no, row))
 	}
 	reply(w, r, wire.Object{"completeTrackResults": results})
 }
@@ -100,21 +136,31 @@ func trackResult(number string, row wire.Object) wire.Object {
 	return wire.Object{"trackingNumber": number, "trackResults": []wire.Object{row}}
 }
 
-// trackRow describes a label that has not been scanned. As in recorded responses, only Ground lists references.
-func trackRow(charge ledger.Record, scans bool) wire.Object {
+// trackRow describes a package. As in recorded responses, only Ground lists references. That an Express piece names
+// its master and a Ground piece does not is inferred.
+func (s *server) trackRow(trackingNo string, scans bool) wire.Object {
+	charge, _ := s.Ledger.ByTracking(trackingNo)
+	pieces := charge.TrackingNos()
 	status := wire.Object{"code": "OC", "derivedCode": "IN", "description": "Shipment information sent to FedEx"}
 	events := []wire.Object{{"eventType": "OC", "derivedStatusCode": "IN", "date": charge.At.Format(time.RFC3339)}}
 	if charge.Voided {
 		status = wire.Object{"code": "CA", "derivedCode": "CA", "description": "Shipment cancelled by sender"}
 		events = slices.Insert(events, 0, wire.Object{"eventType": "CA", "derivedStatusCode": "CA"})
 	}
-	additional := wire.Object{"hasAssociatedShipments": false}
+	if at := s.Handovers.ScannedAt(trackingNo); !at.IsZero() {
+		status = wire.Object{"code": "PU", "derivedCode": "PU", "description": "Picked up"}
+		events = append(events, wire.Object{"eventType": "PU", "derivedStatusCode": "PU", "date": at.Format(time.RFC3339)})
+	}
+	additional := wire.Object{"hasAssociatedShipments": len(pieces) > 1}
 	if carrierCode(charge) == ground {
 		additional["packageIdentifiers"] = []wire.Object{{"type": referenceType(charge), "values": []string{charge.Reference}}}
+	} else if len(pieces) > 1 {
+		additional["packageIdentifiers"] = []wire.Object{{"type": "STANDARD_MPS", "values": pieces[:1]}}
 	}
 	row := wire.Object{
 		"additionalTrackingInfo": additional,
 		"latestStatusDetail":     status,
+		"packageDetails":         wire.Object{"sequenceNumber": strconv.Itoa(slices.Index(pieces, trackingNo) + 1), "count": strconv.Itoa(len(pieces))},
 		"recipientInformation":   wire.Object{"address": wire.Object{"countryCode": charge.Order.ShipTo.Country}},
 		"serviceDetail":          wire.Object{"type": charge.Order.Service},
 		"dateAndTimes":           []wire.Object{{"type": "SHIP", "dateTime": shipDate(charge) + "T00:00:00-06:00"}},

@@ -34,7 +34,15 @@ type labelResponse struct {
 	LabelDownload      downloadLinks  `json:"label_download"`
 	FormDownload       *downloadLinks `json:"form_download"`
 	ShipTo             *address       `json:"ship_to"`
-	Packages           []parcel       `json:"packages"`
+	Packages           []labelPackage `json:"packages"`
+}
+
+type labelPackage struct {
+	parcel
+
+	Sequence       int           `json:"sequence"`
+	TrackingNumber string        `json:"tracking_number"`
+	LabelDownload  downloadLinks `json:"label_download"`
 }
 
 type money struct {
@@ -74,7 +82,10 @@ func newLabel(r *http.Request, charge ledger.Record, inline bool) labelResponse 
 		ChargeEvent:        "carrier_default",
 		LabelDownload:      newLinks(r, charge, inline),
 		ShipTo:             stored.Shipment.ShipTo,
-		Packages:           stored.Shipment.Packages,
+	}
+	for i, piece := range charge.Parcels() {
+		piece.LabelID = piece.TrackingNo // names the piece's own file
+		label.Packages = append(label.Packages, labelPackage{stored.Shipment.Packages[i], i + 1, piece.TrackingNo, newLinks(r, piece, inline)})
 	}
 	if charge.Order.Customs {
 		label.FormDownload = &downloadLinks{Href: wire.URL(r, "/shipengine/v1/downloads/"+charge.LabelID+".invoice.pdf")}

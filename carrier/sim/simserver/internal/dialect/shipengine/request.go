@@ -89,8 +89,10 @@ func (sh shipment) validate() (field, message string) {
 		return "carrier_id", "It is required, and begins with se-."
 	case !slices.Contains(services, sh.ServiceCode):
 		return "service_code", "It is not one that is offered."
-	case len(sh.Packages) != 1:
-		return "packages", "The simulator takes one parcel."
+	case len(sh.Packages) == 0 || len(sh.Packages) > 99:
+		return "packages", "There must be 1 to 99."
+	case len(sh.Packages) > 1 && strings.HasPrefix(sh.ServiceCode, "usps_"):
+		return "packages", "The service does not support multi-package shipments."
 	}
 	if field := sh.ShipTo.invalidField(); field != "" {
 		return "ship_to." + field, "It is required."
@@ -98,7 +100,15 @@ func (sh shipment) validate() (field, message string) {
 	if field := sh.ShipFrom.invalidField(); field != "" {
 		return "ship_from." + field, "It is required."
 	}
-	p := sh.Packages[0]
+	for _, p := range sh.Packages {
+		if field, message := sh.validatePackage(p); field != "" {
+			return field, message
+		}
+	}
+	return "", ""
+}
+
+func (sh shipment) validatePackage(p parcel) (field, message string) {
 	switch d := p.Dimensions; {
 	case weightUnits[p.Weight.Unit] == 0:
 		return "packages.weight.unit", "It must be pound, ounce, gram or kilogram."
@@ -109,7 +119,7 @@ func (sh shipment) validate() (field, message string) {
 	case d != nil && (min(d.Length, d.Width, d.Height) <= 0 || (d.Unit == "inch" && d.Length > 108)):
 		return "packages.dimensions", "They must be above 0 and at most 108 inches."
 	}
-	return sh.brokenRule()
+	return sh.brokenRule(p)
 }
 
 func (p parcel) weightG() int64 {
@@ -136,5 +146,11 @@ func (a *address) invalidField() string {
 }
 
 func (sh shipment) ledgerOrder(f ledger.Format) ledger.Order {
-	return ledger.Order{Reference: sh.ExternalShipmentID, Service: sh.ServiceCode, WeightG: sh.Packages[0].weightG(), Format: f}
+	var weights []int64
+	for _, p := range sh.Packages {
+		weights = append(weights, p.weightG())
+	}
+	o := ledger.Order{Reference: sh.ExternalShipmentID, Service: sh.ServiceCode, Format: f}
+	o.SetWeights(weights)
+	return o
 }

@@ -14,8 +14,8 @@ var packageCode = regexp.MustCompile(`^([a-z0-9]+(_[a-z0-9]+)*)?$`)
 
 // brokenRule returns the field and message of the first broken rule, or empty strings. The rules come from
 // the field descriptions in ShipEngine's specification, and from its guide to return labels.
-func (sh shipment) brokenRule() (field, message string) {
-	from, to, p := sh.ShipFrom, sh.ShipTo, sh.Packages[0]
+func (sh shipment) brokenRule(p parcel) (field, message string) {
+	from, to := sh.ShipFrom, sh.ShipTo
 	options, customs := gjson.ParseBytes(sh.AdvancedOptions), gjson.ParseBytes(sh.Customs)
 	abroad, postal := from.CountryCode != to.CountryCode, strings.HasPrefix(sh.ServiceCode, "usps_")
 	billing := len(options.Get("[bill_to_party,bill_to_account,bill_to_country_code,bill_to_postal_code]").Array())

@@ -42,6 +42,11 @@ func Register(mux *http.ServeMux, c *core.Carrier) {
 		"PUT /shipengine/v1/labels/{label}/void":                  s.void,
 		"PUT /shipengine/v1/shipments/{id}":                       s.update,
 		"GET /shipengine/v1/carriers":                             s.carriers,
+		"POST /shipengine/v1/manifests":                           s.createManifest,
+		"GET /shipengine/v1/manifests":                            s.listManifests,
+		"GET /shipengine/v1/manifests/requests/{id}":              s.showManifestRequest,
+		"GET /shipengine/v1/labels/{label}/{part}":                s.trackLabel,
+		"GET /shipengine/v1/tracking":                             s.trackNumber,
 		"/shipengine/v1/":                                         notFound,
 	}.Require(s.authorized, unauthorized).Register(mux)
 	mux.HandleFunc("GET /shipengine/v1/downloads/{file}", s.ServeFile)
@@ -147,10 +152,12 @@ func (s *server) carriers(w http.ResponseWriter, _ *http.Request) {
 }
 
 func (s *server) rates(body gjson.Result) wire.Object {
-	weight := body.Get("shipment.packages.0.weight")
+	var weights []int64
+	for _, weight := range body.Get("shipment.packages.#.weight").Array() {
+		weights = append(weights, wire.Grams(weight.Get("value").Float(), weightUnits[weight.Get("unit").Str]))
+	}
 	cost := func(cents int64) money { return newMoney(cents, s.Currency) }
-	weightG := wire.Grams(weight.Get("value").Float(), weightUnits[weight.Get("unit").Str])
-	return wire.Object{"rate_response": wire.Object{"rates": tariff.Quotes(services, weightG, func(service string, cents int64) wire.Object {
+	return wire.Object{"rate_response": wire.Object{"rates": tariff.QuotePieces(services, weights, func(service string, cents int64) wire.Object {
 		return wire.Object{
 			"service_code": service, "delivery_days": tariff.TransitDays(service),
 			"shipping_amount": cost(cents - 45), "other_amount": cost(45), "insurance_amount": cost(0), "confirmation_amount": cost(0),

@@ -43,7 +43,7 @@ func (s *server) rates(w http.ResponseWriter, r *http.Request) {
 	body, _ := wire.ReadValue(w, r) // an unreadable request breaks a rule
 	shipment, option := newShipment(gjson.GetBytes(body, "RateRequest.Shipment")), strings.ToLower(r.PathValue("option"))
 	shop := strings.HasPrefix(option, "shop")
-	if broken, ok := firstBroken(shipment.quoteRules(shop, strings.HasSuffix(option, "timeintransit"))); ok {
+	if broken, ok := firstBroken(shipment.countRules(), shipment.forEachPackage(quoteRulesOf(shop, strings.HasSuffix(option, "timeintransit")))); ok {
 		refuse(w, http.StatusBadRequest, broken.code, broken.message)
 		return
 	}
@@ -53,7 +53,7 @@ func (s *server) rates(w http.ResponseWriter, r *http.Request) {
 	} else if shipment.to == "US" && shipment.from == "US" {
 		offered = services[:3]
 	}
-	rated := tariff.Quotes(offered, shipment.weightG(), func(service string, cents int64) wire.Object {
+	rated := tariff.QuotePieces(offered, shipment.weights(), func(service string, cents int64) wire.Object {
 		cents += shipment.surcharge("PaymentDetails")
 		return wire.Object{
 			"Service": wire.Object{"Code": service}, "TotalCharges": money(cents*5/4, s.Currency),

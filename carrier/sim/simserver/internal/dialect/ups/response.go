@@ -3,6 +3,7 @@ package ups
 import (
 	"encoding/base64"
 	"net/http"
+	"slices"
 
 	"github.com/tidwall/gjson"
 
@@ -51,13 +52,17 @@ func labelImage(charge ledger.Record, f ledger.Format) (code, content string) {
 
 // shipResponse has both the published price and the negotiated price. The negotiated price is charged.
 func shipResponse(_ *http.Request, charge ledger.Record) any {
-	code, content := labelImage(charge, charge.Order.Format)
+	var packages []wire.Object
+	for _, parcel := range charge.Parcels() {
+		code, content := labelImage(parcel, charge.Order.Format)
+		packages = append(packages, wire.Object{
+			"TrackingNumber": parcel.TrackingNo, "ShippingLabel": wire.Object{"ImageFormat": wire.Object{"Code": code}, "GraphicImage": content},
+		})
+	}
 	results := wire.Object{
 		"ShipmentIdentificationNumber": charge.TrackingNo,
 		"ShipmentCharges":              wire.Object{"TotalCharges": money(charge.AmountCents*5/4, charge.Currency)},
-		"PackageResults": []wire.Object{{
-			"TrackingNumber": charge.TrackingNo, "ShippingLabel": wire.Object{"ImageFormat": wire.Object{"Code": code}, "GraphicImage": content},
-		}},
+		"PackageResults":               packages,
 	}
 	if gjson.GetBytes(charge.Request, "ShipmentRatingOptions.NegotiatedRatesIndicator").Exists() {
 		results["NegotiatedRateCharges"] = wire.Object{"TotalCharge": money(charge.AmountCents, charge.Currency)}
@@ -81,7 +86,7 @@ func addHighValueReport(results wire.Object, charge ledger.Record) {
 	}
 	text := "SAMPLE HIGH VALUE REPORT " + charge.TrackingNo
 	switch {
-	case s.Get("Package.0.PackageServiceOptions.DeclaredValue.MonetaryValue").Float() <= 999:
+	case !slices.ContainsFunc(s.Get("Package.#.PackageServiceOptions.DeclaredValue.MonetaryValue").Array(), func(v gjson.Result) bool { return v.Float() > 999 }):
 	case s.isReturn:
 		results["HighValueReport"] = wire.Object{"Image": image("PDF", render.Label(charge, "pdf"))} // any PDF serves as a placeholder
 	case charge.Order.Format == "zpl":

@@ -2,12 +2,14 @@ package ups
 
 import (
 	"cmp"
+	"maps"
 	"net/http"
 	"slices"
 	"time"
 
 	"github.com/tidwall/gjson"
 
+	"waybill/carrier/sim/simserver/internal/core"
 	"waybill/carrier/sim/simserver/internal/ledger"
 	"waybill/carrier/sim/simserver/internal/wire"
 )
@@ -34,7 +36,7 @@ func (s *server) recoverLabel(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusBadRequest, "9801050", "The label stock size is not allowed for this image type.")
 		return
 	case !values.Exists():
-		if charge, ok := s.ByLabel(name, query.Get("TrackingNumber").Str); ok {
+		if charge, ok := s.Ledger.ByTracking(query.Get("TrackingNumber").Str); ok && charge.Dialect == name {
 			found = []ledger.Record{charge}
 		}
 	case s.SearchRefused():
@@ -51,12 +53,16 @@ func (s *server) recoverLabel(w http.ResponseWriter, r *http.Request) {
 	case found[0].Voided:
 		refuse(w, http.StatusBadRequest, "9801040", "The shipment has been voided.")
 	default:
-		code, content := labelImage(found[0], format)
+		var labels []wire.Object
+		for _, parcel := range found[0].Parcels() {
+			code, content := labelImage(parcel, format)
+			labels = append(labels, wire.Object{
+				"TrackingNumber": parcel.TrackingNo, "LabelImage": wire.Object{"LabelImageFormat": wire.Object{"Code": code}, "GraphicImage": content},
+			})
+		}
 		wire.Reply(w, http.StatusOK, wire.Object{"LabelRecoveryResponse": wire.Object{
 			"Response": successResponse, "ShipmentIdentificationNumber": found[0].TrackingNo,
-			"LabelResults": []wire.Object{{
-				"TrackingNumber": found[0].TrackingNo, "LabelImage": wire.Object{"LabelImageFormat": wire.Object{"Code": code}, "GraphicImage": content},
-			}},
+			"LabelResults": labels,
 		}})
 	}
 }
@@ -83,11 +89,39 @@ func (s *server) track(w http.ResponseWriter, r *http.Request) {
 	for _, charge := range s.search(reference, query.Get("shipperNum")) {
 		pickup := cmp.Or(gjson.GetBytes(charge.Request, "ShipmentDate").Str, charge.At.Format(dateLayout))
 		if from <= pickup && pickup <= to {
-			shipments = append(shipments, wire.Object{"inquiryNumber": charge.TrackingNo, "package": []wire.Object{trackedPackage(charge)}})
+			var packages []wire.Object
+			for _, no := range charge.TrackingNos() {
+				packages = append(packages, s.trackedPackage(no))
+			}
+			shipments = append(shipments, wire.Object{"inquiryNumber": charge.TrackingNo, "package": packages})
 		}
 	}
+	replyTracking(w, reference, shipments)
+}
+
+// trackNumber shows one package.
+func (s *server) trackNumber(w http.ResponseWriter, r *http.Request) {
+	if r.Header.Get("transId") == "" || r.Header.Get("transactionSrc") == "" {
+		refuse(w, http.StatusBadRequest, "TV0011", "The headers transId and transactionSrc are required.")
+		return
+	}
+	number, d := r.PathValue("number"), dialect
+	d.Failures = maps.Clone(failures)
+	d.Failures[core.AccountRefused] = unauthorized
+	parcels, ok := s.Track(w, r, d, number)
+	if !ok {
+		return
+	}
+	var shipments []wire.Object
+	if len(parcels) > 0 {
+		shipments = []wire.Object{{"inquiryNumber": number, "package": []wire.Object{s.trackedPackage(number)}}}
+	}
+	replyTracking(w, number, shipments)
+}
+
+func replyTracking(w http.ResponseWriter, inquiry string, shipments []wire.Object) {
 	if len(shipments) == 0 {
-		shipments = []wire.Object{{"inquiryNumber": reference, "warnings": []wire.Object{{"code": "TW0001", "message": "Tracking information was not found."}}}}
+		shipments = []wire.Object{{"inquiryNumber": inquiry, "warnings": []wire.Object{{"code": "TW0001", "message": "Tracking information was not found."}}}}
 	}
 	wire.Reply(w, http.StatusOK, wire.Object{"trackResponse": wire.Object{"shipment": shipments}})
 }
@@ -97,10 +131,18 @@ func isDate(text string) bool {
 	return err == nil
 }
 
-func trackedPackage(charge ledger.Record) wire.Object {
+func (s *server) trackedPackage(trackingNo string) wire.Object {
+	parcel, _ := s.Parcel(name, trackingNo)
+	charge := parcel.Record
 	activity := []wire.Object{{"status": wire.Object{"type": "M", "code": "MP", "statusCode": "003"}}}
 	if charge.Voided {
 		activity = slices.Insert(activity, 0, wire.Object{"status": wire.Object{"type": "MV", "code": "VP", "statusCode": "007"}})
+	}
+	if at := parcel.ScannedAt; !at.IsZero() {
+		activity = slices.Insert(activity, 0, wire.Object{
+			"status": wire.Object{"type": "I", "code": "OR", "statusCode": "160"}, "logicalScan": false,
+			"date": at.Format(dateLayout), "time": at.Format("150405"), "gmtOffset": "+00:00",
+		})
 	}
 	level := "PACKAGE"
 	if gjson.GetBytes(charge.Request, "ReferenceNumber").Exists() {
@@ -112,7 +154,7 @@ func trackedPackage(charge ledger.Record) wire.Object {
 	}
 	to := charge.Order.ShipTo
 	return wire.Object{
-		"trackingNumber": charge.TrackingNo, "packageCount": 1, "activity": activity, "referenceNumber": references,
+		"trackingNumber": charge.TrackingNo, "packageCount": gjson.GetBytes(charge.Request, "Package.#").Int(), "activity": activity, "referenceNumber": references,
 		"packageAddress": []wire.Object{{
 			"type": "DESTINATION", "name": to.Name, "address": wire.Object{"city": to.City, "stateProvince": to.State, "countryCode": to.Country},
 		}},

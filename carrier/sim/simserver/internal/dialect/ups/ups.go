@@ -1,10 +1,11 @@
-// Package ups simulates the UPS Shipping and Rating APIs, version 2409, and tracking by reference.
+// Package ups simulates the UPS Shipping and Rating APIs, version 2409, and tracking.
 package ups
 
 import (
 	"encoding/json/jsontext"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/tidwall/gjson"
@@ -28,6 +29,7 @@ func Register(mux *http.ServeMux, c *core.Carrier) {
 		"POST /ups/api/labels/v1/recovery":                    s.recoverLabel,
 		"GET /ups/api/track/v1/reference/details/{reference}": s.track,
 		"POST /ups/api/rating/v2409/{option}":                 s.rates,
+		"GET /ups/api/track/v1/details/{number}":              s.trackNumber,
 	}.Require(s.HasBearer(name), unauthorized).Register(mux)
 }
 
@@ -47,8 +49,11 @@ var dialect = core.Dialect{
 }
 
 func assignIDs(r *ledger.Record) {
-	r.TrackingNo = fmt.Sprintf("1Z%s%010d", r.TrackingNo[len(r.TrackingNo)-6:], r.Seq)
-	r.LabelID = r.TrackingNo
+	numbers := r.TrackingNos()
+	for i, no := range numbers {
+		numbers[i] = fmt.Sprintf("1Z%s%010d", no[len(no)-6:], r.Seq)
+	}
+	r.LabelID, r.TrackingNo, r.OtherPieces = numbers[0], numbers[0], strings.Join(numbers[1:], " ")
 }
 
 func (s *server) token(w http.ResponseWriter, r *http.Request) {
@@ -65,11 +70,12 @@ func (s *server) buy(w http.ResponseWriter, r *http.Request) {
 	body, _ := wire.ReadValue(w, r) // an unreadable request has no label format
 	shipment := newShipment(gjson.GetBytes(body, "ShipmentRequest.Shipment"))
 	f := formats[gjson.GetBytes(body, "ShipmentRequest.LabelSpecification.LabelImageFormat.Code").Str]
-	if broken, ok := firstBroken([]rule{{f == "", "10002", "The request is not valid."}}, shipment.purchaseRules()); ok {
+	if broken, ok := firstBroken([]rule{{f == "", "10002", "The request is not valid."}}, shipment.countRules(), shipment.forEachPackage(purchaseRulesOf)); ok {
 		refuse(w, http.StatusBadRequest, broken.code, broken.message)
 		return
 	}
-	o := ledger.Order{Reference: shipment.text(referencesPath + "|0"), Service: shipment.text("Service.Code"), WeightG: shipment.weightG(), Format: f}
+	o := ledger.Order{Reference: shipment.text(referencesPath + "|0"), Service: shipment.text("Service.Code"), Format: f}
+	o.SetWeights(shipment.weights())
 	d := dialect
 	d.StreetOnly = o.Service != groundSaver
 	s.Sell(w, r, core.Purchase{

@@ -1,0 +1,134 @@
+package easypost
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"waybill/carrier/sim/simserver/internal/core"
+	"waybill/carrier/sim/simserver/internal/ledger"
+	"waybill/carrier/sim/simserver/internal/wire"
+)
+
+const formPrefix = "sf_"
+
+// purchasedShipment returns a shipment that was bought alone or in an order.
+func (s *server) purchasedShipment(r *http.Request, id string) (shipment, bool) {
+	if charge, ok := s.orderCharge(id); ok {
+		return s.pieceOf(r, charge, id), true
+	}
+	if charges := s.Ledger.ByRemoteID(id); len(charges) > 0 && charges[0].Dialect == name && !strings.HasPrefix(id, orderPrefix) {
+		return purchased(r, charges[0]), true
+	}
+	return shipment{}, false
+}
+
+// createForm refuses the whole request if a shipment is not purchased, is refunded, is on a form already, or has
+// another origin. That the error names those shipments is assumed.
+func (s *server) createForm(w http.ResponseWriter, r *http.Request) {
+	var body struct {
+		Shipments []idRef `json:"shipments"`
+	}
+	if _, err := wire.ReadJSON(w, r, &body); err != nil || len(body.Shipments) == 0 {
+		refuseInvalid(w, "shipments", "cannot be blank")
+		return
+	}
+	s.Manifest(w, r, core.ManifestOrder{
+		Dialect: dialect(http.StatusOK),
+		Choose: func() []string {
+			var numbers, refused []string
+			var origin string
+			for _, item := range body.Shipments {
+				sh, found := s.purchasedShipment(r, item.ID)
+				if found && origin == "" {
+					origin = *sh.FromAddress.Street1
+				}
+				if !found || sh.RefundStatus != nil || len(s.Handovers.ManifestsOf(*sh.TrackingCode)) > 0 || *sh.FromAddress.Street1 != origin {
+					refused = append(refused, item.ID)
+				} else {
+					numbers = append(numbers, *sh.TrackingCode)
+				}
+			}
+			if len(refused) > 0 {
+				refuse(w, http.StatusBadRequest, "SCAN_FORM.CREATE.FAILURE", "These shipments cannot be manifested: "+strings.Join(refused, ", "))
+				return nil
+			}
+			return numbers
+		},
+		Respond: func(forms []ledger.Manifest, pending bool) {
+			shown := newForm(r, forms[0])
+			if pending {
+				shown["status"], shown["form_url"], shown["tracking_codes"] = "creating", nil, []string{}
+			}
+			wire.Reply(w, http.StatusOK, shown)
+		},
+	})
+}
+
+func newForm(r *http.Request, form ledger.Manifest) wire.Object {
+	return wire.Object{
+		"id": formPrefix + form.ID, "object": "ScanForm", "created_at": form.At, "status": "created", "message": nil,
+		"tracking_codes": form.TrackingNos, "form_url": wire.URL(r, "/easypost/files/"+form.ID+".manifest.pdf"),
+	}
+}
+
+func (s *server) showForm(w http.ResponseWriter, r *http.Request) {
+	s.Delay()
+	if form, ok := s.ManifestByID(strings.TrimPrefix(r.PathValue("id"), formPrefix)); ok && form.Dialect == name {
+		wire.Reply(w, http.StatusOK, newForm(r, form))
+		return
+	}
+	notFound(w, r)
+}
+
+// listForms returns forms, newest first.
+func (s *server) listForms(w http.ResponseWriter, r *http.Request) {
+	s.Delay()
+	query := r.URL.Query()
+	size, err := wire.PageParam(query.Get("page_size"), defaultPageSize, maxPageSize)
+	start := s.Now().Add(-defaultListWindow)
+	if text := query.Get("start_datetime"); text != "" && err == nil {
+		start, err = time.Parse(time.RFC3339, text)
+	}
+	if err != nil {
+		refuseInvalid(w, "query", err.Error())
+		return
+	}
+	var forms []wire.Object
+	for _, form := range slices.Backward(s.Handovers.Manifests()) {
+		if formPrefix+form.ID == query.Get("before_id") {
+			forms = nil
+		} else if form.Dialect == name && !form.At.Before(start) {
+			forms = append(forms, newForm(r, form))
+		}
+	}
+	wire.Reply(w, http.StatusOK, wire.Object{"scan_forms": wire.Page(forms, 1, size), "has_more": len(forms) > size})
+}
+
+// trackers returns the trackers that exist. The scan of a form shows as a movement.
+func (s *server) trackers(w http.ResponseWriter, r *http.Request) {
+	var body struct {
+		Codes []string `json:"tracking_codes"`
+	}
+	if _, err := wire.ReadJSON(w, r, &body); err != nil || len(body.Codes) == 0 {
+		refuseInvalid(w, "tracking_codes", "cannot be blank")
+		return
+	}
+	parcels, ok := s.Track(w, r, dialect(http.StatusOK), body.Codes...)
+	if !ok {
+		return
+	}
+	var trackers []wire.Object
+	for code, parcel := range parcels {
+		events := []wire.Object{{"status": "pre_transit", "datetime": parcel.At, "carrier_code": "GX", "message": "Shipping Label Created"}}
+		for _, form := range parcel.Forms {
+			events = append(events, wire.Object{"status": "in_transit", "datetime": form.At, "carrier_code": "TM", "message": "Shipment Received, Package Acceptance Pending"})
+		}
+		if !parcel.ScannedAt.IsZero() {
+			events = append(events, wire.Object{"status": "in_transit", "datetime": parcel.ScannedAt, "carrier_code": "OA", "message": "Accepted at Origin Facility"})
+		}
+		trackers = append(trackers, wire.Object{"object": "Tracker", "tracking_code": code, "status": events[len(events)-1]["status"], "tracking_details": events})
+	}
+	wire.Reply(w, http.StatusOK, wire.Object{"trackers": wire.Page(trackers, 1, defaultPageSize), "has_more": len(trackers) > defaultPageSize})
+}
