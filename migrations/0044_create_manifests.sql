@@ -107,14 +107,18 @@ CREATE INDEX manifest_forms_stored ON manifest_forms (created_at) WHERE document
 -- A form lists addresses, so erasing one of its orders deletes it. This is a trigger so that it also covers
 -- erasures by earlier releases. A close of the whole account may list a label that is not recorded on it.
 CREATE FUNCTION erase_manifest_forms() RETURNS trigger LANGUAGE plpgsql AS $$
-BEGIN
-    UPDATE manifest_forms SET document_state = 'expired', content = NULL
-    WHERE document_state IN ('stored', 'pending') AND batch_id = ANY (ARRAY(
+DECLARE
+    batches uuid[] := ARRAY(
         SELECT batch_id FROM manifest_labels WHERE label_id = OLD.label_id AND left_off IS NULL
         UNION ALL
         SELECT batch_id FROM manifest_batches
         WHERE carrier = OLD.carrier AND ship_date = (OLD.request ->> 'ship_date')::date AND whole_account
-    ));
+    );
+BEGIN
+    -- A worker that is storing a form holds this lock, and then checks for erased orders.
+    PERFORM FROM manifest_batches WHERE batch_id = ANY (batches) ORDER BY batch_id FOR SHARE;
+    UPDATE manifest_forms SET document_state = 'expired', content = NULL
+    WHERE batch_id = ANY (batches) AND document_state <> 'expired';
     RETURN NULL;
 END
 $$;

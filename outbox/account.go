@@ -30,6 +30,9 @@ type Account struct {
 	// OptionsSum identifies the adapter's options, or is 0. A call that was sent under other options is
 	// neither repeated nor looked up, but needs manual review.
 	OptionsSum int32
+
+	// Tracking makes a [Tracker] check the account's labels for a first scan. The zero value turns that off.
+	Tracking Tracking
 }
 
 // The state of carrier accounts that all workers share.

@@ -5,6 +5,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"waybill/outbox/internal/events"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/void"
 )
@@ -21,11 +22,12 @@ const (
 	LabelVoided     EventType = void.EventVoided
 	VoidWasRefused  EventType = void.EventRefused
 	VoidIsInDoubt   EventType = void.EventInDoubt
+	LabelScanned    EventType = events.Scanned // sent only to endpoints that name it
 )
 
 // EventTypes are all of them.
 var EventTypes = []EventType{
-	IntentPurchased, IntentRejected, IntentFailed, IntentInDoubt, LabelVoided, VoidWasRefused, VoidIsInDoubt,
+	IntentPurchased, IntentRejected, IntentFailed, IntentInDoubt, LabelVoided, VoidWasRefused, VoidIsInDoubt, LabelScanned,
 }
 
 // The arguments of the outbox's River jobs.
@@ -38,15 +40,20 @@ type (
 	VoidLabel = jobs.VoidLabel
 	// SearchLabel is the job of a search whose next step is due.
 	SearchLabel = jobs.SearchLabel
+	// SendManifest is the job of a manifest's batch whose next step is due.
+	SendManifest = jobs.SendManifest
+	// TrackLabels is the job of an account that has labels to check for a scan.
+	TrackLabels = jobs.TrackLabels
 	// SendEvents is the job of a webhook endpoint with due deliveries.
 	SendEvents = jobs.SendEvents
 )
 
-// The River queues of purchases, searches and webhook deliveries.
+// The River queues of manifests and tracking, searches, purchases and webhook deliveries.
 const (
-	SearchQueue = jobs.SearchQueue
-	SharedQueue = jobs.SharedQueue
-	SendQueue   = jobs.SendQueue
+	HandoverQueue = jobs.HandoverQueue
+	SearchQueue   = jobs.SearchQueue
+	SharedQueue   = jobs.SharedQueue
+	SendQueue     = jobs.SendQueue
 )
 
 // Queue returns a carrier's own queue, for its documents, voids and released purchases.

@@ -65,6 +65,9 @@ type Settings struct {
 
 	// SpendTimeZone is the IANA zone whose midnight resets the daily spend limit. The default is "UTC".
 	SpendTimeZone string
+
+	// Tracking says how labels are checked for a first scan. It is the zero value if they are not.
+	Tracking Tracking
 }
 
 // Carrier returns the carrier of a name.
@@ -92,12 +95,13 @@ func (c *Catalog) Limits(name string) carrier.Limits {
 
 // IsProduction reports whether the named account may charge real money: it is neither in the
 // carrier's test environment nor served from this machine, as the simulator is.
-func (c *Catalog) IsProduction(name string) bool {
-	account := c.carriers[name]
-	if s, ok := account.carrier.(carrier.Sandboxer); ok && s.Sandbox() {
+func (c *Catalog) IsProduction(name string) bool { return c.carriers[name].isProduction() }
+
+func (l listed) isProduction() bool {
+	if s, ok := l.carrier.(carrier.Sandboxer); ok && s.Sandbox() {
 		return false
 	}
-	u, err := url.Parse(account.baseURL)
+	u, err := url.Parse(l.baseURL)
 	return err != nil || u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback()
 }
 

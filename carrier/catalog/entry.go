@@ -41,6 +41,8 @@ type entry struct {
 	SpendLimitDay        string        `yaml:"spend_limit_day"`
 	BuyWithin            time.Duration `yaml:"buy_within"`
 
+	Tracking *Tracking `yaml:"tracking"`
+
 	// ExtraServices are service codes that the adapter does not list yet.
 	ExtraServices []string `yaml:"extra_services"`
 
@@ -92,7 +94,7 @@ func (e entry) build(src source) (listed, error) {
 	if err != nil {
 		return listed{}, err
 	}
-	return listed{
+	account := listed{
 		carrier:  c,
 		entry:    e,
 		defaults: orderDefaults,
@@ -102,7 +104,9 @@ func (e entry) build(src source) (listed, error) {
 			RequestsPerMinute: e.RequestsPerMinute, DailySpendLimitCents: e.DailySpendLimitCents, BuyWithin: e.BuyWithin,
 			SpendTimeZone: spendZone, OptionsSum: e.optionsSum(),
 		},
-	}, nil
+	}
+	account.settings.Tracking, err = e.Tracking.settings(account)
+	return account, err
 }
 
 // adapter builds the entry's adapter. The outbox stores work under the adapter's name, so that is the id.

@@ -28,6 +28,9 @@ const (
 	CloseMonth  Action = "month.close"       // The subject is the month, as YYYY-MM.
 	Redeliver   Action = "webhook.redeliver" // The subject is the endpoint's id.
 	EndSessions Action = "session.end"       // The subject is the person's name.
+
+	CreateManifest Action = "manifest.create" // The subject is the manifest's id.
+	CancelManifest Action = "manifest.cancel" // The subject is the manifest's id.
 )
 
 type (

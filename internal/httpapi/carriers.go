@@ -16,6 +16,30 @@ type carrierBody struct {
 	LabelFormats []carrier.Format  `json:"label_formats"`
 	LabelSizes   []string          `json:"label_sizes"`
 	MaxWeightG   int64             `json:"max_weight_g"`
+	Capabilities capabilitiesBody  `json:"capabilities"`
+}
+
+type capabilitiesBody struct {
+	MultiPiece bool `json:"multi_piece"`
+	MaxPieces  int  `json:"max_pieces"`
+	Manifests  bool `json:"manifests"`
+
+	// Tracking is true if the account can track parcels, and TrackingEnabled if it is configured to.
+	Tracking        bool `json:"tracking"`
+	TrackingEnabled bool `json:"tracking_enabled"`
+}
+
+func (a *api) capabilities(name string) capabilitiesBody {
+	account, _ := a.carriers.Carrier(name)
+	body := capabilitiesBody{MaxPieces: 1, TrackingEnabled: a.carriers.Settings(name).Tracking.DailyRequests > 0}
+	if c, ok := account.(carrier.MultiPiece); ok && c.MaxPieces() > 1 {
+		body.MultiPiece, body.MaxPieces = true, c.MaxPieces()
+	}
+	if c, ok := account.(carrier.Tracker); ok {
+		body.Tracking = c.TrackingRules().BatchSize > 0
+	}
+	_, body.Manifests = account.(carrier.Manifester)
+	return body
 }
 
 // listCarriers is GET /v1/carriers. It calls no carrier.
@@ -27,6 +51,7 @@ func (a *api) listCarriers(w http.ResponseWriter, _ *request) error {
 			Name: name, Default: name == a.carriers.DefaultCarrier, Currency: l.Currency,
 			Services: l.Services, Options: l.Features, Packaging: l.Packaging,
 			LabelFormats: l.Formats, LabelSizes: l.LabelSizes, MaxWeightG: l.MaxWeight / carrier.Gram,
+			Capabilities: a.capabilities(name),
 		})
 	}
 	return writeJSON(w, http.StatusOK, map[string][]carrierBody{"carriers": carriers})

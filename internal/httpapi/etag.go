@@ -14,7 +14,8 @@ import (
 // maxTags is far above what a client needs to name, and bounds what is read of a header.
 const maxTags = 32
 
-// etag names a revision of a label: it is strong, because the revision changes with all that is shown.
+// etag names a revision of a label: it is strong, because the revision changes with all that a write
+// can depend on.
 func etag(revision int64) string { return `"v` + strconv.FormatInt(revision, 10) + `"` }
 
 // match is what a header If-Match or If-None-Match names (RFC 9110, sections 13.1.1 and 13.1.2).

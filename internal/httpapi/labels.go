@@ -24,7 +24,7 @@ func (a *api) label(w http.ResponseWriter, r *request) error {
 		return fmt.Errorf("reading label %s: %w", id, err)
 	}
 	w.Header().Set("ETag", etag(found.Revision))
-	if known.weakly(found.Revision) {
+	if known.weakly(found.Revision) && (known.any || found.CoveredByRevision()) {
 		w.WriteHeader(http.StatusNotModified)
 		return nil
 	}
@@ -61,7 +61,7 @@ func writeDocument(w http.ResponseWriter, name string, d carrier.Document) {
 // extension never comes from what a carrier said.
 func extension(f carrier.Format) string {
 	switch f {
-	case carrier.PDF, carrier.PNG, carrier.ZPL, "html":
+	case carrier.PDF, carrier.PNG, carrier.ZPL, carrier.Text, "html":
 		return string(f)
 	default:
 		return "bin"

@@ -30,7 +30,7 @@ type route struct {
 
 // routes is the whole surface of the main listener.
 func (a *api) routes() []route {
-	return slices.Concat(a.healthRoutes(), a.financeRoutes(), []route{
+	return slices.Concat(a.healthRoutes(), a.financeRoutes(), a.handoverRoutes(), []route{
 		{http.MethodPost, labelsPath, caller.LabelsWrite, a.submit, nil},
 		{http.MethodPost, batchPath, caller.LabelsWrite, a.submitBatch, nil},
 		{http.MethodGet, labelsPath, caller.LabelsRead, a.listLabels, nil},

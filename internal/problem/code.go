@@ -26,6 +26,7 @@ const (
 	DocumentMissing       Code = "document_missing"
 	OrderUnresolved       Code = "order_unresolved"
 	LabelsNotPrintable    Code = "labels_not_printable"
+	ManifestBlocked       Code = "manifest_blocked"
 	PreconditionFailed    Code = "precondition_failed"
 	BodyTooLarge          Code = "body_too_large"
 	UnsupportedMediaType  Code = "unsupported_media_type"
@@ -65,6 +66,7 @@ var kinds = map[Code]kind{
 	DocumentMissing:       {http.StatusInternalServerError, "The document is missing from object storage"},
 	OrderUnresolved:       {http.StatusConflict, "The order has an unfinished purchase or void"},
 	LabelsNotPrintable:    {http.StatusConflict, "Some labels cannot be printed"},
+	ManifestBlocked:       {http.StatusConflict, "The account cannot be closed as requested"},
 	PreconditionFailed:    {http.StatusPreconditionFailed, "The label has changed"},
 	BodyTooLarge:          {http.StatusRequestEntityTooLarge, "The body is too large"},
 	UnsupportedMediaType:  {http.StatusUnsupportedMediaType, "The body must be application/json"},

@@ -63,6 +63,7 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 	loop("enqueue searches", time.Second, o.EnqueueSearches)
 	start("advance recovery", pace{every: time.Second, rest: 2, seldom: requeueSeldom}, drain(o.AdvanceRecovery))
 	loop("check accounts", gaugeEvery, drain(o.CheckAccounts))
+	loop("schedule tracking", sweepEvery, drain(w.tracker.Schedule))
 	loop("sweep", sweepEvery, drain(o.SweepKeys))
 	start("gauge", pace{every: gaugeEvery, perParked: gaugePerParked}, o.Gauge)
 	loop("ring for events", requeueEvery, o.RequeueEvents)

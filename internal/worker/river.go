@@ -68,6 +68,9 @@ const (
 	// Searches are rare, so their queue is small and polled less often.
 	searchesAtOnce = 200
 	searchPoll     = 250 * time.Millisecond
+
+	// handoversAtOnce bounds the manifest and tracking requests of a worker. An account has one tracking job.
+	handoversAtOnce = 200
 )
 
 // crew is who works the jobs, one for each kind.
@@ -78,6 +81,9 @@ type crew struct {
 	searcher *outbox.Searcher
 	checker  *outbox.Checker
 	sender   *webhook.Sender
+
+	manifester *outbox.Manifester
+	tracker    *outbox.Tracker
 }
 
 func newRiver(pool *pgxpool.Pool, c crew, s riverSettings) (*river.Client[pgx.Tx], error) {
@@ -89,6 +95,8 @@ func newRiver(pool *pgxpool.Pool, c crew, s riverSettings) (*river.Client[pgx.Tx
 		river.AddWorkerSafely(workers, c.searcher),
 		river.AddWorkerSafely(workers, c.checker),
 		river.AddWorkerSafely(workers, c.sender),
+		river.AddWorkerSafely(workers, c.manifester),
+		river.AddWorkerSafely(workers, c.tracker),
 	)
 	if err != nil {
 		return nil, fmt.Errorf("registering the workers: %w", err)
@@ -111,7 +119,7 @@ func newRiver(pool *pgxpool.Pool, c crew, s riverSettings) (*river.Client[pgx.Tx
 }
 
 // queues are the shared one, one for each carrier with the workers that its share is short of, and those of
-// events and searches.
+// events, searches and handovers.
 func (s riverSettings) queues() map[string]river.QueueConfig {
 	share := shareOf(s.maxWorkers, len(s.carriers))
 	queues := map[string]river.QueueConfig{outbox.SharedQueue: {
@@ -124,6 +132,10 @@ func (s riverSettings) queues() map[string]river.QueueConfig {
 		FetchPollInterval: asidePoll,
 	}, outbox.SearchQueue: {
 		MaxWorkers:        searchesAtOnce,
+		FetchCooldown:     asidePoll,
+		FetchPollInterval: searchPoll,
+	}, outbox.HandoverQueue: {
+		MaxWorkers:        handoversAtOnce,
 		FetchCooldown:     asidePoll,
 		FetchPollInterval: searchPoll,
 	}}

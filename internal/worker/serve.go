@@ -46,6 +46,7 @@ type worker struct {
 	longestLease    time.Duration
 	keyring         *webhook.Keyring
 	sender          *webhook.Sender
+	tracker         *outbox.Tracker
 	river           *river.Client[pgx.Tx]
 }
 
@@ -136,6 +137,9 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog, getenv fun
 	if err != nil {
 		return err
 	}
+	if w.tracker, err = w.outbox.NewTracker(w.accounts); err != nil {
+		return err
+	}
 	w.sender = webhook.NewSender(w.pool, webhook.Config{
 		Networks: w.settings.WebhookNetworks,
 		Keyring:  w.keyring,
@@ -147,6 +151,7 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog, getenv fun
 	w.river, err = newRiver(w.riverPool, crew{
 		buyer: buyer, fetcher: w.outbox.NewFetcher(w.accounts), voider: w.outbox.NewVoider(w.accounts),
 		searcher: w.outbox.NewSearcher(w.accounts), checker: w.outbox.NewChecker(w.accounts), sender: w.sender,
+		manifester: w.outbox.NewManifester(w.accounts), tracker: w.tracker,
 	}, w.settingsForRiver())
 	return err
 }
@@ -179,7 +184,7 @@ func (w *worker) addAccounts(carriers *catalog.Catalog) map[string]time.Duration
 		own := carriers.Settings(name)
 		account := outbox.Account{
 			Carrier: c, Timeout: w.settings.CarrierTimeout, RequestsPerMinute: own.RequestsPerMinute, RatePerSecond: own.RatePerSecond,
-			OptionsSum: own.OptionsSum,
+			OptionsSum: own.OptionsSum, Tracking: outbox.Tracking(own.Tracking),
 		}
 		if n := len(carriers.Names()); n > 1 {
 			account.Share = shareOf(w.settings.MaxWorkers, n)

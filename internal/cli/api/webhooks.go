@@ -35,7 +35,7 @@ type createWebhookCommand struct {
 
 	Caller string             `required:"" placeholder:"NAME" help:"The caller whose events the endpoint receives."`
 	URL    string             `name:"url" required:"" placeholder:"URL" help:"Where events are sent: https://..., or http:// on the worker's own machine. Private addresses must be in the workers' WAYBILL_WEBHOOK_NETWORKS."`
-	Events []outbox.EventType `placeholder:"TYPE" help:"The types of events that are sent, e.g. intent.purchased,label.voided (default: all)."`
+	Events []outbox.EventType `placeholder:"TYPE" help:"The types of events that are sent, e.g. intent.purchased,label.voided (default: all but label.scanned)."`
 }
 
 // Validate checks the endpoint before the database is opened.

@@ -16,6 +16,10 @@ import (
 	"waybill/outbox/internal/waiters"
 )
 
+// Scanned is the event of a label's first physical scan. Only endpoints that name it get it, because
+// receivers that subscribed to all events before it existed may not expect it.
+const Scanned = "label.scanned"
+
 // Ended collects the intents of a batch that are final or need manual review.
 type Ended struct {
 	IDs     []uuid.UUID
@@ -62,7 +66,7 @@ func Publish(
 			SELECT i.caller_id FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1
 		) AS i
 		JOIN webhook_endpoints AS e ON e.caller_id = i.caller_id AND e.disabled_at IS NULL
-			AND (e.types = '{}' OR t.type = ANY (e.types))
+			AND (e.types = '{}' AND t.type <> '`+Scanned+`' OR t.type = ANY (e.types))
 		LEFT JOIN LATERAL (
 			SELECT l.revision FROM labels AS l WHERE l.intent_id = t.intent_id AND l.lost_no = 0 LIMIT 1
 		) AS l ON true

@@ -39,7 +39,10 @@ type Resumed struct {
 }
 
 // Kinds lists the kinds of job that call a carrier, and so can be parked.
-var Kinds = []string{BuyLabel{}.Kind(), FetchDocument{}.Kind(), VoidLabel{}.Kind(), SearchLabel{}.Kind(), CheckLabel{}.Kind()}
+var Kinds = []string{
+	BuyLabel{}.Kind(), FetchDocument{}.Kind(), VoidLabel{}.Kind(), SearchLabel{}.Kind(), CheckLabel{}.Kind(),
+	SendManifest{}.Kind(), TrackLabels{}.Kind(),
+}
 
 // Resume returns the job of parked work. The kind must be one of Kinds.
 func Resume(kind string, id uuid.UUID, carrierName string, r Resumed) river.JobArgs {
@@ -52,6 +55,10 @@ func Resume(kind string, id uuid.UUID, carrierName string, r Resumed) river.JobA
 		return SearchLabel{IntentID: id, Carrier: carrierName, Resumed: r}
 	case CheckLabel{}.Kind():
 		return CheckLabel{CheckID: id, Carrier: carrierName, Resumed: r}
+	case SendManifest{}.Kind():
+		return SendManifest{BatchID: id, Carrier: carrierName, Resumed: r}
+	case TrackLabels{}.Kind():
+		return TrackLabels{Carrier: carrierName, Resumed: r}
 	default:
 		return BuyLabel{IntentID: id, Carrier: carrierName, Resumed: r}
 	}
@@ -149,6 +156,41 @@ func (CheckLabel) InsertOpts() river.InsertOpts {
 	opts.Priority = 2 // after the searches
 	return opts
 }
+
+// HandoverQueue is the queue of manifests and tracking. Workers of earlier releases do not fetch from it.
+const HandoverQueue = "handover"
+
+// SendManifest is the job of a manifest's batch whose next step is due.
+type SendManifest struct {
+	BatchID uuid.UUID `json:"batch_id" river:"unique"`
+	Carrier string    `json:"carrier"`
+	Resumed Resumed   `json:"resumed,omitzero"`
+}
+
+// Kind implements [river.JobArgs].
+func (SendManifest) Kind() string { return "send_manifest" }
+
+// InsertOpts implements [river.JobArgsWithInsertOpts].
+func (SendManifest) InsertOpts() river.InsertOpts { return oneLiveJob(HandoverQueue) }
+
+// TrackLabels is the job of an account that has labels to check for a scan.
+type TrackLabels struct {
+	Carrier string  `json:"carrier" river:"unique"`
+	Resumed Resumed `json:"resumed,omitzero"`
+}
+
+// Kind implements [river.JobArgs].
+func (TrackLabels) Kind() string { return "track_labels" }
+
+// InsertOpts implements [river.JobArgsWithInsertOpts].
+func (TrackLabels) InsertOpts() river.InsertOpts {
+	opts := oneLiveJob(HandoverQueue)
+	opts.Priority = 2 // after the manifests
+	return opts
+}
+
+// WorkID identifies the account's tracking to the dispatcher.
+func (t TrackLabels) WorkID() uuid.UUID { return uuid.NewSHA1(uuid.Nil, []byte(t.Carrier)) }
 
 // SendQueue is the queue of webhook deliveries.
 const SendQueue = "webhooks"

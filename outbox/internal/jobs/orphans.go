@@ -48,6 +48,10 @@ var (
 		table: "labels", id: "label_id",
 		waiting: "labels AS w WHERE w.void_state = 'requested' AND w.void_requested_at < now() - interval '" + grace + "'",
 	}
+	manifests = Source{
+		table: "manifest_batches", id: "batch_id",
+		waiting: "manifest_batches AS w WHERE w.next_at < now() - interval '" + grace + "'",
+	}
 	searches = Source{table: "intent_searches", id: "intent_id", waiting: "intent_searches AS w WHERE w.next_at <= now()"}
 
 	// Checks are the lookups of a recovery that are due.
@@ -90,6 +94,16 @@ func (r Requeuer) requeueVoids(ctx context.Context) (n int, err error) {
 	}))
 	if err != nil {
 		return 0, fmt.Errorf("inserting lost jobs for voids: %w", err)
+	}
+	return n, nil
+}
+
+func (r Requeuer) requeueManifests(ctx context.Context) (n int, err error) {
+	err = r.Txn.InPlainTx(ctx, insertMissing(r.Client, manifests, &n, func(id uuid.UUID, carrier string) SendManifest {
+		return SendManifest{BatchID: id, Carrier: carrier}
+	}))
+	if err != nil {
+		return 0, fmt.Errorf("inserting lost jobs for manifests: %w", err)
 	}
 	return n, nil
 }

@@ -37,7 +37,7 @@ END`
 // unreachable.
 func (r Requeuer) RequeueOrphans(ctx context.Context) (total int, err error) {
 	for _, step := range []func(context.Context) (int, error){
-		r.ReviveAbandoned, r.requeueIntents, r.requeueDocuments, r.requeueVoids,
+		r.ReviveAbandoned, r.requeueIntents, r.requeueDocuments, r.requeueVoids, r.requeueManifests,
 	} {
 		n, failed := step(ctx)
 		total, err = total+n, errors.Join(err, failed)
@@ -101,12 +101,13 @@ func (r Requeuer) ReviveAbandoned(ctx context.Context) (int, error) {
 	return n, nil
 }
 
-// reviveForLabels releases void, document, search and check jobs, which time out after the longest lease.
+// reviveForLabels releases the jobs other than purchases, which time out after the longest lease.
 func (r Requeuer) reviveForLabels(ctx context.Context, tx pgx.Tx) (int, error) {
 	return wake(ctx, tx, makeDue, `
 		state = 'running' AND kind = ANY ($1)
 			AND attempted_at < now() - make_interval(secs => $2) - $3::interval`,
-		[]string{VoidLabel{}.Kind(), FetchDocument{}.Kind(), SearchLabel{}.Kind(), CheckLabel{}.Kind()}, slices.Max(r.Leases.all()).Seconds(), grace)
+		slices.DeleteFunc(slices.Clone(Kinds), func(kind string) bool { return kind == BuyLabel{}.Kind() }),
+		slices.Max(r.Leases.all()).Seconds(), grace)
 }
 
 // riverAhead exceeds the five seconds by which River makes scheduled jobs available early.

@@ -27,6 +27,8 @@ type Gauges struct {
 	LeftToPerson, OldestPending, Undocumented, Discarded prometheus.Gauge
 	Waiting, Reserved, Removed                           *prometheus.GaugeVec
 
+	handover handoverGauges
+
 	// Parked is the sum of Waiting.
 	Parked atomic.Int64
 
@@ -42,6 +44,8 @@ func NewGauges(reg prometheus.Registerer) *Gauges {
 	}
 	gauge := func(name, help string) prometheus.Gauge { return vec(name, help).WithLabelValues() }
 	return &Gauges{
+		handover: newHandoverGauges(vec),
+
 		Intents: vec("waybill_intents", "Unfinished intents, by state.", "state"),
 		Voids:   vec("waybill_voids", "Voids that the carrier has not confirmed, by state.", "state"),
 		Replaced: vec("waybill_replaced_labels_live",
@@ -112,7 +116,8 @@ func (g *Gauges) Update(ctx context.Context, db *pgxpool.Pool) error {
 	g.Undocumented.Set(float64(undocumented))
 	g.Voids.WithLabelValues("requested").Set(float64(voiding))
 	g.Voids.WithLabelValues("in_doubt").Set(float64(voidsInDoubt))
-	return errors.Join(g.updateReplaced(ctx, db), g.updateAccounts(ctx, db), g.updateWaiting(ctx, db), g.updateRemoved(ctx, db))
+	return errors.Join(g.updateReplaced(ctx, db), g.updateAccounts(ctx, db), g.updateWaiting(ctx, db), g.updateRemoved(ctx, db),
+		g.handover.update(ctx, db))
 }
 
 func (g *Gauges) updateAccounts(ctx context.Context, db *pgxpool.Pool) error {

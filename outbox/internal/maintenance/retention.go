@@ -25,8 +25,8 @@ const voidOpen = `l.void_state = 'requested'`
 const resolved = `(i.finished_at IS NOT NULL
 	AND NOT EXISTS (SELECT FROM labels AS l WHERE l.intent_id = i.intent_id AND ` + voidOpen + `))`
 
-// ExpireDocuments deletes a batch of documents of labels that were stored more than keep ago, and
-// returns the number of labels.
+// ExpireDocuments deletes a batch of documents of labels and manifests that were stored more than keep
+// ago, and returns the number of labels and manifest forms.
 func ExpireDocuments(ctx context.Context, runner txn.Runner, keep time.Duration) (n int, err error) {
 	err = runner.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) error {
 		var ids []uuid.UUID
@@ -44,7 +44,18 @@ func ExpireDocuments(ctx context.Context, runner txn.Runner, keep time.Duration)
 				return err
 			}
 		}
-		n = len(ids)
+		forms, err := tx.Exec(ctx, `
+			UPDATE manifest_forms SET document_state = 'expired', content = NULL
+			WHERE ctid = ANY (ARRAY(
+				SELECT ctid FROM manifest_forms
+				WHERE document_state = 'stored' AND created_at < now() - make_interval(secs => $1)
+				LIMIT $2
+				FOR UPDATE SKIP LOCKED
+			))`, keep.Seconds(), SweepBatch)
+		if err != nil {
+			return err
+		}
+		n = len(ids) + int(forms.RowsAffected())
 		return document.Delete(ctx, tx, ids)
 	})
 	return n, err

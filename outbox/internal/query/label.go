@@ -57,6 +57,10 @@ type Label struct {
 
 	// Revision starts at 1 and increases with every change.
 	Revision int64
+
+	// ManifestID is the manifest that the label is on, or uuid.Nil. It and Scan are not part of the revision.
+	ManifestID uuid.UUID
+	Scan       Scan
 }
 
 // labelBody fixes the JSON fields and their order. Saved responses are rebuilt from it after their key
@@ -96,6 +100,9 @@ type changeable struct {
 	CustomReference string `json:"custom_reference,omitzero"`
 	WeightG         int64  `json:"weight_g,omitzero"`
 	Revision        int64  `json:"revision"`
+
+	ManifestID uuid.UUID `json:"manifest_id,omitzero"`
+	Scan       Scan      `json:"scan,omitzero"`
 }
 
 func (l *Label) body() labelBody {
@@ -143,6 +150,8 @@ func (l *Label) EncodeCurrent() []byte {
 		CustomReference: l.CustomReference,
 		WeightG:         l.WeightG,
 		Revision:        l.Revision,
+		ManifestID:      l.ManifestID,
+		Scan:            l.Scan,
 	}
 	return encodeBody(body)
 }
@@ -182,10 +191,10 @@ func LabelTargets(l *Label) []any {
 
 // CurrentColumns selects all fields of an existing label l.
 const CurrentColumns = LabelColumns + `,
-	l.void_state, l.void_code, l.void_message, l.held, l.note, l.custom_reference, coalesce(l.weight_g, 0), l.revision`
+	l.void_state, l.void_code, l.void_message, l.held, l.note, l.custom_reference, coalesce(l.weight_g, 0), l.revision,` + handoverColumns
 
 // CurrentTargets returns the scan targets of [CurrentColumns].
 func CurrentTargets(l *Label) []any {
 	return append(LabelTargets(l),
-		&l.VoidState, &l.VoidCode, &l.VoidMessage, &l.Held, &l.Note, &l.CustomReference, &l.WeightG, &l.Revision)
+		&l.VoidState, &l.VoidCode, &l.VoidMessage, &l.Held, &l.Note, &l.CustomReference, &l.WeightG, &l.Revision, &l.ManifestID, &l.Scan)
 }

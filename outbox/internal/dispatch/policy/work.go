@@ -12,11 +12,11 @@ type Class int16
 
 // The classes, most urgent first.
 const (
-	Resolve    Class = iota // Lookups, searches and repeats of open calls.
+	Resolve    Class = iota // Lookups, searches, repeats of open calls, and manifests.
 	High                    // Orders whose caller is waiting.
 	Normal                  // Bulk orders.
 	Low                     // Orders that may wait for all others.
-	Background              // Voids.
+	Background              // Voids and tracking.
 
 	classes = iota
 )

@@ -1,0 +1,193 @@
+package manifest
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"waybill/internal/audit"
+	"waybill/internal/problem"
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/query"
+	"waybill/outbox/internal/txn"
+)
+
+// createLock is the advisory lock under which manifests are created. They are rare, and two that overlap
+// would otherwise fail on each other's labels.
+const createLock = 0x77617962_6d616e69
+
+// Create commits a manifest with its labels and jobs. If the key has been used for the same request, it
+// returns that manifest as it is now, and replayed is true.
+func (s *Service) Create(ctx context.Context, scope query.Scope, r Request) (m Manifest, replayed bool, err error) {
+	c := creation{Service: s, scope: scope, key: r.Key, hash: s.fingerprint(scope, r)}
+	if c.id, err = uuid.NewV7(); err != nil {
+		return m, false, fmt.Errorf("making a manifest id: %w", err)
+	}
+	if err := c.run(audit.WithDefaultActor(ctx, scope.CallerID), r); err != nil {
+		return m, false, err
+	}
+	m, err = s.Get(ctx, scope, c.stored)
+	return m, c.stored != c.id, err
+}
+
+// creation is one call of Create.
+type creation struct {
+	*Service
+
+	scope     query.Scope
+	id        uuid.UUID
+	key       string
+	hash      []byte
+	selection selection
+
+	// The transaction ends with the id of the key's manifest, or with a refusal.
+	stored  uuid.UUID
+	refusal *problem.Error
+}
+
+func (c *creation) run(ctx context.Context, r Request) error {
+	leave, err := c.conns.Acquire(ctx, c.scope.CallerID)
+	if err != nil {
+		return fmt.Errorf("creating a manifest: %w", err)
+	}
+	defer leave()
+	// A replay comes before validation, because its account may have been removed since.
+	if err := c.txn.InPlainTx(ctx, c.readKey); err != nil {
+		return fmt.Errorf("reading a manifest's key: %w", err)
+	}
+	if c.stored == uuid.Nil {
+		if err := c.validate(r); err != nil {
+			return err
+		}
+		if c.selection, err = c.selectLabels(ctx, c.scope, r); err != nil {
+			return err
+		}
+		if err := c.txn.InTx(context.WithoutCancel(ctx), "manifest_create", c.store); err != nil {
+			return fmt.Errorf("creating a manifest: %w", err)
+		}
+	}
+	if c.refusal != nil {
+		return c.refusal
+	}
+	return nil
+}
+
+func (c *creation) readKey(ctx context.Context, tx pgx.Tx) error {
+	c.stored, c.refusal = uuid.Nil, nil
+	var hash []byte
+	err := tx.QueryRow(ctx, `SELECT manifest_id, request_hash FROM manifests WHERE caller_id = $1 AND idem_key = $2`,
+		c.scope.CallerID, c.key).Scan(&c.stored, &hash)
+	if errors.Is(err, pgx.ErrNoRows) {
+		return nil
+	}
+	if err == nil && !bytes.Equal(hash, c.hash) {
+		c.refusal = problem.Refuse(problem.IdempotencyKeyReused,
+			fmt.Sprintf("This key was used for manifest %s, with a different request. Use a new key.", c.stored))
+	}
+	return err
+}
+
+func (c *creation) store(ctx context.Context, tx pgx.Tx) error {
+	if _, err := tx.Exec(ctx, `SELECT pg_advisory_xact_lock($1)`, int64(createLock)); err != nil {
+		return err
+	}
+	if err := c.readKey(ctx, tx); err != nil || c.stored != uuid.Nil {
+		return err
+	}
+	if err := c.refreshBatches(ctx, tx); err != nil {
+		return err
+	}
+	var p plan
+	if p, c.refusal = c.selection.plan(); c.refusal != nil {
+		return nil
+	}
+	if err := c.refuseSecondClose(ctx, tx, p); err != nil || c.refusal != nil {
+		return err
+	}
+	c.stored = c.id
+	return c.insert(ctx, tx, p)
+}
+
+// refreshBatches notes which labels another manifest has taken since they were read. Holds and voids need
+// no second look here, because the worker checks them before it sends.
+func (c *creation) refreshBatches(ctx context.Context, tx pgx.Tx) error {
+	labels := c.selection.labels
+	rows, _ := tx.Query(ctx, `
+		SELECT l.n, ml.batch_id
+		FROM unnest($1::uuid[]) WITH ORDINALITY AS l (label_id, n)
+		JOIN manifest_labels AS ml ON ml.label_id = l.label_id AND ml.left_off IS NULL`, labelIDs(labels))
+	var n int
+	var batchID uuid.UUID
+	_, err := pgx.ForEachRow(rows, []any{&n, &batchID}, func() error {
+		labels[n-1].batchID = batchID
+		return nil
+	})
+	return err
+}
+
+// refuseSecondClose refuses to close an account and date whose earlier close is pending. That one would
+// take the new batch's labels.
+func (c *creation) refuseSecondClose(ctx context.Context, tx pgx.Tx, p plan) error {
+	for _, labels := range p.batches {
+		g := labels[0].group
+		if !g.rules.WholeAccount {
+			continue
+		}
+		var pending bool
+		if err := tx.QueryRow(ctx, `
+			SELECT EXISTS (SELECT FROM manifest_batches WHERE carrier = $1 AND group_hash = $2 AND whole_account AND state = 'pending')`,
+			g.carrier, g.hash[:]).Scan(&pending); err != nil {
+			return err
+		}
+		if pending {
+			c.refusal = problem.Refuse(problem.ManifestBlocked, fmt.Sprintf(
+				"Account %s is already being closed for %s. Retry when that manifest has finished.", c.carriers.Name(g.carrier), labels[0].shipDate))
+		}
+	}
+	return nil
+}
+
+func (c *creation) insert(ctx context.Context, tx pgx.Tx, p plan) error {
+	batch := &pgx.Batch{}
+	batch.Queue(`INSERT INTO manifests (manifest_id, caller_id, idem_key, request_hash, truncated) VALUES ($1, $2, $3, $4, $5)`,
+		c.id, c.scope.CallerID, c.key, c.hash, p.truncated)
+	queueEntries(batch, c.id, nil, p.leftOff)
+	var sends []jobs.SendManifest
+	total := 0
+	for i, labels := range p.batches {
+		g, id := labels[0].group, uuid.NewSHA1(c.id, fmt.Append(nil, i))
+		batch.Queue(`
+			INSERT INTO manifest_batches (batch_id, manifest_id, batch_no, carrier, account, ship_date, group_hash, whole_account, reason)
+			VALUES ($1, $2, $3, $4, $5, $6::text::date, $7, $8, $9)`,
+			id, c.id, i+1, g.carrier, g.account, labels[0].shipDate, g.hash[:], g.rules.WholeAccount, reasonQueued)
+		queueEntries(batch, c.id, &id, txn.Column(labels, func(l **label) entry { return entry{labelID: (*l).id, caller: (*l).caller} }))
+		sends, total = append(sends, jobs.SendManifest{BatchID: id, Carrier: g.carrier}), total+len(labels)
+	}
+	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
+		return err
+	}
+	if err := audit.Record(ctx, tx, audit.CreateManifest, c.id.String(), audit.Count(int64(total), "label")); err != nil {
+		return err
+	}
+	return jobs.Insert(ctx, tx, c.river, sends)
+}
+
+// queueEntries puts labels on a batch or leaves them off, whether or not the manifest lists them already.
+func queueEntries(batch *pgx.Batch, manifestID uuid.UUID, batchID *uuid.UUID, entries []entry) {
+	if len(entries) == 0 {
+		return
+	}
+	batch.Queue(`
+		INSERT INTO manifest_labels (manifest_id, batch_id, label_id, caller_id, left_off)
+		SELECT $1, $2, t.label_id, t.caller_id, nullif(t.left_off, '')
+		FROM unnest($3::uuid[], $4::text[], $5::text[]) AS t (label_id, caller_id, left_off)
+		ON CONFLICT (manifest_id, caller_id, label_id) DO UPDATE SET batch_id = excluded.batch_id, left_off = excluded.left_off`,
+		manifestID, batchID,
+		txn.Column(entries, func(e *entry) uuid.UUID { return e.labelID }),
+		txn.Column(entries, func(e *entry) string { return e.caller }),
+		txn.Column(entries, func(e *entry) string { return e.leftOff }))
+}

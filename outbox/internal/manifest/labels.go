@@ -1,0 +1,209 @@
+package manifest
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json/v2"
+	"fmt"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"waybill/carrier"
+	"waybill/outbox/internal/query"
+	"waybill/outbox/internal/txn"
+	"waybill/outbox/internal/void"
+)
+
+// label is a label that may go on a manifest.
+type label struct {
+	id                                 uuid.UUID
+	caller, carrier, account, shipDate string
+	parcels                            query.Parcels
+
+	voidState                         string
+	held, discarded, replaced, erased bool
+
+	// batchID is the batch that the label is on, or uuid.Nil.
+	batchID uuid.UUID
+
+	// group is nil if the label is not eligible for any manifest.
+	group *group
+
+	// otherAccount is true if the account's number has changed since the purchase.
+	otherAccount bool
+}
+
+// group is what the labels that may share a manifest have in common.
+type group struct {
+	carrier, account string
+	hash             [sha256.Size]byte
+	rules            carrier.ManifestRules
+
+	// shipment is that of the first label read.
+	shipment carrier.Shipment
+}
+
+// leftOff returns why the label must not be sent with a batch, or "". batchID is uuid.Nil for a new batch.
+func (l *label) leftOff(batchID uuid.UUID) string {
+	// A carrier that closes the whole account takes every live label, whatever we would prefer.
+	listed := l.group == nil || !l.group.rules.WholeAccount
+	switch {
+	case l.batchID != uuid.Nil && l.batchID != batchID:
+		return offManifested
+	case l.voidState == void.Voided:
+		return offVoided
+	case l.erased:
+		return offErased
+	case l.otherAccount:
+		return offOtherAccount
+	case l.group == nil:
+		return offNotEligible
+	case l.voidState == void.Requested, l.voidState == void.InDoubt && listed:
+		return offVoiding
+	case l.held:
+		return offHeld
+	case l.discarded && (listed || l.parcels[0].TrackingNo == ""):
+		return offDiscarded
+	case l.replaced && listed:
+		return offReplaced
+	default:
+		return ""
+	}
+}
+
+// readTimeout bounds the search for a day's labels, which reads those of the days before it too.
+const readTimeout = 20 * time.Second
+
+// labelReader reads labels and puts them into groups. Labels of one group share its pointer.
+type labelReader struct {
+	db *pgxpool.Pool
+
+	// accounts holds the accounts that take manifests, by id.
+	accounts map[string]carrier.Manifester
+	groups   map[[2]string]*group
+}
+
+func newLabelReader(db *pgxpool.Pool, accounts map[string]carrier.Manifester) *labelReader {
+	return &labelReader{db: db, accounts: accounts, groups: map[[2]string]*group{}}
+}
+
+const batchOfLabel = `(SELECT ml.batch_id FROM manifest_labels AS ml WHERE ml.label_id = l.label_id AND ml.left_off IS NULL)`
+
+// byID returns those of the labels that exist in the scope.
+func (r *labelReader) byID(ctx context.Context, scope query.Scope, ids []uuid.UUID) ([]*label, error) {
+	return r.read(ctx, `
+		unnest($1::uuid[]) AS t (label_id)
+		CROSS JOIN LATERAL (SELECT * FROM labels AS l WHERE l.label_id = t.label_id LIMIT 1) AS l`,
+		`$2 OR l.caller_id = $3`, ids, scope.All, scope.CallerID)
+}
+
+// onBatch returns the labels of a batch.
+func (r *labelReader) onBatch(ctx context.Context, batchID uuid.UUID) ([]*label, error) {
+	return r.read(ctx, `
+		manifest_labels AS t
+		CROSS JOIN LATERAL (SELECT * FROM labels AS l WHERE l.label_id = t.label_id LIMIT 1) AS l`,
+		`t.batch_id = $1 AND t.left_off IS NULL`, batchID)
+}
+
+// open returns the accounts' labels that are on no manifest and ship from one date to another.
+//
+// No index has the ship date, because purchases would have to maintain it. A label is bought at most seven
+// days before its ship date, so the query reads those days, with a margin for time zones.
+func (r *labelReader) open(ctx context.Context, scope query.Scope, accounts []string, from, to string) ([]*label, error) {
+	return r.read(ctx, `
+		(
+			WITH RECURSIVE c (id) AS (
+				SELECT min(caller_id) FROM labels
+				UNION ALL
+				SELECT (SELECT min(caller_id) FROM labels WHERE caller_id > c.id) FROM c WHERE c.id IS NOT NULL
+			)
+			SELECT id FROM c WHERE $1 OR id = $2
+		) AS c
+		CROSS JOIN LATERAL (
+			SELECT * FROM labels AS l
+			WHERE l.caller_id = c.id AND l.bought_at >= $4::text::date - 9 AND l.bought_at < $5::text::date + 2
+				-- The concatenation keeps the planner from reading all of an account's labels by its index.
+				AND l.carrier || '' = ANY ($3) AND `+batchOfLabel+` IS NULL
+			OFFSET 0
+		) AS l`,
+		query.ShipDate+` BETWEEN $4 AND $5`, scope.All, scope.CallerID, accounts, from, to)
+}
+
+// read returns the labels l of a FROM clause that meet a condition, oldest first.
+func (r *labelReader) read(ctx context.Context, from, condition string, args ...any) ([]*label, error) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	rows, _ := r.db.Query(ctx, `
+		SELECT l.label_id, l.caller_id, l.carrier, l.account, `+query.ShipDate+`, `+query.ParcelRefs+`,
+			l.void_state, l.held, l.discarded IS NOT NULL, i.erased_at IS NOT NULL,
+			l.replaced_at IS NOT NULL AND EXISTS (
+				SELECT FROM labels AS later
+				WHERE `+query.SameParcel("later", "l")+` AND later.label_version > l.label_version
+					AND later.discarded IS NULL AND later.void_state IN ('none', 'refused')
+				OFFSET 0
+			),
+			coalesce(`+batchOfLabel+`, '00000000-0000-0000-0000-000000000000'), i.request
+		FROM `+from+`
+		CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = l.intent_id LIMIT 1) AS i
+		WHERE `+condition+`
+		ORDER BY l.label_id`, args...)
+	defer rows.Close()
+	var labels []*label
+	for rows.Next() {
+		var l label
+		var request []byte
+		if err := rows.Scan(&l.id, &l.caller, &l.carrier, &l.account, &l.shipDate, &l.parcels,
+			&l.voidState, &l.held, &l.discarded, &l.erased, &l.replaced, &l.batchID, &request); err != nil {
+			return nil, txn.ReadError("list of labels", err)
+		}
+		if err := r.assignGroup(&l, request); err != nil {
+			return nil, err
+		}
+		labels = append(labels, &l)
+	}
+	return labels, txn.ReadError("list of labels", rows.Err())
+}
+
+func (r *labelReader) assignGroup(l *label, request []byte) error {
+	account, ok := r.accounts[l.carrier]
+	if l.otherAccount = ok && account.Account() != l.account; !ok || l.otherAccount || l.erased {
+		return nil
+	}
+	var s carrier.Shipment
+	if err := json.Unmarshal(request, &s); err != nil {
+		return fmt.Errorf("decoding the shipment of label %s: %w", l.id, err)
+	}
+	s.ShipDate = l.shipDate
+	key, ok := account.ManifestGroup(s)
+	if !ok || s.Return {
+		return nil
+	}
+	if l.group = r.groups[[2]string{l.carrier, key}]; l.group == nil {
+		l.group = &group{carrier: l.carrier, account: l.account, hash: sha256.Sum256([]byte(key)), rules: account.ManifestRules(), shipment: s}
+		r.groups[[2]string{l.carrier, key}] = l.group
+	}
+	return nil
+}
+
+// byGroup returns the labels of each group, in the order of the groups' first labels. Labels without a
+// group are omitted.
+func byGroup(labels []*label) [][]*label {
+	var groups [][]*label
+	index := map[*group]int{}
+	for _, l := range labels {
+		if l.group == nil {
+			continue
+		}
+		if _, seen := index[l.group]; !seen {
+			index[l.group], groups = len(groups), append(groups, nil)
+		}
+		groups[index[l.group]] = append(groups[index[l.group]], l)
+	}
+	return groups
+}
+
+func labelIDs(labels []*label) []uuid.UUID {
+	return txn.Column(labels, func(l **label) uuid.UUID { return (*l).id })
+}

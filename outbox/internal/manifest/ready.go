@@ -1,0 +1,87 @@
+package manifest
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"waybill/internal/strictjson"
+	"waybill/outbox/internal/query"
+	"waybill/outbox/internal/txn"
+)
+
+// Group counts the labels that are on no manifest and may share one.
+type Group struct {
+	Carrier, ShipDate string
+
+	// Origin is the city, state and postal code of one of the labels' senders.
+	Origin       string
+	WholeAccount bool
+
+	// Labels and Parcels would go on a manifest now. LeftOff counts the other labels by reason.
+	Labels, Parcels int
+	LeftOff         map[string]int
+}
+
+// Ready returns what can be manifested, by ship date and account. An empty name means all accounts, and an
+// empty date means yesterday and later.
+func (s *Service) Ready(ctx context.Context, scope query.Scope, name, shipDate string) ([]Group, error) {
+	reader := newLabelReader(s.txn.DB, s.manifesters())
+	accounts := slices.Collect(maps.Keys(reader.accounts))
+	var found strictjson.Errors
+	if name != "" {
+		s.checkCarrier(&found, name)
+		accounts = []string{s.carriers.ID(name)}
+	}
+	if shipDate != "" {
+		checkDate(&found, shipDate)
+	}
+	if err := found.Err(); err != nil || len(accounts) == 0 {
+		return nil, err
+	}
+	leave, err := s.conns.Acquire(ctx, scope.CallerID)
+	if err != nil {
+		return nil, fmt.Errorf("reading what is ready for a manifest: %w", err)
+	}
+	defer leave()
+	from, to := shipDate, shipDate
+	if shipDate == "" {
+		var now time.Time
+		if err := s.txn.DB.QueryRow(ctx, `SELECT now()`).Scan(&now); err != nil {
+			return nil, txn.ReadError("date", err)
+		}
+		from, to = now.UTC().AddDate(0, 0, -1).Format(time.DateOnly), now.UTC().AddDate(0, 1, 0).Format(time.DateOnly)
+	}
+	labels, err := reader.open(ctx, scope, accounts, from, to)
+	if err != nil {
+		return nil, err
+	}
+	groups := txn.Column(byGroup(labels), func(members *[]*label) Group { return s.count(*members) })
+	slices.SortStableFunc(groups, func(a, b Group) int {
+		return cmp.Or(cmp.Compare(a.ShipDate, b.ShipDate), cmp.Compare(a.Carrier, b.Carrier), cmp.Compare(a.Origin, b.Origin))
+	})
+	return slices.DeleteFunc(groups, func(g Group) bool { return g.Labels == 0 && g.LeftOff[offHeld] == 0 }), nil
+}
+
+func (s *Service) count(members []*label) Group {
+	shared := members[0].group
+	from := shared.shipment.ShipFrom
+	g := Group{
+		Carrier: s.carriers.Name(shared.carrier), ShipDate: members[0].shipDate, WholeAccount: shared.rules.WholeAccount,
+		Origin: strings.Join(strings.Fields(from.City+" "+from.State+" "+from.PostalCode), " "), LeftOff: map[string]int{},
+	}
+	for _, l := range members {
+		if reason := l.leftOff(uuid.Nil); reason != "" {
+			g.LeftOff[reason]++
+		} else {
+			g.Labels, g.Parcels = g.Labels+1, g.Parcels+len(l.parcels)
+		}
+	}
+	return g
+}

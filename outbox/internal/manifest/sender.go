@@ -1,0 +1,182 @@
+package manifest
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/riverqueue/river"
+	"go.uber.org/zap"
+
+	"waybill/carrier"
+	"waybill/internal/platform/fault"
+	"waybill/internal/platform/tracing"
+	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/labeljob"
+	"waybill/outbox/internal/query"
+	"waybill/outbox/internal/txn"
+)
+
+// Sender works the jobs of manifests. Any number may run at once.
+type Sender struct {
+	river.WorkerDefaults[jobs.SendManifest]
+
+	txn    txn.Runner
+	leases jobs.Leases
+	cfg    labeljob.Config
+}
+
+// NewSender returns a Sender.
+func NewSender(runner txn.Runner, leases jobs.Leases, cfg labeljob.Config) *Sender {
+	return &Sender{txn: runner, leases: leases, cfg: cfg}
+}
+
+// NextRetry backs off after a database error.
+func (s *Sender) NextRetry(job *river.Job[jobs.SendManifest]) time.Time {
+	return s.cfg.RetryAt(labeljob.Attempt(job.JobRow, job.Args.Resumed), maxBackoff)
+}
+
+// Work takes a batch's next step. The job is postponed until the batch has no more.
+func (s *Sender) Work(ctx context.Context, job *river.Job[jobs.SendManifest]) error {
+	a := &attempt{txn: s.txn, token: uuid.New(), lease: s.leases.Of(job.Args.Carrier)}
+	switch err := a.load(ctx, job.Args.BatchID); {
+	case errors.Is(err, txn.ErrNotFound):
+		return nil
+	case err != nil:
+		return err
+	case a.dueAt.After(a.now):
+		return river.JobSnooze(a.dueAt.Sub(a.now))
+	}
+	var permit labeljob.Permit
+	if !a.overdue() { // An overdue batch needs no account, and a removed one may never return.
+		var err error
+		if ctx, permit, err = s.cfg.Admit(ctx, labeljob.Request{
+			Job: job.JobRow, Resumed: job.Args.Resumed, Kind: job.Args.Kind(), ID: a.id, Carrier: a.carrier, Account: a.account,
+			Class: policy.Resolve, Caller: a.caller, Since: a.createdAt, Patience: labeljob.Recheck,
+		}); err != nil {
+			return err
+		}
+		defer permit.Release()
+	}
+	err := s.step(context.WithoutCancel(ctx), a, permit)
+	if errors.Is(err, errLeaseLost) {
+		return river.JobSnooze(time.Second)
+	}
+	return err
+}
+
+func (s *Sender) step(ctx context.Context, a *attempt, permit labeljob.Permit) error {
+	began := s.cfg.Now()
+	if err := a.claim(ctx); err != nil {
+		return err
+	}
+	if a.overdue() || permit.Carrier == nil {
+		return s.finish(ctx, a, a.giveUp(), nil)
+	}
+	account, ok := permit.Carrier.(carrier.Manifester)
+	if !ok {
+		return fmt.Errorf("account %s takes no manifests in this worker", a.carrier)
+	}
+	reader := newLabelReader(s.txn.DB, map[string]carrier.Manifester{a.carrier: account})
+	labels, err := reader.onBatch(ctx, a.id)
+	if err != nil {
+		return err
+	}
+	lookup := a.open || a.state == Created
+	if !lookup {
+		if labels, err = a.addOpenLabels(ctx, reader, labels); err != nil {
+			return err
+		}
+		var c conclusion
+		if labels, c = a.review(labels); labels == nil {
+			return s.finish(ctx, a, c, nil)
+		}
+		began = s.cfg.Now()
+		if err := a.recordCall(ctx, c.entries); err != nil {
+			return err
+		}
+		if lookup = !a.lostSince.IsZero(); lookup {
+			a.firstCalledAt = a.lostSince
+		}
+	}
+	call := account.Manifest
+	if lookup {
+		call = account.FindManifest
+	}
+	result, err := s.send(ctx, call, a.request(labels), began.Add(permit.Timeout))
+	if err != nil {
+		return err
+	}
+	permit.Observe(ctx, throttleOf(result))
+	if result.Outcome == carrier.ManifestRejected { // A void may have arrived meanwhile.
+		if labels, err = reader.onBatch(ctx, a.id); err != nil {
+			return err
+		}
+	}
+	return s.finish(ctx, a, a.conclude(result, lookup, labels), labels)
+}
+
+// addOpenLabels adds the labels that a close of the whole account would take besides the batch's own.
+func (a *attempt) addOpenLabels(ctx context.Context, reader *labelReader, labels []*label) ([]*label, error) {
+	if !a.wholeAccount {
+		return labels, nil
+	}
+	day, err := reader.open(ctx, query.Scope{All: true}, []string{a.carrier}, a.shipDate, a.shipDate)
+	return append(labels, slices.DeleteFunc(day, func(l *label) bool {
+		return l.group == nil || !bytes.Equal(l.group.hash[:], a.groupHash)
+	})...), err
+}
+
+// send makes a request that ends by the deadline, which lies within the lease. A process that has been
+// paused beyond it sends nothing.
+func (s *Sender) send(
+	ctx context.Context, call func(context.Context, carrier.ManifestRequest) carrier.ManifestResult, r carrier.ManifestRequest, deadline time.Time,
+) (carrier.ManifestResult, error) {
+	if err := fault.Point(ctx, "manifest", "before_send"); err != nil {
+		return carrier.ManifestResult{}, err
+	}
+	left := deadline.Sub(s.cfg.Now())
+	if left <= 0 {
+		return carrier.ManifestResult{}, errLeaseLost
+	}
+	calling, cancel := context.WithTimeout(ctx, left)
+	defer cancel()
+	calling, span := tracing.Call(calling, "carrier manifest")
+	result := call(calling, r)
+	span.Failed(result.Outcome != carrier.ManifestCreated).End()
+	return result, fault.Point(ctx, "manifest", "after_answer")
+}
+
+// throttleOf returns the account error of a throttled request. Other faults stay with the batch: a
+// credential that lacks the manifest API can still buy labels.
+func throttleOf(r carrier.ManifestResult) error {
+	if r.AccountFault != carrier.Throttled {
+		return nil
+	}
+	return &carrier.AccountError{Fault: r.AccountFault, Code: r.Code, RetryAfter: r.RetryAfter}
+}
+
+// finish records a conclusion, and returns the job's result.
+func (s *Sender) finish(ctx context.Context, a *attempt, c conclusion, labels []*label) error {
+	var forms *formSet
+	if c.result.Outcome == carrier.ManifestCreated && c.state == Created {
+		forms = a.newFormSet(ctx, c.result.Forms, labels)
+	}
+	more, err := a.record(ctx, c, forms)
+	if err != nil {
+		return err
+	}
+	if c.state == InDoubt || c.state == Failed && c.reason != reasonNoLabels {
+		s.cfg.Logger.Warn("a manifest has ended without a form", zap.Stringer("manifest_id", a.manifestID),
+			zap.String("carrier", a.carrier), zap.String("reason", c.reason), zap.String("carrier_code", carrier.Sanitise(c.result.Code)))
+	}
+	if more {
+		return river.JobSnooze(c.wait)
+	}
+	return nil
+}

@@ -1,0 +1,160 @@
+package manifest
+
+import (
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+
+	"waybill/carrier"
+)
+
+const (
+	// giveUpAfter is how long a batch is tried. By then the driver has left.
+	giveUpAfter = 12 * time.Hour
+
+	// voidWait is how long the close of a whole account waits for requested voids.
+	voidWait = 15 * time.Minute
+
+	// maxBackoff is short because a driver may be waiting.
+	maxBackoff = 30 * time.Second
+)
+
+// batch is a row of manifest_batches whose next step is due.
+type batch struct {
+	id, manifestID                     uuid.UUID
+	caller, carrier, account, shipDate string
+	groupHash                          []byte
+	wholeAccount                       bool
+
+	state, remoteID string
+	steps, calls    int
+	open            bool
+
+	// now is the database's time. firstCalledAt and lastCallUntil are the zero time before the first call.
+	now, createdAt, dueAt        time.Time
+	firstCalledAt, lastCallUntil time.Time
+
+	// lostSince is set if a restore may have lost a call for the batch's labels.
+	lostSince time.Time
+}
+
+// conclusion is what a step stores.
+type conclusion struct {
+	state, reason string
+
+	// open is true if the call's outcome is still unknown. wait is the time until the next step.
+	open bool
+	wait time.Duration
+
+	// entries are the labels that join or leave the batch.
+	entries []entry
+
+	// result is the carrier's response, if there was a request.
+	result carrier.ManifestResult
+}
+
+func (b *batch) backoff() time.Duration { return min(time.Second<<min(b.steps, 5), maxBackoff) }
+
+func (b *batch) overdue() bool { return b.now.Sub(b.createdAt) > giveUpAfter }
+
+// giveUp ends an overdue batch.
+func (b *batch) giveUp() conclusion {
+	switch {
+	case b.state == Created:
+		return conclusion{state: Created}
+	case b.open:
+		return conclusion{state: InDoubt, reason: reasonUnsettled, open: true}
+	default:
+		return conclusion{state: Failed, reason: reasonGivenUp}
+	}
+}
+
+// review checks a batch's labels just before a call. For a whole account, they include the group's labels
+// that are on no manifest. It returns the labels to send, or none and the reason in the conclusion.
+func (b *batch) review(labels []*label) ([]*label, conclusion) {
+	var send []*label
+	var entries []entry
+	var held, voiding bool
+	for _, l := range labels {
+		reason := l.leftOff(b.id)
+		held, voiding = held || reason == offHeld, voiding || reason == offVoiding
+		if reason == "" {
+			send = append(send, l)
+		}
+		if reason != "" || l.batchID != b.id {
+			entries = append(entries, entry{l.id, l.caller, reason})
+		}
+	}
+	switch {
+	case len(send) == 0:
+		return nil, conclusion{state: Failed, reason: reasonNoLabels, entries: entries}
+	case b.wholeAccount && held:
+		return nil, conclusion{state: Failed, reason: reasonHeld, entries: entries}
+	case b.wholeAccount && voiding && b.now.Sub(b.createdAt) > voidWait:
+		return nil, conclusion{state: Failed, reason: reasonVoidsOpen, entries: entries}
+	case b.wholeAccount && voiding:
+		return nil, conclusion{state: Pending, reason: reasonVoids, wait: b.backoff()}
+	default:
+		return send, conclusion{state: Pending, entries: entries}
+	}
+}
+
+// conclude interprets the response to a call, or to a lookup. labels are the batch's, read after the response.
+func (b *batch) conclude(r carrier.ManifestResult, lookup bool, labels []*label) conclusion {
+	c := conclusion{state: Pending, result: r, wait: max(b.backoff(), min(r.RetryAfter, time.Hour))}
+	switch {
+	case r.Outcome == carrier.ManifestCreated && len(r.Forms) > 0:
+		c.state = Created
+	case b.state == Created: // The lookup was for a document.
+		c.state, c.result = Created, carrier.ManifestResult{}
+	case r.Outcome == carrier.ManifestPending:
+		c.reason, c.open = reasonProcessing, true
+	case r.Outcome == carrier.ManifestRejected:
+		if c.entries = b.culprits(r, labels); len(c.entries) == 0 {
+			c.state, c.reason = Failed, reasonRejected
+		} else {
+			c.reason, c.wait = reasonQueued, 0
+		}
+	case r.Outcome != carrier.ManifestNotCreated, lookup && r.AccountFault != "":
+		c.reason, c.open = reasonUnknown, true
+	case lookup && b.now.Before(b.lastCallUntil): // The call may still arrive.
+		c.reason, c.open, c.wait = reasonUnknown, true, b.lastCallUntil.Sub(b.now)
+	default:
+		c.reason = reasonUnavailable
+	}
+	return c
+}
+
+// culprits returns the labels without which a rejected request is sent again: those that the carrier has
+// named, and those whose void arrived while the call was in flight.
+func (b *batch) culprits(r carrier.ManifestResult, labels []*label) (entries []entry) {
+	if b.wholeAccount {
+		return nil
+	}
+	refused := make(map[string]bool, len(r.Refused))
+	for _, number := range r.Refused {
+		refused[number] = true
+	}
+	for _, l := range labels {
+		switch reason := l.leftOff(b.id); {
+		case reason == offVoided || reason == offVoiding:
+			entries = append(entries, entry{l.id, l.caller, reason})
+		case slices.ContainsFunc(l.parcels, func(p carrier.ParcelRef) bool { return refused[p.TrackingNo] }):
+			entries = append(entries, entry{l.id, l.caller, offRefused})
+		}
+	}
+	return entries
+}
+
+// request returns the request for the labels.
+func (b *batch) request(labels []*label) carrier.ManifestRequest {
+	r := carrier.ManifestRequest{Shipment: carrier.Shipment{ShipDate: b.shipDate}, RemoteID: b.remoteID, Since: b.firstCalledAt}
+	if i := slices.IndexFunc(labels, func(l *label) bool { return l.group != nil }); i >= 0 {
+		r.Shipment = labels[i].group.shipment
+	}
+	for _, l := range labels {
+		r.Parcels = append(r.Parcels, l.parcels...)
+	}
+	return r
+}

@@ -1,0 +1,167 @@
+package manifest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"waybill/carrier"
+	"waybill/outbox/internal/txn"
+)
+
+// errLeaseLost means that another worker has taken the batch over, or that it was cancelled.
+var errLeaseLost = txn.Refusal("the lease has ended")
+
+// attempt is one worker's step on a batch, under a lease.
+type attempt struct {
+	batch
+
+	txn   txn.Runner
+	token uuid.UUID
+	lease time.Duration
+}
+
+// selectBatch reads the batch $1 if it has a next step. A restore also concerns the batches that are
+// created in the two days after it, because it may have lost an earlier manifest of the same labels.
+const selectBatch = `
+	SELECT b.batch_id, b.manifest_id, m.caller_id, b.carrier, b.account, to_char(b.ship_date, 'YYYY-MM-DD'), b.group_hash, b.whole_account,
+		b.state, b.remote_id, b.steps, b.calls, b.call_open, now(), b.created_at,
+		greatest(b.next_at, CASE WHEN b.lease_token <> $2 THEN b.locked_until END), b.first_called_at, b.last_call_until,
+		(SELECT min(r.lost_since) FROM recoveries AS r WHERE r.began_at > coalesce(b.last_call_until, b.created_at - interval '2 days'))
+	FROM manifest_batches AS b
+	JOIN manifests AS m USING (manifest_id)
+	WHERE b.batch_id = $1 AND b.next_at IS NOT NULL`
+
+func scanBatch(row pgx.Row) (b batch, err error) {
+	var first, until, lost *time.Time
+	err = row.Scan(&b.id, &b.manifestID, &b.caller, &b.carrier, &b.account, &b.shipDate, &b.groupHash, &b.wholeAccount,
+		&b.state, &b.remoteID, &b.steps, &b.calls, &b.open, &b.now, &b.createdAt, &b.dueAt, &first, &until, &lost)
+	b.firstCalledAt, b.lastCallUntil, b.lostSince = orZero(first), orZero(until), orZero(lost)
+	return b, err
+}
+
+func orZero(t *time.Time) time.Time {
+	if t == nil {
+		return time.Time{}
+	}
+	return *t
+}
+
+// load reads the batch without a lease. The error is txn.ErrNotFound if it has no next step.
+func (a *attempt) load(ctx context.Context, id uuid.UUID) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	a.batch, err = scanBatch(a.txn.DB.QueryRow(ctx, selectBatch, id, a.token))
+	return txn.ReadError("manifest batch", err)
+}
+
+// claim takes the lease and reads the batch again. The error is errLeaseLost unless a step is due.
+func (a *attempt) claim(ctx context.Context) error {
+	return a.txn.InTx(ctx, "manifest_claim", func(ctx context.Context, tx pgx.Tx) error {
+		b, err := scanBatch(tx.QueryRow(ctx, selectBatch+` FOR NO KEY UPDATE OF b`, a.id, a.token))
+		if errors.Is(err, pgx.ErrNoRows) || err == nil && b.dueAt.After(b.now) {
+			return errLeaseLost
+		}
+		if err != nil {
+			return err
+		}
+		a.batch = b
+		_, err = tx.Exec(ctx, `UPDATE manifest_batches SET lease_token = $2, locked_until = now() + $3::interval WHERE batch_id = $1`,
+			a.id, a.token, a.lease)
+		return err
+	})
+}
+
+// recordCall commits the batch's final labels and an open call, and renews the lease. After a restore, it
+// records the call that may have been lost.
+func (a *attempt) recordCall(ctx context.Context, entries []entry) error {
+	var lostSince *time.Time
+	if !a.lostSince.IsZero() {
+		lostSince = &a.lostSince
+	}
+	err := a.txn.InTx(ctx, "manifest_call", func(ctx context.Context, tx pgx.Tx) error {
+		err := tx.QueryRow(ctx, `
+			UPDATE manifest_batches
+			SET calls = $3 + 1, call_open = true, reason = $6, locked_until = now() + $4::interval,
+				first_called_at = coalesce(least(first_called_at, $5), now()),
+				last_call_until = CASE WHEN $5 IS NULL THEN now() + $4::interval ELSE now() END
+			WHERE batch_id = $1 AND lease_token = $2
+			RETURNING last_call_until, now()`, a.id, a.token, a.calls, a.lease, lostSince, reasonQueued).Scan(&a.lastCallUntil, &a.now)
+		if errors.Is(err, pgx.ErrNoRows) {
+			return errLeaseLost
+		}
+		if err != nil {
+			return err
+		}
+		batch := &pgx.Batch{}
+		queueEntries(batch, a.manifestID, &a.id, entries)
+		return tx.SendBatch(ctx, batch).Close()
+	})
+	if err == nil {
+		a.calls++
+	}
+	return err
+}
+
+// record commits a conclusion, ends the lease, and reports whether the batch has a further step. A form
+// is stored even after the lease has ended, because some carriers supply its document only once.
+func (a *attempt) record(ctx context.Context, c conclusion, forms *formSet) (more bool, err error) {
+	err = a.txn.InTx(ctx, "manifest_result", func(ctx context.Context, tx pgx.Tx) error {
+		// The manifest's lock serialises the numbering of its forms.
+		if _, err := tx.Exec(ctx, `SELECT FROM manifests WHERE manifest_id = $1 FOR NO KEY UPDATE`, a.manifestID); err != nil {
+			return err
+		}
+		var state string
+		err := tx.QueryRow(ctx, `
+			SELECT state FROM manifest_batches
+			WHERE batch_id = $1 AND (lease_token = $2 OR $3 AND calls = $4 AND state <> 'failed')
+			FOR NO KEY UPDATE`, a.id, a.token, forms != nil, a.calls).Scan(&state)
+		if errors.Is(err, pgx.ErrNoRows) {
+			return errLeaseLost
+		}
+		if err != nil {
+			return err
+		}
+		batch := &pgx.Batch{}
+		queueEntries(batch, a.manifestID, &a.id, c.entries)
+		switch {
+		case c.state == Failed:
+			batch.Queue(freeLabels, []uuid.UUID{a.id})
+		case forms != nil && state == Created:
+			forms.queueDocuments(batch, &a.batch)
+		case forms != nil:
+			forms.queueInsert(batch, &a.batch)
+		case c.state == Created && a.overdue():
+			batch.Queue(`UPDATE manifest_forms SET document_state = 'lost' WHERE batch_id = $1 AND document_state = 'pending'`, a.id)
+		}
+		a.queueConclusion(batch, c, &more)
+		return tx.SendBatch(ctx, batch).Close()
+	})
+	if err != nil {
+		return false, fmt.Errorf("recording the result of manifest %s: %w", a.manifestID, err)
+	}
+	return more, nil
+}
+
+func (a *attempt) queueConclusion(batch *pgx.Batch, c conclusion, more *bool) {
+	batch.Queue(`
+		UPDATE manifest_batches AS b
+		SET state = $2, reason = $3, call_open = $4, lease_token = NULL, locked_until = NULL, steps = steps + 1,
+			finished_at = CASE WHEN $2 <> 'pending' THEN coalesce(finished_at, now()) END,
+			next_at = CASE
+				WHEN $2 = 'pending' OR EXISTS (SELECT FROM manifest_forms AS f WHERE f.batch_id = b.batch_id AND f.document_state = 'pending')
+				THEN now() + $5::interval
+			END,
+			remote_id = CASE WHEN $4 OR $2 = 'created' THEN coalesce(nullif($6, ''), remote_id) ELSE '' END,
+			carrier_code = CASE WHEN $7 THEN $8 ELSE carrier_code END,
+			carrier_message = CASE WHEN $7 THEN $9 ELSE carrier_message END
+		WHERE batch_id = $1
+		RETURNING next_at IS NOT NULL`,
+		a.id, c.state, c.reason, c.open, c.wait, carrier.Sanitise(c.result.RemoteID),
+		c.result.Outcome != "", carrier.Sanitise(c.result.Code), carrier.Sanitise(c.result.Message),
+	).QueryRow(func(row pgx.Row) error { return row.Scan(more) })
+}

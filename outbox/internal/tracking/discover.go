@@ -1,0 +1,192 @@
+package tracking
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/labelid"
+	"waybill/outbox/internal/query"
+	"waybill/outbox/internal/txn"
+)
+
+const (
+	// pageSize is the number of labels that each cursor passes in one transaction.
+	pageSize = 1000
+
+	// commitLag keeps the first cursor behind the labels that are still being committed.
+	commitLag = 30 * time.Second
+)
+
+// Schedule starts tracking the accounts' new labels, and enqueues a job for each account that has a check
+// due. It returns a positive number while it is behind. Call it every few seconds.
+func (t *Tracker) Schedule(ctx context.Context) (behind int, err error) {
+	for id, a := range t.accounts {
+		var n int
+		if failed := t.txn.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) (err error) {
+			n, err = t.schedule(ctx, tx, a)
+			return err
+		}); failed != nil {
+			err = errors.Join(err, fmt.Errorf("scheduling the tracking of account %s: %w", id, failed))
+		}
+		behind += n
+	}
+	return behind, err
+}
+
+func (t *Tracker) schedule(ctx context.Context, tx pgx.Tx, a Account) (behind int, err error) {
+	if _, err := tx.Exec(ctx, `
+		INSERT INTO tracking_accounts (carrier) SELECT $1 WHERE NOT EXISTS (SELECT FROM tracking_accounts WHERE carrier = $1)
+		ON CONFLICT DO NOTHING`, a.id()); err != nil {
+		return 0, err
+	}
+	var newest, sweep uuid.UUID
+	var now time.Time
+	err = tx.QueryRow(ctx, `SELECT newest_id, sweep_id, now() FROM tracking_accounts WHERE carrier = $1 FOR NO KEY UPDATE SKIP LOCKED`,
+		a.id()).Scan(&newest, &sweep, &now)
+	if errors.Is(err, pgx.ErrNoRows) {
+		return 0, nil // Another worker has the account.
+	}
+	if err != nil {
+		return 0, err
+	}
+	oldest := idAt(now.Add(-labelid.UniqueFor))
+	newest, full, err := a.discover(ctx, tx, later(newest, oldest), idAt(now.Add(-commitLag)), now)
+	if err != nil {
+		return 0, err
+	}
+	if full {
+		behind = pageSize
+	}
+	if sweep, full, err = a.discover(ctx, tx, later(sweep, oldest), uuid.Max, now); err != nil {
+		return 0, err
+	}
+	if !full {
+		sweep = uuid.Nil
+	}
+	batch := &pgx.Batch{}
+	batch.Queue(`UPDATE tracking_accounts SET newest_id = $2, sweep_id = $3 WHERE carrier = $1 AND (newest_id, sweep_id) <> ($2, $3)`,
+		a.id(), newest, sweep)
+	a.queuePromoteVoided(batch)
+	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
+		return 0, err
+	}
+	return behind, t.enqueue(ctx, tx, a)
+}
+
+// idAt returns the lowest UUIDv7 of a time. Label ids are made when the label is stored, also when an
+// intent is settled long after its purchase.
+func idAt(t time.Time) (id uuid.UUID) {
+	binary.BigEndian.PutUint64(id[:], uint64(t.UnixMilli())<<16) //nolint:gosec // G115: after 1970.
+	return id
+}
+
+func later(a, b uuid.UUID) uuid.UUID {
+	if bytes.Compare(a[:], b[:]) > 0 {
+		return a
+	}
+	return b
+}
+
+// newLabel is a label that is not tracked yet.
+type newLabel struct {
+	dates
+
+	id                        uuid.UUID
+	caller, service, shipDate string
+
+	// waits is true of a label that costs nothing unless it is used, or that may be used at any time.
+	waits bool
+}
+
+// discover adds the account's labels from one page of all labels between two ids. It returns the page's last
+// id, and whether the page was full.
+func (a Account) discover(ctx context.Context, tx pgx.Tx, after, before uuid.UUID, now time.Time) (last uuid.UUID, full bool, err error) {
+	var page []uuid.UUID
+	if err := tx.QueryRow(ctx, `SELECT ARRAY(SELECT label_id FROM labels WHERE label_id > $1 AND label_id < $2 ORDER BY label_id LIMIT $3)`,
+		after, before, pageSize).Scan(&page); err != nil || len(page) == 0 {
+		return after, false, err
+	}
+	rows, _ := tx.Query(ctx, `
+		SELECT l.label_id, l.caller_id, l.service, d.ship_date, l.bought_at, l.voided_at,
+			greatest(l.bought_at, d.ship_date::timestamp AT TIME ZONE `+query.TimeZone+`),
+			-- An erased order no longer says whether it was for a return.
+			l.billed_on_use OR i.erased_at IS NOT NULL OR coalesce((i.request ->> 'return')::boolean, false)
+		FROM unnest($1::uuid[]) AS t (label_id)
+		CROSS JOIN LATERAL (
+			SELECT * FROM labels AS l
+			WHERE l.label_id = t.label_id AND (SELECT true FROM label_tracking AS lt WHERE lt.label_id = t.label_id) IS NULL
+			LIMIT 1
+		) AS l
+		CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = l.intent_id LIMIT 1) AS i
+		CROSS JOIN LATERAL (SELECT `+query.ShipDate+` AS ship_date) AS d
+		WHERE l.carrier = $2 AND l.account = $3 AND l.tracking_no <> ''`, page, a.id(), a.Carrier.Account())
+	var found []newLabel
+	var l newLabel
+	var voidedAt *time.Time
+	if _, err := pgx.ForEachRow(rows, []any{&l.id, &l.caller, &l.service, &l.shipDate, &l.boughtAt, &voidedAt, &l.shipsAt, &l.waits}, func() error {
+		l.voidedAt, l.refundBy = orZero(voidedAt), time.Time{}
+		if terms := a.Carrier.RefundTerms(l.service); terms.Prepaid && !l.waits {
+			l.refundBy = l.boughtAt.Add(cmp.Or(terms.Window, defaultWindow))
+		}
+		if !a.first(l.dates, now).IsZero() {
+			found = append(found, l)
+		}
+		return nil
+	}); err != nil {
+		return after, false, err
+	}
+	return page[len(page)-1], len(page) == pageSize, a.insert(ctx, tx, found, now)
+}
+
+func (a Account) insert(ctx context.Context, tx pgx.Tx, labels []newLabel, now time.Time) error {
+	if len(labels) == 0 {
+		return nil
+	}
+	_, err := tx.Exec(ctx, `
+		INSERT INTO label_tracking (carrier, label_id, caller_id, ship_date, ships_at, refund_by, next_at, rank)
+		SELECT $1, * FROM unnest($2::uuid[], $3::text[], $4::text[]::date[], $5::timestamptz[], $6::timestamptz[], $7::timestamptz[], $8::smallint[])
+		ON CONFLICT DO NOTHING`, a.id(),
+		txn.Column(labels, func(l *newLabel) uuid.UUID { return l.id }),
+		txn.Column(labels, func(l *newLabel) string { return l.caller }),
+		txn.Column(labels, func(l *newLabel) string { return l.shipDate }),
+		txn.Column(labels, func(l *newLabel) time.Time { return l.shipsAt }),
+		txn.Column(labels, func(l *newLabel) *time.Time { return orNull(l.refundBy) }),
+		txn.Column(labels, func(l *newLabel) time.Time { return a.first(l.dates, now) }),
+		txn.Column(labels, func(l *newLabel) int { return l.rank() }))
+	return err
+}
+
+// queuePromoteVoided gives recently voided labels their rank, and resumes their checks if those had ended.
+// A label that this misses gets its rank with its next check.
+func (a Account) queuePromoteVoided(batch *pgx.Batch) {
+	batch.Queue(`
+		UPDATE label_tracking SET rank = $2, unused = false, next_at = coalesce(next_at, now())
+		WHERE label_id = ANY (ARRAY(
+			SELECT l.label_id FROM labels AS l
+			CROSS JOIN LATERAL (SELECT * FROM label_tracking AS lt WHERE lt.label_id = l.label_id LIMIT 1) AS lt
+			WHERE l.voided_at > now() - interval '1 hour' AND lt.carrier = $1 AND lt.rank <> $2 AND lt.state <> 'scanned'
+		)) AND state <> 'scanned'`, a.id(), rankVoided)
+}
+
+// enqueue inserts the account's job if it has something to do and is not parked.
+func (t *Tracker) enqueue(ctx context.Context, tx pgx.Tx, a Account) error {
+	job := jobs.TrackLabels{Carrier: a.id()}
+	due, err := a.due(ctx, tx, 1)
+	if err != nil || len(due) == 0 {
+		return err
+	}
+	var parked bool
+	if err := tx.QueryRow(ctx, `SELECT EXISTS (SELECT FROM dispatch_tickets WHERE work_id = $1)`, job.WorkID()).Scan(&parked); err != nil || parked {
+		return err
+	}
+	return jobs.Insert(ctx, tx, t.river, []jobs.TrackLabels{job})
+}

@@ -1,0 +1,152 @@
+package tracking
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
+
+	"waybill/internal/audit"
+	"waybill/outbox/internal/admission"
+	"waybill/outbox/internal/query"
+	"waybill/outbox/internal/txn"
+	"waybill/outbox/internal/void"
+)
+
+// Report lists unused labels and voids them.
+type Report struct {
+	Txn   txn.Runner
+	River *river.Client[pgx.Tx]
+	Conns *admission.ConnLimiter
+}
+
+// Filter selects unused labels.
+type Filter struct {
+	// Carrier is an account's id, or empty for all.
+	Carrier string
+
+	// Expired includes the labels whose refund deadline has passed.
+	Expired bool
+}
+
+// Unused is a prepaid label that should have shipped and has no scan.
+type Unused struct {
+	query.Label
+
+	ShipDate string
+	RefundBy time.Time
+}
+
+// Total is the value of the unused labels in one currency. CostUnknown counts those without a price.
+type Total struct {
+	Currency                   string
+	Labels, Cents, CostUnknown int64
+}
+
+// fromUnused selects the unused labels l of the scope ($1, $2) and filter ($3, $4) that can still be voided.
+const fromUnused = `
+	FROM label_tracking AS lt
+	CROSS JOIN LATERAL (SELECT * FROM labels AS l WHERE l.label_id = lt.label_id LIMIT 1) AS l
+	WHERE lt.unused AND ($1 OR lt.caller_id = $2) AND $3 IN ('', lt.carrier)
+		AND lt.refund_by > CASE WHEN $4 THEN '-infinity' ELSE now() END AND l.void_state IN ('none', 'in_doubt')`
+
+// defaultLimit is the size of a page that states none.
+const defaultLimit = 100
+
+// List returns unused labels, nearest deadline first, and whether more follow.
+func (r Report) List(ctx context.Context, scope query.Scope, f Filter, page query.Page) ([]Unused, bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	var after time.Time
+	if page.After != uuid.Nil {
+		err := r.Txn.DB.QueryRow(ctx, `
+			SELECT refund_by FROM label_tracking WHERE ($1 OR caller_id = $2) AND label_id = $3 AND refund_by IS NOT NULL`,
+			scope.All, scope.CallerID, page.After).Scan(&after)
+		if errors.Is(err, pgx.ErrNoRows) {
+			return nil, false, query.ErrNoSuchPlace
+		}
+		if err != nil {
+			return nil, false, txn.ReadError("place in a list", err)
+		}
+	}
+	limit := cmp.Or(page.Limit, defaultLimit)
+	rows, _ := r.Txn.DB.Query(ctx, `
+		SELECT `+query.CurrentColumns+`, to_char(lt.ship_date, 'YYYY-MM-DD'), lt.refund_by `+fromUnused+`
+			AND (lt.refund_by, lt.label_id) > ($5, $6)
+		ORDER BY lt.refund_by, lt.label_id
+		LIMIT $7`, scope.All, scope.CallerID, f.Carrier, f.Expired, after, page.After, limit+1)
+	list, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (u Unused, err error) {
+		err = row.Scan(append(query.CurrentTargets(&u.Label), &u.ShipDate, &u.RefundBy)...)
+		u.RefundBy = u.RefundBy.UTC()
+		return u, err
+	})
+	return list[:min(len(list), limit)], len(list) > limit, txn.ReadError("list of unused labels", err)
+}
+
+// Totals adds up all pages of List, by currency.
+func (r Report) Totals(ctx context.Context, scope query.Scope, f Filter) ([]Total, error) {
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	rows, _ := r.Txn.DB.Query(ctx, `
+		SELECT l.currency, count(*), coalesce(sum(l.cost_cents) FILTER (WHERE NOT l.cost_unknown), 0)::bigint, count(*) FILTER (WHERE l.cost_unknown)
+		`+fromUnused+`
+		GROUP BY 1
+		ORDER BY 1`, scope.All, scope.CallerID, f.Carrier, f.Expired)
+	totals, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Total])
+	return totals, txn.ReadError("total of unused labels", err)
+}
+
+// MaxVoids is the number of labels that one call of Void takes.
+const MaxVoids = 500
+
+// VoidResult says what became of one label of a bulk void.
+type VoidResult struct {
+	LabelID uuid.UUID
+
+	// Result is the label's void state, or why it was skipped: "not_found", "held" or "scanned".
+	Result string
+}
+
+// Void requests the void of labels in one transaction, and returns a result for each id in order. It skips
+// those that are held or have been scanned since they were reported. It is safe to repeat.
+func (r Report) Void(ctx context.Context, scope query.Scope, ids []uuid.UUID) (results []VoidResult, err error) {
+	if len(ids) > MaxVoids {
+		return nil, fmt.Errorf("voiding %d labels: the limit is %d", len(ids), MaxVoids)
+	}
+	leave, err := r.Conns.Acquire(ctx, scope.CallerID)
+	if err != nil {
+		return nil, fmt.Errorf("voiding %d labels: %w", len(ids), err)
+	}
+	defer leave()
+	err = r.Txn.InPlainTx(context.WithoutCancel(audit.WithDefaultActor(ctx, scope.CallerID)), func(ctx context.Context, tx pgx.Tx) error {
+		var unscanned []uuid.UUID
+		if err := tx.QueryRow(ctx, `
+			SELECT ARRAY(SELECT label_id FROM labels AS l WHERE l.label_id = ANY ($3) AND ($1 OR l.caller_id || '' = $2) AND NOT `+isScanned+`)`,
+			scope.All, scope.CallerID, ids).Scan(&unscanned); err != nil {
+			return err
+		}
+		if _, err := void.RequestUnheld(ctx, tx, r.River, unscanned, "bulk void"); err != nil {
+			return err
+		}
+		rows, _ := tx.Query(ctx, `
+			SELECT t.label_id, coalesce((
+				SELECT CASE WHEN l.void_state NOT IN ('none', 'in_doubt') THEN l.void_state WHEN `+isScanned+` THEN 'scanned' ELSE 'held' END
+				FROM labels AS l WHERE l.label_id = t.label_id AND ($1 OR l.caller_id = $2)
+			), 'not_found')
+			FROM unnest($3::uuid[]) WITH ORDINALITY AS t (label_id, n)
+			ORDER BY t.n`, scope.All, scope.CallerID, ids)
+		results, err = pgx.CollectRows(rows, pgx.RowToStructByPos[VoidResult])
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("voiding %d labels: %w", len(ids), err)
+	}
+	return results, nil
+}
+
+const isScanned = `EXISTS (SELECT FROM label_tracking AS lt WHERE lt.label_id = l.label_id AND lt.state = 'scanned')`

@@ -1,0 +1,164 @@
+// Package tracking finds labels that were bought and never shipped. It checks each label of an account
+// until its first physical scan, within a daily budget of requests, and owns the tables tracking_accounts
+// and label_tracking.
+//
+// A label counts as unused only if the carrier knows it and shows no scan of any piece. "Not found" and
+// errors never do.
+package tracking
+
+import (
+	"time"
+
+	"waybill/outbox/internal/labelid"
+)
+
+// Settings configure the tracking of one account. The periods count from the later of a label's purchase
+// and the start of its ship date, except FirstCheckAfter.
+type Settings struct {
+	// DailyRequests is the budget that all workers share, per day in UTC. Zero turns tracking off.
+	DailyRequests int
+
+	// FirstCheckAfter is the time from the purchase to the first check. Each further wait is as long as the
+	// label is old, up to four days.
+	FirstCheckAfter time.Duration
+
+	// UnusedAfter is when a prepaid label without a scan counts as unused.
+	UnusedAfter time.Duration
+
+	// Horizon is when checks end. A prepaid label is checked until its refund deadline in any case.
+	Horizon time.Duration
+
+	// AutoVoidAfter is when an unused label is voided. Zero means never.
+	AutoVoidAfter time.Duration
+}
+
+const (
+	maxInterval = 4 * 24 * time.Hour
+
+	// lastCall is how long before its refund deadline a label gets a last check, and its automatic void.
+	lastCall = 2 * 24 * time.Hour
+
+	// urgentWithin is how long before its refund deadline a label goes ahead of all others.
+	urgentWithin = 7 * 24 * time.Hour
+
+	// watchVoided is how long a label is still checked after its void.
+	watchVoided = 30 * 24 * time.Hour
+
+	// defaultWindow is the shortest refund period that any carrier is known to have.
+	defaultWindow = 28 * 24 * time.Hour
+
+	// freshFor is how old a check's first request may be when the check causes a void.
+	freshFor = 15 * time.Minute
+)
+
+// The ranks of a due label, most urgent first. The values are stored.
+const (
+	rankVoided  = 1
+	rankPrepaid = 2
+	rankOther   = 3
+)
+
+// dates are the times that a label's checks depend on. refundBy and voidedAt may be the zero time.
+type dates struct {
+	boughtAt, shipsAt, refundBy, voidedAt time.Time
+}
+
+func (d dates) prepaid() bool { return !d.refundBy.IsZero() }
+
+func (d dates) rank() int {
+	switch {
+	case !d.voidedAt.IsZero():
+		return rankVoided
+	case d.prepaid():
+		return rankPrepaid
+	default:
+		return rankOther
+	}
+}
+
+// unusedAt is when a label without a scan counts as unused.
+func (s Settings) unusedAt(d dates) time.Time { return d.shipsAt.Add(s.UnusedAfter) }
+
+// voidAt is when an unused label is voided automatically.
+func (s Settings) voidAt(d dates) time.Time {
+	return earliest(d.shipsAt.Add(s.AutoVoidAfter), d.refundBy.Add(-lastCall))
+}
+
+// mayVoid reports whether an unused label's automatic void is due.
+func (s Settings) mayVoid(d dates, now time.Time) bool {
+	return s.AutoVoidAfter > 0 && !now.Before(s.voidAt(d)) && now.Before(d.refundBy)
+}
+
+// until is when checks end. A carrier may reuse the tracking number after labelid.UniqueFor.
+func (s Settings) until(d dates) time.Time {
+	return earliest(latest(d.shipsAt.Add(s.Horizon), d.refundBy, d.voidedAt.Add(watchVoided)), d.boughtAt.Add(labelid.UniqueFor))
+}
+
+// first returns the time of a new label's first check, or the zero time if it is too old for any.
+func (s Settings) first(d dates, now time.Time) time.Time {
+	if !now.Before(s.until(d)) {
+		return time.Time{}
+	}
+	return s.round(d.boughtAt.Add(s.FirstCheckAfter))
+}
+
+// next returns the time of the check after one that found no scan, or the zero time if checks end.
+func (s Settings) next(d dates, unused bool, now time.Time) time.Time {
+	until := s.until(d)
+	if !now.Before(until) {
+		return time.Time{}
+	}
+	next := earliest(until, now.Add(max(s.FirstCheckAfter, min(now.Sub(d.boughtAt), maxInterval))))
+	if !d.prepaid() || !d.voidedAt.IsZero() {
+		return s.round(next)
+	}
+	milestones := []time.Time{s.unusedAt(d), d.refundBy.Add(-lastCall)}
+	if s.AutoVoidAfter > 0 {
+		milestones = append(milestones, s.voidAt(d))
+	}
+	if unused && s.mayVoid(d, now) { // The void needs a second check, or the label is held.
+		milestones = append(milestones, now.Add(s.FirstCheckAfter))
+	}
+	for _, at := range milestones {
+		if at.After(now) {
+			next = earliest(next, at)
+		}
+	}
+	return s.round(next)
+}
+
+// round moves a time up to a grid, so that labels become due together and fill a request.
+func (s Settings) round(t time.Time) time.Time {
+	grid := min(s.FirstCheckAfter/12, time.Hour)
+	return t.Add(max(0, grid-1)).Truncate(grid)
+}
+
+func earliest(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}
+
+func latest(first time.Time, others ...time.Time) time.Time {
+	for _, t := range others {
+		if t.After(first) {
+			first = t
+		}
+	}
+	return first
+}
+
+func orZero(t *time.Time) time.Time {
+	if t == nil {
+		return time.Time{}
+	}
+	return *t
+}
+
+func orNull(t time.Time) *time.Time {
+	if t.IsZero() {
+		return nil
+	}
+	return &t
+}
