@@ -5,129 +5,187 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
 )
 
-// consolePages are the measured pages. The searches lead to an order's page.
+// consolePages are the measured pages. A search for a complete identifier leads to an order's page.
 var consolePages = []string{
-	"/", "/?period=month", "/orders", "/orders?view=waiting", "/orders?view=unsuccessful",
-	"/orders?q=1000000177", "/orders?q=T1000000177", "/doubt", "/findings", "/invoices", "/runs", "/webhooks", "/audit",
+	"/", "/?period=month", "/orders", "/orders?view=waiting", "/orders?view=unsuccessful", "/orders?view=purchased",
+	"/orders?carrier=sim", "/orders?carrier=rare", "/orders?shop=none", "/orders?to=2020-01-01",
+	"/orders?q=1000000177", "/doubt", "/findings", "/invoices", "/runs", "/webhooks", "/audit",
 }
 
-// console times the console's pages on a history and on a tenth of it, then measures what browsing
-// costs purchases.
+// growingPages take longer with more matches: those of the trigram index, or the voided labels.
+var growingPages = []string{"/orders?view=voided", search + "482913", search + "4829", search + "9400", search + "customer", search + "kigabr", search + "customer kig"}
+
+// search marks a text that is typed into the order list's form.
+const search = "search: "
+
+var allPages = slices.Concat(consolePages, growingPages)
+
+// console times the console's pages on a history and on a tenth of it, then measures what the console costs purchases.
 func (r *run) console() error {
 	return r.on("console", nil, func(s *stack) error {
-		if err := s.startAPI(map[string]string{"WAYBILL_CONSOLE": "true"}); err != nil {
+		if err := s.startAPI(nil); err != nil {
 			return err
 		}
-		b, err := s.openConsole()
+		key, err := s.operate("keys", "create", "--caller", "staff", "--scopes", "operator,finance:read,finance:write")
 		if err != nil {
 			return err
 		}
 		var medians [2][]float64
+		var indexing time.Duration
 		sizes := []int64{0, r.settings.Labels / 10, r.settings.Labels}
 		for i := range medians {
-			if err := s.fillHistory(sizes[i]+1, sizes[i+1]); err != nil {
+			if err := errors.Join(s.restartAPI(false), s.fillHistory(sizes[i]+1, sizes[i+1])); err != nil {
+				return err
+			}
+			if indexing, err = s.indexHistory(); err != nil {
+				return err
+			}
+			b, err := s.openConsole(key)
+			if err != nil {
 				return err
 			}
 			if medians[i], err = b.timePages(r.ctx); err != nil {
 				return err
 			}
 		}
-		var worst float64
-		for i, page := range consolePages {
+		var worst, size float64
+		for i, page := range allPages {
 			fmt.Fprintf(r.out, "%-28s %6.1f ms, then %6.1f ms\n", page, medians[0][i], medians[1][i])
-			worst = max(worst, medians[1][i]/medians[0][i])
+			if i < len(consolePages) {
+				worst = max(worst, medians[1][i]/medians[0][i])
+			}
 		}
+		err = s.db.QueryRow(r.ctx, `SELECT pg_total_relation_size('order_search')::float8 / count(*) FROM order_search`).Scan(&size)
 		r.report.add(
 			figure{What: "labels stored", Value: float64(r.settings.Labels)},
-			figure{What: "slowest page, p50", Value: slices.Max(medians[1]), Unit: "ms"},
+			figure{What: "slowest page, p50", Value: slices.Max(medians[1][:len(consolePages)]), Unit: "ms"},
 			figure{What: "page time against a tenth of the labels, worst page", Value: worst, Below: 2},
+			figure{What: "slowest partial search or list of voids, p50", Value: slices.Max(medians[1][len(consolePages):]), Unit: "ms", Below: 500},
+			figure{What: "search index: CPU time per order", Value: indexing.Seconds() * 1000 / float64(sizes[2]-sizes[1]), Unit: "ms"},
+			figure{What: "search index: space per order", Value: size, Unit: "bytes"},
 		)
-		return s.buyWhileBrowsing(b)
+		return errors.Join(err, s.buyWhileBrowsing(key))
 	})
 }
 
-// buyWhileBrowsing alternates bursts with and without a user who loads a page every second. An idle
-// console loads one every 30 seconds.
-func (s *stack) buyWhileBrowsing(b browser) error {
+func (s *stack) restartAPI(console bool) error {
+	s.forget(s.api)
+	if err := s.api.stop(); err != nil {
+		return err
+	}
+	return s.startAPI(map[string]string{"WAYBILL_CONSOLE": strconv.FormatBool(console)})
+}
+
+// buyWhileBrowsing alternates bursts without the console, and with its indexer and a user who loads a page
+// every second. An idle console loads one every 30 seconds.
+func (s *stack) buyWhileBrowsing(key string) error {
 	if err := s.startWorker(nil); err != nil {
 		return err
 	}
 	bought, cpu := map[bool]float64{}, map[bool]float64{}
-	for _, open := range []bool{false, true, true, false, false, true} {
-		ctx, stop := context.WithCancel(s.run.ctx)
-		var browsing sync.WaitGroup
-		var browseErr error
-		if open {
-			browsing.Go(func() { browseErr = b.browse(ctx) })
-		}
-		w, err := s.burst(time.Second) // Buying these orders takes several seconds.
-		stop()
-		browsing.Wait()
-		if err := errors.Join(err, browseErr); err != nil {
+	for _, open := range []bool{false, true, true, false, true, false, false, true} {
+		w, err := s.burstWithConsole(open, key)
+		if err != nil {
 			return err
 		}
 		bought[open] += w.bought
 		cpu[open] += w.processor()
 	}
 	s.run.report.add(
-		figure{What: "bought with a page load each second, against none", Value: bought[true] / bought[false], AtLeast: .95},
+		figure{What: "bought with the console in use, against without it", Value: bought[true] / bought[false], AtLeast: .95},
 		figure{What: "CPU time per label with it, against without", Value: cpu[true] / cpu[false], Below: 1.05},
 	)
 	return nil
+}
+
+func (s *stack) burstWithConsole(open bool, key string) (work, error) {
+	if err := s.restartAPI(open); err != nil {
+		return work{}, err
+	}
+	ctx, stop := context.WithCancel(s.run.ctx)
+	var browsing sync.WaitGroup
+	var browseErr error
+	if open {
+		browsing.Go(func() {
+			var b browser
+			if b, browseErr = s.openConsole(key); browseErr == nil {
+				browseErr = b.browse(ctx)
+			}
+		})
+	}
+	w, err := s.burst(3 * time.Second) // Buying these orders takes several times as long.
+	stop()
+	browsing.Wait()
+	return w, errors.Join(err, browseErr)
 }
 
 // browser is a signed-in console user.
 type browser struct {
 	client *http.Client
 	url    string
+	csrf   string
 }
 
-func (s *stack) openConsole() (browser, error) {
-	key, err := s.operate("keys", "create", "--caller", "staff", "--scopes", "operator,finance:read,finance:write")
-	if err != nil {
-		return browser{}, err
-	}
+var csrfField = regexp.MustCompile(`name="csrf" value="(\w+)"`)
+
+func (s *stack) openConsole(key string) (browser, error) {
 	jar, _ := cookiejar.New(nil) // It never fails.
 	b := browser{client: &http.Client{Jar: jar}, url: s.api.url + "/console"}
-	return b, b.load(s.run.ctx, http.MethodPost, "/sign-in", url.Values{"key": {key}})
+	page, err := b.load(s.run.ctx, http.MethodPost, "/sign-in", url.Values{"key": {key}})
+	if match := csrfField.FindSubmatch(page); match != nil {
+		b.csrf = string(match[1])
+	}
+	return b, err
 }
 
-func (b browser) load(ctx context.Context, method, page string, form url.Values) error {
+// open loads one of allPages.
+func (b browser) open(ctx context.Context, page string) (err error) {
+	if text, ok := strings.CutPrefix(page, search); ok {
+		_, err = b.load(ctx, http.MethodPost, "/orders/search", url.Values{"q": {text}, "list": {"1"}, "csrf": {b.csrf}})
+	} else {
+		_, err = b.load(ctx, http.MethodGet, page, nil)
+	}
+	return err
+}
+
+func (b browser) load(ctx context.Context, method, page string, form url.Values) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, method, b.url+page, strings.NewReader(form.Encode()))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	req.Header.Set("Origin", "http://"+req.Host)
 	resp, err := b.client.Do(req)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer func() { _ = resp.Body.Close() }()
-	if at := resp.Request.URL; resp.StatusCode != http.StatusOK || at.Path == "/console/sign-in" || at.Query().Has("q") {
-		return fmt.Errorf("console page %s ended at %s with status %d", page, at.Path, resp.StatusCode)
+	if at := resp.Request.URL; resp.StatusCode != http.StatusOK || at.Path == "/console/sign-in" || at.Path == "/console/orders" && at.Query().Has("q") {
+		return nil, fmt.Errorf("console page %s ended at %s with status %d", page, at.Path, resp.StatusCode)
 	}
-	_, err = io.Copy(io.Discard, resp.Body)
-	return err
+	return io.ReadAll(resp.Body)
 }
 
 // timePages returns each page's median time in milliseconds.
 func (b browser) timePages(ctx context.Context) (medians []float64, err error) {
-	const samples = 31
-	took := make([][samples]float64, len(consolePages))
+	const samples = 15
+	took := make([][samples]float64, len(allPages))
 	for n := range samples {
-		for i, page := range consolePages {
+		for i, page := range allPages {
 			began := time.Now()
-			if err := b.load(ctx, http.MethodGet, page, nil); err != nil {
+			if err := b.open(ctx, page); err != nil {
 				return nil, err
 			}
 			took[i][n] = time.Since(began).Seconds() * 1000
@@ -141,13 +199,13 @@ func (b browser) timePages(ctx context.Context) (medians []float64, err error) {
 }
 
 func (b browser) browse(ctx context.Context) error {
-	for n := 0; ; n++ {
+	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-time.After(time.Second):
 		}
-		if err := b.load(ctx, http.MethodGet, consolePages[n%len(consolePages)], nil); err != nil && ctx.Err() == nil {
+		if err := b.open(ctx, allPages[rand.N(len(allPages))]); err != nil && ctx.Err() == nil { //nolint:gosec // G404: not a secret.
 			return err
 		}
 	}

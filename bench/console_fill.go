@@ -13,7 +13,9 @@ import (
 const historyRows = `
 	WITH h AS NOT MATERIALIZED (
 		SELECT n, 1000000000 + n AS no, lpad(to_hex(2 * n), 32, '0')::uuid AS id, lpad(to_hex(2 * n + 1), 32, '0')::uuid AS other,
-			current_date - interval '2 days' + n * interval '10 ms' AS at
+			current_date - interval '2 days' + n * interval '10 ms' AS at,
+			'9400' || lpad(abs(hashint8extended(n, 0) % 1e18::bigint)::text, 18, '0') AS tracking,
+			CASE WHEN n % 20000 = 0 THEN 'rare' ELSE 'sim' END AS carrier
 		FROM generate_series($1::bigint, $2::bigint) AS n
 	) INSERT INTO `
 
@@ -21,7 +23,10 @@ const historyRows = `
 var historyTables = []string{
 	`label_intents (intent_id, caller_id, idem_key, request_hash, request_id, order_id, parcel_no, label_version, carrier,
 		reference, request, state, label_id, created_at, finished_at)
-	SELECT id, 'fulfilment', 'h' || no, sha256(''), '', no, 1, 1, 'sim', 'R' || no, '{"service":"ground"}', 'purchased', id, at, at FROM h`,
+	SELECT id, 'fulfilment', 'h' || no, sha256(''), '', no, 1, 1, carrier, upper(left(md5(no::text), 20)), json_build_object('service', 'ground',
+		'ship_to', json_build_object('name', 'Customer ' || translate(left(md5(n::text), 8), '0123456789', 'ghiklmnors'),
+			'postal_code', lpad((n * 7919 % 99991)::text, 5, '0'), 'country', 'US')), 'purchased', id, at, at
+	FROM h`,
 
 	`label_intents (intent_id, caller_id, idem_key, request_hash, request_id, order_id, parcel_no, label_version, carrier,
 		reference, request, created_at, state, settled_by, end_reason, finished_at)
@@ -31,13 +36,15 @@ var historyTables = []string{
 	WHERE n <= 120 OR n % 100 = 0`,
 
 	`labels (label_id, intent_id, caller_id, order_id, parcel_no, label_version, carrier, account, service, tracking_no, cost_cents,
-		currency, label_format, created_by_key, carrier_key, reference, carrier_label_id, learned_by, bought_at)
-	SELECT id, id, 'fulfilment', no, 1, 1, 'sim', 'SIM-1', 'ground', 'T' || no, 645, 'USD', 'pdf', '', '', 'R' || no, 'L' || no, 'call', at FROM h`,
+		currency, label_format, created_by_key, carrier_key, reference, carrier_label_id, learned_by, bought_at, void_state, voided_at)
+	SELECT id, id, 'fulfilment', no, 1, 1, carrier, 'SIM-1', 'ground', tracking, 645, 'USD', 'pdf', '', '', 'R' || no, 'L' || no, 'call', at,
+		CASE WHEN n % 100 = 1 THEN 'voided' ELSE 'none' END, CASE WHEN n % 100 = 1 THEN at END
+	FROM h`,
 
 	`carrier_calls (intent_id, kind, outcome, reason, actor, recorded_at)
 	SELECT id, 'settle', 'bought', 'settled_by_hand', 'staff', at FROM h WHERE n <= 60 OR n % 100 = 0`,
 
-	`findings SELECT 'F-' || lpad(to_hex(n), 20, '0'), 'sim', 'billed_twice', 'error', '', 'SIM-1', 'I1', at, n, 'T' || no, '', no, 1, 1, id, id,
+	`findings SELECT 'F-' || lpad(to_hex(n), 20, '0'), 'sim', 'billed_twice', 'error', '', 'SIM-1', 'I1', at, n, tracking, '', no, 1, 1, id, id,
 		645, 0, 645, 'USD', '', at::date + 30, CASE WHEN n <= 100 THEN 'open' ELSE 'credited' END, at, at
 	FROM h WHERE n <= 100 OR n % 100 = 0`,
 
@@ -47,7 +54,7 @@ var historyTables = []string{
 	`invoices (carrier, account, invoice_no, currency, invoice_date, lines, cents, foots, digests, first_as_of, file_id)
 	SELECT 'sim', 'SIM-1', 'I1', 'USD', at, 0, 0, true, '{}', at, 1 FROM h WHERE n = 1`,
 
-	`invoice_lines SELECT 1, 1, n, n, 'freight', false, 'T' || no, '', '', '', at, '', 645 FROM h`,
+	`invoice_lines SELECT 1, 1, n, n, 'freight', false, tracking, '', '', '', at, '', 645 FROM h`,
 
 	`invoice_totals SELECT n, 'sim', 'SIM-1', 'I' || n, 'USD', at, 645, 1, 645, 0, true FROM h WHERE n <= 60 OR n % 1000 = 0`,
 
@@ -76,14 +83,41 @@ func (s *stack) fillHistory(first, last int64) error {
 		})
 	}
 	filling.Wait()
-	if err := errors.Join(errs...); err != nil {
+	if err := errors.Join(append(errs, s.tidy())...); err != nil {
 		return err
 	}
+	fmt.Fprintf(s.run.out, "%d labels stored in %s\n", last-first+1, time.Since(began).Round(time.Second))
+	return nil
+}
+
+// indexHistory starts the console and waits until it has indexed all orders. It returns the CPU time that took.
+func (s *stack) indexHistory() (time.Duration, error) {
+	if err := s.restartAPI(true); err != nil {
+		return 0, err
+	}
+	before, err := s.spent()
+	began := time.Now()
+	for done := false; err == nil && !done; {
+		select {
+		case <-s.run.ctx.Done():
+		case <-time.After(time.Second):
+		}
+		err = s.db.QueryRow(s.run.ctx, `
+			SELECT EXISTS (SELECT FROM order_search_progress WHERE verified_at >= (SELECT max(created_at) FROM label_intents))`).Scan(&done)
+	}
+	if err != nil {
+		return 0, err
+	}
+	fmt.Fprintf(s.run.out, "indexed in %s\n", time.Since(began).Round(time.Second))
+	after, err := s.spent()
+	return after.ours() - before.ours(), errors.Join(err, s.tidy())
+}
+
+func (s *stack) tidy() error {
 	for _, sql := range []string{`VACUUM (ANALYZE)`, `CHECKPOINT`} {
-		if _, err := s.db.Exec(ctx, sql); err != nil {
+		if _, err := s.db.Exec(s.run.ctx, sql); err != nil {
 			return err
 		}
 	}
-	fmt.Fprintf(s.run.out, "%d labels stored in %s\n", last-first+1, time.Since(began).Round(time.Second))
 	return nil
 }

@@ -40,6 +40,7 @@ var parts = []part{
 	{"takeover", (*run).takeover, light},
 	{"growth", (*run).growth, light},
 	{"console", (*run).console, realistic},
+	{"print", (*run).print, realistic},
 	{"dispatch/wave", (*run).wave, light},
 	{"dispatch/cheapest", (*run).cheapest, light},
 	{"dispatch/limit", (*run).spendLimit, light},

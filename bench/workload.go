@@ -75,8 +75,8 @@ func (r *run) large() error {
 	})
 }
 
-// objects stores documents in SeaweedFS, at the average load. The server shares this machine's CPUs.
-func (r *run) objects() error {
+// withObjects measures on a stack with SeaweedFS, which shares this machine's CPUs. env configures the store.
+func (r *run) withObjects(name string, measure func(s *stack, env map[string]string) error) error {
 	dir, err := os.MkdirTemp("", "waybill-objects")
 	if err != nil {
 		return err
@@ -87,11 +87,18 @@ func (r *run) objects() error {
 		return err
 	}
 	defer server.Stop()
-	return r.on("objects", nil, func(s *stack) error {
-		if err := s.serve(map[string]string{
+	return r.on(name, nil, func(s *stack) error {
+		return measure(s, map[string]string{
 			"WAYBILL_DOCUMENT_STORE": server.URL + "/" + seaweed.Bucket + "?region=" + seaweed.Region,
 			"AWS_ACCESS_KEY_ID":      seaweed.AccessKey, "AWS_SECRET_ACCESS_KEY": seaweed.SecretKey,
-		}); err != nil {
+		})
+	})
+}
+
+// objects stores documents in object storage, at the average load.
+func (r *run) objects() error {
+	return r.withObjects("objects", func(s *stack, env map[string]string) error {
+		if err := s.serve(env); err != nil {
 			return err
 		}
 		// A new SeaweedFS fails or stalls writes while it allocates its first volumes.

@@ -26,10 +26,7 @@ func main() {
 	size := flag.Int("size", 609, "size of a document in bytes")
 	certificate := flag.String("certificate", "", "serve TLS and write the certificate to this file")
 	flag.Parse()
-	c.pdf = []byte("%PDF-1.4\n")
-	for len(c.pdf) < *size {
-		c.pdf = append(c.pdf, rand.N[byte](255)) // Incompressible.
-	}
+	c.pdf = labelPDF(*size)
 	c.encoded = base64.StdEncoding.AppendEncode(nil, c.pdf)
 	if err := c.serve(*certificate); err != nil {
 		fmt.Fprintln(os.Stderr, "carrier:", err)

@@ -120,7 +120,7 @@ func TestRepeatedAndStaleForms(t *testing.T) {
 	v := setup(t, Settings{}).signIn(caller.AllScopes()...)
 	intent, label := v.bought("1", "TRACK1")
 	endpoint, event, redelivery := v.delivery()
-	v.post("/orders/"+intent+"/cancel").requireStatus(t, http.StatusConflict)
+	v.post("/orders/"+intent+"/cancel", "why", "Duplicate").requireStatus(t, http.StatusConflict)
 	for path, form := range map[string][]string{
 		"/accounts/sim":              {"action", "pause"},
 		"/labels/" + label + "/void": {"seen", "1"},

@@ -18,7 +18,7 @@ func TestEachChangeIsListedOnce(t *testing.T) {
 	v.exec(`UPDATE webhook_deliveries SET state = 'given_up'`)
 	v.post("/labels/"+label+"/void", "seen", "1", "why", "Wrong box").requireStatus(t, http.StatusSeeOther)
 	for range 2 {
-		v.post("/orders/"+open+"/cancel").requireStatus(t, http.StatusSeeOther)
+		v.post("/orders/"+open+"/cancel", "why", "Duplicate").requireStatus(t, http.StatusSeeOther)
 		v.post(v.upload("A1", "")).requireStatus(t, http.StatusSeeOther)
 		v.post(endpoint+"/undelivered").requireStatus(t, http.StatusSeeOther)
 	}

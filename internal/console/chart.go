@@ -8,23 +8,30 @@ import (
 	"waybill/internal/console/records"
 )
 
-// period is the time axis of the charts.
+// period is the time axis of the charts. A bar covers a number of hours on the user's clock.
 type period struct {
-	bars   int
-	step   time.Duration
-	layout string
+	bars, hours int
+	layout      string
 }
 
 var periods = map[string]period{
-	"":      {24, time.Hour, "Jan 2, 15:04"},
-	"week":  {28, 6 * time.Hour, "Jan 2, 15:04"},
-	"month": {30, 24 * time.Hour, "Jan 2"},
+	"":      {24, 1, "Jan 2, 15:04 MST"},
+	"week":  {28, 6, "Jan 2, 15:04 MST"},
+	"month": {30, 24, "Jan 2"},
 }
 
-// bounds returns the range whose last bar contains now.
-func (p period) bounds(now time.Time) (from, to time.Time) {
-	to = now.UTC().Truncate(p.step).Add(p.step)
-	return to.Add(-time.Duration(p.bars) * p.step), to
+// edges returns the start of each bar and the end of the last, which contains now. They are in now's zone.
+func (p period) edges(now time.Time) []time.Time {
+	edges := make([]time.Time, p.bars+1)
+	for i := range edges {
+		hours := (i - p.bars + 1) * p.hours
+		if p.hours == 1 { // An hour that the clock skips has no bar, and one that it repeats has two.
+			edges[i] = now.Truncate(time.Minute).Add(time.Duration(hours*60-now.Minute()) * time.Minute)
+		} else {
+			edges[i] = time.Date(now.Year(), now.Month(), now.Day(), now.Hour()/p.hours*p.hours+hours, 0, 0, 0, now.Location())
+		}
+	}
+	return edges
 }
 
 // chart is a bar chart. Peak is empty if all values are zero.
@@ -40,19 +47,19 @@ type bar struct {
 }
 
 // charts draws labels, spend in each currency, failures and the mean time to label.
-func (p period) charts(from time.Time, totals []records.Total) []chart {
+func (p period) charts(edges []time.Time, totals []records.Total) []chart {
 	// A series has a value per bar, followed by the value for the whole period.
 	series := func(value func(records.Total) float64) []float64 {
 		values := make([]float64, p.bars+1)
 		for _, t := range totals {
-			values[t.Hour.Sub(from)/p.step] += value(t)
+			values[t.Interval] += value(t)
 			values[p.bars] += value(t)
 		}
 		return values
 	}
 	whole := func(v float64) string { return number(int64(v)) }
 	labels := series(func(t records.Total) float64 { return t.Purchased })
-	all := []chart{p.draw(chart{Title: "Labels bought"}, from, labels, whole)}
+	all := []chart{p.draw(chart{Title: "Labels bought"}, edges, labels, whole)}
 	for _, currency := range currencies(totals) {
 		spend := series(func(t records.Total) float64 {
 			if t.Currency != currency {
@@ -60,15 +67,15 @@ func (p period) charts(from time.Time, totals []records.Total) []chart {
 			}
 			return t.Cents
 		})
-		all = append(all, p.draw(chart{Title: "Spend", Tone: "good"}, from, spend, func(v float64) string { return money(int64(v), currency) }))
+		all = append(all, p.draw(chart{Title: "Spend", Tone: "good"}, edges, spend, func(v float64) string { return money(int64(v), currency) }))
 	}
 	seconds := series(func(t records.Total) float64 { return t.Seconds })
 	for i := range seconds {
 		seconds[i] /= max(labels[i], 1)
 	}
 	return append(all,
-		p.draw(chart{Title: "Failed or cancelled", Tone: "bad"}, from, series(func(t records.Total) float64 { return t.Unsuccessful }), whole),
-		p.draw(chart{Title: "Mean time to label", Tone: "info"}, from, seconds, duration))
+		p.draw(chart{Title: "Failed or cancelled", Tone: "bad"}, edges, series(func(t records.Total) float64 { return t.Unsuccessful }), whole),
+		p.draw(chart{Title: "Mean time to label", Tone: "info"}, edges, seconds, duration))
 }
 
 // currencies lists the currencies with any spend, or one empty name for an empty chart.
@@ -85,11 +92,11 @@ func currencies(totals []records.Total) []string {
 	return slices.Sorted(maps.Keys(found))
 }
 
-func (p period) draw(c chart, from time.Time, series []float64, format func(float64) string) chart {
+func (p period) draw(c chart, edges []time.Time, series []float64, format func(float64) string) chart {
 	peak := slices.Max(series[:p.bars])
 	c.Total = format(series[p.bars])
 	for i, v := range series[:p.bars] {
-		b := bar{Label: from.Add(time.Duration(i) * p.step).Format(p.layout), Value: format(v)}
+		b := bar{Label: edges[i].Format(p.layout), Value: format(v)}
 		if v > 0 {
 			b.Height, c.Peak = max(100*v/peak, 2), format(peak)
 		}

@@ -7,6 +7,7 @@ import (
 	"html/template"
 	"net/http"
 	"strings"
+	"sync"
 	"time"
 
 	"go.uber.org/zap"
@@ -16,6 +17,7 @@ import (
 	"waybill/internal/console/records"
 	"waybill/internal/console/session"
 	books "waybill/internal/finance"
+	"waybill/internal/printing"
 	"waybill/outbox"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/ingest"
@@ -34,6 +36,8 @@ type Config struct {
 	Outbox   *outbox.Outbox
 	Keys     *caller.Keys
 	Carriers *catalog.Catalog
+	// Printer should be the API's, so that the process has one limit. By default, the console has its own.
+	Printer  *printing.Printer
 	Webhooks *webhook.Endpoints
 	Finance  *store.Store
 	Books    books.Books
@@ -58,6 +62,9 @@ type Console struct {
 
 // New returns a console. It contacts neither the database nor the identity provider.
 func New(cfg Config) *Console {
+	if cfg.Printer == nil {
+		cfg.Printer = printing.New(cfg.Records.DB, cfg.Outbox.Documents())
+	}
 	return &Console{Config: cfg, pages: parsePages(cfg.Now), slowSlots: make(chan struct{}, 2)}
 }
 
@@ -83,6 +90,9 @@ func (c *Console) routes() []route {
 		{get, "/{$}", viewer, c.showOverview, false},
 		{post, "/accounts/{name}", operator, c.once(c.changeAccount), false},
 		{get, "/orders", viewer, c.listOrders, false},
+		{post, "/orders/search", viewer, c.submitSearch, false},
+		{get, "/orders/export.csv", operator, c.exportOrders, true},
+		{post, "/orders/print", operator, c.printLabels, false},
 		{get, "/orders/{id}", viewer, c.showOrder, false},
 		{post, "/orders/{id}/cancel", operator, c.once(c.cancelOrder), false},
 		{post, "/labels/{id}/void", operator, c.once(c.voidLabel), false},
@@ -143,16 +153,29 @@ func (c *Console) Mount(next http.Handler) http.Handler {
 	})
 }
 
-// Sweep deletes expired sessions and uploads periodically until ctx ends.
+// Sweep deletes expired sessions and uploads, and fills the search index, until ctx ends.
 func (c *Console) Sweep(ctx context.Context) {
+	var indexing sync.WaitGroup
+	indexing.Go(func() { c.repeat(ctx, "filling the search index failed", c.Records.Index) })
+	c.repeat(ctx, "deleting expired sessions failed", func(ctx context.Context) (time.Duration, error) {
+		return 5 * time.Minute, c.Sessions.Sweep(ctx)
+	})
+	indexing.Wait()
+}
+
+// repeat runs a task, which returns the time to rest, until ctx ends.
+func (c *Console) repeat(ctx context.Context, failure string, task func(context.Context) (time.Duration, error)) {
 	for {
-		if err := c.Sessions.Sweep(ctx); err != nil && ctx.Err() == nil {
-			c.Logger.Warn("deleting expired sessions failed", zap.Error(err))
+		turn, cancel := context.WithTimeout(ctx, pageTimeout)
+		rest, err := task(turn)
+		cancel()
+		if err != nil && ctx.Err() == nil {
+			c.Logger.Warn(failure, zap.Error(err))
 		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(5 * time.Minute):
+		case <-time.After(rest):
 		}
 	}
 }

@@ -21,10 +21,12 @@ type doubt struct {
 	Draft draft
 	// Sighted lists the tracking numbers, or ids, of the labels in the evidence.
 	Sighted []string
+	// AsksLabelID is true if a carrier that may have sold the label has ids that only it can supply.
+	AsksLabelID bool
 }
 
 // draft holds the label fields of the settlement form.
-type draft struct{ Carrier, Account, TrackingNo, LabelID, Service, Cost, Currency string }
+type draft struct{ Carrier, Account, TrackingNo, LabelID, Service, Cost, Currency, OtherPieces string }
 
 // unknownCost is entered as the cost if the carrier has not stated it.
 const unknownCost = "unknown"
@@ -33,7 +35,7 @@ const unknownCost = "unknown"
 func (d *draft) Fields() map[string]*string {
 	return map[string]*string{
 		"carrier": &d.Carrier, "account": &d.Account, "tracking": &d.TrackingNo, "label": &d.LabelID,
-		"service": &d.Service, "cost": &d.Cost, "currency": &d.Currency,
+		"service": &d.Service, "cost": &d.Cost, "currency": &d.Currency, "pieces": &d.OtherPieces,
 	}
 }
 
@@ -41,6 +43,9 @@ func (d *draft) Fields() map[string]*string {
 var carrierName = regexp.MustCompile(`^[ -~]{1,100}$`)
 
 func (d *draft) label() (*carrier.Label, error) {
+	if d.TrackingNo != "" && d.LabelID == "" {
+		return nil, invalid("Enter the carrier's label id. Its site shows it as the shipment id or label id, and voids need it.")
+	}
 	for _, f := range [][2]string{{"tracking number", d.TrackingNo}, {"carrier's label id", d.LabelID}, {"account number", d.Account}, {"service", d.Service}} {
 		if !carrierName.MatchString(f[1]) {
 			return nil, invalid("Enter the %s, in at most 100 ASCII characters.", f[0])
@@ -73,7 +78,24 @@ func (c *Console) loadDoubt(r *request, id uuid.UUID) (*doubt, error) {
 	}
 	d.prefill()
 	d.edit(r.PostForm)
+	if namer := c.labelNamer(d.Draft.Carrier); namer != nil && d.Draft.TrackingNo != "" {
+		d.Draft.LabelID = namer.LabelID(p.Shipment, d.Draft.TrackingNo)
+	}
+	d.AsksLabelID = c.labelNamer(p.Carrier) == nil ||
+		slices.ContainsFunc(p.Choices, func(choice records.Choice) bool { return c.labelNamer(choice.Carrier) == nil })
 	return d, nil
+}
+
+// labelNamer is a carrier whose label id follows from the tracking number.
+type labelNamer interface {
+	LabelID(s carrier.Shipment, trackingNo string) string
+}
+
+// labelNamer returns nil for other carriers.
+func (c *Console) labelNamer(name string) labelNamer {
+	adapter, _ := c.Carriers.Carrier(name)
+	namer, _ := adapter.(labelNamer)
+	return namer
 }
 
 // evidence returns the labels that responses and invoices have shown since the last retry.
@@ -135,7 +157,7 @@ func (d *doubt) edit(form url.Values) {
 }
 
 func (c *Console) listDoubts(r *request) error {
-	page, err := c.Records.Parcels(r.Context(), records.InDoubt, r.field("carrier"), r.field("cursor"))
+	page, err := c.Records.Parcels(r.Context(), records.Filter{View: records.InDoubt, Account: r.field("carrier"), OldestFirst: true}, r.field("cursor"))
 	if err != nil {
 		return err
 	}

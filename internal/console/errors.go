@@ -8,6 +8,7 @@ import (
 	"waybill/caller"
 	"waybill/internal/console/records"
 	"waybill/internal/console/session"
+	"waybill/internal/printing"
 	"waybill/outbox"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/store"
@@ -51,6 +52,10 @@ var knownErrors = []struct {
 	{outbox.ErrNotSettleable, http.StatusConflict, errStale.Error()},
 	{outbox.ErrLabelKnown, http.StatusBadRequest, "This label belongs to another parcel or version. Check which label was bought for this one."},
 	{outbox.ErrOtherAccount, http.StatusBadRequest, "This parcel was sent to a different account. Check the carrier and account number."},
+	{outbox.ErrPieces, http.StatusBadRequest, "Enter one tracking number for each piece. They must all differ."},
+	{printing.ErrInvalid, http.StatusBadRequest, ""},
+	{printing.ErrBusy, http.StatusTooManyRequests, "Other labels are being printed. Try again in a moment."},
+	{printing.ErrUnavailable, http.StatusServiceUnavailable, "The labels could not be read in time, so nothing was printed. Try again."},
 	{store.ErrNotFound, http.StatusNotFound, ""},
 	{store.ErrInvalid, http.StatusBadRequest, ""},
 	{store.ErrConflict, http.StatusConflict, ""},

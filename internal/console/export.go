@@ -14,8 +14,6 @@ import (
 	"waybill/reconcile/report"
 )
 
-func (c *Console) today() invoice.Date { return invoice.DateOf(c.Now(), time.UTC) }
-
 // download spools a CSV file before sending it. A failure then never looks like a short file, and a slow
 // download holds no database connection.
 func (r *request) download(name string, write func(io.Writer) error) error {
@@ -45,7 +43,7 @@ func (c *Console) export(r *request) error {
 }
 
 func (c *Console) exportFindings(r *request, w io.Writer) error {
-	filter, out := r.findingFilter(), report.ExportFindings(w, c.today())
+	filter, out := r.findingFilter(), report.ExportFindings(w, r.today())
 	filter.Cursor = ""
 	return cmp.Or(c.Finance.EachFinding(r.Context(), filter, out.Add), out.Flush())
 }
@@ -65,14 +63,26 @@ func (c *Console) exportInvoices(r *request, w io.Writer) error {
 // accrualForm is the input of the "accruals" template.
 type accrualForm struct {
 	Carriers []string
-	AsOf     invoice.Date
+	// Zones lists the carriers by the time zone in which their day ends.
+	Zones map[string][]string
+	AsOf  invoice.Date
 	// Available is false behind a transaction pooler.
 	Available bool
 }
 
+// accrualForm proposes the last month end that has passed for the user and for every carrier.
 func (c *Console) accrualForm(r *request) (accrualForm, error) {
-	names, err := c.Finance.Billers(r.Context())
-	return accrualForm{Carriers: names, AsOf: c.lastMonth().LastDay(), Available: c.Evaluator != nil}, err
+	names, namesErr := c.Finance.Billers(r.Context())
+	zones, err := c.Records.TimeZones(r.Context())
+	form := accrualForm{Carriers: names, Zones: make(map[string][]string), Available: c.Evaluator != nil}
+	today := r.today()
+	for _, name := range names {
+		zone := loadZone(zones[name])
+		form.Zones[zone.String()] = append(form.Zones[zone.String()], name)
+		today = min(today, invoice.DateOf(r.now, zone))
+	}
+	form.AsOf = monthBefore(today).LastDay()
+	return form, cmp.Or(namesErr, err)
 }
 
 func (c *Console) exportAccruals(r *request, w io.Writer) error {

@@ -30,7 +30,7 @@ func TestSearch(t *testing.T) {
 			require.Equal(t, "/console/orders/"+want, v.get("/orders?q="+url.QueryEscape(text)).header.Get("Location"), text)
 		}
 	}
-	for _, text := range []string{"100", "%", "'", "99999999999999999999"} {
+	for _, text := range []string{"10", "%", "'", "99999999999999999999"} {
 		require.Contains(t, v.get("/orders?q="+url.QueryEscape(text)).body, "No orders found", text)
 	}
 }
@@ -38,7 +38,7 @@ func TestSearch(t *testing.T) {
 // listed follows a list's pages and returns the intents that it links to.
 func (v *visitor) listed(path string) (ids []string) {
 	body := v.get(path).requireStatus(v.t, http.StatusOK).body
-	for _, match := range regexp.MustCompile(`href="/console/\w+/([0-9a-f-]{36})"`).FindAllStringSubmatch(body, -1) {
+	for _, match := range regexp.MustCompile(`<td[^>]*>\s*<a href="/console/\w+/([0-9a-f-]{36})"`).FindAllStringSubmatch(body, -1) {
 		ids = append(ids, match[1])
 	}
 	if next := regexp.MustCompile(`rel="next" href="/console(.*?)"`).FindStringSubmatch(body); next != nil {
@@ -74,11 +74,11 @@ func TestListsAndPaging(t *testing.T) {
 func TestChartsSeparateCurrenciesAndWeightMeans(t *testing.T) {
 	t.Parallel()
 	for _, period := range periods {
-		from, to := period.bounds(time.Date(2026, 3, 4, 5, 6, 0, 0, time.UTC))
+		edges := period.edges(time.Date(2026, 3, 4, 5, 6, 0, 0, time.UTC))
 		var totals []string
-		for _, c := range period.charts(from, []records.Total{
-			{Hour: from, Currency: "USD", Purchased: 9, Cents: 123456, Seconds: 9},
-			{Hour: to.Add(-time.Hour), Currency: "JPY", Purchased: 1, Unsuccessful: 3, Cents: 700, Seconds: 11},
+		for _, c := range period.charts(edges, []records.Total{
+			{Interval: 0, Currency: "USD", Purchased: 9, Cents: 123456, Seconds: 9},
+			{Interval: period.bars - 1, Currency: "JPY", Purchased: 1, Unsuccessful: 3, Cents: 700, Seconds: 11},
 		}) {
 			totals = append(totals, c.Total)
 		}

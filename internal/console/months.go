@@ -10,18 +10,13 @@ import (
 var errNeedsDirectConnection = fail(http.StatusConflict, "Previewing and closing a month need a direct database connection, "+
 	"but this console uses a transaction pooler. Ask an operator to run `waybill reconcile close`.")
 
-// lastMonth is the latest month that has ended in UTC.
-func (c *Console) lastMonth() books.Month {
-	return books.MonthOf(books.MonthOf(c.today()).FirstDay() - 1)
-}
-
 func (c *Console) listMonths(r *request) error {
 	closed, closedErr := c.Books.ClosedMonths(r.Context())
 	accruals, err := c.accrualForm(r)
 	if err := cmp.Or(closedErr, err); err != nil {
 		return err
 	}
-	next, unavailable := c.lastMonth(), ""
+	next, unavailable := r.lastMonth(), ""
 	if len(closed) > 0 {
 		next = closed[0].Month.Next()
 	}
@@ -63,8 +58,8 @@ func (c *Console) previewMonth(r *request) error {
 	}
 	return c.render(r, "closing", "Preview of "+monthName(journal.Month), data{
 		"J": journal, "Ledgers": byCurrency(journal.Balances), "ToReview": toReview, "Seen": journal.Digest(), "First": len(closed) == 0,
-		// On its last day in UTC, a month may have ended in the carriers' time zones. Books.Close decides.
-		"Closable": journal.Month.LastDay() <= c.today(),
+		// On its last day for the user, a month may have ended in the carriers' time zones. Books.Close decides.
+		"Closable": journal.Month.LastDay() <= r.today(),
 	})
 }
 

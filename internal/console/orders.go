@@ -2,10 +2,10 @@ package console
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"mime"
 	"net/http"
-	"regexp"
 	"slices"
 	"strconv"
 
@@ -20,32 +20,12 @@ import (
 	"waybill/reconcile"
 )
 
-var findingID = regexp.MustCompile(`^F-[0-9a-f]{20}$`)
-
-func (c *Console) listOrders(r *request) (err error) {
-	var page records.Page[records.Parcel]
-	text, cursor := r.field("q"), r.field("cursor")
-	if text == "" {
-		page, err = c.Records.Parcels(r.Context(), records.View(r.field("view")), "", cursor)
-	} else {
-		page, err = c.Records.Search(r.Context(), text, cursor)
-	}
-	switch {
-	case err != nil:
-		return err
-	case len(page.Items) == 1 && text != "" && cursor == "":
-		return r.redirect(root + "/orders/" + page.Items[0].ID.String())
-	case len(page.Items) == 0 && findingID.MatchString(text):
-		return r.redirect(root + "/findings/" + text)
-	}
-	return c.render(r, "orders", "Orders", data{"Page": page, "Search": text})
-}
-
 // parcel is everything known about one intent.
 type parcel struct {
 	outbox.Intent
 	records.Request
 	Timeline []outbox.TimelineEntry
+	Changes  []records.Change
 	Findings []reconcile.Finding
 }
 
@@ -55,9 +35,10 @@ func (c *Console) loadParcel(r *request, id uuid.UUID) (p parcel, err error) {
 	if p.Intent, err = c.Outbox.AnyIntent(ctx, id); err != nil {
 		return p, err
 	}
-	var requestErr, timelineErr error
+	var requestErr, timelineErr, changesErr error
 	p.Request, requestErr = c.Records.Request(ctx, id)
 	p.Timeline, timelineErr = c.Outbox.Timeline(ctx, p.CallerID, id)
+	p.Changes, changesErr = c.Records.Changes(ctx, id)
 	p.Findings, err = c.Records.Findings(ctx, id)
 	if p.Current < len(p.Choices) && p.Choices[p.Current].Carrier != p.Carrier {
 		// A settlement named another choice as the seller.
@@ -66,7 +47,7 @@ func (c *Console) loadParcel(r *request, id uuid.UUID) (p parcel, err error) {
 	if !r.role.has(operator) {
 		p.redact()
 	}
-	return p, cmp.Or(requestErr, timelineErr, err)
+	return p, cmp.Or(requestErr, timelineErr, changesErr, err)
 }
 
 // redact removes addresses, and the free text that may quote them.
@@ -79,6 +60,9 @@ func (p *parcel) redact() {
 	for i := range p.Timeline {
 		p.Timeline[i].Words = ""
 	}
+	for i := range p.Changes {
+		p.Changes[i].Reason = ""
+	}
 }
 
 // labelView is a label with its documents and invoice lines.
@@ -86,9 +70,19 @@ type labelView struct {
 	outbox.Label
 	Charges []records.Charge
 	Forms   []document.File
+	// NoForms is true if the label has forms that have not been fetched.
+	NoForms bool
+	// Parts lists the pieces of a multi-piece label.
+	Parts []piece
 	// Preview is the format of the document. If it is empty, NoPreview says why.
 	Preview   carrier.Format
 	NoPreview string
+}
+
+// piece is a parcel of a multi-piece label. File is the number of its document.
+type piece struct {
+	No, File   int
+	TrackingNo string
 }
 
 func (c *Console) showOrder(r *request) error {
@@ -104,7 +98,7 @@ func (c *Console) showOrder(r *request) error {
 	if err != nil {
 		return err
 	}
-	return c.render(r, "order", "Order "+p.Parcel.Order(), data{"P": p, "Parcels": parcels, "Label": label})
+	return c.render(r, "order", "Order "+p.Parcel.Order(), data{"P": p, "Parcels": parcels, "Label": label, "Query": r.filterQuery()})
 }
 
 func (c *Console) loadLabel(r *request, id uuid.UUID) (_ *labelView, err error) {
@@ -115,6 +109,9 @@ func (c *Console) loadLabel(r *request, id uuid.UUID) (_ *labelView, err error) 
 	if l.Charges, err = c.Records.Charges(r.Context(), id); err != nil {
 		return nil, err
 	}
+	for i, trackingNo := range l.Pieces.Numbers() {
+		l.Parts = append(l.Parts, piece{No: i + 1, File: document.PieceFile(i + 1), TrackingNo: trackingNo})
+	}
 	if !r.role.has(operator) {
 		l.Note, l.CustomReference, l.NoPreview = "", "", "Only operators can see label images."
 		return &l, nil
@@ -122,7 +119,9 @@ func (c *Console) loadLabel(r *request, id uuid.UUID) (_ *labelView, err error) 
 	doc, err := c.document(r, l.Label, 0)
 	if err == nil {
 		l.Preview = doc.Format
-		l.Forms, err = c.Outbox.Forms(r.Context(), l.CallerID, id)
+		if l.Forms, err = c.Outbox.Forms(r.Context(), l.CallerID, id); errors.Is(err, outbox.ErrNotFound) {
+			l.NoForms, err = true, nil
+		}
 		return &l, err
 	}
 	// The rest of the page stays available while object storage is not.
@@ -133,7 +132,7 @@ func (c *Console) loadLabel(r *request, id uuid.UUID) (_ *labelView, err error) 
 	return &l, nil
 }
 
-// document returns the label (number 0) or one of its customs forms.
+// document returns the label (number 0), or the document of a form or a further piece.
 func (c *Console) document(r *request, l outbox.Label, no int) (carrier.Document, error) {
 	switch {
 	case l.Discarded != "" || l.VoidState != "none" && l.VoidState != "refused":
@@ -161,7 +160,9 @@ func (c *Console) serveDocument(r *request) error {
 	if r.Form.Has("download") {
 		disposition = "attachment"
 	}
-	if no > 0 {
+	if piece := int(no) - document.PieceFile(2) + 2; piece >= 2 {
+		name += fmt.Sprintf("-piece-%d", piece)
+	} else if no > 0 {
 		name += fmt.Sprintf("-form-%d", no)
 	}
 	r.w.Header().Set("Content-Type", doc.Format.ContentType())
@@ -172,14 +173,15 @@ func (c *Console) serveDocument(r *request) error {
 }
 
 func (c *Console) cancelOrder(r *request) (string, error) {
-	intent, err := c.Outbox.AnyIntent(r.Context(), r.pathID("id"))
-	if err != nil {
+	intent, readErr := c.Outbox.AnyIntent(r.Context(), r.pathID("id"))
+	why, err := r.reason()
+	if err := cmp.Or(readErr, err); err != nil {
 		return "", err
 	}
 	if intent.FinishedAt != nil {
 		return "", errStale // A label bought since then may already be on a parcel.
 	}
-	intent, err = c.Outbox.Cancel(r.Context(), intent.CallerID, intent.ID, r.user.Actor)
+	intent, err = c.Outbox.Cancel(audit.WithReason(r.Context(), why), intent.CallerID, intent.ID, r.user.Actor)
 	switch {
 	case err != nil:
 		return "", err

@@ -80,13 +80,13 @@ func (c *Console) showOverview(r *request) error {
 		return errMalformed
 	}
 	ctx := r.Context()
-	from, to := period.bounds(c.Now())
+	edges := period.edges(r.now)
 	accounts, accountsErr := c.accounts(ctx)
 	backlogs, capped, backlogErr := c.Records.Backlogs(ctx)
 	attention, attentionErr := c.Records.Attention(ctx)
 	exposures, exposureErr := c.Finance.Exposures(ctx)
 	disputes, disputesErr := c.Books.Disputes(ctx)
-	totals, totalsErr := c.Records.Totals(ctx, from, to)
+	totals, totalsErr := c.Records.Totals(ctx, edges)
 	removed, removedErr := c.Outbox.Accounts().Removed(ctx)
 	running, runningErr := c.Records.Processes(ctx)
 	spend, spendErr := c.Outbox.Accounts().SpendToday(ctx)
@@ -114,7 +114,7 @@ func (c *Console) showOverview(r *request) error {
 	return c.render(r, "overview", "Overview", data{
 		"Accounts": accounts, "Capped": capped, "Held": held, "Delayed": delayed, "Attention": attention, "Exposures": exposures,
 		"Calm":    attention == records.Attention{} && len(held)+len(delayed)+len(exposures)+len(removed)+len(disagreements) == 0,
-		"Removed": removed, "Running": running, "Disagreements": disagreements, "Charts": period.charts(from, totals), "Disputes": disputes,
+		"Removed": removed, "Running": running, "Disagreements": disagreements, "Charts": period.charts(edges, totals), "Disputes": disputes,
 	})
 }
 

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -20,7 +21,7 @@ type paymentForm struct {
 // paymentForm proposes the remaining balance and today, or repeats the input that was refused.
 func (c *Console) paymentForm(r *request, i store.Invoice, refusal error) paymentForm {
 	if refusal == nil {
-		form := paymentForm{Date: c.today().String()}
+		form := paymentForm{Date: r.today().String()}
 		if i.ToPayCents != 0 {
 			form.Amount = carrier.Money{Cents: i.ToPayCents, Currency: i.Currency}.Decimal()
 		}
@@ -58,6 +59,7 @@ func (c *Console) recordPayment(r *request) (string, error) {
 	if n.PaidOn, err = r.date("date"); err != nil {
 		return "", err
 	}
+	n.PaidOn = cmp.Or(n.PaidOn, r.today())
 	p, created, err := c.Books.Pay(r.Context(), n)
 	switch {
 	case err != nil:

@@ -39,10 +39,14 @@ func (c *Console) render(r *request, page, title string, d data) error {
 	if section == "uploads" {
 		section = "invoices"
 	}
+	if _, ok := d["Search"]; !ok {
+		d["Search"] = ""
+	}
 	maps.Copy(d, data{
 		"Title": title, "Section": section, "URL": r.URL, "Form": r.Form, "Alert": r.alert,
 		"User": r.user, "Role": r.role, "Operator": r.role.has(operator), "Finance": r.role.has(finance),
 		"CSRF": derive("csrf", r.token), "Nonce": rand.Text(), "Carriers": c.accountIDs(),
+		"Today": r.today(), "Zone": r.now.Location().String(),
 	})
 	var body bytes.Buffer
 	if err := c.pages[page].ExecuteTemplate(&body, "layout.html", d); err != nil {

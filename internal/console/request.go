@@ -41,6 +41,8 @@ type request struct {
 	token string
 	user  session.Session
 	role  role
+	// now is in the user's time zone.
+	now time.Time
 	// status and alert are set when a page reports an error.
 	status int
 	alert  string
@@ -63,6 +65,7 @@ func (c *Console) serve(route route) http.Handler {
 		ctx, cancel := context.WithTimeout(parent, timeout)
 		defer cancel()
 		r := &request{Request: hr.WithContext(ctx), w: w}
+		r.now = c.Now().In(loadZone(r.cookie(zoneCookie)))
 		err := c.dispatch(route, r)
 		if err == nil {
 			return

@@ -59,8 +59,11 @@ func (d *doubt) settlement(r *request, attempts string) (s outbox.Settlement, er
 	}
 	switch s.Verdict {
 	case outbox.VerdictBought:
-		s.Carrier, s.Account = d.Draft.Carrier, d.Draft.Account
+		s.Carrier, s.Account, s.OtherPieces = d.Draft.Carrier, d.Draft.Account, d.Draft.OtherPieces
 		s.Label, err = d.Draft.label()
+		if given, want := len(strings.Fields(strings.ReplaceAll(s.OtherPieces, ",", " "))), max(d.Pieces-1, 0); err == nil && given != want {
+			err = invalid("Enter %s for the other pieces, each without spaces.", count(want, "tracking number"))
+		}
 	case outbox.VerdictTryAgain, outbox.VerdictGiveUp:
 		if len(d.Sighted) > 0 && len(r.Form["item"]) > 1 {
 			err = invalid("The evidence shows a label. Settle this parcel on its own.")

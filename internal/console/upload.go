@@ -58,9 +58,9 @@ func (c *Console) ingestion(r *request) (store.Ingestion, error) {
 		Options: sheet.Options{DateOrder: r.field("dates"), DecimalMark: r.field("decimals"), Account: r.field("account")},
 	}
 	if err := options.Validate(); err != nil {
-		return store.Ingestion{}, invalid("%s.", capitalize(err.Error()))
+		return store.Ingestion{}, invalid("%s.", capitalize(controls.Replace(err.Error())))
 	}
-	return store.Ingestion{Name: upload.Name, Content: bytes.NewReader(upload.Content), Options: options, Received: c.today()}, nil
+	return store.Ingestion{Name: upload.Name, Content: bytes.NewReader(upload.Content), Options: options, Received: r.today()}, nil
 }
 
 func (c *Console) previewUpload(r *request) error {
@@ -119,7 +119,7 @@ func importResult(f store.File) string {
 		result += " " + count(f.Rejected, "row") + " could not be read."
 	}
 	if problem := cmp.Or(f.Problem(), f.Refused); problem != nil {
-		result += " " + capitalize(problem.Advice) + "."
+		result += " " + capitalize(controls.Replace(problem.Advice)) + "."
 	}
 	return result
 }

@@ -44,6 +44,7 @@ func TestTimelineExplainsChoices(t *testing.T) {
 		VALUES ($1, 'settle', 'quoted', 'quoted', 'backup', 'express', 1500, 'USD')`, id)
 	require.Contains(t, v.get("/orders/"+id).requireStatus(t, http.StatusOK).body, "backup, express: 15.00\u00a0USD")
 
+	titles := map[string]string{"unquoted": "sim gave no price to compare", "skipped": "Skipped sim", "returned": "Returned from sim to sim, ground"}
 	for outcome, codes := range map[string][]string{
 		"unquoted": {"no_rates", "quote_failed", "other_currency", "not_configured"},
 		"skipped":  {"refused", "attempts_spent", "failing", "paused", "spend_limit", "out_of_funds", "bad_credentials", "carrier_down", "throttled"},
@@ -53,9 +54,9 @@ func TestTimelineExplainsChoices(t *testing.T) {
 			INSERT INTO carrier_calls (intent_id, kind, outcome, reason, choice_carrier, choice_service)
 			SELECT $1, 'settle', $2, unnest($3::text[]), 'sim', 'ground'`, id, outcome, codes)
 		body := v.get("/orders/" + id).body
-		require.Contains(t, body, "<strong>"+events["settle."+outcome]+"</strong>")
+		require.Contains(t, body, "<strong>"+titles[outcome]+"</strong>")
 		for _, code := range codes {
-			require.Contains(t, body, "<p>"+template.HTMLEscapeString(reasons[code])+"</p>", code)
+			require.Contains(t, body, template.HTMLEscapeString(reasons[code])+"</p>", code)
 		}
 	}
 }
@@ -67,13 +68,13 @@ func TestTotalsAreHourly(t *testing.T) {
 	f.exec(`
 		INSERT INTO purchase_stats (hour, carrier, currency, backend, purchased, unsuccessful, cost_cents, seconds_to_label)
 		SELECT $1::timestamptz + n * interval '15 minutes', 'sim', 'USD', 1, 1, 0, 600, 1 FROM generate_series(0, 4) AS n`, from)
-	totals, err := f.Records.Totals(t.Context(), from, from.Add(2*time.Hour))
+	totals, err := f.Records.Totals(t.Context(), []time.Time{from, from.Add(time.Hour), from.Add(2 * time.Hour)})
 	require.NoError(t, err)
-	labels := map[time.Duration]float64{}
+	labels := map[int]float64{}
 	for _, total := range totals {
-		labels[total.Hour.Sub(from)] = total.Purchased
+		labels[total.Interval] = total.Purchased
 	}
-	require.Equal(t, map[time.Duration]float64{0: 4, time.Hour: 1}, labels)
+	require.Equal(t, map[int]float64{0: 4, 1: 1}, labels)
 }
 
 func TestOverviewShowsReservationsAndTimeZone(t *testing.T) {

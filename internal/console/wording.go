@@ -1,6 +1,10 @@
 package console
 
-import "waybill/internal/ledger"
+import (
+	"strings"
+
+	"waybill/internal/ledger"
+)
 
 // tones gives the colour of a state's badge. Other states are grey.
 var tones = map[string]string{
@@ -15,38 +19,39 @@ var tones = map[string]string{
 	"settled": "good", "prepaid": "good", "credit": "info", "claimed": "info", "partly_credited": "info", "withdrawn": "bad",
 }
 
-// events names timeline entries ("kind.outcome") and audit actions.
+// events names timeline entries ("kind.outcome") and audit actions. In a timeline, {carrier} is the account
+// that the order was using, and {choice} the one that the entry is about.
 var events = map[string]string{
-	"buy.bought":                  "The carrier sold a label",
-	"buy.purchased":               "A late response showed a label",
-	"buy.rejected":                "The carrier refused the order",
-	"buy.not_bought":              "No label was bought",
-	"buy.unknown":                 "Purchase sent, result unknown",
-	"find.found":                  "A lookup found a label",
-	"find.found_void":             "A lookup found a voided label",
-	"find.none":                   "A lookup found no label",
-	"find.failed":                 "A lookup failed",
-	"void.voided":                 "The carrier voided the label",
-	"void.refused":                "The carrier refused the void",
-	"void.unknown":                "Void sent, result unknown",
+	"buy.bought":                  "{carrier} sold a label",
+	"buy.purchased":               "A late response from {carrier} showed a label",
+	"buy.rejected":                "{carrier} refused the order",
+	"buy.not_bought":              "{carrier} sold no label",
+	"buy.unknown":                 "Purchase sent to {carrier}, result unknown",
+	"find.found":                  "A lookup at {carrier} found a label",
+	"find.found_void":             "A lookup at {carrier} found a voided label",
+	"find.none":                   "A lookup at {carrier} found no label",
+	"find.failed":                 "A lookup at {carrier} failed",
+	"void.voided":                 "{carrier} voided the label",
+	"void.refused":                "{carrier} refused the void",
+	"void.unknown":                "Void sent to {carrier}, result unknown",
 	"settle.bought":               "Settled as bought",
 	"settle.not_bought_try_again": "Settled as not bought, to be retried",
 	"settle.not_bought_give_up":   "Settled as not bought, and given up",
 	"settle.cancel_requested":     "Cancellation requested",
-	"settle.cancelled":            "Cancelled without a label",
-	"settle.expired":              "Expired without a label",
+	"settle.cancelled":            "Order cancelled",
+	"settle.expired":              "Order expired",
 	"settle.superseded":           "Ended without a label, because the parcel has a later version",
 	"settle.void_requested":       "Void requested",
-	"settle.looking_up":           "Looking for the label at another carrier choice",
+	"settle.looking_up":           "Looking for the label at {choice}",
 	"settle.unlocated":            "No carrier choice with lookups is left",
-	"settle.ranked":               "Prices compared",
+	"settle.ranked":               "Prices compared: {choice} goes first",
 	"settle.replace":              "Buying a replacement",
 	"settle.review":               "Sent to manual review",
-	"settle.failed_over":          "Moved to the next carrier choice",
-	"settle.returned":             "Returned to an earlier carrier choice",
-	"settle.quoted":               "Price quoted",
-	"settle.unquoted":             "No price to compare",
-	"settle.skipped":              "Carrier choice skipped",
+	"settle.failed_over":          "Moved from {carrier} to {choice}",
+	"settle.returned":             "Returned from {carrier} to {choice}",
+	"settle.quoted":               "{choice} quoted a price",
+	"settle.unquoted":             "{choice} gave no price to compare",
+	"settle.skipped":              "Skipped {choice}",
 
 	"intent.bought":               "Settled as bought",
 	"intent.not_bought_try_again": "Settled as not bought, retried",
@@ -58,6 +63,8 @@ var events = map[string]string{
 	"account.resume":              "Resumed account",
 	"account.rename":              "Renamed account",
 	"account.change":              "Changed account",
+	"manifest.create":             "Created manifest",
+	"manifest.cancel":             "Cancelled manifest",
 	"order.erase":                 "Erased personal data",
 	"finding.note":                "Added note",
 	"finding.open":                "Reopened finding",
@@ -81,6 +88,36 @@ var events = map[string]string{
 	"documents.forget":            "Removed document store",
 	"documents.dismiss_deletions": "Dismissed document deletions",
 }
+
+// responses names the purchase responses ("outcome.code") whose code says more than their outcome.
+var responses = map[string]string{
+	"unknown.over_price":      "{carrier} sold a label above the maximum cost",
+	"rejected.over_price":     "The price at {carrier} was above the maximum cost, so nothing was bought",
+	"unknown.paid_but_failed": "{carrier} charged for a label, but could not produce it",
+	"unknown.missing_pieces":  "{carrier} returned fewer labels than the shipment has pieces",
+	"unknown.unusable_label":  "{carrier} returned a label that cannot be used",
+}
+
+// withdrawals explains, by end reason, why an order was withdrawn.
+var withdrawals = map[string]string{
+	"cancelled":  "The order was cancelled on request.",
+	"expired":    "The order passed its deadline before a label was bought.",
+	"superseded": "A later version replaced the order.",
+}
+
+// changeTitles names the kinds of records.Change that are steps of their own.
+var changeTitles = map[string]string{"replace": "Replaced by a later version", "void": "Void requested"}
+
+// controls turns advice about a command's flags into advice about the upload form.
+var controls = strings.NewReplacer(
+	"set --date-order (date_order) to day-first or month-first", "choose Day first or Month first in the Dates menu of the upload preview",
+	"set --date-order (date_order)", "change the Dates menu of the upload preview",
+	"read it again with --date-order", "withdraw its file, upload it again and use the Dates menu",
+	"set --decimal-mark (decimal_mark) to point or comma", "choose Point or Comma in the Decimal mark menu of the upload preview",
+	"set --account", "fill in Account in the upload preview",
+	"describe its columns with --columns", "choose its Format in the upload preview, or import it on the command line with a column map",
+	"--format:", "the format",
+)
 
 // reasons explains the outbox's reason codes.
 var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a reason code.
@@ -133,6 +170,7 @@ var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a re
 	"lost_label_cancelled":          "The carrier confirmed that the lost label is cancelled, so it was safe to buy another.",
 	"lost_label_not_cancelled":      "The carrier did not confirm that the lost label is cancelled. No replacement was bought.",
 	"settled_by_hand":               "Decided from the carrier's records or an invoice.",
+	"unused":                        "The carrier never scanned the label, so Waybill voided it automatically.",
 	"void_answered":                 "Confirmed by the carrier's response.",
 	"void_outcome_unknown":          "No usable response arrived. Waybill will ask again.",
 	"void_given_up":                 "Waybill stopped asking. Check the label on the carrier's site.",

@@ -54,7 +54,7 @@ func (c serveCommand) mountConsole(p *command.Process, cfg httpapi.Config, serve
 	}
 	web := console.New(console.Config{
 		Settings: c.Console, ClientSecret: p.Getenv("WAYBILL_OIDC_CLIENT_SECRET"),
-		Outbox: cfg.Outbox, Keys: cfg.Keys, Carriers: cfg.Carriers, Webhooks: webhook.NewEndpoints(pool),
+		Outbox: cfg.Outbox, Printer: cfg.Printer, Keys: cfg.Keys, Carriers: cfg.Carriers, Webhooks: webhook.NewEndpoints(pool),
 		Finance: store.New(pool), Entries: entries, Evaluator: evaluator, KeyTTL: c.KeyTTL,
 		Books:    finance.Books{DB: pool, Evaluator: evaluator, Now: p.Now},
 		Sessions: session.Store{DB: pool}, Records: records.Store{DB: pool},

@@ -70,3 +70,15 @@ func (s Store) Decide(ctx context.Context, d store.Decision, seen map[string]rec
 	})
 	return changed, err
 }
+
+// TimeZones returns the time zone of each carrier whose reconciliation has one. The others use UTC.
+func (s Store) TimeZones(ctx context.Context) (map[string]string, error) {
+	zones := make(map[string]string)
+	var name, zone string
+	rows, _ := s.DB.Query(ctx, `SELECT carrier, settings ->> 'Timezone' FROM reconcile_checkpoints WHERE settings ->> 'Timezone' <> ''`)
+	_, err := pgx.ForEachRow(rows, []any{&name, &zone}, func() error {
+		zones[name] = zone
+		return nil
+	})
+	return zones, err
+}

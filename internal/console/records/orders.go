@@ -4,10 +4,10 @@ import (
 	"context"
 	"encoding/json/v2"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
 	"waybill/internal/accountid"
@@ -30,92 +30,29 @@ type Parcel struct {
 	CostCents int64
 	Currency  string
 	CreatedAt time.Time
-}
+	Pieces    int
 
-// View names a list of parcels.
-type View string
-
-// The views. InDoubt is sorted oldest first, the others newest first.
-const (
-	All          View = ""
-	Waiting      View = "waiting"
-	Unsuccessful View = "unsuccessful"
-	Unvoided     View = "unvoided"
-	InDoubt      View = "in_doubt"
-)
-
-const (
-	unvoidedLabels = `labels WHERE void_state = 'in_doubt'
-		OR discarded IS NOT NULL AND void_state = 'refused' AND bought_at > now() - interval '30 days'`
-
-	// The intent's state has no index; unfinished intents are found through their keys.
-	unfinishedIntents = `idempotency_keys AS k, LATERAL (
-		SELECT intent_id, carrier, state, created_at FROM label_intents WHERE (caller_id, idem_key) = (k.caller_id, k.idem_key) LIMIT 1
-	) AS i WHERE k.expires_at IS NULL`
-)
-
-// viewSources select intent_id, carrier and created_at. OFFSET 0 stops the planner from walking all
-// intents in time order to find a few.
-var viewSources = map[View]string{
-	All:          `SELECT * FROM label_intents`,
-	Unsuccessful: `SELECT * FROM label_intents WHERE end_reason IS NOT NULL`,
-	Waiting:      `SELECT i.* FROM ` + unfinishedIntents + ` AND i.state = 'pending'`,
-	Unvoided:     `SELECT * FROM label_intents WHERE intent_id = ANY (ARRAY(SELECT intent_id FROM ` + unvoidedLabels + `)) OFFSET 0`,
-	InDoubt:      `SELECT * FROM label_intents WHERE settled_by IS NOT NULL OFFSET 0`,
-}
-
-// Parcels returns a page of a view. An empty account matches all.
-func (s Store) Parcels(ctx context.Context, view View, account, cursor string) (Page[Parcel], error) {
-	source, ok := viewSources[view]
-	if !ok {
-		return Page[Parcel]{}, ErrCursor
-	}
-	return s.page(ctx, `SELECT * FROM (`+source+`) AS v WHERE $4 IN ('', carrier)`, view == InDoubt, cursor, account)
-}
-
-// Search finds parcels by an exact order id, tracking number, reference, idempotency key, intent id or
-// label id. Case and spaces are ignored in tracking numbers and references.
-func (s Store) Search(ctx context.Context, text, cursor string) (Page[Parcel], error) {
-	id, _ := uuid.Parse(text) // Other text matches no id.
-	order := strings.TrimPrefix(text, "#")
-	return s.page(ctx, `
-		SELECT * FROM label_intents WHERE intent_id = ANY (ARRAY(
-			SELECT $6::uuid
-			UNION ALL SELECT intent_id FROM label_intents WHERE order_id = $7 OR order_text IN ($4, $8, '#' || $8) OR reference = $5
-			UNION ALL SELECT intent_id FROM labels WHERE label_id = $6
-			UNION ALL SELECT found.intent_id FROM callers AS c, LATERAL (
-				SELECT intent_id FROM label_intents WHERE caller_id = c.caller_id AND idem_key = $4
-				UNION ALL SELECT intent_id FROM labels WHERE caller_id = c.caller_id AND tracking_no IN ($4, $5)
-				OFFSET 0
-			) AS found
-		)) OFFSET 0`, false, cursor,
-		text, strings.ToUpper(strings.Join(strings.Fields(text), "")), id, outbox.Parcel{}.WithOrder("", order, false).OrderID, order)
-}
-
-// page reads a page of a source whose own parameters start at $4.
-func (s Store) page(ctx context.Context, source string, oldestFirst bool, cursor string, args ...any) (Page[Parcel], error) {
-	at, id, err := parseCursor(cursor, uuid.Parse)
-	if err != nil {
-		return Page[Parcel]{}, err
-	}
-	after, order := `< (coalesce($1::timestamptz, 'infinity'), $2)`, `i.created_at DESC, i.intent_id DESC`
-	if oldestFirst {
-		after, order = `> (coalesce($1::timestamptz, '-infinity'), $2)`, `i.created_at, i.intent_id`
-	}
-	items, err := s.parcels(ctx,
-		`SELECT intent_id FROM (`+source+`) AS i WHERE (created_at, intent_id) `+after+` ORDER BY `+order+` LIMIT $3`,
-		order, append([]any{at, id, PageSize + 1}, args...)...)
-	return paginate(items, func(p Parcel) string { return formatCursor(p.CreatedAt, p.ID.String()) }), err
+	// Customer is the recipient, or the sender of a return. It is empty unless personal data was asked for.
+	Customer carrier.Address
+	Return   bool
 }
 
 // Order returns all parcels and versions of the order that p belongs to.
 func (s Store) Order(ctx context.Context, p outbox.Parcel) ([]Parcel, error) {
-	return s.parcels(ctx, `SELECT intent_id FROM label_intents WHERE order_id = $1 OR order_text = $2 AND shop = $3`,
-		`i.parcel_no, i.label_version`, p.OrderID, p.OrderText, p.Shop)
+	rows, _ := s.DB.Query(ctx, `
+		SELECT intent_id FROM label_intents WHERE order_id = $1 OR order_text = $2 AND shop = $3 ORDER BY parcel_no, label_version`,
+		p.OrderID, p.OrderText, p.Shop)
+	ids, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
+	if err != nil {
+		return nil, err
+	}
+	return s.Load(ctx, ids, false)
 }
 
-func (s Store) parcels(ctx context.Context, ids, order string, args ...any) ([]Parcel, error) {
-	return list[Parcel](ctx, s, `
+// Load returns the parcels of the intents, in the same order, and their customers if personal is true. An
+// unknown id has no parcel.
+func (s Store) Load(ctx context.Context, ids []uuid.UUID, personal bool) ([]Parcel, error) {
+	rows, _ := s.DB.Query(ctx, `
 		SELECT i.intent_id, i.shop, coalesce(i.order_text, i.order_id::text), i.parcel_no, i.label_version, i.attempts,
 			`+accountid.NameSQL("i.carrier")+`, coalesce(l.service, i.request ->> 'service', ''), i.reference,
 			CASE
@@ -129,11 +66,19 @@ func (s Store) parcels(ctx context.Context, ids, order string, args ...any) ([]P
 				SELECT reason FROM carrier_calls WHERE intent_id = i.intent_id ORDER BY call_id + 0 DESC LIMIT 1
 			) END, ''),
 			coalesce(l.tracking_no, ''), coalesce(l.cost_cents, 0), CASE WHEN NOT l.cost_unknown THEN l.currency ELSE '' END,
-			i.created_at
-		FROM label_intents AS i
+			i.created_at, i.pieces, CASE WHEN $2 THEN i.request END
+		FROM unnest($1::uuid[]) WITH ORDINALITY AS t (intent_id, no)
+		CROSS JOIN LATERAL (SELECT * FROM label_intents WHERE intent_id = t.intent_id LIMIT 1) AS i
 		LEFT JOIN LATERAL (SELECT * FROM labels WHERE intent_id = i.intent_id AND lost_no = 0 LIMIT 1) AS l ON true
-		WHERE i.intent_id = ANY (ARRAY(`+ids+`))
-		ORDER BY `+order, args...)
+		ORDER BY t.no`, ids, personal)
+	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (p Parcel, err error) {
+		var request []byte
+		err = row.Scan(&p.ID, &p.Shop, &p.Order, &p.ParcelNo, &p.Version, &p.Attempts, &p.Carrier, &p.Service, &p.Reference, &p.Status,
+			&p.Manual, &p.LastReason, &p.TrackingNo, &p.CostCents, &p.Currency, &p.CreatedAt, &p.Pieces, &request)
+		shipment := parseSearchable(request)
+		p.Customer, p.Return = shipment.customer(), shipment.Return
+		return p, err
+	})
 }
 
 // Choice is a carrier and service that an order may use.

@@ -59,18 +59,19 @@ func (s Store) Backlogs(ctx context.Context) (byAccount map[string]Backlog, capp
 	return byAccount, total == maxBacklog, err
 }
 
-// Total sums the purchases of one hour in one currency.
+// Total sums the purchases of one interval in one currency.
 type Total struct {
-	Hour                                    time.Time
+	// Interval counts from 0.
+	Interval                                int
 	Currency                                string
 	Purchased, Unsuccessful, Cents, Seconds float64
 }
 
-// Totals returns the hourly totals from a time (inclusive) to another (exclusive). The table's
-// rows cover 15 minutes each.
-func (s Store) Totals(ctx context.Context, from, to time.Time) ([]Total, error) {
+// Totals returns the totals of the intervals between ascending times. The table's rows cover 15 minutes
+// each, so an interval can begin at any zone's midnight.
+func (s Store) Totals(ctx context.Context, edges []time.Time) ([]Total, error) {
 	return list[Total](ctx, s, `
-		SELECT date_trunc('hour', hour, 'UTC'), currency,
+		SELECT width_bucket(hour, $1::timestamptz[]) - 1, currency,
 			sum(purchased)::float8, sum(unsuccessful)::float8, sum(cost_cents)::float8, sum(seconds_to_label)
-		FROM purchase_stats WHERE hour >= $1 AND hour < $2 GROUP BY 1, 2`, from, to)
+		FROM purchase_stats WHERE hour >= $2 AND hour < $3 GROUP BY 1, 2`, edges, edges[0], edges[len(edges)-1])
 }

@@ -5,6 +5,9 @@ const localTime = new Intl.DateTimeFormat(undefined, {
   hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23', timeZoneName: 'short',
 });
 
+// The server needs the zone for charts, date filters and due dates.
+document.cookie = `waybill_zone=${localTime.resolvedOptions().timeZone}; Path=/console; Max-Age=31536000; SameSite=Lax`;
+
 for (const time of document.querySelectorAll('time')) {
   time.title = time.textContent;
   time.textContent = localTime.format(new Date(time.dateTime));
@@ -40,8 +43,9 @@ document.querySelector('[data-print]')?.addEventListener('click', () => {
 });
 
 // The server ignores a second submission. Not sending it keeps the first one's result on screen.
+// A download changes nothing and leaves the page open, so it may be repeated.
 addEventListener('submit', (event) => {
-  if (event.target.method !== 'post') return;
+  if (event.target.method !== 'post' || event.target.matches('[data-download]')) return;
   if (event.target.ariaBusy) event.preventDefault();
   event.target.ariaBusy = 'true';
 });

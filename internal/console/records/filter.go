@@ -1,0 +1,184 @@
+package records
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox"
+)
+
+// View selects parcels by their state.
+type View string
+
+// The views.
+const (
+	All          View = ""
+	Purchased    View = "purchased"
+	Waiting      View = "waiting"
+	InDoubt      View = "in_doubt"
+	Unsuccessful View = "unsuccessful"
+	Voided       View = "voided"
+	Unvoided     View = "unvoided"
+)
+
+const (
+	unvoided       = `(void_state = 'in_doubt' OR discarded IS NOT NULL AND void_state = 'refused' AND bought_at > now() - interval '30 days')`
+	unvoidedLabels = `labels WHERE ` + unvoided
+
+	// The intent's state has no index; unfinished intents are found through their keys.
+	unfinishedIntents = `idempotency_keys AS k, LATERAL (
+		SELECT intent_id, carrier, state, created_at FROM label_intents WHERE (caller_id, idem_key) = (k.caller_id, k.idem_key) LIMIT 1
+	) AS i WHERE k.expires_at IS NULL`
+
+	intents = `SELECT created_at, intent_id FROM label_intents`
+)
+
+// views holds each view's condition on an intent i. A view that few intents meet also has a source, which
+// finds them through an index. OFFSET 0 stops the planner from walking all intents in time order instead.
+var views = map[View]struct{ condition, source string }{
+	All:          {condition: `true`},
+	Purchased:    {condition: `i.state = 'purchased' AND ` + labelIs(`label_id = i.label_id AND void_state IN ('none', 'refused') AND replaced_at IS NULL`)},
+	Waiting:      {`i.state = 'pending'`, `SELECT i.created_at, i.intent_id FROM ` + unfinishedIntents},
+	InDoubt:      {`i.settled_by IS NOT NULL`, intents + ` WHERE settled_by IS NOT NULL OFFSET 0`},
+	Unsuccessful: {`i.end_reason IS NOT NULL`, intents + ` WHERE end_reason IS NOT NULL`},
+	Unvoided:     {labelIs(unvoided), intentsOf(`SELECT intent_id FROM ` + unvoidedLabels)},
+	Voided: {
+		labelIs(`label_id = i.label_id AND void_state IN ('requested', 'voided')`),
+		intentsOf(`SELECT intent_id FROM labels WHERE void_state IN ('requested', 'voided')`),
+	},
+}
+
+func labelIs(condition string) string {
+	return `EXISTS (SELECT FROM labels WHERE intent_id = i.intent_id AND ` + condition + ` OFFSET 0)`
+}
+
+func intentsOf(ids string) string {
+	return intents + ` WHERE intent_id = ANY (ARRAY(` + ids + `)) OFFSET 0`
+}
+
+// Filter selects parcels. The zero value selects all, newest first.
+type Filter struct {
+	View          View
+	Account, Shop string
+
+	// From (inclusive) and To (exclusive) limit the time of acceptance, unless they are zero.
+	From, To time.Time
+
+	// Text is a complete order id, tracking number, reference, idempotency key, intent id or label id. With
+	// Partial, it may also be a part of a searchable field.
+	Text    string
+	Partial bool
+
+	// SearchPersonal also searches recipients and free text. Customers fills in [Parcel.Customer].
+	SearchPersonal, Customers bool
+
+	OldestFirst bool
+}
+
+// Parcels returns a page of the parcels that match.
+func (s Store) Parcels(ctx context.Context, f Filter, cursor string) (Page[Parcel], error) {
+	ids, err := s.Find(ctx, f, cursor, PageSize+1)
+	if err != nil {
+		return Page[Parcel]{}, err
+	}
+	items, err := s.Load(ctx, ids, f.Customers)
+	return paginate(items, func(p Parcel) string { return formatCursor(p.CreatedAt, p.ID.String()) }), err
+}
+
+// Find returns the ids of up to limit intents that match.
+func (s Store) Find(ctx context.Context, f Filter, cursor string, limit int) ([]uuid.UUID, error) {
+	view, ok := views[f.View]
+	at, id, err := parseCursor(cursor, uuid.Parse)
+	if !ok || err != nil {
+		return nil, ErrCursor
+	}
+	q := query{Filter: f, condition: view.condition, args: pgx.NamedArgs{
+		"at": at, "id": id, "from": f.From, "to": f.To, "account": f.Account, "shop": f.Shop, "limit": limit,
+	}}
+	switch {
+	case f.Text != "":
+		return s.search(ctx, q, limit)
+	case view.source != "":
+		return s.run(ctx, q, view.source)
+	case f.Shop != "":
+		return s.run(ctx, q, indexedBy(`shop = @shop AND shop <> ''`)...)
+	case f.Account != "":
+		return s.run(ctx, q, indexedBy(`carrier = @account`)...)
+	}
+	return s.run(ctx, q, intents)
+}
+
+// indexedBy returns sources that together have every intent whose row in the search index meets a condition,
+// or has yet to be built. A list is therefore complete however far the index lags.
+func indexedBy(condition string) []string {
+	return []string{
+		`SELECT created_at, intent_id FROM order_search WHERE ` + condition,
+		`SELECT created_at, intent_id FROM order_search WHERE stale`,
+		intents + ` WHERE created_at >= coalesce((SELECT verified_at FROM order_search_progress), '-infinity')`,
+	}
+}
+
+// query is a filter as SQL.
+type query struct {
+	Filter
+	condition string
+	args      pgx.NamedArgs
+}
+
+// bounds returns the conditions of the cursor and the dates, and the order.
+func (q query) bounds() (where, order string) {
+	where, order = `(created_at, intent_id) < (coalesce(@at::timestamptz, 'infinity'), @id)`, `created_at DESC, intent_id DESC`
+	if q.OldestFirst {
+		where, order = `(created_at, intent_id) > (coalesce(@at::timestamptz, '-infinity'), @id)`, `created_at, intent_id`
+	}
+	if !q.From.IsZero() {
+		where += ` AND created_at >= @from`
+	}
+	if !q.To.IsZero() {
+		where += ` AND created_at < @to`
+	}
+	return where, order
+}
+
+// run merges the intents of the sources that meet the filter. A source selects created_at and intent_id.
+func (s Store) run(ctx context.Context, q query, sources ...string) ([]uuid.UUID, error) {
+	where, order := q.bounds()
+	parts := make([]string, len(sources))
+	for i, source := range sources {
+		parts[i] = `(
+			SELECT * FROM (SELECT * FROM (` + source + `) AS s WHERE ` + where + ` ORDER BY ` + order + `) AS s
+			WHERE EXISTS (
+				SELECT FROM label_intents AS i
+				WHERE i.intent_id = s.intent_id AND @account IN ('', i.carrier) AND @shop IN ('', i.shop) AND ` + q.condition + ` OFFSET 0
+			)
+			ORDER BY ` + order + ` LIMIT @limit)`
+	}
+	rows, _ := s.DB.Query(ctx, `SELECT intent_id FROM (`+strings.Join(parts, ` UNION `)+`) AS s ORDER BY `+order+` LIMIT @limit`, q.args)
+	return pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
+}
+
+// exactMatches is a source of the intents that the text identifies.
+func (q query) exactMatches() string {
+	id, _ := uuid.Parse(q.Text) // Other text matches no id.
+	order := strings.TrimPrefix(q.Text, "#")
+	var spellings []string
+	for _, text := range []string{order, strings.ToUpper(order), strings.ToLower(order)} {
+		spellings = append(spellings, text, "#"+text)
+	}
+	q.args["uuid"], q.args["text"], q.args["orders"] = id, q.Text, spellings
+	q.args["order_no"], q.args["upper"] = outbox.Parcel{}.WithOrder("", order, false).OrderID, strings.ToUpper(strings.Join(strings.Fields(q.Text), ""))
+	return intentsOf(`
+		SELECT @uuid::uuid
+		UNION ALL SELECT intent_id FROM label_intents WHERE order_id = @order_no OR order_text = ANY (@orders) OR reference = @upper
+		UNION ALL SELECT intent_id FROM labels
+			WHERE label_id = ANY (@uuid::uuid || ARRAY(SELECT label_id FROM label_pieces WHERE tracking_no IN (@text, @upper)))
+		UNION ALL SELECT found.intent_id FROM callers AS c, LATERAL (
+			SELECT intent_id FROM label_intents WHERE caller_id = c.caller_id AND idem_key = @text
+			UNION ALL SELECT intent_id FROM labels WHERE caller_id = c.caller_id AND tracking_no IN (@text, @upper)
+			OFFSET 0
+		) AS found`)
+}

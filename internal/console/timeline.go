@@ -1,0 +1,147 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"waybill/carrier"
+	"waybill/outbox"
+)
+
+// step is an entry of a parcel's timeline, in words.
+type step struct {
+	outbox.TimelineEntry
+	Title, Tone string
+	// Details are sentences about the cause and the effect.
+	Details []string
+}
+
+// fullTimeline is the length from which the outbox may have omitted the oldest entries.
+const fullTimeline = 199
+
+// movesChoice lists the outcomes after which the order uses the entry's carrier.
+var movesChoice = []string{"failed_over", "returned", "ranked", "looking_up"}
+
+// Steps tells what happened to the parcel, oldest first. Each request names the carrier that the order was using.
+func (p parcel) Steps() []step {
+	var steps []step
+	carriers := p.carriersOfEntries()
+	for i, e := range p.Timeline {
+		s := step{TimelineEntry: e, Tone: tones[e.Outcome], Title: cmp.Or(events[e.Kind+"."+e.Outcome], words(e.Kind+"."+e.Outcome))}
+		if e.Reason != "" {
+			s.Details = []string{p.Explain(e.Reason)}
+		}
+		switch {
+		case e.Kind == "buy" && e.Outcome == "bought" && e.Reason == "" && slices.ContainsFunc(p.Timeline, p.discardsLabel):
+			continue // The response's own entry tells of this sale.
+		case e.Kind == "buy":
+			p.explainResponse(&s)
+		case e.Outcome == "failed_over", e.Outcome == "returned":
+			steps = explainMove(&s, steps, carriers[i])
+		case e.Outcome == "cancel_requested", e.Outcome == "void_requested":
+			p.addDecision(&s)
+		}
+		from, to := cmp.Or(carriers[i], "the carrier"), cmp.Or(e.Carrier, carriers[i+1], "another carrier")
+		if from == to && slices.Contains(movesChoice, e.Outcome) && e.Service != "" {
+			to += ", " + e.Service
+		}
+		// Names keep their case.
+		if s.Title = strings.NewReplacer("{carrier}", from, "{choice}", to).Replace(s.Title); carriers[i] == "" {
+			s.Title = capitalize(s.Title)
+		}
+		steps = append(steps, s)
+	}
+	steps = append(steps, p.labelSteps()...)
+	slices.SortStableFunc(steps, func(a, b step) int { return a.At.Compare(b.At) })
+	return steps
+}
+
+// carriersOfEntries returns the carrier in use before each entry, followed by the current one. A name is empty
+// if it is unknown, as after an erasure or for a move that an earlier release recorded.
+func (p parcel) carriersOfEntries() []string {
+	carriers := make([]string, len(p.Timeline)+1)
+	var current string
+	if len(p.Choices) > 0 && len(p.Timeline) < fullTimeline {
+		current = p.Choices[0].Carrier
+	}
+	lastMove := -1
+	for i, e := range p.Timeline {
+		if carriers[i] = current; slices.Contains(movesChoice, e.Outcome) {
+			current, lastMove = e.Carrier, i
+		}
+	}
+	for i := lastMove + 1; i < len(carriers); i++ {
+		carriers[i] = p.Carrier
+	}
+	return carriers
+}
+
+// Explain returns the sentence for a reason code. One code covers all ways to withdraw an order.
+func (p parcel) Explain(reason string) string {
+	if reason == "withdrawn" {
+		if p.CancelRequested {
+			return withdrawals["cancelled"]
+		}
+		return cmp.Or(withdrawals[string(p.End)], reasons[reason])
+	}
+	return cmp.Or(reasons[reason], words(reason))
+}
+
+// discardsLabel reports whether the entry is the response that made Waybill reject the order and void its label.
+func (p parcel) discardsLabel(e outbox.TimelineEntry) bool {
+	return e.Kind == "buy" && e.Outcome == "unknown" && e.CarrierCode == string(p.End) && e.CarrierLabelID != ""
+}
+
+// explainResponse describes a response that is stored as unknown or rejected, but whose cause is known.
+func (p parcel) explainResponse(s *step) {
+	title, known := responses[s.Outcome+"."+s.CarrierCode]
+	if !known {
+		return
+	}
+	s.Title = title
+	if s.Reason == "bought_otherwise_than_ordered" || s.Reason == "refused_for_good" {
+		s.Details = nil
+	}
+	if limit := p.Shipment.MaxCostCents; s.CarrierCode == carrier.CodeOverPrice && limit != nil && s.Currency != "" {
+		s.Details = append(s.Details, "The order allows at most "+money(*limit, s.Currency)+".")
+	}
+	if p.discardsLabel(s.TimelineEntry) {
+		s.Tone, s.Details = "bad", append(s.Details, "Waybill rejected the order and discarded the label.")
+	}
+}
+
+// explainMove takes the cause of a move from the entry that skipped the previous carrier, and returns the
+// steps without that entry.
+func explainMove(s *step, before []step, from string) []step {
+	for i := len(before) - 1; i >= 0 && before[i].Outcome == "skipped"; i-- {
+		if before[i].Carrier == from {
+			s.Details = []string{from + ": " + before[i].Details[0]}
+			return slices.Delete(before, i, i+1)
+		}
+	}
+	return before
+}
+
+// addDecision adds the actor and the reason from the audit log.
+func (p parcel) addDecision(s *step) {
+	if s.Outcome == "cancel_requested" {
+		s.Details = nil
+	}
+	for _, change := range p.Changes {
+		if change.At.Equal(s.At) {
+			s.Actor, s.Words = cmp.Or(s.Actor, change.Actor), cmp.Or(s.Words, change.Reason)
+		}
+	}
+}
+
+// labelSteps returns the label's replacement and void request, unless the timeline has an entry for them.
+func (p parcel) labelSteps() (steps []step) {
+	for _, change := range p.Changes {
+		told := slices.ContainsFunc(p.Timeline, func(e outbox.TimelineEntry) bool { return e.Outcome == "void_requested" && e.At.Equal(change.At) })
+		if title := changeTitles[change.Kind]; title != "" && !told {
+			steps = append(steps, step{TimelineEntry: outbox.TimelineEntry{At: change.At, Actor: change.Actor, Words: change.Reason}, Title: title})
+		}
+	}
+	return steps
+}
