@@ -147,9 +147,7 @@ func (a *Adapter) readLabels(listed []wireLabel, shipmentID, reference string) (
 			return nil, errors.New("carrier's list holds a label of another account with a carrier")
 		}
 		label := w.label(reference)
-		if slices.ContainsFunc(label.Pieces, func(p carrier.LabelPiece) bool { return p.TrackingNo == "" }) {
-			return nil, carrierhttp.ErrIncompletePieces
-		}
+		label.Pieces = slices.DeleteFunc(label.Pieces, func(p carrier.LabelPiece) bool { return p.TrackingNo == "" })
 		if label.Cost.Currency != a.cfg.Currency {
 			return nil, carrierhttp.ErrForeignMoney
 		}

@@ -21,7 +21,13 @@ type labelPackage struct {
 }
 
 // MaxPieces implements [carrier.MultiPiece]. USPS services take none.
-func (a *Adapter) MaxPieces() int { return carrier.MaxPieces }
+func (a *Adapter) MaxPieces() int {
+	offers := func(service string) bool { return a.Limits(carrier.Shipment{Service: service}).MaxPieces > 0 }
+	if len(a.cfg.Services) > 0 && !slices.ContainsFunc(a.cfg.Services, offers) {
+		return 0
+	}
+	return carrier.MaxPieces
+}
 
 // packages returns the label's packages in order.
 func (w wireLabel) packages() []labelPackage {

@@ -74,7 +74,7 @@ func (a *Adapter) Track(ctx context.Context, parcels []carrier.ParcelRef) ([]car
 	var log trackingLog
 	answer, err := a.client.Get(ctx, query, route...)
 	errs := readErrors(answer)
-	missing := (answer.Status == http.StatusBadRequest || answer.Status == http.StatusNotFound) && errs.ofTheOrder()
+	missing := answer.Status == http.StatusNotFound && len(errs) > 0 || answer.Status == http.StatusBadRequest && errs.ofTheOrder()
 	denied := len(errs) > 0 && slices.Contains([]int{http.StatusUnauthorized, http.StatusPaymentRequired, http.StatusForbidden}, answer.Status)
 	switch {
 	case err != nil:

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -59,6 +60,7 @@ type Exchange struct {
 	Header            http.Header
 	Status            int
 	Request, Response []byte
+	Query             url.Values
 }
 
 // Set is the accounts and their simulator. Responses are buffered, so faults that break or stall the
@@ -74,6 +76,7 @@ type Set struct {
 	mu        sync.Mutex
 	exchanges []Exchange
 	canned    map[string]Exchange
+	intercept func(*http.Request) (status int, body []byte)
 }
 
 // Start runs the simulator until the test ends. Edits are pairs of old and new text in carriers.yaml,
@@ -125,16 +128,34 @@ func (s *Set) serve(w http.ResponseWriter, r *http.Request) {
 			})
 		}
 	}
+	if s.intercept != nil {
+		if status, body := s.intercept(r); status != 0 {
+			handler = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				w.Header().Set("Content-Type", "application/json")
+				w.WriteHeader(status)
+				_, _ = w.Write(body)
+			})
+		}
+	}
 	response := httptest.NewRecorder()
 	handler.ServeHTTP(response, r)
-	s.exchanges = append(s.exchanges, Exchange{r.Method, r.URL.Path, r.Header, response.Code, request, response.Body.Bytes()})
+	s.exchanges = append(s.exchanges, Exchange{r.Method, r.URL.Path, r.Header, response.Code, request, response.Body.Bytes(), r.URL.Query()})
 	maps.Copy(w.Header(), response.Header())
 	w.WriteHeader(response.Code)
 	_, _ = w.Write(response.Body.Bytes())
 }
 
+// Intercept is [Set.Respond] for responses that depend on the request. With status 0, the simulator responds.
+func (s *Set) Intercept(respond func(*http.Request) (status int, body []byte)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.intercept = respond
+}
+
 // Respond replaces the simulator's response to every request whose path contains part.
-func (s *Set) Respond(part string, status int, body []byte) { s.RespondAs(part, status, "application/json", body) }
+func (s *Set) Respond(part string, status int, body []byte) {
+	s.RespondAs(part, status, "application/json", body)
+}
 
 // RespondAs is Respond for a body of another type.
 func (s *Set) RespondAs(part string, status int, contentType string, body []byte) {

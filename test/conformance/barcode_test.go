@@ -36,6 +36,28 @@ func TestBarcodesScan(t *testing.T) {
 	})
 }
 
+func TestEveryPieceHasItsOwnBarcode(t *testing.T) {
+	t.Parallel()
+	if os.Getenv("SCAN_BARCODES") == "" {
+		t.Skip("run make conformance, which installs zbarimg and pdftoppm")
+	}
+	for _, kind := range []string{"sim", "ups", "fedex", "easypost", "shipengine"} {
+		set, s := accounts.Start(t), inPieces(kind, 3)
+		s.Format = carrier.PNG
+		label := bought(t, set.Buy(t.Context(), kind, s))
+		pieces := label.Pieces
+		if fetcher, ok := set.Adapter(kind).(carrier.PieceFetcher); ok {
+			var err error
+			pieces, err = fetcher.PieceDocuments(t.Context(), documentRequest(label, s.Format))
+			require.NoError(t, err)
+		}
+		for i, number := range set.Sim.Entries()[0].TrackingNos() {
+			scanned := pipe(t, pieces[i].Document.Content, exec.CommandContext(t.Context(), "zbarimg", "--quiet", "--nodbus", "png:-"))
+			require.Equal(t, "CODE-128:"+number+"\n", string(scanned), kind)
+		}
+	}
+}
+
 func pipe(t *testing.T, input []byte, cmd *exec.Cmd) []byte {
 	t.Helper()
 	cmd.Stdin, cmd.Stderr = bytes.NewReader(input), t.Output()

@@ -132,6 +132,20 @@ func TestVerifyRoundTrip(t *testing.T) {
 	})
 }
 
+func TestVerifyRoundTripWithPieces(t *testing.T) {
+	t.Parallel()
+	order := strings.Replace(domesticOrder, `"weight_g": 1450, "dimensions_mm": {"length": 300, "width": 200, "height": 120}`,
+		`"pieces": [{"weight_g": 1450}, {"weight_g": 2600}]`, 1)
+	for _, kind := range []string{"sim", "ups", "fedex", "easypost", "shipengine"} {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			status, content := record(t, accounts.Start(t), kind, "--order", orderFile(t, order), "--service", inPieces(kind, 2).Service, "--format", "zpl")
+			require.Zero(t, status)
+			require.NoError(t, replay(t, content))
+		})
+	}
+}
+
 func TestVerifyRecordsFailures(t *testing.T) {
 	t.Parallel()
 	eachKind(t, func(t *testing.T, set *accounts.Set, kind string) {

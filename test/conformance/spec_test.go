@@ -34,7 +34,7 @@ func loadSpec(t *testing.T, file string) *spec {
 		require.NoError(t, err, file)
 	}
 	require.NoError(t, json.Unmarshal(content, &s.root))
-	s.ups = filepath.Dir(file) == "ups"
+	s.ups = filepath.Base(filepath.Dir(file)) == "ups"
 	for schema, field := range undeclaredFields[file] {
 		s.at(s.root, "components", "schemas", schema, "properties")[field] = node{}
 	}

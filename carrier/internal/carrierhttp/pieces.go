@@ -35,7 +35,7 @@ func answerLimit(req *http.Request) int64 {
 	return maxAnswer
 }
 
-// ErrIncompletePieces is returned by a lookup that finds a shipment but not all of its pieces.
+// ErrIncompletePieces is returned if a shipment is shown without all of its pieces, and a later request may show more.
 var ErrIncompletePieces = errors.New("the carrier shows the shipment without all of its pieces")
 
 // ComparePieces returns a code and a message unless the label has one piece with its own tracking number for

@@ -116,7 +116,7 @@ func (s *server) listManifests(w http.ResponseWriter, r *http.Request) {
 func (s *server) trackLabel(w http.ResponseWriter, r *http.Request) {
 	charge, found := s.ByLabel(name, r.PathValue("label"))
 	if !found || r.PathValue("part") != "track" {
-		notFound(w, r)
+		refuse(w, http.StatusNotFound, apiError{Type: "validation", Code: "invalid_identifier", Message: "There is no such label."})
 		return
 	}
 	s.track(w, r, charge.TrackingNo)
