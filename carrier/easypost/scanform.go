@@ -140,6 +140,9 @@ func (a *Adapter) FindManifest(ctx context.Context, r carrier.ManifestRequest) c
 	if err != nil {
 		return carrierhttp.ManifestLookupFailed(err)
 	}
+	if answer.Status == http.StatusNotFound {
+		return a.searchForms(ctx, r)
+	}
 	known := a.judgeForm(ctx, r, answer)
 	if known.Code == formFailed { // A later request may have succeeded.
 		if later := a.searchForms(ctx, r); later.Outcome != carrier.ManifestNotCreated {

@@ -109,6 +109,7 @@ func judgeClose(a carrierhttp.Answer, r carrier.ManifestRequest) carrier.Manifes
 	var body struct {
 		Output *struct {
 			Documents []closeDocument `json:"closeDocuments"`
+			Alerts    complaints      `json:"alerts"`
 		} `json:"output"`
 	}
 	switch {
@@ -118,8 +119,12 @@ func judgeClose(a carrierhttp.Answer, r carrier.ManifestRequest) carrier.Manifes
 		return a.ManifestFailure(carrierhttp.SharedQuota, code, message)
 	}
 	manifests := slices.DeleteFunc(body.Output.Documents, func(d closeDocument) bool { return d.Type != manifestType })
-	if len(manifests) == 0 {
-		return carrier.ManifestResult{Outcome: carrier.ManifestRejected, Code: "nothing_to_close", Message: "FedEx returned no manifest for the ship date"}
+	switch alert := body.Output.Alerts.first(); {
+	case len(manifests) > 0:
+	case alert.Code != "": // It says why nothing was closed.
+		return carrier.ManifestResult{Outcome: carrier.ManifestRejected, Code: carrier.Sanitise(alert.Code), Message: carrierhttp.Redact(alert.Message, r.Shipment)}
+	default:
+		return a.ManifestUnknown(carrierhttp.SharedQuota, carrierhttp.CodeMalformed, "")
 	}
 	return carrierhttp.ManifestFound([]carrier.ManifestForm{{TrackingNos: carrierhttp.TrackingNumbers(r.Parcels), Document: manifestText(manifests)}})
 }

@@ -106,6 +106,9 @@ func TestFedExClose(t *testing.T) {
 	require.Len(t, set.Sim.Manifests(), 1)
 	require.Len(t, set.Sim.Manifests()[0].TrackingNos, 2)
 
+	set.Respond("/endofday", http.StatusOK, []byte(`{"output": {"alerts": [{"code": "CLOSE.NOTHING"}]}}`))
+	require.Equal(t, carrier.ManifestRejected, m.Manifest(t.Context(), request).Outcome)
+
 	tracker := m.(carrier.Tracker)
 	require.Zero(t, tracker.TrackingRules().BatchSize)
 	_, err := tracker.Track(t.Context(), request.Parcels)

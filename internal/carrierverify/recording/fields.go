@@ -20,9 +20,11 @@ var (
 		currency \w+currency currencycode country countrycode countryalpha2`)
 	numberField = names(`amount \w+amount rate price \w+price postage packagefee insurance monetaryvalue totalcharge totalnetcharge costcents
 		weight \w+weight weightg weight\.value length width height quantity total pages next
+		sequence \w*sequencenumber count packagecount
 		expiresin deliverydays maxdeliverytime businessdaysintransit`)
 	timeField = names(`\w*date \w*datestamp createdat labelpaidat dayformat datetime`)
 	idField   = names(`id labelid shipmentid easyshipshipmentid carrierid carrieraccountid courierid selectedcourierid disputeid jobid
+		orderid shipmentidentificationnumber
 		trackingno trackingcode \w*trackingnumber`)
 	postalField  = names(`zip zipcode postalcode`)
 	messageField = names(`message messages detail details title error`)

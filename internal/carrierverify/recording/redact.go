@@ -26,7 +26,7 @@ func newRedactor() *redactor {
 
 var (
 	// idPrefix matches the part of an identifier that adapters interpret.
-	idPrefix     = regexp.MustCompile(`^(international-|se-|shp_|rate_|ca_|lbl_)?(1Z)?`)
+	idPrefix     = regexp.MustCompile(`^(international-|se-|shp_|order_|rate_|ca_|lbl_)?(1Z)?`)
 	plainDate    = regexp.MustCompile(`^\d{4}-\d\d-\d\d$`)
 	keywordText  = regexp.MustCompile(`^[\w.:+/-]{0,80}$`)
 	routeSegment = regexp.MustCompile(`^([A-Z]?[a-z_-]*|(v|oauth)\d+)$`)
@@ -104,7 +104,7 @@ func (red *redactor) call(c Call) Call {
 func (red *redactor) shipment(s carrier.Shipment) carrier.Shipment {
 	out := carrier.Shipment{
 		Service: s.Service, WeightG: s.WeightG, Dimensions: s.Dimensions, Exact: s.Exact, Format: s.Format, MaxCostCents: s.MaxCostCents,
-		ShipFrom: red.address(s.ShipFrom), ShipTo: red.address(s.ShipTo), ShipDate: s.ShipDate, TimeZone: s.TimeZone, PayOnUse: s.PayOnUse,
+		ShipFrom: red.address(s.ShipFrom), ShipTo: red.address(s.ShipTo), ShipDate: s.ShipDate, TimeZone: s.TimeZone, PayOnUse: s.PayOnUse, Pieces: s.Pieces,
 		References: [2]string{hide(s.References[0], redacted), hide(s.References[1], redacted)},
 		Options: carrier.Options{
 			Signature: s.Signature, InsuredValue: s.InsuredValue, SaturdayDelivery: s.SaturdayDelivery, Packaging: s.Packaging,

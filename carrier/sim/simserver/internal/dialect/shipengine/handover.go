@@ -106,7 +106,7 @@ func (s *server) listManifests(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	manifests := s.newManifests(r, s.Handovers.ManifestsOf(numbers...))
-	pages := (len(manifests) + size - 1) / size
+	pages := max((len(manifests)+size-1)/size, 1)
 	wire.Reply(w, http.StatusOK, wire.Object{
 		"manifests": wire.Page(manifests, page, size), "total": len(manifests), "page": page, "pages": pages, "links": pageLinks(r, page, pages),
 	})
