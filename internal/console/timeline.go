@@ -114,13 +114,17 @@ func (p parcel) explainResponse(s *step) {
 // explainMove takes the cause of a move from the entry that skipped the previous carrier, and returns the
 // steps without that entry.
 func explainMove(s *step, before []step, from string) []step {
+	var skipped []int
 	for i := len(before) - 1; i >= 0 && before[i].Outcome == "skipped"; i-- {
 		if before[i].Carrier == from {
-			s.Details = []string{from + ": " + before[i].Details[0]}
-			return slices.Delete(before, i, i+1)
+			skipped = append(skipped, i)
 		}
 	}
-	return before
+	if len(skipped) != 1 { // Several services of one account keep their own entries.
+		return before
+	}
+	s.Details = before[skipped[0]].Details
+	return slices.Delete(before, skipped[0], skipped[0]+1)
 }
 
 // addDecision adds the actor and the reason from the audit log.
