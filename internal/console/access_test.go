@@ -25,6 +25,10 @@ func visits(v *visitor) []visit {
 	intent, label := v.bought("2", "TRACK2")
 	ids := v.financeRecords()
 	finding := v.finding(intent)
+	_, unused := v.bought("3", "TRACK3")
+	v.unused(unused, 3)
+	manifest := v.manifest()
+	v.makeForms()
 	endpoint, event, redelivery := v.delivery()
 	id, _ := v.Sessions.SaveUpload(v.t.Context(), v.cookie.Value, session.Upload{Name: markup, Content: []byte(markup)}) // Fails if signed out.
 	upload, settlement := "/uploads/"+id.String(), []string{"item", doubt + ":1", "verdict", "not_bought_try_again", "why", markup}
@@ -49,6 +53,13 @@ func visits(v *visitor) []visit {
 		{"POST /doubt/review", "/doubt/review", "operator", 200, settlement},
 		{"POST /doubt/settle", "/doubt/settle", "operator", 303, settlement},
 		{"POST /orders/{id}/cancel", "/orders/" + doubt + "/cancel", "operator", 303, []string{"why", markup}},
+		{"GET /manifests", "/manifests", "viewer", 200, nil},
+		{"POST /manifests", "/manifests", "operator", 303, []string{"carrier", "sim", "date", today().String()}},
+		{"GET /manifests/{id}", manifest, "viewer", 200, nil},
+		{"GET /manifests/{id}/forms/{no}", manifest + "/forms/1", "operator", 200, nil},
+		{"POST /manifests/{id}/cancel", manifest + "/cancel", "operator", 303, []string{"seen", "created", "why", markup}},
+		{"GET /unused", "/unused", "viewer", 200, nil},
+		{"POST /unused", "/unused", "operator", 303, []string{"item", unused, "why", markup}},
 		{"GET /findings", "/findings", "viewer", 200, nil},
 		{"POST /findings", "/findings", "finance", 303, []string{"item", finding + ":new", "action", "dispute", "why", markup}},
 		{"GET /findings/{id}", "/findings/" + finding, "viewer", 200, nil},
@@ -192,11 +203,13 @@ func TestBadInput(t *testing.T) {
 			"/findings?state=x", "/findings?cursor=x", "/invoices?from=x", "/exports/disputes.csv", "/exports/findings.csv?sort=x",
 			"/invoices?cursor=x", "/exports/invoices.csv?to=x", "/files?cursor=x", "/files?name=%01", "/months/preview", "/months/preview?month=2026-13",
 			"/exports/accruals.csv?as_of=x", "/exports/accruals.csv?carrier=x",
+			"/orders?from=x", "/orders/export.csv?view=x", "/manifests?date=x", "/manifests?date=1999-01-01", "/manifests?cursor=x",
+			"/unused?cursor=x", "/unused?cursor=ffffffff-ffff-ffff-ffff-ffffffffffff",
 		},
 		404: {
 			"/orders/x", "/doubt/x", "/findings/%00", "/uploads/x", "/labels/x/files/0", "/exports/x", "/static/x",
 			"/invoices/%00", "/invoices/x/lines.csv", "/files/x", "/files/%00", "/files/%ff", "/months/x", "/months/2026-01", "/months/2026-01/journal.csv",
-			"/runs/x/report.html", "/runs/1/report.html", "/runs/1/invoices.csv",
+			"/runs/x/report.html", "/runs/1/report.html", "/runs/1/invoices.csv", "/manifests/x", "/manifests/x/forms/99999999999",
 		},
 	} {
 		for _, path := range paths {

@@ -103,6 +103,14 @@ func (c *Console) routes() []route {
 		{post, "/doubt/review", operator, c.correctable(c.reviewSettlements), false},
 		{post, "/doubt/settle", operator, c.correctable(c.once(c.settle)), false},
 
+		{get, "/manifests", viewer, c.showEndOfDay, false},
+		{post, "/manifests", operator, c.createManifest, false},
+		{get, "/manifests/{id}", viewer, c.showManifest, false},
+		{get, "/manifests/{id}/forms/{no}", operator, c.serveManifestForm, false},
+		{post, "/manifests/{id}/cancel", operator, c.once(c.cancelManifest), false},
+		{get, "/unused", viewer, c.listUnused, false},
+		{post, "/unused", operator, c.once(c.voidUnused), false},
+
 		{get, "/findings", viewer, c.listFindings, false},
 		{get, "/findings/{id}", viewer, c.showFinding, false},
 		{post, "/findings", finance, c.once(c.decideFindings), false},

@@ -4,11 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"waybill/caller"
 	"waybill/internal/console/records"
 	"waybill/internal/console/session"
 	"waybill/internal/printing"
+	"waybill/internal/problem"
 	"waybill/outbox"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/store"
@@ -61,6 +63,7 @@ var knownErrors = []struct {
 	{store.ErrConflict, http.StatusConflict, ""},
 	{evaluate.ErrBusy, http.StatusConflict, ""},
 	{evaluate.ErrNeverRun, http.StatusConflict, ""},
+	{outbox.ErrNoSuchPlace, http.StatusBadRequest, "This page link is out of date. Open the list again."},
 	{records.ErrCursor, http.StatusBadRequest, ""},
 	{session.ErrNotFound, http.StatusNotFound, "This upload was imported, was replaced or has expired."},
 	{webhook.ErrUnknownEndpoint, http.StatusNotFound, "Endpoint not found."},
@@ -73,6 +76,13 @@ var knownErrors = []struct {
 func describe(err error) (status int, message string) {
 	if e, ok := errors.AsType[*userError](err); ok {
 		return e.status, e.message
+	}
+	if e, ok := errors.AsType[*problem.Error](err); ok {
+		message = e.Document.Detail
+		for _, field := range e.Document.Errors {
+			message += " " + words(strings.TrimPrefix(field.Pointer, "/")) + " " + field.Detail + "."
+		}
+		return e.Document.Status, message
 	}
 	for _, known := range knownErrors {
 		if !errors.Is(err, known.err) {

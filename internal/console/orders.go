@@ -79,6 +79,9 @@ type labelView struct {
 	NoPreview string
 }
 
+// Manifested reports whether the label is on a manifest.
+func (l *labelView) Manifested() bool { return l.ManifestID != uuid.Nil }
+
 // piece is a parcel of a multi-piece label. File is the number of its document.
 type piece struct {
 	No, File   int
@@ -156,20 +159,26 @@ func (c *Console) serveDocument(r *request) error {
 	if err != nil {
 		return err
 	}
-	disposition, name := "inline", label.TrackingNo
-	if r.Form.Has("download") {
-		disposition = "attachment"
-	}
+	name := label.TrackingNo
 	if piece := int(no) - document.PieceFile(2) + 2; piece >= 2 {
 		name += fmt.Sprintf("-piece-%d", piece)
 	} else if no > 0 {
 		name += fmt.Sprintf("-form-%d", no)
 	}
+	r.sendDocument(name, doc)
+	return nil
+}
+
+// sendDocument shows a carrier's document, or downloads it if the URL says so. The name has no extension.
+func (r *request) sendDocument(name string, doc carrier.Document) {
+	disposition := "inline"
+	if r.Form.Has("download") {
+		disposition = "attachment"
+	}
 	r.w.Header().Set("Content-Type", doc.Format.ContentType())
 	r.w.Header().Set("Content-Disposition", mime.FormatMediaType(disposition, map[string]string{"filename": name + "." + string(doc.Format)}))
 	r.w.Header().Set("Content-Security-Policy", "script-src 'none'; frame-ancestors 'self'")
 	_, _ = r.w.Write(doc.Content) // The browser may have gone.
-	return nil
 }
 
 func (c *Console) cancelOrder(r *request) (string, error) {

@@ -74,6 +74,18 @@ func (c *Console) accountIDs() []string {
 	return ids
 }
 
+// accountOptions returns the entries of a carrier filter, including a selected account that has been removed.
+func (c *Console) accountOptions(selected string) []option {
+	all := options(selected, "=All")
+	for _, id := range c.accountIDs() {
+		all = append(all, option{id, c.Carriers.Name(id), id == selected})
+	}
+	if !slices.ContainsFunc(all, func(o option) bool { return o.Selected }) {
+		all = append(all, option{selected, selected, true})
+	}
+	return all
+}
+
 func (c *Console) showOverview(r *request) error {
 	period, ok := periods[r.field("period")]
 	if !ok {

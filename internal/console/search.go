@@ -136,18 +136,12 @@ func (c *Console) listOrders(r *request) error {
 		}
 	}
 	views := []string{
-		"=All", "purchased=Purchased", "waiting=Waiting", "in_doubt=In doubt", "unsuccessful=Failed or cancelled", "voided=Voided", "unvoided=Void failed",
-	}
-	accounts := []string{"=All"}
-	for _, name := range c.Carriers.Names() {
-		accounts = append(accounts, c.Carriers.ID(name)+"="+name)
-	}
-	if f.Account != "" && !slices.Contains(c.accountIDs(), f.Account) {
-		accounts = append(accounts, f.Account) // The account has been removed.
+		"=All", "purchased=Purchased", "waiting=Waiting", "in_doubt=In doubt", "unsuccessful=Failed or cancelled",
+		"voiding=Void pending", "voided=Voided", "unvoided=Void failed",
 	}
 	return c.render(r, "orders", "Orders", data{
 		"Page": page, "Search": f.Text, "Matches": m, "Query": r.filterQuery(), "TooShort": f.Text != "" && !records.Searchable(f.Text),
-		"Views": options(string(f.View), views...), "Accounts": options(f.Account, accounts...),
+		"Views": options(string(f.View), views...), "Accounts": c.accountOptions(f.Account),
 	})
 }
 

@@ -16,6 +16,7 @@ var tones = map[string]string{
 	"duties_not_prepaid": "warn", "forms_not_recovered": "warn",
 	"rejected": "bad", "failed": "bad", "void_refused": "bad", "out_of_funds": "bad", "bad_credentials": "bad",
 	"spend_limit": "bad", "given_up": "bad", "error": "bad",
+	"created": "good", "partial": "warn", "scanned": "good",
 	"settled": "good", "prepaid": "good", "credit": "info", "claimed": "info", "partly_credited": "info", "withdrawn": "bad",
 }
 
@@ -211,6 +212,20 @@ var waits = map[string]string{ //nolint:gosec // G101: bad_credentials is a reas
 	"earlier_version": "An earlier version of the parcel is unfinished. Settle or cancel it.",
 	"spend_reserved":  "Purchases in flight have reserved the rest of the daily spend limit.",
 	"queued":          "It is in the account's queue.",
+}
+
+// leftOffReasons says why a label is not on a manifest. Other codes are plain words.
+var leftOffReasons = map[string]string{
+	"held":               "held by its caller",
+	"voiding":            "void requested",
+	"replaced":           "replaced by a later version",
+	"erased":             "personal data erased",
+	"not_eligible":       "not a shipment that the carrier manifests",
+	"other_account":      "bought with another account number",
+	"already_manifested": "on another manifest",
+	"refused":            "refused by the carrier",
+	"omitted":            "omitted by the carrier",
+	"failed":             "the manifest failed or was cancelled",
 }
 
 // buckets names the groups of an invoice's lines.

@@ -5,8 +5,8 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import axe from 'axe-core';
 import { freeAddress, startBrowser, startProvider, startWaybill } from './stack.js';
 
-const LISTS = ['', 'orders', 'doubt', 'findings', 'disputes', 'invoices', 'files', 'months', 'runs', 'webhooks', 'audit'];
-const FINANCE_PAGE = /\/console\/(findings|disputes|invoices|files|months|runs)/;
+const LISTS = ['', 'orders', 'doubt', 'manifests', 'unused', 'findings', 'disputes', 'invoices', 'files', 'months', 'runs', 'webhooks', 'audit'];
+const STACKED_PAGE = /\/console\/(orders(\?|$|\/print)|manifests|unused|findings|disputes|invoices|files|months|runs)/;
 const INVOICE_HEADER = 'invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,reference,ship_date,description,amount,invoice_total\n';
 const MARKUP = '<b>Dock & "door"</b>';
 const problems = [];
@@ -19,15 +19,15 @@ const see = (text) => page.getByText(text).filter({ visible: true }).first().wai
 const open = (path) => page.goto(`${app.url}/${path}`);
 const reference = (order) => app.sql(`SELECT reference FROM label_intents WHERE order_id = ${order}`);
 
-async function newVisitor() {
+async function newVisitor(timezoneId = 'UTC') {
   await page?.context().close();
-  page = await (await browser.newContext({ viewport: { width: 1360, height: 860 } })).newPage();
+  page = await (await browser.newContext({ viewport: { width: 1360, height: 860 }, timezoneId })).newPage();
   page.on('pageerror', (error) => problems.push(error.message));
   page.on('console', (message) => /Content Security Policy/i.test(message.text()) && problems.push(message.text()));
 }
 
-async function signIn({ url, key }) {
-  await newVisitor();
+async function signIn({ url, key }, timezoneId) {
+  await newVisitor(timezoneId);
   await page.goto(url);
   await field('API key').fill(key);
   await button('Sign in').click();
@@ -68,13 +68,14 @@ async function download(target) {
 }
 
 // Checks that the page fits a phone, a tablet and a desktop, and that axe-core finds nothing serious.
-// On a phone, only the cards of pages outside finance may scroll sideways.
+// On a phone, the cards of pages without stacked tables may scroll sideways.
 async function inspect(name) {
   await page.waitForLoadState();
   for (const width of [390, 768, 1360]) {
     await page.setViewportSize({ width, height: 860 });
-    const boxes = width > 390 || FINANCE_PAGE.test(page.url()) ? 'html, .card' : 'html';
+    const boxes = width > 390 || STACKED_PAGE.test(page.url()) ? 'html, .card' : 'html';
     const overflows = await page.evaluate((boxes) => [...document.querySelectorAll(boxes)].some((e) => e.scrollWidth > e.clientWidth + 1), boxes);
+    if (await page.evaluate(() => document.querySelector('.topbar p')?.offsetHeight > 40)) problems.push(`${name}: the user's name wraps`);
     if (overflows) problems.push(`${name} overflows at ${width}px`);
     if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/${width}-${name}.png`, fullPage: true });
   }
@@ -164,7 +165,7 @@ describe('console', () => {
     await link('Parcel 2, version 1').click();
     await see('Return label');
     await search('50003');
-    for (const text of ['Cotton jumper', 'Failover choices', 'Moved to the next carrier choice']) await see(text);
+    for (const text of ['Cotton jumper', 'Failover choices', 'Moved from primary to sim', 'The account was paused.']) await see(text);
     assert.match(await download(link('Download')), /^%PDF/);
     assert.match(await download(link('Commercial invoice (pdf)')), /^%PDF/);
     await inspect('order-customs');
@@ -173,13 +174,59 @@ describe('console', () => {
     await see('outlet');
   });
 
+  test('search by recipient and by part of a number', async () => {
+    await search('sample customer 13');
+    await see('Order 50013');
+    await search(app.sql('SELECT right(tracking_no, 6) FROM labels WHERE order_id = 50020'));
+    await see('Order 50020');
+    await search('97205');
+    assert.doesNotMatch(page.url(), /97205/);
+    await field('Carrier').selectOption('fedex');
+    await field('State').selectOption('in_doubt');
+    await button('Filter').click();
+    await page.waitForURL(/view=in_doubt/);
+    assert.equal(await page.locator('tbody tr').count(), 3);
+    await inspect('orders-filtered');
+    assert.match(await download(link('Export CSV')), /^accepted_at.*\n(.*,in_doubt,fedex,.*Sample Customer \d+,.*\n){3}$/);
+  });
+
+  test('print a wave', async () => {
+    const pages = (pdf) => pdf.match(/\/Type\/Page\b/g).length;
+    await open('orders');
+    await link('Today').click();
+    for (const order of ['50001, parcel 1', '50005, parcel 1']) await field(`Select order ${order}`).check();
+    for (let i = 0; i < 2; i++) assert.equal(pages(await download(button('Print selected'))), 2);
+    await button('Print all matching').click();
+    for (const text of ['Nothing was printed', 'The label is voided.', 'is in ZPL format']) await see(text);
+    await inspect('print-left-out');
+    assert.equal(pages(await download(button('Print the other 14 labels'))), 14);
+  });
+
+  test("days follow the browser's time zone", async (t) => {
+    t.after(() => signIn(app));
+    await signIn(app, 'America/Los_Angeles');
+    await see('midnight in America/Los_Angeles');
+    await see(/:00 P[SD]T$/);
+  });
+
+  test('show the pieces of a shipment', async () => {
+    await app.order({
+      order_id: 'SO-2001', parcel_no: 1, service: 'ground', pieces: [{ weight_g: 900 }, { weight_g: 1200 }, { weight_g: 400 }],
+      ship_to: { name: 'Pat Pieces', street1: '12 Elm Street', city: 'Portland', state: 'OR', postal_code: '97205', country: 'US' },
+    });
+    await search('#so-2001');
+    await reloadUntil('3 pieces');
+    await inspect('order-pieces');
+    assert.match(await download(link('Download piece 3')), /^%PDF/);
+    assert.equal((await download(button('Download all pieces'))).match(/\/Type\/Page\b/g).length, 3);
+  });
+
   test('settle a parcel that the carrier charged for', async () => {
     const [charge] = await app.charges(reference(50017));
     await open('doubt');
     await link('50017').click();
     await field('Yes: record the label').check();
     await field('Tracking number').fill(charge.tracking_no);
-    await field("Carrier's label id").fill(charge.tracking_no);
     await field('What did you check?').fill('Shipping history');
     await button('Review').click();
     await see('Enter the cost');
@@ -204,7 +251,7 @@ describe('console', () => {
     await see('No parcels are in doubt');
     for (const order of ['50018', '50019']) {
       await search(order);
-      await reloadUntil('The carrier sold a label');
+      await reloadUntil('fedex sold a label');
       assert.equal((await app.charges(reference(order))).length, 1);
     }
   });
@@ -212,15 +259,52 @@ describe('console', () => {
   test('cancel a parcel and void a label', async () => {
     await search('50021');
     await button('Cancel parcel').click();
+    await field('Reason').fill('Ordered twice');
     await button('Confirm cancellation').click();
-    await see('Parcel cancelled.');
+    for (const text of ['Parcel cancelled.', 'Ordered twice', 'cancelled on request']) await see(text);
     assert.equal(app.sql('SELECT end_reason FROM label_intents WHERE order_id = 50021'), 'cancelled');
     await search('#1042');
     await button('Void label').click();
     await field('Reason').fill('Repacked');
     await button('Confirm void').click();
     await see('must not be shipped.');
-    await reloadUntil('The carrier voided the label');
+    await reloadUntil('sim voided the label');
+  });
+
+  test('close the day with one manifest', async () => {
+    app.sql('UPDATE labels SET held = true WHERE order_id = 50006');
+    await link('End of day').click();
+    for (const text of ['held by its caller', 'waiting for a label']) await see(text);
+    await page.getByRole('button', { name: 'Create manifest for sim' }).click();
+    await inspect('manifest-confirm');
+    await button('Confirm manifest').filter({ visible: true }).dblclick();
+    await see('Open form 1');
+    await inspect('manifest');
+    assert.match(await download(link('Download form 1')), /^%PDF/);
+    assert.equal(app.sql('SELECT count(*) FROM manifests'), '1');
+    await link('End of day').first().click();
+    await inspect('manifests-created');
+    await search('50007');
+    await link('View manifest').waitFor();
+  });
+
+  test('void unused labels', async () => {
+    // Tracking would take days to report them.
+    app.sql(`INSERT INTO label_tracking (label_id, carrier, caller_id, ship_date, ships_at, refund_by, state, checked_at, unused, rank)
+      SELECT label_id, carrier, caller_id, current_date - 4, now(), now() + (order_id - 50005) * interval '3 days', 'not_scanned', now(), true, 2
+      FROM labels WHERE order_id BETWEEN 50006 AND 50008`);
+    await link('Unused labels').click();
+    await see('3 unused labels');
+    await field('Select all').check();
+    await inspect('unused');
+    await button('Void selected').click();
+    await field('Reason').fill('Never packed');
+    await button('Confirm void').click();
+    await see('Requested the void of 2 labels.');
+    await search('50008');
+    await reloadUntil('sim voided the label');
+    await see('Not scanned yet');
+    await inspect('order-unused');
   });
 
   test('pause and resume an account by keyboard', async () => {

@@ -54,6 +54,16 @@ export async function startWaybill(args, env = {}) {
     url,
     key,
     sql: (sql) => psql(database, sql),
+    async order(body) {
+      const create = ['api', 'keys', 'create', '--caller', 'browser', '--scopes', 'labels:write'];
+      const secret = execFileSync(waybill, create, { env: { DATABASE_URL: database }, encoding: 'utf8', stdio: 'pipe' }).trim();
+      const response = await fetch(new URL('/v1/labels', url), {
+        method: 'POST',
+        headers: { Authorization: `Bearer ${secret}`, 'Content-Type': 'application/json', 'Idempotency-Key': randomBytes(8).toString('hex') },
+        body: JSON.stringify(body),
+      });
+      if (!response.ok) throw new Error(await response.text());
+    },
     async charges(reference) {
       const ledger = await (await fetch(`http://${simulator}/_sim/ledger`)).text();
       return ledger.trim().split('\n').map((line) => JSON.parse(line)).filter((e) => e.kind === 'charge' && e.reference === reference);

@@ -21,12 +21,14 @@ const (
 	Waiting      View = "waiting"
 	InDoubt      View = "in_doubt"
 	Unsuccessful View = "unsuccessful"
+	Voiding      View = "voiding"
 	Voided       View = "voided"
 	Unvoided     View = "unvoided"
 )
 
 const (
 	unvoided       = `(void_state = 'in_doubt' OR discarded IS NOT NULL AND void_state = 'refused' AND bought_at > now() - interval '30 days')`
+	voiding        = `void_state IN ('requested', 'in_doubt')`
 	unvoidedLabels = `labels WHERE ` + unvoided
 
 	// The intent's state has no index; unfinished intents are found through their keys.
@@ -46,10 +48,8 @@ var views = map[View]struct{ condition, source string }{
 	InDoubt:      {`i.settled_by IS NOT NULL`, intents + ` WHERE settled_by IS NOT NULL OFFSET 0`},
 	Unsuccessful: {`i.end_reason IS NOT NULL`, intents + ` WHERE end_reason IS NOT NULL`},
 	Unvoided:     {labelIs(unvoided), intentsOf(`SELECT intent_id FROM ` + unvoidedLabels)},
-	Voided: {
-		labelIs(`label_id = i.label_id AND void_state IN ('requested', 'voided')`),
-		intentsOf(`SELECT intent_id FROM labels WHERE void_state IN ('requested', 'voided')`),
-	},
+	Voiding:      {labelIs(voiding), intentsOf(`SELECT intent_id FROM labels WHERE ` + voiding)},
+	Voided:       {labelIs(`voided_at IS NOT NULL`), intentsOf(`SELECT intent_id FROM labels WHERE voided_at IS NOT NULL`)},
 }
 
 func labelIs(condition string) string {

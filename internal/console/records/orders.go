@@ -81,6 +81,21 @@ func (s Store) Load(ctx context.Context, ids []uuid.UUID, personal bool) ([]Parc
 	})
 }
 
+// OfLabels returns the parcels of labels, by label id.
+func (s Store) OfLabels(ctx context.Context, labelIDs []uuid.UUID) (map[uuid.UUID]Parcel, error) {
+	var labels, intents []uuid.UUID
+	err := s.DB.QueryRow(ctx, `SELECT array_agg(label_id), array_agg(intent_id) FROM labels WHERE label_id = ANY ($1)`, labelIDs).Scan(&labels, &intents)
+	if err != nil {
+		return nil, err
+	}
+	parcels, err := s.Load(ctx, intents, false)
+	byLabel := make(map[uuid.UUID]Parcel, len(parcels))
+	for i, p := range parcels { // Every label has an intent.
+		byLabel[labels[i]] = p
+	}
+	return byLabel, err
+}
+
 // Choice is a carrier and service that an order may use.
 type Choice struct{ Carrier, Service string }
 

@@ -75,3 +75,10 @@ func (s Store) Totals(ctx context.Context, edges []time.Time) ([]Total, error) {
 			sum(purchased)::float8, sum(unsuccessful)::float8, sum(cost_cents)::float8, sum(seconds_to_label)
 		FROM purchase_stats WHERE hour >= $2 AND hour < $3 GROUP BY 1, 2`, edges, edges[0], edges[len(edges)-1])
 }
+
+// OpenVoids counts, by account, the voids that the carrier has not decided.
+func (s Store) OpenVoids(ctx context.Context) (byAccount map[string]int64, err error) {
+	err = s.DB.QueryRow(ctx, `
+		SELECT json_object_agg(carrier, n) FROM (SELECT carrier, count(*) AS n FROM labels WHERE `+voiding+` GROUP BY carrier) AS c`).Scan(&byAccount)
+	return byAccount, err
+}

@@ -8,10 +8,13 @@ const localTime = new Intl.DateTimeFormat(undefined, {
 // The server needs the zone for charts, date filters and due dates.
 document.cookie = `waybill_zone=${localTime.resolvedOptions().timeZone}; Path=/console; Max-Age=31536000; SameSite=Lax`;
 
-for (const time of document.querySelectorAll('time')) {
-  time.title = time.textContent;
-  time.textContent = localTime.format(new Date(time.dateTime));
+function showLocalTimes(root) {
+  for (const time of root.querySelectorAll('time')) {
+    time.title = time.textContent;
+    time.textContent = localTime.format(new Date(time.dateTime));
+  }
 }
+showLocalTimes(document);
 
 for (const all of document.querySelectorAll('[data-all]')) {
   const items = [...all.form.querySelectorAll('[name=item]')];
@@ -68,9 +71,12 @@ async function refresh() {
     const response = await fetch(location.href);
     if (response.redirected) return location.reload();
     const page = new DOMParser().parseFromString(await response.text(), 'text/html');
-    if (!inUse()) live.replaceChildren(...page.querySelector('[data-refresh]').children);
+    const next = page.querySelector('[data-refresh]');
+    if (response.ok && !next) return location.reload(); // The page has reached its final state.
+    showLocalTimes(next);
+    if (!inUse()) live.replaceChildren(...next.children);
   } catch {
     live.querySelector('[data-stale]').hidden = false;
   }
 }
-if (live) setInterval(refresh, REFRESH_MS);
+if (live) setInterval(refresh, Number(live.dataset.refresh) || REFRESH_MS);

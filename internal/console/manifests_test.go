@@ -1,0 +1,101 @@
+package console
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/caller"
+	"waybill/outbox"
+)
+
+// manifest stores a manifest of today's labels and returns its path.
+func (f *fixture) manifest() string {
+	f.t.Helper()
+	m, _, err := f.Outbox.Manifests(f.Carriers).Create(f.t.Context(), allCallers, outbox.ManifestRequest{Key: "k", Carrier: "sim", ShipDate: today().String()})
+	require.NoError(f.t, err)
+	return "/manifests/" + m.ID.String()
+}
+
+// makeForms records that the carrier has made every manifest.
+func (f *fixture) makeForms() {
+	f.t.Helper()
+	f.exec(`UPDATE manifest_batches SET state = 'created', reason = '', finished_at = now(), next_at = NULL, carrier_message = $1`, personal+markup)
+	f.exec(`UPDATE manifest_labels SET form_no = 1 WHERE left_off IS NULL`)
+	f.exec(`INSERT INTO manifest_forms SELECT manifest_id, batch_no, batch_id, $1, NULL, 'stored', 'pdf', $2 FROM manifest_batches`, markup, []byte(personal))
+}
+
+// unused records that tracking found no scan of a label, whose refund period ends in the given number of days.
+func (f *fixture) unused(label string, days int) {
+	f.t.Helper()
+	f.exec(`
+		INSERT INTO label_tracking (label_id, carrier, caller_id, ship_date, ships_at, refund_by, state, checked_at, unused, rank)
+		VALUES ($1, 'sim', 'shop', current_date, now(), now() + $2 * interval '24 hours', 'not_scanned', now(), true, 2)`, label, days)
+}
+
+func TestEndOfDay(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	v.sees("/manifests", "No labels are waiting", "No manifest has been created")
+	ready, _ := v.bought("1", "READY")
+	_, held := v.bought("2", "HELD")
+	voiding, label := v.bought("3", "VOIDING")
+	v.doubtful("4", "")
+	v.exec(`UPDATE labels SET held = true WHERE label_id = $1`, held)
+	v.does("/labels/"+label+"/void", "seen", "1", "why", "Repacked")
+	v.sees("/manifests", "1 parcel in doubt", "1 void not yet confirmed", "1 label 1: held by its caller 1: void requested")
+	require.Equal(t, []string{voiding}, v.listed("/orders?view=voiding&carrier=sim"))
+
+	create := func(nonce string) string {
+		got := v.post("/manifests", "carrier", "sim", "date", today().String(), "nonce", nonce).requireStatus(t, http.StatusSeeOther)
+		return strings.TrimPrefix(got.header.Get("Location"), root)
+	}
+	path := create("first")
+	require.Equal(t, path, create("first"), "a repeated submission")
+	require.Contains(t, v.sees(path, "1 label Pending", "2 labels left off", "HELD Held by its caller").body, "data-refresh")
+	v.sees(create("a colleague's page"), "No label was ready")
+	require.Contains(t, v.sees("/orders/"+ready).body, root+path)
+
+	v.post(path+"/cancel", "seen", "in_doubt", "why", "Too early").requireStatus(t, http.StatusConflict)
+	v.does(path+"/cancel", "seen", "pending", "why", "Too early")
+	v.sees(path, "Manifest cancelled", "Failed")
+	v.sees("/audit", "Cancelled manifest", "Too early", "Created manifest")
+
+	path = create("second")
+	v.makeForms()
+	require.NotContains(t, v.sees(path, "1 label Created", "Open form 1").body, "data-refresh")
+	require.Equal(t, personal, v.get(path+"/forms/1").body)
+	v.get(path+"/forms/2").requireStatus(t, http.StatusNotFound)
+	v.exec(`UPDATE manifest_forms SET document_state = 'lost', content = NULL`)
+	v.sees(path, "have the driver scan each parcel")
+	require.Contains(t, v.get(path+"/forms/1").requireStatus(t, http.StatusNotFound).text(), "cannot supply its document again")
+
+	refused := v.post("/manifests", "carrier", "gone", "date", "x").requireStatus(t, http.StatusBadRequest)
+	require.Contains(t, refused.text(), "Carrier must be an account that takes manifests: sim.")
+}
+
+func TestUnusedLabels(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	soon, soonLabel := v.bought("1", "SOON")
+	scanned, scannedLabel := v.bought("2", "SCANNED")
+	late, lateLabel := v.bought("3", "LATE")
+	v.sees("/orders/"+soon, "Carrier scan Not tracked")
+	v.unused(soonLabel, 3)
+	v.unused(scannedLabel, 20)
+	v.unused(lateLabel, -1)
+	v.sees("/unused", "2 unused labels 12.90 USD", "3 days left")
+	require.Equal(t, []string{late, soon, scanned}, v.listed("/unused?expired=1&carrier=sim"))
+	require.Empty(t, v.listed("/unused?carrier=other"))
+	v.sees("/orders/"+soon, "Carrier scan Not scanned yet")
+
+	v.exec(`UPDATE label_tracking SET state = 'scanned', unused = false, scan_recorded_at = now() WHERE label_id = $1`, scannedLabel)
+	v.sees("/orders/"+scanned, "Carrier scan Scanned")
+	v.post("/unused", "item", soonLabel).requireStatus(t, http.StatusBadRequest)
+	v.post("/unused", "why", "Never packed").requireStatus(t, http.StatusBadRequest)
+	v.does("/unused", "item", soonLabel, "item", scannedLabel, "why", "Never packed")
+	v.sees("/unused", "Requested the void of 1 label. Skipped 1 label: scanned by the carrier.", "No unused labels")
+	v.sees("/orders/"+soon, "Void requested Never packed")
+}
