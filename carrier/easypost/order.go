@@ -99,20 +99,20 @@ func (o pieceOrder) linkedForms() (forms []form) {
 	return forms
 }
 
-// selectedRate returns the first rate that a piece was bought at. Some carriers rate only the first piece.
-func (o pieceOrder) selectedRate() (rate, bool) {
+// selectedRate returns the first rate that a piece was bought at, or the zero rate. Some carriers rate only the first piece.
+func (o pieceOrder) selectedRate() rate {
 	for _, s := range o.sold() {
 		if s.SelectedRate != nil && servicePattern.MatchString(s.SelectedRate.Service) {
-			return *s.SelectedRate, true
+			return *s.SelectedRate
 		}
 	}
-	return rate{}, false
+	return rate{}
 }
 
 // orderLabel translates an order with a sold piece. It is voided only if every sold piece is refunded. Otherwise it
 // lists only the pieces that can be shipped. Its price is the order's rate, because a piece's may be a share or the total.
 func (a *Adapter) orderLabel(o pieceOrder) carrier.Label {
-	selected, _ := o.selectedRate()
+	selected := o.selectedRate()
 	l := carrier.Label{
 		ID: o.ID, Reference: o.Reference, Service: selected.Service, Test: o.Mode == "test",
 		Cost: carrier.Money{Currency: a.cfg.Currency}, CostUnknown: true,

@@ -68,7 +68,7 @@ func (a *Adapter) judgeOrder(p carrier.Purchase, id string, answer carrierhttp.A
 		return unknown(codeNotSold, "the carrier responded with an order that is not sold", nil)
 	}
 	l, limit := a.orderLabel(o), p.Shipment.MaxCostCents
-	selected, _ := o.selectedRate()
+	selected := o.selectedRate()
 	switch piecesCode, piecesMessage := carrierhttp.ComparePieces(l, p.Shipment); {
 	case o.ID != id:
 		return unknown(carrierhttp.CodeWrongShipment, "the labels are for another order", &l)

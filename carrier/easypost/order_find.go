@@ -68,7 +68,7 @@ func (a *Adapter) findPieces(ctx context.Context, q carrier.Query) ([]carrier.La
 // running, and afterwards a label with too few pieces.
 func (a *Adapter) foundOrder(q carrier.Query, o pieceOrder) (carrier.Label, error) {
 	l := a.orderLabel(o)
-	selected, _ := o.selectedRate()
+	selected := o.selectedRate()
 	running := time.Since(q.Since) < a.cfg.Capabilities.Lookup.QuietPeriod() //nolint:forbidigo // EasyPost uses the real clock.
 	switch {
 	case l.TrackingNo == "", running && len(l.Pieces) < len(o.Shipments):

@@ -31,7 +31,7 @@ func (c *Client) SendOnce(req *http.Request, contentType string, body []byte) (A
 	// dies: a second order behind our back. It cannot without GetBody.
 	req.GetBody = nil
 	req.Header.Set("Content-Type", contentType)
-	resp, err := c.http.Do(req)
+	resp, err := c.http.Do(req) //nolint:gosec // G704: the host is the configured base URL.
 	if err != nil {
 		return Answer{}, noAnswer(req.Context(), sealed, err)
 	}

@@ -105,7 +105,7 @@ type Order struct {
 }
 
 // Weights returns the weight of each parcel in grams.
-func (o Order) Weights() []int64 {
+func (o *Order) Weights() []int64 {
 	if len(o.Pieces) == 0 {
 		return []int64{o.WeightG}
 	}
