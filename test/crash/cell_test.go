@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -143,18 +144,24 @@ func (r *report) FailNow() { runtime.Goexit() }
 type stage struct {
 	t        *testing.T
 	db, lent *pgxpool.Pool
+
+	// events may outlive their cell, because a dead process retries a transaction until its patience ends.
+	events sync.WaitGroup
 }
 
 func newStage(t *testing.T) *stage {
 	t.Helper()
 	url := testdb.URL(t)
-	return &stage{t: t, db: testdb.Pool(t, url), lent: lend(t, url)}
+	st := &stage{t: t, db: testdb.Pool(t, url), lent: lend(t, url)}
+	t.Cleanup(st.events.Wait)
+	return st
 }
 
 // sharedTables are emptied after each cell, because their rows belong to no caller.
 var sharedTables = []string{
 	"river_job", "intent_searches", "recoveries", "carrier_accounts", "webhook_endpoints", "webhook_deliveries",
 	"dispatch_accounts", "dispatch_tickets", "dispatch_permits", "spend_reservations", "carrier_request_slots",
+	"manifest_forms", "manifest_labels", "manifest_batches", "manifests",
 }
 
 // orders makes order ids.
@@ -168,7 +175,7 @@ func (st *stage) play(c cell) outcome {
 	turned := &atomic.Int64{}
 	log := &logged{}
 	w := &world{
-		t: r, db: st.db, lent: st.lent, caller: fmt.Sprintf("caller-%d", n), class: string(c.class),
+		t: r, db: st.db, lent: st.lent, events: &st.events, caller: fmt.Sprintf("caller-%d", n), class: string(c.class),
 		now:    func() time.Time { return time.Now().Add(time.Duration(turned.Load())) },
 		turned: turned, log: log, logger: newLogger(log), patience: c.way.patience, mode: c.way.mode,
 	}

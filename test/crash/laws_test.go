@@ -40,6 +40,7 @@ func (s *story) requireLaws() {
 	r.True(e.Final, "L1")
 	s.requireLedger(e)
 	s.requirePieces(e)
+	s.requireManifest(e)
 	s.requireAnswers(e)
 	s.requireEvents(e)
 	r.Zero(s.count(`SELECT count(*) FROM river_job WHERE state NOT IN ('completed', 'cancelled', 'discarded')`),

@@ -243,6 +243,21 @@ func TestDispatchersMeet(t *testing.T) {
 	t.Logf("%d ordered pairs around the dispatcher:\n%sin %s", len(outcomes), table(outcomes), time.Since(began).Round(time.Second))
 }
 
+// TestManifestersMeet breaks a manifest twice: with two deaths, and with two pauses that overlap.
+func TestManifestersMeet(t *testing.T) {
+	t.Parallel()
+	began := time.Now()
+	var whole []cell
+	for _, script := range []string{"ManifestLost", "ManifestNever"} {
+		whole = append(whole, cell{class: scenarios[script].quickClass, script: script, way: way{name: "unbroken"}})
+	}
+	chosen := func(h hit) bool {
+		return h.event() == "manifest" || *full && slices.Contains(manifestEvents, h.event()) && !h.beforeBegin()
+	}
+	outcomes := slices.Concat(playPairs(t, whole, death, chosen), playPairs(t, whole, crossed, chosen))
+	t.Logf("%d ordered pairs around manifests:\n%sin %s", len(outcomes), table(outcomes), time.Since(began).Round(time.Second))
+}
+
 // playPairs breaks stories at every chosen moment, and whoever recovers at every chosen moment too.
 func playPairs(t *testing.T, whole []cell, w way, chosen func(hit) bool) []outcome {
 	t.Helper()

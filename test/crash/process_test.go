@@ -45,6 +45,9 @@ type process struct {
 	searcher *outbox.Searcher
 	sender   *webhook.Sender
 
+	manifests  *outbox.Manifests
+	manifester *outbox.Manifester
+
 	died, asleep, awake, buried chan struct{}
 	once                        sync.Once
 
@@ -94,6 +97,7 @@ func (w *world) start(faults ...breakage) *process {
 	require.NoError(w.t, err)
 	p.fetcher, p.voider = p.box.NewFetcher(accounts), p.box.NewVoider(accounts)
 	p.searcher = p.box.NewSearcher(accounts)
+	p.manifests, p.manifester = p.box.Manifests(accountNames(accounts)), p.box.NewManifester(accounts)
 	p.sender = webhook.NewSender(w.lent, webhook.Config{
 		Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")},
 		Logger:   w.logger.With(zap.String("process", p.name)), Registry: prometheus.NewRegistry(), Now: time.Now,

@@ -31,6 +31,9 @@ type scenario struct {
 	// pieces makes the order a shipment of three.
 	pieces bool
 
+	// manifest, if not nil, puts the label on a manifest and scripts the carrier's replies.
+	manifest []manifestReply
+
 	dispatching
 
 	// quickClass and quickEvents select the cells that make test-crash plays.
@@ -74,6 +77,10 @@ var scenarios = map[string]scenario{
 	"PiecesMoved": {pieces: true, replies: scripts["Refused"], fallback: true, quickClass: carrier.Keyed, quickEvents: []string{"call"}},
 	"PiecesFound": {pieces: true, replies: lost, caps: reprinting, quickClass: carrier.Blind, quickEvents: []string{"search"}},
 
+	"ManifestLost":    {manifest: manifestLost, caps: new(classes[carrier.Keyed]), quickClass: carrier.Keyed, quickEvents: manifestEvents},
+	"ManifestNever":   {manifest: manifestNever, caps: new(classes[carrier.Keyed]), quickClass: carrier.Keyed, quickEvents: []string{"manifest"}},
+	"ManifestPending": {manifest: manifestPending, pieces: true, caps: new(classes[carrier.Blind]), quickClass: carrier.Blind},
+
 	"Parked":   {replies: never, dispatching: dispatching{queued: true}, quickClass: carrier.ByLookup, quickEvents: []string{"account", "release"}},
 	"Reserved": {replies: never, dispatching: dispatching{limited: true}, quickClass: carrier.Keyed, quickEvents: []string{"admit", "call"}},
 	"Returned": {
@@ -95,6 +102,8 @@ func (sc scenario) covers(h hit) bool {
 		return true
 	case !*full || h.alike():
 		return false
+	case sc.manifest != nil:
+		return slices.Contains(manifestEvents, event)
 	case sc.objects:
 		return event == "complete" || event == "document"
 	case sc.dispatching != dispatching{} || sc.caps == keyAndLookup:
@@ -107,6 +116,7 @@ func (sc scenario) covers(h hit) bool {
 func (s *story) vary(sc scenario) {
 	s.scenario = sc
 	s.witness.script = append(s.witness.script, sc.replies...)
+	s.witness.manifestScript = sc.manifest
 	if sc.caps != nil {
 		s.witness.caps = *sc.caps
 	}

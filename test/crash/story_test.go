@@ -189,6 +189,7 @@ func (s *story) play() {
 		s.withdraw(2, a.IntentID)
 	}
 	s.settle()
+	s.handOver()
 	if !s.restored {
 		s.beginRecovery()
 	}

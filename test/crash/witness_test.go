@@ -75,6 +75,9 @@ type witness struct {
 	// prepared is what a two-step carrier has made, by its id: the reference. Nothing keeps it from
 	// being sold twice but us.
 	prepared map[string]string
+
+	manifestScript []manifestReply
+	forms          []carrier.ManifestForm
 }
 
 func newWitness(class carrier.Class, now func() time.Time, script []reply) *witness {

@@ -48,6 +48,7 @@ type world struct {
 	t      require.TestingT
 	db     *pgxpool.Pool // for the eyes of the test alone
 	lent   *pgxpool.Pool // the processes'
+	events *sync.WaitGroup
 	caller string
 	class  string
 	now    func() time.Time
@@ -137,7 +138,7 @@ func (w *world) ask(event func(*process) error) error {
 	}
 	p := w.current
 	result := make(chan error, 1)
-	go func() { result <- event(p) }()
+	w.events.Go(func() { result <- event(p) })
 	asleep := p.asleep
 	for _, s := range w.sleepers {
 		if s.process == p {
@@ -279,6 +280,10 @@ func (w *world) turn(d time.Duration) {
 	if w.witness.caps.Search != nil {
 		batch.Queue(`UPDATE intent_searches SET began_at = began_at - $1::interval, next_at = next_at - $1::interval`, d.String())
 	}
+	batch.Queue(`
+		UPDATE manifest_batches SET
+			created_at = created_at - $1::interval, next_at = next_at - $1::interval, locked_until = locked_until - $1::interval,
+			first_called_at = first_called_at - $1::interval, last_call_until = last_call_until - $1::interval`, d.String())
 	batch.Queue(`UPDATE carrier_accounts SET throttled_until = throttled_until - $1::interval`, d.String())
 	batch.Queue(`UPDATE dispatch_permits SET slot_at = slot_at - $1::interval, expires_at = expires_at - $1::interval`, d.String())
 	if w.aroundJob != nil {
@@ -363,6 +368,8 @@ func (j job) run(p *process) error {
 		return workWith(p.ctx, p.voider, row, j.Args)
 	case outbox.SearchLabel{}.Kind():
 		return workWith(p.ctx, p.searcher, row, j.Args)
+	case outbox.SendManifest{}.Kind():
+		return workWith(p.ctx, p.manifester, row, j.Args)
 	case outbox.SendEvents{}.Kind():
 		return workWith(p.ctx, p.sender, row, j.Args)
 	default:
