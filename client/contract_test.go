@@ -115,6 +115,23 @@ func TestMembers(t *testing.T) {
 		"IntentPage":   intentPage{},
 		"Problem":      Problem{},
 		"FieldError":   FieldError{},
+
+		"Capabilities":      Capabilities{},
+		"ManifestRequest":   ManifestRequest{},
+		"Manifest":          Manifest{},
+		"ManifestBatch":     ManifestBatch{},
+		"ManifestForm":      ManifestForm{},
+		"LeftOffLabel":      LeftOffLabel{},
+		"ManifestPage":      manifestPage{},
+		"ManifestGroup":     ManifestGroup{},
+		"ManifestGroupList": groupList{},
+		"Scan":              Scan{},
+		"UnusedLabel":       UnusedLabel{},
+		"UnusedTotal":       UnusedTotal{},
+		"UnusedLabelPage":   unusedPage{},
+		"VoidsRequest":      voidsRequest{},
+		"VoidResult":        VoidResult{},
+		"VoidResultList":    voidResults{},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -177,6 +194,8 @@ func goKind(of reflect.Type) string {
 		return "number"
 	case reflect.Slice, reflect.Array:
 		return "array"
+	case reflect.Map:
+		return "object"
 	case reflect.Struct:
 		if of == reflect.TypeFor[time.Time]() {
 			return "date-time"
@@ -193,6 +212,7 @@ func TestNames(t *testing.T) {
 	c, declared := readContract(t), constants(t)
 	for of, name := range map[string]string{
 		"Code": "ProblemCode", "Format": "LabelFormat", "VoidState": "VoidState", "IntentState": "IntentState", "Priority": "Priority",
+		"ManifestState": "ManifestState",
 	} {
 		require.NotEmpty(t, declared[of])
 		require.ElementsMatch(t, c.Components.Schemas[name].Enum, declared[of], of)

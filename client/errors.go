@@ -49,6 +49,7 @@ const (
 	DocumentMissing       Code = "document_missing"
 	OrderUnresolved       Code = "order_unresolved"
 	LabelsNotPrintable    Code = "labels_not_printable"
+	ManifestBlocked       Code = "manifest_blocked"
 	PreconditionFailed    Code = "precondition_failed"
 	BodyTooLarge          Code = "body_too_large"
 	UnsupportedMediaType  Code = "unsupported_media_type"
@@ -84,6 +85,7 @@ var meanings = map[Code]meaning{
 	DocumentExpired:       {class: ErrRefused},
 	DocumentMissing:       {class: ErrRefused},
 	OrderUnresolved:       {class: ErrRefused},
+	ManifestBlocked:       {class: ErrRefused},
 	LabelsNotPrintable:    {class: ErrRefused},
 	PreconditionFailed:    {class: ErrRefused},
 	PreconditionRequired:  {class: ErrRefused},

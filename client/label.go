@@ -51,6 +51,10 @@ type Label struct {
 
 	// Discarded is set, to the reason, if the label was charged but not delivered. Do not ship with it.
 	Discarded string `json:"discarded,omitzero"`
+
+	// ManifestID is the manifest that the label is on, if any. It and Scan change without a new Revision.
+	ManifestID string `json:"manifest_id,omitzero"`
+	Scan       Scan   `json:"scan,omitzero"`
 }
 
 // Label returns a label's current state.

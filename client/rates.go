@@ -62,6 +62,19 @@ type Carrier struct {
 	LabelFormats []Format `json:"label_formats"`
 	LabelSizes   []string `json:"label_sizes"`
 	MaxWeightG   int      `json:"max_weight_g"`
+
+	Capabilities Capabilities `json:"capabilities"`
+}
+
+// Capabilities says what an account can do besides selling single labels.
+type Capabilities struct {
+	MultiPiece bool `json:"multi_piece"`
+	MaxPieces  int  `json:"max_pieces"`
+	Manifests  bool `json:"manifests"`
+
+	// Tracking is true if the account can track parcels, and TrackingEnabled if its labels are checked for a scan.
+	Tracking        bool `json:"tracking"`
+	TrackingEnabled bool `json:"tracking_enabled"`
 }
 
 type carrierList struct {

@@ -32,6 +32,9 @@ func TestContract(t *testing.T) {
 				if rt.path == "/v1/rates" || rt.path == printsPath {
 					continue // These change nothing.
 				}
+				if rt.path == voidsPath {
+					continue // TestBulkVoid repeats it.
+				}
 				if rt.path == batchPath {
 					_, results := b.batch(t, []string{`{"order": ` + o.body + `}`})
 					require.Contains(t, string(results[0].Problem), problem.IdempotencyKeyMissing)
@@ -46,7 +49,7 @@ func TestContract(t *testing.T) {
 			case http.MethodPatch:
 				got.requireProblem(t, problem.PreconditionRequired)
 			case http.MethodDelete: // Asked for once; TestVoid and TestCancel repeat it.
-				require.Contains(t, []string{labelsPath + "/{label_id}", intentsPath + "/{intent_id}"}, rt.path)
+				require.Contains(t, []string{labelsPath + "/{label_id}", intentsPath + "/{intent_id}", manifestsPath + "/{manifest_id}"}, rt.path)
 			case http.MethodPut: // Absolute; its own test repeats it.
 				require.Contains(t, []string{
 					labelsPath + "/{label_id}/hold", accountsPath + "/{carrier}/pause", erasuresPath,

@@ -13,6 +13,7 @@ import (
 
 const (
 	manifestsPath = "/v1/manifests"
+	groupsPath    = "/v1/manifest-groups"
 	unusedPath    = "/v1/unused-labels"
 	voidsPath     = "/v1/voids"
 )
@@ -42,7 +43,7 @@ func (a *api) handoverRoutes() []route {
 	return []route{
 		scoped(http.MethodPost, manifestsPath, a.createManifest),
 		scoped(http.MethodGet, manifestsPath, a.listManifests),
-		scoped(http.MethodGet, manifestsPath+"/ready", a.listReady),
+		scoped(http.MethodGet, groupsPath, a.listReady),
 		scoped(http.MethodGet, manifestsPath+"/{manifest_id}", a.manifest),
 		scoped(http.MethodDelete, manifestsPath+"/{manifest_id}", a.cancelManifest),
 		scoped(http.MethodGet, manifestsPath+"/{manifest_id}/forms/{form_no}", a.manifestForm),

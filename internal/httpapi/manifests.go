@@ -262,7 +262,7 @@ type groupBody struct {
 	LeftOff      map[string]int `json:"left_off"`
 }
 
-// listReady is GET /v1/manifests/ready.
+// listReady is GET /v1/manifest-groups.
 func (a *api) listReady(w http.ResponseWriter, r *request, scope outbox.Scope) error {
 	q, err := readParameters(r.URL, "carrier", "ship_date", "callers")
 	if err != nil {

@@ -218,6 +218,9 @@ func TestEveryBodyFails(t *testing.T) {
 			if name == "POST "+batchPath {
 				limit = order.MaxBatchBody
 			}
+			if name == "POST "+manifestsPath {
+				limit = maxManifestBody
+			}
 			b.ask(t, name, strings.Repeat(" ", limit+1)).requireProblem(t, problem.BodyTooLarge)
 			b.ask(t, name, "{}", header("Content-Type", "text/json")).requireProblem(t, problem.UnsupportedMediaType)
 			slow := strings.Replace(impatient.head(testOrder{key: uuid.NewString()}, `If-Match: "v1"`, "Content-Length: 9"),
