@@ -65,6 +65,9 @@ carriers:
 
     # returns_prepaid: true # return labels are charged when created, not when used
 
+    # Checks labels for a first scan, to find those that were never shipped; off by default.
+    # tracking: {daily_requests: 1000} # see docs/integrators/unused-labels.md
+
     # Where to read the secret. A file is read again when the carrier refuses the secret.
     # secret_file: /run/secrets/sim # a relative path starts at this file's folder
     # secret_env: WAYBILL_SIM_SECRET

@@ -175,6 +175,48 @@ groups:
           runbook_url: docs/operators/runbook.md#voids
           summary: "{{ $value }} labels of rejected orders were charged and not voided. See GET /v1/discarded-labels."
 
+  - name: handover
+    rules:
+      - alert: ManifestWaiting
+        expr: max by (carrier) (waybill_oldest_pending_manifest_seconds) > 300
+        labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#manifests
+          summary: "A {{ $labels.carrier }} manifest has been pending for over five minutes. A driver may be waiting."
+      - alert: ManifestFailed
+        expr: max by (carrier) (waybill_manifest_batches{state="failed"}) > 0
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#manifests
+          summary: "A {{ $labels.carrier }} manifest has failed. Correct the cause and create a new one."
+      - alert: ManifestInDoubt
+        expr: max by (carrier) (waybill_manifest_batches{state="in_doubt"}) > 0
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#manifests
+          summary: "{{ $labels.carrier }} never confirmed a manifest. Look for it in the carrier's portal."
+      - alert: TrackingFails
+        expr: max by (carrier) (waybill_tracking_failures) >= 5
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#unused-labels
+          summary: "Tracking requests to {{ $labels.carrier }} keep failing. Purchases are unaffected."
+      - alert: TrackingBehind
+        expr: max by (carrier) (waybill_tracking_overdue_labels) > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#unused-labels
+          summary: "Prepaid or voided {{ $labels.carrier }} labels are checked over a day late. Raise daily_requests."
+      - alert: UnusedLabelsExpiring
+        expr: max by (carrier) (waybill_unused_labels_expiring) > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#unused-labels
+          summary: "{{ $value }} unused {{ $labels.carrier }} labels lose their refund within three days. Void them."
+
   - name: load
     rules:
       - alert: RequestsRefused

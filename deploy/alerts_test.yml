@@ -302,3 +302,45 @@ tests:
     promql_expr_test:
       - {eval_time: 10m, expr: 'ALERTS{alertname="VoidLabelDownloaded"}', exp_samples: []}
       - {eval_time: 20m, expr: 'count(ALERTS{alertname="VoidLabelDownloaded", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: ManifestWaiting
+    interval: 1m
+    input_series:
+      - {series: 'waybill_oldest_pending_manifest_seconds{carrier="a"}', values: 200x10 400x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="ManifestWaiting"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="ManifestWaiting", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: ManifestFailed
+    interval: 1m
+    input_series:
+      - {series: 'waybill_manifest_batches{carrier="a", state="failed"}', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="ManifestFailed"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="ManifestFailed", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: ManifestInDoubt
+    interval: 1m
+    input_series:
+      - {series: 'waybill_manifest_batches{carrier="a", state="in_doubt"}', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="ManifestInDoubt"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="ManifestInDoubt", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: TrackingFails
+    interval: 1m
+    input_series:
+      - {series: 'waybill_tracking_failures{carrier="a"}', values: 4x10 9x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="TrackingFails"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="TrackingFails", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: TrackingBehind
+    interval: 1m
+    input_series:
+      - {series: 'waybill_tracking_overdue_labels{carrier="a"}', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="TrackingBehind"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="TrackingBehind", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: UnusedLabelsExpiring
+    interval: 1m
+    input_series:
+      - {series: 'waybill_unused_labels_expiring{carrier="a"}', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="UnusedLabelsExpiring"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="UnusedLabelsExpiring", alertstate="firing"})', exp_samples: [{value: 1}]}

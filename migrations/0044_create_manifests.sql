@@ -43,6 +43,7 @@ CREATE TABLE manifest_batches (
     locked_until timestamptz,
 
     -- A call is open from before it is sent until its outcome is known. Its labels cannot change meanwhile.
+    -- It may take effect until last_call_until, so a lookup that finds nothing before then proves nothing.
     calls integer NOT NULL DEFAULT 0,
     call_open boolean NOT NULL DEFAULT false,
     first_called_at timestamptz,

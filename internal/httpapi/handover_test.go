@@ -5,6 +5,8 @@ import (
 	"encoding/json/v2"
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +15,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"waybill/carrier/catalog"
 	"waybill/internal/problem"
 	"waybill/outbox"
 )
@@ -164,6 +167,15 @@ func TestManifestRoutes(t *testing.T) {
 		require.Contains(t, b.get(t, "/v1/carriers").body,
 			`"capabilities":{"multi_piece":true,"max_pieces":40,"manifests":true,"tracking":false,"tracking_enabled":false}`)
 	})
+}
+
+func loadFedEx(t *testing.T) *catalog.Catalog {
+	t.Helper()
+	secret := filepath.Join(t.TempDir(), "secret")
+	require.NoError(t, os.WriteFile(secret, []byte("s"), 0o600))
+	return loadCatalog(t, fmt.Sprintf(`carriers:
+  - {name: sim, kind: fedex, base_url: "http://127.0.0.1:1", account: "123456789", currency: USD, class: blind,
+     secret_file: %q, options: {client_id: id}}`, secret))
 }
 
 // unused buys a label that a tracker has found unused.

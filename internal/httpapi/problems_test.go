@@ -95,6 +95,7 @@ func TestEveryCodeIsMade(t *testing.T) {
 		problem.InvalidRequest:        "order/submit.go",
 		problem.Unauthenticated:       "problems.go",
 		problem.LabelsNotPrintable:    "print.go",
+		problem.ManifestBlocked:       "outbox/internal/manifest",
 		problem.Forbidden:             "auth.go",
 		problem.NotFound:              "problems.go",
 		problem.MethodNotAllowed:      "routes.go",

@@ -97,7 +97,7 @@ func (s *Sender) step(ctx context.Context, a *attempt, permit labeljob.Permit) e
 			return s.finish(ctx, a, c, nil)
 		}
 		began = s.cfg.Now()
-		if err := a.recordCall(ctx, c.entries); err != nil {
+		if err := a.recordCall(ctx, c.entries, quietPeriod(account)); err != nil {
 			return err
 		}
 		if lookup = !a.lostSince.IsZero(); lookup {
@@ -119,6 +119,14 @@ func (s *Sender) step(ctx context.Context, a *attempt, permit labeljob.Permit) e
 		}
 	}
 	return s.finish(ctx, a, a.conclude(result, lookup, labels), labels)
+}
+
+// quietPeriod is how long the carrier may take to show a request that it has received.
+func quietPeriod(c carrier.Carrier) time.Duration {
+	if lookup := c.Capabilities().Lookup; lookup != nil {
+		return lookup.QuietPeriod()
+	}
+	return 0
 }
 
 // addOpenLabels adds the labels that a close of the whole account would take besides the batch's own.

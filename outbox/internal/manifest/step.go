@@ -119,7 +119,7 @@ func (b *batch) conclude(r carrier.ManifestResult, lookup bool, labels []*label)
 	case r.Outcome != carrier.ManifestNotCreated, lookup && r.AccountFault != "":
 		c.reason, c.open = reasonUnknown, true
 	case lookup && b.now.Before(b.lastCallUntil): // The call may still arrive.
-		c.reason, c.open, c.wait = reasonUnknown, true, b.lastCallUntil.Sub(b.now)
+		c.reason, c.open, c.wait = reasonUnknown, true, min(c.wait, b.lastCallUntil.Sub(b.now))
 	default:
 		c.reason = reasonUnavailable
 	}

@@ -76,9 +76,9 @@ func (a *attempt) claim(ctx context.Context) error {
 	})
 }
 
-// recordCall commits the batch's final labels and an open call, and renews the lease. After a restore, it
-// records the call that may have been lost.
-func (a *attempt) recordCall(ctx context.Context, entries []entry) error {
+// recordCall commits the batch's final labels and an open call, and renews the lease. The call may take
+// effect for the quiet period after that lease. After a restore, it records the call that may have been lost.
+func (a *attempt) recordCall(ctx context.Context, entries []entry, quiet time.Duration) error {
 	var lostSince *time.Time
 	if !a.lostSince.IsZero() {
 		lostSince = &a.lostSince
@@ -88,9 +88,9 @@ func (a *attempt) recordCall(ctx context.Context, entries []entry) error {
 			UPDATE manifest_batches
 			SET calls = $3 + 1, call_open = true, reason = $6, locked_until = now() + $4::interval,
 				first_called_at = coalesce(least(first_called_at, $5), now()),
-				last_call_until = CASE WHEN $5 IS NULL THEN now() + $4::interval ELSE now() END
+				last_call_until = CASE WHEN $5 IS NULL THEN now() + $4::interval + $7::interval ELSE now() END
 			WHERE batch_id = $1 AND lease_token = $2
-			RETURNING last_call_until, now()`, a.id, a.token, a.calls, a.lease, lostSince, reasonQueued).Scan(&a.lastCallUntil, &a.now)
+			RETURNING last_call_until, now()`, a.id, a.token, a.calls, a.lease, lostSince, reasonQueued, quiet).Scan(&a.lastCallUntil, &a.now)
 		if errors.Is(err, pgx.ErrNoRows) {
 			return errLeaseLost
 		}

@@ -1,0 +1,43 @@
+package catalog
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestTrackingSettings(t *testing.T) {
+	t.Parallel()
+	load := func(entry, section string) (*Catalog, error) {
+		return Load(write(t, entry+"    tracking: "+section+"\n"), func(string) string { return "secret" })
+	}
+	plain, err := Load(write(t, good), noEnv)
+	require.NoError(t, err)
+	tracked, err := load(good, "{daily_requests: 50, auto_void_after: 80h}")
+	require.NoError(t, err)
+	require.Equal(t, Tracking{
+		DailyRequests: 50, FirstCheckAfter: 12 * time.Hour, UnusedAfter: 72 * time.Hour, Horizon: 720 * time.Hour, AutoVoidAfter: 80 * time.Hour,
+	}, tracked.Settings("sim").Tracking)
+	require.Zero(t, plain.Settings("sim").Tracking)
+	require.Equal(t, plain.Settings("sim").OptionsSum, tracked.Settings("sim").OptionsSum)
+	require.NotEqual(t, plain.Identities()[0].Settings, tracked.Identities()[0].Settings, "processes must agree on it")
+
+	production := strings.Replace(good, "http://127.0.0.1:8090", "https://carrier.example", 1)
+	other := strings.NewReplacer("keyed", "blind\n    secret_env: S", "SIM-1", `"123456789"`).Replace(good)
+	for _, tt := range []struct{ entry, section, want string }{
+		{good, "{}", "daily_requests: must be from 1"},
+		{good, "{daily_requests: 1, budget: 2}", "budget"},
+		{good, "{daily_requests: 1, first_check_after: -1h}", "first_check_after: must be"},
+		{good, "{daily_requests: 1, horizon: 24h}", "unused_after: must be"},
+		{good, "{daily_requests: 1, horizon: 2400h}", "horizon: must be at most"},
+		{good, "{daily_requests: 1, auto_void_after: 1h}", "at least unused_after"},
+		{production, "{daily_requests: 1, auto_void_after: 80h}", "for a production account"},
+		{strings.Replace(other, "kind: sim", "kind: fedex\n    options: {client_id: id}", 1), "{daily_requests: 1}", "not set up for tracking"},
+		{strings.NewReplacer("kind: sim", "kind: easyship", ":8090", ":8090/2023-01").Replace(other), "{daily_requests: 1}", "cannot track parcels"},
+	} {
+		_, err := load(tt.entry, tt.section)
+		require.ErrorContains(t, err, tt.want)
+	}
+}
