@@ -20,17 +20,22 @@ import (
 // consolePages are the measured pages. A search for a complete identifier leads to an order's page.
 var consolePages = []string{
 	"/", "/?period=month", "/orders", "/orders?view=waiting", "/orders?view=unsuccessful", "/orders?view=purchased",
-	"/orders?carrier=sim", "/orders?carrier=rare", "/orders?shop=none", "/orders?to=2020-01-01",
-	"/orders?q=1000000177", "/doubt", "/findings", "/invoices", "/runs", "/webhooks", "/audit",
+	"/orders?carrier=sim", "/orders?carrier=rare", "/orders?shop=none",
+	"/orders?q=1000000177", "/doubt", "/unused", "/findings", "/invoices", "/runs", "/webhooks", "/audit",
 }
 
-// growingPages take longer with more matches: those of the trigram index, or the voided labels.
+// growingPages take longer with more matches: in the trigram index, or among the voided labels.
 var growingPages = []string{"/orders?view=voided", search + "482913", search + "4829", search + "9400", search + "customer", search + "kigabr", search + "customer kig"}
 
 // search marks a text that is typed into the order list's form.
 const search = "search: "
 
-var allPages = slices.Concat(consolePages, growingPages)
+var (
+	browsedPages = slices.Concat(consolePages, growingPages)
+
+	// allPages adds the end-of-day page, which reads the last ten days' labels and is opened a few times a day.
+	allPages = slices.Concat(browsedPages, []string{"/manifests"})
+)
 
 // console times the console's pages on a history and on a tenth of it, then measures what the console costs purchases.
 func (r *run) console() error {
@@ -72,7 +77,8 @@ func (r *run) console() error {
 			figure{What: "labels stored", Value: float64(r.settings.Labels)},
 			figure{What: "slowest page, p50", Value: slices.Max(medians[1][:len(consolePages)]), Unit: "ms"},
 			figure{What: "page time against a tenth of the labels, worst page", Value: worst, Below: 2},
-			figure{What: "slowest partial search or list of voids, p50", Value: slices.Max(medians[1][len(consolePages):]), Unit: "ms", Below: 500},
+			figure{What: "slowest partial search or list of voids, p50", Value: slices.Max(medians[1][len(consolePages):len(browsedPages)]), Unit: "ms", Below: 500},
+			figure{What: "end of day, p50", Value: medians[1][len(browsedPages)], Unit: "ms"},
 			figure{What: "search index: CPU time per order", Value: indexing.Seconds() * 1000 / float64(sizes[2]-sizes[1]), Unit: "ms"},
 			figure{What: "search index: space per order", Value: size, Unit: "bytes"},
 		)
@@ -205,7 +211,7 @@ func (b browser) browse(ctx context.Context) error {
 			return nil
 		case <-time.After(time.Second):
 		}
-		if err := b.open(ctx, allPages[rand.N(len(allPages))]); err != nil && ctx.Err() == nil { //nolint:gosec // G404: not a secret.
+		if err := b.open(ctx, browsedPages[rand.N(len(browsedPages))]); err != nil && ctx.Err() == nil { //nolint:gosec // G404: not a secret.
 			return err
 		}
 	}

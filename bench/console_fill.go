@@ -9,11 +9,11 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// historyRows numbers the orders from $1 to $2. Its ids ascend with time, as real ones do.
+// historyRows numbers the orders from $1 to $2, of $3 in the past year. Its ids ascend with time, as real ones do.
 const historyRows = `
 	WITH h AS NOT MATERIALIZED (
 		SELECT n, 1000000000 + n AS no, lpad(to_hex(2 * n), 32, '0')::uuid AS id, lpad(to_hex(2 * n + 1), 32, '0')::uuid AS other,
-			current_date - interval '2 days' + n * interval '10 ms' AS at,
+			current_date - interval '365 days' * (1 - n / $3::float8) AS at,
 			'9400' || lpad(abs(hashint8extended(n, 0) % 1e18::bigint)::text, 18, '0') AS tracking,
 			CASE WHEN n % 20000 = 0 THEN 'rare' ELSE 'sim' END AS carrier
 		FROM generate_series($1::bigint, $2::bigint) AS n
@@ -78,7 +78,7 @@ func (s *stack) fillHistory(first, last int64) error {
 		filling.Go(func() {
 			var batch pgx.Batch
 			batch.Queue(`SELECT set_config('session_replication_role', 'replica', true)`) // Skips foreign keys.
-			batch.Queue(historyRows+insert, first, last)
+			batch.Queue(historyRows+insert, first, last, s.run.settings.Labels)
 			errs[i] = s.db.SendBatch(ctx, &batch).Close()
 		})
 	}
@@ -103,7 +103,9 @@ func (s *stack) indexHistory() (time.Duration, error) {
 		case <-time.After(time.Second):
 		}
 		err = s.db.QueryRow(s.run.ctx, `
-			SELECT EXISTS (SELECT FROM order_search_progress WHERE verified_at >= (SELECT max(created_at) FROM label_intents))`).Scan(&done)
+			SELECT EXISTS (SELECT FROM order_search_progress WHERE verified_at >= (
+				SELECT max(created_at) FROM label_intents WHERE created_at < now() - interval '10 minutes'
+			))`).Scan(&done)
 	}
 	if err != nil {
 		return 0, err

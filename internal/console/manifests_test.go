@@ -45,7 +45,7 @@ func TestEndOfDay(t *testing.T) {
 	v.doubtful("4", "")
 	v.exec(`UPDATE labels SET held = true WHERE label_id = $1`, held)
 	v.does("/labels/"+label+"/void", "seen", "1", "why", "Repacked")
-	v.sees("/manifests", "1 parcel in doubt", "1 void not yet confirmed", "1 label 1: held by its caller 1: void requested")
+	v.sees("/manifests", "1 parcel in doubt", "1 void not yet confirmed", "1 label Held by its caller: 1 Void requested: 1")
 	require.Equal(t, []string{voiding}, v.listed("/orders?view=voiding&carrier=sim"))
 
 	create := func(nonce string) string {

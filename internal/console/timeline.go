@@ -123,7 +123,7 @@ func explainMove(s *step, before []step, from string) []step {
 	if len(skipped) != 1 { // Several services of one account keep their own entries.
 		return before
 	}
-	s.Details = before[skipped[0]].Details
+	s.Details = []string{"Cause at " + from + ": " + strings.Join(before[skipped[0]].Details, " ")}
 	return slices.Delete(before, skipped[0], skipped[0]+1)
 }
 

@@ -34,7 +34,7 @@ func TestTimelineNamesCarriersAndCauses(t *testing.T) {
 		"failover": {parcel{Request: choices, Timeline: failover}, []string{
 			"ups refused the order: Sending the same order again would not help.",
 			"Skipped usps: The account was paused.",
-			"Moved from ups to fedex: The carrier refused the order, so this choice is not tried again.",
+			"Moved from ups to fedex: Cause at ups: The carrier refused the order, so this choice is not tried again.",
 			"fedex sold a label: ",
 		}},
 		"failover by an earlier release": {

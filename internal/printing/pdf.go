@@ -106,9 +106,9 @@ func appendPDF(ctx context.Context, merged *model.Context, content []byte) (*mod
 	if err != nil {
 		return nil, err
 	}
-	// One file's scripts, metadata and encryption must not apply to the whole document.
+	// One file's scripts and metadata must not apply to the whole document.
 	maps.DeleteFunc(catalog, func(key string, _ types.Object) bool { return key != "Type" && key != "Pages" && key != "AcroForm" })
-	doc.Info, doc.Encrypt, doc.EncKey = nil, nil, nil
+	doc.Info = nil
 	if doc.XRefTable.Version() < model.V20 {
 		doc.EnsureVersionForWriting() // Many files use features of a later version than they declare.
 	}

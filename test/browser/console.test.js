@@ -215,7 +215,7 @@ describe('console', () => {
       ship_to: { name: 'Pat Pieces', street1: '12 Elm Street', city: 'Portland', state: 'OR', postal_code: '97205', country: 'US' },
     });
     await search('#so-2001');
-    await reloadUntil('3 pieces');
+    await reloadUntil('Download all pieces');
     await inspect('order-pieces');
     assert.match(await download(link('Download piece 3')), /^%PDF/);
     assert.equal((await download(button('Download all pieces'))).match(/\/Type\/Page\b/g).length, 3);

@@ -78,9 +78,9 @@ func (s Store) Index(ctx context.Context) (rest time.Duration, err error) {
 		if moreNew || moreLate || moreStale {
 			least = 0
 		}
-		// Label ids ascend with time.
+		// A long turn has mostly waited for the lock. Label ids ascend with time.
 		return x.tx.QueryRow(ctx, `
-			UPDATE order_search_progress SET rests_until = clock_timestamp() + greatest($1, (clock_timestamp() - now()) * CASE
+			UPDATE order_search_progress SET rests_until = clock_timestamp() + greatest($1, least(clock_timestamp() - now(), '2 seconds') * CASE
 				WHEN (SELECT bought_at FROM labels ORDER BY label_id DESC OFFSET 5 * $2::integer LIMIT 1) > now() - interval '5 seconds' THEN $3 ELSE 1
 			END)
 			RETURNING rests_until - clock_timestamp()`, least, busyRate, busyRest).Scan(&rest)
