@@ -83,7 +83,7 @@ func (s *stack) fillHistory(first, last int64) error {
 		})
 	}
 	filling.Wait()
-	if err := errors.Join(append(errs, s.tidy())...); err != nil {
+	if err := errors.Join(errors.Join(errs...), s.tidy()); err != nil {
 		return err
 	}
 	fmt.Fprintf(s.run.out, "%d labels stored in %s\n", last-first+1, time.Since(began).Round(time.Second))

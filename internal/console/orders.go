@@ -101,7 +101,7 @@ func (c *Console) showOrder(r *request) error {
 	if err != nil {
 		return err
 	}
-	return c.render(r, "order", "Order "+p.Parcel.Order(), data{"P": p, "Parcels": parcels, "Label": label, "Query": r.filterQuery()})
+	return c.render(r, "order", "Order "+p.Parcel.Order(), data{"P": &p, "Parcels": parcels, "Label": label, "Query": r.filterQuery()})
 }
 
 func (c *Console) loadLabel(r *request, id uuid.UUID) (_ *labelView, err error) {

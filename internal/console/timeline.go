@@ -24,7 +24,7 @@ const fullTimeline = 199
 var movesChoice = []string{"failed_over", "returned", "ranked", "looking_up"}
 
 // Steps tells what happened to the parcel, oldest first. Each request names the carrier that the order was using.
-func (p parcel) Steps() []step {
+func (p *parcel) Steps() []step {
 	var steps []step
 	carriers := p.carriersOfEntries()
 	for i, e := range p.Timeline {
@@ -59,7 +59,7 @@ func (p parcel) Steps() []step {
 
 // carriersOfEntries returns the carrier in use before each entry, followed by the current one. A name is empty
 // if it is unknown, as after an erasure or for a move that an earlier release recorded.
-func (p parcel) carriersOfEntries() []string {
+func (p *parcel) carriersOfEntries() []string {
 	carriers := make([]string, len(p.Timeline)+1)
 	var current string
 	if len(p.Choices) > 0 && len(p.Timeline) < fullTimeline {
@@ -78,7 +78,7 @@ func (p parcel) carriersOfEntries() []string {
 }
 
 // Explain returns the sentence for a reason code. One code covers all ways to withdraw an order.
-func (p parcel) Explain(reason string) string {
+func (p *parcel) Explain(reason string) string {
 	if reason == "withdrawn" {
 		if p.CancelRequested {
 			return withdrawals["cancelled"]
@@ -89,12 +89,12 @@ func (p parcel) Explain(reason string) string {
 }
 
 // discardsLabel reports whether the entry is the response that made Waybill reject the order and void its label.
-func (p parcel) discardsLabel(e outbox.TimelineEntry) bool {
+func (p *parcel) discardsLabel(e outbox.TimelineEntry) bool {
 	return e.Kind == "buy" && e.Outcome == "unknown" && e.CarrierCode == string(p.End) && e.CarrierLabelID != ""
 }
 
 // explainResponse describes a response that is stored as unknown or rejected, but whose cause is known.
-func (p parcel) explainResponse(s *step) {
+func (p *parcel) explainResponse(s *step) {
 	title, known := responses[s.Outcome+"."+s.CarrierCode]
 	if !known {
 		return
@@ -128,7 +128,7 @@ func explainMove(s *step, before []step, from string) []step {
 }
 
 // addDecision adds the actor and the reason from the audit log.
-func (p parcel) addDecision(s *step) {
+func (p *parcel) addDecision(s *step) {
 	if s.Outcome == "cancel_requested" {
 		s.Details = nil
 	}
@@ -140,7 +140,7 @@ func (p parcel) addDecision(s *step) {
 }
 
 // labelSteps returns the label's replacement and void request, unless the timeline has an entry for them.
-func (p parcel) labelSteps() (steps []step) {
+func (p *parcel) labelSteps() (steps []step) {
 	for _, change := range p.Changes {
 		told := slices.ContainsFunc(p.Timeline, func(e outbox.TimelineEntry) bool { return e.Outcome == "void_requested" && e.At.Equal(change.At) })
 		if title := changeTitles[change.Kind]; title != "" && !told {

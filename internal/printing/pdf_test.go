@@ -128,7 +128,7 @@ func TestPDFSurvivesDamage(t *testing.T) {
 	}
 }
 
-func TestPDFWritesNoConfiguration(t *testing.T) { //nolint:paralleltest // It sets the environment.
+func TestPDFWritesNoConfiguration(t *testing.T) {
 	home := t.TempDir()
 	t.Setenv("HOME", home)
 	t.Setenv("XDG_CONFIG_HOME", home)

@@ -58,7 +58,7 @@ func trigrams(words ...string) []int16 {
 	for _, word := range words {
 		runes := []rune(word)
 		for i := 0; i+MinPartial <= len(runes); i++ {
-			keys = append(keys, int16(crc32.ChecksumIEEE([]byte(string(runes[i:i+MinPartial])))%trigramKeys)) //nolint:gosec // G115: below trigramKeys.
+			keys = append(keys, int16(crc32.ChecksumIEEE([]byte(string(runes[i:i+MinPartial])))%trigramKeys))
 		}
 	}
 	slices.Sort(keys)
