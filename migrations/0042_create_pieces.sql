@@ -18,6 +18,7 @@ CREATE TABLE label_pieces (
 );
 
 CREATE INDEX label_pieces_tracking ON label_pieces (tracking_no);
+CREATE INDEX label_pieces_carrier_id ON label_pieces (carrier_piece_id) WHERE carrier_piece_id <> '';
 CREATE INDEX label_pieces_key ON label_pieces ((reconcile_key(tracking_no) COLLATE "C"));
 
 -- The intent that prevents an order because they share a parcel, or NULL. Versions with the same first parcel

@@ -45,9 +45,9 @@ func (h handover) request(from, to int) carrier.ManifestRequest {
 	return carrier.ManifestRequest{Shipment: shipment(), Parcels: h.parcels[from:to]}
 }
 
-func (h handover) form(from, to int) carrier.ManifestForm {
+func (h handover) form(labels int) carrier.ManifestForm {
 	h.t.Helper()
-	res := h.Manifest(h.t.Context(), h.request(from, to))
+	res := h.Manifest(h.t.Context(), h.request(0, labels))
 	require.Equal(h.t, carrier.ManifestCreated, res.Outcome, res.Message)
 	require.Len(h.t, res.Forms, 1)
 	return res.Forms[0]
@@ -57,7 +57,7 @@ func TestScanFormIsRecoveredWithoutItsImage(t *testing.T) {
 	t.Parallel()
 	for _, labels := range []int{1, 2, 6} {
 		h := newHandover(t, labels)
-		form := h.form(0, labels)
+		form := h.form(labels)
 		require.Equal(t, h.numbers, form.TrackingNos)
 		require.Equal(t, carrier.PDF, form.Document.Format)
 
@@ -73,7 +73,7 @@ func TestScanFormIsRecoveredWithoutItsImage(t *testing.T) {
 func TestLabelsOnAnotherFormDoNotBlockTheRest(t *testing.T) {
 	t.Parallel()
 	h := newHandover(t, 5)
-	other := h.form(0, 1)
+	other := h.form(1)
 	res := h.Manifest(t.Context(), h.request(0, 5))
 	require.Len(t, res.Forms, 2)
 	require.Equal(t, carrier.ManifestForm{ID: other.ID, TrackingNos: h.numbers[:1], DocumentLost: true}, res.Forms[0])
@@ -84,7 +84,7 @@ func TestLabelsOnAnotherFormDoNotBlockTheRest(t *testing.T) {
 func TestLabelsBesideAnotherFormAreNotTakenForListed(t *testing.T) {
 	t.Parallel()
 	h := newHandover(t, 6)
-	other := h.form(0, 3)
+	other := h.form(3)
 	res := h.Manifest(t.Context(), h.request(0, 6))
 	require.Len(t, res.Forms, 2)
 	require.Equal(t, other.ID, res.Forms[0].ID)
@@ -105,7 +105,7 @@ func TestScanFormNamesACancelledLabel(t *testing.T) {
 func TestVoidOfALabelOnAFormIsRetried(t *testing.T) {
 	t.Parallel()
 	h := newHandover(t, 1)
-	h.form(0, 1)
+	h.form(1)
 	void := carrier.VoidRequest{LabelID: h.parcels[0].LabelID}
 	first := h.Void(t.Context(), void)
 	require.Equal(t, carrier.VoidUnknown, first.State)
@@ -119,7 +119,7 @@ func TestVoidOfALabelOnAFormIsRetried(t *testing.T) {
 func TestScanOfAFormIsNotPhysical(t *testing.T) {
 	t.Parallel()
 	h := newHandover(t, 1)
-	h.form(0, 1)
+	h.form(1)
 	scans, err := h.Manifester.(carrier.Tracker).Track(t.Context(), h.parcels)
 	require.NoError(t, err)
 	require.Equal(t, []carrier.Scan{{State: carrier.NotScanned}}, scans)

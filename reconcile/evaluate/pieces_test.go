@@ -64,6 +64,23 @@ func TestPiecesAreMatchedWithoutAMasterNumber(t *testing.T) {
 	e.requireFindings(reconcile.BilledTwice)
 }
 
+func TestPiecesAreMatchedByTheCarriersID(t *testing.T) {
+	t.Parallel()
+	e := oneLabel(t, `
+		UPDATE labels SET pieces = 2;
+		INSERT INTO label_pieces SELECT label_id, no, number, 'shp_' || no FROM labels, unnest('{SIM000000,SIM2}'::text[]) WITH ORDINALITY AS p (number, no)`)
+	bill := func(invoiceNo, id string) {
+		e.bill(invoiceNo, map[string]int64{id: 1500})
+		e.exec(`UPDATE invoice_lines SET carrier_label_id = tracking_no, tracking_no = '' WHERE tracking_no LIKE 'shp_%'`)
+	}
+	bill("INV-1", "shp_2")
+	e.requireFindings(reconcile.NeverBilled)
+	bill("INV-2", "shp_1")
+	e.requireFindings()
+	e.bill("INV-3", map[string]int64{"SIM2": 1500})
+	e.requireFindings(reconcile.BilledTwice)
+}
+
 func TestAScanWithdrawsTheClaimForAVoidLabel(t *testing.T) {
 	t.Parallel()
 	const scan = `

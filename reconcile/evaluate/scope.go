@@ -109,6 +109,12 @@ const expandQuery = `
 	UNION ALL
 	SELECT ` + lineKey + ` FROM found JOIN invoice_lines s USING (carrier_label_id) WHERE s.carrier_label_id <> ''
 	UNION ALL
+	SELECT ` + lineKey + `
+	FROM found JOIN label_pieces p USING (label_id) JOIN invoice_lines s ON s.carrier_label_id = p.carrier_piece_id
+	WHERE found.pieces > 1 AND s.carrier_label_id <> ''
+	UNION ALL
+	SELECT ` + pieceKey + ` FROM lines s JOIN label_pieces p ON p.carrier_piece_id = s.carrier_label_id WHERE p.carrier_piece_id <> ''
+	UNION ALL
 	SELECT ` + labelKey + `
 	FROM lines s JOIN labels l ON l.carrier = @carrier AND l.account = ANY (@accounts) AND l.carrier_label_id = s.carrier_label_id
 	WHERE s.carrier_label_id <> ''`

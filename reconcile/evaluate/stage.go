@@ -20,8 +20,8 @@ func (e *evaluation) createTables(ctx context.Context) error {
 		)`)
 }
 
-// linesView is the lines in scope that count. A line with a carrier's label id takes that label's
-// number. Its placeholder is the expression for the kind.
+// linesView is the lines in scope that count. A line with the carrier's id of a label or a piece takes
+// its number. Its placeholder is the expression for the kind.
 const linesView = `
 	CREATE TEMPORARY VIEW staged_lines AS
 	SELECT s.*, ` + lineKey + ` COLLATE "C" AS key
@@ -63,8 +63,14 @@ func (e *evaluation) stageLines(ctx context.Context) error {
 		FROM staged_bills JOIN reconcile_merges USING (merge_key, invoice_id)
 		WHERE invoice_id IN (SELECT invoice_id FROM scope_lines) AND EXISTS (SELECT FROM staged_bills WHERE merge_key <> '')`, `
 		CREATE TEMPORARY TABLE staged_aliases AS
-		SELECT carrier_label_id, min(`+labelNumber+`) AS number
-		FROM scope_labels l
+		SELECT carrier_label_id, min(number) AS number
+		FROM (
+			SELECT carrier, carrier_label_id, `+labelNumber+` AS number FROM scope_labels l
+			UNION ALL
+			SELECT l.carrier, p.carrier_piece_id, p.tracking_no
+			FROM scope_labels l JOIN label_pieces p USING (label_id)
+			WHERE l.pieces > 1 AND p.carrier_piece_id NOT IN ('', l.carrier_label_id)
+		) AS named
 		WHERE carrier = @carrier AND carrier_label_id IN (SELECT carrier_label_id FROM scope_lines WHERE carrier_label_id <> '')
 			AND EXISTS (SELECT FROM scope_lines WHERE carrier_label_id <> '')
 		GROUP BY 1 HAVING count(*) = 1`,

@@ -79,7 +79,7 @@ func TestUSPSHandoverMatchesTheSchemas(t *testing.T) {
 	t.Parallel()
 	set := accounts.Start(t)
 	usps := set.Adapter("usps")
-	s, _, _ := set.Catalog.Normalize("usps", plain("usps"), "1", time.Now())
+	s, _, _ := set.Normalize("usps", plain("usps"), "1", time.Now())
 	label := bought(t, set.Buy(t.Context(), "usps", s))
 	parcel, unknown := carrier.ParcelRef{TrackingNo: label.TrackingNo}, carrier.ParcelRef{TrackingNo: "9400000000000000000024"}
 	for range 2 { // The repeat adds an error response to the traffic.

@@ -3,6 +3,8 @@ package day
 import (
 	"net/http"
 	"time"
+
+	"waybill/test/day/record"
 )
 
 // cancellations reach orders in the queue, during their call and after their purchase.
@@ -20,9 +22,13 @@ func cancellations(a *activity) error {
 			if err := pause(a.ctx, delay); err != nil {
 				return err
 			}
-			o.Cancelled = true
-			return a.call(a.ctx, o.Caller, http.MethodDelete, "/v1/intents/"+o.Intent.ID, nil).decode(&struct{}{})
+			return a.cancel(o)
 		})
 	}
 	return nil
+}
+
+func (a *activity) cancel(o *record.Order) error {
+	o.Cancelled = true
+	return a.call(a.ctx, o.Caller, http.MethodDelete, "/v1/intents/"+o.Intent.ID, nil).decode(&struct{}{})
 }

@@ -29,7 +29,7 @@ type carrier struct {
 
 func (w *warehouse) startCarrier(ctx context.Context, a account) (*carrier, error) {
 	c := &carrier{w: w, Account: &record.Account{
-		Name: a.name, RequestsPerMinute: a.requestsPerMinute, SpendLimit: int64(scaled(a.spendLimit)),
+		Name: a.name, RequestsPerMinute: a.requestsPerMinute, SpendLimit: int64(scaled(a.spendLimit)), UnusedAfterSeconds: a.unusedAfter,
 	}}
 	p, err := w.start(ctx, a.name, `listening on (\S+)\n`, *simulator,
 		"--addr=127.0.0.1:0", "--ledger="+c.file("ledger"), "--request-log="+c.file("requests"),
@@ -63,13 +63,17 @@ func (c *carrier) clear(ctx context.Context) error {
 }
 
 func (c *carrier) changeRules(ctx context.Context, change func([]simserver.Rule) []simserver.Rule) error {
+	return c.changeFaults(ctx, func(f *simserver.Faults) { f.Rules = change(f.Rules) })
+}
+
+func (c *carrier) changeFaults(ctx context.Context, change func(*simserver.Faults)) error {
 	c.faults.Lock()
 	defer c.faults.Unlock()
 	var faults simserver.Faults
 	if err := c.w.send(ctx, http.MethodGet, c.url+"/_sim/faults", nil, nil).decode(&faults); err != nil {
 		return err
 	}
-	faults.Rules = change(faults.Rules)
+	change(&faults)
 	return c.w.send(ctx, http.MethodPut, c.url+"/_sim/faults", nil, faults).decode(&faults)
 }
 
@@ -80,6 +84,15 @@ func (c *carrier) read() error {
 	c.Requests, requestsErr = readLines[record.Request](c.file("requests"))
 	slices.SortStableFunc(c.Requests, func(a, b record.Request) int { return a.At.Compare(b.At) })
 	return errors.Join(ledgerErr, requestsErr)
+}
+
+func (c *carrier) readForms(ctx context.Context) error {
+	var body struct {
+		Forms []record.Form `json:"manifests"`
+	}
+	err := c.w.send(ctx, http.MethodGet, c.url+"/_sim/manifests", nil, nil).decode(&body)
+	c.Forms = body.Forms
+	return err
 }
 
 // readLines decodes a file of JSON lines, except a last line that is still being written.

@@ -50,6 +50,9 @@ var activities = map[string]func(*activity) error{
 	"lost":      lostResponses,
 	"kill":      killWorker,
 	"dashboard": dashboard,
+	"pieces":    pieces,
+	"dock":      dock,
+	"closing":   closing,
 }
 
 func TestDay(t *testing.T) {

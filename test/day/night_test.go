@@ -35,6 +35,11 @@ func (w *warehouse) night(ctx context.Context) (err error) {
 	if _, err := w.rest(ctx, func(open record.Sample) int { return len(open.Intents) }); err != nil {
 		return err
 	}
+	for _, c := range w.carriers {
+		if err := c.readForms(ctx); err != nil {
+			return err
+		}
+	}
 	return errors.Join(w.readOrders(ctx), w.readCarriers(), w.readBooks(ctx))
 }
 

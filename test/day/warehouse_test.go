@@ -26,6 +26,7 @@ const (
 	prepaid = "prepaid" // Runs out of funds.
 	capped  = "capped"  // Has a daily spend limit.
 	freight = "freight" // Has neither keys nor lookups.
+	hub     = "hub"     // Rate-limited, and tracked for unused labels.
 )
 
 // account describes a carrier account. The spend limit is in cents per minute of the day.
@@ -35,6 +36,7 @@ type account struct {
 	latency           time.Duration
 	requestsPerMinute int
 	spendLimit        int
+	unusedAfter       int // In seconds. An automatic void follows after twice that time.
 }
 
 var accounts = []account{
@@ -44,6 +46,7 @@ var accounts = []account{
 	{name: prepaid, class: simserver.Keyed, latency: 50 * time.Millisecond},
 	{name: capped, class: simserver.Keyed, latency: 500 * time.Millisecond, spendLimit: 8000},
 	{name: freight, class: simserver.Blind, latency: 50 * time.Millisecond},
+	{name: hub, class: simserver.Keyed, latency: 50 * time.Millisecond, requestsPerMinute: 600, unusedAfter: 15},
 }
 
 // The callers.
@@ -64,6 +67,9 @@ type warehouse struct {
 	keys     map[string]string // API keys by caller
 	carriers map[string]*carrier
 	workers  [2]*process
+
+	// handover is false for a release without pieces, waves, manifests and tracking.
+	handover bool
 
 	// mu guards day while the activities run.
 	mu  sync.Mutex
@@ -108,6 +114,8 @@ func openWarehouse(t *testing.T, seed uint64, dir string) *warehouse {
 	api, err := w.start(ctx, "api", `"api_addr":"([^"]+)"`, filepath.Join(*programs, "api"), "serve")
 	require.NoError(t, err)
 	w.apiURL = "http://" + api.announced
+	w.handover = w.call(ctx, shop, http.MethodGet, "/v1/manifests", nil).status != http.StatusNotFound
+	require.NoError(t, w.writeCarriers()) // The workers need the tracking settings.
 	for n := range w.workers {
 		require.NoError(t, w.startWorker(ctx, n))
 	}
@@ -139,6 +147,9 @@ carriers:
 				limit *= 100
 			}
 			fmt.Fprintf(&b, ", daily_spend_limit_cents: %d", limit)
+		}
+		if a.unusedAfter > 0 && w.handover {
+			fmt.Fprintf(&b, ", tracking: {daily_requests: 10000, first_check_after: 5s, unused_after: %ds, auto_void_after: %ds}", a.unusedAfter, 2*a.unusedAfter)
 		}
 		b.WriteString("}\n")
 	}

@@ -24,10 +24,12 @@ func newFixture() fixture {
 		{Name: "postal", RequestsPerMinute: 300},
 		{Name: "budget", Incidents: []record.Incident{{Name: "outage", From: at(20), To: at(30)}}},
 		{Name: "courier"},
+		{Name: "hub", UnusedAfterSeconds: 10},
 		{Name: "capped", SpendLimit: 1000, LimitRaised: at(110)},
 	}}}
 	f.addQueue()
 	f.addChoices()
+	f.addDock()
 
 	f.sell(f.order("plain", "courier"), "courier", "ground", at(1))
 	f.get("plain").Body.MaxCost = 1000
@@ -96,6 +98,28 @@ func (f fixture) addChoices() {
 	dear.Sent = at(21)
 	dear.Intent.Timeline = append(dear.Intent.Timeline, record.Event{Outcome: "skipped", Reason: "carrier_down", Carrier: "budget", Service: "ground"})
 	f.sell(dear, "courier", "express", at(25))
+}
+
+// addDock prints a wave with a shipment of two boxes, hands those over, and refunds a label that is left behind.
+func (f fixture) addDock() {
+	for _, name := range []string{"boxes", "on-hold", "mislaid", "cancelled"} {
+		f.sell(f.order(name, "hub"), "hub", "ground", at(1))
+	}
+	boxes, pieces := f.get("boxes"), []any{map[string]any{"weight_g": 400.0}, map[string]any{"weight_g": 500.0}}
+	boxes.Body.Shipment["pieces"], f.entry("boxes").Order["pieces"], f.entry("boxes").OtherPieces = pieces, pieces, "hub0b"
+	boxes.Labels[0].Pieces, boxes.Labels[0].ManifestID = []record.Piece{{TrackingNo: "hub0"}, {TrackingNo: "hub0b"}}, "m1"
+	boxes.Dock.Scanned = at(5)
+	f.get("on-hold").Dock = record.Dock{Held: true, Reported: true}
+	f.get("mislaid").Dock.Reported, f.get("cancelled").Cancelled = true, true
+	f.void(f.get("mislaid"))
+	f.void(f.get("cancelled"))
+
+	f.Prints = []record.Print{{Intents: []string{"mislaid", "cancelled", "boxes"}, Refused: []string{"cancelled"}, Barcodes: []string{"hub2", "hub0", "hub0b"}}}
+	f.Account("hub").Forms = []record.Form{{ID: "f1", TrackingNos: []string{"hub0", "hub0b"}}}
+	f.Manifests = []record.Manifest{{
+		ID: "m1", State: "created", Due: []string{"boxes"}, Withheld: []string{"on-hold", "cancelled"},
+		Forms: []record.ManifestForm{{BatchNo: 1, ID: "f1"}}, Batches: []record.ManifestBatch{{Carrier: "hub"}},
+	}}
 }
 
 func (f fixture) order(id, account string) *record.Order {

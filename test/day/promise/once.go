@@ -41,7 +41,7 @@ func same(l record.Label, s record.Sale) bool {
 	return l.Carrier == s.Account.Name && l.TrackingNo == s.TrackingNo && l.Cents == s.Cents
 }
 
-// liveAsAsked expects one live label for a purchased order, unless it was cancelled or replaced.
+// liveAsAsked expects one live label for a purchased order, unless it was cancelled, replaced or left unused.
 func liveAsAsked(d *record.Day, r *Result) {
 	type version struct {
 		order string
@@ -67,6 +67,8 @@ func liveAsAsked(d *record.Day, r *Result) {
 		for _, s := range sales[o.Intent.Reference] {
 			if !s.Voided {
 				live++
+			} else if mayBeUnused(o, s) && !o.Dock.Held {
+				want = 0
 			}
 		}
 		if live != want {

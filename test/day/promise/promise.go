@@ -50,6 +50,13 @@ var promises = []struct {
 		{"only orders that need an operator are left over", leftoversExplained},
 		{"every order finishes once the operator has acted", allFinished},
 	}},
+	{"Handed over", []check{
+		{"every piece is sold and on record", piecesRecorded},
+		{"a wave prints every live label, in order", printedInOrder},
+		{"a parcel is on one form at most, and its label says which", manifestedOnce},
+		{"a manifest has the labels asked for, except held and void ones", manifestedAsAsked},
+		{"unused labels are reported and refunded", unusedRefunded},
+	}},
 	{"Accounted for", []check{
 		{"approved plus accrued equals the net charges", accountedFor},
 	}},

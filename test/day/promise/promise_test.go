@@ -114,6 +114,25 @@ var plants = []struct {
 	{"GaveUp", allFinished, "failed (unavailable)", func(f fixture) { f.get("held").Intent = record.Intent{State: "failed", Reason: "unavailable"} }},
 	{"OpenVoid", allFinished, "void of reprint:v1", func(f fixture) { f.get("reprint").Labels[0].VoidState = "requested" }},
 
+	{"PieceNotSold", piecesRecorded, "hub sold 1", func(f fixture) { f.entry("boxes").OtherPieces = "" }},
+	{"PieceNotStored", piecesRecorded, "has the pieces [hub0]", func(f fixture) { f.get("boxes").Labels[0].Pieces = nil }},
+	{"PrintedOutOfOrder", printedInOrder, "a wave printed", func(f fixture) { slices.Sort(f.Prints[0].Barcodes) }},
+	{"SkippedSilently", printedInOrder, "cancelled: true, refused: false", func(f fixture) { f.Prints[0].Refused = nil }},
+	{"SecondForm", manifestedOnce, "on two forms", func(f fixture) {
+		a := f.Account("hub")
+		a.Forms = append(a.Forms, record.Form{ID: "f2", TrackingNos: []string{"hub0"}})
+	}},
+	{"UnrecordedForm", manifestedOnce, "no manifest has", func(f fixture) { f.Manifests[0].Forms = nil }},
+	{"PieceOffTheForm", manifestedOnce, "its parcel hub0b", func(f fixture) { f.Account("hub").Forms[0].TrackingNos = []string{"hub0"} }},
+	{"FailedManifest", manifestedOnce, "is failed", func(f fixture) { f.Manifests[0].State = "failed" }},
+	{"HeldOnManifest", manifestedAsAsked, "held or void: true", func(f fixture) { f.get("on-hold").Labels[0].ManifestID = "m1" }},
+	{"LeftOffManifest", manifestedAsAsked, "on it: false", func(f fixture) { f.get("boxes").Labels[0].ManifestID = "" }},
+	{"ShippedButReported", unusedRefunded, "although it was scanned", func(f fixture) { f.get("boxes").Dock.Reported = true }},
+	{"ScannedLate", unusedRefunded, "", func(f fixture) { f.get("boxes").Dock = record.Dock{Scanned: at(12), Reported: true} }},
+	{"NotRefunded", unusedRefunded, "6.00 was not refunded", func(f fixture) { f.get("on-hold").Dock.Held = false }},
+	{"ShippedButVoided", liveAsAsked, "0 live labels instead of 1", func(f fixture) { f.void(f.get("boxes")) }},
+	{"HeldButVoided", liveAsAsked, "0 live labels instead of 1", func(f fixture) { f.void(f.get("on-hold")) }},
+
 	{"OneCentApproved", accountedFor, "budget: approved 0.01", func(f fixture) { f.Account("budget").Books.Approved++ }},
 }
 

@@ -13,7 +13,11 @@ type Account struct {
 	SpendLimit  int64     `json:"spend_limit"`
 	LimitRaised time.Time `json:"limit_raised,omitzero"`
 
+	// UnusedAfterSeconds is when a label without a scan counts as unused, or 0 if the account is not tracked.
+	UnusedAfterSeconds int `json:"unused_after_seconds,omitzero"`
+
 	Incidents []Incident `json:"incidents"`
+	Forms     []Form     `json:"forms"`
 	Ledger    []Entry    `json:"ledger"`
 
 	// Requests are sorted by arrival.
@@ -43,6 +47,9 @@ type Entry struct {
 	LabelID    string    `json:"label_id"`
 	TrackingNo string    `json:"tracking_no"`
 	Cents      int64     `json:"amount_cents"`
+
+	// OtherPieces has the tracking numbers after the first, separated by spaces.
+	OtherPieces string `json:"other_pieces,omitzero"`
 
 	// Order is the shipment that a charge was for, in the reference protocol's format.
 	Order map[string]any `json:"order,omitzero"`

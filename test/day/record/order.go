@@ -32,6 +32,8 @@ type Order struct {
 	// Cancelled is true if the API accepted a cancellation.
 	Cancelled bool `json:"cancelled"`
 
+	Dock Dock `json:"dock,omitzero"`
+
 	// Intent and Labels are the final state. Labels include discarded ones.
 	Intent Intent  `json:"intent"`
 	Labels []Label `json:"labels"`
@@ -146,10 +148,14 @@ type Event struct {
 
 // Label is the API's view of a label.
 type Label struct {
+	ID         string `json:"label_id"`
 	IntentID   string `json:"intent_id"`
 	Carrier    string `json:"carrier"`
 	TrackingNo string `json:"tracking_no"`
 	Cents      int64  `json:"cost_cents"`
 	VoidState  string `json:"void_state"`
 	Discarded  string `json:"discarded,omitzero"`
+	ManifestID string `json:"manifest_id,omitzero"`
+
+	Pieces []Piece `json:"pieces,omitzero"`
 }

@@ -20,6 +20,9 @@ type Day struct {
 	// Orders are those that the API accepted.
 	Orders []*Order `json:"orders"`
 
+	Prints    []Print    `json:"prints"`
+	Manifests []Manifest `json:"manifests"`
+
 	// Kills are the times at which a worker was killed.
 	Kills []time.Time `json:"kills"`
 
