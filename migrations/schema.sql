@@ -1368,6 +1368,8 @@ CREATE UNIQUE INDEX label_intents_text_parcel ON public.label_intents USING btre
 
 CREATE INDEX label_intents_unsuccessful ON public.label_intents USING btree (created_at, intent_id) WHERE (end_reason IS NOT NULL);
 
+CREATE INDEX label_pieces_carrier_id ON public.label_pieces USING btree (carrier_piece_id) WHERE (carrier_piece_id <> ''::text);
+
 CREATE INDEX label_pieces_key ON public.label_pieces USING btree (public.reconcile_key(tracking_no) COLLATE "C");
 
 CREATE INDEX label_pieces_tracking ON public.label_pieces USING btree (tracking_no);

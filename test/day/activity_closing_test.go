@@ -23,13 +23,27 @@ func closing(a *activity) error {
 	}
 	for _, account := range []string{postal, courier} {
 		for _, at := range []float64{0.44, 0.9} {
-			a.at(at, func() error {
-				body := map[string]any{"carrier": account, "ship_date": time.Now().UTC().Format(time.DateOnly)}
-				return a.manifest(operator, "/v1/manifests?callers=all", fmt.Sprint(account, ":", at), body, record.Manifest{})
-			})
+			a.at(at, func() error { return a.closeAccount(account, fmt.Sprint(account, ":", at)) })
 		}
 	}
 	return nil
+}
+
+// closeAccount creates a manifest for the account's first ship date.
+func (a *activity) closeAccount(account, key string) error {
+	var ready struct {
+		Groups []struct {
+			ShipDate string `json:"ship_date"`
+		} `json:"groups"`
+	}
+	if err := a.call(a.ctx, operator, http.MethodGet, "/v1/manifest-groups?callers=all&carrier="+account, nil).decode(&ready); err != nil {
+		return err
+	}
+	if len(ready.Groups) == 0 {
+		return fmt.Errorf("%s has no labels for a manifest", account)
+	}
+	body := map[string]any{"carrier": account, "ship_date": ready.Groups[0].ShipDate}
+	return a.manifest(operator, "/v1/manifests?callers=all", key, body, record.Manifest{})
 }
 
 // manifest repeats a request until its manifest has finished, and records it together with the expectations in m.

@@ -35,10 +35,11 @@ func dock(a *activity) error {
 	}); err != nil {
 		return err
 	}
+	today := a.day.Start.UTC().Format(time.DateOnly) // A label for the next collection day could not be unused yet.
 	for _, at := range a.spread(scaled(2), 0.02, 0.45) {
 		w := dockWave{activity: a, orders: a.parcelsFor(12, shop, hub), labels: map[*record.Order]record.Label{}}
 		for i, o := range w.orders {
-			o.Body.Shipment["label_format"] = "zpl"
+			o.Body.Shipment["label_format"], o.Body.ShipDate = "zpl", today
 			if i%2 == 1 {
 				a.split(o)
 			}

@@ -71,6 +71,9 @@ type Body struct {
 	MaxCost      int64     `json:"max_cost_cents,omitzero"`
 	VoidPrevious bool      `json:"void_previous,omitzero"`
 
+	// ShipDate is not in Shipment, because the simulator's ledger does not record it.
+	ShipDate string `json:"ship_date,omitzero"`
+
 	// Shipment holds the fields that describe the parcel, such as weight_g and signature.
 	Shipment map[string]any `json:",embed"`
 }
