@@ -64,9 +64,10 @@ CREATE INDEX manifest_batches_day ON manifest_batches (carrier, ship_date);
 CREATE INDEX manifest_batches_finished_at ON manifest_batches (finished_at);
 CREATE UNIQUE INDEX manifest_batches_one_close ON manifest_batches (carrier, group_hash) WHERE whole_account AND state = 'pending';
 
--- The labels that are on a manifest, and those that were left off it.
+-- The labels that are on a manifest, and those that were left off it. Foreign keys would slow down
+-- the transaction that stores a large manifest.
 CREATE TABLE manifest_labels (
-    manifest_id uuid NOT NULL REFERENCES manifests,
+    manifest_id uuid NOT NULL,
     caller_id text COLLATE "C" NOT NULL,
     label_id uuid NOT NULL,
     batch_id uuid,

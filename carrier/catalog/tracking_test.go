@@ -35,7 +35,7 @@ func TestTrackingSettings(t *testing.T) {
 		{good, "{daily_requests: 1, auto_void_after: 1h}", "at least unused_after"},
 		{production, "{daily_requests: 1, auto_void_after: 80h}", "for a production account"},
 		{strings.Replace(other, "kind: sim", "kind: fedex\n    options: {client_id: id}", 1), "{daily_requests: 1}", "not set up for tracking"},
-		{strings.NewReplacer("kind: sim", "kind: easyship", ":8090", ":8090/2023-01").Replace(other), "{daily_requests: 1}", "cannot track parcels"},
+		{strings.NewReplacer("kind: sim", "kind: easyship\n    options: {services: {ground: c1}}", ":8090", ":8090/2023-01").Replace(other), "{daily_requests: 1}", "cannot track parcels"},
 	} {
 		_, err := load(tt.entry, tt.section)
 		require.ErrorContains(t, err, tt.want)

@@ -47,6 +47,7 @@ func (g handoverGauges) update(ctx context.Context, db *pgxpool.Pool) error {
 				SELECT count(*) FROM (
 					SELECT FROM label_tracking AS lt
 					WHERE lt.carrier = t.carrier AND lt.rank IN (1, 2) AND lt.next_at < now() - interval '1 day'
+					ORDER BY lt.rank, lt.next_at -- This selects the index.
 					LIMIT 1000
 				) AS overdue
 			),

@@ -118,8 +118,7 @@ func (c *creation) refreshBatches(ctx context.Context, tx pgx.Tx) error {
 	labels := c.selection.labels
 	rows, _ := tx.Query(ctx, `
 		SELECT l.n, ml.batch_id
-		FROM unnest($1::uuid[]) WITH ORDINALITY AS l (label_id, n)
-		JOIN manifest_labels AS ml ON ml.label_id = l.label_id AND ml.left_off IS NULL`, labelIDs(labels))
+		FROM unnest($1::uuid[]) WITH ORDINALITY AS l (label_id, n), `+placeOfLabel("l"), labelIDs(labels))
 	var n int
 	var batchID uuid.UUID
 	_, err := pgx.ForEachRow(rows, []any{&n, &batchID}, func() error {

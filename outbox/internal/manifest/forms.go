@@ -71,7 +71,11 @@ func (s *formSet) queueInsert(batch *pgx.Batch, b *batch) {
 				VALUES ($1, (SELECT coalesce(max(form_no), 0) + 1 FROM manifest_forms WHERE manifest_id = $1), $2, $3, $4, $5, $6, $7)
 				RETURNING form_no
 			)
-			UPDATE manifest_labels SET form_no = (SELECT form_no FROM form) WHERE label_id = ANY ($8) AND left_off IS NULL AND batch_id = $2`,
+			UPDATE manifest_labels SET form_no = (SELECT form_no FROM form)
+			-- One lookup per label. The planner takes a new batch for empty, and would compare every pair.
+			WHERE ctid = ANY (ARRAY(
+				SELECT ml.ctid FROM unnest($8::uuid[]) AS t (label_id), `+placeOfLabel("t")+` WHERE ml.batch_id = $2
+			))`,
 			b.manifestID, b.id, carrier.Sanitise(f.ID), s.owner, state, carrier.Sanitise(string(f.Document.Format)), content, ids)
 	}
 	batch.Queue(`UPDATE manifest_labels SET left_off = $2 WHERE batch_id = $1 AND left_off IS NULL AND form_no IS NULL`, b.id, offOmitted)
@@ -80,9 +84,10 @@ func (s *formSet) queueInsert(batch *pgx.Batch, b *batch) {
 		UPDATE manifest_forms SET document_state = 'expired', content = NULL
 		WHERE batch_id = $1 AND EXISTS (
 			SELECT FROM manifest_labels AS ml
-			JOIN labels AS l USING (label_id)
-			JOIN label_intents AS i USING (intent_id)
-			WHERE ml.batch_id = $1 AND ml.left_off IS NULL AND i.erased_at IS NOT NULL
+			WHERE ml.batch_id = $1 AND ml.left_off IS NULL AND (
+				SELECT i.erased_at IS NOT NULL FROM label_intents AS i
+				WHERE i.intent_id = (SELECT l.intent_id FROM labels AS l WHERE l.label_id = ml.label_id)
+			)
 		)`, b.id)
 }
 

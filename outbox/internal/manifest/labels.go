@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"waybill/carrier"
@@ -91,6 +92,11 @@ func newLabelReader(db *pgxpool.Pool, accounts map[string]carrier.Manifester) *l
 
 const batchOfLabel = `(SELECT ml.batch_id FROM manifest_labels AS ml WHERE ml.label_id = l.label_id AND ml.left_off IS NULL)`
 
+// placeOfLabel is a FROM item ml with the row that puts the label of the named item on a manifest.
+func placeOfLabel(item string) string {
+	return `LATERAL (SELECT ctid, batch_id FROM manifest_labels WHERE label_id = ` + item + `.label_id AND left_off IS NULL LIMIT 1) AS ml`
+}
+
 // byID returns those of the labels that exist in the scope.
 func (r *labelReader) byID(ctx context.Context, scope query.Scope, ids []uuid.UUID) ([]*label, error) {
 	return r.read(ctx, `
@@ -128,15 +134,17 @@ func (r *labelReader) open(ctx context.Context, scope query.Scope, accounts []st
 				AND l.carrier || '' = ANY ($3) AND `+batchOfLabel+` IS NULL
 			OFFSET 0
 		) AS l`,
-		query.ShipDate+` BETWEEN $4 AND $5`, scope.All, scope.CallerID, accounts, from, to)
+		`d.ship_date BETWEEN $4 AND $5`, scope.All, scope.CallerID, accounts, from, to)
 }
 
 // read returns the labels l of a FROM clause that meet a condition, oldest first.
-func (r *labelReader) read(ctx context.Context, from, condition string, args ...any) ([]*label, error) {
+func (r *labelReader) read(ctx context.Context, from, condition string, args ...any) (labels []*label, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	rows, _ := r.db.Query(ctx, `
-		SELECT l.label_id, l.caller_id, l.carrier, l.account, `+query.ShipDate+`, `+query.ParcelRefs+`,
+	batch := &pgx.Batch{}
+	batch.Queue(`SELECT set_config('jit', 'off', true)`) // Compiling the query would take longer than running it.
+	batch.Queue(`
+		SELECT l.label_id, l.caller_id, l.carrier, l.account, d.ship_date, `+query.ParcelRefs+`,
 			l.void_state, l.held, l.discarded IS NOT NULL, i.erased_at IS NOT NULL,
 			l.replaced_at IS NOT NULL AND EXISTS (
 				SELECT FROM labels AS later
@@ -147,23 +155,25 @@ func (r *labelReader) read(ctx context.Context, from, condition string, args ...
 			coalesce(`+batchOfLabel+`, '00000000-0000-0000-0000-000000000000'), i.request
 		FROM `+from+`
 		CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = l.intent_id LIMIT 1) AS i
+		CROSS JOIN LATERAL (SELECT `+query.ShipDate+` AS ship_date OFFSET 0) AS d
 		WHERE `+condition+`
-		ORDER BY l.label_id`, args...)
-	defer rows.Close()
-	var labels []*label
-	for rows.Next() {
-		var l label
-		var request []byte
-		if err := rows.Scan(&l.id, &l.caller, &l.carrier, &l.account, &l.shipDate, &l.parcels,
-			&l.voidState, &l.held, &l.discarded, &l.erased, &l.replaced, &l.batchID, &request); err != nil {
-			return nil, txn.ReadError("list of labels", err)
-		}
-		if err := r.assignGroup(&l, request); err != nil {
-			return nil, err
-		}
-		labels = append(labels, &l)
+		ORDER BY l.label_id`, args...,
+	).Query(func(rows pgx.Rows) (err error) {
+		labels, err = pgx.CollectRows(rows, r.scan)
+		return err
+	})
+	err := r.db.SendBatch(ctx, batch).Close()
+	return labels, txn.ReadError("list of labels", err)
+}
+
+func (r *labelReader) scan(row pgx.CollectableRow) (*label, error) {
+	var l label
+	var request []byte
+	if err := row.Scan(&l.id, &l.caller, &l.carrier, &l.account, &l.shipDate, &l.parcels,
+		&l.voidState, &l.held, &l.discarded, &l.erased, &l.replaced, &l.batchID, &request); err != nil {
+		return nil, err
 	}
-	return labels, txn.ReadError("list of labels", rows.Err())
+	return &l, r.assignGroup(&l, request)
 }
 
 func (r *labelReader) assignGroup(l *label, request []byte) error {
@@ -173,7 +183,7 @@ func (r *labelReader) assignGroup(l *label, request []byte) error {
 	}
 	var s carrier.Shipment
 	if err := json.Unmarshal(request, &s); err != nil {
-		return fmt.Errorf("decoding the shipment of label %s: %w", l.id, err)
+		return fmt.Errorf("%w: decoding the shipment of label %s: %w", txn.ErrBroken, l.id, err)
 	}
 	s.ShipDate = l.shipDate
 	key, ok := account.ManifestGroup(s)

@@ -53,7 +53,7 @@ func (s Settings) judge(c check, scans []carrier.Scan, now time.Time) result {
 		// An earlier check has reported the label as unused, and this one confirms it.
 		r.void = r.unused && c.unused && c.live && s.mayVoid(c.dates, now) && now.Sub(c.beganAt) < freshFor
 	}
-	r.nextAt = s.next(c.dates, r.unused, now)
+	r.nextAt = s.next(c.dates, r.unused && c.live, now)
 	return r
 }
 
