@@ -74,7 +74,7 @@ func TestUnusedLabelsAreFoundAndVoided(t *testing.T) {
 	c := startCarrier(t, simserver.Faults{}, hooks{})
 	s, client, labels := newHandoverStack(t, c, "{daily_requests: 1000, first_check_after: 1s}")
 	ctx := t.Context()
-	c.sim.Scan(labels[0].TrackingNo)
+	require.NoError(t, c.sim.Scan(labels[0].TrackingNo))
 	s.awaitCount(3, `SELECT count(*) FROM label_tracking`)
 	_, err := s.db.Exec(ctx, `UPDATE label_tracking SET ships_at = now() - interval '4 days'`)
 	require.NoError(t, err)

@@ -103,7 +103,7 @@ func (c *creation) store(ctx context.Context, tx pgx.Tx) error {
 	}
 	var p plan
 	if p, c.refusal = c.selection.plan(); c.refusal != nil {
-		return nil
+		return nil //nolint:nilerr // The transaction would be retried after an error.
 	}
 	if err := c.refuseSecondClose(ctx, tx, p); err != nil || c.refusal != nil {
 		return err

@@ -85,7 +85,7 @@ func (t *Tracker) schedule(ctx context.Context, tx pgx.Tx, a Account) (behind in
 // idAt returns the lowest UUIDv7 of a time. Label ids are made when the label is stored, also when an
 // intent is settled long after its purchase.
 func idAt(t time.Time) (id uuid.UUID) {
-	binary.BigEndian.PutUint64(id[:], uint64(t.UnixMilli())<<16) //nolint:gosec // G115: after 1970.
+	binary.BigEndian.PutUint64(id[:], uint64(t.UnixMilli())<<16)
 	return id
 }
 
