@@ -1,10 +1,10 @@
 package e2e
 
 import (
-	"encoding/json/v2"
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -12,29 +12,32 @@ import (
 	waybill "waybill/client"
 )
 
-// newHandoverStack starts a service whose account has the given tracking section, and buys three labels.
-func newHandoverStack(t *testing.T, c *carrierBox, tracking string) (*stack, *waybill.Client, []waybill.BoughtLabel) {
-	t.Helper()
-	s := newStack(t, c, settings{carriers: writeEntries(t, "sim", fmt.Sprintf(
-		"{name: sim, kind: sim, base_url: %q, account: SIM-1, currency: USD, class: keyed, tracking: %s}", c.url, tracking))})
+// buyThree starts the programs and buys three labels from the default account.
+func buyThree(s *stack, service string) (*waybill.Client, []waybill.BoughtLabel) {
+	s.t.Helper()
 	api := s.startAPI()
 	s.startPatientWorker()
 	client, err := waybill.New(waybill.Config{URL: api.url, APIKey: s.key, Transport: s.client.Transport})
-	require.NoError(t, err)
+	require.NoError(s.t, err)
 	labels := make([]waybill.BoughtLabel, 3)
 	for i := range labels {
-		labels[i], err = client.Buy(t.Context(), parcelOf(int64(i+1)))
-		require.NoError(t, err)
+		r := parcelOf(int64(i + 1))
+		r.Service, r.DimensionsMM = service, waybill.Dimensions{Length: 300, Width: 200, Height: 100}
+		labels[i], err = client.Buy(s.t.Context(), r)
+		require.NoError(s.t, err)
 	}
-	return s, client, labels
+	return client, labels
+}
+
+// losingFirstManifest makes the carrier create the first manifest and then reset the connection.
+func losingFirstManifest() simserver.Faults {
+	return simserver.Faults{ManifestRules: []simserver.Rule{{Fault: simserver.ResetAfterCharge, Count: 1}}}
 }
 
 func TestManifestAfterALostResponse(t *testing.T) {
 	t.Parallel()
-	var faults simserver.Faults
-	require.NoError(t, json.Unmarshal([]byte(`{"manifest_rules": [{"fault": "reset_after_charge", "probability": 1}]}`), &faults, json.RejectUnknownMembers(true)))
-	c := startCarrier(t, faults, hooks{})
-	_, client, labels := newHandoverStack(t, c, "null")
+	c := startCarrier(t, losingFirstManifest(), hooks{})
+	client, labels := buyThree(newStack(t, c, settings{}), "ground")
 	ctx := t.Context()
 	_, err := client.Hold(ctx, labels[2].LabelID)
 	require.NoError(t, err)
@@ -72,7 +75,9 @@ func TestManifestAfterALostResponse(t *testing.T) {
 func TestUnusedLabelsAreFoundAndVoided(t *testing.T) {
 	t.Parallel()
 	c := startCarrier(t, simserver.Faults{}, hooks{})
-	s, client, labels := newHandoverStack(t, c, "{daily_requests: 1000, first_check_after: 1s}")
+	s := newStack(t, c, settings{carriers: writeEntries(t, "sim", fmt.Sprintf(
+		"{name: sim, kind: sim, base_url: %q, account: SIM-1, currency: USD, class: keyed, tracking: {daily_requests: 1000, first_check_after: 1s}}", c.url))})
+	client, labels := buyThree(s, "ground")
 	ctx := t.Context()
 	require.NoError(t, c.sim.Scan(labels[0].TrackingNo))
 	s.awaitCount(3, `SELECT count(*) FROM label_tracking`)
@@ -101,4 +106,34 @@ func TestUnusedLabelsAreFoundAndVoided(t *testing.T) {
 	require.Equal(t, []string{"scanned", "requested", "requested"}, []string{results[0].Result, results[1].Result, results[2].Result})
 	s.awaitCount(2, `SELECT count(voided_at) FROM labels`)
 	require.Len(t, c.voids(), 2)
+}
+
+// TestManifestsAtRealCarriers takes each adapter through a close with a void just before it and a lost response.
+func TestManifestsAtRealCarriers(t *testing.T) {
+	t.Parallel()
+	for name, documentState := range map[string]string{"usps": "lost", "easypost": "stored", "shipengine": "stored", "fedex": "stored"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			account, ctx := realCarriers[name], t.Context()
+			faults := losingFirstManifest()
+			faults.Mode = account.mode
+			c := startCarrier(t, faults, hooks{})
+			s := newStack(t, c, settings{
+				carriers: writeEntries(t, name, account.yaml(name, c.url, time.Second)), env: []string{"CARRIER_SECRET=secret"},
+			})
+			client, labels := buyThree(s, account.service)
+			_, err := client.Void(ctx, labels[0].LabelID)
+			require.NoError(t, err)
+			groups, err := client.ManifestGroups(ctx, waybill.ManifestFilter{})
+			require.NoError(t, err)
+
+			m, err := client.CreateManifest(ctx, "close", waybill.ManifestRequest{ShipDate: groups[0].ShipDate})
+			require.NoError(t, err)
+			require.Equal(t, []any{waybill.ManifestCreated, 2, 1}, []any{m.State, m.LabelCount, m.LeftOffCount}, "%+v", m)
+			s.awaitCount(1, `SELECT count(*) FROM manifest_forms WHERE document_state = '`+documentState+`'`)
+			made := c.sim.Manifests()
+			require.Len(t, made, 1)
+			require.ElementsMatch(t, []string{labels[1].TrackingNo, labels[2].TrackingNo}, made[0].TrackingNos)
+		})
+	}
 }
