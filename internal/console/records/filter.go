@@ -113,12 +113,12 @@ func (s Store) Find(ctx context.Context, f Filter, cursor string, limit int) ([]
 }
 
 // indexedBy returns sources that together have every intent whose row in the search index meets a condition,
-// or has yet to be built. A list is therefore complete however far the index lags.
+// or has yet to be built. The condition must also apply to label_intents. A list is therefore complete however far the index lags.
 func indexedBy(condition string) []string {
 	return []string{
 		`SELECT created_at, intent_id FROM order_search WHERE ` + condition,
 		`SELECT created_at, intent_id FROM order_search WHERE stale`,
-		intents + ` WHERE created_at >= coalesce((SELECT verified_at FROM order_search_progress), '-infinity')`,
+		intents + ` WHERE created_at >= coalesce((SELECT verified_at FROM order_search_progress), '-infinity') AND ` + condition,
 	}
 }
 
