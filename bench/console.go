@@ -100,7 +100,7 @@ func (s *stack) buyWhileBrowsing(key string) error {
 	if err := s.startWorker(nil); err != nil {
 		return err
 	}
-	bought, cpu, relative := map[bool]float64{}, map[bool]float64{}, map[bool]float64{}
+	bought, cpu, api := map[bool]float64{}, map[bool]float64{}, map[bool]float64{}
 	for _, open := range []bool{false, true, true, false, true, false, false, true} {
 		w, err := s.burstWithConsole(open, key)
 		if err != nil {
@@ -108,14 +108,13 @@ func (s *stack) buyWhileBrowsing(key string) error {
 		}
 		bought[open] += w.bought
 		cpu[open] += w.processor()
-		// The worker does the same work in every burst, so its time cancels changes in the machine's speed.
-		relative[open] += w.spent.ours().Seconds() / w.spent.processor["worker"].Seconds()
-		fmt.Fprintf(s.run.out, "console %t: %v\n", open, w.spent.processor)
+		// The console and its indexer run in the API. This share is far less noisy than the total.
+		api[open] += (w.spent.processor["api"] + w.spent.processor["postgres for api"]).Seconds() * 1000 / float64(w.labels)
 	}
 	s.run.report.add(
 		figure{What: "bought with the console in use, against without it", Value: bought[true] / bought[false], AtLeast: .95},
 		figure{What: "CPU time per label with it, against without", Value: cpu[true] / cpu[false], Below: 1.05},
-		figure{What: "the same, relative to the worker's CPU time", Value: relative[true] / relative[false], Below: 1.05},
+		figure{What: "CPU time that it adds to the API and its connections", Value: 100 * (api[true] - api[false]) / cpu[false], Unit: "% of a label's", Below: 5},
 	)
 	return nil
 }
