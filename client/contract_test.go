@@ -124,7 +124,7 @@ func TestMembers(t *testing.T) {
 		"LeftOffLabel":      LeftOffLabel{},
 		"ManifestPage":      manifestPage{},
 		"ManifestGroup":     ManifestGroup{},
-		"ManifestGroupList": groupList{},
+		"ManifestGroupList": ManifestGroups{},
 		"Scan":              Scan{},
 		"UnusedLabel":       UnusedLabel{},
 		"UnusedTotal":       UnusedTotal{},

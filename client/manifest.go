@@ -193,16 +193,19 @@ type ManifestGroup struct {
 	LeftOff map[string]int `json:"left_off"`
 }
 
-type groupList struct {
+// ManifestGroups is what is ready for a manifest.
+type ManifestGroups struct {
 	Groups []ManifestGroup `json:"groups"`
+
+	// CountedSince is set if labels bought earlier were not counted. A manifest takes those too.
+	CountedSince time.Time `json:"counted_since,omitzero"`
 }
 
-func (l groupList) ours() bool { return l.Groups != nil }
+func (l ManifestGroups) ours() bool { return l.Groups != nil }
 
 // ManifestGroups returns what is ready for a manifest. Without a ship date, it covers yesterday and later.
-func (c *Client) ManifestGroups(ctx context.Context, f ManifestFilter) ([]ManifestGroup, error) {
-	found, err := ask[groupList](ctx, c, request{
+func (c *Client) ManifestGroups(ctx context.Context, f ManifestFilter) (ManifestGroups, error) {
+	return ask[ManifestGroups](ctx, c, request{
 		doing: "listing manifest groups", method: http.MethodGet, path: "/v1/manifest-groups", query: f.query(), slow: true,
 	})
-	return found.Groups, err
 }

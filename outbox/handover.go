@@ -27,6 +27,8 @@ type (
 	ManifestFilter = manifest.Filter
 	// ManifestGroup counts the labels that are ready for one manifest.
 	ManifestGroup = manifest.Group
+	// ManifestReadiness lists the groups.
+	ManifestReadiness = manifest.Readiness
 	// Manifester works the jobs of manifests. Any number may run at once.
 	Manifester = manifest.Sender
 )

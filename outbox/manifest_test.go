@@ -16,6 +16,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/problem"
 	"waybill/outbox/internal/dispatch"
+	"waybill/outbox/internal/manifest"
 )
 
 // manifestCarrier makes forms, and fails the test if a parcel is on two.
@@ -260,12 +261,13 @@ func TestManifestContents(t *testing.T) {
 		elsewhere := m.buy(func(s *Submission) { s.Shipment.ShipFrom.PostalCode = "89501" })
 		m.buy(func(s *Submission) { s.Shipment.ShipDate = time.Now().UTC().AddDate(0, 0, 4).Format(time.DateOnly) })
 		m.buy(byOther)
-		groups, err := m.manifests.Ready(t.Context(), ownScope, "", m.date)
+		ready, err := m.manifests.Ready(t.Context(), ownScope, "", m.date)
 		require.NoError(t, err)
 		require.Equal(t, []ManifestGroup{
 			{Carrier: "sim", ShipDate: m.date, Origin: "Springfield 62701", Labels: 3, Parcels: 5, LeftOff: map[string]int{}},
 			{Carrier: "sim", ShipDate: m.date, Origin: "Springfield 89501", Labels: 1, Parcels: 1, LeftOff: map[string]int{}},
-		}, groups)
+		}, ready.Groups)
+		require.Zero(t, ready.CountedSince)
 
 		made := m.create()
 		require.Equal(t, 4, m.count(`SELECT count(*) FROM river_job WHERE kind = 'send_manifest' AND queue = 'handover'`))
@@ -282,9 +284,34 @@ func TestManifestContents(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, "%PDF form", string(document.Content))
 		require.Equal(t, "empty", m.create().State)
-		groups, err = m.manifests.Ready(t.Context(), allScope, "sim", "")
+		ready, err = m.manifests.Ready(t.Context(), allScope, "sim", "")
 		require.NoError(t, err)
-		require.Len(t, groups, 2, "the other caller's label, and the later one")
+		require.Len(t, ready.Groups, 2, "the other caller's label, and the later one")
+	})
+
+	t.Run("IncludeLabelsBeyondTheCount", func(t *testing.T) {
+		t.Parallel()
+		m := setupManifests(t, carrier.ManifestRules{})
+		oldest := m.buy()
+		m.exec(fmt.Sprintf(`
+			SET LOCAL session_replication_role = replica; -- Skips foreign keys.
+			INSERT INTO labels (
+				label_id, intent_id, caller_id, order_id, parcel_no, label_version, carrier, account, service, tracking_no,
+				cost_cents, currency, label_format, created_by_key, carrier_key, reference, carrier_label_id, learned_by, bought_at
+			)
+			SELECT gen_random_uuid(), gen_random_uuid(), (ARRAY['fulfilment', 'returns'])[n %% 2 + 1], 1000000000 + n, 1, 1, 'busy', 'B', 'ground', n,
+				1, 'USD', 'pdf', n, n, n, n, 'call', now()
+			FROM generate_series(1, %d) AS n`, manifest.Window))
+		newest := m.buy()
+
+		ready, err := m.manifests.Ready(t.Context(), allScope, "", m.date)
+		require.NoError(t, err)
+		require.Equal(t, 1, ready.Groups[0].Labels)
+		require.NotZero(t, ready.CountedSince)
+		made, _, err := m.manifests.Create(t.Context(), allScope, ManifestRequest{Key: "k", Carrier: "sim", ShipDate: m.date})
+		require.NoError(t, err)
+		require.Equal(t, []uuid.UUID{oldest.ID, newest.ID}, made.Batches[0].LabelIDs)
+		require.False(t, made.Truncated)
 	})
 
 	t.Run("LeaveOffWhatMustNotShip", func(t *testing.T) {

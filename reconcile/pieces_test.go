@@ -71,8 +71,10 @@ func TestAShipmentIsJudgedAsAWhole(t *testing.T) {
 		"TotalAndThenPiece": {live, charges{piece("T1", 3000), piece("T2", 1000, second)}, money{3000, 1000, 0}, kinds{reconcile.OverBilled}},
 		"PieceTwice":        {live, append(all[:3:3], piece("T2", 1000, second)), money{3000, 1000, 0}, kinds{reconcile.BilledTwice}},
 		"PieceTwiceBesideANewOne": {
-			live, charges{piece("T1", 1000), piece("T2", 1000), piece("T2", 1000, second), piece("T3", 1000, second)},
-			money{3000, 1000, 0}, kinds{reconcile.BilledTwice},
+			live,
+			charges{piece("T1", 1000), piece("T2", 1000), piece("T2", 1000, second), piece("T3", 1000, second)},
+			money{3000, 1000, 0},
+			kinds{reconcile.BilledTwice},
 		},
 		"DuplicateCredited": {live, append(all[:3:3], piece("T2", 1000, second), piece("T2", -1000, third, refund)), money{approved: 3000}, nil},
 		"Void":              {void, all, money{held: 3000}, kinds{reconcile.BilledVoided}},

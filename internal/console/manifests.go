@@ -71,7 +71,7 @@ func (c *Console) showEndOfDay(r *request) error {
 		return err
 	}
 	ctx, manifests := r.Context(), c.Outbox.Manifests(c.Carriers)
-	groups, groupsErr := manifests.Ready(ctx, allCallers, "", day.String())
+	ready, groupsErr := manifests.Ready(ctx, allCallers, "", day.String())
 	backlogs, capped, backlogErr := c.Records.Backlogs(ctx)
 	voids, voidsErr := c.Records.OpenVoids(ctx)
 	made, more, err := manifests.List(ctx, allCallers, outbox.ManifestFilter{ShipDate: day.String()}, paging)
@@ -84,7 +84,7 @@ func (c *Console) showEndOfDay(r *request) error {
 		adapter, _ := c.Carriers.Carrier(name)
 		h := handover{ID: id, Name: name, Backlog: backlogs[id], OpenVoids: voids[id]}
 		_, h.TakesManifests = adapter.(carrier.Manifester)
-		for _, g := range groups {
+		for _, g := range ready.Groups {
 			if g.Carrier == name {
 				h.add(g)
 			}
@@ -95,7 +95,9 @@ func (c *Console) showEndOfDay(r *request) error {
 	if more {
 		page.Next = made[len(made)-1].ID.String()
 	}
-	return c.render(r, "manifests", "End of day", data{"Accounts": accounts, "Capped": capped, "Page": page})
+	return c.render(r, "manifests", "End of day", data{
+		"Accounts": accounts, "Capped": capped, "Page": page, "Partial": !ready.CountedSince.IsZero(), "CountedSince": ready.CountedSince,
+	})
 }
 
 // createManifest takes its idempotency key from the form, so every submission leads to the same manifest.

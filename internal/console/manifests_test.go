@@ -35,6 +35,22 @@ func (f *fixture) unused(label string, days int) {
 		VALUES ($1, 'sim', 'shop', current_date, now(), now() + $2 * interval '24 hours', 'not_scanned', now(), true, 2)`, label, days)
 }
 
+func TestEndOfDaySaysThatItsCountsArePartial(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	v.bought("1", "OLDEST")
+	v.exec(`
+		SET LOCAL session_replication_role = replica; -- Skips foreign keys.
+		INSERT INTO labels (
+			label_id, intent_id, caller_id, order_id, parcel_no, label_version, carrier, account, service, tracking_no,
+			cost_cents, currency, label_format, created_by_key, carrier_key, reference, carrier_label_id, learned_by, bought_at
+		)
+		SELECT gen_random_uuid(), gen_random_uuid(), 'shop', 1000000000 + n, 1, 1, 'busy', 'B', 'ground', n, 1, 'USD', 'pdf', n, n, n, n, 'call', now()
+		FROM generate_series(1, 20000) AS n`)
+	v.sees("/manifests", "The counts cover only the labels bought since", "None of the counted labels", "Create manifest for a ship date")
+	v.sees(v.manifest(), "1 label Pending")
+}
+
 func TestEndOfDay(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.Operator)

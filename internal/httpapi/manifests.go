@@ -272,13 +272,16 @@ func (a *api) listReady(w http.ResponseWriter, r *request, scope outbox.Scope) e
 	if q.err != nil {
 		return q.err
 	}
-	groups, err := a.outbox.Manifests(a.carriers).Ready(r.Context(), scope, name, date)
+	ready, err := a.outbox.Manifests(a.carriers).Ready(r.Context(), scope, name, date)
 	if err != nil {
 		return err
 	}
-	bodies := make([]groupBody, len(groups))
-	for i, g := range groups {
-		bodies[i] = groupBody(g)
+	body := struct {
+		Groups       []groupBody `json:"groups"`
+		CountedSince time.Time   `json:"counted_since,omitzero"`
+	}{CountedSince: ready.CountedSince.UTC()}
+	for _, g := range ready.Groups {
+		body.Groups = append(body.Groups, groupBody(g))
 	}
-	return writeJSON(w, http.StatusOK, map[string][]groupBody{"groups": bodies})
+	return writeJSON(w, http.StatusOK, body)
 }

@@ -41,9 +41,9 @@ func TestManifestAfterALostResponse(t *testing.T) {
 	ctx := t.Context()
 	_, err := client.Hold(ctx, labels[2].LabelID)
 	require.NoError(t, err)
-	groups, err := client.ManifestGroups(ctx, waybill.ManifestFilter{})
+	ready, err := client.ManifestGroups(ctx, waybill.ManifestFilter{})
 	require.NoError(t, err)
-	request := waybill.ManifestRequest{ShipDate: groups[0].ShipDate}
+	request := waybill.ManifestRequest{ShipDate: ready.Groups[0].ShipDate}
 
 	m, err := client.CreateManifest(ctx, "close", request)
 	require.NoError(t, err)
@@ -124,10 +124,10 @@ func TestManifestsAtRealCarriers(t *testing.T) {
 			client, labels := buyThree(s, account.service)
 			_, err := client.Void(ctx, labels[0].LabelID)
 			require.NoError(t, err)
-			groups, err := client.ManifestGroups(ctx, waybill.ManifestFilter{})
+			ready, err := client.ManifestGroups(ctx, waybill.ManifestFilter{})
 			require.NoError(t, err)
 
-			m, err := client.CreateManifest(ctx, "close", waybill.ManifestRequest{ShipDate: groups[0].ShipDate})
+			m, err := client.CreateManifest(ctx, "close", waybill.ManifestRequest{ShipDate: ready.Groups[0].ShipDate})
 			require.NoError(t, err)
 			require.Equal(t, []any{waybill.ManifestCreated, 2, 1}, []any{m.State, m.LabelCount, m.LeftOffCount}, "%+v", m)
 			s.awaitCount(1, `SELECT count(*) FROM manifest_forms WHERE document_state = '`+documentState+`'`)

@@ -52,6 +52,8 @@ func TestInstalled(t *testing.T) {
 			testGettingStarted(t, dir)
 			runPage(t, dir, "docs/integrators/api.md")
 			runPage(t, dir, "docs/integrators/shipments.md")
+			runPage(t, dir, "docs/integrators/printing.md")
+			runPage(t, dir, "docs/integrators/manifests.md")
 		})
 	}
 }

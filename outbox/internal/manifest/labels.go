@@ -74,7 +74,7 @@ func (l *label) leftOff(batchID uuid.UUID) string {
 	}
 }
 
-// readTimeout bounds the search for a day's labels, which reads those of the days before it too.
+// readTimeout bounds one query for labels.
 const readTimeout = 20 * time.Second
 
 // labelReader reads labels and puts them into groups. Labels of one group share its pointer.
@@ -111,30 +111,6 @@ func (r *labelReader) onBatch(ctx context.Context, batchID uuid.UUID) ([]*label,
 		manifest_labels AS t
 		CROSS JOIN LATERAL (SELECT * FROM labels AS l WHERE l.label_id = t.label_id LIMIT 1) AS l`,
 		`t.batch_id = $1 AND t.left_off IS NULL`, batchID)
-}
-
-// open returns the accounts' labels that are on no manifest and ship from one date to another.
-//
-// No index has the ship date, because purchases would have to maintain it. A label is bought at most seven
-// days before its ship date, so the query reads those days, with a margin for time zones.
-func (r *labelReader) open(ctx context.Context, scope query.Scope, accounts []string, from, to string) ([]*label, error) {
-	return r.read(ctx, `
-		(
-			WITH RECURSIVE c (id) AS (
-				SELECT min(caller_id) FROM labels
-				UNION ALL
-				SELECT (SELECT min(caller_id) FROM labels WHERE caller_id > c.id) FROM c WHERE c.id IS NOT NULL
-			)
-			SELECT id FROM c WHERE $1 OR id = $2
-		) AS c
-		CROSS JOIN LATERAL (
-			SELECT * FROM labels AS l
-			WHERE l.caller_id = c.id AND l.bought_at >= $4::text::date - 9 AND l.bought_at < $5::text::date + 2
-				-- The concatenation keeps the planner from reading all of an account's labels by its index.
-				AND l.carrier || '' = ANY ($3) AND `+batchOfLabel+` IS NULL
-			OFFSET 0
-		) AS l`,
-		`d.ship_date BETWEEN $4 AND $5`, scope.All, scope.CallerID, accounts, from, to)
 }
 
 // read returns the labels l of a FROM clause that meet a condition, oldest first.

@@ -29,9 +29,17 @@ type Group struct {
 	LeftOff         map[string]int
 }
 
+// Readiness is what can be manifested.
+type Readiness struct {
+	Groups []Group
+
+	// CountedSince is set if only the newest [Window] labels were counted, and is the purchase time of the first.
+	CountedSince time.Time
+}
+
 // Ready returns what can be manifested, by ship date and account. An empty name means all accounts, and an
 // empty date means yesterday and later.
-func (s *Service) Ready(ctx context.Context, scope query.Scope, name, shipDate string) ([]Group, error) {
+func (s *Service) Ready(ctx context.Context, scope query.Scope, name, shipDate string) (Readiness, error) {
 	reader := newLabelReader(s.txn.DB, s.manifesters())
 	accounts := slices.Collect(maps.Keys(reader.accounts))
 	var found strictjson.Errors
@@ -43,30 +51,32 @@ func (s *Service) Ready(ctx context.Context, scope query.Scope, name, shipDate s
 		checkDate(&found, shipDate)
 	}
 	if err := found.Err(); err != nil || len(accounts) == 0 {
-		return nil, err
+		return Readiness{}, err
 	}
 	leave, err := s.conns.Acquire(ctx, scope.CallerID)
 	if err != nil {
-		return nil, fmt.Errorf("reading what is ready for a manifest: %w", err)
+		return Readiness{}, fmt.Errorf("reading what is ready for a manifest: %w", err)
 	}
 	defer leave()
 	from, to := shipDate, shipDate
 	if shipDate == "" {
 		var now time.Time
 		if err := s.txn.DB.QueryRow(ctx, `SELECT now()`).Scan(&now); err != nil {
-			return nil, txn.ReadError("date", err)
+			return Readiness{}, txn.ReadError("date", err)
 		}
 		from, to = now.UTC().AddDate(0, 0, -1).Format(time.DateOnly), now.UTC().AddDate(0, 1, 0).Format(time.DateOnly)
 	}
-	labels, err := reader.open(ctx, scope, accounts, from, to)
+	search := reader.search(scope, accounts, from, to)
+	labels, err := search.next(ctx)
 	if err != nil {
-		return nil, err
+		return Readiness{}, err
 	}
 	groups := txn.Column(byGroup(labels), func(members *[]*label) Group { return s.count(*members) })
 	slices.SortStableFunc(groups, func(a, b Group) int {
 		return cmp.Or(cmp.Compare(a.ShipDate, b.ShipDate), cmp.Compare(a.Carrier, b.Carrier), cmp.Compare(a.Origin, b.Origin))
 	})
-	return slices.DeleteFunc(groups, func(g Group) bool { return g.Labels == 0 && g.LeftOff[offHeld] == 0 }), nil
+	groups = slices.DeleteFunc(groups, func(g Group) bool { return g.Labels == 0 && g.LeftOff[offHeld] == 0 })
+	return Readiness{Groups: groups, CountedSince: search.reached.at}, nil
 }
 
 func (s *Service) count(members []*label) Group {

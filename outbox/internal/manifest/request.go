@@ -85,14 +85,15 @@ func checkDate(found *strictjson.Errors, date string) {
 
 // selectLabels reads the labels that a valid request concerns.
 func (s *Service) selectLabels(ctx context.Context, scope query.Scope, r Request) (sel selection, err error) {
-	reader, everybody := newLabelReader(s.txn.DB, s.manifesters()), query.Scope{All: true}
+	reader := newLabelReader(s.txn.DB, s.manifesters())
 	sel.scope = scope
 	if len(r.LabelIDs) == 0 {
 		id := s.carriers.ID(r.Carrier)
 		if reader.accounts[id].ManifestRules().WholeAccount {
-			scope = everybody
+			sel.labels, err = reader.wholeDay(ctx, id, r.ShipDate)
+		} else {
+			sel.labels, err = reader.search(scope, []string{id}, r.ShipDate, r.ShipDate).collect(ctx, MaxLabels)
 		}
-		sel.labels, err = reader.open(ctx, scope, []string{id}, r.ShipDate, r.ShipDate)
 		return sel, err
 	}
 	sel.named = map[uuid.UUID]bool{}
@@ -109,7 +110,7 @@ func (s *Service) selectLabels(ctx context.Context, scope query.Scope, r Request
 		if !g.rules.WholeAccount {
 			continue
 		}
-		day, err := reader.open(ctx, everybody, []string{g.carrier}, date, date)
+		day, err := reader.wholeDay(ctx, g.carrier, date)
 		if err != nil {
 			return sel, err
 		}

@@ -18,7 +18,6 @@ import (
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/labeljob"
-	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
 
@@ -134,7 +133,7 @@ func (a *attempt) addOpenLabels(ctx context.Context, reader *labelReader, labels
 	if !a.wholeAccount {
 		return labels, nil
 	}
-	day, err := reader.open(ctx, query.Scope{All: true}, []string{a.carrier}, a.shipDate, a.shipDate)
+	day, err := reader.wholeDay(ctx, a.carrier, a.shipDate)
 	return append(labels, slices.DeleteFunc(day, func(l *label) bool {
 		return l.group == nil || !bytes.Equal(l.group.hash[:], a.groupHash)
 	})...), err
