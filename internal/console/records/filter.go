@@ -105,21 +105,26 @@ func (s Store) Find(ctx context.Context, f Filter, cursor string, limit int) ([]
 	case view.source != "":
 		return s.run(ctx, q, view.source)
 	case f.Shop != "":
-		return s.run(ctx, q, indexedBy(`shop = @shop AND shop <> ''`)...)
+		return s.runIndexed(ctx, q, `shop = @shop AND shop <> ''`)
 	case f.Account != "":
-		return s.run(ctx, q, indexedBy(`carrier = @account`)...)
+		return s.runIndexed(ctx, q, `carrier = @account`)
 	}
 	return s.run(ctx, q, intents)
 }
 
-// indexedBy returns sources that together have every intent whose row in the search index meets a condition,
-// or has yet to be built. The condition must also apply to label_intents. A list is therefore complete however far the index lags.
-func indexedBy(condition string) []string {
-	return []string{
-		`SELECT created_at, intent_id FROM order_search WHERE ` + condition,
-		`SELECT created_at, intent_id FROM order_search WHERE stale`,
-		intents + ` WHERE created_at >= coalesce((SELECT verified_at FROM order_search_progress), '-infinity') AND ` + condition,
+// runIndexed reads the intents whose row in the search index meets a condition, and those whose row has yet to
+// be built. A list is therefore complete however far the index lags.
+func (s Store) runIndexed(ctx context.Context, q query, condition string) ([]uuid.UUID, error) {
+	// Only with the time as a parameter does the planner see that few intents are newer.
+	var verified time.Time
+	if err := s.DB.QueryRow(ctx, `SELECT coalesce(max(verified_at), 'epoch') FROM order_search_progress`).Scan(&verified); err != nil {
+		return nil, err
 	}
+	q.args["verified"] = verified
+	return s.run(ctx, q,
+		`SELECT created_at, intent_id FROM order_search WHERE `+condition,
+		`SELECT created_at, intent_id FROM order_search WHERE stale`,
+		intents+` WHERE created_at >= @verified AND `+condition)
 }
 
 // query is a filter as SQL.
