@@ -2,6 +2,7 @@ package records
 
 import (
 	"context"
+	"strconv"
 	"strings"
 	"time"
 
@@ -102,6 +103,11 @@ func (s Store) Find(ctx context.Context, f Filter, cursor string, limit int) ([]
 	switch {
 	case f.Text != "":
 		return s.search(ctx, q, limit)
+	case f.View == Voided: // Its source grows with history, and recent orders usually fill a page.
+		if ids, err := s.run(ctx, q, q.window("label_intents", "true")); err != nil || len(ids) == limit {
+			return ids, err
+		}
+		return s.run(ctx, q, view.source)
 	case view.source != "":
 		return s.run(ctx, q, view.source)
 	case f.Shop != "":
@@ -147,6 +153,14 @@ func (q query) bounds() (where, order string) {
 		where += ` AND created_at < @to`
 	}
 	return where, order
+}
+
+// window returns a source of the rows that meet a condition, among the first windowSize of a table.
+func (q query) window(table, condition string) string {
+	where, order := q.bounds()
+	return `SELECT created_at, intent_id FROM (
+		SELECT * FROM ` + table + ` WHERE ` + where + ` ORDER BY ` + order + ` LIMIT ` + strconv.Itoa(windowSize) + `
+	) AS s WHERE ` + condition
 }
 
 // run merges the intents of the sources that meet the filter. A source selects created_at and intent_id.

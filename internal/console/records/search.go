@@ -2,7 +2,6 @@ package records
 
 import (
 	"context"
-	"strconv"
 	"unicode/utf8"
 
 	"github.com/google/uuid"
@@ -10,9 +9,9 @@ import (
 	"waybill/reconcile"
 )
 
-// window is the number of rows that a search reads in order before it uses the trigram index. That index
+// windowSize is the number of rows that a search reads in order before it uses the trigram index. That index
 // returns all matches unsorted, which is slow for the common text that fills a page within the window.
-const window = 10_000
+const windowSize = 10_000
 
 // Searchable reports whether a text is long enough for a partial search.
 func Searchable(text string) bool { return utf8.RuneCountInString(fold(text)) >= MinPartial }
@@ -24,12 +23,9 @@ func (s Store) search(ctx context.Context, q query, limit int) ([]uuid.UUID, err
 	}
 	// A stale row may name an earlier carrier choice.
 	matches := q.partialMatch() + ` AND @shop IN ('', shop) AND (stale OR @account IN ('', carrier))`
-	if limit <= window {
-		where, order := q.bounds()
+	if limit <= windowSize {
 		// Exact matches may lie beyond the window, so they do not count towards a full page.
-		recent := `SELECT created_at, intent_id FROM (
-			SELECT * FROM order_search WHERE ` + where + ` ORDER BY ` + order + ` LIMIT ` + strconv.Itoa(window) + `
-		) AS s WHERE ` + matches
+		recent := q.window("order_search", matches)
 		if ids, err := s.run(ctx, q, recent); err != nil {
 			return nil, err
 		} else if len(ids) == limit {
