@@ -33,7 +33,7 @@ const search = "search: "
 var (
 	browsedPages = slices.Concat(consolePages, growingPages)
 
-	// allPages adds the end-of-day page, which reads the last ten days' labels and is opened a few times a day.
+	// allPages adds the end-of-day page, which counts the newest labels and is opened a few times a day.
 	allPages = slices.Concat(browsedPages, []string{"/manifests"})
 )
 
@@ -78,7 +78,7 @@ func (r *run) console() error {
 			figure{What: "slowest page, p50", Value: slices.Max(medians[1][:len(consolePages)]), Unit: "ms"},
 			figure{What: "page time against a tenth of the labels, worst page", Value: worst, Below: 2},
 			figure{What: "slowest partial search or list of voids, p50", Value: slices.Max(medians[1][len(consolePages):len(browsedPages)]), Unit: "ms", Below: 500},
-			figure{What: "end of day, p50", Value: medians[1][len(browsedPages)], Unit: "ms"},
+			figure{What: "end of day, p50", Value: medians[1][len(browsedPages)], Unit: "ms", Below: 1000},
 			figure{What: "search index: CPU time per order", Value: indexing.Seconds() * 1000 / float64(sizes[2]-sizes[1]), Unit: "ms"},
 			figure{What: "search index: space per order", Value: size, Unit: "bytes"},
 		)

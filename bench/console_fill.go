@@ -9,11 +9,11 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// historyRows numbers the orders from $1 to $2, of $3 in the past year. Its ids ascend with time, as real ones do.
+// historyRows numbers the orders from $1 to $2, of $3 that were bought recently at 100 per second. Its ids ascend with time, as real ones do.
 const historyRows = `
 	WITH h AS NOT MATERIALIZED (
 		SELECT n, 1000000000 + n AS no, lpad(to_hex(2 * n), 32, '0')::uuid AS id, lpad(to_hex(2 * n + 1), 32, '0')::uuid AS other,
-			current_date - interval '365 days' * (1 - n / $3::float8) AS at,
+			now() - interval '15 minutes' - ($3 - n) * interval '10 ms' AS at,
 			'9400' || lpad(abs(hashint8extended(n, 0) % 1e18::bigint)::text, 18, '0') AS tracking,
 			CASE WHEN n % 20000 = 0 THEN 'rare' ELSE 'sim' END AS carrier
 		FROM generate_series($1::bigint, $2::bigint) AS n

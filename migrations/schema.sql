@@ -1523,9 +1523,6 @@ ALTER TABLE ONLY public.manifest_forms
 ALTER TABLE ONLY public.manifest_forms
     ADD CONSTRAINT manifest_forms_manifest_id_fkey FOREIGN KEY (manifest_id) REFERENCES public.manifests(manifest_id);
 
-ALTER TABLE ONLY public.manifest_labels
-    ADD CONSTRAINT manifest_labels_manifest_id_fkey FOREIGN KEY (manifest_id) REFERENCES public.manifests(manifest_id);
-
 ALTER TABLE ONLY public.settlement_keys
     ADD CONSTRAINT settlement_keys_intent_id_fkey FOREIGN KEY (intent_id) REFERENCES public.label_intents(intent_id);
 

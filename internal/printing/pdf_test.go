@@ -87,13 +87,13 @@ func TestPDFOfAFullWave(t *testing.T) {
 	require.Equal(t, want, pages(t, out.Bytes()))
 }
 
-func TestPDFLeavesOutUnreadableLabels(t *testing.T) {
+func TestPDFReportsUnreadableLabels(t *testing.T) {
 	t.Parallel()
 	f := setup(t)
 	const catalog = `<< /Type /Catalog /Pages 2 0 R >>`
 	cut := picture(t, image.NewGray(image.Rect(0, 0, 80, 120)))
 	cut.Content = cut.Content[:50]
-	result := f.run(Request{Format: carrier.PDF, Partial: true, IDs: []uuid.UUID{
+	r := Request{Format: carrier.PDF, IDs: []uuid.UUID{
 		f.label(carrier.Document{Format: carrier.PDF, Content: []byte("<html>Service unavailable</html>")}),
 		f.label(page(101, "")),
 		f.label(page(102, ""), carrier.Document{Format: carrier.PDF, Content: page(103, "").Content[:120]}),
@@ -104,10 +104,11 @@ func TestPDFLeavesOutUnreadableLabels(t *testing.T) {
 		f.label(carrier.Document{Format: carrier.PDF, Content: bytes.Replace(page(105, "").Content, []byte("Contents 4"), []byte("Contents 9"), 1)}),
 		f.label(picture(t, image.NewGray(image.Rect(0, 0, 85, 110)))),
 		f.label(page(104, "")),
-	}})
+	}}
+	result := f.run(r)
 	require.Equal(t, append(slices.Repeat([]Reason{Unreadable}, 7), Incompatible), reasons(result))
 	require.Equal(t, "The label of piece 2 is not a readable PDF.", result.Problems[1].Detail)
-	require.Equal(t, []string{"101/0", "104/0"}, pages(t, result.Document.Content))
+	require.Equal(t, []string{"101/0", "104/0"}, pages(t, f.printOthers(r, result)))
 }
 
 // A damaged file is either refused, or leaves the other pages intact.

@@ -75,9 +75,6 @@ type Request struct {
 
 	// Forms adds each label's forms after its last piece.
 	Forms bool
-
-	// Partial prints the other labels if some cannot be printed. By default, nothing is printed then.
-	Partial bool
 }
 
 func (r Request) validate() error {
@@ -92,11 +89,8 @@ func (r Request) validate() error {
 
 // Result is the outcome of a request.
 type Result struct {
-	// Document has no content if nothing was printed. Problems is then not empty.
+	// Document has no content if there are problems.
 	Document carrier.Document
-
-	// Printed lists the requested ids that are in the document, in order.
-	Printed []uuid.UUID
 
 	// Problems lists the labels that cannot be printed, in the order of the request.
 	Problems []Problem
@@ -167,15 +161,12 @@ func (p *Printer) print(ctx context.Context, r Request) (Result, error) {
 	}
 	var result Result
 	for i, l := range labels {
-		if l.reason == "" {
-			result.Printed = append(result.Printed, l.id)
-		} else {
+		if l.reason != "" {
 			result.Problems = append(result.Problems, Problem{Index: i, ID: l.id, Reason: l.reason, Detail: l.detail})
 		}
 	}
-	if len(result.Printed) == 0 || len(result.Problems) > 0 && !r.Partial {
-		return Result{Problems: result.Problems}, nil
+	if len(result.Problems) == 0 {
+		result.Document = carrier.Document{Format: r.Format, Content: content}
 	}
-	result.Document = carrier.Document{Format: r.Format, Content: content}
 	return result, nil
 }

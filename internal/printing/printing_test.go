@@ -83,7 +83,6 @@ func TestPrintsInTheOrderAsked(t *testing.T) {
 	r := Request{IDs: []uuid.UUID{c, b, a}, Format: carrier.ZPL}
 	require.Equal(t, Result{
 		Document: carrier.Document{Format: carrier.ZPL, Content: []byte("^XAc^XZ\n^XAb1^XZ\n^XAb2^XZ\n^XAb3^XZ\n^XAa^XZ\n")},
-		Printed:  r.IDs,
 	}, f.run(r))
 	r.Forms = true
 	require.Equal(t, "^XAc^XZ\n^XAb1^XZ\n^XAb2^XZ\n^XAb3^XZ\n^XAform^XZ\n^XAa^XZ\n", string(f.run(r).Document.Content))
@@ -130,36 +129,40 @@ func TestReportsEveryLabelThatIsLeftOut(t *testing.T) {
 		require.Equal(t, i+1, p.Index)
 		require.Equal(t, r.IDs[i+1], p.ID)
 	}
-	require.Equal(t, Result{Problems: result.Problems}, result, "nothing is printed by default")
-
-	r.Partial = true
-	partial := f.run(r)
-	require.Equal(t, result.Problems, partial.Problems)
-	require.Equal(t, []uuid.UUID{good}, partial.Printed)
-	require.Equal(t, "^XAgood^XZ\n", string(partial.Document.Content))
+	require.Equal(t, Result{Problems: result.Problems}, result, "nothing is printed")
+	require.Equal(t, "^XAgood^XZ\n", string(f.printOthers(r, result)))
 
 	r.Forms = false
-	require.Len(t, f.run(r).Printed, 4, "forms matter only on request")
+	require.Len(t, f.run(r).Problems, len(r.IDs)-4, "forms matter only on request")
+}
+
+// printOthers repeats a request without the labels that were reported.
+func (f *fixture) printOthers(r Request, refused Result) []byte {
+	r.IDs = slices.Clone(r.IDs)
+	for _, p := range slices.Backward(refused.Problems) {
+		r.IDs = slices.Delete(r.IDs, p.Index, p.Index+1)
+	}
+	return f.run(r).Document.Content
 }
 
 func TestPrintsOnlyTheCallersLabels(t *testing.T) {
 	t.Parallel()
 	f := setup(t)
-	r := Request{CallerID: "other", IDs: []uuid.UUID{f.label(zpl("a")), printingtest.Intent(t, f.db)}, Format: carrier.ZPL, Partial: true}
+	r := Request{CallerID: "other", IDs: []uuid.UUID{f.label(zpl("a")), printingtest.Intent(t, f.db)}, Format: carrier.ZPL}
 	require.Equal(t, []Reason{NotFound, NotFound}, reasons(f.run(r)))
 	r.AllCallers = true
-	require.Equal(t, r.IDs[:1], f.run(r).Printed)
+	require.Equal(t, "^XAa^XZ\n", string(f.printOthers(r, f.run(r))))
 }
 
 func TestReadsObjectStorage(t *testing.T) {
 	t.Parallel()
 	f := setup(t)
-	r := Request{IDs: []uuid.UUID{f.label(zpl("a")), f.label(zpl("b"))}, Format: carrier.ZPL, Partial: true}
+	r := Request{IDs: []uuid.UUID{f.label(zpl("a")), f.label(zpl("b"))}, Format: carrier.ZPL}
 	f.exec(`UPDATE label_documents SET object_key = label_id, sha256 = sha256(content), content = NULL`)
 	require.NoError(t, f.objects.Put(t.Context(), r.IDs[0].String(), zpl("a").Content))
 	require.NoError(t, f.objects.Put(t.Context(), r.IDs[1].String(), zpl("damaged").Content))
 	result := f.run(r)
-	require.Equal(t, "^XAa^XZ\n", string(result.Document.Content))
+	require.Equal(t, "^XAa^XZ\n", string(f.printOthers(r, result)))
 	require.Equal(t, []Reason{Unreadable}, reasons(result))
 
 	f.objects.Down.Store(true)
@@ -206,5 +209,5 @@ func TestLimitsConcurrentRequests(t *testing.T) {
 		<-f.admitted
 		return stop
 	}), stop)
-	require.Equal(t, r.IDs, f.run(r).Printed)
+	require.Empty(t, f.run(r).Problems)
 }
