@@ -95,6 +95,9 @@ type VoidRequest struct {
 
 	// Age is the time since the label was bought, or 0 if that is not known.
 	Age time.Duration
+
+	// MultiPiece is true if the label has several pieces, which must all be voided.
+	MultiPiece bool
 }
 
 // Prober is a carrier whose credentials can be tried without buying anything.

@@ -23,7 +23,8 @@ CREATE INDEX label_pieces_key ON label_pieces ((reconcile_key(tracking_no) COLLA
 
 -- The intent that prevents an order because they share a parcel, or NULL. Versions with the same first parcel
 -- are one shipment, and the unique indexes keep them apart. A parcel can leave its shipment only in a later
--- version, once the shipment has ended without a live label.
+-- version, once the shipment has ended without a live label. A recovery accepts versions in any order, and rejects
+-- as superseded an order that overlaps a later version or a lost label.
 CREATE FUNCTION overlapping_intent(
     caller text, order_number bigint, order_name text, shop_name text, first_parcel bigint, parcels integer, version integer
 ) RETURNS uuid LANGUAGE sql STABLE AS $$
@@ -36,9 +37,17 @@ CREATE FUNCTION overlapping_intent(
             o.label_version < version AND o.caller_id = caller AND o.finished_at IS NOT NULL
             AND NOT EXISTS (SELECT FROM labels AS l WHERE l.label_id = o.label_id AND l.void_state <> 'voided')
         )
+        AND o.end_reason IS DISTINCT FROM 'superseded'
+        AND NOT (o.label_version > version AND o.caller_id = caller AND EXISTS (SELECT FROM recoveries WHERE ended_at IS NULL))
     ORDER BY o.label_version DESC, o.parcel_no
     LIMIT 1
 $$;
+
+-- A check with a parcel_no looks for a label that begins at that parcel and shares one with the intent.
+ALTER TABLE recovery_checks
+    ADD COLUMN parcel_no integer,
+    DROP CONSTRAINT recovery_checks_intent_id_recovery_id_label_version_carrier_key,
+    ADD CONSTRAINT recovery_checks_once UNIQUE (intent_id, recovery_id, reference, carrier);
 
 -- The advisory lock that guards an order's parcel numbers. There are few, so that a batch cannot fill the lock table.
 CREATE FUNCTION parcel_lock(order_number bigint, order_name text) RETURNS integer LANGUAGE sql IMMUTABLE AS $$
@@ -83,17 +92,21 @@ CREATE TRIGGER labels_pieces BEFORE UPDATE OF document_state, void_state ON labe
     )
     EXECUTE FUNCTION refuse_unknown_pieces();
 
--- Existing roles get the same privileges on a label's pieces as on the label.
+-- Existing roles of Waybill's programs get the privileges that they now need. All of them read idempotency_keys.
 DO $$
 DECLARE
     statement text;
 BEGIN
     FOR statement IN
-        SELECT DISTINCT format('GRANT SELECT, INSERT, UPDATE ON label_pieces TO %s',
+        SELECT DISTINCT format('GRANT %s ON label_pieces TO %s', needs.needed,
             CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END)
         FROM pg_class AS c
         CROSS JOIN aclexplode(c.relacl) AS a
-        WHERE c.oid = 'labels'::regclass AND a.grantee <> c.relowner AND a.privilege_type = 'INSERT'
+        JOIN (VALUES
+            ('labels'::regclass, 'INSERT', 'SELECT, INSERT, UPDATE'),
+            ('idempotency_keys', 'SELECT', 'SELECT')
+        ) AS needs (relation, held, needed) ON needs.relation = c.oid AND needs.held = a.privilege_type
+        WHERE a.grantee <> c.relowner
     LOOP
         EXECUTE statement;
     END LOOP;

@@ -913,6 +913,7 @@ CREATE TABLE public.recovery_checks (
     expires_at timestamp with time zone NOT NULL,
     result text,
     tracking_no text DEFAULT ''::text NOT NULL,
+    parcel_no integer,
     CONSTRAINT recovery_checks_result_check CHECK ((result = ANY (ARRAY['none'::text, 'live'::text, 'voided'::text, 'unknown'::text])))
 );
 
@@ -1257,7 +1258,7 @@ ALTER TABLE ONLY public.recoveries
     ADD CONSTRAINT recoveries_pkey PRIMARY KEY (recovery_id);
 
 ALTER TABLE ONLY public.recovery_checks
-    ADD CONSTRAINT recovery_checks_intent_id_recovery_id_label_version_carrier_key UNIQUE (intent_id, recovery_id, label_version, carrier);
+    ADD CONSTRAINT recovery_checks_once UNIQUE (intent_id, recovery_id, reference, carrier);
 
 ALTER TABLE ONLY public.recovery_checks
     ADD CONSTRAINT recovery_checks_pkey PRIMARY KEY (check_id);

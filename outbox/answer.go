@@ -29,7 +29,7 @@ var endTexts = map[EndReason][2]string{
 	EndPaidButFailed: {"The carrier could not produce the label", "Waybill asks the carrier to refund the charge. Correct the problem in carrier_message." + orderAgain},
 	EndCancelled:     {"The order was cancelled", "If a label was charged, Waybill asks the carrier to void it." + orderAgain},
 	EndExpired:       {"The order expired", "No label was bought before buy_by." + orderAgain},
-	EndSuperseded:    {"The parcel has a later label version", "No label was bought for this version. Repeat the order of the latest label_version to get its label."},
+	EndSuperseded:    {"The parcel has a later version or another label", "No label was bought for this order. Repeat the order of the latest label_version, or of the shipment that has this parcel, to get its label."},
 	EndUnavailable:   {"The carrier was unavailable", "Every attempt failed, and no label was bought." + orderAgain},
 	EndGivenUp:       {"An operator ended the order", "The operator found that no label was bought." + orderAgain},
 }

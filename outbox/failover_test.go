@@ -120,6 +120,20 @@ func TestFailover(t *testing.T) {
 	})
 }
 
+func TestQuoteChecksThePriceLimitDuringARecovery(t *testing.T) {
+	t.Parallel()
+	b, _, s := setupFailover(t, byLookup)
+	s.Fallbacks, s.Shipment.MaxCostCents = nil, new(int64(899))
+	b.recover(b.clock())
+	id := b.accept(s).IntentID
+	for range 4 {
+		_ = b.work(id) // It fails until the lookups have proved that no label exists.
+		b.exec(`UPDATE label_intents SET last_call_until = last_call_until - interval '1 day', last_lookup_at = last_lookup_at - interval '1 day'`)
+	}
+	require.Contains(t, b.requireEnded(s, EndOverPrice), "9.00 USD")
+	require.Zero(t, b.carrier.callCount())
+}
+
 func TestQuoteChecksThePriceLimit(t *testing.T) {
 	t.Parallel()
 	b, _, s := setupFailover(t, blind)

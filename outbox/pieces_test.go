@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -40,7 +41,7 @@ func (c *piecesCarrier) accounts() map[string]Account {
 
 func piecesOf(first string, n int) (pieces []carrier.LabelPiece) {
 	for i := range n {
-		number := first + "-ABCDEFG"[:i+min(i, 1)]
+		number := first + ("-" + strings.Repeat("ABCDEFGH", 5))[:i+min(i, 1)]
 		pieces = append(pieces, carrier.LabelPiece{
 			ID: "id-" + number, TrackingNo: number, Document: carrier.Document{Format: carrier.PDF, Content: []byte("%PDF " + number)},
 		})
@@ -282,7 +283,7 @@ func TestSettlingAShipmentNeedsEveryPiece(t *testing.T) {
 			Label: &carrier.Label{ID: "L", TrackingNo: "N", Cost: carrier.Money{Cents: 600, Currency: "USD"}},
 		})
 	}
-	for _, others := range []string{"", "N-A", "N-A N-A", "N N-A", "N-A N-AB N-ABC"} {
+	for _, others := range []string{"", "N-A", "N-A N-A", "N N-A", "N-A N-AB N-ABC", "N-A L"} {
 		require.ErrorIs(t, settle(others), ErrPieces, others)
 	}
 	require.ErrorIs(t, settle("N-A "+other.Pieces.Numbers()[1]), ErrLabelKnown)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"waybill/carrier"
 	"waybill/outbox/internal/recovery"
 )
 
@@ -71,6 +72,7 @@ func (o *Outbox) NewChecker(accounts map[string]Account) *Checker {
 	planner := &recovery.Planner{Txn: o.txn, River: o.river}
 	for name, a := range accounts {
 		account := recovery.Account{Name: name, Number: a.Carrier.Account(), Lookup: a.findsByReference()}
+		_, account.Pieces = a.Carrier.(carrier.MultiPiece)
 		if account.Lookup {
 			account.Settles = a.Timeout + a.Carrier.Capabilities().Lookup.QuietPeriod()
 		}

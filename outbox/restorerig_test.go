@@ -59,6 +59,7 @@ type seller struct {
 func (s *seller) Name() string                                { return s.name }
 func (s *seller) Account() string                             { return strings.ToUpper(s.name) }
 func (s *seller) Capabilities() carrier.Capabilities          { return s.caps }
+func (s *seller) MaxPieces() int                              { return carrier.MaxPieces }
 func (s *seller) Check(carrier.Shipment) []carrier.FieldError { return nil }
 
 func (s *seller) Buy(_ context.Context, p carrier.Purchase) carrier.Result {
@@ -77,6 +78,7 @@ func (s *seller) Buy(_ context.Context, p carrier.Purchase) carrier.Result {
 		ID: number, TrackingNo: number, Reference: p.Reference, Service: p.Shipment.Service, Cost: carrier.Money{Cents: 600, Currency: "USD"},
 		Document: carrier.Document{Format: carrier.PDF, Content: []byte("%PDF " + number)},
 	}
+	label = withPieces(label, p.Shipment, 0)
 	s.labels = append(s.labels, &sale{label, s.name, p.CarrierKey})
 	return carrier.Result{Outcome: carrier.Bought, Label: &label}
 }
@@ -135,7 +137,7 @@ func setupRestore(t *testing.T, accounts map[string]carrier.Capabilities) *resto
 }
 
 var restoredTables = []string{
-	"idempotency_keys", "label_intents", "labels", "label_documents", "carrier_calls", "river_job", "dispatch_tickets",
+	"idempotency_keys", "label_intents", "labels", "label_pieces", "label_forms", "label_documents", "carrier_calls", "river_job", "dispatch_tickets",
 	"dispatch_permits", "recoveries", "recovery_intents", "recovery_checks",
 }
 

@@ -233,6 +233,19 @@ func TestTracking(t *testing.T) {
 func TestUnusedLabels(t *testing.T) {
 	t.Parallel()
 
+	t.Run("ExpireFromTheEarliestTimeOfTheirSale", func(t *testing.T) {
+		t.Parallel()
+		b := setupTracking(t, 2, nil)
+		recovered, _ := b.buyWith(), b.buyWith()
+		b.exec(`UPDATE label_intents SET first_called_at = first_called_at - interval '120 hours'`)
+		b.exec(`UPDATE labels SET learned_by = 'lookup' WHERE label_id = $1`, recovered.ID)
+		b.after(4 * oneDay)
+		found, _, err := b.box.UnusedLabels(t.Context(), ownScope, UnusedFilter{}, Page{Limit: 10})
+		require.NoError(t, err)
+		require.Equal(t, recovered.ID, found[0].ID)
+		require.WithinDuration(t, found[1].RefundBy.Add(-5*oneDay), found[0].RefundBy, time.Hour)
+	})
+
 	t.Run("AreOnlyPrepaidOnesThatShouldHaveShipped", func(t *testing.T) {
 		t.Parallel()
 		b := setupTracking(t, 2, nil)

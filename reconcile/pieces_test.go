@@ -39,7 +39,7 @@ type moneyCase struct {
 }
 
 func (c moneyCase) run(t *testing.T) {
-	t.Parallel()
+	t.Helper()
 	v := rules.Judge(reconcile.Group{TrackingNo: "T1", Labels: []reconcile.Label{c.label}, Charges: c.charges})
 	var kinds []reconcile.Kind
 	for _, f := range v.Findings {
@@ -80,7 +80,10 @@ func TestAShipmentIsJudgedAsAWhole(t *testing.T) {
 		"Void":              {void, all, money{held: 3000}, kinds{reconcile.BilledVoided}},
 		"VoidCreditedAsOne": {void, append(all[:3:3], piece("T1", -3000, second, refund)), money{}, nil},
 	} {
-		t.Run(name, c.run)
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c.run(t)
+		})
 	}
 }
 
@@ -100,6 +103,9 @@ func TestAVoidLabelThatWasScannedIsNotClaimed(t *testing.T) {
 		"AboveItsPrice":       {used, charges{charge(amount(1840))}, money{840, 1000, 0}, scanned(reconcile.OverBilled)},
 		"ScannedButNeverVoid": {label(func(l *reconcile.Label) { l.Scanned = true }), charges{charge()}, money{approved: 840}, nil},
 	} {
-		t.Run(name, c.run)
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c.run(t)
+		})
 	}
 }

@@ -155,10 +155,7 @@ func (o pieceOrder) weight() (total, step int64) {
 
 // PieceDocuments implements [carrier.PieceFetcher].
 func (a *Adapter) PieceDocuments(ctx context.Context, r carrier.DocumentRequest) ([]carrier.LabelPiece, error) {
-	if !orderPattern.MatchString(r.LabelID) {
-		return nil, errors.New("fetching pieces: the label's id is not that of an EasyPost order")
-	}
-	o, err := a.getOrder(ctx, r.LabelID)
+	o, err := a.orderOf(ctx, r.LabelID)
 	if err != nil {
 		return nil, fmt.Errorf("reading order %s: %w", r.LabelID, err)
 	}

@@ -93,7 +93,7 @@ func (a *Adapter) judgeOrder(p carrier.Purchase, id string, answer carrierhttp.A
 // refundOrder refunds each sold piece, because EasyPost cannot refund an order. A repeated call continues with the
 // pieces that are left.
 func (a *Adapter) refundOrder(ctx context.Context, r carrier.VoidRequest) carrier.VoidResult {
-	o, err := a.getOrder(ctx, r.LabelID)
+	o, err := a.orderOf(ctx, r.LabelID)
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
 	}

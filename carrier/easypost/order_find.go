@@ -80,3 +80,24 @@ func (a *Adapter) foundOrder(q carrier.Query, o pieceOrder) (carrier.Label, erro
 	}
 	return l, nil
 }
+
+// orderOf reads the order of a multi-piece label. A label that an operator has settled may have the id of a piece.
+func (a *Adapter) orderOf(ctx context.Context, id string) (pieceOrder, error) {
+	if shipmentPattern.MatchString(id) {
+		answer, err := a.client.Get(ctx, nil, "shipments", id)
+		if err != nil {
+			return pieceOrder{}, err
+		}
+		if answer.Status != http.StatusOK {
+			return pieceOrder{}, answer.Err()
+		}
+		var s shipment
+		if answer.Decode(&s) {
+			id = s.OrderID
+		}
+	}
+	if !orderPattern.MatchString(id) {
+		return pieceOrder{}, errors.New("the label's id is not that of an EasyPost order or of one of its pieces")
+	}
+	return a.getOrder(ctx, id)
+}

@@ -38,7 +38,7 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 		return carrierhttp.VoidNotOffered()
 	}
 	switch {
-	case orderPattern.MatchString(r.LabelID):
+	case orderPattern.MatchString(r.LabelID), r.MultiPiece && shipmentPattern.MatchString(r.LabelID):
 		return a.refundOrder(ctx, r)
 	case !shipmentPattern.MatchString(r.LabelID):
 		return carrierhttp.VoidOfNoLabel("an id")

@@ -126,6 +126,9 @@ func (a *Adapter) sendTracking(req *http.Request) (carrierhttp.Answer, error) {
 	return a.client.Do(req)
 }
 
+// furthestShipDate is how many days ahead a label can be dated.
+const furthestShipDate = 7
+
 // pickupRange widens UPS's default, the past 14 days, to cover the purchase and the ship date in any
 // time zone.
 func pickupRange(q carrier.Query, now time.Time) (from, to string) {
@@ -135,6 +138,8 @@ func pickupRange(q carrier.Query, now time.Time) (from, to string) {
 	}
 	if shipDate, err := time.Parse(time.DateOnly, q.Shipment.ShipDate); err == nil {
 		days = append(days, shipDate)
+	} else {
+		days = append(days, now.AddDate(0, 0, furthestShipDate))
 	}
 	slices.SortFunc(days, time.Time.Compare)
 	const layout = "20060102"

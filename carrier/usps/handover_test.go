@@ -41,13 +41,13 @@ func newHandover(t *testing.T, labels int) handover {
 	return h
 }
 
-func (h handover) request(from, to int) carrier.ManifestRequest {
-	return carrier.ManifestRequest{Shipment: shipment(), Parcels: h.parcels[from:to]}
+func (h handover) request(labels int) carrier.ManifestRequest {
+	return carrier.ManifestRequest{Shipment: shipment(), Parcels: h.parcels[:labels]}
 }
 
 func (h handover) form(labels int) carrier.ManifestForm {
 	h.t.Helper()
-	res := h.Manifest(h.t.Context(), h.request(0, labels))
+	res := h.Manifest(h.t.Context(), h.request(labels))
 	require.Equal(h.t, carrier.ManifestCreated, res.Outcome, res.Message)
 	require.Len(h.t, res.Forms, 1)
 	return res.Forms[0]
@@ -61,7 +61,7 @@ func TestScanFormIsRecoveredWithoutItsImage(t *testing.T) {
 		require.Equal(t, h.numbers, form.TrackingNos)
 		require.Equal(t, carrier.PDF, form.Document.Format)
 
-		found := h.FindManifest(t.Context(), h.request(0, labels))
+		found := h.FindManifest(t.Context(), h.request(labels))
 		require.Equal(t, carrier.ManifestCreated, found.Outcome)
 		require.Len(t, found.Forms, 1)
 		require.Equal(t, form.ID, found.Forms[0].ID)
@@ -74,7 +74,7 @@ func TestLabelsOnAnotherFormDoNotBlockTheRest(t *testing.T) {
 	t.Parallel()
 	h := newHandover(t, 5)
 	other := h.form(1)
-	res := h.Manifest(t.Context(), h.request(0, 5))
+	res := h.Manifest(t.Context(), h.request(5))
 	require.Len(t, res.Forms, 2)
 	require.Equal(t, carrier.ManifestForm{ID: other.ID, TrackingNos: h.numbers[:1], DocumentLost: true}, res.Forms[0])
 	require.ElementsMatch(t, h.numbers[1:], res.Forms[1].TrackingNos)
@@ -85,7 +85,7 @@ func TestLabelsBesideAnotherFormAreNotTakenForListed(t *testing.T) {
 	t.Parallel()
 	h := newHandover(t, 6)
 	other := h.form(3)
-	res := h.Manifest(t.Context(), h.request(0, 6))
+	res := h.Manifest(t.Context(), h.request(6))
 	require.Len(t, res.Forms, 2)
 	require.Equal(t, other.ID, res.Forms[0].ID)
 	require.Equal(t, h.numbers[:3], res.Forms[0].TrackingNos)
@@ -96,7 +96,7 @@ func TestScanFormNamesACancelledLabel(t *testing.T) {
 	t.Parallel()
 	h := newHandover(t, 3)
 	require.Equal(t, carrier.Voided, h.Void(t.Context(), carrier.VoidRequest{LabelID: h.parcels[1].LabelID}).State)
-	res := h.Manifest(t.Context(), h.request(0, 3))
+	res := h.Manifest(t.Context(), h.request(3))
 	require.Equal(t, carrier.ManifestRejected, res.Outcome)
 	require.Equal(t, h.numbers[1:2], res.Refused)
 	require.Equal(t, "160397", res.Code)

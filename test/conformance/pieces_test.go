@@ -308,3 +308,20 @@ func TestEasyPostPartlyRefundedOrder(t *testing.T) {
 	require.Equal(t, carrier.Voided, void(-1).State)
 	require.True(t, shown().Voided)
 }
+
+func TestEasyPostOrderIsFoundByThePieceOfASettlement(t *testing.T) {
+	t.Parallel()
+	set := accounts.Start(t)
+	c, label := set.Adapter("easypost"), bought(t, set.Buy(t.Context(), "easypost", inPieces("easypost", 3)))
+	pieces, err := c.(carrier.PieceFetcher).PieceDocuments(t.Context(), carrier.DocumentRequest{LabelID: label.Pieces[1].ID, Format: carrier.PDF})
+	require.NoError(t, err)
+	require.Len(t, pieces, 3)
+
+	require.Equal(t, carrier.Voided, c.Void(t.Context(), carrier.VoidRequest{LabelID: label.Pieces[1].ID, MultiPiece: true}).State)
+	found, err := c.Find(t.Context(), carrier.Query{Reference: label.Reference})
+	require.NoError(t, err)
+	require.True(t, found[0].Voided, "every piece is refunded")
+
+	single := bought(t, set.Buy(t.Context(), "easypost", plain("easypost")))
+	require.Equal(t, carrier.VoidUnknown, c.Void(t.Context(), carrier.VoidRequest{LabelID: single.ID, MultiPiece: true}).State)
+}

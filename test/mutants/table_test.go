@@ -74,8 +74,7 @@ var table = []mutant{
 	},
 	{
 		"parcels are locked in any order", "outbox/accept.go",
-		one(`		ORDER BY reference COLLATE "C"
-`, ``),
+		one(`pieces DESC, reference COLLATE "C"`, `pieces DESC`),
 		"./outbox", "TestParcelsAreLockedInOneOrder",
 		"two batches that hold each other's next parcel deadlock",
 	},

@@ -79,8 +79,18 @@ func ParcelTargets(p *Parcel) []any {
 // SameParcel is the SQL condition that rows a and b, intents or labels, belong to one parcel. Like any
 // comparison of nullable columns, it may be NULL instead of false.
 func SameParcel(a, b string) string {
-	return fmt.Sprintf(`((%[1]s.order_id = %[2]s.order_id OR %[1]s.order_text = %[2]s.order_text AND %[1]s.shop = %[2]s.shop)
-		AND %[1]s.parcel_no = %[2]s.parcel_no)`, a, b)
+	return fmt.Sprintf(`(%s AND %s.parcel_no = %s.parcel_no)`, SameOrder(a, b), a, b)
+}
+
+// SameOrder is like [SameParcel] for any parcels of one order.
+func SameOrder(a, b string) string {
+	return fmt.Sprintf(`(%[1]s.order_id = %[2]s.order_id OR %[1]s.order_text = %[2]s.order_text AND %[1]s.shop = %[2]s.shop)`, a, b)
+}
+
+// ShareParcel is like [SameParcel] for any of the rows' pieces.
+func ShareParcel(a, b string) string {
+	return fmt.Sprintf(`(%[3]s AND %[1]s.parcel_no::bigint + %[1]s.pieces > %[2]s.parcel_no AND %[1]s.parcel_no < %[2]s.parcel_no::bigint + %[2]s.pieces)`,
+		a, b, SameOrder(a, b))
 }
 
 // OtherVersion is true if the caller of an intent i has ordered a version o of its parcel that compares

@@ -55,6 +55,9 @@ type openCheck struct {
 
 	// awaited is true if an unfinished intent waits for the result.
 	awaited bool
+
+	// reach is how many parcels a label needs to share one with the intent.
+	reach int
 }
 
 // Work performs one lookup and stores its result. A failed lookup is repeated until the check expires.
@@ -103,12 +106,13 @@ func (w *Checker) load(ctx context.Context, id uuid.UUID) (*openCheck, error) {
 		SELECT c.carrier, c.account, i.caller_id, c.reference,
 			CASE WHEN c.reference = i.reference AND c.carrier = i.carrier THEN coalesce(i.remote_id, '') ELSE '' END,
 			least(i.created_at, i.first_called_at, `+sinceSQL+`), c.due_at, c.expires_at - now(),
-			c.label_version >= i.label_version AND i.finished_at IS NULL
+			(c.label_version >= i.label_version OR c.parcel_no IS NOT NULL) AND i.finished_at IS NULL,
+			greatest(1, i.parcel_no - c.parcel_no + 1)
 		FROM recovery_checks AS c
 		JOIN recoveries AS r USING (recovery_id)
 		JOIN label_intents AS i USING (intent_id)
 		WHERE c.check_id = $1 AND c.result IS NULL`, id).Scan(
-		&c.carrier, &c.account, &c.caller, &c.query.Reference, &c.query.RemoteID, &c.query.Since, &c.dueAt, &c.left, &c.awaited)
+		&c.carrier, &c.account, &c.caller, &c.query.Reference, &c.query.RemoteID, &c.query.Since, &c.dueAt, &c.left, &c.awaited, &c.reach)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}
@@ -122,7 +126,7 @@ func (w *Checker) save(ctx context.Context, c *openCheck, result string, found [
 	var voided []carrier.Label
 	for _, l := range found {
 		switch {
-		case l.Reference != c.query.Reference:
+		case l.Reference != c.query.Reference, max(1, len(l.Pieces)) < c.reach:
 		case !l.Voided:
 			result, trackingNo = foundLive, l.TrackingNo
 		case result != foundLive:

@@ -29,7 +29,7 @@ type Standing struct {
 	Restored bool
 	Cleared  []int
 
-	// Superseded is true if the parcel has a later version. Undecided is true while that is being checked,
+	// Superseded is true if the parcel has a later version, or is part of a lost label. Undecided is true while that is being checked,
 	// or an earlier version is unfinished.
 	Superseded, Undecided bool
 
@@ -68,13 +68,18 @@ var Join = `
 	LEFT JOIN LATERAL (
 		SELECT
 			ri.calls = i.calls - i.unbegun AND i.open_calls > 0 AS restored, ri.cleared,
-			` + query.OtherVersion("i", ">", "true") + ` OR EXISTS (
+			EXISTS (
+				SELECT FROM label_intents AS o
+				WHERE ` + query.ShareParcel("o", "i") + ` AND o.label_version > i.label_version AND o.caller_id = i.caller_id
+				OFFSET 0
+			) OR EXISTS (
 				SELECT FROM label_intents AS o JOIN recovery_checks AS c USING (intent_id)
-				WHERE ` + query.SameParcel("o", "i") + ` AND c.label_version > i.label_version AND c.result IN ('live', 'voided')
+				WHERE ` + query.SameParcel("o", "i") + ` AND (c.parcel_no IS NULL OR o.intent_id = i.intent_id)
+					AND (c.label_version > i.label_version AND c.result IN ('live', 'voided') OR c.parcel_no IS NOT NULL AND c.result = 'live')
 				OFFSET 0
 			) AS superseded,
-			` + checking(">") + ` OR ` + query.EarlierUnfinished + ` AS undecided,
-			` + checking("=") + ` AS locating,
+			` + checking("c.label_version > i.label_version OR c.parcel_no IS NOT NULL") + ` OR ` + query.EarlierUnfinished + ` AS undecided,
+			` + checking("c.reference = i.reference") + ` AS locating,
 			(
 				SELECT ARRAY[c.carrier, c.account] FROM recovery_checks AS c
 				WHERE c.reference = i.reference AND c.result IN ('live', 'voided')
@@ -86,11 +91,11 @@ var Join = `
 		LIMIT 1
 	) AS parcel ON true`
 
-// checking is true until the checks of the versions that compare as given with an intent i have ended.
-func checking(comparison string) string {
+// checking is true until those checks c of an intent i have ended that meet the condition.
+func checking(condition string) string {
 	return `(ri.stage = 'new' OR EXISTS (
 		SELECT FROM recovery_checks AS c
-		WHERE c.intent_id = i.intent_id AND c.label_version ` + comparison + ` i.label_version AND c.result IS NULL AND c.expires_at > now()
+		WHERE c.intent_id = i.intent_id AND (` + condition + `) AND c.result IS NULL AND c.expires_at > now()
 		OFFSET 0
 	))`
 }

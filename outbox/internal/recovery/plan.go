@@ -43,6 +43,9 @@ type Account struct {
 	// Lookup is true if the account finds labels by reference.
 	Lookup bool
 
+	// Pieces is true if it sells multi-piece shipments.
+	Pieces bool
+
 	// Settles is how long after the start of a call its label can be found at the latest.
 	Settles time.Duration
 }
@@ -126,6 +129,9 @@ type check struct {
 
 	// awaited is true if the intent waits for the result.
 	awaited bool
+
+	// parcel is nil unless the label would begin at another parcel than the intent.
+	parcel *int32
 }
 
 func scanLabelCheck(row pgx.CollectableRow) (c check, err error) {
@@ -134,7 +140,7 @@ func scanLabelCheck(row pgx.CollectableRow) (c check, err error) {
 }
 
 // plan gives newly enrolled intents their checks: of their own label at other accounts, of the next versions,
-// of the missing earlier ones, and of the earlier labels, which a lost order may have voided.
+// of the missing earlier ones, of overlapping shipments, and of the earlier labels, which a lost order may have voided.
 func (p Planner) plan(ctx context.Context, tx pgx.Tx) (int, error) {
 	accounts, err := p.possibleSellers(ctx, tx)
 	if err != nil {
@@ -148,14 +154,15 @@ func (p Planner) plan(ctx context.Context, tx pgx.Tx) (int, error) {
 		)
 		SELECT `+query.ParcelColumns+`, i.intent_id, planned.recovery_id, i.finished_at IS NULL,
 			ARRAY(SELECT o.label_version FROM label_intents AS o WHERE `+query.SameParcel("o", "i")+`),
-			i.carrier || ARRAY(SELECT choice ->> 'carrier' FROM json_array_elements(i.choices -> 'list') AS choice)
+			i.carrier || ARRAY(SELECT choice ->> 'carrier' FROM json_array_elements(i.choices -> 'list') AS choice),
+			i.pieces, ARRAY(SELECT o.reference FROM label_intents AS o WHERE `+query.SameOrder("o", "i")+` AND o.parcel_no > i.parcel_no - 40 AND o.parcel_no - 40 < i.parcel_no)
 		FROM planned JOIN label_intents AS i USING (intent_id)`, planBatch)
 	var ids []uuid.UUID
 	var checks []check
 	var e enrolled
-	targets := append(query.ParcelTargets(&e.parcel), &e.intentID, &e.recovery, &e.unfinished, &e.known, &e.named)
+	targets := append(query.ParcelTargets(&e.parcel), &e.intentID, &e.recovery, &e.unfinished, &e.known, &e.named, &e.pieces, &e.references)
 	if _, err := pgx.ForEachRow(rows, targets, func() error {
-		ids, checks = append(ids, e.intentID), append(checks, e.checks(accounts)...)
+		ids, checks = append(ids, e.intentID), append(append(checks, e.checks(accounts)...), e.overlapChecks(accounts)...)
 		return nil
 	}); err != nil || len(ids) == 0 {
 		return 0, err
@@ -213,13 +220,17 @@ type enrolled struct {
 
 	// named lists the accounts of the order's choices, where the purchase path looks itself.
 	named []string
+
+	// references are those of the order's intents that could overlap this one.
+	pieces     int64
+	references []string
 }
 
 // checks returns the lookups of the parcel's unknown versions, and of the order's own. Any account may have sold them.
 func (e enrolled) checks(accounts []Account) (checks []check) {
 	for _, a := range accounts {
 		if e.unfinished && a.Lookup && !slices.Contains(e.named, a.Name) {
-			checks = append(checks, check{e.recovery, e.intentID, e.parcel.LabelVersion, query.Reference(e.parcel), a.Name, a.Number, true})
+			checks = append(checks, check{e.recovery, e.intentID, e.parcel.LabelVersion, query.Reference(e.parcel), a.Name, a.Number, true, nil})
 		}
 	}
 	own := int64(e.parcel.LabelVersion)
@@ -234,7 +245,7 @@ func (e enrolled) checks(accounts []Account) (checks []check) {
 		}
 		for _, a := range accounts {
 			if a.Lookup || version < own {
-				checks = append(checks, check{e.recovery, e.intentID, other.LabelVersion, query.Reference(other), a.Name, a.Number, version > own})
+				checks = append(checks, check{e.recovery, e.intentID, other.LabelVersion, query.Reference(other), a.Name, a.Number, version > own, nil})
 			}
 		}
 	}
@@ -254,14 +265,14 @@ func (p Planner) insert(ctx context.Context, tx pgx.Tx, checks []check) error {
 		return a
 	}
 	_, err := tx.Exec(ctx, `
-		INSERT INTO recovery_checks (check_id, recovery_id, intent_id, label_version, reference, carrier, account, due_at, expires_at, result)
+		INSERT INTO recovery_checks (check_id, recovery_id, intent_id, label_version, reference, carrier, account, due_at, expires_at, result, parcel_no)
 		SELECT t.check_id, t.recovery_id, t.intent_id, t.version, t.reference, t.carrier, t.account, due.at,
-			due.at + CASE WHEN t.awaited THEN $11::interval ELSE $12::interval END, CASE WHEN NOT t.lookup THEN 'unknown' END
-		FROM unnest($1::uuid[], $2::bigint[], $3::uuid[], $4::integer[], $5::text[], $6::text[], $7::text[], $8::boolean[], $9::boolean[], $10::interval[])
-			AS t (check_id, recovery_id, intent_id, version, reference, carrier, account, awaited, lookup, settles)
+			due.at + CASE WHEN t.awaited THEN $11::interval ELSE $12::interval END, CASE WHEN NOT t.lookup THEN 'unknown' END, t.parcel
+		FROM unnest($1::uuid[], $2::bigint[], $3::uuid[], $4::integer[], $5::text[], $6::text[], $7::text[], $8::boolean[], $9::boolean[], $10::interval[], $13::integer[])
+			AS t (check_id, recovery_id, intent_id, version, reference, carrier, account, awaited, lookup, settles, parcel)
 		JOIN recoveries AS r USING (recovery_id)
 		CROSS JOIN LATERAL (SELECT greatest(now(), r.began_at + t.settles) AS at) AS due
-		ORDER BY t.intent_id, t.version, t.carrier -- One order for all planners.
+		ORDER BY t.intent_id, t.reference, t.carrier -- One order for all planners.
 		ON CONFLICT DO NOTHING`,
 		txn.Column(checks, func(*check) uuid.UUID { return uuid.Must(uuid.NewV7()) }),
 		txn.Column(checks, func(c *check) int64 { return c.recovery }),
@@ -273,7 +284,7 @@ func (p Planner) insert(ctx context.Context, tx pgx.Tx, checks []check) error {
 		txn.Column(checks, func(c *check) bool { return c.awaited }),
 		txn.Column(checks, func(c *check) bool { return account(c).Lookup }),
 		txn.Column(checks, func(c *check) time.Duration { return account(c).Settles }),
-		orderPatience, otherPatience)
+		orderPatience, otherPatience, txn.Column(checks, func(c *check) *int32 { return c.parcel }))
 	return err
 }
 

@@ -40,7 +40,7 @@ func (p Planner) review(ctx context.Context, tx pgx.Tx) (int, error) {
 	// A parcel has many checks ahead, and those that found nothing have served their purpose.
 	batch.Queue(`
 		DELETE FROM recovery_checks AS c USING label_intents AS i
-		WHERE i.intent_id = ANY ($1) AND c.intent_id = i.intent_id AND c.label_version >= i.label_version
+		WHERE i.intent_id = ANY ($1) AND c.intent_id = i.intent_id AND (c.label_version >= i.label_version OR c.parcel_no IS NOT NULL)
 			AND c.result IN ('none', 'unknown')`, ids)
 	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
 		return 0, err

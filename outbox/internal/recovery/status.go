@@ -109,15 +109,17 @@ func readProblems(ctx context.Context, db *pgxpool.Pool, id int64, s *Status) er
 		WITH problems AS (
 			(
 				SELECT DISTINCT ON (c.reference)
-					CASE c.result WHEN 'live' THEN $3 ELSE $4 END AS kind, c.intent_id, c.label_version, c.carrier, c.tracking_no
+					CASE c.result WHEN 'live' THEN $3 ELSE $4 END AS kind, c.intent_id, c.label_version, c.carrier, c.tracking_no,
+					coalesce(c.parcel_no, i.parcel_no) AS parcel_no
 				FROM recovery_checks AS c JOIN label_intents AS i USING (intent_id)
-				WHERE (c.result = 'live' OR c.result = 'unknown' AND c.label_version < i.label_version AND c.recovery_id = $1)
+				WHERE (c.result = 'live' OR c.result = 'unknown' AND c.label_version < i.label_version AND c.recovery_id = $1 AND c.parcel_no IS NULL
+						AND NOT EXISTS (SELECT FROM label_intents AS o WHERE `+query.ShareParcel("o", "i")+` AND o.label_version = c.label_version))
 					AND NOT EXISTS (SELECT FROM label_intents AS own WHERE own.reference = c.reference)
 					AND (c.result = 'live' OR NOT EXISTS (SELECT FROM recovery_checks AS o WHERE o.reference = c.reference AND o.result = 'voided'))
 				ORDER BY c.reference, c.result, c.carrier
 			)
 			UNION ALL
-			SELECT $5, l.intent_id, l.label_version, l.carrier, l.tracking_no
+			SELECT $5, l.intent_id, l.label_version, l.carrier, l.tracking_no, l.parcel_no
 			FROM recovery_intents AS ri
 			JOIN label_intents AS i USING (intent_id)
 			JOIN labels AS l ON l.label_id = i.label_id
@@ -126,13 +128,13 @@ func readProblems(ctx context.Context, db *pgxpool.Pool, id int64, s *Status) er
 				WHERE `+query.SameParcel("later", "l")+` AND later.label_version > l.label_version AND later.void_state = 'none'
 			)
 		)
-		SELECT `+query.ParcelColumns+`, p.label_version, p.kind, p.carrier, p.tracking_no, count(*) OVER ()
+		SELECT `+query.ParcelColumns+`, p.parcel_no, p.label_version, p.kind, p.carrier, p.tracking_no, count(*) OVER ()
 		FROM problems AS p JOIN label_intents AS i USING (intent_id)
 		ORDER BY i.created_at, i.intent_id, p.label_version
 		LIMIT $2`, id, MaxProblems, string(Unclaimed), string(Unchecked), string(Duplicate))
 	var p Problem
 	var total int
-	_, err := pgx.ForEachRow(rows, append(query.ParcelTargets(&p.Parcel), &p.Parcel.LabelVersion, &p.Kind, &p.Carrier, &p.TrackingNo, &total), func() error {
+	_, err := pgx.ForEachRow(rows, append(query.ParcelTargets(&p.Parcel), &p.Parcel.ParcelNo, &p.Parcel.LabelVersion, &p.Kind, &p.Carrier, &p.TrackingNo, &total), func() error {
 		s.Problems = append(s.Problems, p)
 		return nil
 	})

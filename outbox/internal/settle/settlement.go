@@ -104,6 +104,9 @@ func checkPieces(l *carrier.Label, pieces int) error {
 	if len(distinct) != pieces || !machine.HasAllPieces(l, pieces) {
 		return fmt.Errorf("%w: give %d different numbers, including the first", ErrPieces, pieces)
 	}
+	if l.ID != l.TrackingNo && distinct[l.ID] {
+		return fmt.Errorf("%w: the label's id is the number of a later piece; give the shipment's main number first", ErrPieces)
+	}
 	return nil
 }
 

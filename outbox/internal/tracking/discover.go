@@ -118,6 +118,8 @@ func (a Account) discover(ctx context.Context, tx pgx.Tx, after, before uuid.UUI
 	rows, _ := tx.Query(ctx, `
 		SELECT l.label_id, l.caller_id, l.service, d.ship_date, l.bought_at, l.voided_at,
 			greatest(l.bought_at, d.ship_date::timestamp AT TIME ZONE `+query.TimeZone+`),
+			-- A label that was recovered may have been sold by its first call.
+			least(l.bought_at, CASE WHEN l.learned_by <> 'call' OR i.recovery_id IS NOT NULL THEN i.first_called_at END),
 			-- An erased order no longer says whether it was for a return.
 			l.billed_on_use OR i.erased_at IS NOT NULL OR coalesce((i.request ->> 'return')::boolean, false)
 		FROM unnest($1::uuid[]) AS t (label_id)
@@ -132,10 +134,11 @@ func (a Account) discover(ctx context.Context, tx pgx.Tx, after, before uuid.UUI
 	var found []newLabel
 	var l newLabel
 	var voidedAt *time.Time
-	if _, err := pgx.ForEachRow(rows, []any{&l.id, &l.caller, &l.service, &l.shipDate, &l.boughtAt, &voidedAt, &l.shipsAt, &l.waits}, func() error {
+	var soldAt time.Time
+	if _, err := pgx.ForEachRow(rows, []any{&l.id, &l.caller, &l.service, &l.shipDate, &l.boughtAt, &voidedAt, &l.shipsAt, &soldAt, &l.waits}, func() error {
 		l.voidedAt, l.refundBy = orZero(voidedAt), time.Time{}
 		if terms := a.Carrier.RefundTerms(l.service); terms.Prepaid && !l.waits {
-			l.refundBy = l.boughtAt.Add(cmp.Or(terms.Window, defaultWindow))
+			l.refundBy = soldAt.Add(cmp.Or(terms.Window, defaultWindow))
 		}
 		if !a.first(l.dates, now).IsZero() {
 			found = append(found, l)

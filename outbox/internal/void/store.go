@@ -52,12 +52,13 @@ func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
 			l.void_requested_at > `+labelid.LatestSale+` + make_interval(secs => $3),
 			EXISTS (SELECT 1 FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.kind = 'void')
 				OR EXISTS (SELECT FROM recoveries AS r WHERE l.bought_at < r.began_at AND l.void_requested_at < coalesce(r.ended_at, 'infinity')),
-			greatest(now() - l.bought_at, '1 microsecond'), coalesce(i.trace_parent, ''), l.lost_no > 0, l.void_requested_at
+			greatest(now() - l.bought_at, '1 microsecond'), coalesce(i.trace_parent, ''), l.lost_no > 0, l.void_requested_at,
+			l.pieces > 1
 		FROM labels AS l
 		JOIN label_intents AS i USING (intent_id)
 		WHERE l.label_id = $1 AND l.void_state = 'requested'`, labelID, retryFor.Seconds(), labelid.UniqueFor.Seconds()).Scan(
 		&p.intentID, &p.caller, &key, &p.account, &p.request.LabelID, &p.query.Reference,
-		&p.query.RemoteID, &p.overdue, &p.tooLate, &p.sentBefore, &p.request.Age, &p.traceParent, &p.lost, &p.requestedAt)
+		&p.query.RemoteID, &p.overdue, &p.tooLate, &p.sentBefore, &p.request.Age, &p.traceParent, &p.lost, &p.requestedAt, &p.request.MultiPiece)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}
