@@ -76,6 +76,7 @@ func (a *attempt) step(ctx context.Context, ship carrier.Shipment) (machine.Conc
 		if looked = a.lookUp(ctx, ship); looked.Reason != machine.QuietPeriodOver {
 			return looked, nil
 		}
+	default:
 	}
 	// An earlier call was quoted before it was sent, unless it is one that a restore may have lost.
 	if looked.Reason == "" || a.before.Restored {
