@@ -19,6 +19,9 @@ const (
 	// roundLimit is the most work that one round releases.
 	roundLimit = 100
 
+	// quoteRetry is the dispatcher's shortest wait before a quote asks again. The policy's can be nanoseconds.
+	quoteRetry = 20 * time.Millisecond
+
 	quotePatience = 5 * time.Second
 	price         = 600
 )
@@ -251,6 +254,7 @@ func (s *sim) quote(patience time.Duration, done func()) {
 		s.quotesRefused++
 		s.after(s.latency+time.Second, done)
 	default:
+		wait = min(max(wait, quoteRetry), patience)
 		s.after(wait, func() { s.quote(patience-wait, done) })
 	}
 }
