@@ -36,11 +36,11 @@ func picked(t *testing.T, cells []cell) []cell {
 
 // theatre is where cells are played, as many at once as it has stages. A new stage costs more than ten stories: every
 // session plans each statement anew.
-type theatre [2]*stage // They wait for Postgres more than they compute.
+type theatre []*stage // They wait for Postgres more than they compute.
 
-func newTheatre(t *testing.T) *theatre {
+func newTheatre(t *testing.T, stages int) *theatre {
 	t.Helper()
-	var th theatre
+	th := make(theatre, stages)
 	for i := range th {
 		th[i] = newStage(t)
 	}
@@ -53,7 +53,7 @@ func (th *theatre) playAll(t *testing.T, cells []cell) []outcome {
 	queue := make(chan int)
 	outcomes := make([]outcome, len(cells))
 	var playing sync.WaitGroup
-	for _, st := range th {
+	for _, st := range *th {
 		playing.Go(func() {
 			for i := range queue {
 				outcomes[i] = st.play(cells[i])
@@ -111,7 +111,11 @@ func TestEveryPoint(t *testing.T) {
 	}
 	var cells []cell
 	reached := map[string]bool{}
-	th := newTheatre(t)
+	stages := 2
+	if *full {
+		stages = 5 // This test outlasts the others.
+	}
+	th := newTheatre(t, stages)
 	for _, o := range th.playAll(t, whole) {
 		hardest := o.cell.script == hard[o.cell.class]
 		sc, varied := scenarios[o.cell.script]
@@ -262,7 +266,7 @@ func TestManifestersMeet(t *testing.T) {
 func playPairs(t *testing.T, whole []cell, w way, chosen func(hit) bool) []outcome {
 	t.Helper()
 	var singles []cell
-	th := newTheatre(t)
+	th := newTheatre(t, 2)
 	for _, o := range th.playAll(t, whole) {
 		for _, h := range hits(o.first, false) {
 			if chosen(h) {

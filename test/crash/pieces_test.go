@@ -10,6 +10,9 @@ import (
 	"waybill/outbox"
 )
 
+// pieceEvents are the events that receive or store pieces. The others are the same for one parcel.
+var pieceEvents = []string{"call", "look_up", "complete", "document", "search", "settle"}
+
 // piecesOf returns the three pieces of a shipment, each with the given document.
 func piecesOf(first string, d carrier.Document) []carrier.LabelPiece {
 	return []carrier.LabelPiece{{TrackingNo: first, Document: d}, {TrackingNo: first + "-B", Document: d}, {TrackingNo: first + "-C", Document: d}}

@@ -104,6 +104,8 @@ func (sc scenario) covers(h hit) bool {
 		return false
 	case sc.manifest != nil:
 		return slices.Contains(manifestEvents, event)
+	case sc.pieces:
+		return h.n == 1 && slices.Contains(pieceEvents, event)
 	case sc.objects:
 		return event == "complete" || event == "document"
 	case sc.dispatching != dispatching{} || sc.caps == keyAndLookup:
