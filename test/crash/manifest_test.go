@@ -90,14 +90,14 @@ func (a accountNames) Carrier(name string) (carrier.Carrier, bool) {
 }
 
 // requestManifest asks for a manifest of the story's label.
-func (s *story) requestManifest(p *process, key string) (outbox.Manifest, error) {
+func (s *story) requestManifest(p *process, key string) error {
 	rows, _ := s.db.Query(ctx, `SELECT label_id FROM labels WHERE caller_id = $1 AND created_by_key = $2`, s.caller, s.order.Key)
 	ids, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
 	if err != nil {
-		return outbox.Manifest{}, err
+		return err
 	}
-	m, _, err := p.manifests.Create(p.ctx, outbox.Scope{CallerID: s.caller}, outbox.ManifestRequest{Key: key, LabelIDs: ids})
-	return m, err
+	_, _, err = p.manifests.Create(p.ctx, outbox.Scope{CallerID: s.caller}, outbox.ManifestRequest{Key: key, LabelIDs: ids})
+	return err
 }
 
 // handOver requests a manifest under two keys, and lets the workers finish it.
@@ -108,10 +108,7 @@ func (s *story) handOver() {
 	s.rival = s.competeForManifest
 	defer func() { s.rival = s.compete }()
 	for _, key := range []string{"first", "first", "second"} {
-		s.retry("the manifest request", func(p *process) error {
-			_, err := s.requestManifest(p, key)
-			return err
-		})
+		s.retry("the manifest request", func(p *process) error { return s.requestManifest(p, key) })
 	}
 	for range 200 {
 		switch {
@@ -128,7 +125,7 @@ func (s *story) handOver() {
 
 // competeForManifest is another process that requests and sends the manifest at the same moment.
 func (s *story) competeForManifest(p *process) {
-	_, _ = s.requestManifest(p, "rival") // The story repeats all of this.
+	_ = s.requestManifest(p, "rival") // The story repeats all of this.
 	var id uuid.UUID
 	if s.db.QueryRow(ctx, `SELECT batch_id FROM manifest_batches`).Scan(&id) == nil {
 		_ = job{Kind: outbox.SendManifest{}.Kind(), Attempt: 1, Args: fmt.Appendf(nil, `{"batch_id":%q,"carrier":"sim"}`, id)}.run(p)

@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -127,7 +128,7 @@ func (p *process) injector(breakages []breakage) *fault.Injector {
 	in.Kill = p.die
 	in.Pause = p.sleep
 	in.Seen = func(point string) {
-		if p.grave() {
+		if p.grave() || strings.HasPrefix(point, ".") { // A plain transaction has no name, and so no points.
 			return
 		}
 		p.mu.Lock()
