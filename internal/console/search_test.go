@@ -203,23 +203,6 @@ func TestIndexCoversHistory(t *testing.T) {
 	require.Equal(t, []string{late}, v.found("lat"))
 }
 
-func TestTheIndexerYieldsOnlyToABacklog(t *testing.T) {
-	t.Parallel()
-	f := setup(t, Settings{})
-	behind := func() bool {
-		behind, err := f.Records.WorkersBehind(t.Context())
-		require.NoError(t, err)
-		return behind
-	}
-	f.bought("1", "TRACK1")
-	f.exec(`DELETE FROM river_job; UPDATE labels SET bought_at = now() + interval '1 hour'`)
-	require.False(t, behind(), "the workers keep up")
-	f.exec(`INSERT INTO river_job (kind, args, max_attempts, scheduled_at) VALUES ('buy_label', '{}', 1, now() - interval '2 seconds')`)
-	require.True(t, behind())
-	f.exec(`UPDATE labels SET bought_at = now() - interval '1 minute'`)
-	require.False(t, behind(), "no worker is running")
-}
-
 func TestSweepFillsTheIndex(t *testing.T) {
 	t.Parallel()
 	f := setup(t, Settings{})

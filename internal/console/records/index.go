@@ -8,8 +8,6 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
-
-	"waybill/outbox"
 )
 
 const (
@@ -21,20 +19,11 @@ const (
 	// indexEvery is the rest of an indexer that has caught up.
 	indexEvery = 5 * time.Second
 
-	// While workers are behind, the indexer rests for busyRest times as long as it has worked. Otherwise it
-	// uses up to half of one connection's time.
+	// While labels are bought at more than busyRate per second, the indexer rests for busyRest times as long
+	// as it has worked. Otherwise it uses up to half of one connection's time.
+	busyRate = 20
 	busyRest = 40
 )
-
-// WorkersBehind reports whether workers are buying, and yet a purchase has waited a second for one.
-func (s Store) WorkersBehind(ctx context.Context) (behind bool, err error) {
-	// Label ids ascend with time.
-	err = s.DB.QueryRow(ctx, `
-		SELECT coalesce((SELECT bought_at FROM labels ORDER BY label_id DESC LIMIT 1) > now() - interval '5 seconds', false)
-			AND EXISTS (SELECT FROM river_job WHERE state = 'available' AND kind = $1 AND scheduled_at < now() - interval '1 second')`,
-		outbox.BuyLabel{}.Kind()).Scan(&behind)
-	return behind, err
-}
 
 // position is a place in the order of (created_at, intent_id).
 type position struct {
@@ -74,12 +63,6 @@ type indexer struct {
 // Index takes one turn at filling the search index, and returns the time to rest before the next. Any
 // number of processes may call it.
 func (s Store) Index(ctx context.Context) (rest time.Duration, err error) {
-	factor := 1
-	if behind, err := s.WorkersBehind(ctx); err != nil {
-		return indexEvery, fmt.Errorf("reading the backlog of purchases: %w", err)
-	} else if behind {
-		factor = busyRest
-	}
 	err = s.withIndexer(ctx, func(x *indexer) error {
 		if x.rest > 0 {
 			rest = x.rest
@@ -95,10 +78,12 @@ func (s Store) Index(ctx context.Context) (rest time.Duration, err error) {
 		if moreNew || moreLate || moreStale {
 			least = 0
 		}
-		// A long turn has mostly waited for the lock.
+		// A long turn has mostly waited for the lock. Label ids ascend with time.
 		return x.tx.QueryRow(ctx, `
-			UPDATE order_search_progress SET rests_until = clock_timestamp() + greatest($1, least(clock_timestamp() - now(), '2 seconds') * $2::integer)
-			RETURNING rests_until - clock_timestamp()`, least, factor).Scan(&rest)
+			UPDATE order_search_progress SET rests_until = clock_timestamp() + greatest($1, least(clock_timestamp() - now(), '2 seconds') * CASE
+				WHEN (SELECT bought_at FROM labels ORDER BY label_id DESC OFFSET 5 * $2::integer LIMIT 1) > now() - interval '5 seconds' THEN $3 ELSE 1
+			END)
+			RETURNING rests_until - clock_timestamp()`, least, busyRate, busyRest).Scan(&rest)
 	})
 	if err != nil {
 		return indexEvery, fmt.Errorf("filling the search index: %w", err)
