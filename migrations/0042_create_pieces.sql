@@ -44,8 +44,10 @@ CREATE FUNCTION overlapping_intent(
 $$;
 
 -- A check with a parcel_no looks for a label that begins at that parcel and shares one with the intent.
+-- A brief check is dropped if it is not made within minutes.
 ALTER TABLE recovery_checks
     ADD COLUMN parcel_no integer,
+    ADD COLUMN brief boolean NOT NULL DEFAULT false,
     DROP CONSTRAINT recovery_checks_intent_id_recovery_id_label_version_carrier_key,
     ADD CONSTRAINT recovery_checks_once UNIQUE (intent_id, recovery_id, reference, carrier);
 

@@ -914,6 +914,7 @@ CREATE TABLE public.recovery_checks (
     result text,
     tracking_no text DEFAULT ''::text NOT NULL,
     parcel_no integer,
+    brief boolean DEFAULT false NOT NULL,
     CONSTRAINT recovery_checks_result_check CHECK ((result = ANY (ARRAY['none'::text, 'live'::text, 'voided'::text, 'unknown'::text])))
 );
 

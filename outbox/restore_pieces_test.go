@@ -2,8 +2,11 @@ package outbox
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/outbox/internal/dispatch/policy"
 )
 
 func TestRecoveryOfOverlappingShipments(t *testing.T) {
@@ -38,6 +41,18 @@ func TestRecoveryOfOverlappingShipments(t *testing.T) {
 			r.order(three)
 			r.requireLedger(2, "T1", "T2")
 		},
+		"AnUnclaimedShipmentOutlastsTheRecovery": func(t *testing.T, r *restoreRig) {
+			r.backUp()
+			r.order(three)
+			r.restore()
+			r.order(second)
+			r.must(r.box.EndRecovery(t.Context(), "ops", "a test"))
+			require.Equal(t, EndSuperseded, r.order(ofParcels(s, 3, 1, 1)).End)
+			require.Equal(t, Purchased, r.order(three).State)
+			r.requireLedger(1, "T1")
+			id := r.order(ofParcels(s, 4, 1, 1)).ID
+			require.Zero(t, r.count(`SELECT count(*) FROM recovery_intents WHERE intent_id = $1`, id), "a claimed label delays no order")
+		},
 		"RegroupedParcelsAreRepeatedInAnyOrder": func(t *testing.T, r *restoreRig) {
 			regrouped := ofParcels(s, 2, 2, 2)
 			r.backUp()
@@ -65,4 +80,62 @@ func TestRecoveryOfOverlappingShipments(t *testing.T) {
 			scenario(t, setupRestore(t, nil))
 		})
 	}
+}
+
+// An order cannot buy before its own accounts respond, so nothing is gained by dropping its checks there.
+func TestRecoveryWaitsForTheOrdersOwnAccounts(t *testing.T) {
+	t.Parallel()
+	s := submission()
+	for name, c := range map[string]struct{ lost, repeated Submission }{
+		"AnOverlappingShipment": {ofParcels(s, 1, 3, 1), ofParcels(s, 2, 1, 1)},
+		"ALaterVersion":         {version(s, 2, "sim"), version(s, 1, "sim")},
+		"AtAFallback":           {version(s, 2, "sim"), version(s, 1, "b", "sim")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := setupRestore(t, nil)
+			r.backUp()
+			if c.lost.Parcel.LabelVersion > 1 {
+				r.fail(version(s, 1, "sim"))
+			}
+			r.order(c.lost)
+			r.restore()
+			r.sellers["sim"].findErr = errPlanted
+			id := r.submit(c.repeated)
+			for range 3 {
+				r.round()
+			}
+			r.exec(`UPDATE recovery_checks SET expires_at = expires_at - interval '1 hour'`)
+			r.sellers["sim"].findErr = nil
+			r.drain()
+			require.Equal(t, EndSuperseded, r.intent(id).End)
+			r.requireLedger(1, "T1")
+		})
+	}
+}
+
+func TestOverlapChecksYieldAtOtherAccounts(t *testing.T) {
+	t.Parallel()
+	r := setupRestore(t, nil)
+	r.backUp()
+	r.restore()
+	accounts := map[string]Account{}
+	for name, s := range r.sellers {
+		accounts[name] = Account{Carrier: s, Timeout: time.Second}
+	}
+	accounts["b"] = Account{Carrier: r.sellers["b"], Timeout: time.Second, RequestsPerMinute: 1}
+	r.use(accounts)
+	r.checker = r.box.NewChecker(accounts)
+	r.submit(ofParcels(submission(), 2, 1, 1))
+	for range 3 {
+		r.round()
+	}
+	parked := func(class policy.Class, overlap bool) int {
+		return r.count(`
+			SELECT count(*) FROM dispatch_tickets AS t JOIN recovery_checks AS c ON c.check_id = t.work_id
+			WHERE t.class = $1 AND (c.parcel_no IS NOT NULL) = $2`, int(class), overlap)
+	}
+	require.Positive(t, parked(policy.Low, true))
+	require.Positive(t, parked(policy.Normal, false))
+	require.Zero(t, parked(policy.Normal, true)+parked(policy.Low, false))
 }

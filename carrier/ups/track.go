@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/calendar"
 	"waybill/carrier/internal/carrierhttp"
 )
 
@@ -126,9 +127,6 @@ func (a *Adapter) sendTracking(req *http.Request) (carrierhttp.Answer, error) {
 	return a.client.Do(req)
 }
 
-// furthestShipDate is how many days ahead a label can be dated.
-const furthestShipDate = 7
-
 // pickupRange widens UPS's default, the past 14 days, to cover the purchase and the ship date in any
 // time zone.
 func pickupRange(q carrier.Query, now time.Time) (from, to string) {
@@ -139,7 +137,7 @@ func pickupRange(q carrier.Query, now time.Time) (from, to string) {
 	if shipDate, err := time.Parse(time.DateOnly, q.Shipment.ShipDate); err == nil {
 		days = append(days, shipDate)
 	} else {
-		days = append(days, now.AddDate(0, 0, furthestShipDate))
+		days = append(days, now.AddDate(0, 0, calendar.MaxDaysAhead))
 	}
 	slices.SortFunc(days, time.Time.Compare)
 	const layout = "20060102"

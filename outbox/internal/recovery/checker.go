@@ -56,8 +56,22 @@ type openCheck struct {
 	// awaited is true if an unfinished intent waits for the result.
 	awaited bool
 
+	// yields is true for a brief check of an overlapping label, which must not use up the time of the likelier checks.
+	yields bool
+
 	// reach is how many parcels a label needs to share one with the intent.
 	reach int
+}
+
+func (c *openCheck) class() policy.Class {
+	switch {
+	case !c.awaited:
+		return policy.Background
+	case c.yields:
+		return policy.Low
+	default:
+		return policy.Normal
+	}
 }
 
 // Work performs one lookup and stores its result. A failed lookup is repeated until the check expires.
@@ -69,13 +83,9 @@ func (w *Checker) Work(ctx context.Context, job *river.Job[jobs.CheckLabel]) err
 	case c.left <= 0:
 		return w.save(ctx, c, unknown, nil)
 	}
-	class := policy.Background
-	if c.awaited {
-		class = policy.Normal
-	}
 	ctx, permit, err := w.cfg.Admit(ctx, labeljob.Request{
 		Job: job.JobRow, Resumed: job.Args.Resumed, Kind: job.Args.Kind(), ID: c.id, Carrier: c.carrier, Account: c.account,
-		Class: class, Caller: c.caller, Since: c.dueAt, Patience: min(c.left, labeljob.Recheck),
+		Class: c.class(), Caller: c.caller, Since: c.dueAt, Patience: min(c.left, labeljob.Recheck),
 	})
 	if errors.Is(err, labeljob.ErrBusy) {
 		return w.save(ctx, c, unknown, nil)
@@ -107,12 +117,13 @@ func (w *Checker) load(ctx context.Context, id uuid.UUID) (*openCheck, error) {
 			CASE WHEN c.reference = i.reference AND c.carrier = i.carrier THEN coalesce(i.remote_id, '') ELSE '' END,
 			least(i.created_at, i.first_called_at, `+sinceSQL+`), c.due_at, c.expires_at - now(),
 			(c.label_version >= i.label_version OR c.parcel_no IS NOT NULL) AND i.finished_at IS NULL,
-			greatest(1, i.parcel_no - c.parcel_no + 1)
+			c.parcel_no IS NOT NULL AND c.brief, greatest(1, i.parcel_no - c.parcel_no + 1)
 		FROM recovery_checks AS c
 		JOIN recoveries AS r USING (recovery_id)
 		JOIN label_intents AS i USING (intent_id)
 		WHERE c.check_id = $1 AND c.result IS NULL`, id).Scan(
-		&c.carrier, &c.account, &c.caller, &c.query.Reference, &c.query.RemoteID, &c.query.Since, &c.dueAt, &c.left, &c.awaited, &c.reach)
+		&c.carrier, &c.account, &c.caller, &c.query.Reference, &c.query.RemoteID, &c.query.Since, &c.dueAt, &c.left,
+		&c.awaited, &c.yields, &c.reach)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}

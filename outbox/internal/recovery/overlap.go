@@ -25,13 +25,12 @@ func (e enrolled) overlapChecks(accounts []Account) (checks []check) {
 		for v := max(1, version-1); v <= min(version+1, math.MaxInt32); v++ {
 			other := e.parcel
 			other.ParcelNo, other.LabelVersion = int32(first), int32(v) //nolint:gosec // G115: bounded by validation, and above.
-			reference := query.Reference(other)
+			if slices.Contains(e.references, query.Reference(other)) {
+				continue
+			}
 			for _, a := range accounts {
-				if a.Lookup && (a.Pieces || first > own) && !slices.Contains(e.references, reference) {
-					checks = append(checks, check{
-						recovery: e.recovery, intentID: e.intentID, version: other.LabelVersion, parcel: &other.ParcelNo,
-						reference: reference, carrier: a.Name, account: a.Number, awaited: true,
-					})
+				if a.Lookup && (a.Pieces || first > own) {
+					checks = append(checks, e.check(other, a))
 				}
 			}
 		}

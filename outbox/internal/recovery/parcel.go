@@ -29,8 +29,8 @@ type Standing struct {
 	Restored bool
 	Cleared  []int
 
-	// Superseded is true if the parcel has a later version, or is part of a lost label. Undecided is true while that is being checked,
-	// or an earlier version is unfinished.
+	// Superseded is true if the parcel has a later version, or is part of a lost label. Undecided is true
+	// while that is being checked, or an earlier version is unfinished.
 	Superseded, Undecided bool
 
 	// Locating is true while other accounts are asked for the intent's own label. Found holds the id and
@@ -54,7 +54,8 @@ const Columns = `
 	coalesce(parcel.locating, false), parcel.found`
 
 // Join costs nothing per row until the database has been restored once. A recovery concerns the intents
-// ordered before its end, and any later one whose label a check has found.
+// ordered before its end, any later one whose label a check has found, and the other parcels of an order
+// that had an unclaimed overlapping label.
 var Join = `
 	CROSS JOIN LATERAL (
 		SELECT max(r.recovery_id) AS recovery_id, min(` + sinceSQL + `) AS since
@@ -62,6 +63,11 @@ var Join = `
 		WHERE i.created_at < coalesce(r.ended_at, 'infinity') OR EXISTS (
 			SELECT FROM recovery_checks AS c
 			WHERE c.reference = i.reference AND c.result IN ('live', 'voided') AND c.recovery_id = r.recovery_id
+			OFFSET 0
+		) OR EXISTS (
+			SELECT FROM label_intents AS o JOIN recovery_checks AS c USING (intent_id)
+			WHERE ` + query.SameOrder("o", "i") + ` AND c.parcel_no IS NOT NULL AND c.result = 'live' AND c.recovery_id = r.recovery_id
+				AND NOT EXISTS (SELECT FROM label_intents AS own WHERE own.reference = c.reference AND own.created_at < i.created_at)
 			OFFSET 0
 		)
 	) AS loss

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 
+	"waybill/carrier"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/query"
@@ -26,8 +27,8 @@ const (
 	// versionsBehind bounds the missing earlier versions that are looked up.
 	versionsBehind = 10
 
-	// An order waits at most orderPatience for its checks, so that one slow account cannot stop all
-	// purchases. No order waits for the other checks.
+	// An order waits at most orderPatience for its checks at accounts that it does not need, so that one
+	// slow account cannot stop all purchases. All other checks have otherPatience.
 	orderPatience = 2 * time.Minute
 	otherPatience = 24 * time.Hour
 
@@ -127,8 +128,8 @@ type check struct {
 	version                     int32
 	reference, carrier, account string
 
-	// awaited is true if the intent waits for the result.
-	awaited bool
+	// brief is true if the check is dropped after orderPatience.
+	brief bool
 
 	// parcel is nil unless the label would begin at another parcel than the intent.
 	parcel *int32
@@ -155,12 +156,13 @@ func (p Planner) plan(ctx context.Context, tx pgx.Tx) (int, error) {
 		SELECT `+query.ParcelColumns+`, i.intent_id, planned.recovery_id, i.finished_at IS NULL,
 			ARRAY(SELECT o.label_version FROM label_intents AS o WHERE `+query.SameParcel("o", "i")+`),
 			i.carrier || ARRAY(SELECT choice ->> 'carrier' FROM json_array_elements(i.choices -> 'list') AS choice),
-			i.pieces, ARRAY(SELECT o.reference FROM label_intents AS o WHERE `+query.SameOrder("o", "i")+` AND o.parcel_no > i.parcel_no - 40 AND o.parcel_no - 40 < i.parcel_no)
-		FROM planned JOIN label_intents AS i USING (intent_id)`, planBatch)
+			i.carrier || ARRAY(SELECT choice ->> 'carrier' FROM json_array_elements(i.choices -> 'list') AS choice WHERE choice ->> 'dropped' IS NULL),
+			i.pieces, ARRAY(SELECT o.reference FROM label_intents AS o WHERE `+query.SameOrder("o", "i")+` AND abs(o.parcel_no - i.parcel_no) < $2)
+		FROM planned JOIN label_intents AS i USING (intent_id)`, planBatch, carrier.MaxPieces)
 	var ids []uuid.UUID
 	var checks []check
 	var e enrolled
-	targets := append(query.ParcelTargets(&e.parcel), &e.intentID, &e.recovery, &e.unfinished, &e.known, &e.named, &e.pieces, &e.references)
+	targets := append(query.ParcelTargets(&e.parcel), &e.intentID, &e.recovery, &e.unfinished, &e.known, &e.named, &e.needed, &e.pieces, &e.references)
 	if _, err := pgx.ForEachRow(rows, targets, func() error {
 		ids, checks = append(ids, e.intentID), append(append(checks, e.checks(accounts)...), e.overlapChecks(accounts)...)
 		return nil
@@ -221,16 +223,34 @@ type enrolled struct {
 	// named lists the accounts of the order's choices, where the purchase path looks itself.
 	named []string
 
+	// needed lists those of them that the order has not dropped. It cannot buy until they respond.
+	needed []string
+
+	pieces int64
+
 	// references are those of the order's intents that could overlap this one.
-	pieces     int64
 	references []string
+}
+
+// check returns the lookup at one account of the label that begins at a parcel.
+func (e enrolled) check(label query.Parcel, a Account) check {
+	c := check{
+		recovery: e.recovery, intentID: e.intentID, version: label.LabelVersion, reference: query.Reference(label),
+		carrier: a.Name, account: a.Number,
+	}
+	if label.ParcelNo != e.parcel.ParcelNo {
+		c.parcel = &label.ParcelNo
+	}
+	awaited := c.parcel != nil || label.LabelVersion >= e.parcel.LabelVersion
+	c.brief = awaited && !slices.Contains(e.needed, a.Name)
+	return c
 }
 
 // checks returns the lookups of the parcel's unknown versions, and of the order's own. Any account may have sold them.
 func (e enrolled) checks(accounts []Account) (checks []check) {
 	for _, a := range accounts {
 		if e.unfinished && a.Lookup && !slices.Contains(e.named, a.Name) {
-			checks = append(checks, check{e.recovery, e.intentID, e.parcel.LabelVersion, query.Reference(e.parcel), a.Name, a.Number, true, nil})
+			checks = append(checks, e.check(e.parcel, a))
 		}
 	}
 	own := int64(e.parcel.LabelVersion)
@@ -245,7 +265,7 @@ func (e enrolled) checks(accounts []Account) (checks []check) {
 		}
 		for _, a := range accounts {
 			if a.Lookup || version < own {
-				checks = append(checks, check{e.recovery, e.intentID, other.LabelVersion, query.Reference(other), a.Name, a.Number, version > own, nil})
+				checks = append(checks, e.check(other, a))
 			}
 		}
 	}
@@ -265,11 +285,11 @@ func (p Planner) insert(ctx context.Context, tx pgx.Tx, checks []check) error {
 		return a
 	}
 	_, err := tx.Exec(ctx, `
-		INSERT INTO recovery_checks (check_id, recovery_id, intent_id, label_version, reference, carrier, account, due_at, expires_at, result, parcel_no)
+		INSERT INTO recovery_checks (check_id, recovery_id, intent_id, label_version, reference, carrier, account, due_at, expires_at, result, parcel_no, brief)
 		SELECT t.check_id, t.recovery_id, t.intent_id, t.version, t.reference, t.carrier, t.account, due.at,
-			due.at + CASE WHEN t.awaited THEN $11::interval ELSE $12::interval END, CASE WHEN NOT t.lookup THEN 'unknown' END, t.parcel
+			due.at + CASE WHEN t.brief THEN $11::interval ELSE $12::interval END, CASE WHEN NOT t.lookup THEN 'unknown' END, t.parcel, t.brief
 		FROM unnest($1::uuid[], $2::bigint[], $3::uuid[], $4::integer[], $5::text[], $6::text[], $7::text[], $8::boolean[], $9::boolean[], $10::interval[], $13::integer[])
-			AS t (check_id, recovery_id, intent_id, version, reference, carrier, account, awaited, lookup, settles, parcel)
+			AS t (check_id, recovery_id, intent_id, version, reference, carrier, account, brief, lookup, settles, parcel)
 		JOIN recoveries AS r USING (recovery_id)
 		CROSS JOIN LATERAL (SELECT greatest(now(), r.began_at + t.settles) AS at) AS due
 		ORDER BY t.intent_id, t.reference, t.carrier -- One order for all planners.
@@ -281,7 +301,7 @@ func (p Planner) insert(ctx context.Context, tx pgx.Tx, checks []check) error {
 		txn.Column(checks, func(c *check) string { return c.reference }),
 		txn.Column(checks, func(c *check) string { return c.carrier }),
 		txn.Column(checks, func(c *check) string { return c.account }),
-		txn.Column(checks, func(c *check) bool { return c.awaited }),
+		txn.Column(checks, func(c *check) bool { return c.brief }),
 		txn.Column(checks, func(c *check) bool { return account(c).Lookup }),
 		txn.Column(checks, func(c *check) time.Duration { return account(c).Settles }),
 		orderPatience, otherPatience, txn.Column(checks, func(c *check) *int32 { return c.parcel }))
@@ -290,8 +310,8 @@ func (p Planner) insert(ctx context.Context, tx pgx.Tx, checks []check) error {
 
 // enqueue gives each check that is due a job.
 func (p Planner) enqueue(ctx context.Context, tx pgx.Tx) (int, error) {
-	due, err := jobs.Orphans(ctx, tx, jobs.Checks, 4*planBatch, func(id uuid.UUID, carrier string) jobs.CheckLabel {
-		return jobs.CheckLabel{CheckID: id, Carrier: carrier}
+	due, err := jobs.Orphans(ctx, tx, jobs.Checks, 4*planBatch, func(id uuid.UUID, account string) jobs.CheckLabel {
+		return jobs.CheckLabel{CheckID: id, Carrier: account}
 	})
 	if err != nil {
 		return 0, err
