@@ -95,7 +95,7 @@ func (r *pauseRequest) Validate(found *strictjson.Errors) {
 
 // pauseAccount is PUT /v1/accounts/{carrier}/pause.
 func (a *api) pauseAccount(w http.ResponseWriter, r *request) error {
-	if err := a.limits.take(r.caller.ID); err != nil {
+	if err := a.core.Limits.Take(r.caller.ID); err != nil {
 		return err
 	}
 	var body pauseRequest

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/http"
 
+	"waybill/internal/apicore"
+
 	"waybill/caller"
 	"waybill/internal/problem"
 	"waybill/outbox"
@@ -53,15 +55,15 @@ func (a *api) anyIntent(w http.ResponseWriter, r *request) error {
 }
 
 // newAnyIntentBody tells an operator whose intent it is.
-func newAnyIntentBody(i outbox.Intent) intentBody {
-	body := newIntentBody(i)
+func newAnyIntentBody(i outbox.Intent) apicore.IntentBody {
+	body := apicore.NewIntentBody(i)
 	body.CallerID = i.CallerID
 	return body
 }
 
 // newAnyEventBody tells an operator what the carrier said, or who decided, and why.
-func newAnyEventBody(e outbox.TimelineEntry) eventBody {
-	body := newEventBody(e)
+func newAnyEventBody(e outbox.TimelineEntry) apicore.EventBody {
+	body := apicore.NewEventBody(e)
 	body.CarrierLabelID, body.TrackingNo = e.CarrierLabelID, e.TrackingNo
 	if e.Currency != "" {
 		body.CostCents, body.Currency = &e.CostCents, e.Currency

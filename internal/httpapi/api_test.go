@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"waybill/internal/apicore"
+
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -103,27 +105,26 @@ func setupOutbox(t *testing.T, cfg outbox.Config, change ...func(*api)) *testBun
 	t.Cleanup(stop)
 	b.stop = stop
 	started := time.Now()
-	b.api = &api{
-		outbox:      box,
-		printer:     printing.New(b.pool, box.Documents()),
-		keys:        caller.New(b.pool, func() time.Time { return started }), // Cached keys never expire.
-		carriers:    loadCatalog(t, carriersYAML),
-		evaluations: newPlaces(maxEvaluations),
-		limits:      newLimiter(1e6, time.Now),
-		waiting:     newPlaces(1000),
-		ready:       service.NewReadiness(b.pool.Ping, time.Now),
-		metrics:     newMetrics(b.registry),
-		logger:      logger,
-		refusals:    newRefusalLogger(logger),
-		now:         time.Now,
-		bodyTimeout: testTimeout,
-		stopping:    stopping,
-	}
+	b.api = newAPI(Config{
+		Core: apicore.New(stopping, apicore.Config{
+			Outbox:     box,
+			Keys:       caller.New(b.pool, func() time.Time { return started }), // Cached keys never expire.
+			Carriers:   loadCatalog(t, carriersYAML),
+			CallerRate: 1e6,
+			MaxWaiting: 1000,
+			Ready:      service.NewReadiness(b.pool.Ping, time.Now),
+			Registry:   b.registry,
+			Logger:     logger,
+			Now:        time.Now,
+		}),
+		Printer: printing.New(b.pool, box.Documents()),
+	})
+	b.api.core.BodyTimeout = testTimeout
 	b.api.useBooks(b.pool)
 	for _, f := range change {
 		f(b.api)
 	}
-	b.api.orders = b.api.newOrders()
+	b.api.shareChanges()
 	b.key = b.newKey(t, "fulfilment", caller.AllScopes()...)
 	b.other = b.newKey(t, "returns", caller.LabelsWrite, caller.LabelsRead)
 	b.server = startServer(t, b.api, func(*http.Server) {})
@@ -143,7 +144,7 @@ func startServer(t *testing.T, a *api, change func(*http.Server)) *httptest.Serv
 }
 
 // shortBodyTimeout is only for tests whose bodies never arrive in full.
-func shortBodyTimeout(a *api) { a.bodyTimeout = 50 * time.Millisecond }
+func shortBodyTimeout(a *api) { a.core.BodyTimeout = 50 * time.Millisecond }
 
 func loadCatalog(t *testing.T, text string) *catalog.Catalog {
 	t.Helper()
@@ -156,7 +157,7 @@ func loadCatalog(t *testing.T, text string) *catalog.Catalog {
 
 func (b *testBundle) newKey(t *testing.T, callerID string, scopes ...caller.Scope) string {
 	t.Helper()
-	key, err := b.api.keys.Create(context.Background(), callerID, scopes)
+	key, err := b.api.core.Keys.Create(context.Background(), callerID, scopes)
 	require.NoError(t, err)
 	return key.Reveal()
 }
@@ -271,7 +272,7 @@ func (a answer) requireProblem(t *testing.T, code problem.Code) problem.Document
 	require.Equal(t, want.Status, a.status)
 	require.NotEmpty(t, got.Detail)
 	require.NotEmpty(t, got.Instance)
-	require.NotEmpty(t, a.header.Get(requestIDHeader))
+	require.NotEmpty(t, a.header.Get(apicore.RequestIDHeader))
 	return got
 }
 
@@ -279,7 +280,7 @@ func (a answer) requireProblem(t *testing.T, code problem.Code) problem.Document
 func (a answer) notReplayed(t *testing.T, got problem.Document) {
 	t.Helper()
 	require.Empty(t, a.header.Get("Idempotent-Replayed"))
-	require.Equal(t, a.header.Get(requestIDHeader), got.Instance)
+	require.Equal(t, a.header.Get(apicore.RequestIDHeader), got.Instance)
 }
 
 func (a answer) requireRetryAfter(t *testing.T) {
@@ -409,4 +410,16 @@ func (b *testBundle) stored(t *testing.T, o testOrder) (intents, jobs int) {
 		        WHERE order_id = $1 AND args ->> 'intent_id' = label_intents.intent_id::text)`,
 		o.id).Scan(&intents, &jobs))
 	return intents, jobs
+}
+
+// shareChanges gives the core the dependencies that a test has replaced.
+func (a *api) shareChanges() {
+	a.core.Outbox, a.core.Now = a.outbox, a.now
+	a.core.Orders.Outbox, a.core.Orders.Carriers, a.core.Orders.Now = a.outbox, a.carriers, a.now
+}
+
+// bareAPI can only log and count requests.
+func bareAPI(t *testing.T, logger *zap.Logger) *api {
+	t.Helper()
+	return newAPI(Config{Core: apicore.New(t.Context(), apicore.Config{Registry: prometheus.NewRegistry(), Logger: logger, Now: time.Now})})
 }

@@ -1,15 +1,15 @@
 package httpapi
 
 import (
-	"context"
 	"encoding/json/jsontext"
 	"net/http"
 	"strconv"
 	"sync"
 	"time"
 
+	"waybill/internal/apicore"
+
 	"waybill/internal/order"
-	"waybill/outbox"
 )
 
 const (
@@ -17,9 +17,6 @@ const (
 
 	// batchOrderRoute labels the log line and request count of each order in a batch.
 	batchOrderRoute = "POST " + batchPath + " (order)"
-
-	// batchStoreTimeout bounds storing a batch, so that the response fits into answerTimeout.
-	batchStoreTimeout = 15 * time.Second
 )
 
 // batchResponse has one result per order, in request order.
@@ -44,11 +41,8 @@ type batchResult struct {
 func (a *api) submitBatch(w http.ResponseWriter, r *request) error {
 	started := a.now()
 	// This pays for the first order, and spares parsing the batch of a caller above its limit.
-	if err := a.limits.take(r.caller.ID); err != nil {
+	if err := a.core.AdmitOrder(r.caller.ID); err != nil {
 		return err
-	}
-	if a.outbox.Full(r.caller.ID) {
-		return outbox.ErrOverloaded
 	}
 	body, err := a.readJSON(w, r, order.MaxBatchBody)
 	if err != nil {
@@ -58,14 +52,7 @@ func (a *api) submitBatch(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return err
 	}
-	for _, item := range items[1:] {
-		if err := a.limits.take(r.caller.ID); err != nil {
-			item.Err = err
-		}
-	}
-	ctx, cancel := context.WithTimeout(r.Context(), batchStoreTimeout)
-	defer cancel()
-	a.orders.SubmitBatch(ctx, r.caller.ID, r.id, items)
+	a.core.SubmitBatch(r.Context(), r.caller.ID, r.id, items)
 
 	results := make([]batchResult, len(items))
 	var waiting sync.WaitGroup
@@ -86,9 +73,7 @@ func (a *api) batchResult(r request, item *order.Item, started time.Time) batchR
 	w := &bufferedResponse{header: http.Header{}}
 	err := item.Err
 	if err == nil {
-		err = a.guarded(func(w http.ResponseWriter, r *request) error {
-			return a.respond(w, r, item.Result)
-		}, w, &r)
+		err = apicore.Guard(func() error { return a.respond(w, &r, item.Result) })
 	}
 	a.finish(batchOrderRoute, &response{ResponseWriter: w, status: w.status}, &r, err, started)
 

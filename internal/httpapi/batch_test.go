@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"waybill/internal/apicore"
+
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/order"
@@ -91,7 +93,7 @@ func TestBatch(t *testing.T) {
 	t.Run("EachOrderCountsTowardsTheRateLimit", func(t *testing.T) {
 		t.Parallel()
 		now := time.Now()
-		b := setup(t, func(a *api) { a.limits = newLimiter(1, func() time.Time { return now }) })
+		b := setup(t, func(a *api) { a.core.Limits = apicore.NewLimiter(1, func() time.Time { return now }) })
 		statuses, _ := b.batch(t, []string{b.order().item(), b.order().item(), b.order().item()})
 		require.Equal(t, []int{202, 202, 429}, statuses)
 	})

@@ -3,14 +3,9 @@ package httpapi
 import (
 	"bytes"
 	"cmp"
-	"errors"
-	"fmt"
-	"io"
 	"mime"
 	"net/http"
-	"os"
 	"strings"
-	"time"
 
 	"waybill/internal/order"
 	"waybill/internal/problem"
@@ -53,31 +48,10 @@ func checkMediaType(h http.Header) error {
 	return nil
 }
 
-// readBody reads the whole body, within limits of size and time. It drops a byte order mark.
+// readBody reads the whole body, and drops a byte order mark.
 func (a *api) readBody(w http.ResponseWriter, r *request, limit int64) ([]byte, error) {
-	control := http.NewResponseController(w)
-	if err := control.SetReadDeadline(a.now().Add(a.bodyTimeout)); err != nil {
-		return nil, fmt.Errorf("setting the body's deadline: %w", err)
-	}
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, limit))
-	var tooLarge *http.MaxBytesError
-	switch {
-	case errors.As(err, &tooLarge):
-		return nil, problem.Refuse(problem.BodyTooLarge, fmt.Sprintf("The body exceeds the limit of %d bytes.", limit))
-	case errors.Is(err, os.ErrDeadlineExceeded):
-		// What is left of the body is not waited for.
-		w.Header().Set("Connection", "close")
-		return nil, problem.Refuse(problem.RequestTimeout, fmt.Sprintf("The body must arrive within %s.", a.bodyTimeout))
-	case err != nil:
-		w.Header().Set("Connection", "close")
-		// A body that was cut off says nothing about the one that was meant.
-		return nil, problem.Refuse(problem.RequestTimeout, "The body is incomplete. Retry the request.").Because(err)
-	}
-	// The deadline was the body's: a request that waits for its label has longer.
-	if err := control.SetReadDeadline(time.Time{}); err != nil {
-		return nil, fmt.Errorf("lifting the body's deadline: %w", err)
-	}
-	return bytes.TrimPrefix(body, []byte("\uFEFF")), nil
+	body, err := a.core.ReadBody(w, r.Request, limit)
+	return bytes.TrimPrefix(body, []byte("\uFEFF")), err
 }
 
 // value returns *p, or the zero value if p is nil.

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"waybill/internal/apicore"
+
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
@@ -135,7 +137,7 @@ func TestContract(t *testing.T) {
 				require.NotEmpty(t, first.header.Get(name))
 				require.Equal(t, first.header.Get(name), again.header.Get(name), name)
 			}
-			require.NotEqual(t, first.header.Get(requestIDHeader), again.header.Get(requestIDHeader))
+			require.NotEqual(t, first.header.Get(apicore.RequestIDHeader), again.header.Get(apicore.RequestIDHeader))
 		}
 		requireSame(b.post(t, o))
 		b.purge(t, o.key) // now the answer is made again

@@ -110,7 +110,7 @@ func TestPriceLimitNeedsOneCurrency(t *testing.T) {
 	id := b.accepted(t, earlier)
 	saved, _ := b.purchase(t, id, "%PDF")
 	withSecondAccount("MXN")(b.api)
-	b.api.orders = b.api.newOrders()
+	b.api.shareChanges()
 
 	replay := b.post(t, earlier)
 	require.Equal(t, http.StatusCreated, replay.status)

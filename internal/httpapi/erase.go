@@ -30,7 +30,7 @@ func (r *erasureRequest) Validate(found *strictjson.Errors) {
 
 // erase is PUT /v1/erasures.
 func (a *api) erase(w http.ResponseWriter, r *request) error {
-	if err := a.limits.take(r.caller.ID); err != nil {
+	if err := a.core.Limits.Take(r.caller.ID); err != nil {
 		return err
 	}
 	var body erasureRequest

@@ -36,7 +36,7 @@ func (a *api) financeRoutes() []route {
 	read := func(path string, h handler) route { return route{http.MethodGet, path, caller.FinanceRead, h, nil} }
 	write := func(path string, h handler) route {
 		return route{http.MethodPut, path, caller.FinanceWrite, func(w http.ResponseWriter, r *request) error {
-			if err := a.limits.take(r.caller.ID); err != nil {
+			if err := a.core.Limits.Take(r.caller.ID); err != nil {
 				return err
 			}
 			return h(w, r)

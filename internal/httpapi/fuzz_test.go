@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"waybill/internal/apicore"
+
 	"github.com/google/uuid"
 )
 
@@ -19,7 +21,7 @@ func FuzzRequestID(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, sent string) {
-		got := requestID(http.Header{requestIDHeader: {sent}})
+		got := apicore.RequestID(http.Header{apicore.RequestIDHeader: {sent}})
 		if !printableID.MatchString(got) {
 			t.Fatalf("%q became %q", sent, got)
 		}

@@ -31,7 +31,7 @@ func (a *api) handoverRoutes() []route {
 		serve := func(all bool) handler {
 			return func(w http.ResponseWriter, r *request) error {
 				if needs == caller.LabelsWrite {
-					if err := a.limits.take(r.caller.ID); err != nil {
+					if err := a.core.Limits.Take(r.caller.ID); err != nil {
 						return err
 					}
 				}

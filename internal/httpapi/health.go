@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/http"
 
+	"waybill/internal/apicore"
+
 	"waybill/internal/problem"
 )
 
@@ -27,11 +29,11 @@ func (a *api) healthz(w http.ResponseWriter, _ *request) error {
 // readyz says whether this process can serve: the database answers, has the schema we need, and the
 // process is not about to stop.
 func (a *api) readyz(w http.ResponseWriter, r *request) error {
-	if a.ready.Stopping() {
-		return problem.Refuse(problem.Unavailable, "The service is stopping.").After(retryBusy)
+	if a.core.Ready.Stopping() {
+		return problem.Refuse(problem.Unavailable, "The service is stopping.").After(apicore.RetryBusy)
 	}
-	if err := a.ready.Err(r.Context()); err != nil {
-		return problem.Refuse(problem.Unavailable, "The database is not responding.").After(retryBusy).Because(fmt.Errorf("checking readiness: %w", err))
+	if err := a.core.Ready.Err(r.Context()); err != nil {
+		return problem.Refuse(problem.Unavailable, "The database is not responding.").After(apicore.RetryBusy).Because(fmt.Errorf("checking readiness: %w", err))
 	}
 	return writeJSON(w, http.StatusOK, healthBody{Status: "ready"})
 }

@@ -42,7 +42,7 @@ func (a *api) document(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return fmt.Errorf("reading the document of label %s: %w", id, err)
 	}
-	a.noteWithdrawn(r, id)
+	a.core.NoteWithdrawn(r.Context(), r.caller.ID, id)
 	writeDocument(w, id.String(), found)
 	return nil
 }

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"waybill/internal/apicore"
+
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/problem"
@@ -44,7 +46,7 @@ func (b *testBundle) exchange(t *testing.T, text string, answers int, halfClosed
 		require.NoError(t, response.Body.Close())
 		got = append(got, answer{response.StatusCode, response.Header, string(body)})
 	}
-	if len(got) > 0 && got[0].header.Get(requestIDHeader) != "" { // else net/http has refused what is no HTTP
+	if len(got) > 0 && got[0].header.Get(apicore.RequestIDHeader) != "" { // else net/http has refused what is no HTTP
 		line := strings.Fields(text)
 		r, err := http.NewRequestWithContext(t.Context(), line[0], line[1], nil)
 		require.NoError(t, err)

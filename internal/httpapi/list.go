@@ -15,6 +15,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"waybill/internal/apicore"
+
 	"github.com/google/uuid"
 
 	"waybill/internal/order"
@@ -82,8 +84,8 @@ func (a *api) labelPage(
 
 // intentsBody is a page of intents, each as GET /v1/intents/{intent_id} shows it.
 type intentsBody struct {
-	Intents    []intentBody `json:"intents"`
-	NextCursor string       `json:"next_cursor,omitzero"`
+	Intents    []apicore.IntentBody `json:"intents"`
+	NextCursor string               `json:"next_cursor,omitzero"`
 }
 
 var intentFilters = []string{"order_id", "shop", "state", "carrier", "created_from", "created_to", "callers"}
@@ -98,14 +100,14 @@ func (a *api) intents(w http.ResponseWriter, r *request) error {
 	own := func(ctx context.Context, f outbox.IntentFilter, p outbox.Page) ([]outbox.Intent, bool, error) {
 		return a.outbox.Intents(ctx, r.caller.ID, f, p)
 	}
-	return a.listIntents(w, r, own, newIntentBody)
+	return a.listIntents(w, r, own, apicore.NewIntentBody)
 }
 
 // listIntents responds with a page of the intents that read finds, rendered by show.
 func (a *api) listIntents(
 	w http.ResponseWriter, r *request,
 	read func(context.Context, outbox.IntentFilter, outbox.Page) ([]outbox.Intent, bool, error),
-	show func(outbox.Intent) intentBody,
+	show func(outbox.Intent) apicore.IntentBody,
 ) error {
 	q, err := readQuery(r.URL, "intents", intentFilters...)
 	if err != nil {
@@ -127,7 +129,7 @@ func (a *api) listIntents(
 	if err != nil {
 		return listError("intents", err)
 	}
-	body := intentsBody{Intents: make([]intentBody, len(found))}
+	body := intentsBody{Intents: make([]apicore.IntentBody, len(found))}
 	for i := range found {
 		body.Intents[i] = show(found[i])
 	}

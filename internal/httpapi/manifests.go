@@ -149,10 +149,10 @@ func (a *api) createManifest(w http.ResponseWriter, r *request, scope outbox.Sco
 // error it returns the latest state that it has read.
 func (a *api) awaitManifest(w http.ResponseWriter, r *request, scope outbox.Scope, m outbox.Manifest) outbox.Manifest {
 	wait, ok := preferredWait(r.Header)
-	if !ok || !a.waiting.take() {
+	if !ok || !a.core.Waiting.Take() {
 		return m
 	}
-	defer a.waiting.leave()
+	defer a.core.Waiting.Leave()
 	w.Header().Set("Preference-Applied", "wait="+strconv.Itoa(wait))
 	waiting, cancel := context.WithTimeout(r.Context(), time.Duration(wait)*time.Second)
 	defer cancel()

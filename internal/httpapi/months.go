@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"waybill/internal/apicore"
 	"waybill/internal/finance"
 	"waybill/internal/ledger"
 	"waybill/internal/problem"
@@ -159,11 +160,11 @@ func (a *api) closeMonth(w http.ResponseWriter, r *request) error {
 // evaluate runs a preview or a close, with more time than other requests get. It refuses the request
 // while the process is busy with another one, and is cancelled when the process stops.
 func (a *api) evaluate(ctx context.Context, w http.ResponseWriter, run func(context.Context) error) error {
-	if !a.evaluations.take() {
+	if !a.evaluations.Take() {
 		return problem.Refuse(problem.Overloaded, "A month is being previewed or closed. Retry the request later.").After(retryEvaluation)
 	}
-	defer a.evaluations.leave()
-	if err := http.NewResponseController(w).SetWriteDeadline(a.now().Add(evaluationTimeout + answerTimeout)); err != nil {
+	defer a.evaluations.Leave()
+	if err := http.NewResponseController(w).SetWriteDeadline(a.now().Add(evaluationTimeout + apicore.ResponseTimeout)); err != nil {
 		return fmt.Errorf("extending the response's deadline: %w", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, evaluationTimeout)

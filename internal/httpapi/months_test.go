@@ -111,7 +111,7 @@ func TestSlowClose(t *testing.T) {
 		require.Eventually(t, func() bool { return len(b.api.evaluations) == 0 }, testTimeout, 10*time.Millisecond)
 
 		// A closed month needs no evaluation.
-		require.True(t, b.api.evaluations.take())
+		require.True(t, b.api.evaluations.Take())
 		b.closeMonth(t, "2026-03").requireJSON(t, http.StatusOK, `{"closed": true}`)
 	})
 

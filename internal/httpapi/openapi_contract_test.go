@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"waybill/internal/apicore"
+
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/santhosh-tekuri/jsonschema/v6"
@@ -172,7 +174,7 @@ func TestEveryOperationFails(t *testing.T) {
 	t.Run("ByAFaultOfOurs", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t)
-		b.api.keys = nil
+		b.api.core.Keys = nil
 		requireAll(t, b, "500", problem.Internal)
 	})
 
@@ -182,7 +184,7 @@ func TestEveryOperationFails(t *testing.T) {
 		require.NoError(t, err)
 		t.Cleanup(nowhere.Close)
 		b := setup(t)
-		b.api.keys = caller.New(nowhere, time.Now)
+		b.api.core.Keys = caller.New(nowhere, time.Now)
 		requireAll(t, b, "503", problem.Unavailable)
 	})
 
@@ -190,9 +192,9 @@ func TestEveryOperationFails(t *testing.T) {
 		t.Parallel()
 		b := setup(t)
 		now := time.Now()
-		b.api.keys = caller.New(b.pool, func() time.Time { return now })
+		b.api.core.Keys = caller.New(b.pool, func() time.Time { return now })
 		require.Eventually(t, func() bool {
-			_, err := b.api.keys.Authenticate(t.Context(), "Bearer "+b.newKey(t, "fulfilment", caller.LabelsRead))
+			_, err := b.api.core.Keys.Authenticate(t.Context(), "Bearer "+b.newKey(t, "fulfilment", caller.LabelsRead))
 			return err != nil
 		}, time.Minute, time.Microsecond)
 		requireAll(t, b, "503", problem.Overloaded)
@@ -200,8 +202,8 @@ func TestEveryOperationFails(t *testing.T) {
 
 	t.Run("BeyondTheCallersShare", func(t *testing.T) {
 		t.Parallel()
-		b := setup(t, func(a *api) { a.limits = newLimiter(1e-9, time.Now) })
-		require.NoError(t, b.api.limits.take("fulfilment"))
+		b := setup(t, func(a *api) { a.core.Limits = apicore.NewLimiter(1e-9, time.Now) })
+		require.NoError(t, b.api.core.Limits.Take("fulfilment"))
 		requireAll(t, b, "429", problem.RateLimited)
 	})
 }
@@ -408,7 +410,7 @@ func changed(t *testing.T, schema string, decode func([]byte) (outbox.Change, er
 	t.Helper()
 	var found strictjson.Errors
 	if _, err := decode([]byte(body)); err != nil {
-		found = toRefusal(err).Document.Errors
+		found = apicore.Refusal(err).Document.Errors
 		require.NotEmpty(t, found, err)
 	}
 	requireAlike(t, schema, body, found)

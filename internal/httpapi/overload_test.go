@@ -7,7 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
+	"waybill/internal/apicore"
+
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
@@ -69,7 +70,7 @@ func TestNoisyCaller(t *testing.T) {
 	t.Parallel()
 	const share, sent = 10, 50
 	now := time.Now()
-	b := setup(t, func(a *api) { a.limits = newLimiter(share/2, func() time.Time { return now }) })
+	b := setup(t, func(a *api) { a.core.Limits = apicore.NewLimiter(share/2, func() time.Time { return now }) })
 	said := map[int]int{}
 	for i := range sent {
 		o := b.order()
@@ -92,11 +93,11 @@ func TestNoisyCaller(t *testing.T) {
 // the answer comes at once.
 func TestWaitingHasItsPlaces(t *testing.T) {
 	t.Parallel()
-	b := setup(t, func(a *api) { a.waiting = newPlaces(1) })
+	b := setup(t, func(a *api) { a.core.Waiting = apicore.NewPlaces(1) })
 	first := b.order()
 	waits := b.postLater(t, first, header("Prefer", "wait=30"))
 	id := b.appears(t, first)
-	require.Eventually(t, func() bool { return len(b.api.waiting) == 1 }, testTimeout, time.Millisecond)
+	require.Eventually(t, func() bool { return len(b.api.core.Waiting) == 1 }, testTimeout, time.Millisecond)
 
 	second := b.order()
 	got := b.post(t, second, header("Prefer", "wait=30"))
@@ -105,7 +106,7 @@ func TestWaitingHasItsPlaces(t *testing.T) {
 
 	b.purchase(t, id, "")
 	require.Equal(t, http.StatusCreated, (<-waits).status)
-	require.Eventually(t, func() bool { return len(b.api.waiting) == 0 }, testTimeout, time.Millisecond)
+	require.Eventually(t, func() bool { return len(b.api.core.Waiting) == 0 }, testTimeout, time.Millisecond)
 }
 
 // TestABodyThatNeverComes: net/http reads the body of a request that is refused without it, so the
@@ -138,8 +139,7 @@ func TestAFloodIsNotLogged(t *testing.T) {
 	const flood = 3000
 	core, logs := observer.New(zapcore.InfoLevel)
 	logger := zap.New(core, zap.WithClock(stopped{time.Unix(1_700_000_000, 0)}))
-	registry := prometheus.NewRegistry()
-	a := &api{logger: logger, refusals: newRefusalLogger(logger), metrics: newMetrics(registry), now: time.Now}
+	a := bareAPI(t, logger)
 	serve := func(err error) {
 		handler := a.serve("POST /", func(http.ResponseWriter, *request) error { return err })
 		handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", nil))
@@ -147,8 +147,8 @@ func TestAFloodIsNotLogged(t *testing.T) {
 	for range flood {
 		serve(outbox.ErrOverloaded)
 	}
-	require.Equal(t, refusalsLogged+(flood-refusalsLogged)/refusalLoggedEach, logs.Len())
-	require.InDelta(t, flood, testutil.ToFloat64(a.metrics.requests.WithLabelValues("503", "POST /")), 0)
+	require.Equal(t, apicore.RefusalsLogged+(flood-apicore.RefusalsLogged)/apicore.RefusalLoggedEach, logs.Len())
+	require.InDelta(t, flood, testutil.ToFloat64(a.core.Metrics.Requests.WithLabelValues("503", "POST /")), 0)
 	logs.TakeAll()
 	serve(outbox.ErrUnavailable)
 	require.Equal(t, 1, logs.FilterLevelExact(zapcore.ErrorLevel).Len(), "what is our fault is always logged")

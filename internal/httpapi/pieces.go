@@ -24,7 +24,7 @@ func (a *api) pieceDocument(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return fmt.Errorf("reading piece %d of label %s: %w", piece, id, err)
 	}
-	a.noteWithdrawn(r, id)
+	a.core.NoteWithdrawn(r.Context(), r.caller.ID, id)
 	writeDocument(w, fmt.Sprintf("%s-piece-%d", id, piece), found)
 	return nil
 }

@@ -4,11 +4,14 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"time"
+
+	"waybill/internal/apicore"
 )
 
 // maxWait is the longest a request may wait for its label: longer connections do not survive the
 // proxies on the way.
-const maxWait = 30
+const maxWait = int(apicore.MaxWait / time.Second)
 
 // preferredWait reads "wait=N" out of the Prefer headers (RFC 7240). Whatever cannot be read is
 // ignored, as the RFC wants; of several the first counts; more than the maximum is cut to it, and

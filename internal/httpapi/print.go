@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 
+	"waybill/internal/apicore"
+
 	"github.com/google/uuid"
 
 	"waybill/carrier"
@@ -64,9 +66,9 @@ func (a *api) printLabels(w http.ResponseWriter, r *request) error {
 		refused.Document.Errors = strictjson.Errors{{Pointer: "/ids", Detail: err.Error()}}
 		return refused
 	case errors.Is(err, printing.ErrBusy):
-		return problem.Refuse(problem.Overloaded, "Too many waves are being printed. Retry the request.").After(retryBusy).Because(err)
+		return problem.Refuse(problem.Overloaded, "Too many waves are being printed. Retry the request.").After(apicore.RetryBusy).Because(err)
 	case errors.Is(err, printing.ErrUnavailable):
-		return problem.Refuse(problem.Unavailable, "The documents could not be read in time. Retry the request.").After(retryBusy).Because(err)
+		return problem.Refuse(problem.Unavailable, "The documents could not be read in time. Retry the request.").After(apicore.RetryBusy).Because(err)
 	}
 	return err
 }

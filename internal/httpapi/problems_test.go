@@ -9,10 +9,10 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
-	"time"
+
+	"waybill/internal/apicore"
 
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
@@ -51,7 +51,7 @@ func TestToRefusal(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got := toRefusal(fmt.Errorf("doing something secret: %w", tt.err))
+			got := apicore.Refusal(fmt.Errorf("doing something secret: %w", tt.err))
 			require.Equal(t, tt.want, got.Document.Code)
 			require.Equal(t, tt.retryAfter, got.RetryAfter > 0)
 			require.NotContains(t, string(got.Document.Encode()), "secret")
@@ -70,7 +70,7 @@ func TestServe(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			core, logs := observer.New(zapcore.InfoLevel)
-			a := &api{logger: zap.New(core), metrics: newMetrics(prometheus.NewRegistry()), now: time.Now}
+			a := bareAPI(t, zap.New(core))
 			recorder := httptest.NewRecorder()
 			r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil)
 			a.serve("GET /", h).ServeHTTP(recorder, r)

@@ -10,23 +10,23 @@ import (
 
 // quote is POST /v1/rates.
 func (a *api) quote(w http.ResponseWriter, r *request) error {
-	if err := a.limits.take(r.caller.ID); err != nil {
+	if err := a.core.Limits.Take(r.caller.ID); err != nil {
 		return err
 	}
 	body, err := a.readJSON(w, r, order.MaxBody)
 	if err != nil {
 		return err
 	}
-	query, err := a.orders.DecodeQuote(body)
+	query, err := a.core.Orders.DecodeQuote(body)
 	if err != nil {
 		return err
 	}
-	if !a.waiting.take() {
+	if !a.core.Waiting.Take() {
 		return outbox.ErrOverloaded
 	}
-	defer a.waiting.leave()
+	defer a.core.Waiting.Leave()
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	defer context.AfterFunc(a.stopping, cancel)()
-	return writeJSON(w, http.StatusOK, a.orders.Quote(ctx, query))
+	return writeJSON(w, http.StatusOK, a.core.Orders.Quote(ctx, query))
 }

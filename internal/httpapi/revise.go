@@ -6,7 +6,8 @@ import (
 	"fmt"
 	"net/http"
 
-	"waybill/internal/audit"
+	"waybill/internal/apicore"
+
 	"waybill/internal/order"
 	"waybill/internal/problem"
 	"waybill/outbox"
@@ -43,7 +44,7 @@ func (a *api) revise(w http.ResponseWriter, r *request, condition readCondition,
 
 // audited returns the request's context, with its API key as the audit log's actor.
 func (r *request) audited() context.Context {
-	return audit.WithActor(r.Context(), audit.KeyActor(r.caller.ID, r.caller.KeyID))
+	return apicore.Audited(r.Context(), r.caller)
 }
 
 // readCondition reads the revisions of which a request wants its change made.
@@ -54,7 +55,7 @@ type readCondition func(http.Header) (outbox.Condition, error)
 func (a *api) change(
 	w http.ResponseWriter, r *request, condition readCondition, read func() (outbox.Change, error),
 ) error {
-	if err := a.limits.take(r.caller.ID); err != nil {
+	if err := a.core.Limits.Take(r.caller.ID); err != nil {
 		return err
 	}
 	id, err := pathID(r, "label_id")

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"waybill/internal/apicore"
+
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
@@ -21,9 +23,9 @@ import (
 func TestRoutesByScope(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	revoked, err := b.api.keys.Create(t.Context(), "fulfilment", caller.AllScopes())
+	revoked, err := b.api.core.Keys.Create(t.Context(), "fulfilment", caller.AllScopes())
 	require.NoError(t, err)
-	require.NoError(t, b.api.keys.Revoke(t.Context(), revoked.ID()))
+	require.NoError(t, b.api.core.Keys.Revoke(t.Context(), revoked.ID()))
 
 	for _, rt := range b.api.routes() {
 		path := strings.NewReplacer("{label_id}", uuid.NewString(), "{intent_id}", uuid.NewString()).Replace(rt.path)
@@ -105,9 +107,9 @@ func TestEveryAnswer(t *testing.T) {
 
 	t.Run("BearsTheRequestsId", func(t *testing.T) {
 		t.Parallel()
-		require.Equal(t, "a-Z.0_9", b.get(t, "/healthz", header(requestIDHeader, "a-Z.0_9")).header.Get(requestIDHeader))
+		require.Equal(t, "a-Z.0_9", b.get(t, "/healthz", header(apicore.RequestIDHeader, "a-Z.0_9")).header.Get(apicore.RequestIDHeader))
 		for _, bad := range []string{"", "a b", "ä", strings.Repeat("x", 65), `"x"`} {
-			id, err := uuid.Parse(b.get(t, "/healthz", header(requestIDHeader, bad)).header.Get(requestIDHeader))
+			id, err := uuid.Parse(b.get(t, "/healthz", header(apicore.RequestIDHeader, bad)).header.Get(apicore.RequestIDHeader))
 			require.NoError(t, err, bad)
 			require.EqualValues(t, 7, id.Version())
 		}
@@ -247,7 +249,7 @@ func TestReads(t *testing.T) {
 		o := b.order()
 		intentID := b.accepted(t, o)
 		_, labelID := b.purchase(t, intentID, "%PDF-1.7")
-		id := header(requestIDHeader, "same")
+		id := header(apicore.RequestIDHeader, "same")
 		for _, path := range []string{
 			intentsPath + "/" + intentID.String(), labelsPath + "/" + labelID.String(),
 			labelsPath + "/" + labelID.String() + "/document", intentsPath + "?idempotency_key=" + o.key,
@@ -289,9 +291,9 @@ func TestRequestLog(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	o := b.order()
-	intent := b.accepted(t, o, header(requestIDHeader, "r-1")).String()
-	b.post(t, o, header(requestIDHeader, "r-2"))
-	b.get(t, "/nowhere", header(requestIDHeader, "r-3"))
+	intent := b.accepted(t, o, header(apicore.RequestIDHeader, "r-1")).String()
+	b.post(t, o, header(apicore.RequestIDHeader, "r-2"))
+	b.get(t, "/nowhere", header(apicore.RequestIDHeader, "r-3"))
 
 	// The line is written after the answer, so the client may be faster.
 	require.Eventually(t, func() bool { return b.logs.FilterMessage("request").Len() == 3 },
@@ -330,7 +332,7 @@ func TestHealth(t *testing.T) {
 		t.Parallel()
 		b := setup(t)
 		require.JSONEq(t, `{"status": "ready"}`, b.get(t, "/readyz", without("Authorization")).body)
-		b.api.ready.Stop()
+		b.api.core.Ready.Stop()
 		b.get(t, "/readyz").requireProblem(t, problem.Unavailable)
 		require.JSONEq(t, `{"status": "alive"}`, b.get(t, "/healthz", without("Authorization")).body)
 	})
@@ -350,12 +352,12 @@ func TestRevokedKeyStopsWithinSeconds(t *testing.T) {
 
 	var offset time.Duration
 	b := setup(t)
-	b.api.keys = caller.New(b.pool, func() time.Time { return time.Now().Add(offset) })
-	key, err := b.api.keys.Create(t.Context(), "fulfilment", caller.Scopes{caller.LabelsRead})
+	b.api.core.Keys = caller.New(b.pool, func() time.Time { return time.Now().Add(offset) })
+	key, err := b.api.core.Keys.Create(t.Context(), "fulfilment", caller.Scopes{caller.LabelsRead})
 	require.NoError(t, err)
 	path := labelsPath + "?order_id=1"
 	require.Equal(t, http.StatusOK, b.get(t, path, as(key.Reveal())).status)
-	require.NoError(t, b.api.keys.Revoke(t.Context(), key.ID()))
+	require.NoError(t, b.api.core.Keys.Revoke(t.Context(), key.ID()))
 	offset = 2 * time.Second
 	b.get(t, path, as(key.Reveal())).requireProblem(t, problem.Unauthenticated)
 }

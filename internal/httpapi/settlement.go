@@ -11,6 +11,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"waybill/internal/apicore"
+
 	"waybill/carrier"
 	"waybill/internal/order"
 	"waybill/internal/problem"
@@ -145,7 +147,7 @@ type settledBody struct {
 // settle is POST /v1/intents/{intent_id}/settle: an operator decides what no call and no look-up can, about any
 // caller's intent, once.
 func (a *api) settle(w http.ResponseWriter, r *request) error {
-	if err := a.limits.take(r.caller.ID); err != nil {
+	if err := a.core.Limits.Take(r.caller.ID); err != nil {
 		return err
 	}
 	id, err := pathID(r, "intent_id")
@@ -209,7 +211,7 @@ func (a *api) settle(w http.ResponseWriter, r *request) error {
 		w.Header().Set("Idempotent-Replayed", "true")
 	}
 	return writeJSON(w, http.StatusOK, settledBody{
-		IntentID: settled.IntentID.String(), Verdict: settled.Verdict, State: settled.State(), LabelID: idString(settled.LabelID),
+		IntentID: settled.IntentID.String(), Verdict: settled.Verdict, State: settled.State(), LabelID: apicore.IDString(settled.LabelID),
 	})
 }
 

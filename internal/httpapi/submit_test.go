@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"waybill/internal/apicore"
+
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
@@ -341,12 +343,12 @@ func (b *testBundle) replaysProblem(t *testing.T, state outbox.State, code probl
 	require.Equal(t, saved, got.body)
 	require.Empty(t, got.header.Get("Idempotent-Replayed"))
 
-	got = b.post(t, o, header(requestIDHeader, "the-second-request"))
+	got = b.post(t, o, header(apicore.RequestIDHeader, "the-second-request"))
 	document := got.requireProblem(t, code)
 	require.Equal(t, saved, got.body)
 	require.Equal(t, "true", got.header.Get("Idempotent-Replayed"))
 	require.Equal(t, "the-first-request", document.Instance)
-	require.Equal(t, "the-second-request", got.header.Get(requestIDHeader))
+	require.Equal(t, "the-second-request", got.header.Get(apicore.RequestIDHeader))
 	require.Equal(t, "E17", document.CarrierCode)
 	require.Equal(t, "no such street", document.CarrierMessage)
 }
@@ -433,7 +435,7 @@ func TestSubmitLimits(t *testing.T) {
 	t.Run("429RateLimitedPerCaller", func(t *testing.T) {
 		t.Parallel()
 		now := time.Now()
-		b := setup(t, func(a *api) { a.limits = newLimiter(0.5, func() time.Time { return now }) })
+		b := setup(t, func(a *api) { a.core.Limits = apicore.NewLimiter(0.5, func() time.Time { return now }) })
 		b.accepted(t, b.order())
 		got := b.post(t, b.order())
 		got.requireProblem(t, problem.RateLimited)
@@ -505,7 +507,7 @@ func TestSubmitLimits(t *testing.T) {
 		hangUp()
 		<-done
 		require.Eventually(t, func() bool {
-			return b.logs.FilterField(zap.Int("status", statusClientGone)).Len() == 1
+			return b.logs.FilterField(zap.Int("status", apicore.StatusClientGone)).Len() == 1
 		}, testTimeout, 5*time.Millisecond)
 		saved, _ := b.purchase(t, id, "")
 		require.Equal(t, saved, b.post(t, o).body)
@@ -527,15 +529,15 @@ func TestSubmitLimits(t *testing.T) {
 		// Only the shutdown can end a wait of an hour before ctx does.
 		ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 		defer cancel()
-		pending, err := b.api.orders.Submit(ctx, order.Request{CallerID: "fulfilment", Key: o.key, Body: []byte(o.body)})
+		pending, err := b.api.core.Orders.Submit(ctx, order.Request{CallerID: "fulfilment", Key: o.key, Body: []byte(o.body)})
 		require.NoError(t, err)
-		require.Equal(t, outbox.InProgress, b.api.wait(ctx, 3600, pending.Answer).Kind)
+		require.Equal(t, outbox.InProgress, b.api.core.Wait(ctx, time.Hour, pending.Answer).Kind)
 		require.NoError(t, ctx.Err())
 	})
 
 	t.Run("AWaitOutlastsTheBodysDeadline", func(t *testing.T) {
 		t.Parallel()
-		b := setup(t, func(a *api) { a.bodyTimeout = 500 * time.Millisecond })
+		b := setup(t, func(a *api) { a.core.BodyTimeout = 500 * time.Millisecond })
 		require.Equal(t, http.StatusAccepted, b.post(t, b.order(), header("Prefer", "wait=1")).status)
 	})
 }

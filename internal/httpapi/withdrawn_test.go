@@ -12,7 +12,7 @@ import (
 func TestDownloadOfAVoidLabelIsCounted(t *testing.T) {
 	t.Parallel()
 	var downloads prometheus.Counter
-	b := setup(t, func(a *api) { downloads = a.metrics.voidDownloads })
+	b := setup(t, func(a *api) { downloads = a.core.Metrics.VoidDownloads })
 	_, id := b.purchase(t, b.accepted(t, b.order()), "%PDF")
 	path := "/v1/labels/" + id.String()
 	download := func() int {

@@ -25,6 +25,11 @@ type Result struct {
 	Carrier string
 }
 
+// Unfinished reports whether the order is stored and has no result yet.
+func (r Result) Unfinished() bool {
+	return r.Kind == outbox.Accepted || r.Kind == outbox.InProgress || r.Kind == outbox.Doubtful
+}
+
 // Err returns the problem to report, or nil if the order was accepted or has a saved response.
 func (r Result) Err() error {
 	var refused *problem.Error

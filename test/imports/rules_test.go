@@ -14,7 +14,7 @@ const (
 	database = " database/sql github.com/jackc/pgx/... github.com/riverqueue/... "
 
 	// services are the internal packages above the domain. All others are shared utilities below it.
-	services = " internal/cli/... internal/httpapi/... internal/console/... internal/worker/... internal/order "
+	services = " internal/cli/... internal/httpapi/... internal/grpcapi/... internal/apicore internal/console/... internal/worker/... internal/order "
 	domain   = " outbox document/... webhook caller reconcile/... carrier carrier/catalog migrations "
 
 	// testOnly packages must not be linked into a program.
@@ -57,10 +57,10 @@ var rules = []rule{
 		why:      "the console's SQL is separate from its handlers",
 	},
 	{
-		packages: "internal/httpapi/... internal/console/...",
+		packages: "internal/httpapi/... internal/grpcapi/... internal/apicore internal/console/...",
 		allow:    domain + "internal/...",
 		deny:     "database/sql .../pgx/v5 .../pgxpool github.com/riverqueue/... internal/cli/... internal/worker/...",
-		why:      "the HTTP layer has no SQL, runs no job and names no carrier",
+		why:      "a transport has no SQL, runs no job and names no carrier",
 	},
 	{
 		packages: "internal/order internal/strictjson",
@@ -71,7 +71,7 @@ var rules = []rule{
 	{
 		packages: "internal/worker/...",
 		allow:    domain + "internal/...",
-		deny:     "internal/cli/... internal/httpapi/... internal/console/... caller",
+		deny:     "internal/cli/... internal/httpapi/... internal/grpcapi/... internal/apicore internal/console/... caller",
 		why:      "the worker serves no caller and names no carrier",
 	},
 	{

@@ -15,6 +15,7 @@ import (
 
 	"waybill/caller"
 	"waybill/carrier/catalog"
+	"waybill/internal/apicore"
 	"waybill/internal/finance"
 	"waybill/internal/fleet"
 	"waybill/internal/httpapi"
@@ -109,17 +110,19 @@ func (c serveCommand) serve(
 	}
 	defer closeBooks()
 	return c.listen(p, admin, httpapi.Config{
-		Books:      books,
-		Outbox:     box,
-		Printer:    printing.New(pool, box.Documents()),
-		Keys:       caller.New(pool, p.Now),
-		Carriers:   member.Carriers,
-		CallerRate: c.CallerRate,
-		MaxWaiting: c.MaxWaiting,
-		Ready:      service.NewReadiness(pool.Ping, p.Now),
-		Registry:   registry,
-		Logger:     logger,
-		Now:        p.Now,
+		Books:   books,
+		Printer: printing.New(pool, box.Documents()),
+		Core: apicore.New(p.Ctx, apicore.Config{
+			Outbox:     box,
+			Keys:       caller.New(pool, p.Now),
+			Carriers:   member.Carriers,
+			CallerRate: c.CallerRate,
+			MaxWaiting: c.MaxWaiting,
+			Ready:      service.NewReadiness(pool.Ping, p.Now),
+			Registry:   registry,
+			Logger:     logger,
+			Now:        p.Now,
+		}),
 	})
 }
 
@@ -159,7 +162,7 @@ func (c serveCommand) listen(p *command.Process, admin *service.Admin, cfg httpa
 	if c.tlsConfig != nil {
 		apiListener = tls.NewListener(apiListener, c.tlsConfig)
 	}
-	main, adminRoutes := httpapi.NewServers(p.Ctx, cfg)
+	main, adminRoutes := httpapi.NewServers(cfg)
 	stopConsole, err := c.mountConsole(p, cfg, main)
 	if err != nil {
 		return errors.Join(err, apiListener.Close())

@@ -1,10 +1,13 @@
-package httpapi
+package apicore
 
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
+	"runtime/debug"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -15,16 +18,12 @@ import (
 	"waybill/outbox"
 )
 
-// Retry-After values: long enough to limit the load, short enough not to delay a parcel.
-const (
-	retryBusy       = time.Second
-	retryInProgress = order.RetryInProgress
-	retryInDoubt    = order.RetryInDoubt
-)
+// RetryBusy is how long a caller should wait after a refusal for lack of capacity.
+const RetryBusy = time.Second
 
-// toRefusal is the one place where an error becomes an answer. What it does not know is internal,
+// Refusal is the one place where an error becomes an answer. What it does not know is internal,
 // and its text stays in the log.
-func toRefusal(err error) *problem.Error {
+func Refusal(err error) *problem.Error {
 	var known *problem.Error
 	switch {
 	case errors.As(err, &known):
@@ -33,7 +32,7 @@ func toRefusal(err error) *problem.Error {
 		return problem.Refuse(problem.Unauthenticated, "Send a valid API key: Authorization: Bearer wb_live_….")
 	case errors.Is(err, outbox.ErrDocumentDue):
 		return problem.Refuse(problem.DocumentPending, "The label is bought, and its document is still being fetched from the carrier. "+
-			"Repeat the request until it is there; do not order the label again.").After(retryInProgress)
+			"Repeat the request until it is there; do not order the label again.").After(order.RetryInProgress)
 	case errors.Is(err, outbox.ErrDocumentExpired):
 		return problem.Refuse(problem.DocumentExpired, "The document was deleted by retention or erasure. The label's record remains.")
 	case errors.Is(err, outbox.ErrDocumentMissing):
@@ -41,7 +40,7 @@ func toRefusal(err error) *problem.Error {
 			"Print it from the carrier's portal, or ask an operator to restore it; do not order it again.").Because(err)
 	case errors.Is(err, outbox.ErrDocumentStorage):
 		return problem.Refuse(problem.Unavailable, "The document is in object storage, which could not be read. Retry the request.").
-			After(retryBusy).Because(err)
+			After(RetryBusy).Because(err)
 	case errors.Is(err, outbox.ErrNoDocument):
 		return problem.Refuse(problem.NotFound, "The label was bought, but no document is stored. "+
 			"Print it from the carrier's portal; do not order it again.")
@@ -49,11 +48,11 @@ func toRefusal(err error) *problem.Error {
 		return problem.Refuse(problem.NotFound, "Not found. Check the id, and that the API key belongs to the caller that placed the order.")
 	case errors.Is(err, outbox.ErrOverloaded), errors.Is(err, caller.ErrBusy):
 		return problem.Refuse(problem.Overloaded, "Nothing was stored. Repeat the request, with the same key, later.").
-			After(retryBusy).Because(err)
+			After(RetryBusy).Because(err)
 	case errors.Is(err, outbox.ErrUnavailable), errors.Is(err, context.Canceled), databaseAway(err):
 		return problem.Refuse(problem.Unavailable, "The database did not respond in time, so the request may have been applied. "+
 			"Retry it unchanged, with the same key.").
-			After(retryBusy).Because(err)
+			After(RetryBusy).Because(err)
 	default:
 		return problem.Refuse(problem.Internal, "Repeat the request with the same key; nothing is bought twice.").
 			Because(err)
@@ -74,4 +73,19 @@ func databaseAway(err error) bool {
 		return errors.Is(err, context.DeadlineExceeded) ||
 			errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, net.ErrClosed)
 	}
+}
+
+// SpreadRetry returns a delay of at least d, chosen at random so that callers do not all retry at once.
+func SpreadRetry(d time.Duration) time.Duration {
+	return d + rand.N(d+time.Second) //nolint:gosec // G404: not a secret.
+}
+
+// Guard runs a handler and returns its panic as an error, so that only one request fails.
+func Guard(handler func() error) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
+		}
+	}()
+	return handler()
 }

@@ -1,4 +1,4 @@
-package httpapi
+package apicore
 
 import (
 	"math"
@@ -10,9 +10,9 @@ import (
 	"waybill/internal/problem"
 )
 
-// limiter holds one token bucket for each caller: one that runs wild slows down itself. There are
+// Limiter holds one token bucket for each caller: one that runs wild slows down itself. There are
 // no more buckets than callers, because only authenticated requests ask.
-type limiter struct {
+type Limiter struct {
 	perSecond rate.Limit
 	burst     int
 	now       func() time.Time
@@ -21,8 +21,9 @@ type limiter struct {
 	buckets map[string]*rate.Limiter
 }
 
-func newLimiter(perSecond float64, now func() time.Time) *limiter {
-	return &limiter{
+// NewLimiter allows each caller perSecond requests.
+func NewLimiter(perSecond float64, now func() time.Time) *Limiter {
+	return &Limiter{
 		perSecond: rate.Limit(perSecond),
 		// Two seconds' worth: a batch job may begin with a thump.
 		burst:   int(math.Ceil(2 * perSecond)),
@@ -31,8 +32,8 @@ func newLimiter(perSecond float64, now func() time.Time) *limiter {
 	}
 }
 
-// take asks for one request of a caller's share.
-func (l *limiter) take(callerID string) error {
+// Take asks for one request of a caller's share.
+func (l *Limiter) Take(callerID string) error {
 	now := l.now()
 	bucket := l.bucket(callerID)
 	if bucket.AllowN(now, 1) {
@@ -41,10 +42,10 @@ func (l *limiter) take(callerID string) error {
 	missing := 1 - bucket.TokensAt(now)
 	wait := time.Duration(missing / float64(l.perSecond) * float64(time.Second))
 	return problem.Refuse(problem.RateLimited, "Rate limit exceeded. Nothing was stored. "+
-		"Retry later with the same key.").After(max(wait, retryBusy))
+		"Retry later with the same key.").After(max(wait, RetryBusy))
 }
 
-func (l *limiter) bucket(callerID string) *rate.Limiter {
+func (l *Limiter) bucket(callerID string) *rate.Limiter {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	bucket, ok := l.buckets[callerID]
