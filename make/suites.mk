@@ -35,6 +35,11 @@ test-reconcile: test-tools seaweed ## Reconcile files from SFTP, S3 and LibreOff
 	@[ "$$(id -u)" != 0 ] || mkdir -p /run/sshd # sshd needs it when started by root
 	$(GOTEST) -tags integration -run '^TestIntegration' ./internal/cli/reconcile ./test/books $(TESTFLAGS)
 
+test-all: test-kafka
+test-kafka: test-tools ## Test Kafka delivery, and read the topic with kcat (KAFKA_BROKERS=HOST:PORT uses a real cluster)
+	scripts/need kcat kcat
+	$(GOTEST) -tags kcat -run Kafka ./internal/platform/kafka ./webhook ./internal/cli/root ./test/e2e $(TESTFLAGS)
+
 test-browser: bin/waybill bin/dev ## Test the console in headless Chromium (SCREENSHOTS=DIR)
 	scripts/need $(or $(CHROMIUM),chromium) chromium npm npm psql postgresql-client
 	cd test/browser && npm ci --no-audit --no-fund --ignore-scripts

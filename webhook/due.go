@@ -57,7 +57,7 @@ func (s *Sender) endpoint(ctx context.Context, id uuid.UUID) (*endpoint, error) 
 	err := s.db.QueryRow(ctx, `
 		SELECT url, failures, secret, CASE WHEN old_secret_until > now() THEN old_secret END
 		FROM webhook_endpoints
-		WHERE endpoint_id = $1 AND disabled_at IS NULL AND (rests_until IS NULL OR rests_until <= now())`, id,
+		WHERE endpoint_id = $1 AND disabled_at IS NULL AND (rests_until IS NULL OR rests_until <= now()) AND NOT `+isTopic, id,
 	).Scan(&e.url, &e.failures, &secret, &old)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
@@ -92,43 +92,48 @@ func (s *Sender) take(ctx context.Context, id uuid.UUID, most int) ([]delivery, 
 				FOR UPDATE SKIP LOCKED
 			))
 			RETURNING *
-		)
-		SELECT
-			t.event_id, t.failures, t.type, t.occurred_at, t.revision,
-			i.intent_id,
-			CASE WHEN NOT i.order_quoted THEN coalesce(i.order_id, i.order_text::bigint) END,
-			CASE WHEN i.order_quoted THEN coalesce(i.order_text, i.order_id::text) ELSE '' END,
-			coalesce(i.shop, ''), i.parcel_no, i.label_version, `+accountid.NameSQL("i.carrier")+`,
-			CASE WHEN t.type IN ('intent.rejected', 'intent.failed') THEN coalesce(i.end_reason, '') ELSE '' END,
-			l.label_id, l.tracking_no, CASE WHEN NOT l.cost_unknown THEN l.cost_cents END, l.currency,
-			coalesce(l.discarded, ''), l.cost_unknown IS TRUE, l.test_mode IS TRUE, coalesce(l.warning, ''),
-			CASE WHEN l.pieces > 1 THEN ARRAY(SELECT p.tracking_no FROM label_pieces AS p WHERE p.label_id = l.label_id ORDER BY p.piece_no) END,
-			coalesce(i.trace_parent, '')
-		FROM taken AS t
-		-- One by one: a planner that knows nothing of young tables would read them whole.
-		LEFT JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1) AS i ON true
-		LEFT JOIN LATERAL (
-			-- An event of before the label was bought knows none, however late it is sent.
-			SELECT * FROM labels AS l WHERE l.intent_id = t.intent_id AND l.lost_no = 0 AND t.revision IS NOT NULL LIMIT 1
-		) AS l ON true`,
+		)`+selectTaken,
 		id, most, lease.Seconds())
 	if err != nil {
 		return nil, fmt.Errorf("taking what is due to endpoint %s: %w", id, err)
 	}
-	due, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (delivery, error) {
-		var d delivery
-		about := &d.event.Data
-		err := row.Scan(&d.eventID, &d.failures, &d.event.Type, &d.event.Timestamp, &about.Revision,
-			&about.IntentID, &about.OrderID, &about.OrderText, &about.Shop, &about.ParcelNo, &about.LabelVersion, &about.Carrier,
-			&about.Reason, &about.LabelID, &about.TrackingNo, &about.CostCents, &about.Currency,
-			&about.Discarded, &about.CostUnknown, &about.Test, &about.Warning, &about.PieceTrackingNos, &d.traceParent)
-		d.event.Timestamp = d.event.Timestamp.UTC()
-		return d, err
-	})
+	due, err := pgx.CollectRows(rows, scanDelivery)
 	if err != nil {
 		return nil, fmt.Errorf("taking what is due to endpoint %s: %w", id, err)
 	}
 	return due, nil
+}
+
+// selectTaken reads the events of a CTE named taken, for scanDelivery.
+var selectTaken = `
+	SELECT
+		t.event_id, t.failures, t.type, t.occurred_at, t.revision,
+		i.intent_id,
+		CASE WHEN NOT i.order_quoted THEN coalesce(i.order_id, i.order_text::bigint) END,
+		CASE WHEN i.order_quoted THEN coalesce(i.order_text, i.order_id::text) ELSE '' END,
+		coalesce(i.shop, ''), i.parcel_no, i.label_version, ` + accountid.NameSQL("i.carrier") + `,
+		CASE WHEN t.type IN ('intent.rejected', 'intent.failed') THEN coalesce(i.end_reason, '') ELSE '' END,
+		l.label_id, l.tracking_no, CASE WHEN NOT l.cost_unknown THEN l.cost_cents END, l.currency,
+		coalesce(l.discarded, ''), l.cost_unknown IS TRUE, l.test_mode IS TRUE, coalesce(l.warning, ''),
+		CASE WHEN l.pieces > 1 THEN ARRAY(SELECT p.tracking_no FROM label_pieces AS p WHERE p.label_id = l.label_id ORDER BY p.piece_no) END,
+		coalesce(i.trace_parent, '')
+	FROM taken AS t
+	-- One by one: a planner that knows nothing of young tables would read them whole.
+	LEFT JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1) AS i ON true
+	LEFT JOIN LATERAL (
+		-- An event of before the label was bought knows none, however late it is sent.
+		SELECT * FROM labels AS l WHERE l.intent_id = t.intent_id AND l.lost_no = 0 AND t.revision IS NOT NULL LIMIT 1
+	) AS l ON true`
+
+func scanDelivery(row pgx.CollectableRow) (delivery, error) {
+	var d delivery
+	about := &d.event.Data
+	err := row.Scan(&d.eventID, &d.failures, &d.event.Type, &d.event.Timestamp, &about.Revision,
+		&about.IntentID, &about.OrderID, &about.OrderText, &about.Shop, &about.ParcelNo, &about.LabelVersion, &about.Carrier,
+		&about.Reason, &about.LabelID, &about.TrackingNo, &about.CostCents, &about.Currency,
+		&about.Discarded, &about.CostUnknown, &about.Test, &about.Warning, &about.PieceTrackingNos, &d.traceParent)
+	d.event.Timestamp = d.event.Timestamp.UTC()
+	return d, err
 }
 
 // Try is one line of a delivery's log.
@@ -137,7 +142,20 @@ type Try struct {
 	Outcome string    `json:"outcome"`
 	Status  int       `json:"status,omitzero"` // of HTTP, if there was an answer
 	TookMS  int64     `json:"took_ms"`
+	Reason  string    `json:"reason,omitzero"` // why Kafka did not accept the event
 }
+
+// line encodes a try as a JSON array, to be appended to a delivery's log.
+func (t try) line() (string, error) {
+	line, err := json.Marshal([]Try{{
+		At: t.began.UTC(), Outcome: string(t.answer.outcome), Status: t.answer.status, TookMS: t.took.Milliseconds(),
+		Reason: t.answer.reason,
+	}})
+	return string(line), err
+}
+
+// keptTries is the log of delivery d with room for one more try. A full log keeps the first try and the latest.
+const keptTries = `CASE WHEN jsonb_array_length(d.tries) < 50 THEN d.tries ELSE d.tries - 1 END`
 
 // Delivered tells whether the endpoint has taken the event.
 func (t Try) Delivered() bool { return t.Outcome == string(accepted) }
@@ -153,23 +171,23 @@ func (s *Sender) record(ctx context.Context, id uuid.UUID, tries []try) error {
 	events, lines := make([]uuid.UUID, len(tries)), make([]string, len(tries))
 	delivered, delays := make([]bool, len(tries)), make([]float64, len(tries))
 	for i, t := range tries {
-		line, err := json.Marshal([]Try{{
-			At: t.began.UTC(), Outcome: string(t.answer.outcome), Status: t.answer.status, TookMS: t.took.Milliseconds(),
-		}})
+		line, err := t.line()
 		if err != nil {
 			return fmt.Errorf("encoding a try of event %s: %w", t.eventID, err)
 		}
-		events[i], lines[i] = t.eventID, string(line)
+		events[i], lines[i] = t.eventID, line
 		delivered[i] = t.answer.outcome == accepted
-		delays[i] = max(untilNext(t.failures), t.answer.retryAfter).Seconds()
+		if !delivered[i] && !t.answer.keepsPlace {
+			delays[i] = max(untilNext(t.failures), t.answer.retryAfter).Seconds()
+		}
 	}
 	_, err := s.db.Exec(ctx, `
 		UPDATE webhook_deliveries AS d
 		SET state = CASE WHEN t.delivered THEN 'delivered' ELSE 'due' END,
 			ended_at = CASE WHEN t.delivered THEN clock_timestamp() END,
 			next_at = clock_timestamp() + make_interval(secs => t.delay),
-			failures = d.failures + (NOT t.delivered)::integer,
-			tries = d.tries || t.line
+			failures = d.failures + (t.delay > 0)::integer,
+			tries = `+keptTries+` || t.line
 		FROM unnest($2::uuid[], $3::boolean[], $4::float8[], $5::jsonb[]) AS t (event_id, delivered, delay, line)
 		WHERE d.event_id = t.event_id AND d.endpoint_id = $1 AND d.state = 'due'`,
 		id, events, delivered, delays, lines)

@@ -99,13 +99,19 @@ func (s *Endpoints) Create(
 	if err := s.requireKeyring(ctx); err != nil {
 		return id, "", err
 	}
+	return s.insert(ctx, callerID, address, types)
+}
+
+func (s *Endpoints) insert(
+	ctx context.Context, callerID, address string, types []outbox.EventType,
+) (id uuid.UUID, secret string, err error) {
 	if id, err = uuid.NewV7(); err != nil {
 		return id, "", fmt.Errorf("making an endpoint id: %w", err)
 	}
 	key := newSecret()
 	tag, err := s.db.Exec(ctx, `
-		INSERT INTO webhook_endpoints (endpoint_id, caller_id, url, types, secret)
-		SELECT $1, caller_id, $3, $4, $5 FROM callers WHERE caller_id = $2`,
+		INSERT INTO webhook_endpoints (endpoint_id, caller_id, url, types, secret, rests_until)
+		SELECT $1, caller_id, url, $4, $5, `+awake+` FROM callers, (SELECT $3::text AS url) AS u WHERE caller_id = $2`,
 		id, callerID, address, append([]outbox.EventType{}, types...), s.keyring.seal(id, key))
 	switch {
 	case isTaken(err):
@@ -136,6 +142,14 @@ func reveal(key []byte) string { return "whsec_" + base64.StdEncoding.EncodeToSt
 // Rotate gives an endpoint another secret and returns it. The one before signs too, until Overlap is over; one
 // that was before that does no longer.
 func (s *Endpoints) Rotate(ctx context.Context, id uuid.UUID) (string, error) {
+	var topic bool
+	err := s.db.QueryRow(ctx, `SELECT EXISTS (SELECT FROM webhook_endpoints WHERE endpoint_id = $1 AND `+isTopic+`)`, id).Scan(&topic)
+	if err != nil {
+		return "", fmt.Errorf("reading endpoint %s: %w", id, err)
+	}
+	if topic {
+		return "", errTopicSecret
+	}
 	if err := s.requireKeyring(ctx); err != nil {
 		return "", err
 	}
@@ -156,7 +170,7 @@ func (s *Endpoints) Disable(ctx context.Context, id uuid.UUID) error {
 // Enable takes back that an endpoint was disabled, by whomever.
 func (s *Endpoints) Enable(ctx context.Context, id uuid.UUID) error {
 	return s.change(ctx, "enabling", id, `
-		UPDATE webhook_endpoints SET disabled_at = NULL, failures = 0, rests_until = NULL WHERE endpoint_id = $1`)
+		UPDATE webhook_endpoints SET disabled_at = NULL, failures = 0, rests_until = `+awake+` WHERE endpoint_id = $1`)
 }
 
 func (s *Endpoints) change(ctx context.Context, what string, id uuid.UUID, sql string, args ...any) error {

@@ -23,6 +23,8 @@ const (
 type metrics struct {
 	sent   *prometheus.HistogramVec
 	oldest prometheus.Gauge
+
+	oldestForKafka prometheus.Gauge
 }
 
 func newMetrics(registry prometheus.Registerer) metrics {
@@ -36,16 +38,21 @@ func newMetrics(registry prometheus.Registerer) metrics {
 			Name: "waybill_webhook_oldest_due_seconds",
 			Help: "Age of the oldest undelivered event.",
 		}),
+		oldestForKafka: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "waybill_kafka_oldest_due_seconds",
+			Help: "Age of the oldest event that Kafka has not acknowledged. Workers without brokers report it too.",
+		}),
 	}
-	registry.MustRegister(m.sent, m.oldest)
+	registry.MustRegister(m.sent, m.oldest, m.oldestForKafka)
 	return m
 }
 
 // Gauge reads into the metrics for how long the oldest event has been due.
 func (s *Sender) Gauge(ctx context.Context) error {
-	var oldest float64
+	var oldest, oldestForKafka float64
 	err := s.db.QueryRow(ctx, `
-		SELECT coalesce(extract(epoch FROM now() - min(d.due_since)), 0)::float8
+		SELECT coalesce(extract(epoch FROM now() - min(d.due_since)), 0)::float8,
+			coalesce(extract(epoch FROM now() - min(d.due_since) FILTER (WHERE `+isTopic+`)), 0)::float8
 		FROM webhook_endpoints AS e
 		CROSS JOIN LATERAL (
 			SELECT d.due_since
@@ -54,16 +61,17 @@ func (s *Sender) Gauge(ctx context.Context) error {
 			ORDER BY d.due_since
 			LIMIT 1
 		) AS d
-		WHERE e.disabled_at IS NULL`).Scan(&oldest)
+		WHERE e.disabled_at IS NULL`).Scan(&oldest, &oldestForKafka)
 	if err != nil {
 		return fmt.Errorf("looking for the oldest event that is due: %w", err)
 	}
 	s.metrics.oldest.Set(oldest)
+	s.metrics.oldestForKafka.Set(oldestForKafka)
 	return nil
 }
 
 // Sweep gives up what could not be delivered for days, and deletes what has ended long ago: never what is
-// due. Any number of sweepers may run at once.
+// due. The events of an enabled Kafka endpoint are not given up. Any number of sweepers may run at once.
 func (s *Sender) Sweep(ctx context.Context) error {
 	for _, sweep := range []struct {
 		what, sql string
@@ -84,8 +92,28 @@ func (s *Sender) Sweep(ctx context.Context) error {
 					LIMIT $2
 					FOR UPDATE SKIP LOCKED
 				) AS d
+				WHERE e.disabled_at IS NOT NULL OR NOT ` + isTopic + `
 				LIMIT $2
 			))`, patience},
+		// The sweepers of earlier releases give them up. Waiting until the topic works avoids a tug of war.
+		{"restoring Kafka events", `
+			UPDATE webhook_deliveries
+			SET state = 'due', ended_at = NULL
+			WHERE ctid = ANY (ARRAY(
+				SELECT d.ctid
+				FROM webhook_endpoints AS e
+				CROSS JOIN LATERAL (
+					SELECT d.ctid
+					FROM webhook_deliveries AS d
+					WHERE d.endpoint_id = e.endpoint_id AND d.state = 'given_up'
+						AND d.ended_at > now() - make_interval(secs => $1)
+					ORDER BY d.event_id
+					LIMIT $2
+					FOR UPDATE SKIP LOCKED
+				) AS d
+				WHERE e.disabled_at IS NULL AND e.failures = 0 AND ` + isTopic + `
+				LIMIT $2
+			))`, retention},
 		{"deleting old events", `
 			DELETE FROM webhook_deliveries
 			WHERE ctid = ANY (ARRAY(

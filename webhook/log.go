@@ -58,11 +58,18 @@ func (s *Endpoints) Test(ctx context.Context, id uuid.UUID) (Try, error) {
 	}
 	tick := time.NewTicker(testPoll)
 	defer tick.Stop()
+	var topic bool
 	for {
+		// A topic's test waits behind earlier events, so a failure of the oldest is its result too.
 		var tries []Try
 		if err := s.db.QueryRow(ctx, `
-			SELECT tries FROM webhook_deliveries WHERE event_id = $1 AND endpoint_id = $2`, eventID, id,
-		).Scan(&tries); err != nil {
+			SELECT `+isTopic+`, CASE WHEN t.tries = '[]' AND e.failures > 0 AND `+isTopic+`
+				THEN (SELECT jsonb_path_query_array(d.tries, '$[last] ? (@.outcome != "accepted")') `+topicQueue+` LIMIT 1)
+				ELSE t.tries END
+			FROM webhook_deliveries AS t
+			JOIN webhook_endpoints AS e USING (endpoint_id)
+			WHERE t.event_id = $1 AND t.endpoint_id = $2`, eventID, id,
+		).Scan(&topic, &tries); err != nil && ctx.Err() == nil {
 			return Try{}, fmt.Errorf("looking after test %s: %w", eventID, err)
 		}
 		if len(tries) > 0 {
@@ -70,6 +77,9 @@ func (s *Endpoints) Test(ctx context.Context, id uuid.UUID) (Try, error) {
 		}
 		select {
 		case <-ctx.Done():
+			if topic {
+				return Try{}, errUnpublished
+			}
 			return Try{}, errUntested
 		case <-tick.C:
 		}
@@ -79,4 +89,8 @@ func (s *Endpoints) Test(ctx context.Context, id uuid.UUID) (Try, error) {
 // testPoll is how often it is looked whether a test was sent.
 const testPoll = 100 * time.Millisecond
 
-var errUntested = errors.New("nothing was sent yet: is a worker up?")
+var (
+	errUntested    = errors.New("nothing was sent yet: is a worker up?")
+	errUnpublished = errors.New("no worker has published the test event: check that a worker runs with WAYBILL_KAFKA_BROKERS set, " +
+		`and whether "api webhooks list" shows earlier events waiting`)
+)

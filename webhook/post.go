@@ -47,6 +47,11 @@ type answer struct {
 	outcome    outcome
 	status     int
 	retryAfter time.Duration
+
+	// reason is the cause of a Kafka failure. keepsPlace is true if it lies with the topic and not with the
+	// event, which then stays first in line without a delay of its own.
+	reason     string
+	keepsPlace bool
 }
 
 // errForbidden is an address that no endpoint may have.

@@ -43,7 +43,9 @@ func (s *Endpoints) redeliver(
 			WITH changed AS (
 				UPDATE webhook_deliveries
 				SET state = 'due', ended_at = NULL, due_since = now(), next_at = now(), failures = 0
-				WHERE endpoint_id = $1 AND `+condition+` AND ($2 OR state <> 'due' OR failures > 0 OR next_at > clock_timestamp())
+				WHERE endpoint_id = $1 AND `+condition+` AND (state <> 'due' OR failures > 0
+					-- An event that waits for Kafka keeps its place and its lease.
+					OR ($2 OR next_at > clock_timestamp()) AND NOT (SELECT `+isTopic+` FROM webhook_endpoints WHERE endpoint_id = $1))
 				RETURNING 1
 			)
 			SELECT count(*), (SELECT count(*) FROM changed) FROM webhook_deliveries WHERE endpoint_id = $1 AND `+condition,
@@ -74,7 +76,7 @@ func wake(ctx context.Context, tx pgx.Tx, id uuid.UUID) (suspended bool, err err
 	case err == nil && disabled:
 		err = ErrDisabled
 	case err == nil:
-		_, err = tx.Exec(ctx, `UPDATE webhook_endpoints SET failures = 0, rests_until = NULL WHERE endpoint_id = $1`, id)
+		_, err = tx.Exec(ctx, `UPDATE webhook_endpoints SET failures = 0, rests_until = `+awake+` WHERE endpoint_id = $1`, id)
 	}
 	if err != nil {
 		return false, fmt.Errorf("waking endpoint %s: %w", id, err)

@@ -112,9 +112,11 @@ func (s *Sender) leave(id uuid.UUID) bool {
 	return s.busy[id]
 }
 
+func (s *Sender) held() bool { return s.cfg.Held != nil && s.cfg.Held() }
+
 // round sends one batch, and tells whether there may be more.
 func (s *Sender) round(ctx context.Context, id uuid.UUID) (more bool, err error) {
-	if s.cfg.Held != nil && s.cfg.Held() {
+	if s.held() {
 		return false, nil
 	}
 	e, err := s.endpoint(ctx, id)

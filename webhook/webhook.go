@@ -4,6 +4,9 @@
 // An event is delivered at least once, in no promised order, and with the same id each time. The table of
 // deliveries is the queue of record; jobs only ring for it. Whatever ails one endpoint holds up no other:
 // each has one place at a worker, and rests after it has failed.
+//
+// An endpoint can also be a Kafka topic. It shares the tables, the log and redelivery, but its events are
+// published in order by [Sender.Publish], and are not given up.
 package webhook
 
 import (

@@ -17,6 +17,7 @@ import (
 	"waybill/internal/fleet"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/dbwatch"
+	"waybill/internal/platform/kafka"
 	"waybill/internal/platform/service"
 	"waybill/internal/platform/tracing/otlp"
 	"waybill/internal/storage"
@@ -45,6 +46,7 @@ type worker struct {
 	accounts        map[string]outbox.Account
 	longestLease    time.Duration
 	keyring         *webhook.Keyring
+	kafka           *kafka.Client // nil without brokers
 	sender          *webhook.Sender
 	tracker         *outbox.Tracker
 	river           *river.Client[pgx.Tx]
@@ -70,6 +72,10 @@ func (s Settings) Run(p *command.Process) (err error) {
 	if _, err = s.Storage.Objects(p.Getenv); err != nil {
 		return err
 	}
+	if w.kafka, err = s.Kafka.Open(p.Getenv); err != nil {
+		return err
+	}
+	defer w.kafka.Close()
 	// What a call has bought must be stored even after the signal: only the loops end with it.
 	alive := context.WithoutCancel(p.Ctx)
 	return s.Start(p.Ctx, s.Database, s.AdminAddr, logger, func(admin *service.Admin) error {
@@ -212,7 +218,12 @@ func (w *worker) serve(ctx, alive context.Context, admin *service.Admin) (err er
 	if err := w.river.Start(alive); err != nil {
 		return fmt.Errorf("starting River: %w", err)
 	}
+	ctx, stopLoops := context.WithCancel(ctx)
+	defer stopLoops()
 	running := w.housekeeping(ctx)
+	if w.kafka != nil {
+		running.Go(func() { w.sender.Publish(ctx, w.kafka) })
+	}
 	w.logger.Info("working", zap.Stringer("admin_addr", admin.Addr), zap.Int("max_workers", w.settings.MaxWorkers))
 
 	select {
@@ -221,6 +232,7 @@ func (w *worker) serve(ctx, alive context.Context, admin *service.Admin) (err er
 	case err = <-admin.Failed:
 		err = fmt.Errorf("serving the admin listener: %w", err)
 	}
+	stopLoops()
 	w.ready.Stop()
 	err = errors.Join(err, w.stop(alive))
 	running.Wait()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"waybill/document/s3"
+	"waybill/internal/platform/kafka"
 	"waybill/internal/platform/service"
 )
 
@@ -17,7 +18,8 @@ type Settings struct {
 	service.Batching  `embed:""`
 	service.Retention `embed:""`
 	service.Startup   `embed:""`
-	Storage           s3.Settings `embed:""`
+	Storage           s3.Settings    `embed:""`
+	Kafka             kafka.Settings `embed:""`
 
 	AdminAddr       string         `name:"admin-addr" env:"WAYBILL_ADMIN_ADDR" default:"127.0.0.1:9081" placeholder:"HOST:PORT" help:"Address of /metrics, /healthz, /readyz and /debug/pprof/ (default ${default}). Keep it private."`
 	Carriers        string         `env:"WAYBILL_CARRIERS" required:"" placeholder:"FILE" help:"Path of carriers.yaml."`

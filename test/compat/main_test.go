@@ -41,6 +41,7 @@ func TestReleases(t *testing.T) {
 			{"InvoiceVersionsSurvive", testInvoiceVersionsSurvive, ""},
 			{"InvoicesAndDecisionsSurvive", testInvoicesAndDecisionsSurvive, ""},
 			{"UndeliveredWebhookSurvives", testUndeliveredWebhookSurvives, ""},
+			{"ReleasedWorkerLeavesKafkaEvents", testReleasedWorkerLeavesKafkaEvents, ""},
 			{"UpgradeUPS", testUpgradeUPS, "65a87fb"},
 			{"FingerprintsWithOptions", testFingerprintsWithOptions, "65a87fb"},
 			{"DisputesSurvive", testDisputesSurvive, "65a87fb"},

@@ -63,7 +63,7 @@ func build(dir string) error {
 		args = append(args, "-race")
 	}
 	args = append(args, buildTags...)
-	cmd := exec.Command("go", append(args, "../../cmd/api", "../../cmd/worker", "../../cmd/carriersim", "../../client/example")...) //nolint:noctx // It ends by itself.
+	cmd := exec.Command("go", append(args, "../../cmd/api", "../../cmd/worker", "../../cmd/carriersim", "../../client/example", "../../webhook/kafkaconsumer")...) //nolint:noctx // It ends by itself.
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("building the programs: %w\n%s", err, out)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"waybill/internal/audit"
 	"waybill/internal/platform/command"
+	"waybill/internal/platform/kafka"
 	"waybill/internal/platform/service"
 	"waybill/outbox"
 	"waybill/webhook"
@@ -18,12 +19,12 @@ import (
 
 // webhooksCommands manage where callers hear of events: see docs/integrators/webhooks.md.
 type webhooksCommands struct {
-	Create    createWebhookCommand    `cmd:"" help:"Create an endpoint and print its signing secret on standard output. It is shown only once."`
+	Create    createWebhookCommand    `cmd:"" help:"Create an endpoint: a URL or a Kafka topic. A URL's signing secret is printed on standard output, only once."`
 	List      listWebhooksCommand     `cmd:"" help:"List endpoints, including disabled ones."`
 	Rotate    rotateWebhookCommand    `cmd:"" help:"Create and print a new signing secret. Both secrets sign events for 24 hours."`
 	Disable   disableWebhookCommand   `cmd:"" help:"Stop sending to an endpoint."`
 	Enable    enableWebhookCommand    `cmd:"" help:"Enable an endpoint that was disabled manually or by a 410 response."`
-	Test      testWebhookCommand      `cmd:"" help:"Send a test event through a worker. Exits with status 1 unless the response is 2xx."`
+	Test      testWebhookCommand      `cmd:"" help:"Send a test event through a worker. Exits with status 1 unless the response is 2xx, or Kafka acknowledges it."`
 	Log       logWebhookCommand       `cmd:"" help:"Show an endpoint's recent events and their delivery status."`
 	Redeliver redeliverWebhookCommand `cmd:"" help:"Redeliver one event, or all undelivered events since a given time."`
 	Encrypt   encryptWebhooksCommand  `cmd:"" help:"Encrypt all signing secrets with the first key in WAYBILL_WEBHOOK_ENCRYPTION_KEYS. Give the workers the key first."`
@@ -34,7 +35,8 @@ type createWebhookCommand struct {
 	service.Database `embed:""`
 
 	Caller string             `required:"" placeholder:"NAME" help:"The caller whose events the endpoint receives."`
-	URL    string             `name:"url" required:"" placeholder:"URL" help:"Where events are sent: https://..., or http:// on the worker's own machine. Private addresses must be in the workers' WAYBILL_WEBHOOK_NETWORKS."`
+	URL    string             `name:"url" xor:"destination" required:"" placeholder:"URL" help:"Where events are sent: https://..., or http:// on the worker's own machine. Private addresses must be in the workers' WAYBILL_WEBHOOK_NETWORKS."`
+	Topic  string             `name:"kafka-topic" xor:"destination" required:"" placeholder:"TOPIC" help:"An existing Kafka topic to publish events to. The workers need WAYBILL_KAFKA_BROKERS."`
 	Events []outbox.EventType `placeholder:"TYPE" help:"The types of events that are sent, e.g. intent.purchased,label.voided (default: all but label.scanned)."`
 }
 
@@ -42,6 +44,9 @@ type createWebhookCommand struct {
 func (c createWebhookCommand) Validate() error {
 	if err := c.Database.Validate(); err != nil {
 		return err
+	}
+	if c.Topic != "" {
+		return errors.Join(kafka.CheckTopicName(c.Topic), webhook.CheckTypes(c.Events))
 	}
 	if c.URL == "" {
 		return nil // kong says which flag is missing
@@ -52,6 +57,13 @@ func (c createWebhookCommand) Validate() error {
 // Run makes an endpoint. Nothing but the secret goes to standard output, so that scripts can take it.
 func (c createWebhookCommand) Run(p *command.Process) error {
 	return withEndpoints(p, c.Database, func(ctx context.Context, endpoints *webhook.Endpoints) error {
+		if c.URL == "" {
+			id, err := endpoints.CreateTopic(ctx, c.Caller, c.Topic, c.Events)
+			if err == nil {
+				fmt.Fprintf(p.Stderr, "Endpoint %s for %s. Workers with WAYBILL_KAFKA_BROKERS publish its events.\n", id, c.Caller)
+			}
+			return err
+		}
 		id, secret, err := endpoints.Create(ctx, c.Caller, c.URL, c.Events)
 		if err != nil {
 			return err
@@ -201,6 +213,9 @@ func say(t webhook.Try) string {
 	status := ""
 	if t.Status != 0 {
 		status = fmt.Sprintf(" with %d", t.Status)
+	}
+	if t.Reason != "" {
+		status = " (" + t.Reason + ")"
 	}
 	return fmt.Sprintf("%s%s after %d ms, at %s", t.Outcome, status, t.TookMS, t.At.UTC().Format(time.RFC3339))
 }
