@@ -11,15 +11,17 @@ import (
 	"waybill/carrier/catalog"
 	"waybill/document/s3"
 	"waybill/internal/platform/command"
+	"waybill/internal/platform/kafka"
 )
 
 // doctorCommand requires no setting, so that a missing one is reported together with the other problems.
 type doctorCommand struct {
-	DatabaseURL string        `env:"DATABASE_URL" placeholder:"URL" help:"Postgres connection URL."`
-	DBPooler    string        `name:"db-pooler" env:"WAYBILL_DB_POOLER" default:"none" enum:"none,transaction" help:"none, or transaction for PgBouncer in transaction mode."`
-	Carriers    string        `env:"WAYBILL_CARRIERS" placeholder:"FILE" help:"Path of carriers.yaml."`
-	Timeout     time.Duration `default:"15s" help:"Time limit for the database and for each carrier."`
-	Storage     s3.Settings   `embed:""`
+	DatabaseURL string         `env:"DATABASE_URL" placeholder:"URL" help:"Postgres connection URL."`
+	DBPooler    string         `name:"db-pooler" env:"WAYBILL_DB_POOLER" default:"none" enum:"none,transaction" help:"none, or transaction for PgBouncer in transaction mode."`
+	Carriers    string         `env:"WAYBILL_CARRIERS" placeholder:"FILE" help:"Path of carriers.yaml."`
+	Timeout     time.Duration  `default:"15s" help:"Time limit for the database, for Kafka and for each carrier."`
+	Storage     s3.Settings    `embed:""`
+	Kafka       kafka.Settings `embed:""`
 }
 
 // Help is shown by --help.
@@ -33,6 +35,7 @@ func (c doctorCommand) Run(p *command.Process) error {
 	c.checkDatabase(p.Ctx, r)
 	c.withDatabase(p, r, c.checkProcesses)
 	c.checkStorage(p, r)
+	c.checkKafka(p, r)
 	c.checkCarriers(p, r)
 	if r.failed > 0 {
 		return fmt.Errorf("%d of %d checks failed", r.failed, r.total)
