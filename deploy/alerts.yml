@@ -89,6 +89,13 @@ groups:
         annotations:
           runbook_url: docs/operators/runbook.md#webhooks
           summary: "A webhook has been undelivered for {{ $value | humanizeDuration }}. Run: waybill api webhooks list"
+      - alert: KafkaEventsDelayed
+        expr: max(waybill_kafka_oldest_due_seconds) > 300
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#kafka
+          summary: "An event has waited {{ $value | humanizeDuration }} for Kafka, or no worker has WAYBILL_KAFKA_BROKERS. Run: waybill doctor"
       - alert: CarrierHeldBack
         expr: max by (carrier) (waybill_breaker_open) > 0
         for: 1m

@@ -88,6 +88,13 @@ tests:
     promql_expr_test:
       - {eval_time: 10m, expr: 'ALERTS{alertname="EventsUndelivered"}', exp_samples: []}
       - {eval_time: 90m, expr: 'count(ALERTS{alertname="EventsUndelivered", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: KafkaEventsDelayed
+    interval: 1m
+    input_series:
+      - {series: 'waybill_kafka_oldest_due_seconds', values: 0x10 301x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="KafkaEventsDelayed"}', exp_samples: []}
+      - {eval_time: 20m, expr: 'count(ALERTS{alertname="KafkaEventsDelayed", alertstate="firing"})', exp_samples: [{value: 1}]}
   - name: CarrierHeldBack
     interval: 1m
     input_series:
