@@ -32,6 +32,7 @@ var parts = []part{
 	{"peak", (*run).peak, realistic},
 	{"backlog", (*run).backlog, realistic},
 	{"two-step", (*run).twoStep, realistic},
+	{"kafka", (*run).kafka, realistic},
 	{"objects", (*run).objects, realistic},
 	{"large", (*run).large, realistic},
 	{"tracing", (*run).tracing, light},
