@@ -25,6 +25,10 @@ const (
 	longestRest = time.Minute
 )
 
+// replan makes Postgres plan a statement for each execution. A plan cached while the table was small would read a
+// whole backlog for every batch.
+const replan = pgx.QueryExecModeCacheDescribe
+
 // endpoint is where events are sent.
 type endpoint struct {
 	id       uuid.UUID
@@ -189,8 +193,9 @@ func (s *Sender) record(ctx context.Context, id uuid.UUID, tries []try) error {
 			failures = d.failures + (t.delay > 0)::integer,
 			tries = `+keptTries+` || t.line
 		FROM unnest($2::uuid[], $3::boolean[], $4::float8[], $5::jsonb[]) AS t (event_id, delivered, delay, line)
-		WHERE d.event_id = t.event_id AND d.endpoint_id = $1 AND d.state = 'due'`,
-		id, events, delivered, delays, lines)
+		WHERE d.event_id = t.event_id AND d.endpoint_id = $1
+			AND d.ended_at IS NULL -- Testing the state would let the planner read the whole backlog's index.`,
+		replan, id, events, delivered, delays, lines)
 	if err != nil {
 		return fmt.Errorf("writing down what became of %d events for endpoint %s: %w", len(tries), id, err)
 	}

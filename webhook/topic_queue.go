@@ -27,7 +27,7 @@ func (s *Sender) dueTopics(ctx context.Context) ([]Endpoint, error) {
 		SELECT e.endpoint_id, e.caller_id, e.url
 		FROM webhook_endpoints AS e
 		WHERE e.disabled_at IS NULL
-			AND CASE WHEN `+isTopic+` THEN (SELECT d.next_at <= clock_timestamp() `+topicQueue+` LIMIT 1) END`)
+			AND CASE WHEN `+isTopic+` THEN (SELECT d.next_at <= clock_timestamp() `+topicQueue+` LIMIT 1) END`, replan)
 	due, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (e Endpoint, err error) {
 		return e, row.Scan(&e.ID, &e.CallerID, &e.URL)
 	})
@@ -61,7 +61,7 @@ func (s *Sender) takeInOrder(ctx context.Context, id uuid.UUID, most int) (due [
 				WHERE endpoint_id = $1 AND event_id = ANY (ARRAY(SELECT event_id FROM oldest)) AND ended_at IS NULL
 					AND NOT EXISTS (SELECT FROM oldest WHERE next_at > clock_timestamp())
 				RETURNING *
-			)`+selectTaken+` ORDER BY t.due_since, t.event_id`, id, most, topicLease.Seconds())
+			)`+selectTaken+` ORDER BY t.due_since, t.event_id`, replan, id, most, topicLease.Seconds())
 		due, err = pgx.CollectRows(rows, scanDelivery)
 		return err
 	})
@@ -81,7 +81,7 @@ func (s *Sender) renew(ctx context.Context, id uuid.UUID, batch []delivery) erro
 	}
 	_, err := s.db.Exec(ctx, `
 		UPDATE webhook_deliveries SET next_at = clock_timestamp() + make_interval(secs => $3)
-		WHERE endpoint_id = $1 AND event_id = ANY ($2) AND ended_at IS NULL`, id, events, topicLease.Seconds())
+		WHERE endpoint_id = $1 AND event_id = ANY ($2) AND ended_at IS NULL`, replan, id, events, topicLease.Seconds())
 	if err != nil {
 		return fmt.Errorf("renewing the lease of endpoint %s: %w", id, err)
 	}
@@ -96,7 +96,7 @@ func (s *Sender) logWithOldest(ctx context.Context, id uuid.UUID, t try) error {
 			UPDATE webhook_deliveries AS d SET tries = `+keptTries+` || $2::jsonb
 			WHERE d.endpoint_id = $1 AND d.ended_at IS NULL AND d.event_id = (
 				SELECT (SELECT d.event_id `+topicQueue+` LIMIT 1) FROM (SELECT $1::uuid AS endpoint_id) AS e
-			)`, id, line)
+			)`, replan, id, line)
 	}
 	if err != nil {
 		return fmt.Errorf("logging a failure of endpoint %s: %w", id, err)

@@ -4,9 +4,8 @@ import (
 	"fmt"
 	"net/http"
 
-	"waybill/internal/apicore"
-
 	"waybill/caller"
+	"waybill/internal/apicore"
 	"waybill/internal/problem"
 	"waybill/outbox"
 )

@@ -15,8 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"waybill/internal/apicore"
-
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -28,6 +26,7 @@ import (
 
 	"waybill/caller"
 	"waybill/carrier/catalog"
+	"waybill/internal/apicore"
 	"waybill/internal/platform/service"
 	"waybill/internal/printing"
 	"waybill/internal/problem"

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"waybill/internal/apicore"
-
 	"waybill/internal/order"
 )
 

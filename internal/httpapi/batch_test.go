@@ -9,10 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"waybill/internal/apicore"
-
 	"github.com/stretchr/testify/require"
 
+	"waybill/internal/apicore"
 	"waybill/internal/order"
 	"waybill/internal/problem"
 )

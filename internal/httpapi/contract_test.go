@@ -6,12 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"waybill/internal/apicore"
-
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/internal/apicore"
 	"waybill/internal/problem"
 )
 

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"waybill/internal/apicore"
-
 	"github.com/google/uuid"
+
+	"waybill/internal/apicore"
 )
 
 var printableID = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)

@@ -5,7 +5,6 @@ import (
 	"net/http"
 
 	"waybill/internal/apicore"
-
 	"waybill/internal/problem"
 )
 

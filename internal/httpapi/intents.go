@@ -5,10 +5,9 @@ import (
 	"fmt"
 	"net/http"
 
-	"waybill/internal/apicore"
-
 	"github.com/google/uuid"
 
+	"waybill/internal/apicore"
 	"waybill/internal/order"
 	"waybill/internal/problem"
 	"waybill/outbox"

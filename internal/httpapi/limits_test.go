@@ -11,10 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"waybill/internal/apicore"
-
 	"github.com/stretchr/testify/require"
 
+	"waybill/internal/apicore"
 	"waybill/internal/problem"
 )
 

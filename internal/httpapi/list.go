@@ -15,10 +15,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"waybill/internal/apicore"
-
 	"github.com/google/uuid"
 
+	"waybill/internal/apicore"
 	"waybill/internal/order"
 	"waybill/internal/problem"
 	"waybill/internal/strictjson"

@@ -11,8 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"waybill/internal/apicore"
-
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/santhosh-tekuri/jsonschema/v6"
@@ -21,6 +19,7 @@ import (
 	"waybill/caller"
 	"waybill/carrier"
 	"waybill/carrier/catalog"
+	"waybill/internal/apicore"
 	"waybill/internal/order"
 	"waybill/internal/problem"
 	"waybill/internal/strictjson"

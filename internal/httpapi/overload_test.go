@@ -7,14 +7,13 @@ import (
 	"testing"
 	"time"
 
-	"waybill/internal/apicore"
-
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 	"go.uber.org/zap/zaptest/observer"
 
+	"waybill/internal/apicore"
 	"waybill/internal/problem"
 	"waybill/outbox"
 )

@@ -6,11 +6,10 @@ import (
 	"fmt"
 	"net/http"
 
-	"waybill/internal/apicore"
-
 	"github.com/google/uuid"
 
 	"waybill/carrier"
+	"waybill/internal/apicore"
 	"waybill/internal/printing"
 	"waybill/internal/problem"
 	"waybill/internal/strictjson"

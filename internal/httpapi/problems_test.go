@@ -10,8 +10,6 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"waybill/internal/apicore"
-
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
@@ -19,6 +17,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"waybill/caller"
+	"waybill/internal/apicore"
 	"waybill/internal/problem"
 	"waybill/outbox"
 )

@@ -7,7 +7,6 @@ import (
 	"net/http"
 
 	"waybill/internal/apicore"
-
 	"waybill/internal/order"
 	"waybill/internal/problem"
 	"waybill/outbox"

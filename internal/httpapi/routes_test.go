@@ -8,12 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"waybill/internal/apicore"
-
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/caller"
+	"waybill/internal/apicore"
 	"waybill/internal/order"
 	"waybill/internal/problem"
 )

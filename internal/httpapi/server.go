@@ -7,13 +7,12 @@ import (
 	"strconv"
 	"time"
 
-	"waybill/internal/apicore"
-
 	"github.com/google/uuid"
 	"go.uber.org/zap"
 
 	"waybill/caller"
 	"waybill/carrier/catalog"
+	"waybill/internal/apicore"
 	"waybill/internal/finance"
 	"waybill/internal/order"
 	"waybill/internal/platform/tracing"

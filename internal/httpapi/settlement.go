@@ -11,9 +11,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"waybill/internal/apicore"
-
 	"waybill/carrier"
+	"waybill/internal/apicore"
 	"waybill/internal/order"
 	"waybill/internal/problem"
 	"waybill/internal/strictjson"

@@ -9,14 +9,13 @@ import (
 	"testing"
 	"time"
 
-	"waybill/internal/apicore"
-
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
 
 	"waybill/carrier"
+	"waybill/internal/apicore"
 	"waybill/internal/order"
 	"waybill/internal/problem"
 	"waybill/outbox"
