@@ -28,7 +28,7 @@ func (r *run) kafka() error {
 	}
 	defer broker.Close()
 	broker.ControlKey(int16(kmsg.Produce), func(kmsg.Request) (kmsg.Response, error, bool) {
-		broker.SleepControl(func() { time.Sleep(brokerLatency) })
+		broker.SleepControl(func() { time.Sleep(brokerLatency) }) //nolint:forbidigo // The latency is what is simulated.
 		return nil, nil, false
 	})
 	var bought, cost [2]float64
