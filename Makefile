@@ -84,6 +84,23 @@ vuln: $(VULNDB) ## Check that the code reaches no known vulnerability
 db/schema: ## Regenerate migrations/schema.sql
 	go test ./migrations -run '^TestSchemaFile$$' -count=1 -update
 
+GENERATED := internal/grpcapi/waybillv1
+BUF = PATH="$(CURDIR)/bin:$(dir $(PROTOC_GEN_GO_GRPC)):$$PATH" $(GRPC_TOOLS)/bin/buf
+
+# The plugin has the version of the protobuf library in go.mod.
+bin/protoc-gen-go: go.mod
+	go build -o $@ google.golang.org/protobuf/cmd/protoc-gen-go
+
+proto: $(GRPC_TOOLS) $(PROTOC_GEN_GO_GRPC) bin/protoc-gen-go ## Format proto/ and regenerate its Go code
+	$(BUF) format -w proto
+	$(BUF) generate proto --template proto/buf.gen.yaml --clean -o $(GENERATED)
+
+lint-proto: $(GRPC_TOOLS) $(PROTOC_GEN_GO_GRPC) bin/protoc-gen-go ## Lint proto/, and check that its Go code is current
+	$(BUF) lint proto
+	$(BUF) format --diff --exit-code proto
+	$(BUF) generate proto --template proto/buf.gen.yaml --clean -o bin/generated
+	diff -r bin/generated $(GENERATED) || { echo 'The generated code is out of date. Run make proto.' >&2; exit 1; }
+
 include make/suites.mk make/compat.mk make/stress.mk make/dist.mk
 
 # Every target in make help is phony. So are the programs, because Go decides what to rebuild.

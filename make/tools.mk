@@ -3,6 +3,7 @@ CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/waybill
 
 LINT_VERSION := 2.15.0
 GOTESTSUM_VERSION := v1.13.0
+PROTOC_GEN_GO_GRPC_VERSION := v1.6.2
 # Update the vulnerability scanner and its advisories before a release.
 VULN_VERSION := v1.9.0
 VULNDB_VERSION := v0.0.0-20261105234957-e22db6528018
@@ -11,6 +12,8 @@ LINT := $(CACHE)/golangci-lint-$(LINT_VERSION)
 GOTESTSUM := $(CACHE)/gotestsum-$(GOTESTSUM_VERSION)/gotestsum
 VULNDB := $(CACHE)/vulndb-$(VULNDB_VERSION)
 KUBERNETES := $(CACHE)/kubernetes
+GRPC_TOOLS := $(CACHE)/buf-1.66-grpcurl-1.9
+PROTOC_GEN_GO_GRPC := $(CACHE)/protoc-gen-go-grpc-$(PROTOC_GEN_GO_GRPC_VERSION)/protoc-gen-go-grpc
 PROMETHEUS := $(CACHE)/prometheus
 SEAWEED := $(HOME)/.cache/waybill/seaweedfs
 
@@ -51,6 +54,12 @@ $(PG_PREFIX)/bin/postgres:
 
 $(KUBERNETES):
 	@$(CONDA) $@ kubernetes-helm=4.2 kubernetes-server=1.34 kubernetes-client=1.34 etcd
+
+$(GRPC_TOOLS):
+	@$(CONDA) $@ buf=1.66 grpcurl=1.9
+
+$(PROTOC_GEN_GO_GRPC):
+	GOBIN=$(@D) go install google.golang.org/grpc/cmd/protoc-gen-go-grpc@$(PROTOC_GEN_GO_GRPC_VERSION)
 
 # Unpacked rather than installed, because the package would start a server.
 $(PROMETHEUS):

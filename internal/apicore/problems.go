@@ -44,6 +44,8 @@ func Refusal(err error) *problem.Error {
 	case errors.Is(err, outbox.ErrNoDocument):
 		return problem.Refuse(problem.NotFound, "The label was bought, but no document is stored. "+
 			"Print it from the carrier's portal; do not order it again.")
+	case errors.Is(err, outbox.ErrNoSuchPiece):
+		return problem.Refuse(problem.NotFound, "Piece not found. Read the label for its pieces.")
 	case errors.Is(err, outbox.ErrNotFound):
 		return problem.Refuse(problem.NotFound, "Not found. Check the id, and that the API key belongs to the caller that placed the order.")
 	case errors.Is(err, outbox.ErrOverloaded), errors.Is(err, caller.ErrBusy):

@@ -37,9 +37,14 @@ func DecodeBatch(body []byte) ([]*Item, error) {
 		items = append(items, item)
 	}
 	if len(items) == 0 {
-		return nil, strictjson.Invalid("/orders", fmt.Sprintf("must be an array of 1 to %d orders", MaxBatchOrders))
+		return nil, BatchSizeError()
 	}
 	return items, nil
+}
+
+// BatchSizeError returns the error for a batch with no orders or too many.
+func BatchSizeError() error {
+	return strictjson.Invalid("/orders", fmt.Sprintf("must be an array of 1 to %d orders", MaxBatchOrders))
 }
 
 func (i *Item) decode(element jsontext.Value) error {
@@ -58,7 +63,12 @@ func (i *Item) decode(element jsontext.Value) error {
 	if i.Key, err = ParseKey(keys, "Give each order an idempotency_key, such as label:1001:1:v1."); err != nil {
 		return err
 	}
-	switch i.Body = fields["order"]; {
+	return i.SetBody(fields["order"])
+}
+
+// SetBody sets the item's order. It returns an error if the order is nil or too large.
+func (i *Item) SetBody(body []byte) error {
+	switch i.Body = body; {
 	case i.Body == nil:
 		return strictjson.Invalid("/order", "is required")
 	case len(i.Body) > MaxBody:

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -47,11 +48,12 @@ type serveCommand struct {
 	tlsConfig *tls.Config // loaded from TLS by Run
 
 	APIAddr    string        `name:"api-addr" env:"WAYBILL_API_ADDR" default:"127.0.0.1:8080" placeholder:"HOST:PORT" help:"Listen address of the API (default ${default})."`
+	GRPCAddr   string        `name:"grpc-addr" env:"WAYBILL_GRPC_ADDR" placeholder:"HOST:PORT" help:"Listen address for gRPC, gRPC-Web and Connect, such as 127.0.0.1:8081 (default: off)."`
 	AdminAddr  string        `name:"admin-addr" env:"WAYBILL_ADMIN_ADDR" default:"127.0.0.1:9080" placeholder:"HOST:PORT" help:"Listen address for /metrics, /healthz, /readyz and /debug/pprof/ (default ${default}). Keep it private."`
 	Carriers   string        `env:"WAYBILL_CARRIERS" required:"" placeholder:"FILE" help:"Path of carriers.yaml: the carriers and their limits, the default carrier, the default sender."`
 	CallerRate float64       `name:"caller-rate" env:"WAYBILL_CALLER_RATE" default:"5000" placeholder:"N" help:"Writes per second allowed per caller and process, with a burst of twice that (default ${default}). Further requests get 429."`
 	AcceptWait time.Duration `name:"accept-wait" env:"WAYBILL_ACCEPT_WAIT" default:"200ms" placeholder:"DURATION" help:"Target time to store an order (default ${default}). Orders that would take longer get 503."`
-	MaxWaiting int           `name:"max-waiting" env:"WAYBILL_MAX_WAITING" default:"2000" placeholder:"N" help:"Maximum orders waiting with Prefer: wait (default ${default}). Further ones get an immediate response."`
+	MaxWaiting int           `name:"max-waiting" env:"WAYBILL_MAX_WAITING" default:"2000" placeholder:"N" help:"Maximum orders waiting with Prefer: wait or over gRPC (default ${default}). Further ones get an immediate response."`
 	LogLevel   string        `name:"log-level" env:"WAYBILL_LOG_LEVEL" default:"info" enum:"debug,info,warn,error" help:"Log level: debug, info, warn or error (default ${default}). Requests are logged at info."`
 }
 
@@ -95,6 +97,7 @@ func (c serveCommand) Validate() error {
 		c.Console.Check(),
 		c.TLS.Check(),
 		checkAddr("WAYBILL_API_ADDR", c.APIAddr),
+		checkAddr("WAYBILL_GRPC_ADDR", cmp.Or(c.GRPCAddr, ":0")),
 		checkAddr("WAYBILL_ADMIN_ADDR", c.AdminAddr),
 		checkRate(c.CallerRate),
 		checkAcceptWait(c.AcceptWait),

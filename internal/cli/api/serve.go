@@ -2,11 +2,8 @@ package api
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
-	"net/http"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -150,47 +147,4 @@ func (c serveCommand) openBooks(p *command.Process) (books finance.Books, closeB
 	}
 	books.DB, books.Now = pool, p.Now
 	return books, pool.Close, nil
-}
-
-// listen serves both listeners until the process is asked to stop or one of them fails.
-func (c serveCommand) listen(p *command.Process, admin *service.Admin, cfg httpapi.Config) error {
-	var open net.ListenConfig
-	apiListener, err := open.Listen(p.Ctx, "tcp", c.APIAddr)
-	if err != nil {
-		return fmt.Errorf("listening on WAYBILL_API_ADDR: %w", err)
-	}
-	if c.tlsConfig != nil {
-		apiListener = tls.NewListener(apiListener, c.tlsConfig)
-	}
-	main, adminRoutes := httpapi.NewServers(cfg)
-	stopConsole, err := c.mountConsole(p, cfg, main)
-	if err != nil {
-		return errors.Join(err, apiListener.Close())
-	}
-	defer stopConsole()
-	failed := make(chan error, 1)
-	go func() { failed <- main.Serve(apiListener) }()
-	admin.Handle(adminRoutes.Handler)
-	cfg.Logger.Info("listening",
-		zap.Stringer("api_addr", apiListener.Addr()), zap.Stringer("admin_addr", admin.Addr))
-	select {
-	case err = <-failed:
-		err = fmt.Errorf("serving: %w", err)
-	case err = <-admin.Failed:
-		err = fmt.Errorf("serving the admin listener: %w", err)
-	case <-p.Ctx.Done():
-		cfg.Logger.Info("stopping")
-	}
-	cfg.Ready.Stop()
-	return errors.Join(err, shutdown(p, main))
-}
-
-// shutdown lets requests end: those that wait are woken by the end of p.Ctx, the rest are short.
-func shutdown(p *command.Process, main *http.Server) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(p.Ctx), stopTimeout)
-	defer cancel()
-	if err := main.Shutdown(ctx); err != nil {
-		return errors.Join(fmt.Errorf("ending the last requests: %w", err), main.Close())
-	}
-	return nil
 }

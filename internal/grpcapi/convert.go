@@ -1,0 +1,137 @@
+package grpcapi
+
+import (
+	"encoding/json/v2"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/tidwall/gjson"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"waybill/internal/grpcapi/waybillv1"
+)
+
+// Messages have the field names of the HTTP API's JSON, so one conversion serves them all. It differs from
+// ProtoJSON in that integers are numbers, enum values are lower-case keywords, and empty messages are omitted.
+
+// orderJSON returns an order as the HTTP API would have received it, or nil if there is none. A value that JSON
+// cannot express becomes one that validation refuses.
+func orderJSON(o *waybillv1.Order) ([]byte, error) {
+	if o == nil {
+		return nil, nil
+	}
+	fields := object(o.ProtoReflect())
+	if number, ok := fields["order_number"]; ok {
+		fields["order_id"] = number
+		delete(fields, "order_number")
+	}
+	return json.Marshal(fields, json.Deterministic(true))
+}
+
+func object(m protoreflect.Message) map[string]any {
+	fields := map[string]any{}
+	for field, value := range m.Range {
+		if field.IsList() {
+			items := make([]any, value.List().Len())
+			for i := range items {
+				items[i] = jsonValue(field, value.List().Get(i))
+			}
+			fields[string(field.Name())] = items
+			continue
+		}
+		converted := jsonValue(field, value)
+		if nested, isObject := converted.(map[string]any); !isObject || len(nested) > 0 {
+			fields[string(field.Name())] = converted
+		}
+	}
+	return fields
+}
+
+func jsonValue(field protoreflect.FieldDescriptor, value protoreflect.Value) any {
+	switch v := value.Interface().(type) {
+	case protoreflect.Message:
+		t, isTime := v.Interface().(*timestamppb.Timestamp)
+		switch {
+		case !isTime || t.GetSeconds() == 0 && t.GetNanos() == 0:
+			return object(v)
+		case !t.IsValid():
+			return "invalid"
+		}
+		return t.AsTime().Format(time.RFC3339Nano)
+	case protoreflect.EnumNumber:
+		if known := field.Enum().Values().ByNumber(v); known != nil {
+			return strings.ToLower(strings.TrimPrefix(string(known.Name()), enumPrefix(field.Enum())))
+		}
+		return strconv.Itoa(int(v))
+	case float64:
+		if math.IsNaN(v) || math.IsInf(v, 0) {
+			return "invalid"
+		}
+	}
+	return value.Interface()
+}
+
+// enumPrefix returns what the names of an enum's values begin with, such as "VOID_STATE_".
+func enumPrefix(enum protoreflect.EnumDescriptor) string {
+	return strings.TrimSuffix(string(enum.Values().Get(0).Name()), "UNSPECIFIED")
+}
+
+// fromJSON fills a message from a response of the HTTP API. It skips the fields that the message does not have.
+func fromJSON[M proto.Message](body []byte, into M) M {
+	fill(into.ProtoReflect(), gjson.ParseBytes(body))
+	return into
+}
+
+// fromBody is fromJSON for a response that has not been encoded yet.
+func fromBody[M proto.Message](body any, into M) (M, error) {
+	encoded, err := json.Marshal(body)
+	if err != nil {
+		return into, fmt.Errorf("encoding a response: %w", err)
+	}
+	return fromJSON(encoded, into), nil
+}
+
+func fill(m protoreflect.Message, from gjson.Result) {
+	for name, value := range from.ForEach {
+		switch field := m.Descriptor().Fields().ByName(protoreflect.Name(name.Str)); {
+		case field == nil || value.Type == gjson.Null:
+		case field.IsList():
+			list := m.Mutable(field).List()
+			for _, item := range value.Array() {
+				list.Append(protoValue(field, list.NewElement(), item))
+			}
+		default:
+			m.Set(field, protoValue(field, m.NewField(field), value))
+		}
+	}
+}
+
+// protoValue converts a JSON value to the type of zero.
+func protoValue(field protoreflect.FieldDescriptor, zero protoreflect.Value, from gjson.Result) protoreflect.Value {
+	switch v := zero.Interface().(type) {
+	case protoreflect.Message:
+		if _, isTime := v.Interface().(*timestamppb.Timestamp); isTime {
+			return protoreflect.ValueOfMessage(timestamppb.New(from.Time()).ProtoReflect())
+		}
+		fill(v, from)
+	case protoreflect.EnumNumber:
+		name := enumPrefix(field.Enum()) + strings.ToUpper(from.Str)
+		if known := field.Enum().Values().ByName(protoreflect.Name(name)); known != nil {
+			return protoreflect.ValueOfEnum(known.Number())
+		}
+	case string:
+		return protoreflect.ValueOfString(from.String()) // An order id may be a number.
+	case bool:
+		return protoreflect.ValueOfBool(from.Bool())
+	case int32:
+		return protoreflect.ValueOfInt32(int32(from.Int())) //nolint:gosec // G115: the contracts agree on the size.
+	case int64:
+		return protoreflect.ValueOfInt64(from.Int())
+	}
+	return zero
+}
