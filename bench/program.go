@@ -35,7 +35,7 @@ type program struct {
 	done      chan struct{} // closed when it has ended
 
 	// url is where its callers reach it; admin is where operators do.
-	url, admin string
+	url, admin, grpcAddr string
 }
 
 // start starts a program in a session of its own, as a service manager does: Linux shares the processors
@@ -84,12 +84,13 @@ func (p *program) awaitService(ctx context.Context, msg string) error {
 	}
 	var said struct {
 		APIAddr   string `json:"api_addr"`
+		GRPCAddr  string `json:"grpc_addr"`
 		AdminAddr string `json:"admin_addr"`
 	}
 	if err := json.Unmarshal(line, &said); err != nil {
 		return fmt.Errorf("reading where %s listens from %q: %w", p.name, line, err)
 	}
-	p.url, p.admin = "http://"+said.APIAddr, "http://"+said.AdminAddr
+	p.url, p.admin, p.grpcAddr = "http://"+said.APIAddr, "http://"+said.AdminAddr, said.GRPCAddr
 	return nil
 }
 

@@ -42,6 +42,7 @@ var parts = []part{
 	{"growth", (*run).growth, light},
 	{"console", (*run).console, realistic},
 	{"print", (*run).print, realistic},
+	{"grpc", (*run).grpc, light},
 	{"dispatch/wave", (*run).wave, light},
 	{"dispatch/cheapest", (*run).cheapest, light},
 	{"dispatch/limit", (*run).spendLimit, light},

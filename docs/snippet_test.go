@@ -23,6 +23,14 @@ func TestGoSnippet(t *testing.T) {
 	require.Contains(t, lines(t, "../client/client.go"), "\n"+snippet)
 }
 
+func TestGRPCSnippet(t *testing.T) {
+	t.Parallel()
+	_, example, _ := strings.Cut(lines(t, "integrators/grpc.md"), "```go\n")
+	example, _, found := strings.Cut(example, "```")
+	require.True(t, found)
+	require.Contains(t, lines(t, "../test/e2e/grpc_test.go"), example)
+}
+
 func TestAPIPageListsEveryProblemCode(t *testing.T) {
 	t.Parallel()
 	page := lines(t, "integrators/api.md")

@@ -3,7 +3,7 @@
 # The race detector costs six times the CPU time, so it covers only the packages with concurrent code.
 # make chaos applies it to the whole programs.
 CONCURRENT := ./outbox/... ./webhook ./caller ./document/... ./migrations ./reconcile/store \
-	./carrier/internal/... ./carrier/sim/simserver/... ./carrier/usps ./internal/httpapi ./internal/order/... \
+	./carrier/internal/... ./carrier/sim/simserver/... ./carrier/usps ./internal/httpapi ./internal/grpcapi ./internal/order/... \
 	./internal/platform/... ./internal/worker/... ./internal/cli/api ./internal/cli/carriersim ./internal/cli/dev \
 	./test/load ./test/pgrig ./test/testdb
 
@@ -49,9 +49,9 @@ test-deploy: build test-tools $(KUBERNETES) $(PROMETHEUS) ## Test the alerts, an
 	$(PROMETHEUS)/usr/bin/promtool test rules deploy/alerts_test.yml
 	PATH="$(CURDIR)/bin:$(KUBERNETES)/bin:$$PATH" $(GOTEST) -tags helm ./test/helm $(TESTFLAGS)
 
-test-install: ## Install from a clone and the .deb, then run the demo and the manual's examples (Debian)
+test-install: $(GRPC_TOOLS) ## Install from a clone and the .deb, then run the demo and the manual's examples (Debian)
 	scripts/need curl curl jq jq npm npm python3 python3
-	go test -tags install -count=1 -timeout 20m ./test/install $(TESTFLAGS)
+	PATH="$$PATH:$(GRPC_TOOLS)/bin" go test -tags install -count=1 -timeout 20m ./test/install $(TESTFLAGS)
 
 FAULTS ?= 21
 ha: ## Fail over a Patroni cluster under load (Linux; FAULTS=21, or 3 in make test-all)

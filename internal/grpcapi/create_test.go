@@ -74,7 +74,9 @@ func TestAnOrderIsOneOnBothProtocols(t *testing.T) {
 						`, "shop": "` + name + `"}`
 				}
 				key := name + ":" + id
-				overHTTP := func() (int, map[string]any) { return r.post(r.httpURL+"/v1/labels", whole(c.json), "Idempotency-Key", key) }
+				overHTTP := func() (int, map[string]any) {
+					return r.post(r.httpURL+"/v1/labels", whole(c.json), "Idempotency-Key", key)
+				}
 				if httpFirst {
 					code, res := overHTTP()
 					require.Equal(t, http.StatusAccepted, code, res)

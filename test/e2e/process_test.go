@@ -64,6 +64,7 @@ func (l *logged) String() string {
 type line struct {
 	Msg       string `json:"msg"`
 	APIAddr   string `json:"api_addr"`
+	GRPCAddr  string `json:"grpc_addr"`
 	AdminAddr string `json:"admin_addr"`
 	RequestID string `json:"request_id"`
 	Status    int    `json:"status"`

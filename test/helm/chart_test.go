@@ -30,7 +30,7 @@ carriers:
 	}
 }
 
-const everyOption = "--set=ingress.enabled=true,ingress.host=waybill.example.com,ingress.tlsSecret=public,api.tlsSecret=tls," +
+const everyOption = "--set=ingress.enabled=true,ingress.host=waybill.example.com,ingress.tlsSecret=public,api.tlsSecret=tls,api.grpc=true," +
 	"networkPolicy.enabled=true,worker.autoscaling.enabled=true,secrets.env=keys,secrets.files=keys,reconcile.volumeClaim=reports"
 
 func run(t *testing.T, stdin string, env []string, args ...string) (string, error) {
@@ -91,6 +91,9 @@ func TestValues(t *testing.T) {
 	must(t, nil, append([]string{"helm", "lint", "--strict", chart}, flags...)...)
 	manifests := render(t, flags...)
 	require.Equal(t, 165, field[int](t, manifests, "name: waybill-worker", "$.spec.template.spec.terminationGracePeriodSeconds"))
+	require.Equal(t, "None", field[string](t, manifests, "name: waybill-api-grpc", "$.spec.clusterIP"))
+	require.Contains(t, manifests, "--grpc-addr=:8081")
+	require.NotContains(t, render(t, values("carrier")...), "grpc")
 	rules, err := os.ReadFile("../../deploy/alerts.yml")
 	require.NoError(t, err)
 	require.Equal(t, field[any](t, string(rules), "", "$.groups[1]"), field[any](t, manifests, "PrometheusRule", "$.spec.groups[1]"))

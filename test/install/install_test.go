@@ -54,6 +54,7 @@ func TestInstalled(t *testing.T) {
 			runPage(t, dir, "docs/integrators/shipments.md")
 			runPage(t, dir, "docs/integrators/printing.md")
 			runPage(t, dir, "docs/integrators/manifests.md")
+			runPage(t, dir, "docs/integrators/grpc.md")
 		})
 	}
 }
@@ -108,7 +109,7 @@ func testClients(t *testing.T, dir string) {
 // startRun keeps "waybill run" running on free ports until the test ends.
 func startRun(t *testing.T, dir, prefix string) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), filepath.Join(prefix, "bin/waybill"), "run", "--api-addr=127.0.0.1:0",
+	cmd := exec.CommandContext(t.Context(), filepath.Join(prefix, "bin/waybill"), "run", "--api-addr=127.0.0.1:0", "--grpc-addr=127.0.0.1:0",
 		"--api-admin-addr=127.0.0.1:0", "--worker-admin-addr=127.0.0.1:0", "--carrier-addr=127.0.0.1:0")
 	cmd.Dir, cmd.Stderr = dir, t.Output()
 	cmd.Env = append(cmd.Environ(), "DATABASE_URL=", "WAYBILL_CARRIERS=carriers.yaml")

@@ -35,6 +35,8 @@ api:
   databaseSecret: ""
   # A kubernetes.io/tls Secret. With it, the API serves HTTPS.
   tlsSecret: ""
+  # Also serves gRPC on port 8081, behind the headless Service NAME-api-grpc.
+  grpc: false
   env: {}
   resources:
     requests: {cpu: 500m, memory: 256Mi}

@@ -10,7 +10,7 @@ import (
 
 // guideValues describe a running stack.
 type guideValues struct {
-	API, APIAdmin, WorkerAdmin, Carrier, Key, ConsoleKey, DatabaseURL, Dir, Carriers, Bin string
+	API, GRPC, APIAdmin, WorkerAdmin, Carrier, Key, ConsoleKey, DatabaseURL, Dir, Carriers, Bin string
 }
 
 var guideText = template.Must(template.New("guide").Funcs(template.FuncMap{"quote": shellQuote}).Parse(`
@@ -41,6 +41,8 @@ Metrics: {{.APIAdmin}}/metrics and {{.WorkerAdmin}}/metrics.
 State and logs are kept in {{.Dir}}/. Press Ctrl-C to stop.
 {{define "env" -}}
 export WAYBILL_URL={{quote .API}}
+{{with .GRPC}}export WAYBILL_GRPC_TARGET={{quote .}}
+{{end -}}
 export WAYBILL_API_KEY={{quote .Key}}
 export WAYBILL_CARRIERS={{quote .Carriers}}
 export CARRIERSIM_URL={{quote .Carrier}}

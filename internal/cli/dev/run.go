@@ -1,6 +1,7 @@
 package dev
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -22,6 +23,7 @@ import (
 type runCmd struct {
 	Dir             string `default:"run" help:"Directory for the database, ledger, API key and logs."`
 	APIAddr         string `name:"api-addr" env:"WAYBILL_API_ADDR" default:"127.0.0.1:8080" placeholder:"HOST:PORT" help:"The API (default ${default})."`
+	GRPCAddr        string `name:"grpc-addr" env:"WAYBILL_GRPC_ADDR" placeholder:"HOST:PORT" help:"The gRPC API (default: off)."`
 	APIAdminAddr    string `name:"api-admin-addr" env:"WAYBILL_API_ADMIN_ADDR" default:"127.0.0.1:9080" placeholder:"HOST:PORT" help:"For waybill run: metrics and health of the API (default ${default})."`
 	WorkerAdminAddr string `name:"worker-admin-addr" env:"WAYBILL_WORKER_ADMIN_ADDR" default:"127.0.0.1:9081" placeholder:"HOST:PORT" help:"For waybill run: metrics and health of the worker (default ${default})."`
 	CarrierAddr     string `name:"carrier-addr" env:"CARRIERSIM_ADDR" default:"127.0.0.1:8090" placeholder:"HOST:PORT" help:"The simulated carrier (default ${default})."`
@@ -104,7 +106,7 @@ func (c *runCmd) start(ctx context.Context, s *stack) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	s.env["WAYBILL_CARRIERS"] = carriers
+	s.env["WAYBILL_CARRIERS"], s.env["WAYBILL_GRPC_ADDR"] = carriers, c.GRPCAddr
 	if _, err := s.startWorker(ctx, "worker", c.WorkerAdminAddr); err != nil {
 		return "", err
 	}
@@ -128,7 +130,7 @@ func (c *runCmd) start(ctx context.Context, s *stack) (string, error) {
 	}
 	return guide(guideValues{
 		API: api, Key: key, ConsoleKey: signIn, Carrier: carrier, DatabaseURL: s.env["DATABASE_URL"], Dir: c.Dir,
-		Carriers: carriers, Bin: filepath.Dir(self),
+		GRPC: s.grpcAddr, Carriers: carriers, Bin: filepath.Dir(self),
 		APIAdmin: "http://" + c.APIAdminAddr, WorkerAdmin: "http://" + c.WorkerAdminAddr,
 	})
 }
@@ -138,6 +140,7 @@ func (c *runCmd) checkPorts(ctx context.Context) error {
 	var errs []error
 	for _, port := range []struct{ what, addr, variable string }{
 		{"the API", c.APIAddr, "WAYBILL_API_ADDR"},
+		{"the gRPC API", cmp.Or(c.GRPCAddr, anyPort), "WAYBILL_GRPC_ADDR"},
 		{"the API's metrics", c.APIAdminAddr, "WAYBILL_API_ADMIN_ADDR"},
 		{"the worker's metrics", c.WorkerAdminAddr, "WAYBILL_WORKER_ADMIN_ADDR"},
 		{"the simulated carrier", c.CarrierAddr, "CARRIERSIM_ADDR"},

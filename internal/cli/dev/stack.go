@@ -22,6 +22,9 @@ type stack struct {
 	// env is what every program gets; a program may get more.
 	env map[string]string
 
+	// grpcAddr is set once an API that serves gRPC has started.
+	grpcAddr string
+
 	guard   *guard
 	running []*process
 }
@@ -86,10 +89,12 @@ func (s *stack) startAPI(ctx context.Context, addr, adminAddr string) (string, e
 	}
 	var said struct {
 		Addr string `json:"api_addr"`
+		GRPC string `json:"grpc_addr"`
 	}
 	if err := json.Unmarshal([]byte(line), &said); err != nil {
 		return "", fmt.Errorf("reading the API's address from %q: %w", line, err)
 	}
+	s.grpcAddr = said.GRPC
 	return "http://" + said.Addr, nil
 }
 

@@ -31,7 +31,7 @@ spec:
     matchLabels: {{- include "waybill.labels" (list $ "") | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{port: 8080}]
+    - ports: [{port: 8080}{{ if .Values.api.grpc }}, {port: 8081}{{ end }}]
       from: {{ toJson .Values.networkPolicy.callers }}
     - ports: [{port: 9080}, {port: 9081}]
       from: {{ toJson .Values.networkPolicy.monitoring }}

@@ -28,8 +28,8 @@ spec:
             matchLabels: {{- include "waybill.labels" $c | nindent 14 }}
       {{- include "waybill.pod" $c | nindent 6 }}
           {{- if eq $component "api" }}
-          command: [waybill, api, serve, "--api-addr=:8080", "--admin-addr=:9080"]
-          ports: [{name: api, containerPort: 8080}, {name: admin, containerPort: 9080}]
+          command: [waybill, api, serve, "--api-addr=:8080", "--admin-addr=:9080"{{ if $own.grpc }}, "--grpc-addr=:8081"{{ end }}]
+          ports: [{name: api, containerPort: 8080}, {name: admin, containerPort: 9080}{{ if $own.grpc }}, {name: grpc, containerPort: 8081}{{ end }}]
           # Lets load balancers remove the pod before it stops listening.
           lifecycle: {preStop: {sleep: {seconds: 5}}}
           {{- else }}
@@ -55,6 +55,18 @@ spec:
     {{- if eq $component "api" }}
     - {name: api, port: 8080, targetPort: api, appProtocol: {{ empty $own.tlsSecret | ternary "http" "https" }}}
     {{- end }}
+{{- if $own.grpc }}
+---
+# Headless, so that a client connects to every pod and balances its calls.
+apiVersion: v1
+kind: Service
+metadata: {{- include "waybill.metadata" (list $ "api-grpc") | nindent 2 }}
+spec:
+  clusterIP: None
+  selector: {{- include "waybill.labels" $c | nindent 4 }}
+  ports:
+    - {name: grpc, port: 8081, targetPort: grpc, appProtocol: {{ empty $own.tlsSecret | ternary "kubernetes.io/h2c" "https" }}}
+{{- end }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
