@@ -25,8 +25,9 @@ import (
 	"waybill/internal/grpcapi/waybillv1"
 )
 
-func (r *rig) requests(status, method string) int {
-	return int(testutil.ToFloat64(r.core.Metrics.Requests.WithLabelValues(status, "POST /waybill.v1.LabelService/"+method)))
+// orders returns the number of CreateLabel calls that were counted with a status.
+func (r *rig) orders(status string) int {
+	return int(testutil.ToFloat64(r.core.Metrics.Requests.WithLabelValues(status, "POST /waybill.v1.LabelService/CreateLabel")))
 }
 
 func TestScopes(t *testing.T) {
@@ -86,7 +87,7 @@ func TestThePublishedPolicyRetries(t *testing.T) {
 		r.LabelServiceClient = waybillv1.NewLabelServiceClient(r.dial(grpc.WithDefaultServiceConfig(serviceConfig(t))))
 		r.accept(r.request("1"))
 		r.accept(r.request("2"))
-		require.Equal(t, 1, r.requests("429", "CreateLabel"))
+		require.Equal(t, 1, r.orders("429"))
 	})
 	t.Run("InTheHandler", func(t *testing.T) {
 		t.Parallel()
@@ -94,7 +95,7 @@ func TestThePublishedPolicyRetries(t *testing.T) {
 		_, err := waybillv1.NewLabelServiceClient(r.dial(grpc.WithDefaultServiceConfig(serviceConfig(t)))).CreateLabel(r.ctx(), r.request("1"))
 		requireFailure(t, err, codes.Internal, "INTERNAL")
 		require.NotContains(t, err.Error(), "panic")
-		require.Equal(t, 5, r.requests("500", "CreateLabel"))
+		require.Equal(t, 5, r.orders("500"))
 	})
 }
 
@@ -114,7 +115,7 @@ func TestACallIsLoggedWithoutItsData(t *testing.T) {
 		"request_id": "r-1", "route": "POST /waybill.v1.LabelService/CreateLabel", "status": int64(202), "caller_id": "fulfilment",
 		"intent_id": res.GetIntent().GetIntentId(),
 	}, fields)
-	require.Equal(t, 1, r.requests("202", "CreateLabel"))
+	require.Equal(t, 1, r.orders("202"))
 }
 
 func TestCompressedRequestsHaveTheSameLimit(t *testing.T) {
@@ -126,7 +127,7 @@ func TestCompressedRequestsHaveTheSameLimit(t *testing.T) {
 	req.Order.Shop = strings.Repeat("x", 1<<20)
 	_, err = r.CreateLabel(r.ctx(), req, grpc.UseCompressor(gzip.Name))
 	require.Equal(t, codes.ResourceExhausted, status.Code(err))
-	require.Equal(t, 1, r.requests("400", "CreateLabel"))
+	require.Equal(t, 1, r.orders("400"))
 }
 
 func TestConnectAndGRPCWeb(t *testing.T) {

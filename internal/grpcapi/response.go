@@ -36,5 +36,5 @@ func (r *response) send(w http.ResponseWriter) {
 		}
 	}
 	w.WriteHeader(max(r.status, http.StatusOK))
-	_, _ = w.Write(r.body) //nolint:gosec // G705: never HTML, and sent with nosniff.
+	_, _ = w.Write(r.body) // A client that has left repeats its call.
 }
