@@ -33,7 +33,7 @@ var (
 	ErrUnknownCaller = errors.New("there is no such caller: create an API key for it first")
 
 	// ErrTaken is returned where the caller has the URL already.
-	ErrTaken = errors.New("the caller has an endpoint with this URL; rotate its secret to be shown one")
+	ErrTaken = errors.New("the caller already has an enabled endpoint with this URL or topic; see \"api webhooks list\". For a new signing secret, rotate it")
 )
 
 // Endpoints are those of all callers.

@@ -312,6 +312,20 @@ func TestKafkaTopicFailureKeepsTheOrder(t *testing.T) {
 	w.requireOnceInOrder(3)
 }
 
+func TestKafkaLostTopicIsRefilledInOrder(t *testing.T) {
+	t.Parallel()
+	fake := kafkarig.NewFake(t)
+	w := newTopicWorld(t, fake.Topic)
+	w.buy()
+	w.repeat(20)
+	w.exec(`UPDATE webhook_deliveries SET occurred_at = due_since, state = 'delivered', ended_at = now()`)
+	n, err := w.endpoints.RedeliverAllSince(t.Context(), w.id, time.Time{})
+	require.NoError(t, err)
+	require.EqualValues(t, 21, n)
+	w.publish(w.publisher())
+	w.requireOnceInOrder(20)
+}
+
 func TestKafkaPublishesNothingWhileHeldOrDisabled(t *testing.T) {
 	t.Parallel()
 	w := newTopicWorld(t, kafkarig.New(t))

@@ -28,6 +28,12 @@ func (s *Endpoints) RedeliverSince(ctx context.Context, id uuid.UUID, since time
 		func(n int64) string { return audit.Count(n, "undelivered event") })
 }
 
+// RedeliverAllSince is [Endpoints.RedeliverSince] including the delivered events, for a receiver or a topic that
+// has lost them.
+func (s *Endpoints) RedeliverAllSince(ctx context.Context, id uuid.UUID, since time.Time) (int64, error) {
+	return s.redeliver(ctx, id, `occurred_at >= $3`, since, func(n int64) string { return audit.Count(n, "event") })
+}
+
 // redeliver makes the events that meet a condition due, and returns their number. An event that already waits
 // only for a worker is left as it is.
 func (s *Endpoints) redeliver(
@@ -40,15 +46,20 @@ func (s *Endpoints) redeliver(
 		}
 		var changed int64
 		err = tx.QueryRow(ctx, `
-			WITH changed AS (
+			WITH matched AS (
+				SELECT event_id AS id, row_number() OVER (ORDER BY occurred_at) AS n
+				FROM webhook_deliveries WHERE endpoint_id = $1 AND `+condition+`
+			), changed AS (
 				UPDATE webhook_deliveries
-				SET state = 'due', ended_at = NULL, due_since = now(), next_at = now(), failures = 0
-				WHERE endpoint_id = $1 AND `+condition+` AND (state <> 'due' OR failures > 0
+				-- Distinct times keep the events in their order.
+				SET state = 'due', ended_at = NULL, due_since = now() + (n - 1) * interval '1 microsecond', next_at = now(), failures = 0
+				FROM matched
+				WHERE endpoint_id = $1 AND event_id = matched.id AND `+condition+` AND (state <> 'due' OR failures > 0
 					-- An event that waits for Kafka keeps its place and its lease.
 					OR ($2 OR next_at > clock_timestamp()) AND NOT (SELECT `+isTopic+` FROM webhook_endpoints WHERE endpoint_id = $1))
 				RETURNING 1
 			)
-			SELECT count(*), (SELECT count(*) FROM changed) FROM webhook_deliveries WHERE endpoint_id = $1 AND `+condition,
+			SELECT count(*), (SELECT count(*) FROM changed) FROM matched`,
 			id, suspended, arg).Scan(&matched, &changed)
 		if err != nil {
 			return fmt.Errorf("making events due to endpoint %s: %w", id, err)

@@ -34,7 +34,7 @@ func (c *Core) SubmitBatch(ctx context.Context, callerID, requestID string, item
 }
 
 // Wait returns the intent's outcome within the limit. After a timeout, a shutdown or an error it
-// returns answer unchanged, because the order is stored in any case. The request must hold a place in Waiting.
+// returns answer, because the order is stored in any case. The request must hold a place in Waiting.
 func (c *Core) Wait(ctx context.Context, limit time.Duration, answer outbox.Answer) outbox.Answer {
 	if limit <= 0 {
 		return answer
@@ -47,7 +47,10 @@ func (c *Core) Wait(ctx context.Context, limit time.Duration, answer outbox.Answ
 	case err != nil && waiting.Err() == nil:
 		c.Logger.Warn("wait ended early", zap.Stringer("intent_id", answer.IntentID), zap.Error(err))
 		return answer
-	case err != nil, later.Kind == outbox.InProgress:
+	case err != nil:
+		return answer
+	case later.Kind == outbox.InProgress:
+		answer.Hold = later.Hold
 		return answer
 	}
 	return later

@@ -3,6 +3,7 @@ package grpcapi
 import (
 	"bytes"
 	"fmt"
+	"strconv"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/encoding/protojson"
@@ -83,6 +84,7 @@ func (p *payload) decode(into proto.Message, maxBytes int) error {
 
 // scan counts the messages in an encoded message, and records its unknown fields. It stops at malformed data.
 func scan(data []byte, schema protoreflect.MessageDescriptor, at string, found *strictjson.Errors) (count int) {
+	var seen map[protowire.Number]int // elements of each list
 	for count = 1; len(data) > 0; {
 		number, kind, size := protowire.ConsumeField(data)
 		if size < 0 {
@@ -96,7 +98,15 @@ func scan(data []byte, schema protoreflect.MessageDescriptor, at string, found *
 		case field.Message() != nil:
 			_, _, tagSize := protowire.ConsumeTag(data)
 			nested, _ := protowire.ConsumeBytes(data[tagSize:])
-			count += scan(nested, field.Message(), at+"/"+string(field.Name()), found)
+			path := at + "/" + string(field.Name())
+			if field.IsList() {
+				if seen == nil {
+					seen = map[protowire.Number]int{}
+				}
+				path += "/" + strconv.Itoa(seen[number])
+				seen[number]++
+			}
+			count += scan(nested, field.Message(), path, found)
 		}
 		data = data[size:]
 	}

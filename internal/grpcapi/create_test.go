@@ -265,3 +265,24 @@ func TestBatchSize(t *testing.T) {
 		require.Equal(t, []string{"orders"}, requireFailure(t, err, codes.InvalidArgument, "INVALID_REQUEST").fields)
 	}
 }
+
+func TestAnUnknownFieldRefusesItsBatch(t *testing.T) {
+	t.Parallel()
+	r := setup(t)
+	orders := []*waybillv1.BatchOrder{{RequestId: "1", Order: r.request("1").GetOrder()}, {RequestId: "2", Order: r.request("2").GetOrder()}}
+	orders[1].GetOrder().ProtoReflect().SetUnknown(protowire.AppendVarint(protowire.AppendTag(nil, 99, protowire.VarintType), 1))
+	_, err := r.BatchCreateLabels(r.ctx(), &waybillv1.BatchCreateLabelsRequest{Orders: orders})
+	require.Equal(t, []string{"orders[1].order"}, requireFailure(t, err, codes.InvalidArgument, "INVALID_REQUEST").fields)
+	require.Zero(t, r.count(`SELECT count(*) FROM label_intents`))
+}
+
+func TestAPendingIntentNamesItsPausedAccount(t *testing.T) {
+	t.Parallel()
+	r := setup(t)
+	require.NoError(t, r.core.Outbox.Accounts().Pause(t.Context(), "sim", "ada", "a test"))
+	result := r.createLater("1")
+	r.stop()
+	res, err := result()
+	require.NoError(t, err)
+	require.Equal(t, "paused", res.GetIntent().GetAccountState())
+}

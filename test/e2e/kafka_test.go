@@ -30,7 +30,7 @@ func TestKafkaKilledWorkers(t *testing.T) {
 	t.Parallel()
 	const orders, kills = 40, 2
 	topic := kafkarig.New(t)
-	s, _ := newKafkaStack(t, topic)
+	s, endpoint := newKafkaStack(t, topic)
 	execute := func(sql string) {
 		_, err := s.db.Exec(t.Context(), sql)
 		require.NoError(t, err)
@@ -52,7 +52,13 @@ func TestKafkaKilledWorkers(t *testing.T) {
 	execute(`DROP TRIGGER stall ON webhook_deliveries`)
 	s.startWorkerWith(topic.Env())
 	s.awaitCount(orders, countDelivered)
-	const copies = (kills + 1) * orders
+	require.Len(t, topic.Records(), (kills+1)*orders)
+
+	// After a restore, the same labels are announced under new event ids.
+	execute(`UPDATE webhook_deliveries SET event_id = gen_random_uuid()`)
+	s.operate("webhooks", "redeliver", endpoint, "--since=2000-01-01T00:00:00Z", "--delivered", "--actor=ada")
+	s.awaitCount(orders, countDelivered)
+	const copies = (kills + 2) * orders
 	require.Len(t, topic.Records(), copies)
 
 	url := testdb.Empty(t)

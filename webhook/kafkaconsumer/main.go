@@ -18,7 +18,7 @@ import (
 )
 
 const schema = `
-	CREATE TABLE IF NOT EXISTS applied_events (event_id uuid PRIMARY KEY);
+	CREATE TABLE IF NOT EXISTS applied_events (event_id uuid PRIMARY KEY, parcel text, tracking_no text, UNIQUE (parcel, tracking_no));
 	CREATE TABLE IF NOT EXISTS parcel_costs (parcel text PRIMARY KEY, cents bigint NOT NULL)`
 
 func main() {
@@ -77,14 +77,16 @@ func apply(ctx context.Context, db *pgx.Conn, record *kgo.Record) error {
 	var event struct {
 		Type string `json:"type"`
 		Data struct {
-			CostCents int64 `json:"cost_cents"`
+			TrackingNo string `json:"tracking_no"`
+			CostCents  int64  `json:"cost_cents"`
 		} `json:"data"`
 	}
 	if err := json.Unmarshal(record.Value, &event); err != nil || event.Type != "intent.purchased" {
 		return err
 	}
 	return pgx.BeginFunc(ctx, db, func(tx pgx.Tx) error {
-		stored, err := tx.Exec(ctx, `INSERT INTO applied_events VALUES ($1) ON CONFLICT DO NOTHING`, id)
+		stored, err := tx.Exec(ctx, `INSERT INTO applied_events VALUES ($1, $2, $3) ON CONFLICT DO NOTHING`,
+			id, string(record.Key), event.Data.TrackingNo)
 		if err != nil || stored.RowsAffected() == 0 {
 			return err // With no new row, the event was applied before.
 		}

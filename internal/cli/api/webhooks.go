@@ -22,7 +22,7 @@ type webhooksCommands struct {
 	Create    createWebhookCommand    `cmd:"" help:"Create an endpoint: a URL or a Kafka topic. A URL's signing secret is printed on standard output, only once."`
 	List      listWebhooksCommand     `cmd:"" help:"List endpoints, including disabled ones."`
 	Rotate    rotateWebhookCommand    `cmd:"" help:"Create and print a new signing secret. Both secrets sign events for 24 hours."`
-	Disable   disableWebhookCommand   `cmd:"" help:"Stop sending to an endpoint."`
+	Disable   disableWebhookCommand   `cmd:"" help:"Unsubscribe an endpoint. It never gets the events that happen while it is disabled."`
 	Enable    enableWebhookCommand    `cmd:"" help:"Enable an endpoint that was disabled manually or by a 410 response."`
 	Test      testWebhookCommand      `cmd:"" help:"Send a test event through a worker. Exits with status 1 unless the response is 2xx, or Kafka acknowledges it."`
 	Log       logWebhookCommand       `cmd:"" help:"Show an endpoint's recent events and their delivery status."`
@@ -135,7 +135,11 @@ type disableWebhookCommand struct {
 // Run disables an endpoint.
 func (c disableWebhookCommand) Run(p *command.Process) error {
 	return withEndpoints(p, c.Database, func(ctx context.Context, endpoints *webhook.Endpoints) error {
-		return endpoints.Disable(ctx, c.Endpoint)
+		err := endpoints.Disable(ctx, c.Endpoint)
+		if err == nil {
+			fmt.Fprintln(p.Stderr, "The endpoint is disabled. Events that happen before it is enabled again are never sent to it.")
+		}
+		return err
 	})
 }
 
@@ -226,6 +230,8 @@ type redeliverWebhookCommand struct {
 
 	Event uuid.UUID `xor:"what" required:"" placeholder:"ID" help:"The event to redeliver, even if it was delivered."`
 	Since time.Time `xor:"what" required:"" placeholder:"TIME" help:"Redeliver undelivered events since this time, such as 2026-03-01T02:00:00Z."`
+
+	Delivered bool `help:"With --since, also redeliver the events that were delivered, such as after a topic was lost."`
 }
 
 // Run has events sent again, by the next worker that looks.
@@ -242,6 +248,9 @@ func (c redeliverWebhookCommand) Run(p *command.Process) error {
 func (c redeliverWebhookCommand) redeliver(ctx context.Context, endpoints *webhook.Endpoints) (int64, error) {
 	if c.Event != uuid.Nil {
 		return 1, endpoints.Redeliver(ctx, c.Endpoint, c.Event)
+	}
+	if c.Delivered {
+		return endpoints.RedeliverAllSince(ctx, c.Endpoint, c.Since)
 	}
 	return endpoints.RedeliverSince(ctx, c.Endpoint, c.Since)
 }

@@ -315,7 +315,7 @@ type Order struct {
 	Failover *Failover `protobuf:"bytes,9,opt,name=failover,proto3" json:"failover,omitempty"`
 	// The price limit, in minor units of the account's currency. 0 is refused.
 	MaxCostCents *int64 `protobuf:"varint,10,opt,name=max_cost_cents,json=maxCostCents,proto3,oneof" json:"max_cost_cents,omitempty"`
-	// No new purchase starts after this time. Send the same value with every retry.
+	// No new purchase starts after this time. Send the same value with every retry. A zero timestamp means none.
 	BuyBy *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=buy_by,json=buyBy,proto3" json:"buy_by,omitempty"`
 	// Default: high if CreateLabel waits, otherwise normal. Send the same value with every retry.
 	Priority Priority `protobuf:"varint,12,opt,name=priority,proto3,enum=waybill.v1.Priority" json:"priority,omitempty"`
