@@ -163,7 +163,9 @@ func (s *story) moveDocuments() {
 		return
 	}
 	s.bucket.Down.Store(false)
-	s.exec(`DELETE FROM label_documents AS d USING labels AS l WHERE l.label_id = d.label_id AND l.caller_id <> $1`, s.caller)
+	for _, table := range []string{"label_documents", "label_forms"} { // The mover would take those of earlier cells too.
+		s.exec(`DELETE FROM `+table+` AS d USING labels AS l WHERE l.label_id = d.label_id AND l.caller_id <> $1`, s.caller)
+	}
 	s.retry("moving documents", func(p *process) error {
 		_, err := p.box.Documents().Move(p.ctx)
 		return err
