@@ -1,6 +1,8 @@
 package grpcapi
 
 import (
+	"bytes"
+	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"fmt"
 	"math"
@@ -21,59 +23,70 @@ import (
 
 // orderJSON returns an order as the HTTP API would have received it, or nil if there is none. A value that JSON
 // cannot express becomes one that validation refuses.
-func orderJSON(o *waybillv1.Order) ([]byte, error) {
+func orderJSON(o *waybillv1.Order) []byte {
 	if o == nil {
-		return nil, nil
+		return nil
 	}
-	fields := object(o.ProtoReflect())
-	if number, ok := fields["order_number"]; ok {
-		fields["order_id"] = number
-		delete(fields, "order_number")
-	}
-	return json.Marshal(fields, json.Deterministic(true))
+	return appendObject(make([]byte, 0, 512), o.ProtoReflect())
 }
 
-func object(m protoreflect.Message) map[string]any {
-	fields := map[string]any{}
+func appendObject(b []byte, m protoreflect.Message) []byte {
+	b = append(b, '{')
 	for field, value := range m.Range {
+		name, before := field.Name(), len(b)
+		if name == "order_number" {
+			name = "order_id"
+		}
+		b = append(appendString(b, string(name)), ':')
 		if field.IsList() {
-			items := make([]any, value.List().Len())
-			for i := range items {
-				items[i] = jsonValue(field, value.List().Get(i))
+			b = append(b, '[')
+			for i := range value.List().Len() {
+				b = append(appendValue(b, field, value.List().Get(i)), ',')
 			}
-			fields[string(field.Name())] = items
+			b = closeWith(b, ']')
+		} else if b = appendValue(b, field, value); bytes.HasSuffix(b, []byte("{}")) {
+			b = b[:before]
 			continue
 		}
-		converted := jsonValue(field, value)
-		if nested, isObject := converted.(map[string]any); !isObject || len(nested) > 0 {
-			fields[string(field.Name())] = converted
-		}
+		b = append(b, ',')
 	}
-	return fields
+	return closeWith(b, '}')
 }
 
-func jsonValue(field protoreflect.FieldDescriptor, value protoreflect.Value) any {
-	switch v := value.Interface().(type) {
-	case protoreflect.Message:
-		t, isTime := v.Interface().(*timestamppb.Timestamp)
+// closeWith ends an object or an array, each of whose elements is followed by a comma.
+func closeWith(b []byte, end byte) []byte { return append(bytes.TrimSuffix(b, []byte(",")), end) }
+
+func appendValue(b []byte, field protoreflect.FieldDescriptor, value protoreflect.Value) []byte {
+	switch field.Kind() {
+	case protoreflect.MessageKind:
+		t, isTime := value.Message().Interface().(*timestamppb.Timestamp)
 		switch {
 		case !isTime || t.GetSeconds() == 0 && t.GetNanos() == 0:
-			return object(v)
-		case !t.IsValid():
-			return "invalid"
+			return appendObject(b, value.Message())
+		case t.IsValid():
+			return appendString(b, t.AsTime().Format(time.RFC3339Nano))
 		}
-		return t.AsTime().Format(time.RFC3339Nano)
-	case protoreflect.EnumNumber:
-		if known := field.Enum().Values().ByNumber(v); known != nil {
-			return strings.ToLower(strings.TrimPrefix(string(known.Name()), enumPrefix(field.Enum())))
+	case protoreflect.EnumKind:
+		if known := field.Enum().Values().ByNumber(value.Enum()); known != nil {
+			return appendString(b, strings.ToLower(strings.TrimPrefix(string(known.Name()), enumPrefix(field.Enum()))))
 		}
-		return strconv.Itoa(int(v))
-	case float64:
-		if math.IsNaN(v) || math.IsInf(v, 0) {
-			return "invalid"
+	case protoreflect.DoubleKind:
+		if f := value.Float(); !math.IsNaN(f) && !math.IsInf(f, 0) {
+			return strconv.AppendFloat(b, f, 'g', -1, 64)
 		}
+	case protoreflect.StringKind:
+		return appendString(b, value.String())
+	case protoreflect.BoolKind:
+		return strconv.AppendBool(b, value.Bool())
+	default:
+		return strconv.AppendInt(b, value.Int(), 10)
 	}
-	return value.Interface()
+	return appendString(b, "invalid")
+}
+
+func appendString(b []byte, text string) []byte {
+	b, _ = jsontext.AppendQuote(b, text) // Decoding the message has refused invalid UTF-8.
+	return b
 }
 
 // enumPrefix returns what the names of an enum's values begin with, such as "VOID_STATE_".

@@ -85,12 +85,8 @@ func (s *server) batchResult(ctx context.Context, c call, item *order.Item, wait
 // newItem converts an order and its key.
 func newItem(requestID string, o *waybillv1.Order) *order.Item {
 	item := new(order.Item)
-	if item.Key, item.Err = parseKey(requestID); item.Err != nil {
-		return item
-	}
-	body, err := orderJSON(o)
-	if item.Err = err; err == nil {
-		item.Err = item.SetBody(body)
+	if item.Key, item.Err = parseKey(requestID); item.Err == nil {
+		item.Err = item.SetBody(orderJSON(o))
 	}
 	return item
 }
