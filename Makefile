@@ -95,11 +95,12 @@ proto: $(GRPC_TOOLS) $(PROTOC_GEN_GO_GRPC) bin/protoc-gen-go ## Format proto/ an
 	$(BUF) format -w proto
 	$(BUF) generate proto --template proto/buf.gen.yaml --clean -o $(GENERATED)
 
+# The underscore hides the second copy from the go command.
 lint-proto: $(GRPC_TOOLS) $(PROTOC_GEN_GO_GRPC) bin/protoc-gen-go ## Lint proto/, and check that its Go code is current
 	$(BUF) lint proto
 	$(BUF) format --diff --exit-code proto
-	$(BUF) generate proto --template proto/buf.gen.yaml --clean -o bin/generated
-	diff -r bin/generated $(GENERATED) || { echo 'The generated code is out of date. Run make proto.' >&2; exit 1; }
+	$(BUF) generate proto --template proto/buf.gen.yaml --clean -o bin/_generated
+	diff -r bin/_generated $(GENERATED) || { echo 'The generated code is out of date. Run make proto.' >&2; exit 1; }
 
 include make/suites.mk make/compat.mk make/stress.mk make/dist.mk
 
