@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
@@ -31,14 +32,14 @@ func (c serveCommand) listen(p *command.Process, admin *service.Admin, cfg httpa
 	if c.GRPCAddr != "" {
 		servers = append(servers, public{grpcapi.NewServer(cfg.Core), c.GRPCAddr, "WAYBILL_GRPC_ADDR", "grpc_addr"})
 	}
-	listeners, addrs := make([]net.Listener, len(servers)), []zap.Field{zap.Stringer("admin_addr", admin.Addr)}
+	listeners, addrs := make([]net.Listener, len(servers)), make([]zap.Field, len(servers))
 	for i, s := range servers {
 		listener, err := c.open(p.Ctx, s)
 		if err != nil {
 			return err
 		}
 		defer listener.Close() //nolint:errcheck // The server has usually closed it.
-		listeners[i], addrs = listener, append(addrs, zap.Stringer(s.logField, listener.Addr()))
+		listeners[i], addrs[i] = listener, zap.Stringer(s.logField, listener.Addr())
 	}
 	stopConsole, err := c.mountConsole(p, cfg, main)
 	if err != nil {
@@ -50,7 +51,7 @@ func (c serveCommand) listen(p *command.Process, admin *service.Admin, cfg httpa
 		go func() { failed <- s.Serve(listeners[i]) }()
 	}
 	admin.Handle(adminRoutes.Handler)
-	cfg.Logger.Info("listening", addrs...)
+	cfg.Logger.Info("listening", slices.Insert(addrs, 1, zap.Stringer("admin_addr", admin.Addr))...)
 	select {
 	case err = <-failed:
 		err = fmt.Errorf("serving: %w", err)
