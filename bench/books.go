@@ -39,6 +39,9 @@ func (s *stack) drain() error {
 		if err := s.db.QueryRow(s.run.ctx, s.books.open).Scan(&open); err != nil {
 			return fmt.Errorf("asking whether all is bought: %w", err)
 		}
+		if !open && s.run.workload.announced {
+			return s.awaitDownloads()
+		}
 		if !open {
 			return nil
 		}

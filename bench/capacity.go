@@ -107,7 +107,7 @@ func (s *stack) countLabels(w *work, began, answered time.Time) error {
 		return fmt.Errorf("%d orders were accepted and %d labels bought; %d answers were neither 202 nor 503",
 			w.answers.accepted, w.labels, w.answers.other)
 	}
-	w.bought = float64(w.labels) / last.Sub(began).Seconds()
+	w.bought = float64(w.labels) / max(last.Sub(began), s.downloaded.Sub(began)).Seconds()
 	if w.rest = last.Sub(answered); w.rest > time.Second {
 		w.drained = float64(later) / w.rest.Seconds()
 	}

@@ -201,23 +201,3 @@ func (s *stack) memory() (map[string]int64, error) {
 	}
 	return most, nil
 }
-
-// weigh reports what is stored of a label.
-func (s *stack) weigh() error {
-	var label, row, index float64
-	err := s.db.QueryRow(s.run.ctx, `
-		SELECT
-			(SELECT sum(pg_total_relation_size(oid)) FROM pg_class WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace)
-				/ (SELECT count(*) FROM labels),
-			pg_table_size('idempotency_keys')::float8 / (SELECT count(*) FROM idempotency_keys),
-			pg_indexes_size('idempotency_keys')::float8 / (SELECT count(*) FROM idempotency_keys)`).Scan(&label, &row, &index)
-	if err != nil {
-		return fmt.Errorf("weighing the tables: %w", err)
-	}
-	s.run.report.add(
-		figure{What: "on disk a label, all tables with indexes and free space", Value: label, Unit: "bytes"},
-		figure{What: "on disk an idempotency key, its row", Value: row, Unit: "bytes"},
-		figure{What: "on disk an idempotency key, in indexes", Value: index, Unit: "bytes"},
-	)
-	return nil
-}

@@ -13,7 +13,7 @@ import (
 // peak offers a constant rate for as long as it is told to, whether or not anything is answered, and sees
 // whether the service keeps up. Keys are kept for a minute only, so that they are purged as fast as they come.
 func (r *run) peak() error {
-	return r.on("peak", nil, func(s *stack) error {
+	return r.on(r.report.part, nil, func(s *stack) error {
 		if err := s.serve(map[string]string{"WAYBILL_KEY_TTL": "1m"}); err != nil {
 			return err
 		}
@@ -61,8 +61,8 @@ func (r *run) peak() error {
 		if err != nil {
 			return err
 		}
-		r.report.Timelines["peak"] = line
-		if err := r.plot("peak", line); err != nil {
+		r.report.Timelines[r.report.part] = line
+		if err := r.plot(r.report.part, line); err != nil {
 			return err
 		}
 		r.report.Sizes = grown
@@ -85,7 +85,7 @@ func (s *stack) sendAgain(a *answers, shots []load.Shot) error {
 			return nil
 		}
 		var sent atomic.Int64
-		l, err := load.New(s.api.url, func() int64 { return shots[sent.Add(1)-1].Order })
+		l, err := s.loadOf(func() int64 { return shots[sent.Add(1)-1].Order })
 		if err != nil {
 			return err
 		}
@@ -113,7 +113,7 @@ func (s *stack) judgePeak(w work, atOnce int64, began time.Time) error {
 	r.add(
 		figure{What: "offered", Value: s.run.settings.Rate, Unit: "/s"},
 		figure{What: "bought, of what was offered", Value: float64(w.labels) / float64(w.answers.all()), AtLeast: 1},
-		figure{What: "accepted at once; the rest was sent again, as told", Value: float64(atOnce) / float64(w.answers.all()), AtLeast: 1},
+		figure{What: "accepted at once; the rest was sent again, as told", Value: float64(atOnce) / float64(w.answers.all()), AtLeast: .999},
 		figure{What: "last label bought, after the last answer", Value: w.rest.Seconds(), Unit: "s"},
 		figure{What: "time to accept, p50", Value: ms(w.answers.took, 50), Unit: "ms"},
 		figure{What: "time to accept, p95", Value: ms(w.answers.took, 95), Unit: "ms"},

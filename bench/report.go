@@ -60,6 +60,8 @@ func short(v float64) string {
 		return strconv.FormatFloat(v, 'f', 1, 64)
 	case v >= 1:
 		return strconv.FormatFloat(v, 'f', 2, 64)
+	case v > .99:
+		return strconv.FormatFloat(v, 'f', 4, 64)
 	default:
 		return strconv.FormatFloat(v, 'g', 2, 64)
 	}

@@ -1,10 +1,6 @@
 package main
 
-import (
-	"errors"
-
-	"waybill/test/load"
-)
+import "errors"
 
 // rivals compares this build with the released one, with DBOS Transact and with its own light profile.
 func (r *run) rivals() error {
@@ -65,7 +61,6 @@ func (r *run) dbos() (w work, err error) {
 		if err != nil {
 			return err
 		}
-		_ = load.GoFirst(s.api.pid()) // Elsewhere than on Linux everybody waits alike.
 		if err := s.api.awaitService(r.ctx, "listening"); err != nil {
 			return err
 		}

@@ -27,6 +27,11 @@ func (p part) selectedBy(name string) bool {
 
 // parts are all of them, in their order.
 var parts = []part{
+	{"usps/capacity", (*run).adapter, usps},
+	{"usps/peak", (*run).peak, usps},
+	{"easypost/capacity", (*run).adapter, easypost},
+	{"easypost/peak", (*run).peak, easypost},
+	{"easypost/release", (*run).release, easypost},
 	{"capacity", (*run).capacity, realistic},
 	{"rivals", (*run).rivals, realistic},
 	{"peak", (*run).peak, realistic},

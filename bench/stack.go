@@ -33,6 +33,10 @@ type stack struct {
 	books   books
 	key     string // the callers' API key
 
+	// control is where the stand-in for the caller reports, and downloaded the time of its latest download.
+	control    string
+	downloaded time.Time
+
 	// rate, if set, makes bursts offer this many orders per second instead of as many as possible.
 	rate float64
 
@@ -98,21 +102,23 @@ func (s *stack) startCarrier(latency, spread time.Duration) (err error) {
 	if err != nil {
 		return err
 	}
-	_, s.carrier.url, _ = strings.Cut(strings.TrimSpace(string(line)), marker)
+	_, addresses, _ := strings.Cut(strings.TrimSpace(string(line)), marker)
+	s.carrier.url, s.control, _ = strings.Cut(addresses, " ")
 	carriers := filepath.Join(s.dir, "carriers.yaml")
 	s.env = map[string]string{
 		"WAYBILL_CARRIERS":   carriers,
 		"WAYBILL_API_ADDR":   "127.0.0.1:0",
 		"WAYBILL_ADMIN_ADDR": "127.0.0.1:0",
 		// Here one caller stands for all.
-		"WAYBILL_CALLER_RATE": "100000",
-		"SSL_CERT_FILE":       certificate,
-		"CARRIER_SECRET":      "benchmark",
+		"WAYBILL_CALLER_RATE":      "100000",
+		"SSL_CERT_FILE":            certificate,
+		"CARRIER_SECRET":           "benchmark",
+		"WAYBILL_WEBHOOK_NETWORKS": "127.0.0.0/8",
 	}
 	maps.Copy(s.env, s.run.settings.Env)
 	return os.WriteFile(carriers, fmt.Appendf(nil, defaultShipFrom+`
 carriers:
-  - {name: sim, %s, base_url: %q, account: SIM-1, currency: USD, lookup_lag: 1s, lookup_processing: 30s}
+  - {name: sim, %s, base_url: %q, currency: USD, lookup_lag: 1s, lookup_processing: 30s}
 `, s.run.workload.account, s.carrier.url), 0o600)
 }
 
@@ -120,6 +126,11 @@ carriers:
 func (s *stack) serve(env map[string]string) error {
 	if err := s.startAPI(env); err != nil {
 		return err
+	}
+	if s.run.workload.announced {
+		if err := s.subscribe(); err != nil {
+			return err
+		}
 	}
 	return s.startWorker(env)
 }
@@ -133,7 +144,6 @@ func (s *stack) startAPI(env map[string]string) (err error) {
 	if s.api, err = s.start("api", env, "serve"); err != nil {
 		return err
 	}
-	_ = load.GoFirst(s.api.pid()) // Elsewhere than on Linux everybody waits alike.
 	return s.api.awaitService(s.run.ctx, "listening")
 }
 
@@ -195,7 +205,15 @@ func (s *stack) operate(args ...string) (string, error) {
 
 // load makes a load of new orders.
 func (s *stack) load() (*load.Load, error) {
-	return load.New(s.api.url, func() int64 { return s.orders.Add(1) })
+	return s.loadOf(func() int64 { return s.orders.Add(1) })
+}
+
+func (s *stack) loadOf(next func() int64) (*load.Load, error) {
+	l, err := load.New(s.api.url, next)
+	if err == nil {
+		l.Service = s.run.workload.service
+	}
+	return l, err
 }
 
 // forget leaves out a program that has ended.

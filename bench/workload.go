@@ -17,16 +17,19 @@ type workload struct {
 
 	// account is the kind-specific part of the entry in carriers.yaml.
 	account string
+
+	// service is what is ordered, if not the default.
+	service string
+
+	// announced is true if every label is announced by a webhook and downloaded by the caller.
+	announced bool
 }
 
-const (
-	simAccount      = "kind: sim, class: keyed"
-	easypostAccount = "kind: easypost, class: lookup, secret_env: CARRIER_SECRET, options: {carrier: USPS}"
-)
+const simAccount = "kind: sim, class: keyed, account: SIM-1"
 
 var (
-	realistic = workload{25_000, 750 * time.Millisecond, 500 * time.Millisecond, true, simAccount}
-	light     = workload{609, 50 * time.Millisecond, 30 * time.Millisecond, false, simAccount}
+	realistic = workload{size: 25_000, latency: 750 * time.Millisecond, spread: 500 * time.Millisecond, tls: true, account: simAccount}
+	light     = workload{size: 609, latency: 50 * time.Millisecond, spread: 30 * time.Millisecond, account: simAccount}
 )
 
 func (w workload) String() string {
@@ -35,7 +38,7 @@ func (w workload) String() string {
 
 // twoStep buys through the EasyPost adapter, downloads every document and delivers a webhook per label.
 func (r *run) twoStep() error {
-	r.workload.account = easypostAccount
+	r.workload.account = easypost.account
 	return r.on("two-step", nil, func(s *stack) error {
 		s.books.open += `
 			OR EXISTS (SELECT FROM labels WHERE document_state = 'due')
@@ -44,7 +47,7 @@ func (r *run) twoStep() error {
 			SELECT count(*), now(), 0 * count($2::timestamptz)
 			FROM labels JOIN label_documents USING (label_id) JOIN webhook_deliveries AS d USING (intent_id)
 			WHERE bought_at >= $1 AND d.state = 'delivered'`
-		if err := s.serve(map[string]string{"WAYBILL_WEBHOOK_NETWORKS": "127.0.0.0/8"}); err != nil {
+		if err := s.serve(nil); err != nil {
 			return err
 		}
 		if _, err := s.operate("webhooks", "create", "--caller", "fulfilment", "--url", s.carrier.url+"/webhook"); err != nil {

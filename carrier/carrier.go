@@ -76,6 +76,15 @@ type Documents interface {
 	Document(ctx context.Context, r DocumentRequest) (Document, error)
 }
 
+// LinkFetcher is a carrier whose response to a purchase links to the label's document.
+type LinkFetcher interface {
+	Documents
+
+	// FetchLink downloads a [Label.DocumentLink]. It sends no request to the carrier's API, so it does not
+	// count against the account's request limit.
+	FetchLink(ctx context.Context, link string, format Format) (Document, error)
+}
+
 // DocumentRequest names a label that was bought, in every way that a carrier may know it by.
 type DocumentRequest struct {
 	LabelID    string

@@ -19,6 +19,10 @@ type Label struct {
 	// Document may be empty: a label with a tracking number is bought, printed or not.
 	Document Document
 
+	// DocumentLink is where a [LinkFetcher] can download Document, if the response names it instead of
+	// containing it. The link may give anyone the recipient's address, so it is neither stored nor logged.
+	DocumentLink string
+
 	// ShipTo is what the carrier says the label was made for, where it says so: a look-up
 	// compares it before adopting a label.
 	ShipTo *Address

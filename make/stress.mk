@@ -36,8 +36,8 @@ test-postgres: $(PG_PREFIX)/bin/postgres ## Run test, test-crash and test-long o
 ##@ Measure (on an idle Linux machine)
 
 PEAK ?= 1m
-bench: build bin/bench seaweed $(RELEASED) ## Run the benchmarks (ONLY=capacity, PEAK=1m, BENCHFLAGS=--help)
-	$(BATCH) bin/bench --against=$(RELEASED)/bin --peak=$(PEAK) $(if $(ONLY),--only=$(ONLY)) $(BENCHFLAGS)
+bench: build bin/bench seaweed $(RELEASE_TREES) ## Run the benchmarks (ONLY=capacity, PEAK=1m, BENCHFLAGS=--help)
+	$(BATCH) bin/bench --against=$(RELEASED)/bin --release=$(lastword $(RELEASE_TREES))/bin --peak=$(PEAK) $(if $(ONLY),--only=$(ONLY)) $(BENCHFLAGS)
 
 # The benchmark is a separate module, so that the systems it compares are not dependencies of Waybill.
 bin/bench:

@@ -48,6 +48,7 @@ var (
 		`SELECT, INSERT, UPDATE, DELETE ON processes`,
 		`SELECT ON unserved_accounts, live_processes, earlier_release_accounts, served_accounts, removed_accounts`,
 		`DELETE ON idempotency_keys`,
+		`USAGE ON SEQUENCE accept_pressure`,
 		`INSERT ON audit_log, object_deletions`,
 		`SELECT ON document_stores`,
 		`SELECT, INSERT, UPDATE (queued_at, retry_at, kept_for) ON document_deletions`,

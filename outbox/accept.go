@@ -18,6 +18,7 @@ import (
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/groupcommit"
 	"waybill/internal/platform/tracing"
+	"waybill/internal/pressure"
 	"waybill/outbox/internal/admission"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/query"
@@ -98,11 +99,16 @@ type acceptor struct {
 	txn       txn.Runner
 	river     *river.Client[pgx.Tx]
 	admission *admission.Controller
+	pressure  *pressure.Detector
+	now       func() time.Time
 }
 
 func (a acceptor) acceptAll(ctx context.Context, items []acceptItem) ([]Answer, error) {
 	var answers []Answer
 	err := a.txn.InTx(ctx, "accept", func(ctx context.Context, tx pgx.Tx) (err error) {
+		if err := a.pressure.Signal(ctx, tx); err != nil {
+			return err
+		}
 		answers, err = a.accept(ctx, tx, items)
 		return err
 	})
@@ -341,6 +347,9 @@ func (o *Outbox) Full(callerID string) bool { return o.admission.Full(callerID) 
 func (a acceptor) acceptAdmitted(ctx context.Context, items []acceptItem) ([]Answer, error) {
 	answers, err := a.acceptAll(ctx, items)
 	a.admission.Flushed(len(items), items[0].admitted)
+	if now := a.now(); err == nil {
+		a.pressure.Observe(now, len(items), now.Sub(items[0].admitted))
+	}
 	if err != nil && len(items) > 1 && txn.IsPermanent(err) {
 		return nil, err // They come again, in smaller batches.
 	}

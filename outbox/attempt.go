@@ -48,6 +48,7 @@ func (a *attempt) run(ctx context.Context) error {
 		concl.Label = &label
 		label.Service = cmp.Or(label.Service, ship.Service)
 		label.Document.Format = cmp.Or(label.Document.Format, ship.Format)
+		a.fetchLinked(ctx, &label)
 	}
 	return a.deliver(ctx, concl)
 }

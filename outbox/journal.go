@@ -2,8 +2,6 @@ package outbox
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"time"
 
 	"github.com/google/uuid"
@@ -11,13 +9,11 @@ import (
 	"github.com/riverqueue/river"
 
 	"waybill/carrier"
-	"waybill/internal/platform/fault"
 	"waybill/outbox/internal/events"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/recovery"
 	"waybill/outbox/internal/search"
-	"waybill/outbox/internal/settle"
 	"waybill/outbox/internal/txn"
 )
 
@@ -35,8 +31,11 @@ type journal struct {
 	// generations are those of the carrier keys in use from now on.
 	generations []int32
 
-	// sameAttempt is true for a call under a lease that was counted as an attempt already.
+	// sameAttempt is true for calls under leases that were counted as attempts already. These also store
+	// their preparations, and write off the calls that a lookup has ruled out.
 	sameAttempt bool
+	remoteIDs   []string
+	writtenOff  []int
 
 	// Leases given back at once: there was nothing to do.
 	released releases
@@ -126,66 +125,6 @@ func (j *journal) leave(c claimed) {
 	})
 }
 
-// journalCall records a call under a lease that was taken for a lookup or a preparation, and stores
-// the preparation's id. Nothing may be sent unless it returns true. It is idempotent.
-func (o *Outbox) journalCall(ctx context.Context, c *claimed, a Account, remoteID string) (bool, error) {
-	account := a.Carrier
-	held := false
-	before := c.before
-	before.State, before.OpenCalls, before.Restored = Pending, 0, false
-	again := *c
-	again.before, again.order.remoteID = before, remoteID
-	again.order.generation = nextGeneration(again, account.Capabilities())
-	err := o.txn.InTx(ctx, "journal", func(ctx context.Context, tx pgx.Tx) error {
-		var until time.Time
-		err := tx.QueryRow(ctx, `
-			SELECT locked_until FROM idempotency_keys
-			WHERE caller_id = $1 AND idem_key = $2
-				AND lease_token = $3 AND locked_until > clock_timestamp()
-			FOR UPDATE`, c.lease.slot.caller, c.lease.slot.key, c.lease.token).Scan(&until)
-		if errors.Is(err, pgx.ErrNoRows) {
-			held = false
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		held = true
-		if err := fault.Point(ctx, "journal", "key_locked"); err != nil {
-			return err
-		}
-		var counted, sold, withdrawn bool
-		if err := tx.QueryRow(ctx, `
-			SELECT call_token IS NOT DISTINCT FROM $2, `+settle.SoldLate("$1")+`,
-				cancelled_by IS NOT NULL OR coalesce(buy_by <= clock_timestamp(), false)
-			FROM label_intents WHERE intent_id = $1`,
-			c.lease.intentID, c.lease.token).Scan(&counted, &sold, &withdrawn); err != nil || counted {
-			return err
-		}
-		if withdrawn || sold && c.before.OpenCalls == 0 {
-			held = false // The order was withdrawn, or an earlier call's label arrived. The next claim decides.
-			return nil
-		}
-		if _, err := tx.Exec(ctx, `
-			UPDATE label_intents SET remote_id = nullif($2, ''), written_off = written_off + $3 WHERE intent_id = $1`,
-			c.lease.intentID, remoteID, min(c.before.OpenCalls, 1)); err != nil {
-			return err
-		}
-		var j journal
-		j.call(again, claimItem{account: account.Account(), options: a.OptionsSum, caps: account.Capabilities()}, until)
-		j.sameAttempt = true
-		return j.write(ctx, tx, o.river)
-	})
-	if err != nil {
-		return false, fmt.Errorf("journalling a call of label intent %s: %w", c.lease.intentID, err)
-	}
-	if held {
-		c.before, c.order = again.before, again.order
-		c.plan.Step = machine.CallStep
-	}
-	return held, nil
-}
-
 func (j *journal) write(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx]) error {
 	batch := &pgx.Batch{}
 	queueLostCalls(batch, j.lost)
@@ -208,12 +147,15 @@ func (j *journal) write(ctx context.Context, tx pgx.Tx, client *river.Client[pgx
 					ELSE coalesce(i.first_called_at, clock_timestamp())
 				END,
 				last_call_until = coalesce(t.call_until, i.last_call_until),
-				key_generation = t.generation
+				key_generation = t.generation,
+				remote_id = CASE WHEN $7 THEN nullif(t.remote_id, '') ELSE i.remote_id END,
+				written_off = i.written_off + coalesce(t.written_off, 0)
 			FROM unnest(
-				$1::uuid[], $2::uuid[], $3::integer[], $4::timestamptz[], $5::text[], $6::boolean[], $8::integer[], $9::integer[]
-			) AS t (intent_id, token, open_calls, call_until, account, with_key, generation, options)
+				$1::uuid[], $2::uuid[], $3::integer[], $4::timestamptz[], $5::text[], $6::boolean[], $8::integer[], $9::integer[],
+				$10::text[], $11::integer[]
+			) AS t (intent_id, token, open_calls, call_until, account, with_key, generation, options, remote_id, written_off)
 			WHERE i.intent_id = t.intent_id AND i.finished_at IS NULL`,
-			j.ids, j.tokens, j.openCalls, j.callUntil, j.accounts, j.withKey, j.sameAttempt, j.generations, j.options,
+			j.ids, j.tokens, j.openCalls, j.callUntil, j.accounts, j.withKey, j.sameAttempt, j.generations, j.options, j.remoteIDs, j.writtenOff,
 		).Exec(txn.Exactly("journalling attempts", len(j.ids)))
 	}
 	if left := j.left.IDs; len(left) > 0 {

@@ -28,6 +28,7 @@ import (
 	"waybill/document"
 	"waybill/internal/lineage"
 	"waybill/internal/platform/groupcommit"
+	"waybill/internal/pressure"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/admission"
 	"waybill/outbox/internal/dispatch"
@@ -141,19 +142,20 @@ type Outbox struct {
 	settlements settle.Service
 	documents   *fetch.Store
 
-	admission  *admission.Controller
-	accepting  *groupcommit.Batcher[acceptItem, Answer]
-	admitting  *groupcommit.Batcher[admitItem, admitted]
-	claiming   *groupcommit.Batcher[claimItem, claimed]
-	completing *groupcommit.Batcher[completeItem, completion]
-	answering  *groupcommit.Batcher[uuid.UUID, Answer]
-	hub        *waiters.Hub[Answer]
-	lineage    *lineage.Monitor
-	dispatcher *dispatch.Dispatcher
-	faults     accountstate.Recorder
-	searching  atomic.Bool                      // set by NewSearcher
-	planner    atomic.Pointer[recovery.Planner] // set by NewChecker
-	changes    *admission.ConnLimiter           // of their own: a list may take seconds
+	admission   *admission.Controller
+	accepting   *groupcommit.Batcher[acceptItem, Answer]
+	admitting   *groupcommit.Batcher[admitItem, admitted]
+	claiming    *groupcommit.Batcher[claimItem, claimed]
+	journalling *groupcommit.Batcher[*callItem, bool]
+	completing  *groupcommit.Batcher[completeItem, completion]
+	answering   *groupcommit.Batcher[uuid.UUID, Answer]
+	hub         *waiters.Hub[Answer]
+	lineage     *lineage.Monitor
+	dispatcher  *dispatch.Dispatcher
+	faults      accountstate.Recorder
+	searching   atomic.Bool                      // set by NewSearcher
+	planner     atomic.Pointer[recovery.Planner] // set by NewChecker
+	changes     *admission.ConnLimiter           // of their own: a list may take seconds
 }
 
 // New starts an Outbox on a migrated database. Transactions run on ctx, so it must outlive the
@@ -178,7 +180,7 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	o.lineage = lineage.New(o.txn.InPlainTx)
 	cfg.Metrics.watchLineage(o.lineage)
 	o.admission = admission.New(cfg.AcceptWait, cfg.Queue+cfg.Flushers*cfg.MaxBatch, cfg.Now)
-	o.acceptor = acceptor{txn: o.txn, river: inserter, admission: o.admission}
+	o.acceptor = acceptor{txn: o.txn, river: inserter, admission: o.admission, pressure: pressure.NewDetector(cfg.AcceptWait / 2), now: cfg.Now}
 	o.completer = completer{txn: o.txn, river: inserter, keyTTL: cfg.KeyTTL}
 	o.settlements = settle.Service{Txn: o.txn, River: inserter, Conns: o.changes, Complete: o.completer.completeSettlement}
 	o.accepting = groupcommit.New(ctx, o.batch("accept"), o.acceptor.acceptAdmitted)
@@ -189,6 +191,7 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	})
 	o.admitting = groupcommit.New(ctx, o.batch("admit"), o.admitAll)
 	o.claiming = groupcommit.New(ctx, o.batch("claim"), o.claimAll)
+	o.journalling = groupcommit.New(ctx, o.batch("journal"), o.journalAll)
 	completing := o.batch("complete")
 	completing.MaxWeight = maxDocumentBytes
 	o.completing = groupcommit.NewWeighed(ctx, completing, documentBytes, o.completer.completeAll)
@@ -206,6 +209,7 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 		"accept":   o.accepting.Depth,
 		"admit":    o.admitting.Depth,
 		"claim":    o.claiming.Depth,
+		"journal":  o.journalling.Depth,
 		"complete": o.completing.Depth,
 		"answer":   o.answering.Depth,
 	})
@@ -219,6 +223,7 @@ func (o *Outbox) Close(ctx context.Context) error {
 		o.accepting.Close(ctx),
 		o.admitting.Close(ctx),
 		o.claiming.Close(ctx),
+		o.journalling.Close(ctx),
 		o.completing.Close(ctx),
 		o.dispatcher.Close(ctx),
 		o.documents.Close(ctx),

@@ -8,24 +8,23 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/document"
+	"waybill/outbox/internal/fetch"
 	"waybill/outbox/internal/txn"
 )
 
 // ErrNoSuchPiece means that the label exists but has no piece with that number. It is an ErrNotFound.
-var ErrNoSuchPiece = fmt.Errorf("%w: the label has no such piece", ErrNotFound)
+var ErrNoSuchPiece = fetch.ErrNoSuchPiece
 
 // PieceDocument returns the document of a piece of one of the caller's labels. Pieces count from 1, and an
 // ordinary label is its own only piece. The errors are ErrNoSuchPiece and those of [Outbox.Document].
 func (o *Outbox) PieceDocument(ctx context.Context, callerID string, labelID uuid.UUID, piece int) (carrier.Document, error) {
-	l, err := o.Label(ctx, callerID, labelID)
-	if err != nil {
-		return carrier.Document{}, err
-	}
-	if piece < 1 || piece > max(1, len(l.Pieces.Numbers())) {
-		return carrier.Document{}, ErrNoSuchPiece
-	}
-	return o.documents.Load(ctx, callerID, labelID, document.PieceFile(piece))
+	doc, _, err := o.Download(ctx, callerID, labelID, piece)
+	return doc, err
+}
+
+// Download is [Outbox.PieceDocument] that also returns the label's void state, without another query.
+func (o *Outbox) Download(ctx context.Context, callerID string, labelID uuid.UUID, piece int) (doc carrier.Document, voidState string, err error) {
+	return o.documents.LoadPiece(ctx, callerID, labelID, piece)
 }
 
 // queuePieces stores the pieces of the items' multi-piece labels. A lost label that is restored has rows already.

@@ -92,7 +92,7 @@ func (r *revising) run(ctx context.Context, tx pgx.Tx) error {
 	l := Label{}
 	err := tx.QueryRow(ctx, `
 		SELECT `+query.CurrentColumns+` FROM labels AS l
-		WHERE l.caller_id = $1 AND l.label_id = $2
+		WHERE `+query.OwnedBy("l")+` AND l.label_id = $2
 		-- Of two writers that have read the same revision, the second sees what the first made of it.
 		FOR NO KEY UPDATE`, r.callerID, r.id).Scan(query.CurrentTargets(&l)...)
 	r.label = l

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/cenkalti/backoff/v4"
@@ -28,6 +29,10 @@ const (
 // replan makes Postgres plan a statement for each execution. A plan cached while the table was small would read a
 // whole backlog for every batch.
 const replan = pgx.QueryExecModeCacheDescribe
+
+// inIndexOrder makes the rest of a batch read deliveries in the order of their index. With statistics from before a
+// backlog, Postgres would sort the whole backlog to take its first rows.
+const inIndexOrder = `SELECT set_config(name, 'off', true) FROM unnest('{enable_sort, enable_seqscan, enable_bitmapscan, jit}'::text[]) AS name`
 
 // endpoint is where events are sent.
 type endpoint struct {
@@ -82,8 +87,10 @@ func (s *Sender) endpoint(ctx context.Context, id uuid.UUID) (*endpoint, error) 
 }
 
 // take takes some of what is due, the oldest first. Other workers leave that alone for the time of a lease.
-func (s *Sender) take(ctx context.Context, id uuid.UUID, most int) ([]delivery, error) {
-	rows, err := s.db.Query(ctx, `
+func (s *Sender) take(ctx context.Context, id uuid.UUID, most int) (due []delivery, err error) {
+	batch := &pgx.Batch{}
+	batch.Queue(inIndexOrder)
+	batch.Queue(`
 		WITH taken AS (
 			UPDATE webhook_deliveries
 			SET next_at = clock_timestamp() + make_interval(secs => $3)
@@ -97,12 +104,12 @@ func (s *Sender) take(ctx context.Context, id uuid.UUID, most int) ([]delivery, 
 			))
 			RETURNING *
 		)`+selectTaken,
-		id, most, lease.Seconds())
-	if err != nil {
-		return nil, fmt.Errorf("taking what is due to endpoint %s: %w", id, err)
-	}
-	due, err := pgx.CollectRows(rows, scanDelivery)
-	if err != nil {
+		id, most, lease.Seconds(),
+	).Query(func(rows pgx.Rows) (err error) {
+		due, err = pgx.CollectRows(rows, scanDelivery)
+		return err
+	})
+	if err := s.db.SendBatch(ctx, batch).Close(); err != nil {
 		return nil, fmt.Errorf("taking what is due to endpoint %s: %w", id, err)
 	}
 	return due, nil
@@ -192,10 +199,10 @@ func (s *Sender) record(ctx context.Context, id uuid.UUID, tries []try) error {
 			next_at = clock_timestamp() + make_interval(secs => t.delay),
 			failures = d.failures + (t.delay > 0)::integer,
 			tries = `+keptTries+` || t.line
-		FROM unnest($2::uuid[], $3::boolean[], $4::float8[], $5::jsonb[]) AS t (event_id, delivered, delay, line)
-		WHERE d.event_id = t.event_id AND d.endpoint_id = $1
-			AND d.ended_at IS NULL -- Testing the state would let the planner read the whole backlog's index.`,
-		replan, id, events, delivered, delays, lines)
+		FROM unnest($1::uuid[], $2::uuid[], $3::boolean[], $4::float8[], $5::jsonb[]) AS t (endpoint_id, event_id, delivered, delay, line)
+		-- A constant endpoint, or a test of the state, would let the planner read the whole backlog for every batch.
+		WHERE d.endpoint_id = t.endpoint_id AND d.event_id = t.event_id AND d.ended_at IS NULL`,
+		replan, slices.Repeat([]uuid.UUID{id}, len(tries)), events, delivered, delays, lines)
 	if err != nil {
 		return fmt.Errorf("writing down what became of %d events for endpoint %s: %w", len(tries), id, err)
 	}

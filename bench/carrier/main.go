@@ -1,4 +1,4 @@
-// Command carrier is the benchmark's stand-in for a carrier and a webhook receiver. It keeps no ledger
+// Command carrier is the benchmark's stand-in for a carrier, and for the caller that receives webhooks. It keeps no ledger
 // and does as little work as possible, because a real carrier would not use this machine's CPUs.
 package main
 
@@ -20,7 +20,7 @@ import (
 )
 
 func main() {
-	c := carrier{seed: maphash.MakeSeed()}
+	c := carrier{seed: maphash.MakeSeed(), caller: newCaller()}
 	flag.DurationVar(&c.latency, "latency", 0, "minimum time to buy a label")
 	flag.DurationVar(&c.spread, "spread", 0, "maximum random addition to the latency")
 	size := flag.Int("size", 609, "size of a document in bytes")
@@ -39,6 +39,7 @@ type carrier struct {
 	seed            maphash.Seed
 	pdf, encoded    []byte
 	url             string
+	caller          *caller
 }
 
 func (c *carrier) serve(certificate string) error {
@@ -53,11 +54,16 @@ func (c *carrier) serve(certificate string) error {
 			return fmt.Errorf("making a certificate: %w", err)
 		}
 	}
+	control, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return fmt.Errorf("listening: %w", err)
+	}
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, syscall.SIGTERM, os.Interrupt)
-	failed := make(chan error, 1)
+	failed := make(chan error, 2)
 	go func() { failed <- fasthttp.Serve(listener, c.handle) }()
-	fmt.Println("listening on", c.url)
+	go func() { failed <- fasthttp.Serve(control, c.caller.control) }()
+	fmt.Println("listening on", c.url, "http://"+control.Addr().String())
 	select {
 	case <-stop:
 		return nil
@@ -85,7 +91,16 @@ func (c *carrier) handle(ctx *fasthttp.RequestCtx) {
 	case path == "/label.pdf":
 		time.Sleep(downloadLatency)
 		ctx.Response.SetBodyRaw(c.pdf)
-	case path != "/webhook":
+	case path == "/oauth2/v3/token":
+		ctx.SetBodyString(`{"access_token":"access","token_type":"Bearer","expires_in":28800}`)
+	case path == "/payments/v3/payment-authorization":
+		ctx.SetBodyString(`{"paymentAuthorizationToken":"payment"}`)
+	case path == "/labels/v3/label":
+		time.Sleep(latency)
+		c.sellUSPS(ctx)
+	case path == "/webhook":
+		c.caller.receive(ctx)
+	default:
 		ctx.NotFound()
 	}
 }

@@ -55,7 +55,12 @@ func (a *Adapter) download(ctx context.Context, r carrier.DocumentRequest, addre
 	case address == "":
 		return carrier.Document{}, fmt.Errorf("asking for label %s: it has no document of format %s", r.LabelID, r.Format)
 	}
-	return a.client.Download(ctx, address, a.cfg.DocumentHosts, r.Format)
+	return a.FetchLink(ctx, address, r.Format)
+}
+
+// FetchLink implements [carrier.LinkFetcher].
+func (a *Adapter) FetchLink(ctx context.Context, link string, format carrier.Format) (carrier.Document, error) {
+	return a.client.Download(ctx, link, a.cfg.DocumentHosts, format)
 }
 
 // labelAddress asks for the shipment, or for a conversion of its label, which answers with the shipment.

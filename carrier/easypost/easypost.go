@@ -69,7 +69,7 @@ type Adapter struct {
 
 var (
 	_ carrier.Preparer     = (*Adapter)(nil)
-	_ carrier.Documents    = (*Adapter)(nil)
+	_ carrier.LinkFetcher  = (*Adapter)(nil)
 	_ carrier.Prober       = (*Adapter)(nil)
 	_ carrier.MultiPiece   = (*Adapter)(nil)
 	_ carrier.PieceFetcher = (*Adapter)(nil)

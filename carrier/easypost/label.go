@@ -35,6 +35,7 @@ func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) ca
 	if code != "" {
 		return unknown(code, message, &label)
 	}
+	label.DocumentLink = s.PostageLabel.address(p.Shipment.Format)
 	return carrier.Result{Outcome: carrier.Bought, Label: &label}
 }
 

@@ -28,7 +28,12 @@ func (a *Adapter) download(ctx context.Context, r carrier.DocumentRequest, w wir
 	if address == "" {
 		return carrier.Document{}, fmt.Errorf("asking for label %s: it has no document of format %s", r.LabelID, r.Format)
 	}
-	return a.client.Download(ctx, address, a.cfg.DocumentHosts, r.Format)
+	return a.FetchLink(ctx, address, r.Format)
+}
+
+// FetchLink implements [carrier.LinkFetcher].
+func (a *Adapter) FetchLink(ctx context.Context, link string, format carrier.Format) (carrier.Document, error) {
+	return a.client.Download(ctx, link, a.cfg.DocumentHosts, format)
 }
 
 // address is where the label lies in a format; empty if it does not.

@@ -79,6 +79,9 @@ func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) ca
 	if code, message := a.compare(w, label, p); code != "" {
 		return unknown(code, message, &label)
 	}
+	if len(label.Pieces) == 0 { // Otherwise the file holds all pieces.
+		label.DocumentLink = w.address(p.Shipment.Format)
+	}
 	return carrier.Result{Outcome: carrier.Bought, Label: &label}
 }
 

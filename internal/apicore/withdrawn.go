@@ -6,17 +6,18 @@ import (
 	"github.com/google/uuid"
 	"go.uber.org/zap"
 
+	"waybill/carrier"
 	"waybill/outbox"
 )
 
-// NoteWithdrawn reports the download of a label that must not be shipped. The document is still served,
-// because a caller may want it for its records.
-func (c *Core) NoteWithdrawn(ctx context.Context, callerID string, id uuid.UUID) {
-	label, err := c.Outbox.Label(ctx, callerID, id)
-	if err != nil || label.VoidState == outbox.VoidNone || label.VoidState == outbox.VoidRefused {
-		return
+// Download returns the document of a piece of one of the caller's labels. It reports the download of a label that
+// must not be shipped. That is still served, because a caller may want it for its records.
+func (c *Core) Download(ctx context.Context, callerID string, id uuid.UUID, piece int) (carrier.Document, error) {
+	doc, voidState, err := c.Outbox.Download(ctx, callerID, id, piece)
+	if err == nil && voidState != outbox.VoidNone && voidState != outbox.VoidRefused {
+		c.Metrics.VoidDownloads.Inc()
+		c.Logger.Warn("a void label was downloaded",
+			zap.String("caller", callerID), zap.Stringer("label_id", id), zap.String("void_state", voidState))
 	}
-	c.Metrics.VoidDownloads.Inc()
-	c.Logger.Warn("a void label was downloaded",
-		zap.String("caller", callerID), zap.Stringer("label_id", id), zap.String("void_state", label.VoidState))
+	return doc, err
 }

@@ -41,7 +41,7 @@ func (s *server) getDocument(ctx context.Context, c *call, req *waybillv1.GetDoc
 	if err != nil {
 		return nil, err
 	}
-	found, err := s.Outbox.PieceDocument(ctx, c.Caller.ID, id, int(cmp.Or(req.GetPieceNo(), 1)))
+	found, err := s.Download(ctx, c.Caller.ID, id, int(cmp.Or(req.GetPieceNo(), 1)))
 	if err != nil {
 		return nil, fmt.Errorf("reading the document of label %s: %w", id, err)
 	}
@@ -51,7 +51,6 @@ func (s *server) getDocument(ctx context.Context, c *call, req *waybillv1.GetDoc
 			return nil, fmt.Errorf("reading the forms of label %s: %w", id, err)
 		}
 	}
-	s.NoteWithdrawn(ctx, c.Caller.ID, id)
 	return res, nil
 }
 

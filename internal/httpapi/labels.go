@@ -38,11 +38,10 @@ func (a *api) document(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return err
 	}
-	found, err := a.outbox.Document(r.Context(), r.caller.ID, id)
+	found, err := a.core.Download(r.Context(), r.caller.ID, id, 1)
 	if err != nil {
 		return fmt.Errorf("reading the document of label %s: %w", id, err)
 	}
-	a.core.NoteWithdrawn(r.Context(), r.caller.ID, id)
 	writeDocument(w, id.String(), found)
 	return nil
 }

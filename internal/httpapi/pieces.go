@@ -13,11 +13,10 @@ func (a *api) pieceDocument(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	piece, _ := strconv.Atoi(r.PathValue("piece_no")) // No piece has the number 0.
-	found, err := a.outbox.PieceDocument(r.Context(), r.caller.ID, id, piece)
+	found, err := a.core.Download(r.Context(), r.caller.ID, id, piece)
 	if err != nil {
 		return fmt.Errorf("reading piece %d of label %s: %w", piece, id, err)
 	}
-	a.core.NoteWithdrawn(r.Context(), r.caller.ID, id)
 	writeDocument(w, fmt.Sprintf("%s-piece-%d", id, piece), found)
 	return nil
 }

@@ -10,8 +10,10 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/riverqueue/river"
 
+	"waybill/internal/pressure"
 	"waybill/internal/worker/riverpatch"
 	"waybill/outbox"
 	"waybill/webhook"
@@ -22,6 +24,7 @@ type riverSettings struct {
 	config     river.Config
 	maxWorkers int // for each carrier
 	carriers   []string
+	throttle   riverpatch.Throttle
 }
 
 // settingsForRiver derives River's clocks from the longest lease: River's own time-outs and rescue are
@@ -32,6 +35,7 @@ func (w *worker) settingsForRiver() riverSettings {
 	return riverSettings{
 		maxWorkers: w.settings.MaxWorkers,
 		carriers:   slices.Sorted(maps.Keys(w.accounts)),
+		throttle:   w.throttle(),
 		config: river.Config{
 			Logger:               outbox.RiverLogger(w.logger),
 			JobTimeout:           longest,
@@ -52,6 +56,21 @@ func (w *worker) settingsForRiver() riverSettings {
 			},
 		},
 	}
+}
+
+// throttle returns the worker's throttle of bulk purchases, and exports its state.
+func (w *worker) throttle() *pressure.Throttle {
+	t := pressure.NewThrottle(w.riverPool, float64(w.settings.MinBulkRate), w.now)
+	w.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "waybill_purchases_yielding",
+		Help: "1 while this worker slows down its bulk purchases, because an API is slow to accept orders.",
+	}, func() float64 {
+		if t.Yielding() {
+			return 1
+		}
+		return 0
+	}))
+	return t
 }
 
 const (
@@ -111,7 +130,7 @@ func newRiver(pool *pgxpool.Pool, c crew, s riverSettings) (*river.Client[pgx.Tx
 	cfg.ID = "worker-" + id.String()[:8]
 	cfg.Workers = workers
 	cfg.Queues = s.queues()
-	client, err := river.NewClient(riverpatch.New(pool), &cfg)
+	client, err := river.NewClient(riverpatch.New(pool).WithThrottle(s.throttle), &cfg)
 	if err != nil {
 		return nil, fmt.Errorf("making the River client: %w", err)
 	}

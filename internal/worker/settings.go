@@ -26,6 +26,7 @@ type Settings struct {
 	Lease           time.Duration  `env:"WAYBILL_LEASE" default:"30s" placeholder:"DURATION" help:"Time after which another worker may take over an attempt (default ${default}). carriers.yaml can override it per account."`
 	CarrierTimeout  time.Duration  `name:"carrier-timeout" env:"WAYBILL_CARRIER_TIMEOUT" default:"20s" placeholder:"DURATION" help:"Timeout of one carrier call (default ${default}). It must be shorter than the lease. carriers.yaml can override it per account."`
 	MaxWorkers      int            `name:"max-workers" env:"WAYBILL_MAX_WORKERS" default:"2500" placeholder:"N" help:"Maximum concurrent calls per carrier (default ${default}). Set it above labels per second × (latency + 0.1 s)."`
+	MinBulkRate     int            `name:"min-bulk-rate" env:"WAYBILL_MIN_BULK_RATE" default:"100" placeholder:"N" help:"Bulk purchases per second that this worker keeps starting while it yields to a slow API (default ${default})."`
 	WebhookNetworks []netip.Prefix `name:"webhook-networks" env:"WAYBILL_WEBHOOK_NETWORKS" placeholder:"CIDR" help:"Private networks in which webhook endpoints are allowed, such as 10.20.0.0/16. Public addresses are always allowed."`
 	LogLevel        string         `name:"log-level" env:"WAYBILL_LOG_LEVEL" default:"info" enum:"debug,info,warn,error" help:"Minimum log level: debug, info, warn or error (default ${default}). Attempts are logged at info."`
 
@@ -65,6 +66,7 @@ func (s Settings) Validate() error {
 		{"WAYBILL_MAX_CHARGEABLE_CALLS", s.MaxChargeableCalls, 1, 50},
 		{"WAYBILL_MAX_UNREADABLE_CALLS", s.MaxUnreadableCalls, 1, 50},
 		{"WAYBILL_PAUSE_AFTER_UNREADABLE", s.PauseAfterUnreadable, 1, 1_000_000},
+		{"WAYBILL_MIN_BULK_RATE", s.MinBulkRate, 1, 1_000_000},
 		{"WAYBILL_KEEP_DOCUMENTS_DAYS", s.KeepDocumentsDays, 0, 36_500},
 		{"WAYBILL_KEEP_PERSONAL_DATA_DAYS", s.KeepPersonalDataDays, 0, 36_500},
 	} {

@@ -23,7 +23,7 @@ type conn struct {
 }
 
 func (l *Load) dial() (*conn, error) {
-	c := &conn{}
+	c := &conn{request: request{service: l.Service}}
 	return c, c.connect(l.addr)
 }
 

@@ -52,6 +52,9 @@ type Load struct {
 	// Wait is how long each caller asks to wait for its label; 0 does not ask.
 	Wait time.Duration
 
+	// Service is the service that is ordered; default "ground".
+	Service string
+
 	// Conns is how many connections it opens at most in an open loop; a shot that finds none free waits, and
 	// its time runs. New says 1,500: more than a service that answers in time ever needs.
 	Conns int

@@ -1,19 +1,25 @@
 package load
 
 import (
+	"cmp"
 	"strconv"
 	"time"
 )
 
 // request is a buffer in which one request after the other is written.
-type request struct{ head, body []byte }
+type request struct {
+	service    string
+	head, body []byte
+}
 
 // of writes the order of a number, as its caller sends it: the same on every repeat.
 func (r *request) of(apiKey string, order int64, wait time.Duration) []byte {
 	b := append(r.body[:0], `{"order_id": `...)
 	b = strconv.AppendInt(b, order, 10)
-	b = append(b, `, "parcel_no": 1, "carrier": "sim", "service": "ground", "weight_g": `...)
-	b = strconv.AppendInt(b, 500+order%40*1000, 10) // Their prices differ.
+	b = append(b, `, "parcel_no": 1, "carrier": "sim", "service": "`...)
+	b = append(b, cmp.Or(r.service, "ground")...)
+	b = append(b, `", "weight_g": `...)
+	b = strconv.AppendInt(b, 500+order%30*1000, 10) // Their prices differ.
 	b = append(b, `, "dimensions_mm": {"length": 300, "width": 200, "height": 120},`+
 		` "ship_to": {"name": "Ada Byron", "street1": "`...)
 	b = strconv.AppendInt(b, 1+order%9999, 10)

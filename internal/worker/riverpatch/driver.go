@@ -6,30 +6,43 @@ package riverpatch
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/riverqueue/river/riverdriver"
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
+
+	"waybill/outbox"
 )
 
 // Driver is River's pgx driver with the overrides below.
 type Driver struct {
 	riverdriver.Driver[pgx.Tx]
-	backlog *backlog
+	backlog  *backlog
+	throttle Throttle
 }
 
 // New returns a driver on pool.
-func New(pool *pgxpool.Pool) Driver { return Driver{riverpgxv5.New(pool), &backlog{db: pool}} }
+func New(pool *pgxpool.Pool) Driver {
+	return Driver{Driver: riverpgxv5.New(pool), backlog: &backlog{db: pool}}
+}
+
+// WithThrottle returns a driver that fetches bulk purchases only as t allows.
+func (d Driver) WithThrottle(t Throttle) Driver {
+	d.throttle = t
+	return d
+}
 
 // GetExecutor implements [riverdriver.Driver].
 func (d Driver) GetExecutor() riverdriver.Executor {
-	return executor{d.Driver.GetExecutor(), d.backlog}
+	return executor{d.Driver.GetExecutor(), d.backlog, d.throttle}
 }
 
 type executor struct {
 	riverdriver.Executor
-	backlog *backlog
+	backlog  *backlog
+	throttle Throttle
 }
 
 // JobGetAvailable skips the locking fetch for empty queues. A longer FetchPollInterval would add
@@ -40,7 +53,11 @@ func (e executor) JobGetAvailable(
 	if has, err := e.backlog.has(ctx, params.Queue); !has || err != nil {
 		return new(riverdriver.JobGetAvailableResult), err
 	}
-	fetched, err := e.Executor.JobGetAvailable(ctx, params)
+	fetch := e.Executor.JobGetAvailable
+	if e.throttle != nil && strings.HasPrefix(params.Queue, outbox.SharedQueue) {
+		fetch = e.fetchThrottled
+	}
+	fetched, err := fetch(ctx, params)
 	if err == nil && len(fetched.Jobs) == 0 {
 		e.backlog.emptied(params.Queue)
 	}

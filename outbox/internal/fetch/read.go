@@ -9,14 +9,16 @@ import (
 
 	"waybill/carrier"
 	"waybill/document"
+	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
 
 // The reasons why an existing label's document cannot be read.
 var (
-	ErrNoDocument = fmt.Errorf("%w: the label has no document", txn.ErrNotFound)
-	ErrDue        = fmt.Errorf("%w: the document is still being fetched", txn.ErrNotFound)
-	ErrExpired    = fmt.Errorf("%w: it has expired or was erased", ErrNoDocument)
+	ErrNoDocument  = fmt.Errorf("%w: the label has no document", txn.ErrNotFound)
+	ErrDue         = fmt.Errorf("%w: the document is still being fetched", txn.ErrNotFound)
+	ErrNoSuchPiece = fmt.Errorf("%w: the label has no such piece", txn.ErrNotFound)
+	ErrExpired     = fmt.Errorf("%w: it has expired or was erased", ErrNoDocument)
 )
 
 // Load returns a file of one of the caller's labels. Number 0 is the label itself.
@@ -27,6 +29,25 @@ func (s *Store) Load(ctx context.Context, callerID string, labelID uuid.UUID, no
 	if err != nil {
 		return carrier.Document{}, err
 	}
+	return s.load(ctx, st, labelID, no)
+}
+
+// LoadPiece returns the document of a piece of one of the caller's labels, and the label's void state.
+func (s *Store) LoadPiece(ctx context.Context, callerID string, labelID uuid.UUID, piece int) (carrier.Document, string, error) {
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	st, err := s.status(ctx, callerID, labelID)
+	if err != nil {
+		return carrier.Document{}, "", err
+	}
+	if piece < 1 || piece > st.pieces {
+		return carrier.Document{}, "", ErrNoSuchPiece
+	}
+	doc, err := s.load(ctx, st, labelID, document.PieceFile(piece))
+	return doc, st.voidState, err
+}
+
+func (s *Store) load(ctx context.Context, st status, labelID uuid.UUID, no int) (carrier.Document, error) {
 	doc, err := s.Files.Load(ctx, labelID, no)
 	if errors.Is(err, document.ErrNotFound) {
 		return doc, st.whyMissing()
@@ -49,14 +70,18 @@ func (s *Store) Forms(ctx context.Context, callerID string, labelID uuid.UUID) (
 	return forms, txn.ReadError("list of forms", err)
 }
 
-type status struct{ due, formsDue, expired bool }
+type status struct {
+	voidState              string
+	pieces                 int
+	due, formsDue, expired bool
+}
 
 func (s *Store) status(ctx context.Context, callerID string, labelID uuid.UUID) (st status, err error) {
 	err = s.Txn.DB.QueryRow(ctx, `
-		SELECT l.document_state = 'due', l.forms_due,
+		SELECT l.void_state, l.pieces, l.document_state = 'due', l.forms_due,
 			l.document_state = 'stored' AND NOT EXISTS (SELECT FROM label_documents AS d WHERE d.label_id = l.label_id)
 		FROM labels AS l
-		WHERE l.caller_id = $1 AND l.label_id = $2`, callerID, labelID).Scan(&st.due, &st.formsDue, &st.expired)
+		WHERE `+query.OwnedBy("l")+` AND l.label_id = $2`, callerID, labelID).Scan(&st.voidState, &st.pieces, &st.due, &st.formsDue, &st.expired)
 	return st, txn.ReadError("document", err)
 }
 

@@ -28,7 +28,7 @@ func NewReader(db *pgxpool.Pool) *Reader {
 
 // Intent returns one of the caller's intents.
 func (r *Reader) Intent(ctx context.Context, callerID string, id uuid.UUID) (Intent, error) {
-	return r.intent(ctx, `WHERE i.caller_id = $1 AND i.intent_id = $2`, callerID, id)
+	return r.intent(ctx, `WHERE i.intent_id = $2 AND `+OwnedBy("i"), callerID, id)
 }
 
 // AnyIntent returns an intent of any caller.
@@ -52,7 +52,7 @@ func (r *Reader) intent(ctx context.Context, where string, args ...any) (Intent,
 
 // Label returns one of the caller's labels.
 func (r *Reader) Label(ctx context.Context, callerID string, id uuid.UUID) (Label, error) {
-	return r.label(ctx, `WHERE l.caller_id = $1 AND l.label_id = $2`, callerID, id)
+	return r.label(ctx, `WHERE l.label_id = $2 AND `+OwnedBy("l"), callerID, id)
 }
 
 // AnyLabel returns a label of any caller.
@@ -73,3 +73,7 @@ func scanLabel(row pgx.CollectableRow) (Label, error) {
 	err := row.Scan(CurrentTargets(&l)...)
 	return l, err
 }
+
+// OwnedBy is the SQL condition that a row, found by its id, belongs to the caller $1. The concatenation keeps
+// Postgres from scanning an index of all the caller's rows instead, as it does while it has no statistics.
+func OwnedBy(row string) string { return row + `.caller_id || '' = $1` }

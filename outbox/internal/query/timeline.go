@@ -54,14 +54,14 @@ func (r *Reader) Timeline(ctx context.Context, callerID string, id uuid.UUID) ([
 					coalesce(`+accountid.NameSQL("c.choice_carrier")+`, '') AS carrier, coalesce(c.choice_service, '') AS service
 				FROM label_intents AS i
 				JOIN carrier_calls AS c ON c.intent_id = i.intent_id
-				WHERE i.caller_id = $1 AND i.intent_id = $2
+				WHERE `+OwnedBy("i")+` AND i.intent_id = $2
 				ORDER BY c.call_id DESC
 				LIMIT $3 - 1
 			)
 			UNION ALL
 			SELECT 0, l.bought_at, 'buy', 'bought', '', '', '', '', '', '', 0, '', '', ''
 			FROM labels AS l
-			WHERE l.caller_id = $1 AND l.intent_id = $2 AND l.learned_by IN ('call', 'late_call')
+			WHERE `+OwnedBy("l")+` AND l.intent_id = $2 AND l.learned_by IN ('call', 'late_call')
 		) AS e
 		ORDER BY e.at, e.call_id`, callerID, id, MaxEntries)
 	if err != nil {

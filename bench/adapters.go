@@ -1,0 +1,122 @@
+package main
+
+import (
+	"encoding/json/v2"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+)
+
+// The workloads of the headline: what users run.
+var (
+	usps = realistic.through("USPS_GROUND_ADVANTAGE", `kind: usps, class: lookup, account: "1000405525", secret_env: CARRIER_SECRET,
+     options: {client_id: bench, crid: "12345678", mid: "123456789", manifest_mid: "987654321"}`)
+	easypost = realistic.through("", "kind: easypost, class: lookup, account: SIM-1, secret_env: CARRIER_SECRET, options: {carrier: USPS}")
+)
+
+func (w workload) through(service, account string) workload {
+	w.service, w.account, w.announced = service, account, true
+	return w
+}
+
+// adapter buys through a real carrier's adapter. Every label is announced by a webhook and downloaded by the caller.
+func (r *run) adapter() error {
+	return r.on(r.report.part, nil, func(s *stack) error {
+		if err := s.serve(nil); err != nil {
+			return err
+		}
+		w, err := s.burst(r.settings.Duration / 2)
+		if err != nil {
+			return err
+		}
+		r.report.add(figure{What: "bought, announced and downloaded", Value: w.bought, Unit: "/s"})
+		r.report.addCosts(w)
+		return nil
+	})
+}
+
+// release compares the EasyPost path with that of the latest release.
+func (r *run) release() error {
+	if r.settings.Release == "" {
+		return errors.New("--release must name the folder of the latest release's programs")
+	}
+	mine := r.settings.Bin
+	defer func() { r.settings.Bin = mine }()
+	bought := map[string]float64{}
+	for _, bin := range []string{mine, r.settings.Release, r.settings.Release, mine} {
+		r.settings.Bin = bin
+		if err := r.on(r.report.part, nil, func(s *stack) error {
+			if err := s.serve(nil); err != nil {
+				return err
+			}
+			w, err := s.burst(r.settings.Duration / 2)
+			bought[bin] += w.bought / 2
+			return err
+		}); err != nil {
+			return err
+		}
+	}
+	r.report.add(
+		figure{What: "bought through EasyPost, announced and downloaded", Value: bought[mine], Unit: "/s"},
+		figure{What: "the same by the released build", Value: bought[r.settings.Release], Unit: "/s"},
+		figure{What: "ratio to the released build", Value: bought[mine] / bought[r.settings.Release], AtLeast: 2},
+	)
+	return nil
+}
+
+// subscribe makes the stand-in receive a webhook for every label, and download its document from the API.
+func (s *stack) subscribe() error {
+	if _, err := s.operate("webhooks", "create", "--caller", "fulfilment", "--url", s.carrier.url+"/webhook"); err != nil {
+		return err
+	}
+	_, err := s.askCaller(http.MethodPost, fmt.Sprintf(`{"URL":%q,"Key":%q}`, s.api.url, s.key))
+	return err
+}
+
+// downloads is what the stand-in for the caller has fetched so far.
+type downloads struct {
+	Downloads int64
+	Last      time.Time
+}
+
+func (s *stack) askCaller(method, body string) (d downloads, err error) {
+	req, err := http.NewRequestWithContext(s.run.ctx, method, s.control, strings.NewReader(body))
+	if err != nil {
+		return d, err
+	}
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return d, fmt.Errorf("asking for the caller's downloads: %w", err)
+	}
+	defer resp.Body.Close()
+	return d, json.UnmarshalRead(resp.Body, &d)
+}
+
+// downloadPatience is how long the downloads may make no progress.
+const downloadPatience = 2 * time.Minute
+
+// awaitDownloads waits until the caller has the document of every label that this stack has bought.
+func (s *stack) awaitDownloads() error {
+	var labels int64
+	if err := s.db.QueryRow(s.run.ctx, `SELECT count(*) FROM webhook_deliveries`).Scan(&labels); err != nil {
+		return fmt.Errorf("counting events: %w", err)
+	}
+	ticker := time.NewTicker(100 * time.Millisecond)
+	defer ticker.Stop()
+	for began := time.Now(); ; {
+		d, err := s.askCaller(http.MethodGet, "")
+		if s.downloaded = d.Last; err != nil || d.Downloads >= labels {
+			return err
+		}
+		if min(time.Since(began), time.Since(d.Last)) > downloadPatience {
+			return fmt.Errorf("the caller has downloaded %d of %d documents", d.Downloads, labels)
+		}
+		select {
+		case <-ticker.C:
+		case <-s.run.ctx.Done():
+			return s.run.ctx.Err()
+		}
+	}
+}
