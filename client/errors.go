@@ -47,6 +47,7 @@ const (
 	DocumentPending       Code = "document_pending"
 	DocumentExpired       Code = "document_expired"
 	DocumentMissing       Code = "document_missing"
+	LabelArchived         Code = "label_archived"
 	OrderUnresolved       Code = "order_unresolved"
 	LabelsNotPrintable    Code = "labels_not_printable"
 	ManifestBlocked       Code = "manifest_blocked"
@@ -84,6 +85,7 @@ var meanings = map[Code]meaning{
 	NotSettleable:         {class: ErrRefused},
 	DocumentExpired:       {class: ErrRefused},
 	DocumentMissing:       {class: ErrRefused},
+	LabelArchived:         {class: ErrRefused},
 	OrderUnresolved:       {class: ErrRefused},
 	ManifestBlocked:       {class: ErrRefused},
 	LabelsNotPrintable:    {class: ErrRefused},

@@ -16,6 +16,9 @@ type Roles struct {
 
 	// Console is the role of an API that also serves the console.
 	Console string
+
+	// Archive is the role of a worker that also archives history.
+	Archive string
 }
 
 const financeTables = `reconcile_runs, invoice_files, invoices, invoice_lines, invoice_contents, findings, finding_changes,
@@ -31,6 +34,7 @@ var (
 		`SELECT ON schema_migrations, river_migration, recoveries, intent_searches, database_lineage, clean_start`,
 		`SELECT ON recovery_intents, recovery_checks`,
 		`SELECT ON account_names, label_tracking`,
+		`SELECT ON archive_state, archive_files, archived_orders, archived_accounts, archived_charges, all_intents, all_labels`,
 		`SELECT, UPDATE ON label_intents, idempotency_keys`,
 		`SELECT, INSERT, UPDATE ON labels, label_pieces, river_job, purchase_stats`,
 		`SELECT, INSERT ON carrier_calls`,
@@ -42,7 +46,7 @@ var (
 	serviceGrants = slices.Concat(commonGrants, []string{
 		`SELECT, INSERT, UPDATE ON carrier_accounts, carrier_request_slots, dispatch_accounts`,
 		`SELECT ON dispatch_tickets, dispatch_permits, spend_reservations`,
-		`SELECT ON unreadable_responses`,
+		`SELECT ON unreadable_responses, all_manifest_labels`,
 		`SELECT, INSERT, UPDATE ON manifests, manifest_batches, manifest_labels, manifest_forms`,
 		`INSERT, UPDATE ON account_names`,
 		`SELECT, INSERT, UPDATE, DELETE ON processes`,
@@ -81,6 +85,13 @@ var (
 		`UPDATE (prepared) ON recoveries`,
 		`SELECT, UPDATE (failures, rests_until, disabled_at) ON webhook_endpoints`,
 	})
+	archiveGrants = []string{
+		`INSERT, UPDATE ON archive_state, archive_files`,
+		`INSERT ON archived_orders, archived_accounts, archived_charges, archived_manifest_labels`,
+		`DELETE ON label_intents, labels, carrier_calls, label_tracking, intent_searches, manifest_labels, order_search`,
+		`SELECT, DELETE ON invoice_lines`,
+		`SELECT ON invoices, invoice_totals, findings, reconcile_checkpoints, reconcile_merges`,
+	}
 	reconcileGrants = slices.Concat(commonGrants, []string{
 		`INSERT ON audit_log`,
 		`SELECT, INSERT, UPDATE, DELETE ON ` + financeTables,
@@ -117,7 +128,10 @@ func Grant(ctx context.Context, pool *pgxpool.Pool, roles Roles) error {
 		for _, program := range []struct {
 			role   string
 			grants []string
-		}{{roles.API, apiGrants}, {roles.Console, consoleGrants}, {roles.Worker, worker}, {roles.Reconcile, reconcileGrants}} {
+		}{
+			{roles.API, apiGrants}, {roles.Console, consoleGrants}, {roles.Worker, worker}, {roles.Reconcile, reconcileGrants},
+			{roles.Archive, slices.Concat(worker, archiveGrants)},
+		} {
 			if err := grantTo(ctx, tx, program.role, program.grants); err != nil {
 				return fmt.Errorf("granting privileges to role %q: %w", program.role, err)
 			}

@@ -83,6 +83,130 @@ CREATE TABLE public.account_names (
     latest boolean NOT NULL
 );
 
+CREATE TABLE public.archived_orders (
+    created_at timestamp with time zone NOT NULL,
+    order_id bigint,
+    bought_at timestamp with time zone,
+    voided_at timestamp with time zone,
+    void_scanned_at timestamp with time zone,
+    cost_cents bigint,
+    intent_id uuid NOT NULL,
+    label_id uuid,
+    file_id integer NOT NULL,
+    parcel_no integer NOT NULL,
+    label_version integer NOT NULL,
+    row_no smallint NOT NULL,
+    lost_no smallint NOT NULL,
+    pieces smallint NOT NULL,
+    label_pieces smallint,
+    test_mode boolean,
+    billed_on_use boolean,
+    caller_id text NOT NULL COLLATE pg_catalog."C",
+    idem_key text NOT NULL COLLATE pg_catalog."C",
+    shop text NOT NULL,
+    order_text text COLLATE pg_catalog."C",
+    reference text NOT NULL,
+    end_reason text,
+    carrier text,
+    account text,
+    tracking_no text,
+    carrier_label_id text,
+    currency text,
+    discarded text
+);
+
+CREATE TABLE public.label_tracking (
+    label_id uuid NOT NULL,
+    carrier text NOT NULL,
+    caller_id text NOT NULL COLLATE pg_catalog."C",
+    ship_date date NOT NULL,
+    ships_at timestamp with time zone NOT NULL,
+    refund_by timestamp with time zone,
+    state text DEFAULT 'unchecked'::text NOT NULL,
+    checked_at timestamp with time zone,
+    unused boolean DEFAULT false NOT NULL,
+    scanned_at timestamp with time zone,
+    scan_recorded_at timestamp with time zone,
+    next_at timestamp with time zone,
+    rank smallint NOT NULL,
+    check_began_at timestamp with time zone,
+    pieces_checked smallint DEFAULT 0 NOT NULL,
+    pieces_unknown boolean DEFAULT false NOT NULL,
+    CONSTRAINT label_tracking_scanned CHECK (((state = 'scanned'::text) = (scan_recorded_at IS NOT NULL))),
+    CONSTRAINT label_tracking_state_check CHECK ((state = ANY (ARRAY['unchecked'::text, 'not_scanned'::text, 'unknown'::text, 'scanned'::text]))),
+    CONSTRAINT label_tracking_unused CHECK (((NOT unused) OR ((state = 'not_scanned'::text) AND (refund_by IS NOT NULL))))
+);
+
+CREATE TABLE public.labels (
+    label_id uuid NOT NULL,
+    intent_id uuid NOT NULL,
+    caller_id text NOT NULL,
+    order_id bigint,
+    parcel_no integer NOT NULL,
+    label_version integer NOT NULL,
+    carrier text NOT NULL,
+    account text NOT NULL,
+    service text NOT NULL,
+    tracking_no text NOT NULL,
+    cost_cents bigint NOT NULL,
+    currency text NOT NULL,
+    label_format text NOT NULL,
+    created_by_key text NOT NULL,
+    carrier_key text NOT NULL,
+    reference text NOT NULL,
+    carrier_label_id text NOT NULL,
+    learned_by text NOT NULL,
+    bought_at timestamp with time zone NOT NULL,
+    void_state text DEFAULT 'none'::text NOT NULL,
+    voided_at timestamp with time zone,
+    document_state text DEFAULT 'stored'::text NOT NULL,
+    revision integer DEFAULT 1 NOT NULL,
+    held boolean DEFAULT false NOT NULL,
+    note text DEFAULT ''::text NOT NULL,
+    custom_reference text DEFAULT ''::text NOT NULL,
+    weight_g bigint,
+    void_requested_at timestamp with time zone,
+    void_code text DEFAULT ''::text NOT NULL,
+    void_message text DEFAULT ''::text NOT NULL,
+    replaced_at timestamp with time zone,
+    shop text DEFAULT ''::text NOT NULL,
+    order_text text COLLATE pg_catalog."C",
+    order_quoted boolean DEFAULT false NOT NULL,
+    cost_unknown boolean DEFAULT false NOT NULL,
+    test_mode boolean DEFAULT false NOT NULL,
+    discarded text,
+    billed_on_use boolean DEFAULT false NOT NULL,
+    forms_due boolean DEFAULT false NOT NULL,
+    lost_no smallint DEFAULT 0 NOT NULL,
+    warning text DEFAULT ''::text NOT NULL,
+    carrier_name text,
+    pieces smallint DEFAULT 1 NOT NULL,
+    CONSTRAINT labels_cost_cents_check CHECK ((cost_cents >= 0)),
+    CONSTRAINT labels_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text)),
+    CONSTRAINT labels_document_state_check CHECK ((document_state = ANY (ARRAY['stored'::text, 'due'::text, 'none'::text]))),
+    CONSTRAINT labels_learned_by_check CHECK ((learned_by = ANY (ARRAY['call'::text, 'lookup'::text, 'late_call'::text, 'person'::text]))),
+    CONSTRAINT labels_void_state_check CHECK ((void_state = ANY (ARRAY['none'::text, 'requested'::text, 'voided'::text, 'refused'::text, 'in_doubt'::text]))),
+    CONSTRAINT labels_voided CHECK (((void_state = 'voided'::text) = (voided_at IS NOT NULL)))
+);
+
+CREATE TABLE public.archived_manifest_labels (
+    manifest_id uuid NOT NULL,
+    caller_id text NOT NULL COLLATE pg_catalog."C",
+    batch_id uuid NOT NULL,
+    form_no integer,
+    label_ids uuid[] NOT NULL
+);
+
+CREATE TABLE public.manifest_labels (
+    manifest_id uuid NOT NULL,
+    caller_id text NOT NULL COLLATE pg_catalog."C",
+    label_id uuid NOT NULL,
+    batch_id uuid,
+    left_off text,
+    form_no integer,
+    CONSTRAINT manifest_labels_batched CHECK (((left_off IS NOT NULL) OR (batch_id IS NOT NULL)))
+);
+
 CREATE TABLE public.api_keys (
     key_id text NOT NULL,
     caller_id text NOT NULL,
@@ -95,6 +219,48 @@ CREATE TABLE public.api_keys (
     CONSTRAINT api_keys_key_id_check CHECK ((key_id ~ '^[0-9A-Za-z]{8}$'::text)),
     CONSTRAINT api_keys_scopes_check CHECK (((cardinality(scopes) > 0) AND (scopes <@ ARRAY['labels:write'::text, 'labels:read'::text, 'finance:read'::text, 'finance:write'::text, 'operator'::text]))),
     CONSTRAINT api_keys_secret_hash_check CHECK ((length(secret_hash) = 32))
+);
+
+CREATE TABLE public.archive_files (
+    file_id integer NOT NULL,
+    dataset text NOT NULL,
+    day date NOT NULL,
+    sha256 text NOT NULL,
+    bytes bigint NOT NULL,
+    rows integer NOT NULL,
+    published boolean DEFAULT false NOT NULL,
+    archived_at timestamp with time zone DEFAULT now() NOT NULL,
+    newest timestamp with time zone,
+    carrier text,
+    invoice_ids bigint[],
+    CONSTRAINT archive_files_dataset_check CHECK ((dataset = ANY (ARRAY['orders'::text, 'invoice_lines'::text]))),
+    CONSTRAINT archive_files_sha256_check CHECK ((length(sha256) = 64))
+);
+
+ALTER TABLE public.archive_files ALTER COLUMN file_id ADD GENERATED ALWAYS AS IDENTITY (
+    SEQUENCE NAME public.archive_files_file_id_seq
+    START WITH 1
+    INCREMENT BY 1
+    NO MINVALUE
+    NO MAXVALUE
+    CACHE 1
+);
+
+CREATE TABLE public.archive_state (
+    singleton boolean DEFAULT true NOT NULL,
+    location text NOT NULL,
+    passed_at timestamp with time zone DEFAULT '1970-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
+    CONSTRAINT archive_state_singleton_check CHECK (singleton)
+);
+
+CREATE TABLE public.archived_accounts (
+    carrier text NOT NULL,
+    account text NOT NULL
+);
+
+CREATE TABLE public.archived_charges (
+    key_hash bigint NOT NULL,
+    file_id integer NOT NULL
 );
 
 CREATE TABLE public.audit_log (
@@ -620,80 +786,6 @@ CREATE TABLE public.label_pieces (
     CONSTRAINT label_pieces_piece_no_check CHECK ((piece_no > 0))
 );
 
-CREATE TABLE public.label_tracking (
-    label_id uuid NOT NULL,
-    carrier text NOT NULL,
-    caller_id text NOT NULL COLLATE pg_catalog."C",
-    ship_date date NOT NULL,
-    ships_at timestamp with time zone NOT NULL,
-    refund_by timestamp with time zone,
-    state text DEFAULT 'unchecked'::text NOT NULL,
-    checked_at timestamp with time zone,
-    unused boolean DEFAULT false NOT NULL,
-    scanned_at timestamp with time zone,
-    scan_recorded_at timestamp with time zone,
-    next_at timestamp with time zone,
-    rank smallint NOT NULL,
-    check_began_at timestamp with time zone,
-    pieces_checked smallint DEFAULT 0 NOT NULL,
-    pieces_unknown boolean DEFAULT false NOT NULL,
-    CONSTRAINT label_tracking_scanned CHECK (((state = 'scanned'::text) = (scan_recorded_at IS NOT NULL))),
-    CONSTRAINT label_tracking_state_check CHECK ((state = ANY (ARRAY['unchecked'::text, 'not_scanned'::text, 'unknown'::text, 'scanned'::text]))),
-    CONSTRAINT label_tracking_unused CHECK (((NOT unused) OR ((state = 'not_scanned'::text) AND (refund_by IS NOT NULL))))
-);
-
-CREATE TABLE public.labels (
-    label_id uuid NOT NULL,
-    intent_id uuid NOT NULL,
-    caller_id text NOT NULL,
-    order_id bigint,
-    parcel_no integer NOT NULL,
-    label_version integer NOT NULL,
-    carrier text NOT NULL,
-    account text NOT NULL,
-    service text NOT NULL,
-    tracking_no text NOT NULL,
-    cost_cents bigint NOT NULL,
-    currency text NOT NULL,
-    label_format text NOT NULL,
-    created_by_key text NOT NULL,
-    carrier_key text NOT NULL,
-    reference text NOT NULL,
-    carrier_label_id text NOT NULL,
-    learned_by text NOT NULL,
-    bought_at timestamp with time zone NOT NULL,
-    void_state text DEFAULT 'none'::text NOT NULL,
-    voided_at timestamp with time zone,
-    document_state text DEFAULT 'stored'::text NOT NULL,
-    revision integer DEFAULT 1 NOT NULL,
-    held boolean DEFAULT false NOT NULL,
-    note text DEFAULT ''::text NOT NULL,
-    custom_reference text DEFAULT ''::text NOT NULL,
-    weight_g bigint,
-    void_requested_at timestamp with time zone,
-    void_code text DEFAULT ''::text NOT NULL,
-    void_message text DEFAULT ''::text NOT NULL,
-    replaced_at timestamp with time zone,
-    shop text DEFAULT ''::text NOT NULL,
-    order_text text COLLATE pg_catalog."C",
-    order_quoted boolean DEFAULT false NOT NULL,
-    cost_unknown boolean DEFAULT false NOT NULL,
-    test_mode boolean DEFAULT false NOT NULL,
-    discarded text,
-    billed_on_use boolean DEFAULT false NOT NULL,
-    forms_due boolean DEFAULT false NOT NULL,
-    lost_no smallint DEFAULT 0 NOT NULL,
-    warning text DEFAULT ''::text NOT NULL,
-    carrier_name text,
-    pieces smallint DEFAULT 1 NOT NULL,
-    CONSTRAINT labels_cost_cents_check CHECK ((cost_cents >= 0)),
-    CONSTRAINT labels_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text)),
-    CONSTRAINT labels_document_state_check CHECK ((document_state = ANY (ARRAY['stored'::text, 'due'::text, 'none'::text]))),
-    CONSTRAINT labels_learned_by_check CHECK ((learned_by = ANY (ARRAY['call'::text, 'lookup'::text, 'late_call'::text, 'person'::text]))),
-    CONSTRAINT labels_void_state_check CHECK ((void_state = ANY (ARRAY['none'::text, 'requested'::text, 'voided'::text, 'refused'::text, 'in_doubt'::text]))),
-    CONSTRAINT labels_voided CHECK (((void_state = 'voided'::text) = (voided_at IS NOT NULL)))
-);
-
 CREATE TABLE public.processes (
     process_id uuid NOT NULL,
     program text NOT NULL,
@@ -757,16 +849,6 @@ CREATE TABLE public.manifest_forms (
     created_at timestamp with time zone DEFAULT now() NOT NULL,
     CONSTRAINT manifest_forms_content CHECK (((document_state = 'stored'::text) = (content IS NOT NULL))),
     CONSTRAINT manifest_forms_document_state_check CHECK ((document_state = ANY (ARRAY['stored'::text, 'pending'::text, 'lost'::text, 'expired'::text])))
-);
-
-CREATE TABLE public.manifest_labels (
-    manifest_id uuid NOT NULL,
-    caller_id text NOT NULL COLLATE pg_catalog."C",
-    label_id uuid NOT NULL,
-    batch_id uuid,
-    left_off text,
-    form_no integer,
-    CONSTRAINT manifest_labels_batched CHECK (((left_off IS NOT NULL) OR (batch_id IS NOT NULL)))
 );
 
 CREATE TABLE public.manifests (
@@ -1042,6 +1124,21 @@ ALTER TABLE ONLY public.account_names
 ALTER TABLE ONLY public.api_keys
     ADD CONSTRAINT api_keys_pkey PRIMARY KEY (key_id);
 
+ALTER TABLE ONLY public.archive_files
+    ADD CONSTRAINT archive_files_pkey PRIMARY KEY (file_id);
+
+ALTER TABLE ONLY public.archive_files
+    ADD CONSTRAINT archive_files_sha256_key UNIQUE (sha256);
+
+ALTER TABLE ONLY public.archive_state
+    ADD CONSTRAINT archive_state_pkey PRIMARY KEY (singleton);
+
+ALTER TABLE ONLY public.archived_accounts
+    ADD CONSTRAINT archived_accounts_pkey PRIMARY KEY (carrier, account);
+
+ALTER TABLE ONLY public.archived_orders
+    ADD CONSTRAINT archived_orders_pkey PRIMARY KEY (intent_id, lost_no);
+
 ALTER TABLE ONLY public.audit_log
     ADD CONSTRAINT audit_log_pkey PRIMARY KEY (entry_id);
 
@@ -1298,6 +1395,34 @@ CREATE UNIQUE INDEX account_names_latest ON public.account_names USING btree (ca
 
 CREATE INDEX api_keys_caller ON public.api_keys USING btree (caller_id);
 
+CREATE INDEX archive_files_carrier ON public.archive_files USING btree (carrier) WHERE (carrier IS NOT NULL);
+
+CREATE INDEX archive_files_invoices ON public.archive_files USING gin (invoice_ids) WHERE (invoice_ids IS NOT NULL);
+
+CREATE INDEX archive_files_newest ON public.archive_files USING btree (newest) WHERE (newest IS NOT NULL);
+
+CREATE INDEX archive_files_unpublished ON public.archive_files USING btree (file_id) WHERE (NOT published);
+
+CREATE INDEX archived_charges_key ON public.archived_charges USING btree (key_hash);
+
+CREATE INDEX archived_manifest_labels_manifest ON public.archived_manifest_labels USING btree (manifest_id);
+
+CREATE INDEX archived_orders_carrier_label ON public.archived_orders USING hash (carrier_label_id);
+
+CREATE INDEX archived_orders_irregular_number ON public.archived_orders USING btree (public.reconcile_key(COALESCE(NULLIF(tracking_no, ''::text), carrier_label_id)) COLLATE "C") WHERE (tracking_no <> public.reconcile_key(COALESCE(NULLIF(tracking_no, ''::text), carrier_label_id)));
+
+CREATE INDEX archived_orders_key ON public.archived_orders USING btree (idem_key);
+
+CREATE INDEX archived_orders_label ON public.archived_orders USING btree (label_id) WHERE (label_id IS NOT NULL);
+
+CREATE INDEX archived_orders_number ON public.archived_orders USING btree (order_id) WHERE (order_id IS NOT NULL);
+
+CREATE INDEX archived_orders_reference ON public.archived_orders USING hash (reference);
+
+CREATE INDEX archived_orders_text ON public.archived_orders USING btree (order_text) WHERE (order_text IS NOT NULL);
+
+CREATE INDEX archived_orders_tracking ON public.archived_orders USING hash (tracking_no);
+
 CREATE INDEX audit_log_recorded ON public.audit_log USING btree (recorded_at);
 
 CREATE INDEX carrier_calls_decisions ON public.carrier_calls USING btree (recorded_at) WHERE (actor IS NOT NULL);
@@ -1384,21 +1509,19 @@ CREATE INDEX label_tracking_report ON public.label_tracking USING btree (refund_
 
 CREATE INDEX label_tracking_scans ON public.label_tracking USING btree (scan_recorded_at) WHERE (scan_recorded_at IS NOT NULL);
 
+CREATE INDEX labels_by_tracking ON public.labels USING btree (tracking_no, bought_at);
+
 CREATE INDEX labels_discarded ON public.labels USING btree (bought_at, label_id) WHERE (discarded IS NOT NULL);
 
 CREATE INDEX labels_irregular_number ON public.labels USING btree (public.reconcile_key(COALESCE(NULLIF(tracking_no, ''::text), carrier_label_id)) COLLATE "C") WHERE (tracking_no <> public.reconcile_key(COALESCE(NULLIF(tracking_no, ''::text), carrier_label_id)));
 
 CREATE INDEX labels_listed ON public.labels USING btree (caller_id, bought_at, label_id);
 
-CREATE INDEX labels_listed_by_tracking ON public.labels USING btree (caller_id, tracking_no, bought_at, label_id);
-
 CREATE INDEX labels_listed_by_void ON public.labels USING btree (caller_id, bought_at, label_id) WHERE (void_state <> 'none'::text);
 
 CREATE INDEX labels_replaced ON public.labels USING btree (replaced_at) WHERE ((replaced_at IS NOT NULL) AND (void_state <> 'voided'::text));
 
 CREATE UNIQUE INDEX labels_text_parcel ON public.labels USING btree (order_text, shop, parcel_no, label_version, lost_no) WHERE (order_text IS NOT NULL);
-
-CREATE INDEX labels_tracking ON public.labels USING btree (carrier, tracking_no);
 
 CREATE INDEX labels_void_open ON public.labels USING btree (void_requested_at) WHERE (void_state = ANY (ARRAY['requested'::text, 'in_doubt'::text]));
 
@@ -1464,6 +1587,8 @@ CREATE TRIGGER label_intents_end_reason AFTER UPDATE OF finished_at ON public.la
 
 CREATE TRIGGER label_intents_erase_forms AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL) AND (old.label_id IS NOT NULL))) EXECUTE FUNCTION public.erase_manifest_forms();
 
+CREATE TRIGGER label_intents_not_archived AFTER INSERT ON public.label_intents REFERENCING NEW TABLE AS inserted FOR EACH STATEMENT EXECUTE FUNCTION public.refuse_archived_duplicates();
+
 CREATE TRIGGER label_intents_overlap BEFORE INSERT ON public.label_intents FOR EACH ROW WHEN (((new.parcel_no > 1) OR (new.label_version > 1) OR (new.pieces > 1))) EXECUTE FUNCTION public.skip_overlapping_intent();
 
 CREATE TRIGGER labels_clear_search AFTER UPDATE OF custom_reference, tracking_no ON public.labels FOR EACH ROW WHEN (((old.custom_reference <> new.custom_reference) OR (old.tracking_no <> new.tracking_no))) EXECUTE FUNCTION public.clear_order_search();
@@ -1472,13 +1597,12 @@ CREATE TRIGGER labels_forms_due AFTER UPDATE OF document_state ON public.labels 
 
 CREATE TRIGGER labels_pieces BEFORE UPDATE OF document_state, void_state ON public.labels FOR EACH ROW WHEN (((old.pieces > 1) AND (((old.document_state = 'due'::text) AND (new.document_state <> 'due'::text)) OR ((old.void_state = 'requested'::text) AND (new.void_state = 'refused'::text))) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 42))) EXECUTE FUNCTION public.refuse_unknown_pieces();
 
+CREATE TRIGGER reconcile_runs_archive BEFORE INSERT ON public.reconcile_runs FOR EACH STATEMENT EXECUTE FUNCTION public.refuse_run_without_archive();
+
 CREATE TRIGGER redirect BEFORE INSERT ON public.object_deletions FOR EACH ROW EXECUTE FUNCTION public.redirect_object_deletion();
 
 ALTER TABLE ONLY public.api_keys
     ADD CONSTRAINT api_keys_caller_id_fkey FOREIGN KEY (caller_id) REFERENCES public.callers(caller_id);
-
-ALTER TABLE ONLY public.carrier_calls
-    ADD CONSTRAINT carrier_calls_intent_id_fkey FOREIGN KEY (intent_id) REFERENCES public.label_intents(intent_id);
 
 ALTER TABLE ONLY public.console_submissions
     ADD CONSTRAINT console_submissions_token_hash_fkey FOREIGN KEY (token_hash) REFERENCES public.console_sessions(token_hash) ON DELETE CASCADE;
@@ -1510,9 +1634,6 @@ ALTER TABLE ONLY public.label_documents
 ALTER TABLE ONLY public.label_forms
     ADD CONSTRAINT label_forms_label_id_fkey FOREIGN KEY (label_id) REFERENCES public.labels(label_id);
 
-ALTER TABLE ONLY public.label_intents
-    ADD CONSTRAINT label_intents_label FOREIGN KEY (label_id) REFERENCES public.labels(label_id) DEFERRABLE INITIALLY DEFERRED;
-
 ALTER TABLE ONLY public.labels
     ADD CONSTRAINT labels_intent_id_fkey FOREIGN KEY (intent_id) REFERENCES public.label_intents(intent_id);
 
@@ -1524,12 +1645,6 @@ ALTER TABLE ONLY public.manifest_forms
 
 ALTER TABLE ONLY public.manifest_forms
     ADD CONSTRAINT manifest_forms_manifest_id_fkey FOREIGN KEY (manifest_id) REFERENCES public.manifests(manifest_id);
-
-ALTER TABLE ONLY public.settlement_keys
-    ADD CONSTRAINT settlement_keys_intent_id_fkey FOREIGN KEY (intent_id) REFERENCES public.label_intents(intent_id);
-
-ALTER TABLE ONLY public.settlement_keys
-    ADD CONSTRAINT settlement_keys_label_id_fkey FOREIGN KEY (label_id) REFERENCES public.labels(label_id);
 
 ALTER TABLE ONLY public.webhook_endpoints
     ADD CONSTRAINT webhook_endpoints_caller_id_fkey FOREIGN KEY (caller_id) REFERENCES public.callers(caller_id);

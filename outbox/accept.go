@@ -90,6 +90,9 @@ func (o *Outbox) Accept(ctx context.Context, s Submission) (Answer, error) {
 	case err != nil:
 		return Answer{}, fmt.Errorf("accepting label intent %s: %w", id, err)
 	}
+	if answer, err = o.fromArchive(ctx, answer, s); err != nil {
+		return Answer{}, err
+	}
 	o.cfg.Metrics.count(&answer)
 	return answer, fault.Point(ctx, "accept", "before_answer")
 }
@@ -104,6 +107,14 @@ type acceptor struct {
 }
 
 func (a acceptor) acceptAll(ctx context.Context, items []acceptItem) ([]Answer, error) {
+	answers, err := a.tryAccept(ctx, items)
+	if archivedMeanwhile(err) {
+		return a.tryAccept(ctx, items)
+	}
+	return answers, err
+}
+
+func (a acceptor) tryAccept(ctx context.Context, items []acceptItem) ([]Answer, error) {
 	var answers []Answer
 	err := a.txn.InTx(ctx, "accept", func(ctx context.Context, tx pgx.Tx) (err error) {
 		if err := a.pressure.Signal(ctx, tx); err != nil {
@@ -208,6 +219,7 @@ func insertIntents(ctx context.Context, tx pgx.Tx, items []acceptItem) (map[uuid
 			$15::boolean[], $16::text[], $17::timestamptz[], $18::text[]::json[], $19::text[], $20::smallint[],
 			$21::boolean[], $22::smallint[]
 		) AS t (`+columns+`)
+		WHERE NOT EXISTS (SELECT FROM archived_duplicates(caller_id, idem_key, order_id, order_text, shop, parcel_no, label_version) OFFSET 0)
 		-- The trigger label_intents_overlap takes its locks in this order, exclusive ones first.
 		ORDER BY CASE WHEN parcel_no > 1 OR label_version > 1 OR pieces > 1 THEN parcel_lock(order_id, order_text) END,
 			pieces DESC, reference COLLATE "C"

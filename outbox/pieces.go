@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -49,16 +50,20 @@ func readOverlapping(ctx context.Context, tx pgx.Tx, questions []statusQuery, fo
 			continue
 		}
 		p := q.parcel
-		rows, _ := tx.Query(ctx, `
-			SELECT $1::bigint, `+statusColumns+` FROM label_intents AS i`+statusJoins+`
-			WHERE i.intent_id = (SELECT overlapping_intent($2, $3, $4, $5, $6, $7, $8))`,
-			i+1, q.caller, nonZero(p.OrderID), nonZero(p.OrderText), p.Shop, p.ParcelNo, q.pieces, p.LabelVersion)
-		if err := scanStatuses(rows, found, true); err != nil {
-			return fmt.Errorf("reading the shipment that has a parcel: %w", err)
+		var id uuid.NullUUID
+		if err := tx.QueryRow(ctx, `SELECT overlapping_intent($1, $2, $3, $4, $5, $6, $7)`,
+			q.caller, nonZero(p.OrderID), nonZero(p.OrderText), p.Shop, p.ParcelNo, q.pieces, p.LabelVersion).Scan(&id); err != nil {
+			return fmt.Errorf("looking for the shipment that has a parcel: %w", err)
 		}
-		if found[i] != nil {
-			found[i].overlaps = true
+		if !id.Valid {
+			continue
 		}
+		s, err := readStatus(ctx, tx, id.UUID)
+		if err != nil {
+			return err
+		}
+		found[i] = cmp.Or(s, &intentStatus{archived: true, ending: ending{intentID: id.UUID}})
+		found[i].byParcel, found[i].overlaps = true, true
 	}
 	return nil
 }

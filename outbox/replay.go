@@ -71,6 +71,9 @@ type Answer struct {
 	// mismatch is true if a key led to another caller's intent, which must never happen.
 	mismatch bool
 
+	// archived is set, and nothing else, until the answer has been read from the archive.
+	archived archivedMatch
+
 	// left is true if the intent is in doubt and left to a person: waiting longer is no use.
 	left bool
 }
@@ -93,7 +96,11 @@ func (o *Outbox) Lookup(ctx context.Context, callerID, key string, fingerprint *
 	case fingerprint == nil:
 		fingerprint = new([32]byte) // Matches no stored hash.
 	}
-	answer, err := s.answer(Submission{CallerID: callerID, Key: key, Fingerprint: *fingerprint})
+	sub := Submission{CallerID: callerID, Key: key, Fingerprint: *fingerprint}
+	answer, err := s.answer(sub)
+	if err == nil {
+		answer, err = o.fromArchive(ctx, answer, sub)
+	}
 	if err == nil {
 		o.cfg.Metrics.count(&answer)
 	}
@@ -105,6 +112,8 @@ func (s *intentStatus) answer(sub Submission) (Answer, error) {
 	sameCaller := s.owner.caller == sub.CallerID
 	sameBody := equalHash(s.requestHash, sub.Fingerprint)
 	switch {
+	case s.archived:
+		return Answer{archived: archivedMatch{s.intentID, s.byParcel, s.overlaps}}, nil
 	case !sameCaller:
 		// By its key nobody can reach another caller's intent: if it happens all the same, it is
 		// counted, and told nothing.

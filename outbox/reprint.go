@@ -25,9 +25,9 @@ func (o *Outbox) MayOrder(ctx context.Context, callerID string, p Parcel) error 
 	defer cancel()
 	var allowed bool
 	err := o.db.QueryRow(ctx, `
-		SELECT coalesce(bool_or(label_version = $3 AND caller_id = $4 AND finished_at IS NOT NULL), false)
+		SELECT coalesce(bool_or(label_version = $3 AND caller_id = $4 AND finished), false)
 			OR `+recovery.MayBeLostSQL("$7")+` AND coalesce(bool_and(caller_id = $4), true)
-		FROM label_intents
+		FROM all_intents
 		WHERE (order_id = $1 OR order_text = $5 AND shop = $6) AND parcel_no <= $2 AND $2 - parcel_no < pieces`,
 		p.OrderID, p.ParcelNo, p.LabelVersion-1, callerID, p.OrderText, p.Shop, query.Reference(p)).Scan(&allowed)
 	if err == nil && !allowed {

@@ -48,7 +48,7 @@ type Condition []int64
 //
 // A void request is recorded in the audit log, under the caller's name unless [WithActor] gives another.
 //
-// The errors are ErrNotFound, also for another caller's label; ErrRevised, with the label as it stands,
+// The errors are ErrNotFound, also for another caller's label; ErrArchived; ErrRevised, with the label as it stands,
 // and nothing changed; and ErrUnavailable, after which the change may or may not have been made.
 func (o *Outbox) Revise(
 	ctx context.Context, callerID string, id uuid.UUID, change Change, when Condition,
@@ -64,11 +64,22 @@ func (o *Outbox) Revise(
 	switch {
 	case err != nil:
 		return Label{}, fmt.Errorf("revising label %s: %w", id, err)
+	case errors.Is(r.err, ErrNotFound):
+		return o.reviseArchived(ctx, callerID, id, change)
 	case r.err != nil:
 		return r.label, r.err
 	default:
 		return r.label, fault.Point(ctx, "revise", "before_answer")
 	}
+}
+
+// reviseArchived allows only a change that leaves an archived label as it is.
+func (o *Outbox) reviseArchived(ctx context.Context, callerID string, id uuid.UUID, change Change) (Label, error) {
+	l, err := o.Label(ctx, callerID, id)
+	if err == nil && change.of(l) != l {
+		err = ErrArchived
+	}
+	return l, err
 }
 
 // revising is one change under way.

@@ -8,6 +8,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/archive"
 	"waybill/outbox/internal/query"
 )
 
@@ -31,6 +32,9 @@ type intentStatus struct {
 	labelID     uuid.UUID
 	byParcel    bool
 	overlaps    bool // It shares a parcel, but has other pieces.
+
+	// archived is true if the intent is archived. Only its id and the way it was found are then set.
+	archived bool
 
 	// The saved response, unless the key has been purged.
 	keyPresent bool
@@ -68,6 +72,10 @@ func readStatuses(ctx context.Context, tx pgx.Tx, questions []statusQuery) ([]*i
 		return found, err // Most repeats are of a key that is known.
 	}
 	if err := readStatusesByParcel(ctx, tx, questions, found); err != nil {
+		return nil, err
+	}
+	// After the others, to find an intent that is archived between two reads.
+	if err := readArchived(ctx, tx, questions, found); err != nil {
 		return nil, err
 	}
 	return found, readOverlapping(ctx, tx, questions, found)
@@ -113,6 +121,16 @@ func readStatusesByParcel(ctx context.Context, tx pgx.Tx, questions []statusQuer
 		return fmt.Errorf("reading what %d parcels stand for: %w", len(places), err)
 	}
 	return nil
+}
+
+// readStatus returns the intent with an id, or nil if db does not have it.
+func readStatus(ctx context.Context, db archive.Querier, id uuid.UUID) (*intentStatus, error) {
+	found := make([]*intentStatus, 1)
+	rows, _ := db.Query(ctx, `SELECT 1, `+statusColumns+` FROM label_intents AS i`+statusJoins+` WHERE i.intent_id = $1`, id)
+	if err := scanStatuses(rows, found, false); err != nil {
+		return nil, fmt.Errorf("reading label intent %s: %w", id, err)
+	}
+	return found[0], nil
 }
 
 // scanStatuses stores each row at the position given by its first column.

@@ -49,6 +49,8 @@ func (s *Endpoints) redeliver(
 			WITH matched AS (
 				SELECT event_id AS id, row_number() OVER (ORDER BY occurred_at) AS n
 				FROM webhook_deliveries WHERE endpoint_id = $1 AND `+condition+`
+					-- An event is built from its intent.
+					AND NOT EXISTS (SELECT FROM archived_orders AS a WHERE a.intent_id = webhook_deliveries.intent_id OFFSET 0)
 			), changed AS (
 				UPDATE webhook_deliveries
 				-- Distinct times keep the events in their order.

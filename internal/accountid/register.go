@@ -46,7 +46,7 @@ func Preview(ctx context.Context, db Querier, accounts []Account) (Plan, error) 
 				SELECT carrier, account FROM labels WHERE (carrier, account) > (s.carrier, s.account) ORDER BY 1, 2 LIMIT 1
 			) AS n
 		)
-		SELECT carrier, account FROM sold UNION ALL SELECT carrier, '' FROM carrier_accounts`)
+		SELECT carrier, account FROM sold UNION TABLE archived_accounts UNION ALL SELECT carrier, '' FROM carrier_accounts`)
 	used, err := pgx.CollectRows(rows, pgx.RowToStructByPos[usage])
 	if err != nil {
 		return Plan{}, fmt.Errorf("listing the carrier accounts in use: %w", err)

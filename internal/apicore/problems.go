@@ -30,6 +30,11 @@ func Refusal(err error) *problem.Error {
 		return known
 	case errors.Is(err, caller.ErrUnauthenticated):
 		return problem.Refuse(problem.Unauthenticated, "Send a valid API key: Authorization: Bearer wb_live_….")
+	case errors.Is(err, outbox.ErrArchived):
+		return problem.Refuse(problem.LabelArchived, "An archived label cannot be changed, and is too old to be voided.")
+	case errors.Is(err, outbox.ErrArchiveUnavailable):
+		return problem.Refuse(problem.Unavailable, "The request concerns archived history, which could not be read. Nothing was bought or changed. Retry it unchanged.").
+			After(RetryBusy).Because(err)
 	case errors.Is(err, outbox.ErrDocumentDue):
 		return problem.Refuse(problem.DocumentPending, "The label is bought, and its document is still being fetched from the carrier. "+
 			"Repeat the request until it is there; do not order the label again.").After(order.RetryInProgress)

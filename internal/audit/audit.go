@@ -29,6 +29,8 @@ const (
 	Redeliver   Action = "webhook.redeliver" // The subject is the endpoint's id.
 	EndSessions Action = "session.end"       // The subject is the person's name.
 
+	TakeOverArchive Action = "archive.take_over" // The subject is the archive's location.
+
 	CreateManifest Action = "manifest.create" // The subject is the manifest's id.
 	CancelManifest Action = "manifest.cancel" // The subject is the manifest's id.
 )

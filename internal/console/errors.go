@@ -50,6 +50,8 @@ var knownErrors = []struct {
 	{outbox.ErrDocumentStorage, http.StatusServiceUnavailable, "The document is in object storage, which could not be read. Try again."},
 	{outbox.ErrNoDocument, http.StatusNotFound, "The carrier supplied no document. Print the label from the carrier's site."},
 	{outbox.ErrNotFound, http.StatusNotFound, "Order or label not found."},
+	{outbox.ErrArchived, http.StatusConflict, "This order is archived, and can no longer be changed."},
+	{outbox.ErrArchiveUnavailable, http.StatusServiceUnavailable, "This page needs the archive, which could not be read. Try again."},
 	{outbox.ErrRevised, http.StatusConflict, errStale.Error()},
 	{outbox.ErrNotSettleable, http.StatusConflict, errStale.Error()},
 	{outbox.ErrLabelKnown, http.StatusBadRequest, "This label belongs to another parcel or version. Check which label was bought for this one."},

@@ -107,6 +107,7 @@ func TestEveryCodeIsMade(t *testing.T) {
 		problem.DocumentPending:       "problems.go",
 		problem.DocumentExpired:       "problems.go",
 		problem.DocumentMissing:       "problems.go",
+		problem.LabelArchived:         "internal/apicore/problems.go",
 		problem.OrderUnresolved:       "erase.go",
 		problem.PreconditionFailed:    "revise.go",
 		problem.PreconditionRequired:  "etag.go",

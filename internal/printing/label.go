@@ -39,6 +39,7 @@ type state struct {
 	Replaced      bool
 	FormsDue      bool
 	Pieces        int
+	Archived      bool
 }
 
 // file is a document and its name in messages, such as "The label of piece 2".
@@ -106,7 +107,10 @@ func (p *Printer) readStates(ctx context.Context, r Request) ([]state, error) {
 	rows, _ := p.db.Query(ctx, `
 		SELECT coalesce(i.state, ''), l.label_id, coalesce(l.void_state, ''), coalesce(l.document_state, ''), coalesce(l.warning, ''),
 			l.discarded IS NOT NULL, l.replaced_at IS NOT NULL, coalesce(l.forms_due, false),
-			greatest(1, (SELECT count(*) FROM label_pieces AS p WHERE p.label_id = l.label_id))
+			greatest(1, (SELECT count(*) FROM label_pieces AS p WHERE p.label_id = l.label_id)),
+			i.state IS NULL AND l.label_id IS NULL AND EXISTS (
+				SELECT FROM archived_orders AS a WHERE (a.intent_id = asked.id OR a.label_id = asked.id) AND ($2 OR a.caller_id = $3) OFFSET 0
+			)
 		FROM unnest($1::uuid[]) WITH ORDINALITY AS asked (id, no)
 		LEFT JOIN LATERAL (
 			SELECT state, label_id FROM label_intents WHERE intent_id = asked.id AND ($2 OR caller_id = $3) LIMIT 1
@@ -121,6 +125,8 @@ func (p *Printer) readStates(ctx context.Context, r Request) ([]state, error) {
 // checkState refuses a label that must not be shipped. A hold is the caller's own flag and blocks nothing.
 func (l *label) checkState(withForms bool) {
 	switch {
+	case l.Archived:
+		l.refuse(Expired, "The order is archived, and has no document any more.")
 	case l.LabelID == nil && l.IntentState == "":
 		l.refuse(NotFound, "Label not found.")
 	case l.LabelID == nil && (l.IntentState == "rejected" || l.IntentState == "failed"):

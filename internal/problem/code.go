@@ -25,6 +25,7 @@ const (
 	DocumentExpired       Code = "document_expired"
 	DocumentMissing       Code = "document_missing"
 	OrderUnresolved       Code = "order_unresolved"
+	LabelArchived         Code = "label_archived"
 	LabelsNotPrintable    Code = "labels_not_printable"
 	ManifestBlocked       Code = "manifest_blocked"
 	PreconditionFailed    Code = "precondition_failed"
@@ -65,6 +66,7 @@ var kinds = map[Code]kind{
 	DocumentExpired:       {http.StatusGone, "The document has been deleted"},
 	DocumentMissing:       {http.StatusInternalServerError, "The document is missing from object storage"},
 	OrderUnresolved:       {http.StatusConflict, "The order has an unfinished purchase or void"},
+	LabelArchived:         {http.StatusConflict, "The label is archived"},
 	LabelsNotPrintable:    {http.StatusConflict, "Some labels cannot be printed"},
 	ManifestBlocked:       {http.StatusConflict, "The account cannot be closed as requested"},
 	PreconditionFailed:    {http.StatusPreconditionFailed, "The label has changed"},

@@ -84,6 +84,9 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 	}
 	expire("expire documents", w.settings.KeepDocumentsDays, o.ExpireDocuments)
 	expire("expire personal data", w.settings.KeepPersonalDataDays, o.ExpirePersonalData)
+	if w.archiving != nil {
+		loop("archive", time.Minute, w.archiving.run)
+	}
 	return &running
 }
 

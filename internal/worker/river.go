@@ -35,7 +35,7 @@ func (w *worker) settingsForRiver() riverSettings {
 	return riverSettings{
 		maxWorkers: w.settings.MaxWorkers,
 		carriers:   slices.Sorted(maps.Keys(w.accounts)),
-		throttle:   w.throttle(),
+		throttle:   w.throttle,
 		config: river.Config{
 			Logger:               outbox.RiverLogger(w.logger),
 			JobTimeout:           longest,
@@ -58,8 +58,8 @@ func (w *worker) settingsForRiver() riverSettings {
 	}
 }
 
-// throttle returns the worker's throttle of bulk purchases, and exports its state.
-func (w *worker) throttle() *pressure.Throttle {
+// newThrottle returns the worker's throttle of bulk purchases, and exports its state.
+func (w *worker) newThrottle() *pressure.Throttle {
 	t := pressure.NewThrottle(w.riverPool, float64(w.settings.MinBulkRate), w.now)
 	w.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "waybill_purchases_yielding",

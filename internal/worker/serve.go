@@ -20,6 +20,7 @@ import (
 	"waybill/internal/platform/kafka"
 	"waybill/internal/platform/service"
 	"waybill/internal/platform/tracing/otlp"
+	"waybill/internal/pressure"
 	"waybill/internal/storage"
 	"waybill/migrations"
 	"waybill/outbox"
@@ -49,6 +50,8 @@ type worker struct {
 	kafka           *kafka.Client // nil without brokers
 	sender          *webhook.Sender
 	tracker         *outbox.Tracker
+	throttle        *pressure.Throttle
+	archiving       *archiving // nil unless it is turned on
 	river           *river.Client[pgx.Tx]
 }
 
@@ -102,6 +105,10 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog, getenv fun
 	if w.stores, err = storage.Start(ctx, storage.Config{
 		DB: w.pool, Now: w.now, URL: w.settings.Storage.DocumentStore, Getenv: getenv, Logger: w.logger.Named("storage"), Registry: w.registry,
 	}); err != nil {
+		return err
+	}
+	w.throttle = w.newThrottle()
+	if w.archiving, err = w.newArchiving(getenv); err != nil {
 		return err
 	}
 	w.registry.MustRegister(dbwatch.New(w.pool, w.now))

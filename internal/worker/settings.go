@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"waybill/document/s3"
+	"waybill/internal/archive/archiver"
 	"waybill/internal/platform/kafka"
 	"waybill/internal/platform/service"
 )
@@ -18,8 +19,9 @@ type Settings struct {
 	service.Batching  `embed:""`
 	service.Retention `embed:""`
 	service.Startup   `embed:""`
-	Storage           s3.Settings    `embed:""`
-	Kafka             kafka.Settings `embed:""`
+	Storage           s3.Settings       `embed:""`
+	Kafka             kafka.Settings    `embed:""`
+	History           archiver.Settings `embed:""`
 
 	AdminAddr       string         `name:"admin-addr" env:"WAYBILL_ADMIN_ADDR" default:"127.0.0.1:9081" placeholder:"HOST:PORT" help:"Address of /metrics, /healthz, /readyz and /debug/pprof/ (default ${default}). Keep it private."`
 	Carriers        string         `env:"WAYBILL_CARRIERS" required:"" placeholder:"FILE" help:"Path of carriers.yaml."`
@@ -42,7 +44,7 @@ type Settings struct {
 
 // Validate reports everything that is wrong with the settings at once, before anything is opened.
 func (s Settings) Validate() error {
-	errs := []error{s.Database.Validate(), s.Batching.Validate(), s.Retention.Validate(), s.Startup.Validate()}
+	errs := []error{s.Database.Validate(), s.Batching.Validate(), s.Retention.Validate(), s.Startup.Validate(), s.History.Check(s.KeepPersonalDataDays)}
 	if _, _, err := net.SplitHostPort(s.AdminAddr); err != nil {
 		errs = append(errs, fmt.Errorf("WAYBILL_ADMIN_ADDR: %q is not a HOST:PORT such as 127.0.0.1:9081", s.AdminAddr))
 	}

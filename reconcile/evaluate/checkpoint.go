@@ -48,7 +48,13 @@ func (e *evaluation) resume(ctx context.Context, now time.Time) error {
 	}
 	var c *checkpoint
 	err := e.tx.QueryRow(ctx, `
-		SELECT (SELECT checkpoint FROM reconcile_checkpoints WHERE carrier = $1 AND settings = $2),
+		SELECT
+			(
+				SELECT checkpoint FROM reconcile_checkpoints
+				WHERE carrier = $1 AND settings = $2
+					-- Labels that changed since the checkpoint are found by their time, which the archive does not index.
+					AND ((checkpoint ->> 'Watermark')::timestamptz <= (SELECT max(newest) FROM archive_files)) IS NOT TRUE
+			),
 			coalesce((SELECT call_id FROM carrier_calls WHERE recorded_at < $3 ORDER BY call_id DESC LIMIT 1), 0)`,
 		e.Carrier, e.Settings, e.next.Watermark).Scan(&c, &e.next.LastCall)
 	if c != nil && c.Version == checkpointVersion && now.Sub(c.FullAt) < auditEvery && !c.Watermark.After(e.next.Watermark) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/archive"
 	"waybill/outbox"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
@@ -62,8 +63,13 @@ type evaluation struct {
 	rules reconcile.Rules
 	// begin and end bound the purchase times of the labels that must be billed.
 	begin, end time.Time
+	// isolated is true if stored invoices are ignored.
+	isolated bool
 	// saves is true if the result will be stored.
 	saves bool
+
+	// archived has the archived lines that have been needed so far. It is nil if the carrier has none.
+	archived *archive.Lines
 
 	copies   []*reconcile.Copy
 	resolved reconcile.Resolution
@@ -118,7 +124,7 @@ func (s *Session) begin(ctx context.Context, r Request, emit func(reconcile.Find
 		return nil, err
 	}
 	r.Progress = cmp.Or(r.Progress, new(report.Progress))
-	e := &evaluation{Request: r, rules: rules, end: (r.AsOf + 1).Start(rules.Zone)}
+	e := &evaluation{Request: r, rules: rules, isolated: s.mode == Isolated, end: (r.AsOf + 1).Start(rules.Zone)}
 	if r.Books {
 		e.Costs, e.Credited = make(map[Cost]int64), make(map[Cost]int64)
 	}
@@ -137,7 +143,7 @@ func (s *Session) begin(ctx context.Context, r Request, emit func(reconcile.Find
 	e.Incremental = r.Incremental && e.saves
 	e.findings = tracker{tx: e.tx, asOf: r.AsOf, emit: emit, stateless: s.mode == Isolated, unreliable: make(map[reconcile.InvoiceKey]bool)}
 	if err == nil {
-		err = inOrder(ctx, e.createTables, func(ctx context.Context) error { return e.resume(ctx, now) })
+		err = inOrder(ctx, e.createTables, e.openArchive, func(ctx context.Context) error { return e.resume(ctx, now) })
 	}
 	if err != nil {
 		e.rollback(ctx)

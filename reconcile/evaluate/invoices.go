@@ -65,7 +65,7 @@ const mergeQuery = `
 			CASE WHEN $3 THEN min(reconcile_key(line_no))
 			ELSE sum(hashtextextended(concat_ws(' ', reconcile_key(tracking_no), reconcile_key(line_no), cents), 0))::text
 			END COLLATE "C" AS identity
-		FROM invoice_lines
+		FROM {lines} AS s
 		WHERE invoice_id = ANY ($2) AND NOT EXISTS (SELECT FROM reconcile_merges WHERE merge_key = $1)
 		GROUP BY invoice_id, row_no
 	), ranked AS (
@@ -89,7 +89,10 @@ const mergeQuery = `
 
 func (e *evaluation) merge(ctx context.Context, parts []*reconcile.Copy) (u reconcile.Union, err error) {
 	key, ids := mergeKey(parts)
-	err = e.tx.QueryRow(ctx, mergeQuery, key, ids, parts[0].Origin != "").Scan(
+	if err := e.load(ctx, `f.invoice_ids && $2::bigint[] AND NOT EXISTS (SELECT FROM reconcile_merges WHERE merge_key = $3)`, ids, key); err != nil {
+		return u, err
+	}
+	err = e.tx.QueryRow(ctx, e.withLines(mergeQuery), key, ids, parts[0].Origin != "").Scan(
 		&u.Lines.Count, &u.Lines.Cents, &u.Informative.Count, &u.Informative.Cents, &u.Conflicts)
 	if err != nil {
 		return u, fmt.Errorf("merging the copies of invoice %s: %w", parts[0].InvoiceNo, err)

@@ -24,8 +24,8 @@ const lineQuery = `
 	FROM (SELECT s.* FROM staged_lines s JOIN staged_numbers n USING (key) WHERE NOT n.plain OFFSET 0) AS s
 	LEFT JOIN staged_shipments sh USING (key)
 	LEFT JOIN LATERAL (
-		SELECT *, (SELECT true FROM labels l WHERE l.intent_id = i.intent_id AND l.lost_no = 0) AS labelled
-		FROM label_intents i WHERE s.reference <> '' AND i.reference = s.reference LIMIT 1
+		SELECT *, (SELECT true FROM all_labels l WHERE l.intent_id = i.intent_id AND l.lost_no = 0) AS labelled
+		FROM all_intents i WHERE s.reference <> '' AND i.reference = s.reference LIMIT 1
 	) AS i ON true
 	ORDER BY shipment, CASE key WHEN '' THEN reconcile_key(s.account) END COLLATE "C",
 		s.account COLLATE "C", s.invoice_no COLLATE "C", s.line_no COLLATE "C", s.part_no, s.row_no`
@@ -39,9 +39,7 @@ const labelQuery = `
 		CASE WHEN l.pieces > 1 THEN (
 			SELECT string_agg(p.tracking_no, ' ' ORDER BY p.piece_no) FROM label_pieces p WHERE p.label_id = l.label_id AND p.piece_no > 1
 		) ELSE '' END,
-		CASE WHEN l.voided_at IS NOT NULL THEN (
-			SELECT least(t.scanned_at, t.scan_recorded_at) < @end FROM label_tracking t WHERE t.label_id = l.label_id AND t.scan_recorded_at IS NOT NULL
-		) END IS TRUE
+		(l.void_scanned_at < @end) IS TRUE
 	FROM scope_labels l
 	LEFT JOIN staged_numbers n ON n.key = ` + labelKey + `
 	LEFT JOIN staged_shipments sh ON sh.key = n.key

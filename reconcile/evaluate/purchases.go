@@ -16,7 +16,7 @@ const (
 	secondLabel = `
 		SELECT * FROM scope_labels l
 		WHERE l.carrier = @carrier AND l.bought_at < @end AND l.voided_at IS NULL AND l.discarded IS NULL AND NOT l.test_mode AND EXISTS (
-			SELECT FROM labels o
+			SELECT FROM all_labels o
 			WHERE o.voided_at IS NULL AND o.discarded IS NULL AND NOT o.test_mode AND o.parcel_no = l.parcel_no
 				AND (o.bought_at, o.label_id) < (l.bought_at, l.label_id) AND `
 	parcelQuery = `SELECT ` + labelColumns + ` FROM (` +
@@ -68,7 +68,7 @@ const otherQuery = `
 		) IS NOT TRUE
 		AND NOT EXISTS (
 			SELECT 1
-			FROM labels o
+			FROM all_labels o
 			WHERE o.carrier = l.carrier AND o.account = l.account AND o.carrier_label_id = c.carrier_label_id
 		)
 		AND NOT EXISTS (

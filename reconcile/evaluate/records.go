@@ -25,7 +25,7 @@ const labelKeyQuery = `
 	SELECT ` + labelColumns + `, k.caller_id IS NOT NULL, coalesce(k.state = 'completed', false), coalesce(k.response_status, 0)
 	FROM scope_labels l
 	LEFT JOIN idempotency_keys k ON k.caller_id = l.caller_id AND k.idem_key = l.created_by_key
-	WHERE l.carrier = @carrier AND l.bought_at < @end AND l.discarded IS NULL
+	WHERE l.carrier = @carrier AND l.bought_at < @end AND l.discarded IS NULL AND NOT l.archived
 		AND CASE WHEN k.caller_id IS NULL THEN l.bought_at > @keys_since ELSE k.state <> 'completed' OR k.response_status <> 201 END
 	ORDER BY l.bought_at, l.label_id`
 
@@ -94,7 +94,7 @@ const purgedQuery = `
 	SELECT ` + record.Columns + ` FROM (
 		SELECT f.*
 		FROM findings f
-		LEFT JOIN labels l ON l.label_id = ` + labelOfFinding + `
+		LEFT JOIN all_labels l ON l.label_id = ` + labelOfFinding + `
 		LEFT JOIN idempotency_keys k ON k.caller_id = l.caller_id AND k.idem_key = l.created_by_key
 		WHERE f.carrier = @carrier AND f.first_seen <= @as_of AND f.state IN ('new', 'open')
 			AND f.kind IN ('key_without_label', 'label_without_key', 'key_label_mismatch')

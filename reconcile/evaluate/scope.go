@@ -27,11 +27,14 @@ func (e *evaluation) scope(ctx context.Context) error {
 	if e.previous != nil {
 		return e.byIndex(e.seedScope, e.expandScope)(ctx)
 	}
-	return e.exec(ctx, "selecting everything", `
-		CREATE TEMPORARY VIEW scope_lines AS TABLE invoice_lines;
-		CREATE TEMPORARY VIEW scope_labels AS TABLE labels;
+	if err := e.load(ctx, `true`); err != nil {
+		return err
+	}
+	return e.exec(ctx, "selecting everything", e.withLines(`
+		CREATE TEMPORARY VIEW scope_lines AS SELECT * FROM {lines} AS s;
+		CREATE TEMPORARY VIEW scope_labels AS TABLE all_labels;
 		CREATE TEMPORARY VIEW scope_intents AS TABLE label_intents;
-		CREATE TEMPORARY VIEW scope_calls AS TABLE carrier_calls`)
+		CREATE TEMPORARY VIEW scope_calls AS TABLE carrier_calls`))
 }
 
 // seedScope collects the keys of changed invoices, of new and newly voided labels, of void labels that were
@@ -42,7 +45,7 @@ func (e *evaluation) seedScope(ctx context.Context) error {
 		CREATE TEMPORARY TABLE candidates (key text COLLATE "C");
 		CREATE TEMPORARY TABLE frontier (key text COLLATE "C");
 		CREATE TEMPORARY TABLE scope_lines (LIKE invoice_lines);
-		CREATE TEMPORARY TABLE scope_labels (LIKE labels)`, `
+		CREATE TEMPORARY TABLE scope_labels (LIKE all_labels)`, `
 		CREATE TEMPORARY TABLE active_intents AS
 		SELECT intent_id FROM carrier_calls WHERE call_id > @last_call
 		UNION
@@ -67,13 +70,18 @@ func (e *evaluation) seedScope(ctx context.Context) error {
 		) AS l
 		WHERE l.carrier = @carrier
 		UNION ALL
+		SELECT `+labelKey+` FROM active_intents JOIN archived_orders l USING (intent_id) WHERE l.carrier = @carrier
+		UNION ALL
 		SELECT `+lineKey+`
 		FROM label_intents i JOIN invoice_lines s ON s.reference <> '' AND s.reference = i.reference
 		WHERE i.carrier = @carrier AND i.settled_by = 'person'
 		UNION ALL
 		SELECT key FROM reconcile_results WHERE carrier = @carrier AND outcome = 'recheck'`)
 	if err == nil {
-		_, err = e.tx.Exec(ctx, `INSERT INTO candidates SELECT `+lineKey+` FROM invoice_lines s WHERE invoice_id = ANY ($1)`, e.changedCopies())
+		err = e.load(ctx, `f.invoice_ids && $2::bigint[]`, e.changedCopies())
+	}
+	if err == nil {
+		_, err = e.tx.Exec(ctx, e.withLines(`INSERT INTO candidates SELECT `+lineKey+` FROM {lines} s WHERE invoice_id = ANY ($1)`), e.changedCopies())
 	}
 	return err
 }
@@ -83,14 +91,14 @@ func (e *evaluation) seedScope(ctx context.Context) error {
 const expandQuery = `
 	WITH lines AS (
 		INSERT INTO scope_lines
-		SELECT s.* FROM frontier k JOIN invoice_lines s ON ` + lineKey + ` = k.key
+		SELECT s.* FROM frontier k JOIN {lines} s ON ` + lineKey + ` = k.key
 		RETURNING master_no, original_no, carrier_label_id
 	), found AS (
 		INSERT INTO scope_labels
-		SELECT l.* FROM frontier k JOIN labels l ON l.carrier = @carrier AND l.tracking_no = k.key COLLATE "default" AND k.key <> ''
+		SELECT l.* FROM frontier k JOIN all_labels l ON l.carrier = @carrier AND l.tracking_no = k.key COLLATE "default" AND k.key <> ''
 		UNION ALL
 		SELECT l.* FROM frontier k, LATERAL (
-			SELECT * FROM labels l WHERE ` + labelKey + ` = k.key AND l.tracking_no <> ` + labelKey + ` OFFSET 0
+			SELECT * FROM all_labels l WHERE ` + labelKey + ` = k.key AND l.tracking_no <> ` + labelKey + ` OFFSET 0
 		) AS l WHERE l.carrier = @carrier
 		RETURNING label_id, pieces, carrier_label_id
 	)
@@ -99,24 +107,24 @@ const expandQuery = `
 	UNION ALL
 	SELECT reconcile_key(original_no) FROM lines WHERE original_no <> ''
 	UNION ALL
-	SELECT ` + lineKey + ` FROM frontier k JOIN invoice_lines s ON s.master_no <> '' AND reconcile_key(s.master_no) = k.key
+	SELECT ` + lineKey + ` FROM frontier k JOIN {lines} s ON s.master_no <> '' AND reconcile_key(s.master_no) = k.key
 	UNION ALL
-	SELECT ` + lineKey + ` FROM frontier k JOIN invoice_lines s ON s.original_no <> '' AND reconcile_key(s.original_no) = k.key
+	SELECT ` + lineKey + ` FROM frontier k JOIN {lines} s ON s.original_no <> '' AND reconcile_key(s.original_no) = k.key
 	UNION ALL
 	SELECT ` + pieceKey + ` FROM found JOIN label_pieces p USING (label_id) WHERE found.pieces > 1
 	UNION ALL
-	SELECT ` + labelKey + ` FROM frontier k JOIN label_pieces p ON ` + pieceKey + ` = k.key JOIN labels l USING (label_id) WHERE l.carrier = @carrier
+	SELECT ` + labelKey + ` FROM frontier k JOIN label_pieces p ON ` + pieceKey + ` = k.key JOIN all_labels l USING (label_id) WHERE l.carrier = @carrier
 	UNION ALL
-	SELECT ` + lineKey + ` FROM found JOIN invoice_lines s USING (carrier_label_id) WHERE s.carrier_label_id <> ''
+	SELECT ` + lineKey + ` FROM found JOIN {lines} s USING (carrier_label_id) WHERE s.carrier_label_id <> ''
 	UNION ALL
 	SELECT ` + lineKey + `
-	FROM found JOIN label_pieces p USING (label_id) JOIN invoice_lines s ON s.carrier_label_id = p.carrier_piece_id
+	FROM found JOIN label_pieces p USING (label_id) JOIN {lines} s ON s.carrier_label_id = p.carrier_piece_id
 	WHERE found.pieces > 1 AND s.carrier_label_id <> ''
 	UNION ALL
 	SELECT ` + pieceKey + ` FROM lines s JOIN label_pieces p ON p.carrier_piece_id = s.carrier_label_id WHERE p.carrier_piece_id <> ''
 	UNION ALL
 	SELECT ` + labelKey + `
-	FROM lines s JOIN labels l ON l.carrier = @carrier AND l.account = ANY (@accounts) AND l.carrier_label_id = s.carrier_label_id
+	FROM lines s JOIN all_labels l ON l.carrier = @carrier AND l.account = ANY (@accounts) AND l.carrier_label_id = s.carrier_label_id
 	WHERE s.carrier_label_id <> ''`
 
 // expandScope follows links until every group of related numbers is whole. Each round adds at least
@@ -137,7 +145,10 @@ func (e *evaluation) expandScope(ctx context.Context) error {
 			ANALYZE frontier`); err != nil {
 			return err
 		}
-		tag, err := e.tx.Exec(ctx, expandQuery, args)
+		if err := e.load(ctx, `f.file_id = ANY (ARRAY(SELECT c.file_id FROM frontier k JOIN archived_charges c ON c.key_hash = charge_hash(k.key)))`); err != nil {
+			return err
+		}
+		tag, err := e.tx.Exec(ctx, e.withLines(expandQuery), args)
 		if err != nil {
 			return fmt.Errorf("following links: %w", err)
 		}

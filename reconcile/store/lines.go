@@ -1,13 +1,13 @@
 package store
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"strconv"
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/archive"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
 	"waybill/reconcile/invoice"
@@ -87,12 +87,21 @@ func (s *Store) EachInvoiceLine(ctx context.Context, i Invoice, each func(Line) 
 }
 
 func (s *Store) eachLine(ctx context.Context, i Invoice, offset int64, limit *int, each func(Line) error) error {
-	d, detailErr := s.detail(ctx, i)
-	rows, _ := s.db.Query(ctx, `
+	d, err := s.detail(ctx, i)
+	if err != nil {
+		return err
+	}
+	return archive.WithLines(ctx, s.db, func(tx pgx.Tx, lines string) error {
+		return readLines(ctx, tx, lines, d, offset, limit, each)
+	}, `f.invoice_ids && $1::bigint[]`, d.Copies)
+}
+
+func readLines(ctx context.Context, tx pgx.Tx, lines string, d record.InvoiceDetail, offset int64, limit *int, each func(Line) error) error {
+	rows, _ := tx.Query(ctx, `
 		SELECT (SELECT name FROM invoice_files f WHERE f.file_id = s.file_id), row_no, line_no, kind,
 			coalesce(nullif(tracking_no, ''), nullif(master_no, ''), carrier_label_id), charge_text, ship_date, cents
 		FROM (
-			SELECT * FROM invoice_lines s
+			SELECT * FROM `+lines+` s
 			WHERE invoice_id = ANY ($1) AND ($2 OR NOT informative)
 				AND (invoice_id, row_no) NOT IN (SELECT invoice_id, unnest(duplicate_rows) FROM reconcile_merges WHERE merge_key = $3)
 			ORDER BY file_id, row_no, line_no, cents
@@ -102,5 +111,5 @@ func (s *Store) eachLine(ctx context.Context, i Invoice, offset int64, limit *in
 	var l Line
 	_, err := pgx.ForEachRow(rows, []any{&l.File, &l.Row, &l.LineNo, &l.Kind, &l.TrackingNo, &l.Text, record.Date(&l.ShipDate), &l.Cents},
 		func() error { return each(l) })
-	return cmp.Or(detailErr, err)
+	return err
 }

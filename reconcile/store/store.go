@@ -64,7 +64,7 @@ func (s *Store) Entries(ctx context.Context, configured []ingest.Entry) ([]inges
 				SELECT carrier, account FROM labels WHERE (carrier, account) > (f.carrier, f.account) ORDER BY 1, 2 LIMIT 1
 			) AS n
 		)
-		SELECT carrier, '', ARRAY[account] FROM found`)
+		SELECT carrier, '', ARRAY[account] FROM (TABLE found UNION TABLE archived_accounts) AS sold`)
 	all, err := pgx.AppendRows(byID(names, configured), rows, pgx.RowToStructByPos[ingest.Entry])
 	if err != nil {
 		return nil, fmt.Errorf("listing carrier accounts: %w", err)

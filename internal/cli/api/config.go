@@ -61,6 +61,7 @@ type migrateCommand struct {
 	service.Database `embed:""`
 
 	APIRole       string `name:"api-role" env:"WAYBILL_API_ROLE" placeholder:"ROLE" help:"Database role that migrate authorizes to run the API."`
+	ArchiveRole   string `name:"archive-role" env:"WAYBILL_ARCHIVE_ROLE" placeholder:"ROLE" help:"Database role that migrate authorizes to run a worker that archives."`
 	ConsoleRole   string `name:"console-role" env:"WAYBILL_CONSOLE_ROLE" placeholder:"ROLE" help:"Database role that migrate authorizes to run the API with the console."`
 	WorkerRole    string `name:"worker-role" env:"WAYBILL_WORKER_ROLE" placeholder:"ROLE" help:"Database role that migrate authorizes to run workers."`
 	ReconcileRole string `name:"reconcile-role" env:"WAYBILL_RECONCILE_ROLE" placeholder:"ROLE" help:"Database role that migrate authorizes to run reconciliation."`

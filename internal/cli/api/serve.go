@@ -13,6 +13,7 @@ import (
 	"waybill/caller"
 	"waybill/carrier/catalog"
 	"waybill/internal/apicore"
+	"waybill/internal/archive"
 	"waybill/internal/finance"
 	"waybill/internal/fleet"
 	"waybill/internal/httpapi"
@@ -100,7 +101,7 @@ func (c serveCommand) serve(
 		defer cancel()
 		err = errors.Join(err, box.Close(closing))
 	}()
-	registry.MustRegister(store.New(pool).Collector())
+	registry.MustRegister(store.New(pool).Collector(), archive.ReadFailures)
 	books, closeBooks, err := c.openBooks(p)
 	if err != nil {
 		return err

@@ -35,6 +35,7 @@ func (c doctorCommand) Run(p *command.Process) error {
 	c.checkDatabase(p.Ctx, r)
 	c.withDatabase(p, r, c.checkProcesses)
 	c.checkStorage(p, r)
+	c.withDatabase(p, r, c.checkArchive)
 	c.checkKafka(p, r)
 	c.checkCarriers(p, r)
 	if r.failed > 0 {

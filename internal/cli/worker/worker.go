@@ -22,6 +22,7 @@ func Run(ctx context.Context, args []string, getenv func(string) string, stdout,
 type commands struct {
 	Work      worker.Settings  `cmd:"" default:"withargs" help:"Buy labels until SIGTERM or SIGINT (the default command)."`
 	Documents documentCommands `cmd:"" help:"Manage stored documents."`
+	Archive   archiveCommands  `cmd:"" help:"Manage archived history."`
 	Carriers  struct {
 		Check  checkCarriers `cmd:"" help:"Check the credentials of every account without buying. Exits with status 1 if one fails."`
 		Verify verifyCarrier `cmd:"" help:"Buy and void one sandbox label to test the configured capabilities of an account."`

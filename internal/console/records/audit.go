@@ -60,7 +60,7 @@ func (s Store) Decisions(ctx context.Context, actor, cursor string) (Page[Decisi
 	}
 	items, err := list[Decision](ctx, s, `
 		SELECT d.*, coalesce(CASE WHEN action LIKE 'intent.%' THEN (
-			SELECT coalesce(order_text, order_id::text) FROM label_intents WHERE intent_id = d.subject::uuid
+			SELECT coalesce(order_text, order_id::text) FROM all_intents WHERE intent_id = d.subject::uuid
 		) END, '')
 		FROM (`+strings.Join(parts, " UNION ALL ")+`) AS d`+newest, at, seq, actor, PageSize+1, store.WriteOffPrefix)
 	return paginate(items, func(d Decision) string { return formatCursor(d.At, strconv.Itoa(d.Seq)) }), err

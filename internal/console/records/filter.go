@@ -166,6 +166,10 @@ func (q query) window(table, condition string) string {
 // run merges the intents of the sources that meet the filter. A source selects created_at and intent_id.
 func (s Store) run(ctx context.Context, q query, sources ...string) ([]uuid.UUID, error) {
 	where, order := q.bounds()
+	archived := `false`
+	if q.Text != "" && q.View == All {
+		archived = `EXISTS (SELECT FROM archived_orders AS a WHERE a.intent_id = s.intent_id AND @account IN ('', a.carrier) AND @shop IN ('', a.shop) OFFSET 0)`
+	}
 	parts := make([]string, len(sources))
 	for i, source := range sources {
 		parts[i] = `(
@@ -173,14 +177,14 @@ func (s Store) run(ctx context.Context, q query, sources ...string) ([]uuid.UUID
 			WHERE EXISTS (
 				SELECT FROM label_intents AS i
 				WHERE i.intent_id = s.intent_id AND @account IN ('', i.carrier) AND @shop IN ('', i.shop) AND ` + q.condition + ` OFFSET 0
-			)
+			) OR ` + archived + `
 			ORDER BY ` + order + ` LIMIT @limit)`
 	}
 	rows, _ := s.DB.Query(ctx, `SELECT intent_id FROM (`+strings.Join(parts, ` UNION `)+`) AS s ORDER BY `+order+` LIMIT @limit`, q.args)
 	return pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
 }
 
-// exactMatches is a source of the intents that the text identifies.
+// exactMatches is a source of the intents that the text identifies, including archived ones.
 func (q query) exactMatches() string {
 	id, _ := uuid.Parse(q.Text) // Other text matches no id.
 	order := strings.TrimPrefix(q.Text, "#")
@@ -190,14 +194,14 @@ func (q query) exactMatches() string {
 	}
 	q.args["uuid"], q.args["text"], q.args["orders"] = id, q.Text, spellings
 	q.args["order_no"], q.args["upper"] = outbox.Parcel{}.WithOrder("", order, false).OrderID, strings.ToUpper(strings.Join(strings.Fields(q.Text), ""))
-	return intentsOf(`
+	return `SELECT created_at, intent_id FROM all_intents WHERE intent_id = ANY (ARRAY(
 		SELECT @uuid::uuid
-		UNION ALL SELECT intent_id FROM label_intents WHERE order_id = @order_no OR order_text = ANY (@orders) OR reference = @upper
-		UNION ALL SELECT intent_id FROM labels
+		UNION ALL SELECT intent_id FROM all_intents WHERE order_id = @order_no OR order_text = ANY (@orders) OR reference = @upper
+		UNION ALL SELECT intent_id FROM all_labels
 			WHERE label_id = ANY (@uuid::uuid || ARRAY(SELECT label_id FROM label_pieces WHERE tracking_no IN (@text, @upper)))
+		UNION ALL SELECT intent_id FROM all_labels WHERE tracking_no = @text OR tracking_no = @upper
 		UNION ALL SELECT found.intent_id FROM callers AS c, LATERAL (
-			SELECT intent_id FROM label_intents WHERE caller_id = c.caller_id AND idem_key = @text
-			UNION ALL SELECT intent_id FROM labels WHERE caller_id = c.caller_id AND tracking_no IN (@text, @upper)
-			OFFSET 0
-		) AS found`)
+			SELECT intent_id FROM all_intents WHERE caller_id = c.caller_id AND idem_key = @text OFFSET 0
+		) AS found
+	)) OFFSET 0`
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/archive"
 	"waybill/reconcile"
 	"waybill/reconcile/store"
 )
@@ -20,12 +21,24 @@ type Charge struct {
 
 // Charges returns the stored invoice lines that bear a label's tracking number or carrier id, except
 // those of withdrawn files.
-func (s Store) Charges(ctx context.Context, labelID uuid.UUID) ([]Charge, error) {
-	return list[Charge](ctx, s, `
+func (s Store) Charges(ctx context.Context, labelID uuid.UUID) (charges []Charge, err error) {
+	err = archive.WithLines(ctx, s.DB, func(tx pgx.Tx, lines string) error {
+		charges, err = readCharges(ctx, tx, lines, labelID)
+		return err
+	}, `f.file_id IN (
+		SELECT c.file_id FROM all_labels AS l
+		JOIN archived_charges AS c ON c.key_hash IN (charge_hash(reconcile_key(l.tracking_no)), charge_hash(reconcile_key(l.carrier_label_id)))
+		WHERE l.label_id = $1
+	)`, labelID)
+	return charges, err
+}
+
+func readCharges(ctx context.Context, tx pgx.Tx, lines string, labelID uuid.UUID) ([]Charge, error) {
+	rows, _ := tx.Query(ctx, `
 		SELECT i.carrier, i.account, i.invoice_no, i.currency, to_char(i.invoice_date, 'YYYY-MM-DD'), f.name, c.kind, c.charge_text, c.cents
-		FROM labels AS l
+		FROM all_labels AS l
 		CROSS JOIN LATERAL (
-			SELECT * FROM invoice_lines
+			SELECT * FROM `+lines+` AS s
 			WHERE reconcile_key(coalesce(nullif(tracking_no, ''), nullif(master_no, ''), carrier_label_id)) COLLATE "C"
 				IN (nullif(reconcile_key(l.tracking_no), ''), nullif(reconcile_key(l.carrier_label_id), ''))
 			OFFSET 0
@@ -36,6 +49,7 @@ func (s Store) Charges(ctx context.Context, labelID uuid.UUID) ([]Charge, error)
 			AND (SELECT withdrawn FROM invoice_withdrawals WHERE sha256 = f.sha256 ORDER BY withdrawal_id DESC LIMIT 1) IS NOT TRUE
 		ORDER BY i.invoice_date, c.invoice_id, c.row_no
 		LIMIT 200`, labelID)
+	return pgx.CollectRows(rows, pgx.RowToStructByPos[Charge])
 }
 
 // Findings returns the findings about an intent.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
 )
 
 // Change is a decision about a parcel that the outbox's timeline lacks, or has without its reason.
@@ -18,7 +19,11 @@ type Change struct {
 // Changes returns an intent's cancellation, and its label's replacement and latest void request, oldest first.
 // The audit log has no index on subjects, but an entry has the time of the change that it records.
 func (s Store) Changes(ctx context.Context, id uuid.UUID) ([]Change, error) {
-	return list[Change](ctx, s, `
+	db, err := s.withArchived(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	rows, _ := db.Query(ctx, `
 		SELECT c.at, c.kind, coalesce(a.actor, ''), coalesce(a.reason, '')
 		FROM (
 			SELECT recorded_at, 'cancel' FROM carrier_calls WHERE intent_id = $1 AND outcome = 'cancel_requested'
@@ -29,4 +34,5 @@ func (s Store) Changes(ctx context.Context, id uuid.UUID) ([]Change, error) {
 			SELECT actor, reason FROM audit_log WHERE recorded_at = c.at AND action = 'intent.' || c.kind AND subject = $1::uuid::text LIMIT 1
 		) AS a ON true
 		ORDER BY c.at, c.kind`, id)
+	return pgx.CollectRows(rows, pgx.RowToStructByPos[Change])
 }

@@ -11,6 +11,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/accountid"
+	"waybill/internal/archive"
 	"waybill/outbox"
 )
 
@@ -40,7 +41,7 @@ type Parcel struct {
 // Order returns all parcels and versions of the order that p belongs to.
 func (s Store) Order(ctx context.Context, p outbox.Parcel) ([]Parcel, error) {
 	rows, _ := s.DB.Query(ctx, `
-		SELECT intent_id FROM label_intents WHERE order_id = $1 OR order_text = $2 AND shop = $3 ORDER BY parcel_no, label_version`,
+		SELECT intent_id FROM all_intents WHERE order_id = $1 OR order_text = $2 AND shop = $3 ORDER BY parcel_no, label_version`,
 		p.OrderID, p.OrderText, p.Shop)
 	ids, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
 	if err != nil {
@@ -52,7 +53,11 @@ func (s Store) Order(ctx context.Context, p outbox.Parcel) ([]Parcel, error) {
 // Load returns the parcels of the intents, in the same order, and their customers if personal is true. An
 // unknown id has no parcel.
 func (s Store) Load(ctx context.Context, ids []uuid.UUID, personal bool) ([]Parcel, error) {
-	rows, _ := s.DB.Query(ctx, `
+	db, err := s.withArchived(ctx, ids...)
+	if err != nil {
+		return nil, err
+	}
+	rows, _ := db.Query(ctx, `
 		SELECT i.intent_id, i.shop, coalesce(i.order_text, i.order_id::text), i.parcel_no, i.label_version, i.attempts,
 			`+accountid.NameSQL("i.carrier")+`, coalesce(l.service, i.request ->> 'service', ''), i.reference,
 			CASE
@@ -81,10 +86,16 @@ func (s Store) Load(ctx context.Context, ids []uuid.UUID, personal bool) ([]Parc
 	})
 }
 
+// withArchived returns the database with those of the intents that are archived.
+func (s Store) withArchived(ctx context.Context, ids ...uuid.UUID) (archive.Querier, error) {
+	db, _, err := archive.View(ctx, s.DB, `a.intent_id = ANY ($1)`, ids)
+	return db, err
+}
+
 // OfLabels returns the parcels of labels, by label id.
 func (s Store) OfLabels(ctx context.Context, labelIDs []uuid.UUID) (map[uuid.UUID]Parcel, error) {
 	var labels, intents []uuid.UUID
-	err := s.DB.QueryRow(ctx, `SELECT array_agg(label_id), array_agg(intent_id) FROM labels WHERE label_id = ANY ($1)`, labelIDs).Scan(&labels, &intents)
+	err := s.DB.QueryRow(ctx, `SELECT array_agg(label_id), array_agg(intent_id) FROM all_labels WHERE label_id = ANY ($1)`, labelIDs).Scan(&labels, &intents)
 	if err != nil {
 		return nil, err
 	}
@@ -113,8 +124,12 @@ type Request struct {
 
 // Request returns the request of an existing intent.
 func (s Store) Request(ctx context.Context, id uuid.UUID) (r Request, err error) {
+	db, err := s.withArchived(ctx, id)
+	if err != nil {
+		return r, err
+	}
 	var shipment []byte
-	err = s.DB.QueryRow(ctx, `
+	err = db.QueryRow(ctx, `
 		SELECT idem_key, request, coalesce(called_account, ''), first_called_at, coalesce((choices ->> 'current')::int, 0), (
 			SELECT json_agg(json_build_object('Carrier', `+accountid.NameSQL("c ->> 'carrier'")+`, 'Service', (c ->> 'request')::json -> 'service'))
 			FROM json_array_elements(choices -> 'list') AS c

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
 	"waybill/document"
@@ -82,6 +83,11 @@ func (s *Store) status(ctx context.Context, callerID string, labelID uuid.UUID) 
 			l.document_state = 'stored' AND NOT EXISTS (SELECT FROM label_documents AS d WHERE d.label_id = l.label_id)
 		FROM labels AS l
 		WHERE `+query.OwnedBy("l")+` AND l.label_id = $2`, callerID, labelID).Scan(&st.voidState, &st.pieces, &st.due, &st.formsDue, &st.expired)
+	if errors.Is(err, pgx.ErrNoRows) {
+		st.expired = true
+		err = s.Txn.DB.QueryRow(ctx, `SELECT a.label_pieces FROM archived_orders AS a WHERE a.label_id = $2 AND `+query.OwnedBy("a"),
+			callerID, labelID).Scan(&st.pieces)
+	}
 	return st, txn.ReadError("document", err)
 }
 

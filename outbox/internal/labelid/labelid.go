@@ -56,6 +56,11 @@ func (s Sale) Taken(ctx context.Context, tx pgx.Tx) (taken bool, err error) {
 			OR EXISTS (
 				SELECT FROM label_pieces AS p JOIN labels AS l USING (label_id)
 				WHERE l.carrier = $1 AND p.tracking_no = ANY ($6) AND NOT `+reusable+`
+			)
+			-- An archived label is old enough to be reusable, except for its own parcel.
+			OR EXISTS (
+				SELECT FROM archived_orders AS l JOIN label_intents AS own ON `+query.SameParcel("l", "own")+`
+				WHERE own.intent_id = $5 AND l.carrier = $1 AND (l.tracking_no = ANY ($6) OR l.carrier_label_id = $3)
 			)`,
 		s.Carrier, s.Account, s.Label.ID, s.At.Add(-UniqueFor), s.IntentID,
 		append(query.ListTracking(s.Label).Numbers(), s.Label.TrackingNo)).Scan(&taken)

@@ -98,8 +98,9 @@ func ExpirePersonalData(ctx context.Context, runner txn.Runner, keep time.Durati
 		rows, _ := tx.Query(ctx, `
 			DELETE FROM erasure_queue WHERE intent_id = ANY (ARRAY(
 				SELECT q.intent_id FROM erasure_queue AS q
-				CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = q.intent_id LIMIT 1) AS i
-				WHERE i.finished_at < now() - make_interval(secs => $1) AND `+resolved+`
+				LEFT JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = q.intent_id LIMIT 1) AS i ON true
+				-- An intent that is gone has been archived.
+				WHERE i.intent_id IS NULL OR i.finished_at < now() - make_interval(secs => $1) AND `+resolved+`
 				LIMIT $2
 			))
 			RETURNING intent_id`, keep.Seconds(), SweepBatch)
@@ -120,9 +121,10 @@ func EraseOrder(ctx context.Context, runner txn.Runner, order query.Parcel, acto
 	err := runner.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) error {
 		var ready bool
 		err := tx.QueryRow(ctx, `
-			SELECT array_agg(i.intent_id), coalesce(bool_and(`+resolved+`), false)
-			FROM label_intents AS i
-			WHERE i.order_id = $1 OR i.order_text = $2 AND i.shop = $3`,
+			SELECT array_agg(a.intent_id), coalesce(bool_and(a.archived OR `+resolved+`), false)
+			FROM all_intents AS a
+			LEFT JOIN label_intents AS i USING (intent_id)
+			WHERE a.order_id = $1 OR a.order_text = $2 AND a.shop = $3`,
 			order.OrderID, order.OrderText, order.Shop).Scan(&ids, &ready)
 		switch {
 		case err != nil:

@@ -17,7 +17,7 @@ import (
 
 // visible is true of a manifest m that the scope ($1, $2) has created or has a label on.
 const visible = `($1 OR m.caller_id = $2
-	OR EXISTS (SELECT FROM manifest_labels AS ml WHERE ml.manifest_id = m.manifest_id AND ml.caller_id = $2 OFFSET 0))`
+	OR EXISTS (SELECT FROM all_manifest_labels AS ml WHERE ml.manifest_id = m.manifest_id AND ml.caller_id = $2 OFFSET 0))`
 
 // Get returns a manifest with the ids of its labels. The error is txn.ErrNotFound if it is not in scope.
 func (s *Service) Get(ctx context.Context, scope query.Scope, id uuid.UUID) (Manifest, error) {
@@ -113,7 +113,7 @@ func (v *view) queueLabels(batch *pgx.Batch, withIDs bool) {
 	batch.Queue(`
 		SELECT coalesce(batch_id, '00000000-0000-0000-0000-000000000000'), coalesce(form_no, 0), coalesce(left_off, ''),
 			count(*), array_agg(label_id ORDER BY label_id) FILTER (WHERE $4)
-		FROM manifest_labels
+		FROM all_manifest_labels
 		WHERE manifest_id = $3 AND ($1 OR caller_id = $2)
 		GROUP BY 1, 2, 3
 		ORDER BY 3, 2`, v.scope.All, v.scope.CallerID, v.ID, withIDs,
@@ -150,7 +150,7 @@ func (v *view) queueBatches(batch *pgx.Batch) {
 			b.carrier_code,
 			-- The message may name another caller's parcel.
 			CASE WHEN b.carrier_message = '' OR $1 OR NOT b.whole_account AND NOT EXISTS (
-				SELECT FROM manifest_labels AS ml WHERE ml.manifest_id = b.manifest_id AND ml.caller_id <> $2
+				SELECT FROM all_manifest_labels AS ml WHERE ml.manifest_id = b.manifest_id AND ml.caller_id <> $2
 			) THEN b.carrier_message ELSE '' END
 		FROM manifest_batches AS b
 		WHERE b.manifest_id = $3

@@ -39,7 +39,8 @@ type IntentFilter struct {
 }
 
 // Labels returns a page of the caller's labels, without discarded ones, and whether more follow. Lists
-// are sorted oldest first, or by parcel and version within one order.
+// are sorted oldest first, or by parcel and version within one order. Only the list of an order or a tracking
+// number includes archived labels.
 func (r *Reader) Labels(ctx context.Context, callerID string, f LabelFilter, page Page) ([]Label, bool, error) {
 	withPiece, err := r.labelsWithPiece(ctx, f.TrackingNo)
 	if err != nil {
@@ -60,7 +61,7 @@ func (r *Reader) AllDiscardedLabels(ctx context.Context, f LabelFilter, page Pag
 
 // labelListing lists the labels of a filter. withPiece are those that have its tracking number on a later piece.
 func labelListing(callerID *string, f LabelFilter, withPiece []uuid.UUID) listing {
-	l := listing{table: "labels AS l", id: "label_id", at: "bought_at", callerID: callerID}
+	l := listing{table: "labels AS l", all: "all_labels", id: "label_id", at: "bought_at", callerID: callerID}
 	l.ofOrder(f.Shop, f.OrderID, f.Order)
 	l.broad = !l.byParcel && f.TrackingNo == ""
 	l.equal("void_state", f.VoidState)
@@ -68,6 +69,9 @@ func labelListing(callerID *string, f LabelFilter, withPiece []uuid.UUID) listin
 		l.where("void_state <> 'none'") // The predicate of the partial index.
 	}
 	l.equal("carrier", f.Carrier)
+	if !l.broad && !l.byParcel {
+		l.archived, l.archivedArgs = `a.tracking_no = $1 OR a.label_id = ANY ($2)`, []any{f.TrackingNo, withPiece}
+	}
 	if len(withPiece) == 0 {
 		l.equal("tracking_no", f.TrackingNo)
 	} else {
@@ -94,7 +98,7 @@ func (r *Reader) AnyIntents(ctx context.Context, f IntentFilter, page Page) ([]I
 }
 
 func (r *Reader) intents(ctx context.Context, callerID *string, f IntentFilter, page Page) ([]Intent, bool, error) {
-	l := listing{table: "label_intents AS i", id: "intent_id", at: "created_at", callerID: callerID}
+	l := listing{table: "label_intents AS i", all: "all_intents", id: "intent_id", at: "created_at", callerID: callerID}
 	if callerID != nil {
 		l.where("caller_id = ?", *callerID)
 	}

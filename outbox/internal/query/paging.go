@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/archive"
 	"waybill/outbox/internal/txn"
 )
 
@@ -31,6 +32,7 @@ type Page struct {
 // listing builds a keyset-paginated query.
 type listing struct {
 	table, id, at string
+	all           string  // the view of the table that includes archived rows
 	callerID      *string // nil lists all callers
 	byParcel      bool    // sort by parcel and version
 	byCaller      bool    // sort by caller first, like the index of intents in doubt
@@ -41,6 +43,10 @@ type listing struct {
 
 	conditions []string
 	args       []any
+
+	// archived selects the archived orders that may be in the list. Without it, the list has none.
+	archived     string
+	archivedArgs []any
 }
 
 // equal adds a condition unless the value is empty.
@@ -61,8 +67,10 @@ func (l *listing) ofOrder(shop string, number int64, text string) {
 		l.equal("shop", shop)
 	case p.OrderID != 0:
 		l.where("order_id = ?", p.OrderID)
+		l.archived, l.archivedArgs = `a.order_id = $1`, []any{p.OrderID}
 	default:
 		l.where("order_text = ? AND shop = ?", text, shop)
+		l.archived, l.archivedArgs = `a.order_text = $1 AND a.shop = $2`, []any{text, shop}
 	}
 }
 
@@ -102,7 +110,7 @@ func (l *listing) behind(ctx context.Context, r *Reader, id uuid.UUID) error {
 	var at time.Time
 	var parcelNo, version int32
 	err := r.db.QueryRow(ctx, `
-		SELECT caller_id, `+l.at+`, parcel_no, label_version FROM `+l.table+`
+		SELECT caller_id, `+l.at+`, parcel_no, label_version FROM `+l.all+`
 		WHERE caller_id = coalesce($1, caller_id) AND `+l.id+` = $2`, l.callerID, id).Scan(&callerID, &at, &parcelNo, &version)
 	switch {
 	case errors.Is(err, pgx.ErrNoRows):
@@ -117,6 +125,16 @@ func (l *listing) behind(ctx context.Context, r *Reader, id uuid.UUID) error {
 		l.where("("+l.order()+") > (?, ?)", at, id)
 	}
 	return nil
+}
+
+// source returns the database with the list's archived orders.
+func (l *listing) source(ctx context.Context, r *Reader) (archive.Querier, error) {
+	if l.archived == "" {
+		return r.db, nil
+	}
+	db, _, err := archive.View(ctx, r.db, fmt.Sprintf(`(%s) AND a.caller_id = coalesce($%d, a.caller_id)`, l.archived, len(l.archivedArgs)+1),
+		append(l.archivedArgs, l.callerID)...)
+	return db, err
 }
 
 // listed reads a page and reports whether more rows follow.
@@ -137,8 +155,12 @@ func listed[T any](
 			return nil, false, err
 		}
 	}
+	db, err := l.source(ctx, r)
+	if err != nil {
+		return nil, false, txn.ReadError("list", err)
+	}
 	l.args = append(l.args, page.Limit+1)
-	rows, err := r.db.Query(ctx, fmt.Sprintf(`
+	rows, err := db.Query(ctx, fmt.Sprintf(`
 		SELECT %s
 		FROM %s
 		WHERE %s

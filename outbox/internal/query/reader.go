@@ -3,12 +3,16 @@
 package query
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"strings"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"waybill/internal/archive"
 	"waybill/outbox/internal/admission"
 	"waybill/outbox/internal/txn"
 )
@@ -28,44 +32,59 @@ func NewReader(db *pgxpool.Pool) *Reader {
 
 // Intent returns one of the caller's intents.
 func (r *Reader) Intent(ctx context.Context, callerID string, id uuid.UUID) (Intent, error) {
-	return r.intent(ctx, `WHERE i.intent_id = $2 AND `+OwnedBy("i"), callerID, id)
+	return r.intent(ctx, `i.intent_id = $2 AND `+OwnedBy("i"), callerID, id)
 }
 
 // AnyIntent returns an intent of any caller.
 func (r *Reader) AnyIntent(ctx context.Context, id uuid.UUID) (Intent, error) {
-	return r.intent(ctx, `WHERE i.intent_id = $1`, id)
+	return r.intent(ctx, `i.intent_id = $1`, id)
 }
 
 // IntentByKey returns the intent that the caller ordered under an idempotency key, even a purged one.
 func (r *Reader) IntentByKey(ctx context.Context, callerID, key string) (Intent, error) {
-	return r.intent(ctx, `WHERE i.caller_id = $1 AND i.idem_key = $2`, callerID, key)
+	return r.intent(ctx, `i.caller_id = $1 AND i.idem_key = $2`, callerID, key)
 }
 
 func (r *Reader) intent(ctx context.Context, where string, args ...any) (Intent, error) {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
-	rows, _ := r.db.Query(ctx, `SELECT `+intentColumns+` FROM label_intents AS i `+where, args...)
-	i, err := pgx.CollectOneRow(rows, scanIntent)
+	i, err := one(ctx, r, scanIntent, intentColumns, "label_intents", "i", where, args)
 	r.estimateWait(ctx, &i)
 	return i, txn.ReadError("label intent", err)
 }
 
 // Label returns one of the caller's labels.
 func (r *Reader) Label(ctx context.Context, callerID string, id uuid.UUID) (Label, error) {
-	return r.label(ctx, `WHERE l.label_id = $2 AND `+OwnedBy("l"), callerID, id)
+	return r.label(ctx, `l.label_id = $2 AND `+OwnedBy("l"), callerID, id)
 }
 
 // AnyLabel returns a label of any caller.
 func (r *Reader) AnyLabel(ctx context.Context, id uuid.UUID) (Label, error) {
-	return r.label(ctx, `WHERE l.label_id = $1`, id)
+	return r.label(ctx, `l.label_id = $1`, id)
 }
 
 func (r *Reader) label(ctx context.Context, where string, args ...any) (Label, error) {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
-	rows, _ := r.db.Query(ctx, `SELECT `+CurrentColumns+` FROM labels AS l `+where, args...)
-	l, err := pgx.CollectOneRow(rows, scanLabel)
+	l, err := one(ctx, r, scanLabel, CurrentColumns, "labels", "l", where, args)
 	return l, txn.ReadError("label", err)
+}
+
+// one reads a row from Postgres or, failing that, from the archive. The condition may use only the columns that
+// archived_orders has too.
+func one[T any](ctx context.Context, r *Reader, scan pgx.RowToFunc[T], columns, table, alias, where string, args []any) (T, error) {
+	sql := `SELECT ` + columns + ` FROM ` + table + ` AS ` + alias + ` WHERE ` + where
+	rows, _ := r.db.Query(ctx, sql, args...)
+	found, err := pgx.CollectOneRow(rows, scan)
+	if !errors.Is(err, pgx.ErrNoRows) {
+		return found, err
+	}
+	view, archived, err := archive.View(ctx, r.db, strings.ReplaceAll(where, alias+".", "a."), args...)
+	if err != nil || !archived {
+		return found, cmp.Or(err, pgx.ErrNoRows)
+	}
+	rows, _ = view.Query(ctx, sql, args...)
+	return pgx.CollectOneRow(rows, scan)
 }
 
 func scanLabel(row pgx.CollectableRow) (Label, error) {

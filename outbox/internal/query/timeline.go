@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/internal/accountid"
+	"waybill/internal/archive"
 	"waybill/outbox/internal/txn"
 )
 
@@ -41,7 +42,11 @@ type TimelineEntry struct {
 func (r *Reader) Timeline(ctx context.Context, callerID string, id uuid.UUID) ([]TimelineEntry, error) {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
-	rows, err := r.db.Query(ctx, `
+	db, _, err := archive.View(ctx, r.db, `a.intent_id = $2 AND `+OwnedBy("a"), callerID, id)
+	if err != nil {
+		return nil, txn.ReadError("timeline", err)
+	}
+	rows, err := db.Query(ctx, `
 		SELECT e.at, e.kind, e.outcome, e.reason, e.carrier_code, e.words, e.actor,
 			e.label, e.tracking_no, e.cents, e.currency, e.carrier, e.service
 		FROM (

@@ -75,7 +75,7 @@ var Join = `
 		SELECT
 			ri.calls = i.calls - i.unbegun AND i.open_calls > 0 AS restored, ri.cleared,
 			EXISTS (
-				SELECT FROM label_intents AS o
+				SELECT FROM all_intents AS o
 				WHERE ` + query.ShareParcel("o", "i") + ` AND o.label_version > i.label_version AND o.caller_id = i.caller_id
 				OFFSET 0
 			) OR EXISTS (

@@ -154,10 +154,10 @@ func (p Planner) plan(ctx context.Context, tx pgx.Tx) (int, error) {
 			RETURNING intent_id, recovery_id
 		)
 		SELECT `+query.ParcelColumns+`, i.intent_id, planned.recovery_id, i.finished_at IS NULL,
-			ARRAY(SELECT o.label_version FROM label_intents AS o WHERE `+query.SameParcel("o", "i")+`),
+			ARRAY(SELECT o.label_version FROM all_intents AS o WHERE `+query.SameParcel("o", "i")+`),
 			i.carrier || ARRAY(SELECT choice ->> 'carrier' FROM json_array_elements(i.choices -> 'list') AS choice),
 			i.carrier || ARRAY(SELECT choice ->> 'carrier' FROM json_array_elements(i.choices -> 'list') AS choice WHERE choice ->> 'dropped' IS NULL),
-			i.pieces, ARRAY(SELECT o.reference FROM label_intents AS o WHERE `+query.SameOrder("o", "i")+` AND abs(o.parcel_no - i.parcel_no) < $2)
+			i.pieces, ARRAY(SELECT o.reference FROM all_intents AS o WHERE `+query.SameOrder("o", "i")+` AND abs(o.parcel_no - i.parcel_no) < $2)
 		FROM planned JOIN label_intents AS i USING (intent_id)`, planBatch, carrier.MaxPieces)
 	var ids []uuid.UUID
 	var checks []check

@@ -113,7 +113,7 @@ func readProblems(ctx context.Context, db *pgxpool.Pool, id int64, s *Status) er
 					coalesce(c.parcel_no, i.parcel_no) AS parcel_no
 				FROM recovery_checks AS c JOIN label_intents AS i USING (intent_id)
 				WHERE (c.result = 'live' OR c.result = 'unknown' AND c.label_version < i.label_version AND c.recovery_id = $1 AND c.parcel_no IS NULL
-						AND NOT EXISTS (SELECT FROM label_intents AS o WHERE `+query.ShareParcel("o", "i")+` AND o.label_version = c.label_version))
+						AND NOT EXISTS (SELECT FROM all_intents AS o WHERE `+query.ShareParcel("o", "i")+` AND o.label_version = c.label_version))
 					AND NOT EXISTS (SELECT FROM label_intents AS own WHERE own.reference = c.reference)
 					AND (c.result = 'live' OR NOT EXISTS (SELECT FROM recovery_checks AS o WHERE o.reference = c.reference AND o.result = 'voided'))
 				ORDER BY c.reference, c.result, c.carrier

@@ -1,6 +1,7 @@
 package settle
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -106,6 +107,16 @@ func requireSearch(ctx context.Context, tx pgx.Tx, intentID uuid.UUID) error {
 	return err
 }
 
+// whyMissing returns the error for an intent that is not in label_intents.
+func whyMissing(ctx context.Context, tx pgx.Tx, intentID uuid.UUID) error {
+	var archived bool
+	err := tx.QueryRow(ctx, `SELECT EXISTS (SELECT FROM archived_orders WHERE intent_id = $1)`, intentID).Scan(&archived)
+	if archived {
+		return ErrNotSettleable
+	}
+	return cmp.Or(err, txn.ErrNotFound)
+}
+
 // apply reads the intent after its key is locked, to see the changes of the lock's previous holder.
 func (svc Service) apply(ctx context.Context, tx pgx.Tx, s Settlement, d *Decision) error {
 	var unchanged, inReview, applied, usedUp bool
@@ -122,7 +133,7 @@ func (svc Service) apply(ctx context.Context, tx pgx.Tx, s Settlement, d *Decisi
 		WHERE i.intent_id = $1`, s.IntentID, d.Token, s.Attempts).Scan(&unchanged, &inReview, &applied, &usedUp, &d.BoughtAt, &carrierName, &pieces)
 	switch {
 	case errors.Is(err, pgx.ErrNoRows):
-		return txn.ErrNotFound
+		return whyMissing(ctx, tx, s.IntentID)
 	case err != nil, applied:
 		return err
 	case !unchanged:

@@ -136,7 +136,11 @@ func (r Report) Void(ctx context.Context, scope query.Scope, ids []uuid.UUID) (r
 		rows, _ := tx.Query(ctx, `
 			SELECT t.label_id, coalesce((
 				SELECT CASE WHEN l.void_state NOT IN ('none', 'in_doubt') THEN l.void_state WHEN `+isScanned+` THEN 'scanned' ELSE 'held' END
-				FROM labels AS l WHERE l.label_id = t.label_id AND ($1 OR l.caller_id = $2)
+				FROM labels AS l WHERE l.label_id = t.label_id AND ($1 OR l.caller_id || '' = $2)
+			), (
+				-- An archived label is too old to be voided.
+				SELECT CASE WHEN a.voided_at IS NULL THEN 'refused' ELSE 'voided' END
+				FROM archived_orders AS a WHERE a.label_id = t.label_id AND ($1 OR a.caller_id = $2)
 			), 'not_found')
 			FROM unnest($3::uuid[]) WITH ORDINALITY AS t (label_id, n)
 			ORDER BY t.n`, scope.All, scope.CallerID, ids)

@@ -1,0 +1,36 @@
+// Package archive reads the history that has left Postgres, and defines its Parquet files. Package archiver
+// writes them.
+//
+// Postgres keeps a compact record of each archived order, and the list of files. Readers do not query the files
+// themselves. They bring the rows that they need back into one statement ([View]) or one transaction ([Lines]), where
+// the SQL that serves recent history serves them too.
+package archive
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// MinAge is the shortest archive period. An archived order cannot change, and until this age a label can be voided.
+const MinAge = 90 * 24 * time.Hour
+
+// ErrUnavailable means that a file could not be read, or does not match its checksum.
+var ErrUnavailable = errors.New("the archive is unavailable")
+
+// Querier is a pool, a connection or a transaction.
+type Querier interface {
+	Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error)
+	QueryRow(ctx context.Context, sql string, args ...any) pgx.Row
+}
+
+// Dataset is a table of the archive, and the name of its folder.
+type Dataset string
+
+// The datasets.
+const (
+	Orders       Dataset = "orders"
+	InvoiceLines Dataset = "invoice_lines"
+)

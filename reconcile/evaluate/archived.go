@@ -1,0 +1,48 @@
+package evaluate
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"waybill/internal/archive"
+)
+
+// Archived labels are in the view all_labels. Archived lines are loaded before any query that could select them, so an
+// evaluation has the same result as if nothing had been archived.
+
+// readsArchive tells the trigger on reconcile_runs that this program may save a result.
+const readsArchive = `SET LOCAL waybill.reads_archive = on`
+
+func (e *evaluation) openArchive(ctx context.Context) error {
+	if e.isolated {
+		return nil
+	}
+	var archived bool
+	err := e.tx.QueryRow(ctx, `SELECT EXISTS (SELECT FROM archive_files WHERE carrier = $1)`, e.Carrier).Scan(&archived)
+	if archived {
+		e.archived = archive.NewLines(e.tx)
+	}
+	return err
+}
+
+// load brings back the lines of those of the carrier's files f that meet a condition. Its arguments begin at $2.
+func (e *evaluation) load(ctx context.Context, condition string, args ...any) error {
+	if e.archived == nil {
+		return nil
+	}
+	// Only an incremental evaluation looks lines up by index.
+	if err := e.archived.Load(ctx, e.previous != nil, `f.carrier = $1 AND `+condition, append([]any{e.Carrier}, args...)...); err != nil {
+		return fmt.Errorf("reading archived invoice lines: %w", err)
+	}
+	return nil
+}
+
+// withLines replaces the placeholder {lines} in a query with the stored lines, including those that have been loaded.
+func (e *evaluation) withLines(query string) string {
+	relation := "invoice_lines"
+	if e.archived != nil {
+		relation = e.archived.Relation()
+	}
+	return strings.ReplaceAll(query, "{lines}", relation)
+}
