@@ -32,6 +32,8 @@ var parts = []part{
 	{"easypost/capacity", (*run).adapter, easypost},
 	{"easypost/peak", (*run).peak, easypost},
 	{"easypost/release", (*run).release, easypost},
+	{"history/archive", (*run).archive, usps},
+	{"history/growth", (*run).history, usps},
 	{"capacity", (*run).capacity, realistic},
 	{"rivals", (*run).rivals, realistic},
 	{"peak", (*run).peak, realistic},

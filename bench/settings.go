@@ -15,6 +15,7 @@ type settings struct {
 	Rate     float64           `default:"2000" help:"Orders a second of part peak (default ${default})."`
 	Peak     time.Duration     `default:"1m" help:"How long part peak lasts (default ${default})."`
 	Labels   int64             `default:"1000000" help:"Labels that part console stores (default ${default})."`
+	History  int64             `default:"100000" help:"Past orders of the parts history/archive and history/growth (default ${default})."`
 	Keys     int64             `default:"300000" help:"Completed keys that part growth stores (default ${default})."`
 	Backlog  int64             `default:"50000" help:"The smaller backlog of part backlog (default ${default})."`
 	Wave     time.Duration     `default:"130s" help:"How long part dispatch/wave watches its wave (default ${default})."`
@@ -41,6 +42,9 @@ func (s settings) Validate() error {
 	}
 	if s.Wave < time.Second || s.Wave > 15*time.Minute {
 		return errors.New("--wave must be from 1s to 15m, so that the wave outlasts it")
+	}
+	if s.History < 1000 {
+		return errors.New("--history must be at least 1000")
 	}
 	if s.Held < 1 {
 		return errors.New("--held must be at least 1")

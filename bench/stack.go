@@ -37,6 +37,9 @@ type stack struct {
 	control    string
 	downloaded time.Time
 
+	// cloned counts the past orders that were made by SQL.
+	cloned int64
+
 	// rate, if set, makes bursts offer this many orders per second instead of as many as possible.
 	rate float64
 

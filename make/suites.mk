@@ -30,6 +30,10 @@ endif
 objects: test-tools seaweed ## Test document storage on a real S3 server
 	$(GOTEST) -tags objects -run '^TestObjectStorage' ./test/e2e $(TESTFLAGS)
 
+test-all: test-archive
+test-archive: test-tools seaweed $(DUCKDB) ## Kill the archiver at each step, and check its files with DuckDB
+	DUCKDB=$(DUCKDB)/bin/duckdb $(GOTEST) -tags faultinject -run '^TestArchive' ./test/e2e $(TESTFLAGS)
+
 test-reconcile: test-tools seaweed ## Reconcile files from SFTP, S3 and LibreOffice; import journals into hledger
 	scripts/need /usr/sbin/sshd openssh-server soffice libreoffice-calc-nogui hledger hledger
 	@[ "$$(id -u)" != 0 ] || mkdir -p /run/sshd # sshd needs it when started by root

@@ -14,6 +14,7 @@ VULNDB := $(CACHE)/vulndb-$(VULNDB_VERSION)
 KUBERNETES := $(CACHE)/kubernetes
 GRPC_TOOLS := $(CACHE)/buf-1.66-grpcurl-1.9
 PROTOC_GEN_GO_GRPC := $(CACHE)/protoc-gen-go-grpc-$(PROTOC_GEN_GO_GRPC_VERSION)/protoc-gen-go-grpc
+DUCKDB := $(CACHE)/duckdb-1.5
 PROMETHEUS := $(CACHE)/prometheus
 SEAWEED := $(HOME)/.cache/waybill/seaweedfs
 
@@ -57,6 +58,9 @@ $(KUBERNETES):
 
 $(GRPC_TOOLS):
 	@$(CONDA) $@ buf=1.66 grpcurl=1.9
+
+$(DUCKDB):
+	@$(CONDA) $@ duckdb-cli=1.5
 
 $(PROTOC_GEN_GO_GRPC):
 	GOBIN=$(@D) go install google.golang.org/grpc/cmd/protoc-gen-go-grpc@$(PROTOC_GEN_GO_GRPC_VERSION)

@@ -247,7 +247,8 @@ ALTER TABLE settlement_keys DROP CONSTRAINT settlement_keys_intent_id_fkey, DROP
 -- write to all indexes. Reconciliation reports an intent whose label is missing.
 ALTER TABLE label_intents DROP CONSTRAINT label_intents_label;
 
--- Existing roles that read labels also read the archive's records. Only a role that is named for it may archive.
+-- Existing roles of Waybill's programs, which all read idempotency_keys, may read the archive's records. Only a role
+-- that is named for it may archive.
 DO $$
 DECLARE
     statement text;
@@ -257,7 +258,7 @@ BEGIN
         FROM pg_class AS c
         CROSS JOIN aclexplode(c.relacl) AS a
         JOIN (VALUES
-            ('labels'::regclass, 'archive_state, archive_files, archived_orders, archived_accounts, archived_charges, all_intents, all_labels'),
+            ('idempotency_keys'::regclass, 'archive_state, archive_files, archived_orders, archived_accounts, archived_charges, all_intents, all_labels'),
             ('manifest_labels', 'all_manifest_labels')
         ) AS needs (relation, needed) ON needs.relation = c.oid
         WHERE a.privilege_type = 'SELECT' AND a.grantee <> c.relowner

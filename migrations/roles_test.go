@@ -26,7 +26,10 @@ func TestGrant(t *testing.T) {
 	t.Parallel()
 	url := testdb.URL(t)
 	pool := testdb.Pool(t, url)
-	roles := migrations.Roles{API: testdb.Role(t, pool), Console: testdb.Role(t, pool), Worker: testdb.Role(t, pool), Reconcile: testdb.Role(t, pool)}
+	roles := migrations.Roles{
+		API: testdb.Role(t, pool), Console: testdb.Role(t, pool), Worker: testdb.Role(t, pool), Reconcile: testdb.Role(t, pool),
+		Archive: testdb.Role(t, pool),
+	}
 	for _, bad := range []string{"public", `no"such role`} {
 		require.Error(t, migrations.Grant(t.Context(), pool, migrations.Roles{API: roles.API, Worker: bad}))
 		require.Empty(t, privileges(t, pool, roles.API))

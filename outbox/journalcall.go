@@ -121,7 +121,7 @@ func lockLeases(ctx context.Context, tx pgx.Tx, leases []lease) ([]leaseRow, err
 		return err
 	})
 	batch.Queue(`
-		SELECT t.n, i.call_token IS NOT DISTINCT FROM t.token, CASE WHEN i.calls > 0 THEN `+settle.SoldLate("i.intent_id")+` ELSE false END,
+		SELECT t.n, i.call_token IS NOT DISTINCT FROM t.token, `+settle.SoldLate("i.intent_id")+`,
 			i.cancelled_by IS NOT NULL OR coalesce(i.buy_by <= clock_timestamp(), false)
 		FROM unnest($1::uuid[], $2::uuid[]) WITH ORDINALITY AS t (intent_id, token, n)
 		CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1) AS i`,

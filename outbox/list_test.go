@@ -224,7 +224,7 @@ func TestListsReadAnIndex(t *testing.T) {
 			_, _, err := b.box.Labels(t.Context(), "fulfilment", LabelFilter{OrderID: order}, p)
 			return err
 		},
-		"labels_listed_by_tracking": func(p Page) error {
+		"labels_by_tracking": func(p Page) error {
 			_, _, err := b.box.Labels(t.Context(), "fulfilment", LabelFilter{TrackingNo: "T" + itoa(order)}, p)
 			return err
 		},
@@ -256,6 +256,10 @@ func TestListsReadAnIndex(t *testing.T) {
 				require.NoError(t, list(p))
 				explained := 0
 				for _, s := range ear.heard()[before:] {
+					if strings.Contains(s.sql, "archived_orders") {
+						require.NotContains(t, b.explain(s), "Seq Scan")
+						continue
+					}
 					if !strings.Contains(s.sql, "ORDER BY") {
 						continue
 					}

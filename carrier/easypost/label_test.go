@@ -120,6 +120,7 @@ func TestLabelIsInOurUnits(t *testing.T) {
 	require.Equal(t, &carrier.Label{
 		ID: "shp_1", TrackingNo: "9400100110368070372185", Reference: "REF1", Service: "GroundAdvantage",
 		WeightG: 1451, WeightStepG: 3, Test: true, Cost: carrier.Money{Cents: 593, Currency: "USD"},
+		DocumentLink: "https://files.example/1.png",
 	}, r.Label)
 }
 

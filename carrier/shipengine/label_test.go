@@ -131,7 +131,7 @@ func TestLabelIsInOurUnits(t *testing.T) {
 	r := adapter().judge(goodPurchase(), jsonAnswer(200, sold))
 	require.Equal(t, &carrier.Label{
 		ID: "se-9", TrackingNo: "9405511899223197428490", Reference: "REF1", Service: "usps_ground_advantage",
-		WeightG: 1451, WeightStepG: 3, Cost: carrier.Money{Cents: 733, Currency: "USD"},
+		WeightG: 1451, WeightStepG: 3, Cost: carrier.Money{Cents: 733, Currency: "USD"}, DocumentLink: "https://x.example/1.pdf",
 	}, r.Label)
 	inGrams := strings.Replace(sold, `"value": 51.2, "unit": "ounce"`, `"value": 1450, "unit": "gram"`, 1)
 	require.Zero(t, adapter().judge(goodPurchase(), jsonAnswer(200, inGrams)).Label.WeightG, "not our unit: not compared")

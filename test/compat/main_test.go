@@ -42,6 +42,7 @@ func TestReleases(t *testing.T) {
 			{"InvoicesAndDecisionsSurvive", testInvoicesAndDecisionsSurvive, ""},
 			{"UndeliveredWebhookSurvives", testUndeliveredWebhookSurvives, ""},
 			{"ReleasedWorkerLeavesKafkaEvents", testReleasedWorkerLeavesKafkaEvents, ""},
+			{"ArchivedOrders", testArchivedOrders, ""},
 			{"UpgradeUPS", testUpgradeUPS, "65a87fb"},
 			{"FingerprintsWithOptions", testFingerprintsWithOptions, "65a87fb"},
 			{"DisputesSurvive", testDisputesSurvive, "65a87fb"},

@@ -164,7 +164,8 @@ func requireAll(t *testing.T, reached map[string]bool, outcomes []outcome) {
 			killed[o.cell.hit.point] = true
 		}
 	}
-	inCode := pointsInCode(t)
+	// The archiver is killed in test/e2e, where DuckDB checks its files.
+	inCode := slices.DeleteFunc(pointsInCode(t), func(point string) bool { return strings.HasPrefix(point, "archive.") })
 	require.Equal(t, inCode, slices.Sorted(maps.Keys(reached)), "points in the code, points reached")
 	require.Equal(t, inCode, slices.Sorted(maps.Keys(killed)), "points in the code, points killed at")
 }

@@ -31,6 +31,9 @@ type scenario struct {
 	// pieces makes the order a shipment of three.
 	pieces bool
 
+	// links makes the carrier's response link to the document.
+	links bool
+
 	// manifest, if not nil, puts the label on a manifest and scripts the carrier's replies.
 	manifest []manifestReply
 
@@ -62,6 +65,8 @@ var scenarios = map[string]scenario{
 	"FailoverLate":    {replies: scripts["Late"], fallback: true, quickClass: carrier.ByLookup, quickEvents: []string{"call"}},
 	"Uploaded":        {objects: true, quickClass: carrier.Blind, quickEvents: []string{"upload"}},
 	"Moved":           {objects: true, outage: true, quickClass: carrier.Keyed, quickEvents: []string{"upload", "move"}},
+
+	"Linked": {links: true, caps: new(classes[carrier.ByLookup]), quickClass: carrier.ByLookup, quickEvents: []string{"link", "complete"}},
 
 	"Found":          {replies: lost, caps: reprinting, quickClass: carrier.Blind, quickEvents: []string{"search", "enqueue_searches"}},
 	"FoundLate":      {replies: scripts["Late"], caps: reprinting, quickClass: carrier.Blind},
@@ -118,7 +123,7 @@ func (sc scenario) covers(h hit) bool {
 func (s *story) vary(sc scenario) {
 	s.scenario = sc
 	s.witness.script = append(s.witness.script, sc.replies...)
-	s.witness.manifestScript = sc.manifest
+	s.witness.manifestScript, s.witness.links = sc.manifest, sc.links
 	if sc.caps != nil {
 		s.witness.caps = *sc.caps
 	}

@@ -60,6 +60,8 @@ type charge struct {
 
 // witness is the carrier, and its ledger is the evidence against us. It outlives all processes.
 type witness struct {
+	links bool // Responses link to the document.
+
 	caps carrier.Capabilities
 	now  func() time.Time
 
@@ -142,6 +144,9 @@ func (w *witness) charge(seller string, p carrier.Purchase, late time.Duration) 
 	}
 	if !w.twoStep() {
 		label.Document = printable(p.Shipment.Format)
+	}
+	if w.links {
+		label.DocumentLink = "https://files.example/" + label.ID
 	}
 	if p.Shipment.Pieces != nil {
 		label.Pieces = piecesOf(label.TrackingNo, label.Document)
@@ -274,6 +279,10 @@ func (l twoStepLine) Document(_ context.Context, r carrier.DocumentRequest) (car
 		return carrier.Document{}, errGrave
 	}
 	return printable(r.Format), nil
+}
+
+func (l twoStepLine) FetchLink(ctx context.Context, _ string, format carrier.Format) (carrier.Document, error) {
+	return l.Document(ctx, carrier.DocumentRequest{Format: format})
 }
 
 // lineOf is how a process reaches the carrier.

@@ -68,7 +68,9 @@ func reaches(class simserver.Mode, event string) bool {
 		return class == simserver.Blind
 	case "revise", "void":
 		return class != simserver.Blind
-	case "document", "prepare", "cancel", "upload", "move", "search", "release",
+	case "archive": // TestArchiverIsKilledAtEveryPoint
+		return false
+	case "document", "link", "prepare", "cancel", "upload", "move", "search", "release",
 		"manifest", "manifest_create", "manifest_claim", "manifest_call", "manifest_result":
 		return false
 	default:

@@ -52,7 +52,7 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/console/session internal/console/records",
-		allow:    domain + "internal/accountid internal/audit internal/fleet",
+		allow:    domain + "internal/accountid internal/archive internal/audit internal/fleet",
 		deny:     "net/http",
 		why:      "the console's SQL is separate from its handlers",
 	},
@@ -85,6 +85,11 @@ var rules = []rule{
 		allow:    "carrier reconcile reconcile/evaluate reconcile/invoice reconcile/store internal/audit internal/ledger internal/platform/spreadsheet",
 		deny:     "net/http",
 		why:      "payments and months build on reconciliation, and serve every transport",
+	},
+	{
+		packages: "internal/archive/archiver",
+		allow:    "document internal/archive internal/audit internal/lineage internal/platform/...",
+		why:      "the archiver moves rows, and knows neither how they were made nor who reads them",
 	},
 	{
 		packages: "internal/ledger",

@@ -122,7 +122,7 @@ var table = []mutant{
 	},
 	{
 		"reads forget the caller", "outbox/internal/query/reader.go",
-		one(`WHERE i.caller_id = $1 AND i.intent_id = $2`, `WHERE $1 <> '' AND i.intent_id = $2`),
+		one(`.caller_id || '' = $1`, `.caller_id || $1 <> ''`),
 		"./outbox", "TestReadsAreTheCallersOwn",
 		"nothing crosses callers",
 	},
@@ -217,7 +217,7 @@ var table = []mutant{
 	},
 	{
 		"what was prepared is bought before its id is stored", "outbox/journal.go",
-		one(`SET remote_id = nullif($2, ''),`, `SET remote_id = nullif($2, $2),`),
+		one(`nullif(t.remote_id, '')`, `nullif(t.remote_id, t.remote_id)`),
 		"./outbox", "TestTwoSteps/TheIDIsStoredBeforeTheCall",
 		"after a lost answer nobody could ask the carrier about this very thing",
 	},
@@ -467,8 +467,8 @@ var table = []mutant{
 		"two carriers could charge",
 	},
 	{
-		"chargeable calls are not counted", "outbox/journal.go",
-		one(`min(c.before.OpenCalls, 1)`, `0`),
+		"chargeable calls are not counted", "outbox/journalcall.go",
+		one(`writtenOff = 1`, `writtenOff = 0`),
 		"./outbox", "TestChargeableCallsAreCapped/Timeouts",
 		"an unreliable lookup would allow 50 charges",
 	},

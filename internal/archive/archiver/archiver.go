@@ -95,6 +95,14 @@ func explain(err error) error {
 	return err
 }
 
+// hashSets gives the IN lists of the holds room to be hashed. One that does not fit is searched for every row.
+const hashSets = `SET LOCAL work_mem = '256MB'`
+
+// survey runs a read of all old rows.
+func (a *Archiver) survey(ctx context.Context, read func(pgx.Tx) error) error {
+	return pgx.BeginTxFunc(ctx, a.db, pgx.TxOptions{BeginQuery: `BEGIN READ ONLY; SET LOCAL jit = off; ` + hashSets}, read)
+}
+
 // beginTurn waits for the other archivers. As in the outbox's transactions, a plan must not depend on statistics, which
 // are stale for the tables that this package empties and fills.
 const beginTurn = `BEGIN ISOLATION LEVEL READ COMMITTED;
@@ -102,6 +110,7 @@ SET LOCAL enable_seqscan = off;
 SET LOCAL enable_hashjoin = off;
 SET LOCAL enable_mergejoin = off;
 SET LOCAL jit = off;
+` + hashSets + `;
 SET LOCAL statement_timeout = '2min';
 SET LOCAL idle_in_transaction_session_timeout = '1min';
 SELECT pg_advisory_xact_lock('archive_files'::regclass::oid::integer, 0);

@@ -18,12 +18,16 @@ type invoiceDay struct {
 }
 
 func (a *Archiver) moveLines(ctx context.Context, cutoff time.Time, after func(Progress) error) error {
-	rows, _ := a.db.Query(ctx, `
+	var days []invoiceDay
+	err := a.survey(ctx, func(tx pgx.Tx) (err error) {
+		rows, _ := tx.Query(ctx, `
 		SELECT v.carrier, v.invoice_date, array_agg(v.invoice_id)
 		FROM invoices AS v
 		WHERE `+settledInvoice+` AND EXISTS (SELECT FROM invoice_lines AS s WHERE s.invoice_id = v.invoice_id AND `+settledLine+` OFFSET 0)
 		GROUP BY 2, 1 ORDER BY 2, 1`, cutoff)
-	days, err := pgx.CollectRows(rows, pgx.RowToStructByPos[invoiceDay])
+		days, err = pgx.CollectRows(rows, pgx.RowToStructByPos[invoiceDay])
+		return err
+	})
 	if err != nil {
 		return fmt.Errorf("listing settled invoices: %w", err)
 	}

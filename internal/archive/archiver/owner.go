@@ -78,7 +78,9 @@ func (a *Archiver) requireOwner(ctx context.Context, tx pgx.Tx) error {
 	var recovering, published, known bool
 	if err := tx.QueryRow(ctx, `
 		SELECT location, EXISTS (SELECT FROM recoveries WHERE ended_at IS NULL), EXISTS (SELECT FROM archive_files WHERE published),
-			$1 = '' OR EXISTS (SELECT FROM archive_files WHERE sha256 = $1)
+			-- The marker may name a file that is being published, but none older than the latest published one.
+			(CASE $1 WHEN '' THEN 0 ELSE (SELECT file_id FROM archive_files WHERE sha256 = $1) END
+				>= coalesce((SELECT file_id FROM archive_files WHERE published ORDER BY file_id DESC LIMIT 1), 0)) IS TRUE
 		FROM archive_state`, m.Latest).Scan(&location, &recovering, &published, &known); err != nil {
 		return fmt.Errorf("reading the archive's state: %w", err)
 	}
@@ -87,10 +89,10 @@ func (a *Archiver) requireOwner(ctx context.Context, tx pgx.Tx) error {
 		return ErrSuspended
 	case location != a.location:
 		return notOwner("this database's archive is at " + location)
-	case !known:
-		return notOwner("the archive has files that this database does not know, so the database is a restore, a copy or another one")
 	case missing && published:
 		return notOwner(markerKey + " is missing, so the archive may not be mounted, or not shared by all workers")
+	case !known:
+		return notOwner("the archive's latest file is not this database's, so one of them was restored or copied")
 	case missing:
 		return a.eachPublished(ctx, func(string) error { return notOwner("the location already has files") })
 	}

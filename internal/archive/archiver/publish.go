@@ -20,6 +20,17 @@ func (a *Archiver) publish(ctx context.Context) error {
 		if err := a.requireOwner(ctx, tx); err != nil {
 			return err
 		}
+		// The marker comes first, so that a database without these files can never overlook them.
+		var latest string
+		if err := tx.QueryRow(ctx, `SELECT sha256 FROM archive_files ORDER BY file_id DESC LIMIT 1`).Scan(&latest); err != nil {
+			return err
+		}
+		if err := a.writeMarker(ctx, latest); err != nil {
+			return err
+		}
+		if err := fault.Point(ctx, "archive", "marker_written"); err != nil {
+			return err
+		}
 		for _, f := range files {
 			if err := a.publishFile(ctx, f); err != nil {
 				return fmt.Errorf("publishing %s: %w", f.Key(), err)
@@ -35,13 +46,6 @@ func (a *Archiver) publish(ctx context.Context) error {
 func (a *Archiver) publishFile(ctx context.Context, f archive.File) error {
 	content, err := f.Read(ctx, a.store)
 	if err != nil {
-		return err
-	}
-	// The marker comes first, so that a database without this file can never overlook it.
-	if err := a.writeMarker(ctx, f.SHA256); err != nil {
-		return err
-	}
-	if err := fault.Point(ctx, "archive", "marker_written"); err != nil {
 		return err
 	}
 	if _, err := a.write(ctx, f, f.Key(), content); err != nil {

@@ -62,13 +62,17 @@ type Held struct {
 }
 
 // Holds says why old orders stay in Postgres. It reads all of them, so call it after a run.
-func (a *Archiver) Holds(ctx context.Context) ([]Held, error) {
+func (a *Archiver) Holds(ctx context.Context) (holds []Held, err error) {
 	cutoff, err := a.cutoff(ctx)
 	if err != nil {
 		return nil, err
 	}
-	rows, _ := a.db.Query(ctx, `
+	err = a.survey(ctx, func(tx pgx.Tx) error {
+		rows, _ := tx.Query(ctx, `
 		SELECT reason, count(*) FROM (SELECT `+orderHold+` FROM label_intents AS i WHERE i.created_at < $1 OFFSET 0) AS held (reason)
 		WHERE reason IS NOT NULL GROUP BY 1 ORDER BY 2 DESC, 1`, cutoff)
-	return pgx.CollectRows(rows, pgx.RowToStructByPos[Held])
+		holds, err = pgx.CollectRows(rows, pgx.RowToStructByPos[Held])
+		return err
+	})
+	return holds, err
 }

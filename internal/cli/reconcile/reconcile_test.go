@@ -248,7 +248,6 @@ func TestRunChecksOurOwnRecords(t *testing.T) {
 			"IntentWithoutLabel",
 			func(b *bundle) {
 				l := b.buy(label{n: 2})
-				b.exec(`ALTER TABLE label_intents DROP CONSTRAINT label_intents_label`)
 				b.exec(`DELETE FROM labels WHERE label_id = $1`, l.labelID())
 			},
 			[]string{"error intent_without_label no_label_for_this_record"},

@@ -47,8 +47,13 @@ func (r *Reader) Labels(ctx context.Context, callerID string, f LabelFilter, pag
 		return nil, false, err
 	}
 	l := labelListing(&callerID, f, withPiece)
+	if l.broad {
+		l.where("caller_id = ?", callerID)
+	} else {
+		l.where("caller_id || '' = ?", callerID) // See OwnedBy.
+	}
 	// Without statistics, Postgres expects IS NULL to match almost nothing and would not use the index's order.
-	l.where("caller_id = ? AND num_nulls(discarded) <> 0", callerID)
+	l.where("num_nulls(discarded) <> 0")
 	return listed(ctx, r, l, page, CurrentColumns, scanLabel)
 }
 
@@ -75,7 +80,7 @@ func labelListing(callerID *string, f LabelFilter, withPiece []uuid.UUID) listin
 	if len(withPiece) == 0 {
 		l.equal("tracking_no", f.TrackingNo)
 	} else {
-		l.where(`label_id = ANY (?::uuid[] || ARRAY(SELECT label_id FROM labels WHERE caller_id = ? AND tracking_no = ?))`, withPiece, callerID, f.TrackingNo)
+		l.where(`label_id = ANY (?::uuid[] || ARRAY(SELECT label_id FROM labels WHERE tracking_no = ?))`, withPiece, f.TrackingNo)
 	}
 	l.between(f.From, f.To)
 	return l

@@ -1,0 +1,11 @@
+package pressure
+
+import (
+	"testing"
+
+	"go.uber.org/goleak"
+
+	"waybill/test/testdb"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: m}) }

@@ -1,0 +1,98 @@
+package outbox
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"testing"
+
+	"github.com/google/uuid"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+)
+
+// linkingCarrier's responses link to their documents.
+type linkingCarrier struct {
+	*twoStepCarrier
+	err     error
+	fetched []string
+}
+
+func (c *linkingCarrier) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
+	res := c.twoStepCarrier.Buy(ctx, p)
+	res.Label.DocumentLink = "https://files.example/" + res.Label.ID
+	return res
+}
+
+func (c *linkingCarrier) FetchLink(_ context.Context, link string, format carrier.Format) (carrier.Document, error) {
+	c.fetched = append(c.fetched, link)
+	return carrier.Document{Format: format, Content: []byte("%PDF from the link")}, c.err
+}
+
+func TestLinkedDocumentCommitsWithItsLabel(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		caps          carrier.Capabilities
+		err           error
+		fetches, jobs int
+	}{
+		"Fetched":      {caps: byLookup, fetches: 1},
+		"HostDown":     {caps: byLookup, err: errors.New("status 503"), fetches: 1, jobs: 1},
+		"BlindAccount": {caps: blind, jobs: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := setup(t, tt.caps)
+			c := &linkingCarrier{twoStepCarrier: &twoStepCarrier{fakeCarrier: b.carrier}, err: tt.err}
+			accounts := map[string]Account{"sim": {Carrier: c, Timeout: b.box.cfg.Lease / 3}}
+			var err error
+			b.buyer, err = b.box.NewBuyer(accounts)
+			require.NoError(t, err)
+			s, id := b.sold()
+
+			require.Len(t, c.fetched, tt.fetches)
+			require.Equal(t, tt.jobs, b.count(`SELECT count(*) FROM river_job WHERE kind = 'fetch_document'`))
+			if tt.jobs > 0 {
+				require.ErrorIs(t, b.documentError(id), ErrDocumentDue)
+				require.NoError(t, fetchOnce(t, b.box.NewFetcher(accounts), id))
+			}
+			doc, err := b.box.Document(t.Context(), s.CallerID, id)
+			require.NoError(t, err)
+			require.Equal(t, tt.jobs == 0, string(doc.Content) == "%PDF from the link")
+		})
+	}
+}
+
+// Each call of one batch gets its own result and its own preparation.
+func TestJournalBatchDecidesEachCall(t *testing.T) {
+	t.Parallel()
+	b, c, _ := setupTwoSteps(t)
+	var ids []uuid.UUID
+	var items []*callItem
+	for _, remoteID := range []string{"shp_ok", "shp_expired", "shp_cancelled", "shp_other"} {
+		_, id := b.accepted()
+		claim, err := b.box.claim(t.Context(), id, c)
+		require.NoError(t, err)
+		claim.order.remoteID = remoteID
+		ids, items = append(ids, id), append(items, &callItem{call: claim, account: claimItem{account: c.Account(), caps: c.Capabilities()}})
+	}
+	b.expireLease(ids[1])
+	b.exec(`UPDATE label_intents SET cancelled_by = 'shop' WHERE intent_id = $1`, ids[2])
+
+	var repeats sync.WaitGroup
+	for range 2 { // as after a commit whose outcome is unknown
+		repeats.Go(func() {
+			held, err := b.box.journalAll(t.Context(), items)
+			assert.NoError(t, err)
+			assert.Equal(t, []bool{true, false, false, true}, held)
+		})
+	}
+	repeats.Wait()
+	for n, want := range []string{"shp_ok", "", "", "shp_other"} {
+		require.Equal(t, want, b.remoteID(ids[n]))
+		require.Equal(t, min(len(want), 1), b.row(ids[n]).Calls)
+		require.Equal(t, 1, b.row(ids[n]).Attempts)
+	}
+}
