@@ -43,7 +43,8 @@ func (s *stack) clone(n int64, age time.Duration, tables ...string) error {
 			return fmt.Errorf("reading the columns of %s: %w", table, err)
 		}
 		if _, err := s.db.Exec(s.run.ctx, `
-			INSERT INTO `+table+` SELECT `+columns+` FROM (TABLE `+table+` LIMIT 1) AS model, `+pastOrders, first, n, age); err != nil {
+			WITH model AS MATERIALIZED (TABLE `+table+` LIMIT 1)
+			INSERT INTO `+table+` SELECT `+columns+` FROM model, `+pastOrders, first, n, age); err != nil {
 			return fmt.Errorf("filling %s: %w", table, err)
 		}
 	}

@@ -56,6 +56,19 @@ groups:
         annotations:
           runbook_url: docs/operators/runbook.md#documents
           summary: "Erased or expired documents have been in object storage for more than an hour"
+      - alert: ArchiveUnreadable
+        expr: sum(increase(waybill_archive_read_failures_total[15m])) > 0
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#archive
+          summary: "Requests for archived history failed, because a file is unreachable, missing or damaged"
+      - alert: ArchiveFailing
+        expr: max(waybill_archive_failing) > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#archive
+          summary: "Nothing is being archived, so Postgres grows"
       - alert: LabelNotAsOrdered
         expr: sum by (carrier, warning) (increase(waybill_label_warnings_total[1h])) > 0
         labels: {severity: ticket}

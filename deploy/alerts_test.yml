@@ -60,6 +60,20 @@ tests:
     promql_expr_test:
       - {eval_time: 10m, expr: 'ALERTS{alertname="DocumentDeletionsStuck"}', exp_samples: []}
       - {eval_time: 90m, expr: 'count(ALERTS{alertname="DocumentDeletionsStuck", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: ArchiveUnreadable
+    interval: 1m
+    input_series:
+      - {series: 'waybill_archive_read_failures_total', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="ArchiveUnreadable"}', exp_samples: []}
+      - {eval_time: 15m, expr: 'count(ALERTS{alertname="ArchiveUnreadable", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: ArchiveFailing
+    interval: 1m
+    input_series:
+      - {series: 'waybill_archive_failing', values: 0x10 1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="ArchiveFailing"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="ArchiveFailing", alertstate="firing"})', exp_samples: [{value: 1}]}
   - name: LabelNotAsOrdered
     interval: 1m
     input_series:

@@ -65,7 +65,7 @@ CREATE TABLE archived_orders (
     carrier_label_id text,
     currency text,
     discarded text,
-    PRIMARY KEY (intent_id, lost_no)
+    PRIMARY KEY (intent_id, lost_no) WITH (fillfactor = 100)
 );
 
 -- New orders probe the first three, which keep recent keys and orders together. Hash indexes are smaller for the
@@ -73,10 +73,10 @@ CREATE TABLE archived_orders (
 CREATE INDEX archived_orders_key ON archived_orders (idem_key);
 CREATE INDEX archived_orders_number ON archived_orders (order_id) WHERE order_id IS NOT NULL;
 CREATE INDEX archived_orders_text ON archived_orders (order_text) WHERE order_text IS NOT NULL;
-CREATE INDEX archived_orders_label ON archived_orders (label_id) WHERE label_id IS NOT NULL;
-CREATE INDEX archived_orders_reference ON archived_orders USING hash (reference);
-CREATE INDEX archived_orders_tracking ON archived_orders USING hash (tracking_no);
-CREATE INDEX archived_orders_carrier_label ON archived_orders USING hash (carrier_label_id);
+CREATE INDEX archived_orders_label ON archived_orders (label_id) WITH (fillfactor = 100) WHERE label_id IS NOT NULL;
+CREATE INDEX archived_orders_reference ON archived_orders USING hash (reference) WITH (fillfactor = 100);
+CREATE INDEX archived_orders_tracking ON archived_orders USING hash (tracking_no) WITH (fillfactor = 100);
+CREATE INDEX archived_orders_carrier_label ON archived_orders USING hash (carrier_label_id) WITH (fillfactor = 100);
 CREATE INDEX archived_orders_irregular_number ON archived_orders ((reconcile_key(coalesce(nullif(tracking_no, ''), carrier_label_id)) COLLATE "C"))
     WHERE tracking_no <> reconcile_key(coalesce(nullif(tracking_no, ''), carrier_label_id));
 
@@ -153,7 +153,8 @@ $$;
 
 -- Extends the unique indexes of label_intents to archived orders, also for an API of an earlier release. It runs after
 -- the insert, which has waited for any transaction that was archiving the other order, and so sees what that committed.
-CREATE FUNCTION refuse_archived_duplicates() RETURNS trigger LANGUAGE plpgsql AS $$
+-- A session keeps its plan, which may have been made while the archive was empty.
+CREATE FUNCTION refuse_archived_duplicates() RETURNS trigger LANGUAGE plpgsql SET enable_seqscan = off SET jit = off AS $$
 BEGIN
     IF EXISTS (
         SELECT FROM inserted AS i
