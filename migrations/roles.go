@@ -129,7 +129,10 @@ func Grant(ctx context.Context, pool *pgxpool.Pool, roles Roles) error {
 			role   string
 			grants []string
 		}{
-			{roles.API, apiGrants}, {roles.Console, consoleGrants}, {roles.Worker, worker}, {roles.Reconcile, reconcileGrants},
+			{roles.API, apiGrants},
+			{roles.Console, consoleGrants},
+			{roles.Worker, worker},
+			{roles.Reconcile, reconcileGrants},
 			{roles.Archive, slices.Concat(worker, archiveGrants)},
 		} {
 			if err := grantTo(ctx, tx, program.role, program.grants); err != nil {

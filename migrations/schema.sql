@@ -555,7 +555,7 @@ CREATE TABLE public.idempotency_keys (
     CONSTRAINT idempotency_keys_lease_ends CHECK (((state = 'started'::text) OR (lease_token IS NULL))),
     CONSTRAINT idempotency_keys_state_check CHECK ((state = ANY (ARRAY['started'::text, 'completed'::text])))
 )
-WITH (fillfactor='50');
+WITH (fillfactor='90');
 
 CREATE TABLE public.intent_searches (
     intent_id uuid NOT NULL,
@@ -1137,7 +1137,7 @@ ALTER TABLE ONLY public.archived_accounts
     ADD CONSTRAINT archived_accounts_pkey PRIMARY KEY (carrier, account);
 
 ALTER TABLE ONLY public.archived_orders
-    ADD CONSTRAINT archived_orders_pkey PRIMARY KEY (intent_id, lost_no);
+    ADD CONSTRAINT archived_orders_pkey PRIMARY KEY (intent_id, lost_no) WITH (fillfactor='100');
 
 ALTER TABLE ONLY public.audit_log
     ADD CONSTRAINT audit_log_pkey PRIMARY KEY (entry_id);
@@ -1407,21 +1407,21 @@ CREATE INDEX archived_charges_key ON public.archived_charges USING btree (key_ha
 
 CREATE INDEX archived_manifest_labels_manifest ON public.archived_manifest_labels USING btree (manifest_id);
 
-CREATE INDEX archived_orders_carrier_label ON public.archived_orders USING hash (carrier_label_id);
+CREATE INDEX archived_orders_carrier_label ON public.archived_orders USING hash (carrier_label_id) WITH (fillfactor='100');
 
 CREATE INDEX archived_orders_irregular_number ON public.archived_orders USING btree (public.reconcile_key(COALESCE(NULLIF(tracking_no, ''::text), carrier_label_id)) COLLATE "C") WHERE (tracking_no <> public.reconcile_key(COALESCE(NULLIF(tracking_no, ''::text), carrier_label_id)));
 
 CREATE INDEX archived_orders_key ON public.archived_orders USING btree (idem_key);
 
-CREATE INDEX archived_orders_label ON public.archived_orders USING btree (label_id) WHERE (label_id IS NOT NULL);
+CREATE INDEX archived_orders_label ON public.archived_orders USING btree (label_id) WITH (fillfactor='100') WHERE (label_id IS NOT NULL);
 
 CREATE INDEX archived_orders_number ON public.archived_orders USING btree (order_id) WHERE (order_id IS NOT NULL);
 
-CREATE INDEX archived_orders_reference ON public.archived_orders USING hash (reference);
+CREATE INDEX archived_orders_reference ON public.archived_orders USING hash (reference) WITH (fillfactor='100');
 
 CREATE INDEX archived_orders_text ON public.archived_orders USING btree (order_text) WHERE (order_text IS NOT NULL);
 
-CREATE INDEX archived_orders_tracking ON public.archived_orders USING hash (tracking_no);
+CREATE INDEX archived_orders_tracking ON public.archived_orders USING hash (tracking_no) WITH (fillfactor='100');
 
 CREATE INDEX audit_log_recorded ON public.audit_log USING btree (recorded_at);
 

@@ -223,7 +223,7 @@ func TestArchivedOrdersCannotChange(t *testing.T) {
 	require.ErrorIs(t, b.box.Settle(ctx, charged(l.IntentID, "SIM-1")), ErrNotSettleable)
 	results, err := b.box.VoidLabels(ctx, ownScope, []uuid.UUID{l.ID})
 	require.NoError(t, err)
-	require.EqualValues(t, VoidRefused, results[0].Result)
+	require.Equal(t, VoidRefused, results[0].Result)
 }
 
 func TestUnreadableArchiveRefusesReplaysOnly(t *testing.T) {

@@ -141,7 +141,7 @@ func (c completer) complete(ctx context.Context, tx pgx.Tx, items []completeItem
 	if err := fault.Point(ctx, "complete", "keys_moved"); err != nil {
 		return nil, err
 	}
-	var w write
+	w := write{intents: make([]completeItem, 0, len(held)), labels: make([]completeItem, 0, len(held))}
 	var lost []int
 	results := make([]completion, len(items))
 	for i, it := range items {

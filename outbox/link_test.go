@@ -3,11 +3,9 @@ package outbox
 import (
 	"context"
 	"errors"
-	"sync"
 	"testing"
 
 	"github.com/google/uuid"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
@@ -81,15 +79,11 @@ func TestJournalBatchDecidesEachCall(t *testing.T) {
 	b.expireLease(ids[1])
 	b.exec(`UPDATE label_intents SET cancelled_by = 'shop' WHERE intent_id = $1`, ids[2])
 
-	var repeats sync.WaitGroup
 	for range 2 { // as after a commit whose outcome is unknown
-		repeats.Go(func() {
-			held, err := b.box.journalAll(t.Context(), items)
-			assert.NoError(t, err)
-			assert.Equal(t, []bool{true, false, false, true}, held)
-		})
+		held, err := b.box.journalAll(t.Context(), items)
+		require.NoError(t, err)
+		require.Equal(t, []bool{true, false, false, true}, held)
 	}
-	repeats.Wait()
 	for n, want := range []string{"shp_ok", "", "", "shp_other"} {
 		require.Equal(t, want, b.remoteID(ids[n]))
 		require.Equal(t, min(len(want), 1), b.row(ids[n]).Calls)

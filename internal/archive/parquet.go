@@ -43,7 +43,7 @@ func decodeAt[T any](content []byte, numbers []int64) ([]T, error) {
 		return nil, fmt.Errorf("decoding Parquet: %w", err)
 	}
 	r := parquet.NewGenericReader[T](file)
-	defer r.Close()
+	defer func() { _ = r.Close() }()
 	rows := make([]T, len(numbers))
 	for i, number := range numbers {
 		if i == 0 || number != numbers[i-1]+1 {

@@ -77,7 +77,7 @@ func (f folder) in(ctx context.Context, do func(*os.Root) error) error {
 			done <- fmt.Errorf("opening the archive's folder, which must exist: %v", err) //nolint:errorlint // It is not a missing file.
 			return
 		}
-		defer root.Close()
+		defer func() { _ = root.Close() }()
 		done <- do(root)
 	}()
 	select {

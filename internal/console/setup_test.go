@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap/zaptest"
@@ -42,6 +43,8 @@ const (
 type fixture struct {
 	Config
 	t *testing.T
+	// owner has all privileges, unlike the console.
+	owner *pgxpool.Pool
 	// replicas share only the database. Consecutive requests go to different ones.
 	replicas [2]http.Handler
 	consoles [2]*Console
@@ -60,7 +63,7 @@ func setup(t *testing.T, settings Settings) *fixture {
 	t.Cleanup(func() { require.NoError(t, box.Close(alive)) })
 	carriers, err := catalog.Load("../../carriers.yaml", func(string) string { return "" })
 	require.NoError(t, err)
-	f := &fixture{t: t, Config: Config{
+	f := &fixture{t: t, owner: owner, Config: Config{
 		Settings: settings, Outbox: box, Keys: caller.New(pool, time.Now), Carriers: carriers, Webhooks: webhook.NewEndpoints(pool),
 		Finance: store.New(pool), Sessions: session.Store{DB: pool}, Records: records.Store{DB: pool}, Logger: logger, Now: time.Now,
 		Evaluator: &evaluate.Service{Config: pool.Config().ConnConfig}, KeyTTL: time.Hour,

@@ -23,6 +23,7 @@ import (
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/archive/archivetest"
 	"waybill/internal/platform/fault"
+	"waybill/migrations"
 	"waybill/test/faultpoints"
 	"waybill/test/seaweed"
 )
@@ -36,13 +37,13 @@ type oldSite struct {
 	sums    [][]string
 }
 
-// newOldSite buys and reconciles labels, and makes them old. Its programs archive to location.
+// newOldSite buys labels, makes them old, and stores invoices for them. Its programs archive to location.
 func newOldSite(t *testing.T, location string, env ...string) *oldSite {
 	t.Helper()
 	h := &oldSite{stack: newStack(t, startCarrier(t, simserver.Faults{Mode: simserver.Keyed}, hooks{}), settings{class: simserver.Keyed, env: env})}
 	h.startAPI()
 	worker := h.startWorker()
-	require.NoError(t, h.submitAll(1, archivedOrders))
+	require.NoError(t, h.submitAll(1, archivedOrders+1))
 	h.awaitCount(archivedOrders, `SELECT count(*) FROM labels`)
 	worker.kill()
 	h.replies = h.replay()
@@ -154,6 +155,7 @@ func TestArchiveInTheBackgroundOnS3(t *testing.T) {
 	server := seaweed.Start(t)
 	h := newOldSite(t, server.URL+"/"+seaweed.Bucket+"/history?region="+seaweed.Region,
 		"AWS_ACCESS_KEY_ID="+seaweed.AccessKey, "AWS_SECRET_ACCESS_KEY="+seaweed.SecretKey)
+	require.NoError(t, migrations.Grant(t.Context(), h.db, migrations.Roles{Archive: h.roles["worker"]}))
 	h.startWorker()
 	h.awaitCount(1, `SELECT count(*) FROM archive_state WHERE passed_at > 'epoch'`)
 	folder := t.TempDir()
@@ -172,7 +174,7 @@ func TestArchiveInTheBackgroundOnS3(t *testing.T) {
 	a, err := h.post(t.Context(), h.api(), orderOf(1))
 	require.NoError(t, err)
 	require.Equal(t, "503 unavailable", a.said())
-	require.NoError(t, h.submitAll(archivedOrders+1, archivedOrders+1))
+	require.NoError(t, h.submitAll(archivedOrders+1, archivedOrders+2))
 	h.awaitCount(1, `SELECT count(*) FROM labels`)
 }
 

@@ -120,14 +120,17 @@ type Request struct {
 	// Choices are the failover choices, and Current is the index of the one in use.
 	Choices []Choice
 	Current int
+	// Archived is true if the intent has left Postgres.
+	Archived bool
 }
 
 // Request returns the request of an existing intent.
 func (s Store) Request(ctx context.Context, id uuid.UUID) (r Request, err error) {
-	db, err := s.withArchived(ctx, id)
+	db, archived, err := archive.View(ctx, s.DB, `a.intent_id = $1`, id)
 	if err != nil {
 		return r, err
 	}
+	r.Archived = archived
 	var shipment []byte
 	err = db.QueryRow(ctx, `
 		SELECT idem_key, request, coalesce(called_account, ''), first_called_at, coalesce((choices ->> 'current')::int, 0), (

@@ -40,7 +40,7 @@ func (e executor) fetchThrottled(ctx context.Context, asked *riverdriver.JobGetA
 		params.MaxToLock = min(2*params.MaxToLock, room-len(all.Jobs))
 		more, err := e.Executor.JobGetAvailable(ctx, &params)
 		if err != nil {
-			break // The jobs so far are locked, and must run. The next fetch reports a lasting error.
+			break
 		}
 		if all.DecodeErrors == nil {
 			all.DecodeErrors = more.DecodeErrors
@@ -50,7 +50,7 @@ func (e executor) fetchThrottled(ctx context.Context, asked *riverdriver.JobGetA
 		last, all.Jobs = more.Jobs, append(all.Jobs, more.Jobs...)
 	}
 	e.throttle.Started(countBulk(all.Jobs))
-	return all, nil
+	return all, nil //nolint:nilerr // The jobs so far are locked, and must run. The next fetch reports a lasting error.
 }
 
 func countBulk(jobs []*rivertype.JobRow) (n int) {
