@@ -3,6 +3,7 @@
 package main
 
 import (
+	"context"
 	"encoding/base64"
 	"encoding/json/v2"
 	"flag"
@@ -54,7 +55,7 @@ func (c *carrier) serve(certificate string) error {
 			return fmt.Errorf("making a certificate: %w", err)
 		}
 	}
-	control, err := net.Listen("tcp", "127.0.0.1:0")
+	control, err := new(net.ListenConfig).Listen(context.Background(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		return fmt.Errorf("listening: %w", err)
 	}
