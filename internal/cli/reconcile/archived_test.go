@@ -35,6 +35,8 @@ func month(t *testing.T, seed uint64, archiving bool) (steps []string) {
 	chance, b := rand.New(rand.NewPCG(seed, 37)), setup(t)
 	b.exec(strings.NewReplacer("gen_random_uuid() AS label", "md5('l' || n)::uuid AS label", "gen_random_uuid() AS intent", "md5('i' || n)::uuid AS intent").
 		Replace(sample(t, "labels.sql")))
+	// Ids order the invoices of one date, and a database that another test has used goes on counting.
+	b.exec(`SELECT setval(pg_get_serial_sequence('invoices', 'invoice_id'), 1, false)`)
 	files := append(arrivingFiles(b, chance), sample(t, "fedex-download.zip"), sample(t, "ups-summary.csv"))
 	// Archiving a label that a checkpoint has yet to see would make the next night a full one.
 	b.exec(`UPDATE label_intents SET finished_at = now() WHERE label_id IN (SELECT label_id FROM labels WHERE greatest(bought_at, voided_at) > '2026-03-03Z')`)
