@@ -25,7 +25,10 @@ CREATE TABLE archive_files (
 
     -- For invoice lines: whose they are.
     carrier text,
-    invoice_ids bigint[]
+    invoice_ids bigint[],
+
+    -- For invoice lines: a checksum of the day's published list of the copies that count. NULL until that is current.
+    copies_sum text
 );
 
 CREATE INDEX archive_files_unpublished ON archive_files (file_id) WHERE NOT published;

@@ -233,6 +233,7 @@ CREATE TABLE public.archive_files (
     newest timestamp with time zone,
     carrier text,
     invoice_ids bigint[],
+    copies_sum text,
     CONSTRAINT archive_files_dataset_check CHECK ((dataset = ANY (ARRAY['orders'::text, 'invoice_lines'::text]))),
     CONSTRAINT archive_files_sha256_check CHECK ((length(sha256) = 64))
 );

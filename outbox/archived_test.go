@@ -353,3 +353,32 @@ func TestRecoveryKnowsArchivedVersions(t *testing.T) {
 	r.requireLedger(2, "T1", "T2")
 	require.Empty(t, r.status().Problems)
 }
+
+// An order can stay in doubt for longer than the period. A label of its own time is then not reusable, though it is archived.
+func TestSettleRefusesAnArchivedLabel(t *testing.T) {
+	t.Parallel()
+	b, _ := setupPieces(t, carrier.Capabilities{})
+	other := b.buyShipment(ofParcels(submission(), 1, 2, 1))
+	id := b.left(submission())
+	var otherID string
+	require.NoError(t, b.db.QueryRow(t.Context(), `SELECT carrier_label_id FROM labels`).Scan(&otherID))
+	b.exec(archivetest.Backdate + `;
+		UPDATE labels SET bought_at = bought_at - interval '200 days';
+		UPDATE label_intents SET first_called_at = first_called_at - interval '100 days', last_call_until = last_call_until - interval '100 days'`)
+	require.Equal(t, 1, archivetest.Run(t, b.archiver(t.TempDir())))
+	slips := []func(*carrier.Label){
+		func(l *carrier.Label) { l.ID = otherID },
+		func(l *carrier.Label) { l.TrackingNo = other.TrackingNo },
+		func(l *carrier.Label) { l.TrackingNo = other.Pieces.Numbers()[1] },
+	}
+	for _, slip := range slips {
+		s := charged(id, "SIM-1")
+		slip(s.Label)
+		require.ErrorIs(t, b.box.Settle(t.Context(), s), ErrLabelKnown)
+	}
+
+	b.exec(`UPDATE label_intents SET first_called_at = now(), last_call_until = now()`)
+	reused := charged(id, "SIM-1")
+	reused.Label.ID, reused.Label.TrackingNo = otherID, other.TrackingNo
+	require.NoError(t, b.box.Settle(t.Context(), reused))
+}

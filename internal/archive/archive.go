@@ -20,10 +20,16 @@ const MinAge = 90 * 24 * time.Hour
 // ErrUnavailable means that a file could not be read, or does not match its checksum.
 var ErrUnavailable = errors.New("the archive is unavailable")
 
-// Querier is a pool, a connection or a transaction.
+// Querier is a [DB] or a [View].
 type Querier interface {
 	Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error)
 	QueryRow(ctx context.Context, sql string, args ...any) pgx.Row
+}
+
+// DB is a pool, a connection or a transaction.
+type DB interface {
+	Querier
+	SendBatch(ctx context.Context, batch *pgx.Batch) pgx.BatchResults
 }
 
 // Dataset is a table of the archive, and the name of its folder.

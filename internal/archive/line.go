@@ -18,9 +18,6 @@ type Line struct {
 	InvoiceDate int32  `parquet:"invoice_date,date"`
 	Currency    string `parquet:"currency"`
 
-	// Counted is true if the line was part of its invoice's total when it was archived.
-	Counted bool `parquet:"counted"`
-
 	FileID         int64  `parquet:"file_id"`
 	RowNo          int32  `parquet:"row_no"`
 	LineNo         string `parquet:"line_no"`

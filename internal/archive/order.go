@@ -41,6 +41,7 @@ type Order struct {
 
 	CreatedAt     time.Time  `json:"created_at" parquet:"created_at,timestamp(microsecond)"`
 	FirstCalledAt *time.Time `json:"first_called_at,omitzero" parquet:"first_called_at,optional,timestamp(microsecond)"`
+	LastCallUntil *time.Time `json:"last_call_until,omitzero" parquet:"last_call_until,optional,timestamp(microsecond)"`
 	FinishedAt    time.Time  `json:"finished_at" parquet:"finished_at,timestamp(microsecond)"`
 
 	Labels   []Label `json:"labels" parquet:"labels,list"`

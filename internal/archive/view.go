@@ -16,7 +16,7 @@ const maxViewed = 20_000
 
 // View returns db as if the archived orders a that meet a condition were still in Postgres. It serves SELECT
 // statements with positional arguments. If there are no such orders, it returns db itself and false.
-func View(ctx context.Context, db Querier, condition string, args ...any) (Querier, bool, error) {
+func View(ctx context.Context, db DB, condition string, args ...any) (Querier, bool, error) {
 	rows, _ := db.Query(ctx, `
 		SELECT file_id, array_agg(DISTINCT row_no::bigint ORDER BY row_no::bigint)
 		FROM (SELECT a.file_id, a.row_no FROM archived_orders AS a WHERE `+condition+` LIMIT `+strconv.Itoa(maxViewed+1)+`) AS a
@@ -94,20 +94,16 @@ const overlay = `
 	`
 
 type view struct {
-	db     Querier
+	db     DB
 	orders string
 }
 
-func (v view) over(sql string, args []any) (string, []any) {
-	return strings.Replace(overlay, "$orders", "$"+strconv.Itoa(len(args)+1), 1) + sql, append(slices.Clip(args), v.orders)
-}
-
 func (v view) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error) {
-	sql, args = v.over(sql, args)
-	return v.db.Query(ctx, sql, args...)
+	sql = strings.Replace(overlay, "$orders", "$"+strconv.Itoa(len(args)+1), 1) + sql
+	return queryWithoutJIT(ctx, v.db, sql, append(slices.Clip(args), v.orders))
 }
 
 func (v view) QueryRow(ctx context.Context, sql string, args ...any) pgx.Row {
-	sql, args = v.over(sql, args)
-	return v.db.QueryRow(ctx, sql, args...)
+	rows, _ := v.Query(ctx, sql, args...) // The rows repeat the error.
+	return firstRow{rows}
 }

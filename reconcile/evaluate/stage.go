@@ -32,10 +32,38 @@ const linesView = `
 			coalesce(s.ship_date - date '1970-01-01', 0) AS ship_date
 		FROM scope_lines s
 		JOIN staged_bills b USING (invoice_id)
-		LEFT JOIN staged_aliases a USING (carrier_label_id)
+		LEFT JOIN staged_aliases a ON a.carrier_label_id = s.carrier_label_id AND a.days @> coalesce(s.ship_date - date '1970-01-01', b.invoice_date)
 		WHERE (b.with_informative OR NOT s.informative)
 			AND NOT EXISTS (SELECT FROM staged_duplicates d WHERE d.invoice_id = s.invoice_id AND d.row_no = s.row_no)
 	) AS s`
+
+// aliasesTable gives the number that each of the carrier's ids stands for. An id that the carrier has reused passes to
+// the next label just before its purchase. One that two labels share within two months stands for neither.
+const aliasesTable = `
+	CREATE TEMPORARY TABLE staged_aliases AS
+	SELECT carrier_label_id, number, int4range(CASE WHEN earlier IS NOT NULL THEN day END, later) AS days
+	FROM (
+		SELECT *, lag(day) OVER holders AS earlier, lead(day) OVER holders AS later
+		FROM (
+			SELECT carrier, ` + carriersID + ` AS carrier_label_id, ` + labelNumber + ` AS number, ` + dayBeforePurchase + ` AS day FROM scope_labels l
+			UNION ALL
+			SELECT l.carrier, p.carrier_piece_id, p.tracking_no, ` + dayBeforePurchase + `
+			FROM scope_labels l JOIN label_pieces p USING (label_id)
+			WHERE l.pieces > 1 AND p.carrier_piece_id NOT IN ('', ` + carriersID + `)
+		) AS named
+		WHERE carrier = @carrier AND carrier_label_id IN (SELECT carrier_label_id FROM scope_lines WHERE carrier_label_id <> '')
+			AND EXISTS (SELECT FROM scope_lines WHERE carrier_label_id <> '')
+		WINDOW holders AS (PARTITION BY carrier_label_id COLLATE "C" ORDER BY day)
+	) AS held
+	WHERE (day - earlier < 60 OR later - day < 60) IS NOT TRUE`
+
+const (
+	// carriersID is the id of a label l, without the suffix that it gets when the carrier reuses it.
+	carriersID = `replace(l.carrier_label_id, '~' || l.label_id, '')`
+
+	// dayBeforePurchase allows for a carrier's time zone.
+	dayBeforePurchase = `(l.bought_at AT TIME ZONE 'UTC')::date - date '1970-01-01' - 1`
+)
 
 // kindByRules applies the charges of the rules file by whole name, or by the code that ends the line number.
 const kindByRules = `coalesce(
@@ -61,19 +89,7 @@ func (e *evaluation) stageLines(ctx context.Context) error {
 		CREATE TEMPORARY TABLE staged_duplicates AS
 		SELECT invoice_id, unnest(duplicate_rows) AS row_no
 		FROM staged_bills JOIN reconcile_merges USING (merge_key, invoice_id)
-		WHERE invoice_id IN (SELECT invoice_id FROM scope_lines) AND EXISTS (SELECT FROM staged_bills WHERE merge_key <> '')`, `
-		CREATE TEMPORARY TABLE staged_aliases AS
-		SELECT carrier_label_id, min(number) AS number
-		FROM (
-			SELECT carrier, carrier_label_id, `+labelNumber+` AS number FROM scope_labels l
-			UNION ALL
-			SELECT l.carrier, p.carrier_piece_id, p.tracking_no
-			FROM scope_labels l JOIN label_pieces p USING (label_id)
-			WHERE l.pieces > 1 AND p.carrier_piece_id NOT IN ('', l.carrier_label_id)
-		) AS named
-		WHERE carrier = @carrier AND carrier_label_id IN (SELECT carrier_label_id FROM scope_lines WHERE carrier_label_id <> '')
-			AND EXISTS (SELECT FROM scope_lines WHERE carrier_label_id <> '')
-		GROUP BY 1 HAVING count(*) = 1`,
+		WHERE invoice_id IN (SELECT invoice_id FROM scope_lines) AND EXISTS (SELECT FROM staged_bills WHERE merge_key <> '')`, aliasesTable,
 		`ANALYZE staged_duplicates, staged_aliases`, fmt.Sprintf(linesView, kind), `
 		CREATE TEMPORARY TABLE staged_shipments AS
 		SELECT key, min(shipment) AS shipment

@@ -15,7 +15,9 @@ import (
 // the current one replays it.
 func testArchivedOrders(t *testing.T, released string) {
 	s := newStack(t, released, startSimulator(t, simKind).carriersFile)
+	s.restart(released)
 	first := s.finish(simKind.order(1), http.StatusCreated)
+	s.stop()
 	require.NoError(t, s.command(current, "api", "migrate").Run())
 	s.query(`DO $$ BEGIN ` + archivetest.Backdate + `; END $$`)
 	out, err := s.command(current, "worker", "archive", "run", "--archive", t.TempDir(), "--archive-after-days", "90", "--keep-personal-data-days", "90").Output()

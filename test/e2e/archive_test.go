@@ -93,7 +93,8 @@ func (h *oldSite) requireComplete(folder string) {
 	require.ElementsMatch(h.t, h.sums, duckDB(h.t, folder, `
 		SELECT 'orders', day, count(*), sum(labels[1].cost_cents), sum(epoch_us(labels[1].bought_at)) FROM 'orders/*/*.parquet' GROUP BY day
 		UNION ALL
-		SELECT 'lines', day, count(*), sum(cents), count(*) FILTER (ship_date = invoice_date) FROM 'invoice_lines/*/*.parquet' WHERE counted GROUP BY day`))
+		SELECT 'lines', day, count(*), sum(cents), count(*) FILTER (ship_date = invoice_date)
+		FROM 'invoice_lines/*/*.parquet' JOIN 'invoice_copies/*/*.parquet' USING (day, invoice_id) GROUP BY day`))
 	require.Equal(h.t, h.replies, h.replay())
 	require.Len(h.t, h.carrier.charges(), archivedOrders)
 }
@@ -138,7 +139,7 @@ func TestArchiverIsKilledAtEveryPoint(t *testing.T) {
 					SELECT (SELECT count(*) FROM label_intents) + (SELECT count(*) FROM invoice_lines) + (SELECT coalesce(sum(rows), 0) FROM archive_files)`))
 				visible, err := filepath.Glob(filepath.Join(folder, "*", "day=*", "*"))
 				require.NoError(t, err)
-				for _, name := range visible {
+				for _, name := range slices.DeleteFunc(visible, func(name string) bool { return strings.Contains(name, "invoice_copies") }) {
 					require.Equal(t, 1, h.count(fmt.Sprintf(`SELECT count(*) FROM archive_files WHERE sha256 || '.parquet' = '%s'`, filepath.Base(name))))
 				}
 				if h.count(`SELECT count(*) FROM archive_files WHERE published`) == files {
@@ -196,7 +197,7 @@ func TestArchiveManual(t *testing.T) {
 		require.Greater(t, len(duckDB(t, folder, script)), before, block[1])
 	}
 	require.NotEmpty(t, script)
-	for _, column := range duckDB(t, folder, `SELECT DISTINCT name FROM parquet_schema('*/day=*/*.parquet') WHERE name NOT IN ('Order', 'Line', 'list', 'element')`) {
+	for _, column := range duckDB(t, folder, `SELECT DISTINCT name FROM parquet_schema('*/day=*/*.parquet') WHERE name NOT IN ('Order', 'Line', 'Copy', 'list', 'element')`) {
 		require.Contains(t, string(manual), "`"+column[0]+"`")
 	}
 }

@@ -72,6 +72,9 @@ func (a *Archiver) Run(ctx context.Context, after func(Progress) error) error {
 		err = a.moveLines(ctx, cutoff, after)
 	}
 	if err == nil {
+		err = a.refreshCopies(ctx)
+	}
+	if err == nil {
 		_, err = a.db.Exec(ctx, `UPDATE archive_state SET passed_at = now()`)
 	}
 	return explain(err)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
@@ -199,7 +200,7 @@ func TestEveryColumnIsArchivedOrLeftOut(t *testing.T) {
 	}{
 		"label_intents": {archive.Order{}, `
 			cancelled_by choices erased_at trace_parent
-			call_token called_options called_with_key defaults_only deferrals empty_lookups failed_lookups key_generation last_call_until
+			call_token called_options called_with_key defaults_only deferrals empty_lookups failed_lookups key_generation
 			last_lookup_at not_before open_calls recovery_id refusals remote_id request_format settled_by streak_count streak_response
 			unbegun unreadable written_off`},
 		"labels": {archive.Label{}, `
@@ -220,4 +221,24 @@ func TestEveryColumnIsArchivedOrLeftOut(t *testing.T) {
 		}
 		require.ElementsMatch(t, strings.Fields(tt.leftOut), slices.Collect(maps.Keys(missing)), table)
 	}
+}
+
+func TestViewIsNotCompiled(t *testing.T) {
+	t.Parallel()
+	db := seed(t, testdb.New(t), 1, 1)
+	archivetest.Run(t, archivetest.New(t, db, t.TempDir()))
+	conn, err := db.Acquire(t.Context())
+	require.NoError(t, err)
+	defer conn.Release()
+	_, err = conn.Exec(t.Context(), `SET jit = on`)
+	require.NoError(t, err)
+	view, _, err := archive.View(t.Context(), conn, `true`)
+	require.NoError(t, err)
+	var jit string
+	require.NoError(t, view.QueryRow(t.Context(), `SELECT current_setting('jit') FROM label_intents`).Scan(&jit))
+	require.Equal(t, "off", jit)
+	require.ErrorIs(t, view.QueryRow(t.Context(), `SELECT 1 FROM labels`).Scan(new(int)), pgx.ErrNoRows)
+	require.ErrorContains(t, view.QueryRow(t.Context(), `SELECT nothing`).Scan(new(int)), "nothing")
+	require.NoError(t, conn.QueryRow(t.Context(), `SHOW jit`).Scan(&jit))
+	require.Equal(t, "on", jit, "the connection is free, and as it was")
 }

@@ -47,24 +47,18 @@ func (a *Archiver) moveLines(ctx context.Context, cutoff time.Time, after func(P
 	return nil
 }
 
-// takeLines deletes up to $3 settled lines of the invoices $2 of carrier $1, and returns them as [archive.Line].
+// takeLines deletes up to $2 settled lines of the invoices $1, and returns them as [archive.Line].
 const takeLines = `
 	WITH taken AS (
 		DELETE FROM invoice_lines WHERE ctid = ANY (ARRAY(
 			SELECT s.ctid FROM invoices AS v
-			CROSS JOIN LATERAL (SELECT s.ctid FROM invoice_lines AS s WHERE s.invoice_id = v.invoice_id AND ` + settledLine + ` LIMIT $3) AS s
-			WHERE v.invoice_id = ANY ($2)
-			LIMIT $3
+			CROSS JOIN LATERAL (SELECT s.ctid FROM invoice_lines AS s WHERE s.invoice_id = v.invoice_id AND ` + settledLine + ` LIMIT $2) AS s
+			WHERE v.invoice_id = ANY ($1)
+			LIMIT $2
 		))
 		RETURNING *
-	), counting AS MATERIALIZED (
-		SELECT copy::bigint AS invoice_id, coalesce((t.detail -> 'informative')::boolean, false) AS informative, t.detail ->> 'merge_key' AS merge_key
-		FROM invoice_totals AS t, jsonb_array_elements_text(coalesce(t.detail -> 'copies', jsonb_build_array(t.invoice_id))) AS copy
-		WHERE t.carrier = $1 AND copy::bigint = ANY ($2)
 	)
 	SELECT s.invoice_id, v.carrier, v.account, v.invoice_no, v.invoice_date - date '1970-01-01', v.currency,
-		(s.invoice_id IN (SELECT invoice_id FROM counting WHERE informative) OR NOT s.informative AND s.invoice_id IN (SELECT invoice_id FROM counting))
-			AND (s.invoice_id, s.row_no) NOT IN (SELECT invoice_id, unnest(duplicate_rows) FROM counting JOIN reconcile_merges USING (merge_key, invoice_id)),
 		s.file_id, s.row_no, s.line_no, s.kind, s.correction, s.informative, s.tracking_no, s.master_no, s.original_no, s.carrier_label_id,
 		s.reference, s.ship_date - date '1970-01-01', s.charge_text, s.cents
 	FROM taken AS s JOIN invoices AS v USING (invoice_id)
@@ -99,7 +93,7 @@ const indexCharges = `
 	INSERT INTO archived_charges (key_hash, file_id) SELECT charge_hash(key), $1 FROM keys ORDER BY 1`
 
 func (a *Archiver) moveNextLines(ctx context.Context, tx pgx.Tx, d invoiceDay) (int, error) {
-	rows, _ := tx.Query(ctx, takeLines, d.Carrier, d.IDs, a.LinesPerFile)
+	rows, _ := tx.Query(ctx, takeLines, d.IDs, a.LinesPerFile)
 	lines, err := pgx.CollectRows(rows, pgx.RowToStructByPos[archive.Line])
 	if err != nil || len(lines) == 0 {
 		return 0, err

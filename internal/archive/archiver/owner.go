@@ -147,6 +147,9 @@ func (a *Archiver) TakeOver(ctx context.Context) (setAside int, err error) {
 			ON CONFLICT (singleton) DO UPDATE SET location = $1, passed_at = DEFAULT`, a.location); err != nil {
 			return err
 		}
+		if _, err := tx.Exec(ctx, `UPDATE archive_files SET copies_sum = NULL WHERE copies_sum IS NOT NULL`); err != nil {
+			return err
+		}
 		return audit.Record(ctx, tx, audit.TakeOverArchive, a.location, audit.Count(int64(setAside), "unknown file")+" set aside")
 	})
 	return setAside, explain(err)

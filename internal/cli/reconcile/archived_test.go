@@ -4,12 +4,15 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
+	"waybill/internal/archive"
 	"waybill/internal/archive/archivetest"
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
@@ -127,4 +130,90 @@ func TestNightSeesLabelsArchivedSinceItsCheckpoint(t *testing.T) {
 	require.Equal(t, 2, archivetest.Run(t, archivetest.New(t, b.pool, t.TempDir())))
 	require.Empty(t, b.nightly(config, 31).stderr)
 	require.NotEmpty(t, b.findingID("never_billed", tracking(2)))
+}
+
+// archivedCharges adds up the lines that count, as the manual tells a query engine to.
+func archivedCharges(t *testing.T, folder string) map[string]int64 {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(folder, "invoice_lines", "*", "*"))
+	require.NoError(t, err)
+	sums := map[string]int64{}
+	for _, name := range files {
+		copies := readParquet[archive.Copy](t, filepath.Join(folder, "invoice_copies", filepath.Base(filepath.Dir(name)), "copies.parquet"))
+		for _, l := range readParquet[archive.Line](t, name) {
+			if slices.ContainsFunc(copies, func(c archive.Copy) bool {
+				return c.InvoiceID == l.InvoiceID && (c.WithInformative || !l.Informative) && !slices.Contains(c.RepeatedRows, l.RowNo)
+			}) {
+				sums[l.TrackingNo] += l.Cents
+			}
+		}
+	}
+	return sums
+}
+
+func readParquet[T any](t *testing.T, name string) []T {
+	t.Helper()
+	content, err := os.ReadFile(name)
+	require.NoError(t, err)
+	rows, err := archive.Decode[T](content)
+	require.NoError(t, err)
+	return rows
+}
+
+func TestEnginesCountOneCopyOfAnArchivedInvoice(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.buy(label{n: 1, cents: 1000})
+	b.buy(label{n: 2, cents: 1000})
+	config, folder := b.nightlyConfig(""), t.TempDir()
+	day := 5
+	night := func() map[string]int64 {
+		day++
+		require.Empty(t, b.nightly(config, day).stderr)
+		archivetest.Run(t, archivetest.New(t, b.pool, folder))
+		return archivedCharges(t, folder)
+	}
+	want := map[string]int64{tracking(1): 1000, tracking(2): 1000}
+	b.bill("I1", "2026-03-05", "freight 1 10.00", "freight 2 10.00")
+	require.Equal(t, want, night())
+	b.bill("I1", "2026-03-05", "freight 2 10.00", "freight 1 10.00")
+	require.Equal(t, want, night(), "the lines are renumbered")
+	require.Zero(t, b.count("invoice_lines"))
+
+	rows, _ := b.pool.Query(t.Context(), `SELECT sha256 FROM invoice_files ORDER BY file_id`)
+	sums, err := pgx.CollectRows(rows, pgx.RowTo[string])
+	require.NoError(t, err)
+	b.must("files", "withdraw", sums[0][:12], "--why", "a test")
+	require.Equal(t, want, night())
+	b.must("files", "withdraw", sums[1][:12], "--why", "a test")
+	require.Empty(t, night())
+}
+
+func TestReusedLabelIDMatchesByDate(t *testing.T) {
+	t.Parallel()
+	for _, archiving := range []bool{false, true} {
+		t.Run(fmt.Sprint("Archived=", archiving), func(t *testing.T) {
+			t.Parallel()
+			b := setup(t)
+			bill := func(number, date, trackingNo string) {
+				b.file(number+".csv", "invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,amount,invoice_total,carrier_label_id\n"+
+					number+","+date+",sim,SIM-1,USD,1,freight,"+trackingNo+",8.40,8.40,C1\n")
+			}
+			b.buy(label{n: 1, boughtAt: bought.AddDate(0, 0, -150)})
+			bill("I1", "2025-10-06", tracking(1))
+			config := b.nightlyConfig("")
+			require.Equal(t, exitClean, b.nightly(config, 2).status)
+			if archiving {
+				require.Equal(t, 2, archivetest.Run(t, archivetest.New(t, b.pool, t.TempDir())))
+			}
+			b.exec(`UPDATE labels SET carrier_label_id = carrier_label_id || '~' || label_id`)
+			b.buy(label{n: 2, boughtAt: bought.AddDate(0, 0, 4)})
+			b.exec(`UPDATE labels SET carrier_label_id = 'C1' WHERE carrier_label_id = 'C2'`)
+			bill("I2", "2026-03-08", "")
+			for _, args := range [][]string{nil, {"--full"}} {
+				require.Equal(t, exitClean, b.nightly(config, 31, args...).status)
+				require.Zero(t, b.count("findings"))
+			}
+		})
+	}
 }

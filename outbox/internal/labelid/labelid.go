@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/internal/archive"
 	"waybill/outbox/internal/query"
 )
 
@@ -47,23 +48,32 @@ func (s Sale) Release(ctx context.Context, tx pgx.Tx) (bool, error) {
 	return tag.RowsAffected() > 0, nil
 }
 
-// Taken reports whether a stored label has the sale's id, or has one of its tracking numbers and is not
-// reusable. The tracking number catches a label whose account or id is spelled differently.
-func (s Sale) Taken(ctx context.Context, tx pgx.Tx) (taken bool, err error) {
-	err = tx.QueryRow(ctx, `
-		SELECT EXISTS (SELECT FROM labels WHERE carrier = $1 AND account = $2 AND carrier_label_id = $3)
+// Taken reports whether a label that is not reusable has the sale's id or one of its tracking numbers. The tracking
+// number catches a label whose account or id is spelled differently. Call Release first.
+func (s Sale) Taken(ctx context.Context, tx pgx.Tx) (bool, error) {
+	numbers := append(query.ListTracking(s.Label).Numbers(), s.Label.TrackingNo)
+	// Postgres comes first, to find a label that is archived between the two reads.
+	if taken, err := s.takenIn(ctx, tx, numbers); taken || err != nil {
+		return taken, err
+	}
+	view, archived, err := archive.View(ctx, tx, `a.carrier = $1 AND (
+		a.carrier_label_id = $2 OR a.tracking_no = ANY ($3) OR a.label_id = ANY (ARRAY(SELECT label_id FROM label_pieces WHERE tracking_no = ANY ($3)))
+	)`, s.Carrier, s.Label.ID, numbers)
+	if err != nil || !archived {
+		return false, err
+	}
+	return s.takenIn(ctx, view, numbers)
+}
+
+func (s Sale) takenIn(ctx context.Context, db archive.Querier, numbers []string) (taken bool, err error) {
+	err = db.QueryRow(ctx, `
+		SELECT EXISTS (SELECT FROM labels AS l WHERE l.carrier = $1 AND l.account = $2 AND l.carrier_label_id = $3 AND NOT `+reusable+`)
 			OR EXISTS (SELECT FROM labels AS l WHERE l.carrier = $1 AND l.tracking_no = ANY ($6) AND NOT `+reusable+`)
 			OR EXISTS (
 				SELECT FROM label_pieces AS p JOIN labels AS l USING (label_id)
 				WHERE l.carrier = $1 AND p.tracking_no = ANY ($6) AND NOT `+reusable+`
-			)
-			-- An archived label is old enough to be reusable, except for its own parcel.
-			OR EXISTS (
-				SELECT FROM archived_orders AS l JOIN label_intents AS own ON `+query.SameParcel("l", "own")+`
-				WHERE own.intent_id = $5 AND l.carrier = $1 AND (l.tracking_no = ANY ($6) OR l.carrier_label_id = $3)
 			)`,
-		s.Carrier, s.Account, s.Label.ID, s.At.Add(-UniqueFor), s.IntentID,
-		append(query.ListTracking(s.Label).Numbers(), s.Label.TrackingNo)).Scan(&taken)
+		s.Carrier, s.Account, s.Label.ID, s.At.Add(-UniqueFor), s.IntentID, numbers).Scan(&taken)
 	if err != nil {
 		return false, fmt.Errorf("looking for the label: %w", err)
 	}
