@@ -29,7 +29,7 @@ func (r *run) rivals() error {
 		figure{What: "bought by DBOS Transact", Value: dbos.bought, Unit: "/s"},
 		figure{What: "bought with the light profile", Value: small.bought, Unit: "/s"},
 		figure{What: "ratio to the released build", Value: bought / released.bought, AtLeast: 3},
-		figure{What: "ratio to DBOS Transact", Value: bought / dbos.bought, AtLeast: 4},
+		figure{What: "ratio to DBOS Transact", Value: bought / dbos.bought, AtLeast: 5},
 		figure{What: "ratio to the light profile", Value: bought / small.bought, AtLeast: .6},
 	)
 	return nil
