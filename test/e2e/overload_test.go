@@ -116,7 +116,7 @@ func (o *overload) nextOrder() int64 { return o.orders.Add(1) }
 
 func (o *overload) createKey(caller string) string {
 	o.t.Helper()
-	return (&stack{t: o.t, env: o.env}).createKey(caller)
+	return (&stack{t: o.t, db: o.db}).createKey(caller)
 }
 
 // start starts a program and returns when it serves.
