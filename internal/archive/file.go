@@ -26,6 +26,9 @@ type File struct {
 	SHA256  string
 }
 
+// Latest is the condition for [Files] that selects the newest file.
+const Latest = `f.file_id = (SELECT max(file_id) FROM archive_files)`
+
 // Files returns the files f that meet a condition, oldest first.
 func Files(ctx context.Context, db Querier, condition string, args ...any) ([]File, error) {
 	rows, _ := db.Query(ctx, `SELECT f.file_id, f.dataset, f.day, f.sha256 FROM archive_files AS f WHERE `+condition+` ORDER BY f.file_id`, args...)

@@ -8,6 +8,14 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
+// SQL for the tracking number under which reconciliation groups an invoice line s, and a label l. The archive indexes its
+// files by the same keys, and Postgres has indexes on these expressions.
+const (
+	LineKey     = `reconcile_key(coalesce(nullif(s.tracking_no, ''), nullif(s.master_no, ''), s.carrier_label_id))`
+	LabelNumber = `coalesce(nullif(l.tracking_no, ''), l.carrier_label_id)`
+	LabelKey    = `reconcile_key(` + LabelNumber + `)`
+)
+
 // Line is a row of the dataset [InvoiceLines]. Dates are days since 1970. As with [Order], only an optional field can
 // be added.
 type Line struct {

@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/jackc/pgx/v5"
@@ -46,12 +47,7 @@ func (r *batchRows) Close() {
 	}
 }
 
-func (r *batchRows) Err() error {
-	if err := r.Rows.Err(); err != nil {
-		return err
-	}
-	return r.err
-}
+func (r *batchRows) Err() error { return cmp.Or(r.Rows.Err(), r.err) }
 
 // firstRow is a [pgx.Row] of rows.
 type firstRow struct{ rows pgx.Rows }

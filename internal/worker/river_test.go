@@ -119,12 +119,16 @@ carriers:
 // accept orders a label of a carrier.
 func accept(t *testing.T, box *outbox.Outbox, order int64, name string) outbox.Answer {
 	t.Helper()
+	accepted, err := box.Accept(t.Context(), submission(order, name))
+	require.NoError(t, err)
+	return accepted
+}
+
+func submission(order int64, name string) outbox.Submission {
 	address := carrier.Address{Name: "A B", Street1: "1 Main St", City: "Springfield", PostalCode: "62701", Country: "US"}
-	accepted, err := box.Accept(t.Context(), outbox.Submission{
+	return outbox.Submission{
 		CallerID: "fulfilment", Key: fmt.Sprintf("label:%d:1:v1", order), RequestID: "r1",
 		Parcel: outbox.Parcel{OrderID: order, ParcelNo: 1, LabelVersion: 1}, Carrier: name,
 		Shipment: carrier.Shipment{Service: "ground", WeightG: 500, ShipFrom: address, ShipTo: address, Format: carrier.PDF},
-	})
-	require.NoError(t, err)
-	return accepted
+	}
 }

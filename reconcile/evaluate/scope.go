@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"waybill/internal/archive"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/store"
 )
@@ -12,9 +13,9 @@ import (
 // A key is a tracking number in canonical form. These expressions match the indexes of
 // invoice_lines (s), labels (l) and label_pieces (p).
 const (
-	lineKey     = `reconcile_key(coalesce(nullif(s.tracking_no, ''), nullif(s.master_no, ''), s.carrier_label_id))`
-	labelNumber = `coalesce(nullif(l.tracking_no, ''), l.carrier_label_id)`
-	labelKey    = `reconcile_key(` + labelNumber + `)`
+	lineKey     = archive.LineKey
+	labelNumber = archive.LabelNumber
+	labelKey    = archive.LabelKey
 	pieceKey    = `reconcile_key(p.tracking_no) COLLATE "C"`
 
 	// labelOfFinding is the label of a finding "f". A corrupt saved response may name any text.

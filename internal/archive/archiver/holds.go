@@ -1,5 +1,7 @@
 package archiver
 
+import "waybill/internal/archive"
+
 // orderHold is why an old intent i stays in Postgres, or NULL. $1 is the cutoff.
 const orderHold = `CASE
 	WHEN i.finished_at IS NULL THEN 'unfinished'
@@ -42,9 +44,6 @@ const orderHold = `CASE
 		THEN 'concerned by a restore'
 END`
 
-// lineKey is the tracking number of a line s, as reconciliation groups it.
-const lineKey = `reconcile_key(coalesce(nullif(s.tracking_no, ''), nullif(s.master_no, ''), s.carrier_label_id))`
-
 // settledInvoice is true of an invoice v that is older than the cutoff $1, has been evaluated, and has no open finding of
 // its own. Schema 17 stored several files as one invoice; reconciliation reads the lines of those in every run.
 const settledInvoice = `v.invoice_date < $1::timestamptz::date AND cardinality(v.digests) <= 1
@@ -55,8 +54,8 @@ const settledInvoice = `v.invoice_date < $1::timestamptz::date AND cardinality(v
 
 // settledLine is true of a line s of an invoice v that no night will read unless a new charge concerns it. Every night
 // reads the lines without a tracking number, those with a finding, and those that name an intent in doubt.
-const settledLine = lineKey + ` <> ''
-	AND (v.carrier, ` + lineKey + `) NOT IN (
+const settledLine = archive.LineKey + ` <> ''
+	AND (v.carrier, ` + archive.LineKey + `) NOT IN (
 		SELECT carrier, reconcile_key(tracking_no) FROM findings WHERE state IN ('new', 'open', 'acknowledged', 'disputed', 'credited')
 	)
 	AND s.reference NOT IN (SELECT reference FROM label_intents WHERE settled_by IS NOT NULL)`

@@ -74,10 +74,10 @@ const indexCharges = `
 	), s AS (
 		SELECT DISTINCT * FROM unnest($3::text[], $4::text[], $5::text[], $6::text[]) AS s (tracking_no, master_no, original_no, carrier_label_id)
 	), keys (key) AS (
-		SELECT ` + lineKey + ` FROM s
+		SELECT ` + archive.LineKey + ` FROM s
 		UNION SELECT reconcile_key(master_no) FROM s WHERE master_no <> ''
 		UNION SELECT reconcile_key(original_no) FROM s WHERE original_no <> ''
-		UNION SELECT reconcile_key(coalesce(nullif(l.tracking_no, ''), l.carrier_label_id))
+		UNION SELECT ` + archive.LabelKey + `
 		FROM s, LATERAL (
 			SELECT tracking_no, carrier_label_id FROM archived_orders WHERE carrier_label_id = s.carrier_label_id
 			UNION ALL

@@ -49,7 +49,7 @@ func (a *Archiver) begin(ctx context.Context) error {
 		if err := a.requireOwner(ctx, tx); err != nil {
 			return err
 		}
-		latest, err := archive.Files(ctx, tx, `f.file_id = (SELECT max(file_id) FROM archive_files)`)
+		latest, err := archive.Files(ctx, tx, archive.Latest)
 		if err == nil && len(latest) > 0 {
 			_, err = latest[0].Read(ctx, a.store)
 		}

@@ -11,7 +11,7 @@ import (
 
 // checkArchive reads the latest file as an API would. Without an archive, it reports nothing.
 func (doctorCommand) checkArchive(ctx context.Context, _ *command.Process, r *report, pool *pgxpool.Pool) {
-	latest, err := archive.Files(ctx, pool, `f.file_id = (SELECT max(file_id) FROM archive_files)`)
+	latest, err := archive.Files(ctx, pool, archive.Latest)
 	if err != nil {
 		r.check("archive", err, queryRemedy)
 	}

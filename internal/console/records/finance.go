@@ -39,7 +39,7 @@ func readCharges(ctx context.Context, tx pgx.Tx, lines string, labelID uuid.UUID
 		FROM all_labels AS l
 		CROSS JOIN LATERAL (
 			SELECT * FROM `+lines+` AS s
-			WHERE reconcile_key(coalesce(nullif(tracking_no, ''), nullif(master_no, ''), carrier_label_id)) COLLATE "C"
+			WHERE `+archive.LineKey+` COLLATE "C"
 				IN (nullif(reconcile_key(l.tracking_no), ''), nullif(reconcile_key(l.carrier_label_id), ''))
 			OFFSET 0
 		) AS c

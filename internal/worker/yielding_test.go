@@ -1,0 +1,73 @@
+package worker
+
+import (
+	"context"
+	"io"
+	"regexp"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"go.uber.org/zap/zaptest"
+	"golang.org/x/sync/errgroup"
+
+	"waybill/carrier/sim/simserver"
+	"waybill/outbox"
+	"waybill/test/testdb"
+)
+
+// Orders of a rate-limited account are parked and released, so they pass the throttle twice.
+func TestWaveOnRateLimitedAccountFinishesWhileYielding(t *testing.T) {
+	t.Parallel()
+	const wave = 500
+	sim, url := startSim(t, simserver.Config{}), testdb.URL(t)
+	env := map[string]string{
+		"DATABASE_URL": url, "WAYBILL_ADMIN_ADDR": "127.0.0.1:0", "WAYBILL_MIN_BULK_RATE": "300",
+		"WAYBILL_CARRIERS": carriersFile(t, map[string]string{"sim": sim.url}, ", requests_per_minute: 12000"),
+	}
+	db := testdb.Pool(t, url)
+	box, err := outbox.New(context.WithoutCancel(t.Context()), db, outbox.Config{
+		Logger: zaptest.NewLogger(t), Metrics: outbox.NewMetrics(prometheus.NewRegistry()), Now: time.Now,
+	})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, box.Close(context.WithoutCancel(t.Context()))) })
+	var accepting errgroup.Group
+	accepting.SetLimit(50)
+	for n := range int64(wave) {
+		accepting.Go(func() error {
+			_, err := box.Accept(t.Context(), submission(n+1, "sim"))
+			return err
+		})
+	}
+	require.NoError(t, accepting.Wait())
+	urgent := submission(wave+1, "sim")
+	urgent.Priority = outbox.PriorityHigh
+	packer, err := box.Accept(t.Context(), urgent)
+	require.NoError(t, err)
+
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	var log syncBuffer
+	exit := make(chan int, 1)
+	go func() { exit <- run(ctx, func(name string) string { return env[name] }, io.Discard, &log) }()
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		var signals, bought int
+		require.NoError(c, db.QueryRow(ctx, `SELECT nextval('accept_pressure'), (SELECT count(*) FROM labels)`).Scan(&signals, &bought))
+		require.Equal(c, wave+1, bought)
+	}, 2*time.Minute, 50*time.Millisecond)
+	admin := regexp.MustCompile(`"admin_addr":"([^"]+)"`).FindStringSubmatch(log.String())
+	require.NotNil(t, admin)
+	require.Contains(t, get(t, "http://"+admin[1]+"/metrics"), "\nwaybill_purchases_yielding 1\n")
+	stop()
+	require.Equal(t, 0, <-exit)
+
+	charges := sim.Entries()
+	require.Len(t, charges, wave+1)
+	var reference string
+	require.NoError(t, db.QueryRow(t.Context(), `SELECT reference FROM labels WHERE intent_id = $1`, packer.IntentID).Scan(&reference))
+	require.True(t, slices.ContainsFunc(charges[:wave/2], func(e simserver.Entry) bool { return e.Reference == reference }),
+		"the packer's order came last, and goes ahead of the wave")
+}
