@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap/zaptest"
 	"golang.org/x/sync/errgroup"
@@ -53,11 +52,11 @@ func TestWaveOnRateLimitedAccountFinishesWhileYielding(t *testing.T) {
 	var log syncBuffer
 	exit := make(chan int, 1)
 	go func() { exit <- run(ctx, func(name string) string { return env[name] }, io.Discard, &log) }()
-	require.EventuallyWithT(t, func(c *assert.CollectT) {
+	require.Eventually(t, func() bool { // Each look also signals a slow API.
 		var signals, bought int
-		require.NoError(c, db.QueryRow(ctx, `SELECT nextval('accept_pressure'), (SELECT count(*) FROM labels)`).Scan(&signals, &bought))
-		require.Equal(c, wave+1, bought)
-	}, 2*time.Minute, 50*time.Millisecond)
+		err := db.QueryRow(ctx, `SELECT nextval('accept_pressure'), (SELECT count(*) FROM labels)`).Scan(&signals, &bought)
+		return err == nil && bought == wave+1
+	}, 2*time.Minute, 50*time.Millisecond, "log: %s", &log)
 	admin := regexp.MustCompile(`"admin_addr":"([^"]+)"`).FindStringSubmatch(log.String())
 	require.NotNil(t, admin)
 	require.Contains(t, get(t, "http://"+admin[1]+"/metrics"), "\nwaybill_purchases_yielding 1\n")
