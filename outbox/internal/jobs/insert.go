@@ -30,14 +30,20 @@ func NewInserter(db *pgxpool.Pool, logger *zap.Logger) (*river.Client[pgx.Tx], e
 	})
 }
 
+// Front is the ScheduledAt of a job that is available ahead of all others of its priority. Such jobs keep their order.
+var Front = time.Unix(0, 0)
+
 // databaseClock schedules jobs by the database's clock, so that an API with a fast clock does not
 // delay them.
 type databaseClock struct{ river.HookDefaults }
 
 // InsertBegin implements [rivertype.HookInsertBegin]. River stores the zero time as now().
 func (*databaseClock) InsertBegin(_ context.Context, params *rivertype.JobInsertParams) error {
-	if params.State == rivertype.JobStateAvailable {
+	switch {
+	case params.State == rivertype.JobStateAvailable:
 		params.ScheduledAt = new(time.Time)
+	case params.ScheduledAt != nil && params.ScheduledAt.Equal(Front):
+		params.State = rivertype.JobStateAvailable
 	}
 	return nil
 }
