@@ -24,11 +24,11 @@ func (a *Archiver) publishIn(ctx context.Context, tx pgx.Tx) error {
 		return err
 	}
 	// The marker comes first, so that a database without these files can never overlook them.
-	var latest string
-	if err := tx.QueryRow(ctx, `SELECT sha256 FROM archive_files ORDER BY file_id DESC LIMIT 1`).Scan(&latest); err != nil {
+	latest, err := archive.Files(ctx, tx, archive.Latest)
+	if err != nil {
 		return err
 	}
-	if err := a.writeMarker(ctx, latest); err != nil {
+	if err := a.writeMarker(ctx, latest[0].SHA256); err != nil {
 		return err
 	}
 	if err := fault.Point(ctx, "archive", "marker_written"); err != nil {
