@@ -65,7 +65,7 @@ func (t Ticket) job(account, queue string, permit bool) river.InsertManyParams {
 	if _, purchase := args.(jobs.BuyLabel); purchase {
 		opts.Queue, opts.Priority = queue, max(1, int(t.Class))
 		if queue == jobs.SharedQueue {
-			// Behind a backlog of new orders, it would keep its permit unused until all of those were parked.
+			// Behind a backlog of new orders, the job would keep its permit unused until all of those were parked.
 			opts.ScheduledAt = jobs.Front
 		}
 	}
