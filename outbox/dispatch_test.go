@@ -188,21 +188,26 @@ func TestNewOrderDoesNotOvertake(t *testing.T) {
 // A worker that starts on a large backlog would otherwise buy nothing until it has parked all of it.
 func TestReleasedOrderIsFetchedBeforeTheBacklog(t *testing.T) {
 	t.Parallel()
-	b, _ := setupLimited(t, keyed)
-	first := b.parked()
-	_, backlog := b.accepted()
-	packer := submission()
-	packer.Priority = PriorityHigh
-	urgent := b.accept(packer).IntentID
-	b.nextSlot()
-	b.dispatch()
+	for _, priority := range []Priority{PriorityNormal, PriorityLow} {
+		t.Run(string(priority), func(t *testing.T) {
+			t.Parallel()
+			b, _ := setupLimited(t, keyed)
+			first := b.parked(func(s *Submission) { s.Priority = priority })
+			_, backlog := b.accepted()
+			packer := submission()
+			packer.Priority = PriorityHigh
+			urgent := b.accept(packer).IntentID
+			b.nextSlot()
+			b.dispatch()
 
-	rows, _ := b.db.Query(t.Context(), `
-		SELECT (args ->> 'intent_id')::uuid FROM river_job WHERE queue = $1 AND state = 'available' AND scheduled_at <= now()
-		ORDER BY priority, scheduled_at, id`, SharedQueue) // River's order
-	ids, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
-	require.NoError(t, err)
-	require.Equal(t, []uuid.UUID{urgent, first, backlog}, ids)
+			rows, _ := b.db.Query(t.Context(), `
+				SELECT (args ->> 'intent_id')::uuid FROM river_job WHERE queue = $1 AND state = 'available' AND scheduled_at <= now()
+				ORDER BY priority, scheduled_at, id`, SharedQueue) // River's order
+			ids, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
+			require.NoError(t, err)
+			require.Equal(t, []uuid.UUID{urgent, first, backlog}, ids)
+		})
+	}
 }
 
 func TestEndedOrderUsesNoSlot(t *testing.T) {

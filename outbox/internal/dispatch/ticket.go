@@ -66,7 +66,7 @@ func (t Ticket) job(account, queue string, permit bool) river.InsertManyParams {
 		opts.Queue, opts.Priority = queue, max(1, int(t.Class))
 		if queue == jobs.SharedQueue {
 			// Behind a backlog of new orders, the job would keep its permit unused until all of those were parked.
-			opts.ScheduledAt = jobs.Front
+			opts.ScheduledAt, opts.Priority = jobs.Front, min(opts.Priority, int(policy.Normal))
 		}
 	}
 	return river.InsertManyParams{Args: args, InsertOpts: opts}
