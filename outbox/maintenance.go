@@ -24,15 +24,21 @@ func (o *Outbox) SweepKeys(ctx context.Context) (int, error) {
 
 // RequeueOrphans enqueues a job for all unfinished work that has none, and returns how many.
 func (o *Outbox) RequeueOrphans(ctx context.Context) (int, error) {
-	n, err := jobs.Requeuer{Txn: o.txn, Client: o.river, Leases: o.leases}.RequeueOrphans(ctx)
-	o.cfg.Metrics.rungJobs.Add(float64(n))
-	return n, err
+	return o.requeue(ctx, jobs.Requeuer.RequeueOrphans)
 }
 
-// ReviveJobs is the part of RequeueOrphans that frees the jobs of dead workers. It does not read parked
-// orders, so it can run more often.
+// ReviveJobs is the part of RequeueOrphans that frees the jobs of dead workers. It is cheap, so it can run often.
 func (o *Outbox) ReviveJobs(ctx context.Context) (int, error) {
-	n, err := jobs.Requeuer{Txn: o.txn, Client: o.river, Leases: o.leases}.ReviveAbandoned(ctx)
+	return o.requeue(ctx, jobs.Requeuer.ReviveAbandoned)
+}
+
+// ReplaceLostJobs is the other part of RequeueOrphans. It reads the whole backlog.
+func (o *Outbox) ReplaceLostJobs(ctx context.Context) (int, error) {
+	return o.requeue(ctx, jobs.Requeuer.ReplaceLost)
+}
+
+func (o *Outbox) requeue(ctx context.Context, part func(jobs.Requeuer, context.Context) (int, error)) (int, error) {
+	n, err := part(jobs.Requeuer{Txn: o.txn, Client: o.river, Leases: o.leases}, ctx)
 	o.cfg.Metrics.rungJobs.Add(float64(n))
 	return n, err
 }
@@ -45,6 +51,9 @@ func (o *Outbox) Gauge(ctx context.Context) error { return o.cfg.Metrics.gauges.
 
 // Parked returns the number of jobs that were waiting for a carrier account when Gauge last ran.
 func (o *Outbox) Parked() int { return int(o.cfg.Metrics.gauges.Parked.Load()) }
+
+// Backlog returns the number of pending orders when Gauge last ran, or Parked if that is larger.
+func (o *Outbox) Backlog() int { return max(int(o.cfg.Metrics.gauges.Pending.Load()), o.Parked()) }
 
 // SweepStats deletes hourly purchase statistics after 90 days.
 func (o *Outbox) SweepStats(ctx context.Context) error { return maintenance.SweepStats(ctx, o.txn) }

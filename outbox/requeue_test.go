@@ -385,3 +385,30 @@ func TestAWorkersWrongClockMakesNoLabelLate(t *testing.T) {
 		})
 	}
 }
+
+// Reading 500,000 waiting orders takes longer than an ordinary statement may run, and passes are then minutes apart.
+func TestOnePassReplacesTheLostJobsOfABacklog(t *testing.T) {
+	t.Parallel()
+	const orders = 2500
+	b := setup(t, keyed)
+	b.exec(`
+		WITH i AS (
+			INSERT INTO label_intents (intent_id, caller_id, idem_key, request_hash, request_id,
+				order_id, parcel_no, label_version, carrier, reference, request)
+			SELECT gen_random_uuid(), 'bulk', 'k' || n, sha256('x'), 'r', 1000000000 + n, 1, 1, 'sim', 'WB' || n, '{}'
+			FROM generate_series(1, $1) AS n
+			RETURNING *
+		)
+		INSERT INTO idempotency_keys (caller_id, idem_key, request_hash, created_at)
+		SELECT caller_id, idem_key, request_hash, now() - interval '1 minute' FROM i`, orders)
+	b.exec(`ALTER TABLE river_job ADD COLUMN time_limit interval DEFAULT current_setting('statement_timeout')::interval`)
+	require.NoError(t, b.box.Gauge(t.Context()))
+	require.Equal(t, orders, b.box.Backlog())
+
+	require.Equal(t, orders, b.must(b.box.ReplaceLostJobs(t.Context())))
+	require.Equal(t, orders, b.count(`SELECT count(DISTINCT args) FROM river_job WHERE time_limit > '1 minute'`))
+	require.Zero(t, b.must(b.box.ReplaceLostJobs(t.Context())))
+
+	b.accepted()
+	require.Equal(t, 1, b.count(`SELECT count(*) FROM river_job WHERE time_limit = '5 seconds'`), "other transactions keep the short limit")
+}

@@ -13,7 +13,7 @@ import (
 
 // Housekeeping runs in every worker, each task in a loop of its own, whether or not there is traffic.
 const (
-	// requeueEvery bounds how long an expired lease or a lost job goes unnoticed.
+	// requeueEvery bounds how long an expired lease or, without a backlog, a lost job goes unnoticed.
 	requeueEvery = 2 * time.Second
 
 	// The search for lost jobs reads the whole backlog. So that it does not slow the workers down, it rests
@@ -21,9 +21,9 @@ const (
 	requeueRest   = 20
 	requeueSeldom = 15 * time.Second
 
-	// Tasks that read all parked orders also rest for so long per order, so that those cost almost nothing.
-	requeuePerParked = time.Millisecond
-	gaugePerParked   = 300 * time.Microsecond
+	// Tasks that read all waiting orders also rest for so long per order, so that those cost almost nothing.
+	requeuePerOrder = time.Millisecond
+	gaugePerParked  = 300 * time.Microsecond
 
 	// sweepEvery is how often expired keys are looked for; while there are more, there is no pause.
 	sweepEvery = 5 * time.Second
@@ -51,21 +51,16 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 			return err
 		}
 	}
-	// While parked orders make the whole task rare, the jobs of dead workers are freed separately.
-	start("revive", pace{every: requeueEvery, rest: requeueRest, seldom: requeueSeldom}, requeue(func(ctx context.Context) (int, error) {
-		if time.Duration(o.Parked())*requeuePerParked <= requeueEvery {
-			return 0, nil
-		}
-		return o.ReviveJobs(ctx)
-	}))
-	start("ring", pace{every: requeueEvery, rest: requeueRest, seldom: requeueSeldom, perParked: requeuePerParked}, requeue(o.RequeueOrphans))
+	start("revive", pace{every: requeueEvery, rest: requeueRest, seldom: requeueSeldom}, requeue(o.ReviveJobs))
+	start("ring", pace{every: requeueEvery, rest: requeueRest, seldom: requeueSeldom, perOrder: requeuePerOrder, orders: o.Backlog},
+		requeue(o.ReplaceLostJobs))
 	loop("check commits", time.Second, o.CheckCommits)
 	loop("enqueue searches", time.Second, o.EnqueueSearches)
 	start("advance recovery", pace{every: time.Second, rest: 2, seldom: requeueSeldom}, drain(o.AdvanceRecovery))
 	loop("check accounts", gaugeEvery, drain(o.CheckAccounts))
 	loop("schedule tracking", sweepEvery, drain(w.tracker.Schedule))
 	loop("sweep", sweepEvery, drain(o.SweepKeys))
-	start("gauge", pace{every: gaugeEvery, perParked: gaugePerParked}, o.Gauge)
+	start("gauge", pace{every: gaugeEvery, perOrder: gaugePerParked, orders: o.Parked}, o.Gauge)
 	loop("ring for events", requeueEvery, o.RequeueEvents)
 	loop("sweep events", sweepEvery, s.Sweep)
 	loop("gauge events", gaugeEvery, s.Gauge)
@@ -112,16 +107,21 @@ type pace struct {
 	rest   int
 	seldom time.Duration
 
-	// perParked is the least rest for each parked order, counting up to maxParked.
-	perParked time.Duration
+	// perOrder is the least rest for each of the orders, counting up to maxOrders.
+	perOrder time.Duration
+	orders   func() int
 }
 
-// maxParked keeps the gauges within a minute of the truth however large the backlog is.
-const maxParked = 150_000
+// maxOrders keeps the gauges within a minute of the truth however large the backlog is.
+const maxOrders = 150_000
 
 // after is how long the next turn is away, of a task that took so long.
 func (p pace) after(took time.Duration) time.Duration {
-	return max(p.every, min(time.Duration(p.rest)*took, p.seldom))
+	pause := max(p.every, min(time.Duration(p.rest)*took, p.seldom))
+	if p.orders != nil {
+		pause = max(pause, p.perOrder*time.Duration(min(p.orders(), maxOrders)))
+	}
+	return pause
 }
 
 // repeat runs a task again and again, with some jitter: workers that start together should not
@@ -130,7 +130,7 @@ func (w *worker) repeat(ctx context.Context, logger *zap.Logger, p pace, task fu
 	for {
 		began := w.now()
 		err := task(ctx)
-		pause := max(p.after(w.now().Sub(began)), p.perParked*time.Duration(min(w.outbox.Parked(), maxParked)))
+		pause := p.after(w.now().Sub(began))
 		if err != nil && ctx.Err() == nil {
 			logger.Warn("housekeeping will be tried again", zap.Error(err))
 			pause = p.every // It has waited for the database, not worked it.

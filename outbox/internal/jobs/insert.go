@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -55,7 +56,13 @@ func Logger(logger *zap.Logger) *slog.Logger {
 
 // Insert enqueues jobs in the caller's transaction.
 func Insert[T river.JobArgs](ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], jobs []T) error {
-	return InsertParams(ctx, tx, client, txn.Column(jobs, func(job *T) river.InsertManyParams { return river.InsertManyParams{Args: *job} }))
+	for batch := range slices.Chunk(jobs, batchSize) {
+		params := txn.Column(batch, func(job *T) river.InsertManyParams { return river.InsertManyParams{Args: *job} })
+		if err := InsertParams(ctx, tx, client, params); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // InsertParams is Insert for jobs with their own queue or priority.

@@ -61,7 +61,7 @@ var (
 func (r Requeuer) requeueIntents(ctx context.Context) (int, error) {
 	var jobs []BuyLabel
 	err := r.Txn.InTx(ctx, "ring", func(ctx context.Context, tx pgx.Tx) (err error) {
-		jobs, err = Orphans(ctx, tx, purchases, batchSize, func(id uuid.UUID, carrier string) BuyLabel {
+		jobs, err = Orphans(ctx, tx, purchases, maxReplaced, func(id uuid.UUID, carrier string) BuyLabel {
 			return BuyLabel{IntentID: id, Carrier: carrier}
 		})
 		if err != nil {
@@ -79,7 +79,7 @@ func (r Requeuer) requeueIntents(ctx context.Context) (int, error) {
 }
 
 func (r Requeuer) requeueDocuments(ctx context.Context) (n int, err error) {
-	err = r.Txn.InTx(ctx, "ring_documents", insertMissing(r.Client, Documents, &n, func(id uuid.UUID, carrier string) FetchDocument {
+	err = r.Txn.InTx(ctx, "ring_documents", insertMissing(r.Client, Documents, maxReplaced, &n, func(id uuid.UUID, carrier string) FetchDocument {
 		return FetchDocument{LabelID: id, Carrier: carrier}
 	}))
 	if err != nil {
@@ -89,7 +89,7 @@ func (r Requeuer) requeueDocuments(ctx context.Context) (n int, err error) {
 }
 
 func (r Requeuer) requeueVoids(ctx context.Context) (n int, err error) {
-	err = r.Txn.InTx(ctx, "ring_voids", insertMissing(r.Client, voids, &n, func(id uuid.UUID, carrier string) VoidLabel {
+	err = r.Txn.InTx(ctx, "ring_voids", insertMissing(r.Client, voids, maxReplaced, &n, func(id uuid.UUID, carrier string) VoidLabel {
 		return VoidLabel{LabelID: id, Carrier: carrier}
 	}))
 	if err != nil {
@@ -99,7 +99,7 @@ func (r Requeuer) requeueVoids(ctx context.Context) (n int, err error) {
 }
 
 func (r Requeuer) requeueManifests(ctx context.Context) (n int, err error) {
-	err = r.Txn.InPlainTx(ctx, insertMissing(r.Client, manifests, &n, func(id uuid.UUID, carrier string) SendManifest {
+	err = r.Txn.InPlainTx(ctx, insertMissing(r.Client, manifests, maxReplaced, &n, func(id uuid.UUID, carrier string) SendManifest {
 		return SendManifest{BatchID: id, Carrier: carrier}
 	}))
 	if err != nil {
@@ -110,9 +110,8 @@ func (r Requeuer) requeueManifests(ctx context.Context) (n int, err error) {
 
 // EnqueueSearches gives a job to each search whose next step is due.
 func (r Requeuer) EnqueueSearches(ctx context.Context) error {
-	err := r.Txn.InTx(ctx, "enqueue_searches", insertMissing(r.Client, searches, new(int), func(id uuid.UUID, carrier string) SearchLabel {
-		return SearchLabel{IntentID: id, Carrier: carrier}
-	}))
+	job := func(id uuid.UUID, carrier string) SearchLabel { return SearchLabel{IntentID: id, Carrier: carrier} }
+	err := r.Txn.InTx(ctx, "enqueue_searches", insertMissing(r.Client, searches, batchSize, new(int), job))
 	if err != nil {
 		return fmt.Errorf("inserting jobs for searches: %w", err)
 	}
@@ -121,10 +120,10 @@ func (r Requeuer) EnqueueSearches(ctx context.Context) error {
 
 // insertMissing returns a transaction that inserts the jobs that a source lacks, and counts them in n.
 func insertMissing[T river.JobArgs](
-	client *river.Client[pgx.Tx], w Source, n *int, job func(id uuid.UUID, carrier string) T,
+	client *river.Client[pgx.Tx], w Source, most int, n *int, job func(id uuid.UUID, carrier string) T,
 ) func(context.Context, pgx.Tx) error {
 	return func(ctx context.Context, tx pgx.Tx) error {
-		jobs, err := Orphans(ctx, tx, w, batchSize, job)
+		jobs, err := Orphans(ctx, tx, w, most, job)
 		*n = len(jobs)
 		return errors.Join(err, Insert(ctx, tx, client, jobs))
 	}

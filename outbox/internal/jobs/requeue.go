@@ -26,6 +26,10 @@ const grace = "5 seconds"
 
 const batchSize = 1000
 
+// maxReplaced is the most lost jobs of one kind that a pass replaces. It is large, because passes are rare
+// during a backlog.
+const maxReplaced = 100 * batchSize
+
 // jobIntent is the intent id in job j, or NULL if the arguments are malformed.
 const jobIntent = `CASE
 	WHEN j.args ->> 'intent_id' ~ '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$'
@@ -33,12 +37,20 @@ const jobIntent = `CASE
 END`
 
 // RequeueOrphans gives all unfinished work a live job, even if River's tables were emptied, and
-// returns how many jobs it restored. A failed step stops the others only if the database is
-// unreachable.
-func (r Requeuer) RequeueOrphans(ctx context.Context) (total int, err error) {
-	for _, step := range []func(context.Context) (int, error){
-		r.ReviveAbandoned, r.requeueIntents, r.requeueDocuments, r.requeueVoids, r.requeueManifests,
-	} {
+// returns how many jobs it restored.
+func (r Requeuer) RequeueOrphans(ctx context.Context) (int, error) {
+	return runSteps(ctx, r.ReviveAbandoned, r.ReplaceLost)
+}
+
+// ReplaceLost inserts a job for unfinished work that has none. It reads the whole backlog.
+func (r Requeuer) ReplaceLost(ctx context.Context) (int, error) {
+	r.Txn = r.Txn.ForScans()
+	return runSteps(ctx, r.requeueIntents, r.requeueDocuments, r.requeueVoids, r.requeueManifests)
+}
+
+// runSteps adds up the steps' counts. A failed step stops the others only if the database is unreachable.
+func runSteps(ctx context.Context, steps ...func(context.Context) (int, error)) (total int, err error) {
+	for _, step := range steps {
 		n, failed := step(ctx)
 		total, err = total+n, errors.Join(err, failed)
 		if _, answered := errors.AsType[*pgconn.PgError](failed); failed != nil && !answered {

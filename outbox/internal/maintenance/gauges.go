@@ -29,8 +29,8 @@ type Gauges struct {
 
 	handover handoverGauges
 
-	// Parked is the sum of Waiting.
-	Parked atomic.Int64
+	// Parked is the sum of Waiting, and Pending the number of pending intents.
+	Parked, Pending atomic.Int64
 
 	// mu guards removed, the accounts that have series in Removed.
 	mu      sync.Mutex
@@ -108,6 +108,7 @@ func (g *Gauges) Update(ctx context.Context, db *pgxpool.Pool) error {
 	if err != nil {
 		return fmt.Errorf("counting unfinished intents: %w", err)
 	}
+	g.Pending.Store(pending)
 	g.Intents.WithLabelValues("pending").Set(float64(pending))
 	g.Intents.WithLabelValues("in_doubt").Set(float64(doubtful))
 	g.LeftToPerson.Set(float64(left))

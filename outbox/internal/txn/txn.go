@@ -23,6 +23,15 @@ type Runner struct {
 
 	// Patience is how long a transaction is retried while the database is unavailable.
 	Patience time.Duration
+
+	// long is true if transactions may take ScanTimeout.
+	long bool
+}
+
+// ForScans returns a runner for transactions that read a whole backlog, and may take [ScanTimeout].
+func (r Runner) ForScans() Runner {
+	r.long = true
+	return r
 }
 
 // begin forces index lookups and bounds every statement. Without statistics, the planner would scan
@@ -40,6 +49,9 @@ const (
 	// Timeout bounds one query, or one transaction up to its COMMIT, so that a half-open connection cannot
 	// stall the caller.
 	Timeout = 6 * time.Second
+
+	// ScanTimeout replaces Timeout for a transaction that reads a whole backlog, at about 10 µs per order.
+	ScanTimeout = 2 * time.Minute
 
 	// CommitTimeout bounds a COMMIT that waits for a synchronous standby. It is long because Postgres
 	// completes a cancelled commit without the standby.
@@ -82,12 +94,17 @@ func (r Runner) retry(ctx context.Context, try func() error) error {
 }
 
 func (r Runner) tryTx(ctx context.Context, event string, fn func(context.Context, pgx.Tx) error) error {
-	trying, cancel := context.WithTimeout(ctx, Timeout)
+	timeout, query := Timeout, begin
+	if r.long {
+		timeout = ScanTimeout
+		query += fmt.Sprintf("; SET LOCAL statement_timeout = %d", (timeout - time.Second).Milliseconds())
+	}
+	trying, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if err := fault.Point(ctx, event, "before_begin"); err != nil {
 		return err
 	}
-	tx, err := r.DB.BeginTx(trying, pgx.TxOptions{BeginQuery: begin, CommitQuery: durable.Commit})
+	tx, err := r.DB.BeginTx(trying, pgx.TxOptions{BeginQuery: query, CommitQuery: durable.Commit})
 	if err != nil {
 		return fmt.Errorf("beginning: %w", err)
 	}
