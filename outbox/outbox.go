@@ -180,7 +180,9 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	o.lineage = lineage.New(o.txn.InPlainTx)
 	cfg.Metrics.watchLineage(o.lineage)
 	o.admission = admission.New(cfg.AcceptWait, cfg.Queue+cfg.Flushers*cfg.MaxBatch, cfg.Now)
-	o.acceptor = acceptor{txn: o.txn, river: inserter, admission: o.admission, pressure: pressure.NewDetector(cfg.AcceptWait / 2), now: cfg.Now}
+	// Workers take about a second to slow down, so the signal must come long before orders are refused.
+	detector := pressure.NewDetector(cfg.AcceptWait / 4)
+	o.acceptor = acceptor{txn: o.txn, river: inserter, admission: o.admission, pressure: detector, now: cfg.Now}
 	o.completer = completer{txn: o.txn, river: inserter, keyTTL: cfg.KeyTTL}
 	o.settlements = settle.Service{Txn: o.txn, River: inserter, Conns: o.changes, Complete: o.completer.completeSettlement}
 	o.accepting = groupcommit.New(ctx, o.batch("accept"), o.acceptor.acceptAdmitted)
