@@ -19,7 +19,7 @@ import (
 // attempt is one lease and the one step done under it.
 type attempt struct {
 	*Buyer
-	claimed
+	*claimed
 
 	pass    *pass
 	account Account
@@ -93,7 +93,7 @@ func (a *attempt) step(ctx context.Context, ship carrier.Shipment) (machine.Conc
 	if err != nil {
 		return a.unprepared(looked, noSlot), nil //nolint:nilerr // Nothing was sent.
 	}
-	held, err := a.outbox.journalCall(ctx, &a.claimed, a.account, made.RemoteID)
+	held, err := a.outbox.journalCall(ctx, a.claimed, a.account, made.RemoteID)
 	if err != nil {
 		return looked, err
 	}

@@ -793,7 +793,7 @@ func TestClaimRunTwiceCountsOneCall(t *testing.T) {
 	require.NoError(t, err)
 	again, err := b.box.claimAll(t.Context(), items)
 	require.NoError(t, err)
-	for _, c := range []claimed{first[0], again[0]} {
+	for _, c := range []*claimed{first[0], again[0]} {
 		require.Equal(t, granted, c.status)
 		require.Equal(t, machine.CallStep, c.plan.Step)
 		require.Zero(t, c.before.OpenCalls)

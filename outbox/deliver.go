@@ -34,7 +34,7 @@ func (a *attempt) deliver(ctx context.Context, concl machine.Conclusion) error {
 		return fmt.Errorf("making a label id: %w", err)
 	}
 	caps := a.account.Carrier.Capabilities()
-	item := completeItem{
+	item := &completeItem{
 		lease:        a.lease,
 		order:        a.order,
 		conclusion:   concl,
@@ -84,7 +84,7 @@ func (a *attempt) deliver(ctx context.Context, concl machine.Conclusion) error {
 }
 
 // releaseReusedID reports whether it freed the label's carrier id from an old label.
-func (a *attempt) releaseReusedID(ctx context.Context, item completeItem) (passed bool) {
+func (a *attempt) releaseReusedID(ctx context.Context, item *completeItem) (passed bool) {
 	sale := labelid.Sale{
 		IntentID: item.lease.intentID, Carrier: item.order.carrier, Account: item.account, Label: item.conclusion.Label, At: item.boughtAt,
 	}
@@ -101,7 +101,7 @@ func (a *attempt) releaseReusedID(ctx context.Context, item completeItem) (passe
 // errHeld makes offer try again while another attempt holds an intent whose label we have.
 var errHeld = errors.New("the intent is held by another attempt")
 
-func (a *attempt) offer(ctx context.Context, item completeItem, patience time.Duration) (completion, error) {
+func (a *attempt) offer(ctx context.Context, item *completeItem, patience time.Duration) (completion, error) {
 	pause := backoff.NewExponentialBackOff(
 		backoff.WithInitialInterval(100*time.Millisecond),
 		backoff.WithMaxInterval(5*time.Second),
@@ -109,7 +109,7 @@ func (a *attempt) offer(ctx context.Context, item completeItem, patience time.Du
 	)
 	var result completion
 	err := backoff.Retry(func() (err error) {
-		result, err = a.outbox.completing.Do(ctx, item)
+		result, err = a.outbox.completing.Do(ctx, *item)
 		switch {
 		case err == nil:
 		case errors.Is(err, groupcommit.ErrClosed), txn.IsDataError(err):

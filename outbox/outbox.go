@@ -145,7 +145,7 @@ type Outbox struct {
 	admission   *admission.Controller
 	accepting   *groupcommit.Batcher[acceptItem, Answer]
 	admitting   *groupcommit.Batcher[admitItem, admitted]
-	claiming    *groupcommit.Batcher[claimItem, claimed]
+	claiming    *groupcommit.Batcher[claimItem, *claimed]
 	journalling *groupcommit.Batcher[*callItem, bool]
 	completing  *groupcommit.Batcher[completeItem, completion]
 	answering   *groupcommit.Batcher[uuid.UUID, Answer]

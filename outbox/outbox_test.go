@@ -247,7 +247,11 @@ func value(c prometheus.Collector) float64 { return testutil.ToFloat64(c) }
 func itoa(n int64) string { return strconv.FormatInt(n, 10) }
 
 func (o *Outbox) claim(ctx context.Context, id uuid.UUID, account carrier.Carrier) (claimed, error) {
-	return o.claimLease(ctx, id, fullPass(account))
+	c, err := o.claimLease(ctx, id, fullPass(account))
+	if err != nil {
+		return claimed{}, err
+	}
+	return *c, nil
 }
 
 // fullPass allows any step at an account.

@@ -230,7 +230,7 @@ func (w *world) stall(id uuid.UUID) {
 	w.stalled = append(w.stalled, &stalled{
 		sendable: began.Add(w.box.cfg.Lease + slept),
 		attempt: &attempt{
-			Buyer: w.buyer, account: w.buyer.accounts["sim"], claimed: c,
+			Buyer: w.buyer, account: w.buyer.accounts["sim"], claimed: &c,
 			logger: zap.NewNop(), pass: fullPass(nil),
 		},
 	})

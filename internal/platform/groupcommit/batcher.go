@@ -142,7 +142,7 @@ func (c Config) withDefaults() Config {
 // Do hands over an item and waits for its result, first for room in the queue if there is none.
 // When ctx ends first, Do returns its error; an item that was taken is carried out all the same.
 func (b *Batcher[T, R]) Do(ctx context.Context, item T) (R, error) {
-	return b.do(ctx, item, func(t *ticket[T, R]) error {
+	return b.do(ctx, &ticket[T, R]{item: item}, func(t *ticket[T, R]) error {
 		select {
 		case b.queue <- t:
 			return nil
@@ -154,7 +154,7 @@ func (b *Batcher[T, R]) Do(ctx context.Context, item T) (R, error) {
 
 // TryDo is Do, but refuses at once with ErrFull when the queue is full.
 func (b *Batcher[T, R]) TryDo(ctx context.Context, item T) (R, error) {
-	return b.do(ctx, item, func(t *ticket[T, R]) error {
+	return b.do(ctx, &ticket[T, R]{item: item}, func(t *ticket[T, R]) error {
 		select {
 		case b.queue <- t:
 			return nil
@@ -164,9 +164,9 @@ func (b *Batcher[T, R]) TryDo(ctx context.Context, item T) (R, error) {
 	})
 }
 
-func (b *Batcher[T, R]) do(ctx context.Context, item T, put func(*ticket[T, R]) error) (R, error) {
+func (b *Batcher[T, R]) do(ctx context.Context, t *ticket[T, R], put func(*ticket[T, R]) error) (R, error) {
 	var zero R
-	t := &ticket[T, R]{item: item, result: make(chan result[R], 1)}
+	t.result = make(chan result[R], 1)
 	if err := b.enqueue(t, put); err != nil {
 		return zero, err
 	}
