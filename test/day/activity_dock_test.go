@@ -35,7 +35,7 @@ func dock(a *activity) error {
 	}); err != nil {
 		return err
 	}
-	today := a.day.Start.UTC().Format(time.DateOnly) // A label for the next collection day could not be unused yet.
+	today := localDate(a.day.Start) // A label for a later day could not be unused yet.
 	for _, at := range a.spread(scaled(2), 0.02, 0.45) {
 		w := dockWave{activity: a, orders: a.parcelsFor(12, shop, hub), labels: map[*record.Order]record.Label{}}
 		for i, o := range w.orders {

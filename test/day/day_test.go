@@ -67,7 +67,7 @@ func TestDay(t *testing.T) {
 	require.NoError(t, os.RemoveAll(dir))
 	require.NoError(t, os.MkdirAll(filepath.Join(dir, "invoices"), 0o750))
 	t.Logf("make day SEED=%d DAY=%s writes to %s", seed, *length, dir)
-	require.NoError(t, avoidMidnight(t.Context()))
+	require.NoError(t, pause(t.Context(), untilSafeStart(time.Now(), 2**length+3*patience)))
 
 	w := openWarehouse(t, seed, dir)
 	require.NoError(t, w.work(t.Context()))
@@ -86,15 +86,6 @@ func TestDay(t *testing.T) {
 			t.Errorf("broken promise: %s", v.Promise)
 		}
 	}
-}
-
-// avoidMidnight waits for the next day if midnight UTC could reset the spend limit during the run.
-func avoidMidnight(ctx context.Context) error {
-	midnight := time.Now().Truncate(24 * time.Hour).Add(24 * time.Hour)
-	if time.Until(midnight) > 2**length+3*patience {
-		return nil
-	}
-	return pause(ctx, time.Until(midnight))
 }
 
 // work runs all activities to their end, and then removes the faults.
