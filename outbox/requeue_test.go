@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/txn"
 )
 
@@ -411,4 +412,58 @@ func TestOnePassReplacesTheLostJobsOfABacklog(t *testing.T) {
 
 	b.accepted()
 	require.Equal(t, 1, b.count(`SELECT count(*) FROM river_job WHERE time_limit = '5 seconds'`), "other transactions keep the short limit")
+}
+
+func TestAReplacedJobKeepsItsOrdersPriority(t *testing.T) {
+	t.Parallel()
+	b := setup(t, keyed)
+	want := map[uuid.UUID]int{}
+	for priority, level := range map[Priority]int{PriorityHigh: 1, PriorityNormal: 2, PriorityLow: 3} {
+		s := submission()
+		s.Priority = priority
+		want[b.accept(s).IntentID] = level
+	}
+	b.exec(`DELETE FROM river_job; UPDATE idempotency_keys SET created_at = now() - interval '1 minute'`)
+	require.Equal(t, len(want), b.must(b.box.ReplaceLostJobs(t.Context())))
+	for id, level := range want {
+		require.Equal(t, level, b.count(`SELECT priority FROM river_job WHERE args ->> 'intent_id' = $1 AND queue = $2`, id.String(), SharedQueue))
+	}
+}
+
+// A long search for lost jobs can insert one for an order that has been parked since the search began.
+func TestASurplusJobOfAParkedOrderIsHarmless(t *testing.T) {
+	t.Parallel()
+	insertJob := func(b *testBundle, id uuid.UUID) {
+		_, err := b.box.river.Insert(b.t.Context(), BuyLabel{IntentID: id, Carrier: "sim"}, nil)
+		require.NoError(b.t, err)
+	}
+	requireBoughtInTurn := func(b *testBundle, ids ...uuid.UUID) {
+		for _, id := range ids {
+			b.nextSlot()
+			b.dispatch()
+			require.Equal(b.t, 1, b.count(`SELECT count(*) FROM river_job WHERE kind = 'buy_label'`))
+			require.NoError(b.t, b.work(id))
+			require.Equal(b.t, 1, b.row(id).Attempts)
+		}
+		require.Equal(b.t, len(ids), b.count(`SELECT count(*) FROM labels`))
+		b.requireNothingHeld()
+	}
+
+	t.Run("RunsBeforeTheRelease", func(t *testing.T) {
+		t.Parallel()
+		b, _ := setupLimited(t, keyed)
+		first, second, third := b.parked(), b.parked(), b.parked()
+		b.nextSlot()
+		insertJob(b, second)
+		require.ErrorIs(t, b.buyer.Work(t.Context(), jobOf(t.Context(), b.db, second)), dispatch.Parked, "it must not overtake")
+		requireBoughtInTurn(b, first, second, third)
+	})
+
+	t.Run("RunsAfterTheRelease", func(t *testing.T) {
+		t.Parallel()
+		b, _ := setupLimited(t, keyed)
+		first, second := b.parked(), b.parked()
+		insertJob(b, first)
+		requireBoughtInTurn(b, first, second)
+	})
 }

@@ -545,7 +545,8 @@ func TestDocuments(t *testing.T) {
 		b.exec(`DELETE FROM river_job WHERE args ->> 'label_id' = $1`, young.String())
 		require.NoError(t, b.box.txn.InTx(t.Context(), "test", func(ctx context.Context, tx pgx.Tx) error {
 			found, err := jobs.Orphans(ctx, tx, jobs.Documents, 1, func(id uuid.UUID, _ string) FetchDocument { return FetchDocument{LabelID: id} })
-			require.Equal(t, []FetchDocument{{LabelID: young}}, found, "the old one has a job")
+			require.Len(t, found, 1)
+			require.Equal(t, FetchDocument{LabelID: young}, found[0].Args, "the old one has a job")
 			return err
 		}))
 	})

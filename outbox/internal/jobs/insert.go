@@ -56,22 +56,15 @@ func Logger(logger *zap.Logger) *slog.Logger {
 
 // Insert enqueues jobs in the caller's transaction.
 func Insert[T river.JobArgs](ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], jobs []T) error {
-	for batch := range slices.Chunk(jobs, batchSize) {
-		params := txn.Column(batch, func(job *T) river.InsertManyParams { return river.InsertManyParams{Args: *job} })
-		if err := InsertParams(ctx, tx, client, params); err != nil {
-			return err
-		}
-	}
-	return nil
+	return InsertParams(ctx, tx, client, txn.Column(jobs, func(job *T) river.InsertManyParams { return river.InsertManyParams{Args: *job} }))
 }
 
 // InsertParams is Insert for jobs with their own queue or priority.
 func InsertParams(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], jobs []river.InsertManyParams) error {
-	if len(jobs) == 0 {
-		return nil
-	}
-	if _, err := client.InsertManyTx(ctx, tx, jobs); err != nil {
-		return fmt.Errorf("inserting %d jobs: %w", len(jobs), err)
+	for batch := range slices.Chunk(jobs, batchSize) {
+		if _, err := client.InsertManyTx(ctx, tx, batch); err != nil {
+			return fmt.Errorf("inserting %d jobs: %w", len(batch), err)
+		}
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,13 +17,14 @@ import (
 type Source struct {
 	table, id string
 	waiting   string // which rows w need a job
+	priority  string // the priority of a row's job, if it differs between rows
 }
 
 var (
 	// Unfinished intents are found by their keys: an index on the intent's state would prevent HOT
 	// updates.
 	purchases = Source{
-		table: "label_intents", id: "intent_id",
+		table: "label_intents", id: "intent_id", priority: "w.priority",
 		waiting: `(
 				SELECT caller_id, idem_key FROM idempotency_keys
 				WHERE expires_at IS NULL AND created_at < now() - interval '` + grace + `'
@@ -59,8 +61,8 @@ var (
 )
 
 func (r Requeuer) requeueIntents(ctx context.Context) (int, error) {
-	var jobs []BuyLabel
-	err := r.Txn.InTx(ctx, "ring", func(ctx context.Context, tx pgx.Tx) (err error) {
+	var jobs []river.InsertManyParams
+	err := r.Txn.ForScans().InTx(ctx, "ring", func(ctx context.Context, tx pgx.Tx) (err error) {
 		jobs, err = Orphans(ctx, tx, purchases, maxReplaced, func(id uuid.UUID, carrier string) BuyLabel {
 			return BuyLabel{IntentID: id, Carrier: carrier}
 		})
@@ -70,7 +72,7 @@ func (r Requeuer) requeueIntents(ctx context.Context) (int, error) {
 		if err := fault.Point(ctx, "ring", "intents_found"); err != nil {
 			return err
 		}
-		return Insert(ctx, tx, r.Client, jobs)
+		return InsertParams(ctx, tx, r.Client, jobs)
 	})
 	if err != nil {
 		return 0, fmt.Errorf("inserting lost jobs for intents: %w", err)
@@ -79,7 +81,7 @@ func (r Requeuer) requeueIntents(ctx context.Context) (int, error) {
 }
 
 func (r Requeuer) requeueDocuments(ctx context.Context) (n int, err error) {
-	err = r.Txn.InTx(ctx, "ring_documents", insertMissing(r.Client, Documents, maxReplaced, &n, func(id uuid.UUID, carrier string) FetchDocument {
+	err = r.Txn.ForScans().InTx(ctx, "ring_documents", insertMissing(r.Client, Documents, maxReplaced, &n, func(id uuid.UUID, carrier string) FetchDocument {
 		return FetchDocument{LabelID: id, Carrier: carrier}
 	}))
 	if err != nil {
@@ -125,14 +127,14 @@ func insertMissing[T river.JobArgs](
 	return func(ctx context.Context, tx pgx.Tx) error {
 		jobs, err := Orphans(ctx, tx, w, most, job)
 		*n = len(jobs)
-		return errors.Join(err, Insert(ctx, tx, client, jobs))
+		return errors.Join(err, InsertParams(ctx, tx, client, jobs))
 	}
 }
 
 // Orphans returns jobs for the oldest rows that have no live job and are not parked.
 func Orphans[T river.JobArgs](
 	ctx context.Context, tx pgx.Tx, w Source, most int, job func(id uuid.UUID, carrier string) T,
-) ([]T, error) {
+) ([]river.InsertManyParams, error) {
 	// Both sides are large during a backlog. EXCEPT reads each once, whatever the planner estimates.
 	rows, err := tx.Query(ctx, `
 		WITH jobless AS MATERIALIZED (
@@ -144,7 +146,7 @@ func Orphans[T river.JobArgs](
 			FROM river_job AS j
 			WHERE j.state IN ('available', 'pending', 'retryable', 'running', 'scheduled') AND j.kind = $1
 		)
-		SELECT w.`+w.id+`, w.carrier
+		SELECT w.`+w.id+`, w.carrier, `+cmp.Or(w.priority, "0")+`
 		FROM jobless
 		CROSS JOIN LATERAL (
 			SELECT * FROM `+w.table+` AS w WHERE w.`+w.id+` = jobless.id::uuid LIMIT 1
@@ -155,10 +157,11 @@ func Orphans[T river.JobArgs](
 	if err != nil {
 		return nil, err
 	}
-	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (T, error) {
+	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (river.InsertManyParams, error) {
 		var id uuid.UUID
 		var carrier string
-		err := row.Scan(&id, &carrier)
-		return job(id, carrier), err
+		var opts river.InsertOpts // River takes each zero option from the job's kind.
+		err := row.Scan(&id, &carrier, &opts.Priority)
+		return river.InsertManyParams{Args: job(id, carrier), InsertOpts: &opts}, err
 	})
 }

@@ -44,7 +44,6 @@ func (r Requeuer) RequeueOrphans(ctx context.Context) (int, error) {
 
 // ReplaceLost inserts a job for unfinished work that has none. It reads the whole backlog.
 func (r Requeuer) ReplaceLost(ctx context.Context) (int, error) {
-	r.Txn = r.Txn.ForScans()
 	return runSteps(ctx, r.requeueIntents, r.requeueDocuments, r.requeueVoids, r.requeueManifests)
 }
 

@@ -316,5 +316,5 @@ func (p Planner) enqueue(ctx context.Context, tx pgx.Tx) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	return 0, jobs.Insert(ctx, tx, p.River, due)
+	return 0, jobs.InsertParams(ctx, tx, p.River, due)
 }
