@@ -188,10 +188,10 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	o.accepting = groupcommit.New(ctx, o.batch("accept"), o.acceptor.acceptAdmitted)
 	o.faults = accountstate.Recorder{Store: o.Accounts(), PauseAfter: cfg.PauseAfterUnreadable}
 	o.dispatcher = dispatch.New(ctx, dispatch.Config{
-		Txn: o.txn, River: inserter, Batch: o.batch("account"), Faults: o.faults, Logger: cfg.Logger, Now: cfg.Now,
+		Txn: o.txn, River: inserter, Batch: o.serialBatch("account"), Faults: o.faults, Logger: cfg.Logger, Now: cfg.Now,
 		Refresh: cfg.AccountRefresh, Suspended: o.lineage.Lost, Manual: cfg.ManualDispatch,
 	})
-	o.admitting = groupcommit.New(ctx, o.batch("admit"), o.admitAll)
+	o.admitting = groupcommit.New(ctx, o.serialBatch("admit"), o.admitAll)
 	o.claiming = groupcommit.New(ctx, o.batch("claim"), o.claimAll)
 	o.journalling = groupcommit.New(ctx, o.batch("journal"), o.journalAll)
 	completing := o.batch("complete")
@@ -246,4 +246,12 @@ func (o *Outbox) batch(step string) groupcommit.Config {
 		Splits:   txn.IsPermanent,
 		Observe:  func(n int) { o.cfg.Metrics.batchSize.WithLabelValues(step).Observe(float64(n)) },
 	}
+}
+
+// serialBatch configures a step that holds its accounts' locks until it has committed. A second transaction
+// would only split the batch, and add a commit to the wait of every worker that needs those locks.
+func (o *Outbox) serialBatch(step string) groupcommit.Config {
+	cfg := o.batch(step)
+	cfg.Flushers = 1
+	return cfg
 }
