@@ -39,11 +39,14 @@ func logOf(t *testing.T, c *pgcluster.Cluster) string {
 	return string(text)
 }
 
+// loadOrders is the number of orders that breakUnderLoad submits.
+const loadOrders = 300
+
 // breakUnderLoad submits orders, breaks the database once some labels are bought, mends it, and holds
 // the truth against the ledger.
-func breakUnderLoad(t *testing.T, c *pgcluster.Cluster, fail, mend func()) {
+func breakUnderLoad(t *testing.T, c *pgcluster.Cluster, fail func(), mend func(*stack)) {
 	t.Helper()
-	const orders, before = 300, 60
+	const orders, before = loadOrders, 60
 	charges := make(chan struct{}, 2*orders)
 	carrier := startCarrier(t, simserver.Faults{Mode: simserver.Lookup, LatencyMS: 10, LatencySpreadMS: 40},
 		hooks{charged: func(simserver.Entry) { charges <- struct{}{} }})
@@ -59,7 +62,7 @@ func breakUnderLoad(t *testing.T, c *pgcluster.Cluster, fail, mend func()) {
 		<-charges
 	}
 	fail()
-	mend()
+	mend(s)
 	require.NoError(t, <-accepted)
 	s.db.Reset()
 	require.Empty(t, s.lost())
@@ -73,7 +76,7 @@ func TestFlushFails(t *testing.T) {
 	c := startDurable(t, pgcluster.Config{})
 	breakUnderLoad(t, c,
 		func() { pgrig.BreakFlushes(t, c, "error=EIO:when=5") },
-		func() {
+		func(*stack) {
 			eventually(t, time.Minute, "Postgres panics at a flush", func() bool {
 				return strings.Contains(logOf(t, c), "PANIC")
 			})
@@ -87,7 +90,19 @@ func TestFlushIsSlow(t *testing.T) {
 	c := startDurable(t, pgcluster.Config{})
 	breakUnderLoad(t, c,
 		func() { pgrig.BreakFlushes(t, c, "delay_enter=200000") },
-		func() {})
+		awaitPurchases)
+}
+
+// awaitPurchases waits until every order is bought. It fails if purchases stall, however long they take in total.
+func awaitPurchases(s *stack) {
+	s.t.Helper()
+	for bought := 0; bought < loadOrders; {
+		previous := bought
+		eventually(s.t, 40*time.Second, "another label is bought", func() bool {
+			bought = s.count(`SELECT count(*) FROM label_intents WHERE state = 'purchased'`)
+			return bought > previous
+		})
+	}
 }
 
 // TestDiskFull needs a disk of its own that can be filled, and root to mount it: without, it is
@@ -131,7 +146,7 @@ func TestDiskFull(t *testing.T) {
 				}
 				return errors.Is(err, syscall.ECONNREFUSED)
 			})
-		}, func() {
+		}, func(*stack) {
 			require.NoError(t, os.Remove(ballast))
 			require.NoError(t, c.Restart(t.Context(), pgcluster.Immediate))
 		})
