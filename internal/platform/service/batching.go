@@ -6,7 +6,7 @@ import "fmt"
 // its help: the defaults are right, and what they are worth is measured by setting others (make bench).
 type Batching struct {
 	MaxBatch int `name:"max-batch" env:"WAYBILL_MAX_BATCH" default:"0" hidden:"" help:"Maximum items per transaction (default 256)."`
-	Flushers int `name:"flushers" env:"WAYBILL_FLUSHERS" default:"0" hidden:"" help:"Concurrent transactions per step (default 2)."`
+	Flushers int `name:"flushers" env:"WAYBILL_FLUSHERS" default:"0" hidden:"" help:"Concurrent transactions per step (default 2). Steps that lock a carrier account always use 1."`
 }
 
 // Validate is called before anything is opened.
