@@ -84,7 +84,7 @@ vuln: $(VULNDB) ## Check that the code reaches no known vulnerability
 db/schema: ## Regenerate migrations/schema.sql
 	go test ./migrations -run '^TestSchemaFile$$' -count=1 -update
 
-GENERATED := internal/grpcapi/waybillv1
+GENERATED := internal/transport/grpcapi/waybillv1
 BUF = PATH="$(CURDIR)/bin:$(dir $(PROTOC_GEN_GO_GRPC)):$$PATH" $(GRPC_TOOLS)/bin/buf
 
 # The plugin has the version of the protobuf library in go.mod.

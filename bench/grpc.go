@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"waybill/internal/grpcapi/waybillv1"
+	"waybill/internal/transport/grpcapi/waybillv1"
 )
 
 // sender sends order n, and reports whether it was stored. A refusal for lack of capacity is not an error.

@@ -19,7 +19,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/problem"
+	"waybill/internal/contract/problem"
 )
 
 var update = flag.Bool("update", false, "regenerate reference.md")

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/problem"
+	"waybill/internal/contract/problem"
 )
 
 // TestGoSnippet: what the manual and the package's documentation show is what the example does, and e2e kills.

@@ -9,8 +9,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/lineage"
-	"waybill/internal/storage"
+	"waybill/internal/operations/lineage"
+	"waybill/internal/operations/storage"
 )
 
 const (

@@ -21,8 +21,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"waybill/carrier"
+	"waybill/internal/operations/storage"
 	"waybill/internal/platform/fault"
-	"waybill/internal/storage"
 )
 
 var (

@@ -8,8 +8,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/operations/storage"
 	"waybill/internal/platform/fault"
-	"waybill/internal/storage"
 )
 
 // moveBatch is the number of documents that Move holds in memory per table.

@@ -15,10 +15,11 @@ import (
 	"github.com/riverqueue/river"
 
 	"waybill/carrier"
+	"waybill/internal/platform/columns"
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/groupcommit"
+	"waybill/internal/platform/pressure"
 	"waybill/internal/platform/tracing"
-	"waybill/internal/pressure"
 	"waybill/outbox/internal/admission"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/query"
@@ -207,18 +208,18 @@ func insertIntents(ctx context.Context, tx pgx.Tx, items []acceptItem) (map[uuid
 	if len(items) == 0 {
 		return accepted, nil
 	}
-	const columns = `
+	const names = `
 			intent_id, caller_id, idem_key, request_hash, request_id, order_id, shop, order_text, order_quoted,
 			parcel_no, label_version, carrier, reference, request, void_previous, normalized, buy_by, choices,
 			trace_parent, priority, defaults_only, pieces`
 	rows, err := tx.Query(ctx, `
-		INSERT INTO label_intents (`+columns+`, request_format)
+		INSERT INTO label_intents (`+names+`, request_format)
 		SELECT *, $23::smallint FROM unnest(
 			$1::uuid[], $2::text[], $3::text[], $4::bytea[], $5::text[], $6::bigint[], $7::text[], $8::text[],
 			$9::boolean[], $10::integer[], $11::integer[], $12::text[], $13::text[], $14::json[],
 			$15::boolean[], $16::text[], $17::timestamptz[], $18::text[]::json[], $19::text[], $20::smallint[],
 			$21::boolean[], $22::smallint[]
-		) AS t (`+columns+`)
+		) AS t (`+names+`)
 		WHERE NOT EXISTS (SELECT FROM archived_duplicates(caller_id, idem_key, order_id, order_text, shop, parcel_no, label_version) OFFSET 0)
 		-- The trigger label_intents_overlap takes its locks in this order, exclusive ones first.
 		ORDER BY CASE WHEN parcel_no > 1 OR label_version > 1 OR pieces > 1 THEN parcel_lock(order_id, order_text) END,
@@ -226,28 +227,28 @@ func insertIntents(ctx context.Context, tx pgx.Tx, items []acceptItem) (map[uuid
 		-- The parcel is taken by another key, or the key had an intent before it was purged.
 		ON CONFLICT DO NOTHING
 		RETURNING intent_id`,
-		txn.Column(items, func(it *acceptItem) uuid.UUID { return it.intentID }),
-		txn.Column(items, func(it *acceptItem) string { return it.CallerID }),
-		txn.Column(items, func(it *acceptItem) string { return it.Key }),
-		txn.Column(items, func(it *acceptItem) []byte { return it.Fingerprint[:] }),
-		txn.Column(items, func(it *acceptItem) string { return it.RequestID }),
-		txn.Column(items, func(it *acceptItem) *int64 { return nonZero(it.Parcel.OrderID) }),
-		txn.Column(items, func(it *acceptItem) string { return it.Parcel.Shop }),
-		txn.Column(items, func(it *acceptItem) *string { return nonZero(it.Parcel.OrderText) }),
-		txn.Column(items, func(it *acceptItem) bool { return it.Parcel.Quoted }),
-		txn.Column(items, func(it *acceptItem) int32 { return it.Parcel.ParcelNo }),
-		txn.Column(items, func(it *acceptItem) int32 { return it.Parcel.LabelVersion }),
-		txn.Column(items, func(it *acceptItem) string { return it.Carrier }),
-		txn.Column(items, func(it *acceptItem) string { return query.Reference(it.Parcel) }),
-		txn.Column(items, func(it *acceptItem) string { return string(it.request) }),
-		txn.Column(items, func(it *acceptItem) bool { return it.VoidPrevious }),
-		txn.Column(items, func(it *acceptItem) string { return string(it.Normalized) }),
-		txn.Column(items, func(it *acceptItem) *time.Time { return nonZero(it.BuyBy) }),
-		txn.Column(items, func(it *acceptItem) *string { return nonZero(it.choices) }),
-		txn.Column(items, func(it *acceptItem) *string { return nonZero(it.traceParent) }),
-		txn.Column(items, func(it *acceptItem) int16 { return int16(classOf(it.Priority)) }),
-		txn.Column(items, func(it *acceptItem) bool { return it.DefaultsOnly }),
-		txn.Column(items, func(it *acceptItem) int { return it.Shipment.PieceCount() }),
+		columns.Values(items, func(it *acceptItem) uuid.UUID { return it.intentID }),
+		columns.Values(items, func(it *acceptItem) string { return it.CallerID }),
+		columns.Values(items, func(it *acceptItem) string { return it.Key }),
+		columns.Values(items, func(it *acceptItem) []byte { return it.Fingerprint[:] }),
+		columns.Values(items, func(it *acceptItem) string { return it.RequestID }),
+		columns.Values(items, func(it *acceptItem) *int64 { return nonZero(it.Parcel.OrderID) }),
+		columns.Values(items, func(it *acceptItem) string { return it.Parcel.Shop }),
+		columns.Values(items, func(it *acceptItem) *string { return nonZero(it.Parcel.OrderText) }),
+		columns.Values(items, func(it *acceptItem) bool { return it.Parcel.Quoted }),
+		columns.Values(items, func(it *acceptItem) int32 { return it.Parcel.ParcelNo }),
+		columns.Values(items, func(it *acceptItem) int32 { return it.Parcel.LabelVersion }),
+		columns.Values(items, func(it *acceptItem) string { return it.Carrier }),
+		columns.Values(items, func(it *acceptItem) string { return query.Reference(it.Parcel) }),
+		columns.Values(items, func(it *acceptItem) string { return string(it.request) }),
+		columns.Values(items, func(it *acceptItem) bool { return it.VoidPrevious }),
+		columns.Values(items, func(it *acceptItem) string { return string(it.Normalized) }),
+		columns.Values(items, func(it *acceptItem) *time.Time { return nonZero(it.BuyBy) }),
+		columns.Values(items, func(it *acceptItem) *string { return nonZero(it.choices) }),
+		columns.Values(items, func(it *acceptItem) *string { return nonZero(it.traceParent) }),
+		columns.Values(items, func(it *acceptItem) int16 { return int16(classOf(it.Priority)) }),
+		columns.Values(items, func(it *acceptItem) bool { return it.DefaultsOnly }),
+		columns.Values(items, func(it *acceptItem) int { return it.Shipment.PieceCount() }),
 		int16(carrier.CurrentRequestFormat))
 	if err != nil {
 		return nil, fmt.Errorf("inserting %d intents: %w", len(items), err)

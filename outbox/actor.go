@@ -3,7 +3,7 @@ package outbox
 import (
 	"context"
 
-	"waybill/internal/audit"
+	"waybill/internal/operations/audit"
 )
 
 // WithActor names who is acting, and why, for the audit log. It applies to the voids, cancellations,

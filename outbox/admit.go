@@ -11,11 +11,11 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/txn"
 )
 
 // admitItem is a purchase job that asks the dispatcher. holder is made before the transaction, so that a
@@ -79,7 +79,7 @@ type admitted struct {
 func (o *Outbox) admitAll(ctx context.Context, items []admitItem) ([]admitted, error) {
 	results := make([]admitted, len(items))
 	err := o.txn.InTx(ctx, "admit", func(ctx context.Context, tx pgx.Tx) error {
-		ids := txn.Column(items, func(it *admitItem) uuid.UUID { return it.job.Args.IntentID })
+		ids := columns.Values(items, func(it *admitItem) uuid.UUID { return it.job.Args.IntentID })
 		rows, lost, err := o.lockIntents(ctx, tx, ids)
 		if err != nil {
 			return err
@@ -94,7 +94,7 @@ func (o *Outbox) admitAll(ctx context.Context, items []admitItem) ([]admitted, e
 			}
 		}
 		r.session, err = o.dispatcher.Begin(ctx, tx, append(accounts, unknown...),
-			txn.Column(ids, func(id *uuid.UUID) dispatch.Key { return dispatch.Key{Kind: BuyLabel{}.Kind(), ID: *id} }))
+			columns.Values(ids, func(id *uuid.UUID) dispatch.Key { return dispatch.Key{Kind: BuyLabel{}.Kind(), ID: *id} }))
 		if err != nil {
 			return err
 		}
@@ -122,7 +122,7 @@ func (o *Outbox) admitAll(ctx context.Context, items []admitItem) ([]admitted, e
 
 // inTurn returns the positions of the ids by priority and age.
 func inTurn(ids []uuid.UUID, rows map[uuid.UUID]claimRow) []int {
-	orders := txn.Column(ids, func(id *uuid.UUID) order { return rows[*id].order })
+	orders := columns.Values(ids, func(id *uuid.UUID) order { return rows[*id].order })
 	positions := make([]int, len(ids))
 	for i := range positions {
 		positions[i] = i
@@ -170,7 +170,7 @@ func (o *Outbox) accountsOf(items []admitItem, rows map[uuid.UUID]claimRow) (acc
 		}
 		names := []string{order.carrier}
 		if order.choices != nil {
-			names = txn.Column(order.choices.List, func(c *storedChoice) string { return c.Carrier })
+			names = columns.Values(order.choices.List, func(c *storedChoice) string { return c.Carrier })
 		}
 		for _, name := range append(names, order.carrier) {
 			a, known := it.buyer.accounts[name]

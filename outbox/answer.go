@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"waybill/internal/problem"
+	"waybill/internal/contract/problem"
 )
 
 // ending is everything that a final intent's response is made of. None of it changes later, so the

@@ -9,7 +9,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"waybill/internal/archive"
+	"waybill/internal/operations/archive"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/txn"
 )
 
@@ -34,13 +35,13 @@ func readArchived(ctx context.Context, tx pgx.Tx, questions []statusQuery, found
 		FROM unnest($1::text[], $2::text[], $3::bigint[], $4::text[], $5::text[], $6::integer[], $7::integer[])
 			WITH ORDINALITY AS t (caller_id, idem_key, order_id, order_text, shop, parcel_no, label_version, n)
 		CROSS JOIN LATERAL (SELECT * FROM archived_duplicates(caller_id, idem_key, order_id, order_text, shop, parcel_no, label_version) OFFSET 0) AS a`,
-		txn.Column(questions, func(q *statusQuery) string { return q.caller }),
-		txn.Column(questions, func(q *statusQuery) string { return q.key }),
-		txn.Column(questions, func(q *statusQuery) *int64 { return nonZero(q.parcel.OrderID) }),
-		txn.Column(questions, func(q *statusQuery) *string { return nonZero(q.parcel.OrderText) }),
-		txn.Column(questions, func(q *statusQuery) string { return q.parcel.Shop }),
-		txn.Column(questions, func(q *statusQuery) int32 { return q.parcel.ParcelNo }),
-		txn.Column(questions, func(q *statusQuery) int32 { return q.parcel.LabelVersion }))
+		columns.Values(questions, func(q *statusQuery) string { return q.caller }),
+		columns.Values(questions, func(q *statusQuery) string { return q.key }),
+		columns.Values(questions, func(q *statusQuery) *int64 { return nonZero(q.parcel.OrderID) }),
+		columns.Values(questions, func(q *statusQuery) *string { return nonZero(q.parcel.OrderText) }),
+		columns.Values(questions, func(q *statusQuery) string { return q.parcel.Shop }),
+		columns.Values(questions, func(q *statusQuery) int32 { return q.parcel.ParcelNo }),
+		columns.Values(questions, func(q *statusQuery) int32 { return q.parcel.LabelVersion }))
 	var n int
 	var id uuid.UUID
 	var byKey bool

@@ -15,9 +15,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/archive"
-	"waybill/internal/archive/archiver"
-	"waybill/internal/archive/archivetest"
+	"waybill/internal/operations/archive"
+	"waybill/internal/operations/archive/archiver"
+	"waybill/internal/operations/archive/archivetest"
 	"waybill/migrations"
 	"waybill/test/testdb"
 )

@@ -10,8 +10,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"waybill/carrier"
-	"waybill/internal/audit"
-	"waybill/internal/lineage"
+	"waybill/internal/operations/audit"
+	"waybill/internal/operations/lineage"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/search"

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
+	"waybill/internal/platform/columns"
 	"waybill/internal/platform/fault"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/machine"
@@ -374,7 +375,7 @@ func (o *Outbox) takeLeases(
 			)
 		RETURNING t.intent_id, t.was IS NOT NULL AND t.was NOT IN (t.lease_token, `+query.RefusedToken+`)`,
 		ids, tokens, o.leases.JSON(), o.cfg.Lease.Seconds(), maxStretch,
-		txn.Column(items, func(it *claimItem) float64 { return it.pass.account.slotWaits().Seconds() }),
+		columns.Values(items, func(it *claimItem) float64 { return it.pass.account.slotWaits().Seconds() }),
 	).Query(func(r pgx.Rows) error {
 		var id uuid.UUID
 		var takeover bool

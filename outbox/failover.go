@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/txn"
 )
@@ -102,7 +103,7 @@ func (c *choices) current() int {
 
 // route returns the indexes of the eligible choices, in order of preference.
 func (c *choices) route() []int {
-	return machine.Route(txn.Column(c.List, func(s *storedChoice) machine.Choice { return machine.Choice{Strikes: s.Strikes, Dropped: s.Dropped} }))
+	return machine.Route(columns.Values(c.List, func(s *storedChoice) machine.Choice { return machine.Choice{Strikes: s.Strikes, Dropped: s.Dropped} }))
 }
 
 // hasFallback reports whether a choice other than the current one is eligible.

@@ -8,10 +8,10 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/platform/columns"
 	"waybill/internal/platform/fault"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/settle"
-	"waybill/outbox/internal/txn"
 )
 
 // callItem asks to record a purchase call under a lease that was taken for a lookup or a preparation.
@@ -47,7 +47,7 @@ func (o *Outbox) journalCall(ctx context.Context, c *claimed, a Account, remoteI
 func (o *Outbox) journalAll(ctx context.Context, items []*callItem) ([]bool, error) {
 	held := make([]bool, len(items))
 	err := o.txn.InTx(ctx, "journal", func(ctx context.Context, tx pgx.Tx) error {
-		rows, err := lockLeases(ctx, tx, txn.Column(items, func(it **callItem) lease { return (*it).call.lease }))
+		rows, err := lockLeases(ctx, tx, columns.Values(items, func(it **callItem) lease { return (*it).call.lease }))
 		if err != nil {
 			return err
 		}
@@ -95,7 +95,7 @@ type leaseRow struct {
 // lockLeases locks the keys of the leases that are current, in the order of all batches. It reads the intents
 // in a second statement, to see the changes of a transaction that it has waited for.
 func lockLeases(ctx context.Context, tx pgx.Tx, leases []lease) ([]leaseRow, error) {
-	tokens := txn.Column(leases, func(l *lease) uuid.UUID { return l.token })
+	tokens := columns.Values(leases, func(l *lease) uuid.UUID { return l.token })
 	found := make([]leaseRow, len(leases))
 	var n int
 	var row leaseRow
@@ -112,7 +112,7 @@ func lockLeases(ctx context.Context, tx pgx.Tx, leases []lease) ([]leaseRow, err
 				AND k.lease_token = t.token AND k.locked_until > clock_timestamp()
 			FOR NO KEY UPDATE
 		) AS k`,
-		txn.Column(leases, func(l *lease) string { return l.slot.caller }), txn.Column(leases, func(l *lease) string { return l.slot.key }), tokens,
+		columns.Values(leases, func(l *lease) string { return l.slot.caller }), columns.Values(leases, func(l *lease) string { return l.slot.key }), tokens,
 	).Query(func(rows pgx.Rows) error {
 		_, err := pgx.ForEachRow(rows, []any{&n, &row.until}, func() error {
 			found[n-1].until = row.until
@@ -125,7 +125,7 @@ func lockLeases(ctx context.Context, tx pgx.Tx, leases []lease) ([]leaseRow, err
 			i.cancelled_by IS NOT NULL OR coalesce(i.buy_by <= clock_timestamp(), false)
 		FROM unnest($1::uuid[], $2::uuid[]) WITH ORDINALITY AS t (intent_id, token, n)
 		CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1) AS i`,
-		txn.Column(leases, func(l *lease) uuid.UUID { return l.intentID }), tokens,
+		columns.Values(leases, func(l *lease) uuid.UUID { return l.intentID }), tokens,
 	).Query(func(rows pgx.Rows) error {
 		_, err := pgx.ForEachRow(rows, []any{&n, &row.counted, &row.sold, &row.withdrawn}, func() error {
 			row.until = found[n-1].until

@@ -9,9 +9,9 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/settle"
-	"waybill/outbox/internal/txn"
 )
 
 // completeLost deals with attempts whose lease is gone: stored by an earlier try of this very
@@ -96,7 +96,7 @@ func adoptable(ctx context.Context, tx pgx.Tx, late []completeItem) ([]completeI
 			OR i.state = 'in_doubt' AND i.open_calls > 0 AND i.call_token <> t.call
 				AND NOT (t.keyed AND i.called_with_key AND i.key_generation = t.generation AND i.called_account = t.account)`,
 		ids, tokens, generations, accounts, keyed, calls,
-		txn.Column(late, func(it *completeItem) int { return it.order.choices.current() }))
+		columns.Values(late, func(it *completeItem) int { return it.order.choices.current() }))
 	unwelcome, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
 	if err != nil {
 		return nil, fmt.Errorf("judging %d late labels: %w", len(late), err)

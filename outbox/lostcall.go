@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/recovery"
 	"waybill/outbox/internal/txn"
@@ -71,12 +72,12 @@ func queueLostCalls(batch *pgx.Batch, calls []lostCall) {
 			AS t (intent_id, recovery_id, first, until, account, with_key)
 		WHERE i.intent_id = t.intent_id AND i.finished_at IS NULL
 			AND i.recovery_id IS DISTINCT FROM t.recovery_id`,
-		txn.Column(calls, func(c *lostCall) uuid.UUID { return c.IntentID }),
-		txn.Column(calls, func(c *lostCall) int64 { return c.Recovery }),
-		txn.Column(calls, func(c *lostCall) time.Time { return c.progress.FirstCalledAt }),
-		txn.Column(calls, func(c *lostCall) time.Time { return c.progress.LastCallUntil }),
-		txn.Column(calls, func(c *lostCall) string { return c.progress.Account }),
-		txn.Column(calls, func(c *lostCall) bool { return c.progress.WithKey }),
+		columns.Values(calls, func(c *lostCall) uuid.UUID { return c.IntentID }),
+		columns.Values(calls, func(c *lostCall) int64 { return c.Recovery }),
+		columns.Values(calls, func(c *lostCall) time.Time { return c.progress.FirstCalledAt }),
+		columns.Values(calls, func(c *lostCall) time.Time { return c.progress.LastCallUntil }),
+		columns.Values(calls, func(c *lostCall) string { return c.progress.Account }),
+		columns.Values(calls, func(c *lostCall) bool { return c.progress.WithKey }),
 		recovery.LostAttempts,
 	).Exec(txn.Exactly("counting calls that may have been lost", len(calls)))
 	for _, c := range calls {

@@ -8,7 +8,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
-	"waybill/internal/lineage"
+	"waybill/internal/operations/lineage"
 )
 
 // CheckCommits looks for signs that the database is a copy or has lost commits. If it finds one, no job

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/lineage"
+	"waybill/internal/operations/lineage"
 )
 
 func TestLostCommitsHoldPurchases(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/problem"
+	"waybill/internal/contract/problem"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/manifest"
 )

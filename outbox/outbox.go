@@ -26,9 +26,9 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/document"
-	"waybill/internal/lineage"
+	"waybill/internal/operations/lineage"
 	"waybill/internal/platform/groupcommit"
-	"waybill/internal/pressure"
+	"waybill/internal/platform/pressure"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/admission"
 	"waybill/outbox/internal/dispatch"

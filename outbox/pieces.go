@@ -9,8 +9,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/fetch"
-	"waybill/outbox/internal/txn"
 )
 
 // ErrNoSuchPiece means that the label exists but has no piece with that number. It is an ErrNotFound.
@@ -37,8 +37,8 @@ func queuePieces(batch *pgx.Batch, items []completeItem) {
 				SELECT $1, * FROM unnest($2::text[], $3::text[]) WITH ORDINALITY
 				ON CONFLICT (label_id, piece_no) DO UPDATE SET tracking_no = excluded.tracking_no, carrier_piece_id = excluded.carrier_piece_id`,
 				it.labelID,
-				txn.Column(pieces, func(p *carrier.LabelPiece) string { return p.TrackingNo }),
-				txn.Column(pieces, func(p *carrier.LabelPiece) string { return p.ID }))
+				columns.Values(pieces, func(p *carrier.LabelPiece) string { return p.TrackingNo }),
+				columns.Values(pieces, func(p *carrier.LabelPiece) string { return p.ID }))
 		}
 	}
 }

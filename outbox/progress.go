@@ -7,7 +7,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/accountid"
+	"waybill/internal/operations/accountid"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/recovery"
@@ -36,7 +37,7 @@ type claimRow struct {
 func queueReadIntents(batch *pgx.Batch, ids []uuid.UUID, asked time.Time, rows map[uuid.UUID]claimRow) {
 	batch.Queue(`
 		SELECT
-			`+query.ParcelColumns+`,
+			`+query.ParcelColumns(&Parcel{}).SQL()+`,
 			i.priority, i.request_format, i.choices, coalesce(i.trace_parent, ''), k.cancelled, i.buy_by,
 			i.written_off, i.unreadable, i.streak_response, i.streak_count,
 			i.intent_id, i.caller_id, i.idem_key, i.state, coalesce(i.settled_by, ''),
@@ -48,7 +49,7 @@ func queueReadIntents(batch *pgx.Batch, ids []uuid.UUID, asked time.Time, rows m
 			k.state, k.lease_token, k.locked_until, clock_timestamp(),
 			-- Most intents have no calls yet.
 			CASE WHEN i.calls > 0 THEN `+settle.SoldLate("i.intent_id")+` ELSE false END,
-			CASE WHEN i.calls > 0 THEN ARRAY(`+settle.DismissedLabels("i.intent_id")+`) END, `+recovery.Columns+`
+			CASE WHEN i.calls > 0 THEN ARRAY(`+settle.DismissedLabels("i.intent_id")+`) END, `+recovery.Columns(&recovery.Standing{}).SQL()+`
 		FROM unnest($1::uuid[]) AS t (intent_id)
 		CROSS JOIN LATERAL (
 			SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1
@@ -76,7 +77,7 @@ func readClaimRows(r pgx.Rows, asked time.Time, into map[uuid.UUID]claimRow) err
 			buyBy                 *time.Time
 			callToken, leaseToken *uuid.UUID
 		)
-		if err := r.Scan(slices.Concat(query.ParcelTargets(&c.order.parcel), []any{
+		if err := slices.Concat(query.ParcelColumns(&c.order.parcel), columns.Values([]any{
 			&c.order.class, &c.order.format, &c.order.choices, &c.order.traceParent, &c.progress.Cancelled, &buyBy,
 			&c.progress.WrittenOff, &c.progress.Unreadable, &c.progress.Streak.Response, &c.progress.Streak.Count,
 			&id, &c.owner.caller, &c.owner.key, &c.progress.State, &c.settledBy,
@@ -87,7 +88,7 @@ func readClaimRows(r pgx.Rows, asked time.Time, into map[uuid.UUID]claimRow) err
 			&c.order.generation, &c.order.remoteID,
 			&c.keyState, &leaseToken, &leaseEnd, &c.progress.Now, &c.progress.Sold,
 			&c.progress.Dismissed,
-		}, c.loss.Targets())...); err != nil {
+		}, unnamed), recovery.Columns(&c.loss.Standing)).Scan(r); err != nil {
 			return err
 		}
 		c.progress.FirstCalledAt, c.progress.LastCallUntil = deref(first), deref(until)
@@ -104,6 +105,8 @@ func readClaimRows(r pgx.Rows, asked time.Time, into map[uuid.UUID]claimRow) err
 	}
 	return r.Err()
 }
+
+func unnamed(dest *any) columns.Target { return columns.Read("", *dest) }
 
 // deref reads a NULL as the zero value; none of the columns it is used for can hold that.
 func deref[T any](p *T) T {

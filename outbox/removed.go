@@ -10,12 +10,12 @@ import (
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
 
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/txn"
 )
 
 // RemovedAccount is an account that no running worker has configured, and its open work.
@@ -67,7 +67,7 @@ func (r *router) admitUnknown(a *applicant, certain bool) admitted {
 		return r.park(a, name)
 	}
 	route := all.route()
-	names := txn.Column(route, func(i *int) string { return all.List[*i].Carrier })
+	names := columns.Values(route, func(i *int) string { return all.List[*i].Carrier })
 	i, usable := policy.Prefer(names, func(name string) policy.Standing { return r.standing(a, name) })
 	if !usable {
 		t.Route, t.Quote = names, all.List[all.Current].Cents // Also the accounts that only other workers have.

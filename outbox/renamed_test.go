@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/accountid"
+	"waybill/internal/operations/accountid"
 )
 
 // rename registers the account whose id is "sim" under a name.

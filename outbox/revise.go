@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 
-	"waybill/internal/audit"
+	"waybill/internal/operations/audit"
 	"waybill/internal/platform/fault"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/query"
@@ -101,11 +101,12 @@ type revising struct {
 func (r *revising) run(ctx context.Context, tx pgx.Tx) error {
 	r.err = nil
 	l := Label{}
-	err := tx.QueryRow(ctx, `
-		SELECT `+query.CurrentColumns+` FROM labels AS l
+	selected := query.CurrentColumns(&l)
+	err := selected.Scan(tx.QueryRow(ctx, `
+		SELECT `+selected.SQL()+` FROM labels AS l
 		WHERE `+query.OwnedBy("l")+` AND l.label_id = $2
 		-- Of two writers that have read the same revision, the second sees what the first made of it.
-		FOR NO KEY UPDATE`, r.callerID, r.id).Scan(query.CurrentTargets(&l)...)
+		FOR NO KEY UPDATE`, r.callerID, r.id))
 	r.label = l
 	switch {
 	case errors.Is(err, pgx.ErrNoRows):

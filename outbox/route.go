@@ -7,10 +7,10 @@ import (
 
 	"github.com/riverqueue/river"
 
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/txn"
 )
 
 const (
@@ -167,7 +167,7 @@ func (r *router) move(a *applicant, to int) (trial bool) {
 		return false
 	}
 	unavailable := func(name string) Reason { return Reason(r.standing(a, name).Reason) }
-	concl, ok := machine.ConcludeMove(a.progress, txn.Column(all.List, (*storedChoice).choice), all.Current, to, unavailable)
+	concl, ok := machine.ConcludeMove(a.progress, columns.Values(all.List, (*storedChoice).choice), all.Current, to, unavailable)
 	if !ok {
 		return false
 	}

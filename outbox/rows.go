@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/fetch"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/query"
@@ -75,31 +76,31 @@ func queueIntents(batch *pgx.Batch, items []completeItem) {
 			unreadable, streak_response, streak_count, earlier_until
 		)
 		WHERE i.intent_id = t.intent_id AND i.finished_at IS NULL`,
-		txn.Column(items, func(it *completeItem) uuid.UUID { return it.lease.intentID }),
-		txn.Column(items, func(it *completeItem) string { return string(it.conclusion.State) }),
-		txn.Column(items, func(it *completeItem) *string { return nonZero(string(it.conclusion.SettledBy)) }),
-		txn.Column(items, func(it *completeItem) uuid.NullUUID {
+		columns.Values(items, func(it *completeItem) uuid.UUID { return it.lease.intentID }),
+		columns.Values(items, func(it *completeItem) string { return string(it.conclusion.State) }),
+		columns.Values(items, func(it *completeItem) *string { return nonZero(string(it.conclusion.SettledBy)) }),
+		columns.Values(items, func(it *completeItem) uuid.NullUUID {
 			return uuid.NullUUID{UUID: it.labelID, Valid: it.conclusion.State == Purchased}
 		}),
-		txn.Column(items, func(it *completeItem) *string { return nonZero(string(it.conclusion.End)) }),
-		txn.Column(items, func(it *completeItem) *string { return nonZero(carrier.Sanitise(it.conclusion.Code)) }),
-		txn.Column(items, func(it *completeItem) *string { return nonZero(carrier.Sanitise(it.conclusion.Message)) }),
-		txn.Column(items, func(it *completeItem) bool { return slices.ContainsFunc(it.conclusion.Evidence, isCall) }),
-		txn.Column(items, func(it *completeItem) int { return it.conclusion.Closes }),
-		txn.Column(items, func(it *completeItem) bool { return it.conclusion.Refused }),
-		txn.Column(items, func(it *completeItem) bool { return it.conclusion.Deferred }),
-		txn.Column(items, func(it *completeItem) bool { return it.conclusion.LookedUp }),
-		txn.Column(items, func(it *completeItem) time.Time { return it.began }),
-		txn.Column(items, func(it *completeItem) bool { return it.conclusion.Reason == machine.LookupFailed }),
-		txn.Column(items, func(it *completeItem) float64 { return it.conclusion.Delay.Seconds() }),
-		txn.Column(items, func(it *completeItem) bool { return it.conclusion.Unbegun }),
-		txn.Column(items, func(it *completeItem) bool { return it.conclusion.Renew }),
-		txn.Column(items, func(it *completeItem) bool { return it.conclusion.Counts }),
-		txn.Column(items, func(it *completeItem) bool { return it.conclusion.WritesOff }),
-		txn.Column(items, func(it *completeItem) bool { return it.conclusion.Unreadable }),
-		txn.Column(items, func(it *completeItem) string { return it.conclusion.Streak.Response }),
-		txn.Column(items, func(it *completeItem) int { return it.conclusion.Streak.Count }),
-		txn.Column(items, func(it *completeItem) *time.Time { return nonZero(it.earlierUntil) }),
+		columns.Values(items, func(it *completeItem) *string { return nonZero(string(it.conclusion.End)) }),
+		columns.Values(items, func(it *completeItem) *string { return nonZero(carrier.Sanitise(it.conclusion.Code)) }),
+		columns.Values(items, func(it *completeItem) *string { return nonZero(carrier.Sanitise(it.conclusion.Message)) }),
+		columns.Values(items, func(it *completeItem) bool { return slices.ContainsFunc(it.conclusion.Evidence, isCall) }),
+		columns.Values(items, func(it *completeItem) int { return it.conclusion.Closes }),
+		columns.Values(items, func(it *completeItem) bool { return it.conclusion.Refused }),
+		columns.Values(items, func(it *completeItem) bool { return it.conclusion.Deferred }),
+		columns.Values(items, func(it *completeItem) bool { return it.conclusion.LookedUp }),
+		columns.Values(items, func(it *completeItem) time.Time { return it.began }),
+		columns.Values(items, func(it *completeItem) bool { return it.conclusion.Reason == machine.LookupFailed }),
+		columns.Values(items, func(it *completeItem) float64 { return it.conclusion.Delay.Seconds() }),
+		columns.Values(items, func(it *completeItem) bool { return it.conclusion.Unbegun }),
+		columns.Values(items, func(it *completeItem) bool { return it.conclusion.Renew }),
+		columns.Values(items, func(it *completeItem) bool { return it.conclusion.Counts }),
+		columns.Values(items, func(it *completeItem) bool { return it.conclusion.WritesOff }),
+		columns.Values(items, func(it *completeItem) bool { return it.conclusion.Unreadable }),
+		columns.Values(items, func(it *completeItem) string { return it.conclusion.Streak.Response }),
+		columns.Values(items, func(it *completeItem) int { return it.conclusion.Streak.Count }),
+		columns.Values(items, func(it *completeItem) *time.Time { return nonZero(it.earlierUntil) }),
 	).Exec(txn.Exactly("concluding label intents", len(items)))
 	for i := range items {
 		queueChoice(batch, &items[i])
@@ -112,19 +113,19 @@ func queueLabels(batch *pgx.Batch, items []completeItem) {
 	if len(items) == 0 {
 		return
 	}
-	const columns = `
+	const names = `
 			label_id, intent_id, caller_id, order_id, shop, order_text, order_quoted, parcel_no, label_version,
 			carrier, account, service, tracking_no, cost_cents, cost_unknown, currency, label_format,
 			created_by_key, carrier_key, reference, carrier_label_id, learned_by, bought_at, document_state,
 			forms_due, test_mode, billed_on_use, discarded, lost_no, warning, carrier_name, pieces`
 	var onConflict string
 	if items[0].restores { // A settlement is written alone.
-		all := columns + ", void_state, void_requested_at, void_code, void_message"
+		all := names + ", void_state, void_requested_at, void_code, void_message"
 		onConflict = ` ON CONFLICT (label_id) DO UPDATE
 			SET revision = labels.revision + 1, (` + all + `) = (SELECT ` + all + ` FROM (SELECT excluded.*) AS e)`
 	}
 	batch.Queue(`
-		INSERT INTO labels (`+columns+`, void_state, void_requested_at, voided_at)
+		INSERT INTO labels (`+names+`, void_state, void_requested_at, voided_at)
 		SELECT *, CASE WHEN void_state <> 'none' THEN now() END, CASE WHEN void_state = 'voided' THEN now() END
 		FROM unnest(
 			$1::uuid[], $2::uuid[], $3::text[], $4::bigint[], $5::text[], $6::text[], $7::boolean[],
@@ -132,40 +133,40 @@ func queueLabels(batch *pgx.Batch, items []completeItem) {
 			$15::boolean[], $16::text[], $17::text[], $18::text[], $19::text[], $20::text[], $21::text[],
 			$22::text[], $23::timestamptz[], $24::text[], $25::boolean[], $26::boolean[], $27::boolean[],
 			$28::text[], $29::smallint[], $30::text[], $31::text[], $32::smallint[], $33::text[]
-		) AS t (`+columns+`, void_state)`+onConflict,
-		txn.Column(items, func(it *completeItem) uuid.UUID { return it.labelID }),
-		txn.Column(items, func(it *completeItem) uuid.UUID { return it.lease.intentID }),
-		txn.Column(items, func(it *completeItem) string { return it.lease.slot.caller }),
-		txn.Column(items, func(it *completeItem) *int64 { return nonZero(it.order.parcel.OrderID) }),
-		txn.Column(items, func(it *completeItem) string { return it.order.parcel.Shop }),
-		txn.Column(items, func(it *completeItem) *string { return nonZero(it.order.parcel.OrderText) }),
-		txn.Column(items, func(it *completeItem) bool { return it.order.parcel.Quoted }),
-		txn.Column(items, func(it *completeItem) int32 { return it.order.parcel.ParcelNo }),
-		txn.Column(items, func(it *completeItem) int32 { return it.order.parcel.LabelVersion }),
-		txn.Column(items, func(it *completeItem) string { return it.order.carrier }),
-		txn.Column(items, func(it *completeItem) string { return it.account }),
-		txn.Column(items, func(it *completeItem) string { return it.conclusion.Label.Service }),
-		txn.Column(items, func(it *completeItem) string { return it.conclusion.Label.TrackingNo }),
-		txn.Column(items, func(it *completeItem) int64 { return it.conclusion.Label.Cost.Cents }),
-		txn.Column(items, func(it *completeItem) bool { return it.conclusion.Label.CostUnknown }),
-		txn.Column(items, func(it *completeItem) string { return it.conclusion.Label.Cost.Currency }),
-		txn.Column(items, func(it *completeItem) string { return string(it.conclusion.Label.Document.Format) }),
-		txn.Column(items, func(it *completeItem) string { return it.lease.slot.key }),
-		txn.Column(items, func(it *completeItem) string { return carrierKey(it.lease.slot, it.order.generation) }),
-		txn.Column(items, func(it *completeItem) string { return it.order.reference }),
-		txn.Column(items, func(it *completeItem) string { return it.conclusion.Label.ID }),
-		txn.Column(items, func(it *completeItem) string { return it.conclusion.LearnedBy }),
-		txn.Column(items, func(it *completeItem) time.Time { return query.DBTime(it.boughtAt) }),
-		txn.Column(items, func(it *completeItem) string { return it.documentState() }),
-		txn.Column(items, func(it *completeItem) bool { return fetch.FormsDue(it.conclusion.Label) }),
-		txn.Column(items, func(it *completeItem) bool { return it.conclusion.Label.Test }),
-		txn.Column(items, func(it *completeItem) bool { return it.order.billedOnUse }),
-		txn.Column(items, func(it *completeItem) *string { return nonZero(string(it.conclusion.Discarded())) }),
-		txn.Column(items, func(it *completeItem) int { return it.conclusion.LostNo }),
-		txn.Column(items, func(it *completeItem) string { return carrier.Sanitise(it.conclusion.Label.Warning) }),
-		txn.Column(items, func(it *completeItem) *string { return nonZero(it.order.carrierName) }),
-		txn.Column(items, func(it *completeItem) int { return max(1, len(it.conclusion.Label.Pieces)) }),
-		txn.Column(items, (*completeItem).voidState),
+		) AS t (`+names+`, void_state)`+onConflict,
+		columns.Values(items, func(it *completeItem) uuid.UUID { return it.labelID }),
+		columns.Values(items, func(it *completeItem) uuid.UUID { return it.lease.intentID }),
+		columns.Values(items, func(it *completeItem) string { return it.lease.slot.caller }),
+		columns.Values(items, func(it *completeItem) *int64 { return nonZero(it.order.parcel.OrderID) }),
+		columns.Values(items, func(it *completeItem) string { return it.order.parcel.Shop }),
+		columns.Values(items, func(it *completeItem) *string { return nonZero(it.order.parcel.OrderText) }),
+		columns.Values(items, func(it *completeItem) bool { return it.order.parcel.Quoted }),
+		columns.Values(items, func(it *completeItem) int32 { return it.order.parcel.ParcelNo }),
+		columns.Values(items, func(it *completeItem) int32 { return it.order.parcel.LabelVersion }),
+		columns.Values(items, func(it *completeItem) string { return it.order.carrier }),
+		columns.Values(items, func(it *completeItem) string { return it.account }),
+		columns.Values(items, func(it *completeItem) string { return it.conclusion.Label.Service }),
+		columns.Values(items, func(it *completeItem) string { return it.conclusion.Label.TrackingNo }),
+		columns.Values(items, func(it *completeItem) int64 { return it.conclusion.Label.Cost.Cents }),
+		columns.Values(items, func(it *completeItem) bool { return it.conclusion.Label.CostUnknown }),
+		columns.Values(items, func(it *completeItem) string { return it.conclusion.Label.Cost.Currency }),
+		columns.Values(items, func(it *completeItem) string { return string(it.conclusion.Label.Document.Format) }),
+		columns.Values(items, func(it *completeItem) string { return it.lease.slot.key }),
+		columns.Values(items, func(it *completeItem) string { return carrierKey(it.lease.slot, it.order.generation) }),
+		columns.Values(items, func(it *completeItem) string { return it.order.reference }),
+		columns.Values(items, func(it *completeItem) string { return it.conclusion.Label.ID }),
+		columns.Values(items, func(it *completeItem) string { return it.conclusion.LearnedBy }),
+		columns.Values(items, func(it *completeItem) time.Time { return query.DBTime(it.boughtAt) }),
+		columns.Values(items, func(it *completeItem) string { return it.documentState() }),
+		columns.Values(items, func(it *completeItem) bool { return fetch.FormsDue(it.conclusion.Label) }),
+		columns.Values(items, func(it *completeItem) bool { return it.conclusion.Label.Test }),
+		columns.Values(items, func(it *completeItem) bool { return it.order.billedOnUse }),
+		columns.Values(items, func(it *completeItem) *string { return nonZero(string(it.conclusion.Discarded())) }),
+		columns.Values(items, func(it *completeItem) int { return it.conclusion.LostNo }),
+		columns.Values(items, func(it *completeItem) string { return carrier.Sanitise(it.conclusion.Label.Warning) }),
+		columns.Values(items, func(it *completeItem) *string { return nonZero(it.order.carrierName) }),
+		columns.Values(items, func(it *completeItem) int { return max(1, len(it.conclusion.Label.Pieces)) }),
+		columns.Values(items, (*completeItem).voidState),
 	).Exec(txn.Exactly("storing labels", len(items)))
 }
 

@@ -8,7 +8,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/archive"
+	"waybill/internal/operations/archive"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/query"
 )
 
@@ -43,13 +44,13 @@ type intentStatus struct {
 }
 
 // statusColumns selects an intent i, its key k (which may be purged) and its label l.
-const statusColumns = `
+var statusColumns = `
 	i.intent_id, i.caller_id, i.idem_key, i.request_hash, i.state, coalesce(i.settled_by, ''), i.request_id,
 	coalesce(i.label_id, '00000000-0000-0000-0000-000000000000'),
 	coalesce(i.carrier_code, ''), coalesce(i.carrier_message, ''),
 	k.caller_id IS NOT NULL, coalesce(k.response_status, 0), k.response_body,
 	coalesce(i.end_reason, ''), ` + query.HoldColumn + `,
-	` + query.LabelColumns
+	` + query.LabelColumns(&Label{}).SQL()
 
 const statusJoins = `
 	LEFT JOIN LATERAL (
@@ -141,10 +142,10 @@ func scanStatuses(rows pgx.Rows, found []*intentStatus, byParcel bool) error {
 			n int64
 			s = &intentStatus{byParcel: byParcel, ending: ending{label: &Label{}}}
 		)
-		if err := rows.Scan(append([]any{
+		if err := append(columns.List(columns.Values([]any{
 			&n, &s.intentID, &s.owner.caller, &s.owner.key, &s.requestHash, &s.state, &s.settledBy, &s.requestID,
 			&s.labelID, &s.carrierCode, &s.carrierMessage, &s.keyPresent, &s.status, &s.body, &s.reason, &s.hold,
-		}, query.LabelTargets(s.label)...)...); err != nil {
+		}, unnamed)), query.LabelColumns(s.label)...).Scan(rows); err != nil {
 			return err
 		}
 		found[n-1] = s

@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
 
-	"waybill/internal/accountid"
+	"waybill/internal/operations/accountid"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/audit"
+	"waybill/internal/operations/audit"
 )
 
 // Redeliver sends an event again to one endpoint, even if it was delivered. It is recorded in the audit log;

@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/duedate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/sheet"
 )
@@ -56,7 +55,7 @@ func readColumns(h *sheet.Header) columns {
 		invoiceNo:         h.Need("Invoice Number"),
 		invoiceType:       h.Optional("Invoice Type"),
 		invoiceDate:       h.Need("Invoice Date"),
-		dueDate:           duedate.Column(h, "Due Date"),
+		dueDate:           h.DueDate("Due Date"),
 		account:           h.Account("Billing Account"),
 		shipmentNo:        h.Need("Shipment Number"),
 		shipmentDate:      h.Optional("Shipment Date"),
@@ -149,7 +148,7 @@ func (b *book) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 		OriginalInvoiceNo: r.ID(b.originalInvoiceNo),
 		Amount:            carrier.Money{Currency: r.Currency(b.currency)},
 	}
-	line.DueDate = duedate.Read(r, b.dueDate, line.InvoiceDate)
+	line.DueDate = r.DueDate(b.dueDate, line.InvoiceDate)
 	if line.OriginalInvoiceNo == line.InvoiceNo {
 		line.OriginalInvoiceNo = ""
 	}

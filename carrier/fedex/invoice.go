@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"waybill/carrier"
-	"waybill/internal/duedate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/sheet"
 )
@@ -115,7 +114,7 @@ func readBilling(r io.Reader, sink invoice.Sink, columns func(*sheet.Header) bil
 		return err
 	}
 	b := columns(h)
-	b.dueDate = duedate.Column(h, "Due Date")
+	b.dueDate = h.DueDate("Due Date")
 	if err := h.Check(); err != nil {
 		return err
 	}
@@ -157,7 +156,7 @@ func (b billing) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 		ShipDate:         r.Date(b.shipDate),
 		StatedCents:      r.NeedMoney(b.total, currency).Cents,
 	}
-	base.DueDate = duedate.Read(r, b.dueDate, base.InvoiceDate)
+	base.DueDate = r.DueDate(b.dueDate, base.InvoiceDate)
 	if other := r.ID(b.crossRefPrefix) + r.ID(b.crossRef); other != base.TrackingNo {
 		base.OriginalTrackingNo = other
 	}

@@ -3,7 +3,6 @@ package ups
 import (
 	"strings"
 
-	"waybill/internal/duedate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/sheet"
 )
@@ -70,7 +69,7 @@ func readRow(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 	if line.InvoiceDate == 0 {
 		r.Complain(invoice.FieldMissing, "invoice date", "invoice date is empty")
 	}
-	line.DueDate = duedate.Read(r, invoiceDueDate, line.InvoiceDate)
+	line.DueDate = r.DueDate(invoiceDueDate, line.InvoiceDate)
 	if line.MasterTrackingNo == line.TrackingNo {
 		line.MasterTrackingNo = ""
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"strings"
 
-	"waybill/internal/duedate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/sheet"
 )
@@ -40,7 +39,7 @@ func readSummary(rows *sheet.Rows, sink invoice.Sink) error {
 		account:    h.Account("Account Number"),
 		number:     h.Need("Invoice Number"),
 		date:       h.Need("Invoice Date"),
-		dueDate:    duedate.Column(h, "Invoice Due Date"),
+		dueDate:    h.DueDate("Invoice Due Date"),
 		due:        h.Optional("Amount Due"),
 		currency:   cmp.Or(h.Optional("Invoice Currency Code", "Currency"), sheet.Constant("Currency", "USD")),
 		tracking:   h.Need("Tracking Number"),
@@ -71,7 +70,7 @@ func (c summaryColumns) read(r *sheet.Row, lines []invoice.Line) []invoice.Line 
 		StatedCents: r.Money(c.due, currency).Cents,
 		Unstated:    r.Text(c.due) == "",
 	}
-	line.DueDate = duedate.Read(r, c.dueDate, line.InvoiceDate)
+	line.DueDate = r.DueDate(c.dueDate, line.InvoiceDate)
 	section, detail, _ := strings.Cut(line.Text, "/")
 	line.Kind = summarySections.Classify(detail, section)
 	switch {

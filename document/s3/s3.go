@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"waybill/document"
+	"waybill/internal/operations/storage"
 	"waybill/internal/platform/s3bucket"
-	"waybill/internal/storage"
 )
 
 // Settings are the flags and environment variables that configure object storage.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"waybill/internal/ledger"
+	"waybill/internal/finance/ledger"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/invoice"
 )

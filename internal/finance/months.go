@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/audit"
+	"waybill/internal/operations/audit"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/store"

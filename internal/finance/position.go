@@ -4,7 +4,7 @@ import (
 	"context"
 	"maps"
 
-	"waybill/internal/ledger"
+	"waybill/internal/finance/ledger"
 	"waybill/reconcile"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/invoice"

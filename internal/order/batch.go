@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"waybill/internal/problem"
-	"waybill/internal/strictjson"
+	"waybill/internal/contract/problem"
+	"waybill/internal/contract/strictjson"
 )
 
 // batchConcurrency fills a group commit and leaves admission capacity for other requests.

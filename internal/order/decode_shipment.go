@@ -5,7 +5,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
-	"waybill/internal/strictjson"
+	"waybill/internal/contract/strictjson"
 )
 
 // Choice names the account that an order is checked for. Service and Format replace the order's own,

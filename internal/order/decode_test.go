@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/problem"
-	"waybill/internal/strictjson"
+	"waybill/internal/contract/problem"
+	"waybill/internal/contract/strictjson"
 )
 
 // validBody is a whole request; tests change parts of it.

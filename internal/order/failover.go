@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"waybill/internal/strictjson"
+	"waybill/internal/contract/strictjson"
 	"waybill/outbox"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"waybill/internal/strictjson"
+	"waybill/internal/contract/strictjson"
 )
 
 // meaning decodes a body without the request types, and fills in the constant defaults. It returns

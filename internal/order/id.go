@@ -6,7 +6,7 @@ import (
 	"math"
 	"strconv"
 
-	"waybill/internal/strictjson"
+	"waybill/internal/contract/strictjson"
 	"waybill/outbox"
 )
 

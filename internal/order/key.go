@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"waybill/internal/problem"
+	"waybill/internal/contract/problem"
 )
 
 const maxKeyLen = 255

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/problem"
+	"waybill/internal/contract/problem"
 )
 
 func TestIdempotencyKey(t *testing.T) {

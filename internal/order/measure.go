@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/strictjson"
+	"waybill/internal/contract/strictjson"
 )
 
 // decimal is a JSON number in billionths. Rounding there removes floating-point noise, so that

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"waybill/carrier"
-	"waybill/internal/strictjson"
+	"waybill/internal/contract/strictjson"
 )
 
 // wirePiece is one parcel of a multi-piece shipment. Its encoding is part of the fingerprint.

@@ -1,7 +1,7 @@
 package order
 
 import (
-	"waybill/internal/strictjson"
+	"waybill/internal/contract/strictjson"
 	"waybill/outbox"
 )
 

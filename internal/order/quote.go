@@ -13,7 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
-	"waybill/internal/strictjson"
+	"waybill/internal/contract/strictjson"
 	"waybill/outbox"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"waybill/carrier"
-	"waybill/internal/strictjson"
+	"waybill/internal/contract/strictjson"
 	"waybill/outbox"
 )
 

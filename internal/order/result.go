@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"waybill/internal/problem"
+	"waybill/internal/contract/problem"
 	"waybill/outbox"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"waybill/carrier"
-	"waybill/internal/strictjson"
+	"waybill/internal/contract/strictjson"
 )
 
 // shipmentRequest holds the fields that orders and quotes share, as they were sent.

@@ -15,7 +15,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
-	"waybill/internal/strictjson"
+	"waybill/internal/contract/strictjson"
 	"waybill/test/accounts"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"waybill/internal/problem"
+	"waybill/internal/contract/problem"
 	"waybill/outbox"
 )
 

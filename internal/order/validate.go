@@ -9,7 +9,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
-	"waybill/internal/strictjson"
+	"waybill/internal/contract/strictjson"
 )
 
 // Limits for all carriers. Each adapter checks its own narrower limits.

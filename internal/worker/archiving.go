@@ -7,9 +7,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"waybill/internal/archive"
-	"waybill/internal/archive/archiver"
-	"waybill/internal/pressure"
+	"waybill/internal/operations/archive"
+	"waybill/internal/operations/archive/archiver"
+	"waybill/internal/platform/pressure"
 )
 
 // archiveEvery is the time between runs. Each leaves a file that is not full.

@@ -8,7 +8,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"waybill/internal/storage"
+	"waybill/internal/operations/storage"
 )
 
 // Housekeeping runs in every worker, each task in a loop of its own, whether or not there is traffic.

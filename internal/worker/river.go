@@ -13,7 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/riverqueue/river"
 
-	"waybill/internal/pressure"
+	"waybill/internal/platform/pressure"
 	"waybill/internal/worker/riverpatch"
 	"waybill/outbox"
 	"waybill/webhook"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"waybill/document/s3"
-	"waybill/internal/archive/archiver"
+	"waybill/internal/operations/archive/archiver"
 	"waybill/internal/platform/kafka"
 	"waybill/internal/platform/service"
 )

@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/archive"
+	"waybill/internal/operations/archive"
 	"waybill/outbox"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"waybill/internal/ledger"
+	"waybill/internal/finance/ledger"
 	"waybill/internal/platform/settingsfile"
 	"waybill/internal/platform/yamlconf"
 	"waybill/reconcile"

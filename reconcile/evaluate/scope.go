@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"waybill/internal/archive"
+	"waybill/internal/operations/archive"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/store"
 )

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"waybill/internal/duedate"
 	"waybill/internal/platform/settingsfile"
 	"waybill/internal/platform/yamlconf"
 	"waybill/reconcile/invoice"
@@ -147,7 +146,7 @@ func (f finder) optional(name string) sheet.Col {
 func (f finder) dueDate() sheet.Col {
 	const name = "due_date"
 	if f.Constants[name] == "" && f.Columns[name] == "" {
-		return duedate.Column(f.header, name)
+		return f.header.DueDate(name)
 	}
 	return f.need(name)
 }

@@ -3,7 +3,6 @@ package neutral
 import (
 	"strings"
 
-	"waybill/internal/duedate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/sheet"
 )
@@ -60,7 +59,7 @@ func (c columns) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 		ShipDate:    r.Date(c.shipDate, c.layouts...),
 		Text:        r.Words(c.description),
 	}
-	line.DueDate = duedate.Read(r, c.dueDate, line.InvoiceDate, c.layouts...)
+	line.DueDate = r.DueDate(c.dueDate, line.InvoiceDate, c.layouts...)
 	line.LineNo = c.readLineNo(r, line.Kind)
 	currency := r.Currency(c.mapping.translated(r, "currency", c.currency))
 	line.Amount = r.NeedMoney(c.amount, currency)

@@ -3,7 +3,7 @@ package nightly
 import (
 	"slices"
 
-	"waybill/internal/accountid"
+	"waybill/internal/operations/accountid"
 	"waybill/reconcile/evaluate"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/audit"
+	"waybill/internal/operations/audit"
 	"waybill/outbox"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/invoice"

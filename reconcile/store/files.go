@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/audit"
+	"waybill/internal/operations/audit"
 	"waybill/reconcile/invoice"
 )
 

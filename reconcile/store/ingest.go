@@ -13,7 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/internal/audit"
+	"waybill/internal/operations/audit"
 	"waybill/reconcile"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/internal/record"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/archive"
+	"waybill/internal/operations/archive"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
 	"waybill/reconcile/invoice"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"waybill/internal/accountid"
+	"waybill/internal/operations/accountid"
 	"waybill/reconcile/ingest"
 )
 

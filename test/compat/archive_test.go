@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/archive/archivetest"
+	"waybill/internal/operations/archive/archivetest"
 )
 
 // testArchivedOrders archives an order that the release bought. The release's API then cannot accept it again, and

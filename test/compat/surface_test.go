@@ -28,8 +28,8 @@ func tool(t *testing.T, dir, program string, args ...string) string {
 }
 
 func testHTTPContract(t *testing.T, released string) {
-	const contract = "internal/httpapi/openapi.json"
-	old := contract
+	const contract = "internal/transport/httpapi/openapi.json"
+	old := "internal/httpapi/openapi.json"
 	if !includes(t, released, "65a87fb") {
 		old = "cmd/api/openapi.json"
 	}

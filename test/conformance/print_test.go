@@ -15,8 +15,8 @@ import (
 
 	"waybill/carrier"
 	documents "waybill/document"
-	"waybill/internal/printing"
-	"waybill/internal/printing/printingtest"
+	"waybill/internal/order/printing"
+	"waybill/internal/order/printing/printingtest"
 	"waybill/test/accounts"
 	"waybill/test/testdb"
 )

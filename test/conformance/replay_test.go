@@ -15,8 +15,8 @@ import (
 
 	"waybill/carrier/catalog"
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/carrierverify/recording"
 	"waybill/internal/cli/worker"
+	"waybill/internal/operations/carrierverify/recording"
 	"waybill/test/accounts"
 )
 

@@ -21,7 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/archive/archivetest"
+	"waybill/internal/operations/archive/archivetest"
 	"waybill/internal/platform/fault"
 	"waybill/migrations"
 	"waybill/test/faultpoints"
@@ -118,7 +118,7 @@ func duckDB(t *testing.T, folder, sql string) [][]string {
 // replay, and no row is visible twice or both in Postgres and to an engine.
 func TestArchiverIsKilledAtEveryPoint(t *testing.T) {
 	t.Parallel()
-	points, err := faultpoints.InCode("../../internal/archive")
+	points, err := faultpoints.InCode("../../internal/operations/archive")
 	require.NoError(t, err)
 	require.Len(t, points, 7)
 	for _, point := range points {

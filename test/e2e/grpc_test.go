@@ -23,7 +23,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/grpcapi/waybillv1"
+	"waybill/internal/transport/grpcapi/waybillv1"
 )
 
 // buyLabel is the example in docs/integrators/grpc.md.

@@ -47,7 +47,7 @@ func TestJudge(t *testing.T) {
 	}{
 		"ALeafUsesTheStandardLibraryOnly": {goPackage{"waybill/carrier", []string{"time", "go.uber.org/zap"}}, "go.uber.org/zap"},
 		"TheClientBringsItsBackOffOnly":   {goPackage{"waybill/client", []string{"github.com/cenkalti/backoff/v4", "github.com/google/uuid"}}, "uuid"},
-		"TheClientKnowsNoService":         {goPackage{"waybill/client", []string{"waybill/internal/problem"}}, "problem"},
+		"TheClientKnowsNoService":         {goPackage{"waybill/client", []string{"waybill/internal/contract/problem"}}, "problem"},
 		"SiblingsNeverMeet":               {goPackage{"waybill/caller", []string{"waybill/outbox"}}, "waybill/outbox"},
 		"ArrowsPointDown":                 {goPackage{"waybill/carrier/sim", []string{"waybill/outbox"}}, "waybill/outbox"},
 		"AdaptersKnowNoDatabase":          {goPackage{"waybill/carrier/sim", []string{"github.com/jackc/pgx/v5"}}, "pgx"},
@@ -55,7 +55,7 @@ func TestJudge(t *testing.T) {
 		"OrdersKnowNoTransport":           {goPackage{"waybill/internal/order", []string{"net/http"}}, "net/http"},
 		"ANewPackageNeedsARule":           {goPackage{"waybill/util", nil}, "no rule"},
 		"CarriersAreIndependent":          {goPackage{"waybill/carrier/new", []string{"waybill/carrier/internal/x", "waybill/carrier/usps"}}, "usps"},
-		"WhatIsAllowedPasses":             {goPackage{"waybill/internal/httpapi", []string{"net/http", "waybill/outbox"}}, ""},
+		"WhatIsAllowedPasses":             {goPackage{"waybill/internal/transport/httpapi", []string{"net/http", "waybill/outbox"}}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

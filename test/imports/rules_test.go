@@ -14,7 +14,7 @@ const (
 	database = " database/sql github.com/jackc/pgx/... github.com/riverqueue/... "
 
 	// services are the internal packages above the domain. All others are shared utilities below it.
-	services = " internal/cli/... internal/httpapi/... internal/grpcapi/... internal/apicore internal/console/... internal/worker/... internal/order "
+	services = " internal/cli/... internal/transport/... internal/worker/... internal/order "
 	domain   = " outbox document/... webhook caller reconcile/... carrier carrier/catalog migrations "
 
 	// testOnly packages must not be linked into a program.
@@ -51,61 +51,55 @@ var rules = []rule{
 		why:      "commands wire the other layers together",
 	},
 	{
-		packages: "internal/console/session internal/console/records",
-		allow:    domain + "internal/accountid internal/archive internal/audit internal/fleet",
+		packages: "internal/transport/console/session internal/transport/console/records",
+		allow:    domain + "internal/operations/accountid internal/operations/archive internal/operations/audit internal/operations/fleet",
 		deny:     "net/http",
 		why:      "the console's SQL is separate from its handlers",
 	},
 	{
-		packages: "internal/httpapi/... internal/grpcapi/... internal/apicore internal/console/...",
+		packages: "internal/transport/...",
 		allow:    domain + "internal/...",
 		deny:     "database/sql .../pgx/v5 .../pgxpool github.com/riverqueue/... internal/cli/... internal/worker/...",
 		why:      "a transport has no SQL, runs no job and names no carrier",
 	},
 	{
-		packages: "internal/order internal/strictjson",
-		allow:    "outbox carrier carrier/catalog internal/problem internal/strictjson",
+		packages: "internal/order internal/contract/strictjson",
+		allow:    "outbox carrier carrier/catalog internal/contract/problem internal/contract/strictjson",
 		deny:     database + "net/http/...",
 		why:      "order handling is shared by all transports and has no SQL",
 	},
 	{
 		packages: "internal/worker/...",
 		allow:    domain + "internal/...",
-		deny:     "internal/cli/... internal/httpapi/... internal/grpcapi/... internal/apicore internal/console/... caller",
+		deny:     "internal/cli/... internal/transport/... caller",
 		why:      "the worker serves no caller and names no carrier",
 	},
 	{
-		packages: "internal/printing/...",
+		packages: "internal/order/printing/...",
 		allow:    "carrier document",
 		deny:     "net/http",
 		why:      "printing reads documents and serves every transport",
 	},
 	{
 		packages: "internal/finance",
-		allow:    "carrier reconcile reconcile/evaluate reconcile/invoice reconcile/store internal/audit internal/ledger internal/platform/spreadsheet",
+		allow:    "carrier reconcile reconcile/evaluate reconcile/invoice reconcile/store internal/operations/audit internal/finance/ledger internal/platform/spreadsheet",
 		deny:     "net/http",
 		why:      "payments and months build on reconciliation, and serve every transport",
 	},
 	{
-		packages: "internal/archive/archiver",
-		allow:    "document internal/archive internal/audit internal/lineage internal/platform/...",
+		packages: "internal/operations/archive/archiver",
+		allow:    "document internal/operations/archive internal/operations/audit internal/operations/lineage internal/platform/...",
 		why:      "the archiver moves rows, and knows neither how they were made nor who reads them",
 	},
 	{
-		packages: "internal/ledger",
+		packages: "internal/finance/ledger",
 		allow:    "reconcile/invoice",
 		deny:     database,
 		why:      "the chart of accounts is a vocabulary",
 	},
 	{
-		packages: "internal/duedate",
-		allow:    "reconcile/invoice reconcile/sheet",
-		deny:     database,
-		why:      "the invoice readers share it",
-	},
-	{
-		packages: "internal/fleet",
-		allow:    "carrier carrier/catalog internal/accountid internal/platform/command",
+		packages: "internal/operations/fleet",
+		allow:    "carrier carrier/catalog internal/operations/accountid internal/platform/command",
 		why:      "processes are compared by their configuration alone",
 	},
 	{
@@ -122,7 +116,7 @@ var rules = []rule{
 	},
 	{
 		packages: "outbox/internal/machine",
-		allow:    "carrier internal/problem",
+		allow:    "carrier internal/contract/problem",
 		deny:     database,
 		why:      "the state machine is pure",
 	},

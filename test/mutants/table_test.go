@@ -589,7 +589,7 @@ var table = []mutant{
 	{
 		"a reprint does not wait for the version before", "outbox/reprint.go",
 		one(`err == nil && !allowed`, `err == nil && allowed && !allowed`),
-		"./internal/httpapi", "TestReprint/WaitsForTheEndOfTheVersionBefore",
+		"./internal/transport/httpapi", "TestReprint/WaitsForTheEndOfTheVersionBefore",
 		"both versions could be bought for one box",
 	},
 	{
@@ -637,7 +637,7 @@ var table = []mutant{
 	{
 		"a settlement's key is another's", "outbox/internal/settle/key.go",
 		one(`case !sameRequest:`, `case false:`),
-		"./internal/httpapi", "TestSettle/AnotherBodyOrIntentUnderTheKeyIsRefused",
+		"./internal/transport/httpapi", "TestSettle/AnotherBodyOrIntentUnderTheKeyIsRefused",
 		"another decision would be told that it was carried out",
 	},
 	{

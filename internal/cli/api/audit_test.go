@@ -7,8 +7,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/console/session"
 	"waybill/internal/platform/command"
+	"waybill/internal/transport/console/session"
 	"waybill/test/testdb"
 )
 

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"waybill/document/s3"
-	"waybill/internal/console"
 	"waybill/internal/platform/service"
 	"waybill/internal/platform/tlscert"
+	"waybill/internal/transport/console"
 )
 
 // commands is the command line. Every setting is a flag and an environment variable, and --help says

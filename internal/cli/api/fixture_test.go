@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/problem"
+	"waybill/internal/contract/problem"
 	"waybill/test/testdb"
 )
 

@@ -12,10 +12,10 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
-	"waybill/internal/grpcapi"
-	"waybill/internal/httpapi"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
+	"waybill/internal/transport/grpcapi"
+	"waybill/internal/transport/httpapi"
 )
 
 // public is a server for callers.

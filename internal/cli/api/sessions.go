@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"text/tabwriter"
 
-	"waybill/internal/audit"
-	"waybill/internal/console/session"
+	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
+	"waybill/internal/transport/console/session"
 )
 
 type sessionsCommands struct {

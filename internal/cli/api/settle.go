@@ -7,9 +7,9 @@ import (
 	"github.com/google/uuid"
 
 	"waybill/carrier"
-	"waybill/internal/httpapi"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
+	"waybill/internal/transport/httpapi"
 	"waybill/outbox"
 )
 

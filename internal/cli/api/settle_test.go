@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/internal/contract/problem"
 	"waybill/internal/platform/command"
-	"waybill/internal/problem"
 )
 
 func TestSettleCommand(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"waybill/internal/audit"
+	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/kafka"
 	"waybill/internal/platform/service"

@@ -12,8 +12,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/archive"
-	"waybill/internal/archive/archivetest"
+	"waybill/internal/operations/archive"
+	"waybill/internal/operations/archive/archivetest"
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
 )

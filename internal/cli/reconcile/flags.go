@@ -11,7 +11,7 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/audit"
+	"waybill/internal/operations/audit"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/invoice"

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/audit"
 	"waybill/internal/finance"
+	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/store"

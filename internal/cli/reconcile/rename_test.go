@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/accountid"
+	"waybill/internal/operations/accountid"
 )
 
 func TestRenamedAccountIsReconciledUnderItsID(t *testing.T) {

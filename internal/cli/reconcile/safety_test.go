@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/lineage"
+	"waybill/internal/operations/lineage"
 	"waybill/test/pgrig"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"waybill/internal/archive"
+	"waybill/internal/operations/archive"
 	"waybill/internal/platform/command"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"waybill/carrier/catalog"
-	"waybill/internal/accountid"
-	"waybill/internal/fleet"
+	"waybill/internal/operations/accountid"
+	"waybill/internal/operations/fleet"
 	"waybill/internal/platform/command"
 	"waybill/outbox"
 )

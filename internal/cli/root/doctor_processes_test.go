@@ -12,7 +12,7 @@ import (
 	"go.uber.org/zap/zaptest"
 
 	"waybill/carrier/catalog"
-	"waybill/internal/fleet"
+	"waybill/internal/operations/fleet"
 	"waybill/test/testdb"
 )
 

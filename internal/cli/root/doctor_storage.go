@@ -7,8 +7,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"waybill/internal/operations/storage"
 	"waybill/internal/platform/command"
-	"waybill/internal/storage"
 )
 
 // checkStorage checks the setting, and then every document store.

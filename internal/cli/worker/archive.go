@@ -9,9 +9,9 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/schollz/progressbar/v3"
 
-	"waybill/internal/archive"
-	"waybill/internal/archive/archiver"
-	"waybill/internal/audit"
+	"waybill/internal/operations/archive"
+	"waybill/internal/operations/archive/archiver"
+	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 	"waybill/migrations"

@@ -9,9 +9,9 @@ import (
 
 	"waybill/document"
 	"waybill/document/s3"
+	"waybill/internal/operations/storage"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
-	"waybill/internal/storage"
 	"waybill/migrations"
 )
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"waybill/document"
+	"waybill/internal/operations/storage"
 	"waybill/internal/platform/command"
-	"waybill/internal/storage"
 )
 
 // audited are the flags of a command that writes to the audit log.

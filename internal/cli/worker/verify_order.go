@@ -13,9 +13,9 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
+	"waybill/internal/contract/problem"
 	"waybill/internal/order"
 	"waybill/internal/platform/command"
-	"waybill/internal/problem"
 )
 
 // shipment returns the user's order, or else a small parcel from the warehouse to itself. That parcel's

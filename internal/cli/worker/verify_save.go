@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"waybill/carrier/catalog"
-	"waybill/internal/carrierverify"
-	"waybill/internal/carrierverify/recording"
+	"waybill/internal/operations/carrierverify"
+	"waybill/internal/operations/carrierverify/recording"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/settingsfile"
 )

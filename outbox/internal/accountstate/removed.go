@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/accountid"
+	"waybill/internal/operations/accountid"
 	"waybill/outbox/internal/txn"
 )
 

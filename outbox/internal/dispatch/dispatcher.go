@@ -18,6 +18,7 @@ import (
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
 
+	"waybill/internal/platform/columns"
 	"waybill/internal/platform/groupcommit"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
@@ -175,7 +176,7 @@ func (d *Dispatcher) apply(ctx context.Context, c change) error {
 }
 
 func (d *Dispatcher) applyAll(ctx context.Context, changes []change) ([]struct{}, error) {
-	accounts := txn.Column(changes, func(c *change) Account { return c.account })
+	accounts := columns.Values(changes, func(c *change) Account { return c.account })
 	var keys []Key
 	for _, c := range changes {
 		if c.key != nil {

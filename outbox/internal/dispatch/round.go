@@ -12,9 +12,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
 
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
-	"waybill/outbox/internal/txn"
 )
 
 const (
@@ -119,7 +119,7 @@ func (d *Dispatcher) survey(ctx context.Context, accounts []Account) (survey, er
 				OR EXISTS (
 					SELECT FROM spend_reservations AS r
 					WHERE r.carrier = ANY ($1) AND `+idleReservation+` AND NOT (r.in_doubt AND `+accountstate.UnresolvedSQL+`)
-				)`, txn.Column(accounts, func(a *Account) string { return a.Name }),
+				)`, columns.Values(accounts, func(a *Account) string { return a.Name }),
 		).QueryRow(func(row pgx.Row) error { return row.Scan(&sv.due, &sv.stale) })
 	})
 	return sv, err
@@ -195,7 +195,7 @@ func (s *Session) release(ctx context.Context, tx pgx.Tx, account string) error 
 	if !a.Releasable(a.now) {
 		return nil
 	}
-	room := txn.Column(policy.Needs, func(need *policy.Need) int { return a.Room(*need, roundSize, a.now) + 1 })
+	room := columns.Values(policy.Needs, func(need *policy.Need) int { return a.Room(*need, roundSize, a.now) + 1 })
 	tickets, err := heads(ctx, tx, account, room)
 	if err != nil {
 		return err
@@ -207,7 +207,7 @@ func (s *Session) release(ctx context.Context, tx pgx.Tx, account string) error 
 		}
 	}
 	tickets = slices.DeleteFunc(tickets, func(t ticketRow) bool { return t.obsolete })
-	for _, r := range s.modify(account).Release(txn.Column(tickets, func(t *ticketRow) policy.Work { return t.Work }), roundSize, a.now) {
+	for _, r := range s.modify(account).Release(columns.Values(tickets, func(t *ticketRow) policy.Work { return t.Work }), roundSize, a.now) {
 		t := tickets[r.Index].Ticket
 		left[t.Need]--
 		s.writes.unparked[t.Key] = true

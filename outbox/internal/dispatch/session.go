@@ -9,9 +9,9 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
-	"waybill/outbox/internal/txn"
 )
 
 // Session makes decisions for the accounts that one transaction has locked. They take effect with Write.
@@ -32,7 +32,7 @@ type Session struct {
 func (d *Dispatcher) Begin(ctx context.Context, tx pgx.Tx, accounts []Account, work []Key) (*Session, error) {
 	accounts = slices.SortedFunc(slices.Values(accounts), func(a, b Account) int { return cmp.Compare(a.Name, b.Name) })
 	accounts = slices.CompactFunc(accounts, func(a, b Account) bool { return a.Name == b.Name })
-	names := txn.Column(accounts, func(a *Account) string { return a.Name })
+	names := columns.Values(accounts, func(a *Account) string { return a.Name })
 	s := &Session{
 		d: d, accounts: map[string]*state{}, changed: map[string]bool{},
 		permits: map[Key]permitRow{}, reserved: map[uuid.UUID]string{}, writes: newWrites(),
@@ -56,7 +56,7 @@ func (s *Session) queueReadPermits(batch *pgx.Batch, work []Key) {
 	if len(work) == 0 {
 		return
 	}
-	ids := txn.Column(work, func(k *Key) uuid.UUID { return k.ID })
+	ids := columns.Values(work, func(k *Key) uuid.UUID { return k.ID })
 	batch.Queue(`
 		SELECT kind, work_id, carrier, purchase, slot_at, expires_at, coalesce(holder, '00000000-0000-0000-0000-000000000000')
 		FROM dispatch_permits AS p WHERE work_id = ANY ($1) AND `+livePermit, ids,

@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype/zeronull"
 
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/txn"
@@ -55,8 +56,8 @@ func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[
 			clock_timestamp()
 		FROM unnest($1::text[]) WITH ORDINALITY AS c (name, n)
 		LEFT JOIN carrier_accounts AS a ON a.carrier = c.name`,
-		txn.Column(accounts, func(a *Account) string { return a.Name }),
-		txn.Column(policy.Needs, func(n *policy.Need) int16 { return int16(*n) }),
+		columns.Values(accounts, func(a *Account) string { return a.Name }),
+		columns.Values(policy.Needs, func(n *policy.Need) int16 { return int16(*n) }),
 	).Query(func(rows pgx.Rows) error {
 		for rows.Next() {
 			var n int

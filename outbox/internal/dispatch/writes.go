@@ -11,10 +11,10 @@ import (
 	"github.com/jackc/pgx/v5/pgtype/zeronull"
 	"github.com/riverqueue/river"
 
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
-	"waybill/outbox/internal/txn"
 )
 
 // livePermit is true if a permit p counts. One whose slot is far ahead predates a change of the clock.
@@ -74,15 +74,15 @@ func newWrites() writes {
 
 func (w *writes) queue(batch *pgx.Batch) {
 	w.queueTickets(batch)
-	ended := txn.Column(w.ended, func(p *endedPermit) uuid.UUID { return p.ID })
+	ended := columns.Values(w.ended, func(p *endedPermit) uuid.UUID { return p.ID })
 	if len(ended) > 0 {
 		batch.Queue(`
 			DELETE FROM dispatch_permits AS p
 			USING unnest($1::uuid[], $2::text[], $3::uuid[]) AS t (work_id, kind, holder)
 			WHERE p.work_id = t.work_id AND p.kind = t.kind AND (p.holder IS NULL OR p.holder = t.holder)`,
 			ended,
-			txn.Column(w.ended, func(p *endedPermit) string { return p.Kind }),
-			txn.Column(w.ended, func(p *endedPermit) uuid.UUID { return p.holder }))
+			columns.Values(w.ended, func(p *endedPermit) string { return p.Kind }),
+			columns.Values(w.ended, func(p *endedPermit) uuid.UUID { return p.holder }))
 	}
 	w.queuePermits(batch)
 	w.queueReservations(batch)
@@ -113,36 +113,36 @@ func (w *writes) queueTickets(batch *pgx.Batch) {
 		batch.Queue(`
 			DELETE FROM dispatch_tickets AS t USING unnest($1::uuid[], $2::text[]) AS u (work_id, kind)
 			WHERE t.work_id = u.work_id AND t.kind = u.kind`,
-			txn.Column(keys, func(k *Key) uuid.UUID { return k.ID }), txn.Column(keys, func(k *Key) string { return k.Kind }))
+			columns.Values(keys, func(k *Key) uuid.UUID { return k.ID }), columns.Values(keys, func(k *Key) string { return k.Kind }))
 	}
 	rows := slices.Collect(maps.Values(w.parked))
 	if len(rows) == 0 {
 		return
 	}
-	const columns = `carrier, need, class, caller_id, since, idem_key, price_class, quote_cents, retries, wake_at, route`
+	const names = `carrier, need, class, caller_id, since, idem_key, price_class, quote_cents, retries, wake_at, route`
 	batch.Queue(`
-		INSERT INTO dispatch_tickets (work_id, kind, `+columns+`)
+		INSERT INTO dispatch_tickets (work_id, kind, `+names+`)
 		SELECT work_id, kind, carrier, need, class, caller_id, since, idem_key, price_class, quote_cents, retries, wake_at,
 			CASE WHEN json_typeof(route) = 'array' THEN ARRAY(SELECT json_array_elements_text(route)) END
 		FROM unnest(
 			$1::uuid[], $2::text[], $3::text[], $4::smallint[], $5::smallint[], $6::text[], $7::timestamptz[], $8::text[],
 			$9::text[], $10::bigint[], $11::integer[], $12::timestamptz[], $13::text[]::json[]
-		) AS t (work_id, kind, `+columns+`)
-		ON CONFLICT (work_id, kind) DO UPDATE SET (`+columns+`) = (SELECT `+columns+` FROM (SELECT excluded.*) AS e)`,
-		txn.Column(rows, func(t *ticketRow) uuid.UUID { return t.ID }),
-		txn.Column(rows, func(t *ticketRow) string { return t.Kind }),
-		txn.Column(rows, func(t *ticketRow) string { return t.account }),
-		txn.Column(rows, func(t *ticketRow) int16 { return int16(t.Need) }),
-		txn.Column(rows, func(t *ticketRow) int16 { return int16(t.Class) }),
-		txn.Column(rows, func(t *ticketRow) string { return t.Caller }),
-		txn.Column(rows, func(t *ticketRow) time.Time { return t.Since }),
-		txn.Column(rows, func(t *ticketRow) string { return t.IdemKey }),
-		txn.Column(rows, func(t *ticketRow) string { return t.PriceClass }),
-		txn.Column(rows, func(t *ticketRow) int64 { return t.Quote }),
-		txn.Column(rows, func(t *ticketRow) int { return t.Retries }),
-		txn.Column(rows, func(t *ticketRow) zeronull.Timestamptz { return zeronull.Timestamptz(t.WakeAt) }),
-		txn.Column(rows, func(t *ticketRow) string { return encodeRoute(t.Route) }))
-	jobs.QueueDelete(batch, txn.Column(rows, func(t *ticketRow) int64 { return t.JobID }))
+		) AS t (work_id, kind, `+names+`)
+		ON CONFLICT (work_id, kind) DO UPDATE SET (`+names+`) = (SELECT `+names+` FROM (SELECT excluded.*) AS e)`,
+		columns.Values(rows, func(t *ticketRow) uuid.UUID { return t.ID }),
+		columns.Values(rows, func(t *ticketRow) string { return t.Kind }),
+		columns.Values(rows, func(t *ticketRow) string { return t.account }),
+		columns.Values(rows, func(t *ticketRow) int16 { return int16(t.Need) }),
+		columns.Values(rows, func(t *ticketRow) int16 { return int16(t.Class) }),
+		columns.Values(rows, func(t *ticketRow) string { return t.Caller }),
+		columns.Values(rows, func(t *ticketRow) time.Time { return t.Since }),
+		columns.Values(rows, func(t *ticketRow) string { return t.IdemKey }),
+		columns.Values(rows, func(t *ticketRow) string { return t.PriceClass }),
+		columns.Values(rows, func(t *ticketRow) int64 { return t.Quote }),
+		columns.Values(rows, func(t *ticketRow) int { return t.Retries }),
+		columns.Values(rows, func(t *ticketRow) zeronull.Timestamptz { return zeronull.Timestamptz(t.WakeAt) }),
+		columns.Values(rows, func(t *ticketRow) string { return encodeRoute(t.Route) }))
+	jobs.QueueDelete(batch, columns.Values(rows, func(t *ticketRow) int64 { return t.JobID }))
 }
 
 // encodeRoute uses JSON, because Postgres has no arrays of arrays of different lengths.
@@ -162,13 +162,13 @@ func (w *writes) queuePermits(batch *pgx.Batch) {
 		ON CONFLICT (work_id, kind) DO UPDATE
 		SET carrier = excluded.carrier, purchase = excluded.purchase, slot_at = excluded.slot_at,
 			expires_at = excluded.expires_at, holder = excluded.holder`,
-		txn.Column(rows, func(p *permitRow) uuid.UUID { return p.ID }),
-		txn.Column(rows, func(p *permitRow) string { return p.Kind }),
-		txn.Column(rows, func(p *permitRow) string { return p.carrier }),
-		txn.Column(rows, func(p *permitRow) bool { return p.purchase }),
-		txn.Column(rows, func(p *permitRow) time.Time { return p.slot }),
-		txn.Column(rows, func(p *permitRow) time.Time { return p.expires }),
-		txn.Column(rows, func(p *permitRow) uuid.NullUUID { return uuid.NullUUID{UUID: p.holder, Valid: p.holder != uuid.Nil} }))
+		columns.Values(rows, func(p *permitRow) uuid.UUID { return p.ID }),
+		columns.Values(rows, func(p *permitRow) string { return p.Kind }),
+		columns.Values(rows, func(p *permitRow) string { return p.carrier }),
+		columns.Values(rows, func(p *permitRow) bool { return p.purchase }),
+		columns.Values(rows, func(p *permitRow) time.Time { return p.slot }),
+		columns.Values(rows, func(p *permitRow) time.Time { return p.expires }),
+		columns.Values(rows, func(p *permitRow) uuid.NullUUID { return uuid.NullUUID{UUID: p.holder, Valid: p.holder != uuid.Nil} }))
 }
 
 func (w *writes) queueReservations(batch *pgx.Batch) {
@@ -181,8 +181,8 @@ func (w *writes) queueReservations(batch *pgx.Batch) {
 		SELECT * FROM unnest($1::uuid[], $2::text[], $3::bigint[], $4::bigint[])
 		ON CONFLICT (intent_id) DO UPDATE
 		SET carrier = excluded.carrier, cents = excluded.cents, doubt_cents = excluded.doubt_cents, in_doubt = false, reserved_at = now()`,
-		txn.Column(rows, func(r *reservationRow) uuid.UUID { return r.intentID }),
-		txn.Column(rows, func(r *reservationRow) string { return r.account }),
-		txn.Column(rows, func(r *reservationRow) int64 { return r.InFlight }),
-		txn.Column(rows, func(r *reservationRow) int64 { return r.InDoubt }))
+		columns.Values(rows, func(r *reservationRow) uuid.UUID { return r.intentID }),
+		columns.Values(rows, func(r *reservationRow) string { return r.account }),
+		columns.Values(rows, func(r *reservationRow) int64 { return r.InFlight }),
+		columns.Values(rows, func(r *reservationRow) int64 { return r.InDoubt }))
 }

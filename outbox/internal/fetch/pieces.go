@@ -10,6 +10,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/document"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/txn"
 )
 
@@ -91,7 +92,7 @@ func (s *Store) savePieces(ctx context.Context, u update, fetched []carrier.Labe
 			UPDATE label_pieces AS p SET carrier_piece_id = t.id
 			FROM unnest($2::text[]) WITH ORDINALITY AS t (id, piece_no)
 			WHERE p.label_id = $1 AND p.piece_no = t.piece_no AND p.carrier_piece_id = ''`,
-			u.labelID, txn.Column(fetched, func(p *carrier.LabelPiece) string { return carrier.Sanitise(p.ID) }))
+			u.labelID, columns.Values(fetched, func(p *carrier.LabelPiece) string { return carrier.Sanitise(p.ID) }))
 		return err
 	})
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/document"
+	"waybill/internal/platform/columns"
 	"waybill/internal/platform/groupcommit"
 	"waybill/outbox/internal/txn"
 )
@@ -118,8 +119,8 @@ func save(ctx context.Context, tx pgx.Tx, items []update) error {
 			-- A label whose forms are still due may have its own document already.
 			AND NOT (t.state = 'due' AND EXISTS (SELECT FROM label_documents AS d WHERE d.label_id = l.label_id LIMIT 1 OFFSET 0))
 		RETURNING t.n`,
-		txn.Column(items, func(u *update) uuid.UUID { return u.labelID }),
-		txn.Column(items, func(u *update) string { return u.state }))
+		columns.Values(items, func(u *update) uuid.UUID { return u.labelID }),
+		columns.Values(items, func(u *update) string { return u.state }))
 	var files []document.File
 	var n int
 	if _, err := pgx.ForEachRow(rows, []any{&n}, func() error {

@@ -15,7 +15,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/exp/zapslog"
 
-	"waybill/outbox/internal/txn"
+	"waybill/internal/platform/columns"
 )
 
 // notifyNever suppresses River's insert notifications: workers poll, and NOTIFY takes a global lock.
@@ -56,7 +56,7 @@ func Logger(logger *zap.Logger) *slog.Logger {
 
 // Insert enqueues jobs in the caller's transaction.
 func Insert[T river.JobArgs](ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], jobs []T) error {
-	return InsertParams(ctx, tx, client, txn.Column(jobs, func(job *T) river.InsertManyParams { return river.InsertManyParams{Args: *job} }))
+	return InsertParams(ctx, tx, client, columns.Values(jobs, func(job *T) river.InsertManyParams { return river.InsertManyParams{Args: *job} }))
 }
 
 // InsertParams is Insert for jobs with their own queue or priority.

@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/internal/archive"
+	"waybill/internal/operations/archive"
 	"waybill/outbox/internal/query"
 )
 

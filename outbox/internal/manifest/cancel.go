@@ -7,7 +7,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/audit"
+	"waybill/internal/operations/audit"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )

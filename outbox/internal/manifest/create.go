@@ -9,11 +9,11 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/audit"
-	"waybill/internal/problem"
+	"waybill/internal/contract/problem"
+	"waybill/internal/operations/audit"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/query"
-	"waybill/outbox/internal/txn"
 )
 
 // createLock is the advisory lock under which manifests are created. They are rare, and two that overlap
@@ -163,7 +163,7 @@ func (c *creation) insert(ctx context.Context, tx pgx.Tx, p plan) error {
 			INSERT INTO manifest_batches (batch_id, manifest_id, batch_no, carrier, account, ship_date, group_hash, whole_account, reason)
 			VALUES ($1, $2, $3, $4, $5, $6::text::date, $7, $8, $9)`,
 			id, c.id, i+1, g.carrier, g.account, labels[0].shipDate, g.hash[:], g.rules.WholeAccount, reasonQueued)
-		queueEntries(batch, c.id, &id, txn.Column(labels, func(l **label) entry { return entry{labelID: (*l).id, caller: (*l).caller} }))
+		queueEntries(batch, c.id, &id, columns.Values(labels, func(l **label) entry { return entry{labelID: (*l).id, caller: (*l).caller} }))
 		sends, total = append(sends, jobs.SendManifest{BatchID: id, Carrier: g.carrier}), total+len(labels)
 	}
 	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
@@ -186,7 +186,7 @@ func queueEntries(batch *pgx.Batch, manifestID uuid.UUID, batchID *uuid.UUID, en
 		FROM unnest($3::uuid[], $4::text[], $5::text[]) AS t (label_id, caller_id, left_off)
 		ON CONFLICT (manifest_id, caller_id, label_id) DO UPDATE SET batch_id = excluded.batch_id, left_off = excluded.left_off`,
 		manifestID, batchID,
-		txn.Column(entries, func(e *entry) uuid.UUID { return e.labelID }),
-		txn.Column(entries, func(e *entry) string { return e.caller }),
-		txn.Column(entries, func(e *entry) string { return e.leftOff }))
+		columns.Values(entries, func(e *entry) uuid.UUID { return e.labelID }),
+		columns.Values(entries, func(e *entry) string { return e.caller }),
+		columns.Values(entries, func(e *entry) string { return e.leftOff }))
 }

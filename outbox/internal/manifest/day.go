@@ -10,7 +10,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/problem"
+	"waybill/internal/contract/problem"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"waybill/carrier"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/internal/void"
@@ -191,5 +192,5 @@ func byGroup(labels []*label) [][]*label {
 }
 
 func labelIDs(labels []*label) []uuid.UUID {
-	return txn.Column(labels, func(l **label) uuid.UUID { return (*l).id })
+	return columns.Values(labels, func(l **label) uuid.UUID { return (*l).id })
 }

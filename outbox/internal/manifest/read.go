@@ -9,8 +9,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/internal/problem"
-	"waybill/internal/strictjson"
+	"waybill/internal/contract/problem"
+	"waybill/internal/contract/strictjson"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )

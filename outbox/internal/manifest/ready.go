@@ -11,7 +11,8 @@ import (
 
 	"github.com/google/uuid"
 
-	"waybill/internal/strictjson"
+	"waybill/internal/contract/strictjson"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
@@ -71,7 +72,7 @@ func (s *Service) Ready(ctx context.Context, scope query.Scope, name, shipDate s
 	if err != nil {
 		return Readiness{}, err
 	}
-	groups := txn.Column(byGroup(labels), func(members *[]*label) Group { return s.count(*members) })
+	groups := columns.Values(byGroup(labels), func(members *[]*label) Group { return s.count(*members) })
 	slices.SortStableFunc(groups, func(a, b Group) int {
 		return cmp.Or(cmp.Compare(a.ShipDate, b.ShipDate), cmp.Compare(a.Carrier, b.Carrier), cmp.Compare(a.Origin, b.Origin))
 	})

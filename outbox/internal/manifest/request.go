@@ -12,8 +12,8 @@ import (
 	"github.com/google/uuid"
 
 	"waybill/carrier"
-	"waybill/internal/problem"
-	"waybill/internal/strictjson"
+	"waybill/internal/contract/problem"
+	"waybill/internal/contract/strictjson"
 	"waybill/outbox/internal/query"
 )
 

@@ -52,12 +52,11 @@ const ParcelRefs = `coalesce(
 // Parcels are the pieces of a label, or its only parcel.
 type Parcels = []carrier.ParcelRef
 
-// handoverColumns selects the manifest and the scan of a label l. Neither changes the label's revision.
-const handoverColumns = `
-	coalesce(
-		(SELECT ml.manifest_id FROM manifest_labels AS ml WHERE ml.label_id = l.label_id AND ml.left_off IS NULL),
-		'00000000-0000-0000-0000-000000000000'),
-	coalesce((
+// manifestColumn and scanColumn select the manifest and the scan of a label l. Neither changes the label's revision.
+const manifestColumn = `coalesce(
+		(SELECT ml.manifest_id FROM manifest_labels AS ml WHERE ml.label_id = l.label_id AND ml.left_off IS NULL), ` + NilUUID + `)`
+
+const scanColumn = `coalesce((
 		SELECT json_build_object(
 			'state', lt.state,
 			'checked_at', to_char(lt.checked_at AT TIME ZONE 'UTC', ` + rfc3339 + `),

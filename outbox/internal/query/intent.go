@@ -7,7 +7,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/accountid"
+	"waybill/internal/operations/accountid"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/machine"
 )
@@ -84,7 +84,7 @@ const Settleable = `(i.settled_by IS NOT DISTINCT FROM 'person' OR ` + nextSearc
 
 const lastEntry = ` FROM carrier_calls AS c WHERE c.intent_id = i.intent_id AND c.kind <> 'void' ORDER BY c.call_id + 0 DESC LIMIT 1`
 
-var intentColumns = ParcelColumns + `,
+var intentColumns = ParcelColumns(&Parcel{}).SQL() + `,
 	i.intent_id, i.caller_id, ` + accountid.NameSQL("i.carrier") + `, i.reference, i.state, coalesce(i.settled_by, ''), i.attempts, i.calls,
 	coalesce(i.label_id, '00000000-0000-0000-0000-000000000000'),
 	coalesce(i.carrier_code, ''), coalesce(i.carrier_message, ''), i.created_at, i.finished_at,
@@ -101,7 +101,7 @@ func scanIntent(row pgx.CollectableRow) (Intent, error) {
 	var i Intent
 	var parked []string
 	var blocked string
-	err := row.Scan(append(ParcelTargets(&i.Parcel),
+	err := row.Scan(append([]any{&i.Parcel.OrderID, &i.Parcel.ParcelNo, &i.Parcel.LabelVersion, &i.Parcel.Shop, &i.Parcel.OrderText, &i.Parcel.Quoted},
 		&i.ID, &i.CallerID, &i.Carrier, &i.Reference, &i.State, &i.SettledBy, &i.Attempts, &i.Calls, &i.LabelID,
 		&i.CarrierCode, &i.CarrierMessage, &i.CreatedAt, &i.FinishedAt,
 		&i.End, &i.DiscardedLabelID, &i.LastReason, &i.LastCode, &i.Hold,

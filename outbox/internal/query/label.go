@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/machine"
 )
 
@@ -167,34 +168,48 @@ func encodeBody(body labelBody) []byte {
 // DBTime returns t as Postgres stores it: UTC, in microseconds.
 func DBTime(t time.Time) time.Time { return t.UTC().Truncate(time.Microsecond) }
 
-// LabelColumns selects the immutable fields of a label l, which may be the NULL side of an outer join.
-const LabelColumns = `
-	coalesce(l.label_id, '00000000-0000-0000-0000-000000000000'),
-	coalesce(l.intent_id, '00000000-0000-0000-0000-000000000000'),
-	coalesce(l.order_id, 0), coalesce(l.parcel_no, 0), coalesce(l.label_version, 0),
-	coalesce(l.carrier_name, l.carrier, ''), coalesce(l.account, ''), coalesce(l.service, ''),
-	coalesce(l.tracking_no, ''), coalesce(l.cost_cents, 0), coalesce(l.currency, ''),
-	coalesce(l.label_format, ''), coalesce(l.bought_at, 'epoch'), coalesce(l.caller_id, ''),
-	coalesce(l.shop, ''), coalesce(l.order_text, ''), coalesce(l.order_quoted, false),
-	coalesce(l.cost_unknown, false), coalesce(l.test_mode, false), coalesce(l.discarded, ''), coalesce(l.warning, ''),
-	` + piecesColumn
+// NilUUID is uuid.Nil in SQL.
+const NilUUID = `'00000000-0000-0000-0000-000000000000'`
 
-// LabelTargets returns the scan targets of [LabelColumns].
-func LabelTargets(l *Label) []any {
-	return []any{
-		&l.ID, &l.IntentID, &l.Parcel.OrderID, &l.Parcel.ParcelNo, &l.Parcel.LabelVersion,
-		&l.Carrier, &l.Account, &l.Service, &l.TrackingNo, &l.CostCents, &l.Currency,
-		&l.Format, &l.BoughtAt, &l.CallerID,
-		&l.Parcel.Shop, &l.Parcel.OrderText, &l.Parcel.Quoted, &l.CostUnknown, &l.Test, &l.Discarded, &l.Warning, &l.Pieces,
+// LabelColumns reads the immutable fields of a label l, which may be the NULL side of an outer join.
+func LabelColumns(l *Label) columns.List {
+	return columns.List{
+		columns.Read("coalesce(l.label_id, "+NilUUID+")", &l.ID),
+		columns.Read("coalesce(l.intent_id, "+NilUUID+")", &l.IntentID),
+		columns.Read("coalesce(l.order_id, 0)", &l.Parcel.OrderID),
+		columns.Read("coalesce(l.parcel_no, 0)", &l.Parcel.ParcelNo),
+		columns.Read("coalesce(l.label_version, 0)", &l.Parcel.LabelVersion),
+		columns.Read("coalesce(l.carrier_name, l.carrier, '')", &l.Carrier),
+		columns.Read("coalesce(l.account, '')", &l.Account),
+		columns.Read("coalesce(l.service, '')", &l.Service),
+		columns.Read("coalesce(l.tracking_no, '')", &l.TrackingNo),
+		columns.Read("coalesce(l.cost_cents, 0)", &l.CostCents),
+		columns.Read("coalesce(l.currency, '')", &l.Currency),
+		columns.Read("coalesce(l.label_format, '')", &l.Format),
+		columns.Read("coalesce(l.bought_at, 'epoch')", &l.BoughtAt),
+		columns.Read("coalesce(l.caller_id, '')", &l.CallerID),
+		columns.Read("coalesce(l.shop, '')", &l.Parcel.Shop),
+		columns.Read("coalesce(l.order_text, '')", &l.Parcel.OrderText),
+		columns.Read("coalesce(l.order_quoted, false)", &l.Parcel.Quoted),
+		columns.Read("coalesce(l.cost_unknown, false)", &l.CostUnknown),
+		columns.Read("coalesce(l.test_mode, false)", &l.Test),
+		columns.Read("coalesce(l.discarded, '')", &l.Discarded),
+		columns.Read("coalesce(l.warning, '')", &l.Warning),
+		columns.Read(piecesColumn, &l.Pieces),
 	}
 }
 
-// CurrentColumns selects all fields of an existing label l.
-const CurrentColumns = LabelColumns + `,
-	l.void_state, l.void_code, l.void_message, l.held, l.note, l.custom_reference, coalesce(l.weight_g, 0), l.revision,` + handoverColumns
-
-// CurrentTargets returns the scan targets of [CurrentColumns].
-func CurrentTargets(l *Label) []any {
-	return append(LabelTargets(l),
-		&l.VoidState, &l.VoidCode, &l.VoidMessage, &l.Held, &l.Note, &l.CustomReference, &l.WeightG, &l.Revision, &l.ManifestID, &l.Scan)
+// CurrentColumns reads all fields of an existing label l.
+func CurrentColumns(l *Label) columns.List {
+	return append(LabelColumns(l),
+		columns.Read("l.void_state", &l.VoidState),
+		columns.Read("l.void_code", &l.VoidCode),
+		columns.Read("l.void_message", &l.VoidMessage),
+		columns.Read("l.held", &l.Held),
+		columns.Read("l.note", &l.Note),
+		columns.Read("l.custom_reference", &l.CustomReference),
+		columns.Read("coalesce(l.weight_g, 0)", &l.WeightG),
+		columns.Read("l.revision", &l.Revision),
+		columns.Read(manifestColumn, &l.ManifestID),
+		columns.Read(scanColumn, &l.Scan))
 }

@@ -54,14 +54,14 @@ func (r *Reader) Labels(ctx context.Context, callerID string, f LabelFilter, pag
 	}
 	// Without statistics, Postgres expects IS NULL to match almost nothing and would not use the index's order.
 	l.where("num_nulls(discarded) <> 0")
-	return listed(ctx, r, l, page, CurrentColumns, scanLabel)
+	return listed(ctx, r, l, page, currentColumns, scanLabel)
 }
 
 // AllDiscardedLabels returns a page of the labels that were charged but not delivered.
 func (r *Reader) AllDiscardedLabels(ctx context.Context, f LabelFilter, page Page) ([]Label, bool, error) {
 	l := labelListing(nil, f, nil)
 	l.where("discarded IS NOT NULL")
-	return listed(ctx, r, l, page, CurrentColumns, scanLabel)
+	return listed(ctx, r, l, page, currentColumns, scanLabel)
 }
 
 // labelListing lists the labels of a filter. withPiece are those that have its tracking number on a later piece.

@@ -12,7 +12,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/archive"
+	"waybill/internal/operations/archive"
 	"waybill/outbox/internal/txn"
 )
 

@@ -7,6 +7,8 @@ import (
 	"encoding/json/jsontext"
 	"fmt"
 	"strconv"
+
+	"waybill/internal/platform/columns"
 )
 
 // Parcel identifies one version of one parcel's label. At most one intent ever exists for it.
@@ -68,12 +70,16 @@ func Reference(p Parcel) string {
 	return "WB" + encoding.EncodeToString(b[:])
 }
 
-// ParcelColumns selects the parcel of an intent i.
-const ParcelColumns = `coalesce(i.order_id, 0), i.parcel_no, i.label_version, i.shop, coalesce(i.order_text, ''), i.order_quoted`
-
-// ParcelTargets returns the scan targets of [ParcelColumns].
-func ParcelTargets(p *Parcel) []any {
-	return []any{&p.OrderID, &p.ParcelNo, &p.LabelVersion, &p.Shop, &p.OrderText, &p.Quoted}
+// ParcelColumns reads the parcel of an intent i into p.
+func ParcelColumns(p *Parcel) columns.List {
+	return columns.List{
+		columns.Read("coalesce(i.order_id, 0)", &p.OrderID),
+		columns.Read("i.parcel_no", &p.ParcelNo),
+		columns.Read("i.label_version", &p.LabelVersion),
+		columns.Read("i.shop", &p.Shop),
+		columns.Read("coalesce(i.order_text, '')", &p.OrderText),
+		columns.Read("i.order_quoted", &p.Quoted),
+	}
 }
 
 // SameParcel is the SQL condition that rows a and b, intents or labels, belong to one parcel. Like any

@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"waybill/internal/archive"
+	"waybill/internal/operations/archive"
 	"waybill/outbox/internal/admission"
 	"waybill/outbox/internal/txn"
 )
@@ -66,7 +66,7 @@ func (r *Reader) AnyLabel(ctx context.Context, id uuid.UUID) (Label, error) {
 func (r *Reader) label(ctx context.Context, where string, args ...any) (Label, error) {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
-	l, err := one(ctx, r, scanLabel, CurrentColumns, "labels", "l", where, args)
+	l, err := one(ctx, r, scanLabel, currentColumns, "labels", "l", where, args)
 	return l, txn.ReadError("label", err)
 }
 
@@ -87,9 +87,11 @@ func one[T any](ctx context.Context, r *Reader, scan pgx.RowToFunc[T], columns, 
 	return pgx.CollectOneRow(rows, scan)
 }
 
+var currentColumns = CurrentColumns(&Label{}).SQL()
+
 func scanLabel(row pgx.CollectableRow) (Label, error) {
 	var l Label
-	err := row.Scan(CurrentTargets(&l)...)
+	err := CurrentColumns(&l).Scan(row)
 	return l, err
 }
 

@@ -7,8 +7,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/accountid"
-	"waybill/internal/archive"
+	"waybill/internal/operations/accountid"
+	"waybill/internal/operations/archive"
 	"waybill/outbox/internal/txn"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"waybill/internal/accountid"
+	"waybill/internal/operations/accountid"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/machine"

@@ -6,6 +6,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/query"
 )
 
@@ -42,16 +43,20 @@ type Standing struct {
 // Unmet reports whether a call may have been lost that no claim has counted yet.
 func (s *Standing) Unmet() bool { return s.Recovery > s.Met }
 
-// Targets returns the scan targets of [Columns].
-func (s *Standing) Targets() []any {
-	return []any{&s.Recovery, &s.Met, &s.Since, &s.Restored, &s.Cleared, &s.Superseded, &s.Undecided, &s.Locating, &s.Found}
+// Columns reads the Standing of an intent i, given [Join].
+func Columns(s *Standing) columns.List {
+	return columns.List{
+		columns.Read("coalesce(loss.recovery_id, 0)", &s.Recovery),
+		columns.Read("coalesce(i.recovery_id, 0)", &s.Met),
+		columns.Read("loss.since", &s.Since),
+		columns.Read("coalesce(parcel.restored, false)", &s.Restored),
+		columns.Read("parcel.cleared", &s.Cleared),
+		columns.Read("coalesce(parcel.superseded, false)", &s.Superseded),
+		columns.Read("coalesce(parcel.undecided, false)", &s.Undecided),
+		columns.Read("coalesce(parcel.locating, false)", &s.Locating),
+		columns.Read("parcel.found", &s.Found),
+	}
 }
-
-// Columns selects the Standing of an intent i, given [Join].
-const Columns = `
-	coalesce(loss.recovery_id, 0), coalesce(i.recovery_id, 0), loss.since,
-	coalesce(parcel.restored, false), parcel.cleared, coalesce(parcel.superseded, false), coalesce(parcel.undecided, false),
-	coalesce(parcel.locating, false), parcel.found`
 
 // Join costs nothing per row until the database has been restored once. A recovery concerns the intents
 // ordered before its end, any later one whose label a check has found, and the other parcels of an order

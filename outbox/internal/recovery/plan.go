@@ -13,6 +13,7 @@ import (
 	"github.com/riverqueue/river"
 
 	"waybill/carrier"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/query"
@@ -147,23 +148,27 @@ func (p Planner) plan(ctx context.Context, tx pgx.Tx) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+	var e enrolled
+	selected := append(query.ParcelColumns(&e.parcel),
+		columns.Read("i.intent_id", &e.intentID),
+		columns.Read("planned.recovery_id", &e.recovery),
+		columns.Read("i.finished_at IS NULL", &e.unfinished),
+		columns.Read(`ARRAY(SELECT o.label_version FROM all_intents AS o WHERE `+query.SameParcel("o", "i")+`)`, &e.known),
+		columns.Read(`i.carrier || ARRAY(SELECT choice ->> 'carrier' FROM json_array_elements(i.choices -> 'list') AS choice)`, &e.named),
+		columns.Read(`i.carrier || ARRAY(SELECT choice ->> 'carrier' FROM json_array_elements(i.choices -> 'list') AS choice WHERE choice ->> 'dropped' IS NULL)`, &e.needed),
+		columns.Read("i.pieces", &e.pieces),
+		columns.Read(`ARRAY(SELECT o.reference FROM all_intents AS o WHERE `+query.SameOrder("o", "i")+` AND abs(o.parcel_no - i.parcel_no) < $2)`, &e.references))
 	rows, _ := tx.Query(ctx, `
 		WITH planned AS (
 			UPDATE recovery_intents SET stage = 'planned'
 			WHERE intent_id = ANY (ARRAY(SELECT intent_id FROM recovery_intents WHERE stage = 'new' LIMIT $1 FOR UPDATE SKIP LOCKED))
 			RETURNING intent_id, recovery_id
 		)
-		SELECT `+query.ParcelColumns+`, i.intent_id, planned.recovery_id, i.finished_at IS NULL,
-			ARRAY(SELECT o.label_version FROM all_intents AS o WHERE `+query.SameParcel("o", "i")+`),
-			i.carrier || ARRAY(SELECT choice ->> 'carrier' FROM json_array_elements(i.choices -> 'list') AS choice),
-			i.carrier || ARRAY(SELECT choice ->> 'carrier' FROM json_array_elements(i.choices -> 'list') AS choice WHERE choice ->> 'dropped' IS NULL),
-			i.pieces, ARRAY(SELECT o.reference FROM all_intents AS o WHERE `+query.SameOrder("o", "i")+` AND abs(o.parcel_no - i.parcel_no) < $2)
+		SELECT `+selected.SQL()+`
 		FROM planned JOIN label_intents AS i USING (intent_id)`, planBatch, carrier.MaxPieces)
 	var ids []uuid.UUID
 	var checks []check
-	var e enrolled
-	targets := append(query.ParcelTargets(&e.parcel), &e.intentID, &e.recovery, &e.unfinished, &e.known, &e.named, &e.needed, &e.pieces, &e.references)
-	if _, err := pgx.ForEachRow(rows, targets, func() error {
+	if err := selected.ForEach(rows, func() error {
 		ids, checks = append(ids, e.intentID), append(append(checks, e.checks(accounts)...), e.overlapChecks(accounts)...)
 		return nil
 	}); err != nil || len(ids) == 0 {
@@ -202,7 +207,7 @@ const sellersSQL = `
 func (p Planner) possibleSellers(ctx context.Context, tx pgx.Tx) ([]Account, error) {
 	accounts := slices.Clone(p.Accounts)
 	var name string
-	rows, _ := tx.Query(ctx, sellersSQL+` AND n.carrier <> ALL ($1)`, txn.Column(accounts, func(a *Account) string { return a.Name }))
+	rows, _ := tx.Query(ctx, sellersSQL+` AND n.carrier <> ALL ($1)`, columns.Values(accounts, func(a *Account) string { return a.Name }))
 	_, err := pgx.ForEachRow(rows, []any{&name}, func() error {
 		accounts = append(accounts, Account{Name: name})
 		return nil
@@ -294,17 +299,17 @@ func (p Planner) insert(ctx context.Context, tx pgx.Tx, checks []check) error {
 		CROSS JOIN LATERAL (SELECT greatest(now(), r.began_at + t.settles) AS at) AS due
 		ORDER BY t.intent_id, t.reference, t.carrier -- One order for all planners.
 		ON CONFLICT DO NOTHING`,
-		txn.Column(checks, func(*check) uuid.UUID { return uuid.Must(uuid.NewV7()) }),
-		txn.Column(checks, func(c *check) int64 { return c.recovery }),
-		txn.Column(checks, func(c *check) uuid.UUID { return c.intentID }),
-		txn.Column(checks, func(c *check) int32 { return c.version }),
-		txn.Column(checks, func(c *check) string { return c.reference }),
-		txn.Column(checks, func(c *check) string { return c.carrier }),
-		txn.Column(checks, func(c *check) string { return c.account }),
-		txn.Column(checks, func(c *check) bool { return c.brief }),
-		txn.Column(checks, func(c *check) bool { return account(c).Lookup }),
-		txn.Column(checks, func(c *check) time.Duration { return account(c).Settles }),
-		orderPatience, otherPatience, txn.Column(checks, func(c *check) *int32 { return c.parcel }))
+		columns.Values(checks, func(*check) uuid.UUID { return uuid.Must(uuid.NewV7()) }),
+		columns.Values(checks, func(c *check) int64 { return c.recovery }),
+		columns.Values(checks, func(c *check) uuid.UUID { return c.intentID }),
+		columns.Values(checks, func(c *check) int32 { return c.version }),
+		columns.Values(checks, func(c *check) string { return c.reference }),
+		columns.Values(checks, func(c *check) string { return c.carrier }),
+		columns.Values(checks, func(c *check) string { return c.account }),
+		columns.Values(checks, func(c *check) bool { return c.brief }),
+		columns.Values(checks, func(c *check) bool { return account(c).Lookup }),
+		columns.Values(checks, func(c *check) time.Duration { return account(c).Settles }),
+		orderPatience, otherPatience, columns.Values(checks, func(c *check) *int32 { return c.parcel }))
 	return err
 }
 

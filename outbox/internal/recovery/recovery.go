@@ -22,7 +22,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"waybill/carrier"
-	"waybill/internal/lineage"
+	"waybill/internal/operations/lineage"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )

@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/query"
 )
 
@@ -105,6 +106,15 @@ func ReadStatus(ctx context.Context, db *pgxpool.Pool) (s Status, err error) {
 }
 
 func readProblems(ctx context.Context, db *pgxpool.Pool, id int64, s *Status) error {
+	var p Problem
+	var total int
+	selected := append(query.ParcelColumns(&p.Parcel),
+		columns.Read("p.parcel_no", &p.Parcel.ParcelNo),
+		columns.Read("p.label_version", &p.Parcel.LabelVersion),
+		columns.Read("p.kind", &p.Kind),
+		columns.Read("p.carrier", &p.Carrier),
+		columns.Read("p.tracking_no", &p.TrackingNo),
+		columns.Read("count(*) OVER ()", &total))
 	rows, _ := db.Query(ctx, `
 		WITH problems AS (
 			(
@@ -128,13 +138,11 @@ func readProblems(ctx context.Context, db *pgxpool.Pool, id int64, s *Status) er
 				WHERE `+query.SameParcel("later", "l")+` AND later.label_version > l.label_version AND later.void_state = 'none'
 			)
 		)
-		SELECT `+query.ParcelColumns+`, p.parcel_no, p.label_version, p.kind, p.carrier, p.tracking_no, count(*) OVER ()
+		SELECT `+selected.SQL()+`
 		FROM problems AS p JOIN label_intents AS i USING (intent_id)
 		ORDER BY i.created_at, i.intent_id, p.label_version
 		LIMIT $2`, id, MaxProblems, string(Unclaimed), string(Unchecked), string(Duplicate))
-	var p Problem
-	var total int
-	_, err := pgx.ForEachRow(rows, append(query.ParcelTargets(&p.Parcel), &p.Parcel.ParcelNo, &p.Parcel.LabelVersion, &p.Kind, &p.Carrier, &p.TrackingNo, &total), func() error {
+	err := selected.ForEach(rows, func() error {
 		s.Problems = append(s.Problems, p)
 		return nil
 	})

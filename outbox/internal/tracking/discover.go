@@ -12,10 +12,10 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/labelid"
 	"waybill/outbox/internal/query"
-	"waybill/outbox/internal/txn"
 )
 
 const (
@@ -158,13 +158,13 @@ func (a Account) insert(ctx context.Context, tx pgx.Tx, labels []newLabel, now t
 		INSERT INTO label_tracking (carrier, label_id, caller_id, ship_date, ships_at, refund_by, next_at, rank)
 		SELECT $1, * FROM unnest($2::uuid[], $3::text[], $4::text[]::date[], $5::timestamptz[], $6::timestamptz[], $7::timestamptz[], $8::smallint[])
 		ON CONFLICT DO NOTHING`, a.id(),
-		txn.Column(labels, func(l *newLabel) uuid.UUID { return l.id }),
-		txn.Column(labels, func(l *newLabel) string { return l.caller }),
-		txn.Column(labels, func(l *newLabel) string { return l.shipDate }),
-		txn.Column(labels, func(l *newLabel) time.Time { return l.shipsAt }),
-		txn.Column(labels, func(l *newLabel) *time.Time { return orNull(l.refundBy) }),
-		txn.Column(labels, func(l *newLabel) time.Time { return a.first(l.dates, now) }),
-		txn.Column(labels, func(l *newLabel) int { return l.rank() }))
+		columns.Values(labels, func(l *newLabel) uuid.UUID { return l.id }),
+		columns.Values(labels, func(l *newLabel) string { return l.caller }),
+		columns.Values(labels, func(l *newLabel) string { return l.shipDate }),
+		columns.Values(labels, func(l *newLabel) time.Time { return l.shipsAt }),
+		columns.Values(labels, func(l *newLabel) *time.Time { return orNull(l.refundBy) }),
+		columns.Values(labels, func(l *newLabel) time.Time { return a.first(l.dates, now) }),
+		columns.Values(labels, func(l *newLabel) int { return l.rank() }))
 	return err
 }
 

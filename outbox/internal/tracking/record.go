@@ -11,10 +11,10 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/internal/audit"
+	"waybill/internal/operations/audit"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/events"
-	"waybill/outbox/internal/txn"
 	"waybill/outbox/internal/void"
 )
 
@@ -160,8 +160,8 @@ func (t *Tracker) recordFailure(ctx context.Context, a Account, checks []check, 
 				check_began_at = NULL, pieces_checked = 0, pieces_unknown = false
 			FROM unnest($1::uuid[], $2::boolean[]) AS t (label_id, goes_on)
 			WHERE lt.label_id = t.label_id AND lt.state <> 'scanned'`,
-			txn.Column(checks, func(c *check) uuid.UUID { return c.id }),
-			txn.Column(checks, func(c *check) bool { return now.Before(a.until(c.dates)) }), a.FirstCheckAfter)
+			columns.Values(checks, func(c *check) uuid.UUID { return c.id }),
+			columns.Values(checks, func(c *check) bool { return now.Before(a.until(c.dates)) }), a.FirstCheckAfter)
 		return err
 	})
 	if err != nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 
-	"waybill/internal/audit"
+	"waybill/internal/operations/audit"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/admission"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
@@ -76,16 +77,22 @@ func (r Report) List(ctx context.Context, scope query.Scope, f Filter, page quer
 	}
 	limit := cmp.Or(page.Limit, defaultLimit)
 	rows, _ := r.Txn.DB.Query(ctx, `
-		SELECT `+query.CurrentColumns+`, to_char(lt.ship_date, 'YYYY-MM-DD'), lt.refund_by `+fromUnused+`
+		SELECT `+unusedColumns(&Unused{}).SQL()+` `+fromUnused+`
 			AND (lt.refund_by, lt.label_id) > ($5, $6)
 		ORDER BY lt.refund_by, lt.label_id
 		LIMIT $7`, scope.All, scope.CallerID, f.Carrier, f.Expired, after, page.After, limit+1)
 	list, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (u Unused, err error) {
-		err = row.Scan(append(query.CurrentTargets(&u.Label), &u.ShipDate, &u.RefundBy)...)
+		err = unusedColumns(&u).Scan(row)
 		u.RefundBy = u.RefundBy.UTC()
 		return u, err
 	})
 	return list[:min(len(list), limit)], len(list) > limit, txn.ReadError("list of unused labels", err)
+}
+
+func unusedColumns(u *Unused) columns.List {
+	return append(query.CurrentColumns(&u.Label),
+		columns.Read("to_char(lt.ship_date, 'YYYY-MM-DD')", &u.ShipDate),
+		columns.Read("lt.refund_by", &u.RefundBy))
 }
 
 // Totals adds up all pages of List, by currency.

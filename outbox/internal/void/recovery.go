@@ -10,12 +10,12 @@ import (
 	"github.com/riverqueue/river"
 
 	"waybill/carrier"
-	"waybill/internal/audit"
+	"waybill/internal/operations/audit"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/events"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/txn"
 )
 
 // Adopt marks the stored labels as void that a lookup at the named account has shown as void. A label
@@ -36,9 +36,9 @@ func Adopt(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], carrier
 		)
 		INSERT INTO carrier_calls (intent_id, kind, outcome, reason) SELECT intent_id, 'void', $5, $6 FROM adopted
 		RETURNING intent_id`, carrierName,
-		txn.Column(voided, func(l *carrier.Label) string { return carrier.Sanitise(l.ID) }),
-		txn.Column(voided, func(l *carrier.Label) string { return carrier.Sanitise(l.TrackingNo) }),
-		txn.Column(voided, func(l *carrier.Label) string { return l.Reference }),
+		columns.Values(voided, func(l *carrier.Label) string { return carrier.Sanitise(l.ID) }),
+		columns.Values(voided, func(l *carrier.Label) string { return carrier.Sanitise(l.TrackingNo) }),
+		columns.Values(voided, func(l *carrier.Label) string { return l.Reference }),
 		string(carrier.Voided), reasonFound)
 	intents, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 
-	"waybill/internal/audit"
+	"waybill/internal/operations/audit"
 	"waybill/outbox/internal/jobs"
 )
 

@@ -6,7 +6,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/audit"
+	"waybill/internal/operations/audit"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/query"
 )

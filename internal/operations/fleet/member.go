@@ -1,0 +1,154 @@
+package fleet
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+	"go.uber.org/zap"
+
+	"waybill/carrier"
+	"waybill/carrier/catalog"
+	"waybill/internal/operations/accountid"
+	"waybill/internal/platform/command"
+)
+
+const (
+	// beatEvery is a quarter of the time after which the view live_processes drops a silent process.
+	beatEvery = 5 * time.Second
+
+	// leaveTimeout bounds how long an unreachable database delays a stop.
+	leaveTimeout = time.Second
+)
+
+// Config describes a starting process. All fields but DocumentStore are required.
+type Config struct {
+	DB       *pgxpool.Pool
+	Program  string
+	Carriers *catalog.Catalog
+
+	// DocumentStore is the value of WAYBILL_DOCUMENT_STORE.
+	DocumentStore string
+
+	Registry prometheus.Registerer
+	Logger   *zap.Logger
+}
+
+// Member is this process's entry in the fleet.
+type Member struct {
+	// Carriers is the process's catalog with the accounts' ids. It replaces Config.Carriers.
+	Carriers *catalog.Catalog
+
+	cfg           Config
+	id            uuid.UUID
+	self          Process
+	disagreements *prometheus.GaugeVec
+
+	stop    func()
+	beating sync.WaitGroup
+}
+
+// Join finds the ids of the process's accounts, records the process and starts its heartbeat. End it with Leave.
+func Join(ctx context.Context, cfg Config) (*Member, error) {
+	host, _ := os.Hostname() // It is only displayed.
+	host = carrier.Sanitise(host)
+	plan, err := accountid.Register(ctx, cfg.DB, AccountsOf(cfg.Carriers), "waybill "+cfg.Program+" on "+host)
+	if err != nil {
+		return nil, err
+	}
+	logPlan(cfg.Logger, plan)
+	m := &Member{cfg: cfg, id: uuid.New()}
+	if m.Carriers, err = cfg.Carriers.WithIDs(plan.IDs); err != nil {
+		return nil, err
+	}
+	m.self = Configured(m.Carriers)
+	m.self.Program, m.self.Version, m.self.Host, m.self.DocumentStore = cfg.Program, command.Version, host, location(cfg.DocumentStore)
+	m.disagreements = promauto.With(cfg.Registry).NewGaugeVec(prometheus.GaugeOpts{
+		Name: "waybill_config_disagreements", Help: "Settings that differ between the running APIs and workers, by subject.",
+	}, []string{"subject"})
+	if _, err := cfg.DB.Exec(ctx, `DELETE FROM processes WHERE seen_at < now() - interval '1 day'`); err != nil {
+		return nil, fmt.Errorf("deleting the records of dead processes: %w", err)
+	}
+	if err := m.beat(ctx); err != nil {
+		return nil, err
+	}
+	ctx, m.stop = context.WithCancel(context.WithoutCancel(ctx))
+	m.beating.Go(func() { m.run(ctx) })
+	return m, nil
+}
+
+func logPlan(logger *zap.Logger, plan accountid.Plan) {
+	for _, r := range plan.Renames {
+		logger.Info("account was renamed", zap.String("carrier", r.ID), zap.String("from", r.From), zap.String("to", r.To))
+	}
+	for _, r := range plan.Suspects {
+		logger.Warn("a new account has the number of one that is no longer configured; if it was renamed, set its id in carriers.yaml",
+			zap.String("carrier", r.To), zap.String("id", r.ID))
+	}
+}
+
+// location drops the parts of a store's URL that say how to sign in.
+func location(store string) string {
+	u, err := url.Parse(store)
+	if err != nil || store == "" {
+		return ""
+	}
+	return u.Scheme + "://" + u.Host + strings.TrimRight(u.Path, "/")
+}
+
+func (m *Member) run(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(beatEvery):
+		}
+		if err := m.beat(ctx); err != nil && ctx.Err() == nil {
+			m.cfg.Logger.Warn("the heartbeat was not stored; trying again", zap.Error(err))
+		}
+	}
+}
+
+// beat records that the process is alive, and updates the metric.
+func (m *Member) beat(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, beatEvery)
+	defer cancel()
+	if _, err := m.cfg.DB.Exec(ctx, `
+		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store)
+		VALUES ($1, $2, $3, $4, $5, $6, $7)
+		ON CONFLICT (process_id) DO UPDATE SET seen_at = now()`,
+		m.id, m.self.Program, m.self.Version, m.self.Host, m.self.Accounts, m.self.Defaults, m.self.DocumentStore); err != nil {
+		return fmt.Errorf("recording the process: %w", err)
+	}
+	running, err := Read(ctx, m.cfg.DB)
+	if err != nil {
+		return err
+	}
+	counts := map[Subject]float64{Version: 0, Carriers: 0, DocumentStore: 0}
+	for _, d := range running.Disagreements() {
+		counts[d.Subject]++
+	}
+	for subject, n := range counts {
+		m.disagreements.WithLabelValues(string(subject)).Set(n)
+	}
+	return nil
+}
+
+// Leave ends the heartbeat and deletes the process's record. After a failure the record expires.
+func (m *Member) Leave(ctx context.Context) {
+	m.stop()
+	m.beating.Wait()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
+	defer cancel()
+	if _, err := m.cfg.DB.Exec(ctx, `DELETE FROM processes WHERE process_id = $1`, m.id); err != nil {
+		m.cfg.Logger.Warn("the record of this process was not deleted; it will expire", zap.Error(err))
+	}
+}

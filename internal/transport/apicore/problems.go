@@ -1,0 +1,98 @@
+package apicore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"runtime/debug"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"waybill/caller"
+	"waybill/internal/contract/problem"
+	"waybill/internal/order"
+	"waybill/outbox"
+)
+
+// RetryBusy is how long a caller should wait after a refusal for lack of capacity.
+const RetryBusy = time.Second
+
+// Refusal is the one place where an error becomes an answer. What it does not know is internal,
+// and its text stays in the log.
+func Refusal(err error) *problem.Error {
+	var known *problem.Error
+	switch {
+	case errors.As(err, &known):
+		return known
+	case errors.Is(err, caller.ErrUnauthenticated):
+		return problem.Refuse(problem.Unauthenticated, "Send a valid API key: Authorization: Bearer wb_live_….")
+	case errors.Is(err, outbox.ErrArchived):
+		return problem.Refuse(problem.LabelArchived, "An archived label cannot be changed, and is too old to be voided.")
+	case errors.Is(err, outbox.ErrArchiveUnavailable):
+		return problem.Refuse(problem.Unavailable, "The request concerns archived history, which could not be read. Nothing was bought or changed. Retry it unchanged.").
+			After(RetryBusy).Because(err)
+	case errors.Is(err, outbox.ErrDocumentDue):
+		return problem.Refuse(problem.DocumentPending, "The label is bought, and its document is still being fetched from the carrier. "+
+			"Repeat the request until it is there; do not order the label again.").After(order.RetryInProgress)
+	case errors.Is(err, outbox.ErrDocumentExpired):
+		return problem.Refuse(problem.DocumentExpired, "The document was deleted by retention or erasure. The label's record remains.")
+	case errors.Is(err, outbox.ErrDocumentMissing):
+		return problem.Refuse(problem.DocumentMissing, "The label was bought, but its document is missing or damaged in object storage. "+
+			"Print it from the carrier's portal, or ask an operator to restore it; do not order it again.").Because(err)
+	case errors.Is(err, outbox.ErrDocumentStorage):
+		return problem.Refuse(problem.Unavailable, "The document is in object storage, which could not be read. Retry the request.").
+			After(RetryBusy).Because(err)
+	case errors.Is(err, outbox.ErrNoDocument):
+		return problem.Refuse(problem.NotFound, "The label was bought, but no document is stored. "+
+			"Print it from the carrier's portal; do not order it again.")
+	case errors.Is(err, outbox.ErrNoSuchPiece):
+		return problem.Refuse(problem.NotFound, "Piece not found. Read the label for its pieces.")
+	case errors.Is(err, outbox.ErrNotFound):
+		return problem.Refuse(problem.NotFound, "Not found. Check the id, and that the API key belongs to the caller that placed the order.")
+	case errors.Is(err, outbox.ErrOverloaded), errors.Is(err, caller.ErrBusy):
+		return problem.Refuse(problem.Overloaded, "Nothing was stored. Repeat the request, with the same key, later.").
+			After(RetryBusy).Because(err)
+	case errors.Is(err, outbox.ErrUnavailable), errors.Is(err, context.Canceled), databaseAway(err):
+		return problem.Refuse(problem.Unavailable, "The database did not respond in time, so the request may have been applied. "+
+			"Retry it unchanged, with the same key.").
+			After(RetryBusy).Because(err)
+	default:
+		return problem.Refuse(problem.Internal, "Repeat the request with the same key; nothing is bought twice.").
+			Because(err)
+	}
+}
+
+// databaseAway tells errors that pass by themselves from faults of ours.
+func databaseAway(err error) bool {
+	var connect *pgconn.ConnectError
+	var network net.Error
+	var server *pgconn.PgError
+	switch {
+	case errors.As(err, &server):
+		return outbox.Passes(server)
+	case errors.As(err, &connect), errors.As(err, &network):
+		return true
+	default:
+		return errors.Is(err, context.DeadlineExceeded) ||
+			errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, net.ErrClosed)
+	}
+}
+
+// SpreadRetry returns a delay of at least d, chosen at random so that callers do not all retry at once.
+func SpreadRetry(d time.Duration) time.Duration {
+	return d + rand.N(d+time.Second) //nolint:gosec // G404: not a secret.
+}
+
+// Guard runs a handler and returns its panic as an error, so that only one request fails.
+func Guard(handler func() error) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
+		}
+	}()
+	return handler()
+}

@@ -1,0 +1,223 @@
+package console
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/caller"
+	"waybill/internal/transport/console/session"
+)
+
+// visit is a request to a route, the role it needs, and the status that this role gets.
+type visit struct {
+	route, path, needs string
+	status             int
+	form               []string
+}
+
+func visits(v *visitor) []visit {
+	doubt := v.doubtful(markup, markup)
+	intent, label := v.bought("2", "TRACK2")
+	ids := v.financeRecords()
+	finding := v.finding(intent)
+	_, unused := v.bought("3", "TRACK3")
+	v.unused(unused, 3)
+	manifest := v.manifest()
+	v.makeForms()
+	endpoint, event, redelivery := v.delivery()
+	id, _ := v.Sessions.SaveUpload(v.t.Context(), v.cookie.Value, session.Upload{Name: markup, Content: []byte(markup)}) // Fails if signed out.
+	upload, settlement := "/uploads/"+id.String(), []string{"item", doubt + ":1", "verdict", "not_bought_try_again", "why", markup}
+	return []visit{
+		{"GET /static/{file}", "/static/console.css", "", 200, nil},
+		{"GET /sign-in", "/sign-in?next=" + url.QueryEscape(markup), "", 200, nil},
+		{"POST /sign-in", "/sign-in", "", 401, nil},
+		{"GET /oidc/start", "/oidc/start", "", 404, nil},
+		{"GET /oidc/callback", "/oidc/callback", "", 400, nil},
+		{"POST /accounts/{name}", "/accounts/sim", "operator", 303, []string{"action", "pause", "why", markup}},
+		{"GET /{$}", "/", "viewer", 200, nil},
+		{"GET /orders", "/orders", "viewer", 200, nil},
+		{"POST /orders/search", "/orders/search", "viewer", 303, []string{"q", markup}},
+		{"GET /orders", "/orders?list=1&shop=" + url.QueryEscape(markup) + "&q=" + url.QueryEscape(markup), "viewer", 200, nil},
+		{"GET /orders/export.csv", "/orders/export.csv", "operator", 200, nil},
+		{"POST /orders/print", "/orders/print", "operator", 409, []string{"item", doubt, "format", "pdf"}},
+		{"GET /orders/{id}", "/orders/" + intent, "viewer", 200, nil},
+		{"GET /labels/{id}/files/{no}", "/labels/" + label + "/files/0", "operator", 200, nil},
+		{"POST /labels/{id}/void", "/labels/" + label + "/void", "operator", 303, []string{"seen", "1", "why", markup}},
+		{"GET /doubt", "/doubt", "viewer", 200, nil},
+		{"GET /doubt/{id}", "/doubt/" + doubt, "viewer", 200, nil},
+		{"POST /doubt/review", "/doubt/review", "operator", 200, settlement},
+		{"POST /doubt/settle", "/doubt/settle", "operator", 303, settlement},
+		{"POST /orders/{id}/cancel", "/orders/" + doubt + "/cancel", "operator", 303, []string{"why", markup}},
+		{"GET /manifests", "/manifests", "viewer", 200, nil},
+		{"POST /manifests", "/manifests", "operator", 303, []string{"carrier", "sim", "date", today().String()}},
+		{"GET /manifests/{id}", manifest, "viewer", 200, nil},
+		{"GET /manifests/{id}/forms/{no}", manifest + "/forms/1", "operator", 200, nil},
+		{"POST /manifests/{id}/cancel", manifest + "/cancel", "operator", 303, []string{"seen", "created", "why", markup}},
+		{"GET /unused", "/unused", "viewer", 200, nil},
+		{"POST /unused", "/unused", "operator", 303, []string{"item", unused, "why", markup}},
+		{"GET /findings", "/findings", "viewer", 200, nil},
+		{"POST /findings", "/findings", "finance", 303, []string{"item", finding + ":new", "action", "dispute", "why", markup}},
+		{"GET /findings/{id}", "/findings/" + finding, "viewer", 200, nil},
+		{"GET /exports/{file}", "/exports/findings.csv", "finance", 200, nil},
+		{"GET /uploads", "/uploads", "finance", 200, nil},
+		{"POST /uploads", "/uploads", "finance", 400, nil},
+		{"GET /uploads/{id}", upload, "finance", 200, nil},
+		{"POST /uploads/{id}", upload, "finance", 303, nil},
+		{"GET /invoices", "/invoices", "viewer", 200, nil},
+		{"GET /disputes", "/disputes", "viewer", 200, nil},
+		{"POST /invoices/{id}", ids.invoice, "finance", 303, []string{"amount", "1.00", "reference", "Second " + markup, "why", markup}},
+		{"POST /payments/{id}/reverse", "/payments/1/reverse", "finance", 303, []string{"why", markup}},
+		{"GET /invoices/{id}", ids.invoice, "viewer", 200, nil},
+		{"GET /invoices/{id}/lines.csv", ids.invoice + "/lines.csv", "finance", 200, nil},
+		{"POST /files/{id}", ids.file, "finance", 303, []string{"action", "withdraw", "why", markup}},
+		{"GET /files", "/files", "viewer", 200, nil},
+		{"GET /files/{id}", ids.file, "viewer", 200, nil},
+		{"GET /months", "/months", "viewer", 200, nil},
+		{"GET /months/preview", "/months/preview?month=" + thisMonth().String(), "viewer", 200, nil},
+		{"POST /months/{month}", ids.month, "finance", 303, []string{"confirm", "yes"}},
+		{"GET /months/{month}", ids.month, "viewer", 200, nil},
+		{"GET /months/{month}/journal.csv", ids.month + "/journal.csv", "finance", 200, nil},
+		{"GET /runs", "/runs", "viewer", 200, nil},
+		{"GET /runs/{id}/report.html", "/runs/1/report.html", "viewer", 200, nil},
+		{"GET /runs/{id}/{file}", "/runs/1/exceptions.csv", "viewer", 200, nil},
+		{"GET /webhooks", "/webhooks", "viewer", 200, nil},
+		{"POST /webhooks/{id}/events/{event}", endpoint + event, "operator", 303, redelivery},
+		{"POST /webhooks/{id}/undelivered", endpoint + "/undelivered", "operator", 303, nil},
+		{"GET /audit", "/audit", "viewer", 200, nil},
+		{"GET /", "/missing", "viewer", 404, nil},
+		{"POST /sign-out", "/sign-out", "viewer", 303, nil},
+	}
+}
+
+func TestEveryRouteAndRole(t *testing.T) {
+	t.Parallel()
+	for roles, scopes := range map[string]caller.Scopes{
+		"signed out":              {caller.LabelsRead, caller.LabelsWrite, caller.FinanceWrite},
+		"viewer":                  {caller.FinanceRead},
+		"viewer operator":         {caller.Operator},
+		"viewer finance":          {caller.FinanceRead, caller.FinanceWrite},
+		"viewer operator finance": caller.AllScopes(),
+	} {
+		t.Run(roles, func(t *testing.T) {
+			t.Parallel()
+			v := setup(t, Settings{}).signIn(scopes...)
+			all := visits(v)
+			for _, r := range new(Console).routes() {
+				require.True(t, slices.ContainsFunc(all, func(v visit) bool { return v.route == r.method+" "+r.path }), "untested route %s", r.path)
+			}
+			var seen strings.Builder
+			for _, visit := range all {
+				seen.WriteString(visit.check(t, v, roles))
+			}
+			require.Equal(t, strings.Contains(roles, "operator"), strings.Contains(seen.String(), personal), "personal data")
+		})
+	}
+}
+
+func (visit visit) check(t *testing.T, v *visitor, roles string) string {
+	t.Helper()
+	var got response
+	refusal := http.StatusUnauthorized
+	if strings.HasPrefix(visit.route, "GET") {
+		got, refusal = v.get(visit.path), http.StatusSeeOther
+	} else {
+		if visit.needs != "" && roles != "signed out" {
+			v.post(visit.path, append([]string{"csrf", "wrong"}, visit.form...)...).requireStatus(t, http.StatusForbidden)
+		}
+		got = v.post(visit.path, visit.form...)
+	}
+	if roles != "signed out" {
+		refusal = http.StatusForbidden
+	}
+	if !strings.Contains(roles, visit.needs) {
+		visit.status = refusal
+	}
+	require.Equal(t, visit.status, got.status, visit.route)
+	if !strings.HasPrefix(got.header.Get("Content-Type"), "text/csv") {
+		require.NotContains(t, got.body, "<i>", visit.route)
+	}
+	require.Regexp(t, `script-src '(self|none)';`, got.header.Get("Content-Security-Policy"))
+	return got.body
+}
+
+func TestMarkupIsText(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	intent := v.doubtful(markup, "")
+	page := v.get("/orders/" + intent).body
+	for _, before := range []string{"<h1>Order ", "<dd>" + personal, "<blockquote>" + personal} {
+		require.Contains(t, page, before+escaped)
+	}
+	require.Contains(t, v.get("/findings/"+v.finding(intent)).body, "Charge<dd>"+escaped)
+}
+
+func TestSessionEnds(t *testing.T) {
+	t.Parallel()
+	f := setup(t, Settings{})
+	for name, end := range map[string]func(*visitor){
+		"revoked":    func(v *visitor) { require.NoError(t, f.Keys.Revoke(t.Context(), v.keyID)) },
+		"signed out": func(v *visitor) { v.post("/sign-out") },
+		"expired":    func(*visitor) { f.exec(`UPDATE console_sessions SET expires_at = now()`) },
+	} {
+		v := f.signIn(caller.Operator)
+		require.True(t, v.cookie.Secure && v.cookie.HttpOnly)
+		require.NoError(t, f.Sessions.Sweep(t.Context()))
+		for range f.replicas {
+			v.get("/runs").requireStatus(t, http.StatusOK)
+		}
+		end(v)
+		for range f.replicas {
+			require.Contains(t, v.get("/runs").header.Get("Location"), "/sign-in", name)
+		}
+	}
+	f.exec(`UPDATE console_sessions SET expires_at = now()`)
+	require.NoError(t, f.Sessions.Sweep(t.Context()))
+	require.Equal(t, "0", f.value(`SELECT count(*) FROM console_sessions`))
+}
+
+func TestSignInGuards(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).visitor()
+	key, err := v.Keys.Create(t.Context(), "staff", caller.AllScopes())
+	require.NoError(t, err)
+	for _, next := range []string{"", "//other.test", "https://other.test/console/", `/console/../\other.test`, "/console/%2e%2e/v1"} {
+		require.Equal(t, "/console/", v.post("/sign-in", "key", key.Reveal(), "next", next).header.Get("Location"), next)
+	}
+	v.header = http.Header{"Sec-Fetch-Site": {"cross-site"}}
+	v.post("/sign-in", "key", key.Reveal()).requireStatus(t, http.StatusForbidden)
+	v.header = http.Header{"Origin": {"http://example.com"}}
+	require.Contains(t, v.post("/sign-in", "key", key.Reveal()).body, "needs HTTPS")
+}
+
+func TestBadInput(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.AllScopes()...)
+	for status, paths := range map[int][]string{
+		400: {
+			"/?period=x", "/orders?q=%00", "/orders?q=%ff", "/orders?view=x", "/orders?cursor=x", "/audit?cursor=9000000000000000000_1",
+			"/findings?state=x", "/findings?cursor=x", "/invoices?from=x", "/exports/disputes.csv", "/exports/findings.csv?sort=x",
+			"/invoices?cursor=x", "/exports/invoices.csv?to=x", "/files?cursor=x", "/files?name=%01", "/months/preview", "/months/preview?month=2026-13",
+			"/exports/accruals.csv?as_of=x", "/exports/accruals.csv?carrier=x",
+			"/orders?from=x", "/orders/export.csv?view=x", "/manifests?date=x", "/manifests?date=1999-01-01", "/manifests?cursor=x",
+			"/unused?cursor=x", "/unused?cursor=ffffffff-ffff-ffff-ffff-ffffffffffff",
+		},
+		404: {
+			"/orders/x", "/doubt/x", "/findings/%00", "/uploads/x", "/labels/x/files/0", "/exports/x", "/static/x",
+			"/invoices/%00", "/invoices/x/lines.csv", "/files/x", "/files/%00", "/files/%ff", "/months/x", "/months/2026-01", "/months/2026-01/journal.csv",
+			"/runs/x/report.html", "/runs/1/report.html", "/runs/1/invoices.csv", "/manifests/x", "/manifests/x/forms/99999999999",
+		},
+	} {
+		for _, path := range paths {
+			require.Equal(t, status, v.get(path).status, path)
+		}
+	}
+	for _, why := range []string{" ", strings.Repeat("é", 151)} {
+		v.post("/accounts/sim", "action", "pause", "why", why).requireStatus(t, http.StatusBadRequest)
+	}
+	v.post("/findings", "why", strings.Repeat("x", maxForm)).requireStatus(t, http.StatusRequestEntityTooLarge)
+}

@@ -1,0 +1,189 @@
+// Package console serves the web console for operators and finance under /console. Pages are rendered
+// on the server, and every action calls the same application code as the HTTP API.
+package console
+
+import (
+	"context"
+	"html/template"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+
+	"waybill/caller"
+	"waybill/carrier/catalog"
+	books "waybill/internal/finance"
+	"waybill/internal/order/printing"
+	"waybill/internal/transport/console/records"
+	"waybill/internal/transport/console/session"
+	"waybill/outbox"
+	"waybill/reconcile/evaluate"
+	"waybill/reconcile/ingest"
+	"waybill/reconcile/store"
+	"waybill/webhook"
+)
+
+const root = "/console"
+
+// Config holds the console's settings and dependencies.
+type Config struct {
+	Settings
+	// ClientSecret is the OIDC client secret. It is empty for a public client.
+	ClientSecret string
+
+	Outbox   *outbox.Outbox
+	Keys     *caller.Keys
+	Carriers *catalog.Catalog
+	// Printer should be the API's, so that the process has one limit. By default, the console has its own.
+	Printer  *printing.Printer
+	Webhooks *webhook.Endpoints
+	Finance  *store.Store
+	Books    books.Books
+	// Entries are the configured accounts, to which uploaded invoices are assigned.
+	Entries []ingest.Entry
+	// Evaluator is nil behind a transaction pooler, where evaluation cannot run.
+	Evaluator *evaluate.Service
+	KeyTTL    time.Duration
+	Sessions  session.Store
+	Records   records.Store
+	Logger    *zap.Logger
+	Now       func() time.Time
+}
+
+// Console is the web console.
+type Console struct {
+	Config
+	pages map[string]*template.Template
+	// slowSlots limits concurrent uploads, exports and evaluations.
+	slowSlots chan struct{}
+}
+
+// New returns a console. It contacts neither the database nor the identity provider.
+func New(cfg Config) *Console {
+	if cfg.Printer == nil {
+		cfg.Printer = printing.New(cfg.Records.DB, cfg.Outbox.Documents())
+	}
+	return &Console{Config: cfg, pages: parsePages(cfg.Now), slowSlots: make(chan struct{}, 2)}
+}
+
+// route is an endpoint below root and the role it requires.
+type route struct {
+	method, path string
+	role         role
+	handle       handler
+	// slow routes get more time and one of the slowSlots.
+	slow bool
+}
+
+func (c *Console) routes() []route {
+	const get, post = http.MethodGet, http.MethodPost
+	return []route{
+		{get, "/static/{file}", anyone, serveStatic, false},
+		{get, "/sign-in", anyone, c.showSignIn, false},
+		{post, "/sign-in", anyone, c.signInWithKey, false},
+		{get, "/oidc/start", anyone, c.startOIDC, false},
+		{get, "/oidc/callback", anyone, c.finishOIDC, false},
+		{post, "/sign-out", viewer, c.signOut, false},
+
+		{get, "/{$}", viewer, c.showOverview, false},
+		{post, "/accounts/{name}", operator, c.once(c.changeAccount), false},
+		{get, "/orders", viewer, c.listOrders, false},
+		{post, "/orders/search", viewer, c.submitSearch, false},
+		{get, "/orders/export.csv", operator, c.exportOrders, true},
+		{post, "/orders/print", operator, c.printLabels, false},
+		{get, "/orders/{id}", viewer, c.showOrder, false},
+		{post, "/orders/{id}/cancel", operator, c.once(c.cancelOrder), false},
+		{post, "/labels/{id}/void", operator, c.once(c.voidLabel), false},
+		{get, "/labels/{id}/files/{no}", operator, c.serveDocument, false},
+
+		{get, "/doubt", viewer, c.listDoubts, false},
+		{get, "/doubt/{id}", viewer, c.showDoubt, false},
+		{post, "/doubt/review", operator, c.correctable(c.reviewSettlements), false},
+		{post, "/doubt/settle", operator, c.correctable(c.once(c.settle)), false},
+
+		{get, "/manifests", viewer, c.showEndOfDay, false},
+		{post, "/manifests", operator, c.createManifest, false},
+		{get, "/manifests/{id}", viewer, c.showManifest, false},
+		{get, "/manifests/{id}/forms/{no}", operator, c.serveManifestForm, false},
+		{post, "/manifests/{id}/cancel", operator, c.once(c.cancelManifest), false},
+		{get, "/unused", viewer, c.listUnused, false},
+		{post, "/unused", operator, c.once(c.voidUnused), false},
+
+		{get, "/findings", viewer, c.listFindings, false},
+		{get, "/findings/{id}", viewer, c.showFinding, false},
+		{post, "/findings", finance, c.once(c.decideFindings), false},
+		{get, "/disputes", viewer, c.showDisputes, false},
+		{get, "/invoices", viewer, c.listInvoices, false},
+		{get, "/invoices/{id}", viewer, c.showInvoice, false},
+		{post, "/invoices/{id}", finance, c.correctablePayment(c.once(c.recordPayment)), false},
+		{get, "/invoices/{id}/lines.csv", finance, c.exportLines, true},
+		{post, "/payments/{id}/reverse", finance, c.once(c.reversePayment), false},
+		{get, "/files", viewer, c.listFiles, false},
+		{get, "/files/{id}", viewer, c.showFile, false},
+		{post, "/files/{id}", finance, c.once(c.withdrawFile), true},
+		{get, "/months", viewer, c.listMonths, false},
+		{get, "/months/preview", viewer, c.previewMonth, true},
+		{get, "/months/{month}", viewer, c.showMonth, false},
+		{post, "/months/{month}", finance, c.once(c.closeMonth), true},
+		{get, "/months/{month}/journal.csv", finance, c.exportJournal, true},
+		{get, "/runs", viewer, c.listRuns, false},
+		{get, "/runs/{id}/report.html", viewer, c.serveReport, false},
+		{get, "/runs/{id}/{file}", viewer, c.explainReportFile, false},
+		{get, "/exports/{file}", finance, c.export, true},
+		{get, "/uploads", finance, c.showUpload, false},
+		{post, "/uploads", finance, c.receiveUpload, true},
+		{get, "/uploads/{id}", finance, c.previewUpload, true},
+		{post, "/uploads/{id}", finance, c.once(c.importUpload), true},
+
+		{get, "/webhooks", viewer, c.listDeliveries, false},
+		{post, "/webhooks/{id}/events/{event}", operator, c.once(c.redeliver), false},
+		{post, "/webhooks/{id}/undelivered", operator, c.once(c.redeliverAll), false},
+		{get, "/audit", viewer, c.listDecisions, false},
+		{get, "/", viewer, func(*request) error { return errNotFound }, false},
+	}
+}
+
+// Mount returns a handler that serves the console and passes all other paths to next.
+func (c *Console) Mount(next http.Handler) http.Handler {
+	mux := http.NewServeMux()
+	for _, route := range c.routes() {
+		mux.Handle(route.method+" "+root+route.path, c.serve(route))
+	}
+	protected := http.NewCrossOriginProtection().Handler(mux)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == root || strings.HasPrefix(r.URL.Path, root+"/") {
+			protected.ServeHTTP(w, r)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// Sweep deletes expired sessions and uploads, and fills the search index, until ctx ends.
+func (c *Console) Sweep(ctx context.Context) {
+	var indexing sync.WaitGroup
+	indexing.Go(func() { c.repeat(ctx, "filling the search index failed", c.Records.Index) })
+	c.repeat(ctx, "deleting expired sessions failed", func(ctx context.Context) (time.Duration, error) {
+		return 5 * time.Minute, c.Sessions.Sweep(ctx)
+	})
+	indexing.Wait()
+}
+
+// repeat runs a task, which returns the time to rest, until ctx ends.
+func (c *Console) repeat(ctx context.Context, failure string, task func(context.Context) (time.Duration, error)) {
+	for {
+		turn, cancel := context.WithTimeout(ctx, pageTimeout)
+		rest, err := task(turn)
+		cancel()
+		if err != nil && ctx.Err() == nil {
+			c.Logger.Warn(failure, zap.Error(err))
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(rest):
+		}
+	}
+}

@@ -1,0 +1,180 @@
+package console
+
+import (
+	"cmp"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/google/uuid"
+
+	"waybill/carrier"
+	"waybill/internal/transport/console/records"
+	"waybill/outbox"
+	"waybill/reconcile"
+)
+
+// doubt is an intent in doubt and the label that it may have bought.
+type doubt struct {
+	parcel
+	Draft draft
+	// Sighted lists the tracking numbers, or ids, of the labels in the evidence.
+	Sighted []string
+	// AsksLabelID is true if a carrier that may have sold the label has ids that only it can supply.
+	AsksLabelID bool
+}
+
+// draft holds the label fields of the settlement form.
+type draft struct{ Carrier, Account, TrackingNo, LabelID, Service, Cost, Currency, OtherPieces string }
+
+// unknownCost is entered as the cost if the carrier has not stated it.
+const unknownCost = "unknown"
+
+// Fields maps form names to fields. A form appends the intent's id to each name.
+func (d *draft) Fields() map[string]*string {
+	return map[string]*string{
+		"carrier": &d.Carrier, "account": &d.Account, "tracking": &d.TrackingNo, "label": &d.LabelID,
+		"service": &d.Service, "cost": &d.Cost, "currency": &d.Currency, "pieces": &d.OtherPieces,
+	}
+}
+
+// carrierName is the form of a carrier's identifiers, as in the API.
+var carrierName = regexp.MustCompile(`^[ -~]{1,100}$`)
+
+func (d *draft) label() (*carrier.Label, error) {
+	if d.TrackingNo != "" && d.LabelID == "" {
+		return nil, invalid("Enter the carrier's label id. Its site shows it as the shipment id or label id, and voids need it.")
+	}
+	for _, f := range [][2]string{{"tracking number", d.TrackingNo}, {"carrier's label id", d.LabelID}, {"account number", d.Account}, {"service", d.Service}} {
+		if !carrierName.MatchString(f[1]) {
+			return nil, invalid("Enter the %s, in at most 100 ASCII characters.", f[0])
+		}
+	}
+	if !carrier.IsCurrency(d.Currency) {
+		return nil, invalid("Enter the currency as three letters, such as USD.")
+	}
+	l := &carrier.Label{ID: d.LabelID, TrackingNo: d.TrackingNo, Service: d.Service, Cost: carrier.Money{Currency: d.Currency}}
+	if l.CostUnknown = strings.EqualFold(d.Cost, unknownCost); l.CostUnknown {
+		return l, nil
+	}
+	cents, err := carrier.ParseCents(d.Cost, d.Currency)
+	if err != nil || cents < 0 {
+		return nil, invalid("Enter the cost as a plain amount, such as %s, or as %q.",
+			carrier.Money{Cents: 1240, Currency: d.Currency}.Decimal(), unknownCost)
+	}
+	l.Cost.Cents = cents
+	return l, nil
+}
+
+func (c *Console) loadDoubt(r *request, id uuid.UUID) (*doubt, error) {
+	p, err := c.loadParcel(r, id)
+	if err != nil {
+		return nil, err
+	}
+	d := &doubt{parcel: p, Draft: draft{Carrier: p.Carrier, Account: p.Account, Service: p.Shipment.Service}}
+	if _, configured := c.Carriers.Carrier(p.Carrier); configured {
+		d.Draft.Currency = c.Carriers.Limits(p.Carrier).Currency
+	}
+	d.prefill()
+	d.edit(r.PostForm)
+	if namer := c.labelNamer(d.Draft.Carrier); namer != nil && d.Draft.TrackingNo != "" {
+		d.Draft.LabelID = namer.LabelID(p.Shipment, d.Draft.TrackingNo)
+	}
+	d.AsksLabelID = c.labelNamer(p.Carrier) == nil ||
+		slices.ContainsFunc(p.Choices, func(choice records.Choice) bool { return c.labelNamer(choice.Carrier) == nil })
+	return d, nil
+}
+
+// labelNamer is a carrier whose label id follows from the tracking number.
+type labelNamer interface {
+	LabelID(s carrier.Shipment, trackingNo string) string
+}
+
+// labelNamer returns nil for other carriers.
+func (c *Console) labelNamer(name string) labelNamer {
+	adapter, _ := c.Carriers.Carrier(name)
+	namer, _ := adapter.(labelNamer)
+	return namer
+}
+
+// evidence returns the labels that responses and invoices have shown since the last retry.
+func (d *doubt) evidence() (labels []carrier.Label) {
+	unrelated := []string{"lookup_found_another_shipment", "sold_before"}
+	for _, e := range d.Timeline {
+		switch {
+		case e.Outcome == string(outbox.VerdictTryAgain), e.Reason == "lost_label_cancelled": // These labels are dealt with.
+			labels = nil
+		case e.TrackingNo+e.CarrierLabelID != "" && e.Outcome != "found_void" && !slices.Contains(unrelated, e.Reason):
+			labels = append(labels, carrier.Label{ID: e.CarrierLabelID, TrackingNo: e.TrackingNo, Cost: carrier.Money{Cents: e.CostCents, Currency: e.Currency}})
+		}
+	}
+	for _, f := range d.Findings {
+		if f.TrackingNo != "" && f.Billed.Cents > 0 && f.State != reconcile.Cleared {
+			labels = append(labels, carrier.Label{ID: f.TrackingNo, TrackingNo: f.TrackingNo, Cost: f.Billed})
+		}
+	}
+	return labels
+}
+
+// isSearchMatch reports whether a search found a label, which has no price.
+func isSearchMatch(e outbox.TimelineEntry) bool {
+	return e.Reason == "search_found_label" || e.Reason == "cancelling_lost_label"
+}
+
+// prefill copies the label into the draft if the evidence shows exactly one.
+func (d *doubt) prefill() {
+	var label carrier.Label
+	for _, l := range d.evidence() {
+		if name := cmp.Or(l.TrackingNo, l.ID); !slices.Contains(d.Sighted, name) {
+			d.Sighted = append(d.Sighted, name)
+		}
+		label.ID, label.TrackingNo, label.Cost = cmp.Or(label.ID, l.ID), cmp.Or(label.TrackingNo, l.TrackingNo), cmp.Or(label.Cost, l.Cost)
+	}
+	if len(d.Sighted) != 1 {
+		return
+	}
+	d.Draft.LabelID, d.Draft.TrackingNo = label.ID, label.TrackingNo
+	if label.Cost.Currency != "" {
+		d.Draft.Cost, d.Draft.Currency = label.Cost.Decimal(), label.Cost.Currency
+	} else if slices.ContainsFunc(d.Timeline, isSearchMatch) {
+		d.Draft.Cost = unknownCost
+	}
+}
+
+// edit applies what the user typed. Carriers' sites print tracking numbers in groups.
+func (d *doubt) edit(form url.Values) {
+	for name, field := range d.Draft.Fields() {
+		if name += "." + d.ID.String(); form.Has(name) {
+			*field = strings.TrimSpace(form.Get(name))
+		}
+	}
+	tracking := strings.Join(strings.Fields(d.Draft.TrackingNo), "")
+	if d.Draft.LabelID == d.Draft.TrackingNo {
+		d.Draft.LabelID = tracking
+	}
+	d.Draft.TrackingNo, d.Draft.Currency = tracking, strings.ToUpper(d.Draft.Currency)
+}
+
+func (c *Console) listDoubts(r *request) error {
+	page, err := c.Records.Parcels(r.Context(), records.Filter{View: records.InDoubt, Account: r.field("carrier"), OldestFirst: true}, r.field("cursor"))
+	if err != nil {
+		return err
+	}
+	return c.render(r, "doubts", "In doubt", data{"Page": page})
+}
+
+func (c *Console) showDoubt(r *request) error {
+	d, err := c.loadDoubt(r, r.pathID("id"))
+	if err != nil {
+		return err
+	}
+	if d.State != outbox.InDoubt {
+		return r.redirect(root + "/orders/" + d.ID.String())
+	}
+	return c.renderDoubt(r, d)
+}
+
+func (c *Console) renderDoubt(r *request, d *doubt) error {
+	return c.render(r, "doubt", "Settle order "+d.Parcel.Order(), data{"P": d})
+}

@@ -1,0 +1,105 @@
+package console
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"waybill/caller"
+	"waybill/internal/contract/problem"
+	"waybill/internal/order/printing"
+	"waybill/internal/transport/console/records"
+	"waybill/internal/transport/console/session"
+	"waybill/outbox"
+	"waybill/reconcile/evaluate"
+	"waybill/reconcile/store"
+	"waybill/webhook"
+)
+
+// userError is an error whose message is written for the user.
+type userError struct {
+	status  int
+	message string
+}
+
+func (e *userError) Error() string { return e.message }
+
+func fail(status int, format string, args ...any) error {
+	return &userError{status, fmt.Sprintf(format, args...)}
+}
+
+func invalid(format string, args ...any) error { return fail(http.StatusBadRequest, format, args...) }
+
+var (
+	errNotFound  = fail(http.StatusNotFound, "Page not found.")
+	errMalformed = invalid("The request is malformed. Reload the page and try again.")
+	errStale     = fail(http.StatusConflict, "This changed after you loaded the page, so nothing was done. Reload the page and decide again.")
+	errTooLarge  = fail(http.StatusRequestEntityTooLarge, "The request is too large. Files are limited to 64 MiB; compress larger ones with ZIP or gzip.")
+)
+
+// knownErrors are checked in order. Without a message, the error's own is shown.
+var knownErrors = []struct {
+	err     error
+	status  int
+	message string
+}{
+	{outbox.ErrDocumentExpired, http.StatusGone, "The document has expired or was erased."},
+	{outbox.ErrDocumentDue, http.StatusNotFound, "The document is still being fetched from the carrier."},
+	{outbox.ErrDocumentMissing, http.StatusInternalServerError, "The document is missing from object storage. Print the label from the carrier's site."},
+	{outbox.ErrDocumentStorage, http.StatusServiceUnavailable, "The document is in object storage, which could not be read. Try again."},
+	{outbox.ErrNoDocument, http.StatusNotFound, "The carrier supplied no document. Print the label from the carrier's site."},
+	{outbox.ErrNotFound, http.StatusNotFound, "Order or label not found."},
+	{outbox.ErrArchived, http.StatusConflict, "This order is archived, and can no longer be changed."},
+	{outbox.ErrArchiveUnavailable, http.StatusServiceUnavailable, "This page needs the archive, which could not be read. Try again."},
+	{outbox.ErrRevised, http.StatusConflict, errStale.Error()},
+	{outbox.ErrNotSettleable, http.StatusConflict, errStale.Error()},
+	{outbox.ErrLabelKnown, http.StatusBadRequest, "This label belongs to another parcel or version. Check which label was bought for this one."},
+	{outbox.ErrOtherAccount, http.StatusBadRequest, "This parcel was sent to a different account. Check the carrier and account number."},
+	{outbox.ErrPieces, http.StatusBadRequest, "Enter one tracking number for each piece. They must all differ."},
+	{printing.ErrInvalid, http.StatusBadRequest, ""},
+	{printing.ErrBusy, http.StatusTooManyRequests, "Other labels are being printed. Try again in a moment."},
+	{printing.ErrUnavailable, http.StatusServiceUnavailable, "The labels could not be read in time, so nothing was printed. Try again."},
+	{store.ErrNotFound, http.StatusNotFound, ""},
+	{store.ErrInvalid, http.StatusBadRequest, ""},
+	{store.ErrConflict, http.StatusConflict, ""},
+	{evaluate.ErrBusy, http.StatusConflict, ""},
+	{evaluate.ErrNeverRun, http.StatusConflict, ""},
+	{outbox.ErrNoSuchPlace, http.StatusBadRequest, "This page link is out of date. Open the list again."},
+	{records.ErrCursor, http.StatusBadRequest, ""},
+	{session.ErrNotFound, http.StatusNotFound, "This upload was imported, was replaced or has expired."},
+	{webhook.ErrUnknownEndpoint, http.StatusNotFound, "Endpoint not found."},
+	{webhook.ErrDisabled, http.StatusConflict, "This endpoint is disabled. Enable it with `waybill api webhooks enable`."},
+	{caller.ErrUnauthenticated, http.StatusUnauthorized, "This API key is invalid, expired or revoked."},
+	{caller.ErrBusy, http.StatusTooManyRequests, "There are too many sign-in attempts. Try again in a moment."},
+}
+
+// describe returns an error's status and message. Unknown errors are never shown.
+func describe(err error) (status int, message string) {
+	if e, ok := errors.AsType[*userError](err); ok {
+		return e.status, e.message
+	}
+	if e, ok := errors.AsType[*problem.Error](err); ok {
+		message = e.Document.Detail
+		for _, field := range e.Document.Errors {
+			message += " " + words(strings.TrimPrefix(field.Pointer, "/")) + " " + field.Detail + "."
+		}
+		return e.Document.Status, message
+	}
+	for _, known := range knownErrors {
+		if !errors.Is(err, known.err) {
+			continue
+		}
+		if known.message == "" {
+			return known.status, capitalize(err.Error()) + "."
+		}
+		return known.status, known.message
+	}
+	return http.StatusInternalServerError, "Waybill could not complete the request. It is safe to try again. The API's log has the cause."
+}
+
+// report makes the page that is rendered next show err. It returns false for an internal error.
+func (r *request) report(err error) bool {
+	r.status, r.alert = describe(err)
+	return r.status < http.StatusInternalServerError
+}

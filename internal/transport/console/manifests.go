@@ -1,0 +1,191 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/google/uuid"
+
+	"waybill/carrier"
+	"waybill/internal/operations/audit"
+	"waybill/internal/transport/console/records"
+	"waybill/outbox"
+)
+
+// maxListedLabels limits the labels that a manifest's page lists as left off.
+const maxListedLabels = 200
+
+var allCallers = outbox.Scope{All: true}
+
+// handover is an account's state at the end of the day.
+type handover struct {
+	ID, Name string
+	// TakesManifests is false if the carrier needs none.
+	TakesManifests bool
+	records.Backlog
+	OpenVoids int64
+	Days      []shipDay
+}
+
+// shipDay is what one manifest request would cover. It has a group for each origin or service.
+type shipDay struct {
+	Date            string
+	Labels, Parcels int
+	WholeAccount    bool
+	Origins         []string
+	LeftOff         map[string]int
+}
+
+func (h *handover) add(g outbox.ManifestGroup) {
+	if len(h.Days) == 0 || h.Days[len(h.Days)-1].Date != g.ShipDate {
+		h.Days = append(h.Days, shipDay{Date: g.ShipDate, WholeAccount: g.WholeAccount, LeftOff: make(map[string]int)})
+	}
+	day := &h.Days[len(h.Days)-1]
+	day.Labels, day.Parcels = day.Labels+g.Labels, day.Parcels+g.Parcels
+	if !slices.Contains(day.Origins, g.Origin) {
+		day.Origins = append(day.Origins, g.Origin)
+	}
+	for reason, n := range g.LeftOff {
+		day.LeftOff[reason] += n
+	}
+}
+
+// idPage reads the cursor of a list that the outbox pages by id.
+func (r *request) idPage(limit int) (page outbox.Page, err error) {
+	if cursor := r.field("cursor"); cursor != "" {
+		if page.After, err = uuid.Parse(cursor); err != nil {
+			return page, records.ErrCursor
+		}
+	}
+	page.Limit = limit
+	return page, nil
+}
+
+func (c *Console) showEndOfDay(r *request) error {
+	day, dateErr := r.date("date")
+	paging, err := r.idPage(20)
+	if err := cmp.Or(dateErr, err); err != nil {
+		return err
+	}
+	ctx, manifests := r.Context(), c.Outbox.Manifests(c.Carriers)
+	ready, groupsErr := manifests.Ready(ctx, allCallers, "", day.String())
+	backlogs, capped, backlogErr := c.Records.Backlogs(ctx)
+	voids, voidsErr := c.Records.OpenVoids(ctx)
+	made, more, err := manifests.List(ctx, allCallers, outbox.ManifestFilter{ShipDate: day.String()}, paging)
+	if err := cmp.Or(groupsErr, backlogErr, voidsErr, err); err != nil {
+		return err
+	}
+	var accounts []handover
+	for _, name := range c.Carriers.Names() {
+		id := c.Carriers.ID(name)
+		adapter, _ := c.Carriers.Carrier(name)
+		h := handover{ID: id, Name: name, Backlog: backlogs[id], OpenVoids: voids[id]}
+		_, h.TakesManifests = adapter.(carrier.Manifester)
+		for _, g := range ready.Groups {
+			if g.Carrier == name {
+				h.add(g)
+			}
+		}
+		accounts = append(accounts, h)
+	}
+	page := records.Page[outbox.Manifest]{Items: made}
+	if more {
+		page.Next = made[len(made)-1].ID.String()
+	}
+	return c.render(r, "manifests", "End of day", data{
+		"Accounts": accounts, "Capped": capped, "Page": page, "Partial": !ready.CountedSince.IsZero(), "CountedSince": ready.CountedSince,
+	})
+}
+
+// createManifest takes its idempotency key from the form, so every submission leads to the same manifest.
+func (c *Console) createManifest(r *request) error {
+	id, date := r.field("carrier"), r.field("date")
+	if r.field("nonce") == "" {
+		return errMalformed
+	}
+	m, _, err := c.Outbox.Manifests(c.Carriers).Create(r.Context(), allCallers, outbox.ManifestRequest{
+		Key: "console:" + derive(id+" "+date, r.field("nonce")), Carrier: c.Carriers.Name(id), ShipDate: date,
+	})
+	if err != nil {
+		return err
+	}
+	return r.redirect(root + "/manifests/" + m.ID.String())
+}
+
+// leftOffParcel is a parcel that is not on a manifest.
+type leftOffParcel struct {
+	records.Parcel
+	Reason string
+}
+
+func (c *Console) showManifest(r *request) error {
+	m, err := c.Outbox.Manifests(c.Carriers).Get(r.Context(), allCallers, r.pathID("id"))
+	if err != nil {
+		return manifestError(err)
+	}
+	var ids []uuid.UUID
+	for _, l := range m.LeftOff[:min(len(m.LeftOff), maxListedLabels)] {
+		ids = append(ids, l.LabelID)
+	}
+	parcels, err := c.Records.OfLabels(r.Context(), ids)
+	if err != nil {
+		return err
+	}
+	var leftOff []leftOffParcel
+	for i, id := range ids {
+		if p, ok := parcels[id]; ok {
+			leftOff = append(leftOff, leftOffParcel{p, m.LeftOff[i].Reason})
+		}
+	}
+	for i := range m.Batches {
+		if !r.role.has(operator) {
+			m.Batches[i].CarrierMessage = ""
+		}
+	}
+	return c.render(r, "manifest", "Manifest", data{"M": &m, "LeftOff": leftOff})
+}
+
+// manifestError replaces the message about orders and labels.
+func manifestError(err error) error {
+	if errors.Is(err, outbox.ErrNotFound) {
+		return fail(http.StatusNotFound, "Manifest or form not found.")
+	}
+	return err
+}
+
+func (c *Console) serveManifestForm(r *request) error {
+	id, no := r.pathID("id"), r.pathNumber("no")
+	doc, err := c.Outbox.Manifests(c.Carriers).Document(r.Context(), allCallers, id, int(no))
+	if err != nil {
+		return manifestError(err)
+	}
+	r.sendDocument(fmt.Sprintf("manifest-%s-%d", id, no), doc)
+	return nil
+}
+
+func (c *Console) cancelManifest(r *request) (string, error) {
+	why, err := r.reason()
+	if err != nil {
+		return "", err
+	}
+	manifests := c.Outbox.Manifests(c.Carriers)
+	m, err := manifests.Get(r.Context(), allCallers, r.pathID("id"))
+	if err == nil && m.State != r.field("seen") {
+		err = errStale
+	}
+	if err == nil {
+		m, err = manifests.Cancel(audit.WithReason(r.Context(), why), allCallers, m.ID)
+	}
+	switch {
+	case err != nil:
+		return "", manifestError(err)
+	case m.State == "pending", m.State == "in_doubt":
+		return "A request to the carrier is in flight and cannot be cancelled. Wait for its result.", nil
+	case len(m.Forms) > 0:
+		return "The carrier has already made a form, which stays valid. Any other labels can go on a new manifest.", nil
+	}
+	return "Manifest cancelled. Its labels can go on a new one.", nil
+}

@@ -1,0 +1,219 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"mime"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/google/uuid"
+	"go.uber.org/zap"
+
+	"waybill/carrier"
+	"waybill/document"
+	"waybill/internal/operations/audit"
+	"waybill/internal/transport/console/records"
+	"waybill/outbox"
+	"waybill/reconcile"
+)
+
+// parcel is everything known about one intent.
+type parcel struct {
+	outbox.Intent
+	records.Request
+	Timeline []outbox.TimelineEntry
+	Changes  []records.Change
+	Findings []reconcile.Finding
+}
+
+// loadParcel removes personal data unless the user is an operator, so that no template can show it.
+func (c *Console) loadParcel(r *request, id uuid.UUID) (p parcel, err error) {
+	ctx := r.Context()
+	if p.Intent, err = c.Outbox.AnyIntent(ctx, id); err != nil {
+		return p, err
+	}
+	var requestErr, timelineErr, changesErr error
+	p.Request, requestErr = c.Records.Request(ctx, id)
+	p.Timeline, timelineErr = c.Outbox.Timeline(ctx, p.CallerID, id)
+	p.Changes, changesErr = c.Records.Changes(ctx, id)
+	p.Findings, err = c.Records.Findings(ctx, id)
+	if p.Current < len(p.Choices) && p.Choices[p.Current].Carrier != p.Carrier {
+		// A settlement named another choice as the seller.
+		p.Current = slices.IndexFunc(p.Choices, func(c records.Choice) bool { return c.Carrier == p.Carrier })
+	}
+	if !r.role.has(operator) {
+		p.redact()
+	}
+	return p, cmp.Or(requestErr, timelineErr, changesErr, err)
+}
+
+// redact removes addresses, and the free text that may quote them.
+func (p *parcel) redact() {
+	s := &p.Shipment
+	s.ShipFrom, s.ShipTo, s.References, p.CarrierMessage = carrier.Address{}, carrier.Address{}, [2]string{}, ""
+	if s.Customs != nil {
+		s.Customs.TaxIDs, s.Customs.Signer, s.Customs.Explanation = nil, "", ""
+	}
+	for i := range p.Timeline {
+		p.Timeline[i].Words = ""
+	}
+	for i := range p.Changes {
+		p.Changes[i].Reason = ""
+	}
+}
+
+// labelView is a label with its documents and invoice lines.
+type labelView struct {
+	outbox.Label
+	Charges []records.Charge
+	Forms   []document.File
+	// NoForms is true if the label has forms that have not been fetched.
+	NoForms bool
+	// Parts lists the pieces of a multi-piece label.
+	Parts []piece
+	// Preview is the format of the document. If it is empty, NoPreview says why.
+	Preview   carrier.Format
+	NoPreview string
+}
+
+// Manifested reports whether the label is on a manifest.
+func (l *labelView) Manifested() bool { return l.ManifestID != uuid.Nil }
+
+// piece is a parcel of a multi-piece label. File is the number of its document.
+type piece struct {
+	No, File   int
+	TrackingNo string
+}
+
+func (c *Console) showOrder(r *request) error {
+	p, err := c.loadParcel(r, r.pathID("id"))
+	if err != nil {
+		return err
+	}
+	parcels, err := c.Records.Order(r.Context(), p.Parcel)
+	var label *labelView
+	if id := cmp.Or(p.LabelID, p.DiscardedLabelID); err == nil && id != uuid.Nil {
+		label, err = c.loadLabel(r, id)
+	}
+	if err != nil {
+		return err
+	}
+	return c.render(r, "order", "Order "+p.Parcel.Order(), data{"P": &p, "Parcels": parcels, "Label": label, "Query": r.filterQuery()})
+}
+
+func (c *Console) loadLabel(r *request, id uuid.UUID) (_ *labelView, err error) {
+	var l labelView
+	if l.Label, err = c.Outbox.AnyLabel(r.Context(), id); err != nil {
+		return nil, err
+	}
+	if l.Charges, err = c.Records.Charges(r.Context(), id); err != nil {
+		return nil, err
+	}
+	for i, trackingNo := range l.Pieces.Numbers() {
+		l.Parts = append(l.Parts, piece{No: i + 1, File: document.PieceFile(i + 1), TrackingNo: trackingNo})
+	}
+	if !r.role.has(operator) {
+		l.Note, l.CustomReference, l.NoPreview = "", "", "Only operators can see label images."
+		return &l, nil
+	}
+	doc, err := c.document(r, l.Label, 0)
+	if err == nil {
+		l.Preview = doc.Format
+		if l.Forms, err = c.Outbox.Forms(r.Context(), l.CallerID, id); errors.Is(err, outbox.ErrNotFound) {
+			l.NoForms, err = true, nil
+		}
+		return &l, err
+	}
+	// The rest of the page stays available while object storage is not.
+	var status int
+	if status, l.NoPreview = describe(err); status >= http.StatusInternalServerError {
+		c.Logger.Error("reading a document failed", zap.Stringer("label_id", id), zap.Error(err))
+	}
+	return &l, nil
+}
+
+// document returns the label (number 0), or the document of a form or a further piece.
+func (c *Console) document(r *request, l outbox.Label, no int) (carrier.Document, error) {
+	switch {
+	case l.Discarded != "" || l.VoidState != "none" && l.VoidState != "refused":
+		return carrier.Document{}, fail(http.StatusGone, "This label was withdrawn and must not be shipped.")
+	case no == 0:
+		return c.Outbox.Document(r.Context(), l.CallerID, l.ID)
+	}
+	return c.Outbox.Form(r.Context(), l.CallerID, l.ID, no)
+}
+
+func (c *Console) serveDocument(r *request) error {
+	no, err := strconv.ParseUint(r.PathValue("no"), 10, 16)
+	if err != nil {
+		return errNotFound
+	}
+	label, err := c.Outbox.AnyLabel(r.Context(), r.pathID("id"))
+	if err != nil {
+		return err
+	}
+	doc, err := c.document(r, label, int(no))
+	if err != nil {
+		return err
+	}
+	name := label.TrackingNo
+	if piece := int(no) - document.PieceFile(2) + 2; piece >= 2 {
+		name += fmt.Sprintf("-piece-%d", piece)
+	} else if no > 0 {
+		name += fmt.Sprintf("-form-%d", no)
+	}
+	r.sendDocument(name, doc)
+	return nil
+}
+
+// sendDocument shows a carrier's document, or downloads it if the URL says so. The name has no extension.
+func (r *request) sendDocument(name string, doc carrier.Document) {
+	disposition := "inline"
+	if r.Form.Has("download") {
+		disposition = "attachment"
+	}
+	r.w.Header().Set("Content-Type", doc.Format.ContentType())
+	r.w.Header().Set("Content-Disposition", mime.FormatMediaType(disposition, map[string]string{"filename": name + "." + string(doc.Format)}))
+	r.w.Header().Set("Content-Security-Policy", "script-src 'none'; frame-ancestors 'self'")
+	_, _ = r.w.Write(doc.Content) // The browser may have gone.
+}
+
+func (c *Console) cancelOrder(r *request) (string, error) {
+	intent, readErr := c.Outbox.AnyIntent(r.Context(), r.pathID("id"))
+	why, err := r.reason()
+	if err := cmp.Or(readErr, err); err != nil {
+		return "", err
+	}
+	if intent.FinishedAt != nil {
+		return "", errStale // A label bought since then may already be on a parcel.
+	}
+	intent, err = c.Outbox.Cancel(audit.WithReason(r.Context(), why), intent.CallerID, intent.ID, r.user.Actor)
+	switch {
+	case err != nil:
+		return "", err
+	case intent.State == outbox.Purchased:
+		return "The label had just been bought. Its void was requested.", nil
+	case intent.FinishedAt == nil:
+		return "Cancellation requested. It completes when the open carrier request is resolved.", nil
+	}
+	return "Parcel cancelled.", nil
+}
+
+func (c *Console) voidLabel(r *request) (string, error) {
+	label, readErr := c.Outbox.AnyLabel(r.Context(), r.pathID("id"))
+	why, err := r.reason()
+	if err := cmp.Or(readErr, err); err != nil {
+		return "", err
+	}
+	if strconv.FormatInt(label.Revision, 10) != r.field("seen") {
+		return "", errStale
+	}
+	ctx := audit.WithReason(r.Context(), why)
+	if _, err := c.Outbox.Revise(ctx, label.CallerID, label.ID, outbox.Change{Void: true}, outbox.Condition{label.Revision}); err != nil {
+		return "", err
+	}
+	return "Void requested. The timeline will show the carrier's response.", nil
+}

@@ -1,0 +1,151 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"waybill/internal/transport/console/records"
+	"waybill/outbox"
+)
+
+// maxWait is how long an order may be pending on an active account before it needs attention.
+const maxWait = 5 * time.Minute
+
+// account is a row of the overview's table of carrier accounts.
+type account struct {
+	outbox.AccountStatus
+	records.Backlog
+	Currency string
+
+	// Spent is the day's spend in Currency, and OtherSpend that in each other currency.
+	Spent      int64
+	OtherSpend outbox.AccountSpend
+
+	// Name is the configured name. It differs from Carrier, the id, after a rename.
+	Name string
+
+	// Removed is true if no running worker has the account.
+	Removed bool
+}
+
+// Actions lists what an operator can do. Resuming clears a pause or a fault, but not the spend limit.
+func (a account) Actions() (actions []string) {
+	if a.State != outbox.AccountActive && a.State != outbox.AccountSpendLimit {
+		actions = append(actions, "resume")
+	}
+	if a.PausedBy == "" {
+		actions = append(actions, "pause")
+	}
+	return actions
+}
+
+// Pause identifies the current pause, so that a stale page cannot lift a later one.
+func (a account) Pause() string {
+	if a.PausedBy == "" || a.Since == nil {
+		return ""
+	}
+	return fmt.Sprint(a.Since.UnixMicro())
+}
+
+// accounts lists the configured accounts. One that no worker has registered yet is active.
+func (c *Console) accounts(ctx context.Context) ([]account, error) {
+	stored, err := c.Outbox.Accounts().List(ctx)
+	var all []account
+	for _, name := range c.Carriers.Names() {
+		id := c.Carriers.ID(name)
+		status := outbox.AccountStatus{Carrier: id, State: outbox.AccountActive, LimitTimeZone: c.Carriers.Settings(name).SpendTimeZone}
+		if i := slices.IndexFunc(stored, func(s outbox.AccountStatus) bool { return s.Carrier == id }); i >= 0 {
+			status = stored[i]
+		}
+		all = append(all, account{AccountStatus: status, Name: name, Currency: c.Carriers.Limits(name).Currency})
+	}
+	return all, err
+}
+
+// accountIDs lists the values of the carrier filters.
+func (c *Console) accountIDs() []string {
+	ids := c.Carriers.Names()
+	for i, name := range ids {
+		ids[i] = c.Carriers.ID(name)
+	}
+	return ids
+}
+
+// accountOptions returns the entries of a carrier filter, including a selected account that has been removed.
+func (c *Console) accountOptions(selected string) []option {
+	all := options(selected, "=All")
+	for _, id := range c.accountIDs() {
+		all = append(all, option{id, c.Carriers.Name(id), id == selected})
+	}
+	if !slices.ContainsFunc(all, func(o option) bool { return o.Selected }) {
+		all = append(all, option{selected, selected, true})
+	}
+	return all
+}
+
+func (c *Console) showOverview(r *request) error {
+	period, ok := periods[r.field("period")]
+	if !ok {
+		return errMalformed
+	}
+	ctx := r.Context()
+	edges := period.edges(r.now)
+	accounts, accountsErr := c.accounts(ctx)
+	backlogs, capped, backlogErr := c.Records.Backlogs(ctx)
+	attention, attentionErr := c.Records.Attention(ctx)
+	exposures, exposureErr := c.Finance.Exposures(ctx)
+	disputes, disputesErr := c.Books.Disputes(ctx)
+	totals, totalsErr := c.Records.Totals(ctx, edges)
+	removed, removedErr := c.Outbox.Accounts().Removed(ctx)
+	running, runningErr := c.Records.Processes(ctx)
+	spend, spendErr := c.Outbox.Accounts().SpendToday(ctx)
+	if err := cmp.Or(accountsErr, backlogErr, attentionErr, exposureErr, disputesErr, totalsErr, removedErr, runningErr, spendErr); err != nil {
+		return err
+	}
+	for i, a := range accounts { // This API may still have an account that the workers lack.
+		if slices.ContainsFunc(removed, func(r outbox.RemovedAccount) bool { return r.Carrier == a.Carrier }) {
+			accounts[i].Removed = true
+		}
+	}
+	removed = slices.DeleteFunc(removed, func(r outbox.RemovedAccount) bool { return r.Open() == 0 })
+	disagreements := running.Disagreements()
+	var held, delayed []account
+	for i := range accounts {
+		a := &accounts[i]
+		a.Backlog = backlogs[a.Carrier]
+		a.Spent, a.OtherSpend = spend[a.Carrier].Split(a.Currency)
+		if a.State != outbox.AccountActive {
+			held = append(held, *a)
+		} else if a.Oldest != nil && c.Now().Sub(*a.Oldest) > maxWait {
+			delayed = append(delayed, *a)
+		}
+	}
+	return c.render(r, "overview", "Overview", data{
+		"Accounts": accounts, "Capped": capped, "Held": held, "Delayed": delayed, "Attention": attention, "Exposures": exposures,
+		"Calm":    attention == records.Attention{} && len(held)+len(delayed)+len(exposures)+len(removed)+len(disagreements) == 0,
+		"Removed": removed, "Running": running, "Disagreements": disagreements, "Charts": period.charts(edges, totals), "Disputes": disputes,
+	})
+}
+
+func (c *Console) changeAccount(r *request) (string, error) {
+	accounts, listErr := c.accounts(r.Context())
+	why, err := r.reason()
+	if err := cmp.Or(listErr, err); err != nil {
+		return "", err
+	}
+	id := r.PathValue("name") // The form names the id, because the next request may reach an API with other names.
+	switch i := slices.IndexFunc(accounts, func(a account) bool { return a.Carrier == id }); {
+	case i < 0:
+		return "", errNotFound
+	case accounts[i].Pause() != r.field("seen"):
+		return "", errStale
+	case r.field("action") == "pause":
+		return "Paused " + accounts[i].Name + ".", c.Outbox.Accounts().Pause(r.Context(), id, r.user.Actor, why)
+	case r.field("action") == "resume":
+		return "Resumed " + accounts[i].Name + ".", c.Outbox.Accounts().Resume(r.Context(), id, r.user.Actor, why)
+	}
+	return "", errMalformed
+}

@@ -1,0 +1,98 @@
+package records
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"waybill/internal/operations/archive"
+	"waybill/reconcile"
+	"waybill/reconcile/store"
+)
+
+// Charge is an invoice line.
+type Charge struct {
+	reconcile.InvoiceKey
+	Date, File, Kind, Text string
+	Cents                  int64
+}
+
+// Charges returns the stored invoice lines that bear a label's tracking number or carrier id, except
+// those of withdrawn files.
+func (s Store) Charges(ctx context.Context, labelID uuid.UUID) (charges []Charge, err error) {
+	err = archive.WithLines(ctx, s.DB, func(tx pgx.Tx, lines string) error {
+		charges, err = readCharges(ctx, tx, lines, labelID)
+		return err
+	}, `f.file_id IN (
+		SELECT c.file_id FROM all_labels AS l
+		JOIN archived_charges AS c ON c.key_hash IN (charge_hash(reconcile_key(l.tracking_no)), charge_hash(reconcile_key(l.carrier_label_id)))
+		WHERE l.label_id = $1
+	)`, labelID)
+	return charges, err
+}
+
+func readCharges(ctx context.Context, tx pgx.Tx, lines string, labelID uuid.UUID) ([]Charge, error) {
+	rows, _ := tx.Query(ctx, `
+		SELECT i.carrier, i.account, i.invoice_no, i.currency, to_char(i.invoice_date, 'YYYY-MM-DD'), f.name, c.kind, c.charge_text, c.cents
+		FROM all_labels AS l
+		CROSS JOIN LATERAL (
+			SELECT * FROM `+lines+` AS s
+			WHERE `+archive.LineKey+` COLLATE "C"
+				IN (nullif(reconcile_key(l.tracking_no), ''), nullif(reconcile_key(l.carrier_label_id), ''))
+			OFFSET 0
+		) AS c
+		JOIN invoices AS i ON i.invoice_id = c.invoice_id AND i.carrier = l.carrier AND NOT i.superseded
+		JOIN invoice_files AS f ON f.file_id = c.file_id
+		WHERE l.label_id = $1
+			AND (SELECT withdrawn FROM invoice_withdrawals WHERE sha256 = f.sha256 ORDER BY withdrawal_id DESC LIMIT 1) IS NOT TRUE
+		ORDER BY i.invoice_date, c.invoice_id, c.row_no
+		LIMIT 200`, labelID)
+	return pgx.CollectRows(rows, pgx.RowToStructByPos[Charge])
+}
+
+// Findings returns the findings about an intent.
+func (s Store) Findings(ctx context.Context, intentID uuid.UUID) ([]reconcile.Finding, error) {
+	ids, err := list[struct{ ID string }](ctx, s, `
+		SELECT finding_id FROM findings WHERE intent_id = $1 ORDER BY first_seen, finding_id LIMIT $2`, intentID.String(), PageSize)
+	findings := make([]reconcile.Finding, len(ids))
+	for i := 0; i < len(ids) && err == nil; i++ {
+		findings[i], _, err = store.New(s.DB).Finding(ctx, ids[i].ID)
+	}
+	return findings, err
+}
+
+// Decide is [store.Store.Decide], on the condition that each finding is still in the state that the
+// user saw. New and open count as one state, because a nightly run turns one into the other.
+func (s Store) Decide(ctx context.Context, d store.Decision, seen map[string]reconcile.State) (changed int, err error) {
+	waiting := func(s reconcile.State) bool { return s == reconcile.New || s == reconcile.Open }
+	err = pgx.BeginFunc(ctx, s.DB, func(tx pgx.Tx) error {
+		var id string
+		var state reconcile.State
+		rows, _ := tx.Query(ctx, `SELECT finding_id, state FROM findings WHERE finding_id = ANY ($1) ORDER BY finding_id FOR UPDATE`, d.IDs)
+		_, err := pgx.ForEachRow(rows, []any{&id, &state}, func() error {
+			if d.Action == store.Note || state == seen[id] || waiting(state) && waiting(seen[id]) {
+				return nil
+			}
+			return fmt.Errorf("%w: finding %s is now %s, so reload the page and decide again", store.ErrConflict, id, state)
+		})
+		if err == nil {
+			changed, err = store.New(tx).Decide(ctx, d)
+		}
+		return err
+	})
+	return changed, err
+}
+
+// TimeZones returns the time zone of each carrier whose reconciliation has one. The others use UTC.
+func (s Store) TimeZones(ctx context.Context) (map[string]string, error) {
+	zones := make(map[string]string)
+	var name, zone string
+	rows, _ := s.DB.Query(ctx, `SELECT carrier, settings ->> 'Timezone' FROM reconcile_checkpoints WHERE settings ->> 'Timezone' <> ''`)
+	_, err := pgx.ForEachRow(rows, []any{&name, &zone}, func() error {
+		zones[name] = zone
+		return nil
+	})
+	return zones, err
+}

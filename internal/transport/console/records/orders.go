@@ -1,0 +1,146 @@
+package records
+
+import (
+	"context"
+	"encoding/json/v2"
+	"fmt"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"waybill/carrier"
+	"waybill/internal/operations/accountid"
+	"waybill/internal/operations/archive"
+	"waybill/outbox"
+)
+
+// Parcel is an intent and its label, as a row of a list.
+type Parcel struct {
+	ID                          uuid.UUID
+	Shop, Order                 string
+	ParcelNo, Version, Attempts int
+	Carrier, Service, Reference string
+	// Status is the intent's state, refined by its end reason or its label's void state.
+	Status string
+	// Manual is true if the intent is in doubt and no lookup will resolve it.
+	Manual     bool
+	LastReason string
+	TrackingNo string
+	// Currency is empty if there is no price.
+	CostCents int64
+	Currency  string
+	CreatedAt time.Time
+	Pieces    int
+
+	// Customer is the recipient, or the sender of a return. It is empty unless personal data was asked for.
+	Customer carrier.Address
+	Return   bool
+}
+
+// Order returns all parcels and versions of the order that p belongs to.
+func (s Store) Order(ctx context.Context, p outbox.Parcel) ([]Parcel, error) {
+	rows, _ := s.DB.Query(ctx, `
+		SELECT intent_id FROM all_intents WHERE order_id = $1 OR order_text = $2 AND shop = $3 ORDER BY parcel_no, label_version`,
+		p.OrderID, p.OrderText, p.Shop)
+	ids, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
+	if err != nil {
+		return nil, err
+	}
+	return s.Load(ctx, ids, false)
+}
+
+// Load returns the parcels of the intents, in the same order, and their customers if personal is true. An
+// unknown id has no parcel.
+func (s Store) Load(ctx context.Context, ids []uuid.UUID, personal bool) ([]Parcel, error) {
+	db, err := s.withArchived(ctx, ids...)
+	if err != nil {
+		return nil, err
+	}
+	rows, _ := db.Query(ctx, `
+		SELECT i.intent_id, i.shop, coalesce(i.order_text, i.order_id::text), i.parcel_no, i.label_version, i.attempts,
+			`+accountid.NameSQL("i.carrier")+`, coalesce(l.service, i.request ->> 'service', ''), i.reference,
+			CASE
+				WHEN i.end_reason IN ('cancelled', 'expired') THEN i.end_reason
+				WHEN i.state <> 'purchased' OR l.void_state = 'none' THEN i.state
+				WHEN l.void_state = 'voided' THEN 'voided'
+				ELSE 'void_' || l.void_state
+			END,
+			i.settled_by IS NOT DISTINCT FROM 'person',
+			coalesce(CASE WHEN i.state = 'in_doubt' THEN (
+				SELECT reason FROM carrier_calls WHERE intent_id = i.intent_id ORDER BY call_id + 0 DESC LIMIT 1
+			) END, ''),
+			coalesce(l.tracking_no, ''), coalesce(l.cost_cents, 0), CASE WHEN NOT l.cost_unknown THEN l.currency ELSE '' END,
+			i.created_at, i.pieces, CASE WHEN $2 THEN i.request END
+		FROM unnest($1::uuid[]) WITH ORDINALITY AS t (intent_id, no)
+		CROSS JOIN LATERAL (SELECT * FROM label_intents WHERE intent_id = t.intent_id LIMIT 1) AS i
+		LEFT JOIN LATERAL (SELECT * FROM labels WHERE intent_id = i.intent_id AND lost_no = 0 LIMIT 1) AS l ON true
+		ORDER BY t.no`, ids, personal)
+	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (p Parcel, err error) {
+		var request []byte
+		err = row.Scan(&p.ID, &p.Shop, &p.Order, &p.ParcelNo, &p.Version, &p.Attempts, &p.Carrier, &p.Service, &p.Reference, &p.Status,
+			&p.Manual, &p.LastReason, &p.TrackingNo, &p.CostCents, &p.Currency, &p.CreatedAt, &p.Pieces, &request)
+		shipment := parseSearchable(request)
+		p.Customer, p.Return = shipment.customer(), shipment.Return
+		return p, err
+	})
+}
+
+// withArchived returns the database with those of the intents that are archived.
+func (s Store) withArchived(ctx context.Context, ids ...uuid.UUID) (archive.Querier, error) {
+	db, _, err := archive.View(ctx, s.DB, `a.intent_id = ANY ($1)`, ids)
+	return db, err
+}
+
+// OfLabels returns the parcels of labels, by label id.
+func (s Store) OfLabels(ctx context.Context, labelIDs []uuid.UUID) (map[uuid.UUID]Parcel, error) {
+	var labels, intents []uuid.UUID
+	err := s.DB.QueryRow(ctx, `SELECT array_agg(label_id), array_agg(intent_id) FROM all_labels WHERE label_id = ANY ($1)`, labelIDs).Scan(&labels, &intents)
+	if err != nil {
+		return nil, err
+	}
+	parcels, err := s.Load(ctx, intents, false)
+	byLabel := make(map[uuid.UUID]Parcel, len(parcels))
+	for i, p := range parcels { // Every label has an intent.
+		byLabel[labels[i]] = p
+	}
+	return byLabel, err
+}
+
+// Choice is a carrier and service that an order may use.
+type Choice struct{ Carrier, Service string }
+
+// Request is what an intent ordered and where it was sent.
+type Request struct {
+	Key      string
+	Shipment carrier.Shipment
+	// Account is the number of the account that was last called.
+	Account  string
+	CalledAt *time.Time
+	// Choices are the failover choices, and Current is the index of the one in use.
+	Choices []Choice
+	Current int
+	// Archived is true if the intent has left Postgres.
+	Archived bool
+}
+
+// Request returns the request of an existing intent.
+func (s Store) Request(ctx context.Context, id uuid.UUID) (r Request, err error) {
+	db, archived, err := archive.View(ctx, s.DB, `a.intent_id = $1`, id)
+	if err != nil {
+		return r, err
+	}
+	r.Archived = archived
+	var shipment []byte
+	err = db.QueryRow(ctx, `
+		SELECT idem_key, request, coalesce(called_account, ''), first_called_at, coalesce((choices ->> 'current')::int, 0), (
+			SELECT json_agg(json_build_object('Carrier', `+accountid.NameSQL("c ->> 'carrier'")+`, 'Service', (c ->> 'request')::json -> 'service'))
+			FROM json_array_elements(choices -> 'list') AS c
+		)
+		FROM label_intents WHERE intent_id = $1`, id).Scan(&r.Key, &shipment, &r.Account, &r.CalledAt, &r.Current, &r.Choices)
+	if err != nil {
+		return r, fmt.Errorf("reading the request of intent %s: %w", id, err)
+	}
+	_ = json.Unmarshal(shipment, &r.Shipment) // An unreadable request must not prevent a settlement.
+	return r, nil
+}

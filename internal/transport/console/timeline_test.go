@@ -1,0 +1,174 @@
+package console
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/caller"
+	"waybill/carrier"
+	"waybill/internal/transport/console/records"
+	"waybill/outbox"
+	"waybill/test/accounts"
+)
+
+func TestTimelineNamesCarriersAndCauses(t *testing.T) {
+	t.Parallel()
+	type entry = outbox.TimelineEntry
+	sold := entry{Kind: "buy", Outcome: "bought"}
+	failover := []entry{
+		{Kind: "buy", Outcome: "rejected", Reason: "refused_for_good"},
+		{Kind: "settle", Outcome: "skipped", Reason: "refused", Carrier: "ups"},
+		{Kind: "settle", Outcome: "skipped", Reason: "paused", Carrier: "usps"},
+		{Kind: "settle", Outcome: "failed_over", Reason: "failed_over", Carrier: "fedex"},
+		sold,
+	}
+	choices := records.Request{Choices: []records.Choice{{Carrier: "ups"}, {Carrier: "usps"}, {Carrier: "fedex"}}}
+	for name, tt := range map[string]struct {
+		parcel
+		want []string
+	}{
+		"failover": {parcel{Request: choices, Timeline: failover}, []string{
+			"ups refused the order: Sending the same order again would not help.",
+			"Skipped usps: The account was paused.",
+			"Moved from ups to fedex: Cause at ups: The carrier refused the order, so this choice is not tried again.",
+			"fedex sold a label: ",
+		}},
+		"failover by an earlier release": {
+			parcel{Request: choices, Timeline: []entry{{Kind: "settle", Outcome: "failed_over"}, sold}},
+			[]string{"Moved from ups to fedex: ", "fedex sold a label: "},
+		},
+		"erased choices": {
+			parcel{Timeline: []entry{{Kind: "buy", Outcome: "rejected"}, {Kind: "settle", Outcome: "failed_over", Carrier: "fedex"}}},
+			[]string{"The carrier refused the order: ", "Moved from the carrier to fedex: "},
+		},
+		"above the maximum cost": {parcel{
+			Intent: outbox.Intent{End: "over_price"}, Request: records.Request{Shipment: carrier.Shipment{MaxCostCents: new(int64(500))}},
+			Timeline: []entry{sold, {
+				Kind: "buy", Outcome: "unknown", Reason: "bought_otherwise_than_ordered", CarrierCode: "over_price", CarrierLabelID: "1", Currency: "USD",
+			}, {Kind: "void", Outcome: "voided"}},
+		}, []string{
+			"fedex sold a label above the maximum cost: The order allows at most 5.00\u00a0USD. Waybill rejected the order and discarded the label.",
+			"fedex voided the label: ",
+		}},
+		"deadline": {
+			parcel{Intent: outbox.Intent{End: "expired"}, Timeline: []entry{{Kind: "settle", Outcome: "expired", Reason: "withdrawn"}}},
+			[]string{"Order expired: The order passed its deadline before a label was bought."},
+		},
+	} {
+		tt.Carrier = "fedex"
+		var got []string
+		for _, s := range tt.Steps() {
+			got = append(got, s.Title+": "+strings.Join(s.Details, " "))
+		}
+		require.Equal(t, tt.want, got, name)
+	}
+}
+
+func TestTimelineHasTheReasonsOfDecisions(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	id := v.doubtful("1", "")
+	v.does("/doubt/settle", "item", id+":1", "verdict", "not_bought_try_again", "why", "Checked")
+	v.post("/orders/"+id+"/cancel").requireStatus(t, http.StatusBadRequest)
+	v.does("/orders/"+id+"/cancel", "why", "Ordered twice")
+	page := v.sees("/orders/"+id, "Purchase sent to sim", "Cancellation requested Ordered twice", "Order cancelled The order was cancelled on request.")
+	require.NotContains(t, page.text(), "deadline")
+	require.Equal(t, "Ordered twice", v.value(`SELECT reason FROM audit_log WHERE action = 'intent.cancel'`))
+
+	id, label := v.bought("2", "TRACK2")
+	v.exec(`UPDATE labels SET replaced_at = now()`)
+	v.does("/labels/"+label+"/void", "seen", "1", "why", "Wrong box")
+	require.Regexp(t, "Replaced by a later version .* Void requested Wrong box .* staff/key:", v.sees("/orders/"+id).text())
+}
+
+func TestSettlementDerivesTheLabelID(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	catalog := accounts.Start(t).Catalog
+	for _, c := range v.consoles {
+		c.Carriers = catalog
+	}
+	settle := func(order, account, country string, pairs ...string) (string, response) {
+		id := v.doubtful(order, "")
+		v.set(id, `{"ship_to": {"country": "`+country+`"}}`)
+		v.exec(`UPDATE label_intents SET carrier = $2, choices = NULL WHERE intent_id = $1`, id, account)
+		require.Equal(t, account == "easypost", strings.Contains(v.sees("/doubt/"+id).text(), "Carrier's label id"))
+		return id, v.post("/doubt/settle", append(pairs, "item", id+":1", "verdict", "bought", "why", "Site", "tracking."+id, "77 "+order, "cost."+id, "8.25")...)
+	}
+	for order, tt := range map[string][3]string{
+		"1": {"fedex", "US", "771"}, "2": {"ups", "US", "772"}, "3": {"usps", "US", "773"}, "4": {"usps", "CA", "international-774"},
+	} {
+		id, got := settle(order, tt[0], tt[1])
+		got.requireStatus(t, http.StatusSeeOther)
+		require.Equal(t, tt[2], v.value(`SELECT carrier_label_id FROM labels WHERE intent_id = $1`, id))
+	}
+	_, got := settle("5", "easypost", "US")
+	require.Contains(t, got.requireStatus(t, http.StatusBadRequest).text(), "shipment id or label id")
+}
+
+func TestSettlementTakesEveryPiece(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	id := v.doubtful("1", "FIRST")
+	v.exec(`UPDATE label_intents SET pieces = 3`)
+	v.set(id, `{"pieces": [{"weight_g": 10}, {"weight_g": 20}, {"weight_g": 70}]}`)
+	v.sees("/doubt/"+id, "Numbers of pieces 2 to 3")
+	form := []string{"item", id + ":1", "verdict", "bought", "why", "Site", "pieces." + id}
+	require.Contains(t, v.post("/doubt/review", append(form, "SECOND")...).text(), "Enter 2 tracking numbers")
+	require.Contains(t, v.post("/doubt/settle", append(form, "SECOND FIRST")...).text(), "They must all differ")
+	v.does("/doubt/settle", append(form, "SECOND\r\nTHIRD")...)
+	v.sees("/orders/"+id, "3 pieces FIRST SECOND THIRD", "Pieces 10 g 20 g 70 g")
+}
+
+func (v *visitor) inZone(name string) { v.header = http.Header{"Cookie": {zoneCookie + "=" + name}} }
+
+func TestDaysAreLocal(t *testing.T) {
+	t.Parallel()
+	v := clerk(t)
+	path := v.bill("A1", today(), "USD", fee(1000))
+	v.exec(`UPDATE invoice_totals SET due_date = '2025-12-31'`)
+	v.exec(`INSERT INTO purchase_stats VALUES ('2025-12-31 07:45Z', 'sim', 'USD', 0, 3, 0, 0, 0), ('2025-12-31 08:00Z', 'sim', 'USD', 0, 5, 0, 0, 0)`)
+	for _, c := range v.consoles {
+		c.Now = func() time.Time { return time.Date(2026, 1, 1, 7, 23, 0, 0, time.UTC) }
+	}
+	for _, unknown := range []string{"", "Local", "Mars/Olympus", "../UTC"} {
+		v.inZone(unknown)
+		require.Equal(t, "2025-12-31", v.sees("/invoices", "Overdue", "midnight in UTC", "The day ends in UTC for sim.").input(t, "as_of"))
+	}
+	v.exec(`UPDATE reconcile_checkpoints SET settings = settings || '{"Timezone": "Pacific/Honolulu"}'`)
+	require.Equal(t, "2025-11-30", v.sees("/months", "The day ends in Pacific/Honolulu for sim.").input(t, "as_of"))
+
+	v.inZone("America/Los_Angeles")
+	page := v.sees(path, "midnight in America/Los_Angeles")
+	require.NotContains(t, page.text(), "Overdue")
+	require.Equal(t, "2025-12-31", page.input(t, "date"))
+	v.sees("/?period=month", "Dec 30: 3 Dec 31: 5")
+	v.sees("/", "Dec 31, 00:00 PST: 5")
+}
+
+func TestChartEdgesFollowTheClock(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"America/Los_Angeles", "Asia/Kathmandu", "America/Santiago", "Australia/Lord_Howe"} {
+		for now := time.Date(2026, 1, 1, 0, 7, 0, 0, loadZone(name)); now.Year() == 2026; now = now.Add(5*time.Hour + 17*time.Minute) {
+			for _, period := range periods {
+				edges := period.edges(now)
+				require.IsIncreasing(t, edges)
+				require.False(t, now.Before(edges[period.bars-1]), "%s", now)
+				require.True(t, now.Before(edges[period.bars]), "%s", now)
+			}
+		}
+	}
+}
+
+func TestAdviceNamesTheFormsControls(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.AllScopes()...)
+	page := v.sees(v.uploadFile("a.csv", invoiceHeader+"A1,03/04/2026,sim,SIM-1,USD,1,invoice_level,,,,Fee,1.00,1.00\n"), "in the Dates menu")
+	require.NotContains(t, page.text(), "--")
+	require.NotContains(t, v.sees(v.uploadFile("b.csv", "not,an\ninvoice,file\n"), "choose its Format").text(), "--")
+	require.NotContains(t, v.get(v.uploadFile("c.csv", "x")+"?format=x").requireStatus(t, http.StatusBadRequest).text(), "--")
+}

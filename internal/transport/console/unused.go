@@ -1,0 +1,68 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+
+	"waybill/internal/operations/audit"
+	"waybill/internal/transport/console/records"
+	"waybill/outbox"
+	"waybill/reconcile/invoice"
+)
+
+// unusedLabel is a row of the list of unused labels.
+type unusedLabel struct {
+	outbox.UnusedLabel
+	// Deadline is the user's day on which the refund period ends.
+	Deadline invoice.Date
+	Expired  bool
+}
+
+func (c *Console) listUnused(r *request) error {
+	paging, err := r.idPage(outbox.MaxVoidLabelIDs)
+	if err != nil {
+		return err
+	}
+	filter := outbox.UnusedFilter{Carrier: r.field("carrier"), Expired: r.field("expired") != ""}
+	labels, more, listErr := c.Outbox.UnusedLabels(r.Context(), allCallers, filter, paging)
+	totals, err := c.Outbox.UnusedTotals(r.Context(), allCallers, filter)
+	if err := cmp.Or(listErr, err); err != nil {
+		return err
+	}
+	var page records.Page[unusedLabel]
+	for _, l := range labels {
+		page.Items = append(page.Items, unusedLabel{l, invoice.DateOf(l.RefundBy, r.now.Location()), l.RefundBy.Before(r.now)})
+	}
+	if more {
+		page.Next = labels[len(labels)-1].ID.String()
+	}
+	return c.render(r, "unused", "Unused labels", data{"Page": page, "Totals": totals, "Accounts": c.accountOptions(filter.Carrier)})
+}
+
+func (c *Console) voidUnused(r *request) (string, error) {
+	ids, idsErr := r.selectedIDs()
+	why, err := r.reason()
+	if err := cmp.Or(idsErr, err); err != nil {
+		return "", err
+	}
+	if len(ids) == 0 || len(ids) > outbox.MaxVoidLabelIDs {
+		return "", invalid("Select 1 to %d labels.", outbox.MaxVoidLabelIDs)
+	}
+	results, err := c.Outbox.VoidLabels(audit.WithReason(r.Context(), why), allCallers, ids)
+	if err != nil {
+		return "", err
+	}
+	counts := make(map[string]int)
+	for _, result := range results {
+		counts[result.Result]++
+	}
+	notice := "Requested the void of " + count(counts["requested"], "label") + "."
+	for _, skip := range [][2]string{
+		{"scanned", "scanned by the carrier"}, {"held", "held"}, {"voided", "already voided"}, {"refused", "void already refused"}, {"not_found", "not found"},
+	} {
+		if n := counts[skip[0]]; n > 0 {
+			notice += fmt.Sprintf(" Skipped %s: %s.", count(n, "label"), skip[1])
+		}
+	}
+	return notice, nil
+}

@@ -1,0 +1,139 @@
+package console
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"go.uber.org/zap"
+
+	"waybill/carrier"
+	"waybill/internal/transport/console/session"
+	"waybill/reconcile/evaluate"
+	"waybill/reconcile/ingest"
+	"waybill/reconcile/invoice"
+	"waybill/reconcile/sheet"
+	"waybill/reconcile/store"
+)
+
+func (c *Console) showUpload(r *request) error {
+	return c.render(r, "upload", "Upload an invoice", data{"Limit": maxUpload})
+}
+
+func (c *Console) receiveUpload(r *request) error {
+	file, header, err := r.FormFile("file")
+	if err != nil {
+		return invalid("Choose a file to upload.")
+	}
+	defer func() { _ = file.Close() }()
+	if header.Size > maxUpload {
+		return errTooLarge
+	}
+	upload := session.Upload{Name: carrier.Sanitise(header.Filename), Content: make([]byte, header.Size)}
+	if _, err := io.ReadFull(file, upload.Content); err != nil {
+		return err
+	}
+	id, err := c.Sessions.SaveUpload(r.Context(), r.token, upload)
+	if err != nil {
+		return err
+	}
+	return r.redirect(root + "/uploads/" + id.String())
+}
+
+// ingestion combines the upload with the options in the URL, which the preview and the import share.
+func (c *Console) ingestion(r *request) (store.Ingestion, error) {
+	upload, uploadErr := c.Sessions.Upload(r.Context(), r.token, r.pathID("id"))
+	entries, err := c.Finance.Entries(r.Context(), c.Entries)
+	names, namesErr := c.Finance.Names(r.Context())
+	if err := cmp.Or(uploadErr, err, namesErr); err != nil {
+		return store.Ingestion{}, err
+	}
+	options := ingest.Options{
+		Format: r.field("format"), Carrier: r.field("carrier"), Entries: entries, IDs: names.IDs(),
+		Options: sheet.Options{DateOrder: r.field("dates"), DecimalMark: r.field("decimals"), Account: r.field("account")},
+	}
+	if err := options.Validate(); err != nil {
+		return store.Ingestion{}, invalid("%s.", capitalize(controls.Replace(err.Error())))
+	}
+	return store.Ingestion{Name: upload.Name, Content: bytes.NewReader(upload.Content), Options: options, Received: r.today()}, nil
+}
+
+func (c *Console) previewUpload(r *request) error {
+	in, err := c.ingestion(r)
+	if err != nil {
+		return err
+	}
+	previews, err := ingest.Inspect(r.Context(), in.Name, in.Content, in.Options)
+	if fault, ok := errors.AsType[*invoice.FileError](err); ok {
+		previews = append(previews, ingest.Preview{Reading: store.Failed(in.Name, fault).Reading})
+	} else if err != nil {
+		return err
+	}
+	var formats []string
+	for _, format := range ingest.Formats() {
+		formats = append(formats, format.Name())
+	}
+	return c.render(r, "preview", "Check before importing", data{
+		"Previews": previews, "Formats": formats,
+		"Dates":    options(r.field("dates"), "=Detect", sheet.DayFirst+"=Day first", sheet.MonthFirst+"=Month first"),
+		"Decimals": options(r.field("decimals"), "=Detect", sheet.Point+"=Point", sheet.Comma+"=Comma"),
+		"Readable": slices.ContainsFunc(previews, func(p ingest.Preview) bool { return p.Lines > 0 && p.Refused == nil }),
+	})
+}
+
+func (c *Console) importUpload(r *request) (string, error) {
+	in, err := c.ingestion(r)
+	if err != nil {
+		return "", err
+	}
+	files, err := c.Finance.Ingest(r.Context(), in)
+	if err != nil {
+		return "", err
+	}
+	var results []string
+	carriers := make(map[string]int64)
+	for _, f := range files {
+		maps.Copy(carriers, f.IDs)
+		results = append(results, importResult(f))
+	}
+	for _, name := range slices.Sorted(maps.Keys(carriers)) {
+		results = append(results, c.refresh(r, name))
+	}
+	return strings.Join(results, " "), c.Sessions.DeleteUpload(r.Context(), r.token, r.pathID("id"))
+}
+
+func importResult(f store.File) string {
+	if f.Withdrawn {
+		return f.Name + " was withdrawn and stays withdrawn, so it does not count. To count it, restore it under Files."
+	}
+	if f.Known {
+		return f.Name + " was already imported."
+	}
+	result := fmt.Sprintf("Imported %s from %s.", count(f.Lines, "line"), f.Name)
+	if f.Rejected > 0 {
+		result += " " + count(f.Rejected, "row") + " could not be read."
+	}
+	if problem := cmp.Or(f.Problem(), f.Refused); problem != nil {
+		result += " " + capitalize(controls.Replace(problem.Advice)) + "."
+	}
+	return result
+}
+
+// refresh re-evaluates a carrier. A failure loses nothing, because the next run reads the stored lines.
+func (c *Console) refresh(r *request, name string) string {
+	if c.Evaluator != nil {
+		err := c.Evaluator.RefreshToday(r.Context(), name, c.Now(), evaluate.Settings{KeyTTL: c.KeyTTL})
+		if err == nil {
+			return "Findings for " + name + " are up to date."
+		}
+		if !errors.Is(err, evaluate.ErrNeverRun) && !errors.Is(err, evaluate.ErrBusy) {
+			c.Logger.Error("evaluating an upload failed", zap.String("carrier", name), zap.Error(err))
+		}
+	}
+	return "Invoices and findings for " + name + " appear after the next reconciliation run."
+}

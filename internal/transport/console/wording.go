@@ -1,0 +1,255 @@
+package console
+
+import (
+	"strings"
+
+	"waybill/internal/finance/ledger"
+)
+
+// tones gives the colour of a state's badge. Other states are grey.
+var tones = map[string]string{
+	"purchased": "good", "bought": "good", "found": "good", "active": "good", "delivered": "good", "credited": "good",
+	"pending": "info", "void_requested": "info", "disputed": "info", "due": "info",
+	"in_doubt": "warn", "void_in_doubt": "warn", "unknown": "warn", "paused": "warn", "throttled": "warn",
+	"carrier_down": "warn", "spend_reserved": "warn",
+	"new": "warn", "open": "warn", "warning": "warn", "held": "warn",
+	"duties_not_prepaid": "warn", "forms_not_recovered": "warn",
+	"rejected": "bad", "failed": "bad", "void_refused": "bad", "out_of_funds": "bad", "bad_credentials": "bad",
+	"spend_limit": "bad", "given_up": "bad", "error": "bad",
+	"created": "good", "partial": "warn", "scanned": "good",
+	"settled": "good", "prepaid": "good", "credit": "info", "claimed": "info", "partly_credited": "info", "withdrawn": "bad",
+}
+
+// events names timeline entries ("kind.outcome") and audit actions. In a timeline, {carrier} is the account
+// that the order was using, and {choice} the one that the entry is about.
+var events = map[string]string{
+	"buy.bought":                  "{carrier} sold a label",
+	"buy.purchased":               "A late response from {carrier} showed a label",
+	"buy.rejected":                "{carrier} refused the order",
+	"buy.not_bought":              "{carrier} sold no label",
+	"buy.unknown":                 "Purchase sent to {carrier}, result unknown",
+	"find.found":                  "A lookup at {carrier} found a label",
+	"find.found_void":             "A lookup at {carrier} found a voided label",
+	"find.none":                   "A lookup at {carrier} found no label",
+	"find.failed":                 "A lookup at {carrier} failed",
+	"void.voided":                 "{carrier} voided the label",
+	"void.refused":                "{carrier} refused the void",
+	"void.unknown":                "Void sent to {carrier}, result unknown",
+	"settle.bought":               "Settled as bought",
+	"settle.not_bought_try_again": "Settled as not bought, to be retried",
+	"settle.not_bought_give_up":   "Settled as not bought, and given up",
+	"settle.cancel_requested":     "Cancellation requested",
+	"settle.cancelled":            "Order cancelled",
+	"settle.expired":              "Order expired",
+	"settle.superseded":           "Ended without a label, because the parcel has a later version",
+	"settle.void_requested":       "Void requested",
+	"settle.looking_up":           "Looking for the label at {choice}",
+	"settle.unlocated":            "No carrier choice with lookups is left",
+	"settle.ranked":               "Prices compared: {choice} goes first",
+	"settle.replace":              "Buying a replacement",
+	"settle.review":               "Sent to manual review",
+	"settle.failed_over":          "Moved from {carrier} to {choice}",
+	"settle.returned":             "Returned from {carrier} to {choice}",
+	"settle.quoted":               "{choice} quoted a price",
+	"settle.unquoted":             "{choice} gave no price to compare",
+	"settle.skipped":              "Skipped {choice}",
+
+	"intent.bought":               "Settled as bought",
+	"intent.not_bought_try_again": "Settled as not bought, retried",
+	"intent.not_bought_give_up":   "Settled as not bought, gave up",
+	"intent.cancel_requested":     "Cancelled parcel",
+	"intent.cancel":               "Cancelled parcel",
+	"intent.void":                 "Requested void",
+	"account.pause":               "Paused account",
+	"account.resume":              "Resumed account",
+	"account.rename":              "Renamed account",
+	"account.change":              "Changed account",
+	"manifest.create":             "Created manifest",
+	"manifest.cancel":             "Cancelled manifest",
+	"order.erase":                 "Erased personal data",
+	"finding.note":                "Added note",
+	"finding.open":                "Reopened finding",
+	"finding.acknowledged":        "Acknowledged finding",
+	"finding.disputed":            "Disputed finding",
+	"finding.credited":            "Marked finding credited",
+	"finding.write_off":           "Wrote off finding",
+	"invoice.import":              "Imported invoice file",
+	"invoice.withdraw":            "Withdrew invoice file",
+	"invoice.restore":             "Restored invoice file",
+	"payment.record":              "Recorded payment",
+	"payment.reverse":             "Reversed payment",
+	"month.close":                 "Closed month",
+	"webhook.redeliver":           "Redelivered webhook",
+	"recovery.begin":              "Began recovery",
+	"recovery.dismiss":            "Dismissed lost commits",
+	"session.end":                 "Ended sessions",
+	"recovery.end":                "Ended recovery",
+	"documents.take_over":         "Took over document store",
+	"documents.relocate":          "Changed document store address",
+	"documents.forget":            "Removed document store",
+	"documents.dismiss_deletions": "Dismissed document deletions",
+}
+
+// responses names the purchase responses ("outcome.code") whose code says more than their outcome.
+var responses = map[string]string{
+	"unknown.over_price":      "{carrier} sold a label above the maximum cost",
+	"rejected.over_price":     "The price at {carrier} was above the maximum cost, so nothing was bought",
+	"unknown.paid_but_failed": "{carrier} charged for a label, but could not produce it",
+	"unknown.missing_pieces":  "{carrier} returned fewer labels than the shipment has pieces",
+	"unknown.unusable_label":  "{carrier} returned a label that cannot be used",
+}
+
+// withdrawals explains, by end reason, why an order was withdrawn.
+var withdrawals = map[string]string{
+	"cancelled":  "The order was cancelled on request.",
+	"expired":    "The order passed its deadline before a label was bought.",
+	"superseded": "A later version replaced the order.",
+}
+
+// changeTitles names the kinds of records.Change that are steps of their own.
+var changeTitles = map[string]string{"replace": "Replaced by a later version", "void": "Void requested"}
+
+// controls turns advice about a command's flags into advice about the upload form.
+var controls = strings.NewReplacer(
+	"set --date-order (date_order) to day-first or month-first", "choose Day first or Month first in the Dates menu of the upload preview",
+	"set --date-order (date_order)", "change the Dates menu of the upload preview",
+	"read it again with --date-order", "withdraw its file, upload it again and use the Dates menu",
+	"set --decimal-mark (decimal_mark) to point or comma", "choose Point or Comma in the Decimal mark menu of the upload preview",
+	"set --account", "fill in Account in the upload preview",
+	"describe its columns with --columns", "choose its Format in the upload preview, or import it on the command line with a column map",
+	"--format:", "the format",
+)
+
+// reasons explains the outbox's reason codes.
+var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a reason code.
+	"nothing_open":                  "No earlier request was unresolved.",
+	"sold_meanwhile":                "A late response showed that a label was sold.",
+	"same_key_repeat":               "The request was repeated with the same carrier key, which cannot charge twice.",
+	"quiet_period_over":             "Repeated lookups found no label, so it was safe to try again.",
+	"look_up_first":                 "Waybill searches the carrier's records before it tries again.",
+	"look_up_later":                 "Waybill is waiting for the carrier's records to catch up.",
+	"nothing_to_ask":                "The carrier offers no safe way to repeat or look up this purchase.",
+	"account_removed":               "The account was removed from carriers.yaml, so Waybill cannot ask the carrier.",
+	"another_account":               "The account number or options were changed while a request was unresolved.",
+	"bought_at_once":                "The carrier confirmed the purchase.",
+	"found_by_lookup":               "The label was found under the parcel's reference.",
+	"refused_for_good":              "Sending the same order again would not help.",
+	"refused_after_an_unknown":      "The carrier refused a retry, but an earlier request may have bought a label.",
+	"proved_not_bought":             "The request failed before anything was charged.",
+	"asked_to_wait":                 "The carrier asked Waybill to try again later.",
+	"attempts_spent":                "All allowed attempts were used.",
+	"outcome_unknown":               "No usable response arrived. The carrier may have charged for a label.",
+	"bought_otherwise_than_ordered": "The carrier returned a label that does not match the order.",
+	"key_names_another_order":       "The carrier knows this key for a different order.",
+	"failure_stays_with_the_key":    "The carrier repeats the same error for this key.",
+	"lookup_failed":                 "The carrier's records could not be searched.",
+	"lookup_found_none":             "The carrier lists no label under this reference so far.",
+	"lookup_found_another_shipment": "The carrier lists a different shipment under this reference.",
+	"lookup_found_only_voided":      "The carrier lists only voided labels under this reference.",
+	"lookup_found_several":          "The carrier lists several labels under this reference.",
+	"lookup_found_over_price":       "The label found costs more than the order allows.",
+	"not_begun":                     "The request was never sent.",
+	"sold_before":                   "The carrier returned a label that it had sold before.",
+	"lost_with_restore":             "The database was restored, so a purchase may be missing from Waybill's records.",
+	"look_at_another_choice":        "After the restore, the label may have been bought at any of the order's choices.",
+	"found_voided_by_lookup":        "The label was bought and voided before the restore.",
+	"checking_other_versions":       "Waybill checks the parcel's other versions before it buys.",
+	"superseded":                    "A later version of this label was bought before the restore.",
+	"account_held":                  "The account cannot buy labels at the moment.",
+	"refused_repeatedly":            "The carrier returned the same refusal several times.",
+	"chargeable_calls_spent":        "Waybill reached its limit of requests that could be charged.",
+	"withdrawn":                     "The order was cancelled, passed its deadline or was replaced by a later version.",
+	"failed_over":                   "The previous choice sold nothing, so Waybill moved on.",
+	"choices_ranked":                "The choices were sorted by quoted price, cheapest first.",
+	"lookup_inconclusive":           "The carrier can no longer show whether this label was sold.",
+	"search_first":                  "Waybill searches the carrier's records for the label.",
+	"search_found_none":             "The search found no label so far. This does not prove that none was sold.",
+	"search_found_label":            "A search found the label, but Waybill cannot print or replace it.",
+	"search_postponed":              "The search could not be sent. Waybill will try again.",
+	"searches_spent":                "A day of searches found no label. This does not prove that none was sold.",
+	"cancelling_lost_label":         "A search found the label. It cannot be printed again, so Waybill is cancelling it.",
+	"lost_label_cancelled":          "The carrier confirmed that the lost label is cancelled, so it was safe to buy another.",
+	"lost_label_not_cancelled":      "The carrier did not confirm that the lost label is cancelled. No replacement was bought.",
+	"settled_by_hand":               "Decided from the carrier's records or an invoice.",
+	"unused":                        "The carrier never scanned the label, so Waybill voided it automatically.",
+	"void_answered":                 "Confirmed by the carrier's response.",
+	"void_outcome_unknown":          "No usable response arrived. Waybill will ask again.",
+	"void_given_up":                 "Waybill stopped asking. Check the label on the carrier's site.",
+	"void_asked_too_late":           "The period for voiding had ended.",
+	"void_found_by_lookup":          "The carrier's records list the label as void.",
+
+	// Why a choice was taken, skipped or left without a price.
+	"returned":        "This choice can be tried again, and no other has sold a label.",
+	"quoted":          "The carrier stated this price for the parcel.",
+	"no_rates":        "The carrier has no price for this service and parcel.",
+	"quote_failed":    "The request for a price failed.",
+	"other_currency":  "The price is in another currency, so it cannot be compared.",
+	"not_configured":  "The account is not in the worker's carriers.yaml.",
+	"refused":         "The carrier refused the order, so this choice is not tried again.",
+	"failing":         "Purchases of this label kept failing here, so the other choices go first.",
+	"paused":          "The account was paused.",
+	"spend_limit":     "The account had reached its daily spend limit.",
+	"out_of_funds":    "The account was out of funds.",
+	"bad_credentials": "The carrier refused the account's credentials.",
+	"carrier_down":    "The carrier was down.",
+	"throttled":       "The carrier was throttling the account.",
+}
+
+// waits explains why an intent is queued for its account, and what ends the wait.
+var waits = map[string]string{ //nolint:gosec // G101: bad_credentials is a reason code.
+	"paused":          "The account is paused until an operator resumes it.",
+	"spend_limit":     "The account has reached its daily spend limit. Purchases continue when its day ends or the limit is raised.",
+	"out_of_funds":    "The account is out of funds. Add funds at the carrier.",
+	"bad_credentials": "The carrier refuses the account's credentials. Correct its secret.",
+	"throttled":       "The carrier has asked Waybill to slow down.",
+	"carrier_down":    "The carrier is down. Waybill tries one purchase every few seconds, and continues when one succeeds.",
+	"request_limit":   "The account's requests per minute are all in use.",
+	"purchase_rate":   "The account's purchases per second are all in use.",
+	"concurrency":     "Waybill is waiting for the carrier to respond to earlier purchases.",
+	"account_removed": "No running worker has the account. Configure it again, or cancel the order.",
+	"lost_commits":    "The database may have lost commits. Purchases are held until a recovery begins.",
+	"worker_outdated": "The worker is too old for this order. Upgrade the workers.",
+	"earlier_version": "An earlier version of the parcel is unfinished. Settle or cancel it.",
+	"spend_reserved":  "Purchases in flight have reserved the rest of the daily spend limit.",
+	"queued":          "It is in the account's queue.",
+}
+
+// leftOffReasons says why a label is not on a manifest. Other codes are plain words.
+var leftOffReasons = map[string]string{
+	"held":               "held by its caller",
+	"voiding":            "void requested",
+	"replaced":           "replaced by a later version",
+	"erased":             "personal data erased",
+	"not_eligible":       "not a shipment that the carrier manifests",
+	"other_account":      "bought with another account number",
+	"already_manifested": "on another manifest",
+	"refused":            "refused by the carrier",
+	"omitted":            "omitted by the carrier",
+	"failed":             "the manifest failed or was cancelled",
+}
+
+// buckets names the groups of an invoice's lines.
+var buckets = map[string]string{
+	"matched":          "Billed as expected",
+	"amount_differs":   "Differs from the label's price",
+	"no_label":         "Matches no label",
+	"ambiguous":        "Matches several labels",
+	"duplicate":        "Billed more than once",
+	"voided":           "For voided labels",
+	"cancelled":        "Charged and credited in full",
+	"adjustments":      "Corrections and credits",
+	"tax":              "Tax and duty",
+	"invoice_level":    "Account fees",
+	"unknown":          "Unknown charges",
+	"within_tolerance": "Differs within the tolerance",
+}
+
+var ledgerAccounts = map[ledger.Account]string{
+	ledger.Fees:      "Account fees",
+	ledger.Duty:      "Duty and brokerage",
+	ledger.WriteOffs: "Write-offs",
+	ledger.Held:      "Held charges",
+	ledger.Prepaid:   "Prepaid postage",
+	ledger.Payable:   "Accounts payable",
+	ledger.Accrued:   "Accrued freight",
+}

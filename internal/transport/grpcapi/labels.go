@@ -1,0 +1,70 @@
+package grpcapi
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/google/uuid"
+
+	"waybill/internal/transport/apicore"
+	"waybill/internal/transport/grpcapi/waybillv1"
+	"waybill/outbox"
+)
+
+func (s *server) getLabel(ctx context.Context, c *call, req *waybillv1.GetLabelRequest) (*waybillv1.GetLabelResponse, error) {
+	id, err := parseID("label_id", req.GetLabelId())
+	if err != nil {
+		return nil, err
+	}
+	label, err := s.Outbox.Label(ctx, c.Caller.ID, id)
+	if err != nil {
+		return nil, fmt.Errorf("reading label %s: %w", id, err)
+	}
+	return &waybillv1.GetLabelResponse{Label: fromJSON(label.EncodeCurrent(), new(waybillv1.Label))}, nil
+}
+
+func (s *server) voidLabel(ctx context.Context, c *call, req *waybillv1.VoidLabelRequest) (*waybillv1.VoidLabelResponse, error) {
+	id, err := parseID("label_id", req.GetLabelId())
+	if err != nil {
+		return nil, err
+	}
+	label, err := s.Outbox.Revise(apicore.Audited(ctx, c.Caller), c.Caller.ID, id, outbox.Change{Void: true}, nil)
+	if err != nil {
+		return nil, fmt.Errorf("voiding label %s: %w", id, err)
+	}
+	return &waybillv1.VoidLabelResponse{Label: fromJSON(label.EncodeCurrent(), new(waybillv1.Label))}, nil
+}
+
+func (s *server) getDocument(ctx context.Context, c *call, req *waybillv1.GetDocumentRequest) (*waybillv1.GetDocumentResponse, error) {
+	id, err := parseID("label_id", req.GetLabelId())
+	if err != nil {
+		return nil, err
+	}
+	found, err := s.Download(ctx, c.Caller.ID, id, int(cmp.Or(req.GetPieceNo(), 1)))
+	if err != nil {
+		return nil, fmt.Errorf("reading the document of label %s: %w", id, err)
+	}
+	res := &waybillv1.GetDocumentResponse{Document: &waybillv1.Document{Content: found.Content, ContentType: found.Format.ContentType()}}
+	if req.GetWithForms() {
+		if res.Forms, err = s.forms(ctx, c.Caller.ID, id); err != nil {
+			return nil, fmt.Errorf("reading the forms of label %s: %w", id, err)
+		}
+	}
+	return res, nil
+}
+
+func (s *server) forms(ctx context.Context, callerID string, id uuid.UUID) (forms []*waybillv1.Document, err error) {
+	files, err := s.Outbox.Forms(ctx, callerID, id)
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range files {
+		form, err := s.Outbox.Form(ctx, callerID, id, f.No)
+		if err != nil {
+			return nil, err
+		}
+		forms = append(forms, &waybillv1.Document{Content: form.Content, ContentType: form.Format.ContentType(), Kind: f.Kind})
+	}
+	return forms, nil
+}

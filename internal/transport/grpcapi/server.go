@@ -1,0 +1,63 @@
+// Package grpcapi serves waybill.v1.LabelService over gRPC, gRPC-Web and Connect. It converts an order to the
+// JSON of the HTTP API, so that package order validates and fingerprints both alike. It has no business rules.
+package grpcapi
+
+import (
+	"net/http"
+
+	"connectrpc.com/connect"
+	"connectrpc.com/grpcreflect"
+	healthv1 "google.golang.org/grpc/health/grpc_health_v1"
+
+	"waybill/caller"
+	"waybill/internal/order"
+	"waybill/internal/transport/apicore"
+	"waybill/internal/transport/grpcapi/waybillv1"
+)
+
+const (
+	// envelopeSize allows for the key and the framing around an order.
+	envelopeSize = 1 << 10
+
+	// smallRequest limits the requests that have no order.
+	smallRequest = 4 << 10
+
+	// maxStreams limits the calls in flight on one connection. A gRPC client sends all of its calls on one, and
+	// most of them wait for a label.
+	maxStreams = 4096
+)
+
+type server struct {
+	*apicore.Core
+
+	mux    *http.ServeMux
+	errors *connect.ErrorWriter
+}
+
+// NewServer returns an unstarted server for HTTP/2, with or without TLS, and for HTTP/1.1.
+func NewServer(core *apicore.Core) *http.Server {
+	s := &server{Core: core, mux: http.NewServeMux(), errors: connect.NewErrorWriter()}
+	limit := core.Limits.Take
+	handle(s, method{"CreateLabel", caller.LabelsWrite, core.AdmitOrder, order.MaxBody + envelopeSize}, s.createLabel)
+	handle(s, method{"BatchCreateLabels", caller.LabelsWrite, core.AdmitOrder, order.MaxBatchBody}, s.batchCreateLabels)
+	handle(s, method{"GetIntent", caller.LabelsRead, nil, smallRequest}, s.getIntent)
+	handle(s, method{"CancelIntent", caller.LabelsWrite, limit, smallRequest}, s.cancelIntent)
+	handle(s, method{"GetLabel", caller.LabelsRead, nil, smallRequest}, s.getLabel)
+	handle(s, method{"GetDocument", caller.LabelsRead, nil, smallRequest}, s.getDocument)
+	handle(s, method{"VoidLabel", caller.LabelsWrite, limit, smallRequest}, s.voidLabel)
+
+	// Like /readyz and /v1/openapi.json, these need no API key.
+	small := connect.WithReadMaxBytes(smallRequest)
+	s.handleHealth(small)
+	reflector := grpcreflect.NewStaticReflector(waybillv1.LabelService_ServiceDesc.ServiceName, healthv1.Health_ServiceDesc.ServiceName)
+	s.mux.Handle(grpcreflect.NewHandlerV1(reflector, small))
+	s.mux.Handle(grpcreflect.NewHandlerV1Alpha(reflector, small))
+
+	server := core.Server("grpc", s.mux)
+	server.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: maxStreams}
+	server.Protocols = new(http.Protocols)
+	server.Protocols.SetHTTP1(true)
+	server.Protocols.SetHTTP2(true)
+	server.Protocols.SetUnencryptedHTTP2(true)
+	return server
+}

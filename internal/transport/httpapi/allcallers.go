@@ -1,0 +1,103 @@
+package httpapi
+
+import (
+	"fmt"
+	"net/http"
+
+	"waybill/caller"
+	"waybill/internal/contract/problem"
+	"waybill/internal/transport/apicore"
+	"waybill/outbox"
+)
+
+// byCallers serves a route that reads the caller's own, or with callers=all, everybody's. That needs the scope
+// operator, and no other; without the parameter the scope opens nothing.
+func (a *api) byCallers(own, all handler) handler {
+	all = a.allow(caller.Operator, "callers=all", onlyAll(all))
+	return func(w http.ResponseWriter, r *request) error {
+		if r.URL.Query().Has("callers") {
+			return all(w, r)
+		}
+		return own(w, r)
+	}
+}
+
+func onlyAll(h handler) handler {
+	return func(w http.ResponseWriter, r *request) error {
+		if given := r.URL.Query()["callers"]; len(given) != 1 || given[0] != "all" {
+			return problem.Refuse(problem.InvalidRequest, "Send callers=all, once, to read what every caller has ordered, or leave callers out to read your own.")
+		}
+		return h(w, r)
+	}
+}
+
+// listAllIntents is GET /v1/intents?callers=all.
+func (a *api) listAllIntents(w http.ResponseWriter, r *request) error {
+	if r.URL.Query().Has("idempotency_key") {
+		return problem.Refuse(problem.InvalidRequest, "Idempotency keys belong to one caller. With callers=all, filter by order_id.")
+	}
+	return a.listIntents(w, r, a.outbox.AnyIntents, newAnyIntentBody)
+}
+
+// anyIntent is GET /v1/intents/{intent_id}?callers=all, in whatever state the intent is.
+func (a *api) anyIntent(w http.ResponseWriter, r *request) error {
+	id, err := pathID(r, "intent_id")
+	if err != nil {
+		return err
+	}
+	r.intent = id
+	found, err := a.outbox.AnyIntent(r.Context(), id)
+	if err != nil {
+		return fmt.Errorf("reading label intent %s: %w", id, err)
+	}
+	return a.writeIntent(w, r, found, newAnyIntentBody(found), newAnyEventBody)
+}
+
+// newAnyIntentBody tells an operator whose intent it is.
+func newAnyIntentBody(i outbox.Intent) apicore.IntentBody {
+	body := apicore.NewIntentBody(i)
+	body.CallerID = i.CallerID
+	return body
+}
+
+// newAnyEventBody tells an operator what the carrier said, or who decided, and why.
+func newAnyEventBody(e outbox.TimelineEntry) apicore.EventBody {
+	body := apicore.NewEventBody(e)
+	body.CarrierLabelID, body.TrackingNo = e.CarrierLabelID, e.TrackingNo
+	if e.Currency != "" {
+		body.CostCents, body.Currency = &e.CostCents, e.Currency
+	}
+	if e.Actor == "" {
+		body.CarrierMessage = e.Words
+	} else {
+		body.Actor, body.Why = e.Actor, e.Words
+	}
+	return body
+}
+
+// listDiscardedLabels is GET /v1/discarded-labels.
+func (a *api) listDiscardedLabels(w http.ResponseWriter, r *request) error {
+	return a.labelPage(w, r, "discarded labels", a.outbox.AllDiscardedLabels)
+}
+
+// discardedDocument is GET /v1/labels/{label_id}/document?callers=all. Documents show addresses, so
+// the operator scope opens only those that may be needed to claim a refund.
+func (a *api) discardedDocument(w http.ResponseWriter, r *request) error {
+	id, err := pathID(r, "label_id")
+	if err != nil {
+		return err
+	}
+	label, err := a.outbox.AnyLabel(r.Context(), id)
+	if err != nil {
+		return fmt.Errorf("reading label %s: %w", id, err)
+	}
+	if label.Discarded == "" {
+		return problem.Refuse(problem.NotFound, "callers=all returns discarded labels only. Use the caller's own API key for this one.")
+	}
+	content, err := a.outbox.Document(r.Context(), label.CallerID, id)
+	if err != nil {
+		return fmt.Errorf("reading the document of label %s: %w", id, err)
+	}
+	writeDocument(w, id.String(), content)
+	return nil
+}

@@ -1,0 +1,50 @@
+package httpapi
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+
+	"waybill/internal/contract/problem"
+	"waybill/internal/contract/strictjson"
+	"waybill/internal/order"
+	"waybill/outbox"
+)
+
+const erasuresPath = "/v1/erasures"
+
+type erasureRequest struct {
+	order.Identity
+
+	Actor *string `json:"actor"`
+	Why   *string `json:"why"`
+
+	strictjson.Unknown
+}
+
+func (r *erasureRequest) Validate(found *strictjson.Errors) {
+	r.Check(found)
+	requireWords(found, "/actor", r.Actor, maxActor)
+	requireWords(found, "/why", r.Why, maxWhy)
+}
+
+// erase is PUT /v1/erasures.
+func (a *api) erase(w http.ResponseWriter, r *request) error {
+	if err := a.core.Limits.Take(r.caller.ID); err != nil {
+		return err
+	}
+	var body erasureRequest
+	if err := a.readChange(w, r, &body); err != nil {
+		return err
+	}
+	n, err := a.outbox.EraseOrder(r.Context(), body.Shop, body.OrderID.String(), r.caller.ID+"/"+*body.Actor, *body.Why)
+	switch {
+	case errors.Is(err, outbox.ErrNotFound):
+		return problem.Refuse(problem.NotFound, "Order not found. Check order_id and shop.")
+	case errors.Is(err, outbox.ErrUnresolved):
+		return problem.Refuse(problem.OrderUnresolved, "Nothing was erased. Retry when the order's purchases and voids have finished.")
+	case err != nil:
+		return fmt.Errorf("erasing an order: %w", err)
+	}
+	return writeJSON(w, http.StatusOK, map[string]int{"intents": n})
+}

@@ -1,0 +1,133 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"waybill/caller"
+	"waybill/internal/contract/problem"
+	"waybill/internal/finance"
+	"waybill/reconcile/invoice"
+	"waybill/reconcile/store"
+)
+
+const (
+	findingsPath = "/v1/findings"
+	invoicesPath = "/v1/invoices"
+	paymentsPath = invoicesPath + "/{invoice_id}/payments"
+	reversalPath = "/v1/payments/{payment_id}/reversal"
+	runsPath     = "/v1/reconciliation-runs"
+	monthsPath   = "/v1/months"
+	closePath    = monthsPath + "/{month}/close"
+
+	// maxFinanceFilter limits the length of a filter value.
+	maxFinanceFilter = 255
+
+	csvType = "text/csv; charset=utf-8"
+)
+
+func (a *api) financeRoutes() []route {
+	read := func(path string, h handler) route { return route{http.MethodGet, path, caller.FinanceRead, h, nil} }
+	write := func(path string, h handler) route {
+		return route{http.MethodPut, path, caller.FinanceWrite, func(w http.ResponseWriter, r *request) error {
+			if err := a.core.Limits.Take(r.caller.ID); err != nil {
+				return err
+			}
+			return h(w, r)
+		}, nil}
+	}
+	return []route{
+		read(findingsPath, a.listFindings),
+		read(findingsPath+"/{finding_id}", a.finding),
+		write("/v1/finding-decisions", a.decideFindings),
+		read("/v1/disputes", a.listDisputes),
+		read(invoicesPath, a.listInvoices),
+		read(invoicesPath+".csv", a.exportInvoices),
+		read(invoicesPath+"/{invoice_id}", a.invoice),
+		read(invoicesPath+"/{invoice_id}/lines", a.listInvoiceLines),
+		read(invoicesPath+"/{invoice_id}/lines.csv", a.exportInvoiceLines),
+		write(paymentsPath, a.recordPayment),
+		write(reversalPath, a.reversePayment),
+		read("/v1/invoice-files", a.listInvoiceFiles),
+		read(runsPath, a.listRuns),
+		read(runsPath+"/{run_id}/report", a.runReport),
+		read(monthsPath, a.listMonths),
+		read(monthsPath+"/{month}", a.month),
+		read(monthsPath+"/{month}/journal.csv", a.exportJournal),
+		write(closePath, a.closeMonth),
+	}
+}
+
+// signature records the person that a request names after the id of its caller.
+func (r *request) signature(actor, why *string) finance.Signature {
+	return finance.Signature{Actor: r.caller.ID + "/" + value(actor), Why: value(why)}
+}
+
+// pathNumber reads a numeric id from the path. It returns 0, which no record has, for any other text.
+func (r *request) pathNumber(name string) int64 {
+	n, err := strconv.ParseInt(r.PathValue(name), 10, 64)
+	if err != nil {
+		return 0
+	}
+	return n
+}
+
+func (q *query) financePaging() store.Paging {
+	return store.Paging{Limit: cmp.Or(int(q.number("limit", maxLimit)), defaultLimit), Cursor: q.values.Get("cursor")}
+}
+
+func (q *query) day(name string) invoice.Date {
+	day, err := invoice.ParseDate(q.values.Get(name))
+	if err != nil && q.values.Has(name) {
+		q.refuse(name + " must be a date such as 2026-03-31.")
+	}
+	return day
+}
+
+func (q *query) flag(name string) bool { return q.oneOf(name, "a boolean", "true", "false") == "true" }
+
+func financeError(err error) error {
+	switch {
+	case errors.Is(err, store.ErrNotFound):
+		return problem.Refuse(problem.NotFound, sentence(err))
+	case errors.Is(err, store.ErrInvalid), errors.Is(err, store.ErrConflict):
+		return problem.Refuse(problem.InvalidRequest, sentence(err))
+	}
+	return err
+}
+
+func sentence(err error) string { return strings.ToUpper(err.Error()[:1]) + err.Error()[1:] + "." }
+
+// bodies converts records to their JSON form.
+func bodies[T, B any](records []T, convert func(T) B) []B {
+	converted := make([]B, len(records))
+	for i, record := range records {
+		converted[i] = convert(record)
+	}
+	return converted
+}
+
+// download sends what write produces as an attachment. The name must not come from the request or a file.
+func download(w http.ResponseWriter, contentType, name string, write func() error) error {
+	w.Header().Set("Content-Type", contentType)
+	w.Header().Set("Content-Disposition", fmt.Sprintf(`attachment; filename=%q`, name))
+	w.WriteHeader(http.StatusOK)
+	err := write()
+	if err != nil {
+		// Break the response, so that the client cannot take a partial file for a whole one.
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Unix(1, 0))
+	}
+	return err
+}
+
+// resolveCarrier replaces the current or former name in a filter with the id that finance records use.
+func (a *api) resolveCarrier(ctx context.Context, name *string) (err error) {
+	*name, err = a.finance.CarrierID(ctx, *name)
+	return financeError(err)
+}

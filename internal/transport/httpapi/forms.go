@@ -1,0 +1,58 @@
+package httpapi
+
+import (
+	"fmt"
+	"net/http"
+	"strconv"
+
+	"waybill/carrier"
+	"waybill/internal/contract/problem"
+)
+
+type formBody struct {
+	No       int            `json:"form_no"`
+	Kind     string         `json:"kind"`
+	Format   carrier.Format `json:"format"`
+	Document string         `json:"document"`
+}
+
+// listForms is GET /v1/labels/{label_id}/forms.
+func (a *api) listForms(w http.ResponseWriter, r *request) error {
+	id, err := pathID(r, "label_id")
+	if err != nil {
+		return err
+	}
+	files, err := a.outbox.Forms(r.Context(), r.caller.ID, id)
+	if err != nil {
+		return fmt.Errorf("listing the forms of label %s: %w", id, err)
+	}
+	forms := make([]formBody, len(files))
+	for i, f := range files {
+		forms[i] = formBody{f.No, f.Kind, f.Format, fmt.Sprintf("%s/%s/forms/%d", labelsPath, id, f.No)}
+	}
+	return writeJSON(w, http.StatusOK, map[string][]formBody{"forms": forms})
+}
+
+// form is GET /v1/labels/{label_id}/forms/{form_no}.
+func (a *api) form(w http.ResponseWriter, r *request) error {
+	id, err := pathID(r, "label_id")
+	if err != nil {
+		return err
+	}
+	files, err := a.outbox.Forms(r.Context(), r.caller.ID, id)
+	if err != nil {
+		return fmt.Errorf("listing the forms of label %s: %w", id, err)
+	}
+	for _, f := range files {
+		if strconv.Itoa(f.No) != r.PathValue("form_no") {
+			continue
+		}
+		content, err := a.outbox.Form(r.Context(), r.caller.ID, id, f.No)
+		if err != nil {
+			return fmt.Errorf("reading form %d of label %s: %w", f.No, id, err)
+		}
+		writeDocument(w, fmt.Sprintf("%s-form-%d", id, f.No), content)
+		return nil
+	}
+	return problem.Refuse(problem.NotFound, "Form not found. List the label's forms for their numbers.")
+}

@@ -1,0 +1,45 @@
+// Package httpapi implements the HTTP contract in openapi.json. A handler authenticates, reads the request,
+// calls package order or the domain, and writes the response. The package calls no carrier and has no SQL.
+package httpapi
+
+import (
+	"net/http"
+
+	"waybill/internal/finance"
+	"waybill/internal/order/printing"
+	"waybill/internal/platform/service"
+	"waybill/internal/transport/apicore"
+	"waybill/reconcile/store"
+)
+
+// Config holds the API's dependencies. Every field is required.
+type Config struct {
+	*apicore.Core
+
+	Books   finance.Books
+	Printer *printing.Printer
+}
+
+// NewServers returns the unstarted servers for callers and for monitoring.
+func NewServers(cfg Config) (public, admin *http.Server) {
+	a := newAPI(cfg)
+	return a.mainServer(), service.AdminServer(cfg.Registry, a.newMux(a.healthRoutes()), cfg.Logger)
+}
+
+func newAPI(cfg Config) *api {
+	return &api{
+		core:        cfg.Core,
+		outbox:      cfg.Outbox,
+		carriers:    cfg.Carriers,
+		finance:     store.New(cfg.Books.DB),
+		books:       cfg.Books,
+		printer:     cfg.Printer,
+		evaluations: apicore.NewPlaces(maxEvaluations),
+		logger:      cfg.Logger,
+		now:         cfg.Now,
+		stopping:    cfg.Stopping,
+	}
+}
+
+// mainServer is what callers reach.
+func (a *api) mainServer() *http.Server { return a.core.Server("http", a.newMux(a.routes())) }

@@ -1,0 +1,99 @@
+package httpapi
+
+import (
+	"encoding/json/v2"
+	"fmt"
+	"net/http"
+
+	"github.com/google/uuid"
+
+	"waybill/internal/contract/problem"
+	"waybill/internal/order"
+	"waybill/internal/transport/apicore"
+	"waybill/outbox"
+)
+
+// intent is GET /v1/intents/{intent_id}.
+func (a *api) intent(w http.ResponseWriter, r *request) error {
+	id, err := pathID(r, "intent_id")
+	if err != nil {
+		return err
+	}
+	found, err := a.outbox.Intent(r.Context(), r.caller.ID, id)
+	if err != nil {
+		return fmt.Errorf("reading label intent %s: %w", id, err)
+	}
+	return a.writeIntent(w, r, found, apicore.NewIntentBody(found), apicore.NewEventBody)
+}
+
+// cancel is DELETE /v1/intents/{intent_id}. It responds with 202 while a carrier call is unresolved.
+func (a *api) cancel(w http.ResponseWriter, r *request) error {
+	if err := a.core.Limits.Take(r.caller.ID); err != nil {
+		return err
+	}
+	id, err := pathID(r, "intent_id")
+	if err != nil {
+		return err
+	}
+	r.intent = id
+	intent, err := a.outbox.Cancel(r.audited(), r.caller.ID, id, r.caller.ID)
+	if err != nil {
+		return fmt.Errorf("cancelling label intent %s: %w", id, err)
+	}
+	status := http.StatusOK
+	if intent.FinishedAt == nil {
+		status = http.StatusAccepted
+		setRetryAfter(w.Header(), retryInProgress)
+	}
+	return writeJSON(w, status, apicore.NewIntentBody(intent))
+}
+
+// intentByKey is GET /v1/intents?idempotency_key=…, for a client that lost every answer.
+func (a *api) intentByKey(w http.ResponseWriter, r *request) error {
+	key, err := order.ParseKey(r.URL.Query()["idempotency_key"],
+		"Send idempotency_key for one intent. For a list, send limit or a filter such as state=in_doubt.")
+	if err != nil {
+		return err
+	}
+	found, err := a.outbox.IntentByKey(r.Context(), r.caller.ID, key)
+	if err != nil {
+		return fmt.Errorf("reading a label intent by key: %w", err)
+	}
+	return a.writeIntent(w, r, found, apicore.NewIntentBody(found), apicore.NewEventBody)
+}
+
+// writeIntent answers with an intent, and adds its timeline to the body, each event as the reader may see it.
+func (a *api) writeIntent(
+	w http.ResponseWriter, r *request, i outbox.Intent, body apicore.IntentBody, seen func(outbox.TimelineEntry) apicore.EventBody,
+) error {
+	events, err := a.outbox.Timeline(r.Context(), i.CallerID, i.ID)
+	if err != nil {
+		return fmt.Errorf("reading the timeline of label intent %s: %w", i.ID, err)
+	}
+	for _, e := range events {
+		body.Timeline = append(body.Timeline, seen(e))
+	}
+	switch i.State {
+	case outbox.Pending:
+		setRetryAfter(w.Header(), retryInProgress)
+	case outbox.InDoubt:
+		setRetryAfter(w.Header(), retryInDoubt)
+	case outbox.Purchased, outbox.Rejected, outbox.Failed:
+	}
+	return writeJSON(w, http.StatusOK, body)
+}
+
+// pathID reads an id from the path. What is no id names nothing: the same answer as for an id of
+// somebody else.
+func pathID(r *request, name string) (uuid.UUID, error) {
+	return apicore.ParseID(name, r.PathValue(name))
+}
+
+func writeJSON(w http.ResponseWriter, status int, body any) error {
+	b, err := json.Marshal(body, json.Deterministic(true))
+	if err != nil {
+		return problem.Refuse(problem.Internal, "").Because(fmt.Errorf("encoding an answer: %w", err))
+	}
+	writeBody(w, status, b)
+	return nil
+}

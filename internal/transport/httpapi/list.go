@@ -1,0 +1,269 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"encoding/json/jsontext"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/google/uuid"
+
+	"waybill/internal/contract/problem"
+	"waybill/internal/contract/strictjson"
+	"waybill/internal/order"
+	"waybill/internal/transport/apicore"
+	"waybill/outbox"
+)
+
+const (
+	defaultLimit = 100
+	maxLimit     = 500
+
+	// maxTrackingNo is more than any carrier's number has.
+	maxTrackingNo = 100
+)
+
+// labelsBody is a page of labels, each as GET /v1/labels/{label_id} shows it.
+type labelsBody struct {
+	Labels     []jsontext.Value `json:"labels"`
+	NextCursor string           `json:"next_cursor,omitzero"`
+}
+
+// listLabels is GET /v1/labels: the caller's labels, oldest first; those of one order by parcel and
+// version.
+func (a *api) listLabels(w http.ResponseWriter, r *request) error {
+	return a.labelPage(w, r, "labels", func(ctx context.Context, f outbox.LabelFilter, p outbox.Page) ([]outbox.Label, bool, error) {
+		return a.outbox.Labels(ctx, r.caller.ID, f, p)
+	})
+}
+
+func (a *api) labelPage(
+	w http.ResponseWriter, r *request, what string,
+	read func(context.Context, outbox.LabelFilter, outbox.Page) ([]outbox.Label, bool, error),
+) error {
+	q, err := readQuery(r.URL, what, "order_id", "shop", "state", "carrier", "tracking_no", "created_from", "created_to")
+	if err != nil {
+		return err
+	}
+	filter := outbox.LabelFilter{
+		Order:      q.text("order_id", order.MaxName),
+		Shop:       q.text("shop", order.MaxName),
+		VoidState:  q.oneOf("state", "the label's void_state", "none", "requested", "voided", "refused", "in_doubt"),
+		Carrier:    a.carriers.ID(q.text("carrier", order.MaxName)),
+		TrackingNo: q.text("tracking_no", maxTrackingNo),
+		From:       q.time("created_from"),
+		To:         q.time("created_to"),
+	}
+	page := q.page()
+	if q.err != nil {
+		return q.err
+	}
+	found, more, err := read(r.Context(), filter, page)
+	if err != nil {
+		return listError(what, err)
+	}
+	body := labelsBody{Labels: make([]jsontext.Value, len(found))}
+	for i := range found {
+		body.Labels[i] = found[i].EncodeCurrent()
+	}
+	if more {
+		body.NextCursor = q.next(found[len(found)-1].ID)
+	}
+	return writeJSON(w, http.StatusOK, body)
+}
+
+// intentsBody is a page of intents, each as GET /v1/intents/{intent_id} shows it.
+type intentsBody struct {
+	Intents    []apicore.IntentBody `json:"intents"`
+	NextCursor string               `json:"next_cursor,omitzero"`
+}
+
+var intentFilters = []string{"order_id", "shop", "state", "carrier", "created_from", "created_to", "callers"}
+
+// intents is GET /v1/intents: the one that was ordered under a key, or a list.
+func (a *api) intents(w http.ResponseWriter, r *request) error {
+	given := r.URL.Query()
+	listed := slices.ContainsFunc(intentFilters, given.Has) || given.Has("cursor") || given.Has("limit")
+	if !listed || given.Has("idempotency_key") {
+		return a.intentByKey(w, r)
+	}
+	own := func(ctx context.Context, f outbox.IntentFilter, p outbox.Page) ([]outbox.Intent, bool, error) {
+		return a.outbox.Intents(ctx, r.caller.ID, f, p)
+	}
+	return a.listIntents(w, r, own, apicore.NewIntentBody)
+}
+
+// listIntents responds with a page of the intents that read finds, rendered by show.
+func (a *api) listIntents(
+	w http.ResponseWriter, r *request,
+	read func(context.Context, outbox.IntentFilter, outbox.Page) ([]outbox.Intent, bool, error),
+	show func(outbox.Intent) apicore.IntentBody,
+) error {
+	q, err := readQuery(r.URL, "intents", intentFilters...)
+	if err != nil {
+		return err
+	}
+	filter := outbox.IntentFilter{
+		Order:   q.text("order_id", order.MaxName),
+		Shop:    q.text("shop", order.MaxName),
+		State:   outbox.State(q.oneOf("state", "the intent's state", "pending", "in_doubt", "purchased", "rejected", "failed")),
+		Carrier: a.carriers.ID(q.text("carrier", order.MaxName)),
+		From:    q.time("created_from"),
+		To:      q.time("created_to"),
+	}
+	page := q.page()
+	if q.err != nil {
+		return q.err
+	}
+	found, more, err := read(r.Context(), filter, page)
+	if err != nil {
+		return listError("intents", err)
+	}
+	body := intentsBody{Intents: make([]apicore.IntentBody, len(found))}
+	for i := range found {
+		body.Intents[i] = show(found[i])
+	}
+	if more {
+		body.NextCursor = q.next(found[len(found)-1].ID)
+	}
+	return writeJSON(w, http.StatusOK, body)
+}
+
+func listError(what string, err error) error {
+	if errors.Is(err, outbox.ErrNoSuchPlace) {
+		return invalidCursor()
+	}
+	return fmt.Errorf("listing %s: %w", what, err)
+}
+
+func invalidCursor() error {
+	return problem.Refuse(problem.InvalidRequest,
+		"cursor is invalid. Send the previous page's next_cursor with the same filters, or omit it to start again.")
+}
+
+// query reads the parameters of a list and keeps the first thing that is wrong with them.
+type query struct {
+	values url.Values
+	list   listID
+	err    error
+}
+
+// readParameters refuses parameters that are unknown, repeated or empty. Ignoring a misspelt filter would
+// return too much.
+func readParameters(u *url.URL, known ...string) (*query, error) {
+	values, err := url.ParseQuery(u.RawQuery)
+	if err != nil {
+		return nil, problem.Refuse(problem.InvalidRequest, "The query string is not valid URL encoding.")
+	}
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		given := values[name]
+		switch {
+		case !slices.Contains(known, name):
+			return nil, problem.Refuse(problem.InvalidRequest,
+				fmt.Sprintf("Unknown query parameter. Supported: %s.", cmp.Or(strings.Join(known, ", "), "none")))
+		case len(given) != 1 || given[0] == "":
+			return nil, problem.Refuse(problem.InvalidRequest, fmt.Sprintf("Send the query parameter %s once, with a value.", name))
+		}
+	}
+	return &query{values: values}, nil
+}
+
+// readQuery is readParameters for a paged list, which also takes cursor and limit.
+func readQuery(u *url.URL, what string, filters ...string) (*query, error) {
+	q, err := readParameters(u, slices.Concat(filters, []string{"cursor", "limit"})...)
+	if err != nil {
+		return nil, err
+	}
+	named := url.Values{"": {what}}
+	for _, name := range filters {
+		if q.values.Has(name) {
+			named[name] = q.values[name]
+		}
+	}
+	q.list = newListID(named.Encode())
+	return q, nil
+}
+
+func (q *query) refuse(detail string) {
+	if q.err == nil {
+		q.err = problem.Refuse(problem.InvalidRequest, detail)
+	}
+}
+
+// number reads a positive integer, spelled as such; most is the greatest.
+func (q *query) number(name string, most int64) int64 {
+	text := q.values.Get(name)
+	if text == "" {
+		return 0
+	}
+	n, err := strconv.ParseInt(text, 10, 64)
+	switch {
+	case err != nil || n < 1 || strconv.FormatInt(n, 10) != text:
+		q.refuse(name + " must be a positive integer.")
+	case n > most:
+		q.refuse(fmt.Sprintf("%s must be from 1 to %d.", name, most))
+	default:
+		return n
+	}
+	return 0
+}
+
+// oneOf is a word out of a list, or nothing; what says in a refusal what the word is.
+func (q *query) oneOf(name, what string, known ...string) string {
+	text := strings.ToLower(q.values.Get(name))
+	if text != "" && !slices.Contains(known, text) {
+		q.refuse(fmt.Sprintf("%s is %s, one of: %s.", name, what, strings.Join(known, ", ")))
+	}
+	return text
+}
+
+func (q *query) text(name string, most int) string {
+	text := q.values.Get(name)
+	switch {
+	case !utf8.ValidString(text) || strings.ContainsFunc(text, strictjson.Unprintable):
+		q.refuse(name + " must be printable text in UTF-8.")
+	case utf8.RuneCountInString(text) > most:
+		q.refuse(fmt.Sprintf("%s must be at most %d characters.", name, most))
+	}
+	return text
+}
+
+// time reads a moment; the zero time, if none was given.
+func (q *query) time(name string) time.Time {
+	text := q.values.Get(name)
+	if text == "" {
+		return time.Time{}
+	}
+	t, err := time.Parse(time.RFC3339, text)
+	if err != nil || t.Year() < 1970 {
+		q.refuse(name + " must be a time as in RFC 3339, e.g. 2026-03-01T00:00:00Z.")
+	}
+	return t
+}
+
+func (q *query) page() outbox.Page {
+	page := outbox.Page{Limit: defaultLimit}
+	if n := q.number("limit", maxLimit); n > 0 {
+		page.Limit = int(n)
+	}
+	if text := q.values.Get("cursor"); text != "" {
+		c, ok := parseCursor(text)
+		if q.err == nil && (!ok || c.list != q.list) {
+			q.err = invalidCursor()
+		}
+		page.After = c.after
+	}
+	return page
+}
+
+// next is the cursor behind the last row of a page.
+func (q *query) next(last uuid.UUID) string { return cursor{after: last, list: q.list}.String() }

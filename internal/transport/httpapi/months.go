@@ -1,0 +1,179 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"waybill/internal/contract/problem"
+	"waybill/internal/contract/strictjson"
+	"waybill/internal/finance"
+	"waybill/internal/finance/ledger"
+	"waybill/internal/transport/apicore"
+	"waybill/reconcile/store"
+)
+
+// Previewing or closing a month evaluates all history, on a database connection of its own.
+const (
+	maxEvaluations    = 1
+	evaluationTimeout = 15 * time.Minute
+	retryEvaluation   = 10 * time.Second
+)
+
+type monthBody struct {
+	Month    string              `json:"month"`
+	Closed   bool                `json:"closed"`
+	ClosedAt time.Time           `json:"closed_at,omitzero"`
+	Actor    string              `json:"actor,omitzero"`
+	Why      string              `json:"why,omitzero"`
+	Journal  string              `json:"journal"`
+	Balances []ledgerBalanceBody `json:"balances,omitzero"`
+}
+
+type ledgerBalanceBody struct {
+	Currency    string         `json:"currency"`
+	Account     ledger.Account `json:"ledger_account"`
+	Opening     int64          `json:"opening_cents"`
+	Adjustments int64          `json:"adjustment_cents"`
+	Change      int64          `json:"change_cents"`
+	Closing     int64          `json:"closing_cents"`
+}
+
+func journalPath(m finance.Month) string { return monthsPath + "/" + m.String() + "/journal.csv" }
+
+func newClosedMonthBody(m finance.ClosedMonth) monthBody {
+	return monthBody{Month: m.Month.String(), Closed: true, ClosedAt: m.ClosedAt.UTC(), Actor: m.Actor, Why: m.Why, Journal: journalPath(m.Month)}
+}
+
+func newMonthBody(j finance.Journal) monthBody {
+	body := monthBody{Month: j.Month.String(), Journal: journalPath(j.Month) + "?preview=true"}
+	if j.Closed != nil {
+		body = newClosedMonthBody(*j.Closed)
+	}
+	body.Balances = bodies(j.Balances, func(b finance.LedgerBalance) ledgerBalanceBody { return ledgerBalanceBody(b) })
+	return body
+}
+
+// listMonths is GET /v1/months.
+func (a *api) listMonths(w http.ResponseWriter, r *request) error {
+	if _, err := readParameters(r.URL); err != nil {
+		return err
+	}
+	closed, err := a.books.ClosedMonths(r.Context())
+	if err != nil {
+		return err
+	}
+	return writeJSON(w, http.StatusOK, map[string][]monthBody{"months": bodies(closed, newClosedMonthBody)})
+}
+
+// month is GET /v1/months/{month}.
+func (a *api) month(w http.ResponseWriter, r *request) error {
+	j, err := a.readJournal(w, r)
+	if err != nil {
+		return err
+	}
+	return writeJSON(w, http.StatusOK, newMonthBody(j))
+}
+
+// exportJournal is GET /v1/months/{month}/journal.csv.
+func (a *api) exportJournal(w http.ResponseWriter, r *request) error {
+	j, err := a.readJournal(w, r)
+	if err != nil {
+		return err
+	}
+	name := "journal-" + j.Month.String()
+	if j.Closed == nil {
+		name += "-preview"
+	}
+	return download(w, csvType, name+".csv", func() error { return j.WriteCSV(w) })
+}
+
+// readJournal returns a closed month's journal or, if the request asks for it, an open month's preview.
+func (a *api) readJournal(w http.ResponseWriter, r *request) (j finance.Journal, err error) {
+	q, err := readParameters(r.URL, "preview")
+	if err != nil {
+		return j, err
+	}
+	preview := q.flag("preview")
+	month, err := finance.ParseMonth(r.PathValue("month"))
+	if q.err != nil || err != nil {
+		return j, cmp.Or(q.err, financeError(err))
+	}
+	switch j, err = a.books.Journal(r.Context(), month); {
+	case !errors.Is(err, store.ErrNotFound):
+		return j, err
+	case !preview:
+		return j, problem.Refuse(problem.NotFound, fmt.Sprintf("%s is not closed. Send preview=true for its provisional figures.", month))
+	}
+	err = a.evaluate(r.Context(), w, func(ctx context.Context) (err error) {
+		j, err = a.books.Preview(ctx, month)
+		return err
+	})
+	return j, err
+}
+
+type closeRequest struct {
+	Actor *string `json:"actor"`
+	Why   *string `json:"why"`
+
+	strictjson.Unknown
+}
+
+func (r *closeRequest) Validate(found *strictjson.Errors) {
+	requireWords(found, "/actor", r.Actor, maxActor)
+	if r.Why != nil {
+		requireWords(found, "/why", r.Why, maxWhy)
+	}
+}
+
+// closeMonth is PUT /v1/months/{month}/close.
+func (a *api) closeMonth(w http.ResponseWriter, r *request) error {
+	var body closeRequest
+	if err := a.readChange(w, r, &body); err != nil {
+		return err
+	}
+	month, err := finance.ParseMonth(r.PathValue("month"))
+	if err != nil {
+		return financeError(err)
+	}
+	status := http.StatusOK
+	j, err := a.books.Journal(r.Context(), month)
+	if errors.Is(err, store.ErrNotFound) {
+		// The close outlives its request. Otherwise it could never finish behind a proxy with a short timeout.
+		err = a.evaluate(context.WithoutCancel(r.Context()), w, func(ctx context.Context) (err error) {
+			var changed bool
+			if j, changed, err = a.books.Close(ctx, month, r.signature(body.Actor, body.Why)); changed {
+				status = http.StatusCreated
+			}
+			return err
+		})
+	}
+	if err != nil {
+		return err
+	}
+	return writeJSON(w, status, newMonthBody(j))
+}
+
+// evaluate runs a preview or a close, with more time than other requests get. It refuses the request
+// while the process is busy with another one, and is cancelled when the process stops.
+func (a *api) evaluate(ctx context.Context, w http.ResponseWriter, run func(context.Context) error) error {
+	if !a.evaluations.Take() {
+		return problem.Refuse(problem.Overloaded, "A month is being previewed or closed. Retry the request later.").After(retryEvaluation)
+	}
+	defer a.evaluations.Leave()
+	if err := http.NewResponseController(w).SetWriteDeadline(a.now().Add(evaluationTimeout + apicore.ResponseTimeout)); err != nil {
+		return fmt.Errorf("extending the response's deadline: %w", err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, evaluationTimeout)
+	defer cancel()
+	defer context.AfterFunc(a.stopping, cancel)()
+	err := run(ctx)
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return problem.Refuse(problem.Unavailable, fmt.Sprintf("The month took more than %.0f minutes to evaluate. "+
+			"Use `waybill reconcile close`, which has no time limit.", evaluationTimeout.Minutes())).After(retryEvaluation).Because(err)
+	}
+	return financeError(err)
+}

@@ -1,0 +1,120 @@
+package httpapi
+
+import (
+	"errors"
+	"net/http"
+	"time"
+
+	"waybill/carrier"
+	"waybill/internal/contract/problem"
+	"waybill/internal/contract/strictjson"
+	"waybill/internal/finance"
+	"waybill/reconcile/invoice"
+)
+
+type paymentBody struct {
+	ID          int64         `json:"payment_id"`
+	InvoiceID   string        `json:"invoice_id"`
+	AmountCents int64         `json:"amount_cents"`
+	Currency    string        `json:"currency"`
+	PaidOn      string        `json:"paid_on"`
+	Reference   string        `json:"reference"`
+	Actor       string        `json:"actor"`
+	Why         string        `json:"why,omitzero"`
+	RecordedAt  time.Time     `json:"recorded_at"`
+	Reversal    *reversalBody `json:"reversal,omitzero"`
+}
+
+type reversalBody struct {
+	Actor string `json:"actor"`
+	Why   string `json:"why"`
+}
+
+func newPaymentBody(p finance.Payment) paymentBody {
+	return paymentBody{
+		ID: p.ID, InvoiceID: p.InvoiceKey.ID(), AmountCents: p.Cents, Currency: p.Currency, PaidOn: p.PaidOn.String(),
+		Reference: p.Reference, Actor: p.Actor, Why: p.Why, RecordedAt: p.RecordedAt.UTC(), Reversal: (*reversalBody)(p.Reversal),
+	}
+}
+
+type paymentRequest struct {
+	AmountCents *int64  `json:"amount_cents"`
+	Currency    *string `json:"currency"`
+	PaidOn      *string `json:"paid_on"`
+	Reference   *string `json:"reference"`
+	Overpay     *bool   `json:"overpay"`
+	Actor       *string `json:"actor"`
+	Why         *string `json:"why"`
+
+	strictjson.Unknown
+
+	paidOn invoice.Date
+}
+
+func (r *paymentRequest) Validate(found *strictjson.Errors) {
+	if cents := value(r.AmountCents); cents == 0 || cents < -finance.MaxCents || cents > finance.MaxCents {
+		found.Add("/amount_cents", "must be an amount in minor units from -10^15 to 10^15, other than 0")
+	}
+	if r.Currency != nil && len(*r.Currency) != 3 {
+		found.Add("/currency", "must be an ISO 4217 code such as USD")
+	}
+	if r.PaidOn != nil {
+		var err error
+		if r.paidOn, err = invoice.ParseDate(*r.PaidOn); err != nil {
+			found.Add("/paid_on", "must be a date such as 2026-03-31")
+		}
+	}
+	requireWords(found, "/reference", r.Reference, finance.MaxReference)
+	requireWords(found, "/actor", r.Actor, maxActor)
+	if r.Why != nil {
+		requireWords(found, "/why", r.Why, maxWhy)
+	}
+}
+
+// recordPayment is PUT /v1/invoices/{invoice_id}/payments.
+func (a *api) recordPayment(w http.ResponseWriter, r *request) error {
+	var body paymentRequest
+	if err := a.readChange(w, r, &body); err != nil {
+		return err
+	}
+	payment, created, err := a.books.Pay(r.Context(), finance.NewPayment{
+		InvoiceID: r.PathValue("invoice_id"), Cents: *body.AmountCents, Currency: value(body.Currency), PaidOn: body.paidOn,
+		Reference: *body.Reference, Overpay: value(body.Overpay), Signature: r.signature(body.Actor, body.Why),
+	})
+	switch {
+	case errors.Is(err, finance.ErrOverpayment):
+		refused := problem.Refuse(problem.InvalidRequest, sentence(err))
+		refused.Document.Errors = []carrier.FieldError{{Pointer: "/overpay", Detail: "must be true to exceed the remaining balance"}}
+		return refused
+	case err != nil:
+		return financeError(err)
+	case created:
+		return writeJSON(w, http.StatusCreated, newPaymentBody(payment))
+	}
+	return writeJSON(w, http.StatusOK, newPaymentBody(payment))
+}
+
+type reversalRequest struct {
+	Actor *string `json:"actor"`
+	Why   *string `json:"why"`
+
+	strictjson.Unknown
+}
+
+func (r *reversalRequest) Validate(found *strictjson.Errors) {
+	requireWords(found, "/actor", r.Actor, maxActor)
+	requireWords(found, "/why", r.Why, maxWhy)
+}
+
+// reversePayment is PUT /v1/payments/{payment_id}/reversal.
+func (a *api) reversePayment(w http.ResponseWriter, r *request) error {
+	var body reversalRequest
+	if err := a.readChange(w, r, &body); err != nil {
+		return err
+	}
+	payment, _, err := a.books.ReversePayment(r.Context(), r.pathNumber("payment_id"), r.signature(body.Actor, body.Why))
+	if err != nil {
+		return financeError(err)
+	}
+	return writeJSON(w, http.StatusOK, newPaymentBody(payment))
+}

@@ -1,0 +1,83 @@
+package httpapi
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/google/uuid"
+
+	"waybill/carrier"
+	"waybill/internal/contract/problem"
+	"waybill/internal/contract/strictjson"
+	"waybill/internal/order/printing"
+	"waybill/internal/transport/apicore"
+)
+
+const printsPath = "/v1/prints"
+
+type printRequest struct {
+	IDs    []string           `json:"ids"`
+	Format strictjson.Keyword `json:"format"`
+	Forms  bool               `json:"forms"`
+
+	strictjson.Unknown
+}
+
+func (r *printRequest) format() carrier.Format { return cmp.Or(carrier.Format(r.Format), carrier.PDF) }
+
+func (r *printRequest) Validate(found *strictjson.Errors) {
+	if f := r.format(); f != carrier.PDF && f != carrier.ZPL {
+		found.Add("/format", "must be pdf or zpl")
+	}
+	if len(r.IDs) == 0 || len(r.IDs) > printing.MaxLabels {
+		found.Add("/ids", fmt.Sprintf("must list 1 to %d labels", printing.MaxLabels))
+		return
+	}
+	for i, id := range r.IDs {
+		if uuid.Validate(id) != nil {
+			found.Add(fmt.Sprint("/ids/", i), "must be the id of a label or an intent")
+		}
+	}
+}
+
+// printLabels is POST /v1/prints. It changes nothing, and prints either all labels or none.
+func (a *api) printLabels(w http.ResponseWriter, r *request) error {
+	var body printRequest
+	if err := a.readChange(w, r, &body); err != nil {
+		return err
+	}
+	wave := printing.Request{CallerID: r.caller.ID, Format: body.format(), Forms: body.Forms}
+	for _, id := range body.IDs {
+		wave.IDs = append(wave.IDs, uuid.MustParse(id)) // Validate has parsed it.
+	}
+	err := a.printer.Print(r.Context(), wave, func(result printing.Result) error {
+		if len(result.Problems) > 0 {
+			return notPrintable(result.Problems)
+		}
+		writeDocument(w, "wave", result.Document)
+		return nil
+	})
+	switch {
+	case errors.Is(err, printing.ErrInvalid):
+		refused := problem.Refuse(problem.InvalidRequest, "The labels are too large for one request.")
+		refused.Document.Errors = strictjson.Errors{{Pointer: "/ids", Detail: err.Error()}}
+		return refused
+	case errors.Is(err, printing.ErrBusy):
+		return problem.Refuse(problem.Overloaded, "Too many waves are being printed. Retry the request.").After(apicore.RetryBusy).Because(err)
+	case errors.Is(err, printing.ErrUnavailable):
+		return problem.Refuse(problem.Unavailable, "The documents could not be read in time. Retry the request.").After(apicore.RetryBusy).Because(err)
+	}
+	return err
+}
+
+func notPrintable(problems []printing.Problem) error {
+	refused := problem.Refuse(problem.LabelsNotPrintable,
+		fmt.Sprintf("Nothing was printed, because of %d of the labels. Remove them from the request, or wait for those that are pending.", len(problems)))
+	for _, p := range problems {
+		refused.Document.Unprintable = append(refused.Document.Unprintable,
+			problem.Unprintable{Index: p.Index, ID: p.ID.String(), Reason: string(p.Reason), Detail: p.Detail})
+	}
+	return refused
+}

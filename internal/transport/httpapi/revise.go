@@ -1,0 +1,93 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"waybill/internal/contract/problem"
+	"waybill/internal/order"
+	"waybill/internal/transport/apicore"
+	"waybill/outbox"
+)
+
+// holdLabel is PUT /v1/labels/{label_id}/hold. What it writes does not depend on what was there, so it
+// needs no If-Match; one that is sent counts.
+func (a *api) holdLabel(w http.ResponseWriter, r *request) error {
+	return a.revise(w, r, optional, order.DecodeHold)
+}
+
+// patchLabel is PATCH /v1/labels/{label_id}: what may change after buying, of the revision that the
+// client has read.
+func (a *api) patchLabel(w http.ResponseWriter, r *request) error {
+	return a.revise(w, r, required, order.DecodePatch)
+}
+
+// voidLabel is DELETE /v1/labels/{label_id}: the carrier is asked to void the label, by a job. The answer is
+// 202 while it is being asked, and 200 once it has answered; the label stays, and says what came of it.
+func (a *api) voidLabel(w http.ResponseWriter, r *request) error {
+	return a.change(w, r, optional, func() (outbox.Change, error) { return outbox.Change{Void: true}, nil })
+}
+
+// revise carries out the change that the body asks for.
+func (a *api) revise(w http.ResponseWriter, r *request, condition readCondition, decode func([]byte) (outbox.Change, error)) error {
+	return a.change(w, r, condition, func() (outbox.Change, error) {
+		body, err := a.readJSON(w, r, order.MaxBody)
+		if err != nil {
+			return outbox.Change{}, err
+		}
+		return decode(body)
+	})
+}
+
+// audited returns the request's context, with its API key as the audit log's actor.
+func (r *request) audited() context.Context {
+	return apicore.Audited(r.Context(), r.caller)
+}
+
+// readCondition reads the revisions of which a request wants its change made.
+type readCondition func(http.Header) (outbox.Condition, error)
+
+// change carries out a change and answers with the label as it then is. A repeat finds nothing to
+// change, and is answered alike.
+func (a *api) change(
+	w http.ResponseWriter, r *request, condition readCondition, read func() (outbox.Change, error),
+) error {
+	if err := a.core.Limits.Take(r.caller.ID); err != nil {
+		return err
+	}
+	id, err := pathID(r, "label_id")
+	if err != nil {
+		return err
+	}
+	if len(r.Header.Values("If-None-Match")) > 0 {
+		return problem.Refuse(problem.InvalidRequest, "If-None-Match applies to reads only. Use If-Match for a conditional update.")
+	}
+	when, err := condition(r.Header)
+	if err != nil {
+		return err
+	}
+	wanted, err := read()
+	if err != nil {
+		return err
+	}
+	label, err := a.outbox.Revise(r.audited(), r.caller.ID, id, wanted, when)
+	if errors.Is(err, outbox.ErrRevised) {
+		w.Header().Set("ETag", etag(label.Revision))
+		// An earlier try may have made the change, and somebody else undone a part of it since: nobody can tell.
+		return problem.Refuse(problem.PreconditionFailed, fmt.Sprintf(
+			"The label is at revision %s. This request changed nothing, but an earlier try of it may have, if its response was lost. "+
+				"Read the label again and retry with its ETag.", etag(label.Revision)))
+	}
+	if err != nil {
+		return fmt.Errorf("changing label %s: %w", id, err)
+	}
+	w.Header().Set("ETag", etag(label.Revision))
+	status := http.StatusOK
+	if wanted.Void && label.VoidState == outbox.VoidRequested {
+		status = http.StatusAccepted
+	}
+	writeBody(w, status, label.EncodeCurrent())
+	return nil
+}

@@ -1,0 +1,112 @@
+package httpapi
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+
+	"waybill/caller"
+	"waybill/internal/contract/problem"
+)
+
+const (
+	labelsPath  = "/v1/labels"
+	intentsPath = "/v1/intents"
+)
+
+// route is one thing the API does. A route without a scope is open to everybody.
+type route struct {
+	method  string
+	path    string
+	scope   caller.Scope
+	handler handler
+
+	// all answers the same with callers=all, to operators; nil where there is no such thing.
+	all handler
+}
+
+// routes is the whole surface of the main listener.
+func (a *api) routes() []route {
+	return slices.Concat(a.healthRoutes(), a.financeRoutes(), a.handoverRoutes(), []route{
+		{http.MethodPost, labelsPath, caller.LabelsWrite, a.submit, nil},
+		{http.MethodPost, batchPath, caller.LabelsWrite, a.submitBatch, nil},
+		{http.MethodGet, labelsPath, caller.LabelsRead, a.listLabels, nil},
+		{http.MethodGet, labelsPath + "/{label_id}", caller.LabelsRead, a.label, nil},
+		{http.MethodPatch, labelsPath + "/{label_id}", caller.LabelsWrite, a.patchLabel, nil},
+		{http.MethodDelete, labelsPath + "/{label_id}", caller.LabelsWrite, a.voidLabel, nil},
+		{http.MethodPut, labelsPath + "/{label_id}/hold", caller.LabelsWrite, a.holdLabel, nil},
+		{http.MethodGet, labelsPath + "/{label_id}/document", caller.LabelsRead, a.document, a.discardedDocument},
+		{http.MethodGet, labelsPath + "/{label_id}/pieces/{piece_no}/document", caller.LabelsRead, a.pieceDocument, nil},
+		{http.MethodGet, labelsPath + "/{label_id}/forms", caller.LabelsRead, a.listForms, nil},
+		{http.MethodGet, labelsPath + "/{label_id}/forms/{form_no}", caller.LabelsRead, a.form, nil},
+		{http.MethodPost, printsPath, caller.LabelsRead, a.printLabels, nil},
+		{http.MethodGet, intentsPath, caller.LabelsRead, a.intents, a.listAllIntents},
+		{http.MethodGet, intentsPath + "/{intent_id}", caller.LabelsRead, a.intent, a.anyIntent},
+		{http.MethodPost, intentsPath + "/{intent_id}/settle", caller.Operator, a.settle, nil},
+		{http.MethodDelete, intentsPath + "/{intent_id}", caller.LabelsWrite, a.cancel, nil},
+		{http.MethodGet, "/v1/discarded-labels", caller.Operator, a.listDiscardedLabels, nil},
+		{http.MethodPut, erasuresPath, caller.Operator, a.erase, nil},
+		{http.MethodGet, "/v1/carriers", caller.LabelsRead, a.listCarriers, nil},
+		{http.MethodPost, "/v1/rates", caller.LabelsWrite, a.quote, nil},
+		{http.MethodGet, accountsPath, caller.Operator, a.listAccounts, nil},
+		{http.MethodPut, accountsPath + "/{carrier}/pause", caller.Operator, a.pauseAccount, nil},
+		{http.MethodGet, accountsPath + "/{carrier}/unreadable-responses", caller.Operator, a.listUnreadable, nil},
+		{method: http.MethodGet, path: contractPath, handler: a.contract},
+	})
+}
+
+// newMux serves the routes. Everything else is answered with a problem document too.
+func (a *api) newMux(routes []route) http.Handler {
+	byPath := map[string]map[string]http.Handler{}
+	for _, rt := range routes {
+		h := rt.handler
+		if rt.scope != "" {
+			h = a.allow(rt.scope, "This request", h)
+		}
+		if rt.all != nil {
+			h = a.byCallers(h, rt.all)
+		}
+		if byPath[rt.path] == nil {
+			byPath[rt.path] = map[string]http.Handler{}
+		}
+		byPath[rt.path][rt.method] = a.serve(rt.method+" "+rt.path, h)
+	}
+	mux := http.NewServeMux()
+	for pattern, methods := range byPath {
+		mux.Handle(pattern, a.byMethod(pattern, methods))
+	}
+	unknown := a.serve("unknown", func(http.ResponseWriter, *request) error {
+		return problem.Refuse(problem.NotFound, "There is no such route.")
+	})
+	mux.Handle("/", unknown)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// The mux would redirect //v1/labels to /v1/labels, and a client would post twice.
+		if r.URL.Path != "/" && path.Clean(r.URL.Path) != r.URL.Path {
+			unknown.ServeHTTP(w, r)
+			return
+		}
+		mux.ServeHTTP(w, r)
+	})
+}
+
+// byMethod answers a method that a path does not know with 405 and the list of those it does.
+func (a *api) byMethod(pattern string, methods map[string]http.Handler) http.Handler {
+	if get, ok := methods[http.MethodGet]; ok {
+		methods[http.MethodHead] = get
+	}
+	allowed := strings.Join(slices.Sorted(maps.Keys(methods)), ", ")
+	refused := a.serve(pattern, func(w http.ResponseWriter, _ *request) error {
+		w.Header().Set("Allow", allowed)
+		return problem.Refuse(problem.MethodNotAllowed, fmt.Sprintf("Supported methods: %s.", allowed))
+	})
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if h, ok := methods[r.Method]; ok {
+			h.ServeHTTP(w, r)
+			return
+		}
+		refused.ServeHTTP(w, r)
+	})
+}

@@ -1,0 +1,230 @@
+package httpapi
+
+import (
+	"crypto/sha256"
+	"encoding/json/v2"
+	"errors"
+	"fmt"
+	"math"
+	"net/http"
+	"regexp"
+	"strings"
+	"unicode/utf8"
+
+	"waybill/carrier"
+	"waybill/internal/contract/problem"
+	"waybill/internal/contract/strictjson"
+	"waybill/internal/order"
+	"waybill/internal/transport/apicore"
+	"waybill/outbox"
+)
+
+// What a person may write down of a settlement, in characters.
+const (
+	maxActor = 64
+	maxWhy   = 250
+)
+
+// settleRequest is the body of POST /v1/intents/{intent_id}/settle: the decision, who made it and from what. Its
+// form is part of the fingerprint, which counts for ever: members that come later are left out when absent.
+type settleRequest struct {
+	Verdict *strictjson.Keyword `json:"verdict,omitzero"`
+	Actor   *string             `json:"actor,omitzero"`
+	Why     *string             `json:"why,omitzero"`
+
+	// The label that was bought, for that verdict only.
+	Account        *string `json:"account,omitzero"`
+	CarrierLabelID *string `json:"carrier_label_id,omitzero"`
+	TrackingNo     *string `json:"tracking_no,omitzero"`
+	Service        *string `json:"service,omitzero"`
+	CostCents      *int64  `json:"cost_cents,omitzero"`
+	Currency       *string `json:"currency,omitzero"`
+
+	// Attempts are the intent's as they were read.
+	Attempts *int64 `json:"attempts,omitzero"`
+
+	// Carrier is the failover choice that sold the label.
+	Carrier *string `json:"carrier,omitzero"`
+
+	// CostUnknown replaces CostCents if the carrier has not stated the price.
+	CostUnknown *bool `json:"cost_unknown,omitzero"`
+
+	// OtherTrackingNos are those of a multi-piece label's pieces after the first.
+	OtherTrackingNos []string `json:"other_tracking_nos,omitempty"`
+
+	strictjson.Unknown
+}
+
+func (r *settleRequest) Validate(found *strictjson.Errors) {
+	requireWords(found, "/actor", r.Actor, maxActor)
+	requireWords(found, "/why", r.Why, maxWhy)
+	switch outbox.Verdict(value(r.Verdict)) {
+	case outbox.VerdictBought:
+		found.OptionalInt("/attempts", r.Attempts, math.MaxInt32)
+		r.validateLabel(found)
+	case outbox.VerdictTryAgain, outbox.VerdictGiveUp:
+		found.RequireInt("/attempts", r.Attempts, math.MaxInt32)
+		if r.Carrier != nil || r.Account != nil || r.CarrierLabelID != nil || r.TrackingNo != nil || r.Service != nil || r.CostCents != nil || r.Currency != nil ||
+			r.CostUnknown != nil || r.OtherTrackingNos != nil {
+			found.Add("", "must not describe a label unless the verdict is bought")
+		}
+	default:
+		found.Add("/verdict", "must be bought, not_bought_try_again or not_bought_give_up")
+	}
+}
+
+func (r *settleRequest) validateLabel(found *strictjson.Errors) {
+	requireForm(found, "/account", r.Account, carriersName, "1 to 100 visible ASCII characters")
+	requireForm(found, "/carrier_label_id", r.CarrierLabelID, carriersName, "1 to 100 visible ASCII characters")
+	requireForm(found, "/tracking_no", r.TrackingNo, carriersName, "1 to 100 visible ASCII characters")
+	if len(r.OtherTrackingNos) >= carrier.MaxPieces {
+		found.Add("/other_tracking_nos", fmt.Sprintf("must have at most %d entries", carrier.MaxPieces-1))
+	} else {
+		for i := range r.OtherTrackingNos {
+			requireForm(found, fmt.Sprint("/other_tracking_nos/", i), &r.OtherTrackingNos[i], pieceNumber, "1 to 100 letters, digits or hyphens")
+		}
+	}
+	requireForm(found, "/service", r.Service, carriersName, "1 to 100 visible ASCII characters")
+	requireForm(found, "/currency", r.Currency, currencyCode, "three capital letters, e.g. USD")
+	switch {
+	case value(r.CostUnknown) && r.CostCents != nil:
+		found.Add("/cost_cents", "must be omitted if cost_unknown is true")
+	case value(r.CostUnknown):
+	case r.CostCents == nil || *r.CostCents < 0 || *r.CostCents > order.MaxCostCents:
+		found.Add("/cost_cents", fmt.Sprintf("must be from 0 to %d", order.MaxCostCents))
+	}
+}
+
+var (
+	// carriersName is how carriers name accounts, labels and services; spaces may stand inside.
+	carriersName = regexp.MustCompile(`^[!-~]([ -~]{0,98}[!-~])?$`)
+	pieceNumber  = regexp.MustCompile(`^[A-Za-z0-9-]{1,100}$`)
+	currencyCode = regexp.MustCompile(`^[A-Z]{3}$`)
+)
+
+func requireForm(found *strictjson.Errors, at string, text *string, form *regexp.Regexp, says string) {
+	if !form.MatchString(value(text)) {
+		found.Add(at, "must be "+says)
+	}
+}
+
+// requireWords takes what can be kept as it is: evidence that was cut off is none.
+func requireWords(found *strictjson.Errors, at string, text *string, most int) {
+	words := value(text)
+	if strings.TrimSpace(words) == "" || utf8.RuneCountInString(words) > most || carrier.Sanitise(words) != words {
+		found.Add(at, fmt.Sprintf("must be 1 to %d characters, without space around them, and at most 300 bytes", most))
+	}
+}
+
+func (r *settleRequest) label() *carrier.Label {
+	if outbox.Verdict(value(r.Verdict)) != outbox.VerdictBought {
+		return nil
+	}
+	return &carrier.Label{
+		ID: value(r.CarrierLabelID), TrackingNo: value(r.TrackingNo), Service: value(r.Service),
+		Cost: carrier.Money{Cents: value(r.CostCents), Currency: value(r.Currency)}, CostUnknown: value(r.CostUnknown),
+	}
+}
+
+// fingerprint is the SHA-256 over method, path and the body, written in one way.
+func (r *settleRequest) fingerprint(path string) [sha256.Size]byte {
+	body, err := json.Marshal(r, json.Deterministic(true))
+	if err != nil {
+		panic(fmt.Sprintf("encoding a decoded settlement: %v", err)) // valid strings and integers only
+	}
+	return sha256.Sum256(fmt.Appendf(nil, "%s\n%s\n%s", http.MethodPost, path, body))
+}
+
+// settledBody is the answer to a settlement, and to every repeat of it.
+type settledBody struct {
+	IntentID string         `json:"intent_id"`
+	Verdict  outbox.Verdict `json:"verdict"`
+	State    outbox.State   `json:"state"`
+	LabelID  string         `json:"label_id,omitzero"`
+}
+
+// settle is POST /v1/intents/{intent_id}/settle: an operator decides what no call and no look-up can, about any
+// caller's intent, once.
+func (a *api) settle(w http.ResponseWriter, r *request) error {
+	if err := a.core.Limits.Take(r.caller.ID); err != nil {
+		return err
+	}
+	id, err := pathID(r, "intent_id")
+	if err != nil {
+		return err
+	}
+	r.intent = id
+	key, err := idempotencyKey(r.Header, "this settlement, e.g. ticket-7")
+	if err != nil {
+		return err
+	}
+	var body settleRequest
+	if err := a.readChange(w, r, &body); err != nil {
+		return err
+	}
+	settled, err := a.outbox.SettleOnce(r.Context(), outbox.SettlementKey{
+		CallerID: r.caller.ID, Key: key, Fingerprint: body.fingerprint(intentsPath + "/" + id.String() + "/settle"),
+	}, outbox.Settlement{
+		IntentID: id,
+		Verdict:  outbox.Verdict(value(body.Verdict)),
+		Attempts: int(value(body.Attempts)),
+		Account:  value(body.Account),
+		Carrier:  value(body.Carrier),
+		Label:    body.label(),
+
+		OtherPieces: strings.Join(body.OtherTrackingNos, " "),
+		// The key tells whose word it is, the body which person's.
+		Actor: r.caller.ID + "/" + value(body.Actor),
+		Why:   value(body.Why),
+	})
+	switch {
+	case errors.Is(err, outbox.ErrKeyReused):
+		refused := problem.Refuse(problem.IdempotencyKeyReused, "This key was used for a different settlement. Use a new key.")
+		refused.Document.IntentID = settled.IntentID.String()
+		return refused
+	case errors.Is(err, outbox.ErrNotSettleable):
+		intent, err := a.outbox.AnyIntent(r.Context(), id)
+		if err != nil {
+			return fmt.Errorf("reading label intent %s: %w", id, err)
+		}
+		return problem.Refuse(problem.NotSettleable, ExplainNotSettleable(intent, int(value(body.Attempts))))
+	case errors.Is(err, outbox.ErrLabelKnown):
+		refused := problem.Refuse(problem.InvalidRequest, "This label belongs to another intent, possibly the previous version, "+
+			"or has been discarded. "+
+			"Check which label was bought for this one. Nothing was changed.")
+		refused.Document.Errors = strictjson.Errors{{Pointer: "/carrier_label_id", Detail: "must not be the label of another intent"}}
+		return refused
+	case errors.Is(err, outbox.ErrPieces):
+		refused := problem.Refuse(problem.InvalidRequest, "Each piece of the order needs its own tracking number. Nothing was changed.")
+		refused.Document.Errors = strictjson.Errors{{Pointer: "/other_tracking_nos", Detail: "must list the intent's pieces after the first"}}
+		return refused
+	case errors.Is(err, outbox.ErrOtherAccount):
+		refused := problem.Refuse(problem.InvalidRequest, "This intent was sent to a different account. "+
+			"Check the account on the invoice. Nothing was changed.")
+		refused.Document.Errors = strictjson.Errors{{Pointer: "/account", Detail: "must be the account that was called"}}
+		return refused
+	case err != nil:
+		return fmt.Errorf("settling: %w", err)
+	}
+	if settled.Replayed {
+		w.Header().Set("Idempotent-Replayed", "true")
+	}
+	return writeJSON(w, http.StatusOK, settledBody{
+		IntentID: settled.IntentID.String(), Verdict: settled.Verdict, State: settled.State(), LabelID: apicore.IDString(settled.LabelID),
+	})
+}
+
+// ExplainNotSettleable gives the cause of [outbox.ErrNotSettleable] for a settlement that was based
+// on the given number of attempts.
+func ExplainNotSettleable(i outbox.Intent, attempts int) string {
+	switch {
+	case i.State != outbox.InDoubt:
+		return fmt.Sprintf("This intent is %s. Only intents in doubt can be settled.", i.State)
+	case i.SettledBy != outbox.SettledByPerson && !i.Settleable:
+		return "A carrier lookup is still resolving this intent. Wait for its result."
+	case attempts != 0 && attempts != i.Attempts:
+		return fmt.Sprintf("This intent now has %d attempts, not %d. Check with the carrier again, then retry.", i.Attempts, attempts)
+	default:
+		return "A worker is processing this intent. Read it again, then retry."
+	}
+}
