@@ -119,7 +119,7 @@ func fewestWaiting(shots []load.Shot) int {
 	return fewest
 }
 
-// answerQueries is how often the API has asked what has become of awaited intents (outbox/replay.go).
+// answerQueries is how often the API has asked what has become of awaited intents (outbox/internal/accept/wait.go).
 func (s *stack) answerQueries() (calls int64, err error) {
 	err = s.db.QueryRow(s.run.ctx, `
 		SELECT coalesce(sum(calls), 0)::bigint

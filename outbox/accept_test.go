@@ -2,12 +2,10 @@ package outbox
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
@@ -37,9 +35,9 @@ func TestAccept(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
 		s, id := b.accepted()
-		require.Equal(t, Answer{Kind: KeyReused, IntentID: id}, b.accept(s.withBody("another")))
+		require.Equal(t, Answer{Kind: KeyReused, IntentID: id}, b.accept(withBody(s, "another")))
 		b.workUntilSettled(id)
-		require.Equal(t, Answer{Kind: KeyReused, IntentID: id}, b.accept(s.withBody("another")))
+		require.Equal(t, Answer{Kind: KeyReused, IntentID: id}, b.accept(withBody(s, "another")))
 	})
 
 	t.Run("AnotherKeyForTheParcelIsRefusedAndLeavesNothing", func(t *testing.T) {
@@ -48,14 +46,14 @@ func TestAccept(t *testing.T) {
 		s, id := b.accepted()
 		other := s
 		other.Key += ":again"
-		require.Equal(t, Answer{Kind: ParcelLabelled, IntentID: id}, b.accept(other.withBody("another")))
+		require.Equal(t, Answer{Kind: ParcelLabelled, IntentID: id}, b.accept(withBody(other, "another")))
 		foreign := other
 		foreign.CallerID = "returns"
 		require.Equal(t, Answer{Kind: ParcelLabelled}, b.accept(foreign))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM idempotency_keys`))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM label_intents`))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM river_job`))
-		require.InDelta(t, 2, value(b.box.cfg.Metrics.parcelConflicts), 0)
+		require.InDelta(t, 2, value(b.box.cfg.Metrics.accept.ParcelConflicts), 0)
 	})
 
 	t.Run("AnotherKeySameCallerSameBodyGetsTheIntentsAnswer", func(t *testing.T) {
@@ -83,7 +81,7 @@ func TestAccept(t *testing.T) {
 		b.workUntilSettled(id)
 		b.workUntilSettled(a.IntentID)
 		require.Equal(t, 2, b.carrier.charges())
-		require.InDelta(t, 0, value(b.box.cfg.Metrics.callerMismatches), 0)
+		require.InDelta(t, 0, value(b.box.cfg.Metrics.accept.CallerMismatches), 0)
 	})
 }
 
@@ -137,7 +135,7 @@ func TestAcceptConcurrently(t *testing.T) {
 		s := submission()
 		submissions := make([]Submission, 64)
 		for i := range submissions {
-			submissions[i] = s.withBody("body " + itoa(int64(i)))
+			submissions[i] = withBody(s, "body "+itoa(int64(i)))
 			submissions[i].Key += ":" + itoa(int64(i))
 		}
 		b, answers := each(t, submissions)
@@ -166,99 +164,8 @@ func TestAcceptConcurrently(t *testing.T) {
 	})
 }
 
-// The same, with every row so slow that two batches surely meet halfway.
-func TestParcelsAreLockedInOneOrder(t *testing.T) {
-	t.Parallel()
-	b := setup(t, keyed)
-	b.exec(`
-		CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS $$
-		BEGIN PERFORM pg_sleep(0.3); RETURN NEW; END $$`)
-	b.exec(`CREATE TRIGGER slow BEFORE INSERT ON label_intents FOR EACH ROW EXECUTE FUNCTION slow()`)
-	one, other := submission(), submission()
-	batches := make([][]acceptItem, 2)
-	for i, parcels := range [][]Parcel{{one.Parcel, other.Parcel}, {other.Parcel, one.Parcel}} {
-		for n, parcel := range parcels {
-			s := submission()
-			s.Key, s.Parcel = "batch"+itoa(int64(i))+":"+itoa(int64(n)), parcel
-			batches[i] = append(batches[i], acceptItem{
-				Submission: s, intentID: uuid.Must(uuid.NewV7()), request: []byte(`{}`),
-			})
-		}
-	}
-	var wg sync.WaitGroup
-	errs := make([]error, len(batches))
-	for i, batch := range batches {
-		tx := b.begin()
-		wg.Go(func() {
-			_, err := b.box.acceptor.accept(t.Context(), tx, batch)
-			errs[i] = errors.Join(err, tx.Rollback(t.Context()))
-		})
-	}
-	wg.Wait()
-	require.Equal(t, make([]error, 2), errs)
-}
-
 func TestAcceptBatch(t *testing.T) {
 	t.Parallel()
-
-	items := func(submissions ...Submission) []acceptItem {
-		var items []acceptItem
-		for _, s := range submissions {
-			items = append(items, acceptItem{Submission: s, intentID: uuid.Must(uuid.NewV7()), request: []byte(`{}`)})
-		}
-		return items
-	}
-
-	t.Run("AKeyTwiceInOneBatch", func(t *testing.T) {
-		t.Parallel()
-		b := setup(t, keyed)
-		s := submission()
-		batch := items(s, s, s.withBody("another"))
-		answers, err := b.box.acceptor.acceptAll(t.Context(), batch)
-		require.NoError(t, err)
-		require.Equal(t, []Answer{
-			{Kind: Accepted, IntentID: batch[0].intentID},
-			{Kind: InProgress, IntentID: batch[0].intentID},
-			{Kind: KeyReused, IntentID: batch[0].intentID},
-		}, answers)
-	})
-
-	// The first is refused its parcel and gives the key back; the second may have it.
-	t.Run("AKeyForTwoParcelsOfWhichOneIsTaken", func(t *testing.T) {
-		t.Parallel()
-		b := setup(t, keyed)
-		taken, id := b.accepted()
-		refused, free, innocent := submission(), submission(), submission()
-		refused.Parcel, free.Key, innocent.CallerID = taken.Parcel, refused.Key, "returns"
-		batch := items(refused, free, free, refused, innocent)
-		answers, err := b.box.acceptor.acceptAll(t.Context(), batch)
-		require.NoError(t, err)
-		require.Equal(t, []Answer{
-			{Kind: ParcelLabelled, IntentID: id},
-			{Kind: Accepted, IntentID: batch[1].intentID},
-			{Kind: InProgress, IntentID: batch[1].intentID},
-			{Kind: ParcelLabelled, IntentID: id},
-			{Kind: Accepted, IntentID: batch[4].intentID},
-		}, answers)
-		require.Equal(t, 3, b.count(`SELECT count(*) FROM idempotency_keys`))
-		require.Equal(t, 3, b.count(`SELECT count(*) FROM river_job`))
-	})
-
-	// A commit whose reply was lost is run again: the batch recognises what it had stored.
-	t.Run("RunTwiceGivesTheSameAnswers", func(t *testing.T) {
-		t.Parallel()
-		b := setup(t, keyed)
-		_, taken := b.accepted()
-		repeat := submission()
-		repeat.Parcel.OrderID = int64(b.count(`SELECT order_id FROM label_intents WHERE intent_id = $1`, taken))
-		batch := items(submission(), repeat, submission())
-		first, err := b.box.acceptor.acceptAll(t.Context(), batch)
-		require.NoError(t, err)
-		again, err := b.box.acceptor.acceptAll(t.Context(), batch)
-		require.NoError(t, err)
-		require.Equal(t, first, again)
-		require.Equal(t, 3, b.count(`SELECT count(*) FROM river_job`))
-	})
 
 	t.Run("APoisonRowFailsAlone", func(t *testing.T) {
 		t.Parallel()
@@ -313,7 +220,7 @@ func TestAcceptRefuses(t *testing.T) {
 			})
 			b.awaitLock()
 		}
-		require.Eventually(t, func() bool { return b.box.accepting.Depth() == 1 }, 10*time.Second, time.Millisecond)
+		require.Eventually(t, func() bool { return b.box.accept.QueueDepth() == 1 }, 10*time.Second, time.Millisecond)
 		_, err = b.box.Accept(t.Context(), submission())
 		require.ErrorIs(t, err, ErrOverloaded)
 		require.NoError(t, tx.Rollback(t.Context()))
@@ -350,7 +257,7 @@ func TestAcceptGivesItsPlaceBack(t *testing.T) {
 	requireFree := func() {
 		t.Helper()
 		require.Eventually(t, func() bool {
-			underWay, _ := b.box.admission.Occupancy()
+			underWay, _ := b.box.accept.Admission.Occupancy()
 			return underWay == 0
 		}, 10*time.Second, time.Millisecond)
 	}

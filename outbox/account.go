@@ -2,38 +2,14 @@ package outbox
 
 import (
 	"context"
-	"time"
 
 	"waybill/carrier"
 	"waybill/outbox/internal/accountstate"
-	"waybill/outbox/internal/dispatch"
+	"waybill/outbox/internal/purchase"
 )
 
-// Account is a carrier account as a worker uses it.
-type Account struct {
-	Carrier carrier.Carrier
-
-	// Timeout bounds one purchase call. It must be shorter than the carrier's lease.
-	Timeout time.Duration
-
-	// Gate is a further limit of the program's own, or nil. The dispatcher needs none.
-	Gate Gate
-
-	// Share is how many of the shared queue's workers the carrier may use. Its other purchases wait for
-	// the carrier's own [Queue]. Zero means all.
-	Share int
-
-	// RequestsPerMinute limits API requests across all workers, and RatePerSecond the purchases per
-	// worker. Zero means no limit.
-	RequestsPerMinute, RatePerSecond float64
-
-	// OptionsSum identifies the adapter's options, or is 0. A call that was sent under other options is
-	// neither repeated nor looked up, but needs manual review.
-	OptionsSum int32
-
-	// Tracking makes a [Tracker] check the account's labels for a first scan. The zero value turns that off.
-	Tracking Tracking
-}
+// Account is a carrier account as a worker uses it: its adapter, its timeout and its limits.
+type Account = purchase.Account
 
 // The state of carrier accounts that all workers share.
 type (
@@ -62,13 +38,20 @@ const (
 // Accounts returns the operator's interface to carrier accounts.
 func (o *Outbox) Accounts() Accounts { return Accounts{DB: o.db} }
 
-// serve makes this process release the accounts' parked work.
-func (o *Outbox) serve(accounts map[string]Account) {
-	var served []dispatch.Account
-	for _, a := range accounts {
-		served = append(served, o.dispatchAccount(a))
-	}
-	o.dispatcher.Serve(served...)
+// RemovedAccount is an account that no running worker has configured, and its open work.
+type RemovedAccount = accountstate.Removed
+
+// CheckAccounts finds the accounts that no running worker has configured, and makes their work decide
+// again. It returns how many jobs it requeued. Call it about every five seconds.
+func (o *Outbox) CheckAccounts(ctx context.Context) (freed int, err error) {
+	return o.purchases.CheckAccounts(ctx)
+}
+
+// Rates quotes a shipment within the account's shared request limit and its Timeout. The error is
+// [carrier.ErrNoRates] if the carrier cannot quote, and a [*carrier.AccountError] if it is throttled
+// or the limit leaves no room within five seconds.
+func (o *Outbox) Rates(ctx context.Context, a Account, s carrier.Shipment) ([]carrier.Rate, error) {
+	return o.purchases.Rates(ctx, a, s)
 }
 
 // Dispatch runs one round of the dispatcher: it releases the parked work that the accounts of this

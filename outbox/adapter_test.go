@@ -47,7 +47,7 @@ func TestAdapterResultsAreNotModified(t *testing.T) {
 		second.ID, second.TrackingNo, second.Reference = "L1", "T1", query.Reference(s.Parcel)
 		want := []carrier.Label{*dearLabel(), second}
 		c := cachingCarrier{b.carrier, slices.Clone(want)}
-		b.buyer.accounts["sim"] = Account{Carrier: c, Timeout: 20 * time.Second}
+		b.buyer.worker.Accounts["sim"] = Account{Carrier: c, Timeout: 20 * time.Second}
 		b.workUntilSettled(id)
 		require.Equal(t, Purchased, b.row(id).State)
 		require.Equal(t, want, c.cached)

@@ -49,7 +49,7 @@ func (b *testBundle) views(s Submission) (all []any) {
 		require.NoError(b.t, err)
 		all = append(all, v)
 	}
-	for _, again := range []Submission{s, s.withBody("other"), {CallerID: s.CallerID, Key: "other-key", Parcel: s.Parcel, Shipment: s.Shipment, Fingerprint: s.Fingerprint}} {
+	for _, again := range []Submission{s, withBody(s, "other"), {CallerID: s.CallerID, Key: "other-key", Parcel: s.Parcel, Shipment: s.Shipment, Fingerprint: s.Fingerprint}} {
 		add(b.box.Accept(ctx, again))
 		again.CallerID = "stranger"
 		add(b.box.Accept(ctx, again))
@@ -251,8 +251,8 @@ func TestUnreadableArchiveRefusesReplaysOnly(t *testing.T) {
 			}
 			require.Zero(t, b.count(`SELECT (SELECT count(*) FROM label_intents) + (SELECT count(*) FROM idempotency_keys)`))
 			b.buyShipment(submission())
-			require.NoError(t, b.box.MayOrder(t.Context(), s.CallerID, s.reprint().Parcel))
-			b.buyShipment(s.reprint())
+			require.NoError(t, b.box.MayOrder(t.Context(), s.CallerID, reprintOf(s).Parcel))
+			b.buyShipment(reprintOf(s))
 		})
 	}
 }

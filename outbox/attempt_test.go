@@ -16,7 +16,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/accept"
 	"waybill/outbox/internal/dispatch"
+	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
@@ -341,7 +343,9 @@ func TestUnknownOutcome(t *testing.T) {
 			KeyState: "started",
 		}, b.row(id))
 		require.Equal(t, 1, b.carrier.callCount())
-		require.Equal(t, Answer{Kind: Doubtful, IntentID: id, left: true}, b.accept(s))
+		answer := b.accept(s)
+		require.EqualExportedValues(t, Answer{Kind: Doubtful, IntentID: id}, answer)
+		require.True(t, accept.Ended(answer), "a request does not wait for manual review")
 		require.NoError(t, b.box.Gauge(t.Context()))
 		require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.Intents.WithLabelValues("in_doubt")), 0)
 		require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.LeftToPerson), 0)
@@ -368,11 +372,11 @@ func TestTakeover(t *testing.T) {
 	die := func(b *testBundle, id uuid.UUID, charge bool) {
 		c, err := b.box.claim(b.t.Context(), id, b.carrier)
 		require.NoError(b.t, err)
-		require.Equal(b.t, granted, c.status)
+		require.Equal(b.t, intent.Granted, c.Status)
 		if charge {
 			b.carrier.mu.Lock()
 			b.carrier.charge(carrier.Purchase{
-				CarrierKey: carrierKey(c.lease.slot, 1), Reference: c.order.reference,
+				CarrierKey: c.Lease.Key.ForCarrier(1), Reference: c.Order.Reference,
 				Shipment: carrier.Shipment{Service: "ground", WeightG: 1450, Format: carrier.PDF},
 			})
 			b.carrier.mu.Unlock()
@@ -405,7 +409,7 @@ func TestTakeover(t *testing.T) {
 				}
 				require.Equal(t, Purchased, b.row(id).State)
 				require.Equal(t, 1, b.carrier.charges())
-				require.InDelta(t, 1, value(b.box.cfg.Metrics.takeovers), 0)
+				require.InDelta(t, 1, value(b.box.cfg.Metrics.purchase.Takeovers), 0)
 			})
 		}
 	}
@@ -429,7 +433,7 @@ func TestTakeoverWaitsForASleeper(t *testing.T) {
 	require.Zero(t, b.carrier.callCount())
 	// The sleeper has sent meanwhile; what it bought is found, not bought again.
 	b.carrier.mu.Lock()
-	b.carrier.charge(carrier.Purchase{Reference: sleeper.order.reference, Shipment: carrier.Shipment{Service: "ground", WeightG: 1450}})
+	b.carrier.charge(carrier.Purchase{Reference: sleeper.Order.Reference, Shipment: carrier.Shipment{Service: "ground", WeightG: 1450}})
 	b.carrier.mu.Unlock()
 	require.NoError(t, b.work(id))
 	require.Equal(t, Purchased, b.row(id).State)
@@ -456,7 +460,7 @@ func TestARefusalDoesNotEndASleepersCall(t *testing.T) {
 	require.Equal(t, InDoubt, b.row(id).State)
 	b.carrier.mu.Lock()
 	b.carrier.charge(carrier.Purchase{
-		CarrierKey: carrierKey(sleeper.lease.slot, 1), Reference: sleeper.order.reference,
+		CarrierKey: sleeper.Lease.Key.ForCarrier(1), Reference: sleeper.Order.Reference,
 		Shipment: carrier.Shipment{Service: "ground", WeightG: 1450},
 	})
 	b.carrier.mu.Unlock()
@@ -466,10 +470,10 @@ func TestARefusalDoesNotEndASleepersCall(t *testing.T) {
 }
 
 // bought is what the claimed attempt brings home.
-func bought(c claimed) completeItem {
-	return completeItem{
-		lease: c.lease, order: c.order, account: "SIM-1", began: c.before.Now, boughtAt: c.before.Now, labelID: uuid.New(),
-		conclusion: machine.Conclusion{
+func bought(c intent.Claim) intent.Result {
+	return intent.Result{
+		Lease: c.Lease, Order: c.Order, Account: "SIM-1", PlannedAt: c.Before.Now, BoughtAt: c.Before.Now, LabelID: uuid.New(),
+		Conclusion: machine.Conclusion{
 			State: Purchased, LearnedBy: machine.LearnedByCall, Reason: machine.BoughtAtOnce, Closes: 1,
 			Label: &carrier.Label{ID: "L1", TrackingNo: "T1", Service: "ground", Cost: carrier.Money{Cents: 600, Currency: "USD"}},
 		},
@@ -505,7 +509,7 @@ func TestLostLease(t *testing.T) {
 		require.Equal(t, Pending, r.State)
 		require.Equal(t, "started", r.KeyState)
 		require.True(t, r.Leased)
-		require.InDelta(t, 1, value(b.box.cfg.Metrics.lostLeases), 0)
+		require.InDelta(t, 1, value(b.box.cfg.Metrics.purchase.Fenced), 0)
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls
 			WHERE intent_id = $1 AND reason = 'lost_lease' AND outcome = 'rejected'`, id))
 	})
@@ -546,8 +550,8 @@ func TestLostLease(t *testing.T) {
 		c, err := b.box.claim(t.Context(), id, b.carrier)
 		require.NoError(t, err)
 		mine := bought(c)
-		offer := func() completion {
-			got, err := b.box.completing.Do(t.Context(), mine)
+		offer := func() intent.Completion {
+			got, err := b.box.intents.TryComplete(t.Context(), mine)
 			require.NoError(t, err)
 			return got
 		}
@@ -563,7 +567,7 @@ func TestLostLease(t *testing.T) {
 		b.carrier.will(reply{answer: unknown})
 		leave()
 
-		require.Equal(t, lostLease, offer())
+		require.Equal(t, intent.Fenced, offer())
 		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls
 			WHERE intent_id = $1 AND reason = 'lost_lease' AND tracking_no = 'T1'`, id))
@@ -571,7 +575,7 @@ func TestLostLease(t *testing.T) {
 		require.ErrorIs(t, b.box.Settle(t.Context(), word), ErrNotSettleable)
 		word.Attempts = b.row(id).Attempts
 		require.NoError(t, b.box.Settle(t.Context(), word))
-		require.Equal(t, dismissed, offer(), "who knew of the label had another one bought")
+		require.Equal(t, intent.Dismissed, offer(), "who knew of the label had another one bought")
 		require.NoError(t, b.work(id))
 		require.Equal(t, Purchased, b.row(id).State)
 		require.Zero(t, b.count(`SELECT count(*) FROM labels WHERE tracking_no = 'T1'`))
@@ -590,14 +594,14 @@ func TestLostLease(t *testing.T) {
 		require.NoError(t, err)
 		_, err = other.Exec(t.Context(), `UPDATE label_intents SET call_token = gen_random_uuid()`)
 		require.NoError(t, err)
-		got := make(chan completion, 1)
+		got := make(chan intent.Completion, 1)
 		go func() {
-			result, _ := b.box.completing.Do(t.Context(), bought(c))
+			result, _ := b.box.intents.TryComplete(t.Context(), bought(c))
 			got <- result
 		}()
 		b.awaitLock()
 		require.NoError(t, other.Commit(t.Context()))
-		require.Equal(t, lostLease, <-got)
+		require.Equal(t, intent.Fenced, <-got)
 		require.Equal(t, InDoubt, b.row(id).State)
 	})
 
@@ -610,14 +614,14 @@ func TestLostLease(t *testing.T) {
 		require.NoError(t, err)
 		mine := bought(c)
 		theirs := mine
-		theirs.lease.token, theirs.labelID = uuid.New(), uuid.New()
-		theirs.conclusion = machine.Conclusion{State: Rejected, Reason: machine.RefusedPermanently, Closes: machine.AllCalls}
-		b.exec(`UPDATE idempotency_keys SET lease_token = $1`, theirs.lease.token)
+		theirs.Lease.Token, theirs.LabelID = uuid.New(), uuid.New()
+		theirs.Conclusion = machine.Conclusion{State: Rejected, Reason: machine.RefusedPermanently, Closes: machine.AllCalls}
+		b.exec(`UPDATE idempotency_keys SET lease_token = $1`, theirs.Lease.Token)
 		for _, offer := range []struct {
-			item completeItem
-			want completion
-		}{{mine, lostLease}, {theirs, stored}, {mine, tooLate}, {mine, tooLate}} {
-			got, err := b.box.completing.Do(t.Context(), offer.item)
+			item intent.Result
+			want intent.Completion
+		}{{mine, intent.Fenced}, {theirs, intent.Stored}, {mine, intent.TooLate}, {mine, intent.TooLate}} {
+			got, err := b.box.intents.TryComplete(t.Context(), offer.item)
 			require.NoError(t, err)
 			require.Equal(t, offer.want, got)
 		}
@@ -660,11 +664,11 @@ func TestLostLease(t *testing.T) {
 		require.NoError(t, overtaken(b, id, func() {
 			c, err := b.box.claim(t.Context(), id, b.carrier)
 			require.NoError(t, err)
-			require.Equal(t, machine.LookupStep, c.plan.Step)
+			require.Equal(t, machine.LookupStep, c.Plan.Step)
 			go func() { // the look-up ends while the label is being offered
-				_, err := b.box.completing.Do(context.WithoutCancel(t.Context()), completeItem{
-					lease: c.lease, order: c.order, began: c.before.Now,
-					conclusion: machine.ConcludeLookup(c.before, carrier.Shipment{}, "", nil, nil, *byLookup.Lookup, b.box.cfg.Policy),
+				_, err := b.box.intents.TryComplete(context.WithoutCancel(t.Context()), intent.Result{
+					Lease: c.Lease, Order: c.Order, PlannedAt: c.Before.Now,
+					Conclusion: machine.ConcludeLookup(c.Before, carrier.Shipment{}, "", nil, nil, *byLookup.Lookup, b.box.cfg.Policy),
 				})
 				ended <- err
 			}()
@@ -682,29 +686,29 @@ func TestCompleteBatch(t *testing.T) {
 		t.Parallel()
 		b := setup(t, both)
 		endpoint := b.listen("fulfilment")
-		var items []completeItem
+		var items []intent.Result
 		for _, res := range []carrier.Result{{Outcome: carrier.Bought}, rejected, notBought, unknown} {
 			_, id := b.accepted()
 			c, err := b.box.claim(t.Context(), id, b.carrier)
 			require.NoError(t, err)
 			if res.Outcome == carrier.Bought {
-				label := b.carrier.charge(carrier.Purchase{Reference: c.order.reference, CarrierKey: id.String()})
+				label := b.carrier.charge(carrier.Purchase{Reference: c.Order.Reference, CarrierKey: id.String()})
 				label.Service, res.Label = "ground", &label
 			}
-			items = append(items, completeItem{
-				lease: c.lease, order: c.order, account: "SIM-1", began: c.before.Now, boughtAt: c.before.Now,
-				labelID: uuid.Must(uuid.NewV7()), conclusion: machine.ConcludeCall(c.before, res, both, b.box.cfg.Policy),
+			items = append(items, intent.Result{
+				Lease: c.Lease, Order: c.Order, Account: "SIM-1", PlannedAt: c.Before.Now, BoughtAt: c.Before.Now,
+				LabelID: uuid.Must(uuid.NewV7()), Conclusion: machine.ConcludeCall(c.Before, res, both, b.box.cfg.Policy),
 			})
 		}
-		want := []completion{stored, stored, stored, stored}
+		want := []intent.Completion{intent.Stored, intent.Stored, intent.Stored, intent.Stored}
 		for range 2 {
-			got, err := b.box.completer.completeAll(t.Context(), items)
+			got, err := b.box.intents.CompleteBatch(t.Context(), items)
 			require.NoError(t, err)
 			require.Equal(t, want, got)
 		}
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM labels`))
 		require.Equal(t, 3, b.count(`SELECT count(*) FROM carrier_calls`))
-		require.Equal(t, 1, b.count(`SELECT refusals FROM label_intents WHERE intent_id = $1`, items[2].lease.intentID))
+		require.Equal(t, 1, b.count(`SELECT refusals FROM label_intents WHERE intent_id = $1`, items[2].Lease.IntentID))
 		require.ElementsMatch(t, []string{"intent.purchased", "intent.rejected"}, b.announced(endpoint))
 	})
 
@@ -720,14 +724,14 @@ func TestCompleteBatch(t *testing.T) {
 			_, id := b.accepted()
 			c, err := b.box.claim(t.Context(), id, b.carrier)
 			require.NoError(t, err)
-			label := b.carrier.charge(carrier.Purchase{Reference: c.order.reference, CarrierKey: id.String()})
+			label := b.carrier.charge(carrier.Purchase{Reference: c.Order.Reference, CarrierKey: id.String()})
 			label.Service, label.Document = "ground", carrier.Document{Format: carrier.PDF, Content: content}
-			item := completeItem{
-				lease: c.lease, order: c.order, account: "SIM-1", began: c.before.Now, boughtAt: c.before.Now,
-				labelID:    uuid.Must(uuid.NewV7()),
-				conclusion: machine.ConcludeCall(c.before, carrier.Result{Outcome: carrier.Bought, Label: &label}, keyed, b.box.cfg.Policy),
+			item := intent.Result{
+				Lease: c.Lease, Order: c.Order, Account: "SIM-1", PlannedAt: c.Before.Now, BoughtAt: c.Before.Now,
+				LabelID:    uuid.Must(uuid.NewV7()),
+				Conclusion: machine.ConcludeCall(c.Before, carrier.Result{Outcome: carrier.Bought, Label: &label}, keyed, b.box.cfg.Policy),
 			}
-			wg.Go(func() { _, errs[i] = b.box.completing.Do(t.Context(), item) })
+			wg.Go(func() { _, errs[i] = b.box.intents.TryComplete(t.Context(), item) })
 		}
 		wg.Wait()
 		require.Equal(t, make([]error, 64), errs)
@@ -761,8 +765,8 @@ func TestAClaimRunAgainAfterOthersHasNoCallOnRecord(t *testing.T) {
 	caps := carrier.Capabilities{Lookup: &carrier.Lookup{Lag: 2 * time.Minute, Processing: 3 * time.Minute}}
 	b := setup(t, caps)
 	_, id := b.accepted()
-	item := claimItem{pass: fullPass(nil), intentID: id, token: uuid.New(), carrier: "sim", account: "SIM-1", caps: caps}
-	_, err := b.box.claiming.Do(t.Context(), item)
+	item := b.claimRequest(id)
+	_, err := b.box.intents.Claim(t.Context(), item)
 	require.NoError(t, err)
 	b.expireLease(id)
 	for range 2 {
@@ -772,9 +776,9 @@ func TestAClaimRunAgainAfterOthersHasNoCallOnRecord(t *testing.T) {
 	}
 	require.Equal(t, 2, b.row(id).EmptyLookups)
 
-	c, err := b.box.claiming.Do(t.Context(), item)
+	c, err := b.box.intents.Claim(t.Context(), item)
 	require.NoError(t, err)
-	require.Equal(t, heldByOther, c.status)
+	require.Equal(t, intent.Busy, c.Status)
 	for range 9 {
 		_ = b.work(id)
 		b.age(id, 5*time.Minute)
@@ -788,17 +792,17 @@ func TestClaimRunTwiceCountsOneCall(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind)
 	_, id := b.accepted()
-	items := []claimItem{{pass: fullPass(nil), intentID: id, token: uuid.New(), carrier: "sim", account: "SIM-1", caps: blind}}
-	first, err := b.box.claimAll(t.Context(), items)
+	items := []intent.ClaimRequest{b.claimRequest(id)}
+	first, err := b.box.intents.ClaimBatch(t.Context(), items)
 	require.NoError(t, err)
-	again, err := b.box.claimAll(t.Context(), items)
+	again, err := b.box.intents.ClaimBatch(t.Context(), items)
 	require.NoError(t, err)
-	for _, c := range []*claimed{first[0], again[0]} {
-		require.Equal(t, granted, c.status)
-		require.Equal(t, machine.CallStep, c.plan.Step)
-		require.Zero(t, c.before.OpenCalls)
-		require.Zero(t, c.before.Calls)
-		require.False(t, c.tookOver)
+	for _, c := range []*intent.Claim{first[0], again[0]} {
+		require.Equal(t, intent.Granted, c.Status)
+		require.Equal(t, machine.CallStep, c.Plan.Step)
+		require.Zero(t, c.Before.OpenCalls)
+		require.Zero(t, c.Before.Calls)
+		require.False(t, c.TookOver)
 	}
 	require.Equal(t, 1, b.row(id).Calls)
 	require.Equal(t, 1, b.row(id).OpenCalls)
@@ -811,19 +815,19 @@ func TestOneLeaseAtATime(t *testing.T) {
 	_, id := b.accepted()
 	var wg sync.WaitGroup
 	var mu sync.Mutex
-	statuses := map[claimStatus]int{}
+	statuses := map[intent.ClaimStatus]int{}
 	for i := range 32 {
 		box := []*Outbox{b.box, second.box}[i%2]
 		wg.Go(func() {
 			c, err := box.claim(t.Context(), id, b.carrier)
 			require.NoError(t, err)
 			mu.Lock()
-			statuses[c.status]++
+			statuses[c.Status]++
 			mu.Unlock()
 		})
 	}
 	wg.Wait()
-	require.Equal(t, map[claimStatus]int{granted: 1, heldByOther: 31}, statuses)
+	require.Equal(t, map[intent.ClaimStatus]int{intent.Granted: 1, intent.Busy: 31}, statuses)
 }
 
 // TestCallIsNotBegunWithoutRoomInTheLease: where claiming takes so long that the lease cannot cover the
@@ -896,19 +900,16 @@ func TestAKeyIsNotTrustedLateInALongLease(t *testing.T) {
 	_, id := b.accepted()
 	requireRetry(t, b.work(id))
 	b.age(id, 50*time.Minute)
-	token := uuid.New()
-	c, err := b.box.claiming.Do(t.Context(), claimItem{
-		pass:     fullPass(nil),
-		intentID: id, token: token, carrier: "sim", account: "SIM-1", caps: caps,
-	})
+	c, err := b.box.intents.Claim(t.Context(), b.claimRequest(id))
 	require.NoError(t, err)
-	require.Equal(t, machine.SameKeyRepeat, c.plan.Reason)
+	require.Equal(t, machine.SameKeyRepeat, c.Plan.Reason)
 	late.Store(int64(15 * time.Minute)) // the process stood still
-	a := &attempt{
-		Buyer: b.buyer, claimed: c, account: Account{Carrier: b.carrier, Timeout: 20 * time.Second},
-		logger: b.box.cfg.Logger, pass: fullPass(nil),
-	}
-	requireSnooze(t, a.run(t.Context()))
+	pass := fullPass(b.carrier)
+	pass.Account.Timeout = 20 * time.Second
+	a := b.buyer.worker.NewAttempt(t.Context(), 0, c, pass)
+	conclusion, err := a.Perform(t.Context())
+	require.NoError(t, err)
+	requireSnooze(t, a.Complete(t.Context(), conclusion))
 	require.Equal(t, 1, b.carrier.callCount())
 	require.Equal(t, 1, b.row(id).OpenCalls)
 	b.age(id, 10*time.Minute)

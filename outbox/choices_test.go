@@ -123,8 +123,7 @@ func TestRefusedChoiceIsNotTriedAgain(t *testing.T) {
 
 func TestEachChoiceHasOneCallBudget(t *testing.T) {
 	t.Parallel()
-	b, spare, s := setupFailover(t, blind)
-	b.box.cfg.Policy.MaxCalls = 7
+	b, spare, s := setupFailover(t, blind, func(c *Config) { c.Policy.MaxCalls = 7 })
 	id := b.accept(s).IntentID
 	b.always(notBought)
 	spare.will(slices.Repeat([]reply{{answer: notBought}}, 20)...)
@@ -143,7 +142,7 @@ func setupCheapest(t *testing.T, dear func(carrier.Carrier) carrier.Carrier) (*t
 	})
 	b.exec(`INSERT INTO carrier_request_slots VALUES ('spare', now())`)
 	s := submission()
-	s.Fallbacks = &Fallbacks{Choices: []Choice{{"spare", s.Shipment}}, Cheapest: true}
+	s.Fallbacks = &Fallbacks{Choices: []Choice{{Carrier: "spare", Shipment: s.Shipment}}, Cheapest: true}
 	return b, spare, b.accept(s).IntentID
 }
 
@@ -193,7 +192,7 @@ func TestQueuedOrderReturnsToAResumedAccount(t *testing.T) {
 	t.Parallel()
 	b, spare, _ := setupCheapest(t, func(c carrier.Carrier) carrier.Carrier { return c })
 	b.pause("sim")
-	id := b.parked(func(s *Submission) { s.Fallbacks = &Fallbacks{Choices: []Choice{{"spare", s.Shipment}}} })
+	id := b.parked(func(s *Submission) { s.Fallbacks = &Fallbacks{Choices: []Choice{{Carrier: "spare", Shipment: s.Shipment}}} })
 	require.Equal(t, "spare", b.intent(id).Carrier)
 	require.Empty(t, b.released())
 	b.resume("sim")
@@ -234,7 +233,7 @@ func TestOneOrderMovesForATrial(t *testing.T) {
 	t.Parallel()
 	b, _, _ := setupCheapest(t, func(c carrier.Carrier) carrier.Carrier { return c })
 	b.exec(`INSERT INTO carrier_accounts (carrier, fault, fault_at, trial_at) VALUES ('sim', 'out_of_funds', now() - interval '1 hour', now() + interval '1 minute')`)
-	withSpare := func(s *Submission) { s.Fallbacks = &Fallbacks{Choices: []Choice{{"spare", s.Shipment}}} }
+	withSpare := func(s *Submission) { s.Fallbacks = &Fallbacks{Choices: []Choice{{Carrier: "spare", Shipment: s.Shipment}}} }
 	first, second, third := b.parked(withSpare), b.parked(withSpare), b.parked(withSpare)
 	b.age(first, time.Hour)
 	require.Equal(t, []uuid.UUID{first}, b.released())
@@ -279,7 +278,7 @@ func setupOutage(t *testing.T) (b *testBundle, quoteErr *error, order func() uui
 	b.exec(`INSERT INTO dispatch_accounts (carrier, memory) VALUES ('spare', jsonb_build_object('last_purchase', now()))`)
 	return b, quoteErr, func() uuid.UUID {
 		s := submission()
-		s.Fallbacks = &Fallbacks{Choices: []Choice{{"spare", s.Shipment}}, Cheapest: true}
+		s.Fallbacks = &Fallbacks{Choices: []Choice{{Carrier: "spare", Shipment: s.Shipment}}, Cheapest: true}
 		id := b.accept(s).IntentID
 		requireSnooze(t, b.work(id))
 		b.exec(`
@@ -332,7 +331,7 @@ func TestBatchIsBoughtAsItIsQuoted(t *testing.T) {
 	t.Parallel()
 	b, _, first := setupCheapest(t, func(c carrier.Carrier) carrier.Carrier { return c })
 	s := submission()
-	s.Fallbacks = &Fallbacks{Choices: []Choice{{"spare", s.Shipment}}, Cheapest: true}
+	s.Fallbacks = &Fallbacks{Choices: []Choice{{Carrier: "spare", Shipment: s.Shipment}}, Cheapest: true}
 	second := b.accept(s).IntentID
 	b.exec(`UPDATE label_intents SET created_at = now()`)
 	b.requireParks(first)

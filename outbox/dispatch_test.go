@@ -15,6 +15,7 @@ import (
 	"waybill/carrier"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/purchase"
 )
 
 // frozen stops the process's clock, so that a slow machine lets no request slot pass.
@@ -83,16 +84,16 @@ func (b *testBundle) released() []uuid.UUID {
 }
 
 // inFlight accepts an order and takes its permit, like a worker that is about to call.
-func (b *testBundle) inFlight() (uuid.UUID, *pass) {
+func (b *testBundle) inFlight() (uuid.UUID, *purchase.Pass) {
 	b.t.Helper()
 	_, id := b.accepted()
-	p, err := b.buyer.admit(b.t.Context(), jobOf(b.t.Context(), b.db, id))
+	p, err := b.buyer.worker.Route(b.t.Context(), jobOf(b.t.Context(), b.db, id))
 	require.NoError(b.t, err)
 	return id, p
 }
 
-func (b *testBundle) finish(id uuid.UUID, p *pass) error {
-	return b.buyer.workWith(b.t.Context(), jobOf(b.t.Context(), b.db, id), p)
+func (b *testBundle) finish(id uuid.UUID, p *purchase.Pass) error {
+	return b.buyer.worker.UsePass(b.t.Context(), jobOf(b.t.Context(), b.db, id), p)
 }
 
 func (b *testBundle) pause(name string) {
@@ -267,7 +268,7 @@ func TestRequestLimitCountsEveryRequest(t *testing.T) {
 
 	b.exec(`DELETE FROM dispatch_tickets`)
 	b.nextSlot()
-	permit, err := other.box.dispatcher.Quote(t.Context(), other.box.dispatchAccount(accounts["sim"]))
+	permit, err := other.box.dispatcher.Quote(t.Context(), other.box.purchases.Limits(accounts["sim"]))
 	require.NoError(t, err)
 	ctx, err := permit.Reserve(t.Context(), 0)
 	require.NoError(t, err)
@@ -334,7 +335,7 @@ func TestQuoteYieldsToWaitingOrders(t *testing.T) {
 func TestConcurrencyGrowsWithReadableResponses(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind)
-	calls := map[uuid.UUID]*pass{}
+	calls := map[uuid.UUID]*purchase.Pass{}
 	for range policy.InitialWindow {
 		id, p := b.inFlight()
 		calls[id] = p
@@ -361,7 +362,7 @@ func TestUnreadableBatchIsBounded(t *testing.T) {
 	var running []uuid.UUID
 	for range 30 {
 		_, id := b.accepted()
-		if _, err := b.buyer.admit(t.Context(), jobOf(t.Context(), b.db, id)); err == nil {
+		if _, err := b.buyer.worker.Route(t.Context(), jobOf(t.Context(), b.db, id)); err == nil {
 			running = append(running, id)
 		}
 	}
@@ -418,7 +419,7 @@ func TestBackoffSurvivesParking(t *testing.T) {
 	require.ErrorIs(t, b.buyer.Work(t.Context(), job), dispatch.Parked)
 	b.resume("sim")
 	b.dispatch()
-	require.Equal(t, 5, retries(jobOf(t.Context(), b.db, id)))
+	require.Equal(t, 5, purchase.Failures(jobOf(t.Context(), b.db, id)))
 }
 
 func TestVoidWaitsBehindOrders(t *testing.T) {

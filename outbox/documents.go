@@ -20,6 +20,9 @@ var (
 	// ErrDocumentExpired means that retention or an erasure has deleted the document. It is an ErrNoDocument.
 	ErrDocumentExpired = fetch.ErrExpired
 
+	// ErrNoSuchPiece means that the label exists but has no piece with that number. It is an ErrNotFound.
+	ErrNoSuchPiece = fetch.ErrNoSuchPiece
+
 	// ErrDocumentStorage means that object storage did not supply the document. It comes with ErrUnavailable.
 	ErrDocumentStorage = document.ErrStorage
 
@@ -34,6 +37,18 @@ func (o *Outbox) Documents() *document.Store { return o.documents.Files }
 // ErrDocumentDue, ErrDocumentExpired, ErrNoDocument, ErrDocumentMissing and ErrUnavailable.
 func (o *Outbox) Document(ctx context.Context, callerID string, labelID uuid.UUID) (carrier.Document, error) {
 	return o.documents.Load(ctx, callerID, labelID, 0)
+}
+
+// PieceDocument returns the document of a piece of one of the caller's labels. Pieces count from 1, and an
+// ordinary label is its own only piece. The errors are ErrNoSuchPiece and those of [Outbox.Document].
+func (o *Outbox) PieceDocument(ctx context.Context, callerID string, labelID uuid.UUID, piece int) (carrier.Document, error) {
+	doc, _, err := o.Download(ctx, callerID, labelID, piece)
+	return doc, err
+}
+
+// Download is [Outbox.PieceDocument] that also returns the label's void state, without another query.
+func (o *Outbox) Download(ctx context.Context, callerID string, labelID uuid.UUID, piece int) (doc carrier.Document, voidState string, err error) {
+	return o.documents.LoadPiece(ctx, callerID, labelID, piece)
 }
 
 // Form returns the form with the number given by [Outbox.Forms]. The errors are those of Document.

@@ -169,6 +169,6 @@ func TestRetention(t *testing.T) {
 		b.exec(`DELETE FROM idempotency_keys`)
 		require.Equal(t, before.Body, b.accept(s).Body)
 		s.Key = "another"
-		require.Equal(t, ParcelLabelled, b.accept(s.withBody("another")).Kind)
+		require.Equal(t, ParcelLabelled, b.accept(withBody(s, "another")).Kind)
 	})
 }

@@ -29,9 +29,9 @@ func (q quoting) Rates(_ context.Context, s carrier.Shipment) ([]carrier.Rate, e
 }
 
 // setupFailover returns an order for "sim" that falls back to the returned carrier.
-func setupFailover(t *testing.T, caps carrier.Capabilities) (*testBundle, *fakeCarrier, Submission) {
+func setupFailover(t *testing.T, caps carrier.Capabilities, options ...option) (*testBundle, *fakeCarrier, Submission) {
 	t.Helper()
-	b, spare := setup(t, caps), newFakeCarrier(t, blind)
+	b, spare := setup(t, caps, options...), newFakeCarrier(t, blind)
 	spare.account = "SPARE-1"
 	var err error
 	b.buyer, err = b.box.NewBuyer(map[string]Account{
@@ -40,7 +40,7 @@ func setupFailover(t *testing.T, caps carrier.Capabilities) (*testBundle, *fakeC
 	})
 	require.NoError(t, err)
 	s := submission()
-	s.Fallbacks = &Fallbacks{Choices: []Choice{{"spare", s.Shipment}}}
+	s.Fallbacks = &Fallbacks{Choices: []Choice{{Carrier: "spare", Shipment: s.Shipment}}}
 	s.Fallbacks.Choices[0].Shipment.Service = "express"
 	return b, spare, s
 }

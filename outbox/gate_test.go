@@ -96,7 +96,7 @@ func TestARefusedOrderWaitsForANewerWorker(t *testing.T) {
 	b.expireLease(id)
 	require.NoError(t, b.work(id))
 	require.Equal(t, Purchased, b.row(id).State)
-	require.Zero(t, value(b.box.cfg.Metrics.takeovers))
+	require.Zero(t, value(b.box.cfg.Metrics.purchase.Takeovers))
 }
 
 func TestThisWorkerRefusesALaterOrder(t *testing.T) {

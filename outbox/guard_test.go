@@ -16,6 +16,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/outbox/internal/dispatch"
+	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/machine"
 	"waybill/test/testdb"
 )
@@ -43,36 +44,6 @@ func (b *testBundle) begin() pgx.Tx {
 	return tx
 }
 
-// TestAcceptWaitsForTheWinner: whoever comes second is told what the first one ended in, whichever way
-// that is, and never an error.
-func TestAcceptWaitsForTheWinner(t *testing.T) {
-	t.Parallel()
-	for _, commits := range []bool{true, false} {
-		t.Run(map[bool]string{true: "Commits", false: "RollsBack"}[commits], func(t *testing.T) {
-			t.Parallel()
-			b := setup(t, keyed)
-			s := submission()
-			winner := acceptItem{Submission: s, intentID: uuid.Must(uuid.NewV7()), request: []byte(`{}`)}
-			tx := b.begin()
-			_, err := b.box.acceptor.accept(t.Context(), tx, []acceptItem{winner})
-			require.NoError(t, err)
-
-			second := make(chan Answer, 1)
-			go func() { second <- b.accept(s) }()
-			b.awaitLock()
-			if !commits {
-				require.NoError(t, tx.Rollback(t.Context()))
-				require.Equal(t, Accepted, (<-second).Kind)
-			} else {
-				require.NoError(t, tx.Commit(t.Context()))
-				require.Equal(t, Answer{Kind: InProgress, IntentID: winner.intentID}, <-second)
-			}
-			require.Equal(t, 1, b.count(`SELECT count(*) FROM label_intents`))
-			require.Equal(t, 1, b.count(`SELECT count(*) FROM river_job`))
-		})
-	}
-}
-
 // TestRepeatsShareTransactions: 200 repeats while a call is slow cost the database a handful of
 // transactions, and none of them fails in it.
 func TestRepeatsShareTransactions(t *testing.T) {
@@ -90,7 +61,7 @@ func TestRepeatsShareTransactions(t *testing.T) {
 	for range cap(answers) - 1 {
 		go repeat()
 	}
-	require.Eventually(t, func() bool { return b.box.accepting.Depth() == cap(answers)-1 }, 20*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return b.box.accept.QueueDepth() == cap(answers)-1 }, 20*time.Second, time.Millisecond)
 	require.NoError(t, tx.Rollback(t.Context()))
 	for range cap(answers) {
 		require.Equal(t, Answer{Kind: InProgress, IntentID: id}, <-answers)
@@ -107,17 +78,17 @@ func TestClaimReadsWhatTheLastHolderLeft(t *testing.T) {
 	_, id := b.accepted()
 	first, err := b.box.claim(t.Context(), id, b.carrier)
 	require.NoError(t, err)
-	label := b.carrier.charge(carrier.Purchase{Reference: first.order.reference, CarrierKey: id.String()})
+	label := b.carrier.charge(carrier.Purchase{Reference: first.Order.Reference, CarrierKey: id.String()})
 	label.Service, label.Document.Format = "ground", carrier.PDF
 	b.expireLease(id) // free to be taken, were it not for the holder's commit under way
 	tx := b.begin()
-	results, err := b.box.completer.complete(t.Context(), tx, []completeItem{{
-		lease: first.lease, order: first.order, account: "SIM-1", began: first.before.Now, boughtAt: first.before.Now,
-		labelID:    uuid.Must(uuid.NewV7()),
-		conclusion: machine.ConcludeCall(first.before, carrier.Result{Outcome: carrier.Bought, Label: &label}, keyed, b.box.cfg.Policy),
+	results, err := b.box.intents.CompleteIn(t.Context(), tx, []intent.Result{{
+		Lease: first.Lease, Order: first.Order, Account: "SIM-1", PlannedAt: first.Before.Now, BoughtAt: first.Before.Now,
+		LabelID:    uuid.Must(uuid.NewV7()),
+		Conclusion: machine.ConcludeCall(first.Before, carrier.Result{Outcome: carrier.Bought, Label: &label}, keyed, b.box.cfg.Policy),
 	}})
 	require.NoError(t, err)
-	require.Equal(t, []completion{stored}, results)
+	require.Equal(t, []intent.Completion{intent.Stored}, results)
 
 	second := make(chan error, 1)
 	go func() { second <- b.work(id) }()
@@ -164,7 +135,7 @@ func TestAnotherBodyTouchesNothing(t *testing.T) {
 	requireUntouched := func() {
 		t.Helper()
 		before, jobs := versions(s), b.count(`SELECT count(*) FROM river_job`)
-		other := s.withBody("another")
+		other := withBody(s, "another")
 		require.Equal(t, Answer{Kind: KeyReused, IntentID: id}, b.accept(other))
 		other.Parcel.OrderID = 1 << 40
 		require.Equal(t, Answer{Kind: KeyReused, IntentID: id}, b.accept(other))
@@ -299,22 +270,22 @@ func TestOppositeOrders(t *testing.T) {
 	reversed := slices.Clone(ids)
 	slices.Reverse(reversed)
 	round := func(box *Outbox, ids []uuid.UUID) {
-		claims := make([]claimItem, len(ids))
+		claims := make([]intent.ClaimRequest, len(ids))
 		for i, id := range ids {
-			claims[i] = claimItem{pass: fullPass(nil), intentID: id, token: uuid.New(), carrier: "sim", account: "SIM-1", caps: byLookup}
+			claims[i] = box.purchases.ClaimRequest(id, fullPass(b.carrier))
 		}
-		granting, err := box.claimAll(t.Context(), claims)
+		granting, err := box.intents.ClaimBatch(t.Context(), claims)
 		require.NoError(t, err)
-		var items []completeItem
+		var items []intent.Result
 		for _, c := range granting {
-			if c.status == granted {
-				items = append(items, completeItem{
-					lease: c.lease, order: c.order, began: c.before.Now, labelID: uuid.New(),
-					conclusion: machine.ConcludeCall(c.before, notBought, byLookup, box.cfg.Policy),
+			if c.Status == intent.Granted {
+				items = append(items, intent.Result{
+					Lease: c.Lease, Order: c.Order, PlannedAt: c.Before.Now, LabelID: uuid.New(),
+					Conclusion: machine.ConcludeCall(c.Before, notBought, byLookup, box.cfg.Policy),
 				})
 			}
 		}
-		_, err = box.completer.completeAll(t.Context(), items)
+		_, err = box.intents.CompleteBatch(t.Context(), items)
 		require.NoError(t, err)
 	}
 	var wg sync.WaitGroup

@@ -62,7 +62,7 @@ func (o *Outbox) Manifests(carriers manifest.Carriers) *Manifests {
 
 // NewManifester returns a Manifester for the named accounts. The program must work [HandoverQueue] with it.
 func (o *Outbox) NewManifester(accounts map[string]Account) *Manifester {
-	return manifest.NewSender(o.txn, o.leases, o.labelJobs("manifester", "batch_id", accounts))
+	return manifest.NewSender(o.txn, o.leases, o.purchases.LabelJobs("manifester", "batch_id", accounts))
 }
 
 // NewTracker returns a Tracker for those of the named accounts that have Tracking. The program must work
@@ -79,7 +79,7 @@ func (o *Outbox) NewTracker(accounts map[string]Account) (*Tracker, error) {
 		}
 		tracked[name] = tracking.Account{Settings: a.Tracking, Carrier: c}
 	}
-	return tracking.NewTracker(o.txn, o.river, tracked, o.labelJobs("tracker", "work_id", accounts)), nil
+	return tracking.NewTracker(o.txn, o.river, tracked, o.purchases.LabelJobs("tracker", "work_id", accounts)), nil
 }
 
 func (o *Outbox) unused() tracking.Report {

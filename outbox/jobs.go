@@ -10,22 +10,22 @@ import (
 	"waybill/outbox/internal/void"
 )
 
-// EventType names what callers' endpoints are told of.
+// EventType names an event that callers' endpoints can receive.
 type EventType string
 
-// The events: how an intent has ended, and what became of a void.
+// The events report how an intent has ended, the result of a void, and a parcel's first scan.
 const (
 	IntentPurchased EventType = "intent.purchased"
 	IntentRejected  EventType = "intent.rejected"
 	IntentFailed    EventType = "intent.failed"
-	IntentInDoubt   EventType = "intent.in_doubt" // left to a person; a doubt that is looked up is no end
+	IntentInDoubt   EventType = "intent.in_doubt" // sent only if the intent needs manual review
 	LabelVoided     EventType = void.EventVoided
 	VoidWasRefused  EventType = void.EventRefused
 	VoidIsInDoubt   EventType = void.EventInDoubt
 	LabelScanned    EventType = events.Scanned // sent only to endpoints that name it
 )
 
-// EventTypes are all of them.
+// EventTypes lists all event types.
 var EventTypes = []EventType{
 	IntentPurchased, IntentRejected, IntentFailed, IntentInDoubt, LabelVoided, VoidWasRefused, VoidIsInDoubt, LabelScanned,
 }

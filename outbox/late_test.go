@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/machine"
 )
 
@@ -18,12 +19,12 @@ func TestLateLabelAndLaterCalls(t *testing.T) {
 	for name, c := range map[string]struct {
 		first, then carrier.Capabilities
 		account     string // of the later call
-		want        completion
+		want        intent.Completion
 	}{
-		"InDoubt":          {blind, blind, "SIM-1", lostLease},
-		"NowWithAKey":      {blind, keyed, "SIM-1", stored},
-		"AtAnotherAccount": {keyed, keyed, "SIM-2", stored},
-		"TheSameAgain":     {keyed, keyed, "SIM-1", stored},
+		"InDoubt":          {blind, blind, "SIM-1", intent.Fenced},
+		"NowWithAKey":      {blind, keyed, "SIM-1", intent.Stored},
+		"AtAnotherAccount": {keyed, keyed, "SIM-2", intent.Stored},
+		"TheSameAgain":     {keyed, keyed, "SIM-1", intent.Stored},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -41,8 +42,8 @@ func TestLateLabelAndLaterCalls(t *testing.T) {
 			require.Equal(t, 1, b.row(id).OpenCalls)
 
 			label := bought(first)
-			label.keyed = c.first.Key != nil
-			got, err := b.box.completing.Do(t.Context(), label)
+			label.Keyed = c.first.Key != nil
+			got, err := b.box.intents.TryComplete(t.Context(), label)
 			require.NoError(t, err)
 			require.Equal(t, c.want, got)
 			require.NoError(t, later.work(id))
@@ -62,11 +63,11 @@ func (b *testBundle) tryAgain(id uuid.UUID) {
 }
 
 // soldTooDear is the answer to a call that sold a label above the price that was ordered.
-func (b *testBundle) soldTooDear(c claimed, caps carrier.Capabilities) completeItem {
+func (b *testBundle) soldTooDear(c intent.Claim, caps carrier.Capabilities) intent.Result {
 	it := bought(c)
-	label := *it.conclusion.Label
+	label := *it.Conclusion.Label
 	label.Cost.Cents = 99900
-	it.conclusion = machine.ConcludeCall(c.before, carrier.Result{
+	it.Conclusion = machine.ConcludeCall(c.Before, carrier.Result{
 		Outcome: carrier.Unknown, Code: carrier.CodeOverPrice, Label: &label,
 	}, caps, b.box.cfg.Policy)
 	return it
@@ -75,9 +76,9 @@ func (b *testBundle) soldTooDear(c claimed, caps carrier.Capabilities) completeI
 // TestAKnownLabelIsNotBoughtAgain: the first call's label comes while a second call is under way, which then buys nothing.
 func TestAKnownLabelIsNotBoughtAgain(t *testing.T) {
 	t.Parallel()
-	for name, answer := range map[string]func(*testBundle, claimed) completeItem{
-		"AsOrdered": func(_ *testBundle, c claimed) completeItem { return bought(c) },
-		"TooDear":   func(b *testBundle, c claimed) completeItem { return b.soldTooDear(c, blind) },
+	for name, answer := range map[string]func(*testBundle, intent.Claim) intent.Result{
+		"AsOrdered": func(_ *testBundle, c intent.Claim) intent.Result { return bought(c) },
+		"TooDear":   func(b *testBundle, c intent.Claim) intent.Result { return b.soldTooDear(c, blind) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -88,9 +89,9 @@ func TestAKnownLabelIsNotBoughtAgain(t *testing.T) {
 			b.tryAgain(id)
 			b.carrier.will(reply{answer: notBought})
 			b.carrier.onCall = func() {
-				got, err := b.box.completing.Do(t.Context(), answer(b, first))
+				got, err := b.box.intents.TryComplete(t.Context(), answer(b, first))
 				require.NoError(t, err)
-				require.Equal(t, lostLease, got)
+				require.Equal(t, intent.Fenced, got)
 			}
 			require.Error(t, b.work(id), "there is something left to do")
 			require.NoError(t, b.work(id))
@@ -111,9 +112,9 @@ func TestWhatIsSoldOtherwiseIsNotBoughtAgain(t *testing.T) {
 	b.tryAgain(id)
 	before := b.row(id).Attempts
 
-	got, err := b.box.completing.Do(t.Context(), b.soldTooDear(c, blind))
+	got, err := b.box.intents.TryComplete(t.Context(), b.soldTooDear(c, blind))
 	require.NoError(t, err)
-	require.Equal(t, lostLease, got)
+	require.Equal(t, intent.Fenced, got)
 	require.NoError(t, b.work(id))
 	require.Zero(t, b.carrier.callCount())
 	row := b.row(id)
@@ -138,7 +139,7 @@ func TestWhatIsSoldOtherwiseStopsAPreparation(t *testing.T) {
 				if expired {
 					b.expireLease(id)
 				}
-				_, err := b.box.completing.Do(t.Context(), b.soldTooDear(first, byLookup))
+				_, err := b.box.intents.TryComplete(t.Context(), b.soldTooDear(first, byLookup))
 				require.NoError(t, err)
 			}
 			for range 2 {

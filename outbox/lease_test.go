@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/machine"
 )
 
@@ -23,12 +24,12 @@ func TestLeasesAreMeasuredByTheDatabase(t *testing.T) {
 			_, id := b.accepted()
 			c, err := b.box.claim(t.Context(), id, b.carrier)
 			require.NoError(t, err)
-			require.Equal(t, granted, c.status)
+			require.Equal(t, intent.Granted, c.Status)
 			other, err := setupOn(t, b.db, b.carrier).box.claim(t.Context(), id, b.carrier)
 			require.NoError(t, err)
-			require.Equal(t, heldByOther, other.status)
-			require.Positive(t, other.wait)
-			require.LessOrEqual(t, other.wait, b.box.cfg.Lease)
+			require.Equal(t, intent.Busy, other.Status)
+			require.Positive(t, other.Wait)
+			require.LessOrEqual(t, other.Wait, b.box.cfg.Lease)
 		})
 	}
 }
@@ -44,23 +45,23 @@ func TestLateBoughtLeavesAHolderAlone(t *testing.T) {
 	_, err = b.box.claim(t.Context(), id, b.carrier)
 	require.NoError(t, err)
 
-	label := b.carrier.charge(carrier.Purchase{Reference: late.order.reference, Shipment: carrier.Shipment{Service: "ground", WeightG: 1450}})
+	label := b.carrier.charge(carrier.Purchase{Reference: late.Order.Reference, Shipment: carrier.Shipment{Service: "ground", WeightG: 1450}})
 	label.Document.Format = carrier.PDF
-	item := completeItem{
-		lease: late.lease, order: late.order, account: "SIM-1", began: late.before.Now, boughtAt: late.before.Now,
-		labelID:    uuid.Must(uuid.NewV7()),
-		conclusion: machine.ConcludeCall(late.before, carrier.Result{Outcome: carrier.Bought, Label: &label}, byLookup, b.box.cfg.Policy),
+	item := intent.Result{
+		Lease: late.Lease, Order: late.Order, Account: "SIM-1", PlannedAt: late.Before.Now, BoughtAt: late.Before.Now,
+		LabelID:    uuid.Must(uuid.NewV7()),
+		Conclusion: machine.ConcludeCall(late.Before, carrier.Result{Outcome: carrier.Bought, Label: &label}, byLookup, b.box.cfg.Policy),
 	}
-	result, err := b.box.completing.Do(t.Context(), item)
+	result, err := b.box.intents.TryComplete(t.Context(), item)
 	require.NoError(t, err)
-	require.Equal(t, lostLease, result)
+	require.Equal(t, intent.Fenced, result)
 	require.Equal(t, Pending, b.row(id).State)
 	require.True(t, b.row(id).Leased)
 
 	b.expireLease(id)
-	result, err = b.box.completing.Do(t.Context(), item)
+	result, err = b.box.intents.TryComplete(t.Context(), item)
 	require.NoError(t, err)
-	require.Equal(t, stored, result)
+	require.Equal(t, intent.Stored, result)
 	require.Equal(t, Purchased, b.row(id).State)
 }
 

@@ -63,7 +63,7 @@ func TestUnusableLabelsAreVoided(t *testing.T) {
 		stored := b.requireDiscarded(id, EndOverPrice)
 
 		b.carrier.voidAnswers = []carrier.VoidResult{{State: carrier.VoidRefused}}
-		require.NoError(t, b.box.NewVoider(b.buyer.accounts).Work(t.Context(), &river.Job[VoidLabel]{
+		require.NoError(t, b.box.NewVoider(b.buyer.worker.Accounts).Work(t.Context(), &river.Job[VoidLabel]{
 			JobRow: &rivertype.JobRow{}, Args: VoidLabel{LabelID: stored.ID, Carrier: "sim"},
 		}))
 		open, _, err := b.box.AllDiscardedLabels(t.Context(), LabelFilter{VoidState: VoidRefused}, Page{Limit: 5})

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/intent"
 )
 
 // linkingCarrier's responses link to their documents.
@@ -68,19 +69,19 @@ func TestJournalBatchDecidesEachCall(t *testing.T) {
 	t.Parallel()
 	b, c, _ := setupTwoSteps(t)
 	var ids []uuid.UUID
-	var items []*callItem
+	var items []*intent.Call
 	for _, remoteID := range []string{"shp_ok", "shp_expired", "shp_cancelled", "shp_other"} {
 		_, id := b.accepted()
 		claim, err := b.box.claim(t.Context(), id, c)
 		require.NoError(t, err)
-		claim.order.remoteID = remoteID
-		ids, items = append(ids, id), append(items, &callItem{call: claim, account: claimItem{account: c.Account(), caps: c.Capabilities()}})
+		claim.Order.RemoteID = remoteID
+		ids, items = append(ids, id), append(items, &intent.Call{Claim: claim})
 	}
 	b.expireLease(ids[1])
 	b.exec(`UPDATE label_intents SET cancelled_by = 'shop' WHERE intent_id = $1`, ids[2])
 
 	for range 2 { // as after a commit whose outcome is unknown
-		held, err := b.box.journalAll(t.Context(), items)
+		held, err := b.box.intents.RecordCallBatch(t.Context(), items)
 		require.NoError(t, err)
 		require.Equal(t, []bool{true, false, false, true}, held)
 	}

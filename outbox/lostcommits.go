@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/prometheus/client_golang/prometheus"
+	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
 
 	"waybill/carrier"
@@ -45,14 +45,10 @@ func (o *Outbox) DismissLostCommits(ctx context.Context, actor, why string) erro
 	return err
 }
 
-func (m *Metrics) watchLineage(monitor *lineage.Monitor) {
-	m.reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "waybill_lost_commits",
-		Help: "1 while purchases are held because the database may have lost commits.",
-	}, func() float64 {
-		if monitor.Lost() {
-			return 1
-		}
-		return 0
-	}))
+// requireLineage fails if lost commits are being detected and the server has not been verified.
+func (o *Outbox) requireLineage(ctx context.Context, tx pgx.Tx) error {
+	if !o.cfg.DetectLostCommits {
+		return nil
+	}
+	return o.lineage.Require(ctx, tx)
 }

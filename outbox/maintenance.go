@@ -39,7 +39,7 @@ func (o *Outbox) ReplaceLostJobs(ctx context.Context) (int, error) {
 
 func (o *Outbox) requeue(ctx context.Context, part func(jobs.Requeuer, context.Context) (int, error)) (int, error) {
 	n, err := part(jobs.Requeuer{Txn: o.txn, Client: o.river, Leases: o.leases}, ctx)
-	o.cfg.Metrics.rungJobs.Add(float64(n))
+	o.cfg.Metrics.requeuedJobs.Add(float64(n))
 	return n, err
 }
 

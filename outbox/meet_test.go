@@ -48,7 +48,7 @@ func TestReprintsVoidsAndEventsMeet(t *testing.T) {
 				require.NoError(t, err)
 				ordered := s
 				buying.Go(func() { void(voids, ordered, intent.LabelID) })
-				s = s.reprint()
+				s = reprintOf(s)
 			}
 		})
 	}

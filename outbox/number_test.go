@@ -68,7 +68,7 @@ func TestANumberThatComesRoundAgain(t *testing.T) {
 	t.Run("IsNoNewLabelOfTheSameParcel", func(t *testing.T) {
 		t.Parallel()
 		b, s := once(t)
-		again := b.accept(s.reprint())
+		again := b.accept(reprintOf(s))
 		b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Bought, Label: sold(s)}})
 		require.NoError(t, b.work(again.IntentID))
 		require.Equal(t, InDoubt, b.row(again.IntentID).State)

@@ -1,13 +1,9 @@
-// Package outbox buys each accepted label once and keeps its response. It never holds a transaction
-// across a carrier call and knows no carrier by name.
+// Package outbox buys each accepted label once and keeps its response. It never holds a transaction across a
+// carrier call and knows no carrier by name.
 //
-// A purchase passes through accept.go, buyer.go, admit.go, claim.go, attempt.go and complete.go.
-// internal/dispatch decides when it may go, and internal/machine whether it is safe.
-// Every transaction keeps two rules:
-//
-//   - An unfinished intent changes only under the row lock of its idempotency key. The key's lease
-//     token says which attempt may store a result.
-//   - A purchase call is committed as open before it is sent, and only a known outcome closes it.
+// This package is the released API, and forwards to the packages under internal. Three of them make a purchase:
+// accept commits the order, purchase works its job, and intent owns the lease and the record of open calls.
+// docs/contributors/architecture.md follows one purchase through them.
 package outbox
 
 import (
@@ -18,7 +14,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -28,12 +23,14 @@ import (
 	"waybill/document"
 	"waybill/internal/operations/lineage"
 	"waybill/internal/platform/groupcommit"
-	"waybill/internal/platform/pressure"
+	"waybill/outbox/internal/accept"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/admission"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/fetch"
+	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/purchase"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/recovery"
 	"waybill/outbox/internal/settle"
@@ -43,14 +40,14 @@ import (
 
 // Errors that a caller may act on. Everything else is internal.
 var (
-	// ErrOverloaded: more comes than is committed. Nothing was stored; the same request may come again.
-	ErrOverloaded = errors.New("outbox is overloaded")
+	// ErrOverloaded means that orders arrive faster than they commit. Nothing was stored, and the request may be repeated.
+	ErrOverloaded = accept.ErrOverloaded
 
-	// ErrUnavailable: the database is away, or the outcome of a commit could not be learned in
-	// time. Repeating with the same key tells the truth.
+	// ErrUnavailable means that the database is unreachable, or that the outcome of a commit is unknown. A repeat
+	// with the same key returns the actual result.
 	ErrUnavailable = txn.ErrUnavailable
 
-	// ErrNotFound: no such row, or another caller's.
+	// ErrNotFound means that a row does not exist or belongs to another caller.
 	ErrNotFound = txn.ErrNotFound
 )
 
@@ -69,8 +66,8 @@ type Config struct {
 	// Leases holds the lease of carriers that need another one, by carrier name.
 	Leases map[string]time.Duration
 
-	// Patience bounds how long an event is tried again while the database is away or a commit's
-	// outcome is unknown; default 2 s.
+	// Patience bounds how long a transaction is retried while the database is unreachable or a
+	// commit's outcome is unknown; default 2 s.
 	Patience time.Duration
 
 	// Listen is false where the connection cannot hold a session (a transaction pooler): results
@@ -83,7 +80,7 @@ type Config struct {
 	// MaxBatch, Queue and Flushers size the group commits; see groupcommit.Config.
 	MaxBatch, Queue, Flushers int
 
-	// AcceptWait is how long a submission should wait for its commit. What would wait longer is refused
+	// AcceptWait is how long a submission should wait for its commit. One that would wait longer is refused
 	// with ErrOverloaded. Default 200 ms.
 	AcceptWait time.Duration
 
@@ -137,25 +134,18 @@ type Outbox struct {
 	txn    txn.Runner
 	leases jobs.Leases
 
-	acceptor    acceptor
-	completer   completer
-	settlements settle.Service
-	documents   *fetch.Store
-
-	admission   *admission.Controller
-	accepting   *groupcommit.Batcher[acceptItem, Answer]
-	admitting   *groupcommit.Batcher[admitItem, admitted]
-	claiming    *groupcommit.Batcher[claimItem, *claimed]
-	journalling *groupcommit.Batcher[*callItem, bool]
-	completing  *groupcommit.Batcher[completeItem, completion]
-	answering   *groupcommit.Batcher[uuid.UUID, Answer]
-	hub         *waiters.Hub[Answer]
-	lineage     *lineage.Monitor
+	accept      *accept.Service
+	waiter      *accept.Waiter
+	intents     *intent.Store
+	purchases   *purchase.Service
 	dispatcher  *dispatch.Dispatcher
-	faults      accountstate.Recorder
-	searching   atomic.Bool                      // set by NewSearcher
+	documents   *fetch.Store
+	settlements settle.Service
+	lineage     *lineage.Monitor
 	planner     atomic.Pointer[recovery.Planner] // set by NewChecker
-	changes     *admission.ConnLimiter           // of their own: a list may take seconds
+
+	// changes limits the connections of changes separately from those of lists, which may take seconds.
+	changes *admission.ConnLimiter
 }
 
 // New starts an Outbox on a migrated database. Transactions run on ctx, so it must outlive the
@@ -169,67 +159,50 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	if err != nil {
 		return nil, fmt.Errorf("making the job inserter: %w", err)
 	}
-	conns := db.Config().MaxConns
 	o := &Outbox{
 		db: db, river: inserter, cfg: cfg,
 		txn:     txn.Runner{DB: db, Patience: cfg.Patience},
 		leases:  jobs.Leases{Default: cfg.Lease, ByCarrier: cfg.Leases},
 		Reader:  query.NewReader(db),
-		changes: admission.NewConnLimiter(conns / 2),
+		changes: admission.NewConnLimiter(db.Config().MaxConns / 2),
 	}
 	o.lineage = lineage.New(o.txn.InPlainTx)
-	cfg.Metrics.watchLineage(o.lineage)
-	o.admission = admission.New(cfg.AcceptWait, cfg.Queue+cfg.Flushers*cfg.MaxBatch, cfg.Now)
-	// Workers take about a second to slow down, so the signal must come long before orders are refused.
-	detector := pressure.NewDetector(cfg.AcceptWait / 4)
-	o.acceptor = acceptor{txn: o.txn, river: inserter, admission: o.admission, pressure: detector, now: cfg.Now}
-	o.completer = completer{txn: o.txn, river: inserter, keyTTL: cfg.KeyTTL}
-	o.settlements = settle.Service{Txn: o.txn, River: inserter, Conns: o.changes, Complete: o.completer.completeSettlement}
-	o.accepting = groupcommit.New(ctx, o.batch("accept"), o.acceptor.acceptAdmitted)
-	o.faults = accountstate.Recorder{Store: o.Accounts(), PauseAfter: cfg.PauseAfterUnreadable}
+	o.accept = accept.New(ctx, accept.Config{
+		Txn: o.txn, River: inserter, Batch: o.batch("accept"), Target: cfg.AcceptWait, Metrics: cfg.Metrics.accept, Now: cfg.Now,
+	})
+	o.waiter = accept.NewWaiter(ctx, o.txn, o.batch("answer"), waiters.Config[Answer]{DB: db, Logger: cfg.Logger, Listen: cfg.Listen, Poll: cfg.Poll})
+	o.intents = intent.NewStore(ctx, intent.Config{
+		Txn: o.txn, River: inserter, Leases: o.leases, KeyTTL: cfg.KeyTTL, Guard: o.requireLineage, Batch: o.batch, Logger: cfg.Logger, Now: cfg.Now,
+	})
+	o.settlements = settle.Service{Txn: o.txn, River: inserter, Conns: o.changes, Complete: o.intents.ConcludeSettlement}
+	faults := accountstate.Recorder{Store: o.Accounts(), PauseAfter: cfg.PauseAfterUnreadable}
 	o.dispatcher = dispatch.New(ctx, dispatch.Config{
-		Txn: o.txn, River: inserter, Batch: o.serialBatch("account"), Faults: o.faults, Logger: cfg.Logger, Now: cfg.Now,
+		Txn: o.txn, River: inserter, Batch: o.serialBatch("account"), Faults: faults, Logger: cfg.Logger, Now: cfg.Now,
 		Refresh: cfg.AccountRefresh, Suspended: o.lineage.Lost, Manual: cfg.ManualDispatch,
 	})
-	o.admitting = groupcommit.New(ctx, o.serialBatch("admit"), o.admitAll)
-	o.claiming = groupcommit.New(ctx, o.batch("claim"), o.claimAll)
-	o.journalling = groupcommit.New(ctx, o.batch("journal"), o.journalAll)
-	completing := o.batch("complete")
-	completing.MaxWeight = maxDocumentBytes
-	o.completing = groupcommit.NewWeighed(ctx, completing, documentBytes, o.completer.completeAll)
 	storing := o.batch("document")
-	storing.MaxWeight = maxDocumentBytes
+	storing.MaxWeight = intent.MaxDocumentBytes
 	o.documents = fetch.NewStore(ctx, fetch.Config{
-		Txn: o.txn, Files: document.NewStore(db, cfg.Objects, cfg.Now), Batch: storing, Logger: cfg.Logger, Fallbacks: cfg.Metrics.fallbacks,
+		Txn: o.txn, Files: document.NewStore(db, cfg.Objects, cfg.Now), Batch: storing, Logger: cfg.Logger, Fallbacks: cfg.Metrics.documentFallbacks,
 	})
-	o.answering = groupcommit.New(ctx, o.batch("answer"), o.answerAll)
-	o.hub = waiters.New(ctx, waiters.Config[Answer]{
-		DB: db, Logger: cfg.Logger, Listen: cfg.Listen, Poll: cfg.Poll, Read: o.answerAll, Ended: Answer.ended,
+	o.purchases = purchase.New(ctx, purchase.Config{
+		Txn: o.txn, Intents: o.intents, Dispatcher: o.dispatcher, Documents: o.documents, Faults: faults, Leases: o.leases, Policy: cfg.Policy,
+		Lineage: o.lineage, Inert: o.Inert, Batch: o.serialBatch(routeStep), Logger: cfg.Logger, Metrics: cfg.Metrics.purchase, Now: cfg.Now,
 	})
-	cfg.Metrics.watchAdmission(o.admission)
-	cfg.Metrics.watchQueues(map[string]func() int{
-		"accept":   o.accepting.Depth,
-		"admit":    o.admitting.Depth,
-		"claim":    o.claiming.Depth,
-		"journal":  o.journalling.Depth,
-		"complete": o.completing.Depth,
-		"answer":   o.answering.Depth,
-	})
+	cfg.Metrics.watch(o)
 	return o, nil
 }
 
-// Close carries out everything that was taken and stops. Callers still waiting get their answer.
+// Close commits all queued work and stops. Requests that are waiting get their intent's current result.
 func (o *Outbox) Close(ctx context.Context) error {
-	o.hub.Close()
+	o.waiter.Hub.Close()
 	return errors.Join(
-		o.accepting.Close(ctx),
-		o.admitting.Close(ctx),
-		o.claiming.Close(ctx),
-		o.journalling.Close(ctx),
-		o.completing.Close(ctx),
+		o.accept.Close(ctx),
+		o.purchases.Close(ctx),
+		o.intents.Close(ctx),
 		o.dispatcher.Close(ctx),
 		o.documents.Close(ctx),
-		o.answering.Close(ctx),
+		o.waiter.Close(ctx),
 	)
 }
 

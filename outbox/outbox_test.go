@@ -23,6 +23,8 @@ import (
 
 	"waybill/carrier"
 	"waybill/outbox/internal/dispatch"
+	"waybill/outbox/internal/intent"
+	"waybill/outbox/internal/purchase"
 	"waybill/test/testdb"
 )
 
@@ -99,11 +101,11 @@ func submission() Submission {
 			ShipTo:   carrier.Address{Name: "A B", Street1: "2 Elm St", City: "Shelbyville", PostalCode: "62565", Country: "US"},
 		},
 	}
-	return s.withBody("body of " + s.Key)
+	return withBody(s, "body of "+s.Key)
 }
 
 // withBody gives a submission the fingerprint of another body.
-func (s Submission) withBody(body string) Submission {
+func withBody(s Submission, body string) Submission {
 	s.Fingerprint = sha256.Sum256([]byte(body))
 	return s
 }
@@ -246,15 +248,21 @@ func value(c prometheus.Collector) float64 { return testutil.ToFloat64(c) }
 
 func itoa(n int64) string { return strconv.FormatInt(n, 10) }
 
-func (o *Outbox) claim(ctx context.Context, id uuid.UUID, account carrier.Carrier) (claimed, error) {
-	c, err := o.claimLease(ctx, id, fullPass(account))
+// claim takes a lease as a job does, without sending anything.
+func (o *Outbox) claim(ctx context.Context, id uuid.UUID, account carrier.Carrier) (intent.Claim, error) {
+	c, err := o.intents.Claim(ctx, o.purchases.ClaimRequest(id, fullPass(account)))
 	if err != nil {
-		return claimed{}, err
+		return intent.Claim{}, err
 	}
 	return *c, nil
 }
 
+// claimRequest asks for a lease at the bundle's carrier, with a new token.
+func (b *testBundle) claimRequest(id uuid.UUID) intent.ClaimRequest {
+	return b.box.purchases.ClaimRequest(id, fullPass(b.carrier))
+}
+
 // fullPass allows any step at an account.
-func fullPass(account carrier.Carrier) *pass {
-	return &pass{account: Account{Carrier: account}, permit: &dispatch.Permit{Purchase: true}}
+func fullPass(account carrier.Carrier) *purchase.Pass {
+	return &purchase.Pass{Account: Account{Carrier: account}, Permit: &dispatch.Permit{Purchase: true}}
 }

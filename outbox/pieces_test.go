@@ -90,7 +90,7 @@ func ofParcels(s Submission, first int32, count int, version int32) Submission {
 		s.Shipment = s.Shipment.WithPieces(slices.Repeat(carrier.Pieces{{WeightG: 500}}, count))
 	}
 	s.Key = fmt.Sprintf("%s/%s:%dx%d:v%d", s.Parcel.Shop, s.Parcel.Order(), first, count, version)
-	return s.withBody(s.Key)
+	return withBody(s, s.Key)
 }
 
 func (b *testBundle) buyShipment(s Submission) Label {

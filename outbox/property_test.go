@@ -172,8 +172,8 @@ func (w *world) submitTwo() {
 	}
 	var first, second history.Answer
 	atOnce(func() { first = w.submit(1, one) }, func() { second = w.submit(2, other) })
-	if next, ok := w.told.Step(one.historical(), first); ok {
-		if _, ok := next.Step(other.historical(), second); ok {
+	if next, ok := w.told.Step(historicalRequest(one), first); ok {
+		if _, ok := next.Step(historicalRequest(other), second); ok {
 			w.heed(one, first)
 			w.heed(other, second)
 			return
@@ -189,11 +189,11 @@ func (w *world) lookUp() {
 	a, err := w.box.Lookup(w.ctx, s.CallerID, s.Key, &s.Fingerprint)
 	require.NoError(w, err)
 	if a.Kind == NoSuchKey {
-		_, ok := w.told.Step(history.Request{Op: history.Read, Caller: s.CallerID, Key: s.Key}, a.historical())
+		_, ok := w.told.Step(history.Request{Op: history.Read, Caller: s.CallerID, Key: s.Key}, historicalAnswer(a))
 		require.True(w, ok, "L1: the key %s is gone", s.Key)
 		return
 	}
-	w.heed(s, a.historical())
+	w.heed(s, historicalAnswer(a))
 }
 
 func (w *world) loseJobs() {

@@ -18,7 +18,9 @@ import (
 	"pgregory.net/rapid"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/purchase"
 	"waybill/outbox/internal/query"
 	"waybill/test/history"
 )
@@ -53,10 +55,10 @@ type world struct {
 
 // stalled is an attempt that stands still after one of its steps, and may go on, or never will.
 type stalled struct {
-	*attempt
+	*purchase.Attempt
 
-	item     *completeItem // what it has seen, once the step is done
-	sendable time.Time     // until when it may send at most, by the promise
+	item     *intent.Result // what it has seen, once the step is done
+	sendable time.Time      // until when it may send at most, by the promise
 }
 
 func newWorld(t *rapid.T, ctx context.Context, db *pgxpool.Pool, caps carrier.Capabilities) *world {
@@ -143,18 +145,18 @@ func (w *world) submissionOf(caller string, key, parcel, body int) Submission {
 	s.CallerID, s.Key = caller, "k"+strconv.Itoa(key)
 	s.Parcel = Parcel{OrderID: 1_000_000 + w.number, ParcelNo: int32(parcel), LabelVersion: 1}
 	s.Shipment.WeightG = int64(1000*parcel + body)
-	return s.withBody(fmt.Sprintf("parcel %d, body %d", parcel, body))
+	return withBody(s, fmt.Sprintf("parcel %d, body %d", parcel, body))
 }
 
-func (s Submission) historical() history.Request {
+func historicalRequest(s Submission) history.Request {
 	return history.Request{
 		Op: history.Submit, Caller: s.CallerID, Key: s.Key,
 		Body: string(s.Fingerprint[:4]), Parcel: strconv.Itoa(int(s.Parcel.ParcelNo)),
 	}
 }
 
-// historical is an answer as the model knows it.
-func (a Answer) historical() history.Answer {
+// historicalAnswer is an answer as the model knows it.
+func historicalAnswer(a Answer) history.Answer {
 	told := history.Answer{}
 	if a.IntentID != uuid.Nil {
 		told.Intent = a.IntentID.String()
@@ -180,19 +182,19 @@ func (a Answer) historical() history.Answer {
 
 // submit sends a submission and returns its answer, on record. Only the caller says what it means.
 func (w *world) submit(client int, s Submission) history.Answer {
-	end := w.recorder.Begin(client, s.historical())
+	end := w.recorder.Begin(client, historicalRequest(s))
 	a, err := w.box.Accept(w.ctx, s)
 	require.NoError(w, err)
-	told := a.historical()
+	told := historicalAnswer(a)
 	end(told)
 	return told
 }
 
 // heed steps the model: the answer must be one that may be given now.
 func (w *world) heed(s Submission, a history.Answer) {
-	next, ok := w.told.Step(s.historical(), a)
+	next, ok := w.told.Step(historicalRequest(s), a)
 	if !ok {
-		w.Fatalf("L4, L6 or L7: %+v is told %+v, after %+v", s.historical(), a, w.told.Intents())
+		w.Fatalf("L4, L6 or L7: %+v is told %+v, after %+v", historicalRequest(s), a, w.told.Intents())
 	}
 	w.told = next
 	if a.Kind == history.Accepted {
@@ -220,19 +222,18 @@ func (w *world) stall(id uuid.UUID) {
 	began := w.now()
 	c, err := w.box.claim(w.ctx, id, w.carrier)
 	require.NoError(w, err)
-	if c.status != granted {
+	if c.Status != intent.Granted {
 		return
 	}
 	slept := 10 * time.Minute // a keyed carrier's margin takes that
 	if w.caps.Lookup != nil {
 		slept = w.caps.Lookup.QuietPeriod() - time.Second
 	}
+	pass := fullPass(nil)
+	pass.Account = w.buyer.worker.Accounts["sim"]
 	w.stalled = append(w.stalled, &stalled{
 		sendable: began.Add(w.box.cfg.Lease + slept),
-		attempt: &attempt{
-			Buyer: w.buyer, account: w.buyer.accounts["sim"], claimed: &c,
-			logger: zap.NewNop(), pass: fullPass(nil),
-		},
+		Attempt:  w.buyer.worker.NewAttempt(w.ctx, 0, &c, pass),
 	})
 }
 
@@ -240,35 +241,35 @@ func (w *world) stall(id uuid.UUID) {
 // process does that was stopped between the look and the send.
 func (w *world) goOn(s *stalled, asleep bool) {
 	var ship carrier.Shipment
-	require.NoError(w, json.Unmarshal(s.order.request, &ship))
+	require.NoError(w, json.Unmarshal(s.Order.Request, &ship))
 	var concl machine.Conclusion
-	if asleep && s.plan.Step == machine.CallStep {
+	if asleep && s.Plan.Step == machine.CallStep {
 		if w.now().After(s.sendable) {
 			return
 		}
-		concl = machine.ConcludeCall(s.before, w.carrier.Buy(w.ctx, carrier.Purchase{
-			CarrierKey: carrierKey(s.lease.slot, s.order.generation), Reference: s.order.reference, RequestFormat: s.order.format, Shipment: ship,
+		concl = machine.ConcludeCall(s.Before, w.carrier.Buy(w.ctx, carrier.Purchase{
+			CarrierKey: s.Lease.Key.ForCarrier(s.Order.Generation), Reference: s.Order.Reference, RequestFormat: s.Order.Format, Shipment: ship,
 		}), w.caps, w.box.cfg.Policy)
 	} else {
 		var err error
-		concl, err = s.step(w.ctx, ship)
+		concl, err = s.Perform(w.ctx)
 		require.NoError(w, err)
 	}
 	if label := concl.Label; label != nil {
 		label.Service = cmp.Or(label.Service, ship.Service)
 		label.Document.Format = cmp.Or(label.Document.Format, ship.Format)
 	}
-	s.item = &completeItem{
-		lease: s.lease, order: s.order, conclusion: concl, account: w.carrier.Account(),
-		began: s.before.Now, boughtAt: s.before.Now, labelID: uuid.Must(uuid.NewV7()),
+	s.item = &intent.Result{
+		Lease: s.Lease, Order: s.Order, Conclusion: concl, Account: w.carrier.Account(),
+		PlannedAt: s.Before.Now, BoughtAt: s.Before.Now, LabelID: uuid.Must(uuid.NewV7()),
 	}
 }
 
 // deliver offers what a stalled attempt has seen. A label whose intent is held is kept to be offered again.
 func (w *world) deliver(s *stalled) {
-	result, err := w.box.completing.Do(w.ctx, *s.item)
+	result, err := w.box.intents.TryComplete(w.ctx, *s.item)
 	require.NoError(w, err)
-	if result != lostLease || s.item.conclusion.State != Purchased {
+	if result != intent.Fenced || s.item.Conclusion.State != Purchased {
 		w.drop(s)
 	}
 }
@@ -289,7 +290,7 @@ func (w *world) reference(id uuid.UUID) string { return query.Reference(w.orders
 // asked the carrier would not be told for certain.
 func (w *world) mayStillBuy(id uuid.UUID) bool {
 	for _, s := range w.stalled {
-		if s.lease.intentID == id && s.item == nil {
+		if s.Lease.IntentID == id && s.item == nil {
 			return true
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/purchase"
 	"waybill/outbox/internal/recovery"
 )
 
@@ -71,7 +72,7 @@ func (o *Outbox) RecoveryStatus(ctx context.Context) (RecoveryStatus, error) {
 func (o *Outbox) NewChecker(accounts map[string]Account) *Checker {
 	planner := &recovery.Planner{Txn: o.txn, River: o.river}
 	for name, a := range accounts {
-		account := recovery.Account{Name: name, Number: a.Carrier.Account(), Lookup: a.findsByReference()}
+		account := recovery.Account{Name: name, Number: a.Carrier.Account(), Lookup: purchase.FindsByReference(a)}
 		_, account.Pieces = a.Carrier.(carrier.MultiPiece)
 		if account.Lookup {
 			account.Settles = a.Timeout + a.Carrier.Capabilities().Lookup.QuietPeriod()
@@ -79,7 +80,8 @@ func (o *Outbox) NewChecker(accounts map[string]Account) *Checker {
 		planner.Accounts = append(planner.Accounts, account)
 	}
 	o.planner.Store(planner)
-	return recovery.NewChecker(o.txn, o.river, o.labelJobs("checker", "check_id", accounts))
+	o.purchases.Checks.Store(true)
+	return recovery.NewChecker(o.txn, o.river, o.purchases.LabelJobs("checker", "check_id", accounts))
 }
 
 // AdvanceRecovery plans a recovery's lookups and applies their results. It returns the number of intents
@@ -90,9 +92,4 @@ func (o *Outbox) AdvanceRecovery(ctx context.Context) (int, error) {
 		return 0, nil
 	}
 	return planner.Advance(ctx)
-}
-
-func (a Account) findsByReference() bool {
-	lookup := a.Carrier.Capabilities().Lookup
-	return lookup != nil && !lookup.ByKey
 }

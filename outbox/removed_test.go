@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/outbox/internal/dispatch"
+	"waybill/outbox/internal/purchase"
 )
 
 // runWorker records a live worker that has the account.
@@ -76,7 +77,7 @@ func TestAccountIsNotRemoved(t *testing.T) {
 			b.runWorker("spare")
 			arrange(b)
 			require.Empty(t, b.awaitRemoval())
-			require.Equal(t, unknownCarrierWait, requireSnooze(t, b.work(id)))
+			require.Equal(t, purchase.UnknownAccountWait, requireSnooze(t, b.work(id)))
 			require.Equal(t, "sim", b.intent(id).Carrier)
 		})
 	}

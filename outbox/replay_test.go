@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/waiters"
 )
 
@@ -41,10 +42,10 @@ func TestLateRepeat(t *testing.T) {
 			require.True(t, late.Late)
 			late.Late = false
 			require.Equal(t, before, late)
-			require.Equal(t, Answer{Kind: KeyReused, IntentID: id}, b.accept(s.withBody("another")))
+			require.Equal(t, Answer{Kind: KeyReused, IntentID: id}, b.accept(withBody(s, "another")))
 			require.Equal(t, 1, b.carrier.callCount())
 			require.Zero(t, b.count(`SELECT count(*) FROM idempotency_keys`))
-			require.InDelta(t, 2, value(b.box.cfg.Metrics.lateRepeats), 0, "the replay and the other body")
+			require.InDelta(t, 2, value(b.box.cfg.Metrics.accept.LateRepeats), 0, "the replay and the other body")
 
 			other := s
 			other.Key += ":again"
@@ -57,7 +58,7 @@ func TestLateRepeat(t *testing.T) {
 // promised the same bytes. Whoever wants other words must keep these for the intents that have ended.
 func TestSavedAnswersKeepTheirWords(t *testing.T) {
 	t.Parallel()
-	intent, label := uuid.UUID{1}, uuid.UUID{2}
+	intentID, label := uuid.UUID{1}, uuid.UUID{2}
 	for state, want := range map[State]string{
 		Purchased: `{"label_id":"02000000-0000-0000-0000-000000000000","intent_id":"01000000-0000-0000-0000-000000000000",` +
 			`"state":"purchased","order_id":1001,"parcel_no":1,"label_version":2,"carrier":"sim","account":"SIM-1","service":"ground",` +
@@ -72,11 +73,11 @@ func TestSavedAnswersKeepTheirWords(t *testing.T) {
 			`any of the attempts, and nothing was bought. Order it again as a new label_version with a new key.",` +
 			`"instance":"req-1","intent_id":"01000000-0000-0000-0000-000000000000","carrier_code":"E17","carrier_message":"no such street"}`,
 	} {
-		_, got := ending{state: state, intentID: intent, requestID: "req-1", carrierCode: "E17", carrierMessage: "no such street", label: &Label{
-			ID: label, IntentID: intent, Parcel: Parcel{OrderID: 1001, ParcelNo: 1, LabelVersion: 2}, Carrier: "sim", Account: "SIM-1",
+		_, got := intent.Ending{State: state, IntentID: intentID, RequestID: "req-1", CarrierCode: "E17", CarrierMessage: "no such street", Label: &Label{
+			ID: label, IntentID: intentID, Parcel: Parcel{OrderID: 1001, ParcelNo: 1, LabelVersion: 2}, Carrier: "sim", Account: "SIM-1",
 			Service: "ground", TrackingNo: "T1", CostCents: 840, Currency: "USD", Format: "pdf",
 			BoughtAt: time.Date(2026, 4, 1, 10, 0, 0, 123456789, time.UTC),
-		}}.response()
+		}}.Response()
 		require.Equal(t, want, string(got))
 	}
 }
@@ -99,7 +100,7 @@ func TestLookup(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
 	s, id := b.accepted()
-	another := s.withBody("another").Fingerprint
+	another := withBody(s, "another").Fingerprint
 	lookup := func(caller, key string, fingerprint *[32]byte) Answer {
 		a, err := b.box.Lookup(t.Context(), caller, key, fingerprint)
 		require.NoError(t, err)
@@ -152,7 +153,7 @@ func TestWait(t *testing.T) {
 		err    error
 	}
 	waiting := func(b *testBundle) int {
-		n, _ := b.box.hub.Status()
+		n, _ := b.box.waiter.Hub.Status()
 		return n
 	}
 	// wait waits in the background.
@@ -222,7 +223,7 @@ func TestWait(t *testing.T) {
 		require.Equal(t, Doubtful, a.Kind)
 
 		// Nor later, when its end is no news: who repeats the order then waits for nothing.
-		h := b.box.hub
+		h := b.box.waiter.Hub
 		require.Eventually(t, func() bool { _, listening := h.Status(); return listening }, 10*time.Second, time.Millisecond)
 		for range 4 {
 			h.Poll()
@@ -242,7 +243,7 @@ func TestWait(t *testing.T) {
 		_, id := b.accepted()
 		w := wait(b, id)
 		require.Eventually(t, func() bool { return waiting(b) == 1 }, 10*time.Second, time.Millisecond)
-		b.box.hub.Close()
+		b.box.waiter.Hub.Close()
 		require.Equal(t, InProgress, (<-w).answer.Kind)
 	})
 }

@@ -10,18 +10,18 @@ import (
 	"waybill/carrier"
 )
 
-// reprint is the next version of an order, which wants the label before it voided.
-func (s Submission) reprint() Submission {
+// reprintOf is the next version of an order, which wants the label before it voided.
+func reprintOf(s Submission) Submission {
 	s.Parcel.LabelVersion++
 	s.Key += ":again"
 	s.VoidPrevious = true
-	return s.withBody("body of " + s.Key)
+	return withBody(s, "body of "+s.Key)
 }
 
 // buyReprint orders the reprint of an order and has it bought.
 func (v *voiding) buyReprint(of Submission) uuid.UUID {
 	v.t.Helper()
-	a := v.accept(of.reprint())
+	a := v.accept(reprintOf(of))
 	require.Equal(v.t, Accepted, a.Kind)
 	require.NoError(v.t, v.testBundle.work(a.IntentID))
 	require.Equal(v.t, Purchased, v.row(a.IntentID).State)
@@ -37,7 +37,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 		t.Parallel()
 		v, was := setupVoiding(t)
 		v.carrier.will(reply{answer: notBought}, reply{answer: unknown})
-		again := v.accept(v.order.reprint())
+		again := v.accept(reprintOf(v.order))
 		requireUntouched := func() {
 			require.Equal(t, was, v.now(was.ID))
 			require.Zero(t, v.count(voidJobs))
@@ -62,7 +62,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 		t.Parallel()
 		v, was := setupVoiding(t)
 		v.carrier.will(reply{answer: rejected})
-		refused := v.order.reprint()
+		refused := reprintOf(v.order)
 		require.NoError(t, v.testBundle.work(v.accept(refused).IntentID))
 		require.Equal(t, was, v.now(was.ID))
 
@@ -75,7 +75,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 	t.Run("OnceThoughTheCallerVoidsItToo", func(t *testing.T) {
 		t.Parallel()
 		v, was := setupVoiding(t)
-		again := v.accept(v.order.reprint()).IntentID
+		again := v.accept(reprintOf(v.order)).IntentID
 		tx, err := v.db.Begin(t.Context())
 		require.NoError(t, err)
 		_, err = tx.Exec(t.Context(), `
@@ -96,7 +96,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 	t.Run("NotIfItIsNotAskedFor", func(t *testing.T) {
 		t.Parallel()
 		v, was := setupVoiding(t)
-		s := v.order.reprint()
+		s := reprintOf(v.order)
 		s.VoidPrevious = false
 		require.NoError(t, v.testBundle.work(v.accept(s).IntentID))
 		require.Equal(t, was, v.now(was.ID))
@@ -159,7 +159,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
 				v, was := setupVoiding(t)
-				id := v.accept(v.order.reprint()).IntentID
+				id := v.accept(reprintOf(v.order)).IntentID
 				learn(v, id)
 				require.Equal(t, Purchased, v.row(id).State)
 				require.Equal(t, VoidRequested, v.now(was.ID).VoidState)
@@ -178,7 +178,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 		v.exec(`
 			CREATE TRIGGER refuse BEFORE INSERT ON river_job
 			FOR EACH ROW WHEN (NEW.kind = 'void_label') EXECUTE FUNCTION refuse()`)
-		again := v.accept(v.order.reprint()).IntentID
+		again := v.accept(reprintOf(v.order)).IntentID
 		require.NoError(t, v.testBundle.work(again))
 		require.Equal(t, InDoubt, v.row(again).State, "what cannot be stored is kept as evidence")
 		require.Equal(t, 1, v.count(`SELECT count(*) FROM labels`), "and not without the void")
@@ -189,7 +189,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 	t.Run("OfNoOtherCaller", func(t *testing.T) {
 		t.Parallel()
 		v, was := setupVoiding(t)
-		theirs := v.order.reprint()
+		theirs := reprintOf(v.order)
 		theirs.CallerID = "returns" // The API refuses it, by MayOrder.
 		require.NoError(t, v.testBundle.work(v.accept(theirs).IntentID))
 		require.Equal(t, was, v.now(was.ID))
@@ -207,7 +207,7 @@ func TestAParcelWithTwoLiveLabelsShows(t *testing.T) {
 		}
 	}
 	requireShown(nil)
-	s := v.order.reprint()
+	s := reprintOf(v.order)
 	s.VoidPrevious = false
 	require.NoError(t, v.testBundle.work(v.accept(s).IntentID))
 	requireShown(map[string]int{VoidNone: 1})
@@ -244,6 +244,6 @@ func TestOnlyReprintsLookForALabelBefore(t *testing.T) {
 	s, id := b.accepted()
 	require.NoError(t, b.work(id))
 	require.Zero(t, looked())
-	require.NoError(t, b.work(b.accept(s.reprint()).IntentID))
+	require.NoError(t, b.work(b.accept(reprintOf(s)).IntentID))
 	require.Equal(t, 1, looked())
 }

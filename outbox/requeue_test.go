@@ -14,6 +14,8 @@ import (
 
 	"waybill/carrier"
 	"waybill/outbox/internal/dispatch"
+	"waybill/outbox/internal/intent"
+	"waybill/outbox/internal/purchase"
 	"waybill/outbox/internal/txn"
 )
 
@@ -77,7 +79,7 @@ func TestDoorbell(t *testing.T) {
 		s := submission()
 		s.Carrier = "dove"
 		id := b.accept(s).IntentID
-		require.Equal(t, unknownCarrierWait, requireSnooze(t, b.buyer.Work(t.Context(), rung(BuyLabel{IntentID: id, Carrier: "dove"}))))
+		require.Equal(t, purchase.UnknownAccountWait, requireSnooze(t, b.buyer.Work(t.Context(), rung(BuyLabel{IntentID: id, Carrier: "dove"}))))
 		require.Zero(t, b.row(id).Attempts)
 	})
 
@@ -96,7 +98,7 @@ func TestDoorbell(t *testing.T) {
 		s := submission()
 		s.Carrier = "dove"
 		id := b.accept(s).IntentID
-		require.Equal(t, unknownCarrierWait, requireSnooze(t, b.work(id))) // The job says that it is sim's.
+		require.Equal(t, purchase.UnknownAccountWait, requireSnooze(t, b.work(id))) // The job says that it is sim's.
 		b.exec(`DELETE FROM dispatch_accounts`)
 		b.warm()
 		require.ErrorIs(t, b.work(id), txn.ErrBroken)
@@ -191,7 +193,7 @@ func TestNextRetry(t *testing.T) {
 		for range 50 {
 			delay := b.buyer.NextRetry(job).Sub(t0)
 			require.GreaterOrEqual(t, delay, time.Duration(0), "after %d failures", failures)
-			require.LessOrEqual(t, delay, maxBackoff, "after %d failures", failures)
+			require.LessOrEqual(t, delay, 30*time.Second, "after %d failures", failures)
 		}
 	}
 }
@@ -258,7 +260,7 @@ func (b *testBundle) claimed(id uuid.UUID) {
 	b.t.Helper()
 	c, err := b.box.claim(b.t.Context(), id, b.carrier)
 	require.NoError(b.t, err)
-	require.Equal(b.t, granted, c.status)
+	require.Equal(b.t, intent.Granted, c.Status)
 }
 
 // TestShareOfWorkers: what a carrier has above its share of the shared queue's workers is moved aside, and

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"context"
 	"encoding/json/v2"
 	"fmt"
@@ -235,9 +236,9 @@ func version(first Submission, n int32, choices ...string) Submission {
 			s.Carrier, s.Shipment = account, ship
 			continue
 		}
-		s.Fallbacks = &Fallbacks{Choices: append(slices.Clone(deref(s.Fallbacks).Choices), Choice{account, ship})}
+		s.Fallbacks = &Fallbacks{Choices: append(slices.Clone(cmp.Or(s.Fallbacks, &Fallbacks{}).Choices), Choice{Carrier: account, Shipment: ship})}
 	}
-	return s.withBody(s.Key)
+	return withBody(s, s.Key)
 }
 
 func replacing(s Submission) Submission {
@@ -265,7 +266,7 @@ func (r *restoreRig) order(s Submission) Intent {
 
 // refuse makes the first n choices of an order reject it.
 func (r *restoreRig) refuse(s Submission, n int) {
-	for _, c := range append([]Choice{{s.Carrier, s.Shipment}}, deref(s.Fallbacks).Choices...)[:n] {
+	for _, c := range append([]Choice{{Carrier: s.Carrier, Shipment: s.Shipment}}, cmp.Or(s.Fallbacks, &Fallbacks{}).Choices...)[:n] {
 		r.ledger.refused[c.Carrier+" "+referenceOf(s)+" "+c.Shipment.Service] = true
 	}
 }

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"context"
 	"testing"
 
@@ -8,6 +9,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	"waybill/outbox/internal/revise"
 )
 
 // bought is a label of a new order.
@@ -78,15 +81,15 @@ func TestRevise(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
 		s, was := b.bought()
-		r := revising{callerID: s.CallerID, id: was.ID, change: Change{Note: new("mine")}, when: Condition{1}}
-		require.NoError(t, b.box.txn.InTx(t.Context(), "test", r.run))
-		require.NoError(t, b.box.txn.InTx(t.Context(), "test", r.run))
-		require.NoError(t, r.err, "run again, it recognises its own")
-		require.EqualValues(t, 2, r.label.Revision)
+		r := revise.Transaction{CallerID: s.CallerID, ID: was.ID, Change: Change{Note: new("mine")}, When: Condition{1}}
+		require.NoError(t, b.box.txn.InTx(t.Context(), "test", r.Run))
+		require.NoError(t, b.box.txn.InTx(t.Context(), "test", r.Run))
+		require.NoError(t, r.Refusal, "run again, it recognises its own")
+		require.EqualValues(t, 2, r.Label.Revision)
 		_, err := b.box.Revise(t.Context(), s.CallerID, was.ID, Change{Note: new("theirs")}, nil)
 		require.NoError(t, err)
-		require.NoError(t, b.box.txn.InTx(t.Context(), "test", r.run))
-		require.ErrorIs(t, r.err, ErrUnavailable)
+		require.NoError(t, b.box.txn.InTx(t.Context(), "test", r.Run))
+		require.ErrorIs(t, r.Refusal, ErrUnavailable)
 		require.Equal(t, "theirs", b.label(s.CallerID, was.ID).Note)
 	})
 }
@@ -157,7 +160,8 @@ func TestReviseProperty(t *testing.T) {
 				when = Condition{rapid.Int64Range(-1, int64(len(history))).Draw(t, "revision")}
 			}
 			now := history[len(history)-1]
-			wanted := change.of(now)
+			wanted := now
+			wanted.Held, wanted.Note = *cmp.Or(change.Held, &now.Held), *cmp.Or(change.Note, &now.Note)
 			got, err := b.box.Revise(context.Background(), s.CallerID, label.ID, change, when)
 			switch {
 			case when != nil && when[0] != now.Revision && (wanted != now || when[0] < 1 || when[0] > now.Revision):

@@ -22,7 +22,7 @@ func TestTheLabelBeforeIsNotTheReprints(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			v, was := setupVoiding(t)
-			id := v.left(v.order.reprint())
+			id := v.left(reprintOf(v.order))
 			label := v.carrier.byKey[v.carrier.calls[0].CarrierKey]
 			label.Document = carrier.Document{}
 			if spelled.id != "" {

@@ -175,9 +175,9 @@ func TestLightParcelsDoNotPriceHeavyOnes(t *testing.T) {
 		s := submission()
 		change(&s.Shipment)
 		id := b.accept(s).IntentID
-		p, err := b.buyer.admit(t.Context(), jobOf(t.Context(), b.db, id))
+		p, err := b.buyer.worker.Route(t.Context(), jobOf(t.Context(), b.db, id))
 		require.NoError(t, err)
-		require.True(t, p.unpriced())
+		require.True(t, p.Permit.Unpriced)
 		b.requireSpend(AccountActive, 600, 10_000)
 		b.carrier.will(reply{answer: rejected})
 		require.NoError(t, b.finish(id, p))

@@ -9,11 +9,12 @@ import (
 
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/intent"
 )
 
 func TestLateLabelIsAdoptedOnlyAtItsChoice(t *testing.T) {
 	t.Parallel()
-	for name, want := range map[string]completion{"Moved": lostLease, "Returned": stored} {
+	for name, want := range map[string]intent.Completion{"Moved": intent.Fenced, "Returned": intent.Stored} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b, spare, s := setupFailover(t, blind)
@@ -31,7 +32,7 @@ func TestLateLabelIsAdoptedOnlyAtItsChoice(t *testing.T) {
 				b.workOn(id, 1)
 				require.Equal(t, "sim", b.intent(id).Carrier)
 			}
-			got, err := b.box.completing.Do(t.Context(), bought(first))
+			got, err := b.box.intents.TryComplete(t.Context(), bought(first))
 			require.NoError(t, err)
 			require.Equal(t, want, got)
 		})
@@ -46,6 +47,6 @@ func TestStalledWorkerNeedsANewSlot(t *testing.T) {
 	b.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: time.Second, RequestsPerMinute: slowRate}})
 	_, p := b.inFlight()
 	stalled.Store(int64(2 * policy.Tolerance))
-	_, err := p.permit.Reserve(t.Context(), time.Second)
+	_, err := p.Permit.Reserve(t.Context(), time.Second)
 	require.ErrorIs(t, err, dispatch.ErrNoSlot)
 }

@@ -18,8 +18,10 @@ import (
 
 	"waybill/carrier"
 	"waybill/outbox/internal/fetch"
+	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/purchase"
 	"waybill/outbox/internal/query"
 )
 
@@ -100,12 +102,12 @@ func (b *testBundle) remoteID(id uuid.UUID) (stored string) {
 func (b *testBundle) query(id uuid.UUID, remoteID string) carrier.Query {
 	b.t.Helper()
 	q := carrier.Query{RemoteID: remoteID}
-	var owner slot
+	var owner intent.Key
 	var generation int
 	require.NoError(b.t, b.db.QueryRow(b.t.Context(), `
 		SELECT reference, created_at, request, caller_id, idem_key, key_generation FROM label_intents WHERE intent_id = $1`,
-		id).Scan(&q.Reference, &q.Since, &q.Shipment, &owner.caller, &owner.key, &generation))
-	q.CarrierKey = carrierKey(owner, generation)
+		id).Scan(&q.Reference, &q.Since, &q.Shipment, &owner.Caller, &owner.Name, &generation))
+	q.CarrierKey = owner.ForCarrier(generation)
 	return q
 }
 
@@ -168,12 +170,12 @@ func TestTwoSteps(t *testing.T) {
 		t.Parallel()
 		b, c, _ := setupTwoSteps(t)
 		core, logs := observer.New(zap.WarnLevel)
-		b.buyer.logger = zap.New(core)
+		b.buyer.worker.Logger = zap.New(core)
 		_, id := b.accepted()
 		c.onMade = func() { b.expireLease(id) }
 		requireSnooze(t, b.work(id))
-		require.Equal(t, 1, logs.FilterMessage(leaseGone).Len(), "and not that the lease was too short")
-		require.Zero(t, logs.FilterMessage(leaseTooShort).Len())
+		require.Equal(t, 1, logs.FilterMessageSnippet("call not begun: the lease had expired").Len(), "and not that the lease was too short")
+		require.Zero(t, logs.FilterMessageSnippet("call not begun: the lease does not cover it").Len())
 		require.Zero(t, c.callCount())
 		require.Empty(t, b.remoteID(id))
 		c.onMade = nil
@@ -221,7 +223,7 @@ func TestTwoSteps(t *testing.T) {
 		_, id := b.accepted()
 		granted, err := b.box.claim(t.Context(), id, c)
 		require.NoError(t, err)
-		require.Equal(t, machine.PrepareStep, granted.plan.Step)
+		require.Equal(t, machine.PrepareStep, granted.Plan.Step)
 		require.Zero(t, b.row(id).OpenCalls, "nothing can have been sent")
 		b.expireLease(id)
 		require.NoError(t, b.work(id))
@@ -243,7 +245,7 @@ func TestTwoSteps(t *testing.T) {
 	t.Run("ALeaseThatLeavesTooLittleForItGrows", func(t *testing.T) {
 		t.Parallel()
 		const lease = time.Minute
-		timeout := lease - margin(lease) - 60*time.Millisecond // The first lease leaves 60 ms to prepare.
+		timeout := lease - purchase.Margin(lease) - 60*time.Millisecond // The first lease leaves 60 ms to prepare.
 		b := setup(t, byLookup, func(c *Config) { c.Lease = lease })
 		c := &twoStepCarrier{fakeCarrier: b.carrier, needs: 20 * time.Second}
 		var err error
@@ -414,7 +416,7 @@ func TestGenerationsAreNobodysKey(t *testing.T) {
 	for _, caller := range []string{"a", "2", "a-2"} {
 		for _, key := range []string{"k", "2:a:k", ":2:a:k", "a:k", "2"} {
 			for generation := 1; generation <= 3; generation++ {
-				made := carrierKey(slot{caller: caller, key: key}, generation)
+				made := intent.Key{Caller: caller, Name: key}.ForCarrier(generation)
 				require.NotContains(t, seen, made)
 				seen[made] = caller
 				require.True(t, strings.HasPrefix(made, "carrier:"))
@@ -526,7 +528,7 @@ func TestDocuments(t *testing.T) {
 				t.Parallel()
 				b, c, fetcher := setupTwoSteps(t)
 				_, labelID := b.sold()
-				forget(c, b.buyer.accounts)
+				forget(c, b.buyer.worker.Accounts)
 				requireSnooze(t, fetchOnce(t, fetcher, labelID))
 				b.exec(`UPDATE label_intents SET finished_at = finished_at - make_interval(secs => $1)`, fetch.RetryFor.Seconds())
 				require.NoError(t, fetchOnce(t, fetcher, labelID))

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/settle"
@@ -292,15 +293,15 @@ func TestAMismatchThatNobodyHasDealtWith(t *testing.T) {
 }
 
 // shownVoid is an intent whose call has not told of its label yet. A look-up has shown that as void, and a person is asked.
-func (b *testBundle) shownVoid() (id uuid.UUID, late completeItem) {
+func (b *testBundle) shownVoid() (id uuid.UUID, late intent.Result) {
 	b.t.Helper()
 	_, id = b.accepted()
 	first, err := b.box.claim(b.t.Context(), id, b.carrier)
 	require.NoError(b.t, err)
 	late = bought(first)
-	shown := *late.conclusion.Label
-	shown.Reference, shown.Voided = first.order.reference, true
-	b.carrier.sold[first.order.reference] = []carrier.Label{shown}
+	shown := *late.Conclusion.Label
+	shown.Reference, shown.Voided = first.Order.Reference, true
+	b.carrier.sold[first.Order.Reference] = []carrier.Label{shown}
 	b.expireLease(id)
 	require.NoError(b.t, b.work(id))
 	return id, late
@@ -312,9 +313,9 @@ func TestALateLabelThatWasDismissed(t *testing.T) {
 	b := setup(t, byLookup)
 	id, late := b.shownVoid()
 	b.again(id)
-	got, err := b.box.completing.Do(t.Context(), late)
+	got, err := b.box.intents.TryComplete(t.Context(), late)
 	require.NoError(t, err)
-	require.Equal(t, dismissed, got)
+	require.Equal(t, intent.Dismissed, got)
 	require.Zero(t, b.row(id).Labels, "a void label is on the parcel")
 }
 
@@ -382,13 +383,13 @@ func TestALateLabelOfAnEarlierKey(t *testing.T) {
 }
 
 // completeDuring applies a settlement and makes the late result wait for its lock.
-func (b *testBundle) completeDuring(s Settlement, late completeItem) completion {
+func (b *testBundle) completeDuring(s Settlement, late intent.Result) intent.Completion {
 	b.t.Helper()
-	got := make(chan completion, 1)
+	got := make(chan intent.Completion, 1)
 	service := b.box.settlements
 	service.Complete = func(ctx context.Context, tx pgx.Tx, d settle.Decision) error {
 		go func() {
-			c, _ := b.box.completing.Do(context.WithoutCancel(ctx), late)
+			c, _ := b.box.intents.TryComplete(context.WithoutCancel(ctx), late)
 			got <- c
 		}()
 		b.awaitLock()
@@ -407,7 +408,7 @@ func TestDismissedWhileItsCallWaits(t *testing.T) {
 	require.Equal(t, SettledByPerson, b.row(id).SettledBy)
 
 	s := Settlement{IntentID: id, Verdict: VerdictTryAgain, Attempts: b.row(id).Attempts, Actor: "jane", Why: "it is void"}
-	require.Equal(t, dismissed, b.completeDuring(s, late))
+	require.Equal(t, intent.Dismissed, b.completeDuring(s, late))
 	require.Zero(t, b.row(id).Labels, "a void label is on the parcel")
 }
 
@@ -419,7 +420,7 @@ func TestSoldWhileSomebodySettles(t *testing.T) {
 	first, err := b.box.claim(t.Context(), id, b.carrier)
 	require.NoError(t, err)
 	late := bought(first)
-	late.conclusion = machine.ConcludeCall(first.before, tooDear(), byLookup, b.box.cfg.Policy)
+	late.Conclusion = machine.ConcludeCall(first.Before, tooDear(), byLookup, b.box.cfg.Policy)
 	b.expireLease(id)
 	b.carrier.findErr = carrier.ErrNoLookup
 	require.NoError(t, b.work(id))
@@ -428,7 +429,7 @@ func TestSoldWhileSomebodySettles(t *testing.T) {
 	attempts := b.row(id).Attempts
 	settled := make(chan error, 1)
 	require.NoError(t, b.box.txn.InTx(t.Context(), "complete", func(ctx context.Context, tx pgx.Tx) error {
-		if _, err := b.box.completer.complete(ctx, tx, []completeItem{late}); err != nil {
+		if _, err := b.box.intents.CompleteIn(ctx, tx, []intent.Result{late}); err != nil {
 			return err
 		}
 		go func() {
@@ -460,13 +461,13 @@ func TestSoldWhileAnotherLateAnswerCommits(t *testing.T) {
 	seen := b.row(id)
 
 	mute := bought(second)
-	mute.conclusion = machine.ConcludeCall(second.before, unknown, blind, b.box.cfg.Policy)
+	mute.Conclusion = machine.ConcludeCall(second.Before, unknown, blind, b.box.cfg.Policy)
 	require.NoError(t, b.box.txn.InTx(t.Context(), "complete", func(ctx context.Context, tx pgx.Tx) error {
-		if _, err := b.box.completer.complete(ctx, tx, []completeItem{mute}); err != nil {
+		if _, err := b.box.intents.CompleteIn(ctx, tx, []intent.Result{mute}); err != nil {
 			return err
 		}
-		got, err := b.box.completing.Do(t.Context(), b.soldTooDear(first, blind))
-		require.Equal(t, lostLease, got)
+		got, err := b.box.intents.TryComplete(t.Context(), b.soldTooDear(first, blind))
+		require.Equal(t, intent.Fenced, got)
 		return err
 	}))
 	require.ErrorIs(t, b.box.Settle(t.Context(), Settlement{
@@ -484,7 +485,7 @@ func TestSoldWhileSomebodyGivesUp(t *testing.T) {
 	b.expireLease(id)
 	require.NoError(t, b.work(id), "left to a person")
 	s := Settlement{IntentID: id, Verdict: VerdictGiveUp, Attempts: b.row(id).Attempts, Actor: "jane", Why: "nothing in the portal"}
-	require.Equal(t, tooLate, b.completeDuring(s, b.soldTooDear(first, blind)), "reconciliation tells only of what came after the end")
+	require.Equal(t, intent.TooLate, b.completeDuring(s, b.soldTooDear(first, blind)), "reconciliation tells only of what came after the end")
 }
 
 // TestAnOpenCallKeepsItsKey: the first answer was lost, and the carrier says of the second call that what it was asked for can no longer

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/intent"
 )
 
 // voiding is a bundle with a label that was bought, and a worker that voids.
@@ -185,7 +186,7 @@ func TestVoid(t *testing.T) {
 		require.Equal(t, []carrier.VoidRequest{want, want}, v.carrier.voids)
 		for _, key := range []string{v.order.Key, v.order.Key + ":void", "void:" + v.order.Key} {
 			for generation := range 3 {
-				require.NotEqual(t, want.CarrierKey, carrierKey(slot{"fulfilment", key}, generation))
+				require.NotEqual(t, want.CarrierKey, intent.Key{Caller: "fulfilment", Name: key}.ForCarrier(generation))
 			}
 		}
 	})

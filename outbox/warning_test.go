@@ -26,7 +26,7 @@ func TestLabelWarningIsStoredAndCounted(t *testing.T) {
 	label, err := b.box.AnyLabel(t.Context(), intent.LabelID)
 	require.NoError(t, err)
 	require.Equal(t, carrier.WarningDutiesNotPrepaid, label.Warning)
-	require.InDelta(t, 1, value(b.box.cfg.Metrics.warnings.WithLabelValues("sim", label.Warning)), 0)
+	require.InDelta(t, 1, value(b.box.cfg.Metrics.purchase.Warnings.WithLabelValues("sim", label.Warning)), 0)
 }
 
 func TestWarningOfASearchIsCounted(t *testing.T) {
@@ -35,6 +35,6 @@ func TestWarningOfASearchIsCounted(t *testing.T) {
 	b.carrier.sold[b.intent().Reference][0].Warning = carrier.WarningFormsNotRecovered
 	require.Equal(t, Purchased, b.step().State)
 	b.runSearch()
-	require.InDelta(t, 1, value(b.box.cfg.Metrics.warnings.WithLabelValues("sim", carrier.WarningFormsNotRecovered)), 0)
-	require.InDelta(t, 1, value(b.box.cfg.Metrics.ended.WithLabelValues("sim", "purchased", "")), 0)
+	require.InDelta(t, 1, value(b.box.cfg.Metrics.purchase.Warnings.WithLabelValues("sim", carrier.WarningFormsNotRecovered)), 0)
+	require.InDelta(t, 1, value(b.box.cfg.Metrics.purchase.Ended.WithLabelValues("sim", "purchased", "")), 0)
 }

@@ -12,7 +12,7 @@ import (
 
 // dispatcherEvents are the dispatcher's transactions: a purchase asks for its account, a permit is taken
 // or returned, and a round releases parked work.
-var dispatcherEvents = []string{"admit", "account", "release"}
+var dispatcherEvents = []string{"route", "account", "release"}
 
 func (h hit) dispatches() bool { return slices.Contains(dispatcherEvents, h.event()) }
 

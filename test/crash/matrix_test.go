@@ -171,7 +171,7 @@ func requireAll(t *testing.T, reached map[string]bool, outcomes []outcome) {
 }
 
 // worst are the points around which a death leaves the most to others; their pairs are always played.
-var worst = []string{"accept.after_commit", "claim.after_commit", "call.after_answer", "journal.after_commit", "complete.before_commit"}
+var worst = []string{"accept.after_commit", "claim.after_commit", "call.after_answer", "record.after_commit", "complete.before_commit"}
 
 // TestEveryPairOfDeaths: whoever recovers from a death dies too, at every point that it reaches.
 func TestEveryPairOfDeaths(t *testing.T) {
@@ -204,7 +204,7 @@ func TestSleepersMeet(t *testing.T) {
 	}
 	chosen := func(h hit) bool {
 		if *full {
-			return slices.Contains([]string{"claim", "look_up", "journal", "call", "complete"}, h.event())
+			return slices.Contains([]string{"claim", "look_up", "record", "call", "complete"}, h.event())
 		}
 		return h.event() == "call"
 	}
@@ -239,7 +239,7 @@ func TestDispatchersMeet(t *testing.T) {
 		whole = append(whole, cell{class: scenarios[script].quickClass, script: script, way: way{name: "unbroken"}})
 	}
 	chosen := func(h hit) bool {
-		if h.point == "admit.after_commit" || h.point == "release.before_commit" {
+		if h.point == "route.after_commit" || h.point == "release.before_commit" {
 			return true
 		}
 		return *full && (h.point == "call.after_answer" || h.dispatches() && !h.beforeBegin())

@@ -75,7 +75,7 @@ var scenarios = map[string]scenario{
 	"FoundCancelled": {replies: lost, cancelBefore: 2, caps: replacing, quickClass: carrier.Blind, quickEvents: []string{"cancel"}},
 	"Reprinted":      {replies: lost, caps: byKey, quickClass: carrier.ByLookup, quickEvents: []string{"call"}},
 	"ReprintedLate":  {replies: scripts["Late"], caps: byKey, quickClass: carrier.ByLookup},
-	"Resent":         {replies: never, caps: byKey, quickClass: carrier.ByLookup, quickEvents: []string{"journal"}},
+	"Resent":         {replies: never, caps: byKey, quickClass: carrier.ByLookup, quickEvents: []string{"record"}},
 
 	"Pieces":      {pieces: true, replies: lost, quickClass: carrier.ByLookup, quickEvents: []string{"complete", "document"}},
 	"PiecesShort": {pieces: true, replies: []reply{{charge: true, short: true}}, quickClass: carrier.Blind, quickEvents: []string{"call", "settle"}},
@@ -87,10 +87,10 @@ var scenarios = map[string]scenario{
 	"ManifestPending": {manifest: manifestPending, pieces: true, caps: new(classes[carrier.Blind]), quickClass: carrier.Blind},
 
 	"Parked":   {replies: never, dispatching: dispatching{queued: true}, quickClass: carrier.ByLookup, quickEvents: []string{"account", "release"}},
-	"Reserved": {replies: never, dispatching: dispatching{limited: true}, quickClass: carrier.Keyed, quickEvents: []string{"admit", "call"}},
+	"Reserved": {replies: never, dispatching: dispatching{limited: true}, quickClass: carrier.Keyed, quickEvents: []string{"route", "call"}},
 	"Returned": {
 		replies: []reply{busy, busy, lost[0]}, fallback: true, dispatching: dispatching{returns: true},
-		quickClass: carrier.Blind, quickEvents: []string{"admit", "call"},
+		quickClass: carrier.Blind, quickEvents: []string{"route", "call"},
 	},
 	"LookedUpEarly": {
 		replies: slices.Concat(never, never, scripts["Late"]), fallback: true, caps: keyAndLookup,
@@ -116,7 +116,7 @@ func (sc scenario) covers(h hit) bool {
 	case sc.dispatching != dispatching{} || sc.caps == keyAndLookup:
 		return h.dispatches() || event == "call" || h.point == "claim.after_commit" || h.point == "complete.after_commit"
 	default:
-		return !h.dispatches() || sc.fallback && event == "admit"
+		return !h.dispatches() || sc.fallback && event == "route"
 	}
 }
 

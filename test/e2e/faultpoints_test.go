@@ -62,7 +62,7 @@ func TestEveryPointKillsTheProcess(t *testing.T) {
 // package crash dies there.
 func reaches(class simserver.Mode, event string) bool {
 	switch event {
-	case "look_up", "journal":
+	case "look_up", "record":
 		return class == simserver.Lookup
 	case "settle":
 		return class == simserver.Blind

@@ -49,6 +49,7 @@ func TestJudge(t *testing.T) {
 		"TheClientBringsItsBackOffOnly":   {goPackage{"waybill/client", []string{"github.com/cenkalti/backoff/v4", "github.com/google/uuid"}}, "uuid"},
 		"TheClientKnowsNoService":         {goPackage{"waybill/client", []string{"waybill/internal/contract/problem"}}, "problem"},
 		"SiblingsNeverMeet":               {goPackage{"waybill/caller", []string{"waybill/outbox"}}, "waybill/outbox"},
+		"AcceptingKnowsNoWorker":          {goPackage{"waybill/outbox/internal/accept", []string{"waybill/outbox/internal/purchase"}}, "purchase"},
 		"ArrowsPointDown":                 {goPackage{"waybill/carrier/sim", []string{"waybill/outbox"}}, "waybill/outbox"},
 		"AdaptersKnowNoDatabase":          {goPackage{"waybill/carrier/sim", []string{"github.com/jackc/pgx/v5"}}, "pgx"},
 		"TestHelpersAreForTests":          {goPackage{"waybill/outbox", []string{"github.com/stretchr/testify/require"}}, "testify"},

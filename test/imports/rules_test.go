@@ -126,7 +126,13 @@ var rules = []rule{
 		why:        "the scheduling policy is pure",
 	},
 	{
-		packages: "outbox/... document/...",
+		packages: "outbox/internal/...",
+		allow:    "outbox/internal/... document carrier internal/...",
+		deny:     services + "outbox/internal/accept outbox/internal/purchase",
+		why:      "the API's side and the worker's side meet only in package outbox",
+	},
+	{
+		packages: "outbox document/...",
 		allow:    "outbox/internal/... document/... carrier internal/...",
 		deny:     services,
 		why:      "the outbox names no carrier and knows no API key",

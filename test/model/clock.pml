@@ -1,6 +1,6 @@
 /* The times of one label intent. intent.pml takes for granted that whatever was sent before a quiet
  * period has arrived, and shows, at its end; and that a key is remembered for as long as it is relied
- * on. Here both are computed, with the lease, the time-outs and the ages that outbox/decide.go
+ * on. Here both are computed, with the lease, the time-outs and the ages that package machine
  * compares, in whole ticks of one clock, against a carrier that may be as slow as it promises.
  *
  * With -DKEYED the carrier honours a key, for WINDOW ticks since its first use; with -DLOOKUP it shows
@@ -96,7 +96,7 @@ bool engaged[W + 1];
 #define KEY_HONOURED false
 #endif
 
-/* ---- decide.go, claim.go, journal.go ---- */
+/* ---- machine/plan.go, intent/claim.go, intent/record.go ---- */
 
 #define CLAIMABLE (MY_TURN && ordered && !finished && lease_left == 0 && open_calls < MOST_OPEN)
 #define CALL (open_calls == 0 || KEY_HONOURED)
@@ -140,7 +140,7 @@ inline planCall(opened) {
 	}
 }
 
-/* ---- attempt.go ---- */
+/* ---- purchase/attempt.go ---- */
 
 #ifdef BUG_LEASE_NOT_CHECKED
 #define COVERED true
@@ -158,7 +158,7 @@ inline arrive() {
 	assert(CHARGED_ONCE)
 }
 
-/* ---- complete.go, write.go ---- */
+/* ---- intent/complete.go, intent/conclusions.go ---- */
 
 inline release() {
 	lease_left = 0;

@@ -137,7 +137,7 @@ inline laws() {
 #define NONE_VANISHES (ordered || !accepted)                                     /* when all is quiet */
 #define NONE_IS_FORGOTTEN (FINAL || (state == in_doubt && settled_by == person)) /* when all is quiet */
 
-/* ---- decide.go, claim.go, journal.go: one transaction takes the lease, plans, and journals ---- */
+/* ---- intent/claim.go, intent/record.go: one transaction takes the lease, plans, and records ---- */
 
 /* The terms on which this worker calls, by its configuration. While that changes, workers differ. */
 #if defined(RECONFIGURED) || defined(REKEYED)
@@ -241,7 +241,7 @@ inline planCall(opened) {
 }
 
 #ifdef RESTORED
-/* lostcall.go */
+/* purchase/restore.go */
 inline withLostCall() {
 	unmet = false;
 #if defined(KEYED) && defined(LOOKUP)
@@ -302,7 +302,7 @@ inline claim() {
 	laws()
 }
 
-/* ---- attempt.go: the call. The request arrives while the worker waits, or when it no longer does ---- */
+/* ---- purchase/attempt.go: the call. The request arrives while the worker waits, or when it no longer does ---- */
 
 #if !defined(KEYED) || defined(BUG_NEW_KEY_ON_TAKEOVER)
 #define REMEMBERED(terms) false
@@ -376,7 +376,7 @@ inline lookUp() {
 	fi
 }
 
-/* ---- conclude.go: what a result makes of the intent: its state, who settles, what it closes ---- */
+/* ---- machine/call.go: what a result makes of the intent: its state, who settles, what it closes ---- */
 
 /* A label keeps its terms, by which it is judged if it comes late. */
 #ifdef RETURN
@@ -445,7 +445,7 @@ inline concludeLookup() {
 	mine = (proved -> mine : LABEL_TERMS)
 }
 
-/* ---- complete.go, write.go: one transaction stores the conclusion ---- */
+/* ---- intent/complete.go, intent/conclusions.go: one transaction stores the conclusion ---- */
 
 /* A label for a cancelled order is discarded in the transaction that stores it. */
 #ifdef BUG_CANCEL_NOT_SEEN
@@ -704,7 +704,7 @@ end:
 	od
 }
 
-/* ---- accept.go, sweep.go, ring.go ---- */
+/* ---- accept/accept.go, maintenance/keys.go, jobs/requeue.go ---- */
 
 inline accept() {
 	if
@@ -733,7 +733,7 @@ inline insertLost() {
 	job = ready
 }
 
-/* cancel.go, failover.go: possible whenever no call is open. The code chooses among these moments. */
+/* intent/cancel.go, purchase/failover.go: possible whenever no call is open. The code chooses among these moments. */
 #ifdef BUG_OPEN_CALL_IGNORED
 #define IDLE (state == pending)
 #else

@@ -23,38 +23,37 @@ func one(before, after string) []edit { return []edit{{before, after}} }
 var table = []mutant{
 	// Accept.
 	{
-		"job outside of the transaction", "outbox/accept.go",
-		one(`jobs.InsertParams(ctx, tx, a.river, purchases); err`,
-			`a.txn.InTx(ctx, "bell", func(ctx context.Context, tx pgx.Tx) error { return jobs.InsertParams(ctx, tx, a.river, purchases) }); err`),
+		"job outside of the transaction", "outbox/internal/accept/accept.go",
+		one(`jobs.InsertParams(ctx, tx, s.cfg.River, purchases); err`,
+			`s.cfg.Txn.InTx(ctx, "job", func(ctx context.Context, tx pgx.Tx) error { return jobs.InsertParams(ctx, tx, s.cfg.River, purchases) }); err`),
 		"./outbox", "TestLostCommit/AcceptWithoutPatience/Applied",
 		"a job without an intent, or an intent without a job",
 	},
 	{
-		"answer before COMMIT", "outbox/accept.go",
+		"answer before COMMIT", "outbox/internal/accept/accept.go",
 		[]edit{
-			{`	err := a.txn.InTx(ctx, "accept", func(`, `	early := make(chan error, 2)
-	go func() { early <- a.txn.InTx(ctx, "accept", func(`},
-			{`		answers, err = a.accept(ctx, tx, items)
+			{`	err = s.cfg.Txn.InTx(ctx, "accept", func(`, `	early := make(chan error, 2)
+	go func() { early <- s.cfg.Txn.InTx(ctx, "accept", func(`},
+			{`		answers, err = s.insert(ctx, tx, orders)
 		return err
 	})
 	return answers, err
-`, `		if answers, err = a.accept(ctx, tx, items); err == nil {
+`, `		if answers, err = s.insert(ctx, tx, orders); err == nil {
 			early <- nil
 		}
 		return err
 	}) }()
-	return answers, <-early
+	err = <-early
+	return answers, err
 `},
 		},
 		"./outbox", "TestLostCommit/AcceptWithoutPatience/NotApplied",
 		"an answer given must stay true after any crash",
 	},
 	{
-		"an unknown COMMIT is called a refusal", "outbox/accept.go",
-		one(`	case errors.Is(err, groupcommit.ErrClosed):`,
-			`	case errors.Is(err, ErrUnavailable):
-		return Answer{}, ErrOverloaded
-	case errors.Is(err, groupcommit.ErrClosed):`),
+		"an unknown COMMIT is called a refusal", "outbox/internal/accept/accept.go",
+		one(`	case errors.Is(err, groupcommit.ErrFull):`,
+			`	case errors.Is(err, groupcommit.ErrFull), errors.Is(err, txn.ErrUnavailable):`),
 		"./outbox", "TestLostCommit/AcceptWithoutPatience/Applied",
 		`"nothing was stored, safe to retry" is not known after a COMMIT whose reply was lost`,
 	},
@@ -65,17 +64,15 @@ var table = []mutant{
 		"the driver knows what it sent, not what the server did",
 	},
 	{
-		"a refusal keeps the key", "outbox/accept.go",
-		one(`if !accepted[it.intentID] {
-			callers, keys`, `if false {
-			callers, keys`),
+		"a refusal keeps the key", "outbox/internal/accept/insert.go",
+		one(`!accepted[o.intentID] {`, `false {`),
 		"./outbox", "TestAccept/AnotherKeyForTheParcelIsRefusedAndLeavesNothing",
 		"a refusal has no effect",
 	},
 	{
-		"parcels are locked in any order", "outbox/accept.go",
+		"parcels are locked in any order", "outbox/internal/accept/insert.go",
 		one(`pieces DESC, reference COLLATE "C"`, `pieces DESC`),
-		"./outbox", "TestParcelsAreLockedInOneOrder",
+		"./outbox/internal/accept", "TestParcelsAreLockedInOneOrder",
 		"two batches that hold each other's next parcel deadlock",
 	},
 	{
@@ -105,7 +102,7 @@ var table = []mutant{
 
 	// Fingerprints and replays.
 	{
-		"late repeat without a look at the body", "outbox/replay.go",
+		"late repeat without a look at the body", "outbox/internal/accept/replay.go",
 		one(`	case !sameBody:
 `, `	case !sameBody && s.keyPresent:
 `),
@@ -113,7 +110,7 @@ var table = []mutant{
 		"the fingerprint counts on every path",
 	},
 	{
-		"another caller gets the answer", "outbox/replay.go",
+		"another caller gets the answer", "outbox/internal/accept/replay.go",
 		one(`	case !sameCaller:
 `, `	case !sameCaller && !sameBody:
 `),
@@ -144,53 +141,51 @@ var table = []mutant{
 
 	// Claim and call.
 	{
-		"a live lease is ignored", "outbox/claim.go",
+		"a live lease is ignored", "outbox/internal/intent/lease.go",
 		one(`OR (k.locked_until IS NULL OR k.locked_until <= clock_timestamp())`, `OR true`),
 		"./outbox", "TestOneLeaseAtATime",
 		"two attempts would call at once",
 	},
 	{
-		"a claim that is run again takes a lease that others have had", "outbox/claim.go",
+		"a claim that is run again takes a lease that others have had", "outbox/internal/intent/lease.go",
 		one(`AND t.call_token IS DISTINCT FROM t.lease_token`, ``),
 		"./outbox", "TestAClaimRunAgainAfterOthersHasNoCallOnRecord",
 		"its call would stand on record as one that was waited out",
 	},
 	{
-		"leases by the process's clock", "outbox/claim.go",
-		one("ELSE clock_timestamp() + make_interval(secs => t.lease)",
-			"ELSE to_timestamp(` + fmt.Sprint(o.cfg.Now().Unix()) + `) + make_interval(secs => t.lease)"),
+		"leases by the process's clock", "outbox/internal/intent/lease.go",
+		one(`ELSE clock_timestamp() + make_interval(secs => t.lease)`,
+			"ELSE to_timestamp(` + fmt.Sprint(s.cfg.Now().Unix()) + `) + make_interval(secs => t.lease)"),
 		"./outbox", "TestLeasesAreMeasuredByTheDatabase",
 		"a process whose clock is slow would hold a lease that nobody respects",
 	},
 	{
-		"the call is not on record before it is sent", "outbox/claim.go",
-		one(`		j.call(c, it, row.leaseEnd)
-`, `		j.attempt(c)
-`),
+		"the call is not on record before it is sent", "outbox/internal/intent/claim.go",
+		one(`openCall(c, row.LeaseEnd)`, `withoutCall(c)`),
 		"./outbox", "TestTakeover/Blind/Charged=yes",
 		"a process that dies in the call would leave no doubt behind",
 	},
 	{
-		"the lease's end is not looked at before the send", "outbox/attempt.go",
-		one(`	case a.timeLeft() < a.account.Timeout:`, `	case a.timeLeft() < -1<<62:`),
+		"the lease's end is not looked at before the send", "outbox/internal/purchase/attempt.go",
+		one(`	case a.timeLeft() < a.timeout:`, `	case a.timeLeft() < -1<<62:`),
 		"./outbox", "TestCallIsNotBegunWithoutRoomInTheLease",
 		"the call would outlive its lease",
 	},
 	{
-		"the key's age is not looked at before the send", "outbox/attempt.go",
-		one(`	case a.keyRanOut():`, `	case false:`),
+		"the key's age is not looked at before the send", "outbox/internal/purchase/attempt.go",
+		one(`	case a.keyExpired():`, `	case false:`),
 		"./outbox", "TestAKeyIsNotTrustedLateInALongLease",
 		"the carrier would have forgotten the key that makes the call a repeat",
 	},
 	{
-		"every lease is as long as the last", "outbox/claim.go",
-		one(`* (1 + least(i.unbegun, $5))`, `* (1 + 0 * least(i.unbegun, $5))`),
+		"every lease is as long as the last", "outbox/internal/intent/lease.go",
+		one(`* (1 + least(i.unbegun,`, `* (1 + 0 * least(i.unbegun,`),
 		"./outbox", "TestCallIsNotBegunWithoutRoomInTheLease",
 		"a slow machine would claim for ever, and never call",
 	},
 	{
-		"two callers' equal keys are one at the carrier", "outbox/intent.go",
-		one(`"carrier:" + s.caller + ":" + s.key`, `"carrier:" + s.key`),
+		"two callers' equal keys are one at the carrier", "outbox/internal/intent/order.go",
+		one(`"carrier:" + k.Caller + ":" + k.Name`, `"carrier:" + k.Name`),
 		"./outbox", "TestAccept/EqualKeysOfTwoCallersAreTwoIntents",
 		"the second caller would get the first one's label",
 	},
@@ -216,27 +211,26 @@ var table = []mutant{
 		"a 307 posts order and secret to another host",
 	},
 	{
-		"what was prepared is bought before its id is stored", "outbox/journal.go",
+		"what was prepared is bought before its id is stored", "outbox/internal/intent/record.go",
 		one(`nullif(t.remote_id, '')`, `nullif(t.remote_id, t.remote_id)`),
 		"./outbox", "TestTwoSteps/TheIDIsStoredBeforeTheCall",
 		"after a lost answer nobody could ask the carrier about this very thing",
 	},
 	{
-		"an old preparation is asked for after a restore", "outbox/claim.go",
-		one(`		c.order.remoteID = "" // What was bought may be another thing than the backup knows of.
-`, ``),
+		"an old preparation is asked for after a restore", "outbox/internal/purchase/restore.go",
+		one(`	c.Order.RemoteID = ""`, ``),
 		"./outbox", "TestTwoSteps/AfterARestore/AnOldPreparationIsNotAskedFor",
 		"what was bought since is hidden behind what was not",
 	},
 	{
-		"a key is called again after a restore, whatever it was then", "outbox/lostcall.go",
-		one(` && !machine.ReplaysFailures(caps) && !it.twoSteps`, ``),
+		"a key is called again after a restore, whatever it was then", "outbox/internal/purchase/restore.go",
+		one(` && !machine.ReplaysFailures(caps) && !twoSteps`, ``),
 		"./outbox", "TestFailuresThatStayWithTheKey/AfterARestoreAnEarlierKeyIsNotCalledAgain",
 		"the carrier may know the order under a later key",
 	},
 	{
-		"another carrier key while a call is open", "outbox/journal.go",
-		one(`machine.ReplaysFailures(caps) && c.before.OpenCalls == 0 && c.before.Calls > 0`, `machine.ReplaysFailures(caps) && c.before.Calls > 0`),
+		"another carrier key while a call is open", "outbox/internal/intent/record.go",
+		one(`(c.Account.Caps) && c.Before.OpenCalls == 0 && c.Before.Calls > 0`, `(c.Account.Caps) && c.Before.Calls > 0`),
 		"./outbox", "TestFailuresThatStayWithTheKey/NoAnswerKeepsTheKey",
 		"the carrier cannot know that two keys are one order",
 	},
@@ -310,7 +304,7 @@ var table = []mutant{
 		"an index may forget for a moment",
 	},
 	{
-		"a refusal ends a sleeper's call", "outbox/rows.go",
+		"a refusal ends a sleeper's call", "outbox/internal/intent/conclusions.go",
 		one(`WHEN t.called AND i.open_calls <= 1 THEN`, `WHEN t.called THEN`),
 		"./outbox", "TestARefusalDoesNotEndASleepersCall",
 		"the sleeper may send after the look-ups",
@@ -350,36 +344,36 @@ var table = []mutant{
 
 	// Complete, settle, reconcile.
 	{
-		"completion without the lease token", "outbox/complete.go",
-		one("c.fence(ctx, tx, items, `k.lease_token = t.token`)", "c.fence(ctx, tx, items, `true`)"),
+		"completion without the lease token", "outbox/internal/intent/complete.go",
+		one(`s.endLeases(ctx, tx, results, ownLease)`, `s.endLeases(ctx, tx, results, anyLease)`),
 		"./outbox", "TestLostLease/WritesNothingButEvidence",
 		"an attempt that was overtaken would conclude for its successor",
 	},
 	{
-		"label in a second transaction", "outbox/complete.go",
-		one(`	if err := w.run(ctx, tx, c.river); err != nil {
+		"label in a second transaction", "outbox/internal/intent/complete.go",
+		one(`	if err := s.write(ctx, tx, &w); err != nil {
 		return nil, err
 	}
-	if err := fault`, `	labels := write{labels: w.labels, documents: w.documents}
-	if err := c.txn.InTx(ctx, "label", func(ctx context.Context, tx pgx.Tx) error { return labels.run(ctx, tx, c.river) }); err != nil {
+`, `	labels := writes{labels: w.labels, documents: w.documents}
+	if err := s.cfg.Txn.InTx(ctx, "label", func(ctx context.Context, tx pgx.Tx) error { return s.write(ctx, tx, &labels) }); err != nil {
 		return nil, err
 	}
 	w.labels, w.documents = nil, nil
-	if err := w.run(ctx, tx, c.river); err != nil {
+	if err := s.write(ctx, tx, &w); err != nil {
 		return nil, err
 	}
-	if err := fault`),
+`),
 		"./outbox", "TestLostCommit/Complete/Applied",
 		"a label without its key, or a completed key without its label",
 	},
 	{
-		"a late label overrides a live lease", "outbox/late.go",
-		one("`(k.lease_token IS NULL OR k.locked_until <= clock_timestamp())`", "`true`"),
+		"a late label overrides a live lease", "outbox/internal/intent/adopt.go",
+		one(`s.endLeases(ctx, tx, labels, noLiveLease)`, `s.endLeases(ctx, tx, labels, anyLease)`),
 		"./outbox", "TestLateBoughtLeavesAHolderAlone",
 		"the holder would conclude an intent that is final",
 	},
 	{
-		"a late label ends the doubt about a later call", "outbox/late.go",
+		"a late label ends the doubt about a later call", "outbox/internal/intent/adopt.go",
 		one("OR i.state = 'in_doubt' AND i.open_calls > 0 AND i.call_token <> t.call", "OR false"),
 		"./outbox", "TestLostLease/LeavesTheDoubtAboutALaterCall",
 		"a second label may have been bought, and only an invoice would show it",
@@ -391,25 +385,28 @@ var table = []mutant{
 		"a word that was given before the label was known of would buy a second one",
 	},
 	{
-		"a dismissed label answers for a later call", "outbox/attempt.go",
-		one("slices.DeleteFunc(slices.Clone(found), a.before.IsDismissed)", "slices.Clip(found)"),
+		"a dismissed label answers for a later call", "outbox/internal/purchase/lookup.go",
+		one(`slices.DeleteFunc(slices.Clone(found), a.Before.IsDismissed)`, `slices.Clip(found)`),
 		"./outbox", "TestADismissedLabelIsNoAnswer/Overlooked",
 		"what that call has bought would be charged, and nobody would know",
 	},
 	{
-		"an adapter's label is modified", "outbox/attempt.go",
-		one("concl.Label = &label", "defer func(theirs *carrier.Label) { *theirs = label }(concl.Label); concl.Label = &label"),
+		"an adapter's label is modified", "outbox/internal/intent/order.go",
+		one(`	return &label
+`, `	*sold = label
+	return &label
+`),
 		"./outbox", "TestAdapterResultsAreNotModified/Purchase",
 		"an adapter that shares a label between calls would race",
 	},
 	{
-		"an adapter's list is filtered in place", "outbox/attempt.go",
+		"an adapter's list is filtered in place", "outbox/internal/purchase/lookup.go",
 		one("slices.Clone(found)", "found"),
 		"./outbox", "TestAdapterResultsAreNotModified/Lookup",
 		"an adapter that caches its results would lose labels",
 	},
 	{
-		"a key is used for ever", "outbox/rows.go",
+		"a key is used for ever", "outbox/internal/intent/conclusions.go",
 		one("key_generation = i.key_generation + (t.renewed AND i.open_calls <= t.closes)::integer", "key_generation = i.key_generation"),
 		"./outbox", "TestAKeyThatIsUsedUp/BoughtTooDear",
 		"the label that was dismissed would come back for ever",
@@ -446,8 +443,8 @@ var table = []mutant{
 	},
 	// Cancellation, failover and limits.
 	{
-		"completion misses a cancellation", "outbox/complete.go",
-		one(`if cancelled && it`, `if false && cancelled && it`),
+		"completion misses a cancellation", "outbox/internal/intent/lease.go",
+		one(`if cancelled && r.`, `if false && cancelled && r.`),
 		"./outbox", "TestCancel/DuringTheCallVoidsOnlyTheNewLabel",
 		"the label would stay paid",
 	},
@@ -467,7 +464,7 @@ var table = []mutant{
 		"two carriers could charge",
 	},
 	{
-		"chargeable calls are not counted", "outbox/journalcall.go",
+		"chargeable calls are not counted", "outbox/internal/intent/record.go",
 		one(`writtenOff = 1`, `writtenOff = 0`),
 		"./outbox", "TestChargeableCallsAreCapped/Timeouts",
 		"an unreliable lookup would allow 50 charges",
@@ -490,13 +487,13 @@ var table = []mutant{
 		"a short pause would leave the order with the dearer choice",
 	},
 	{
-		"choice: a return reuses the carrier key", "outbox/failover.go",
+		"choice: a return reuses the carrier key", "outbox/internal/intent/conclusions.go",
 		one(`key_generation = key_generation + 1, `, ``),
 		"./outbox", "TestOrderReturnsAfterTheAlternativeRefuses",
 		"the carrier could replay an earlier response, and a late label would pass for the current call's",
 	},
 	{
-		"choice: a return renews the call budget", "outbox/failover.go",
+		"choice: a return renews the call budget", "outbox/internal/failover/choices.go",
 		one(`next.Current = spent, to`, `next.Current = 0, to`),
 		"./outbox", "TestEachChoiceHasOneCallBudget",
 		"an order could alternate between two failing choices for ever",
@@ -508,13 +505,13 @@ var table = []mutant{
 		"the same refusal would be requested again and again",
 	},
 	{
-		"choice: a move to a held account", "outbox/route.go",
+		"choice: a move to a held account", "outbox/internal/purchase/failover.go",
 		one(`return all.Current, false`, `return route[len(route)-1], false`),
 		"./outbox", "TestOrderNeverMovesToAHeldAccount/sim",
 		"the order would leave its preferred choice for one that cannot sell either",
 	},
 	{
-		"choice: a late label is adopted at another one", "outbox/late.go",
+		"choice: a late label is adopted at another one", "outbox/internal/intent/adopt.go",
 		one(`::integer <> t.choice`, `::integer <> t.choice AND false`),
 		"./outbox", "TestLateLabelIsAdoptedOnlyAtItsChoice/Moved",
 		"the intent would name one carrier and its label another",
@@ -587,44 +584,56 @@ var table = []mutant{
 
 	// After buying.
 	{
-		"a reprint does not wait for the version before", "outbox/reprint.go",
+		"a reprint does not wait for the version before", "outbox/internal/accept/reprint.go",
 		one(`err == nil && !allowed`, `err == nil && allowed && !allowed`),
 		"./internal/transport/httpapi", "TestReprint/WaitsForTheEndOfTheVersionBefore",
 		"both versions could be bought for one box",
 	},
 	{
-		"the label before is voided when the next is ordered", "outbox/accept.go",
-		one(`	if err := returnKeys(ctx, tx, taken, accepted); err != nil {
+		"the label before is voided when the next is ordered", "outbox/internal/accept/accept.go",
+		[]edit{
+			{`	if err := deleteUnusedKeys(ctx, tx, keyed, accepted); err != nil {
 		return nil, err
 	}
-`, `	if err := returnKeys(ctx, tx, taken, accepted); err != nil {
+`, `	if err := deleteUnusedKeys(ctx, tx, keyed, accepted); err != nil {
 		return nil, err
 	}
-	var early write
-	for _, it := range taken {
-		early.reprints.Add(&Label{IntentID: it.intentID, Parcel: it.Parcel})
+	var early void.Reprints
+	for _, o := range keyed {
+		early.Add(&query.Label{IntentID: o.intentID, Parcel: o.Parcel})
 	}
-	if err := early.run(ctx, tx, a.river); err != nil {
+	batch := &pgx.Batch{}
+	early.Queue(batch)
+	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
 		return nil, err
 	}
-`),
+	if err := jobs.Insert(ctx, tx, s.cfg.River, early.Jobs); err != nil {
+		return nil, err
+	}
+`},
+			{`	"waybill/outbox/internal/txn"
+`, `	"waybill/outbox/internal/query"
+	"waybill/outbox/internal/txn"
+	"waybill/outbox/internal/void"
+`},
+		},
 		"./outbox", "TestReprintVoidsThePreviousLabel/OnceItIsBoughtAndNeverBefore",
 		"a parcel whose next label is refused would have none",
 	},
 	{
-		"the label before is voided in a second transaction", "outbox/complete.go",
-		one(`	if err := w.run(ctx, tx, c.river); err != nil {
+		"the label before is voided in a second transaction", "outbox/internal/intent/complete.go",
+		one(`	if err := s.write(ctx, tx, &w); err != nil {
 		return nil, err
 	}
-	if err := fault`, `	replaced := write{reprints: w.reprints}
-	w.reprints = write{}.reprints
-	if err := w.run(ctx, tx, c.river); err != nil {
+`, `	replaced := writes{reprints: w.reprints}
+	w.reprints = writes{}.reprints
+	if err := s.write(ctx, tx, &w); err != nil {
 		return nil, err
 	}
 	defer func() {
-		_ = c.txn.InTx(ctx, "replace", func(ctx context.Context, tx pgx.Tx) error { return replaced.run(ctx, tx, c.river) })
+		_ = s.cfg.Txn.InTx(ctx, "replace", func(ctx context.Context, tx pgx.Tx) error { return s.write(ctx, tx, &replaced) })
 	}()
-	if err := fault`),
+`),
 		"./outbox", "TestReprintVoidsThePreviousLabel/InOneTransaction",
 		"a process that dies between the two would leave both labels live",
 	},
@@ -678,14 +687,14 @@ var table = []mutant{
 
 	// Events.
 	{
-		"nobody hears of an intent that is left to a person", "outbox/journal.go",
-		one(`return j.left.Publish(ctx, tx, client)`, `return nil`),
+		"nobody hears of an intent that is left to a person", "outbox/internal/intent/plans.go",
+		one(`return p.review.Publish(ctx, tx, s.cfg.River)`, `return nil`),
 		"./outbox", "TestEveryEndIsAnnounced/LeftToAPersonByWhoeverTookOver",
 		"every end has its event, whichever transaction makes it",
 	},
 	{
-		"a doubt that is looked up is announced", "outbox/write.go",
-		one(`.Final() || c.SettledBy == SettledByPerson`, `.Final() || c.SettledBy != ""`),
+		"a doubt that is looked up is announced", "outbox/internal/intent/write.go",
+		one(`.Final() || c.SettledBy == machine.SettledByPerson`, `.Final() || c.SettledBy != ""`),
 		"./outbox", "TestEveryEndIsAnnounced/ADoubtThatIsLookedUpIsNoEnd",
 		"it ends by itself, and receivers would act on it",
 	},
@@ -728,8 +737,8 @@ var table = []mutant{
 		"a version that had failed would be bought beside its replacement",
 	},
 	{
-		"a lost call is looked up at one choice only", "outbox/claim.go",
-		one(`c.before.Elsewhere = len(elsewhere) > 0`, `c.before.Elsewhere = len(elsewhere) < 0`),
+		"a lost call is looked up at one choice only", "outbox/internal/purchase/restore.go",
+		one(`c.Before.Elsewhere = len(elsewhere) > 0`, `c.Before.Elsewhere = len(elsewhere) < 0`),
 		"./outbox", "TestRestoreAtAnyPoint",
 		"an order that had failed over would be bought again",
 	},
@@ -740,7 +749,7 @@ var table = []mutant{
 		"a label that is on a parcel would be voided",
 	},
 	{
-		"a worker ignores unknown fields", "outbox/gate.go",
+		"a worker ignores unknown fields", "outbox/internal/intent/order.go",
 		one(`json.RejectUnknownMembers(true)`, `json.RejectUnknownMembers(false)`),
 		"./outbox", "TestThisWorkerRefusesALaterOrder/Field",
 		"a later release's option would be dropped",

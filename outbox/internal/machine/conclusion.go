@@ -106,6 +106,15 @@ func (c Conclusion) Discarded() EndReason {
 	return c.End
 }
 
+// JobDelay returns how long the job sleeps if Follow is Later. An order with an alternative does not sleep through a
+// carrier's Retry-After, because the dispatcher decides whether it waits or moves.
+func (c Conclusion) JobDelay(before Progress) time.Duration {
+	if c.Deferred && before.HasFallback {
+		return 0
+	}
+	return c.Delay
+}
+
 // Cancel turns a purchase into a cancellation that discards the label.
 func (c Conclusion) Cancel() Conclusion { return c.withdraw(EndCancelled) }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype/zeronull"
 
 	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/query"
@@ -23,7 +24,7 @@ type Standing struct {
 	Recovery, Met int64
 
 	// Since is the earliest time of a lost call.
-	Since *time.Time
+	Since time.Time
 
 	// Restored is true if the intent has made no call since the lost one. Cleared lists the choices
 	// that are proved not to have received that call.
@@ -48,7 +49,7 @@ func Columns(s *Standing) columns.List {
 	return columns.List{
 		columns.Read("coalesce(loss.recovery_id, 0)", &s.Recovery),
 		columns.Read("coalesce(i.recovery_id, 0)", &s.Met),
-		columns.Read("loss.since", &s.Since),
+		columns.Read("loss.since", (*zeronull.Timestamptz)(&s.Since)),
 		columns.Read("coalesce(parcel.restored, false)", &s.Restored),
 		columns.Read("parcel.cleared", &s.Cleared),
 		columns.Read("coalesce(parcel.superseded, false)", &s.Superseded),

@@ -1,0 +1,183 @@
+package accept
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"waybill/internal/operations/archive"
+	"waybill/internal/platform/columns"
+	"waybill/outbox/internal/accountstate"
+	"waybill/outbox/internal/intent"
+	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/query"
+)
+
+// statusQuery looks for an intent by its idempotency key or, failing that, by its parcel.
+type statusQuery struct {
+	key    intent.Key
+	parcel query.Parcel
+
+	// pieces is the number of parcels that the order takes, or 0 to look for no overlap.
+	pieces int
+}
+
+// status is the stored intent that a query has found.
+type status struct {
+	intent.Ending
+
+	// n is the position of the query, from 1.
+	n int
+
+	callerID    string
+	requestHash []byte
+	settledBy   machine.Settler
+	hold        accountstate.State
+	labelID     uuid.UUID
+
+	// byParcel is true if the intent has another key, and overlaps if it shares a parcel but has other pieces.
+	byParcel, overlaps bool
+
+	// archived is true if the intent is archived. Only its id and the way it was found are then set.
+	archived bool
+
+	// These hold the saved response, unless the key has been purged.
+	keyPresent  bool
+	savedStatus int
+	savedBody   []byte
+}
+
+// columns reads a query t, its intent i, the key k (which may be purged) and the label l.
+func (s *status) columns() columns.List {
+	s.Label = &query.Label{}
+	return append(query.LabelColumns(s.Label),
+		columns.Read("t.n", &s.n),
+		columns.Read("i.intent_id", &s.IntentID),
+		columns.Read("i.caller_id", &s.callerID),
+		columns.Read("i.request_hash", &s.requestHash),
+		columns.Read("i.state", &s.State),
+		columns.Read("coalesce(i.settled_by, '')", &s.settledBy),
+		columns.Read("i.request_id", &s.RequestID),
+		columns.Read("coalesce(i.label_id, "+query.NilUUID+")", &s.labelID),
+		columns.Read("coalesce(i.carrier_code, '')", &s.CarrierCode),
+		columns.Read("coalesce(i.carrier_message, '')", &s.CarrierMessage),
+		columns.Read("coalesce(i.end_reason, '')", &s.Reason),
+		columns.Read(query.HoldColumn, &s.hold),
+		columns.Read("k.caller_id IS NOT NULL", &s.keyPresent),
+		columns.Read("coalesce(k.response_status, 0)", &s.savedStatus),
+		columns.Read("k.response_body", &s.savedBody))
+}
+
+var statusColumns = new(status).columns().SQL()
+
+// statusSQL selects, for each row of a numbered table t, the status of the intent i that meets a condition. LATERAL
+// with LIMIT 1 forces index lookups.
+func statusSQL(table, condition string) string {
+	return `
+		SELECT ` + statusColumns + ` FROM ` + table + `
+		CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE ` + condition + ` LIMIT 1) AS i
+		LEFT JOIN LATERAL (
+			SELECT * FROM idempotency_keys AS k WHERE k.caller_id = i.caller_id AND k.idem_key = i.idem_key LIMIT 1
+		) AS k ON true
+		-- The label is needed only to rebuild the response of a purged key.
+		LEFT JOIN LATERAL (SELECT * FROM labels AS l WHERE l.label_id = i.label_id AND k.caller_id IS NULL LIMIT 1) AS l ON true`
+}
+
+var (
+	statusByKey       = statusSQL(`unnest($1::text[], $2::text[]) WITH ORDINALITY AS t (caller_id, idem_key, n)`, `i.caller_id = t.caller_id AND i.idem_key = t.idem_key`)
+	statusByReference = statusSQL(`unnest($1::text[], $2::bigint[]) AS t (reference, n)`, `i.reference = t.reference`)
+	statusByID        = statusSQL(`unnest($1::uuid[]) WITH ORDINALITY AS t (intent_id, n)`, `i.intent_id = t.intent_id`)
+)
+
+// scanStatuses stores each row at the position of its query.
+func scanStatuses(rows pgx.Rows, found []*status, byParcel bool) error {
+	defer rows.Close()
+	for rows.Next() {
+		s := &status{byParcel: byParcel}
+		if err := s.columns().Scan(rows); err != nil {
+			return err
+		}
+		found[s.n-1] = s
+	}
+	return rows.Err()
+}
+
+// readStatuses returns the intent of each query, or nil.
+func readStatuses(ctx context.Context, tx pgx.Tx, queries []statusQuery) ([]*status, error) {
+	if len(queries) == 0 {
+		return nil, nil
+	}
+	found := make([]*status, len(queries))
+	rows, _ := tx.Query(ctx, statusByKey,
+		columns.Values(queries, func(q *statusQuery) string { return q.key.Caller }),
+		columns.Values(queries, func(q *statusQuery) string { return q.key.Name }))
+	if err := scanStatuses(rows, found, false); err != nil {
+		return nil, fmt.Errorf("reading the intents of %d keys: %w", len(queries), err)
+	}
+	if !slices.Contains(found, nil) { // Most repeats have a known key.
+		return found, nil
+	}
+	if err := readByParcel(ctx, tx, queries, found); err != nil {
+		return nil, err
+	}
+	// This follows the other reads, so that it finds an intent that is archived between them.
+	if err := readArchived(ctx, tx, queries, found); err != nil {
+		return nil, err
+	}
+	return found, readOverlapping(ctx, tx, queries, found)
+}
+
+// readByParcel fills in the results that are still nil with the intent of the same parcel.
+func readByParcel(ctx context.Context, tx pgx.Tx, queries []statusQuery, found []*status) error {
+	var positions []int
+	var references []string
+	for i, q := range queries {
+		if found[i] == nil {
+			positions, references = append(positions, i+1), append(references, query.Reference(q.parcel))
+		}
+	}
+	rows, _ := tx.Query(ctx, statusByReference, references, positions)
+	if err := scanStatuses(rows, found, true); err != nil {
+		return fmt.Errorf("reading the intents of %d parcels: %w", len(positions), err)
+	}
+	return nil
+}
+
+// readOverlapping fills in the results that are still nil with an intent that shares one of the order's parcels.
+func readOverlapping(ctx context.Context, tx pgx.Tx, queries []statusQuery, found []*status) error {
+	for i, q := range queries {
+		if found[i] != nil || q.pieces == 0 {
+			continue
+		}
+		p := q.parcel
+		var id uuid.NullUUID
+		if err := tx.QueryRow(ctx, `SELECT overlapping_intent($1, $2, $3, $4, $5, $6, $7)`, q.key.Caller,
+			columns.NullIfZero(p.OrderID), columns.NullIfZero(p.OrderText), p.Shop, p.ParcelNo, q.pieces, p.LabelVersion).Scan(&id); err != nil {
+			return fmt.Errorf("looking for the shipment that has a parcel: %w", err)
+		}
+		if !id.Valid {
+			continue
+		}
+		s, err := readStatus(ctx, tx, id.UUID)
+		if err != nil {
+			return err
+		}
+		found[i] = cmp.Or(s, archivedStatus(id.UUID))
+		found[i].byParcel, found[i].overlaps = true, true
+	}
+	return nil
+}
+
+// readStatus returns the intent with an id, or nil if db does not have it.
+func readStatus(ctx context.Context, db archive.Querier, id uuid.UUID) (*status, error) {
+	found := make([]*status, 1)
+	rows, _ := db.Query(ctx, statusByID, []uuid.UUID{id})
+	if err := scanStatuses(rows, found, false); err != nil {
+		return nil, fmt.Errorf("reading label intent %s: %w", id, err)
+	}
+	return found[0], nil
+}

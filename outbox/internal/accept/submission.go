@@ -1,0 +1,121 @@
+package accept
+
+import (
+	"encoding/json/v2"
+	"fmt"
+	"time"
+
+	"github.com/google/uuid"
+
+	"waybill/carrier"
+	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/failover"
+	"waybill/outbox/internal/intent"
+	"waybill/outbox/internal/query"
+)
+
+// Submission is an order that has been authenticated, validated and normalised.
+type Submission struct {
+	CallerID string
+
+	// Key is the idempotency key. Each caller has its own keys.
+	Key string
+
+	// Fingerprint is SHA-256 over method, path and the canonical body.
+	Fingerprint [32]byte
+
+	// RequestID names the HTTP request. It becomes the instance of a saved error response.
+	RequestID string
+	Parcel    query.Parcel
+	Carrier   string
+
+	// VoidPrevious voids the parcel's previous label once this one is bought, and never before.
+	VoidPrevious bool
+
+	// Shipment includes the configured defaults. The carrier gets it unchanged, even if the configuration changes.
+	Shipment carrier.Shipment
+
+	// Normalized lists the request fields that normalisation changed.
+	Normalized query.FieldList
+
+	// BuyBy is the time after which no new purchase starts. The zero value means no deadline.
+	BuyBy time.Time
+
+	// Fallbacks are further choices after Carrier and Shipment, or nil.
+	Fallbacks *Fallbacks
+
+	// Priority is the order's place among those that wait for its account.
+	Priority query.Priority
+
+	// Deprecated: DefaultsOnly has no effect.
+	DefaultsOnly bool
+}
+
+// Fallbacks are the choices that an order may use instead of its first. The outbox changes the choice only when the
+// current one is proved not to have sold a label.
+type Fallbacks struct {
+	Choices []Choice
+
+	// Cheapest sorts all choices, including the first, by quoted price before the first purchase.
+	Cheapest bool
+}
+
+// Choice is a carrier account and the shipment, validated and normalised for it.
+type Choice struct {
+	Carrier  string           `json:"carrier"`
+	Shipment carrier.Shipment `json:"shipment"`
+}
+
+// order is a submission that is ready to be inserted.
+type order struct {
+	Submission
+
+	// intentID is generated before the transaction, so that a retry after an unknown commit recognises its own rows.
+	intentID uuid.UUID
+
+	// request is the encoded shipment, and choices the encoded [failover.Choices] or "".
+	request, choices string
+
+	traceParent string
+	admitted    time.Time
+}
+
+func newOrder(s Submission, admitted time.Time) (order, error) {
+	o := order{Submission: s, intentID: uuid.Must(uuid.NewV7()), admitted: admitted}
+	request, err := json.Marshal(s.Shipment, json.Deterministic(true))
+	if err == nil && s.Fallbacks != nil && len(s.Fallbacks.Choices) > 0 {
+		o.choices, err = encodeChoices(s)
+	}
+	if err != nil {
+		return order{}, fmt.Errorf("encoding the shipment of label intent %s: %w", o.intentID, err)
+	}
+	o.request = string(request)
+	return o, nil
+}
+
+func encodeChoices(s Submission) (string, error) {
+	all := failover.Choices{Unranked: s.Fallbacks.Cheapest}
+	for _, c := range append([]Choice{{s.Carrier, s.Shipment}}, s.Fallbacks.Choices...) {
+		request, err := json.Marshal(c.Shipment, json.Deterministic(true))
+		if err != nil {
+			return "", err
+		}
+		all.List = append(all.List, failover.Choice{Carrier: c.Carrier, Request: string(request)})
+	}
+	encoded, err := json.Marshal(all)
+	return string(encoded), err
+}
+
+func (o *order) key() intent.Key { return intent.Key{Caller: o.CallerID, Name: o.Key} }
+
+// class returns the dispatcher's class for the order's priority.
+func (o *order) class() policy.Class {
+	switch o.Priority {
+	case query.PriorityHigh:
+		return policy.High
+	case query.PriorityLow:
+		return policy.Low
+	default:
+		return policy.Normal
+	}
+}

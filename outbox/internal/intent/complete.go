@@ -1,0 +1,117 @@
+package intent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/cenkalti/backoff/v4"
+	"github.com/jackc/pgx/v5"
+
+	"waybill/internal/platform/fault"
+	"waybill/internal/platform/groupcommit"
+	"waybill/internal/platform/tracing"
+	"waybill/outbox/internal/txn"
+)
+
+// Completion says what became of a result. Unless it is Stored, the result was only added to the timeline.
+type Completion string
+
+// The completions. Fenced and TooLate are stored in the timeline, so their values must not change.
+const (
+	Stored    Completion = "stored"
+	Fenced    Completion = "lost_lease" // Another attempt has taken the lease over.
+	TooLate   Completion = "too_late"   // The intent is final already.
+	Dismissed Completion = "dismissed"  // An operator or a search has already dealt with the label.
+)
+
+// labelPatience is how long a worker keeps trying to store a label that it has paid for.
+const labelPatience = 10 * time.Minute
+
+// Complete stores an attempt's result and ends its lease. It retries until the lease's deadline. With a label, it
+// retries for much longer, because the label is paid for and a blind carrier cannot be asked for it again.
+func (s *Store) Complete(ctx context.Context, r *Result, deadline time.Time) (Completion, error) {
+	patience := deadline.Sub(s.cfg.Now())
+	if r.Conclusion.Label != nil {
+		patience = max(patience, labelPatience)
+	}
+	_, span := tracing.Start(ctx, "commit result")
+	completion, err := s.completeWithin(ctx, r, patience)
+	span.Failed(err != nil).End("waybill.state", string(r.Conclusion.State), "waybill.reason", string(r.Conclusion.Reason))
+	if r.Conclusion.Label != nil && txn.IsDataError(err) {
+		return s.completeUnstorable(ctx, r, patience, err)
+	}
+	return completion, err
+}
+
+// errFenced makes completeWithin try again while another attempt holds the intent of a label that was bought.
+var errFenced = errors.New("another attempt holds the intent")
+
+func (s *Store) completeWithin(ctx context.Context, r *Result, patience time.Duration) (completion Completion, err error) {
+	paid := r.Conclusion.Label != nil
+	err = backoff.Retry(func() (err error) {
+		completion, err = s.TryComplete(ctx, *r)
+		switch {
+		case err == nil && completion == Fenced && paid:
+			return errFenced
+		case errors.Is(err, groupcommit.ErrClosed), txn.IsDataError(err):
+			return backoff.Permanent(err)
+		case err == nil, paid, errors.Is(err, txn.ErrUnavailable): // A paid label is retried after any other error.
+			return err
+		default:
+			return backoff.Permanent(err)
+		}
+	}, backoff.WithContext(retryFor(patience, 5*time.Second), ctx))
+	if errors.Is(err, errFenced) {
+		return completion, nil
+	}
+	return completion, err
+}
+
+// TryComplete is one try of [Store.Complete].
+func (s *Store) TryComplete(ctx context.Context, r Result) (Completion, error) {
+	return s.results.Do(ctx, r)
+}
+
+// CompleteBatch is the transaction of [Store.Complete].
+func (s *Store) CompleteBatch(ctx context.Context, results []Result) (completions []Completion, err error) {
+	err = s.cfg.Txn.InTx(ctx, "complete", func(ctx context.Context, tx pgx.Tx) (err error) {
+		completions, err = s.CompleteIn(ctx, tx, results)
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("completing %d attempts: %w", len(results), err)
+	}
+	return completions, nil
+}
+
+// CompleteIn stores results in tx. The key, the intent, the label, its documents and its events change together,
+// and only if the key still has the attempt's token. Any other result is late, and goes to [Store.adopt].
+func (s *Store) CompleteIn(ctx context.Context, tx pgx.Tx, results []Result) ([]Completion, error) {
+	holders, err := s.endLeases(ctx, tx, results, ownLease)
+	if err != nil {
+		return nil, err
+	}
+	if err := fault.Point(ctx, "complete", "leases_ended"); err != nil {
+		return nil, err
+	}
+	var w writes
+	var late []*lateResult
+	completions := make([]Completion, len(results))
+	for i := range results {
+		if r, ok := holders[results[i].Lease.Token]; ok {
+			completions[i] = Stored
+			w.add(r)
+		} else {
+			late = append(late, &lateResult{Result: &results[i], completion: &completions[i]})
+		}
+	}
+	if err := s.write(ctx, tx, &w); err != nil {
+		return nil, err
+	}
+	if err := fault.Point(ctx, "complete", "rows_written"); err != nil {
+		return nil, err
+	}
+	return completions, s.adopt(ctx, tx, late)
+}

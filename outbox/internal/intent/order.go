@@ -1,0 +1,79 @@
+package intent
+
+import (
+	"cmp"
+	"encoding/json/v2"
+	"fmt"
+	"strconv"
+	"time"
+
+	"waybill/carrier"
+	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/failover"
+	"waybill/outbox/internal/query"
+)
+
+// Key identifies an idempotency key. Each caller has its own keys.
+type Key struct{ Caller, Name string }
+
+// ForCarrier returns the idempotency key that is sent to the carrier. It includes the caller, so that equal keys of
+// two callers are two purchases. Later generations leave the caller's position empty, so they cannot equal any
+// caller's key of another generation.
+func (k Key) ForCarrier(generation int) string {
+	if generation <= 1 {
+		return "carrier:" + k.Caller + ":" + k.Name
+	}
+	return "carrier::" + strconv.Itoa(generation) + ":" + k.Caller + ":" + k.Name
+}
+
+// Order is what an intent asks of its current account.
+type Order struct {
+	Parcel    query.Parcel
+	Reference string
+	CreatedAt time.Time
+	Class     policy.Class
+
+	// Carrier is the account's id. CarrierName is its current name, if that differs from the id.
+	Carrier, CarrierName string
+
+	// Request is the shipment as it was stored, in the given Format. A claim decodes it into Shipment.
+	Request  []byte
+	Format   carrier.RequestFormat
+	Shipment carrier.Shipment
+
+	// Generation selects the carrier key; see [Key.ForCarrier].
+	Generation int
+
+	// RemoteID names the shipment that a two-step carrier has prepared, or is empty.
+	RemoteID string
+
+	// Choices is nil for an order without alternatives.
+	Choices *failover.Choices
+
+	// RequestID and TraceParent identify the HTTP request that submitted the order.
+	RequestID, TraceParent string
+}
+
+// decode sets Shipment. It fails if the order, or any of its choices, has a field or format of a later release,
+// because a worker must never buy an order that it understands only in part.
+func (o *Order) decode() error {
+	if o.Format > carrier.CurrentRequestFormat {
+		return fmt.Errorf("request format %d is unknown", o.Format)
+	}
+	strict := json.RejectUnknownMembers(true)
+	for _, c := range o.Choices.All() {
+		if err := json.Unmarshal([]byte(c.Request), new(carrier.Shipment), strict); err != nil {
+			return err
+		}
+	}
+	return json.Unmarshal(o.Request, &o.Shipment, strict)
+}
+
+// WithDefaults returns a copy of a label in which the order supplies any service and format that the carrier
+// left out. The original is not changed, because an adapter may keep or share it.
+func (o *Order) WithDefaults(sold *carrier.Label) *carrier.Label {
+	label := *sold
+	label.Service = cmp.Or(label.Service, o.Shipment.Service)
+	label.Document.Format = cmp.Or(label.Document.Format, o.Shipment.Format)
+	return &label
+}

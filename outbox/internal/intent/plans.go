@@ -1,0 +1,96 @@
+package intent
+
+import (
+	"context"
+
+	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox/internal/events"
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/query"
+	"waybill/outbox/internal/search"
+	"waybill/outbox/internal/txn"
+)
+
+// plannedSteps collects what a batch of claims has decided, to write it in one round trip.
+type plannedSteps struct {
+	attempts []attempt
+	searches search.Starts
+
+	// review lists the intents that need manual review, and evidence says why.
+	review   events.Ended
+	evidence []evidenceRow
+
+	// released are the leases that are not needed. refused are the leases on orders from a later release.
+	released, refused []Lease
+}
+
+// release gives a claim's lease back at once, and returns status.
+func (p *plannedSteps) release(c *Claim, status ClaimStatus) ClaimStatus {
+	p.released = append(p.released, c.Lease)
+	return status
+}
+
+func (p *plannedSteps) sendToReview(c *Claim) {
+	p.review.Add(c.Lease.IntentID, c.Lease.Key.Caller, string(machine.InDoubt))
+	p.evidence = append(p.evidence, unknownOutcome(c, c.Plan.Reason))
+}
+
+func (s *Store) writePlans(ctx context.Context, tx pgx.Tx, claims []*Claim, p *plannedSteps) error {
+	batch := &pgx.Batch{}
+	assumed := queueAssumedCalls(batch, claims)
+	recordAttempts(batch, p.attempts, false)
+	if ids := p.review.IDs; len(ids) > 0 {
+		batch.Queue(`
+			UPDATE label_intents AS i
+			SET state = 'in_doubt', settled_by = 'person'
+			FROM unnest($1::uuid[]) AS t (intent_id)
+			WHERE i.intent_id = t.intent_id AND i.finished_at IS NULL`, ids,
+		).Exec(txn.Exactly("sending intents to manual review", len(ids)))
+		p.review.Notify(batch)
+	}
+	p.searches.Queue(batch)
+	queueRelease(batch, p.released)
+	queueRefuse(batch, p.refused)
+	queueEvidence(batch, append(assumed, p.evidence...))
+	if batch.Len() == 0 {
+		return nil
+	}
+	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
+		return err
+	}
+	if err := jobs.Insert(ctx, tx, s.cfg.River, p.searches.Jobs); err != nil {
+		return err
+	}
+	return p.review.Publish(ctx, tx, s.cfg.River)
+}
+
+// queueRelease ends leases without another change to their keys.
+func queueRelease(batch *pgx.Batch, leases []Lease) {
+	if len(leases) == 0 {
+		return
+	}
+	t := leaseTable(leases)
+	batch.Queue(`
+		UPDATE idempotency_keys AS k
+		SET locked_until = NULL, lease_token = NULL
+		FROM `+t.As("t")+`
+		WHERE k.caller_id = t.caller_id AND k.idem_key = t.idem_key AND k.lease_token = t.token`, t.Args()...,
+	).Exec(txn.Exactly("releasing leases", len(leases)))
+}
+
+// queueRefuse ends leases and leaves a special token, from which the intents' reason for waiting is derived. The
+// database leaves the same token when it refuses a lease to an outdated worker.
+func queueRefuse(batch *pgx.Batch, leases []Lease) {
+	if len(leases) == 0 {
+		return
+	}
+	t := leaseTable(leases)
+	batch.Queue(`
+		UPDATE idempotency_keys AS k
+		SET locked_until = clock_timestamp(), lease_token = `+query.RefusedToken+`
+		FROM `+t.As("t")+`
+		WHERE k.caller_id = t.caller_id AND k.idem_key = t.idem_key AND k.lease_token = t.token`, t.Args()...,
+	).Exec(txn.Exactly("refusing orders", len(leases)))
+}

@@ -1,0 +1,53 @@
+package intent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"go.uber.org/zap"
+
+	"waybill/carrier"
+	"waybill/outbox/internal/labelid"
+	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/txn"
+)
+
+// completeUnstorable handles a label that the database has refused. The usual cause is that the carrier has reused
+// the id of an old label, which can be released. Otherwise the intent needs manual review, because it was charged.
+func (s *Store) completeUnstorable(ctx context.Context, r *Result, patience time.Duration, refusal error) (Completion, error) {
+	if s.releaseReusedID(ctx, r) {
+		completion, err := s.completeWithin(ctx, r, patience)
+		if !txn.IsDataError(err) {
+			return completion, err
+		}
+		refusal = err
+	}
+	code := "refused"
+	if pg, ok := errors.AsType[*pgconn.PgError](refusal); ok {
+		code = cmp.Or(pg.ConstraintName, pg.Code)
+	}
+	r.Conclusion = machine.Conclusion{
+		State: machine.InDoubt, SettledBy: machine.SettledByPerson, Reason: machine.BoughtOtherwise, Follow: machine.Stop,
+		Evidence: []machine.Evidence{{
+			Kind: "buy", Outcome: string(carrier.Bought), Reason: machine.BoughtOtherwise, Code: code, Label: r.Conclusion.Label,
+		}},
+	}
+	return s.completeWithin(ctx, r, patience)
+}
+
+// releaseReusedID reports whether it has freed the label's carrier id from an old label.
+func (s *Store) releaseReusedID(ctx context.Context, r *Result) (released bool) {
+	sale := labelid.Sale{IntentID: r.Lease.IntentID, Carrier: r.Order.Carrier, Account: r.Account, Label: r.Conclusion.Label, At: r.BoughtAt}
+	err := s.cfg.Txn.InTx(ctx, "complete", func(ctx context.Context, tx pgx.Tx) (err error) {
+		released, err = sale.Release(ctx, tx)
+		return err
+	})
+	if err != nil {
+		s.cfg.Logger.Warn("the id of an old label could not be released for reuse", zap.Stringer("intent_id", r.Lease.IntentID), zap.Error(err))
+	}
+	return err == nil && released
+}

@@ -1,0 +1,105 @@
+package purchase
+
+import (
+	"time"
+
+	"waybill/carrier"
+	"waybill/outbox/internal/dispatch"
+	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/intent"
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/tracking"
+)
+
+// Account is a carrier account as a worker uses it.
+type Account struct {
+	Carrier carrier.Carrier
+
+	// Timeout bounds one purchase call. It must be shorter than the account's lease.
+	Timeout time.Duration
+
+	// Gate is a further limit of the program's own, or nil. The dispatcher needs none.
+	Gate Gate
+
+	// Share is how many of the shared queue's workers the account may use. Its other purchases wait for the
+	// account's own queue. Zero means all.
+	Share int
+
+	// RequestsPerMinute limits API requests across all workers, and RatePerSecond the purchases per worker. Zero
+	// means no limit.
+	RequestsPerMinute, RatePerSecond float64
+
+	// OptionsSum identifies the adapter's options, or is 0. A call that was sent under other options is neither
+	// repeated nor looked up, but needs manual review.
+	OptionsSum int32
+
+	// Tracking makes a tracker check the account's labels for a first scan. The zero value turns that off.
+	Tracking tracking.Settings
+}
+
+// Gate limits one worker's calls to an account, after the dispatcher has allowed them. If it also has a method
+// Down() bool, orders with fallbacks use another choice while that returns true.
+type Gate interface {
+	// Enter asks for permission to call. If done is nil, wait says when to ask again. Otherwise done must be called
+	// with the outcome, or with "" if no purchase was sent.
+	Enter() (done func(carrier.Outcome), wait time.Duration)
+}
+
+func (a Account) enterGate() (done func(carrier.Outcome), wait time.Duration) {
+	if a.Gate == nil {
+		return func(carrier.Outcome) {}, 0
+	}
+	return a.Gate.Enter()
+}
+
+func (a Account) gateDown() bool {
+	breaker, ok := a.Gate.(interface{ Down() bool })
+	return ok && breaker.Down()
+}
+
+// slotWaits is how much longer a lease is at an account with a low request limit, so that a quote, a preparation and
+// the purchase each have time to wait for their slot.
+func (a Account) slotWaits() time.Duration {
+	spacing := policy.Limits{RequestsPerMinute: a.RequestsPerMinute}.Spacing()
+	if spacing < 2*time.Second || spacing > 2*time.Minute {
+		return 0
+	}
+	return 4 * spacing
+}
+
+// FindsByReference reports whether the account can look a label up without the carrier key that bought it.
+func FindsByReference(a Account) bool {
+	lookup := a.Carrier.Capabilities().Lookup
+	return lookup != nil && !lookup.ByKey
+}
+
+// describe returns the account as a claim records it. Its search counts only if this process works searches.
+func (s *Service) describe(a Account) intent.Account {
+	caps := a.Carrier.Capabilities()
+	if !s.Searches.Load() {
+		caps.Search = nil
+	}
+	return intent.Account{ID: a.Carrier.Name(), Number: a.Carrier.Account(), Options: a.OptionsSum, Caps: caps}
+}
+
+// Limits returns the account as the dispatcher sees it.
+func (s *Service) Limits(a Account) dispatch.Account {
+	name := a.Carrier.Name()
+	d := dispatch.Account{
+		Name: name, RequestsPerMinute: a.RequestsPerMinute, RatePerSecond: a.RatePerSecond,
+		Lease: s.cfg.Leases.Of(name) + a.slotWaits(), Queue: jobs.SharedQueue,
+	}
+	if a.Share > 0 {
+		d.Queue = jobs.Queue(name)
+	}
+	return d
+}
+
+// serve makes this process release the accounts' parked work.
+func (s *Service) serve(accounts map[string]Account) {
+	var served []dispatch.Account
+	for _, a := range accounts {
+		served = append(served, s.Limits(a))
+	}
+	s.cfg.Dispatcher.Serve(served...)
+}

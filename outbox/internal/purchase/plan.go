@@ -1,0 +1,47 @@
+package purchase
+
+import (
+	"waybill/carrier"
+	"waybill/outbox/internal/intent"
+	"waybill/outbox/internal/machine"
+)
+
+// plan chooses the step of a claim, and reports whether the job's pass allows it. [machine.Next] makes the decision.
+// This function only adds what the worker knows to the stored progress.
+//
+// It is the one place where restores and failover join a purchase. Neither changes an ordinary order.
+func (s *Service) plan(c *intent.Claim, row *intent.Row, pass *Pass) (allowed bool) {
+	if row.CalledOptions != 0 && c.Account.Options != 0 && row.CalledOptions != c.Account.Options {
+		c.Before.Account = "" // Under other options, the open calls may have reached another account at the carrier.
+	}
+	s.joinRestore(c, row, pass)
+	choiceSettled := joinFailover(c, pass)
+
+	twoSteps := pass.twoSteps()
+	if twoSteps {
+		checkPreparation(c)
+	}
+	c.Plan = machine.Next(c.Before, c.Account.Number, c.Account.Caps, s.cfg.Policy)
+	if c.Plan.Step == machine.CallStep && c.Order.RemoteID == "" && (twoSteps || c.Before.OpenCalls == 0 && needsQuote(c, pass)) {
+		c.Plan.Step = machine.PrepareStep // The call is recorded later, once the free requests have succeeded.
+	}
+	return choiceSettled && pass.allows(c.Plan.Step)
+}
+
+// checkPreparation drops a shipment that was prepared at another account, once no call for it is open. Without a
+// prepared shipment the next call differs from any open one, so the carrier key cannot deduplicate it.
+func checkPreparation(c *intent.Claim) {
+	if c.Before.OpenCalls == 0 && c.Before.Account != c.Account.Number {
+		c.Order.RemoteID = ""
+	}
+	if c.Order.RemoteID == "" {
+		c.Before.WithKey = false
+	}
+}
+
+// needsQuote reports whether the purchase should be quoted first, for the order's price limit or the account's
+// spend limit.
+func needsQuote(c *intent.Claim, pass *Pass) bool {
+	_, quotes := pass.Account.Carrier.(carrier.Rater)
+	return quotes && (c.Order.Shipment.MaxCostCents != nil || pass.Permit != nil && pass.Permit.Unpriced)
+}

@@ -1,0 +1,80 @@
+package purchase
+
+import (
+	"context"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/riverqueue/river"
+	"go.uber.org/zap"
+
+	"waybill/outbox/internal/dispatch"
+	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/labeljob"
+)
+
+const (
+	// otherAccountWait postpones a job until the configuration names the label's account again.
+	otherAccountWait = time.Minute
+
+	// inertWait postpones a job while the database's lineage is in question.
+	inertWait = 2 * time.Second
+)
+
+// LabelJobs connects the worker of jobs that buy nothing, such as voids and searches, to the dispatcher. name and
+// idField are used in its log.
+func (s *Service) LabelJobs(name, idField string, accounts map[string]Account) labeljob.Config {
+	logger := s.cfg.Logger.Named(name)
+	s.serve(accounts)
+	permit := func(ctx context.Context, r labeljob.Request) (context.Context, labeljob.Permit, error) {
+		if s.cfg.Inert() {
+			return ctx, labeljob.Permit{}, river.JobSnooze(inertWait)
+		}
+		a, known := accounts[r.Carrier]
+		if !known {
+			return ctx, labeljob.Permit{}, postpone(r, UnknownAccountWait)
+		}
+		if r.Account != a.Carrier.Account() {
+			logger.Warn("label was sold to another account than the configured one; its job is postponed",
+				zap.Stringer(idField, r.ID), zap.String("carrier", r.Carrier))
+			return ctx, labeljob.Permit{}, postpone(r, otherAccountWait)
+		}
+		return s.requestPermit(ctx, a, r)
+	}
+	return labeljob.Config{Admit: permit, Logger: logger, Now: s.cfg.Now}
+}
+
+// postpone is the result of a job that can go after a wait, unless that exceeds its patience.
+func postpone(r labeljob.Request, wait time.Duration) error {
+	if wait > r.Patience {
+		return labeljob.ErrBusy
+	}
+	return river.JobSnooze(wait)
+}
+
+// requestPermit asks the dispatcher for a request that buys nothing.
+func (s *Service) requestPermit(ctx context.Context, a Account, r labeljob.Request) (context.Context, labeljob.Permit, error) {
+	ticket := dispatch.Ticket{
+		Key:   dispatch.Key{Kind: r.Kind, ID: r.ID},
+		Work:  policy.Work{Need: policy.Request, Class: r.Class, Caller: r.Caller, Since: r.Since},
+		JobID: r.Job.ID, Retries: max(0, labeljob.Attempt(r.Job, r.Resumed)-1), Holder: uuid.New(),
+	}
+	permit, err := s.cfg.Dispatcher.Admit(ctx, s.Limits(a), ticket, r.Patience)
+	switch {
+	case err != nil:
+		return ctx, labeljob.Permit{}, err
+	case permit == nil && r.Patience > 0:
+		return ctx, labeljob.Permit{}, dispatch.Parked
+	case permit == nil:
+		return ctx, labeljob.Permit{}, labeljob.ErrBusy
+	}
+	limited, err := permit.Reserve(ctx, a.Timeout/4)
+	if err != nil {
+		return ctx, labeljob.Permit{}, postpone(r, time.Second)
+	}
+	leave, wait := a.enterGate()
+	if leave == nil {
+		return ctx, labeljob.Permit{}, postpone(r, wait)
+	}
+	return limited, labeljob.Permit{Carrier: a.Carrier, Timeout: a.Timeout, Release: func() { leave("") }, Observe: permit.ObserveError}, nil
+}

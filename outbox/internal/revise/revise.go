@@ -1,0 +1,188 @@
+// Package revise changes a label after its purchase: it sets the caller's own fields, and requests voids.
+package revise
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
+
+	"waybill/internal/operations/audit"
+	"waybill/internal/platform/columns"
+	"waybill/internal/platform/fault"
+	"waybill/outbox/internal/admission"
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/query"
+	"waybill/outbox/internal/txn"
+	"waybill/outbox/internal/void"
+)
+
+// The refusals of a change. Package outbox documents them.
+var (
+	ErrRevised  = errors.New("label is at another revision")
+	ErrArchived = txn.Refusal("the label is archived")
+)
+
+// Change is what a caller may change about a label. The values are absolute, so a repeat has no further effect. A
+// nil field stays as it is.
+type Change struct {
+	Held            *bool
+	Note            *string
+	CustomReference *string
+
+	// WeightG is in grams, above zero.
+	WeightG *int64
+
+	// Void asks the carrier to void the label. The request cannot be withdrawn, and a void that the carrier has
+	// refused stays refused. A void that is in doubt is requested again.
+	Void bool
+}
+
+// Condition lists the revisions at which a label may be changed. Nil allows any, and an empty list allows none.
+type Condition []int64
+
+// Service changes labels.
+type Service struct {
+	Txn    txn.Runner
+	River  *river.Client[pgx.Tx]
+	Conns  *admission.ConnLimiter
+	Reader *query.Reader
+}
+
+// Revise changes one of the caller's labels, and returns it as it then is.
+func (s Service) Revise(ctx context.Context, callerID string, id uuid.UUID, change Change, when Condition) (query.Label, error) {
+	release, err := s.Conns.Acquire(ctx, callerID)
+	if err != nil {
+		return query.Label{}, fmt.Errorf("revising label %s: %w", id, err)
+	}
+	defer release()
+	t := Transaction{River: s.River, CallerID: callerID, ID: id, Change: change, When: when}
+	// A client that disconnects must not interrupt a COMMIT that is waiting for a standby.
+	err = s.Txn.InTx(context.WithoutCancel(audit.WithDefaultActor(ctx, callerID)), "revise", t.Run)
+	switch {
+	case err != nil:
+		return query.Label{}, fmt.Errorf("revising label %s: %w", id, err)
+	case errors.Is(t.Refusal, txn.ErrNotFound):
+		// The label may be archived. Only a change that has no effect is allowed then.
+		l, err := s.Reader.Label(ctx, callerID, id)
+		if err == nil && change.apply(l) != l {
+			err = ErrArchived
+		}
+		return l, err
+	case t.Refusal != nil:
+		return t.Label, t.Refusal
+	default:
+		return t.Label, fault.Point(ctx, "revise", "before_answer")
+	}
+}
+
+// Transaction is one change, across the tries that it takes to commit.
+type Transaction struct {
+	River    *river.Client[pgx.Tx]
+	CallerID string
+	ID       uuid.UUID
+	Change   Change
+	When     Condition
+
+	// Label and Refusal are the result of the latest try.
+	Label   query.Label
+	Refusal error
+
+	// written is true once a try has written the label, and so may have committed.
+	written bool
+}
+
+// Run is one try.
+func (t *Transaction) Run(ctx context.Context, tx pgx.Tx) error {
+	var l query.Label
+	selected := query.CurrentColumns(&l)
+	err := selected.Scan(tx.QueryRow(ctx, `
+		SELECT `+selected.SQL()+` FROM labels AS l
+		WHERE `+query.OwnedBy("l")+` AND l.label_id = $2
+		-- If two writers have read the same revision, the second waits and then sees the first one's change.
+		FOR NO KEY UPDATE`, t.CallerID, t.ID))
+	t.Label, t.Refusal = l, nil
+	switch {
+	case errors.Is(err, pgx.ErrNoRows):
+		t.Refusal = txn.ErrNotFound
+		return nil
+	case err != nil:
+		return fmt.Errorf("locking the label: %w", err)
+	}
+	if err := fault.Point(ctx, "revise", "label_locked"); err != nil {
+		return err
+	}
+	wanted := t.Change.apply(l)
+	switch allowed := t.When.allows(l.Revision, wanted != l); {
+	case !allowed && t.written: // An earlier try may have committed before another writer's change.
+		t.Refusal = fmt.Errorf("%w: the label was changed again before the outcome of this change was known", txn.ErrUnavailable)
+	case !allowed:
+		t.Refusal = ErrRevised
+	case wanted != l:
+		return t.write(ctx, tx, wanted)
+	}
+	return nil
+}
+
+// write replaces t.Label. A new void request commits together with its audit record and its job.
+func (t *Transaction) write(ctx context.Context, tx pgx.Tx, l query.Label) error {
+	previous := t.Label
+	l.Revision++
+	tag, err := tx.Exec(ctx, `
+		UPDATE labels
+		SET held = $3, note = $4, custom_reference = $5, weight_g = $6, revision = $7,
+			void_state = $8, void_code = $9, void_message = $10,
+			void_requested_at = CASE WHEN $8 = void_state THEN void_requested_at ELSE now() END
+		WHERE label_id = $1 AND revision = $2`,
+		t.ID, previous.Revision, l.Held, l.Note, l.CustomReference, columns.NullIfZero(l.WeightG), l.Revision,
+		l.VoidState, l.VoidCode, l.VoidMessage)
+	if err != nil {
+		return fmt.Errorf("writing the label: %w", err)
+	}
+	if err := txn.Exactly("revising a label", 1)(tag); err != nil {
+		return err
+	}
+	t.written, t.Label = true, l
+	if l.VoidState == previous.VoidState {
+		return nil
+	}
+	if err := audit.Record(ctx, tx, audit.Void, l.IntentID.String(), ""); err != nil {
+		return err
+	}
+	job := jobs.VoidLabel{LabelID: t.ID}
+	if err := tx.QueryRow(ctx, `SELECT carrier FROM labels WHERE label_id = $1`, t.ID).Scan(&job.Carrier); err != nil {
+		return fmt.Errorf("reading the id of the label's account: %w", err)
+	}
+	return jobs.Insert(ctx, tx, t.River, []jobs.VoidLabel{job})
+}
+
+// allows reports whether a change may be made at a revision. A change that has no effect is also allowed if it names
+// an earlier revision, because it may be the repeat of one that succeeded (RFC 9110, section 13.1.1).
+func (c Condition) allows(revision int64, hasEffect bool) bool {
+	if c == nil || slices.Contains(c, revision) {
+		return true
+	}
+	return !hasEffect && slices.ContainsFunc(c, func(n int64) bool { return n > 0 && n < revision })
+}
+
+// apply returns the label with the change made.
+func (c Change) apply(l query.Label) query.Label {
+	set(&l.Held, c.Held)
+	set(&l.Note, c.Note)
+	set(&l.CustomReference, c.CustomReference)
+	set(&l.WeightG, c.WeightG)
+	if c.Void {
+		void.Request(&l)
+	}
+	return l
+}
+
+func set[T any](to, value *T) {
+	if value != nil {
+		*to = *value
+	}
+}

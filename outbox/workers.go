@@ -1,0 +1,80 @@
+package outbox
+
+import (
+	"context"
+	"maps"
+	"time"
+
+	"github.com/riverqueue/river"
+
+	"waybill/outbox/internal/fetch"
+	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/purchase"
+	"waybill/outbox/internal/search"
+	"waybill/outbox/internal/void"
+)
+
+// Buyer works purchase jobs: it asks the dispatcher, takes a lease, performs the planned step and stores the
+// result. Any number may run at once.
+type Buyer struct {
+	river.WorkerDefaults[BuyLabel]
+
+	worker *purchase.Worker
+}
+
+// NewBuyer returns a Buyer for the named accounts. Jobs of other accounts wait.
+func (o *Outbox) NewBuyer(accounts map[string]Account) (*Buyer, error) {
+	worker, err := o.purchases.NewWorker(accounts)
+	if err != nil {
+		return nil, err
+	}
+	return &Buyer{worker: worker}, nil
+}
+
+// Work makes one attempt. A step that has begun is finished even if the process is asked to stop.
+func (b *Buyer) Work(ctx context.Context, job *river.Job[BuyLabel]) error {
+	return b.worker.Work(ctx, job)
+}
+
+// NextRetry returns the time of a failed job's next run, by exponential backoff with full jitter.
+func (b *Buyer) NextRetry(job *river.Job[BuyLabel]) time.Time { return b.worker.NextRetry(job) }
+
+// The workers of jobs that buy nothing. Any number may run at once.
+type (
+	// Voider works the jobs that void labels.
+	Voider = void.Voider
+	// Fetcher works the jobs that fetch documents.
+	Fetcher = fetch.Fetcher
+	// Searcher works the jobs that search for purchases whose outcome is unknown.
+	Searcher = search.Searcher
+)
+
+// NewVoider returns a Voider for the named accounts. Jobs of other accounts wait.
+func (o *Outbox) NewVoider(accounts map[string]Account) *Voider {
+	return void.NewVoider(o.txn, o.river, o.purchases.LabelJobs("voider", "label_id", accounts))
+}
+
+// NewFetcher returns a Fetcher for the named accounts. Jobs of other accounts wait.
+func (o *Outbox) NewFetcher(accounts map[string]Account) *Fetcher {
+	return fetch.NewFetcher(o.documents, o.purchases.LabelJobs("fetcher", "label_id", accounts))
+}
+
+// NewSearcher turns searches on and returns their worker for the named accounts. The program must work
+// [SearchQueue] with it and call [Outbox.EnqueueSearches]. Without a Searcher, an unknown outcome at a blind
+// carrier goes straight to manual review.
+func (o *Outbox) NewSearcher(accounts map[string]Account) *Searcher {
+	o.purchases.Searches.Store(true)
+	// Unknown outcomes may close a program's own gate, so searches must not wait for it.
+	ungated := maps.Clone(accounts)
+	for name, a := range ungated {
+		a.Gate = nil
+		ungated[name] = a
+	}
+	store := search.Store{Txn: o.txn, River: o.river, Policy: o.cfg.Policy, Guard: o.requireLineage, Complete: o.intents.ConcludeSearch}
+	return search.NewSearcher(store, o.purchases.LabelJobs("searcher", "intent_id", ungated), o.purchases.ReportStored)
+}
+
+// EnqueueSearches enqueues a job for every search whose next step is due. Call it about once a second.
+func (o *Outbox) EnqueueSearches(ctx context.Context) error {
+	return jobs.Requeuer{Txn: o.txn, Client: o.river}.EnqueueSearches(ctx)
+}
