@@ -59,7 +59,7 @@ var table = []mutant{
 	},
 	{
 		"a lost COMMIT is not run again", "outbox/internal/txn/errors.go",
-		one(`return !isRefusal(err)`, `return pgconn.SafeToRetry(err)`),
+		one(`return marked || durable.IsConnectionError(err) ||`, `return (marked || durable.IsConnectionError(err)) && pgconn.SafeToRetry(err) ||`),
 		"./outbox", "TestLostCommit/Accept/Applied",
 		"the driver knows what it sent, not what the server did",
 	},

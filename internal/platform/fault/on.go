@@ -17,6 +17,9 @@ const Env = "WAYBILL_FAULT"
 // ErrInjected is what a point that fails returns.
 var ErrInjected = errors.New("injected fault")
 
+// Injected reports whether a point caused the error.
+func Injected(err error) bool { return errors.Is(err, ErrInjected) }
+
 // Injector breaks one process, or what a test takes for one. Kill and Pause default to what only a
 // process can do to itself; a test in whose process several are played sets its own.
 type Injector struct {

@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
-	"net"
 	"runtime/debug"
 	"time"
 
@@ -15,6 +13,7 @@ import (
 	"waybill/caller"
 	"waybill/internal/contract/problem"
 	"waybill/internal/order"
+	"waybill/internal/platform/durable"
 	"waybill/outbox"
 )
 
@@ -66,20 +65,12 @@ func Refusal(err error) *problem.Error {
 	}
 }
 
-// databaseAway tells errors that pass by themselves from faults of ours.
+// databaseAway reports whether the database is temporarily unavailable, which is not a bug in Waybill.
 func databaseAway(err error) bool {
-	var connect *pgconn.ConnectError
-	var network net.Error
-	var server *pgconn.PgError
-	switch {
-	case errors.As(err, &server):
+	if server, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return outbox.Passes(server)
-	case errors.As(err, &connect), errors.As(err, &network):
-		return true
-	default:
-		return errors.Is(err, context.DeadlineExceeded) ||
-			errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, net.ErrClosed)
 	}
+	return durable.IsConnectionError(err)
 }
 
 // SpreadRetry returns a delay of at least d, chosen at random so that callers do not all retry at once.

@@ -52,7 +52,7 @@ func runSteps(ctx context.Context, steps ...func(context.Context) (int, error)) 
 	for _, step := range steps {
 		n, failed := step(ctx)
 		total, err = total+n, errors.Join(err, failed)
-		if _, answered := errors.AsType[*pgconn.PgError](failed); failed != nil && !answered {
+		if _, answered := errors.AsType[*pgconn.PgError](failed); errors.Is(failed, txn.ErrUnavailable) && !answered {
 			break
 		}
 	}

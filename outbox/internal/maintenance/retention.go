@@ -16,7 +16,7 @@ import (
 )
 
 // ErrUnresolved means that an order cannot be erased yet.
-var ErrUnresolved = txn.Refusal("the order has an unfinished intent or void; cancel or settle it first")
+var ErrUnresolved = errors.New("the order has an unfinished intent or void; cancel or settle it first")
 
 // voidOpen is true for a label l whose void is in progress. An operator may still need its data.
 const voidOpen = `l.void_state = 'requested'`

@@ -44,9 +44,9 @@ type creation struct {
 	hash      []byte
 	selection selection
 
-	// The transaction ends with the id of the key's manifest, or with a refusal.
-	stored  uuid.UUID
-	refusal *problem.Error
+	// stored is the manifest that has the key, and storedHash is the fingerprint of its request.
+	stored     uuid.UUID
+	storedHash []byte
 }
 
 func (c *creation) run(ctx context.Context, r Request) error {
@@ -70,23 +70,20 @@ func (c *creation) run(ctx context.Context, r Request) error {
 			return fmt.Errorf("creating a manifest: %w", err)
 		}
 	}
-	if c.refusal != nil {
-		return c.refusal
+	// This is checked after the commit, because only then is the other manifest known to be durable.
+	if !bytes.Equal(c.storedHash, c.hash) {
+		return problem.Refuse(problem.IdempotencyKeyReused,
+			fmt.Sprintf("This key was used for manifest %s, with a different request. Use a new key.", c.stored))
 	}
 	return nil
 }
 
 func (c *creation) readKey(ctx context.Context, tx pgx.Tx) error {
-	c.stored, c.refusal = uuid.Nil, nil
-	var hash []byte
+	c.stored = uuid.Nil
 	err := tx.QueryRow(ctx, `SELECT manifest_id, request_hash FROM manifests WHERE caller_id = $1 AND idem_key = $2`,
-		c.scope.CallerID, c.key).Scan(&c.stored, &hash)
+		c.scope.CallerID, c.key).Scan(&c.stored, &c.storedHash)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil
-	}
-	if err == nil && !bytes.Equal(hash, c.hash) {
-		c.refusal = problem.Refuse(problem.IdempotencyKeyReused,
-			fmt.Sprintf("This key was used for manifest %s, with a different request. Use a new key.", c.stored))
 	}
 	return err
 }
@@ -101,14 +98,14 @@ func (c *creation) store(ctx context.Context, tx pgx.Tx) error {
 	if err := c.refreshBatches(ctx, tx); err != nil {
 		return err
 	}
-	var p plan
-	if p, c.refusal = c.selection.plan(); c.refusal != nil {
-		return nil //nolint:nilerr // The transaction would be retried after an error.
+	p, refusal := c.selection.plan()
+	if refusal != nil {
+		return refusal
 	}
-	if err := c.refuseSecondClose(ctx, tx, p); err != nil || c.refusal != nil {
+	if err := c.refuseSecondClose(ctx, tx, p); err != nil {
 		return err
 	}
-	c.stored = c.id
+	c.stored, c.storedHash = c.id, c.hash
 	return c.insert(ctx, tx, p)
 }
 
@@ -143,7 +140,7 @@ func (c *creation) refuseSecondClose(ctx context.Context, tx pgx.Tx, p plan) err
 			return err
 		}
 		if pending {
-			c.refusal = problem.Refuse(problem.ManifestBlocked, fmt.Sprintf(
+			return problem.Refuse(problem.ManifestBlocked, fmt.Sprintf(
 				"Account %s is already being closed for %s. Retry when that manifest has finished.", c.carriers.Name(g.carrier), labels[0].shipDate))
 		}
 	}
@@ -180,13 +177,14 @@ func queueEntries(batch *pgx.Batch, manifestID uuid.UUID, batchID *uuid.UUID, en
 	if len(entries) == 0 {
 		return
 	}
-	batch.Queue(`
+	t := columns.Unnest(entries,
+		columns.Of("label_id", "uuid", func(e *entry) uuid.UUID { return e.labelID }),
+		columns.Of("caller_id", "text", func(e *entry) string { return e.caller }),
+		columns.Of("left_off", "text", func(e *entry) string { return e.leftOff }))
+	sql := `
 		INSERT INTO manifest_labels (manifest_id, batch_id, label_id, caller_id, left_off)
-		SELECT $1, $2, t.label_id, t.caller_id, nullif(t.left_off, '')
-		FROM unnest($3::uuid[], $4::text[], $5::text[]) AS t (label_id, caller_id, left_off)
-		ON CONFLICT (manifest_id, caller_id, label_id) DO UPDATE SET batch_id = excluded.batch_id, left_off = excluded.left_off`,
-		manifestID, batchID,
-		columns.Values(entries, func(e *entry) uuid.UUID { return e.labelID }),
-		columns.Values(entries, func(e *entry) string { return e.caller }),
-		columns.Values(entries, func(e *entry) string { return e.leftOff }))
+		SELECT ` + t.Param(manifestID) + `, ` + t.Param(batchID) + `, t.label_id, t.caller_id, nullif(t.left_off, '')
+		FROM ` + t.As("t") + `
+		ON CONFLICT (manifest_id, caller_id, label_id) DO UPDATE SET batch_id = excluded.batch_id, left_off = excluded.left_off`
+	batch.Queue(sql, t.Args()...)
 }

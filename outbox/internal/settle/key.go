@@ -7,6 +7,8 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+
+	"waybill/outbox/internal/txn"
 )
 
 // SettlementKey makes a settlement idempotent. It never expires and is independent of the keys of
@@ -58,8 +60,8 @@ func (k SettlementKey) save(ctx context.Context, tx pgx.Tx, token uuid.UUID, s S
 		return fmt.Errorf("saving a settlement key: %w", err)
 	}
 	if tag.RowsAffected() == 0 {
-		// This error is transient: the transaction runs again, and load then finds the other intent.
-		return errors.New("a concurrent settlement took the key")
+		// When the transaction runs again, load finds the other intent.
+		return txn.Transient(errors.New("a concurrent settlement took the key"))
 	}
 	return nil
 }

@@ -11,16 +11,15 @@ import (
 
 	"waybill/carrier"
 	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/txn"
 )
 
 // The refusals of a settlement. None changes anything.
 var (
-	ErrNotSettleable = txn.Refusal("the intent is not waiting for manual review")
-	ErrLabelKnown    = txn.Refusal("the label belongs to another intent")
-	ErrOtherAccount  = txn.Refusal("the carrier was called for another account")
-	ErrPieces        = txn.Refusal("the tracking numbers do not match the order's pieces")
-	ErrKeyReused     = txn.Refusal("the key names another settlement")
+	ErrNotSettleable = errors.New("the intent is not waiting for manual review")
+	ErrLabelKnown    = errors.New("the label belongs to another intent")
+	ErrOtherAccount  = errors.New("the carrier was called for another account")
+	ErrPieces        = errors.New("the tracking numbers do not match the order's pieces")
+	ErrKeyReused     = errors.New("the key names another settlement")
 )
 
 // Verdict says whether the carrier sold a label and, if not, what to do.

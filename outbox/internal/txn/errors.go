@@ -3,9 +3,16 @@ package txn
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"waybill/document"
+	"waybill/internal/operations/archive"
+	"waybill/internal/operations/lineage"
+	"waybill/internal/platform/durable"
+	"waybill/internal/platform/fault"
 )
 
 var (
@@ -13,18 +20,21 @@ var (
 	ErrUnavailable = errors.New("outbox is unavailable")
 
 	// ErrNotFound means that a row does not exist or belongs to another caller.
-	ErrNotFound = Refusal("not found")
+	ErrNotFound = errors.New("not found")
 
 	// ErrBroken marks a violated invariant.
-	ErrBroken = Refusal("broken invariant")
+	ErrBroken = errors.New("broken invariant")
 )
 
-type refusal struct{ text string }
+// Refusal is [errors.New]. An error ends a transaction without a retry unless [IsTransient] knows it.
+func Refusal(text string) error { return errors.New(text) }
 
-func (r *refusal) Error() string { return r.text }
+// Transient marks an error so that the transaction that returns it is retried.
+func Transient(err error) error { return transientError{err} }
 
-// Refusal returns a sentinel error that ends a transaction without a retry.
-func Refusal(text string) error { return &refusal{text} }
+type transientError struct{ error }
+
+func (e transientError) Unwrap() error { return e.error }
 
 // IsDataError reports whether one row caused the error: an invalid value, a violated constraint, an
 // exceeded limit or an exception from a trigger.
@@ -41,19 +51,28 @@ func IsDataError(err error) bool {
 	}
 }
 
-// IsTransient reports whether the transaction may be retried. An error that did not come from the
-// server counts as a lost connection.
+// IsTransient reports whether an error is known to be temporary, so that the same work may succeed later. Any
+// other error is a refusal or a bug, and retrying it would make it look like an outage.
 func IsTransient(err error) bool {
-	var pg *pgconn.PgError
-	if !errors.As(err, &pg) {
-		return !isRefusal(err)
+	if pg, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return Retryable(pg)
 	}
-	return Retryable(pg)
+	_, marked := errors.AsType[transientError](err)
+	return marked || durable.IsConnectionError(err) || fault.Injected(err) ||
+		slices.ContainsFunc(temporary, func(target error) bool { return errors.Is(err, target) })
 }
 
-func isRefusal(err error) bool {
-	_, ok := errors.AsType[*refusal](err)
-	return ok
+// temporary lists the sentinel errors that are transient.
+var temporary = []error{ErrUnavailable, ErrUnproved, lineage.ErrUnverified, archive.ErrUnavailable, document.ErrStorage}
+
+// markIfClosed marks a statement's error as transient if the connection is closed, which is how pgx reacts to
+// every network or protocol failure. The exception is a batch whose arguments cannot be encoded: that is a bug,
+// although pgx closes the connection then too.
+func markIfClosed(conn *pgx.Conn, err error) error {
+	if _, unsent := errors.AsType[pgx.ErrPreprocessingBatch](err); conn.IsClosed() && !unsent {
+		return Transient(err)
+	}
+	return err
 }
 
 // Retryable reports whether a server error is temporary: start-up, shutdown, lack of resources, a

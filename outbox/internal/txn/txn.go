@@ -61,10 +61,11 @@ const (
 // ErrUnproved means that a commit succeeded locally but may not have reached the standby.
 var ErrUnproved = errors.New("committed without the standby")
 
-// InTx runs fn in a transaction. It retries after a lost connection, a deadlock or a COMMIT with an
-// unknown outcome, so fn must be idempotent and recognise its own rows. The locks that fn takes wait
-// for an earlier commit that is still in flight. After Patience, the error wraps [ErrUnavailable]. The
-// event names the transaction's fault points.
+// InTx runs fn in a transaction. It retries after a broken connection, a deadlock, a COMMIT with an
+// unknown outcome or another error that [IsTransient] knows, so fn must be idempotent and recognise its
+// own rows. The locks that fn takes wait for an earlier commit that is still in flight. After Patience,
+// the error wraps [ErrUnavailable]. Any other error rolls the transaction back and is returned at once.
+// The event names the transaction's fault points.
 func (r Runner) InTx(ctx context.Context, event string, fn func(context.Context, pgx.Tx) error) error {
 	return r.retry(ctx, func() error { return r.tryTx(ctx, event, fn) })
 }
@@ -106,11 +107,11 @@ func (r Runner) tryTx(ctx context.Context, event string, fn func(context.Context
 	}
 	tx, err := r.DB.BeginTx(trying, pgx.TxOptions{BeginQuery: query, CommitQuery: durable.Commit})
 	if err != nil {
-		return fmt.Errorf("beginning: %w", err)
+		return fmt.Errorf("beginning: %w", Transient(err))
 	}
 	defer rollback(ctx, tx)
 	if err := fn(trying, tx); err != nil {
-		return err
+		return markIfClosed(tx.Conn(), err)
 	}
 	if err := fault.Point(ctx, event, "before_commit"); err != nil {
 		return err
@@ -127,7 +128,8 @@ func commit(ctx context.Context, tx pgx.Tx) error {
 	defer cancel()
 	warnings := durable.Watch(tx.Conn()) // Commit returns the connection to the pool.
 	if err := tx.Commit(ctx); err != nil {
-		return fmt.Errorf("committing: %w", err)
+		// Unless the server refused the COMMIT, its outcome is unknown, whatever the type of the error.
+		return fmt.Errorf("committing: %w", Transient(err))
 	}
 	if warnings.Came() {
 		return fmt.Errorf("committing: %w", ErrUnproved)
@@ -156,7 +158,7 @@ func (r Runner) tryRead(ctx context.Context, scan func(pgx.Rows) error, sql stri
 	}
 	conn, err := r.DB.Acquire(ctx)
 	if err != nil {
-		return fmt.Errorf("connecting: %w", err)
+		return fmt.Errorf("connecting: %w", Transient(err))
 	}
 	defer conn.Release() // After an error the transaction is still open, and the pool closes the connection.
 	warnings := durable.Watch(conn.Conn())
@@ -164,11 +166,19 @@ func (r Runner) tryRead(ctx context.Context, scan func(pgx.Rows) error, sql stri
 	for statement := range strings.SplitSeq(begin, ";") {
 		batch.Queue(statement)
 	}
-	batch.Queue(sql, args...).Query(scan)
+	scanned := false
+	batch.Queue(sql, args...).Query(func(rows pgx.Rows) error {
+		err := scan(rows)
+		scanned = err == nil
+		return err
+	})
 	batch.Queue(durable.Prove)
 	batch.Queue("COMMIT")
-	if err := conn.SendBatch(ctx, batch).Close(); err != nil {
-		return err
+	switch err := conn.SendBatch(ctx, batch).Close(); {
+	case err != nil && scanned: // Only the commit was left, and its outcome may be unknown.
+		return fmt.Errorf("committing: %w", Transient(err))
+	case err != nil:
+		return markIfClosed(conn.Conn(), err)
 	}
 	if warnings.Came() {
 		return ErrUnproved
