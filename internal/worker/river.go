@@ -1,7 +1,6 @@
 package worker
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,7 +15,6 @@ import (
 	"waybill/internal/platform/pressure"
 	"waybill/internal/worker/riverpatch"
 	"waybill/outbox"
-	"waybill/webhook"
 )
 
 // riverSettings are what River is told about our attempts.
@@ -92,34 +90,21 @@ const (
 	handoversAtOnce = 200
 )
 
-// crew is who works the jobs, one for each kind.
-type crew struct {
-	buyer    *outbox.Buyer
-	fetcher  *outbox.Fetcher
-	voider   *outbox.Voider
-	searcher *outbox.Searcher
-	checker  *outbox.Checker
-	sender   *webhook.Sender
-
-	manifester *outbox.Manifester
-	tracker    *outbox.Tracker
+// jobWorkers returns a worker for each kind of job.
+func (w *worker) jobWorkers(buyer *outbox.Buyer) *river.Workers {
+	workers := river.NewWorkers()
+	river.AddWorker(workers, buyer)
+	river.AddWorker(workers, w.outbox.NewFetcher(w.accounts))
+	river.AddWorker(workers, w.outbox.NewVoider(w.accounts))
+	river.AddWorker(workers, w.outbox.NewSearcher(w.accounts))
+	river.AddWorker(workers, w.outbox.NewChecker(w.accounts))
+	river.AddWorker(workers, w.outbox.NewManifester(w.accounts))
+	river.AddWorker(workers, w.tracker)
+	river.AddWorker(workers, w.sender)
+	return workers
 }
 
-func newRiver(pool *pgxpool.Pool, c crew, s riverSettings) (*river.Client[pgx.Tx], error) {
-	workers := river.NewWorkers()
-	err := errors.Join(
-		river.AddWorkerSafely(workers, c.buyer),
-		river.AddWorkerSafely(workers, c.fetcher),
-		river.AddWorkerSafely(workers, c.voider),
-		river.AddWorkerSafely(workers, c.searcher),
-		river.AddWorkerSafely(workers, c.checker),
-		river.AddWorkerSafely(workers, c.sender),
-		river.AddWorkerSafely(workers, c.manifester),
-		river.AddWorkerSafely(workers, c.tracker),
-	)
-	if err != nil {
-		return nil, fmt.Errorf("registering the workers: %w", err)
-	}
+func newRiver(pool *pgxpool.Pool, workers *river.Workers, s riverSettings) (*river.Client[pgx.Tx], error) {
 	// A new name for every process: a restart must not be taken for the process that died. Short,
 	// because it is written with every fetched job.
 	id, err := uuid.NewRandom()

@@ -45,11 +45,10 @@ func TestEveryProcessHasANameOfItsOwn(t *testing.T) {
 	t.Cleanup(func() { require.NoError(t, box.Close(context.WithoutCancel(t.Context()))) })
 	buyer, err := box.NewBuyer(nil)
 	require.NoError(t, err)
-	w := worker{settings: Settings{MaxWorkers: 1}, logger: zaptest.NewLogger(t), longestLease: time.Second}
-	c := crew{buyer: buyer, fetcher: box.NewFetcher(nil), voider: box.NewVoider(nil), sender: new(webhook.Sender)}
+	w := worker{settings: Settings{MaxWorkers: 1}, logger: zaptest.NewLogger(t), longestLease: time.Second, outbox: box, sender: new(webhook.Sender)}
 	names := map[string]bool{}
 	for range 3 {
-		client, err := newRiver(db, c, w.settingsForRiver())
+		client, err := newRiver(db, w.jobWorkers(buyer), w.settingsForRiver())
 		require.NoError(t, err)
 		names[client.ID()] = true
 	}

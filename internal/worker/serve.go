@@ -161,11 +161,7 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog, getenv fun
 		Registry: w.registry,
 		Now:      w.now,
 	})
-	w.river, err = newRiver(w.riverPool, crew{
-		buyer: buyer, fetcher: w.outbox.NewFetcher(w.accounts), voider: w.outbox.NewVoider(w.accounts),
-		searcher: w.outbox.NewSearcher(w.accounts), checker: w.outbox.NewChecker(w.accounts), sender: w.sender,
-		manifester: w.outbox.NewManifester(w.accounts), tracker: w.tracker,
-	}, w.settingsForRiver())
+	w.river, err = newRiver(w.riverPool, w.jobWorkers(buyer), w.settingsForRiver())
 	return err
 }
 

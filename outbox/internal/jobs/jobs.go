@@ -1,6 +1,6 @@
 // Package jobs defines the outbox's River jobs and holds all of its SQL on River's tables.
 //
-// A job only says that a row may need work. The row says what to do, so a lost, repeated or late job
+// A job only says that a row may need work. The row says what to do, so a missing, repeated or late job
 // is harmless.
 package jobs
 
@@ -9,7 +9,6 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/riverqueue/river"
-	"github.com/riverqueue/river/rivertype"
 )
 
 // Queue returns a carrier's own queue, for its documents, voids and released purchases.
@@ -23,11 +22,19 @@ func Queue(carrierName string) string {
 // queueName matches the names that River accepts. An invalid name would fail a whole batch.
 var queueName = regexp.MustCompile(`^[a-z0-9]+([_-][a-z0-9]+)*$`)
 
-// SharedQueue is the queue in which all purchases start.
-const SharedQueue = "labels"
+const (
+	// SharedQueue is the queue in which all purchases start.
+	SharedQueue = "labels"
 
-// maxJobAttempts is never reached in practice: the intent's own counters decide when to stop.
-const maxJobAttempts = 10_000
+	// SearchQueue is the queue of searches and of a recovery's checks.
+	SearchQueue = "searches"
+
+	// HandoverQueue is the queue of manifests and tracking.
+	HandoverQueue = "handover"
+
+	// SendQueue is the queue of webhook deliveries.
+	SendQueue = "webhooks"
+)
 
 // Resumed is what a job carries over from being parked.
 type Resumed struct {
@@ -36,32 +43,6 @@ type Resumed struct {
 
 	// Permit is true if the dispatcher has granted the job a share of its account's budgets.
 	Permit bool `json:"permit,omitzero"`
-}
-
-// Kinds lists the kinds of job that call a carrier, and so can be parked.
-var Kinds = []string{
-	BuyLabel{}.Kind(), FetchDocument{}.Kind(), VoidLabel{}.Kind(), SearchLabel{}.Kind(), CheckLabel{}.Kind(),
-	SendManifest{}.Kind(), TrackLabels{}.Kind(),
-}
-
-// Resume returns the job of parked work. The kind must be one of Kinds.
-func Resume(kind string, id uuid.UUID, carrierName string, r Resumed) river.JobArgs {
-	switch kind {
-	case FetchDocument{}.Kind():
-		return FetchDocument{LabelID: id, Carrier: carrierName, Resumed: r}
-	case VoidLabel{}.Kind():
-		return VoidLabel{LabelID: id, Carrier: carrierName, Resumed: r}
-	case SearchLabel{}.Kind():
-		return SearchLabel{IntentID: id, Carrier: carrierName, Resumed: r}
-	case CheckLabel{}.Kind():
-		return CheckLabel{CheckID: id, Carrier: carrierName, Resumed: r}
-	case SendManifest{}.Kind():
-		return SendManifest{BatchID: id, Carrier: carrierName, Resumed: r}
-	case TrackLabels{}.Kind():
-		return TrackLabels{Carrier: carrierName, Resumed: r}
-	default:
-		return BuyLabel{IntentID: id, Carrier: carrierName, Resumed: r}
-	}
 }
 
 // BuyLabel is the job of an unfinished intent.
@@ -78,25 +59,7 @@ type BuyLabel struct {
 func (BuyLabel) Kind() string { return "buy_label" }
 
 // InsertOpts implements [river.JobArgsWithInsertOpts].
-func (BuyLabel) InsertOpts() river.InsertOpts { return oneLiveJob(SharedQueue) }
-
-// oneLiveJob allows one unfinished job per set of unique arguments.
-func oneLiveJob(queue string) river.InsertOpts {
-	return river.InsertOpts{
-		Queue:       queue,
-		MaxAttempts: maxJobAttempts,
-		UniqueOpts: river.UniqueOpts{
-			ByArgs: true,
-			ByState: []rivertype.JobState{
-				rivertype.JobStateAvailable,
-				rivertype.JobStatePending,
-				rivertype.JobStateRetryable,
-				rivertype.JobStateRunning,
-				rivertype.JobStateScheduled,
-			},
-		},
-	}
-}
+func (j BuyLabel) InsertOpts() river.InsertOpts { return insertOpts(j.Kind(), j.Carrier) }
 
 // FetchDocument is the job of a label that was sold without its document.
 type FetchDocument struct {
@@ -109,7 +72,7 @@ type FetchDocument struct {
 func (FetchDocument) Kind() string { return "fetch_document" }
 
 // InsertOpts implements [river.JobArgsWithInsertOpts].
-func (f FetchDocument) InsertOpts() river.InsertOpts { return oneLiveLabelJob(f.Carrier) }
+func (f FetchDocument) InsertOpts() river.InsertOpts { return insertOpts(f.Kind(), f.Carrier) }
 
 // VoidLabel is the job of a label whose void is requested. Voids are idempotent and need no lease.
 type VoidLabel struct {
@@ -122,10 +85,7 @@ type VoidLabel struct {
 func (VoidLabel) Kind() string { return "void_label" }
 
 // InsertOpts implements [river.JobArgsWithInsertOpts].
-func (v VoidLabel) InsertOpts() river.InsertOpts { return oneLiveLabelJob(v.Carrier) }
-
-// SearchQueue is the queue of searches and of a recovery's checks. Workers of earlier releases do not fetch from it.
-const SearchQueue = "searches"
+func (v VoidLabel) InsertOpts() river.InsertOpts { return insertOpts(v.Kind(), v.Carrier) }
 
 // SearchLabel is the job of a search whose next step is due.
 type SearchLabel struct {
@@ -138,7 +98,7 @@ type SearchLabel struct {
 func (SearchLabel) Kind() string { return "search_label" }
 
 // InsertOpts implements [river.JobArgsWithInsertOpts].
-func (SearchLabel) InsertOpts() river.InsertOpts { return oneLiveJob(SearchQueue) }
+func (j SearchLabel) InsertOpts() river.InsertOpts { return insertOpts(j.Kind(), j.Carrier) }
 
 // CheckLabel is the job of a recovery's lookup that is due.
 type CheckLabel struct {
@@ -151,14 +111,7 @@ type CheckLabel struct {
 func (CheckLabel) Kind() string { return "check_label" }
 
 // InsertOpts implements [river.JobArgsWithInsertOpts].
-func (CheckLabel) InsertOpts() river.InsertOpts {
-	opts := oneLiveJob(SearchQueue)
-	opts.Priority = 2 // after the searches
-	return opts
-}
-
-// HandoverQueue is the queue of manifests and tracking. Workers of earlier releases do not fetch from it.
-const HandoverQueue = "handover"
+func (j CheckLabel) InsertOpts() river.InsertOpts { return insertOpts(j.Kind(), j.Carrier) }
 
 // SendManifest is the job of a manifest's batch whose next step is due.
 type SendManifest struct {
@@ -171,7 +124,7 @@ type SendManifest struct {
 func (SendManifest) Kind() string { return "send_manifest" }
 
 // InsertOpts implements [river.JobArgsWithInsertOpts].
-func (SendManifest) InsertOpts() river.InsertOpts { return oneLiveJob(HandoverQueue) }
+func (j SendManifest) InsertOpts() river.InsertOpts { return insertOpts(j.Kind(), j.Carrier) }
 
 // TrackLabels is the job of an account that has labels to check for a scan.
 type TrackLabels struct {
@@ -183,17 +136,10 @@ type TrackLabels struct {
 func (TrackLabels) Kind() string { return "track_labels" }
 
 // InsertOpts implements [river.JobArgsWithInsertOpts].
-func (TrackLabels) InsertOpts() river.InsertOpts {
-	opts := oneLiveJob(HandoverQueue)
-	opts.Priority = 2 // after the manifests
-	return opts
-}
+func (t TrackLabels) InsertOpts() river.InsertOpts { return insertOpts(t.Kind(), t.Carrier) }
 
 // WorkID identifies the account's tracking to the dispatcher.
 func (t TrackLabels) WorkID() uuid.UUID { return uuid.NewSHA1(uuid.Nil, []byte(t.Carrier)) }
-
-// SendQueue is the queue of webhook deliveries.
-const SendQueue = "webhooks"
 
 // SendEvents is the job of an endpoint with due deliveries. It is not unique, because a uniqueness
 // check would serialise all transactions that notify one endpoint.
@@ -205,10 +151,4 @@ type SendEvents struct {
 func (SendEvents) Kind() string { return "send_events" }
 
 // InsertOpts implements [river.JobArgsWithInsertOpts].
-func (SendEvents) InsertOpts() river.InsertOpts { return river.InsertOpts{Queue: SendQueue} }
-
-func oneLiveLabelJob(carrierName string) river.InsertOpts {
-	opts := oneLiveJob(Queue(carrierName))
-	opts.Priority = 2 // after the purchases
-	return opts
-}
+func (j SendEvents) InsertOpts() river.InsertOpts { return insertOpts(j.Kind(), "") }

@@ -3,7 +3,6 @@ package jobs
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/google/uuid"
@@ -60,75 +59,42 @@ var (
 	Checks = Source{table: "recovery_checks", id: "check_id", waiting: "recovery_checks AS w WHERE w.result IS NULL AND w.due_at <= now()"}
 )
 
-func (r Requeuer) requeueIntents(ctx context.Context) (int, error) {
-	var jobs []river.InsertManyParams
-	err := r.Txn.ForScans().InTx(ctx, "ring", func(ctx context.Context, tx pgx.Tx) (err error) {
-		jobs, err = Orphans(ctx, tx, purchases, maxReplaced, func(id uuid.UUID, carrier string) BuyLabel {
-			return BuyLabel{IntentID: id, Carrier: carrier}
-		})
-		if err != nil {
-			return err
+// ReplaceLost inserts a job for unfinished work whose job is missing, and returns how many. It reads the whole backlog.
+func (r Requeuer) ReplaceLost(ctx context.Context) (int, error) {
+	var steps []func(context.Context) (int, error)
+	for _, k := range kinds {
+		if k.replaced {
+			steps = append(steps, func(ctx context.Context) (int, error) { return r.insertMissing(ctx, k, maxReplaced) })
 		}
-		if err := fault.Point(ctx, "ring", "intents_found"); err != nil {
-			return err
-		}
-		return InsertParams(ctx, tx, r.Client, jobs)
-	})
-	if err != nil {
-		return 0, fmt.Errorf("inserting lost jobs for intents: %w", err)
 	}
-	return len(jobs), nil
-}
-
-func (r Requeuer) requeueDocuments(ctx context.Context) (n int, err error) {
-	err = r.Txn.ForScans().InTx(ctx, "ring_documents", insertMissing(r.Client, Documents, maxReplaced, &n, func(id uuid.UUID, carrier string) FetchDocument {
-		return FetchDocument{LabelID: id, Carrier: carrier}
-	}))
-	if err != nil {
-		return 0, fmt.Errorf("inserting lost jobs for documents: %w", err)
-	}
-	return n, nil
-}
-
-func (r Requeuer) requeueVoids(ctx context.Context) (n int, err error) {
-	err = r.Txn.InTx(ctx, "ring_voids", insertMissing(r.Client, voids, maxReplaced, &n, func(id uuid.UUID, carrier string) VoidLabel {
-		return VoidLabel{LabelID: id, Carrier: carrier}
-	}))
-	if err != nil {
-		return 0, fmt.Errorf("inserting lost jobs for voids: %w", err)
-	}
-	return n, nil
-}
-
-func (r Requeuer) requeueManifests(ctx context.Context) (n int, err error) {
-	err = r.Txn.InPlainTx(ctx, insertMissing(r.Client, manifests, maxReplaced, &n, func(id uuid.UUID, carrier string) SendManifest {
-		return SendManifest{BatchID: id, Carrier: carrier}
-	}))
-	if err != nil {
-		return 0, fmt.Errorf("inserting lost jobs for manifests: %w", err)
-	}
-	return n, nil
+	return runSteps(ctx, steps...)
 }
 
 // EnqueueSearches gives a job to each search whose next step is due.
 func (r Requeuer) EnqueueSearches(ctx context.Context) error {
-	job := func(id uuid.UUID, carrier string) SearchLabel { return SearchLabel{IntentID: id, Carrier: carrier} }
-	err := r.Txn.InTx(ctx, "enqueue_searches", insertMissing(r.Client, searches, batchSize, new(int), job))
-	if err != nil {
-		return fmt.Errorf("inserting jobs for searches: %w", err)
-	}
-	return nil
+	_, err := r.insertMissing(ctx, kindNamed(SearchLabel{}.Kind()), batchSize)
+	return err
 }
 
-// insertMissing returns a transaction that inserts the jobs that a source lacks, and counts them in n.
-func insertMissing[T river.JobArgs](
-	client *river.Client[pgx.Tx], w Source, most int, n *int, job func(id uuid.UUID, carrier string) T,
-) func(context.Context, pgx.Tx) error {
-	return func(ctx context.Context, tx pgx.Tx) error {
-		jobs, err := Orphans(ctx, tx, w, most, job)
-		*n = len(jobs)
-		return errors.Join(err, InsertParams(ctx, tx, client, jobs))
+// insertMissing inserts jobs for up to limit orphans of a kind, and returns how many.
+func (r Requeuer) insertMissing(ctx context.Context, k kind, limit int) (int, error) {
+	var jobs []river.InsertManyParams
+	err := k.inTx(ctx, r.Txn, func(ctx context.Context, tx pgx.Tx) (err error) {
+		jobs, err = Orphans(ctx, tx, k.source, limit, func(id uuid.UUID, carrier string) river.JobArgs { return k.job(id, carrier, Resumed{}) })
+		if err != nil {
+			return err
+		}
+		if k.source == purchases {
+			if err := fault.Point(ctx, "ring", "intents_found"); err != nil {
+				return err
+			}
+		}
+		return InsertParams(ctx, tx, r.Client, jobs)
+	})
+	if err != nil {
+		return 0, fmt.Errorf("inserting missing %s jobs: %w", k.name, err)
 	}
+	return len(jobs), nil
 }
 
 // Orphans returns jobs for the oldest rows that have no live job and are not parked.

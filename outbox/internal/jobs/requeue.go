@@ -14,7 +14,7 @@ import (
 	"waybill/outbox/internal/txn"
 )
 
-// Requeuer restores jobs that were lost or abandoned. Any number may run at once.
+// Requeuer restores jobs that are missing or abandoned. Any number may run at once.
 type Requeuer struct {
 	Txn    txn.Runner
 	Client *river.Client[pgx.Tx]
@@ -26,7 +26,7 @@ const grace = "5 seconds"
 
 const batchSize = 1000
 
-// maxReplaced is the most lost jobs of one kind that a pass replaces. It is large, because passes are rare
+// maxReplaced is the most missing jobs of one kind that a pass replaces. It is large, because passes are rare
 // during a backlog.
 const maxReplaced = 100 * batchSize
 
@@ -40,11 +40,6 @@ END`
 // returns how many jobs it restored.
 func (r Requeuer) RequeueOrphans(ctx context.Context) (int, error) {
 	return runSteps(ctx, r.ReviveAbandoned, r.ReplaceLost)
-}
-
-// ReplaceLost inserts a job for unfinished work that has none. It reads the whole backlog.
-func (r Requeuer) ReplaceLost(ctx context.Context) (int, error) {
-	return runSteps(ctx, r.requeueIntents, r.requeueDocuments, r.requeueVoids, r.requeueManifests)
 }
 
 // runSteps adds up the steps' counts. A failed step stops the others only if the database is unreachable.

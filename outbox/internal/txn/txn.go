@@ -61,17 +61,20 @@ const (
 // ErrUnproved means that a commit succeeded locally but may not have reached the standby.
 var ErrUnproved = errors.New("committed without the standby")
 
+// Func is the body of a transaction.
+type Func = func(context.Context, pgx.Tx) error
+
 // InTx runs fn in a transaction. It retries after a broken connection, a deadlock, a COMMIT with an
 // unknown outcome or another error that [IsTransient] knows, so fn must be idempotent and recognise its
 // own rows. The locks that fn takes wait for an earlier commit that is still in flight. After Patience,
 // the error wraps [ErrUnavailable]. Any other error rolls the transaction back and is returned at once.
 // The event names the transaction's fault points.
-func (r Runner) InTx(ctx context.Context, event string, fn func(context.Context, pgx.Tx) error) error {
+func (r Runner) InTx(ctx context.Context, event string, fn Func) error {
 	return r.retry(ctx, func() error { return r.tryTx(ctx, event, fn) })
 }
 
 // InPlainTx is InTx for a transaction outside the purchase protocol, which has no named fault points.
-func (r Runner) InPlainTx(ctx context.Context, fn func(context.Context, pgx.Tx) error) error {
+func (r Runner) InPlainTx(ctx context.Context, fn Func) error {
 	return r.retry(ctx, func() error { return r.tryTx(ctx, "", fn) })
 }
 
@@ -94,7 +97,7 @@ func (r Runner) retry(ctx context.Context, try func() error) error {
 	return err
 }
 
-func (r Runner) tryTx(ctx context.Context, event string, fn func(context.Context, pgx.Tx) error) error {
+func (r Runner) tryTx(ctx context.Context, event string, fn Func) error {
 	timeout, query := Timeout, begin
 	if r.long {
 		timeout = ScanTimeout
