@@ -9,12 +9,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cenkalti/backoff/v4"
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
 
 	"waybill/internal/operations/accountid"
+	"waybill/internal/platform/loop"
 )
 
 const (
@@ -189,7 +189,7 @@ func (s *Sender) record(ctx context.Context, id uuid.UUID, tries []try) error {
 		events[i], lines[i] = t.eventID, line
 		delivered[i] = t.answer.outcome == accepted
 		if !delivered[i] && !t.answer.keepsPlace {
-			delays[i] = max(untilNext(t.failures), t.answer.retryAfter).Seconds()
+			delays[i] = max(retrySchedule.Delay(t.failures), t.answer.retryAfter).Seconds()
 		}
 	}
 	_, err := s.db.Exec(ctx, `
@@ -209,22 +209,8 @@ func (s *Sender) record(ctx context.Context, id uuid.UUID, tries []try) error {
 	return nil
 }
 
-// untilNext is the schedule of an event's retries: 5 s, 15 s, 45 s, and so on up to 8 hours, for as long as it
-// is due.
-func untilNext(failures int) time.Duration {
-	schedule := backoff.NewExponentialBackOff(
-		backoff.WithInitialInterval(5*time.Second),
-		backoff.WithMultiplier(3),
-		backoff.WithRandomizationFactor(0.25),
-		backoff.WithMaxInterval(8*time.Hour),
-		backoff.WithMaxElapsedTime(0),
-	)
-	delay := schedule.NextBackOff()
-	for range min(failures, 20) {
-		delay = schedule.NextBackOff()
-	}
-	return delay
-}
+// retrySchedule spaces an event's retries: 5 s, 15 s, 45 s and so on up to 8 hours, for as long as the event is due.
+var retrySchedule = loop.Schedule{Initial: 5 * time.Second, Factor: 3, Max: 8 * time.Hour, Jitter: loop.Jitter{Below: 0.25, Above: 0.25}}
 
 // judge has an endpoint rest that took nothing, or asked for it, and disables one that is gone. It tells
 // whether more may be sent at once.
@@ -239,7 +225,7 @@ func (s *Sender) judge(ctx context.Context, e endpoint, tries []try) (well bool,
 	failures := 0
 	if !well {
 		failures = e.failures + 1
-		rest = max(rest, min(time.Second<<min(e.failures, 10), longestRest))
+		rest = max(rest, loop.Doubling(longestRest).Delay(e.failures))
 	}
 	if gone {
 		s.cfg.Logger.Warn("the endpoint returned 410 and was disabled", zap.Stringer("endpoint_id", e.id))

@@ -117,9 +117,9 @@ func TestScheduleSpansDays(t *testing.T) {
 	var waited time.Duration
 	tries := 1
 	for ; waited < patience; tries++ {
-		waited += untilNext(tries - 1)
+		waited += retrySchedule.Delay(tries - 1)
 	}
 	require.InDelta(t, 17, tries, 4)
-	require.InDelta(t, 5, untilNext(0).Seconds(), 2)
-	require.LessOrEqual(t, untilNext(1000), 10*time.Hour)
+	require.InDelta(t, 5, retrySchedule.Delay(0).Seconds(), 2)
+	require.LessOrEqual(t, retrySchedule.Delay(1000), 10*time.Hour)
 }

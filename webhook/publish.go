@@ -10,6 +10,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/internal/platform/kafka"
+	"waybill/internal/platform/loop"
 	"waybill/internal/platform/tracing"
 )
 
@@ -48,8 +49,8 @@ const (
 func (s *Sender) Publish(ctx context.Context, client *kafka.Client) {
 	var running sync.WaitGroup
 	publishers := map[uuid.UUID]*publisher{}
-	for pause := time.Duration(0); sleep(ctx, pause); {
-		pause = topicPoll
+	loop.Run(ctx, func() time.Duration {
+		pause := topicPoll
 		due, err := s.dueTopics(ctx)
 		if err != nil && ctx.Err() == nil {
 			s.cfg.Logger.Warn("cannot look for Kafka events", zap.Error(err))
@@ -66,7 +67,8 @@ func (s *Sender) Publish(ctx context.Context, client *kafka.Client) {
 				})
 			}
 		}
-	}
+		return pause
+	})
 	closeAll := func() {
 		for _, p := range publishers {
 			p.producer.Close()
@@ -76,16 +78,6 @@ func (s *Sender) Publish(ctx context.Context, client *kafka.Client) {
 	running.Wait()
 	abandon.Stop()
 	closeAll()
-}
-
-// sleep reports false if ctx ended first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }
 
 // publisher delivers one Kafka endpoint's events from one worker. Its failures and pauses are the worker's own,
@@ -117,7 +109,7 @@ func (p *publisher) drain(ctx context.Context) {
 		var err error
 		if more, err = p.publishBatch(ctx); err != nil && ctx.Err() == nil {
 			p.logger.Warn("Kafka events will be published again", zap.Error(err))
-			sleep(ctx, min(time.Second<<min(p.failures, 10), longestTopicRest))
+			_ = loop.Sleep(ctx, loop.Doubling(longestTopicRest).Delay(p.failures)) // The loop's condition checks ctx.
 			p.failures++
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"waybill/internal/operations/archive"
 	"waybill/internal/operations/archive/archiver"
+	"waybill/internal/platform/loop"
 	"waybill/internal/platform/pressure"
 )
 
@@ -71,10 +72,5 @@ func (a *archiving) rest(ctx context.Context, took time.Duration) error {
 	if a.throttle.Yielding() {
 		took *= 9
 	}
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(min(took, time.Minute)):
-		return nil
-	}
+	return loop.Sleep(ctx, min(took, time.Minute))
 }

@@ -2,24 +2,24 @@ package worker
 
 import (
 	"context"
-	"math/rand/v2"
 	"sync"
 	"time"
 
 	"go.uber.org/zap"
 
 	"waybill/internal/operations/storage"
+	"waybill/internal/platform/loop"
 )
 
 // Housekeeping runs in every worker, each task in a loop of its own, whether or not there is traffic.
 const (
-	// requeueEvery bounds how long an expired lease or, without a backlog, a lost job goes unnoticed.
+	// requeueEvery bounds how long an expired lease or, without a backlog, a missing job goes unnoticed.
 	requeueEvery = 2 * time.Second
 
-	// The search for lost jobs reads the whole backlog. So that it does not slow the workers down, it rests
-	// for requeueRest times as long as it took, up to requeueSeldom.
-	requeueRest   = 20
-	requeueSeldom = 15 * time.Second
+	// The search for missing jobs reads the whole backlog. So that it does not slow the workers down, it rests
+	// for requeueRest times as long as it took, up to requeueMaxRest.
+	requeueRest    = 20
+	requeueMaxRest = 15 * time.Second
 
 	// Tasks that read all waiting orders also rest for so long per order, so that those cost almost nothing.
 	requeuePerOrder = time.Millisecond
@@ -39,8 +39,8 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 	start := func(name string, p pace, task func(context.Context) error) {
 		running.Go(func() { w.repeat(ctx, logger.With(zap.String("task", name)), p, task) })
 	}
-	loop := func(name string, every time.Duration, task func(context.Context) error) {
-		start(name, pace{every: every}, task)
+	every := func(name string, pause time.Duration, task func(context.Context) error) {
+		start(name, pace{every: pause}, task)
 	}
 	requeue := func(task func(context.Context) (int, error)) func(context.Context) error {
 		return func(ctx context.Context) error {
@@ -51,28 +51,28 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 			return err
 		}
 	}
-	start("revive", pace{every: requeueEvery, rest: requeueRest, seldom: requeueSeldom}, requeue(o.ReviveJobs))
-	start("ring", pace{every: requeueEvery, rest: requeueRest, seldom: requeueSeldom, perOrder: requeuePerOrder, orders: o.Backlog},
+	start("revive", pace{every: requeueEvery, rest: requeueRest, maxRest: requeueMaxRest}, requeue(o.ReviveJobs))
+	start("ring", pace{every: requeueEvery, rest: requeueRest, maxRest: requeueMaxRest, perOrder: requeuePerOrder, orders: o.Backlog},
 		requeue(o.ReplaceLostJobs))
-	loop("check commits", time.Second, o.CheckCommits)
-	loop("enqueue searches", time.Second, o.EnqueueSearches)
-	start("advance recovery", pace{every: time.Second, rest: 2, seldom: requeueSeldom}, drain(o.AdvanceRecovery))
-	loop("check accounts", gaugeEvery, drain(o.CheckAccounts))
-	loop("schedule tracking", sweepEvery, drain(w.tracker.Schedule))
-	loop("sweep", sweepEvery, drain(o.SweepKeys))
+	every("check commits", time.Second, o.CheckCommits)
+	every("enqueue searches", time.Second, o.EnqueueSearches)
+	start("advance recovery", pace{every: time.Second, rest: 2, maxRest: requeueMaxRest}, drain(o.AdvanceRecovery))
+	every("check accounts", gaugeEvery, drain(o.CheckAccounts))
+	every("schedule tracking", sweepEvery, drain(w.tracker.Schedule))
+	every("sweep", sweepEvery, drain(o.SweepKeys))
 	start("gauge", pace{every: gaugeEvery, perOrder: gaugePerParked, orders: o.Parked}, o.Gauge)
-	loop("ring for events", requeueEvery, o.RequeueEvents)
-	loop("sweep events", sweepEvery, s.Sweep)
-	loop("gauge events", gaugeEvery, s.Gauge)
-	loop("sweep statistics", time.Hour, o.SweepStats)
-	loop("prove storage ownership", storage.MaintainEvery, w.stores.Maintain)
-	loop("gauge deletions", 30*time.Second, w.stores.Gauge)
-	loop("move documents", sweepEvery, drain(o.Documents().Move))
-	loop("delete objects", sweepEvery, drain(o.Documents().DeleteObjects))
-	loop("find orphaned objects", time.Hour, drain(o.Documents().FindOrphans))
+	every("ring for events", requeueEvery, o.RequeueEvents)
+	every("sweep events", sweepEvery, s.Sweep)
+	every("gauge events", gaugeEvery, s.Gauge)
+	every("sweep statistics", time.Hour, o.SweepStats)
+	every("prove storage ownership", storage.MaintainEvery, w.stores.Maintain)
+	every("gauge deletions", 30*time.Second, w.stores.Gauge)
+	every("move documents", sweepEvery, drain(o.Documents().Move))
+	every("delete objects", sweepEvery, drain(o.Documents().DeleteObjects))
+	every("find orphaned objects", time.Hour, drain(o.Documents().FindOrphans))
 	expire := func(name string, days int, task func(context.Context, time.Duration) (int, error)) {
 		if days > 0 {
-			loop(name, time.Minute, drain(func(ctx context.Context) (int, error) {
+			every(name, time.Minute, drain(func(ctx context.Context) (int, error) {
 				return task(ctx, time.Duration(days)*24*time.Hour)
 			}))
 		}
@@ -80,7 +80,7 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 	expire("expire documents", w.settings.KeepDocumentsDays, o.ExpireDocuments)
 	expire("expire personal data", w.settings.KeepPersonalDataDays, o.ExpirePersonalData)
 	if w.archiving != nil {
-		loop("archive", time.Minute, w.archiving.run)
+		every("archive", time.Minute, w.archiving.run)
 	}
 	return &running
 }
@@ -100,12 +100,13 @@ func drain(batch func(context.Context) (int, error)) func(context.Context) error
 	}
 }
 
-// pace is how often a task comes: every so often, or after it has rested for so many times what it took, if that is
-// later, but not more seldom than so.
+// pace sets the pause between two runs of a task.
 type pace struct {
-	every  time.Duration
-	rest   int
-	seldom time.Duration
+	every time.Duration // the shortest pause
+
+	// A slow task pauses for rest times as long as it took, up to maxRest.
+	rest    int
+	maxRest time.Duration
 
 	// perOrder is the least rest for each of the orders, counting up to maxOrders.
 	perOrder time.Duration
@@ -115,19 +116,18 @@ type pace struct {
 // maxOrders keeps the gauges within a minute of the truth however large the backlog is.
 const maxOrders = 150_000
 
-// after is how long the next turn is away, of a task that took so long.
+// after returns the pause after a run that took the given time.
 func (p pace) after(took time.Duration) time.Duration {
-	pause := max(p.every, min(time.Duration(p.rest)*took, p.seldom))
+	pause := max(p.every, min(time.Duration(p.rest)*took, p.maxRest))
 	if p.orders != nil {
 		pause = max(pause, p.perOrder*time.Duration(min(p.orders(), maxOrders)))
 	}
 	return pause
 }
 
-// repeat runs a task again and again, with some jitter: workers that start together should not
-// come at the same moments ever after.
+// repeat runs a task until ctx ends. The jitter keeps workers that start together from staying in step.
 func (w *worker) repeat(ctx context.Context, logger *zap.Logger, p pace, task func(context.Context) error) {
-	for {
+	loop.Run(ctx, func() time.Duration {
 		began := w.now()
 		err := task(ctx)
 		pause := p.after(w.now().Sub(began))
@@ -135,11 +135,6 @@ func (w *worker) repeat(ctx context.Context, logger *zap.Logger, p pace, task fu
 			logger.Warn("housekeeping will be tried again", zap.Error(err))
 			pause = p.every // It has waited for the database, not worked it.
 		}
-		jitter := time.Duration(rand.Int64N(int64(pause / 4))) //nolint:gosec // Not a secret.
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(pause - pause/8 + jitter):
-		}
-	}
+		return loop.Jitter{Below: 0.125, Above: 0.125}.Apply(pause)
+	})
 }

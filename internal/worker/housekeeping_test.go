@@ -9,7 +9,7 @@ import (
 
 func TestPace(t *testing.T) {
 	t.Parallel()
-	p := pace{every: 2 * time.Second, rest: 20, seldom: 15 * time.Second}
+	p := pace{every: 2 * time.Second, rest: 20, maxRest: 15 * time.Second}
 	require.Equal(t, 2*time.Second, p.after(time.Millisecond), "what is quick comes as often as it may")
 	require.Equal(t, 10*time.Second, p.after(500*time.Millisecond), "what is not has a twentieth of the time")
 	require.Equal(t, 15*time.Second, p.after(time.Minute), "but nothing is put off for ever")

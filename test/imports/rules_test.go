@@ -99,7 +99,7 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/operations/fleet",
-		allow:    "carrier carrier/catalog internal/operations/accountid internal/platform/command",
+		allow:    "carrier carrier/catalog internal/operations/accountid internal/platform/command internal/platform/loop",
 		why:      "processes are compared by their configuration alone",
 	},
 	{

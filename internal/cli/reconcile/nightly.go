@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"waybill/internal/platform/command"
+	"waybill/internal/platform/loop"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/nightly"
 )
@@ -36,10 +37,8 @@ func (c *nightlyCommand) Run(p *command.Process, x *exit) error {
 			x.status = summary.ExitStatus
 			return x.with(p.Ctx, err)
 		}
-		select {
-		case <-p.Ctx.Done():
-			return nil
-		case <-time.After(time.Until(nextRun(time.Now().In(zone), at))):
+		if loop.Sleep(p.Ctx, time.Until(nextRun(time.Now().In(zone), at))) != nil {
+			return nil //nolint:nilerr // A signal is the normal way to stop.
 		}
 	}
 }

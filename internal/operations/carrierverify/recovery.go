@@ -10,6 +10,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/operations/carrierverify/recording"
+	"waybill/internal/platform/loop"
 )
 
 // route is a way to recover a lost purchase: the lookup or the search.
@@ -63,7 +64,7 @@ func (r *run) await(ctx context.Context, via *route) (carrier.Label, time.Durati
 			return labels[0], lag, nil
 		case errors.Is(err, carrier.ErrInconclusive), err != nil && r.byKey(): // A failed reprint may have been counted.
 			return carrier.Label{}, 0, err
-		case lag >= r.LookupWait || !pause(ctx, max(r.LookupEvery, lag/4)):
+		case lag >= r.LookupWait || loop.Sleep(ctx, max(r.LookupEvery, lag/4)) != nil:
 			return carrier.Label{}, 0, cmp.Or(err, fmt.Errorf("%w within %s", errMissed, lag))
 		}
 		via.missed = true

@@ -12,6 +12,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/operations/carrierverify/recording"
+	"waybill/internal/platform/loop"
 )
 
 // Status is the result of one check.
@@ -231,18 +232,8 @@ func (r *run) void(ctx context.Context, l carrier.Label) carrier.VoidResult {
 	defer cancel()
 	for attempt := 1; ; attempt++ {
 		result := r.perform(ctx, recording.Call{Op: recording.Void, LabelID: l.ID, CarrierKey: "carrier::verify:void:" + l.ID}).Void
-		if result.State != carrier.VoidUnknown || attempt == attempts || !pause(ctx, max(result.RetryAfter, r.LookupEvery)) {
+		if result.State != carrier.VoidUnknown || attempt == attempts || loop.Sleep(ctx, max(result.RetryAfter, r.LookupEvery)) != nil {
 			return result
 		}
-	}
-}
-
-// pause reports false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }

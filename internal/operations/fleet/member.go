@@ -19,6 +19,7 @@ import (
 	"waybill/carrier/catalog"
 	"waybill/internal/operations/accountid"
 	"waybill/internal/platform/command"
+	"waybill/internal/platform/loop"
 )
 
 const (
@@ -105,12 +106,7 @@ func location(store string) string {
 }
 
 func (m *Member) run(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(beatEvery):
-		}
+	for loop.Sleep(ctx, beatEvery) == nil {
 		if err := m.beat(ctx); err != nil && ctx.Err() == nil {
 			m.cfg.Logger.Warn("the heartbeat was not stored; trying again", zap.Error(err))
 		}

@@ -22,6 +22,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
+	"waybill/internal/platform/loop"
 	"waybill/internal/platform/s3bucket"
 )
 
@@ -89,7 +90,7 @@ func New(cfg Config) (*Stores, error) {
 		s.Open = func(url string) (Bucket, error) { return s3bucket.Open(url, s.Getenv) }
 	}
 	if s.Wait == nil {
-		s.Wait = wait
+		s.Wait = loop.Sleep
 	}
 	if s.URL == "" {
 		return s, nil
@@ -231,13 +232,4 @@ func filter(keys []string, test func(string) (bool, error)) (passed []string, er
 		return err
 	})
 	return passed, err
-}
-
-func wait(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }

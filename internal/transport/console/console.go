@@ -16,6 +16,7 @@ import (
 	"waybill/carrier/catalog"
 	books "waybill/internal/finance"
 	"waybill/internal/order/printing"
+	"waybill/internal/platform/loop"
 	"waybill/internal/transport/console/records"
 	"waybill/internal/transport/console/session"
 	"waybill/outbox"
@@ -173,17 +174,13 @@ func (c *Console) Sweep(ctx context.Context) {
 
 // repeat runs a task, which returns the time to rest, until ctx ends.
 func (c *Console) repeat(ctx context.Context, failure string, task func(context.Context) (time.Duration, error)) {
-	for {
+	loop.Run(ctx, func() time.Duration {
 		turn, cancel := context.WithTimeout(ctx, pageTimeout)
 		rest, err := task(turn)
 		cancel()
 		if err != nil && ctx.Err() == nil {
 			c.Logger.Warn(failure, zap.Error(err))
 		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(rest):
-		}
-	}
+		return rest
+	})
 }

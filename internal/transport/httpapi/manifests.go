@@ -13,6 +13,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/contract/strictjson"
 	"waybill/internal/order"
+	"waybill/internal/platform/loop"
 	"waybill/outbox"
 )
 
@@ -157,12 +158,7 @@ func (a *api) awaitManifest(w http.ResponseWriter, r *request, scope outbox.Scop
 	waiting, cancel := context.WithTimeout(r.Context(), time.Duration(wait)*time.Second)
 	defer cancel()
 	defer context.AfterFunc(a.stopping, cancel)()
-	for !m.Finished() {
-		select {
-		case <-waiting.Done():
-			return m
-		case <-time.After(manifestPoll):
-		}
+	for !m.Finished() && loop.Sleep(waiting, manifestPoll) == nil {
 		later, err := a.outbox.Manifests(a.carriers).Get(r.Context(), scope, m.ID)
 		if err != nil {
 			return m

@@ -10,6 +10,7 @@ import (
 	"github.com/google/uuid"
 
 	"waybill/carrier"
+	"waybill/internal/platform/loop"
 	"waybill/outbox/internal/dispatch/policy"
 )
 
@@ -63,7 +64,7 @@ func (p *Permit) Wait(ctx context.Context) error {
 	if p.slot.IsZero() {
 		return nil
 	}
-	return sleep(ctx, p.slot.Sub(p.d.cfg.Now()))
+	return loop.Sleep(ctx, p.slot.Sub(p.d.cfg.Now()))
 }
 
 // call paces the requests of one call to an adapter.
@@ -80,7 +81,7 @@ func (c *call) wait(ctx context.Context, patience time.Duration) error {
 	deadline := now().Add(patience)
 	for booked := 0; ; booked++ {
 		if !c.slot.IsZero() {
-			if err := sleep(ctx, c.slot.Sub(now())); err != nil {
+			if err := loop.Sleep(ctx, c.slot.Sub(now())); err != nil {
 				return err
 			}
 		}

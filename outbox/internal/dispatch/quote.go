@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"waybill/carrier"
+	"waybill/internal/platform/loop"
 	"waybill/outbox/internal/dispatch/policy"
 )
 
@@ -51,7 +52,7 @@ func (d *Dispatcher) Quote(ctx context.Context, a Account) (*Permit, error) {
 		if wait = max(wait, busyRound); d.cfg.Now().Add(wait).After(deadline) {
 			return nil, throttled(wait)
 		}
-		if err := sleep(ctx, wait); err != nil {
+		if err := loop.Sleep(ctx, wait); err != nil {
 			return nil, err
 		}
 	}

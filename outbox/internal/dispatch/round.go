@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/internal/platform/columns"
+	"waybill/internal/platform/loop"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
 )
@@ -40,7 +41,7 @@ func (d *Dispatcher) run(ctx context.Context) {
 			d.cfg.Logger.Warn("parked work was not dispatched; trying again", zap.Error(err))
 			wait, nudged = idleRound, nil
 		}
-		if sleep(ctx, busyRound) != nil {
+		if loop.Sleep(ctx, busyRound) != nil {
 			return
 		}
 		select {
@@ -218,16 +219,4 @@ func (s *Session) release(ctx context.Context, tx pgx.Tx, account string) error 
 	}
 	a.Waiting = slices.DeleteFunc(a.Waiting, func(need policy.Need) bool { return left[need] == 0 })
 	return nil
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return nil
-	}
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

@@ -1,11 +1,10 @@
 // Package labeljob holds what void, document and search jobs share. A row says whether work is due,
-// so these jobs may be lost, repeated or late.
+// so these jobs may be missing, repeated or late.
 package labeljob
 
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"time"
 
 	"github.com/google/uuid"
@@ -13,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
+	"waybill/internal/platform/loop"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
 )
@@ -68,6 +68,7 @@ type Permit struct {
 
 // RetryAt returns the time of the next attempt: exponential backoff with jitter, up to limit.
 func (c Config) RetryAt(attempt int, limit time.Duration) time.Time {
-	wait := min(time.Second<<min(attempt, 12), limit)
-	return c.Now().Add(wait/2 + rand.N(wait)/2) //nolint:gosec // G404: not a secret.
+	schedule := loop.Doubling(limit)
+	schedule.Jitter.Below = 0.5
+	return c.Now().Add(schedule.Delay(attempt))
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 
 	"waybill/carrier"
+	"waybill/internal/platform/loop"
 )
 
 const (
@@ -54,7 +55,7 @@ type conclusion struct {
 	result carrier.ManifestResult
 }
 
-func (b *batch) backoff() time.Duration { return min(time.Second<<min(b.steps, 5), maxBackoff) }
+func (b *batch) backoff() time.Duration { return loop.Doubling(maxBackoff).Delay(b.steps) }
 
 func (b *batch) overdue() bool { return b.now.Sub(b.createdAt) > giveUpAfter }
 

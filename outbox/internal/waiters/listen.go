@@ -10,6 +10,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
+
+	"waybill/internal/platform/loop"
 )
 
 // Channel is the Postgres notification channel for ended intents.
@@ -44,17 +46,12 @@ func ParsePayload(payload string) []uuid.UUID {
 
 // listen receives notifications on a dedicated connection and reconnects after errors.
 func (h *Hub[T]) listen(ctx context.Context) {
-	for ctx.Err() == nil {
-		err := h.listenOnce(ctx)
-		if ctx.Err() != nil {
-			return
+	loop.Run(ctx, func() time.Duration {
+		if err := h.listenOnce(ctx); ctx.Err() == nil {
+			h.cfg.Logger.Warn("listening for intents that end; polling meanwhile", zap.Error(err))
 		}
-		h.cfg.Logger.Warn("listening for intents that end; polling meanwhile", zap.Error(err))
-		select {
-		case <-ctx.Done():
-		case <-time.After(h.cfg.Poll):
-		}
-	}
+		return h.cfg.Poll
+	})
 }
 
 func (h *Hub[T]) listenOnce(ctx context.Context) error {
