@@ -59,8 +59,8 @@ func TestSleep(t *testing.T) {
 
 func TestDoubling(t *testing.T) {
 	t.Parallel()
-	for failures, seconds := range map[int]time.Duration{0: 1, 1: 2, 4: 16, 5: 30, 64: 30, math.MaxInt: 30} {
-		require.Equal(t, seconds*time.Second, loop.Doubling(30*time.Second).Delay(failures), "after %d failures", failures)
+	for failures, seconds := range map[int]int{0: 1, 1: 2, 4: 16, 5: 30, 64: 30, math.MaxInt: 30} {
+		require.Equal(t, time.Duration(seconds)*time.Second, loop.Doubling(30*time.Second).Delay(failures), "after %d failures", failures)
 	}
 }
 
