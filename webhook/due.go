@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -14,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/internal/operations/accountid"
+	"waybill/internal/platform/columns"
 	"waybill/internal/platform/loop"
 )
 
@@ -117,17 +117,7 @@ func (s *Sender) take(ctx context.Context, id uuid.UUID, most int) (due []delive
 
 // selectTaken reads the events of a CTE named taken, for scanDelivery.
 var selectTaken = `
-	SELECT
-		t.event_id, t.failures, t.type, t.occurred_at, t.revision,
-		i.intent_id,
-		CASE WHEN NOT i.order_quoted THEN coalesce(i.order_id, i.order_text::bigint) END,
-		CASE WHEN i.order_quoted THEN coalesce(i.order_text, i.order_id::text) ELSE '' END,
-		coalesce(i.shop, ''), i.parcel_no, i.label_version, ` + accountid.NameSQL("i.carrier") + `,
-		CASE WHEN t.type IN ('intent.rejected', 'intent.failed') THEN coalesce(i.end_reason, '') ELSE '' END,
-		l.label_id, l.tracking_no, CASE WHEN NOT l.cost_unknown THEN l.cost_cents END, l.currency,
-		coalesce(l.discarded, ''), l.cost_unknown IS TRUE, l.test_mode IS TRUE, coalesce(l.warning, ''),
-		CASE WHEN l.pieces > 1 THEN ARRAY(SELECT p.tracking_no FROM label_pieces AS p WHERE p.label_id = l.label_id ORDER BY p.piece_no) END,
-		coalesce(i.trace_parent, '')
+	SELECT ` + new(delivery).columns().SQL() + `
 	FROM taken AS t
 	-- One by one: a planner that knows nothing of young tables would read them whole.
 	LEFT JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1) AS i ON true
@@ -136,13 +126,40 @@ var selectTaken = `
 		SELECT * FROM labels AS l WHERE l.intent_id = t.intent_id AND l.lost_no = 0 AND t.revision IS NOT NULL LIMIT 1
 	) AS l ON true`
 
+// columns returns the select list of selectTaken, which is read into d.
+func (d *delivery) columns() columns.List {
+	data := &d.event.Data
+	return columns.List{
+		columns.Read(`t.event_id`, &d.eventID),
+		columns.Read(`t.failures`, &d.failures),
+		columns.Read(`t.type`, &d.event.Type),
+		columns.Read(`t.occurred_at`, &d.event.Timestamp),
+		columns.Read(`t.revision`, &data.Revision),
+		columns.Read(`i.intent_id`, &data.IntentID),
+		columns.Read(`CASE WHEN NOT i.order_quoted THEN coalesce(i.order_id, i.order_text::bigint) END`, &data.OrderID),
+		columns.Read(`CASE WHEN i.order_quoted THEN coalesce(i.order_text, i.order_id::text) ELSE '' END`, &data.OrderText),
+		columns.Read(`coalesce(i.shop, '')`, &data.Shop),
+		columns.Read(`i.parcel_no`, &data.ParcelNo),
+		columns.Read(`i.label_version`, &data.LabelVersion),
+		columns.Read(accountid.NameSQL("i.carrier"), &data.Carrier),
+		columns.Read(`CASE WHEN t.type IN ('intent.rejected', 'intent.failed') THEN coalesce(i.end_reason, '') ELSE '' END`, &data.Reason),
+		columns.Read(`l.label_id`, &data.LabelID),
+		columns.Read(`l.tracking_no`, &data.TrackingNo),
+		columns.Read(`CASE WHEN NOT l.cost_unknown THEN l.cost_cents END`, &data.CostCents),
+		columns.Read(`l.currency`, &data.Currency),
+		columns.Read(`coalesce(l.discarded, '')`, &data.Discarded),
+		columns.Read(`l.cost_unknown IS TRUE`, &data.CostUnknown),
+		columns.Read(`l.test_mode IS TRUE`, &data.Test),
+		columns.Read(`coalesce(l.warning, '')`, &data.Warning),
+		columns.Read(`CASE WHEN l.pieces > 1 THEN ARRAY(
+			SELECT p.tracking_no FROM label_pieces AS p WHERE p.label_id = l.label_id ORDER BY p.piece_no) END`, &data.PieceTrackingNos),
+		columns.Read(`coalesce(i.trace_parent, '')`, &d.traceParent),
+	}
+}
+
 func scanDelivery(row pgx.CollectableRow) (delivery, error) {
 	var d delivery
-	about := &d.event.Data
-	err := row.Scan(&d.eventID, &d.failures, &d.event.Type, &d.event.Timestamp, &about.Revision,
-		&about.IntentID, &about.OrderID, &about.OrderText, &about.Shop, &about.ParcelNo, &about.LabelVersion, &about.Carrier,
-		&about.Reason, &about.LabelID, &about.TrackingNo, &about.CostCents, &about.Currency,
-		&about.Discarded, &about.CostUnknown, &about.Test, &about.Warning, &about.PieceTrackingNos, &d.traceParent)
+	err := d.columns().Scan(row)
 	d.event.Timestamp = d.event.Timestamp.UTC()
 	return d, err
 }
@@ -179,19 +196,20 @@ func (s *Sender) record(ctx context.Context, id uuid.UUID, tries []try) error {
 	if len(tries) == 0 {
 		return nil
 	}
-	events, lines := make([]uuid.UUID, len(tries)), make([]string, len(tries))
-	delivered, delays := make([]bool, len(tries)), make([]float64, len(tries))
-	for i, t := range tries {
+	lines := make(map[uuid.UUID]string, len(tries))
+	for _, t := range tries {
 		line, err := t.line()
 		if err != nil {
 			return fmt.Errorf("encoding a try of event %s: %w", t.eventID, err)
 		}
-		events[i], lines[i] = t.eventID, line
-		delivered[i] = t.answer.outcome == accepted
-		if !delivered[i] && !t.answer.keepsPlace {
-			delays[i] = max(retrySchedule.Delay(t.failures), t.answer.retryAfter).Seconds()
-		}
+		lines[t.eventID] = line
 	}
+	results := columns.Unnest(tries,
+		columns.Of("endpoint_id", "uuid", func(*try) uuid.UUID { return id }),
+		columns.Of("event_id", "uuid", func(t *try) uuid.UUID { return t.eventID }),
+		columns.Of("delivered", "boolean", func(t *try) bool { return t.answer.outcome == accepted }),
+		columns.Of("delay", "float8", func(t *try) float64 { return t.retryDelay().Seconds() }),
+		columns.Of("line", "jsonb", func(t *try) string { return lines[t.eventID] }))
 	_, err := s.db.Exec(ctx, `
 		UPDATE webhook_deliveries AS d
 		SET state = CASE WHEN t.delivered THEN 'delivered' ELSE 'due' END,
@@ -199,10 +217,10 @@ func (s *Sender) record(ctx context.Context, id uuid.UUID, tries []try) error {
 			next_at = clock_timestamp() + make_interval(secs => t.delay),
 			failures = d.failures + (t.delay > 0)::integer,
 			tries = `+keptTries+` || t.line
-		FROM unnest($1::uuid[], $2::uuid[], $3::boolean[], $4::float8[], $5::jsonb[]) AS t (endpoint_id, event_id, delivered, delay, line)
+		FROM `+results.As("t")+`
 		-- A constant endpoint, or a test of the state, would let the planner read the whole backlog for every batch.
 		WHERE d.endpoint_id = t.endpoint_id AND d.event_id = t.event_id AND d.ended_at IS NULL`,
-		replan, slices.Repeat([]uuid.UUID{id}, len(tries)), events, delivered, delays, lines)
+		append([]any{replan}, results.Args()...)...)
 	if err != nil {
 		return fmt.Errorf("writing down what became of %d events for endpoint %s: %w", len(tries), id, err)
 	}
@@ -211,6 +229,14 @@ func (s *Sender) record(ctx context.Context, id uuid.UUID, tries []try) error {
 
 // retrySchedule spaces an event's retries: 5 s, 15 s, 45 s and so on up to 8 hours, for as long as the event is due.
 var retrySchedule = loop.Schedule{Initial: 5 * time.Second, Factor: 3, Max: 8 * time.Hour, Jitter: loop.Jitter{Below: 0.25, Above: 0.25}}
+
+// retryDelay returns the time until the event is sent again. It is zero if the event was delivered or keeps its place.
+func (t try) retryDelay() time.Duration {
+	if t.answer.outcome == accepted || t.answer.keepsPlace {
+		return 0
+	}
+	return max(retrySchedule.Delay(t.failures), t.answer.retryAfter)
+}
 
 // judge has an endpoint rest that took nothing, or asked for it, and disables one that is gone. It tells
 // whether more may be sent at once.
