@@ -29,7 +29,7 @@ func TestReference(t *testing.T) {
 	t.Parallel()
 	r := reference{settings: map[string]string{}, metrics: map[string]string{}}
 	// The services come first: their description of a shared setting is the most complete.
-	for _, root := range []string{"internal/platform/service", "internal/worker", "internal", "document", "outbox", "reconcile", "webhook"} {
+	for _, root := range []string{"internal/platform/service", "internal/worker", "internal/operations", "internal", "document", "outbox", "reconcile", "webhook"} {
 		require.NoError(t, filepath.WalkDir(filepath.Join("..", root), r.read))
 	}
 	codes := map[string]string{}

@@ -14,7 +14,7 @@ import (
 )
 
 // errLeaseLost means that another worker has taken the batch over, or that it was cancelled.
-var errLeaseLost = txn.Refusal("the lease has ended")
+var errLeaseLost = errors.New("the lease has ended")
 
 // attempt is one worker's step on a batch, under a lease.
 type attempt struct {

@@ -24,7 +24,7 @@ import (
 // The refusals of a change. Package outbox documents them.
 var (
 	ErrRevised  = errors.New("label is at another revision")
-	ErrArchived = txn.Refusal("the label is archived")
+	ErrArchived = errors.New("the label is archived")
 )
 
 // Change is what a caller may change about a label. The values are absolute, so a repeat has no further effect. A

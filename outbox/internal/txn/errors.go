@@ -26,9 +26,6 @@ var (
 	ErrBroken = errors.New("broken invariant")
 )
 
-// Refusal is [errors.New]. An error ends a transaction without a retry unless [IsTransient] knows it.
-func Refusal(text string) error { return errors.New(text) }
-
 // Transient marks an error so that the transaction that returns it is retried.
 func Transient(err error) error { return transientError{err} }
 
