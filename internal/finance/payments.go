@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/internal/operations/audit"
+	"waybill/internal/platform/columns"
 	"waybill/reconcile"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/store"
@@ -198,18 +199,33 @@ func (b Books) AllPayments(ctx context.Context, carrierName string) ([]Payment, 
 }
 
 func payments(ctx context.Context, db store.DB, where string, args ...any) ([]Payment, error) {
+	var p Payment
+	var reversal Signature
+	selected := columns.List{
+		columns.Read("p.payment_id", &p.ID),
+		columns.Read("p.carrier", &p.Carrier),
+		columns.Read("p.account", &p.Account),
+		columns.Read("p.invoice_no", &p.InvoiceNo),
+		columns.Read("p.currency", &p.Currency),
+		columns.Read("p.cents", &p.Cents),
+		columns.Read("p.paid_on - date '1970-01-01'", &p.PaidOn),
+		columns.Read("p.reference", &p.Reference),
+		columns.Read("p.actor", &p.Actor),
+		columns.Read("p.why", &p.Why),
+		columns.Read("p.recorded_at", &p.RecordedAt),
+		columns.Read("coalesce(r.actor, '')", &reversal.Actor),
+		columns.Read("coalesce(r.why, '')", &reversal.Why),
+	}
 	rows, _ := db.Query(ctx, `
-		SELECT p.payment_id, p.carrier, p.account, p.invoice_no, p.currency, p.cents, p.paid_on - date '1970-01-01', p.reference,
-			p.actor, p.why, p.recorded_at, coalesce(r.actor, ''), coalesce(r.why, '')
+		SELECT `+selected.SQL()+`
 		FROM invoice_payments p LEFT JOIN invoice_payments r ON r.reverses = p.payment_id
 		WHERE p.reverses IS NULL AND `+where+`
 		ORDER BY p.paid_on, p.payment_id`, args...)
-	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (p Payment, err error) {
-		var reversal Signature
-		err = row.Scan(&p.ID, &p.Carrier, &p.Account, &p.InvoiceNo, &p.Currency, &p.Cents, &p.PaidOn, &p.Reference,
-			&p.Actor, &p.Why, &p.RecordedAt, &reversal.Actor, &reversal.Why)
+	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (Payment, error) {
+		err := selected.Scan(row)
+		p.Reversal = nil
 		if reversal.Actor != "" {
-			p.Reversal = &reversal
+			p.Reversal = new(reversal)
 		}
 		return p, err
 	})

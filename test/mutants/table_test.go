@@ -520,7 +520,7 @@ var table = []mutant{
 	// Spend reservations.
 	{
 		"reservation: calls in flight are not counted", "outbox/internal/dispatch/state.go",
-		one("THEN `+accountstate.InFlightSQL", "THEN 0 * `+accountstate.InFlightSQL"),
+		one(`THEN "+accountstate.InFlightSQL`, `THEN 0 * "+accountstate.InFlightSQL`),
 		"./outbox", "TestCallsInFlightCountTowardsTheLimit",
 		"one batch could spend many times the limit",
 	},

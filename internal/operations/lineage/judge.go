@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jackc/pgx/v5"
+	"waybill/internal/platform/columns"
 )
 
 // restoreGap separates a restarted standby from a restored backup: a server that started this long
@@ -22,10 +22,16 @@ type record struct {
 	acknowledgedAt time.Time
 }
 
-const recordColumns = `identity, timeline, synchronous, seen_at, place, lost_reason, acknowledged_at`
-
-func (r *record) scan(row pgx.Row, more ...any) error {
-	return row.Scan(append([]any{&r.identity, &r.timeline, &r.synchronous, &r.seenAt, &r.place, &r.reason, &r.acknowledgedAt}, more...)...)
+func (r *record) columns() columns.List {
+	return columns.List{
+		columns.Read("identity", &r.identity),
+		columns.Read("timeline", &r.timeline),
+		columns.Read("synchronous", &r.synchronous),
+		columns.Read("seen_at", &r.seenAt),
+		columns.Read("place", &r.place),
+		columns.Read("lost_reason", &r.reason),
+		columns.Read("acknowledged_at", &r.acknowledgedAt),
+	}
 }
 
 // witness is what a running worker knows that the database does not. The zero value knows nothing.

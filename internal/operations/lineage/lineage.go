@@ -20,7 +20,8 @@ const Acknowledge = `UPDATE database_lineage SET identity = '', place = '{}', lo
 func Question(ctx context.Context, db *pgxpool.Pool) (reason string, err error) {
 	err = pgx.BeginFunc(ctx, db, func(tx pgx.Tx) error {
 		var last record
-		switch err := last.scan(tx.QueryRow(ctx, `SELECT `+recordColumns+` FROM database_lineage`)); {
+		selected := last.columns()
+		switch err := selected.Scan(tx.QueryRow(ctx, `SELECT `+selected.SQL()+` FROM database_lineage`)); {
 		case errors.Is(err, pgx.ErrNoRows):
 			return nil
 		case err != nil:

@@ -10,6 +10,8 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+
+	"waybill/internal/platform/columns"
 )
 
 // ErrUnverified means that work must wait: the server has changed since the last check, or the
@@ -65,9 +67,10 @@ func (m *Monitor) Check(ctx context.Context) (reason string, err error) {
 	err = m.inTx(ctx, func(ctx context.Context, tx pgx.Tx) error {
 		var last record
 		var beats int64
-		err := last.scan(tx.QueryRow(ctx, `
+		selected := append(last.columns(), columns.Read("coalesce((SELECT beats FROM worker_heartbeats WHERE worker_id = $1), 0)", &beats))
+		err := selected.Scan(tx.QueryRow(ctx, `
 			INSERT INTO database_lineage DEFAULT VALUES ON CONFLICT (singleton) DO UPDATE SET singleton = true
-			RETURNING `+recordColumns+`, coalesce((SELECT beats FROM worker_heartbeats WHERE worker_id = $1), 0)`, m.id), &beats)
+			RETURNING `+selected.SQL(), m.id))
 		if err != nil {
 			return err
 		}

@@ -74,12 +74,12 @@ func (s *Stores) begin(ctx context.Context, r record, minAge time.Duration) (*ch
 		return nil, err
 	}
 	c := &check{Stores: s, lease: uuid.New(), bucket: b}
-	rows, _ := s.DB.Query(ctx, `
+	selected := c.columns()
+	err = selected.Scan(s.DB.QueryRow(ctx, `
 		UPDATE document_stores SET lease = $3, lease_until = now() + make_interval(secs => $4)
 		WHERE store_id = $1 AND location = $2 AND lease_until < now() AND (in_use OR location = $6)
 			AND ($5 = 0::float8 OR checked_at <= now() - make_interval(secs => $5))
-		RETURNING `+recordColumns, r.id, r.location, c.lease, leaseFor.Seconds(), minAge.Seconds(), s.location)
-	c.record, err = pgx.CollectOneRow(rows, scanRecord)
+		RETURNING `+selected.SQL(), r.id, r.location, c.lease, leaseFor.Seconds(), minAge.Seconds(), s.location))
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, errBusy
 	}

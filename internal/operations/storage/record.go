@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"waybill/internal/platform/columns"
 )
 
 // record is a row of document_stores, with the facts about the database that it is compared with.
@@ -35,11 +37,6 @@ type record struct {
 	}
 }
 
-// currentColumns read record.current. The server changes with a restart, a failover and every kind of copy.
-const currentColumns = `now(), coalesce((SELECT l.acknowledged_at FROM database_lineage AS l), 'epoch'),
-	concat_ws('/', extract(epoch FROM pg_postmaster_start_time()),
-		(SELECT oid FROM pg_database WHERE datname = current_database()), 'document_stores'::regclass::oid), ` + outdatedAPI
-
 // outdatedAPI tests for an API of schema 17, which serves an uploaded document as an empty file. Such an API
 // does not register itself, but only it writes request format 1. It counts as replaced once a newer API has
 // started after its last order, or has run for ten minutes without another.
@@ -49,20 +46,38 @@ const outdatedAPI = `EXISTS (
 		SELECT FROM processes AS p
 		WHERE p.program = 'api' AND (p.started_at > i.created_at OR i.created_at < now() - interval '10 minutes')))`
 
-const recordColumns = `store_id, location, url, in_use, owner_id, generation, token, pending_token, acknowledged_at, server,
-	watched, watch_until, state, checked_at, ` + currentColumns
-
-func scanRecord(row pgx.CollectableRow) (r record, err error) {
-	err = row.Scan(&r.id, &r.location, &r.url, &r.inUse, &r.confirmed.Owner, &r.confirmed.Generation, &r.confirmed.Token,
-		&r.pendingToken, &r.acknowledgedAt, &r.server, &r.watched, &r.watchUntil, &r.state, &r.checkedAt,
-		&r.current.now, &r.current.acknowledgedAt, &r.current.server, &r.current.outdatedAPI)
-	return r, err
+// columns reads a row of document_stores.
+func (r *record) columns() columns.List {
+	return columns.List{
+		columns.Read("store_id", &r.id),
+		columns.Read("location", &r.location),
+		columns.Read("url", &r.url),
+		columns.Read("in_use", &r.inUse),
+		columns.Read("owner_id", &r.confirmed.Owner),
+		columns.Read("generation", &r.confirmed.Generation),
+		columns.Read("token", &r.confirmed.Token),
+		columns.Read("pending_token", &r.pendingToken),
+		columns.Read("acknowledged_at", &r.acknowledgedAt),
+		columns.Read("server", &r.server),
+		columns.Read("watched", &r.watched),
+		columns.Read("watch_until", &r.watchUntil),
+		columns.Read("state", &r.state),
+		columns.Read("checked_at", &r.checkedAt),
+		columns.Read("now()", &r.current.now),
+		columns.Read("coalesce((SELECT l.acknowledged_at FROM database_lineage AS l), 'epoch')", &r.current.acknowledgedAt),
+		// The server changes with a restart, a failover and every kind of copy.
+		columns.Read(`concat_ws('/', extract(epoch FROM pg_postmaster_start_time()),
+		(SELECT oid FROM pg_database WHERE datname = current_database()), 'document_stores'::regclass::oid)`, &r.current.server),
+		columns.Read(outdatedAPI, &r.current.outdatedAPI),
+	}
 }
 
 // records returns the stores that are in use and the configured one, oldest first.
 func (s *Stores) records(ctx context.Context) ([]record, error) {
-	rows, _ := s.DB.Query(ctx, `SELECT `+recordColumns+` FROM document_stores WHERE in_use OR location = $1 ORDER BY store_id`, s.location)
-	records, err := pgx.CollectRows(rows, scanRecord)
+	var row record
+	selected := row.columns()
+	rows, _ := s.DB.Query(ctx, `SELECT `+selected.SQL()+` FROM document_stores WHERE in_use OR location = $1 ORDER BY store_id`, s.location)
+	records, err := pgx.CollectRows(rows, columns.RowTo(selected, &row))
 	if err != nil {
 		return nil, fmt.Errorf("reading the document stores: %w", err)
 	}

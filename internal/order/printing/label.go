@@ -105,12 +105,13 @@ func (p *Printer) load(ctx context.Context, r Request) ([]*label, error) {
 
 func (p *Printer) readStates(ctx context.Context, r Request) ([]state, error) {
 	rows, _ := p.db.Query(ctx, `
-		SELECT coalesce(i.state, ''), l.label_id, coalesce(l.void_state, ''), coalesce(l.document_state, ''), coalesce(l.warning, ''),
-			l.discarded IS NOT NULL, l.replaced_at IS NOT NULL, coalesce(l.forms_due, false),
-			greatest(1, (SELECT count(*) FROM label_pieces AS p WHERE p.label_id = l.label_id)),
+		SELECT coalesce(i.state, '') AS intent_state, l.label_id, coalesce(l.void_state, '') AS void_state,
+			coalesce(l.document_state, '') AS document_state, coalesce(l.warning, '') AS warning,
+			l.discarded IS NOT NULL AS discarded, l.replaced_at IS NOT NULL AS replaced, coalesce(l.forms_due, false) AS forms_due,
+			greatest(1, (SELECT count(*) FROM label_pieces AS p WHERE p.label_id = l.label_id)) AS pieces,
 			i.state IS NULL AND l.label_id IS NULL AND EXISTS (
 				SELECT FROM archived_orders AS a WHERE (a.intent_id = asked.id OR a.label_id = asked.id) AND ($2 OR a.caller_id = $3) OFFSET 0
-			)
+			) AS archived
 		FROM unnest($1::uuid[]) WITH ORDINALITY AS asked (id, no)
 		LEFT JOIN LATERAL (
 			SELECT state, label_id FROM label_intents WHERE intent_id = asked.id AND ($2 OR caller_id = $3) LIMIT 1
@@ -119,7 +120,7 @@ func (p *Printer) readStates(ctx context.Context, r Request) ([]state, error) {
 			SELECT * FROM labels WHERE label_id = coalesce(i.label_id, asked.id) AND ($2 OR caller_id = $3) LIMIT 1
 		) AS l ON true
 		ORDER BY asked.no`, r.IDs, r.AllCallers, r.CallerID)
-	return pgx.CollectRows(rows, pgx.RowToStructByPos[state])
+	return pgx.CollectRows(rows, pgx.RowToStructByName[state])
 }
 
 // checkState refuses a label that must not be shipped. A hold is the caller's own flag and blocks nothing.

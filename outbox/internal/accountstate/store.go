@@ -95,12 +95,13 @@ func (s Store) List(ctx context.Context) ([]Status, error) {
 	defer cancel()
 	rows, _ := s.DB.Query(ctx, `
 		SELECT
-			a.carrier, `+StateSQL+`, a.fault_code, coalesce(a.paused_by, ''), a.pause_reason,
-			coalesce(a.paused_at, a.fault_at), CASE WHEN a.throttled_until > now() THEN a.throttled_until END,
-			`+largestSpendSQL+`, a.daily_limit_cents, least(`+doubtSQL+` + `+InFlightSQL+`, a.daily_limit_cents), a.limit_time_zone
+			a.carrier, `+StateSQL+` AS state, a.fault_code AS carrier_code, coalesce(a.paused_by, '') AS paused_by, a.pause_reason,
+			coalesce(a.paused_at, a.fault_at) AS since, CASE WHEN a.throttled_until > now() THEN a.throttled_until END AS throttled_until,
+			`+largestSpendSQL+` AS spent_today_cents, a.daily_limit_cents, a.limit_time_zone,
+			least(`+doubtSQL+` + `+InFlightSQL+`, a.daily_limit_cents) AS reserved_cents
 		FROM carrier_accounts AS a
 		ORDER BY a.carrier`)
-	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Status])
+	all, err := pgx.CollectRows(rows, pgx.RowToStructByName[Status])
 	return all, txn.ReadError("list of accounts", err)
 }
 

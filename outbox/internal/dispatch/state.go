@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgtype/zeronull"
 
 	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/accountstate"
@@ -36,50 +35,50 @@ func (s *state) local(t time.Time) time.Time { return s.readAt.Add(t.Sub(s.now))
 
 // queueLoad reads the accounts into states.
 func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[string]*state) {
-	batch.Queue(`
-		SELECT
-			c.n, a.paused_by IS NOT NULL, coalesce(a.fault, ''), a.trial_at, a.throttled_at, a.throttled_until,
-			a.fault IS NOT NULL OR a.throttled_at IS NOT NULL OR coalesce(a.unreadable_run, 0) > 0,
-			coalesce(a.daily_limit_cents, 0),
-			CASE WHEN a.daily_limit_cents > 0 THEN `+accountstate.ChargedSQL+` ELSE 0 END,
-			CASE WHEN a.daily_limit_cents > 0 THEN `+accountstate.InFlightSQL+` ELSE 0 END,
-			(SELECT count(*) FROM dispatch_permits AS p WHERE p.carrier = c.name AND p.purchase AND `+livePermit+`),
-			(SELECT last_at FROM carrier_request_slots WHERE carrier = c.name),
-			ARRAY(
+	var n int
+	var s state
+	selected := columns.List{
+		columns.Read("c.n", &n),
+		columns.Read("a.paused_by IS NOT NULL", &s.Paused),
+		columns.Read("coalesce(a.fault, '')", &s.Fault),
+		columns.Read("a.trial_at", columns.ZeroIfNull(&s.FaultTrialAt)),
+		columns.Read("a.throttled_at", columns.ZeroIfNull(&s.ThrottledSince)),
+		columns.Read("a.throttled_until", columns.ZeroIfNull(&s.ThrottledUntil)),
+		columns.Read("a.fault IS NOT NULL OR a.throttled_at IS NOT NULL OR coalesce(a.unreadable_run, 0) > 0", &s.troubled),
+		columns.Read("coalesce(a.daily_limit_cents, 0)", &s.SpendLimit),
+		columns.Read("CASE WHEN a.daily_limit_cents > 0 THEN "+accountstate.ChargedSQL+" ELSE 0 END", &s.Spent),
+		columns.Read("CASE WHEN a.daily_limit_cents > 0 THEN "+accountstate.InFlightSQL+" ELSE 0 END", &s.Reserved),
+		columns.Read("(SELECT count(*) FROM dispatch_permits AS p WHERE p.carrier = c.name AND p.purchase AND "+livePermit+")", &s.InFlight),
+		columns.Read("(SELECT last_at FROM carrier_request_slots WHERE carrier = c.name)", columns.ZeroIfNull(&s.LastRequest)),
+		columns.Read(`ARRAY(
 				SELECT n.need FROM unnest($2::smallint[]) AS n (need)
 				WHERE (
 					SELECT true FROM dispatch_tickets AS t WHERE t.carrier = c.name AND t.need = n.need
 					ORDER BY t.class, t.caller_id, t.since LIMIT 1
 				)
-			),
-			coalesce((SELECT memory FROM dispatch_accounts WHERE carrier = c.name), '{}'),
-			clock_timestamp()
+			)`, &s.Waiting),
+		columns.Read("coalesce((SELECT memory FROM dispatch_accounts WHERE carrier = c.name), '{}')", &s.Memory),
+		columns.Read("clock_timestamp()", &s.now),
+	}
+	batch.Queue(`
+		SELECT `+selected.SQL()+`
 		FROM unnest($1::text[]) WITH ORDINALITY AS c (name, n)
 		LEFT JOIN carrier_accounts AS a ON a.carrier = c.name`,
 		columns.Values(accounts, func(a *Account) string { return a.Name }),
 		columns.Values(policy.Needs, func(n *policy.Need) int16 { return int16(*n) }),
 	).Query(func(rows pgx.Rows) error {
-		for rows.Next() {
-			var n int
-			s := &state{readAt: d.cfg.Now()}
-			if err := rows.Scan(
-				&n, &s.Paused, &s.Fault, orZero(&s.FaultTrialAt), orZero(&s.ThrottledSince), orZero(&s.ThrottledUntil), &s.troubled,
-				&s.SpendLimit, &s.Spent, &s.Reserved, &s.InFlight, orZero(&s.LastRequest), &s.Waiting, &s.Memory, &s.now,
-			); err != nil {
-				return err
-			}
+		return selected.ForEach(rows, func() error {
+			s.readAt = d.cfg.Now()
 			s.config = accounts[n-1]
 			s.Limits = policy.Limits{
 				RequestsPerMinute: s.config.RequestsPerMinute, PurchasesPerSecond: s.config.RatePerSecond * float64(d.workers.Load()),
 			}
-			states[s.config.Name] = s
-		}
-		return rows.Err()
+			states[s.config.Name] = new(s)
+			s = state{} // The next account must not share the maps and slices in Memory.
+			return nil
+		})
 	})
 }
-
-// orZero reads and writes NULL as the zero time.
-func orZero(t *time.Time) *zeronull.Timestamptz { return (*zeronull.Timestamptz)(t) }
 
 // queueSave stores what the policy has changed. Only a worker knows all of an account's limits, so only
 // a worker describes its queue.

@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
 )
@@ -86,17 +87,28 @@ func WakeAccounts(ctx context.Context, tx pgx.Tx, accounts []string) error {
 	return err
 }
 
-const ticketColumns = `t.kind, t.work_id, t.carrier, t.need, t.class, t.caller_id, t.since, t.price_class, t.quote_cents, t.retries`
-
-// scanTicket reads ticketColumns and one more for ticketRow.obsolete.
-func scanTicket(row pgx.CollectableRow) (t ticketRow, err error) {
-	err = row.Scan(&t.Kind, &t.ID, &t.account, &t.Need, &t.Class, &t.Caller, &t.Since, &t.PriceClass, &t.Quote, &t.Retries, &t.obsolete)
-	return t, err
+// ticketColumns reads a ticket t.
+func ticketColumns(t *ticketRow) columns.List {
+	return columns.List{
+		columns.Read("t.kind", &t.Kind),
+		columns.Read("t.work_id", &t.ID),
+		columns.Read("t.carrier", &t.account),
+		columns.Read("t.need", &t.Need),
+		columns.Read("t.class", &t.Class),
+		columns.Read("t.caller_id", &t.Caller),
+		columns.Read("t.since", &t.Since),
+		columns.Read("t.price_class", &t.PriceClass),
+		columns.Read("t.quote_cents", &t.Quote),
+		columns.Read("t.retries", &t.Retries),
+	}
 }
 
 // heads returns an account's oldest tickets for each need, class and caller: as many as room allows for
 // the need. It reads one index entry per ticket returned, however many are parked.
 func heads(ctx context.Context, tx pgx.Tx, account string, room []int) ([]ticketRow, error) {
+	var t ticketRow
+	selected := append(ticketColumns(&t),
+		columns.Read("t.kind = $4 AND coalesce((SELECT finished_at IS NOT NULL FROM label_intents WHERE intent_id = t.work_id), true)", &t.obsolete))
 	rows, _ := tx.Query(ctx, `
 		WITH RECURSIVE lane AS (
 			(SELECT need, class, caller_id FROM dispatch_tickets WHERE carrier = $1 ORDER BY need, class, caller_id LIMIT 1)
@@ -107,15 +119,14 @@ func heads(ctx context.Context, tx pgx.Tx, account string, room []int) ([]ticket
 				ORDER BY need, class, caller_id LIMIT 1
 			) AS next
 		)
-		SELECT `+ticketColumns+`,
-			t.kind = $4 AND coalesce((SELECT finished_at IS NOT NULL FROM label_intents WHERE intent_id = t.work_id), true)
+		SELECT `+selected.SQL()+`
 		FROM lane, LATERAL (
 			SELECT * FROM dispatch_tickets
 			WHERE carrier = $1 AND need = lane.need AND class = lane.class AND caller_id = lane.caller_id AND kind = ANY ($3)
 			ORDER BY since, work_id
 			LIMIT coalesce(($2::integer[])[lane.need + 1], 0)
 		) AS t`, account, room, jobs.Kinds, jobs.BuyLabel{}.Kind())
-	return pgx.CollectRows(rows, scanTicket)
+	return pgx.CollectRows(rows, columns.RowTo(selected, &t))
 }
 
 // route is a group of tickets that wait for one account and may move to the same others.
@@ -146,6 +157,8 @@ func queueReadRoutes(batch *pgx.Batch, routes *[]route) {
 // wake turns up to limit tickets back into jobs without a permit, and returns how many. selection is
 // the WHERE and ORDER BY clauses, with parameters from $3.
 func (s *Session) wake(ctx context.Context, tx pgx.Tx, limit int, selection string, args ...any) (int, error) {
+	var ticket ticketRow
+	selected := ticketColumns(&ticket)
 	// A plain subquery may run once per ticket, and take further rows each time.
 	rows, _ := tx.Query(ctx, `
 		WITH due AS MATERIALIZED (
@@ -153,8 +166,8 @@ func (s *Session) wake(ctx context.Context, tx pgx.Tx, limit int, selection stri
 		)
 		DELETE FROM dispatch_tickets AS t USING due
 		WHERE t.work_id = due.work_id AND t.kind = due.kind
-		RETURNING `+ticketColumns+`, false`, append([]any{limit, jobs.Kinds}, args...)...)
-	tickets, err := pgx.CollectRows(rows, scanTicket)
+		RETURNING `+selected.SQL(), append([]any{limit, jobs.Kinds}, args...)...)
+	tickets, err := pgx.CollectRows(rows, columns.RowTo(selected, &ticket))
 	for _, t := range tickets {
 		s.writes.jobs = append(s.writes.jobs, t.job(t.account, "", false))
 	}

@@ -119,29 +119,27 @@ func (w *writes) queueTickets(batch *pgx.Batch) {
 	if len(rows) == 0 {
 		return
 	}
+	table := columns.Unnest(rows,
+		columns.Of("work_id", "uuid", func(t *ticketRow) uuid.UUID { return t.ID }),
+		columns.Of("kind", "text", func(t *ticketRow) string { return t.Kind }),
+		columns.Of("carrier", "text", func(t *ticketRow) string { return t.account }),
+		columns.Of("need", "smallint", func(t *ticketRow) int16 { return int16(t.Need) }),
+		columns.Of("class", "smallint", func(t *ticketRow) int16 { return int16(t.Class) }),
+		columns.Of("caller_id", "text", func(t *ticketRow) string { return t.Caller }),
+		columns.Of("since", "timestamptz", func(t *ticketRow) time.Time { return t.Since }),
+		columns.Of("idem_key", "text", func(t *ticketRow) string { return t.IdemKey }),
+		columns.Of("price_class", "text", func(t *ticketRow) string { return t.PriceClass }),
+		columns.Of("quote_cents", "bigint", func(t *ticketRow) int64 { return t.Quote }),
+		columns.Of("retries", "integer", func(t *ticketRow) int { return t.Retries }),
+		columns.Of("wake_at", "timestamptz", func(t *ticketRow) zeronull.Timestamptz { return zeronull.Timestamptz(t.WakeAt) }),
+		columns.Of("route", "text[]::json", func(t *ticketRow) string { return encodeRoute(t.Route) }))
 	const names = `carrier, need, class, caller_id, since, idem_key, price_class, quote_cents, retries, wake_at, route`
 	batch.Queue(`
 		INSERT INTO dispatch_tickets (work_id, kind, `+names+`)
 		SELECT work_id, kind, carrier, need, class, caller_id, since, idem_key, price_class, quote_cents, retries, wake_at,
 			CASE WHEN json_typeof(route) = 'array' THEN ARRAY(SELECT json_array_elements_text(route)) END
-		FROM unnest(
-			$1::uuid[], $2::text[], $3::text[], $4::smallint[], $5::smallint[], $6::text[], $7::timestamptz[], $8::text[],
-			$9::text[], $10::bigint[], $11::integer[], $12::timestamptz[], $13::text[]::json[]
-		) AS t (work_id, kind, `+names+`)
-		ON CONFLICT (work_id, kind) DO UPDATE SET (`+names+`) = (SELECT `+names+` FROM (SELECT excluded.*) AS e)`,
-		columns.Values(rows, func(t *ticketRow) uuid.UUID { return t.ID }),
-		columns.Values(rows, func(t *ticketRow) string { return t.Kind }),
-		columns.Values(rows, func(t *ticketRow) string { return t.account }),
-		columns.Values(rows, func(t *ticketRow) int16 { return int16(t.Need) }),
-		columns.Values(rows, func(t *ticketRow) int16 { return int16(t.Class) }),
-		columns.Values(rows, func(t *ticketRow) string { return t.Caller }),
-		columns.Values(rows, func(t *ticketRow) time.Time { return t.Since }),
-		columns.Values(rows, func(t *ticketRow) string { return t.IdemKey }),
-		columns.Values(rows, func(t *ticketRow) string { return t.PriceClass }),
-		columns.Values(rows, func(t *ticketRow) int64 { return t.Quote }),
-		columns.Values(rows, func(t *ticketRow) int { return t.Retries }),
-		columns.Values(rows, func(t *ticketRow) zeronull.Timestamptz { return zeronull.Timestamptz(t.WakeAt) }),
-		columns.Values(rows, func(t *ticketRow) string { return encodeRoute(t.Route) }))
+		FROM `+table.As("t")+`
+		ON CONFLICT (work_id, kind) DO UPDATE SET (`+names+`) = (SELECT `+names+` FROM (SELECT excluded.*) AS e)`, table.Args()...)
 	jobs.QueueDelete(batch, columns.Values(rows, func(t *ticketRow) int64 { return t.JobID }))
 }
 
@@ -156,19 +154,19 @@ func (w *writes) queuePermits(batch *pgx.Batch) {
 	if len(rows) == 0 {
 		return
 	}
+	table := columns.Unnest(rows,
+		columns.Of("work_id", "uuid", func(p *permitRow) uuid.UUID { return p.ID }),
+		columns.Of("kind", "text", func(p *permitRow) string { return p.Kind }),
+		columns.Of("carrier", "text", func(p *permitRow) string { return p.carrier }),
+		columns.Of("purchase", "boolean", func(p *permitRow) bool { return p.purchase }),
+		columns.Of("slot_at", "timestamptz", func(p *permitRow) time.Time { return p.slot }),
+		columns.Of("expires_at", "timestamptz", func(p *permitRow) time.Time { return p.expires }),
+		columns.Of("holder", "uuid", func(p *permitRow) *uuid.UUID { return columns.NullIfZero(p.holder) }))
 	batch.Queue(`
-		INSERT INTO dispatch_permits (work_id, kind, carrier, purchase, slot_at, expires_at, holder)
-		SELECT * FROM unnest($1::uuid[], $2::text[], $3::text[], $4::boolean[], $5::timestamptz[], $6::timestamptz[], $7::uuid[])
+		INSERT INTO dispatch_permits (`+table.Names()+`) SELECT * FROM `+table.As("t")+`
 		ON CONFLICT (work_id, kind) DO UPDATE
 		SET carrier = excluded.carrier, purchase = excluded.purchase, slot_at = excluded.slot_at,
-			expires_at = excluded.expires_at, holder = excluded.holder`,
-		columns.Values(rows, func(p *permitRow) uuid.UUID { return p.ID }),
-		columns.Values(rows, func(p *permitRow) string { return p.Kind }),
-		columns.Values(rows, func(p *permitRow) string { return p.carrier }),
-		columns.Values(rows, func(p *permitRow) bool { return p.purchase }),
-		columns.Values(rows, func(p *permitRow) time.Time { return p.slot }),
-		columns.Values(rows, func(p *permitRow) time.Time { return p.expires }),
-		columns.Values(rows, func(p *permitRow) uuid.NullUUID { return uuid.NullUUID{UUID: p.holder, Valid: p.holder != uuid.Nil} }))
+			expires_at = excluded.expires_at, holder = excluded.holder`, table.Args()...)
 }
 
 func (w *writes) queueReservations(batch *pgx.Batch) {
@@ -176,13 +174,14 @@ func (w *writes) queueReservations(batch *pgx.Batch) {
 	if len(rows) == 0 {
 		return
 	}
+	table := columns.Unnest(rows,
+		columns.Of("intent_id", "uuid", func(r *reservationRow) uuid.UUID { return r.intentID }),
+		columns.Of("carrier", "text", func(r *reservationRow) string { return r.account }),
+		columns.Of("cents", "bigint", func(r *reservationRow) int64 { return r.InFlight }),
+		columns.Of("doubt_cents", "bigint", func(r *reservationRow) int64 { return r.InDoubt }))
 	batch.Queue(`
-		INSERT INTO spend_reservations (intent_id, carrier, cents, doubt_cents)
-		SELECT * FROM unnest($1::uuid[], $2::text[], $3::bigint[], $4::bigint[])
+		INSERT INTO spend_reservations (`+table.Names()+`) SELECT * FROM `+table.As("t")+`
 		ON CONFLICT (intent_id) DO UPDATE
 		SET carrier = excluded.carrier, cents = excluded.cents, doubt_cents = excluded.doubt_cents, in_doubt = false, reserved_at = now()`,
-		columns.Values(rows, func(r *reservationRow) uuid.UUID { return r.intentID }),
-		columns.Values(rows, func(r *reservationRow) string { return r.account }),
-		columns.Values(rows, func(r *reservationRow) int64 { return r.InFlight }),
-		columns.Values(rows, func(r *reservationRow) int64 { return r.InDoubt }))
+		table.Args()...)
 }

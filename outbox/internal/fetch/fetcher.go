@@ -14,6 +14,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/document"
+	"waybill/internal/platform/columns"
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/tracing"
 	"waybill/outbox/internal/dispatch"
@@ -143,20 +144,31 @@ func (f *Fetcher) load(ctx context.Context, labelID uuid.UUID) (*pending, error)
 	defer cancel()
 	var p pending
 	var multiPiece bool
-	err := f.store.Txn.DB.QueryRow(ctx, `
-		SELECT l.account, l.carrier_label_id, l.tracking_no, l.carrier_key, l.label_format,
-			EXISTS (SELECT FROM label_documents AS d WHERE d.label_id = l.label_id), l.forms_due, coalesce(i.trace_parent, ''),
-			-- Not bought_at: an invoice may settle the intent weeks after the sale.
-			i.finished_at < now() - make_interval(secs => $2)
-				-- A reused id would return another parcel's document.
+	selected := columns.List{
+		columns.Read("l.account", &p.account),
+		columns.Read("l.carrier_label_id", &p.request.LabelID),
+		columns.Read("l.tracking_no", &p.request.TrackingNo),
+		columns.Read("l.carrier_key", &p.request.CarrierKey),
+		columns.Read("l.label_format", &p.request.Format),
+		columns.Read("EXISTS (SELECT FROM label_documents AS d WHERE d.label_id = l.label_id)", &p.printable),
+		columns.Read("l.forms_due", &p.formsDue),
+		columns.Read("coalesce(i.trace_parent, '')", &p.traceParent),
+		// The age is not counted from bought_at, because an invoice may settle the intent weeks after the sale.
+		// Once the carrier may have reused the id, it could return another parcel's document.
+		columns.Read(`i.finished_at < now() - make_interval(secs => $2)
 				OR `+labelid.LatestSale+` < now() - make_interval(secs => $3)
-				OR l.discarded IS NOT NULL AND l.void_state = 'voided',
-			i.priority, i.caller_id, i.intent_id, i.created_at, l.pieces > 1
+				OR l.discarded IS NOT NULL AND l.void_state = 'voided'`, &p.obsolete),
+		columns.Read("i.priority", &p.class),
+		columns.Read("i.caller_id", &p.caller),
+		columns.Read("i.intent_id", &p.intentID),
+		columns.Read("i.created_at", &p.orderedAt),
+		columns.Read("l.pieces > 1", &multiPiece),
+	}
+	err := selected.Scan(f.store.Txn.DB.QueryRow(ctx, `
+		SELECT `+selected.SQL()+`
 		FROM labels AS l
 		JOIN label_intents AS i USING (intent_id)
-		WHERE l.label_id = $1 AND l.document_state = 'due'`, labelID, RetryFor.Seconds(), labelid.UniqueFor.Seconds()).Scan(
-		&p.account, &p.request.LabelID, &p.request.TrackingNo, &p.request.CarrierKey, &p.request.Format,
-		&p.printable, &p.formsDue, &p.traceParent, &p.obsolete, &p.class, &p.caller, &p.intentID, &p.orderedAt, &multiPiece)
+		WHERE l.label_id = $1 AND l.document_state = 'due'`, labelID, RetryFor.Seconds(), labelid.UniqueFor.Seconds()))
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}

@@ -118,39 +118,47 @@ func (r *labelReader) onBatch(ctx context.Context, batchID uuid.UUID) ([]*label,
 func (r *labelReader) read(ctx context.Context, from, condition string, args ...any) (labels []*label, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	batch := &pgx.Batch{}
-	batch.Queue(`SELECT set_config('jit', 'off', true)`) // Compiling the query would take longer than running it.
-	batch.Queue(`
-		SELECT l.label_id, l.caller_id, l.carrier, l.account, d.ship_date, `+query.ParcelRefs+`,
-			l.void_state, l.held, l.discarded IS NOT NULL, i.erased_at IS NOT NULL,
-			l.replaced_at IS NOT NULL AND EXISTS (
+	var l label
+	var request []byte
+	selected := columns.List{
+		columns.Read("l.label_id", &l.id),
+		columns.Read("l.caller_id", &l.caller),
+		columns.Read("l.carrier", &l.carrier),
+		columns.Read("l.account", &l.account),
+		columns.Read("d.ship_date", &l.shipDate),
+		columns.Read(query.ParcelRefs, &l.parcels),
+		columns.Read("l.void_state", &l.voidState),
+		columns.Read("l.held", &l.held),
+		columns.Read("l.discarded IS NOT NULL", &l.discarded),
+		columns.Read("i.erased_at IS NOT NULL", &l.erased),
+		columns.Read(`l.replaced_at IS NOT NULL AND EXISTS (
 				SELECT FROM labels AS later
 				WHERE `+query.SameParcel("later", "l")+` AND later.label_version > l.label_version
 					AND later.discarded IS NULL AND later.void_state IN ('none', 'refused')
 				OFFSET 0
-			),
-			coalesce(`+batchOfLabel+`, '00000000-0000-0000-0000-000000000000'), i.request
+			)`, &l.replaced),
+		columns.Read("coalesce("+batchOfLabel+", "+query.NilUUID+")", &l.batchID),
+		columns.Read("i.request", &request),
+	}
+	batch := &pgx.Batch{}
+	batch.Queue(`SELECT set_config('jit', 'off', true)`) // Compiling the query would take longer than running it.
+	batch.Queue(`
+		SELECT `+selected.SQL()+`
 		FROM `+from+`
 		CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = l.intent_id LIMIT 1) AS i
 		CROSS JOIN LATERAL (SELECT `+query.ShipDate+` AS ship_date OFFSET 0) AS d
 		WHERE `+condition+`
 		ORDER BY l.label_id`, args...,
-	).Query(func(rows pgx.Rows) (err error) {
-		labels, err = pgx.CollectRows(rows, r.scan)
-		return err
+	).Query(func(rows pgx.Rows) error {
+		return selected.ForEach(rows, func() error {
+			found := l
+			l = label{} // The next label must not share its parcels.
+			labels = append(labels, &found)
+			return r.assignGroup(&found, request)
+		})
 	})
 	err := r.db.SendBatch(ctx, batch).Close()
 	return labels, txn.ReadError("list of labels", err)
-}
-
-func (r *labelReader) scan(row pgx.CollectableRow) (*label, error) {
-	var l label
-	var request []byte
-	if err := row.Scan(&l.id, &l.caller, &l.carrier, &l.account, &l.shipDate, &l.parcels,
-		&l.voidState, &l.held, &l.discarded, &l.erased, &l.replaced, &l.batchID, &request); err != nil {
-		return nil, err
-	}
-	return &l, r.assignGroup(&l, request)
 }
 
 func (r *labelReader) assignGroup(l *label, request []byte) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/txn"
 )
 
@@ -25,44 +26,51 @@ type attempt struct {
 	lease time.Duration
 }
 
-// selectBatch reads the batch $1 if it has a next step. A restore also concerns the batches that are
-// created in the two days after it, because it may have lost an earlier manifest of the same labels.
-const selectBatch = `
-	SELECT b.batch_id, b.manifest_id, m.caller_id, b.carrier, b.account, to_char(b.ship_date, 'YYYY-MM-DD'), b.group_hash, b.whole_account,
-		b.state, b.remote_id, b.steps, b.calls, b.call_open, now(), b.created_at,
-		greatest(b.next_at, CASE WHEN b.lease_token <> $2 THEN b.locked_until END), b.first_called_at, b.last_call_until,
-		(SELECT min(r.lost_since) FROM recoveries AS r WHERE r.began_at > coalesce(b.last_call_until, b.created_at - interval '2 days'))
-	FROM manifest_batches AS b
-	JOIN manifests AS m USING (manifest_id)
-	WHERE b.batch_id = $1 AND b.next_at IS NOT NULL`
-
-func scanBatch(row pgx.Row) (b batch, err error) {
-	var first, until, lost *time.Time
-	err = row.Scan(&b.id, &b.manifestID, &b.caller, &b.carrier, &b.account, &b.shipDate, &b.groupHash, &b.wholeAccount,
-		&b.state, &b.remoteID, &b.steps, &b.calls, &b.open, &b.now, &b.createdAt, &b.dueAt, &first, &until, &lost)
-	b.firstCalledAt, b.lastCallUntil, b.lostSince = orZero(first), orZero(until), orZero(lost)
-	return b, err
-}
-
-func orZero(t *time.Time) time.Time {
-	if t == nil {
-		return time.Time{}
+// selectBatch returns a query that reads the batch $1 if it has a next step. A restore also concerns the batches
+// that are created in the two days after it, because it may have lost an earlier manifest of the same labels.
+func selectBatch(b *batch) (sql string, selected columns.List) {
+	selected = columns.List{
+		columns.Read("b.batch_id", &b.id),
+		columns.Read("b.manifest_id", &b.manifestID),
+		columns.Read("m.caller_id", &b.caller),
+		columns.Read("b.carrier", &b.carrier),
+		columns.Read("b.account", &b.account),
+		columns.Read("to_char(b.ship_date, 'YYYY-MM-DD')", &b.shipDate),
+		columns.Read("b.group_hash", &b.groupHash),
+		columns.Read("b.whole_account", &b.wholeAccount),
+		columns.Read("b.state", &b.state),
+		columns.Read("b.remote_id", &b.remoteID),
+		columns.Read("b.steps", &b.steps),
+		columns.Read("b.calls", &b.calls),
+		columns.Read("b.call_open", &b.open),
+		columns.Read("now()", &b.now),
+		columns.Read("b.created_at", &b.createdAt),
+		columns.Read("greatest(b.next_at, CASE WHEN b.lease_token <> $2 THEN b.locked_until END)", &b.dueAt),
+		columns.Read("b.first_called_at", columns.ZeroIfNull(&b.firstCalledAt)),
+		columns.Read("b.last_call_until", columns.ZeroIfNull(&b.lastCallUntil)),
+		columns.Read("(SELECT min(r.lost_since) FROM recoveries AS r WHERE r.began_at > coalesce(b.last_call_until, b.created_at - interval '2 days'))", columns.ZeroIfNull(&b.lostSince)),
 	}
-	return *t
+	return `
+		SELECT ` + selected.SQL() + `
+		FROM manifest_batches AS b
+		JOIN manifests AS m USING (manifest_id)
+		WHERE b.batch_id = $1 AND b.next_at IS NOT NULL`, selected
 }
 
 // load reads the batch without a lease. The error is txn.ErrNotFound if it has no next step.
-func (a *attempt) load(ctx context.Context, id uuid.UUID) (err error) {
+func (a *attempt) load(ctx context.Context, id uuid.UUID) error {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
-	a.batch, err = scanBatch(a.txn.DB.QueryRow(ctx, selectBatch, id, a.token))
-	return txn.ReadError("manifest batch", err)
+	sql, selected := selectBatch(&a.batch)
+	return txn.ReadError("manifest batch", selected.Scan(a.txn.DB.QueryRow(ctx, sql, id, a.token)))
 }
 
 // claim takes the lease and reads the batch again. The error is errLeaseLost unless a step is due.
 func (a *attempt) claim(ctx context.Context) error {
 	return a.txn.InTx(ctx, "manifest_claim", func(ctx context.Context, tx pgx.Tx) error {
-		b, err := scanBatch(tx.QueryRow(ctx, selectBatch+` FOR NO KEY UPDATE OF b`, a.id, a.token))
+		var b batch
+		sql, selected := selectBatch(&b)
+		err := selected.Scan(tx.QueryRow(ctx, sql+` FOR NO KEY UPDATE OF b`, a.id, a.token))
 		if errors.Is(err, pgx.ErrNoRows) || err == nil && b.dueAt.After(b.now) {
 			return errLeaseLost
 		}

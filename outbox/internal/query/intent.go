@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/internal/operations/accountid"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/machine"
 )
@@ -84,28 +85,54 @@ const Settleable = `(i.settled_by IS NOT DISTINCT FROM 'person' OR ` + nextSearc
 
 const lastEntry = ` FROM carrier_calls AS c WHERE c.intent_id = i.intent_id AND c.kind <> 'void' ORDER BY c.call_id + 0 DESC LIMIT 1`
 
-var intentColumns = ParcelColumns(&Parcel{}).SQL() + `,
-	i.intent_id, i.caller_id, ` + accountid.NameSQL("i.carrier") + `, i.reference, i.state, coalesce(i.settled_by, ''), i.attempts, i.calls,
-	coalesce(i.label_id, '00000000-0000-0000-0000-000000000000'),
-	coalesce(i.carrier_code, ''), coalesce(i.carrier_message, ''), i.created_at, i.finished_at,
-	coalesce(i.end_reason, ''),
-	coalesce(CASE WHEN i.state = 'rejected' THEN (
+// intentRow is an intent and the values from which [Intent.Waiting] is derived.
+type intentRow struct {
+	Intent
+
+	parked  []string
+	blocked string
+}
+
+// columns reads an intent i.
+func (i *intentRow) columns() columns.List {
+	return append(ParcelColumns(&i.Parcel),
+		columns.Read("i.intent_id", &i.ID),
+		columns.Read("i.caller_id", &i.CallerID),
+		columns.Read(accountid.NameSQL("i.carrier"), &i.Carrier),
+		columns.Read("i.reference", &i.Reference),
+		columns.Read("i.state", &i.State),
+		columns.Read("coalesce(i.settled_by, '')", &i.SettledBy),
+		columns.Read("i.attempts", &i.Attempts),
+		columns.Read("i.calls", &i.Calls),
+		columns.Read("coalesce(i.label_id, "+NilUUID+")", &i.LabelID),
+		columns.Read("coalesce(i.carrier_code, '')", &i.CarrierCode),
+		columns.Read("coalesce(i.carrier_message, '')", &i.CarrierMessage),
+		columns.Read("i.created_at", &i.CreatedAt),
+		columns.Read("i.finished_at", &i.FinishedAt),
+		columns.Read("coalesce(i.end_reason, '')", &i.End),
+		columns.Read(`coalesce(CASE WHEN i.state = 'rejected' THEN (
 		SELECT l.label_id FROM labels AS l WHERE l.intent_id = i.intent_id ORDER BY l.lost_no LIMIT 1
-	) END, '00000000-0000-0000-0000-000000000000'),
-	coalesce((SELECT c.reason` + lastEntry + `), ''), coalesce((SELECT c.carrier_code` + lastEntry + `), ''),
-	` + HoldColumn + `,
-	i.cancelled_by IS NOT NULL, i.buy_by, i.normalized, coalesce(nullif(i.pieces, 1), 0), i.erased_at IS NOT NULL, ` + Settleable + `, ` + nextSearch + `,
-	` + waitColumns + `, ` + blockedColumn
+	) END, `+NilUUID+`)`, &i.DiscardedLabelID),
+		columns.Read("coalesce((SELECT c.reason"+lastEntry+"), '')", &i.LastReason),
+		columns.Read("coalesce((SELECT c.carrier_code"+lastEntry+"), '')", &i.LastCode),
+		columns.Read(HoldColumn, &i.Hold),
+		columns.Read("i.cancelled_by IS NOT NULL", &i.CancelRequested),
+		columns.Read("i.buy_by", &i.BuyBy),
+		columns.Read("i.normalized", &i.Normalized),
+		columns.Read("coalesce(nullif(i.pieces, 1), 0)", &i.Pieces),
+		columns.Read("i.erased_at IS NOT NULL", &i.Erased),
+		columns.Read(Settleable, &i.Settleable),
+		columns.Read(nextSearch, &i.NextSearch),
+		columns.Read("(ARRAY['high', 'normal', 'low'])[i.priority]", &i.Priority),
+		columns.Read(parkedColumn, &i.parked),
+		columns.Read(blockedColumn, &i.blocked))
+}
+
+var intentColumns = new(intentRow).columns().SQL()
 
 func scanIntent(row pgx.CollectableRow) (Intent, error) {
-	var i Intent
-	var parked []string
-	var blocked string
-	err := row.Scan(append([]any{&i.Parcel.OrderID, &i.Parcel.ParcelNo, &i.Parcel.LabelVersion, &i.Parcel.Shop, &i.Parcel.OrderText, &i.Parcel.Quoted},
-		&i.ID, &i.CallerID, &i.Carrier, &i.Reference, &i.State, &i.SettledBy, &i.Attempts, &i.Calls, &i.LabelID,
-		&i.CarrierCode, &i.CarrierMessage, &i.CreatedAt, &i.FinishedAt,
-		&i.End, &i.DiscardedLabelID, &i.LastReason, &i.LastCode, &i.Hold,
-		&i.CancelRequested, &i.BuyBy, &i.Normalized, &i.Pieces, &i.Erased, &i.Settleable, &i.NextSearch, &i.Priority, &parked, &blocked)...)
-	i.setWaiting(parked, blocked)
-	return i, err
+	var i intentRow
+	err := i.columns().Scan(row)
+	i.setWaiting(i.parked, i.blocked)
+	return i.Intent, err
 }

@@ -48,14 +48,14 @@ func (r *Reader) Timeline(ctx context.Context, callerID string, id uuid.UUID) ([
 	}
 	rows, err := db.Query(ctx, `
 		SELECT e.at, e.kind, e.outcome, e.reason, e.carrier_code, e.words, e.actor,
-			e.label, e.tracking_no, e.cents, e.currency, e.carrier, e.service
+			e.carrier_label_id, e.tracking_no, e.cost_cents, e.currency, e.carrier, e.service
 		FROM (
 			(
 				SELECT
 					c.call_id, c.recorded_at AS at, c.kind, c.outcome, c.reason, c.carrier_code,
 					c.carrier_message AS words, coalesce(c.actor, '') AS actor,
-					coalesce(c.carrier_label_id, '') AS label, coalesce(c.tracking_no, '') AS tracking_no,
-					coalesce(c.cost_cents, 0) AS cents, CASE WHEN c.cost_cents IS NULL THEN '' ELSE c.currency END AS currency,
+					coalesce(c.carrier_label_id, '') AS carrier_label_id, coalesce(c.tracking_no, '') AS tracking_no,
+					coalesce(c.cost_cents, 0) AS cost_cents, CASE WHEN c.cost_cents IS NULL THEN '' ELSE c.currency END AS currency,
 					coalesce(`+accountid.NameSQL("c.choice_carrier")+`, '') AS carrier, coalesce(c.choice_service, '') AS service
 				FROM label_intents AS i
 				JOIN carrier_calls AS c ON c.intent_id = i.intent_id
@@ -72,6 +72,6 @@ func (r *Reader) Timeline(ctx context.Context, callerID string, id uuid.UUID) ([
 	if err != nil {
 		return nil, txn.ReadError("timeline", err)
 	}
-	entries, err := pgx.CollectRows(rows, pgx.RowToStructByPos[TimelineEntry])
+	entries, err := pgx.CollectRows(rows, pgx.RowToStructByName[TimelineEntry])
 	return entries, txn.ReadError("timeline", err)
 }

@@ -34,9 +34,9 @@ type Waiting struct {
 	Estimate time.Duration
 }
 
-// waitColumns selects [Intent.Priority], and the account and reason of a parked intent i as an array. The
+// parkedColumn selects the account and reason of a parked intent i as an array. The
 // need 0 is a request that buys nothing, which only a throttle or the request limit delays.
-var waitColumns = `(ARRAY['high', 'normal', 'low'])[i.priority], CASE WHEN i.finished_at IS NULL THEN (
+var parkedColumn = `CASE WHEN i.finished_at IS NULL THEN (
 	SELECT ARRAY[` + accountid.NameSQL("t.carrier") + `, CASE
 		WHEN EXISTS (SELECT FROM database_lineage WHERE singleton AND lost_reason <> '') THEN 'lost_commits'
 		WHEN (SELECT u.removed FROM unserved_accounts AS u WHERE u.carrier = t.carrier) THEN 'account_removed'
@@ -62,7 +62,7 @@ var blockedColumn = `CASE
 	ELSE ''
 END`
 
-// setWaiting interprets waitColumns and blockedColumn. An order that is not parked may still be held, while
+// setWaiting interprets parkedColumn and blockedColumn. An order that is not parked may still be held, while
 // it waits out the response that caused the hold.
 func (i *Intent) setWaiting(parked []string, blocked string) {
 	switch {

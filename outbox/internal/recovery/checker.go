@@ -11,6 +11,7 @@ import (
 	"github.com/riverqueue/river"
 
 	"waybill/carrier"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/labeljob"
@@ -112,18 +113,25 @@ func (w *Checker) load(ctx context.Context, id uuid.UUID) (*openCheck, error) {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	c := openCheck{id: id}
-	err := w.txn.DB.QueryRow(ctx, `
-		SELECT c.carrier, c.account, i.caller_id, c.reference,
-			CASE WHEN c.reference = i.reference AND c.carrier = i.carrier THEN coalesce(i.remote_id, '') ELSE '' END,
-			least(i.created_at, i.first_called_at, `+sinceSQL+`), c.due_at, c.expires_at - now(),
-			(c.label_version >= i.label_version OR c.parcel_no IS NOT NULL) AND i.finished_at IS NULL,
-			c.parcel_no IS NOT NULL AND c.brief, greatest(1, i.parcel_no - c.parcel_no + 1)
+	selected := columns.List{
+		columns.Read("c.carrier", &c.carrier),
+		columns.Read("c.account", &c.account),
+		columns.Read("i.caller_id", &c.caller),
+		columns.Read("c.reference", &c.query.Reference),
+		columns.Read("CASE WHEN c.reference = i.reference AND c.carrier = i.carrier THEN coalesce(i.remote_id, '') ELSE '' END", &c.query.RemoteID),
+		columns.Read("least(i.created_at, i.first_called_at, "+sinceSQL+")", &c.query.Since),
+		columns.Read("c.due_at", &c.dueAt),
+		columns.Read("c.expires_at - now()", &c.left),
+		columns.Read("(c.label_version >= i.label_version OR c.parcel_no IS NOT NULL) AND i.finished_at IS NULL", &c.awaited),
+		columns.Read("c.parcel_no IS NOT NULL AND c.brief", &c.yields),
+		columns.Read("greatest(1, i.parcel_no - c.parcel_no + 1)", &c.reach),
+	}
+	err := selected.Scan(w.txn.DB.QueryRow(ctx, `
+		SELECT `+selected.SQL()+`
 		FROM recovery_checks AS c
 		JOIN recoveries AS r USING (recovery_id)
 		JOIN label_intents AS i USING (intent_id)
-		WHERE c.check_id = $1 AND c.result IS NULL`, id).Scan(
-		&c.carrier, &c.account, &c.caller, &c.query.Reference, &c.query.RemoteID, &c.query.Since, &c.dueAt, &c.left,
-		&c.awaited, &c.yields, &c.reach)
+		WHERE c.check_id = $1 AND c.result IS NULL`, id))
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}

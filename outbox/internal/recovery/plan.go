@@ -289,27 +289,28 @@ func (p Planner) insert(ctx context.Context, tx pgx.Tx, checks []check) error {
 		}
 		return a
 	}
+	table := columns.Unnest(checks,
+		columns.Of("check_id", "uuid", func(*check) uuid.UUID { return uuid.Must(uuid.NewV7()) }),
+		columns.Of("recovery_id", "bigint", func(c *check) int64 { return c.recovery }),
+		columns.Of("intent_id", "uuid", func(c *check) uuid.UUID { return c.intentID }),
+		columns.Of("version", "integer", func(c *check) int32 { return c.version }),
+		columns.Of("reference", "text", func(c *check) string { return c.reference }),
+		columns.Of("carrier", "text", func(c *check) string { return c.carrier }),
+		columns.Of("account", "text", func(c *check) string { return c.account }),
+		columns.Of("brief", "boolean", func(c *check) bool { return c.brief }),
+		columns.Of("lookup", "boolean", func(c *check) bool { return account(c).Lookup }),
+		columns.Of("settles", "interval", func(c *check) time.Duration { return account(c).Settles }),
+		columns.Of("parcel", "integer", func(c *check) *int32 { return c.parcel }))
+	patience := `CASE WHEN t.brief THEN ` + table.Param(orderPatience) + `::interval ELSE ` + table.Param(otherPatience) + `::interval END`
 	_, err := tx.Exec(ctx, `
 		INSERT INTO recovery_checks (check_id, recovery_id, intent_id, label_version, reference, carrier, account, due_at, expires_at, result, parcel_no, brief)
 		SELECT t.check_id, t.recovery_id, t.intent_id, t.version, t.reference, t.carrier, t.account, due.at,
-			due.at + CASE WHEN t.brief THEN $11::interval ELSE $12::interval END, CASE WHEN NOT t.lookup THEN 'unknown' END, t.parcel, t.brief
-		FROM unnest($1::uuid[], $2::bigint[], $3::uuid[], $4::integer[], $5::text[], $6::text[], $7::text[], $8::boolean[], $9::boolean[], $10::interval[], $13::integer[])
-			AS t (check_id, recovery_id, intent_id, version, reference, carrier, account, brief, lookup, settles, parcel)
+			due.at + `+patience+`, CASE WHEN NOT t.lookup THEN 'unknown' END, t.parcel, t.brief
+		FROM `+table.As("t")+`
 		JOIN recoveries AS r USING (recovery_id)
 		CROSS JOIN LATERAL (SELECT greatest(now(), r.began_at + t.settles) AS at) AS due
 		ORDER BY t.intent_id, t.reference, t.carrier -- One order for all planners.
-		ON CONFLICT DO NOTHING`,
-		columns.Values(checks, func(*check) uuid.UUID { return uuid.Must(uuid.NewV7()) }),
-		columns.Values(checks, func(c *check) int64 { return c.recovery }),
-		columns.Values(checks, func(c *check) uuid.UUID { return c.intentID }),
-		columns.Values(checks, func(c *check) int32 { return c.version }),
-		columns.Values(checks, func(c *check) string { return c.reference }),
-		columns.Values(checks, func(c *check) string { return c.carrier }),
-		columns.Values(checks, func(c *check) string { return c.account }),
-		columns.Values(checks, func(c *check) bool { return c.brief }),
-		columns.Values(checks, func(c *check) bool { return account(c).Lookup }),
-		columns.Values(checks, func(c *check) time.Duration { return account(c).Settles }),
-		orderPatience, otherPatience, columns.Values(checks, func(c *check) *int32 { return c.parcel }))
+		ON CONFLICT DO NOTHING`, table.Args()...)
 	return err
 }
 

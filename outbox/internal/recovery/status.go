@@ -73,26 +73,39 @@ func (s Status) Settled() bool {
 // ReadStatus returns ErrNone if there has never been a recovery.
 func ReadStatus(ctx context.Context, db *pgxpool.Pool) (s Status, err error) {
 	var id int64
-	err = db.QueryRow(ctx, `
-		SELECT r.recovery_id, `+sinceSQL+`, r.began_at, r.began_by, r.ended_at, ended.*, unfinished.*,
-			(SELECT count(*) FROM recovery_checks WHERE result IS NULL),
-			ARRAY(`+sellersSQL+` AND n.carrier IN (SELECT carrier FROM removed_accounts) ORDER BY 1)
+	selected := columns.List{
+		columns.Read("r.recovery_id", &id),
+		columns.Read(sinceSQL, &s.LostSince),
+		columns.Read("r.began_at", &s.BeganAt),
+		columns.Read("r.began_by", &s.BeganBy),
+		columns.Read("r.ended_at", &s.EndedAt),
+		columns.Read("ended.recovered", &s.Recovered),
+		columns.Read("ended.repeated", &s.Repeated),
+		columns.Read("ended.bought", &s.Bought),
+		columns.Read("ended.unlabelled", &s.Unlabelled),
+		columns.Read("unfinished.resolving", &s.Unfinished),
+		columns.Read("unfinished.in_review", &s.InReview),
+		columns.Read("(SELECT count(*) FROM recovery_checks WHERE result IS NULL)", &s.Checks),
+		columns.Read("ARRAY("+sellersSQL+" AND n.carrier IN (SELECT carrier FROM removed_accounts) ORDER BY 1)", &s.Removed),
+	}
+	err = selected.Scan(db.QueryRow(ctx, `
+		SELECT `+selected.SQL()+`
 		FROM (SELECT * FROM recoveries ORDER BY recovery_id DESC LIMIT 1) AS r,
 		LATERAL (
 			SELECT
-				count(*) FILTER (WHERE i.state = 'purchased' AND i.calls - i.unbegun = ri.calls),
-				count(*) FILTER (WHERE i.state = 'purchased' AND i.calls - i.unbegun > ri.calls AND ri.by_key),
-				count(*) FILTER (WHERE i.state = 'purchased' AND i.calls - i.unbegun > ri.calls AND NOT ri.by_key),
-				count(*) FILTER (WHERE i.state IN ('rejected', 'failed'))
+				count(*) FILTER (WHERE i.state = 'purchased' AND i.calls - i.unbegun = ri.calls) AS recovered,
+				count(*) FILTER (WHERE i.state = 'purchased' AND i.calls - i.unbegun > ri.calls AND ri.by_key) AS repeated,
+				count(*) FILTER (WHERE i.state = 'purchased' AND i.calls - i.unbegun > ri.calls AND NOT ri.by_key) AS bought,
+				count(*) FILTER (WHERE i.state IN ('rejected', 'failed')) AS unlabelled
 			FROM recovery_intents AS ri JOIN label_intents AS i USING (intent_id)
 			WHERE ri.recovery_id = r.recovery_id
 		) AS ended,
 		LATERAL (
-			SELECT count(*) FILTER (WHERE i.settled_by IS DISTINCT FROM 'person'), count(*) FILTER (WHERE i.settled_by = 'person')
+			SELECT count(*) FILTER (WHERE i.settled_by IS DISTINCT FROM 'person') AS resolving,
+				count(*) FILTER (WHERE i.settled_by = 'person') AS in_review
 			FROM idempotency_keys AS k JOIN label_intents AS i USING (caller_id, idem_key)
 			WHERE k.expires_at IS NULL AND (i.created_at < coalesce(r.ended_at, 'infinity') OR i.recovery_id = r.recovery_id)
-		) AS unfinished`).Scan(&id, &s.LostSince, &s.BeganAt, &s.BeganBy, &s.EndedAt,
-		&s.Recovered, &s.Repeated, &s.Bought, &s.Unlabelled, &s.Unfinished, &s.InReview, &s.Checks, &s.Removed)
+		) AS unfinished`))
 	if errors.Is(err, pgx.ErrNoRows) {
 		return s, ErrNone
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/settle"
 	"waybill/outbox/internal/txn"
@@ -49,24 +50,38 @@ type querier interface {
 // load returns nil if the intent has never been searched for.
 func load(ctx context.Context, db querier, intentID uuid.UUID) (*state, error) {
 	s := state{intentID: intentID}
-	err := db.QueryRow(ctx, `
-		SELECT
-			i.caller_id, s.carrier, coalesce(i.called_account, ''), i.reference, coalesce(i.trace_parent, ''), i.request,
-			least(i.first_called_at, i.created_at), s.steps,
-			coalesce(s.next_at <= clock_timestamp(), false), coalesce(clock_timestamp() - s.next_at, '0'),
-			i.state = 'in_doubt' AND i.calls = s.calls, i.finished_at IS NOT NULL,
-			l.label_id IS NOT NULL, coalesce(l.void_state, ''), coalesce(clock_timestamp() - l.void_requested_at, '0'),
-			clock_timestamp() - s.began_at, coalesce(i.settled_by, ''), i.open_calls, i.cancelled_by IS NOT NULL, i.unreadable,
-			EXISTS (SELECT FROM recoveries AS r WHERE i.created_at < coalesce(r.ended_at, 'infinity')),
-			(SELECT count(*) FROM labels AS lost WHERE lost.intent_id = i.intent_id AND lost.lost_no > 0),
-			ARRAY(`+settle.SeenLabels("i.intent_id")+`), ARRAY(`+settle.DismissedLabels("i.intent_id")+`)
+	selected := columns.List{
+		columns.Read("i.caller_id", &s.caller),
+		columns.Read("s.carrier", &s.carrier),
+		columns.Read("coalesce(i.called_account, '')", &s.account),
+		columns.Read("i.reference", &s.reference),
+		columns.Read("coalesce(i.trace_parent, '')", &s.traceParent),
+		columns.Read("i.request", &s.request),
+		columns.Read("least(i.first_called_at, i.created_at)", &s.since),
+		columns.Read("s.steps", &s.steps),
+		columns.Read("coalesce(s.next_at <= clock_timestamp(), false)", &s.due),
+		columns.Read("coalesce(clock_timestamp() - s.next_at, '0')", &s.late),
+		columns.Read("i.state = 'in_doubt' AND i.calls = s.calls", &s.current),
+		columns.Read("i.finished_at IS NOT NULL", &s.finished),
+		columns.Read("l.label_id IS NOT NULL", &s.cancelling),
+		columns.Read("coalesce(l.void_state, '')", &s.voidState),
+		columns.Read("coalesce(clock_timestamp() - l.void_requested_at, '0')", &s.waited),
+		columns.Read("clock_timestamp() - s.began_at", &s.Elapsed),
+		columns.Read("coalesce(i.settled_by, '')", &s.SettledBy),
+		columns.Read("i.open_calls", &s.OpenCalls),
+		columns.Read("i.cancelled_by IS NOT NULL", &s.Cancelled),
+		columns.Read("i.unreadable", &s.Unreadable),
+		columns.Read("EXISTS (SELECT FROM recoveries AS r WHERE i.created_at < coalesce(r.ended_at, 'infinity'))", &s.Restored),
+		columns.Read("(SELECT count(*) FROM labels AS lost WHERE lost.intent_id = i.intent_id AND lost.lost_no > 0)", &s.Lost),
+		columns.Read("ARRAY("+settle.SeenLabels("i.intent_id")+")", &s.Seen),
+		columns.Read("ARRAY("+settle.DismissedLabels("i.intent_id")+")", &s.Dismissed),
+	}
+	err := selected.Scan(db.QueryRow(ctx, `
+		SELECT `+selected.SQL()+`
 		FROM intent_searches AS s
 		JOIN label_intents AS i USING (intent_id)
 		LEFT JOIN labels AS l ON l.label_id = s.lost_label_id
-		WHERE s.intent_id = $1`, intentID).Scan(
-		&s.caller, &s.carrier, &s.account, &s.reference, &s.traceParent, &s.request, &s.since, &s.steps,
-		&s.due, &s.late, &s.current, &s.finished, &s.cancelling, &s.voidState, &s.waited,
-		&s.Elapsed, &s.SettledBy, &s.OpenCalls, &s.Cancelled, &s.Unreadable, &s.Restored, &s.Lost, &s.Seen, &s.Dismissed)
+		WHERE s.intent_id = $1`, intentID))
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}

@@ -115,13 +115,23 @@ func (a Account) discover(ctx context.Context, tx pgx.Tx, after, before uuid.UUI
 		after, before, pageSize).Scan(&page); err != nil || len(page) == 0 {
 		return after, false, err
 	}
+	var l newLabel
+	var soldAt time.Time
+	selected := columns.List{
+		columns.Read("l.label_id", &l.id),
+		columns.Read("l.caller_id", &l.caller),
+		columns.Read("l.service", &l.service),
+		columns.Read("d.ship_date", &l.shipDate),
+		columns.Read("l.bought_at", &l.boughtAt),
+		columns.Read("l.voided_at", columns.ZeroIfNull(&l.voidedAt)),
+		columns.Read("greatest(l.bought_at, d.ship_date::timestamp AT TIME ZONE "+query.TimeZone+")", &l.shipsAt),
+		// A label that was recovered may have been sold by its first call.
+		columns.Read("least(l.bought_at, CASE WHEN l.learned_by <> 'call' OR i.recovery_id IS NOT NULL THEN i.first_called_at END)", &soldAt),
+		// An erased order no longer says whether it was for a return.
+		columns.Read("l.billed_on_use OR i.erased_at IS NOT NULL OR coalesce((i.request ->> 'return')::boolean, false)", &l.waits),
+	}
 	rows, _ := tx.Query(ctx, `
-		SELECT l.label_id, l.caller_id, l.service, d.ship_date, l.bought_at, l.voided_at,
-			greatest(l.bought_at, d.ship_date::timestamp AT TIME ZONE `+query.TimeZone+`),
-			-- A label that was recovered may have been sold by its first call.
-			least(l.bought_at, CASE WHEN l.learned_by <> 'call' OR i.recovery_id IS NOT NULL THEN i.first_called_at END),
-			-- An erased order no longer says whether it was for a return.
-			l.billed_on_use OR i.erased_at IS NOT NULL OR coalesce((i.request ->> 'return')::boolean, false)
+		SELECT `+selected.SQL()+`
 		FROM unnest($1::uuid[]) AS t (label_id)
 		CROSS JOIN LATERAL (
 			SELECT * FROM labels AS l
@@ -132,11 +142,8 @@ func (a Account) discover(ctx context.Context, tx pgx.Tx, after, before uuid.UUI
 		CROSS JOIN LATERAL (SELECT `+query.ShipDate+` AS ship_date) AS d
 		WHERE l.carrier = $2 AND l.account = $3 AND l.tracking_no <> ''`, page, a.id(), a.Carrier.Account())
 	var found []newLabel
-	var l newLabel
-	var voidedAt *time.Time
-	var soldAt time.Time
-	if _, err := pgx.ForEachRow(rows, []any{&l.id, &l.caller, &l.service, &l.shipDate, &l.boughtAt, &voidedAt, &l.shipsAt, &soldAt, &l.waits}, func() error {
-		l.voidedAt, l.refundBy = orZero(voidedAt), time.Time{}
+	if err := selected.ForEach(rows, func() error {
+		l.refundBy = time.Time{}
 		if terms := a.Carrier.RefundTerms(l.service); terms.Prepaid && !l.waits {
 			l.refundBy = soldAt.Add(cmp.Or(terms.Window, defaultWindow))
 		}
@@ -154,17 +161,18 @@ func (a Account) insert(ctx context.Context, tx pgx.Tx, labels []newLabel, now t
 	if len(labels) == 0 {
 		return nil
 	}
+	table := columns.Unnest(labels,
+		columns.Of("label_id", "uuid", func(l *newLabel) uuid.UUID { return l.id }),
+		columns.Of("caller_id", "text", func(l *newLabel) string { return l.caller }),
+		columns.Of("ship_date", "text[]::date", func(l *newLabel) string { return l.shipDate }),
+		columns.Of("ships_at", "timestamptz", func(l *newLabel) time.Time { return l.shipsAt }),
+		columns.Of("refund_by", "timestamptz", func(l *newLabel) *time.Time { return orNull(l.refundBy) }),
+		columns.Of("next_at", "timestamptz", func(l *newLabel) time.Time { return a.first(l.dates, now) }),
+		columns.Of("rank", "smallint", func(l *newLabel) int { return l.rank() }))
+	account := table.Param(a.id())
 	_, err := tx.Exec(ctx, `
-		INSERT INTO label_tracking (carrier, label_id, caller_id, ship_date, ships_at, refund_by, next_at, rank)
-		SELECT $1, * FROM unnest($2::uuid[], $3::text[], $4::text[]::date[], $5::timestamptz[], $6::timestamptz[], $7::timestamptz[], $8::smallint[])
-		ON CONFLICT DO NOTHING`, a.id(),
-		columns.Values(labels, func(l *newLabel) uuid.UUID { return l.id }),
-		columns.Values(labels, func(l *newLabel) string { return l.caller }),
-		columns.Values(labels, func(l *newLabel) string { return l.shipDate }),
-		columns.Values(labels, func(l *newLabel) time.Time { return l.shipsAt }),
-		columns.Values(labels, func(l *newLabel) *time.Time { return orNull(l.refundBy) }),
-		columns.Values(labels, func(l *newLabel) time.Time { return a.first(l.dates, now) }),
-		columns.Values(labels, func(l *newLabel) int { return l.rank() }))
+		INSERT INTO label_tracking (carrier, `+table.Names()+`) SELECT `+account+`, * FROM `+table.As("t")+`
+		ON CONFLICT DO NOTHING`, table.Args()...)
 	return err
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/query"
 )
 
@@ -40,6 +41,23 @@ type check struct {
 // due returns up to limit labels that the account's budget and backoff allow to be checked now. Prepaid
 // labels near their deadline come first, then the others by rank.
 func (a Account) due(ctx context.Context, tx pgx.Tx, limit int) ([]check, error) {
+	var c check
+	selected := columns.List{
+		columns.Read("l.label_id", &c.id),
+		columns.Read("l.intent_id", &c.intentID),
+		columns.Read(query.ParcelRefs, &c.parcels),
+		columns.Read("l.void_state = 'none'", &c.live),
+		columns.Read("l.discarded IS NULL", &c.delivered),
+		columns.Read("lt.unused", &c.unused),
+		columns.Read("l.bought_at", &c.boughtAt),
+		columns.Read("lt.ships_at", &c.shipsAt),
+		columns.Read("lt.refund_by", columns.ZeroIfNull(&c.refundBy)),
+		columns.Read("l.voided_at", columns.ZeroIfNull(&c.voidedAt)),
+		columns.Read("lt.next_at", &c.nextAt),
+		columns.Read("lt.pieces_checked", &c.from),
+		columns.Read("lt.pieces_unknown", &c.unknown),
+		columns.Read("coalesce(lt.check_began_at, now())", &c.beganAt),
+	}
 	rows, _ := tx.Query(ctx, `
 		WITH budget AS (
 			SELECT `+usedToday+` AS used FROM tracking_accounts AS a WHERE a.carrier = $1 AND a.retry_at <= now()
@@ -65,21 +83,13 @@ func (a Account) due(ctx context.Context, tx pgx.Tx, limit int) ([]check, error)
 			ORDER BY rank, place, label_id
 			LIMIT $2
 		)
-		SELECT l.label_id, l.intent_id, `+query.ParcelRefs+`, l.void_state = 'none', l.discarded IS NULL, lt.unused,
-			l.bought_at, lt.ships_at, lt.refund_by, l.voided_at,
-			lt.next_at, lt.pieces_checked, lt.pieces_unknown, coalesce(lt.check_began_at, now())
+		SELECT `+selected.SQL()+`
 		FROM chosen
 		CROSS JOIN LATERAL (SELECT * FROM label_tracking AS lt WHERE lt.label_id = chosen.label_id LIMIT 1) AS lt
 		CROSS JOIN LATERAL (SELECT * FROM labels AS l WHERE l.label_id = chosen.label_id LIMIT 1) AS l
 		ORDER BY chosen.rank, lt.pieces_checked DESC, chosen.place, chosen.label_id`,
 		a.id(), limit, a.DailyRequests, max(1, a.DailyRequests*routineShare/100), urgentWithin)
-	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (c check, err error) {
-		var refundBy, voidedAt *time.Time
-		err = row.Scan(&c.id, &c.intentID, &c.parcels, &c.live, &c.delivered, &c.unused,
-			&c.boughtAt, &c.shipsAt, &refundBy, &voidedAt, &c.nextAt, &c.from, &c.unknown, &c.beganAt)
-		c.refundBy, c.voidedAt = orZero(refundBy), orZero(voidedAt)
-		return c, err
-	})
+	return pgx.CollectRows(rows, columns.RowTo(selected, &c))
 }
 
 // claim chooses the labels of one request and takes it from the budget. The labels stay due until their

@@ -149,13 +149,6 @@ func latest(first time.Time, others ...time.Time) time.Time {
 	return first
 }
 
-func orZero(t *time.Time) time.Time {
-	if t == nil {
-		return time.Time{}
-	}
-	return *t
-}
-
 func orNull(t time.Time) *time.Time {
 	if t.IsZero() {
 		return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/riverqueue/river"
 
 	"waybill/carrier"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/events"
 	"waybill/outbox/internal/labelid"
 	"waybill/outbox/internal/txn"
@@ -45,20 +46,29 @@ func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
 	defer cancel()
 	p := pending{labelID: labelID}
 	var key string
-	err := s.txn.DB.QueryRow(ctx, `
-		SELECT
-			l.intent_id, l.caller_id, l.created_by_key, l.account, l.carrier_label_id, l.reference,
-			coalesce(i.remote_id, ''), l.void_requested_at < now() - make_interval(secs => $2),
-			l.void_requested_at > `+labelid.LatestSale+` + make_interval(secs => $3),
-			EXISTS (SELECT 1 FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.kind = 'void')
-				OR EXISTS (SELECT FROM recoveries AS r WHERE l.bought_at < r.began_at AND l.void_requested_at < coalesce(r.ended_at, 'infinity')),
-			greatest(now() - l.bought_at, '1 microsecond'), coalesce(i.trace_parent, ''), l.lost_no > 0, l.void_requested_at,
-			l.pieces > 1
+	selected := columns.List{
+		columns.Read("l.intent_id", &p.intentID),
+		columns.Read("l.caller_id", &p.caller),
+		columns.Read("l.created_by_key", &key),
+		columns.Read("l.account", &p.account),
+		columns.Read("l.carrier_label_id", &p.request.LabelID),
+		columns.Read("l.reference", &p.query.Reference),
+		columns.Read("coalesce(i.remote_id, '')", &p.query.RemoteID),
+		columns.Read("l.void_requested_at < now() - make_interval(secs => $2)", &p.overdue),
+		columns.Read("l.void_requested_at > "+labelid.LatestSale+" + make_interval(secs => $3)", &p.tooLate),
+		columns.Read(`EXISTS (SELECT 1 FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.kind = 'void')
+				OR EXISTS (SELECT FROM recoveries AS r WHERE l.bought_at < r.began_at AND l.void_requested_at < coalesce(r.ended_at, 'infinity'))`, &p.sentBefore),
+		columns.Read("greatest(now() - l.bought_at, '1 microsecond')", &p.request.Age),
+		columns.Read("coalesce(i.trace_parent, '')", &p.traceParent),
+		columns.Read("l.lost_no > 0", &p.lost),
+		columns.Read("l.void_requested_at", &p.requestedAt),
+		columns.Read("l.pieces > 1", &p.request.MultiPiece),
+	}
+	err := selected.Scan(s.txn.DB.QueryRow(ctx, `
+		SELECT `+selected.SQL()+`
 		FROM labels AS l
 		JOIN label_intents AS i USING (intent_id)
-		WHERE l.label_id = $1 AND l.void_state = 'requested'`, labelID, retryFor.Seconds(), labelid.UniqueFor.Seconds()).Scan(
-		&p.intentID, &p.caller, &key, &p.account, &p.request.LabelID, &p.query.Reference,
-		&p.query.RemoteID, &p.overdue, &p.tooLate, &p.sentBefore, &p.request.Age, &p.traceParent, &p.lost, &p.requestedAt, &p.request.MultiPiece)
+		WHERE l.label_id = $1 AND l.void_state = 'requested'`, labelID, retryFor.Seconds(), labelid.UniqueFor.Seconds()))
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/internal/operations/archive"
+	"waybill/internal/platform/columns"
 )
 
 // invoiceDay is one carrier's settled invoices of one date that still have lines to archive.
@@ -47,22 +48,46 @@ func (a *Archiver) moveLines(ctx context.Context, cutoff time.Time, after func(P
 	return nil
 }
 
-// takeLines deletes up to $2 settled lines of the invoices $1, and returns them as [archive.Line].
-const takeLines = `
-	WITH taken AS (
-		DELETE FROM invoice_lines WHERE ctid = ANY (ARRAY(
-			SELECT s.ctid FROM invoices AS v
-			CROSS JOIN LATERAL (SELECT s.ctid FROM invoice_lines AS s WHERE s.invoice_id = v.invoice_id AND ` + settledLine + ` LIMIT $2) AS s
-			WHERE v.invoice_id = ANY ($1)
-			LIMIT $2
-		))
-		RETURNING *
-	)
-	SELECT s.invoice_id, v.carrier, v.account, v.invoice_no, v.invoice_date - date '1970-01-01', v.currency,
-		s.file_id, s.row_no, s.line_no, s.kind, s.correction, s.informative, s.tracking_no, s.master_no, s.original_no, s.carrier_label_id,
-		s.reference, s.ship_date - date '1970-01-01', s.charge_text, s.cents
-	FROM taken AS s JOIN invoices AS v USING (invoice_id)
-	ORDER BY s.invoice_id, s.row_no, s.line_no, s.cents`
+// takeLines deletes up to limit settled lines of the invoices, and returns them.
+func takeLines(ctx context.Context, tx pgx.Tx, invoiceIDs []int64, limit int) ([]archive.Line, error) {
+	var l archive.Line
+	selected := columns.List{
+		columns.Read("s.invoice_id", &l.InvoiceID),
+		columns.Read("v.carrier", &l.Carrier),
+		columns.Read("v.account", &l.Account),
+		columns.Read("v.invoice_no", &l.InvoiceNo),
+		columns.Read("v.invoice_date - date '1970-01-01'", &l.InvoiceDate),
+		columns.Read("v.currency", &l.Currency),
+		columns.Read("s.file_id", &l.FileID),
+		columns.Read("s.row_no", &l.RowNo),
+		columns.Read("s.line_no", &l.LineNo),
+		columns.Read("s.kind", &l.Kind),
+		columns.Read("s.correction", &l.Correction),
+		columns.Read("s.informative", &l.Informative),
+		columns.Read("s.tracking_no", &l.TrackingNo),
+		columns.Read("s.master_no", &l.MasterNo),
+		columns.Read("s.original_no", &l.OriginalNo),
+		columns.Read("s.carrier_label_id", &l.CarrierLabelID),
+		columns.Read("s.reference", &l.Reference),
+		columns.Read("s.ship_date - date '1970-01-01'", &l.ShipDate),
+		columns.Read("s.charge_text", &l.ChargeText),
+		columns.Read("s.cents", &l.Cents),
+	}
+	rows, _ := tx.Query(ctx, `
+		WITH taken AS (
+			DELETE FROM invoice_lines WHERE ctid = ANY (ARRAY(
+				SELECT s.ctid FROM invoices AS v
+				CROSS JOIN LATERAL (SELECT s.ctid FROM invoice_lines AS s WHERE s.invoice_id = v.invoice_id AND `+settledLine+` LIMIT $2) AS s
+				WHERE v.invoice_id = ANY ($1)
+				LIMIT $2
+			))
+			RETURNING *
+		)
+		SELECT `+selected.SQL()+`
+		FROM taken AS s JOIN invoices AS v USING (invoice_id)
+		ORDER BY s.invoice_id, s.row_no, s.line_no, s.cents`, invoiceIDs, limit)
+	return pgx.CollectRows(rows, columns.RowTo(selected, &l))
+}
 
 // indexCharges records under which tracking numbers an evaluation must load file $1: those on its lines, and those of
 // the labels that its lines name by the carrier's id.
@@ -93,8 +118,7 @@ const indexCharges = `
 	INSERT INTO archived_charges (key_hash, file_id) SELECT charge_hash(key), $1 FROM keys ORDER BY 1`
 
 func (a *Archiver) moveNextLines(ctx context.Context, tx pgx.Tx, d invoiceDay) (int, error) {
-	rows, _ := tx.Query(ctx, takeLines, d.IDs, a.LinesPerFile)
-	lines, err := pgx.CollectRows(rows, pgx.RowToStructByPos[archive.Line])
+	lines, err := takeLines(ctx, tx, d.IDs, a.LinesPerFile)
 	if err != nil || len(lines) == 0 {
 		return 0, err
 	}

@@ -52,8 +52,8 @@ func (x *indexer) index(ctx context.Context, ids []uuid.UUID) error {
 		return nil
 	}
 	rows, _ := x.tx.Query(ctx, `
-		SELECT i.created_at, i.intent_id, i.finished_at IS NULL, i.carrier, i.shop, coalesce(i.order_text, i.order_id::text), i.reference,
-			i.request, l.tracking_nos, l.custom_references
+		SELECT i.created_at, i.intent_id AS id, i.finished_at IS NULL AS stale, i.carrier, i.shop,
+			coalesce(i.order_text, i.order_id::text) AS "order", i.reference, i.request, l.tracking_nos, l.custom_references
 		FROM unnest($1::uuid[]) AS t (intent_id)
 		CROSS JOIN LATERAL (SELECT * FROM label_intents WHERE intent_id = t.intent_id LIMIT 1) AS i
 		CROSS JOIN LATERAL (
@@ -61,7 +61,7 @@ func (x *indexer) index(ctx context.Context, ids []uuid.UUID) error {
 			FROM labels AS l LEFT JOIN LATERAL (SELECT tracking_no FROM label_pieces WHERE label_id = l.label_id AND l.pieces > 1 OFFSET 0) AS p ON true
 			WHERE l.intent_id = i.intent_id
 		) AS l (tracking_nos, custom_references)`, ids)
-	sources, err := pgx.CollectRows(rows, pgx.RowToStructByPos[source])
+	sources, err := pgx.CollectRows(rows, pgx.RowToStructByName[source])
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/operations/accountid"
 	"waybill/internal/operations/archive"
+	"waybill/internal/platform/columns"
 	"waybill/outbox"
 )
 
@@ -57,29 +58,43 @@ func (s Store) Load(ctx context.Context, ids []uuid.UUID, personal bool) ([]Parc
 	if err != nil {
 		return nil, err
 	}
-	rows, _ := db.Query(ctx, `
-		SELECT i.intent_id, i.shop, coalesce(i.order_text, i.order_id::text), i.parcel_no, i.label_version, i.attempts,
-			`+accountid.NameSQL("i.carrier")+`, coalesce(l.service, i.request ->> 'service', ''), i.reference,
-			CASE
+	var p Parcel
+	var request []byte
+	selected := columns.List{
+		columns.Read("i.intent_id", &p.ID),
+		columns.Read("i.shop", &p.Shop),
+		columns.Read("coalesce(i.order_text, i.order_id::text)", &p.Order),
+		columns.Read("i.parcel_no", &p.ParcelNo),
+		columns.Read("i.label_version", &p.Version),
+		columns.Read("i.attempts", &p.Attempts),
+		columns.Read(accountid.NameSQL("i.carrier"), &p.Carrier),
+		columns.Read("coalesce(l.service, i.request ->> 'service', '')", &p.Service),
+		columns.Read("i.reference", &p.Reference),
+		columns.Read(`CASE
 				WHEN i.end_reason IN ('cancelled', 'expired') THEN i.end_reason
 				WHEN i.state <> 'purchased' OR l.void_state = 'none' THEN i.state
 				WHEN l.void_state = 'voided' THEN 'voided'
 				ELSE 'void_' || l.void_state
-			END,
-			i.settled_by IS NOT DISTINCT FROM 'person',
-			coalesce(CASE WHEN i.state = 'in_doubt' THEN (
+			END`, &p.Status),
+		columns.Read("i.settled_by IS NOT DISTINCT FROM 'person'", &p.Manual),
+		columns.Read(`coalesce(CASE WHEN i.state = 'in_doubt' THEN (
 				SELECT reason FROM carrier_calls WHERE intent_id = i.intent_id ORDER BY call_id + 0 DESC LIMIT 1
-			) END, ''),
-			coalesce(l.tracking_no, ''), coalesce(l.cost_cents, 0), CASE WHEN NOT l.cost_unknown THEN l.currency ELSE '' END,
-			i.created_at, i.pieces, CASE WHEN $2 THEN i.request END
+			) END, '')`, &p.LastReason),
+		columns.Read("coalesce(l.tracking_no, '')", &p.TrackingNo),
+		columns.Read("coalesce(l.cost_cents, 0)", &p.CostCents),
+		columns.Read("CASE WHEN NOT l.cost_unknown THEN l.currency ELSE '' END", &p.Currency),
+		columns.Read("i.created_at", &p.CreatedAt),
+		columns.Read("i.pieces", &p.Pieces),
+		columns.Read("CASE WHEN $2 THEN i.request END", &request),
+	}
+	rows, _ := db.Query(ctx, `
+		SELECT `+selected.SQL()+`
 		FROM unnest($1::uuid[]) WITH ORDINALITY AS t (intent_id, no)
 		CROSS JOIN LATERAL (SELECT * FROM label_intents WHERE intent_id = t.intent_id LIMIT 1) AS i
 		LEFT JOIN LATERAL (SELECT * FROM labels WHERE intent_id = i.intent_id AND lost_no = 0 LIMIT 1) AS l ON true
 		ORDER BY t.no`, ids, personal)
-	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (p Parcel, err error) {
-		var request []byte
-		err = row.Scan(&p.ID, &p.Shop, &p.Order, &p.ParcelNo, &p.Version, &p.Attempts, &p.Carrier, &p.Service, &p.Reference, &p.Status,
-			&p.Manual, &p.LastReason, &p.TrackingNo, &p.CostCents, &p.Currency, &p.CreatedAt, &p.Pieces, &request)
+	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (Parcel, error) {
+		err := selected.Scan(row)
 		shipment := parseSearchable(request)
 		p.Customer, p.Return = shipment.customer(), shipment.Return
 		return p, err
