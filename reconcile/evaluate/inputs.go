@@ -25,7 +25,7 @@ const rejectionQuery = `
 
 // unstoredQuery reads findings about content that an earlier release reported without storing it.
 // They stand until the file is ingested again.
-const unstoredQuery = `
+var unstoredQuery = `
 	SELECT ` + record.Columns + `
 	FROM findings f
 	WHERE carrier = @carrier AND state IN ` + activeStates + ` AND first_seen <= @as_of AND CASE

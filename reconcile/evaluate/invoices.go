@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/platform/columns"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
 	"waybill/reconcile/invoice"
@@ -15,10 +16,34 @@ import (
 
 // resolve decides which copies of each invoice count.
 func (e *evaluation) resolve(ctx context.Context) (err error) {
+	var c reconcile.Copy
+	selected := columns.List{
+		columns.Read("invoice_id", &c.ID),
+		columns.Read("coalesce(file_id, 0)", &c.FileID),
+		columns.Read("coalesce(f.name, '')", &c.File),
+		columns.Read("i.carrier", &c.Carrier),
+		columns.Read("account", &c.Account),
+		columns.Read("invoice_no", &c.InvoiceNo),
+		columns.Read("currency", &c.Currency),
+		columns.Read("invoice_date", record.Date(&c.Date)),
+		columns.Read("coalesce(stated_cents, 0)", &c.StatedCents),
+		columns.Read("stated_cents IS NULL", &c.Unstated),
+		columns.Read("contradicts", &c.Contradicts),
+		columns.Read("i.lines", &c.Lines.Count),
+		columns.Read("cents", &c.Lines.Cents),
+		columns.Read("informative_lines", &c.Informative.Count),
+		columns.Read("informative_cents", &c.Informative.Cents),
+		columns.Read("digests", &c.Digests),
+		columns.Read("content", &c.Content),
+		columns.Read("fingerprint", &c.Fingerprint),
+		columns.Read("preferred", &c.Preferred),
+		columns.Read("origin", &c.Origin),
+		columns.Read("i.first_as_of", record.Date(&c.Received)),
+		columns.Read("due_date", record.Date(&c.Due)),
+		columns.Read("split_part(coalesce(f.options, ''), ' ', 1)", &c.Reader),
+	}
 	rows, _ := e.tx.Query(ctx, `
-		SELECT invoice_id, coalesce(file_id, 0), coalesce(f.name, ''), i.carrier, account, invoice_no, currency, invoice_date,
-			coalesce(stated_cents, 0), stated_cents IS NULL, contradicts, i.lines, cents, informative_lines, informative_cents,
-			digests, content, fingerprint, preferred, origin, i.first_as_of, due_date, split_part(coalesce(f.options, ''), ' ', 1)
+		SELECT `+selected.SQL()+`
 		FROM invoices i LEFT JOIN invoice_files f USING (file_id)
 		WHERE i.carrier = $1 AND NOT i.superseded AND coalesce(f.sha256, '') NOT IN `+record.Withdrawn+`
 			-- An earlier release stored an invoice in parts as one copy.
@@ -29,10 +54,8 @@ func (e *evaluation) resolve(ctx context.Context) (err error) {
 			))
 		ORDER BY invoice_id`, e.Carrier)
 	e.copies, err = pgx.CollectRows(rows, func(row pgx.CollectableRow) (*reconcile.Copy, error) {
-		c := new(reconcile.Copy)
-		return c, row.Scan(&c.ID, &c.FileID, &c.File, &c.Carrier, &c.Account, &c.InvoiceNo, &c.Currency, record.Date(&c.Date),
-			&c.StatedCents, &c.Unstated, &c.Contradicts, &c.Lines.Count, &c.Lines.Cents, &c.Informative.Count, &c.Informative.Cents,
-			&c.Digests, &c.Content, &c.Fingerprint, &c.Preferred, &c.Origin, record.Date(&c.Received), record.Date(&c.Due), &c.Reader)
+		err := selected.Scan(row)
+		return new(c), err
 	})
 	if err != nil {
 		return fmt.Errorf("reading invoices: %w", err)

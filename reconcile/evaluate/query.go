@@ -7,10 +7,10 @@ import (
 	"iter"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/platform/columns"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
 	"waybill/reconcile/invoice"
@@ -76,6 +76,16 @@ func stream[T any](ctx context.Context, e *evaluation, name, query string, scan 
 	}
 }
 
+// scanThen returns a row function that scans the list and then calls result, which reads the list's variables.
+func scanThen[T any](selected columns.List, result func() T) pgx.RowToFunc[T] {
+	return func(row pgx.CollectableRow) (none T, err error) {
+		if err := selected.Scan(row); err != nil {
+			return none, err
+		}
+		return result(), nil
+	}
+}
+
 // check returns a step that turns each row of a query into a finding. A zero finding is ignored.
 func (e *evaluation) check(name, query string, scan pgx.RowToFunc[reconcile.Finding]) step {
 	return func(ctx context.Context) error {
@@ -128,22 +138,25 @@ func copyRows(ctx context.Context, tx pgx.Tx, table, columns string, rows [][]an
 
 // labelColumns reads a label "l" that an outer join may have left out. A cost of 0 is unknown even
 // without the flag: earlier releases stored a missing price as 0.
-const labelColumns = `
-	coalesce(l.label_id::text, ''), coalesce(l.intent_id::text, ''), coalesce(l.carrier, ''), coalesce(l.account, ''),
-	coalesce(l.tracking_no, ''), coalesce(l.reference, ''), coalesce(l.order_id, 0), coalesce(l.order_text, ''),
-	coalesce(l.shop, ''), coalesce(l.parcel_no, 0), coalesce(l.label_version, 0), coalesce(l.caller_id, ''),
-	coalesce(l.created_by_key, ''), coalesce(l.cost_cents, 0), coalesce(l.currency, ''), coalesce(l.bought_at, 'epoch'), l.voided_at`
-
-// scanLabel reads labelColumns and then more.
-func scanLabel(row pgx.CollectableRow, more ...any) (l reconcile.Label, err error) {
-	var voidedAt *time.Time
-	err = row.Scan(append([]any{
-		&l.LabelID, &l.IntentID, &l.Carrier, &l.Account, &l.TrackingNo, &l.Reference, &l.OrderID, &l.OrderText, &l.Shop,
-		&l.ParcelNo, &l.LabelVersion, &l.CallerID, &l.IdempotencyKey, &l.Cost.Cents, &l.Cost.Currency, &l.BoughtAt, &voidedAt,
-	}, more...)...)
-	if voidedAt != nil {
-		l.VoidedAt = *voidedAt
+func labelColumns(l *reconcile.Label) columns.List {
+	return columns.List{
+		columns.Read("coalesce(l.label_id::text, '')", &l.LabelID),
+		columns.Read("coalesce(l.intent_id::text, '')", &l.IntentID),
+		columns.Read("coalesce(l.carrier, '')", &l.Carrier),
+		columns.Read("coalesce(l.account, '')", &l.Account),
+		columns.Read("coalesce(l.tracking_no, '')", &l.TrackingNo),
+		columns.Read("coalesce(l.reference, '')", &l.Reference),
+		columns.Read("coalesce(l.order_id, 0)", &l.OrderID),
+		columns.Read("coalesce(l.order_text, '')", &l.OrderText),
+		columns.Read("coalesce(l.shop, '')", &l.Shop),
+		columns.Read("coalesce(l.parcel_no, 0)", &l.ParcelNo),
+		columns.Read("coalesce(l.label_version, 0)", &l.LabelVersion),
+		columns.Read("coalesce(l.caller_id, '')", &l.CallerID),
+		columns.Read("coalesce(l.created_by_key, '')", &l.IdempotencyKey),
+		columns.Read("coalesce(l.cost_cents, 0)", &l.Cost.Cents),
+		columns.Read("coalesce(l.cost_cents, 0) = 0", &l.CostUnknown),
+		columns.Read("coalesce(l.currency, '')", &l.Cost.Currency),
+		columns.Read("coalesce(l.bought_at, 'epoch')", &l.BoughtAt),
+		columns.Read("l.voided_at", columns.ZeroIfNull(&l.VoidedAt)),
 	}
-	l.CostUnknown = l.Cost.Cents == 0
-	return l, err
 }

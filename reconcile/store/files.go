@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/internal/operations/audit"
+	"waybill/internal/platform/columns"
 	"waybill/reconcile/invoice"
 )
 
@@ -52,23 +53,39 @@ func (s *Store) Files(ctx context.Context, f FileFilter) (Page[StoredFile], erro
 }
 
 func (s *Store) storedFiles(ctx context.Context, having string, limit *int, args ...any) ([]StoredFile, error) {
-	rows, _ := s.db.Query(ctx, `
-		SELECT f.*, ARRAY(
+	var f StoredFile
+	selected := columns.List{
+		columns.Read("f.sha256", &f.sha256),
+		columns.Read("f.first_id", &f.order),
+		columns.Read("f.name", &f.Name),
+		columns.Read("f.format", &f.Format),
+		columns.Read("f.carriers", &f.Carriers),
+		columns.Read("f.received", &f.Received),
+		columns.Read("f.lines", &f.Lines),
+		columns.Read("f.rejected", &f.Rejected),
+		columns.Read(`ARRAY(
 				SELECT DISTINCT invoice_no FROM invoices i JOIN invoice_files o USING (file_id)
 				WHERE o.sha256 = f.sha256 AND NOT o.superseded ORDER BY 1 LIMIT 10
-			), w.withdrawn IS TRUE, w.recorded_at, coalesce(w.actor, ''), coalesce(w.why, '')
+			)`, &f.Invoices),
+		columns.Read("w.withdrawn IS TRUE", &f.Withdrawn),
+		columns.Read("w.recorded_at", &f.ChangedAt),
+		columns.Read("coalesce(w.actor, '')", &f.Actor),
+		columns.Read("coalesce(w.why, '')", &f.Why),
+	}
+	rows, _ := s.db.Query(ctx, `
+		SELECT `+selected.SQL()+`
 		FROM (
-			SELECT f.sha256, min(f.file_id) AS first_id, min(f.name), max(f.format), array_agg(f.carrier ORDER BY f.carrier),
-				min(f.first_as_of) - date '1970-01-01', sum(f.lines)::bigint, max(f.rejected)
+			SELECT f.sha256, min(f.file_id) AS first_id, min(f.name) AS name, max(f.format) AS format,
+				array_agg(f.carrier ORDER BY f.carrier) AS carriers, min(f.first_as_of) - date '1970-01-01' AS received,
+				sum(f.lines)::bigint AS lines, max(f.rejected) AS rejected
 			FROM invoice_files f WHERE NOT f.superseded
 			GROUP BY f.sha256 HAVING `+having+`
 			ORDER BY 2 DESC LIMIT `+fmt.Sprint("$", len(args)+1)+`
 		) AS f
 		LEFT JOIN LATERAL (SELECT * FROM invoice_withdrawals WHERE sha256 = f.sha256 ORDER BY withdrawal_id DESC LIMIT 1) AS w ON true
 		ORDER BY first_id DESC`, append(args, limit)...)
-	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (f StoredFile, err error) {
-		err = row.Scan(&f.sha256, &f.order, &f.Name, &f.Format, &f.Carriers, &f.Received, &f.Lines, &f.Rejected,
-			&f.Invoices, &f.Withdrawn, &f.ChangedAt, &f.Actor, &f.Why)
+	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (StoredFile, error) {
+		err := selected.Scan(row)
 		f.ID = f.sha256[:min(len(f.sha256), fileIDLength)]
 		return f, err
 	})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/platform/columns"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
 	"waybill/reconcile/invoice"
@@ -62,7 +63,27 @@ type InvoiceTotal struct {
 
 // invoiceQuery reads the invoices of accounts, with their holds and payments. An invoice whose file
 // or version has changed since its evaluation is held in full.
-const invoiceQuery = `
+func invoiceQuery(i *Invoice, hold *reconcile.Hold) (sql string, selected columns.List) {
+	selected = columns.List{
+		columns.Read("coalesce(i.invoice_id::text, '')", &i.id),
+		columns.Read("carrier", &i.Carrier),
+		columns.Read("coalesce(i.account, p.account)", &i.Account),
+		columns.Read("coalesce(i.invoice_no, p.invoice_no)", &i.InvoiceNo),
+		columns.Read("currency", &i.Currency),
+		columns.Read("coalesce(i.invoice_date, p.day)", record.Date(&i.Date)),
+		columns.Read("i.stated_cents", &i.StatedCents),
+		columns.Read("coalesce(i.lines, 0)", &i.Lines),
+		columns.Read("coalesce(i.cents, 0)", &i.LineCents),
+		columns.Read("coalesce(i.transfer_cents, 0)", &i.TransferCents),
+		columns.Read("i.foots IS NOT FALSE", &i.Foots),
+		columns.Read("i.due_date", record.Date(&i.Due)),
+		columns.Read("i.prepaid IS TRUE", &i.Prepaid),
+		columns.Read("coalesce(i.credited_cents, 0)", &i.credited),
+		columns.Read("coalesce(p.cents, 0)", &i.PaidCents),
+		columns.Read("coalesce(h.cents, 0)", &hold.Cents),
+		columns.Read("h.everything IS TRUE OR coalesce(i.invoice_id, 0) IN (TABLE withdrawn)", &hold.All),
+	}
+	return `
 	WITH holds AS (
 		SELECT carrier, reconcile_key(account) AS account_key, reconcile_key(invoice_no) AS invoice_key, currency,
 			coalesce(sum(hold_cents) FILTER (WHERE hold_cents < $3), 0) AS cents, bool_or(hold_cents = $3) AS everything
@@ -82,14 +103,12 @@ const invoiceQuery = `
 		SELECT *, reconcile_key(account) AS account_key, reconcile_key(invoice_no) AS invoice_key
 		FROM invoice_totals WHERE $1 IN ('', carrier)
 	)
-	SELECT coalesce(i.invoice_id::text, ''), carrier, coalesce(i.account, p.account), coalesce(i.invoice_no, p.invoice_no), currency,
-		coalesce(i.invoice_date, p.day), i.stated_cents, coalesce(i.lines, 0), coalesce(i.cents, 0), coalesce(i.transfer_cents, 0),
-		i.foots IS NOT FALSE, i.due_date, i.prepaid IS TRUE, coalesce(i.credited_cents, 0), coalesce(p.cents, 0), coalesce(h.cents, 0),
-		h.everything IS TRUE OR coalesce(i.invoice_id, 0) IN (TABLE withdrawn)
+	SELECT ` + selected.SQL() + `
 	FROM totals i
 	FULL JOIN payments p USING (carrier, account_key, invoice_key, currency)
 	LEFT JOIN holds h USING (carrier, account_key, invoice_key, currency)
-	WHERE reconcile_key($2) IN ('', account_key)`
+	WHERE reconcile_key($2) IN ('', account_key)`, selected
+}
 
 // AllInvoices returns the invoices that match, newest first, ignoring the paging.
 func (s *Store) AllInvoices(ctx context.Context, f InvoiceFilter) ([]Invoice, error) {
@@ -98,11 +117,12 @@ func (s *Store) AllInvoices(ctx context.Context, f InvoiceFilter) ([]Invoice, er
 	}
 	// Credits apply across an account, so the other filters come afterwards.
 	var payables []*reconcile.Payable
-	rows, _ := s.db.Query(ctx, invoiceQuery, f.Carrier, f.Account, int64(reconcile.HoldAll))
-	all, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (i Invoice, err error) {
-		var hold reconcile.Hold
-		err = row.Scan(&i.id, &i.Carrier, &i.Account, &i.InvoiceNo, &i.Currency, record.Date(&i.Date), &i.StatedCents, &i.Lines,
-			&i.LineCents, &i.TransferCents, &i.Foots, record.Date(&i.Due), &i.Prepaid, &i.credited, &i.PaidCents, &hold.Cents, &hold.All)
+	var i Invoice
+	var hold reconcile.Hold
+	sql, selected := invoiceQuery(&i, &hold)
+	rows, _ := s.db.Query(ctx, sql, f.Carrier, f.Account, int64(reconcile.HoldAll))
+	all, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (Invoice, error) {
+		err := selected.Scan(row)
 		i.TotalCents, i.Withdrawn, i.id = *cmp.Or(i.StatedCents, &i.LineCents), i.id == "", cmp.Or(i.id, i.ID())
 		p := i.payable()
 		p.Held = hold.Of(p)

@@ -73,12 +73,13 @@ func (s *Store) Runs(ctx context.Context, carrierName string, p Paging) (Page[Ru
 		return Page[Run]{}, err
 	}
 	rows, _ := s.db.Query(ctx, `
-		SELECT run_id, carrier, as_of - date '1970-01-01', finished_at, exit_status, files, to_review, error, report IS NOT NULL
+		SELECT run_id AS id, carrier, as_of - date '1970-01-01' AS as_of, finished_at, exit_status, files, to_review, error,
+			report IS NOT NULL AS has_report
 		FROM reconcile_log
 		WHERE $1 IN ('', carrier) AND ($2::bigint = 0 OR run_id < $2)
 		ORDER BY run_id DESC
 		LIMIT $3`, carrierName, after.key, p.limit()+1)
-	items, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Run])
+	items, err := pgx.CollectRows(rows, pgx.RowToStructByName[Run])
 	return pageOf(items, p, func(r Run) cursor { return cursor{"runs", r.ID, "-"} }), err
 }
 

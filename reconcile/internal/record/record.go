@@ -4,23 +4,76 @@ package record
 import (
 	"cmp"
 	"context"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype"
+	"github.com/jackc/pgx/v5/pgtype/zeronull"
 
+	"waybill/internal/platform/columns"
 	"waybill/reconcile"
 	"waybill/reconcile/invoice"
 )
 
-// Facts are the columns of the findings table that an evaluation computes.
-const Facts = `carrier, kind, severity, why, account, invoice_no, invoice_date, line_no, tracking_no,
-	reference, order_id, order_text, shop, parcel_no, label_version, label_id, intent_id, billed_cents, expected_cents,
-	difference_cents, currency, expected_currency, charge_text, dispute_by, other_invoice_no, voided_at, advice,
-	source_file, source_row, provisional, content, hold_cents, tax_cents, credited_cents`
+// field is a column of the findings table, with the value to write and the destination to read into.
+type field struct {
+	name        string
+	value, dest any
+}
+
+func fields(f *reconcile.Finding) []field {
+	return []field{
+		{"finding_id", f.ID, &f.ID},
+		{"carrier", f.Carrier, &f.Carrier},
+		{"kind", f.Kind, &f.Kind},
+		{"severity", f.Severity, &f.Severity},
+		{"why", f.Why, &f.Why},
+		{"account", f.Account, &f.Account},
+		{"invoice_no", f.InvoiceNo, &f.InvoiceNo},
+		{"invoice_date", Day(f.InvoiceDate), Date(&f.InvoiceDate)},
+		{"line_no", f.LineNo, &f.LineNo},
+		{"tracking_no", f.TrackingNo, &f.TrackingNo},
+		{"reference", f.Reference, &f.Reference},
+		{"order_id", f.OrderID, &f.OrderID},
+		{"order_text", f.OrderText, &f.OrderText},
+		{"shop", f.Shop, &f.Shop},
+		{"parcel_no", f.ParcelNo, &f.ParcelNo},
+		{"label_version", f.LabelVersion, &f.LabelVersion},
+		{"label_id", f.LabelID, &f.LabelID},
+		{"intent_id", f.IntentID, &f.IntentID},
+		{"billed_cents", f.Billed.Cents, &f.Billed.Cents},
+		{"expected_cents", f.Expected.Cents, &f.Expected.Cents},
+		{"difference_cents", f.Difference.Cents, &f.Difference.Cents},
+		{"currency", f.Stake().Currency, &f.Billed.Currency},
+		{"expected_currency", f.Expected.Currency, &f.Expected.Currency},
+		{"charge_text", f.Text, &f.Text},
+		{"dispute_by", Day(f.DisputeBy), Date(&f.DisputeBy)},
+		{"other_invoice_no", f.OtherInvoiceNo, &f.OtherInvoiceNo},
+		{"voided_at", zeronull.Timestamptz(f.VoidedAt), (*zeronull.Timestamptz)(&f.VoidedAt)},
+		{"advice", f.Advice, &f.Advice},
+		{"source_file", f.Source.File, &f.Source.File},
+		{"source_row", f.Source.Row, &f.Source.Row},
+		{"provisional", f.Provisional, &f.Provisional},
+		{"content", f.Content, (*zeronull.Int8)(&f.Content)},
+		{"hold_cents", f.Hold(), nil},
+		{"tax_cents", f.Tax, &f.Tax},
+		{"credited_cents", f.Credited, &f.Credited},
+		{"state", f.State, &f.State},
+		{"first_seen", Day(f.FirstSeen), Date(&f.FirstSeen)},
+		{"disputed_on", Day(f.DisputedOn), Date(&f.DisputedOn)},
+		{"written_off_on", Day(f.WrittenOffOn), Date(&f.WrittenOffOn)},
+	}
+}
+
+var names = columns.Values(fields(new(reconcile.Finding)), func(f *field) string { return f.name })
 
 // Columns are the columns of the findings table that [Scan] reads.
-const Columns = `finding_id, ` + Facts + `, state, first_seen, disputed_on, written_off_on`
+var Columns = strings.Join(names, ", ")
+
+// Facts are the columns that an evaluation computes: those between finding_id and state.
+var Facts = strings.Join(names[1:slices.Index(names, "state")], ", ")
 
 // Withdrawn selects the hashes of the files that do not count.
 const Withdrawn = `(
@@ -29,33 +82,14 @@ const Withdrawn = `(
 
 // Values returns a finding in the order of [Columns].
 func Values(f reconcile.Finding) []any {
-	var voided *time.Time
-	if !f.VoidedAt.IsZero() {
-		voided = &f.VoidedAt
-	}
-	return []any{
-		f.ID, f.Carrier, f.Kind, f.Severity, f.Why, f.Account, f.InvoiceNo, Day(f.InvoiceDate), f.LineNo, f.TrackingNo,
-		f.Reference, f.OrderID, f.OrderText, f.Shop, f.ParcelNo, f.LabelVersion, f.LabelID, f.IntentID, f.Billed.Cents, f.Expected.Cents,
-		f.Difference.Cents, f.Stake().Currency, f.Expected.Currency, f.Text, Day(f.DisputeBy), f.OtherInvoiceNo, voided, f.Advice,
-		f.Source.File, f.Source.Row, f.Provisional, f.Content, f.Hold(), f.Tax, f.Credited,
-		f.State, Day(f.FirstSeen), Day(f.DisputedOn), Day(f.WrittenOffOn),
-	}
+	return columns.Values(fields(&f), func(f *field) any { return f.value })
 }
 
 // Scan reads [Columns].
 func Scan(row pgx.CollectableRow) (reconcile.Finding, error) { return scan(row) }
 
 func scan(row pgx.CollectableRow, more ...any) (f reconcile.Finding, err error) {
-	var voided pgtype.Timestamptz
-	var content pgtype.Int8
-	err = row.Scan(append([]any{
-		&f.ID, &f.Carrier, &f.Kind, &f.Severity, &f.Why, &f.Account, &f.InvoiceNo, Date(&f.InvoiceDate), &f.LineNo, &f.TrackingNo,
-		&f.Reference, &f.OrderID, &f.OrderText, &f.Shop, &f.ParcelNo, &f.LabelVersion, &f.LabelID, &f.IntentID, &f.Billed.Cents, &f.Expected.Cents,
-		&f.Difference.Cents, &f.Billed.Currency, &f.Expected.Currency, &f.Text, Date(&f.DisputeBy), &f.OtherInvoiceNo, &voided, &f.Advice,
-		&f.Source.File, &f.Source.Row, &f.Provisional, &content, nil, &f.Tax, &f.Credited,
-		&f.State, Date(&f.FirstSeen), Date(&f.DisputedOn), Date(&f.WrittenOffOn),
-	}, more...)...)
-	f.VoidedAt, f.Content = voided.Time, content.Int64
+	err = row.Scan(append(columns.Values(fields(&f), func(f *field) any { return f.dest }), more...)...)
 	if f.Difference.Cents != 0 {
 		f.Difference.Currency = f.Billed.Currency
 	}
@@ -71,7 +105,7 @@ type Stored struct {
 }
 
 // StoredColumns are the columns that [ScanStored] reads.
-const StoredColumns = Columns + `, coalesce(cleared_from, ''), decided_cents`
+var StoredColumns = Columns + `, coalesce(cleared_from, ''), decided_cents`
 
 // ScanStored reads [StoredColumns].
 func ScanStored(row pgx.CollectableRow) (s Stored, err error) {
