@@ -52,7 +52,7 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/transport/console/session internal/transport/console/records",
-		allow:    domain + "internal/operations/accountid internal/operations/archive internal/operations/audit internal/operations/fleet",
+		allow:    domain + "internal/operations/accountid internal/operations/archive internal/operations/audit internal/operations/fleet internal/platform/columns",
 		deny:     "net/http",
 		why:      "the console's SQL is separate from its handlers",
 	},
@@ -82,7 +82,7 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/finance",
-		allow:    "carrier reconcile reconcile/evaluate reconcile/invoice reconcile/store internal/operations/audit internal/finance/ledger internal/platform/spreadsheet",
+		allow:    "carrier reconcile reconcile/evaluate reconcile/invoice reconcile/store internal/operations/audit internal/finance/ledger internal/platform/columns internal/platform/spreadsheet",
 		deny:     "net/http",
 		why:      "payments and months build on reconciliation, and serve every transport",
 	},
