@@ -197,3 +197,38 @@ func TestLedgerSeesALinePlacedTwice(t *testing.T) {
 	_, err := ledger.Close()
 	require.ErrorContains(t, err, "1 lines were read and 2 placed")
 }
+
+func TestLedgerCountsInformativeLinesWhereTheInvoiceFootsWithThem(t *testing.T) {
+	t.Parallel()
+	for name, tt := range informativeCases {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			ledger := reconcile.NewLedger()
+			ledger.AllowRounding("sim", tt.rounds)
+			informative := charge(amount(10), lineNo(2))
+			informative.Informative = true
+			charges := []reconcile.Charge{charge(amount(30)), informative}
+			for i := range charges {
+				charges[i].StatedCents = tt.stated
+				ledger.Take(0, charges[i].Line)
+			}
+			aside, findings := ledger.Settle()
+			var kinds []reconcile.Kind
+			for _, f := range findings {
+				kinds = append(kinds, f.Kind)
+			}
+			require.Equal(t, tt.found, kinds)
+			require.Equal(t, tt.aside, len(aside) == 1 && aside[0].Informative)
+			require.NoError(t, ledger.Place(reconcile.Placement{Charge: &charges[0], Bucket: reconcile.Matched}))
+			if !tt.aside {
+				require.NoError(t, ledger.Place(reconcile.Placement{Charge: &charges[1], Bucket: reconcile.Matched}))
+			}
+			invoices, err := ledger.Close()
+			require.NoError(t, err)
+			require.Equal(t, tt.counted, invoices[0].Lines.Cents)
+			foots := len(tt.found) == 0 || tt.found[0] == reconcile.RoundedTotal
+			require.Equal(t, foots, invoices[0].Foots())
+			require.Equal(t, foots, invoices[0].Difference() == 0)
+		})
+	}
+}

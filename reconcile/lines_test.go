@@ -230,52 +230,47 @@ func TestJudgePricesInParts(t *testing.T) {
 	}
 }
 
-// TestLedgerCountsInformativeLinesWhereTheInvoiceFootsWithThem: carriers disagree about what such lines
-// mean, so the stated total decides, for each invoice.
-func TestLedgerCountsInformativeLinesWhereTheInvoiceFootsWithThem(t *testing.T) {
+// informativeCases are invoices with a line of 30 and an informative line of 10.
+var informativeCases = map[string]struct {
+	stated  int64
+	rounds  int64
+	counted int64
+	aside   bool
+	found   []reconcile.Kind
+}{
+	"With":             {stated: 40, counted: 40},
+	"Without":          {stated: 30, counted: 30, aside: true},
+	"Neither":          {stated: 35, counted: 30, aside: true, found: []reconcile.Kind{reconcile.InvoiceNotFooting}},
+	"WithRounding":     {stated: 41, rounds: 1, counted: 40, found: []reconcile.Kind{reconcile.RoundedTotal}},
+	"WithoutRounding":  {stated: 29, rounds: 1, counted: 30, aside: true, found: []reconcile.Kind{reconcile.RoundedTotal}},
+	"RoundingTooLarge": {stated: 28, rounds: 1, counted: 30, aside: true, found: []reconcile.Kind{reconcile.InvoiceNotFooting}},
+}
+
+// Carriers disagree about what informative lines mean, so each invoice's stated total decides whether they count.
+func TestInformativeLinesCountWhereTheInvoiceFootsWithThem(t *testing.T) {
 	t.Parallel()
-	for name, tt := range map[string]struct {
-		stated  int64
-		rounds  int64
-		counted int64
-		aside   bool
-		found   []reconcile.Kind
-	}{
-		"With":             {stated: 40, counted: 40},
-		"Without":          {stated: 30, counted: 30, aside: true},
-		"Neither":          {stated: 35, counted: 30, aside: true, found: []reconcile.Kind{reconcile.InvoiceNotFooting}},
-		"WithRounding":     {stated: 41, rounds: 1, counted: 40, found: []reconcile.Kind{reconcile.RoundedTotal}},
-		"WithoutRounding":  {stated: 29, rounds: 1, counted: 30, aside: true, found: []reconcile.Kind{reconcile.RoundedTotal}},
-		"RoundingTooLarge": {stated: 28, rounds: 1, counted: 30, aside: true, found: []reconcile.Kind{reconcile.InvoiceNotFooting}},
-	} {
+	for name, tt := range informativeCases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			ledger := reconcile.NewLedger()
-			ledger.AllowRounding("sim", tt.rounds)
-			informative := charge(amount(10), lineNo(2))
-			informative.Informative = true
-			charges := []reconcile.Charge{charge(amount(30)), informative}
-			for i := range charges {
-				charges[i].StatedCents = tt.stated
-				ledger.Take(0, charges[i].Line)
-			}
-			aside, findings := ledger.Settle()
+			line, informative := charge(amount(30)).Line, charge(amount(10), lineNo(2)).Line
+			line.StatedCents, informative.StatedCents, informative.Informative = tt.stated, tt.stated, true
+			c := reconcile.NewCopy(line)
+			c.Add(line)
+			c.Add(informative)
+			resolution, err := reconcile.Resolver{AsOf: rules.AsOf, RoundingCents: tt.rounds}.Resolve([]*reconcile.Copy{c})
+			require.NoError(t, err)
 			var kinds []reconcile.Kind
-			for _, f := range findings {
+			for _, f := range resolution.Findings {
 				kinds = append(kinds, f.Kind)
 			}
 			require.Equal(t, tt.found, kinds)
-			require.Equal(t, tt.aside, len(aside) == 1 && aside[0].Informative)
-			require.NoError(t, ledger.Place(reconcile.Placement{Charge: &charges[0], Bucket: reconcile.Matched}))
-			if !tt.aside {
-				require.NoError(t, ledger.Place(reconcile.Placement{Charge: &charges[1], Bucket: reconcile.Matched}))
-			}
-			invoices, err := ledger.Close()
-			require.NoError(t, err)
-			require.Equal(t, tt.counted, invoices[0].Lines.Cents)
+			require.Len(t, resolution.Versions, 1)
+			v := resolution.Versions[0]
+			require.Equal(t, tt.aside, v.Informative.Count == 1)
+			require.Equal(t, tt.counted, v.Lines.Cents)
 			foots := len(tt.found) == 0 || tt.found[0] == reconcile.RoundedTotal
-			require.Equal(t, foots, invoices[0].Foots())
-			require.Equal(t, foots, invoices[0].Difference() == 0)
+			require.Equal(t, foots, v.Foots())
+			require.Equal(t, foots, v.Difference() == 0)
 		})
 	}
 }

@@ -8,11 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"waybill/carrier"
 	"waybill/reconcile"
 	"waybill/reconcile/invoice"
+	"waybill/reconcile/report"
 )
 
 // world is a random truth: labels, the invoices a carrier prints for them with faults planted, and
@@ -175,6 +177,43 @@ func (w *world) sort() {
 	slices.SortStableFunc(w.labels, func(a, b reconcile.Label) int { return strings.Compare(a.TrackingNo, b.TrackingNo) })
 }
 
+func invoiceOf(l invoice.Line) reconcile.InvoiceKey {
+	return reconcile.InvoiceKey{Carrier: l.Carrier, Account: l.Account, InvoiceNo: l.InvoiceNo, Currency: l.Amount.Currency}
+}
+
+// resolve sends each invoice in one or two files, in any order, and returns the invoices that count. Every
+// invoice adds up, so the only findings must be those for the second files.
+func (w *world) resolve() map[reconcile.InvoiceKey]*reconcile.Invoice {
+	var copies []*reconcile.Copy
+	byInvoice := make(map[reconcile.InvoiceKey]*reconcile.Copy)
+	for _, c := range w.charges {
+		key := invoiceOf(c.Line)
+		if byInvoice[key] == nil {
+			byInvoice[key] = reconcile.NewCopy(c.Line)
+			copies = append(copies, byInvoice[key])
+		}
+		byInvoice[key].Add(c.Line)
+	}
+	var want, got []reconcile.Kind
+	for _, c := range slices.Clone(copies) {
+		if rapid.Bool().Draw(w.t, "sent again") {
+			copies, want = append(copies, new(*c)), append(want, reconcile.InvoiceResent)
+		}
+	}
+	resolution, err := reconcile.Resolver{AsOf: rules.AsOf}.Resolve(rapid.Permutation(copies).Draw(w.t, "order of files"))
+	require.NoError(w.t, err)
+	for _, f := range resolution.Findings {
+		got = append(got, f.Kind)
+	}
+	require.Equal(w.t, want, got)
+	require.Len(w.t, resolution.Versions, len(byInvoice))
+	invoices := make(map[reconcile.InvoiceKey]*reconcile.Invoice)
+	for _, v := range resolution.Versions {
+		invoices[v.InvoiceKey] = v.Invoice
+	}
+	return invoices
+}
+
 // TestWhatIsPlantedIsWhatIsFound: whatever happens to labels, every line lands in one bucket, the
 // buckets foot, every label stands once, and the findings are those planted and no others.
 func TestWhatIsPlantedIsWhatIsFound(t *testing.T) {
@@ -183,13 +222,7 @@ func TestWhatIsPlantedIsWhatIsFound(t *testing.T) {
 		w := draw(t)
 		w.stated()
 		w.sort()
-		ledger := reconcile.NewLedger()
-		for _, c := range w.charges {
-			ledger.Take(0, c.Line)
-		}
-		if _, findings := ledger.Settle(); len(findings) > 0 {
-			t.Fatalf("every invoice foots, but %s was found", findings[0].Kind)
-		}
+		invoices := w.resolve()
 		var found []string
 		ids := make(map[string]bool)
 		standings := 0
@@ -197,19 +230,19 @@ func TestWhatIsPlantedIsWhatIsFound(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			g, _, conflicts := g.WithoutRepeats()
 			v := rules.Judge(g)
 			for _, p := range v.Placements {
-				if err := ledger.Place(p); err != nil {
-					t.Fatal(err)
-				}
+				bucket := &invoices[invoiceOf(p.Charge.Line)].Buckets[p.Bucket]
+				bucket.Count, bucket.Cents = bucket.Count+1, bucket.Cents+p.Charge.Amount.Cents
 			}
-			for _, f := range v.Findings {
+			for _, f := range append(v.Findings, conflicts...) {
 				found = append(found, fmt.Sprintf("%s %s %d", f.Kind, f.TrackingNo, f.Difference.Cents))
 				ids[f.ID] = true
 			}
 			standings += len(v.Standings)
 		}
-		if _, err := ledger.Close(); err != nil {
+		if err := (report.Run{Invoices: slices.Collect(maps.Values(invoices))}).Check(); err != nil {
 			t.Fatal(err)
 		}
 		slices.Sort(found)

@@ -51,8 +51,9 @@ func (b *builder) easypostLog() sheet {
 			if cents < 0 {
 				source, target, charge, cents = "shipment", "user", "refund", -cents
 			}
+			serial := b.Options.Slot*10_000 + n // All worlds share one wallet, in which a transaction's id is unique.
 			t.row(map[string]string{
-				"created_at": inv.Date.Format("2006-01-02") + "T09:00:00Z", "id": fmt.Sprintf("pl_%s_%04d", inv.No, n),
+				"created_at": inv.Date.Format("2006-01-02") + "T09:00:00Z", "id": fmt.Sprintf("pl_%s_%04d", inv.No, serial),
 				"status": "complete", "source_type": source, "target_type": target, "charge_type": charge,
 				"amount": "$" + inv.money(cents) + "000", "balance": "$1000.00000",
 				"description": "label", "shipment_id": x.LabelID, "tracking_code": x.TrackingNo, "amount_postage_fee": "$" + inv.money(cents) + "000",

@@ -98,8 +98,8 @@ func TestPeopleAreInTheFiles(t *testing.T) {
 	})
 }
 
-// columns are where the money is, by dialect: the invoice, its total, the amount.
-var columns = map[invoicegen.Dialect][3]string{
+// headers are where the money is, by dialect: the invoice, its total, the amount.
+var headers = map[invoicegen.Dialect][3]string{
 	invoicegen.Neutral:   {"invoice_no", "invoice_total", "amount"},
 	invoicegen.FedEx:     {"Invoice Number", "Original Amount Due", "Net Charge Amount"},
 	invoicegen.FedExIntl: {"FedEx Invoice Number", "Original Amount Due", "Air Waybill Total Amount"},
@@ -152,7 +152,7 @@ func foot(t *testing.T, d invoicegen.Dialect, rows [][]string, inv invoicegen.In
 	if d == invoicegen.UPS {
 		return footUPS(t, rows, inv)
 	}
-	header, names := rows[0], columns[d]
+	header, names := rows[0], headers[d]
 	at := func(name string) int {
 		i := slices.Index(header, name)
 		require.GreaterOrEqual(t, i, 0, name)

@@ -5,12 +5,17 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
-	"iter"
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/dhl"
@@ -18,10 +23,15 @@ import (
 	"waybill/carrier/fedex"
 	"waybill/carrier/ups"
 	"waybill/carrier/usps"
+	"waybill/internal/platform/columns"
 	"waybill/reconcile"
+	"waybill/reconcile/evaluate"
+	"waybill/reconcile/ingest"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/invoicegen"
 	"waybill/reconcile/neutral"
+	"waybill/reconcile/store"
+	"waybill/test/testdb"
 )
 
 var seeds = flag.Int("seeds", 30, "how many worlds of each dialect the proof makes")
@@ -38,70 +48,82 @@ var readers = map[invoicegen.Dialect]invoice.Dialect{
 	invoicegen.EasyPostLog:     easypost.PaymentLog{},
 }
 
-// enough failures of a dialect to see what they have in common.
-const enough = 4
-
-// byDatabase are the plants that only the database can tell: who else holds a label for the parcel, and
-// whose reference a line bears. The command's own proof has them.
+// byDatabase are the plants that need more records than a label and its intent. The command's own proof has them.
 var byDatabase = []invoicegen.Plant{invoicegen.BoughtTwice, invoicegen.DoubtSettled}
 
 // silent are the kinds that are for the record and follow from what is there, not from a fault.
 var silent = []reconcile.Kind{reconcile.TaxOrDuty}
 
-// TestWhatIsPlantedIsFound: over many worlds of each dialect, the real readers and the real rules find
-// what was planted, with the right money, and nothing else; every line lands in one bucket, and every
-// label stands once. Run it longer with -seeds.
+// TestWhatIsPlantedIsFound ingests and evaluates many worlds of each dialect, as the command does. The
+// findings must be the planted ones, with the right amounts, and no others. Every line must land in one
+// bucket, and every label must be counted once. Run it longer with -seeds.
 func TestWhatIsPlantedIsFound(t *testing.T) {
 	t.Parallel()
 	for dialect := range readers {
 		t.Run(string(dialect), func(t *testing.T) {
 			t.Parallel()
-			plants := without(invoicegen.Plants(dialect), byDatabase)
-			failed := 0
+			var worlds []invoicegen.Options
 			for seed := range *seeds {
-				o := invoicegen.Options{Seed: uint64(seed), Dialect: dialect, Labels: 14, Plants: plants}
-				if complaint := prove(o); complaint != "" {
-					t.Errorf("seed %d, smallest failing plants %v:\n%s", seed, shrink(o), complaint)
-					failed++
-				}
-				if failed == enough {
-					return
-				}
+				worlds = append(worlds, invoicegen.Options{Seed: uint64(seed), Slot: seed, Dialect: dialect, Labels: 14, Plants: plants(dialect)})
 			}
+			requireProof(t, worlds)
 		})
 	}
 }
 
-// TestEachPlantAloneIsFound: what goes wrong in company must not hide what goes wrong alone.
+// TestEachPlantAloneIsFound gives each plant its own accounts and invoices, so that no other plant can hide a fault.
 func TestEachPlantAloneIsFound(t *testing.T) {
 	t.Parallel()
 	for dialect := range readers {
-		for _, p := range without(invoicegen.Plants(dialect), byDatabase) {
-			t.Run(string(dialect)+"/"+string(p), func(t *testing.T) {
-				t.Parallel()
+		t.Run(string(dialect), func(t *testing.T) {
+			t.Parallel()
+			var worlds []invoicegen.Options
+			for _, p := range plants(dialect) {
 				for seed := range 4 {
-					require.Empty(t, prove(invoicegen.Options{
-						Seed: uint64(seed), Dialect: dialect, Labels: 3, Plants: []invoicegen.Plant{invoicegen.Honest, p},
-					}), "seed %d", seed)
+					worlds = append(worlds, invoicegen.Options{
+						Seed: uint64(seed), Slot: len(worlds), Dialect: dialect, Labels: 3, Plants: []invoicegen.Plant{invoicegen.Honest, p},
+					})
 				}
-			})
-		}
+			}
+			requireProof(t, worlds)
+		})
 	}
 }
 
+func plants(dialect invoicegen.Dialect) []invoicegen.Plant {
+	return slices.DeleteFunc(invoicegen.Plants(dialect), func(p invoicegen.Plant) bool { return slices.Contains(byDatabase, p) })
+}
+
+// requireProof evaluates all worlds in one database, which is much faster than one database for each.
+// After a failure, it names the first world that fails alone.
+func requireProof(t *testing.T, worlds []invoicegen.Options) {
+	t.Helper()
+	together := prove(t, worlds...)
+	if together == "" {
+		return
+	}
+	for _, o := range worlds {
+		if alone := prove(t, o); alone != "" {
+			t.Fatalf("seed %d, slot %d, smallest failing plants %v:\n%s", o.Seed, o.Slot, shrink(t, o), alone)
+		}
+	}
+	t.Fatalf("the worlds fail only together:\n%s", together)
+}
+
 // shrink finds a plant that fails on its own, or takes plants away for as long as the world still fails.
-func shrink(o invoicegen.Options) []invoicegen.Plant {
+func shrink(t *testing.T, o invoicegen.Options) []invoicegen.Plant {
+	t.Helper()
 	for _, p := range o.Plants {
 		alone := o
 		alone.Plants = []invoicegen.Plant{p}
-		if prove(alone) != "" {
+		if prove(t, alone) != "" {
 			return alone.Plants
 		}
 	}
 	for i := 0; i < len(o.Plants); {
 		fewer := o
 		fewer.Plants = slices.Delete(slices.Clone(o.Plants), i, i+1)
-		if len(fewer.Plants) > 0 && prove(fewer) != "" {
+		if len(fewer.Plants) > 0 && prove(t, fewer) != "" {
 			o = fewer
 		} else {
 			i++
@@ -110,62 +132,94 @@ func shrink(o invoicegen.Options) []invoicegen.Plant {
 	return o.Plants
 }
 
-func without(all, some []invoicegen.Plant) []invoicegen.Plant {
-	return slices.DeleteFunc(all, func(p invoicegen.Plant) bool { return slices.Contains(some, p) })
-}
-
-// prove reads and judges a world, and says what came out otherwise than it should; "" if nothing did.
-func prove(o invoicegen.Options) string {
-	w := invoicegen.New(o)
-	r := &reading{world: w, ledger: reconcile.NewLedger(), shipments: make(map[string]string)}
-	for n, f := range w.Files {
-		if complaint := r.read(n, f); complaint != "" {
-			return complaint
-		}
-	}
-	if complaint := r.judge(); complaint != "" {
-		return complaint
-	}
-	complaint := strings.Join(invoicegen.Compare(w.Findings, r.found), "\n")
-	if complaint != "" && r.advice != "" {
-		complaint += "\nlast rejected: " + r.advice
-	}
+// prove ingests and evaluates worlds of one dialect. It describes what differs from their truth, or returns "".
+func prove(t *testing.T, worlds ...invoicegen.Options) (complaint string) {
+	t.Helper()
+	// The subtest returns its database as soon as it ends.
+	t.Run("evaluation", func(t *testing.T) {
+		complaint = strings.Join(evaluateWorlds(t, worlds), "\n")
+	})
 	return complaint
 }
 
-// reading is one world on its way through the readers and the rules.
-type reading struct {
-	world  invoicegen.World
-	ledger *reconcile.Ledger
-	lines  []taken
-	// shipments are the numbers that are judged together with another, as the command gathers them.
-	shipments map[string]string
-	found     []invoicegen.Finding
-	// file is the one that is being read, broke the first line in it that cannot be.
-	file  int
-	broke string
-	// advice is the last complaint about a row.
-	advice string
-}
+func evaluateWorlds(t *testing.T, worlds []invoicegen.Options) (complaints []string) {
+	t.Helper()
+	ctx, db, dialect := t.Context(), testdb.New(t), worlds[0].Dialect
+	session, err := evaluate.Open(ctx, db.Config().ConnConfig, evaluate.Keep)
+	require.NoError(t, err)
+	defer session.Close(ctx)
+	request := evaluate.Request{Carrier: dialect.Carrier(), Settings: evaluate.Settings{Rules: tolerantRules(t, dialect.Carrier()), KeyTTL: time.Second}}
 
-type taken struct {
-	file int
-	line invoice.Line
-}
-
-// read hands a file to the one reader that knows it.
-func (r *reading) read(n int, f invoicegen.File) string {
-	reader := readers[r.world.Options.Dialect]
-	if n == 0 {
-		if known := knownBy(f); len(known) != 1 || known[0] != reader.Name() {
-			return fmt.Sprintf("%s is detected as %v", f.Name, known)
+	var want, found []invoicegen.Finding
+	var labels []invoicegen.Label
+	var invoices []invoicegen.Invoice
+	for _, o := range worlds {
+		w := invoicegen.New(o)
+		want, labels, invoices = append(want, w.Findings...), append(labels, w.Labels...), append(invoices, w.Invoices...)
+		request.AsOf = invoice.DateOf(w.AsOf, time.UTC)
+		for n, f := range w.Files {
+			if n == 0 {
+				require.Equal(t, []string{readers[dialect].Name()}, knownBy(f), "the readers that detect %s", f.Name)
+			}
+			files, err := session.Ingest(ctx, store.Ingestion{
+				Name: f.Name, Content: bytes.NewReader(f.Content), Received: request.AsOf, Options: ingest.Options{Carrier: request.Carrier},
+			})
+			require.NoError(t, err)
+			request.Files = append(request.Files, files...)
 		}
 	}
-	r.file = n
-	if err := reader.Read(bytes.NewReader(f.Content), r); err != nil {
-		return fmt.Sprintf("reading %s: %v", f.Name, err)
+	storeLabels(t, db, labels)
+
+	outcome, err := session.Evaluate(ctx, request, func(f reconcile.Finding) error {
+		if !slices.Contains(silent, f.Kind) {
+			found = append(found, invoicegen.Finding{
+				Kind: string(f.Kind), Account: f.Account, InvoiceNo: f.InvoiceNo, TrackingNo: f.TrackingNo,
+				Difference: f.Difference, File: f.Source.File, Rows: rows(f),
+			})
+		}
+		return nil
+	})
+	if err := cmp.Or(err, outcome.Check()); err != nil { // Check fails unless every line is in exactly one bucket.
+		return []string{err.Error()}
 	}
-	return r.broke
+	var counted int64
+	for _, total := range outcome.Labels {
+		counted += total.Count
+	}
+	if counted != int64(len(labels)) {
+		complaints = append(complaints, fmt.Sprintf("%d of %d labels were counted", counted, len(labels)))
+	}
+	if dialect == invoicegen.USPS {
+		want, found = asFeed(invoices, want, found)
+	}
+	return append(complaints, invoicegen.Compare(want, found)...)
+}
+
+var rowCount = regexp.MustCompile(`\((\d+) rows\)$`)
+
+// rows returns how many rows a finding stands for. If no row of a file can be read, one finding counts them all.
+func rows(f reconcile.Finding) int {
+	n := 1
+	if match := rowCount.FindStringSubmatch(f.Advice); match != nil {
+		n, _ = strconv.Atoi(match[1])
+	}
+	return n
+}
+
+// asFeed adapts the findings to a feed, which has no versions. A changed export is reported as a changed
+// transaction, and its larger amount counts. The world does not say by how much the amount changed, so the
+// findings about that one tracking number are left out.
+func asFeed(invoices []invoicegen.Invoice, want, found []invoicegen.Finding) (_, _ []invoicegen.Finding) {
+	changed := make(map[string]bool)
+	for i, f := range want {
+		if f.Kind == string(reconcile.InvoiceChanged) {
+			want[i].Kind, want[i].Difference.Currency = string(reconcile.TransactionChanged), ""
+			n := slices.IndexFunc(invoices, func(inv invoicegen.Invoice) bool { return inv.Account == f.Account && inv.No == f.InvoiceNo })
+			changed[invoices[n].Billings[0].TrackingNo] = true
+		}
+	}
+	aboutChanged := func(f invoicegen.Finding) bool { return f.TrackingNo != "" && changed[f.TrackingNo] }
+	return slices.DeleteFunc(want, aboutChanged), slices.DeleteFunc(found, aboutChanged)
 }
 
 // knownBy are the readers that take a file for theirs, of its beginning.
@@ -179,131 +233,47 @@ func knownBy(f invoicegen.File) []string {
 	return names
 }
 
-// Line implements [invoice.Sink].
-func (r *reading) Line(l invoice.Line) error {
-	l.Source.File = r.world.Files[r.file].Name
-	if l.Carrier != r.world.Options.Dialect.Carrier() {
-		r.broke = fmt.Sprintf("%s is a line of carrier %q", l.Source, l.Carrier)
-	}
-	r.ledger.Take(r.file, l)
-	r.lines = append(r.lines, taken{r.file, l})
-	if with := cmp.Or(l.MasterTrackingNo, l.OriginalTrackingNo); with != "" {
-		r.shipments[l.TrackingNo], r.shipments[with] = with, with
-	}
-	return nil
+// tolerantRules returns the rules that the worlds assume.
+func tolerantRules(t *testing.T, carrier string) evaluate.Rules {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "rules.yaml")
+	require.NoError(t, os.WriteFile(path, fmt.Appendf(nil,
+		"carriers: {%s: {grace_days: 14, tolerances: {price: {over: {minor: %[2]d}, under: {minor: %[2]d}}}}}", carrier, invoicegen.Tolerated), 0o600))
+	rules, err := evaluate.LoadRules(path)
+	require.NoError(t, err)
+	return rules[carrier]
 }
 
-// Reject implements [invoice.Sink].
-func (r *reading) Reject(rejection invoice.Rejection) error {
-	r.advice = rejection.Source.String() + ": " + rejection.Advice
-	r.find(reconcile.Input{Name: r.world.Files[r.file].Name}.Rejected(rejection))
-	return nil
-}
-
-// Ignored implements [invoice.Sink].
-func (r *reading) Ignored([]string) {}
-
-// find notes a finding in the generator's words.
-func (r *reading) find(f reconcile.Finding) {
-	if slices.Contains(silent, f.Kind) {
-		return
-	}
-	r.found = append(r.found, invoicegen.Finding{
-		Kind: string(f.Kind), Account: f.Account, InvoiceNo: f.InvoiceNo, TrackingNo: f.TrackingNo,
-		Difference: f.Difference, File: f.Source.File, Rows: 1,
-	})
-}
-
-// judge settles the invoices and judges every group, as the command does with what it staged.
-func (r *reading) judge() string {
-	aside, findings := r.ledger.Settle()
-	for _, f := range findings {
-		r.find(f)
-	}
-	charges := r.counting(aside)
-	asOf := invoice.DateOf(r.world.AsOf, time.UTC)
-	rules := reconcile.Rules{AsOf: asOf, GraceDays: 14, Zone: time.UTC, Tolerances: map[invoice.Kind]reconcile.Tolerance{
-		reconcile.Price: {
-			Over:  reconcile.Allowance{Cents: invoicegen.Tolerated},
-			Under: reconcile.Allowance{Cents: invoicegen.Tolerated},
-		},
-	}}
-	labels := r.labels()
-	standings := 0
-	for group, err := range reconcile.Groups(each(charges), each(labels)) {
-		if err != nil {
-			return err.Error()
-		}
-		verdict := rules.Judge(group)
-		for _, p := range verdict.Placements {
-			if err := r.ledger.Place(p); err != nil {
-				return err.Error()
-			}
-		}
-		for _, f := range verdict.Findings {
-			r.find(f)
-		}
-		standings += len(verdict.Standings)
-	}
-	if standings != len(labels) {
-		return fmt.Sprintf("%d labels stand of %d", standings, len(labels))
-	}
-	_, err := r.ledger.Close()
-	if err != nil {
-		return err.Error()
-	}
-	return ""
-}
-
-// counting are the lines that are judged, in the order that groups are made in.
-func (r *reading) counting(aside []reconcile.SetAside) []reconcile.Charge {
-	var charges []reconcile.Charge
-	for _, l := range r.lines {
-		if slices.ContainsFunc(aside, func(a reconcile.SetAside) bool {
-			k := reconcile.InvoiceKey{
-				Carrier: l.line.Carrier, Account: l.line.Account, InvoiceNo: l.line.InvoiceNo, Currency: l.line.Amount.Currency,
-			}
-			return a.File == l.file && a.InvoiceKey == k && (!a.Informative || l.line.Informative)
-		}) {
-			continue
-		}
-		c := reconcile.Charge{Line: l.line, Shipment: r.shipments[l.line.TrackingNo]}
-		charges = append(charges, c)
-	}
-	slices.SortStableFunc(charges, func(a, b reconcile.Charge) int {
-		return cmp.Or(cmp.Compare(cmp.Or(a.Shipment, a.TrackingNo), cmp.Or(b.Shipment, b.TrackingNo)), cmp.Compare(a.Account, b.Account),
-			cmp.Compare(a.InvoiceNo, b.InvoiceNo), cmp.Compare(a.LineNo, b.LineNo))
-	})
-	return charges
-}
-
-func (r *reading) labels() []reconcile.Label {
-	var labels []reconcile.Label
-	for i, l := range r.world.Labels {
-		if l.InDoubt {
-			continue
-		}
-		labels = append(labels, reconcile.Label{
-			LabelID: fmt.Sprintf("label-%d", i), IntentID: fmt.Sprintf("intent-%d", i),
-			Carrier: l.Carrier, Account: l.Account, TrackingNo: l.TrackingNo, Reference: l.Reference,
-			OrderID: l.OrderID, ParcelNo: l.ParcelNo, LabelVersion: l.Version,
-			CallerID: "fulfilment", IdempotencyKey: l.IdempotencyKey,
-			Cost: l.Cost, BoughtAt: l.BoughtAt, VoidedAt: l.VoidedAt,
-			Shipment: r.shipments[l.TrackingNo],
-		})
-	}
-	slices.SortStableFunc(labels, func(a, b reconcile.Label) int {
-		return cmp.Compare(cmp.Or(a.Shipment, a.TrackingNo), cmp.Or(b.Shipment, b.TrackingNo))
-	})
-	return labels
-}
-
-func each[T any](all []T) iter.Seq2[T, error] {
-	return func(yield func(T, error) bool) {
-		for _, v := range all {
-			if !yield(v, nil) {
-				return
-			}
-		}
-	}
+// storeLabels inserts labels and their intents in one statement, because each refers to the other.
+func storeLabels(t *testing.T, db *pgxpool.Pool, labels []invoicegen.Label) {
+	t.Helper()
+	type label = invoicegen.Label
+	table := columns.Unnest(labels,
+		columns.Of("label_id", "uuid", func(*label) uuid.UUID { return uuid.Must(uuid.NewV7()) }),
+		columns.Of("intent_id", "uuid", func(*label) uuid.UUID { return uuid.Must(uuid.NewV7()) }),
+		columns.Of("created_by_key", "text", func(l *label) string { return l.IdempotencyKey }),
+		columns.Of("order_id", "bigint", func(l *label) int64 { return l.OrderID }),
+		columns.Of("parcel_no", "integer", func(l *label) int32 { return l.ParcelNo }),
+		columns.Of("label_version", "integer", func(l *label) int32 { return l.Version }),
+		columns.Of("carrier", "text", func(l *label) string { return l.Carrier }),
+		columns.Of("account", "text", func(l *label) string { return l.Account }),
+		columns.Of("reference", "text", func(l *label) string { return l.Reference }),
+		columns.Of("tracking_no", "text", func(l *label) string { return l.TrackingNo }),
+		columns.Of("carrier_label_id", "text", func(l *label) string { return l.CarrierLabelID }),
+		columns.Of("cost_cents", "bigint", func(l *label) int64 { return l.Cost.Cents }),
+		columns.Of("currency", "text", func(l *label) string { return l.Cost.Currency }),
+		columns.Of("bought_at", "timestamptz", func(l *label) time.Time { return l.BoughtAt }),
+		columns.Of("voided_at", "timestamptz", func(l *label) *time.Time { return columns.NullIfZero(l.VoidedAt) }))
+	_, err := db.Exec(t.Context(), `
+		WITH t AS (SELECT * FROM `+table.As("t")+`), intents AS (
+			INSERT INTO label_intents (intent_id, label_id, idem_key, order_id, parcel_no, label_version, carrier, reference,
+				created_at, finished_at, caller_id, request_hash, request_id, request, state)
+			SELECT intent_id, label_id, created_by_key, order_id, parcel_no, label_version, carrier, reference,
+				bought_at, bought_at, 'fulfilment', sha256(''), 'r', '{}', 'purchased'
+			FROM t
+		)
+		INSERT INTO labels (`+table.Names()+`, caller_id, service, label_format, carrier_key, learned_by, void_state)
+		SELECT *, 'fulfilment', 'ground', 'pdf', 'carrier', 'call', CASE WHEN voided_at IS NULL THEN 'none' ELSE 'voided' END
+		FROM t`, table.Args()...)
+	require.NoError(t, err)
 }

@@ -67,7 +67,7 @@ func resent(b *builder) {
 
 func changed(b *builder) {
 	b.later(Changed, nil, func(inv *Invoice) {
-		inv.changed = 1 + b.chance.Int64N(400)
+		inv.changed = max(2, 1+b.chance.Int64N(400)) // DHL's reader takes one cent for rounding, so both versions would add up.
 		b.expectInvoice("invoice_changed", inv, 0)
 	})
 }
