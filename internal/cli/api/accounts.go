@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"waybill/internal/platform/command"
@@ -47,8 +46,7 @@ func printAccounts(p *command.Process, accounts outbox.Accounts) error {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b outbox.AccountStatus) int { return cmp.Compare(names.Name(a.Carrier), names.Name(b.Carrier)) })
-	table := tabwriter.NewWriter(p.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "CARRIER\tSTATE\tCENTS TODAY\tDAILY LIMIT\tDETAIL")
+	table := command.NewTable(p.Stdout, "CARRIER", "STATE", "CENTS TODAY", "DAILY LIMIT", "DETAIL")
 	for _, a := range all {
 		limit := "-"
 		if a.DailyLimitCents > 0 {
@@ -64,7 +62,7 @@ func printAccounts(p *command.Process, accounts outbox.Accounts) error {
 		if name != a.Carrier {
 			details = append(details, "id "+a.Carrier)
 		}
-		fmt.Fprintf(table, "%s\t%s\t%d\t%s\t%s\n", name, a.State, a.SpentTodayCents, limit, cmp.Or(strings.Join(details, "; "), "-"))
+		table.Row(name, a.State, a.SpentTodayCents, limit, cmp.Or(strings.Join(details, "; "), "-"))
 	}
 	return table.Flush()
 }

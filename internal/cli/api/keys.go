@@ -3,8 +3,6 @@ package api
 import (
 	"context"
 	"fmt"
-	"strings"
-	"text/tabwriter"
 	"time"
 
 	"waybill/caller"
@@ -58,12 +56,12 @@ func (c listKeysCommand) Run(p *command.Process) error {
 		if err != nil {
 			return err
 		}
-		table := tabwriter.NewWriter(p.Stdout, 0, 0, 2, ' ', 0)
-		row := func(cells ...string) {
+		table := command.NewTable(p.Stdout)
+		row := func(cells ...any) {
 			if !c.Wide {
 				cells = cells[:len(cells)-2]
 			}
-			fmt.Fprintln(table, strings.Join(cells, "\t"))
+			table.Row(cells...)
 		}
 		row("KEY ID", "CALLER", "SCOPES", "CREATED", "REVOKED", "EXPIRES", "LAST USED")
 		for _, info := range infos {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"text/tabwriter"
 	"time"
 
 	"waybill/internal/platform/command"
@@ -46,7 +45,7 @@ func printRecovery(out io.Writer, s outbox.RecoveryStatus) error {
 		state = "ended at " + stamp(*s.EndedAt)
 	}
 	fmt.Fprintf(out, "The recovery of changes since %s %s. %s began it at %s.\n\n", stamp(s.LostSince), state, s.BeganBy, stamp(s.BeganAt))
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	table := command.NewTable(out)
 	for _, row := range []struct {
 		name  string
 		count int
@@ -60,7 +59,7 @@ func printRecovery(out io.Writer, s outbox.RecoveryStatus) error {
 		{"Lookups still to make", s.Checks},
 		{"Parcels that need attention", len(s.Problems) + s.MoreProblems},
 	} {
-		fmt.Fprintf(table, "%s\t%d\n", row.name, row.count)
+		table.Row(row.name, row.count)
 	}
 	if len(s.Problems) > 0 {
 		fmt.Fprintln(table, "\nPROBLEM\tSHOP\tORDER\tPARCEL\tVERSION\tCARRIER\tTRACKING NO\tREMEDY")
@@ -70,7 +69,7 @@ func printRecovery(out io.Writer, s outbox.RecoveryStatus) error {
 		if p.Kind == outbox.TwoLiveLabels {
 			remedy = "void it unless the caller still uses it"
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%s\t%s\n", p.Kind, cmp.Or(p.Parcel.Shop, "-"), p.Parcel.Order(),
+		table.Row(p.Kind, cmp.Or(p.Parcel.Shop, "-"), p.Parcel.Order(),
 			p.Parcel.ParcelNo, p.Parcel.LabelVersion, p.Carrier, cmp.Or(p.TrackingNo, "-"), remedy)
 	}
 	if s.MoreProblems > 0 {

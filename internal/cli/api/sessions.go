@@ -2,7 +2,6 @@ package api
 
 import (
 	"fmt"
-	"text/tabwriter"
 
 	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
@@ -26,10 +25,9 @@ func (c listSessionsCommand) Run(p *command.Process) error {
 		if err != nil {
 			return err
 		}
-		table := tabwriter.NewWriter(p.Stdout, 0, 0, 2, ' ', 0)
-		fmt.Fprintln(table, "NAME\tSESSIONS\tEXPIRES")
+		table := command.NewTable(p.Stdout, "NAME", "SESSIONS", "EXPIRES")
 		for _, s := range found {
-			fmt.Fprintf(table, "%s\t%d\t%s\n", s.Actor, s.Sessions, timeCell(&s.Until))
+			table.Row(s.Actor, s.Sessions, timeCell(&s.Until))
 		}
 		return table.Flush()
 	})

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"text/tabwriter"
 	"time"
 
 	"github.com/google/uuid"
@@ -85,8 +84,7 @@ func (c listWebhooksCommand) Run(p *command.Process) error {
 		if err != nil {
 			return err
 		}
-		table := tabwriter.NewWriter(p.Stdout, 0, 0, 2, ' ', 0)
-		fmt.Fprintln(table, "ENDPOINT ID\tCALLER\tURL\tEVENTS\tWAITING\tSTATE")
+		table := command.NewTable(p.Stdout, "ENDPOINT ID", "CALLER", "URL", "EVENTS", "WAITING", "STATE")
 		for _, e := range found {
 			types, state := "all", "enabled"
 			if len(e.Types) > 0 {
@@ -98,7 +96,7 @@ func (c listWebhooksCommand) Run(p *command.Process) error {
 			case e.Failures > 0:
 				state = fmt.Sprintf("fails (%d in a row)", e.Failures)
 			}
-			fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%d\t%s\n", e.ID, e.CallerID, e.URL, types, e.Due, state)
+			table.Row(e.ID, e.CallerID, e.URL, types, e.Due, state)
 		}
 		return table.Flush()
 	})
@@ -195,8 +193,7 @@ func (c logWebhookCommand) Run(p *command.Process) error {
 		if err != nil {
 			return err
 		}
-		table := tabwriter.NewWriter(p.Stdout, 0, 0, 2, ' ', 0)
-		fmt.Fprintln(table, "EVENT ID\tTYPE\tINTENT ID\tHAPPENED\tSTATE\tTRIES\tLAST TRY")
+		table := command.NewTable(p.Stdout, "EVENT ID", "TYPE", "INTENT ID", "HAPPENED", "STATE", "TRIES", "LAST TRY")
 		for _, d := range found {
 			intent, last := "-", "-"
 			if d.IntentID != nil {
@@ -205,7 +202,7 @@ func (c logWebhookCommand) Run(p *command.Process) error {
 			if n := len(d.Tries); n > 0 {
 				last = say(d.Tries[n-1])
 			}
-			fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%d\t%s\n", d.EventID, d.Type, intent,
+			table.Row(d.EventID, d.Type, intent,
 				d.OccurredAt.UTC().Format(time.RFC3339), d.State, len(d.Tries), last)
 		}
 		return table.Flush()

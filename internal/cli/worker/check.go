@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"text/tabwriter"
 	"time"
 
 	"waybill/carrier"
@@ -28,8 +27,7 @@ func (c checkCarriers) Run(p *command.Process) error {
 	if err != nil {
 		return fmt.Errorf("WAYBILL_CARRIERS: %w", err)
 	}
-	table := tabwriter.NewWriter(p.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "CARRIER\tACCOUNT\tAFTER AN UNKNOWN\tRESULT")
+	table := command.NewTable(p.Stdout, "CARRIER", "ACCOUNT", "AFTER AN UNKNOWN", "RESULT")
 	var failed error
 	for _, name := range carriers.Names() {
 		one, _ := carriers.Carrier(name)
@@ -37,7 +35,7 @@ func (c checkCarriers) Run(p *command.Process) error {
 		if err := probe(p.Ctx, one, c.Timeout); err != nil {
 			result, failed = carrier.Sanitise(err.Error()), errUnreachable
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", name, one.Account(), afterUnknown(one.Capabilities()), result)
+		table.Row(name, one.Account(), afterUnknown(one.Capabilities()), result)
 	}
 	return errors.Join(table.Flush(), failed)
 }

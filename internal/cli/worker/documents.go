@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/schollz/progressbar/v3"
 
 	"waybill/document"
@@ -12,7 +13,6 @@ import (
 	"waybill/internal/operations/storage"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
-	"waybill/migrations"
 )
 
 // documentCommands are the subcommands of "worker documents".
@@ -35,23 +35,17 @@ func (c storeSettings) withStores(p *command.Process, do func(*storage.Stores) e
 	if _, err := c.Storage.Objects(p.Getenv); err != nil {
 		return err
 	}
-	pool, err := c.Open(p.Ctx)
-	if err != nil {
-		return err
-	}
-	defer pool.Close()
-	if err := migrations.Check(p.Ctx, pool); err != nil {
-		return err
-	}
-	logger, err := service.NewLogger("error", p.Stderr)
-	if err != nil {
-		return err
-	}
-	stores, err := storage.New(storage.Config{DB: pool, Now: p.Now, URL: c.Storage.DocumentStore, Getenv: p.Getenv, Logger: logger})
-	if err != nil {
-		return err
-	}
-	return do(stores)
+	return withDatabase(p, c.Database, func(pool *pgxpool.Pool) error {
+		logger, err := service.NewLogger("error", p.Stderr)
+		if err != nil {
+			return err
+		}
+		stores, err := storage.New(storage.Config{DB: pool, Now: p.Now, URL: c.Storage.DocumentStore, Getenv: p.Getenv, Logger: logger})
+		if err != nil {
+			return err
+		}
+		return do(stores)
+	})
 }
 
 // moveDocuments gathers all documents in one place.
