@@ -11,8 +11,10 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"waybill/caller"
+	"waybill/carrier"
 	"waybill/internal/contract/problem"
 	"waybill/internal/order"
+	"waybill/internal/order/printing"
 	"waybill/internal/platform/durable"
 	"waybill/outbox"
 )
@@ -29,6 +31,25 @@ func Refusal(err error) *problem.Error {
 		return known
 	case errors.Is(err, caller.ErrUnauthenticated):
 		return problem.Refuse(problem.Unauthenticated, "Send a valid API key: Authorization: Bearer wb_live_….")
+	case errors.Is(err, printing.ErrBusy):
+		return problem.Refuse(problem.Overloaded, "Too many waves are being printed. Retry the request.").After(RetryBusy).Because(err)
+	case errors.Is(err, printing.ErrUnavailable):
+		return problem.Refuse(problem.Unavailable, "The documents could not be read in time. Retry the request.").After(RetryBusy).Because(err)
+	case errors.Is(err, outbox.ErrUnresolved):
+		return problem.Refuse(problem.OrderUnresolved, "Nothing was erased. Retry when the order's purchases and voids have finished.")
+	case errors.Is(err, outbox.ErrNoSuchPlace):
+		return problem.Refuse(problem.InvalidRequest,
+			"cursor is invalid. Send the previous page's next_cursor with the same filters, or omit it to start again.")
+	case errors.Is(err, outbox.ErrLabelKnown):
+		return InvalidField("/carrier_label_id", "must not be the label of another intent",
+			"This label belongs to another intent, possibly the previous version, or has been discarded. "+
+				"Check which label was bought for this one. Nothing was changed.")
+	case errors.Is(err, outbox.ErrPieces):
+		return InvalidField("/other_tracking_nos", "must list the intent's pieces after the first",
+			"Each piece of the order needs its own tracking number. Nothing was changed.")
+	case errors.Is(err, outbox.ErrOtherAccount):
+		return InvalidField("/account", "must be the account that was called",
+			"This intent was sent to a different account. Check the account on the invoice. Nothing was changed.")
 	case errors.Is(err, outbox.ErrArchived):
 		return problem.Refuse(problem.LabelArchived, "An archived label cannot be changed, and is too old to be voided.")
 	case errors.Is(err, outbox.ErrArchiveUnavailable):
@@ -63,6 +84,13 @@ func Refusal(err error) *problem.Error {
 		return problem.Refuse(problem.Internal, "Repeat the request with the same key; nothing is bought twice.").
 			Because(err)
 	}
+}
+
+// InvalidField refuses a request because the field at a JSON pointer breaks a rule.
+func InvalidField(pointer, rule, detail string) *problem.Error {
+	refused := problem.Refuse(problem.InvalidRequest, detail)
+	refused.Document.Errors = []carrier.FieldError{{Pointer: pointer, Detail: rule}}
+	return refused
 }
 
 // databaseAway reports whether the database is temporarily unavailable, which is not a bug in Waybill.

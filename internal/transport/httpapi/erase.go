@@ -41,8 +41,6 @@ func (a *api) erase(w http.ResponseWriter, r *request) error {
 	switch {
 	case errors.Is(err, outbox.ErrNotFound):
 		return problem.Refuse(problem.NotFound, "Order not found. Check order_id and shop.")
-	case errors.Is(err, outbox.ErrUnresolved):
-		return problem.Refuse(problem.OrderUnresolved, "Nothing was erased. Retry when the order's purchases and voids have finished.")
 	case err != nil:
 		return fmt.Errorf("erasing an order: %w", err)
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json/jsontext"
-	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -69,7 +68,7 @@ func (a *api) labelPage(
 	}
 	found, more, err := read(r.Context(), filter, page)
 	if err != nil {
-		return listError(what, err)
+		return fmt.Errorf("listing %s: %w", what, err)
 	}
 	body := labelsBody{Labels: make([]jsontext.Value, len(found))}
 	for i := range found {
@@ -126,7 +125,7 @@ func (a *api) listIntents(
 	}
 	found, more, err := read(r.Context(), filter, page)
 	if err != nil {
-		return listError("intents", err)
+		return fmt.Errorf("listing intents: %w", err)
 	}
 	body := intentsBody{Intents: make([]apicore.IntentBody, len(found))}
 	for i := range found {
@@ -136,18 +135,6 @@ func (a *api) listIntents(
 		body.NextCursor = q.next(found[len(found)-1].ID)
 	}
 	return writeJSON(w, http.StatusOK, body)
-}
-
-func listError(what string, err error) error {
-	if errors.Is(err, outbox.ErrNoSuchPlace) {
-		return invalidCursor()
-	}
-	return fmt.Errorf("listing %s: %w", what, err)
-}
-
-func invalidCursor() error {
-	return problem.Refuse(problem.InvalidRequest,
-		"cursor is invalid. Send the previous page's next_cursor with the same filters, or omit it to start again.")
 }
 
 // query reads the parameters of a list and keeps the first thing that is wrong with them.
@@ -258,7 +245,7 @@ func (q *query) page() outbox.Page {
 	if text := q.values.Get("cursor"); text != "" {
 		c, ok := parseCursor(text)
 		if q.err == nil && (!ok || c.list != q.list) {
-			q.err = invalidCursor()
+			q.err = outbox.ErrNoSuchPlace
 		}
 		page.After = c.after
 	}

@@ -225,7 +225,7 @@ func (a *api) listManifests(w http.ResponseWriter, r *request, scope outbox.Scop
 	}
 	found, more, err := a.outbox.Manifests(a.carriers).List(r.Context(), scope, filter, page)
 	if err != nil {
-		return listError("manifests", err)
+		return fmt.Errorf("listing manifests: %w", err)
 	}
 	var body struct {
 		Manifests  []manifestBody `json:"manifests"`

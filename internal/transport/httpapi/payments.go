@@ -5,10 +5,9 @@ import (
 	"net/http"
 	"time"
 
-	"waybill/carrier"
-	"waybill/internal/contract/problem"
 	"waybill/internal/contract/strictjson"
 	"waybill/internal/finance"
+	"waybill/internal/transport/apicore"
 	"waybill/reconcile/invoice"
 )
 
@@ -83,9 +82,7 @@ func (a *api) recordPayment(w http.ResponseWriter, r *request) error {
 	})
 	switch {
 	case errors.Is(err, finance.ErrOverpayment):
-		refused := problem.Refuse(problem.InvalidRequest, sentence(err))
-		refused.Document.Errors = []carrier.FieldError{{Pointer: "/overpay", Detail: "must be true to exceed the remaining balance"}}
-		return refused
+		return apicore.InvalidField("/overpay", "must be true to exceed the remaining balance", sentence(err))
 	case err != nil:
 		return financeError(err)
 	case created:

@@ -59,15 +59,8 @@ func (a *api) printLabels(w http.ResponseWriter, r *request) error {
 		writeDocument(w, "wave", result.Document)
 		return nil
 	})
-	switch {
-	case errors.Is(err, printing.ErrInvalid):
-		refused := problem.Refuse(problem.InvalidRequest, "The labels are too large for one request.")
-		refused.Document.Errors = strictjson.Errors{{Pointer: "/ids", Detail: err.Error()}}
-		return refused
-	case errors.Is(err, printing.ErrBusy):
-		return problem.Refuse(problem.Overloaded, "Too many waves are being printed. Retry the request.").After(apicore.RetryBusy).Because(err)
-	case errors.Is(err, printing.ErrUnavailable):
-		return problem.Refuse(problem.Unavailable, "The documents could not be read in time. Retry the request.").After(apicore.RetryBusy).Because(err)
+	if errors.Is(err, printing.ErrInvalid) {
+		return apicore.InvalidField("/ids", err.Error(), "The labels are too large for one request.")
 	}
 	return err
 }

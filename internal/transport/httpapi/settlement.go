@@ -188,21 +188,6 @@ func (a *api) settle(w http.ResponseWriter, r *request) error {
 			return fmt.Errorf("reading label intent %s: %w", id, err)
 		}
 		return problem.Refuse(problem.NotSettleable, ExplainNotSettleable(intent, int(value(body.Attempts))))
-	case errors.Is(err, outbox.ErrLabelKnown):
-		refused := problem.Refuse(problem.InvalidRequest, "This label belongs to another intent, possibly the previous version, "+
-			"or has been discarded. "+
-			"Check which label was bought for this one. Nothing was changed.")
-		refused.Document.Errors = strictjson.Errors{{Pointer: "/carrier_label_id", Detail: "must not be the label of another intent"}}
-		return refused
-	case errors.Is(err, outbox.ErrPieces):
-		refused := problem.Refuse(problem.InvalidRequest, "Each piece of the order needs its own tracking number. Nothing was changed.")
-		refused.Document.Errors = strictjson.Errors{{Pointer: "/other_tracking_nos", Detail: "must list the intent's pieces after the first"}}
-		return refused
-	case errors.Is(err, outbox.ErrOtherAccount):
-		refused := problem.Refuse(problem.InvalidRequest, "This intent was sent to a different account. "+
-			"Check the account on the invoice. Nothing was changed.")
-		refused.Document.Errors = strictjson.Errors{{Pointer: "/account", Detail: "must be the account that was called"}}
-		return refused
 	case err != nil:
 		return fmt.Errorf("settling: %w", err)
 	}

@@ -58,7 +58,7 @@ func (a *api) listUnused(w http.ResponseWriter, r *request, scope outbox.Scope) 
 	}
 	found, more, err := a.outbox.UnusedLabels(r.Context(), scope, filter, page)
 	if err != nil {
-		return listError("unused labels", err)
+		return fmt.Errorf("listing unused labels: %w", err)
 	}
 	totals, err := a.outbox.UnusedTotals(r.Context(), scope, filter)
 	if err != nil {
@@ -90,7 +90,7 @@ func (a *api) exportUnused(w http.ResponseWriter, r *request, scope outbox.Scope
 	// The first page is read before the status is sent.
 	found, more, err := a.outbox.UnusedLabels(r.Context(), scope, filter, page)
 	if err != nil {
-		return listError("unused labels", err)
+		return fmt.Errorf("listing unused labels: %w", err)
 	}
 	return download(w, csvType, "unused-labels.csv", func() error {
 		out := csv.NewWriter(w)
