@@ -7,6 +7,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	"waybill/internal/operations/audit"
 )
 
 // Plan is what starting a process with some accounts does.
@@ -104,12 +106,12 @@ func Register(ctx context.Context, db *pgxpool.Pool, accounts []Account, actor s
 				ON CONFLICT (carrier, name, fingerprint) DO UPDATE SET settings = $5, named_at = clock_timestamp(), latest = true`,
 				p.IDs[a.Name], a.Name, a.Kind, a.Fingerprint, a.Settings)
 		}
-		const audit = `INSERT INTO audit_log (actor, action, subject, reason) VALUES ($1, $2, $3, $4)`
+		const record = audit.Insert + `VALUES ($1, $2, $3, $4)`
 		for _, r := range p.Renames {
-			batch.Queue(audit, actor, "account.rename", r.ID, "renamed from "+r.From+" to "+r.To+" in carriers.yaml")
+			batch.Queue(record, actor, audit.RenameAccount, r.ID, "renamed from "+r.From+" to "+r.To+" in carriers.yaml")
 		}
 		for _, id := range p.Changed {
-			batch.Queue(audit, actor, "account.change", id, "base_url or account changed in carriers.yaml")
+			batch.Queue(record, actor, audit.ChangeAccount, id, "base_url or account changed in carriers.yaml")
 		}
 		return tx.SendBatch(ctx, batch).Close()
 	})

@@ -33,7 +33,17 @@ const (
 
 	CreateManifest Action = "manifest.create" // The subject is the manifest's id.
 	CancelManifest Action = "manifest.cancel" // The subject is the manifest's id.
+
+	PauseAccount  Action = "account.pause"  // The subject is the account's id.
+	ResumeAccount Action = "account.resume" // The subject is the account's id.
+	RenameAccount Action = "account.rename" // The subject is the account's id.
+	ChangeAccount Action = "account.change" // The subject is the account's id.
+	EraseOrder    Action = "order.erase"    // The subject is the shop and the order's id.
 )
+
+// Insert begins a statement that adds entries. It is for code that cannot call [Record], because it writes the
+// entries in a batch or as part of another statement, or because it is given the actor as an argument.
+const Insert = `INSERT INTO audit_log (actor, action, subject, reason) `
 
 type (
 	actorKey  struct{}
@@ -78,9 +88,7 @@ func Record(ctx context.Context, tx pgx.Tx, action Action, subject, detail strin
 	if reason != "" && detail != "" {
 		reason += " (" + detail + ")"
 	}
-	_, err := tx.Exec(ctx, `
-		INSERT INTO audit_log (actor, action, subject, reason)
-		VALUES (coalesce(nullif($1, ''), 'postgres:' || current_user), $2, $3, $4)`,
+	_, err := tx.Exec(ctx, Insert+`VALUES (coalesce(nullif($1, ''), 'postgres:' || current_user), $2, $3, $4)`,
 		get(ctx, actorKey{}), string(action), carrier.Sanitise(subject), cmp.Or(reason, detail))
 	if err != nil {
 		return fmt.Errorf("writing the audit log: %w", err)

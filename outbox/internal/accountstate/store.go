@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"waybill/carrier"
+	"waybill/internal/operations/audit"
 	"waybill/outbox/internal/txn"
 )
 
@@ -142,7 +143,7 @@ func (s Store) SpendToday(ctx context.Context) (map[string]Spend, error) {
 // Pause holds an account's purchases until it is resumed. Lookups, documents and voids continue.
 // Pausing a paused account changes nothing. The caller must check that the name is configured.
 func (s Store) Pause(ctx context.Context, name, actor, reason string) error {
-	return s.audited(ctx, "account.pause", name, actor, reason, `
+	return s.audited(ctx, audit.PauseAccount, name, actor, reason, `
 		INSERT INTO carrier_accounts AS a (carrier, paused_by, pause_reason, paused_at) VALUES ($1, $2, $3, now())
 		ON CONFLICT (carrier) DO UPDATE SET paused_by = $2, pause_reason = $3, paused_at = now()
 		WHERE a.paused_by IS NULL`)
@@ -150,7 +151,7 @@ func (s Store) Pause(ctx context.Context, name, actor, reason string) error {
 
 // Resume clears an account's pause, fault and throttling. It does not lift the daily spend limit.
 func (s Store) Resume(ctx context.Context, name, actor, reason string) error {
-	return s.audited(ctx, "account.resume", name, actor, reason, `
+	return s.audited(ctx, audit.ResumeAccount, name, actor, reason, `
 		UPDATE carrier_accounts
 		SET paused_by = NULL, paused_at = NULL, pause_reason = '', unreadable_run = 0, throttled_until = NULL, throttled_at = NULL,
 			`+clearFault+`
@@ -160,13 +161,11 @@ func (s Store) Resume(ctx context.Context, name, actor, reason string) error {
 const clearFault = `fault = NULL, fault_code = '', fault_at = NULL, trial_at = NULL`
 
 // audited runs a statement and, if it changed the account, writes the audit log.
-func (s Store) audited(ctx context.Context, action, name, actor, reason, sql string) error {
+func (s Store) audited(ctx context.Context, action audit.Action, name, actor, reason, sql string) error {
 	if actor = carrier.Sanitise(actor); actor == "" {
 		return errors.New("an actor is required to change an account")
 	}
-	_, err := s.exec(ctx, `
-		WITH changed AS (`+sql+` RETURNING carrier)
-		INSERT INTO audit_log (actor, action, subject, reason) SELECT $2, $4, carrier, $3 FROM changed`,
+	_, err := s.exec(ctx, `WITH changed AS (`+sql+` RETURNING carrier) `+audit.Insert+`SELECT $2, $4, carrier, $3 FROM changed`,
 		name, actor, carrier.Sanitise(reason), action)
 	return err
 }

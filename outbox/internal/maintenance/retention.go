@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/document"
+	"waybill/internal/operations/audit"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
@@ -137,9 +138,7 @@ func EraseOrder(ctx context.Context, runner txn.Runner, order query.Parcel, acto
 		if changed, err := erase(ctx, tx, ids); err != nil || !changed {
 			return err
 		}
-		_, err = tx.Exec(ctx, `
-			INSERT INTO audit_log (actor, action, subject, reason) VALUES ($1, 'order.erase', $2, $3)`,
-			actor, strings.TrimSpace(order.Shop+" "+order.Order()), reason)
+		_, err = tx.Exec(ctx, audit.Insert+`VALUES ($1, $2, $3, $4)`, actor, audit.EraseOrder, strings.TrimSpace(order.Shop+" "+order.Order()), reason)
 		return err
 	})
 	return len(ids), err

@@ -70,8 +70,7 @@ func (r *Reprints) QueueSuperseded(batch *pgx.Batch, intents []uuid.UUID) {
 		), noted AS (
 			INSERT INTO carrier_calls (intent_id, kind, outcome, reason) SELECT intent_id, 'settle', 'void_requested', $2 FROM requested
 		), audited AS (
-			INSERT INTO audit_log (actor, action, subject, reason)
-			SELECT $3, $4, intent_id::text, 'a later version was recovered' FROM requested
+			`+audit.Insert+`SELECT $3, $4, intent_id::text, 'a later version was recovered' FROM requested
 		)
 		SELECT label_id, carrier FROM requested`, intents, string(machine.EndSuperseded), accountstate.SystemActor, string(audit.Void),
 	).Query(func(rows pgx.Rows) error {

@@ -96,8 +96,7 @@ func (r *Reprints) Queue(batch *pgx.Batch) {
 			WHERE l.label_id = before.label_id
 			RETURNING l.label_id, l.intent_id, l.caller_id, l.carrier, before.asked, before.version
 		), audited AS (
-			INSERT INTO audit_log (actor, action, subject, reason)
-			SELECT caller_id, $2, intent_id::text, 'void_previous of version ' || version FROM replaced WHERE asked
+			`+audit.Insert+`SELECT caller_id, $2, intent_id::text, 'void_previous of version ' || version FROM replaced WHERE asked
 		)
 		SELECT label_id, carrier, asked FROM replaced`, r.Intents, string(audit.Void),
 	).Query(func(rows pgx.Rows) error {
