@@ -74,7 +74,7 @@ func (s *Stores) begin(ctx context.Context, r record, minAge time.Duration) (*ch
 		return nil, err
 	}
 	c := &check{Stores: s, lease: uuid.New(), bucket: b}
-	selected := c.columns()
+	selected := recordColumns(&c.record)
 	err = selected.Scan(s.DB.QueryRow(ctx, `
 		UPDATE document_stores SET lease = $3, lease_until = now() + make_interval(secs => $4)
 		WHERE store_id = $1 AND location = $2 AND lease_until < now() AND (in_use OR location = $6)

@@ -46,8 +46,8 @@ const outdatedAPI = `EXISTS (
 		SELECT FROM processes AS p
 		WHERE p.program = 'api' AND (p.started_at > i.created_at OR i.created_at < now() - interval '10 minutes')))`
 
-// columns reads a row of document_stores.
-func (r *record) columns() columns.List {
+// recordColumns reads a row of document_stores.
+func recordColumns(r *record) columns.List {
 	return columns.List{
 		columns.Read("store_id", &r.id),
 		columns.Read("location", &r.location),
@@ -75,7 +75,7 @@ func (r *record) columns() columns.List {
 // records returns the stores that are in use and the configured one, oldest first.
 func (s *Stores) records(ctx context.Context) ([]record, error) {
 	var row record
-	selected := row.columns()
+	selected := recordColumns(&row)
 	rows, _ := s.DB.Query(ctx, `SELECT `+selected.SQL()+` FROM document_stores WHERE in_use OR location = $1 ORDER BY store_id`, s.location)
 	records, err := pgx.CollectRows(rows, columns.RowTo(selected, &row))
 	if err != nil {
