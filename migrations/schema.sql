@@ -1,4 +1,48 @@
--- The tables as the migrations make them, for reading only: made by `make db/schema`.
+-- The schema that the migrations create, for reading only. Regenerate it with `make db/schema`.
+
+-- Tables, indexes and triggers
+
+CREATE TABLE public.account_names (
+    carrier text NOT NULL,
+    name text NOT NULL,
+    kind text NOT NULL,
+    fingerprint text NOT NULL,
+    settings text NOT NULL,
+    named_at timestamp with time zone DEFAULT clock_timestamp() NOT NULL,
+    latest boolean NOT NULL
+);
+
+CREATE TABLE public.archived_orders (
+    created_at timestamp with time zone NOT NULL,
+    order_id bigint,
+    bought_at timestamp with time zone,
+    voided_at timestamp with time zone,
+    void_scanned_at timestamp with time zone,
+    cost_cents bigint,
+    intent_id uuid NOT NULL,
+    label_id uuid,
+    file_id integer NOT NULL,
+    parcel_no integer NOT NULL,
+    label_version integer NOT NULL,
+    row_no smallint NOT NULL,
+    lost_no smallint NOT NULL,
+    pieces smallint NOT NULL,
+    label_pieces smallint,
+    test_mode boolean,
+    billed_on_use boolean,
+    caller_id text NOT NULL COLLATE pg_catalog."C",
+    idem_key text NOT NULL COLLATE pg_catalog."C",
+    shop text NOT NULL,
+    order_text text COLLATE pg_catalog."C",
+    reference text NOT NULL,
+    end_reason text,
+    carrier text,
+    account text,
+    tracking_no text,
+    carrier_label_id text,
+    currency text,
+    discarded text
+);
 
 CREATE TABLE public.label_intents (
     intent_id uuid NOT NULL,
@@ -72,48 +116,6 @@ CREATE TABLE public.label_intents (
     CONSTRAINT label_intents_state_check CHECK ((state = ANY (ARRAY['pending'::text, 'purchased'::text, 'rejected'::text, 'failed'::text, 'in_doubt'::text])))
 )
 WITH (fillfactor='50');
-
-CREATE TABLE public.account_names (
-    carrier text NOT NULL,
-    name text NOT NULL,
-    kind text NOT NULL,
-    fingerprint text NOT NULL,
-    settings text NOT NULL,
-    named_at timestamp with time zone DEFAULT clock_timestamp() NOT NULL,
-    latest boolean NOT NULL
-);
-
-CREATE TABLE public.archived_orders (
-    created_at timestamp with time zone NOT NULL,
-    order_id bigint,
-    bought_at timestamp with time zone,
-    voided_at timestamp with time zone,
-    void_scanned_at timestamp with time zone,
-    cost_cents bigint,
-    intent_id uuid NOT NULL,
-    label_id uuid,
-    file_id integer NOT NULL,
-    parcel_no integer NOT NULL,
-    label_version integer NOT NULL,
-    row_no smallint NOT NULL,
-    lost_no smallint NOT NULL,
-    pieces smallint NOT NULL,
-    label_pieces smallint,
-    test_mode boolean,
-    billed_on_use boolean,
-    caller_id text NOT NULL COLLATE pg_catalog."C",
-    idem_key text NOT NULL COLLATE pg_catalog."C",
-    shop text NOT NULL,
-    order_text text COLLATE pg_catalog."C",
-    reference text NOT NULL,
-    end_reason text,
-    carrier text,
-    account text,
-    tracking_no text,
-    carrier_label_id text,
-    currency text,
-    discarded text
-);
 
 CREATE TABLE public.label_tracking (
     label_id uuid NOT NULL,
@@ -1576,7 +1578,7 @@ CREATE INDEX webhook_deliveries_given_up ON public.webhook_deliveries USING btre
 
 CREATE UNIQUE INDEX webhook_endpoints_active ON public.webhook_endpoints USING btree (caller_id, url) WHERE (disabled_at IS NULL);
 
-CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 35))) EXECUTE FUNCTION public.gate_worker();
+CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 42))) EXECUTE FUNCTION public.refuse_outdated_worker();
 
 CREATE TRIGGER invoices_take_their_lines AFTER DELETE ON public.invoices REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION public.delete_lines_of_invoices();
 
@@ -1649,3 +1651,257 @@ ALTER TABLE ONLY public.manifest_forms
 
 ALTER TABLE ONLY public.webhook_endpoints
     ADD CONSTRAINT webhook_endpoints_caller_id_fkey FOREIGN KEY (caller_id) REFERENCES public.callers(caller_id);
+
+-- Views
+
+CREATE VIEW public.all_intents AS
+    SELECT intent_id, caller_id, idem_key, order_id, order_text, shop, parcel_no, label_version, pieces, reference, end_reason,
+        created_at, finished_at IS NOT NULL AS finished, false AS archived
+    FROM label_intents
+    UNION ALL
+    SELECT intent_id, caller_id, idem_key, order_id, order_text, shop, parcel_no, label_version, pieces, reference, end_reason,
+        created_at, true, true
+    FROM archived_orders WHERE lost_no = 0;
+
+CREATE VIEW public.all_labels AS
+    SELECT label_id, intent_id, lost_no, caller_id COLLATE "C", created_by_key COLLATE "C", order_id, order_text, shop, parcel_no, label_version,
+        pieces, reference, carrier, account, tracking_no, carrier_label_id, cost_cents, currency, bought_at, voided_at,
+        discarded, test_mode, billed_on_use,
+        CASE WHEN voided_at IS NOT NULL THEN (
+            SELECT least(t.scanned_at, t.scan_recorded_at) FROM label_tracking AS t WHERE t.label_id = l.label_id AND t.scan_recorded_at IS NOT NULL
+        ) END AS void_scanned_at,
+        false AS archived
+    FROM labels AS l
+    UNION ALL
+    SELECT label_id, intent_id, lost_no, caller_id, idem_key, order_id, order_text, shop, parcel_no, label_version,
+        label_pieces, reference, carrier, account, tracking_no, carrier_label_id, cost_cents, currency, bought_at, voided_at,
+        discarded, test_mode, billed_on_use, void_scanned_at, true
+    FROM archived_orders WHERE label_id IS NOT NULL;
+
+CREATE VIEW public.all_manifest_labels AS
+    SELECT manifest_id, caller_id, label_id, batch_id, left_off, form_no FROM manifest_labels
+    UNION ALL
+    SELECT manifest_id, caller_id, unnest(label_ids), batch_id, NULL, form_no FROM archived_manifest_labels;
+
+CREATE VIEW public.earlier_release_accounts AS
+    SELECT substr(name, length('labels-') + 1) AS carrier, updated_at AS seen_at
+    FROM river_queue
+    WHERE starts_with(name, 'labels-') AND updated_at > now() - interval '11 minutes';
+
+CREATE VIEW public.live_processes AS SELECT * FROM processes WHERE seen_at > now() - interval '20 seconds';
+
+CREATE VIEW public.removed_accounts AS
+    SELECT carrier, since FROM unserved_accounts
+    WHERE removed AND carrier NOT IN (SELECT carrier FROM served_accounts);
+
+CREATE VIEW public.served_accounts AS
+    SELECT jsonb_object_keys(accounts) AS carrier FROM live_processes WHERE program = 'worker';
+
+-- Functions
+
+CREATE OR REPLACE FUNCTION public.archived_duplicates(caller text, key text, order_number bigint, order_name text, shop_name text, parcel integer, version integer)
+ RETURNS TABLE(intent_id uuid, by_key boolean)
+ LANGUAGE sql
+ STABLE
+AS $function$
+    SELECT a.intent_id, true FROM archived_orders AS a WHERE a.idem_key = key AND a.caller_id = caller
+    UNION ALL
+    SELECT a.intent_id, false FROM archived_orders AS a
+    WHERE (a.order_id = order_number OR a.order_text = order_name AND a.shop = shop_name) AND a.parcel_no = parcel AND a.label_version = version
+$function$;
+
+CREATE OR REPLACE FUNCTION public.charge_hash(key text)
+ RETURNS bigint
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+    SELECT ('x' || encode(substr(sha256(convert_to(key, 'UTF8')), 1, 8), 'hex'))::bit(64)::bigint
+$function$;
+
+CREATE OR REPLACE FUNCTION public.clear_order_search()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+    PERFORM pg_advisory_xact_lock_shared('order_search'::regclass::oid::integer, 0);
+    UPDATE order_search SET stale = true, identifiers = '', personal = '', personal_words = '', trigrams = '{}'
+    WHERE intent_id = NEW.intent_id AND created_at = (SELECT created_at FROM label_intents WHERE intent_id = NEW.intent_id);
+    RETURN NULL;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.default_end_reason()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+    UPDATE label_intents SET end_reason = '' WHERE intent_id = NEW.intent_id;
+    RETURN NULL;
+END $function$;
+
+CREATE OR REPLACE FUNCTION public.delete_lines_of_invoices()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+    DELETE FROM invoice_lines AS l
+    USING gone
+    WHERE l.invoice_id = gone.invoice_id;
+    RETURN NULL;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.document_store_id(object_key text)
+ RETURNS integer
+ LANGUAGE sql
+ IMMUTABLE PARALLEL SAFE
+AS $function$ SELECT substring(object_key FROM '\.s([0-9]{1,9})$')::integer $function$;
+
+CREATE OR REPLACE FUNCTION public.erase_manifest_forms()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+DECLARE
+    batches uuid[] := ARRAY(
+        SELECT batch_id FROM manifest_labels WHERE label_id = OLD.label_id AND left_off IS NULL
+        UNION ALL
+        SELECT batch_id FROM manifest_batches
+        WHERE carrier = OLD.carrier AND ship_date = (OLD.request ->> 'ship_date')::date AND whole_account
+    );
+BEGIN
+    -- A worker that is storing a form holds this lock, and then checks for erased orders.
+    PERFORM FROM manifest_batches WHERE batch_id = ANY (batches) ORDER BY batch_id FOR SHARE;
+    UPDATE manifest_forms SET document_state = 'expired', content = NULL
+    WHERE batch_id = ANY (batches) AND document_state <> 'expired';
+    RETURN NULL;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.overlapping_intent(caller text, order_number bigint, order_name text, shop_name text, first_parcel bigint, parcels integer, version integer)
+ RETURNS uuid
+ LANGUAGE sql
+ STABLE
+AS $function$
+    SELECT o.intent_id FROM all_intents AS o
+    WHERE (o.order_id = order_number OR o.order_text = order_name AND o.shop = shop_name)
+        -- A shipment has at most 40 pieces.
+        AND o.parcel_no > first_parcel - 40 AND o.parcel_no < first_parcel + parcels AND o.parcel_no::bigint + o.pieces > first_parcel
+        AND (o.parcel_no <> first_parcel OR o.pieces > parcels AND o.label_version < version)
+        AND NOT (
+            o.label_version < version AND o.caller_id = caller AND o.finished
+            AND NOT EXISTS (SELECT FROM all_labels AS l WHERE l.intent_id = o.intent_id AND l.discarded IS NULL AND l.voided_at IS NULL OFFSET 0)
+        )
+        AND o.end_reason IS DISTINCT FROM 'superseded'
+        AND NOT (o.label_version > version AND o.caller_id = caller AND EXISTS (SELECT FROM recoveries WHERE ended_at IS NULL))
+    ORDER BY o.label_version DESC, o.parcel_no
+    LIMIT 1
+$function$;
+
+CREATE OR REPLACE FUNCTION public.parcel_lock(order_number bigint, order_name text)
+ RETURNS integer
+ LANGUAGE sql
+ IMMUTABLE
+AS $function$
+    SELECT hashtext(coalesce(order_name, order_number::text)) & 63
+$function$;
+
+CREATE OR REPLACE FUNCTION public.reconcile_key(id text)
+ RETURNS text
+ LANGUAGE sql
+ IMMUTABLE PARALLEL SAFE
+AS $function$ SELECT coalesce(nullif(ltrim(upper(replace(replace(replace(replace(id COLLATE "C", '-', ''), ' ', ''), '.', ''), ',', '')), '0'), ''), left(id, 1)) $function$;
+
+CREATE OR REPLACE FUNCTION public.redirect_object_deletion()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+    INSERT INTO document_deletions (object_key, store_id) VALUES (NEW.object_key, document_store_id(NEW.object_key))
+    ON CONFLICT DO NOTHING;
+    RETURN NULL;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.refuse_archived_duplicates()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+BEGIN
+    IF EXISTS (
+        SELECT FROM inserted AS i
+        WHERE EXISTS (SELECT FROM archived_duplicates(i.caller_id, i.idem_key, i.order_id, i.order_text, i.shop, i.parcel_no, i.label_version) OFFSET 0)
+    ) THEN
+        RAISE unique_violation USING CONSTRAINT = 'label_intents_not_archived',
+            MESSAGE = 'the order repeats an archived one; only an API that reads the archive can replay it';
+    END IF;
+    RETURN NULL;
+END $function$;
+
+CREATE OR REPLACE FUNCTION public.refuse_missing_forms()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+    RAISE EXCEPTION 'label % has customs forms, which this worker cannot download: upgrade it', NEW.label_id;
+END $function$;
+
+CREATE OR REPLACE FUNCTION public.refuse_outdated_worker()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+    NEW.lease_token := 'ffffffff-ffff-ffff-ffff-ffffffffffff';
+    -- Older orders are polled less often, which limits the load of a growing backlog.
+    NEW.locked_until := clock_timestamp() + least(greatest((now() - NEW.created_at) / 10, '2 seconds'), '15 seconds');
+    RETURN NEW;
+END $function$;
+
+CREATE OR REPLACE FUNCTION public.refuse_run_without_archive()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+    IF current_setting('waybill.reads_archive', true) IS DISTINCT FROM 'on' AND EXISTS (SELECT FROM archive_files) THEN
+        RAISE EXCEPTION 'history has been archived, and this program cannot read it: upgrade it';
+    END IF;
+    RETURN NULL;
+END $function$;
+
+CREATE OR REPLACE FUNCTION public.refuse_unknown_pieces()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+    RAISE EXCEPTION 'label % has several pieces, which this program does not know: upgrade it', NEW.label_id;
+END $function$;
+
+CREATE OR REPLACE FUNCTION public.skip_overlapping_intent()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+    IF NEW.pieces > 1 THEN
+        PERFORM pg_advisory_xact_lock(42, parcel_lock(NEW.order_id, NEW.order_text));
+    ELSE
+        PERFORM pg_advisory_xact_lock_shared(42, parcel_lock(NEW.order_id, NEW.order_text));
+    END IF;
+    -- This statement sees what the lock's previous holder has committed.
+    IF EXISTS (
+        SELECT WHERE overlapping_intent(NEW.caller_id, NEW.order_id, NEW.order_text, NEW.shop, NEW.parcel_no, NEW.pieces, NEW.label_version) IS NOT NULL
+    ) THEN
+        RETURN NULL;
+    END IF;
+    RETURN NEW;
+END $function$;
+
+CREATE OR REPLACE FUNCTION public.void_cancelled_purchase()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+    UPDATE labels SET void_state = 'requested', void_requested_at = now(), revision = revision + 1
+    WHERE label_id = NEW.label_id AND void_state = 'none';
+    RETURN NULL;
+END $function$;

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -19,7 +20,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite schema.sql")
 
-// TestSchemaFile: schema.sql, which nobody runs, shows the tables as the migrations make them.
+// TestSchemaFile checks that schema.sql shows the tables, views and functions that the migrations create.
 func TestSchemaFile(t *testing.T) {
 	t.Parallel()
 	got := dumpSchema(t)
@@ -38,33 +39,66 @@ func dumpSchema(t *testing.T) string {
 	cluster := pgrig.Start(t, pgcluster.Config{})
 	databaseURL := cluster.URL("postgres")
 	require.NoError(t, migrations.Migrate(t.Context(), databaseURL))
+	conn, err := pgx.Connect(t.Context(), databaseURL)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, conn.Close(t.Context())) }()
+	query := func(sql string) []string {
+		rows, _ := conn.Query(t.Context(), sql)
+		found, err := pgx.CollectRows(rows, pgx.RowTo[string])
+		require.NoError(t, err)
+		return found
+	}
 
 	args := []string{"--schema-only", "--no-owner", "--no-privileges", "--dbname=" + databaseURL}
-	for _, table := range ourTables(t, databaseURL) {
+	for _, table := range query(tableNames) {
 		args = append(args, "--table=public."+table)
 	}
 	dump := exec.CommandContext(t.Context(), cluster.Program("pg_dump"), args...)
 	dump.Stderr = t.Output()
 	out, err := dump.Output()
 	require.NoError(t, err)
-	return "-- The tables as the migrations make them, for reading only: made by `make db/schema`.\n\n" +
-		tidy(string(out))
+	return strings.Join([]string{
+		"-- The schema that the migrations create, for reading only. Regenerate it with `make db/schema`.",
+		"-- Tables, indexes and triggers\n\n" + tidy(string(out)),
+		"-- Views\n\n" + strings.Join(viewSources(t, query(viewNames)), "\n\n"),
+		"-- Functions\n\n" + strings.Join(query(functionDefinitions), "\n\n"),
+	}, "\n\n") + "\n"
 }
 
-func ourTables(t *testing.T, databaseURL string) []string {
+// These queries leave out River's objects, and the functions of extensions.
+const (
+	tableNames = `SELECT tablename FROM pg_tables WHERE schemaname = 'public' AND tablename NOT LIKE 'river\_%' ORDER BY 1`
+	viewNames  = `SELECT viewname FROM pg_views WHERE schemaname = 'public' ORDER BY 1`
+
+	functionDefinitions = `
+		SELECT rtrim(pg_get_functiondef(p.oid), E'\n') || ';'
+		FROM pg_proc AS p
+		WHERE p.pronamespace = 'public'::regnamespace AND p.proname NOT LIKE 'river\_%'
+			AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = p.tableoid AND objid = p.oid AND deptype = 'e')
+		ORDER BY p.proname, p.proargtypes::text`
+)
+
+// viewSources returns the statement that last defined each view. It reads the migrations, because PostgreSQL
+// does not store a view's text, and each major version reconstructs it differently.
+func viewSources(t *testing.T, views []string) []string {
 	t.Helper()
-	conn, err := pgx.Connect(t.Context(), databaseURL)
+	files, err := filepath.Glob("[0-9]*.sql")
 	require.NoError(t, err)
-	rows, err := conn.Query(t.Context(), `
-		SELECT tablename
-		FROM pg_tables
-		WHERE schemaname = 'public' AND tablename NOT LIKE 'river\_%'
-		ORDER BY tablename`)
-	require.NoError(t, err)
-	tables, err := pgx.CollectRows(rows, pgx.RowTo[string])
-	require.NoError(t, err)
-	require.NoError(t, conn.Close(t.Context()))
-	return tables
+	definition := regexp.MustCompile(`(?ms)^CREATE (?:OR REPLACE )?VIEW (\w+)(.*?;)$`)
+	latest := map[string]string{}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		require.NoError(t, err)
+		for _, match := range definition.FindAllStringSubmatch(string(text), -1) {
+			latest[match[1]] = "CREATE VIEW public." + match[1] + match[2]
+		}
+	}
+	var sources []string
+	for _, view := range views {
+		require.Contains(t, latest, view, "no migration has a CREATE VIEW statement for this view")
+		sources = append(sources, latest[view])
+	}
+	return sources
 }
 
 var (
@@ -79,5 +113,5 @@ var (
 func tidy(dump string) string {
 	dump = noise.ReplaceAllString(dump, "")
 	dump = namedNotNull.ReplaceAllString(dump, "NOT NULL")
-	return strings.TrimSpace(manyBlank.ReplaceAllString(dump, "\n\n")) + "\n"
+	return strings.TrimSpace(manyBlank.ReplaceAllString(dump, "\n\n"))
 }

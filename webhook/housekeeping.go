@@ -95,7 +95,7 @@ func (s *Sender) Sweep(ctx context.Context) error {
 				WHERE e.disabled_at IS NOT NULL OR NOT ` + isTopic + `
 				LIMIT $2
 			))`, patience},
-		// The sweepers of earlier releases give them up. Waiting until the topic works avoids a tug of war.
+		// These were given up while their endpoint was disabled. They are due again once the topic works.
 		{"restoring Kafka events", `
 			UPDATE webhook_deliveries
 			SET state = 'due', ended_at = NULL

@@ -104,12 +104,11 @@ func (s *Sender) logWithOldest(ctx context.Context, id uuid.UUID, t try) error {
 	return nil
 }
 
-// countFailure updates a topic's count of failures in a row. It also restores rests_until, which the commands
-// of earlier releases clear.
+// countFailure updates a topic's count of failures in a row.
 func (s *Sender) countFailure(ctx context.Context, id uuid.UUID, failed bool) error {
 	_, err := s.db.Exec(ctx, `
-		UPDATE webhook_endpoints SET failures = CASE WHEN $2 THEN failures + 1 ELSE 0 END, rests_until = 'infinity'
-		WHERE endpoint_id = $1 AND ($2 OR failures > 0 OR rests_until IS DISTINCT FROM 'infinity')`, id, failed)
+		UPDATE webhook_endpoints SET failures = CASE WHEN $2 THEN failures + 1 ELSE 0 END
+		WHERE endpoint_id = $1 AND ($2 OR failures > 0)`, id, failed)
 	if err != nil {
 		return fmt.Errorf("storing the state of endpoint %s: %w", id, err)
 	}

@@ -3,7 +3,6 @@ package order
 import (
 	"cmp"
 	"regexp"
-	"slices"
 	"strconv"
 
 	"waybill/carrier"
@@ -59,15 +58,6 @@ func (r *shipmentRequest) shipment(defaultShipFrom *carrier.Address) carrier.Shi
 	s.ShipFrom, s.ShipTo = value(cmp.Or(r.ShipFrom, defaultShipFrom)), value(r.ShipTo)
 	copy(s.References[:], r.References)
 	return s
-}
-
-// defaultsOnly reports whether the request leaves its references and ship date to the API, and measures
-// in whole grams and millimetres.
-func (r *shipmentRequest) defaultsOnly() bool {
-	sides := value(r.DimensionsMM)
-	fractional := func(d *decimal) bool { return value(d)%decimalScale != 0 }
-	return len(r.References) == 0 && r.ShipDate == "" && r.Weight == nil && r.Dimensions == nil && r.Pieces == nil &&
-		!slices.ContainsFunc([]*decimal{r.WeightG, sides.Length, sides.Width, sides.Height}, fractional)
 }
 
 // addProblems records a carrier's problems under the names of the fields that the caller used.

@@ -77,7 +77,6 @@ func (s *Service) prepare(r Request, lapsed bool) (_ outbox.Submission, fingerpr
 		BuyBy:        buyBy,
 		Fallbacks:    fallbacks,
 		Priority:     priority,
-		DefaultsOnly: wire.defaultsOnly(),
 	}, fingerprint, nil
 }
 
