@@ -192,7 +192,9 @@ func TestQueuedOrderReturnsToAResumedAccount(t *testing.T) {
 	t.Parallel()
 	b, spare, _ := setupCheapest(t, func(c carrier.Carrier) carrier.Carrier { return c })
 	b.pause("sim")
-	id := b.parked(func(s *Submission) { s.Fallbacks = &Fallbacks{Choices: []Choice{{Carrier: "spare", Shipment: s.Shipment}}} })
+	id := b.parked(func(s *Submission) {
+		s.Fallbacks = &Fallbacks{Choices: []Choice{{Carrier: "spare", Shipment: s.Shipment}}}
+	})
 	require.Equal(t, "spare", b.intent(id).Carrier)
 	require.Empty(t, b.released())
 	b.resume("sim")
@@ -233,7 +235,9 @@ func TestOneOrderMovesForATrial(t *testing.T) {
 	t.Parallel()
 	b, _, _ := setupCheapest(t, func(c carrier.Carrier) carrier.Carrier { return c })
 	b.exec(`INSERT INTO carrier_accounts (carrier, fault, fault_at, trial_at) VALUES ('sim', 'out_of_funds', now() - interval '1 hour', now() + interval '1 minute')`)
-	withSpare := func(s *Submission) { s.Fallbacks = &Fallbacks{Choices: []Choice{{Carrier: "spare", Shipment: s.Shipment}}} }
+	withSpare := func(s *Submission) {
+		s.Fallbacks = &Fallbacks{Choices: []Choice{{Carrier: "spare", Shipment: s.Shipment}}}
+	}
 	first, second, third := b.parked(withSpare), b.parked(withSpare), b.parked(withSpare)
 	b.age(first, time.Hour)
 	require.Equal(t, []uuid.UUID{first}, b.released())

@@ -8,6 +8,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
+	"waybill/internal/operations/audit"
 	"waybill/internal/operations/lineage"
 )
 
@@ -40,8 +41,7 @@ func (o *Outbox) DismissLostCommits(ctx context.Context, actor, why string) erro
 	}
 	_, err := o.db.Exec(ctx, `
 		WITH acknowledged AS (`+lineage.Acknowledge+`)
-		INSERT INTO audit_log (actor, action, subject, reason) VALUES ($1, 'recovery.dismiss', 'database', $2)`,
-		carrier.Sanitise(actor), carrier.Sanitise(why))
+		`+audit.Insert+`VALUES ($1, $2, 'database', $3)`, carrier.Sanitise(actor), audit.DismissRecovery, carrier.Sanitise(why))
 	return err
 }
 

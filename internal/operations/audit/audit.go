@@ -30,6 +30,7 @@ const (
 	EndSessions Action = "session.end"       // The subject is the person's name.
 
 	TakeOverArchive Action = "archive.take_over" // The subject is the archive's location.
+	DismissRecovery Action = "recovery.dismiss"  // The subject is "database".
 
 	CreateManifest Action = "manifest.create" // The subject is the manifest's id.
 	CancelManifest Action = "manifest.cancel" // The subject is the manifest's id.

@@ -144,9 +144,9 @@ func (d *Dispatcher) Unmetered(ctx context.Context, a Account, need policy.Need)
 	return &Permit{d: d, account: a, Purchase: need.Buys()}, nil
 }
 
-// Admit returns a permit for a job that needs one account, or nil. A job that must wait is parked for up
+// Permit returns a permit for a job that needs one account, or nil. A job that must wait is parked for up
 // to patience, if that is positive.
-func (d *Dispatcher) Admit(ctx context.Context, a Account, t Ticket, patience time.Duration) (permit *Permit, err error) {
+func (d *Dispatcher) Permit(ctx context.Context, a Account, t Ticket, patience time.Duration) (permit *Permit, err error) {
 	if permit, err = d.Unmetered(ctx, a, t.Need); permit != nil || err != nil {
 		return permit, err
 	}

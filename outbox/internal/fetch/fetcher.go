@@ -52,10 +52,10 @@ func (f *Fetcher) Work(ctx context.Context, job *river.Job[jobs.FetchDocument]) 
 	if err != nil || p == nil {
 		return err
 	}
-	if p.obsolete { // Checked before Admit, because a removed account may never return.
+	if p.obsolete { // Checked before asking for a permit, because a removed account may never return.
 		return f.giveUp(ctx, job.Args, p)
 	}
-	ctx, permit, err := f.cfg.Admit(ctx, labeljob.Request{
+	ctx, permit, err := f.cfg.Permit(ctx, labeljob.Request{
 		Job: job.JobRow, Resumed: job.Args.Resumed, Kind: job.Args.Kind(), ID: id, Carrier: job.Args.Carrier, Account: p.account,
 		Class: p.class, Caller: p.caller, Since: dispatch.OrderedAt(p.intentID, p.orderedAt), Patience: labeljob.Recheck,
 	})

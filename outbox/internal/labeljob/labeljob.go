@@ -19,9 +19,9 @@ import (
 
 // Config connects a job's worker to its process.
 type Config struct {
-	// Admit asks the dispatcher to send a request. The request must use the returned context. If the job
+	// Permit asks the dispatcher to send a request. The request must use the returned context. If the job
 	// has to wait, the error is its result.
-	Admit func(context.Context, Request) (context.Context, Permit, error)
+	Permit func(context.Context, Request) (context.Context, Permit, error)
 
 	Logger *zap.Logger
 	Now    func() time.Time

@@ -95,6 +95,7 @@ func concludeNotBought(before Progress, res carrier.Result, caps carrier.Capabil
 	return c
 }
 
+// concludeUnknown leaves the call open, because the carrier may have sold the label.
 func concludeUnknown(before Progress, res carrier.Result, caps carrier.Capabilities, policy Policy) Conclusion {
 	keyAge := time.Duration(0)
 	if !before.FirstCalledAt.IsZero() {
@@ -132,7 +133,7 @@ func ConcludeNotBegun() Conclusion {
 }
 
 // ConcludeSoldBefore handles a preparation that the carrier reports as already sold. It counts as an
-// open call whose response was lost.
+// open call with an unknown outcome.
 func ConcludeSoldBefore(caps carrier.Capabilities) Conclusion {
 	c := doubt(caps, SoldBefore)
 	c.Evidence = []Evidence{{

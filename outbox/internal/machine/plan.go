@@ -15,7 +15,7 @@ const (
 	PrepareStep Step = "prepare" // Quote or create the shipment at no cost, then record and send the purchase.
 	LookupStep  Step = "lookup"  // Look up the result of an open call.
 	SearchStep  Step = "search"  // Hand the open call over to a search, which can prove only a sale.
-	MoveStep    Step = "move"    // Take a lost call to another choice, where it can be looked up.
+	MoveStep    Step = "move"    // After a restore, take an assumed call to another choice to look it up there.
 	RankStep    Step = "rank"    // Quote the order's choices and sort them by price.
 	IdleStep    Step = "idle"    // Apply [ConcludeIdle] without contacting the carrier.
 	WaitStep    Step = "wait"    // Return after the delay.
@@ -30,7 +30,8 @@ type Plan struct {
 }
 
 // Next plans an attempt. It plans a call only if no earlier call is open, or if the carrier will
-// recognise the call as a repeat: same account, same key, within the key's window.
+// recognise the call as a repeat: same account, same key, within the key's window. That is why a
+// timeout, which leaves its call open, cannot buy a second label.
 func Next(p Progress, account string, caps carrier.Capabilities, policy Policy) Plan {
 	if c, ok := ConcludeIdle(p); ok {
 		return Plan{Step: IdleStep, Reason: c.Reason}

@@ -54,7 +54,7 @@ func (s *Sender) Work(ctx context.Context, job *river.Job[jobs.SendManifest]) er
 	var permit labeljob.Permit
 	if !a.overdue() { // An overdue batch needs no account, and a removed one may never return.
 		var err error
-		if ctx, permit, err = s.cfg.Admit(ctx, labeljob.Request{
+		if ctx, permit, err = s.cfg.Permit(ctx, labeljob.Request{
 			Job: job.JobRow, Resumed: job.Args.Resumed, Kind: job.Args.Kind(), ID: a.id, Carrier: a.carrier, Account: a.account,
 			Class: policy.Resolve, Caller: a.caller, Since: a.createdAt, Patience: labeljob.Recheck,
 		}); err != nil {
@@ -63,7 +63,7 @@ func (s *Sender) Work(ctx context.Context, job *river.Job[jobs.SendManifest]) er
 		defer permit.Release()
 	}
 	err := s.step(context.WithoutCancel(ctx), a, permit)
-	if errors.Is(err, errLeaseLost) {
+	if errors.Is(err, errLeaseEnded) {
 		return river.JobSnooze(time.Second)
 	}
 	return err
@@ -149,7 +149,7 @@ func (s *Sender) send(
 	}
 	left := deadline.Sub(s.cfg.Now())
 	if left <= 0 {
-		return carrier.ManifestResult{}, errLeaseLost
+		return carrier.ManifestResult{}, errLeaseEnded
 	}
 	calling, cancel := context.WithTimeout(ctx, left)
 	defer cancel()

@@ -14,8 +14,8 @@ import (
 	"waybill/outbox/internal/txn"
 )
 
-// errLeaseLost means that another worker has taken the batch over, or that it was cancelled.
-var errLeaseLost = errors.New("the lease has ended")
+// errLeaseEnded means that another worker has taken the batch over, or that it was cancelled.
+var errLeaseEnded = errors.New("the lease has ended")
 
 // attempt is one worker's step on a batch, under a lease.
 type attempt struct {
@@ -65,14 +65,14 @@ func (a *attempt) load(ctx context.Context, id uuid.UUID) error {
 	return txn.ReadError("manifest batch", selected.Scan(a.txn.DB.QueryRow(ctx, sql, id, a.token)))
 }
 
-// claim takes the lease and reads the batch again. The error is errLeaseLost unless a step is due.
+// claim takes the lease and reads the batch again. The error is errLeaseEnded unless a step is due.
 func (a *attempt) claim(ctx context.Context) error {
 	return a.txn.InTx(ctx, "manifest_claim", func(ctx context.Context, tx pgx.Tx) error {
 		var b batch
 		sql, selected := selectBatch(&b)
 		err := selected.Scan(tx.QueryRow(ctx, sql+` FOR NO KEY UPDATE OF b`, a.id, a.token))
 		if errors.Is(err, pgx.ErrNoRows) || err == nil && b.dueAt.After(b.now) {
-			return errLeaseLost
+			return errLeaseEnded
 		}
 		if err != nil {
 			return err
@@ -100,7 +100,7 @@ func (a *attempt) recordCall(ctx context.Context, entries []entry, quiet time.Du
 			WHERE batch_id = $1 AND lease_token = $2
 			RETURNING last_call_until, now()`, a.id, a.token, a.calls, a.lease, lostSince, reasonQueued, quiet).Scan(&a.lastCallUntil, &a.now)
 		if errors.Is(err, pgx.ErrNoRows) {
-			return errLeaseLost
+			return errLeaseEnded
 		}
 		if err != nil {
 			return err
@@ -129,7 +129,7 @@ func (a *attempt) record(ctx context.Context, c conclusion, forms *formSet) (mor
 			WHERE batch_id = $1 AND (lease_token = $2 OR $3 AND calls = $4 AND state <> 'failed')
 			FOR NO KEY UPDATE`, a.id, a.token, forms != nil, a.calls).Scan(&state)
 		if errors.Is(err, pgx.ErrNoRows) {
-			return errLeaseLost
+			return errLeaseEnded
 		}
 		if err != nil {
 			return err

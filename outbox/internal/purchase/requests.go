@@ -41,7 +41,7 @@ func (s *Service) LabelJobs(name, idField string, accounts map[string]Account) l
 		}
 		return s.requestPermit(ctx, a, r)
 	}
-	return labeljob.Config{Admit: permit, Logger: logger, Now: s.cfg.Now}
+	return labeljob.Config{Permit: permit, Logger: logger, Now: s.cfg.Now}
 }
 
 // postpone is the result of a job that can go after a wait, unless that exceeds its patience.
@@ -59,7 +59,7 @@ func (s *Service) requestPermit(ctx context.Context, a Account, r labeljob.Reque
 		Work:  policy.Work{Need: policy.Request, Class: r.Class, Caller: r.Caller, Since: r.Since},
 		JobID: r.Job.ID, Retries: max(0, labeljob.Attempt(r.Job, r.Resumed)-1), Holder: uuid.New(),
 	}
-	permit, err := s.cfg.Dispatcher.Admit(ctx, s.Limits(a), ticket, r.Patience)
+	permit, err := s.cfg.Dispatcher.Permit(ctx, s.Limits(a), ticket, r.Patience)
 	switch {
 	case err != nil:
 		return ctx, labeljob.Permit{}, err

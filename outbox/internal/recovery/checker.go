@@ -84,7 +84,7 @@ func (w *Checker) Work(ctx context.Context, job *river.Job[jobs.CheckLabel]) err
 	case c.left <= 0:
 		return w.save(ctx, c, unknown, nil)
 	}
-	ctx, permit, err := w.cfg.Admit(ctx, labeljob.Request{
+	ctx, permit, err := w.cfg.Permit(ctx, labeljob.Request{
 		Job: job.JobRow, Resumed: job.Args.Resumed, Kind: job.Args.Kind(), ID: c.id, Carrier: c.carrier, Account: c.account,
 		Class: c.class(), Caller: c.caller, Since: c.dueAt, Patience: min(c.left, labeljob.Recheck),
 	})

@@ -5,7 +5,6 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgtype/zeronull"
 
 	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/query"
@@ -49,7 +48,7 @@ func Columns(s *Standing) columns.List {
 	return columns.List{
 		columns.Read("coalesce(loss.recovery_id, 0)", &s.Recovery),
 		columns.Read("coalesce(i.recovery_id, 0)", &s.Met),
-		columns.Read("loss.since", (*zeronull.Timestamptz)(&s.Since)),
+		columns.Read("loss.since", columns.ZeroIfNull(&s.Since)),
 		columns.Read("coalesce(parcel.restored, false)", &s.Restored),
 		columns.Read("parcel.cleared", &s.Cleared),
 		columns.Read("coalesce(parcel.superseded, false)", &s.Superseded),

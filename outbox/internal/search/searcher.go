@@ -90,7 +90,7 @@ func (w *Searcher) search(ctx context.Context, job *river.Job[jobs.SearchLabel],
 	if err := json.Unmarshal(s.request, &r.ship); err != nil {
 		return r, fmt.Errorf("decoding the request of label intent %s: %w", s.intentID, err)
 	}
-	ctx, permit, err := w.cfg.Admit(ctx, labeljob.Request{
+	ctx, permit, err := w.cfg.Permit(ctx, labeljob.Request{
 		Job: job.JobRow, Resumed: job.Args.Resumed, Kind: job.Args.Kind(), ID: s.intentID, Carrier: s.carrier, Account: s.account,
 		Class: policy.Resolve, Caller: s.caller, Since: s.since, Patience: maxLate - s.late,
 	})

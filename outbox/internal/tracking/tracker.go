@@ -52,7 +52,7 @@ func (t *Tracker) Work(ctx context.Context, job *river.Job[jobs.TrackLabels]) er
 	if !ok {
 		return nil // A worker that tracks the account enqueues another job.
 	}
-	ctx, permit, err := t.cfg.Admit(ctx, labeljob.Request{
+	ctx, permit, err := t.cfg.Permit(ctx, labeljob.Request{
 		Job: job.JobRow, Resumed: job.Args.Resumed, Kind: job.Args.Kind(), ID: job.Args.WorkID(), Carrier: a.id(), Account: a.Carrier.Account(),
 		Class: policy.Background, Since: t.cfg.Now(), Patience: labeljob.Recheck,
 	})

@@ -53,7 +53,7 @@ func (v *Voider) Work(ctx context.Context, job *river.Job[jobs.VoidLabel]) error
 	switch {
 	case err != nil || p == nil:
 		return err
-	case p.overdue: // Checked before Admit, because a removed account may never return.
+	case p.overdue: // Checked before asking for a permit, because a removed account may never return.
 		v.cfg.Logger.Warn("the carrier has not confirmed the void; it needs manual review",
 			zap.Stringer("label_id", p.labelID), zap.String("carrier", job.Args.Carrier))
 		return v.store.record(ctx, p, InDoubt, reasonGivenUp, carrier.VoidResult{State: carrier.VoidUnknown})
@@ -66,7 +66,7 @@ func (v *Voider) Work(ctx context.Context, job *river.Job[jobs.VoidLabel]) error
 	if p.lost { // Its order waits for the void.
 		class = policy.Resolve
 	}
-	ctx, permit, err := v.cfg.Admit(ctx, labeljob.Request{
+	ctx, permit, err := v.cfg.Permit(ctx, labeljob.Request{
 		Job: job.JobRow, Resumed: job.Args.Resumed, Kind: job.Args.Kind(), ID: p.labelID, Carrier: job.Args.Carrier, Account: p.account,
 		Class: class, Caller: p.caller, Since: p.requestedAt, Patience: labeljob.Recheck,
 	})
