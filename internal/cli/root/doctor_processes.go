@@ -33,10 +33,14 @@ func (c doctorCommand) checkProcesses(ctx context.Context, p *command.Process, r
 	checkRemoved(ctx, r, pool)
 }
 
-// reportProcesses only warns, because processes disagree during every rolling change.
+// reportProcesses fails if all workers are outdated. Differences only cause warnings, because processes
+// disagree during every rolling change.
 func reportProcesses(r *report, running fleet.Snapshot) {
 	disagreements := running.Disagreements()
-	if len(disagreements) == 0 {
+	isWorker := func(p fleet.Process) bool { return p.Program == fleet.Worker }
+	if running.EarlierAt != nil && !slices.ContainsFunc(running.Processes, isWorker) {
+		r.check("processes", errors.New("all workers are outdated, so no order is bought"), "Start a worker of this release, and stop the old ones.")
+	} else if len(disagreements) == 0 {
 		r.check("processes", nil, "")
 	}
 	for _, d := range disagreements {

@@ -52,4 +52,8 @@ func TestDoctorComparesProcesses(t *testing.T) {
 	out := doctor()
 	require.Contains(t, out, "warn  processes: version differs: an earlier release (worker)")
 	require.NotContains(t, out, "idle", "a removed account without work needs no attention")
+	require.NotContains(t, out, "all workers are outdated")
+
+	member.Leave(t.Context())
+	require.Contains(t, doctor(), "FAIL  processes: all workers are outdated, so no order is bought")
 }

@@ -208,7 +208,7 @@ var waits = map[string]string{ //nolint:gosec // G101: bad_credentials is a reas
 	"concurrency":     "Waybill is waiting for the carrier to respond to earlier purchases.",
 	"account_removed": "No running worker has the account. Configure it again, or cancel the order.",
 	"lost_commits":    "The database may have lost commits. Purchases are held until a recovery begins.",
-	"worker_outdated": "The worker is too old for this order. Upgrade the workers.",
+	"worker_outdated": "A worker is too old to buy this order. Upgrade the workers.",
 	"earlier_version": "An earlier version of the parcel is unfinished. Settle or cancel it.",
 	"spend_reserved":  "Purchases in flight have reserved the rest of the daily spend limit.",
 	"queued":          "It is in the account's queue.",
