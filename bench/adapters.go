@@ -37,10 +37,10 @@ func (r *run) adapter() error {
 	})
 }
 
-// release compares the EasyPost path with that of the latest release.
+// release compares the EasyPost path with that of the second release, to which its target refers.
 func (r *run) release() error {
 	if r.settings.Release == "" {
-		return errors.New("--release must name the folder of the latest release's programs")
+		return errors.New("--release must name the folder of the second release's programs")
 	}
 	mine := r.settings.Bin
 	defer func() { r.settings.Bin = mine }()

@@ -23,7 +23,7 @@ type settings struct {
 	Clients  int               `default:"256" help:"Clients of the loads in a closed loop (default ${default}): more than 512 may be refused where the machine is slow."`
 	Bin      string            `default:"bin" help:"Folder of the programs to measure (default ${default})."`
 	Against  string            `placeholder:"DIR" help:"The build to compare with, in parts rivals and against."`
-	Release  string            `placeholder:"DIR" help:"The programs of the latest release, for part easypost/release."`
+	Release  string            `placeholder:"DIR" help:"The programs of the second release, for part easypost/release."`
 	Out      string            `default:"run/bench" help:"Folder for the results (default ${default})."`
 	Profile  bool              `help:"Profile the programs (NAME.pprof) and Postgres' statements (statements.txt) beside their logs, for part capacity."`
 	Postgres map[string]string `placeholder:"NAME=VALUE;…" help:"Settings of the Postgres server, over those of this program."`

@@ -1,19 +1,19 @@
 # The released commits, oldest first. Their programs, clients, configuration and data must keep working.
-RELEASES := d895741 65a87fb
+# Only the last one can run beside this build.
+RELEASES := d895741 65a87fb e30978c4
 RELEASE_TREES := $(RELEASES:%=$(CACHE)/release-%)
 
-# The baseline of lint and bench.
+# The first release is the baseline of lint.
 RELEASE := $(firstword $(RELEASES))
-RELEASED := $(firstword $(RELEASE_TREES))
 
 APIDIFF_VERSION := v0.0.0-20261121134650-e1094eeca1b5
 OASDIFF_VERSION := v1.39.0
 APIDIFF := $(CACHE)/apidiff-$(APIDIFF_VERSION)/apidiff
 OASDIFF := $(CACHE)/oasdiff-$(OASDIFF_VERSION)/oasdiff
 
-compat: build seaweed $(RELEASE_TREES) $(APIDIFF) $(OASDIFF) ## Upgrade from each release; compare its Go API, HTTP contract and settings
-	RELEASE_TREES="$(RELEASE_TREES)" APIDIFF=$(APIDIFF) OASDIFF=$(OASDIFF) \
-		bin/dev postgres -- go test -tags compat -count=1 -parallel 4 -timeout 30m -skip TestDrills $(TESTFLAGS) ./test/compat
+compat: build seaweed $(RELEASE_TREES) $(APIDIFF) $(OASDIFF) $(GRPC_TOOLS) ## Upgrade from each release; compare its Go API, contracts and settings
+	RELEASE_TREES="$(RELEASE_TREES)" APIDIFF=$(APIDIFF) OASDIFF=$(OASDIFF) BUF=$(GRPC_TOOLS)/bin/buf \
+		bin/dev postgres -- go test -tags compat -count=1 -parallel 8 -timeout 30m -skip TestDrills $(TESTFLAGS) ./test/compat
 	RELEASE_TREES="$(RELEASE_TREES)" bin/dev postgres -- go test -tags compat -count=1 -run TestReleasedRoles ./test/e2e
 
 drills: build seaweed $(RELEASE_TREES) $(PG_PREFIX)/bin/postgres ## Rehearse restores, copies, upgrades and changes of settings

@@ -29,8 +29,6 @@ var (
 	simKind = kind{"sim", "", "ground", simserver.Keyed, `account: SIM-1`}
 	kinds   = []kind{
 		simKind,
-		{"usps", "/usps", "USPS_GROUND_ADVANTAGE", simserver.Keyed, `key_window: 24h, key_margin: 1h, account: "1000405525", ` +
-			`options: {client_id: us, honours_key: true, crid: "12345678", mid: "123456789", manifest_mid: "987654321"}`},
 		{"easyship", "/easyship/2023-01", "ground", simserver.Keyed, `key_window: 24h, key_margin: 1h, lookup_processing: 1s, account: CUS1, ` +
 			`options: {services: {ground: c3e97b11-2842-44f1-84d1-afaa6b3f0a7c}, contents: {description: Goods, category: fashion, value: "20.00"}}`},
 		{"easypost", "/easypost/v2", "GroundAdvantage", simserver.Lookup, `lookup_processing: 1s, account: EP-1, ` +
@@ -39,6 +37,8 @@ var (
 			`options: {carrier_id: se-123456}`},
 		{"fedex", "/fedex", "FEDEX_GROUND", simserver.Blind, `account: "740561073", options: {client_id: us, pickup_type: USE_SCHEDULED_PICKUP}`},
 	}
+	uspsKind = kind{"usps", "/usps", "USPS_GROUND_ADVANTAGE", simserver.Keyed, `key_window: 24h, key_margin: 1h, account: "1000405525", ` +
+		`options: {client_id: us, honours_key: true, crid: "12345678", mid: "123456789", manifest_mid: "987654321"}`}
 	upsKind = kind{"ups", "/ups", "03", simserver.Blind, `account: A12345, options: {client_id: us}`}
 )
 
@@ -61,6 +61,9 @@ type simulator struct {
 	url, carriersFile string
 	hanging           chan struct{}
 
+	// hold keeps POST requests in flight for as long as a test has locked it.
+	hold sync.RWMutex
+
 	mu    sync.Mutex
 	calls []call
 }
@@ -81,6 +84,8 @@ func startSimulator(t *testing.T, k kind) *simulator {
 			sim.mu.Lock()
 			sim.calls = append(sim.calls, call{r.URL.Path, r.Header.Get("Idempotency-Key") + r.Header.Get("X-Idempotency-Key"), string(body)})
 			sim.mu.Unlock()
+			sim.hold.RLock()
+			sim.hold.RUnlock() //nolint:staticcheck // SA2001: the request only waits for the lock.
 		}
 		sim.ServeHTTP(w, r)
 	}))

@@ -25,8 +25,8 @@ func testDocumentsInS3(t *testing.T, released string) {
 		"AWS_ACCESS_KEY_ID="+seaweed.AccessKey, "AWS_SECRET_ACCESS_KEY="+seaweed.SecretKey)
 }
 
-// upgradeWithDocuments upgrades with one international order bought and one in flight, then rolls back.
-// Each build must serve the label and the customs form that the other stored.
+// upgradeWithDocuments upgrades with one international order bought and one in flight, and rolls back if
+// the release is the previous one. Each build must serve the label and the customs form that the other stored.
 func upgradeWithDocuments(t *testing.T, released, location string, env ...string) {
 	sim, h := startSimulator(t, simKind), newHistory()
 	s := newStack(t, released, sim.carriersFile, env...)
@@ -52,8 +52,10 @@ func upgradeWithDocuments(t *testing.T, released, location string, env ...string
 	require.Contains(t, sim.takeCalls(), sent, "the same path, key and bytes")
 	require.Len(t, sim.charged(), 2)
 
-	s.restart(released)
-	h.requireUnchanged(s)
+	if isPrevious(t, released) {
+		s.restart(released)
+		h.requireUnchanged(s)
+	}
 }
 
 const customs = `{"contents": "merchandise", "currency": "USD", "export_filing": {"exemption": "30.37(a)"}, "items": [

@@ -103,11 +103,6 @@ func (s *site) buy(o order) string {
 	return label
 }
 
-func (s *site) void(label string) {
-	s.t.Helper()
-	s.await("the label is voided", func() bool { return s.send(http.MethodDelete, s.url+label, order{}).status == http.StatusOK })
-}
-
 // requireDocuments downloads the documents of the orders, or of all that were bought, and checks them.
 func (s *site) requireDocuments(orders ...order) {
 	s.t.Helper()
@@ -148,24 +143,10 @@ func (s *site) objects(prefix string) (keys []string) {
 	return keys
 }
 
-// awaitTrue waits until an SQL condition holds.
-func (s *site) awaitTrue(condition string) {
-	s.t.Helper()
-	s.await(condition, func() bool { return len(s.query(`SELECT '' WHERE `+condition)) == 1 })
-}
-
 // awaitUploads waits until every document is in the bucket.
 func (s *site) awaitUploads() {
 	s.t.Helper()
 	s.awaitTrue(`NOT EXISTS (SELECT FROM label_documents WHERE content IS NOT NULL)`)
-}
-
-// awaitWaiting waits until an order says that it waits for the given reason.
-func (s *site) awaitWaiting(o order, reason string) {
-	s.t.Helper()
-	s.await(o.key+" waits with "+reason, func() bool {
-		return strings.Contains(s.get(s.url+"/v1/intents?idempotency_key="+o.key).body, `"reason":"`+reason+`"`)
-	})
 }
 
 // reprint returns a later version of an order.

@@ -3,11 +3,7 @@
 package compat
 
 import (
-	"os"
-	"strings"
 	"testing"
-
-	"github.com/stretchr/testify/require"
 
 	"waybill/test/seaweed"
 )
@@ -15,8 +11,6 @@ import (
 // TestDrills rehearses the operations that must lose neither money nor documents. Run it with "make drills".
 func TestDrills(t *testing.T) {
 	t.Parallel()
-	releases := strings.Fields(os.Getenv("RELEASE_TREES"))
-	require.NotEmpty(t, releases, "RELEASE_TREES is not set: run make drills")
 	s3 := seaweed.Start(t)
 	drill := func(name, tree string, run func(*testing.T, *site)) {
 		t.Run(name, func(t *testing.T) {
@@ -31,10 +25,15 @@ func TestDrills(t *testing.T) {
 	drill("PhysicalCopy", current, drillPhysicalCopy)
 	drill("ChangeBucket", current, drillChangeBucket)
 	drill("RenameAccount", current, drillRenameAccount)
-	for _, released := range releases {
-		drill(commit(released)+"/APIFirst", released, drillAPIFirst)
-		drill(commit(released)+"/WorkersFirst", released, drillWorkersFirst)
-		drill(commit(released)+"/RollBack", released, drillRollBack)
+	for _, released := range releaseTrees(t) {
+		if isPrevious(t, released) {
+			drill(commit(released)+"/APIFirst", released, drillAPIFirst)
+			drill(commit(released)+"/WorkersFirst", released, drillWorkersFirst)
+			drill(commit(released)+"/RollBack", released, drillRollBack)
+		} else {
+			drill(commit(released)+"/DirectUpgrade", released, drillDirectUpgrade)
+			drill(commit(released)+"/OutdatedAPI", released, drillWorkersFirst)
+		}
 		drill(commit(released)+"/Recover", released, drillRecoverBesideRelease)
 	}
 }

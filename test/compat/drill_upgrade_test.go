@@ -4,7 +4,9 @@ package compat
 
 import (
 	"net/http"
+	"regexp"
 	"strconv"
+	"sync"
 	"testing"
 	"time"
 
@@ -14,28 +16,15 @@ import (
 	"waybill/test/pgrig"
 )
 
-// laterOrders returns orders that the release does not fully understand, each with a text that must reach
-// the carrier, or "".
-func laterOrders(t *testing.T, released string) map[order]string {
-	orders := map[order]string{exportOrder(20): "Cotton jumper"}
-	if !includes(t, released, "65a87fb") {
-		orders[simKind.order(21).with("signature", `"adult"`).with("insured_value", `{"amount_cents": 90000, "currency": "USD"}`)] = `"adult"`
-		orders[simKind.order(22).with("billing", `{"payer": "third_party", "account": "A77", "postal_code": "97205", "country": "US"}`)] = "A77"
-		orders[simKind.order(23).with("buy_by", strconv.Quote(time.Now().Add(time.Hour).Format(time.RFC3339)))] = ""
+// ordersWithOptions returns orders that the first release does not understand, each with a text that must reach the
+// carrier, or "".
+func ordersWithOptions() map[order]string {
+	return map[order]string{
+		exportOrder(20): "Cotton jumper",
+		simKind.order(21).with("signature", `"adult"`).with("insured_value", `{"amount_cents": 90000, "currency": "USD"}`):       `"adult"`,
+		simKind.order(22).with("billing", `{"payer": "third_party", "account": "A77", "postal_code": "97205", "country": "US"}`): "A77",
+		simKind.order(23).with("buy_by", strconv.Quote(time.Now().Add(time.Hour).Format(time.RFC3339))):                          "",
 	}
-	return orders
-}
-
-// requireRefused places orders that must wait for a newer worker, while a plain one is bought.
-func requireRefused(s *site, orders map[order]string, plain order) {
-	s.t.Helper()
-	charges := len(s.ledger())
-	for o := range orders {
-		require.Equal(s.t, http.StatusAccepted, s.post(o).status)
-		s.awaitWaiting(o, "worker_outdated")
-	}
-	s.buy(plain)
-	require.Len(s.t, s.ledger(), charges+1)
 }
 
 func requireAsOrdered(s *site, orders map[order]string) {
@@ -52,15 +41,14 @@ func requireAsOrdered(s *site, orders map[order]string) {
 	s.requireOnce()
 }
 
-// drillAPIFirst runs this build's API with the release's worker.
+// drillAPIFirst runs this build's API with the previous release's worker, and then with both workers.
 func drillAPIFirst(t *testing.T, s *site) {
-	released, api := s.tree, s.running[0]
+	api := s.running[0]
 	s.buy(simKind.order(1))
 	s.switchTo(current)
 	api.kill()
 	s.start("api", "serve")
-	later := laterOrders(t, released)
-	requireRefused(s, later, simKind.order(2))
+	requireAsOrdered(s, ordersWithOptions())
 
 	// An order that is cancelled during its call ends without a live label.
 	cancelled := simKind.order(3)
@@ -74,7 +62,6 @@ func drillAPIFirst(t *testing.T, s *site) {
 	// Nothing is bought at a paused account, or after its deadline.
 	paused := simKind.order(4).with("carrier", `"b"`)
 	expiring := simKind.order(5).with("carrier", `"b"`).with("buy_by", strconv.Quote(time.Now().Add(5*time.Second).Format(time.RFC3339)))
-	s.query(`INSERT INTO carrier_accounts (carrier) VALUES ('b') ON CONFLICT DO NOTHING RETURNING ''`) // Schema 17 workers register none.
 	s.operate(0, "api", "accounts", "pause", "b")
 	s.awaitTrue(`(SELECT paused_at FROM carrier_accounts WHERE carrier = 'b') < now() - interval '1 second'`) // Workers cache it.
 	s.post(paused)
@@ -87,12 +74,16 @@ func drillAPIFirst(t *testing.T, s *site) {
 
 	s.start("worker") // beside the old one
 	require.Equal(t, "expired", s.finish(expiring, http.StatusUnprocessableEntity).field("reason"))
-	requireAsOrdered(s, later)
+	for id := range 6 {
+		s.buy(simKind.order(6 + id))
+	}
+	s.requireDocuments()
+	s.requireOnce()
 }
 
 // drillWorkersFirst runs the release's API with this build's worker.
 func drillWorkersFirst(t *testing.T, s *site) {
-	released, worker := s.tree, s.running[1]
+	worker := s.running[1]
 	s.buy(simKind.order(1))
 	s.switchTo(current)
 	s.start("worker")
@@ -105,40 +96,82 @@ func drillWorkersFirst(t *testing.T, s *site) {
 	s.requireDocuments()
 
 	s.restart(current)
-	requireAsOrdered(s, laterOrders(t, released))
+	requireAsOrdered(s, ordersWithOptions())
 	s.awaitUploads()
 	s.requireDocuments()
 }
 
-// drillRollBack returns to the release with newer and parked orders unfinished, and upgrades again.
+// drillRollBack returns to the previous release with parked orders and a call in flight, and upgrades again.
 func drillRollBack(t *testing.T, s *site) {
 	released := s.tree
-	if !includes(t, released, "65a87fb") {
-		s.set("WAYBILL_DOCUMENT_STORE", "") // The release has no object storage.
-	}
 	s.buy(simKind.order(1))
 	s.upgrade()
 	s.buy(simKind.order(2))
-	later, parked := laterOrders(t, released), simKind.order(3)
+	parked, open := ordersWithOptions(), simKind.order(3).with("carrier", `"b"`)
 	s.operate(0, "api", "accounts", "pause", "a")
 	s.awaitTrue(`(SELECT paused_at FROM carrier_accounts WHERE carrier = 'a') < now() - interval '1 second'`)
-	s.post(parked)
-	for o := range later {
+	for o := range parked {
 		s.post(o)
 	}
-	s.awaitTrue(`(SELECT count(*) FROM dispatch_tickets) = ` + strconv.Itoa(1+len(later)))
+	s.awaitTrue(`(SELECT count(*) FROM dispatch_tickets) = ` + strconv.Itoa(len(parked)))
+	openCall(s.stack, s.b, open, simserver.HangAfterCharge)
 	s.stop()
 	s.operate(0, "api", "accounts", "resume", "a")
 
 	s.restart(released)
-	s.buy(parked)
+	s.buy(open)
 	s.buy(simKind.order(4))
-	s.awaitTrue(`(SELECT count(*) FROM idempotency_keys WHERE lease_token = 'ffffffff-ffff-ffff-ffff-ffffffffffff') = ` + strconv.Itoa(len(later)))
-	require.Len(t, s.ledger(), 4)
-	s.requireDocuments()
+	requireAsOrdered(s, parked)
 
 	s.restart(current)
-	requireAsOrdered(s, later)
+	s.buy(simKind.order(5))
+	s.requireDocuments()
+	s.requireOnce()
+	require.Len(t, s.ledger(), 5+len(parked))
+}
+
+// drillDirectUpgrade migrates while a worker older than the previous release has two calls in flight. That worker
+// completes them, but buys nothing more. The other orders wait until a current worker buys each of them once.
+func drillDirectUpgrade(t *testing.T, s *site) {
+	s.set("WAYBILL_LEASE", "120s") // The calls last as long as the migration.
+	s.set("WAYBILL_CARRIER_TIMEOUT", "90s")
+	s.restart(s.tree)
+	oldAPI, oldWorker := s.running[0], s.running[1]
+	s.buy(simKind.order(1))
+	inFlight, cancelled := simKind.order(2), simKind.order(3)
+	s.a.hold.Lock()
+	resumeCalls := sync.OnceFunc(s.a.hold.Unlock)
+	defer resumeCalls()
+	s.post(inFlight)
+	intent := s.post(cancelled).field("intent_id")
+	s.awaitTrue(`(SELECT count(*) FROM label_intents WHERE open_calls > 0) = 2`)
+
+	s.switchTo(current)
+	require.Equal(t, http.StatusAccepted, s.post(simKind.order(4)).status, "the old API still accepts orders")
+	oldAPI.kill()
+	s.start("api", "serve")
+	require.Equal(t, http.StatusAccepted, s.send(http.MethodDelete, s.url+"/v1/intents/"+intent, order{}).status)
+	resumeCalls()
+	s.buy(inFlight)
+	s.awaitTrue(`EXISTS (SELECT FROM labels WHERE order_id = 3 AND void_state = 'voided')`)
+
+	ledger := s.ledger()
+	require.Len(t, ledger, 4, "three charges and a void")
+	waiting := ordersWithOptions()
+	for o := range waiting {
+		require.Equal(t, http.StatusAccepted, s.post(o).status)
+	}
+	waiting[simKind.order(4)] = ""
+	for o := range waiting {
+		s.awaitWaiting(o, "worker_outdated")
+	}
+	require.Contains(t, s.run(1, "waybill", "doctor"), "FAIL  processes: all workers are outdated")
+	pendingAge := regexp.MustCompile(`(?m)^waybill_oldest_pending_seconds [1-9]`)
+	s.await("the metric of the alert LabelsWaiting rises", func() bool { return pendingAge.MatchString(s.get(oldWorker.adminURL + "/metrics").body) })
+	require.Equal(t, ledger, s.ledger())
+
+	s.start("worker") // The old one is still running.
+	requireAsOrdered(s, waiting)
 }
 
 // drillRecoverBesideRelease lets the release's worker be the first to see a restored database.
@@ -159,7 +192,11 @@ func drillRecoverBesideRelease(t *testing.T, s *site) {
 		s.awaitTrue(`(SELECT identity FROM database_lineage) <> ''`)
 	}
 	s.post(lost)
-	s.awaitWaiting(lost, "worker_outdated")
+	if isPrevious(t, released) {
+		s.finish(lost, http.StatusCreated)
+	} else {
+		s.awaitWaiting(lost, "worker_outdated")
+	}
 	s.tree = current
 	s.start("worker")
 	s.requireDocuments()

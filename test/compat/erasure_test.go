@@ -19,7 +19,6 @@ func testErasureInS3(t *testing.T, released string) {
 	s := newStack(t, released, startSimulator(t, simKind).carriersFile,
 		"WAYBILL_DOCUMENT_STORE="+server.URL+"/"+seaweed.Bucket+"/labels?region="+seaweed.Region,
 		"AWS_ACCESS_KEY_ID="+seaweed.AccessKey, "AWS_SECRET_ACCESS_KEY="+seaweed.SecretKey)
-	require.NoError(t, s.command(current, "api", "migrate").Run())
 	s.restart(released)
 	s.finish(simKind.order(1), http.StatusCreated)
 	const uploaded = `SELECT object_key FROM label_documents WHERE object_key IS NOT NULL`
@@ -30,6 +29,7 @@ func testErasureInS3(t *testing.T, released string) {
 		return minio.ToErrorResponse(err).Code != minio.NoSuchKey
 	}
 
+	require.NoError(t, s.command(current, "api", "migrate").Run())
 	s.run(0, "api", "erase", "1", "--actor", "ops", "--why", "request")
 	require.Empty(t, s.query(`SELECT object_key FROM object_deletions`))
 	require.Equal(t, keys, s.query(`SELECT object_key FROM document_deletions`))

@@ -137,7 +137,8 @@ func testNightlyCheckpoint(t *testing.T, released string) {
 
 	s.upgrade()
 	upgraded, upgradedFindings := night()
-	require.NotEqual(t, before.Get("FullAt").Str, upgraded.Get("FullAt").Str, "the matching rules changed, so history is examined once")
+	require.Equal(t, includes(t, released, "e30978c4"), before.Get("FullAt").Str == upgraded.Get("FullAt").Str,
+		"history is examined again only if the matching rules have changed since the release")
 	require.Equal(t, before.Get("Bought").Raw, upgraded.Get("Bought").Raw)
 	require.Equal(t, findings, upgradedFindings)
 
@@ -155,4 +156,52 @@ func testNightlyCheckpoint(t *testing.T, released string) {
 	require.Equal(t, full.Get("Bought").Raw, resumed.Get("Bought").Raw)
 	require.ElementsMatch(t, full.Get("Totals").Value(), resumed.Get("Totals").Value())
 	require.Equal(t, findings, fullFindings)
+}
+
+// invoiceFor writes an invoice that bills a label's price plus a surcharge, in cents.
+func invoiceFor(t *testing.T, number, date string, label response, surcharge int64) string {
+	t.Helper()
+	amount := float64(gjson.Get(label.body, "cost_cents").Int()+surcharge) / 100
+	return writeFile(t, number+".csv", fmt.Sprintf(
+		"invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,amount,invoice_total\n%s,%s,sim,SIM-1,USD,1,freight,%s,%.2[4]f,%.2[4]f\n",
+		number, date, label.field("tracking_no"), amount))
+}
+
+// testPaymentsAndClosedMonth upgrades with a partly paid invoice in a closed month. A payment that is recorded late
+// must then become an adjustment in the next month.
+func testPaymentsAndClosedMonth(t *testing.T, released string) {
+	s := newStack(t, released, startSimulator(t, simKind).carriersFile)
+	s.restart(released)
+	label := s.finish(simKind.order(1), http.StatusCreated)
+	s.stop()
+	s.query(`UPDATE labels SET bought_at = '2026-03-02T12:00:00Z' RETURNING ''`)
+	invoice := invoiceFor(t, "I1", "2026-03-09", label, 400)
+	reconcile := func(status int) {
+		s.run(status, "reconcile", "run", "--carrier=sim", "--as-of=2026-03-31", "--out", t.TempDir(), invoice)
+	}
+	pay := func(amount, reference string) {
+		s.run(0, "reconcile", "payments", "record", "I1", "--amount", amount, "--date=2026-03-20", "--reference", reference, "--actor=ann")
+	}
+	books := func() (reports []string) {
+		for _, command := range []string{"journal 2026-03", "months", "payments list", "invoices"} {
+			reports = append(reports, s.run(0, "reconcile", strings.Fields(command)...))
+		}
+		return reports
+	}
+	reconcile(1)
+	pay("3.00", "ACH 1")
+	s.run(0, "reconcile", "close", "2026-03", "--actor=ann")
+	before := books()
+	require.Regexp(t, `payment.*3\.00`, before[0])
+	require.Regexp(t, `hold.*4\.00`, before[0])
+
+	s.switchTo(current)
+	require.Equal(t, before, books())
+	reconcile(1)
+	pay("3.00", "ACH 1")
+	require.Equal(t, before, books(), "repeating the run and the payment changes nothing")
+
+	pay("1.00", "ACH 2")
+	require.Regexp(t, `cash +-3.00 +-1.00 +0.00 +-4.00`, s.run(0, "reconcile", "close", "2026-04", "--actor=ann"))
+	require.Equal(t, before[0], books()[0], "the closed month's journal")
 }

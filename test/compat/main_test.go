@@ -22,9 +22,13 @@ const current = "../.."
 // TestReleases runs every check against every release.
 func TestReleases(t *testing.T) {
 	t.Parallel()
-	trees := strings.Fields(os.Getenv("RELEASE_TREES"))
-	require.NotEmpty(t, trees, "RELEASE_TREES is not set: run make compat")
-	for _, released := range trees {
+	for _, released := range releaseTrees(t) {
+		run := func(name string, check func(t *testing.T, released string)) {
+			t.Run(commit(released)+"/"+name, func(t *testing.T) {
+				t.Parallel()
+				check(t, released)
+			})
+		}
 		for _, check := range []struct {
 			name  string
 			run   func(t *testing.T, released string)
@@ -35,14 +39,13 @@ func TestReleases(t *testing.T) {
 			{"HTTPContract", testHTTPContract, ""},
 			{"CommandsFlagsAndSettings", testCommandsFlagsAndSettings, ""},
 			{"ReleasedClientAndMetrics", testReleasedClientAndMetrics, ""},
+			{"MetricNames", testMetricNames, ""},
 			{"ReleasedConfigurationLoads", testReleasedConfigurationLoads, ""},
 			{"ReleasedClientTakesCancellationAndExpiryAsFinal", testReleasedClientTakesCancellationAndExpiryAsFinal, ""},
 			{"Fingerprints", testFingerprints, ""},
 			{"InvoiceVersionsSurvive", testInvoiceVersionsSurvive, ""},
 			{"InvoicesAndDecisionsSurvive", testInvoicesAndDecisionsSurvive, ""},
 			{"UndeliveredWebhookSurvives", testUndeliveredWebhookSurvives, ""},
-			{"ReleasedWorkerLeavesKafkaEvents", testReleasedWorkerLeavesKafkaEvents, ""},
-			{"ArchivedOrders", testArchivedOrders, ""},
 			{"UpgradeUPS", testUpgradeUPS, "65a87fb"},
 			{"FingerprintsWithOptions", testFingerprintsWithOptions, "65a87fb"},
 			{"DisputesSurvive", testDisputesSurvive, "65a87fb"},
@@ -54,16 +57,43 @@ func TestReleases(t *testing.T) {
 			{"PausedAccount", testPausedAccount, "65a87fb"},
 			{"CustomsForms", testCustomsForms, "65a87fb"},
 			{"DocumentsInS3", testDocumentsInS3, "65a87fb"},
-			{"ErasureInS3", testErasureInS3, "65a87fb"},
+			{"GRPCContract", testGRPCContract, "e30978c4"},
+			{"ParkedOrders", testParkedOrders, "e30978c4"},
+			{"Pieces", testPieces, "e30978c4"},
+			{"Manifests", testManifests, "e30978c4"},
+			{"Tracking", testTracking, "e30978c4"},
+			{"KafkaDeliveries", testKafkaDeliveries, "e30978c4"},
+			{"PaymentsAndClosedMonth", testPaymentsAndClosedMonth, "e30978c4"},
+			{"Archive", testArchive, "e30978c4"},
 		} {
 			if includes(t, released, check.since) {
-				t.Run(commit(released)+"/"+check.name, func(t *testing.T) {
-					t.Parallel()
-					check.run(t, released)
-				})
+				run(check.name, check.run)
+			}
+		}
+		// A process of these releases that is still running after the upgrade must not damage newer data.
+		if !includes(t, released, "e30978c4") {
+			run("OutdatedWorkerLeavesKafkaEvents", testOutdatedWorkerLeavesKafkaEvents)
+			run("OutdatedAPIRefusesArchivedOrders", testOutdatedAPIRefusesArchivedOrders)
+			if includes(t, released, "65a87fb") {
+				run("ErasureInS3", testErasureInS3)
 			}
 		}
 	}
+}
+
+// releaseTrees returns the source trees of the releases, oldest first.
+func releaseTrees(t *testing.T) []string {
+	t.Helper()
+	trees := strings.Fields(os.Getenv("RELEASE_TREES"))
+	require.NotEmpty(t, trees, "RELEASE_TREES is not set: run make compat or make drills")
+	return trees
+}
+
+// isPrevious reports whether a release is the latest one. Only that one can run beside this build, or be rolled back to.
+func isPrevious(t *testing.T, released string) bool {
+	t.Helper()
+	trees := releaseTrees(t)
+	return released == trees[len(trees)-1]
 }
 
 // commit returns the name of the release in a tree.

@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
 
 	"waybill/carrier/sim/simserver"
 )
@@ -99,7 +102,11 @@ func testPausedAccount(t *testing.T, released string) {
 	s := newStack(t, released, sim.carriersFile)
 	s.key = s.run(0, "api", "keys", "create", "--caller=shop", "--scopes=labels:write,labels:read,operator")
 	// hold places an order and waits until a worker has put it off.
-	deferred := `SELECT '' FROM river_job WHERE args ->> 'intent_id' = $1 AND attempted_at IS NOT NULL AND state <> 'running'`
+	const parked = `SELECT '' FROM dispatch_tickets WHERE work_id::text = $1`
+	deferred := parked
+	if !includes(t, released, "e30978c4") {
+		deferred = `SELECT '' FROM river_job WHERE args ->> 'intent_id' = $1 AND attempted_at IS NOT NULL AND state <> 'running'`
+	}
 	hold := func(o order) {
 		id := s.post(o).field("intent_id")
 		s.await("a worker defers the order", func() bool { return len(s.query(deferred, id)) > 0 })
@@ -113,7 +120,7 @@ func testPausedAccount(t *testing.T, released string) {
 	h.read(s, "/v1/accounts")
 
 	s.upgrade()
-	deferred = `SELECT '' FROM dispatch_tickets WHERE work_id::text = $1`
+	deferred = parked
 	hold(simKind.order(1))
 	hold(simKind.order(2))
 	h.requireUnchanged(s)
@@ -123,4 +130,76 @@ func testPausedAccount(t *testing.T, released string) {
 	s.finish(simKind.order(1), http.StatusCreated)
 	s.finish(simKind.order(2), http.StatusCreated)
 	require.Len(t, sim.charged(), 2)
+}
+
+// testParkedOrders upgrades with orders of every priority that wait for a spend limit. A parked order has no job,
+// so only its ticket can bring it back.
+func testParkedOrders(t *testing.T, released string) {
+	limited := simKind
+	limited.entry += ", daily_spend_limit_cents: 1000"
+	sim := startSimulator(t, limited)
+	s := newStack(t, released, sim.carriersFile)
+	s.restart(released)
+	s.finish(simKind.order(1), http.StatusCreated)
+	var orders []order
+	for n, priority := range []string{"high", "normal", "low", "high", "normal", "low"} {
+		orders = append(orders, simKind.order(2+n).with("priority", strconv.Quote(priority)))
+		s.post(orders[n])
+	}
+	s.awaitWaiting(orders[5], "spend_limit")
+	s.awaitTrue(`(SELECT count(*) FROM dispatch_tickets) + (SELECT count(*) FROM labels) = 7`)
+	charged := sim.charged()
+	require.LessOrEqual(t, len(charged), 2)
+
+	s.upgrade()
+	cancelled := simKind.order(8)
+	intent := s.post(cancelled).field("intent_id")
+	s.awaitWaiting(cancelled, "spend_limit")
+	s.awaitWaiting(orders[5], "spend_limit")
+	require.Equal(t, charged, sim.charged(), "the release's purchases count towards the limit")
+	require.Equal(t, http.StatusOK, s.send(http.MethodDelete, s.url+"/v1/intents/"+intent, order{}).status)
+
+	raised := strings.Replace(readFile(t, sim.carriersFile), "limit_cents: 1000", "limit_cents: 100000", 1)
+	s.env = append(s.env, "WAYBILL_CARRIERS="+writeFile(t, "carriers.yaml", raised))
+	s.restart(current)
+	for _, o := range orders {
+		s.finish(o, http.StatusCreated)
+	}
+	require.ElementsMatch(t, s.query(`SELECT reference FROM label_intents WHERE order_id < 8`), sim.charged())
+}
+
+// inPieces returns an order for a shipment of three parcels.
+func inPieces(id int) order {
+	o := simKind.order(id).with("pieces", `[{"weight_g": 4200}, {"weight_g": 1800}, {"weight": {"value": 2, "unit": "lb"}}]`)
+	return o.without("weight_g").without("dimensions_mm")
+}
+
+// testPieces upgrades with one multi-piece label bought, and another charged but not yet stored.
+func testPieces(t *testing.T, released string) {
+	sim, h := startSimulator(t, simKind), newHistory()
+	s := newStack(t, released, sim.carriersFile)
+	buy := func(o order) {
+		h.replays[o] = s.finish(o, http.StatusCreated)
+		documents := map[string]bool{}
+		for _, path := range gjson.Get(h.replays[o].body, "pieces.#.document").Array() {
+			h.read(s, path.Str)
+			documents[h.reads[path.Str].body] = true
+		}
+		require.Len(t, documents, 3, "each piece has its own document")
+	}
+	s.start("api", "serve")
+	worker := s.start("worker")
+	buy(inPieces(1))
+	sent := openCall(s, sim, inPieces(2), simserver.HangAfterCharge)
+	worker.kill()
+	charged := sim.charged()
+
+	s.upgrade()
+	h.requireUnchanged(s)
+	secondPiece := order{"second-piece", simKind.order(1).with("parcel_no", "2").body}
+	require.Equal(t, http.StatusConflict, s.post(secondPiece).status)
+	buy(inPieces(2))
+	require.Contains(t, sim.takeCalls(), sent, "the same path, key and bytes")
+	require.Equal(t, charged, sim.charged())
+	s.void(h.replays[inPieces(1)].location)
 }

@@ -170,12 +170,21 @@ func (o order) with(name, value string) order {
 	return order{o.key, body}
 }
 
+// without returns the order with one field removed.
+func (o order) without(name string) order {
+	body, err := sjson.Delete(o.body, name)
+	if err != nil {
+		panic(err)
+	}
+	return order{o.key, body}
+}
+
 func (s *stack) send(method, url string, o order) response {
 	s.t.Helper()
-	r, err := http.NewRequestWithContext(s.t.Context(), method, url, strings.NewReader(o.body)) //nolint:gosec // G704: a test server.
+	r, err := http.NewRequestWithContext(s.t.Context(), method, url, strings.NewReader(o.body))
 	require.NoError(s.t, err)
 	r.Header = http.Header{"Authorization": {"Bearer " + s.key}, "Content-Type": {"application/json"}, "Idempotency-Key": {o.key}}
-	got, err := http.DefaultClient.Do(r) //nolint:gosec // G704: a test server.
+	got, err := http.DefaultClient.Do(r)
 	require.NoError(s.t, err)
 	defer got.Body.Close()
 	body, err := io.ReadAll(got.Body)
@@ -197,6 +206,25 @@ func (s *stack) finish(o order, wantStatus int) response {
 	got := s.post(o)
 	require.Equal(s.t, wantStatus, got.status, "%s: %s", o.key, got.body)
 	return got
+}
+
+func (s *stack) void(label string) {
+	s.t.Helper()
+	s.await("the label is voided", func() bool { return s.send(http.MethodDelete, s.url+label, order{}).status == http.StatusOK })
+}
+
+// awaitTrue waits until an SQL condition holds.
+func (s *stack) awaitTrue(condition string) {
+	s.t.Helper()
+	s.await(condition, func() bool { return len(s.query(`SELECT '' WHERE `+condition)) == 1 })
+}
+
+// awaitWaiting waits until an order says that it waits for the given reason.
+func (s *stack) awaitWaiting(o order, reason string) {
+	s.t.Helper()
+	s.await(o.key+" waits with "+reason, func() bool {
+		return strings.Contains(s.get(s.url+"/v1/intents?idempotency_key="+o.key).body, `"reason":"`+reason+`"`)
+	})
 }
 
 func readFile(t *testing.T, path ...string) string {

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -37,6 +38,11 @@ func testHTTPContract(t *testing.T, released string) {
 		tool(t, current, os.Getenv("OASDIFF"), "breaking", "--format=singleline", "--color=never", filepath.Join(released, old), contract))
 }
 
+// testGRPCContract applies the rules of proto/buf.yaml, which cover the wire format, JSON and generated code.
+func testGRPCContract(t *testing.T, released string) {
+	tool(t, current, os.Getenv("BUF"), "breaking", "proto", "--against", filepath.Join(released, "proto"))
+}
+
 // requireOnlyAllowed fails for each line of a report that matches neither ignore nor a pattern in the
 // optional file testdata/<release>/<name>.allowed.
 func requireOnlyAllowed(t *testing.T, released, name, ignore, report string) {
@@ -55,7 +61,7 @@ func requireOnlyAllowed(t *testing.T, released, name, ignore, report string) {
 }
 
 func testCommandsFlagsAndSettings(t *testing.T, released string) {
-	commands := regexp.MustCompile(`(?m)^  [a-z]+( [a-z]+)*`)
+	commands := regexp.MustCompile(`(?m)^  [a-z][a-z-]*( [a-z][a-z-]*)*`)
 	names := regexp.MustCompile(`(?m)^ {6}--[a-z0-9-]+|\$[A-Z0-9_]+`)
 	before, after := &stack{t: t, tree: released}, &stack{t: t, tree: current}
 	programs, err := os.ReadDir(filepath.Join(released, "cmd"))
@@ -73,6 +79,7 @@ func testCommandsFlagsAndSettings(t *testing.T, released string) {
 // testReleasedClientAndMetrics runs the release's Go client against both builds.
 func testReleasedClientAndMetrics(t *testing.T, released string) {
 	metrics := map[string][]string{}
+	defer func() { require.Subset(t, metrics[current], metrics[released]) }() // It names what is missing after a timeout.
 	for _, tree := range []string{released, current} {
 		s := newStack(t, tree, startSimulator(t, simKind).carriersFile)
 		services := []service{s.start("api", "serve"), s.start("worker")}
@@ -80,13 +87,26 @@ func testReleasedClientAndMetrics(t *testing.T, released string) {
 		require.NoError(t, err, "%s", out)
 		require.Equal(t, []string{string(out)}, s.query(`SELECT 'bought: ' || tracking_no || E'\n' FROM labels`))
 		s.finish(simKind.order(1), http.StatusCreated)
-		for _, running := range services {
-			page := s.get(running.adminURL + "/metrics").body
-			metrics[tree] = append(metrics[tree], regexp.MustCompile(`# TYPE waybill_.*`).FindAllString(page, -1)...)
-		}
+		// Some gauges appear only after a periodic task has run.
+		s.await("all of the release's metrics are exported", func() bool {
+			metrics[tree] = nil
+			for _, running := range services {
+				page := s.get(running.adminURL + "/metrics").body
+				metrics[tree] = append(metrics[tree], regexp.MustCompile(`# TYPE waybill_.*`).FindAllString(page, -1)...)
+			}
+			return !slices.ContainsFunc(metrics[released], func(m string) bool { return !slices.Contains(metrics[tree], m) })
+		})
 	}
 	require.NotEmpty(t, metrics[released])
-	require.Subset(t, metrics[current], metrics[released])
+}
+
+// testMetricNames compares the names in the source, because many metrics appear only once their feature is used.
+func testMetricNames(t *testing.T, released string) {
+	names := func(revision ...string) []string {
+		args := append([]string{"grep", "-ohE", `"waybill_[a-z0-9_]*[a-z0-9]"`}, revision...)
+		return strings.Fields(tool(t, current, "git", append(args, "--", "*.go", ":!*_test.go", ":!test", ":!bench")...))
+	}
+	require.Subset(t, names(), names(commit(released)))
 }
 
 func testReleasedConfigurationLoads(t *testing.T, released string) {

@@ -20,10 +20,26 @@ func testUpgrade(t *testing.T, released string) {
 	}
 }
 
+// TestUpgradeUSPS waits minutes for the account's quiet period, which the first two releases cannot shorten. As a
+// test of its own it starts early, so that the wait overlaps with TestReleases.
+func TestUpgradeUSPS(t *testing.T) {
+	t.Parallel()
+	for _, released := range releaseTrees(t) {
+		t.Run(commit(released), func(t *testing.T) {
+			t.Parallel()
+			k := uspsKind
+			if includes(t, released, "e30978c4") {
+				k.entry += ", lookup_processing: 1s, lookup_lag: 1s"
+			}
+			upgradeKind(t, released, k)
+		})
+	}
+}
+
 func testUpgradeUPS(t *testing.T, released string) { upgradeKind(t, released, upsKind) }
 
-// upgradeKind stores intents in every state with the release, kills it with two calls open, continues
-// with this build, and rolls back.
+// upgradeKind stores intents in every state with the release, kills it with two calls open, and continues
+// with this build. It then rolls back, if the release is the previous one.
 func upgradeKind(t *testing.T, released string, k kind) {
 	sim := startSimulator(t, k)
 	s := newStack(t, released, sim.carriersFile)
@@ -64,10 +80,12 @@ func upgradeKind(t *testing.T, released string, k kind) {
 	require.NotEmpty(t, s.query(`DELETE FROM idempotency_keys WHERE state = 'completed' RETURNING idem_key`))
 	history.requireUnchanged(s)
 
-	history.replays[pending] = s.post(pending)
-	s.restart(released)
-	history.requireUnchanged(s)
-	s.finish(k.order(14), http.StatusCreated)
+	if isPrevious(t, released) {
+		history.replays[pending] = s.post(pending)
+		s.restart(released)
+		history.requireUnchanged(s)
+		s.finish(k.order(14), http.StatusCreated)
+	}
 }
 
 const inDoubtOrder = 5

@@ -19,15 +19,16 @@ func TestReleasedRoles(t *testing.T) {
 	t.Parallel()
 	trees := strings.Fields(os.Getenv("RELEASE_TREES"))
 	require.NotEmpty(t, trees, "RELEASE_TREES is not set: run make compat")
-	for _, tree := range trees {
+	for i, tree := range trees {
 		t.Run(filepath.Base(tree), func(t *testing.T) {
 			t.Parallel()
-			upgradeWithRoles(t, version{"released", filepath.Join(tree, "bin")}, version{"ours", binaries})
+			upgradeWithRoles(t, version{"released", filepath.Join(tree, "bin")}, version{"ours", binaries}, i == len(trees)-1)
 		})
 	}
 }
 
-func upgradeWithRoles(t *testing.T, released, ours version) {
+// upgradeWithRoles expects the released worker to keep buying after the migration only if it is the previous release.
+func upgradeWithRoles(t *testing.T, released, ours version, previous bool) {
 	database := testdb.Empty(t)
 	out, err := released.run(t, database, "api", "migrate")
 	require.NoError(t, err, out)
@@ -40,10 +41,18 @@ func upgradeWithRoles(t *testing.T, released, ours version) {
 
 	out, err = ours.run(t, database, "api", "migrate")
 	require.NoError(t, err, out)
-	u.order(released, 2)
+	if previous {
+		u.order(released, 2)
+	} else {
+		a, err := u.post(t.Context(), u.apis[released], orderOf(2))
+		require.NoError(t, err)
+		require.Equal(t, "202", a.said())
+		u.awaitCount(1, `SELECT count(*) FROM idempotency_keys WHERE lease_token = 'ffffffff-ffff-ffff-ffff-ffffffffffff'`)
+	}
 	oldWorker.close()
 	u.beginAPI(ours)
 	u.begin(ours, "worker")
+	u.order(ours, 2)
 	u.order(ours, 3)
 	require.Equal(t, 3, requireTruth(u.stack).purchased)
 	u.awaitCount(1, `SELECT count(last_used_at) FROM api_keys`)
