@@ -276,7 +276,7 @@ func TestSettlingAShipmentNeedsEveryPiece(t *testing.T) {
 	c.inResponse = 1
 	id := b.accept(ofParcels(submission(), 1, 3, 1)).IntentID
 	b.workUntilSettled(id)
-	require.Equal(t, 35, b.oldestWorker(id))
+	require.False(t, b.grantsLease(id, ""), "an outdated worker's attempt must not block a settlement")
 	settle := func(others string) error {
 		return b.box.Settle(t.Context(), Settlement{
 			IntentID: id, Verdict: VerdictBought, Account: "SIM-1", Actor: "ops", Why: "portal", OtherPieces: others,

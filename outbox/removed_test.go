@@ -65,9 +65,6 @@ func TestAccountIsNotRemoved(t *testing.T) {
 	for name, arrange := range map[string]func(*testBundle){
 		"WithoutWorkers":     func(b *testBundle) { b.exec(`DELETE FROM processes`) },
 		"AnotherWorkerHasIt": func(b *testBundle) { b.runWorker("sim") },
-		"AnEarlierReleaseMayHaveIt": func(b *testBundle) {
-			b.exec(`INSERT INTO river_queue (name, updated_at) VALUES ('labels-sim', now() - interval '9 minutes')`)
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

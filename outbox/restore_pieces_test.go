@@ -47,8 +47,6 @@ func TestRecoveryOfOverlappingShipments(t *testing.T) {
 			r.restore()
 			r.order(second)
 			r.must(r.box.EndRecovery(t.Context(), "ops", "a test"))
-			require.Equal(t, 35, r.oldestWorker(r.accept(ofParcels(s, 3, 1, 1)).IntentID), "a released worker would buy it")
-			r.exec(`UPDATE idempotency_keys SET lease_token = NULL, locked_until = NULL`)
 			require.Equal(t, EndSuperseded, r.order(ofParcels(s, 3, 1, 1)).End)
 			require.Equal(t, Purchased, r.order(three).State)
 			r.requireLedger(1, "T1")
