@@ -95,9 +95,6 @@ func (r *pauseRequest) Validate(found *strictjson.Errors) {
 
 // pauseAccount is PUT /v1/accounts/{carrier}/pause.
 func (a *api) pauseAccount(w http.ResponseWriter, r *request) error {
-	if err := a.core.Limits.Take(r.caller.ID); err != nil {
-		return err
-	}
 	var body pauseRequest
 	if err := a.readChange(w, r, &body); err != nil {
 		return err

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/google/uuid"
+
 	"waybill/caller"
 	"waybill/internal/contract/problem"
 	"waybill/internal/transport/apicore"
@@ -13,21 +15,17 @@ import (
 // byCallers serves a route that reads the caller's own, or with callers=all, everybody's. That needs the scope
 // operator, and no other; without the parameter the scope opens nothing.
 func (a *api) byCallers(own, all handler) handler {
-	all = a.allow(caller.Operator, "callers=all", onlyAll(all))
-	return func(w http.ResponseWriter, r *request) error {
-		if r.URL.Query().Has("callers") {
-			return all(w, r)
-		}
-		return own(w, r)
-	}
-}
-
-func onlyAll(h handler) handler {
-	return func(w http.ResponseWriter, r *request) error {
+	checked := a.allow(caller.Operator, "callers=all", func(w http.ResponseWriter, r *request) error {
 		if given := r.URL.Query()["callers"]; len(given) != 1 || given[0] != "all" {
 			return problem.Refuse(problem.InvalidRequest, "Send callers=all, once, to read what every caller has ordered, or leave callers out to read your own.")
 		}
-		return h(w, r)
+		return all(w, r)
+	})
+	return func(w http.ResponseWriter, r *request) error {
+		if r.URL.Query().Has("callers") {
+			return checked(w, r)
+		}
+		return own(w, r)
 	}
 }
 
@@ -40,11 +38,7 @@ func (a *api) listAllIntents(w http.ResponseWriter, r *request) error {
 }
 
 // anyIntent is GET /v1/intents/{intent_id}?callers=all, in whatever state the intent is.
-func (a *api) anyIntent(w http.ResponseWriter, r *request) error {
-	id, err := pathID(r, "intent_id")
-	if err != nil {
-		return err
-	}
+func (a *api) anyIntent(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	r.intent = id
 	found, err := a.outbox.AnyIntent(r.Context(), id)
 	if err != nil {
@@ -82,11 +76,7 @@ func (a *api) listDiscardedLabels(w http.ResponseWriter, r *request) error {
 
 // discardedDocument is GET /v1/labels/{label_id}/document?callers=all. Documents show addresses, so
 // the operator scope opens only those that may be needed to claim a refund.
-func (a *api) discardedDocument(w http.ResponseWriter, r *request) error {
-	id, err := pathID(r, "label_id")
-	if err != nil {
-		return err
-	}
+func (a *api) discardedDocument(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	label, err := a.outbox.AnyLabel(r.Context(), id)
 	if err != nil {
 		return fmt.Errorf("reading label %s: %w", id, err)

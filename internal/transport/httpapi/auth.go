@@ -17,3 +17,13 @@ func (a *api) allow(scope caller.Scope, what string, h handler) handler {
 		return h(w, r)
 	}
 }
+
+// limited counts a request against its caller's rate limit before the handler runs.
+func (a *api) limited(h handler) handler {
+	return func(w http.ResponseWriter, r *request) error {
+		if err := a.core.Limits.Take(r.caller.ID); err != nil {
+			return err
+		}
+		return h(w, r)
+	}
+}

@@ -30,9 +30,6 @@ func (r *erasureRequest) Validate(found *strictjson.Errors) {
 
 // erase is PUT /v1/erasures.
 func (a *api) erase(w http.ResponseWriter, r *request) error {
-	if err := a.core.Limits.Take(r.caller.ID); err != nil {
-		return err
-	}
 	var body erasureRequest
 	if err := a.readChange(w, r, &body); err != nil {
 		return err

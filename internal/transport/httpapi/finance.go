@@ -35,12 +35,7 @@ const (
 func (a *api) financeRoutes() []route {
 	read := func(path string, h handler) route { return route{http.MethodGet, path, caller.FinanceRead, h, nil} }
 	write := func(path string, h handler) route {
-		return route{http.MethodPut, path, caller.FinanceWrite, func(w http.ResponseWriter, r *request) error {
-			if err := a.core.Limits.Take(r.caller.ID); err != nil {
-				return err
-			}
-			return h(w, r)
-		}, nil}
+		return route{http.MethodPut, path, caller.FinanceWrite, a.limited(h), nil}
 	}
 	return []route{
 		read(findingsPath, a.listFindings),

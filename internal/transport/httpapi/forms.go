@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"strconv"
 
+	"github.com/google/uuid"
+
 	"waybill/carrier"
 	"waybill/internal/contract/problem"
 )
@@ -17,11 +19,7 @@ type formBody struct {
 }
 
 // listForms is GET /v1/labels/{label_id}/forms.
-func (a *api) listForms(w http.ResponseWriter, r *request) error {
-	id, err := pathID(r, "label_id")
-	if err != nil {
-		return err
-	}
+func (a *api) listForms(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	files, err := a.outbox.Forms(r.Context(), r.caller.ID, id)
 	if err != nil {
 		return fmt.Errorf("listing the forms of label %s: %w", id, err)
@@ -34,11 +32,7 @@ func (a *api) listForms(w http.ResponseWriter, r *request) error {
 }
 
 // form is GET /v1/labels/{label_id}/forms/{form_no}.
-func (a *api) form(w http.ResponseWriter, r *request) error {
-	id, err := pathID(r, "label_id")
-	if err != nil {
-		return err
-	}
+func (a *api) form(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	files, err := a.outbox.Forms(r.Context(), r.caller.ID, id)
 	if err != nil {
 		return fmt.Errorf("listing the forms of label %s: %w", id, err)

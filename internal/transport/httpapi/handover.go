@@ -18,38 +18,28 @@ const (
 	voidsPath     = "/v1/voids"
 )
 
-// scopedHandler serves a caller's own labels, or with callers=all, everybody's.
-type scopedHandler func(w http.ResponseWriter, r *request, scope outbox.Scope) error
+// scope returns whose labels a handover route serves: the caller's own or, with callers=all, everybody's.
+// [api.byCallers] has checked the parameter and the API key by then.
+func (r *request) scope() outbox.Scope {
+	return outbox.Scope{CallerID: r.caller.ID, All: r.URL.Query().Has("callers")}
+}
 
 // handoverRoutes are the routes of manifests and unused labels.
 func (a *api) handoverRoutes() []route {
-	scoped := func(method, path string, h scopedHandler) route {
-		needs := caller.LabelsWrite
-		if method == http.MethodGet {
-			needs = caller.LabelsRead
-		}
-		serve := func(all bool) handler {
-			return func(w http.ResponseWriter, r *request) error {
-				if needs == caller.LabelsWrite {
-					if err := a.core.Limits.Take(r.caller.ID); err != nil {
-						return err
-					}
-				}
-				return h(w, r, outbox.Scope{CallerID: r.caller.ID, All: all})
-			}
-		}
-		return route{method, path, needs, serve(false), serve(true)}
+	read := func(path string, h handler) route { return route{http.MethodGet, path, caller.LabelsRead, h, h} }
+	write := func(method, path string, h handler) route {
+		return route{method, path, caller.LabelsWrite, a.limited(h), a.limited(h)}
 	}
 	return []route{
-		scoped(http.MethodPost, manifestsPath, a.createManifest),
-		scoped(http.MethodGet, manifestsPath, a.listManifests),
-		scoped(http.MethodGet, groupsPath, a.listReady),
-		scoped(http.MethodGet, manifestsPath+"/{manifest_id}", a.manifest),
-		scoped(http.MethodDelete, manifestsPath+"/{manifest_id}", a.cancelManifest),
-		scoped(http.MethodGet, manifestsPath+"/{manifest_id}/forms/{form_no}", a.manifestForm),
-		scoped(http.MethodGet, unusedPath, a.listUnused),
-		scoped(http.MethodGet, unusedPath+".csv", a.exportUnused),
-		scoped(http.MethodPost, voidsPath, a.voidLabels),
+		write(http.MethodPost, manifestsPath, a.createManifest),
+		read(manifestsPath, a.listManifests),
+		read(groupsPath, a.listReady),
+		read(manifestsPath+"/{manifest_id}", withID("manifest_id", a.manifest)),
+		write(http.MethodDelete, manifestsPath+"/{manifest_id}", withID("manifest_id", a.cancelManifest)),
+		read(manifestsPath+"/{manifest_id}/forms/{form_no}", withID("manifest_id", a.manifestForm)),
+		read(unusedPath, a.listUnused),
+		read(unusedPath+".csv", a.exportUnused),
+		write(http.MethodPost, voidsPath, a.voidLabels),
 	}
 }
 

@@ -14,11 +14,7 @@ import (
 )
 
 // intent is GET /v1/intents/{intent_id}.
-func (a *api) intent(w http.ResponseWriter, r *request) error {
-	id, err := pathID(r, "intent_id")
-	if err != nil {
-		return err
-	}
+func (a *api) intent(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	found, err := a.outbox.Intent(r.Context(), r.caller.ID, id)
 	if err != nil {
 		return fmt.Errorf("reading label intent %s: %w", id, err)
@@ -27,14 +23,7 @@ func (a *api) intent(w http.ResponseWriter, r *request) error {
 }
 
 // cancel is DELETE /v1/intents/{intent_id}. It responds with 202 while a carrier call is unresolved.
-func (a *api) cancel(w http.ResponseWriter, r *request) error {
-	if err := a.core.Limits.Take(r.caller.ID); err != nil {
-		return err
-	}
-	id, err := pathID(r, "intent_id")
-	if err != nil {
-		return err
-	}
+func (a *api) cancel(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	r.intent = id
 	intent, err := a.outbox.Cancel(r.audited(), r.caller.ID, id, r.caller.ID)
 	if err != nil {
@@ -81,12 +70,6 @@ func (a *api) writeIntent(
 	case outbox.Purchased, outbox.Rejected, outbox.Failed:
 	}
 	return writeJSON(w, http.StatusOK, body)
-}
-
-// pathID reads an id from the path. What is no id names nothing: the same answer as for an id of
-// somebody else.
-func pathID(r *request, name string) (uuid.UUID, error) {
-	return apicore.ParseID(name, r.PathValue(name))
 }
 
 func writeJSON(w http.ResponseWriter, status int, body any) error {

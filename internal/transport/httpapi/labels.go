@@ -5,16 +5,14 @@ import (
 	"net/http"
 	"strconv"
 
+	"github.com/google/uuid"
+
 	"waybill/carrier"
 )
 
 // label is GET /v1/labels/{label_id}: the label as it stands now, unless
 // the client has it already.
-func (a *api) label(w http.ResponseWriter, r *request) error {
-	id, err := pathID(r, "label_id")
-	if err != nil {
-		return err
-	}
+func (a *api) label(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	known, err := readMatch(r.Header, "If-None-Match")
 	if err != nil {
 		return err
@@ -33,11 +31,7 @@ func (a *api) label(w http.ResponseWriter, r *request) error {
 }
 
 // document is GET /v1/labels/{label_id}/document: the bytes to print.
-func (a *api) document(w http.ResponseWriter, r *request) error {
-	id, err := pathID(r, "label_id")
-	if err != nil {
-		return err
-	}
+func (a *api) document(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	found, err := a.core.Download(r.Context(), r.caller.ID, id, 1)
 	if err != nil {
 		return fmt.Errorf("reading the document of label %s: %w", id, err)

@@ -117,7 +117,7 @@ func writeManifest(w http.ResponseWriter, status int, m outbox.Manifest, scope o
 }
 
 // createManifest is POST /v1/manifests.
-func (a *api) createManifest(w http.ResponseWriter, r *request, scope outbox.Scope) error {
+func (a *api) createManifest(w http.ResponseWriter, r *request) error {
 	key, err := idempotencyKey(r.Header, "this manifest, e.g. usps:2027-03-01:1")
 	if err != nil {
 		return err
@@ -129,26 +129,26 @@ func (a *api) createManifest(w http.ResponseWriter, r *request, scope outbox.Sco
 	if body.ids == nil {
 		body.Carrier = cmp.Or(body.Carrier, a.carriers.DefaultCarrier)
 	}
-	m, replayed, err := a.outbox.Manifests(a.carriers).Create(r.audited(), scope,
+	m, replayed, err := a.outbox.Manifests(a.carriers).Create(r.audited(), r.scope(),
 		outbox.ManifestRequest{Key: key, Carrier: body.Carrier, ShipDate: body.ShipDate, LabelIDs: body.ids})
 	if err != nil {
 		return err
 	}
-	m = a.awaitManifest(w, r, scope, m)
+	m = a.awaitManifest(w, r, m)
 	if replayed {
 		w.Header().Set("Idempotent-Replayed", "true")
 	}
-	w.Header().Set("Location", manifestPath(m.ID)+scopeQuery(scope))
+	w.Header().Set("Location", manifestPath(m.ID)+scopeQuery(r.scope()))
 	if m.Finished() {
-		return writeManifest(w, http.StatusCreated, m, scope)
+		return writeManifest(w, http.StatusCreated, m, r.scope())
 	}
 	w.Header().Set("Retry-After", strconv.Itoa(int(retryInProgress.Seconds())))
-	return writeManifest(w, http.StatusAccepted, m, scope)
+	return writeManifest(w, http.StatusAccepted, m, r.scope())
 }
 
 // awaitManifest waits for the manifest to finish if the client asked to. After a timeout, a shutdown or an
 // error it returns the latest state that it has read.
-func (a *api) awaitManifest(w http.ResponseWriter, r *request, scope outbox.Scope, m outbox.Manifest) outbox.Manifest {
+func (a *api) awaitManifest(w http.ResponseWriter, r *request, m outbox.Manifest) outbox.Manifest {
 	wait, ok := preferredWait(r.Header)
 	if !ok || !a.core.Waiting.Take() {
 		return m
@@ -159,7 +159,7 @@ func (a *api) awaitManifest(w http.ResponseWriter, r *request, scope outbox.Scop
 	defer cancel()
 	defer context.AfterFunc(a.stopping, cancel)()
 	for !m.Finished() && loop.Sleep(waiting, manifestPoll) == nil {
-		later, err := a.outbox.Manifests(a.carriers).Get(r.Context(), scope, m.ID)
+		later, err := a.outbox.Manifests(a.carriers).Get(r.Context(), r.scope(), m.ID)
 		if err != nil {
 			return m
 		}
@@ -169,39 +169,27 @@ func (a *api) awaitManifest(w http.ResponseWriter, r *request, scope outbox.Scop
 }
 
 // manifest is GET /v1/manifests/{manifest_id}.
-func (a *api) manifest(w http.ResponseWriter, r *request, scope outbox.Scope) error {
-	id, err := pathID(r, "manifest_id")
-	if err != nil {
-		return err
-	}
-	m, err := a.outbox.Manifests(a.carriers).Get(r.Context(), scope, id)
+func (a *api) manifest(w http.ResponseWriter, r *request, id uuid.UUID) error {
+	m, err := a.outbox.Manifests(a.carriers).Get(r.Context(), r.scope(), id)
 	if err != nil {
 		return fmt.Errorf("reading manifest %s: %w", id, err)
 	}
-	return writeManifest(w, http.StatusOK, a.awaitManifest(w, r, scope, m), scope)
+	return writeManifest(w, http.StatusOK, a.awaitManifest(w, r, m), r.scope())
 }
 
 // cancelManifest is DELETE /v1/manifests/{manifest_id}.
-func (a *api) cancelManifest(w http.ResponseWriter, r *request, scope outbox.Scope) error {
-	id, err := pathID(r, "manifest_id")
+func (a *api) cancelManifest(w http.ResponseWriter, r *request, id uuid.UUID) error {
+	m, err := a.outbox.Manifests(a.carriers).Cancel(r.audited(), r.scope(), id)
 	if err != nil {
 		return err
 	}
-	m, err := a.outbox.Manifests(a.carriers).Cancel(r.audited(), scope, id)
-	if err != nil {
-		return err
-	}
-	return writeManifest(w, http.StatusOK, m, scope)
+	return writeManifest(w, http.StatusOK, m, r.scope())
 }
 
 // manifestForm is GET /v1/manifests/{manifest_id}/forms/{form_no}.
-func (a *api) manifestForm(w http.ResponseWriter, r *request, scope outbox.Scope) error {
-	id, err := pathID(r, "manifest_id")
-	if err != nil {
-		return err
-	}
+func (a *api) manifestForm(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	no := r.pathNumber("form_no")
-	d, err := a.outbox.Manifests(a.carriers).Document(r.Context(), scope, id, int(no))
+	d, err := a.outbox.Manifests(a.carriers).Document(r.Context(), r.scope(), id, int(no))
 	if err != nil {
 		return fmt.Errorf("reading form %d of manifest %s: %w", no, id, err)
 	}
@@ -213,7 +201,7 @@ func (a *api) manifestForm(w http.ResponseWriter, r *request, scope outbox.Scope
 }
 
 // listManifests is GET /v1/manifests.
-func (a *api) listManifests(w http.ResponseWriter, r *request, scope outbox.Scope) error {
+func (a *api) listManifests(w http.ResponseWriter, r *request) error {
 	q, err := readQuery(r.URL, "manifests", "carrier", "ship_date", "callers")
 	if err != nil {
 		return err
@@ -223,7 +211,7 @@ func (a *api) listManifests(w http.ResponseWriter, r *request, scope outbox.Scop
 	if q.err != nil {
 		return q.err
 	}
-	found, more, err := a.outbox.Manifests(a.carriers).List(r.Context(), scope, filter, page)
+	found, more, err := a.outbox.Manifests(a.carriers).List(r.Context(), r.scope(), filter, page)
 	if err != nil {
 		return fmt.Errorf("listing manifests: %w", err)
 	}
@@ -232,7 +220,7 @@ func (a *api) listManifests(w http.ResponseWriter, r *request, scope outbox.Scop
 		NextCursor string         `json:"next_cursor,omitzero"`
 	}
 	for _, m := range found {
-		body.Manifests = append(body.Manifests, newManifestBody(m, scope, nil))
+		body.Manifests = append(body.Manifests, newManifestBody(m, r.scope(), nil))
 	}
 	if more {
 		body.NextCursor = q.next(found[len(found)-1].ID)
@@ -259,7 +247,7 @@ type groupBody struct {
 }
 
 // listReady is GET /v1/manifest-groups.
-func (a *api) listReady(w http.ResponseWriter, r *request, scope outbox.Scope) error {
+func (a *api) listReady(w http.ResponseWriter, r *request) error {
 	q, err := readParameters(r.URL, "carrier", "ship_date", "callers")
 	if err != nil {
 		return err
@@ -268,7 +256,7 @@ func (a *api) listReady(w http.ResponseWriter, r *request, scope outbox.Scope) e
 	if q.err != nil {
 		return q.err
 	}
-	ready, err := a.outbox.Manifests(a.carriers).Ready(r.Context(), scope, name, date)
+	ready, err := a.outbox.Manifests(a.carriers).Ready(r.Context(), r.scope(), name, date)
 	if err != nil {
 		return err
 	}

@@ -4,14 +4,12 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+
+	"github.com/google/uuid"
 )
 
 // pieceDocument is GET /v1/labels/{label_id}/pieces/{piece_no}/document.
-func (a *api) pieceDocument(w http.ResponseWriter, r *request) error {
-	id, err := pathID(r, "label_id")
-	if err != nil {
-		return err
-	}
+func (a *api) pieceDocument(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	piece, _ := strconv.Atoi(r.PathValue("piece_no")) // No piece has the number 0.
 	found, err := a.core.Download(r.Context(), r.caller.ID, id, piece)
 	if err != nil {

@@ -10,9 +10,6 @@ import (
 
 // quote is POST /v1/rates.
 func (a *api) quote(w http.ResponseWriter, r *request) error {
-	if err := a.core.Limits.Take(r.caller.ID); err != nil {
-		return err
-	}
 	body, err := a.readJSON(w, r, order.MaxBody)
 	if err != nil {
 		return err

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/google/uuid"
+
 	"waybill/internal/contract/problem"
 	"waybill/internal/order"
 	"waybill/internal/transport/apicore"
@@ -14,25 +16,25 @@ import (
 
 // holdLabel is PUT /v1/labels/{label_id}/hold. What it writes does not depend on what was there, so it
 // needs no If-Match; one that is sent counts.
-func (a *api) holdLabel(w http.ResponseWriter, r *request) error {
-	return a.revise(w, r, optional, order.DecodeHold)
+func (a *api) holdLabel(w http.ResponseWriter, r *request, id uuid.UUID) error {
+	return a.revise(w, r, id, optional, order.DecodeHold)
 }
 
 // patchLabel is PATCH /v1/labels/{label_id}: what may change after buying, of the revision that the
 // client has read.
-func (a *api) patchLabel(w http.ResponseWriter, r *request) error {
-	return a.revise(w, r, required, order.DecodePatch)
+func (a *api) patchLabel(w http.ResponseWriter, r *request, id uuid.UUID) error {
+	return a.revise(w, r, id, required, order.DecodePatch)
 }
 
 // voidLabel is DELETE /v1/labels/{label_id}: the carrier is asked to void the label, by a job. The answer is
 // 202 while it is being asked, and 200 once it has answered; the label stays, and says what came of it.
-func (a *api) voidLabel(w http.ResponseWriter, r *request) error {
-	return a.change(w, r, optional, func() (outbox.Change, error) { return outbox.Change{Void: true}, nil })
+func (a *api) voidLabel(w http.ResponseWriter, r *request, id uuid.UUID) error {
+	return a.change(w, r, id, optional, func() (outbox.Change, error) { return outbox.Change{Void: true}, nil })
 }
 
 // revise carries out the change that the body asks for.
-func (a *api) revise(w http.ResponseWriter, r *request, condition readCondition, decode func([]byte) (outbox.Change, error)) error {
-	return a.change(w, r, condition, func() (outbox.Change, error) {
+func (a *api) revise(w http.ResponseWriter, r *request, id uuid.UUID, condition readCondition, decode func([]byte) (outbox.Change, error)) error {
+	return a.change(w, r, id, condition, func() (outbox.Change, error) {
 		body, err := a.readJSON(w, r, order.MaxBody)
 		if err != nil {
 			return outbox.Change{}, err
@@ -52,15 +54,8 @@ type readCondition func(http.Header) (outbox.Condition, error)
 // change carries out a change and answers with the label as it then is. A repeat finds nothing to
 // change, and is answered alike.
 func (a *api) change(
-	w http.ResponseWriter, r *request, condition readCondition, read func() (outbox.Change, error),
+	w http.ResponseWriter, r *request, id uuid.UUID, condition readCondition, read func() (outbox.Change, error),
 ) error {
-	if err := a.core.Limits.Take(r.caller.ID); err != nil {
-		return err
-	}
-	id, err := pathID(r, "label_id")
-	if err != nil {
-		return err
-	}
 	if len(r.Header.Values("If-None-Match")) > 0 {
 		return problem.Refuse(problem.InvalidRequest, "If-None-Match applies to reads only. Use If-Match for a conditional update.")
 	}

@@ -8,13 +8,18 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/google/uuid"
+
 	"waybill/caller"
 	"waybill/internal/contract/problem"
+	"waybill/internal/transport/apicore"
 )
 
 const (
 	labelsPath  = "/v1/labels"
 	intentsPath = "/v1/intents"
+	labelRoute  = labelsPath + "/{label_id}"
+	intentRoute = intentsPath + "/{intent_id}"
 )
 
 // route is one thing the API does. A route without a scope is open to everybody.
@@ -34,28 +39,39 @@ func (a *api) routes() []route {
 		{http.MethodPost, labelsPath, caller.LabelsWrite, a.submit, nil},
 		{http.MethodPost, batchPath, caller.LabelsWrite, a.submitBatch, nil},
 		{http.MethodGet, labelsPath, caller.LabelsRead, a.listLabels, nil},
-		{http.MethodGet, labelsPath + "/{label_id}", caller.LabelsRead, a.label, nil},
-		{http.MethodPatch, labelsPath + "/{label_id}", caller.LabelsWrite, a.patchLabel, nil},
-		{http.MethodDelete, labelsPath + "/{label_id}", caller.LabelsWrite, a.voidLabel, nil},
-		{http.MethodPut, labelsPath + "/{label_id}/hold", caller.LabelsWrite, a.holdLabel, nil},
-		{http.MethodGet, labelsPath + "/{label_id}/document", caller.LabelsRead, a.document, a.discardedDocument},
-		{http.MethodGet, labelsPath + "/{label_id}/pieces/{piece_no}/document", caller.LabelsRead, a.pieceDocument, nil},
-		{http.MethodGet, labelsPath + "/{label_id}/forms", caller.LabelsRead, a.listForms, nil},
-		{http.MethodGet, labelsPath + "/{label_id}/forms/{form_no}", caller.LabelsRead, a.form, nil},
+		{http.MethodGet, labelRoute, caller.LabelsRead, withID("label_id", a.label), nil},
+		{http.MethodPatch, labelRoute, caller.LabelsWrite, a.limited(withID("label_id", a.patchLabel)), nil},
+		{http.MethodDelete, labelRoute, caller.LabelsWrite, a.limited(withID("label_id", a.voidLabel)), nil},
+		{http.MethodPut, labelRoute + "/hold", caller.LabelsWrite, a.limited(withID("label_id", a.holdLabel)), nil},
+		{http.MethodGet, labelRoute + "/document", caller.LabelsRead, withID("label_id", a.document), withID("label_id", a.discardedDocument)},
+		{http.MethodGet, labelRoute + "/pieces/{piece_no}/document", caller.LabelsRead, withID("label_id", a.pieceDocument), nil},
+		{http.MethodGet, labelRoute + "/forms", caller.LabelsRead, withID("label_id", a.listForms), nil},
+		{http.MethodGet, labelRoute + "/forms/{form_no}", caller.LabelsRead, withID("label_id", a.form), nil},
 		{http.MethodPost, printsPath, caller.LabelsRead, a.printLabels, nil},
 		{http.MethodGet, intentsPath, caller.LabelsRead, a.intents, a.listAllIntents},
-		{http.MethodGet, intentsPath + "/{intent_id}", caller.LabelsRead, a.intent, a.anyIntent},
-		{http.MethodPost, intentsPath + "/{intent_id}/settle", caller.Operator, a.settle, nil},
-		{http.MethodDelete, intentsPath + "/{intent_id}", caller.LabelsWrite, a.cancel, nil},
+		{http.MethodGet, intentRoute, caller.LabelsRead, withID("intent_id", a.intent), withID("intent_id", a.anyIntent)},
+		{http.MethodPost, intentRoute + "/settle", caller.Operator, a.limited(withID("intent_id", a.settle)), nil},
+		{http.MethodDelete, intentRoute, caller.LabelsWrite, a.limited(withID("intent_id", a.cancel)), nil},
 		{http.MethodGet, "/v1/discarded-labels", caller.Operator, a.listDiscardedLabels, nil},
-		{http.MethodPut, erasuresPath, caller.Operator, a.erase, nil},
+		{http.MethodPut, erasuresPath, caller.Operator, a.limited(a.erase), nil},
 		{http.MethodGet, "/v1/carriers", caller.LabelsRead, a.listCarriers, nil},
-		{http.MethodPost, "/v1/rates", caller.LabelsWrite, a.quote, nil},
+		{http.MethodPost, "/v1/rates", caller.LabelsWrite, a.limited(a.quote), nil},
 		{http.MethodGet, accountsPath, caller.Operator, a.listAccounts, nil},
-		{http.MethodPut, accountsPath + "/{carrier}/pause", caller.Operator, a.pauseAccount, nil},
+		{http.MethodPut, accountsPath + "/{carrier}/pause", caller.Operator, a.limited(a.pauseAccount), nil},
 		{http.MethodGet, accountsPath + "/{carrier}/unreadable-responses", caller.Operator, a.listUnreadable, nil},
 		{method: http.MethodGet, path: contractPath, handler: a.contract},
 	})
+}
+
+// withID passes the id in the named path segment to a handler. A malformed id is not found, like that of another caller.
+func withID(name string, h func(http.ResponseWriter, *request, uuid.UUID) error) handler {
+	return func(w http.ResponseWriter, r *request) error {
+		id, err := apicore.ParseID(name, r.PathValue(name))
+		if err != nil {
+			return err
+		}
+		return h(w, r, id)
+	}
 }
 
 // newMux serves the routes. Everything else is answered with a problem document too.

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/google/uuid"
+
 	"waybill/carrier"
 	"waybill/internal/contract/problem"
 	"waybill/internal/contract/strictjson"
@@ -145,14 +147,7 @@ type settledBody struct {
 
 // settle is POST /v1/intents/{intent_id}/settle: an operator decides what no call and no look-up can, about any
 // caller's intent, once.
-func (a *api) settle(w http.ResponseWriter, r *request) error {
-	if err := a.core.Limits.Take(r.caller.ID); err != nil {
-		return err
-	}
-	id, err := pathID(r, "intent_id")
-	if err != nil {
-		return err
-	}
+func (a *api) settle(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	r.intent = id
 	key, err := idempotencyKey(r.Header, "this settlement, e.g. ticket-7")
 	if err != nil {

@@ -47,7 +47,7 @@ type unusedTotalBody struct {
 }
 
 // listUnused is GET /v1/unused-labels.
-func (a *api) listUnused(w http.ResponseWriter, r *request, scope outbox.Scope) error {
+func (a *api) listUnused(w http.ResponseWriter, r *request) error {
 	q, err := readQuery(r.URL, "unused labels", unusedFilters...)
 	if err != nil {
 		return err
@@ -56,11 +56,11 @@ func (a *api) listUnused(w http.ResponseWriter, r *request, scope outbox.Scope) 
 	if q.err != nil {
 		return q.err
 	}
-	found, more, err := a.outbox.UnusedLabels(r.Context(), scope, filter, page)
+	found, more, err := a.outbox.UnusedLabels(r.Context(), r.scope(), filter, page)
 	if err != nil {
 		return fmt.Errorf("listing unused labels: %w", err)
 	}
-	totals, err := a.outbox.UnusedTotals(r.Context(), scope, filter)
+	totals, err := a.outbox.UnusedTotals(r.Context(), r.scope(), filter)
 	if err != nil {
 		return fmt.Errorf("adding up unused labels: %w", err)
 	}
@@ -78,7 +78,7 @@ func (a *api) listUnused(w http.ResponseWriter, r *request, scope outbox.Scope) 
 }
 
 // exportUnused is GET /v1/unused-labels.csv: all pages of the list.
-func (a *api) exportUnused(w http.ResponseWriter, r *request, scope outbox.Scope) error {
+func (a *api) exportUnused(w http.ResponseWriter, r *request) error {
 	q, err := readParameters(r.URL, unusedFilters...)
 	if err != nil {
 		return err
@@ -88,7 +88,7 @@ func (a *api) exportUnused(w http.ResponseWriter, r *request, scope outbox.Scope
 		return q.err
 	}
 	// The first page is read before the status is sent.
-	found, more, err := a.outbox.UnusedLabels(r.Context(), scope, filter, page)
+	found, more, err := a.outbox.UnusedLabels(r.Context(), r.scope(), filter, page)
 	if err != nil {
 		return fmt.Errorf("listing unused labels: %w", err)
 	}
@@ -103,7 +103,7 @@ func (a *api) exportUnused(w http.ResponseWriter, r *request, scope outbox.Scope
 				return err
 			}
 			page.After, rows = found[len(found)-1].ID, nil
-			if found, more, err = a.outbox.UnusedLabels(r.Context(), scope, filter, page); err != nil {
+			if found, more, err = a.outbox.UnusedLabels(r.Context(), r.scope(), filter, page); err != nil {
 				return err
 			}
 		}
@@ -146,12 +146,12 @@ type voidResultBody struct {
 }
 
 // voidLabels is POST /v1/voids. It needs no idempotency key, because a repeat finds nothing to change.
-func (a *api) voidLabels(w http.ResponseWriter, r *request, scope outbox.Scope) error {
+func (a *api) voidLabels(w http.ResponseWriter, r *request) error {
 	var body voidsRequest
 	if err := a.readIDList(w, r, order.MaxBody, &body); err != nil {
 		return err
 	}
-	results, err := a.outbox.VoidLabels(r.audited(), scope, body.ids)
+	results, err := a.outbox.VoidLabels(r.audited(), r.scope(), body.ids)
 	if err != nil {
 		return err
 	}
