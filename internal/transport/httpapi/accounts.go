@@ -130,7 +130,7 @@ type unreadableBody struct {
 func (a *api) listUnreadable(w http.ResponseWriter, r *request) error {
 	name, err := a.accountName(r)
 	q := query{values: r.URL.Query(), err: err}
-	limit := cmp.Or(int(q.number("limit", maxLimit)), defaultLimit)
+	limit := q.limit()
 	if q.err != nil {
 		return q.err
 	}

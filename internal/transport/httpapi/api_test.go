@@ -413,8 +413,8 @@ func (b *testBundle) stored(t *testing.T, o testOrder) (intents, jobs int) {
 
 // shareChanges gives the core the dependencies that a test has replaced.
 func (a *api) shareChanges() {
-	a.core.Outbox, a.core.Now = a.outbox, a.now
-	a.core.Orders.Outbox, a.core.Orders.Carriers, a.core.Orders.Now = a.outbox, a.carriers, a.now
+	a.core.Outbox = a.outbox
+	a.core.Orders.Outbox, a.core.Orders.Carriers, a.core.Orders.Now = a.outbox, a.carriers, a.core.Now
 }
 
 // bareAPI can only log and count requests.

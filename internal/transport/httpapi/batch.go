@@ -38,7 +38,7 @@ type batchResult struct {
 
 // submitBatch is POST /v1/labels/batch. Every order takes the same path as a single one.
 func (a *api) submitBatch(w http.ResponseWriter, r *request) error {
-	started := a.now()
+	started := a.core.Now()
 	// This pays for the first order, and spares parsing the batch of a caller above its limit.
 	if err := a.core.AdmitOrder(r.caller.ID); err != nil {
 		return err

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -74,7 +73,7 @@ func (r *request) pathNumber(name string) int64 {
 }
 
 func (q *query) financePaging() store.Paging {
-	return store.Paging{Limit: cmp.Or(int(q.number("limit", maxLimit)), defaultLimit), Cursor: q.values.Get("cursor")}
+	return store.Paging{Limit: q.limit(), Cursor: q.values.Get("cursor")}
 }
 
 func (q *query) day(name string) invoice.Date {

@@ -99,14 +99,7 @@ func (a *api) listFindings(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return financeError(err)
 	}
-	body := struct {
-		Findings []findingBody `json:"findings"`
-		Next     string        `json:"next_cursor,omitzero"`
-	}{Next: page.Next}
-	for _, f := range page.Items {
-		body.Findings = append(body.Findings, newFindingBody(f))
-	}
-	return writeJSON(w, http.StatusOK, body)
+	return writePage(w, "findings", bodies(page.Items, newFindingBody), page.Next)
 }
 
 // finding is GET /v1/findings/{finding_id}.

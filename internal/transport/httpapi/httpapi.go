@@ -35,9 +35,6 @@ func newAPI(cfg Config) *api {
 		books:       cfg.Books,
 		printer:     cfg.Printer,
 		evaluations: apicore.NewPlaces(maxEvaluations),
-		logger:      cfg.Logger,
-		now:         cfg.Now,
-		stopping:    cfg.Stopping,
 	}
 }
 

@@ -44,8 +44,5 @@ func (a *api) listInvoiceFiles(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return financeError(err)
 	}
-	return writeJSON(w, http.StatusOK, struct {
-		Files []invoiceFileBody `json:"files"`
-		Next  string            `json:"next_cursor,omitzero"`
-	}{bodies(page.Items, newInvoiceFileBody), page.Next})
+	return writePage(w, "files", bodies(page.Items, newInvoiceFileBody), page.Next)
 }

@@ -179,12 +179,9 @@ func (a *api) listInvoiceLines(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return financeError(err)
 	}
-	return writeJSON(w, http.StatusOK, struct {
-		Lines []invoiceLineBody `json:"lines"`
-		Next  string            `json:"next_cursor,omitzero"`
-	}{bodies(page.Items, func(l store.Line) invoiceLineBody {
+	return writePage(w, "lines", bodies(page.Items, func(l store.Line) invoiceLineBody {
 		return invoiceLineBody{l.File, l.Row, l.LineNo, l.Kind, l.TrackingNo, l.ShipDate.String(), l.Text, amountBody{l.Cents, i.Currency}}
-	}), page.Next})
+	}), page.Next)
 }
 
 // exportInvoiceLines is GET /v1/invoices/{invoice_id}/lines.csv.

@@ -31,10 +31,13 @@ const (
 	maxTrackingNo = 100
 )
 
-// labelsBody is a page of labels, each as GET /v1/labels/{label_id} shows it.
-type labelsBody struct {
-	Labels     []jsontext.Value `json:"labels"`
-	NextCursor string           `json:"next_cursor,omitzero"`
+// writePage responds with the items of a list under the given name, and with the next page's cursor if there is one.
+func writePage[T any](w http.ResponseWriter, name string, items []T, next string) error {
+	body := map[string]any{name: items}
+	if next != "" {
+		body["next_cursor"] = next
+	}
+	return writeJSON(w, http.StatusOK, body)
 }
 
 // listLabels is GET /v1/labels: the caller's labels, oldest first; those of one order by parcel and
@@ -70,20 +73,8 @@ func (a *api) labelPage(
 	if err != nil {
 		return fmt.Errorf("listing %s: %w", what, err)
 	}
-	body := labelsBody{Labels: make([]jsontext.Value, len(found))}
-	for i := range found {
-		body.Labels[i] = found[i].EncodeCurrent()
-	}
-	if more {
-		body.NextCursor = q.next(found[len(found)-1].ID)
-	}
-	return writeJSON(w, http.StatusOK, body)
-}
-
-// intentsBody is a page of intents, each as GET /v1/intents/{intent_id} shows it.
-type intentsBody struct {
-	Intents    []apicore.IntentBody `json:"intents"`
-	NextCursor string               `json:"next_cursor,omitzero"`
+	next := nextCursor(q, found, more, func(l outbox.Label) uuid.UUID { return l.ID })
+	return writePage(w, "labels", bodies(found, func(l outbox.Label) jsontext.Value { return l.EncodeCurrent() }), next)
 }
 
 var intentFilters = []string{"order_id", "shop", "state", "carrier", "created_from", "created_to", "callers"}
@@ -127,14 +118,8 @@ func (a *api) listIntents(
 	if err != nil {
 		return fmt.Errorf("listing intents: %w", err)
 	}
-	body := intentsBody{Intents: make([]apicore.IntentBody, len(found))}
-	for i := range found {
-		body.Intents[i] = show(found[i])
-	}
-	if more {
-		body.NextCursor = q.next(found[len(found)-1].ID)
-	}
-	return writeJSON(w, http.StatusOK, body)
+	next := nextCursor(q, found, more, func(i outbox.Intent) uuid.UUID { return i.ID })
+	return writePage(w, "intents", bodies(found, show), next)
 }
 
 // query reads the parameters of a list and keeps the first thing that is wrong with them.
@@ -237,11 +222,10 @@ func (q *query) time(name string) time.Time {
 	return t
 }
 
+func (q *query) limit() int { return cmp.Or(int(q.number("limit", maxLimit)), defaultLimit) }
+
 func (q *query) page() outbox.Page {
-	page := outbox.Page{Limit: defaultLimit}
-	if n := q.number("limit", maxLimit); n > 0 {
-		page.Limit = int(n)
-	}
+	page := outbox.Page{Limit: q.limit()}
 	if text := q.values.Get("cursor"); text != "" {
 		c, ok := parseCursor(text)
 		if q.err == nil && (!ok || c.list != q.list) {
@@ -252,5 +236,10 @@ func (q *query) page() outbox.Page {
 	return page
 }
 
-// next is the cursor behind the last row of a page.
-func (q *query) next(last uuid.UUID) string { return cursor{after: last, list: q.list}.String() }
+// nextCursor returns the cursor after the last row of a page, or "" if there are no more rows.
+func nextCursor[T any](q *query, rows []T, more bool, id func(T) uuid.UUID) string {
+	if !more {
+		return ""
+	}
+	return cursor{after: id(rows[len(rows)-1]), list: q.list}.String()
+}

@@ -157,7 +157,7 @@ func (a *api) awaitManifest(w http.ResponseWriter, r *request, m outbox.Manifest
 	w.Header().Set("Preference-Applied", "wait="+strconv.Itoa(wait))
 	waiting, cancel := context.WithTimeout(r.Context(), time.Duration(wait)*time.Second)
 	defer cancel()
-	defer context.AfterFunc(a.stopping, cancel)()
+	defer context.AfterFunc(a.core.Stopping, cancel)()
 	for !m.Finished() && loop.Sleep(waiting, manifestPoll) == nil {
 		later, err := a.outbox.Manifests(a.carriers).Get(r.Context(), r.scope(), m.ID)
 		if err != nil {
@@ -215,17 +215,8 @@ func (a *api) listManifests(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return fmt.Errorf("listing manifests: %w", err)
 	}
-	var body struct {
-		Manifests  []manifestBody `json:"manifests"`
-		NextCursor string         `json:"next_cursor,omitzero"`
-	}
-	for _, m := range found {
-		body.Manifests = append(body.Manifests, newManifestBody(m, r.scope(), nil))
-	}
-	if more {
-		body.NextCursor = q.next(found[len(found)-1].ID)
-	}
-	return writeJSON(w, http.StatusOK, body)
+	manifests := bodies(found, func(m outbox.Manifest) manifestBody { return newManifestBody(m, r.scope(), nil) })
+	return writePage(w, "manifests", manifests, nextCursor(q, found, more, func(m outbox.Manifest) uuid.UUID { return m.ID }))
 }
 
 func (q *query) shipDate() string {

@@ -164,12 +164,12 @@ func (a *api) evaluate(ctx context.Context, w http.ResponseWriter, run func(cont
 		return problem.Refuse(problem.Overloaded, "A month is being previewed or closed. Retry the request later.").After(retryEvaluation)
 	}
 	defer a.evaluations.Leave()
-	if err := http.NewResponseController(w).SetWriteDeadline(a.now().Add(evaluationTimeout + apicore.ResponseTimeout)); err != nil {
+	if err := http.NewResponseController(w).SetWriteDeadline(a.core.Now().Add(evaluationTimeout + apicore.ResponseTimeout)); err != nil {
 		return fmt.Errorf("extending the response's deadline: %w", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, evaluationTimeout)
 	defer cancel()
-	defer context.AfterFunc(a.stopping, cancel)()
+	defer context.AfterFunc(a.core.Stopping, cancel)()
 	err := run(ctx)
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return problem.Refuse(problem.Unavailable, fmt.Sprintf("The month took more than %.0f minutes to evaluate. "+

@@ -24,6 +24,6 @@ func (a *api) quote(w http.ResponseWriter, r *request) error {
 	defer a.core.Waiting.Leave()
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
-	defer context.AfterFunc(a.stopping, cancel)()
+	defer context.AfterFunc(a.core.Stopping, cancel)()
 	return writeJSON(w, http.StatusOK, a.core.Orders.Quote(ctx, query))
 }

@@ -1,14 +1,12 @@
 package httpapi
 
 import (
-	"context"
 	"errors"
 	"net/http"
 	"strconv"
 	"time"
 
 	"github.com/google/uuid"
-	"go.uber.org/zap"
 
 	"waybill/caller"
 	"waybill/carrier/catalog"
@@ -36,14 +34,9 @@ type api struct {
 	finance  *store.Store
 	books    finance.Books
 	printer  *printing.Printer
-	logger   *zap.Logger
-	now      func() time.Time
 
 	// evaluations limits the months that are previewed or closed at once.
 	evaluations apicore.Places
-
-	// stopping ends when the process begins to stop: whoever waits is then answered at once.
-	stopping context.Context //nolint:containedctx // It is the process's life, not a request's.
 }
 
 // handler answers one request, or returns what is wrong with it.
@@ -88,7 +81,7 @@ func (w *response) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 // and one count. It is the only place that does any of these.
 func (a *api) serve(route string, h handler) http.Handler {
 	return http.HandlerFunc(func(rw http.ResponseWriter, hr *http.Request) {
-		started := a.now()
+		started := a.core.Now()
 		hr, span := tracing.Serve(hr, route)
 		w := &response{ResponseWriter: rw}
 		r := &request{Request: hr, id: apicore.RequestID(hr.Header)}

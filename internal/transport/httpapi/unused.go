@@ -22,7 +22,7 @@ var unusedFilters = []string{"carrier", "include_expired", "callers"}
 func (a *api) unusedFilter(q *query) outbox.UnusedFilter {
 	return outbox.UnusedFilter{
 		Carrier: a.carriers.ID(q.text("carrier", order.MaxName)),
-		Expired: q.oneOf("include_expired", "a boolean", "true", "false") == "true",
+		Expired: q.flag("include_expired"),
 	}
 }
 
@@ -64,15 +64,12 @@ func (a *api) listUnused(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return fmt.Errorf("adding up unused labels: %w", err)
 	}
-	var body unusedPage
+	body := unusedPage{NextCursor: nextCursor(q, found, more, func(u outbox.UnusedLabel) uuid.UUID { return u.ID })}
 	for _, u := range found {
 		body.Labels = append(body.Labels, unusedBody{u.EncodeCurrent(), u.CallerID, u.ShipDate, u.RefundBy})
 	}
 	for _, total := range totals {
 		body.Totals = append(body.Totals, unusedTotalBody(total))
-	}
-	if more {
-		body.NextCursor = q.next(found[len(found)-1].ID)
 	}
 	return writeJSON(w, http.StatusOK, body)
 }
