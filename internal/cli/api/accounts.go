@@ -2,23 +2,25 @@ package api
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/alecthomas/kong"
+
+	"waybill/internal/cli/oneshot"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 	"waybill/outbox"
 )
 
 type accountsCommands struct {
-	List      listAccountsCommand  `cmd:"" help:"Show each account's state and its spend today, and the open work of removed accounts."`
-	Pause     pauseAccountCommand  `cmd:"" help:"Hold an account's purchases. Lookups, documents and voids continue."`
-	Resume    resumeAccountCommand `cmd:"" help:"Clear an account's pause or fault. The daily spend limit still applies."`
-	Responses responsesCommand     `cmd:"" help:"Show an account's latest unreadable carrier responses, redacted."`
+	List      listAccountsCommand `cmd:"" help:"Show each account's state and its spend today, and the open work of removed accounts."`
+	Pause     accountChange       `cmd:"" help:"Hold an account's purchases. Lookups, documents and voids continue."`
+	Resume    accountChange       `cmd:"" help:"Clear an account's pause or fault. The daily spend limit still applies."`
+	Responses responsesCommand    `cmd:"" help:"Show an account's latest unreadable carrier responses, redacted."`
 }
 
 type listAccountsCommand struct {
@@ -27,7 +29,7 @@ type listAccountsCommand struct {
 
 // Run prints the accounts as a table.
 func (c listAccountsCommand) Run(p *command.Process) error {
-	return withOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
+	return oneshot.WithOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
 		return printAccounts(p, box.Accounts())
 	})
 }
@@ -103,7 +105,7 @@ type oneAccount struct {
 
 // with runs do with the id of the account if it exists, so that a mistyped name cannot look like a successful pause.
 func (c oneAccount) with(p *command.Process, do func(accounts outbox.Accounts, id string) error) error {
-	return withOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
+	return oneshot.WithOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
 		all, listErr := box.Accounts().List(p.Ctx)
 		names, err := box.Accounts().Names(p.Ctx)
 		if err := cmp.Or(listErr, err); err != nil {
@@ -117,6 +119,7 @@ func (c oneAccount) with(p *command.Process, do func(accounts outbox.Accounts, i
 	})
 }
 
+// accountChange pauses or resumes, according to its name.
 type accountChange struct {
 	oneAccount `embed:""`
 
@@ -124,29 +127,18 @@ type accountChange struct {
 	Why   string `required:"" placeholder:"TEXT" help:"The reason, for the audit log."`
 }
 
-func (c accountChange) apply(p *command.Process, change func(outbox.Accounts, context.Context, string, string, string) error) error {
+// Run changes the account, and then prints all accounts.
+func (c accountChange) Run(p *command.Process, k *kong.Context) error {
 	return c.with(p, func(accounts outbox.Accounts, id string) error {
-		if err := change(accounts, p.Ctx, id, c.Actor, c.Why); err != nil {
+		change := accounts.Pause
+		if k.Selected().Name == "resume" {
+			change = accounts.Resume
+		}
+		if err := change(p.Ctx, id, c.Actor, c.Why); err != nil {
 			return err
 		}
 		return printAccounts(p, accounts)
 	})
-}
-
-type pauseAccountCommand struct {
-	accountChange `embed:""`
-}
-
-// Run pauses the account.
-func (c pauseAccountCommand) Run(p *command.Process) error { return c.apply(p, outbox.Accounts.Pause) }
-
-type resumeAccountCommand struct {
-	accountChange `embed:""`
-}
-
-// Run resumes the account.
-func (c resumeAccountCommand) Run(p *command.Process) error {
-	return c.apply(p, outbox.Accounts.Resume)
 }
 
 type responsesCommand struct {

@@ -100,9 +100,9 @@ func (c serveCommand) Validate() error {
 		checkAddr("WAYBILL_API_ADDR", c.APIAddr),
 		checkAddr("WAYBILL_GRPC_ADDR", cmp.Or(c.GRPCAddr, ":0")),
 		checkAddr("WAYBILL_ADMIN_ADDR", c.AdminAddr),
-		checkRate(c.CallerRate),
-		checkAcceptWait(c.AcceptWait),
-		checkMaxWaiting(c.MaxWaiting),
+		checkRange("WAYBILL_CALLER_RATE", c.CallerRate, c.CallerRate > 0 && c.CallerRate <= 1e6, "0 and 1,000,000 requests a second"),
+		checkRange("WAYBILL_ACCEPT_WAIT", c.AcceptWait, c.AcceptWait >= time.Millisecond && c.AcceptWait <= time.Minute, "1ms and 1m"),
+		checkRange("WAYBILL_MAX_WAITING", c.MaxWaiting, c.MaxWaiting >= 0 && c.MaxWaiting <= 1e6, "0 and 1,000,000"),
 	)
 }
 
@@ -113,23 +113,9 @@ func checkAddr(name, addr string) error {
 	return nil
 }
 
-func checkRate(perSecond float64) error {
-	if !(perSecond > 0 && perSecond <= 1e6) {
-		return fmt.Errorf("WAYBILL_CALLER_RATE: %v is not between 0 and 1,000,000 requests a second", perSecond)
-	}
-	return nil
-}
-
-func checkAcceptWait(d time.Duration) error {
-	if d < time.Millisecond || d > time.Minute {
-		return fmt.Errorf("WAYBILL_ACCEPT_WAIT: %s is not between 1ms and 1m", d)
-	}
-	return nil
-}
-
-func checkMaxWaiting(n int) error {
-	if n < 0 || n > 1e6 {
-		return fmt.Errorf("WAYBILL_MAX_WAITING: %d is not between 0 and 1,000,000", n)
+func checkRange(name string, value any, inRange bool, bounds string) error {
+	if !inRange {
+		return fmt.Errorf("%s: %v is not between %s", name, value, bounds)
 	}
 	return nil
 }

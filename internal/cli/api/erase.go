@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"waybill/internal/cli/oneshot"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 	"waybill/outbox"
@@ -20,7 +21,7 @@ type eraseCommand struct {
 
 // Run erases the order. It is safe to repeat.
 func (c eraseCommand) Run(p *command.Process) error {
-	return withOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
+	return oneshot.WithOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
 		n, err := box.EraseOrder(p.Ctx, c.Shop, c.Order, c.Actor, c.Why)
 		if errors.Is(err, outbox.ErrNotFound) {
 			return fmt.Errorf("order %q not found: check the id and --shop", c.Order)

@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgxpool"
+
 	"waybill/caller"
+	"waybill/internal/cli/oneshot"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 )
@@ -91,10 +94,5 @@ func (c revokeKeyCommand) Run(p *command.Process) error {
 }
 
 func withKeys(p *command.Process, db service.Database, do func(context.Context, *caller.Keys) error) error {
-	pool, err := db.Open(p.Ctx)
-	if err != nil {
-		return err
-	}
-	defer pool.Close()
-	return do(p.Ctx, caller.New(pool, p.Now))
+	return oneshot.WithPool(p, db, func(pool *pgxpool.Pool) error { return do(p.Ctx, caller.New(pool, p.Now)) })
 }

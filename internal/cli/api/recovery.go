@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"waybill/internal/cli/oneshot"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 	"waybill/outbox"
@@ -36,7 +37,7 @@ type endRecoveryCommand struct {
 
 // Run begins the recovery. Repeating it is refused and changes nothing.
 func (c beginRecoveryCommand) Run(p *command.Process) error {
-	return withOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
+	return oneshot.WithOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
 		err := box.BeginRecovery(p.Ctx, outbox.Recovery{LostSince: c.LostSince, Actor: c.Actor, Why: c.Why, CheckLabels: int(c.CheckLabels)})
 		if err == nil {
 			fmt.Fprintf(p.Stderr, "Recovery has begun: what happened after %s may be lost. Workers may start.\n",
@@ -48,7 +49,7 @@ func (c beginRecoveryCommand) Run(p *command.Process) error {
 
 // Run ends the recovery.
 func (c endRecoveryCommand) Run(p *command.Process) error {
-	return withOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
+	return oneshot.WithOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
 		waiting, err := box.EndRecovery(p.Ctx, c.Actor, c.Why)
 		if err != nil {
 			return err
@@ -71,7 +72,7 @@ type dismissCommand struct {
 
 // Run accepts the current database server. It is safe to repeat.
 func (c dismissCommand) Run(p *command.Process) error {
-	return withOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
+	return oneshot.WithOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
 		err := box.DismissLostCommits(p.Ctx, c.Actor, c.Why)
 		if err == nil {
 			fmt.Fprintln(p.Stderr, "The current database server is accepted. Held purchases resume.")

@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"waybill/internal/cli/oneshot"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 	"waybill/outbox"
@@ -18,7 +19,7 @@ type recoveryStatusCommand struct {
 
 // Run prints the status. It changes nothing.
 func (c recoveryStatusCommand) Run(p *command.Process) error {
-	return withOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
+	return oneshot.WithOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
 		question, err := box.LineageQuestion(p.Ctx)
 		if err != nil {
 			return err

@@ -102,11 +102,11 @@ func (c serveCommand) serve(
 		err = errors.Join(err, box.Close(closing))
 	}()
 	registry.MustRegister(store.New(pool).Collector(), archive.ReadFailures)
-	books, closeBooks, err := c.openBooks(p)
+	books, financePool, err := c.openBooks(p, min(pool.Config().MaxConns, financeConns))
 	if err != nil {
-		return err
+		return fmt.Errorf("opening the finance routes' pool: %w", err)
 	}
-	defer closeBooks()
+	defer financePool.Close()
 	return c.listen(p, admin, httpapi.Config{
 		Books:   books,
 		Printer: printing.New(pool, box.Documents()),
@@ -128,8 +128,8 @@ func (c serveCommand) serve(
 // taking connections that orders need.
 const financeConns = 4
 
-// openBooks prepares what the finance routes use. It connects on first use.
-func (c serveCommand) openBooks(p *command.Process) (books finance.Books, closeBooks func(), err error) {
+// openBooks returns books on a new pool for the finance routes or the console. The pool connects on first use.
+func (c serveCommand) openBooks(p *command.Process, maxConns int32) (books finance.Books, pool *pgxpool.Pool, err error) {
 	config, err := c.PoolConfig()
 	if err != nil {
 		return books, nil, err
@@ -141,11 +141,8 @@ func (c serveCommand) openBooks(p *command.Process) (books finance.Books, closeB
 	}
 	// Optional filters and partial indexes need a plan for the actual parameters.
 	config.ConnConfig.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
-	config.MaxConns, config.MinConns, config.MinIdleConns = min(config.MaxConns, financeConns), 0, 0
-	pool, err := pgxpool.NewWithConfig(p.Ctx, config)
-	if err != nil {
-		return books, nil, fmt.Errorf("opening the finance routes' pool: %w", err)
-	}
+	config.MaxConns, config.MinConns, config.MinIdleConns = maxConns, 0, 0
+	pool, err = pgxpool.NewWithConfig(p.Ctx, config)
 	books.DB, books.Now = pool, p.Now
-	return books, pool.Close, nil
+	return books, pool, err
 }

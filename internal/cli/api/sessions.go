@@ -3,6 +3,9 @@ package api
 import (
 	"fmt"
 
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"waybill/internal/cli/oneshot"
 	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
@@ -20,8 +23,8 @@ type listSessionsCommand struct {
 
 // Run prints one row per actor.
 func (c listSessionsCommand) Run(p *command.Process) error {
-	return withSessions(p, c.Database, func(sessions session.Store) error {
-		found, err := sessions.List(p.Ctx)
+	return oneshot.WithPool(p, c.Database, func(pool *pgxpool.Pool) error {
+		found, err := session.Store{DB: pool}.List(p.Ctx)
 		if err != nil {
 			return err
 		}
@@ -42,8 +45,8 @@ type endSessionsCommand struct {
 
 // Run succeeds if the person has no session, so that it is safe to repeat.
 func (c endSessionsCommand) Run(p *command.Process) error {
-	return withSessions(p, c.Database, func(sessions session.Store) error {
-		ended, err := sessions.EndAll(c.Audit.Context(p.Ctx), c.Name)
+	return oneshot.WithPool(p, c.Database, func(pool *pgxpool.Pool) error {
+		ended, err := session.Store{DB: pool}.EndAll(c.Audit.Context(p.Ctx), c.Name)
 		if err != nil {
 			return err
 		}
@@ -53,13 +56,4 @@ func (c endSessionsCommand) Run(p *command.Process) error {
 		}
 		return nil
 	})
-}
-
-func withSessions(p *command.Process, db service.Database, do func(session.Store) error) error {
-	pool, err := db.Open(p.Ctx)
-	if err != nil {
-		return err
-	}
-	defer pool.Close()
-	return do(session.Store{DB: pool})
 }

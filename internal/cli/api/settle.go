@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 
 	"waybill/carrier"
+	"waybill/internal/cli/oneshot"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 	"waybill/internal/transport/httpapi"
@@ -61,7 +62,7 @@ func (c settleCommand) Validate() error {
 
 // Run applies the decision. Repeating one that was applied is refused and changes nothing.
 func (c settleCommand) Run(p *command.Process) error {
-	return withOutbox(p, c.Database, outbox.Config{KeyTTL: c.KeyTTL}, func(box *outbox.Outbox) error {
+	return oneshot.WithOutbox(p, c.Database, outbox.Config{KeyTTL: c.KeyTTL}, func(box *outbox.Outbox) error {
 		err := box.Settle(p.Ctx, c.settlement())
 		switch {
 		case errors.Is(err, outbox.ErrNotSettleable):

@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/alecthomas/kong"
 	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5/pgxpool"
 
+	"waybill/internal/cli/oneshot"
 	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/kafka"
@@ -26,8 +29,8 @@ type webhooksCommands struct {
 	Test      testWebhookCommand      `cmd:"" help:"Send a test event through a worker. Exits with status 1 unless the response is 2xx, or Kafka acknowledges it."`
 	Log       logWebhookCommand       `cmd:"" help:"Show an endpoint's recent events and their delivery status."`
 	Redeliver redeliverWebhookCommand `cmd:"" help:"Redeliver one event, or all undelivered events since a given time."`
-	Encrypt   encryptWebhooksCommand  `cmd:"" help:"Encrypt all signing secrets with the first key in WAYBILL_WEBHOOK_ENCRYPTION_KEYS. Give the workers the key first."`
-	Decrypt   decryptWebhooksCommand  `cmd:"" help:"Store all signing secrets unencrypted."`
+	Encrypt   convertSecretsCommand   `cmd:"" help:"Encrypt all signing secrets with the first key in WAYBILL_WEBHOOK_ENCRYPTION_KEYS. Give the workers the key first."`
+	Decrypt   convertSecretsCommand   `cmd:"" help:"Store all signing secrets unencrypted."`
 }
 
 type createWebhookCommand struct {
@@ -252,27 +255,19 @@ func (c redeliverWebhookCommand) redeliver(ctx context.Context, endpoints *webho
 	return endpoints.RedeliverSince(ctx, c.Endpoint, c.Since)
 }
 
-type encryptWebhooksCommand struct {
+// convertSecretsCommand encrypts or decrypts, according to its name.
+type convertSecretsCommand struct {
 	service.Database `embed:""`
 }
 
-// Run encrypts the stored secrets.
-func (c encryptWebhooksCommand) Run(p *command.Process) error {
-	return convertSecrets(p, c.Database, (*webhook.Endpoints).Encrypt)
-}
-
-type decryptWebhooksCommand struct {
-	service.Database `embed:""`
-}
-
-// Run decrypts the stored secrets.
-func (c decryptWebhooksCommand) Run(p *command.Process) error {
-	return convertSecrets(p, c.Database, (*webhook.Endpoints).Decrypt)
-}
-
-func convertSecrets(p *command.Process, db service.Database, convert func(*webhook.Endpoints, context.Context) (int, error)) error {
-	return withEndpoints(p, db, func(ctx context.Context, endpoints *webhook.Endpoints) error {
-		n, err := convert(endpoints, ctx)
+// Run converts the stored secrets.
+func (c convertSecretsCommand) Run(p *command.Process, k *kong.Context) error {
+	return withEndpoints(p, c.Database, func(ctx context.Context, endpoints *webhook.Endpoints) error {
+		convert := endpoints.Encrypt
+		if k.Selected().Name == "decrypt" {
+			convert = endpoints.Decrypt
+		}
+		n, err := convert(ctx)
 		if err == nil {
 			fmt.Fprintf(p.Stderr, "Endpoints converted: %d.\n", n)
 		}
@@ -285,10 +280,7 @@ func withEndpoints(p *command.Process, db service.Database, do func(context.Cont
 	if err != nil {
 		return err
 	}
-	pool, err := db.Open(p.Ctx)
-	if err != nil {
-		return err
-	}
-	defer pool.Close()
-	return do(p.Ctx, webhook.NewEndpoints(pool).WithKeyring(keyring))
+	return oneshot.WithPool(p, db, func(pool *pgxpool.Pool) error {
+		return do(p.Ctx, webhook.NewEndpoints(pool).WithKeyring(keyring))
+	})
 }

@@ -8,9 +8,10 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/prometheus/client_golang/prometheus"
 
+	"waybill/internal/cli/oneshot"
 	"waybill/internal/finance"
+	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 	"waybill/outbox"
 	"waybill/reconcile/evaluate"
@@ -54,22 +55,9 @@ func (d databaseFlags) withBooks(ctx context.Context, do func(finance.Books) err
 // each opens its own.
 func (d databaseFlags) settler(keyTTL time.Duration, stderr io.Writer) func(context.Context, outbox.Settlement) error {
 	return func(ctx context.Context, s outbox.Settlement) error {
-		logger, err := service.NewLogger("warn", stderr)
-		if err != nil {
-			return err
-		}
-		pool, err := (service.Database{DatabaseURL: d.URL}).Open(ctx)
-		if err != nil {
-			return err
-		}
-		defer pool.Close()
-		alive := context.WithoutCancel(ctx)
-		box, err := outbox.New(alive, pool, outbox.Config{
-			KeyTTL: keyTTL, Logger: logger, Metrics: outbox.NewMetrics(prometheus.NewRegistry()), Now: time.Now,
+		p := &command.Process{Ctx: ctx, Stderr: stderr, Now: time.Now}
+		return oneshot.WithOutbox(p, service.Database{DatabaseURL: d.URL}, outbox.Config{KeyTTL: keyTTL}, func(box *outbox.Outbox) error {
+			return box.Settle(ctx, s)
 		})
-		if err != nil {
-			return err
-		}
-		return errors.Join(box.Settle(ctx, s), box.Close(alive))
 	}
 }

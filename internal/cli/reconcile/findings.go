@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"os/user"
-	"strconv"
 	"strings"
 
 	"github.com/alecthomas/kong"
 
+	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
 	"waybill/reconcile"
 	"waybill/reconcile/store"
@@ -89,12 +89,7 @@ func listed(f reconcile.Finding) string {
 
 // told says what a command did to so many of all findings.
 func told(changed, all int, to reconcile.State) string {
-	what := func(n int) string {
-		if n == 1 {
-			return "1 finding"
-		}
-		return strconv.Itoa(n) + " findings"
-	}
+	what := func(n int) string { return audit.Count(int64(n), "finding") }
 	switch changed {
 	case all:
 		return fmt.Sprintf("%s: %s.", what(changed), to)

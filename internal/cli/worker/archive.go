@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/schollz/progressbar/v3"
 
+	"waybill/internal/cli/oneshot"
 	"waybill/internal/operations/archive"
 	"waybill/internal/operations/archive/archiver"
 	"waybill/internal/operations/audit"
@@ -26,15 +27,12 @@ type archiveCommands struct {
 }
 
 func withDatabase(p *command.Process, db service.Database, do func(*pgxpool.Pool) error) error {
-	pool, err := db.Open(p.Ctx)
-	if err != nil {
-		return err
-	}
-	defer pool.Close()
-	if err := migrations.Check(p.Ctx, pool); err != nil {
-		return err
-	}
-	return do(pool)
+	return oneshot.WithPool(p, db, func(pool *pgxpool.Pool) error {
+		if err := migrations.Check(p.Ctx, pool); err != nil {
+			return err
+		}
+		return do(pool)
+	})
 }
 
 func newBar(w io.Writer, description string, total int64) *progressbar.ProgressBar {
