@@ -113,8 +113,8 @@ func (k *Keys) CreateExpiring(ctx context.Context, callerID string, scopes Scope
 
 // List returns every key, revoked ones too, oldest first for each caller.
 func (k *Keys) List(ctx context.Context) ([]KeyInfo, error) {
-	rows, err := k.pool.Query(ctx, `
-		SELECT key_id,
+	rows, _ := k.pool.Query(ctx, `
+		SELECT key_id AS id,
 		       caller_id,
 		       scopes,
 		       created_at,
@@ -123,14 +123,7 @@ func (k *Keys) List(ctx context.Context) ([]KeyInfo, error) {
 		       last_used_at
 		FROM api_keys
 		ORDER BY caller_id, created_at, key_id`)
-	if err != nil {
-		return nil, fmt.Errorf("listing API keys: %w", err)
-	}
-	infos, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (KeyInfo, error) {
-		var info KeyInfo
-		err := row.Scan(&info.ID, &info.CallerID, &info.Scopes, &info.CreatedAt, &info.RevokedAt, &info.ExpiresAt, &info.LastUsedAt)
-		return info, err
-	})
+	infos, err := pgx.CollectRows(rows, pgx.RowToStructByName[KeyInfo])
 	if err != nil {
 		return nil, fmt.Errorf("listing API keys: %w", err)
 	}

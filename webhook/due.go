@@ -117,7 +117,17 @@ func (s *Sender) take(ctx context.Context, id uuid.UUID, most int) (due []delive
 
 // selectTaken reads the events of a CTE named taken, for scanDelivery.
 var selectTaken = `
-	SELECT ` + new(delivery).columns().SQL() + `
+	SELECT t.event_id, t.failures, t.type, t.occurred_at, t.revision, coalesce(i.trace_parent, '') AS trace_parent,
+		i.intent_id, coalesce(i.shop, '') AS shop, i.parcel_no, i.label_version, ` + accountid.NameSQL("i.carrier") + ` AS carrier,
+		CASE WHEN NOT i.order_quoted THEN coalesce(i.order_id, i.order_text::bigint) END AS order_id,
+		CASE WHEN i.order_quoted THEN coalesce(i.order_text, i.order_id::text) ELSE '' END AS order_text,
+		CASE WHEN t.type IN ('intent.rejected', 'intent.failed') THEN coalesce(i.end_reason, '') ELSE '' END AS reason,
+		l.label_id, l.tracking_no, l.currency, coalesce(l.discarded, '') AS discarded, coalesce(l.warning, '') AS warning,
+		CASE WHEN NOT l.cost_unknown THEN l.cost_cents END AS cost_cents,
+		l.cost_unknown IS TRUE AS cost_unknown, l.test_mode IS TRUE AS test,
+		CASE WHEN l.pieces > 1 THEN ARRAY(
+			SELECT p.tracking_no FROM label_pieces AS p WHERE p.label_id = l.label_id ORDER BY p.piece_no
+		) END AS piece_tracking_nos
 	FROM taken AS t
 	-- One by one: a planner that knows nothing of young tables would read them whole.
 	LEFT JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1) AS i ON true
@@ -126,42 +136,16 @@ var selectTaken = `
 		SELECT * FROM labels AS l WHERE l.intent_id = t.intent_id AND l.lost_no = 0 AND t.revision IS NOT NULL LIMIT 1
 	) AS l ON true`
 
-// columns returns the select list of selectTaken, which is read into d.
-func (d *delivery) columns() columns.List {
-	data := &d.event.Data
-	return columns.List{
-		columns.Read(`t.event_id`, &d.eventID),
-		columns.Read(`t.failures`, &d.failures),
-		columns.Read(`t.type`, &d.event.Type),
-		columns.Read(`t.occurred_at`, &d.event.Timestamp),
-		columns.Read(`t.revision`, &data.Revision),
-		columns.Read(`i.intent_id`, &data.IntentID),
-		columns.Read(`CASE WHEN NOT i.order_quoted THEN coalesce(i.order_id, i.order_text::bigint) END`, &data.OrderID),
-		columns.Read(`CASE WHEN i.order_quoted THEN coalesce(i.order_text, i.order_id::text) ELSE '' END`, &data.OrderText),
-		columns.Read(`coalesce(i.shop, '')`, &data.Shop),
-		columns.Read(`i.parcel_no`, &data.ParcelNo),
-		columns.Read(`i.label_version`, &data.LabelVersion),
-		columns.Read(accountid.NameSQL("i.carrier"), &data.Carrier),
-		columns.Read(`CASE WHEN t.type IN ('intent.rejected', 'intent.failed') THEN coalesce(i.end_reason, '') ELSE '' END`, &data.Reason),
-		columns.Read(`l.label_id`, &data.LabelID),
-		columns.Read(`l.tracking_no`, &data.TrackingNo),
-		columns.Read(`CASE WHEN NOT l.cost_unknown THEN l.cost_cents END`, &data.CostCents),
-		columns.Read(`l.currency`, &data.Currency),
-		columns.Read(`coalesce(l.discarded, '')`, &data.Discarded),
-		columns.Read(`l.cost_unknown IS TRUE`, &data.CostUnknown),
-		columns.Read(`l.test_mode IS TRUE`, &data.Test),
-		columns.Read(`coalesce(l.warning, '')`, &data.Warning),
-		columns.Read(`CASE WHEN l.pieces > 1 THEN ARRAY(
-			SELECT p.tracking_no FROM label_pieces AS p WHERE p.label_id = l.label_id ORDER BY p.piece_no) END`, &data.PieceTrackingNos),
-		columns.Read(`coalesce(i.trace_parent, '')`, &d.traceParent),
-	}
-}
-
 func scanDelivery(row pgx.CollectableRow) (delivery, error) {
-	var d delivery
-	err := d.columns().Scan(row)
-	d.event.Timestamp = d.event.Timestamp.UTC()
-	return d, err
+	t, err := pgx.RowToStructByName[struct {
+		EventID           uuid.UUID
+		Failures          int
+		Type, TraceParent string
+		OccurredAt        time.Time
+		Data
+	}](row)
+	event := Event{Type: t.Type, Timestamp: t.OccurredAt.UTC(), Data: t.Data}
+	return delivery{eventID: t.EventID, event: event, traceParent: t.TraceParent, failures: t.Failures}, err
 }
 
 // Try is one line of a delivery's log.

@@ -33,15 +33,12 @@ func (s *Endpoints) convert(ctx context.Context, to *Keyring) (int, error) {
 		Secret, Old []byte
 	}
 	var all []stored
-	err := pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error {
-		rows, err := tx.Query(ctx, `
+	err := pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) (err error) {
+		rows, _ := tx.Query(ctx, `
 			SELECT endpoint_id, secret, CASE WHEN old_secret_until > now() THEN old_secret END
 			FROM webhook_endpoints
 			ORDER BY endpoint_id
 			FOR NO KEY UPDATE`)
-		if err != nil {
-			return err
-		}
 		if all, err = pgx.CollectRows(rows, pgx.RowToStructByPos[stored]); err != nil {
 			return err
 		}

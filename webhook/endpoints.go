@@ -188,7 +188,7 @@ func (s *Endpoints) change(ctx context.Context, what string, id uuid.UUID, sql s
 
 // List returns every endpoint, disabled ones too, oldest first for each caller.
 func (s *Endpoints) List(ctx context.Context) ([]Endpoint, error) {
-	rows, err := s.db.Query(ctx, `
+	rows, _ := s.db.Query(ctx, `
 		SELECT
 			e.endpoint_id, e.caller_id, e.url, e.types, e.created_at, e.disabled_at, e.failures,
 			(
@@ -197,9 +197,6 @@ func (s *Endpoints) List(ctx context.Context) ([]Endpoint, error) {
 			)
 		FROM webhook_endpoints AS e
 		ORDER BY e.caller_id, e.created_at, e.endpoint_id`)
-	if err != nil {
-		return nil, fmt.Errorf("listing endpoints: %w", err)
-	}
 	found, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Endpoint])
 	if err != nil {
 		return nil, fmt.Errorf("listing endpoints: %w", err)

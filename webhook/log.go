@@ -22,15 +22,12 @@ type Delivery struct {
 
 // Log returns the latest events of an endpoint, the newest first; all, or those that were not delivered.
 func (s *Endpoints) Log(ctx context.Context, id uuid.UUID, undelivered bool, most int) ([]Delivery, error) {
-	rows, err := s.db.Query(ctx, `
+	rows, _ := s.db.Query(ctx, `
 		SELECT event_id, type, intent_id, occurred_at, state, tries
 		FROM webhook_deliveries
 		WHERE endpoint_id = $1 AND (state <> 'delivered' OR NOT $2)
 		ORDER BY event_id DESC
 		LIMIT $3`, id, undelivered, most)
-	if err != nil {
-		return nil, fmt.Errorf("reading the log of endpoint %s: %w", id, err)
-	}
 	found, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Delivery])
 	if err != nil {
 		return nil, fmt.Errorf("reading the log of endpoint %s: %w", id, err)

@@ -13,7 +13,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/internal/operations/audit"
-	"waybill/internal/platform/columns"
 	"waybill/reconcile"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/store"
@@ -199,34 +198,12 @@ func (b Books) AllPayments(ctx context.Context, carrierName string) ([]Payment, 
 }
 
 func payments(ctx context.Context, db store.DB, where string, args ...any) ([]Payment, error) {
-	var p Payment
-	var reversal Signature
-	selected := columns.List{
-		columns.Read("p.payment_id", &p.ID),
-		columns.Read("p.carrier", &p.Carrier),
-		columns.Read("p.account", &p.Account),
-		columns.Read("p.invoice_no", &p.InvoiceNo),
-		columns.Read("p.currency", &p.Currency),
-		columns.Read("p.cents", &p.Cents),
-		columns.Read("p.paid_on - date '1970-01-01'", &p.PaidOn),
-		columns.Read("p.reference", &p.Reference),
-		columns.Read("p.actor", &p.Actor),
-		columns.Read("p.why", &p.Why),
-		columns.Read("p.recorded_at", &p.RecordedAt),
-		columns.Read("coalesce(r.actor, '')", &reversal.Actor),
-		columns.Read("coalesce(r.why, '')", &reversal.Why),
-	}
 	rows, _ := db.Query(ctx, `
-		SELECT `+selected.SQL()+`
+		SELECT p.payment_id AS id, p.carrier, p.account, p.invoice_no, p.currency, p.cents,
+			p.paid_on - date '1970-01-01' AS paid_on, p.reference, p.actor, p.why, p.recorded_at,
+			CASE WHEN r.actor <> '' THEN json_build_object('Actor', r.actor, 'Why', r.why) END AS reversal
 		FROM invoice_payments p LEFT JOIN invoice_payments r ON r.reverses = p.payment_id
 		WHERE p.reverses IS NULL AND `+where+`
 		ORDER BY p.paid_on, p.payment_id`, args...)
-	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (Payment, error) {
-		err := selected.Scan(row)
-		p.Reversal = nil
-		if reversal.Actor != "" {
-			p.Reversal = new(reversal)
-		}
-		return p, err
-	})
+	return pgx.CollectRows(rows, pgx.RowToStructByName[Payment])
 }

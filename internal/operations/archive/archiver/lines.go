@@ -8,7 +8,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/internal/operations/archive"
-	"waybill/internal/platform/columns"
 )
 
 // invoiceDay is one carrier's settled invoices of one date that still have lines to archive.
@@ -50,29 +49,6 @@ func (a *Archiver) moveLines(ctx context.Context, cutoff time.Time, after func(P
 
 // takeLines deletes up to limit settled lines of the invoices, and returns them.
 func takeLines(ctx context.Context, tx pgx.Tx, invoiceIDs []int64, limit int) ([]archive.Line, error) {
-	var l archive.Line
-	selected := columns.List{
-		columns.Read("s.invoice_id", &l.InvoiceID),
-		columns.Read("v.carrier", &l.Carrier),
-		columns.Read("v.account", &l.Account),
-		columns.Read("v.invoice_no", &l.InvoiceNo),
-		columns.Read("v.invoice_date - date '1970-01-01'", &l.InvoiceDate),
-		columns.Read("v.currency", &l.Currency),
-		columns.Read("s.file_id", &l.FileID),
-		columns.Read("s.row_no", &l.RowNo),
-		columns.Read("s.line_no", &l.LineNo),
-		columns.Read("s.kind", &l.Kind),
-		columns.Read("s.correction", &l.Correction),
-		columns.Read("s.informative", &l.Informative),
-		columns.Read("s.tracking_no", &l.TrackingNo),
-		columns.Read("s.master_no", &l.MasterNo),
-		columns.Read("s.original_no", &l.OriginalNo),
-		columns.Read("s.carrier_label_id", &l.CarrierLabelID),
-		columns.Read("s.reference", &l.Reference),
-		columns.Read("s.ship_date - date '1970-01-01'", &l.ShipDate),
-		columns.Read("s.charge_text", &l.ChargeText),
-		columns.Read("s.cents", &l.Cents),
-	}
 	rows, _ := tx.Query(ctx, `
 		WITH taken AS (
 			DELETE FROM invoice_lines WHERE ctid = ANY (ARRAY(
@@ -83,10 +59,12 @@ func takeLines(ctx context.Context, tx pgx.Tx, invoiceIDs []int64, limit int) ([
 			))
 			RETURNING *
 		)
-		SELECT `+selected.SQL()+`
+		SELECT s.invoice_id, v.carrier, v.account, v.invoice_no, v.invoice_date - date '1970-01-01' AS invoice_date, v.currency,
+			s.file_id, s.row_no, s.line_no, s.kind, s.correction, s.informative, s.tracking_no, s.master_no, s.original_no,
+			s.carrier_label_id, s.reference, s.ship_date - date '1970-01-01' AS ship_date, s.charge_text, s.cents
 		FROM taken AS s JOIN invoices AS v USING (invoice_id)
 		ORDER BY s.invoice_id, s.row_no, s.line_no, s.cents`, invoiceIDs, limit)
-	return pgx.CollectRows(rows, columns.RowTo(selected, &l))
+	return pgx.CollectRows(rows, pgx.RowToStructByName[archive.Line])
 }
 
 // indexCharges records under which tracking numbers an evaluation must load file $1: those on its lines, and those of

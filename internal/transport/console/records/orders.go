@@ -12,7 +12,6 @@ import (
 	"waybill/carrier"
 	"waybill/internal/operations/accountid"
 	"waybill/internal/operations/archive"
-	"waybill/internal/platform/columns"
 	"waybill/outbox"
 )
 
@@ -35,8 +34,8 @@ type Parcel struct {
 	Pieces    int
 
 	// Customer is the recipient, or the sender of a return. It is empty unless personal data was asked for.
-	Customer carrier.Address
-	Return   bool
+	Customer carrier.Address `db:"-"`
+	Return   bool            `db:"-"`
 }
 
 // Order returns all parcels and versions of the order that p belongs to.
@@ -58,46 +57,34 @@ func (s Store) Load(ctx context.Context, ids []uuid.UUID, personal bool) ([]Parc
 	if err != nil {
 		return nil, err
 	}
-	var p Parcel
-	var request []byte
-	selected := columns.List{
-		columns.Read("i.intent_id", &p.ID),
-		columns.Read("i.shop", &p.Shop),
-		columns.Read("coalesce(i.order_text, i.order_id::text)", &p.Order),
-		columns.Read("i.parcel_no", &p.ParcelNo),
-		columns.Read("i.label_version", &p.Version),
-		columns.Read("i.attempts", &p.Attempts),
-		columns.Read(accountid.NameSQL("i.carrier"), &p.Carrier),
-		columns.Read("coalesce(l.service, i.request ->> 'service', '')", &p.Service),
-		columns.Read("i.reference", &p.Reference),
-		columns.Read(`CASE
+	rows, _ := db.Query(ctx, `
+		SELECT i.intent_id AS id, i.shop, coalesce(i.order_text, i.order_id::text) AS "order", i.parcel_no, i.label_version AS version,
+			i.attempts, i.reference, i.created_at, i.pieces, CASE WHEN $2 THEN i.request END AS request,
+			`+accountid.NameSQL("i.carrier")+` AS carrier, coalesce(l.service, i.request ->> 'service', '') AS service,
+			CASE
 				WHEN i.end_reason IN ('cancelled', 'expired') THEN i.end_reason
 				WHEN i.state <> 'purchased' OR l.void_state = 'none' THEN i.state
 				WHEN l.void_state = 'voided' THEN 'voided'
 				ELSE 'void_' || l.void_state
-			END`, &p.Status),
-		columns.Read("i.settled_by IS NOT DISTINCT FROM 'person'", &p.Manual),
-		columns.Read(`coalesce(CASE WHEN i.state = 'in_doubt' THEN (
+			END AS status,
+			i.settled_by IS NOT DISTINCT FROM 'person' AS manual,
+			coalesce(CASE WHEN i.state = 'in_doubt' THEN (
 				SELECT reason FROM carrier_calls WHERE intent_id = i.intent_id ORDER BY call_id + 0 DESC LIMIT 1
-			) END, '')`, &p.LastReason),
-		columns.Read("coalesce(l.tracking_no, '')", &p.TrackingNo),
-		columns.Read("coalesce(l.cost_cents, 0)", &p.CostCents),
-		columns.Read("CASE WHEN NOT l.cost_unknown THEN l.currency ELSE '' END", &p.Currency),
-		columns.Read("i.created_at", &p.CreatedAt),
-		columns.Read("i.pieces", &p.Pieces),
-		columns.Read("CASE WHEN $2 THEN i.request END", &request),
-	}
-	rows, _ := db.Query(ctx, `
-		SELECT `+selected.SQL()+`
+			) END, '') AS last_reason,
+			coalesce(l.tracking_no, '') AS tracking_no, coalesce(l.cost_cents, 0) AS cost_cents,
+			CASE WHEN NOT l.cost_unknown THEN l.currency ELSE '' END AS currency
 		FROM unnest($1::uuid[]) WITH ORDINALITY AS t (intent_id, no)
 		CROSS JOIN LATERAL (SELECT * FROM label_intents WHERE intent_id = t.intent_id LIMIT 1) AS i
 		LEFT JOIN LATERAL (SELECT * FROM labels WHERE intent_id = i.intent_id AND lost_no = 0 LIMIT 1) AS l ON true
 		ORDER BY t.no`, ids, personal)
 	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (Parcel, error) {
-		err := selected.Scan(row)
-		shipment := parseSearchable(request)
+		p, err := pgx.RowToStructByName[struct {
+			Parcel
+			Request []byte
+		}](row)
+		shipment := parseSearchable(p.Request)
 		p.Customer, p.Return = shipment.customer(), shipment.Return
-		return p, err
+		return p.Parcel, err
 	})
 }
 
