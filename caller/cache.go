@@ -3,6 +3,7 @@ package caller
 import (
 	"context"
 	"fmt"
+	"maps"
 	"sync"
 	"time"
 
@@ -110,11 +111,7 @@ func (c *cache) read(ctx context.Context, keyID string) (record, error) {
 
 // shrink forgets the strangers, and everybody if that makes no room. The mutex is held.
 func (c *cache) shrink() {
-	for id, known := range c.records {
-		if !known.valid {
-			delete(c.records, id)
-		}
-	}
+	maps.DeleteFunc(c.records, func(_ string, known remembered) bool { return !known.valid })
 	if len(c.records) >= maxRecords {
 		clear(c.records)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
 const (
@@ -28,23 +29,22 @@ type metrics struct {
 }
 
 func newMetrics(registry prometheus.Registerer) metrics {
-	m := metrics{
-		sent: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+	with := promauto.With(registry)
+	return metrics{
+		sent: with.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "waybill_webhook_seconds",
 			Help:    "Time of one request to a caller's endpoint, by outcome: accepted, refused, timed_out, unreachable, forbidden.",
 			Buckets: []float64{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 15},
 		}, []string{"outcome"}),
-		oldest: prometheus.NewGauge(prometheus.GaugeOpts{
+		oldest: with.NewGauge(prometheus.GaugeOpts{
 			Name: "waybill_webhook_oldest_due_seconds",
 			Help: "Age of the oldest undelivered event.",
 		}),
-		oldestForKafka: prometheus.NewGauge(prometheus.GaugeOpts{
+		oldestForKafka: with.NewGauge(prometheus.GaugeOpts{
 			Name: "waybill_kafka_oldest_due_seconds",
 			Help: "Age of the oldest event that Kafka has not acknowledged. Workers without brokers report it too.",
 		}),
 	}
-	registry.MustRegister(m.sent, m.oldest, m.oldestForKafka)
-	return m
 }
 
 // Gauge reads into the metrics for how long the oldest event has been due.

@@ -6,6 +6,8 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+
+	"waybill/internal/platform/columns"
 )
 
 // topicQueue selects the events that endpoint e publishes next, in order. A failure of the topic does not count
@@ -75,10 +77,7 @@ func (s *Sender) takeInOrder(ctx context.Context, id uuid.UUID, most int) (due [
 func (s *Sender) renew(ctx context.Context, id uuid.UUID, batch []delivery) error {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	events := make([]uuid.UUID, len(batch))
-	for i, d := range batch {
-		events[i] = d.eventID
-	}
+	events := columns.Values(batch, func(d *delivery) uuid.UUID { return d.eventID })
 	_, err := s.db.Exec(ctx, `
 		UPDATE webhook_deliveries SET next_at = clock_timestamp() + make_interval(secs => $3)
 		WHERE endpoint_id = $1 AND event_id = ANY ($2) AND ended_at IS NULL`, replan, id, events, topicLease.Seconds())

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 	"go.uber.org/zap"
 )
 
@@ -16,28 +17,25 @@ type metrics struct {
 }
 
 func newMetrics(reg prometheus.Registerer) *metrics {
-	m := &metrics{
-		missing: prometheus.NewCounter(prometheus.CounterOpts{
+	with := promauto.With(reg)
+	return &metrics{
+		missing: with.NewCounter(prometheus.CounterOpts{
 			Name: "waybill_documents_missing_total",
 			Help: "Reads of a document whose object is missing from object storage or does not match its checksum.",
 		}),
-		owned: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		owned: with.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "waybill_document_store_owned",
 			Help: "1 while this database has proved that it owns the store. At 0, nothing is uploaded to it or deleted from it.",
 		}, []string{"store"}),
-		queued: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		queued: with.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "waybill_document_deletions_queued",
 			Help: "Objects that wait to be deleted from object storage.",
 		}, nil),
-		oldest: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		oldest: with.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "waybill_oldest_document_deletion_seconds",
 			Help: "Age of the oldest queued deletion of an object.",
 		}, nil),
 	}
-	if reg != nil {
-		reg.MustRegister(m.missing, m.owned, m.queued, m.oldest)
-	}
-	return m
 }
 
 // ReportMissing counts and logs a document that cannot be served from its object.

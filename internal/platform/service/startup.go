@@ -44,10 +44,8 @@ func (s Startup) Start(ctx context.Context, db Database, adminAddr string, logge
 	}
 	defer func() { _ = admin.server.Close() }()
 	err = s.await(ctx, db, logger.With(zap.Stringer("admin_addr", admin.Addr)))
-	select {
-	case <-ctx.Done():
+	if ctx.Err() != nil {
 		return nil
-	default:
 	}
 	if err != nil {
 		return err

@@ -140,8 +140,7 @@ func NewIntentBody(i outbox.Intent) IntentBody {
 		Waiting:          newWaitingBody(i.Waiting),
 	}
 	if i.FinishedAt != nil {
-		finished := i.FinishedAt.UTC()
-		body.FinishedAt = &finished
+		body.FinishedAt = new(i.FinishedAt.UTC())
 	}
 	return body
 }

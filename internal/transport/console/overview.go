@@ -106,9 +106,7 @@ func (c *Console) showOverview(r *request) error {
 		return err
 	}
 	for i, a := range accounts { // This API may still have an account that the workers lack.
-		if slices.ContainsFunc(removed, func(r outbox.RemovedAccount) bool { return r.Carrier == a.Carrier }) {
-			accounts[i].Removed = true
-		}
+		accounts[i].Removed = slices.ContainsFunc(removed, func(r outbox.RemovedAccount) bool { return r.Carrier == a.Carrier })
 	}
 	removed = slices.DeleteFunc(removed, func(r outbox.RemovedAccount) bool { return r.Open() == 0 })
 	disagreements := running.Disagreements()

@@ -1,6 +1,7 @@
 package grpcapi
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"net/http"
@@ -91,10 +92,7 @@ func describe(refused *problem.Error, requestID string) (text string, details []
 	}
 	maps.DeleteFunc(metadata, func(_, value string) bool { return value == "" })
 	details = append(details, &errdetails.ErrorInfo{Reason: strings.ToUpper(string(d.Code)), Domain: errorDomain, Metadata: metadata})
-	text = d.Detail
-	if text == "" {
-		text = d.Title
-	}
+	text = cmp.Or(d.Detail, d.Title)
 	if violations := fieldViolations(d.Errors); len(violations) > 0 {
 		// Many clients show only the message.
 		text = "Invalid request: " + violations[0].GetField() + " " + violations[0].GetDescription()
