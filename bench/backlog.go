@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"time"
+
+	"waybill/internal/platform/loop"
 )
 
 // backlog compares the drain rate of a backlog with that of one ten times as large.
@@ -36,10 +38,7 @@ func (s *stack) drainRate(size int64) (float64, error) {
 	}
 	const warmUp = 5 * time.Second
 	from, window := time.Now().Add(warmUp), 2*s.run.settings.Duration
-	select {
-	case <-time.After(warmUp + window):
-	case <-s.run.ctx.Done():
-	}
+	_ = loop.Sleep(s.run.ctx, warmUp+window) // The query reports an interruption.
 	var rate float64
 	err := s.db.QueryRow(s.run.ctx, `
 		SELECT count(*) / extract(epoch FROM max(bought_at) - $1)::float8 FROM labels WHERE bought_at >= $1`, from).Scan(&rate)

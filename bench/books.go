@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"time"
+
+	"waybill/internal/platform/loop"
 )
 
 // books are the questions that tell what has become of orders.
@@ -32,8 +34,6 @@ var ours = books{
 
 // drain waits until every order has ended. It looks seldom: looking costs what it waits for.
 func (s *stack) drain() error {
-	ticker := time.NewTicker(200 * time.Millisecond)
-	defer ticker.Stop()
 	for {
 		var open bool
 		if err := s.db.QueryRow(s.run.ctx, s.books.open).Scan(&open); err != nil {
@@ -45,10 +45,8 @@ func (s *stack) drain() error {
 		if !open {
 			return nil
 		}
-		select {
-		case <-ticker.C:
-		case <-s.run.ctx.Done():
-			return s.run.ctx.Err()
+		if err := loop.Sleep(s.run.ctx, 200*time.Millisecond); err != nil {
+			return err
 		}
 	}
 }

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"waybill/internal/platform/loop"
 )
 
 // consolePages are the measured pages. A search for a complete identifier leads to an order's page.
@@ -208,14 +210,10 @@ func (b browser) timePages(ctx context.Context) (medians []float64, err error) {
 }
 
 func (b browser) browse(ctx context.Context) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(time.Second):
-		}
+	for loop.Sleep(ctx, time.Second) == nil {
 		if err := b.open(ctx, browsedPages[rand.N(len(browsedPages))]); err != nil && ctx.Err() == nil { //nolint:gosec // G404: not a secret.
 			return err
 		}
 	}
+	return nil
 }

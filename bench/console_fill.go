@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"waybill/internal/platform/loop"
 )
 
 // historyRows numbers the orders from $1 to $2, of $3 that were bought recently at 100 per second. Its ids ascend with time, as real ones do.
@@ -98,10 +100,7 @@ func (s *stack) indexHistory() (time.Duration, error) {
 	before, err := s.spent()
 	began := time.Now()
 	for done := false; err == nil && !done; {
-		select {
-		case <-s.run.ctx.Done():
-		case <-time.After(time.Second):
-		}
+		_ = loop.Sleep(s.run.ctx, time.Second) // The query reports an interruption.
 		err = s.db.QueryRow(s.run.ctx, `
 			SELECT EXISTS (SELECT FROM order_search_progress WHERE verified_at >= (
 				SELECT max(created_at) FROM label_intents WHERE created_at < now() - interval '10 minutes'
@@ -115,11 +114,4 @@ func (s *stack) indexHistory() (time.Duration, error) {
 	return after.ours() - before.ours(), errors.Join(err, s.tidy())
 }
 
-func (s *stack) tidy() error {
-	for _, sql := range []string{`VACUUM (ANALYZE)`, `CHECKPOINT`} {
-		if _, err := s.db.Exec(s.run.ctx, sql); err != nil {
-			return err
-		}
-	}
-	return nil
-}
+func (s *stack) tidy() error { return s.exec(`VACUUM (ANALYZE)`, `CHECKPOINT`) }

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/jackc/pgx/v5"
 )
 
 // tick is the unit in which Linux counts processor time for /proc, on every machine.
@@ -63,21 +65,14 @@ func (s *stack) postgresTime(sum map[string]time.Duration) error {
 	if err != nil {
 		return err
 	}
-	rows, err := s.db.Query(s.run.ctx, `SELECT pid, application_name FROM pg_stat_activity WHERE backend_type = 'client backend'`)
-	if err != nil {
-		return fmt.Errorf("asking whom Postgres works for: %w", err)
-	}
-	defer rows.Close()
+	rows, _ := s.db.Query(s.run.ctx, `SELECT pid, application_name FROM pg_stat_activity WHERE backend_type = 'client backend'`)
 	clients := map[int]string{}
-	for rows.Next() {
-		var pid int
-		var client string
-		if err := rows.Scan(&pid, &client); err != nil {
-			return fmt.Errorf("asking whom Postgres works for: %w", err)
-		}
-		clients[pid] = client
-	}
-	if err := rows.Err(); err != nil {
+	var backend int
+	var client string
+	if _, err := pgx.ForEachRow(rows, []any{&backend, &client}, func() error {
+		clients[backend] = client
+		return nil
+	}); err != nil {
 		return fmt.Errorf("asking whom Postgres works for: %w", err)
 	}
 	own, reaped, err := processTimes(postmaster)

@@ -8,6 +8,7 @@ import (
 
 	"waybill/carrier/sim/simserver"
 	"waybill/client"
+	"waybill/internal/platform/loop"
 )
 
 // The setting of the dispatch parts.
@@ -107,16 +108,6 @@ func (w *warehouse) orderBatches(n int, order client.LabelRequest) error {
 	return nil
 }
 
-// sleep waits for a time, unless the run is interrupted.
-func (w *warehouse) sleep(d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-w.run.ctx.Done():
-		return w.run.ctx.Err()
-	}
-}
-
 // awaitQuery polls a boolean query until it is true.
 func (w *warehouse) awaitQuery(what, query string) error {
 	const timeout = 5 * time.Minute
@@ -125,7 +116,7 @@ func (w *warehouse) awaitQuery(what, query string) error {
 		if err := w.db.QueryRow(w.run.ctx, query).Scan(&done); err != nil || done {
 			return err
 		}
-		if err := w.sleep(time.Second); err != nil {
+		if err := loop.Sleep(w.run.ctx, time.Second); err != nil {
 			return err
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"waybill/internal/platform/loop"
 )
 
 const (
@@ -42,7 +44,7 @@ func (w *warehouse) writesPerLabel(backlog int) (float64, error) {
 	var rows [2]int64
 	var labels [2]int
 	for i, wait := range []time.Duration{statisticsLag, min(6*w.run.settings.Duration, time.Minute)} {
-		if err := w.sleep(wait); err != nil {
+		if err := loop.Sleep(w.run.ctx, wait); err != nil {
 			return 0, err
 		}
 		labels[i], _ = w.carriers["sim"].charged()
@@ -94,7 +96,7 @@ func (r *run) held() error {
 // restingCPU lets the stack settle, then returns the percentage of a core that the workers and Postgres use.
 // The workers' metrics are scraped meanwhile, as in production.
 func (w *warehouse) restingCPU(settle, window time.Duration) (float64, error) {
-	if err := w.sleep(settle); err != nil {
+	if err := loop.Sleep(w.run.ctx, settle); err != nil {
 		return 0, err
 	}
 	err := w.awaitQuery("autovacuum has finished", `SELECT NOT EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'autovacuum worker')`)
@@ -109,7 +111,7 @@ func (w *warehouse) restingCPU(settle, window time.Duration) (float64, error) {
 				return 0, err
 			}
 		}
-		if err := w.sleep(min(left, scrapeInterval)); err != nil {
+		if err := loop.Sleep(w.run.ctx, min(left, scrapeInterval)); err != nil {
 			return 0, err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"waybill/carrier/sim/simserver"
 	"waybill/client"
+	"waybill/internal/platform/loop"
 )
 
 // cheapest orders a batch whose cheaper choice is the account with a request limit.
@@ -78,7 +79,7 @@ func (w *warehouse) runaway(orders int) (labels int, cents int64, err error) {
 	}
 	for before := -1; labels != before && labels <= orders; {
 		before = labels
-		if err := w.sleep(quiet); err != nil {
+		if err := loop.Sleep(w.run.ctx, quiet); err != nil {
 			return 0, 0, err
 		}
 		labels, cents = w.carriers["sim"].charged()

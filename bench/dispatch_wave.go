@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"waybill/internal/platform/loop"
 	"waybill/test/load"
 )
 
@@ -35,7 +36,7 @@ func (r *run) wave() error {
 			return err
 		}
 		// The carrier logs a request when it ends.
-		if err := w.sleep(r.settings.Wave + 2*dispatchLatency - time.Since(began)); err != nil {
+		if err := loop.Sleep(w.run.ctx, r.settings.Wave+2*dispatchLatency-time.Since(began)); err != nil {
 			return err
 		}
 		arrivals, err := w.carriers["sim"].arrivals()

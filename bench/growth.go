@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"waybill/internal/platform/loop"
 )
 
 const (
@@ -85,17 +87,15 @@ func (s *stack) fill(keys, stride int64) error {
 		}
 	}
 	// What filling has left to be written is not the service's doing.
-	for _, sql := range append(restore, `VACUUM (ANALYZE) idempotency_keys`, `CHECKPOINT`) {
-		if _, err := s.db.Exec(s.run.ctx, sql); err != nil {
-			return fmt.Errorf("settling the keys that were made: %w", err)
-		}
+	if err := s.exec(append(restore, `VACUUM (ANALYZE) idempotency_keys`, `CHECKPOINT`)...); err != nil {
+		return fmt.Errorf("settling the keys that were made: %w", err)
 	}
 	return nil
 }
 
 // dropIndexes drops the indexes of the keys, which are made sooner than kept, and returns what makes them.
 func (s *stack) dropIndexes() (restore []string, err error) {
-	rows, err := s.db.Query(s.run.ctx, `
+	rows, _ := s.db.Query(s.run.ctx, `
 		SELECT
 			CASE WHEN c.conname IS NULL THEN 'DROP INDEX ' || i.indexrelid::regclass
 				ELSE 'ALTER TABLE idempotency_keys DROP CONSTRAINT ' || c.conname
@@ -106,9 +106,6 @@ func (s *stack) dropIndexes() (restore []string, err error) {
 		FROM pg_index AS i
 		LEFT JOIN pg_constraint AS c ON c.conindid = i.indexrelid AND c.conrelid = i.indrelid
 		WHERE i.indrelid = 'idempotency_keys'::regclass`)
-	if err != nil {
-		return nil, fmt.Errorf("reading the keys' indexes: %w", err)
-	}
 	var drops []string
 	var drop, make string
 	if _, err := pgx.ForEachRow(rows, []any{&drop, &make}, func() error {
@@ -117,10 +114,8 @@ func (s *stack) dropIndexes() (restore []string, err error) {
 	}); err != nil {
 		return nil, fmt.Errorf("reading the keys' indexes: %w", err)
 	}
-	for _, sql := range drops {
-		if _, err := s.db.Exec(s.run.ctx, sql); err != nil {
-			return nil, fmt.Errorf("dropping the keys' indexes: %w", err)
-		}
+	if err := s.exec(drops...); err != nil {
+		return nil, fmt.Errorf("dropping the keys' indexes: %w", err)
 	}
 	return restore, nil
 }
@@ -181,13 +176,9 @@ func (s *stack) sweep() error {
 	if err := s.startWorker(nil); err != nil {
 		return err
 	}
-	ticker := time.NewTicker(200 * time.Millisecond)
-	defer ticker.Stop()
 	for left := true; left && time.Since(began) < time.Minute; {
-		select {
-		case <-ticker.C:
-		case <-s.run.ctx.Done():
-			return s.run.ctx.Err()
+		if err := loop.Sleep(s.run.ctx, 200*time.Millisecond); err != nil {
+			return err
 		}
 		err := s.db.QueryRow(s.run.ctx, `
 			SELECT EXISTS (SELECT 1 FROM idempotency_keys WHERE state = 'completed' AND expires_at < now())`).Scan(&left)

@@ -1,10 +1,8 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"sync/atomic"
 	"time"
@@ -93,23 +91,15 @@ func (s *stack) httpSender() sender {
 	return func(ctx context.Context, n int64) (bool, error) {
 		body := fmt.Appendf(nil, `{"order_id":%d,"parcel_no":1,"service":"ground","weight_g":1450,"ship_to":{"name":"Ada Jones",`+
 			`"street1":"12 Elm Street","city":"Portland","state":"OR","postal_code":"97205","country":"US"}}`, n)
-		req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.api.url+"/v1/labels", bytes.NewReader(body))
-		if err != nil {
-			return false, err
+		code, text, err := fetch(ctx, client, http.MethodPost, s.api.url+"/v1/labels", http.Header{
+			"Authorization":   {"Bearer " + s.key},
+			"Content-Type":    {"application/json"},
+			"Idempotency-Key": {fmt.Sprint("label:", n)},
+		}, body)
+		if err == nil && code != http.StatusAccepted && code != http.StatusServiceUnavailable {
+			err = fmt.Errorf("an order got status %d: %.200q", code, text)
 		}
-		req.Header.Set("Authorization", "Bearer "+s.key)
-		req.Header.Set("Content-Type", "application/json")
-		req.Header.Set("Idempotency-Key", fmt.Sprint("label:", n))
-		resp, err := client.Do(req)
-		if err != nil {
-			return false, err
-		}
-		defer func() { _ = resp.Body.Close() }()
-		text, err := io.ReadAll(resp.Body)
-		if err == nil && resp.StatusCode != http.StatusAccepted && resp.StatusCode != http.StatusServiceUnavailable {
-			err = fmt.Errorf("an order got status %d: %.200q", resp.StatusCode, text)
-		}
-		return resp.StatusCode == http.StatusAccepted, err
+		return code == http.StatusAccepted, err
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"time"
@@ -64,20 +63,10 @@ func (s *stack) requestPrint(ids []string) error {
 	if err != nil {
 		return err
 	}
-	req, err := http.NewRequestWithContext(s.run.ctx, http.MethodPost, s.api.url+"/v1/prints", bytes.NewReader(body))
-	if err != nil {
-		return err
-	}
-	req.Header.Set("Authorization", "Bearer "+s.key)
-	req.Header.Set("Content-Type", "application/json")
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = resp.Body.Close() }()
-	pdf, err := io.ReadAll(resp.Body)
+	header := http.Header{"Authorization": {"Bearer " + s.key}, "Content-Type": {"application/json"}}
+	status, pdf, err := fetch(s.run.ctx, http.DefaultClient, http.MethodPost, s.api.url+"/v1/prints", header, body)
 	if images := bytes.Count(pdf, []byte("/Subtype/Image")); err == nil && images != waveLabels {
-		err = fmt.Errorf("printing returned status %d with %d labels: %.200q", resp.StatusCode, images, pdf)
+		err = fmt.Errorf("printing returned status %d with %d labels: %.200q", status, images, pdf)
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -137,16 +138,7 @@ func (p *program) pid() int { return p.cmd.Process.Pid }
 
 // metric reads one value of what a service tells its operators.
 func (p *program) metric(ctx context.Context, name string) (float64, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, p.admin+"/metrics", nil)
-	if err != nil {
-		return 0, err
-	}
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return 0, fmt.Errorf("reading the metrics of %s: %w", p.name, err)
-	}
-	defer resp.Body.Close()
-	text, err := io.ReadAll(resp.Body)
+	_, text, err := fetch(ctx, http.DefaultClient, http.MethodGet, p.admin+"/metrics", nil, nil)
 	if err != nil {
 		return 0, fmt.Errorf("reading the metrics of %s: %w", p.name, err)
 	}
@@ -156,4 +148,20 @@ func (p *program) metric(ctx context.Context, name string) (float64, error) {
 		}
 	}
 	return 0, fmt.Errorf("%s has no metric %s", p.name, name)
+}
+
+// fetch sends an HTTP request and reads the whole response.
+func fetch(ctx context.Context, client *http.Client, method, url string, header http.Header, body []byte) (status int, response []byte, err error) {
+	req, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
+	if err != nil {
+		return 0, nil, err
+	}
+	maps.Copy(req.Header, header)
+	resp, err := client.Do(req)
+	if err != nil {
+		return 0, nil, err
+	}
+	defer resp.Body.Close()
+	response, err = io.ReadAll(resp.Body)
+	return resp.StatusCode, response, err
 }

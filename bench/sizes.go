@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"waybill/internal/platform/loop"
 )
 
 // size is how large the tables are that should stop growing, some time into a load.
@@ -22,14 +24,7 @@ func (s *stack) watchSizes() (stop func() ([]size, error)) {
 	var failed error
 	var watching sync.WaitGroup
 	watching.Go(func() {
-		ticker := time.NewTicker(5 * time.Second)
-		defer ticker.Stop()
-		for {
-			select {
-			case <-ticker.C:
-			case <-ctx.Done():
-				return
-			}
+		for loop.Sleep(ctx, 5*time.Second) == nil {
 			now := size{Seconds: time.Since(began).Seconds()}
 			err := s.db.QueryRow(s.run.ctx, `
 				SELECT pg_total_relation_size('idempotency_keys'), pg_total_relation_size('river_job')`).Scan(&now.Keys, &now.Jobs)

@@ -206,6 +206,16 @@ func (s *stack) operate(args ...string) (string, error) {
 	return strings.TrimSpace(string(key)), nil
 }
 
+// exec runs SQL statements in order, and stops at the first error.
+func (s *stack) exec(statements ...string) error {
+	for _, sql := range statements {
+		if _, err := s.db.Exec(s.run.ctx, sql); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // load makes a load of new orders.
 func (s *stack) load() (*load.Load, error) {
 	return s.loadOf(func() int64 { return s.orders.Add(1) })

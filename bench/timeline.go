@@ -9,6 +9,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/go-analyze/charts"
+	"github.com/jackc/pgx/v5"
 
 	"waybill/test/load"
 )
@@ -45,20 +46,16 @@ func (s *stack) timeline(shots []load.Shot, began time.Time) ([]second, error) {
 	for i, h := range took {
 		at(i).P50, at(i).P99 = ms(h, 50), ms(h, 99)
 	}
-	rows, err := s.db.Query(s.run.ctx, s.books.history, began)
-	if err != nil {
+	rows, _ := s.db.Query(s.run.ctx, s.books.history, began)
+	var i int
+	var bought int64
+	if _, err := pgx.ForEachRow(rows, []any{&i, &bought}, func() error {
+		at(i).Bought = bought
+		return nil
+	}); err != nil {
 		return nil, fmt.Errorf("reading when labels were bought: %w", err)
 	}
-	defer rows.Close()
-	for rows.Next() {
-		var i int
-		var n int64
-		if err := rows.Scan(&i, &n); err != nil {
-			return nil, fmt.Errorf("reading when labels were bought: %w", err)
-		}
-		at(i).Bought = n
-	}
-	return line, rows.Err()
+	return line, nil
 }
 
 // plot draws a timeline into a file.

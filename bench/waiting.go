@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
+	"github.com/jackc/pgx/v5"
 
 	"waybill/test/load"
 )
@@ -67,21 +68,14 @@ func (r *run) waiting() error {
 // lateness is by how much answers came after their labels' commits, while as many waited as ever do.
 // Postgres notes the time of a commit just before it flushes it, so the flush is part of it.
 func (s *stack) lateness(shots []load.Shot, began time.Time) (*hdrhistogram.Histogram, error) {
-	rows, err := s.db.Query(s.run.ctx, `SELECT order_id, pg_xact_commit_timestamp(xmin) FROM labels`)
-	if err != nil {
-		return nil, fmt.Errorf("reading when labels were committed: %w", err)
-	}
-	defer rows.Close()
+	rows, _ := s.db.Query(s.run.ctx, `SELECT order_id, pg_xact_commit_timestamp(xmin) FROM labels`)
 	committed := map[int64]time.Time{}
-	for rows.Next() {
-		var order int64
-		var at time.Time
-		if err := rows.Scan(&order, &at); err != nil {
-			return nil, fmt.Errorf("reading when labels were committed: %w", err)
-		}
-		committed[order] = at
-	}
-	if err := rows.Err(); err != nil {
+	var order int64
+	var commit time.Time
+	if _, err := pgx.ForEachRow(rows, []any{&order, &commit}, func() error {
+		committed[order] = commit
+		return nil
+	}); err != nil {
 		return nil, fmt.Errorf("reading when labels were committed: %w", err)
 	}
 	late := newHistogram()
