@@ -102,17 +102,17 @@ func (s *story) reconcile(ctx context.Context, name, plant string) (int, report,
 	if err != nil {
 		return 0, report{}, nil, err
 	}
-	file := filepath.Join(s.stack.dir, name+".csv")
-	if err := os.WriteFile(file, text, 0o600); err != nil {
-		return 0, report{}, nil, fmt.Errorf("writing the invoice: %w", err)
-	}
 	// The second invoice bears the number of the first: it is played, and not to be kept.
-	return s.reconcileFile(ctx, "sim", file, "--no-store")
+	return s.reconcileFile(ctx, "sim", name+".csv", text, "--no-store")
 }
 
-// reconcileFile has an invoice compared. It returns the exit status, the report, and the lines about
+// reconcileFile saves an invoice and reconciles it. It returns the exit status, the report, and the lines about
 // findings that it printed.
-func (s *story) reconcileFile(ctx context.Context, carrier, file, flag string) (int, report, []string, error) {
+func (s *story) reconcileFile(ctx context.Context, carrier, name string, invoice []byte, flag string) (int, report, []string, error) {
+	file := filepath.Join(s.stack.dir, name)
+	if err := os.WriteFile(file, invoice, 0o600); err != nil {
+		return 0, report{}, nil, fmt.Errorf("writing the invoice: %w", err)
+	}
 	out := file + "-report"
 	stdout, status, err := s.stack.run(ctx, "reconcile", "run", "--carrier", carrier,
 		flag, "--as-of", time.Now().UTC().Format(time.DateOnly), "--out", out, file)

@@ -93,7 +93,7 @@ func playAndCleanUp(ctx context.Context, t *teller, dir string) (err error) {
 		"WAYBILL_LEASE":           demoLease.String(),
 		"WAYBILL_CARRIER_TIMEOUT": demoTimeout.String(),
 		"FEDEX_SECRET":            "demo", // The simulator takes any.
-	}, true)
+	}, dir)
 	if err != nil {
 		return err
 	}

@@ -6,8 +6,6 @@ import (
 	"encoding/csv"
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"time"
 )
@@ -71,11 +69,7 @@ func (s *story) reconcileDoubt(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	file := filepath.Join(s.stack.dir, "fedex.csv")
-	if err := os.WriteFile(file, billingOnline(charge), 0o600); err != nil {
-		return fmt.Errorf("writing the invoice: %w", err)
-	}
-	status, r, _, err := s.reconcileFile(ctx, "fedex", file, "--settle")
+	status, r, _, err := s.reconcileFile(ctx, "fedex", "fedex.csv", billingOnline(charge), "--settle")
 	if err != nil {
 		return err
 	}
@@ -113,8 +107,7 @@ func (s *story) charged(ctx context.Context, reference string) (found entry, err
 func billingOnline(e entry) []byte {
 	day, amount := e.At.UTC().Format("20060102"), fmt.Sprintf("%d.%02d", e.AmountCents/100, e.AmountCents%100)
 	var file bytes.Buffer
-	w := csv.NewWriter(&file)
-	for _, row := range [][]string{
+	_ = csv.NewWriter(&file).WriteAll([][]string{ // Writing to memory cannot fail.
 		{
 			"Bill to Account Number", "Invoice Date", "Invoice Number", "Original Amount Due", "Express or Ground Tracking ID",
 			"Net Charge Amount", "Service Type", "Shipment Date", "Original Customer Reference",
@@ -124,9 +117,6 @@ func billingOnline(e entry) []byte {
 			fedexAccount, time.Now().UTC().Format("20060102"), "900000001", amount, e.TrackingNo,
 			amount, "FEDEX_GROUND", day, e.Reference, "Transportation Charge", amount,
 		},
-	} {
-		_ = w.Write(row) // Into memory.
-	}
-	w.Flush()
+	})
 	return file.Bytes()
 }

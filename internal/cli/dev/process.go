@@ -5,10 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"sync"
 	"syscall"
 	"time"
 
@@ -21,6 +22,8 @@ const (
 
 	// stopTimeout is more than a worker needs to finish its calls under the default lease.
 	stopTimeout = 45 * time.Second
+
+	pollInterval = 20 * time.Millisecond
 )
 
 // process is one running program of ours. What it prints goes to its log.
@@ -28,7 +31,9 @@ type process struct {
 	name string
 	log  string
 	cmd  *exec.Cmd
-	tee  *tee
+
+	// output reads what the log has gained since the program started. Earlier runs wrote to the same file.
+	output io.Reader
 
 	// ended is closed when it has ended; cmd.ProcessState then says how.
 	ended chan struct{}
@@ -37,14 +42,18 @@ type process struct {
 // startProcess starts a program in a process group of its own, so that Ctrl-C in a terminal does not
 // reach it: we stop what we have started, in order.
 func startProcess(name, program string, args, env []string, log string) (*process, error) {
-	file, err := os.OpenFile(log, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+	file, err := os.OpenFile(log, os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("opening the log of %s: %w", name, err)
 	}
-	p := &process{name: name, log: log, tee: newTee(file), ended: make(chan struct{})}
+	end, err := file.Seek(0, io.SeekEnd)
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("opening the log of %s: %w", name, err), file.Close())
+	}
+	p := &process{name: name, log: log, output: io.NewSectionReader(file, end, math.MaxInt64), ended: make(chan struct{})}
 	p.cmd = exec.Command(program, args...) //nolint:noctx // ends when it is stopped, not when somebody's context does
 	p.cmd.Env = env
-	p.cmd.Stdout, p.cmd.Stderr = p.tee, p.tee
+	p.cmd.Stdout, p.cmd.Stderr = file, file
 	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if err := p.cmd.Start(); err != nil {
 		return nil, errors.Join(fmt.Errorf("starting %s: %w", name, err), file.Close())
@@ -61,14 +70,23 @@ func startProcess(name, program string, args, env []string, log string) (*proces
 func (p *process) await(ctx context.Context, match func(line []byte) (string, bool)) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	found := p.tee.watch(match)
-	select {
-	case value := <-found:
-		return value, nil
-	case <-p.ended:
-		return "", fmt.Errorf("%s ended while it was starting (%s): %s", p.name, p.cmd.ProcessState, p.lastWords())
-	case <-ctx.Done():
-		return "", fmt.Errorf("waiting for %s to start: %w; its log is %s", p.name, ctx.Err(), p.log)
+	var text []byte
+	for {
+		more, _ := io.ReadAll(p.output) // The log is closed once the program has ended.
+		text = append(text, more...)
+		for line := range bytes.Lines(text) {
+			line, complete := bytes.CutSuffix(line, []byte("\n"))
+			if value, ok := match(line); ok && complete {
+				return value, nil
+			}
+		}
+		select {
+		case <-time.After(pollInterval):
+		case <-p.ended:
+			return "", fmt.Errorf("%s ended while it was starting (%s): %s", p.name, p.cmd.ProcessState, p.lastWords())
+		case <-ctx.Done():
+			return "", fmt.Errorf("waiting for %s to start: %w; its log is %s", p.name, ctx.Err(), p.log)
+		}
 	}
 }
 
@@ -85,12 +103,10 @@ func (p *process) lastWords() string {
 // stop asks it to end, and insists if it does not.
 func (p *process) stop() error {
 	_ = p.cmd.Process.Signal(syscall.SIGTERM) // an error means that it has ended
-	timer := time.NewTimer(stopTimeout)
-	defer timer.Stop()
 	select {
 	case <-p.ended:
 		return nil
-	case <-timer.C:
+	case <-time.After(stopTimeout):
 		p.kill()
 		return fmt.Errorf("%s did not stop within %s and was killed; its log is %s", p.name, stopTimeout, p.log)
 	}
@@ -104,62 +120,6 @@ func (p *process) kill() {
 
 // pid is its process id.
 func (p *process) pid() int { return p.cmd.Process.Pid }
-
-// tee copies lines to a log and shows them to whoever waits for one. Lines that were written before
-// somebody began to wait are shown too.
-type tee struct {
-	mu      sync.Mutex
-	file    *os.File
-	partial []byte
-	lines   [][]byte
-	match   func([]byte) (string, bool)
-	found   chan string
-}
-
-func newTee(file *os.File) *tee { return &tee{file: file, found: make(chan string, 1)} }
-
-// Write implements io.Writer.
-func (t *tee) Write(b []byte) (int, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.found != nil {
-		t.partial = append(t.partial, b...)
-		for {
-			line, rest, whole := bytes.Cut(t.partial, []byte("\n"))
-			if !whole {
-				break
-			}
-			t.lines, t.partial = append(t.lines, line), rest
-		}
-		t.look()
-	}
-	return t.file.Write(b)
-}
-
-// watch may be called once.
-func (t *tee) watch(match func([]byte) (string, bool)) <-chan string {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	found := t.found
-	t.match = match
-	t.look()
-	return found
-}
-
-// look shows the lines that came to whoever waits; once one was found, none is kept any more.
-func (t *tee) look() {
-	if t.match == nil {
-		return
-	}
-	for _, line := range t.lines {
-		if value, ok := t.match(line); ok {
-			t.found <- value
-			t.found, t.partial = nil, nil
-			break
-		}
-	}
-	t.lines = nil
-}
 
 // commandLine returns how to start one of Waybill's programs: as a subcommand of the waybill binary,
 // or as a file beside the dev binary.

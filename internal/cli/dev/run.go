@@ -63,7 +63,7 @@ func (c *runCmd) Run(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, db.close(context.WithoutCancel(ctx))) }()
-	s, err := newStack(dir, passedOn(), false)
+	s, err := newStack(dir, passedOn(), "")
 	if err != nil {
 		return err
 	}

@@ -29,13 +29,9 @@ type stack struct {
 	running []*process
 }
 
-// newStack prepares to start programs. With removeDir, dir goes too if we die without time to clean up.
-func newStack(dir string, env map[string]string, removeDir bool) (*stack, error) {
-	doomed := ""
-	if removeDir {
-		doomed = dir
-	}
-	g, err := startGuard(doomed)
+// newStack prepares to start programs. If this process dies without cleaning up, tempDir is removed, unless it is "".
+func newStack(dir string, env map[string]string, tempDir string) (*stack, error) {
+	g, err := startGuard(tempDir)
 	if err != nil {
 		return nil, err
 	}

@@ -219,14 +219,12 @@ func (s *story) crash(ctx context.Context) error {
 func await(ctx context.Context, what string, so func(context.Context) (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
 	for {
 		if done, err := so(ctx); err != nil || done {
 			return err
 		}
 		select {
-		case <-tick.C:
+		case <-time.After(pollInterval):
 		case <-ctx.Done():
 			return fmt.Errorf("waiting until %s: %w", what, ctx.Err())
 		}
