@@ -5,6 +5,7 @@ import (
 	"encoding/base32"
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"net/http"
 	"strings"
 
@@ -62,6 +63,13 @@ const (
 
 // Failures maps failures to responses.
 type Failures map[Failure]http.HandlerFunc
+
+// WithFailure returns a copy of the dialect that responds differently to one failure.
+func (d Dialect) WithFailure(f Failure, respond http.HandlerFunc) Dialect {
+	d.Failures = maps.Clone(d.Failures)
+	d.Failures[f] = respond
+	return d
+}
 
 func (p Purchase) fail(w http.ResponseWriter, r *http.Request, f Failure) {
 	if respond := p.Dialect.Failures[f]; respond != nil {

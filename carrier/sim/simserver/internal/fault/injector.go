@@ -1,6 +1,7 @@
 package fault
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -27,9 +28,7 @@ func (in *Injector) Set(f Faults) error {
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if f.Mode == "" {
-		f.Mode = in.current.Mode
-	}
+	f.Mode = cmp.Or(f.Mode, in.current.Mode)
 	in.current = f.clone()
 	return nil
 }

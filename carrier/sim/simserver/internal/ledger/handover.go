@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sync"
@@ -64,9 +65,7 @@ func (h *Handovers) AddManifest(m Manifest) Manifest {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	m.ID = fmt.Sprintf("9475%010d%08d", uint32(m.At.Unix()), len(h.manifests)+1) //nolint:gosec // G115: any ten digits will do.
-	if m.RequestID == "" {
-		m.RequestID = m.ID
-	}
+	m.RequestID = cmp.Or(m.RequestID, m.ID)
 	h.store.Save(manifestSection, m)
 	h.index(m)
 	return m

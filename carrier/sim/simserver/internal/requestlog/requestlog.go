@@ -3,6 +3,7 @@
 package requestlog
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -101,9 +102,7 @@ func (w statusWriter) WriteHeader(status int) {
 }
 
 func (w statusWriter) Write(b []byte) (int, error) {
-	if w.entry.Status == 0 {
-		w.entry.Status = http.StatusOK
-	}
+	w.entry.Status = cmp.Or(w.entry.Status, http.StatusOK)
 	return w.ResponseWriter.Write(b)
 }
 

@@ -52,13 +52,8 @@ func Total(service string, weightsG []int64) (cents int64) {
 // TransitDays returns the service's delivery time.
 func TransitDays(service string) int { return cmp.Or(tiers[service], ground).transitDays }
 
-// Quotes prices each service and formats it with write.
-func Quotes(services []string, weightG int64, write func(service string, cents int64) wire.Object) []wire.Object {
-	return QuotePieces(services, []int64{weightG}, write)
-}
-
-// QuotePieces is [Quotes] for a shipment of any number of parcels.
-func QuotePieces(services []string, weightsG []int64, write func(service string, cents int64) wire.Object) []wire.Object {
+// Quotes prices a shipment with each service, and formats each price with write.
+func Quotes(services []string, weightsG []int64, write func(service string, cents int64) wire.Object) []wire.Object {
 	var rates []wire.Object
 	for _, service := range services {
 		rates = append(rates, write(service, Total(service, weightsG)))

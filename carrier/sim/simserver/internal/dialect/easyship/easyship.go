@@ -188,7 +188,7 @@ var couriers = []string{
 
 func (s *server) rates(body gjson.Result) wire.Object {
 	weightG := wire.Grams(body.Get("parcels.0.total_actual_weight").Float(), weightUnits[body.Get("shipping_settings.units.weight").Str])
-	return wire.Object{"rates": tariff.Quotes(couriers, weightG, func(courier string, cents int64) wire.Object {
+	return wire.Object{"rates": tariff.Quotes(couriers, []int64{weightG}, func(courier string, cents int64) wire.Object {
 		return wire.Object{"courier_id": courier, "currency": s.Currency, "total_charge": wire.Amount(cents), "max_delivery_time": tariff.TransitDays(courier)}
 	})}
 }

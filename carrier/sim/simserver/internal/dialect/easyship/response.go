@@ -1,6 +1,7 @@
 package easyship
 
 import (
+	"cmp"
 	"encoding/json/jsontext"
 	"net/http"
 	"time"
@@ -134,9 +135,7 @@ func newShipment(r *http.Request, charge ledger.Record, withDocuments bool) ship
 
 // newDocuments puts a packing slip first, so that clients must select the label by category.
 func newDocuments(r *http.Request, charge ledger.Record, wanted string) []document {
-	if wanted == "" {
-		wanted = string(charge.Order.Format)
-	}
+	wanted = cmp.Or(wanted, string(charge.Order.Format))
 	label := document{Category: "label", Format: wanted, PageSize: "4x6", Required: true}
 	if wanted == "url" {
 		label.URL = new(wire.URL(r, "/easyship/files/"+charge.LabelID+".pdf"))

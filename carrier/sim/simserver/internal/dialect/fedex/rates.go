@@ -28,7 +28,7 @@ func (s *server) rates(w http.ResponseWriter, r *http.Request) {
 	for _, p := range v.Get("requestedPackageLineItems").Array() {
 		items = append(items, lineItem{Weight: weight{p.Get("weight.units").Str, p.Get("weight.value").Float()}, GroupPackageCount: p.Get("groupPackageCount").Int()})
 	}
-	reply(w, r, wire.Object{"rateReplyDetails": tariff.QuotePieces(offered, weights(items), s.rate)})
+	reply(w, r, wire.Object{"rateReplyDetails": tariff.Quotes(offered, weights(items), s.rate)})
 }
 
 func (s *server) rate(service string, cents int64) wire.Object {

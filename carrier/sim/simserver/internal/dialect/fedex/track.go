@@ -1,7 +1,6 @@
 package fedex
 
 import (
-	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -108,10 +107,7 @@ func (s *server) trackNumbers(w http.ResponseWriter, r *http.Request) {
 		refuseInvalid(w, r, "trackingInfo", "It must have 1 to 30 numbers.")
 		return
 	}
-	d := dialect
-	d.Failures = maps.Clone(failures)
-	d.Failures[core.AccountRefused] = forbidden
-	parcels, ok := s.Track(w, r, d, numbers...)
+	parcels, ok := s.Track(w, r, dialect.WithFailure(core.AccountRefused, forbidden), numbers...)
 	if !ok {
 		return
 	}

@@ -3,7 +3,6 @@ package native
 import (
 	"encoding/base64"
 	"fmt"
-	"maps"
 	"net/http"
 	"slices"
 
@@ -41,9 +40,7 @@ func (s *server) manifest(w http.ResponseWriter, r *http.Request) {
 	refuse := func(numbers []string) {
 		wire.Reply(w, http.StatusUnprocessableEntity, wire.Object{"code": "parcels_refused", "message": "Some parcels cannot be manifested.", "refused": numbers})
 	}
-	d := dialect
-	d.Failures = maps.Clone(d.Failures)
-	d.Failures[core.Undeliverable] = func(http.ResponseWriter, *http.Request) { refuse(list.TrackingNos[:1]) }
+	d := dialect.WithFailure(core.Undeliverable, func(http.ResponseWriter, *http.Request) { refuse(list.TrackingNos[:1]) })
 	s.Manifest(w, r, core.ManifestOrder{
 		Dialect: d, ShipDate: list.ShipDate, FormSize: maxManifested,
 		Choose: func() []string {

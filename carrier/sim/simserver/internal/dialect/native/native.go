@@ -152,7 +152,7 @@ func (s *server) rates(body gjson.Result) wire.Object {
 			weights = append(weights, weight.Int())
 		}
 	}
-	return wire.Object{"rates": tariff.QuotePieces(services, weights, func(service string, cents int64) wire.Object {
+	return wire.Object{"rates": tariff.Quotes(services, weights, func(service string, cents int64) wire.Object {
 		return wire.Object{"service": service, "cost_cents": cents, "currency": s.Currency, "delivery_days": tariff.TransitDays(service)}
 	})}
 }

@@ -157,7 +157,7 @@ func (s *server) rates(body gjson.Result) wire.Object {
 		weights = append(weights, wire.Grams(weight.Get("value").Float(), weightUnits[weight.Get("unit").Str]))
 	}
 	cost := func(cents int64) money { return newMoney(cents, s.Currency) }
-	return wire.Object{"rate_response": wire.Object{"rates": tariff.QuotePieces(services, weights, func(service string, cents int64) wire.Object {
+	return wire.Object{"rate_response": wire.Object{"rates": tariff.Quotes(services, weights, func(service string, cents int64) wire.Object {
 		return wire.Object{
 			"service_code": service, "delivery_days": tariff.TransitDays(service),
 			"shipping_amount": cost(cents - 45), "other_amount": cost(45), "insurance_amount": cost(0), "confirmation_amount": cost(0),

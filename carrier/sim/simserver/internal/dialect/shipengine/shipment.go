@@ -1,9 +1,9 @@
 package shipengine
 
 import (
-	"crypto/rand"
+	"cmp"
 	"fmt"
-	"math/big"
+	"math/rand/v2"
 	"net/http"
 
 	"waybill/carrier/sim/simserver/internal/ledger"
@@ -43,9 +43,7 @@ func (s *server) create(w http.ResponseWriter, r *http.Request) {
 	}
 	sh.ShipmentID, sh.ShipmentStatus = newShipmentID(), "pending"
 	sh.CreatedAt = s.Now().UTC()
-	if sh.ExternalShipmentID == "" {
-		sh.ExternalShipmentID = sh.ShipmentID
-	}
+	sh.ExternalShipmentID = cmp.Or(sh.ExternalShipmentID, sh.ShipmentID)
 	if !s.insert(sh) {
 		refuse(w, http.StatusBadRequest, apiError{
 			Type: "business_rules", Code: "identifier_conflict", Field: "external_shipment_id",
@@ -60,11 +58,7 @@ func (s *server) create(w http.ResponseWriter, r *http.Request) {
 }
 
 func newShipmentID() string {
-	n, err := rand.Int(rand.Reader, big.NewInt(1_000_000_000_000))
-	if err != nil {
-		panic(fmt.Sprintf("simserver: drawing an id: %v", err)) // crypto/rand does not fail.
-	}
-	return fmt.Sprintf("se-%012d", n)
+	return fmt.Sprintf("se-%012d", rand.Int64N(1_000_000_000_000)) //nolint:gosec // G404: not a secret.
 }
 
 // update replaces a shipment and keeps its ids.

@@ -31,12 +31,6 @@ func (s shipment) forEachPackage(rulesOf func(shipment) []rule) (rules []rule) {
 	return rules
 }
 
-func purchaseRulesOf(s shipment) []rule { return s.purchaseRules() }
-
-func quoteRulesOf(shop, transit bool) func(shipment) []rule {
-	return func(s shipment) []rule { return s.quoteRules(shop, transit) }
-}
-
 // countRules limit the number of packages. UPS takes 200, and the simulator's tracking numbers allow 99.
 func (s shipment) countRules() []rule {
 	n := s.Get("Package.#").Int()

@@ -41,20 +41,21 @@ func (s shipment) quoteRules(shop, transit bool) []rule {
 func (s *server) rates(w http.ResponseWriter, r *http.Request) {
 	s.Delay()
 	body, _ := wire.ReadValue(w, r) // an unreadable request breaks a rule
-	shipment, option := newShipment(gjson.GetBytes(body, "RateRequest.Shipment")), strings.ToLower(r.PathValue("option"))
+	sh, option := newShipment(gjson.GetBytes(body, "RateRequest.Shipment")), strings.ToLower(r.PathValue("option"))
 	shop := strings.HasPrefix(option, "shop")
-	if broken, ok := firstBroken(shipment.countRules(), shipment.forEachPackage(quoteRulesOf(shop, strings.HasSuffix(option, "timeintransit")))); ok {
+	rules := func(p shipment) []rule { return p.quoteRules(shop, strings.HasSuffix(option, "timeintransit")) }
+	if broken, ok := firstBroken(sh.countRules(), sh.forEachPackage(rules)); ok {
 		refuse(w, http.StatusBadRequest, broken.code, broken.message)
 		return
 	}
 	offered := services
 	if !shop {
-		offered = []string{shipment.text("Service.Code")}
-	} else if shipment.to == "US" && shipment.from == "US" {
+		offered = []string{sh.text("Service.Code")}
+	} else if sh.to == "US" && sh.from == "US" {
 		offered = services[:3]
 	}
-	rated := tariff.QuotePieces(offered, shipment.weights(), func(service string, cents int64) wire.Object {
-		cents += shipment.surcharge("PaymentDetails")
+	rated := tariff.Quotes(offered, sh.weights(), func(service string, cents int64) wire.Object {
+		cents += sh.surcharge("PaymentDetails")
 		return wire.Object{
 			"Service": wire.Object{"Code": service}, "TotalCharges": money(cents*5/4, s.Currency),
 			"NegotiatedRateCharges": wire.Object{"TotalCharge": money(cents, s.Currency)},

@@ -2,7 +2,6 @@ package ups
 
 import (
 	"cmp"
-	"maps"
 	"net/http"
 	"slices"
 	"time"
@@ -105,10 +104,8 @@ func (s *server) trackNumber(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusBadRequest, "TV0011", "The headers transId and transactionSrc are required.")
 		return
 	}
-	number, d := r.PathValue("number"), dialect
-	d.Failures = maps.Clone(failures)
-	d.Failures[core.AccountRefused] = unauthorized
-	parcels, ok := s.Track(w, r, d, number)
+	number := r.PathValue("number")
+	parcels, ok := s.Track(w, r, dialect.WithFailure(core.AccountRefused, unauthorized), number)
 	if !ok {
 		return
 	}

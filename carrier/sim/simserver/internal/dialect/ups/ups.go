@@ -68,19 +68,19 @@ func (s *server) token(w http.ResponseWriter, r *http.Request) {
 
 func (s *server) buy(w http.ResponseWriter, r *http.Request) {
 	body, _ := wire.ReadValue(w, r) // an unreadable request has no label format
-	shipment := newShipment(gjson.GetBytes(body, "ShipmentRequest.Shipment"))
+	sh := newShipment(gjson.GetBytes(body, "ShipmentRequest.Shipment"))
 	f := formats[gjson.GetBytes(body, "ShipmentRequest.LabelSpecification.LabelImageFormat.Code").Str]
-	if broken, ok := firstBroken([]rule{{f == "", "10002", "The request is not valid."}}, shipment.countRules(), shipment.forEachPackage(purchaseRulesOf)); ok {
+	if broken, ok := firstBroken([]rule{{f == "", "10002", "The request is not valid."}}, sh.countRules(), sh.forEachPackage(shipment.purchaseRules)); ok {
 		refuse(w, http.StatusBadRequest, broken.code, broken.message)
 		return
 	}
-	o := ledger.Order{Reference: shipment.text(referencesPath + "|0"), Service: shipment.text("Service.Code"), Format: f}
-	o.SetWeights(shipment.weights())
+	o := ledger.Order{Reference: sh.text(referencesPath + "|0"), Service: sh.text("Service.Code"), Format: f}
+	o.SetWeights(sh.weights())
 	d := dialect
 	d.StreetOnly = o.Service != groundSaver
 	s.Sell(w, r, core.Purchase{
-		Dialect: d, Order: o, Digest: core.Digest(body), Request: jsontext.Value(shipment.Raw),
-		AdjustCents: shipment.surcharge("PaymentInformation"),
+		Dialect: d, Order: o, Digest: core.Digest(body), Request: jsontext.Value(sh.Raw),
+		AdjustCents: sh.surcharge("PaymentInformation"),
 	})
 }
 

@@ -1,6 +1,7 @@
 package usps
 
 import (
+	"cmp"
 	"net/http"
 	"strconv"
 
@@ -49,9 +50,7 @@ func refusal(status int, code, parameter, detail string) http.HandlerFunc {
 
 // refuse writes an error. USPS documents few of its codes, so an empty code is sent as zeros.
 func refuse(w http.ResponseWriter, status int, code, parameter, detail string) {
-	if code == "" {
-		code = "0000000"
-	}
+	code = cmp.Or(code, "0000000")
 	title, number := http.StatusText(status), strconv.Itoa(status)
 	wire.Reply(w, status, errorResponse{"/labels/v3", apiError{
 		Code:    number,

@@ -3,7 +3,6 @@ package usps
 import (
 	"encoding/base64"
 	"fmt"
-	"maps"
 	"net/http"
 	"strconv"
 	"time"
@@ -35,9 +34,7 @@ func (s *server) scanForm(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusBadRequest, "", "body", "mailingDate, destinationEntryFacilityType and shipment are required.")
 		return
 	}
-	d := dialect
-	d.Failures = maps.Clone(d.Failures)
-	d.Failures[core.Undeliverable] = refusal(http.StatusBadRequest, "160160", "status", "barcode "+numbers[0]+" is not eligible for SCAN Form")
+	d := dialect.WithFailure(core.Undeliverable, refusal(http.StatusBadRequest, "160160", "status", "barcode "+numbers[0]+" is not eligible for SCAN Form"))
 	s.Manifest(w, r, core.ManifestOrder{
 		Dialect: d, ShipDate: body.MailingDate,
 		Choose: func() []string {

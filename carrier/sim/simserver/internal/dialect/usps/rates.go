@@ -132,6 +132,6 @@ func (s *server) rates(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusBadRequest, "", parameter, detail)
 		return
 	}
-	options := tariff.Quotes(q.classes(), wire.Grams(q.parcel.Get("weight").Num, wire.Pound), q.options)
+	options := tariff.Quotes(q.classes(), []int64{wire.Grams(q.parcel.Get("weight").Num, wire.Pound)}, q.options)
 	wire.Reply(w, http.StatusOK, wire.Object{"pricingOptions": []wire.Object{{"shippingOptions": options}}})
 }
