@@ -138,7 +138,7 @@ func (b Bench) prepared(t *testing.T, p carrier.Purchase) carrier.Purchase {
 // Run tests the adapter. The setup is called once a test, and cleans up after itself.
 func Run(t *testing.T, setup func(t *testing.T) Bench) {
 	t.Helper()
-	for name, test := range map[string]func(*testing.T, Bench){
+	runAll(t, setup, map[string]func(*testing.T, Bench){
 		"BuysOnceAndEchoesTheOrder":          buys,
 		"EveryAttemptSendsTheSameBytes":      sameBytes,
 		"KeyHeaderOnlyIfTheCarrierHonoursIt": keyHeader,
@@ -158,12 +158,7 @@ func Run(t *testing.T, setup func(t *testing.T) Bench) {
 		"WhatIsPreparedIsNotBought":          prepares,
 		"DocumentIsFetchedApart":             fetchesDocument,
 		"ProbeBuysNothing":                   probes,
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			test(t, setup(t))
-		})
-	}
+	})
 	t.Run("Faults", func(t *testing.T) {
 		t.Parallel()
 		faults(t, setup)
