@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/jackc/pgx/v5"
+
 	"waybill/internal/platform/columns"
 	"waybill/reconcile"
 	"waybill/reconcile/invoice"
@@ -111,22 +113,9 @@ func (e *evaluation) checkSettled() step {
 // checkUnconfirmed reports the intents that await manual review and whose reference is on no line, except
 // lines that belong to another intent's label.
 func (e *evaluation) checkUnconfirmed() step {
-	var d reconcile.Doubt
-	var called time.Time
-	selected := columns.List{
-		columns.Read("intent_id::text", &d.IntentID),
-		columns.Read("carrier", &d.Carrier),
-		columns.Read("coalesce(called_account, '')", &d.Account),
-		columns.Read("reference", &d.Reference),
-		columns.Read("coalesce(order_id, 0)", &d.OrderID),
-		columns.Read("coalesce(order_text, '')", &d.OrderText),
-		columns.Read("shop", &d.Shop),
-		columns.Read("parcel_no", &d.ParcelNo),
-		columns.Read("label_version", &d.LabelVersion),
-		columns.Read("caller_id", &d.CallerID),
-		columns.Read("idem_key", &d.IdempotencyKey),
-		columns.Read("coalesce(last_call_until, first_called_at, created_at)", &called),
-		columns.Read("attempts", &d.Attempts),
+	type doubt struct {
+		reconcile.Doubt
+		CalledAt time.Time
 	}
 	return e.check("doubts", `
 		WITH doubts AS MATERIALIZED (
@@ -134,7 +123,9 @@ func (e *evaluation) checkUnconfirmed() step {
 		), named AS MATERIALIZED (
 			SELECT * FROM staged_lines WHERE reference = ANY (ARRAY(SELECT reference FROM doubts))
 		)
-		SELECT `+selected.SQL()+`
+		SELECT intent_id::text, carrier, coalesce(called_account, '') AS account, reference, coalesce(order_id, 0) AS order_id,
+			coalesce(order_text, '') AS order_text, shop, parcel_no, label_version, caller_id, idem_key AS idempotency_key,
+			coalesce(last_call_until, first_called_at, created_at) AS called_at, attempts
 		FROM doubts
 		WHERE reference NOT IN (
 			SELECT s.reference FROM named s
@@ -146,9 +137,10 @@ func (e *evaluation) checkUnconfirmed() step {
 			)
 		)
 		ORDER BY created_at, intent_id`,
-		scanThen(selected, func() reconcile.Finding {
-			d.Called = invoice.DateOf(called, e.rules.Zone)
-			f, _ := e.rules.JudgeDoubt(d)
-			return f
-		}))
+		func(row pgx.CollectableRow) (reconcile.Finding, error) {
+			d, err := pgx.RowToStructByNameLax[doubt](row)
+			d.Called = invoice.DateOf(d.CalledAt, e.rules.Zone)
+			f, _ := e.rules.JudgeDoubt(d.Doubt)
+			return f, err
+		})
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/internal/operations/audit"
-	"waybill/internal/platform/columns"
 	"waybill/reconcile/invoice"
 )
 
@@ -53,27 +52,18 @@ func (s *Store) Files(ctx context.Context, f FileFilter) (Page[StoredFile], erro
 }
 
 func (s *Store) storedFiles(ctx context.Context, having string, limit *int, args ...any) ([]StoredFile, error) {
-	var f StoredFile
-	selected := columns.List{
-		columns.Read("f.sha256", &f.sha256),
-		columns.Read("f.first_id", &f.order),
-		columns.Read("f.name", &f.Name),
-		columns.Read("f.format", &f.Format),
-		columns.Read("f.carriers", &f.Carriers),
-		columns.Read("f.received", &f.Received),
-		columns.Read("f.lines", &f.Lines),
-		columns.Read("f.rejected", &f.Rejected),
-		columns.Read(`ARRAY(
-				SELECT DISTINCT invoice_no FROM invoices i JOIN invoice_files o USING (file_id)
-				WHERE o.sha256 = f.sha256 AND NOT o.superseded ORDER BY 1 LIMIT 10
-			)`, &f.Invoices),
-		columns.Read("w.withdrawn IS TRUE", &f.Withdrawn),
-		columns.Read("w.recorded_at", &f.ChangedAt),
-		columns.Read("coalesce(w.actor, '')", &f.Actor),
-		columns.Read("coalesce(w.why, '')", &f.Why),
+	type fileRow struct {
+		StoredFile
+		SHA256  string
+		FirstID int64
 	}
 	rows, _ := s.db.Query(ctx, `
-		SELECT `+selected.SQL()+`
+		SELECT f.*, w.withdrawn IS TRUE AS withdrawn, w.recorded_at AS changed_at,
+			coalesce(w.actor, '') AS actor, coalesce(w.why, '') AS why,
+			ARRAY(
+				SELECT DISTINCT invoice_no FROM invoices i JOIN invoice_files o USING (file_id)
+				WHERE o.sha256 = f.sha256 AND NOT o.superseded ORDER BY 1 LIMIT 10
+			) AS invoices
 		FROM (
 			SELECT f.sha256, min(f.file_id) AS first_id, min(f.name) AS name, max(f.format) AS format,
 				array_agg(f.carrier ORDER BY f.carrier) AS carriers, min(f.first_as_of) - date '1970-01-01' AS received,
@@ -85,9 +75,9 @@ func (s *Store) storedFiles(ctx context.Context, having string, limit *int, args
 		LEFT JOIN LATERAL (SELECT * FROM invoice_withdrawals WHERE sha256 = f.sha256 ORDER BY withdrawal_id DESC LIMIT 1) AS w ON true
 		ORDER BY first_id DESC`, append(args, limit)...)
 	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (StoredFile, error) {
-		err := selected.Scan(row)
-		f.ID = f.sha256[:min(len(f.sha256), fileIDLength)]
-		return f, err
+		f, err := pgx.RowToStructByNameLax[fileRow](row)
+		f.ID, f.sha256, f.order = f.SHA256[:min(len(f.SHA256), fileIDLength)], f.SHA256, f.FirstID
+		return f.StoredFile, err
 	})
 }
 

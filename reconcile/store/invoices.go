@@ -8,7 +8,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/columns"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
 	"waybill/reconcile/invoice"
@@ -61,54 +60,47 @@ type InvoiceTotal struct {
 	TotalCents, PayCents, HoldCents, PaidCents, ToPayCents int64
 }
 
+// invoiceRow is a row of invoiceQuery. Its HoldCents is only the sum that findings hold from the invoice's lines.
+type invoiceRow struct {
+	Invoice
+	InvoiceID     string
+	CreditedCents int64
+	HoldsAll      bool
+}
+
 // invoiceQuery reads the invoices of accounts, with their holds and payments. An invoice whose file
 // or version has changed since its evaluation is held in full.
-func invoiceQuery(i *Invoice, hold *reconcile.Hold) (sql string, selected columns.List) {
-	selected = columns.List{
-		columns.Read("coalesce(i.invoice_id::text, '')", &i.id),
-		columns.Read("carrier", &i.Carrier),
-		columns.Read("coalesce(i.account, p.account)", &i.Account),
-		columns.Read("coalesce(i.invoice_no, p.invoice_no)", &i.InvoiceNo),
-		columns.Read("currency", &i.Currency),
-		columns.Read("coalesce(i.invoice_date, p.day)", record.Date(&i.Date)),
-		columns.Read("i.stated_cents", &i.StatedCents),
-		columns.Read("coalesce(i.lines, 0)", &i.Lines),
-		columns.Read("coalesce(i.cents, 0)", &i.LineCents),
-		columns.Read("coalesce(i.transfer_cents, 0)", &i.TransferCents),
-		columns.Read("i.foots IS NOT FALSE", &i.Foots),
-		columns.Read("i.due_date", record.Date(&i.Due)),
-		columns.Read("i.prepaid IS TRUE", &i.Prepaid),
-		columns.Read("coalesce(i.credited_cents, 0)", &i.credited),
-		columns.Read("coalesce(p.cents, 0)", &i.PaidCents),
-		columns.Read("coalesce(h.cents, 0)", &hold.Cents),
-		columns.Read("h.everything IS TRUE OR coalesce(i.invoice_id, 0) IN (TABLE withdrawn)", &hold.All),
-	}
-	return `
+const invoiceQuery = `
 	WITH holds AS (
-		SELECT carrier, reconcile_key(account) AS account_key, reconcile_key(invoice_no) AS invoice_key, currency,
-			coalesce(sum(hold_cents) FILTER (WHERE hold_cents < $3), 0) AS cents, bool_or(hold_cents = $3) AS everything
-		FROM findings f
-		WHERE $1 IN ('', carrier) AND hold_cents > 0 AND state IN ('new', 'open', 'disputed', 'acknowledged', 'credited')
-			AND (state IN ('new', 'open', 'disputed') OR kind = 'invoice_changed' AND EXISTS (
-				SELECT FROM invoice_contents c WHERE c.carrier = f.carrier AND c.digest = f.content AND c.accepted
-			))
-		GROUP BY 1, 2, 3, 4
+	SELECT carrier, reconcile_key(account) AS account_key, reconcile_key(invoice_no) AS invoice_key, currency,
+		coalesce(sum(hold_cents) FILTER (WHERE hold_cents < $3), 0) AS cents, bool_or(hold_cents = $3) AS everything
+	FROM findings f
+	WHERE $1 IN ('', carrier) AND hold_cents > 0 AND state IN ('new', 'open', 'disputed', 'acknowledged', 'credited')
+		AND (state IN ('new', 'open', 'disputed') OR kind = 'invoice_changed' AND EXISTS (
+			SELECT FROM invoice_contents c WHERE c.carrier = f.carrier AND c.digest = f.content AND c.accepted
+		))
+	GROUP BY 1, 2, 3, 4
 	), payments AS (
-		SELECT carrier, reconcile_key(account) AS account_key, reconcile_key(invoice_no) AS invoice_key, currency,
-			min(account) AS account, min(invoice_no) AS invoice_no, min(paid_on) AS day, sum(cents) AS cents
-		FROM invoice_payments WHERE $1 IN ('', carrier) GROUP BY 1, 2, 3, 4 HAVING sum(cents) <> 0
+	SELECT carrier, reconcile_key(account) AS account_key, reconcile_key(invoice_no) AS invoice_key, currency,
+		min(account) AS account, min(invoice_no) AS invoice_no, min(paid_on) AS day, sum(cents) AS cents
+	FROM invoice_payments WHERE $1 IN ('', carrier) GROUP BY 1, 2, 3, 4 HAVING sum(cents) <> 0
 	), withdrawn AS (
-		SELECT invoice_id FROM invoices JOIN invoice_files USING (file_id) WHERE sha256 IN ` + record.Withdrawn + `
+	SELECT invoice_id FROM invoices JOIN invoice_files USING (file_id) WHERE sha256 IN ` + record.Withdrawn + `
 	), totals AS (
-		SELECT *, reconcile_key(account) AS account_key, reconcile_key(invoice_no) AS invoice_key
-		FROM invoice_totals WHERE $1 IN ('', carrier)
+	SELECT *, reconcile_key(account) AS account_key, reconcile_key(invoice_no) AS invoice_key
+	FROM invoice_totals WHERE $1 IN ('', carrier)
 	)
-	SELECT ` + selected.SQL() + `
+	SELECT coalesce(i.invoice_id::text, '') AS invoice_id, carrier, coalesce(i.account, p.account) AS account,
+		coalesce(i.invoice_no, p.invoice_no) AS invoice_no, currency,
+		coalesce(coalesce(i.invoice_date, p.day) - date '1970-01-01', 0) AS date, coalesce(i.due_date - date '1970-01-01', 0) AS due,
+		i.stated_cents, coalesce(i.lines, 0) AS lines, coalesce(i.cents, 0) AS line_cents,
+		coalesce(i.transfer_cents, 0) AS transfer_cents, i.foots IS NOT FALSE AS foots, i.prepaid IS TRUE AS prepaid,
+		coalesce(i.credited_cents, 0) AS credited_cents, coalesce(p.cents, 0) AS paid_cents, coalesce(h.cents, 0) AS hold_cents,
+		h.everything IS TRUE OR coalesce(i.invoice_id, 0) IN (TABLE withdrawn) AS holds_all
 	FROM totals i
 	FULL JOIN payments p USING (carrier, account_key, invoice_key, currency)
 	LEFT JOIN holds h USING (carrier, account_key, invoice_key, currency)
-	WHERE reconcile_key($2) IN ('', account_key)`, selected
-}
+	WHERE reconcile_key($2) IN ('', account_key)`
 
 // AllInvoices returns the invoices that match, newest first, ignoring the paging.
 func (s *Store) AllInvoices(ctx context.Context, f InvoiceFilter) ([]Invoice, error) {
@@ -117,15 +109,14 @@ func (s *Store) AllInvoices(ctx context.Context, f InvoiceFilter) ([]Invoice, er
 	}
 	// Credits apply across an account, so the other filters come afterwards.
 	var payables []*reconcile.Payable
-	var i Invoice
-	var hold reconcile.Hold
-	sql, selected := invoiceQuery(&i, &hold)
-	rows, _ := s.db.Query(ctx, sql, f.Carrier, f.Account, int64(reconcile.HoldAll))
+	rows, _ := s.db.Query(ctx, invoiceQuery, f.Carrier, f.Account, int64(reconcile.HoldAll))
 	all, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (Invoice, error) {
-		err := selected.Scan(row)
-		i.TotalCents, i.Withdrawn, i.id = *cmp.Or(i.StatedCents, &i.LineCents), i.id == "", cmp.Or(i.id, i.ID())
+		r, err := pgx.RowToStructByNameLax[invoiceRow](row)
+		i := r.Invoice
+		i.TotalCents, i.credited = *cmp.Or(i.StatedCents, &i.LineCents), r.CreditedCents
+		i.Withdrawn, i.id = r.InvoiceID == "", cmp.Or(r.InvoiceID, i.ID())
 		p := i.payable()
-		p.Held = hold.Of(p)
+		p.Held = reconcile.Hold{Cents: r.HoldCents, All: r.HoldsAll}.Of(p)
 		payables = append(payables, &p)
 		return i, err
 	})
