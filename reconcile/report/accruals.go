@@ -2,7 +2,6 @@ package report
 
 import (
 	"encoding/csv"
-	"errors"
 	"io"
 	"maps"
 	"slices"
@@ -79,9 +78,5 @@ func (a *Accruals) byCurrency() map[string]int64 {
 }
 
 func (r *Report) writeAccruals() error {
-	o, err := r.files.create(AccrualsName)
-	if err != nil {
-		return err
-	}
-	return errors.Join(r.accruals.WriteCSV(o, r.parameters.AsOf), o.close())
+	return r.files.write(AccrualsName, func(w io.Writer) error { return r.accruals.WriteCSV(w, r.parameters.AsOf) })
 }

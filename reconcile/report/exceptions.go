@@ -22,50 +22,38 @@ var exceptionColumns = []findingColumn{
 	{"carrier", 12, textOf(func(f reconcile.Finding) string { return f.Carrier })},
 	{"account", 14, textOf(func(f reconcile.Finding) string { return f.Account })},
 	{"invoice_no", 20, textOf(func(f reconcile.Finding) string { return f.InvoiceNo })},
-	{"invoice_date", 12, dateOf(func(f reconcile.Finding) dateCell { return dateCell(f.InvoiceDate) })},
+	{"invoice_date", 12, func(f reconcile.Finding, _ Parameters) cell { return dateCell(f.InvoiceDate) }},
 	{"line_no", 9, textOf(func(f reconcile.Finding) string { return f.LineNo })},
 	{"tracking_no", 26, textOf(func(f reconcile.Finding) string { return f.TrackingNo })},
 	{"reference", 20, textOf(func(f reconcile.Finding) string { return f.Reference })},
 	{"order_id", 12, textOf(reconcile.Finding.Order)},
-	{"parcel_no", 10, counted(func(f reconcile.Finding) int64 { return int64(f.ParcelNo) })},
-	{"label_version", 13, counted(func(f reconcile.Finding) int64 { return int64(f.LabelVersion) })},
+	{"parcel_no", 10, func(f reconcile.Finding, _ Parameters) cell { return countCell(f.ParcelNo) }},
+	{"label_version", 13, func(f reconcile.Finding, _ Parameters) cell { return countCell(f.LabelVersion) }},
 	{"label_id", 38, textOf(func(f reconcile.Finding) string { return f.LabelID })},
 	{"intent_id", 38, textOf(func(f reconcile.Finding) string { return f.IntentID })},
 	{"caller_id", 16, textOf(func(f reconcile.Finding) string { return f.CallerID })},
 	{"idempotency_key", 26, textOf(func(f reconcile.Finding) string { return f.IdempotencyKey })},
-	{"billed", 12, moneyOf(func(f reconcile.Finding) moneyCell { return moneyCell(f.Billed) })},
+	{"billed", 12, func(f reconcile.Finding, _ Parameters) cell { return moneyCell(f.Billed) }},
 	{"billed_currency", 9, textOf(func(f reconcile.Finding) string { return f.Billed.Currency })},
-	{"expected", 12, moneyOf(func(f reconcile.Finding) moneyCell { return moneyCell(f.Expected) })},
+	{"expected", 12, func(f reconcile.Finding, _ Parameters) cell { return moneyCell(f.Expected) }},
 	{"expected_currency", 9, textOf(func(f reconcile.Finding) string { return f.Expected.Currency })},
-	{"difference", 12, moneyOf(func(f reconcile.Finding) moneyCell { return moneyCell(f.Difference) })},
+	{"difference", 12, func(f reconcile.Finding, _ Parameters) cell { return moneyCell(f.Difference) }},
 	{"difference_minor", 12, func(f reconcile.Finding, _ Parameters) cell { return minorCell(f.Difference) }},
 	{"charge_text", 28, textOf(func(f reconcile.Finding) string { return f.Text })},
 	{"source", 28, textOf(func(f reconcile.Finding) string { return f.Source.String() })},
 	{"advice", 60, textOf(Advice)},
 	{"state", 13, textOf(func(f reconcile.Finding) string { return string(f.State) })},
-	{"first_seen", 12, dateOf(func(f reconcile.Finding) dateCell { return dateCell(f.FirstSeen) })},
-	{"dispute_by", 12, dateOf(func(f reconcile.Finding) dateCell { return dateCell(f.DisputeBy) })},
+	{"first_seen", 12, func(f reconcile.Finding, _ Parameters) cell { return dateCell(f.FirstSeen) }},
+	{"dispute_by", 12, func(f reconcile.Finding, _ Parameters) cell { return dateCell(f.DisputeBy) }},
 	{"age_days", 10, ageOf},
 	{"shop", 16, textOf(func(f reconcile.Finding) string { return f.Shop })},
-	{"tax", 12, moneyOf(func(f reconcile.Finding) moneyCell { return billedIn(f, f.Tax) })},
-	{"credited", 12, moneyOf(func(f reconcile.Finding) moneyCell { return billedIn(f, f.Credited) })},
+	{"tax", 12, func(f reconcile.Finding, _ Parameters) cell { return billedIn(f, f.Tax) }},
+	{"credited", 12, func(f reconcile.Finding, _ Parameters) cell { return billedIn(f, f.Credited) }},
 	{"dispute_status", 15, textOf(func(f reconcile.Finding) string { return string(f.DisputeStatus()) })},
 }
 
 func textOf(of func(reconcile.Finding) string) func(reconcile.Finding, Parameters) cell {
 	return func(f reconcile.Finding, _ Parameters) cell { return textCell(of(f)) }
-}
-
-func dateOf(of func(reconcile.Finding) dateCell) func(reconcile.Finding, Parameters) cell {
-	return func(f reconcile.Finding, _ Parameters) cell { return of(f) }
-}
-
-func moneyOf(of func(reconcile.Finding) moneyCell) func(reconcile.Finding, Parameters) cell {
-	return func(f reconcile.Finding, _ Parameters) cell { return of(f) }
-}
-
-func counted(of func(reconcile.Finding) int64) func(reconcile.Finding, Parameters) cell {
-	return func(f reconcile.Finding, _ Parameters) cell { return countCell(of(f)) }
 }
 
 // ageOf is how many days ago the finding was made first; unknown where no state is kept.

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"hash"
+	"io"
 	"os"
 	"path/filepath"
 )
@@ -43,6 +44,18 @@ func (f *files) create(name string) (*output, error) {
 		return nil, fmt.Errorf("creating %s: %w", name, err)
 	}
 	return o, nil
+}
+
+// write creates a file whose whole content comes from fill.
+func (f *files) write(name string, fill func(io.Writer) error) error {
+	o, err := f.create(name)
+	if err != nil {
+		return err
+	}
+	if err := fill(o); err != nil {
+		return fmt.Errorf("writing %s: %w", name, err)
+	}
+	return o.close()
 }
 
 // Write implements [io.Writer].
@@ -107,8 +120,7 @@ func (f *files) abandon() error {
 // table is a CSV file in the making.
 type table struct {
 	*output
-	csv  *csv.Writer
-	rows int64
+	csv *csv.Writer
 }
 
 // createTable begins a CSV file with its header.
@@ -129,7 +141,6 @@ func (t *table) write(cells []cell) error {
 	if err := t.csv.Write(row(cells)); err != nil {
 		return fmt.Errorf("writing %s: %w", t.name, err)
 	}
-	t.rows++
 	return nil
 }
 

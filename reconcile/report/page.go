@@ -2,7 +2,6 @@ package report
 
 import (
 	_ "embed" // The page's template is part of the program.
-	"fmt"
 	"html/template"
 	"io"
 	"net/url"
@@ -38,7 +37,7 @@ type page struct {
 	Facts   []fact
 	Cards   []card
 
-	Stakes  []stakesOf
+	Stakes  []barChart
 	Claims  []claimRow
 	Changes summaryChanges
 	Since   string
@@ -51,7 +50,7 @@ type page struct {
 	Invoices     []invoiceRow
 	MoreInvoices string
 	Labels       []labelsOf
-	Ages         []agesOf
+	Ages         []barChart
 	Top          []findingRow
 	MoreTop      string
 	Outside      []string
@@ -71,9 +70,9 @@ type card struct {
 	Tone   string
 }
 
-type stakesOf struct {
+// barChart is the bars of one currency.
+type barChart struct {
 	Currency string
-	Claimed  string
 	Bars     []bar
 }
 
@@ -101,11 +100,6 @@ type labelsOf struct {
 	Segments                                           []segment
 }
 
-type agesOf struct {
-	Currency string
-	Bars     []bar
-}
-
 type findingRow struct {
 	ID, Source, Kind, Severity, TrackingNo, Order, InvoiceNo, Billed, Expected, Difference, Currency, Why, DisputeBy, State string
 }
@@ -125,14 +119,14 @@ func newPage(t *tally, run Run, s *summary) *page {
 		Verdict: pageVerdict(s),
 		Facts:   pageFacts(s.Parameters),
 		Cards:   pageCards(s),
-		Stakes:  pageStakes(s),
+		Stakes:  barCharts(s.Stakes, stakeBar),
 		Claims:  pageClaims(s.Claims),
 		Changes: s.Changes,
 		Since:   s.Changes.heading(),
 		States:  s.Changes.rows(),
 		Footing: pageFooting(s.Footing),
 		Labels:  pageLabels(s.Rollforward),
-		Ages:    pageAges(s.VoidCredits),
+		Ages:    barCharts(s.VoidCredits, ageBar),
 		Outside: t.outside,
 		Files:   pageFiles(s.Files),
 		Schema:  s.SchemaVersion,
@@ -163,12 +157,5 @@ var tones = map[Result]string{Clean: "good", Findings: "look", Distrusted: "stop
 var badges = map[Result]string{Clean: "Clean", Findings: "Needs review", Distrusted: "Fix the inputs first"}
 
 func (r *Report) writePage(p *page) error {
-	o, err := r.files.create(PageName)
-	if err != nil {
-		return err
-	}
-	if err := pageTemplate.Execute(io.MultiWriter(o, r.page), p); err != nil {
-		return fmt.Errorf("writing %s: %w", PageName, err)
-	}
-	return o.close()
+	return r.files.write(PageName, func(w io.Writer) error { return pageTemplate.Execute(io.MultiWriter(w, r.page), p) })
 }

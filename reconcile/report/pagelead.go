@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -143,16 +144,11 @@ func claimFiles(claims []summaryClaim) []string {
 // claimedByCurrency adds claims up, never across currencies.
 func claimedByCurrency(claims []summaryClaim) []string {
 	sums := make(map[string]int64)
-	var currencies []string
 	for _, c := range claims {
-		if _, seen := sums[c.Currency]; !seen {
-			currencies = append(currencies, c.Currency)
-		}
 		sums[c.Currency] += c.Amount.Minor
 	}
-	slices.Sort(currencies)
 	var out []string
-	for _, currency := range currencies {
+	for _, currency := range slices.Sorted(maps.Keys(sums)) {
 		out = append(out, printed(money(sums[currency], currency))+" "+currency)
 	}
 	return out

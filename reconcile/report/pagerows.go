@@ -10,26 +10,31 @@ import (
 	"waybill/reconcile"
 )
 
-func pageStakes(s *summary) []stakesOf {
-	var out []stakesOf
-	for _, stake := range s.Stakes {
-		if len(out) == 0 || out[len(out)-1].Currency != stake.Currency {
-			out = append(out, stakesOf{Currency: stake.Currency})
+// barCharts makes a chart for each currency of the items, which are sorted by currency.
+func barCharts[T any](items []T, barOf func(T) (currency string, b bar)) (charts []barChart) {
+	for _, item := range items {
+		currency, b := barOf(item)
+		if len(charts) == 0 || charts[len(charts)-1].Currency != currency {
+			charts = append(charts, barChart{Currency: currency})
 		}
-		last := &out[len(out)-1]
-		b := bar{
-			Label: guideTo(stake.Kind).title, Count: grouped(stake.Count), Amount: printed(stake.Amount),
-			Tone: "over", value: stake.Amount.Minor,
-		}
-		if b.value < 0 {
-			b.Tone = "under"
-		}
+		last := &charts[len(charts)-1]
 		last.Bars = append(last.Bars, b)
 	}
-	for i := range out {
-		out[i].Bars = lay(out[i].Bars)
+	for i := range charts {
+		charts[i].Bars = lay(charts[i].Bars)
 	}
-	return out
+	return charts
+}
+
+func stakeBar(stake summaryStake) (currency string, b bar) {
+	b = bar{
+		Label: guideTo(stake.Kind).title, Count: grouped(stake.Count), Amount: printed(stake.Amount),
+		Tone: "over", value: stake.Amount.Minor,
+	}
+	if b.value < 0 {
+		b.Tone = "under"
+	}
+	return stake.Currency, b
 }
 
 func pageClaims(claims []summaryClaim) []claimRow {
@@ -152,25 +157,14 @@ func stateTone(s reconcile.LabelState) string {
 	}
 }
 
-func pageAges(all []summaryVoidCredit) []agesOf {
-	var out []agesOf
-	for _, due := range all {
-		if len(out) == 0 || out[len(out)-1].Currency != due.Currency {
-			out = append(out, agesOf{Currency: due.Currency})
-		}
-		last := &out[len(out)-1]
-		label := fmt.Sprintf("%d to %d days", due.FromDays, due.ToDays)
-		if due.ToDays == 0 {
-			label = fmt.Sprintf("%d days and more", due.FromDays)
-		}
-		last.Bars = append(last.Bars, bar{
-			Label: label, Count: grouped(due.Count), Amount: printed(due.Amount), Tone: "over", value: due.Amount.Minor,
-		})
+func ageBar(due summaryVoidCredit) (currency string, b bar) {
+	label := fmt.Sprintf("%d to %d days", due.FromDays, due.ToDays)
+	if due.ToDays == 0 {
+		label = fmt.Sprintf("%d days and more", due.FromDays)
 	}
-	for i := range out {
-		out[i].Bars = lay(out[i].Bars)
+	return due.Currency, bar{
+		Label: label, Count: grouped(due.Count), Amount: printed(due.Amount), Tone: "over", value: due.Amount.Minor,
 	}
-	return out
 }
 
 func pageFinding(f reconcile.Finding) findingRow {

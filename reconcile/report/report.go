@@ -12,6 +12,7 @@ import (
 	"encoding/json/v2"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -107,7 +108,6 @@ type Bought struct {
 
 // Report is a report in the making. Its methods are called from one goroutine.
 type Report struct {
-	dir        string
 	parameters Parameters
 	files      *files
 	exceptions *table
@@ -130,7 +130,7 @@ func Open(dir string, p Parameters) (*Report, error) {
 		return nil, fmt.Errorf("making the folder: %w", err)
 	}
 	all := &files{dir: dir}
-	r := &Report{dir: dir, parameters: p, files: all, claims: newClaims(all, p), tally: newTally(p), accruals: new(Accruals), page: new(bytes.Buffer)}
+	r := &Report{parameters: p, files: all, claims: newClaims(all, p), tally: newTally(p), accruals: new(Accruals), page: new(bytes.Buffer)}
 	var err error
 	if r.exceptions, err = all.createTable(ExceptionsName, exceptionHeader()); err != nil {
 		return nil, errors.Join(err, r.Close())
@@ -194,7 +194,7 @@ func (r *Report) write(run Run, s *summary) error {
 	if err := cmp.Or(r.files.writeInvoices(run.Invoices, s), r.writeAccruals()); err != nil {
 		return err
 	}
-	if err := r.workbook.write(r.files, run, s); err != nil {
+	if err := r.files.write(WorkbookName, func(w io.Writer) error { return r.workbook.write(w, run, s) }); err != nil {
 		return err
 	}
 	if err := r.writePage(newPage(r.tally, run, s)); err != nil {
@@ -204,7 +204,7 @@ func (r *Report) write(run Run, s *summary) error {
 		s.Outputs = append(s.Outputs, summaryOutput{Name: o.name, SHA256: o.sha256(), Bytes: o.bytes})
 	}
 	slices.SortFunc(s.Outputs, func(a, b summaryOutput) int { return strings.Compare(a.Name, b.Name) })
-	return writeSummary(r.files, s)
+	return r.files.write(SummaryName, s.write)
 }
 
 // stale are the optional files that the summary standing in the folder names and this report has not:
@@ -213,7 +213,7 @@ func (r *Report) stale() []string {
 	var before struct {
 		Outputs []summaryOutput `json:"outputs"`
 	}
-	content, err := os.ReadFile(filepath.Join(r.dir, SummaryName))
+	content, err := os.ReadFile(filepath.Join(r.files.dir, SummaryName))
 	if err != nil || json.Unmarshal(content, &before) != nil {
 		// No report stands there, or one that names no files.
 		return nil

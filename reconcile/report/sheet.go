@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"strconv"
 
 	"github.com/xuri/excelize/v2"
@@ -77,7 +78,7 @@ func (s *styles) typed(c cell) (style int, value any) {
 		if c.Currency == "" {
 			return 0, nil
 		}
-		return s.money[decimals(c.Currency)], float(carrier.Money(c))
+		return s.money[carrier.Decimals(c.Currency)], float(carrier.Money(c))
 	case minorCell:
 		if c.Currency == "" {
 			return 0, nil
@@ -138,7 +139,7 @@ func (s *sheet) strong(cells ...cell) {
 		style := s.styles.strong
 		switch c := c.(type) {
 		case moneyCell:
-			style = s.styles.strongMoney[decimals(c.Currency)]
+			style = s.styles.strongMoney[carrier.Decimals(c.Currency)]
 		case wholeCell:
 			style = s.styles.strongWhole
 		}
@@ -177,8 +178,4 @@ func (s *sheet) table(columns int) {
 	s.keep(s.file.AutoFilter(s.name, filterRange(columns, s.rows), nil))
 }
 
-func (s *sheet) keep(err error) {
-	if s.err == nil {
-		s.err = err
-	}
-}
+func (s *sheet) keep(err error) { s.err = cmp.Or(s.err, err) }

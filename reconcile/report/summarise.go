@@ -47,8 +47,7 @@ func (r *Report) summarise(run Run) *summary {
 			Urgent: r.tally.asks[askKey{f.Kind, f.Severity, f.Currency}],
 		}
 		if f.Currency != "" {
-			difference := money(f.Cents, f.Currency)
-			entry.Difference = &difference
+			entry.Difference = new(money(f.Cents, f.Currency))
 		}
 		s.Findings = append(s.Findings, entry)
 	}
@@ -75,8 +74,7 @@ func summariseInvoice(i *reconcile.Invoice, p *reconcile.Payable) summaryInvoice
 		DueDate: p.Due.String(), due: p.Due, Prepaid: p.Prepaid,
 	}
 	if !i.Unstated {
-		stated := money(i.StatedCents, i.Currency)
-		out.Stated = &stated
+		out.Stated = new(money(i.StatedCents, i.Currency))
 	}
 	return out
 }

@@ -3,8 +3,7 @@ package report
 import (
 	"encoding/json/jsontext"
 	"encoding/json/v2"
-	"errors"
-	"fmt"
+	"io"
 
 	"waybill/reconcile"
 	"waybill/reconcile/invoice"
@@ -198,18 +197,11 @@ type summaryOutput struct {
 	Bytes  int64  `json:"bytes"`
 }
 
-func writeSummary(to *files, s *summary) error {
-	o, err := to.create(SummaryName)
-	if err != nil {
+func (s *summary) write(w io.Writer) error {
+	// A file's name may be invalid UTF-8. All other text has already been cleaned.
+	if err := json.MarshalWrite(w, s, jsontext.WithIndent("  "), jsontext.AllowInvalidUTF8(true)); err != nil {
 		return err
 	}
-	// A file may be called by bytes that are no text; what else is not is mended before.
-	err = json.MarshalWrite(o, s, jsontext.WithIndent("  "), jsontext.AllowInvalidUTF8(true))
-	if err == nil {
-		_, err = o.Write([]byte("\n"))
-	}
-	if err = errors.Join(err, o.close()); err != nil {
-		return fmt.Errorf("writing %s: %w", SummaryName, err)
-	}
-	return nil
+	_, err := io.WriteString(w, "\n")
+	return err
 }

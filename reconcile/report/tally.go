@@ -129,12 +129,7 @@ func urgent(f reconcile.Finding) bool {
 
 // settled tells whether nothing is to be asked of the carrier any more.
 func settled(f reconcile.Finding) bool {
-	switch f.State {
-	case reconcile.Acknowledged, reconcile.CreditedBack, reconcile.Cleared:
-		return true
-	default:
-		return false
-	}
+	return f.State == reconcile.Acknowledged || f.State == reconcile.CreditedBack || f.State == reconcile.Cleared
 }
 
 // addAge counts a void credit by how long it is due.

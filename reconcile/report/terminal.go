@@ -38,7 +38,7 @@ func (r *Report) Print(to io.Writer) error {
 	printClaims(w, s.Claims)
 	printOmissions(w, s.NotClaimed)
 	fmt.Fprintf(w, "Result: %s (exit status %d)\nReport: %s\nAll findings: %s\n", verdict(s.Result), s.ExitStatus,
-		filepath.Join(r.dir, PageName), filepath.Join(r.dir, ExceptionsName))
+		filepath.Join(r.files.dir, PageName), filepath.Join(r.files.dir, ExceptionsName))
 	if err := w.Flush(); err != nil {
 		return fmt.Errorf("printing the summary: %w", err)
 	}

@@ -7,7 +7,6 @@ import (
 	"io"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/xuri/excelize/v2"
 
@@ -122,19 +121,8 @@ func (w *workbook) exception(cells []cell) error {
 	return nil
 }
 
-// write ends the workbook and writes it down.
-func (w *workbook) write(to *files, run Run, s *summary) error {
-	o, err := to.create(WorkbookName)
-	if err != nil {
-		return err
-	}
-	if err := w.end(o, run, s); err != nil {
-		return fmt.Errorf("writing %s: %w", WorkbookName, err)
-	}
-	return o.close()
-}
-
-func (w *workbook) end(to io.Writer, run Run, s *summary) error {
+// write adds the summary sheets and writes the whole workbook.
+func (w *workbook) write(to io.Writer, run Run, s *summary) error {
 	if err := w.file.AutoFilter(sheetExceptions, filterRange(len(exceptionColumns), w.rows), nil); err != nil {
 		return err
 	}
@@ -245,10 +233,4 @@ func (w *workbook) close() error {
 // of is the amount in its currency.
 func (m summaryMoney) of(currency string) carrier.Money {
 	return carrier.Money{Cents: m.Minor, Currency: currency}
-}
-
-// decimals is how many decimals a currency has.
-func decimals(currency string) int {
-	_, fraction, _ := strings.Cut(carrier.Money{Currency: currency}.Decimal(), ".")
-	return len(fraction)
 }
