@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -98,7 +99,7 @@ func (b *builder) buy(a account) *Label {
 		Carrier:        b.Options.Dialect.Carrier(),
 		Account:        a.ours,
 		TrackingNo:     b.number(a, id),
-		Reference:      "WB" + base32(id),
+		Reference:      fmt.Sprintf("WB%026s", strings.ToUpper(strconv.FormatInt(int64(id), 32))),
 		CarrierLabelID: fmt.Sprintf("shp_%032x", id),
 		OrderID:        int64(1_000_000 + id),
 		ParcelNo:       1,
@@ -142,17 +143,6 @@ func (b *builder) number(a account, id int) string {
 	default:
 		return fmt.Sprintf("SIM%09d", id)
 	}
-}
-
-// base32 writes 26 characters of the alphabet of our references.
-func base32(n int) string {
-	const alphabet = "0123456789ABCDEFGHIJKLMNOPQRSTUV"
-	out := []byte(strings.Repeat("0", 26))
-	for i := len(out) - 1; n > 0; i-- {
-		out[i] = alphabet[n%32]
-		n /= 32
-	}
-	return string(out)
 }
 
 // weekly is the invoice that a carrier writes of a week, counted from the first.

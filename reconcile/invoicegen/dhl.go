@@ -46,7 +46,7 @@ func (b *builder) dhl(inv *Invoice) sheet {
 	t := table{header: dhlHeader()}
 	var tax int64
 	for _, x := range inv.Billings {
-		tax += taxOf(x)
+		tax += x.sum(Tax)
 	}
 	common := func(line string) map[string]string {
 		return map[string]string{
@@ -74,16 +74,6 @@ func dhlType(inv *Invoice) string {
 	return "Invoice"
 }
 
-func taxOf(x Billing) int64 {
-	var sum int64
-	for _, c := range x.Charges {
-		if c.Kind == Tax {
-			sum += c.Cents
-		}
-	}
-	return sum
-}
-
 func (b *builder) dhlShipment(inv *Invoice, x Billing, v map[string]string) map[string]string {
 	v["Shipment Number"], v["Shipment Date"] = x.TrackingNo, x.Day.Format(b.style.dates)
 	v["Shipment Reference 1"], v["Shipment Reference 2"] = x.Reference, x.Person.name
@@ -91,9 +81,9 @@ func (b *builder) dhlShipment(inv *Invoice, x Billing, v map[string]string) map[
 	v["Receivers Name"], v["Receivers Address 1"] = x.Person.name, x.Person.street
 	v["Receivers City"], v["Receivers Postcode"] = x.Person.city, x.Person.zip
 	v["Receivers Contact"], v["Proof of Delivery/Name"] = x.Person.company, x.Person.name
-	v["Total amount (excl. VAT)"] = b.amount(inv, x.Cents()-taxOf(x))
+	v["Total amount (excl. VAT)"] = b.amount(inv, x.Cents()-x.sum(Tax))
 	v["Total amount (incl. VAT)"] = b.amount(inv, x.Cents())
-	v["Total Tax"] = b.amount(inv, taxOf(x))
+	v["Total Tax"] = b.amount(inv, x.sum(Tax))
 	v["Weight Tax (VAT)"] = v["Total Tax"]
 	slot := 0
 	var extra int64

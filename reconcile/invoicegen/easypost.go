@@ -14,14 +14,6 @@ var easypostInvoiceHeader = strings.Split("shipment_id,label_date,carrier_accoun
 var easypostLogHeader = strings.Split("created_at,id,status,source_type,target_type,charge_type,amount,balance,"+
 	"description,shipment_id,tracking_code,amount_postage_fee,amount_label_fee,amount_delta_fee,amount_insurance_fee", ",")
 
-// wallet writes a report of EasyPost's: all invoices in one file.
-func (b *builder) wallet() sheet {
-	if b.Options.Dialect == EasyPostInvoice {
-		return b.easypostInvoice()
-	}
-	return b.easypostLog()
-}
-
 func (b *builder) easypostInvoice() sheet {
 	t := table{header: easypostInvoiceHeader}
 	for i := range b.Invoices {

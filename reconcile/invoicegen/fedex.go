@@ -101,24 +101,13 @@ func (b *builder) fedexValues(inv *Invoice, x Billing, consolidated bool) map[st
 		ground := max(0, len(x.OriginalNo)-12)
 		v["CrossRefTrackingID Prefix"], v["CrossRefTrackingID"] = x.OriginalNo[:ground], b.id(x.OriginalNo[ground:])
 	}
-	if carriage := freightOf(x); b.style.beside && carriage > 0 {
+	if carriage := x.sum(Freight); b.style.beside && carriage > 0 {
 		v["Transportation Charge Amount"] = inv.money(carriage)
 	}
 	if consolidated {
 		v["Consolidated Account Number"] = b.id(inv.Account)
 	}
 	return v
-}
-
-// freightOf is what a billing asks for the carriage alone.
-func freightOf(x Billing) int64 {
-	var sum int64
-	for _, c := range x.Charges {
-		if c.Kind == Freight {
-			sum += c.Cents
-		}
-	}
-	return sum
 }
 
 // fedexPairs are a shipment's charges, a discount on the carriage (which a credit gives back too), and a subtotal,

@@ -68,6 +68,16 @@ func (b Billing) Cents() int64 {
 	return sum
 }
 
+// sum adds up the billing's charges of one kind.
+func (b Billing) sum(kind Kind) (cents int64) {
+	for _, c := range b.Charges {
+		if c.Kind == kind {
+			cents += c.Cents
+		}
+	}
+	return cents
+}
+
 // Invoice is an invoice of the truth.
 type Invoice struct {
 	Account  string

@@ -16,33 +16,29 @@ type sheet struct {
 	rows [][]string
 }
 
-// write writes every invoice in the world's dialect.
+// write returns a file for each invoice, and a second one for each that is resent or changed. An EasyPost report
+// has all invoices in one file.
 func (b *builder) write() []File {
+	if b.Options.Dialect == EasyPostInvoice {
+		return []File{b.encode(b.easypostInvoice())}
+	}
+	if b.Options.Dialect == EasyPostLog {
+		return []File{b.encode(b.easypostLog())}
+	}
 	var files []File
-	for _, sheets := range b.sheets() {
-		files = append(files, b.encode(sheets))
-	}
-	return files
-}
-
-// sheets lays the invoices out as rows: a file for each, and one more for each that comes again.
-func (b *builder) sheets() []sheet {
-	if b.Options.Dialect == EasyPostInvoice || b.Options.Dialect == EasyPostLog {
-		return []sheet{b.wallet()}
-	}
-	var out []sheet
 	for i := range b.Invoices {
 		inv := &b.Invoices[i]
 		if len(inv.Billings) == 0 {
 			continue
 		}
-		out = append(out, b.layout(inv))
-		b.refuse(inv, out[len(out)-1])
+		s := b.layout(inv)
+		b.refuse(inv, s)
+		files = append(files, b.encode(s))
 		if inv.resent || inv.changed != 0 {
-			out = append(out, b.copy(inv))
+			files = append(files, b.encode(b.copy(inv)))
 		}
 	}
-	return out
+	return files
 }
 
 // layout is an invoice in the world's dialect.
@@ -105,11 +101,7 @@ func (b *builder) encode(s sheet) File {
 	if b.style.comma {
 		w.Comma = ';'
 	}
-	for _, row := range s.rows {
-		// Writing to memory does not fail.
-		_ = w.Write(row)
-	}
-	w.Flush()
+	_ = w.WriteAll(s.rows) // Writing to memory does not fail.
 	content := text.Bytes()
 	switch b.style.encoding {
 	case "cp1252":
