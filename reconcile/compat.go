@@ -163,12 +163,7 @@ func (b *Ledger) Settle() ([]SetAside, []Finding) {
 			}
 		}
 		findings = append(findings, found...)
-		switch {
-		case !invoice.Foots():
-			findings = append(findings, notFooting(invoice))
-		case invoice.RoundedCents != 0:
-			findings = append(findings, rounded(invoice))
-		}
+		findings = append(findings, footingFindings(invoice)...)
 	}
 	return aside, findings
 }
@@ -222,10 +217,8 @@ func join(parts []*copied) *Invoice {
 		whole.Stored = false
 		whole.Contradicts = whole.Contradicts || p.Contradicts || p.StatedCents != whole.StatedCents ||
 			p.Unstated != whole.Unstated
-		whole.Lines.Count += p.Lines.Count
-		whole.Lines.Cents += p.Lines.Cents
-		whole.Informative.Count += p.Informative.Count
-		whole.Informative.Cents += p.Informative.Cents
+		whole.Lines.addAll(p.Lines)
+		whole.Informative.addAll(p.Informative)
 	}
 	return &whole
 }
@@ -278,8 +271,7 @@ func (b *Ledger) Close() ([]*Invoice, error) {
 	for _, invoice := range invoices {
 		var placed Sum
 		for _, s := range invoice.Buckets {
-			placed.Count += s.Count
-			placed.Cents += s.Cents
+			placed.addAll(s)
 		}
 		if placed != invoice.Lines {
 			return nil, fmt.Errorf("closing invoice %s: %d lines were read and %d placed",
@@ -403,14 +395,8 @@ func (b *Ledger) firstCome(copies []*copied) {
 			return 2
 		}
 	}
-	unseen := func(c *copied) int {
-		if b.seen[c.file] {
-			return 0
-		}
-		return 1
-	}
 	slices.SortFunc(copies, func(x, y *copied) int {
-		return cmp.Or(cmp.Compare(rank(x), rank(y)), cmp.Compare(unseen(x), unseen(y)), cmp.Compare(x.file, y.file))
+		return cmp.Or(cmp.Compare(rank(x), rank(y)), trueFirst(b.seen[x.file], b.seen[y.file]), cmp.Compare(x.file, y.file))
 	})
 }
 

@@ -212,7 +212,7 @@ func findingID(kind Kind, identity ...string) string {
 func aboutLine(kind Kind, severity Severity, why Reason, c Charge) Finding {
 	return Finding{
 		ID: findingID(kind, c.Carrier, c.Account, c.InvoiceNo, c.LineNo, c.TrackingNo,
-			decimal(c.Copy)),
+			strconv.Itoa(c.Copy)),
 		Kind:        kind,
 		Severity:    severity,
 		Why:         why,

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"iter"
-	"strconv"
 
 	"waybill/reconcile/invoice"
 )
@@ -132,5 +131,3 @@ func (h *head[T]) advance() {
 		h.ok, h.err = false, ErrUnsorted
 	}
 }
-
-func decimal(n int) string { return strconv.Itoa(n) }

@@ -21,16 +21,7 @@ func (i Input) Unread(e *invoice.FileError) Finding {
 	if e.Fault == invoice.ColumnMissing {
 		kind = ColumnMissing
 	}
-	return Finding{
-		ID:       findingID(kind, i.Carrier, i.Name, i.SHA256),
-		Kind:     kind,
-		Severity: Error,
-		Why:      Reason(e.Fault),
-		Carrier:  i.Carrier,
-		Advice:   e.Advice,
-		Content:  i.content(),
-		Source:   invoice.Source{File: i.Name},
-	}
+	return i.finding(kind, invoice.Rejection{Fault: e.Fault, Advice: e.Advice})
 }
 
 // Rejected is the finding for a row of the file that is no line.
@@ -39,9 +30,14 @@ func (i Input) Rejected(r invoice.Rejection) Finding {
 	if r.Fault == invoice.IDCorrupted {
 		kind = IDCorrupted
 	}
+	return i.finding(kind, r, strconv.Itoa(r.Source.Row))
+}
+
+// finding describes a fault of the file. Its id is made of the file's identity, followed by idParts.
+func (i Input) finding(kind Kind, r invoice.Rejection, idParts ...string) Finding {
 	r.Source.File = i.Name
 	return Finding{
-		ID:       findingID(kind, i.Carrier, i.Name, i.SHA256, decimal(r.Source.Row)),
+		ID:       findingID(kind, append([]string{i.Carrier, i.Name, i.SHA256}, idParts...)...),
 		Kind:     kind,
 		Severity: Error,
 		Why:      Reason(r.Fault),

@@ -106,8 +106,7 @@ func (i *Invoice) foot() {
 	switch {
 	case missing == 0:
 	case with == 0, magnitude(missing) > i.RoundsCents && magnitude(with) <= i.RoundsCents:
-		i.Lines.Count += i.Informative.Count
-		i.Lines.Cents += i.Informative.Cents
+		i.Lines.addAll(i.Informative)
 		i.Informative, missing = Sum{}, with
 	}
 	if magnitude(missing) <= i.RoundsCents {
@@ -126,34 +125,34 @@ func keyOf(l invoice.Line) InvoiceKey {
 	return InvoiceKey{l.Carrier, l.Account, l.InvoiceNo, l.Amount.Currency}
 }
 
-func notFooting(i *Invoice) Finding {
-	why := LinesMissTotal
-	if i.Contradicts {
-		why = TotalsDiffer
+// footingFindings reports an invoice that does not foot, or that foots only with the carrier's rounding.
+func footingFindings(i *Invoice) []Finding {
+	var f Finding
+	switch {
+	case i.Contradicts:
+		f = aboutInvoice(InvoiceNotFooting, Error, TotalsDiffer, i)
+	case !i.Foots():
+		f = aboutInvoice(InvoiceNotFooting, Error, LinesMissTotal, i)
+	case i.RoundedCents != 0:
+		f = aboutInvoice(RoundedTotal, Info, CarrierRounds, i)
+	default:
+		return nil
 	}
-	f := aboutInvoice(InvoiceNotFooting, Error, why, i)
-	f.ID = findingID(f.Kind, i.Carrier, i.Account, i.InvoiceNo, i.Currency)
-	return f.expecting(carrier.Money{Cents: i.StatedCents, Currency: i.Currency})
-}
-
-// rounded says for the record that an invoice foots only with the carrier's rounding.
-func rounded(i *Invoice) Finding {
-	f := aboutInvoice(RoundedTotal, Info, CarrierRounds, i)
-	f.ID = findingID(f.Kind, i.Carrier, i.Account, i.InvoiceNo, i.Currency)
-	return f.expecting(carrier.Money{Cents: i.StatedCents, Currency: i.Currency})
+	return []Finding{f.expecting(carrier.Money{Cents: i.StatedCents, Currency: i.Currency})}
 }
 
 // AboutTax says for the record what of an invoice is tax, duty and brokerage, which are not in any label's
 // price.
 func AboutTax(i *Invoice) Finding {
 	f := aboutInvoice(TaxOrDuty, Info, NotInThePrice, i)
-	f.ID = findingID(f.Kind, i.Carrier, i.Account, i.InvoiceNo, i.Currency)
 	f.Billed.Cents = i.Buckets[Taxes].Cents
 	return f.nothingExpected()
 }
 
+// aboutInvoice starts a finding whose id names the invoice, so that a decision about one invoice covers no other.
 func aboutInvoice(kind Kind, severity Severity, why Reason, i *Invoice) Finding {
 	return Finding{
+		ID:          findingID(kind, i.Carrier, i.Account, i.InvoiceNo, i.Currency),
 		Kind:        kind,
 		Severity:    severity,
 		Why:         why,

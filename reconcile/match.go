@@ -115,14 +115,10 @@ func (r Rules) matchAmong(c *Charge, labels []Label, same []int, why Reason) mat
 
 // within keeps the candidates that were bought so many days before a date, at most.
 func (r Rules) within(labels []Label, candidates []int, date invoice.Date, days invoice.Date) []int {
-	var kept []int
-	for _, i := range candidates {
+	return filter(candidates, func(i int) bool {
 		age := date - invoice.DateOf(labels[i].BoughtAt, r.Zone)
-		if age >= -EarlyDays && age <= days {
-			kept = append(kept, i)
-		}
-	}
-	return kept
+		return age >= -EarlyDays && age <= days
+	})
 }
 
 func among(labels []Label, ok func(Label) bool) []int {

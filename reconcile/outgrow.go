@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"fmt"
 
 	"waybill/carrier"
@@ -21,11 +22,7 @@ func (f Finding) Stake() Stake {
 	if f.Tax > 0 && f.questioned() == 0 {
 		s.Billed = 0 // Only tax is left, and that follows the decision about its charge.
 	}
-	for _, m := range []carrier.Money{f.Difference, f.Billed, f.Expected} {
-		if s.Currency == "" {
-			s.Currency = m.Currency
-		}
-	}
+	s.Currency = cmp.Or(f.Difference.Currency, f.Billed.Currency, f.Expected.Currency)
 	return s
 }
 
@@ -49,12 +46,7 @@ func (s Stake) Outgrows(was Stake) (why string, outgrown bool) {
 }
 
 // Amount is what is in dispute; where nothing is, as between two currencies, what was billed.
-func (s Stake) Amount() int64 {
-	if s.Difference != 0 {
-		return s.Difference
-	}
-	return s.Billed
-}
+func (s Stake) Amount() int64 { return cmp.Or(s.Difference, s.Billed) }
 
 func (s Stake) text() string {
 	if s.Currency == "" {

@@ -1,6 +1,10 @@
 package reconcile
 
-import "waybill/reconcile/invoice"
+import (
+	"strconv"
+
+	"waybill/reconcile/invoice"
+)
 
 // audit is the state of [Rules.Judge] for one group.
 type audit struct {
@@ -118,7 +122,7 @@ func (a *audit) identify(f Finding, l *Label) Finding {
 	}
 	id := f.ID
 	if n := a.ids[id]; n > 0 {
-		f.ID = findingID(f.Kind, id, decimal(n))
+		f.ID = findingID(f.Kind, id, strconv.Itoa(n))
 	}
 	a.ids[id]++
 	return f

@@ -107,8 +107,5 @@ func (y Rhythm) missing(why Reason, since, due invoice.Date) Finding {
 
 // AboutAccount is the finding for an invoice of an account that is not among those expected.
 func AboutAccount(i *Invoice) Finding {
-	f := aboutInvoice(AccountUnknown, Warning, AccountNotListed, i)
-	// What is decided about one invoice covers no other.
-	f.ID = findingID(f.Kind, i.Carrier, i.Account, i.InvoiceNo, i.Currency)
-	return f
+	return aboutInvoice(AccountUnknown, Warning, AccountNotListed, i)
 }

@@ -223,12 +223,7 @@ func (r Resolver) choose(versions []*Version, out *Resolution) {
 		chosen.Contested = true
 		out.add(InvoiceChanged, Error, OtherContent, v).Expected = carrier.Money{Cents: chosen.Lines.Cents, Currency: v.Currency}
 	}
-	switch {
-	case !chosen.Foots():
-		out.Findings = append(out.Findings, notFooting(chosen.Invoice))
-	case chosen.RoundedCents != 0:
-		out.Findings = append(out.Findings, rounded(chosen.Invoice))
-	}
+	out.Findings = append(out.Findings, footingFindings(chosen.Invoice)...)
 	out.Versions = append(out.Versions, chosen)
 }
 

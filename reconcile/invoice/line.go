@@ -6,6 +6,7 @@
 package invoice
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 
@@ -182,9 +183,4 @@ const (
 )
 
 // Date is the day on which the charge arose, as well as the invoice tells.
-func (l Line) Date() Date {
-	if l.ShipDate != 0 {
-		return l.ShipDate
-	}
-	return l.InvoiceDate
-}
+func (l Line) Date() Date { return cmp.Or(l.ShipDate, l.InvoiceDate) }

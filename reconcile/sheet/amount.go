@@ -3,6 +3,7 @@ package sheet
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"strings"
 
 	"waybill/carrier"
@@ -189,12 +190,7 @@ func isGrouped(s string, mark byte) bool {
 	if n := len(parts[0]); n < 1 || n > 3 || parts[0][0] == '0' {
 		return false
 	}
-	for _, p := range parts[1:] {
-		if len(p) != 3 {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(parts[1:], func(p string) bool { return len(p) != 3 })
 }
 
 func markIn(s string) byte { return s[strings.LastIndexAny(s, ".,")] }

@@ -44,7 +44,8 @@ type Header struct {
 	names    []string
 	raw      []string
 	read     []bool
-	problems []string
+	missing  []string
+	repeated []string
 	table    *Table
 }
 
@@ -96,7 +97,7 @@ func (h *Header) Optional(name string, others ...string) Col {
 			continue
 		}
 		if slices.Contains(h.names[i+1:], wanted) {
-			h.problems = append(h.problems, "the header names "+name+" twice: rename or remove one")
+			h.repeated = append(h.repeated, name)
 		}
 		h.read[i] = true
 		return Col{at: i + 1, name: name}
@@ -108,7 +109,7 @@ func (h *Header) Optional(name string, others ...string) Col {
 func (h *Header) Need(name string, others ...string) Col {
 	c := h.Optional(name, others...)
 	if !c.Present() {
-		h.problems = append(h.problems, name)
+		h.missing = append(h.missing, name)
 	}
 	return c
 }
@@ -117,7 +118,7 @@ func (h *Header) Need(name string, others ...string) Col {
 func (h *Header) Account(name string, others ...string) Col {
 	c := cmp.Or(h.Optional(name, others...), Constant(name, h.table.Account))
 	if !c.Present() {
-		h.problems = append(h.problems, name+" (or set --account)")
+		h.missing = append(h.missing, name+" (or set --account)")
 	}
 	return c
 }
@@ -154,21 +155,13 @@ func (h *Header) Has(names ...string) bool {
 // Check refuses the file if a column that it needs is missing or named twice.
 func (h *Header) Check() error {
 	h.table.Recognised = len(h.read) - len(h.Ignored())
-	var missing, twice []string
-	for _, p := range h.problems {
-		if strings.HasPrefix(p, "the header") {
-			twice = append(twice, p)
-		} else {
-			missing = append(missing, p)
-		}
+	if len(h.repeated) > 0 {
+		return &invoice.FileError{Fault: invoice.ColumnMissing, Advice: "the header names " + h.repeated[0] + " twice: rename or remove one"}
 	}
-	if len(twice) > 0 {
-		return &invoice.FileError{Fault: invoice.ColumnMissing, Advice: twice[0]}
-	}
-	if missing == nil {
+	if h.missing == nil {
 		return nil
 	}
-	advice := "the header lacks " + strings.Join(missing, ", ")
+	advice := "the header lacks " + strings.Join(h.missing, ", ")
 	if !slices.Contains(h.read, true) {
 		advice += ": the first row must name the columns, separated by commas"
 	}

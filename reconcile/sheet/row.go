@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -52,12 +53,7 @@ func (r *Row) raw(c Col) string {
 }
 
 func (r *Row) blank() bool {
-	for _, cell := range r.cells {
-		if strings.TrimSpace(cell) != "" {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(r.cells, func(cell string) bool { return strings.TrimSpace(cell) != "" })
 }
 
 // checkWidth complains about a row in which fields are missing or too many: everything behind the fault
@@ -71,10 +67,7 @@ func (r *Row) checkWidth() {
 		}
 		return
 	}
-	surplus := Row{}
-	if len(r.cells) > width {
-		surplus.cells = r.cells[width:]
-	}
+	surplus := Row{cells: r.cells[min(width, len(r.cells)):]}
 	if len(r.cells) < width || !surplus.blank() {
 		r.Complain(invoice.RowBroken, "", fmt.Sprintf("the row has %d fields and the header %d: quote fields that hold a delimiter",
 			len(r.cells), width))

@@ -46,12 +46,9 @@ func (s *sheet) Read(p []byte) (int, error) {
 
 // row writes the next row. Rows end where their last cell with something in it is; CSV's are as long as the longest so far.
 func (s *sheet) row() error {
-	raw, err := s.raw.Columns(excelize.Options{RawCellValue: true})
-	if err != nil {
-		return invoice.Unreadable("a row of the workbook cannot be read: save it again, or download it as CSV")
-	}
-	shown, err := s.shown.Columns()
-	if err != nil {
+	raw, rawErr := s.raw.Columns(excelize.Options{RawCellValue: true})
+	shown, shownErr := s.shown.Columns()
+	if rawErr != nil || shownErr != nil {
 		return invoice.Unreadable("a row of the workbook cannot be read: save it again, or download it as CSV")
 	}
 	size := 0

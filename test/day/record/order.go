@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 )
@@ -131,12 +132,7 @@ func (i Intent) Open() bool { return i.State == Pending || i.State == InDoubt }
 func (i Intent) NeedsReview() bool { return i.State == InDoubt && i.SettledBy == "person" }
 
 // WaitsFor returns what the intent says that it waits for, or "".
-func (i Intent) WaitsFor() string {
-	if i.Waiting.Reason != "" {
-		return i.Waiting.Reason
-	}
-	return i.AccountState
-}
+func (i Intent) WaitsFor() string { return cmp.Or(i.Waiting.Reason, i.AccountState) }
 
 // Event is an entry in an intent's timeline.
 type Event struct {
