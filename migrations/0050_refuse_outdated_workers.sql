@@ -10,8 +10,12 @@
 CREATE FUNCTION refuse_outdated_worker() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
     NEW.lease_token := 'ffffffff-ffff-ffff-ffff-ffffffffffff';
-    -- Older orders are polled less often, which limits the load of a growing backlog.
-    NEW.locked_until := clock_timestamp() + least(greatest((now() - NEW.created_at) / 10, '2 seconds'), '15 seconds');
+    NEW.locked_until := clock_timestamp() + CASE
+        -- A current worker is waiting for this lease, and the outdated one may get the job first again.
+        WHEN EXISTS (SELECT FROM live_processes WHERE program = 'worker') THEN '1 second'
+        -- Older orders are polled less often, which limits the load of a growing backlog.
+        ELSE least(greatest((now() - NEW.created_at) / 10, '2 seconds'), '15 seconds')
+    END;
     RETURN NEW;
 END $$;
 

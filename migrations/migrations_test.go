@@ -3,6 +3,7 @@ package migrations_test
 import (
 	"context"
 	"net/url"
+	"strings"
 	"testing"
 	"testing/fstest"
 	"time"
@@ -219,6 +220,21 @@ func TestCheck(t *testing.T) {
 		err := migrations.CheckFiles(t.Context(), pool, files())
 		require.EqualError(t, err, `the database is older than this binary `+
 			`(it lacks 0002_add_weight.sql): run "api migrate"`)
+	})
+
+	t.Run("SkippingAReleaseIsExplained", func(t *testing.T) {
+		t.Parallel()
+		pool := testdb.New(t)
+		for _, tt := range []struct {
+			schema int
+			skips  bool
+		}{{49, false}, {28, true}} {
+			_, err := pool.Exec(t.Context(), `DELETE FROM schema_migrations WHERE version > $1`, tt.schema)
+			require.NoError(t, err)
+			err = migrations.Check(t.Context(), pool)
+			require.ErrorContains(t, err, "older than this binary")
+			require.Equal(t, tt.skips, strings.Contains(err.Error(), "the running workers will stop buying"), "schema %d", tt.schema)
+		}
 	})
 
 	t.Run("OlderRiverIsRefused", func(t *testing.T) {

@@ -3,6 +3,7 @@ package outbox
 import (
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
@@ -53,6 +54,24 @@ func TestARefusedOrderWaitsForANewerWorker(t *testing.T) {
 	require.NoError(t, b.work(id))
 	require.Equal(t, Purchased, b.row(id).State)
 	require.Zero(t, value(b.box.cfg.Metrics.purchase.Takeovers))
+}
+
+// An outdated worker can get the same job many times in a row, so each refusal must be short once it delays a purchase.
+func TestARefusalIsShortWhileACurrentWorkerRuns(t *testing.T) {
+	t.Parallel()
+	b := setup(t, keyed)
+	_, id := b.accepted()
+	b.exec(`UPDATE idempotency_keys SET created_at = now() - interval '1 hour'`)
+	refusalEndsWithin := func(limit string) bool {
+		var start time.Time
+		require.NoError(t, b.db.QueryRow(t.Context(), `SELECT clock_timestamp()`).Scan(&start))
+		require.False(t, b.grantsLease(id, ""))
+		require.Equal(t, 1, b.count(`SELECT count(*) FROM idempotency_keys WHERE locked_until > $1`, start))
+		return b.count(`SELECT count(*) FROM idempotency_keys WHERE locked_until <= clock_timestamp() + $1::interval`, limit) == 1
+	}
+	require.False(t, refusalEndsWithin("1 second"))
+	b.runWorker("sim")
+	require.True(t, refusalEndsWithin("1 second"))
 }
 
 func TestThisWorkerRefusesALaterOrder(t *testing.T) {

@@ -174,6 +174,7 @@ func (s *Store) decide(c *Claim, req ClaimRequest, row *Row, plans *plannedSteps
 	c.Before.Held, c.Before.CanVoid = req.Held, req.Account.Caps.Void
 	if row.callToken == req.Token {
 		// An earlier try of this transaction has committed, so the call is already on record.
+		// Before must not include that call.
 		c.Plan = machine.Plan{Step: machine.CallStep, Reason: machine.NothingOpen}
 		c.Before.OpenCalls--
 		c.Before.Calls--

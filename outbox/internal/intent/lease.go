@@ -22,8 +22,8 @@ type Lease struct {
 	Token    uuid.UUID
 }
 
-// maxStretch limits how much a lease grows after calls that did not fit into it. Sixteen leases exceed the
-// slowest claim that can still succeed.
+// maxStretch limits how a lease grows. Each call that did not fit into its lease adds one normal length to the next
+// lease. The longest lease then outlasts any claim that does not time out.
 const maxStretch = 15
 
 // takeLeases takes the leases that are free or expired, and reads all the requested intents. The first map has an
@@ -70,8 +70,8 @@ func (s *Store) takeLeases(ctx context.Context, tx pgx.Tx, requests []ClaimReque
 				k.lease_token = t.lease_token
 				-- clock_timestamp, not now(), because the batch may have waited for the lock.
 				OR (k.locked_until IS NULL OR k.locked_until <= clock_timestamp())
-				-- If an earlier try recorded a call under this token, another attempt may have closed that call
-				-- since. Sending it now would be a call without a record.
+				-- A free lease is not taken again with a token that has already recorded a call. Another attempt
+				-- may have closed that call meanwhile, so sending it now would be a call without a record.
 				AND t.call_token IS DISTINCT FROM t.lease_token
 			)
 		RETURNING t.intent_id, t.was IS NOT NULL AND t.was NOT IN (t.lease_token, `+query.RefusedToken+`)`, t.Args()...,

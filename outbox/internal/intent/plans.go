@@ -1,12 +1,9 @@
 package intent
 
 import (
-	"context"
-
 	"github.com/jackc/pgx/v5"
 
 	"waybill/outbox/internal/events"
-	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/search"
@@ -35,35 +32,6 @@ func (p *plannedSteps) release(c *Claim, status ClaimStatus) ClaimStatus {
 func (p *plannedSteps) sendToReview(c *Claim) {
 	p.review.Add(c.Lease.IntentID, c.Lease.Key.Caller, string(machine.InDoubt))
 	p.evidence = append(p.evidence, unknownOutcome(c, c.Plan.Reason))
-}
-
-func (s *Store) writePlans(ctx context.Context, tx pgx.Tx, claims []*Claim, p *plannedSteps) error {
-	batch := &pgx.Batch{}
-	assumed := queueAssumedCalls(batch, claims)
-	recordAttempts(batch, p.attempts, false)
-	if ids := p.review.IDs; len(ids) > 0 {
-		batch.Queue(`
-			UPDATE label_intents AS i
-			SET state = 'in_doubt', settled_by = 'person'
-			FROM unnest($1::uuid[]) AS t (intent_id)
-			WHERE i.intent_id = t.intent_id AND i.finished_at IS NULL`, ids,
-		).Exec(txn.Exactly("sending intents to manual review", len(ids)))
-		p.review.Notify(batch)
-	}
-	p.searches.Queue(batch)
-	queueRelease(batch, p.released)
-	queueRefuse(batch, p.refused)
-	queueEvidence(batch, append(assumed, p.evidence...))
-	if batch.Len() == 0 {
-		return nil
-	}
-	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
-		return err
-	}
-	if err := jobs.Insert(ctx, tx, s.cfg.River, p.searches.Jobs); err != nil {
-		return err
-	}
-	return p.review.Publish(ctx, tx, s.cfg.River)
 }
 
 // queueRelease ends leases without another change to their keys.

@@ -11,6 +11,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/platform/columns"
 	"waybill/internal/platform/fault"
+	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/settle"
 	"waybill/outbox/internal/txn"
@@ -44,11 +45,42 @@ func openCall(c *Claim, leaseEnd time.Time) attempt {
 // withoutCall returns the record of an attempt that may send other requests, but no purchase.
 func withoutCall(c *Claim) attempt { return attempt{Claim: c, openCalls: c.Before.OpenCalls} }
 
+// writePlans stores what a batch of claims has decided, in the claims' transaction.
+func (s *Store) writePlans(ctx context.Context, tx pgx.Tx, claims []*Claim, p *plannedSteps) error {
+	batch := &pgx.Batch{}
+	assumed := queueAssumedCalls(batch, claims)
+	recordAttempts(batch, p.attempts, false)
+	if ids := p.review.IDs; len(ids) > 0 {
+		batch.Queue(`
+			UPDATE label_intents AS i
+			SET state = 'in_doubt', settled_by = 'person'
+			FROM unnest($1::uuid[]) AS t (intent_id)
+			WHERE i.intent_id = t.intent_id AND i.finished_at IS NULL`, ids,
+		).Exec(txn.Exactly("sending intents to manual review", len(ids)))
+		p.review.Notify(batch)
+	}
+	p.searches.Queue(batch)
+	queueRelease(batch, p.released)
+	queueRefuse(batch, p.refused)
+	queueEvidence(batch, append(assumed, p.evidence...))
+	if batch.Len() == 0 {
+		return nil
+	}
+	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
+		return err
+	}
+	if err := jobs.Insert(ctx, tx, s.cfg.River, p.searches.Jobs); err != nil {
+		return err
+	}
+	return p.review.Publish(ctx, tx, s.cfg.River)
+}
+
 // recordAttempts counts the attempts and records their purchase calls as open. The guarantee rests on this
 // statement: no purchase is sent before it has committed. If the worker then dies or the call times out, the next
 // claim finds open_calls above zero, and machine.Next allows no call that could be charged separately.
 //
-// continued is true if the attempts were already counted by their claims. They then also store their preparations.
+// continued is true if the statement comes from [Store.RecordCall]. The claims have then already counted the
+// attempts, and the statement also stores the id of each prepared shipment.
 func recordAttempts(batch *pgx.Batch, attempts []attempt, continued bool) {
 	if len(attempts) == 0 {
 		return
@@ -68,7 +100,7 @@ func recordAttempts(batch *pgx.Batch, attempts []attempt, continued bool) {
 	batch.Queue(`
 		UPDATE label_intents AS i
 		SET attempts = i.attempts + CASE WHEN `+isContinued+` THEN 0 ELSE 1 END,
-			-- A call is planned only if nothing is in doubt any more.
+			-- An intent in doubt gets a new call only after lookups have resolved the doubt.
 			state = CASE WHEN t.token IS NULL THEN i.state ELSE 'pending' END,
 			settled_by = CASE WHEN t.token IS NULL THEN i.settled_by END,
 			calls = i.calls + CASE WHEN t.token IS NULL THEN 0 ELSE 1 END,

@@ -19,7 +19,7 @@ func ConcludeCall(before Progress, res carrier.Result, caps carrier.Capabilities
 	var streak Streak
 	switch response := res.Code + " " + res.Message; {
 	case res.FaultMayBeOrder && !before.OthersSold && before.Streak.Response == response:
-		streak = before.Streak // The repeat says nothing about the order, because no other has succeeded.
+		streak = before.Streak // The repeat says nothing about the order, because no other order has succeeded either.
 	case unreadable, res.FaultMayBeOrder, res.AboutOrder && !res.Renew:
 		streak = before.Streak.add(response)
 	}

@@ -77,8 +77,9 @@ func call(p Progress, reason Reason) Plan {
 
 // repeatable reports whether an open call should be resolved by sending it again with the same key.
 func repeatable(p Progress, caps carrier.Capabilities) bool {
-	// A repeat buys the label if the first call never arrived. A lookup does not. After a restore there may
-	// have been no first call at all, and only a cancellation would void that label.
+	// A repeat buys the label if the first call never arrived. A withdrawn order therefore prefers a lookup.
+	// After a restore there may have been no first call at all. A cancelled order is still repeated then, because a
+	// label that the repeat buys is voided. An expired or superseded order is not, because it would keep that label.
 	if why := p.withdrawal(); why != "" && (caps.Lookup != nil || p.Restored && why != EndCancelled) {
 		return false
 	}

@@ -71,7 +71,8 @@ func (a *Attempt) Perform(ctx context.Context) (machine.Conclusion, error) {
 	}
 }
 
-// call sends the purchase that is on record, unless time has passed since it was planned and made it unsafe.
+// call sends the purchase that is on record. The worker may have been slow since the claim, so it first checks
+// that the plan still holds.
 func (a *Attempt) call(ctx context.Context) machine.Conclusion {
 	switch {
 	case a.timeLeft() < a.timeout: // The call must end before another worker can take the lease.

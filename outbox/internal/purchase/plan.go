@@ -9,7 +9,7 @@ import (
 // plan chooses the step of a claim, and reports whether the job's pass allows it. [machine.Next] makes the decision.
 // This function only adds what the worker knows to the stored progress.
 //
-// It is the one place where restores and failover join a purchase. Neither changes an ordinary order.
+// Restores and failover enter a purchase here, and can lead to steps of their own. Neither changes an ordinary order.
 func (s *Service) plan(c *intent.Claim, row *intent.Row, pass *Pass) (allowed bool) {
 	if row.CalledOptions != 0 && c.Account.Options != 0 && row.CalledOptions != c.Account.Options {
 		c.Before.Account = "" // Under other options, the open calls may have reached another account at the carrier.
@@ -28,8 +28,9 @@ func (s *Service) plan(c *intent.Claim, row *intent.Row, pass *Pass) (allowed bo
 	return choiceSettled && pass.allows(c.Plan.Step)
 }
 
-// checkPreparation drops a shipment that was prepared at another account, once no call for it is open. Without a
-// prepared shipment the next call differs from any open one, so the carrier key cannot deduplicate it.
+// checkPreparation drops a shipment that was prepared at another account, once no call for it is open. If the order has
+// no prepared shipment, its next call needs a new one. That call is then no exact repeat of an open call, so the
+// carrier key would not prevent a second charge.
 func checkPreparation(c *intent.Claim) {
 	if c.Before.OpenCalls == 0 && c.Before.Account != c.Account.Number {
 		c.Order.RemoteID = ""
