@@ -115,14 +115,24 @@ func (e entry) adapter() (adapter, error) {
 	return adapters[e.Kind](e, e.secret)
 }
 
+// checklist collects an error for each requirement that a section of the file does not meet.
+type checklist struct {
+	prefix string // starts every message
+	errs   []error
+}
+
+func (c *checklist) require(ok bool, format string, args ...any) {
+	if !ok {
+		c.errs = append(c.errs, fmt.Errorf(c.prefix+format, args...))
+	}
+}
+
+func validName(name string) bool { return namePattern.MatchString(name) && len(name) <= maxName }
+
 func (e entry) check() error {
-	var mistakes []error
-	if !namePattern.MatchString(e.Name) || len(e.Name) > maxName {
-		mistakes = append(mistakes, errors.New("name: must be 1 to 32 of a-z and 0-9, with single _ or - between them"))
-	}
-	if e.ID != "" && (!namePattern.MatchString(e.ID) || len(e.ID) > maxName) {
-		mistakes = append(mistakes, errors.New("id: must be 1 to 32 of a-z and 0-9, with single _ or - between them"))
-	}
+	var c checklist
+	c.require(validName(e.Name), "name: must be 1 to 32 of a-z and 0-9, with single _ or - between them")
+	c.require(e.ID == "" || validName(e.ID), "id: must be 1 to 32 of a-z and 0-9, with single _ or - between them")
 	for _, d := range []struct {
 		name  string
 		value time.Duration
@@ -135,26 +145,14 @@ func (e entry) check() error {
 		{"lease", e.Lease},
 		{"buy_within", e.BuyWithin},
 	} {
-		if d.value < 0 {
-			mistakes = append(mistakes, fmt.Errorf("%s: must not be negative", d.name))
-		}
+		c.require(d.value >= 0, "%s: must not be negative", d.name)
 	}
-	if e.Timeout > 0 && e.Lease > 0 && e.Timeout >= e.Lease {
-		mistakes = append(mistakes, errors.New("timeout: must be shorter than lease"))
-	}
-	if !(e.RatePerSecond >= 0) {
-		mistakes = append(mistakes, errors.New("rate_per_second: must not be negative"))
-	}
-	if !(e.RequestsPerMinute >= 0) {
-		mistakes = append(mistakes, errors.New("requests_per_minute: must not be negative"))
-	}
-	if e.Egress != (egress.Settings{}) && strings.HasPrefix(e.BaseURL, "http:") {
-		mistakes = append(mistakes, errors.New("ca_file, proxy_env: require an https:// base_url"))
-	}
-	if e.DailySpendLimitCents < 0 {
-		mistakes = append(mistakes, errors.New("daily_spend_limit_cents: must not be negative"))
-	}
-	return errors.Join(mistakes...)
+	c.require(e.Lease <= 0 || e.Timeout < e.Lease, "timeout: must be shorter than lease")
+	c.require(e.RatePerSecond >= 0, "rate_per_second: must not be negative")
+	c.require(e.RequestsPerMinute >= 0, "requests_per_minute: must not be negative")
+	c.require(e.Egress == egress.Settings{} || !strings.HasPrefix(e.BaseURL, "http:"), "ca_file, proxy_env: require an https:// base_url")
+	c.require(e.DailySpendLimitCents >= 0, "daily_spend_limit_cents: must not be negative")
+	return errors.Join(c.errs...)
 }
 
 // spendTimeZone returns the zone that spend_limit_day selects.
@@ -175,12 +173,9 @@ func (e entry) spendTimeZone() (string, error) {
 func (e entry) checkClass() error {
 	tellsKey := e.KeyWindow != 0 || e.KeyMargin != 0
 	tellsLookup := e.LookupLag != 0 || e.LookupProcessing != 0
-	switch e.Class {
-	case carrier.Keyed, carrier.ByLookup, carrier.Blind:
-	default:
-		return errors.New("class: must be keyed, lookup or blind")
-	}
 	switch {
+	case !slices.Contains([]carrier.Class{carrier.Keyed, carrier.ByLookup, carrier.Blind}, e.Class):
+		return errors.New("class: must be keyed, lookup or blind")
 	case e.Class != carrier.Keyed && tellsKey:
 		return fmt.Errorf("key_window, key_margin: a %s carrier honours no key", e.Class)
 	case e.Class == carrier.Blind && tellsLookup:

@@ -3,7 +3,6 @@ package catalog
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -44,35 +43,30 @@ type defaults struct {
 }
 
 func (d defaults) parse() (normalize.Defaults, error) {
-	var errs []error
-	require := func(ok bool, field, value, want string) {
-		if !ok {
-			errs = append(errs, fmt.Errorf("%s: %q is not %s", field, value, want))
-		}
-	}
+	var c checklist
 	_, err := time.LoadLocation(d.TimeZone)
-	require(err == nil && d.TimeZone != "Local", "time_zone", d.TimeZone, "an IANA time zone such as America/Los_Angeles")
+	c.require(err == nil && d.TimeZone != "Local", "time_zone: %q is not an IANA time zone such as America/Los_Angeles", d.TimeZone)
 	phoneOK, emailOK := limits.AcceptsContact(
 		carrier.AddressLimits{DigitsOnly: true, Email: 50, NeedsEmail: d.FallbackEmail != ""},
 		carrier.Address{Phone: d.FallbackPhone, Email: d.FallbackEmail})
-	require(phoneOK, "fallback_phone", d.FallbackPhone, "a phone number such as +1 775 555 0100")
-	require(emailOK, "fallback_email", d.FallbackEmail, "an email address of at most 50 characters")
+	c.require(phoneOK, "fallback_phone: %q is not a phone number such as +1 775 555 0100", d.FallbackPhone)
+	c.require(emailOK, "fallback_email: %q is not an email address of at most 50 characters", d.FallbackEmail)
 
 	cutoff, err := time.Parse("15:04", cmp.Or(d.Cutoff, "00:00"))
-	require(err == nil, "cutoff", d.Cutoff, "a time such as 16:30")
+	c.require(err == nil, "cutoff: %q is not a time such as 16:30", d.Cutoff)
 	schedule := calendar.Schedule{Closed: d.ClosedDates, Cutoff: time.Duration(cutoff.Hour()*60+cutoff.Minute()) * time.Minute}
 	for _, date := range d.ClosedDates {
 		_, err := time.Parse(time.DateOnly, date)
-		require(err == nil, "closed_dates", date, "a date such as 2027-12-24")
+		c.require(err == nil, "closed_dates: %q is not a date such as 2027-12-24", date)
 	}
 	for _, name := range d.CollectionDays {
 		day, ok := weekday(name)
-		require(ok, "collection_days", name, "a weekday such as mon")
+		c.require(ok, "collection_days: %q is not a weekday such as mon", name)
 		schedule.Days = append(schedule.Days, day)
 	}
 	return normalize.Defaults{
 		Phone: d.FallbackPhone, Email: d.FallbackEmail, TimeZone: d.TimeZone, Schedule: schedule, ReturnsPrepaid: d.ReturnsPrepaid,
-	}, errors.Join(errs...)
+	}, errors.Join(c.errs...)
 }
 
 func weekday(name string) (time.Weekday, bool) {

@@ -3,7 +3,6 @@ package catalog
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"time"
 
 	"waybill/carrier"
@@ -37,23 +36,18 @@ func (t *Tracking) settings(account listed) (Tracking, error) {
 	s.FirstCheckAfter = cmp.Or(s.FirstCheckAfter, 12*time.Hour)
 	s.UnusedAfter = cmp.Or(s.UnusedAfter, 72*time.Hour)
 	s.Horizon = cmp.Or(s.Horizon, 30*24*time.Hour)
-	var mistakes []error
-	require := func(ok bool, format string, args ...any) {
-		if !ok {
-			mistakes = append(mistakes, fmt.Errorf("tracking: "+format, args...))
-		}
-	}
+	c := checklist{prefix: "tracking: "}
 	tracker, ok := account.carrier.(carrier.Tracker)
-	require(ok, "an account of kind %s cannot track parcels: remove the section", account.entry.Kind)
-	require(!ok || tracker.TrackingRules().BatchSize > 0, "this account is not set up for tracking: add its tracking credentials, or remove the section")
-	require(s.DailyRequests >= 1 && s.DailyRequests <= maxDailyRequests, "daily_requests: must be from 1 to %d", maxDailyRequests)
-	require(s.FirstCheckAfter >= time.Second && s.FirstCheckAfter <= s.Horizon, "first_check_after: must be from 1s to horizon (%s)", s.Horizon)
-	require(s.UnusedAfter > 0 && s.UnusedAfter <= s.Horizon, "unused_after: must be positive and at most horizon (%s)", s.Horizon)
-	require(s.Horizon <= maxHorizon, "horizon: must be at most %s, because carriers reuse tracking numbers", maxHorizon)
+	c.require(ok, "an account of kind %s cannot track parcels: remove the section", account.entry.Kind)
+	c.require(!ok || tracker.TrackingRules().BatchSize > 0, "this account is not set up for tracking: add its tracking credentials, or remove the section")
+	c.require(s.DailyRequests >= 1 && s.DailyRequests <= maxDailyRequests, "daily_requests: must be from 1 to %d", maxDailyRequests)
+	c.require(s.FirstCheckAfter >= time.Second && s.FirstCheckAfter <= s.Horizon, "first_check_after: must be from 1s to horizon (%s)", s.Horizon)
+	c.require(s.UnusedAfter > 0 && s.UnusedAfter <= s.Horizon, "unused_after: must be positive and at most horizon (%s)", s.Horizon)
+	c.require(s.Horizon <= maxHorizon, "horizon: must be at most %s, because carriers reuse tracking numbers", maxHorizon)
 	if s.AutoVoidAfter != 0 {
-		require(s.AutoVoidAfter >= s.UnusedAfter, "auto_void_after: must be at least unused_after (%s)", s.UnusedAfter)
-		require(s.AutoVoidAfter >= minAutoVoid || !account.isProduction(),
+		c.require(s.AutoVoidAfter >= s.UnusedAfter, "auto_void_after: must be at least unused_after (%s)", s.UnusedAfter)
+		c.require(s.AutoVoidAfter >= minAutoVoid || !account.isProduction(),
 			"auto_void_after: must be at least %s for a production account, because a parcel may wait for its first scan", minAutoVoid)
 	}
-	return s, errors.Join(mistakes...)
+	return s, errors.Join(c.errs...)
 }
