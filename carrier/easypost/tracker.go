@@ -68,17 +68,13 @@ func (a *Adapter) Track(ctx context.Context, parcels []carrier.ParcelRef) ([]car
 	case !answer.Decode(&body) || body.Trackers == nil:
 		return nil, carrierhttp.ErrUnreadableTracking
 	}
-	scans := make([]carrier.Scan, len(parcels))
-	for i, parcel := range parcels {
-		var history carrierhttp.History
+	return carrierhttp.Scans(parcels, func(history *carrierhttp.History, parcel carrier.ParcelRef) {
 		for _, t := range body.Trackers {
 			if t.follows(parcel) {
-				t.addTo(&history)
+				t.addTo(history)
 			}
 		}
-		scans[i] = history.Scan()
-	}
-	return scans, nil
+	}), nil
 }
 
 // follows is false for the tracker of an older shipment whose number the carrier has used again.

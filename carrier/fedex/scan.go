@@ -67,17 +67,13 @@ func (a *Adapter) Track(ctx context.Context, parcels []carrier.ParcelRef) ([]car
 	case !answer.Decode(&body) || body.Output.Results == nil:
 		return nil, carrierhttp.ErrUnreadableTracking
 	}
-	scans := make([]carrier.Scan, len(parcels))
-	for i, parcel := range parcels {
-		var history carrierhttp.History
+	return carrierhttp.Scans(parcels, func(history *carrierhttp.History, parcel carrier.ParcelRef) {
 		for _, result := range body.Output.Results {
 			if result.Number == parcel.TrackingNo {
-				addRows(&history, result.Rows)
+				addRows(history, result.Rows)
 			}
 		}
-		scans[i] = history.Scan()
-	}
-	return scans, nil
+	}), nil
 }
 
 // addRows reads every row of a number, because FedEx may show it several times, and every event, because they are

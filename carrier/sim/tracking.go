@@ -43,15 +43,11 @@ func (a *Adapter) Track(ctx context.Context, parcels []carrier.ParcelRef) ([]car
 	case !answer.Decode(&body) || body.Parcels == nil:
 		return nil, carrierhttp.ErrUnreadableTracking
 	}
-	scans := make([]carrier.Scan, len(parcels))
-	for i, parcel := range parcels {
-		var history carrierhttp.History
+	return carrierhttp.Scans(parcels, func(history *carrierhttp.History, parcel carrier.ParcelRef) {
 		for _, result := range body.Parcels {
 			if result.TrackingNo == parcel.TrackingNo {
 				history.Add(scanStates[result.Status], result.ScannedAt)
 			}
 		}
-		scans[i] = history.Scan()
-	}
-	return scans, nil
+	}), nil
 }

@@ -63,11 +63,7 @@ func (a *Adapter) Track(ctx context.Context, parcels []carrier.ParcelRef) ([]car
 	if !trackingPattern.MatchString(number) {
 		return unknown, nil
 	}
-	var body struct {
-		Response struct {
-			Shipments []trackedShipment `json:"shipment"`
-		} `json:"trackResponse"`
-	}
+	var body trackingResponse
 	answer, err := a.tokens.Send(ctx, http.MethodGet, []string{"api", "track", "v1", "details", number}, a.sendTracking)
 	switch e := readError(answer); {
 	case err != nil:

@@ -20,6 +20,12 @@ import (
 // codeNotTracked is the warning with which a 200 reports a miss.
 const codeNotTracked = "TW0001"
 
+type trackingResponse struct {
+	Response struct {
+		Shipments []trackedShipment `json:"shipment"`
+	} `json:"trackResponse"`
+}
+
 type trackedShipment struct {
 	Packages []trackedPackage `json:"package"`
 	Warnings []wireError      `json:"warnings"`
@@ -62,11 +68,7 @@ func (p trackedPackage) matches(reference string) bool {
 // track returns the packages that the Tracking API shows under the reference, without documents.
 func (a *Adapter) track(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
 	answer, err := a.askTracking(ctx, q)
-	var body struct {
-		Response struct {
-			Shipments []trackedShipment `json:"shipment"`
-		} `json:"trackResponse"`
-	}
+	var body trackingResponse
 	switch code := readError(answer).Code; {
 	case err != nil:
 		return nil, fmt.Errorf("tracking by reference: %w", err)

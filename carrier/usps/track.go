@@ -63,25 +63,16 @@ func (a *Adapter) Track(ctx context.Context, parcels []carrier.ParcelRef) ([]car
 	case !answer.Decode(&results):
 		return nil, carrierhttp.ErrUnreadableTracking
 	}
-	scans := make([]carrier.Scan, len(parcels))
-	for i, p := range parcels {
-		scans[i] = scanOf(p.TrackingNo, results)
-	}
-	return scans, nil
-}
-
-// scanOf reads all results for a number, because USPS reuses numbers.
-func scanOf(number string, results []wireTracking) carrier.Scan {
-	var history carrierhttp.History
-	for _, r := range results {
-		if r.TrackingNo != number {
-			continue
+	return carrierhttp.Scans(parcels, func(history *carrierhttp.History, parcel carrier.ParcelRef) {
+		// Every result for the number counts, because USPS reuses numbers.
+		for _, r := range results {
+			if r.TrackingNo == parcel.TrackingNo {
+				for _, e := range r.Events {
+					history.Add(kindOf(e.Code), e.At)
+				}
+			}
 		}
-		for _, e := range r.Events {
-			history.Add(kindOf(e.Code), e.At)
-		}
-	}
-	return history.Scan()
+	}), nil
 }
 
 func kindOf(eventCode string) carrier.ScanState {

@@ -42,6 +42,17 @@ type History struct {
 	first                                        time.Time
 }
 
+// Scans returns one scan per parcel, in order. record adds the parcel's statuses and events to an empty history.
+func Scans(parcels []carrier.ParcelRef, record func(*History, carrier.ParcelRef)) []carrier.Scan {
+	scans := make([]carrier.Scan, len(parcels))
+	for i, parcel := range parcels {
+		var history History
+		record(&history, parcel)
+		scans[i] = history.Scan()
+	}
+	return scans
+}
+
 // Add records a status or event: [carrier.Scanned] if it is physical, [carrier.NotScanned] if it concerns only
 // the label's data, and [carrier.ScanUnknown] otherwise. The timestamp is used only if it is RFC 3339, with a zone.
 func (h *History) Add(kind carrier.ScanState, timestamp string) {
