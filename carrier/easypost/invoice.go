@@ -95,7 +95,7 @@ func (a adjustment) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 	}
 	line.ShipDate = line.InvoiceDate
 	// The report has no number for what it lists together. A carrier's own is not always there.
-	line.InvoiceNo = orElse(r.ID(a.invoiceNo), "adjustments-"+line.InvoiceDate.String())
+	line.InvoiceNo = cmp.Or(r.ID(a.invoiceNo), "adjustments-"+line.InvoiceDate.String())
 	line.Amount = a.difference(r, currency)
 	return append(lines, line)
 }
@@ -117,10 +117,3 @@ func (a adjustment) difference(r *sheet.Row, currency string) carrier.Money {
 // wallet is the account of all that these reports list: they name none, and money moves in the wallet only.
 // Ingestion replaces it with the configured account.
 const wallet = "easypost"
-
-func orElse(s, other string) string {
-	if s == "" {
-		return other
-	}
-	return s
-}

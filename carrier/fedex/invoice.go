@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"io"
 	"slices"
+	"strings"
 
 	"waybill/carrier"
 	"waybill/reconcile/invoice"
@@ -181,17 +182,14 @@ func (b billing) breakDown(r *sheet.Row, base invoice.Line, net carrier.Money) [
 	}
 	for _, p := range b.pairs {
 		label, amount := r.Words(p.Label), r.Money(p.Amount, net.Currency)
-		if isSubtotal(label) || label == "" && amount.Cents == 0 {
+		if slices.Contains(subtotals, strings.ToLower(label)) || label == "" && amount.Cents == 0 {
 			continue
 		}
 		lines = append(lines, chargeLine(label, amount))
 		sum += amount.Cents
 	}
 	if transportation := r.Money(b.transportation, net.Currency); transportation.Cents != 0 && sum != net.Cents {
-		service := r.Words(b.service)
-		if service == "" {
-			service = r.Words(b.ground)
-		}
+		service := cmp.Or(r.Words(b.service), r.Words(b.ground))
 		line := chargeLine("Transportation Charge", transportation)
 		line.Text = "Transportation Charge " + service
 		if len(lines) == 0 || abs(net.Cents-sum-transportation.Cents) < abs(net.Cents-sum) {

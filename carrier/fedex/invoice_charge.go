@@ -71,14 +71,8 @@ func sortCharge(label string, cents int64, parcel bool) (kind invoice.Kind, corr
 	return kind, correction
 }
 
-// isSubtotal tells whether a pair repeats others: its name says so.
-func isSubtotal(label string) bool {
-	switch strings.ToLower(label) {
-	case "net transportation charges", "subtotal", "tax subtotal", "non-trans charges":
-		return true
-	}
-	return false
-}
+// subtotals are the names, in lower case, of the pairs that repeat the amounts of other pairs.
+var subtotals = []string{"net transportation charges", "subtotal", "tax subtotal", "non-trans charges"}
 
 var notName = regexp.MustCompile(`[^a-z0-9]+`)
 

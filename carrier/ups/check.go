@@ -1,6 +1,7 @@
 package ups
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -50,10 +51,7 @@ var (
 )
 
 func checkPostalCode(p *limits.Problems, at, country, code string) {
-	format, ok := postalFormats[country]
-	if !ok {
-		format = anyPostalCode
-	}
+	format := cmp.Or(postalFormats[country], anyPostalCode)
 	code = compact(strings.TrimSpace(code))
 	p.Unless(code == "" || format.pattern.MatchString(code), at+"/postal_code", format.detail)
 }

@@ -1,6 +1,7 @@
 package carrierhttp
 
 import (
+	"cmp"
 	"encoding/json/v2"
 	"net/http"
 	"slices"
@@ -63,13 +64,10 @@ func (a Answer) ManifestFailure(quota Quota, code, message string) carrier.Manif
 // ManifestUnknown is the result of a response that does not show whether a form exists.
 func (a Answer) ManifestUnknown(quota Quota, code, message string) carrier.ManifestResult {
 	r := carrier.ManifestResult{
-		Outcome: carrier.ManifestUnknown, Code: carrier.Sanitise(code), Message: carrier.Sanitise(message), RetryAfter: a.RetryAfter(),
-	}
-	if r.Code == "" {
-		r.Code = a.Code()
-	}
-	if r.Message == "" {
-		r.Message = "the carrier's response shows no manifest"
+		Outcome:    carrier.ManifestUnknown,
+		Code:       cmp.Or(carrier.Sanitise(code), a.Code()),
+		Message:    cmp.Or(carrier.Sanitise(message), "the carrier's response shows no manifest"),
+		RetryAfter: a.RetryAfter(),
 	}
 	if a.Status == http.StatusTooManyRequests && quota == SharedQuota {
 		r.AccountFault = carrier.Throttled
