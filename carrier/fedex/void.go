@@ -9,13 +9,6 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// cancellation is the body of PUT /ship/v1/shipments/cancel.
-type cancellation struct {
-	Account    value  `json:"accountNumber"`
-	Control    string `json:"deletionControl"`
-	TrackingNo string `json:"trackingNumber"`
-}
-
 // codeNotFound is how FedEx says that it has no such shipment. Other pages with 404 say nothing.
 const codeNotFound = "NOT.FOUND.ERROR"
 
@@ -24,7 +17,7 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if !trackingPattern.MatchString(r.LabelID) {
 		return carrierhttp.VoidOfNoLabel("a tracking number")
 	}
-	body := cancellation{Account: value{a.cfg.Account}, Control: "DELETE_ALL_PACKAGES", TrackingNo: r.LabelID}
+	body := object{"accountNumber": value{a.cfg.Account}, "deletionControl": "DELETE_ALL_PACKAGES", "trackingNumber": r.LabelID}
 	answer, err := a.tokens.Do(ctx, http.MethodPut, body, "ship", "v1", "shipments", "cancel")
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
