@@ -36,18 +36,16 @@ func (b *book) shipment(r *sheet.Row, key billKey, base invoice.Line, total carr
 	}
 	s.add(invoice.Tax, "tax", "Tax", r.Money(b.tax, key.currency))
 	s.balance(total)
-	if r.Rejected() {
+	of.shipments++
+	switch {
+	case r.Rejected():
 		// It is a shipment all the same: nothing is made up for what it would have said.
-		of.shipments++
-		return s.lines
-	}
-	if of.absent {
+	case of.absent:
 		// An invoice's row that comes later must not state a total for what was read without one.
 		b.bills[key] = of
-		return s.lines
+	default:
+		of.sum += total.Cents
 	}
-	of.sum += total.Cents
-	of.shipments++
 	return s.lines
 }
 
