@@ -1,7 +1,6 @@
 package usps
 
 import (
-	"encoding/json/jsontext"
 	"strconv"
 
 	"waybill/carrier"
@@ -61,15 +60,12 @@ func (a *Adapter) pricing(s carrier.Shipment) carrierhttp.Object {
 func quotedItems(s carrier.Shipment) []carrierhttp.Object {
 	var items []carrierhttp.Object
 	for i, item := range s.Customs.Items {
+		// The weight is rounded up to 0.001 pounds, the least that USPS accepts.
+		unitWeight := units.Pound.Number(s.ItemWeight(item)/max(item.Quantity, 1), 3)
 		items = append(items, carrierhttp.Object{
 			"itemId": strconv.Itoa(i + 1), "itemQuantity": item.Quantity, "itemValue": carrierhttp.Number(s.Customs.UnitValue(item)),
-			"itemWeight": unitWeight(s, item), "countryOfOrigin": item.Origin, "HSTariffNumber": item.HSCode,
+			"itemWeight": unitWeight, "countryOfOrigin": item.Origin, "HSTariffNumber": item.HSCode,
 		})
 	}
 	return items
-}
-
-// unitWeight rounds up to 0.001 pounds, the least that USPS accepts.
-func unitWeight(s carrier.Shipment, item carrier.CustomsItem) jsontext.Value {
-	return units.Pound.Number(s.ItemWeight(item)/max(item.Quantity, 1), 3)
 }

@@ -42,7 +42,7 @@ func (a *Adapter) Manifest(ctx context.Context, r carrier.ManifestRequest) carri
 			if i < 0 {
 				i, forms = len(forms), append(forms, carrier.ManifestForm{ID: l.form, DocumentLost: true})
 			} else if len(listed) == 1 {
-				numbers = only(between(all, forms[i].TrackingNos[0], l.number), left)
+				numbers = carrierhttp.Only(between(all, forms[i].TrackingNos[0], l.number), left)
 			}
 			forms[i].TrackingNos, res.Refused = append(forms[i].TrackingNos, numbers...), append(res.Refused, numbers...)
 		}
@@ -76,12 +76,6 @@ func (a *Adapter) FindManifest(ctx context.Context, r carrier.ManifestRequest) c
 func between(numbers []string, one, other string) []string {
 	i, j := slices.Index(numbers, one), slices.Index(numbers, other)
 	return numbers[min(i, j) : max(i, j)+1]
-}
-
-// only returns the numbers that are also among the allowed ones.
-func only(numbers, allowed []string) []string {
-	keep := setOf(allowed)
-	return slices.DeleteFunc(slices.Clone(numbers), func(n string) bool { return !keep[n] })
 }
 
 func setOf(numbers []string) map[string]bool {
@@ -169,7 +163,7 @@ func judgeScanForm(answer carrierhttp.Answer, numbers []string) carrier.Manifest
 		Metadata any `json:"SCANFormMetaData"`
 	}{&w}
 	ok := answer.Decode(&nested) && answer.Decode(&w)
-	included := only(w.TrackingNos, numbers)
+	included := carrierhttp.Only(w.TrackingNos, numbers)
 	if !ok || w.Number == "" || len(included) == 0 {
 		return answer.ManifestUnknown(carrierhttp.OwnQuota, carrierhttp.CodeMalformed, "")
 	}

@@ -90,8 +90,13 @@ func ManifestFound(forms []carrier.ManifestForm) carrier.ManifestResult {
 
 // Requested returns the tracking numbers of the parcels that are listed, in the parcels' order.
 func Requested(parcels []carrier.ParcelRef, listed []string) []string {
+	return Only(TrackingNumbers(parcels), listed)
+}
+
+// Only returns the numbers that are also listed, in their order.
+func Only(numbers, listed []string) []string {
 	sorted := slices.Sorted(slices.Values(listed))
-	return slices.DeleteFunc(TrackingNumbers(parcels), func(no string) bool {
+	return slices.DeleteFunc(slices.Clone(numbers), func(no string) bool {
 		_, found := slices.BinarySearch(sorted, no)
 		return !found
 	})
