@@ -8,7 +8,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/internal/operations/accountid"
-	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/machine"
 )
@@ -85,54 +84,38 @@ const Settleable = `(i.settled_by IS NOT DISTINCT FROM 'person' OR ` + nextSearc
 
 const lastEntry = ` FROM carrier_calls AS c WHERE c.intent_id = i.intent_id AND c.kind <> 'void' ORDER BY c.call_id + 0 DESC LIMIT 1`
 
-// intentRow is an intent and the values from which [Intent.Waiting] is derived.
+// intentColumns selects an intent i. Each column is named after its field in [intentRow].
+var intentColumns = `
+	coalesce(i.order_id, 0) AS order_id, i.parcel_no, i.label_version,
+	i.shop, coalesce(i.order_text, '') AS order_text, i.order_quoted AS quoted,
+	i.intent_id AS id, i.caller_id, ` + accountid.NameSQL("i.carrier") + ` AS carrier, i.reference,
+	i.state, coalesce(i.settled_by, '') AS settled_by, i.attempts, i.calls,
+	coalesce(i.label_id, ` + NilUUID + `) AS label_id,
+	coalesce(i.carrier_code, '') AS carrier_code, coalesce(i.carrier_message, '') AS carrier_message,
+	i.created_at, i.finished_at, coalesce(i.end_reason, '') AS "end",
+	coalesce(CASE WHEN i.state = 'rejected' THEN (
+		SELECT l.label_id FROM labels AS l WHERE l.intent_id = i.intent_id ORDER BY l.lost_no LIMIT 1
+	) END, ` + NilUUID + `) AS discarded_label_id,
+	coalesce((SELECT c.reason` + lastEntry + `), '') AS last_reason,
+	coalesce((SELECT c.carrier_code` + lastEntry + `), '') AS last_code,
+	` + HoldColumn + ` AS hold, i.cancelled_by IS NOT NULL AS cancel_requested, i.buy_by,
+	i.normalized, coalesce(nullif(i.pieces, 1), 0) AS pieces, i.erased_at IS NOT NULL AS erased,
+	` + Settleable + ` AS settleable, ` + nextSearch + ` AS next_search,
+	(ARRAY['high', 'normal', 'low'])[i.priority] AS priority,
+	` + parkedColumn + ` AS parked, ` + blockedColumn + ` AS blocked`
+
+// intentRow is an intent and the values from which [Intent.Parcel] and [Intent.Waiting] are filled in.
 type intentRow struct {
 	Intent
+	Parcel
 
-	parked  []string
-	blocked string
+	Parked  []string
+	Blocked string
 }
-
-// columns reads an intent i.
-func (i *intentRow) columns() columns.List {
-	return append(ParcelColumns(&i.Parcel),
-		columns.Read("i.intent_id", &i.ID),
-		columns.Read("i.caller_id", &i.CallerID),
-		columns.Read(accountid.NameSQL("i.carrier"), &i.Carrier),
-		columns.Read("i.reference", &i.Reference),
-		columns.Read("i.state", &i.State),
-		columns.Read("coalesce(i.settled_by, '')", &i.SettledBy),
-		columns.Read("i.attempts", &i.Attempts),
-		columns.Read("i.calls", &i.Calls),
-		columns.Read("coalesce(i.label_id, "+NilUUID+")", &i.LabelID),
-		columns.Read("coalesce(i.carrier_code, '')", &i.CarrierCode),
-		columns.Read("coalesce(i.carrier_message, '')", &i.CarrierMessage),
-		columns.Read("i.created_at", &i.CreatedAt),
-		columns.Read("i.finished_at", &i.FinishedAt),
-		columns.Read("coalesce(i.end_reason, '')", &i.End),
-		columns.Read(`coalesce(CASE WHEN i.state = 'rejected' THEN (
-		SELECT l.label_id FROM labels AS l WHERE l.intent_id = i.intent_id ORDER BY l.lost_no LIMIT 1
-	) END, `+NilUUID+`)`, &i.DiscardedLabelID),
-		columns.Read("coalesce((SELECT c.reason"+lastEntry+"), '')", &i.LastReason),
-		columns.Read("coalesce((SELECT c.carrier_code"+lastEntry+"), '')", &i.LastCode),
-		columns.Read(HoldColumn, &i.Hold),
-		columns.Read("i.cancelled_by IS NOT NULL", &i.CancelRequested),
-		columns.Read("i.buy_by", &i.BuyBy),
-		columns.Read("i.normalized", &i.Normalized),
-		columns.Read("coalesce(nullif(i.pieces, 1), 0)", &i.Pieces),
-		columns.Read("i.erased_at IS NOT NULL", &i.Erased),
-		columns.Read(Settleable, &i.Settleable),
-		columns.Read(nextSearch, &i.NextSearch),
-		columns.Read("(ARRAY['high', 'normal', 'low'])[i.priority]", &i.Priority),
-		columns.Read(parkedColumn, &i.parked),
-		columns.Read(blockedColumn, &i.blocked))
-}
-
-var intentColumns = new(intentRow).columns().SQL()
 
 func scanIntent(row pgx.CollectableRow) (Intent, error) {
-	var i intentRow
-	err := i.columns().Scan(row)
-	i.setWaiting(i.parked, i.blocked)
+	i, err := pgx.RowToStructByNameLax[intentRow](row)
+	i.Intent.Parcel = i.Parcel
+	i.setWaiting(i.Parked, i.Blocked)
 	return i.Intent, err
 }

@@ -160,15 +160,12 @@ func listed[T any](
 		return nil, false, txn.ReadError("list", err)
 	}
 	l.args = append(l.args, page.Limit+1)
-	rows, err := db.Query(ctx, fmt.Sprintf(`
+	rows, _ := db.Query(ctx, fmt.Sprintf(`
 		SELECT %s
 		FROM %s
 		WHERE %s
 		ORDER BY %s
 		LIMIT $%d`, columns, l.table+l.join, cmp.Or(strings.Join(l.conditions, " AND "), "true"), l.order(), len(l.args)), l.args...)
-	if err != nil {
-		return nil, false, txn.ReadError("list", err)
-	}
 	found, err := pgx.CollectRows(rows, scan)
 	if err != nil {
 		return nil, false, txn.ReadError("list", err)

@@ -46,7 +46,7 @@ func (r *Reader) Timeline(ctx context.Context, callerID string, id uuid.UUID) ([
 	if err != nil {
 		return nil, txn.ReadError("timeline", err)
 	}
-	rows, err := db.Query(ctx, `
+	rows, _ := db.Query(ctx, `
 		SELECT e.at, e.kind, e.outcome, e.reason, e.carrier_code, e.words, e.actor,
 			e.carrier_label_id, e.tracking_no, e.cost_cents, e.currency, e.carrier, e.service
 		FROM (
@@ -69,9 +69,6 @@ func (r *Reader) Timeline(ctx context.Context, callerID string, id uuid.UUID) ([
 			WHERE `+OwnedBy("l")+` AND l.intent_id = $2 AND l.learned_by IN ('call', 'late_call')
 		) AS e
 		ORDER BY e.at, e.call_id`, callerID, id, MaxEntries)
-	if err != nil {
-		return nil, txn.ReadError("timeline", err)
-	}
 	entries, err := pgx.CollectRows(rows, pgx.RowToStructByName[TimelineEntry])
 	return entries, txn.ReadError("timeline", err)
 }
