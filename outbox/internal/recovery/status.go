@@ -71,25 +71,11 @@ func (s Status) Settled() bool {
 }
 
 // ReadStatus returns ErrNone if there has never been a recovery.
-func ReadStatus(ctx context.Context, db *pgxpool.Pool) (s Status, err error) {
-	var id int64
-	selected := columns.List{
-		columns.Read("r.recovery_id", &id),
-		columns.Read(sinceSQL, &s.LostSince),
-		columns.Read("r.began_at", &s.BeganAt),
-		columns.Read("r.began_by", &s.BeganBy),
-		columns.Read("r.ended_at", &s.EndedAt),
-		columns.Read("ended.recovered", &s.Recovered),
-		columns.Read("ended.repeated", &s.Repeated),
-		columns.Read("ended.bought", &s.Bought),
-		columns.Read("ended.unlabelled", &s.Unlabelled),
-		columns.Read("unfinished.resolving", &s.Unfinished),
-		columns.Read("unfinished.in_review", &s.InReview),
-		columns.Read("(SELECT count(*) FROM recovery_checks WHERE result IS NULL)", &s.Checks),
-		columns.Read("ARRAY("+sellersSQL+" AND n.carrier IN (SELECT carrier FROM removed_accounts) ORDER BY 1)", &s.Removed),
-	}
-	err = selected.Scan(db.QueryRow(ctx, `
-		SELECT `+selected.SQL()+`
+func ReadStatus(ctx context.Context, db *pgxpool.Pool) (Status, error) {
+	rows, _ := db.Query(ctx, `
+		SELECT r.recovery_id, `+sinceSQL+` AS lost_since, r.began_at, r.began_by, r.ended_at, ended.*, unfinished.*,
+			(SELECT count(*) FROM recovery_checks WHERE result IS NULL) AS checks,
+			ARRAY(`+sellersSQL+` AND n.carrier IN (SELECT carrier FROM removed_accounts) ORDER BY 1) AS removed
 		FROM (SELECT * FROM recoveries ORDER BY recovery_id DESC LIMIT 1) AS r,
 		LATERAL (
 			SELECT
@@ -101,21 +87,26 @@ func ReadStatus(ctx context.Context, db *pgxpool.Pool) (s Status, err error) {
 			WHERE ri.recovery_id = r.recovery_id
 		) AS ended,
 		LATERAL (
-			SELECT count(*) FILTER (WHERE i.settled_by IS DISTINCT FROM 'person') AS resolving,
+			SELECT count(*) FILTER (WHERE i.settled_by IS DISTINCT FROM 'person') AS unfinished,
 				count(*) FILTER (WHERE i.settled_by = 'person') AS in_review
 			FROM idempotency_keys AS k JOIN label_intents AS i USING (caller_id, idem_key)
 			WHERE k.expires_at IS NULL AND (i.created_at < coalesce(r.ended_at, 'infinity') OR i.recovery_id = r.recovery_id)
-		) AS unfinished`))
+		) AS unfinished`)
+	latest, err := pgx.CollectOneRow(rows, pgx.RowToStructByNameLax[struct {
+		Status
+
+		RecoveryID int64
+	}])
 	if errors.Is(err, pgx.ErrNoRows) {
-		return s, ErrNone
+		return Status{}, ErrNone
 	}
 	if err == nil {
-		err = readProblems(ctx, db, id, &s)
+		err = readProblems(ctx, db, latest.RecoveryID, &latest.Status)
 	}
 	if err != nil {
-		return s, fmt.Errorf("reading the recovery's status: %w", err)
+		return latest.Status, fmt.Errorf("reading the recovery's status: %w", err)
 	}
-	return s, nil
+	return latest.Status, nil
 }
 
 func readProblems(ctx context.Context, db *pgxpool.Pool, id int64, s *Status) error {
