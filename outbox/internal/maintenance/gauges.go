@@ -181,7 +181,7 @@ func (g *Gauges) updateWaiting(ctx context.Context, db *pgxpool.Pool) error {
 const replacedWatch = 7 * 24 * time.Hour
 
 func (g *Gauges) updateReplaced(ctx context.Context, db *pgxpool.Pool) error {
-	rows, err := db.Query(ctx, `
+	rows, _ := db.Query(ctx, `
 		SELECT s.void_state, count(later.label_id)
 		FROM unnest($1::text[]) AS s (void_state)
 		LEFT JOIN labels AS l ON l.void_state = s.void_state
@@ -195,9 +195,6 @@ func (g *Gauges) updateReplaced(ctx context.Context, db *pgxpool.Pool) error {
 			LIMIT 1
 		) AS later ON true
 		GROUP BY s.void_state`, []string{"none", "requested", "refused", "in_doubt"}, replacedWatch.Seconds())
-	if err != nil {
-		return fmt.Errorf("counting replaced labels: %w", err)
-	}
 	var state string
 	var n int64
 	if _, err := pgx.ForEachRow(rows, []any{&state, &n}, func() error {

@@ -72,12 +72,9 @@ func (s *Service) read(ctx context.Context, scope query.Scope, withIDs bool, con
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	err = pgx.BeginTxFunc(ctx, s.txn.DB, pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) error {
-		rows, _ := tx.Query(ctx, `SELECT m.manifest_id, m.created_at, m.truncated FROM manifests AS m WHERE `+visible+` AND `+condition,
+		rows, _ := tx.Query(ctx, `SELECT m.manifest_id AS id, m.created_at, m.truncated FROM manifests AS m WHERE `+visible+` AND `+condition,
 			append([]any{scope.All, scope.CallerID}, args...)...)
-		if list, err = pgx.CollectRows(rows, func(row pgx.CollectableRow) (m Manifest, err error) {
-			err = row.Scan(&m.ID, &m.CreatedAt, &m.Truncated)
-			return m, err
-		}); err != nil {
+		if list, err = pgx.CollectRows(rows, pgx.RowToStructByNameLax[Manifest]); err != nil {
 			return err
 		}
 		batch := &pgx.Batch{}

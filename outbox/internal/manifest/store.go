@@ -87,10 +87,7 @@ func (a *attempt) claim(ctx context.Context) error {
 // recordCall commits the batch's final labels and an open call, and renews the lease. The call may take
 // effect for the quiet period after that lease. After a restore, it records the call that may have been lost.
 func (a *attempt) recordCall(ctx context.Context, entries []entry, quiet time.Duration) error {
-	var lostSince *time.Time
-	if !a.lostSince.IsZero() {
-		lostSince = &a.lostSince
-	}
+	lostSince := columns.NullIfZero(a.lostSince)
 	err := a.txn.InTx(ctx, "manifest_call", func(ctx context.Context, tx pgx.Tx) error {
 		err := tx.QueryRow(ctx, `
 			UPDATE manifest_batches

@@ -166,7 +166,7 @@ func (a Account) insert(ctx context.Context, tx pgx.Tx, labels []newLabel, now t
 		columns.Of("caller_id", "text", func(l *newLabel) string { return l.caller }),
 		columns.Of("ship_date", "text[]::date", func(l *newLabel) string { return l.shipDate }),
 		columns.Of("ships_at", "timestamptz", func(l *newLabel) time.Time { return l.shipsAt }),
-		columns.Of("refund_by", "timestamptz", func(l *newLabel) *time.Time { return orNull(l.refundBy) }),
+		columns.Of("refund_by", "timestamptz", func(l *newLabel) *time.Time { return columns.NullIfZero(l.refundBy) }),
 		columns.Of("next_at", "timestamptz", func(l *newLabel) time.Time { return a.first(l.dates, now) }),
 		columns.Of("rank", "smallint", func(l *newLabel) int { return l.rank() }))
 	account := table.Param(a.id())

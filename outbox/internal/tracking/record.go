@@ -112,7 +112,8 @@ func queueResult(batch *pgx.Batch, c check, r result, stored func()) {
 			pieces_unknown = $4 = '' AND $11
 		WHERE label_id = $1 AND state <> 'scanned' AND ($4 = 'scanned' OR next_at = $2 AND pieces_checked = $3)
 		RETURNING true`,
-		c.id, c.nextAt, c.from, string(r.state), r.unused, orNull(r.nextAt), c.rank(), orNull(r.scannedAt), c.beganAt, c.to, r.unknown,
+		c.id, c.nextAt, c.from, string(r.state), r.unused, columns.NullIfZero(r.nextAt), c.rank(),
+		columns.NullIfZero(r.scannedAt.UTC()), c.beganAt, c.to, r.unknown,
 	).Query(func(rows pgx.Rows) error {
 		if rows.Next() {
 			stored()

@@ -7,6 +7,7 @@
 package tracking
 
 import (
+	"slices"
 	"time"
 
 	"waybill/outbox/internal/labelid"
@@ -91,7 +92,8 @@ func (s Settings) mayVoid(d dates, now time.Time) bool {
 
 // until is when checks end. A carrier may reuse the tracking number after labelid.UniqueFor.
 func (s Settings) until(d dates) time.Time {
-	return earliest(latest(d.shipsAt.Add(s.Horizon), d.refundBy, d.voidedAt.Add(watchVoided)), d.boughtAt.Add(labelid.UniqueFor))
+	ends := []time.Time{d.shipsAt.Add(s.Horizon), d.refundBy, d.voidedAt.Add(watchVoided)}
+	return earliest(slices.MaxFunc(ends, time.Time.Compare), d.boughtAt.Add(labelid.UniqueFor))
 }
 
 // first returns the time of a new label's first check, or the zero time if it is too old for any.
@@ -138,20 +140,4 @@ func earliest(a, b time.Time) time.Time {
 		return b
 	}
 	return a
-}
-
-func latest(first time.Time, others ...time.Time) time.Time {
-	for _, t := range others {
-		if t.After(first) {
-			first = t
-		}
-	}
-	return first
-}
-
-func orNull(t time.Time) *time.Time {
-	if t.IsZero() {
-		return nil
-	}
-	return &t
 }

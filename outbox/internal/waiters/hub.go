@@ -30,14 +30,14 @@ type Config[T any] struct {
 
 // Hub tracks the intents that this process is waiting for.
 type Hub[T any] struct {
-	cfg     Config[T]
-	closing chan struct{}
-	stop    context.CancelFunc
-	running sync.WaitGroup
-	wake    chan struct{}
+	cfg       Config[T]
+	closing   chan struct{}
+	closeOnce sync.Once
+	stop      context.CancelFunc
+	running   sync.WaitGroup
+	wake      chan struct{}
 
 	mu      sync.Mutex
-	closed  bool
 	waiting map[uuid.UUID]map[chan T]struct{}
 
 	// due holds the intents that have ended, or may have, and must be read.
@@ -72,12 +72,7 @@ func New[T any](ctx context.Context, cfg Config[T]) *Hub[T] {
 
 // Close releases all waiters and stops the hub.
 func (h *Hub[T]) Close() {
-	h.mu.Lock()
-	if !h.closed {
-		h.closed = true
-		close(h.closing)
-	}
-	h.mu.Unlock()
+	h.closeOnce.Do(func() { close(h.closing) })
 	h.stop()
 	h.running.Wait()
 }
