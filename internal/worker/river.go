@@ -2,13 +2,10 @@ package worker
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/riverqueue/river"
 
@@ -17,41 +14,32 @@ import (
 	"waybill/outbox"
 )
 
-// riverSettings are what River is told about our attempts.
-type riverSettings struct {
-	config     river.Config
-	maxWorkers int // for each carrier
-	carriers   []string
-	throttle   riverpatch.Throttle
-}
-
-// settingsForRiver derives River's clocks from the longest lease: River's own time-outs and rescue are
+// riverConfig derives River's clocks from the longest lease: River's own time-outs and rescue are
 // a backstop, never what decides. Polling is short because nothing notifies: a NOTIFY per insert is
 // a lock that all committers share, and a lost one costs a second.
-func (w *worker) settingsForRiver() riverSettings {
+func (w *worker) riverConfig() *river.Config {
 	longest := w.longestLease
-	return riverSettings{
-		maxWorkers: w.settings.MaxWorkers,
-		carriers:   slices.Sorted(maps.Keys(w.accounts)),
-		throttle:   w.throttle,
-		config: river.Config{
-			Logger:               outbox.RiverLogger(w.logger),
-			JobTimeout:           longest,
-			JobStuckThreshold:    longest,
-			RescueStuckJobsAfter: 2 * longest,
-			// Completed jobs say nothing that the intents do not say better, and a small table is a
-			// fast one.
-			CompletedJobRetentionPeriod: 5 * time.Minute,
-			CancelledJobRetentionPeriod: 24 * time.Hour,
-			DiscardedJobRetentionPeriod: 7 * 24 * time.Hour,
-			PollOnly:                    true,
-			// The indexes that migrations/0003 leaves.
-			ReindexerIndexNames: []string{
-				"river_job_pkey",
-				"river_job_prioritized_fetching_index",
-				"river_job_state_and_finalized_at_index",
-				"river_job_unique_idx",
-			},
+	return &river.Config{
+		// A new name for every process: a restart must not be taken for the process that died. Short,
+		// because it is written with every fetched job.
+		ID:                   "worker-" + uuid.NewString()[:8],
+		Queues:               w.queues(),
+		Logger:               outbox.RiverLogger(w.logger),
+		JobTimeout:           longest,
+		JobStuckThreshold:    longest,
+		RescueStuckJobsAfter: 2 * longest,
+		// Completed jobs say nothing that the intents do not say better, and a small table is a
+		// fast one.
+		CompletedJobRetentionPeriod: 5 * time.Minute,
+		CancelledJobRetentionPeriod: 24 * time.Hour,
+		DiscardedJobRetentionPeriod: 7 * 24 * time.Hour,
+		PollOnly:                    true,
+		// The indexes that migrations/0003 leaves.
+		ReindexerIndexNames: []string{
+			"river_job_pkey",
+			"river_job_prioritized_fetching_index",
+			"river_job_state_and_finalized_at_index",
+			"river_job_unique_idx",
 		},
 	}
 }
@@ -104,18 +92,10 @@ func (w *worker) jobWorkers(buyer *outbox.Buyer) *river.Workers {
 	return workers
 }
 
-func newRiver(pool *pgxpool.Pool, workers *river.Workers, s riverSettings) (*river.Client[pgx.Tx], error) {
-	// A new name for every process: a restart must not be taken for the process that died. Short,
-	// because it is written with every fetched job.
-	id, err := uuid.NewRandom()
-	if err != nil {
-		return nil, fmt.Errorf("naming the worker: %w", err)
-	}
-	cfg := s.config
-	cfg.ID = "worker-" + id.String()[:8]
-	cfg.Workers = workers
-	cfg.Queues = s.queues()
-	client, err := river.NewClient(riverpatch.New(pool).WithThrottle(s.throttle), &cfg)
+func (w *worker) newRiver(buyer *outbox.Buyer) (*river.Client[pgx.Tx], error) {
+	cfg := w.riverConfig()
+	cfg.Workers = w.jobWorkers(buyer)
+	client, err := river.NewClient(riverpatch.New(w.riverPool).WithThrottle(w.throttle), cfg)
 	if err != nil {
 		return nil, fmt.Errorf("making the River client: %w", err)
 	}
@@ -124,10 +104,11 @@ func newRiver(pool *pgxpool.Pool, workers *river.Workers, s riverSettings) (*riv
 
 // queues are the shared one, one for each carrier with the workers that its share is short of, and those of
 // events, searches and handovers.
-func (s riverSettings) queues() map[string]river.QueueConfig {
-	share := shareOf(s.maxWorkers, len(s.carriers))
+func (w *worker) queues() map[string]river.QueueConfig {
+	perCarrier := w.settings.MaxWorkers
+	share := shareOf(perCarrier, len(w.accounts))
 	queues := map[string]river.QueueConfig{outbox.SharedQueue: {
-		MaxWorkers:        max(s.maxWorkers, share*len(s.carriers)),
+		MaxWorkers:        max(perCarrier, share*len(w.accounts)),
 		FetchCooldown:     fetchCooldown,
 		FetchPollInterval: fetchPoll,
 	}, outbox.SendQueue: {
@@ -143,9 +124,9 @@ func (s riverSettings) queues() map[string]river.QueueConfig {
 		FetchCooldown:     asidePoll,
 		FetchPollInterval: searchPoll,
 	}}
-	for _, name := range s.carriers {
+	for name := range w.accounts {
 		queues[outbox.Queue(name)] = river.QueueConfig{
-			MaxWorkers:        max(1, s.maxWorkers-share, s.maxWorkers/2), // Every label may need a download.
+			MaxWorkers:        max(1, perCarrier-share, perCarrier/2), // Every label may need a download.
 			FetchCooldown:     fetchCooldown,
 			FetchPollInterval: fetchPoll,
 		}

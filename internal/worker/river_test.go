@@ -26,11 +26,11 @@ func TestRiverSettings(t *testing.T) {
 	t.Parallel()
 	for _, lease := range []time.Duration{minLease, 30 * time.Second, time.Hour} {
 		w := worker{settings: Settings{MaxWorkers: 7}, logger: zaptest.NewLogger(t), longestLease: lease}
-		s := w.settingsForRiver()
-		require.GreaterOrEqual(t, s.config.JobTimeout, lease)
-		require.GreaterOrEqual(t, s.config.JobStuckThreshold, lease)
-		require.Greater(t, s.config.RescueStuckJobsAfter, s.config.JobTimeout, "a job that runs is not rescued")
-		require.True(t, s.config.PollOnly, "nobody waits for a notification")
+		cfg := w.riverConfig()
+		require.GreaterOrEqual(t, cfg.JobTimeout, lease)
+		require.GreaterOrEqual(t, cfg.JobStuckThreshold, lease)
+		require.Greater(t, cfg.RescueStuckJobsAfter, cfg.JobTimeout, "a job that runs is not rescued")
+		require.True(t, cfg.PollOnly, "nobody waits for a notification")
 	}
 }
 
@@ -46,9 +46,10 @@ func TestEveryProcessHasANameOfItsOwn(t *testing.T) {
 	buyer, err := box.NewBuyer(nil)
 	require.NoError(t, err)
 	w := worker{settings: Settings{MaxWorkers: 1}, logger: zaptest.NewLogger(t), longestLease: time.Second, outbox: box, sender: new(webhook.Sender)}
+	w.riverPool = db
 	names := map[string]bool{}
 	for range 3 {
-		client, err := newRiver(db, w.jobWorkers(buyer), w.settingsForRiver())
+		client, err := w.newRiver(buyer)
 		require.NoError(t, err)
 		names[client.ID()] = true
 	}

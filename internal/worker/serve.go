@@ -161,7 +161,7 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog, getenv fun
 		Registry: w.registry,
 		Now:      w.now,
 	})
-	w.river, err = newRiver(w.riverPool, w.jobWorkers(buyer), w.settingsForRiver())
+	w.river, err = w.newRiver(buyer)
 	return err
 }
 

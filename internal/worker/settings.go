@@ -58,13 +58,11 @@ func (s Settings) Validate() error {
 	if s.ReviewAfter <= 0 || s.ReviewAfter > time.Hour {
 		errs = append(errs, fmt.Errorf("WAYBILL_REVIEW_AFTER: %s must be more than 0 and at most 1h", s.ReviewAfter))
 	}
-	if s.MaxWorkers < 1 || s.MaxWorkers > maxWorkers {
-		errs = append(errs, fmt.Errorf("WAYBILL_MAX_WORKERS: %d is not between 1 and %d", s.MaxWorkers, maxWorkers))
-	}
 	for _, limit := range []struct {
 		name               string
 		value, least, most int
 	}{
+		{"WAYBILL_MAX_WORKERS", s.MaxWorkers, 1, maxWorkers},
 		{"WAYBILL_MAX_CHARGEABLE_CALLS", s.MaxChargeableCalls, 1, 50},
 		{"WAYBILL_MAX_UNREADABLE_CALLS", s.MaxUnreadableCalls, 1, 50},
 		{"WAYBILL_PAUSE_AFTER_UNREADABLE", s.PauseAfterUnreadable, 1, 1_000_000},
