@@ -32,14 +32,11 @@ type querier interface {
 
 // readLedger returns the hash of every applied file by its number.
 func readLedger(ctx context.Context, q querier) (map[int]string, error) {
-	rows, err := q.Query(ctx, `SELECT version, sha256 FROM schema_migrations`)
-	if err != nil {
-		return nil, fmt.Errorf("reading the applied migrations: %w", err)
-	}
+	rows, _ := q.Query(ctx, `SELECT version, sha256 FROM schema_migrations`)
 	applied := map[int]string{}
 	var version int
 	var hash string
-	_, err = pgx.ForEachRow(rows, []any{&version, &hash}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&version, &hash}, func() error {
 		applied[version] = hash
 		return nil
 	})

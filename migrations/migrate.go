@@ -14,6 +14,7 @@ import (
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
 	"github.com/riverqueue/river/rivermigrate"
 
+	"waybill/internal/platform/loop"
 	"waybill/internal/platform/multihost"
 )
 
@@ -81,7 +82,7 @@ func migrate(ctx context.Context, databaseURL string, files fs.FS) error {
 	if err := refuseChanged(wanted, applied); err != nil {
 		return err
 	}
-	if err := migrateRiver(ctx, databaseURL); err != nil {
+	if err := migrateRiver(ctx, config); err != nil {
 		return err
 	}
 	for _, f := range wanted {
@@ -114,8 +115,6 @@ func takeTurn(ctx context.Context, conn *pgx.Conn) error {
 	}
 	// Poll instead of blocking. A blocked statement holds a snapshot, and a concurrent index build by
 	// the lock's holder would wait for that snapshot: a deadlock.
-	poll := time.NewTicker(lockPollInterval)
-	defer poll.Stop()
 	for {
 		var locked bool
 		if err := conn.QueryRow(ctx, `SELECT pg_try_advisory_lock($1)`, int64(lockID)).Scan(&locked); err != nil {
@@ -124,48 +123,33 @@ func takeTurn(ctx context.Context, conn *pgx.Conn) error {
 		if locked {
 			return nil
 		}
-		select {
-		case <-poll.C:
-		case <-ctx.Done():
-			return fmt.Errorf("waiting for other migrations to end: %w", ctx.Err())
+		if err := loop.Sleep(ctx, lockPollInterval); err != nil {
+			return fmt.Errorf("waiting for other migrations to end: %w", err)
 		}
 	}
 }
 
 // migrateRiver runs River's own migrations, which need a pool of their own; the caller's lock keeps
 // others out meanwhile.
-func migrateRiver(ctx context.Context, databaseURL string) error {
-	config, err := pgxpool.ParseConfig(databaseURL)
-	if err != nil {
-		return fmt.Errorf("reading the database URL: %w", err)
-	}
-	multihost.Configure(&config.ConnConfig.Config)
+func migrateRiver(ctx context.Context, config *pgxpool.Config) error {
 	config.MaxConns = 1
 	pool, err := pgxpool.NewWithConfig(ctx, config)
 	if err != nil {
 		return fmt.Errorf("connecting for River's migrations: %w", err)
 	}
 	defer pool.Close()
-	migrator, err := riverMigrator(pool)
+	migrator, err := rivermigrate.New(riverpgxv5.New(pool), &rivermigrate.Config{
+		// Without one it would write to standard output; what matters comes back as an error.
+		Logger: slog.New(slog.DiscardHandler),
+	})
 	if err != nil {
-		return err
+		return fmt.Errorf("making River's migrator: %w", err)
 	}
 	opts := &rivermigrate.MigrateOpts{TargetVersion: riverVersion}
 	if _, err := migrator.Migrate(ctx, rivermigrate.DirectionUp, opts); err != nil {
 		return fmt.Errorf("applying River's migrations: %w", err)
 	}
 	return nil
-}
-
-func riverMigrator(pool *pgxpool.Pool) (*rivermigrate.Migrator[pgx.Tx], error) {
-	migrator, err := rivermigrate.New(riverpgxv5.New(pool), &rivermigrate.Config{
-		// Without one it would write to standard output; what matters comes back as an error.
-		Logger: slog.New(slog.DiscardHandler),
-	})
-	if err != nil {
-		return nil, fmt.Errorf("making River's migrator: %w", err)
-	}
-	return migrator, nil
 }
 
 // applyTries is how often a file is tried that deadlocks with programs at work. A file that alters several

@@ -50,10 +50,7 @@ func load(files fs.FS) ([]file, error) {
 		if match == nil {
 			return nil, fmt.Errorf("migration %s must be named like 0001_create_parcels.sql", name)
 		}
-		version, err := strconv.Atoi(match[1])
-		if err != nil {
-			return nil, fmt.Errorf("reading the number of migration %s: %w", name, err)
-		}
+		version, _ := strconv.Atoi(match[1]) // Four digits always parse.
 		sql, err := fs.ReadFile(files, name)
 		if err != nil {
 			return nil, fmt.Errorf("reading migration %s: %w", name, err)
