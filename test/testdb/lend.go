@@ -137,12 +137,9 @@ func newLent(ctx context.Context, url string) (*lent, error) {
 
 // describe notes what a new database looks like, so that it can be made so again.
 func (db *lent) describe(ctx context.Context) error {
-	rows, err := db.pool.Query(ctx, `
+	rows, _ := db.pool.Query(ctx, `
 		SELECT oid::regclass::text FROM pg_class
 		WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace AND pg_relation_size(oid) = 0`)
-	if err != nil {
-		return fmt.Errorf("listing the tables: %w", err)
-	}
 	tables, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	if err != nil {
 		return fmt.Errorf("listing the tables: %w", err)

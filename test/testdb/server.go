@@ -9,6 +9,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"waybill/internal/platform/loop"
 )
 
 const (
@@ -81,7 +83,7 @@ func (s *testServer) copy(ctx context.Context, template, name string) error {
 			if !ok || pgErr.Code != objectInUse {
 				break
 			}
-			if err := pause(ctx, copyPause); err != nil {
+			if err := loop.Sleep(ctx, copyPause); err != nil {
 				return err
 			}
 		}
@@ -107,15 +109,4 @@ func strategyOf(ctx context.Context, conn *pgx.Conn) (string, error) {
 		return ` STRATEGY FILE_COPY`, nil
 	}
 	return ``, nil
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

@@ -19,6 +19,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
+
+	"waybill/internal/platform/loop"
 )
 
 const (
@@ -97,7 +99,7 @@ func closePool(ctx context.Context, pool *pgxpool.Pool) error {
 // and restore would end that session and leave it in the pool for the next test.
 func returned(ctx context.Context, pool *pgxpool.Pool) error {
 	for stat := pool.Stat(); stat.AcquiredConns()+stat.ConstructingConns() > 0; stat = pool.Stat() {
-		if err := pause(ctx, time.Millisecond); err != nil {
+		if err := loop.Sleep(ctx, time.Millisecond); err != nil {
 			return err
 		}
 	}
@@ -131,17 +133,12 @@ func create(t testing.TB, server, template string) string {
 			t.Errorf("%v", err)
 		}
 	})
-	return withDatabase(t, server, name)
-}
-
-// withDatabase is server's connection string for another of its databases.
-func withDatabase(t testing.TB, server, database string) string {
-	t.Helper()
-	moved, err := replaceDatabase(server, database)
+	databaseURL, err := replaceDatabase(server, name)
 	require.NoError(t, err)
-	return moved
+	return databaseURL
 }
 
+// replaceDatabase returns the server's connection string for another of its databases.
 func replaceDatabase(server, database string) (string, error) {
 	u, err := url.Parse(server)
 	if err != nil || u.Scheme == "" {
