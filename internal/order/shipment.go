@@ -3,6 +3,7 @@ package order
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strconv"
 
 	"waybill/carrier"
@@ -44,7 +45,9 @@ func (r *shipmentRequest) checkShape(found *strictjson.Errors, defaultShipFrom *
 	case defaultShipFrom == nil:
 		found.Add("/ship_from", "is required: no default sender is configured")
 	}
-	validateFormat(found, r.format())
+	if !slices.Contains([]carrier.Format{carrier.PDF, carrier.PNG, carrier.ZPL}, r.format()) {
+		found.Add("/label_format", "must be pdf, png or zpl")
+	}
 	if len(r.References) > len(carrier.Shipment{}.References) {
 		found.Add("/references", "must have at most 2 entries")
 	}

@@ -71,33 +71,23 @@ func validateAddress(found *strictjson.Errors, at string, a carrier.Address) {
 	if blank(a.Name) && blank(a.Company) {
 		found.Add(at+"/name", "is required unless company is given")
 	}
-	if blank(a.Street1) {
-		found.Add(at+"/street1", "is required")
-	}
-	if blank(a.City) {
-		found.Add(at+"/city", "is required")
-	}
-	if blank(a.Country) {
-		found.Add(at+"/country", "is required")
-	}
+	requireText(found, at+"/street1", a.Street1)
+	requireText(found, at+"/city", a.City)
+	requireText(found, at+"/country", a.Country)
 	if len(a.PhoneExtension) > maxExtension || strings.Trim(a.PhoneExtension, "0123456789") != "" {
 		found.Add(at+"/phone_extension", fmt.Sprintf("must be at most %d digits", maxExtension))
 	}
 }
 
-func validateFormat(found *strictjson.Errors, format carrier.Format) {
-	switch format {
-	case carrier.PDF, carrier.PNG, carrier.ZPL:
-	default:
-		found.Add("/label_format", "must be pdf, png or zpl")
-	}
+func requireName(found *strictjson.Errors, at, name string) {
+	requireText(found, at, name)
+	found.MaxLength(at, name, MaxName)
 }
 
-func requireName(found *strictjson.Errors, at, name string) {
-	if blank(name) {
+func requireText(found *strictjson.Errors, at, text string) {
+	if blank(text) {
 		found.Add(at, "is required")
 	}
-	found.MaxLength(at, name, MaxName)
 }
 
 func blank(s string) bool { return strings.TrimSpace(s) == "" }

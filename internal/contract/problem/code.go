@@ -1,6 +1,10 @@
 package problem
 
-import "net/http"
+import (
+	"maps"
+	"net/http"
+	"slices"
+)
 
 // Code names a kind of problem; callers switch on it.
 type Code string
@@ -83,10 +87,4 @@ var kinds = map[Code]kind{
 }
 
 // Codes lists every code, in no particular order.
-func Codes() []Code {
-	codes := make([]Code, 0, len(kinds))
-	for code := range kinds {
-		codes = append(codes, code)
-	}
-	return codes
-}
+func Codes() []Code { return slices.Collect(maps.Keys(kinds)) }
