@@ -687,7 +687,7 @@ var table = []mutant{
 
 	// Events.
 	{
-		"nobody hears of an intent that is left to a person", "outbox/internal/intent/plans.go",
+		"nobody hears of an intent that is left to a person", "outbox/internal/intent/record.go",
 		one(`return p.review.Publish(ctx, tx, s.cfg.River)`, `return nil`),
 		"./outbox", "TestEveryEndIsAnnounced/LeftToAPersonByWhoeverTookOver",
 		"every end has its event, whichever transaction makes it",
