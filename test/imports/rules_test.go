@@ -186,7 +186,7 @@ var rules = []rule{
 	},
 	{
 		packages: "caller migrations",
-		allow:    "internal/platform/multihost",
+		allow:    "internal/platform/loop internal/platform/multihost",
 		why:      "API keys and the schema depend on no other part of the domain",
 	},
 	{
