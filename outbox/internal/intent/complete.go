@@ -15,7 +15,7 @@ import (
 	"waybill/outbox/internal/txn"
 )
 
-// Completion says what became of a result. Unless it is Stored, the result was only added to the timeline.
+// Completion says what became of a result. A result that is not Stored is only added to the timeline.
 type Completion string
 
 // The completions. Fenced and TooLate are stored in the timeline, so their values must not change.

@@ -18,7 +18,7 @@ type Account struct {
 	// Timeout bounds one purchase call. It must be shorter than the account's lease.
 	Timeout time.Duration
 
-	// Gate is a further limit of the program's own, or nil. The dispatcher needs none.
+	// Gate is an optional limit that the embedding program applies after those of the dispatcher.
 	Gate Gate
 
 	// Share is how many of the shared queue's workers the account may use. Its other purchases wait for the

@@ -43,7 +43,7 @@ func (w *Worker) NewAttempt(ctx context.Context, jobID int64, c *intent.Claim, p
 	}
 }
 
-// Perform takes the planned step, and returns what it has shown. Every purchase is sent by [Attempt.call], after
+// Perform takes the planned step and returns its conclusion. Every purchase is sent by [Attempt.call], after
 // the claim or [intent.Store.RecordCall] has committed it as open.
 func (a *Attempt) Perform(ctx context.Context) (machine.Conclusion, error) {
 	switch a.Plan.Step {
