@@ -64,7 +64,7 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/order internal/contract/strictjson",
-		allow:    "outbox carrier carrier/catalog internal/contract/problem internal/contract/strictjson",
+		allow:    "outbox carrier carrier/catalog internal/contract/problem internal/contract/strictjson internal/platform/suggest",
 		deny:     database + "net/http/...",
 		why:      "order handling is shared by all transports and has no SQL",
 	},
@@ -186,7 +186,7 @@ var rules = []rule{
 	},
 	{
 		packages: "caller migrations",
-		allow:    "internal/platform/loop internal/platform/multihost",
+		allow:    "internal/platform/loop internal/platform/multihost internal/platform/suggest",
 		why:      "API keys and the schema depend on no other part of the domain",
 	},
 	{
