@@ -122,9 +122,9 @@ func TestParseScopes(t *testing.T) {
 	require.Equal(t, "labels:write,operator", scopes.String())
 
 	_, err = ParseScopes(nil)
-	require.ErrorContains(t, err, "labels:write,labels:read,finance:read,finance:write,operator")
-	_, err = ParseScopes([]string{"labels:write", "admin"})
-	require.ErrorContains(t, err, `unknown scope "admin"`)
+	require.ErrorContains(t, err, "labels:write,labels:read,finance:read,finance:write,operator,admin")
+	_, err = ParseScopes([]string{"labels:write", "root"})
+	require.ErrorContains(t, err, `unknown scope "root"`)
 	_, err = ParseScopes([]string{""})
 	require.Error(t, err)
 }

@@ -25,11 +25,15 @@ const (
 
 	// Operator reads and settles intents of all callers.
 	Operator Scope = "operator"
+
+	// Admin creates and revokes API keys and webhook endpoints in the console. Its holder can create
+	// a key with any scope, so it is as powerful as all scopes together.
+	Admin Scope = "admin"
 )
 
 // AllScopes lists every scope, in the order in which they are shown.
 func AllScopes() []Scope {
-	return []Scope{LabelsWrite, LabelsRead, FinanceRead, FinanceWrite, Operator}
+	return []Scope{LabelsWrite, LabelsRead, FinanceRead, FinanceWrite, Operator, Admin}
 }
 
 // Scopes is what one API key may do.

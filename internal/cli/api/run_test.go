@@ -94,7 +94,7 @@ func TestSettingsAreCheckedBeforeAnythingIsOpened(t *testing.T) {
 		"BadPooler":     {map[string]string{"WAYBILL_DB_POOLER": "session"}, []string{"migrate"}, "db-pooler"},
 		"NoCaller":      {nil, []string{"keys", "create", "--scopes", "labels:read"}, "missing flags: --caller"},
 		"BadCaller":     {nil, []string{"keys", "create", "--caller", "A B", "--scopes", "labels:read"}, "caller's name"},
-		"BadScope":      {nil, []string{"keys", "create", "--caller", "a", "--scopes", "admin"}, "unknown scope"},
+		"BadScope":      {nil, []string{"keys", "create", "--caller", "a", "--scopes", "root"}, "unknown scope"},
 		"NothingRevoke": {nil, []string{"keys", "revoke"}, "<key-id>"},
 	} {
 		t.Run(name, func(t *testing.T) {
