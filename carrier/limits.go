@@ -20,6 +20,9 @@ type Limits struct {
 	Services       []string
 	ServicePattern *regexp.Regexp
 
+	// ServiceNames maps service codes to readable names. It is nil if the codes are readable themselves.
+	ServiceNames map[string]string
+
 	// MaxWeight and MaxSide are in the units of [Measures].
 	MaxWeight, MaxSide int64
 

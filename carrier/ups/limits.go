@@ -6,6 +6,7 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/internal/geo"
 	"waybill/carrier/internal/limits"
+	"waybill/carrier/internal/servicename"
 )
 
 const (
@@ -15,9 +16,7 @@ const (
 )
 
 var (
-	// services are Next Day Air, 2nd Day Air, Ground, Worldwide Express, Worldwide Expedited, Standard,
-	// 3 Day Select, Next Day Air Saver, Next Day Air Early, Express Plus, 2nd Day Air A.M., Saver,
-	// Express 12:00 and Ground Saver.
+	// services are the codes that every account offers. [servicename.UPS] has their names.
 	services       = []string{"01", "02", "03", "07", "08", standard, "12", "13", earlyAir, "54", "59", "65", "74", groundSaver}
 	exportServices = []string{"07", "08", standard, "54", "65"}
 	outboundOnly   = []string{"13", "59", "82", "83", "84", "85", "86", "C6", "C7", "C8"}
@@ -42,6 +41,7 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 	l := carrier.Limits{
 		Currency:       a.cfg.Currency,
 		Services:       a.services(s),
+		ServiceNames:   servicename.UPS,
 		MaxWeight:      150 * carrier.Pound,
 		MaxSide:        108 * carrier.Inch,
 		MaxGirthInches: 165,
