@@ -16,6 +16,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	"waybill/internal/operations/audit"
 )
 
 // Keys is the stock of API keys. It is safe for concurrent use.
@@ -64,7 +66,7 @@ func CheckName(name string) error {
 
 // Create makes a key for a caller, who is created with the first one. Nothing but the answer ever
 // holds the key in clear. A repeat makes another key: a caller may have several, to change them
-// without a gap.
+// without a gap. The audit log records the key's id, caller and scopes; see outbox.WithActor.
 func (k *Keys) Create(ctx context.Context, callerID string, scopes Scopes) (Key, error) {
 	return k.CreateExpiring(ctx, callerID, scopes, 0)
 }
@@ -95,15 +97,12 @@ func (k *Keys) CreateExpiring(ctx context.Context, callerID string, scopes Scope
 			return fmt.Errorf("inserting caller %s: %w", callerID, err)
 		}
 		if _, err := tx.Exec(ctx, `
-			INSERT INTO api_keys (key_id, caller_id, secret_hash, scopes)
-			VALUES ($1, $2, $3, $4)`, key.id, callerID, hash[:], scopes.names()); err != nil {
+			INSERT INTO api_keys (key_id, caller_id, secret_hash, scopes, expires_at)
+			VALUES ($1, $2, $3, $4, CASE WHEN $6 THEN now() + $5::interval END)`,
+			key.id, callerID, hash[:], scopes.names(), lifetime, lifetime > 0); err != nil {
 			return fmt.Errorf("inserting API key %s: %w", key.id, err)
 		}
-		if lifetime == 0 {
-			return nil
-		}
-		_, err := tx.Exec(ctx, `UPDATE api_keys SET expires_at = now() + $2::interval WHERE key_id = $1`, key.id, lifetime)
-		return err
+		return audit.Record(ctx, tx, audit.CreateKey, key.id, describe(callerID, scopes))
 	})
 	if err != nil {
 		return Key{}, fmt.Errorf("creating an API key for caller %s: %w", callerID, err)
@@ -130,18 +129,32 @@ func (k *Keys) List(ctx context.Context) ([]KeyInfo, error) {
 	return infos, nil
 }
 
-// Revoke ends a key for good. Revoking it again changes nothing and is no error: the first time
-// stays on record.
+// Revoke ends a key permanently, and records that in the audit log. Revoking it again changes
+// nothing and is not an error.
 func (k *Keys) Revoke(ctx context.Context, keyID string) error {
-	tag, err := k.pool.Exec(ctx, `
-		UPDATE api_keys
-		SET revoked_at = coalesce(revoked_at, now())
-		WHERE key_id = $1`, keyID)
+	err := pgx.BeginFunc(ctx, k.pool, func(tx pgx.Tx) error {
+		var info KeyInfo
+		err := tx.QueryRow(ctx, `
+			SELECT caller_id, scopes, revoked_at FROM api_keys WHERE key_id = $1 FOR NO KEY UPDATE`,
+			keyID).Scan(&info.CallerID, &info.Scopes, &info.RevokedAt)
+		if errors.Is(err, pgx.ErrNoRows) {
+			return ErrUnknownKey
+		}
+		if err != nil || info.RevokedAt != nil {
+			return err
+		}
+		if _, err := tx.Exec(ctx, `UPDATE api_keys SET revoked_at = now() WHERE key_id = $1`, keyID); err != nil {
+			return err
+		}
+		return audit.Record(ctx, tx, audit.RevokeKey, keyID, describe(info.CallerID, info.Scopes))
+	})
 	if err != nil {
-		return fmt.Errorf("revoking API key %s: %w", keyID, err)
-	}
-	if tag.RowsAffected() != 1 {
-		return fmt.Errorf("revoking API key %q: %w", keyID, ErrUnknownKey)
+		return fmt.Errorf("revoking API key %q: %w", keyID, err)
 	}
 	return nil
+}
+
+// describe is the detail of a key's audit entries.
+func describe(callerID string, scopes Scopes) string {
+	return fmt.Sprintf("Caller %s, scopes %s", callerID, scopes)
 }

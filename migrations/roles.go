@@ -17,6 +17,9 @@ type Roles struct {
 	// Console is the role of an API that also serves the console.
 	Console string
 
+	// ConsoleAdmin is the role of an API whose console also creates and revokes API keys and webhook endpoints.
+	ConsoleAdmin string
+
 	// Archive is the role of a worker that also archives history.
 	Archive string
 }
@@ -104,6 +107,12 @@ var (
 		`SELECT, UPDATE ON webhook_deliveries`,
 		`SELECT (url, created_at, failures, rests_until), UPDATE (failures, rests_until, disabled_at) ON webhook_endpoints`,
 	})
+	// These are separate from consoleGrants, because a program that can create keys can give itself any scope.
+	consoleAdminGrants = slices.Concat(consoleGrants, []string{
+		`INSERT ON callers`,
+		`INSERT, UPDATE (revoked_at) ON api_keys`,
+		`INSERT, SELECT (encrypted) ON webhook_endpoints`,
+	})
 )
 
 // Grant gives each role the table privileges that its program needs, in one transaction. It revokes
@@ -131,6 +140,7 @@ func Grant(ctx context.Context, pool *pgxpool.Pool, roles Roles) error {
 		}{
 			{roles.API, apiGrants},
 			{roles.Console, consoleGrants},
+			{roles.ConsoleAdmin, consoleAdminGrants},
 			{roles.Worker, worker},
 			{roles.Reconcile, reconcileGrants},
 			{roles.Archive, slices.Concat(worker, archiveGrants)},

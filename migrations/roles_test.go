@@ -28,7 +28,7 @@ func TestGrant(t *testing.T) {
 	pool := testdb.Pool(t, url)
 	roles := migrations.Roles{
 		API: testdb.Role(t, pool), Console: testdb.Role(t, pool), Worker: testdb.Role(t, pool), Reconcile: testdb.Role(t, pool),
-		Archive: testdb.Role(t, pool),
+		Archive: testdb.Role(t, pool), ConsoleAdmin: testdb.Role(t, pool),
 	}
 	for _, bad := range []string{"public", `no"such role`} {
 		require.Error(t, migrations.Grant(t.Context(), pool, migrations.Roles{API: roles.API, Worker: bad}))
@@ -42,15 +42,19 @@ func TestGrant(t *testing.T) {
 
 	const secrets, keys = `SELECT secret FROM webhook_endpoints`, `SELECT secret_hash FROM api_keys`
 	for role, denied := range map[string][]string{
-		roles.API:       {secrets, `DELETE FROM invoices`, `TABLE console_sessions`},
-		roles.Console:   {secrets},
-		roles.Worker:    {keys, `TABLE invoices`, `INSERT INTO label_intents DEFAULT VALUES`},
-		roles.Reconcile: {secrets, keys, `TABLE label_documents`},
+		roles.API:          {secrets, `DELETE FROM invoices`, `TABLE console_sessions`},
+		roles.Console:      {secrets},
+		roles.ConsoleAdmin: {secrets, `UPDATE api_keys SET scopes = '{admin}'`},
+		roles.Worker:       {keys, `TABLE invoices`, `INSERT INTO label_intents DEFAULT VALUES`},
+		roles.Reconcile:    {secrets, keys, `TABLE label_documents`},
 	} {
+		if role != roles.ConsoleAdmin {
+			denied = append(denied, `INSERT INTO api_keys DEFAULT VALUES`, `UPDATE api_keys SET revoked_at = NULL`, `INSERT INTO webhook_endpoints DEFAULT VALUES`)
+		}
 		restricted := testdb.Pool(t, testdb.As(url, role))
 		for _, sql := range append(denied, `DELETE FROM labels`, `DELETE FROM label_intents`, `DELETE FROM carrier_calls`,
 			`DELETE FROM audit_log`, `UPDATE audit_log SET actor = ''`, `UPDATE webhook_endpoints SET url = ''`,
-			`INSERT INTO api_keys DEFAULT VALUES`, `UPDATE api_keys SET expires_at = NULL`) {
+			`UPDATE api_keys SET expires_at = NULL`) {
 			_, err := restricted.Exec(t.Context(), sql)
 			require.ErrorContains(t, err, "permission denied", sql)
 		}
@@ -76,8 +80,11 @@ func TestUpgradeExtendsGrants(t *testing.T) {
 	operator := testdb.Role(t, pool, `INSERT ON recoveries`)
 	importer, voider := testdb.Role(t, pool, `INSERT ON invoice_files`), testdb.Role(t, pool, `UPDATE (void_state) ON labels`)
 	worker := testdb.Role(t, pool, `INSERT ON river_leader`, `UPDATE (state) ON label_intents`)
+	keyMaker, keyRevoker := testdb.Role(t, pool, `INSERT ON api_keys`), testdb.Role(t, pool, `UPDATE (revoked_at) ON api_keys`)
 	require.NoError(t, migrations.Migrate(t.Context(), url))
 
+	require.ElementsMatch(t, []string{"INSERT api_keys", "INSERT audit_log"}, privileges(t, pool, keyMaker))
+	require.Equal(t, []string{"INSERT audit_log"}, privileges(t, pool, keyRevoker))
 	require.Equal(t, []string{"SELECT labels"}, privileges(t, pool, analyst))
 	require.Subset(t, privileges(t, pool, importer), []string{"INSERT audit_log", "SELECT database_lineage", "SELECT clean_start"})
 	require.Equal(t, []string{"INSERT audit_log"}, privileges(t, pool, voider))

@@ -798,7 +798,8 @@ CREATE TABLE public.processes (
     defaults text NOT NULL,
     document_store text NOT NULL,
     started_at timestamp with time zone DEFAULT now() NOT NULL,
-    seen_at timestamp with time zone DEFAULT now() NOT NULL
+    seen_at timestamp with time zone DEFAULT now() NOT NULL,
+    webhook_networks inet[]
 )
 WITH (fillfactor='20');
 
@@ -1110,6 +1111,7 @@ CREATE TABLE public.webhook_endpoints (
     disabled_at timestamp with time zone,
     failures integer DEFAULT 0 NOT NULL,
     rests_until timestamp with time zone,
+    encrypted boolean GENERATED ALWAYS AS ((length(secret) > 64)) STORED,
     CONSTRAINT webhook_endpoints_old_secret CHECK (((old_secret IS NULL) = (old_secret_until IS NULL))),
     CONSTRAINT webhook_endpoints_secret_check CHECK (((length(secret) >= 24) AND (length(secret) <= 128))),
     CONSTRAINT webhook_endpoints_url_check CHECK (((length(url) >= 1) AND (length(url) <= 2000)))

@@ -68,12 +68,12 @@ func (s *Endpoints) requireKeyring(ctx context.Context) error {
 		return nil
 	}
 	var encrypted bool
-	err := s.db.QueryRow(ctx, `SELECT EXISTS (SELECT FROM webhook_endpoints WHERE length(secret) > $1)`, maxPlainSecret).Scan(&encrypted)
+	err := s.db.QueryRow(ctx, `SELECT EXISTS (SELECT FROM webhook_endpoints WHERE encrypted)`).Scan(&encrypted)
 	if err != nil {
 		return fmt.Errorf("checking for encrypted secrets: %w", err)
 	}
 	if encrypted {
-		return errors.New("this database encrypts signing secrets: set " + KeysVariable)
+		return ErrNeedsKeyring
 	}
 	return nil
 }

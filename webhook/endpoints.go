@@ -16,6 +16,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"waybill/internal/operations/audit"
 	"waybill/outbox"
 )
 
@@ -27,16 +28,19 @@ var (
 	ErrUnknownEndpoint = errors.New("there is no such endpoint")
 
 	// ErrDisabled is returned where something is to be sent to an endpoint that is disabled.
-	ErrDisabled = errors.New("it is disabled: enable it first, with api webhooks enable")
+	ErrDisabled = errors.New("it is disabled: enable it first, with \"waybill webhooks enable\"")
 
 	// ErrUnknownCaller is returned for a caller without an API key: nothing could happen that it might hear of.
 	ErrUnknownCaller = errors.New("there is no such caller: create an API key for it first")
 
+	// ErrNeedsKeyring is returned instead of storing a plain secret in a database that holds encrypted ones.
+	ErrNeedsKeyring = errors.New("this database encrypts signing secrets: set " + KeysVariable)
+
 	// ErrTaken is returned where the caller has the URL already.
-	ErrTaken = errors.New("the caller already has an enabled endpoint with this URL or topic; see \"api webhooks list\". For a new signing secret, rotate it")
+	ErrTaken = errors.New("the caller already has an enabled endpoint with this URL or topic; see \"waybill webhooks list\". For a new signing secret, rotate it")
 )
 
-// Endpoints are those of all callers.
+// Endpoints are those of all callers. Every change is recorded in the audit log; see outbox.WithActor.
 type Endpoints struct {
 	db      *pgxpool.Pool
 	keyring *Keyring
@@ -109,19 +113,38 @@ func (s *Endpoints) insert(
 		return id, "", fmt.Errorf("making an endpoint id: %w", err)
 	}
 	key := newSecret()
-	tag, err := s.db.Exec(ctx, `
-		INSERT INTO webhook_endpoints (endpoint_id, caller_id, url, types, secret, rests_until)
-		SELECT $1, caller_id, url, $4, $5, `+awake+` FROM callers, (SELECT $3::text AS url) AS u WHERE caller_id = $2`,
-		id, callerID, address, append([]outbox.EventType{}, types...), s.keyring.seal(id, key))
+	err = pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error {
+		tag, err := tx.Exec(ctx, `
+			INSERT INTO webhook_endpoints (endpoint_id, caller_id, url, types, secret, rests_until)
+			SELECT $1, caller_id, url, $4, $5, `+awake+` FROM callers, (SELECT $3::text AS url) AS u WHERE caller_id = $2`,
+			id, callerID, address, append([]outbox.EventType{}, types...), s.keyring.seal(id, key))
+		if err != nil {
+			return err
+		}
+		if tag.RowsAffected() == 0 {
+			return ErrUnknownCaller
+		}
+		return audit.Record(ctx, tx, audit.CreateEndpoint, id.String(), Endpoint{CallerID: callerID, URL: address}.describe())
+	})
 	switch {
 	case isTaken(err):
 		return id, "", ErrTaken
 	case err != nil:
 		return id, "", fmt.Errorf("creating an endpoint of caller %s: %w", callerID, err)
-	case tag.RowsAffected() == 0:
-		return id, "", fmt.Errorf("creating an endpoint of caller %s: %w", callerID, ErrUnknownCaller)
 	}
 	return id, reveal(key), nil
+}
+
+// describe is the detail of an endpoint's audit entries. It omits the URL's path and query, which may hold a secret.
+func (e Endpoint) describe() string {
+	if topic := e.Topic(); topic != "" {
+		return fmt.Sprintf("Caller %s, Kafka topic %s", e.CallerID, topic)
+	}
+	u, err := url.Parse(e.URL)
+	if err != nil {
+		return "Caller " + e.CallerID
+	}
+	return fmt.Sprintf("Caller %s, host %s", e.CallerID, u.Host)
 }
 
 // isTaken recognises the constraint that a caller has each URL once.
@@ -154,7 +177,7 @@ func (s *Endpoints) Rotate(ctx context.Context, id uuid.UUID) (string, error) {
 		return "", err
 	}
 	key := newSecret()
-	return reveal(key), s.change(ctx, "rotating the secret of", id, `
+	return reveal(key), s.change(ctx, "rotating the secret of", audit.RotateSecret, id, `
 		UPDATE webhook_endpoints
 		SET old_secret = secret, old_secret_until = now() + make_interval(secs => $3), secret = $2
 		WHERE endpoint_id = $1`, s.keyring.seal(id, key), Overlap.Seconds())
@@ -163,25 +186,39 @@ func (s *Endpoints) Rotate(ctx context.Context, id uuid.UUID) (string, error) {
 // Disable ends sending to an endpoint; it hears of nothing that happens from then on. What was due stays so
 // for as long as events are sent again, should it be enabled.
 func (s *Endpoints) Disable(ctx context.Context, id uuid.UUID) error {
-	return s.change(ctx, "disabling", id, `
-		UPDATE webhook_endpoints SET disabled_at = coalesce(disabled_at, now()) WHERE endpoint_id = $1`)
+	return s.change(ctx, "disabling", audit.DisableEndpoint, id, `
+		UPDATE webhook_endpoints SET disabled_at = now() WHERE endpoint_id = $1 AND disabled_at IS NULL`)
 }
 
 // Enable takes back that an endpoint was disabled, by whomever.
 func (s *Endpoints) Enable(ctx context.Context, id uuid.UUID) error {
-	return s.change(ctx, "enabling", id, `
-		UPDATE webhook_endpoints SET disabled_at = NULL, failures = 0, rests_until = `+awake+` WHERE endpoint_id = $1`)
+	return s.change(ctx, "enabling", audit.EnableEndpoint, id, `
+		UPDATE webhook_endpoints SET disabled_at = NULL, failures = 0, rests_until = `+awake+`
+		WHERE endpoint_id = $1 AND (disabled_at IS NOT NULL OR failures > 0 OR rests_until IS DISTINCT FROM `+awake+`)`)
 }
 
-func (s *Endpoints) change(ctx context.Context, what string, id uuid.UUID, sql string, args ...any) error {
-	tag, err := s.db.Exec(ctx, sql, append([]any{id}, args...)...)
+// change runs an update of one endpoint, whose id is $1, and audits it if it changed the row.
+func (s *Endpoints) change(ctx context.Context, what string, action audit.Action, id uuid.UUID, sql string, args ...any) error {
+	err := pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error {
+		var e Endpoint
+		err := tx.QueryRow(ctx, `SELECT caller_id, url FROM webhook_endpoints WHERE endpoint_id = $1`, id).Scan(&e.CallerID, &e.URL)
+		if errors.Is(err, pgx.ErrNoRows) {
+			return ErrUnknownEndpoint
+		}
+		if err != nil {
+			return err
+		}
+		tag, err := tx.Exec(ctx, sql, append([]any{id}, args...)...)
+		if err != nil || tag.RowsAffected() == 0 {
+			return err
+		}
+		return audit.Record(ctx, tx, action, id.String(), e.describe())
+	})
 	switch {
 	case isTaken(err):
 		return ErrTaken
 	case err != nil:
 		return fmt.Errorf("%s endpoint %s: %w", what, id, err)
-	case tag.RowsAffected() == 0:
-		return fmt.Errorf("%s endpoint %s: %w", what, id, ErrUnknownEndpoint)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"context"
 	"net/http"
 	"regexp"
 	"strings"
@@ -52,19 +53,19 @@ func TestEndpoints(t *testing.T) {
 func TestCheckURL(t *testing.T) {
 	t.Parallel()
 	for url, ok := range map[string]bool{
-		"https://orders.example.com/waybill?x=1":           true,
-		"https://10.20.0.1:8443/":                          true, // whether it may be called is decided then
-		"http://127.0.0.1:8000/":                           true,
-		"http://localhost/":                                true,
-		"http://[::1]:80/":                                 true,
-		"http://orders.example.com/":                       false,
-		"http://localhost.example.com/":                    false,
-		"https://user:pass@example.com/":                   false,
-		"https://example.com/#here":                        false,
-		"ftp://example.com/":                               false,
-		"orders.example.com":                               false,
-		"https:///path":                                    false,
-		"":                                                 false,
+		"https://orders.example.com/waybill?x=1": true,
+		"https://10.20.0.1:8443/":                true, // whether it may be called is decided then
+		"http://127.0.0.1:8000/":                 true,
+		"http://localhost/":                      true,
+		"http://[::1]:80/":                       true,
+		"http://orders.example.com/":             false,
+		"http://localhost.example.com/":          false,
+		"https://user:pass@example.com/":         false,
+		"https://example.com/#here":              false,
+		"ftp://example.com/":                     false,
+		"orders.example.com":                     false,
+		"https:///path":                          false,
+		"":                                       false,
 		"https://example.com/" + strings.Repeat("x", 2000): false,
 	} {
 		require.Equal(t, ok, CheckURL(url) == nil, url)
@@ -154,4 +155,23 @@ func TestSweep(t *testing.T) {
 		require.Equal(t, times*(sweepBatch+1), w.count(`SELECT count(*) FROM webhook_deliveries WHERE state = $1`, state), state)
 	}
 	require.Zero(t, w.count(`SELECT count(*) FROM webhook_deliveries WHERE ended_at < now() - interval '30 days'`))
+}
+
+func TestEndpointChangesAreAudited(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	ctx := outbox.WithActor(t.Context(), "ada", "")
+	id, _, err := w.endpoints.Create(ctx, "fulfilment", "https://orders.example.com/token?secret=1", nil)
+	require.NoError(t, err)
+	_, err = w.endpoints.Rotate(ctx, id)
+	require.NoError(t, err)
+	for _, change := range []func(context.Context, uuid.UUID) error{w.endpoints.Disable, w.endpoints.Enable} {
+		require.NoError(t, change(ctx, id))
+		require.NoError(t, change(ctx, id), "a repeat changes nothing")
+	}
+	var entries []string
+	require.NoError(t, w.db.QueryRow(ctx, `
+		SELECT array_agg(concat_ws('|', actor, action, subject, reason) ORDER BY entry_id) FROM audit_log`).Scan(&entries))
+	rest := "|" + id.String() + "|Caller fulfilment, host orders.example.com"
+	require.Equal(t, []string{"ada|webhook.create" + rest, "ada|webhook.rotate" + rest, "ada|webhook.disable" + rest, "ada|webhook.enable" + rest}, entries)
 }

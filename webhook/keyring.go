@@ -16,7 +16,7 @@ import (
 const KeysVariable = "WAYBILL_WEBHOOK_ENCRYPTION_KEYS"
 
 // An encrypted secret is sealedPrefix, a nonce, the ciphertext and a tag. That is always longer than
-// maxPlainSecret, so the two forms cannot be confused.
+// maxPlainSecret, so the two forms cannot be confused. The column webhook_endpoints.encrypted applies the same limit.
 const (
 	sealedPrefix   = "aes-256-gcm:1:"
 	maxPlainSecret = 64

@@ -43,14 +43,12 @@ func (s *Endpoints) Test(ctx context.Context, id uuid.UUID) (Try, error) {
 		return Try{}, fmt.Errorf("making an event id: %w", err)
 	}
 	if err := pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error {
-		_, err := wake(ctx, tx, id)
+		if _, err := wake(ctx, tx, id); err != nil {
+			return err
+		}
+		_, err := tx.Exec(ctx, `INSERT INTO webhook_deliveries (event_id, endpoint_id, type) VALUES ($1, $2, $3)`, eventID, id, testType)
 		return err
 	}); err != nil {
-		return Try{}, err
-	}
-	if err := s.change(ctx, "testing", id, `
-		INSERT INTO webhook_deliveries (event_id, endpoint_id, type)
-		SELECT $2, endpoint_id, $3 FROM webhook_endpoints WHERE endpoint_id = $1`, eventID, testType); err != nil {
 		return Try{}, err
 	}
 	tick := time.NewTicker(testPoll)
@@ -89,5 +87,5 @@ const testPoll = 100 * time.Millisecond
 var (
 	errUntested    = errors.New("nothing was sent yet: is a worker up?")
 	errUnpublished = errors.New("no worker has published the test event: check that a worker runs with WAYBILL_KAFKA_BROKERS set, " +
-		`and whether "api webhooks list" shows earlier events waiting`)
+		`and whether "waybill webhooks list" shows earlier events waiting`)
 )

@@ -114,7 +114,7 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog, getenv fun
 	w.registry.MustRegister(dbwatch.New(w.pool, w.now))
 	w.member, err = fleet.Join(ctx, fleet.Config{
 		DB: w.pool, Program: fleet.Worker, Carriers: carriers, DocumentStore: w.settings.Storage.DocumentStore,
-		Registry: w.registry, Logger: w.logger,
+		WebhookNetworks: w.settings.WebhookNetworks, Registry: w.registry, Logger: w.logger,
 	})
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ package e2e
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -32,8 +33,11 @@ func upgradeWithRoles(t *testing.T, released, ours version, previous bool) {
 	database := testdb.Empty(t)
 	out, err := released.run(t, database, "api", "migrate")
 	require.NoError(t, err, out)
+	out, err = released.run(t, database, "api", "keys", "create", "--caller", "fulfilment", "--scopes", "labels:write,labels:read")
+	require.NoError(t, err, out)
+	key := regexp.MustCompile(`wb_live_\w+`).FindString(out)
 	carrier := startCarrier(t, simserver.Faults{}, hooks{})
-	u := &upgrade{stack: newStack(t, carrier, settings{database: database}), dir: t.ArtifactDir(), apis: map[version]*process{}}
+	u := &upgrade{stack: newStack(t, carrier, settings{database: database, key: key}), dir: t.ArtifactDir(), apis: map[version]*process{}}
 	u.roles = releasedRoles(t, u, released, database)
 	u.beginAPI(released)
 	oldWorker := u.begin(released, "worker")

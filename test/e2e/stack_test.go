@@ -39,6 +39,9 @@ type settings struct {
 	// database is where the database is; a fresh one if empty.
 	database string
 
+	// key is the caller's API key; a new one if empty. The current code cannot create one in a released schema.
+	key string
+
 	// connections is each program's pool size; 2 if zero.
 	connections int
 
@@ -132,7 +135,9 @@ func newStack(t *testing.T, c *carrierBox, s settings) *stack {
 	transport := &http.Transport{MaxIdleConnsPerHost: 128}
 	t.Cleanup(transport.CloseIdleConnections)
 	st.client = &http.Client{Transport: transport, Timeout: 40 * time.Second}
-	st.key = st.createKey("fulfilment")
+	if st.key = s.key; st.key == "" {
+		st.key = st.createKey("fulfilment")
+	}
 	return st
 }
 

@@ -185,9 +185,14 @@ var rules = []rule{
 		why:      "an adapter knows no database and no other carrier",
 	},
 	{
-		packages: "caller migrations",
+		packages: "caller",
+		allow:    "internal/operations/audit internal/platform/loop internal/platform/multihost internal/platform/suggest",
+		why:      "API keys depend on no other part of the domain than the audit log",
+	},
+	{
+		packages: "migrations",
 		allow:    "internal/platform/loop internal/platform/multihost internal/platform/suggest",
-		why:      "API keys and the schema depend on no other part of the domain",
+		why:      "the schema depends on no other part of the domain",
 	},
 	{
 		packages: "internal/platform/...",

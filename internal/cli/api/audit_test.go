@@ -60,5 +60,9 @@ func TestRedeliveryNamesItsActor(t *testing.T) {
 		code, _, stderr := execute(t.Context(), env, "webhooks", "redeliver", endpoint, "--event", event, "--actor=ada")
 		require.Equal(t, command.OK, code, stderr)
 	}
-	require.Equal(t, []string{"ada|webhook.redeliver|" + endpoint + "|Event " + event}, auditLog(t, pool))
+	entries := auditLog(t, pool)
+	require.Len(t, entries, 3)
+	require.Regexp(t, `^[^:|]+\|key.create\|`, entries[0], "the actor is the operating system's user")
+	require.Regexp(t, `^[^:|]+\|webhook.create\|`, entries[1])
+	require.Equal(t, "ada|webhook.redeliver|"+endpoint+"|Event "+event, entries[2])
 }

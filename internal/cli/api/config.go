@@ -65,13 +65,15 @@ type migrateCommand struct {
 	ConsoleRole   string `name:"console-role" env:"WAYBILL_CONSOLE_ROLE" placeholder:"ROLE" help:"Database role that migrate authorizes to run the API with the console."`
 	WorkerRole    string `name:"worker-role" env:"WAYBILL_WORKER_ROLE" placeholder:"ROLE" help:"Database role that migrate authorizes to run workers."`
 	ReconcileRole string `name:"reconcile-role" env:"WAYBILL_RECONCILE_ROLE" placeholder:"ROLE" help:"Database role that migrate authorizes to run reconciliation."`
+
+	ConsoleAdminRole string `name:"console-admin-role" env:"WAYBILL_CONSOLE_ADMIN_ROLE" placeholder:"ROLE" help:"Database role that migrate authorizes to run the API with a console that also creates API keys and webhook endpoints."`
 }
 
 type createKeyCommand struct {
 	service.Database `embed:""`
 
 	Caller string   `required:"" placeholder:"NAME" help:"The client's name, 1 to 64 characters of a-z, 0-9, '-' and '_', e.g. fulfilment. Idempotency keys are scoped to it."`
-	Scopes []string `required:"" placeholder:"SCOPE" help:"Comma-separated, independent scopes: labels:write (order, cancel, void), labels:read (the caller's own records), operator (all intents, carrier accounts), finance:read (findings, invoices, months), finance:write (decisions, payments, closing months)."`
+	Scopes []string `required:"" placeholder:"SCOPE" help:"Comma-separated, independent scopes: labels:write (order, cancel, void), labels:read (the caller's own records), operator (all intents, carrier accounts), finance:read (findings, invoices, months), finance:write (decisions, payments, closing months), admin (API keys and webhook endpoints in the console)."`
 
 	ExpiresIn *time.Duration `placeholder:"DURATION" help:"The key's lifetime, such as 2160h for 90 days (default: unlimited)."`
 }

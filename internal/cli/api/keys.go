@@ -9,6 +9,7 @@ import (
 
 	"waybill/caller"
 	"waybill/internal/cli/oneshot"
+	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 )
@@ -94,5 +95,5 @@ func (c revokeKeyCommand) Run(p *command.Process) error {
 }
 
 func withKeys(p *command.Process, db service.Database, do func(context.Context, *caller.Keys) error) error {
-	return oneshot.WithPool(p, db, func(pool *pgxpool.Pool) error { return do(p.Ctx, caller.New(pool, p.Now)) })
+	return oneshot.WithPool(p, db, func(pool *pgxpool.Pool) error { return do(audit.Flags{}.Context(p.Ctx), caller.New(pool, p.Now)) })
 }

@@ -12,7 +12,10 @@ func (c migrateCommand) Run(p *command.Process) error {
 	if err := migrations.Migrate(p.Ctx, c.DatabaseURL); err != nil {
 		return fmt.Errorf("migrating: %w", err)
 	}
-	roles := migrations.Roles{API: c.APIRole, Console: c.ConsoleRole, Worker: c.WorkerRole, Reconcile: c.ReconcileRole, Archive: c.ArchiveRole}
+	roles := migrations.Roles{
+		API: c.APIRole, Console: c.ConsoleRole, ConsoleAdmin: c.ConsoleAdminRole,
+		Worker: c.WorkerRole, Reconcile: c.ReconcileRole, Archive: c.ArchiveRole,
+	}
 	if roles != (migrations.Roles{}) {
 		pool, err := c.Open(p.Ctx)
 		if err != nil {

@@ -72,6 +72,9 @@ func (c createWebhookCommand) Run(p *command.Process) error {
 		}
 		fmt.Fprintf(p.Stderr, "Endpoint %s for %s. Its secret is not shown again.\n", id, c.Caller)
 		fmt.Fprintln(p.Stdout, secret)
+		if err := endpoints.CheckNetwork(ctx, c.URL); err != nil {
+			fmt.Fprintf(p.Stderr, "Warning: %v.\n", err)
+		}
 		return nil
 	})
 }
@@ -281,6 +284,6 @@ func withEndpoints(p *command.Process, db service.Database, do func(context.Cont
 		return err
 	}
 	return oneshot.WithPool(p, db, func(pool *pgxpool.Pool) error {
-		return do(p.Ctx, webhook.NewEndpoints(pool).WithKeyring(keyring))
+		return do(audit.Flags{}.Context(p.Ctx), webhook.NewEndpoints(pool).WithKeyring(keyring))
 	})
 }

@@ -29,6 +29,14 @@ const (
 	Redeliver   Action = "webhook.redeliver" // The subject is the endpoint's id.
 	EndSessions Action = "session.end"       // The subject is the person's name.
 
+	CreateKey Action = "key.create" // The subject is the API key's id.
+	RevokeKey Action = "key.revoke" // The subject is the API key's id.
+
+	CreateEndpoint  Action = "webhook.create"  // The subject is the endpoint's id.
+	DisableEndpoint Action = "webhook.disable" // The subject is the endpoint's id.
+	EnableEndpoint  Action = "webhook.enable"  // The subject is the endpoint's id.
+	RotateSecret    Action = "webhook.rotate"  // The subject is the endpoint's id.
+
 	TakeOverArchive Action = "archive.take_over" // The subject is the archive's location.
 	DismissRecovery Action = "recovery.dismiss"  // The subject is "database".
 

@@ -95,3 +95,14 @@ func TestVersions(t *testing.T) {
 	exec(`UPDATE river_queue SET updated_at = now() - interval '12 minutes'`)
 	require.Empty(t, disagreements(t, db))
 }
+
+func TestOnlyWorkersReportWebhookNetworks(t *testing.T) {
+	t.Parallel()
+	db := testdb.New(t)
+	join(t, db, API, "name: a", "")
+	join(t, db, Worker, "name: a", "")
+	var reported []string
+	require.NoError(t, db.QueryRow(t.Context(), `
+		SELECT array_agg(concat_ws(' ', program, webhook_networks) ORDER BY program) FROM live_processes`).Scan(&reported))
+	require.Equal(t, []string{"api", "worker {}"}, reported)
+}

@@ -3,6 +3,7 @@ package fleet
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"net/url"
 	"os"
 	"strings"
@@ -30,7 +31,7 @@ const (
 	leaveTimeout = time.Second
 )
 
-// Config describes a starting process. All fields but DocumentStore are required.
+// Config describes a starting process. All fields but DocumentStore and WebhookNetworks are required.
 type Config struct {
 	DB       *pgxpool.Pool
 	Program  string
@@ -38,6 +39,9 @@ type Config struct {
 
 	// DocumentStore is the value of WAYBILL_DOCUMENT_STORE.
 	DocumentStore string
+
+	// WebhookNetworks is a worker's WAYBILL_WEBHOOK_NETWORKS.
+	WebhookNetworks []netip.Prefix
 
 	Registry prometheus.Registerer
 	Logger   *zap.Logger
@@ -118,10 +122,10 @@ func (m *Member) beat(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, beatEvery)
 	defer cancel()
 	if _, err := m.cfg.DB.Exec(ctx, `
-		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store)
-		VALUES ($1, $2, $3, $4, $5, $6, $7)
+		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks)
+		VALUES ($1, $2, $3, $4, $5, $6, $7, CASE WHEN $2 = 'worker' THEN coalesce($8::inet[], '{}') END)
 		ON CONFLICT (process_id) DO UPDATE SET seen_at = now()`,
-		m.id, m.self.Program, m.self.Version, m.self.Host, m.self.Accounts, m.self.Defaults, m.self.DocumentStore); err != nil {
+		m.id, m.self.Program, m.self.Version, m.self.Host, m.self.Accounts, m.self.Defaults, m.self.DocumentStore, m.cfg.WebhookNetworks); err != nil {
 		return fmt.Errorf("recording the process: %w", err)
 	}
 	running, err := Read(ctx, m.cfg.DB)
