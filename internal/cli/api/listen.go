@@ -14,6 +14,7 @@ import (
 
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
+	"waybill/internal/transport/apidocs"
 	"waybill/internal/transport/grpcapi"
 	"waybill/internal/transport/httpapi"
 )
@@ -28,6 +29,7 @@ type public struct {
 // listen serves all listeners until the process is asked to stop or one of them fails.
 func (c serveCommand) listen(p *command.Process, admin *service.Admin, cfg httpapi.Config) error {
 	main, adminRoutes := httpapi.NewServers(cfg)
+	main.Handler = apidocs.Mount(apidocs.Config{Console: c.Console.Enabled}, main.Handler)
 	servers := []public{{main, c.APIAddr, "WAYBILL_API_ADDR", "api_addr"}}
 	if c.GRPCAddr != "" {
 		servers = append(servers, public{grpcapi.NewServer(cfg.Core), c.GRPCAddr, "WAYBILL_GRPC_ADDR", "grpc_addr"})

@@ -1,5 +1,5 @@
 // Package problem is the error document of RFC 9457 (problem+json) as Waybill writes it. It holds
-// shapes and codes only: which event leads to which code is decided where the event happens.
+// shapes, codes and their explanations only: which event leads to which code is decided where the event happens.
 package problem
 
 import (
@@ -32,6 +32,10 @@ type Document struct {
 	Reason string `json:"reason,omitzero"`
 
 	Unprintable []Unprintable `json:"unprintable,omitzero"`
+
+	// DocURL links to the explanation of Code. New leaves it empty, because the saved response to an order
+	// must keep the bytes that earlier releases gave it.
+	DocURL string `json:"doc_url,omitzero"`
 }
 
 // Unprintable is a label that keeps a wave from being printed.

@@ -95,7 +95,7 @@ func (a *api) newMux(routes []route) http.Handler {
 		mux.Handle(pattern, a.byMethod(pattern, methods))
 	}
 	unknown := a.serve("unknown", func(http.ResponseWriter, *request) error {
-		return problem.Refuse(problem.NotFound, "There is no such route.")
+		return problem.Refuse(problem.NotFound, "There is no such route. The API reference is at /docs.")
 	})
 	mux.Handle("/", unknown)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
