@@ -10,12 +10,28 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// sampleAccounts continues the list in demoCarriers.
+const sampleAccounts = `  - {name: ups, kind: ups, base_url: "%[1]s/ups", account: ` + upsAccount + `, currency: USD, class: blind,
+     secret_env: SAMPLE_SECRET, options: {client_id: demo}}
+  - {name: usps, kind: usps, base_url: "%[1]s/usps", account: "1000405525", currency: USD, class: keyed, key_window: 24h, key_margin: 1h,
+     secret_env: SAMPLE_SECRET, options: {client_id: demo, honours_key: true, crid: "12345678", mid: "012345", manifest_mid: "012345"}}
+`
+
+const (
+	upsAccount  = "A12345"
+	uspsService = "USPS_GROUND_ADVANTAGE"
 )
 
 // sample fills a new database through the API and the simulator, so that the console has data to show.
 type sample struct {
 	stack  *stack
 	client client
+	db     *pgx.Conn
+	now    time.Time
 	// sent counts the orders.
 	sent int
 }
@@ -44,13 +60,21 @@ func configureSample(ctx context.Context, s *stack, simulator string) (path stri
 	if used > ours {
 		return "", false, errors.New("--sample needs a database without orders: unset DATABASE_URL to use a private one")
 	}
-	s.env["FEDEX_SECRET"], s.env["WAYBILL_WEBHOOK_NETWORKS"] = "simulated", "127.0.0.1/32"
+	s.env["FEDEX_SECRET"], s.env["SAMPLE_SECRET"], s.env["WAYBILL_WEBHOOK_NETWORKS"] = "simulated", "simulated", "127.0.0.1/32"
 	path = filepath.Join(s.dir, "carriers.generated.yaml")
-	return path, used == 0, os.WriteFile(path, fmt.Appendf(nil, demoCarriers, simulator, simulator), 0o600)
+	return path, used == 0, os.WriteFile(path, fmt.Appendf(nil, demoCarriers+sampleAccounts, simulator, simulator), 0o600)
 }
 
-func (s *sample) fill(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{s.pause, s.buy, s.void, s.reconcile, s.subscribe, s.disrupt} {
+func (s *sample) fill(ctx context.Context) (err error) {
+	s.now = time.Now().UTC()
+	if s.db, err = pgx.Connect(ctx, s.stack.env["DATABASE_URL"]); err != nil {
+		return fmt.Errorf("creating the sample data: %w", err)
+	}
+	defer func() { err = errors.Join(err, s.db.Close(context.WithoutCancel(ctx))) }()
+	// The manual names orders by number, so steps that order with the default numbers come first.
+	for _, step := range []func(context.Context) error{
+		s.pause, s.buy, s.void, s.checkInvoice, s.subscribe, s.disrupt, s.keepBooks, s.leaveUnused, s.handOver, s.drawActivity,
+	} {
 		if err := step(ctx); err != nil {
 			return fmt.Errorf("creating the sample data: %w", err)
 		}
@@ -58,7 +82,7 @@ func (s *sample) fill(ctx context.Context) error {
 	return nil
 }
 
-// order submits a parcel with changes to the defaults, and waits until it reaches a state.
+// order submits an order with changes to the defaults, and waits until it reaches a state.
 func (s *sample) order(ctx context.Context, state string, changes fields) (found intent, err error) {
 	s.sent++
 	order := fields{
@@ -134,30 +158,13 @@ func (s *sample) void(ctx context.Context) error {
 	})
 }
 
-func (s *sample) reconcile(ctx context.Context) error {
-	text, err := s.client.invoice(ctx, "after_void,double,wrong_amount,adjustment,orphan")
-	if err != nil {
-		return err
-	}
-	file, rules := filepath.Join(s.stack.dir, "invoice.csv"), filepath.Join(s.stack.dir, "rules.yaml")
-	if err := errors.Join(os.WriteFile(file, text, 0o600), os.WriteFile(rules, []byte("carriers: {sim: {dispute_days: 30}}\n"), 0o600)); err != nil {
-		return err
-	}
-	_, status, err := s.stack.run(ctx, "reconcile", "run", "--carrier", "sim", "--rules", rules,
-		"--as-of", time.Now().UTC().Format(time.DateOnly), "--out", filepath.Join(s.stack.dir, "report"), file)
-	if err == nil && status > 1 {
-		err = fmt.Errorf("reconcile ended with status %d; see reconcile.log in %s", status, s.stack.dir)
-	}
-	return err
-}
-
 // subscribe adds a webhook endpoint whose deliveries fail, because the simulator has no such route.
 func (s *sample) subscribe(ctx context.Context) error {
 	_, err := s.stack.api(ctx, "webhooks", "create", "--caller", caller, "--url", s.client.carrier+"/webhooks")
 	return err
 }
 
-// disrupt leaves parcels rejected, in doubt and waiting.
+// disrupt leaves orders rejected, in doubt and waiting.
 func (s *sample) disrupt(ctx context.Context) error {
 	blind, paused := fields{"carrier": "fedex", "service": "FEDEX_GROUND"}, fields{"carrier": "primary"}
 	for _, o := range []struct {
