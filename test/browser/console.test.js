@@ -1,12 +1,13 @@
 // A working day in the console. The tests share the sample data and run in order.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { createHmac } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { after, afterEach, before, describe, test } from 'node:test';
 import axe from 'axe-core';
-import { freeAddress, startBrowser, startProvider, startWaybill } from './stack.js';
+import { freeAddress, startBrowser, startProvider, startReceiver, startWaybill } from './stack.js';
 
-const LISTS = ['', 'orders', 'doubt', 'manifests', 'unused', 'findings', 'disputes', 'invoices', 'files', 'months', 'runs', 'webhooks', 'audit'];
-const STACKED_PAGE = /\/console\/(orders(\?|$|\/print)|manifests|unused|findings|disputes|invoices|files|months|runs)/;
+const LISTS = ['', 'orders', 'doubt', 'manifests', 'unused', 'findings', 'disputes', 'invoices', 'files', 'months', 'runs', 'keys', 'webhooks', 'audit', 'help'];
 const INVOICE_HEADER = 'invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,reference,ship_date,description,amount,invoice_total\n';
 const MARKUP = '<b>Dock & "door"</b>';
 const problems = [];
@@ -18,10 +19,12 @@ const field = (name) => page.getByLabel(name).filter({ visible: true });
 const see = (text) => page.getByText(text).filter({ visible: true }).first().waitFor();
 const open = (path) => page.goto(`${app.url}/${path}`);
 const reference = (order) => app.sql(`SELECT reference FROM label_intents WHERE order_id = ${order}`);
+const lastMonth = () => app.sql("SELECT to_char(now() AT TIME ZONE 'UTC' - interval '1 month', 'YYYY-MM')");
 
 async function newVisitor(timezoneId = 'UTC') {
   await page?.context().close();
-  page = await (await browser.newContext({ viewport: { width: 1360, height: 860 }, timezoneId })).newPage();
+  const permissions = ['clipboard-read', 'clipboard-write'];
+  page = await (await browser.newContext({ viewport: { width: 1360, height: 860 }, timezoneId, permissions })).newPage();
   page.on('pageerror', (error) => problems.push(error.message));
   page.on('console', (message) => /Content Security Policy/i.test(message.text()) && problems.push(message.text()));
 }
@@ -67,19 +70,28 @@ async function download(target) {
   return readFileSync(await file.path(), 'utf8');
 }
 
-// Checks that the page fits a phone, a tablet and a desktop, and that axe-core finds nothing serious.
-// On a phone, the cards of pages without stacked tables may scroll sideways.
+// Presses a copy button, and returns the clipboard's text.
+async function copy(target) {
+  await target.click();
+  await page.locator('[data-copied=Copied]').first().waitFor();
+  return page.evaluate(() => navigator.clipboard.readText());
+}
+
+// Checks that the page fits a phone, a tablet and a desktop, and that axe-core finds nothing serious on the first and last.
 async function inspect(name) {
   await page.waitForLoadState();
+  await page.evaluate(axe.source);
   for (const width of [390, 768, 1360]) {
     await page.setViewportSize({ width, height: 860 });
-    const boxes = width > 390 || STACKED_PAGE.test(page.url()) ? 'html, .card' : 'html';
-    const overflows = await page.evaluate((boxes) => [...document.querySelectorAll(boxes)].some((e) => e.scrollWidth > e.clientWidth + 1), boxes);
+    const overflows = await page.evaluate(() => [...document.querySelectorAll('html, .card')].some((e) => e.scrollWidth > e.clientWidth + 1));
     if (await page.evaluate(() => document.querySelector('.topbar p')?.offsetHeight > 40)) problems.push(`${name}: the user's name wraps`);
     if (overflows) problems.push(`${name} overflows at ${width}px`);
     if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/${width}-${name}.png`, fullPage: true });
+    if (width !== 768) await checkAccessibility(`${name} at ${width}px`);
   }
-  await page.evaluate(axe.source);
+}
+
+async function checkAccessibility(name) {
   const { violations } = await page.evaluate(() => window.axe.run({ iframes: false, preload: false, resultTypes: ['violations'] }));
   for (const { id, impact, nodes } of violations) {
     if (['serious', 'critical'].includes(impact)) problems.push(`${name}: ${id}: ${nodes[0].html}`);
@@ -129,16 +141,65 @@ describe('console', () => {
     await signIn(empty);
     await see('Nothing needs attention');
     await inspectLists(empty.url, 'empty');
+
+    await page.goto(empty.url);
+    assert.match(await textOf(page.locator('#checklist')), /account Done .* worker Done .* order Done .* first order To do .* first label To do/);
+    const command = await copy(button('Copy the command: Send the first order'));
+    await page.goto(`${empty.url}/keys/new`);
+    await page.getByRole('combobox', { name: 'Caller' }).fill('shop');
+    await button('Create key').click();
+    const env = { PATH: process.env.PATH, WAYBILL_API_KEY: await copy(button('Copy API key')) };
+    assert.match(execFileSync('sh', ['-c', command], { env, encoding: 'utf8', stdio: 'pipe' }), /"tracking_no"/);
+    await page.goto(empty.url);
+    assert.equal(await page.locator('#checklist').count(), 0, 'the first label ends the checklist');
   });
 
-  test('every list, full', async () => {
-    // The sample is bought within seconds, so the charts' earlier hours are synthetic.
-    app.sql(`INSERT INTO purchase_stats
-      SELECT date_trunc('hour', now()) - h * interval '1 hour', 'sim', 'USD', 0, n, n / 90 + h % 2 + (h = 9)::int * 11, n * (780 + h * 53 % 190), n * (0.5 + h * 7 % 5 / 20.0)
-      FROM generate_series(1, 23) AS h, LATERAL (SELECT (40 + 420 * sin(h / 7.5) ^ 4 + h * 37 % 60)::int AS n) AS labels`);
+  test('the sample fills every page', async () => {
     await signIn(app);
-    await see('3 parcels in doubt');
+    await see('3 orders in doubt need review');
+    for (const period of ['', 'week', 'month']) {
+      await open(`?period=${period}`);
+      const bars = await page.locator('.chart').evaluateAll((charts) => charts.map((chart) => chart.querySelectorAll('rect + rect:not([height="0.0"])').length));
+      assert.ok(bars.length === 4 && bars.every((n) => n >= 12), `bars per chart: ${bars}`);
+    }
+    for (const path of [...LISTS.filter((list) => list !== 'help'), 'months/preview?month=' + lastMonth()]) {
+      await open(path);
+      assert.equal(await page.locator('.empty').count(), 0, path);
+      assert.ok(await page.locator(path === 'manifests' ? '#manifests tbody tr' : 'tbody tr').count(), path);
+    }
     await inspectLists(app.url, 'full');
+  });
+
+  test('help and the API reference need no network', async () => {
+    await open('doubt');
+    await link('Explain the terms on this page').click();
+    await page.locator('#doubt:target').waitFor();
+    const [response] = await Promise.all([page.waitForResponse(/\/docs\/?$/), link('API reference').first().click()]);
+    assert.ok(response.status() < 400);
+  });
+
+  test('a phone has a collapsed menu and collapsed filters', async (t) => {
+    t.after(() => page.setViewportSize({ width: 1360, height: 860 }));
+    await page.setViewportSize({ width: 390, height: 860 });
+    await open('');
+    assert.equal(await link('Findings').count(), 0);
+    await button('Menu').click();
+    await page.evaluate(axe.source);
+    await checkAccessibility('open menu');
+    await link('Findings').click();
+    await button('Filters').waitFor();
+    assert.equal(await field('Sort by').count(), 0);
+    await button('Filters').click();
+    await field('Sort by').selectOption('deadline');
+    await button('Filter').click();
+    await button('Filters (1)').waitFor();
+  });
+
+  test('repeated searches are one entry of the timeline', async () => {
+    await open('doubt');
+    await link('50018').click();
+    await reloadUntil(/^\d+ times$/);
+    assert.equal(await page.getByText('does not prove that no label was sold').count(), 1);
   });
 
   test('the overview refreshes itself, and says when it cannot', async (t) => {
@@ -179,9 +240,11 @@ describe('console', () => {
     await see('Order 50013');
     await search(app.sql('SELECT right(tracking_no, 6) FROM labels WHERE order_id = 50020'));
     await see('Order 50020');
+    await search('sample customer 23');
+    for (const text of ['Order 49001', 'Ground Commercial']) await see(text);
     await search('97205');
     assert.doesNotMatch(page.url(), /97205/);
-    await field('Carrier').selectOption('fedex');
+    await field('Account').selectOption('fedex');
     await field('State').selectOption('in_doubt');
     await button('Filter').click();
     await page.waitForURL(/view=in_doubt/);
@@ -199,7 +262,7 @@ describe('console', () => {
     await button('Print all matching').click();
     for (const text of ['Nothing was printed', 'The label is voided.', 'is in ZPL format']) await see(text);
     await inspect('print-left-out');
-    assert.equal(pages(await download(button('Print the other 14 labels'))), 14);
+    assert.equal(pages(await download(button('Print the other 16 labels'))), 16);
   });
 
   test("days follow the browser's time zone", async (t) => {
@@ -221,7 +284,7 @@ describe('console', () => {
     assert.equal((await download(button('Download all pieces'))).match(/\/Type\/Page\b/g).length, 3);
   });
 
-  test('settle a parcel that the carrier charged for', async () => {
+  test('settle an order that the carrier charged for', async () => {
     const [charge] = await app.charges(reference(50017));
     await open('doubt');
     await link('50017').click();
@@ -232,10 +295,11 @@ describe('console', () => {
     await see('Enter the cost');
     await field('Cost').fill((charge.amount_cents / 100).toFixed(2));
     await inspect('settle');
+    assert.equal(await copy(button('Copy reference')), reference(50017));
     await button('Review').click();
     await see('will be recorded as bought');
-    await button('Settle 1 parcel').dblclick();
-    await see('Settled 1 parcel.');
+    await button('Settle 1 order').dblclick();
+    await see('Settled 1 order.');
     assert.equal(app.sql('SELECT tracking_no, cost_cents FROM labels WHERE order_id = 50017'), `${charge.tracking_no}|${charge.amount_cents}`);
   });
 
@@ -247,8 +311,8 @@ describe('console', () => {
     await button('Review selected').click();
     await see('you may pay twice');
     await inspect('settle-review');
-    await button('Settle 2 parcels').click();
-    await see('No parcels are in doubt');
+    await button('Settle 2 orders').click();
+    await see('No orders are in doubt');
     for (const order of ['50018', '50019']) {
       await search(order);
       await reloadUntil('fedex sold a label');
@@ -256,12 +320,12 @@ describe('console', () => {
     }
   });
 
-  test('cancel a parcel and void a label', async () => {
+  test('cancel an order and void a label', async () => {
     await search('50021');
-    await button('Cancel parcel').click();
+    await button('Cancel order').click();
     await field('Reason').fill('Ordered twice');
     await button('Confirm cancellation').click();
-    for (const text of ['Parcel cancelled.', 'Ordered twice', 'cancelled on request']) await see(text);
+    for (const text of ['Order cancelled.', 'Ordered twice', 'cancelled on request']) await see(text);
     assert.equal(app.sql('SELECT end_reason FROM label_intents WHERE order_id = 50021'), 'cancelled');
     await search('#1042');
     await button('Void label').click();
@@ -274,14 +338,14 @@ describe('console', () => {
   test('close the day with one manifest', async () => {
     app.sql('UPDATE labels SET held = true WHERE order_id = 50006');
     await link('End of day').click();
-    for (const text of ['held by its caller', 'waiting for a label']) await see(text);
+    for (const text of ['On hold: 1', 'waiting for a label']) await see(text);
     await page.getByRole('button', { name: 'Create manifest for sim' }).click();
     await inspect('manifest-confirm');
     await button('Confirm manifest').filter({ visible: true }).dblclick();
     await see('Open form 1');
     await inspect('manifest');
     assert.match(await download(link('Download form 1')), /^%PDF/);
-    assert.equal(app.sql('SELECT count(*) FROM manifests'), '1');
+    assert.equal(app.sql('SELECT count(*) FROM manifests'), '2', "the sample's and this one");
     await link('End of day').first().click();
     await inspect('manifests-created');
     await search('50007');
@@ -289,10 +353,7 @@ describe('console', () => {
   });
 
   test('void unused labels', async () => {
-    // Tracking would take days to report them.
-    app.sql(`INSERT INTO label_tracking (label_id, carrier, caller_id, ship_date, ships_at, refund_by, state, checked_at, unused, rank)
-      SELECT label_id, carrier, caller_id, current_date - 4, now(), now() + (order_id - 50005) * interval '3 days', 'not_scanned', now(), true, 2
-      FROM labels WHERE order_id BETWEEN 50006 AND 50008`);
+    app.sql('UPDATE labels SET held = true WHERE order_id = 49101');
     await link('Unused labels').click();
     await see('3 unused labels');
     await field('Select all').check();
@@ -301,8 +362,8 @@ describe('console', () => {
     await field('Reason').fill('Never packed');
     await button('Confirm void').click();
     await see('Requested the void of 2 labels.');
-    await search('50008');
-    await reloadUntil('sim voided the label');
+    await search('49103');
+    await reloadUntil(/usps voided the label|Void sent to usps/);
     await see('Not scanned yet');
     await inspect('order-unused');
   });
@@ -327,15 +388,72 @@ describe('console', () => {
     await see('Queued 1 event');
   });
 
+  test('create an API key, see it once and revoke it', async () => {
+    await link('API keys').click();
+    await link('Create key').click();
+    await page.getByRole('combobox', { name: 'Caller' }).fill('packer');
+    await inspect('key-form');
+    await button('Create key').dblclick();
+    const key = await copy(button('Copy API key'));
+    await inspect('key-secret');
+    const status = async () => (await fetch(new URL('/v1/labels?order_id=1', app.url), { headers: { Authorization: `Bearer ${key}` } })).status;
+    assert.equal(await status(), 200);
+    await page.reload();
+    await see('no second key was created');
+    assert.ok(!(await page.content()).includes(key));
+    assert.equal(app.sql("SELECT count(*) FROM api_keys WHERE caller_id = 'packer'"), '1');
+    assert.ok(!app.logs().includes(key.slice(-38)), 'no log has the secret');
+    await page.getByRole('button', { name: /^Revoke key \w+ of packer$/ }).click();
+    await field('Reason').fill('Trial ended');
+    await inspect('key-revoke');
+    await button('Revoke key').click();
+    await see('Revoked the API key');
+    assert.equal(app.sql("SELECT revoked_at IS NOT NULL FROM api_keys WHERE caller_id = 'packer'"), 't');
+  });
+
+  test('create a webhook endpoint, test it and disable it', async (t) => {
+    const receiver = await startReceiver();
+    t.after(receiver.stop);
+    await link('Webhooks').click();
+    await link('Create endpoint').click();
+    await field('URL').fill(`http://[::1]:${receiver.port}/events`);
+    await button('Create endpoint').click();
+    await see("Add ::1/128 to the workers' WAYBILL_WEBHOOK_NETWORKS");
+    await inspect('endpoint-form');
+    const host = `127.0.0.1:${receiver.port}`;
+    await field('URL').fill(`http://${host}/events`);
+    await button('Create endpoint').click();
+    const secret = await copy(button('Copy Signing secret'));
+    await link('Done').click();
+    await page.goBack().catch(() => {}); // Chromium may refuse to show the response to a POST again.
+    assert.ok(!(await page.content()).includes(secret));
+    await open('webhooks');
+    await button(`Send test to ${host}`).click();
+    await see('The endpoint accepted the test event.');
+    const [{ headers, body }] = receiver.requests;
+    const signature = createHmac('sha256', Buffer.from(secret.slice('whsec_'.length), 'base64'))
+      .update(`${headers['webhook-id']}.${headers['webhook-timestamp']}.${body}`).digest('base64');
+    assert.equal(headers['webhook-signature'], `v1,${signature}`);
+    assert.ok(!app.logs().includes(secret), 'no log has the secret');
+    await button(`Disable ${host}`).click();
+    await field('Reason').fill('Trial ended');
+    await inspect('endpoint-disable');
+    await button('Disable endpoint').click();
+    await button(`Enable ${host}`).waitFor();
+  });
+
   test('sign in through OIDC', async () => {
     await signInWithOIDC('visitor', '');
     await see('is in no group');
     await inspect('refused');
     await open('');
     await inspect('sign-in');
+    await signInWithOIDC('it', 'keys');
+    await link('Create key').waitFor();
     await signInWithOIDC('payables', 'orders?q=50003');
     for (const text of ['payables@example.com', 'Order 50003', 'Only operators can see label images']) await see(text);
     assert.doesNotMatch(await page.content(), /King Street|Sample Importer/);
+    assert.equal(await link('API keys').count(), 0);
   });
 
   test('upload an invoice', async () => {
@@ -367,7 +485,7 @@ describe('console', () => {
     await button('Save').click();
     await see('Updated 1 finding.');
     await inspect('finding');
-    await open('findings?state=disputed');
+    await open('findings?state=disputed&carrier=sim');
     assert.match(await download(link('Export CSV')), /^.*\n.*SIM404.*\n$/);
     await link('Dispute file').click();
     await inspect('disputes');
@@ -381,7 +499,7 @@ describe('console', () => {
   });
 
   test('from upload through dispute, credit and payment to a closed month', async () => {
-    const month = app.sql("SELECT to_char(now() AT TIME ZONE 'UTC' - interval '1 month', 'YYYY-MM')");
+    const month = lastMonth();
     const tracking = app.sql('SELECT tracking_no FROM labels WHERE order_id = 50020');
     app.sql(`UPDATE labels SET bought_at = '${month}-05 12:00Z', cost_cents = 3000 WHERE order_id = 50020`);
     await importInvoice('FX-1', `${month}-10`, [['freight', tracking, 'Ground', 4200], ['invoice_level', '', 'Weekly pickup', 1500]]);
@@ -397,7 +515,7 @@ describe('console', () => {
     await link('Overview').click();
     assert.match(await textOf(page.getByRole('row', { name: 'fedex 1 disputed finding' })), /12.00 USD Oldest: 0 days 12.00 USD/);
     await inspect('overview-disputes');
-    await link('Disputes').click();
+    await open('disputes?carrier=fedex');
     assert.match(await download(link('Download')), /,FX-1,.*,12.00,USD,/);
 
     await importInvoice('FX-2', `${month}-15`, [['service_credit', tracking, 'Refund', -800]]);
@@ -448,7 +566,7 @@ describe('console', () => {
     await see('These figures are frozen.');
     await inspect('month');
     const balances = {};
-    for (const row of (await download(link('Download journal'))).trim().split('\n').slice(1)) {
+    for (const row of (await download(link('Download journal'))).split('\n').filter((line) => line.includes(',fedex,'))) {
       const [account, , , debit, credit] = row.split(',').slice(-5);
       balances[account] = (balances[account] ?? 0) + Math.round((debit - credit) * 100);
     }
@@ -479,7 +597,7 @@ describe('console', () => {
 
   test("open a run's own report", async () => {
     await link('Runs').click();
-    await link('Open report').click();
+    await link('Open report').first().click();
     await link('exceptions.csv').last().waitFor();
     assert.equal(await page.evaluate(() => window.origin), 'null', 'the report is sandboxed');
     assert.notEqual(await page.evaluate(() => getComputedStyle(document.body).margin), '8px', 'its styles apply');
@@ -490,9 +608,10 @@ describe('console', () => {
 
   test('the audit log has every decision', async () => {
     await open('audit');
-    for (const text of ['Settled as bought', 'Cancelled parcel', 'Requested void', 'Resumed account', 'Redelivered webhook', 'Imported invoice file', MARKUP]) await see(text);
+    for (const text of ['Settled as bought', 'Cancelled order', 'Requested void', 'Resumed account', 'Redelivered webhook', 'Imported invoice file', MARKUP]) await see(text);
     for (const text of ['Recorded payment', 'Reversed payment', 'Closed month', 'Withdrew invoice file', 'Restored invoice file']) await see(text);
-    assert.match(await page.getByRole('row', { name: 'Disputed finding' }).last().innerText(), /payables@example.com\s+Claim 4711/);
+    for (const text of ['Created API key', 'Revoked API key', 'Created webhook endpoint', 'Disabled webhook endpoint']) await see(text);
+    assert.match(await page.getByRole('row', { name: 'Claim 4711' }).innerText(), /Disputed finding[^]*payables@example.com/);
     await inspect('full-audit');
     await button('Sign out').click();
     await see('Continue with single sign-on');

@@ -2,10 +2,11 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import Provider from 'oidc-provider';
 import { chromium } from 'playwright-core';
@@ -54,6 +55,7 @@ export async function startWaybill(args, env = {}) {
     url,
     key,
     sql: (sql) => psql(database, sql),
+    logs: () => readdirSync(dir, { recursive: true }).filter((file) => file.endsWith('.log')).map((file) => readFileSync(join(dir, file), 'utf8')).join(''),
     async order(body) {
       const create = ['api', 'keys', 'create', '--caller', 'browser', '--scopes', 'labels:write'];
       const secret = execFileSync(waybill, create, { env: { DATABASE_URL: database }, encoding: 'utf8', stdio: 'pipe' }).trim();
@@ -104,10 +106,21 @@ export async function startProvider(origin) {
   return {
     env: {
       WAYBILL_CONSOLE_URL: origin, WAYBILL_OIDC_ISSUER: issuer, WAYBILL_OIDC_CLIENT_ID: 'waybill', WAYBILL_OIDC_CLIENT_SECRET: secret,
-      WAYBILL_OIDC_OPERATOR_GROUPS: 'dispatch', WAYBILL_OIDC_FINANCE_GROUPS: 'audit,payables',
+      WAYBILL_OIDC_OPERATOR_GROUPS: 'dispatch', WAYBILL_OIDC_FINANCE_GROUPS: 'audit,payables', WAYBILL_OIDC_ADMIN_GROUPS: 'it',
     },
     stop: () => server.close().closeAllConnections(),
   };
+}
+
+// Accepts every webhook, and keeps the requests.
+export async function startReceiver() {
+  const server = await listen();
+  const requests = [];
+  server.on('request', async (request, response) => {
+    requests.push({ headers: request.headers, body: await text(request) });
+    response.end();
+  });
+  return { port: server.address().port, requests, stop: () => server.close().closeAllConnections() };
 }
 
 export function startBrowser() {

@@ -29,6 +29,10 @@ func (c serveCommand) mountConsole(p *command.Process, cfg httpapi.Config, serve
 	if err != nil {
 		return nil, fmt.Errorf("configuring the console: %w", err)
 	}
+	keyring, err := webhook.ParseKeyring(p.Getenv(webhook.KeysVariable))
+	if err != nil {
+		return nil, fmt.Errorf("configuring the console: %w", err)
+	}
 	if warning := c.Console.Warning(); warning != "" {
 		cfg.Logger.Warn(warning)
 	}
@@ -38,8 +42,9 @@ func (c serveCommand) mountConsole(p *command.Process, cfg httpapi.Config, serve
 	}
 	web := console.New(console.Config{
 		Settings: c.Console, ClientSecret: p.Getenv("WAYBILL_OIDC_CLIENT_SECRET"),
-		Outbox: cfg.Outbox, Printer: cfg.Printer, Keys: cfg.Keys, Carriers: cfg.Carriers, Webhooks: webhook.NewEndpoints(pool),
-		Finance: store.New(pool), Entries: entries, Evaluator: books.Evaluator, KeyTTL: c.KeyTTL,
+		Outbox: cfg.Outbox, Printer: cfg.Printer, Keys: cfg.Keys, Carriers: cfg.Carriers,
+		Webhooks: webhook.NewEndpoints(pool).WithKeyring(keyring),
+		Finance:  store.New(pool), Entries: entries, Evaluator: books.Evaluator, KeyTTL: c.KeyTTL,
 		Books:    books,
 		Sessions: session.Store{DB: pool}, Records: records.Store{DB: pool},
 		Logger: cfg.Logger.Named("console"), Now: p.Now,

@@ -200,7 +200,7 @@ type keptKey struct{ file, caller, scopes, probe string }
 
 var (
 	clientKey  = keptKey{"api-key", caller, "labels:write,labels:read", "/v1/labels?order_id=1"}
-	consoleKey = keptKey{"console-key", "admin", "operator,finance:read,finance:write", "/v1/accounts"}
+	consoleKey = keptKey{"console-key", "admin", "operator,finance:read,finance:write,admin", "/v1/accounts"}
 )
 
 // load returns the API key of earlier runs, or makes one if there is none that works.

@@ -11,6 +11,7 @@ import (
 
 	"waybill/caller"
 	"waybill/internal/transport/console/session"
+	"waybill/migrations"
 )
 
 // visit is a request to a route, the role it needs, and the status that this role gets.
@@ -30,6 +31,8 @@ func visits(v *visitor) []visit {
 	manifest := v.manifest()
 	v.makeForms()
 	endpoint, event, redelivery := v.delivery()
+	key, err := v.Keys.Create(v.t.Context(), "shop", caller.Scopes{caller.LabelsRead})
+	require.NoError(v.t, err)
 	id, _ := v.Sessions.SaveUpload(v.t.Context(), v.cookie.Value, session.Upload{Name: markup, Content: []byte(markup)}) // Fails if signed out.
 	upload, settlement := "/uploads/"+id.String(), []string{"item", doubt + ":1", "verdict", "not_bought_try_again", "why", markup}
 	return []visit{
@@ -88,6 +91,16 @@ func visits(v *visitor) []visit {
 		{"GET /webhooks", "/webhooks", "viewer", 200, nil},
 		{"POST /webhooks/{id}/events/{event}", endpoint + event, "operator", 303, redelivery},
 		{"POST /webhooks/{id}/undelivered", endpoint + "/undelivered", "operator", 303, nil},
+		{"GET /webhooks/new", "/webhooks/new", "admin", 200, nil},
+		{"POST /webhooks/new", "/webhooks/new", "admin", 200, []string{"caller", "shop", "url", "https://example.com/"}},
+		{"POST /webhooks/{id}/disable", endpoint + "/disable", "admin", 303, []string{"why", markup}},
+		{"POST /webhooks/{id}/test", endpoint + "/test", "admin", 409, nil},
+		{"POST /webhooks/{id}/enable", endpoint + "/enable", "admin", 303, nil},
+		{"GET /keys/new", "/keys/new", "admin", 200, nil},
+		{"POST /keys/new", "/keys/new", "admin", 200, []string{"caller", "shop", "scope", "labels:read"}},
+		{"POST /keys/{id}/revoke", "/keys/" + key.ID() + "/revoke", "admin", 303, []string{"why", markup}},
+		{"GET /keys", "/keys?state=all", "admin", 200, nil},
+		{"GET /help", "/help", "viewer", 200, nil},
 		{"GET /audit", "/audit", "viewer", 200, nil},
 		{"GET /", "/missing", "viewer", 404, nil},
 		{"POST /sign-out", "/sign-out", "viewer", 303, nil},
@@ -97,15 +110,22 @@ func visits(v *visitor) []visit {
 func TestEveryRouteAndRole(t *testing.T) {
 	t.Parallel()
 	for roles, scopes := range map[string]caller.Scopes{
-		"signed out":              {caller.LabelsRead, caller.LabelsWrite, caller.FinanceWrite},
-		"viewer":                  {caller.FinanceRead},
-		"viewer operator":         {caller.Operator},
-		"viewer finance":          {caller.FinanceRead, caller.FinanceWrite},
-		"viewer operator finance": caller.AllScopes(),
+		"signed out":                    {caller.LabelsRead, caller.LabelsWrite, caller.FinanceWrite},
+		"viewer":                        {caller.FinanceRead},
+		"viewer operator":               {caller.Operator},
+		"viewer finance":                {caller.FinanceRead, caller.FinanceWrite},
+		"viewer admin":                  {caller.Admin},
+		"viewer operator finance admin": caller.AllScopes(),
 	} {
 		t.Run(roles, func(t *testing.T) {
 			t.Parallel()
-			v := setup(t, Settings{}).signIn(scopes...)
+			// Every role but admin must work with the narrower database role.
+			v := setupAs(t, Settings{}, func(role string) migrations.Roles {
+				if scopes.Has(caller.Admin) {
+					return migrations.Roles{ConsoleAdmin: role}
+				}
+				return migrations.Roles{Console: role}
+			}).signIn(scopes...)
 			all := visits(v)
 			for _, r := range new(Console).routes() {
 				require.True(t, slices.ContainsFunc(all, func(v visit) bool { return v.route == r.method+" "+r.path }), "untested route %s", r.path)

@@ -1,4 +1,4 @@
-// Package console serves the web console for operators and finance under /console. Pages are rendered
+// Package console serves the web console for operators, finance and admins under /console. Pages are rendered
 // on the server, and every action calls the same application code as the HTTP API.
 package console
 
@@ -66,7 +66,9 @@ func New(cfg Config) *Console {
 	if cfg.Printer == nil {
 		cfg.Printer = printing.New(cfg.Records.DB, cfg.Outbox.Documents())
 	}
-	return &Console{Config: cfg, pages: parsePages(cfg.Now), slowSlots: make(chan struct{}, 2)}
+	c := &Console{Config: cfg, slowSlots: make(chan struct{}, 2)}
+	c.pages = parsePages(c.templateFuncs())
+	return c
 }
 
 // route is an endpoint below root and the role it requires.
@@ -141,7 +143,18 @@ func (c *Console) routes() []route {
 		{get, "/webhooks", viewer, c.listDeliveries, false},
 		{post, "/webhooks/{id}/events/{event}", operator, c.once(c.redeliver), false},
 		{post, "/webhooks/{id}/undelivered", operator, c.once(c.redeliverAll), false},
+		{get, "/webhooks/new", admin, c.privileged(c.showEndpointForm), false},
+		{post, "/webhooks/new", admin, c.reveal(c.createEndpoint, c.showEndpointForm, "/webhooks", endpointRepeated), false},
+		{post, "/webhooks/{id}/disable", admin, c.privileged(c.once(c.disableEndpoint)), false},
+		{post, "/webhooks/{id}/enable", admin, c.privileged(c.once(c.enableEndpoint)), false},
+		{post, "/webhooks/{id}/test", admin, c.privileged(c.once(c.testEndpoint)), false},
+		{get, "/keys", admin, c.listKeys, false},
+		{get, "/keys/new", admin, c.privileged(c.showKeyForm), false},
+		{post, "/keys/new", admin, c.reveal(c.createKey, c.showKeyForm, "/keys", keyRepeated), false},
+		{post, "/keys/{id}/revoke", admin, c.privileged(c.once(c.revokeKey)), false},
+
 		{get, "/audit", viewer, c.listDecisions, false},
+		{get, "/help", viewer, c.showHelp, false},
 		{get, "/", viewer, func(*request) error { return errNotFound }, false},
 	}
 }

@@ -87,7 +87,7 @@ func (c *Console) showDisputes(r *request) error {
 // exportDisputes writes the claims of one account, or of all of the carrier's if the request names none.
 func (c *Console) exportDisputes(r *request, w io.Writer) error {
 	if r.field("carrier") == "" {
-		return invalid("A dispute file goes to one carrier. Choose the carrier first.")
+		return invalid("A dispute file covers one account. Choose the account first.")
 	}
 	out := report.ExportDisputes(w)
 	err := c.eachClaimable(r.Context(), r.field("carrier"), r.disputedOnly(), func(f reconcile.Finding) error {

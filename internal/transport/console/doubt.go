@@ -78,6 +78,7 @@ func (c *Console) loadDoubt(r *request, id uuid.UUID) (*doubt, error) {
 	}
 	d.prefill()
 	d.edit(r.PostForm)
+	d.Draft.Service = c.Carriers.ServiceCode(d.Draft.Carrier, d.Draft.Service)
 	if namer := c.labelNamer(d.Draft.Carrier); namer != nil && d.Draft.TrackingNo != "" {
 		d.Draft.LabelID = namer.LabelID(p.Shipment, d.Draft.TrackingNo)
 	}

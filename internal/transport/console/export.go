@@ -97,7 +97,7 @@ func (c *Console) exportAccruals(r *request, w io.Writer) error {
 	case slices.Contains(form.Carriers, only):
 		form.Carriers = []string{only}
 	case only != "":
-		return invalid("This carrier has no labels or invoices, or reconciliation skips it. Choose another carrier.")
+		return invalid("This account has no labels or invoices, or reconciliation skips it. Choose another account.")
 	}
 	return c.Evaluator.Accruals(r.Context(), w, cmp.Or(asOf, form.AsOf), form.Carriers...)
 }

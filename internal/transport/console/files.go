@@ -52,7 +52,7 @@ func (c *Console) withdrawFile(r *request) (string, error) {
 	c.Logger.Warn("totals are stale after a withdrawal or restoration", zap.String("file", out.File.ID), zap.Error(out.Stale))
 	notice += " Findings and totals are out of date until the next reconciliation run."
 	if out.File.Withdrawn {
-		notice += " Until then, its invoices are held in full."
+		notice += " Until then, its invoices are withheld in full."
 	}
 	return notice, nil
 }

@@ -266,7 +266,7 @@ func TestWithdrawAndRestore(t *testing.T) {
 	v.does(path, "amount", "6.45", "reference", "BANK-1")
 	v.behindPooler()
 	v.does(file, "action", "withdraw", "why", "Not ours")
-	v.sees(path, "out of date until the next reconciliation run", "6.45 USD is held until the next reconciliation run")
+	v.sees(path, "out of date until the next reconciliation run", "6.45 USD is withheld until the next reconciliation run")
 	require.NoError(t, v.Evaluator.Refresh(t.Context(), "sim"))
 	v.sees(path, "This invoice no longer counts", "BANK-1", "The carrier owes this amount")
 }
@@ -292,7 +292,7 @@ func TestDisputes(t *testing.T) {
 	}
 
 	v.bill("C1", today(), "USD", line{"service_credit", "TRACK1", -500}, line{"tax", "TRACK1", -100})
-	page := v.sees(finding, "Tax on the difference 1.00 USD", "Credited so far 6.00 USD", "Held 6.00 USD", "Partly credited", "Write off")
+	page := v.sees(finding, "Tax on the difference 1.00 USD", "Credited so far 6.00 USD", "Withheld 6.00 USD", "Partly credited", "Write off")
 	require.Contains(t, page.body, `href="/console`+path+`"`)
 	v.sees("/findings?state=disputed", "Partly credited", "plus 1.00 USD tax 6.00 USD credited", "Write off")
 
@@ -339,7 +339,7 @@ func TestCloseMonth(t *testing.T) {
 	v.bill("A1", lastMonth().LastDay(), "USD", line{"freight", "TRACK1", 1645})
 	v.bill("A2", lastMonth().LastDay(), "EUR", fee(700))
 	require.Contains(t, v.post(month, "confirm", "yes", "seen", stale).requireStatus(t, http.StatusConflict).text(), "figures changed")
-	seen := v.sees(preview, "1 finding still needs review", "Ledger balances in EUR", "Held charges 0.00 USD 0.00 USD 10.00 USD").input(t, "seen")
+	seen := v.sees(preview, "1 finding still needs review", "Ledger balances in EUR", "Withheld charges 0.00 USD 0.00 USD 10.00 USD").input(t, "seen")
 	require.NotContains(t, v.signIn(caller.FinanceRead).sees(preview).text(), "Close permanently")
 	v.post(month, "seen", seen).requireStatus(t, http.StatusBadRequest)
 	v.post("/months/x", "confirm", "yes").requireStatus(t, http.StatusBadRequest)

@@ -16,19 +16,23 @@ import (
 	"waybill/reconcile"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/report"
+	"waybill/reconcile/store"
 )
 
-func templateFuncs(now func() time.Time) template.FuncMap {
+func (c *Console) templateFuncs() template.FuncMap {
 	return template.FuncMap{
 		"money": money, "number": number, "count": count, "words": words, "host": host, "findingOrder": findingOrder,
-		"held": held, "omission": report.Omission, "invoiceLink": invoiceLink, "invoiceStatus": books.InvoiceStatus, "monthName": monthName,
+		"withheld": withheld, "omission": report.Omission, "invoiceLink": invoiceLink, "invoiceStatus": invoiceStatus, "monthName": monthName,
 		"withParam": withParam, "options": options, "findingTitle": report.Title, "advice": report.Advice,
 		"optionsOf": func(selected string, pairs []string) []option { return options(selected, pairs...) },
 		"amount":    func(m carrier.Money) string { return money(m.Cents, m.Currency) },
-		"age":       func(t time.Time) string { return duration(max(now().Sub(t).Round(time.Second).Seconds(), 1)) },
+		"age":       func(t time.Time) string { return duration(max(c.Now().Sub(t).Round(time.Second).Seconds(), 1)) },
 		"dated":     func(today invoice.Date, item any) dated { return dated{today, item} },
 		"leftOff":   func(code string) string { return capitalize(cmp.Or(leftOffReasons[code], words(code))) },
 		"controls":  controls.Replace,
+		"tryResult": tryResult,
+		"service":   func(account, code string) string { return c.Carriers.ServiceName(account, code) },
+		"copyable":  func(name string, value any) copyable { return copyable{name, fmt.Sprint(value)} },
 		"link":      func(path string, query url.Values) string { return root + path + "?" + query.Encode() },
 		"tone":      func(state any) string { return tones[fmt.Sprint(state)] },
 		"event":     func(code string) string { return cmp.Or(events[code], words(code)) },
@@ -106,8 +110,16 @@ func findingOrder(f reconcile.Finding) string {
 	return f.OrderText
 }
 
-// held formats what a finding holds from its invoice.
-func held(f reconcile.Finding) string {
+// invoiceStatus is the state of an invoice's badge. Exports and the API keep the released name "held".
+func invoiceStatus(i store.Invoice) string {
+	if status := books.InvoiceStatus(i); status != "held" {
+		return status
+	}
+	return "withheld"
+}
+
+// withheld formats what a finding withholds from its invoice.
+func withheld(f reconcile.Finding) string {
 	if f.Held() == reconcile.HoldAll {
 		return "Whole invoice"
 	}

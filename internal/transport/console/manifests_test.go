@@ -61,7 +61,7 @@ func TestEndOfDay(t *testing.T) {
 	v.doubtful("4", "")
 	v.exec(`UPDATE labels SET held = true WHERE label_id = $1`, held)
 	v.does("/labels/"+label+"/void", "seen", "1", "why", "Repacked")
-	v.sees("/manifests", "1 parcel in doubt", "1 void not yet confirmed", "1 label Held by its caller: 1 Void requested: 1")
+	v.sees("/manifests", "1 order in doubt", "1 void not yet confirmed", "1 label On hold: 1 Void requested: 1")
 	require.Equal(t, []string{voiding}, v.listed("/orders?view=voiding&carrier=sim"))
 
 	create := func(nonce string) string {
@@ -70,7 +70,7 @@ func TestEndOfDay(t *testing.T) {
 	}
 	path := create("first")
 	require.Equal(t, path, create("first"), "a repeated submission")
-	require.Contains(t, v.sees(path, "1 label Pending", "2 labels left off", "HELD Held by its caller").body, "data-refresh")
+	require.Contains(t, v.sees(path, "1 label Pending", "2 labels left off", "HELD On hold").body, "data-refresh")
 	v.sees(create("a colleague's page"), "No label was ready")
 	require.Contains(t, v.sees("/orders/"+ready).body, root+path)
 

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
+	"waybill/carrier/catalog"
 	"waybill/document"
 	"waybill/internal/operations/audit"
 	"waybill/internal/transport/console/records"
@@ -27,11 +28,15 @@ type parcel struct {
 	Timeline []outbox.TimelineEntry
 	Changes  []records.Change
 	Findings []reconcile.Finding
+
+	// services names the service codes.
+	services *catalog.Catalog
 }
 
 // loadParcel removes personal data unless the user is an operator, so that no template can show it.
 func (c *Console) loadParcel(r *request, id uuid.UUID) (p parcel, err error) {
 	ctx := r.Context()
+	p.services = c.Carriers
 	if p.Intent, err = c.Outbox.AnyIntent(ctx, id); err != nil {
 		return p, err
 	}
@@ -199,7 +204,7 @@ func (c *Console) cancelOrder(r *request) (string, error) {
 	case intent.FinishedAt == nil:
 		return "Cancellation requested. It completes when the open carrier request is resolved.", nil
 	}
-	return "Parcel cancelled.", nil
+	return "Order cancelled.", nil
 }
 
 func (c *Console) voidLabel(r *request) (string, error) {

@@ -65,7 +65,7 @@ func (c *Console) accounts(ctx context.Context) ([]account, error) {
 	return all, err
 }
 
-// accountIDs lists the values of the carrier filters.
+// accountIDs lists the values of the account filters.
 func (c *Console) accountIDs() []string {
 	ids := c.Carriers.Names()
 	for i, name := range ids {
@@ -74,7 +74,7 @@ func (c *Console) accountIDs() []string {
 	return ids
 }
 
-// accountOptions returns the entries of a carrier filter, including a selected account that has been removed.
+// accountOptions returns the entries of an account filter, including a selected account that has been removed.
 func (c *Console) accountOptions(selected string) []option {
 	all := options(selected, "=All")
 	for _, id := range c.accountIDs() {
@@ -110,20 +110,25 @@ func (c *Console) showOverview(r *request) error {
 	}
 	removed = slices.DeleteFunc(removed, func(r outbox.RemovedAccount) bool { return r.Open() == 0 })
 	disagreements := running.Disagreements()
-	var held, delayed []account
+	var stopped, delayed []account
 	for i := range accounts {
 		a := &accounts[i]
 		a.Backlog = backlogs[a.Carrier]
 		a.Spent, a.OtherSpend = spend[a.Carrier].Split(a.Currency)
 		if a.State != outbox.AccountActive {
-			held = append(held, *a)
+			stopped = append(stopped, *a)
 		} else if a.Oldest != nil && c.Now().Sub(*a.Oldest) > maxWait {
 			delayed = append(delayed, *a)
 		}
 	}
+	checklist, err := c.checklist(r, accounts, running)
+	if err != nil {
+		return err
+	}
 	return c.render(r, "overview", "Overview", data{
-		"Accounts": accounts, "Capped": capped, "Held": held, "Delayed": delayed, "Attention": attention, "Exposures": exposures,
-		"Calm":    attention == records.Attention{} && len(held)+len(delayed)+len(exposures)+len(removed)+len(disagreements) == 0,
+		"Checklist": checklist,
+		"Accounts":  accounts, "Capped": capped, "Stopped": stopped, "Delayed": delayed, "Attention": attention, "Exposures": exposures,
+		"Calm":    attention == records.Attention{} && len(stopped)+len(delayed)+len(exposures)+len(removed)+len(disagreements) == 0,
 		"Removed": removed, "Running": running, "Disagreements": disagreements, "Charts": period.charts(edges, totals), "Disputes": disputes,
 	})
 }

@@ -24,8 +24,8 @@ var assets embed.FS
 type data map[string]any
 
 // parsePages combines each page with the shared layout and partials.
-func parsePages(now func() time.Time) map[string]*template.Template {
-	shared := template.Must(template.New("").Option("missingkey=error").Funcs(templateFuncs(now)).ParseFS(assets, "templates/shared/*"))
+func parsePages(funcs template.FuncMap) map[string]*template.Template {
+	shared := template.Must(template.New("").Option("missingkey=error").Funcs(funcs).ParseFS(assets, "templates/shared/*"))
 	files, _ := fs.Glob(assets, "templates/*.html") // The pattern is valid.
 	pages := make(map[string]*template.Template)
 	for _, file := range files {
@@ -44,9 +44,9 @@ func (c *Console) render(r *request, page, title string, d data) error {
 	}
 	maps.Copy(d, data{
 		"Title": title, "Section": section, "URL": r.URL, "Form": r.Form, "Alert": r.alert,
-		"User": r.user, "Role": r.role, "Operator": r.role.has(operator), "Finance": r.role.has(finance),
+		"User": r.user, "Role": r.role, "Operator": r.role.has(operator), "Finance": r.role.has(finance), "Admin": r.role.has(admin),
 		"CSRF": derive("csrf", r.token), "Nonce": rand.Text(), "Carriers": c.accountIDs(),
-		"Today": r.today(), "Zone": r.now.Location().String(),
+		"Today": r.today(), "Zone": r.now.Location().String(), "HelpTopic": helpTopics[section],
 	})
 	var body bytes.Buffer
 	if err := c.pages[page].ExecuteTemplate(&body, "layout.html", d); err != nil {
@@ -80,6 +80,9 @@ func withParam(u *url.URL, name, value string) string {
 	query.Set(name, value)
 	return u.EscapedPath() + "?" + query.Encode()
 }
+
+// copyable is a value that is shown with a copy button. Name tells a screen reader what the button copies.
+type copyable struct{ Name, Value string }
 
 // option is an entry of a menu, a select element or a row of tabs.
 type option struct {

@@ -143,7 +143,7 @@ func (r *request) parse(limit int64) error {
 // "next" page. Every rendering of a form has its own nonce.
 func (c *Console) once(action func(*request) (notice string, err error)) handler {
 	return func(r *request) error {
-		form := r.URL.Path + "?" + r.Form.Encode()
+		form := r.submission()
 		first, err := c.Sessions.Claim(r.Context(), r.token, form)
 		if err != nil {
 			return err
@@ -164,6 +164,9 @@ func (c *Console) once(action func(*request) (notice string, err error)) handler
 		return r.redirect(r.field("next"))
 	}
 }
+
+// submission identifies a submitted form, including its nonce.
+func (r *request) submission() string { return r.URL.Path + "?" + r.Form.Encode() }
 
 // redirect goes to a console page. Any other target is replaced by the overview.
 func (r *request) redirect(target string) error {

@@ -20,6 +20,7 @@ type Settings struct {
 	ViewerGroups   []string `name:"oidc-viewer-groups" env:"WAYBILL_OIDC_VIEWER_GROUPS" placeholder:"GROUP" help:"Groups with the viewer role."`
 	OperatorGroups []string `name:"oidc-operator-groups" env:"WAYBILL_OIDC_OPERATOR_GROUPS" placeholder:"GROUP" help:"Groups with the operator role."`
 	FinanceGroups  []string `name:"oidc-finance-groups" env:"WAYBILL_OIDC_FINANCE_GROUPS" placeholder:"GROUP" help:"Groups with the finance role."`
+	AdminGroups    []string `name:"oidc-admin-groups" env:"WAYBILL_OIDC_ADMIN_GROUPS" placeholder:"GROUP" help:"Groups with the admin role, which creates and revokes API keys and webhook endpoints."`
 }
 
 // Check reports all invalid settings.
@@ -37,8 +38,9 @@ func (s Settings) Check() error {
 	if s.ClientID == "" {
 		errs = append(errs, errors.New("WAYBILL_OIDC_CLIENT_ID is required with WAYBILL_OIDC_ISSUER"))
 	}
-	if len(s.ViewerGroups)+len(s.OperatorGroups)+len(s.FinanceGroups) == 0 {
-		errs = append(errs, errors.New("no group has a role: set WAYBILL_OIDC_OPERATOR_GROUPS, WAYBILL_OIDC_FINANCE_GROUPS or WAYBILL_OIDC_VIEWER_GROUPS"))
+	if len(s.ViewerGroups)+len(s.OperatorGroups)+len(s.FinanceGroups)+len(s.AdminGroups) == 0 {
+		errs = append(errs, errors.New("no group has a role: set WAYBILL_OIDC_OPERATOR_GROUPS, WAYBILL_OIDC_FINANCE_GROUPS, "+
+			"WAYBILL_OIDC_ADMIN_GROUPS or WAYBILL_OIDC_VIEWER_GROUPS"))
 	}
 	return errors.Join(errs...)
 }

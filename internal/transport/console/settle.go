@@ -28,7 +28,7 @@ type proposal struct {
 func (c *Console) proposals(r *request) ([]proposal, error) {
 	items := r.Form["item"]
 	if len(items) == 0 || len(items) > records.PageSize {
-		return nil, invalid("Select 1 to %d parcels.", records.PageSize)
+		return nil, invalid("Select 1 to %d orders.", records.PageSize)
 	}
 	all := make([]proposal, len(items))
 	for i, item := range items {
@@ -66,7 +66,7 @@ func (d *doubt) settlement(r *request, attempts string) (s outbox.Settlement, er
 		}
 	case outbox.VerdictTryAgain, outbox.VerdictGiveUp:
 		if len(d.Sighted) > 0 && len(r.Form["item"]) > 1 {
-			err = invalid("The evidence shows a label. Settle this parcel on its own.")
+			err = invalid("The evidence shows a label. Settle this order on its own.")
 		}
 	default:
 		err = invalid("Choose whether a label was bought.")
@@ -110,7 +110,7 @@ func (c *Console) settle(r *request) (string, error) {
 		}
 		skipped = append(skipped, fmt.Sprintf(" Skipped order %s: %s", p.Doubt.Parcel.Order(), message))
 	}
-	return "Settled " + count(len(all)-len(skipped), "parcel") + "." + strings.Join(skipped, ""), nil
+	return "Settled " + count(len(all)-len(skipped), "order") + "." + strings.Join(skipped, ""), nil
 }
 
 // checkCurrency refuses a label in another currency than its account's, unless the user confirmed that currency.

@@ -53,10 +53,16 @@ type fixture struct {
 
 func setup(t *testing.T, settings Settings) *fixture {
 	t.Helper()
+	return setupAs(t, settings, func(role string) migrations.Roles { return migrations.Roles{ConsoleAdmin: role} })
+}
+
+// setupAs runs the console with a database role that has the given privileges.
+func setupAs(t *testing.T, settings Settings, grant func(role string) migrations.Roles) *fixture {
+	t.Helper()
 	database := testdb.URL(t)
 	owner := testdb.Pool(t, database)
 	role := testdb.Role(t, owner)
-	require.NoError(t, migrations.Grant(t.Context(), owner, migrations.Roles{Console: role}))
+	require.NoError(t, migrations.Grant(t.Context(), owner, grant(role)))
 	pool, logger, alive := testdb.Pool(t, testdb.As(database, role)), zaptest.NewLogger(t), context.WithoutCancel(t.Context())
 	box, err := outbox.New(alive, pool, outbox.Config{Logger: logger, Metrics: outbox.NewMetrics(prometheus.NewRegistry()), Now: time.Now})
 	require.NoError(t, err)

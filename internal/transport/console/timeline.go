@@ -4,17 +4,21 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"waybill/carrier"
 	"waybill/outbox"
 )
 
-// step is an entry of a parcel's timeline, in words.
+// step is an entry of an order's timeline, in words.
 type step struct {
 	outbox.TimelineEntry
 	Title, Tone string
 	// Details are sentences about the cause and the effect.
 	Details []string
+	// Times is the number of identical entries in a row that the step stands for, and LastAt the time of the last.
+	Times  int
+	LastAt time.Time
 }
 
 // fullTimeline is the length from which the outbox may have omitted the oldest entries.
@@ -23,12 +27,27 @@ const fullTimeline = 199
 // movesChoice lists the outcomes after which the order uses the entry's carrier.
 var movesChoice = []string{"failed_over", "returned", "ranked", "looking_up"}
 
-// Steps tells what happened to the parcel, oldest first. Each request names the carrier that the order was using.
+// isSearch tells, for the reasons that reveal it, whether the queries that follow are searches or lookups. Both are
+// stored as the kind "find".
+var isSearch = map[string]bool{
+	"search_first": true, "search_found_none": true, "search_found_label": true, "search_postponed": true, "cancelling_lost_label": true,
+	"look_up_first": false, "look_up_later": false, "lookup_found_none": false, "look_at_another_choice": false,
+}
+
+// Steps tells what happened to the order, oldest first. Each request names the carrier that the order was using.
 func (p *parcel) Steps() []step {
 	var steps []step
 	carriers := p.carriersOfEntries()
+	var searching bool
 	for i, e := range p.Timeline {
-		s := step{TimelineEntry: e, Tone: tones[e.Outcome], Title: cmp.Or(events[e.Kind+"."+e.Outcome], words(e.Kind+"."+e.Outcome))}
+		if search, known := isSearch[e.Reason]; known || slices.Contains(movesChoice, e.Outcome) {
+			searching = search
+		}
+		event := e.Kind + "." + e.Outcome
+		if e.Kind == "find" && searching {
+			event = "search." + e.Outcome
+		}
+		s := step{TimelineEntry: e, Tone: tones[e.Outcome], Title: cmp.Or(events[event], words(event))}
 		if e.Reason != "" {
 			s.Details = []string{p.Explain(e.Reason)}
 		}
@@ -44,7 +63,7 @@ func (p *parcel) Steps() []step {
 		}
 		from, to := cmp.Or(carriers[i], "the carrier"), cmp.Or(e.Carrier, carriers[i+1], "another carrier")
 		if from == to && slices.Contains(movesChoice, e.Outcome) && e.Service != "" {
-			to += ", " + e.Service
+			to += ", " + p.services.ServiceName(e.Carrier, e.Service)
 		}
 		// Names keep their case.
 		if s.Title = strings.NewReplacer("{carrier}", from, "{choice}", to).Replace(s.Title); carriers[i] == "" {
@@ -54,7 +73,32 @@ func (p *parcel) Steps() []step {
 	}
 	steps = append(steps, p.labelSteps()...)
 	slices.SortStableFunc(steps, func(a, b step) int { return a.At.Compare(b.At) })
-	return steps
+	return fold(steps)
+}
+
+// fold merges each run of identical steps into its first. If a step recurs later, it is not explained again.
+func fold(steps []step) (folded []step) {
+	explained := map[string]bool{}
+	for _, s := range steps {
+		if last := len(folded) - 1; last >= 0 && folded[last].repeatedBy(s) {
+			folded[last].Times++
+			folded[last].LastAt = s.At
+			continue
+		}
+		explanation := s.Title + "\n" + strings.Join(s.Details, "\n")
+		if explained[explanation] {
+			s.Details = nil
+		}
+		explained[explanation], s.Times = true, 1
+		folded = append(folded, s)
+	}
+	return folded
+}
+
+// repeatedBy reports whether next differs from the step only in its time.
+func (s step) repeatedBy(next step) bool {
+	next.At = s.At
+	return s.Title == next.Title && s.TimelineEntry == next.TimelineEntry
 }
 
 // carriersOfEntries returns the carrier in use before each entry, followed by the current one. A name is empty

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -66,6 +67,56 @@ func TestTimelineNamesCarriersAndCauses(t *testing.T) {
 		}
 		require.Equal(t, tt.want, got, name)
 	}
+}
+
+func TestTimelineFoldsRepeats(t *testing.T) {
+	t.Parallel()
+	miss := outbox.TimelineEntry{Kind: "find", Outcome: "none", Reason: "search_found_none"}
+	failure := outbox.TimelineEntry{Kind: "find", Outcome: "failed", Reason: "lookup_failed"}
+	p := parcel{Timeline: []outbox.TimelineEntry{
+		{Kind: "buy", Outcome: "unknown", Reason: "search_first"},
+		miss, miss, miss, failure, miss, miss,
+		{Kind: "find", Outcome: "found", Reason: "lookup_found_several", TrackingNo: "1"},
+		{Kind: "find", Outcome: "found", Reason: "lookup_found_several", TrackingNo: "2"},
+		{Kind: "find", Outcome: "none", Reason: "lookup_found_none"},
+	}}
+	p.Carrier = "ups"
+	for i := range p.Timeline {
+		p.Timeline[i].At = time.Unix(int64(i), 0)
+	}
+	var got []string
+	steps := p.Steps()
+	for _, s := range steps[1:] {
+		got = append(got, fmt.Sprintf("%d × %s%s: %s", s.Times, s.Title, s.TrackingNo, strings.Join(s.Details, " ")))
+	}
+	require.Equal(t, []string{
+		"3 × A search at ups found no label: " + reasons["search_found_none"],
+		"1 × A search at ups failed: " + reasons["lookup_failed"],
+		"2 × A search at ups found no label: ",
+		"1 × A search at ups found a label1: " + reasons["lookup_found_several"],
+		"1 × A search at ups found a label2: ",
+		"1 × A lookup at ups found no label: " + reasons["lookup_found_none"],
+	}, got)
+	require.Equal(t, [2]int64{1, 3}, [2]int64{steps[1].At.Unix(), steps[1].LastAt.Unix()})
+}
+
+func TestServicesHaveNames(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	catalog := accounts.Start(t).Catalog
+	for _, c := range v.consoles {
+		c.Carriers = catalog
+	}
+	id := v.doubtful("1", "")
+	v.set(id, `{"service": "02"}`)
+	v.exec(`UPDATE label_intents SET carrier = 'ups', choices = NULL`)
+	for _, path := range []string{"/orders", "/orders/" + id, "/doubt", "/doubt/" + id} {
+		v.sees(path, "2nd_day_air")
+	}
+	service := v.get("/doubt/"+id).input(t, "service."+id)
+	require.Equal(t, "2nd_day_air", service)
+	v.does("/doubt/settle", "item", id+":1", "verdict", "bought", "why", "Site", "tracking."+id, "1Z1", "cost."+id, "8.25", "service."+id, service)
+	require.Equal(t, "02", v.value(`SELECT service FROM labels`), "the label keeps the carrier's code")
 }
 
 func TestTimelineHasTheReasonsOfDecisions(t *testing.T) {

@@ -58,7 +58,7 @@ func (c *Console) voidUnused(r *request) (string, error) {
 	}
 	notice := "Requested the void of " + count(counts["requested"], "label") + "."
 	for _, skip := range [][2]string{
-		{"scanned", "scanned by the carrier"}, {"held", "held"}, {"voided", "already voided"}, {"refused", "void already refused"}, {"not_found", "not found"},
+		{"scanned", "scanned by the carrier"}, {"held", "on hold"}, {"voided", "already voided"}, {"refused", "void already refused"}, {"not_found", "not found"},
 	} {
 		if n := counts[skip[0]]; n > 0 {
 			notice += fmt.Sprintf(" Skipped %s: %s.", count(n, "label"), skip[1])

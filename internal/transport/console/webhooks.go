@@ -27,7 +27,7 @@ func (c *Console) listDeliveries(r *request) error {
 			return err
 		}
 	}
-	return c.render(r, "webhooks", "Webhooks", data{"Endpoints": endpoints, "Endpoint": selected, "Page": page})
+	return c.renderAdmin(r, "webhooks", "Webhooks", data{"Endpoints": endpoints, "Endpoint": selected, "Page": page})
 }
 
 func (c *Console) redeliver(r *request) (string, error) {

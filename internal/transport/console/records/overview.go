@@ -82,3 +82,20 @@ func (s Store) OpenVoids(ctx context.Context) (byAccount map[string]int64, err e
 		SELECT json_object_agg(carrier, n) FROM (SELECT carrier, count(*) AS n FROM labels WHERE `+voiding+` GROUP BY carrier) AS c`).Scan(&byAccount)
 	return byAccount, err
 }
+
+// Progress is how far a new installation has come towards its first label.
+type Progress struct {
+	// CanOrder is true if a valid API key has the scope labels:write.
+	CanOrder, Ordered, Bought bool
+}
+
+// Progress counts archived orders as both ordered and bought, because only an established installation has any.
+func (s Store) Progress(ctx context.Context) (p Progress, err error) {
+	err = s.DB.QueryRow(ctx, `
+		SELECT
+			EXISTS (SELECT FROM api_keys WHERE 'labels:write' = ANY (scopes) AND revoked_at IS NULL AND (expires_at > now()) IS NOT FALSE),
+			archived OR EXISTS (SELECT FROM label_intents),
+			archived OR EXISTS (SELECT FROM labels WHERE discarded IS NULL)
+		FROM (SELECT EXISTS (SELECT FROM archived_orders)) AS a (archived)`).Scan(&p.CanOrder, &p.Ordered, &p.Bought)
+	return p, err
+}

@@ -1,5 +1,6 @@
 // Conveniences only: every decision can be made without JavaScript.
 const REFRESH_MS = 30_000;
+const COPIED_MS = 2000;
 const localTime = new Intl.DateTimeFormat(undefined, {
   year: 'numeric', month: 'short', day: 'numeric',
   hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23', timeZoneName: 'short',
@@ -29,6 +30,36 @@ for (const all of document.querySelectorAll('[data-all]')) {
   all.form.addEventListener('change', update);
   update();
 }
+
+for (const toggle of document.querySelectorAll('[data-filters]')) {
+  const fields = [...toggle.nextElementSibling.querySelectorAll('select, input:not([type=hidden])')];
+  const active = fields.filter((field) => (field.options ? field.selectedIndex > 0 : field.value)).length;
+  if (active) toggle.append(` (${active})`);
+  toggle.addEventListener('click', () => { toggle.ariaExpanded = String(toggle.ariaExpanded === 'false'); });
+}
+
+// The listener is on the window, because a refresh replaces the overview's buttons.
+addEventListener('click', async ({ target }) => {
+  const button = target.closest('[data-copy]');
+  if (!button) return;
+  const value = button.previousElementSibling;
+  try {
+    await navigator.clipboard.writeText(value.textContent);
+    button.dataset.copied = 'Copied';
+  } catch { // The browser refused access to the clipboard.
+    getSelection().selectAllChildren(value);
+    button.dataset.copied = 'Press Ctrl+C';
+  }
+  const announcement = document.querySelector('[data-announce]');
+  announcement.textContent = button.dataset.copied;
+  setTimeout(() => {
+    delete button.dataset.copied;
+    announcement.textContent = '';
+  }, COPIED_MS);
+});
+
+// A browser may keep a page in memory for its Back button, even if the page must not be stored.
+addEventListener('pagehide', () => document.querySelector('[data-secret]')?.replaceChildren('It is no longer shown.'));
 
 document.querySelector('[data-limit]')?.addEventListener('change', ({ target }) => {
   const tooLarge = target.files[0]?.size > Number(target.dataset.limit);

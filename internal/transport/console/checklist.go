@@ -1,0 +1,103 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"waybill/internal/operations/fleet"
+	"waybill/outbox"
+)
+
+// checklistStep is a step towards an installation's first label. The other fields say how to complete it.
+type checklistStep struct {
+	Title string
+	Done  bool
+
+	Advice, Command, Link, LinkText string
+}
+
+// checklist returns the steps towards the first label, or nil once a label has been bought.
+func (c *Console) checklist(r *request, accounts []account, running fleet.Snapshot) ([]checklistStep, error) {
+	progress, err := c.Records.Progress(r.Context())
+	if err != nil || progress.Bought {
+		return nil, err
+	}
+	ready := slices.IndexFunc(accounts, func(a account) bool { return a.State == outbox.AccountActive && !a.Removed })
+	key := checklistStep{
+		Title: "Create an API key that can order", Done: progress.CanOrder,
+		Advice:  "Your application needs a key with the scopes labels:write and labels:read.",
+		Command: "waybill keys create --caller shop --scopes labels:write,labels:read",
+	}
+	if r.role.has(admin) {
+		key.Link, key.LinkText = root+"/keys/new", "Create a key"
+	}
+	label := checklistStep{Title: "Get the first label", Advice: "A worker buys the label as soon as the order is accepted."}
+	if progress.Ordered {
+		label.Advice = "No order has a label yet. Open an order to see what it is waiting for, or why it was refused."
+		label.Link, label.LinkText = root+"/orders", "View orders"
+	}
+	return []checklistStep{
+		{
+			Title: "Configure an account", Done: ready >= 0,
+			Advice:  "No account can buy labels. Resume a paused account, or correct carriers.yaml and restart Waybill. This command finds most mistakes:",
+			Command: "waybill doctor", Link: "#accounts", LinkText: "View accounts",
+		},
+		{
+			Title:   "Start a worker",
+			Done:    slices.ContainsFunc(running.Processes, func(p fleet.Process) bool { return p.Program == fleet.Worker }),
+			Advice:  "The API only accepts orders. A worker buys their labels.",
+			Command: "waybill worker",
+		},
+		key,
+		{
+			Title: "Send the first order", Done: progress.Ordered,
+			Advice:  "Put your key in WAYBILL_API_KEY, and replace the recipient. Unless the account is a sandbox or the simulator, the carrier charges for this label.",
+			Command: c.exampleOrder(r), Link: "/docs", LinkText: "Try it in the API reference",
+		},
+		label,
+	}, nil
+}
+
+// exampleOrder returns a command that orders a label from the default account, or else from the first.
+func (c *Console) exampleOrder(r *request) string {
+	const address = `{"name": "%s", "street1": "%s", "city": "Portland", "state": "OR",
+    "postal_code": "97205", "country": "US", "phone": "5035550100"}`
+	name := c.Carriers.DefaultCarrier
+	if names := c.Carriers.Names(); name == "" && len(names) > 0 {
+		name = names[0]
+	}
+	var sender string
+	if c.Carriers.DefaultShipFrom == nil {
+		sender = fmt.Sprintf(",\n  \"ship_from\": "+address, "Dispatch", "1 Dock Road")
+	}
+	return fmt.Sprintf(`curl %s/v1/labels \
+  -H "Authorization: Bearer $WAYBILL_API_KEY" -H 'Idempotency-Key: first-label' \
+  -H 'Content-Type: application/json' -H 'Prefer: wait=20' -d '{
+  "order_id": "first-label", "parcel_no": 1, "carrier": %q, "service": %q,
+  "weight_g": 900, "dimensions_mm": {"length": 300, "width": 200, "height": 100},
+  "ship_to": `+address+`%s}'`,
+		c.apiOrigin(r), name, c.exampleService(name), "Ada Jones", "12 Elm Street", sender)
+}
+
+// exampleService prefers a ground service, which is cheap and domestic. An account that lists no services gets a placeholder.
+func (c *Console) exampleService(account string) string {
+	var first string
+	for _, code := range c.Carriers.Limits(account).Services {
+		name := c.Carriers.ServiceName(account, code)
+		if strings.Contains(strings.ToLower(name), "ground") {
+			return name
+		}
+		first = cmp.Or(first, name)
+	}
+	return cmp.Or(first, "SERVICE")
+}
+
+// apiOrigin is the address at which the browser reached this API. The console needs HTTPS except on localhost.
+func (c *Console) apiOrigin(r *request) string {
+	if plain := "http://" + r.Host; c.URL == "" && r.TLS == nil && isLocalHTTP(plain) {
+		return plain
+	}
+	return cmp.Or(c.origin(), "https://"+r.Host)
+}
