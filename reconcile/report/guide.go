@@ -38,7 +38,7 @@ func Advice(f reconcile.Finding) string {
 	}
 	action := guideTo(f.Kind).action
 	if f.Kind == reconcile.BilledNoLabel && f.Billed.Cents < 0 {
-		action = "This credit matches no charge. If it refunds a held amount, mark that finding as credited. Otherwise ask the carrier."
+		action = "This credit matches no charge. If it refunds a withheld amount, mark that finding as credited. Otherwise ask the carrier."
 	}
 	return cmp.Or(f.Advice, ourLabelAdvice[f.Why], reasonAdvice[f.Why], action)
 }
@@ -53,7 +53,7 @@ var ourLabelAdvice = map[reconcile.Reason]string{
 
 // reasonAdvice applies to findings of any kind that have the reason.
 var reasonAdvice = map[reconcile.Reason]string{
-	reconcile.AboveLimit: "The amount is above its limit in the rules, and is held. Acknowledge the finding to approve it, or dispute it.",
+	reconcile.AboveLimit: "The amount is above its limit in the rules, and is withheld. Acknowledge the finding to approve it, or dispute it.",
 	reconcile.CreditAboveCharges: "The carrier credited more than it billed for this label, and may take the excess back. " +
 		"Check for a missing invoice.",
 }
@@ -204,7 +204,7 @@ var guides = map[reconcile.Kind]guide{
 	},
 	reconcile.InvoiceNotFooting: {
 		title:  "Invoice does not add up",
-		action: "Hold the invoice. Supply its missing parts or download it again.",
+		action: "Withhold payment of the invoice. Supply its missing parts or download it again.",
 	},
 	reconcile.InvoiceChanged: {
 		title:  "Two versions of an invoice",

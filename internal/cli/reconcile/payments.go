@@ -87,7 +87,7 @@ func (c *recordPaymentCommand) Run(p *command.Process, x *exit) error {
 		if !created {
 			verb = "was already recorded"
 		}
-		fmt.Fprintf(p.Stderr, "Payment %d %s. Invoice %s has %s left to pay and %s on hold.\n", payment.ID, verb, i.InvoiceNo,
+		fmt.Fprintf(p.Stderr, "Payment %d %s. Invoice %s has %s left to pay and %s withheld.\n", payment.ID, verb, i.InvoiceNo,
 			money(i.ToPayCents, i.Currency), money(i.HoldCents, i.Currency))
 		return nil
 	}))
