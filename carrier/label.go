@@ -50,6 +50,9 @@ type Label struct {
 	// Warning is a code such as [WarningDutiesNotPrepaid] if the label can be shipped but lacks
 	// something that was ordered.
 	Warning string
+
+	// Delivery is the estimate that the carrier gave with the label, if any.
+	Delivery Delivery
 }
 
 const (

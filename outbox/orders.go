@@ -15,6 +15,8 @@ import (
 type (
 	// Submission is an order that has been authenticated, validated and normalised.
 	Submission = accept.Submission
+	// Equivalents recognises the other fingerprints of a Submission.
+	Equivalents = accept.Equivalents
 	// Fallbacks are the choices that an order may use instead of its first.
 	Fallbacks = accept.Fallbacks
 	// Choice is a carrier account and the shipment for it.
@@ -53,6 +55,11 @@ func (o *Outbox) Full(callerID string) bool { return o.accept.Admission.Full(cal
 // invalid body, which cannot be the one that was accepted.
 func (o *Outbox) Lookup(ctx context.Context, callerID, key string, fingerprint *[32]byte) (Answer, error) {
 	return o.accept.Lookup(ctx, callerID, key, fingerprint)
+}
+
+// LookupSubmission is [Outbox.Lookup] for a submission of which only CallerID, Key, Fingerprint and Equivalents are read.
+func (o *Outbox) LookupSubmission(ctx context.Context, s Submission) (Answer, error) {
+	return o.accept.LookupSubmission(ctx, s)
 }
 
 // Wait blocks until the answer's intent is final or needs manual review, or until ctx ends, and returns its result

@@ -27,6 +27,12 @@ type (
 	Parcel = query.Parcel
 	// Intent is a durable order for one label.
 	Intent = query.Intent
+	// StoredOrder is what an intent orders.
+	StoredOrder = query.StoredOrder
+	// Alternative is another choice of a StoredOrder.
+	Alternative = query.Alternative
+	// Metadata is a caller's own keys and values for an order.
+	Metadata = query.Metadata
 	// FieldList is a space-separated list of JSON pointers.
 	FieldList = query.FieldList
 	// Label is a purchased label.
@@ -78,6 +84,9 @@ const (
 	PriorityNormal = query.PriorityNormal
 	PriorityLow    = query.PriorityLow
 )
+
+// NewMetadata encodes a caller's keys and values.
+func NewMetadata(values map[string]string) Metadata { return query.NewMetadata(values) }
 
 // FirstRevision is the revision of a label when it is bought.
 const FirstRevision = 1

@@ -127,7 +127,8 @@ var selectTaken = `
 		l.cost_unknown IS TRUE AS cost_unknown, l.test_mode IS TRUE AS test,
 		CASE WHEN l.pieces > 1 THEN ARRAY(
 			SELECT p.tracking_no FROM label_pieces AS p WHERE p.label_id = l.label_id ORDER BY p.piece_no
-		) END AS piece_tracking_nos
+		) END AS piece_tracking_nos,
+		(SELECT m.metadata FROM intent_metadata AS m WHERE m.intent_id = t.intent_id) AS metadata
 	FROM taken AS t
 	-- One by one: a planner that knows nothing of young tables would read them whole.
 	LEFT JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1) AS i ON true

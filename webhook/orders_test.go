@@ -54,3 +54,30 @@ func TestEventCarriesTheLabelsWarning(t *testing.T) {
 	w.ring(endpoint)
 	require.Contains(t, string(r.all()[0].body), `"warning":"duties_not_prepaid"`)
 }
+
+func TestEventCarriesMetadataUntilItIsErased(t *testing.T) {
+	t.Parallel()
+	w, r := newWorld(t), newReceiver(t)
+	endpoint, _ := w.endpoint(r.url)
+	for i, erased := range []bool{false, true} {
+		p := outbox.Parcel{OrderID: int64(i + 1), ParcelNo: 1, LabelVersion: 1}
+		a, err := w.box.Accept(t.Context(), outbox.Submission{
+			CallerID: "fulfilment", Key: p.Order(), RequestID: "r", Carrier: "sim", Parcel: p,
+			Metadata: outbox.NewMetadata(map[string]string{"wave": `"7" <b>`}),
+		})
+		require.NoError(t, err)
+		_, err = w.box.Cancel(t.Context(), "fulfilment", a.IntentID, "")
+		require.NoError(t, err)
+		want := &map[string]string{"wave": `"7" <b>`}
+		if erased {
+			_, err = w.box.EraseOrder(t.Context(), "", p.Order(), "ada", "asked")
+			require.NoError(t, err)
+			want = nil
+		}
+		w.ring(endpoint)
+
+		var e Event
+		require.NoError(t, json.Unmarshal(r.all()[i].body, &e))
+		require.Equal(t, want, e.Data.Metadata)
+	}
+}

@@ -17,7 +17,7 @@ import (
 	"github.com/google/uuid"
 )
 
-// Event is the body of a webhook. It names no person and no address: who wants to know more reads the intent.
+// Event is the body of a webhook. It has no name and no address, unless the caller has put one into its metadata.
 type Event struct {
 	Type      string    `json:"type"`
 	Timestamp time.Time `json:"timestamp"` // when it happened
@@ -60,20 +60,24 @@ type Data struct {
 
 	// Warning is set if the label lacks something that was ordered, such as "duties_not_prepaid".
 	Warning string `json:"warning,omitzero"`
+
+	// Metadata is that of the order. It is nil if the order has none, or was erased before the event was sent.
+	// It is a pointer so that Data stays comparable.
+	Metadata *map[string]string `json:"metadata,omitzero"`
 }
 
 // dataFields is Data without its JSON methods.
 type dataFields Data
 
-// MarshalJSON writes order_id as a number or a string.
+// MarshalJSON writes order_id as a number or a string. It sorts the metadata, so that every try sends the same bytes.
 func (d Data) MarshalJSON() ([]byte, error) {
 	if d.OrderText == "" {
-		return json.Marshal(dataFields(d))
+		return json.Marshal(dataFields(d), json.Deterministic(true))
 	}
 	return json.Marshal(struct {
 		OrderID string     `json:"order_id"`
 		Rest    dataFields `json:",embed"`
-	}{d.OrderText, dataFields(d)})
+	}{d.OrderText, dataFields(d)}, json.Deterministic(true))
 }
 
 // UnmarshalJSON reads order_id into OrderID or OrderText.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"waybill/carrier"
 )
@@ -43,19 +42,10 @@ func SelectRates(c carrier.Carrier, currency string, s carrier.Shipment, rates [
 		wanted := r.Service == s.Service || s.Service == "" && len(c.Check(candidate)) == 0
 		if wanted && r.Service != "" && r.Cost.Currency == currency && r.Cost.Cents > 0 && !seen[r.Service] {
 			seen[r.Service] = true
-			r.DeliveryDate = dateOf(r.DeliveryDate)
+			estimate := carrier.NewDelivery(r.DeliveryDays, r.DeliveryDate)
+			r.DeliveryDays, r.DeliveryDate = estimate.Days, estimate.Date
 			selected = append(selected, r)
 		}
 	}
 	return selected, nil
-}
-
-// dateOf returns the date that a carrier's timestamp starts with, or "".
-func dateOf(text string) string {
-	for _, layout := range []string{time.DateOnly, "20060102"} {
-		if date, err := time.Parse(layout, text[:min(len(text), len(layout))]); err == nil {
-			return date.Format(time.DateOnly)
-		}
-	}
-	return ""
 }

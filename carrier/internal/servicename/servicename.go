@@ -35,7 +35,6 @@ var UPS = map[string]string{
 	"84": "today_intercity",
 	"85": "today_express",
 	"86": "today_express_saver",
-	"92": "ground_saver_under_1lb",
 	"96": "worldwide_express_freight",
 	"C6": "roadie_xd_am",
 	"C7": "roadie_xd_pm",

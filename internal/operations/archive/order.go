@@ -3,7 +3,7 @@ package archive
 import "time"
 
 // Order is a row of the dataset [Orders]: an intent with its labels and its timeline. The names are those of the
-// columns in Postgres. It has no field for addresses, notes, people or their words, so none can reach a file.
+// columns in Postgres. It has no field for addresses, metadata, notes, people or their words, so none can reach a file.
 //
 // Files never change. A field can be added if it is optional, and none can be removed.
 type Order struct {
@@ -86,6 +86,9 @@ type Label struct {
 	CostUnknown bool      `json:"cost_unknown" parquet:"cost_unknown"`
 	Currency    string    `json:"currency" parquet:"currency"`
 	BoughtAt    time.Time `json:"bought_at" parquet:"bought_at,timestamp(microsecond)"`
+
+	DeliveryDays *int32  `json:"delivery_days,omitzero" parquet:"delivery_days,optional"`
+	DeliveryDate *string `json:"delivery_date,omitzero" parquet:"delivery_date,optional"`
 
 	Pieces           int32    `json:"pieces" parquet:"pieces"`
 	PieceTrackingNos []string `json:"piece_tracking_nos" parquet:"piece_tracking_nos,list"`

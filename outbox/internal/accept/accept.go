@@ -87,6 +87,9 @@ func (s *Service) insert(ctx context.Context, tx pgx.Tx, orders []order) ([]Answ
 	if err := fault.Point(ctx, "accept", "intents_inserted"); err != nil {
 		return nil, err
 	}
+	if err := insertMetadata(ctx, tx, keyed, accepted); err != nil {
+		return nil, err
+	}
 	if err := deleteUnusedKeys(ctx, tx, keyed, accepted); err != nil {
 		return nil, err
 	}

@@ -93,6 +93,24 @@ func insertIntents(ctx context.Context, tx pgx.Tx, orders []order) (map[uuid.UUI
 	return accepted, nil
 }
 
+// insertMetadata stores the metadata of the accepted orders. A batch without any sends no statement.
+func insertMetadata(ctx context.Context, tx pgx.Tx, keyed []order, accepted map[uuid.UUID]bool) error {
+	var ids []uuid.UUID
+	var objects []string
+	for i := range keyed {
+		if o := &keyed[i]; o.Metadata != "" && accepted[o.intentID] {
+			ids, objects = append(ids, o.intentID), append(objects, string(o.Metadata))
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	if _, err := tx.Exec(ctx, `INSERT INTO intent_metadata (intent_id, metadata) SELECT * FROM unnest($1::uuid[], $2::json[])`, ids, objects); err != nil {
+		return fmt.Errorf("inserting the metadata of %d intents: %w", len(ids), err)
+	}
+	return nil
+}
+
 // deleteUnusedKeys deletes the keys that were inserted for refused intents, so that a refusal has no effect.
 func deleteUnusedKeys(ctx context.Context, tx pgx.Tx, keyed []order, accepted map[uuid.UUID]bool) error {
 	var callers, keys []string

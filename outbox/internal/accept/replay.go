@@ -1,7 +1,6 @@
 package accept
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 
@@ -70,9 +69,18 @@ type Answer struct {
 // Lookup returns the result of an earlier submission by its key, and stores nothing. A nil fingerprint stands for
 // an invalid body, which cannot be the one that was accepted.
 func (s *Service) Lookup(ctx context.Context, callerID, key string, fingerprint *[32]byte) (Answer, error) {
+	sub := Submission{CallerID: callerID, Key: key} // The zero fingerprint matches no stored hash.
+	if fingerprint != nil {
+		sub.Fingerprint = *fingerprint
+	}
+	return s.LookupSubmission(ctx, sub)
+}
+
+// LookupSubmission is [Service.Lookup] for the caller, the key and the fingerprints of a submission.
+func (s *Service) LookupSubmission(ctx context.Context, sub Submission) (Answer, error) {
 	var found []*status
 	err := s.cfg.Txn.InTx(ctx, "look_up_key", func(ctx context.Context, tx pgx.Tx) (err error) {
-		found, err = readStatuses(ctx, tx, []statusQuery{{key: intent.Key{Caller: callerID, Name: key}}})
+		found, err = readStatuses(ctx, tx, []statusQuery{{key: intent.Key{Caller: sub.CallerID, Name: sub.Key}}})
 		return err
 	})
 	if err != nil {
@@ -80,10 +88,6 @@ func (s *Service) Lookup(ctx context.Context, callerID, key string, fingerprint 
 	}
 	if found[0] == nil {
 		return Answer{Kind: NoSuchKey}, nil
-	}
-	sub := Submission{CallerID: callerID, Key: key} // The zero fingerprint matches no stored hash.
-	if fingerprint != nil {
-		sub.Fingerprint = *fingerprint
 	}
 	answer, err := found[0].answer(sub)
 	if err != nil {
@@ -109,7 +113,7 @@ func (s *Service) finish(ctx context.Context, a Answer, sub Submission) (_ Answe
 // the body first, so that no request gets the response to another.
 func (s *status) answer(sub Submission) (Answer, error) {
 	sameCaller := s.callerID == sub.CallerID
-	sameBody := bytes.Equal(s.requestHash, sub.Fingerprint[:])
+	sameBody := sub.hasFingerprint(s.requestHash)
 	switch {
 	case s.archived:
 		return Answer{archived: archivedMatch{s.IntentID, s.byParcel, s.overlaps}}, nil

@@ -1,6 +1,7 @@
 package accept
 
 import (
+	"bytes"
 	"encoding/json/v2"
 	"fmt"
 	"time"
@@ -23,6 +24,9 @@ type Submission struct {
 
 	// Fingerprint is SHA-256 over method, path and the canonical body.
 	Fingerprint [32]byte
+
+	// Equivalents recognises the other fingerprints under which the same order may have been stored. It may be nil.
+	Equivalents Equivalents
 
 	// RequestID names the HTTP request. It becomes the instance of a saved error response.
 	RequestID string
@@ -47,8 +51,22 @@ type Submission struct {
 	// Priority is the order's place among those that wait for its account.
 	Priority query.Priority
 
+	// Metadata is returned in reads and events until the order is erased. No carrier gets it.
+	Metadata query.Metadata
+
 	// Deprecated: DefaultsOnly has no effect.
 	DefaultsOnly bool
+}
+
+// Equivalents recognises the fingerprints of an order that can be spelled in several ways. It is asked only about a
+// stored order whose fingerprint differs from the submission's.
+type Equivalents interface {
+	Includes(fingerprint []byte) bool
+}
+
+// hasFingerprint reports whether a stored fingerprint is that of this order.
+func (s *Submission) hasFingerprint(stored []byte) bool {
+	return bytes.Equal(stored, s.Fingerprint[:]) || s.Equivalents != nil && s.Equivalents.Includes(stored)
 }
 
 // Fallbacks are the choices that an order may use instead of its first. The outbox changes the choice only when the

@@ -52,6 +52,8 @@ func queueLabels(batch *pgx.Batch, results []Result) {
 		columns.Of("lost_no", "smallint", func(r *Result) int { return r.Conclusion.LostNo }),
 		columns.Of("warning", "text", func(r *Result) string { return carrier.Sanitise(r.Conclusion.Label.Warning) }),
 		columns.Of("pieces", "smallint", func(r *Result) int { return max(1, len(r.Conclusion.Label.Pieces)) }),
+		columns.Of("delivery_days", "smallint", func(r *Result) *int { return columns.NullIfZero(r.delivery().Days) }),
+		columns.Of("delivery_date", "text[]::date", func(r *Result) *string { return columns.NullIfZero(r.delivery().Date) }),
 		columns.Of("void_state", "text", (*Result).voidState))
 	var onConflict string
 	if results[0].overwrites { // A settlement is always written alone.
@@ -64,6 +66,12 @@ func queueLabels(batch *pgx.Batch, results []Result) {
 		SELECT *, CASE WHEN void_state <> 'none' THEN now() END, CASE WHEN void_state = 'voided' THEN now() END
 		FROM `+t.As("t")+onConflict, t.Args()...,
 	).Exec(txn.Exactly("storing labels", len(results)))
+}
+
+// delivery returns as much of the label's estimate as can be stored, whatever the adapter has put there.
+func (r *Result) delivery() carrier.Delivery {
+	given := r.Conclusion.Label.Delivery
+	return carrier.NewDelivery(given.Days, given.Date)
 }
 
 // queuePieces stores the pieces of multi-piece labels. A label that a settlement overwrites has such rows already.

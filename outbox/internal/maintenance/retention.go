@@ -144,8 +144,8 @@ func EraseOrder(ctx context.Context, runner txn.Runner, order query.Parcel, acto
 	return len(ids), err
 }
 
-// erase removes addresses, free text and documents. It keeps what replays, duplicate detection and
-// reconciliation need, and reports whether any intent had not been erased before.
+// erase removes addresses, free text and documents, and a trigger removes the metadata. It keeps what replays,
+// duplicate detection and reconciliation need, and reports whether any intent had not been erased before.
 func erase(ctx context.Context, tx pgx.Tx, ids []uuid.UUID) (bool, error) {
 	if len(ids) == 0 {
 		return false, nil

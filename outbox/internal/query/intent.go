@@ -61,6 +61,8 @@ type Intent struct {
 
 	Priority Priority
 	Waiting  Waiting
+
+	Metadata Metadata
 }
 
 // FieldList is a space-separated list of JSON pointers.
@@ -82,6 +84,9 @@ const nextSearch = `CASE WHEN i.state = 'in_doubt' THEN (
 // Settleable selects [Intent.Settleable] for an intent i.
 const Settleable = `(i.settled_by IS NOT DISTINCT FROM 'person' OR ` + nextSearch + ` IS NOT NULL)`
 
+// priorityColumn selects the Priority of an intent i.
+const priorityColumn = `(ARRAY['high', 'normal', 'low'])[i.priority]`
+
 const lastEntry = ` FROM carrier_calls AS c WHERE c.intent_id = i.intent_id AND c.kind <> 'void' ORDER BY c.call_id + 0 DESC LIMIT 1`
 
 // intentColumns selects an intent i. Each column is named after its field in [intentRow].
@@ -101,7 +106,7 @@ var intentColumns = `
 	` + HoldColumn + ` AS hold, i.cancelled_by IS NOT NULL AS cancel_requested, i.buy_by,
 	i.normalized, coalesce(nullif(i.pieces, 1), 0) AS pieces, i.erased_at IS NOT NULL AS erased,
 	` + Settleable + ` AS settleable, ` + nextSearch + ` AS next_search,
-	(ARRAY['high', 'normal', 'low'])[i.priority] AS priority,
+	` + priorityColumn + ` AS priority, ` + metadataColumn("i") + ` AS metadata,
 	` + parkedColumn + ` AS parked, ` + blockedColumn + ` AS blocked`
 
 // intentRow is an intent and the values from which [Intent.Parcel] and [Intent.Waiting] are filled in.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"waybill/carrier"
 	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/machine"
 )
@@ -42,7 +43,18 @@ type Label struct {
 	// Pieces lists the tracking numbers of a multi-piece label. The first is TrackingNo.
 	Pieces TrackingList
 
-	// The remaining fields can change after the purchase and are not part of the saved response.
+	// Delivery is the carrier's estimate at the time of the purchase. Neither it nor any later field is part of the
+	// saved response, which the previous release must be able to rebuild byte for byte.
+	Delivery carrier.Delivery
+
+	// ServiceName is the readable name of Service. It is not stored: whoever knows the accounts may set it before
+	// calling EncodeCurrent.
+	ServiceName string
+
+	// Metadata is that of the label's order.
+	Metadata Metadata
+
+	// The remaining fields can change after the purchase.
 	VoidState string
 
 	// VoidCode is the carrier's code for the void's result. VoidMessage is our description.
@@ -93,6 +105,7 @@ type labelBody struct {
 }
 
 type changeable struct {
+	Status          string `json:"status"`
 	VoidState       string `json:"void_state"`
 	VoidCode        string `json:"void_code,omitzero"`
 	VoidMessage     string `json:"void_message,omitzero"`
@@ -104,6 +117,25 @@ type changeable struct {
 
 	ManifestID uuid.UUID `json:"manifest_id,omitzero"`
 	Scan       Scan      `json:"scan,omitzero"`
+
+	ServiceName  string         `json:"service_name,omitzero"`
+	DeliveryDays int            `json:"delivery_days,omitzero"`
+	DeliveryDate string         `json:"delivery_date,omitzero"`
+	Metadata     jsontext.Value `json:"metadata,omitzero"`
+}
+
+// status says in one word whether the label may be used. The field state cannot, because it has always been
+// "purchased" and clients rely on that.
+func (l *Label) status() string {
+	switch {
+	case l.VoidState == "voided":
+		return "voided"
+	case l.VoidState == "requested" || l.VoidState == "in_doubt":
+		return "voiding"
+	case l.Discarded != "":
+		return "discarded"
+	}
+	return "active"
 }
 
 func (l *Label) body() labelBody {
@@ -139,10 +171,11 @@ func (l *Label) body() labelBody {
 // Encode returns the body of the purchase's 201 response.
 func (l *Label) Encode() []byte { return encodeBody(l.body()) }
 
-// EncodeCurrent is Encode with the fields that can change after the purchase.
+// EncodeCurrent is Encode with the fields that are not part of the saved response.
 func (l *Label) EncodeCurrent() []byte {
 	body := l.body()
 	body.Changeable = &changeable{
+		Status:          l.status(),
 		VoidState:       l.VoidState,
 		VoidCode:        l.VoidCode,
 		VoidMessage:     l.VoidMessage,
@@ -153,6 +186,10 @@ func (l *Label) EncodeCurrent() []byte {
 		Revision:        l.Revision,
 		ManifestID:      l.ManifestID,
 		Scan:            l.Scan,
+		ServiceName:     l.ServiceName,
+		DeliveryDays:    l.Delivery.Days,
+		DeliveryDate:    l.Delivery.Date,
+		Metadata:        l.Metadata.JSON(),
 	}
 	return encodeBody(body)
 }
@@ -202,6 +239,9 @@ func LabelColumns(l *Label) columns.List {
 // CurrentColumns reads all fields of an existing label l.
 func CurrentColumns(l *Label) columns.List {
 	return append(LabelColumns(l),
+		columns.Read("coalesce(l.delivery_days, 0)", &l.Delivery.Days),
+		columns.Read("coalesce(to_char(l.delivery_date, 'YYYY-MM-DD'), '')", &l.Delivery.Date),
+		columns.Read(metadataColumn("l"), &l.Metadata),
 		columns.Read("l.void_state", &l.VoidState),
 		columns.Read("l.void_code", &l.VoidCode),
 		columns.Read("l.void_message", &l.VoidMessage),

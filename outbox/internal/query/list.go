@@ -15,6 +15,9 @@ type LabelFilter struct {
 	OrderID     int64
 	Order, Shop string
 
+	// AnyShop widens a filter that has an order and no Shop to all shops, unless there is such an order without a shop.
+	AnyShop bool
+
 	VoidState  string
 	Carrier    string
 	TrackingNo string
@@ -28,6 +31,9 @@ type IntentFilter struct {
 	// OrderID or Order selects one order of Shop. Shop alone selects all of its orders.
 	OrderID     int64
 	Order, Shop string
+
+	// AnyShop widens a filter that has an order and no Shop to all shops, unless there is such an order without a shop.
+	AnyShop bool
 
 	// InDoubt is the same as a State of in_doubt.
 	InDoubt bool
@@ -46,7 +52,10 @@ func (r *Reader) Labels(ctx context.Context, callerID string, f LabelFilter, pag
 	if err != nil {
 		return nil, false, err
 	}
-	l := labelListing(&callerID, f, withPiece)
+	l, err := r.labelListing(ctx, &callerID, f, withPiece)
+	if err != nil {
+		return nil, false, err
+	}
 	if l.broad {
 		l.where("caller_id = ?", callerID)
 	} else {
@@ -59,15 +68,20 @@ func (r *Reader) Labels(ctx context.Context, callerID string, f LabelFilter, pag
 
 // AllDiscardedLabels returns a page of the labels that were charged but not delivered.
 func (r *Reader) AllDiscardedLabels(ctx context.Context, f LabelFilter, page Page) ([]Label, bool, error) {
-	l := labelListing(nil, f, nil)
+	l, err := r.labelListing(ctx, nil, f, nil)
+	if err != nil {
+		return nil, false, err
+	}
 	l.where("discarded IS NOT NULL")
 	return listed(ctx, r, l, page, currentColumns, scanLabel)
 }
 
 // labelListing lists the labels of a filter. withPiece are those that have its tracking number on a later piece.
-func labelListing(callerID *string, f LabelFilter, withPiece []uuid.UUID) listing {
+func (r *Reader) labelListing(ctx context.Context, callerID *string, f LabelFilter, withPiece []uuid.UUID) (listing, error) {
 	l := listing{table: "labels AS l", all: "all_labels", id: "label_id", at: "bought_at", callerID: callerID}
-	l.ofOrder(f.Shop, f.OrderID, f.Order)
+	if err := l.ofOrder(ctx, r, orderFilter{f.Shop, f.OrderID, f.Order, f.AnyShop}); err != nil {
+		return l, err
+	}
 	l.broad = !l.byParcel && f.TrackingNo == ""
 	l.equal("void_state", f.VoidState)
 	if f.VoidState != "" && f.VoidState != "none" {
@@ -83,7 +97,7 @@ func labelListing(callerID *string, f LabelFilter, withPiece []uuid.UUID) listin
 		l.where(`label_id = ANY (?::uuid[] || ARRAY(SELECT label_id FROM labels WHERE tracking_no = ?))`, withPiece, f.TrackingNo)
 	}
 	l.between(f.From, f.To)
-	return l
+	return l, nil
 }
 
 // Intents returns a page of the caller's intents and whether more follow.
@@ -107,7 +121,9 @@ func (r *Reader) intents(ctx context.Context, callerID *string, f IntentFilter, 
 	if callerID != nil {
 		l.where("caller_id = ?", *callerID)
 	}
-	l.ofOrder(f.Shop, f.OrderID, f.Order)
+	if err := l.ofOrder(ctx, r, orderFilter{f.Shop, f.OrderID, f.Order, f.AnyShop}); err != nil {
+		return nil, false, err
+	}
 	l.broad = !l.byParcel
 
 	// The state has no index, which would prevent HOT updates on every purchase. Each rare state is

@@ -35,6 +35,7 @@ type listing struct {
 	all           string  // the view of the table that includes archived rows
 	callerID      *string // nil lists all callers
 	byParcel      bool    // sort by parcel and version
+	byShop        bool    // with byParcel, sort by shop first
 	byCaller      bool    // sort by caller first, like the index of intents in doubt
 	broad         bool    // the query may read many rows to fill a page
 
@@ -56,22 +57,51 @@ func (l *listing) equal(column, value string) {
 	}
 }
 
-// ofOrder restricts the list to a shop, or to one order given as a number or as text.
-func (l *listing) ofOrder(shop string, number int64, text string) {
-	if number != 0 {
-		text = strconv.FormatInt(number, 10)
+// orderFilter holds the fields of a filter that select a shop or an order. An order is a number or a text.
+type orderFilter struct {
+	shop    string
+	number  int64
+	text    string
+	anyShop bool
+}
+
+// ofOrder restricts the list to a shop, or to one order.
+func (l *listing) ofOrder(ctx context.Context, r *Reader, f orderFilter) (err error) {
+	if f.number != 0 {
+		f.text = strconv.FormatInt(f.number, 10)
 	}
-	l.byParcel = text != ""
-	switch p := (Parcel{}).WithOrder(shop, text, false); {
-	case text == "":
-		l.equal("shop", shop)
+	p := (Parcel{}).WithOrder(f.shop, f.text, false)
+	if l.byParcel = f.text != ""; l.byParcel && f.anyShop && f.shop == "" {
+		if l.byShop, err = r.onlyInShops(ctx, l.callerID, p); err != nil {
+			return err
+		}
+	}
+	switch {
+	case f.text == "":
+		l.equal("shop", f.shop)
+	case l.byShop:
+		l.where("order_text = ?", f.text)
+		l.archived, l.archivedArgs = `a.order_text = $1`, []any{f.text}
 	case p.OrderID != 0:
 		l.where("order_id = ?", p.OrderID)
 		l.archived, l.archivedArgs = `a.order_id = $1`, []any{p.OrderID}
 	default:
-		l.where("order_text = ? AND shop = ?", text, shop)
-		l.archived, l.archivedArgs = `a.order_text = $1 AND a.shop = $2`, []any{text, shop}
+		l.where("order_text = ? AND shop = ?", f.text, f.shop)
+		l.archived, l.archivedArgs = `a.order_text = $1 AND a.shop = $2`, []any{f.text, f.shop}
 	}
+	return nil
+}
+
+// onlyInShops reports whether the caller, or any caller for nil, has no order without a shop under the parcel's
+// order id. If there is one, a list must not mix it with the unrelated orders that have the same id in a shop.
+func (r *Reader) onlyInShops(ctx context.Context, callerID *string, p Parcel) (none bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	err = r.db.QueryRow(ctx, `
+		SELECT count(*) = 0 FROM all_intents
+		WHERE (order_id = $2 OR order_text = $3 AND shop = '') AND caller_id || '' = coalesce($1, caller_id)`,
+		callerID, p.OrderID, p.OrderText).Scan(&none)
+	return none, txn.ReadError("order", err)
 }
 
 // where adds a condition in which question marks stand for the values.
@@ -95,6 +125,8 @@ func (l *listing) between(from, to time.Time) {
 // order is the sort key, which is unique and immutable.
 func (l *listing) order() string {
 	switch {
+	case l.byShop:
+		return "shop, parcel_no, label_version"
 	case l.byParcel:
 		return "parcel_no, label_version"
 	case l.byCaller:
@@ -106,17 +138,19 @@ func (l *listing) order() string {
 
 // behind reads the sort key of the cursor's row, so that the page's query starts there in the index.
 func (l *listing) behind(ctx context.Context, r *Reader, id uuid.UUID) error {
-	var callerID string
+	var callerID, shop string
 	var at time.Time
 	var parcelNo, version int32
 	err := r.db.QueryRow(ctx, `
-		SELECT caller_id, `+l.at+`, parcel_no, label_version FROM `+l.all+`
-		WHERE caller_id = coalesce($1, caller_id) AND `+l.id+` = $2`, l.callerID, id).Scan(&callerID, &at, &parcelNo, &version)
+		SELECT caller_id, `+l.at+`, shop, parcel_no, label_version FROM `+l.all+`
+		WHERE caller_id = coalesce($1, caller_id) AND `+l.id+` = $2`, l.callerID, id).Scan(&callerID, &at, &shop, &parcelNo, &version)
 	switch {
 	case errors.Is(err, pgx.ErrNoRows):
 		return ErrNoSuchPlace
 	case err != nil:
 		return txn.ReadError("place in a list", err)
+	case l.byShop:
+		l.where("("+l.order()+") > (?, ?, ?)", shop, parcelNo, version)
 	case l.byParcel:
 		l.where("("+l.order()+") > (?, ?)", parcelNo, version)
 	case l.byCaller:

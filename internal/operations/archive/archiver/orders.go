@@ -112,7 +112,7 @@ func exportOrders(ctx context.Context, tx pgx.Tx, ids []uuid.UUID) ([]archive.Or
 			(SELECT json_agg(l ORDER BY l.lost_no) FROM (
 				SELECT l.*,
 					-- Erasure counts as a change.
-					l.note <> '' OR l.custom_reference <> '' AS annotated,
+					l.note <> '' OR l.custom_reference <> '' OR EXISTS (SELECT FROM intent_metadata AS m WHERE m.intent_id = l.intent_id OFFSET 0) AS annotated,
 					CASE WHEN l.pieces > 1 THEN ARRAY(SELECT p.tracking_no FROM label_pieces AS p WHERE p.label_id = l.label_id ORDER BY p.piece_no) END AS piece_tracking_nos,
 					(SELECT ml.manifest_id FROM manifest_labels AS ml WHERE ml.label_id = l.label_id AND ml.left_off IS NULL) AS manifest_id,
 					(SELECT row_to_json(lt) FROM label_tracking AS lt WHERE lt.label_id = l.label_id) AS scan
@@ -171,7 +171,7 @@ func replaceOrders(ctx context.Context, tx pgx.Tx, f archive.File, ids []uuid.UU
 		return err
 	}
 	batch := &pgx.Batch{}
-	// Triggers erase the manifests' forms. Most orders have been erased before.
+	// Triggers erase the metadata and the manifests' forms. Most orders have been erased before.
 	batch.Queue(`UPDATE label_intents SET erased_at = now() WHERE intent_id = ANY ($1) AND erased_at IS NULL`, ids)
 	batch.Queue(`
 		WITH added AS (
