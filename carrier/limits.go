@@ -37,6 +37,9 @@ type Limits struct {
 	Address AddressLimits
 	Network Network
 
+	// QuotesByPostalCode is true if the carrier quotes without names, streets, cities and states.
+	QuotesByPostalCode bool
+
 	Features []Feature
 	Formats  []Format
 

@@ -42,6 +42,10 @@ type Shipment struct {
 
 	// PayOnUse is set on acceptance for a return label that is billed only when it is scanned.
 	PayOnUse bool `json:"pay_on_use,omitzero"`
+
+	// QuoteOnly marks a shipment that is priced but never bought. If the carrier has [Limits.QuotesByPostalCode], its
+	// addresses need only a country and a postal code.
+	QuoteOnly bool `json:"-"`
 }
 
 // BilledOnUse reports whether the label may legitimately never appear on the account's invoices:

@@ -10,16 +10,19 @@ import (
 	"waybill/carrier/internal/calendar"
 	"waybill/carrier/internal/limits"
 	"waybill/carrier/internal/normalize"
+	"waybill/internal/platform/suggest"
 )
 
 // Normalize prepares a shipment for the named account: it cleans up the text, fills in the ship date
 // and other defaults, and checks the result. It returns the shipment to store, the JSON pointers of
 // the fields that it changed, and every problem that remains. The order id is the default reference.
+// The shipment's service may be given by its name.
 func (c *Catalog) Normalize(name string, s carrier.Shipment, orderID string, now time.Time) (carrier.Shipment, []string, []carrier.FieldError) {
 	account, ok := c.carriers[name]
 	if !ok {
-		return s, nil, []carrier.FieldError{{Pointer: "/carrier", Detail: "must be one of " + strings.Join(c.Names(), ", ")}}
+		return s, nil, []carrier.FieldError{{Pointer: "/carrier", Detail: c.NotAnAccount(name)}}
 	}
+	s.Service = c.ServiceCode(name, s.Service)
 	clean, changed := account.defaults.Shipment(account.carrier, s, orderID, now)
 	problems := limits.Problems(account.carrier.Check(clean))
 	if s.ShipDate != "" {
@@ -29,6 +32,15 @@ func (c *Catalog) Normalize(name string, s carrier.Shipment, orderID string, now
 		problems.Unless(err == nil && first <= s.ShipDate && s.ShipDate <= last, "/ship_date", "must be a date from "+first+" to "+last)
 	}
 	return clean, changed, problems
+}
+
+// NotAnAccount returns the text of the field error for a name that no account has.
+func (c *Catalog) NotAnAccount(name string) string {
+	detail := "must be one of " + strings.Join(c.Names(), ", ")
+	if hint := suggest.Hint(name, c.Names()); hint != "" {
+		return detail + "." + hint
+	}
+	return detail
 }
 
 // defaults are the settings of an account that apply when an order is accepted.

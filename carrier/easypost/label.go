@@ -105,6 +105,7 @@ func (s shipment) label() carrier.Label {
 		Cost:       cost,
 		Voided:     givenBack(s.RefundStatus),
 		Test:       s.Mode == "test",
+		Delivery:   s.SelectedRate.delivery(),
 	}
 	for _, f := range s.linkedForms() {
 		l.Forms = append(l.Forms, carrier.Form{Kind: f.kind()})

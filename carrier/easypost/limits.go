@@ -24,6 +24,7 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 	l := limits.Aggregator(a.cfg.Carrier + "_" + s.Service)
 	l.Currency, l.Services, l.ServicePattern = a.cfg.Currency, a.cfg.Services, servicePattern
 	l.Features, l.LabelSizes, l.Address.Email = features, []string{"4x6", "letter"}, 50
+	l.QuotesByPostalCode = true
 	if l.Network == carrier.Postal {
 		l.Features = postalFeatures
 		if s.ShipFrom.Country != s.ShipTo.Country { // USPS collects returns only in the US

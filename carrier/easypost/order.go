@@ -115,7 +115,7 @@ func (a *Adapter) orderLabel(o pieceOrder) carrier.Label {
 	selected := o.selectedRate()
 	l := carrier.Label{
 		ID: o.ID, Reference: o.Reference, Service: selected.Service, Test: o.Mode == "test",
-		Cost: carrier.Money{Currency: a.cfg.Currency}, CostUnknown: true,
+		Cost: carrier.Money{Currency: a.cfg.Currency}, CostUnknown: true, Delivery: selected.delivery(),
 	}
 	pieces := slices.DeleteFunc(o.sold(), func(s shipment) bool { return givenBack(s.RefundStatus) })
 	if l.Voided = len(pieces) == 0; l.Voided {

@@ -32,7 +32,7 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 	var rates []carrier.Rate
 	for _, r := range quote.Rates {
 		if cost, priced := r.cost(); priced && a.ours(r) {
-			rates = append(rates, carrier.Rate{Service: r.Service, Cost: cost, DeliveryDays: r.DeliveryDays, DeliveryDate: r.DeliveryDate})
+			rates = append(rates, carrier.Rate{Service: r.Service, Cost: cost, DeliveryDays: int(r.DeliveryDays), DeliveryDate: r.DeliveryDate.Value})
 		}
 	}
 	return carrierhttp.SelectRates(a, a.cfg.Currency, s, rates)

@@ -145,8 +145,13 @@ type rate struct {
 	Service          string `json:"service"`
 	Rate             string `json:"rate"`
 	Currency         string `json:"currency"`
-	DeliveryDays     int    `json:"delivery_days"`
-	DeliveryDate     string `json:"delivery_date"`
+
+	DeliveryDays carrierhttp.Days            `json:"delivery_days"`
+	DeliveryDate carrierhttp.Lenient[string] `json:"delivery_date"`
+}
+
+func (r rate) delivery() carrier.Delivery {
+	return carrier.NewDelivery(int(r.DeliveryDays), r.DeliveryDate.Value)
 }
 
 // cost reads the rate without a float on the way.

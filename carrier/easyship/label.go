@@ -42,9 +42,10 @@ type shipment struct {
 		Number string `json:"tracking_number"`
 	} `json:"trackings"`
 	Rates []struct {
-		Courier  string         `json:"courier_id"`
-		Total    jsontext.Value `json:"total_charge"`
-		Currency string         `json:"currency"`
+		Courier  string           `json:"courier_id"`
+		Total    jsontext.Value   `json:"total_charge"`
+		Currency string           `json:"currency"`
+		Days     carrierhttp.Days `json:"max_delivery_time"`
 	} `json:"rates"`
 	Parcels []struct {
 		Weight jsontext.Value `json:"total_actual_weight"`
@@ -147,6 +148,7 @@ func (a *Adapter) label(s shipment, format carrier.Format) (carrier.Label, error
 		Document:    readDocuments(format, s.Documents),
 		Voided:      s.cancelled(),
 		Test:        a.Sandbox(),
+		Delivery:    s.delivery(),
 	}
 	if l.Service == "" {
 		l.Service = s.Courier.ID // not one that we order from
@@ -162,6 +164,16 @@ func (a *Adapter) label(s shipment, format carrier.Format) (carrier.Label, error
 		return carrier.Label{}, errNotALabel
 	}
 	return l, nil
+}
+
+// delivery is the estimate of the courier that was chosen. Easyship gives a range of days, of which this is the end.
+func (s shipment) delivery() carrier.Delivery {
+	for _, rate := range s.Rates {
+		if rate.Courier == s.Courier.ID {
+			return carrier.NewDelivery(int(rate.Days), "")
+		}
+	}
+	return carrier.Delivery{}
 }
 
 // cost is the rate of the courier that was chosen: the answer lists those of the others too.

@@ -75,14 +75,14 @@ func digits(text string) string {
 
 // checkPlace applies FedEx's rules for states and postal codes where they differ from the general ones.
 // An emirate is sent if it is known, but is not required.
-func checkPlace(p *limits.Problems, at string, a carrier.Address) {
+func checkPlace(p *limits.Problems, at string, a carrier.Address, quoteOnly bool) {
 	waive := func(pointer string) {
 		*p = slices.DeleteFunc(*p, func(e carrier.FieldError) bool { return e.Pointer == pointer })
 	}
 	if strings.TrimSpace(a.PostalCode) == "" && geo.IsCountry(a.Country) && !slices.Contains(postalAware, a.Country) {
 		waive(at + "/postal_code")
 	}
-	if stateCodes[a.Country] != nil {
+	if byPostalCode := quoteOnly && a.State == "" && a.PostalCode != ""; stateCodes[a.Country] != nil && !byPostalCode {
 		waive(at + "/state")
 		p.Unless(stateCode(a) != "" || a.Country == "AE", at+"/state", "must be the name or code of a state of the country")
 	}

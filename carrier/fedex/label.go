@@ -34,7 +34,19 @@ type wireShipment struct {
 			Actual string     `json:"actualRateType"`
 			Rates  []wireRate `json:"shipmentRateDetails"`
 		} `json:"shipmentRating"`
+		Operational carrierhttp.Lenient[wireEstimate] `json:"operationalDetail"`
 	} `json:"completedShipmentDetail"`
+}
+
+// wireEstimate is the delivery estimate of a label. Its fields may be empty.
+type wireEstimate struct {
+	Transit   carrierhttp.Lenient[string] `json:"transitTime"`
+	Date      carrierhttp.Lenient[string] `json:"deliveryDate"`
+	Committed carrierhttp.Lenient[string] `json:"commitDate"`
+}
+
+func (e wireEstimate) delivery() carrier.Delivery {
+	return carrier.NewDelivery(transitDays(e.Transit.Value), cmp.Or(e.Date.Value, e.Committed.Value))
 }
 
 type wirePiece struct {
@@ -128,6 +140,7 @@ func (w wireAnswer) label(p carrier.Purchase, currency string) (carrier.Label, e
 		Service:    cmp.Or(shipment.Service, p.Shipment.Service),
 		Forms:      readForms(shipment.Documents),
 		Document:   readDocuments(p.Shipment.Format, piece.Documents),
+		Delivery:   shipment.Detail.Operational.Value.delivery(),
 	}
 	l.ID = l.TrackingNo
 	if p.Shipment.Pieces != nil {

@@ -57,6 +57,8 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 		LabelSizes:     []string{"4x6", "letter"},
 		Packaging:      packaging,
 		Customs:        carrier.CustomsLimits{Items: 99, TaxIDs: 3, Description: 450, InvoiceNo: 30, ProductIDsOptional: true},
+
+		QuotesByPostalCode: true,
 	}
 	if isMetric(s) {
 		l.MaxWeight = heaviest.grams * carrier.Gram
@@ -70,8 +72,8 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 // Check implements [carrier.Carrier].
 func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError {
 	p := limits.Check(a.Limits(s), s)
-	checkPlace(&p, "/ship_from", s.ShipFrom)
-	checkPlace(&p, "/ship_to", s.ShipTo)
+	checkPlace(&p, "/ship_from", s.ShipFrom, s.QuoteOnly)
+	checkPlace(&p, "/ship_to", s.ShipTo, s.QuoteOnly)
 	if b := s.Billing; b != nil {
 		p.Unless(len(b.Account) <= maxAccount, "/billing/account", "must be a FedEx account number of at most 9 digits")
 	}

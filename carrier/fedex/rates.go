@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"strings"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/calendar"
@@ -23,13 +24,21 @@ type rateReply struct {
 		Date struct {
 			Time string `json:"dayFormat"`
 		} `json:"dateDetail"`
+		Days struct {
+			Least string `json:"minimumTransitTime"`
+			Most  string `json:"maximumTransitTime"`
+		} `json:"transitDays"`
 	} `json:"commit"`
 	Operational struct {
 		Transit string `json:"transitTime"`
 	} `json:"operationalDetail"`
 }
 
-var transitTimes = []string{"ONE_DAY", "TWO_DAYS", "THREE_DAYS", "FOUR_DAYS", "FIVE_DAYS", "SIX_DAYS", "SEVEN_DAYS"}
+var transitTimes = strings.Fields(`ONE_DAY TWO_DAYS THREE_DAYS FOUR_DAYS FIVE_DAYS SIX_DAYS SEVEN_DAYS EIGHT_DAYS NINE_DAYS TEN_DAYS
+	ELEVEN_DAYS TWELVE_DAYS THIRTEEN_DAYS FOURTEEN_DAYS FIFTEEN_DAYS SIXTEEN_DAYS SEVENTEEN_DAYS EIGHTEEN_DAYS NINETEEN_DAYS TWENTY_DAYS`)
+
+// transitDays returns the number of days that a transit time stands for, or 0 if it is not known.
+func transitDays(name string) int { return slices.Index(transitTimes, name) + 1 }
 
 // Rates implements [carrier.Rater] with the Rates and Transit Times API.
 func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
@@ -54,7 +63,7 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 			if err == nil && d.Type == "ACCOUNT" {
 				rates = append(rates, carrier.Rate{
 					Service: reply.Service, Cost: cost, DeliveryDate: reply.Commit.Date.Time,
-					DeliveryDays: slices.Index(transitTimes, reply.Operational.Transit) + 1,
+					DeliveryDays: cmp.Or(transitDays(reply.Operational.Transit), transitDays(reply.Commit.Days.Most), transitDays(reply.Commit.Days.Least)),
 				})
 			}
 		}
@@ -64,7 +73,7 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 
 // rateAddress always has a postal code, which the schema requires even in countries without any.
 type rateAddress struct {
-	City        string `json:"city"`
+	City        string `json:"city,omitzero"`
 	State       string `json:"stateOrProvinceCode,omitzero"`
 	PostalCode  string `json:"postalCode"`
 	Country     string `json:"countryCode"`

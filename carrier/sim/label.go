@@ -25,6 +25,8 @@ type wireLabel struct {
 	Invoice wireDocument `json:"commercial_invoice"`
 	Pieces  []wirePiece  `json:"pieces"`
 
+	DeliveryDays carrierhttp.Days `json:"delivery_days"`
+
 	// Status and ShipTo come in look-ups only.
 	Status string           `json:"status"`
 	ShipTo *carrier.Address `json:"ship_to"`
@@ -103,6 +105,7 @@ func (w wireLabel) label() carrier.Label {
 		Pieces:     readPieces(w.Pieces),
 		ShipTo:     w.ShipTo,
 		Voided:     w.Status == statusVoided,
+		Delivery:   carrier.NewDelivery(int(w.DeliveryDays), ""),
 	}
 }
 

@@ -27,6 +27,8 @@ func (a *Adapter) Limits(carrier.Shipment) carrier.Limits {
 		Formats:    limits.AllFormats,
 		LabelSizes: limits.Only4x6,
 		Customs:    carrier.CustomsLimits{Items: 99, TaxIDs: 3, Description: 100, InvoiceNo: 35, Optional: true},
+
+		QuotesByPostalCode: true,
 	}
 }
 

@@ -56,6 +56,8 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 		LabelSizes: limits.Only4x6,
 		Packaging:  packaging,
 		Customs:    carrier.CustomsLimits{Items: 50, TaxIDs: 3, Description: 3 * maxLine, InvoiceNo: 35},
+
+		QuotesByPostalCode: true,
 	}
 	if s.Service == groundSaver || slices.Contains(a.cfg.ExtraServices.Codes(), s.Service) && !slices.Contains(services, s.Service) {
 		l.Network = "" // The post may deliver it, also to a PO box.

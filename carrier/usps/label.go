@@ -25,6 +25,8 @@ type wireLabel struct {
 	ReturnImage carrierhttp.Base64 `json:"returnLabelImage"`
 
 	Duties duties `json:"prepaidDutiesTaxesFees"`
+
+	Commitment carrierhttp.Lenient[commitment] `json:"commitment"`
 }
 
 type tracking struct {
@@ -98,6 +100,7 @@ func (w wireLabel) label(reference string, s carrier.Shipment) (carrier.Label, e
 		Cost:        carrier.Money{Cents: cents, Currency: "USD"},
 		CostUnknown: !known || s.Return && cents == 0,
 		Document:    w.document(s.Format),
+		Delivery:    w.Commitment.Value.delivery(),
 	}
 	if prepaysDuties(s) && !w.prepaid() {
 		l.Warning = carrier.WarningDutiesNotPrepaid

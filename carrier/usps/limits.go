@@ -60,6 +60,8 @@ var general = carrier.Limits{
 	LabelSizes: limits.Only4x6,
 	Packaging:  slices.Sorted(maps.Keys(flatRate)),
 	Customs:    carrier.CustomsLimits{Items: 30, TaxIDs: 1, Description: 30, InvoiceNo: 15, Currency: "USD"},
+
+	QuotesByPostalCode: true,
 }
 
 var features = []carrier.Feature{

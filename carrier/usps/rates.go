@@ -6,7 +6,6 @@ import (
 	"encoding/json/jsontext"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 
 	"waybill/carrier"
@@ -14,13 +13,20 @@ import (
 	"waybill/carrier/internal/geo"
 )
 
+// commitment is USPS's delivery estimate, in a rate or a label.
+type commitment struct {
+	Days      carrierhttp.Days            `json:"name"` // such as "3 Days", "2-day" or "Military"
+	Expected  carrierhttp.Lenient[string] `json:"expectedDeliveryDate"`
+	Scheduled carrierhttp.Lenient[string] `json:"scheduleDeliveryDate"` // deprecated
+}
+
+func (c commitment) delivery() carrier.Delivery {
+	return carrier.NewDelivery(int(c.Days), cmp.Or(c.Expected.Value, c.Scheduled.Value))
+}
+
 // rateOption is one way of pricing a parcel. USPS lists them all, whatever the packaging.
 type rateOption struct {
-	Commitment struct {
-		Name      string `json:"name"` // such as "3 Days"
-		Expected  string `json:"expectedDeliveryDate"`
-		Scheduled string `json:"scheduleDeliveryDate"` // deprecated
-	} `json:"commitment"`
+	Commitment commitment `json:"commitment"`
 
 	// Total is returned only if the request has extra services.
 	Total  jsontext.Value `json:"totalPrice"`
@@ -79,11 +85,10 @@ func (a *Adapter) quote(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 	for _, class := range quote.Pricing[0].Classes {
 		for _, o := range applicable(class.Options, s) {
 			if cents, err := sum(o.prices(s)); err == nil {
-				number, _, _ := strings.Cut(o.Commitment.Name, " ")
-				days, _ := strconv.Atoi(number) // 0 means no estimate
+				estimate := o.Commitment.delivery()
 				rates = append(rates, carrier.Rate{
 					Service: a.serviceOf(o.Rates[0].Class), Cost: carrier.Money{Cents: cents, Currency: "USD"},
-					DeliveryDays: days, DeliveryDate: cmp.Or(o.Commitment.Expected, o.Commitment.Scheduled),
+					DeliveryDays: estimate.Days, DeliveryDate: estimate.Date,
 				})
 			}
 		}

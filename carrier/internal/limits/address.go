@@ -20,16 +20,24 @@ var (
 	phonePunctuation = strings.NewReplacer(" ", "", "-", "", ".", "", "(", "", ")", "", "/", "")
 )
 
-func checkAddress(l carrier.AddressLimits, a carrier.Address) Problems {
+// checkAddress checks an address. With areaOnly it needs only a country and a postal code, or a city where the country
+// has no postal codes. Whatever else it has is checked all the same.
+func checkAddress(l carrier.AddressLimits, a carrier.Address, areaOnly bool) Problems {
 	var p Problems
-	p.Unless(strings.TrimSpace(a.Name) != "", "/name", "is required unless company is given")
+	if areaOnly {
+		l.NeedsPhone, l.NeedsEmail = false, false
+	}
+	located := areaOnly && (strings.TrimSpace(a.PostalCode) != "" || needsPostalCode(l, a.Country))
+	p.Unless(areaOnly || strings.TrimSpace(a.Name) != "", "/name", "is required unless company is given")
 	p.text("/name", a.Name, l.Name)
 	p.text("/company", a.Company, l.Company)
-	p.required("/street1", a.Street1, l.Street)
+	p.Unless(areaOnly || strings.TrimSpace(a.Street1) != "", "/street1", "is required")
+	p.text("/street1", a.Street1, l.Street)
 	p.street2(l, a.Street2)
-	p.required("/city", a.City, l.City)
+	p.Unless(located || strings.TrimSpace(a.City) != "", "/city", "is required")
+	p.text("/city", a.City, l.City)
 	if state := strings.TrimSpace(a.State); state == "" {
-		p.Unless(!slices.Contains(l.StateIn, a.Country), "/state", "is required")
+		p.Unless(located || !slices.Contains(l.StateIn, a.Country), "/state", "is required")
 	} else if slices.Contains(NorthAmerica, a.Country) {
 		p.Unless(geo.IsState(a.Country, state), "/state", "must be a state or province of the country, such as NV or ON")
 	} else if slices.Contains(l.StateIn, a.Country) && geo.HasStates(a.Country) {

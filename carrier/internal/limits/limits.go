@@ -68,15 +68,12 @@ func Without[T comparable](list []T, lacking ...T) []T {
 // Check returns every way in which the shipment exceeds the limits.
 func Check(l carrier.Limits, s carrier.Shipment) Problems {
 	var p Problems
-	if len(l.Services) > 0 || l.ServicePattern == nil {
-		p.oneOf("/service", s.Service, l.Services...)
-	} else {
-		p.Unless(l.ServicePattern.MatchString(s.Service), "/service", "must be one of the carrier's service codes; POST /v1/rates lists them")
-	}
+	p.service(&l, s.Service)
 	p.pieces(&l, &s)
 	p.EachParcel(s, func(p *Problems, parcel carrier.Shipment) { p.parcel(&l, &parcel) })
-	p.under("/ship_from", checkAddress(l.Address, s.ShipFrom))
-	p.under("/ship_to", checkAddress(l.Address, s.ShipTo))
+	areaOnly := s.QuoteOnly && l.QuotesByPostalCode
+	p.under("/ship_from", checkAddress(l.Address, s.ShipFrom, areaOnly))
+	p.under("/ship_to", checkAddress(l.Address, s.ShipTo, areaOnly))
 	if l.Network == carrier.Courier {
 		p.Unless(!geo.IsMilitary(s.ShipTo), "/ship_to/state", "is a military address, which this service does not deliver to; use USPS")
 		p.Unless(s.ShipTo.Country != "US" || !geo.IsPOBox(s.ShipTo), "/ship_to/street1", "is a PO box, which this service does not deliver to; use USPS")

@@ -44,7 +44,7 @@ func (p *Problems) positive(pointer string, value, most, unit int64, suffix stri
 
 func (p *Problems) oneOf(pointer, value string, list ...string) {
 	if !slices.Contains(list, value) {
-		p.Add(pointer, "must be one of "+strings.Join(list, ", "))
+		p.Add(pointer, "must be one of "+strings.Join(list, ", ")+hint(value, list))
 	}
 }
 

@@ -3,6 +3,7 @@ package tariff
 
 import (
 	"cmp"
+	"time"
 
 	"waybill/carrier/sim/simserver/internal/wire"
 )
@@ -59,4 +60,9 @@ func Quotes(services []string, weightsG []int64, write func(service string, cent
 		rates = append(rates, write(service, Total(service, weightsG)))
 	}
 	return rates
+}
+
+// Arrival returns the estimated time of delivery of a parcel that is sent at the given time.
+func Arrival(service string, sent time.Time) time.Time {
+	return sent.UTC().AddDate(0, 0, TransitDays(service))
 }

@@ -88,7 +88,9 @@ func (s *server) create(w http.ResponseWriter, r *http.Request) {
 		refuseInvalid(w, "shipment", err.Error())
 		return
 	}
-	if field, message := body.validate(); field != "" {
+	// A shipment without a reference is taken for a request for rates, because an order always has one.
+	ratesOnly := body.Shipment != nil && body.Shipment.Reference == "" && body.Shipment.Service == ""
+	if field, message := body.validate(ratesOnly); field != "" {
 		refuse(w, http.StatusUnprocessableEntity, "PARAMETER.REQUIRED", "Missing or invalid parameter.",
 			fieldError{Field: field, Message: message})
 		return

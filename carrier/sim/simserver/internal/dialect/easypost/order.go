@@ -89,7 +89,7 @@ func (s *server) createOrder(w http.ResponseWriter, r *http.Request) {
 		for _, account := range body.Order.Accounts {
 			piece.CarrierAccounts = append(piece.CarrierAccounts, account.ID)
 		}
-		if field, message := (orderRequest{&piece}).validate(); field != "" {
+		if field, message := (orderRequest{&piece}).validate(body.Order.Reference == ""); field != "" {
 			refuseInvalid(w, field, message)
 			return
 		}

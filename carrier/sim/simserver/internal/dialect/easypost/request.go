@@ -39,8 +39,9 @@ const maxOunces = 70 * 16
 
 var formats = map[string]ledger.Format{"": "png", "PNG": "png", "PDF": "pdf", "ZPL": "zpl"}
 
-// validate returns the first invalid field and the reason, or empty strings.
-func (o orderRequest) validate() (field, message string) {
+// validate returns the first invalid field and the reason, or empty strings. A request for rates needs only the
+// postal codes of its addresses.
+func (o orderRequest) validate(ratesOnly bool) (field, message string) {
 	order := o.Shipment
 	switch {
 	case order == nil:
@@ -58,21 +59,23 @@ func (o orderRequest) validate() (field, message string) {
 		(len(sides.Length.Value) == 0 || len(sides.Width.Value) == 0 || len(sides.Height.Value) == 0) {
 		return "parcel", "needs all three of length, width and height"
 	}
-	if field := order.ToAddress.invalidField(); field != "" {
+	if field := order.ToAddress.invalidField(ratesOnly); field != "" {
 		return "to_address." + field, "cannot be blank"
 	}
-	if field := order.FromAddress.invalidField(); field != "" {
+	if field := order.FromAddress.invalidField(ratesOnly); field != "" {
 		return "from_address." + field, "cannot be blank"
 	}
 	return "", ""
 }
 
 // invalidField returns the name of the first missing or invalid field, or "".
-func (a *address) invalidField() string {
+func (a *address) invalidField(ratesOnly bool) string {
 	blank := func(s *string) bool { return s == nil || strings.TrimSpace(*s) == "" }
 	switch {
 	case a == nil:
 		return "street1"
+	case ratesOnly && !blank(a.Country) && (!blank(a.Zip) || !blank(a.City) && !wire.LacksPostalCode(*a.Country, "")):
+		return ""
 	case blank(a.Name) && blank(a.Company):
 		return "name"
 	case blank(a.Street1):

@@ -93,6 +93,9 @@ type shipmentRate struct {
 	ShipmentID       string `json:"shipment_id"`
 
 	DeliveryDays int `json:"delivery_days"`
+
+	// DeliveryDate is null for USPS, as in recorded responses.
+	DeliveryDate *time.Time `json:"delivery_date"`
 }
 
 type postageLabel struct {
@@ -145,6 +148,10 @@ func (s *server) newShipment(o orderRequest) shipment {
 		account = accounts[0]
 	}
 	for _, offer := range offers {
+		var arrival *time.Time
+		if offer.carrier != "USPS" {
+			arrival = new(tariff.Arrival(offer.service, now).Truncate(time.Second))
+		}
 		sh.Rates = append(sh.Rates, shipmentRate{
 			ID:               wire.NewID("rate_"),
 			Object:           "Rate",
@@ -155,6 +162,7 @@ func (s *server) newShipment(o orderRequest) shipment {
 			Currency:         s.Currency,
 			ShipmentID:       sh.ID,
 			DeliveryDays:     tariff.TransitDays(offer.service),
+			DeliveryDate:     arrival,
 		})
 	}
 	return sh

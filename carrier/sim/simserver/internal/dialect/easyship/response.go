@@ -8,6 +8,7 @@ import (
 
 	"waybill/carrier/sim/simserver/internal/ledger"
 	"waybill/carrier/sim/simserver/internal/render"
+	"waybill/carrier/sim/simserver/internal/tariff"
 	"waybill/carrier/sim/simserver/internal/wire"
 )
 
@@ -65,6 +66,7 @@ type courierRate struct {
 	FuelSurcharge       jsontext.Value `json:"fuel_surcharge"`
 	ShipmentChargeTotal jsontext.Value `json:"shipment_charge_total"`
 	TotalCharge         jsontext.Value `json:"total_charge"`
+	MaxDeliveryTime     int            `json:"max_delivery_time"`
 }
 
 type tracking struct {
@@ -93,7 +95,7 @@ func newShipment(r *http.Request, charge ledger.Record, withDocuments bool) ship
 		return courierRate{
 			CourierID: courier, CourierName: name, Currency: charge.Currency,
 			ShipmentCharge: wire.Amount(cents - fuelCents), FuelSurcharge: wire.Amount(fuelCents),
-			ShipmentChargeTotal: wire.Amount(cents), TotalCharge: wire.Amount(cents),
+			ShipmentChargeTotal: wire.Amount(cents), TotalCharge: wire.Amount(cents), MaxDeliveryTime: tariff.TransitDays(courier),
 		}
 	}
 	stored.OrderData.PlatformOrderNumber = charge.Reference

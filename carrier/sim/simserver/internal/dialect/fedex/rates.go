@@ -31,11 +31,18 @@ func (s *server) rates(w http.ResponseWriter, r *http.Request) {
 	reply(w, r, wire.Object{"rateReplyDetails": tariff.Quotes(offered, weights(items), s.rate)})
 }
 
+// transitTime spells the service's days in transit as FedEx does.
+func transitTime(service string) string {
+	names := []string{"ONE_DAY", "TWO_DAYS", "THREE_DAYS", "FOUR_DAYS", "FIVE_DAYS", "SIX_DAYS", "SEVEN_DAYS"}
+	return names[min(tariff.TransitDays(service), len(names))-1]
+}
+
 func (s *server) rate(service string, cents int64) wire.Object {
 	detail := wire.Object{"currency": s.Currency}
-	arrival := s.Now().AddDate(0, 0, tariff.TransitDays(service)).Format("2006-01-02T15:04:05")
+	arrival := tariff.Arrival(service, s.Now()).Format("2006-01-02T15:04:05")
 	return wire.Object{
 		"serviceType": service, "commit": wire.Object{"dateDetail": wire.Object{"dayFormat": arrival}},
+		"operationalDetail": wire.Object{"transitTime": transitTime(service)},
 		"ratedShipmentDetails": []wire.Object{
 			{"rateType": "LIST", "totalNetCharge": wire.Amount(cents * 5 / 4), "shipmentRateDetail": detail},
 			{"rateType": "ACCOUNT", "totalNetCharge": wire.Amount(cents), "shipmentRateDetail": detail},

@@ -6,6 +6,7 @@ import (
 
 	"waybill/carrier/sim/simserver/internal/ledger"
 	"waybill/carrier/sim/simserver/internal/render"
+	"waybill/carrier/sim/simserver/internal/tariff"
 	"waybill/carrier/sim/simserver/internal/wire"
 )
 
@@ -62,6 +63,7 @@ type detail struct {
 		ActualRateType      string `json:"actualRateType"`
 		ShipmentRateDetails []rate `json:"shipmentRateDetails"`
 	} `json:"shipmentRating"`
+	Operational wire.Object `json:"operationalDetail"`
 }
 
 type rate struct {
@@ -112,6 +114,9 @@ func shipResponse(_ *http.Request, charge ledger.Record) any {
 		shipment.Documents = []document{{"COMMERCIAL_INVOICE", 3, "PDF", render.CommercialInvoiceBase64(charge)}}
 	}
 	shipment.Detail.CarrierCode = carrierCode(charge)
+	shipment.Detail.Operational = wire.Object{
+		"transitTime": transitTime(charge.Order.Service), "deliveryDate": wire.Date(tariff.Arrival(charge.Order.Service, charge.At)),
+	}
 	shipment.Detail.ShipmentRating.ActualRateType = "PAYOR_ACCOUNT_SHIPMENT"
 	shipment.Detail.ShipmentRating.ShipmentRateDetails = []rate{
 		{"PAYOR_LIST_SHIPMENT", list, list, charge.Currency},

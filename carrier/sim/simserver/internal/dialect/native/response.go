@@ -3,6 +3,7 @@ package native
 import (
 	"waybill/carrier/sim/simserver/internal/ledger"
 	"waybill/carrier/sim/simserver/internal/render"
+	"waybill/carrier/sim/simserver/internal/tariff"
 )
 
 type label struct {
@@ -14,6 +15,8 @@ type label struct {
 	Service    string   `json:"service"`
 	WeightG    int64    `json:"weight_g"`
 	Document   document `json:"document"`
+
+	DeliveryDays int `json:"delivery_days"`
 
 	Invoice document `json:"commercial_invoice,omitzero"`
 	Pieces  []piece  `json:"pieces,omitempty"`
@@ -49,6 +52,8 @@ func newLabel(charge ledger.Record) label {
 		Currency:   charge.Currency,
 		Service:    charge.Order.Service,
 		WeightG:    charge.Order.WeightG,
+
+		DeliveryDays: tariff.TransitDays(charge.Order.Service),
 	}
 	pieces := newPieces(charge)
 	l.Document = pieces[0].Document

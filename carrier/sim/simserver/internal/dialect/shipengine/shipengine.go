@@ -160,7 +160,8 @@ func (s *server) rates(body gjson.Result) wire.Object {
 	return wire.Object{"rate_response": wire.Object{"rates": tariff.Quotes(services, weights, func(service string, cents int64) wire.Object {
 		return wire.Object{
 			"service_code": service, "delivery_days": tariff.TransitDays(service),
-			"shipping_amount": cost(cents - 45), "other_amount": cost(45), "insurance_amount": cost(0), "confirmation_amount": cost(0),
+			"estimated_delivery_date": tariff.Arrival(service, s.Now()).Format("2006-01-02T00:00:00Z"),
+			"shipping_amount":         cost(cents - 45), "other_amount": cost(45), "insurance_amount": cost(0), "confirmation_amount": cost(0),
 		}
 	})}}
 }

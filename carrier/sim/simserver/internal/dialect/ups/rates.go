@@ -42,8 +42,8 @@ func (s *server) rates(w http.ResponseWriter, r *http.Request) {
 	s.Delay()
 	body, _ := wire.ReadValue(w, r) // an unreadable request breaks a rule
 	sh, option := newShipment(gjson.GetBytes(body, "RateRequest.Shipment")), strings.ToLower(r.PathValue("option"))
-	shop := strings.HasPrefix(option, "shop")
-	rules := func(p shipment) []rule { return p.quoteRules(shop, strings.HasSuffix(option, "timeintransit")) }
+	shop, transit := strings.HasPrefix(option, "shop"), strings.HasSuffix(option, "timeintransit")
+	rules := func(p shipment) []rule { return p.quoteRules(shop, transit) }
 	if broken, ok := firstBroken(sh.countRules(), sh.forEachPackage(rules)); ok {
 		refuse(w, http.StatusBadRequest, broken.code, broken.message)
 		return
@@ -56,11 +56,17 @@ func (s *server) rates(w http.ResponseWriter, r *http.Request) {
 	}
 	rated := tariff.Quotes(offered, sh.weights(), func(service string, cents int64) wire.Object {
 		cents += sh.surcharge("PaymentDetails")
-		return wire.Object{
+		days := strconv.Itoa(tariff.TransitDays(service))
+		quote := wire.Object{
 			"Service": wire.Object{"Code": service}, "TotalCharges": money(cents*5/4, s.Currency),
 			"NegotiatedRateCharges": wire.Object{"TotalCharge": money(cents, s.Currency)},
-			"GuaranteedDelivery":    wire.Object{"BusinessDaysInTransit": strconv.Itoa(tariff.TransitDays(service))},
+			"GuaranteedDelivery":    wire.Object{"BusinessDaysInTransit": days},
 		}
+		if transit {
+			arrival := wire.Object{"Date": tariff.Arrival(service, s.Now()).Format("20060102")}
+			quote["TimeInTransit"] = wire.Object{"ServiceSummary": wire.Object{"EstimatedArrival": wire.Object{"BusinessDaysInTransit": days, "Arrival": arrival}}}
+		}
+		return quote
 	})
 	wire.Reply(w, http.StatusOK, wire.Object{"RateResponse": wire.Object{"Response": successResponse, "RatedShipment": rated}})
 }

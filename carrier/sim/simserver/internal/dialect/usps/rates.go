@@ -2,7 +2,6 @@ package usps
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -110,7 +109,7 @@ func (q rateRequest) options(class string, cents int64) wire.Object {
 			variant["totalPrice"] = price
 		}
 		if q.route == "label" {
-			variant["commitment"] = wire.Object{"name": fmt.Sprint(tariff.TransitDays(class), " Days")}
+			variant["commitment"] = commitment(class, q.parcel.Get("mailingDate").Str)
 		}
 		if q.body.Get("requestDutiesTaxesFees").Bool() {
 			variant["dutiesTaxesFeesQuote"] = duties.breakdown("itemQuotes")

@@ -2,9 +2,12 @@ package usps
 
 import (
 	"encoding/json/jsontext"
+	"fmt"
+	"time"
 
 	"waybill/carrier/sim/simserver/internal/ledger"
 	"waybill/carrier/sim/simserver/internal/render"
+	"waybill/carrier/sim/simserver/internal/tariff"
 	"waybill/carrier/sim/simserver/internal/wire"
 )
 
@@ -27,7 +30,8 @@ type labelResponse struct {
 	InternationalNumber string `json:"internationalTrackingNumber,omitzero"`
 	ReturnImage         string `json:"returnLabelImage,omitzero"`
 
-	Duties wire.Object `json:"prepaidDutiesTaxesFees,omitzero"`
+	Commitment wire.Object `json:"commitment,omitzero"`
+	Duties     wire.Object `json:"prepaidDutiesTaxesFees,omitzero"`
 }
 
 type fee struct {
@@ -75,8 +79,19 @@ func newLabel(charge ledger.Record, f ledger.Format) labelResponse {
 		}
 	case returnRoute:
 		label.ReturnImage, label.LabelImage = label.LabelImage, ""
+	default:
+		label.Commitment = commitment(body.Package.MailClass, body.Package.MailingDate)
 	}
 	return label
+}
+
+// commitment is the delivery estimate of a domestic parcel.
+func commitment(class, mailingDate string) wire.Object {
+	estimate := wire.Object{"name": fmt.Sprint(tariff.TransitDays(class), " Days")}
+	if sent, err := time.Parse(time.DateOnly, mailingDate); err == nil {
+		estimate["expectedDeliveryDate"] = tariff.Arrival(class, sent).Format(time.DateOnly)
+	}
+	return estimate
 }
 
 // newReprint separates the image from the label's other fields. A return has its own field names, and
