@@ -17,7 +17,8 @@ const (
 	ZPL Format = "zpl"
 )
 
-// Address is a postal address. One of Name and Company is needed.
+// Address is a postal address. An order needs Street1, City, Country, and Name or Company. Most accounts
+// quote with only PostalCode and Country.
 type Address struct {
 	Name       string `json:"name,omitzero"`
 	Company    string `json:"company,omitzero"`
@@ -55,6 +56,8 @@ type LabelRequest struct {
 	LabelVersion int `json:"label_version,omitzero"`
 
 	Carrier string `json:"carrier,omitzero"`
+
+	// Service is a name or a code, such as "ground" or "03" at UPS. Both spellings are the same order.
 	Service string `json:"service"`
 
 	// WeightG is the gross weight in grams.
@@ -70,6 +73,9 @@ type LabelRequest struct {
 
 	// VoidPrevious voids the parcel's previous label once this one is bought.
 	VoidPrevious bool `json:"void_previous,omitzero"`
+
+	// Metadata is part of the order, so send the same with every retry.
+	Metadata *Metadata `json:"metadata,omitzero"`
 
 	// OrderText is an order id such as "#1001". If set, it is sent instead of OrderID.
 	OrderText string `json:"order_text,omitzero"`

@@ -97,6 +97,7 @@ func TestMembers(t *testing.T) {
 		"TaxId":        TaxID{},
 		"ExportFiling": ExportFiling{},
 		"RatesRequest": RatesRequest{},
+		"StoredOrder":  StoredOrder{},
 		"Quote":        Quote{},
 		"Rate":         Rate{},
 		"RateError":    RateError{},
@@ -146,6 +147,10 @@ func TestMembers(t *testing.T) {
 				if !slices.Contains(described.Required, member) {
 					want[member] += ", may be left out"
 				}
+			}
+			if name == "RatesRequest" { // RatesFor sends the fields that only an order has.
+				fromOrder, own := membersOf(reflect.TypeFor[LabelRequest]()), membersOf(reflect.TypeOf(value))
+				maps.DeleteFunc(want, func(member, _ string) bool { return fromOrder[member] != "" && own[member] == "" })
 			}
 			require.Equal(t, want, membersOf(reflect.TypeOf(value)))
 		})

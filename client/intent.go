@@ -91,6 +91,9 @@ type Intent struct {
 
 	// Waiting is set while the intent is queued for a carrier account.
 	Waiting Waiting `json:"waiting,omitzero"`
+
+	// Metadata is nil if the order has none or is erased, and in lists of all callers.
+	Metadata *Metadata `json:"metadata,omitzero"`
 }
 
 // Waiting says what an intent waits for.

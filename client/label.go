@@ -35,6 +35,9 @@ const (
 type Label struct {
 	BoughtLabel
 
+	// Status is "active", "voiding", "voided" or "discarded". Unlike State, it says whether the label may be used.
+	Status string `json:"status,omitzero"`
+
 	VoidState   VoidState `json:"void_state"`
 	VoidCode    string    `json:"void_code,omitzero"`
 	VoidMessage string    `json:"void_message,omitzero"`
@@ -55,6 +58,16 @@ type Label struct {
 	// ManifestID is the manifest that the label is on, if any. It and Scan change without a new Revision.
 	ManifestID string `json:"manifest_id,omitzero"`
 	Scan       Scan   `json:"scan,omitzero"`
+
+	// ServiceName is the readable name of Service, such as "ground" for UPS's "03".
+	ServiceName string `json:"service_name,omitzero"`
+
+	// DeliveryDays and DeliveryDate are the carrier's estimate at the time of the purchase, or zero.
+	DeliveryDays int    `json:"delivery_days,omitzero"`
+	DeliveryDate string `json:"delivery_date,omitzero"`
+
+	// Metadata is nil if the order has none or is erased.
+	Metadata *Metadata `json:"metadata,omitzero"`
 }
 
 // Label returns a label's current state.
@@ -146,7 +159,8 @@ type LabelFilter struct {
 	// PageSize is how many are fetched at once, at most 500; 100 if 0.
 	PageSize int
 
-	// OrderText replaces OrderID. An order that has a shop is found only together with Shop.
+	// OrderText replaces OrderID. Without Shop, the order without a shop is selected or, if there
+	// is none, the orders with that id in all shops.
 	OrderText, Shop string
 }
 

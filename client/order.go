@@ -45,14 +45,23 @@ var orderIDs = json.WithUnmarshalers(json.JoinUnmarshalers(
 	json.UnmarshalFunc(func(b []byte, l *BoughtLabel) error { return decodeOrder(b, l, &l.OrderID, &l.OrderText) }),
 	json.UnmarshalFunc(func(b []byte, l *Label) error { return decodeOrder(b, l, &l.OrderID, &l.OrderText) }),
 	json.UnmarshalFunc(func(b []byte, i *Intent) error { return decodeOrder(b, i, &i.OrderID, &i.OrderText) }),
+	json.UnmarshalFunc(func(b []byte, r *LabelRequest) error { return decodeOrder(b, r, &r.OrderID, &r.OrderText) }),
 ))
+
+// shortReferences decodes a list of references that has fewer than two.
+var shortReferences = json.WithUnmarshalers(json.UnmarshalFunc(func(b []byte, into *[2]string) error {
+	var given []string
+	err := json.Unmarshal(b, &given)
+	copy(into[:], given)
+	return err
+}))
 
 func decodeOrder[T any](body []byte, into *T, number *int64, text *string) error {
 	wire := struct {
 		OrderID jsontext.Value `json:"order_id"`
 		Rest    *T             `json:",embed"`
 	}{Rest: into}
-	if err := json.Unmarshal(body, &wire); err != nil || wire.OrderID == nil {
+	if err := json.Unmarshal(body, &wire, shortReferences); err != nil || wire.OrderID == nil {
 		return err
 	}
 	if wire.OrderID.Kind() != '"' {

@@ -8,7 +8,10 @@ import (
 // PrintRequest asks for a wave of labels as one document.
 type PrintRequest struct {
 	// IDs lists up to 500 labels, or the intents that bought them, in the order of printing.
-	IDs []string `json:"ids"`
+	IDs []string `json:"ids,omitzero"`
+
+	// LabelIDs is another name for IDs. Set only one of them.
+	LabelIDs []string `json:"label_ids,omitzero"`
 
 	// Format is PDF (the default) or ZPL.
 	Format Format `json:"format,omitzero"`

@@ -5,7 +5,8 @@ import (
 	"net/http"
 )
 
-// RatesRequest is a shipment to quote. Its fields are those of [LabelRequest].
+// RatesRequest is a shipment to quote. Its fields are those of [LabelRequest]. If an account has
+// [Capabilities.RatesByPostalCode], the addresses need only PostalCode and Country.
 type RatesRequest struct {
 	// Carriers and Service narrow the quote. By default it covers all accounts and services.
 	Carriers []string `json:"carriers,omitzero"`
@@ -36,6 +37,9 @@ type Rate struct {
 	Currency     string `json:"currency"`
 	DeliveryDays int    `json:"delivery_days,omitzero"`
 	DeliveryDate string `json:"delivery_date,omitzero"`
+
+	// ServiceName is the readable name of Service. An order may use either.
+	ServiceName string `json:"service_name,omitzero"`
 }
 
 // RateError says why an account gave no rates.
@@ -51,6 +55,12 @@ func (c *Client) Rates(ctx context.Context, r RatesRequest) (Quote, error) {
 	return ask[Quote](ctx, c, request{doing: "quoting rates", method: http.MethodPost, path: "/v1/rates", body: r})
 }
 
+// RatesFor quotes an order's account and service, and each of its alternatives. It buys nothing. If Service is empty,
+// it quotes all services of the account.
+func (c *Client) RatesFor(ctx context.Context, r LabelRequest) (Quote, error) {
+	return ask[Quote](ctx, c, request{doing: "quoting an order", method: http.MethodPost, path: "/v1/rates", body: r.wire()})
+}
+
 // Carrier describes what an account offers. Empty Services mean that any code is passed on.
 type Carrier struct {
 	Name         string   `json:"name"`
@@ -64,6 +74,9 @@ type Carrier struct {
 	MaxWeightG   int      `json:"max_weight_g"`
 
 	Capabilities Capabilities `json:"capabilities"`
+
+	// ServiceNames maps each code in Services to its readable name.
+	ServiceNames map[string]string `json:"service_names,omitzero"`
 }
 
 // Capabilities says what an account can do besides selling single labels.
@@ -75,6 +88,9 @@ type Capabilities struct {
 	// Tracking is true if the account can track parcels, and TrackingEnabled if its labels are checked for a scan.
 	Tracking        bool `json:"tracking"`
 	TrackingEnabled bool `json:"tracking_enabled"`
+
+	// RatesByPostalCode is true if the account quotes without full addresses.
+	RatesByPostalCode bool `json:"rates_by_postal_code,omitzero"`
 }
 
 type carrierList struct {

@@ -183,6 +183,8 @@ CREATE TABLE public.labels (
     warning text DEFAULT ''::text NOT NULL,
     carrier_name text,
     pieces smallint DEFAULT 1 NOT NULL,
+    delivery_days smallint,
+    delivery_date date,
     CONSTRAINT labels_cost_cents_check CHECK ((cost_cents >= 0)),
     CONSTRAINT labels_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text)),
     CONSTRAINT labels_document_state_check CHECK ((document_state = ANY (ARRAY['stored'::text, 'due'::text, 'none'::text]))),
@@ -559,6 +561,11 @@ CREATE TABLE public.idempotency_keys (
     CONSTRAINT idempotency_keys_state_check CHECK ((state = ANY (ARRAY['started'::text, 'completed'::text])))
 )
 WITH (fillfactor='90');
+
+CREATE TABLE public.intent_metadata (
+    intent_id uuid NOT NULL,
+    metadata json NOT NULL
+);
 
 CREATE TABLE public.intent_searches (
     intent_id uuid NOT NULL,
@@ -1207,6 +1214,9 @@ ALTER TABLE ONLY public.findings
 ALTER TABLE ONLY public.idempotency_keys
     ADD CONSTRAINT idempotency_keys_pkey PRIMARY KEY (caller_id, idem_key);
 
+ALTER TABLE ONLY public.intent_metadata
+    ADD CONSTRAINT intent_metadata_pkey PRIMARY KEY (intent_id);
+
 ALTER TABLE ONLY public.intent_searches
     ADD CONSTRAINT intent_searches_pkey PRIMARY KEY (intent_id);
 
@@ -1592,6 +1602,8 @@ CREATE TRIGGER label_intents_end_reason AFTER UPDATE OF finished_at ON public.la
 
 CREATE TRIGGER label_intents_erase_forms AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL) AND (old.label_id IS NOT NULL))) EXECUTE FUNCTION public.erase_manifest_forms();
 
+CREATE TRIGGER label_intents_erase_metadata AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL))) EXECUTE FUNCTION public.erase_intent_metadata();
+
 CREATE TRIGGER label_intents_not_archived AFTER INSERT ON public.label_intents REFERENCING NEW TABLE AS inserted FOR EACH STATEMENT EXECUTE FUNCTION public.refuse_archived_duplicates();
 
 CREATE TRIGGER label_intents_overlap BEFORE INSERT ON public.label_intents FOR EACH ROW WHEN (((new.parcel_no > 1) OR (new.label_version > 1) OR (new.pieces > 1))) EXECUTE FUNCTION public.skip_overlapping_intent();
@@ -1758,6 +1770,20 @@ CREATE OR REPLACE FUNCTION public.document_store_id(object_key text)
  LANGUAGE sql
  IMMUTABLE PARALLEL SAFE
 AS $function$ SELECT substring(object_key FROM '\.s([0-9]{1,9})$')::integer $function$;
+
+CREATE OR REPLACE FUNCTION public.erase_intent_metadata()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+BEGIN
+    DELETE FROM intent_metadata WHERE intent_id = NEW.intent_id;
+    IF FOUND THEN
+        UPDATE labels SET revision = revision + 1 WHERE intent_id = NEW.intent_id;
+    END IF;
+    RETURN NULL;
+END $function$;
 
 CREATE OR REPLACE FUNCTION public.erase_manifest_forms()
  RETURNS trigger

@@ -116,13 +116,16 @@ func TestDecodeReportsEveryFault(t *testing.T) {
 	t.Parallel()
 
 	const (
-		integer  = "must be an integer"
-		exact    = "must be an integer, written without fraction or exponent"
-		sixty    = "must be an integer that fits in 64 bits"
-		text     = "must be a string"
-		object   = "must be an object"
-		control  = "must not contain control characters"
-		unknown  = "is not a known field"
+		integer = "must be an integer"
+		exact   = "must be an integer, written without fraction or exponent"
+		sixty   = "must be an integer that fits in 64 bits"
+		text    = "must be a string"
+		object  = "must be an object"
+		control = "must not contain control characters"
+		unknown = "is not a known field. The fields are: order_id, shop, parcel_no, label_version, carrier, max_cost_cents, void_previous, " +
+			"buy_by, failover, priority, metadata, weight_g, weight, dimensions_mm, dimensions, service, pieces, ship_from, ship_to, " +
+			"label_format, references, ship_date, signature, insured_value, saturday_delivery, packaging, billing, label_size, " +
+			"label_dpi, return, customs."
 		topLevel = "must be a JSON object"
 	)
 	for name, tt := range map[string]struct {
@@ -155,9 +158,9 @@ func TestDecodeReportsEveryFault(t *testing.T) {
 		"Override":  {`{"service": "a\u202eb"}`, map[string]string{"/service": control}},
 		"Unknown": {
 			`{"price": 1, "ship_to": {"zip": "1"}, "ship_from": {"zip": "1"}, "dimensions_mm": {"depth": 1}}`,
-			map[string]string{"/price": unknown, "/ship_to/zip": unknown, "/ship_from/zip": unknown, "/dimensions_mm/depth": unknown},
+			map[string]string{"/price": unknown, "/ship_to/zip": `is not a known field. Did you mean "postal_code"?`, "/ship_from/zip": `is not a known field. Did you mean "postal_code"?`, "/dimensions_mm/depth": `is not a known field. Did you mean "height"?`},
 		},
-		"OtherCase":       {`{"Order_ID": 1}`, map[string]string{"/Order_ID": unknown}},
+		"OtherCase":       {`{"Order_ID": 1}`, map[string]string{"/Order_ID": `is not a known field. Did you mean "order_id"?`}},
 		"EscapedPointer":  {`{"a/b~c": 1}`, map[string]string{"/a~1b~0c": unknown}},
 		"EmptyName":       {`{"": 1}`, map[string]string{"/": unknown}},
 		"SeveralAtOnce":   {`{"parcel_no": "1", "service": 2, "x": 3}`, map[string]string{"/parcel_no": integer, "/service": text, "/x": unknown}},

@@ -20,15 +20,11 @@ const (
 type wireFailover struct {
 	Alternatives []wireChoice       `json:"alternatives"`
 	Strategy     strictjson.Keyword `json:"strategy,omitzero"`
-
-	strictjson.Unknown
 }
 
 type wireChoice struct {
 	Carrier string `json:"carrier"`
 	Service string `json:"service"`
-
-	strictjson.Unknown
 }
 
 func choicePointer(i int) string { return fmt.Sprint("/failover/alternatives/", i) }
@@ -41,17 +37,22 @@ func (f *wireFailover) canonical() *wireFailover {
 	return f
 }
 
-// fallbacks validates the order for each alternative, as if it had named that carrier and service.
-func (s *Service) fallbacks(found *strictjson.Errors, r *labelRequest, now time.Time) *outbox.Fallbacks {
-	f := r.Failover
-	if f == nil {
-		return nil
-	}
+// check records the problems that do not depend on a carrier, and reports whether the number of alternatives is valid.
+func (f *wireFailover) check(found *strictjson.Errors) bool {
 	if !slices.Contains([]strictjson.Keyword{"", inOrder, cheapest}, f.Strategy) {
-		found.Add("/failover/strategy", "must be in_order or cheapest")
+		found.Add("/failover/strategy", strictjson.NotOneOf(string(f.Strategy), string(inOrder), string(cheapest)))
 	}
 	if len(f.Alternatives) < 1 || len(f.Alternatives) > maxAlternatives {
 		found.Add("/failover/alternatives", fmt.Sprintf("must list 1 to %d choices", maxAlternatives))
+		return false
+	}
+	return true
+}
+
+// fallbacks validates the order for each alternative, as if it had named that carrier and service.
+func (s *Service) fallbacks(found *strictjson.Errors, r *labelRequest, now time.Time) *outbox.Fallbacks {
+	f := r.Failover
+	if f == nil || !f.check(found) {
 		return nil
 	}
 	fallbacks := &outbox.Fallbacks{Cheapest: f.Strategy == cheapest}

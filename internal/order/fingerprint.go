@@ -41,6 +41,8 @@ type canonicalRequest struct {
 	Priority string `json:"priority,omitzero"`
 
 	Pieces []wirePiece `json:"pieces,omitempty"`
+
+	Metadata wireMetadata `json:"metadata,omitempty"`
 }
 
 // fingerprint is stored with the intent and must never change. Every transport uses the same prefix,
@@ -73,6 +75,7 @@ func (r *labelRequest) canonical() []byte {
 		Options:      r.Options,
 		Priority:     string(r.Priority),
 		Pieces:       r.Pieces,
+		Metadata:     r.Metadata,
 	}
 	body, err := json.Marshal(c, json.Deterministic(true))
 	if err != nil {

@@ -73,11 +73,21 @@ var (
 	}
 )
 
+// unitWords maps other spellings of the units, in the singular, to the ones that an order takes.
+var unitWords = map[string]strictjson.Keyword{
+	"gram": "g", "kilogram": "kg", "kg": "kg", "ounce": "oz", "pound": "lb", "lb": "lb",
+	"millimeter": "mm", "millimetre": "mm", "centimeter": "cm", "centimetre": "cm", "inch": "in", "inche": "in",
+}
+
 func (q quantity) unit(found *strictjson.Errors, at string, name strictjson.Keyword) int64 {
 	size, ok := q.units[name]
 	if !ok {
 		names := fmt.Sprint(slices.Sorted(maps.Keys(q.units)))
-		found.Add(at, "must be one of "+strings.ReplaceAll(strings.Trim(names, "[]"), " ", ", "))
+		detail := "must be one of " + strings.ReplaceAll(strings.Trim(names, "[]"), " ", ", ")
+		if short := unitWords[strings.TrimSuffix(string(name), "s")]; q.units[short] != 0 {
+			detail += fmt.Sprintf(". Did you mean %q?", short)
+		}
+		found.Add(at, detail)
 	}
 	return cmp.Or(size, q.metric)
 }

@@ -1,8 +1,8 @@
 // Package order decodes, validates, fingerprints and submits label orders, for any transport.
 //
 // [Service.Submit] stores one order. [DecodeBatch] and [Service.SubmitBatch] store many.
-// [Service.DecodeQuote] and [Service.Quote] price a shipment. [DecodePatch] and [DecodeHold] read
-// changes to a label. Bodies are JSON, and errors meant for the caller are of type [*problem.Error].
+// [Service.DecodeQuote] and [Service.Quote] price a shipment. [Service.Stored] reads an order back.
+// [DecodePatch] and [DecodeHold] read changes to a label. Bodies are JSON, and errors meant for the caller are of type [*problem.Error].
 //
 // The transport authenticates, limits rates and body sizes, and waits for results.
 package order

@@ -15,7 +15,7 @@ func (r *labelRequest) priority(found *strictjson.Errors, awaited bool) outbox.P
 			return outbox.PriorityHigh
 		}
 	default:
-		found.Add("/priority", "must be high, normal or low")
+		found.Add("/priority", strictjson.NotOneOf(string(stated), "high", "normal", "low"))
 	}
 	return outbox.PriorityNormal
 }

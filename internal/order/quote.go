@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -20,31 +18,6 @@ import (
 // quoteTimeout bounds the wait for the slowest account, including its request limit.
 const quoteTimeout = 10 * time.Second
 
-// QuoteRequest is a shipment to price, and the accounts to ask. The default is all accounts.
-type QuoteRequest struct {
-	Carriers []string `json:"carriers"`
-
-	shipmentRequest
-
-	strictjson.Unknown
-}
-
-// DecodeQuote decodes a request for rates and runs the checks that apply to every carrier.
-func (s *Service) DecodeQuote(body []byte) (*QuoteRequest, error) {
-	r := new(QuoteRequest)
-	found, err := decoder.Decode(body, r)
-	if err != nil {
-		return nil, err
-	}
-	r.checkShape(&found, s.Carriers.DefaultShipFrom)
-	for i, name := range r.Carriers {
-		if _, ok := s.Carriers.Carrier(name); !ok && !found.Full() {
-			found.Add(fmt.Sprint("/carriers/", i), "must be one of "+strings.Join(s.Carriers.Names(), ", "))
-		}
-	}
-	return r, found.Err()
-}
-
 // Quotes lists rates by currency and price, and the accounts that gave none.
 type Quotes struct {
 	Rates  []Rate      `json:"rates"`
@@ -55,6 +28,7 @@ type Quotes struct {
 type Rate struct {
 	Carrier      string `json:"carrier"`
 	Service      string `json:"service"`
+	ServiceName  string `json:"service_name"`
 	CostCents    int64  `json:"cost_cents"`
 	Currency     string `json:"currency"`
 	DeliveryDays int    `json:"delivery_days,omitzero"`
@@ -73,13 +47,10 @@ type RateError struct {
 func (s *Service) Quote(ctx context.Context, query *QuoteRequest) Quotes {
 	ctx, cancel := context.WithTimeout(ctx, quoteTimeout)
 	defer cancel()
-	names := s.Carriers.Names()
-	quotes := make([]Quotes, len(names))
+	quotes := make([]Quotes, len(query.asked))
 	var asking sync.WaitGroup
-	for i, name := range names {
-		if len(query.Carriers) == 0 || slices.ContainsFunc(query.Carriers, func(asked string) bool { return s.Carriers.ID(asked) == s.Carriers.ID(name) }) {
-			asking.Go(func() { quotes[i] = s.quoteAccount(ctx, name, &query.shipmentRequest) })
-		}
+	for i, choice := range query.asked {
+		asking.Go(func() { quotes[i] = s.quoteAccount(ctx, choice.Carrier, choice.Service, &query.shipmentRequest) })
 	}
 	asking.Wait()
 	var all Quotes
@@ -92,16 +63,21 @@ func (s *Service) Quote(ctx context.Context, query *QuoteRequest) Quotes {
 	return all
 }
 
-// quoteAccount returns either the account's rates or one error.
-func (s *Service) quoteAccount(ctx context.Context, name string, r *shipmentRequest) Quotes {
+// quoteAccount returns either the account's rates or one error. An empty service stands for all.
+func (s *Service) quoteAccount(ctx context.Context, name, service string, r *shipmentRequest) Quotes {
 	var found strictjson.Errors
 	failed := func(code, detail string) Quotes {
 		return Quotes{Errors: []RateError{{Carrier: name, Code: code, Detail: detail, Errors: found}}}
 	}
-	shipment, _, problems := s.Carriers.Normalize(name, r.shipment(s.Carriers.DefaultShipFrom), "", s.Now())
+	given := r.shipment(s.Carriers.DefaultShipFrom)
+	given.Service, given.QuoteOnly = service, true
+	shipment, _, problems := s.Carriers.Normalize(name, given, "", s.Now())
 	r.addProblems(&found, slices.DeleteFunc(problems, func(p carrier.FieldError) bool {
 		return p.Pointer == "/service" && shipment.Service == ""
 	}))
+	if partial := given.ShipTo.Street1 == "" || given.ShipFrom.Street1 == ""; partial && !s.Carriers.Limits(name).QuotesByPostalCode {
+		return failed("invalid_shipment", "This account's carrier quotes only with full addresses, not with postal codes alone.")
+	}
 	if len(found) > 0 {
 		return failed("invalid_shipment", "This account cannot ship the parcel as described.")
 	}
@@ -127,7 +103,10 @@ func (s *Service) quoteAccount(ctx context.Context, name string, r *shipmentRequ
 	}
 	var quotes Quotes
 	for _, rate := range rates {
-		quotes.Rates = append(quotes.Rates, Rate{name, rate.Service, rate.Cost.Cents, rate.Cost.Currency, rate.DeliveryDays, rate.DeliveryDate})
+		quotes.Rates = append(quotes.Rates, Rate{
+			Carrier: name, Service: rate.Service, ServiceName: s.Carriers.ServiceName(name, rate.Service),
+			CostCents: rate.Cost.Cents, Currency: rate.Cost.Currency, DeliveryDays: rate.DeliveryDays, DeliveryDate: rate.DeliveryDate,
+		})
 	}
 	return quotes
 }

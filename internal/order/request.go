@@ -1,7 +1,6 @@
 package order
 
 import (
-	"encoding/json/jsontext"
 	"time"
 
 	"waybill/carrier"
@@ -11,6 +10,14 @@ import (
 
 // labelRequest is an order as it was sent. Pointers distinguish an omitted field from a zero.
 type labelRequest struct {
+	purchaseRequest
+	shipmentRequest
+
+	strictjson.Unknown
+}
+
+// purchaseRequest holds the fields of an order that do not describe its shipment.
+type purchaseRequest struct {
 	Identity
 
 	ParcelNo     *int64             `json:"parcel_no"`
@@ -21,10 +28,7 @@ type labelRequest struct {
 	BuyBy        time.Time          `json:"buy_by"`
 	Failover     *wireFailover      `json:"failover"`
 	Priority     strictjson.Keyword `json:"priority"`
-
-	shipmentRequest
-
-	strictjson.Unknown
+	Metadata     wireMetadata       `json:"metadata"`
 }
 
 // These defaults are part of the contract and of the fingerprint, so they never change.
@@ -41,20 +45,10 @@ var decoder = strictjson.NewDecoder(
 	strictjson.Object[carrier.Address], strictjson.Object[carrier.Amount], strictjson.Object[carrier.Billing],
 	strictjson.Object[carrier.Customs], strictjson.Object[carrier.CustomsItem], strictjson.Object[carrier.ProductIDs],
 	strictjson.Object[carrier.TaxID], strictjson.Object[carrier.ExportFiling],
-	strictjson.Container[[]string], strictjson.Container[[]carrier.CustomsItem], strictjson.Container[[]carrier.TaxID],
+	strictjson.Container[[]carrier.CustomsItem], strictjson.Container[[]carrier.TaxID],
 	strictjson.Object[wirePiece], strictjson.Container[[]wirePiece],
-	strictjson.Container[wireFailover], strictjson.Container[wireChoice], strictjson.Container[[]wireChoice],
+	strictjson.Object[wireFailover], strictjson.Object[wireChoice], strictjson.Container[[]wireChoice],
 )
-
-func (r *labelRequest) ReportUnknown(found *strictjson.Errors, at jsontext.Pointer) {
-	r.Unknown.ReportUnknown(found, at)
-	if r.Failover != nil {
-		r.Failover.ReportUnknown(found, "/failover")
-		for i, choice := range r.Failover.Alternatives {
-			choice.ReportUnknown(found, jsontext.Pointer(choicePointer(i)))
-		}
-	}
-}
 
 // parcel identifies the label. The request must be valid.
 func (r *labelRequest) parcel() outbox.Parcel {

@@ -29,8 +29,8 @@ func (r *shipmentRequest) format() carrier.Format {
 	return cmp.Or(carrier.Format(r.LabelFormat), defaultLabelFormat)
 }
 
-// checkShape records the problems that do not depend on a carrier.
-func (r *shipmentRequest) checkShape(found *strictjson.Errors, defaultShipFrom *carrier.Address) {
+// checkShape records the problems that do not depend on a carrier. It checks each address with validateAddress.
+func (r *shipmentRequest) checkShape(found *strictjson.Errors, defaultShipFrom *carrier.Address, validateAddress addressCheck) {
 	r.contents(found)
 	if r.ShipTo == nil {
 		found.Add("/ship_to", "is required")
@@ -46,7 +46,7 @@ func (r *shipmentRequest) checkShape(found *strictjson.Errors, defaultShipFrom *
 		found.Add("/ship_from", "is required: no default sender is configured")
 	}
 	if !slices.Contains([]carrier.Format{carrier.PDF, carrier.PNG, carrier.ZPL}, r.format()) {
-		found.Add("/label_format", "must be pdf, png or zpl")
+		found.Add("/label_format", strictjson.NotOneOf(string(r.format()), "pdf", "png", "zpl"))
 	}
 	if len(r.References) > len(carrier.Shipment{}.References) {
 		found.Add("/references", "must have at most 2 entries")

@@ -2,6 +2,7 @@ package order
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"strings"
@@ -12,15 +13,15 @@ import (
 
 // Submit validates and stores an order, or finds the earlier order with the same key.
 func (s *Service) Submit(ctx context.Context, r Request) (Result, error) {
-	submission, fingerprint, err := s.prepare(r, false)
-	if err != nil && fingerprint != nil {
+	submission, known, err := s.prepare(r, false)
+	if err != nil && known != nil {
 		submission, err = s.prepareLapsed(ctx, r, err)
 	}
 	if err == nil {
 		err = s.checkVersion(ctx, r.CallerID, submission.Parcel)
 	}
 	if err != nil {
-		return s.replayOrRefuse(ctx, r, fingerprint, err)
+		return s.replayOrRefuse(ctx, r, known, err)
 	}
 	started := s.Now()
 	answer, err := s.Outbox.Accept(ctx, submission)
@@ -37,18 +38,24 @@ func (s *Service) Refuse(ctx context.Context, r Request, cause error) (Result, e
 	return s.replayOrRefuse(ctx, r, nil, cause)
 }
 
-// prepare decodes and validates an order. With an error it still returns the fingerprint if
+// fingerprints identify an order's body.
+type fingerprints struct {
+	stored [sha256.Size]byte
+	others outbox.Equivalents
+}
+
+// prepare decodes and validates an order. With an error it still returns the fingerprints if
 // the body may have been valid under earlier rules. With lapsed, it skips the rules that an order may
 // have met when it was first sent.
-func (s *Service) prepare(r Request, lapsed bool) (_ outbox.Submission, fingerprint *[32]byte, _ error) {
+func (s *Service) prepare(r Request, lapsed bool) (_ outbox.Submission, known *fingerprints, _ error) {
 	var wire labelRequest
 	found, err := decoder.Decode(r.Body, &wire)
 	if err != nil {
 		return outbox.Submission{}, nil, err
 	}
-	hash := wire.fingerprint()
+	hashes := fingerprints{wire.storedFingerprint(s.Carriers), spellings{&wire}}
 	if len(found) == 0 {
-		fingerprint = &hash
+		known = &hashes
 	}
 	now := s.Now()
 	if lapsed {
@@ -61,12 +68,13 @@ func (s *Service) prepare(r Request, lapsed bool) (_ outbox.Submission, fingerpr
 	}
 	priority := wire.priority(&found, r.Awaited)
 	if len(found) > 0 {
-		return outbox.Submission{}, fingerprint, found.Err()
+		return outbox.Submission{}, known, found.Err()
 	}
 	return outbox.Submission{
 		CallerID:    r.CallerID,
 		Key:         r.Key,
-		Fingerprint: hash,
+		Fingerprint: hashes.stored,
+		Equivalents: hashes.others,
 		RequestID:   r.RequestID,
 		Parcel:      wire.parcel(),
 		Carrier:     s.Carriers.ID(valueOr(wire.Carrier, s.Carriers.DefaultCarrier)),
@@ -77,7 +85,8 @@ func (s *Service) prepare(r Request, lapsed bool) (_ outbox.Submission, fingerpr
 		BuyBy:        buyBy,
 		Fallbacks:    fallbacks,
 		Priority:     priority,
-	}, fingerprint, nil
+		Metadata:     outbox.NewMetadata(wire.Metadata),
+	}, known, nil
 }
 
 // checkVersion refuses a reprint unless the caller's previous version has finished.
@@ -118,7 +127,7 @@ func (s *Service) checkVersion(ctx context.Context, callerID string, parcel outb
 
 // replayOrRefuse looks up the key of an invalid order before refusing it. A retry of an order accepted
 // under earlier rules gets its saved response, and a different body gets idempotency_key_reused.
-func (s *Service) replayOrRefuse(ctx context.Context, r Request, fingerprint *[32]byte, cause error) (Result, error) {
+func (s *Service) replayOrRefuse(ctx context.Context, r Request, known *fingerprints, cause error) (Result, error) {
 	var refused *problem.Error
 	if !errors.As(cause, &refused) {
 		return Result{}, cause
@@ -128,7 +137,10 @@ func (s *Service) replayOrRefuse(ctx context.Context, r Request, fingerprint *[3
 	default:
 		return Result{}, cause
 	}
-	answer, err := s.Outbox.Lookup(ctx, r.CallerID, r.Key, fingerprint)
+	hashes := value(known) // The zero value matches no stored order.
+	answer, err := s.Outbox.LookupSubmission(ctx, outbox.Submission{
+		CallerID: r.CallerID, Key: r.Key, Fingerprint: hashes.stored, Equivalents: hashes.others,
+	})
 	switch {
 	case err != nil:
 		return Result{}, fmt.Errorf("looking up a refused request: %w", err)

@@ -30,7 +30,7 @@ func (r *labelRequest) validate(found *strictjson.Errors, carriers *catalog.Cata
 		found.Add("/void_previous", "requires a label_version above 1")
 	}
 	requireName(found, "/service", value(r.Service))
-	r.checkShape(found, carriers.DefaultShipFrom)
+	r.checkShape(found, carriers.DefaultShipFrom, validateAddress)
 	found.OptionalInt("/max_cost_cents", r.MaxCostCents, MaxCostCents)
 	given := r.shipment(carriers.DefaultShipFrom)
 	given.MaxCostCents = r.MaxCostCents
@@ -54,7 +54,21 @@ func (s *Service) deadline(found *strictjson.Errors, r *labelRequest, now time.T
 	return r.BuyBy
 }
 
+// addressCheck records the problems of the address at a pointer.
+type addressCheck func(found *strictjson.Errors, at string, a carrier.Address)
+
+// validateAddress checks an address that a label is made for.
 func validateAddress(found *strictjson.Errors, at string, a carrier.Address) {
+	if blank(a.Name) && blank(a.Company) {
+		found.Add(at+"/name", "is required unless company is given")
+	}
+	requireText(found, at+"/street1", a.Street1)
+	requireText(found, at+"/city", a.City)
+	validateArea(found, at, a)
+}
+
+// validateArea checks an address for a quote. Each account decides what it needs besides the country.
+func validateArea(found *strictjson.Errors, at string, a carrier.Address) {
 	for _, line := range []struct{ name, text string }{
 		{"/name", a.Name},
 		{"/company", a.Company},
@@ -68,11 +82,6 @@ func validateAddress(found *strictjson.Errors, at string, a carrier.Address) {
 	} {
 		found.MaxLength(at+line.name, line.text, maxText)
 	}
-	if blank(a.Name) && blank(a.Company) {
-		found.Add(at+"/name", "is required unless company is given")
-	}
-	requireText(found, at+"/street1", a.Street1)
-	requireText(found, at+"/city", a.City)
 	requireText(found, at+"/country", a.Country)
 	if len(a.PhoneExtension) > maxExtension || strings.Trim(a.PhoneExtension, "0123456789") != "" {
 		found.Add(at+"/phone_extension", fmt.Sprintf("must be at most %d digits", maxExtension))

@@ -13,7 +13,7 @@ import (
 // Hook decodes one type. It records a wrong value and continues, where the library would stop.
 type Hook func(*Errors) *json.Unmarshalers
 
-// Container is the hook for a slice, or for a struct that embeds [Unknown].
+// Container is the hook for a slice. For a struct, it checks only that the value is an object.
 func Container[T any](found *Errors) *json.Unmarshalers {
 	want, detail := jsontext.Kind('{'), "must be an object"
 	if reflect.TypeFor[T]().Kind() == reflect.Slice {
@@ -29,14 +29,9 @@ func Container[T any](found *Errors) *json.Unmarshalers {
 	})
 }
 
-// Object is the hook for any other struct. It records unknown fields as it reads them.
+// Object is the hook for a nested struct. It records unknown fields as it reads them.
 func Object[T any](found *Errors) *json.Unmarshalers {
-	fields := map[string][]int{}
-	for _, field := range reflect.VisibleFields(reflect.TypeFor[T]()) {
-		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" {
-			fields[name] = field.Index
-		}
-	}
+	names, fields := fieldsOf(reflect.TypeFor[T]())
 	return json.JoinUnmarshalers(Container[T](found), json.UnmarshalFromFunc(func(dec *jsontext.Decoder, into *T) error {
 		token, err := dec.ReadToken()
 		if token.Kind() == 'n' {
@@ -49,7 +44,8 @@ func Object[T any](found *Errors) *json.Unmarshalers {
 			if index, known := fields[token.String()]; known {
 				err = json.UnmarshalDecode(dec, reflect.ValueOf(into).Elem().FieldByIndex(index).Addr().Interface())
 			} else if err = dec.SkipValue(); !found.Full() {
-				found.Add(string(dec.StackPointer()), unknownField)
+				at := dec.StackPointer()
+				found.Add(string(at), UnknownField(at.LastToken(), names))
 			}
 		}
 		return err
@@ -70,7 +66,7 @@ func FreeText(fields ...jsontext.Pointer) Hook {
 
 func builtinHooks() []Hook {
 	return []Hook{
-		scalar(ParseInteger), scalar(ParseText), scalar(parseBool), scalar(parseTime),
+		scalar(ParseInteger), scalar(ParseText), scalar(parseBool), scalar(parseTime), Container[[]string],
 		leaf(func(_ *jsontext.Decoder, value jsontext.Value, into Parser) error { return into.ParseJSON(value) }),
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/json/v2"
 	"errors"
 	"slices"
-	"strings"
 )
 
 // lenient leaves duplicate fields and invalid UTF-8 to the decoder of each part, so that they fail only that part.
@@ -25,9 +24,9 @@ func SplitObject(object jsontext.Value, known ...string) (map[string]jsontext.Va
 		value, err := dec.ReadValue()
 		switch err = errors.Join(nameErr, err); {
 		case err != nil:
-			return nil, describeSyntax(err)
+			return nil, describeSyntax(object, err)
 		case !slices.Contains(known, name):
-			return nil, Invalid(string(jsontext.Pointer("").AppendToken(name)), unknownField+"; expected "+strings.Join(known, " and "))
+			return nil, Invalid(string(jsontext.Pointer("").AppendToken(name)), UnknownField(name, known))
 		case fields[name] != nil:
 			return nil, malformed("The field " + name + " appears twice.")
 		}
@@ -58,7 +57,7 @@ func SplitArray(array jsontext.Value, limit int) []jsontext.Value {
 func Envelope(body []byte, known ...string) (map[string]jsontext.Value, error) {
 	var object jsontext.Value
 	if err := json.Unmarshal(body, &object, lenient); err != nil {
-		return nil, describeSyntax(err)
+		return nil, describeSyntax(body, err)
 	}
 	return SplitObject(object, known...)
 }

@@ -6,13 +6,14 @@ import (
 	"bytes"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
+	"reflect"
 	"slices"
 	"sync"
 )
 
 // Body is a pointer to a struct that embeds [Unknown].
 type Body interface {
-	ReportUnknown(found *Errors, at jsontext.Pointer)
+	unknownFields() jsontext.Value
 }
 
 // Validator is a body that checks its own values.
@@ -23,7 +24,7 @@ type Validator interface {
 
 var flat = NewDecoder()
 
-// Unmarshal decodes and validates a body that has no nested objects or arrays.
+// Unmarshal decodes and validates a body that has no nested objects, and no arrays other than of strings.
 func Unmarshal(body []byte, into Validator) error {
 	found, err := flat.Decode(body, into)
 	if err != nil {
@@ -45,8 +46,8 @@ type state struct {
 	unmarshalers *json.Unmarshalers
 }
 
-// NewDecoder returns a decoder for fields of type int64, string, bool, time.Time and [Parser].
-// Every nested struct and slice type needs a hook.
+// NewDecoder returns a decoder for fields of type int64, string, []string, bool, time.Time and [Parser].
+// Every other nested struct and slice type needs a hook.
 func NewDecoder(hooks ...Hook) *Decoder {
 	return &Decoder{states: sync.Pool{New: func() any {
 		s := new(state)
@@ -72,32 +73,33 @@ func (d *Decoder) Decode(body []byte, into Body) (Errors, error) {
 	if err != nil || jsontext.Value(body).Kind() != '{' {
 		s.found.Add("", "must be a JSON object")
 	}
-	into.ReportUnknown(&s.found, "")
+	reportUnknown(&s.found, into)
 	return s.found, nil
 }
 
-const unknownField = "is not a known field"
-
-// Unknown collects the unknown fields of the struct that embeds it.
+// Unknown collects the unknown fields of the body that embeds it.
 type Unknown struct {
 	Fields jsontext.Value `json:",embed"`
 }
 
-// ReportUnknown records an error for each unknown field of the object at the given pointer.
-func (u *Unknown) ReportUnknown(found *Errors, at jsontext.Pointer) {
-	if len(u.Fields) == 0 {
+func (u *Unknown) unknownFields() jsontext.Value { return u.Fields }
+
+// reportUnknown records an error for each unknown field at the top level of a body.
+func reportUnknown(found *Errors, body Body) {
+	if len(body.unknownFields()) == 0 {
 		return
 	}
-	dec := jsontext.NewDecoder(bytes.NewReader(u.Fields))
+	known, _ := fieldsOf(reflect.TypeOf(body).Elem())
+	dec := jsontext.NewDecoder(bytes.NewReader(body.unknownFields()))
 	_, err := dec.ReadToken() // the brace
 	for err == nil && dec.PeekKind() == '"' && !found.Full() {
 		var name jsontext.Token
 		if name, err = dec.ReadToken(); err == nil {
-			found.Add(string(at.AppendToken(name.String())), unknownField)
+			found.Add(string(dec.StackPointer()), UnknownField(name.String(), known))
 			err = dec.SkipValue()
 		}
 	}
 	if err != nil {
-		found.Add(string(at), "has unknown fields")
+		found.Add("", "has unknown fields")
 	}
 }

@@ -32,7 +32,7 @@ func checkSyntax(body []byte) error {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
-			return describeSyntax(err)
+			return describeSyntax(body, err)
 		case done:
 			return malformed("Unexpected data after the end of the JSON object.")
 		case dec.StackDepth() > maxDepth:
@@ -49,18 +49,25 @@ func isPlain(body []byte) bool {
 }
 
 // describeSyntax words a syntax error itself, because the library's messages may change.
-func describeSyntax(err error) error {
+func describeSyntax(body []byte, err error) error {
 	var at *jsontext.SyntacticError
 	switch {
 	case !errors.As(err, &at):
 		return malformed("The body is not valid JSON.")
 	case errors.Is(err, jsontext.ErrDuplicateName):
-		return malformed(fmt.Sprintf("An object has a duplicate field, at byte %d.", at.ByteOffset))
+		return malformed(fmt.Sprintf("An object has a duplicate field, at %s.", position(body, at.ByteOffset)))
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return malformed("The JSON is incomplete.")
 	default:
-		return malformed(fmt.Sprintf("The body is not valid JSON at byte %d.", at.ByteOffset))
+		return malformed(fmt.Sprintf("The body is not valid JSON at %s.", position(body, at.ByteOffset)))
 	}
+}
+
+// position describes an offset in a body. It quotes nothing, because the text there may be personal data.
+func position(body []byte, offset int64) string {
+	before := body[:min(offset, int64(len(body)))]
+	line := before[bytes.LastIndexByte(before, '\n')+1:]
+	return fmt.Sprintf("byte %d (line %d, column %d)", offset, bytes.Count(before, []byte("\n"))+1, utf8.RuneCount(line)+1)
 }
 
 func malformed(detail string) error {

@@ -44,6 +44,7 @@ type IntentBody struct {
 	NextSearchAt     time.Time           `json:"next_search_at,omitzero"`
 	Priority         outbox.Priority     `json:"priority"`
 	Waiting          waitingBody         `json:"waiting,omitzero"`
+	Metadata         jsontext.Value      `json:"metadata,omitzero"`
 
 	// Timeline is shown of an intent that is read by itself, not in lists.
 	Timeline []EventBody `json:"timeline,omitempty"`
@@ -138,6 +139,7 @@ func NewIntentBody(i outbox.Intent) IntentBody {
 		NextSearchAt:     cmp.Or(i.NextSearch, new(time.Time)).UTC(),
 		Priority:         cmp.Or(i.Priority, outbox.PriorityNormal),
 		Waiting:          newWaitingBody(i.Waiting),
+		Metadata:         i.Metadata.JSON(),
 	}
 	if i.FinishedAt != nil {
 		body.FinishedAt = new(i.FinishedAt.UTC())

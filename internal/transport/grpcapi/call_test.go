@@ -159,7 +159,7 @@ func TestConnectAndGRPCWeb(t *testing.T) {
 	}
 	code, res := r.post(url, `{"request_id": "label:1", "colour": "red"}`)
 	require.Equal(t, http.StatusBadRequest, code)
-	require.Contains(t, res["message"], `unknown field "colour"`)
+	require.Contains(t, res["message"], "colour is not a known field. The fields are: intent_id, request_id.")
 }
 
 func TestHealth(t *testing.T) {

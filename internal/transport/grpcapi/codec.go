@@ -2,10 +2,13 @@ package grpcapi
 
 import (
 	"bytes"
+	"cmp"
+	"encoding/json/jsontext"
 	"fmt"
 	"strconv"
 
 	"connectrpc.com/connect"
+	"github.com/tidwall/gjson"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
@@ -77,9 +80,22 @@ func (p *payload) decode(into proto.Message, maxBytes int) error {
 		return problem.Refuse(problem.BodyTooLarge, fmt.Sprintf("The request exceeds the limit of %d nested messages.", most))
 	}
 	if err := unmarshal(p.data, into); err != nil {
-		return problem.Refuse(problem.InvalidRequest, fmt.Sprintf("The request is not a valid %s: %.200s", proto.MessageName(into), err))
+		return p.describe(into, err)
 	}
 	return found.Err()
+}
+
+// describe words a decoding error. The library's own text for JSON is not used, because it quotes the request.
+func (p *payload) describe(into proto.Message, err error) error {
+	if !p.isJSON {
+		return problem.Refuse(problem.InvalidRequest, fmt.Sprintf("The request is not a valid %s: %.200s", proto.MessageName(into), err))
+	}
+	var found strictjson.Errors
+	if jsontext.Value(p.data).IsValid() {
+		checkJSON(gjson.ParseBytes(p.data), into.ProtoReflect(), "", &found)
+	}
+	return cmp.Or[error](found.Err(), problem.Refuse(problem.InvalidRequest, fmt.Sprintf(
+		"The request is not a valid %s. Check its JSON syntax, and that it has no field twice and only one field of each oneof.", proto.MessageName(into))))
 }
 
 // scan counts the messages in an encoded message, and records its unknown fields. It stops at malformed data.

@@ -64,7 +64,9 @@ func fieldsOf(path string, m protoreflect.MessageDescriptor, into map[string]pro
 		if field.IsList() {
 			at += "[]"
 		}
-		if field.Message() != nil && field.Message().Name() != "Timestamp" {
+		if field.IsMap() {
+			into[at] = field
+		} else if field.Message() != nil && field.Message().Name() != "Timestamp" {
 			fieldsOf(at, field.Message(), into)
 		} else {
 			into[at] = field
@@ -93,7 +95,9 @@ func TestContractsHaveTheSameFields(t *testing.T) {
 			want, fields, got := readOpenAPI(t, schema), map[string]protoreflect.FieldDescriptor{}, map[string]string{}
 			fieldsOf("", c.message.ProtoReflect().Descriptor(), fields)
 			for path, field := range fields {
-				got[path] = jsonTypes[field.Kind()]
+				if got[path] = jsonTypes[field.Kind()]; field.IsMap() {
+					got[path] = "object"
+				}
 				for _, value := range want.values[path] {
 					if enum := field.Enum(); enum != nil {
 						require.NotNil(t, enum.Values().ByName(protoreflect.Name(enumPrefix(enum)+strings.ToUpper(value))), "%s: %s", path, value)

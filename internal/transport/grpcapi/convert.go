@@ -38,7 +38,13 @@ func appendObject(b []byte, m protoreflect.Message) []byte {
 			name = "order_id"
 		}
 		b = append(appendString(b, string(name)), ':')
-		if field.IsList() {
+		if field.IsMap() {
+			b = append(b, '{')
+			for key, text := range value.Map().Range {
+				b = append(appendString(append(appendString(b, key.String()), ':'), text.String()), ',')
+			}
+			b = closeWith(b, '}')
+		} else if field.IsList() {
 			b = append(b, '[')
 			for i := range value.List().Len() {
 				b = append(appendValue(b, field, value.List().Get(i)), ',')
@@ -113,6 +119,11 @@ func fill(m protoreflect.Message, from gjson.Result) {
 	for name, value := range from.ForEach {
 		switch field := m.Descriptor().Fields().ByName(protoreflect.Name(name.Str)); {
 		case field == nil || value.Type == gjson.Null:
+		case field.IsMap(): // Every map has strings as its keys and values.
+			entries := m.Mutable(field).Map()
+			for key, text := range value.ForEach {
+				entries.Set(protoreflect.ValueOfString(key.Str).MapKey(), protoreflect.ValueOfString(text.Str))
+			}
 		case field.IsList():
 			list := m.Mutable(field).List()
 			for _, item := range value.Array() {
@@ -145,6 +156,8 @@ func protoValue(field protoreflect.FieldDescriptor, zero protoreflect.Value, fro
 		return protoreflect.ValueOfInt32(int32(from.Int())) //nolint:gosec // G115: the contracts agree on the size.
 	case int64:
 		return protoreflect.ValueOfInt64(from.Int())
+	case float64:
+		return protoreflect.ValueOfFloat64(from.Float())
 	}
 	return zero
 }

@@ -45,6 +45,17 @@ func (s *server) findIntent(ctx context.Context, callerID string, req *waybillv1
 	return s.Outbox.Intent(ctx, callerID, id)
 }
 
+func (s *server) getOrder(ctx context.Context, c *call, req *waybillv1.GetOrderRequest) (_ *waybillv1.GetOrderResponse, err error) {
+	if c.Intent, err = parseID("intent_id", req.GetIntentId()); err != nil {
+		return nil, err
+	}
+	stored, err := s.Orders.Stored(ctx, c.Caller.ID, c.Intent)
+	if err != nil {
+		return nil, err
+	}
+	return fromBody(stored, new(waybillv1.GetOrderResponse))
+}
+
 func (s *server) cancelIntent(ctx context.Context, c *call, req *waybillv1.CancelIntentRequest) (_ *waybillv1.CancelIntentResponse, err error) {
 	if c.Intent, err = parseID("intent_id", req.GetIntentId()); err != nil {
 		return nil, err

@@ -21,7 +21,7 @@ func (s *server) getLabel(ctx context.Context, c *call, req *waybillv1.GetLabelR
 	if err != nil {
 		return nil, fmt.Errorf("reading label %s: %w", id, err)
 	}
-	return &waybillv1.GetLabelResponse{Label: fromJSON(label.EncodeCurrent(), new(waybillv1.Label))}, nil
+	return &waybillv1.GetLabelResponse{Label: fromJSON(s.LabelBody(c.Caller.ID, label), new(waybillv1.Label))}, nil
 }
 
 func (s *server) voidLabel(ctx context.Context, c *call, req *waybillv1.VoidLabelRequest) (*waybillv1.VoidLabelResponse, error) {
@@ -33,7 +33,7 @@ func (s *server) voidLabel(ctx context.Context, c *call, req *waybillv1.VoidLabe
 	if err != nil {
 		return nil, fmt.Errorf("voiding label %s: %w", id, err)
 	}
-	return &waybillv1.VoidLabelResponse{Label: fromJSON(label.EncodeCurrent(), new(waybillv1.Label))}, nil
+	return &waybillv1.VoidLabelResponse{Label: fromJSON(s.LabelBody(c.Caller.ID, label), new(waybillv1.Label))}, nil
 }
 
 func (s *server) getDocument(ctx context.Context, c *call, req *waybillv1.GetDocumentRequest) (*waybillv1.GetDocumentResponse, error) {

@@ -41,6 +41,7 @@ func NewServer(core *apicore.Core) *http.Server {
 	handle(s, method{"CreateLabel", caller.LabelsWrite, core.AdmitOrder, order.MaxBody + envelopeSize}, s.createLabel)
 	handle(s, method{"BatchCreateLabels", caller.LabelsWrite, core.AdmitOrder, order.MaxBatchBody}, s.batchCreateLabels)
 	handle(s, method{"GetIntent", caller.LabelsRead, nil, smallRequest}, s.getIntent)
+	handle(s, method{"GetOrder", caller.LabelsRead, nil, smallRequest}, s.getOrder)
 	handle(s, method{"CancelIntent", caller.LabelsWrite, limit, smallRequest}, s.cancelIntent)
 	handle(s, method{"GetLabel", caller.LabelsRead, nil, smallRequest}, s.getLabel)
 	handle(s, method{"GetDocument", caller.LabelsRead, nil, smallRequest}, s.getDocument)

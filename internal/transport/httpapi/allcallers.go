@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 
@@ -29,6 +30,25 @@ func (a *api) byCallers(own, all handler) handler {
 	}
 }
 
+// adviseOperators explains why an operator's key was refused on a route that serves a caller's own labels. Such a
+// key usually has no labels of its own, so the missing scope alone would not give it what it asks for.
+func adviseOperators(rt route, h handler) handler {
+	advice := fmt.Sprintf("This request serves only the key's own caller, and needs the scope %s. "+
+		"With the scope operator, use GET %s?callers=all to read the orders of all callers.", rt.scope, intentsPath)
+	if rt.all != nil {
+		advice = fmt.Sprintf("Add callers=all to the query to act as an operator. "+
+			"Without it, this request serves only the key's own caller, and needs the scope %s.", rt.scope)
+	}
+	return func(w http.ResponseWriter, r *request) error {
+		err := h(w, r)
+		refused, ok := errors.AsType[*problem.Error](err)
+		if ok && refused.Document.Code == problem.Forbidden && r.caller.Scopes.Has(caller.Operator) && !r.caller.Scopes.Has(rt.scope) {
+			return problem.Refuse(problem.Forbidden, advice)
+		}
+		return err
+	}
+}
+
 // listAllIntents is GET /v1/intents?callers=all.
 func (a *api) listAllIntents(w http.ResponseWriter, r *request) error {
 	if r.URL.Query().Has("idempotency_key") {
@@ -47,10 +67,10 @@ func (a *api) anyIntent(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	return a.writeIntent(w, r, found, newAnyIntentBody(found), newAnyEventBody)
 }
 
-// newAnyIntentBody tells an operator whose intent it is.
+// newAnyIntentBody tells an operator whose intent it is. It leaves out the metadata, which may be personal data.
 func newAnyIntentBody(i outbox.Intent) apicore.IntentBody {
 	body := apicore.NewIntentBody(i)
-	body.CallerID = i.CallerID
+	body.CallerID, body.Metadata = i.CallerID, nil
 	return body
 }
 

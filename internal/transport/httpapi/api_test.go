@@ -413,6 +413,7 @@ func (b *testBundle) stored(t *testing.T, o testOrder) (intents, jobs int) {
 
 // shareChanges gives the core the dependencies that a test has replaced.
 func (a *api) shareChanges() {
+	a.core.Carriers = a.carriers
 	a.core.Outbox = a.outbox
 	a.core.Orders.Outbox, a.core.Orders.Carriers, a.core.Orders.Now = a.outbox, a.carriers, a.core.Now
 }

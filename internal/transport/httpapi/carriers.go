@@ -11,6 +11,7 @@ type carrierBody struct {
 	Default      bool              `json:"default"`
 	Currency     string            `json:"currency"`
 	Services     []string          `json:"services"`
+	ServiceNames map[string]string `json:"service_names"`
 	Options      []carrier.Feature `json:"options"`
 	Packaging    []string          `json:"packaging"`
 	LabelFormats []carrier.Format  `json:"label_formats"`
@@ -27,6 +28,8 @@ type capabilitiesBody struct {
 	// Tracking is true if the account can track parcels, and TrackingEnabled if it is configured to.
 	Tracking        bool `json:"tracking"`
 	TrackingEnabled bool `json:"tracking_enabled"`
+
+	RatesByPostalCode bool `json:"rates_by_postal_code"`
 }
 
 func (a *api) capabilities(name string) capabilitiesBody {
@@ -39,6 +42,7 @@ func (a *api) capabilities(name string) capabilitiesBody {
 		body.Tracking = c.TrackingRules().BatchSize > 0
 	}
 	_, body.Manifests = account.(carrier.Manifester)
+	body.RatesByPostalCode = a.carriers.Limits(name).QuotesByPostalCode
 	return body
 }
 
@@ -47,9 +51,13 @@ func (a *api) listCarriers(w http.ResponseWriter, _ *request) error {
 	var carriers []carrierBody
 	for _, name := range a.carriers.Names() {
 		l := a.carriers.Limits(name)
+		names := make(map[string]string, len(l.Services))
+		for _, code := range l.Services {
+			names[code] = a.carriers.ServiceName(name, code)
+		}
 		carriers = append(carriers, carrierBody{
 			Name: name, Default: name == a.carriers.DefaultCarrier, Currency: l.Currency,
-			Services: l.Services, Options: l.Features, Packaging: l.Packaging,
+			Services: l.Services, ServiceNames: names, Options: l.Features, Packaging: l.Packaging,
 			LabelFormats: l.Formats, LabelSizes: l.LabelSizes, MaxWeightG: l.MaxWeight / carrier.Gram,
 			Capabilities: a.capabilities(name),
 		})

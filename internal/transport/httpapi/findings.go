@@ -134,7 +134,7 @@ func (r *decisionRequest) Validate(found *strictjson.Errors) {
 		found.Add("/finding_ids", fmt.Sprintf("must be an array of 1 to %d finding ids", maxLimit))
 	}
 	if d.Action = store.Action(value(r.Action)); d.Action != store.Note && d.Action.State() == "" {
-		found.Add("/action", "must be ack, dispute, credit, write_off, accept, reopen or note")
+		found.Add("/action", strictjson.NotOneOf(string(d.Action), "ack", "dispute", "credit", "write_off", "accept", "reopen", "note"))
 	}
 	requireWords(found, "/actor", r.Actor, maxActor)
 	requireWords(found, "/why", r.Why, maxWhy)

@@ -43,20 +43,13 @@ func (a *api) handoverRoutes() []route {
 	}
 }
 
-var idListDecoder = strictjson.NewDecoder(strictjson.Container[[]string])
-
-// readIDList is readChange for a body with an array of label ids.
+// readIDList is readChange for a body with an array of label ids, which may need a higher limit.
 func (a *api) readIDList(w http.ResponseWriter, r *request, limit int64, into strictjson.Validator) error {
 	body, err := a.readJSON(w, r, limit)
 	if err != nil {
 		return err
 	}
-	found, err := idListDecoder.Decode(body, into)
-	if err != nil {
-		return err
-	}
-	into.Validate(&found)
-	return found.Err()
+	return strictjson.Unmarshal(body, into)
 }
 
 // parseLabelIDs reads the field label_ids.

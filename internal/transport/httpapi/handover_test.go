@@ -165,7 +165,7 @@ func TestManifestRoutes(t *testing.T) {
 		b.api.carriers = loadFedEx(t)
 		b.postJSON(t, manifestsPath, "k", byIDs(id)).requireProblem(t, problem.ManifestBlocked)
 		require.Contains(t, b.get(t, "/v1/carriers").body,
-			`"capabilities":{"multi_piece":true,"max_pieces":40,"manifests":true,"tracking":false,"tracking_enabled":false}`)
+			`"capabilities":{"multi_piece":true,"max_pieces":40,"manifests":true,"tracking":false,"tracking_enabled":false,"rates_by_postal_code":true}`)
 	})
 }
 

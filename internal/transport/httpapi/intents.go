@@ -3,7 +3,9 @@ package httpapi
 import (
 	"encoding/json/v2"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 
 	"github.com/google/uuid"
 
@@ -20,6 +22,16 @@ func (a *api) intent(w http.ResponseWriter, r *request, id uuid.UUID) error {
 		return fmt.Errorf("reading label intent %s: %w", id, err)
 	}
 	return a.writeIntent(w, r, found, apicore.NewIntentBody(found), apicore.NewEventBody)
+}
+
+// storedOrder is GET /v1/intents/{intent_id}/order. It shows addresses, so it has no callers=all.
+func (a *api) storedOrder(w http.ResponseWriter, r *request, id uuid.UUID) error {
+	r.intent = id
+	stored, err := a.core.Orders.Stored(r.Context(), r.caller.ID, id)
+	if err != nil {
+		return err
+	}
+	return writeJSON(w, http.StatusOK, stored)
 }
 
 // cancel is DELETE /v1/intents/{intent_id}. It responds with 202 while a carrier call is unresolved.
@@ -39,8 +51,13 @@ func (a *api) cancel(w http.ResponseWriter, r *request, id uuid.UUID) error {
 
 // intentByKey is GET /v1/intents?idempotency_key=…, for a client that lost every answer.
 func (a *api) intentByKey(w http.ResponseWriter, r *request) error {
-	key, err := order.ParseKey(r.URL.Query()["idempotency_key"],
-		"Send idempotency_key for one intent. For a list, send limit or a filter such as state=in_doubt.")
+	given := r.URL.Query()
+	ifMissing := "Send idempotency_key for one intent. For a list, send limit or a filter such as state=in_doubt."
+	if len(given) > 0 && !given.Has("idempotency_key") { // A known parameter would have led to the list.
+		known := slices.Concat([]string{"idempotency_key"}, intentFilters, []string{"cursor", "limit"})
+		ifMissing = unknownParameter(slices.Min(slices.Collect(maps.Keys(given))), known) + " " + ifMissing
+	}
+	key, err := order.ParseKey(given["idempotency_key"], ifMissing)
 	if err != nil {
 		return err
 	}

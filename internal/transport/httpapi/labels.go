@@ -26,7 +26,7 @@ func (a *api) label(w http.ResponseWriter, r *request, id uuid.UUID) error {
 		w.WriteHeader(http.StatusNotModified)
 		return nil
 	}
-	writeBody(w, http.StatusOK, found.EncodeCurrent())
+	writeBody(w, http.StatusOK, a.core.LabelBody(r.caller.ID, found))
 	return nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +20,7 @@ import (
 	"waybill/internal/contract/problem"
 	"waybill/internal/contract/strictjson"
 	"waybill/internal/order"
+	"waybill/internal/platform/suggest"
 	"waybill/internal/transport/apicore"
 	"waybill/outbox"
 )
@@ -59,6 +61,7 @@ func (a *api) labelPage(
 	filter := outbox.LabelFilter{
 		Order:      q.text("order_id", order.MaxName),
 		Shop:       q.text("shop", order.MaxName),
+		AnyShop:    true,
 		VoidState:  q.oneOf("state", "the label's void_state", "none", "requested", "voided", "refused", "in_doubt"),
 		Carrier:    a.carriers.ID(q.text("carrier", order.MaxName)),
 		TrackingNo: q.text("tracking_no", maxTrackingNo),
@@ -74,7 +77,7 @@ func (a *api) labelPage(
 		return fmt.Errorf("listing %s: %w", what, err)
 	}
 	next := nextCursor(q, found, more, func(l outbox.Label) uuid.UUID { return l.ID })
-	return writePage(w, "labels", bodies(found, func(l outbox.Label) jsontext.Value { return l.EncodeCurrent() }), next)
+	return writePage(w, "labels", bodies(found, func(l outbox.Label) jsontext.Value { return a.core.LabelBody(r.caller.ID, l) }), next)
 }
 
 var intentFilters = []string{"order_id", "shop", "state", "carrier", "created_from", "created_to", "callers"}
@@ -105,6 +108,7 @@ func (a *api) listIntents(
 	filter := outbox.IntentFilter{
 		Order:   q.text("order_id", order.MaxName),
 		Shop:    q.text("shop", order.MaxName),
+		AnyShop: true,
 		State:   outbox.State(q.oneOf("state", "the intent's state", "pending", "in_doubt", "purchased", "rejected", "failed")),
 		Carrier: a.carriers.ID(q.text("carrier", order.MaxName)),
 		From:    q.time("created_from"),
@@ -140,13 +144,26 @@ func readParameters(u *url.URL, known ...string) (*query, error) {
 		given := values[name]
 		switch {
 		case !slices.Contains(known, name):
-			return nil, problem.Refuse(problem.InvalidRequest,
-				fmt.Sprintf("Unknown query parameter. Supported: %s.", cmp.Or(strings.Join(known, ", "), "none")))
+			return nil, problem.Refuse(problem.InvalidRequest, unknownParameter(name, known))
 		case len(given) != 1 || given[0] == "":
 			return nil, problem.Refuse(problem.InvalidRequest, fmt.Sprintf("Send the query parameter %s once, with a value.", name))
 		}
 	}
 	return &query{values: values}, nil
+}
+
+// plainName matches what can be repeated as a parameter's name. It is too short for an API key.
+var plainName = regexp.MustCompile(`^[\w.\[\]-]{1,24}$`)
+
+func unknownParameter(name string, known []string) string {
+	detail := "Unknown query parameter."
+	if plainName.MatchString(name) {
+		detail = fmt.Sprintf("Unknown query parameter %q.", name)
+	}
+	if nearest, ok := strictjson.NearestName(name, known); ok {
+		detail += fmt.Sprintf(" Did you mean %q?", nearest)
+	}
+	return fmt.Sprintf("%s Supported: %s.", detail, cmp.Or(strings.Join(known, ", "), "none"))
 }
 
 // readQuery is readParameters for a paged list, which also takes cursor and limit.
@@ -193,7 +210,7 @@ func (q *query) number(name string, most int64) int64 {
 func (q *query) oneOf(name, what string, known ...string) string {
 	text := strings.ToLower(q.values.Get(name))
 	if text != "" && !slices.Contains(known, text) {
-		q.refuse(fmt.Sprintf("%s is %s, one of: %s.", name, what, strings.Join(known, ", ")))
+		q.refuse(fmt.Sprintf("%s is %s, one of: %s.%s", name, what, strings.Join(known, ", "), suggest.Hint(text, known)))
 	}
 	return text
 }

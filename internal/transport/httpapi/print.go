@@ -18,7 +18,10 @@ import (
 const printsPath = "/v1/prints"
 
 type printRequest struct {
-	IDs    []string           `json:"ids"`
+	// LabelIDs is named as in the other requests that list labels. IDs is the same list under its first name.
+	LabelIDs []string `json:"label_ids"`
+	IDs      []string `json:"ids"`
+
 	Format strictjson.Keyword `json:"format"`
 	Forms  bool               `json:"forms"`
 
@@ -27,17 +30,29 @@ type printRequest struct {
 
 func (r *printRequest) format() carrier.Format { return cmp.Or(carrier.Format(r.Format), carrier.PDF) }
 
+// list returns the ids, and the pointer of the field that has them.
+func (r *printRequest) list() (ids []string, at string) {
+	if r.LabelIDs != nil {
+		return r.LabelIDs, "/label_ids"
+	}
+	return r.IDs, "/ids"
+}
+
 func (r *printRequest) Validate(found *strictjson.Errors) {
 	if f := r.format(); f != carrier.PDF && f != carrier.ZPL {
-		found.Add("/format", "must be pdf or zpl")
+		found.Add("/format", strictjson.NotOneOf(string(f), "pdf", "zpl"))
 	}
-	if len(r.IDs) == 0 || len(r.IDs) > printing.MaxLabels {
-		found.Add("/ids", fmt.Sprintf("must list 1 to %d labels", printing.MaxLabels))
+	if r.LabelIDs != nil && r.IDs != nil {
+		found.Add("/ids", "cannot be combined with label_ids, which is another name for it")
+	}
+	ids, at := r.list()
+	if len(ids) == 0 || len(ids) > printing.MaxLabels {
+		found.Add(at, fmt.Sprintf("must list 1 to %d labels", printing.MaxLabels))
 		return
 	}
-	for i, id := range r.IDs {
+	for i, id := range ids {
 		if uuid.Validate(id) != nil {
-			found.Add(fmt.Sprint("/ids/", i), "must be the id of a label or an intent")
+			found.Add(fmt.Sprint(at, "/", i), "must be the id of a label or an intent")
 		}
 	}
 }
@@ -49,7 +64,8 @@ func (a *api) printLabels(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	wave := printing.Request{CallerID: r.caller.ID, Format: body.format(), Forms: body.Forms}
-	for _, id := range body.IDs {
+	ids, at := body.list()
+	for _, id := range ids {
 		wave.IDs = append(wave.IDs, uuid.MustParse(id)) // Validate has parsed it.
 	}
 	err := a.printer.Print(r.Context(), wave, func(result printing.Result) error {
@@ -60,7 +76,7 @@ func (a *api) printLabels(w http.ResponseWriter, r *request) error {
 		return nil
 	})
 	if errors.Is(err, printing.ErrInvalid) {
-		return apicore.InvalidField("/ids", err.Error(), "The labels are too large for one request.")
+		return apicore.InvalidField(at, err.Error(), "The labels are too large for one request.")
 	}
 	return err
 }

@@ -83,6 +83,6 @@ func (a *api) change(
 	if wanted.Void && label.VoidState == outbox.VoidRequested {
 		status = http.StatusAccepted
 	}
-	writeBody(w, status, label.EncodeCurrent())
+	writeBody(w, status, a.core.LabelBody(r.caller.ID, label))
 	return nil
 }

@@ -50,6 +50,7 @@ func (a *api) routes() []route {
 		{http.MethodPost, printsPath, caller.LabelsRead, a.printLabels, nil},
 		{http.MethodGet, intentsPath, caller.LabelsRead, a.intents, a.listAllIntents},
 		{http.MethodGet, intentRoute, caller.LabelsRead, withID("intent_id", a.intent), withID("intent_id", a.anyIntent)},
+		{http.MethodGet, intentRoute + "/order", caller.LabelsRead, withID("intent_id", a.storedOrder), nil},
 		{http.MethodPost, intentRoute + "/settle", caller.Operator, a.limited(withID("intent_id", a.settle)), nil},
 		{http.MethodDelete, intentRoute, caller.LabelsWrite, a.limited(withID("intent_id", a.cancel)), nil},
 		{http.MethodGet, "/v1/discarded-labels", caller.Operator, a.listDiscardedLabels, nil},
@@ -84,6 +85,9 @@ func (a *api) newMux(routes []route) http.Handler {
 		}
 		if rt.all != nil {
 			h = a.byCallers(h, rt.all)
+		}
+		if rt.scope == caller.LabelsRead || rt.scope == caller.LabelsWrite {
+			h = adviseOperators(rt, h)
 		}
 		if byPath[rt.path] == nil {
 			byPath[rt.path] = map[string]http.Handler{}

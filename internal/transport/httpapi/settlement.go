@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json/v2"
 	"errors"
@@ -71,7 +72,7 @@ func (r *settleRequest) Validate(found *strictjson.Errors) {
 			found.Add("", "must not describe a label unless the verdict is bought")
 		}
 	default:
-		found.Add("/verdict", "must be bought, not_bought_try_again or not_bought_give_up")
+		found.Add("/verdict", strictjson.NotOneOf(string(value(r.Verdict)), "bought", "not_bought_try_again", "not_bought_give_up"))
 	}
 }
 
@@ -157,6 +158,10 @@ func (a *api) settle(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	if err := a.readChange(w, r, &body); err != nil {
 		return err
 	}
+	label, err := a.settledLabel(r, id, &body)
+	if err != nil {
+		return fmt.Errorf("settling: %w", err)
+	}
 	settled, err := a.outbox.SettleOnce(r.Context(), outbox.SettlementKey{
 		CallerID: r.caller.ID, Key: key, Fingerprint: body.fingerprint(intentsPath + "/" + id.String() + "/settle"),
 	}, outbox.Settlement{
@@ -165,7 +170,7 @@ func (a *api) settle(w http.ResponseWriter, r *request, id uuid.UUID) error {
 		Attempts: int(value(body.Attempts)),
 		Account:  value(body.Account),
 		Carrier:  value(body.Carrier),
-		Label:    body.label(),
+		Label:    label,
 
 		OtherPieces: strings.Join(body.OtherTrackingNos, " "),
 		// The key tells whose word it is, the body which person's.
@@ -192,6 +197,20 @@ func (a *api) settle(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	return writeJSON(w, http.StatusOK, settledBody{
 		IntentID: settled.IntentID.String(), Verdict: settled.Verdict, State: settled.State(), LabelID: apicore.IDString(settled.LabelID),
 	})
+}
+
+// settledLabel returns the label that a settlement describes, or nil. A service's name is replaced by its code.
+func (a *api) settledLabel(r *request, id uuid.UUID, body *settleRequest) (*carrier.Label, error) {
+	label := body.label()
+	if label == nil {
+		return nil, nil
+	}
+	intent, err := a.outbox.AnyIntent(r.Context(), id)
+	if err != nil && !errors.Is(err, outbox.ErrNotFound) { // The settlement reports that, after it has looked at its key.
+		return nil, err
+	}
+	label.Service = a.carriers.ServiceCode(cmp.Or(value(body.Carrier), intent.Carrier), label.Service)
+	return label, nil
 }
 
 // ExplainNotSettleable gives the cause of [outbox.ErrNotSettleable] for a settlement that was based

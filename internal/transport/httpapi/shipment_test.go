@@ -47,7 +47,7 @@ func TestRates(t *testing.T) {
 	set.Respond("/usps/shipments", http.StatusForbidden, nil)
 	got := gjson.Parse(quote("signature", `"adult"`).body)
 	require.JSONEq(t, `[["easyship","invalid_shipment"],["fedex","carrier_error"],["ups","throttled"],["usps","not_supported"]]`, got.Get("errors.#.[carrier,code]").Raw)
-	require.JSONEq(t, `{"carrier":"easypost","service":"GroundAdvantage","cost_cents":645,"currency":"USD","delivery_days":4}`, got.Get("rates.0").Raw)
+	require.JSONEq(t, `{"carrier":"easypost","service":"GroundAdvantage","service_name":"GroundAdvantage","cost_cents":645,"currency":"USD","delivery_days":4}`, got.Get("rates.0").Raw)
 	require.JSONEq(t, `[645,1590,3050]`, gjson.Get(quote("carriers", `["sim", "sim"]`).body, "rates.#.cost_cents").Raw)
 	require.Equal(t, []string{"/weight_g", "/carriers/0"}, pointers(quote("carriers", `["dove"]`, "weight_g", "0").requireProblem(t, problem.InvalidRequest)))
 	require.Empty(t, set.Sim.Entries())

@@ -66,7 +66,7 @@ func (a *api) listUnused(w http.ResponseWriter, r *request) error {
 	}
 	body := unusedPage{NextCursor: nextCursor(q, found, more, func(u outbox.UnusedLabel) uuid.UUID { return u.ID })}
 	for _, u := range found {
-		body.Labels = append(body.Labels, unusedBody{u.EncodeCurrent(), u.CallerID, u.ShipDate, u.RefundBy})
+		body.Labels = append(body.Labels, unusedBody{a.core.LabelBody(r.caller.ID, u.Label), u.CallerID, u.ShipDate, u.RefundBy})
 	}
 	for _, total := range totals {
 		body.Totals = append(body.Totals, unusedTotalBody(total))
@@ -145,7 +145,7 @@ type voidResultBody struct {
 // voidLabels is POST /v1/voids. It needs no idempotency key, because a repeat finds nothing to change.
 func (a *api) voidLabels(w http.ResponseWriter, r *request) error {
 	var body voidsRequest
-	if err := a.readIDList(w, r, order.MaxBody, &body); err != nil {
+	if err := a.readChange(w, r, &body); err != nil {
 		return err
 	}
 	results, err := a.outbox.VoidLabels(r.audited(), r.scope(), body.ids)

@@ -192,7 +192,9 @@ type Intent struct {
 	// True once the order's personal data has been erased.
 	Erased bool `protobuf:"varint,29,opt,name=erased,proto3" json:"erased,omitempty"`
 	// The last 200 entries, oldest first.
-	Timeline      []*TimelineEntry `protobuf:"bytes,30,rep,name=timeline,proto3" json:"timeline,omitempty"`
+	Timeline []*TimelineEntry `protobuf:"bytes,30,rep,name=timeline,proto3" json:"timeline,omitempty"`
+	// The order's metadata, until the order is erased.
+	Metadata      map[string]string `protobuf:"bytes,31,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -437,6 +439,13 @@ func (x *Intent) GetTimeline() []*TimelineEntry {
 	return nil
 }
 
+func (x *Intent) GetMetadata() map[string]string {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
 // What a queued order waits for.
 type Waiting struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -630,7 +639,7 @@ const file_waybill_v1_intent_proto_rawDesc = "" +
 	"\rPendingIntent\x12\x1b\n" +
 	"\tintent_id\x18\x01 \x01(\tR\bintentId\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.waybill.v1.IntentStateR\x05state\x12#\n" +
-	"\raccount_state\x18\x03 \x01(\tR\faccountState\"\xed\b\n" +
+	"\raccount_state\x18\x03 \x01(\tR\faccountState\"\xe8\t\n" +
 	"\x06Intent\x12\x1b\n" +
 	"\tintent_id\x18\x01 \x01(\tR\bintentId\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.waybill.v1.IntentStateR\x05state\x12\x19\n" +
@@ -668,7 +677,11 @@ const file_waybill_v1_intent_proto_rawDesc = "" +
 	"normalized\x18\x1c \x03(\tR\n" +
 	"normalized\x12\x16\n" +
 	"\x06erased\x18\x1d \x01(\bR\x06erased\x125\n" +
-	"\btimeline\x18\x1e \x03(\v2\x19.waybill.v1.TimelineEntryR\btimeline\"\x8d\x01\n" +
+	"\btimeline\x18\x1e \x03(\v2\x19.waybill.v1.TimelineEntryR\btimeline\x12<\n" +
+	"\bmetadata\x18\x1f \x03(\v2 .waybill.v1.Intent.MetadataEntryR\bmetadata\x1a;\n" +
+	"\rMetadataEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8d\x01\n" +
 	"\aWaiting\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\acarrier\x18\x02 \x01(\tR\acarrier\x12\x19\n" +
@@ -711,32 +724,34 @@ func file_waybill_v1_intent_proto_rawDescGZIP() []byte {
 }
 
 var file_waybill_v1_intent_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_waybill_v1_intent_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_waybill_v1_intent_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_waybill_v1_intent_proto_goTypes = []any{
 	(IntentState)(0),              // 0: waybill.v1.IntentState
 	(*PendingIntent)(nil),         // 1: waybill.v1.PendingIntent
 	(*Intent)(nil),                // 2: waybill.v1.Intent
 	(*Waiting)(nil),               // 3: waybill.v1.Waiting
 	(*TimelineEntry)(nil),         // 4: waybill.v1.TimelineEntry
-	(Priority)(0),                 // 5: waybill.v1.Priority
-	(*timestamppb.Timestamp)(nil), // 6: google.protobuf.Timestamp
+	nil,                           // 5: waybill.v1.Intent.MetadataEntry
+	(Priority)(0),                 // 6: waybill.v1.Priority
+	(*timestamppb.Timestamp)(nil), // 7: google.protobuf.Timestamp
 }
 var file_waybill_v1_intent_proto_depIdxs = []int32{
 	0,  // 0: waybill.v1.PendingIntent.state:type_name -> waybill.v1.IntentState
 	0,  // 1: waybill.v1.Intent.state:type_name -> waybill.v1.IntentState
-	5,  // 2: waybill.v1.Intent.priority:type_name -> waybill.v1.Priority
-	6,  // 3: waybill.v1.Intent.created_at:type_name -> google.protobuf.Timestamp
-	6,  // 4: waybill.v1.Intent.buy_by:type_name -> google.protobuf.Timestamp
-	6,  // 5: waybill.v1.Intent.finished_at:type_name -> google.protobuf.Timestamp
+	6,  // 2: waybill.v1.Intent.priority:type_name -> waybill.v1.Priority
+	7,  // 3: waybill.v1.Intent.created_at:type_name -> google.protobuf.Timestamp
+	7,  // 4: waybill.v1.Intent.buy_by:type_name -> google.protobuf.Timestamp
+	7,  // 5: waybill.v1.Intent.finished_at:type_name -> google.protobuf.Timestamp
 	3,  // 6: waybill.v1.Intent.waiting:type_name -> waybill.v1.Waiting
-	6,  // 7: waybill.v1.Intent.next_search_at:type_name -> google.protobuf.Timestamp
+	7,  // 7: waybill.v1.Intent.next_search_at:type_name -> google.protobuf.Timestamp
 	4,  // 8: waybill.v1.Intent.timeline:type_name -> waybill.v1.TimelineEntry
-	6,  // 9: waybill.v1.TimelineEntry.at:type_name -> google.protobuf.Timestamp
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	5,  // 9: waybill.v1.Intent.metadata:type_name -> waybill.v1.Intent.MetadataEntry
+	7,  // 10: waybill.v1.TimelineEntry.at:type_name -> google.protobuf.Timestamp
+	11, // [11:11] is the sub-list for method output_type
+	11, // [11:11] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_waybill_v1_intent_proto_init() }
@@ -753,7 +768,7 @@ func file_waybill_v1_intent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_waybill_v1_intent_proto_rawDesc), len(file_waybill_v1_intent_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   4,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

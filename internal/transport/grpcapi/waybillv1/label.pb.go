@@ -166,7 +166,7 @@ type Label struct {
 	Warning string `protobuf:"bytes,17,opt,name=warning,proto3" json:"warning,omitempty"`
 	// Empty unless the label has several pieces.
 	Pieces []*LabelPiece `protobuf:"bytes,18,rep,name=pieces,proto3" json:"pieces,omitempty"`
-	// This and the following fields can change, so only GetLabel and VoidLabel set them.
+	// Only GetLabel and VoidLabel set this and the following fields, because they are not part of the saved response.
 	VoidState VoidState `protobuf:"varint,19,opt,name=void_state,json=voidState,proto3,enum=waybill.v1.VoidState" json:"void_state,omitempty"`
 	// The carrier's code if it refused a void, and a description of the void's result.
 	VoidCode    string `protobuf:"bytes,20,opt,name=void_code,json=voidCode,proto3" json:"void_code,omitempty"`
@@ -182,7 +182,17 @@ type Label struct {
 	Revision   int64  `protobuf:"varint,27,opt,name=revision,proto3" json:"revision,omitempty"`
 	ManifestId string `protobuf:"bytes,28,opt,name=manifest_id,json=manifestId,proto3" json:"manifest_id,omitempty"`
 	// Unset unless the account has tracking.
-	Scan          *Scan `protobuf:"bytes,29,opt,name=scan,proto3" json:"scan,omitempty"`
+	Scan *Scan `protobuf:"bytes,29,opt,name=scan,proto3" json:"scan,omitempty"`
+	// `active`, `voiding`, `voided` or `discarded`. Ship only with an active label.
+	Status string `protobuf:"bytes,30,opt,name=status,proto3" json:"status,omitempty"`
+	// The readable name of the service, such as `ground` for UPS's `03`. It is the code if that is readable.
+	ServiceName string `protobuf:"bytes,31,opt,name=service_name,json=serviceName,proto3" json:"service_name,omitempty"`
+	// The carrier's estimate at the time of the purchase: days in transit, and a date as YYYY-MM-DD. Each is unset if
+	// the carrier did not give it.
+	DeliveryDays int32  `protobuf:"varint,32,opt,name=delivery_days,json=deliveryDays,proto3" json:"delivery_days,omitempty"`
+	DeliveryDate string `protobuf:"bytes,33,opt,name=delivery_date,json=deliveryDate,proto3" json:"delivery_date,omitempty"`
+	// The order's metadata, until the order is erased.
+	Metadata      map[string]string `protobuf:"bytes,34,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -420,6 +430,41 @@ func (x *Label) GetScan() *Scan {
 	return nil
 }
 
+func (x *Label) GetStatus() string {
+	if x != nil {
+		return x.Status
+	}
+	return ""
+}
+
+func (x *Label) GetServiceName() string {
+	if x != nil {
+		return x.ServiceName
+	}
+	return ""
+}
+
+func (x *Label) GetDeliveryDays() int32 {
+	if x != nil {
+		return x.DeliveryDays
+	}
+	return 0
+}
+
+func (x *Label) GetDeliveryDate() string {
+	if x != nil {
+		return x.DeliveryDate
+	}
+	return ""
+}
+
+func (x *Label) GetMetadata() map[string]string {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
 // One piece of a multi-piece label.
 type LabelPiece struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -611,7 +656,7 @@ var File_waybill_v1_label_proto protoreflect.FileDescriptor
 const file_waybill_v1_label_proto_rawDesc = "" +
 	"\n" +
 	"\x16waybill/v1/label.proto\x12\n" +
-	"waybill.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16waybill/v1/order.proto\"\xc9\a\n" +
+	"waybill.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16waybill/v1/order.proto\"\xc8\t\n" +
 	"\x05Label\x12\x19\n" +
 	"\blabel_id\x18\x01 \x01(\tR\alabelId\x12\x1b\n" +
 	"\tintent_id\x18\x02 \x01(\tR\bintentId\x12\x19\n" +
@@ -646,7 +691,15 @@ const file_waybill_v1_label_proto_rawDesc = "" +
 	"\brevision\x18\x1b \x01(\x03R\brevision\x12\x1f\n" +
 	"\vmanifest_id\x18\x1c \x01(\tR\n" +
 	"manifestId\x12$\n" +
-	"\x04scan\x18\x1d \x01(\v2\x10.waybill.v1.ScanR\x04scanB\r\n" +
+	"\x04scan\x18\x1d \x01(\v2\x10.waybill.v1.ScanR\x04scan\x12\x16\n" +
+	"\x06status\x18\x1e \x01(\tR\x06status\x12!\n" +
+	"\fservice_name\x18\x1f \x01(\tR\vserviceName\x12#\n" +
+	"\rdelivery_days\x18  \x01(\x05R\fdeliveryDays\x12#\n" +
+	"\rdelivery_date\x18! \x01(\tR\fdeliveryDate\x12;\n" +
+	"\bmetadata\x18\" \x03(\v2\x1f.waybill.v1.Label.MetadataEntryR\bmetadata\x1a;\n" +
+	"\rMetadataEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\r\n" +
 	"\v_cost_cents\"e\n" +
 	"\n" +
 	"LabelPiece\x12\x19\n" +
@@ -695,7 +748,7 @@ func file_waybill_v1_label_proto_rawDescGZIP() []byte {
 }
 
 var file_waybill_v1_label_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_waybill_v1_label_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_waybill_v1_label_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_waybill_v1_label_proto_goTypes = []any{
 	(VoidState)(0),                // 0: waybill.v1.VoidState
 	(Scan_State)(0),               // 1: waybill.v1.Scan.State
@@ -703,23 +756,25 @@ var file_waybill_v1_label_proto_goTypes = []any{
 	(*LabelPiece)(nil),            // 3: waybill.v1.LabelPiece
 	(*Scan)(nil),                  // 4: waybill.v1.Scan
 	(*Document)(nil),              // 5: waybill.v1.Document
-	(LabelFormat)(0),              // 6: waybill.v1.LabelFormat
-	(*timestamppb.Timestamp)(nil), // 7: google.protobuf.Timestamp
+	nil,                           // 6: waybill.v1.Label.MetadataEntry
+	(LabelFormat)(0),              // 7: waybill.v1.LabelFormat
+	(*timestamppb.Timestamp)(nil), // 8: google.protobuf.Timestamp
 }
 var file_waybill_v1_label_proto_depIdxs = []int32{
-	6, // 0: waybill.v1.Label.label_format:type_name -> waybill.v1.LabelFormat
-	7, // 1: waybill.v1.Label.bought_at:type_name -> google.protobuf.Timestamp
+	7, // 0: waybill.v1.Label.label_format:type_name -> waybill.v1.LabelFormat
+	8, // 1: waybill.v1.Label.bought_at:type_name -> google.protobuf.Timestamp
 	3, // 2: waybill.v1.Label.pieces:type_name -> waybill.v1.LabelPiece
 	0, // 3: waybill.v1.Label.void_state:type_name -> waybill.v1.VoidState
 	4, // 4: waybill.v1.Label.scan:type_name -> waybill.v1.Scan
-	1, // 5: waybill.v1.Scan.state:type_name -> waybill.v1.Scan.State
-	7, // 6: waybill.v1.Scan.checked_at:type_name -> google.protobuf.Timestamp
-	7, // 7: waybill.v1.Scan.scanned_at:type_name -> google.protobuf.Timestamp
-	8, // [8:8] is the sub-list for method output_type
-	8, // [8:8] is the sub-list for method input_type
-	8, // [8:8] is the sub-list for extension type_name
-	8, // [8:8] is the sub-list for extension extendee
-	0, // [0:8] is the sub-list for field type_name
+	6, // 5: waybill.v1.Label.metadata:type_name -> waybill.v1.Label.MetadataEntry
+	1, // 6: waybill.v1.Scan.state:type_name -> waybill.v1.Scan.State
+	8, // 7: waybill.v1.Scan.checked_at:type_name -> google.protobuf.Timestamp
+	8, // 8: waybill.v1.Scan.scanned_at:type_name -> google.protobuf.Timestamp
+	9, // [9:9] is the sub-list for method output_type
+	9, // [9:9] is the sub-list for method input_type
+	9, // [9:9] is the sub-list for extension type_name
+	9, // [9:9] is the sub-list for extension extendee
+	0, // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_waybill_v1_label_proto_init() }
@@ -735,7 +790,7 @@ func file_waybill_v1_label_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_waybill_v1_label_proto_rawDesc), len(file_waybill_v1_label_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   4,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

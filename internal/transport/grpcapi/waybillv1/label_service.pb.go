@@ -642,6 +642,125 @@ func (x *GetIntentResponse) GetIntent() *Intent {
 	return nil
 }
 
+// The request of GetOrder.
+type GetOrderRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	IntentId      string                 `protobuf:"bytes,1,opt,name=intent_id,json=intentId,proto3" json:"intent_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetOrderRequest) Reset() {
+	*x = GetOrderRequest{}
+	mi := &file_waybill_v1_label_service_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetOrderRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetOrderRequest) ProtoMessage() {}
+
+func (x *GetOrderRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_waybill_v1_label_service_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetOrderRequest.ProtoReflect.Descriptor instead.
+func (*GetOrderRequest) Descriptor() ([]byte, []int) {
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *GetOrderRequest) GetIntentId() string {
+	if x != nil {
+		return x.IntentId
+	}
+	return ""
+}
+
+// The response of GetOrder.
+type GetOrderResponse struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	IntentId string                 `protobuf:"bytes,1,opt,name=intent_id,json=intentId,proto3" json:"intent_id,omitempty"`
+	// The order as the carrier is sent it: normalised, and with its defaults filled in. Its id is always in order_id.
+	// It is not the request that was sent, so do not use it for a retry.
+	Order *Order `protobuf:"bytes,2,opt,name=order,proto3" json:"order,omitempty"`
+	// The readable name of the order's service.
+	ServiceName string `protobuf:"bytes,3,opt,name=service_name,json=serviceName,proto3" json:"service_name,omitempty"`
+	// True once the order has been erased or archived. It then has no addresses, pieces, options, alternatives or
+	// metadata.
+	Erased        bool `protobuf:"varint,4,opt,name=erased,proto3" json:"erased,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetOrderResponse) Reset() {
+	*x = GetOrderResponse{}
+	mi := &file_waybill_v1_label_service_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetOrderResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetOrderResponse) ProtoMessage() {}
+
+func (x *GetOrderResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_waybill_v1_label_service_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetOrderResponse.ProtoReflect.Descriptor instead.
+func (*GetOrderResponse) Descriptor() ([]byte, []int) {
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *GetOrderResponse) GetIntentId() string {
+	if x != nil {
+		return x.IntentId
+	}
+	return ""
+}
+
+func (x *GetOrderResponse) GetOrder() *Order {
+	if x != nil {
+		return x.Order
+	}
+	return nil
+}
+
+func (x *GetOrderResponse) GetServiceName() string {
+	if x != nil {
+		return x.ServiceName
+	}
+	return ""
+}
+
+func (x *GetOrderResponse) GetErased() bool {
+	if x != nil {
+		return x.Erased
+	}
+	return false
+}
+
 // The request of CancelIntent.
 type CancelIntentRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -652,7 +771,7 @@ type CancelIntentRequest struct {
 
 func (x *CancelIntentRequest) Reset() {
 	*x = CancelIntentRequest{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[9]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -664,7 +783,7 @@ func (x *CancelIntentRequest) String() string {
 func (*CancelIntentRequest) ProtoMessage() {}
 
 func (x *CancelIntentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[9]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -677,7 +796,7 @@ func (x *CancelIntentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelIntentRequest.ProtoReflect.Descriptor instead.
 func (*CancelIntentRequest) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{9}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CancelIntentRequest) GetIntentId() string {
@@ -698,7 +817,7 @@ type CancelIntentResponse struct {
 
 func (x *CancelIntentResponse) Reset() {
 	*x = CancelIntentResponse{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[10]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -710,7 +829,7 @@ func (x *CancelIntentResponse) String() string {
 func (*CancelIntentResponse) ProtoMessage() {}
 
 func (x *CancelIntentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[10]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -723,7 +842,7 @@ func (x *CancelIntentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelIntentResponse.ProtoReflect.Descriptor instead.
 func (*CancelIntentResponse) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{10}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CancelIntentResponse) GetIntent() *Intent {
@@ -743,7 +862,7 @@ type GetLabelRequest struct {
 
 func (x *GetLabelRequest) Reset() {
 	*x = GetLabelRequest{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[11]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -755,7 +874,7 @@ func (x *GetLabelRequest) String() string {
 func (*GetLabelRequest) ProtoMessage() {}
 
 func (x *GetLabelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[11]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -768,7 +887,7 @@ func (x *GetLabelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLabelRequest.ProtoReflect.Descriptor instead.
 func (*GetLabelRequest) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{11}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GetLabelRequest) GetLabelId() string {
@@ -788,7 +907,7 @@ type GetLabelResponse struct {
 
 func (x *GetLabelResponse) Reset() {
 	*x = GetLabelResponse{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[12]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -800,7 +919,7 @@ func (x *GetLabelResponse) String() string {
 func (*GetLabelResponse) ProtoMessage() {}
 
 func (x *GetLabelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[12]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -813,7 +932,7 @@ func (x *GetLabelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLabelResponse.ProtoReflect.Descriptor instead.
 func (*GetLabelResponse) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{12}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GetLabelResponse) GetLabel() *Label {
@@ -837,7 +956,7 @@ type GetDocumentRequest struct {
 
 func (x *GetDocumentRequest) Reset() {
 	*x = GetDocumentRequest{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[13]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -849,7 +968,7 @@ func (x *GetDocumentRequest) String() string {
 func (*GetDocumentRequest) ProtoMessage() {}
 
 func (x *GetDocumentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[13]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -862,7 +981,7 @@ func (x *GetDocumentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDocumentRequest.ProtoReflect.Descriptor instead.
 func (*GetDocumentRequest) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{13}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetDocumentRequest) GetLabelId() string {
@@ -897,7 +1016,7 @@ type GetDocumentResponse struct {
 
 func (x *GetDocumentResponse) Reset() {
 	*x = GetDocumentResponse{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[14]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -909,7 +1028,7 @@ func (x *GetDocumentResponse) String() string {
 func (*GetDocumentResponse) ProtoMessage() {}
 
 func (x *GetDocumentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[14]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -922,7 +1041,7 @@ func (x *GetDocumentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDocumentResponse.ProtoReflect.Descriptor instead.
 func (*GetDocumentResponse) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{14}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetDocumentResponse) GetDocument() *Document {
@@ -949,7 +1068,7 @@ type VoidLabelRequest struct {
 
 func (x *VoidLabelRequest) Reset() {
 	*x = VoidLabelRequest{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[15]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -961,7 +1080,7 @@ func (x *VoidLabelRequest) String() string {
 func (*VoidLabelRequest) ProtoMessage() {}
 
 func (x *VoidLabelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[15]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -974,7 +1093,7 @@ func (x *VoidLabelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidLabelRequest.ProtoReflect.Descriptor instead.
 func (*VoidLabelRequest) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{15}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *VoidLabelRequest) GetLabelId() string {
@@ -994,7 +1113,7 @@ type VoidLabelResponse struct {
 
 func (x *VoidLabelResponse) Reset() {
 	*x = VoidLabelResponse{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[16]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1006,7 +1125,7 @@ func (x *VoidLabelResponse) String() string {
 func (*VoidLabelResponse) ProtoMessage() {}
 
 func (x *VoidLabelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[16]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1019,7 +1138,7 @@ func (x *VoidLabelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidLabelResponse.ProtoReflect.Descriptor instead.
 func (*VoidLabelResponse) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{16}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *VoidLabelResponse) GetLabel() *Label {
@@ -1073,7 +1192,14 @@ const file_waybill_v1_label_service_proto_rawDesc = "" +
 	"request_id\x18\x02 \x01(\tH\x00R\trequestIdB\x05\n" +
 	"\x03key\"?\n" +
 	"\x11GetIntentResponse\x12*\n" +
-	"\x06intent\x18\x01 \x01(\v2\x12.waybill.v1.IntentR\x06intent\"2\n" +
+	"\x06intent\x18\x01 \x01(\v2\x12.waybill.v1.IntentR\x06intent\".\n" +
+	"\x0fGetOrderRequest\x12\x1b\n" +
+	"\tintent_id\x18\x01 \x01(\tR\bintentId\"\x93\x01\n" +
+	"\x10GetOrderResponse\x12\x1b\n" +
+	"\tintent_id\x18\x01 \x01(\tR\bintentId\x12'\n" +
+	"\x05order\x18\x02 \x01(\v2\x11.waybill.v1.OrderR\x05order\x12!\n" +
+	"\fservice_name\x18\x03 \x01(\tR\vserviceName\x12\x16\n" +
+	"\x06erased\x18\x04 \x01(\bR\x06erased\"2\n" +
 	"\x13CancelIntentRequest\x12\x1b\n" +
 	"\tintent_id\x18\x01 \x01(\tR\bintentId\"B\n" +
 	"\x14CancelIntentResponse\x12*\n" +
@@ -1093,11 +1219,12 @@ const file_waybill_v1_label_service_proto_rawDesc = "" +
 	"\x10VoidLabelRequest\x12\x19\n" +
 	"\blabel_id\x18\x01 \x01(\tR\alabelId\"<\n" +
 	"\x11VoidLabelResponse\x12'\n" +
-	"\x05label\x18\x01 \x01(\v2\x11.waybill.v1.LabelR\x05label2\xe1\x04\n" +
+	"\x05label\x18\x01 \x01(\v2\x11.waybill.v1.LabelR\x05label2\xad\x05\n" +
 	"\fLabelService\x12S\n" +
 	"\vCreateLabel\x12\x1e.waybill.v1.CreateLabelRequest\x1a\x1f.waybill.v1.CreateLabelResponse\"\x03\x90\x02\x02\x12e\n" +
 	"\x11BatchCreateLabels\x12$.waybill.v1.BatchCreateLabelsRequest\x1a%.waybill.v1.BatchCreateLabelsResponse\"\x03\x90\x02\x02\x12M\n" +
-	"\tGetIntent\x12\x1c.waybill.v1.GetIntentRequest\x1a\x1d.waybill.v1.GetIntentResponse\"\x03\x90\x02\x01\x12V\n" +
+	"\tGetIntent\x12\x1c.waybill.v1.GetIntentRequest\x1a\x1d.waybill.v1.GetIntentResponse\"\x03\x90\x02\x01\x12J\n" +
+	"\bGetOrder\x12\x1b.waybill.v1.GetOrderRequest\x1a\x1c.waybill.v1.GetOrderResponse\"\x03\x90\x02\x01\x12V\n" +
 	"\fCancelIntent\x12\x1f.waybill.v1.CancelIntentRequest\x1a .waybill.v1.CancelIntentResponse\"\x03\x90\x02\x02\x12J\n" +
 	"\bGetLabel\x12\x1b.waybill.v1.GetLabelRequest\x1a\x1c.waybill.v1.GetLabelResponse\"\x03\x90\x02\x01\x12S\n" +
 	"\vGetDocument\x12\x1e.waybill.v1.GetDocumentRequest\x1a\x1f.waybill.v1.GetDocumentResponse\"\x03\x90\x02\x01\x12M\n" +
@@ -1118,7 +1245,7 @@ func file_waybill_v1_label_service_proto_rawDescGZIP() []byte {
 	return file_waybill_v1_label_service_proto_rawDescData
 }
 
-var file_waybill_v1_label_service_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_waybill_v1_label_service_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_waybill_v1_label_service_proto_goTypes = []any{
 	(*CreateLabelRequest)(nil),        // 0: waybill.v1.CreateLabelRequest
 	(*CreateLabelResponse)(nil),       // 1: waybill.v1.CreateLabelResponse
@@ -1129,57 +1256,62 @@ var file_waybill_v1_label_service_proto_goTypes = []any{
 	(*Status)(nil),                    // 6: waybill.v1.Status
 	(*GetIntentRequest)(nil),          // 7: waybill.v1.GetIntentRequest
 	(*GetIntentResponse)(nil),         // 8: waybill.v1.GetIntentResponse
-	(*CancelIntentRequest)(nil),       // 9: waybill.v1.CancelIntentRequest
-	(*CancelIntentResponse)(nil),      // 10: waybill.v1.CancelIntentResponse
-	(*GetLabelRequest)(nil),           // 11: waybill.v1.GetLabelRequest
-	(*GetLabelResponse)(nil),          // 12: waybill.v1.GetLabelResponse
-	(*GetDocumentRequest)(nil),        // 13: waybill.v1.GetDocumentRequest
-	(*GetDocumentResponse)(nil),       // 14: waybill.v1.GetDocumentResponse
-	(*VoidLabelRequest)(nil),          // 15: waybill.v1.VoidLabelRequest
-	(*VoidLabelResponse)(nil),         // 16: waybill.v1.VoidLabelResponse
-	(*Order)(nil),                     // 17: waybill.v1.Order
-	(*Label)(nil),                     // 18: waybill.v1.Label
-	(*PendingIntent)(nil),             // 19: waybill.v1.PendingIntent
-	(*anypb.Any)(nil),                 // 20: google.protobuf.Any
-	(*Intent)(nil),                    // 21: waybill.v1.Intent
-	(*Document)(nil),                  // 22: waybill.v1.Document
+	(*GetOrderRequest)(nil),           // 9: waybill.v1.GetOrderRequest
+	(*GetOrderResponse)(nil),          // 10: waybill.v1.GetOrderResponse
+	(*CancelIntentRequest)(nil),       // 11: waybill.v1.CancelIntentRequest
+	(*CancelIntentResponse)(nil),      // 12: waybill.v1.CancelIntentResponse
+	(*GetLabelRequest)(nil),           // 13: waybill.v1.GetLabelRequest
+	(*GetLabelResponse)(nil),          // 14: waybill.v1.GetLabelResponse
+	(*GetDocumentRequest)(nil),        // 15: waybill.v1.GetDocumentRequest
+	(*GetDocumentResponse)(nil),       // 16: waybill.v1.GetDocumentResponse
+	(*VoidLabelRequest)(nil),          // 17: waybill.v1.VoidLabelRequest
+	(*VoidLabelResponse)(nil),         // 18: waybill.v1.VoidLabelResponse
+	(*Order)(nil),                     // 19: waybill.v1.Order
+	(*Label)(nil),                     // 20: waybill.v1.Label
+	(*PendingIntent)(nil),             // 21: waybill.v1.PendingIntent
+	(*anypb.Any)(nil),                 // 22: google.protobuf.Any
+	(*Intent)(nil),                    // 23: waybill.v1.Intent
+	(*Document)(nil),                  // 24: waybill.v1.Document
 }
 var file_waybill_v1_label_service_proto_depIdxs = []int32{
-	17, // 0: waybill.v1.CreateLabelRequest.order:type_name -> waybill.v1.Order
-	18, // 1: waybill.v1.CreateLabelResponse.label:type_name -> waybill.v1.Label
-	19, // 2: waybill.v1.CreateLabelResponse.intent:type_name -> waybill.v1.PendingIntent
+	19, // 0: waybill.v1.CreateLabelRequest.order:type_name -> waybill.v1.Order
+	20, // 1: waybill.v1.CreateLabelResponse.label:type_name -> waybill.v1.Label
+	21, // 2: waybill.v1.CreateLabelResponse.intent:type_name -> waybill.v1.PendingIntent
 	3,  // 3: waybill.v1.BatchCreateLabelsRequest.orders:type_name -> waybill.v1.BatchOrder
-	17, // 4: waybill.v1.BatchOrder.order:type_name -> waybill.v1.Order
+	19, // 4: waybill.v1.BatchOrder.order:type_name -> waybill.v1.Order
 	5,  // 5: waybill.v1.BatchCreateLabelsResponse.results:type_name -> waybill.v1.BatchResult
-	18, // 6: waybill.v1.BatchResult.label:type_name -> waybill.v1.Label
-	19, // 7: waybill.v1.BatchResult.intent:type_name -> waybill.v1.PendingIntent
+	20, // 6: waybill.v1.BatchResult.label:type_name -> waybill.v1.Label
+	21, // 7: waybill.v1.BatchResult.intent:type_name -> waybill.v1.PendingIntent
 	6,  // 8: waybill.v1.BatchResult.error:type_name -> waybill.v1.Status
-	20, // 9: waybill.v1.Status.details:type_name -> google.protobuf.Any
-	21, // 10: waybill.v1.GetIntentResponse.intent:type_name -> waybill.v1.Intent
-	21, // 11: waybill.v1.CancelIntentResponse.intent:type_name -> waybill.v1.Intent
-	18, // 12: waybill.v1.GetLabelResponse.label:type_name -> waybill.v1.Label
-	22, // 13: waybill.v1.GetDocumentResponse.document:type_name -> waybill.v1.Document
-	22, // 14: waybill.v1.GetDocumentResponse.forms:type_name -> waybill.v1.Document
-	18, // 15: waybill.v1.VoidLabelResponse.label:type_name -> waybill.v1.Label
-	0,  // 16: waybill.v1.LabelService.CreateLabel:input_type -> waybill.v1.CreateLabelRequest
-	2,  // 17: waybill.v1.LabelService.BatchCreateLabels:input_type -> waybill.v1.BatchCreateLabelsRequest
-	7,  // 18: waybill.v1.LabelService.GetIntent:input_type -> waybill.v1.GetIntentRequest
-	9,  // 19: waybill.v1.LabelService.CancelIntent:input_type -> waybill.v1.CancelIntentRequest
-	11, // 20: waybill.v1.LabelService.GetLabel:input_type -> waybill.v1.GetLabelRequest
-	13, // 21: waybill.v1.LabelService.GetDocument:input_type -> waybill.v1.GetDocumentRequest
-	15, // 22: waybill.v1.LabelService.VoidLabel:input_type -> waybill.v1.VoidLabelRequest
-	1,  // 23: waybill.v1.LabelService.CreateLabel:output_type -> waybill.v1.CreateLabelResponse
-	4,  // 24: waybill.v1.LabelService.BatchCreateLabels:output_type -> waybill.v1.BatchCreateLabelsResponse
-	8,  // 25: waybill.v1.LabelService.GetIntent:output_type -> waybill.v1.GetIntentResponse
-	10, // 26: waybill.v1.LabelService.CancelIntent:output_type -> waybill.v1.CancelIntentResponse
-	12, // 27: waybill.v1.LabelService.GetLabel:output_type -> waybill.v1.GetLabelResponse
-	14, // 28: waybill.v1.LabelService.GetDocument:output_type -> waybill.v1.GetDocumentResponse
-	16, // 29: waybill.v1.LabelService.VoidLabel:output_type -> waybill.v1.VoidLabelResponse
-	23, // [23:30] is the sub-list for method output_type
-	16, // [16:23] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	22, // 9: waybill.v1.Status.details:type_name -> google.protobuf.Any
+	23, // 10: waybill.v1.GetIntentResponse.intent:type_name -> waybill.v1.Intent
+	19, // 11: waybill.v1.GetOrderResponse.order:type_name -> waybill.v1.Order
+	23, // 12: waybill.v1.CancelIntentResponse.intent:type_name -> waybill.v1.Intent
+	20, // 13: waybill.v1.GetLabelResponse.label:type_name -> waybill.v1.Label
+	24, // 14: waybill.v1.GetDocumentResponse.document:type_name -> waybill.v1.Document
+	24, // 15: waybill.v1.GetDocumentResponse.forms:type_name -> waybill.v1.Document
+	20, // 16: waybill.v1.VoidLabelResponse.label:type_name -> waybill.v1.Label
+	0,  // 17: waybill.v1.LabelService.CreateLabel:input_type -> waybill.v1.CreateLabelRequest
+	2,  // 18: waybill.v1.LabelService.BatchCreateLabels:input_type -> waybill.v1.BatchCreateLabelsRequest
+	7,  // 19: waybill.v1.LabelService.GetIntent:input_type -> waybill.v1.GetIntentRequest
+	9,  // 20: waybill.v1.LabelService.GetOrder:input_type -> waybill.v1.GetOrderRequest
+	11, // 21: waybill.v1.LabelService.CancelIntent:input_type -> waybill.v1.CancelIntentRequest
+	13, // 22: waybill.v1.LabelService.GetLabel:input_type -> waybill.v1.GetLabelRequest
+	15, // 23: waybill.v1.LabelService.GetDocument:input_type -> waybill.v1.GetDocumentRequest
+	17, // 24: waybill.v1.LabelService.VoidLabel:input_type -> waybill.v1.VoidLabelRequest
+	1,  // 25: waybill.v1.LabelService.CreateLabel:output_type -> waybill.v1.CreateLabelResponse
+	4,  // 26: waybill.v1.LabelService.BatchCreateLabels:output_type -> waybill.v1.BatchCreateLabelsResponse
+	8,  // 27: waybill.v1.LabelService.GetIntent:output_type -> waybill.v1.GetIntentResponse
+	10, // 28: waybill.v1.LabelService.GetOrder:output_type -> waybill.v1.GetOrderResponse
+	12, // 29: waybill.v1.LabelService.CancelIntent:output_type -> waybill.v1.CancelIntentResponse
+	14, // 30: waybill.v1.LabelService.GetLabel:output_type -> waybill.v1.GetLabelResponse
+	16, // 31: waybill.v1.LabelService.GetDocument:output_type -> waybill.v1.GetDocumentResponse
+	18, // 32: waybill.v1.LabelService.VoidLabel:output_type -> waybill.v1.VoidLabelResponse
+	25, // [25:33] is the sub-list for method output_type
+	17, // [17:25] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_waybill_v1_label_service_proto_init() }
@@ -1209,7 +1341,7 @@ func file_waybill_v1_label_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_waybill_v1_label_service_proto_rawDesc), len(file_waybill_v1_label_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

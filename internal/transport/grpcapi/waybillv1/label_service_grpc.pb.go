@@ -22,6 +22,7 @@ const (
 	LabelService_CreateLabel_FullMethodName       = "/waybill.v1.LabelService/CreateLabel"
 	LabelService_BatchCreateLabels_FullMethodName = "/waybill.v1.LabelService/BatchCreateLabels"
 	LabelService_GetIntent_FullMethodName         = "/waybill.v1.LabelService/GetIntent"
+	LabelService_GetOrder_FullMethodName          = "/waybill.v1.LabelService/GetOrder"
 	LabelService_CancelIntent_FullMethodName      = "/waybill.v1.LabelService/CancelIntent"
 	LabelService_GetLabel_FullMethodName          = "/waybill.v1.LabelService/GetLabel"
 	LabelService_GetDocument_FullMethodName       = "/waybill.v1.LabelService/GetDocument"
@@ -45,6 +46,8 @@ type LabelServiceClient interface {
 	BatchCreateLabels(ctx context.Context, in *BatchCreateLabelsRequest, opts ...grpc.CallOption) (*BatchCreateLabelsResponse, error)
 	// Returns an intent with its timeline. Scope: labels:read.
 	GetIntent(ctx context.Context, in *GetIntentRequest, opts ...grpc.CallOption) (*GetIntentResponse, error)
+	// Returns what an intent orders, with its addresses. Scope: labels:read.
+	GetOrder(ctx context.Context, in *GetOrderRequest, opts ...grpc.CallOption) (*GetOrderResponse, error)
 	// Cancels an unfinished order. It stays unfinished while a carrier call is unresolved, and a label that the call
 	// bought is voided. A finished order is returned unchanged, so check its state. Scope: labels:write.
 	CancelIntent(ctx context.Context, in *CancelIntentRequest, opts ...grpc.CallOption) (*CancelIntentResponse, error)
@@ -88,6 +91,16 @@ func (c *labelServiceClient) GetIntent(ctx context.Context, in *GetIntentRequest
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(GetIntentResponse)
 	err := c.cc.Invoke(ctx, LabelService_GetIntent_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *labelServiceClient) GetOrder(ctx context.Context, in *GetOrderRequest, opts ...grpc.CallOption) (*GetOrderResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetOrderResponse)
+	err := c.cc.Invoke(ctx, LabelService_GetOrder_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -151,6 +164,8 @@ type LabelServiceServer interface {
 	BatchCreateLabels(context.Context, *BatchCreateLabelsRequest) (*BatchCreateLabelsResponse, error)
 	// Returns an intent with its timeline. Scope: labels:read.
 	GetIntent(context.Context, *GetIntentRequest) (*GetIntentResponse, error)
+	// Returns what an intent orders, with its addresses. Scope: labels:read.
+	GetOrder(context.Context, *GetOrderRequest) (*GetOrderResponse, error)
 	// Cancels an unfinished order. It stays unfinished while a carrier call is unresolved, and a label that the call
 	// bought is voided. A finished order is returned unchanged, so check its state. Scope: labels:write.
 	CancelIntent(context.Context, *CancelIntentRequest) (*CancelIntentResponse, error)
@@ -178,6 +193,9 @@ func (UnimplementedLabelServiceServer) BatchCreateLabels(context.Context, *Batch
 }
 func (UnimplementedLabelServiceServer) GetIntent(context.Context, *GetIntentRequest) (*GetIntentResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetIntent not implemented")
+}
+func (UnimplementedLabelServiceServer) GetOrder(context.Context, *GetOrderRequest) (*GetOrderResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetOrder not implemented")
 }
 func (UnimplementedLabelServiceServer) CancelIntent(context.Context, *CancelIntentRequest) (*CancelIntentResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method CancelIntent not implemented")
@@ -262,6 +280,24 @@ func _LabelService_GetIntent_Handler(srv interface{}, ctx context.Context, dec f
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(LabelServiceServer).GetIntent(ctx, req.(*GetIntentRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _LabelService_GetOrder_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetOrderRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(LabelServiceServer).GetOrder(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: LabelService_GetOrder_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(LabelServiceServer).GetOrder(ctx, req.(*GetOrderRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -356,6 +392,10 @@ var LabelService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "GetIntent",
 			Handler:    _LabelService_GetIntent_Handler,
+		},
+		{
+			MethodName: "GetOrder",
+			Handler:    _LabelService_GetOrder_Handler,
 		},
 		{
 			MethodName: "CancelIntent",

@@ -310,7 +310,7 @@ type Order struct {
 	VoidPrevious bool `protobuf:"varint,6,opt,name=void_previous,json=voidPrevious,proto3" json:"void_previous,omitempty"`
 	// The name of a carrier account. Default: the configured default.
 	Carrier string `protobuf:"bytes,7,opt,name=carrier,proto3" json:"carrier,omitempty"`
-	// Required. The carrier's service code.
+	// Required. The service's name or code, such as `ground` or `03` at UPS. Both spellings are the same order.
 	Service  string    `protobuf:"bytes,8,opt,name=service,proto3" json:"service,omitempty"`
 	Failover *Failover `protobuf:"bytes,9,opt,name=failover,proto3" json:"failover,omitempty"`
 	// The price limit, in minor units of the account's currency. 0 is refused.
@@ -352,7 +352,10 @@ type Order struct {
 	// Buys a return label: ship_from is the customer and ship_to the warehouse.
 	Return bool `protobuf:"varint,30,opt,name=return,proto3" json:"return,omitempty"`
 	// Required across a customs border.
-	Customs       *Customs `protobuf:"bytes,31,opt,name=customs,proto3" json:"customs,omitempty"`
+	Customs *Customs `protobuf:"bytes,31,opt,name=customs,proto3" json:"customs,omitempty"`
+	// Your own keys and values. Reads and events return them until the order is erased, and no carrier gets them. At
+	// most 50 keys of 40 characters, values of 500 characters, and 4,096 bytes in all. Send the same with every retry.
+	Metadata      map[string]string `protobuf:"bytes,32,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -611,6 +614,13 @@ func (x *Order) GetReturn() bool {
 func (x *Order) GetCustoms() *Customs {
 	if x != nil {
 		return x.Customs
+	}
+	return nil
+}
+
+func (x *Order) GetMetadata() map[string]string {
+	if x != nil {
+		return x.Metadata
 	}
 	return nil
 }
@@ -1698,7 +1708,8 @@ var File_waybill_v1_order_proto protoreflect.FileDescriptor
 const file_waybill_v1_order_proto_rawDesc = "" +
 	"\n" +
 	"\x16waybill/v1/order.proto\x12\n" +
-	"waybill.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe1\t\n" +
+	"waybill.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdb\n" +
+	"\n" +
 	"\x05Order\x12\x1b\n" +
 	"\border_id\x18\x01 \x01(\tH\x00R\aorderId\x12#\n" +
 	"\forder_number\x18\x02 \x01(\x03H\x00R\vorderNumber\x12\x12\n" +
@@ -1736,7 +1747,11 @@ const file_waybill_v1_order_proto_rawDesc = "" +
 	"\tpackaging\x18\x1c \x01(\tR\tpackaging\x12-\n" +
 	"\abilling\x18\x1d \x01(\v2\x13.waybill.v1.BillingR\abilling\x12\x16\n" +
 	"\x06return\x18\x1e \x01(\bR\x06return\x12-\n" +
-	"\acustoms\x18\x1f \x01(\v2\x13.waybill.v1.CustomsR\acustomsB\x04\n" +
+	"\acustoms\x18\x1f \x01(\v2\x13.waybill.v1.CustomsR\acustoms\x12;\n" +
+	"\bmetadata\x18  \x03(\v2\x1f.waybill.v1.Order.MetadataEntryR\bmetadata\x1a;\n" +
+	"\rMetadataEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x04\n" +
 	"\x02idB\x11\n" +
 	"\x0f_max_cost_cents\"\xd1\x01\n" +
 	"\bFailover\x126\n" +
@@ -1875,7 +1890,7 @@ func file_waybill_v1_order_proto_rawDescGZIP() []byte {
 }
 
 var file_waybill_v1_order_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_waybill_v1_order_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_waybill_v1_order_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_waybill_v1_order_proto_goTypes = []any{
 	(Priority)(0),                 // 0: waybill.v1.Priority
 	(LabelFormat)(0),              // 1: waybill.v1.LabelFormat
@@ -1897,11 +1912,12 @@ var file_waybill_v1_order_proto_goTypes = []any{
 	(*ProductIds)(nil),            // 17: waybill.v1.ProductIds
 	(*TaxId)(nil),                 // 18: waybill.v1.TaxId
 	(*ExportFiling)(nil),          // 19: waybill.v1.ExportFiling
-	(*timestamppb.Timestamp)(nil), // 20: google.protobuf.Timestamp
+	nil,                           // 20: waybill.v1.Order.MetadataEntry
+	(*timestamppb.Timestamp)(nil), // 21: google.protobuf.Timestamp
 }
 var file_waybill_v1_order_proto_depIdxs = []int32{
 	6,  // 0: waybill.v1.Order.failover:type_name -> waybill.v1.Failover
-	20, // 1: waybill.v1.Order.buy_by:type_name -> google.protobuf.Timestamp
+	21, // 1: waybill.v1.Order.buy_by:type_name -> google.protobuf.Timestamp
 	0,  // 2: waybill.v1.Order.priority:type_name -> waybill.v1.Priority
 	8,  // 3: waybill.v1.Order.ship_from:type_name -> waybill.v1.Address
 	8,  // 4: waybill.v1.Order.ship_to:type_name -> waybill.v1.Address
@@ -1913,23 +1929,24 @@ var file_waybill_v1_order_proto_depIdxs = []int32{
 	1,  // 10: waybill.v1.Order.label_format:type_name -> waybill.v1.LabelFormat
 	14, // 11: waybill.v1.Order.billing:type_name -> waybill.v1.Billing
 	15, // 12: waybill.v1.Order.customs:type_name -> waybill.v1.Customs
-	7,  // 13: waybill.v1.Failover.alternatives:type_name -> waybill.v1.Choice
-	2,  // 14: waybill.v1.Failover.strategy:type_name -> waybill.v1.Failover.Strategy
-	3,  // 15: waybill.v1.Weight.unit:type_name -> waybill.v1.Weight.Unit
-	4,  // 16: waybill.v1.Size.unit:type_name -> waybill.v1.Size.Unit
-	9,  // 17: waybill.v1.Piece.weight:type_name -> waybill.v1.Weight
-	10, // 18: waybill.v1.Piece.dimensions_mm:type_name -> waybill.v1.Dimensions
-	11, // 19: waybill.v1.Piece.dimensions:type_name -> waybill.v1.Size
-	12, // 20: waybill.v1.Piece.insured_value:type_name -> waybill.v1.Amount
-	16, // 21: waybill.v1.Customs.items:type_name -> waybill.v1.CustomsItem
-	18, // 22: waybill.v1.Customs.tax_ids:type_name -> waybill.v1.TaxId
-	19, // 23: waybill.v1.Customs.export_filing:type_name -> waybill.v1.ExportFiling
-	17, // 24: waybill.v1.CustomsItem.product_ids:type_name -> waybill.v1.ProductIds
-	25, // [25:25] is the sub-list for method output_type
-	25, // [25:25] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	20, // 13: waybill.v1.Order.metadata:type_name -> waybill.v1.Order.MetadataEntry
+	7,  // 14: waybill.v1.Failover.alternatives:type_name -> waybill.v1.Choice
+	2,  // 15: waybill.v1.Failover.strategy:type_name -> waybill.v1.Failover.Strategy
+	3,  // 16: waybill.v1.Weight.unit:type_name -> waybill.v1.Weight.Unit
+	4,  // 17: waybill.v1.Size.unit:type_name -> waybill.v1.Size.Unit
+	9,  // 18: waybill.v1.Piece.weight:type_name -> waybill.v1.Weight
+	10, // 19: waybill.v1.Piece.dimensions_mm:type_name -> waybill.v1.Dimensions
+	11, // 20: waybill.v1.Piece.dimensions:type_name -> waybill.v1.Size
+	12, // 21: waybill.v1.Piece.insured_value:type_name -> waybill.v1.Amount
+	16, // 22: waybill.v1.Customs.items:type_name -> waybill.v1.CustomsItem
+	18, // 23: waybill.v1.Customs.tax_ids:type_name -> waybill.v1.TaxId
+	19, // 24: waybill.v1.Customs.export_filing:type_name -> waybill.v1.ExportFiling
+	17, // 25: waybill.v1.CustomsItem.product_ids:type_name -> waybill.v1.ProductIds
+	26, // [26:26] is the sub-list for method output_type
+	26, // [26:26] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_waybill_v1_order_proto_init() }
@@ -1948,7 +1965,7 @@ func file_waybill_v1_order_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_waybill_v1_order_proto_rawDesc), len(file_waybill_v1_order_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   15,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,13 @@
+package apicore
+
+import "waybill/outbox"
+
+// LabelBody returns a label in its current state, as the given caller may see it. Metadata may be personal data, so an
+// operator does not get that of another caller.
+func (c *Core) LabelBody(callerID string, l outbox.Label) []byte {
+	l.ServiceName = c.Carriers.ServiceName(l.Carrier, l.Service)
+	if l.CallerID != callerID {
+		l.Metadata = ""
+	}
+	return l.EncodeCurrent()
+}
