@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"waybill/internal/platform/settingsfile"
-	"waybill/internal/platform/yamlconf"
 )
 
 // Account identifies a carrier entry for reconciliation.
@@ -16,8 +15,8 @@ func Accounts(path string) ([]Account, error) {
 	if err != nil {
 		return nil, err
 	}
-	var f file
-	if err := yamlconf.Decode(content, &f); err != nil {
+	f, err := decode(content)
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	accounts := make([]Account, len(f.Carriers))

@@ -72,7 +72,7 @@ func TestLoadRefusesWhatAnAggregatorCannotHonour(t *testing.T) {
 	for name, tt := range map[string]struct{ old, with, want string }{
 		"EasyPostKeyed":         {"class: lookup\n    lookup_processing: 2m", "class: keyed", "EasyPost honours no key"},
 		"ShipEngineKeyed":       {"class: lookup\n    lookup_processing: 130s", "class: keyed", "ShipEngine honours no key"},
-		"NoCarrier":             {"carrier: USPS, ", "", "carrier is needed"},
+		"NoCarrier":             {"carrier: USPS, ", "carrier: U S, ", "carrier is needed"},
 		"NoCarrierID":           {"carrier_id: se-1, ", "", "carrier_id is needed"},
 		"OptionOfAnother":       {"carrier: USPS, ", "carrier: USPS, carrier_id: se-1, ", `unknown field "carrier_id"`},
 		"ServiceOfAnother":      {"[usps_ground_advantage]", "[GroundAdvantage]", "GroundAdvantage"},

@@ -5,7 +5,6 @@
 package catalog
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -14,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"waybill/carrier"
@@ -118,7 +118,7 @@ type file struct {
 func Load(path string, getenv func(string) string) (*Catalog, error) {
 	content, err := settingsfile.Read(path, settingsfile.YAML)
 	if err != nil {
-		return nil, fmt.Errorf("reading the carriers' file: %w", err)
+		return nil, fmt.Errorf("reading the carriers file: %w", err)
 	}
 	c, err := parse(content, source{folder: filepath.Dir(path), getenv: getenv})
 	if err != nil {
@@ -127,9 +127,19 @@ func Load(path string, getenv func(string) string) (*Catalog, error) {
 	return c, nil
 }
 
-func parse(content []byte, src source) (*Catalog, error) {
+// decode reads the file and fills in the defaults of its entries.
+func decode(content []byte) (file, error) {
 	var f file
-	if err := yamlconf.Decode(content, &f); err != nil {
+	err := yamlconf.Decode(content, &f)
+	for i, e := range f.Carriers {
+		f.Carriers[i] = e.withDefaults(f)
+	}
+	return f, err
+}
+
+func parse(content []byte, src source) (*Catalog, error) {
+	f, err := decode(content)
+	if err != nil {
 		return nil, err
 	}
 	if len(f.Carriers) == 0 {
@@ -141,17 +151,17 @@ func parse(content []byte, src source) (*Catalog, error) {
 		carriers:        map[string]listed{},
 	}
 	var mistakes []error
+	lines := sync.OnceValue(func() map[string]int { return yamlconf.Lines(content) })
 	for i, e := range f.Carriers {
-		e.Defaults.TimeZone = cmp.Or(e.Defaults.TimeZone, f.TimeZone)
 		built, err := e.build(src)
 		if _, taken := c.carriers[e.Name]; taken {
-			err = errors.Join(err, errors.New("name: used twice"))
+			err = errors.Join(err, errors.New("name: used twice. Give each account its own name; the default is the kind"))
 		}
 		if e.ID != "" && slices.ContainsFunc(f.Carriers[:i], func(other entry) bool { return other.ID == e.ID }) {
 			err = errors.Join(err, errors.New("id: used twice"))
 		}
 		if err != nil {
-			mistakes = append(mistakes, fmt.Errorf("carriers[%d] (%q): %w", i, e.Name, err))
+			mistakes = append(mistakes, locate(lines(), i, e, err)...)
 			continue
 		}
 		c.carriers[e.Name] = built
@@ -171,7 +181,7 @@ func (c *Catalog) checkDefaults() error {
 		c.DefaultCarrier = c.Names()[0]
 	}
 	if _, ok := c.carriers[c.DefaultCarrier]; !ok {
-		return fmt.Errorf("default_carrier: must be one of %s", strings.Join(c.Names(), ", "))
+		return notOneOf("default_carrier", c.DefaultCarrier, c.Names())
 	}
 	if c.DefaultShipFrom == nil {
 		return nil
@@ -180,7 +190,7 @@ func (c *Catalog) checkDefaults() error {
 		_, _, problems := c.Normalize(name, carrier.Shipment{ShipFrom: *c.DefaultShipFrom}, "", time.Time{})
 		for _, complaint := range problems {
 			if member, ok := strings.CutPrefix(complaint.Pointer, "/ship_from/"); ok {
-				return fmt.Errorf("default_ship_from: %s: %s (carrier %q)", member, complaint.Detail, name)
+				return fmt.Errorf("default_ship_from: %s: %s (account %q)", member, complaint.Detail, name)
 			}
 		}
 	}

@@ -113,7 +113,7 @@ func TestLoadRefuses(t *testing.T) {
 		want    string
 	}{
 		"Empty":            {"", "empty"},
-		"NotYAML":          {"carriers: [", "[1:"},
+		"NotYAML":          {"carriers: [", "line 1: this is not valid YAML"},
 		"NoCarriers":       {"default_carrier: sim", "at least one"},
 		"UnknownMember":    {and("klass: blind"), `unknown field "klass"`},
 		"DuplicateMember":  {and("class: blind"), "class"},
@@ -122,10 +122,9 @@ func TestLoadRefuses(t *testing.T) {
 		"TwiceTheSame":     {good + strings.TrimPrefix(good, "\ncarriers:\n"), "name: used twice"},
 		"BadName":          {with("name: sim", "name: Sim One"), "name: must be"},
 		"UnknownKind":      {with("kind: sim", "kind: pigeon"), "kind: must be one of "},
-		"NoURL":            {with("base_url: http://127.0.0.1:8090", "base_url: ''"), "base URL"},
-		"NoAccount":        {with("account: SIM-1", "account: ''"), "account is empty"},
+		"NoURL":            {with("base_url: http://127.0.0.1:8090", "base_url: localhost"), "base URL"},
+		"NoAccount":        {"carriers: [{kind: ups}]", "account is empty"},
 		"BadCurrency":      {with("currency: USD", "currency: dollars"), "currency"},
-		"NoClass":          {with("class: keyed", "class: ''"), "class: must be"},
 		"UnknownClass":     {with("class: keyed", "class: magic"), "class: must be"},
 		"BlindWithKey":     {with("class: keyed", "class: blind\n    key_window: 1h"), "honours no key"},
 		"BlindWithLookup":  {with("class: keyed", "class: blind\n    lookup_lag: 1h"), "no lookup"},
@@ -162,7 +161,7 @@ func TestLoadRefuses(t *testing.T) {
 
 func TestLoadTellsAllMistakesAtOnce(t *testing.T) {
 	t.Parallel()
-	content := strings.NewReplacer("name: sim", "name: ''", "class: keyed", "class: magic").Replace(good)
+	content := strings.NewReplacer("name: sim", "name: Sim One", "class: keyed", "class: magic").Replace(good)
 	_, err := Load(write(t, content), noEnv)
 	require.ErrorContains(t, err, "name:")
 	require.ErrorContains(t, err, "class:")

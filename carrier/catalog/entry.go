@@ -4,17 +4,16 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"waybill/carrier"
+	"waybill/internal/contract/carrierkind"
 	"waybill/internal/platform/egress"
-	"waybill/internal/platform/settingsfile"
+	"waybill/internal/platform/yamlconf"
 )
 
 // entry is one carrier in the file.
@@ -25,6 +24,9 @@ type entry struct {
 	BaseURL  string `yaml:"base_url"`
 	Account  string `yaml:"account"`
 	Currency string `yaml:"currency"`
+
+	// Sandbox selects the kind's test environment, and refuses an account that could charge real money.
+	Sandbox bool `yaml:"sandbox"`
 
 	Class            carrier.Class `yaml:"class"`
 	KeyWindow        time.Duration `yaml:"key_window"`
@@ -64,8 +66,8 @@ type entry struct {
 	Options map[string]any `yaml:"options"`
 
 	// Secret and TrackingSecret are here to be refused with advice.
-	Secret         any `yaml:"secret"`
-	TrackingSecret any `yaml:"tracking_secret"`
+	Secret         yamlconf.Refused `yaml:"secret"`
+	TrackingSecret yamlconf.Refused `yaml:"tracking_secret"`
 }
 
 // namePattern keeps names fit for requests, metrics, queues and file names.
@@ -75,7 +77,7 @@ const maxName = 32
 
 func (e entry) build(src source) (listed, error) {
 	if _, ok := adapters[e.Kind]; !ok {
-		return listed{}, fmt.Errorf("kind: must be one of %s", strings.Join(slices.Sorted(maps.Keys(adapters)), ", "))
+		return listed{}, notOneOf("kind", e.Kind, carrierkind.Names())
 	}
 	secret, err := src.secret(e)
 	trackingSecret, trackingErr := src.resolve("tracking_secret", e.TrackingSecret, e.TrackingSecretFile, e.TrackingSecretEnv)
@@ -105,6 +107,10 @@ func (e entry) build(src source) (listed, error) {
 			SpendTimeZone: spendZone, OptionsSum: e.optionsSum(),
 		},
 	}
+	if e.Sandbox && account.isProduction() {
+		return listed{}, errors.New("sandbox: is true, but the key or base_url is not that of the carrier's test environment. " +
+			"Use a test key, or remove this field to buy real labels")
+	}
 	account.settings.Tracking, err = e.Tracking.settings(account)
 	return account, err
 }
@@ -113,18 +119,6 @@ func (e entry) build(src source) (listed, error) {
 func (e entry) adapter() (adapter, error) {
 	e.Name = cmp.Or(e.ID, e.Name)
 	return adapters[e.Kind](e, e.secret)
-}
-
-// checklist collects an error for each requirement that a section of the file does not meet.
-type checklist struct {
-	prefix string // starts every message
-	errs   []error
-}
-
-func (c *checklist) require(ok bool, format string, args ...any) {
-	if !ok {
-		c.errs = append(c.errs, fmt.Errorf(c.prefix+format, args...))
-	}
 }
 
 func validName(name string) bool { return namePattern.MatchString(name) && len(name) <= maxName }
@@ -147,7 +141,8 @@ func (e entry) check() error {
 	} {
 		c.require(d.value >= 0, "%s: must not be negative", d.name)
 	}
-	c.require(e.Lease <= 0 || e.Timeout < e.Lease, "timeout: must be shorter than lease")
+	c.require(e.Lease <= 0 || e.Timeout < e.Lease, "timeout: must be shorter than lease, but they are %s and %s", e.Timeout, e.Lease)
+	c.require(e.Currency != "", "currency: is needed for a sender outside the US, such as CAD or EUR")
 	c.require(e.RatePerSecond >= 0, "rate_per_second: must not be negative")
 	c.require(e.RequestsPerMinute >= 0, "requests_per_minute: must not be negative")
 	c.require(e.Egress == egress.Settings{} || !strings.HasPrefix(e.BaseURL, "http:"), "ca_file, proxy_env: require an https:// base_url")
@@ -168,20 +163,20 @@ func (e entry) spendTimeZone() (string, error) {
 	return e.Defaults.TimeZone, nil
 }
 
-// checkClass holds the class against what is said of it. Whatever is missing here would be a
-// promise that the carrier does not keep, so nothing has a default.
+// checkClass checks that the timings fit the class.
 func (e entry) checkClass() error {
 	tellsKey := e.KeyWindow != 0 || e.KeyMargin != 0
 	tellsLookup := e.LookupLag != 0 || e.LookupProcessing != 0
 	switch {
 	case !slices.Contains([]carrier.Class{carrier.Keyed, carrier.ByLookup, carrier.Blind}, e.Class):
-		return errors.New("class: must be keyed, lookup or blind")
+		return notOneOf("class", string(e.Class), []string{"keyed", "lookup", "blind"})
 	case e.Class != carrier.Keyed && tellsKey:
 		return fmt.Errorf("key_window, key_margin: a %s carrier honours no key", e.Class)
 	case e.Class == carrier.Blind && tellsLookup:
 		return errors.New("lookup_lag, lookup_processing: a blind carrier offers no lookup")
 	case e.Class == carrier.ByLookup && e.LookupProcessing == 0:
-		return errors.New("lookup_processing: is needed: how long may a purchase take effect after we stopped waiting for it?")
+		return errors.New("lookup_processing: is needed with class lookup. It is the longest time in which a purchase may " +
+			"take effect after a timeout, such as 2m. Remove class to use the defaults of this kind")
 	case e.LookupLag != 0 && e.LookupProcessing == 0:
 		return errors.New("lookup_processing: is needed beside lookup_lag")
 	case e.KeyWindow != 0 && e.KeyMargin == 0:
@@ -201,54 +196,4 @@ func (e entry) capabilities() carrier.Capabilities {
 		c.Lookup = &carrier.Lookup{Lag: e.LookupLag, Processing: e.LookupProcessing}
 	}
 	return c
-}
-
-// source is where secrets come from.
-type source struct {
-	// folder is what a relative secret_file is relative to: that of carriers.yaml.
-	folder string
-	getenv func(string) string
-}
-
-func (s source) secret(e entry) (string, error) {
-	return s.resolve("secret", e.Secret, e.SecretFile, e.SecretEnv)
-}
-
-// resolve reads the settings NAME, NAME_file and NAME_env. It returns "" if none is set. Its errors
-// never hold a secret.
-func (s source) resolve(name string, inline any, file, variable string) (string, error) {
-	switch {
-	case inline != nil:
-		return "", fmt.Errorf("%[1]s: is not allowed in this file: name a file in %[1]s_file, or a variable in %[1]s_env", name)
-	case file != "" && variable != "":
-		return "", fmt.Errorf("%[1]s_file, %[1]s_env: give only one of them", name)
-	case variable != "":
-		secret := s.getenv(variable)
-		if secret == "" {
-			return "", fmt.Errorf("%s_env: the variable %s is not set", name, variable)
-		}
-		return secret, nil
-	case file != "":
-		return readSecret(name+"_file", s.path(file))
-	}
-	return "", nil
-}
-
-func (s source) path(name string) string {
-	if name == "" || filepath.IsAbs(name) {
-		return name
-	}
-	return filepath.Join(s.folder, name)
-}
-
-func readSecret(setting, path string) (string, error) {
-	content, err := settingsfile.Read(path, settingsfile.Credentials)
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", setting, err)
-	}
-	secret := strings.TrimSpace(string(content))
-	if secret == "" {
-		return "", fmt.Errorf("%s: %s is empty", setting, path)
-	}
-	return secret, nil
 }

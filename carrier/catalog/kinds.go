@@ -46,7 +46,7 @@ func kind[Config any, A adapter](build func(Config) (A, error)) func(entry, stri
 			err = yamlconf.Decode(options, &cfg)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("options: %w", err)
+			return nil, err
 		}
 		fields := reflect.ValueOf(&cfg).Elem()
 		if e.trackingSecret != "" && !fields.FieldByName("TrackingSecret").IsValid() {

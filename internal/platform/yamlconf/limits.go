@@ -35,7 +35,7 @@ func checkTokens(tokens token.Tokens) error {
 			column = t.Position.Column
 		case t.NextType() == token.MappingValueType:
 			if len(t.Value) > maxKey {
-				return fmt.Errorf("[%d:%d] a key is longer than the limit of %d bytes", t.Position.Line, t.Position.Column, maxKey)
+				return fmt.Errorf("line %d: a key is longer than the limit of %d bytes", t.Position.Line, maxKey)
 			}
 			if flow == 0 {
 				column = t.Position.Column
@@ -48,7 +48,7 @@ func checkTokens(tokens token.Tokens) error {
 			indents = append(indents, column)
 		}
 		if flow+len(indents) > maxDepth {
-			return fmt.Errorf("[%d:%d] the file is nested deeper than the limit of %d levels", t.Position.Line, t.Position.Column, maxDepth)
+			return fmt.Errorf("line %d: the file is nested deeper than the limit of %d levels", t.Position.Line, maxDepth)
 		}
 	}
 	return nil

@@ -25,65 +25,68 @@ import (
 // ErrEmpty is returned for a file without a document.
 var ErrEmpty = errors.New("the file is empty")
 
+// Refused is the type of a field that is read only so that its owner can refuse it with advice. Errors never
+// suggest such a field.
+type Refused any
+
 // Decode reads one YAML document into the pointer v. It accepts UTF-8, and UTF-16 with a byte order
 // mark. Unknown and duplicate fields are errors. A number decoded into an interface becomes a string.
-// Errors give the line and column but do not quote the source, which may contain a secret.
+// An error in the content is one or more [*Mistake] values. They do not quote the source, which may contain a secret.
 func Decode(content []byte, v any) error {
+	body, err := parse(content)
+	if err != nil {
+		return err
+	}
+	var r retyper
+	body = r.retype(body, reflect.TypeOf(v))
+	if r.err != nil {
+		return r.err
+	}
+	if err := yaml.NodeToValue(body, v, yaml.Strict()); err != nil {
+		return explain(body, reflect.TypeOf(v), err)
+	}
+	return nil
+}
+
+// parse returns the body of a file's only document.
+func parse(content []byte) (ast.Node, error) {
 	text, _, err := transform.String(unicode.BOMOverride(transform.Nop), string(content))
 	if err != nil {
-		return fmt.Errorf("decoding the file's text: %w", err)
+		return nil, fmt.Errorf("decoding the file's text: %w", err)
 	}
 	tokens := lexer.Tokenize(strings.ReplaceAll(text, "\r\n", "\n"))
 	if err := checkTokens(tokens); err != nil {
-		return err
+		return nil, err
 	}
 	file, err := parser.Parse(tokens, 0)
 	if err != nil {
-		return errors.New(yaml.FormatError(err, false, false))
+		return nil, syntaxError(err)
 	}
 	docs := slices.DeleteFunc(file.Docs, func(d *ast.DocumentNode) bool {
 		return d.Body == nil || d.Body.Type() == ast.DirectiveType
 	})
 	switch {
 	case len(docs) == 0:
-		return ErrEmpty
+		return nil, ErrEmpty
 	case len(docs) > 1:
-		return errors.New("the file holds more than one document")
+		return nil, errors.New("the file holds more than one document")
 	}
-	if err := checkAliases(docs[0].Body); err != nil {
-		return err
-	}
-	var r retyper
-	body := r.retype(docs[0].Body, reflect.TypeOf(v))
-	if r.err != nil {
-		return r.err
-	}
-	if err := yaml.NodeToValue(body, v, yaml.Strict()); err != nil {
-		return errors.New(yaml.FormatError(err, false, false))
-	}
-	return nil
+	return docs[0].Body, checkAliases(docs[0].Body)
 }
 
 // retyper replaces the scalar types that the parser guessed with those of the target fields.
 type retyper struct{ err error }
 
-var anyType = reflect.TypeFor[any]()
-
 func (r *retyper) retype(node ast.Node, t reflect.Type) ast.Node {
-	for t.Kind() == reflect.Pointer {
-		t = t.Elem()
-	}
+	t = indirect(t)
 	switch n := node.(type) {
 	case *ast.AnchorNode:
 		n.Value = r.retype(n.Value, t)
 	case *ast.TagNode:
 		n.Value = r.retype(n.Value, t)
 	case *ast.SequenceNode:
-		if t.Kind() == reflect.Slice || t.Kind() == reflect.Array {
-			t = t.Elem()
-		}
 		for i := range n.Values {
-			n.Values[i] = r.retype(n.Values[i], t)
+			n.Values[i] = r.retype(n.Values[i], itemType(t))
 		}
 	case *ast.MappingNode:
 		for _, pair := range n.Values {
@@ -94,7 +97,7 @@ func (r *retyper) retype(node ast.Node, t reflect.Type) ast.Node {
 			if key, ok := r.retype(n.Key, reflect.TypeFor[string]()).(ast.MapKeyNode); ok {
 				n.Key = key
 			}
-			t = fieldType(t, n.Key.GetToken().Value)
+			t, _ = fieldType(t, n.Key.GetToken().Value)
 		}
 		n.Value = r.retype(n.Value, t)
 	case *ast.BoolNode:
@@ -125,33 +128,8 @@ func (r *retyper) scalar(node ast.Node, t reflect.Type) ast.Node {
 		}
 	}
 	if f, err := strconv.ParseFloat(digits, 64); isInteger && err == nil && f != float64(int64(f)) {
-		r.err = errors.Join(r.err, fmt.Errorf("[%d:%d] %s must be a whole number",
-			source.Position.Line, source.Position.Column, strings.TrimPrefix(node.GetPath(), "$.")))
+		path := strings.TrimPrefix(node.GetPath(), "$.")
+		r.err = errors.Join(r.err, &Mistake{Line: source.Position.Line, Path: path, Detail: path + " must be " + validForm(t)})
 	}
 	return node
-}
-
-// fieldType returns the type that a mapping's value is decoded into, or anyType if it is not known.
-func fieldType(t reflect.Type, key string) reflect.Type {
-	if t.Kind() == reflect.Map {
-		return t.Elem()
-	}
-	if t.Kind() != reflect.Struct {
-		return anyType
-	}
-	for field := range t.Fields() {
-		tag, ok := field.Tag.Lookup("yaml")
-		if !ok {
-			tag = field.Tag.Get("json")
-		}
-		name, flags, _ := strings.Cut(tag, ",")
-		if strings.Contains(flags, "inline") {
-			if inner := fieldType(field.Type, key); inner != anyType {
-				return inner
-			}
-		} else if name == key || name == "" && strings.ToLower(field.Name) == key {
-			return field.Type
-		}
-	}
-	return anyType
 }

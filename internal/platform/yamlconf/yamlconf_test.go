@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
@@ -18,6 +19,7 @@ type config struct {
 	Days  *int              `yaml:"days"`
 	Ratio float64           `yaml:"ratio"`
 	On    bool              `yaml:"on"`
+	Wait  time.Duration     `yaml:"wait"`
 }
 
 func TestTextIsKeptAsTyped(t *testing.T) {
@@ -39,13 +41,34 @@ func TestNumbersAreDecimal(t *testing.T) {
 func TestErrors(t *testing.T) {
 	t.Parallel()
 	for content, want := range map[string]string{
-		"days: 0.50":            "[1:7] days must be a whole number",
-		"other: 1":              "unknown field",
+		"days: 0.50":            "line 1: days must be a whole number",
+		"other: 1":              `line 1: unknown field "other". The fields here are days, list, map, on, ratio, text, wait`,
+		"text: a\nlsit: [a]":    `line 2: unknown field "lsit". Did you mean "list"?`,
+		"wait: 65":              "line 1: wait must be a duration with a unit",
+		"days: many\non: maybe": "line 1: days must be a whole number, such as 30\nline 2: on must be true or false",
+		"list: a":               "list must be a list",
+		"list: [{a: b}]":        "each item of list must be text",
+		"map: [a]":              "map must be a set of fields",
+		"- a":                   "the file must be a set of fields",
+		"text: a\n\tdays: 1":    "line 2: this is not valid YAML",
 		"text: a\ntext: b":      "already defined",
 		"# comment":             "empty",
 		"text: a\n---\ntext: b": "more than one document",
 	} {
 		require.ErrorContains(t, Decode([]byte(content), new(config)), want)
+	}
+}
+
+func TestErrorsHoldNoSecret(t *testing.T) {
+	t.Parallel()
+	const secret = "EZAK4f1c9be27d05a6"
+	for _, content := range []string{
+		"wait: %s", "days: %s", "ratio: %s", "on: %s", "list: %s", "%s", "{days:%s}", "%s: a", "text: *%s", "text: |%s",
+		"text: [%s", `text: "%s`, "map: {%s: [a]}", "days: !!int %s", "<<: *%s", "text: &a %s\nwait: *a",
+	} {
+		err := Decode(fmt.Appendf(nil, content, secret), new(config))
+		require.ErrorContains(t, err, "line ", content)
+		require.NotRegexp(t, secret+"|Go |unmarshal|time.Duration", err.Error(), content)
 	}
 }
 

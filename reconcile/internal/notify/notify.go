@@ -128,7 +128,7 @@ func (w *Webhook) send(ctx context.Context, getenv func(string) string, id strin
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("Webhook-Id", id)
 	if w.SecretEnv != "" && !sign(request.Header, getenv(w.SecretEnv), id, body) {
-		return backoff.Permanent(fmt.Errorf("%s must be whsec_ followed by base64", w.SecretEnv))
+		return backoff.Permanent(errors.New("secret_env must name a variable that holds whsec_ followed by base64"))
 	}
 	client := http.Client{Timeout: attemptTimeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	response, err := client.Do(request)

@@ -12,6 +12,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"waybill/internal/platform/s3bucket"
+	"waybill/internal/platform/settingsfile"
 )
 
 // S3 is every object under a prefix of a bucket.
@@ -38,8 +39,8 @@ func (s *S3) Validate() error {
 
 // Each implements [Source].
 func (s *S3) Each(ctx context.Context, getenv func(string) string, visit func(File) error) error {
-	id, idErr := secret(getenv, cmp.Or(s.AccessKeyEnv, "AWS_ACCESS_KEY_ID"))
-	key, keyErr := secret(getenv, cmp.Or(s.SecretKeyEnv, "AWS_SECRET_ACCESS_KEY"))
+	id, idErr := settingsfile.Variable(getenv, cmp.Or(s.AccessKeyEnv, "AWS_ACCESS_KEY_ID"))
+	key, keyErr := settingsfile.Variable(getenv, cmp.Or(s.SecretKeyEnv, "AWS_SECRET_ACCESS_KEY"))
 	endpoint, urlErr := url.Parse(s.Endpoint)
 	transport, err := minio.DefaultTransport(true)
 	if err := cmp.Or(idErr, keyErr, urlErr, err); err != nil {

@@ -156,7 +156,7 @@ func (s *SFTP) auth(getenv func(string) string) (methods []ssh.AuthMethod, err e
 	if s.PasswordEnv == "" {
 		return methods, nil
 	}
-	password, err := secret(getenv, s.PasswordEnv)
+	password, err := settingsfile.Variable(getenv, s.PasswordEnv)
 	return append(methods, ssh.Password(password), ssh.KeyboardInteractive(answerWith(password))), err
 }
 

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"waybill/internal/platform/egress"
+	"waybill/internal/platform/settingsfile"
 )
 
 // ShipEngine is the adjustment reports of a ShipEngine account.
@@ -65,7 +66,7 @@ func (s *ShipEngine) Each(ctx context.Context, getenv func(string) string, visit
 }
 
 func (s *ShipEngine) get(ctx context.Context, getenv func(string) string, suffix string) (io.ReadCloser, error) {
-	key, keyErr := secret(getenv, s.APIKeyEnv)
+	key, keyErr := settingsfile.Variable(getenv, s.APIKeyEnv)
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet,
 		strings.TrimSuffix(s.BaseURL, "/")+"/v1/incubator/adjustments/reports/"+suffix, http.NoBody)
 	transport, transportErr := s.Egress.Transport(getenv)

@@ -57,10 +57,3 @@ func (f Folder) Each(_ context.Context, _ func(string) string, visit func(File) 
 }
 
 func version(info fs.FileInfo) string { return fmt.Sprint(info.Size(), info.ModTime().UnixNano()) }
-
-func secret(getenv func(string) string, name string) (string, error) {
-	if value := getenv(name); value != "" {
-		return value, nil
-	}
-	return "", fmt.Errorf("the environment variable %s is not set", name)
-}

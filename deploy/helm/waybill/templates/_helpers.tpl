@@ -22,7 +22,9 @@ labels: {{- include "waybill.labels" . | nindent 2 }}
 {{- $values := (first .).Values }}
 {{- $seconds := 15 }}
 {{- range append ((fromYaml $values.carriers).carriers | default list) $values.worker }}
-{{- $end := toDate "2006-01-02Z07" "1970-01-01Z" | mustDateModify (.lease | default "0s") }}
+{{- /* An account that leaves its class or URL to its kind has the kind's lease, which is at most 160s. */}}
+{{- $usesDefaults := and (hasKey . "kind") (ne (toString .kind) "sim") (not (and .class .base_url)) }}
+{{- $end := toDate "2006-01-02Z07" "1970-01-01Z" | mustDateModify (.lease | default (ternary "160s" "0s" $usesDefaults)) }}
 {{- $seconds = max $seconds (unixEpoch $end) }}
 {{- end }}
 {{- add $seconds 15 }}

@@ -1,6 +1,7 @@
 package recording
 
 import (
+	"cmp"
 	"encoding/json/v2"
 	"fmt"
 	"maps"
@@ -10,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"waybill/internal/contract/carrierkind"
 	"waybill/internal/platform/yamlconf"
 )
 
@@ -40,9 +42,14 @@ func findEntry(carriersFile []byte, name string) (map[string]any, error) {
 	}
 	entries, _ := file["carriers"].([]any)
 	for _, e := range entries {
-		if entry, _ := e.(map[string]any); fmt.Sprint(entry["name"]) == name {
-			return entry, nil
+		entry, _ := e.(map[string]any)
+		if fmt.Sprint(cmp.Or(entry["name"], entry["kind"])) != name {
+			continue
 		}
+		// A replay states its own URL and account, so it needs those that the entry leaves to its kind.
+		kind, _ := carrierkind.Named(fmt.Sprint(entry["kind"]))
+		entry["base_url"], entry["account"] = cmp.Or[any](entry["base_url"], kind.URL), cmp.Or[any](entry["account"], kind.Account.Default)
+		return entry, nil
 	}
 	return nil, fmt.Errorf("no account is named %q", name)
 }

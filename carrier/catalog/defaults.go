@@ -1,0 +1,51 @@
+package catalog
+
+import (
+	"cmp"
+	"maps"
+
+	"waybill/carrier"
+	"waybill/internal/contract/carrierkind"
+)
+
+// withDefaults fills in what an entry leaves to its kind and to the top of the file.
+func (e entry) withDefaults(f file) entry {
+	kind, known := carrierkind.Named(e.Kind)
+	if !known {
+		return e
+	}
+	// An entry that states both its class and its URL uses the worker's timeout and lease.
+	if e.Class == "" || e.BaseURL == "" {
+		e.Timeout, e.Lease = cmp.Or(e.Timeout, kind.Timeout), cmp.Or(e.Lease, kind.Lease)
+	}
+	// The kind's timings describe its usual class, so an entry that chooses a class must state them itself.
+	if e.Class == "" {
+		e.Class = kind.Class
+		e.KeyWindow, e.KeyMargin = cmp.Or(e.KeyWindow, kind.KeyWindow), cmp.Or(e.KeyMargin, kind.KeyMargin)
+		e.LookupLag, e.LookupProcessing = cmp.Or(e.LookupLag, kind.LookupLag), cmp.Or(e.LookupProcessing, kind.LookupProcessing)
+	}
+	if e.Sandbox {
+		kind.URL = kind.SandboxURL
+	}
+	e.Name, e.BaseURL, e.Account = cmp.Or(e.Name, e.Kind), cmp.Or(e.BaseURL, kind.URL), cmp.Or(e.Account, kind.Account.Default)
+	e.Currency = cmp.Or(e.Currency, defaultCurrency(f.DefaultShipFrom))
+	e.Defaults.TimeZone = cmp.Or(e.Defaults.TimeZone, f.TimeZone)
+	for _, option := range kind.Options {
+		if option.Default != "" && e.Options[option.Name] == nil {
+			options := map[string]any{} // An alias may share the entry's map with other entries.
+			maps.Copy(options, e.Options)
+			options[option.Name] = option.Default
+			e.Options = options
+		}
+	}
+	return e
+}
+
+// defaultCurrency is empty for a sender outside the US. A guess is not safe there, because every label that is
+// priced in another currency needs review.
+func defaultCurrency(sender *carrier.Address) string {
+	if sender == nil || sender.Country == "US" {
+		return "USD"
+	}
+	return ""
+}

@@ -1,0 +1,79 @@
+package catalog
+
+import (
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+	"waybill/internal/contract/carrierkind"
+)
+
+// Loading opens no connection, so the carriers' hosts are never contacted.
+func TestShortEntries(t *testing.T) {
+	t.Parallel()
+	require.Equal(t, slices.Sorted(maps.Keys(adapters)), carrierkind.Names())
+	for kind, tt := range map[string]struct {
+		fields, testKey string
+		class           carrier.Class
+		lease           time.Duration
+	}{
+		"easypost":   {"", "EZTKinvented", carrier.ByLookup, 150 * time.Second},
+		"easyship":   {"account: A, options: {services: {ground: c3e97b11-2842-44f1-84d1-afaa6b3f0a7c}}", "k", carrier.Keyed, 90 * time.Second},
+		"fedex":      {"account: 740561073, options: {client_id: c}", "k", carrier.Blind, 90 * time.Second},
+		"shipengine": {"account: A, options: {carrier_id: se-1}", "TEST_invented", carrier.ByLookup, 160 * time.Second},
+		"ups":        {"account: A12345, options: {client_id: c}", "k", carrier.Blind, 90 * time.Second},
+		"usps":       {"account: 1000405525, options: {client_id: c, crid: 1234, mid: 123456, manifest_mid: 123456}", "k", carrier.ByLookup, 90 * time.Second},
+	} {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			entry := "kind: " + kind + ", secret_env: KEY, " + tt.fields
+			path := write(t, "carriers: [{"+entry+"}]")
+			production, err := Load(path, func(string) string { return "live" })
+			require.NoError(t, err)
+			require.Equal(t, kind, production.DefaultCarrier)
+			require.True(t, production.IsProduction(kind))
+			require.Equal(t, tt.class, production.carriers[kind].entry.Class)
+			require.Equal(t, tt.lease, production.Settings(kind).Lease)
+			require.LessOrEqual(t, tt.lease, 160*time.Second, "the Helm chart's grace period assumes this")
+			require.Greater(t, production.Settings(kind).Timeout, time.Minute)
+
+			accounts, err := Accounts(path)
+			require.NoError(t, err)
+			require.Equal(t, []Account{{kind, kind, production.carriers[kind].carrier.Account()}}, accounts, "reconciliation sees the same defaults")
+
+			sandbox, err := Load(write(t, "carriers: [{sandbox: true, "+entry+"}]"), func(string) string { return tt.testKey })
+			require.NoError(t, err)
+			require.False(t, sandbox.IsProduction(kind))
+
+			_, err = Load(write(t, "carriers: [{sandbox: true, base_url: 'https://carrier.invalid/2023-01', "+entry+"}]"), func(string) string { return "live" })
+			require.ErrorContains(t, err, "sandbox: is true, but")
+		})
+	}
+}
+
+func TestDefaultsEqualTheStatedValues(t *testing.T) {
+	t.Parallel()
+	load := func(fields string) *Catalog {
+		c, err := Load(write(t, "carriers: [{kind: easypost, secret_env: KEY, "+fields+"}]"), func(string) string { return "key" })
+		require.NoError(t, err)
+		return c
+	}
+	const stated = `name: easypost, base_url: "https://api.easypost.com/v2", account: easypost, currency: USD, class: lookup,
+  lookup_lag: 10s, lookup_processing: 2m, options: {carrier: USPS}`
+	short, full := load(""), load(stated+", timeout: 65s, lease: 150s")
+	require.Equal(t, full.Identities(), short.Identities())
+	require.Equal(t, full.Settings("easypost"), short.Settings("easypost"))
+
+	require.Zero(t, load(stated).Settings("easypost").Lease, "an entry with a class and a URL uses the worker's settings")
+	require.Equal(t, 65*time.Second, load("class: blind").Settings("easypost").Timeout)
+}
+
+func TestCurrencyIsNotGuessedOutsideTheUS(t *testing.T) {
+	t.Parallel()
+	_, err := Load(write(t, "default_ship_from: {country: CA}\ncarriers: [{kind: sim}]"), noEnv)
+	require.ErrorContains(t, err, "currency: is needed")
+}
