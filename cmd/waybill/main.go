@@ -1,9 +1,6 @@
 // Command waybill combines all of Waybill's programs in one binary.
 package main
 
-import (
-	"waybill/internal/cli/root"
-	"waybill/internal/platform/command"
-)
+import "waybill/internal/cli/root"
 
-func main() { command.Main(root.Run) }
+func main() { root.Main() }

@@ -23,7 +23,7 @@ type Settings struct {
 	Kafka             kafka.Settings    `embed:""`
 	History           archiver.Settings `embed:""`
 
-	AdminAddr       string         `name:"admin-addr" env:"WAYBILL_ADMIN_ADDR" default:"127.0.0.1:9081" placeholder:"HOST:PORT" help:"Address of /metrics, /healthz, /readyz and /debug/pprof/ (default ${default}). Keep it private."`
+	AdminAddr       string         `name:"admin-addr" env:"WAYBILL_WORKER_ADMIN_ADDR,WAYBILL_ADMIN_ADDR" default:"127.0.0.1:9081" placeholder:"HOST:PORT" help:"Listen address for the worker's /metrics, /healthz, /readyz and /debug/pprof/ (default ${default}). Keep it private."`
 	Carriers        string         `env:"WAYBILL_CARRIERS" required:"" placeholder:"FILE" help:"Path of carriers.yaml."`
 	Lease           time.Duration  `env:"WAYBILL_LEASE" default:"30s" placeholder:"DURATION" help:"Time after which another worker may take over an attempt (default ${default}). carriers.yaml can override it per account."`
 	CarrierTimeout  time.Duration  `name:"carrier-timeout" env:"WAYBILL_CARRIER_TIMEOUT" default:"20s" placeholder:"DURATION" help:"Timeout of one carrier call (default ${default}). It must be shorter than the lease. carriers.yaml can override it per account."`

@@ -16,7 +16,8 @@ import (
 	"waybill/outbox"
 )
 
-type accountsCommands struct {
+// AccountCommands show and change the state of accounts.
+type AccountCommands struct {
 	List      listAccountsCommand `cmd:"" help:"Show each account's state and its spend today, and the open work of removed accounts."`
 	Pause     accountChange       `cmd:"" help:"Hold an account's purchases. Lookups, documents and voids continue."`
 	Resume    accountChange       `cmd:"" help:"Clear an account's pause or fault. The daily spend limit still applies."`

@@ -9,8 +9,7 @@ import (
 	"waybill/internal/platform/command"
 )
 
-const description = "Waybill's API buys shipping labels exactly once. Start with: api migrate, " +
-	"api keys create --caller NAME --scopes labels:write,labels:read, api serve."
+const description = "Waybill's API accepts orders, and serves the API reference and the console."
 
 // Run executes the command line and returns the exit status.
 func Run(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer) int {

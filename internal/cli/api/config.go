@@ -18,18 +18,25 @@ import (
 // what it means.
 type commands struct {
 	Serve   serveCommand   `cmd:"" help:"Serve the HTTP API. SIGTERM or SIGINT shuts it down gracefully."`
-	Migrate migrateCommand `cmd:"" help:"Apply pending database migrations. Safe to repeat and to run concurrently."`
-	Keys    keysCommands   `cmd:"" help:"Manage API keys."`
-	Settle  settleCommand  `cmd:"" help:"Settle an in-doubt intent that needs manual review."`
+	Migrate MigrateCommand `cmd:"" toplevel:"" help:"Apply pending database migrations. Safe to repeat and to run concurrently."`
+	Keys    KeyCommands    `cmd:"" toplevel:"" help:"Manage API keys."`
+	Settle  settleCommand  `cmd:"" toplevel:"" help:"Settle an order that needs review."`
 
-	Erase    eraseCommand     `cmd:"" help:"Permanently erase an order's addresses, notes and documents."`
-	Accounts accountsCommands `cmd:"" help:"List, pause and resume carrier accounts."`
-	Webhooks webhooksCommands `cmd:"" help:"Manage webhook endpoints."`
-	Sessions sessionsCommands `cmd:"" help:"List and end console sessions."`
-	Recovery recoveryCommands `cmd:"" help:"Recover after restoring the database from a backup."`
+	Erase    eraseCommand     `cmd:"" toplevel:"" help:"Permanently erase an order's addresses, notes and documents."`
+	Accounts AccountCommands  `cmd:"" toplevel:"" help:"List, pause and resume carrier accounts."`
+	Webhooks WebhookCommands  `cmd:"" toplevel:"" help:"Manage webhook endpoints."`
+	Sessions SessionCommands  `cmd:"" toplevel:"" help:"List and end console sessions."`
+	Recovery RecoveryCommands `cmd:"" toplevel:"" help:"Recover after restoring the database from a backup."`
 }
 
-type keysCommands struct {
+// IntentCommands act on single orders.
+type IntentCommands struct {
+	Settle settleCommand `cmd:"" help:"Settle an order that needs review."`
+	Erase  eraseCommand  `cmd:"" help:"Permanently erase an order's addresses, notes and documents."`
+}
+
+// KeyCommands manage API keys.
+type KeyCommands struct {
 	Create createKeyCommand `cmd:"" help:"Create an API key and print it on standard output. It is shown only once."`
 	List   listKeysCommand  `cmd:"" help:"List API keys, including revoked ones."`
 	Revoke revokeKeyCommand `cmd:"" help:"Revoke an API key permanently. Takes effect within two seconds."`
@@ -49,7 +56,7 @@ type serveCommand struct {
 
 	APIAddr    string        `name:"api-addr" env:"WAYBILL_API_ADDR" default:"127.0.0.1:8080" placeholder:"HOST:PORT" help:"Listen address of the API (default ${default})."`
 	GRPCAddr   string        `name:"grpc-addr" env:"WAYBILL_GRPC_ADDR" placeholder:"HOST:PORT" help:"Listen address for gRPC, gRPC-Web and Connect, such as 127.0.0.1:8081 (default: off)."`
-	AdminAddr  string        `name:"admin-addr" env:"WAYBILL_ADMIN_ADDR" default:"127.0.0.1:9080" placeholder:"HOST:PORT" help:"Listen address for /metrics, /healthz, /readyz and /debug/pprof/ (default ${default}). Keep it private."`
+	AdminAddr  string        `name:"admin-addr" env:"WAYBILL_API_ADMIN_ADDR,WAYBILL_ADMIN_ADDR" default:"127.0.0.1:9080" placeholder:"HOST:PORT" help:"Listen address for the API's /metrics, /healthz, /readyz and /debug/pprof/ (default ${default}). Keep it private."`
 	Carriers   string        `env:"WAYBILL_CARRIERS" required:"" placeholder:"FILE" help:"Path of carriers.yaml: the carriers and their limits, the default carrier, the default sender."`
 	CallerRate float64       `name:"caller-rate" env:"WAYBILL_CALLER_RATE" default:"5000" placeholder:"N" help:"Writes per second allowed per caller and process, with a burst of twice that (default ${default}). Further requests get 429."`
 	AcceptWait time.Duration `name:"accept-wait" env:"WAYBILL_ACCEPT_WAIT" default:"200ms" placeholder:"DURATION" help:"Target time to store an order (default ${default}). Orders that would take longer get 503."`
@@ -57,7 +64,8 @@ type serveCommand struct {
 	LogLevel   string        `name:"log-level" env:"WAYBILL_LOG_LEVEL" default:"info" enum:"debug,info,warn,error" help:"Log level: debug, info, warn or error (default ${default}). Requests are logged at info."`
 }
 
-type migrateCommand struct {
+// MigrateCommand brings the schema up to date.
+type MigrateCommand struct {
 	service.Database `embed:""`
 
 	APIRole       string `name:"api-role" env:"WAYBILL_API_ROLE" placeholder:"ROLE" help:"Database role that migrate authorizes to run the API."`

@@ -8,7 +8,7 @@ import (
 )
 
 // Run brings the schema up to date.
-func (c migrateCommand) Run(p *command.Process) error {
+func (c MigrateCommand) Run(p *command.Process) error {
 	if err := migrations.Migrate(p.Ctx, c.DatabaseURL); err != nil {
 		return fmt.Errorf("migrating: %w", err)
 	}

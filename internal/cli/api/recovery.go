@@ -10,8 +10,8 @@ import (
 	"waybill/outbox"
 )
 
-// recoveryCommands frame the time after a restore from a backup: see docs/operators/restore.md.
-type recoveryCommands struct {
+// RecoveryCommands frame the time after a restore from a backup: see docs/operators/restore.md.
+type RecoveryCommands struct {
 	Begin   beginRecoveryCommand  `cmd:"" help:"Start recovery after a restore, before starting any worker. Workers then assume that carrier calls may be unrecorded."`
 	Dismiss dismissCommand        `cmd:"" help:"Release purchases that are held for lost commits, after a planned switchover or upgrade that lost nothing."`
 	Status  recoveryStatusCommand `cmd:"" help:"Show what the latest recovery has done, and what remains."`

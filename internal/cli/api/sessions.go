@@ -12,7 +12,8 @@ import (
 	"waybill/internal/transport/console/session"
 )
 
-type sessionsCommands struct {
+// SessionCommands manage console sessions.
+type SessionCommands struct {
 	List listSessionsCommand `cmd:"" help:"List who is signed in to the console."`
 	End  endSessionsCommand  `cmd:"" help:"End a person's console sessions on all replicas, at once."`
 }

@@ -19,8 +19,8 @@ import (
 	"waybill/webhook"
 )
 
-// webhooksCommands manage where callers hear of events: see docs/integrators/webhooks.md.
-type webhooksCommands struct {
+// WebhookCommands manage where callers hear of events: see docs/integrators/webhooks.md.
+type WebhookCommands struct {
 	Create    createWebhookCommand    `cmd:"" help:"Create an endpoint: a URL or a Kafka topic. A URL's signing secret is printed on standard output, only once."`
 	List      listWebhooksCommand     `cmd:"" help:"List endpoints, including disabled ones."`
 	Rotate    rotateWebhookCommand    `cmd:"" help:"Create and print a new signing secret. Both secrets sign events for 24 hours."`

@@ -18,7 +18,7 @@ import (
 )
 
 const description = "A carrier simulator. It serves the reference protocol, and real carriers' formats " +
-	"under /easypost/v2, /usps, /fedex, /shipengine/v1 and /easyship/2023-01."
+	"under /easypost/v2, /usps, /ups, /fedex, /shipengine/v1 and /easyship/2023-01."
 
 // Run executes the command line and returns the exit status. A cancelled ctx asks it to stop.
 func Run(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer) int {

@@ -72,14 +72,14 @@ func (s *stack) startCarrier(ctx context.Context, addr, ledger string) (string, 
 // startWorker starts a worker. Its name tells its log from that of others.
 func (s *stack) startWorker(ctx context.Context, name, adminAddr string) (*process, error) {
 	p, _, err := s.start(ctx, name, "worker", nil,
-		map[string]string{"WAYBILL_ADMIN_ADDR": adminAddr}, `"msg":"working"`)
+		map[string]string{"WAYBILL_WORKER_ADMIN_ADDR": adminAddr}, `"msg":"working"`)
 	return p, err
 }
 
 // startAPI starts the API and returns its base URL.
 func (s *stack) startAPI(ctx context.Context, addr, adminAddr string) (string, error) {
 	_, line, err := s.start(ctx, "api", "api", []string{"serve"},
-		map[string]string{"WAYBILL_API_ADDR": addr, "WAYBILL_ADMIN_ADDR": adminAddr}, `"msg":"listening"`)
+		map[string]string{"WAYBILL_API_ADDR": addr, "WAYBILL_API_ADMIN_ADDR": adminAddr}, `"msg":"listening"`)
 	if err != nil {
 		return "", err
 	}

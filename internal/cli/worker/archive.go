@@ -18,8 +18,8 @@ import (
 	"waybill/migrations"
 )
 
-// archiveCommands are the subcommands of "worker archive".
-type archiveCommands struct {
+// ArchiveCommands are the subcommands of "worker archive".
+type ArchiveCommands struct {
 	Run      runArchive      `cmd:"" help:"Archive everything that is due now. Safe to interrupt and repeat."`
 	Status   archiveStatus   `cmd:"" help:"Show where the archive is and what it holds."`
 	Verify   verifyArchive   `cmd:"" help:"Check every file against its checksum. Exits with status 1 if one is missing or damaged."`

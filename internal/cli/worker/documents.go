@@ -15,8 +15,8 @@ import (
 	"waybill/internal/platform/service"
 )
 
-// documentCommands are the subcommands of "worker documents".
-type documentCommands struct {
+// DocumentCommands are the subcommands of "worker documents".
+type DocumentCommands struct {
 	Status           documentStatus   `cmd:"" help:"Show each document store, whether this database owns it, and the queued deletions."`
 	Move             moveDocuments    `cmd:"" help:"Move documents from Postgres and from earlier stores to the configured store. Safe to interrupt and repeat."`
 	TakeOver         takeOverStore    `cmd:"" help:"Make this database the owner of the configured store, after a restore or a move of the database."`

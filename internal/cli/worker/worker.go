@@ -21,10 +21,13 @@ func Run(ctx context.Context, args []string, getenv func(string) string, stdout,
 // commands is the command line: without a command it works.
 type commands struct {
 	Work      worker.Settings  `cmd:"" default:"withargs" help:"Buy labels until SIGTERM or SIGINT (the default command)."`
-	Documents documentCommands `cmd:"" help:"Manage stored documents."`
-	Archive   archiveCommands  `cmd:"" help:"Manage archived history."`
-	Carriers  struct {
-		Check  checkCarriers `cmd:"" help:"Check the credentials of every account without buying. Exits with status 1 if one fails."`
-		Verify verifyCarrier `cmd:"" help:"Buy and void one sandbox label to test the configured capabilities of an account."`
-	} `cmd:"" help:"Check the accounts in carriers.yaml."`
+	Documents DocumentCommands `cmd:"" toplevel:"" help:"Manage stored documents."`
+	Archive   ArchiveCommands  `cmd:"" toplevel:"" help:"Manage archived history."`
+	Carriers  CarrierCommands  `cmd:"" toplevel:"" help:"Check the accounts in carriers.yaml."`
+}
+
+// CarrierCommands test accounts against their carriers.
+type CarrierCommands struct {
+	Check  checkCarriers `cmd:"" help:"Check the credentials of every account without buying. Exits with status 1 if one fails."`
+	Verify verifyCarrier `cmd:"" help:"Buy and void one sandbox label to test the configured capabilities of an account."`
 }

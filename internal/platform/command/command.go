@@ -50,7 +50,8 @@ func Run(p *Process, name, description string, cli any, args []string) (code int
 		}
 	}()
 	name = strings.TrimSpace(Parent(p.Ctx) + " " + name)
-	parser, err := newParser(p, name, description, cli)
+	env := environment{getenv: p.Getenv, names: map[*kong.Value][]string{}}
+	parser, err := newParser(p, name, description, cli, env)
 	if err != nil {
 		fmt.Fprintf(p.Stderr, "%s: %v\n", name, err)
 		return Error
@@ -60,8 +61,7 @@ func Run(p *Process, name, description string, cli any, args []string) (code int
 	}
 	chosen, err := parser.Parse(args)
 	if err != nil {
-		fmt.Fprintf(p.Stderr, "%s: %v\nSee %s --help: it also names the environment variable of each flag.\n",
-			name, err, meant(err, name))
+		fmt.Fprintf(p.Stderr, "%s: %s\n", name, usageError(err, name, env))
 		return Usage
 	}
 	// Go reads this file at the first TLS connection, which any command may make.
@@ -76,17 +76,22 @@ func Run(p *Process, name, description string, cli any, args []string) (code int
 	return OK
 }
 
-// meant is the command whose arguments were wrong: its own --help describes its flags, and the help of
-// the whole program does not.
-func meant(err error, name string) string {
-	if parse, ok := errors.AsType[*kong.ParseError](err); ok && parse.Context.Selected() != nil {
-		return strings.Join(strings.Fields(parse.Context.Selected().FullPath()), " ")
+// usageError explains why a command line could not be parsed, and points to the help of the command that was meant.
+func usageError(err error, name string, env environment) string {
+	if variable, ok := errors.AsType[variableError](err); ok {
+		return variable.Error()
 	}
-	return name
+	advice := ""
+	if parse, ok := errors.AsType[*kong.ParseError](err); ok && parse.Context.Selected() != nil {
+		name = strings.Join(strings.Fields(parse.Context.Selected().FullPath()), " ")
+		if strings.HasPrefix(err.Error(), "missing flags") {
+			advice = env.missing(parse.Context)
+		}
+	}
+	return fmt.Sprintf("%v\n%sSee %s --help: it also names the environment variable of each flag.", err, advice, name)
 }
 
-func newParser(p *Process, name, description string, cli any) (*kong.Kong, error) {
-	names := map[*kong.Value][]string{}
+func newParser(p *Process, name, description string, cli any, env environment) (*kong.Kong, error) {
 	return kong.New(cli,
 		kong.Name(name),
 		kong.Description(description),
@@ -97,40 +102,24 @@ func newParser(p *Process, name, description string, cli any) (*kong.Kong, error
 		kong.Writers(p.Stdout, p.Stderr),
 		kong.Exit(func(code int) { panic(exit(code)) }),
 		kong.UsageOnError(),
-		takeEnvironment(names),
-		kong.Resolvers(environment(names, p.Getenv)),
-		kong.ValueFormatter(func(v *kong.Value) string {
-			if len(names[v]) == 0 {
-				return v.Help
+		kong.Help(printHelp),
+		kong.PostBuild(env.takeNames),
+		kong.Resolvers(kong.ResolverFunc(env.resolve)),
+		kong.ValueFormatter(env.help),
+		kong.PostBuild(func(k *kong.Kong) error {
+			// The waybill binary has these commands at its top level. They still work here, as hidden aliases.
+			for _, child := range k.Model.Children {
+				child.Hidden = child.Hidden || Parent(p.Ctx) != "" && child.Tag.Has("toplevel")
 			}
-			return fmt.Sprintf("%s ($%s)", v.Help, strings.Join(names[v], ", $"))
+			return nil
 		}),
 	)
 }
 
-// takeEnvironment takes the environment's names away from kong, which would read the real
-// environment whatever getenv says.
-func takeEnvironment(names map[*kong.Value][]string) kong.Option {
-	return kong.PostBuild(func(k *kong.Kong) error {
-		return kong.Visit(k.Model, func(node kong.Visitable, next kong.Next) error {
-			if flag, ok := node.(*kong.Flag); ok {
-				names[flag.Value] = flag.Tag.Envs
-				flag.Tag.Envs = nil
-				flag.Envs = nil
-			}
-			return next(nil)
-		})
-	})
-}
-
-// environment resolves flags that were not given; an empty variable counts as unset.
-func environment(names map[*kong.Value][]string, getenv func(string) string) kong.Resolver {
-	return kong.ResolverFunc(func(_ *kong.Context, _ *kong.Path, flag *kong.Flag) (any, error) {
-		for _, name := range names[flag.Value] {
-			if text := getenv(name); text != "" {
-				return text, nil
-			}
-		}
-		return nil, nil //nolint:nilnil // kong's way to say "not set here".
-	})
+// printHelp lists commands that are in groups by their first word only, so that the list fits on a screen.
+func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
+	if children := ctx.Model.Children; ctx.Selected() == nil && len(children) > 0 && children[0].Group != nil {
+		options.Compact, options.NoExpandSubcommands = true, true
+	}
+	return kong.DefaultHelpPrinter(options, ctx)
 }

@@ -16,6 +16,9 @@ type Program func(ctx context.Context, args []string, getenv func(string) string
 // Main runs program as this process and exits. SIGINT and SIGTERM cancel its context.
 func Main(program Program) {
 	uuid.EnableRandPool() // Ids are not secrets, and the pool saves a system call for each.
+	if len(os.Args) < 2 || os.Args[1] != CompleteArg {
+		WarnOfUnknownVariables(os.Stderr, os.Environ())
+	}
 	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	code := program(ctx, os.Args[1:], os.Getenv, os.Stdout, os.Stderr)
 	cancel()

@@ -30,7 +30,8 @@ func listenAdmin(ctx context.Context, addr string, logger *zap.Logger) (*Admin, 
 	var open net.ListenConfig
 	listener, err := open.Listen(ctx, "tcp", addr)
 	if err != nil {
-		return nil, fmt.Errorf("listening on WAYBILL_ADMIN_ADDR: %w", err)
+		return nil, fmt.Errorf("listening on WAYBILL_ADMIN_ADDR: %w. Each process needs its own address for metrics: "+
+			"set WAYBILL_API_ADMIN_ADDR or WAYBILL_WORKER_ADMIN_ADDR", err)
 	}
 	starting := http.NewServeMux()
 	starting.Handle("GET /healthz", fixedJSON(http.StatusOK, `{"status":"alive"}`))
