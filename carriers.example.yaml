@@ -1,7 +1,7 @@
 ## Entries for real carriers. Copy those you need into carriers.yaml, which explains the common
 ## settings, and remove the leading "# ". "waybill doctor" warns of a short timeout or quiet period.
 
-## Test an entry with "waybill worker carriers verify NAME"; see docs/operators/carriers.md.
+## Test an entry with "waybill carriers verify NAME"; see docs/operators/carriers.md.
 ## For a proxy or a private CA, add proxy_env or ca_file to an entry; see docs/operators/security.md.
 
 # default_carrier: usps
@@ -126,7 +126,7 @@
 #       # document_hosts: [labels.example.com] # further hosts that labels may be fetched from
 
 ## UPS. Add the Rating and Tracking APIs to your application. Class blind searches for lost purchases.
-## Use class lookup, which also resends, only after measuring the lag with "waybill worker carriers verify ups".
+## Use class lookup, which also resends, only after measuring the lag with "waybill carriers verify ups".
 ## Services: 03 Ground, 93 Ground Saver, 12 3 Day Select, 02 2nd Day Air, 59 2nd Day Air A.M., 13 Next Day Air Saver,
 ## 01 Next Day Air, 14 Next Day Air Early; abroad 11 Standard, 08 Expedited, 65 Saver, 07 Express, 74 Express 12:00,
 ## 54 Express Plus. List any other code in extra_services.

@@ -7,7 +7,7 @@ groups:
         labels: {severity: page}
         annotations:
           runbook_url: docs/operators/runbook.md#an-intent-in-doubt
-          summary: "{{ $value }} intents are in doubt and need manual review. Check with the carrier, then run: waybill api settle"
+          summary: "{{ $value }} intents are in doubt and need manual review. Check with the carrier, then run: waybill intents settle"
       - alert: LabelLongInDoubt
         # Keep "for" above the longest quiet period in carriers.yaml.
         expr: max(waybill_intents{state="in_doubt"}) - max(waybill_intents_left_to_person) > 0
@@ -101,7 +101,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           runbook_url: docs/operators/runbook.md#webhooks
-          summary: "A webhook has been undelivered for {{ $value | humanizeDuration }}. Run: waybill api webhooks list"
+          summary: "A webhook has been undelivered for {{ $value | humanizeDuration }}. Run: waybill webhooks list"
       - alert: KafkaEventsDelayed
         expr: max(waybill_kafka_oldest_due_seconds) > 300
         for: 5m
@@ -151,7 +151,7 @@ groups:
         labels: {severity: page}
         annotations:
           runbook_url: docs/operators/runbook.md#accounts
-          summary: "Account {{ $labels.carrier }} is paused. For the cause, run: waybill api accounts list"
+          summary: "Account {{ $labels.carrier }} is paused. For the cause, run: waybill accounts list"
       - alert: AccountSpendLimit
         expr: max by (carrier) (waybill_account_state{state="spend_limit"}) > 0
         labels: {severity: page}
@@ -164,7 +164,7 @@ groups:
         labels: {severity: page}
         annotations:
           runbook_url: docs/operators/runbook.md#accounts
-          summary: "No worker has account {{ $labels.carrier }}, but it has open work. For details, run: waybill api accounts list"
+          summary: "No worker has account {{ $labels.carrier }}, but it has open work. For details, run: waybill accounts list"
       - alert: ProcessesDisagree
         expr: max by (subject) (waybill_config_disagreements) > 0
         for: 30m

@@ -53,7 +53,7 @@ func (c endSessionsCommand) Run(p *command.Process) error {
 		}
 		fmt.Fprintf(p.Stderr, "Sessions ended: %d.\n", ended)
 		if ended == 0 {
-			fmt.Fprintln(p.Stderr, `Nobody of that name is signed in. Check the name with "waybill api sessions list".`)
+			fmt.Fprintln(p.Stderr, `Nobody of that name is signed in. Check the name with "waybill sessions list".`)
 		}
 		return nil
 	})

@@ -24,16 +24,20 @@ type runCmd struct {
 	Dir             string `default:"run" help:"Directory for the database, ledger, API key and logs."`
 	APIAddr         string `name:"api-addr" env:"WAYBILL_API_ADDR" default:"127.0.0.1:8080" placeholder:"HOST:PORT" help:"The API (default ${default})."`
 	GRPCAddr        string `name:"grpc-addr" env:"WAYBILL_GRPC_ADDR" placeholder:"HOST:PORT" help:"The gRPC API (default: off)."`
-	APIAdminAddr    string `name:"api-admin-addr" env:"WAYBILL_API_ADMIN_ADDR" default:"127.0.0.1:9080" placeholder:"HOST:PORT" help:"For waybill run: metrics and health of the API (default ${default})."`
-	WorkerAdminAddr string `name:"worker-admin-addr" env:"WAYBILL_WORKER_ADMIN_ADDR" default:"127.0.0.1:9081" placeholder:"HOST:PORT" help:"For waybill run: metrics and health of the worker (default ${default})."`
+	APIAdminAddr    string `name:"api-admin-addr" env:"WAYBILL_API_ADMIN_ADDR" default:"127.0.0.1:9080" placeholder:"HOST:PORT" help:"Metrics and health of the API (default ${default})."`
+	WorkerAdminAddr string `name:"worker-admin-addr" env:"WAYBILL_WORKER_ADMIN_ADDR" default:"127.0.0.1:9081" placeholder:"HOST:PORT" help:"Metrics and health of the worker (default ${default})."`
 	CarrierAddr     string `name:"carrier-addr" env:"CARRIERSIM_ADDR" default:"127.0.0.1:8090" placeholder:"HOST:PORT" help:"The simulated carrier (default ${default})."`
 	Carriers        string `env:"WAYBILL_CARRIERS" default:"carriers.yaml" placeholder:"FILE" help:"Path of carriers.yaml (default ${default}, or the simulator alone if that does not exist)."`
 	Sample          bool   `help:"Create sample orders and findings. Uses simulated accounts only, and keeps its state in DIR/sample."`
 }
 
+// ledgerFile is where the simulator records its sales.
+const ledgerFile = "ledger.jsonl"
+
 // Help is shown by --help.
 func (*runCmd) Help() string {
 	return "Uses DATABASE_URL if it is set, and otherwise starts a private Postgres server. " +
+		"Refuses a database that holds real orders. " +
 		"WAYBILL_* settings are passed on to the API and the worker."
 }
 
@@ -63,6 +67,11 @@ func (c *runCmd) Run(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, db.close(context.WithoutCancel(ctx))) }()
+	if os.Getenv("DATABASE_URL") != "" {
+		if err := db.checkNotInUse(ctx, filepath.Join(dir, ledgerFile)); err != nil {
+			return err
+		}
+	}
 	s, err := newStack(dir, passedOn(), "")
 	if err != nil {
 		return err
@@ -92,7 +101,7 @@ func (c *runCmd) start(ctx context.Context, s *stack) (string, error) {
 	}
 	// Not the file that a carriersim takes by default: one that was started by hand charges for another
 	// database, and what it charged would be unexplained in this one.
-	carrier, err := s.startCarrier(ctx, c.CarrierAddr, filepath.Join(s.dir, "ledger.jsonl"))
+	carrier, err := s.startCarrier(ctx, c.CarrierAddr, filepath.Join(s.dir, ledgerFile))
 	if err != nil {
 		return "", err
 	}
@@ -185,7 +194,10 @@ func (c *runCmd) carriersFile(dir, carrier string) (string, error) {
 
 // passedOn are the services' settings out of our own environment.
 func passedOn() map[string]string {
-	settings := map[string]string{"WAYBILL_CONSOLE": "true", "WAYBILL_CONSOLE_KEY_SIGN_IN": "true"}
+	settings := map[string]string{
+		"WAYBILL_CONSOLE": "true", "WAYBILL_CONSOLE_KEY_SIGN_IN": "true",
+		"WAYBILL_WEBHOOK_NETWORKS": "127.0.0.0/8,::1/128", // A first webhook receiver usually runs on this machine.
+	}
 	for _, entry := range os.Environ() {
 		name, value, _ := strings.Cut(entry, "=")
 		if strings.HasPrefix(name, "WAYBILL_") || strings.HasPrefix(name, "CARRIERSIM_") {

@@ -87,7 +87,7 @@ func (x *exit) with(ctx context.Context, err error) error {
 		return errors.New("the run was interrupted; it is safe to run again")
 	case pg != nil && (pg.Code == "42P01" || pg.Code == "42703"): // undefined table or column
 		x.status = exitUsage
-		return fmt.Errorf("the database schema is out of date; run `waybill api migrate`: %w", err)
+		return fmt.Errorf("the database schema is out of date; run `waybill migrate`: %w", err)
 	case errors.Is(err, store.ErrNotFound), errors.Is(err, store.ErrInvalid), errors.Is(err, store.ErrConflict):
 		x.status = exitUsage
 	}

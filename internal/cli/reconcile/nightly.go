@@ -1,8 +1,10 @@
 package reconcile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"time"
 
 	"waybill/internal/platform/command"
@@ -12,7 +14,7 @@ import (
 )
 
 type nightlyCommand struct {
-	Config   string        `required:"" placeholder:"FILE" help:"The YAML file with sources and recipients. See docs/finance/reconcile.md."`
+	Config   string        `placeholder:"FILE" help:"The YAML file with sources and recipients (default: reconcile.yaml in the folder of WAYBILL_CARRIERS). See docs/finance/reconcile.md."`
 	AsOf     string        `xor:"when" placeholder:"YYYY-MM-DD" help:"The last day whose labels and invoices count. Default: today."`
 	At       string        `xor:"when" placeholder:"HH:MM" help:"Keep running: reconcile now, then daily at this time. For hosts without a timer."`
 	Full     bool          `help:"Examine all history instead of what changed."`
@@ -46,7 +48,7 @@ func (c *nightlyCommand) Run(p *command.Process, x *exit) error {
 func (c *nightlyCommand) plan(p *command.Process) (night nightly.Night, at time.Time, err error) {
 	var wrong problems
 	night = nightly.Night{KeyTTL: c.KeyTTL, Full: c.Full, Getenv: p.Getenv, Settle: c.Database.settler(c.KeyTTL, p.Stderr)}
-	night.Config, err = nightly.Load(c.Config)
+	night.Config, err = nightly.Load(cmp.Or(c.Config, filepath.Join(filepath.Dir(p.Getenv("WAYBILL_CARRIERS")), "reconcile.yaml")))
 	wrong.add("--config", err)
 	if c.AsOf != "" {
 		night.AsOf, err = invoice.ParseDate(c.AsOf)

@@ -37,38 +37,46 @@ func (c doctorCommand) Run(p *command.Process) error {
 	c.checkStorage(p, r)
 	c.withDatabase(p, r, c.checkArchive)
 	c.checkKafka(p, r)
-	c.checkCarriers(p, r)
+	if carriers := c.checkCarriers(p, r); carriers != nil {
+		c.checkGoLive(p, r, carriers)
+	}
 	if r.failed > 0 {
 		return fmt.Errorf("%d of %d checks failed", r.failed, r.total)
 	}
 	return nil
 }
 
-func (c doctorCommand) checkCarriers(p *command.Process, r *report) {
+// checkCarriers returns nil if the file cannot be loaded.
+func (c doctorCommand) checkCarriers(p *command.Process, r *report) *catalog.Catalog {
 	if c.Carriers == "" {
 		r.check("configuration", errors.New("WAYBILL_CARRIERS is not set"), `Set it to the path of carriers.yaml. "waybill init" writes one.`)
-		return
+		return nil
 	}
 	carriers, err := catalog.Load(c.Carriers, p.Getenv)
-	if !r.check("configuration", err, `Correct the file. "waybill init" writes an example for each carrier.`) {
-		return
+	if !r.check("configuration", err, "No API or worker starts until this is corrected.") {
+		return nil
 	}
 	checkTiming(carriers, p.Getenv, r)
 	for _, name := range carriers.Names() {
-		account, _ := carriers.Carrier(name)
-		prober, ok := account.(carrier.Prober)
-		if !ok {
-			r.warn("carrier "+name, "this carrier has no credential check", "Buy a test label.")
-			continue
-		}
-		ctx, cancel := context.WithTimeout(p.Ctx, c.Timeout)
-		err := prober.Probe(ctx)
-		cancel()
+		err := probe(p.Ctx, carriers, name, c.Timeout)
 		if err != nil {
 			err = errors.New(carrier.Sanitise(err.Error()))
 		}
-		r.check("carrier "+name, err, "Check that its base_url is reachable, and that its secret is valid for that URL.")
+		r.check("carrier "+name, err, "Check that the carrier is reachable, and that the credentials are for the right environment: sandbox or production.")
 	}
+	return carriers
+}
+
+// probe tests an account's credentials with a request that buys nothing.
+func probe(ctx context.Context, carriers *catalog.Catalog, name string, limit time.Duration) error {
+	account, _ := carriers.Carrier(name)
+	prober, ok := account.(carrier.Prober)
+	if !ok {
+		return errors.New("this kind of account has no credential check")
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	return prober.Probe(ctx)
 }
 
 // report prints one line per check, followed by the remedy for a problem.
@@ -91,4 +99,13 @@ func (r *report) check(name string, err error, remedy string) (passed bool) {
 func (r *report) warn(name, problem, remedy string) {
 	r.total++
 	fmt.Fprintf(r.out, "warn  %s: %s\n      %s\n", name, problem, remedy)
+}
+
+// advise is check for a problem that is only a warning.
+func (r *report) advise(name string, passed bool, problem, remedy string) {
+	if passed {
+		r.check(name, nil, "")
+	} else {
+		r.warn(name, problem, remedy)
+	}
 }

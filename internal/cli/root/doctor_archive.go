@@ -20,6 +20,6 @@ func (doctorCommand) checkArchive(ctx context.Context, _ *command.Process, r *re
 		if err == nil {
 			_, err = f.Read(ctx, store)
 		}
-		r.check("archive", err, `Every program needs the folder, or the bucket's credentials. "waybill worker archive status" shows the location.`)
+		r.check("archive", err, `Every program needs the folder, or the bucket's credentials. "waybill archive status" shows the location.`)
 	}
 }

@@ -69,7 +69,7 @@ func (c doctorCommand) checkDatabase(ctx context.Context, r *report) {
 	for _, check := range databaseChecks {
 		check.run(ctx, pool, r)
 	}
-	r.check("schema", migrations.Check(ctx, pool), `Run "waybill api migrate" on a direct connection to Postgres.`)
+	r.check("schema", migrations.Check(ctx, pool), `Run "waybill migrate" on a direct connection to Postgres.`)
 }
 
 func (c databaseCheck) run(ctx context.Context, pool *pgxpool.Pool, r *report) {

@@ -60,7 +60,7 @@ func checkFile(ctx context.Context, r *report, pool *pgxpool.Pool, carriers *cat
 	const name = "carriers.yaml"
 	plan, err := accountid.Preview(ctx, pool, fleet.AccountsOf(carriers))
 	if errors.Is(err, accountid.ErrAmbiguous) {
-		r.check(name, err, `No API or worker starts with this file. "waybill api accounts list" shows the ids.`)
+		r.check(name, err, `No API or worker starts with this file. "waybill accounts list" shows the ids.`)
 		return
 	}
 	if err == nil {

@@ -42,6 +42,6 @@ func (c doctorCommand) checkStores(ctx context.Context, p *command.Process, r *r
 	}
 	if status.NotFound > 0 {
 		r.warn("document deletions", fmt.Sprintf("%d objects to delete are in no known store", status.NotFound),
-			`Take over the store that has them. If they are gone, run "waybill worker documents dismiss-deletions".`)
+			`Take over the store that has them. If they are gone, run "waybill documents dismiss-deletions".`)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"waybill/carrier/sim"
 )
 
-// Shorter times are valid, but are well below those that carriers.example.yaml gives for any real carrier.
+// Shorter times are valid, but are well below the defaults of any real carrier.
 const (
 	shortTimeout     = 20 * time.Second
 	shortQuietPeriod = time.Minute
@@ -25,11 +25,11 @@ func checkTiming(carriers *catalog.Catalog, getenv func(string) string, r *repor
 		}
 		if timeout := cmp.Or(carriers.Settings(name).Timeout, workerTimeout); timeout > 0 && timeout < shortTimeout {
 			r.warn("timeout of "+name, fmt.Sprintf("%s is short, so slow purchases will be in doubt", timeout),
-				"Set timeout and lease as in carriers.example.yaml.")
+				"Set timeout to 65s or more, and lease to a longer time. docs/reference.md lists the defaults of each kind.")
 		}
 		if lookup := account.Capabilities().Lookup; lookup != nil && lookup.Lag+lookup.Processing < shortQuietPeriod {
 			r.warn("quiet period of "+name, fmt.Sprintf("%s is short, so a slow purchase can be bought twice", lookup.Lag+lookup.Processing),
-				"Set lookup_lag and lookup_processing to at least the values in carriers.example.yaml.")
+				"Remove class, lookup_lag and lookup_processing to use the defaults of this kind.")
 		}
 	}
 }

@@ -1,71 +1,216 @@
 package root
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
+	"reflect"
+	"regexp"
 	"strings"
+	"time"
 
-	"waybill"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"waybill/caller"
+	"waybill/carrier"
+	"waybill/carrier/catalog"
+	"waybill/internal/cli/oneshot"
+	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
+	"waybill/internal/platform/service"
+	"waybill/migrations"
 )
 
 type initCommand struct {
-	Dir string `arg:"" default:"." type:"path" help:"Directory to write to (default: the current one). Existing files are kept."`
+	Dir         string `arg:"" default:"." type:"path" help:"Folder to write to (default: the current one)."`
+	DatabaseURL string `env:"DATABASE_URL" placeholder:"postgres://USER:PASSWORD@HOST/NAME" help:"Postgres connection URL of an empty database."`
+
+	Account initAccount `embed:"" group:"Account"`
+	Sender  initSender  `embed:"" group:"Sender" prefix:"sender-"`
+
+	// secret has no flag, because other users can see a process's arguments.
+	secret string
+
+	// sandboxAnswer is empty until the user has chosen between the sandbox and production.
+	sandboxAnswer string
 }
 
-// escapeQuoted escapes text between double quotes, for both a shell and systemd.
-var escapeQuoted = strings.NewReplacer(`\`, `\\`, `"`, `\"`, `$`, `\$`, "`", "\\`")
+// initAccount is the entry that init writes to carriers.yaml.
+type initAccount struct {
+	Kind     string            `name:"carrier" placeholder:"KIND" help:"The kind of account: easypost, easyship, fedex, shipengine, ups, usps or sim."`
+	Number   string            `name:"account" placeholder:"NUMBER" help:"The account number, as on the carrier's invoices."`
+	Options  map[string]string `name:"option" mapsep:"none" placeholder:"NAME=VALUE" help:"An option of this kind, such as client_id=abc. May be repeated."`
+	Sandbox  bool              `help:"Use the carrier's test environment, and refuse a production key."`
+	Currency string            `placeholder:"CODE" help:"The currency that the account is billed in (default USD for a sender in the US)."`
+	BaseURL  string            `name:"base-url" placeholder:"URL" help:"The address of the carrier's API, if it is not the usual one."`
+}
 
-// Run writes the starter files that do not exist yet.
+// initSender is the default_ship_from that init writes to carriers.yaml.
+type initSender struct {
+	Name       string `yaml:"name,omitempty" placeholder:"TEXT" help:"The person or department that ships."`
+	Company    string `yaml:"company,omitempty" placeholder:"TEXT" help:"The company."`
+	Street     string `yaml:"street1,omitempty" placeholder:"TEXT" help:"The street and number."`
+	Street2    string `yaml:"street2,omitempty" name:"street2" placeholder:"TEXT" help:"The suite or unit."`
+	City       string `yaml:"city,omitempty" placeholder:"TEXT" help:"The city."`
+	State      string `yaml:"state,omitempty" placeholder:"CODE" help:"The state or province."`
+	PostalCode string `yaml:"postal_code,omitempty" placeholder:"CODE" help:"The postal code."`
+	Country    string `yaml:"country,omitempty" placeholder:"CODE" help:"The country's two-letter code (default US)."`
+	Phone      string `yaml:"phone,omitempty" placeholder:"NUMBER" help:"The phone number. FedEx, Easyship and most exports need one."`
+	Email      string `yaml:"email,omitempty" placeholder:"ADDRESS" help:"The email address. Easyship needs one."`
+}
+
+// Help is shown by --help.
+func (initCommand) Help() string {
+	return "On a terminal, init asks for whatever the flags leave out. Otherwise it reads the account's secret from " +
+		"the variable that it will be stored in, such as EASYPOST_API_KEY or UPS_CLIENT_SECRET. " +
+		"Without a terminal and without --carrier, it only writes starter files. It never replaces a file that you have changed."
+}
+
+// checkTimeout limits each of init's first requests to the database and the carrier.
+const checkTimeout = 15 * time.Second
+
+// Run sets up an installation, or writes the starter files if it has no answers and cannot ask.
 func (c initCommand) Run(p *command.Process) error {
-	if err := os.MkdirAll(c.Dir, 0o750); err != nil {
+	var err error
+	changed, terminal := c.changedFile(), isTerminal(p)
+	switch hasFlags := !reflect.ValueOf(c.Account).IsZero() || c.Sender != (initSender{}); {
+	case !hasFlags && (changed != "" || !terminal):
+		return c.writeStarter(p.Stdout)
+	case changed != "":
+		return fmt.Errorf("%s holds your settings, so nothing was changed. To add an account, edit carriers.yaml. "+
+			"To start again, use an empty folder", changed)
+	case terminal:
+		err = c.interview(p)
+	default:
+		if err = c.takeFlags(p.Getenv); err == nil {
+			err = c.check(p)
+		}
+	}
+	if err != nil {
 		return err
 	}
-	err := fs.WalkDir(waybill.StarterConfig, ".", func(source string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		target := filepath.Join(c.Dir, entry.Name())
-		switch err := c.write(source, target); {
-		case errors.Is(err, fs.ErrExist):
-			fmt.Fprintln(p.Stdout, "kept   ", target)
-		case err != nil:
-			return err
-		default:
-			fmt.Fprintln(p.Stdout, "created", target)
-		}
-		return nil
+	return c.install(p)
+}
+
+// check tries the answers, and changes nothing.
+func (c *initCommand) check(p *command.Process) error {
+	carriers, err := c.loadCarriers()
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(p.Ctx, checkTimeout)
+	defer cancel()
+	if err := c.checkDatabase(ctx); err != nil {
+		return err
+	}
+	// Only a refusal stops init, because the carrier may not be reachable from where an installation is prepared.
+	err = probe(p.Ctx, carriers, carriers.DefaultCarrier, checkTimeout)
+	if refusal, ok := errors.AsType[*carrier.AccountError](err); ok && refusal.Fault == carrier.BadCredentials {
+		return fmt.Errorf("%s refused the credentials. Check them, and whether they are for the sandbox or for production", c.kind().Title)
+	}
+	if err != nil {
+		fmt.Fprintf(p.Stderr, "warning: the credentials could not be checked: %s\n", carrier.Sanitise(err.Error()))
+	}
+	return nil
+}
+
+// fileLocation matches what an error of the catalog says about a place in the file.
+var fileLocation = regexp.MustCompile(`(?m)^(.*carriers\.yaml: )?(line \d+: )?(account "\w+": )?`)
+
+// loadCarriers loads the carriers file that the answers would produce.
+func (c *initCommand) loadCarriers() (*catalog.Catalog, error) {
+	dir, err := os.MkdirTemp("", "waybill-init-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	path := filepath.Join(dir, carriersFile)
+	if err := os.WriteFile(path, []byte(c.carriersYAML()), 0o600); err != nil {
+		return nil, err
+	}
+	carriers, err := catalog.Load(path, func(string) string { return c.secret })
+	if err != nil {
+		return nil, errors.New(strings.ReplaceAll(fileLocation.ReplaceAllString(err.Error(), ""), "default_ship_from:", "the sender's"))
+	}
+	return carriers, nil
+}
+
+// checkDatabase accepts an empty database, and one whose schema is current. Upgrading is left to "waybill migrate",
+// because other processes may be using the database.
+func (c *initCommand) checkDatabase(ctx context.Context) error {
+	pool, err := service.Database{DatabaseURL: c.DatabaseURL}.Open(ctx)
+	if err != nil {
+		return fmt.Errorf("%w\nCheck the database's URL. The server must be running, and the database must exist", err)
+	}
+	defer pool.Close()
+	var used bool
+	if err := pool.QueryRow(ctx, `SELECT to_regclass('label_intents') IS NOT NULL`).Scan(&used); err != nil || !used {
+		return err
+	}
+	return migrations.Check(ctx, pool)
+}
+
+// install creates the tables, the first key and the files. The files come last, so init can be repeated after a failure.
+func (c *initCommand) install(p *command.Process) error {
+	if err := c.makeFolders(); err != nil {
+		return err
+	}
+	if err := migrations.Migrate(p.Ctx, c.DatabaseURL); err != nil {
+		return fmt.Errorf("creating the tables: %w", err)
+	}
+	fmt.Fprintln(p.Stdout, "The database is ready.")
+	err := oneshot.WithPool(p, service.Database{DatabaseURL: c.DatabaseURL}, func(pool *pgxpool.Pool) error {
+		return c.createFirstKey(p, caller.New(pool, p.Now))
 	})
 	if err != nil {
 		return err
 	}
-	fmt.Fprint(p.Stdout, `
-Next, in that directory:
-  1. Set DATABASE_URL in waybill.env.
-  2. In carriers.yaml, replace the simulator with your accounts (see carriers.example.yaml).
-  3. set -a; . ./waybill.env; set +a
-  4. waybill api migrate && waybill doctor
-`)
+	if err := c.writeFiles(p.Stdout, c.configuredFiles(), carriersFile, envFile); err != nil {
+		return err
+	}
+	start := "waybill api serve & waybill worker &"
+	if c.Dir == packageDir {
+		start = "systemctl enable --now waybill-api waybill-worker waybill-reconcile.timer"
+	}
+	fmt.Fprintf(p.Stdout, `
+Next, in %s, start the API and a worker:
+
+  %s
+
+Then open http://127.0.0.1:8080/docs to buy a label, or http://127.0.0.1:8080/console.
+"waybill doctor" lists what remains before going live.
+`, c.Dir, start)
 	return nil
 }
 
-func (c initCommand) write(source, target string) error {
-	content, err := waybill.StarterConfig.ReadFile(source)
+// createFirstKey gives a new installation a key with every scope. An existing installation gets none.
+func (c *initCommand) createFirstKey(p *command.Process, keys *caller.Keys) error {
+	existing, err := keys.List(p.Ctx)
 	if err != nil {
 		return err
 	}
-	// The files name the Debian package's directories.
-	text, mode := strings.ReplaceAll(string(content), "/var/lib/waybill/", ""), os.FileMode(0o644)
-	if filepath.Ext(source) == ".env" {
-		text, mode = strings.ReplaceAll(text, "/etc/waybill", escapeQuoted.Replace(c.Dir)), 0o600
+	if len(existing) > 0 {
+		fmt.Fprintln(p.Stdout, `It already has API keys, so none was created. "waybill keys create" makes another.`)
+		return nil
 	}
-	file, err := os.OpenFile(filepath.Clean(target), os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
-	if err != nil {
+	path := filepath.Join(c.Dir, keyFile)
+	// The file is opened first, so that no key exists that could not be saved.
+	file, err := os.OpenFile(filepath.Clean(path), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if errors.Is(err, os.ErrExist) {
+		return fmt.Errorf("%s holds the key of another database. Move it away, and run init again", path)
+	} else if err != nil {
 		return err
 	}
-	_, err = file.WriteString(text)
-	return errors.Join(err, file.Close())
+	key, err := keys.Create(audit.Flags{}.Context(p.Ctx), "admin", caller.AllScopes())
+	if err != nil {
+		return errors.Join(fmt.Errorf("creating an API key: %w", err), file.Close(), os.Remove(path))
+	}
+	_, err = fmt.Fprintln(file, key.Reveal())
+	if err = errors.Join(err, file.Close()); err != nil {
+		return err
+	}
+	fmt.Fprintln(p.Stdout, "created", path, "(an API key with every scope, which also signs in to the console)")
+	return nil
 }

@@ -4,15 +4,14 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"waybill/carrier/catalog"
 	"waybill/test/testdb"
 )
 
@@ -22,8 +21,13 @@ func noEnv(string) string { return "" }
 
 func run(t *testing.T, wantStatus int, args ...string) string {
 	t.Helper()
+	return runWith(t, nil, wantStatus, args...)
+}
+
+func runWith(t *testing.T, env map[string]string, wantStatus int, args ...string) string {
+	t.Helper()
 	var out strings.Builder
-	status := Run(t.Context(), args, noEnv, &out, &out)
+	status := Run(t.Context(), args, func(name string) string { return env[name] }, &out, &out)
 	require.Equal(t, wantStatus, status, out.String())
 	return out.String()
 }
@@ -37,31 +41,35 @@ func TestSubcommandsKeepTheirHelpAndStatus(t *testing.T) {
 	}
 }
 
+func TestOldFormsAreHiddenAliases(t *testing.T) {
+	t.Parallel()
+	for current, old := range map[string]string{
+		"migrate": "api migrate", "keys create": "api keys create", "accounts pause": "api accounts pause",
+		"webhooks list": "api webhooks list", "sessions end": "api sessions end", "recovery begin": "api recovery begin",
+		"intents settle": "api settle", "intents erase": "api erase", "carriers verify": "worker carriers verify",
+		"archive run": "worker archive run", "documents move": "worker documents move",
+	} {
+		flags := func(words string) []string {
+			return regexp.MustCompile(`(?m)^ +--[a-z-]+`).FindAllString(run(t, 0, strings.Fields("help "+words)...), -1)
+		}
+		require.NotEmpty(t, flags(current))
+		require.Equal(t, flags(old), flags(current), current)
+		words := strings.Fields(old)
+		require.NotContains(t, run(t, 0, "help", words[0]), "\n  "+words[1]+" ")
+	}
+	require.Equal(t, run(t, 0, "--version"), run(t, 0, "version"))
+	require.Equal(t, run(t, 0, "--help"), run(t, 0, "help"))
+}
+
 func TestCompletion(t *testing.T) {
 	t.Parallel()
 	for typed, want := range map[string]string{
-		"": "doctor", "api": "keys", "api keys create": "--caller", "worker": "--lease",
+		"": "doctor", "api": "serve", "keys": "revoke", "keys create": "--caller", "api keys create": "--caller", "worker": "--lease",
 		"api serve --log-level": "debug", "reconcile": "findings",
 	} {
 		require.Contains(t, strings.Fields(run(t, 0, strings.Fields("__complete "+typed)...)), want, typed)
 	}
 	require.Empty(t, run(t, 0, "__complete", "doctor", "--carriers"))
-}
-
-func TestInit(t *testing.T) {
-	t.Parallel()
-	dir := filepath.Join(t.TempDir(), `my "$dir"`)
-	run(t, 0, "init", dir)
-	path, err := exec.CommandContext(t.Context(), "sh", "-c", `. "$0/waybill.env"; printf %s "$WAYBILL_CARRIERS"`, dir).Output()
-	require.NoError(t, err)
-	_, err = catalog.Load(string(path), noEnv)
-	require.NoError(t, err)
-
-	require.NoError(t, os.WriteFile(string(path), []byte("mine"), 0o600))
-	require.NotContains(t, run(t, 0, "init", dir), "created")
-	kept, err := os.ReadFile(string(path))
-	require.NoError(t, err)
-	require.Equal(t, "mine", string(kept))
 }
 
 func TestDoctorReportsEveryProblem(t *testing.T) {
@@ -78,6 +86,6 @@ func TestDoctorReportsEveryProblem(t *testing.T) {
 	pool := testdb.Pool(t, url)
 	_, err := pool.Exec(t.Context(), `ALTER DATABASE "`+pool.Config().ConnConfig.Database+`" SET synchronous_commit = off`)
 	require.NoError(t, err)
-	require.Regexp(t, `(?s)ok    database.*FAIL  synchronous_commit.*FAIL  schema.*waybill api migrate.*ok    configuration.*FAIL  carrier sim.*401`,
+	require.Regexp(t, `(?s)ok    database.*FAIL  synchronous_commit.*FAIL  schema.*waybill migrate.*ok    configuration.*FAIL  carrier sim.*401`,
 		run(t, 1, "doctor", "--database-url", url, "--carriers", carriers))
 }

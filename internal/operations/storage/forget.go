@@ -31,7 +31,7 @@ func (s *Stores) Forget(ctx context.Context, d Decision, url string) error {
 	i := slices.IndexFunc(records, func(r record) bool { return r.location == location })
 	// Until a store has been recorded, the objects of older workers can be anywhere.
 	if i < 0 && (!d.Force || slices.ContainsFunc(records, func(r record) bool { return r.inUse })) {
-		return fmt.Errorf(`%s is not in use; "waybill worker documents status" lists the stores`, location)
+		return fmt.Errorf(`%s is not in use; "waybill documents status" lists the stores`, location)
 	}
 	if !d.Force {
 		if err := s.requireUnused(ctx, records[i]); err != nil {
@@ -77,9 +77,9 @@ func (s *Stores) requireUnused(ctx context.Context, r record) error {
 		case err != nil:
 			return err
 		case documents:
-			return fmt.Errorf(`%s still has documents; run "waybill worker documents move"`, r.location)
+			return fmt.Errorf(`%s still has documents; run "waybill documents move"`, r.location)
 		case deletedAt != nil && deletedAt.After(s.Now()):
-			return fmt.Errorf(`%s keeps objects for earlier backups until %s; "waybill worker documents move --keep-old 0" ends that`,
+			return fmt.Errorf(`%s keeps objects for earlier backups until %s; "waybill documents move --keep-old 0" ends that`,
 				r.location, deletedAt.UTC().Format(time.RFC3339))
 		case deletedAt != nil:
 			return fmt.Errorf("%s still has objects to delete; wait for the workers to delete them", r.location)

@@ -20,7 +20,7 @@ const (
 )
 
 const (
-	takeOver  = `run "waybill worker documents take-over".`
+	takeOver  = `run "waybill documents take-over".`
 	ownPrefix = "Give this database its own prefix in WAYBILL_DOCUMENT_STORE. If the documents are this database's, " + takeOver
 )
 
@@ -31,7 +31,7 @@ var explanations = map[State][2]string{
 	Unreachable: {"workers cannot read or write the marker " + MarkerKey, "Check the bucket and the credentials. The workers' log has the error."},
 	InQuestion: {
 		"the database may be a copy or a restore",
-		`If it replaces the original, run "waybill api recovery begin" or "waybill api recovery dismiss", then ` + takeOver,
+		`If it replaces the original, run "waybill recovery begin" or "waybill recovery dismiss", then ` + takeOver,
 	},
 	Restored:      {"the database was restored, copied or moved after it proved ownership", "If it replaces the original, " + takeOver},
 	Superseded:    {"another copy of this database has advanced the marker", ownPrefix},

@@ -34,8 +34,8 @@ func (s *Stores) Verify(ctx context.Context) error {
 	}
 	for _, r := range records {
 		if _, err := s.bucket(r); err != nil {
-			return fmt.Errorf(`%w. It may still hold documents. To stop using it, run "waybill worker documents move" `+
-				`and then "waybill worker documents forget %s"`, err, r.url)
+			return fmt.Errorf(`%w. It may still hold documents. To stop using it, run "waybill documents move" `+
+				`and then "waybill documents forget %s"`, err, r.url)
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
@@ -52,7 +52,7 @@ func (s *Stores) Verify(ctx context.Context) error {
 }
 
 const recordFirst = `Set it to the store that has them, and change it after a worker has recorded that store. ` +
-	`To do without those documents, run "waybill worker documents forget --force" with that store's URL`
+	`To do without those documents, run "waybill documents forget --force" with that store's URL`
 
 // Status describes the stores and the deletion queue.
 type Status struct {

@@ -95,7 +95,7 @@ func (s *Stores) requireLineage(ctx context.Context) error {
 	question, err := lineage.Question(ctx, s.DB)
 	if question != "" {
 		return fmt.Errorf(`the database may be a copy or a restore: %s. If it replaces the original, `+
-			`first run "waybill api recovery begin" or "waybill api recovery dismiss"`, question)
+			`first run "waybill recovery begin" or "waybill recovery dismiss"`, question)
 	}
 	return err
 }
@@ -118,9 +118,9 @@ func replacedStore(records []record, target record, m marker, replaces string) (
 	i := slices.IndexFunc(records, func(r record) bool { return r.location == location && r.id != target.id })
 	switch {
 	case i < 0:
-		return nil, fmt.Errorf(`--replaces: %s is not an earlier store; "waybill worker documents status" lists them`, location)
+		return nil, fmt.Errorf(`--replaces: %s is not an earlier store; "waybill documents status" lists them`, location)
 	case target.confirmed.Generation > 0:
-		return nil, fmt.Errorf(`%s has documents of its own, so it cannot replace a store; use "waybill worker documents move"`, target.location)
+		return nil, fmt.Errorf(`%s has documents of its own, so it cannot replace a store; use "waybill documents move"`, target.location)
 	case m.Owner != records[i].confirmed.Owner:
 		return nil, fmt.Errorf("%s does not have the marker of %s, so it is neither the same bucket nor a complete copy", target.location, location)
 	}

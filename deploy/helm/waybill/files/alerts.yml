@@ -1,1 +1,366 @@
-../../../alerts.yml
+# Prometheus alerts. Severity "page" needs action now, and "ticket" within a working day.
+groups:
+  - name: labels
+    rules:
+      - alert: LabelLeftToPerson
+        expr: max(waybill_intents_left_to_person) > 0
+        labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#an-intent-in-doubt
+          summary: "{{ $value }} intents are in doubt and need manual review. Check with the carrier, then run: waybill intents settle"
+      - alert: LabelLongInDoubt
+        # Keep "for" above the longest quiet period in carriers.yaml.
+        expr: max(waybill_intents{state="in_doubt"}) - max(waybill_intents_left_to_person) > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#an-intent-in-doubt
+          summary: "Intents have been in doubt for 30 minutes. Check that carrier lookups succeed."
+      - alert: LabelsWaiting
+        expr: max(waybill_oldest_pending_seconds) > 120
+        labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#orders-are-waiting
+          summary: "The oldest pending order is {{ $value | humanizeDuration }} old. GET /v1/intents?state=pending&callers=all shows the carrier and reason."
+      - alert: LabelWithoutDocument
+        expr: max(waybill_labels_without_document) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#documents
+          summary: "{{ $value }} labels were bought and cannot be printed"
+      - alert: ObjectStorageFailing
+        expr: sum(increase(waybill_document_fallbacks_total[5m])) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#documents
+          summary: "Object storage is failing, so documents are filling Postgres. Check the workers' logs."
+      - alert: DocumentMissing
+        expr: sum(increase(waybill_documents_missing_total[1h])) > 0
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#documents
+          summary: "Object storage has lost documents. The API's log names them."
+      - alert: DocumentStoreNotOwned
+        expr: max by (store) (waybill_document_store_owned) == 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#documents
+          summary: "This database does not own {{ $labels.store }}, so nothing is uploaded to it or deleted from it"
+      - alert: DocumentDeletionsStuck
+        expr: max(waybill_oldest_document_deletion_seconds) > 3600
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#documents
+          summary: "Erased or expired documents have been in object storage for more than an hour"
+      - alert: ArchiveUnreadable
+        expr: sum(increase(waybill_archive_read_failures_total[15m])) > 0
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#archive
+          summary: "Requests for archived history failed, because a file is unreachable, missing or damaged"
+      - alert: ArchiveFailing
+        expr: max(waybill_archive_failing) > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#archive
+          summary: "Nothing is being archived, so Postgres grows"
+      - alert: LabelNotAsOrdered
+        expr: sum by (carrier, warning) (increase(waybill_label_warnings_total[1h])) > 0
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#label-warnings
+          summary: "{{ $labels.carrier }} sold labels with the warning {{ $labels.warning }}"
+      - alert: VoidInDoubt
+        expr: max(waybill_voids{state="in_doubt"}) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#voids
+          summary: "The result of {{ $value }} voids is still unknown after three days. Check them with the carrier."
+      - alert: ParcelWithTwoLabels
+        expr: max by (void_state) (waybill_replaced_labels_live{void_state=~"none|refused"}) > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#voids
+          summary: "{{ $value }} parcels have two live labels; the void of the older one is: {{ $labels.void_state }}"
+      - alert: VoidLabelDownloaded
+        expr: sum(increase(waybill_void_label_downloads_total[30m])) > 0
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#voids
+          summary: "A caller downloaded a void label, and may ship a parcel with it. The API's log names the label."
+      - alert: EventsUndelivered
+        expr: max(waybill_webhook_oldest_due_seconds) > 3600
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#webhooks
+          summary: "A webhook has been undelivered for {{ $value | humanizeDuration }}. Run: waybill webhooks list"
+      - alert: KafkaEventsDelayed
+        expr: max(waybill_kafka_oldest_due_seconds) > 300
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#kafka
+          summary: "An event has waited {{ $value | humanizeDuration }} for Kafka, or no worker has WAYBILL_KAFKA_BROKERS. Run: waybill doctor"
+      - alert: CarrierHeldBack
+        expr: max by (carrier) (waybill_breaker_open) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#orders-are-waiting
+          summary: "Calls to {{ $labels.carrier }} are failing. Only trial purchases are sent."
+      - alert: CommitsLost
+        expr: max(waybill_lost_commits) > 0
+        labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#lost-commits
+          summary: "The database may have lost commits. All purchases are held until you begin a recovery."
+      - alert: ServiceDown
+        # Most other alerts depend on gauges that only workers export.
+        expr: up{job=~"api|worker"} == 0 or absent(up{job="worker"}) or absent(up{job="api"})
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#processes
+          summary: "{{ $labels.job }} {{ $labels.instance }} is down."
+
+  - name: accounts
+    rules:
+      - alert: AccountOutOfFunds
+        expr: max by (carrier) (waybill_account_state{state="out_of_funds"}) > 0
+        labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#accounts
+          summary: "Account {{ $labels.carrier }} is out of funds. Its orders are held until you top it up."
+      - alert: AccountBadCredentials
+        expr: max by (carrier) (waybill_account_state{state="bad_credentials"}) > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#accounts
+          summary: "The carrier rejects the credentials of account {{ $labels.carrier }}. Replace its secret."
+      - alert: AccountPaused
+        expr: max by (carrier) (waybill_account_state{state="paused"}) > 0
+        labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#accounts
+          summary: "Account {{ $labels.carrier }} is paused. For the cause, run: waybill accounts list"
+      - alert: AccountSpendLimit
+        expr: max by (carrier) (waybill_account_state{state="spend_limit"}) > 0
+        labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#accounts
+          summary: "Account {{ $labels.carrier }} reached its daily spend limit. Raise it, or its orders wait until the account's day ends."
+      - alert: RemovedAccountHasWork
+        expr: sum by (carrier) (max by (carrier, kind) (waybill_removed_account_work)) > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#accounts
+          summary: "No worker has account {{ $labels.carrier }}, but it has open work. For details, run: waybill accounts list"
+      - alert: ProcessesDisagree
+        expr: max by (subject) (waybill_config_disagreements) > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#processes
+          summary: "The APIs and workers differ in their {{ $labels.subject }}. For details, run: waybill doctor"
+      - alert: AccountThrottled
+        expr: max by (carrier) (avg_over_time(waybill_account_state{state="throttled"}[10m])) > 0.5
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#accounts
+          summary: "Account {{ $labels.carrier }} is throttled most of the time. Lower its requests_per_minute."
+      - alert: OrdersRejected
+        expr: >-
+          sum by (carrier) (increase(waybill_intents_ended_total{state=~"rejected|failed", reason!="cancelled"}[10m])) > 10
+          > 0.2 * sum by (carrier) (increase(waybill_intents_ended_total[10m]))
+        labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#orders-are-rejected
+          summary: "More than 20% of orders for {{ $labels.carrier }} end without a label. List the rejected and failed intents for the reasons."
+      - alert: DiscardedLabelNotVoided
+        expr: max(waybill_discarded_labels_unvoided) > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#voids
+          summary: "{{ $value }} labels of rejected orders were charged and not voided. See GET /v1/discarded-labels."
+
+  - name: handover
+    rules:
+      - alert: ManifestWaiting
+        expr: max by (carrier) (waybill_oldest_pending_manifest_seconds) > 300
+        labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#manifests
+          summary: "A {{ $labels.carrier }} manifest has been pending for over five minutes. A driver may be waiting."
+      - alert: ManifestFailed
+        expr: max by (carrier) (waybill_manifest_batches{state="failed"}) > 0
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#manifests
+          summary: "A {{ $labels.carrier }} manifest has failed. Correct the cause and create a new one."
+      - alert: ManifestInDoubt
+        expr: max by (carrier) (waybill_manifest_batches{state="in_doubt"}) > 0
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#manifests
+          summary: "{{ $labels.carrier }} never confirmed a manifest. Look for it in the carrier's portal."
+      - alert: TrackingFails
+        expr: max by (carrier) (waybill_tracking_failures) >= 5
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#unused-labels
+          summary: "Tracking requests to {{ $labels.carrier }} keep failing. Purchases are unaffected."
+      - alert: TrackingBehind
+        expr: max by (carrier) (waybill_tracking_overdue_labels) > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#unused-labels
+          summary: "Prepaid or voided {{ $labels.carrier }} labels are checked over a day late. Raise daily_requests."
+      - alert: UnusedLabelsExpiring
+        expr: max by (carrier) (waybill_unused_labels_expiring) > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#unused-labels
+          summary: "{{ $value }} unused {{ $labels.carrier }} labels lose their refund within three days. Void them."
+
+  - name: load
+    rules:
+      - alert: RequestsRefused
+        expr: sum(rate(waybill_requests_total{code="503"}[5m])) > 0.01 * sum(rate(waybill_requests_total[5m]))
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#database-load
+          summary: "More than 1% of requests get 503. Check the database's health and capacity."
+      - alert: QueueLong
+        # Half of a queue's capacity.
+        expr: max by (step) (waybill_queue_depth) > 4096
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#database-load
+          summary: "{{ $value }} items are queued for {{ $labels.step }}. Postgres is not keeping up."
+      - alert: SweeperStandsStill
+        # The offset is WAYBILL_KEY_TTL plus one hour.
+        expr: sum(increase(waybill_swept_keys_total[2h])) == 0 and sum(increase(waybill_intent_to_label_seconds_count[1h] offset 25h)) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#database-load
+          summary: "Expired idempotency keys are not being purged. Check the workers' logs."
+
+  - name: idempotency
+    rules:
+      - alert: NewKeyOnEveryRetry
+        expr: sum(increase(waybill_parcel_conflicts_total[10m])) > 0
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#callers
+          summary: "A caller sends new idempotency keys for parcels that are already ordered. Fix its retry logic."
+      - alert: KeysKeptTooShort
+        expr: sum(increase(waybill_late_repeats_total[10m])) > 0
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#callers
+          summary: A caller repeats a request whose key was purged; lengthen WAYBILL_KEY_TTL
+      - alert: KeyOfAnotherCaller
+        expr: sum(waybill_replay_caller_mismatch_total) > 0
+        labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#callers
+          summary: "An idempotency key resolved to another caller's intent. This indicates a bug or corrupt data."
+      - alert: LeaseTooShort
+        expr: sum(increase(waybill_lost_leases_total[10m])) > 0
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#processes
+          summary: "Carrier calls outlast their lease. Raise WAYBILL_LEASE."
+      - alert: WorkersDie
+        expr: sum(increase(waybill_takeovers_total[10m])) > 10
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#processes
+          summary: "Many attempts were taken over from dead workers. Check for crashes and out-of-memory kills."
+  - name: reconciliation
+    rules:
+      - alert: ReconciliationStale
+        expr: time() - max by (carrier) (waybill_reconcile_last_success_timestamp_seconds) > 26 * 3600
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#reconciliation
+          summary: "{{ $labels.carrier }} has had no good reconciliation for 26 hours. Check the timer and the last summary."
+      - alert: DisputeDeadlineNear
+        expr: min by (carrier) (waybill_reconcile_dispute_deadline_timestamp_seconds) - time() < 3 * 86400
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#reconciliation
+          summary: "A {{ $labels.carrier }} finding must be disputed within three days. Run waybill reconcile findings list."
+      - alert: OverchargesUnreviewed
+        expr: max by (carrier, currency) (max_over_time(waybill_reconcile_open_amount[15m])) > 100
+        for: 3d
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#reconciliation
+          summary: "{{ $value }} {{ $labels.currency }} billed by {{ $labels.carrier }} awaits review."
+      - alert: ReconciliationMetricsDown
+        expr: max(waybill_reconcile_metrics_up) == 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#reconciliation
+          summary: "The API cannot read the reconciliation tables. Check its database rights."
+      - alert: CarrierNeverReconciled
+        # ReconciliationStale has no series until the first run.
+        expr: >-
+          sum by (carrier) (increase(waybill_intents_ended_total{state="purchased"}[1d] offset 2d)) > 0
+          unless on (carrier) waybill_reconcile_last_success_timestamp_seconds
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#reconciliation
+          summary: "{{ $labels.carrier }} sold labels two days ago and has never been reconciled. Schedule waybill reconcile nightly."
+
+  - name: database
+    rules:
+      - alert: DatabaseNotDurable
+        expr: max by (setting) (waybill_db_unsafe_setting) > 0
+        labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#database-settings
+          summary: "{{ $labels.setting }} is off, so a crash can lose the record of a paid label. Turn it on."
+      - alert: StandbyNotSynchronous
+        # A base backup counts as a standby while it runs.
+        expr: max(waybill_db_asynchronous_standby) > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#database-settings
+          summary: "Commits wait for no standby, so a failover can lose purchases. Set synchronous_standby_names."
+      - alert: DatabaseClockStepped
+        expr: sum(increase(waybill_db_clock_steps_total[30m])) > 0
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#database-settings
+          summary: "The database server's clock jumped, which can shorten leases and quiet periods. Make it slew instead."
+      - alert: TransactionLeftOpen
+        expr: max(waybill_db_oldest_transaction_age) > 100000
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#database-settings
+          summary: "A long transaction keeps vacuum from cleaning the job queue. Find it in pg_stat_activity."

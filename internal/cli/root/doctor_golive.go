@@ -1,0 +1,92 @@
+package root
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"waybill/caller"
+	"waybill/carrier/catalog"
+	"waybill/internal/operations/fleet"
+	"waybill/internal/platform/command"
+	"waybill/reconcile/nightly"
+)
+
+// checkGoLive lists what a working installation still lacks for production.
+func (c doctorCommand) checkGoLive(p *command.Process, r *report, carriers *catalog.Catalog) {
+	fmt.Fprintln(r.out, "\nBefore going live:")
+	production := slices.ContainsFunc(carriers.Names(), carriers.IsProduction)
+	r.advise("production account", production, "every account is a sandbox or the simulator, so no label can be shipped",
+		`In carriers.yaml, remove "sandbox: true". Then put the production credentials in place.`)
+	checkSender(r, carriers, production)
+	c.withDatabase(p, r, checkInUse)
+	console, _ := strconv.ParseBool(p.Getenv("WAYBILL_CONSOLE"))
+	r.advise("console", console, "it is off, so orders that need review can be settled only with commands or the API",
+		"Set WAYBILL_CONSOLE=true for the API.")
+	r.advise("TLS", p.Getenv("WAYBILL_TLS_CERT_FILE") != "" || isLoopback(p.Getenv("WAYBILL_API_ADDR")),
+		"the API accepts plain HTTP from other hosts, so API keys can be read on the network",
+		"Set WAYBILL_TLS_CERT_FILE and WAYBILL_TLS_KEY_FILE, unless a proxy in front of the API provides TLS.")
+	c.checkNightly(p, r)
+}
+
+// checkSender fails for the example's address at a production account, because undeliverable parcels would return there.
+func checkSender(r *report, carriers *catalog.Catalog, production bool) {
+	const problem, remedy = "default_ship_from is still the example's address", "Put your own address in carriers.yaml."
+	sender := carriers.DefaultShipFrom
+	isExample := sender != nil && (sender.Company == "Northwind Depot" || sender.Street1 == "1 Dock Road" && sender.PostalCode == "89501")
+	if isExample && production {
+		r.check("sender", errors.New(problem), remedy)
+		return
+	}
+	r.advise("sender", !isExample, problem, remedy)
+}
+
+// checkInUse looks for the processes and the API key that orders need.
+func checkInUse(ctx context.Context, p *command.Process, r *report, pool *pgxpool.Pool) {
+	if running, err := fleet.Read(ctx, pool); err == nil { // checkProcesses reports an error.
+		has := func(program string) bool {
+			return slices.ContainsFunc(running.Processes, func(p fleet.Process) bool { return p.Program == program })
+		}
+		r.advise("API running", has(fleet.API), "none is, so no order is accepted", `Start "waybill api serve".`)
+		r.advise("worker running", has(fleet.Worker), "none is, so no label is bought", `Start "waybill worker".`)
+	}
+	if keys, err := caller.New(pool, p.Now).List(ctx); err == nil { // A worker's database role may not read the keys.
+		forOrders := slices.ContainsFunc(keys, func(k caller.KeyInfo) bool {
+			return k.RevokedAt == nil && (k.ExpiresAt == nil || k.ExpiresAt.After(p.Now())) &&
+				k.Scopes.Has(caller.LabelsWrite) && !k.Scopes.Has(caller.Admin)
+		})
+		r.advise("API key", forOrders, "your application has no key of its own",
+			`Run "waybill keys create --caller fulfilment --scopes labels:write,labels:read".`)
+	}
+}
+
+// checkNightly checks the configuration that "waybill reconcile nightly" reads by default.
+func (c doctorCommand) checkNightly(p *command.Process, r *report) {
+	const name = "nightly run"
+	path := filepath.Join(filepath.Dir(c.Carriers), reconcileFile)
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+		r.warn(name, "there is no "+path+", so it was not checked",
+			`If the nightly run is not configured elsewhere, "waybill init" writes that file.`)
+		return
+	}
+	config, err := nightly.Load(path)
+	if err == nil {
+		err = config.Check(p.Getenv)
+	}
+	r.advise(name, err == nil, "it would fail: "+strings.ReplaceAll(fmt.Sprint(err), "\n", "; "), "Correct that, or change "+path+".")
+}
+
+// isLoopback reports whether a listen address is reachable from this host only, as the default address is.
+func isLoopback(addr string) bool {
+	host, _, _ := net.SplitHostPort(addr)
+	return addr == "" || host == "localhost" || net.ParseIP(host).IsLoopback()
+}

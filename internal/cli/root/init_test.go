@@ -1,0 +1,167 @@
+package root
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier/catalog"
+	"waybill/carrier/sim/simserver"
+	"waybill/internal/platform/command"
+	"waybill/test/testdb"
+)
+
+// awkwardSecret has every character that a shell or systemd would interpret.
+const awkwardSecret = "a$HOME`id`'b\"c #d\\"
+
+var senderFlags = []string{
+	"--sender-company=Acme: Tools #1", "--sender-street=5 Mill Lane", "--sender-city=Boston", "--sender-state=MA",
+	"--sender-postal-code=02134", "--sender-phone=+1 617 555 0100", "--sender-email=dock@example.org",
+}
+
+// simulator serves every dialect, and accepts only the given secret.
+func simulator(t *testing.T, secret string) string {
+	t.Helper()
+	sim, err := simserver.Open(simserver.Config{LedgerPath: filepath.Join(t.TempDir(), "ledger"), Secret: secret, Now: time.Now})
+	require.NoError(t, err)
+	server := httptest.NewServer(sim)
+	t.Cleanup(func() {
+		server.Close()
+		require.NoError(t, sim.Close())
+	})
+	return server.URL
+}
+
+func settingsIn(t *testing.T, dir string) map[string]string {
+	t.Helper()
+	env, err := readEnvFile(filepath.Join(dir, envFile))
+	require.NoError(t, err)
+	return env
+}
+
+func TestInitSetsUpEveryKind(t *testing.T) {
+	t.Parallel()
+	base, database := simulator(t, ""), testdb.URL(t)
+	for kind, tt := range map[string]struct{ path, variable, flags string }{
+		"sim":        {"", "", ""},
+		"easypost":   {"/easypost/v2", "EASYPOST_API_KEY", ""},
+		"easyship":   {"/easyship/2023-01", "EASYSHIP_TOKEN", "--account=A --option=services.ground=c3e97b11-2842-44f1-84d1-afaa6b3f0a7c"},
+		"fedex":      {"/fedex", "FEDEX_SECRET_KEY", "--account=040561073 --option=client_id=c"},
+		"shipengine": {"/shipengine/v1", "SHIPENGINE_API_KEY", "--account=A --option=carrier_id=se-1"},
+		"ups":        {"/ups", "UPS_CLIENT_SECRET", "--account=A12345 --option=client_id=c --option=search=false"},
+		"usps":       {"/usps", "USPS_CLIENT_SECRET", "--account=1 --option=client_id=c --option=crid=012 --option=mid=012345 --option=manifest_mid=012345"},
+	} {
+		dir := t.TempDir()
+		args := append([]string{"init", dir, "--sandbox", "--carrier", kind, "--base-url", base + tt.path}, senderFlags...)
+		out := runWith(t, map[string]string{"DATABASE_URL": database, tt.variable: "key"}, 0, append(args, strings.Fields(tt.flags)...)...)
+		require.NotContains(t, out, "warning", kind)
+		require.Contains(t, runWith(t, settingsIn(t, dir), 0, "carriers", "check"), kind)
+	}
+	require.Equal(t, 1, strings.Count(run(t, 0, "keys", "list", "--database-url", database), "\n")-1, "only a new installation gets a key")
+}
+
+func TestInitGivesAWorkingInstallation(t *testing.T) {
+	t.Parallel()
+	dir, base := filepath.Join(t.TempDir(), `my "$dir"`), simulator(t, awkwardSecret)
+	env := map[string]string{"DATABASE_URL": testdb.Empty(t), "EASYPOST_API_KEY": "wrong"}
+	args := append([]string{"init", dir, "--carrier=easypost", "--base-url", base + "/easypost/v2"}, senderFlags...)
+	require.Contains(t, runWith(t, env, 1, args...), "EasyPost refused the credentials")
+	require.NoDirExists(t, dir)
+
+	run(t, 0, "init", dir) // Unchanged starter files, like the package's, are filled in.
+	env["EASYPOST_API_KEY"] = awkwardSecret
+	require.NotContains(t, runWith(t, env, 0, args...), awkwardSecret)
+	settings := settingsIn(t, dir)
+	require.Equal(t, awkwardSecret, settings["EASYPOST_API_KEY"])
+	inShell, err := exec.CommandContext(t.Context(), "sh", "-c", `. "$0/waybill.env"; printf %s "$EASYPOST_API_KEY"`, dir).Output()
+	require.NoError(t, err)
+	require.Equal(t, awkwardSecret, string(inShell))
+	for _, name := range []string{envFile, keyFile} {
+		info, err := os.Stat(filepath.Join(dir, name))
+		require.NoError(t, err)
+		require.Equal(t, os.FileMode(0o600), info.Mode().Perm(), name)
+	}
+	carriers, err := catalog.Load(settings["WAYBILL_CARRIERS"], func(string) string { return "key" })
+	require.NoError(t, err)
+	require.Equal(t, "Acme: Tools #1 02134", carriers.DefaultShipFrom.Company+" "+carriers.DefaultShipFrom.PostalCode)
+
+	doctor := func() string { // Its status depends on whether the test's server flushes commits.
+		var out strings.Builder
+		Run(t.Context(), []string{"doctor"}, func(name string) string { return settings[name] }, &out, io.Discard)
+		return out.String()
+	}
+	require.Regexp(t, `(?s)ok    schema.*ok    carrier easypost.*Before going live:\nwarn  production account.*ok    sender\n`+
+		`warn  API running.*warn  worker running.*warn  API key.*ok    console\nok    TLS\nok    nightly run\n$`, doctor())
+	require.Contains(t, runWith(t, settings, 0, "reconcile", "nightly"), ": clean\n")
+
+	require.NoError(t, os.Remove(filepath.Join(dir, invoicesDir)))
+	settings["WAYBILL_API_ADDR"] = ":8080"
+	require.Regexp(t, `(?s)warn  TLS.*warn  nightly run: it would fail: folder: .*invoices cannot be read`, doctor())
+
+	require.Contains(t, runWith(t, env, 1, args...), "holds your settings, so nothing was changed")
+	require.NotContains(t, run(t, 0, "init", dir), "created")
+	require.Equal(t, awkwardSecret, settingsIn(t, dir)["EASYPOST_API_KEY"])
+}
+
+func TestInitWithoutAnswersWritesStarterFiles(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	runWith(t, map[string]string{"DATABASE_URL": "postgres://127.0.0.1:1/unused"}, 0, "init", dir)
+	path := settingsIn(t, dir)["WAYBILL_CARRIERS"]
+	carriers, err := catalog.Load(path, noEnv)
+	require.NoError(t, err)
+	require.DirExists(t, filepath.Join(dir, invoicesDir))
+
+	for production, want := range map[bool]string{false: "warn  sender", true: "FAIL  sender"} {
+		var out strings.Builder
+		checkSender(&report{out: &out}, carriers, production)
+		require.Contains(t, out.String(), want)
+	}
+
+	require.NoError(t, os.WriteFile(path, []byte("mine"), 0o600))
+	require.NotContains(t, run(t, 0, "init", dir), "created")
+	kept, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.Equal(t, "mine", string(kept))
+}
+
+func TestInterviewKeepsAnswersAfterAMistake(t *testing.T) {
+	t.Parallel()
+	carrier := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(carrier.Close)
+	answers := map[string][]string{
+		"Database": {testdb.Empty(t)}, "Carrier": {"upss", "UPS"}, "Use the sandbox": {"", "y"}, "UPS client secret": {"hunter2"},
+		"UPS shipper": {"12", "A12345"}, "UPS client id": {"c"}, "Sender's name": {"Dock"}, "Street": {"5 Mill Lane"},
+		"Suite": {"x", "-"}, "City": {"Ottawa"}, "State": {"ON"}, "Postal": {"K1A 0B1"}, "Country": {"ca"}, "Phone": {"+1 613 555 0100"},
+		"Currency": {"cad"},
+	}
+	var screen strings.Builder
+	c := initCommand{Account: initAccount{BaseURL: carrier.URL}}
+	p := &command.Process{Ctx: t.Context(), Getenv: noEnv, Stdout: &screen, Stderr: &screen}
+	require.NoError(t, c.askUntilValid(p, func(prompt string, hidden bool) (string, error) {
+		if screen.WriteString(prompt + "\n"); screen.Len() > 20_000 {
+			return "", io.EOF
+		}
+		for start, left := range answers {
+			if strings.HasPrefix(prompt, start) && len(left) > 0 {
+				require.Equal(t, start == "Database" || start == "UPS client secret", hidden, prompt)
+				answers[start] = left[1:]
+				return left[0], nil
+			}
+		}
+		return "", nil
+	}), screen.String())
+	require.Regexp(t, `(?s)Did you mean "ups".*account: must be a UPS shipper number.*City \[Ottawa\].*could not be checked`, screen.String())
+	require.NotContains(t, screen.String(), "hunter2")
+	require.Regexp(t, `(?s)street1: 5 Mill Lane\n  city.*country: CA.*sandbox: true.*account: A12345\n    currency: CAD`, c.carriersYAML())
+
+	require.ErrorContains(t, new(initCommand).askUntilValid(p, func(string, bool) (string, error) { return "", io.EOF }), "nothing was changed")
+}

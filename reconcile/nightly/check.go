@@ -1,0 +1,64 @@
+package nightly
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"golang.org/x/sys/unix"
+
+	"waybill/internal/platform/settingsfile"
+)
+
+// Check reports the missing folders, files and secrets that would make a run fail. It opens no connection and
+// changes nothing.
+func (c *Config) Check(getenv func(string) string) error {
+	errs := []error{checkWritable(c.Out)}
+	needVariable := func(field, name string) {
+		if _, err := settingsfile.Variable(getenv, name); name != "" && err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", field, err))
+		}
+	}
+	needPath := func(field, path string) {
+		if err := unix.Access(path, unix.R_OK); path != "" && err != nil {
+			errs = append(errs, fmt.Errorf("%s: %s cannot be read: %w", field, path, err))
+		}
+	}
+	for _, s := range c.Sources {
+		needPath("folder", s.Folder)
+		if s.SFTP != nil {
+			needPath("known_hosts", s.SFTP.KnownHosts)
+			needPath("key_file", s.SFTP.KeyFile)
+			needVariable("password_env", s.SFTP.PasswordEnv)
+		}
+		if s.S3 != nil {
+			needVariable("access_key_env", cmp.Or(s.S3.AccessKeyEnv, "AWS_ACCESS_KEY_ID"))
+			needVariable("secret_key_env", cmp.Or(s.S3.SecretKeyEnv, "AWS_SECRET_ACCESS_KEY"))
+		}
+		if s.ShipEngine != nil {
+			needVariable("api_key_env", s.ShipEngine.APIKeyEnv)
+		}
+	}
+	if smtp := c.Notify.SMTP; smtp != nil {
+		needVariable("password_env", smtp.PasswordEnv)
+	}
+	if hook := c.Notify.Webhook; hook != nil {
+		needVariable("url_env", hook.URLEnv)
+		needVariable("secret_env", hook.SecretEnv)
+	}
+	return errors.Join(errs...)
+}
+
+// checkWritable checks the folder, or its nearest parent that exists, because a run creates the rest.
+func checkWritable(dir string) error {
+	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) && filepath.Dir(dir) != dir {
+		return checkWritable(filepath.Dir(dir))
+	}
+	if err := unix.Access(dir+"/", unix.W_OK); err != nil {
+		return fmt.Errorf("out: reports cannot be written in %s: %w", dir, err)
+	}
+	return nil
+}
