@@ -1,5 +1,5 @@
-# Waybill with everything around it: docker-compose up -d. See README.md, "With containers".
-# Ports are published on this machine only. The simulated carrier stands for a real one.
+# Waybill with Postgres and the carrier simulator: docker-compose up -d. Ports are published on this machine only.
+# See docs/operators/install.md#containers.
 
 x-waybill: &waybill
   image: ${WAYBILL_IMAGE:-waybill}
@@ -32,7 +32,7 @@ services:
     stop_grace_period: 60s
     restart: unless-stopped
     healthcheck:
-      # Over TCP: while the database is being made, only the socket answers.
+      # Check over TCP, because the socket already responds while the database is being created.
       test: ["CMD", "pg_isready", "--host=127.0.0.1", "--username=waybill", "--dbname=waybill"]
       interval: 2s
       timeout: 3s
@@ -57,7 +57,7 @@ services:
     volumes: ["./deploy/carriers.yaml:/etc/waybill/carriers.yaml:ro"]
     # Uploaded invoices are unpacked here.
     tmpfs: ["/tmp:mode=1777"]
-    # Somebody waits for its answers, a refusal above all; for the others, a queue.
+    # The API gets CPU time first, because callers wait for its responses while the workers' jobs can queue.
     cpu_shares: 8192
     ports: ["127.0.0.1:${API_PORT:-8080}:8080"]
     depends_on:
@@ -75,12 +75,11 @@ services:
     depends_on:
       migrate: {condition: service_completed_successfully}
       carriersim: {condition: service_started}
-    # Any number will do; each buys what the others do not.
+    # Any number of workers is safe.
     deploy: {replicas: 2}
-    # Ten seconds more than the longest lease (WAYBILL_LEASE, or a carrier's own in carriers.yaml), to store
-    # what the last calls said: a worker that is killed earlier loses nothing, but its purchases wait for
-    # the lease to run out.
-    stop_grace_period: 45s
+    # This exceeds the longest default lease by ten seconds, so that calls in flight can finish. A worker that is
+    # killed earlier can leave orders in doubt.
+    stop_grace_period: 170s
 
   # Reads ./invoices. To get the reports: docker-compose cp reconcile:/var/lib/waybill/reports .
   reconcile:
@@ -123,7 +122,7 @@ services:
     image: ${GRAFANA_IMAGE:-grafana/grafana:12.1.0}
     profiles: [observe]
     environment:
-      # Whoever reaches this machine's port may look, and nobody may change anything.
+      # Anyone who can reach the port may view the dashboard, but not change it.
       GF_AUTH_ANONYMOUS_ENABLED: "true"
       GF_AUTH_ANONYMOUS_ORG_ROLE: Viewer
       GF_AUTH_DISABLE_LOGIN_FORM: "true"

@@ -121,7 +121,7 @@ groups:
         labels: {severity: page}
         annotations:
           runbook_url: docs/operators/runbook.md#lost-commits
-          summary: "The database may have lost commits. All purchases are held until you begin a recovery."
+          summary: "The database may have lost commits. All orders wait until you begin a recovery."
       - alert: ServiceDown
         # Most other alerts depend on gauges that only workers export.
         expr: up{job=~"api|worker"} == 0 or absent(up{job="worker"}) or absent(up{job="api"})
@@ -138,7 +138,7 @@ groups:
         labels: {severity: page}
         annotations:
           runbook_url: docs/operators/runbook.md#accounts
-          summary: "Account {{ $labels.carrier }} is out of funds. Its orders are held until you top it up."
+          summary: "Account {{ $labels.carrier }} is out of funds. Its orders wait until you top it up."
       - alert: AccountBadCredentials
         expr: max by (carrier) (waybill_account_state{state="bad_credentials"}) > 0
         for: 1m

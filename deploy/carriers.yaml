@@ -1,5 +1,4 @@
-# The carriers of docker-compose.yml: the simulated one. Every member is explained in the
-# carriers.yaml beside the README.
+# The accounts for docker-compose.yml: only the simulator. docs/operators/carriers-yaml.md lists every field.
 default_carrier: sim
 
 default_ship_from:

@@ -33,7 +33,7 @@ func check(ctx context.Context, pool *pgxpool.Pool, files fs.FS) error {
 	}
 	applied, err := readLedger(ctx, pool)
 	if pgErr, ok := errors.AsType[*pgconn.PgError](err); ok && pgErr.Code == undefinedTable {
-		return errors.New("the database has no schema yet: run \"api migrate\"")
+		return errors.New("the database has no schema yet: run \"waybill migrate\"")
 	}
 	if err != nil {
 		return err
@@ -52,7 +52,7 @@ func check(ctx context.Context, pool *pgxpool.Pool, files fs.FS) error {
 	if len(missing) == 0 {
 		return checkRiver(ctx, pool)
 	}
-	err = fmt.Errorf("the database is older than this binary (it lacks %s): run \"api migrate\"", strings.Join(missing, ", "))
+	err = fmt.Errorf("the database is older than this binary (it lacks %s): run \"waybill migrate\"", strings.Join(missing, ", "))
 	if skipsRelease {
 		err = fmt.Errorf("%w. This upgrade skips a release, so the running workers will stop buying, and you cannot roll back; "+
 			"see docs/operators/upgrading.md", err)
@@ -69,7 +69,7 @@ func checkRiver(ctx context.Context, pool *pgxpool.Pool) error {
 		return fmt.Errorf("checking River's schema: %w", err)
 	}
 	if version < riverVersion {
-		return fmt.Errorf("the database's River schema is version %d, and this binary needs %d: run \"api migrate\"",
+		return fmt.Errorf("the database's River schema is version %d, and this binary needs %d: run \"waybill migrate\"",
 			version, riverVersion)
 	}
 	return nil

@@ -51,7 +51,7 @@ func parseIndexSteps(sql string) ([]indexStep, error) {
 func applyConcurrently(ctx context.Context, conn *pgx.Conn, f file) error {
 	for _, step := range f.indexSteps {
 		if err := step.run(ctx, conn); err != nil {
-			return fmt.Errorf("applying migration %s (run \"api migrate\" again to resume): %w", f.name, err)
+			return fmt.Errorf("applying migration %s (run \"waybill migrate\" again to resume): %w", f.name, err)
 		}
 	}
 	return pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error { return record(ctx, tx, f) })

@@ -175,7 +175,7 @@ func apply(ctx context.Context, conn *pgx.Conn, f file) error {
 			return err
 		case pgErr.Code == lockNotAvailable, try == applyTries:
 			return fmt.Errorf("%w: others were in the way, and nothing of it is applied: "+
-				"run \"api migrate\" again when there is less to do", err)
+				"run \"waybill migrate\" again when there is less to do", err)
 		}
 	}
 }

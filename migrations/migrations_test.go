@@ -207,7 +207,7 @@ func TestCheck(t *testing.T) {
 		t.Parallel()
 		pool := testdb.Pool(t, testdb.Empty(t))
 		err := migrations.Check(t.Context(), pool)
-		require.EqualError(t, err, `the database has no schema yet: run "api migrate"`)
+		require.EqualError(t, err, `the database has no schema yet: run "waybill migrate"`)
 	})
 
 	t.Run("OlderIsRefused", func(t *testing.T) {
@@ -219,7 +219,7 @@ func TestCheck(t *testing.T) {
 		require.NoError(t, migrations.MigrateFiles(t.Context(), databaseURL, older))
 		err := migrations.CheckFiles(t.Context(), pool, files())
 		require.EqualError(t, err, `the database is older than this binary `+
-			`(it lacks 0002_add_weight.sql): run "api migrate"`)
+			`(it lacks 0002_add_weight.sql): run "waybill migrate"`)
 	})
 
 	t.Run("SkippingAReleaseIsExplained", func(t *testing.T) {
@@ -243,7 +243,7 @@ func TestCheck(t *testing.T) {
 		_, err := pool.Exec(t.Context(), `DELETE FROM river_migration WHERE version = 8`)
 		require.NoError(t, err)
 		err = migrations.Check(t.Context(), pool)
-		require.EqualError(t, err, `the database's River schema is version 7, and this binary needs 8: run "api migrate"`)
+		require.EqualError(t, err, `the database's River schema is version 7, and this binary needs 8: run "waybill migrate"`)
 	})
 
 	t.Run("NewerPasses", func(t *testing.T) {
@@ -263,7 +263,7 @@ func TestCheck(t *testing.T) {
 		defer pool.Close()
 		err = migrations.Check(t.Context(), pool)
 		require.ErrorContains(t, err, "reading the applied migrations")
-		require.NotContains(t, err.Error(), "api migrate")
+		require.NotContains(t, err.Error(), "waybill migrate")
 	})
 }
 

@@ -19,7 +19,7 @@ func (o *Outbox) CheckCommits(ctx context.Context) error {
 	reason, err := o.lineage.Check(ctx)
 	if reason != "" && !known {
 		o.cfg.Logger.Error("commits may have been lost; purchases, voids, webhooks and deletions are held until "+
-			"`api recovery begin` or `api recovery dismiss`", zap.String("reason", reason))
+			"`waybill recovery begin` or `waybill recovery dismiss`", zap.String("reason", reason))
 	}
 	return err
 }

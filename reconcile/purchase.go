@@ -53,7 +53,7 @@ func (r Rules) JudgeDoubt(d Doubt) (Finding, bool) {
 	f := aboutLabel(DoubtUnbilled, Warning, NoLineForDoubt, d.Label)
 	f.ID = findingID(DoubtUnbilled, d.IntentID)
 	f.Advice = "No invoice charges for it. If none is missing, settle it with " +
-		"`api settle " + d.IntentID + " --verdict not_bought_give_up --attempts " + strconv.Itoa(d.Attempts) + " --actor NAME --why 'no invoice up to " + r.AsOf.String() +
+		"`waybill intents settle " + d.IntentID + " --verdict not_bought_give_up --attempts " + strconv.Itoa(d.Attempts) + " --actor NAME --why 'no invoice up to " + r.AsOf.String() +
 		"'`, or with not_bought_try_again"
 	return f, true
 }

@@ -46,13 +46,16 @@ func TestExample(t *testing.T) {
 	require.Equal(t, carrier.Keyed, sim.Capabilities().Class(1000*time.Hour))
 	require.Equal(t, 31*time.Second, sim.Capabilities().Lookup.QuietPeriod())
 
-	// What stands commented out must be right too.
 	content, err := os.ReadFile("../../carriers.yaml")
 	require.NoError(t, err)
-	all := strings.NewReplacer(
-		"# key_", "key_", "# timeout", "timeout", "# lease", "lease", "# rate_", "rate_", "# secret_env", "secret_env",
-		"# time_zone", "time_zone", "# spend_limit_day", "spend_limit_day",
-	).Replace(string(content))
+	all := "time_zone: America/Los_Angeles\n" + string(content) + `    key_window: 24h
+    key_margin: 1h
+    timeout: 20s
+    lease: 30s
+    rate_per_second: 50
+    spend_limit_day: local
+    secret_env: SECRET
+`
 	c, err = Load(write(t, all), func(string) string { return "s" })
 	require.NoError(t, err)
 	require.Equal(t, Settings{

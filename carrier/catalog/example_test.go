@@ -26,10 +26,15 @@ func example(t *testing.T) string {
 	return strings.Join(lines, "")
 }
 
+// testKey returns a secret that the sandbox of each kind accepts.
+func testKey(name string) string {
+	return map[string]string{"EASYPOST_API_KEY": "EZTK", "SHIPENGINE_API_KEY": "TEST_"}[name] + "secret"
+}
+
 // TestExampleOfRealCarriers keeps the example true: whoever takes a block of it gets that carrier.
 func TestExampleOfRealCarriers(t *testing.T) {
 	t.Parallel()
-	c, err := Load(write(t, example(t)), func(string) string { return "secret" })
+	c, err := Load(write(t, example(t)), testKey)
 	require.NoError(t, err)
 
 	for name, want := range map[string]carrier.Capabilities{
@@ -58,18 +63,18 @@ func TestExampleRefusesMore(t *testing.T) {
 	t.Parallel()
 	all := example(t)
 	for name, tt := range map[string]struct{ old, with, want string }{
-		"USPSKeyed":       {"class: lookup", "class: keyed", "honours_key: true"},
-		"USPSPriceType":   {"price_type: commercial", "price_type: cheap", "price_type must be"},
+		"USPSKeyed":       {"kind: usps", "kind: usps\n    class: keyed", "honours_key: true"},
+		"USPSPriceType":   {"crid:", "price_type: cheap\n      crid:", "price_type must be"},
 		"FedExTracking":   {"tracking_client_id: your-tracking-api-key", "", "tracking needs both"},
-		"USPSOption":      {"mailing_days:", "mailing_weeks:", `unknown field "mailing_weeks"`},
-		"FedExKeyed":      {"class: blind", "class: keyed", "class must be blind"},
-		"EasyshipVersion": {"/2023-01", "/2024-09", "must end in /2023-01"},
-		"EasyshipWindow":  {"key_window: 24h\n    key_margin: 1h\n    lookup", "key_window: 48h\n    key_margin: 1h\n    lookup", "at most 24h"},
+		"USPSOption":      {"crid:", "mailing_weeks: 1\n      crid:", `unknown field "mailing_weeks"`},
+		"FedExKeyed":      {"kind: fedex", "kind: fedex\n    class: keyed", "class must be blind"},
+		"EasyshipVersion": {"kind: easyship", "kind: easyship\n    base_url: https://carrier.invalid/2024-09", "must end in /2023-01"},
+		"EasyshipWindow":  {"kind: easyship", "kind: easyship\n    key_window: 48h", "at most 24h"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			require.Contains(t, all, tt.old)
-			_, err := Load(write(t, strings.Replace(all, tt.old, tt.with, 1)), func(string) string { return "secret" })
+			_, err := Load(write(t, strings.Replace(all, tt.old, tt.with, 1)), testKey)
 			require.ErrorContains(t, err, tt.want)
 			require.NotContains(t, err.Error(), "secret ")
 		})

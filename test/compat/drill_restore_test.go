@@ -67,7 +67,7 @@ func loseAndRecover(t *testing.T, s *site, backUp func(), restore func(time.Time
 	s.restart(current)
 	require.Equal(t, http.StatusAccepted, s.post(failed).status)
 	s.awaitWaiting(failed, "lost_commits")
-	require.Contains(t, s.run(0, "api", "recovery", "status"), "Workers are held")
+	require.Contains(t, s.run(0, "api", "recovery", "status"), "Purchases are stopped")
 	s.operate(0, "api", "recovery", "begin", "--lost-since", lostSince.Format(time.RFC3339))
 
 	require.Equal(t, "superseded", s.finish(failed, http.StatusUnprocessableEntity).field("reason"))

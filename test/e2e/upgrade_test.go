@@ -284,7 +284,7 @@ func TestUpgradeRefuses(t *testing.T) {
 	t.Run("TablesOfOneMigrationLess", func(t *testing.T) {
 		t.Parallel()
 		database := testdb.URL(t)
-		refuses(t, next, database, "older than this binary", "it lacks "+nextName(last), `run "api migrate"`)
+		refuses(t, next, database, "older than this binary", "it lacks "+nextName(last), `run "waybill migrate"`)
 		out, err := next.run(t, database, "api", "migrate")
 		require.NoError(t, err, out)
 		// And the one before works with them: TestUpgrade. It leaves alone what it does not know.
@@ -297,7 +297,7 @@ func TestUpgradeRefuses(t *testing.T) {
 	})
 	t.Run("NoTables", func(t *testing.T) {
 		t.Parallel()
-		refuses(t, ours, testdb.Empty(t), "no schema yet", `run "api migrate"`)
+		refuses(t, ours, testdb.Empty(t), "no schema yet", `run "waybill migrate"`)
 	})
 	t.Run("TablesOfAnotherHistory", func(t *testing.T) {
 		t.Parallel()

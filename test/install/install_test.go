@@ -36,6 +36,10 @@ func TestInstalled(t *testing.T) {
 		ls deb/lib/systemd/system/waybill-{api.service,worker.service,reconcile.service,reconcile.timer}
 		rm -rf checkout`, repository, runtime.GOARCH)
 
+	t.Run("five commands", func(t *testing.T) {
+		t.Parallel()
+		testFiveCommands(t, filepath.Join(root, "deb/usr"))
+	})
 	for _, method := range []string{"source", "deb"} {
 		t.Run(method, func(t *testing.T) {
 			t.Parallel()
@@ -44,7 +48,7 @@ func TestInstalled(t *testing.T) {
 			startRun(t, dir, prefix)
 			shell(t, dir, `. run/env; waybill doctor`)
 			require.Equal(t, "migrate\n", shell(t, dir, `. run/env; . "$1/share/bash-completion/completions/waybill"
-				COMP_WORDS=(waybill api mi) COMP_CWORD=2; _waybill waybill mi; echo "${COMPREPLY[@]}"`, prefix))
+				COMP_WORDS=(waybill mi) COMP_CWORD=1; _waybill waybill mi; echo "${COMPREPLY[@]}"`, prefix))
 			if method == "source" {
 				testClients(t, dir)
 			}
@@ -65,15 +69,20 @@ func testREADME(t *testing.T, dir string) {
 	require.Regexp(t, strings.ReplaceAll(regexp.QuoteMeta(shown), "…", `[^"]+`), shell(t, dir, blocks(t, "README.md", "bash")))
 }
 
-// runPage runs a page's bash blocks and returns their output. Every line of the page's text blocks
-// must appear in it, with "…" matching any text.
+// runPage runs a page's bash blocks, compares their output with its text blocks, and returns the output.
 func runPage(t *testing.T, dir, page string) string {
 	t.Helper()
 	out := shell(t, dir, blocks(t, page, "bash"))
+	requireShown(t, page, out)
+	return out
+}
+
+// requireShown checks that every line of a page's text blocks appears in out, with "…" matching any text.
+func requireShown(t *testing.T, page, out string) {
+	t.Helper()
 	for line := range strings.SplitSeq(blocks(t, page, "text"), "\n") {
 		require.Regexp(t, strings.ReplaceAll(regexp.QuoteMeta(line), "…", ".*"), out, page)
 	}
-	return out
 }
 
 // testGettingStarted runs the page and compares each status with the one in its comment.

@@ -19,7 +19,7 @@ import (
 // AccountCommands show and change the state of accounts.
 type AccountCommands struct {
 	List      listAccountsCommand `cmd:"" help:"Show each account's state and its spend today, and the open work of removed accounts."`
-	Pause     accountChange       `cmd:"" help:"Hold an account's purchases. Lookups, documents and voids continue."`
+	Pause     accountChange       `cmd:"" help:"Stop buying from an account. Its orders wait. Lookups, documents and voids continue."`
 	Resume    accountChange       `cmd:"" help:"Clear an account's pause or fault. The daily spend limit still applies."`
 	Responses responsesCommand    `cmd:"" help:"Show an account's latest unreadable carrier responses, redacted."`
 }
@@ -114,7 +114,7 @@ func (c oneAccount) with(p *command.Process, do func(accounts outbox.Accounts, i
 		}
 		id := names.ID(c.Name)
 		if !slices.ContainsFunc(all, func(a outbox.AccountStatus) bool { return a.Carrier == id }) {
-			return fmt.Errorf(`no worker has started with an account named %q: see "api accounts list"`, c.Name)
+			return fmt.Errorf(`no worker has started with an account named %q: see "waybill accounts list"`, c.Name)
 		}
 		return do(box.Accounts(), id)
 	})

@@ -95,7 +95,7 @@ type listKeysCommand struct {
 type revokeKeyCommand struct {
 	service.Database `embed:""`
 
-	KeyID string `arg:"" name:"key-id" help:"The key's id: the 8 characters after wb_live_, as \"api keys list\" shows them."`
+	KeyID string `arg:"" name:"key-id" help:"The key's id: the 8 characters after wb_live_, as \"waybill keys list\" shows them."`
 }
 
 // Validate reports everything that is wrong with the settings at once.

@@ -13,7 +13,7 @@ import (
 // RecoveryCommands frame the time after a restore from a backup: see docs/operators/restore.md.
 type RecoveryCommands struct {
 	Begin   beginRecoveryCommand  `cmd:"" help:"Start recovery after a restore, before starting any worker. Workers then assume that carrier calls may be unrecorded."`
-	Dismiss dismissCommand        `cmd:"" help:"Release purchases that are held for lost commits, after a planned switchover or upgrade that lost nothing."`
+	Dismiss dismissCommand        `cmd:"" help:"Resume the purchases that were stopped for lost commits, after a planned switchover or upgrade that lost nothing."`
 	Status  recoveryStatusCommand `cmd:"" help:"Show what the latest recovery has done, and what remains."`
 	End     endRecoveryCommand    `cmd:"" help:"End recovery once every carrier charge since the backup is accounted for."`
 }
@@ -57,7 +57,7 @@ func (c endRecoveryCommand) Run(p *command.Process) error {
 		fmt.Fprintf(p.Stderr, "Recovery has ended. Intents that need manual review: %d.\n", waiting)
 		// The recovery has ended even if the role may not read its status.
 		if status, err := box.RecoveryStatus(p.Ctx); err == nil && !status.Settled() {
-			fmt.Fprintln(p.Stderr, `Some parcels are unresolved. They stay protected: see "api recovery status".`)
+			fmt.Fprintln(p.Stderr, `Some orders are unresolved. They stay protected: see "waybill recovery status".`)
 		}
 		return nil
 	})
@@ -75,7 +75,7 @@ func (c dismissCommand) Run(p *command.Process) error {
 	return oneshot.WithOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
 		err := box.DismissLostCommits(p.Ctx, c.Actor, c.Why)
 		if err == nil {
-			fmt.Fprintln(p.Stderr, "The current database server is accepted. Held purchases resume.")
+			fmt.Fprintln(p.Stderr, "The current database server is accepted. Purchases resume.")
 		}
 		return err
 	})

@@ -25,7 +25,7 @@ func (c recoveryStatusCommand) Run(p *command.Process) error {
 			return err
 		}
 		if question != "" {
-			fmt.Fprintf(p.Stdout, "Workers are held: %s.\nRun \"recovery begin\" after a restore, or \"recovery dismiss\" if nothing was lost.\n\n", question)
+			fmt.Fprintf(p.Stdout, "Purchases are stopped: %s.\nRun \"recovery begin\" after a restore, or \"recovery dismiss\" if nothing was lost.\n\n", question)
 		}
 		status, err := box.RecoveryStatus(p.Ctx)
 		switch {

@@ -90,8 +90,8 @@ func TestSettingsAreCheckedBeforeAnythingIsOpened(t *testing.T) {
 		"BadAdmin":      {nil, []string{"serve", "--admin-addr", "x"}, "WAYBILL_ADMIN_ADDR"},
 		"BadRate":       {map[string]string{"WAYBILL_CALLER_RATE": "0"}, []string{"serve"}, "WAYBILL_CALLER_RATE"},
 		"NaNRate":       {map[string]string{"WAYBILL_CALLER_RATE": "NaN"}, []string{"serve"}, "WAYBILL_CALLER_RATE"},
-		"BadLevel":      {map[string]string{"WAYBILL_LOG_LEVEL": "loud"}, []string{"serve"}, "log-level"},
-		"BadPooler":     {map[string]string{"WAYBILL_DB_POOLER": "session"}, []string{"migrate"}, "db-pooler"},
+		"BadLevel":      {map[string]string{"WAYBILL_LOG_LEVEL": "loud"}, []string{"serve"}, "WAYBILL_LOG_LEVEL must be one of"},
+		"BadPooler":     {map[string]string{"WAYBILL_DB_POOLER": "session"}, []string{"migrate"}, "WAYBILL_DB_POOLER must be one of none, transaction"},
 		"NoCaller":      {nil, []string{"keys", "create", "--scopes", "labels:read"}, "missing flags: --caller"},
 		"BadCaller":     {nil, []string{"keys", "create", "--caller", "A B", "--scopes", "labels:read"}, "caller's name"},
 		"BadScope":      {nil, []string{"keys", "create", "--caller", "a", "--scopes", "root"}, "unknown scope"},
@@ -129,7 +129,7 @@ func TestCommands(t *testing.T) {
 		env := map[string]string{"DATABASE_URL": testdb.Empty(t), "WAYBILL_CARRIERS": carriersFile(t)}
 		code, _, stderr := execute(t.Context(), env, "serve", "--api-addr", "127.0.0.1:0", "--admin-addr", "127.0.0.1:0")
 		require.Equal(t, command.Error, code)
-		require.Contains(t, stderr, "api migrate")
+		require.Contains(t, stderr, "waybill migrate")
 	})
 
 	t.Run("KeysFromCreationToRevocation", func(t *testing.T) {

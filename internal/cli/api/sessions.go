@@ -41,7 +41,7 @@ type endSessionsCommand struct {
 	service.Database `embed:""`
 	Audit            audit.Flags `embed:""`
 
-	Name string `arg:"" help:"An email address, a user name, the caller of an API key, or a name from \"api sessions list\"."`
+	Name string `arg:"" help:"An email address, a user name, the caller of an API key, or a name from \"waybill sessions list\"."`
 }
 
 // Run succeeds if the person has no session, so that it is safe to repeat.

@@ -112,7 +112,7 @@ func (c listWebhooksCommand) Run(p *command.Process) error {
 type oneWebhook struct {
 	service.Database `embed:""`
 
-	Endpoint uuid.UUID `arg:"" name:"endpoint-id" help:"The endpoint's id, as \"api webhooks list\" shows it."`
+	Endpoint uuid.UUID `arg:"" name:"endpoint-id" help:"The endpoint's id, as \"waybill webhooks list\" shows it."`
 }
 
 type rotateWebhookCommand struct {

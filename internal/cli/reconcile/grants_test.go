@@ -25,7 +25,7 @@ func manualGrants(t *testing.T) []string {
 }
 
 // as makes a role with some of the manual's grants, and lets the command act in it. Without grants it
-// gets those of "api migrate --reconcile-role".
+// gets those of "waybill migrate --reconcile-role".
 func (b *bundle) as(grants []string) {
 	b.t.Helper()
 	var role string

@@ -339,7 +339,7 @@ func TestRunRefusesADatabaseWithoutTables(t *testing.T) {
 	b.invoiceFile("march.csv", "INV-1", "1.00", row{kind: "invoice_level", amount: "1.00"})
 	got := b.run()
 	require.Equal(t, exitUsage, got.status)
-	require.Contains(t, got.stderr, "api migrate")
+	require.Contains(t, got.stderr, "waybill migrate")
 	b.nothingReported()
 }
 

@@ -26,7 +26,7 @@ func (c doctorCommand) checkGoLive(p *command.Process, r *report, carriers *cata
 	fmt.Fprintln(r.out, "\nBefore going live:")
 	production := slices.ContainsFunc(carriers.Names(), carriers.IsProduction)
 	r.advise("production account", production, "every account is a sandbox or the simulator, so no label can be shipped",
-		`In carriers.yaml, remove "sandbox: true". Then put the production credentials in place.`)
+		`Run "waybill init" in a new folder, with a new database, the production credentials and no --sandbox.`)
 	checkSender(r, carriers, production)
 	c.withDatabase(p, r, checkInUse)
 	console, _ := strconv.ParseBool(p.Getenv("WAYBILL_CONSOLE"))

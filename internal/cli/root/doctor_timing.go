@@ -25,7 +25,7 @@ func checkTiming(carriers *catalog.Catalog, getenv func(string) string, r *repor
 		}
 		if timeout := cmp.Or(carriers.Settings(name).Timeout, workerTimeout); timeout > 0 && timeout < shortTimeout {
 			r.warn("timeout of "+name, fmt.Sprintf("%s is short, so slow purchases will be in doubt", timeout),
-				"Set timeout to 65s or more, and lease to a longer time. docs/reference.md lists the defaults of each kind.")
+				"Set timeout to 65s or more, and lease to a longer time. docs/operators/carriers-yaml.md lists the defaults of each kind.")
 		}
 		if lookup := account.Capabilities().Lookup; lookup != nil && lookup.Lag+lookup.Processing < shortQuietPeriod {
 			r.warn("quiet period of "+name, fmt.Sprintf("%s is short, so a slow purchase can be bought twice", lookup.Lag+lookup.Processing),

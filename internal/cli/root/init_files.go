@@ -91,7 +91,7 @@ func (c *initCommand) carriersYAML() string {
 		SecretEnv: c.kind().Secret.Name, Options: nestOptions(a.Options),
 	}}}, yaml.IndentSequence(true))
 	return "# The accounts that Waybill buys labels from. " + exampleFile + " has an entry for each kind of account,\n" +
-		"# and docs/reference.md lists every field. Restart the API and the workers after a change.\n\n" + string(content)
+		"# and docs/operators/carriers-yaml.md lists every field. Restart the API and the workers after a change.\n\n" + string(content)
 }
 
 // nestOptions turns a name such as services.ground into a section, and "true" and "false" into booleans.

@@ -18,7 +18,7 @@ import (
 	"waybill/migrations"
 )
 
-// ArchiveCommands are the subcommands of "worker archive".
+// ArchiveCommands are the subcommands of "waybill archive".
 type ArchiveCommands struct {
 	Run      runArchive      `cmd:"" help:"Archive everything that is due now. Safe to interrupt and repeat."`
 	Status   archiveStatus   `cmd:"" help:"Show where the archive is and what it holds."`

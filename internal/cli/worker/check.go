@@ -62,8 +62,8 @@ func afterUnknown(c carrier.Capabilities) string {
 	case c.Search != nil && c.Search.Replace:
 		return "search, then cancel and replace"
 	case c.Search != nil:
-		return "search, then a person"
+		return "search, then review"
 	default:
-		return "in doubt, for a person"
+		return "needs review"
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"waybill/internal/platform/service"
 )
 
-// DocumentCommands are the subcommands of "worker documents".
+// DocumentCommands are the subcommands of "waybill documents".
 type DocumentCommands struct {
 	Status           documentStatus   `cmd:"" help:"Show each document store, whether this database owns it, and the queued deletions."`
 	Move             moveDocuments    `cmd:"" help:"Move documents from Postgres and from earlier stores to the configured store. Safe to interrupt and repeat."`

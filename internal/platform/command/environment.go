@@ -10,6 +10,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"waybill/internal/platform/settingsfile"
 	"waybill/internal/platform/suggest"
 )
 
@@ -63,14 +64,18 @@ func (e environment) missing(parsed *kong.Context) string {
 	return advice.String()
 }
 
-// variableError says that a variable's value does not have its flag's type. It omits the value, which may be a secret.
+// variableError says that a variable's value does not have its flag's type. It omits a value that may be a secret.
 type variableError struct{ name, form string }
 
 func (e variableError) Error() string { return e.name + " must be " + e.form }
 
 func checkVariable(name, text string, flag *kong.Flag) error {
 	if values := flag.EnumSlice(); flag.Enum != "" && !slices.Contains(values, text) {
-		return variableError{name, "one of " + strings.Join(values, ", ") + "." + suggest.Hint(text, values)}
+		form := "one of " + strings.Join(values, ", ")
+		if settingsfile.LooksLikeName(text) {
+			form += fmt.Sprintf(", but it is %q", text)
+		}
+		return variableError{name, form + "." + suggest.Hint(text, values)}
 	}
 	form := validForm(flag.Target.Type())
 	decoding := &kong.DecodeContext{Value: flag.Value, Scan: kong.Scan().PushTyped(text, kong.FlagValueToken)}

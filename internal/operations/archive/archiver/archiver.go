@@ -93,7 +93,7 @@ func (a *Archiver) cutoff(ctx context.Context) (cutoff time.Time, err error) {
 
 func explain(err error) error {
 	if refused, ok := errors.AsType[*pgconn.PgError](err); ok && refused.Code == "42501" {
-		return fmt.Errorf("this database role may not archive; run `api migrate --archive-role ROLE`: %w", err)
+		return fmt.Errorf("this database role may not archive; run `waybill migrate --archive-role ROLE`: %w", err)
 	}
 	return err
 }

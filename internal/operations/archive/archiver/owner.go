@@ -27,7 +27,7 @@ type marker struct {
 var ErrNotOwner = errors.New("nothing was archived")
 
 func notOwner(why string) error {
-	return fmt.Errorf("%w: %s. If WAYBILL_ARCHIVE is right and no other database uses it, run `worker archive take-over`", ErrNotOwner, why)
+	return fmt.Errorf("%w: %s. If WAYBILL_ARCHIVE is right and no other database uses it, run `waybill archive take-over`", ErrNotOwner, why)
 }
 
 func (a *Archiver) writeMarker(ctx context.Context, latest string) error {
