@@ -38,7 +38,7 @@ func key(string) string { return "hunter2" }
 // TestExampleOfAggregators keeps their blocks of the example true.
 func TestExampleOfAggregators(t *testing.T) {
 	t.Parallel()
-	c, err := Load(write(t, example(t)), key)
+	c, err := Load(write(t, example(t)), testKey)
 	require.NoError(t, err)
 	for name, want := range map[string]time.Duration{"easypost": 2 * time.Minute, "shipengine": 130 * time.Second} {
 		built, ok := c.Carrier(name)

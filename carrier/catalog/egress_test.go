@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -61,8 +60,8 @@ func TestProxyAndCA(t *testing.T) {
 	proxyURL := strings.Replace(proxy.URL, "//", "//u:p@", 1)
 	getenv := func(string) string { return proxyURL }
 	load := func(settings ...string) (*Catalog, error) {
-		return Load(write(t, regexp.MustCompile(`base_url: https://[^/\s]+(.*)`).ReplaceAllString(example(t),
-			"base_url: "+server.URL+"${1}\n    "+strings.Join(settings, "\n    "))), getenv)
+		return Load(write(t, strings.ReplaceAll(example(t), "    sandbox: true\n",
+			"    base_url: "+server.URL+"/2023-01\n    "+strings.Join(settings, "\n    ")+"\n")), getenv)
 	}
 
 	trusting, err := load("ca_file: "+ca, "proxy_env: PROXY")
