@@ -257,8 +257,12 @@ func TestQuoteIsWhatThePurchaseCosts(t *testing.T) {
 		require.Empty(t, set.Sim.Entries())
 		for _, rate := range rates {
 			s.Service = rate.Service
-			require.Equal(t, rate.Cost, bought(t, set.Buy(t.Context(), kind, s)).Cost, rate.Service)
-			require.True(t, rate.DeliveryDays > 0 || rate.DeliveryDate != "")
+			label := bought(t, set.Buy(t.Context(), kind, s))
+			require.Equal(t, rate.Cost, label.Cost, rate.Service)
+			require.Positive(t, rate.DeliveryDays)
+			if kind != "ups" && kind != "shipengine" { // Their labels have no estimate.
+				require.Equal(t, rate.DeliveryDays, label.Delivery.Days, rate.Service)
+			}
 		}
 	})
 }

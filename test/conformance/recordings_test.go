@@ -48,6 +48,29 @@ func TestRecordedRates(t *testing.T) {
 	}
 }
 
+func TestRecordedDeliveryEstimates(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		file, path string
+		want       carrier.Delivery
+	}{
+		{"usps/label-metadata.json", "/label", carrier.Delivery{Days: 3, Date: "2024-11-22"}},
+		{"easypost/buy-200.json", "/buy", carrier.Delivery{Days: 3}},
+		{"easyship/bought.json", "/shipments", carrier.Delivery{Days: 3}},
+		{"fedex/ship-200.json", "/shipments", carrier.Delivery{}},
+	} {
+		t.Run(tt.file, func(t *testing.T) {
+			t.Parallel()
+			set, kind := accounts.Start(t), filepath.Dir(tt.file)
+			set.Respond(tt.path, http.StatusOK, vendorFile(t, tt.file))
+			// The recording is of another order, so its label is returned only as evidence.
+			result := set.Buy(t.Context(), kind, plain(kind))
+			require.NotNil(t, result.Label, result.Message)
+			require.Equal(t, tt.want, result.Label.Delivery)
+		})
+	}
+}
+
 func TestRecordedVoids(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

@@ -47,6 +47,10 @@ func TestAnOrderIsOneOnBothProtocols(t *testing.T) {
 			`"order_number": ID, "ship_from": {}, "failover": {}, "billing": {}, "insured_value": {}, "weight": {}, "dimensions_mm": {},
 			"dimensions": {}, "customs": {"export_filing": {}}, "buy_by": "1970-01-01T00:00:00Z", ` + plain,
 		},
+		"Metadata": {
+			`"order_id": ID, "metadata": {"b": "é \"2\"", "a": ""}, ` + plain,
+			`"order_number": ID, "metadata": {"a": "", "b": "é \"2\""}, ` + plain,
+		},
 		"Keywords": {
 			`"order_id": ID, "priority": "LOW", "label_format": "zpl", "label_dpi": 300, "signature": "Adult", "max_cost_cents": 2500,
 			"failover": {"alternatives": [{"carrier": "sim", "service": "express"}], "strategy": "cheapest"}, ` + plain,

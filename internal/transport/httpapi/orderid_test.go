@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"net/url"
 	"strconv"
 	"strings"
@@ -8,7 +9,9 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
 
 	"waybill/internal/contract/problem"
 	"waybill/internal/order"
@@ -97,4 +100,42 @@ func TestInvalidOrderTerms(t *testing.T) {
 			require.Equal(t, pointer, refused.Errors[0].Pointer, value)
 		}
 	}
+}
+
+func TestOrderIDWithoutAShopFindsTheOrdersOfShops(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	for _, id := range []string{"42", "S42"} {
+		buy := func(shop string, changes ...change) {
+			b.accepted(t, orderWith(uuid.NewString(), "order_id", strconv.Quote(id), "shop", strconv.Quote(shop)), changes...)
+		}
+		shops := func() (found []string) {
+			for query := "&limit=1"; len(found) < 10; {
+				page := gjson.Parse(b.get(t, intentsPath+"?order_id="+id+query).body)
+				found = append(found, page.Get("intents.0.shop").Str)
+				if !page.Get("next_cursor").Exists() {
+					break
+				}
+				query = "&limit=1&cursor=" + page.Get("next_cursor").Str
+			}
+			return found
+		}
+		buy("us")
+		buy("eu")
+		buy("another caller's", as(b.other))
+		require.Equal(t, []string{"eu", "us"}, shops())
+
+		// An order without a shop is still found alone.
+		buy("")
+		require.Equal(t, []string{""}, shops())
+	}
+
+	_, label := b.purchase(t, b.accepted(t, orderWith("k", "order_id", "7")), "")
+	b.inTx(t, func(ctx context.Context, tx pgx.Tx) {
+		for _, table := range []string{"label_intents", "labels"} {
+			exec(ctx, t, tx, `UPDATE `+table+` SET order_id = NULL, order_text = '7', shop = 'eu' WHERE order_id = 7`)
+		}
+	})
+	require.Contains(t, b.get(t, labelsPath+"?order_id=7").body, label.String())
+	require.NotContains(t, b.get(t, labelsPath+"?order_id=7&shop=us").body, label.String())
 }

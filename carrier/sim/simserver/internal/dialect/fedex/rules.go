@@ -129,6 +129,12 @@ var quoteRules = []rule{
 }
 
 var purchaseRules = []rule{
+	// The examples of the Rate API have no state.
+	{"address.stateOrProvinceCode", "It must be one of FedEx's codes.", func(v view) bool {
+		return v.eitherParty(func(p gjson.Result) bool {
+			return wire.OneOf(country(p), "US CA PR MX") && p.Get("address.stateOrProvinceCode").Str == ""
+		})
+	}},
 	{"contact.phoneNumber", "It has 10 to 15 characters, and 10 digits in the US and Canada.", func(v view) bool {
 		return v.eitherParty(func(p gjson.Result) bool {
 			phone := p.Get("contact.phoneNumber").Str
@@ -225,10 +231,7 @@ func invalidStatement(v view) bool {
 
 func invalidState(party gjson.Result) bool {
 	country, state := country(party), party.Get("address.stateOrProvinceCode").Str
-	if state == "" {
-		return wire.OneOf(country, "US CA PR MX")
-	}
-	return len(state) > 2 || stateCodes[country] != "" && !wire.OneOf(state, stateCodes[country])
+	return len(state) > 2 || state != "" && stateCodes[country] != "" && !wire.OneOf(state, stateCodes[country])
 }
 
 func anyTooLong(list gjson.Result, limit int) bool {
