@@ -201,7 +201,9 @@ func requireContract(t *testing.T, r *http.Request, sent string, got answer) {
 	if got.header.Get("Content-Type") == problem.ContentType && r.Method != http.MethodHead {
 		document, err := jsonschema.UnmarshalJSON(strings.NewReader(got.body))
 		require.NoError(t, err)
-		produced += fmt.Sprint(" ", document.(map[string]any)["code"])
+		code := document.(map[string]any)["code"]
+		require.Equal(t, fmt.Sprintf(`</docs/errors#%s>; rel="help"`, code), got.header.Get("Link"), about)
+		produced += fmt.Sprint(" ", code)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -210,7 +212,7 @@ func requireContract(t *testing.T, r *http.Request, sent string, got answer) {
 
 // serverHeaders are net/http's own, and those that every answer bears by the document's introduction.
 var serverHeaders = []string{
-	"Cache-Control", "Connection", "Content-Length", "Content-Security-Policy", "Content-Type", "Date", "X-Content-Type-Options",
+	"Cache-Control", "Connection", "Content-Length", "Content-Security-Policy", "Content-Type", "Date", "Link", "X-Content-Type-Options",
 }
 
 func (c *contract) requireHeaders(t *testing.T, response place, got answer, about string) {

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"encoding/json/v2"
 	"errors"
 	"net/http"
 	"strconv"
@@ -132,7 +133,7 @@ func closeAfterAmbiguity(h http.Header, r *http.Request) {
 
 func writeRefusal(w http.ResponseWriter, r *request, refused *problem.Error) {
 	document := refused.Document
-	document.Instance = r.id
+	document.Instance, document.DocURL = r.id, document.Code.DocURL()
 	if refused.RetryAfter > 0 {
 		setRetryAfter(w.Header(), refused.RetryAfter)
 	}
@@ -148,11 +149,23 @@ func setRetryAfter(h http.Header, d time.Duration) {
 	h.Set("Retry-After", strconv.Itoa(int(apicore.SpreadRetry(d)/time.Second)))
 }
 
+// setHelpLink links a problem document to the explanation of its code. The saved response to an order has no
+// other link, because its body must not change.
+func setHelpLink(h http.Header, body []byte) {
+	var document struct {
+		Code problem.Code `json:"code"`
+	}
+	if json.Unmarshal(body, &document) == nil {
+		h.Set("Link", "<"+document.Code.DocURL()+`>; rel="help"`)
+	}
+}
+
 // writeBody sends a whole answer; errors are problem documents, everything else is plain JSON.
 func writeBody(w http.ResponseWriter, status int, body []byte) {
 	contentType := "application/json"
 	if status >= http.StatusBadRequest {
 		contentType = problem.ContentType
+		setHelpLink(w.Header(), body)
 	}
 	w.Header().Set("Content-Type", contentType)
 	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
