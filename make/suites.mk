@@ -44,10 +44,10 @@ test-kafka: test-tools ## Test Kafka delivery, and read the topic with kcat (KAF
 	scripts/need kcat kcat
 	$(GOTEST) -tags kcat -run Kafka ./internal/platform/kafka ./webhook ./internal/cli/root ./test/e2e $(TESTFLAGS)
 
-test-browser: bin/waybill bin/dev ## Test the console in headless Chromium (SCREENSHOTS=DIR)
+test-browser: bin/waybill bin/dev ## Test the console and the API reference in headless Chromium (SCREENSHOTS=DIR)
 	scripts/need $(or $(CHROMIUM),chromium) chromium npm npm psql postgresql-client
 	cd test/browser && npm ci --no-audit --no-fund --ignore-scripts
-	bin/dev postgres -- node --test --test-reporter=spec test/browser/console.test.js
+	bin/dev postgres -- node --test --test-reporter=spec --test-concurrency=1 test/browser/*.test.js
 
 test-deploy: build test-tools $(KUBERNETES) $(PROMETHEUS) ## Test the alerts, and the Helm chart on a real kube-apiserver
 	$(PROMETHEUS)/usr/bin/promtool test rules deploy/alerts_test.yml
