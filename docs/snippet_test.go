@@ -1,8 +1,9 @@
 package docs
 
 import (
-	"fmt"
 	"os"
+	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -31,11 +32,17 @@ func TestGRPCSnippet(t *testing.T) {
 	require.Contains(t, lines(t, "../test/e2e/grpc_test.go"), example)
 }
 
-func TestAPIPageListsEveryProblemCode(t *testing.T) {
+// The guide lists the codes that most callers meet. Package apidocs checks that /docs/errors explains all of them.
+func TestAPIGuideGivesEachCodeItsStatus(t *testing.T) {
 	t.Parallel()
-	page := lines(t, "integrators/api.md")
-	for _, code := range problem.Codes() {
-		require.Regexp(t, fmt.Sprintf("\n\\| [0-9, ]*%d.*`%s`", problem.New(code, "").Status, code), page)
+	rows := regexp.MustCompile(`(?m)^\| ([0-9, ]+) \| ([^|]+) \|`).FindAllStringSubmatch(lines(t, "integrators/api.md"), -1)
+	require.NotEmpty(t, rows)
+	for _, row := range rows {
+		for name := range strings.SplitSeq(row[2], ", ") {
+			code := problem.Code(strings.Trim(name, "`"))
+			require.Contains(t, problem.Codes(), code)
+			require.Contains(t, row[1], strconv.Itoa(problem.New(code, "").Status), code)
+		}
 	}
 }
 

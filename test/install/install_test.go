@@ -55,6 +55,7 @@ func TestInstalled(t *testing.T) {
 			testREADME(t, dir)
 			testGettingStarted(t, dir)
 			runPage(t, dir, "docs/integrators/api.md")
+			runPage(t, dir, "docs/integrators/migrating.md")
 			runPage(t, dir, "docs/integrators/shipments.md")
 			runPage(t, dir, "docs/integrators/printing.md")
 			runPage(t, dir, "docs/integrators/manifests.md")
