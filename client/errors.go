@@ -147,6 +147,9 @@ type Problem struct {
 
 	// Unprintable lists the labels that keep a wave from being printed.
 	Unprintable []Unprintable `json:"unprintable,omitzero"`
+
+	// DocURL is the path of the page on the Waybill server that explains Code. The final response to an order has none.
+	DocURL string `json:"doc_url,omitzero"`
 }
 
 // FieldError describes one invalid field.
