@@ -195,13 +195,6 @@ describe('console', () => {
     await button('Filters (1)').waitFor();
   });
 
-  test('repeated searches are one entry of the timeline', async () => {
-    await open('doubt');
-    await link('50018').click();
-    await reloadUntil(/^\d+ times$/);
-    assert.equal(await page.getByText('does not prove that no label was sold').count(), 1);
-  });
-
   test('the overview refreshes itself, and says when it cannot', async (t) => {
     t.after(() => signIn(app));
     await page.clock.install();
@@ -380,6 +373,20 @@ describe('console', () => {
       await see(`${action}d sim.`);
       assert.equal(app.sql("SELECT paused_by IS NOT NULL FROM carrier_accounts WHERE carrier = 'sim'"), paused);
     }
+  });
+
+  test('repeated searches are one entry of the timeline', async () => {
+    await app.fail('reset_before_charge');
+    await app.order({
+      order_id: 'SO-2002', parcel_no: 1, carrier: 'ups', service: '03', weight_g: 900, dimensions_mm: { length: 300, width: 200, height: 100 },
+      ship_to: { name: 'Lee Lost', street1: '12 Elm Street', city: 'Portland', state: 'OR', postal_code: '97205', country: 'US' },
+    });
+    await search('#so-2002');
+    await reloadUntil(/^\d+ times$/);
+    await link('Review the evidence').click();
+    for (const text of ['A search at ups found no label', 'ground, 900 g']) await see(text);
+    assert.equal(await page.getByText('does not prove that no label was sold').count(), 1);
+    await inspect('settle-searching');
   });
 
   test('redeliver a webhook', async () => {

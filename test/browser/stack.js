@@ -66,6 +66,11 @@ export async function startWaybill(args, env = {}) {
       });
       if (!response.ok) throw new Error(await response.text());
     },
+    // Makes the simulator's next purchase go wrong.
+    async fail(fault) {
+      const response = await fetch(`http://${simulator}/_sim/faults`, { method: 'PUT', body: JSON.stringify({ rules: [{ fault, count: 1 }] }) });
+      if (!response.ok) throw new Error(await response.text());
+    },
     async charges(reference) {
       const ledger = await (await fetch(`http://${simulator}/_sim/ledger`)).text();
       return ledger.trim().split('\n').map((line) => JSON.parse(line)).filter((e) => e.kind === 'charge' && e.reference === reference);

@@ -22,7 +22,7 @@ import (
 func (c *Console) templateFuncs() template.FuncMap {
 	return template.FuncMap{
 		"money": money, "number": number, "count": count, "words": words, "host": host, "findingOrder": findingOrder,
-		"withheld": withheld, "omission": report.Omission, "invoiceLink": invoiceLink, "invoiceStatus": invoiceStatus, "monthName": monthName,
+		"withheld": withheld, "omission": report.Omission, "invoiceLink": invoiceLink, "invoiceStatus": invoiceStatus, "orderStatus": orderStatus, "monthName": monthName,
 		"withParam": withParam, "options": options, "findingTitle": report.Title, "advice": report.Advice,
 		"optionsOf": func(selected string, pairs []string) []option { return options(selected, pairs...) },
 		"amount":    func(m carrier.Money) string { return money(m.Cents, m.Currency) },
@@ -108,6 +108,14 @@ func findingOrder(f reconcile.Finding) string {
 		return strconv.FormatInt(f.OrderID, 10)
 	}
 	return f.OrderText
+}
+
+// orderStatus is the state of an order's badge. Exports and the API keep the released name "pending".
+func orderStatus(status string) string {
+	if status == "pending" {
+		return "waiting"
+	}
+	return status
 }
 
 // invoiceStatus is the state of an invoice's badge. Exports and the API keep the released name "held".

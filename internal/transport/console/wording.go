@@ -9,7 +9,7 @@ import (
 // tones gives the colour of a state's badge. Other states are grey.
 var tones = map[string]string{
 	"purchased": "good", "bought": "good", "found": "good", "active": "good", "delivered": "good", "credited": "good",
-	"pending": "info", "void_requested": "info", "disputed": "info", "due": "info",
+	"pending": "info", "waiting": "info", "void_requested": "info", "disputed": "info", "due": "info",
 	"in_doubt": "warn", "void_in_doubt": "warn", "unknown": "warn", "paused": "warn", "throttled": "warn",
 	"carrier_down": "warn", "spend_reserved": "warn",
 	"new": "warn", "open": "warn", "warning": "warn", "on_hold": "warn", "withheld": "warn", "needs_review": "warn",
