@@ -209,7 +209,7 @@ describe('console', () => {
 
   test('find a parcel, print and download its label', async () => {
     await search(app.sql("SELECT lower(tracking_no) FROM labels WHERE label_format = 'png'"));
-    for (const text of ['Order 50001', 'Adult', '250.00', 'Shipping charge']) await see(text);
+    for (const text of ['Order 50001', 'Adult', '250.00', 'Shipping charge', 'packing_station']) await see(text);
     assert.ok(await page.locator('#label').evaluate((image) => image.naturalWidth));
     await inspect('order-png');
     await page.evaluate(() => { window.print = () => {}; });

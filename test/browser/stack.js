@@ -57,7 +57,7 @@ export async function startWaybill(args, env = {}) {
     sql: (sql) => psql(database, sql),
     logs: () => readdirSync(dir, { recursive: true }).filter((file) => file.endsWith('.log')).map((file) => readFileSync(join(dir, file), 'utf8')).join(''),
     async order(body) {
-      const create = ['api', 'keys', 'create', '--caller', 'browser', '--scopes', 'labels:write'];
+      const create = ['keys', 'create', '--caller', 'browser', '--scopes', 'labels:write'];
       const secret = execFileSync(waybill, create, { env: { DATABASE_URL: database }, encoding: 'utf8', stdio: 'pipe' }).trim();
       const response = await fetch(new URL('/v1/labels', url), {
         method: 'POST',

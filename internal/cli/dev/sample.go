@@ -117,7 +117,10 @@ func (s *sample) pause(ctx context.Context) error {
 
 func (s *sample) buy(ctx context.Context) error {
 	special := []fields{
-		{"label_format": "png", "signature": "adult", "insured_value": fields{"amount_cents": 25_000, "currency": "USD"}},
+		{
+			"label_format": "png", "signature": "adult", "insured_value": fields{"amount_cents": 25_000, "currency": "USD"},
+			"metadata": fields{"channel": "web", "packing_station": "7"},
+		},
 		{"order_id": 50_001, "parcel_no": 2, "return": true, "ship_from": customer(1), "ship_to": fields{
 			"name": "Returns", "street1": "1 Dock Road", "city": "Reno", "state": "NV", "postal_code": "89501", "country": "US",
 		}},

@@ -170,7 +170,7 @@ func TestMarkupIsText(t *testing.T) {
 	v := setup(t, Settings{}).signIn(caller.Operator)
 	intent := v.doubtful(markup, "")
 	page := v.get("/orders/" + intent).body
-	for _, before := range []string{"<h1>Order ", "<dd>" + personal, "<blockquote>" + personal} {
+	for _, before := range []string{"<h1>Order ", "<dd>" + personal, "<blockquote>" + personal, "note" + escaped + "<dd>" + personal} {
 		require.Contains(t, page, before+escaped)
 	}
 	require.Contains(t, v.get("/findings/"+v.finding(intent)).body, "Charge<dd>"+escaped)

@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"mime"
@@ -55,8 +56,17 @@ func (c *Console) loadParcel(r *request, id uuid.UUID) (p parcel, err error) {
 	return p, cmp.Or(requestErr, timelineErr, changesErr, err)
 }
 
+// MetadataValues returns the caller's own keys and values.
+func (p *parcel) MetadataValues() (values map[string]string, err error) {
+	if p.Metadata != "" {
+		err = json.Unmarshal(p.Metadata.JSON(), &values)
+	}
+	return values, err
+}
+
 // redact removes addresses, and the free text that may quote them.
 func (p *parcel) redact() {
+	p.Metadata = ""
 	s := &p.Shipment
 	s.ShipFrom, s.ShipTo, s.References, p.CarrierMessage = carrier.Address{}, carrier.Address{}, [2]string{}, ""
 	if s.Customs != nil {
@@ -121,7 +131,7 @@ func (c *Console) loadLabel(r *request, id uuid.UUID) (_ *labelView, err error) 
 		l.Parts = append(l.Parts, piece{No: i + 1, File: document.PieceFile(i + 1), TrackingNo: trackingNo})
 	}
 	if !r.role.has(operator) {
-		l.Note, l.CustomReference, l.NoPreview = "", "", "Only operators can see label images."
+		l.Note, l.CustomReference, l.Metadata, l.NoPreview = "", "", "", "Only operators can see label images."
 		return &l, nil
 	}
 	doc, err := c.document(r, l.Label, 0)

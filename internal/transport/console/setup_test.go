@@ -112,6 +112,7 @@ func (f *fixture) doubtful(order, tracking string) string {
 	shipment.Customs = &carrier.Customs{Signer: personal, TaxIDs: []carrier.TaxID{{Number: personal}}, Items: []carrier.CustomsItem{{Description: markup}}}
 	_, err := f.Outbox.Accept(f.t.Context(), outbox.Submission{
 		CallerID: "shop", Key: "key:" + order, RequestID: "test", Carrier: "sim", Shipment: shipment,
+		Metadata:  outbox.NewMetadata(map[string]string{"note" + markup: personal + markup}),
 		Parcel:    outbox.Parcel{ParcelNo: 1, LabelVersion: 1}.WithOrder("", order, true),
 		Fallbacks: &outbox.Fallbacks{Choices: []outbox.Choice{{Carrier: "backup", Shipment: shipment}}},
 	})
