@@ -1,6 +1,7 @@
 package conformance
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"net/http"
@@ -62,8 +63,8 @@ func TestRecordedDeliveryEstimates(t *testing.T) {
 		t.Run(tt.file, func(t *testing.T) {
 			t.Parallel()
 			set, kind := accounts.Start(t), filepath.Dir(tt.file)
-			set.Respond(tt.path, http.StatusOK, vendorFile(t, tt.file))
-			// The recording is of another order, so its label is returned only as evidence.
+			// The recording is of another order, so its label is returned only as evidence. Easyship's lacks a reference.
+			set.Respond(tt.path, http.StatusOK, bytes.Replace(vendorFile(t, tt.file), []byte(`"platform_order_number": null`), []byte(`"platform_order_number": "R1"`), 1))
 			result := set.Buy(t.Context(), kind, plain(kind))
 			require.NotNil(t, result.Label, result.Message)
 			require.Equal(t, tt.want, result.Label.Delivery)
