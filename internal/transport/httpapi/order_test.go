@@ -171,9 +171,9 @@ func TestRetryIsRecognisedAfterTheDefaultAccountChanges(t *testing.T) {
 	b := setup(t, func(a *api) { a.carriers = set.Catalog })
 	for i, defaults := range [][2]string{{"sim", "ups"}, {"ups", "sim"}, {"ups", "fedex"}} {
 		o := orderWith(fmt.Sprint("k", i), "order_id", fmt.Sprint(i+1))
-		set.Catalog.DefaultCarrier = defaults[0]
+		set.DefaultCarrier = defaults[0]
 		id := b.accepted(t, o)
-		set.Catalog.DefaultCarrier = defaults[1]
+		set.DefaultCarrier = defaults[1]
 		require.Equal(t, id.String(), b.post(t, o).requireProblem(t, problem.RequestInProgress).IntentID)
 	}
 }

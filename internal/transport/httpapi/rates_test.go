@@ -52,7 +52,7 @@ func TestRatesByPostalCode(t *testing.T) {
 func TestRatesForAnOrder(t *testing.T) {
 	t.Parallel()
 	set := accounts.Start(t)
-	set.Catalog.DefaultCarrier = "sim"
+	set.DefaultCarrier = "sim"
 	b := setup(t, func(a *api) { a.carriers = set.Catalog })
 	quote := func(changes ...string) answer {
 		return b.do(t, http.MethodPost, "/v1/rates", edit(someRequest(), changes...), asJSON)
