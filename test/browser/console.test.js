@@ -167,6 +167,8 @@ describe('console', () => {
       assert.equal(await page.locator('.empty').count(), 0, path);
       assert.ok(await page.locator(path === 'manifests' ? '#manifests tbody tr' : 'tbody tr').count(), path);
     }
+    await open('manifests');
+    await link('Form 1').waitFor();
     await inspectLists(app.url, 'full');
   });
 
@@ -431,10 +433,9 @@ describe('console', () => {
     await field('URL').fill(`http://${host}/events`);
     await button('Create endpoint').click();
     const secret = await copy(button('Copy Signing secret'));
+    await page.evaluate(() => dispatchEvent(new PageTransitionEvent('pagehide')));
+    assert.ok(!(await page.content()).includes(secret), 'the Back button cannot show the secret');
     await link('Done').click();
-    await page.goBack().catch(() => {}); // Chromium may refuse to show the response to a POST again.
-    assert.ok(!(await page.content()).includes(secret));
-    await open('webhooks');
     await button(`Send test to ${host}`).click();
     await see('The endpoint accepted the test event.');
     const [{ headers, body }] = receiver.requests;

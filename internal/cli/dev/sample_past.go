@@ -29,7 +29,8 @@ func (s *sample) backdate(ctx context.Context, account, service string, firstOrd
 		if err := s.db.QueryRow(ctx, `
 			WITH intent AS (
 				UPDATE label_intents
-				SET created_at = $2, first_called_at = $2::timestamptz + (first_called_at - created_at), finished_at = $2::timestamptz + (finished_at - created_at)
+				SET created_at = $2, first_called_at = $2::timestamptz + (first_called_at - created_at), finished_at = $2::timestamptz + (finished_at - created_at),
+					request = jsonb_set(request::jsonb, '{ship_date}', to_jsonb($2::timestamptz::date))::json
 				WHERE label_id = $1
 				RETURNING finished_at
 			)
@@ -73,14 +74,17 @@ func (s *sample) leaveUnused(ctx context.Context) error {
 
 // handOver buys two labels and puts them on a manifest.
 func (s *sample) handOver(ctx context.Context) error {
+	var labelIDs []string
 	for i := range 2 {
-		if _, err := s.order(ctx, "purchased", boxed(fields{"order_id": 50_101 + i, "carrier": "usps", "service": uspsService})); err != nil {
+		bought, err := s.order(ctx, "purchased", boxed(fields{"order_id": 50_101 + i, "carrier": "usps", "service": uspsService}))
+		if err != nil {
 			return err
 		}
+		labelIDs = append(labelIDs, bought.LabelID)
 	}
 	a, err := send(ctx, http.MethodPost, s.client.api+"/v1/manifests", map[string]string{
 		"Authorization": "Bearer " + s.client.key, "Content-Type": "application/json", "Idempotency-Key": "sample:manifest", "Prefer": "wait=20",
-	}, `{"carrier": "usps", "ship_date": "`+time.Now().UTC().Format(time.DateOnly)+`"}`)
+	}, fmt.Sprintf(`{"label_ids": [%q, %q]}`, labelIDs[0], labelIDs[1]))
 	if err == nil && a.status/100 != 2 {
 		err = fmt.Errorf("creating a manifest: status %d: %s", a.status, a.body)
 	}

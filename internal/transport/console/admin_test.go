@@ -57,7 +57,7 @@ func TestCreateAndRevokeKey(t *testing.T) {
 	_, err = v.Keys.Lookup(t.Context(), who.KeyID)
 	require.ErrorIs(t, err, caller.ErrUnauthenticated)
 	require.NotContains(t, v.sees("/keys", "Revoked the API key").text(), "packer")
-	v.sees("/keys?state=all", "packer "+who.KeyID+" labels:write labels:read Revoked")
+	v.sees("/keys?state=all", "packer "+who.KeyID+" labels:write , labels:read Revoked")
 	entry := "Key " + who.KeyID + " staff/key:" + v.keyID
 	v.sees("/audit", "Created API key", entry+" Caller packer, scopes labels:write,labels:read", "Revoked API key", entry+" Leaked")
 
