@@ -40,7 +40,7 @@ async function inspect(name) {
 
 // Sends the request that is open in the request editor, and returns Waybill's response.
 async function send(path) {
-  const [response] = await Promise.all([page.waitForResponse(origin + path), page.getByRole('button', { name: /^Send post request/ }).click()]);
+  const [response] = await Promise.all([page.waitForResponse(origin + path), page.getByRole('button', { name: /^Send \w+ request to/ }).click()]);
   return response;
 }
 
@@ -72,7 +72,7 @@ afterEach(async () => {
   assert.deepEqual(problems.splice(0), []);
 });
 
-test('a reader goes from the home page to the reference, and buys a label once', async () => {
+test('a reader goes from the home page to the reference, buys a label once and downloads it', async () => {
   await page.goto(origin);
   await inspect('home');
   await page.getByRole('main').getByRole('link', { name: 'API reference' }).click();
@@ -97,6 +97,15 @@ test('a reader goes from the home page to the reference, and buys a label once',
   assert.deepEqual(await replayed.json(), label);
   const charges = await app.charges(app.sql('SELECT reference FROM label_intents'));
   assert.deepEqual(charges.map((charge) => charge.tracking_no), [label.tracking_no]);
+
+  await page.getByRole('button', { name: 'Close Client' }).click();
+  await link('Download the label').click();
+  await page.getByRole('button', { name: /Test Request.*get \/v1\/labels\/{label_id}\/document/i }).click();
+  const id = page.getByRole('dialog').getByRole('row', { name: /label_id/ }).getByRole('combobox', { name: 'Value' });
+  await id.fill(label.label_id);
+  await id.blur();
+  assert.equal((await send(label.document)).headers()['content-type'], 'application/pdf');
+  await page.getByRole('dialog').locator('[src^="blob:"], [data^="blob:"]').waitFor({ state: 'attached' });
 
   const stored = await page.evaluate(() => JSON.stringify([localStorage, sessionStorage, document.cookie]));
   assert.ok(!stored.includes(key), 'the browser must not keep the API key');

@@ -120,22 +120,22 @@ func (e *examples) operate() {
 		}
 		r := e.requests["orderLabel/pdf"]
 		r.header = []string{"Idempotency-Key", "label:" + number + ":1:v1"}
-		r.body = strings.Replace(r.body, "1001", number+fields, 1)
+		r.body = strings.Replace(r.body, "9001", number+fields, 1)
 		return gjson.Get(e.exchange(r), "intent_id")
 	}
-	e.use("IntentId", place("1007", `, "carrier": "regional"`, simserver.ErrorBeforeCharge))
+	e.use("IntentId", place("9007", `, "carrier": "regional"`, simserver.ErrorBeforeCharge))
 	e.awaitCount(1, `SELECT count(*) FROM label_intents WHERE state = 'in_doubt' AND settled_by = 'person'`)
 	e.send("settleIntent")
 	e.awaitCount(7, `SELECT count(*) FROM labels`)
 
-	place("1008", "", simserver.Malformed)
+	place("9008", "", simserver.Malformed)
 	e.awaitCount(8, `SELECT count(*) FROM labels`)
 	e.send("listUnreadableResponses")
-	place("1009", `, "max_cost_cents": 1000`, simserver.OverPrice)
+	place("9009", `, "max_cost_cents": 1000`, simserver.OverPrice)
 	e.awaitCount(3, `SELECT count(voided_at) FROM labels`)
 	e.sendAll("listDiscardedLabels", "listAccounts", "pauseAccount")
 
-	e.use("IntentId", place("1010", "", ""))
+	e.use("IntentId", place("9010", "", ""))
 	e.send("cancelIntent")
 }
 

@@ -15,9 +15,9 @@ const (
 	consolePath   = "/console"
 
 	// contentPolicy confines the pages to this server. Scalar adds its style sheets inline, and shows a
-	// downloaded PNG label from a blob: URL.
+	// downloaded label from a blob: URL.
 	contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data: blob:; " +
-		"connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+		"frame-src blob:; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 )
 
 // Config describes the server that the pages are part of.
