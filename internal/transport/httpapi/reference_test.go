@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/contract/problem"
@@ -19,28 +18,28 @@ func TestEveryFieldIsDescribed(t *testing.T) {
 	c := theContract()
 	for _, kind := range []string{"parameters", "headers"} {
 		for _, item := range c.all(c.at(c.root, "components", kind)) {
-			assert.NotEmpty(t, item.object["description"], item.at)
+			require.NotEmpty(t, item.object["description"], item.at)
 		}
 	}
 	for _, schema := range c.all(c.at(c.root, "components", "schemas")) {
-		c.assertFieldsDescribed(t, schema)
+		c.requireFieldsDescribed(t, schema)
 	}
 	for name, operation := range c.operations() {
-		assert.NotEmpty(t, operation.object["summary"], name)
+		require.NotEmpty(t, operation.object["summary"], name)
 	}
 }
 
-// assertFieldsDescribed accepts a field that is a reference, because every named schema has a description.
-func (c *contract) assertFieldsDescribed(t *testing.T, schema place) {
+// requireFieldsDescribed accepts a field that is a reference, because every named schema has a description.
+func (c *contract) requireFieldsDescribed(t *testing.T, schema place) {
 	t.Helper()
 	fields, _ := schema.object["properties"].(map[string]any)
 	for name, value := range fields {
 		field := place{schema.at + "/properties/" + name, value.(map[string]any)}
-		assert.True(t, field.object["description"] != nil || field.object["$ref"] != nil, "%s has no description", field.at)
-		c.assertFieldsDescribed(t, field)
+		require.True(t, field.object["description"] != nil || field.object["$ref"] != nil, "%s has no description", field.at)
+		c.requireFieldsDescribed(t, field)
 	}
 	if items, ok := schema.object["items"].(map[string]any); ok {
-		c.assertFieldsDescribed(t, place{schema.at + "/items", items})
+		c.requireFieldsDescribed(t, place{schema.at + "/items", items})
 	}
 }
 
@@ -54,22 +53,22 @@ func TestEveryOperationHasExamples(t *testing.T) {
 		for i := range operation.object["parameters"].([]any) {
 			parameter := c.parameter(operation, i)
 			if examples := c.validExamples(t, parameter); parameter.object["required"] == true {
-				assert.NotEmpty(t, examples, "%s has no example", parameter.at)
+				require.NotEmpty(t, examples, "%s has no example", parameter.at)
 			}
 		}
-		c.assertContentHasExamples(t, c.at(operation, "requestBody"))
+		c.requireContentHasExamples(t, c.at(operation, "requestBody"))
 		for _, response := range c.all(c.at(operation, "responses")) {
-			c.assertContentHasExamples(t, response)
+			c.requireContentHasExamples(t, response)
 		}
 	}
-	c.assertContentHasExamples(t, c.at(c.root, "webhooks", "event", "post", "requestBody"))
+	c.requireContentHasExamples(t, c.at(c.root, "webhooks", "event", "post", "requestBody"))
 }
 
-func (c *contract) assertContentHasExamples(t *testing.T, body place) {
+func (c *contract) requireContentHasExamples(t *testing.T, body place) {
 	t.Helper()
 	for mediaType, content := range c.all(c.at(body, "content")) {
 		if !slices.Contains(printableTypes, mediaType) {
-			assert.NotEmpty(t, c.validExamples(t, content), "%s has no example", content.at)
+			require.NotEmpty(t, c.validExamples(t, content), "%s has no example", content.at)
 		}
 	}
 }
@@ -86,7 +85,7 @@ func (c *contract) validExamples(t *testing.T, p place) []any {
 	}
 	if schema := c.at(p, "schema"); schema.object != nil {
 		for _, example := range examples {
-			assert.NoError(t, c.schema(schema).Validate(example), p.at)
+			require.NoError(t, c.schema(schema).Validate(example), p.at)
 		}
 	}
 	return examples
