@@ -25,13 +25,6 @@ var otherNames = map[string][]string{
 	"label_date": {"ship_date"}, "shipment_date": {"ship_date"}, "payment": {"billing"},
 	"customs_info": {"customs"}, "customs_declaration": {"customs"},
 
-	"zip": {"postal_code"}, "zip_code": {"postal_code"}, "zipcode": {"postal_code"}, "postcode": {"postal_code"},
-	"street": {"street1"}, "address": {"street1"}, "address1": {"street1"}, "address_line1": {"street1"}, "line1": {"street1"},
-	"street_no": {"street1"}, "address2": {"street2"}, "address_line2": {"street2"}, "line2": {"street2"}, "street3": {"street2"},
-	"city_locality": {"city"}, "province": {"state"}, "region": {"state"}, "state_province": {"state"}, "country_code": {"country"},
-	"company_name": {"company"}, "first_name": {"name"}, "last_name": {"name"}, "phone_number": {"phone"},
-	"is_residential": {"residential"}, "address_residential_indicator": {"residential"},
-
 	"mass_unit": {"unit"}, "distance_unit": {"unit"}, "depth": {"height"}, "amount": {"amount_cents"},
 	"customs_items": {"items"}, "contents_type": {"contents"}, "contents_explanation": {"explanation"},
 	"customs_signer": {"signer"}, "certify_signer": {"signer"}, "non_delivery_option": {"undeliverable"},

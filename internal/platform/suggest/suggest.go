@@ -3,6 +3,7 @@ package suggest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/hbollon/go-edlib"
@@ -14,13 +15,27 @@ const maxLength = 100
 // separators are ignored, so that shipTo, ship-to and "ship to" all match ship_to.
 var separators = strings.NewReplacer("_", "", "-", "", " ", "")
 
-// Nearest returns the name that is most like typed. It reports false if no name is close enough to be a likely
-// typing mistake. Case and separators are ignored, and the first name wins a tie.
+// addressFields maps other systems' names for the parts of an address to Waybill's. Orders and carriers.yaml both have addresses.
+var addressFields = map[string]string{
+	"zip": "postal_code", "zipcode": "postal_code", "postcode": "postal_code",
+	"street": "street1", "address": "street1", "address1": "street1", "addressline1": "street1", "line1": "street1",
+	"streetno": "street1", "address2": "street2", "addressline2": "street2", "line2": "street2", "street3": "street2",
+	"citylocality": "city", "province": "state", "region": "state", "stateprovince": "state", "countrycode": "country",
+	"companyname": "company", "firstname": "name", "lastname": "name", "phonenumber": "phone",
+	"isresidential": "residential", "addressresidentialindicator": "residential",
+}
+
+// Nearest returns the name that typed stands for in an address, or else the one that is spelled most alike. It reports
+// false if no name is close enough to be a likely typing mistake. Case and separators are ignored, and the first
+// name wins a tie.
 func Nearest(typed string, names []string) (string, bool) {
 	if len(typed) > maxLength {
 		return "", false
 	}
 	typed = fold(typed)
+	if name, ok := addressFields[typed]; ok && slices.Contains(names, name) {
+		return name, true
+	}
 	nearest, least := "", min(len(typed)/3, 3)+1
 	for _, name := range names {
 		if distance := edlib.OSADamerauLevenshteinDistance(typed, fold(name)); distance < least {
