@@ -34,8 +34,17 @@ func TestManualListsEveryFieldAndDefault(t *testing.T) {
 	t.Parallel()
 	page, _ := manualPage(t, "carriers-yaml.md")
 	for _, section := range []any{
-		file{}, entry{}, defaults{}, egress.Settings{},
-		easypost.Config{}, easyship.Config{}, easyship.Contents{}, fedex.Config{}, shipengine.Config{}, ups.Config{}, usps.Config{},
+		file{},
+		entry{},
+		defaults{},
+		egress.Settings{},
+		easypost.Config{},
+		easyship.Config{},
+		easyship.Contents{},
+		fedex.Config{},
+		shipengine.Config{},
+		ups.Config{},
+		usps.Config{},
 	} {
 		for field := range reflect.TypeOf(section).Fields() {
 			if name, _, _ := strings.Cut(field.Tag.Get("yaml"), ","); name != "" && name != "-" && field.Type != reflect.TypeFor[yamlconf.Refused]() {

@@ -35,7 +35,7 @@ var leadingField = regexp.MustCompile(`^(?:options[:.] ?)?([a-z_]+)`)
 // locate returns one error for each mistake in the entry at index i. Each begins with the line of its field, or
 // with the entry's first line if the field is missing. lines comes from [yamlconf.Lines].
 func locate(lines map[string]int, i int, e entry, err error) []error {
-	if joined, ok := err.(interface{ Unwrap() []error }); ok { //nolint:errorlint // Only the top level is split.
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		var all []error
 		for _, one := range joined.Unwrap() {
 			all = append(all, locate(lines, i, e, one)...)

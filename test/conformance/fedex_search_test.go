@@ -102,7 +102,7 @@ func TestFedExTrackingSettings(t *testing.T) {
 	for settings, want := range map[string]string{
 		tracking:                                                           "tracking needs both",
 		tracking + ", tracking_secret: hunter2":                            "tracking_secret: is not allowed",
-		tracking + ", tracking_secret_env: UNSET":                          "tracking_secret_env: the variable UNSET is not set",
+		tracking + ", tracking_secret_env: UNSET":                          "tracking_secret_env: the environment variable UNSET is not set",
 		tracking + ", tracking_secret_file: none":                          "tracking_secret_file: open",
 		"kind: fedex, options: {client_id: id}, tracking_secret_env: SET":  "tracking needs both",
 		"kind: fedex, options: {client_id: id, replace_lost_labels: true}": "replace_lost_labels needs tracking credentials",

@@ -3,12 +3,11 @@ package dev
 import (
 	"context"
 	"fmt"
+	"math/big"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
-
-	"waybill/carrier"
 )
 
 // overchargeCents is what each of the sample's UPS invoices bills too much for its first label.
@@ -117,4 +116,4 @@ func (i *upsInvoice) csv() []byte {
 	return text
 }
 
-func dollars(cents int64) string { return carrier.Money{Cents: cents, Currency: "USD"}.Decimal() }
+func dollars(cents int64) string { return big.NewRat(cents, 100).FloatString(2) }

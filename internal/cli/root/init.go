@@ -62,7 +62,7 @@ type initSender struct {
 }
 
 // Help is shown by --help.
-func (initCommand) Help() string {
+func (*initCommand) Help() string {
 	return "On a terminal, init asks for whatever the flags leave out. Otherwise it reads the account's secret from " +
 		"the variable that it will be stored in, such as EASYPOST_API_KEY or UPS_CLIENT_SECRET. " +
 		"Without a terminal and without --carrier, it only writes starter files. It never replaces a file that you have changed."
@@ -72,7 +72,7 @@ func (initCommand) Help() string {
 const checkTimeout = 15 * time.Second
 
 // Run sets up an installation, or writes the starter files if it has no answers and cannot ask.
-func (c initCommand) Run(p *command.Process) error {
+func (c *initCommand) Run(p *command.Process) error {
 	var err error
 	changed, terminal := c.changedFile(), isTerminal(p)
 	switch hasFlags := !reflect.ValueOf(c.Account).IsZero() || c.Sender != (initSender{}); {
