@@ -18,7 +18,7 @@ func (o *Outbox) CheckCommits(ctx context.Context) error {
 	known := o.lineage.Lost()
 	reason, err := o.lineage.Check(ctx)
 	if reason != "" && !known {
-		o.cfg.Logger.Error("commits may have been lost; purchases, voids, webhooks and deletions are held until "+
+		o.cfg.Logger.Error("commits may have been lost; purchases, voids, webhooks and deletions wait for "+
 			"`waybill recovery begin` or `waybill recovery dismiss`", zap.String("reason", reason))
 	}
 	return err

@@ -45,7 +45,7 @@ func (m *Metrics) watch(o *Outbox) {
 	gauge := func(name, help string, labels prometheus.Labels, read func() int) {
 		m.with.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help, ConstLabels: labels}, func() float64 { return float64(read()) })
 	}
-	gauge("waybill_lost_commits", "1 while purchases are held because the database may have lost commits.", nil, func() int {
+	gauge("waybill_lost_commits", "1 while purchases wait because the database may have lost commits.", nil, func() int {
 		if o.lineage.Lost() {
 			return 1
 		}

@@ -40,7 +40,7 @@ func (r Result) Err() error {
 		detail := "The purchase is in progress. Retry with the same key, or poll the intent."
 		if r.Hold != "" {
 			detail = fmt.Sprintf(
-				"The order is on hold because the carrier account's state is %s. Retry with the same key, or cancel the order.", r.Hold)
+				"The order is waiting because the carrier account's state is %s. Retry with the same key, or cancel the order.", r.Hold)
 		}
 		refused = problem.Refuse(problem.RequestInProgress, detail).After(RetryInProgress)
 		refused.Document.Reason = string(r.Hold)

@@ -55,7 +55,7 @@ func NewGauges(reg prometheus.Registerer) *Gauges {
 			"Charges since the account's midnight, in minor units. With several currencies, the largest total.", "carrier"),
 		Reserved: vec("waybill_account_reserved_cents",
 			"Estimated price of the calls in flight and in doubt at an account with a spend limit, in minor units.", "carrier"),
-		Waiting: vec("waybill_account_waiting", "Purchases and other requests that are parked for an account.", "carrier"),
+		Waiting: vec("waybill_account_waiting", "Purchases and other requests that are waiting for an account.", "carrier"),
 		Removed: vec("waybill_removed_account_work", "Open work of an account that no running worker has configured, by kind.", "carrier", "kind"),
 		Discarded: gauge("waybill_discarded_labels_unvoided",
 			"Labels of the last seven days that were charged for a rejected intent and could not be voided."),

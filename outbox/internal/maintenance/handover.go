@@ -23,7 +23,7 @@ func newHandoverGauges(vec func(name, help string, labels ...string) *prometheus
 		requests: vec("waybill_tracking_requests_today", "Tracking requests since midnight UTC.", "carrier"),
 		failures: vec("waybill_tracking_failures", "Consecutive failed tracking requests.", "carrier"),
 		overdue:  vec("waybill_tracking_overdue_labels", "Prepaid and voided labels whose check is over a day late, up to 1,000.", "carrier"),
-		expiring: vec("waybill_unused_labels_expiring", "Unused labels that are not held and whose refund deadline is within three days.", "carrier"),
+		expiring: vec("waybill_unused_labels_expiring", "Unused labels that are not on hold and whose refund deadline is within three days.", "carrier"),
 	}
 }
 

@@ -96,7 +96,7 @@ var details = map[string]string{
 	reasonUnavailable:    "The carrier did not take the request. It will be sent again, unless you cancel the manifest.",
 	reasonUnknown:        "The carrier's response was lost. Waybill is checking whether the form exists.",
 	reasonRejected:       "The carrier rejected the request. Correct the cause and create a new manifest.",
-	reasonHeld:           "A label is held, and the carrier closes every live label of the day. Release or void it, then create a new manifest.",
+	reasonHeld:           "A label is on hold, and the carrier closes every live label of the day. Release or void it, then create a new manifest.",
 	reasonVoidsOpen:      "Requested voids did not finish within 15 minutes. Create a new manifest when they have.",
 	reasonNoLabels:       "All of its labels were left off.",
 	reasonGivenUp:        "The request could not be sent within 12 hours. Create a new manifest.",
