@@ -11,6 +11,8 @@ import (
 // guideValues describe a running stack.
 type guideValues struct {
 	API, GRPC, APIAdmin, WorkerAdmin, Carrier, Key, ConsoleKey, DatabaseURL, Dir, Carriers, Bin string
+
+	Sample, OtherAccounts bool
 }
 
 var guideText = template.Must(template.New("guide").Funcs(template.FuncMap{"quote": shellQuote}).Parse(`
@@ -34,11 +36,16 @@ Waybill is running at {{.API}}. In another terminal, in this directory:
 
 Console: {{.API}}/console
 Sign in with the key {{.ConsoleKey}}
+{{- if not .Sample}}
 For sample orders and findings, start with --sample (make run SAMPLE=1).
+{{- end}}
 
 Printing, voiding and invoices: docs/integrators/getting-started.md.
 Metrics: {{.APIAdmin}}/metrics and {{.WorkerAdmin}}/metrics.
 State and logs are kept in {{.Dir}}/. Press Ctrl-C to stop.
+{{if .OtherAccounts}}
+Warning: {{.Carriers}} has accounts other than the simulator. Orders for them may cost money.
+{{end -}}
 {{define "env" -}}
 export WAYBILL_URL={{quote .API}}
 {{with .GRPC}}export WAYBILL_GRPC_TARGET={{quote .}}

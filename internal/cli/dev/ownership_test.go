@@ -21,28 +21,30 @@ func TestRunRefusesAnInstallationsDatabase(t *testing.T) {
 	pool := testdb.Pool(t, db.url)
 	_, err := pool.Exec(t.Context(), `
 		CREATE TABLE api_keys (caller_id text, created_at bigint);
-		CREATE TABLE labels (tracking_no text, test_mode boolean)`)
+		CREATE TABLE labels (tracking_no text, test_mode boolean, account text)`)
 	require.NoError(t, err)
 	ownKeys := []string{"fulfilment", "admin", "shop"}
 	for name, tt := range map[string]struct {
 		callers    []string
 		trackingNo string
+		account    string
 		test, real bool
 	}{
-		"only migrated":              {},
-		"set up by run":              {callers: ownKeys},
-		"set up by init":             {callers: []string{"admin", "fulfilment"}, real: true},
-		"set up by hand":             {callers: []string{"fulfilment"}, real: true},
-		"used with the simulator":    {callers: []string{"fulfilment"}, trackingNo: "SIM0001"},
-		"used with a dialect":        {callers: ownKeys, trackingNo: "794600000001"},
-		"used with a sandbox":        {callers: ownKeys, trackingNo: "1Z0001", test: true},
-		"set up by run, then in use": {callers: ownKeys, trackingNo: "1Z0001", real: true},
-		"an installation's sandbox":  {callers: []string{"admin"}, trackingNo: "1Z0001", test: true, real: true},
+		"only migrated":                {},
+		"set up by run":                {callers: ownKeys},
+		"set up by init":               {callers: []string{"admin", "fulfilment"}, real: true},
+		"set up by hand":               {callers: []string{"fulfilment"}, real: true},
+		"used with the simulator":      {callers: []string{"fulfilment"}, trackingNo: "SIM0001", account: "SIM-1"},
+		"set up by init, on a dialect": {callers: []string{"admin"}, trackingNo: "SIM0001", account: "easypost", real: true},
+		"used with a dialect":          {callers: ownKeys, trackingNo: "794600000001"},
+		"used with a sandbox":          {callers: ownKeys, trackingNo: "1Z0001", test: true},
+		"set up by run, then in use":   {callers: ownKeys, trackingNo: "1Z0001", real: true},
+		"an installation's sandbox":    {callers: []string{"admin"}, trackingNo: "1Z0001", test: true, real: true},
 	} {
 		_, err := pool.Exec(t.Context(), `
 			WITH no_keys AS (DELETE FROM api_keys), no_labels AS (DELETE FROM labels),
 				keys AS (INSERT INTO api_keys SELECT * FROM unnest($1::text[]) WITH ORDINALITY)
-			INSERT INTO labels SELECT $2::text, $3::boolean WHERE $2 <> ''`, tt.callers, tt.trackingNo, tt.test)
+			INSERT INTO labels SELECT $2::text, $3::boolean, $4::text WHERE $2 <> ''`, tt.callers, tt.trackingNo, tt.test, tt.account)
 		require.NoError(t, err)
 		if err := db.checkNotInUse(t.Context(), ledger); tt.real {
 			require.ErrorIs(t, err, errRealDatabase, name)
@@ -51,4 +53,29 @@ func TestRunRefusesAnInstallationsDatabase(t *testing.T) {
 		}
 	}
 	require.NoError(t, (&database{url: testdb.URL(t)}).checkNotInUse(t.Context(), ledger), "the current schema")
+}
+
+func TestRunRefusesAnInstallationsAccounts(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		carriers                      string
+		installation, others, refused bool
+	}{
+		{"carriers: [{kind: sim, account: SIM-1}]", false, false, false},
+		{"carriers: [{kind: sim, account: SIM-1}]", true, false, false},
+		{"carriers: [{kind: sim}, {kind: ups}]", false, true, false},
+		{"carriers: [{kind: sim}, {kind: ups}]", true, true, true},
+		{"carriers: [{kind: easypost, sandbox: true}]", true, true, true},
+		{"carriers: [{kind: ups", true, true, true},
+	} {
+		dir := t.TempDir()
+		path := filepath.Join(dir, "carriers.yaml")
+		require.NoError(t, os.WriteFile(path, []byte(tt.carriers), 0o600))
+		if tt.installation {
+			require.NoError(t, os.WriteFile(filepath.Join(dir, "waybill.env"), nil, 0o600))
+		}
+		others, err := checkAccounts(path)
+		require.Equal(t, tt.others, others, tt)
+		require.Equal(t, tt.refused, err != nil, tt)
+	}
 }

@@ -29,6 +29,9 @@ type runCmd struct {
 	CarrierAddr     string `name:"carrier-addr" env:"CARRIERSIM_ADDR" default:"127.0.0.1:8090" placeholder:"HOST:PORT" help:"The simulated carrier (default ${default})."`
 	Carriers        string `env:"WAYBILL_CARRIERS" default:"carriers.yaml" placeholder:"FILE" help:"Path of carriers.yaml (default ${default}, or the simulator alone if that does not exist)."`
 	Sample          bool   `help:"Create sample orders and findings. Uses simulated accounts only, and keeps its state in DIR/sample."`
+
+	// otherAccounts is true if the carriers file has accounts that may not be simulated.
+	otherAccounts bool
 }
 
 // ledgerFile is where the simulator records its sales.
@@ -37,7 +40,7 @@ const ledgerFile = "ledger.jsonl"
 // Help is shown by --help.
 func (*runCmd) Help() string {
 	return "Uses DATABASE_URL if it is set, and otherwise starts a private Postgres server. " +
-		"Refuses a database that holds real orders. " +
+		"Refuses the database and the accounts of a real installation. " +
 		"WAYBILL_* settings are passed on to the API and the worker."
 }
 
@@ -50,6 +53,8 @@ func (c *runCmd) Run(ctx context.Context) (err error) {
 	}
 	if c.Sample {
 		c.Dir = filepath.Join(c.Dir, "sample")
+	} else if c.otherAccounts, err = checkAccounts(c.Carriers); err != nil {
+		return err
 	}
 	dir, err := filepath.Abs(c.Dir)
 	if err != nil {
@@ -139,7 +144,7 @@ func (c *runCmd) start(ctx context.Context, s *stack) (string, error) {
 	}
 	return guide(guideValues{
 		API: api, Key: key, ConsoleKey: signIn, Carrier: carrier, DatabaseURL: s.env["DATABASE_URL"], Dir: c.Dir,
-		GRPC: s.grpcAddr, Carriers: carriers, Bin: filepath.Dir(self),
+		GRPC: s.grpcAddr, Carriers: carriers, Bin: filepath.Dir(self), Sample: c.Sample, OtherAccounts: c.otherAccounts,
 		APIAdmin: "http://" + c.APIAdminAddr, WorkerAdmin: "http://" + c.WorkerAdminAddr,
 	})
 }
