@@ -20,6 +20,9 @@ type Limits struct {
 	Services       []string
 	ServicePattern *regexp.Regexp
 
+	// CommonServices are examples of the codes that ServicePattern admits. An order may spell them in any case.
+	CommonServices []string
+
 	// ServiceNames maps service codes to readable names. It is nil if the codes are readable themselves.
 	ServiceNames map[string]string
 

@@ -2,9 +2,11 @@ package catalog
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/carrier"
 	"waybill/carrier/internal/servicename"
 )
 
@@ -22,5 +24,19 @@ func TestServiceNamesKeepTheirCodes(t *testing.T) {
 	for want, name := range servicename.UPS {
 		code, _ := NamedServiceCode(name)
 		require.Equal(t, want, code, "two services are named %s", name)
+	}
+}
+
+func TestEasyPostsCommonServicesIgnoreCase(t *testing.T) {
+	t.Parallel()
+	carriers, err := Load(write(t, "default_carrier: dap\n"+
+		`carriers: [{kind: easypost, secret_env: KEY}, {name: dap, kind: easypost, secret_env: KEY, options: {carrier: UPSDAP}}]`),
+		func(string) string { return "EZTKinvented" })
+	require.NoError(t, err)
+	for _, tt := range [][3]string{
+		{"easypost", "groundadvantage", "GroundAdvantage"}, {"dap", "ground", "Ground"}, {"easypost", "MediaMail", "MediaMail"},
+	} {
+		shipment, _, _ := carriers.Normalize(tt[0], carrier.Shipment{Service: tt[1]}, "1", time.Now())
+		require.Equal(t, tt[2], shipment.Service)
 	}
 }

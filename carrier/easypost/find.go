@@ -55,6 +55,9 @@ func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, e
 	if err != nil {
 		return nil, fmt.Errorf("looking up reference %s: %w", q.Reference, err)
 	}
+	for i := range labels {
+		labels[i].Test = labels[i].Test || a.Sandbox()
+	}
 	return labels, nil
 }
 

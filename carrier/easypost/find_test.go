@@ -133,6 +133,22 @@ func TestFindRefundedIsShownAsVoided(t *testing.T) {
 	}
 }
 
+func TestFindMarksTheLabelsOfATestKey(t *testing.T) {
+	t.Parallel()
+	answers := map[string]string{"GET /shipments/shp_1": strings.Replace(sold, `"mode"`, `"other"`, 1)}
+	for key, want := range map[string]bool{"EZTKinvented": true, "EZAKinvented": false} {
+		cfg := good()
+		cfg.BaseURL, _ = carriertest.Talk(t, answers, errorBody(codeNotFound), errorBody("SOME.CODE"))
+		cfg.Secret = key
+		a, err := New(cfg)
+		require.NoError(t, err)
+		t.Cleanup(a.Close)
+		found, err := a.Find(t.Context(), carrier.Query{Reference: "REF1", RemoteID: "shp_1,rate_1"})
+		require.NoError(t, err)
+		require.Equal(t, want, found[0].Test, key)
+	}
+}
+
 func list(more bool, shipments ...string) string {
 	return fmt.Sprintf(`{"shipments": [%s], "has_more": %t}`, strings.Join(shipments, ","), more)
 }

@@ -2,6 +2,7 @@ package easypost
 
 import (
 	"regexp"
+	"strings"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/geo"
@@ -9,6 +10,13 @@ import (
 )
 
 var servicePattern = regexp.MustCompile(`^[A-Za-z0-9_]{1,64}$`)
+
+// commonServices lists, by the start of a carrier's name, the services in recordings of EasyPost's rates.
+var commonServices = map[string][]string{
+	"USPS":  {"GroundAdvantage", "Priority", "Express"},
+	"UPS":   {"Ground", "3DaySelect", "2ndDayAir", "2ndDayAirAM", "NextDayAirSaver", "NextDayAir", "NextDayAirEarlyAM"},
+	"FedEx": {"FEDEX_GROUND", "SMART_POST", "FEDEX_2_DAY_AM", "STANDARD_OVERNIGHT", "PRIORITY_OVERNIGHT"},
+}
 
 var postalFeatures = limits.Without(features, carrier.FeatureBilling)
 
@@ -25,6 +33,11 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 	l.Currency, l.Services, l.ServicePattern = a.cfg.Currency, a.cfg.Services, servicePattern
 	l.Features, l.LabelSizes, l.Address.Email = features, []string{"4x6", "letter"}, 50
 	l.QuotesByPostalCode = true
+	for prefix, services := range commonServices {
+		if len(l.Services) == 0 && strings.HasPrefix(a.cfg.Carrier, prefix) {
+			l.CommonServices = services
+		}
+	}
 	if l.Network == carrier.Postal {
 		l.Features = postalFeatures
 		if s.ShipFrom.Country != s.ShipTo.Country { // USPS collects returns only in the US

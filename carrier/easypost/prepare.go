@@ -86,7 +86,7 @@ func (a *Adapter) judgeRates(p carrier.Purchase, s shipment) carrier.Preparation
 	limit := p.Shipment.MaxCostCents
 	switch {
 	case !ok && a.rated(s.Rates):
-		return refused(carrier.Rejected, codeNoRate, "the carrier does not offer this service for the shipment")
+		return refused(carrier.Rejected, codeNoRate, a.notOffered(s.Rates, p.Shipment.Service))
 	case !ok:
 		// What kept the carrier from rating may be the shipment, or an outage of its own: so nothing is
 		// final. EasyPost itself is well, and other orders must not wait for this one.
@@ -107,6 +107,22 @@ func (a *Adapter) ours(r rate) bool {
 }
 
 func (a *Adapter) rated(rates []rate) bool { return slices.ContainsFunc(rates, a.ours) }
+
+// notOffered is the message for a service that has no rate. It names the services that have one.
+func (a *Adapter) notOffered(rates []rate, ordered string) string {
+	const message = "the carrier does not offer this service for the shipment"
+	var others []string
+	for _, r := range rates {
+		if a.ours(r) && r.Service != ordered && servicePattern.MatchString(r.Service) {
+			others = append(others, r.Service)
+		}
+	}
+	if len(others) == 0 {
+		return message
+	}
+	slices.Sort(others)
+	return carrier.Sanitise(message + "; it offers " + strings.Join(slices.Compact(others), ", "))
+}
 
 // choose returns the cheapest rate of the service: there are several only if the carrier has several
 // accounts. Equal ones are told apart by their ids.

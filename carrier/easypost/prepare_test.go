@@ -67,6 +67,14 @@ func TestJudgePrepared(t *testing.T) {
 	}
 }
 
+func TestRejectionNamesTheOfferedServices(t *testing.T) {
+	t.Parallel()
+	body := withRates(offer("rate_1", "USPS", "ca_1", "Priority", "9.00"), offer("rate_2", "UPS", "ca_2", "Ground", "9.00"),
+		offer("rate_3", "USPS", "ca_1", "Express", "30.00"), offer("rate_4", "USPS", "ca_3", "Express", "31.00"))
+	require.Equal(t, "the carrier does not offer this service for the shipment; it offers Express, Priority",
+		adapter().judgePrepared(goodPurchase(), jsonAnswer(201, body)).Refusal.Message)
+}
+
 // TestShipmentMadeSoldIsNotBoughtAgain: whatever its price, and whether it says at which rate or not.
 func TestShipmentMadeSoldIsNotBoughtAgain(t *testing.T) {
 	t.Parallel()

@@ -36,7 +36,8 @@ func (d Defaults) Shipment(c carrier.Describer, s carrier.Shipment, orderID stri
 	given := s
 	place(&s.ShipFrom)
 	place(&s.ShipTo)
-	s.Service = spelledAs(c.Limits(s).Services, s.Service)
+	offered := c.Limits(s)
+	s.Service = spelledAs(slices.Concat(offered.Services, offered.CommonServices), s.Service)
 	l := c.Limits(s)
 	d.address(&s.ShipFrom, l.Address)
 	d.address(&s.ShipTo, l.Address)

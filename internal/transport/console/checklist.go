@@ -81,17 +81,19 @@ func (c *Console) exampleOrder(r *request) string {
 		c.apiOrigin(r), name, c.exampleService(name), "Ada Jones", "12 Elm Street", sender)
 }
 
-// exampleService prefers a ground service, which is cheap and domestic. An account that lists no services gets a placeholder.
+// exampleService prefers a ground service, which is cheap and domestic. If no service is known, it returns a placeholder
+// that every account refuses with a 400, so that the order can be corrected and sent again.
 func (c *Console) exampleService(account string) string {
 	var first string
-	for _, code := range c.Carriers.Limits(account).Services {
+	offered := c.Carriers.Limits(account)
+	for _, code := range slices.Concat(offered.Services, offered.CommonServices) {
 		name := c.Carriers.ServiceName(account, code)
 		if strings.Contains(strings.ToLower(name), "ground") {
 			return name
 		}
 		first = cmp.Or(first, name)
 	}
-	return cmp.Or(first, "SERVICE")
+	return cmp.Or(first, "<SERVICE>")
 }
 
 // apiOrigin is the address at which the browser reached this API. The console needs HTTPS except on localhost.
