@@ -1,12 +1,14 @@
 package api
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
 	"github.com/google/uuid"
 
 	"waybill/carrier"
+	"waybill/carrier/catalog"
 	"waybill/internal/cli/oneshot"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
@@ -63,6 +65,7 @@ func (c settleCommand) Validate() error {
 // Run applies the decision. Repeating one that was applied is refused and changes nothing.
 func (c settleCommand) Run(p *command.Process) error {
 	return oneshot.WithOutbox(p, c.Database, outbox.Config{KeyTTL: c.KeyTTL}, func(box *outbox.Outbox) error {
+		c.Service = c.serviceCode(p.Ctx, box)
 		err := box.Settle(p.Ctx, c.settlement())
 		switch {
 		case errors.Is(err, outbox.ErrNotSettleable):
@@ -83,6 +86,20 @@ func (c settleCommand) Run(p *command.Process) error {
 		}
 		return err
 	})
+}
+
+// serviceCode returns the code for --service. This command has no carriers.yaml, so it recognises a service's name only
+// if the order has that service. The settlement reports an order that cannot be read.
+func (c settleCommand) serviceCode(ctx context.Context, box *outbox.Outbox) string {
+	code, named := catalog.NamedServiceCode(c.Service)
+	intent, err := box.AnyIntent(ctx, uuid.MustParse(c.Intent))
+	if !named || err != nil {
+		return c.Service
+	}
+	if order, err := box.StoredOrder(ctx, intent.CallerID, intent.ID); err != nil || order.Shipment.Service != code {
+		return c.Service
+	}
+	return code
 }
 
 func (c settleCommand) settlement() outbox.Settlement {

@@ -47,6 +47,17 @@ func TestSettleCommand(t *testing.T) {
 		require.Contains(t, stderr, "label L77 belongs to another intent")
 	})
 
+	t.Run("ServiceName", func(t *testing.T) {
+		t.Parallel()
+		b, o, id, env := doubtful(t)
+		_, err := b.pool.Exec(t.Context(), `UPDATE label_intents SET request = jsonb_set(request::jsonb, '{service}', '"03"')::json`)
+		require.NoError(t, err)
+		code, _, stderr := execute(t.Context(), env, "settle", id, "--verdict", "bought", "--actor", "jane", "--why", "portal", "--account", "SIM-1",
+			"--carrier-label-id", "L77", "--tracking-no", "GRD77", "--service", "Ground", "--currency", "USD", "--cost-cents", "600")
+		require.Equal(t, command.OK, code, stderr)
+		require.Contains(t, b.post(t, o).body, `"service":"03"`)
+	})
+
 	t.Run("CostUnknown", func(t *testing.T) {
 		t.Parallel()
 		b, o, id, env := doubtful(t)
