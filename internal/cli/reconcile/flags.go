@@ -23,7 +23,7 @@ type runCommand struct {
 	AsOf     string        `required:"" placeholder:"YYYY-MM-DD" help:"The last day whose labels and invoices count. A future day stores nothing."`
 	Out      string        `required:"" placeholder:"DIR" help:"The folder for the report. It is created if missing."`
 	Since    string        `placeholder:"YYYY-MM-DD" help:"The first day whose labels must be billed, or all. Default: the saved setting, or all."`
-	Rules    string        `placeholder:"FILE" help:"A YAML file with tolerances, deadlines and charge kinds. Default: the saved rules. See docs/finance/reconcile.md."`
+	Rules    string        `placeholder:"FILE" help:"A YAML file with tolerances, deadlines and charge kinds. Default: the saved rules. See docs/finance/reconcile-reference.md."`
 	Carriers string        `placeholder:"FILE" help:"The carriers file, to assign invoices to entries by kind and account."`
 	Grace    int           `default:"-1" help:"Days the carrier may take to bill a label or credit a void. Default: the rules, or 14."`
 	KeyTTL   time.Duration `name:"key-ttl" env:"WAYBILL_KEY_TTL" default:"24h" help:"How long the service keeps completed idempotency keys."`

@@ -16,7 +16,7 @@ import (
 // manualGrants are the statements of the manual.
 func manualGrants(t *testing.T) []string {
 	t.Helper()
-	manual, err := os.ReadFile("../../../docs/finance/reconcile.md")
+	manual, err := os.ReadFile("../../../docs/finance/reconcile-reference.md")
 	require.NoError(t, err)
 	_, block, found := strings.Cut(string(manual), "```sql\n")
 	require.True(t, found)
