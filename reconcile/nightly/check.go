@@ -5,12 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"golang.org/x/sys/unix"
 
 	"waybill/internal/platform/settingsfile"
+	"waybill/internal/platform/suggest"
 )
 
 // Check reports the missing folders, files and secrets that would make a run fail. It opens no connection and
@@ -50,6 +53,26 @@ func (c *Config) Check(getenv func(string) string) error {
 		needVariable("secret_env", hook.SecretEnv)
 	}
 	return errors.Join(errs...)
+}
+
+// Warnings lists the account names that look like a misspelling of one in the carriers file. They are not errors,
+// because an account that has been removed from that file still gets invoices.
+func (c *Config) Warnings() (warnings []string) {
+	check := func(field, name string) {
+		if hint := suggest.Hint(name, c.accounts); hint != "" && !slices.Contains(c.accounts, name) {
+			warnings = append(warnings, fmt.Sprintf("%s: no account is named %q.%s", field, name, hint))
+		}
+	}
+	for _, name := range c.Skip {
+		check("skip", name)
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.rules)) {
+		check("rules", name)
+	}
+	for i, s := range c.Sources {
+		check(fmt.Sprintf("sources[%d].carrier", i), s.Carrier)
+	}
+	return warnings
 }
 
 // checkWritable checks the folder, or its nearest parent that exists, because a run creates the rest.

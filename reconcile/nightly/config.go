@@ -24,6 +24,9 @@ type Config struct {
 	since   invoice.Date
 	rules   map[string]evaluate.Rules
 	entries []ingest.Entry
+
+	// accounts are the names in the carriers file.
+	accounts []string
 }
 
 // file is the YAML; deploy/reconcile.yaml describes each field.
@@ -93,6 +96,9 @@ func (c *Config) prepare(dir string) (err error) {
 	}
 	if c.entries, err = ingest.LoadEntries(c.Carriers); err != nil {
 		return fmt.Errorf("carriers: %w", err)
+	}
+	for _, e := range c.entries {
+		c.accounts = append(c.accounts, e.Name)
 	}
 	for name, r := range c.rules {
 		c.entries = append(c.entries, r.Entry(name))

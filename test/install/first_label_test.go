@@ -54,10 +54,14 @@ func testFiveCommands(t *testing.T, prefix string) {
 		curl -fsSL -b "$2/cookies" -c "$2/cookies" --data-urlencode "key=$(cat admin.key)" http://%[1]s/console/sign-in > /dev/null
 		curl -fsS -b "$2/cookies" http://%[1]s/console/orders | grep -c '>1001' | sed 's/^/orders in the console: /'
 		waybill doctor
-		! DATABASE_URL="$3" timeout 60 waybill run --api-addr 127.0.0.1:0 --carrier-addr 127.0.0.1:0 --dir "$2/run"`,
+		refused() { if timeout 60 waybill run --api-addr 127.0.0.1:0 --carrier-addr 127.0.0.1:0 --dir "$1/run"; then exit 1; fi; }
+		refused "$2"
+		if waybill init "$2/second" --carrier sim --database-url "$3" --sender-name A --sender-street B --sender-city Reno \
+			--sender-state NV --sender-postal-code 89501; then exit 1; fi
+		cd "$2" && DATABASE_URL="$3" refused "$2"`,
 		api, carrier, script), prefix, t.TempDir(), cluster.URL("postgres"))
 	requireShown(t, page, out)
-	require.Regexp(t, `(?s)orders in the console: [1-9].*ok    worker running.*ok    nightly run.*holds real orders`, out)
+	require.Regexp(t, `(?s)orders in the console: [1-9].*ok    worker running.*ok    nightly run.*accounts of an installation.*already holds the orders.*holds real orders`, out)
 }
 
 func freeAddr(t *testing.T) string {

@@ -28,6 +28,9 @@ func (c *nightlyCommand) Run(p *command.Process, x *exit) error {
 	if err != nil {
 		return x.with(p.Ctx, usageError(err))
 	}
+	for _, warning := range night.Config.Warnings() {
+		fmt.Fprintln(p.Stderr, "warning:", warning)
+	}
 	zone := night.Config.Zone()
 	for {
 		if c.AsOf == "" {

@@ -1,6 +1,7 @@
 package root
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,8 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/catalog"
 	"waybill/document/s3"
+	"waybill/internal/cli/api"
+	"waybill/internal/cli/worker"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/kafka"
 )
@@ -32,6 +35,7 @@ func (doctorCommand) Help() string {
 // Run runs every check.
 func (c doctorCommand) Run(p *command.Process) error {
 	r := &report{out: p.Stdout}
+	checkSettings(p, r)
 	c.checkDatabase(p.Ctx, r)
 	c.withDatabase(p, r, c.checkProcesses)
 	c.checkStorage(p, r)
@@ -44,6 +48,15 @@ func (c doctorCommand) Run(p *command.Process) error {
 		return fmt.Errorf("%d of %d checks failed", r.failed, r.total)
 	}
 	return nil
+}
+
+// checkSettings reads the environment as the API and a worker do. The two required settings have checks of their own.
+func checkSettings(p *command.Process, r *report) {
+	getenv := func(name string) string {
+		return cmp.Or(map[string]string{"DATABASE_URL": "postgres://", "WAYBILL_CARRIERS": carriersFile}[name], p.Getenv(name))
+	}
+	r.check("API settings", api.CheckSettings(p.Ctx, getenv), "No API starts until this is corrected.")
+	r.check("worker settings", worker.CheckSettings(p.Ctx, getenv), "No worker starts until this is corrected.")
 }
 
 // checkCarriers returns nil if the file cannot be loaded.

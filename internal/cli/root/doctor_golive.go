@@ -56,8 +56,8 @@ func checkInUse(ctx context.Context, p *command.Process, r *report, pool *pgxpoo
 		has := func(program string) bool {
 			return slices.ContainsFunc(running.Processes, func(p fleet.Process) bool { return p.Program == program })
 		}
-		r.advise("API running", has(fleet.API), "none is, so no order is accepted", `Start "waybill api serve".`)
-		r.advise("worker running", has(fleet.Worker), "none is, so no label is bought", `Start "waybill worker".`)
+		r.advise("API running", has(fleet.API), "no API is running, so orders cannot be accepted", `Start "waybill api serve".`)
+		r.advise("worker running", has(fleet.Worker), "no worker is running, so labels cannot be bought", `Start "waybill worker".`)
 	}
 	if keys, err := caller.New(pool, p.Now).List(ctx); err == nil { // A worker's database role may not read the keys.
 		forOrders := slices.ContainsFunc(keys, func(k caller.KeyInfo) bool {
@@ -81,6 +81,10 @@ func (c doctorCommand) checkNightly(p *command.Process, r *report) {
 	config, err := nightly.Load(path)
 	if err == nil {
 		err = config.Check(p.Getenv)
+	}
+	if err == nil && len(config.Warnings()) > 0 {
+		r.warn(name, strings.Join(config.Warnings(), " "), "Correct "+path+", unless that account has been removed or renamed.")
+		return
 	}
 	r.advise(name, err == nil, "it would fail: "+strings.ReplaceAll(fmt.Sprint(err), "\n", "; "), "Correct that, or change "+path+".")
 }

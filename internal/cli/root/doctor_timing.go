@@ -17,7 +17,7 @@ const (
 
 // checkTiming warns about production accounts whose times risk a second charge or needless manual review.
 func checkTiming(carriers *catalog.Catalog, getenv func(string) string, r *report) {
-	workerTimeout, _ := time.ParseDuration(getenv("WAYBILL_CARRIER_TIMEOUT")) // The worker reports a malformed one.
+	workerTimeout, _ := time.ParseDuration(getenv("WAYBILL_CARRIER_TIMEOUT")) // checkSettings reports a malformed one.
 	for _, name := range carriers.Names() {
 		account, _ := carriers.Carrier(name)
 		if _, simulated := account.(*sim.Adapter); simulated || !carriers.IsProduction(name) {

@@ -56,6 +56,9 @@ func loadEnvFile(args []string, log io.Writer) error {
 				err = errors.Join(err, os.Setenv(name, value))
 			}
 		}
+		if variables["DATABASE_URL"] == "" {
+			err = errors.Join(err, fmt.Errorf("%s has no line that sets DATABASE_URL", path))
+		}
 		return err
 	}
 	return nil

@@ -1,21 +1,15 @@
 package root
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
-	"regexp"
-	"strings"
-	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"waybill/caller"
-	"waybill/carrier"
-	"waybill/carrier/catalog"
 	"waybill/internal/cli/oneshot"
 	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
@@ -68,9 +62,6 @@ func (*initCommand) Help() string {
 		"Without a terminal and without --carrier, it only writes starter files. It never replaces a file that you have changed."
 }
 
-// checkTimeout limits each of init's first requests to the database and the carrier.
-const checkTimeout = 15 * time.Second
-
 // Run sets up an installation, or writes the starter files if it has no answers and cannot ask.
 func (c *initCommand) Run(p *command.Process) error {
 	var err error
@@ -92,64 +83,6 @@ func (c *initCommand) Run(p *command.Process) error {
 		return err
 	}
 	return c.install(p)
-}
-
-// check tries the answers, and changes nothing.
-func (c *initCommand) check(p *command.Process) error {
-	carriers, err := c.loadCarriers()
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(p.Ctx, checkTimeout)
-	defer cancel()
-	if err := c.checkDatabase(ctx); err != nil {
-		return err
-	}
-	// Only a refusal stops init, because the carrier may not be reachable from where an installation is prepared.
-	err = probe(p.Ctx, carriers, carriers.DefaultCarrier, checkTimeout)
-	if refusal, ok := errors.AsType[*carrier.AccountError](err); ok && refusal.Fault == carrier.BadCredentials {
-		return fmt.Errorf("%s refused the credentials. Check them, and whether they are for the sandbox or for production", c.kind().Title)
-	}
-	if err != nil {
-		fmt.Fprintf(p.Stderr, "warning: the credentials could not be checked: %s\n", carrier.Sanitise(err.Error()))
-	}
-	return nil
-}
-
-// fileLocation matches what an error of the catalog says about a place in the file.
-var fileLocation = regexp.MustCompile(`(?m)^(.*carriers\.yaml: )?(line \d+: )?(account "\w+": )?`)
-
-// loadCarriers loads the carriers file that the answers would produce.
-func (c *initCommand) loadCarriers() (*catalog.Catalog, error) {
-	dir, err := os.MkdirTemp("", "waybill-init-")
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = os.RemoveAll(dir) }()
-	path := filepath.Join(dir, carriersFile)
-	if err := os.WriteFile(path, []byte(c.carriersYAML()), 0o600); err != nil {
-		return nil, err
-	}
-	carriers, err := catalog.Load(path, func(string) string { return c.secret })
-	if err != nil {
-		return nil, errors.New(strings.ReplaceAll(fileLocation.ReplaceAllString(err.Error(), ""), "default_ship_from:", "the sender's"))
-	}
-	return carriers, nil
-}
-
-// checkDatabase accepts an empty database, and one whose schema is current. Upgrading is left to "waybill migrate",
-// because other processes may be using the database.
-func (c *initCommand) checkDatabase(ctx context.Context) error {
-	pool, err := service.Database{DatabaseURL: c.DatabaseURL}.Open(ctx)
-	if err != nil {
-		return fmt.Errorf("%w\nCheck the database's URL. The server must be running, and the database must exist", err)
-	}
-	defer pool.Close()
-	var used bool
-	if err := pool.QueryRow(ctx, `SELECT to_regclass('label_intents') IS NOT NULL`).Scan(&used); err != nil || !used {
-		return err
-	}
-	return migrations.Check(ctx, pool)
 }
 
 // install creates the tables, the first key and the files. The files come last, so init can be repeated after a failure.

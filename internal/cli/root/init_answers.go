@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"golang.org/x/term"
@@ -31,6 +32,9 @@ type question struct {
 
 	// hidden answers may hold a secret, so they are not shown as they are typed.
 	hidden bool
+
+	// choices are the valid answers, in lower case. Without them, any answer is valid.
+	choices []string
 }
 
 func field(label, source string, value *string) question {
@@ -41,52 +45,82 @@ func (q question) or(fallback string) question { q.fallback, q.optional = fallba
 
 func (q question) secret() question { q.hidden = true; return q }
 
+func (q question) requiredIf(required bool) question { q.optional = !required; return q }
+
+func (q question) oneOf(choices ...string) question {
+	q.label, q.choices = q.label+" ("+strings.Join(choices, ", ")+")", choices
+	return q
+}
+
+// accept stores an answer, unless it is not valid.
+func (q question) accept(answer string) error {
+	if q.choices != nil {
+		if answer = strings.ToLower(answer); !slices.Contains(q.choices, answer) {
+			return fmt.Errorf("must be one of %s.%s", strings.Join(q.choices, ", "), suggest.Hint(answer, q.choices))
+		}
+	}
+	if strings.ContainsAny(answer, "\r\n") {
+		return errors.New("must be one line")
+	}
+	q.set(answer)
+	return nil
+}
+
 func (c *initCommand) kind() carrierkind.Kind {
 	kind, _ := carrierkind.Named(c.Account.Kind)
 	return kind
 }
 
-// answerAll passes each question to answer. Later questions depend on earlier answers.
-func (c *initCommand) answerAll(getenv func(string) string, answer func(question) error) error {
-	ask := func(questions ...question) (err error) {
-		for i := 0; i < len(questions) && err == nil; i++ {
-			err = answer(questions[i])
-		}
+// answerer obtains the answers to some questions, in order.
+type answerer func(...question) error
+
+// section is a group of questions whose answers are checked together. Later questions depend on earlier answers.
+type section struct {
+	ask func(answerer) error
+
+	// check changes nothing. It returns a wrongAnswerError if other answers in this section could help.
+	check func(*command.Process) error
+}
+
+func (c *initCommand) sections(getenv func(string) string) []section {
+	return []section{
+		{func(ask answerer) error {
+			return ask(field("Database URL (postgres://USER:PASSWORD@HOST/NAME)", "--database-url", &c.DatabaseURL).secret())
+		}, c.checkDatabase},
+		{func(ask answerer) error {
+			return ask(field("Carrier", "--carrier", &c.Account.Kind).oneOf(carrierkind.Names()...))
+		}, func(*command.Process) error { return nil }},
+		{func(ask answerer) error { return ask(c.accountQuestions(getenv)...) }, c.checkAccount},
+		{c.askSender, c.checkSender},
+	}
+}
+
+func (c *initCommand) askSender(ask answerer) error {
+	s := &c.Sender
+	if err := ask(
+		field("Sender's country", "--sender-country", &s.Country).or("US"),
+		field("Company", "--sender-company", &s.Company).or("")); err != nil {
 		return err
 	}
-	a, s, kinds, before := &c.Account, &c.Sender, strings.Join(carrierkind.Names(), ", "), c.kind()
-	err := ask(
-		field("Database URL (postgres://USER:PASSWORD@HOST/NAME)", "--database-url", &c.DatabaseURL).secret(),
-		field("Carrier ("+kinds+")", "--carrier", &a.Kind))
-	if err != nil {
-		return err
-	}
-	if a.Kind = strings.ToLower(a.Kind); before.Title != "" && before.Title != c.kind().Title {
-		*a, c.secret = initAccount{Kind: a.Kind, Sandbox: a.Sandbox}, "" // One carrier's secret must not be sent to another.
-	}
-	if c.kind().Title == "" {
-		return wrongAnswerError("the carrier must be one of " + kinds + "." + suggest.Hint(a.Kind, carrierkind.Names()))
-	}
-	err = ask(append(c.accountQuestions(getenv),
-		field("Sender's name", "--sender-name", &s.Name).or(""),
-		field("Sender's company", "--sender-company", &s.Company).or(""),
+	s.Country = strings.ToUpper(s.Country)
+	northAmerica := s.Country == "US" || s.Country == "CA"
+	if err := ask(
+		field("Name of a person or department", "--sender-name", &s.Name).requiredIf(s.Company == ""),
 		field("Street and number", "--sender-street", &s.Street),
 		field("Suite or unit", "--sender-street2", &s.Street2).or(""),
 		field("City", "--sender-city", &s.City),
-		field("State or province", "--sender-state", &s.State).or(""),
-		field("Postal code", "--sender-postal-code", &s.PostalCode).or(""),
-		field("Country", "--sender-country", &s.Country).or("US"),
+		field("State or province", "--sender-state", &s.State).requiredIf(northAmerica),
+		field("Postal code", "--sender-postal-code", &s.PostalCode).requiredIf(northAmerica),
 		field("Phone", "--sender-phone", &s.Phone).or(""),
-		field("Email", "--sender-email", &s.Email).or(""))...)
-	if s.Country = strings.ToUpper(s.Country); err != nil || s.Country == "US" {
+		field("Email", "--sender-email", &s.Email).or("")); err != nil || s.Country == "US" {
 		return err
 	}
-	return ask(field("Currency that the account is billed in", "--currency", &a.Currency))
+	return ask(field("Currency that the account is billed in", "--currency", &c.Account.Currency))
 }
 
 func (c *initCommand) accountQuestions(getenv func(string) string) []question {
 	kind, a := c.kind(), &c.Account
-	if a.Kind == carrierkind.Simulator {
+	if a.Kind == carrierkind.Simulator || a.Kind == "" {
 		return nil
 	}
 	c.secret = cmp.Or(c.secret, getenv(kind.Secret.Name))
@@ -94,13 +128,11 @@ func (c *initCommand) accountQuestions(getenv func(string) string) []question {
 		c.sandboxAnswer = "yes"
 	}
 	questions := []question{
-		{
-			label: "Use the sandbox, whose labels are free and cannot be shipped? (yes or no)", source: "--sandbox",
+		question{
+			label: "Use the sandbox, whose labels are free and cannot be shipped?", source: "--sandbox",
 			get: func() string { return c.sandboxAnswer },
-			set: func(s string) { // Only a clear "no" selects production.
-				c.sandboxAnswer, a.Sandbox = s, !strings.EqualFold(s, "no") && !strings.EqualFold(s, "n")
-			},
-		},
+			set: func(s string) { c.sandboxAnswer, a.Sandbox = s, s == "yes" },
+		}.oneOf("yes", "no"),
 		field(kind.Title+" "+kind.Secret.Label, "the variable "+kind.Secret.Name, &c.secret).secret(),
 	}
 	if kind.Account.Default == "" {
@@ -119,30 +151,33 @@ func (c *initCommand) accountQuestions(getenv func(string) string) []question {
 }
 
 // wrongAnswerError is a mistake that answering again can correct.
-type wrongAnswerError string
-
-func (e wrongAnswerError) Error() string { return string(e) }
+type wrongAnswerError struct{ error }
 
 // takeFlags fills in the defaults, and lists every required value that is missing.
 func (c *initCommand) takeFlags(getenv func(string) string) error {
 	c.sandboxAnswer = "no" // The flag --sandbox overrides this.
 	var missing []string
-	err := c.answerAll(getenv, func(q question) error {
-		value := cmp.Or(strings.TrimSpace(q.get()), q.fallback)
-		switch {
-		case strings.ContainsAny(value, "\r\n"):
-			return fmt.Errorf("%s must be one line", q.source)
-		case value != "":
-			q.set(value)
-		case !q.optional:
-			missing = append(missing, fmt.Sprintf("  %s: %s", q.source, q.label))
+	take := func(questions ...question) error {
+		for _, q := range questions {
+			if value := cmp.Or(strings.TrimSpace(q.get()), q.fallback); value != "" {
+				if err := q.accept(value); err != nil {
+					return fmt.Errorf("%s %w", q.source, err)
+				}
+			} else if !q.optional {
+				missing = append(missing, fmt.Sprintf("  %s: %s", q.source, q.label))
+			}
 		}
 		return nil
-	})
-	if len(missing) > 0 && (err == nil || c.Account.Kind == "") {
+	}
+	for _, s := range c.sections(getenv) {
+		if err := s.ask(take); err != nil {
+			return err
+		}
+	}
+	if len(missing) > 0 {
 		return fmt.Errorf("these values are missing. Supply them, or run init on a terminal to be asked:\n%s", strings.Join(missing, "\n"))
 	}
-	return err
+	return nil
 }
 
 func isTerminal(p *command.Process) bool {
@@ -177,31 +212,35 @@ func (c *initCommand) interview(p *command.Process) error {
 	})
 }
 
-// askUntilValid first asks the questions that have no answer. After a mistake it asks all of them, and offers the
-// earlier answers.
+// askUntilValid asks the questions that have no answer, one section at a time. After a mistake it asks all the
+// questions of that section, and offers the earlier answers.
 func (c *initCommand) askUntilValid(p *command.Process, readLine func(prompt string, hidden bool) (string, error)) error {
-	for again := false; p.Ctx.Err() == nil; again = true {
-		err := c.answerAll(p.Getenv, func(q question) error {
-			if q.get() != "" && !again {
-				return nil
+	for _, s := range c.sections(p.Getenv) {
+		for again := false; ; again = true {
+			err := s.ask(func(questions ...question) (err error) {
+				for _, q := range questions {
+					if err == nil && (again || q.get() == "" || q.accept(q.get()) != nil) {
+						err = q.ask(p.Stdout, readLine)
+					}
+				}
+				return err
+			})
+			if err != nil || p.Ctx.Err() != nil {
+				return errors.New("cancelled; nothing was changed")
 			}
-			return q.ask(readLine)
-		})
-		if _, wrong := errors.AsType[wrongAnswerError](err); err != nil && !wrong {
-			return errors.New("cancelled; nothing was changed")
-		}
-		if err == nil {
-			if err = c.check(p); err == nil {
-				return nil
+			if err = s.check(p); err == nil {
+				break
+			} else if _, wrong := errors.AsType[wrongAnswerError](err); !wrong {
+				return err
 			}
+			fmt.Fprintf(p.Stdout, "\nThat did not work: %v\nPress Enter to keep an answer, type - to clear it, or press Ctrl-C to stop.\n\n", err)
 		}
-		fmt.Fprintf(p.Stdout, "\nThat did not work: %v\nPress Enter to keep an answer, type - to clear it, or press Ctrl-C to stop.\n\n", err)
 	}
-	return p.Ctx.Err()
+	return nil
 }
 
-// ask repeats the question until it has an answer or needs none.
-func (q question) ask(readLine func(prompt string, hidden bool) (string, error)) error {
+// ask repeats the question until it has a valid answer or needs none.
+func (q question) ask(out io.Writer, readLine func(prompt string, hidden bool) (string, error)) error {
 	for {
 		current, prompt := cmp.Or(q.get(), q.fallback), q.label
 		switch {
@@ -222,9 +261,12 @@ func (q question) ask(readLine func(prompt string, hidden bool) (string, error))
 		if answer == "-" {
 			answer = q.fallback
 		}
-		if answer != "" || q.optional {
-			q.set(answer)
+		if answer == "" && !q.optional {
+			continue
+		}
+		if err = q.accept(answer); err == nil {
 			return nil
 		}
+		fmt.Fprintln(out, "The answer", err)
 	}
 }

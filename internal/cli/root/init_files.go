@@ -84,7 +84,7 @@ func (c *initCommand) carriersYAML() string {
 	// These types can always be encoded.
 	content, _ := yaml.MarshalWithOptions(struct {
 		DefaultCarrier string     `yaml:"default_carrier"`
-		Sender         initSender `yaml:"default_ship_from"`
+		Sender         initSender `yaml:"default_ship_from,omitempty"`
 		Carriers       []account  `yaml:"carriers"`
 	}{a.Kind, c.Sender, []account{{
 		Name: a.Kind, Kind: a.Kind, Sandbox: a.Sandbox, BaseURL: a.BaseURL, Account: a.Number, Currency: strings.ToUpper(a.Currency),

@@ -1,8 +1,8 @@
 package root
 
 import (
+	"errors"
 	"io"
-	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
@@ -76,6 +76,9 @@ func TestInitGivesAWorkingInstallation(t *testing.T) {
 	require.Contains(t, runWith(t, env, 1, args...), "EasyPost refused the credentials")
 	require.NoDirExists(t, dir)
 
+	require.Contains(t, runWith(t, env, 1, append(args, "--base-url", base+"/easypost")...), "--base-url does not work")
+	require.NoDirExists(t, dir)
+
 	run(t, 0, "init", dir) // Unchanged starter files, like the package's, are filled in.
 	env["EASYPOST_API_KEY"] = awkwardSecret
 	require.NotContains(t, runWith(t, env, 0, args...), awkwardSecret)
@@ -98,9 +101,19 @@ func TestInitGivesAWorkingInstallation(t *testing.T) {
 		Run(t.Context(), []string{"doctor"}, func(name string) string { return settings[name] }, &out, io.Discard)
 		return out.String()
 	}
-	require.Regexp(t, `(?s)ok    schema.*ok    carrier easypost.*Before going live:\nwarn  production account.*ok    sender\n`+
+	require.Regexp(t, `(?s)ok    API settings\nok    worker settings.*ok    schema.*ok    carrier easypost.*Before going live:\nwarn  production account.*ok    sender\n`+
 		`warn  API running.*warn  worker running.*warn  API key.*ok    console\nok    TLS\nok    nightly run\n$`, doctor())
 	require.Contains(t, runWith(t, settings, 0, "reconcile", "nightly"), ": clean\n")
+
+	config, err := os.ReadFile(filepath.Join(dir, reconcileFile))
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(filepath.Join(dir, reconcileFile), append(config, "skip: [easypots, retired]\n"...), 0o600))
+	const misspelt = `skip: no account is named "easypots". Did you mean "easypost"?` + "\n"
+	require.Contains(t, doctor(), "warn  nightly run: "+misspelt)
+	require.Contains(t, runWith(t, settings, 0, "reconcile", "nightly"), "warning: "+misspelt)
+
+	settings["WAYBILL_LEASE"], settings["WAYBILL_MAX_WAITING"] = "30", "-1"
+	require.Regexp(t, `(?s)FAIL  API settings: WAYBILL_MAX_WAITING.*FAIL  worker settings: WAYBILL_LEASE must be a duration`, doctor())
 
 	require.NoError(t, os.Remove(filepath.Join(dir, invoicesDir)))
 	settings["WAYBILL_API_ADDR"] = ":8080"
@@ -135,16 +148,15 @@ func TestInitWithoutAnswersWritesStarterFiles(t *testing.T) {
 
 func TestInterviewKeepsAnswersAfterAMistake(t *testing.T) {
 	t.Parallel()
-	carrier := httptest.NewServer(http.NotFoundHandler())
-	t.Cleanup(carrier.Close)
 	answers := map[string][]string{
-		"Database": {testdb.Empty(t)}, "Carrier": {"upss", "UPS"}, "Use the sandbox": {"", "y"}, "UPS client secret": {"hunter2"},
-		"UPS shipper": {"12", "A12345"}, "UPS client id": {"c"}, "Sender's name": {"Dock"}, "Street": {"5 Mill Lane"},
-		"Suite": {"x", "-"}, "City": {"Ottawa"}, "State": {"ON"}, "Postal": {"K1A 0B1"}, "Country": {"ca"}, "Phone": {"+1 613 555 0100"},
+		"Database": {"mysql://x", testdb.Empty(t)}, "Carrier": {"upss", "UPS"}, "Use the sandbox": {"", "maybe", "YES"},
+		"UPS client secret": {"hunter1", "", "hunter2"},
+		"UPS shipper":       {"12", "A12345"}, "UPS client id": {"c"}, "Name": {"Dock"}, "Street": {"5 Mill Lane"},
+		"Suite": {"x", "-"}, "City": {"Ottawa"}, "State": {"", "ZZ", "ON"}, "Postal": {"K1A 0B1"}, "Sender's country": {"ca"}, "Phone": {"+1 613 555 0100"},
 		"Currency": {"cad"},
 	}
 	var screen strings.Builder
-	c := initCommand{Account: initAccount{BaseURL: carrier.URL}}
+	c := initCommand{Account: initAccount{BaseURL: simulator(t, "hunter2") + "/ups"}}
 	p := &command.Process{Ctx: t.Context(), Getenv: noEnv, Stdout: &screen, Stderr: &screen}
 	require.NoError(t, c.askUntilValid(p, func(prompt string, hidden bool) (string, error) {
 		if screen.WriteString(prompt + "\n"); screen.Len() > 20_000 {
@@ -159,9 +171,20 @@ func TestInterviewKeepsAnswersAfterAMistake(t *testing.T) {
 		}
 		return "", nil
 	}), screen.String())
-	require.Regexp(t, `(?s)Did you mean "ups".*account: must be a UPS shipper number.*City \[Ottawa\].*could not be checked`, screen.String())
+	require.Regexp(t, `(?s)Check the database's URL.*Did you mean "ups".*must be one of yes, no.*account: must be a UPS shipper number.*`+
+		`UPS refused the credentials.*the sender's state.*City \[Ottawa\]`, screen.String())
+	for prompt, times := range map[string]int{"Database URL": 2, "Carrier (": 2, "UPS shipper number [": 2, "City": 2} {
+		require.Equal(t, times, strings.Count("\n"+screen.String(), "\n"+prompt), prompt)
+	}
 	require.NotContains(t, screen.String(), "hunter2")
 	require.Regexp(t, `(?s)street1: 5 Mill Lane\n  city.*country: CA.*sandbox: true.*account: A12345\n    currency: CAD`, c.carriersYAML())
 
 	require.ErrorContains(t, new(initCommand).askUntilValid(p, func(string, bool) (string, error) { return "", io.EOF }), "nothing was changed")
+}
+
+func TestInitToleratesAnUnreachableCarrier(t *testing.T) {
+	t.Parallel()
+	var screen strings.Builder
+	require.NoError(t, new(initCommand).judgeProbe(&command.Process{Stderr: &screen}, errors.New("no route to host")))
+	require.Equal(t, "warning: the credentials could not be checked: no route to host\n", screen.String())
 }

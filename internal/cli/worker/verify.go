@@ -13,6 +13,7 @@ import (
 	"waybill/internal/operations/carrierverify"
 	"waybill/internal/operations/carrierverify/recording"
 	"waybill/internal/platform/command"
+	"waybill/internal/platform/suggest"
 )
 
 type verifyCarrier struct {
@@ -36,7 +37,7 @@ func (c verifyCarrier) Run(p *command.Process) error {
 	account, ok := carriers.Carrier(c.Name)
 	switch {
 	case !ok:
-		return fmt.Errorf("no account is named %q; choose one of %s", c.Name, strings.Join(carriers.Names(), ", "))
+		return fmt.Errorf("no account is named %q; choose one of %s.%s", c.Name, strings.Join(carriers.Names(), ", "), suggest.Hint(c.Name, carriers.Names()))
 	case carriers.IsProduction(c.Name) && !c.Production:
 		return fmt.Errorf("%s is not a sandbox account; add --production to buy and void a real label", c.Name)
 	case carriers.DefaultShipFrom == nil && c.Order == "":

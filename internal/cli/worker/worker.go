@@ -14,8 +14,13 @@ import (
 func Run(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer) int {
 	p := &command.Process{Ctx: ctx, Getenv: getenv, Stdout: stdout, Stderr: stderr, Now: time.Now}
 	return command.Run(p, "worker",
-		"Waybill's worker calls the carriers, exactly once for each intent. It runs until SIGTERM or "+
-			"SIGINT, finishes the calls it has begun, and exits. Its settings: worker work --help.", &commands{}, args)
+		"Waybill's worker buys labels and delivers events. At SIGTERM or SIGINT, it finishes the calls that are in flight and exits. "+
+			"The help of its command \"work\" lists its settings.", &commands{}, args)
+}
+
+// CheckSettings returns the mistake in the environment that would keep a worker from starting, if any.
+func CheckSettings(ctx context.Context, getenv func(string) string) error {
+	return command.Check(ctx, getenv, &worker.Settings{})
 }
 
 // commands is the command line: without a command it works.

@@ -76,17 +76,30 @@ func Run(p *Process, name, description string, cli any, args []string) (code int
 	return OK
 }
 
+// Check parses and validates a command line and its environment as [Run] does, but runs nothing.
+func Check(ctx context.Context, getenv func(string) string, cli any, args ...string) error {
+	p := &Process{Ctx: ctx, Getenv: getenv, Stdout: io.Discard, Stderr: io.Discard}
+	parser, err := newParser(p, "", "", cli, environment{getenv: getenv, names: map[*kong.Value][]string{}})
+	if err == nil {
+		_, err = parser.Parse(args)
+	}
+	if variable, ok := errors.AsType[variableError](err); ok {
+		return variable
+	}
+	return err
+}
+
 // usageError explains why a command line could not be parsed, and points to the help of the command that was meant.
 func usageError(err error, name string, env environment) string {
-	if variable, ok := errors.AsType[variableError](err); ok {
-		return variable.Error()
-	}
 	advice := ""
 	if parse, ok := errors.AsType[*kong.ParseError](err); ok && parse.Context.Selected() != nil {
 		name = strings.Join(strings.Fields(parse.Context.Selected().FullPath()), " ")
 		if strings.HasPrefix(err.Error(), "missing flags") {
 			advice = env.missing(parse.Context)
 		}
+	}
+	if variable, ok := errors.AsType[variableError](err); ok {
+		return fmt.Sprintf("%v\nSee %s --help.", variable, name)
 	}
 	return fmt.Sprintf("%v\n%sSee %s --help: it also names the environment variable of each flag.", err, advice, name)
 }

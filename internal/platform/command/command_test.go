@@ -130,7 +130,7 @@ func TestMistakes(t *testing.T) {
 		"UnknownFlag":    {secret, []string{"serve", "--fast"}, command.Usage, "unknown flag --fast"},
 		"MissingFlag":    {nil, []string{"serve"}, command.Usage, "missing flags: --secret"},
 		"BadFlag":        {secret, []string{"serve", "--lease", "soon"}, command.Usage, "--lease"},
-		"BadEnvironment": {map[string]string{"TEST_SECRET": "hunter2", "TEST_LEASE": "soon"}, []string{"serve"}, command.Usage, "lease"},
+		"BadEnvironment": {map[string]string{"TEST_SECRET": "hunter2", "TEST_LEASE": "soon"}, []string{"serve"}, command.Usage, "TEST_LEASE must be a duration"},
 		"NotValid":       {map[string]string{"TEST_SECRET": "hunter2", "TEST_LEASE": "-1s"}, []string{"serve"}, command.Usage, "TEST_LEASE must be above zero"},
 		"RunFails":       {nil, []string{"fail"}, command.Error, "testprog: the disk is full\n"},
 	} {
