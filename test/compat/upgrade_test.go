@@ -4,6 +4,7 @@ package compat
 
 import (
 	"net/http"
+	"regexp"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -143,9 +144,16 @@ func (h history) requireUnchanged(s *stack) {
 		require.Equal(s.t, want, s.post(o), o.key)
 	}
 	for path, want := range h.reads {
-		require.Equal(s.t, want, s.get(s.url+path), path)
+		got := s.get(s.url + path)
+		if !addedToLabels.MatchString(want.body) {
+			got.body = addedToLabels.ReplaceAllString(got.body, "")
+		}
+		require.Equal(s.t, want, got, path)
 	}
 }
+
+// addedToLabels matches the fields that no release has in a label that is read. Every other byte must be the same.
+var addedToLabels = regexp.MustCompile(`,"status":"(active|voiding|voided|discarded)"|,"service_name":"\w+"`)
 
 // openCall places an order and returns its purchase call, which the carrier leaves hanging.
 func openCall(s *stack, sim *simulator, o order, fault simserver.Fault) call {

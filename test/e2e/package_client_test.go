@@ -190,7 +190,9 @@ func TestPackageClientOnALabelsLife(t *testing.T) {
 
 	label, err := s.buyer.Label(ctx, bought.LabelID)
 	require.NoError(t, err)
-	require.Equal(t, waybill.Label{BoughtLabel: bought, VoidState: waybill.NotVoided, Revision: 1}, label)
+	require.Equal(t, waybill.Label{
+		BoughtLabel: bought, Status: "active", VoidState: waybill.NotVoided, Revision: 1, ServiceName: "ground", DeliveryDays: 4,
+	}, label)
 	held, err := s.buyer.Hold(ctx, bought.LabelID)
 	require.NoError(t, err)
 	require.True(t, held.Held)
