@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"waybill/internal/platform/suggest"
 )
 
 // Scope is one thing an API key may do.
@@ -60,7 +62,7 @@ func ParseScopes(names []string) (Scopes, error) {
 	}
 	for _, name := range names {
 		if !slices.Contains(AllScopes(), Scope(name)) {
-			return nil, fmt.Errorf("unknown scope %q: the scopes are %s", name, Scopes(AllScopes()))
+			return nil, fmt.Errorf("unknown scope %q: the scopes are %s.%s", name, Scopes(AllScopes()), suggest.Hint(name, Scopes(AllScopes()).names()))
 		}
 	}
 	var scopes Scopes

@@ -73,7 +73,7 @@ func CheckURL(text string) error {
 	case u.Scheme == "https", u.Scheme == "http" && isLoopback(u.Hostname()):
 		return nil
 	default:
-		return errors.New("an endpoint's URL begins with https://; http:// is for 127.0.0.1, ::1 and localhost")
+		return errors.New("the URL must begin with https://. Use http:// only for 127.0.0.1, ::1 or localhost")
 	}
 }
 

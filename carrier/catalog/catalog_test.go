@@ -146,7 +146,7 @@ func TestLoadRefuses(t *testing.T) {
 		"SecretNotSet":     {and("secret_env: A"), "A is not set"},
 		"SecretNoFile":     {and("secret_file: nosuchfile"), "nosuchfile"},
 		"SecretMisspelt":   {and("secrets: hunter2"), `unknown field "secrets"`},
-		"URLWithPassword":  {with("http://", "http://u:hunter2@"), "credentials"},
+		"URLWithPassword":  {with("http://", "http://u:hunter2@"), "user name or password"},
 		"UnknownDefault":   {good + "default_carrier: other\n", "default_carrier: must be one of sim"},
 		"IncompleteSender": {good + "default_ship_from: {name: N}\n", "default_ship_from: street1: is required"},
 		"UnknownInSender":  {good + "default_ship_from: {zip: N}\n", `unknown field "zip"`},

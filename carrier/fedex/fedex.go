@@ -123,8 +123,10 @@ func (cfg Config) check() error {
 		return fmt.Errorf("currency %q is not an ISO 4217 code such as USD", cfg.Currency)
 	case cfg.Capabilities.Key != nil || cfg.Capabilities.Lookup != nil:
 		return errors.New("fedex honours no key and shows no labels by reference: class must be blind")
-	case cfg.ClientID == "" || cfg.ClientSecret == "":
-		return errors.New("client_id and a secret are needed")
+	case cfg.ClientID == "":
+		return errors.New("client_id is required")
+	case cfg.ClientSecret == "":
+		return errors.New("a secret is required: add secret_env or secret_file")
 	case !slices.Contains(pickupTypes, cfg.PickupType):
 		return fmt.Errorf("pickup_type must be one of %s", strings.Join(pickupTypes, ", "))
 	}

@@ -64,7 +64,7 @@ func TestNewRefuses(t *testing.T) {
 		"NoAccount":    {func(c *Config) { c.Account = "" }, "account"},
 		"BadCurrency":  {func(c *Config) { c.Currency = "euro" }, "currency"},
 		"NoSecret":     {func(c *Config) { c.Secret = "" }, "secret"},
-		"Credentials":  {func(c *Config) { c.BaseURL = "http://u:hunter2@x" }, "credentials"},
+		"Credentials":  {func(c *Config) { c.BaseURL = "http://u:hunter2@x" }, "user name or password"},
 		"Keyed":        {func(c *Config) { c.Capabilities.Key = &carrier.Key{} }, "class: ShipEngine honours no key"},
 		"NoCarrier":    {func(c *Config) { c.CarrierID = "" }, "carrier_id is needed"},
 		"OtherCarrier": {func(c *Config) { c.CarrierID = "stamps_com" }, "carrier_id"},

@@ -64,7 +64,7 @@ func TestNewRefuses(t *testing.T) {
 		"NoURL":       {func(c *Config) { c.BaseURL = "" }, "http://"},
 		"OtherScheme": {func(c *Config) { c.BaseURL = "ftp://x" }, "http://"},
 		"NoHost":      {func(c *Config) { c.BaseURL = "http:///x" }, "host"},
-		"Credentials": {func(c *Config) { c.BaseURL = "http://u:hunter2@x" }, "credentials"},
+		"Credentials": {func(c *Config) { c.BaseURL = "http://u:hunter2@x" }, "user name or password"},
 		"Query":       {func(c *Config) { c.BaseURL = "http://x?k=hunter2" }, "query"},
 		"NotAURL":     {func(c *Config) { c.BaseURL = "http://u:hunter2@x:y" }, "URL"},
 	} {

@@ -86,8 +86,10 @@ func New(cfg Config) (*Adapter, error) {
 		return nil, errors.New("account: must be a UPS shipper number of six capital letters and digits")
 	case cfg.Capabilities.Key != nil:
 		return nil, errors.New("class: UPS honours no idempotency key, so it must be blind or lookup")
-	case cfg.ClientID == "" || cfg.ClientSecret == "":
-		return nil, errors.New("options.client_id and a secret are required")
+	case cfg.ClientID == "":
+		return nil, errors.New("options: client_id is required")
+	case cfg.ClientSecret == "":
+		return nil, errors.New("a secret is required: add secret_env or secret_file")
 	}
 	for _, code := range cfg.ExtraServices.Codes() {
 		if !servicePattern.MatchString(code) {

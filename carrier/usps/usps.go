@@ -126,8 +126,10 @@ func (cfg Config) check() error {
 		return errors.New("account is not the number of an Enterprise Payment account")
 	case cfg.Currency != "USD":
 		return errors.New("currency must be USD: usps charges in nothing else")
-	case cfg.ClientID == "" || cfg.ClientSecret == "":
-		return errors.New("client_id and a secret are needed")
+	case cfg.ClientID == "":
+		return errors.New("client_id is required")
+	case cfg.ClientSecret == "":
+		return errors.New("a secret is required: add secret_env or secret_file")
 	case !digits.MatchString(cfg.CRID):
 		return errors.New("crid is not a customer registration id")
 	case !midPattern.MatchString(cfg.MID) || !midPattern.MatchString(cfg.ManifestMID):

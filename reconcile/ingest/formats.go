@@ -15,6 +15,7 @@ import (
 	"waybill/carrier/ups"
 	"waybill/carrier/usps"
 	"waybill/internal/platform/settingsfile"
+	"waybill/internal/platform/suggest"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/neutral"
 	"waybill/reconcile/sheet"
@@ -68,7 +69,7 @@ func (o Options) dialects() ([]invoice.Dialect, error) {
 		}
 		names = append(names, d.Name())
 	}
-	return nil, fmt.Errorf("--format: %q is not one of %s", format, strings.Join(names, ", "))
+	return nil, fmt.Errorf("the format %q is not one of %s.%s", format, strings.Join(names, ", "), suggest.Hint(format, names))
 }
 
 // noTableError wraps the fault of a table that does not resemble an invoice.

@@ -38,7 +38,7 @@ func (f File) Problem() *invoice.FileError {
 		return f.Refused
 	case f.Foreign > 0:
 		return &invoice.FileError{Fault: invoice.RowForeign, Advice: fmt.Sprintf(
-			"%d of its rows belong to another carrier entry: name that entry, or let `reconcile nightly` assign them", f.Foreign)}
+			"%d of its rows belong to another account. Name that account, or give the file to `reconcile nightly` in a source without `carrier`", f.Foreign)}
 	}
 	return nil
 }

@@ -95,7 +95,7 @@ func parseBaseURL(raw string) (*url.URL, error) {
 	case base.Host == "":
 		return nil, errors.New("base URL names no host")
 	case base.User != nil:
-		return nil, errors.New("base URL holds credentials: give the secret apart")
+		return nil, errors.New("base_url: must not contain a user name or password. Use secret_env or secret_file")
 	case base.RawQuery != "" || base.Fragment != "":
 		return nil, errors.New("base URL has a query or a fragment")
 	}

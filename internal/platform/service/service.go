@@ -78,7 +78,7 @@ func knowUUIDs(_ context.Context, conn *pgx.Conn) error {
 // password that holds a slash makes a port of its first half.
 func complainOf(connString string, err error) error {
 	if _, broken := url.Parse(connString); broken != nil && strings.Contains(connString, "://") {
-		return errors.New("DATABASE_URL is not a URL; in a password write % as %25, / as %2F, : as %3A, @ as %40")
+		return errors.New("DATABASE_URL is not a URL; in a password write % as %25, / as %2F, : as %3A, @ as %40, # as %23, ? as %3F")
 	}
 	text := err.Error()
 	_, complaint, found := strings.Cut(text[max(strings.LastIndexByte(text, '`'), 0):], "`: ")

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"strings"
 )
 
 // namePattern matches short words, each in one case and with at most two digits at its end, that are joined by
@@ -19,7 +20,7 @@ func Variable(getenv func(string) string, name string) (string, error) {
 	switch value := getenv(name); {
 	case value != "":
 		return value, nil
-	case LooksLikeName(name):
+	case LooksLikeName(name) && !strings.ContainsAny(name, "-./ "):
 		return "", fmt.Errorf("the environment variable %s is not set. Set it in waybill.env or in the process's environment", name)
 	}
 	return "", errors.New("no environment variable of that name is set. If you wrote the secret itself here, " +

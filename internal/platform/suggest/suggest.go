@@ -42,7 +42,18 @@ func Nearest(typed string, names []string) (string, bool) {
 			nearest, least = name, distance
 		}
 	}
-	return nearest, nearest != ""
+	if nearest != "" {
+		return nearest, true
+	}
+	// The last resort is the only name that begins alike, as daily_spend_limit does with daily_spend_limit_cents.
+	related := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		common := min(len(typed), len(fold(name)))
+		return 2*common <= max(len(typed), len(fold(name))) || typed[:common] != fold(name)[:common]
+	})
+	if len(related) != 1 {
+		return "", false
+	}
+	return related[0], true
 }
 
 // Hint returns a sentence that suggests the nearest name, with a leading space, or "" if no name is close.

@@ -14,10 +14,10 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestNearest(t *testing.T) {
 	t.Parallel()
-	names := []string{"service", "secret_env", "secret_file", "ship_to", "ups", "usps", "id", "postal_code"}
+	names := []string{"service", "secret_env", "secret_file", "ship_to", "ups", "usps", "id", "postal_code", "limit_cents", "warn"}
 	for typed, want := range map[string]string{
 		"servce": "service", "secret_evn": "secret_env", "secretfile": "secret_file", "shipTo": "ship_to",
-		"zip": "postal_code", "Zip_Code": "postal_code", "province": "",
+		"zip": "postal_code", "Zip_Code": "postal_code", "province": "", "limit_c": "limit_cents", "warning": "warn", "secret": "", "se": "",
 		"UPS": "ups", "upss": "ups", "colour": "", "": "", "x": "", "ip": "", strings.Repeat("service", 100): "",
 	} {
 		got, found := suggest.Nearest(typed, names)

@@ -93,7 +93,7 @@ func TestRefusedFormsKeepTheirInput(t *testing.T) {
 		{"/keys/new", "caller=packer&scope=admin&days=0", "1 to 3650 days"},
 		{"/keys/new", "caller=packer&scope=admin&days=99999999999", "1 to 3650 days"},
 		{"/webhooks/new", "caller=shop&url=" + url.QueryEscape(markup), "is like https://"},
-		{"/webhooks/new", "caller=shop&url=http://example.com/", "begins with https://"},
+		{"/webhooks/new", "caller=shop&url=http://example.com/", "must begin with https://"},
 		{"/webhooks/new", "caller=shop&url=https://example.com/&event=label.lost", "not an event type"},
 		{"/webhooks/new", "caller=nobody&url=https://example.com/", "caller does not exist"},
 	} {

@@ -16,6 +16,8 @@ import (
 	"github.com/google/uuid"
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 	"github.com/wneessen/go-mail"
+
+	"waybill/internal/platform/settingsfile"
 )
 
 // Config lists where to send. Both fields are optional.
@@ -127,8 +129,14 @@ func (w *Webhook) send(ctx context.Context, getenv func(string) string, id strin
 	}
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("Webhook-Id", id)
-	if w.SecretEnv != "" && !sign(request.Header, getenv(w.SecretEnv), id, body) {
-		return backoff.Permanent(errors.New("secret_env must name a variable that holds whsec_ followed by base64"))
+	if w.SecretEnv != "" {
+		secret, err := settingsfile.Variable(getenv, w.SecretEnv)
+		if err == nil && !sign(request.Header, secret, id, body) {
+			err = fmt.Errorf("%s must hold whsec_ followed by base64", w.SecretEnv)
+		}
+		if err != nil {
+			return backoff.Permanent(fmt.Errorf("secret_env: %w", err))
+		}
 	}
 	client := http.Client{Timeout: attemptTimeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	response, err := client.Do(request)
