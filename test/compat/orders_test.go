@@ -140,19 +140,21 @@ func testParkedOrders(t *testing.T, released string) {
 	sim := startSimulator(t, limited)
 	s := newStack(t, released, sim.carriersFile)
 	s.restart(released)
+	// Two labels use up the limit, so none of the following orders can be bought.
 	s.finish(simKind.order(1), http.StatusCreated)
+	s.finish(simKind.order(2), http.StatusCreated)
 	var orders []order
 	for n, priority := range []string{"high", "normal", "low", "high", "normal", "low"} {
-		orders = append(orders, simKind.order(2+n).with("priority", strconv.Quote(priority)))
+		orders = append(orders, simKind.order(3+n).with("priority", strconv.Quote(priority)))
 		s.post(orders[n])
 	}
 	s.awaitWaiting(orders[5], "spend_limit")
-	s.awaitTrue(`(SELECT count(*) FROM dispatch_tickets) + (SELECT count(*) FROM labels) = 7`)
+	s.awaitTrue(`(SELECT count(*) FROM dispatch_tickets) = 6`)
 	charged := sim.charged()
-	require.LessOrEqual(t, len(charged), 2)
+	require.Len(t, charged, 2)
 
 	s.upgrade()
-	cancelled := simKind.order(8)
+	cancelled := simKind.order(9)
 	intent := s.post(cancelled).field("intent_id")
 	s.awaitWaiting(cancelled, "spend_limit")
 	s.awaitWaiting(orders[5], "spend_limit")
@@ -165,7 +167,7 @@ func testParkedOrders(t *testing.T, released string) {
 	for _, o := range orders {
 		s.finish(o, http.StatusCreated)
 	}
-	require.ElementsMatch(t, s.query(`SELECT reference FROM label_intents WHERE order_id < 8`), sim.charged())
+	require.ElementsMatch(t, s.query(`SELECT reference FROM label_intents WHERE order_id < 9`), sim.charged())
 }
 
 // inPieces returns an order for a shipment of three parcels.
