@@ -2,6 +2,7 @@ package root
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -204,12 +205,32 @@ func (c *initCommand) interview(p *command.Process) error {
 			return "", err
 		}
 		defer func() { _ = term.Restore(int(os.Stdin.Fd()), previous) }()
-		if hidden {
-			return screen.ReadPassword(prompt)
-		}
-		screen.SetPrompt(prompt)
-		return screen.ReadLine()
+		return untilCancelled(p.Ctx, func() (string, error) {
+			if hidden {
+				return screen.ReadPassword(prompt)
+			}
+			screen.SetPrompt(prompt)
+			return screen.ReadLine()
+		})
 	})
+}
+
+// untilCancelled returns the result of read, unless ctx ends first. A read from the terminal cannot be interrupted,
+// so it is abandoned until the process exits.
+func untilCancelled(ctx context.Context, read func() (string, error)) (string, error) {
+	var line string
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		line, err = read()
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return line, err
+	case <-ctx.Done():
+		return "", ctx.Err()
+	}
 }
 
 // askUntilValid asks the questions that have no answer, one section at a time. After a mistake it asks all the
@@ -239,6 +260,15 @@ func (c *initCommand) askUntilValid(p *command.Process, readLine func(prompt str
 	return nil
 }
 
+// expand returns the only choice that starts with typed, such as "yes" for "y". Otherwise it returns typed.
+func (q question) expand(typed string) string {
+	matches := slices.DeleteFunc(slices.Clone(q.choices), func(choice string) bool { return !strings.HasPrefix(choice, strings.ToLower(typed)) })
+	if len(matches) == 1 {
+		return matches[0]
+	}
+	return typed
+}
+
 // ask repeats the question until it has a valid answer or needs none.
 func (q question) ask(out io.Writer, readLine func(prompt string, hidden bool) (string, error)) error {
 	for {
@@ -257,7 +287,7 @@ func (q question) ask(out io.Writer, readLine func(prompt string, hidden bool) (
 		if err != nil {
 			return err
 		}
-		answer := cmp.Or(strings.TrimSpace(line), current)
+		answer := cmp.Or(q.expand(strings.TrimSpace(line)), current)
 		if answer == "-" {
 			answer = q.fallback
 		}

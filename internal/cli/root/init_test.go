@@ -1,6 +1,7 @@
 package root
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net/http/httptest"
@@ -149,7 +150,7 @@ func TestInitWithoutAnswersWritesStarterFiles(t *testing.T) {
 func TestInterviewKeepsAnswersAfterAMistake(t *testing.T) {
 	t.Parallel()
 	answers := map[string][]string{
-		"Database": {"mysql://x", testdb.Empty(t)}, "Carrier": {"upss", "UPS"}, "Use the sandbox": {"", "maybe", "YES"},
+		"Database": {"mysql://x", testdb.Empty(t)}, "Carrier": {"upss", "u", "UPS"}, "Use the sandbox": {"", "maybe", "Y"},
 		"UPS client secret": {"hunter1", "", "hunter2"},
 		"UPS shipper":       {"12", "A12345"}, "UPS client id": {"c"}, "Name": {"Dock"}, "Street": {"5 Mill Lane"},
 		"Suite": {"x", "-"}, "City": {"Ottawa"}, "State": {"", "ZZ", "ON"}, "Postal": {"K1A 0B1"}, "Sender's country": {"ca"}, "Phone": {"+1 613 555 0100"},
@@ -173,13 +174,24 @@ func TestInterviewKeepsAnswersAfterAMistake(t *testing.T) {
 	}), screen.String())
 	require.Regexp(t, `(?s)Check the database's URL.*Did you mean "ups".*must be one of yes, no.*account: must be a UPS shipper number.*`+
 		`UPS refused the credentials.*the sender's state.*City \[Ottawa\]`, screen.String())
-	for prompt, times := range map[string]int{"Database URL": 2, "Carrier (": 2, "UPS shipper number [": 2, "City": 2} {
+	for prompt, times := range map[string]int{"Database URL": 2, "Carrier (": 3, "UPS shipper number [": 2, "City": 2} {
 		require.Equal(t, times, strings.Count("\n"+screen.String(), "\n"+prompt), prompt)
 	}
 	require.NotContains(t, screen.String(), "hunter2")
 	require.Regexp(t, `(?s)street1: 5 Mill Lane\n  city.*country: CA.*sandbox: true.*account: A12345\n    currency: CAD`, c.carriersYAML())
 
 	require.ErrorContains(t, new(initCommand).askUntilValid(p, func(string, bool) (string, error) { return "", io.EOF }), "nothing was changed")
+}
+
+func TestASignalEndsAnUnansweredQuestion(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithCancel(t.Context())
+	_, err := untilCancelled(ctx, func() (string, error) {
+		cancel()
+		<-t.Context().Done()
+		return "too late", nil
+	})
+	require.ErrorIs(t, err, context.Canceled)
 }
 
 func TestInitToleratesAnUnreachableCarrier(t *testing.T) {

@@ -85,7 +85,7 @@ func complainOf(connString string, err error) error {
 	if !found {
 		return errors.New("DATABASE_URL is not a connection string")
 	}
-	return errors.New("DATABASE_URL: " + complaint)
+	return errors.New("DATABASE_URL: " + complaint + "; the usual form is postgres://USER:PASSWORD@HOST/NAME")
 }
 
 // ThroughPooler is true if sessions are not ours to keep.
