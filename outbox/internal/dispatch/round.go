@@ -127,10 +127,11 @@ func (d *Dispatcher) survey(ctx context.Context, accounts []Account) (survey, er
 	return sv, err
 }
 
-// move is a route of which up to limit tickets should now use another account.
+// move is a route of which up to limit tickets should now use another account: those in a range of classes.
 type move struct {
 	route
-	limit int
+	classes [2]policy.Class
+	limit   int
 }
 
 // moves applies the rule by which a job chooses its account, so that a woken job does not come back.
@@ -138,15 +139,17 @@ func (sv survey) moves() []move {
 	of := func(name string) policy.Standing { return standing(sv.accounts, name) }
 	var moves []move
 	for _, r := range sv.routes {
-		i, usable := policy.Prefer(r.Accounts, of)
-		switch {
-		case sv.accounts[r.Account] == nil && !slices.Contains(sv.removed, r.Account): // The workers that know the account decide.
-		case len(r.Accounts) == 0 && of(r.Account).Silent:
-			moves = append(moves, move{r, roundSize})
-		case usable && r.Accounts[i] != r.Account && of(r.Accounts[i]).Trial:
-			moves = append(moves, move{r, 1})
-		case usable && r.Accounts[i] != r.Account:
-			moves = append(moves, move{r, roundSize})
+		for _, classes := range [][2]policy.Class{{policy.Resolve, policy.High}, {policy.Normal, policy.Background}} {
+			i, usable := policy.Prefer(r.Accounts, classes[1], of) // Packers' orders may prefer another account than the rest.
+			switch {
+			case sv.accounts[r.Account] == nil && !slices.Contains(sv.removed, r.Account): // The workers that know the account decide.
+			case len(r.Accounts) == 0 && of(r.Account).Silent:
+				moves = append(moves, move{r, classes, roundSize})
+			case usable && r.Accounts[i] != r.Account && of(r.Accounts[i]).Trial:
+				moves = append(moves, move{r, classes, 1})
+			case usable && r.Accounts[i] != r.Account:
+				moves = append(moves, move{r, classes, roundSize})
+			}
 		}
 	}
 	return moves
@@ -166,7 +169,8 @@ func (d *Dispatcher) release(ctx context.Context, sv survey, accounts []Account,
 			}
 		}
 		for _, m := range moves {
-			n, err := s.wake(ctx, tx, m.limit, `carrier = $3 AND route = $4 ORDER BY class, since`, m.Account, m.Accounts)
+			n, err := s.wake(ctx, tx, m.limit, `carrier = $3 AND route = $4 AND class BETWEEN $5 AND $6 ORDER BY class, since`,
+				m.Account, m.Accounts, int16(m.classes[0]), int16(m.classes[1]))
 			if err != nil {
 				return err
 			}

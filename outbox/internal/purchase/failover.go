@@ -61,7 +61,7 @@ func (r *router) prefer(a *applicant) (int, bool) {
 			a.ticket.Route = append(a.ticket.Route, name)
 		}
 	}
-	if i, ok := policy.Prefer(names, func(name string) policy.Standing { return r.standing(a, name) }); ok {
+	if i, ok := policy.Prefer(names, a.Order.Class, func(name string) policy.Standing { return r.standing(a, name) }); ok {
 		return indexes[i], true
 	}
 	if all.CurrentDropped() && len(route) > 0 {
@@ -76,7 +76,13 @@ func (r *router) move(a *applicant, to int) (trial bool) {
 	if to == all.Current {
 		return false
 	}
-	unavailable := func(name string) machine.Reason { return machine.Reason(r.standing(a, name).Reason) }
+	unavailable := func(name string) machine.Reason {
+		s := r.standing(a, name)
+		if s.Unproven {
+			return machine.Reason(policy.CarrierDown)
+		}
+		return machine.Reason(s.Reason)
+	}
 	conclusion, ok := machine.ConcludeMove(a.Progress, columns.Values(all.List, (*failover.Choice).Summary), all.Current, to, unavailable)
 	if !ok {
 		return false

@@ -65,7 +65,7 @@ func (r *router) routeUnknown(a *applicant, mayMove bool) routed {
 	}
 	route := all.Route()
 	names := columns.Values(route, func(i *int) string { return all.List[*i].Carrier })
-	i, usable := policy.Prefer(names, func(name string) policy.Standing { return r.standing(a, name) })
+	i, usable := policy.Prefer(names, a.Order.Class, func(name string) policy.Standing { return r.standing(a, name) })
 	if !usable {
 		t.Route, t.Quote = names, all.List[all.Current].Cents // Also the accounts that only other workers have.
 		return r.park(a, name)

@@ -63,9 +63,11 @@ type Memory struct {
 	Setbacks float64   `json:"setbacks,omitzero"`
 
 	// New purchases stopped at StoppedAt. The next probe is due at ProbeAt, and quotes the intent LastUnknown.
+	// ProbeFailed is true if a probe has failed since the last trial, so that a successful one shows a change.
 	StoppedAt   time.Time `json:"stopped_at,omitzero"`
 	ProbeAt     time.Time `json:"probe_at,omitzero"`
 	LastUnknown [16]byte  `json:"last_unknown,omitzero"`
+	ProbeFailed bool      `json:"probe_failed,omitzero"`
 
 	// Probation lasts from a successful probe until sales have drained the doubt. TrialNext lasts until its first purchase.
 	Probation bool `json:"probation,omitzero"`
@@ -169,6 +171,7 @@ func (a *Account) Take(w Work, now time.Time) Grant {
 		a.InFlight++
 		if a.testing(now) {
 			a.PostponeTrial(now)
+			a.ProbeFailed = a.ProbeFailed && !a.TrialNext
 			a.TrialRetries, a.TrialNext = w.Need == Purchase, false
 		}
 	}
@@ -218,6 +221,9 @@ type Standing struct {
 	// Trial is true if the account takes one order now: to test whether the Reason still applies, or on probation.
 	Trial bool
 
+	// Unproven is true if that order would be the only evidence that purchases work again.
+	Unproven bool
+
 	// Silent is true if even a quote would go unanswered: the carrier is down or throttled for long.
 	Silent bool
 }
@@ -237,13 +243,20 @@ func (a *Account) Standing(now time.Time) Standing {
 }
 
 // Prefer returns the position in route of the account that an order should use: the first that sells,
-// or whose trial purchase the order may be. It returns false if there is none.
-func Prefer(route []string, standing func(account string) Standing) (int, bool) {
-	i := slices.IndexFunc(route, func(account string) bool {
-		s := standing(account)
-		return s.Reason == "" || s.Trial
-	})
-	return i, i >= 0
+// or whose trial purchase the order may be. It returns false if there is none. A packer's order uses an
+// unproven account only if it has no other.
+func Prefer(route []string, class Class, standing func(account string) Standing) (int, bool) {
+	unproven := -1
+	for i, account := range route {
+		switch s := standing(account); {
+		case s.Reason != "" && !s.Trial:
+		case !s.Unproven || class != High:
+			return i, true
+		case unproven < 0:
+			unproven = i
+		}
+	}
+	return unproven, unproven >= 0
 }
 
 func latest(a, b time.Time) time.Time {

@@ -147,3 +147,33 @@ func TestResolvedAndOldDoubtsDoNotCount(t *testing.T) {
 	a.AddDoubt(epoch.Add(2 * time.Hour))
 	require.InDelta(t, 1, a.Doubt, 0)
 }
+
+func TestAPackerKeepsItsAlternativeUntilThereIsEvidence(t *testing.T) {
+	t.Parallel()
+	now := epoch.Add(time.Minute)
+	probed := func(responses ...bool) *policy.Account {
+		a := stopped()
+		for _, responded := range responses {
+			a.BeginProbe(time.Second, now)
+			a.EndProbe(responded, false, now)
+		}
+		return a
+	}
+	for name, c := range map[string]struct {
+		first, second *policy.Account
+		class         policy.Class
+		later         time.Duration
+		want          int
+	}{
+		"Packer":             {probed(true), &policy.Account{}, policy.High, 0, 1},
+		"Bulk":               {probed(true), &policy.Account{}, policy.Normal, 0, 0},
+		"QuotesHadFailed":    {probed(false, true), &policy.Account{}, policy.High, 0, 0},
+		"NoOtherAccount":     {probed(true), &policy.Account{Paused: true}, policy.High, 0, 0},
+		"NoBulkOrderYet":     {probed(true), &policy.Account{}, policy.High, 29 * time.Minute, 1},
+		"NoBulkOrderForLong": {probed(true), &policy.Account{}, policy.High, 31 * time.Minute, 0},
+	} {
+		accounts := map[string]*policy.Account{"first": c.first, "second": c.second}
+		got, _ := policy.Prefer([]string{"first", "second"}, c.class, func(name string) policy.Standing { return accounts[name].Standing(now.Add(c.later)) })
+		require.Equal(t, c.want, got, name)
+	}
+}

@@ -143,7 +143,7 @@ func TestPrefer(t *testing.T) {
 		"SecondIsHeldToo": {first: down(0), second: policy.Account{Paused: true}, want: -1},
 	} {
 		accounts := map[string]*policy.Account{"first": &c.first, "second": &c.second}
-		got, ok := policy.Prefer([]string{"first", "second"}, func(name string) policy.Standing { return accounts[name].Standing(epoch) })
+		got, ok := policy.Prefer([]string{"first", "second"}, policy.High, func(name string) policy.Standing { return accounts[name].Standing(epoch) })
 		require.Equal(t, c.want, got, name)
 		require.Equal(t, c.want >= 0, ok, name)
 	}

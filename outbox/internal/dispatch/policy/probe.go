@@ -10,7 +10,7 @@ import (
 // buys nothing, has succeeded. It is then on probation: it starts with one purchase, and orders that cannot go at once use
 // their alternative.
 
-// maxProbing is how long failing probes keep an account stopped if its doubts need no person.
+// maxProbing is the [patience] of an account whose doubts need no person.
 const maxProbing = 2 * time.Minute
 
 // needsProbe reports whether the account is down, and a trial would probably leave its order in doubt.
@@ -32,27 +32,38 @@ func (a *Account) BeginProbe(timeout time.Duration, now time.Time) {
 //
 // A carrier may fail its probes although it would sell. After a while, a waiting bulk order is therefore tried anyway.
 func (a *Account) EndProbe(responded, bulkWaiting bool, now time.Time) {
-	patience := maxProbing
-	if a.overBudget() {
-		patience = maxRest
-	}
 	switch {
 	case !a.needsProbe():
-	case responded, bulkWaiting && now.Sub(a.StoppedAt) >= patience:
+	case responded, bulkWaiting && now.Sub(a.StoppedAt) >= patience(a.overBudget()):
 		a.Doubt, a.Failures = min(a.Doubt, a.doubtBudget()/2-1), min(a.Failures, DownAfter-1)
 		a.Probation, a.TrialNext = true, true
 	default:
-		a.ProbeAt = now.Add(a.trialInterval(now))
+		a.ProbeAt, a.ProbeFailed = now.Add(a.trialInterval(now)), true
 	}
+}
+
+// patience is how long an account waits for better evidence, or for a better order to try, before it makes do. It is
+// longer if a failed trial may need a person.
+func patience(needsPerson bool) time.Duration {
+	if needsPerson {
+		return maxRest
+	}
+	return maxProbing
 }
 
 // probationStanding is the standing of an account on probation. Its first purchase is kept for the orders that are
 // parked here, because those have no healthy alternative.
+//
+// If its probes have never failed, their success says nothing about purchases, and the account is unproven. That state has a
+// time limit, because an account that gets only packers' orders with alternatives could otherwise never return.
 func (a *Account) probationStanding(now time.Time) Standing {
 	if a.InFlight >= a.window(now) || a.TrialNext && slices.ContainsFunc(a.Waiting, Need.spends) {
 		return Standing{Reason: CarrierDown}
 	}
-	return Standing{Trial: a.Obstacle(Purchase, now) == ""}
+	return Standing{
+		Trial:    a.Obstacle(Purchase, now) == "",
+		Unproven: a.TrialNext && !a.ProbeFailed && now.Sub(a.ProbeAt) < patience(a.Doubt > 0),
+	}
 }
 
 // withoutPackers removes the purchases of packers' orders from the lanes, if another order can be the trial instead.
