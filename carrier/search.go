@@ -1,6 +1,13 @@
 package carrier
 
-import "context"
+import (
+	"context"
+	"errors"
+)
+
+// ErrSearchRefused is wrapped by the error of a search that cannot work until someone repairs the account's credentials
+// or permissions.
+var ErrSearchRefused = errors.New("the carrier does not allow this account to search")
 
 // Searcher is a carrier that can show that a lost purchase was sold, but never that it was not.
 type Searcher interface {

@@ -2,8 +2,11 @@ package fedex
 
 import "context"
 
-// Probe implements [waybill/carrier.Prober]: it has an access token made, past the cache. The Ship API
-// has no call that asks for nothing.
+// Probe implements [waybill/carrier.Prober]. It fetches a new access token for shipping, and one for tracking if that is
+// configured, because the Ship API has no harmless request.
 func (a *Adapter) Probe(ctx context.Context) error {
-	return a.tokens.Probe(ctx)
+	if err := a.tokens.Probe(ctx); err != nil || a.tracking == nil {
+		return err
+	}
+	return trackingTokenError(a.tracking.Probe(ctx))
 }

@@ -89,10 +89,27 @@ func (a *Adapter) track(ctx context.Context, reference, referenceType, begin, en
 // askTracking calls the Track API. No error is a [carrier.AccountError].
 func (a *Adapter) askTracking(ctx context.Context, route string, body object) (carrierhttp.Answer, error) {
 	answer, err := a.tracking.Do(ctx, http.MethodPost, body, "track", "v1", route)
-	if refusal, ok := errors.AsType[*carrier.AccountError](err); ok {
-		err = fmt.Errorf("FedEx gave no token for tracking (%s): check tracking_client_id and its secret", refusal.Fault)
+	if err == nil && (answer.Status == http.StatusUnauthorized || answer.Status == http.StatusForbidden) {
+		code := answer.Code()
+		if listed := readErrors(answer); len(listed) > 0 {
+			code = carrier.Sanitise(listed[0].Code)
+		}
+		return answer, fmt.Errorf("%w (%s): tracking_client_id must name a project with the Track API", carrier.ErrSearchRefused, code)
 	}
-	return answer, err
+	return answer, trackingTokenError(err)
+}
+
+// trackingTokenError hides an account fault, because the tracking project's credentials say nothing about purchases.
+func trackingTokenError(err error) error {
+	refusal, ok := errors.AsType[*carrier.AccountError](err)
+	switch {
+	case !ok:
+		return err
+	case refusal.Fault == carrier.BadCredentials:
+		return fmt.Errorf("%w: FedEx gave no token for tracking: check tracking_client_id and its secret", carrier.ErrSearchRefused)
+	default:
+		return fmt.Errorf("FedEx gave no token for tracking (%s)", refusal.Fault)
+	}
 }
 
 // matches returns the labels among the rows that belong to the query, each once.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -42,7 +43,7 @@ func TestSearchResponses(t *testing.T) {
 		return fmt.Sprintf(`, "additionalTrackingInfo": {"packageIdentifiers": [{"type": %q, "values": [%q]}]}`, kind, value)
 	}
 	rowError := func(code string) string { return row("REF1", "", `, "error": {"code": "`+code+`"}`) }
-	const failed, inconclusive = "failed", "inconclusive"
+	const failed, refused, inconclusive = "failed", "refused", "inconclusive"
 	for name, tt := range map[string]struct {
 		status          int
 		body, want, err string
@@ -65,8 +66,8 @@ func TestSearchResponses(t *testing.T) {
 		"NotUniqueAsStatus": {400, failure(codeNotUnique), "", inconclusive},
 		"OtherRowError":     {200, trackingBody(rowError("INTERNAL.SERVER.ERROR")), "", failed},
 		"NoOutput":          {200, `{}`, "", failed},
-		"Unauthorized":      {401, ``, "", failed},
-		"NotLicensed":       {403, failure("FORBIDDEN.ERROR"), "", failed},
+		"Unauthorized":      {401, ``, "", refused},
+		"NotLicensed":       {403, failure("FORBIDDEN.ERROR"), "", refused},
 		"Throttled":         {429, failure("TOO.MANY.REQUESTS"), "", failed},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -85,9 +86,33 @@ func TestSearchResponses(t *testing.T) {
 			require.Equal(t, tt.want, strings.Join(got, " "))
 			require.Equal(t, tt.err != "", err != nil, err)
 			require.Equal(t, tt.err == inconclusive, errors.Is(err, carrier.ErrInconclusive))
+			require.Equal(t, tt.err == refused, errors.Is(err, carrier.ErrSearchRefused))
 			require.NotErrorAs(t, err, new(*carrier.AccountError))
 		})
 	}
+}
+
+func TestWrongTrackingCredentials(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		if r.FormValue("client_id") == "track" {
+			w.WriteHeader(http.StatusUnauthorized)
+			_, _ = io.WriteString(w, failure("NOT.AUTHORIZED.ERROR"))
+			return
+		}
+		_, _ = io.WriteString(w, `{"access_token": "t", "token_type": "bearer", "expires_in": 3599}`)
+	}))
+	t.Cleanup(server.Close)
+	cfg := goodConfig()
+	cfg.BaseURL, cfg.TrackingClientID, cfg.TrackingSecret = server.URL, "track", "wrong"
+	a, err := New(cfg)
+	require.NoError(t, err)
+	t.Cleanup(a.Close)
+
+	require.ErrorContains(t, a.Probe(t.Context()), "check tracking_client_id")
+	_, err = a.Search(t.Context(), carrier.Query{Reference: "REF1"})
+	require.ErrorIs(t, err, carrier.ErrSearchRefused)
 }
 
 func TestSearchRange(t *testing.T) {

@@ -52,10 +52,15 @@ func (a *Adapter) search(ctx context.Context, q carrier.Query) ([]carrier.Label,
 // searchError hides an account fault. UPS licenses and limits each API separately, so a refused
 // search says nothing about purchases.
 func searchError(err error) error {
-	if _, ok := errors.AsType[*carrier.AccountError](err); ok {
+	refusal, ok := errors.AsType[*carrier.AccountError](err)
+	switch {
+	case !ok:
+		return err
+	case refusal.Fault == carrier.BadCredentials:
+		return fmt.Errorf("%w: %s", carrier.ErrSearchRefused, err.Error())
+	default:
 		return errors.New(err.Error())
 	}
-	return err
 }
 
 // addDocuments recovers the live packages that lack a document, and returns one label per shipment. A package

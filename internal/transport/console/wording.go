@@ -179,6 +179,7 @@ var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a re
 	"search_first":                  "Waybill searches the carrier's records for the label.",
 	"search_found_none":             "A search that finds nothing does not prove that no label was sold.",
 	"search_found_label":            "A search found the label, but Waybill cannot print or replace it.",
+	"search_refused":                "The carrier refused the search. Check the account's credentials and its access to tracking.",
 	"search_postponed":              "The search could not be sent. Waybill will try again.",
 	"shipped_anyway":                "Searches found no label, so the account ships anyway. The first call may still be charged.",
 	"risk_limit_reached":            "The search found no label, and today's limit for shipping anyway is used up.",
