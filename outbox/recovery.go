@@ -116,7 +116,7 @@ func (o *Outbox) NewChecker(accounts map[string]Account) *Checker {
 	for name, a := range accounts {
 		account := recovery.Account{Name: name, Number: a.Carrier.Account(), Lookup: purchase.FindsByReference(a)}
 		_, account.Pieces = a.Carrier.(carrier.MultiPiece)
-		account.Search = recovery.SearchesByReference(a.Carrier)
+		account.Search, account.SearchByReference = recovery.Searches(a.Carrier), recovery.SearchesByReference(a.Carrier)
 		if account.Lookup {
 			account.Settles = a.Timeout + a.Carrier.Capabilities().Lookup.QuietPeriod()
 		}

@@ -139,6 +139,7 @@ func TestRecovery(t *testing.T) {
 		b.carrier.will(reply{answer: unknown})
 		require.NoError(t, b.work(id)) // in doubt before the backup
 		b.recover(b.clock())
+		require.NoError(t, b.work(id)) // The recovery's own check comes first.
 		require.NoError(t, b.box.Settle(t.Context(), Settlement{
 			IntentID: id, Verdict: VerdictTryAgain, Actor: "ops", Why: "the carrier's list shows nothing",
 		}))

@@ -56,6 +56,10 @@ type seller struct {
 	caps     carrier.Capabilities
 	findErr  error
 	searches int
+
+	// loses is the number of purchases that sell a label and lose the response. hidden makes searches miss.
+	loses  int
+	hidden bool
 }
 
 func (s *seller) Name() string                                { return s.name }
@@ -82,6 +86,10 @@ func (s *seller) Buy(_ context.Context, p carrier.Purchase) carrier.Result {
 	}
 	label = withPieces(label, p.Shipment, 0)
 	s.labels = append(s.labels, &sale{label, s.name, p.CarrierKey})
+	if s.loses > 0 {
+		s.loses--
+		return carrier.Result{Outcome: carrier.Unknown}
+	}
 	return carrier.Result{Outcome: carrier.Bought, Label: &label}
 }
 
@@ -98,7 +106,9 @@ func (s *seller) Find(_ context.Context, q carrier.Query) (found []carrier.Label
 
 // Search shows what Find does, and counts its calls. Only a carrier that reprints returns documents.
 func (s *seller) Search(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
-	s.searches++
+	if s.searches++; s.hidden {
+		return nil, nil
+	}
 	found, err := s.Find(ctx, q)
 	for i := range found {
 		if !s.caps.Search.Reprints {
@@ -125,12 +135,13 @@ func (s *seller) Void(_ context.Context, r carrier.VoidRequest) carrier.VoidResu
 type restoreRig struct {
 	*testBundle
 
-	ledger  *ledger
-	sellers map[string]*seller
-	voider  *Voider
-	checker *Checker
-	savedAt time.Time
-	saved   map[string]string
+	ledger   *ledger
+	sellers  map[string]*seller
+	voider   *Voider
+	checker  *Checker
+	searcher *Searcher
+	savedAt  time.Time
+	saved    map[string]string
 }
 
 // setupRestore has the accounts "sim" and "b" with lookups, unless accounts gives others.
@@ -150,10 +161,23 @@ func setupRestore(t *testing.T, accounts map[string]carrier.Capabilities) *resto
 	return r
 }
 
+// search makes the rig work searches, and the named accounts ship anyway.
+func (r *restoreRig) search(shipAnyway ...string) {
+	accounts := map[string]Account{}
+	for name, s := range r.sellers {
+		account := Account{Carrier: s, Timeout: time.Second}
+		if slices.Contains(shipAnyway, name) {
+			account.ShipAnyway = ShipAnyway{After: time.Minute, DailyLimitCents: 10000}
+		}
+		accounts[name] = account
+	}
+	r.searcher = r.box.NewSearcher(accounts)
+}
+
 var restoredTables = []string{
 	"idempotency_keys", "label_intents", "labels", "label_pieces", "label_forms", "label_documents", "carrier_calls", "river_job", "dispatch_tickets",
 	"dispatch_permits", "recoveries", "recovery_intents", "recovery_checks", "recovery_declarations", "intent_first_sent",
-	"first_sent_conflicts",
+	"first_sent_conflicts", "intent_searches", "risked_calls",
 }
 
 // backUp saves the tables that hold orders and work.
@@ -190,6 +214,13 @@ func (r *restoreRig) round() bool {
 		UPDATE label_intents SET last_call_until = last_call_until - interval '1 hour', last_lookup_at = last_lookup_at - interval '1 hour'
 		WHERE finished_at IS NULL;
 		UPDATE recovery_checks SET due_at = now() WHERE result IS NULL`)
+	if r.searcher != nil {
+		r.exec(`
+			UPDATE intent_searches SET began_at = began_at - (next_at - now()), next_at = now() WHERE next_at > now();
+			UPDATE idempotency_keys SET created_at = created_at - interval '1 hour' WHERE expires_at IS NULL`)
+		r.must(r.box.RequeueOrphans(ctx))
+		require.NoError(r.t, r.box.EnqueueSearches(ctx))
+	}
 	advanced := r.must(r.box.AdvanceRecovery(ctx))
 	r.dispatch()
 	rows, _ := r.db.Query(ctx, `SELECT id, kind, args::text FROM river_job WHERE kind <> 'send_events' ORDER BY id`)
@@ -203,6 +234,8 @@ func (r *restoreRig) round() bool {
 			err = workQueued(r.t, job, r.voider.Work)
 		case jobs.CheckLabel{}.Kind():
 			err = workQueued(r.t, job, r.checker.Work)
+		case SearchLabel{}.Kind():
+			err = workQueued(r.t, job, r.searcher.Work)
 		default:
 			r.t.Fatalf("unexpected job %s", job.Kind)
 		}
@@ -210,7 +243,8 @@ func (r *restoreRig) round() bool {
 			r.exec(`DELETE FROM river_job WHERE id = $1`, job.ID)
 		}
 	}
-	return advanced+len(queued) > 0 || r.count(`SELECT count(*) FROM recovery_checks WHERE result IS NULL`) > 0
+	return advanced+len(queued) > 0 || r.count(`SELECT count(*) FROM recovery_checks WHERE result IS NULL`) > 0 ||
+		r.searcher != nil && r.count(`SELECT count(*) FROM intent_searches WHERE next_at IS NOT NULL`) > 0
 }
 
 type queuedJob struct {

@@ -337,6 +337,7 @@ func TestSearchLeavesAMatchForReview(t *testing.T) {
 		}, "search_found_label"},
 		"Restored": {carrier.Search{Replace: true}, func(b *searchBundle) {
 			require.NoError(b.t, b.box.BeginRecovery(b.t.Context(), Recovery{LostSince: time.Now(), Actor: "ops", Why: "restored"}))
+			require.NoError(b.t, b.work(b.id))
 		}, "search_found_label"},
 		"Several": {carrier.Search{Reprints: true}, func(b *searchBundle) {
 			b.carrier.cancelled = []carrier.Label{{ID: "other", TrackingNo: "other", Reference: b.intent().Reference}}

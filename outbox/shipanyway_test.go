@@ -167,10 +167,20 @@ func TestShipAnywayHasLimits(t *testing.T) {
 		require.Equal(t, SettledByPerson, b.searchAMinute().SettledBy)
 		require.Equal(t, 2, b.risk().Calls)
 	})
+	t.Run("RefusedSearch", func(t *testing.T) {
+		t.Parallel()
+		b := setupShipAnyway(t, 10000, soldButLost())
+		b.carrier.findErr = fmt.Errorf("status 403: %w", carrier.ErrSearchRefused)
+		intent := b.searchAMinute()
+		require.Equal(t, []any{SettledByPerson, "search_refused"}, []any{intent.SettledBy, intent.LastReason})
+		b.carrier.findErr = nil
+		require.Equal(t, Pending, b.step().State, "the review ends with its cause")
+	})
 	t.Run("Restore", func(t *testing.T) {
 		t.Parallel()
 		b := setupShipAnyway(t, 10000, soldButLost())
 		require.NoError(t, b.box.BeginRecovery(t.Context(), Recovery{LostSince: time.Now(), Actor: "ops", Why: "restored"}))
+		require.NoError(t, b.work(b.id))
 		for range 10 {
 			require.Equal(t, InDoubt, b.step().State)
 		}

@@ -784,6 +784,18 @@ var table = []mutant{
 		"its label may be on a parcel",
 	},
 	{
+		"a recovery leaves an order in review alone", "outbox/internal/recovery/recovery.go",
+		one(`SET settled_by = 'lookup' WHERE`, `SET settled_by = 'person' WHERE`),
+		"./outbox", "TestRestoreFindsTheLabelOfALostSettlement",
+		"an order that was settled after the backup would be bought again",
+	},
+	{
+		"a recovery delivers one of two labels", "outbox/internal/machine/search.go",
+		one(` || s.SoldTwice`, ``),
+		"./outbox", "TestRestoreNeverDeliversTheLabelThatWasGivenUp/BlindAlternative",
+		"the caller would get a label that is not on the parcel",
+	},
+	{
 		"shipping anyway has no daily limit", "outbox/internal/search/risk.go",
 		one(`risked+cents <= limit`, `risked >= 0`),
 		"./outbox", "TestShipAnywayHasLimits/DailyAmount",

@@ -55,7 +55,7 @@ func Next(p Progress, account string, caps carrier.Capabilities, policy Policy) 
 		return nextLookup(p, *caps.Lookup, policy)
 	case p.Locating && (caps.Search == nil || p.HasChoices): // Otherwise a search goes first, because its match ends the wait.
 		return Plan{Step: WaitStep, Reason: CheckingParcel, Delay: undecidedDelay}
-	case p.Elsewhere && p.OpenCalls == 1:
+	case p.Elsewhere: // This account is not ruled out, so its own open calls still prevent a purchase afterwards.
 		return Plan{Step: MoveStep, Reason: LookElsewhere}
 	case caps.Search != nil:
 		return Plan{Step: SearchStep, Reason: SearchFirst}

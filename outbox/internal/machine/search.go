@@ -42,7 +42,8 @@ type Search struct {
 	Restored bool
 
 	// Locating is true while a recovery asks other accounts for the intent's label, and Located once one of them has it.
-	Locating, Located bool
+	// SoldTwice is true if two accounts have one.
+	Locating, Located, SoldTwice bool
 
 	// Lost counts the intent's labels that were discarded after a search.
 	Lost int
@@ -83,6 +84,9 @@ func ConcludeSearch(
 		} else if err != nil {
 			miss.Outcome, miss.Reason, miss.Message = "failed", LookupFailed, err.Error()
 		}
+		if errors.Is(err, carrier.ErrSearchRefused) {
+			miss.Reason = SearchRefused
+		}
 		if errors.Is(err, carrier.ErrInconclusive) { // A label exists, but another search would not deliver it either.
 			c := s.end(LookupInconclusive)
 			c.Evidence = []Evidence{miss}
@@ -92,8 +96,8 @@ func ConcludeSearch(
 	}
 	label := &live[0]
 	var c SearchConclusion
-	switch { // Each risked call may have a label too, which its pursuit voids.
-	case len(live) > 1+s.RiskedHere || len(live) > 1 && s.Restored || slices.ContainsFunc(s.Seen, func(no string) bool { return no != label.TrackingNo }):
+	switch {
+	case s.ambiguous(live):
 		c = s.end(LookupFoundSeveral)
 	case !matches(ship, ref, label):
 		c = s.end(LookupFoundOther)
@@ -101,7 +105,7 @@ func ConcludeSearch(
 		c = s.end(SearchFoundLabel)
 	case caps.Reprints || s.Cancelled: // A cancelled order's label is discarded and voided.
 		c.Conclusion = Conclusion{State: Purchased, Label: label, LearnedBy: LearnedByLookup, Closes: 1, Reason: FoundByLookup}
-	case !caps.Replace && s.ShipAnyway.DailyLimitCents == 0 || s.Restored || s.OpenCalls > 1 || s.Lost+s.Risked+1 >= policy.chargeableCalls(s.Unreadable):
+	case !s.mayReplace(caps, policy):
 		c = s.end(SearchFoundLabel)
 	default:
 		c = s.wait(CancellingLostLabel, minCancelPoll, policy)
@@ -112,6 +116,22 @@ func ConcludeSearch(
 	}
 	c.Matched = true
 	return c
+}
+
+// ambiguous reports whether the order has another label that competes with the first match. The label of a risked call does
+// not, because it was never delivered and its pursuit voids it. After a restore, any of them may be on the parcel.
+func (s Search) ambiguous(live []carrier.Label) bool {
+	expected := 1 + s.RiskedHere
+	if s.Restored {
+		expected = 1
+	}
+	return len(live) > expected || s.SoldTwice || slices.ContainsFunc(s.Seen, func(no string) bool { return no != live[0].TrackingNo })
+}
+
+// mayReplace reports whether a match that cannot be printed again may be cancelled and bought anew.
+func (s Search) mayReplace(caps carrier.Search, policy Policy) bool {
+	allowed := caps.Replace || s.ShipAnyway.DailyLimitCents > 0
+	return allowed && !s.Restored && s.OpenCalls <= 1 && s.Lost+s.Risked+1 < policy.chargeableCalls(s.Unreadable)
 }
 
 // ConcludeTaken replaces a conclusion whose label is already stored for another intent.
@@ -165,6 +185,7 @@ func (s Search) concludeMiss(policy Policy, miss Evidence) SearchConclusion {
 		return c
 	case s.Locating && s.SettledBy != SettledByPerson: // A person could not tell yet whether another account has the label.
 		policy.ReviewAfter = s.Elapsed + locatingRecheck
+	case miss.Reason == SearchRefused: // Unlike an outage, this would also keep a pursuit from ever finding the first label.
 	case s.RiskDue(policy) && s.Affordable:
 		return s.shipAnyway(miss)
 	case s.RiskDue(policy):

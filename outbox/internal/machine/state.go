@@ -2,7 +2,8 @@
 // functions interpret its outcome. They are pure: no database, clock or network.
 //
 // A purchase call is open from the moment it is recorded until its outcome is known. The invariant is
-// that no call which could be charged separately starts while another is open.
+// that no call which could be charged separately starts while another is open. A call is closed only on
+// proof or by an operator, unless its account has opted into [ShipAnyway].
 package machine
 
 import (
@@ -102,6 +103,7 @@ const (
 	SearchFirst           Reason = "search_first"
 	SearchFoundNone       Reason = "search_found_none"
 	SearchFoundLabel      Reason = "search_found_label"
+	SearchRefused         Reason = "search_refused"
 	SearchesSpent         Reason = "searches_spent"
 	CancellingLostLabel   Reason = "cancelling_lost_label"
 	LostLabelCancelled    Reason = "lost_label_cancelled"

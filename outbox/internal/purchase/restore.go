@@ -120,7 +120,8 @@ func (a *Attempt) followAssumedCall(lookup machine.Conclusion, found []carrier.L
 }
 
 // lookElsewhere moves the assumed call to the next account that may have received it. If ruledOut is true, the
-// current account has not. Accounts with lookups come first, because any other ends in manual review.
+// current account has not. Accounts with lookups come first, because only they can be ruled out. Then comes the account at
+// which a recovery's search has found the label.
 func (a *Attempt) lookElsewhere(lookup machine.Conclusion, ruledOut bool) machine.Conclusion {
 	here, elsewhere := splitSuspects(a.Claim)
 	account := func(i int) (Account, bool) {
@@ -131,6 +132,9 @@ func (a *Attempt) lookElsewhere(lookup machine.Conclusion, ruledOut bool) machin
 		account, known := account(i)
 		return known && FindsByReference(account)
 	})
+	if found := a.Restore.Found; next < 0 && found != nil {
+		next = slices.IndexFunc(elsewhere, func(i int) bool { _, known := account(i); return known && a.Order.Choices.List[i].Carrier == found[0] })
+	}
 	if next < 0 && ruledOut {
 		next = slices.IndexFunc(elsewhere, func(i int) bool { _, known := account(i); return known })
 	}

@@ -13,8 +13,10 @@ import (
 	"waybill/carrier"
 	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/failover"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/labeljob"
+	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/internal/void"
 )
@@ -98,7 +100,7 @@ func (w *Checker) Work(ctx context.Context, job *river.Job[jobs.CheckLabel]) err
 	defer permit.Release()
 	calling, cancel := context.WithTimeout(ctx, permit.Timeout)
 	defer cancel()
-	if SearchesByReference(permit.Carrier) {
+	if Searches(permit.Carrier) {
 		found, err := search(calling, permit.Carrier, c)
 		if err != nil {
 			return err
@@ -121,14 +123,19 @@ func (w *Checker) load(ctx context.Context, id uuid.UUID) (*openCheck, error) {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	c := openCheck{id: id}
+	var key, reference string
+	var generation int
 	selected := columns.List{
+		columns.Read("i.reference", &reference),
+		columns.Read("i.idem_key", &key),
+		columns.Read("i.key_generation", &generation),
 		columns.Read("c.carrier", &c.carrier),
 		columns.Read("c.account", &c.account),
 		columns.Read("i.caller_id", &c.caller),
 		columns.Read("c.reference", &c.query.Reference),
 		columns.Read("CASE WHEN c.reference = i.reference AND c.carrier = i.carrier THEN coalesce(i.remote_id, '') ELSE '' END", &c.query.RemoteID),
 		columns.Read("least(i.created_at, i.first_called_at, "+sinceSQL+")", &c.query.Since),
-		columns.Read("CASE WHEN c.reference = i.reference THEN i.request END", &c.request),
+		columns.Read("CASE WHEN c.reference = i.reference THEN coalesce("+failover.RequestSQL("c.carrier")+", i.request::text) END", &c.request),
 		columns.Read("c.due_at", &c.dueAt),
 		columns.Read("c.expires_at - now()", &c.left),
 		columns.Read("(c.label_version >= i.label_version OR c.parcel_no IS NOT NULL) AND i.finished_at IS NULL", &c.awaited),
@@ -143,6 +150,9 @@ func (w *Checker) load(ctx context.Context, id uuid.UUID) (*openCheck, error) {
 		WHERE c.check_id = $1 AND c.result IS NULL`, id))
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
+	}
+	if c.query.Reference == reference {
+		c.query.CarrierKey = machine.CarrierKey(c.caller, key, generation)
 	}
 	return &c, txn.ReadError("check", err)
 }

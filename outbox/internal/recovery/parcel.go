@@ -88,6 +88,9 @@ var Join = `
 		LIMIT 1
 	) AS parcel ON true`
 
+// SoldTwiceSQL is true if checks have found several live labels for an intent i.
+const SoldTwiceSQL = `(SELECT count(DISTINCT c.tracking_no) > 1 FROM recovery_checks AS c WHERE c.reference = i.reference AND c.result = 'live')`
+
 // checking is true until those checks c of an intent i have ended that meet the condition.
 func checking(condition string) string {
 	return `(ri.stage = 'new' OR EXISTS (

@@ -45,8 +45,8 @@ type Account struct {
 	// Lookup is true if the account finds labels by reference.
 	Lookup bool
 
-	// Search is the result of [SearchesByReference].
-	Search bool
+	// Search is true if the account offers a search, and SearchByReference is the result of [SearchesByReference].
+	Search, SearchByReference bool
 
 	// Pieces is true if it sells multi-piece shipments.
 	Pieces bool
@@ -138,6 +138,9 @@ type check struct {
 	// stored is true if the label is in the database, and the check asks whether it is void.
 	stored bool
 
+	// search is true if the check searches for the order's own label at one of its choices.
+	search bool
+
 	// parcel is nil unless the label would begin at another parcel than the intent.
 	parcel *int32
 }
@@ -176,7 +179,7 @@ func (p Planner) plan(ctx context.Context, tx pgx.Tx) (int, error) {
 	var ids []uuid.UUID
 	var checks []check
 	if err := selected.ForEach(rows, func() error {
-		ids, checks = append(ids, e.intentID), append(append(checks, e.checks(accounts)...), e.overlapChecks(accounts)...)
+		ids, checks = append(ids, e.intentID), append(checks, slices.Concat(e.checks(accounts), e.searches(accounts), e.overlapChecks(accounts))...)
 		return nil
 	}); err != nil || len(ids) == 0 {
 		return 0, err
@@ -284,8 +287,23 @@ func (e enrolled) checks(accounts []Account) (checks []check) {
 	return checks
 }
 
+// searches returns a search at each of the order's choices that has no lookups, if there are several such choices. A miss cannot
+// rule one of them out, so only a match tells the purchase path where to recover the label. A second match shows that
+// the order was bought twice, as when it was shipped anyway.
+func (e enrolled) searches(accounts []Account) (checks []check) {
+	blind := slices.DeleteFunc(slices.Clone(accounts), func(a Account) bool { return a.Lookup || !slices.Contains(e.needed, a.Name) })
+	for _, a := range blind {
+		if e.unfinished && a.Search && len(blind) > 1 {
+			c := e.check(e.parcel, a)
+			c.search, c.brief = true, true // A search may be refused permanently, and must not delay manual review for long.
+			checks = append(checks, c)
+		}
+	}
+	return checks
+}
+
 // insert stores checks. Each is due once every lost call can be found. At an account without lookups,
-// its result is unknown from the start, unless a search can show the state of a stored label.
+// its result is unknown from the start, unless it is a search or a search can show the state of a stored label.
 func (p Planner) insert(ctx context.Context, tx pgx.Tx, checks []check) error {
 	if len(checks) == 0 {
 		return nil
@@ -305,7 +323,7 @@ func (p Planner) insert(ctx context.Context, tx pgx.Tx, checks []check) error {
 		columns.Of("carrier", "text", func(c *check) string { return c.carrier }),
 		columns.Of("account", "text", func(c *check) string { return c.account }),
 		columns.Of("brief", "boolean", func(c *check) bool { return c.brief }),
-		columns.Of("askable", "boolean", func(c *check) bool { return account(c).Lookup || c.stored && account(c).Search }),
+		columns.Of("askable", "boolean", func(c *check) bool { return account(c).Lookup || c.search || c.stored && account(c).SearchByReference }),
 		columns.Of("settles", "interval", func(c *check) time.Duration { return account(c).Settles }),
 		columns.Of("parcel", "integer", func(c *check) *int32 { return c.parcel }))
 	patience := `CASE WHEN t.brief THEN ` + table.Param(orderPatience) + `::interval ELSE ` + table.Param(otherPatience) + `::interval END`

@@ -46,6 +46,16 @@ type Restore struct {
 	CheckLabels int
 }
 
+// reopenDoubts hands the intents that are being searched for, or need manual review, back to a purchase job. They may have been
+// settled or shipped anyway after the backup, so a claim must assume a lost call for them too. Until it has, no settlement is accepted.
+const reopenDoubts = `
+	WITH ended AS (
+		UPDATE intent_searches AS s SET calls = 0, next_at = NULL, steps = s.steps + 1 -- Without its call, a search cannot be resumed.
+		FROM label_intents AS i
+		WHERE i.intent_id = s.intent_id AND i.settled_by IS NOT NULL
+	)
+	UPDATE label_intents SET settled_by = 'lookup' WHERE settled_by = 'person'`
+
 // Begin opens a recovery and accepts the database's lineage. A recovery that the backup holds open
 // stays in force until both end.
 func Begin(ctx context.Context, db *pgxpool.Pool, r Restore) error {
@@ -72,8 +82,7 @@ func Begin(ctx context.Context, db *pgxpool.Pool, r Restore) error {
 		if _, err := tx.Exec(ctx, lineage.Acknowledge); err != nil {
 			return err
 		}
-		// Intents in manual review are never claimed, so no claim can outdate their settlements.
-		_, err = tx.Exec(ctx, `UPDATE label_intents SET attempts = attempts + $1 WHERE settled_by = 'person'`, LostAttempts)
+		_, err = tx.Exec(ctx, reopenDoubts)
 		return err
 	})
 	if err != nil {

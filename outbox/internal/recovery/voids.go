@@ -2,43 +2,10 @@ package recovery
 
 import (
 	"context"
-	"encoding/json/v2"
-	"errors"
-	"fmt"
-	"slices"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
-
-	"waybill/carrier"
 )
-
-// SearchesByReference reports whether a search is the way to learn that one of the account's labels is void. An account
-// with lookups by key is not asked, because its search is a reprint, of which a label has only a few.
-func SearchesByReference(c carrier.Carrier) bool {
-	_, ok := c.(carrier.Searcher)
-	caps := c.Capabilities()
-	return ok && caps.Search != nil && caps.Lookup == nil
-}
-
-// search returns the labels of a check whose state a search has proved. Tracking data may not show a void yet, so a label
-// counts as live only if the carrier has printed it again. An error never changes the account's state, because
-// searching is authorised and rationed separately from buying.
-func search(ctx context.Context, account carrier.Carrier, c *openCheck) ([]carrier.Label, error) {
-	searcher, ok := account.(carrier.Searcher)
-	if !ok || c.request == nil {
-		return nil, nil
-	}
-	q := c.query
-	if err := json.Unmarshal(c.request, &q.Shipment); err != nil {
-		return nil, fmt.Errorf("decoding the request of reference %s: %w", q.Reference, err)
-	}
-	found, err := searcher.Search(ctx, q)
-	if err != nil && !errors.Is(err, carrier.ErrInconclusive) {
-		return nil, fmt.Errorf("searching for reference %s: %s", q.Reference, carrier.Sanitise(err.Error()))
-	}
-	return slices.DeleteFunc(slices.Clone(found), func(l carrier.Label) bool { return !l.Voided && len(l.Document.Content) == 0 }), nil
-}
 
 // UncheckedVoids are labels of the backup that may have been voided since, because their account could not confirm that
 // they are live. Labels that the carrier has scanned are left out.

@@ -85,7 +85,7 @@ func load(ctx context.Context, db querier, intentID uuid.UUID) (*state, error) {
 		columns.Read("(SELECT count(*) FROM risked_calls AS risk WHERE risk.intent_id = i.intent_id)", &s.Risked),
 		columns.Read("(SELECT count(*) FROM risked_calls AS risk WHERE risk.intent_id = i.intent_id AND risk.carrier = s.carrier)", &s.RiskedHere),
 		columns.Read("i.unreadable", &s.Unreadable),
-		columns.Read(recovery.ConcernsSQL, &s.Restored),
+		columns.Read(recovery.SoldTwiceSQL, &s.SoldTwice),
 		columns.Read("(SELECT count(*) FROM labels AS lost WHERE lost.intent_id = i.intent_id AND lost.lost_no > 0)", &s.Lost),
 		columns.Read("ARRAY("+settle.SeenLabels("i.intent_id")+")", &s.Seen),
 		columns.Read("ARRAY("+settle.DismissedLabels("i.intent_id")+")", &s.Dismissed),
@@ -99,7 +99,7 @@ func load(ctx context.Context, db querier, intentID uuid.UUID) (*state, error) {
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}
-	s.HasFallback = choices != nil && choices.HasFallback()
+	s.Restored, s.HasFallback = loss.Recovery > 0, choices != nil && choices.HasFallback()
 	if loss.Restored && choices == nil { // An order with choices is searched for only after the other accounts have answered.
 		s.Locating, s.Located = loss.Locating, loss.Found != nil && loss.Found[0] != s.carrier && s.OpenCalls == 1
 	}

@@ -1,0 +1,46 @@
+package recovery
+
+import (
+	"context"
+	"encoding/json/v2"
+	"errors"
+	"fmt"
+	"slices"
+
+	"waybill/carrier"
+)
+
+// Searches reports whether checks use an account's search, because it has no lookup by reference.
+func Searches(c carrier.Carrier) bool {
+	_, ok := c.(carrier.Searcher)
+	caps := c.Capabilities()
+	return ok && caps.Search != nil && (caps.Lookup == nil || caps.Lookup.ByKey)
+}
+
+// SearchesByReference reports whether a search is the way to learn that one of the account's labels is void. An account
+// with lookups by key is not asked, because its search is a reprint, of which a label has only a few.
+func SearchesByReference(c carrier.Carrier) bool {
+	return Searches(c) && c.Capabilities().Lookup == nil
+}
+
+// search returns the labels that a check's search finds. An error never changes the account's state, because searching is
+// authorised and rationed separately from buying.
+func search(ctx context.Context, account carrier.Carrier, c *openCheck) ([]carrier.Label, error) {
+	searcher, ok := account.(carrier.Searcher)
+	if !ok || c.request == nil {
+		return nil, nil
+	}
+	q := c.query
+	if err := json.Unmarshal(c.request, &q.Shipment); err != nil {
+		return nil, fmt.Errorf("decoding the request of reference %s: %w", q.Reference, err)
+	}
+	found, err := searcher.Search(ctx, q)
+	if err != nil && !errors.Is(err, carrier.ErrInconclusive) {
+		return nil, fmt.Errorf("searching for reference %s: %s", q.Reference, carrier.Sanitise(err.Error()))
+	}
+	if c.awaited {
+		return found, nil
+	}
+	// Tracking data may not show a void yet, so a stored label counts as live only if the carrier has printed it again.
+	return slices.DeleteFunc(slices.Clone(found), func(l carrier.Label) bool { return !l.Voided && len(l.Document.Content) == 0 }), nil
+}
