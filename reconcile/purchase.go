@@ -23,15 +23,15 @@ type OtherPurchase struct {
 // JudgeOtherPurchase reports what a carrier sold besides an intent's label, under one key of ours. Of l, the cost is what
 // this one cost, and the label's id is empty if the intent has none.
 func (r Rules) JudgeOtherPurchase(l Label, other OtherPurchase) Finding {
-	why := TwoCarrierIDs
+	why, advice := TwoCarrierIDs, "Void the extra label."
 	if l.LabelID == "" {
-		why = SoldAfterTheEnd
+		why, advice = SoldAfterTheEnd, "Waybill has no label for this order. If the order is in doubt, settle it first. Void this label only if it is on no parcel."
 	}
 	f := aboutLabel(DoublePurchase, Error, why, l)
 	f.ID = findingID(DoublePurchase, l.IntentID, other.CarrierLabelID)
 	f.TrackingNo = other.TrackingNo
 	f.Billed = l.Cost
-	f.Advice = "Void the extra label. The carrier's id is " + other.CarrierLabelID
+	f.Advice = advice + " The carrier's id is " + other.CarrierLabelID
 	return f.nothingExpected()
 }
 

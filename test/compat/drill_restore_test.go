@@ -124,6 +124,7 @@ func TestDrillsOfABusyRestore(t *testing.T) {
 	require.Regexp(t, `(?m)^usps +1 +`+w.query(`SELECT tracking_no FROM labels WHERE created_by_key = $1`, voided[0].key)[0], status)
 	require.NotContains(t, status, "Nothing remains")
 	require.Contains(t, status, "recovery repeated")
+	require.Contains(t, status, "have not finished repeating: shop")
 	w.void(w.post(voided[0]).location)
 	require.Contains(t, w.run(0, "api", "recovery", "status"), "Nothing remains")
 

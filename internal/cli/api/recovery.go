@@ -3,6 +3,8 @@ package api
 import (
 	"cmp"
 	"fmt"
+	"io"
+	"strings"
 	"time"
 
 	"waybill/internal/cli/oneshot"
@@ -58,11 +60,22 @@ func (c endRecoveryCommand) Run(p *command.Process) error {
 		}
 		fmt.Fprintf(p.Stderr, "Recovery has ended. Intents that need manual review: %d.\n", waiting)
 		// The recovery has ended even if the role may not read its status.
-		if status, err := box.RecoveryStatus(p.Ctx); err == nil && status.NextStep() != outbox.StepNone {
-			fmt.Fprintln(p.Stderr, `Some orders are unresolved. They stay protected: see "waybill recovery status".`)
+		if status, err := box.RecoveryStatus(p.Ctx); err == nil {
+			printLeftovers(p.Stderr, status)
 		}
 		return nil
 	})
+}
+
+// printLeftovers says what was not finished when a recovery ended.
+func printLeftovers(out io.Writer, s outbox.RecoveryStatus) {
+	if s.NextStep() != outbox.StepNone {
+		fmt.Fprintln(out, `Some orders or lookups are unresolved. They stay protected: see "waybill recovery status".`)
+	}
+	if len(s.Undeclared) > 0 {
+		fmt.Fprintf(out, "Repeating was not declared finished for %s. A lost order that is repeated from now on can be bought again.\n"+
+			`If any remain, run "waybill recovery begin" again, with a --lost-since that is one second earlier.`+"\n", strings.Join(s.Undeclared, ", "))
+	}
 }
 
 type repeatedCommand struct {

@@ -127,4 +127,7 @@ func printNewOrders(out io.Writer, s outbox.RecoveryStatus) {
 		fmt.Fprintf(out, "New orders of %s are bought at once. %s declared at %s that repeating had finished.\n",
 			cmp.Or(d.CallerID, "all callers"), d.Actor, stamp(d.At))
 	}
+	if len(s.Undeclared) > 0 {
+		fmt.Fprintf(out, "Callers with recent orders that have not finished repeating: %s.\n", strings.Join(s.Undeclared, ", "))
+	}
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	"waybill/internal/cli/oneshot"
@@ -32,6 +33,12 @@ func (c risksCommand) Run(p *command.Process) error {
 		table := command.NewTable(p.Stdout, "ACCOUNT", "CALLS", "CENTS RISKED", "TODAY", "LABELS FOUND", "VOIDED", "CENTS BILLED", "CREDITED")
 		for _, r := range risks {
 			table.Row(names.Name(r.Carrier), r.Calls, r.RiskedCents, r.RiskedTodayCents, r.Found, r.Voided, r.BilledCents, r.CreditedCents)
+		}
+		for _, r := range risks {
+			if len(r.Kept) > 0 {
+				fmt.Fprintf(table, "\nThese labels at %s were not voided, because they may be in use. Void each unused one in the carrier's portal:\n  %s\n",
+					names.Name(r.Carrier), strings.Join(r.Kept, "\n  "))
+			}
 		}
 		return table.Flush()
 	})

@@ -125,7 +125,7 @@ func TestSettleMany(t *testing.T) {
 	require.NoError(t, err)
 	at := strings.LastIndex(string(content), "\n# ")
 	require.NoError(t, os.WriteFile(saved, append(content[:at+1], content[at+2:]...), 0o600))
-	script(command.OK, "Settled: 1. No longer in doubt: 2. Failed: 0.", "--apply", saved)
+	script(command.OK, "Settled: 1. Already settled: 2. Failed: 0.", "--apply", saved)
 
 	_, err = b.onTerminal(t, []bool{false}, many("--carrier", "sim", "--verdict", "not_bought_try_again")...)
 	require.ErrorIs(t, err, errCancelled)

@@ -97,7 +97,7 @@ func printReport(out io.Writer, r settling.Report) error {
 	if err := table.Flush(); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "Settled: %d. No longer in doubt: %d. Failed: %d.\n", len(r.Settled), len(r.Finished), len(r.Failed))
+	fmt.Fprintf(out, "Settled: %d. Already settled: %d. Failed: %d.\n", len(r.Settled), len(r.Finished), len(r.Failed))
 	if len(r.Failed) > 0 {
 		return errors.Join(fmt.Errorf("%s could not be settled", orders(len(r.Failed))), r.Err)
 	}

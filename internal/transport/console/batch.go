@@ -110,7 +110,7 @@ func (c *Console) applyPlan(r *request, plan *settling.Plan, items []settling.It
 	}
 	notice := []string{"Settled " + count(len(report.Settled), "order") + "."}
 	if n := len(report.Finished); n > 0 {
-		notice = append(notice, "No longer in doubt, and not changed: "+count(n, "order")+".")
+		notice = append(notice, "Already settled, and not changed: "+count(n, "order")+".")
 	}
 	for _, e := range report.Failed {
 		notice = append(notice, fmt.Sprintf("Skipped order %s: %s", e.Order, e.Note))

@@ -93,7 +93,7 @@ func TestSettleFromHistory(t *testing.T) {
 
 	v.does(path, "why", "Portal", "item", preview.input(t, "item"), "item", preview.checkboxes()[0])
 	path += "&absent=not_bought_try_again"
-	preview = v.sees(path, "Settled 1 order. No longer in doubt, and not changed: 1 order.", "you may pay twice")
+	preview = v.sees(path, "Settled 1 order. Already settled, and not changed: 1 order.", "you may pay twice")
 	v.does(path, "why", "Portal", "item", preview.input(t, "item"))
 	require.Equal(t, "purchased,pending,purchased,in_doubt", v.value(states))
 	require.Regexp(t, `Not in shipping history \w{12}: Portal .* row 3: Portal \(warnings confirmed\) .* row 2: Portal`, v.sees("/audit").text())

@@ -27,7 +27,7 @@ func TestRecoveryPageLeadsThroughTheSteps(t *testing.T) {
 	earlier := v.beginRecovery()
 	seen := v.beginRecovery()
 	require.Contains(t, v.get("/").body, `href="/console/recovery"`)
-	v.sees("/recovery", "Start the workers Done", "repeat their orders Now", "Settle the 1 order")
+	v.sees("/recovery", "Start the workers Done", "repeat their orders Now", "Settle the 1 order", "that have not finished: shop.")
 
 	declare := func(seen, name string) response {
 		return v.post("/recovery/repeated", "seen", seen, "caller", name, "why", "They have resent everything")
@@ -49,9 +49,9 @@ func TestOverviewShowsADownAccountAndItsRisk(t *testing.T) {
 	v.exec(`
 		INSERT INTO carrier_accounts (carrier) VALUES ('sim');
 		INSERT INTO dispatch_accounts (carrier, down, memory) VALUES ('sim', true, '{"doubt": 5}');
-		INSERT INTO risked_calls (intent_id, call_no, carrier, account, reference, service, key_generation, cents)
-		VALUES (gen_random_uuid(), 1, 'sim', 'SIM-1', 'WB1', 'ground', 1, 910)`)
-	v.sees("/", "sim is not buying labels. Carrier down", "Shipping anyway", "9.10")
+		INSERT INTO risked_calls (intent_id, call_no, carrier, account, reference, service, key_generation, cents, tracking_no)
+		VALUES (gen_random_uuid(), 1, 'sim', 'SIM-1', 'WB1', 'ground', 1, 910, 'KEPT1')`)
+	v.sees("/", "sim is not buying labels. Carrier down", "Shipping anyway", "9.10", "in the carrier's portal: KEPT1")
 	v.post("/accounts/sim", "action", "resume", "why", "The outage is over").requireStatus(t, http.StatusSeeOther)
 	require.NotContains(t, v.sees("/", "Resumed sim").text(), "Carrier down")
 }

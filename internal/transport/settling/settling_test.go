@@ -219,7 +219,8 @@ func TestAbsentOrders(t *testing.T) {
 	elsewhere, last, late := b.doubtful("fedex"), b.doubtful("ups"), b.doubtful("ups")
 	b.sight(seen, "SEEN")
 	require.NoError(t, b.Outbox.BeginRecovery(t.Context(), outbox.Recovery{LostSince: time.Now().Add(-time.Hour), Actor: "ada", Why: "Test"}))
-	b.exec(`UPDATE label_intents SET recovery_id = CASE WHEN intent_id = $1 THEN (SELECT recovery_id FROM recoveries) END`, restored.ID)
+	// The workers have checked the orders again, and returned them to manual review.
+	b.exec(`UPDATE label_intents SET settled_by = 'person', recovery_id = CASE WHEN intent_id = $1 THEN (SELECT recovery_id FROM recoveries) END`, restored.ID)
 	lines := []string{"Reference,Tracking,Void", first.Reference + "," + number(1) + ",N", last.Reference + "," + number(2) + ",Y"}
 	p := b.plan("ups", outbox.VerdictTryAgain, lines...)
 	for id, says := range map[uuid.UUID]string{

@@ -21,6 +21,10 @@ type Risk struct {
 	// Found counts the calls whose label a search has found since, and Voided those of the labels that are void.
 	Found, Voided int
 
+	// Kept lists the tracking numbers of the labels that were found and not voided, because they may be in use. It has
+	// the latest 100 at most.
+	Kept []string
+
 	// BilledCents is what reconciliation has found charged for the calls, and CreditedCents how much of that was credited.
 	BilledCents, CreditedCents int64
 }
@@ -48,6 +52,9 @@ func (s Store) Risks(ctx context.Context, period time.Duration) ([]Risk, error) 
 			count(*) FILTER (WHERE EXISTS (
 				SELECT FROM all_labels AS l WHERE l.intent_id = r.intent_id AND l.tracking_no = r.tracking_no AND l.voided_at IS NOT NULL
 			)) AS voided,
+			(array_agg(r.tracking_no ORDER BY r.risked_at DESC) FILTER (WHERE r.tracking_no IS NOT NULL AND NOT EXISTS (
+				SELECT FROM all_labels AS l WHERE l.intent_id = r.intent_id AND l.tracking_no = r.tracking_no
+			)))[:100] AS kept,
 			coalesce(min(b.cents), 0)::bigint AS billed_cents, coalesce(min(b.credited), 0)::bigint AS credited_cents
 		FROM risks AS r
 		LEFT JOIN carrier_accounts AS a USING (carrier)

@@ -49,6 +49,9 @@ type Status struct {
 	// Declarations say which callers have finished repeating, oldest first.
 	Declarations []Declaration
 
+	// Undeclared lists the callers with recent orders that no declaration covers.
+	Undeclared []string
+
 	// Conflicts lists the callers whose times of first sending are ignored.
 	Conflicts []Conflict
 }
@@ -174,6 +177,19 @@ func readDetails(ctx context.Context, db *pgxpool.Pool, id int64, s *Status) (er
 	rows, _ := db.Query(ctx, `
 		SELECT coalesce(caller_id, ''), declared_by, declared_at FROM recovery_declarations WHERE recovery_id = $1 ORDER BY declared_at`, id)
 	if s.Declarations, err = pgx.CollectRows(rows, pgx.RowToStructByPos[Declaration]); err != nil {
+		return err
+	}
+	rows, _ = db.Query(ctx, `
+		WITH RECURSIVE c (caller_id) AS ( -- A loose index scan, because there may be millions of keys.
+			SELECT min(caller_id) FROM idempotency_keys
+			UNION ALL
+			SELECT (SELECT min(k.caller_id) FROM idempotency_keys AS k WHERE k.caller_id > c.caller_id) FROM c WHERE c.caller_id IS NOT NULL
+		)
+		SELECT caller_id FROM c
+		WHERE caller_id IS NOT NULL AND NOT EXISTS (
+			SELECT FROM recovery_declarations AS d WHERE d.recovery_id = $1 AND coalesce(d.caller_id, c.caller_id) = c.caller_id
+		)`, id)
+	if s.Undeclared, err = pgx.CollectRows(rows, pgx.RowTo[string]); err != nil {
 		return err
 	}
 	rows, _ = db.Query(ctx, `
