@@ -137,6 +137,33 @@ func TestDrillsOfABusyRestore(t *testing.T) {
 	t.Log("\n" + w.run(0, "api", "recovery", "status"))
 }
 
+// TestDrillsOfARestoreAfterFailover loses orders that had moved between UPS and USPS. Neither account can be ruled out,
+// so only a search at each of them finds the labels without a person.
+func TestDrillsOfARestoreAfterFailover(t *testing.T) {
+	t.Parallel()
+	w := newWarehouse(t)
+	dump, lostSince := pgrig.Dump(t, w.cluster, "postgres"), time.Now()
+	var lost []order
+	for i, first := range w.kinds[:2] {
+		second := w.kinds[1-i]
+		o := first.order(i+1).with("carrier", strconv.Quote(first.name)).with("failover",
+			fmt.Sprintf(`{"alternatives": [{"carrier": %q, "service": %q}]}`, second.name, second.service))
+		w.operate(0, "api", "accounts", "pause", first.name)
+		w.buyAll([]order{o})
+		w.operate(0, "api", "accounts", "resume", first.name)
+		require.Equal(t, []string{second.name}, w.query(`SELECT carrier FROM labels WHERE created_by_key = $1`, o.key))
+		lost = append(lost, o)
+	}
+	charges := w.charges()
+
+	w.moveTo(pgrig.Load(t, w.cluster, "restored", dump))
+	w.operate(0, "api", "recovery", "begin", "--lost-since", lostSince.Format(time.RFC3339))
+	w.restart(current)
+	w.buyAll(lost)
+	require.ElementsMatch(t, charges, w.charges())
+	require.ElementsMatch(t, charges, w.query(`SELECT carrier || ' ' || tracking_no FROM labels`))
+}
+
 // warehouse is an installation with one account each at USPS, UPS and EasyPost.
 type warehouse struct {
 	*site
