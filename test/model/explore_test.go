@@ -87,7 +87,7 @@ func requireSound(t *testing.T, variants []variant) {
 			require.Contains(t, source, "#define "+v.law+" ", "%s has no such law", v.file)
 		}
 	}
-	for _, file := range []string{intent, clock, risk} {
+	for _, file := range []string{intent, clock, risk, recovery} {
 		for _, mistake := range mistakes.FindAllString(read(t, file), -1) {
 			require.True(t, used[file+" "+mistake], "%s: no variant has %s", file, mistake)
 		}

@@ -42,7 +42,7 @@ func TestStepsAreMapped(t *testing.T) {
 			require.Contains(t, inCode, point[1], "%s: no such fault point", row[1])
 		}
 	}
-	for _, file := range []string{intent, clock, risk} {
+	for _, file := range []string{intent, clock, risk, recovery} {
 		for _, step := range inlines.FindAllStringSubmatch(read(t, file), -1) {
 			require.True(t, mapped[step[1]], "%s: the table says nothing of %s", file, step[1])
 		}

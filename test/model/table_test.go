@@ -21,9 +21,10 @@ type variant struct {
 
 // The models.
 const (
-	intent = "intent.pml"
-	clock  = "clock.pml"
-	risk   = "risk.pml"
+	intent   = "intent.pml"
+	clock    = "clock.pml"
+	risk     = "risk.pml"
+	recovery = "recovery.pml"
 )
 
 // What a carrier offers.
@@ -93,6 +94,7 @@ var holds = []variant{
 	{name: "lookup, manual settlement and review reconsidered", file: intent, define: with(byLookup, "PERSON", "RECONSIDER")},
 	{name: "ship anyway", file: risk, define: []string{}},
 	{name: "ship anyway, manual settlement and restore", file: risk, define: []string{"PERSON", "RESTORED"}},
+	{name: "first_sent_at and declarations", file: recovery, define: []string{}},
 	{name: "lookup", file: intent, define: byLookup, workers: 3, heavy: true},
 	{name: "blind", file: intent, define: blind, workers: 3},
 	{name: "blind, manual settlement and voids", file: intent, define: with(blind, "PERSON"), workers: 3},
@@ -158,6 +160,11 @@ var bugs = []variant{
 	{name: "match voided after a settlement", file: risk, define: []string{"PERSON", "BUG_PURSUIT_AFTER_SETTLEMENT"}, law: "PRINTED_IS_KEPT", alone: true},
 	{name: "match voided after a restore", file: risk, define: []string{"RESTORED", "BUG_PURSUIT_AFTER_RESTORE"}, law: "PRINTED_IS_KEPT", alone: true},
 
+	{name: "a future first_sent_at accepted", file: recovery, define: []string{"BUG_FUTURE_TIME_ACCEPTED"}, law: "CHARGED_ONCE"},
+	{name: "no allowance for the caller's clock", file: recovery, define: []string{"BUG_NO_ALLOWANCE_FOR_SKEW"}, law: "CHARGED_ONCE"},
+	{name: "a declaration outweighs an earlier first_sent_at", file: recovery, define: []string{"BUG_DECLARATION_OUTWEIGHS_TIME"}, law: "CHARGED_ONCE"},
+	{name: "manual review not reopened", file: recovery, define: []string{"BUG_REVIEW_NOT_REOPENED"}, law: "CHARGED_ONCE"},
+
 	{name: "quiet period without the lag", file: clock, define: with(byLookup, "BUG_LAG_LEFT_OUT"), law: "CHARGED_ONCE"},
 	{name: "quiet period without the processing time", file: clock, define: with(byLookup, "BUG_PROCESSING_LEFT_OUT"), law: "CHARGED_ONCE"},
 	{name: "quiet period from the claim", file: clock, define: with(byLookup, "BUG_QUIET_PERIOD_FROM_CLAIM"), law: "CHARGED_ONCE"},
@@ -177,4 +184,6 @@ var limits = []variant{
 	{name: "the key's margin is one tick short", file: clock, define: with(keyed, "KEY_MARGIN=7"), law: "CHARGED_ONCE"},
 	{name: "an order lost in a restore is repeated under another key", file: intent, define: with(keyed, "RESTORED", "LIMIT_OTHER_KEY_AFTER_RESTORE"), law: "CHARGED_ONCE", alone: true},
 	{name: "an operator settles while a call is in flight", file: intent, define: with(blind, "PERSON", "LIMIT_PERSON_DOES_NOT_WAIT"), law: "CHARGED_ONCE", alone: true},
+	{name: "repeating is declared finished too early", file: recovery, define: []string{"LIMIT_DECLARED_EARLY"}, law: "CHARGED_ONCE"},
+	{name: "a caller states the time of each retry", file: recovery, define: []string{"LIMIT_TIME_OF_RETRY"}, law: "CHARGED_ONCE"},
 }

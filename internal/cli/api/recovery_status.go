@@ -128,6 +128,6 @@ func printNewOrders(out io.Writer, s outbox.RecoveryStatus) {
 			cmp.Or(d.CallerID, "all callers"), d.Actor, stamp(d.At))
 	}
 	if len(s.Undeclared) > 0 {
-		fmt.Fprintf(out, "Callers with recent orders that have not finished repeating: %s.\n", strings.Join(s.Undeclared, ", "))
+		fmt.Fprintf(out, "These callers have not finished repeating: %s.\n", strings.Join(s.Undeclared, ", "))
 	}
 }

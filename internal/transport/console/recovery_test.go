@@ -27,7 +27,7 @@ func TestRecoveryPageLeadsThroughTheSteps(t *testing.T) {
 	earlier := v.beginRecovery()
 	seen := v.beginRecovery()
 	require.Contains(t, v.get("/").body, `href="/console/recovery"`)
-	v.sees("/recovery", "Start the workers Done", "repeat their orders Now", "Settle the 1 order", "that have not finished: shop.")
+	v.sees("/recovery", "Start the workers Done", "repeat their orders Now", "Settle the 1 order", "have not finished: shop.")
 
 	declare := func(seen, name string) response {
 		return v.post("/recovery/repeated", "seen", seen, "caller", name, "why", "They have resent everything")

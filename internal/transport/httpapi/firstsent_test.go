@@ -27,6 +27,12 @@ func TestFirstSentAt(t *testing.T) {
 		require.Contains(t, got.body, want)
 	}
 
+	statuses, _ := b.batch(t, []string{
+		orderWith("early", "parcel_no", "3", "first_sent_at", in(-time.Hour)).item(),
+		orderWith("future", "parcel_no", "4", "first_sent_at", in(time.Hour)).item(),
+	})
+	require.Equal(t, []int{http.StatusAccepted, http.StatusBadRequest}, statuses)
+
 	accepted := b.post(t, orderWith("stated", "first_sent_at", in(10*time.Second)))
 	require.Equal(t, http.StatusAccepted, accepted.status, accepted.body)
 	b.post(t, orderWith("stated")).requireProblem(t, problem.RequestInProgress)
