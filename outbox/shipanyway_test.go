@@ -176,6 +176,14 @@ func TestShipAnywayHasLimits(t *testing.T) {
 		b.carrier.findErr = nil
 		require.Equal(t, Pending, b.step().State, "the review ends with its cause")
 	})
+	t.Run("LostWithARestore", func(t *testing.T) {
+		t.Parallel()
+		b := setupShipAnyway(t, 10000)
+		require.NoError(t, b.box.BeginRecovery(t.Context(), Recovery{LostSince: time.Now(), Actor: "ops", Why: "restored"}))
+		require.NoError(t, b.work(b.id))
+		require.Equal(t, SettledByPerson, b.searchAMinute().SettledBy)
+		require.Zero(t, b.count(`SELECT count(*) FROM risked_calls`))
+	})
 	t.Run("Restore", func(t *testing.T) {
 		t.Parallel()
 		b := setupShipAnyway(t, 10000, soldButLost())

@@ -64,7 +64,7 @@ func reaches(class simserver.Mode, event string) bool {
 	switch event {
 	case "look_up", "record":
 		return class == simserver.Lookup
-	case "settle":
+	case "settle", "reconsider":
 		return class == simserver.Blind
 	case "revise", "void":
 		return class != simserver.Blind
@@ -94,12 +94,14 @@ func dieAt(t *testing.T, class simserver.Mode, event, point string) {
 		dieOverLabel(s, event, point)
 	case "settle":
 		dieInSettling(s, point)
+	case "reconsider":
+		dieInReconsidering(s, point)
 	default:
 		dieInWorker(s, event, point)
 	}
 	got := requireTruth(s)
 	want := ended{purchased: 1}
-	if class == simserver.Blind && event != "settle" {
+	if class == simserver.Blind && event != "settle" && event != "reconsider" {
 		want = ended{inDoubt: 1}
 	}
 	require.Equal(t, want, got)
@@ -198,6 +200,22 @@ func dieOverLabel(s *stack, event, point string) {
 		require.NoError(s.t, void())
 	}
 	s.awaitCount(1, `SELECT count(*) FROM labels WHERE void_state = 'voided'`)
+}
+
+// dieInReconsidering gives lookups to a blind account whose order needs manual review, which ends that review.
+func dieInReconsidering(s *stack, point string) {
+	s.t.Helper()
+	s.startAPI()
+	blind := s.startWorker()
+	_, err := s.post(s.t.Context(), s.api(), orderOf(1))
+	require.NoError(s.t, err)
+	s.awaitSettled()
+	blind.kill()
+	require.NoError(s.t, s.carrier.sim.SetFaults(simserver.Faults{Mode: simserver.Lookup}))
+	s.env = append(s.env, "WAYBILL_CARRIERS="+writeCarriers(s.t, s.carrier.url, simserver.Lookup, time.Second))
+	s.broken(point, 1, s.startWorker).requireKilled()
+	s.startWorker()
+	s.awaitCount(1, `SELECT count(*) FROM labels`)
 }
 
 func dieInSettling(s *stack, point string) {

@@ -780,7 +780,7 @@ var table = []mutant{
 	{
 		"an order is shipped anyway after a restore", "outbox/internal/machine/risk.go",
 		one(` && !s.Restored && `, ` && `),
-		"./outbox", "TestShipAnywayHasLimits/Restore",
+		"./outbox", "TestShipAnywayHasLimits/LostWithARestore",
 		"its label may be on a parcel",
 	},
 	{
@@ -792,7 +792,7 @@ var table = []mutant{
 	{
 		"a recovery delivers one of two labels", "outbox/internal/machine/search.go",
 		one(` || s.SoldTwice`, ``),
-		"./outbox", "TestRestoreNeverDeliversTheLabelThatWasGivenUp/BlindAlternative",
+		"./outbox", "TestRestoreNeverDeliversTheLabelThatWasGivenUp/BlindAlternative/LostEntirely",
 		"the caller would get a label that is not on the parcel",
 	},
 	{
