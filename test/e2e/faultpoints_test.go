@@ -213,7 +213,8 @@ func dieInReconsidering(s *stack, point string) {
 	blind.kill()
 	require.NoError(s.t, s.carrier.sim.SetFaults(simserver.Faults{Mode: simserver.Lookup}))
 	s.env = append(s.env, "WAYBILL_CARRIERS="+writeCarriers(s.t, s.carrier.url, simserver.Lookup, time.Second))
-	s.broken(point, 1, s.startWorker).requireKilled()
+	// The worker may die before it says that it is ready.
+	s.broken(point, 1, func() *process { return start(s.t, s.envOf("worker"), "worker") }).requireKilled()
 	s.startWorker()
 	s.awaitCount(1, `SELECT count(*) FROM labels`)
 }
