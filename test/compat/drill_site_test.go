@@ -45,7 +45,7 @@ func newSite(t *testing.T, s3 *seaweed.Server, tree string) *site {
 		s3: s3, prefix: strings.ReplaceAll(t.Name(), "/", "-"), events: new(atomic.Int64), sums: map[order][32]byte{},
 	}
 	s.stack = newStackOn(t, s.cluster.URL("postgres"), tree, s.carriers("a", ""),
-		"WAYBILL_LEASE=4s", "WAYBILL_CARRIER_TIMEOUT=3s", "WAYBILL_DOCUMENT_STORE="+s.store(s.prefix),
+		"WAYBILL_DOCUMENT_STORE="+s.store(s.prefix),
 		"AWS_ACCESS_KEY_ID="+seaweed.AccessKey, "AWS_SECRET_ACCESS_KEY="+seaweed.SecretKey)
 	endpoint := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { s.events.Add(1) }))
 	t.Cleanup(endpoint.Close)
