@@ -1,6 +1,9 @@
 package carrier
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // MaxPieces is the largest number of pieces in one shipment. FedEx processes larger ones asynchronously.
 const MaxPieces = 40
@@ -96,4 +99,9 @@ type ParcelRef struct {
 	// PieceID is [LabelPiece.ID], or empty for an ordinary label.
 	PieceID    string
 	TrackingNo string
+
+	// SoldAt is the earliest time at which the label may have been sold, and ShipDate is its ship date as YYYY-MM-DD.
+	// Tracking uses them to tell the parcel from an earlier one with the same number. Both may be unset.
+	SoldAt   time.Time `json:",omitzero"`
+	ShipDate string    `json:",omitzero"`
 }
