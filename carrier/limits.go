@@ -49,6 +49,10 @@ type Limits struct {
 	// LabelSizes lists the sizes offered as PDF. Other formats are always 4x6.
 	LabelSizes []string
 
+	// NeedsLabelSize is true if the carrier's own default is not 4x6. An order without a size is then stored with 4x6.
+	// The adapter must not add the size itself, because that would change the request of an order that is in flight.
+	NeedsLabelSize bool
+
 	// Packaging lists the packaging codes. If it is empty, any code is passed on.
 	Packaging []string
 

@@ -33,6 +33,7 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 	l.Currency, l.Services, l.ServicePattern = a.cfg.Currency, a.cfg.Services, servicePattern
 	l.Features, l.LabelSizes, l.Address.Email = features, []string{"4x6", "letter"}, 50
 	l.QuotesByPostalCode = true
+	l.NeedsLabelSize = true // EasyPost's defaults are letter size for PDF, and 4 by 5 inches for ZPL.
 	for prefix, services := range commonServices {
 		if len(l.Services) == 0 && strings.HasPrefix(a.cfg.Carrier, prefix) {
 			l.CommonServices = services

@@ -82,6 +82,9 @@ func (d Defaults) fill(s *carrier.Shipment, l *carrier.Limits, orderID string, n
 	if c := s.Customs; c != nil && c.InvoiceNo == "" && limits.Fits(orderID, l.Customs.InvoiceNo) {
 		c.InvoiceNo = orderID
 	}
+	if l.NeedsLabelSize {
+		s.LabelSize = cmp.Or(s.LabelSize, "4x6")
+	}
 	s.TimeZone = cmp.Or(d.TimeZone, geo.TimeZone(s.ShipFrom))
 	if s.ShipDate == "" && l.Offers(carrier.FeatureShipDate) {
 		s.ShipDate = d.Schedule.Next(calendar.In(now, s.TimeZone), s.ShipFrom.Country, l)
