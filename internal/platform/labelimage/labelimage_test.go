@@ -1,0 +1,86 @@
+package labelimage
+
+import (
+	"bytes"
+	"image"
+	"image/color"
+	"image/draw"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"go.uber.org/goleak"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func paper(width, height int, ink ...image.Rectangle) *image.Gray {
+	img := &image.Gray{Pix: bytes.Repeat([]byte{white}, width*height), Stride: width, Rect: image.Rect(0, 0, width, height)}
+	for _, r := range ink {
+		draw.Draw(img, r, image.Black, image.Point{}, draw.Src)
+	}
+	return img
+}
+
+// strokes returns a row of vertical strokes. Short ones resemble a line of text, and long ones a barcode.
+func strokes(top, height int) (ink []image.Rectangle) {
+	for i := range 40 {
+		ink = append(ink, image.Rect(50+9*i, top, 53+9*i, top+height))
+	}
+	return ink
+}
+
+func TestCropKeepsEveryPixelInPlace(t *testing.T) {
+	t.Parallel()
+	for size, want := range map[image.Point]image.Point{
+		{800, 1400}: {800, 1200}, {812, 1624}: {812, 1218}, {1200, 2100}: {1200, 1800}, {1200, 1800}: {1200, 1800},
+		{1181, 1772}: {1200, 1800}, {800, 1180}: {800, 1200}, {384, 576}: {384, 576},
+	} {
+		require.True(t, bytes.Equal(paper(want.X, want.Y, strokes(300, 200)...).Pix, Crop(paper(size.X, size.Y, strokes(300, 200)...)).Pix), size)
+	}
+	require.Equal(t, image.Pt(800, 1400), Crop(paper(800, 1400, image.Rect(5, 1200, 6, 1201))).Rect.Size(), "ink below six inches")
+}
+
+func TestCropRefusesOtherShapes(t *testing.T) {
+	t.Parallel()
+	for name, size := range map[string]image.Point{"letter": {816, 1056}, "A4": {794, 1123}, "3 by 7 inches": {900, 2100}, "empty": {}} {
+		require.Nil(t, Crop(paper(size.X, size.Y)), name)
+	}
+}
+
+func TestTextBelowSixInchesContinuesOnASecondPage(t *testing.T) {
+	t.Parallel()
+	barcode, frame := strokes(800, 200), []image.Rectangle{image.Rect(0, 1190, 2, 1400), image.Rect(798, 1190, 800, 1400)}
+	for name, tt := range map[string]struct{ ink, second []image.Rectangle }{
+		"below the line":  {strokes(1300, 14), strokes(120, 14)},
+		"across the line": {strokes(1195, 14), strokes(20, 14)},
+	} {
+		pages := Pages(paper(800, 1400, append(tt.ink, barcode...)...))
+		require.Len(t, pages, 2, name)
+		require.True(t, bytes.Equal(paper(800, 1200, barcode...).Pix, pages[0].Pix), name)
+		require.True(t, bytes.Equal(paper(800, 1200, tt.second...).Pix, pages[1].Pix), name)
+	}
+	require.Len(t, Pages(paper(800, 1400, frame...)), 2)
+}
+
+func TestABarcodeIsNeverCutOrMoved(t *testing.T) {
+	t.Parallel()
+	require.Nil(t, Pages(paper(800, 1600, strokes(1030, 180)...)))
+	require.Nil(t, Pages(paper(800, 1600, strokes(1300, 200)...)))
+	require.Nil(t, Pages(paper(800, 2600, strokes(2500, 14)...)), "ink beyond the second page")
+}
+
+func TestUprightTurnsClockwise(t *testing.T) {
+	t.Parallel()
+	require.Equal(t, paper(2, 3, image.Rect(1, 0, 2, 1)), Upright(paper(3, 2, image.Rect(0, 0, 1, 1))))
+}
+
+func TestTransparentPixelsAreWhite(t *testing.T) {
+	t.Parallel()
+	full := image.NewNRGBA(image.Rect(0, 0, 1, 3))
+	full.Set(0, 1, color.Black)
+	full.Set(0, 2, color.White)
+	paletted := image.NewPaletted(full.Rect, color.Palette{color.Transparent, color.Black, color.White})
+	paletted.Pix = []byte{0, 1, 2}
+	require.Equal(t, []byte{255, 0, 255}, Upright(full).Pix)
+	require.Equal(t, []byte{255, 0, 255}, Upright(paletted).Pix)
+}
