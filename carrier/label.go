@@ -40,7 +40,7 @@ type Label struct {
 	// label has an ID, may lack a tracking number, and must be voided to get the money back.
 	Failure string
 
-	// Forms are the customs documents that are not part of Document.
+	// Forms are all documents of the shipment that are not part of Document or of a piece's document.
 	Forms []Form
 
 	// Pieces lists all pieces of a multi-piece shipment in order, and is empty for other labels. TrackingNo and
@@ -63,6 +63,10 @@ const (
 	// WarningFormsNotRecovered means that the label was recovered after a lost response, but that a form
 	// came only with that response.
 	WarningFormsNotRecovered = "forms_not_recovered"
+
+	// WarningUnknownDocument means that one of the label's forms is not [Form.Known]. The form is stored, and a person
+	// should check whether it must go with the parcel. Waybill sets this warning if the adapter has set no other.
+	WarningUnknownDocument = "unknown_document"
 )
 
 // Format is the file format of a label's document.
@@ -73,6 +77,14 @@ const (
 	PDF Format = "pdf"
 	PNG Format = "png"
 	ZPL Format = "zpl"
+)
+
+// The formats that only a form can have.
+const (
+	HTML Format = "html"
+
+	// Binary is any format that Waybill does not recognise.
+	Binary Format = "bin"
 )
 
 // ContentType is the media type under which a document of this format is served.

@@ -13,14 +13,25 @@ type form struct {
 	URL  string `json:"form_url"`
 }
 
-func (f form) kind() string {
-	if f.Type == "commercial_invoice" {
-		return carrier.CommercialInvoice
-	}
-	return carrier.CustomsForm
+// formTypes describes EasyPost's forms. EasyPost states no number of copies, but UPS needs two of its report.
+var formTypes = map[string]carrier.Form{
+	"commercial_invoice":          {Kind: carrier.CommercialInvoice},
+	"cn22":                        {Kind: carrier.CustomsForm},
+	"nafta_certificate_of_origin": {Kind: carrier.CustomsForm},
+	"high_value_report":           {Kind: carrier.HighValueReport, Copies: 2},
+	"return_packing_slip":         {Kind: carrier.PackingSlip},
 }
 
-// linkedForms returns the forms that can be downloaded as PDF. The others are QR codes.
+// describe returns the form without its document.
+func (f form) describe() carrier.Form {
+	if known, ok := formTypes[f.Type]; ok {
+		return known
+	}
+	return carrier.Form{Kind: carrier.UnknownForm}
+}
+
+// linkedForms returns the forms to print. A QR code is not one: a customer shows it on a phone instead of a label, and
+// EasyPost makes it only on a separate request.
 func (s shipment) linkedForms() []form {
 	return slices.DeleteFunc(slices.Clone(s.Forms), func(f form) bool { return f.URL == "" || strings.HasSuffix(f.Type, "qr_code") })
 }
@@ -33,11 +44,13 @@ func (a *Adapter) Forms(ctx context.Context, r carrier.DocumentRequest) ([]carri
 	}
 	var forms []carrier.Form
 	for _, f := range linked {
-		d, err := a.client.Download(ctx, f.URL, a.cfg.DocumentHosts, carrier.PDF)
+		d, err := a.client.DownloadForm(ctx, f.URL, a.cfg.DocumentHosts)
 		if err != nil {
 			return nil, err
 		}
-		forms = append(forms, carrier.Form{Kind: f.kind(), Document: d})
+		described := f.describe()
+		described.Document = d
+		forms = append(forms, described)
 	}
 	return forms, nil
 }

@@ -108,7 +108,7 @@ func (s shipment) label() carrier.Label {
 		Delivery:   s.SelectedRate.delivery(),
 	}
 	for _, f := range s.linkedForms() {
-		l.Forms = append(l.Forms, carrier.Form{Kind: f.kind()})
+		l.Forms = append(l.Forms, f.describe())
 	}
 	if grams, err := units.Ounce.ToMetric(string(s.Parcel.Weight)); err == nil {
 		l.WeightG, l.WeightStepG = grams, units.Ounce.Step(decimals)

@@ -135,7 +135,7 @@ func (a *Adapter) orderLabel(o pieceOrder) carrier.Label {
 		}
 	}
 	for _, f := range o.linkedForms() {
-		l.Forms = append(l.Forms, carrier.Form{Kind: f.kind()})
+		l.Forms = append(l.Forms, f.describe())
 	}
 	l.WeightG, l.WeightStepG = o.weight()
 	return l

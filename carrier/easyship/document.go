@@ -1,6 +1,7 @@
 package easyship
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,7 +11,7 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// document is one file of a shipment. Those of other categories are packing slips and invoices.
+// document is one of a shipment's documents. It has either a file for each page, or a link.
 type document struct {
 	Category carrierhttp.Lenient[string]               `json:"category"`
 	Base64   carrierhttp.Lenient[[]carrierhttp.Base64] `json:"base64_encoded_strings"`
@@ -19,20 +20,45 @@ type document struct {
 
 const labelCategory = "label"
 
+// kinds maps Easyship's other categories to kinds of forms.
+var kinds = map[string]string{"commercial_invoice": carrier.CommercialInvoice, "packing_slip": carrier.PackingSlip}
+
 func (d document) isLabel() bool { return d.Category.Value == labelCategory || d.Category.Value == "" }
+
+func (d document) kind() string { return cmp.Or(kinds[d.Category.Value], carrier.UnknownForm) }
+
+func (d document) isLinkedForm() bool {
+	return !d.isLabel() && len(d.Base64.Value) == 0 && d.URL.Value != ""
+}
 
 type documents = carrierhttp.Lenient[[]carrierhttp.Lenient[document]]
 
-// readDocuments returns the first label that could be printed, and the empty document if none could.
-func readDocuments(format carrier.Format, list documents) carrier.Document {
+// readDocuments returns the files that the response contains. The label is the first page that is readable in the
+// ordered format, and is empty if there is none.
+func readDocuments(format carrier.Format, list documents) (parcel carrierhttp.Parcel) {
 	for _, entry := range list.Value {
 		for _, content := range entry.Value.Base64.Value {
-			if d := carrierhttp.DocumentOf(format, content); entry.Value.isLabel() && len(d.Content) > 0 {
-				return d
+			switch d := entry.Value; {
+			case !d.isLabel():
+				parcel.Forms = carrierhttp.AddForm(parcel.Forms, d.kind(), carrierhttp.Detect(content), 1)
+			case len(parcel.Label.Content) == 0:
+				parcel.Label = carrierhttp.CropLabel(carrierhttp.DocumentOf(format, content))
+			default:
+				parcel.AddLabel(carrierhttp.Detect(content), 1)
 			}
 		}
 	}
-	return carrier.Document{}
+	return parcel
+}
+
+// linkedForms returns the forms that must be downloaded, without their documents.
+func linkedForms(list documents) (forms []carrier.Form) {
+	for _, entry := range list.Value {
+		if entry.Value.isLinkedForm() {
+			forms = append(forms, carrier.Form{Kind: entry.Value.kind()})
+		}
+	}
+	return forms
 }
 
 // Document implements [carrier.Documents]: it reads the shipment again, and fetches the label if that
@@ -42,7 +68,7 @@ func (a *Adapter) Document(ctx context.Context, r carrier.DocumentRequest) (carr
 	if err != nil {
 		return carrier.Document{}, fmt.Errorf("fetching the document: %w", err)
 	}
-	if d := readDocuments(r.Format, s.Documents); len(d.Content) > 0 {
+	if d := readDocuments(r.Format, s.Documents).Label; len(d.Content) > 0 {
 		return d, nil
 	}
 	for _, entry := range s.Documents.Value {
@@ -51,6 +77,26 @@ func (a *Adapter) Document(ctx context.Context, r carrier.DocumentRequest) (carr
 		}
 	}
 	return carrier.Document{}, fmt.Errorf("fetching the document: the shipment has none of format %s", r.Format)
+}
+
+// Forms implements [carrier.FormFetcher].
+func (a *Adapter) Forms(ctx context.Context, r carrier.DocumentRequest) ([]carrier.Form, error) {
+	s, err := a.get(ctx, r.LabelID)
+	if err != nil {
+		return nil, fmt.Errorf("fetching the forms: %w", err)
+	}
+	forms := readDocuments(r.Format, s.Documents).Forms
+	for _, entry := range s.Documents.Value {
+		if !entry.Value.isLinkedForm() {
+			continue
+		}
+		d, err := a.client.DownloadForm(ctx, entry.Value.URL.Value, a.cfg.DocumentHosts)
+		if err != nil {
+			return nil, err
+		}
+		forms = carrierhttp.AddForm(forms, entry.Value.kind(), d, 1)
+	}
+	return forms, nil
 }
 
 // get reads one shipment.

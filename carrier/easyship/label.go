@@ -138,6 +138,7 @@ func (a *Adapter) label(s shipment, format carrier.Format) (carrier.Label, error
 	if err != nil {
 		return carrier.Label{}, err
 	}
+	parcel := readDocuments(format, s.Documents)
 	l := carrier.Label{
 		ID:          s.ID,
 		Reference:   s.Order.Number,
@@ -145,7 +146,8 @@ func (a *Adapter) label(s shipment, format carrier.Format) (carrier.Label, error
 		WeightG:     weight,
 		WeightStepG: weightStepG,
 		Cost:        cost,
-		Document:    readDocuments(format, s.Documents),
+		Document:    parcel.Label,
+		Forms:       append(parcel.Forms, linkedForms(s.Documents)...),
 		Voided:      s.cancelled(),
 		Test:        a.Sandbox(),
 		Delivery:    s.delivery(),

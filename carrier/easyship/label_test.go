@@ -81,6 +81,7 @@ func TestJudgeSuccess(t *testing.T) {
 func TestLabelOfAnAnswer(t *testing.T) {
 	t.Parallel()
 	require.Equal(t, carrier.Label{
+		Forms:       []carrier.Form{{Kind: carrier.PackingSlip, Document: carrier.Document{Format: carrier.PDF, Content: []byte("%PDF-1")}, Copies: 1}},
 		ID:          "ESUS222372744",
 		TrackingNo:  "9405509104250026972189",
 		Reference:   "REF1",

@@ -134,17 +134,23 @@ func (w wireAnswer) label(p carrier.Purchase, currency string) (carrier.Label, e
 	shipment := w.Output.Shipments[0]
 	slices.SortStableFunc(shipment.Pieces, func(a, b wirePiece) int { return cmp.Compare(a.Sequence, b.Sequence) })
 	piece := shipment.Pieces[0]
+	parcels := make([]carrierhttp.Parcel, len(shipment.Pieces))
+	var forms []carrier.Form
+	for i, each := range shipment.Pieces {
+		parcels[i] = readParcel(p.Shipment.Format, each.Documents)
+		forms = append(forms, parcels[i].Forms...)
+	}
 	l := carrier.Label{
 		TrackingNo: cmp.Or(piece.TrackingNo, shipment.Master),
 		Reference:  cmp.Or(w.Reference, p.Reference), // The echo is known only second-hand, so it may be absent.
 		Service:    cmp.Or(shipment.Service, p.Shipment.Service),
-		Forms:      readForms(shipment.Documents),
-		Document:   readDocuments(p.Shipment.Format, piece.Documents),
+		Forms:      append(forms, readForms(shipment.Documents)...),
+		Document:   parcels[0].Label,
 		Delivery:   shipment.Detail.Operational.Value.delivery(),
 	}
 	l.ID = l.TrackingNo
 	if p.Shipment.Pieces != nil {
-		l.Pieces = readPieces(shipment.Pieces, p.Shipment.Format)
+		l.Pieces = readPieces(shipment.Pieces, parcels)
 	}
 	cost, err := shipment.price(currency, p.Shipment.PieceCount())
 	l.Cost, l.CostUnknown = cost, cost.Cents == 0

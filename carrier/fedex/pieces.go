@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
 	"waybill/carrier/internal/limits"
 )
 
@@ -60,10 +61,10 @@ func totalInsured(s carrier.Shipment) (total *carrier.Amount) {
 }
 
 // readPieces leaves out the pieces that FedEx has not made.
-func readPieces(wire []wirePiece, format carrier.Format) (pieces []carrier.LabelPiece) {
-	for _, p := range wire {
+func readPieces(wire []wirePiece, parcels []carrierhttp.Parcel) (pieces []carrier.LabelPiece) {
+	for i, p := range wire {
 		if trackingPattern.MatchString(p.TrackingNo) && (p.Successful == nil || *p.Successful) {
-			pieces = append(pieces, carrier.LabelPiece{TrackingNo: p.TrackingNo, Document: readDocuments(format, p.Documents)})
+			pieces = append(pieces, carrier.LabelPiece{TrackingNo: p.TrackingNo, Document: parcels[i].Label})
 		}
 	}
 	return pieces

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
@@ -49,14 +50,35 @@ func (w wireLabel) address(format carrier.Format) string {
 	return addresses[format]
 }
 
-// Forms implements [carrier.FormFetcher]. ShipEngine joins a label's forms into one PDF.
+// Forms implements [carrier.FormFetcher].
 func (a *Adapter) Forms(ctx context.Context, r carrier.DocumentRequest) ([]carrier.Form, error) {
 	w, err := a.getLabel(ctx, r)
-	if err != nil || w.FormDownload.Href == "" {
+	if err != nil {
 		return nil, err
 	}
-	d, err := a.client.Download(ctx, w.FormDownload.Href, a.cfg.DocumentHosts, carrier.PDF)
-	return carrierhttp.Forms(carrier.CustomsForm, d), err
+	var forms []carrier.Form
+	for _, link := range w.formLinks() {
+		d, err := a.client.DownloadForm(ctx, link, a.cfg.DocumentHosts)
+		if err != nil {
+			return nil, err
+		}
+		forms = carrierhttp.AddForm(forms, carrier.CustomsForm, d, 1)
+	}
+	return forms, nil
+}
+
+// formLinks returns the links to the customs forms of the label and of its packages.
+func (w wireLabel) formLinks() (links []string) {
+	add := func(link string) {
+		if link != "" && !slices.Contains(links, link) {
+			links = append(links, link)
+		}
+	}
+	add(w.FormDownload.Href)
+	for _, p := range w.packages() {
+		add(p.FormDownload.Href)
+	}
+	return links
 }
 
 func (a *Adapter) getLabel(ctx context.Context, r carrier.DocumentRequest) (wireLabel, error) {

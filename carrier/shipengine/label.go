@@ -173,8 +173,8 @@ func (w wireLabel) label(reference string) carrier.Label {
 		CostUnknown: cost.Cents == 0, // stated for labels that are billed later, or to another party
 		Voided:      w.Voided || w.Status == statusVoided,
 	}
-	if w.FormDownload.Href != "" {
-		l.Forms = []carrier.Form{{Kind: carrier.CustomsForm}}
+	for range w.formLinks() {
+		l.Forms = append(l.Forms, carrier.Form{Kind: carrier.CustomsForm})
 	}
 	if l.WeightG != 0 {
 		l.WeightStepG = units.Ounce.Step(decimals) * int64(len(w.Packages))

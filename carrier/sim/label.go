@@ -94,7 +94,7 @@ func (w wireLabel) valid() bool {
 // label translates a label that is valid.
 func (w wireLabel) label() carrier.Label {
 	return carrier.Label{
-		Forms:      carrierhttp.Forms(carrier.CommercialInvoice, readDocument(w.Invoice)),
+		Forms:      carrierhttp.AddForm(nil, carrier.CommercialInvoice, readDocument(w.Invoice), 1),
 		ID:         w.LabelID,
 		TrackingNo: w.TrackingNo,
 		Reference:  w.Reference,

@@ -42,8 +42,6 @@ type shipResponse struct {
 		} `json:"ShipmentCharges"`
 		Negotiated negotiatedCharges `json:"NegotiatedRateCharges"`
 		Packages   list[shipPackage] `json:"PackageResults"`
-
-		responseForms
 	} `json:"ShipmentResults"`
 }
 
@@ -65,7 +63,7 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 		return r
 	}
 	w, limit := body.Shipment, p.Shipment.MaxCostCents
-	r.Label = a.label(p, w)
+	r.Label = a.label(p, w, readForms(answer.Body))
 	piecesCode, piecesMessage := carrierhttp.ComparePieces(*r.Label, p.Shipment, maskedNumber)
 	switch {
 	case w.Response.Status.Code != "1" || len(w.Results.Packages) > p.Shipment.PieceCount():
@@ -87,8 +85,8 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 }
 
 // label uses the tracking number as the id: a shipment's number is that of its first package.
-func (a *Adapter) label(p carrier.Purchase, w shipResponse) *carrier.Label {
-	pieces := readPieces(w.Results.Packages, p.Shipment)
+func (a *Adapter) label(p carrier.Purchase, w shipResponse, forms []carrier.Form) *carrier.Label {
+	pieces, auxiliary := readPieces(w.Results.Packages, p.Shipment)
 	first := pieces[0]
 	if p.Shipment.Pieces == nil {
 		pieces = nil
@@ -102,6 +100,6 @@ func (a *Adapter) label(p carrier.Purchase, w shipResponse) *carrier.Label {
 	return &carrier.Label{
 		ID: first.TrackingNo, TrackingNo: first.TrackingNo, Reference: cmp.Or(carrier.Sanitise(clean(reference)), p.Reference),
 		Service: p.Shipment.Service, Cost: cost, CostUnknown: !priced,
-		Document: first.Document, Pieces: pieces, Forms: w.Results.forms(),
+		Document: first.Document, Pieces: pieces, Forms: append(auxiliary, forms...),
 	}
 }

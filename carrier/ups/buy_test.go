@@ -1,8 +1,11 @@
 package ups
 
 import (
+	"bytes"
 	"image"
 	"image/color"
+	"image/gif"
+	"image/png"
 	"net/http"
 	"strings"
 	"testing"
@@ -47,16 +50,27 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-func TestUpright(t *testing.T) {
+func TestLabelsKeep200DotsPerInch(t *testing.T) {
 	t.Parallel()
-	src := image.NewPaletted(image.Rect(0, 0, 140, 80), color.Palette{color.White, color.Black})
-	src.SetColorIndex(0, 79, 1)
-	page := upright(src)
-	require.Equal(t, image.Rect(0, 0, 80, 120), page.Rect)
-	require.Zero(t, page.GrayAt(0, 0).Y, "the bottom left corner becomes the top left")
+	src := image.NewPaletted(image.Rect(0, 0, 1400, 800), color.Palette{color.White, color.Black})
+	convert := func() (image.Image, string) {
+		var file bytes.Buffer
+		require.NoError(t, gif.Encode(&file, src, nil))
+		img, err := png.Decode(bytes.NewReader(convertGIF(file.Bytes(), carrier.PNG)))
+		require.NoError(t, err)
+		return img, string(convertGIF(file.Bytes(), carrier.PDF))
+	}
+	src.SetColorIndex(0, 799, 1)
+	img, pdf := convert()
+	require.Equal(t, image.Rect(0, 0, 800, 1200), img.Bounds())
+	require.Equal(t, color.Gray{}, img.At(0, 0), "the bottom left corner becomes the top left")
+	require.Equal(t, 1, strings.Count(pdf, "/MediaBox"))
 
-	src.SetColorIndex(134, 0, 1)
-	require.Equal(t, image.Rect(0, 0, 90, 135), upright(src).Rect, "ink below six inches is kept")
+	src.SetColorIndex(1392, 0, 1)
+	img, pdf = convert()
+	require.Equal(t, image.Rect(0, 0, 800, 1400), img.Bounds(), "ink below six inches is kept")
+	require.Equal(t, 2, strings.Count(pdf, "/MediaBox [0 0 288 432]"))
+	require.Equal(t, 2, strings.Count(pdf, "/Width 800 /Height 1200"))
 }
 
 func FuzzAnswer(f *testing.F) {

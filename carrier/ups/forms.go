@@ -1,62 +1,73 @@
 package ups
 
 import (
-	"bytes"
-	"encoding/json/jsontext"
-	"encoding/json/v2"
+	"cmp"
+	"encoding/base64"
 	"slices"
+
+	"github.com/tidwall/gjson"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
 )
 
-const (
-	// highValueReport is the kind of the form that UPS returns for a declared value above $999. A claim
-	// needs a copy that the driver has signed.
-	highValueReport = "high_value_report"
+// highValueCents is the declared value above which UPS returns a high-value report.
+const highValueCents = 999_00
 
-	// html is the format of that report for a GIF label.
-	html carrier.Format = "html"
-
-	highValueCents = 999_00
-)
-
-// responseForms are the fields of a purchase or a recovery that hold forms. They are decoded
-// separately, because a label with an unreadable form is still bought.
-type responseForms struct {
-	Invoice      jsontext.Value `json:"Form"`
-	Reports      jsontext.Value `json:"ControlLogReceipt"`
-	ReturnReport jsontext.Value `json:"HighValueReport"`
+// formKinds maps the fields of a purchase or a recovery to the kind of the forms within them.
+var formKinds = map[string]string{
+	"Form":              carrier.CommercialInvoice,
+	"ControlLogReceipt": carrier.HighValueReport,
+	"HighValueReport":   carrier.HighValueReport,
+	"ShippingReceipt":   carrier.Receipt,
+	"Receipt":           carrier.Receipt,
 }
 
-type formImage struct {
-	Format  wireCode           `json:"ImageFormat"`
-	Content carrierhttp.Base64 `json:"GraphicImage"`
-}
+// fileFields are the names of the fields that hold a file, or a list of files, in base64.
+var fileFields = []string{"GraphicImage", "DGPaperImage", "PalletLabel"}
 
-func (f responseForms) forms() []carrier.Form {
-	var invoice, returnReport struct {
-		Image formImage `json:"Image"`
-	}
-	var reports list[formImage]
-	_, _, _ = json.Unmarshal(f.Invoice, &invoice), json.Unmarshal(f.ReturnReport, &returnReport), json.Unmarshal(f.Reports, &reports)
-	forms := carrierhttp.Forms(carrier.CommercialInvoice, carrierhttp.DocumentOf(carrier.PDF, invoice.Image.Content))
-	for _, report := range append(reports, returnReport.Image) {
-		forms = append(forms, carrierhttp.Forms(highValueReport, report.document())...)
-	}
-	return slices.CompactFunc(forms, func(a, b carrier.Form) bool { return bytes.Equal(a.Document.Content, b.Document.Content) })
-}
-
-func (i formImage) document() carrier.Document {
-	for _, format := range []carrier.Format{carrier.PDF, carrier.ZPL} {
-		if d := carrierhttp.DocumentOf(format, i.Content); len(d.Content) > 0 {
-			return d
+// readForms returns every file in a response except the packages' labels, with the invoice first. It searches the
+// whole response, so that a document in a field that UPS adds later is kept too. It cannot fail, because a label
+// with an unreadable form is still bought.
+func readForms(response []byte) (forms []carrier.Form) {
+	var search func(v gjson.Result, field, kind string)
+	search = func(v gjson.Result, field, kind string) {
+		switch {
+		case field == "ShippingLabel" || field == "LabelImage":
+		case v.Type == gjson.JSON:
+			v.ForEach(func(key, inner gjson.Result) bool {
+				name := cmp.Or(key.Str, field) // The elements of a list have no name of their own.
+				search(inner, name, cmp.Or(formKinds[name], kind))
+				return true
+			})
+		case slices.Contains(fileFields, field), field == "HTMLImage" && kind == carrier.Receipt:
+			if content, err := base64.StdEncoding.DecodeString(v.Str); err == nil {
+				forms = carrierhttp.AddForm(forms, kind, formDocument(kind, content), formCopies(kind))
+			}
 		}
 	}
-	if clean(i.Format.Code) == "HTML" {
-		return carrier.Document{Format: html, Content: i.Content}
+	search(gjson.ParseBytes(response), "", carrier.UnknownForm)
+	slices.SortStableFunc(forms, func(a, b carrier.Form) int { return cmp.Compare(a.Kind, b.Kind) })
+	return forms
+}
+
+// formDocument also recognises HTML that does not begin with a tag, because reports and receipts are HTML unless they are
+// PDF or ZPL.
+func formDocument(kind string, content []byte) carrier.Document {
+	d := carrierhttp.Detect(content)
+	if d.Format == carrier.Binary && (kind == carrier.HighValueReport || kind == carrier.Receipt) {
+		d.Format = carrier.HTML
 	}
-	return carrier.Document{}
+	return d
+}
+
+// formCopies is 2 for a high-value report: the driver keeps one copy and signs the other. An invoice's PDF already
+// contains its three copies.
+func formCopies(kind string) int {
+	if kind == carrier.HighValueReport {
+		return 2
+	}
+	return 1
 }
 
 // flagMissingForms sets a warning on the recovered labels that lack a form which the purchase returns.
@@ -68,7 +79,7 @@ func flagMissingForms(s carrier.Shipment, labels []carrier.Label) []carrier.Labe
 		lacks := func(kind string) bool {
 			return !slices.ContainsFunc(l.Forms, func(f carrier.Form) bool { return f.Kind == kind })
 		}
-		if !l.Voided && (s.Customs != nil && lacks(carrier.CommercialInvoice) || highValue && lacks(highValueReport)) {
+		if !l.Voided && (s.Customs != nil && lacks(carrier.CommercialInvoice) || highValue && lacks(carrier.HighValueReport)) {
 			labels[i].Warning = carrier.WarningFormsNotRecovered
 		}
 	}

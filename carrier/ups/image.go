@@ -2,71 +2,58 @@ package ups
 
 import (
 	"bytes"
+	"cmp"
 	"image"
-	"image/color"
 	"image/gif"
-	"image/png"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
 	"waybill/carrier/internal/pdf"
+	"waybill/internal/platform/labelimage"
 )
 
-// maxImageSide bounds the memory that decoding takes. A label is 1400 by 800 pixels.
-const maxImageSide = 4000
+// wireImage is the label of one package. Its HTMLImage and PDF417 are not read, because they are not documents of
+// their own: the first is a web page that shows the same image, and the second is a bare barcode.
+type wireImage struct {
+	Content carrierhttp.Base64 `json:"GraphicImage"`
 
-// document returns the label in the requested format, or the empty document if it is unreadable.
-func (w wireImage) document(format carrier.Format) carrier.Document {
-	content := w.Content
+	// Parts continue a label that includes a customs form.
+	Parts carrierhttp.Lenient[[]carrierhttp.Base64] `json:"GraphicImagePart"`
+
+	// Terms is a further label with the terms of carriage and a signature box. It comes with a ZPL export.
+	Terms carrierhttp.Base64 `json:"InternationalSignatureGraphicImage"`
+}
+
+// read returns the package's documents. The label is in the requested format, or empty if it is unreadable.
+func (w wireImage) read(format carrier.Format) carrierhttp.Parcel {
+	parcel := carrierhttp.Parcel{Label: carrierhttp.DocumentOf(format, convertGIF(w.Content, format))}
+	for _, content := range append(w.Parts.Value, w.Terms) {
+		parcel.AddLabel(carrierhttp.Detect(convertGIF(content, format)), 1)
+	}
+	return parcel
+}
+
+// convertGIF turns a GIF label upright and converts it to PDF or PNG. Any other content is returned unchanged.
+//
+// UPS's image is 4 by 7 inches at 200 dots per inch. The seventh inch is blank, except for the terms on an export. A PDF
+// continues those on a second page. A PNG has no pages, so it then keeps all seven inches.
+func convertGIF(content []byte, format carrier.Format) []byte {
 	size, err := gif.DecodeConfig(bytes.NewReader(content))
-	if err != nil || max(size.Width, size.Height) > maxImageSide {
-		return carrierhttp.DocumentOf(format, content)
+	if err != nil || size.Width*size.Height > labelimage.MaxPixels {
+		return content
 	}
 	decoded, err := gif.Decode(bytes.NewReader(content))
 	if err != nil || decoded.Bounds().Empty() {
-		return carrier.Document{}
+		return content
 	}
-	page := upright(decoded.(*image.Paletted))
-	if format == carrier.PDF {
-		return carrierhttp.DocumentOf(format, pdf.Image(page))
+	upright := labelimage.Upright(decoded)
+	label := cmp.Or(labelimage.Crop(upright), upright)
+	if format != carrier.PDF {
+		return carrierhttp.PNG(label).Content
 	}
-	var out bytes.Buffer
-	if png.Encode(&out, page) != nil {
-		return carrier.Document{}
+	pages := labelimage.Pages(label)
+	if pages == nil {
+		pages = []*image.Gray{label}
 	}
-	return carrierhttp.DocumentOf(format, out.Bytes())
-}
-
-// upright turns a landscape label clockwise and fits it to a 4:6 page without resampling its barcodes.
-// UPS leaves the seventh inch blank. If it is not, the page grows, so that nothing is cut off.
-func upright(src *image.Paletted) *image.Gray {
-	var levels [256]uint8
-	for i, c := range src.Palette {
-		_, _, _, alpha := c.RGBA()
-		if levels[i] = color.GrayModel.Convert(c).(color.Gray).Y; alpha == 0 {
-			levels[i] = 0xff
-		}
-	}
-	width, height := src.Rect.Dx(), src.Rect.Dy()
-	at := func(x, y int) uint8 { return levels[src.Pix[y*src.Stride+x]] }
-	if width > height {
-		width, height = height, width
-		at = func(x, y int) uint8 { return levels[src.Pix[(width-1-x)*src.Stride+y]] }
-	}
-	used := width * 3 / 2
-	for y := used; y < height; y++ {
-		for x := range width {
-			if at(x, y) < 0x80 {
-				used = y + 1
-			}
-		}
-	}
-	page := image.NewGray(image.Rect(0, 0, max(width, used*2/3), used))
-	page.Pix = bytes.Repeat([]byte{0xff}, len(page.Pix))
-	for y := range min(height, used) {
-		for x := range width {
-			page.Pix[y*page.Stride+x] = at(x, y)
-		}
-	}
-	return page
+	return pdf.Images(pages...)
 }

@@ -30,12 +30,15 @@ func maxPieces(s carrier.Shipment) int {
 	return carrier.MaxPieces
 }
 
-// readPieces returns at most as many pieces as were ordered, because converting an image is expensive.
-func readPieces(packages []shipPackage, s carrier.Shipment) (pieces []carrier.LabelPiece) {
+// readPieces returns at most as many pieces as were ordered, because converting an image is expensive. It also returns
+// their auxiliary labels.
+func readPieces(packages []shipPackage, s carrier.Shipment) (pieces []carrier.LabelPiece, auxiliary []carrier.Form) {
 	for _, p := range packages[:min(len(packages), s.PieceCount())] {
-		pieces = append(pieces, carrier.LabelPiece{TrackingNo: trackingPattern.FindString(clean(p.TrackingNo)), Document: p.Label.document(s.Format)})
+		parcel := p.Label.read(s.Format)
+		pieces = append(pieces, carrier.LabelPiece{TrackingNo: trackingPattern.FindString(clean(p.TrackingNo)), Document: parcel.Label})
+		auxiliary = append(auxiliary, parcel.Forms...)
 	}
-	return pieces
+	return pieces, auxiliary
 }
 
 // PieceDocuments implements [carrier.PieceFetcher] by recovering the shipment by its first tracking number.

@@ -29,8 +29,6 @@ type recovery struct {
 	Lead       string               `json:"ShipmentIdentificationNumber"`
 	Labels     list[recoveredLabel] `json:"LabelResults"`
 	Candidates list[recoveredLabel] `json:"TrackingCandidate"`
-
-	responseForms
 }
 
 type recoveredLabel struct {
@@ -62,6 +60,7 @@ func (a *Adapter) recoverLabels(ctx context.Context, query object, reference str
 		return nil, errors.New("the label recovery response is not readable")
 	}
 	var labels []carrier.Label
+	var forms []carrier.Form
 	for i, found := range slices.Concat(body.Found.Labels, body.Found.Candidates) {
 		l := a.foundLabel(clean(found.TrackingNo), reference)
 		if !trackingPattern.MatchString(l.ID) {
@@ -70,8 +69,13 @@ func (a *Adapter) recoverLabels(ctx context.Context, query object, reference str
 		if lead := clean(body.Found.Lead); i < len(body.Found.Labels) && trackingPattern.MatchString(lead) {
 			l.ID = lead
 		}
-		l.Document, l.Forms = found.Image.document(format), body.Found.forms()
-		labels = append(labels, l)
+		parcel := found.Image.read(format)
+		l.Document = parcel.Label
+		labels, forms = append(labels, l), append(forms, parcel.Forms...)
+	}
+	forms = append(forms, readForms(answer.Body)...)
+	for i := range labels {
+		labels[i].Forms = forms
 	}
 	return labels, nil
 }

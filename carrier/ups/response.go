@@ -26,10 +26,6 @@ type wireCode struct {
 	Code string `json:"Code"`
 }
 
-type wireImage struct {
-	Content carrierhttp.Base64 `json:"GraphicImage"`
-}
-
 type wireMoney struct {
 	Currency string         `json:"CurrencyCode"`
 	Value    jsontext.Value `json:"MonetaryValue"`

@@ -21,8 +21,10 @@ type wireLabel struct {
 	Weight    jsontext.Value `json:"weight"`
 
 	// Image is read apart, since a label with a broken document is bought all the same.
-	Image       carrierhttp.Base64 `json:"labelImage"`
-	ReturnImage carrierhttp.Base64 `json:"returnLabelImage"`
+	Image         carrierhttp.Base64 `json:"labelImage"`
+	ReturnImage   carrierhttp.Base64 `json:"returnLabelImage"`
+	Receipt       carrierhttp.Base64 `json:"receiptImage"`
+	ReturnReceipt carrierhttp.Base64 `json:"returnReceiptImage"`
 
 	Duties duties `json:"prepaidDutiesTaxesFees"`
 
@@ -100,6 +102,7 @@ func (w wireLabel) label(reference string, s carrier.Shipment) (carrier.Label, e
 		Cost:        carrier.Money{Cents: cents, Currency: "USD"},
 		CostUnknown: !known || s.Return && cents == 0,
 		Document:    w.document(s.Format),
+		Forms:       w.forms(),
 		Delivery:    w.Commitment.Value.delivery(),
 	}
 	if prepaysDuties(s) && !w.prepaid() {
@@ -110,9 +113,19 @@ func (w wireLabel) label(reference string, s carrier.Shipment) (carrier.Label, e
 
 func (w wireLabel) document(f carrier.Format) carrier.Document {
 	if len(w.Image) == 0 {
-		return carrierhttp.DocumentOf(f, w.ReturnImage)
+		return carrierhttp.CropLabel(carrierhttp.DocumentOf(f, w.ReturnImage))
 	}
-	return carrierhttp.DocumentOf(f, w.Image)
+	return carrierhttp.CropLabel(carrierhttp.DocumentOf(f, w.Image))
+}
+
+// forms returns the images besides the label. Waybill orders neither a receipt nor a return label with an outbound
+// one, so there are normally none.
+func (w wireLabel) forms() (forms []carrier.Form) {
+	if len(w.Image) > 0 {
+		forms = carrierhttp.AddForm(forms, carrier.UnknownForm, carrierhttp.Detect(w.ReturnImage), 1)
+	}
+	forms = carrierhttp.AddForm(forms, carrier.Receipt, carrierhttp.Detect(w.Receipt), 1)
+	return carrierhttp.AddForm(forms, carrier.Receipt, carrierhttp.Detect(w.ReturnReceipt), 1)
 }
 
 // weight is 0 if the answer does not say it in pounds.

@@ -57,7 +57,7 @@ func flattenParts(a carrierhttp.Answer, nameOf func(name, contentType string) st
 			if jsontext.Value(content).IsValid() {
 				fields[name] = content
 			}
-		case "labelImage", "returnLabelImage", "SCANFormImage":
+		case "labelImage", "returnLabelImage", "receiptImage", "returnReceiptImage", "SCANFormImage":
 			if decoded, err := base64.StdEncoding.DecodeString(strings.TrimSpace(string(content))); err == nil {
 				content = decoded
 			}

@@ -35,39 +35,39 @@ func DocumentOf(format carrier.Format, content []byte) carrier.Document {
 
 // Download fetches a document from an address that a carrier's answer named: only from the hosts that
 // the configuration allows (each as it stands in a URL, with its port if it has one), without our
-// credentials, and of at most 5 MiB. It can be repeated.
+// credentials, and of at most 5 MiB. It can be repeated. A PNG is cropped as by [CropLabel].
 func (c *Client) Download(ctx context.Context, address string, hosts []string, format carrier.Format) (carrier.Document, error) {
+	content, err := c.download(ctx, address, hosts)
+	if err != nil {
+		return carrier.Document{}, err
+	}
+	d := DocumentOf(format, content)
+	if len(d.Content) == 0 {
+		return carrier.Document{}, fmt.Errorf("fetching the document: not a file of format %s", format)
+	}
+	return CropLabel(d), nil
+}
+
+func (c *Client) download(ctx context.Context, address string, hosts []string) ([]byte, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.User != nil || (u.Scheme != "https" && u.Scheme != c.base.Scheme) {
-		return carrier.Document{}, errors.New("the document's address is not one to fetch from")
+		return nil, errors.New("the document's address is not one to fetch from")
 	}
 	if u.Host != c.base.Host && !slices.Contains(hosts, u.Host) {
-		return carrier.Document{}, fmt.Errorf("the document is at host %q, which document_hosts does not allow", carrier.Sanitise(u.Host))
+		return nil, fmt.Errorf("the document is at host %q, which document_hosts does not allow", carrier.Sanitise(u.Host))
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
 	if err != nil {
-		return carrier.Document{}, errors.New("the document's address is not one to fetch from")
+		return nil, errors.New("the document's address is not one to fetch from")
 	}
 	a, err := c.fetch(req)
 	switch {
 	case err != nil:
-		return carrier.Document{}, fmt.Errorf("fetching the document: %w", err)
+		return nil, fmt.Errorf("fetching the document: %w", err)
 	case a.Status != http.StatusOK:
-		return carrier.Document{}, fmt.Errorf("fetching the document: status %d", a.Status)
+		return nil, fmt.Errorf("fetching the document: status %d", a.Status)
 	case !a.Whole:
-		return carrier.Document{}, errors.New("fetching the document: cut off, or above 5 MiB")
+		return nil, errors.New("fetching the document: cut off, or above 5 MiB")
 	}
-	d := DocumentOf(format, a.Body)
-	if len(d.Content) == 0 {
-		return carrier.Document{}, fmt.Errorf("fetching the document: not a file of format %s", format)
-	}
-	return d, nil
-}
-
-// Forms returns the document as a list of one form, or nil if the document is empty.
-func Forms(kind string, d carrier.Document) []carrier.Form {
-	if len(d.Content) == 0 {
-		return nil
-	}
-	return []carrier.Form{{Kind: kind, Document: d}}
+	return a.Body, nil
 }

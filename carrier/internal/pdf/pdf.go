@@ -1,4 +1,4 @@
-// Package pdf writes one-page PDF files of 4 by 6 inches. The same input gives the same bytes.
+// Package pdf writes simple PDF files. The same input gives the same bytes.
 package pdf
 
 import (
@@ -6,37 +6,60 @@ import (
 	"compress/zlib"
 	"fmt"
 	"image"
+	"strings"
 )
 
-// Drawing returns a page with the given content stream. The font /F1 is Courier Bold in Latin-1.
-func Drawing(content []byte) []byte {
-	return page(content, "/Font << /F1 5 0 R >>",
-		"<< /Type /Font /Subtype /Type1 /BaseFont /Courier-Bold /Encoding /WinAnsiEncoding >>")
+// labelWidth is 4 inches in points.
+const labelWidth = 288
+
+// Drawing returns one page with the given size in points and content stream. The font /F1 is Courier Bold in Latin-1.
+func Drawing(size image.Point, content []byte) []byte {
+	return file(page{
+		width: float64(size.X), height: float64(size.Y), content: content, category: "/Font << /F1",
+		resource: "<< /Type /Font /Subtype /Type1 /BaseFont /Courier-Bold /Encoding /WinAnsiEncoding >>",
+	})
 }
 
-// Image returns a page that the image fills. The image must not be a sub-image.
-func Image(img *image.Gray) []byte {
-	var pixels bytes.Buffer
-	w := zlib.NewWriter(&pixels)
-	_, _ = w.Write(img.Pix) // writing to a buffer cannot fail
-	_ = w.Close()
-	return page([]byte("288 0 0 432 0 0 cm /I1 Do"), "/XObject << /I1 5 0 R >>", stream(fmt.Sprintf(
-		"/Subtype /Image /Width %d /Height %d /ColorSpace /DeviceGray /BitsPerComponent 8 /Filter /FlateDecode ",
-		img.Rect.Dx(), img.Rect.Dy()), pixels.Bytes()))
+// Images returns one page for each image. A page is 4 inches wide and has the proportions of its image, which must
+// not be a sub-image.
+func Images(images ...*image.Gray) []byte {
+	var pages []page
+	for _, img := range images {
+		var pixels bytes.Buffer
+		w := zlib.NewWriter(&pixels)
+		_, _ = w.Write(img.Pix) // Writing to a buffer cannot fail.
+		_ = w.Close()
+		height := float64(labelWidth*img.Rect.Dy()) / float64(img.Rect.Dx())
+		pages = append(pages, page{
+			width: labelWidth, height: height, content: fmt.Appendf(nil, "%d 0 0 %g 0 0 cm /I1 Do", labelWidth, height), category: "/XObject << /I1",
+			resource: stream(fmt.Sprintf("/Subtype /Image /Width %d /Height %d /ColorSpace /DeviceGray /BitsPerComponent 8 /Filter /FlateDecode ",
+				img.Rect.Dx(), img.Rect.Dy()), pixels.Bytes()),
+		})
+	}
+	return file(pages...)
+}
+
+// page has one resource. Its category opens the resource's entry in the page's dictionary, up to the reference.
+type page struct {
+	width, height      float64
+	content            []byte
+	category, resource string
 }
 
 func stream(entries string, data []byte) string {
 	return fmt.Sprintf("<< %s/Length %d >>\nstream\n%s\nendstream", entries, len(data), data)
 }
 
-func page(content []byte, resources, resource string) []byte {
-	objects := []string{
-		"<< /Type /Catalog /Pages 2 0 R >>",
-		"<< /Type /Pages /Kids [3 0 R] /Count 1 >>",
-		"<< /Type /Page /Parent 2 0 R /MediaBox [0 0 288 432] /Contents 4 0 R /Resources << " + resources + " >> >>",
-		stream("", content),
-		resource,
+func file(pages ...page) []byte {
+	objects := []string{"<< /Type /Catalog /Pages 2 0 R >>", ""}
+	var kids []string
+	for _, p := range pages {
+		no := len(objects) + 1
+		kids = append(kids, fmt.Sprintf("%d 0 R", no))
+		objects = append(objects, fmt.Sprintf("<< /Type /Page /Parent 2 0 R /MediaBox [0 0 %g %g] /Contents %d 0 R /Resources << %s %d 0 R >> >> >>",
+			p.width, p.height, no+1, p.category, no+2), stream("", p.content), p.resource)
 	}
+	objects[1] = fmt.Sprintf("<< /Type /Pages /Kids [%s] /Count %d >>", strings.Join(kids, " "), len(kids))
 	var out, table bytes.Buffer
 	out.WriteString("%PDF-1.4\n")
 	for i, object := range objects {

@@ -102,7 +102,22 @@ type Order struct {
 	// Printed holds the caller's references. Customs is true if the order has a declaration.
 	Printed []string `json:"printed,omitzero"`
 	Customs bool     `json:"customs,omitzero"`
+
+	// Paper is the size of the label's page.
+	Paper Paper `json:"paper,omitzero"`
 }
+
+// Paper is a page size. The zero value is 4 by 6 inches.
+type Paper string
+
+// The other page sizes.
+const (
+	Paper4x5 Paper = "4x5"
+	Paper4x7 Paper = "4x7"
+	PaperA6  Paper = "a6"
+	PaperA4  Paper = "a4"
+	Letter   Paper = "8.5x11"
+)
 
 // Weights returns the weight of each parcel in grams.
 func (o *Order) Weights() []int64 {

@@ -23,6 +23,12 @@ const (
 	barTop, barHeight, barModule = 850, 220, 3
 )
 
+// papers are the page sizes in dots. A label keeps its size on a larger page, and is in its top left corner.
+var papers = map[ledger.Paper]image.Point{
+	"": {pageWidth, pageHeight}, ledger.Paper4x5: {pageWidth, 1015}, ledger.Paper4x7: {pageWidth, 1421},
+	ledger.PaperA6: {839, 1183}, ledger.PaperA4: {1678, 2374}, ledger.Letter: {1726, 2233},
+}
+
 type textLine struct {
 	top, scale int
 	text       string

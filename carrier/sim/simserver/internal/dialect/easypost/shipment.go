@@ -1,8 +1,10 @@
 package easypost
 
 import (
+	"cmp"
 	"encoding/json/jsontext"
 	"net/http"
+	"slices"
 	"time"
 
 	"waybill/carrier/sim/simserver/internal/ledger"
@@ -174,10 +176,24 @@ func (sh shipment) ledgerOrder(service string) ledger.Order {
 		WeightG: wire.Grams(sh.Parcel.Weight.float(), wire.Ounce),
 		Format:  formats[sh.Options.LabelFormat],
 	}
+	o.Paper = paper(o.Format, sh.Options.LabelSize, service)
 	if sh.Reference != nil {
 		o.Reference = *sh.Reference
 	}
 	return o
+}
+
+// paper follows EasyPost's guide to label sizes. A UPS label in PNG is 4 by 7 inches even if 4x6 is requested.
+func paper(f ledger.Format, requested, service string) ledger.Paper {
+	switch {
+	case f == "pdf" && requested != "4x6":
+		return ledger.Letter
+	case f == "png" && slices.Contains(offers, struct{ carrier, service string }{"UPS", service}):
+		return ledger.Paper4x7
+	case f == "zpl" && requested == "":
+		return ledger.Paper4x5
+	}
+	return ""
 }
 
 // purchased returns the shipment with its label. It uses the charge's values, which a fault may have changed.
@@ -195,7 +211,7 @@ func withLabel(r *http.Request, sh shipment, charge ledger.Record) shipment {
 		ID:            "pl_" + charge.LabelID,
 		Object:        "PostageLabel",
 		LabelFileType: render.MediaType(charge.Order.Format),
-		LabelSize:     "4x6",
+		LabelSize:     cmp.Or(string(charge.Order.Paper), "4x6"),
 		LabelURL:      fileURL(r, charge, charge.Order.Format),
 	}
 	sh.Fees = []fee{

@@ -74,6 +74,7 @@ func (s *server) buy(w http.ResponseWriter, r *http.Request) {
 			Service:   body.CourierSelection.SelectedCourierID,
 			WeightG:   body.weightG(),
 			Format:    formats[body.ShippingSettings.PrintingOptions.Format],
+			Paper:     map[string]ledger.Paper{"A4": ledger.PaperA4}[body.ShippingSettings.PrintingOptions.Label],
 		},
 		Key:     key,
 		Digest:  core.Digest([]byte(key)), // A key matches any body.

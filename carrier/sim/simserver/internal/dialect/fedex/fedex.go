@@ -113,6 +113,9 @@ func (s *server) buy(w http.ResponseWriter, r *http.Request) {
 		Service:   body.RequestedShipment.ServiceType,
 		Format:    formats[body.RequestedShipment.LabelSpecification.ImageType],
 	}
+	if strings.HasPrefix(body.RequestedShipment.LabelSpecification.LabelStockType, "PAPER_85X11") {
+		o.Paper = ledger.Letter
+	}
 	o.SetWeights(weights(body.RequestedShipment.RequestedPackageLineItems))
 	for _, reference := range parcel.References {
 		if reference.Type == "CUSTOMER_REFERENCE" {

@@ -113,6 +113,10 @@ func shipResponse(_ *http.Request, charge ledger.Record) any {
 	if charge.Order.Customs {
 		shipment.Documents = []document{{"COMMERCIAL_INVOICE", 3, "PDF", render.CommercialInvoiceBase64(charge)}}
 	}
+	if charge.Order.Customs && charge.Order.Format == "zpl" {
+		first := &shipment.PieceResponses[0]
+		first.PackageDocuments = append(first.PackageDocuments, document{"AUXILIARY", 2, "ZPLII", render.AuxiliaryZPLBase64(charge, "AWB COPY")})
+	}
 	shipment.Detail.CarrierCode = carrierCode(charge)
 	shipment.Detail.Operational = wire.Object{
 		"transitTime": transitTime(charge.Order.Service), "deliveryDate": wire.Date(tariff.Arrival(charge.Order.Service, charge.At)),

@@ -145,12 +145,15 @@ func (a *address) invalidField() string {
 	return ""
 }
 
-func (sh shipment) ledgerOrder(f ledger.Format) ledger.Order {
+// papers lists the layouts other than the default, which is 4 by 6 inches.
+var papers = map[string]ledger.Paper{"letter": ledger.Letter, "A4": ledger.PaperA4, "A6": ledger.PaperA6}
+
+func (sh shipment) ledgerOrder(f ledger.Format, layout string) ledger.Order {
 	var weights []int64
 	for _, p := range sh.Packages {
 		weights = append(weights, p.weightG())
 	}
-	o := ledger.Order{Reference: sh.ExternalShipmentID, Service: sh.ServiceCode, Format: f}
+	o := ledger.Order{Reference: sh.ExternalShipmentID, Service: sh.ServiceCode, Format: f, Paper: papers[layout]}
 	o.SetWeights(weights)
 	return o
 }

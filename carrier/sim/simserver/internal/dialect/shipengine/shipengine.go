@@ -105,7 +105,7 @@ func (s *server) buy(w http.ResponseWriter, r *http.Request) {
 	default:
 		s.Sell(w, r, core.Purchase{
 			Dialect:  dialect(body.LabelDownloadType == "inline"),
-			Order:    sh.ledgerOrder(f),
+			Order:    sh.ledgerOrder(f, body.LabelLayout),
 			Digest:   core.Digest(append(raw, sh.ShipmentID...)),
 			RemoteID: sh.ShipmentID,
 			Request:  wire.Encode(storedRequest{sh, body.LabelLayout}),

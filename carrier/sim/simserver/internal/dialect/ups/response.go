@@ -43,21 +43,25 @@ func money(cents int64, currency string) wire.Object {
 	return wire.Object{"CurrencyCode": currency, "MonetaryValue": wire.Decimal(cents)}
 }
 
-func labelImage(charge ledger.Record, f ledger.Format) (code, content string) {
-	if f == "zpl" {
-		return "ZPL", base64.StdEncoding.EncodeToString(append([]byte("\n"), render.Label(charge, f)...)) // Recorded labels start with a line feed.
+// labelImage returns a package's label, with its format under the given name. The first ZPL label of an export comes with a
+// further label for the terms.
+func labelImage(parcel ledger.Record, first bool, f ledger.Format, formatField string) wire.Object {
+	if f != "zpl" {
+		return wire.Object{formatField: wire.Object{"Code": "GIF"}, "GraphicImage": base64.StdEncoding.EncodeToString(render.SidewaysGIF(parcel))}
 	}
-	return "GIF", base64.StdEncoding.EncodeToString(render.SidewaysGIF(charge))
+	content := append([]byte("\n"), render.Label(parcel, f)...) // Recorded labels start with a line feed.
+	image := wire.Object{formatField: wire.Object{"Code": "ZPL"}, "GraphicImage": base64.StdEncoding.EncodeToString(content)}
+	if first && parcel.Order.Customs {
+		image["InternationalSignatureGraphicImage"] = render.AuxiliaryZPLBase64(parcel, "TERMS")
+	}
+	return image
 }
 
 // shipResponse has both the published price and the negotiated price. The negotiated price is charged.
 func shipResponse(_ *http.Request, charge ledger.Record) any {
 	var packages []wire.Object
-	for _, parcel := range charge.Parcels() {
-		code, content := labelImage(parcel, charge.Order.Format)
-		packages = append(packages, wire.Object{
-			"TrackingNumber": parcel.TrackingNo, "ShippingLabel": wire.Object{"ImageFormat": wire.Object{"Code": code}, "GraphicImage": content},
-		})
+	for i, parcel := range charge.Parcels() {
+		packages = append(packages, wire.Object{"TrackingNumber": parcel.TrackingNo, "ShippingLabel": labelImage(parcel, i == 0, charge.Order.Format, "ImageFormat")})
 	}
 	results := wire.Object{
 		"ShipmentIdentificationNumber": charge.TrackingNo,

@@ -53,11 +53,8 @@ func (s *server) recoverLabel(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusBadRequest, "9801040", "The shipment has been voided.")
 	default:
 		var labels []wire.Object
-		for _, parcel := range found[0].Parcels() {
-			code, content := labelImage(parcel, format)
-			labels = append(labels, wire.Object{
-				"TrackingNumber": parcel.TrackingNo, "LabelImage": wire.Object{"LabelImageFormat": wire.Object{"Code": code}, "GraphicImage": content},
-			})
+		for i, parcel := range found[0].Parcels() {
+			labels = append(labels, wire.Object{"TrackingNumber": parcel.TrackingNo, "LabelImage": labelImage(parcel, i == 0, format, "LabelImageFormat")})
 		}
 		wire.Reply(w, http.StatusOK, wire.Object{"LabelRecoveryResponse": wire.Object{
 			"Response": successResponse, "ShipmentIdentificationNumber": found[0].TrackingNo,

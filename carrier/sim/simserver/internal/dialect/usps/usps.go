@@ -2,6 +2,7 @@
 package usps
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"strings"
@@ -123,6 +124,10 @@ func (s *server) buy(w http.ResponseWriter, r *http.Request) {
 		Service: body.Package.MailClass,
 		WeightG: wire.Grams(body.Package.Weight, wire.Pound),
 		Format:  formats[body.ImageInfo.ImageType],
+	}
+	// By default, a domestic label shares a letter-size page with its receipt.
+	if classes[o.Service] == "label" && o.Format != "zpl" && cmp.Or(body.ImageInfo.ReceiptOption, "SAME_PAGE") == "SAME_PAGE" {
+		o.Paper = ledger.Letter
 	}
 	if references := body.Package.CustomerReference; len(references) > 0 {
 		o.Reference = references[0].ReferenceNumber
