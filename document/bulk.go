@@ -8,6 +8,8 @@ import (
 
 	"github.com/google/uuid"
 	"golang.org/x/sync/errgroup"
+
+	"waybill/carrier"
 )
 
 // ErrTooLarge means that the files of a bulk read exceed its limit.
@@ -16,14 +18,15 @@ var ErrTooLarge = errors.New("the documents are too large")
 // parallelDownloads limits the requests to object storage of one bulk read.
 const parallelDownloads = 32
 
-// LoadAll returns the documents of the labels and their pieces, and their forms if withForms is true. Each
-// label's files are sorted by number. A file whose object is missing or damaged has no content.
+// LoadAll returns the files that go with the labels' parcels: the documents of the labels and their pieces, and their
+// auxiliary labels. If withForms is true, it adds all other forms except receipts. Each label's files are sorted by
+// number. A file whose object is missing or damaged has no content.
 //
-// The error is ErrTooLarge if the files exceed maxBytes, and ErrStorage if object storage is unavailable.
+// The error is ErrTooLarge if all copies of the files exceed maxBytes, and ErrStorage if object storage is unavailable.
 func (s *Store) LoadAll(ctx context.Context, labelIDs []uuid.UUID, withForms bool, maxBytes int64) ([]File, error) {
 	var size atomic.Int64
 	count := func(f *File) error {
-		if size.Add(int64(len(f.Content))) > maxBytes {
+		if size.Add(int64(len(f.Content))*int64(f.Copies)) > maxBytes {
 			return ErrTooLarge
 		}
 		return nil
@@ -49,15 +52,16 @@ func (s *Store) LoadAll(ctx context.Context, labelIDs []uuid.UUID, withForms boo
 
 func (s *Store) readRows(ctx context.Context, labelIDs []uuid.UUID, withForms bool, count func(*File) error) ([]File, error) {
 	rows, _ := s.db.Query(ctx, `
-		SELECT label_id, file_no, kind, format, content, object_key, sha256 FROM label_documents WHERE label_id = ANY ($1)
+		SELECT label_id, file_no, kind, format, content, object_key, sha256, 1 FROM label_documents WHERE label_id = ANY ($1)
 		UNION ALL
-		SELECT label_id, file_no, kind, format, content, object_key, sha256 FROM label_forms WHERE label_id = ANY ($1) AND ($2 OR kind = $3)
-		ORDER BY label_id, file_no`, labelIDs, withForms, PieceKind)
+		SELECT label_id, file_no, kind, format, content, object_key, sha256, copies FROM label_forms
+		WHERE label_id = ANY ($1) AND (kind IN ($3, $4) OR $2 AND kind <> $5)
+		ORDER BY label_id, file_no`, labelIDs, withForms, PieceKind, carrier.AuxiliaryLabel, carrier.Receipt)
 	defer rows.Close()
 	var files []File
 	for rows.Next() {
 		var f File
-		if err := rows.Scan(&f.LabelID, &f.No, &f.Kind, &f.Format, &f.Content, &f.objectKey, &f.sum); err != nil {
+		if err := rows.Scan(&f.LabelID, &f.No, &f.Kind, &f.Format, &f.Content, &f.objectKey, &f.sum, &f.Copies); err != nil {
 			return nil, err
 		}
 		if err := count(&f); err != nil {

@@ -1,4 +1,4 @@
-// Package document stores label documents and customs forms, in Postgres or in object storage.
+// Package document stores label documents and their forms, in Postgres or in object storage.
 //
 // Some carriers send a document only once, so it must be durable before the commit that announces its
 // label. [Store.Stage] uploads it first if object storage is configured and working. Otherwise its
@@ -63,11 +63,14 @@ type File struct {
 	// Content is nil after the file has been uploaded.
 	Content []byte
 
+	// Copies is the number of times that a form is to be printed.
+	Copies int
+
 	objectKey *string
 	sum       []byte
 }
 
-// tables have the same columns. The first holds labels' documents and the second their forms.
+// tables hold labels' documents and their forms. They have the same columns, except that only forms have copies.
 var tables = [...]string{"label_documents", "label_forms"}
 
 func table(no int) string { return tables[min(no, 1)] }
@@ -75,8 +78,8 @@ func table(no int) string { return tables[min(no, 1)] }
 // Files returns a label's document and forms, without those that have no content.
 func Files(labelID uuid.UUID, label carrier.Document, forms []carrier.Form) []File {
 	files := []File{{LabelID: labelID, Kind: "label", Format: label.Format, Content: label.Content}}
-	for i, f := range forms {
-		files = append(files, File{LabelID: labelID, No: i + 1, Kind: f.Kind, Format: f.Document.Format, Content: f.Document.Content})
+	for i, f := range forms[:min(len(forms), pieceBase)] { // Higher numbers belong to pieces.
+		files = append(files, File{LabelID: labelID, No: i + 1, Kind: f.Kind, Format: f.Document.Format, Content: f.Document.Content, Copies: f.CopyCount()})
 	}
 	return slices.DeleteFunc(files, func(f File) bool { return len(f.Content) == 0 })
 }
@@ -168,12 +171,16 @@ func (s *Store) upload(ctx context.Context, f *File) (err error) {
 // Insert stores new files in tx. It uses COPY, which streams the content instead of assembling a whole
 // batch in memory on both ends.
 func Insert(ctx context.Context, tx pgx.Tx, files []File) error {
-	columns := []string{"label_id", "file_no", "kind", "format", "content", "object_key", "sha256"}
 	for _, name := range tables {
+		columns := []string{"label_id", "file_no", "kind", "format", "content", "object_key", "sha256"}
+		if name == table(1) {
+			columns = append(columns, "copies")
+		}
 		var rows [][]any
 		for _, f := range files {
 			if table(f.No) == name {
-				rows = append(rows, []any{[16]byte(f.LabelID), f.No, f.Kind, string(f.Format), f.Content, f.objectKey, f.sum})
+				row := []any{[16]byte(f.LabelID), f.No, f.Kind, string(f.Format), f.Content, f.objectKey, f.sum, max(f.Copies, 1)}
+				rows = append(rows, row[:len(columns)])
 			}
 		}
 		if len(rows) == 0 {
@@ -247,7 +254,7 @@ func (missingError) Unwrap() []error { return []error{ErrMissing, ErrStorage} }
 // Forms lists a label's stored forms, without their content.
 func (s *Store) Forms(ctx context.Context, labelID uuid.UUID) ([]File, error) {
 	rows, _ := s.db.Query(ctx, `
-		SELECT label_id, file_no, kind, format, NULL::bytea FROM label_forms WHERE label_id = $1 AND kind <> $2 ORDER BY file_no`,
+		SELECT label_id, file_no, kind, format, NULL::bytea, copies FROM label_forms WHERE label_id = $1 AND kind <> $2 ORDER BY file_no`,
 		labelID, PieceKind)
 	return pgx.CollectRows(rows, pgx.RowToStructByPos[File])
 }

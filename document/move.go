@@ -42,7 +42,7 @@ func (s *Store) Move(ctx context.Context) (int, error) {
 		// A random sample of the oldest rows keeps concurrent movers from uploading the same documents.
 		rows, _ := s.db.Query(ctx, `
 			SELECT * FROM (
-				SELECT label_id, file_no, kind, format, content FROM `+table+`
+				SELECT label_id, file_no, kind, format, content, 0 AS copies FROM `+table+`
 				WHERE object_key IS NULL ORDER BY label_id LIMIT 32 * $1
 			) AS oldest
 			ORDER BY random() LIMIT $1`, moveBatch)

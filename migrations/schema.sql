@@ -796,6 +796,7 @@ CREATE TABLE public.label_forms (
     kind text NOT NULL,
     object_key text,
     sha256 bytea,
+    copies smallint DEFAULT 1 NOT NULL,
     CONSTRAINT label_documents_content_check CHECK ((length(content) > 0)),
     CONSTRAINT label_documents_place CHECK (((content IS NULL) <> (object_key IS NULL)))
 );

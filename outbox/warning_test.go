@@ -38,3 +38,26 @@ func TestWarningOfASearchIsCounted(t *testing.T) {
 	require.InDelta(t, 1, value(b.box.cfg.Metrics.purchase.Warnings.WithLabelValues("sim", carrier.WarningFormsNotRecovered)), 0)
 	require.InDelta(t, 1, value(b.box.cfg.Metrics.purchase.Ended.WithLabelValues("sim", "purchased", "")), 0)
 }
+
+func TestUnknownDocumentIsKeptWithAWarning(t *testing.T) {
+	t.Parallel()
+	b := setup(t, carrier.Capabilities{})
+	order, id := b.accepted()
+	pdf := carrier.Document{Format: carrier.PDF, Content: []byte("%PDF")}
+	b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Bought, Label: &carrier.Label{
+		ID: "L1", TrackingNo: "T1", Service: order.Shipment.Service, Cost: carrier.Money{Cents: 600, Currency: "USD"}, Document: pdf,
+		Forms: []carrier.Form{{Kind: carrier.CommercialInvoice, Document: pdf, Copies: 3}, {Kind: carrier.UnknownForm, Document: pdf}},
+	}}})
+	require.NoError(t, b.work(id))
+
+	intent, err := b.box.AnyIntent(t.Context(), id)
+	require.NoError(t, err)
+	label, err := b.box.AnyLabel(t.Context(), intent.LabelID)
+	require.NoError(t, err)
+	require.Equal(t, carrier.WarningUnknownDocument, label.Warning)
+	require.InDelta(t, 1, value(b.box.cfg.Metrics.purchase.Warnings.WithLabelValues("sim", label.Warning)), 0)
+	forms, err := b.box.Forms(t.Context(), label.CallerID, intent.LabelID)
+	require.NoError(t, err)
+	require.Len(t, forms, 2)
+	require.Equal(t, []int{3, 1}, []int{forms[0].Copies, forms[1].Copies})
+}

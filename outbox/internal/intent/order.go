@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json/v2"
 	"fmt"
+	"slices"
 	"time"
 
 	"waybill/carrier"
@@ -65,10 +66,14 @@ func (o *Order) decode() error {
 }
 
 // WithDefaults returns a copy of a label in which the order supplies any service and format that the carrier
-// left out. The original is not changed, because an adapter may keep or share it.
+// left out. The copy also has a warning if a form is unknown. The original is not changed,
+// because an adapter may keep or share it.
 func (o *Order) WithDefaults(sold *carrier.Label) *carrier.Label {
 	label := *sold
 	label.Service = cmp.Or(label.Service, o.Shipment.Service)
 	label.Document.Format = cmp.Or(label.Document.Format, o.Shipment.Format)
+	if slices.ContainsFunc(label.Forms, func(f carrier.Form) bool { return !f.Known() }) {
+		label.Warning = cmp.Or(label.Warning, carrier.WarningUnknownDocument)
+	}
 	return &label
 }

@@ -44,6 +44,7 @@ func (s *Service) NewWorker(accounts map[string]Account) (*Worker, error) {
 		// An alert on the counter's increase needs the series to exist before the first warning.
 		s.cfg.Metrics.Warnings.WithLabelValues(name, carrier.WarningDutiesNotPrepaid)
 		s.cfg.Metrics.Warnings.WithLabelValues(name, carrier.WarningFormsNotRecovered)
+		s.cfg.Metrics.Warnings.WithLabelValues(name, carrier.WarningUnknownDocument)
 	}
 	s.serve(accounts)
 	return w, nil
