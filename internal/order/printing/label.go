@@ -23,6 +23,9 @@ type label struct {
 	// files are in the order of printing.
 	files []file
 
+	// dpi is the resolution that the label was ordered in. It is set only in a ZPL wave.
+	dpi int
+
 	// reason is empty while the label can be printed.
 	reason Reason
 	detail string
@@ -46,6 +49,10 @@ type state struct {
 type file struct {
 	name   string
 	isForm bool
+
+	// extraCopies is how often the file is printed again after the first time.
+	extraCopies int
+
 	carrier.Document
 }
 
@@ -171,15 +178,16 @@ func (l *label) arrange(stored []document.File) {
 	for _, f := range stored {
 		if f.No > 0 && f.Kind != document.PieceKind {
 			name := fmt.Sprintf("Form %d (%s)", f.No, f.Kind)
-			l.files = append(l.files, file{name: name, isForm: true, Document: carrier.Document{Format: f.Format, Content: f.Content}})
+			l.files = append(l.files, file{
+				name: name, isForm: f.Kind != carrier.AuxiliaryLabel, extraCopies: f.Copies - 1, Document: carrier.Document{Format: f.Format, Content: f.Content},
+			})
 		}
 	}
 }
 
 func (l *label) checkFiles(format carrier.Format) {
 	for _, f := range l.files {
-		// PNG labels are 4 by 6 inches, but the size of a PNG form is unknown.
-		convertible := format == carrier.PDF && f.Format == carrier.PNG && !f.isForm
+		convertible := format == carrier.PDF && f.Format == carrier.PNG
 		if f.Format != format && !convertible {
 			l.refuse(Incompatible, "%s is in %s format, which cannot be printed as %s.",
 				f.name, strings.ToUpper(string(f.Format)), strings.ToUpper(string(format)))

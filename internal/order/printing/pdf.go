@@ -64,7 +64,9 @@ func mergeLabels(ctx context.Context, labels []*label) ([]byte, error) {
 	var size int
 	for _, l := range labels {
 		for _, f := range l.files {
-			files, size = append(files, f.Content), size+len(f.Content)
+			for range 1 + f.extraCopies {
+				files, size = append(files, f.Content), size+len(f.Content)
+			}
 		}
 	}
 	if len(files) == 0 {

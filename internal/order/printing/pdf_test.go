@@ -133,7 +133,7 @@ func TestPDFWritesNoConfiguration(t *testing.T) {
 	home := t.TempDir()
 	t.Setenv("HOME", home)
 	t.Setenv("XDG_CONFIG_HOME", home)
-	converted, err := imagePDF(t.Context(), picture(t, image.NewGray(image.Rect(0, 0, 80, 120))).Content)
+	converted, err := imagePDF(t.Context(), picture(t, image.NewGray(image.Rect(0, 0, 80, 120))).Content, false)
 	require.NoError(t, err)
 	require.NoError(t, merge(t.Context(), io.Discard, [][]byte{converted, page(100, "").Content}))
 	entries, err := os.ReadDir(home)
@@ -141,13 +141,42 @@ func TestPDFWritesNoConfiguration(t *testing.T) {
 	require.Empty(t, entries)
 }
 
-func TestTransparentPixelsAreWhite(t *testing.T) {
+func TestPDFLaysOutImagesAtTheirActualSize(t *testing.T) {
 	t.Parallel()
-	full := image.NewNRGBA(image.Rect(0, 0, 3, 1))
-	full.Set(1, 0, color.Black)
-	full.Set(2, 0, color.White)
-	paletted := image.NewPaletted(full.Rect, color.Palette{color.Transparent, color.Black, color.White})
-	paletted.Pix = []byte{0, 1, 2}
-	require.Equal(t, []byte{255, 0, 255}, grayPixels(full))
-	require.Equal(t, []byte{255, 0, 255}, grayPixels(paletted))
+	blank := func(width, height int) *image.Paletted {
+		return image.NewPaletted(image.Rect(0, 0, width, height), color.Palette{color.White, color.Black})
+	}
+	withTerms := blank(800, 1400)
+	withTerms.SetColorIndex(10, 1392, 1)
+	for name, tt := range map[string]struct {
+		img    image.Image
+		isForm bool
+		want   []string
+	}{
+		"blank seventh inch":   {blank(1400, 800), false, []string{"288/0"}},
+		"ink in the last inch": {withTerms, false, []string{"288/0", "288/0"}},
+		"4x6 form":             {blank(80, 120), true, []string{"288/0"}},
+		"letter form":          {blank(85, 110), true, []string{"612/0"}},
+		"A4 form":              {blank(210, 297), true, []string{"595/0"}},
+	} {
+		content, err := imagePDF(t.Context(), picture(t, tt.img).Content, tt.isForm)
+		require.NoError(t, err, name)
+		require.Equal(t, tt.want, pages(t, content), name)
+	}
+	_, err := imagePDF(t.Context(), picture(t, blank(80, 80)).Content, true)
+	require.ErrorIs(t, err, errUnknownSize)
+}
+
+func TestPDFPrintsEveryCopy(t *testing.T) {
+	t.Parallel()
+	f := setup(t)
+	r := Request{Format: carrier.PDF, IDs: []uuid.UUID{printingtest.Label(t, f.db, []carrier.Document{page(101, "")},
+		carrier.Form{Kind: carrier.AuxiliaryLabel, Document: page(102, ""), Copies: 2},
+		carrier.Form{Kind: carrier.CommercialInvoice, Document: page(103, ""), Copies: 3},
+		carrier.Form{Kind: carrier.Receipt, Document: carrier.Document{Format: carrier.HTML, Content: []byte("<html>")}},
+		carrier.Form{Kind: carrier.UnknownForm, Document: picture(t, image.NewGray(image.Rect(0, 0, 80, 120)))},
+	)}}
+	require.Equal(t, []string{"101/0", "102/0", "102/0"}, pages(t, f.run(r).Document.Content))
+	r.Forms = true
+	require.Equal(t, []string{"101/0", "102/0", "102/0", "103/0", "103/0", "103/0", "288/0"}, pages(t, f.run(r).Document.Content))
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"image"
-	"image/color"
 	"image/png"
 	"math"
 	"sync/atomic"
@@ -18,21 +17,20 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"waybill/carrier"
+	"waybill/internal/platform/labelimage"
 )
 
-const (
-	// Every PNG label is ordered at 4 by 6 inches, which is this many points.
-	pageWidth, pageHeight = 288, 432
+const parallelConversions = 2
 
-	// maxPixels allows a label of 600 dots per inch.
-	maxPixels = 2500 * 3750
-
-	parallelConversions = 2
+// Sizes of paper, in points.
+var (
+	labelPaper = types.Dim{Width: 288, Height: 432}
+	formPapers = []types.Dim{{Width: 612, Height: 792}, {Width: 595.28, Height: 841.89}} // Letter and A4.
 )
 
-var errNotLabelSize = errors.New("the image is not 4 by 6 inches")
+var errUnknownSize = errors.New("the image fits no page")
 
-// convertImages replaces each PNG with a PDF page, and refuses the labels that cannot be converted.
+// convertImages replaces each PNG with a PDF, and refuses the labels that cannot be converted.
 func convertImages(ctx context.Context, labels []*label) error {
 	var size atomic.Int64
 	conversions, ctx := errgroup.WithContext(ctx)
@@ -46,14 +44,14 @@ func convertImages(ctx context.Context, labels []*label) error {
 				f := &l.files[i]
 				var err error
 				if f.Format == carrier.PNG {
-					f.Content, err = imagePDF(ctx, f.Content)
+					f.Content, err = imagePDF(ctx, f.Content, f.isForm)
 				}
 				switch {
-				case errors.Is(err, errNotLabelSize):
-					l.refuse(Incompatible, "%s is an image that is not 4 by 6 inches. Print it separately.", f.name)
+				case errors.Is(err, errUnknownSize):
+					l.refuse(Incompatible, "%s is an image that does not fit 4 by 6 inches at its actual size. Print it separately.", f.name)
 				case err != nil:
 					l.refuse(Unreadable, "%s is not a readable PNG.", f.name)
-				case size.Add(int64(len(f.Content))) > MaxBytes:
+				case size.Add(int64(len(f.Content))*int64(1+f.extraCopies)) > MaxBytes:
 					return errTooLarge
 				}
 			}
@@ -63,58 +61,38 @@ func convertImages(ctx context.Context, labels []*label) error {
 	return conversions.Wait()
 }
 
-// imagePDF returns an upright page that the PNG fills, without resampling. Any other shape than 4 by 6 is
-// refused, because scaling would change the width of the bars.
-func imagePDF(ctx context.Context, content []byte) ([]byte, error) {
+// imagePDF returns a PNG as upright pages, without resampling it.
+func imagePDF(ctx context.Context, content []byte, isForm bool) ([]byte, error) {
 	size, err := png.DecodeConfig(bytes.NewReader(content))
 	if err != nil {
 		return nil, err
 	}
-	short, long := float64(min(size.Width, size.Height)), float64(max(size.Width, size.Height))
-	if math.Abs(long/short-1.5) > 0.03 || short*long > maxPixels {
-		return nil, errNotLabelSize
+	if size.Width > labelimage.MaxPixels/size.Height {
+		return nil, errUnknownSize
 	}
-	img, err := png.Decode(bytes.NewReader(content))
+	decoded, err := png.Decode(bytes.NewReader(content))
 	if err != nil {
 		return nil, err
 	}
-	placement := fmt.Sprintf("%d 0 0 %d 0 0", pageWidth, pageHeight)
-	if size.Width > size.Height {
-		placement = fmt.Sprintf("0 %d -%d 0 %[2]d 0", pageHeight, pageWidth)
+	paper, pages := layOut(labelimage.Upright(decoded), isForm)
+	if pages == nil {
+		return nil, errUnknownSize
 	}
-	return onePage(ctx, placement+" cm /Label Do", stream(grayPixels(img), types.Dict{
-		"Type": types.Name("XObject"), "Subtype": types.Name("Image"), "ColorSpace": types.Name("DeviceGray"),
-		"Width": types.Integer(size.Width), "Height": types.Integer(size.Height), "BitsPerComponent": types.Integer(8),
-	}))
+	return writePages(ctx, paper, pages)
 }
 
-// grayPixels returns the image as it looks on white paper, with one byte per pixel.
-func grayPixels(img image.Image) []byte {
-	onWhite := func(c color.RGBA64) byte {
-		gray := (19595*uint32(c.R) + 38470*uint32(c.G) + 7471*uint32(c.B)) >> 16
-		return byte((gray + 0xffff - uint32(c.A)) >> 8) //nolint:gosec // The colour is premultiplied, so the sum has 16 bits.
+// layOut returns no pages if the image's actual size is unknown or does not fit, because scaling would change the width
+// of its bars. Only a form may be on office paper.
+func layOut(img *image.Gray, isForm bool) (types.Dim, []*image.Gray) {
+	if label := labelimage.Crop(img); label != nil {
+		return labelPaper, labelimage.Pages(label)
 	}
-	switch img := img.(type) {
-	case *image.Gray:
-		return img.Pix
-	case *image.Paletted:
-		var shades [256]byte
-		for i, c := range img.Palette {
-			shades[i] = onWhite(color.RGBA64Model.Convert(c).(color.RGBA64))
-		}
-		for i, index := range img.Pix {
-			img.Pix[i] = shades[index]
-		}
-		return img.Pix
-	}
-	bounds, source := img.Bounds(), img.(image.RGBA64Image) // Every type that package png returns is one.
-	pixels := make([]byte, 0, bounds.Dx()*bounds.Dy())
-	for y := range bounds.Dy() {
-		for x := range bounds.Dx() {
-			pixels = append(pixels, onWhite(source.RGBA64At(x, y)))
+	for _, paper := range formPapers {
+		if isForm && math.Abs(float64(img.Rect.Dy())/float64(img.Rect.Dx())-paper.Height/paper.Width) < 0.005 {
+			return paper, []*image.Gray{img}
 		}
 	}
-	return pixels
+	return types.Dim{}, nil
 }
 
 func stream(data []byte, dict types.Dict) types.StreamDict {
@@ -126,27 +104,40 @@ func stream(data []byte, dict types.Dict) types.StreamDict {
 	return types.StreamDict{Dict: dict, Raw: raw.Bytes(), StreamLength: new(int64(raw.Len()))}
 }
 
-// onePage returns a PDF with the given drawing, in which the picture is named /Label.
-func onePage(ctx context.Context, drawing string, picture types.StreamDict) ([]byte, error) {
-	doc, err := pdfcpu.CreateContextWithXRefTable(pdfConfig(), &types.Dim{Width: pageWidth, Height: pageHeight})
+// writePages returns a PDF in which each image fills a page.
+func writePages(ctx context.Context, paper types.Dim, pages []*image.Gray) ([]byte, error) {
+	doc, err := pdfcpu.CreateContextWithXRefTable(pdfConfig(), &paper)
 	if err != nil {
 		return nil, err
 	}
-	pictureRef, pictureErr := doc.IndRefForNewObject(picture)
-	drawingRef, drawingErr := doc.IndRefForNewObject(stream([]byte(drawing), types.Dict{}))
-	treeRef, treeErr := doc.Pages()
-	if err := errors.Join(pictureErr, drawingErr, treeErr); err != nil {
+	treeRef, err := doc.Pages()
+	if err != nil {
 		return nil, err
 	}
-	pageRef, pageErr := doc.IndRefForNewObject(types.Dict{
-		"Type": types.Name("Page"), "Parent": *treeRef, "Contents": *drawingRef,
-		"Resources": types.Dict{"XObject": types.Dict{"Label": *pictureRef}},
-	})
-	tree, treeErr := doc.DereferenceDict(*treeRef)
-	if err := errors.Join(pageErr, treeErr); err != nil {
+	var kids types.Array
+	for _, img := range pages {
+		pictureRef, pictureErr := doc.IndRefForNewObject(stream(img.Pix, types.Dict{
+			"Type": types.Name("XObject"), "Subtype": types.Name("Image"), "ColorSpace": types.Name("DeviceGray"),
+			"Width": types.Integer(img.Rect.Dx()), "Height": types.Integer(img.Rect.Dy()), "BitsPerComponent": types.Integer(8),
+		}))
+		drawingRef, drawingErr := doc.IndRefForNewObject(stream(fmt.Appendf(nil, "%g 0 0 %g 0 0 cm /Label Do", paper.Width, paper.Height), types.Dict{}))
+		if err := errors.Join(pictureErr, drawingErr); err != nil {
+			return nil, err
+		}
+		pageRef, err := doc.IndRefForNewObject(types.Dict{
+			"Type": types.Name("Page"), "Parent": *treeRef, "Contents": *drawingRef,
+			"Resources": types.Dict{"XObject": types.Dict{"Label": *pictureRef}},
+		})
+		if err != nil {
+			return nil, err
+		}
+		kids = append(kids, *pageRef)
+	}
+	tree, err := doc.DereferenceDict(*treeRef)
+	if err != nil {
 		return nil, err
 	}
-	tree["Kids"], tree["Count"], doc.PageCount = types.Array{*pageRef}, types.Integer(1), 1
+	tree["Kids"], tree["Count"], doc.PageCount = kids, types.Integer(len(kids)), len(kids)
 	var out bytes.Buffer
 	err = writePDF(ctx, &out, doc)
 	return out.Bytes(), err

@@ -24,7 +24,7 @@ const (
 	// MaxPieces limits the parcels of all labels together. An ordinary label has one.
 	MaxPieces = 2000
 
-	// MaxBytes limits the size of all documents together.
+	// MaxBytes limits the size of all documents together. Every copy counts.
 	MaxBytes = 64 << 20
 
 	// Timeout limits the time to wait for a slot, read the documents and join them.
@@ -73,7 +73,7 @@ type Request struct {
 	// Format is PDF or ZPL. A PDF can include PNG labels.
 	Format carrier.Format
 
-	// Forms adds each label's forms after its last piece.
+	// Forms adds each label's forms after its last piece, with all their copies.
 	Forms bool
 }
 
@@ -150,6 +150,9 @@ func (p *Printer) print(ctx context.Context, r Request) (Result, error) {
 	join := joinPDF
 	if r.Format == carrier.ZPL {
 		join = joinZPL
+		if err := p.readResolutions(ctx, printable(labels)); err != nil {
+			return Result{}, unavailable(err)
+		}
 	}
 	// The labels are joined even if one has failed, so that the list of problems is complete.
 	content, err := join(ctx, printable(labels))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -64,6 +65,14 @@ func zpl(text string) carrier.Document {
 	return carrier.Document{Format: carrier.ZPL, Content: []byte("^XA" + text + "^XZ")}
 }
 
+// wave is the ZPL stream of labels with the given texts, at 203 dpi.
+func wave(texts ...string) (stream string) {
+	for _, text := range texts {
+		stream += string(resetZPL(defaultDPI)) + "^XA" + text + "^XZ\n"
+	}
+	return stream
+}
+
 func reasons(r Result) (all []Reason) {
 	for _, p := range r.Problems {
 		all = append(all, p.Reason)
@@ -82,10 +91,10 @@ func TestPrintsInTheOrderAsked(t *testing.T) {
 
 	r := Request{IDs: []uuid.UUID{c, b, a}, Format: carrier.ZPL}
 	require.Equal(t, Result{
-		Document: carrier.Document{Format: carrier.ZPL, Content: []byte("^XAc^XZ\n^XAb1^XZ\n^XAb2^XZ\n^XAb3^XZ\n^XAa^XZ\n")},
+		Document: carrier.Document{Format: carrier.ZPL, Content: []byte(wave("c", "b1", "b2", "b3", "a"))},
 	}, f.run(r))
 	r.Forms = true
-	require.Equal(t, "^XAc^XZ\n^XAb1^XZ\n^XAb2^XZ\n^XAb3^XZ\n^XAform^XZ\n^XAa^XZ\n", string(f.run(r).Document.Content))
+	require.Equal(t, wave("c", "b1", "b2", "b3", "form", "a"), string(f.run(r).Document.Content))
 }
 
 func TestReportsEveryLabelThatIsLeftOut(t *testing.T) {
@@ -130,7 +139,7 @@ func TestReportsEveryLabelThatIsLeftOut(t *testing.T) {
 		require.Equal(t, r.IDs[i+1], p.ID)
 	}
 	require.Equal(t, Result{Problems: result.Problems}, result, "nothing is printed")
-	require.Equal(t, "^XAgood^XZ\n", string(f.printOthers(r, result)))
+	require.Equal(t, wave("good"), string(f.printOthers(r, result)))
 
 	r.Forms = false
 	require.Len(t, f.run(r).Problems, len(r.IDs)-4, "forms matter only on request")
@@ -151,7 +160,7 @@ func TestPrintsOnlyTheCallersLabels(t *testing.T) {
 	r := Request{CallerID: "other", IDs: []uuid.UUID{f.label(zpl("a")), printingtest.Intent(t, f.db)}, Format: carrier.ZPL}
 	require.Equal(t, []Reason{NotFound, NotFound}, reasons(f.run(r)))
 	r.AllCallers = true
-	require.Equal(t, "^XAa^XZ\n", string(f.printOthers(r, f.run(r))))
+	require.Equal(t, wave("a"), string(f.printOthers(r, f.run(r))))
 }
 
 func TestReadsObjectStorage(t *testing.T) {
@@ -162,7 +171,7 @@ func TestReadsObjectStorage(t *testing.T) {
 	require.NoError(t, f.objects.Put(t.Context(), r.IDs[0].String(), zpl("a").Content))
 	require.NoError(t, f.objects.Put(t.Context(), r.IDs[1].String(), zpl("damaged").Content))
 	result := f.run(r)
-	require.Equal(t, "^XAa^XZ\n", string(f.printOthers(r, result)))
+	require.Equal(t, wave("a"), string(f.printOthers(r, result)))
 	require.Equal(t, []Reason{Unreadable}, reasons(result))
 
 	f.objects.Down.Store(true)
@@ -181,7 +190,11 @@ func TestRefusesRequestsPastALimit(t *testing.T) {
 	for range 9 {
 		large = append(large, f.label(carrier.Document{Format: carrier.ZPL, Content: bytes.Repeat([]byte("a"), MaxBytes/8)}))
 	}
+	copied := printingtest.Label(t, f.db, []carrier.Document{zpl("a")}, carrier.Form{
+		Kind: carrier.CustomsForm, Document: zpl(strings.Repeat("a", MaxBytes/carrier.MaxCopies)), Copies: carrier.MaxCopies,
+	})
 	for message, r := range map[string]Request{
+		"exceed 64":      {IDs: []uuid.UUID{copied}, Format: carrier.ZPL, Forms: true},
 		"pdf or zpl":     {IDs: one, Format: carrier.PNG},
 		"has 0":          {Format: carrier.ZPL},
 		"has 501":        {IDs: slices.Repeat(one, MaxLabels+1), Format: carrier.ZPL},

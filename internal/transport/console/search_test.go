@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/caller"
+	"waybill/internal/order/printing/printingtest"
 	"waybill/internal/transport/console/records"
 )
 
@@ -265,7 +266,7 @@ func TestPrint(t *testing.T) {
 	v.addPieces(label, "A", "A2")
 	v.exec(`UPDATE label_documents AS d SET format = 'zpl', content = ('^XA' || l.tracking_no || '^XZ')::bytea FROM labels AS l WHERE l.label_id = d.label_id`)
 	v.exec(`INSERT INTO label_forms (label_id, file_no, kind, format, content) VALUES ($1, 1002, 'piece', 'zpl', '^XAA2^XZ')`, label)
-	const wave = "^XAA^XZ\n^XAA2^XZ\n^XAB^XZ\n"
+	const wave = printingtest.Reset + "^XAA^XZ\n" + printingtest.Reset + "^XAA2^XZ\n" + printingtest.Reset + "^XAB^XZ\n"
 	require.Equal(t, wave, v.post("/orders/print", "format", "zpl", "item", second, "item", first).body)
 	require.Equal(t, wave, v.post("/orders/print", "format", "zpl", "all", "1", "carrier", "sim").body)
 

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/contract/problem"
+	"waybill/internal/order/printing/printingtest"
 )
 
 func (b *testBundle) print(t *testing.T, format string, ids []string, changes ...change) answer {
@@ -31,7 +32,7 @@ func TestPrintingAWave(t *testing.T) {
 	good := []string{second.String(), intent.String()}
 
 	got := b.print(t, "ZPL", good)
-	require.Equal(t, "^XA^FDtwo^XZ\n^XA^FDone^XZ\n", got.body)
+	require.Equal(t, printingtest.Reset+"^XA^FDtwo^XZ\n"+printingtest.Reset+"^XA^FDone^XZ\n", got.body)
 	require.Equal(t, "application/zpl", got.header.Get("Content-Type"))
 
 	reasons := func(a answer, ids []string) (reasons []string) {

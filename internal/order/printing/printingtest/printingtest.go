@@ -55,3 +55,6 @@ func Label(t testing.TB, db *pgxpool.Pool, pieces []carrier.Document, forms ...c
 	}))
 	return id
 }
+
+// Reset is the ZPL that precedes every file in a wave of 203 dpi.
+const Reset = "^XA^MCY^LH0,0^LS0^PON^PMN^LRN^FWN^CI0^CFA,9,5^BY2,3,10^CVN^PW812^LL1218^XZ\n"
