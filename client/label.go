@@ -101,9 +101,10 @@ func (c *Client) download(ctx context.Context, labelID string, file ...string) (
 	return d, err
 }
 
-func readDocument(into *Document) func(http.Header, []byte) error {
+// readDocument accepts a printable file, or one of the other media types.
+func readDocument(into *Document, others ...string) func(http.Header, []byte) error {
 	return func(h http.Header, body []byte) error {
-		if !slices.Contains(printable, mediaType(h)) {
+		if !slices.Contains(printable, mediaType(h)) && !slices.Contains(others, mediaType(h)) {
 			return errForeign // It may ask to sign in.
 		}
 		*into = Document{ContentType: mediaType(h), Content: body}
@@ -111,24 +112,29 @@ func readDocument(into *Document) func(http.Header, []byte) error {
 	}
 }
 
-// Form is a customs document to print with a label.
+// Form is a document that accompanies a label, such as a commercial invoice.
 type Form struct {
 	Document
 
-	// Kind is "commercial_invoice", "customs_form" or "high_value_report".
+	// Kind is "commercial_invoice", "customs_form", "high_value_report", "packing_slip", "auxiliary_label", "receipt" or
+	// "unknown". More kinds may be added.
 	Kind string
+
+	// Copies is the number of times to print the form. It is at least 1.
+	Copies int
 }
 
 type formList struct {
 	Forms []struct {
-		No   int    `json:"form_no"`
-		Kind string `json:"kind"`
+		No     int    `json:"form_no"`
+		Kind   string `json:"kind"`
+		Copies int    `json:"copies"`
 	} `json:"forms"`
 }
 
 func (l formList) ours() bool { return l.Forms != nil }
 
-// Forms downloads a label's customs documents, waiting if the carrier supplies them late.
+// Forms downloads a label's forms, waiting if the carrier supplies them late.
 func (c *Client) Forms(ctx context.Context, labelID string) ([]Form, error) {
 	listed, err := ask[formList](ctx, c, request{
 		doing: "listing the forms of label " + labelID, method: http.MethodGet, path: labelPath(labelID, "forms"),
@@ -138,8 +144,12 @@ func (c *Client) Forms(ctx context.Context, labelID string) ([]Form, error) {
 	}
 	forms := make([]Form, len(listed.Forms))
 	for i, f := range listed.Forms {
-		forms[i].Kind = f.Kind
-		if forms[i].Document, err = c.download(ctx, labelID, "forms", strconv.Itoa(f.No)); err != nil {
+		forms[i].Kind, forms[i].Copies = f.Kind, max(f.Copies, 1)
+		err := c.do(ctx, request{
+			doing: "reading a form of label " + labelID, method: http.MethodGet, path: labelPath(labelID, "forms", strconv.Itoa(f.No)),
+			read: readDocument(&forms[i].Document, "application/octet-stream"), // The media type of an HTML or unknown form.
+		})
+		if err != nil {
 			return nil, err
 		}
 	}

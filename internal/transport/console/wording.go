@@ -13,7 +13,7 @@ var tones = map[string]string{
 	"in_doubt": "warn", "void_in_doubt": "warn", "unknown": "warn", "paused": "warn", "throttled": "warn",
 	"carrier_down": "warn", "spend_reserved": "warn",
 	"new": "warn", "open": "warn", "warning": "warn", "on_hold": "warn", "withheld": "warn", "needs_review": "warn",
-	"duties_not_prepaid": "warn", "forms_not_recovered": "warn",
+	"duties_not_prepaid": "warn", "forms_not_recovered": "warn", "unknown_document": "warn",
 	"rejected": "bad", "failed": "bad", "void_refused": "bad", "out_of_funds": "bad", "bad_credentials": "bad",
 	"spend_limit": "bad", "given_up": "bad", "error": "bad",
 	"created": "good", "partial": "warn", "scanned": "good",

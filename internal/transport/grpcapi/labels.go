@@ -64,7 +64,10 @@ func (s *server) forms(ctx context.Context, callerID string, id uuid.UUID) (form
 		if err != nil {
 			return nil, err
 		}
-		forms = append(forms, &waybillv1.Document{Content: form.Content, ContentType: form.Format.ContentType(), Kind: f.Kind})
+		forms = append(forms, &waybillv1.Document{
+			Content: form.Content, ContentType: form.Format.ContentType(), Kind: f.Kind,
+			Copies: int32(f.Copies), //nolint:gosec // The column is a smallint.
+		})
 	}
 	return forms, nil
 }

@@ -15,6 +15,7 @@ type formBody struct {
 	No       int            `json:"form_no"`
 	Kind     string         `json:"kind"`
 	Format   carrier.Format `json:"format"`
+	Copies   int            `json:"copies"`
 	Document string         `json:"document"`
 }
 
@@ -26,7 +27,7 @@ func (a *api) listForms(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	}
 	forms := make([]formBody, len(files))
 	for i, f := range files {
-		forms[i] = formBody{f.No, f.Kind, f.Format, fmt.Sprintf("%s/%s/forms/%d", labelsPath, id, f.No)}
+		forms[i] = formBody{f.No, f.Kind, f.Format, f.Copies, fmt.Sprintf("%s/%s/forms/%d", labelsPath, id, f.No)}
 	}
 	return writeJSON(w, http.StatusOK, map[string][]formBody{"forms": forms})
 }

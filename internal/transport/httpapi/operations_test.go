@@ -113,7 +113,7 @@ func TestForms(t *testing.T) {
 	b.sql(t, `UPDATE labels SET forms_due = false, document_state = 'stored';
 		INSERT INTO label_forms SELECT * FROM label_documents;
 		UPDATE label_forms SET file_no = 1, kind = 'customs_form', content = '%PDF form'`)
-	require.Contains(t, b.get(t, label+"/forms").body, `"document":"`+label+`/forms/1"`)
+	require.Contains(t, b.get(t, label+"/forms").body, `"copies":1,"document":"`+label+`/forms/1"`)
 	require.Equal(t, "%PDF form", b.get(t, label+"/forms/1").body)
 	b.get(t, label+"/forms/0").requireProblem(t, problem.NotFound)
 	requireProblem(problem.NotFound, as(b.other))

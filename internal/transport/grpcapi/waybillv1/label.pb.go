@@ -595,7 +595,9 @@ type Document struct {
 	// Such as `application/pdf`, `image/png` or `application/zpl`.
 	ContentType string `protobuf:"bytes,2,opt,name=content_type,json=contentType,proto3" json:"content_type,omitempty"`
 	// The kind of a form, such as `commercial_invoice`. Empty for a label.
-	Kind          string `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
+	Kind string `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The number of times to print a form. Zero for a label.
+	Copies        int32 `protobuf:"varint,4,opt,name=copies,proto3" json:"copies,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -649,6 +651,13 @@ func (x *Document) GetKind() string {
 		return x.Kind
 	}
 	return ""
+}
+
+func (x *Document) GetCopies() int32 {
+	if x != nil {
+		return x.Copies
+	}
+	return 0
 }
 
 var File_waybill_v1_label_proto protoreflect.FileDescriptor
@@ -718,11 +727,12 @@ const file_waybill_v1_label_proto_rawDesc = "" +
 	"\x0fSTATE_UNCHECKED\x10\x01\x12\x15\n" +
 	"\x11STATE_NOT_SCANNED\x10\x02\x12\x11\n" +
 	"\rSTATE_UNKNOWN\x10\x03\x12\x11\n" +
-	"\rSTATE_SCANNED\x10\x04\"[\n" +
+	"\rSTATE_SCANNED\x10\x04\"s\n" +
 	"\bDocument\x12\x18\n" +
 	"\acontent\x18\x01 \x01(\fR\acontent\x12!\n" +
 	"\fcontent_type\x18\x02 \x01(\tR\vcontentType\x12\x12\n" +
-	"\x04kind\x18\x03 \x01(\tR\x04kind*\x9e\x01\n" +
+	"\x04kind\x18\x03 \x01(\tR\x04kind\x12\x16\n" +
+	"\x06copies\x18\x04 \x01(\x05R\x06copies*\x9e\x01\n" +
 	"\tVoidState\x12\x1a\n" +
 	"\x16VOID_STATE_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fVOID_STATE_NONE\x10\x01\x12\x18\n" +
