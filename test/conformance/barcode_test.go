@@ -20,9 +20,7 @@ func TestBarcodesScan(t *testing.T) {
 	}
 	eachKind(t, func(t *testing.T, set *accounts.Set, kind string) {
 		for _, format := range []carrier.Format{carrier.PNG, carrier.PDF} {
-			s := plain(kind)
-			s.Format = format
-			label := bought(t, set.Buy(t.Context(), kind, s))
+			label := bought(t, set.Buy(t.Context(), kind, accepted(t, set, kind, format)))
 			picture := document(t, set.Adapter(kind), label, format)
 			if format == carrier.PDF {
 				picture = pipe(t, picture, exec.CommandContext(t.Context(), "pdftoppm", "-r", "203", "-gray", "-png", "-"))

@@ -35,9 +35,7 @@ func TestPrintedWaveScansInOrder(t *testing.T) {
 			var pieces []carrier.Document
 			var barcodes []string
 			for _, format := range formats {
-				s := plain(kind)
-				s.Format = format
-				label := bought(t, set.Buy(t.Context(), kind, s))
+				label := bought(t, set.Buy(t.Context(), kind, accepted(t, set, kind, format)))
 				pieces = append(pieces, carrier.Document{Format: format, Content: document(t, set.Adapter(kind), label, format)})
 				barcodes = append(barcodes, "CODE-128:"+label.TrackingNo)
 			}

@@ -291,6 +291,7 @@ func TestUPSHighValueReport(t *testing.T) {
 		require.Len(t, label.Forms, 2)
 		require.Equal(t, "high_value_report", label.Forms[1].Kind)
 		require.Equal(t, want, label.Forms[1].Document.Format)
+		require.Equal(t, 2, label.Forms[1].Copies)
 		require.Empty(t, label.Warning)
 
 		found, err := searchUPS(t, set, label.Reference, s)
