@@ -2,7 +2,6 @@ package carrierhttp
 
 import (
 	"bytes"
-	"encoding/base64"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"reflect"
@@ -22,7 +21,7 @@ func (b *Base64) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	if bytes.IndexByte(text, '\\') >= 0 {
 		text, _ = jsontext.AppendUnquote(nil, raw) // ReadValue has validated the string
 	}
-	if content, err := base64.StdEncoding.AppendDecode(nil, text); err == nil {
+	if content, ok := DecodeBase64(text); ok {
 		*b = content
 	}
 	return nil
