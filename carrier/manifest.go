@@ -1,6 +1,7 @@
 package carrier
 
 import (
+	"cmp"
 	"context"
 	"time"
 )
@@ -34,9 +35,34 @@ type ManifestRules struct {
 	// WholeAccount is true if the carrier takes no list, but closes every live label of the group that is not
 	// yet on a manifest.
 	WholeAccount bool
+
+	// Deadline is the zero value if the carrier states none. Waybill stops offering labels for a manifest at their
+	// deadline, but still sends a manifest that is requested later.
+	Deadline ManifestDeadline
 }
 
-// ManifestRequest lists parcels of one group.
+// ManifestDeadline is the time of day until which a carrier takes the manifest of a ship date.
+type ManifestDeadline struct {
+	// Time is the time on the clock, counted from the start of the ship date. For example, 24h30m is 00:30 on the
+	// next day, even if the clocks change in between.
+	Time time.Duration
+
+	// TimeZone is an IANA name. If it is empty, the warehouse's time zone applies.
+	TimeZone string
+}
+
+// For returns the deadline of a ship date, given as YYYY-MM-DD, at a warehouse with the named time zone. It returns
+// the zero time if there is no deadline, or if the date or the zone is invalid.
+func (d ManifestDeadline) For(shipDate, warehouseZone string) time.Time {
+	day, dateErr := time.Parse(time.DateOnly, shipDate)
+	zone, zoneErr := time.LoadLocation(cmp.Or(d.TimeZone, warehouseZone))
+	if d.Time == 0 || dateErr != nil || zoneErr != nil {
+		return time.Time{}
+	}
+	return time.Date(day.Year(), day.Month(), day.Day(), 0, 0, int(d.Time/time.Second), 0, zone)
+}
+
+// ManifestRequest lists parcels of one group, oldest first.
 type ManifestRequest struct {
 	// Shipment is one of the group's shipments, for its origin, service and ship date.
 	Shipment Shipment
@@ -81,6 +107,10 @@ type ManifestResult struct {
 	// Refused lists the tracking numbers that the carrier named as the reason for ManifestRejected. The other
 	// parcels may be sent again without them.
 	Refused []string
+
+	// Groups is set with ManifestRejected if the parcels must go in separate requests, for a reason that
+	// [Manifester.ManifestGroup] cannot see. Each group lists the tracking numbers for one request.
+	Groups [][]string
 
 	// RemoteID is the carrier's id of a pending request.
 	RemoteID string

@@ -44,12 +44,18 @@ type scanForm struct {
 	URL           string   `json:"form_url"`
 }
 
-// ManifestRules implements [carrier.Manifester].
+// ManifestRules implements [carrier.Manifester]. A form takes no label that is dated before the current day, for which
+// the warehouse's time zone is assumed. EasyPost manifests the remaining USPS labels itself at 22:30 Pacific Time.
 func (a *Adapter) ManifestRules() carrier.ManifestRules {
-	return carrier.ManifestRules{MaxParcels: maxManifested}
+	deadline := carrier.ManifestDeadline{Time: 24 * time.Hour}
+	if a.cfg.Carrier == "USPS" {
+		deadline = carrier.ManifestDeadline{Time: 22*time.Hour + 30*time.Minute, TimeZone: "America/Los_Angeles"}
+	}
+	return carrier.ManifestRules{MaxParcels: maxManifested, Deadline: deadline}
 }
 
-// ManifestGroup implements [carrier.Manifester]. A form has one origin address.
+// ManifestGroup implements [carrier.Manifester]. A form has one origin address. It also has one carrier account,
+// which a shipment does not show: see separateAccounts.
 func (a *Adapter) ManifestGroup(s carrier.Shipment) (string, bool) { return carrierhttp.OriginGroup(s) }
 
 func shipmentID(p carrier.ParcelRef) string { return cmp.Or(p.PieceID, p.LabelID) }
@@ -67,6 +73,10 @@ func (a *Adapter) Manifest(ctx context.Context, r carrier.ManifestRequest) carri
 	if len(unnamed) > 0 {
 		return carrier.ManifestResult{Outcome: carrier.ManifestRejected, Refused: unnamed, Code: "not_a_label_id", Message: "some parcels have no EasyPost shipment id"}
 	}
+	return a.separateAccounts(ctx, r.Parcels, a.createForm(ctx, r, shipments))
+}
+
+func (a *Adapter) createForm(ctx context.Context, r carrier.ManifestRequest, shipments []object) carrier.ManifestResult {
 	answer, failed := a.client.SendManifest(a.client.Request(ctx, http.MethodPost, "scan_forms"), object{"shipments": shipments})
 	if failed != nil {
 		return *failed
@@ -149,7 +159,7 @@ func (a *Adapter) FindManifest(ctx context.Context, r carrier.ManifestRequest) c
 			return later
 		}
 	}
-	return known
+	return a.separateAccounts(ctx, r.Parcels, known)
 }
 
 func (a *Adapter) searchForms(ctx context.Context, r carrier.ManifestRequest) carrier.ManifestResult {

@@ -15,7 +15,8 @@ import (
 
 const manifestType = "MANIFEST"
 
-// ManifestRules implements [carrier.Manifester]. A Ground close takes no list of labels.
+// ManifestRules implements [carrier.Manifester]. A Ground close takes no list of labels, and FedEx documents no
+// deadline for it.
 func (a *Adapter) ManifestRules() carrier.ManifestRules {
 	return carrier.ManifestRules{WholeAccount: true}
 }

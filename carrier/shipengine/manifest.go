@@ -8,14 +8,15 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
 )
 
 const (
-	// maxManifested bounds the requests of a lookup. ShipEngine splits a request into forms of 500 labels.
-	maxManifested = 1000
+	// maxManifested is the documented limit of label_ids.
+	maxManifested = 500
 
 	// idsPerLookup keeps a query under 2 KB.
 	idsPerLookup = 50
@@ -51,12 +52,14 @@ func (m manifestResponse) pending() (ids []string) {
 	return ids
 }
 
-// ManifestRules implements [carrier.Manifester].
+// ManifestRules implements [carrier.Manifester]. ShipStation's guide requires a manifest on the labels' ship date. It
+// names no time zone, so the warehouse's is assumed.
 func (a *Adapter) ManifestRules() carrier.ManifestRules {
-	return carrier.ManifestRules{MaxParcels: maxManifested}
+	return carrier.ManifestRules{MaxParcels: maxManifested, Deadline: carrier.ManifestDeadline{Time: 24 * time.Hour}}
 }
 
-// ManifestGroup implements [carrier.Manifester].
+// ManifestGroup implements [carrier.Manifester]. A form has one carrier, warehouse and ship date. ShipEngine itself
+// makes several forms of a request that mixes them.
 func (a *Adapter) ManifestGroup(s carrier.Shipment) (string, bool) { return carrierhttp.OriginGroup(s) }
 
 // labelIDs returns each label once. The pieces of a shipment share their label.

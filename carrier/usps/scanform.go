@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
+	"time"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
@@ -12,9 +13,13 @@ import (
 
 var _ carrier.Manifester = (*Adapter)(nil)
 
-// ManifestRules implements [carrier.Manifester].
+// ManifestRules implements [carrier.Manifester]. USPS manifests the remaining labels itself at 00:30 Central Time after
+// their mailing date, and a manifested label cannot go on a SCAN form.
 func (*Adapter) ManifestRules() carrier.ManifestRules {
-	return carrier.ManifestRules{MaxParcels: 40_000}
+	return carrier.ManifestRules{
+		MaxParcels: 40_000,
+		Deadline:   carrier.ManifestDeadline{Time: 24*time.Hour + 30*time.Minute, TimeZone: "America/Chicago"},
+	}
 }
 
 // ManifestGroup implements [carrier.Manifester]. A SCAN form has one mailing date and one entry ZIP Code.
