@@ -62,7 +62,7 @@ func (o *Outbox) Manifests(carriers manifest.Carriers) *Manifests {
 
 // NewManifester returns a Manifester for the named accounts. The program must work [HandoverQueue] with it.
 func (o *Outbox) NewManifester(accounts map[string]Account) *Manifester {
-	return manifest.NewSender(o.txn, o.leases, o.purchases.LabelJobs("manifester", "batch_id", accounts))
+	return manifest.NewSender(o.txn, o.river, o.leases, o.purchases.LabelJobs("manifester", "batch_id", accounts))
 }
 
 // NewTracker returns a Tracker for those of the named accounts that have Tracking. The program must work

@@ -160,7 +160,7 @@ func (c *creation) insert(ctx context.Context, tx pgx.Tx, p plan) error {
 			INSERT INTO manifest_batches (batch_id, manifest_id, batch_no, carrier, account, ship_date, group_hash, whole_account, reason)
 			VALUES ($1, $2, $3, $4, $5, $6::text::date, $7, $8, $9)`,
 			id, c.id, i+1, g.carrier, g.account, labels[0].shipDate, g.hash[:], g.rules.WholeAccount, reasonQueued)
-		queueEntries(batch, c.id, &id, columns.Values(labels, func(l **label) entry { return entry{labelID: (*l).id, caller: (*l).caller} }))
+		queueEntries(batch, c.id, &id, entriesOf(labels))
 		sends, total = append(sends, jobs.SendManifest{BatchID: id, Carrier: g.carrier}), total+len(labels)
 	}
 	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
@@ -170,6 +170,11 @@ func (c *creation) insert(ctx context.Context, tx pgx.Tx, p plan) error {
 		return err
 	}
 	return jobs.Insert(ctx, tx, c.river, sends)
+}
+
+// entriesOf returns the entries that put the labels on a batch.
+func entriesOf(labels []*label) []entry {
+	return columns.Values(labels, func(l **label) entry { return entry{labelID: (*l).id, caller: (*l).caller} })
 }
 
 // queueEntries puts labels on a batch or leaves them off, whether or not the manifest lists them already.

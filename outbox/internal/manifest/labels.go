@@ -23,6 +23,7 @@ type label struct {
 	id                                 uuid.UUID
 	caller, carrier, account, shipDate string
 	parcels                            query.Parcels
+	boughtAt                           time.Time
 
 	voidState                         string
 	voidFailures                      int
@@ -127,6 +128,7 @@ func (r *labelReader) read(ctx context.Context, from, condition string, args ...
 		columns.Read("l.carrier", &l.carrier),
 		columns.Read("l.account", &l.account),
 		columns.Read("d.ship_date", &l.shipDate),
+		columns.Read("l.bought_at", &l.boughtAt),
 		columns.Read(query.ParcelRefs, &l.parcels),
 		columns.Read("l.void_state", &l.voidState),
 		columns.Read("l.void_failures", &l.voidFailures),

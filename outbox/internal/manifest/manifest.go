@@ -3,7 +3,8 @@
 //
 // A manifest is split into batches, one per carrier request. Like a purchase, a batch's call is committed
 // as open before it is sent, under a lease, and only a known outcome closes it. While a call is open, the
-// batch's labels do not change and the only request is a lookup.
+// batch's labels do not change and the only request is a lookup. Between calls, a batch is divided if
+// its labels turn out to need several requests.
 package manifest
 
 import (
@@ -79,6 +80,7 @@ const (
 	reasonUnknown        = "outcome_unknown"
 
 	reasonRejected  = "rejected"
+	reasonDeadline  = "deadline_passed"
 	reasonHeld      = "labels_held"
 	reasonVoidsOpen = "voids_unfinished"
 	reasonNoLabels  = "no_labels"
@@ -96,6 +98,7 @@ var details = map[string]string{
 	reasonUnavailable:    "The carrier did not take the request. It will be sent again, unless you cancel the manifest.",
 	reasonUnknown:        "The carrier's response was lost. Waybill is checking whether the form exists.",
 	reasonRejected:       "The carrier rejected the request. Correct the cause and create a new manifest.",
+	reasonDeadline:       "The carrier rejected the request, and its deadline for this ship date has passed. " + scanEachParcel,
 	reasonHeld:           "A label is on hold, and the carrier closes every live label of the day. Release or void it, then create a new manifest.",
 	reasonVoidsOpen:      "A requested void kept failing for about 15 minutes. Create a new manifest when the voids have finished.",
 	reasonNoLabels:       "All of its labels were left off.",
@@ -103,23 +106,6 @@ var details = map[string]string{
 	reasonCancelled:      "The manifest was cancelled.",
 	reasonUnsettled: "The carrier did not confirm the form in about 12 hours of attempts. Look for it in the carrier's portal. " +
 		"If there is none, an operator can cancel the manifest to free its labels.",
-}
-
-// detailOf explains a batch's reason. late is true if its ship date had passed when it ended or, while it is pending,
-// has passed now. Such a batch is still sent, because only the carrier knows its deadline.
-func detailOf(b Batch, late bool) string {
-	if !late {
-		return details[b.Reason]
-	}
-	passed := "The ship date, " + b.ShipDate + ", has passed, and carriers usually make no form for a past date."
-	switch b.Reason {
-	case reasonRejected, reasonGivenUp:
-		return passed + " This request was not accepted. Have the driver scan each parcel."
-	case reasonUnavailable, reasonAccountRemoved, reasonUnsettled:
-		return details[b.Reason] + " " + passed
-	default:
-		return details[b.Reason]
-	}
 }
 
 // The states of a form's document.

@@ -149,18 +149,18 @@ func (v *view) queueBatches(batch *pgx.Batch) {
 			CASE WHEN b.carrier_message = '' OR $1 OR NOT b.whole_account AND NOT EXISTS (
 				SELECT FROM all_manifest_labels AS ml WHERE ml.manifest_id = b.manifest_id AND ml.caller_id <> $2
 			) THEN b.carrier_message ELSE '' END,
-			-- A batch has no time zone. Its date has ended everywhere 36 hours after it began in UTC.
-			coalesce(b.finished_at, now()) AT TIME ZONE 'UTC' > b.ship_date + interval '36 hours'
+			coalesce(b.finished_at, now())
 		FROM manifest_batches AS b
 		WHERE b.manifest_id = $3
 		ORDER BY b.batch_no`, v.scope.All, v.scope.CallerID, v.ID, reasonAccountRemoved, reasonAccountBusy,
 	).Query(func(rows pgx.Rows) error {
 		var id uuid.UUID
 		var b Batch
-		var late bool
-		_, err := pgx.ForEachRow(rows, []any{&id, &b.No, &b.Carrier, &b.ShipDate, &b.State, &b.Reason, &b.CarrierCode, &b.CarrierMessage, &late}, func() error {
+		var at time.Time
+		_, err := pgx.ForEachRow(rows, []any{&id, &b.No, &b.Carrier, &b.ShipDate, &b.State, &b.Reason, &b.CarrierCode, &b.CarrierMessage, &at}, func() error {
 			if n, own := v.counts[id]; own {
-				b.Carrier, b.Detail, b.LabelCount, b.LabelIDs = v.names.Name(b.Carrier), detailOf(b, late), n, v.batches[id]
+				b.Carrier, b.LabelCount, b.LabelIDs = v.names.Name(b.Carrier), n, v.batches[id]
+				b.Detail = detailOf(b, v.statedDeadline(b.Carrier), at)
 				v.Batches = append(v.Batches, b)
 			}
 			return nil
@@ -168,6 +168,15 @@ func (v *view) queueBatches(batch *pgx.Batch) {
 		v.State = stateOf(v.Batches)
 		return err
 	})
+}
+
+// statedDeadline returns the deadline of the named account, or the zero value if the account has been removed.
+func (v *view) statedDeadline(name string) carrier.ManifestDeadline {
+	account, _ := v.names.Carrier(name)
+	if m, ok := account.(carrier.Manifester); ok {
+		return m.ManifestRules().Deadline
+	}
+	return carrier.ManifestDeadline{}
 }
 
 // documentState is the state of the document of a form f for the scope ($1, $2).

@@ -28,11 +28,18 @@ type Group struct {
 	// Labels and Parcels would go on a manifest now. LeftOff counts the other labels by reason.
 	Labels, Parcels int
 	LeftOff         map[string]int
+
+	// Deadline is in UTC. It is the zero time if the carrier states none.
+	Deadline time.Time
 }
 
 // Readiness is what can be manifested.
 type Readiness struct {
 	Groups []Group
+
+	// PastDeadline holds the groups that are not in Groups because their deadline has passed. A manifest of their
+	// labels can still be requested, but the carrier will probably reject it.
+	PastDeadline []Group
 
 	// CountedSince is set if only the newest [Window] labels were counted, and is the purchase time of the first.
 	CountedSince time.Time
@@ -59,12 +66,12 @@ func (s *Service) Ready(ctx context.Context, scope query.Scope, name, shipDate s
 		return Readiness{}, fmt.Errorf("reading what is ready for a manifest: %w", err)
 	}
 	defer leave()
+	var now time.Time
+	if err := s.txn.DB.QueryRow(ctx, `SELECT now()`).Scan(&now); err != nil {
+		return Readiness{}, txn.ReadError("date", err)
+	}
 	from, to := shipDate, shipDate
 	if shipDate == "" {
-		var now time.Time
-		if err := s.txn.DB.QueryRow(ctx, `SELECT now()`).Scan(&now); err != nil {
-			return Readiness{}, txn.ReadError("date", err)
-		}
 		from, to = now.UTC().AddDate(0, 0, -1).Format(time.DateOnly), now.UTC().AddDate(0, 1, 0).Format(time.DateOnly)
 	}
 	search := reader.search(scope, accounts, from, to)
@@ -76,8 +83,16 @@ func (s *Service) Ready(ctx context.Context, scope query.Scope, name, shipDate s
 	slices.SortStableFunc(groups, func(a, b Group) int {
 		return cmp.Or(cmp.Compare(a.ShipDate, b.ShipDate), cmp.Compare(a.Carrier, b.Carrier), cmp.Compare(a.Origin, b.Origin))
 	})
-	groups = slices.DeleteFunc(groups, func(g Group) bool { return g.Labels == 0 && g.LeftOff[offHeld] == 0 })
-	return Readiness{Groups: groups, CountedSince: search.reached.at}, nil
+	ready := Readiness{CountedSince: search.reached.at}
+	for _, g := range groups {
+		switch late := passed(g.Deadline, now); {
+		case late && g.Labels > 0:
+			ready.PastDeadline = append(ready.PastDeadline, g)
+		case !late && (g.Labels > 0 || g.LeftOff[offHeld] > 0):
+			ready.Groups = append(ready.Groups, g)
+		}
+	}
+	return ready, nil
 }
 
 func (s *Service) count(members []*label) Group {
@@ -86,6 +101,7 @@ func (s *Service) count(members []*label) Group {
 	g := Group{
 		Carrier: s.carriers.Name(shared.carrier), ShipDate: members[0].shipDate, WholeAccount: shared.rules.WholeAccount,
 		Origin: strings.Join(strings.Fields(from.City+" "+from.State+" "+from.PostalCode), " "), LeftOff: map[string]int{},
+		Deadline: deadlineOf(members).UTC(),
 	}
 	for _, l := range members {
 		if reason := l.leftOff(uuid.Nil); reason != "" {

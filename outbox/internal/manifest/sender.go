@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
 
@@ -26,13 +27,14 @@ type Sender struct {
 	river.WorkerDefaults[jobs.SendManifest]
 
 	txn    txn.Runner
+	river  *river.Client[pgx.Tx]
 	leases jobs.Leases
 	cfg    labeljob.Config
 }
 
 // NewSender returns a Sender.
-func NewSender(runner txn.Runner, leases jobs.Leases, cfg labeljob.Config) *Sender {
-	return &Sender{txn: runner, leases: leases, cfg: cfg}
+func NewSender(runner txn.Runner, client *river.Client[pgx.Tx], leases jobs.Leases, cfg labeljob.Config) *Sender {
+	return &Sender{txn: runner, river: client, leases: leases, cfg: cfg}
 }
 
 // NextRetry backs off after a database error.
@@ -42,7 +44,7 @@ func (s *Sender) NextRetry(job *river.Job[jobs.SendManifest]) time.Time {
 
 // Work takes a batch's next step. The job is postponed until the batch has no more.
 func (s *Sender) Work(ctx context.Context, job *river.Job[jobs.SendManifest]) error {
-	a := &attempt{txn: s.txn, token: uuid.New(), lease: s.leases.Of(job.Args.Carrier)}
+	a := &attempt{txn: s.txn, river: s.river, token: uuid.New(), lease: s.leases.Of(job.Args.Carrier)}
 	switch err := a.load(ctx, job.Args.BatchID); {
 	case errors.Is(err, txn.ErrNotFound):
 		return nil

@@ -61,6 +61,9 @@ type conclusion struct {
 	// entries are the labels that join or leave the batch.
 	entries []entry
 
+	// moved holds the labels of each new batch that is divided from this one.
+	moved [][]*label
+
 	// result is the carrier's response, if there was a request.
 	result carrier.ManifestResult
 }
@@ -112,9 +115,13 @@ func (b *batch) review(labels []*label) ([]*label, conclusion) {
 		return nil, conclusion{state: Failed, reason: reasonVoidsOpen, entries: entries}
 	case b.wholeAccount && voiding:
 		return nil, conclusion{state: Pending, reason: reasonVoids, wait: b.backoff(), voidWait: voidFailed}
-	default:
-		return send, conclusion{state: Pending, entries: entries}
 	}
+	c := conclusion{state: Pending, entries: entries}
+	// The program that created the batch may have had a higher limit.
+	if parts := split(send, send[0].group.rules.MaxParcels); len(parts) > 1 && !b.wholeAccount {
+		return nil, divided(c, parts)
+	}
+	return send, c
 }
 
 // conclude interprets the response to a call, or to a lookup. labels are the batch's, read after the response.
@@ -128,17 +135,32 @@ func (b *batch) conclude(r carrier.ManifestResult, lookup bool, labels []*label)
 	case r.Outcome == carrier.ManifestPending:
 		c.reason, c.open = reasonProcessing, true
 	case r.Outcome == carrier.ManifestRejected:
-		if c.entries = b.culprits(r, labels); len(c.entries) == 0 {
-			c.state, c.reason = Failed, reasonRejected
-		} else {
-			c.reason, c.wait = reasonQueued, 0
-		}
+		return b.rejected(c, labels)
 	case r.Outcome != carrier.ManifestNotCreated, lookup && r.AccountFault != "":
 		c.reason, c.open = reasonUnknown, true
 	case lookup && b.now.Before(b.lastCallUntil): // The call may still arrive.
 		c.reason, c.open, c.wait = reasonUnknown, true, min(c.wait, b.lastCallUntil.Sub(b.now))
 	default:
 		c.reason = reasonUnavailable
+	}
+	return c
+}
+
+// rejected completes the conclusion of a rejected request. The batch goes on if fewer labels may succeed, even after
+// its deadline.
+func (b *batch) rejected(c conclusion, labels []*label) conclusion {
+	if parts := partsOf(labels, c.result.Groups); len(parts) > 1 && !b.wholeAccount {
+		return divided(c, parts)
+	}
+	c.entries = b.culprits(c.result, labels)
+	allRefused := len(c.entries) == len(labels) && len(c.result.Refused) > 0
+	switch {
+	case (len(c.entries) == 0 || allRefused) && passed(deadlineOf(labels), b.now):
+		c.state, c.reason = Failed, reasonDeadline
+	case len(c.entries) == 0:
+		c.state, c.reason = Failed, reasonRejected
+	default:
+		c.reason, c.wait = reasonQueued, 0
 	}
 	return c
 }

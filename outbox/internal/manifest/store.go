@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
 
 	"waybill/carrier"
 	"waybill/internal/platform/columns"
@@ -22,6 +23,7 @@ type attempt struct {
 	batch
 
 	txn   txn.Runner
+	river *river.Client[pgx.Tx]
 	token uuid.UUID
 	lease time.Duration
 }
@@ -131,6 +133,9 @@ func (a *attempt) record(ctx context.Context, c conclusion, forms *formSet) (mor
 			return errLeaseEnded
 		}
 		if err != nil {
+			return err
+		}
+		if err := a.moveLabels(ctx, tx, c.moved); err != nil {
 			return err
 		}
 		batch := &pgx.Batch{}
