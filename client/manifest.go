@@ -191,11 +191,18 @@ type ManifestGroup struct {
 	Labels  int            `json:"labels"`
 	Parcels int            `json:"parcels"`
 	LeftOff map[string]int `json:"left_off"`
+
+	// Deadline is when the carrier stops taking a manifest of these labels. It is the zero time if the carrier states none.
+	Deadline time.Time `json:"deadline,omitzero"`
 }
 
 // ManifestGroups is what is ready for a manifest.
 type ManifestGroups struct {
 	Groups []ManifestGroup `json:"groups"`
+
+	// PastDeadline holds the groups that are not in Groups because their deadline has passed. Their labels are still
+	// valid, and the driver scans each parcel.
+	PastDeadline []ManifestGroup `json:"past_deadline,omitzero"`
 
 	// CountedSince is set if labels bought earlier were not counted. A manifest takes those too.
 	CountedSince time.Time `json:"counted_since,omitzero"`

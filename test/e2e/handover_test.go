@@ -13,7 +13,7 @@ import (
 )
 
 // buyThree starts the programs and buys three labels from the default account.
-func buyThree(s *stack, service string) (*waybill.Client, []waybill.BoughtLabel) {
+func buyThree(s *stack, service, shipDate string) (*waybill.Client, []waybill.BoughtLabel) {
 	s.t.Helper()
 	api := s.startAPI()
 	s.startPatientWorker()
@@ -23,6 +23,7 @@ func buyThree(s *stack, service string) (*waybill.Client, []waybill.BoughtLabel)
 	for i := range labels {
 		r := parcelOf(int64(i + 1))
 		r.Service, r.DimensionsMM = service, waybill.Dimensions{Length: 300, Width: 200, Height: 100}
+		r.ShipDate = shipDate
 		labels[i], err = client.Buy(s.t.Context(), r)
 		require.NoError(s.t, err)
 	}
@@ -37,7 +38,7 @@ func losingFirstManifest() simserver.Faults {
 func TestManifestAfterALostResponse(t *testing.T) {
 	t.Parallel()
 	c := startCarrier(t, losingFirstManifest(), hooks{})
-	client, labels := buyThree(newStack(t, c, settings{}), "ground")
+	client, labels := buyThree(newStack(t, c, settings{}), "ground", "")
 	ctx := t.Context()
 	_, err := client.Hold(ctx, labels[2].LabelID)
 	require.NoError(t, err)
@@ -77,7 +78,7 @@ func TestUnusedLabelsAreFoundAndVoided(t *testing.T) {
 	c := startCarrier(t, simserver.Faults{}, hooks{})
 	s := newStack(t, c, settings{carriers: writeEntries(t, "sim", fmt.Sprintf(
 		"{name: sim, kind: sim, base_url: %q, account: SIM-1, currency: USD, class: keyed, tracking: {daily_requests: 1000, first_check_after: 1s}}", c.url))})
-	client, labels := buyThree(s, "ground")
+	client, labels := buyThree(s, "ground", "")
 	ctx := t.Context()
 	require.NoError(t, c.sim.Scan(labels[0].TrackingNo))
 	s.awaitCount(3, `SELECT count(*) FROM label_tracking`)
@@ -121,11 +122,13 @@ func TestManifestsAtRealCarriers(t *testing.T) {
 			s := newStack(t, c, settings{
 				carriers: writeEntries(t, name, account.yaml(name, c.url, time.Second)), env: []string{"CARRIER_SECRET=secret"},
 			})
-			client, labels := buyThree(s, account.service)
+			// This ship date keeps the carrier's deadline ahead at any time of day.
+			client, labels := buyThree(s, account.service, time.Now().UTC().AddDate(0, 0, 2).Format(time.DateOnly))
 			_, err := client.Void(ctx, labels[0].LabelID)
 			require.NoError(t, err)
 			ready, err := client.ManifestGroups(ctx, waybill.ManifestFilter{})
 			require.NoError(t, err)
+			require.Equal(t, name != "fedex", ready.Groups[0].Deadline.After(time.Now()))
 
 			m, err := client.CreateManifest(ctx, "close", waybill.ManifestRequest{ShipDate: ready.Groups[0].ShipDate})
 			require.NoError(t, err)

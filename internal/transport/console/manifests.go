@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -27,7 +28,9 @@ type handover struct {
 	TakesManifests bool
 	records.Backlog
 	OpenVoids int64
-	Days      []shipDay
+
+	// Days are ready for a manifest. Late holds the days whose deadline has passed.
+	Days, Late []shipDay
 }
 
 // shipDay is what one manifest request would cover. It has a group for each origin or service.
@@ -37,14 +40,30 @@ type shipDay struct {
 	WholeAccount    bool
 	Origins         []string
 	LeftOff         map[string]int
+
+	// Deadline is the earliest of the groups' deadlines, or the zero time if the carrier states none.
+	Deadline time.Time
 }
 
-func (h *handover) add(g outbox.ManifestGroup) {
-	if len(h.Days) == 0 || h.Days[len(h.Days)-1].Date != g.ShipDate {
-		h.Days = append(h.Days, shipDay{Date: g.ShipDate, WholeAccount: g.WholeAccount, LeftOff: make(map[string]int)})
+// shipDays sums an account's groups, which are sorted by ship date.
+func shipDays(groups []outbox.ManifestGroup, account string) (days []shipDay) {
+	for _, g := range groups {
+		if g.Carrier != account {
+			continue
+		}
+		if len(days) == 0 || days[len(days)-1].Date != g.ShipDate {
+			days = append(days, shipDay{Date: g.ShipDate, WholeAccount: g.WholeAccount, LeftOff: make(map[string]int), Deadline: g.Deadline})
+		}
+		days[len(days)-1].add(g)
 	}
-	day := &h.Days[len(h.Days)-1]
+	return days
+}
+
+func (day *shipDay) add(g outbox.ManifestGroup) {
 	day.Labels, day.Parcels = day.Labels+g.Labels, day.Parcels+g.Parcels
+	if g.Deadline.Before(day.Deadline) {
+		day.Deadline = g.Deadline
+	}
 	if !slices.Contains(day.Origins, g.Origin) {
 		day.Origins = append(day.Origins, g.Origin)
 	}
@@ -84,11 +103,7 @@ func (c *Console) showEndOfDay(r *request) error {
 		adapter, _ := c.Carriers.Carrier(name)
 		h := handover{ID: id, Name: name, Backlog: backlogs[id], OpenVoids: voids[id]}
 		_, h.TakesManifests = adapter.(carrier.Manifester)
-		for _, g := range ready.Groups {
-			if g.Carrier == name {
-				h.add(g)
-			}
-		}
+		h.Days, h.Late = shipDays(ready.Groups, name), shipDays(ready.PastDeadline, name)
 		accounts = append(accounts, h)
 	}
 	page := records.Page[outbox.Manifest]{Items: made}

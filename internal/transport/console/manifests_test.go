@@ -2,12 +2,15 @@ package console
 
 import (
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"waybill/caller"
+	"waybill/carrier/catalog"
 	"waybill/outbox"
 )
 
@@ -90,6 +93,31 @@ func TestEndOfDay(t *testing.T) {
 
 	refused := v.post("/manifests", "carrier", "gone", "date", "x").requireStatus(t, http.StatusBadRequest)
 	require.Contains(t, refused.text(), "Carrier must be an account that takes manifests: sim.")
+}
+
+func TestEndOfDayDoesNotOfferLabelsPastTheirDeadline(t *testing.T) {
+	t.Parallel()
+	f := setup(t, Settings{})
+	path := filepath.Join(t.TempDir(), "carriers.yaml")
+	require.NoError(t, os.WriteFile(path, []byte(`carriers: [{name: sim, kind: shipengine, base_url: "http://127.0.0.1:1", account: SIM-1,
+  currency: USD, class: lookup, lookup_processing: 1s, secret_env: SECRET, options: {carrier_id: se-1}}]`), 0o600))
+	carriers, err := catalog.Load(path, func(string) string { return "secret" })
+	require.NoError(t, err)
+	for _, c := range f.consoles {
+		c.Carriers = carriers
+	}
+	v := f.signIn(caller.Operator)
+	v.bought("1", "LATE")
+
+	v.exec(`UPDATE labels SET bought_at = '2099-03-01 12:00Z'`)
+	require.Contains(t, v.sees("/manifests?date=2099-03-01", "Deadline: Mar 2, 2099, 00:00:00 UTC").body, "Create manifest for sim, 2099-03-01")
+
+	v.exec(`UPDATE labels SET bought_at = '2020-03-01 12:00Z'`)
+	page := v.sees("/manifests?date=2020-03-01", "No labels are waiting", "deadline for 2020-03-01 passed on Mar 2, 2020", "with 1 label on no manifest",
+		"Have the driver scan each parcel", "Create manifest for a ship date")
+	require.NotContains(t, page.body, "Create manifest for sim, 2020-03-01")
+	made := v.post("/manifests", "carrier", "sim", "date", "2020-03-01", "nonce", "anyway").requireStatus(t, http.StatusSeeOther)
+	v.sees(strings.TrimPrefix(made.header.Get("Location"), root), "1 label Pending", "deadline for the ship date 2020-03-01 has passed")
 }
 
 func TestUnusedLabels(t *testing.T) {

@@ -235,6 +235,7 @@ type groupBody struct {
 	Labels       int            `json:"labels"`
 	Parcels      int            `json:"parcels"`
 	LeftOff      map[string]int `json:"left_off"`
+	Deadline     time.Time      `json:"deadline,omitzero"`
 }
 
 // listReady is GET /v1/manifest-groups.
@@ -251,12 +252,10 @@ func (a *api) listReady(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return err
 	}
-	body := struct {
+	render := func(g outbox.ManifestGroup) groupBody { return groupBody(g) }
+	return writeJSON(w, http.StatusOK, struct {
 		Groups       []groupBody `json:"groups"`
+		PastDeadline []groupBody `json:"past_deadline,omitempty"`
 		CountedSince time.Time   `json:"counted_since,omitzero"`
-	}{CountedSince: ready.CountedSince.UTC()}
-	for _, g := range ready.Groups {
-		body.Groups = append(body.Groups, groupBody(g))
-	}
-	return writeJSON(w, http.StatusOK, body)
+	}{bodies(ready.Groups, render), bodies(ready.PastDeadline, render), ready.CountedSince.UTC()})
 }
