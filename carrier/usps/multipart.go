@@ -58,7 +58,7 @@ func flattenParts(a carrierhttp.Answer, nameOf func(name, contentType string) st
 				fields[name] = content
 			}
 		case "labelImage", "returnLabelImage", "receiptImage", "returnReceiptImage", "SCANFormImage":
-			if decoded, err := base64.StdEncoding.DecodeString(strings.TrimSpace(string(content))); err == nil {
+			if decoded, ok := carrierhttp.DecodeBase64(content); ok {
 				content = decoded
 			}
 			fields[name] = jsontext.Value(strconv.Quote(base64.StdEncoding.EncodeToString(content)))

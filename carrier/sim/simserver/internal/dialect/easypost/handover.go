@@ -25,7 +25,8 @@ func (s *server) purchasedShipment(r *http.Request, id string) (shipment, bool) 
 }
 
 // createForm refuses the whole request if a shipment is not purchased, is refunded, is on a form already, or has
-// another origin. That the error names those shipments is assumed.
+// another origin. That the error names those shipments is assumed. It also refuses shipments of several carrier
+// accounts, with an assumed message.
 func (s *server) createForm(w http.ResponseWriter, r *http.Request) {
 	var body struct {
 		Shipments []idRef `json:"shipments"`
@@ -39,6 +40,7 @@ func (s *server) createForm(w http.ResponseWriter, r *http.Request) {
 		Choose: func() []string {
 			var numbers, refused []string
 			var origin string
+			accounts := map[string]bool{}
 			for _, item := range body.Shipments {
 				sh, found := s.purchasedShipment(r, item.ID)
 				if found && origin == "" {
@@ -49,9 +51,16 @@ func (s *server) createForm(w http.ResponseWriter, r *http.Request) {
 				} else {
 					numbers = append(numbers, *sh.TrackingCode)
 				}
+				if sh.SelectedRate != nil {
+					accounts[sh.SelectedRate.CarrierAccountID] = true
+				}
 			}
 			if len(refused) > 0 {
 				refuse(w, http.StatusBadRequest, "SCAN_FORM.CREATE.FAILURE", "These shipments cannot be manifested: "+strings.Join(refused, ", "))
+				return nil
+			}
+			if len(accounts) > 1 {
+				refuse(w, http.StatusBadRequest, "SCAN_FORM.CREATE.FAILURE", "All shipments must belong to the same carrier account.")
 				return nil
 			}
 			return numbers
