@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 
+	"waybill/carrier"
 	"waybill/carrier/sim/simserver/internal/wire"
 )
 
@@ -57,11 +58,12 @@ func (s *Server) showManifests(w http.ResponseWriter, _ *http.Request) {
 
 func (s *Server) addScans(w http.ResponseWriter, r *http.Request) {
 	var body struct {
-		TrackingNos []string `json:"tracking_nos"`
+		TrackingNos []string          `json:"tracking_nos"`
+		Kind        carrier.EventKind `json:"kind"`
 	}
 	err := json.UnmarshalRead(http.MaxBytesReader(w, r.Body, wire.MaxBody), &body, json.RejectUnknownMembers(true))
 	if err == nil {
-		err = s.Scan(body.TrackingNos...)
+		err = s.carrier.AddEvents(body.Kind, body.TrackingNos...)
 	}
 	if err != nil {
 		wire.Error(w, http.StatusBadRequest, "invalid_scans", err.Error())

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
+	"waybill/carrier"
 	"waybill/carrier/sim/simserver"
 )
 
@@ -44,6 +45,10 @@ func TestPiecesManifestsAndScansSurviveARestart(t *testing.T) {
 	require.Equal(t, http.StatusUnprocessableEntity, post("/manifests", `{"tracking_nos": ["OTHER"]}`).Code)
 	require.Equal(t, http.StatusBadRequest, post("/_sim/scans", `{"tracking_nos": ["`+numbers[0]+`", "OTHER"]}`).Code)
 	require.Equal(t, http.StatusNoContent, post("/_sim/scans", `{"tracking_nos": ["`+numbers[1]+`"]}`).Code)
+	require.Equal(t, http.StatusNoContent, post("/_sim/scans", `{"tracking_nos": ["`+numbers[0]+`"], "kind": "acceptance_pending"}`).Code)
+	require.Equal(t, http.StatusBadRequest, post("/_sim/scans", `{"tracking_nos": ["`+numbers[0]+`"], "kind": "label_created"}`).Code)
+	require.NoError(t, s.Track(numbers[1], carrier.EventDelivered))
+	require.NoError(t, s.Scan(numbers[1]), "a second scan is ignored")
 
 	require.NoError(t, s.Close())
 	s, err = simserver.Open(cfg)
@@ -56,6 +61,8 @@ func TestPiecesManifestsAndScansSurviveARestart(t *testing.T) {
 	require.Equal(t, numbers[:2], forms[1].Voided)
 	require.Equal(t, forms[1].ID, gjson.Get(call(http.MethodGet, "/_sim/manifests", "").Body.String(), "manifests.1.id").Str)
 	require.JSONEq(t, `["created", "scanned"]`, gjson.Get(post("/tracking", list).Body.String(), "parcels.#.status").Raw)
+	require.JSONEq(t, `[["label_created", "acceptance_pending"], ["label_created", "in_transit", "delivered"]]`,
+		gjson.Get(post("/tracking", list).Body.String(), "parcels.#.events.#.type").Raw)
 
 	invoice, err := s.Invoice()
 	require.NoError(t, err)

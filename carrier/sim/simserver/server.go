@@ -2,7 +2,7 @@
 // real carriers, injects faults, and records every charge in an append-only ledger that tests and
 // reconciliation treat as the truth.
 //
-// It is written from the carriers' documentation and shares no type with the adapters, so that each
+// It is written from the carriers' documentation and shares no wire type with the adapters, so that each
 // checks the other. A charge is on disk before its response is sent. As at a real carrier, an order
 // that was read is completed even if the client disconnects.
 package simserver
@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"strings"
 
+	"waybill/carrier"
 	"waybill/carrier/sim/simserver/internal/core"
 	"waybill/carrier/sim/simserver/internal/dialect/easypost"
 	"waybill/carrier/sim/simserver/internal/dialect/easyship"
@@ -71,7 +72,13 @@ func (s *Server) Manifests() []Manifest { return s.carrier.Handovers.Manifests()
 
 // Scan records a physical scan of each parcel at the current time, as POST /_sim/scans does. A voided label can be
 // scanned too. An unknown tracking number is an error.
-func (s *Server) Scan(trackingNos ...string) error { return s.carrier.Scan(trackingNos...) }
+func (s *Server) Scan(trackingNos ...string) error { return s.carrier.AddEvents("", trackingNos...) }
+
+// Track appends an event to a parcel's history at the current time, as POST /_sim/scans does with a kind. The kind is
+// a physical one, [carrier.EventException] or [carrier.EventAcceptancePending]. UPS and FedEx do not have the last.
+func (s *Server) Track(trackingNo string, kind carrier.EventKind) error {
+	return s.carrier.AddEvents(kind, trackingNo)
+}
 
 // SetFaults replaces the faults, as PUT /_sim/faults does. An empty mode keeps the current one.
 func (s *Server) SetFaults(f Faults) error { return s.carrier.Injector.Set(f) }

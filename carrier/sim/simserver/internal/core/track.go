@@ -1,11 +1,13 @@
 package core
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
 	"time"
 
+	"waybill/carrier"
 	"waybill/carrier/sim/simserver/internal/ledger"
 	"waybill/carrier/sim/simserver/internal/requestlog"
 )
@@ -17,8 +19,60 @@ type Parcel struct {
 	// Forms lists the manifests that the parcel is on, oldest first.
 	Forms []ledger.Manifest
 
-	// ScannedAt is the time of the first physical scan, or the zero time.
-	ScannedAt time.Time
+	// added holds the events from [Carrier.AddEvents], oldest first.
+	added []ledger.Event
+}
+
+// ScannedAt returns the time of the first physical event, or the zero time.
+func (p Parcel) ScannedAt() time.Time {
+	for _, e := range p.added {
+		if e.Kind.Physical() {
+			return e.At
+		}
+	}
+	return time.Time{}
+}
+
+// Events returns the label's creation and the events that were added, oldest first. It includes the void and the
+// scan of each form only if their kinds are listed in also, because not every carrier reports them.
+func (p Parcel) Events(also ...carrier.EventKind) []ledger.Event {
+	events := []ledger.Event{{Kind: carrier.EventLabelCreated, At: p.At}}
+	if slices.Contains(also, carrier.EventAcceptancePending) {
+		for _, form := range p.Forms {
+			events = append(events, ledger.Event{Kind: carrier.EventAcceptancePending, At: form.At})
+		}
+	}
+	if slices.Contains(also, carrier.EventLabelVoided) && p.Voided {
+		events = append(events, ledger.Event{Kind: carrier.EventLabelVoided, At: p.VoidedAt})
+	}
+	events = append(events, p.added...)
+	slices.SortStableFunc(events, func(a, b ledger.Event) int { return a.At.Compare(b.At) })
+	return events
+}
+
+// Place returns the address at which an event takes place: the recipient's for a delivery, and otherwise the sender's.
+func (p Parcel) Place(e ledger.Event) *ledger.Address {
+	if slices.Contains([]carrier.EventKind{carrier.EventOutForDelivery, carrier.EventDeliveryFailed, carrier.EventDelivered}, e.Kind) {
+		return p.Order.ShipTo
+	}
+	return p.Order.ShipFrom
+}
+
+// Signer returns the recipient's name for a delivery, and otherwise "". Real carriers send it, and clients must not store it.
+func (p Parcel) Signer(e ledger.Event) string {
+	if e.Kind == carrier.EventDelivered {
+		return p.Order.ShipTo.Name
+	}
+	return ""
+}
+
+// Expected returns the estimated time of delivery, which is three days after the first physical event. There is no
+// estimate before that event, or after a delivery or return.
+func (p Parcel) Expected() (at time.Time, ok bool) {
+	ended := slices.ContainsFunc(p.added, func(e ledger.Event) bool {
+		return e.Kind == carrier.EventDelivered || e.Kind == carrier.EventReturned
+	})
+	return p.ScannedAt().AddDate(0, 0, 3), !p.ScannedAt().IsZero() && !ended
 }
 
 // Parcel returns a parcel that the dialect sold. No fault applies.
@@ -27,7 +81,7 @@ func (c *Carrier) Parcel(dialect, trackingNo string) (Parcel, bool) {
 	if !found || piece.Dialect != dialect {
 		return Parcel{}, false
 	}
-	return Parcel{piece, c.Handovers.ManifestsOf(trackingNo), c.Handovers.ScannedAt(trackingNo)}, true
+	return Parcel{piece, c.Handovers.ManifestsOf(trackingNo), c.Handovers.EventsOf(trackingNo)}, true
 }
 
 func (c *Carrier) piece(trackingNo string) (ledger.Record, bool) {
@@ -56,15 +110,30 @@ func (c *Carrier) Track(w http.ResponseWriter, r *http.Request, d Dialect, track
 	return parcels, true
 }
 
-// Scan records a physical scan of each parcel, even a voided one. If a number is unknown, it records none.
-func (c *Carrier) Scan(trackingNos ...string) error {
+// addableKinds are the events that do not follow from a purchase or a void.
+var addableKinds = []carrier.EventKind{
+	carrier.EventAcceptancePending, carrier.EventInTransit, carrier.EventOutForDelivery, carrier.EventDeliveryFailed,
+	carrier.EventDelivered, carrier.EventException, carrier.EventReturned,
+}
+
+// AddEvents appends an event to the history of each parcel, even a voided one. If it returns an error, it has added none.
+// An empty kind is the first physical scan: it adds nothing to a parcel that already has a physical event.
+func (c *Carrier) AddEvents(kind carrier.EventKind, trackingNos ...string) error {
+	if kind != "" && !slices.Contains(addableKinds, kind) {
+		return fmt.Errorf("event kind %q is not one of %q", kind, addableKinds)
+	}
 	for _, no := range trackingNos {
-		if _, found := c.Ledger.ByTracking(no); !found {
+		switch charge, found := c.Ledger.ByTracking(no); {
+		case !found:
 			return fmt.Errorf("tracking number %q is not in the ledger", no)
+		case kind == carrier.EventAcceptancePending && (charge.Dialect == "ups" || charge.Dialect == "fedex"):
+			return fmt.Errorf("tracking number %q belongs to %s, which has no %s event", no, charge.Dialect, kind)
 		}
 	}
 	for _, no := range trackingNos {
-		c.Handovers.AddScan(no, c.Now().UTC())
+		if kind != "" || (Parcel{added: c.Handovers.EventsOf(no)}).ScannedAt().IsZero() {
+			c.Handovers.AddEvent(ledger.Event{TrackingNo: no, Kind: cmp.Or(kind, carrier.EventInTransit), At: c.Now().UTC()})
+		}
 	}
 	return nil
 }

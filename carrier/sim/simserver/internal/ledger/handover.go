@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"waybill/carrier"
 )
 
 // Manifest is one end-of-day form.
@@ -24,9 +26,13 @@ type Manifest struct {
 	At          time.Time `json:"at"`
 }
 
-type scan struct {
-	TrackingNo string    `json:"tracking_no"`
-	At         time.Time `json:"at"`
+// Event is an entry in a parcel's tracking history.
+type Event struct {
+	TrackingNo string `json:"tracking_no"`
+
+	// Kind is empty in older files, which hold only the first physical scan.
+	Kind carrier.EventKind `json:"kind,omitzero"`
+	At   time.Time         `json:"at"`
 }
 
 // The sections of [Prepared] that hold handovers. No dialect has such a name.
@@ -35,21 +41,24 @@ const (
 	scanSection     = "_scan"
 )
 
-// Handovers stores manifests and physical scans. They survive a killed process. It is safe for concurrent use.
+// Handovers stores manifests and tracking events. They survive a killed process. It is safe for concurrent use.
 type Handovers struct {
 	store *Prepared
 
 	mu        sync.Mutex
 	manifests []Manifest
 	byParcel  map[string][]int
-	scans     map[string]time.Time
+	events    map[string][]Event
 }
 
-// OpenHandovers loads the manifests and scans in store.
+// OpenHandovers loads the manifests and events in store.
 func OpenHandovers(store *Prepared) *Handovers {
-	h := &Handovers{store: store, byParcel: map[string][]int{}, scans: map[string]time.Time{}}
+	h := &Handovers{store: store, byParcel: map[string][]int{}, events: map[string][]Event{}}
 	Restore(store, manifestSection, h.index)
-	Restore(store, scanSection, func(s scan) { h.scans[s.TrackingNo] = s.At })
+	Restore(store, scanSection, func(e Event) {
+		e.Kind = cmp.Or(e.Kind, carrier.EventInTransit)
+		h.events[e.TrackingNo] = append(h.events[e.TrackingNo], e)
+	})
 	return h
 }
 
@@ -93,19 +102,17 @@ func (h *Handovers) ManifestsOf(trackingNos ...string) (forms []Manifest) {
 	return forms
 }
 
-// AddScan records a parcel's first physical scan. Later scans change nothing.
-func (h *Handovers) AddScan(trackingNo string, at time.Time) {
+// AddEvent appends an event to a parcel's history.
+func (h *Handovers) AddEvent(e Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if _, scanned := h.scans[trackingNo]; !scanned {
-		h.store.Save(scanSection, scan{trackingNo, at})
-		h.scans[trackingNo] = at
-	}
+	h.store.Save(scanSection, e)
+	h.events[e.TrackingNo] = append(h.events[e.TrackingNo], e)
 }
 
-// ScannedAt returns the time of a parcel's first physical scan, or the zero time.
-func (h *Handovers) ScannedAt(trackingNo string) time.Time {
+// EventsOf returns the events that were added for a parcel, oldest first.
+func (h *Handovers) EventsOf(trackingNo string) []Event {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.scans[trackingNo]
+	return slices.Clone(h.events[trackingNo])
 }

@@ -8,7 +8,7 @@ func (l *Ledger) index(r Record) {
 	}
 	if r.Kind == Void {
 		if charge, ok := l.byLabel[r.LabelID]; ok {
-			l.records[charge].Voided = true
+			l.records[charge].Voided, l.records[charge].VoidedAt = true, r.At
 		}
 		return
 	}

@@ -54,8 +54,9 @@ type Record struct {
 	Request  jsontext.Value `json:"told,omitzero"`      // the order in the dialect's own format
 	Failed   bool           `json:"failed,omitzero"`    // charged, but no label was generated
 
-	// Voided is true for a charge that a later record voids.
-	Voided bool `json:"-"`
+	// Voided is true for a charge that a later record voids, and VoidedAt is the time of that record.
+	Voided   bool      `json:"-"`
+	VoidedAt time.Time `json:"-"`
 }
 
 // Parcels returns each piece of a charge as a record with the piece's tracking number and weight. An ordinary

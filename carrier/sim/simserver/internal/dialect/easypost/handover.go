@@ -114,30 +114,3 @@ func (s *server) listForms(w http.ResponseWriter, r *http.Request) {
 	}
 	wire.Reply(w, http.StatusOK, wire.Object{"scan_forms": wire.Page(forms, 1, size), "has_more": len(forms) > size})
 }
-
-// trackers returns the trackers that exist. The scan of a form shows as a movement.
-func (s *server) trackers(w http.ResponseWriter, r *http.Request) {
-	var body struct {
-		Codes []string `json:"tracking_codes"`
-	}
-	if _, err := wire.ReadJSON(w, r, &body); err != nil || len(body.Codes) == 0 {
-		refuseInvalid(w, "tracking_codes", "cannot be blank")
-		return
-	}
-	parcels, ok := s.Track(w, r, dialect(http.StatusOK), body.Codes...)
-	if !ok {
-		return
-	}
-	var trackers []wire.Object
-	for code, parcel := range parcels {
-		events := []wire.Object{{"status": "pre_transit", "datetime": parcel.At, "carrier_code": "GX", "message": "Shipping Label Created"}}
-		for _, form := range parcel.Forms {
-			events = append(events, wire.Object{"status": "in_transit", "datetime": form.At, "carrier_code": "TM", "message": "Shipment Received, Package Acceptance Pending"})
-		}
-		if !parcel.ScannedAt.IsZero() {
-			events = append(events, wire.Object{"status": "in_transit", "datetime": parcel.ScannedAt, "carrier_code": "OA", "message": "Accepted at Origin Facility"})
-		}
-		trackers = append(trackers, wire.Object{"object": "Tracker", "tracking_code": code, "status": events[len(events)-1]["status"], "tracking_details": events})
-	}
-	wire.Reply(w, http.StatusOK, wire.Object{"trackers": wire.Page(trackers, 1, defaultPageSize), "has_more": len(trackers) > defaultPageSize})
-}

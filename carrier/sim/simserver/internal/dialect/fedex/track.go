@@ -137,16 +137,6 @@ func trackResult(number string, row wire.Object) wire.Object {
 func (s *server) trackRow(trackingNo string, scans bool) wire.Object {
 	charge, _ := s.Ledger.ByTracking(trackingNo)
 	pieces := charge.TrackingNos()
-	status := wire.Object{"code": "OC", "derivedCode": "IN", "description": "Shipment information sent to FedEx"}
-	events := []wire.Object{{"eventType": "OC", "derivedStatusCode": "IN", "date": charge.At.Format(time.RFC3339)}}
-	if charge.Voided {
-		status = wire.Object{"code": "CA", "derivedCode": "CA", "description": "Shipment cancelled by sender"}
-		events = slices.Insert(events, 0, wire.Object{"eventType": "CA", "derivedStatusCode": "CA"})
-	}
-	if at := s.Handovers.ScannedAt(trackingNo); !at.IsZero() {
-		status = wire.Object{"code": "PU", "derivedCode": "PU", "description": "Picked up"}
-		events = append(events, wire.Object{"eventType": "PU", "derivedStatusCode": "PU", "date": at.Format(time.RFC3339)})
-	}
 	additional := wire.Object{"hasAssociatedShipments": len(pieces) > 1}
 	if carrierCode(charge) == ground {
 		additional["packageIdentifiers"] = []wire.Object{{"type": referenceType(charge), "values": []string{charge.Reference}}}
@@ -155,15 +145,13 @@ func (s *server) trackRow(trackingNo string, scans bool) wire.Object {
 	}
 	row := wire.Object{
 		"additionalTrackingInfo": additional,
-		"latestStatusDetail":     status,
 		"packageDetails":         wire.Object{"sequenceNumber": strconv.Itoa(slices.Index(pieces, trackingNo) + 1), "count": strconv.Itoa(len(pieces))},
 		"recipientInformation":   wire.Object{"address": wire.Object{"countryCode": charge.Order.ShipTo.Country}},
 		"serviceDetail":          wire.Object{"type": charge.Order.Service},
 		"dateAndTimes":           []wire.Object{{"type": "SHIP", "dateTime": shipDate(charge) + "T00:00:00-06:00"}},
 	}
-	if scans {
-		row["scanEvents"] = events
-	}
+	parcel, _ := s.Parcel(name, trackingNo)
+	addHistory(row, parcel, scans)
 	return row
 }
 

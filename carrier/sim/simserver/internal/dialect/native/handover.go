@@ -79,25 +79,3 @@ func newManifests(forms []ledger.Manifest) wire.Object {
 	}
 	return wire.Object{"manifests": list}
 }
-
-func (s *server) track(w http.ResponseWriter, r *http.Request) {
-	list, ok := readParcels(w, r, maxTracked)
-	if !ok {
-		return
-	}
-	parcels, ok := s.Track(w, r, dialect, list.TrackingNos...)
-	if !ok {
-		return
-	}
-	var results []wire.Object
-	for _, no := range list.TrackingNos {
-		result := wire.Object{"tracking_no": no, "status": "not_found"}
-		if parcel, found := parcels[no]; found && parcel.ScannedAt.IsZero() {
-			result["status"] = "created"
-		} else if found {
-			result["status"], result["scanned_at"] = "scanned", parcel.ScannedAt
-		}
-		results = append(results, result)
-	}
-	wire.Reply(w, http.StatusOK, wire.Object{"parcels": results})
-}

@@ -128,16 +128,6 @@ func isDate(text string) bool {
 func (s *server) trackedPackage(trackingNo string) wire.Object {
 	parcel, _ := s.Parcel(name, trackingNo)
 	charge := parcel.Record
-	activity := []wire.Object{{"status": wire.Object{"type": "M", "code": "MP", "statusCode": "003"}}}
-	if charge.Voided {
-		activity = slices.Insert(activity, 0, wire.Object{"status": wire.Object{"type": "MV", "code": "VP", "statusCode": "007"}})
-	}
-	if at := parcel.ScannedAt; !at.IsZero() {
-		activity = slices.Insert(activity, 0, wire.Object{
-			"status": wire.Object{"type": "I", "code": "OR", "statusCode": "160"}, "logicalScan": false,
-			"date": at.Format(dateLayout), "time": at.Format("150405"), "gmtOffset": "+00:00",
-		})
-	}
 	level := "PACKAGE"
 	if gjson.GetBytes(charge.Request, "ReferenceNumber").Exists() {
 		level = "SHIPMENT"
@@ -147,10 +137,12 @@ func (s *server) trackedPackage(trackingNo string) wire.Object {
 		references = append(references, wire.Object{"type": level, "number": number.Str})
 	}
 	to := charge.Order.ShipTo
-	return wire.Object{
-		"trackingNumber": charge.TrackingNo, "packageCount": gjson.GetBytes(charge.Request, "Package.#").Int(), "activity": activity, "referenceNumber": references,
+	tracked := wire.Object{
+		"trackingNumber": charge.TrackingNo, "packageCount": gjson.GetBytes(charge.Request, "Package.#").Int(), "referenceNumber": references,
 		"packageAddress": []wire.Object{{
 			"type": "DESTINATION", "name": to.Name, "address": wire.Object{"city": to.City, "stateProvince": to.State, "countryCode": to.Country},
 		}},
 	}
+	addHistory(tracked, parcel)
+	return tracked
 }

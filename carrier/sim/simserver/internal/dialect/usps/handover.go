@@ -4,8 +4,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	"net/http"
-	"strconv"
-	"time"
 
 	"waybill/carrier/sim/simserver/internal/core"
 	"waybill/carrier/sim/simserver/internal/ledger"
@@ -87,54 +85,4 @@ func (s *server) formPending(charge ledger.Record) bool {
 	pending := !s.processed[charge.LabelID]
 	s.processed[charge.LabelID] = true
 	return pending
-}
-
-const maxTracked = 35
-
-func (s *server) track(w http.ResponseWriter, r *http.Request) {
-	var body []struct {
-		TrackingNumber string `json:"trackingNumber"`
-	}
-	if _, err := wire.ReadJSON(w, r, &body); err != nil || len(body) == 0 || len(body) > maxTracked {
-		refuse(w, http.StatusBadRequest, "", "body", "The request must list 1 to 35 tracking numbers.")
-		return
-	}
-	var numbers []string
-	for _, item := range body {
-		numbers = append(numbers, item.TrackingNumber)
-	}
-	parcels, ok := s.Track(w, r, dialect, numbers...)
-	if !ok {
-		return
-	}
-	if len(parcels) == 0 {
-		refuse(w, http.StatusNotFound, "150002", "trackingNumber", "The tracking number may be incorrect or the status update is not yet available.")
-		return
-	}
-	status, results := http.StatusOK, make([]wire.Object, len(numbers))
-	for i, no := range numbers {
-		results[i] = wire.Object{"trackingNumber": no}
-		if p, found := parcels[no]; found {
-			results[i]["trackingEvents"] = eventsOf(p)
-		} else {
-			status, results[i]["statusCode"] = http.StatusMultiStatus, strconv.Itoa(http.StatusNotFound)
-			results[i]["error"] = wire.Object{"code": "404", "message": "Tracking information is not available."}
-		}
-	}
-	wire.Reply(w, status, results)
-}
-
-// eventsOf returns a parcel's events, latest first.
-func eventsOf(p core.Parcel) (events []wire.Object) {
-	add := func(code, text string, at time.Time) {
-		events = append(events, wire.Object{"eventCode": code, "eventType": text, "GMTTimestamp": at.UTC().Format(time.RFC3339)})
-	}
-	if !p.ScannedAt.IsZero() {
-		add("03", "USPS in possession of item", p.ScannedAt)
-	}
-	if len(p.Forms) > 0 {
-		add("TM", "Shipment Received, Package Acceptance Pending", p.Forms[0].At)
-	}
-	add("GX", "Shipping Label Created, USPS Awaiting Item", p.At)
-	return events
 }
