@@ -100,6 +100,9 @@ type Handover struct {
 	// Scan records a physical scan.
 	Scan func(trackingNo string)
 
+	// Track adds an event to a parcel's history. It is needed only for a [carrier.HistoryTracker].
+	Track func(trackingNo string, kind carrier.EventKind)
+
 	// LoseParcels makes tracking report every parcel as not found.
 	LoseParcels func()
 

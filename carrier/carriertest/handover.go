@@ -21,13 +21,15 @@ func RunManifests(t *testing.T, setup func(t *testing.T) Bench) {
 	})
 }
 
-// RunTracking tests a [carrier.Tracker].
+// RunTracking tests a [carrier.Tracker], and its histories if it is a [carrier.HistoryTracker].
 func RunTracking(t *testing.T, setup func(t *testing.T) Bench) {
 	t.Helper()
 	runAll(t, setup, map[string]func(*testing.T, Bench){
 		"OnlyAPhysicalScanCounts": tracks,
 		"NotFoundIsUnknown":       tracksLost,
 		"RefusalHoldsNoPurchases": refusesTracking,
+		"FollowsTheParcel":        followsParcel,
+		"IgnoresAnEarlierParcel":  ignoresEarlierParcel,
 	})
 }
 

@@ -68,13 +68,13 @@ type Adapter struct {
 }
 
 var (
-	_ carrier.Preparer     = (*Adapter)(nil)
-	_ carrier.LinkFetcher  = (*Adapter)(nil)
-	_ carrier.Prober       = (*Adapter)(nil)
-	_ carrier.MultiPiece   = (*Adapter)(nil)
-	_ carrier.PieceFetcher = (*Adapter)(nil)
-	_ carrier.Manifester   = (*Adapter)(nil)
-	_ carrier.Tracker      = (*Adapter)(nil)
+	_ carrier.Preparer       = (*Adapter)(nil)
+	_ carrier.LinkFetcher    = (*Adapter)(nil)
+	_ carrier.Prober         = (*Adapter)(nil)
+	_ carrier.MultiPiece     = (*Adapter)(nil)
+	_ carrier.PieceFetcher   = (*Adapter)(nil)
+	_ carrier.Manifester     = (*Adapter)(nil)
+	_ carrier.HistoryTracker = (*Adapter)(nil)
 )
 
 var (

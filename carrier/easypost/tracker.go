@@ -1,10 +1,14 @@
 package easypost
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
+
+	"github.com/tidwall/gjson"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
@@ -13,29 +17,8 @@ import (
 // maxTracked is EasyPost's default page size. The limit of a batch is not known.
 const maxTracked = 20
 
-const inTransit = "in_transit"
-
-// trackerKinds classifies the statuses of trackers and their events. The others are unknown, failure and error.
-var trackerKinds = map[string]carrier.ScanState{
-	"pre_transit": carrier.NotScanned, "cancelled": carrier.NotScanned,
-	inTransit: carrier.Scanned, "out_for_delivery": carrier.Scanned, "delivered": carrier.Scanned,
-	"available_for_pickup": carrier.Scanned, "return_to_sender": carrier.Scanned,
-}
-
 // walletCarrier matches the carriers whose postage is taken from the EasyPost wallet, such as UPSDAP and FedExDefault.
 var walletCarrier = regexp.MustCompile(`^USPS|(DAP|Default)$`)
-
-type tracker struct {
-	TrackingCode string `json:"tracking_code"`
-	ShipmentID   string `json:"shipment_id"`
-	Status       string `json:"status"`
-	Events       []struct {
-		Status  string `json:"status"`
-		At      string `json:"datetime"`
-		Code    string `json:"carrier_code"`
-		Message string `json:"message"`
-	} `json:"tracking_details"`
-}
 
 // TrackingRules implements [carrier.Tracker].
 func (a *Adapter) TrackingRules() carrier.TrackingRules {
@@ -51,43 +34,92 @@ func (a *Adapter) RefundTerms(string) carrier.RefundTerms {
 	return terms
 }
 
-// Track implements [carrier.Tracker]. It retrieves the free trackers that came with the labels, and never creates one.
+// Track implements [carrier.Tracker].
 func (a *Adapter) Track(ctx context.Context, parcels []carrier.ParcelRef) ([]carrier.Scan, error) {
+	return carrierhttp.Scans(a.Histories(ctx, parcels))
+}
+
+// Histories implements [carrier.HistoryTracker]. It retrieves the free trackers that came with the labels, and never
+// creates one.
+func (a *Adapter) Histories(ctx context.Context, parcels []carrier.ParcelRef) ([]carrier.History, error) {
 	if err := carrierhttp.CheckBatch(parcels, maxTracked); err != nil {
 		return nil, err
 	}
-	var body struct {
-		Trackers []tracker `json:"trackers"`
-	}
 	answer, err := a.client.Call(ctx, http.MethodPost, object{"tracking_codes": carrierhttp.TrackingNumbers(parcels)}, "trackers", "batch")
+	trackers := answer.TrackingBody().Get("trackers")
 	switch {
 	case err != nil:
 		return nil, err
 	case answer.Status != http.StatusOK:
 		return nil, answer.TrackingError(carrierhttp.SharedQuota)
-	case !answer.Decode(&body) || body.Trackers == nil:
+	case !trackers.IsArray():
 		return nil, carrierhttp.ErrUnreadableTracking
 	}
-	return carrierhttp.Scans(parcels, func(history *carrierhttp.History, parcel carrier.ParcelRef) {
-		for _, t := range body.Trackers {
-			if t.follows(parcel) {
-				t.addTo(history)
+	return carrierhttp.Histories(parcels, func(parcel carrier.ParcelRef) (results []carrierhttp.TrackingResult) {
+		for _, tracker := range trackers.Array() {
+			if follows(tracker, parcel) {
+				results = append(results, readTracker(tracker))
 			}
 		}
+		return results
 	}), nil
 }
 
 // follows is false for the tracker of an older shipment whose number the carrier has used again.
-func (t tracker) follows(p carrier.ParcelRef) bool {
-	id := shipmentID(p)
-	return t.TrackingCode == p.TrackingNo && (t.ShipmentID == "" || t.ShipmentID == id || !shipmentPattern.MatchString(id))
+func follows(tracker gjson.Result, p carrier.ParcelRef) bool {
+	id, tracked := shipmentID(p), tracker.Get("shipment_id").Str
+	return tracker.Get("tracking_code").Str == p.TrackingNo && (tracked == "" || tracked == id || !shipmentPattern.MatchString(id))
 }
 
-func (t tracker) addTo(history *carrierhttp.History) {
-	for _, e := range t.Events {
-		history.AddRelayed(trackerKinds[e.Status], e.At, e.Code, e.Message)
+func readTracker(tracker gjson.Result) carrierhttp.TrackingResult {
+	result := carrierhttp.TrackingResult{
+		Expected: cmp.Or(tracker.Get("carrier_detail.est_delivery_date_local").Str, tracker.Get("est_delivery_date").Str),
+		Signers:  []string{tracker.Get("signed_by").Str},
 	}
-	if t.Status != inTransit || !history.FormScanned() {
-		history.Add(trackerKinds[t.Status], "")
+	if status := tracker.Get("status").Str; status != "unknown" {
+		result.Summary = carrier.Event{Kind: statusKind(tracker), Code: status}
 	}
+	for _, e := range tracker.Get("tracking_details").Array() {
+		code, place := e.Get("carrier_code").String(), e.Get("tracking_location")
+		event := carrier.Event{
+			Code: cmp.Or(code, e.Get("status").Str), Description: e.Get("message").Str,
+			Location: carrierhttp.Location(place.Get("city").Str, place.Get("state").Str, place.Get("country").Str),
+		}
+		event.Kind = carrierhttp.RelayedKind(statusKind(e), code, event.Description)
+		event.At, event.Local = carrierhttp.EventTime(e.Get("datetime").Str)
+		result.Events = append(result.Events, event)
+	}
+	return result
+}
+
+// trackerStatuses classifies the statuses of trackers and their events. The others are unknown and error.
+var trackerStatuses = carrierhttp.EventCodes{
+	carrier.EventLabelCreated:   "pre_transit",
+	carrier.EventLabelVoided:    "cancelled",
+	carrier.EventInTransit:      "in_transit available_for_pickup",
+	carrier.EventOutForDelivery: "out_for_delivery",
+	carrier.EventDelivered:      "delivered",
+	carrier.EventReturned:       "return_to_sender",
+	carrier.EventException:      "failure",
+}
+
+// problemDetails are the status details that report a problem with a parcel in transit.
+var problemDetails = carrierhttp.EventCodes{
+	carrier.EventDeliveryFailed: "delivery_exception refused",
+	carrier.EventException:      "awaiting_information damaged delayed failure lost transit_exception weather_delay",
+}
+
+// labelDetails are the status details with which pre_transit concerns only the label.
+var labelDetails = []string{"", "label_created", "status_update", "unknown"}
+
+// statusKind classifies the status and status detail of a tracker or of one of its events.
+func statusKind(v gjson.Result) carrier.EventKind {
+	kind, detail := trackerStatuses.Kind(v.Get("status").Str), v.Get("status_detail").Str
+	switch {
+	case kind == "", kind == carrier.EventLabelCreated && !slices.Contains(labelDetails, detail):
+		return carrier.EventOther
+	case kind == carrier.EventInTransit:
+		return cmp.Or(problemDetails.Kind(detail), kind)
+	}
+	return kind
 }

@@ -79,11 +79,11 @@ type Adapter struct {
 }
 
 var (
-	_ carrier.Searcher   = (*Adapter)(nil)
-	_ carrier.Prober     = (*Adapter)(nil)
-	_ carrier.MultiPiece = (*Adapter)(nil)
-	_ carrier.Manifester = (*Adapter)(nil)
-	_ carrier.Tracker    = (*Adapter)(nil)
+	_ carrier.Searcher       = (*Adapter)(nil)
+	_ carrier.Prober         = (*Adapter)(nil)
+	_ carrier.MultiPiece     = (*Adapter)(nil)
+	_ carrier.Manifester     = (*Adapter)(nil)
+	_ carrier.HistoryTracker = (*Adapter)(nil)
 )
 
 var accountPattern = regexp.MustCompile(`^[0-9]{9}$`)

@@ -4,27 +4,12 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"strings"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
 )
 
 const maxTracked = 30
-
-// physicalStatuses are the codes of FedEx's table that show the parcel in its hands, and DO and IP for a drop-off.
-// Delays, exceptions and delivery requests can precede the pickup, so they are not listed.
-var physicalStatuses = strings.Fields("AA AC AD AF AR AX CC DL DO DP ED EO FD HL HP IP IT IX LO OD OF PF PL PU PX RS SF TR")
-
-func statusKind(code string) carrier.ScanState {
-	switch {
-	case slices.Contains(physicalStatuses, code):
-		return carrier.Scanned
-	case code != "" && slices.Contains(paperStatuses, code):
-		return carrier.NotScanned
-	}
-	return carrier.ScanUnknown
-}
 
 // TrackingRules implements [carrier.Tracker]. Tracking needs the credentials of a separate project.
 func (a *Adapter) TrackingRules() carrier.TrackingRules {
@@ -42,6 +27,11 @@ func (a *Adapter) RefundTerms(string) carrier.RefundTerms {
 
 // Track implements [carrier.Tracker].
 func (a *Adapter) Track(ctx context.Context, parcels []carrier.ParcelRef) ([]carrier.Scan, error) {
+	return carrierhttp.Scans(a.Histories(ctx, parcels))
+}
+
+// Histories implements [carrier.HistoryTracker].
+func (a *Adapter) Histories(ctx context.Context, parcels []carrier.ParcelRef) ([]carrier.History, error) {
 	if err := carrierhttp.CheckBatch(parcels, a.TrackingRules().BatchSize); err != nil {
 		return nil, err
 	}
@@ -49,51 +39,26 @@ func (a *Adapter) Track(ctx context.Context, parcels []carrier.ParcelRef) ([]car
 	for _, p := range parcels {
 		numbers = append(numbers, object{"trackingNumberInfo": object{"trackingNumber": p.TrackingNo}})
 	}
-	var body struct {
-		Output struct {
-			Results []struct {
-				Number string        `json:"trackingNumber"`
-				Rows   []trackResult `json:"trackResults"`
-			} `json:"completeTrackResults"`
-		} `json:"output"`
-	}
 	answer, err := a.askTracking(ctx, "trackingnumbers", object{"includeDetailedScans": true, "trackingInfo": numbers})
+	tracked := answer.TrackingBody().Get("output.completeTrackResults")
 	switch {
 	case err != nil:
 		return nil, err
-	case slices.Contains(missCodes, readErrors(answer).first().Code): // No number is known.
+	case slices.Contains(missCodes, readErrors(answer).first().Code):
+		return make([]carrier.History, len(parcels)), nil // No number is known.
 	case answer.Status != http.StatusOK:
 		return nil, answer.TrackingError(carrierhttp.OwnQuota)
-	case !answer.Decode(&body) || body.Output.Results == nil:
+	case !tracked.IsArray():
 		return nil, carrierhttp.ErrUnreadableTracking
 	}
-	return carrierhttp.Scans(parcels, func(history *carrierhttp.History, parcel carrier.ParcelRef) {
-		for _, result := range body.Output.Results {
-			if result.Number == parcel.TrackingNo {
-				addRows(history, result.Rows)
+	return carrierhttp.Histories(parcels, func(parcel carrier.ParcelRef) (results []carrierhttp.TrackingResult) {
+		for _, result := range tracked.Array() {
+			if result.Get("trackingNumber").Str == parcel.TrackingNo {
+				for _, row := range result.Get("trackResults").Array() { // FedEx may show one parcel in several rows.
+					results = append(results, readRow(row))
+				}
 			}
 		}
+		return results
 	}), nil
-}
-
-// addRows reads every row of a number, because FedEx may show it several times, and every event, because they are
-// not in order.
-func addRows(history *carrierhttp.History, rows []trackResult) {
-	for _, row := range rows {
-		if row.Error != (complaint{}) {
-			history.Add(carrier.ScanUnknown, "")
-		}
-		history.Add(statusKind(row.Status.Code), "")
-		if row.Status.Derived != "" {
-			history.Add(statusKind(row.Status.Derived), "")
-		}
-		for _, event := range row.Events {
-			history.Add(statusKind(event.Type), event.Date)
-		}
-		for _, date := range row.Dates {
-			if strings.HasPrefix(date.Type, "ACTUAL_") {
-				history.Add(carrier.Scanned, "") // Its time may be a placeholder for midnight.
-			}
-		}
-	}
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tidwall/gjson"
+
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
 	"waybill/carrier/internal/geo"
@@ -36,7 +38,7 @@ var (
 	errFutureRange = errors.New("FedEx refuses a search that ends in the future")
 )
 
-// trackResult is one row of a tracking response.
+// trackResult is one row of the response to a search by reference.
 type trackResult struct {
 	Error complaint `json:"error"`
 	Info  struct {
@@ -44,9 +46,9 @@ type trackResult struct {
 	} `json:"trackingNumberInfo"`
 	Additional struct {
 		Identifiers []struct {
-			Type   string   `json:"type"`
-			Values []string `json:"values"` // the name in recorded responses
-			Value  []string `json:"value"`  // the name in the schema
+			Type   string           `json:"type"`
+			Values identifierValues `json:"values"` // the name in recorded responses
+			Value  identifierValues `json:"value"`  // the name in the schema
 		} `json:"packageIdentifiers"`
 	} `json:"additionalTrackingInfo"`
 	Recipient struct {
@@ -63,7 +65,6 @@ type trackResult struct {
 	} `json:"latestStatusDetail"`
 	Events []struct {
 		Type string `json:"eventType"`
-		Date string `json:"date"`
 	} `json:"scanEvents"`
 	Dates []struct {
 		Type string `json:"type"`
@@ -72,6 +73,17 @@ type trackResult struct {
 		Sequence carrierhttp.Lenient[string] `json:"sequenceNumber"`
 		Count    carrierhttp.Lenient[string] `json:"count"`
 	} `json:"packageDetails"`
+}
+
+// identifierValues is a list of strings. FedEx's specification also shows a single string in its place.
+type identifierValues []string
+
+// UnmarshalJSON implements [encoding/json/v2.Unmarshaler].
+func (v *identifierValues) UnmarshalJSON(raw []byte) error {
+	for _, value := range gjson.ParseBytes(raw).Array() {
+		*v = append(*v, value.String())
+	}
+	return nil
 }
 
 // readTracking returns the rows that name a parcel or report several matches. A miss is left out, and any

@@ -65,13 +65,13 @@ type Adapter struct {
 }
 
 var (
-	_ carrier.Preparer     = (*Adapter)(nil)
-	_ carrier.LinkFetcher  = (*Adapter)(nil)
-	_ carrier.Prober       = (*Adapter)(nil)
-	_ carrier.MultiPiece   = (*Adapter)(nil)
-	_ carrier.PieceFetcher = (*Adapter)(nil)
-	_ carrier.Manifester   = (*Adapter)(nil)
-	_ carrier.Tracker      = (*Adapter)(nil)
+	_ carrier.Preparer       = (*Adapter)(nil)
+	_ carrier.LinkFetcher    = (*Adapter)(nil)
+	_ carrier.Prober         = (*Adapter)(nil)
+	_ carrier.MultiPiece     = (*Adapter)(nil)
+	_ carrier.PieceFetcher   = (*Adapter)(nil)
+	_ carrier.Manifester     = (*Adapter)(nil)
+	_ carrier.HistoryTracker = (*Adapter)(nil)
 )
 
 // idPattern is how ShipEngine names everything: "se-28529731", and "se-test-2128732" in the sandbox.

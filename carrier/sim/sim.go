@@ -50,7 +50,7 @@ var _ interface {
 	carrier.MultiPiece
 	carrier.PieceFetcher
 	carrier.Manifester
-	carrier.Tracker
+	carrier.HistoryTracker
 } = (*Adapter)(nil)
 
 // New validates cfg and returns an adapter. It opens no connection.

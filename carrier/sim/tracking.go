@@ -4,13 +4,23 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/tidwall/gjson"
+
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
 )
 
 const maxTracked = 50
 
-var scanStates = map[string]carrier.ScanState{"scanned": carrier.Scanned, "created": carrier.NotScanned}
+var eventTypes = carrierhttp.EventCodes{
+	carrier.EventLabelCreated: "label_created", carrier.EventAcceptancePending: "acceptance_pending", carrier.EventInTransit: "in_transit",
+	carrier.EventOutForDelivery: "out_for_delivery", carrier.EventDeliveryFailed: "delivery_failed", carrier.EventDelivered: "delivered",
+	carrier.EventException: "exception", carrier.EventReturned: "returned",
+}
+
+// parcelStatuses classifies a parcel's status. The protocol has a separate status for a parcel that is not found, so
+// "created" is evidence of the label.
+var parcelStatuses = carrierhttp.EventCodes{carrier.EventLabelCreated: "created", carrier.EventInTransit: "scanned"}
 
 // TrackingRules implements [carrier.Tracker].
 func (a *Adapter) TrackingRules() carrier.TrackingRules {
@@ -24,30 +34,53 @@ func (a *Adapter) RefundTerms(string) carrier.RefundTerms {
 
 // Track implements [carrier.Tracker].
 func (a *Adapter) Track(ctx context.Context, parcels []carrier.ParcelRef) ([]carrier.Scan, error) {
+	return carrierhttp.Scans(a.Histories(ctx, parcels))
+}
+
+// Histories implements [carrier.HistoryTracker].
+func (a *Adapter) Histories(ctx context.Context, parcels []carrier.ParcelRef) ([]carrier.History, error) {
 	if err := carrierhttp.CheckBatch(parcels, maxTracked); err != nil {
 		return nil, err
 	}
-	var body struct {
-		Parcels []struct {
-			TrackingNo string `json:"tracking_no"`
-			Status     string `json:"status"`
-			ScannedAt  string `json:"scanned_at"`
-		} `json:"parcels"`
-	}
 	answer, err := a.client.Call(ctx, http.MethodPost, parcelList{TrackingNos: carrierhttp.TrackingNumbers(parcels)}, "tracking")
+	tracked := answer.TrackingBody().Get("parcels")
 	switch {
 	case err != nil:
 		return nil, err
 	case answer.Status != http.StatusOK:
 		return nil, answer.TrackingError(carrierhttp.SharedQuota)
-	case !answer.Decode(&body) || body.Parcels == nil:
+	case !tracked.IsArray():
 		return nil, carrierhttp.ErrUnreadableTracking
 	}
-	return carrierhttp.Scans(parcels, func(history *carrierhttp.History, parcel carrier.ParcelRef) {
-		for _, result := range body.Parcels {
-			if result.TrackingNo == parcel.TrackingNo {
-				history.Add(scanStates[result.Status], result.ScannedAt)
+	return carrierhttp.Histories(parcels, func(parcel carrier.ParcelRef) (results []carrierhttp.TrackingResult) {
+		for _, p := range tracked.Array() {
+			if p.Get("tracking_no").Str == parcel.TrackingNo {
+				results = append(results, readTracked(p))
 			}
 		}
+		return results
 	}), nil
+}
+
+func readTracked(p gjson.Result) carrierhttp.TrackingResult {
+	result := carrierhttp.TrackingResult{Expected: p.Get("expected_on").Str}
+	for _, e := range p.Get("events").Array() {
+		event := carrier.Event{
+			Kind: eventTypes.Kind(e.Get("type").Str), Code: e.Get("type").Str, Description: e.Get("description").Str,
+			Location: carrierhttp.Location(e.Get("city").Str, e.Get("state").Str, e.Get("country").Str),
+		}
+		event.At, event.Local = carrierhttp.EventTime(e.Get("at").Str)
+		result.Events = append(result.Events, event)
+	}
+	status := carrier.Event{Kind: parcelStatuses.Kind(p.Get("status").Str), Code: p.Get("status").Str}
+	status.At, status.Local = carrierhttp.EventTime(p.Get("scanned_at").Str)
+	switch {
+	case status.Kind == "":
+		result.Incomplete = status.Code != "not_found"
+	case len(result.Events) == 0: // Events are optional in the protocol.
+		result.Events = []carrier.Event{status}
+	default:
+		result.Summary = status
+	}
+	return result
 }

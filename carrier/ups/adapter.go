@@ -59,11 +59,11 @@ type Adapter struct {
 }
 
 var (
-	_ carrier.Documents    = (*Adapter)(nil)
-	_ carrier.Searcher     = (*Adapter)(nil)
-	_ carrier.MultiPiece   = (*Adapter)(nil)
-	_ carrier.PieceFetcher = (*Adapter)(nil)
-	_ carrier.Tracker      = (*Adapter)(nil)
+	_ carrier.Documents      = (*Adapter)(nil)
+	_ carrier.Searcher       = (*Adapter)(nil)
+	_ carrier.MultiPiece     = (*Adapter)(nil)
+	_ carrier.PieceFetcher   = (*Adapter)(nil)
+	_ carrier.HistoryTracker = (*Adapter)(nil)
 )
 
 const apiVersion = "v2409"

@@ -37,7 +37,9 @@ type trackedPackage struct {
 	Status     trackedStatus      `json:"currentStatus"`
 
 	// Activity has the latest event first.
-	Activity []activity `json:"activity"`
+	Activity []struct {
+		Status trackedStatus `json:"status"`
+	} `json:"activity"`
 
 	// Count is the number of packages in the shipment.
 	Count int `json:"packageCount"`
