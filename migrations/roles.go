@@ -61,6 +61,7 @@ var (
 		`SELECT, INSERT, UPDATE (queued_at, retry_at, kept_for) ON document_deletions`,
 		`SELECT, INSERT, DELETE ON label_documents, label_forms`,
 		`UPDATE (carrier_message) ON carrier_calls`, // for erasure
+		`UPDATE (histories) ON label_tracking`,      // for erasure
 	})
 	apiGrants = slices.Concat(serviceGrants, []string{
 		`SELECT, UPDATE (last_used_at) ON api_keys`,

@@ -134,6 +134,10 @@ CREATE TABLE public.label_tracking (
     check_began_at timestamp with time zone,
     pieces_checked smallint DEFAULT 0 NOT NULL,
     pieces_unknown boolean DEFAULT false NOT NULL,
+    histories jsonb,
+    status text,
+    stalled boolean DEFAULT false NOT NULL,
+    bought_at timestamp with time zone,
     CONSTRAINT label_tracking_scanned CHECK (((state = 'scanned'::text) = (scan_recorded_at IS NOT NULL))),
     CONSTRAINT label_tracking_state_check CHECK ((state = ANY (ARRAY['unchecked'::text, 'not_scanned'::text, 'unknown'::text, 'scanned'::text]))),
     CONSTRAINT label_tracking_unused CHECK (((NOT unused) OR ((state = 'not_scanned'::text) AND (refund_by IS NOT NULL))))
@@ -187,6 +191,7 @@ CREATE TABLE public.labels (
     delivery_date date,
     void_failures integer DEFAULT 0 NOT NULL,
     document_failures integer DEFAULT 0 NOT NULL,
+    void_sends integer,
     CONSTRAINT labels_cost_cents_check CHECK ((cost_cents >= 0)),
     CONSTRAINT labels_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text)),
     CONSTRAINT labels_document_state_check CHECK ((document_state = ANY (ARRAY['stored'::text, 'due'::text, 'none'::text]))),
@@ -1102,7 +1107,8 @@ CREATE TABLE public.tracking_accounts (
     failures integer DEFAULT 0 NOT NULL,
     retry_at timestamp with time zone DEFAULT '1970-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
     newest_id uuid DEFAULT '00000000-0000-0000-0000-000000000000'::uuid NOT NULL,
-    sweep_id uuid DEFAULT '00000000-0000-0000-0000-000000000000'::uuid NOT NULL
+    sweep_id uuid DEFAULT '00000000-0000-0000-0000-000000000000'::uuid NOT NULL,
+    auto_voids integer DEFAULT 0 NOT NULL
 )
 WITH (fillfactor='20');
 
@@ -1564,9 +1570,13 @@ CREATE INDEX label_pieces_key ON public.label_pieces USING btree (public.reconci
 
 CREATE INDEX label_pieces_tracking ON public.label_pieces USING btree (tracking_no);
 
+CREATE INDEX label_tracking_by_status ON public.label_tracking USING btree (caller_id, status, bought_at, label_id) WHERE (status IS NOT NULL);
+
 CREATE INDEX label_tracking_deadline ON public.label_tracking USING btree (carrier, refund_by) WHERE ((next_at IS NOT NULL) AND (rank = 2));
 
 CREATE INDEX label_tracking_due ON public.label_tracking USING btree (carrier, rank, next_at) WHERE (next_at IS NOT NULL);
+
+CREATE INDEX label_tracking_problems ON public.label_tracking USING btree (bought_at, label_id) WHERE (stalled OR (status = ANY (ARRAY['exception'::text, 'returned'::text])));
 
 CREATE INDEX label_tracking_report ON public.label_tracking USING btree (refund_by, label_id) WHERE unused;
 
@@ -1655,6 +1665,8 @@ CREATE TRIGGER label_intents_clear_search AFTER UPDATE OF erased_at ON public.la
 CREATE TRIGGER label_intents_end_reason AFTER UPDATE OF finished_at ON public.label_intents FOR EACH ROW WHEN (((new.state = ANY (ARRAY['rejected'::text, 'failed'::text])) AND (new.end_reason IS NULL))) EXECUTE FUNCTION public.default_end_reason();
 
 CREATE TRIGGER label_intents_erase_forms AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL) AND (old.label_id IS NOT NULL))) EXECUTE FUNCTION public.erase_manifest_forms();
+
+CREATE TRIGGER label_intents_erase_histories AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL))) EXECUTE FUNCTION public.erase_tracking_histories();
 
 CREATE TRIGGER label_intents_erase_metadata AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL))) EXECUTE FUNCTION public.erase_intent_metadata();
 
@@ -1861,6 +1873,25 @@ BEGIN
     RETURN NULL;
 END
 $function$;
+
+CREATE OR REPLACE FUNCTION public.erase_tracking_histories()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+BEGIN
+    UPDATE label_tracking
+    SET histories = (
+        SELECT jsonb_agg(history || jsonb_build_object('events', (
+            SELECT coalesce(jsonb_agg(event - 'description' - 'location' ORDER BY m), '[]')
+            FROM jsonb_array_elements(history -> 'events') WITH ORDINALITY AS events (event, m)
+        )) ORDER BY n)
+        FROM jsonb_array_elements(histories) WITH ORDINALITY AS pieces (history, n)
+    )
+    WHERE label_id = ANY (ARRAY(SELECT label_id FROM labels WHERE intent_id = NEW.intent_id));
+    RETURN NULL;
+END $function$;
 
 CREATE OR REPLACE FUNCTION public.overlapping_intent(caller text, order_number bigint, order_name text, shop_name text, first_parcel bigint, parcels integer, version integer)
  RETURNS uuid

@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/google/uuid"
@@ -33,11 +34,13 @@ type (
 	Manifester = manifest.Sender
 )
 
-// Unused labels.
+// Tracking and unused labels.
 type (
-	// Tracking configures how an account's labels are checked for a scan.
+	// LabelTracking is a label with the history of each of its pieces.
+	LabelTracking = query.Tracking
+	// Tracking configures how an account's labels are tracked.
 	Tracking = tracking.Settings
-	// Tracker works the jobs that check labels for a scan. Any number may run at once.
+	// Tracker works the jobs that track labels. Any number may run at once.
 	Tracker = tracking.Tracker
 	// UnusedFilter selects unused labels.
 	UnusedFilter = tracking.Filter
@@ -68,18 +71,30 @@ func (o *Outbox) NewManifester(accounts map[string]Account) *Manifester {
 // NewTracker returns a Tracker for those of the named accounts that have Tracking. The program must work
 // [HandoverQueue] with it, and call its Schedule method every few seconds.
 func (o *Outbox) NewTracker(accounts map[string]Account) (*Tracker, error) {
-	tracked := map[string]tracking.Account{}
-	for name, a := range accounts {
-		if a.Tracking.DailyRequests <= 0 {
-			continue
-		}
-		c, ok := a.Carrier.(carrier.Tracker)
-		if !ok || c.TrackingRules().BatchSize <= 0 {
-			return nil, fmt.Errorf("carrier %s: tracking is configured, but the account cannot track parcels", name)
-		}
-		tracked[name] = tracking.Account{Settings: a.Tracking, Carrier: c}
+	tracked, err := trackedAccounts(accounts)
+	if err != nil {
+		return nil, err
 	}
 	return tracking.NewTracker(o.txn, o.river, tracked, o.purchases.LabelJobs("tracker", "work_id", accounts)), nil
+}
+
+// trackedAccounts returns the accounts that have Tracking and support it, and an error for those that do not support it.
+func trackedAccounts(accounts map[string]Account) (tracked map[string]tracking.Account, err error) {
+	tracked = map[string]tracking.Account{}
+	for name, a := range accounts {
+		c, tracks := a.Carrier.(carrier.Tracker)
+		_, follows := a.Carrier.(carrier.HistoryTracker)
+		switch {
+		case a.Tracking.DailyRequests <= 0:
+		case !tracks || c.TrackingRules().BatchSize <= 0:
+			err = errors.Join(err, fmt.Errorf("carrier %s: tracking is configured, but the account cannot track parcels", name))
+		case a.Tracking.Delivery && !follows:
+			err = errors.Join(err, fmt.Errorf("carrier %s: delivery tracking is configured, but the account reports only the first scan", name))
+		default:
+			tracked[name] = tracking.Account{Settings: a.Tracking, Carrier: c}
+		}
+	}
+	return tracked, err
 }
 
 func (o *Outbox) unused() tracking.Report {

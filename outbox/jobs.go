@@ -5,6 +5,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"waybill/carrier"
 	"waybill/outbox/internal/events"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/void"
@@ -25,9 +26,19 @@ const (
 	LabelScanned    EventType = events.Scanned // sent only to endpoints that name it
 )
 
+// These events report a change of the delivery status. They are sent only to endpoints that name them.
+const (
+	TrackingInTransit      = events.TrackingPrefix + EventType(carrier.StatusInTransit)
+	TrackingOutForDelivery = events.TrackingPrefix + EventType(carrier.StatusOutForDelivery)
+	TrackingDelivered      = events.TrackingPrefix + EventType(carrier.StatusDelivered)
+	TrackingException      = events.TrackingPrefix + EventType(carrier.StatusException)
+	TrackingReturned       = events.TrackingPrefix + EventType(carrier.StatusReturned)
+)
+
 // EventTypes lists all event types.
 var EventTypes = []EventType{
 	IntentPurchased, IntentRejected, IntentFailed, IntentInDoubt, LabelVoided, VoidWasRefused, VoidIsInDoubt, LabelScanned,
+	TrackingInTransit, TrackingOutForDelivery, TrackingDelivered, TrackingException, TrackingReturned,
 }
 
 // The arguments of the outbox's River jobs.
@@ -42,7 +53,7 @@ type (
 	SearchLabel = jobs.SearchLabel
 	// SendManifest is the job of a manifest's batch whose next step is due.
 	SendManifest = jobs.SendManifest
-	// TrackLabels is the job of an account that has labels to check for a scan.
+	// TrackLabels is the job of an account that has labels to track.
 	TrackLabels = jobs.TrackLabels
 	// SendEvents is the job of a webhook endpoint with due deliveries.
 	SendEvents = jobs.SendEvents

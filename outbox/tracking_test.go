@@ -148,7 +148,7 @@ func TestTracking(t *testing.T) {
 		require.Equal(t, "not_scanned", b.current(pieces).Scan.State)
 		require.Empty(t, b.after(time.Hour))
 
-		at := time.Date(2026, 3, 1, 18, 30, 0, 0, time.UTC)
+		at := time.Now().UTC().Truncate(time.Second)
 		b.account.scans[numbers[2]] = carrier.Scan{State: carrier.Scanned, At: at}
 		b.after(oneDay)
 		now := b.current(pieces)

@@ -11,6 +11,7 @@ import (
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/purchase"
 	"waybill/outbox/internal/search"
+	"waybill/outbox/internal/tracking"
 	"waybill/outbox/internal/void"
 )
 
@@ -55,7 +56,9 @@ type (
 
 // NewVoider returns a Voider for the named accounts. Jobs of other accounts wait.
 func (o *Outbox) NewVoider(accounts map[string]Account) *Voider {
-	return void.NewVoider(o.txn, o.river, o.purchases.LabelJobs("voider", "label_id", accounts))
+	cfg := o.purchases.LabelJobs("voider", "label_id", accounts)
+	tracked, _ := trackedAccounts(accounts) // An account that cannot track sends no automatic void.
+	return void.NewVoider(o.txn, o.river, tracking.Guard(tracking.NewTracker(o.txn, o.river, tracked, cfg)), cfg)
 }
 
 // NewFetcher returns a Fetcher for the named accounts. Jobs of other accounts wait.

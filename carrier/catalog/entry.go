@@ -46,7 +46,7 @@ type entry struct {
 	DoubtBudget int         `yaml:"doubt_budget"`
 	ShipAnyway  *ShipAnyway `yaml:"ship_anyway"`
 
-	Tracking *Tracking `yaml:"tracking"`
+	Tracking *trackingSection `yaml:"tracking"`
 
 	// ExtraServices are service codes that the adapter does not list yet.
 	ExtraServices []string `yaml:"extra_services"`

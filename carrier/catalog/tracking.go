@@ -15,6 +15,9 @@ type Tracking struct {
 	UnusedAfter     time.Duration `yaml:"unused_after"`
 	Horizon         time.Duration `yaml:"horizon"`
 	AutoVoidAfter   time.Duration `yaml:"auto_void_after"`
+	AutoVoidsPerDay int           `yaml:"-"` // Zero leaves the default to the worker.
+	Delivery        bool          `yaml:"delivery"`
+	Prepaid         bool          `yaml:"prepaid"`
 }
 
 const (
@@ -27,12 +30,20 @@ const (
 	minAutoVoid = 5 * 24 * time.Hour
 )
 
+// trackingSection is the section as it is written.
+type trackingSection struct {
+	Tracking `yaml:",inline"`
+
+	// Cap is a pointer so that 0, which looks as if it stopped automatic voids, can be refused.
+	Cap *int `yaml:"auto_voids_per_day"`
+}
+
 // settings validates the section, which may be nil, for an account.
-func (t *Tracking) settings(account listed) (Tracking, error) {
+func (t *trackingSection) settings(account listed) (Tracking, error) {
 	if t == nil {
 		return Tracking{}, nil
 	}
-	s := *t
+	s := t.Tracking
 	s.FirstCheckAfter = cmp.Or(s.FirstCheckAfter, 12*time.Hour)
 	s.UnusedAfter = cmp.Or(s.UnusedAfter, 72*time.Hour)
 	s.Horizon = cmp.Or(s.Horizon, 30*24*time.Hour)
@@ -44,6 +55,12 @@ func (t *Tracking) settings(account listed) (Tracking, error) {
 	c.require(s.FirstCheckAfter >= time.Second && s.FirstCheckAfter <= s.Horizon, "first_check_after: must be from 1s to horizon (%s)", s.Horizon)
 	c.require(s.UnusedAfter > 0 && s.UnusedAfter <= s.Horizon, "unused_after: must be positive and at most horizon (%s)", s.Horizon)
 	c.require(s.Horizon <= maxHorizon, "horizon: must be at most %s, because carriers reuse tracking numbers", maxHorizon)
+	_, follows := account.carrier.(carrier.HistoryTracker)
+	c.require(!s.Delivery || !ok || follows, "delivery: an account of kind %s reports only the first scan", account.entry.Kind)
+	if t.Cap != nil {
+		s.AutoVoidsPerDay = *t.Cap
+		c.require(s.AutoVoidsPerDay >= 1, "auto_voids_per_day: must be at least 1; to stop automatic voids, remove auto_void_after")
+	}
 	if s.AutoVoidAfter != 0 {
 		c.require(s.AutoVoidAfter >= s.UnusedAfter, "auto_void_after: must be at least unused_after (%s)", s.UnusedAfter)
 		c.require(s.AutoVoidAfter >= minAutoVoid || !account.isProduction(),

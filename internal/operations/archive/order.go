@@ -113,6 +113,23 @@ type Scan struct {
 	Unused    bool       `json:"unused" parquet:"unused"`
 	CheckedAt *time.Time `json:"checked_at,omitzero" parquet:"checked_at,optional,timestamp(microsecond)"`
 	ScannedAt *time.Time `json:"scanned_at,omitzero" parquet:"scanned_at,optional,timestamp(microsecond)"`
+
+	Status    *string   `json:"status,omitzero" parquet:"status,optional"`
+	Stalled   bool      `json:"stalled" parquet:"stalled"`
+	Histories []History `json:"histories" parquet:"histories,list"`
+}
+
+// History holds the tracking events of one piece, without their descriptions and places.
+type History struct {
+	Events []Event `json:"events" parquet:"events,list"`
+}
+
+// Event is a tracking event. If Local is true, At is the local time read as UTC.
+type Event struct {
+	Kind  string     `json:"kind" parquet:"kind"`
+	Code  string     `json:"code" parquet:"code"`
+	At    *time.Time `json:"at,omitzero" parquet:"at,optional,timestamp(microsecond)"`
+	Local bool       `json:"local" parquet:"local"`
 }
 
 // Entry is a result of a carrier request, or a decision. Decisions also stay in Postgres, with their actor and reason.

@@ -16,9 +16,15 @@ import (
 	"waybill/outbox/internal/waiters"
 )
 
-// Scanned is the event of a label's first physical scan. Only endpoints that name it get it, because
-// receivers that subscribed to all events before it existed may not expect it.
-const Scanned = "label.scanned"
+// The events of tracking. Only endpoints that name them get them, because receivers that subscribed to all events before
+// they existed may not expect them.
+const (
+	// Scanned is the event of a label's first physical scan.
+	Scanned = "label.scanned"
+
+	// TrackingPrefix is followed by the delivery status that a label has reached.
+	TrackingPrefix = "tracking."
+)
 
 // Ended collects the intents of a batch that are final or need manual review.
 type Ended struct {
@@ -66,7 +72,7 @@ func Publish(
 			SELECT i.caller_id FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1
 		) AS i
 		JOIN webhook_endpoints AS e ON e.caller_id = i.caller_id AND e.disabled_at IS NULL
-			AND (e.types = '{}' AND t.type <> '`+Scanned+`' OR t.type = ANY (e.types))
+			AND (e.types = '{}' AND t.type <> '`+Scanned+`' AND NOT starts_with(t.type, '`+TrackingPrefix+`') OR t.type = ANY (e.types))
 		LEFT JOIN LATERAL (
 			SELECT l.revision FROM labels AS l WHERE l.intent_id = t.intent_id AND l.lost_no = 0 LIMIT 1
 		) AS l ON true

@@ -22,7 +22,7 @@ func newHandoverGauges(vec func(name, help string, labels ...string) *prometheus
 		oldest:   vec("waybill_oldest_pending_manifest_seconds", "Age of the oldest pending manifest batch.", "carrier"),
 		requests: vec("waybill_tracking_requests_today", "Tracking requests since midnight UTC.", "carrier"),
 		failures: vec("waybill_tracking_failures", "Consecutive failed tracking requests.", "carrier"),
-		overdue:  vec("waybill_tracking_overdue_labels", "Prepaid and voided labels whose check is over a day late, up to 1,000.", "carrier"),
+		overdue:  vec("waybill_tracking_overdue_labels", "Prepaid labels, voided labels and parcels in transit whose check is over a day late, up to 1,000.", "carrier"),
 		expiring: vec("waybill_unused_labels_expiring", "Unused labels that are not on hold and whose refund deadline is within three days.", "carrier"),
 	}
 }
@@ -46,7 +46,7 @@ func (g handoverGauges) update(ctx context.Context, db *pgxpool.Pool) error {
 			(
 				SELECT count(*) FROM (
 					SELECT FROM label_tracking AS lt
-					WHERE lt.carrier = t.carrier AND lt.rank IN (1, 2) AND lt.next_at < now() - interval '1 day'
+					WHERE lt.carrier = t.carrier AND lt.rank IN (1, 2, 4) AND lt.next_at < now() - interval '1 day'
 					ORDER BY lt.rank, lt.next_at -- This selects the index.
 					LIMIT 1000
 				) AS overdue

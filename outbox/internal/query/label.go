@@ -74,6 +74,9 @@ type Label struct {
 	// ManifestID is the manifest that the label is on, or uuid.Nil. It and Scan are not part of the revision.
 	ManifestID uuid.UUID
 	Scan       Scan
+
+	// DeliveryStatus is empty until an account that follows deliveries has checked the label. It is not part of the revision.
+	DeliveryStatus carrier.DeliveryStatus
 }
 
 // labelBody fixes the JSON fields and their order. Saved responses are rebuilt from it after their key
@@ -117,6 +120,8 @@ type changeable struct {
 
 	ManifestID uuid.UUID `json:"manifest_id,omitzero"`
 	Scan       Scan      `json:"scan,omitzero"`
+
+	DeliveryStatus carrier.DeliveryStatus `json:"delivery_status,omitzero"`
 
 	ServiceName  string         `json:"service_name,omitzero"`
 	DeliveryDays int            `json:"delivery_days,omitzero"`
@@ -186,6 +191,7 @@ func (l *Label) EncodeCurrent() []byte {
 		Revision:        l.Revision,
 		ManifestID:      l.ManifestID,
 		Scan:            l.Scan,
+		DeliveryStatus:  l.DeliveryStatus,
 		ServiceName:     l.ServiceName,
 		DeliveryDays:    l.Delivery.Days,
 		DeliveryDate:    l.Delivery.Date,
@@ -251,5 +257,6 @@ func CurrentColumns(l *Label) columns.List {
 		columns.Read("coalesce(l.weight_g, 0)", &l.WeightG),
 		columns.Read("l.revision", &l.Revision),
 		columns.Read(manifestColumn, &l.ManifestID),
-		columns.Read(scanColumn, &l.Scan))
+		columns.Read(scanColumn, &l.Scan),
+		columns.Read("coalesce("+ofTracking("status")+", '')", &l.DeliveryStatus))
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"waybill/carrier"
 	"waybill/outbox/internal/machine"
 )
 
@@ -21,6 +22,9 @@ type LabelFilter struct {
 	VoidState  string
 	Carrier    string
 	TrackingNo string
+
+	// DeliveryStatus selects among the labels that have one.
+	DeliveryStatus carrier.DeliveryStatus
 
 	// From (inclusive) and To (exclusive) bound the purchase time.
 	From, To time.Time
@@ -88,6 +92,14 @@ func (r *Reader) labelListing(ctx context.Context, callerID *string, f LabelFilt
 		l.where("void_state <> 'none'") // The predicate of the partial index.
 	}
 	l.equal("carrier", f.Carrier)
+	if f.DeliveryStatus != "" {
+		l.join = ` JOIN (SELECT label_id, caller_id, status, bought_at FROM label_tracking) AS t (id, caller, status, at) ON t.id = l.label_id`
+		l.equal("t.status", string(f.DeliveryStatus))
+		if l.broad && callerID != nil {
+			l.joinedAt, l.joinedID = "t.at", "t.id"
+			l.where("t.caller = ?", *callerID)
+		}
+	}
 	if !l.broad && !l.byParcel {
 		l.archived, l.archivedArgs = `a.tracking_no = $1 OR a.label_id = ANY ($2)`, []any{f.TrackingNo, withPiece}
 	}

@@ -39,8 +39,9 @@ type listing struct {
 	byCaller      bool    // sort by caller first, like the index of intents in doubt
 	broad         bool    // the query may read many rows to fill a page
 
-	// join and joinedAt add a table whose index on an equal timestamp drives the query.
-	join, joinedAt string
+	// join and joinedAt add a table whose index on an equal timestamp drives the query. joinedID is the index's
+	// copy of the id, if it has one.
+	join, joinedAt, joinedID string
 
 	conditions []string
 	args       []any
@@ -115,10 +116,10 @@ func (l *listing) where(condition string, values ...any) {
 
 func (l *listing) between(from, to time.Time) {
 	if !from.IsZero() {
-		l.where(l.at+" >= ?", from)
+		l.where(cmp.Or(l.joinedAt, l.at)+" >= ?", from)
 	}
 	if !to.IsZero() {
-		l.where(l.at+" < ?", to)
+		l.where(cmp.Or(l.joinedAt, l.at)+" < ?", to)
 	}
 }
 
@@ -132,7 +133,7 @@ func (l *listing) order() string {
 	case l.byCaller:
 		return "caller_id, " + l.at + ", " + l.id
 	default:
-		return cmp.Or(l.joinedAt, l.at) + ", " + l.id
+		return cmp.Or(l.joinedAt, l.at) + ", " + cmp.Or(l.joinedID, l.id)
 	}
 }
 

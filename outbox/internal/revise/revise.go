@@ -123,9 +123,14 @@ func (t *Transaction) Run(ctx context.Context, tx pgx.Tx) error {
 	case !allowed:
 		t.Refusal = ErrRevised
 	case wanted != l:
-		return t.write(ctx, tx, wanted)
+		err = t.write(ctx, tx, wanted)
 	}
-	return nil
+	if err != nil || t.Refusal != nil || !t.Change.Void || l.VoidState != void.Requested {
+		return err
+	}
+	added, err := void.TakeOver(ctx, tx, t.River, t.ID)
+	t.Label.Revision += int64(added)
+	return err
 }
 
 // write replaces t.Label. A new void request commits together with its audit record and its job.

@@ -107,16 +107,20 @@ type newLabel struct {
 	waits bool
 }
 
-// discover adds the account's labels from one page of all labels between two ids. It returns the page's last
-// id, and whether the page was full.
+// discover adds the account's labels from one page of all labels between two ids, and applies changed settings to those
+// that it has already. It returns the page's last id, and whether the page was full.
 func (a Account) discover(ctx context.Context, tx pgx.Tx, after, before uuid.UUID, now time.Time) (last uuid.UUID, full bool, err error) {
 	var page []uuid.UUID
 	if err := tx.QueryRow(ctx, `SELECT ARRAY(SELECT label_id FROM labels WHERE label_id > $1 AND label_id < $2 ORDER BY label_id LIMIT $3)`,
 		after, before, pageSize).Scan(&page); err != nil || len(page) == 0 {
 		return after, false, err
 	}
+	if err := a.follow(ctx, tx, page); err != nil {
+		return after, false, err
+	}
 	var l newLabel
-	var soldAt time.Time
+	var sold time.Time
+	var tracked bool
 	selected := columns.List{
 		columns.Read("l.label_id", &l.id),
 		columns.Read("l.caller_id", &l.caller),
@@ -125,17 +129,18 @@ func (a Account) discover(ctx context.Context, tx pgx.Tx, after, before uuid.UUI
 		columns.Read("l.bought_at", &l.boughtAt),
 		columns.Read("l.voided_at", columns.ZeroIfNull(&l.voidedAt)),
 		columns.Read("greatest(l.bought_at, d.ship_date::timestamp AT TIME ZONE "+query.TimeZone+")", &l.shipsAt),
-		// A label that was recovered may have been sold by its first call.
-		columns.Read("least(l.bought_at, CASE WHEN l.learned_by <> 'call' OR i.recovery_id IS NOT NULL THEN i.first_called_at END)", &soldAt),
+		columns.Read(soldAt, &sold),
+		columns.Read("lt.label_id IS NOT NULL", &tracked),
 		// An erased order no longer says whether it was for a return.
 		columns.Read("l.billed_on_use OR i.erased_at IS NOT NULL OR coalesce((i.request ->> 'return')::boolean, false)", &l.waits),
 	}
 	rows, _ := tx.Query(ctx, `
 		SELECT `+selected.SQL()+`
 		FROM unnest($1::uuid[]) AS t (label_id)
+		LEFT JOIN LATERAL (SELECT label_id, refund_by, state FROM label_tracking AS lt WHERE lt.label_id = t.label_id LIMIT 1) AS lt ON true
 		CROSS JOIN LATERAL (
 			SELECT * FROM labels AS l
-			WHERE l.label_id = t.label_id AND (SELECT true FROM label_tracking AS lt WHERE lt.label_id = t.label_id) IS NULL
+			WHERE l.label_id = t.label_id AND lt.refund_by IS NULL AND lt.state IS DISTINCT FROM 'scanned'
 			LIMIT 1
 		) AS l
 		CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = l.intent_id LIMIT 1) AS i
@@ -144,10 +149,10 @@ func (a Account) discover(ctx context.Context, tx pgx.Tx, after, before uuid.UUI
 	var found []newLabel
 	if err := selected.ForEach(rows, func() error {
 		l.refundBy = time.Time{}
-		if terms := a.Carrier.RefundTerms(l.service); terms.Prepaid && !l.waits {
-			l.refundBy = soldAt.Add(cmp.Or(terms.Window, defaultWindow))
+		if terms := a.Carrier.RefundTerms(l.service); (terms.Prepaid || a.Prepaid) && !l.waits {
+			l.refundBy = sold.Add(cmp.Or(terms.Window, defaultWindow))
 		}
-		if !a.first(l.dates, now).IsZero() {
+		if (!tracked || l.prepaid()) && !a.first(l.dates, now).IsZero() {
 			found = append(found, l)
 		}
 		return nil
@@ -171,8 +176,21 @@ func (a Account) insert(ctx context.Context, tx pgx.Tx, labels []newLabel, now t
 		columns.Of("rank", "smallint", func(l *newLabel) int { return l.rank() }))
 	account := table.Param(a.id())
 	_, err := tx.Exec(ctx, `
-		INSERT INTO label_tracking (carrier, `+table.Names()+`) SELECT `+account+`, * FROM `+table.As("t")+`
-		ON CONFLICT DO NOTHING`, table.Args()...)
+		INSERT INTO label_tracking AS lt (carrier, `+table.Names()+`) SELECT `+account+`, * FROM `+table.As("t")+`
+		ON CONFLICT (label_id) DO UPDATE SET refund_by = excluded.refund_by, rank = excluded.rank, next_at = excluded.next_at
+		WHERE lt.refund_by IS NULL AND lt.state <> 'scanned'`, table.Args()...)
+	return err
+}
+
+// follow resumes the checks of scanned labels that are still on their way if the account follows deliveries, and ends them
+// if it does not. They are out of step after the setting has changed, or if the previous release recorded the scan.
+func (a Account) follow(ctx context.Context, tx pgx.Tx, labelIDs []uuid.UUID) error {
+	_, err := tx.Exec(ctx, `
+		UPDATE label_tracking SET rank = $3, next_at = CASE WHEN $4 THEN now() END, status = CASE WHEN $4 THEN status END, stalled = stalled AND $4
+		WHERE label_id = ANY ($1) AND carrier || '' = $2 AND state = 'scanned' AND (next_at IS NULL) = $4 AND (NOT $4 OR (
+			coalesce(status, '') NOT IN ('delivered', 'returned')
+				AND least(ships_at + make_interval(secs => $5), bought_at + make_interval(secs => $6)) > now()
+		))`, labelIDs, a.id(), rankInTransit, a.Delivery, a.Horizon.Seconds(), labelid.UniqueFor.Seconds())
 	return err
 }
 
@@ -191,7 +209,7 @@ func (a Account) queuePromoteVoided(batch *pgx.Batch) {
 // enqueue inserts the account's job if it has something to do and is not parked.
 func (t *Tracker) enqueue(ctx context.Context, tx pgx.Tx, a Account) error {
 	job := jobs.TrackLabels{Carrier: a.id()}
-	due, err := a.due(ctx, tx, 1)
+	due, err := a.due(ctx, tx, 1, t.cfg.Now())
 	if err != nil || len(due) == 0 {
 		return err
 	}

@@ -2,21 +2,30 @@ package tracking
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/carrier"
 	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/query"
+	"waybill/outbox/internal/void"
 )
 
 // routineShare is the percentage of the budget that labels may use which are neither voided nor near their
 // refund deadline. The rest is kept for those that become urgent later in the day.
 const routineShare = 80
 
+const today = `(now() AT TIME ZONE 'UTC')::date`
+
 // usedToday is the number of requests that an account a has sent today.
-const usedToday = `CASE WHEN a.budget_day = (now() AT TIME ZONE 'UTC')::date THEN a.requests ELSE 0 END`
+const usedToday = `CASE WHEN a.budget_day = ` + today + ` THEN a.requests ELSE 0 END`
+
+// soldAt is SQL for the earliest time at which a label l with intent i may have been sold. A label that was recovered may
+// have been sold by its first call.
+const soldAt = `least(l.bought_at, CASE WHEN l.learned_by <> 'call' OR i.recovery_id IS NOT NULL THEN i.first_called_at END)`
 
 // check is a label whose check is due.
 type check struct {
@@ -24,40 +33,74 @@ type check struct {
 
 	id, intentID uuid.UUID
 	parcels      query.Parcels
+	soldAt       time.Time
+	shipDate     string
 
-	// live is true if no void has been requested. delivered is false if the caller never got the label.
-	live, delivered bool
+	// live is true if no void has been requested, except an automatic one. discarded is true if the caller never got the label.
+	live, discarded bool
 	unused          bool
+	nextAt          time.Time
 
-	// nextAt and from identify the step, so that its result is stored once.
-	nextAt time.Time
-
-	// The request has parcels[from:to]. Earlier requests of this check, the first at beganAt, had the others.
+	// The request has parcels[from:to]. Earlier requests of this check, the first at beganAt, had the others. unknown is
+	// true if the result for one of those was unclear.
 	from, to int
 	unknown  bool
 	beganAt  time.Time
 }
 
-// due returns up to limit labels that the account's budget and backoff allow to be checked now. Prepaid
-// labels near their deadline come first, then the others by rank.
-func (a Account) due(ctx context.Context, tx pgx.Tx, limit int) ([]check, error) {
-	var c check
-	selected := columns.List{
+// refs returns the parcels of the check's next request.
+func (c check) refs() []carrier.ParcelRef {
+	refs := slices.Clone(c.parcels[c.from:c.to])
+	for i := range refs {
+		refs[i].SoldAt, refs[i].ShipDate = c.soldAt, c.shipDate
+	}
+	return refs
+}
+
+// joinCheck adds the rows that checkColumns reads to a FROM item chosen with a label_id.
+const joinCheck = `
+	CROSS JOIN LATERAL (SELECT * FROM label_tracking AS lt WHERE lt.label_id = chosen.label_id LIMIT 1) AS lt
+	CROSS JOIN LATERAL (SELECT * FROM labels AS l WHERE l.label_id = chosen.label_id LIMIT 1) AS l
+	CROSS JOIN LATERAL (SELECT first_called_at, recovery_id FROM label_intents AS i WHERE i.intent_id = l.intent_id LIMIT 1) AS i`
+
+func checkColumns(c *check) columns.List {
+	return columns.List{
 		columns.Read("l.label_id", &c.id),
 		columns.Read("l.intent_id", &c.intentID),
 		columns.Read(query.ParcelRefs, &c.parcels),
-		columns.Read("l.void_state = 'none'", &c.live),
-		columns.Read("l.discarded IS NULL", &c.delivered),
+		columns.Read(soldAt, &c.soldAt),
+		columns.Read("to_char(lt.ship_date, 'YYYY-MM-DD')", &c.shipDate),
+		columns.Read("l.void_state = 'none' OR "+void.Automatic, &c.live),
+		columns.Read("l.discarded IS NOT NULL", &c.discarded),
 		columns.Read("lt.unused", &c.unused),
 		columns.Read("l.bought_at", &c.boughtAt),
 		columns.Read("lt.ships_at", &c.shipsAt),
 		columns.Read("lt.refund_by", columns.ZeroIfNull(&c.refundBy)),
 		columns.Read("l.voided_at", columns.ZeroIfNull(&c.voidedAt)),
-		columns.Read("lt.next_at", &c.nextAt),
+		columns.Read("lt.next_at", columns.ZeroIfNull(&c.nextAt)),
 		columns.Read("lt.pieces_checked", &c.from),
 		columns.Read("lt.pieces_unknown", &c.unknown),
-		columns.Read("coalesce(lt.check_began_at, now())", &c.beganAt),
+		columns.Read("lt.check_began_at", columns.ZeroIfNull(&c.beganAt)),
 	}
+}
+
+func (s Settings) routineRequests() int { return max(1, s.DailyRequests*routineShare/100) }
+
+// deliveryRequests is the number of the day's requests up to which parcels in transit may be checked now. It grows through
+// the day, so that they leave something for the labels that become due later, and are themselves checked at all hours.
+func (s Settings) deliveryRequests(now time.Time) int {
+	if !s.Delivery {
+		return 0
+	}
+	hours := now.UTC().Hour() + 1
+	return max(1, s.routineRequests()*hours/24)
+}
+
+// due returns up to limit labels that the account's budget and backoff allow to be checked now. Prepaid
+// labels near their deadline come first, then the others by rank.
+func (a Account) due(ctx context.Context, tx pgx.Tx, limit int, now time.Time) ([]check, error) {
+	var c check
+	selected := checkColumns(&c)
 	rows, _ := tx.Query(ctx, `
 		WITH budget AS (
 			SELECT `+usedToday+` AS used FROM tracking_accounts AS a WHERE a.carrier = $1 AND a.retry_at <= now()
@@ -69,7 +112,7 @@ func (a Account) due(ctx context.Context, tx pgx.Tx, limit int) ([]check, error)
 				LIMIT $2
 			)
 			UNION ALL
-			SELECT lt.* FROM generate_series(1, 3) AS r (rank), LATERAL (
+			SELECT lt.* FROM generate_series(1, CASE WHEN $6 > 0 THEN 4 ELSE 3 END) AS r (rank), LATERAL (
 				SELECT label_id, rank, next_at FROM label_tracking
 				WHERE carrier = $1 AND rank = r.rank AND next_at <= now()
 					AND NOT (rank = 2 AND refund_by BETWEEN now() AND now() + $5::interval)
@@ -78,17 +121,15 @@ func (a Account) due(ctx context.Context, tx pgx.Tx, limit int) ([]check, error)
 			) AS lt
 		), chosen AS (
 			SELECT due.* FROM due, budget
-			-- Routine labels may fill up an urgent request.
-			WHERE budget.used < $3 AND (budget.used < $4 OR EXISTS (SELECT FROM due WHERE rank <= 1))
+			-- The most urgent label decides whether there is a request. The others may fill it up.
+			WHERE budget.used < (SELECT CASE WHEN min(rank) <= 1 THEN $3::integer WHEN min(rank) <= 3 THEN $4 ELSE $6 END FROM due)
 			ORDER BY rank, place, label_id
 			LIMIT $2
 		)
 		SELECT `+selected.SQL()+`
-		FROM chosen
-		CROSS JOIN LATERAL (SELECT * FROM label_tracking AS lt WHERE lt.label_id = chosen.label_id LIMIT 1) AS lt
-		CROSS JOIN LATERAL (SELECT * FROM labels AS l WHERE l.label_id = chosen.label_id LIMIT 1) AS l
+		FROM chosen `+joinCheck+`
 		ORDER BY chosen.rank, lt.pieces_checked DESC, chosen.place, chosen.label_id`,
-		a.id(), limit, a.DailyRequests, max(1, a.DailyRequests*routineShare/100), urgentWithin)
+		a.id(), limit, a.DailyRequests, a.routineRequests(), urgentWithin, a.deliveryRequests(now))
 	return pgx.CollectRows(rows, columns.RowTo(selected, &c))
 }
 
@@ -100,15 +141,22 @@ func (t *Tracker) claim(ctx context.Context, a Account) (checks []check, err err
 		if _, err := tx.Exec(ctx, `SELECT FROM tracking_accounts WHERE carrier = $1 FOR NO KEY UPDATE`, a.id()); err != nil {
 			return err
 		}
-		if checks, err = a.due(ctx, tx, size); err != nil || len(checks) == 0 {
+		if checks, err = a.due(ctx, tx, size, t.cfg.Now()); err != nil || len(checks) == 0 {
 			return err
 		}
-		_, err := tx.Exec(ctx, `
-			UPDATE tracking_accounts AS a SET requests = `+usedToday+` + 1, budget_day = (now() AT TIME ZONE 'UTC')::date
-			WHERE carrier = $1`, a.id())
+		_, err := a.spend(ctx, tx, 1, a.DailyRequests)
 		return err
 	})
 	return fill(checks, size), err
+}
+
+// spend takes n requests from today's budget, unless that would exceed limit or the account is backing off.
+func (a Account) spend(ctx context.Context, tx pgx.Tx, n, limit int) (bool, error) {
+	tag, err := tx.Exec(ctx, `
+		UPDATE tracking_accounts AS a
+		SET requests = `+usedToday+` + $2, auto_voids = CASE WHEN a.budget_day = `+today+` THEN auto_voids ELSE 0 END, budget_day = `+today+`
+		WHERE carrier = $1 AND `+usedToday+` + $2 <= $3 AND retry_at <= now()`, a.id(), n, limit)
+	return tag.RowsAffected() > 0, err
 }
 
 // fill returns the checks that fit into a request of size parcels. The last may cover only some pieces.

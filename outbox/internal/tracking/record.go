@@ -2,6 +2,8 @@ package tracking
 
 import (
 	"context"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,137 +11,200 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+	"go.uber.org/zap"
 
 	"waybill/carrier"
-	"waybill/internal/operations/audit"
 	"waybill/internal/platform/columns"
-	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/events"
-	"waybill/outbox/internal/void"
 )
 
-// result is what one request has shown about a label.
-type result struct {
-	// state is empty while pieces remain to be checked. unknown is then true if one so far was not found.
-	state   carrier.ScanState
-	unknown bool
+// known is what is stored about a label.
+type known struct {
+	histories histories
 
-	scannedAt, nextAt time.Time
-	unused, void      bool
+	// scanned may be true without a physical event in the histories, because earlier releases stored none.
+	scanned bool
+
+	// status is empty unless the account follows deliveries.
+	status  carrier.DeliveryStatus
+	stalled bool
 }
 
-// judge interprets the scans of a check's parcels.
-func (s Settings) judge(c check, scans []carrier.Scan, now time.Time) result {
-	r := result{unknown: c.unknown}
-	for _, scan := range scans {
-		switch {
-		case scan.State != carrier.Scanned:
-			r.unknown = r.unknown || scan.State != carrier.NotScanned
-		case r.scannedAt.IsZero() || !scan.At.IsZero() && scan.At.Before(r.scannedAt):
-			r.state, r.scannedAt = carrier.Scanned, scan.At
-		}
-	}
+// result is what is known about a label after one request.
+type result struct {
+	known
+
+	// scan is that of the pieces checked so far. complete is true if the check has ended.
+	scan     carrier.Scan
+	complete bool
+
+	nextAt       time.Time
+	unused, void bool
+}
+
+// judge adds the response for a check's parcels to what was known.
+func (s Settings) judge(c check, before known, fresh []carrier.History, now time.Time) result {
+	r := result{known: before}
+	r.histories = before.histories.merged(len(c.parcels), c.from, fresh)
+	r.scan = r.histories[:c.to].scan()
+	r.scanned = r.scanned || r.scan.State == carrier.Scanned
 	switch {
-	case r.state == carrier.Scanned:
-		return r
-	case c.to < len(c.parcels):
-		r.unused, r.nextAt = c.unused && !r.unknown, c.nextAt
-		return r
-	case r.unknown:
-		r.state = carrier.ScanUnknown
-	default:
-		r.state = carrier.NotScanned
-		r.unused = c.prepaid() && c.voidedAt.IsZero() && !c.beganAt.Before(s.unusedAt(c.dates))
-		// An earlier check has reported the label as unused, and this one confirms it.
-		r.void = r.unused && c.unused && c.live && s.mayVoid(c.dates, now) && now.Sub(c.beganAt) < freshFor
+	case r.scanned:
+		r.scan.State = carrier.Scanned
+	case c.unknown:
+		r.scan.State = carrier.ScanUnknown
 	}
-	r.nextAt = s.next(c.dates, r.unused && c.live, now)
+	if r.complete = c.to == len(c.parcels) || r.scanned && !s.Delivery; !r.complete {
+		r.unused, r.nextAt = c.unused && r.scan.State == carrier.NotScanned, c.nextAt
+		return r
+	}
+	if r.status, r.stalled = "", false; s.Delivery {
+		r.status, r.stalled = r.histories.status(), r.histories.stalled(c.shipsAt, now)
+	}
+	if r.scanned {
+		r.nextAt = s.nextInTransit(c.dates, r.known, now)
+		return r
+	}
+	began := now
+	if !c.beganAt.IsZero() {
+		began = c.beganAt
+	}
+	r.unused = r.scan.State == carrier.NotScanned && c.prepaid() && c.voidedAt.IsZero() && !began.Before(s.unusedAt(c.dates))
+	// An earlier check has reported the label as unused, and this one confirms it.
+	r.void = r.unused && c.unused && s.mayVoid(c.dates, now) && now.Sub(began) < freshFor
+	r.nextAt = s.next(c.dates, (r.unused || c.unused) && c.live, now)
 	return r
 }
 
+// events returns the types of the events that a result causes.
+func (r result) events(before known) (types []string) {
+	if r.scanned && !before.scanned {
+		types = append(types, events.Scanned)
+	}
+	if r.status != before.status && !slices.Contains([]carrier.DeliveryStatus{"", carrier.StatusUnknown, carrier.StatusPreTransit}, r.status) {
+		types = append(types, events.TrackingPrefix+string(r.status))
+	}
+	return types
+}
+
 // record commits the results with their events and automatic voids, and reports whether another request is due.
-func (t *Tracker) record(ctx context.Context, a Account, checks []check, scans []carrier.Scan) (more bool, err error) {
+// Recording a response twice changes nothing, because it is merged into the locked rows.
+func (t *Tracker) record(ctx context.Context, a Account, checks []check, fresh []carrier.History) (more bool, err error) {
 	err = t.txn.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) error {
 		var now time.Time
-		var restoring bool
-		if err := tx.QueryRow(ctx, `
-			UPDATE tracking_accounts SET failures = 0 WHERE carrier = $1
-			RETURNING now(), EXISTS (SELECT FROM recoveries WHERE ended_at IS NULL)`, a.id()).Scan(&now, &restoring); err != nil {
+		if err := tx.QueryRow(ctx, `UPDATE tracking_accounts SET failures = 0 WHERE carrier = $1 RETURNING now()`, a.id()).Scan(&now); err != nil {
 			return err
 		}
-		var scanned, unused []uuid.UUID
-		batch, rest := &pgx.Batch{}, scans
+		stored, erased, err := lockKnown(ctx, tx, checks)
+		if err != nil {
+			return err
+		}
+		var intents, unused []uuid.UUID
+		var types []string
+		batch, rest := &pgx.Batch{}, fresh
 		for _, c := range checks {
-			r := a.judge(c, rest[:c.to-c.from], now)
-			rest = rest[c.to-c.from:]
-			queueResult(batch, c, r, func() {
-				if r.state == carrier.Scanned && c.delivered {
-					scanned = append(scanned, c.intentID)
+			before, exists := stored[c.id]
+			r := a.judge(c, before, rest[:c.to-c.from], now)
+			if rest = rest[c.to-c.from:]; !exists {
+				continue // The label has been archived.
+			}
+			if erased[c.intentID] {
+				r.histories.erase()
+			}
+			if err := queueResult(batch, c, r); err != nil {
+				return err
+			}
+			for _, event := range r.events(before) {
+				if !c.discarded {
+					intents, types = append(intents, c.intentID), append(types, event)
 				}
-				if r.void && !restoring { // A restore may have lost the label's hold.
-					unused = append(unused, c.id)
-				}
-			})
+			}
+			if r.void {
+				unused = append(unused, c.id)
+			}
 		}
 		if err := tx.SendBatch(ctx, batch).Close(); err != nil {
 			return err
 		}
-		if len(scanned) > 0 {
-			if err := events.Publish(ctx, tx, t.river, scanned, slices.Repeat([]string{events.Scanned}, len(scanned))); err != nil {
+		if len(intents) > 0 {
+			if err := events.Publish(ctx, tx, t.river, intents, types); err != nil {
 				return err
 			}
 		}
-		if err := t.voidUnused(ctx, tx, unused); err != nil {
+		if err := t.voidUnused(ctx, tx, a, unused); err != nil {
 			return err
 		}
-		due, err := a.due(ctx, tx, 1)
+		due, err := a.due(ctx, tx, 1, t.cfg.Now())
 		more = len(due) > 0
 		return err
 	})
-	return more, err
+	if err != nil {
+		return false, fmt.Errorf("recording the tracking results of account %s: %w", a.id(), err)
+	}
+	return more, nil
 }
 
-// queueResult stores a result and calls stored, unless another worker has stored the same step. A scan
-// counts in any case.
-func queueResult(batch *pgx.Batch, c check, r result, stored func()) {
+// lockKnown locks the checks' rows, and returns them by label. It then reads which intents are erased: an erasure that
+// has not committed by then has to wait for the rows.
+func lockKnown(ctx context.Context, tx pgx.Tx, checks []check) (stored map[uuid.UUID]known, erased map[uuid.UUID]bool, _ error) {
+	stored, erased = map[uuid.UUID]known{}, map[uuid.UUID]bool{}
+	var id uuid.UUID
+	var k known
+	batch := &pgx.Batch{}
+	batch.Queue(`
+		SELECT label_id, histories, state = 'scanned', coalesce(status, ''), stalled FROM label_tracking
+		WHERE label_id = ANY ($1) ORDER BY label_id FOR NO KEY UPDATE`, columns.Values(checks, func(c *check) uuid.UUID { return c.id }),
+	).Query(func(rows pgx.Rows) error {
+		_, err := pgx.ForEachRow(rows, []any{&id, &k.histories, &k.scanned, &k.status, &k.stalled}, func() error {
+			stored[id], k = k, known{}
+			return nil
+		})
+		return err
+	})
+	batch.Queue(`SELECT intent_id, erased_at IS NOT NULL FROM label_intents WHERE intent_id = ANY ($1)`,
+		columns.Values(checks, func(c *check) uuid.UUID { return c.intentID }),
+	).Query(func(rows pgx.Rows) error {
+		var is bool
+		_, err := pgx.ForEachRow(rows, []any{&id, &is}, func() error {
+			erased[id] = is
+			return nil
+		})
+		return err
+	})
+	return stored, erased, tx.SendBatch(ctx, batch).Close()
+}
+
+// queueResult stores a result. The times of the first scan never change, because reconciliation reads them once.
+func queueResult(batch *pgx.Batch, c check, r result) error {
+	encoded, err := json.Marshal(r.histories, jsontext.AllowInvalidUTF8(true))
+	if err != nil {
+		return fmt.Errorf("encoding the history of label %s: %w", c.id, err)
+	}
+	rank := c.rank()
+	if r.scanned {
+		rank = rankInTransit
+	}
 	batch.Queue(`
 		UPDATE label_tracking
-		SET state = coalesce(nullif($4, ''), state), unused = $5, next_at = $6, rank = $7, scanned_at = $8,
-			checked_at = CASE WHEN $4 = '' THEN checked_at ELSE now() END,
-			scan_recorded_at = CASE WHEN $4 = 'scanned' THEN clock_timestamp() END,
-			check_began_at = CASE WHEN $4 = '' THEN $9::timestamptz END,
-			pieces_checked = CASE WHEN $4 = '' THEN $10 ELSE 0 END,
-			pieces_unknown = $4 = '' AND $11
-		WHERE label_id = $1 AND state <> 'scanned' AND ($4 = 'scanned' OR next_at = $2 AND pieces_checked = $3)
-		RETURNING true`,
-		c.id, c.nextAt, c.from, string(r.state), r.unused, columns.NullIfZero(r.nextAt), c.rank(),
-		columns.NullIfZero(r.scannedAt.UTC()), c.beganAt, c.to, r.unknown,
-	).Query(func(rows pgx.Rows) error {
-		if rows.Next() {
-			stored()
-		}
-		return nil
-	})
-}
-
-// voidUnused requests the automatic voids, and says why in the timeline and the audit log.
-func (t *Tracker) voidUnused(ctx context.Context, tx pgx.Tx, labelIDs []uuid.UUID) error {
-	if len(labelIDs) == 0 {
-		return nil
-	}
-	intents, err := void.RequestUnheld(audit.WithActor(ctx, accountstate.SystemActor), tx, t.river, labelIDs,
-		"auto_void_after: the carrier shows no scan")
-	if err != nil {
-		return err
-	}
-	_, err = tx.Exec(ctx, `
-		INSERT INTO carrier_calls (intent_id, kind, outcome, reason) SELECT unnest($1::uuid[]), 'settle', 'void_requested', 'unused'`, intents)
-	return err
+		SET histories = $4, status = nullif($5, ''), stalled = $6, unused = $7, next_at = $8, rank = $9, bought_at = $10,
+			state = CASE WHEN $2 OR $3 = 'scanned' THEN $3 ELSE state END,
+			checked_at = CASE WHEN $2 OR $3 = 'scanned' THEN now() ELSE checked_at END,
+			scanned_at = CASE WHEN state = 'scanned' THEN scanned_at ELSE $11 END,
+			scan_recorded_at = CASE WHEN $3 = 'scanned' THEN coalesce(scan_recorded_at, clock_timestamp()) END,
+			check_began_at = CASE WHEN NOT $2 THEN coalesce(check_began_at, now()) END,
+			pieces_checked = CASE WHEN $2 THEN 0 ELSE $12 END,
+			pieces_unknown = NOT $2 AND $3 = 'unknown'
+		WHERE label_id = $1`,
+		c.id, r.complete, string(r.scan.State), encoded, string(r.status), r.stalled, r.unused, columns.NullIfZero(r.nextAt), rank, c.boughtAt,
+		columns.NullIfZero(r.scan.At), c.to)
+	return nil
 }
 
 // recordFailure backs the account off, for up to an hour. It also spreads the labels' next checks, so that
-// one which the carrier cannot handle does not fail the same request forever.
+// one which the carrier cannot handle does not fail the same request forever. The dispatcher is not told, because
+// tracking often has its own credentials and quota, and must not hold purchases.
 func (t *Tracker) recordFailure(ctx context.Context, a Account, checks []check, cause error) error {
+	t.cfg.Logger.Warn("a tracking request failed", zap.String("carrier", a.id()), zap.String("error", carrier.Sanitise(cause.Error())))
 	var retryAfter time.Duration
 	fault, ofAccount := errors.AsType[*carrier.AccountError](cause)
 	if ofAccount {
@@ -160,7 +225,7 @@ func (t *Tracker) recordFailure(ctx context.Context, a Account, checks []check, 
 			SET next_at = CASE WHEN t.goes_on THEN now() + random() * $3::interval END,
 				check_began_at = NULL, pieces_checked = 0, pieces_unknown = false
 			FROM unnest($1::uuid[], $2::boolean[]) AS t (label_id, goes_on)
-			WHERE lt.label_id = t.label_id AND lt.state <> 'scanned'`,
+			WHERE lt.label_id = t.label_id AND lt.next_at IS NOT NULL`,
 			columns.Values(checks, func(c *check) uuid.UUID { return c.id }),
 			columns.Values(checks, func(c *check) bool { return now.Before(a.until(c.dates)) }), a.FirstCheckAfter)
 		return err

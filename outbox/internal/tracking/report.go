@@ -41,6 +41,10 @@ type Unused struct {
 
 	ShipDate string
 	RefundBy time.Time
+
+	// ReviewReason is the sign that the parcel may travel without a scan, or is empty. It is "held", "manifested",
+	// "acceptance_pending" or "label_voided". Such a label is never voided automatically.
+	ReviewReason string
 }
 
 // Total is the value of the unused labels in one currency. CostUnknown counts those without a price.
@@ -92,7 +96,8 @@ func (r Report) List(ctx context.Context, scope query.Scope, f Filter, page quer
 func unusedColumns(u *Unused) columns.List {
 	return append(query.CurrentColumns(&u.Label),
 		columns.Read("to_char(lt.ship_date, 'YYYY-MM-DD')", &u.ShipDate),
-		columns.Read("lt.refund_by", &u.RefundBy))
+		columns.Read("lt.refund_by", &u.RefundBy),
+		columns.Read(reviewReason, &u.ReviewReason))
 }
 
 // Totals adds up all pages of List, by currency.
@@ -137,7 +142,7 @@ func (r Report) Void(ctx context.Context, scope query.Scope, ids []uuid.UUID) (r
 			scope.All, scope.CallerID, ids).Scan(&unscanned); err != nil {
 			return err
 		}
-		if _, err := void.RequestUnheld(ctx, tx, r.River, unscanned, "bulk void"); err != nil {
+		if err := void.RequestUnheld(ctx, tx, r.River, unscanned, "bulk void"); err != nil {
 			return err
 		}
 		rows, _ := tx.Query(ctx, `

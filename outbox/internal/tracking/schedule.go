@@ -1,6 +1,6 @@
-// Package tracking finds labels that were bought and never shipped. It checks each label of an account
-// until its first physical scan, within a daily budget of requests, and owns the tables tracking_accounts
-// and label_tracking.
+// Package tracking stores each parcel's history, and derives from it the delivery status and whether the label is unused.
+// It checks each label of an account until its first physical scan, or until its delivery, within a daily budget of
+// requests. It owns the tables tracking_accounts and label_tracking.
 //
 // A label counts as unused only if the carrier knows it and shows no scan of any piece. "Not found" and
 // errors never do.
@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"waybill/carrier"
 	"waybill/outbox/internal/labelid"
 )
 
@@ -31,7 +32,19 @@ type Settings struct {
 
 	// AutoVoidAfter is when an unused label is voided. Zero means never.
 	AutoVoidAfter time.Duration
+
+	// AutoVoidsPerDay caps the automatic voids per day in UTC. Zero means DefaultAutoVoidsPerDay.
+	AutoVoidsPerDay int
+
+	// Delivery keeps the checks going after the first scan, until the parcel is delivered or returned.
+	Delivery bool
+
+	// Prepaid says that the account pays for every label at its purchase, whatever its adapter assumes.
+	Prepaid bool
 }
+
+// DefaultAutoVoidsPerDay bounds the harm if a carrier's tracking goes stale, so that every label looks unused.
+const DefaultAutoVoidsPerDay = 100
 
 const (
 	maxInterval = 4 * 24 * time.Hour
@@ -57,6 +70,8 @@ const (
 	rankVoided  = 1
 	rankPrepaid = 2
 	rankOther   = 3
+
+	rankInTransit = 4 // The label has been scanned.
 )
 
 // dates are the times that a label's checks depend on. refundBy and voidedAt may be the zero time.
@@ -110,7 +125,11 @@ func (s Settings) next(d dates, unused bool, now time.Time) time.Time {
 	if !now.Before(until) {
 		return time.Time{}
 	}
-	next := earliest(until, now.Add(max(s.FirstCheckAfter, min(now.Sub(d.boughtAt), maxInterval))))
+	wait := max(s.FirstCheckAfter, min(now.Sub(d.boughtAt), maxInterval))
+	if s.Delivery && d.voidedAt.IsZero() && now.Before(s.unusedAt(d)) { // The parcel may leave at any moment.
+		wait = s.FirstCheckAfter
+	}
+	next := earliest(until, now.Add(wait))
 	if !d.prepaid() || !d.voidedAt.IsZero() {
 		return s.round(next)
 	}
@@ -127,6 +146,24 @@ func (s Settings) next(d dates, unused bool, now time.Time) time.Time {
 		}
 	}
 	return s.round(next)
+}
+
+// nextInTransit returns the time of a scanned label's next check, or the zero time if checks end.
+func (s Settings) nextInTransit(d dates, k known, now time.Time) time.Time {
+	until := earliest(d.shipsAt.Add(s.Horizon), d.boughtAt.Add(labelid.UniqueFor))
+	if !s.Delivery || final(k.status) || !now.Before(until) {
+		return time.Time{}
+	}
+	wait := s.FirstCheckAfter
+	switch {
+	case k.stalled:
+		wait *= 2
+	case k.status == carrier.StatusOutForDelivery:
+		wait /= 6
+	case k.histories.expectedSoon(now):
+		wait /= 3
+	}
+	return s.round(earliest(until, now.Add(wait)))
 }
 
 // round moves a time up to a grid, so that labels become due together and fill a request.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
-	"go.uber.org/zap"
 
 	"waybill/carrier"
 	"waybill/internal/platform/tracing"
@@ -26,7 +25,7 @@ type Account struct {
 
 func (a Account) id() string { return a.Carrier.Name() }
 
-// Tracker works the jobs that check labels for a scan. Any number may run at once.
+// Tracker works the jobs that track labels. Any number may run at once.
 type Tracker struct {
 	river.WorkerDefaults[jobs.TrackLabels]
 
@@ -64,35 +63,45 @@ func (t *Tracker) Work(ctx context.Context, job *river.Job[jobs.TrackLabels]) er
 	if err != nil || len(checks) == 0 {
 		return err
 	}
-	scans, err := track(ctx, a.Carrier, checks, permit.Timeout)
+	var parcels []carrier.ParcelRef
+	for _, c := range checks {
+		parcels = append(parcels, c.refs()...)
+	}
+	calling, cancel := context.WithTimeout(ctx, permit.Timeout)
+	defer cancel()
+	fresh, err := a.track(calling, parcels)
 	ctx = context.WithoutCancel(ctx)
 	if err != nil {
-		// The dispatcher is not told. Tracking often has its own credentials and quota, and must not hold purchases.
-		t.cfg.Logger.Warn("a tracking request failed", zap.String("carrier", a.id()), zap.String("error", carrier.Sanitise(err.Error())))
 		return t.recordFailure(ctx, a, checks, err)
 	}
-	more, err := t.record(ctx, a, checks, scans)
-	if err != nil {
-		return fmt.Errorf("recording the scans of account %s: %w", a.id(), err)
-	}
+	more, err := t.record(ctx, a, checks, fresh)
 	if more {
 		return river.JobSnooze(0)
 	}
-	return nil
+	return err
 }
 
-func track(ctx context.Context, c carrier.Tracker, checks []check, timeout time.Duration) ([]carrier.Scan, error) {
-	var parcels []carrier.ParcelRef
-	for _, check := range checks {
-		parcels = append(parcels, check.parcels[check.from:check.to]...)
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
+// track sends one request, and returns each parcel's events since its purchase.
+func (a Account) track(ctx context.Context, parcels []carrier.ParcelRef) (fresh []carrier.History, err error) {
 	ctx, span := tracing.Call(ctx, "carrier track")
-	scans, err := c.Track(ctx, parcels)
-	if err == nil && len(scans) != len(parcels) {
-		err = fmt.Errorf("got %d results for %d parcels", len(scans), len(parcels))
+	defer func() { span.Failed(err != nil).End() }()
+	if c, ok := a.Carrier.(carrier.HistoryTracker); ok {
+		fresh, err = c.Histories(ctx, parcels)
+	} else {
+		var scans []carrier.Scan
+		scans, err = a.Carrier.Track(ctx, parcels)
+		for _, scan := range scans {
+			fresh = append(fresh, historyOf(scan))
+		}
 	}
-	span.Failed(err != nil).End()
-	return scans, err
+	if err != nil {
+		return nil, err
+	}
+	if len(fresh) != len(parcels) {
+		return nil, fmt.Errorf("got %d results for %d parcels", len(fresh), len(parcels))
+	}
+	for i, parcel := range parcels {
+		fresh[i] = fresh[i].Since(parcel.SoldAt)
+	}
+	return fresh, nil
 }

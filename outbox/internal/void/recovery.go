@@ -63,9 +63,9 @@ func (r *Reprints) QueueSuperseded(batch *pgx.Batch, intents []uuid.UUID) {
 	}
 	batch.Queue(`
 		WITH requested AS (
-			UPDATE labels
+			UPDATE labels AS l
 			SET void_state = 'requested', void_requested_at = now(), replaced_at = coalesce(replaced_at, now()), revision = revision + 1
-			WHERE intent_id = ANY ($1) AND void_state = 'none'
+			WHERE intent_id = ANY ($1) AND (void_state = 'none' OR `+Automatic+`)
 			RETURNING label_id, intent_id, carrier
 		), noted AS (
 			INSERT INTO carrier_calls (intent_id, kind, outcome, reason) SELECT intent_id, 'settle', 'void_requested', $2 FROM requested

@@ -12,15 +12,31 @@ import (
 	"waybill/outbox/internal/jobs"
 )
 
-// RequestUnheld requests the void of those labels that are not held, by the rule of [Request], with a job
-// and an audit entry each. It returns the intents of the labels that it has changed.
-func RequestUnheld(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], labelIDs []uuid.UUID, detail string) ([]uuid.UUID, error) {
+// requestable is SQL for the rule of [Request] about a label l. It also lets a request take over an automatic void, which
+// could otherwise still be withdrawn.
+const requestable = `(l.void_state IN ('none', 'in_doubt') OR ` + Automatic + `)`
+
+// RequestUnheld requests the void of those labels that are not held, by the rule of [Request].
+func RequestUnheld(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], labelIDs []uuid.UUID, detail string) error {
+	_, err := request(ctx, tx, client, labelIDs, `NOT l.held AND `+requestable, detail)
+	return err
+}
+
+// TakeOver makes a label's automatic void an ordinary one, which is sent whatever tracking shows. It returns the number of
+// revisions that it has added, which is 0 for any other label.
+func TakeOver(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], labelID uuid.UUID) (int, error) {
+	intents, err := request(ctx, tx, client, []uuid.UUID{labelID}, Automatic, "")
+	return len(intents), err
+}
+
+// request requests the void of the labels l that meet a condition, with a job and an audit entry each. It returns their intents.
+func request(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], labelIDs []uuid.UUID, condition, detail string) ([]uuid.UUID, error) {
 	rows, _ := tx.Query(ctx, `
 		UPDATE labels
 		SET void_state = 'requested', void_requested_at = now(), void_code = '', void_message = '', revision = revision + 1
 		WHERE label_id = ANY (ARRAY(
-			SELECT label_id FROM labels
-			WHERE label_id = ANY ($1) AND NOT held AND void_state IN ('none', 'in_doubt')
+			SELECT label_id FROM labels AS l
+			WHERE label_id = ANY ($1) AND `+condition+`
 			ORDER BY label_id
 			FOR NO KEY UPDATE
 		))

@@ -37,7 +37,17 @@ type pending struct {
 	requestedLate bool // That was already so when it was requested.
 	lost          bool // The label was found by a search. Its caller never had it, and gets no event.
 	sentBefore    bool // The timeline has an earlier attempt, or a restore may have lost one.
+
+	automatic bool // Only tracking has asked for it.
+	reached   bool // An earlier attempt of an automatic void may have reached the carrier.
 }
+
+// attempted is SQL that is true if the timeline of a label l has an attempt to void it. restored is true if a restore
+// may have lost one.
+const (
+	attempted = `EXISTS (SELECT FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.kind = 'void')`
+	restored  = `EXISTS (SELECT FROM recoveries AS r WHERE l.bought_at < r.began_at AND l.void_requested_at < coalesce(r.ended_at, 'infinity'))`
+)
 
 // load returns nil unless the label's void is requested.
 func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
@@ -58,8 +68,9 @@ func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
 		columns.Read("l.void_failures", &p.failures),
 		columns.Read("now() > "+labelid.LatestSale+" + make_interval(secs => $2)", &p.reusable),
 		columns.Read("l.void_requested_at > "+labelid.LatestSale+" + make_interval(secs => $2)", &p.requestedLate),
-		columns.Read(`EXISTS (SELECT 1 FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.kind = 'void')
-				OR EXISTS (SELECT FROM recoveries AS r WHERE l.bought_at < r.began_at AND l.void_requested_at < coalesce(r.ended_at, 'infinity'))`, &p.sentBefore),
+		columns.Read("coalesce(l.void_sends > 0, false) OR "+attempted+" OR "+restored, &p.sentBefore),
+		columns.Read("coalesce(l.void_sends > 0, "+attempted+") OR "+restored, &p.reached),
+		columns.Read(Automatic, &p.automatic),
 		columns.Read("greatest(now() - l.bought_at, '1 microsecond')", &p.request.Age),
 		columns.Read("coalesce(i.trace_parent, '')", &p.traceParent),
 		columns.Read("l.lost_no > 0", &p.lost),
@@ -85,7 +96,7 @@ func CarrierKey(caller, key string) string { return "carrier::void:" + caller + 
 var eventTypes = map[string]string{Voided: EventVoided, Refused: EventRefused, InDoubt: EventInDoubt}
 
 // record commits the end of a void, its timeline entry and its event together. The first result stands, except
-// that Voided overrides any other.
+// that Voided overrides any other, and the withdrawal of an automatic void.
 func (s store) record(ctx context.Context, p *pending, state, reason string, result carrier.VoidResult) error {
 	code, message := carrier.Sanitise(result.Code), carrier.Sanitise(result.Message)
 	err := s.txn.InTx(ctx, "void", func(ctx context.Context, tx pgx.Tx) error {
@@ -95,10 +106,10 @@ func (s store) record(ctx context.Context, p *pending, state, reason string, res
 		tag, err := tx.Exec(ctx, `
 			UPDATE labels
 			SET void_state = $2, void_code = $3, void_message = $4, void_failures = 0, revision = revision + 1,
-				voided_at = CASE WHEN $2 = 'voided' THEN clock_timestamp() END
+				voided_at = CASE WHEN $2 = 'voided' THEN clock_timestamp() END, void_requested_at = coalesce(void_requested_at, $6)
 			WHERE label_id = $1 AND void_state <> $2
-				AND (void_state = 'requested' OR ($2 = 'voided' AND void_state <> 'none'))`,
-			p.labelID, state, code, message)
+				AND (void_state = 'requested' OR ($2 = 'voided' AND (void_state <> 'none' OR $5)))`,
+			p.labelID, state, code, message, p.automatic, p.requestedAt)
 		if err != nil {
 			return fmt.Errorf("writing the label: %w", err)
 		}

@@ -69,7 +69,7 @@ func (r *Reprints) Queue(batch *pgx.Batch) {
 				void_code = CASE WHEN before.asked THEN '' ELSE l.void_code END,
 				void_message = CASE WHEN before.asked THEN '' ELSE l.void_message END
 			FROM (
-				SELECT l.label_id, i.label_version AS version, i.void_previous AND l.void_state IN ('none', 'in_doubt') AND NOT EXISTS (
+				SELECT l.label_id, i.label_version AS version, i.void_previous AND `+requestable+` AND NOT EXISTS (
 					-- In a select list, the series ends with its first match.
 					SELECT FROM (SELECT generate_series(l.label_version + 1, i.label_version - 1) AS version) AS gap
 					WHERE NOT coalesce(
@@ -84,7 +84,7 @@ func (r *Reprints) Queue(batch *pgx.Batch) {
 					SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1
 				) AS i
 				CROSS JOIN LATERAL (
-					SELECT l.label_id, l.void_state, l.label_version FROM labels AS l
+					SELECT l.label_id, l.intent_id, l.void_state, l.void_requested_at, l.label_version FROM labels AS l
 					WHERE `+query.SameParcel("l", "i")+` AND l.discarded IS NULL
 						AND l.label_version < i.label_version AND l.caller_id = i.caller_id
 					ORDER BY l.label_version DESC

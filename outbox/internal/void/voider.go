@@ -27,6 +27,7 @@ const (
 	reasonGivenUp  = "void_given_up"
 	reasonTooLate  = "void_asked_too_late"
 	reasonFound    = "void_found_by_lookup"
+	reasonStopped  = "void_stopped"
 )
 
 // Retries are the attempts of a void. After the last, it is in doubt.
@@ -37,12 +38,13 @@ type Voider struct {
 	river.WorkerDefaults[jobs.VoidLabel]
 
 	store store
+	guard Guard
 	cfg   labeljob.Config
 }
 
 // NewVoider returns a Voider that enqueues webhook deliveries with client.
-func NewVoider(runner txn.Runner, client *river.Client[pgx.Tx], cfg labeljob.Config) *Voider {
-	return &Voider{store: store{runner, client}, cfg: cfg}
+func NewVoider(runner txn.Runner, client *river.Client[pgx.Tx], guard Guard, cfg labeljob.Config) *Voider {
+	return &Voider{store: store{runner, client}, guard: guard, cfg: cfg}
 }
 
 // NextRetry backs off after a database error, or an attempt that did not count.
@@ -72,11 +74,35 @@ func (v *Voider) Work(ctx context.Context, job *river.Job[jobs.VoidLabel]) error
 		return err
 	}
 	defer permit.Release()
-	// The lookup and the void share one timeout, which leaves the job time to record the result.
+	err = v.attempt(ctx, permit, p, labeljob.Attempt(job.JobRow, job.Args.Resumed) > 1 || p.sentBefore)
+	if errors.Is(err, errChanged) {
+		return river.JobSnooze(0)
+	}
+	return err
+}
+
+func (v *Voider) attempt(ctx context.Context, permit labeljob.Permit, p *pending, repeat bool) error {
+	// The checks and the void share one timeout, which leaves the job time to record the result. The checks get half of
+	// it, so that one which hangs cannot block the void.
 	calling, cancel := context.WithTimeout(ctx, permit.Timeout)
 	defer cancel()
-	if (labeljob.Attempt(job.JobRow, job.Args.Resumed) > 1 || p.sentBefore) && alreadyVoided(calling, permit, p) {
+	deadline, _ := calling.Deadline()
+	checkBy := deadline.Add(-permit.Timeout / 2)
+	seen := notSeen
+	if repeat {
+		seen = lookUp(ctx, permit.Carrier, p, checkBy)
+	}
+	if seen == seenVoided {
 		return v.store.record(ctx, p, Voided, reasonFound, carrier.VoidResult{State: carrier.Voided})
+	}
+	if p.automatic {
+		obstacle, err := v.clear(ctx, p, checkBy)
+		if err != nil {
+			return err
+		}
+		if obstacle != "" {
+			return v.stop(ctx, p, obstacle, seen, permit.Counts(ctx, nil))
+		}
 	}
 	_, span := tracing.Call(tracing.Resume(ctx, p.traceParent), "carrier void")
 	result, err := send(calling, permit.Carrier, p.request)
@@ -86,6 +112,11 @@ func (v *Voider) Work(ctx context.Context, job *river.Job[jobs.VoidLabel]) error
 	}
 	failure := &carrier.AccountError{Fault: result.AccountFault, Code: result.Code, RetryAfter: result.RetryAfter}
 	permit.Observe(ctx, failure)
+	if p.automatic && result.AccountFault != "" {
+		if err := v.store.uncount(ctx, p); err != nil {
+			return err
+		}
+	}
 	switch result.State {
 	case carrier.Voided:
 		return v.store.record(ctx, p, Voided, reasonAnswered, result)
@@ -114,18 +145,37 @@ func (v *Voider) fail(ctx context.Context, p *pending, result carrier.VoidResult
 	return v.cfg.Retry(Retries, failures, cause)
 }
 
-// alreadyVoided looks the label up before a repeat, because the adapter might take the carrier's
+// sighting is what a lookup has shown about a label.
+type sighting int
+
+const (
+	notSeen sighting = iota
+	lookupFailed
+	seenLive
+	seenVoided
+)
+
+// lookUp looks the label up before a repeat, because the adapter might take the carrier's
 // "already voided" for a refusal. A lookup by key does not name a voided label.
-func alreadyVoided(ctx context.Context, permit labeljob.Permit, p *pending) bool {
-	if lookup := permit.Carrier.Capabilities().Lookup; lookup == nil || lookup.ByKey {
-		return false
+func lookUp(ctx context.Context, c carrier.Carrier, p *pending, deadline time.Time) sighting {
+	if lookup := c.Capabilities().Lookup; lookup == nil || lookup.ByKey {
+		return notSeen
 	}
-	ctx, cancel := context.WithTimeout(ctx, permit.Timeout/2) // A lookup that hangs must not block the void.
+	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	found, err := permit.Carrier.Find(ctx, p.query)
-	return err == nil && slices.ContainsFunc(found, func(l carrier.Label) bool {
-		return l.Voided && l.ID == p.request.LabelID
-	})
+	found, err := c.Find(ctx, p.query)
+	switch {
+	case errors.Is(err, carrier.ErrInconclusive):
+		return notSeen
+	case err != nil:
+		return lookupFailed
+	case slices.ContainsFunc(found, func(l carrier.Label) bool { return l.ID == p.request.LabelID && l.Voided }):
+		return seenVoided
+	case slices.ContainsFunc(found, func(l carrier.Label) bool { return l.ID == p.request.LabelID }):
+		return seenLive
+	default:
+		return notSeen
+	}
 }
 
 func send(ctx context.Context, c carrier.Carrier, r carrier.VoidRequest) (carrier.VoidResult, error) {
