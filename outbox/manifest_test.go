@@ -15,6 +15,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/contract/problem"
+	"waybill/internal/order/printing/printingtest"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/manifest"
 )
@@ -333,6 +334,19 @@ func TestManifestContents(t *testing.T) {
 		require.Equal(t, []uuid.UUID{reprint.ID}, done.Batches[0].LabelIDs)
 		_, err := m.manifests.Get(t.Context(), otherScope, done.ID)
 		require.ErrorIs(t, err, ErrNotFound, "naming a label does not show the manifest to its owner")
+	})
+
+	t.Run("TakeTheVersionThatMayShip", func(t *testing.T) {
+		t.Parallel()
+		m := setupManifests(t, carrier.ManifestRules{})
+		for _, c := range printingtest.Reprints {
+			first := m.buy()
+			versions := []Label{first, m.buy(func(s *Submission) { s.Parcel = first.Parcel; s.Parcel.LabelVersion = 2 })}
+			m.exec(`UPDATE labels SET `+c.Change+` WHERE label_id = $1`, versions[1].ID)
+			done := m.finish(m.create(versions...))
+			require.Equal(t, []uuid.UUID{versions[c.Ships-1].ID}, done.Batches[0].LabelIDs, c.Change)
+			require.Equal(t, map[uuid.UUID]string{versions[2-c.Ships].ID: string(c.Obstacle)}, leftOff(done), c.Change)
+		}
 	})
 
 	t.Run("AreCheckedAgainBeforeSending", func(t *testing.T) {

@@ -52,7 +52,7 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/transport/console/session internal/transport/console/records",
-		allow:    domain + "internal/operations/accountid internal/operations/archive internal/operations/audit internal/operations/fleet internal/platform/columns",
+		allow:    domain + "internal/contract/shippable internal/operations/accountid internal/operations/archive internal/operations/audit internal/operations/fleet internal/platform/columns",
 		deny:     "net/http",
 		why:      "the console's SQL is separate from its handlers",
 	},
@@ -76,7 +76,7 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/order/printing/...",
-		allow:    "carrier document",
+		allow:    "carrier document internal/contract/shippable internal/platform/labelimage",
 		deny:     "net/http",
 		why:      "printing reads documents and serves every transport",
 	},

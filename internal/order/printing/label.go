@@ -12,6 +12,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/document"
+	"waybill/internal/contract/shippable"
 )
 
 // label is one entry of a request.
@@ -35,11 +36,9 @@ type label struct {
 type state struct {
 	IntentState   string
 	LabelID       *uuid.UUID
-	VoidState     string
+	Obstacles     shippable.Obstacles
 	DocumentState string
 	Warning       string
-	Discarded     bool
-	Replaced      bool
 	FormsDue      bool
 	Pieces        int
 	Archived      bool
@@ -112,9 +111,9 @@ func (p *Printer) load(ctx context.Context, r Request) ([]*label, error) {
 
 func (p *Printer) readStates(ctx context.Context, r Request) ([]state, error) {
 	rows, _ := p.db.Query(ctx, `
-		SELECT coalesce(i.state, '') AS intent_state, l.label_id, coalesce(l.void_state, '') AS void_state,
+		SELECT coalesce(i.state, '') AS intent_state, l.label_id, `+shippable.ObstaclesOf("l")+` AS obstacles,
 			coalesce(l.document_state, '') AS document_state, coalesce(l.warning, '') AS warning,
-			l.discarded IS NOT NULL AS discarded, l.replaced_at IS NOT NULL AS replaced, coalesce(l.forms_due, false) AS forms_due,
+			coalesce(l.forms_due, false) AS forms_due,
 			greatest(1, (SELECT count(*) FROM label_pieces AS p WHERE p.label_id = l.label_id)) AS pieces,
 			i.state IS NULL AND l.label_id IS NULL AND EXISTS (
 				SELECT FROM archived_orders AS a WHERE (a.intent_id = asked.id OR a.label_id = asked.id) AND ($2 OR a.caller_id = $3) OFFSET 0
@@ -130,7 +129,7 @@ func (p *Printer) readStates(ctx context.Context, r Request) ([]state, error) {
 	return pgx.CollectRows(rows, pgx.RowToStructByName[state])
 }
 
-// checkState refuses a label that must not be shipped. A hold is the caller's own flag and blocks nothing.
+// checkState refuses a label that does not exist, must not be shipped, or lacks forms.
 func (l *label) checkState(withForms bool) {
 	switch {
 	case l.Archived:
@@ -141,13 +140,13 @@ func (l *label) checkState(withForms bool) {
 		l.refuse(NotPurchased, "The order ended without a label.")
 	case l.LabelID == nil:
 		l.refuse(Pending, "The purchase has not finished.")
-	case l.Discarded:
+	case l.Obstacles.Has(shippable.Discarded):
 		l.refuse(Discarded, "The label was discarded and must not be shipped.")
-	case l.VoidState == "voided":
+	case l.Obstacles.Has(shippable.Voided):
 		l.refuse(Voided, "The label is voided.")
-	case l.VoidState == "requested" || l.VoidState == "in_doubt":
+	case l.Obstacles.Has(shippable.Voiding):
 		l.refuse(Voiding, "The label's void has been requested.")
-	case l.Replaced:
+	case l.Obstacles.Has(shippable.Replaced):
 		l.refuse(Replaced, "A later version has replaced the label. Print that version.")
 	case withForms && l.FormsDue && l.DocumentState == "due":
 		l.refuse(Pending, "The forms are still being fetched from the carrier.")

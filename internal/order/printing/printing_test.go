@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -120,7 +121,9 @@ func TestReportsEveryLabelThatIsLeftOut(t *testing.T) {
 	set(Voided, `void_state = 'voided', voided_at = now()`)
 	set(Voiding, `void_state = 'requested'`)
 	set(Voiding, `void_state = 'in_doubt'`)
-	set(Replaced, `replaced_at = now()`)
+	replaced := f.label(zpl("bad"))
+	printingtest.Replace(t, f.db, replaced, f.label(zpl("later")))
+	add(Replaced, replaced)
 	set(Pending, `document_state = 'due', forms_due = true`)
 	set(NoDocument, `warning = 'forms_not_recovered'`)
 	add(Expired, f.label(zpl("bad")), `DELETE FROM label_documents WHERE label_id`)
@@ -143,6 +146,37 @@ func TestReportsEveryLabelThatIsLeftOut(t *testing.T) {
 
 	r.Forms = false
 	require.Len(t, f.run(r).Problems, len(r.IDs)-4, "forms matter only on request")
+}
+
+func TestALabelIsReplacedOnlyWhileALaterVersionIsLive(t *testing.T) {
+	t.Parallel()
+	f := setup(t)
+	for _, c := range printingtest.Reprints {
+		first, second := f.label(zpl("1")), f.label(zpl("2"))
+		printingtest.Replace(t, f.db, first, second)
+		f.exec(`UPDATE labels SET `+c.Change+` WHERE label_id = $1`, second)
+		r := Request{IDs: []uuid.UUID{first, second}, Format: carrier.ZPL}
+		result := f.run(r)
+		require.Equal(t, []Reason{Reason(c.Obstacle)}, reasons(result), c.Change)
+		require.Equal(t, wave(strconv.Itoa(c.Ships)), string(f.printOthers(r, result)), c.Change)
+	}
+
+	first, second, third := f.label(zpl("1")), f.label(zpl("2")), f.label(zpl("3"))
+	printingtest.Replace(t, f.db, first, second)
+	printingtest.Replace(t, f.db, second, third)
+	f.exec(`UPDATE labels SET void_state = 'voided', voided_at = now() WHERE label_id = $1`, second)
+	require.Equal(t, []Reason{Replaced, Voided}, reasons(f.run(Request{IDs: []uuid.UUID{first, second, third}, Format: carrier.ZPL})))
+
+	archivedLater := f.label(zpl("1"))
+	f.exec(`
+		WITH l AS (UPDATE labels SET replaced_at = now() WHERE label_id = $1 RETURNING *)
+		INSERT INTO archived_orders (created_at, intent_id, label_id, file_id, parcel_no, label_version, row_no, lost_no, pieces,
+			caller_id, idem_key, shop, order_text, reference)
+		SELECT now(), gen_random_uuid(), gen_random_uuid(), 1, parcel_no, 2, 0, 0, 1, caller_id, 'v2', shop, order_text, 'V2' FROM l`, archivedLater)
+	r := Request{IDs: []uuid.UUID{archivedLater}, Format: carrier.ZPL}
+	require.Equal(t, []Reason{Replaced}, reasons(f.run(r)))
+	f.exec(`UPDATE archived_orders SET voided_at = now()`)
+	require.Empty(t, f.run(r).Problems)
 }
 
 // printOthers repeats a request without the labels that were reported.

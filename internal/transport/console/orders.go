@@ -16,6 +16,7 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/catalog"
 	"waybill/document"
+	"waybill/internal/contract/shippable"
 	"waybill/internal/operations/audit"
 	"waybill/internal/transport/console/records"
 	"waybill/outbox"
@@ -152,8 +153,13 @@ func (c *Console) loadLabel(r *request, id uuid.UUID) (_ *labelView, err error) 
 
 // document returns the label (number 0), or the document of a form or a further piece.
 func (c *Console) document(r *request, l outbox.Label, no int) (carrier.Document, error) {
+	obstacles, err := c.Records.Obstacles(r.Context(), l.ID)
 	switch {
-	case l.Discarded != "" || l.VoidState != "none" && l.VoidState != "refused":
+	case err != nil:
+		return carrier.Document{}, err
+	case slices.Equal(obstacles, shippable.Obstacles{shippable.Replaced}):
+		return carrier.Document{}, fail(http.StatusGone, "A later version has replaced this label. Ship that version, or void it to use this one.")
+	case len(obstacles) > 0:
 		return carrier.Document{}, fail(http.StatusGone, "This label was withdrawn and must not be shipped.")
 	case no == 0:
 		return c.Outbox.Document(r.Context(), l.CallerID, l.ID)

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"waybill/carrier"
+	"waybill/internal/contract/shippable"
 	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
@@ -25,9 +26,10 @@ type label struct {
 	parcels                            query.Parcels
 	boughtAt                           time.Time
 
-	voidState                         string
-	voidFailures                      int
-	held, discarded, replaced, erased bool
+	voidState    string
+	voidFailures int
+	held, erased bool
+	obstacles    shippable.Obstacles
 
 	// batchID is the batch that the label is on, or uuid.Nil.
 	batchID uuid.UUID
@@ -56,7 +58,7 @@ func (l *label) leftOff(batchID uuid.UUID) string {
 	switch {
 	case l.batchID != uuid.Nil && l.batchID != batchID:
 		return offManifested
-	case l.voidState == void.Voided:
+	case l.obstacles.Has(shippable.Voided):
 		return offVoided
 	case l.erased:
 		return offErased
@@ -64,13 +66,13 @@ func (l *label) leftOff(batchID uuid.UUID) string {
 		return offOtherAccount
 	case l.group == nil:
 		return offNotEligible
-	case l.voidState == void.Requested, l.voidState == void.InDoubt && listed:
+	case l.obstacles.Has(shippable.Voiding) && (listed || l.voidState != void.InDoubt):
 		return offVoiding
 	case l.held:
 		return offHeld
-	case l.discarded && (listed || l.parcels[0].TrackingNo == ""):
+	case l.obstacles.Has(shippable.Discarded) && (listed || l.parcels[0].TrackingNo == ""):
 		return offDiscarded
-	case l.replaced && listed:
+	case l.obstacles.Has(shippable.Replaced) && listed:
 		return offReplaced
 	default:
 		return ""
@@ -133,14 +135,8 @@ func (r *labelReader) read(ctx context.Context, from, condition string, args ...
 		columns.Read("l.void_state", &l.voidState),
 		columns.Read("l.void_failures", &l.voidFailures),
 		columns.Read("l.held", &l.held),
-		columns.Read("l.discarded IS NOT NULL", &l.discarded),
 		columns.Read("i.erased_at IS NOT NULL", &l.erased),
-		columns.Read(`l.replaced_at IS NOT NULL AND EXISTS (
-				SELECT FROM labels AS later
-				WHERE `+query.SameParcel("later", "l")+` AND later.label_version > l.label_version
-					AND later.discarded IS NULL AND later.void_state IN ('none', 'refused')
-				OFFSET 0
-			)`, &l.replaced),
+		columns.Read(shippable.ObstaclesOf("l"), &l.obstacles),
 		columns.Read("coalesce("+batchOfLabel+", "+query.NilUUID+")", &l.batchID),
 		columns.Read("i.request", &request),
 	}

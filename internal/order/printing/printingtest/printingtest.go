@@ -11,6 +11,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/document"
+	"waybill/internal/contract/shippable"
 )
 
 // Caller owns the labels.
@@ -54,6 +55,33 @@ func Label(t testing.TB, db *pgxpool.Pool, pieces []carrier.Document, forms ...c
 		return document.Insert(t.Context(), tx, files)
 	}))
 	return id
+}
+
+// Replace turns the label later into the next version of the label earlier.
+func Replace(t testing.TB, db *pgxpool.Pool, earlier, later uuid.UUID) {
+	t.Helper()
+	_, err := db.Exec(t.Context(), `
+		WITH e AS (UPDATE labels SET replaced_at = now() WHERE label_id = $1 RETURNING *)
+		UPDATE labels AS l SET order_id = e.order_id, order_text = e.order_text, label_version = e.label_version + 1 FROM e WHERE l.label_id = $2`,
+		earlier, later)
+	require.NoError(t, err)
+}
+
+// Reprints lists what may happen to version 2 of a label. Printing, manifests and the console must agree on each case.
+var Reprints = []struct {
+	// Change is the SET list of an UPDATE of version 2.
+	Change string
+
+	// Ships is the version that may be shipped, and Obstacle is why the other may not.
+	Ships    int
+	Obstacle shippable.Obstacle
+}{
+	{`void_state = 'none'`, 2, shippable.Replaced},
+	{`void_state = 'refused'`, 2, shippable.Replaced},
+	{`void_state = 'voided', voided_at = now()`, 1, shippable.Voided},
+	{`void_state = 'requested'`, 1, shippable.Voiding},
+	{`void_state = 'in_doubt'`, 1, shippable.Voiding},
+	{`discarded = 'cancelled'`, 1, shippable.Discarded},
 }
 
 // Reset is the ZPL that precedes every file in a wave of 203 dpi.

@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/contract/shippable"
 	"waybill/outbox"
 )
 
@@ -44,7 +45,7 @@ const (
 // finds them through an index. OFFSET 0 stops the planner from walking all intents in time order instead.
 var views = map[View]struct{ condition, source string }{
 	All:          {condition: `true`},
-	Purchased:    {condition: `i.state = 'purchased' AND ` + labelIs(`label_id = i.label_id AND void_state IN ('none', 'refused') AND replaced_at IS NULL`)},
+	Purchased:    {condition: `i.state = 'purchased' AND ` + labelIs(`label_id = i.label_id AND `+shippable.Condition("l"))},
 	Waiting:      {`i.state = 'pending'`, `SELECT i.created_at, i.intent_id FROM ` + unfinishedIntents},
 	InDoubt:      {`i.settled_by IS NOT NULL`, intents + ` WHERE settled_by IS NOT NULL OFFSET 0`},
 	Unsuccessful: {`i.end_reason IS NOT NULL`, intents + ` WHERE end_reason IS NOT NULL`},
@@ -54,7 +55,7 @@ var views = map[View]struct{ condition, source string }{
 }
 
 func labelIs(condition string) string {
-	return `EXISTS (SELECT FROM labels WHERE intent_id = i.intent_id AND ` + condition + ` OFFSET 0)`
+	return `EXISTS (SELECT FROM labels AS l WHERE intent_id = i.intent_id AND ` + condition + ` OFFSET 0)`
 }
 
 func intentsOf(ids string) string {

@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/internal/contract/shippable"
 	"waybill/internal/operations/accountid"
 	"waybill/internal/operations/archive"
 	"waybill/outbox"
@@ -107,6 +108,12 @@ func (s Store) OfLabels(ctx context.Context, labelIDs []uuid.UUID) (map[uuid.UUI
 		byLabel[labels[i]] = p
 	}
 	return byLabel, err
+}
+
+// Obstacles returns why a label must not be shipped. An archived label has none, and no document either.
+func (s Store) Obstacles(ctx context.Context, labelID uuid.UUID) (all shippable.Obstacles, err error) {
+	err = s.DB.QueryRow(ctx, `SELECT (SELECT `+shippable.ObstaclesOf("l")+` FROM labels AS l WHERE l.label_id = $1)`, labelID).Scan(&all)
+	return all, err
 }
 
 // Choice is a carrier and service that an order may use.
