@@ -59,6 +59,9 @@ type Label struct {
 	ManifestID string `json:"manifest_id,omitzero"`
 	Scan       Scan   `json:"scan,omitzero"`
 
+	// DeliveryStatus is empty unless the account tracks deliveries and has checked the label. It changes without a new Revision.
+	DeliveryStatus DeliveryStatus `json:"delivery_status,omitzero"`
+
 	// ServiceName is the readable name of Service, such as "ground" for UPS's "03".
 	ServiceName string `json:"service_name,omitzero"`
 
@@ -172,6 +175,8 @@ type LabelFilter struct {
 	// OrderText replaces OrderID. Without Shop, the order without a shop is selected or, if there
 	// is none, the orders with that id in all shops.
 	OrderText, Shop string
+
+	DeliveryStatus DeliveryStatus
 }
 
 type labelPage struct {
@@ -191,6 +196,7 @@ func (c *Client) Labels(ctx context.Context, f LabelFilter) iter.Seq2[Label, err
 	put(q, "state", f.VoidState)
 	put(q, "carrier", f.Carrier)
 	put(q, "tracking_no", f.TrackingNo)
+	put(q, "delivery_status", f.DeliveryStatus)
 	put(q, "created_from", f.BoughtFrom)
 	put(q, "created_to", f.BoughtBefore)
 	put(q, "limit", f.PageSize)

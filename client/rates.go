@@ -89,6 +89,9 @@ type Capabilities struct {
 	Tracking        bool `json:"tracking"`
 	TrackingEnabled bool `json:"tracking_enabled"`
 
+	// TracksDelivery is true if its parcels are followed to their delivery.
+	TracksDelivery bool `json:"tracks_delivery"`
+
 	// RatesByPostalCode is true if the account quotes without full addresses.
 	RatesByPostalCode bool `json:"rates_by_postal_code,omitzero"`
 }

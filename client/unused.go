@@ -24,6 +24,9 @@ type UnusedLabel struct {
 	CallerID string    `json:"caller_id"`
 	ShipDate string    `json:"ship_date"`
 	RefundBy time.Time `json:"refund_by"`
+
+	// ReviewReason is the sign that the parcel may travel without a scan, such as "manifested", or is empty.
+	ReviewReason string `json:"review_reason,omitzero"`
 }
 
 // UnusedTotal is the value of the unused labels in one currency.

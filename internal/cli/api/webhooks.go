@@ -39,7 +39,7 @@ type createWebhookCommand struct {
 	Caller string             `required:"" placeholder:"NAME" help:"The caller whose events the endpoint receives."`
 	URL    string             `name:"url" xor:"destination" required:"" placeholder:"URL" help:"Where events are sent: https://..., or http:// on the worker's own machine. Private addresses must be in the workers' WAYBILL_WEBHOOK_NETWORKS."`
 	Topic  string             `name:"kafka-topic" xor:"destination" required:"" placeholder:"TOPIC" help:"An existing Kafka topic to publish events to. The workers need WAYBILL_KAFKA_BROKERS."`
-	Events []outbox.EventType `placeholder:"TYPE" help:"The types of events that are sent, e.g. intent.purchased,label.voided (default: all but label.scanned)."`
+	Events []outbox.EventType `placeholder:"TYPE" help:"The types of events that are sent, e.g. intent.purchased,label.voided (default: all but label.scanned and the tracking events)."`
 }
 
 // Validate checks the endpoint before the database is opened.

@@ -84,8 +84,9 @@ func (p *parcel) redact() {
 // labelView is a label with its documents and invoice lines.
 type labelView struct {
 	outbox.Label
-	Charges []records.Charge
-	Forms   []document.File
+	Tracking *trackingView
+	Charges  []records.Charge
+	Forms    []document.File
 	// NoForms is true if the label has forms that have not been fetched.
 	NoForms bool
 	// Parts lists the pieces of a multi-piece label.
@@ -126,6 +127,9 @@ func (c *Console) loadLabel(r *request, id uuid.UUID) (_ *labelView, err error) 
 		return nil, err
 	}
 	if l.Charges, err = c.Records.Charges(r.Context(), id); err != nil {
+		return nil, err
+	}
+	if l.Tracking, err = c.loadTracking(r, l.Label); err != nil {
 		return nil, err
 	}
 	for i, trackingNo := range l.Pieces.Numbers() {

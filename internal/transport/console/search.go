@@ -137,7 +137,7 @@ func (c *Console) listOrders(r *request) error {
 	}
 	views := []string{
 		"=All", "purchased=Purchased", "waiting=Waiting", "in_doubt=In doubt", "unsuccessful=Failed or cancelled",
-		"voiding=Void pending", "voided=Voided", "unvoided=Void failed",
+		"voiding=Void pending", "voided=Voided", "unvoided=Void failed", "exceptions=Delivery exception", "stalled=Not moving",
 	}
 	return c.render(r, "orders", "Orders", data{
 		"Page": page, "Search": f.Text, "Matches": m, "Query": r.filterQuery(), "TooShort": f.Text != "" && !records.Searchable(f.Text),

@@ -28,13 +28,15 @@ type capabilitiesBody struct {
 	// Tracking is true if the account can track parcels, and TrackingEnabled if it is configured to.
 	Tracking        bool `json:"tracking"`
 	TrackingEnabled bool `json:"tracking_enabled"`
+	TracksDelivery  bool `json:"tracks_delivery"`
 
 	RatesByPostalCode bool `json:"rates_by_postal_code"`
 }
 
 func (a *api) capabilities(name string) capabilitiesBody {
 	account, _ := a.carriers.Carrier(name)
-	body := capabilitiesBody{MaxPieces: 1, TrackingEnabled: a.carriers.Settings(name).Tracking.DailyRequests > 0}
+	tracking := a.carriers.Settings(name).Tracking
+	body := capabilitiesBody{MaxPieces: 1, TrackingEnabled: tracking.DailyRequests > 0, TracksDelivery: tracking.Delivery}
 	if c, ok := account.(carrier.MultiPiece); ok && c.MaxPieces() > 1 {
 		body.MultiPiece, body.MaxPieces = true, c.MaxPieces()
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"waybill/carrier"
 	"waybill/internal/contract/problem"
 	"waybill/internal/contract/strictjson"
 	"waybill/internal/order"
@@ -54,7 +55,7 @@ func (a *api) labelPage(
 	w http.ResponseWriter, r *request, what string,
 	read func(context.Context, outbox.LabelFilter, outbox.Page) ([]outbox.Label, bool, error),
 ) error {
-	q, err := readQuery(r.URL, what, "order_id", "shop", "state", "carrier", "tracking_no", "created_from", "created_to")
+	q, err := readQuery(r.URL, what, "order_id", "shop", "state", "carrier", "tracking_no", "delivery_status", "created_from", "created_to")
 	if err != nil {
 		return err
 	}
@@ -67,6 +68,8 @@ func (a *api) labelPage(
 		TrackingNo: q.text("tracking_no", maxTrackingNo),
 		From:       q.time("created_from"),
 		To:         q.time("created_to"),
+
+		DeliveryStatus: carrier.DeliveryStatus(q.oneOf("delivery_status", "the parcel's delivery status", deliveryStatuses...)),
 	}
 	page := q.page()
 	if q.err != nil {

@@ -47,6 +47,7 @@ func (a *api) routes() []route {
 		{http.MethodGet, labelRoute + "/pieces/{piece_no}/document", caller.LabelsRead, withID("label_id", a.pieceDocument), nil},
 		{http.MethodGet, labelRoute + "/forms", caller.LabelsRead, withID("label_id", a.listForms), nil},
 		{http.MethodGet, labelRoute + "/forms/{form_no}", caller.LabelsRead, withID("label_id", a.form), nil},
+		{http.MethodGet, labelRoute + "/tracking", caller.LabelsRead, withID("label_id", a.tracking), nil},
 		{http.MethodPost, printsPath, caller.LabelsRead, a.printLabels, nil},
 		{http.MethodGet, intentsPath, caller.LabelsRead, a.intents, a.listAllIntents},
 		{http.MethodGet, intentRoute, caller.LabelsRead, withID("intent_id", a.intent), withID("intent_id", a.anyIntent)},

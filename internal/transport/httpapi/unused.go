@@ -37,6 +37,8 @@ type unusedBody struct {
 	CallerID string         `json:"caller_id"`
 	ShipDate string         `json:"ship_date"`
 	RefundBy time.Time      `json:"refund_by"`
+
+	ReviewReason string `json:"review_reason,omitzero"`
 }
 
 type unusedTotalBody struct {
@@ -66,7 +68,7 @@ func (a *api) listUnused(w http.ResponseWriter, r *request) error {
 	}
 	body := unusedPage{NextCursor: nextCursor(q, found, more, func(u outbox.UnusedLabel) uuid.UUID { return u.ID })}
 	for _, u := range found {
-		body.Labels = append(body.Labels, unusedBody{a.core.LabelBody(r.caller.ID, u.Label), u.CallerID, u.ShipDate, u.RefundBy})
+		body.Labels = append(body.Labels, unusedBody{a.core.LabelBody(r.caller.ID, u.Label), u.CallerID, u.ShipDate, u.RefundBy, u.ReviewReason})
 	}
 	for _, total := range totals {
 		body.Totals = append(body.Totals, unusedTotalBody(total))
@@ -109,7 +111,7 @@ func (a *api) exportUnused(w http.ResponseWriter, r *request) error {
 
 var unusedColumns = []string{
 	"label_id", "caller_id", "shop", "order_id", "parcel_no", "carrier", "service", "tracking_no",
-	"cost", "currency", "bought_at", "ship_date", "checked_at", "refund_by", "held",
+	"cost", "currency", "bought_at", "ship_date", "checked_at", "refund_by", "held", "review_reason",
 }
 
 func unusedRow(u *outbox.UnusedLabel) []string {
@@ -122,6 +124,7 @@ func unusedRow(u *outbox.UnusedLabel) []string {
 		u.ID.String(), text(u.CallerID), text(u.Parcel.Shop), text(u.Parcel.Order()), strconv.Itoa(int(u.Parcel.ParcelNo)),
 		text(u.Carrier), text(u.Service), text(u.TrackingNo),
 		cost, u.Currency, moment(u.BoughtAt), u.ShipDate, moment(u.Scan.CheckedAt), moment(u.RefundBy), strconv.FormatBool(u.Held),
+		u.ReviewReason,
 	}
 }
 

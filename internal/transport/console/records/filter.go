@@ -26,6 +26,8 @@ const (
 	Voiding      View = "voiding"
 	Voided       View = "voided"
 	Unvoided     View = "unvoided"
+	Exceptions   View = "exceptions"
+	Stalled      View = "stalled"
 )
 
 const (
@@ -41,9 +43,11 @@ const (
 	intents = `SELECT created_at, intent_id FROM label_intents`
 )
 
+type viewSQL struct{ condition, source string }
+
 // views holds each view's condition on an intent i. A view that few intents meet also has a source, which
 // finds them through an index. OFFSET 0 stops the planner from walking all intents in time order instead.
-var views = map[View]struct{ condition, source string }{
+var views = map[View]viewSQL{
 	All:          {condition: `true`},
 	Purchased:    {condition: `i.state = 'purchased' AND ` + labelIs(`label_id = i.label_id AND `+shippable.Condition("l"))},
 	Waiting:      {`i.state = 'pending'`, `SELECT i.created_at, i.intent_id FROM ` + unfinishedIntents},
@@ -52,6 +56,17 @@ var views = map[View]struct{ condition, source string }{
 	Unvoided:     {labelIs(unvoided), intentsOf(`SELECT intent_id FROM ` + unvoidedLabels)},
 	Voiding:      {labelIs(voiding), intentsOf(`SELECT intent_id FROM labels WHERE ` + voiding)},
 	Voided:       {labelIs(`voided_at IS NOT NULL`), intentsOf(`SELECT intent_id FROM labels WHERE voided_at IS NOT NULL`)},
+	Exceptions:   tracked(`lt.status IN ('exception', 'returned')`),
+	Stalled:      tracked(`lt.stalled`),
+}
+
+// tracked is the view of the labels whose tracking row lt meets a condition. Labels are tracked for 90 days at most.
+func tracked(condition string) viewSQL {
+	condition += ` AND lt.bought_at > now() - interval '90 days'`
+	return viewSQL{
+		labelIs(`EXISTS (SELECT FROM label_tracking AS lt WHERE lt.label_id = l.label_id AND ` + condition + ` OFFSET 0)`),
+		intentsOf(`SELECT (SELECT intent_id FROM labels AS l WHERE l.label_id = lt.label_id) FROM label_tracking AS lt WHERE ` + condition),
+	}
 }
 
 func labelIs(condition string) string {

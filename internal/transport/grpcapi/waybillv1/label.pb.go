@@ -178,7 +178,7 @@ type Label struct {
 	CustomReference string `protobuf:"bytes,25,opt,name=custom_reference,json=customReference,proto3" json:"custom_reference,omitempty"`
 	// The corrected weight, if one was set.
 	WeightG int32 `protobuf:"varint,26,opt,name=weight_g,json=weightG,proto3" json:"weight_g,omitempty"`
-	// Increases with every change, except to manifest_id and scan.
+	// Increases with every change, except to manifest_id, scan and delivery_status.
 	Revision   int64  `protobuf:"varint,27,opt,name=revision,proto3" json:"revision,omitempty"`
 	ManifestId string `protobuf:"bytes,28,opt,name=manifest_id,json=manifestId,proto3" json:"manifest_id,omitempty"`
 	// Unset unless the account has tracking.
@@ -192,9 +192,12 @@ type Label struct {
 	DeliveryDays int32  `protobuf:"varint,32,opt,name=delivery_days,json=deliveryDays,proto3" json:"delivery_days,omitempty"`
 	DeliveryDate string `protobuf:"bytes,33,opt,name=delivery_date,json=deliveryDate,proto3" json:"delivery_date,omitempty"`
 	// The order's metadata, until the order is erased.
-	Metadata      map[string]string `protobuf:"bytes,34,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Metadata map[string]string `protobuf:"bytes,34,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// `pre_transit`, `in_transit`, `out_for_delivery`, `delivered`, `exception`, `returned` or `unknown`. Unset unless the
+	// account tracks deliveries and has checked the label.
+	DeliveryStatus string `protobuf:"bytes,35,opt,name=delivery_status,json=deliveryStatus,proto3" json:"delivery_status,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Label) Reset() {
@@ -465,6 +468,13 @@ func (x *Label) GetMetadata() map[string]string {
 	return nil
 }
 
+func (x *Label) GetDeliveryStatus() string {
+	if x != nil {
+		return x.DeliveryStatus
+	}
+	return ""
+}
+
 // One piece of a multi-piece label.
 type LabelPiece struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -665,7 +675,7 @@ var File_waybill_v1_label_proto protoreflect.FileDescriptor
 const file_waybill_v1_label_proto_rawDesc = "" +
 	"\n" +
 	"\x16waybill/v1/label.proto\x12\n" +
-	"waybill.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16waybill/v1/order.proto\"\xc8\t\n" +
+	"waybill.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16waybill/v1/order.proto\"\xf1\t\n" +
 	"\x05Label\x12\x19\n" +
 	"\blabel_id\x18\x01 \x01(\tR\alabelId\x12\x1b\n" +
 	"\tintent_id\x18\x02 \x01(\tR\bintentId\x12\x19\n" +
@@ -705,7 +715,8 @@ const file_waybill_v1_label_proto_rawDesc = "" +
 	"\fservice_name\x18\x1f \x01(\tR\vserviceName\x12#\n" +
 	"\rdelivery_days\x18  \x01(\x05R\fdeliveryDays\x12#\n" +
 	"\rdelivery_date\x18! \x01(\tR\fdeliveryDate\x12;\n" +
-	"\bmetadata\x18\" \x03(\v2\x1f.waybill.v1.Label.MetadataEntryR\bmetadata\x1a;\n" +
+	"\bmetadata\x18\" \x03(\v2\x1f.waybill.v1.Label.MetadataEntryR\bmetadata\x12'\n" +
+	"\x0fdelivery_status\x18# \x01(\tR\x0edeliveryStatus\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\r\n" +
