@@ -15,7 +15,7 @@ type Tracking struct {
 	UnusedAfter     time.Duration `yaml:"unused_after"`
 	Horizon         time.Duration `yaml:"horizon"`
 	AutoVoidAfter   time.Duration `yaml:"auto_void_after"`
-	AutoVoidsPerDay int           `yaml:"-"` // Zero leaves the default to the worker.
+	AutoVoidsPerDay int           `yaml:"auto_voids_per_day"` // Zero leaves the default to the worker.
 	Delivery        bool          `yaml:"delivery"`
 	Prepaid         bool          `yaml:"prepaid"`
 }
@@ -30,12 +30,18 @@ const (
 	minAutoVoid = 5 * 24 * time.Hour
 )
 
-// trackingSection is the section as it is written.
+// trackingSection is the section as it is written. The names of its fields are part of [Identity.Settings].
 type trackingSection struct {
-	Tracking `yaml:",inline"`
+	DailyRequests   int           `yaml:"daily_requests"`
+	FirstCheckAfter time.Duration `yaml:"first_check_after"`
+	UnusedAfter     time.Duration `yaml:"unused_after"`
+	Horizon         time.Duration `yaml:"horizon"`
+	AutoVoidAfter   time.Duration `yaml:"auto_void_after"`
+	Delivery        bool          `yaml:"delivery"`
+	Prepaid         bool          `yaml:"prepaid"`
 
-	// Cap is a pointer so that 0, which looks as if it stopped automatic voids, can be refused.
-	Cap *int `yaml:"auto_voids_per_day"`
+	// AutoVoidsPerDay is a pointer so that 0, which looks as if it stopped automatic voids, can be refused.
+	AutoVoidsPerDay *int `yaml:"auto_voids_per_day"`
 }
 
 // settings validates the section, which may be nil, for an account.
@@ -43,10 +49,15 @@ func (t *trackingSection) settings(account listed) (Tracking, error) {
 	if t == nil {
 		return Tracking{}, nil
 	}
-	s := t.Tracking
-	s.FirstCheckAfter = cmp.Or(s.FirstCheckAfter, 12*time.Hour)
-	s.UnusedAfter = cmp.Or(s.UnusedAfter, 72*time.Hour)
-	s.Horizon = cmp.Or(s.Horizon, 30*24*time.Hour)
+	s := Tracking{
+		DailyRequests:   t.DailyRequests,
+		FirstCheckAfter: cmp.Or(t.FirstCheckAfter, 12*time.Hour),
+		UnusedAfter:     cmp.Or(t.UnusedAfter, 72*time.Hour),
+		Horizon:         cmp.Or(t.Horizon, 30*24*time.Hour),
+		AutoVoidAfter:   t.AutoVoidAfter,
+		Delivery:        t.Delivery,
+		Prepaid:         t.Prepaid,
+	}
 	c := checklist{prefix: "tracking: "}
 	tracker, ok := account.carrier.(carrier.Tracker)
 	c.require(ok, "an account of kind %s cannot track parcels: remove the section", account.entry.Kind)
@@ -57,8 +68,8 @@ func (t *trackingSection) settings(account listed) (Tracking, error) {
 	c.require(s.Horizon <= maxHorizon, "horizon: must be at most %s, because carriers reuse tracking numbers", maxHorizon)
 	_, follows := account.carrier.(carrier.HistoryTracker)
 	c.require(!s.Delivery || !ok || follows, "delivery: an account of kind %s reports only the first scan", account.entry.Kind)
-	if t.Cap != nil {
-		s.AutoVoidsPerDay = *t.Cap
+	if t.AutoVoidsPerDay != nil {
+		s.AutoVoidsPerDay = *t.AutoVoidsPerDay
 		c.require(s.AutoVoidsPerDay >= 1, "auto_voids_per_day: must be at least 1; to stop automatic voids, remove auto_void_after")
 	}
 	if s.AutoVoidAfter != 0 {

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -24,6 +25,13 @@ func TestTrackingSettings(t *testing.T) {
 	require.Equal(t, plain.Settings("sim").OptionsSum, tracked.Settings("sim").OptionsSum)
 	require.NotEqual(t, plain.Identities()[0].Settings, tracked.Identities()[0].Settings, "processes must agree on it")
 
+	require.Equal(t, `map["AutoVoidAfter":"80h0m0s" "DailyRequests":"50"]`, describe(reflect.ValueOf(tracked.carriers["sim"].entry.Tracking)),
+		"the previous release hashes the same file alike")
+	all, err := load(good, "{daily_requests: 50, delivery: true, prepaid: true, auto_void_after: 80h, auto_voids_per_day: 7}")
+	require.NoError(t, err)
+	got := all.Settings("sim").Tracking
+	require.Equal(t, []any{true, true, 7}, []any{got.Delivery, got.Prepaid, got.AutoVoidsPerDay})
+
 	production := strings.Replace(good, "http://127.0.0.1:8090", "https://carrier.example", 1)
 	other := strings.NewReplacer("keyed", "blind\n    secret_env: S", "SIM-1", `"123456789"`).Replace(good)
 	for _, tt := range []struct{ entry, section, want string }{
@@ -33,6 +41,7 @@ func TestTrackingSettings(t *testing.T) {
 		{good, "{daily_requests: 1, horizon: 24h}", "unused_after: must be"},
 		{good, "{daily_requests: 1, horizon: 2400h}", "horizon: must be at most"},
 		{good, "{daily_requests: 1, auto_void_after: 1h}", "at least unused_after"},
+		{good, "{daily_requests: 1, auto_void_after: 80h, auto_voids_per_day: 0}", "to stop automatic voids, remove auto_void_after"},
 		{production, "{daily_requests: 1, auto_void_after: 80h}", "for a production account"},
 		{strings.Replace(other, "kind: sim", "kind: fedex\n    options: {client_id: id}", 1), "{daily_requests: 1}", "not set up for tracking"},
 		{strings.NewReplacer("kind: sim", "kind: easyship\n    options: {services: {ground: c1}}", ":8090", ":8090/2023-01").Replace(other), "{daily_requests: 1}", "cannot track parcels"},

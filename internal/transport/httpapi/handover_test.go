@@ -165,7 +165,7 @@ func TestManifestRoutes(t *testing.T) {
 		b.api.carriers = loadFedEx(t)
 		b.postJSON(t, manifestsPath, "k", byIDs(id)).requireProblem(t, problem.ManifestBlocked)
 		require.Contains(t, b.get(t, "/v1/carriers").body,
-			`"capabilities":{"multi_piece":true,"max_pieces":40,"manifests":true,"tracking":false,"tracking_enabled":false,"rates_by_postal_code":true}`)
+			`"capabilities":{"multi_piece":true,"max_pieces":40,"manifests":true,"tracking":false,"tracking_enabled":false,"tracks_delivery":false,"rates_by_postal_code":true}`)
 	})
 }
 
@@ -209,6 +209,10 @@ func TestUnusedLabelRoutes(t *testing.T) {
 	require.Len(t, rows, 4)
 	cell := func(name string) string { return rows[1][slices.Index(rows[0], name)] }
 	require.Equal(t, []string{expired.String(), "'=1+1", "7.25"}, []string{cell("label_id"), cell("service"), cell("cost")})
+
+	b.hold(t, labelsPath+"/"+sooner.String(), `{"on": true}`)
+	require.Equal(t, "held", decodeBody[unusedPage](t, b.get(t, unusedPath), http.StatusOK).Labels[0].ReviewReason)
+	require.Contains(t, b.get(t, unusedPath+".csv").body, ",true,held\n")
 }
 
 func TestBulkVoid(t *testing.T) {

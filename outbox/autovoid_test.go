@@ -1,0 +1,281 @@
+package outbox
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/google/uuid"
+	"github.com/riverqueue/river"
+	"github.com/riverqueue/river/rivertype"
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+)
+
+func voidsAutomatically(s *Tracking) { s.AutoVoidAfter = 5 * oneDay }
+
+// setupAutoVoid has a label whose automatic void is requested and not yet sent.
+func setupAutoVoid(t *testing.T, caps carrier.Capabilities, changes ...func(*Submission)) (*historyBundle, Label) {
+	t.Helper()
+	b := setupHistories(t, caps, 2, voidsAutomatically)
+	l := b.buyWith(changes...)
+	b.after(4 * oneDay)
+	b.after(2 * oneDay)
+	require.Equal(t, VoidRequested, b.current(l).VoidState)
+	return b, l
+}
+
+func (b *historyBundle) sendVoid(ctx context.Context, l Label) error {
+	return b.voider.Work(ctx, &river.Job[VoidLabel]{JobRow: &rivertype.JobRow{ID: 1, Attempt: 1}, Args: VoidLabel{LabelID: l.ID, Carrier: "sim"}})
+}
+
+func (b *historyBundle) manifest(l Label) {
+	c := &manifestCarrier{piecesCarrier: b.account.piecesCarrier}
+	(&manifesting{testBundle: b.testBundle, account: c, manifests: b.box.Manifests(oneAccount{"sim", c})}).create(l)
+}
+
+func (b *historyBundle) lastEntry(l Label) string {
+	b.t.Helper()
+	timeline, err := b.box.Timeline(b.t.Context(), l.CallerID, l.IntentID)
+	require.NoError(b.t, err)
+	return timeline[len(timeline)-1].Outcome + " " + timeline[len(timeline)-1].Reason
+}
+
+func (b *historyBundle) hold(l Label) { b.change(l, Change{Held: new(true)}) }
+
+func TestAutomaticVoids(t *testing.T) {
+	t.Parallel()
+	unknown := carrier.VoidResult{State: carrier.VoidUnknown, Code: "503"}
+
+	t.Run("AreSentAfterEveryPieceIsTrackedAgain", func(t *testing.T) {
+		t.Parallel()
+		b, l := setupAutoVoid(t, keyed, inThreePieces)
+		const requests = `SELECT requests FROM tracking_accounts`
+		before, numbers := b.count(requests), l.Pieces.Numbers()
+		b.account.requests = nil
+		require.NoError(t, b.sendVoid(t.Context(), l))
+		require.Equal(t, [][]string{numbers[:2], numbers[2:]}, b.account.requests)
+		require.Equal(t, []any{VoidVoided, before + 2}, []any{b.current(l).VoidState, b.count(requests)})
+	})
+
+	t.Run("AreNotRequestedForALabelThatMayTravel", func(t *testing.T) {
+		t.Parallel()
+		b := setupHistories(t, keyed, 10, voidsAutomatically)
+		held, manifested, onForm, cancelled, unused := b.buyWith(), b.buyWith(), b.buyWith(), b.buyWith(), b.buyWith()
+		b.hold(held)
+		b.manifest(manifested)
+		b.history.add(onForm.TrackingNo, carrier.EventAcceptancePending)
+		b.history.add(cancelled.TrackingNo, carrier.EventLabelVoided)
+		b.after(4 * oneDay)
+		b.pause("sim")
+		b.after(2 * oneDay)
+		require.Zero(t, b.count(voidJobs))
+		b.resume("sim")
+		b.after(oneDay)
+		require.Equal(t, []any{1, VoidRequested}, []any{b.count(voidJobs), b.current(unused).VoidState})
+		report, _, err := b.box.UnusedLabels(t.Context(), ownScope, UnusedFilter{}, Page{})
+		require.NoError(t, err)
+		reasons := map[uuid.UUID]string{}
+		for _, u := range report {
+			reasons[u.ID] = u.ReviewReason
+		}
+		require.Equal(t, map[uuid.UUID]string{held.ID: "held", manifested.ID: "manifested", onForm.ID: "acceptance_pending", cancelled.ID: "label_voided"}, reasons)
+	})
+
+	t.Run("AreCappedPerDay", func(t *testing.T) {
+		t.Parallel()
+		b := setupHistories(t, keyed, 2, func(s *Tracking) { s.AutoVoidAfter, s.AutoVoidsPerDay = 5*oneDay, 3 })
+		for range 5 {
+			b.buyWith()
+		}
+		b.after(4 * oneDay)
+		b.after(2 * oneDay)
+		require.Equal(t, 3, b.count(voidJobs))
+		require.Len(t, b.unused(ownScope, UnusedFilter{}), 2)
+		b.after(oneDay)
+		require.Equal(t, 5, b.count(voidJobs))
+	})
+
+	for name, tt := range map[string]struct {
+		happens  func(*historyBundle, Label)
+		reason   string
+		reported bool
+	}{
+		"Scan":              {func(b *historyBundle, l Label) { b.history.add(l.Pieces.Numbers()[2], carrier.EventInTransit) }, "scanned", false},
+		"FormScan":          {func(b *historyBundle, l Label) { b.history.add(l.TrackingNo, carrier.EventAcceptancePending) }, "acceptance_pending", true},
+		"UnknownEvent":      {func(b *historyBundle, l Label) { b.history.add(l.TrackingNo, carrier.EventOther) }, "tracking_unclear", false},
+		"NotFound":          {func(b *historyBundle, _ Label) { b.history.notFound = true }, "tracking_unclear", false},
+		"TrackingOutage":    {func(b *historyBundle, _ Label) { b.account.err = errors.New("status 500") }, "tracking_unclear", true},
+		"SpentBudget":       {func(b *historyBundle, _ Label) { b.exec(`UPDATE tracking_accounts SET requests = 99999`) }, "tracking_postponed", true},
+		"Hold":              {(*historyBundle).hold, "held", true},
+		"HoldWhileTracking": {func(b *historyBundle, l Label) { b.account.onTrack = func() { b.hold(l) } }, "held", true},
+		"Pause":             {func(b *historyBundle, _ Label) { b.pause("sim") }, "account_paused", true},
+		"ChangedSettings":   {func(b *historyBundle, _ Label) { b.restart(func(s *Tracking) { *s = Tracking{} }) }, "auto_void_off", true},
+	} {
+		t.Run("AreWithdrawnAfter"+name, func(t *testing.T) {
+			t.Parallel()
+			b, l := setupAutoVoid(t, keyed, inThreePieces)
+			tt.happens(b, l)
+			require.NoError(t, b.sendVoid(t.Context(), l))
+			require.Empty(t, b.carrier.voids)
+			require.Equal(t, []string{VoidNone, "void_withdrawn " + tt.reason}, []string{b.current(l).VoidState, b.lastEntry(l)})
+			require.Equal(t, tt.reported, len(b.unused(ownScope, UnusedFilter{})) == 1)
+		})
+	}
+
+	for name, tt := range map[string]struct {
+		caps    carrier.Capabilities
+		first   carrier.VoidResult
+		lost    bool
+		happens func(*historyBundle, Label)
+		want    string
+	}{
+		"AreWithdrawnIfTheParcelMoves":         {keyed, unknown, false, func(b *historyBundle, l Label) { b.history.add(l.TrackingNo, carrier.EventInTransit) }, VoidNone},
+		"AreWithdrawnIfALookupShowsTheLabel":   {both, unknown, false, (*historyBundle).hold, VoidNone},
+		"AreWithdrawnIfTheyWereTurnedAway":     {keyed, carrier.VoidResult{State: carrier.VoidUnknown, AccountFault: carrier.OutOfFunds}, false, (*historyBundle).hold, VoidNone},
+		"AreInDoubtIfTheyMayHaveSucceeded":     {keyed, unknown, false, (*historyBundle).hold, VoidInDoubt},
+		"AreRecordedIfALookupShowsTheirVoid":   {both, unknown, true, (*historyBundle).hold, VoidVoided},
+		"WaitWhileTheAccountIsPaused":          {keyed, unknown, false, func(b *historyBundle, _ Label) { b.pause("sim") }, VoidRequested},
+		"WaitWhileTrackingDoesNotKnowTheLabel": {keyed, unknown, false, func(b *historyBundle, _ Label) { b.history.notFound = true }, VoidRequested},
+	} {
+		t.Run("AfterAFailedAttempt"+name, func(t *testing.T) {
+			t.Parallel()
+			b, l := setupAutoVoid(t, tt.caps)
+			b.carrier.voidAnswers, b.carrier.voidLost = []carrier.VoidResult{tt.first}, tt.lost
+			require.Error(t, b.sendVoid(t.Context(), l))
+			tt.happens(b, l)
+			err := b.sendVoid(t.Context(), l)
+			require.Equal(t, []any{tt.want, 1}, []any{b.current(l).VoidState, len(b.carrier.voids)})
+			if tt.want != VoidRequested {
+				require.NoError(t, err)
+				return
+			}
+			require.Error(t, err)
+			b.resume("sim")
+			b.history.notFound = false
+			require.NoError(t, b.sendVoid(t.Context(), l))
+			require.Equal(t, VoidVoided, b.current(l).VoidState)
+		})
+	}
+
+	for name, request := range map[string]func(*historyBundle, Label){
+		"AVoid": func(b *historyBundle, l Label) { b.change(l, Change{Void: true}) },
+		"ABulkVoid": func(b *historyBundle, l Label) {
+			_, err := b.box.VoidLabels(b.t.Context(), ownScope, idsOfLabels(l))
+			require.NoError(b.t, err)
+		},
+		"AReprint": func(b *historyBundle, l Label) {
+			b.buyWith(func(s *Submission) { s.Parcel, s.Parcel.LabelVersion, s.VoidPrevious = l.Parcel, 2, true })
+		},
+	} {
+		t.Run("AreTakenOverBy"+name, func(t *testing.T) {
+			t.Parallel()
+			b, l := setupAutoVoid(t, keyed)
+			request(b, l)
+			b.hold(l)
+			require.NoError(t, b.sendVoid(t.Context(), l))
+			require.Equal(t, VoidVoided, b.current(l).VoidState)
+		})
+	}
+}
+
+// TestAutomaticVoidsAmidChanges interleaves scans, holds, manifests, pauses, outages and restarts with automatic voids. The
+// changes also happen while a tracking request is in flight.
+func TestAutomaticVoidsAmidChanges(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(6) {
+		t.Run(fmt.Sprint("Seed", seed), func(t *testing.T) {
+			t.Parallel()
+			random := rand.New(rand.NewPCG(seed, 52)) //nolint:gosec // G404: the test must be repeatable.
+			b := setupHistories(t, []carrier.Capabilities{keyed, both}[seed%2], 4, func(s *Tracking) { s.AutoVoidAfter, s.Delivery = 3*oneDay, seed%3 == 0 })
+			var labels []Label
+			for range 8 {
+				labels = append(labels, b.buyWith())
+			}
+			untouched, changing := labels[0], labels[1:]
+
+			var voiding Label
+			var voidsDown bool
+			var sends, shownEvents int
+			kill, voided := func() {}, map[uuid.UUID]bool{}
+			b.history.onVoid = func(carrier.VoidRequest) *carrier.VoidResult {
+				sends++
+				now := b.current(voiding)
+				require.Equal(t, []any{false, uuid.Nil, "not_scanned", 0}, []any{now.Held, now.ManifestID, now.Scan.State, shownEvents})
+				require.Zero(t, b.count(`SELECT count(paused_by) FROM carrier_accounts`))
+				if voidsDown && random.IntN(4) > 0 {
+					return &carrier.VoidResult{State: carrier.VoidUnknown}
+				}
+				if voided[voiding.ID], b.carrier.voidLost = true, true; voidsDown {
+					kill() // The void succeeds, and its worker dies before it stores the result.
+				}
+				return nil
+			}
+			change := func() {
+				switch l := changing[random.IntN(len(changing))]; random.IntN(14) {
+				case 0:
+					b.history.add(l.TrackingNo, []carrier.EventKind{carrier.EventInTransit, carrier.EventAcceptancePending}[random.IntN(2)])
+				case 1, 2, 3:
+					b.change(l, Change{Held: new(random.IntN(2) == 0)})
+				case 4:
+					b.manifest(l)
+				case 5:
+					b.pause("sim")
+				case 6, 7, 8:
+					b.resume("sim")
+				case 9, 10:
+					voidsDown = random.IntN(4) > 0
+				case 11:
+					b.account.err = []error{nil, nil, errors.New("status 500")}[random.IntN(3)]
+				default:
+					b.history.notFound = random.IntN(3) == 0
+				}
+			}
+			sendVoids := func(during func()) {
+				for _, voiding = range labels {
+					shownEvents = -1 // A void without a fresh tracking response fails the test.
+					b.account.onTrack = func() {
+						if b.account.err == nil && !b.history.notFound {
+							shownEvents = len(b.history.events[voiding.TrackingNo])
+						}
+						err := b.account.err // The response is already on its way.
+						during()
+						b.account.err = err
+					}
+					var ctx context.Context
+					ctx, kill = context.WithCancel(t.Context())
+					_ = b.sendVoid(ctx, voiding) // A job that fails runs again in the next round.
+					kill()
+				}
+				b.account.onTrack = nil
+			}
+
+			voidsDown = true
+			b.after(4 * oneDay)
+			for range 12 {
+				b.after(oneDay)
+				change()
+				sendVoids(change)
+				change()
+				b.restart(nil)
+			}
+			b.resume("sim")
+			voidsDown, b.account.err, b.history.notFound = false, nil, false
+			for range 3 {
+				b.after(3 * oneDay)
+				sendVoids(func() {})
+			}
+
+			require.Positive(t, sends)
+			require.Equal(t, VoidVoided, b.current(untouched).VoidState)
+			for _, l := range labels {
+				now := b.current(l)
+				require.NotEqual(t, VoidRequested, now.VoidState)
+				require.False(t, voided[l.ID] && now.VoidState == VoidNone && now.Scan.State != "scanned", "a voided label is offered for shipping")
+			}
+		})
+	}
+}

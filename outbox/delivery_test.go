@@ -1,0 +1,288 @@
+package outbox
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+	"waybill/internal/operations/archive/archivetest"
+)
+
+// historyCarrier shows that a label was created, and then the events that a test adds.
+type historyCarrier struct {
+	*trackingCarrier
+
+	events   map[string][]carrier.Event
+	notFound bool
+	expected string
+	onVoid   func(carrier.VoidRequest) *carrier.VoidResult
+}
+
+func (c *historyCarrier) Histories(ctx context.Context, parcels []carrier.ParcelRef) (histories []carrier.History, _ error) {
+	for _, p := range parcels {
+		var h carrier.History
+		if !c.notFound {
+			h = carrier.History{Events: append([]carrier.Event{{Kind: carrier.EventLabelCreated, Code: "GX"}}, c.events[p.TrackingNo]...), ExpectedOn: c.expected}
+		}
+		histories = append(histories, h)
+	}
+	_, err := c.Track(ctx, parcels)
+	return histories, err
+}
+
+func (c *historyCarrier) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidResult {
+	if c.onVoid != nil {
+		if result := c.onVoid(r); result != nil {
+			return *result
+		}
+	}
+	return c.fakeCarrier.Void(ctx, r)
+}
+
+// add gives a parcel events that happen now.
+func (c *historyCarrier) add(trackingNo string, kinds ...carrier.EventKind) {
+	for _, kind := range kinds {
+		c.addAt(trackingNo, kind, time.Now())
+	}
+}
+
+func (c *historyCarrier) addAt(trackingNo string, kind carrier.EventKind, at time.Time) {
+	c.events[trackingNo] = append(c.events[trackingNo], carrier.Event{
+		Kind: kind, At: at.UTC().Truncate(time.Microsecond), Code: string(kind), Description: "Seen at the depot", Location: "Shelbyville",
+	})
+}
+
+type historyBundle struct {
+	*trackingBundle
+
+	history  *historyCarrier
+	settings Tracking
+	voider   *Voider
+}
+
+func setupHistories(t *testing.T, caps carrier.Capabilities, batchSize int, change func(*Tracking)) *historyBundle {
+	t.Helper()
+	base, pieces := setupPieces(t, caps)
+	c := &trackingCarrier{piecesCarrier: pieces, batchSize: batchSize}
+	b := &historyBundle{
+		trackingBundle: &trackingBundle{testBundle: base, account: c},
+		history:        &historyCarrier{trackingCarrier: c, events: map[string][]carrier.Event{}},
+		settings:       Tracking{DailyRequests: 100_000, FirstCheckAfter: 12 * time.Hour, UnusedAfter: 3 * oneDay, Horizon: 20 * oneDay},
+	}
+	b.restart(change)
+	return b
+}
+
+// restart replaces the workers, with changed settings unless change is nil.
+func (b *historyBundle) restart(change func(*Tracking)) {
+	b.t.Helper()
+	if change != nil {
+		change(&b.settings)
+	}
+	accounts := map[string]Account{"sim": {Carrier: b.history, Timeout: 20 * time.Second, Tracking: b.settings}}
+	tracker, err := b.box.NewTracker(accounts)
+	require.NoError(b.t, err)
+	b.tracker, b.voider = tracker, b.box.NewVoider(accounts)
+}
+
+func (b *historyBundle) tracking(l Label) LabelTracking {
+	b.t.Helper()
+	tracking, err := b.box.LabelTracking(b.t.Context(), l.CallerID, l.ID)
+	require.NoError(b.t, err)
+	return tracking
+}
+
+func followed(s *Tracking) { s.Delivery = true }
+
+func TestDeliveryStatus(t *testing.T) {
+	t.Parallel()
+
+	t.Run("FollowsAParcelToTheDoor", func(t *testing.T) {
+		t.Parallel()
+		b := setupHistories(t, keyed, 5, followed)
+		all := b.listen("fulfilment")
+		named := b.listen("fulfilment", "label.scanned", "tracking.in_transit", "tracking.out_for_delivery", "tracking.exception", "tracking.delivered")
+		l := b.buyWith()
+		b.after(14 * time.Hour)
+		require.Equal(t, carrier.StatusPreTransit, b.current(l).DeliveryStatus)
+		for _, step := range []struct {
+			kind     carrier.EventKind
+			expected string
+			want     carrier.DeliveryStatus
+			wait     time.Duration
+		}{
+			{carrier.EventInTransit, "", carrier.StatusInTransit, 12 * time.Hour},
+			{carrier.EventOther, time.Now().UTC().Format(time.DateOnly), carrier.StatusInTransit, 4 * time.Hour},
+			{carrier.EventOutForDelivery, "", carrier.StatusOutForDelivery, 2 * time.Hour},
+			{carrier.EventDeliveryFailed, "", carrier.StatusException, 12 * time.Hour},
+		} {
+			b.history.add(l.TrackingNo, step.kind)
+			b.history.expected = step.expected
+			require.Len(t, b.after(14*time.Hour), 1)
+			got := b.tracking(l)
+			require.Equal(t, step.want, got.DeliveryStatus)
+			require.WithinRange(t, got.NextCheckAt, got.Scan.CheckedAt.Add(step.wait), got.Scan.CheckedAt.Add(step.wait+time.Hour+time.Second))
+		}
+		b.history.add(l.TrackingNo, carrier.EventDelivered, carrier.EventException)
+		b.after(14 * time.Hour)
+		got := b.tracking(l)
+		require.Equal(t, []any{carrier.StatusDelivered, l.Revision}, []any{got.DeliveryStatus, got.Revision})
+		require.Equal(t, b.history.events[l.TrackingNo], got.Histories[0].Events[1:])
+		require.Equal(t, b.history.events[l.TrackingNo][0].At.Truncate(time.Second), got.Scan.ScannedAt)
+		require.Empty(t, b.after(5*oneDay))
+		require.Equal(t, []string{"intent.purchased"}, b.announced(all))
+		require.ElementsMatch(t, []string{"label.scanned", "tracking.in_transit", "tracking.out_for_delivery", "tracking.exception", "tracking.delivered"},
+			b.announced(named))
+		_, err := b.box.LabelTracking(t.Context(), "stranger", l.ID)
+		require.ErrorIs(t, err, ErrNotFound)
+	})
+
+	t.Run("IsFinalOnlyWhenEveryPieceHasArrived", func(t *testing.T) {
+		t.Parallel()
+		b := setupHistories(t, keyed, 2, followed)
+		l := b.buyWith(inThreePieces)
+		numbers := l.Pieces.Numbers()
+		b.history.add(numbers[0], carrier.EventDelivered)
+		require.Equal(t, [][]string{numbers[:2], numbers[2:]}, b.after(oneDay))
+		require.Equal(t, carrier.StatusInTransit, b.current(l).DeliveryStatus)
+		b.history.add(numbers[1], carrier.EventReturned)
+		b.after(oneDay)
+		require.Equal(t, carrier.StatusException, b.current(l).DeliveryStatus)
+		b.history.add(numbers[2], carrier.EventDelivered)
+		b.after(oneDay)
+		require.Equal(t, carrier.StatusReturned, b.current(l).DeliveryStatus)
+		require.Empty(t, b.after(2*oneDay))
+	})
+
+	t.Run("SurvivesALostRecordAndIgnoresAnEarlierParcel", func(t *testing.T) {
+		t.Parallel()
+		b := setupHistories(t, keyed, 2, followed)
+		moving, reused := b.buyWith(), b.buyWith()
+		b.history.add(moving.TrackingNo, carrier.EventInTransit)
+		b.history.addAt(reused.TrackingNo, carrier.EventDelivered, time.Now().AddDate(0, 0, -197))
+		b.after(oneDay)
+		require.Equal(t, []any{"not_scanned", carrier.StatusPreTransit}, []any{b.current(reused).Scan.State, b.current(reused).DeliveryStatus})
+		b.history.notFound = true
+		b.after(oneDay)
+		require.Equal(t, carrier.StatusInTransit, b.current(moving).DeliveryStatus)
+		require.Len(t, b.tracking(moving).Histories[0].Events, 2)
+		require.Equal(t, "unknown", b.current(reused).Scan.State)
+	})
+
+	t.Run("ShowsAStalledParcelAndEndsAtTheHorizon", func(t *testing.T) {
+		t.Parallel()
+		b := setupHistories(t, keyed, 2, followed)
+		stalled, moving := b.buyWith(), b.buyWith()
+		b.history.addAt(stalled.TrackingNo, carrier.EventInTransit, time.Now().Add(-5*oneDay))
+		b.history.addAt(moving.TrackingNo, carrier.EventInTransit, time.Now().Add(-3*oneDay))
+		b.after(6 * oneDay)
+		require.Equal(t, []bool{true, false}, []bool{b.tracking(stalled).Stalled, b.tracking(moving).Stalled})
+		b.history.add(stalled.TrackingNo, carrier.EventInTransit)
+		require.Len(t, b.after(15*oneDay), 1)
+		require.False(t, b.tracking(stalled).Stalled)
+		require.Zero(t, b.tracking(stalled).NextCheckAt)
+		require.Empty(t, b.after(2*oneDay))
+	})
+
+	t.Run("FollowsTheSetting", func(t *testing.T) {
+		t.Parallel()
+		b := setupHistories(t, keyed, 2, nil)
+		l := b.buyWith()
+		b.history.add(l.TrackingNo, carrier.EventInTransit)
+		b.after(oneDay)
+		require.Empty(t, b.current(l).DeliveryStatus)
+		require.Empty(t, b.after(oneDay))
+		b.exec(`UPDATE label_tracking SET histories = NULL, rank = 2, bought_at = NULL`) // As the previous release leaves it.
+		b.restart(followed)
+		require.Len(t, b.run(), 1)
+		require.Equal(t, carrier.StatusInTransit, b.current(l).DeliveryStatus)
+		b.restart(func(s *Tracking) { s.Delivery = false })
+		require.Empty(t, b.after(oneDay))
+		require.Equal(t, []any{carrier.DeliveryStatus(""), time.Time{}}, []any{b.current(l).DeliveryStatus, b.tracking(l).NextCheckAt})
+
+		_, err := b.box.NewTracker(map[string]Account{"sim": {Carrier: b.account, Tracking: Tracking{DailyRequests: 1, Delivery: true}}})
+		require.ErrorContains(t, err, "reports only the first scan")
+	})
+
+	t.Run("LeavesTheBudgetToUnscannedLabels", func(t *testing.T) {
+		t.Parallel()
+		b := setupHistories(t, keyed, 1, func(s *Tracking) { s.Delivery, s.DailyRequests = true, 5 })
+		moving := b.buyWith()
+		b.history.add(moving.TrackingNo, carrier.EventInTransit)
+		b.after(oneDay)
+		unscanned := b.buyWith()
+		b.pass(oneDay)
+		b.exec(`UPDATE tracking_accounts SET requests = 3, budget_day = (now() AT TIME ZONE 'UTC')::date`)
+		require.Equal(t, [][]string{{unscanned.TrackingNo}}, b.run())
+	})
+
+	t.Run("FiltersLists", func(t *testing.T) {
+		t.Parallel()
+		b := setupHistories(t, keyed, 10, followed)
+		first, waiting, foreign, second := b.buyWith(), b.buyWith(), b.buyWith(byOther), b.buyWith()
+		for _, l := range []Label{first, foreign, second} {
+			b.history.add(l.TrackingNo, carrier.EventDelivered)
+		}
+		b.after(oneDay)
+		list := func(f LabelFilter, p Page) []uuid.UUID {
+			ids, _ := b.page("fulfilment", f, p)
+			return ids
+		}
+		delivered := LabelFilter{DeliveryStatus: carrier.StatusDelivered}
+		require.Equal(t, idsOfLabels(first, second), list(delivered, Page{Limit: 5}))
+		require.Equal(t, idsOfLabels(second), list(delivered, Page{Limit: 5, After: first.ID}))
+		delivered.From = b.current(waiting).BoughtAt
+		require.Equal(t, idsOfLabels(second), list(delivered, Page{Limit: 5}))
+		require.Equal(t, idsOfLabels(waiting), list(LabelFilter{DeliveryStatus: carrier.StatusPreTransit, OrderID: waiting.Parcel.OrderID}, Page{Limit: 5}))
+		require.Empty(t, list(LabelFilter{DeliveryStatus: carrier.StatusDelivered, TrackingNo: waiting.TrackingNo}, Page{Limit: 5}))
+	})
+
+	t.Run("IsErasedAndArchivedWithItsOrder", func(t *testing.T) {
+		t.Parallel()
+		b := setupHistories(t, keyed, 5, followed)
+		erased, kept := b.buyWith(), b.buyWith()
+		const places = `SELECT count(*) FROM label_tracking WHERE histories::text ~ 'Shelbyville|depot'`
+		b.history.add(erased.TrackingNo, carrier.EventInTransit)
+		b.history.add(kept.TrackingNo, carrier.EventInTransit)
+		b.after(oneDay)
+		require.Equal(t, 2, b.count(places))
+		b.must(b.box.EraseOrder(t.Context(), "", erased.Parcel.Order(), "ops", "asked"))
+		require.Equal(t, 1, b.count(places))
+
+		b.exec(archivetest.Backdate)
+		require.Zero(t, archivetest.Run(t, b.archiver(t.TempDir())), "parcels in transit stay")
+		b.history.add(erased.TrackingNo, carrier.EventDelivered)
+		b.history.add(kept.TrackingNo, carrier.EventDelivered)
+		b.after(oneDay)
+		require.Equal(t, 1, b.count(places), "a later check does not bring them back")
+
+		before := b.tracking(erased)
+		b.exec(`DELETE FROM archive_state`)
+		b.archiveAll()
+		require.Equal(t, before, b.tracking(erased))
+		events := b.tracking(kept).Histories[0].Events
+		require.Len(t, events, 3)
+		require.False(t, slices.ContainsFunc(events, func(e carrier.Event) bool { return e.Location+e.Description != "" }))
+		ids, _ := b.page("fulfilment", LabelFilter{DeliveryStatus: carrier.StatusDelivered, TrackingNo: kept.TrackingNo}, Page{Limit: 5})
+		require.Equal(t, idsOfLabels(kept), ids)
+	})
+}
+
+func TestPrepaidAccountsReportEveryService(t *testing.T) {
+	t.Parallel()
+	b := setupHistories(t, keyed, 5, nil)
+	express := func(s *Submission) { s.Shipment.Service = "express" }
+	earlier := b.buyWith(express)
+	b.buyWith(express, func(s *Submission) { s.Shipment.Return = true })
+	b.after(4 * oneDay)
+	require.Empty(t, b.unused(ownScope, UnusedFilter{}))
+	b.restart(func(s *Tracking) { s.Prepaid = true })
+	later := b.buyWith(express)
+	b.after(4 * oneDay)
+	require.Equal(t, idsOfLabels(earlier, later), b.unused(ownScope, UnusedFilter{}))
+}
