@@ -75,7 +75,7 @@ func ignoresEarlierParcel(t *testing.T, b Bench) {
 	b.Handover.Track(parcel.TrackingNo, carrier.EventInTransit)
 	events := b.history(t, parcel).Events
 
-	parcel.SoldAt = events[0].At
+	parcel.SoldAt, parcel.ShipDate = events[0].At, events[0].At.UTC().Format(time.DateOnly)
 	require.Equal(t, events, b.history(t, parcel).Events)
 
 	parcel.SoldAt = events[0].At.Add(200 * 24 * time.Hour)

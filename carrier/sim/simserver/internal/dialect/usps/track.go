@@ -16,6 +16,9 @@ const maxTracked = 35
 func (s *server) track(w http.ResponseWriter, r *http.Request) {
 	var body []struct {
 		TrackingNumber string `json:"trackingNumber"`
+
+		// MailingDate selects among parcels with the same number. The simulator never reuses a number, so it checks only the format.
+		MailingDate string `json:"mailingDate"`
 	}
 	if _, err := wire.ReadJSON(w, r, &body); err != nil || len(body) == 0 || len(body) > maxTracked {
 		refuse(w, http.StatusBadRequest, "", "body", "The request must list 1 to 35 tracking numbers.")
@@ -23,6 +26,10 @@ func (s *server) track(w http.ResponseWriter, r *http.Request) {
 	}
 	var numbers []string
 	for _, item := range body {
+		if _, err := time.Parse(time.DateOnly, item.MailingDate); err != nil && item.MailingDate != "" {
+			refuse(w, http.StatusBadRequest, "", "mailingDate", "The mailing date must have the format YYYY-MM-DD.")
+			return
+		}
 		numbers = append(numbers, item.TrackingNumber)
 	}
 	parcels, ok := s.Track(w, r, dialect, numbers...)
