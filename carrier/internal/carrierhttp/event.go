@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"waybill/carrier"
 )
@@ -25,11 +26,11 @@ func (c EventCodes) Kind(code string) carrier.EventKind {
 }
 
 // EventTime reads the first usable timestamp for [carrier.Event]. A timestamp without a zone is local. It returns the
-// zero time if there are only placeholders, such as the year 1 or 9999.
+// zero time if there are only placeholders, such as the years 1 and 9999, or 2875 in EasyPost's test mode.
 func EventTime(timestamps ...string) (at time.Time, local bool) {
 	for _, timestamp := range timestamps {
 		for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", time.DateOnly} {
-			if at, err := time.Parse(layout, timestamp); err == nil && at.Year() >= 2000 && at.Year() < 3000 {
+			if at, err := time.Parse(layout, timestamp); err == nil && at.Year() >= 2000 && at.Year() < 2200 {
 				return at.UTC(), layout != time.RFC3339
 			}
 		}
@@ -75,8 +76,10 @@ func scrub(e carrier.Event, signers []string) carrier.Event {
 	return e
 }
 
+// singleSpaced treats invisible characters as spaces, as [carrier.Sanitise] does, so that they cannot hide a name.
 func singleSpaced(text string) string {
-	return strings.Join(strings.FieldsFunc(strings.ToValidUTF8(text, "\uFFFD"), func(r rune) bool { return r <= ' ' || r == '\u00a0' }), " ")
+	blank := func(r rune) bool { return unicode.In(r, unicode.White_Space, unicode.Cc, unicode.Cf) }
+	return strings.Join(strings.FieldsFunc(strings.ToValidUTF8(text, "\uFFFD"), blank), " ")
 }
 
 func withoutName(text, name string) string {

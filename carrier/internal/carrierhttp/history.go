@@ -41,6 +41,9 @@ func Histories(parcels []carrier.ParcelRef, resultsOf func(carrier.ParcelRef) []
 			if slices.ContainsFunc(part.Events, dated) && !slices.ContainsFunc(current.Events, dated) {
 				continue // The whole result is an earlier parcel's, including its warnings and its events without a time.
 			}
+			if len(current.Events) < len(part.Events) && result.suggestsMovement() && current.Scan().State != carrier.Scanned {
+				current.Incomplete = true // The result mixes two parcels, and its summary may describe either.
+			}
 			h.Events = append(h.Events, current.Events...)
 			h.Incomplete = h.Incomplete || current.Incomplete
 			h.ExpectedOn = max(h.ExpectedOn, current.ExpectedOn)
@@ -70,6 +73,11 @@ func dated(e carrier.Event) bool { return !e.At.IsZero() }
 
 func sortEvents(events []carrier.Event) {
 	slices.SortStableFunc(events, func(a, b carrier.Event) int { return a.At.Compare(b.At) })
+}
+
+// suggestsMovement reports whether the summary concerns more than the label.
+func (r TrackingResult) suggestsMovement() bool {
+	return r.Summary.Kind != "" && r.Summary.Kind != carrier.EventLabelCreated && r.Summary.Kind != carrier.EventLabelVoided
 }
 
 func (r TrackingResult) history() carrier.History {
