@@ -29,7 +29,6 @@ var failedAttempts = []string{"03", "07", "08"}
 
 func readRow(row gjson.Result) carrierhttp.TrackingResult {
 	result := carrierhttp.TrackingResult{
-		Summary:    readLatestStatus(row),
 		Incomplete: row.Get("error.code").Str != "" || row.Get("error.message").Str != "",
 		Signers:    []string{row.Get("deliveryDetails.receivedByName").Str, row.Get("deliveryDetails.signedByName").Str},
 		Expected: cmp.Or(
@@ -40,6 +39,7 @@ func readRow(row gjson.Result) carrierhttp.TrackingResult {
 	for _, e := range slices.Backward(row.Get("scanEvents").Array()) {
 		result.Events = append(result.Events, readScanEvent(e))
 	}
+	result.Summary = readLatestStatus(row, carrier.History{Events: result.Events}.Scan().State == carrier.Scanned)
 	return result
 }
 
@@ -61,8 +61,8 @@ func readScanEvent(e gjson.Result) carrier.Event {
 }
 
 // readLatestStatus reads a row's summary. The derived status and an actual date of tender, pickup or delivery can show
-// that FedEx has had the parcel when the status does not.
-func readLatestStatus(row gjson.Result) carrier.Event {
+// that FedEx has had the parcel when the status does not. If the events already show that, a date does not hide a problem.
+func readLatestStatus(row gjson.Result, scanned bool) carrier.Event {
 	status := row.Get("latestStatusDetail")
 	code, derived := status.Get("code").Str, status.Get("derivedCode").Str
 	summary := carrier.Event{Kind: cmp.Or(eventCodes.Kind(code), carrier.EventOther), Code: code, Description: status.Get("description").Str}
@@ -71,12 +71,13 @@ func readLatestStatus(row gjson.Result) carrier.Event {
 	case kind.Physical() && summary.Kind != carrier.EventException, summary.Kind == carrier.EventLabelCreated:
 		summary.Kind = kind
 	}
+	onlyLabel := summary.Kind == carrier.EventLabelCreated || summary.Kind == carrier.EventLabelVoided
 	for _, date := range row.Get("dateAndTimes").Array() {
 		if dateType := date.Get("type").Str; strings.HasPrefix(dateType, "ACTUAL_") && summary.At.IsZero() {
 			// The time may be a placeholder for midnight in FedEx's own zone, so only its date is used.
 			day, _, _ := strings.Cut(date.Get("dateTime").Str, "T")
 			summary.At, summary.Local = carrierhttp.EventTime(day)
-			if !summary.Kind.Physical() {
+			if onlyLabel || !summary.Kind.Physical() && !scanned {
 				summary.Kind, summary.Code, summary.Description = carrier.EventInTransit, dateType, ""
 			}
 		}
