@@ -91,10 +91,10 @@ func blankDocument(content []byte) ([]byte, bool) {
 
 var dataURL = regexp.MustCompile(`^data:[\w/+.-]+;base64,`)
 
-// blankEncoded replaces a document in base64 by an empty one of the same type.
+// blankEncoded replaces a document in base64 by an empty one of the same type. It ignores white space, as the adapters do.
 func blankEncoded(text string) (string, bool) {
 	prefix := dataURL.FindString(text)
-	content, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text[len(prefix):]))
+	content, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(text[len(prefix):]), ""))
 	blank, ok := blankDocument(content)
 	return prefix + base64.StdEncoding.EncodeToString(blank), ok && err == nil
 }

@@ -44,6 +44,33 @@ func TestOtherBodiesAreBlanked(t *testing.T) {
 	}
 }
 
+func TestBase64WithWhiteSpaceIsBlanked(t *testing.T) {
+	t.Parallel()
+	const blank = "XlhBXlha"
+	for text, want := range map[string]string{
+		"XlhB XkZEQWRhXlha": blank, " XlhBXkZE\r\n\tQWRh\u00a0Xlha ": blank, "data:text/plain;base64,XlhBXk ZEQWRhXlha": "data:text/plain;base64," + blank,
+		"XlhB XkZEQWRh*lha": redacted,
+	} {
+		require.Equal(t, want, newRedactor().text(".image", text), text)
+		require.Equal(t, want, string(blankFile([]byte(text))), text)
+	}
+}
+
+func TestTrackingResponsesLoseTheirSigners(t *testing.T) {
+	t.Parallel()
+	for _, body := range []string{
+		`[{"statusSummary": "Signed for by Varga", "trackingEvents": [{"eventType": "Left with Varga", "recipientName": "Varga", "name": "Varga", "firm": "Varga"}]}]`,
+		`{"package": [{"deliveryInformation": {"receivedBy": "Varga", "signature": {"image": "Varga"}, "pod": {"content": "Varga"}}}]}`,
+		`{"trackResults": [{"deliveryDetails": {"receivedByName": "Varga", "signedByName": "Varga"}}]}`,
+		`{"trackers": [{"signed_by": "Varga", "tracking_details": [{"message": "Signed by Varga"}]}]}`,
+		`{"carrier_status_description": "Varga", "events": [{"signer": "Varga", "description": "Varga"}]}`,
+	} {
+		clean := newRedactor().json([]byte(body))
+		require.NotEmpty(t, clean, body)
+		require.NotContains(t, string(clean), "Varga")
+	}
+}
+
 func TestPathsHoldNoIdentifiers(t *testing.T) {
 	t.Parallel()
 	for address, want := range map[string]string{
