@@ -228,7 +228,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           runbook_url: docs/operators/runbook.md#unused-labels
-          summary: "Prepaid or voided {{ $labels.carrier }} labels are checked over a day late. Raise daily_requests."
+          summary: "Tracking checks at {{ $labels.carrier }} are over a day late. Raise daily_requests."
       - alert: UnusedLabelsExpiring
         expr: max by (carrier) (waybill_unused_labels_expiring) > 0
         for: 1h

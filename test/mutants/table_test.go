@@ -913,4 +913,36 @@ var table = []mutant{
 		"./outbox", "TestNewOrdersDuringARecovery/ANewVersionOfALostLabel",
 		"a parcel would have two live labels",
 	},
+
+	// Automatic voids.
+	{
+		"an automatic void is sent without a fresh check", "outbox/internal/void/automatic.go",
+		one(`v.guard.Recheck(ctx, p.carrier, p.labelID, p.reached, deadline);`, `Obstacle(""), error(nil);`),
+		"./outbox", "TestAutomaticVoidsAmidChanges",
+		"a parcel in the mail would have a refunded label",
+	},
+	{
+		"an automatic void ignores a hold", "outbox/internal/tracking/autovoid.go",
+		one(`WHEN l.held THEN`, `WHEN false THEN`),
+		"./outbox", "TestAutomaticVoidsAmidChanges",
+		"a label that someone needs would be voided",
+	},
+	{
+		"an automatic void ignores a manifest", "outbox/internal/tracking/autovoid.go",
+		one(`ml.left_off IS NULL OFFSET 0`, `false`),
+		"./outbox", "TestAutomaticVoidsAmidChanges",
+		"a parcel in the mail would have a refunded label",
+	},
+	{
+		"an automatic void ignores a pause", "outbox/internal/tracking/autovoid.go",
+		one(`a.paused_by IS NOT NULL`, `false`),
+		"./outbox", "TestAutomaticVoidsAmidChanges",
+		"an operator could not stop automatic voids",
+	},
+	{
+		"a void that may have succeeded is withdrawn", "outbox/internal/void/automatic.go",
+		one(`case !p.reached ||`, `case true ||`),
+		"./outbox", "TestAutomaticVoidsAmidChanges",
+		"a voided label would be offered for shipping",
+	},
 }

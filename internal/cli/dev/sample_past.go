@@ -4,9 +4,12 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"waybill/carrier"
 )
 
 // The sample cannot wait for days to pass. It buys these labels now, and then moves their records into the past.
@@ -70,6 +73,40 @@ func (s *sample) leaveUnused(ctx context.Context) error {
 		SELECT label_id, carrier, caller_id, bought_at::date, bought_at, bought_at + interval '28 days', 'not_scanned', now() - interval '2 hours', true, 2
 		FROM labels WHERE carrier = 'usps'`)
 	return err
+}
+
+// follow leaves a delivered parcel, a failed delivery and a stalled parcel, as delivery tracking would record them.
+func (s *sample) follow(ctx context.Context) error {
+	bought := s.now.AddDate(0, 0, -6)
+	labels, err := s.backdate(ctx, "usps", uspsService, 49_201, []time.Time{bought, bought, bought})
+	if err != nil {
+		return err
+	}
+	event := func(hours time.Duration, kind carrier.EventKind, code, description, location string) carrier.Event {
+		return carrier.Event{Kind: kind, At: bought.Add(hours * time.Hour).UTC(), Code: code, Description: description, Location: location}
+	}
+	accepted := []carrier.Event{
+		event(0, carrier.EventLabelCreated, "GX", "Shipping Label Created", ""),
+		event(7, carrier.EventInTransit, "03", "USPS picked up item", "RENO, NV"),
+	}
+	out := event(115, carrier.EventOutForDelivery, "OF", "Out for Delivery", "PORTLAND, OR")
+	for i, later := range [][]carrier.Event{
+		{out, event(120, carrier.EventDelivered, "01", "Delivered, In/At Mailbox", "PORTLAND, OR")},
+		{out, event(120, carrier.EventDeliveryFailed, "02", "Notice Left", "PORTLAND, OR")},
+		nil,
+	} {
+		h := carrier.History{Events: slices.Concat(accepted, later)}
+		if _, err := s.db.Exec(ctx, `
+			INSERT INTO label_tracking (
+				label_id, carrier, caller_id, ship_date, ships_at, bought_at, state, checked_at, scanned_at, scan_recorded_at, rank, histories, status, stalled
+			)
+			SELECT label_id, carrier, caller_id, bought_at::date, bought_at, bought_at, 'scanned', now() - interval '2 hours', $2, $2, 4, $3, $4, $5
+			FROM labels WHERE carrier = 'usps' AND tracking_no = $1`,
+			labels[i].TrackingNo, h.Scan().At, []carrier.History{h}, h.Status(), later == nil); err != nil {
+			return fmt.Errorf("storing a parcel's history: %w", err)
+		}
+	}
+	return nil
 }
 
 // handOver buys two labels and puts them on a manifest.
