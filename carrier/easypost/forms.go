@@ -2,16 +2,19 @@ package easypost
 
 import (
 	"context"
-	"slices"
 	"strings"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
 )
 
-type form struct {
-	Type string `json:"form_type"`
-	URL  string `json:"form_url"`
-}
+type form struct{ Type, URL string }
+
+// wireForms is read leniently, because a label with an unreadable form is still bought.
+type wireForms = carrierhttp.Lenient[[]carrierhttp.Lenient[struct {
+	Type carrierhttp.Lenient[string] `json:"form_type"`
+	URL  carrierhttp.Lenient[string] `json:"form_url"`
+}]]
 
 // formTypes describes EasyPost's forms. EasyPost states no number of copies, but UPS needs two of its report.
 var formTypes = map[string]carrier.Form{
@@ -32,8 +35,13 @@ func (f form) describe() carrier.Form {
 
 // linkedForms returns the forms to print. A QR code is not one: a customer shows it on a phone instead of a label, and
 // EasyPost makes it only on a separate request.
-func (s shipment) linkedForms() []form {
-	return slices.DeleteFunc(slices.Clone(s.Forms), func(f form) bool { return f.URL == "" || strings.HasSuffix(f.Type, "qr_code") })
+func (s shipment) linkedForms() (forms []form) {
+	for _, entry := range s.Forms.Value {
+		if f := (form{entry.Value.Type.Value, entry.Value.URL.Value}); f.URL != "" && !strings.HasSuffix(f.Type, "qr_code") {
+			forms = append(forms, f)
+		}
+	}
+	return forms
 }
 
 // Forms implements [carrier.FormFetcher].

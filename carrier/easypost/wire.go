@@ -114,8 +114,8 @@ type shipment struct {
 	SelectedRate *rate         `json:"selected_rate"`
 	RefundStatus string        `json:"refund_status"`
 
-	Mode  string `json:"mode"`
-	Forms []form `json:"forms"`
+	Mode  string    `json:"mode"`
+	Forms wireForms `json:"forms"`
 	Fees  []struct {
 		Type   string         `json:"type"`
 		Amount jsontext.Value `json:"amount"`

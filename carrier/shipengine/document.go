@@ -74,9 +74,9 @@ func (w wireLabel) formLinks() (links []string) {
 			links = append(links, link)
 		}
 	}
-	add(w.FormDownload.Href)
+	add(w.FormDownload.Value.Href.Value)
 	for _, p := range w.packages() {
-		add(p.FormDownload.Href)
+		add(p.FormDownload.Value.Href.Value)
 	}
 	return links
 }

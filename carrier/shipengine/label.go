@@ -45,9 +45,14 @@ type wireLabel struct {
 	Packages      []labelPackage `json:"packages"`
 	LabelFormat   string         `json:"label_format"`
 	LabelDownload *labelDownload `json:"label_download"`
-	FormDownload  labelDownload  `json:"form_download"`
+	FormDownload  formDownload   `json:"form_download"`
 	Errors        jsontext.Value `json:"errors"`
 }
+
+// formDownload is read leniently, because a label with an unreadable link to its forms is still bought.
+type formDownload = carrierhttp.Lenient[struct {
+	Href carrierhttp.Lenient[string] `json:"href"`
+}]
 
 type labelDownload struct {
 	Href string `json:"href"`

@@ -18,7 +18,7 @@ type labelPackage struct {
 	Sequence       int            `json:"sequence"`
 	TrackingNumber string         `json:"tracking_number"`
 	Download       *labelDownload `json:"label_download"`
-	FormDownload   labelDownload  `json:"form_download"`
+	FormDownload   formDownload   `json:"form_download"`
 }
 
 // MaxPieces implements [carrier.MultiPiece]. USPS services take none.

@@ -2,7 +2,6 @@ package ups
 
 import (
 	"cmp"
-	"encoding/base64"
 	"slices"
 
 	"github.com/tidwall/gjson"
@@ -41,7 +40,7 @@ func readForms(response []byte) (forms []carrier.Form) {
 				return true
 			})
 		case slices.Contains(fileFields, field), field == "HTMLImage" && kind == carrier.Receipt:
-			if content, err := base64.StdEncoding.DecodeString(v.Str); err == nil {
+			if content, ok := carrierhttp.DecodeBase64([]byte(v.Str)); ok {
 				forms = carrierhttp.AddForm(forms, kind, formDocument(kind, content), formCopies(kind))
 			}
 		}

@@ -2,7 +2,6 @@ package ups
 
 import (
 	"bytes"
-	"cmp"
 	"image"
 	"image/gif"
 
@@ -46,12 +45,14 @@ func convertGIF(content []byte, format carrier.Format) []byte {
 	if err != nil || decoded.Bounds().Empty() {
 		return content
 	}
-	upright := labelimage.Upright(decoded)
-	label := cmp.Or(labelimage.Crop(upright), upright)
+	label := labelimage.Upright(decoded)
+	var pages []*image.Gray
+	if cropped := labelimage.Crop(label); cropped != nil {
+		label, pages = cropped, labelimage.Pages(cropped)
+	}
 	if format != carrier.PDF {
 		return carrierhttp.PNG(label).Content
 	}
-	pages := labelimage.Pages(label)
 	if pages == nil {
 		pages = []*image.Gray{label}
 	}

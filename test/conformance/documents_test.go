@@ -3,6 +3,8 @@ package conformance
 import (
 	"bytes"
 	"fmt"
+	"image"
+	"image/gif"
 	"image/png"
 	"net/http"
 	"strings"
@@ -150,4 +152,58 @@ func TestEveryLinkedFormIsFetched(t *testing.T) {
 			require.Equal(t, tt.forms, describeForms(forms))
 		})
 	}
+}
+
+// A carrier has charged for the label, whatever else its response contains.
+func TestAMalformedExtraDocumentDoesNotFailAPurchase(t *testing.T) {
+	t.Parallel()
+	const results = "ShipmentResponse.ShipmentResults"
+	var thin bytes.Buffer // One pixel wide, and all ink.
+	require.NoError(t, gif.Encode(&thin, image.NewGray(image.Rect(0, 0, 1, 5)), nil))
+	values := []any{
+		nil, 7, true, "", "not base64", encoded("GIF89a"), encoded(pngHeader), encoded(thin.String()), []any{nil, 7, "x"},
+		map[string]any{"href": 7, "Image": 7, "contentType": 7, "copiesToPrint": "many", "encodedLabel": 7, "category": 7, "url": 7, "form_url": 7},
+	}
+	for kind, fields := range map[string][]string{
+		"ups": {
+			upsImage + ".InternationalSignatureGraphicImage", upsImage + ".GraphicImagePart", results + ".Form", results + ".ControlLogReceipt",
+			results + ".PackageResults.0.ShippingReceipt",
+		},
+		"fedex":      {fedexDocuments + ".1", fedexDocuments + ".0.copiesToPrint", fedexShipment + ".shipmentDocuments"},
+		"usps":       {"receiptImage", "returnLabelImage", "returnReceiptImage"},
+		"shipengine": {"form_download", "packages.0.form_download"},
+		"easyship":   {easyshipFiles + ".0", easyshipFiles + ".0.base64_encoded_strings", easyshipFiles + ".0.url"},
+		"easypost":   {"forms", "forms.0"},
+	} {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			set := accounts.Start(t)
+			p := carrier.Purchase{CarrierKey: "REF1", Reference: "REF1", Shipment: plain(kind)}
+			p.Shipment.Format = carrier.PDF
+			if preparer, ok := set.Adapter(kind).(carrier.Preparer); ok {
+				p.RemoteID = preparer.Prepare(t.Context(), p).RemoteID
+			}
+			bought(t, set.Adapter(kind).Buy(t.Context(), p))
+			exchanges := set.Exchanges()
+			sale := exchanges[len(exchanges)-1]
+			for _, field := range fields {
+				for _, value := range values {
+					body, err := sjson.SetBytes(sale.Response, field, value)
+					require.NoError(t, err)
+					set.Respond(sale.Path, sale.Status, body)
+					result := set.Adapter(kind).Buy(t.Context(), p)
+					require.Equal(t, carrier.Bought, result.Outcome, "%s = %v: %s", field, value, result.Message)
+				}
+			}
+		})
+	}
+}
+
+func TestUPSFormsMayContainWhiteSpace(t *testing.T) {
+	t.Parallel()
+	invoice := encoded("%PDF-invoice")
+	label := buyEdited(t, accounts.Start(t), "ups", plain("ups"), map[string]any{
+		"ShipmentResponse.ShipmentResults.Form.Image.GraphicImage": invoice[:5] + " " + invoice[5:],
+	})
+	require.Equal(t, []string{"commercial_invoice pdf x1"}, describeForms(label.Forms))
 }

@@ -84,3 +84,15 @@ func TestTransparentPixelsAreWhite(t *testing.T) {
 	require.Equal(t, []byte{255, 0, 255}, Upright(full).Pix)
 	require.Equal(t, []byte{255, 0, 255}, Upright(paletted).Pix)
 }
+
+// The layout runs while a purchase's response is read, so no image may make it panic.
+func TestLaysOutAnImageOfAnySize(t *testing.T) {
+	t.Parallel()
+	for width := 1; width <= 100; width++ {
+		for height := 1; height <= 160; height++ {
+			if label := Crop(Upright(image.NewGray(image.Rect(0, 0, width, height)))); label != nil {
+				require.NotPanics(t, func() { Pages(label) }, "%d by %d", width, height)
+			}
+		}
+	}
+}
