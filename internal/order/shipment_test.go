@@ -55,6 +55,21 @@ func tryOrder(t *testing.T, set *accounts.Set, kind, changes string) (stored str
 	return string(encoded), nil
 }
 
+// An order that was stored without the default size must still match its retry.
+func TestTheDefaultLabelSizeIsNotInTheFingerprint(t *testing.T) {
+	t.Parallel()
+	s := &Service{Carriers: accounts.Start(t).Catalog, Now: time.Now}
+	body := shopOrder(t, "easypost", `"label_version": 2, "failover": {"alternatives": [{"carrier": "easypost", "service": "Priority"}]}`)
+	submission, _, err := s.prepare(Request{Body: []byte(body)}, false)
+	require.NoError(t, err)
+	require.Equal(t, "4x6", submission.Shipment.LabelSize)
+	require.Equal(t, "4x6", submission.Fallbacks.Choices[0].Shipment.LabelSize)
+
+	sent := mustDecode(t, body)
+	require.NotContains(t, string(sent.canonical()), "label_size")
+	require.Equal(t, sent.fingerprint(), submission.Fingerprint)
+}
+
 // byKind maps a space-separated list of kinds to what they do differently.
 type byKind map[string]string
 

@@ -213,6 +213,17 @@ func TestReadsObjectStorage(t *testing.T) {
 	require.ErrorIs(t, err, ErrUnavailable)
 }
 
+func TestCopiesSurviveAMoveToObjectStorage(t *testing.T) {
+	t.Parallel()
+	f := setup(t)
+	id := printingtest.Label(t, f.db, []carrier.Document{zpl("a")}, carrier.Form{Kind: carrier.CommercialInvoice, Document: zpl("form"), Copies: 3})
+	moved, err := f.files.Move(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, 2, moved)
+	require.Len(t, f.objects.Keys(), 2)
+	require.Equal(t, wave("a", "form", "form", "form"), string(f.run(Request{IDs: []uuid.UUID{id}, Format: carrier.ZPL, Forms: true}).Document.Content))
+}
+
 func TestRefusesRequestsPastALimit(t *testing.T) {
 	t.Parallel()
 	f := setup(t)
