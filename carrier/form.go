@@ -46,7 +46,16 @@ const MaxCopies = 20
 func (f Form) CopyCount() int { return min(max(f.Copies, 1), MaxCopies) }
 
 // Known reports whether Waybill knows the form's kind and its file format.
-func (f Form) Known() bool { return slices.Contains(knownForms, f.Kind) && f.Document.Format != Binary }
+func (f Form) Known() bool {
+	switch f.Document.Format {
+	case Binary:
+		return false
+	case HTML:
+		return f.Kind == HighValueReport || f.Kind == Receipt
+	default:
+		return slices.Contains(knownForms, f.Kind)
+	}
+}
 
 // FormFetcher is a carrier that links to forms instead of sending them with the label.
 type FormFetcher interface {

@@ -267,14 +267,19 @@ func TestDeadline(t *testing.T) {
 
 func TestFormsHaveTheirCopies(t *testing.T) {
 	t.Parallel()
-	forms, err := answering(t, func(r *http.Request) (*http.Response, error) {
+	const list = `{"forms": [{"form_no": 1, "kind": "high_value_report", "copies": 2}], "other_forms": [{"form_no": 2, "kind": "receipt", "copies": 1}]}`
+	c := answering(t, func(r *http.Request) (*http.Response, error) {
 		if strings.HasSuffix(r.URL.Path, "/forms") {
-			return says(http.StatusOK, `{"forms": [{"form_no": 1, "kind": "high_value_report", "copies": 2}]}`, "Content-Type", "application/json")(r)
+			return says(http.StatusOK, list, "Content-Type", "application/json")(r)
 		}
 		return says(http.StatusOK, "<html>", "Content-Type", "application/octet-stream")(r)
-	}).Forms(t.Context(), "l")
+	})
+	forms, err := c.Forms(t.Context(), "l")
 	require.NoError(t, err)
 	require.Equal(t, []Form{{Document: Document{ContentType: "application/octet-stream", Content: []byte("<html>")}, Kind: "high_value_report", Copies: 2}}, forms)
+	others, err := c.OtherForms(t.Context(), "l")
+	require.NoError(t, err)
+	require.Equal(t, []Form{{Document: forms[0].Document, Kind: "receipt", Copies: 1}}, others)
 }
 
 // TestDocument: one that is still being fetched is waited for, as long as the context lasts; one that is not kept is not.

@@ -127,26 +127,39 @@ type Form struct {
 	Copies int
 }
 
+type listedForm struct {
+	No     int    `json:"form_no"`
+	Kind   string `json:"kind"`
+	Copies int    `json:"copies"`
+}
+
 type formList struct {
-	Forms []struct {
-		No     int    `json:"form_no"`
-		Kind   string `json:"kind"`
-		Copies int    `json:"copies"`
-	} `json:"forms"`
+	Forms  []listedForm `json:"forms"`
+	Others []listedForm `json:"other_forms"`
 }
 
 func (l formList) ours() bool { return l.Forms != nil }
 
-// Forms downloads a label's forms, waiting if the carrier supplies them late.
+// Forms downloads the forms to print with a label, waiting if the carrier supplies them late.
 func (c *Client) Forms(ctx context.Context, labelID string) ([]Form, error) {
-	listed, err := ask[formList](ctx, c, request{
+	return c.downloadForms(ctx, labelID, func(l formList) []listedForm { return l.Forms })
+}
+
+// OtherForms downloads the documents that [Client.Forms] leaves out: receipts, and files of a format that Waybill does not expect.
+func (c *Client) OtherForms(ctx context.Context, labelID string) ([]Form, error) {
+	return c.downloadForms(ctx, labelID, func(l formList) []listedForm { return l.Others })
+}
+
+func (c *Client) downloadForms(ctx context.Context, labelID string, choose func(formList) []listedForm) ([]Form, error) {
+	list, err := ask[formList](ctx, c, request{
 		doing: "listing the forms of label " + labelID, method: http.MethodGet, path: labelPath(labelID, "forms"),
 	})
 	if err != nil {
 		return nil, err
 	}
-	forms := make([]Form, len(listed.Forms))
-	for i, f := range listed.Forms {
+	listed := choose(list)
+	forms := make([]Form, len(listed))
+	for i, f := range listed {
 		forms[i].Kind, forms[i].Copies = f.Kind, max(f.Copies, 1)
 		err := c.do(ctx, request{
 			doing: "reading a form of label " + labelID, method: http.MethodGet, path: labelPath(labelID, "forms", strconv.Itoa(f.No)),

@@ -70,6 +70,19 @@ type File struct {
 	sum       []byte
 }
 
+// ReadyToPrint reports whether a form is one that a program should print with the label. The APIs list receipts and
+// files of unexpected formats separately, because released clients print every listed form and fail on such a file.
+func (f File) ReadyToPrint() bool {
+	switch f.Format {
+	case carrier.Binary:
+		return false
+	case carrier.HTML:
+		return f.Kind == carrier.HighValueReport
+	default:
+		return f.Kind != carrier.Receipt
+	}
+}
+
 // tables hold labels' documents and their forms. They have the same columns, except that only forms have copies.
 var tables = [...]string{"label_documents", "label_forms"}
 

@@ -151,13 +151,15 @@ func TestGRPCFollowsALabelToItsVoid(t *testing.T) {
 	_, err = client.GetDocument(ctx, &waybillv1.GetDocumentRequest{LabelId: id, PieceNo: 3})
 	require.Equal(t, codes.NotFound, status.Code(err))
 	_, err = s.db.Exec(t.Context(), `
-		INSERT INTO label_forms (label_id, file_no, kind, format, content, copies) VALUES ($1, 1, 'commercial_invoice', 'pdf', '%PDF invoice', 3)`, id)
+		INSERT INTO label_forms (label_id, file_no, kind, format, content, copies)
+		VALUES ($1, 1, 'commercial_invoice', 'pdf', '%PDF invoice', 3), ($1, 2, 'receipt', 'html', '<html>', 1)`, id)
 	require.NoError(t, err)
 	printed, err := client.GetDocument(ctx, &waybillv1.GetDocumentRequest{LabelId: id, WithForms: true})
 	require.NoError(t, err)
 	require.Len(t, printed.GetForms(), 1)
 	require.Equal(t, "commercial_invoice %PDF invoice", printed.GetForms()[0].GetKind()+" "+string(printed.GetForms()[0].GetContent()))
 	require.EqualValues(t, 3, printed.GetForms()[0].GetCopies())
+	require.Len(t, printed.GetOtherForms(), 1)
 
 	found, err := client.GetIntent(ctx, &waybillv1.GetIntentRequest{Key: &waybillv1.GetIntentRequest_RequestId{RequestId: req.GetRequestId()}})
 	require.NoError(t, err)

@@ -47,27 +47,31 @@ func (s *server) getDocument(ctx context.Context, c *call, req *waybillv1.GetDoc
 	}
 	res := &waybillv1.GetDocumentResponse{Document: &waybillv1.Document{Content: found.Content, ContentType: found.Format.ContentType()}}
 	if req.GetWithForms() {
-		if res.Forms, err = s.forms(ctx, c.Caller.ID, id); err != nil {
+		if err := s.addForms(ctx, res, c.Caller.ID, id); err != nil {
 			return nil, fmt.Errorf("reading the forms of label %s: %w", id, err)
 		}
 	}
 	return res, nil
 }
 
-func (s *server) forms(ctx context.Context, callerID string, id uuid.UUID) (forms []*waybillv1.Document, err error) {
+func (s *server) addForms(ctx context.Context, res *waybillv1.GetDocumentResponse, callerID string, id uuid.UUID) error {
 	files, err := s.Outbox.Forms(ctx, callerID, id)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for _, f := range files {
 		form, err := s.Outbox.Form(ctx, callerID, id, f.No)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		forms = append(forms, &waybillv1.Document{
+		list := &res.OtherForms
+		if f.ReadyToPrint() {
+			list = &res.Forms
+		}
+		*list = append(*list, &waybillv1.Document{
 			Content: form.Content, ContentType: form.Format.ContentType(), Kind: f.Kind,
 			Copies: int32(f.Copies), //nolint:gosec // The column is a smallint.
 		})
 	}
-	return forms, nil
+	return nil
 }

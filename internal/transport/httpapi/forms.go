@@ -19,17 +19,27 @@ type formBody struct {
 	Document string         `json:"document"`
 }
 
+type formListBody struct {
+	Forms  []formBody `json:"forms"`
+	Others []formBody `json:"other_forms,omitempty"`
+}
+
 // listForms is GET /v1/labels/{label_id}/forms.
 func (a *api) listForms(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	files, err := a.outbox.Forms(r.Context(), r.caller.ID, id)
 	if err != nil {
 		return fmt.Errorf("listing the forms of label %s: %w", id, err)
 	}
-	forms := make([]formBody, len(files))
-	for i, f := range files {
-		forms[i] = formBody{f.No, f.Kind, f.Format, f.Copies, fmt.Sprintf("%s/%s/forms/%d", labelsPath, id, f.No)}
+	var list formListBody
+	for _, f := range files {
+		form := formBody{f.No, f.Kind, f.Format, f.Copies, fmt.Sprintf("%s/%s/forms/%d", labelsPath, id, f.No)}
+		if f.ReadyToPrint() {
+			list.Forms = append(list.Forms, form)
+		} else {
+			list.Others = append(list.Others, form)
+		}
 	}
-	return writeJSON(w, http.StatusOK, map[string][]formBody{"forms": forms})
+	return writeJSON(w, http.StatusOK, list)
 }
 
 // form is GET /v1/labels/{label_id}/forms/{form_no}.

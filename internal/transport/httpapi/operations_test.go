@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
 
 	"waybill/caller"
 	"waybill/internal/contract/problem"
@@ -117,6 +118,16 @@ func TestForms(t *testing.T) {
 	require.Equal(t, "%PDF form", b.get(t, label+"/forms/1").body)
 	b.get(t, label+"/forms/0").requireProblem(t, problem.NotFound)
 	requireProblem(problem.NotFound, as(b.other))
+
+	// Released clients download and print all of forms, and fail on a receipt's HTML or an unknown format.
+	b.sql(t, `
+		INSERT INTO label_forms (label_id, file_no, kind, format, content)
+		SELECT label_id, f.*, 'content' FROM label_documents, (
+			VALUES (2, 'receipt', 'html'), (3, 'high_value_report', 'html'), (4, 'customs_form', 'bin'), (5, 'receipt', 'pdf'),
+				(6, 'unknown', 'html'), (7, 'unknown', 'pdf')
+		) AS f`)
+	require.Equal(t, `[[1,3,7],[2,4,5,6]]`, gjson.Get(b.get(t, label+"/forms").body, `[forms.#.form_no,other_forms.#.form_no]`).Raw)
+	require.Equal(t, "content", b.get(t, label+"/forms/4").body)
 
 	b.sql(t, `DELETE FROM label_forms; DELETE FROM label_documents`)
 	requireProblem(problem.DocumentExpired)

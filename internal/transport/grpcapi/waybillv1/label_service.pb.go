@@ -1007,9 +1007,12 @@ func (x *GetDocumentRequest) GetWithForms() bool {
 
 // The response of GetDocument.
 type GetDocumentResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Document      *Document              `protobuf:"bytes,1,opt,name=document,proto3" json:"document,omitempty"`
-	Forms         []*Document            `protobuf:"bytes,2,rep,name=forms,proto3" json:"forms,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Document *Document              `protobuf:"bytes,1,opt,name=document,proto3" json:"document,omitempty"`
+	// The forms to print with the label.
+	Forms []*Document `protobuf:"bytes,2,rep,name=forms,proto3" json:"forms,omitempty"`
+	// Receipts, and files of a format that Waybill does not expect. They are also returned only with `with_forms`.
+	OtherForms    []*Document `protobuf:"bytes,3,rep,name=other_forms,json=otherForms,proto3" json:"other_forms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1054,6 +1057,13 @@ func (x *GetDocumentResponse) GetDocument() *Document {
 func (x *GetDocumentResponse) GetForms() []*Document {
 	if x != nil {
 		return x.Forms
+	}
+	return nil
+}
+
+func (x *GetDocumentResponse) GetOtherForms() []*Document {
+	if x != nil {
+		return x.OtherForms
 	}
 	return nil
 }
@@ -1212,10 +1222,12 @@ const file_waybill_v1_label_service_proto_rawDesc = "" +
 	"\blabel_id\x18\x01 \x01(\tR\alabelId\x12\x19\n" +
 	"\bpiece_no\x18\x02 \x01(\x05R\apieceNo\x12\x1d\n" +
 	"\n" +
-	"with_forms\x18\x03 \x01(\bR\twithForms\"s\n" +
+	"with_forms\x18\x03 \x01(\bR\twithForms\"\xaa\x01\n" +
 	"\x13GetDocumentResponse\x120\n" +
 	"\bdocument\x18\x01 \x01(\v2\x14.waybill.v1.DocumentR\bdocument\x12*\n" +
-	"\x05forms\x18\x02 \x03(\v2\x14.waybill.v1.DocumentR\x05forms\"-\n" +
+	"\x05forms\x18\x02 \x03(\v2\x14.waybill.v1.DocumentR\x05forms\x125\n" +
+	"\vother_forms\x18\x03 \x03(\v2\x14.waybill.v1.DocumentR\n" +
+	"otherForms\"-\n" +
 	"\x10VoidLabelRequest\x12\x19\n" +
 	"\blabel_id\x18\x01 \x01(\tR\alabelId\"<\n" +
 	"\x11VoidLabelResponse\x12'\n" +
@@ -1290,28 +1302,29 @@ var file_waybill_v1_label_service_proto_depIdxs = []int32{
 	20, // 13: waybill.v1.GetLabelResponse.label:type_name -> waybill.v1.Label
 	24, // 14: waybill.v1.GetDocumentResponse.document:type_name -> waybill.v1.Document
 	24, // 15: waybill.v1.GetDocumentResponse.forms:type_name -> waybill.v1.Document
-	20, // 16: waybill.v1.VoidLabelResponse.label:type_name -> waybill.v1.Label
-	0,  // 17: waybill.v1.LabelService.CreateLabel:input_type -> waybill.v1.CreateLabelRequest
-	2,  // 18: waybill.v1.LabelService.BatchCreateLabels:input_type -> waybill.v1.BatchCreateLabelsRequest
-	7,  // 19: waybill.v1.LabelService.GetIntent:input_type -> waybill.v1.GetIntentRequest
-	9,  // 20: waybill.v1.LabelService.GetOrder:input_type -> waybill.v1.GetOrderRequest
-	11, // 21: waybill.v1.LabelService.CancelIntent:input_type -> waybill.v1.CancelIntentRequest
-	13, // 22: waybill.v1.LabelService.GetLabel:input_type -> waybill.v1.GetLabelRequest
-	15, // 23: waybill.v1.LabelService.GetDocument:input_type -> waybill.v1.GetDocumentRequest
-	17, // 24: waybill.v1.LabelService.VoidLabel:input_type -> waybill.v1.VoidLabelRequest
-	1,  // 25: waybill.v1.LabelService.CreateLabel:output_type -> waybill.v1.CreateLabelResponse
-	4,  // 26: waybill.v1.LabelService.BatchCreateLabels:output_type -> waybill.v1.BatchCreateLabelsResponse
-	8,  // 27: waybill.v1.LabelService.GetIntent:output_type -> waybill.v1.GetIntentResponse
-	10, // 28: waybill.v1.LabelService.GetOrder:output_type -> waybill.v1.GetOrderResponse
-	12, // 29: waybill.v1.LabelService.CancelIntent:output_type -> waybill.v1.CancelIntentResponse
-	14, // 30: waybill.v1.LabelService.GetLabel:output_type -> waybill.v1.GetLabelResponse
-	16, // 31: waybill.v1.LabelService.GetDocument:output_type -> waybill.v1.GetDocumentResponse
-	18, // 32: waybill.v1.LabelService.VoidLabel:output_type -> waybill.v1.VoidLabelResponse
-	25, // [25:33] is the sub-list for method output_type
-	17, // [17:25] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	24, // 16: waybill.v1.GetDocumentResponse.other_forms:type_name -> waybill.v1.Document
+	20, // 17: waybill.v1.VoidLabelResponse.label:type_name -> waybill.v1.Label
+	0,  // 18: waybill.v1.LabelService.CreateLabel:input_type -> waybill.v1.CreateLabelRequest
+	2,  // 19: waybill.v1.LabelService.BatchCreateLabels:input_type -> waybill.v1.BatchCreateLabelsRequest
+	7,  // 20: waybill.v1.LabelService.GetIntent:input_type -> waybill.v1.GetIntentRequest
+	9,  // 21: waybill.v1.LabelService.GetOrder:input_type -> waybill.v1.GetOrderRequest
+	11, // 22: waybill.v1.LabelService.CancelIntent:input_type -> waybill.v1.CancelIntentRequest
+	13, // 23: waybill.v1.LabelService.GetLabel:input_type -> waybill.v1.GetLabelRequest
+	15, // 24: waybill.v1.LabelService.GetDocument:input_type -> waybill.v1.GetDocumentRequest
+	17, // 25: waybill.v1.LabelService.VoidLabel:input_type -> waybill.v1.VoidLabelRequest
+	1,  // 26: waybill.v1.LabelService.CreateLabel:output_type -> waybill.v1.CreateLabelResponse
+	4,  // 27: waybill.v1.LabelService.BatchCreateLabels:output_type -> waybill.v1.BatchCreateLabelsResponse
+	8,  // 28: waybill.v1.LabelService.GetIntent:output_type -> waybill.v1.GetIntentResponse
+	10, // 29: waybill.v1.LabelService.GetOrder:output_type -> waybill.v1.GetOrderResponse
+	12, // 30: waybill.v1.LabelService.CancelIntent:output_type -> waybill.v1.CancelIntentResponse
+	14, // 31: waybill.v1.LabelService.GetLabel:output_type -> waybill.v1.GetLabelResponse
+	16, // 32: waybill.v1.LabelService.GetDocument:output_type -> waybill.v1.GetDocumentResponse
+	18, // 33: waybill.v1.LabelService.VoidLabel:output_type -> waybill.v1.VoidLabelResponse
+	26, // [26:34] is the sub-list for method output_type
+	18, // [18:26] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_waybill_v1_label_service_proto_init() }
