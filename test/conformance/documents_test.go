@@ -161,7 +161,8 @@ func TestAMalformedExtraDocumentDoesNotFailAPurchase(t *testing.T) {
 	var thin bytes.Buffer // One pixel wide, and all ink.
 	require.NoError(t, gif.Encode(&thin, image.NewGray(image.Rect(0, 0, 1, 5)), nil))
 	values := []any{
-		nil, 7, true, "", "not base64", encoded("GIF89a"), encoded(pngHeader), encoded(thin.String()), []any{nil, 7, "x"},
+		nil, 7, true, "", "not base64", encoded("GIF89a"), encoded(pngHeader), encoded(thin.String()),
+		[]any{nil, 7, "x"},
 		map[string]any{"href": 7, "Image": 7, "contentType": 7, "copiesToPrint": "many", "encodedLabel": 7, "category": 7, "url": 7, "form_url": 7},
 	}
 	for kind, fields := range map[string][]string{
