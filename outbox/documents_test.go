@@ -108,7 +108,7 @@ func TestForms(t *testing.T) {
 			require.NoError(t, fetchOnce(t, fetcher, id))
 			forms, err := b.box.Forms(t.Context(), s.CallerID, id)
 			require.NoError(t, err)
-			require.Equal(t, []document.File{{LabelID: id, No: 1, Kind: form.Kind, Format: carrier.PDF}}, forms)
+			require.Equal(t, []document.File{{LabelID: id, No: 1, Kind: form.Kind, Format: carrier.PDF, Copies: 1}}, forms)
 			doc, err := b.box.Form(t.Context(), s.CallerID, id, 1)
 			require.NoError(t, err)
 			require.Equal(t, invoiceForm().Document, doc)
