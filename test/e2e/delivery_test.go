@@ -6,7 +6,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier"
 	"waybill/carrier/sim/simserver"
 	waybill "waybill/client"
 )
@@ -20,9 +19,9 @@ func TestParcelsAreFollowedToTheDoor(t *testing.T) {
 	client, labels := buyThree(s, "ground", "")
 	ctx := t.Context()
 	delivered, onForm, unused := labels[0], labels[1], labels[2]
-	require.NoError(t, c.sim.Track(delivered.TrackingNo, carrier.EventInTransit))
-	require.NoError(t, c.sim.Track(delivered.TrackingNo, carrier.EventDelivered))
-	require.NoError(t, c.sim.Track(onForm.TrackingNo, carrier.EventAcceptancePending))
+	require.NoError(t, c.sim.Track(delivered.TrackingNo, "in_transit"))
+	require.NoError(t, c.sim.Track(delivered.TrackingNo, "delivered"))
+	require.NoError(t, c.sim.Track(onForm.TrackingNo, "acceptance_pending"))
 	s.awaitCount(3, `SELECT count(*) FROM label_tracking`)
 	_, err := s.db.Exec(ctx, `UPDATE label_tracking SET ships_at = now() - interval '4 days'`)
 	require.NoError(t, err)

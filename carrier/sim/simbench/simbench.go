@@ -109,7 +109,9 @@ func handover(t *testing.T, server *simserver.Server) carriertest.Handover {
 		FailTracking: func(f carriertest.Fault) { set(simserver.Faults{TrackRules: once(f)}) },
 		LoseParcels:  func() { set(simserver.Faults{TrackMiss: 1}) },
 		Scan:         func(trackingNo string) { require.NoError(t, server.Scan(trackingNo)) },
-		Track:        func(trackingNo string, kind carrier.EventKind) { require.NoError(t, server.Track(trackingNo, kind)) },
+		Track: func(trackingNo string, kind carrier.EventKind) {
+			require.NoError(t, server.Track(trackingNo, string(kind)))
+		},
 		Manifested: func() (numbers []string) {
 			for _, form := range server.Manifests() {
 				numbers = append(numbers, form.TrackingNos...)

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"waybill/carrier"
+	"waybill/carrier/sim/simserver/internal/ledger"
 	"waybill/carrier/sim/simserver/internal/wire"
 )
 
@@ -58,8 +58,8 @@ func (s *Server) showManifests(w http.ResponseWriter, _ *http.Request) {
 
 func (s *Server) addScans(w http.ResponseWriter, r *http.Request) {
 	var body struct {
-		TrackingNos []string          `json:"tracking_nos"`
-		Kind        carrier.EventKind `json:"kind"`
+		TrackingNos []string         `json:"tracking_nos"`
+		Kind        ledger.EventKind `json:"kind"`
 	}
 	err := json.UnmarshalRead(http.MaxBytesReader(w, r.Body, wire.MaxBody), &body, json.RejectUnknownMembers(true))
 	if err == nil {

@@ -12,7 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
-	"waybill/carrier"
 	"waybill/carrier/sim/simserver"
 )
 
@@ -47,7 +46,7 @@ func TestPiecesManifestsAndScansSurviveARestart(t *testing.T) {
 	require.Equal(t, http.StatusNoContent, post("/_sim/scans", `{"tracking_nos": ["`+numbers[1]+`"]}`).Code)
 	require.Equal(t, http.StatusNoContent, post("/_sim/scans", `{"tracking_nos": ["`+numbers[0]+`"], "kind": "acceptance_pending"}`).Code)
 	require.Equal(t, http.StatusBadRequest, post("/_sim/scans", `{"tracking_nos": ["`+numbers[0]+`"], "kind": "label_created"}`).Code)
-	require.NoError(t, s.Track(numbers[1], carrier.EventDelivered))
+	require.NoError(t, s.Track(numbers[1], "delivered"))
 	require.NoError(t, s.Scan(numbers[1]), "a second scan is ignored")
 
 	require.NoError(t, s.Close())

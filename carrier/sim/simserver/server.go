@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"strings"
 
-	"waybill/carrier"
 	"waybill/carrier/sim/simserver/internal/core"
 	"waybill/carrier/sim/simserver/internal/dialect/easypost"
 	"waybill/carrier/sim/simserver/internal/dialect/easyship"
@@ -22,6 +21,7 @@ import (
 	"waybill/carrier/sim/simserver/internal/dialect/ups"
 	"waybill/carrier/sim/simserver/internal/dialect/usps"
 	"waybill/carrier/sim/simserver/internal/invoice"
+	"waybill/carrier/sim/simserver/internal/ledger"
 	"waybill/carrier/sim/simserver/internal/requestlog"
 )
 
@@ -75,9 +75,9 @@ func (s *Server) Manifests() []Manifest { return s.carrier.Handovers.Manifests()
 func (s *Server) Scan(trackingNos ...string) error { return s.carrier.AddEvents("", trackingNos...) }
 
 // Track appends an event to a parcel's history at the current time, as POST /_sim/scans does with a kind. The kind is
-// a physical one, [carrier.EventException] or [carrier.EventAcceptancePending]. UPS and FedEx do not have the last.
-func (s *Server) Track(trackingNo string, kind carrier.EventKind) error {
-	return s.carrier.AddEvents(kind, trackingNo)
+// a physical one, "exception" or "acceptance_pending". UPS and FedEx do not have the last.
+func (s *Server) Track(trackingNo string, kind string) error {
+	return s.carrier.AddEvents(ledger.EventKind(kind), trackingNo)
 }
 
 // SetFaults replaces the faults, as PUT /_sim/faults does. An empty mode keeps the current one.

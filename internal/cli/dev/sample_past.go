@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-
-	"waybill/carrier"
 )
 
 // The sample cannot wait for days to pass. It buys these labels now, and then moves their records into the past.
@@ -82,27 +80,26 @@ func (s *sample) follow(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	event := func(hours time.Duration, kind carrier.EventKind, code, description, location string) carrier.Event {
-		return carrier.Event{Kind: kind, At: bought.Add(hours * time.Hour).UTC(), Code: code, Description: description, Location: location}
+	event := func(hours time.Duration, kind, code, description, location string) fields {
+		return fields{"kind": kind, "at": bought.Add(hours * time.Hour).UTC(), "code": code, "description": description, "location": location}
 	}
-	accepted := []carrier.Event{
-		event(0, carrier.EventLabelCreated, "GX", "Shipping Label Created", ""),
-		event(7, carrier.EventInTransit, "03", "USPS picked up item", "RENO, NV"),
-	}
-	out := event(115, carrier.EventOutForDelivery, "OF", "Out for Delivery", "PORTLAND, OR")
-	for i, later := range [][]carrier.Event{
-		{out, event(120, carrier.EventDelivered, "01", "Delivered, In/At Mailbox", "PORTLAND, OR")},
-		{out, event(120, carrier.EventDeliveryFailed, "02", "Notice Left", "PORTLAND, OR")},
-		nil,
+	accepted := []fields{event(0, "label_created", "GX", "Shipping Label Created", ""), event(7, "in_transit", "03", "USPS picked up item", "RENO, NV")}
+	out := event(115, "out_for_delivery", "OF", "Out for Delivery", "PORTLAND, OR")
+	for i, parcel := range []struct {
+		status string
+		later  []fields
+	}{
+		{"delivered", []fields{out, event(120, "delivered", "01", "Delivered, In/At Mailbox", "PORTLAND, OR")}},
+		{"exception", []fields{out, event(120, "delivery_failed", "02", "Notice Left", "PORTLAND, OR")}},
+		{"in_transit", nil},
 	} {
-		h := carrier.History{Events: slices.Concat(accepted, later)}
 		if _, err := s.db.Exec(ctx, `
 			INSERT INTO label_tracking (
 				label_id, carrier, caller_id, ship_date, ships_at, bought_at, state, checked_at, scanned_at, scan_recorded_at, rank, histories, status, stalled
 			)
 			SELECT label_id, carrier, caller_id, bought_at::date, bought_at, bought_at, 'scanned', now() - interval '2 hours', $2, $2, 4, $3, $4, $5
 			FROM labels WHERE carrier = 'usps' AND tracking_no = $1`,
-			labels[i].TrackingNo, h.Scan().At, []carrier.History{h}, h.Status(), later == nil); err != nil {
+			labels[i].TrackingNo, accepted[1]["at"], []fields{{"events": slices.Concat(accepted, parcel.later)}}, parcel.status, parcel.later == nil); err != nil {
 			return fmt.Errorf("storing a parcel's history: %w", err)
 		}
 	}

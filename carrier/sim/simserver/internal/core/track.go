@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"waybill/carrier"
 	"waybill/carrier/sim/simserver/internal/ledger"
 	"waybill/carrier/sim/simserver/internal/requestlog"
 )
@@ -35,15 +34,15 @@ func (p Parcel) ScannedAt() time.Time {
 
 // Events returns the label's creation and the events that were added, oldest first. It includes the void and the
 // scan of each form only if their kinds are listed in also, because not every carrier reports them.
-func (p Parcel) Events(also ...carrier.EventKind) []ledger.Event {
-	events := []ledger.Event{{Kind: carrier.EventLabelCreated, At: p.At}}
-	if slices.Contains(also, carrier.EventAcceptancePending) {
+func (p Parcel) Events(also ...ledger.EventKind) []ledger.Event {
+	events := []ledger.Event{{Kind: ledger.EventLabelCreated, At: p.At}}
+	if slices.Contains(also, ledger.EventAcceptancePending) {
 		for _, form := range p.Forms {
-			events = append(events, ledger.Event{Kind: carrier.EventAcceptancePending, At: form.At})
+			events = append(events, ledger.Event{Kind: ledger.EventAcceptancePending, At: form.At})
 		}
 	}
-	if slices.Contains(also, carrier.EventLabelVoided) && p.Voided {
-		events = append(events, ledger.Event{Kind: carrier.EventLabelVoided, At: p.VoidedAt})
+	if slices.Contains(also, ledger.EventLabelVoided) && p.Voided {
+		events = append(events, ledger.Event{Kind: ledger.EventLabelVoided, At: p.VoidedAt})
 	}
 	events = append(events, p.added...)
 	slices.SortStableFunc(events, func(a, b ledger.Event) int { return a.At.Compare(b.At) })
@@ -52,7 +51,7 @@ func (p Parcel) Events(also ...carrier.EventKind) []ledger.Event {
 
 // Place returns the address at which an event takes place: the recipient's for a delivery, and otherwise the sender's.
 func (p Parcel) Place(e ledger.Event) *ledger.Address {
-	if slices.Contains([]carrier.EventKind{carrier.EventOutForDelivery, carrier.EventDeliveryFailed, carrier.EventDelivered}, e.Kind) {
+	if slices.Contains([]ledger.EventKind{ledger.EventOutForDelivery, ledger.EventDeliveryFailed, ledger.EventDelivered}, e.Kind) {
 		return p.Order.ShipTo
 	}
 	return p.Order.ShipFrom
@@ -60,7 +59,7 @@ func (p Parcel) Place(e ledger.Event) *ledger.Address {
 
 // Signer returns the recipient's name for a delivery, and otherwise "". Real carriers send it, and clients must not store it.
 func (p Parcel) Signer(e ledger.Event) string {
-	if e.Kind == carrier.EventDelivered {
+	if e.Kind == ledger.EventDelivered {
 		return p.Order.ShipTo.Name
 	}
 	return ""
@@ -70,7 +69,7 @@ func (p Parcel) Signer(e ledger.Event) string {
 // estimate before that event, or after a delivery or return.
 func (p Parcel) Expected() (at time.Time, ok bool) {
 	ended := slices.ContainsFunc(p.added, func(e ledger.Event) bool {
-		return e.Kind == carrier.EventDelivered || e.Kind == carrier.EventReturned
+		return e.Kind == ledger.EventDelivered || e.Kind == ledger.EventReturned
 	})
 	return p.ScannedAt().AddDate(0, 0, 3), !p.ScannedAt().IsZero() && !ended
 }
@@ -111,14 +110,14 @@ func (c *Carrier) Track(w http.ResponseWriter, r *http.Request, d Dialect, track
 }
 
 // addableKinds are the events that do not follow from a purchase or a void.
-var addableKinds = []carrier.EventKind{
-	carrier.EventAcceptancePending, carrier.EventInTransit, carrier.EventOutForDelivery, carrier.EventDeliveryFailed,
-	carrier.EventDelivered, carrier.EventException, carrier.EventReturned,
+var addableKinds = []ledger.EventKind{
+	ledger.EventAcceptancePending, ledger.EventInTransit, ledger.EventOutForDelivery, ledger.EventDeliveryFailed,
+	ledger.EventDelivered, ledger.EventException, ledger.EventReturned,
 }
 
 // AddEvents appends an event to the history of each parcel, even a voided one. If it returns an error, it has added none.
 // An empty kind is the first physical scan: it adds nothing to a parcel that already has a physical event.
-func (c *Carrier) AddEvents(kind carrier.EventKind, trackingNos ...string) error {
+func (c *Carrier) AddEvents(kind ledger.EventKind, trackingNos ...string) error {
 	if kind != "" && !slices.Contains(addableKinds, kind) {
 		return fmt.Errorf("event kind %q is not one of %q", kind, addableKinds)
 	}
@@ -126,13 +125,13 @@ func (c *Carrier) AddEvents(kind carrier.EventKind, trackingNos ...string) error
 		switch charge, found := c.Ledger.ByTracking(no); {
 		case !found:
 			return fmt.Errorf("tracking number %q is not in the ledger", no)
-		case kind == carrier.EventAcceptancePending && (charge.Dialect == "ups" || charge.Dialect == "fedex"):
+		case kind == ledger.EventAcceptancePending && (charge.Dialect == "ups" || charge.Dialect == "fedex"):
 			return fmt.Errorf("tracking number %q belongs to %s, which has no %s event", no, charge.Dialect, kind)
 		}
 	}
 	for _, no := range trackingNos {
 		if kind != "" || (Parcel{added: c.Handovers.EventsOf(no)}).ScannedAt().IsZero() {
-			c.Handovers.AddEvent(ledger.Event{TrackingNo: no, Kind: cmp.Or(kind, carrier.EventInTransit), At: c.Now().UTC()})
+			c.Handovers.AddEvent(ledger.Event{TrackingNo: no, Kind: cmp.Or(kind, ledger.EventInTransit), At: c.Now().UTC()})
 		}
 	}
 	return nil

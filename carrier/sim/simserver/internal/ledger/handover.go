@@ -6,8 +6,6 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	"waybill/carrier"
 )
 
 // Manifest is one end-of-day form.
@@ -31,8 +29,8 @@ type Event struct {
 	TrackingNo string `json:"tracking_no"`
 
 	// Kind is empty in older files, which hold only the first physical scan.
-	Kind carrier.EventKind `json:"kind,omitzero"`
-	At   time.Time         `json:"at"`
+	Kind EventKind `json:"kind,omitzero"`
+	At   time.Time `json:"at"`
 }
 
 // The sections of [Prepared] that hold handovers. No dialect has such a name.
@@ -56,7 +54,7 @@ func OpenHandovers(store *Prepared) *Handovers {
 	h := &Handovers{store: store, byParcel: map[string][]int{}, events: map[string][]Event{}}
 	Restore(store, manifestSection, h.index)
 	Restore(store, scanSection, func(e Event) {
-		e.Kind = cmp.Or(e.Kind, carrier.EventInTransit)
+		e.Kind = cmp.Or(e.Kind, EventInTransit)
 		h.events[e.TrackingNo] = append(h.events[e.TrackingNo], e)
 	})
 	return h

@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
 
-	"waybill/carrier"
 	"waybill/carrier/sim/simserver/internal/wire"
 )
 
@@ -22,6 +21,6 @@ func TestAScanWithoutAKindIsPhysical(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, store.Close()) })
 
-	want := Event{TrackingNo: "T1", Kind: carrier.EventInTransit, At: time.Date(2026, 3, 2, 10, 0, 0, 0, time.UTC)}
+	want := Event{TrackingNo: "T1", Kind: EventInTransit, At: time.Date(2026, 3, 2, 10, 0, 0, 0, time.UTC)}
 	require.Equal(t, []Event{want}, OpenHandovers(store).EventsOf("T1"))
 }

@@ -3,21 +3,21 @@ package easypost
 import (
 	"net/http"
 
-	"waybill/carrier"
 	"waybill/carrier/sim/simserver/internal/core"
+	"waybill/carrier/sim/simserver/internal/ledger"
 	"waybill/carrier/sim/simserver/internal/wire"
 )
 
 // trackerStatuses gives the status and status detail of each kind of event.
-var trackerStatuses = map[carrier.EventKind]struct{ status, detail string }{
-	carrier.EventLabelCreated:      {"pre_transit", "label_created"},
-	carrier.EventAcceptancePending: {"in_transit", "status_update"},
-	carrier.EventInTransit:         {"in_transit", "received_at_origin_facility"},
-	carrier.EventOutForDelivery:    {"out_for_delivery", "out_for_delivery"},
-	carrier.EventDeliveryFailed:    {"in_transit", "delivery_exception"},
-	carrier.EventDelivered:         {"delivered", "arrived_at_destination"},
-	carrier.EventException:         {"failure", "weather_delay"},
-	carrier.EventReturned:          {"return_to_sender", "return"},
+var trackerStatuses = map[ledger.EventKind]struct{ status, detail string }{
+	ledger.EventLabelCreated:      {"pre_transit", "label_created"},
+	ledger.EventAcceptancePending: {"in_transit", "status_update"},
+	ledger.EventInTransit:         {"in_transit", "received_at_origin_facility"},
+	ledger.EventOutForDelivery:    {"out_for_delivery", "out_for_delivery"},
+	ledger.EventDeliveryFailed:    {"in_transit", "delivery_exception"},
+	ledger.EventDelivered:         {"delivered", "arrived_at_destination"},
+	ledger.EventException:         {"failure", "weather_delay"},
+	ledger.EventReturned:          {"return_to_sender", "return"},
 }
 
 // trackers returns the trackers that exist. The scan of a form shows as a movement.
@@ -43,7 +43,7 @@ func (s *server) trackers(w http.ResponseWriter, r *http.Request) {
 func newTracker(p core.Parcel) wire.Object {
 	tracker := wire.Object{"object": "Tracker", "tracking_code": p.TrackingNo, "signed_by": nil, "est_delivery_date": nil}
 	var details []wire.Object
-	for _, e := range p.Events(carrier.EventAcceptancePending) {
+	for _, e := range p.Events(ledger.EventAcceptancePending) {
 		state, relayed, place := trackerStatuses[e.Kind], core.USPSEvents[e.Kind], p.Place(e)
 		details = append(details, wire.Object{
 			"object": "TrackingDetail", "status": state.status, "status_detail": state.detail, "datetime": e.At,

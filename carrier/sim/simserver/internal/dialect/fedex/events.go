@@ -4,28 +4,28 @@ import (
 	"slices"
 	"time"
 
-	"waybill/carrier"
 	"waybill/carrier/sim/simserver/internal/core"
+	"waybill/carrier/sim/simserver/internal/ledger"
 	"waybill/carrier/sim/simserver/internal/wire"
 )
 
 // scanEvents gives the type, derived status, description and exception of each kind of event.
-var scanEvents = map[carrier.EventKind]struct{ eventType, derived, text, exceptionCode, exception string }{
-	carrier.EventLabelCreated:   {"OC", "IN", "Shipment information sent to FedEx", "", ""},
-	carrier.EventLabelVoided:    {"CA", "CA", "Shipment cancelled by sender", "", ""},
-	carrier.EventInTransit:      {"PU", "PU", "Picked up", "", ""},
-	carrier.EventOutForDelivery: {"OD", "IT", "On FedEx vehicle for delivery", "", ""},
-	carrier.EventDeliveryFailed: {"DE", "DE", "Delivery exception", "08", "Customer not available or business closed"},
-	carrier.EventDelivered:      {"DL", "DL", "Delivered", "", ""},
-	carrier.EventException:      {"DY", "DY", "Delay", "A52", "Package delayed"},
-	carrier.EventReturned:       {"RS", "RS", "Returning package to shipper", "", ""},
+var scanEvents = map[ledger.EventKind]struct{ eventType, derived, text, exceptionCode, exception string }{
+	ledger.EventLabelCreated:   {"OC", "IN", "Shipment information sent to FedEx", "", ""},
+	ledger.EventLabelVoided:    {"CA", "CA", "Shipment cancelled by sender", "", ""},
+	ledger.EventInTransit:      {"PU", "PU", "Picked up", "", ""},
+	ledger.EventOutForDelivery: {"OD", "IT", "On FedEx vehicle for delivery", "", ""},
+	ledger.EventDeliveryFailed: {"DE", "DE", "Delivery exception", "08", "Customer not available or business closed"},
+	ledger.EventDelivered:      {"DL", "DL", "Delivered", "", ""},
+	ledger.EventException:      {"DY", "DY", "Delay", "A52", "Package delayed"},
+	ledger.EventReturned:       {"RS", "RS", "Returning package to shipper", "", ""},
 }
 
 // addHistory adds a package's latest status and delivery details to its row. If scans is true, it also adds the
 // events, latest first.
 func addHistory(row wire.Object, p core.Parcel, scans bool) {
 	var events []wire.Object
-	for _, e := range p.Events(carrier.EventLabelVoided) {
+	for _, e := range p.Events(ledger.EventLabelVoided) {
 		scan, place := scanEvents[e.Kind], p.Place(e)
 		events = slices.Insert(events, 0, wire.Object{
 			"eventType": scan.eventType, "derivedStatusCode": scan.derived, "eventDescription": scan.text, "date": e.At.Format(time.RFC3339),

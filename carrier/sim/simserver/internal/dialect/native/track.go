@@ -3,8 +3,8 @@ package native
 import (
 	"net/http"
 
-	"waybill/carrier"
 	"waybill/carrier/sim/simserver/internal/core"
+	"waybill/carrier/sim/simserver/internal/ledger"
 	"waybill/carrier/sim/simserver/internal/wire"
 )
 
@@ -46,13 +46,13 @@ func trackedParcel(p core.Parcel) wire.Object {
 	return result
 }
 
-var eventTexts = map[carrier.EventKind]string{
-	carrier.EventLabelCreated:      "Label created",
-	carrier.EventAcceptancePending: "Manifest scanned, acceptance pending",
-	carrier.EventInTransit:         "In transit",
-	carrier.EventOutForDelivery:    "Out for delivery",
-	carrier.EventDeliveryFailed:    "Delivery attempted",
-	carrier.EventDelivered:         "Delivered",
-	carrier.EventException:         "Delayed",
-	carrier.EventReturned:          "Returned to sender",
+var eventTexts = map[ledger.EventKind]string{
+	ledger.EventLabelCreated:      "Label created",
+	ledger.EventAcceptancePending: "Manifest scanned, acceptance pending",
+	ledger.EventInTransit:         "In transit",
+	ledger.EventOutForDelivery:    "Out for delivery",
+	ledger.EventDeliveryFailed:    "Delivery attempted",
+	ledger.EventDelivered:         "Delivered",
+	ledger.EventException:         "Delayed",
+	ledger.EventReturned:          "Returned to sender",
 }

@@ -3,21 +3,21 @@ package shipengine
 import (
 	"net/http"
 
-	"waybill/carrier"
 	"waybill/carrier/sim/simserver/internal/core"
+	"waybill/carrier/sim/simserver/internal/ledger"
 	"waybill/carrier/sim/simserver/internal/wire"
 )
 
 // trackingStatuses gives the status code and detail code of each kind of event. The scan of a form is an acceptance.
-var trackingStatuses = map[carrier.EventKind]struct{ code, detail string }{
-	carrier.EventLabelCreated:      {"NY", "SHIPMENT_CREATED"},
-	carrier.EventAcceptancePending: {"AC", "RECEIVED_BY_CARRIER"},
-	carrier.EventInTransit:         {"IT", "IN_TRANSIT"},
-	carrier.EventOutForDelivery:    {"IT", "OUT_FOR_DELIVERY"},
-	carrier.EventDeliveryFailed:    {"AT", "ATTEMPTED_DELIVERY"},
-	carrier.EventDelivered:         {"DE", "DELIVERED"},
-	carrier.EventException:         {"EX", "DELAYED_NOT_CARRIER"},
-	carrier.EventReturned:          {"EX", "RETURN_TO_SENDER"},
+var trackingStatuses = map[ledger.EventKind]struct{ code, detail string }{
+	ledger.EventLabelCreated:      {"NY", "SHIPMENT_CREATED"},
+	ledger.EventAcceptancePending: {"AC", "RECEIVED_BY_CARRIER"},
+	ledger.EventInTransit:         {"IT", "IN_TRANSIT"},
+	ledger.EventOutForDelivery:    {"IT", "OUT_FOR_DELIVERY"},
+	ledger.EventDeliveryFailed:    {"AT", "ATTEMPTED_DELIVERY"},
+	ledger.EventDelivered:         {"DE", "DELIVERED"},
+	ledger.EventException:         {"EX", "DELAYED_NOT_CARRIER"},
+	ledger.EventReturned:          {"EX", "RETURN_TO_SENDER"},
 }
 
 // trackLabel serves /labels/{label}/track, whose literal pattern would conflict with that of external ids.
@@ -51,7 +51,7 @@ func (s *server) track(w http.ResponseWriter, r *http.Request, number string) {
 	}
 	log := wire.Object{"tracking_number": number}
 	var events []wire.Object
-	for _, e := range p.Events(carrier.EventAcceptancePending) {
+	for _, e := range p.Events(ledger.EventAcceptancePending) {
 		status, relayed, place := trackingStatuses[e.Kind], core.USPSEvents[e.Kind], p.Place(e)
 		event := wire.Object{
 			"status_code": status.code, "status_detail_code": status.detail, "occurred_at": e.At, "event_code": relayed.Code,

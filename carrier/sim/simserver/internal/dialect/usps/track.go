@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
-	"waybill/carrier"
 	"waybill/carrier/sim/simserver/internal/core"
+	"waybill/carrier/sim/simserver/internal/ledger"
 	"waybill/carrier/sim/simserver/internal/wire"
 )
 
@@ -58,7 +58,7 @@ func (s *server) track(w http.ResponseWriter, r *http.Request) {
 
 // eventsOf returns a parcel's events, latest first.
 func eventsOf(p core.Parcel) (events []wire.Object) {
-	for _, e := range slices.Backward(p.Events(carrier.EventAcceptancePending)) {
+	for _, e := range slices.Backward(p.Events(ledger.EventAcceptancePending)) {
 		event, place := core.USPSEvents[e.Kind], p.Place(e)
 		events = append(events, wire.Object{
 			"eventCode": event.Code, "eventType": event.Text, "GMTTimestamp": e.At.UTC().Format(time.RFC3339),
