@@ -126,6 +126,9 @@ func TestMembers(t *testing.T) {
 		"ManifestPage":      manifestPage{},
 		"ManifestGroup":     ManifestGroup{},
 		"ManifestGroupList": ManifestGroups{},
+		"Tracking":          Tracking{},
+		"TrackedPiece":      TrackedPiece{},
+		"TrackingEvent":     TrackingEvent{},
 		"Scan":              Scan{},
 		"UnusedLabel":       UnusedLabel{},
 		"UnusedTotal":       UnusedTotal{},
@@ -274,7 +277,7 @@ func TestFilters(t *testing.T) {
 	for name, send := range map[string]func(*Client) error{
 		"/v1/labels": func(c *Client) error {
 			return first(c.Labels(t.Context(), LabelFilter{
-				OrderID: 1, Shop: "eu", VoidState: Voided, Carrier: "sim", TrackingNo: "1Z", BoughtFrom: now, BoughtBefore: now, PageSize: 7,
+				OrderID: 1, Shop: "eu", VoidState: Voided, Carrier: "sim", TrackingNo: "1Z", DeliveryStatus: DeliveryDelivered, BoughtFrom: now, BoughtBefore: now, PageSize: 7,
 			}))
 		},
 		"/v1/intents": func(c *Client) error {

@@ -90,7 +90,7 @@ type Capabilities struct {
 	TrackingEnabled bool `json:"tracking_enabled"`
 
 	// TracksDelivery is true if its parcels are followed to their delivery.
-	TracksDelivery bool `json:"tracks_delivery"`
+	TracksDelivery bool `json:"tracks_delivery,omitzero"`
 
 	// RatesByPostalCode is true if the account quotes without full addresses.
 	RatesByPostalCode bool `json:"rates_by_postal_code,omitzero"`

@@ -25,7 +25,7 @@ func TestReferenceExamples(t *testing.T) {
 	c := startCarrier(t, simserver.Faults{}, hooks{})
 	s := newStack(t, c, settings{lease: patientLease, timeout: patientCall, carriers: writeEntries(t, "sim",
 		fmt.Sprintf("{name: sim, kind: sim, base_url: %q, account: SIM-1, currency: USD, class: keyed, "+
-			"tracking: {daily_requests: 1000, first_check_after: 1s}}", c.url),
+			"tracking: {daily_requests: 1000, first_check_after: 1s, delivery: true}}", c.url),
 		fmt.Sprintf("{name: regional, kind: sim, base_url: %q, account: SIM-2, currency: USD, class: blind}", c.url),
 	)})
 	s.key = s.createKeyFor("fulfilment", "labels:write", "labels:read", "operator", "finance:read", "finance:write")
@@ -103,7 +103,7 @@ func (e *examples) void() {
 	require.NoError(e.t, err)
 	e.awaitCount(6, `SELECT count(*) FROM label_tracking WHERE unused`)
 	unused := e.send("listUnusedLabels")
-	e.sendAll("exportUnusedLabels", "voidLabel")
+	e.sendAll("exportUnusedLabels", "getTracking", "voidLabel")
 	e.use("LabelId", unused.Get("unused_labels.#(label.held==false).label.label_id"))
 	e.send("voidLabels")
 	e.awaitCount(2, `SELECT count(voided_at) FROM labels`)

@@ -31,7 +31,7 @@ func TestTrackingHistory(t *testing.T) {
 	v.sees("/orders", "Not moving", "Returned to sender", "Delivered")
 	page := v.sees("/orders/"+stalled, "Tracking In transit Not moving", "Other event Mar 2, 2027, 07:30 local time · ZZ", "RENO, NV")
 	require.NotContains(t, page.body, "<b>Accepted")
-	require.NotRegexp(t, "RENO|Accepted&lt;", f.signIn(caller.LabelsRead).sees("/orders/"+stalled, "Tracking In transit").body)
+	require.NotRegexp(t, "RENO|Accepted&lt;", f.signIn(caller.FinanceRead).sees("/orders/"+stalled, "Tracking In transit").body)
 }
 
 func TestUnusedLabelsThatMayTravelCannotBeSelected(t *testing.T) {
