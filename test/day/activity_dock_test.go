@@ -19,6 +19,7 @@ const (
 	heldOrder
 	voidedInBulk
 	voidedAutomatically
+	manifestedOnly // It is on the manifest, but the carrier never scans it.
 	firstShipped
 )
 
@@ -36,10 +37,14 @@ func dock(a *activity) error {
 		return err
 	}
 	today := localDate(a.day.Start) // A label for a later day could not be unused yet.
-	for _, at := range a.spread(scaled(2), 0.02, 0.45) {
+	for n, at := range a.spread(scaled(2), 0.02, 0.45) {
 		w := dockWave{activity: a, orders: a.parcelsFor(12, shop, hub), labels: map[*record.Order]record.Label{}}
 		for i, o := range w.orders {
 			o.Body.Shipment["label_format"], o.Body.ShipDate = "zpl", today
+			delete(o.Body.Shipment, "label_dpi") // A wave has one resolution.
+			if n%2 == 1 {
+				o.Body.Shipment["label_dpi"] = 300
+			}
 			if i%2 == 1 {
 				a.split(o)
 			}
@@ -135,7 +140,7 @@ func (w dockWave) handOver() error {
 	var ids []string
 	for i, o := range w.orders {
 		switch {
-		case i >= firstShipped:
+		case i >= manifestedOnly:
 			m.Due = append(m.Due, o.Intent.ID)
 		case i == cancelledOrder || i == heldOrder:
 			m.Withheld = append(m.Withheld, o.Intent.ID)
@@ -183,7 +188,7 @@ func (w dockWave) refund() error {
 				return false, err
 			}
 		}
-		for _, o := range w.orders[voidedInBulk:firstShipped] {
+		for _, o := range w.orders[voidedInBulk:manifestedOnly] {
 			var label record.Label
 			if err := w.call(w.ctx, shop, http.MethodGet, "/v1/labels/"+w.labels[o].ID, nil).decode(&label); err != nil || label.VoidState == "none" {
 				return false, err

@@ -27,7 +27,7 @@ const (
 	capped  = "capped"  // Has a daily spend limit.
 	freight = "freight" // Has neither keys nor lookups.
 	rural   = "rural"   // Has neither, and loses every response for part of the day.
-	hub     = "hub"     // Rate-limited, and tracked for unused labels.
+	hub     = "hub"     // Rate-limited, and tracked for unused labels and deliveries.
 )
 
 // account describes a carrier account. The spend limit is in cents per minute of the day.
@@ -76,6 +76,9 @@ type warehouse struct {
 	// handover is false for a release without pieces, waves, manifests and tracking.
 	handover bool
 
+	// delivery is false for a release that stops tracking at the first scan.
+	delivery bool
+
 	// mu guards day while the activities run.
 	mu  sync.Mutex
 	day *record.Day
@@ -123,6 +126,7 @@ func openWarehouse(t *testing.T, seed uint64, dir string) *warehouse {
 	require.NoError(t, err)
 	w.apiURL = "http://" + api.announced
 	w.handover = w.call(ctx, shop, http.MethodGet, "/v1/manifests", nil).status != http.StatusNotFound
+	w.delivery = w.call(ctx, shop, http.MethodGet, "/v1/labels?delivery_status=in_transit", nil).status != http.StatusBadRequest
 	require.NoError(t, w.writeCarriers()) // The workers need the tracking settings.
 	for n := range w.workers {
 		require.NoError(t, w.startWorker(ctx, n))
@@ -157,7 +161,11 @@ carriers:
 			fmt.Fprintf(&b, ", daily_spend_limit_cents: %d", limit)
 		}
 		if a.unusedAfter > 0 && w.handover {
-			fmt.Fprintf(&b, ", tracking: {daily_requests: 10000, first_check_after: 5s, unused_after: %ds, auto_void_after: %ds}", a.unusedAfter, 2*a.unusedAfter)
+			fmt.Fprintf(&b, ", tracking: {daily_requests: 10000, first_check_after: 5s, unused_after: %ds, auto_void_after: %ds", a.unusedAfter, 2*a.unusedAfter)
+			if w.delivery {
+				b.WriteString(", delivery: true")
+			}
+			b.WriteString("}")
 		}
 		b.WriteString("}\n")
 	}

@@ -101,8 +101,9 @@ func (f fixture) addChoices() {
 }
 
 // addDock prints a wave with a shipment of two boxes, hands those over, and refunds a label that is left behind.
+// Another label is on the manifest, but is never scanned.
 func (f fixture) addDock() {
-	for _, name := range []string{"boxes", "on-hold", "mislaid", "cancelled"} {
+	for _, name := range []string{"boxes", "on-hold", "mislaid", "cancelled", "unscanned"} {
 		f.sell(f.order(name, "hub"), "hub", "ground", at(1))
 	}
 	boxes, pieces := f.get("boxes"), []any{map[string]any{"weight_g": 400.0}, map[string]any{"weight_g": 500.0}}
@@ -111,13 +112,14 @@ func (f fixture) addDock() {
 	boxes.Dock.Scanned = at(5)
 	f.get("on-hold").Dock = record.Dock{Held: true, Reported: true}
 	f.get("mislaid").Dock.Reported, f.get("cancelled").Cancelled = true, true
+	f.get("unscanned").Dock.Reported, f.get("unscanned").Labels[0].ManifestID = true, "m1"
 	f.void(f.get("mislaid"))
 	f.void(f.get("cancelled"))
 
 	f.Prints = []record.Print{{Intents: []string{"mislaid", "cancelled", "boxes"}, Refused: []string{"cancelled"}, Barcodes: []string{"hub2", "hub0", "hub0b"}}}
-	f.Account("hub").Forms = []record.Form{{ID: "f1", TrackingNos: []string{"hub0", "hub0b"}}}
+	f.Account("hub").Forms = []record.Form{{ID: "f1", TrackingNos: []string{"hub0", "hub0b", "hub4"}}}
 	f.Manifests = []record.Manifest{{
-		ID: "m1", State: "created", Due: []string{"boxes"}, Withheld: []string{"on-hold", "cancelled"},
+		ID: "m1", State: "created", Due: []string{"boxes", "unscanned"}, Withheld: []string{"on-hold", "cancelled"},
 		Forms: []record.ManifestForm{{BatchNo: 1, ID: "f1"}}, Batches: []record.ManifestBatch{{Carrier: "hub"}},
 	}}
 }

@@ -121,7 +121,8 @@ func mayBeUnused(o *record.Order, s record.Sale) bool {
 	return period > 0 && (o.Dock.Scanned.IsZero() || o.Dock.Scanned.After(s.At.Add(period)))
 }
 
-// unusedRefunded expects the void of each label that was neither shipped nor held. liveAsAsked checks the others.
+// unusedRefunded expects the void of each label that was not scanned, held or manifested. An unscanned label on a
+// manifest must be reported instead. usedLabelsKept checks that the others stay live.
 func unusedRefunded(d *record.Day, r *Result) {
 	sales, refunded := d.Sales(), int64(0)
 	for _, o := range d.Orders {
@@ -129,6 +130,10 @@ func unusedRefunded(d *record.Day, r *Result) {
 			switch unused := mayBeUnused(o, s); {
 			case o.Dock.Reported && !unused:
 				r.violate("%s was reported as unused, although it was scanned at %s", o.Key(), d.Clock(o.Dock.Scanned))
+			case unused && o.Dock.Scanned.IsZero() && s.Manifested():
+				if !o.Dock.Reported {
+					r.violate("%s is on a manifest without a scan, and was never reported", o.Key())
+				}
 			case unused && o.Dock.Scanned.IsZero() && !o.Dock.Held && !s.Voided:
 				r.violate("%s was never shipped, and its %s was not refunded", o.Key(), record.Money(s.Cents))
 			case o.Dock.Reported && s.Voided:
@@ -138,4 +143,45 @@ func unusedRefunded(d *record.Day, r *Result) {
 		}
 	}
 	r.figure("%s refunded for unused labels", record.Money(refunded))
+}
+
+// usedLabelsKept looks for automatic voids of labels whose parcels may travel. Nobody but the caller who cancels an order
+// may void such a label, so the check does not rely on Waybill's own record of who asked.
+func usedLabelsKept(d *record.Day, r *Result) {
+	sales, examined := d.Sales(), map[string]int{}
+	for _, o := range d.Orders {
+		for _, s := range sales[o.Intent.Reference] {
+			sign := signOfUse(o, s)
+			if s.Account.UnusedAfterSeconds == 0 || o.Cancelled || sign == "" {
+				continue
+			}
+			r.Examined++
+			examined[sign]++
+			if s.Voided {
+				r.violate("%s was voided at %s, although it was %s", o.Key(), d.Clock(s.VoidedAt), sign)
+			}
+		}
+	}
+	r.figure("%d held, %d scanned, %d only on a manifest", examined[signHeld], examined[signScanned], examined[signManifested])
+}
+
+// The signs that a parcel may travel.
+const (
+	signHeld       = "held"
+	signScanned    = "scanned"
+	signManifested = "on a manifest"
+)
+
+// signOfUse returns what spoke against an automatic void before the label's void, if it has one, or "".
+func signOfUse(o *record.Order, s record.Sale) string {
+	switch {
+	case o.Dock.Held:
+		return signHeld
+	case !o.Dock.Scanned.IsZero() && (!s.Voided || o.Dock.Scanned.Before(s.VoidedAt)):
+		return signScanned
+	case s.Manifested():
+		return signManifested
+	default:
+		return ""
+	}
 }

@@ -67,7 +67,7 @@ func liveAsAsked(d *record.Day, r *Result) {
 		for _, s := range sales[o.Intent.Reference] {
 			if !s.Voided {
 				live++
-			} else if mayBeUnused(o, s) && !o.Dock.Held {
+			} else if mayBeUnused(o, s) && signOfUse(o, s) == "" {
 				want = 0
 			}
 		}

@@ -66,6 +66,7 @@ var promises = []struct {
 		{"a parcel is on one form at most, and its label says which", manifestedOnce},
 		{"a manifest has the labels asked for, except held and void ones", manifestedAsAsked},
 		{"unused labels are reported and refunded", unusedRefunded},
+		{"no held, manifested or scanned label is voided automatically", usedLabelsKept},
 	}},
 	{"Accounted for", []check{
 		{"approved plus accrued equals the net charges", accountedFor},

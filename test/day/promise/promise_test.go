@@ -147,6 +147,17 @@ var plants = []struct {
 	{"NotRefunded", unusedRefunded, "6.00 was not refunded", func(f fixture) { f.get("on-hold").Dock.Held = false }},
 	{"ShippedButVoided", liveAsAsked, "0 live labels instead of 1", func(f fixture) { f.void(f.get("boxes")) }},
 	{"HeldButVoided", liveAsAsked, "0 live labels instead of 1", func(f fixture) { f.void(f.get("on-hold")) }},
+	{"ManifestedButVoided", liveAsAsked, "0 live labels instead of 1", func(f fixture) { f.void(f.get("unscanned")) }},
+	{"ManifestedButUnreported", unusedRefunded, "was never reported", func(f fixture) { f.get("unscanned").Dock.Reported = false }},
+	{"VoidedWhileHeld", usedLabelsKept, "although it was held", func(f fixture) { f.void(f.get("on-hold")) }},
+	{"VoidedAfterScan", usedLabelsKept, "although it was scanned", func(f fixture) { f.get("mislaid").Dock.Scanned = at(49) }},
+	{"VoidedBeforeScan", usedLabelsKept, "", func(f fixture) { f.get("mislaid").Dock.Scanned = at(51) }},
+	{"VoidedOnManifest", usedLabelsKept, "although it was on a manifest", func(f fixture) { f.void(f.get("unscanned")) }},
+	{"VoidedBeforeManifest", usedLabelsKept, "", func(f fixture) {
+		f.void(f.get("unscanned"))
+		f.Account("hub").Forms[0].Voided = []string{"hub4"}
+	}},
+	{"CancelledOnManifest", usedLabelsKept, "", func(f fixture) { f.void(f.get("unscanned")); f.get("unscanned").Cancelled = true }},
 
 	{"BudgetUsed", reviewsWithinBudget, "", func(f fixture) { f.review("hub", 10) }},
 	{"BudgetExceeded", reviewsWithinBudget, "11 orders need review at hub", func(f fixture) { f.review("hub", 11) }},

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"slices"
 	"strings"
 	"time"
 )
@@ -55,6 +56,18 @@ type ManifestBatch struct {
 type Form struct {
 	ID          string   `json:"id"`
 	TrackingNos []string `json:"tracking_nos"`
+
+	// Voided are the parcels that were already void when the form was made.
+	Voided []string `json:"voided,omitzero"`
+}
+
+// Manifested reports whether one of the sale's parcels was put on a form while its label was live.
+func (s Sale) Manifested() bool {
+	return slices.ContainsFunc(s.Account.Forms, func(f Form) bool {
+		return slices.ContainsFunc(s.Parcels(), func(number string) bool {
+			return slices.Contains(f.TrackingNos, number) && !slices.Contains(f.Voided, number)
+		})
+	})
 }
 
 // Parcels returns the tracking numbers that a charge paid for, in order.

@@ -60,21 +60,25 @@ type Sale struct {
 	Entry
 	Account *Account
 	Voided  bool
+
+	// VoidedAt is the time of the void, if there is one.
+	VoidedAt time.Time
 }
 
 // Sales returns all carriers' charges by reference.
 func (d *Day) Sales() map[string][]Sale {
 	sales := map[string][]Sale{}
 	for _, a := range d.Accounts {
-		voided := map[string]bool{}
+		voids := map[string]time.Time{}
 		for _, e := range a.Ledger {
 			if e.Kind == Void {
-				voided[e.TrackingNo] = true
+				voids[e.TrackingNo] = e.At
 			}
 		}
 		for _, e := range a.Ledger {
 			if e.Kind == Charge {
-				sales[e.Reference] = append(sales[e.Reference], Sale{e, a, voided[e.TrackingNo]})
+				at, voided := voids[e.TrackingNo]
+				sales[e.Reference] = append(sales[e.Reference], Sale{e, a, voided, at})
 			}
 		}
 	}
