@@ -75,10 +75,12 @@ func (s *stack) subscribe() error {
 	return err
 }
 
-// downloads is what the stand-in for the caller has fetched so far.
+// downloads is what the stand-in has fetched so far as the caller, and how many tracking requests it has received as the carrier.
 type downloads struct {
 	Downloads int64
 	Last      time.Time
+
+	TrackingRequests int
 }
 
 func (s *stack) askCaller(method, body string) (d downloads, err error) {

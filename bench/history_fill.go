@@ -30,9 +30,11 @@ var clones = map[string]map[string]string{
 	},
 }
 
-// clone adds n past orders to the tables, as copies of a real row. Their numbers lie above those of all loads.
+// firstPastOrder lies above the order numbers of all loads.
+const firstPastOrder = 1_000_000_000
+
+// clone adds n past orders to the tables, as copies of a real row.
 func (s *stack) clone(n int64, age time.Duration, tables ...string) error {
-	const firstPastOrder = 1_000_000_000
 	first := firstPastOrder + s.cloned
 	s.cloned += n
 	for _, table := range tables {

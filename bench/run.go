@@ -48,6 +48,7 @@ var parts = []part{
 	{"takeover", (*run).takeover, light},
 	{"growth", (*run).growth, light},
 	{"console", (*run).console, realistic},
+	{"tracking", (*run).tracking, usps},
 	{"print", (*run).print, realistic},
 	{"grpc", (*run).grpc, light},
 	{"dispatch/wave", (*run).wave, light},

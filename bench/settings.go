@@ -28,6 +28,8 @@ type settings struct {
 	Profile  bool              `help:"Profile the programs (NAME.pprof) and Postgres' statements (statements.txt) beside their logs, for part capacity."`
 	Postgres map[string]string `placeholder:"NAME=VALUE;…" help:"Settings of the Postgres server, over those of this program."`
 	Env      map[string]string `placeholder:"NAME=VALUE;…" help:"Settings of the API and the worker, over those of this program."`
+
+	TrackLatency time.Duration `default:"250ms" help:"The carrier's time for a request of part tracking (default ${default})."`
 }
 
 // Validate is called before anything is started.

@@ -96,7 +96,7 @@ func (s *stack) startCarrier(latency, spread time.Duration) (err error) {
 		certificate = filepath.Join(s.dir, "carrier.pem")
 	}
 	s.carrier, err = s.start("bench-carrier", nil, "--latency", latency.String(), "--spread", spread.String(),
-		"--size", strconv.Itoa(s.run.workload.size), "--certificate", certificate)
+		"--size", strconv.Itoa(s.run.workload.size), "--certificate", certificate, "--track-latency", s.run.settings.TrackLatency.String())
 	if err != nil {
 		return err
 	}
@@ -107,9 +107,8 @@ func (s *stack) startCarrier(latency, spread time.Duration) (err error) {
 	}
 	_, addresses, _ := strings.Cut(strings.TrimSpace(string(line)), marker)
 	s.carrier.url, s.control, _ = strings.Cut(addresses, " ")
-	carriers := filepath.Join(s.dir, "carriers.yaml")
 	s.env = map[string]string{
-		"WAYBILL_CARRIERS":   carriers,
+		"WAYBILL_CARRIERS":   s.carriersFile(),
 		"WAYBILL_API_ADDR":   "127.0.0.1:0",
 		"WAYBILL_ADMIN_ADDR": "127.0.0.1:0",
 		// Here one caller stands for all.
@@ -119,10 +118,17 @@ func (s *stack) startCarrier(latency, spread time.Duration) (err error) {
 		"WAYBILL_WEBHOOK_NETWORKS": "127.0.0.0/8",
 	}
 	maps.Copy(s.env, s.run.settings.Env)
-	return os.WriteFile(carriers, fmt.Appendf(nil, defaultShipFrom+`
+	return s.writeCarriers(s.run.workload.account)
+}
+
+func (s *stack) carriersFile() string { return filepath.Join(s.dir, "carriers.yaml") }
+
+// writeCarriers configures the account for the programs that start from now on.
+func (s *stack) writeCarriers(account string) error {
+	return os.WriteFile(s.carriersFile(), fmt.Appendf(nil, defaultShipFrom+`
 carriers:
   - {name: sim, %s, base_url: %q, currency: USD, lookup_lag: 1s, lookup_processing: 30s}
-`, s.run.workload.account, s.carrier.url), 0o600)
+`, account, s.carrier.url), 0o600)
 }
 
 // serve starts the API and a worker, with further settings, and makes an API key.

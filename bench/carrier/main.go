@@ -24,6 +24,7 @@ func main() {
 	c := carrier{seed: maphash.MakeSeed(), caller: newCaller()}
 	flag.DurationVar(&c.latency, "latency", 0, "minimum time to buy a label")
 	flag.DurationVar(&c.spread, "spread", 0, "maximum random addition to the latency")
+	flag.DurationVar(&c.trackLatency, "track-latency", 0, "time to track a batch of parcels")
 	size := flag.Int("size", 609, "size of a document in bytes")
 	certificate := flag.String("certificate", "", "serve TLS and write the certificate to this file")
 	flag.Parse()
@@ -37,6 +38,7 @@ func main() {
 
 type carrier struct {
 	latency, spread time.Duration
+	trackLatency    time.Duration
 	seed            maphash.Seed
 	pdf, encoded    []byte
 	url             string
@@ -99,6 +101,10 @@ func (c *carrier) handle(ctx *fasthttp.RequestCtx) {
 	case path == "/labels/v3/label":
 		time.Sleep(latency)
 		c.sellUSPS(ctx)
+	case path == "/tracking/v3r2/tracking":
+		c.caller.countTrackingRequest()
+		time.Sleep(c.trackLatency)
+		trackUSPS(ctx)
 	case path == "/webhook":
 		c.caller.receive(ctx)
 	default:
