@@ -9,11 +9,18 @@ ALTER TABLE label_tracking
     ADD COLUMN status text,
     ADD COLUMN stalled boolean NOT NULL DEFAULT false,
 
-    -- A copy of the label's purchase time, by which lists are sorted.
-    ADD COLUMN bought_at timestamptz;
+    -- Copies of the sort keys of lists: the label's purchase time, and its intent's creation time and id.
+    ADD COLUMN bought_at timestamptz,
+    ADD COLUMN ordered_at timestamptz,
+    ADD COLUMN intent_id uuid;
 
--- The automatic voids that were requested on budget_day.
-ALTER TABLE tracking_accounts ADD COLUMN auto_voids integer NOT NULL DEFAULT 0;
+ALTER TABLE tracking_accounts
+    -- The automatic voids that were requested on budget_day.
+    ADD COLUMN auto_voids integer NOT NULL DEFAULT 0,
+
+    -- The settings with which the labels up to newest_id have been read.
+    ADD COLUMN delivery boolean NOT NULL DEFAULT false,
+    ADD COLUMN prepaid boolean NOT NULL DEFAULT false;
 
 -- The attempts of an automatic void that may have reached the carrier. If it is NULL, only the timeline has attempts.
 ALTER TABLE labels ADD COLUMN void_sends integer;

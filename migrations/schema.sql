@@ -138,6 +138,8 @@ CREATE TABLE public.label_tracking (
     status text,
     stalled boolean DEFAULT false NOT NULL,
     bought_at timestamp with time zone,
+    ordered_at timestamp with time zone,
+    intent_id uuid,
     CONSTRAINT label_tracking_scanned CHECK (((state = 'scanned'::text) = (scan_recorded_at IS NOT NULL))),
     CONSTRAINT label_tracking_state_check CHECK ((state = ANY (ARRAY['unchecked'::text, 'not_scanned'::text, 'unknown'::text, 'scanned'::text]))),
     CONSTRAINT label_tracking_unused CHECK (((NOT unused) OR ((state = 'not_scanned'::text) AND (refund_by IS NOT NULL))))
@@ -1108,7 +1110,9 @@ CREATE TABLE public.tracking_accounts (
     retry_at timestamp with time zone DEFAULT '1970-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
     newest_id uuid DEFAULT '00000000-0000-0000-0000-000000000000'::uuid NOT NULL,
     sweep_id uuid DEFAULT '00000000-0000-0000-0000-000000000000'::uuid NOT NULL,
-    auto_voids integer DEFAULT 0 NOT NULL
+    auto_voids integer DEFAULT 0 NOT NULL,
+    delivery boolean DEFAULT false NOT NULL,
+    prepaid boolean DEFAULT false NOT NULL
 )
 WITH (fillfactor='20');
 
@@ -1576,7 +1580,7 @@ CREATE INDEX label_tracking_deadline ON public.label_tracking USING btree (carri
 
 CREATE INDEX label_tracking_due ON public.label_tracking USING btree (carrier, rank, next_at) WHERE (next_at IS NOT NULL);
 
-CREATE INDEX label_tracking_problems ON public.label_tracking USING btree (bought_at, label_id) WHERE (stalled OR (status = ANY (ARRAY['exception'::text, 'returned'::text])));
+CREATE INDEX label_tracking_problems ON public.label_tracking USING btree (ordered_at, intent_id) WHERE (stalled OR (status = ANY (ARRAY['exception'::text, 'returned'::text])));
 
 CREATE INDEX label_tracking_report ON public.label_tracking USING btree (refund_by, label_id) WHERE unused;
 

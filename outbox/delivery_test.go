@@ -201,9 +201,12 @@ func TestDeliveryStatus(t *testing.T) {
 		b.restart(followed)
 		require.Len(t, b.run(), 1)
 		require.Equal(t, carrier.StatusInTransit, b.current(l).DeliveryStatus)
+		require.Equal(t, 1, b.count(`SELECT count(*) FROM label_tracking JOIN label_intents AS i USING (intent_id) WHERE ordered_at = i.created_at`))
+		b.exec(`UPDATE tracking_accounts SET newest_id = $1`, uuid.Max)
 		b.restart(func(s *Tracking) { s.Delivery = false })
 		require.Empty(t, b.after(oneDay))
 		require.Equal(t, []any{carrier.DeliveryStatus(""), time.Time{}}, []any{b.current(l).DeliveryStatus, b.tracking(l).NextCheckAt})
+		require.Zero(t, b.count(`SELECT count(*) FROM tracking_accounts WHERE newest_id = $1`, uuid.Max), "a change restarts the fast cursor")
 
 		_, err := b.box.NewTracker(map[string]Account{"sim": {Carrier: b.account, Tracking: Tracking{DailyRequests: 1, Delivery: true}}})
 		require.ErrorContains(t, err, "reports only the first scan")

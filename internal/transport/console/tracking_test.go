@@ -16,7 +16,8 @@ func TestTrackingHistory(t *testing.T) {
 		intent, label := v.bought(order, "TRACK"+order)
 		v.unused(label, 20)
 		v.exec(`
-			UPDATE label_tracking SET state = 'scanned', unused = false, scan_recorded_at = now(), bought_at = now(), status = $2, stalled = $3,
+			UPDATE label_tracking SET state = 'scanned', unused = false, scan_recorded_at = now(), status = $2, stalled = $3,
+				(ordered_at, intent_id) = (SELECT created_at, intent_id FROM label_intents WHERE label_id = $1),
 				histories = '[{"events": [
 					{"kind": "in_transit", "at": "2027-03-01T18:00:00Z", "code": "03", "description": "<b>Accepted</b>", "location": "RENO, NV"},
 					{"kind": "other", "at": "2027-03-02T07:30:00Z", "local": true, "code": "ZZ"}]}]'

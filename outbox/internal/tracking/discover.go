@@ -50,13 +50,18 @@ func (t *Tracker) schedule(ctx context.Context, tx pgx.Tx, a Account) (behind in
 	}
 	var newest, sweep uuid.UUID
 	var now time.Time
-	err = tx.QueryRow(ctx, `SELECT newest_id, sweep_id, now() FROM tracking_accounts WHERE carrier = $1 FOR NO KEY UPDATE SKIP LOCKED`,
-		a.id()).Scan(&newest, &sweep, &now)
+	var changed bool
+	err = tx.QueryRow(ctx, `
+		SELECT newest_id, sweep_id, now(), (delivery, prepaid) <> ($2, $3) FROM tracking_accounts WHERE carrier = $1
+		FOR NO KEY UPDATE SKIP LOCKED`, a.id(), a.Delivery, a.Prepaid).Scan(&newest, &sweep, &now, &changed)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return 0, nil // Another worker has the account.
 	}
 	if err != nil {
 		return 0, err
+	}
+	if changed { // The sweep would apply the new settings too, but only the first cursor catches up quickly.
+		newest = uuid.Nil
 	}
 	oldest := idAt(now.Add(-labelid.UniqueFor))
 	newest, full, err := a.discover(ctx, tx, later(newest, oldest), idAt(now.Add(-commitLag)), now)
@@ -73,8 +78,9 @@ func (t *Tracker) schedule(ctx context.Context, tx pgx.Tx, a Account) (behind in
 		sweep = uuid.Nil
 	}
 	batch := &pgx.Batch{}
-	batch.Queue(`UPDATE tracking_accounts SET newest_id = $2, sweep_id = $3 WHERE carrier = $1 AND (newest_id, sweep_id) <> ($2, $3)`,
-		a.id(), newest, sweep)
+	batch.Queue(`
+		UPDATE tracking_accounts SET newest_id = $2, sweep_id = $3, delivery = $4, prepaid = $5
+		WHERE carrier = $1 AND (newest_id, sweep_id, delivery, prepaid) <> ($2, $3, $4, $5)`, a.id(), newest, sweep, a.Delivery, a.Prepaid)
 	a.queuePromoteVoided(batch)
 	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
 		return 0, err

@@ -31,10 +31,10 @@ const soldAt = `least(l.bought_at, CASE WHEN l.learned_by <> 'call' OR i.recover
 type check struct {
 	dates
 
-	id, intentID uuid.UUID
-	parcels      query.Parcels
-	soldAt       time.Time
-	shipDate     string
+	id, intentID      uuid.UUID
+	parcels           query.Parcels
+	orderedAt, soldAt time.Time
+	shipDate          string
 
 	// live is true if no void has been requested, except an automatic one. discarded is true if the caller never got the label.
 	live, discarded bool
@@ -61,13 +61,14 @@ func (c check) refs() []carrier.ParcelRef {
 const joinCheck = `
 	CROSS JOIN LATERAL (SELECT * FROM label_tracking AS lt WHERE lt.label_id = chosen.label_id LIMIT 1) AS lt
 	CROSS JOIN LATERAL (SELECT * FROM labels AS l WHERE l.label_id = chosen.label_id LIMIT 1) AS l
-	CROSS JOIN LATERAL (SELECT first_called_at, recovery_id FROM label_intents AS i WHERE i.intent_id = l.intent_id LIMIT 1) AS i`
+	CROSS JOIN LATERAL (SELECT created_at, first_called_at, recovery_id FROM label_intents AS i WHERE i.intent_id = l.intent_id LIMIT 1) AS i`
 
 func checkColumns(c *check) columns.List {
 	return columns.List{
 		columns.Read("l.label_id", &c.id),
 		columns.Read("l.intent_id", &c.intentID),
 		columns.Read(query.ParcelRefs, &c.parcels),
+		columns.Read("i.created_at", &c.orderedAt),
 		columns.Read(soldAt, &c.soldAt),
 		columns.Read("to_char(lt.ship_date, 'YYYY-MM-DD')", &c.shipDate),
 		columns.Read("l.void_state = 'none' OR "+void.Automatic, &c.live),

@@ -186,7 +186,8 @@ func queueResult(batch *pgx.Batch, c check, r result) error {
 	}
 	batch.Queue(`
 		UPDATE label_tracking
-		SET histories = $4, status = nullif($5, ''), stalled = $6, unused = $7, next_at = $8, rank = $9, bought_at = $10,
+		SET histories = $4, status = nullif($5, ''), stalled = $6, unused = $7, next_at = $8, rank = $9,
+			bought_at = $10, ordered_at = $13, intent_id = $14,
 			state = CASE WHEN $2 OR $3 = 'scanned' THEN $3 ELSE state END,
 			checked_at = CASE WHEN $2 OR $3 = 'scanned' THEN now() ELSE checked_at END,
 			scanned_at = CASE WHEN state = 'scanned' THEN scanned_at ELSE $11 END,
@@ -196,7 +197,7 @@ func queueResult(batch *pgx.Batch, c check, r result) error {
 			pieces_unknown = NOT $2 AND $3 = 'unknown'
 		WHERE label_id = $1`,
 		c.id, r.complete, string(r.scan.State), encoded, string(r.status), r.stalled, r.unused, columns.NullIfZero(r.nextAt), rank, c.boughtAt,
-		columns.NullIfZero(r.scan.At), c.to)
+		columns.NullIfZero(r.scan.At), c.to, c.orderedAt, c.intentID)
 	return nil
 }
 

@@ -60,12 +60,13 @@ var views = map[View]viewSQL{
 	Stalled:      tracked(`lt.stalled`),
 }
 
-// tracked is the view of the labels whose tracking row lt meets a condition. Labels are tracked for 90 days at most.
+// tracked is the view of the labels whose tracking row lt meets a condition. It leaves out the labels that a search
+// found, so that no intent is listed twice.
 func tracked(condition string) viewSQL {
-	condition += ` AND lt.bought_at > now() - interval '90 days'`
+	condition += ` AND (SELECT lost_no = 0 FROM labels WHERE label_id = lt.label_id)`
 	return viewSQL{
 		labelIs(`EXISTS (SELECT FROM label_tracking AS lt WHERE lt.label_id = l.label_id AND ` + condition + ` OFFSET 0)`),
-		intentsOf(`SELECT (SELECT intent_id FROM labels AS l WHERE l.label_id = lt.label_id) FROM label_tracking AS lt WHERE ` + condition),
+		`SELECT ordered_at AS created_at, intent_id FROM label_tracking AS lt WHERE ` + condition,
 	}
 }
 
