@@ -22,8 +22,12 @@ ALTER TABLE tracking_accounts
     ADD COLUMN delivery boolean NOT NULL DEFAULT false,
     ADD COLUMN prepaid boolean NOT NULL DEFAULT false;
 
--- The attempts of an automatic void that may have reached the carrier. If it is NULL, only the timeline has attempts.
-ALTER TABLE labels ADD COLUMN void_sends integer;
+ALTER TABLE labels
+    -- The attempts of an automatic void that may have reached the carrier. If it is NULL, only the timeline has attempts.
+    ADD COLUMN void_sends integer,
+
+    -- When the label was last taken off hold. Its parcel is then about to leave, so an automatic void has to wait.
+    ADD COLUMN released_at timestamptz;
 
 -- The descriptions and places of events say where the recipient lives, so they are erased with the intent. A trigger does
 -- that, because the previous release also erases intents. It updates rows without a history too, and so waits for a

@@ -194,6 +194,7 @@ CREATE TABLE public.labels (
     void_failures integer DEFAULT 0 NOT NULL,
     document_failures integer DEFAULT 0 NOT NULL,
     void_sends integer,
+    released_at timestamp with time zone,
     CONSTRAINT labels_cost_cents_check CHECK ((cost_cents >= 0)),
     CONSTRAINT labels_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text)),
     CONSTRAINT labels_document_state_check CHECK ((document_state = ANY (ARRAY['stored'::text, 'due'::text, 'none'::text]))),
@@ -1619,6 +1620,8 @@ CREATE INDEX manifest_forms_batch ON public.manifest_forms USING btree (batch_id
 CREATE INDEX manifest_forms_stored ON public.manifest_forms USING btree (created_at) WHERE (document_state = 'stored'::text);
 
 CREATE INDEX manifest_labels_batch ON public.manifest_labels USING btree (batch_id) WHERE (left_off IS NULL);
+
+CREATE INDEX manifest_labels_left_off ON public.manifest_labels USING btree (label_id) WHERE (left_off IS NOT NULL);
 
 CREATE UNIQUE INDEX manifest_labels_once ON public.manifest_labels USING btree (label_id) WHERE (left_off IS NULL);
 

@@ -46,6 +46,8 @@ func (b *historyBundle) lastEntry(l Label) string {
 
 func (b *historyBundle) hold(l Label) { b.change(l, Change{Held: new(true)}) }
 
+func (b *historyBundle) release(l Label) { b.change(l, Change{Held: new(false)}) }
+
 func TestAutomaticVoids(t *testing.T) {
 	t.Parallel()
 	unknown := carrier.VoidResult{State: carrier.VoidUnknown, Code: "503"}
@@ -85,6 +87,52 @@ func TestAutomaticVoids(t *testing.T) {
 		require.Equal(t, map[uuid.UUID]string{held.ID: "held", manifested.ID: "manifested", onForm.ID: "acceptance_pending", cancelled.ID: "label_voided"}, reasons)
 	})
 
+	t.Run("WaitAWholePeriodAfterAHold", func(t *testing.T) {
+		t.Parallel()
+		b := setupHistories(t, keyed, 2, voidsAutomatically)
+		l := b.buyWith()
+		b.hold(l)
+		b.after(4 * oneDay)
+		b.after(2 * oneDay)
+		require.Empty(t, b.after(3*oneDay), "a held label is checked less and less often")
+		b.release(l)
+		for range 4 {
+			b.after(oneDay)
+		}
+		require.Zero(t, b.count(voidJobs))
+		b.after(2 * oneDay)
+		require.Equal(t, VoidRequested, b.current(l).VoidState)
+	})
+
+	t.Run("SpareLabelsThatAManifestLeftOff", func(t *testing.T) {
+		t.Parallel()
+		b := setupHistories(t, keyed, 5, voidsAutomatically)
+		for _, reason := range []string{"refused", "omitted", "failed"} {
+			l := b.buyWith()
+			b.manifest(l)
+			b.exec(`UPDATE manifest_labels SET left_off = $2 WHERE label_id = $1`, l.ID, reason)
+		}
+		b.after(4 * oneDay)
+		b.after(2 * oneDay)
+		require.Zero(t, b.count(voidJobs))
+		require.Len(t, b.unused(ownScope, UnusedFilter{}), 3)
+	})
+
+	t.Run("ResumeAfterTheyWereStoppedInDoubt", func(t *testing.T) {
+		t.Parallel()
+		b, l := setupAutoVoid(t, keyed)
+		b.carrier.voidAnswers = []carrier.VoidResult{unknown}
+		require.Error(t, b.sendVoid(t.Context(), l))
+		b.hold(l)
+		require.NoError(t, b.sendVoid(t.Context(), l))
+		b.after(5 * oneDay)
+		require.Equal(t, VoidInDoubt, b.current(l).VoidState)
+		b.release(l)
+		b.after(6 * oneDay)
+		require.NoError(t, b.sendVoid(t.Context(), l))
+		require.Equal(t, VoidVoided, b.current(l).VoidState)
+	})
+
 	t.Run("AreCappedPerDay", func(t *testing.T) {
 		t.Parallel()
 		b := setupHistories(t, keyed, 2, func(s *Tracking) { s.AutoVoidAfter, s.AutoVoidsPerDay = 5*oneDay, 3 })
@@ -113,6 +161,9 @@ func TestAutomaticVoids(t *testing.T) {
 		"Hold":              {(*historyBundle).hold, "held", true},
 		"HoldWhileTracking": {func(b *historyBundle, l Label) { b.account.onTrack = func() { b.hold(l) } }, "held", true},
 		"Pause":             {func(b *historyBundle, _ Label) { b.pause("sim") }, "account_paused", true},
+		"RaisedPeriod":      {func(b *historyBundle, _ Label) { b.restart(func(s *Tracking) { s.AutoVoidAfter *= 2 }) }, "auto_void_not_due", true},
+		"ReleasedHold":      {func(b *historyBundle, l Label) { b.hold(l); b.release(l) }, "auto_void_not_due", true},
+		"ManifestRequest":   {(*historyBundle).manifest, "manifest_requested", true},
 		"ChangedSettings":   {func(b *historyBundle, _ Label) { b.restart(func(s *Tracking) { *s = Tracking{} }) }, "auto_void_off", true},
 	} {
 		t.Run("AreWithdrawnAfter"+name, func(t *testing.T) {
@@ -138,6 +189,7 @@ func TestAutomaticVoids(t *testing.T) {
 		"AreWithdrawnIfTheyWereTurnedAway":     {keyed, carrier.VoidResult{State: carrier.VoidUnknown, AccountFault: carrier.OutOfFunds}, false, (*historyBundle).hold, VoidNone},
 		"AreInDoubtIfTheyMayHaveSucceeded":     {keyed, unknown, false, (*historyBundle).hold, VoidInDoubt},
 		"AreRecordedIfALookupShowsTheirVoid":   {both, unknown, true, (*historyBundle).hold, VoidVoided},
+		"AreRecordedIfTrackingShowsTheirVoid":  {keyed, unknown, true, func(b *historyBundle, l Label) { b.history.add(l.TrackingNo, carrier.EventLabelVoided) }, VoidVoided},
 		"WaitWhileTheAccountIsPaused":          {keyed, unknown, false, func(b *historyBundle, _ Label) { b.pause("sim") }, VoidRequested},
 		"WaitWhileTrackingDoesNotKnowTheLabel": {keyed, unknown, false, func(b *historyBundle, _ Label) { b.history.notFound = true }, VoidRequested},
 	} {

@@ -76,7 +76,7 @@ func setupTracking(t *testing.T, batchSize int, change func(*Tracking)) *trackin
 func (b *trackingBundle) pass(d time.Duration) {
 	b.t.Helper()
 	b.must(b.tracker.Schedule(b.t.Context()))
-	b.exec(`UPDATE labels SET bought_at = bought_at - $1::interval, voided_at = voided_at - $1::interval`, d)
+	b.exec(`UPDATE labels SET bought_at = bought_at - $1::interval, voided_at = voided_at - $1::interval, released_at = released_at - $1::interval`, d)
 	b.exec(`
 		UPDATE label_tracking
 		SET ships_at = ships_at - $1::interval, refund_by = refund_by - $1::interval, next_at = next_at - $1::interval,

@@ -32,6 +32,9 @@ func TestTrackingHistory(t *testing.T) {
 	v.sees("/orders", "Not moving", "Returned to sender", "Delivered")
 	page := v.sees("/orders/"+stalled, "Tracking In transit Not moving", "Other event Mar 2, 2027, 07:30 local time · ZZ", "RENO, NV")
 	require.NotContains(t, page.body, "<b>Accepted")
+	v.sees("/orders/"+stalled, "The carrier has scanned this parcel. If the label is voided")
+	v.exec(`UPDATE labels SET void_state = 'voided', voided_at = now() WHERE intent_id = $1`, failed)
+	v.sees("/orders/"+failed, "The label is voided, but the carrier has scanned its parcel")
 	require.NotRegexp(t, "RENO|Accepted&lt;", f.signIn(caller.FinanceRead).sees("/orders/"+stalled, "Tracking In transit").body)
 }
 

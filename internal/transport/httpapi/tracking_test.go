@@ -20,6 +20,7 @@ func TestTrackingRoute(t *testing.T) {
 	off.requireProblem(t, problem.NotFound)
 	require.Contains(t, off.body, "does not track deliveries")
 
+	untracked := b.api.carriers
 	b.api.carriers = loadCatalog(t, `carriers:
   - {name: sim, kind: sim, base_url: "http://127.0.0.1:1", account: SIM-1, currency: USD, class: keyed, tracking: {daily_requests: 9, delivery: true}}`)
 	require.Contains(t, b.get(t, "/v1/carriers").body, `"tracks_delivery":true`)
@@ -44,4 +45,9 @@ func TestTrackingRoute(t *testing.T) {
 	require.NotContains(t, listed, other.String())
 	require.JSONEq(t, `{"labels": []}`, b.get(t, labelsPath+"?delivery_status=in_transit", as(b.other)).body)
 	b.get(t, labelsPath+"?delivery_status=lost").requireProblem(t, problem.InvalidRequest)
+
+	b.api.carriers = untracked
+	b.get(t, path).requireProblem(t, problem.NotFound)
+	b.sql(t, `UPDATE label_tracking SET status = 'delivered'`)
+	require.Equal(t, http.StatusOK, b.get(t, path).status, "a final status cannot go stale")
 }

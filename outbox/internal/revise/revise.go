@@ -140,6 +140,7 @@ func (t *Transaction) write(ctx context.Context, tx pgx.Tx, l query.Label) error
 	tag, err := tx.Exec(ctx, `
 		UPDATE labels
 		SET held = $3, note = $4, custom_reference = $5, weight_g = $6, revision = $7,
+			released_at = CASE WHEN held AND NOT $3 THEN now() ELSE released_at END,
 			void_state = $8, void_code = $9, void_message = $10,
 			void_requested_at = CASE WHEN $8 = void_state THEN void_requested_at ELSE now() END
 		WHERE label_id = $1 AND revision = $2`,

@@ -3,7 +3,6 @@ package tracking
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -13,15 +12,20 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/void"
 )
 
 // reviewReason is SQL for the sign that an unscanned label l with tracking row lt may travel nevertheless, or for "".
+// A label that someone wanted on a manifest was probably handed over, even if the carrier made no form for it.
 const reviewReason = `CASE
 	WHEN l.held THEN 'held'
 	WHEN EXISTS (SELECT FROM manifest_labels AS ml WHERE ml.label_id = l.label_id AND ml.left_off IS NULL OFFSET 0) THEN 'manifested'
+	WHEN EXISTS (
+		SELECT FROM manifest_labels AS ml WHERE ml.label_id = l.label_id AND ml.left_off IN ('refused', 'omitted', 'failed', 'voiding') OFFSET 0
+	) THEN 'manifest_requested'
 	WHEN lt.histories @> '[{"events": [{"kind": "` + string(carrier.EventAcceptancePending) + `"}]}]' THEN 'acceptance_pending'
-	WHEN lt.histories @> '[{"events": [{"kind": "` + string(carrier.EventLabelVoided) + `"}]}]' THEN 'label_voided'
+	WHEN lt.histories @> '[{"events": [{"kind": "` + string(carrier.EventLabelVoided) + `"}]}]' THEN '` + string(void.ShownVoid) + `'
 	ELSE ''
 END`
 
@@ -48,7 +52,7 @@ func (t *Tracker) voidUnused(ctx context.Context, tx pgx.Tx, a Account, labelIDs
 		SELECT auto_voids, ARRAY(
 			SELECT lt.label_id FROM label_tracking AS lt
 			CROSS JOIN LATERAL (SELECT * FROM labels AS l WHERE l.label_id = lt.label_id LIMIT 1) AS l
-			WHERE lt.label_id = ANY ($2) AND l.void_state = 'none' AND `+obstacle+` = ''
+			WHERE lt.label_id = ANY ($2) AND `+void.MayBeAutomatic+` AND `+obstacle+` = ''
 			ORDER BY lt.refund_by, lt.label_id
 		)
 		FROM tracking_accounts WHERE carrier = $1`, a.id(), labelIDs).Scan(&used, &labelIDs); err != nil {
@@ -73,12 +77,21 @@ func Guard(t *Tracker) void.Guard { return guard{t} }
 
 type guard struct{ *Tracker }
 
+// fromLabel is the FROM clause for checkColumns of the label $1.
+const fromLabel = ` FROM (SELECT $1::uuid AS label_id) AS chosen ` + joinCheck
+
 func (g guard) Obstacle(ctx context.Context, tx pgx.Tx, account string, labelID uuid.UUID) (void.Obstacle, error) {
 	var found void.Obstacle
-	err := tx.QueryRow(ctx, `
-		SELECT `+obstacle+` FROM labels AS l LEFT JOIN label_tracking AS lt USING (label_id) WHERE l.label_id = $1`, labelID).Scan(&found)
-	if !found.Lasting() && g.accounts[account].AutoVoidAfter <= 0 {
+	var c check
+	var now time.Time
+	selected := append(checkColumns(&c), columns.Read(obstacle, &found), columns.Read("now()", &now))
+	err := selected.Scan(tx.QueryRow(ctx, `SELECT `+selected.SQL()+fromLabel, labelID))
+	switch a := g.accounts[account]; {
+	case found.Lasting():
+	case a.AutoVoidAfter <= 0:
 		found = void.TurnedOff
+	case now.Before(a.voidAt(c.dates)): // The period has been raised, or a hold has been released.
+		found = void.NotDue
 	}
 	return found, err
 }
@@ -95,12 +108,12 @@ func (g guard) Recheck(ctx context.Context, account string, labelID uuid.UUID, r
 	var allowed bool
 	if err := g.txn.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) error {
 		selected := checkColumns(&c)
-		err := selected.Scan(tx.QueryRow(ctx, `SELECT `+selected.SQL()+` FROM (SELECT $1::uuid AS label_id) AS chosen `+joinCheck, labelID))
+		err := selected.Scan(tx.QueryRow(ctx, `SELECT `+selected.SQL()+fromLabel, labelID))
 		if err == nil {
 			allowed, err = a.spend(ctx, tx, (len(c.parcels)+size-1)/size, limit)
 		}
 		return err
-	}); err != nil && !errors.Is(err, pgx.ErrNoRows) {
+	}); err != nil {
 		return "", fmt.Errorf("preparing to track label %s: %w", labelID, err)
 	}
 	if !allowed {

@@ -36,10 +36,11 @@ type check struct {
 	orderedAt, soldAt time.Time
 	shipDate          string
 
-	// live is true if no void has been requested, except an automatic one. discarded is true if the caller never got the label.
-	live, discarded bool
-	unused          bool
-	nextAt          time.Time
+	// voidable is true if only tracking and time decide whether the label is voided automatically. discarded is true if the
+	// caller never got the label.
+	voidable, discarded bool
+	unused              bool
+	nextAt              time.Time
 
 	// The request has parcels[from:to]. Earlier requests of this check, the first at beganAt, had the others. unknown is
 	// true if the result for one of those was unclear.
@@ -71,7 +72,8 @@ func checkColumns(c *check) columns.List {
 		columns.Read("i.created_at", &c.orderedAt),
 		columns.Read(soldAt, &c.soldAt),
 		columns.Read("to_char(lt.ship_date, 'YYYY-MM-DD')", &c.shipDate),
-		columns.Read("l.void_state = 'none' OR "+void.Automatic, &c.live),
+		columns.Read("("+void.MayBeAutomatic+" OR "+void.Automatic+") AND "+reviewReason+" = ''", &c.voidable),
+		columns.Read("l.released_at", columns.ZeroIfNull(&c.releasedAt)),
 		columns.Read("l.discarded IS NOT NULL", &c.discarded),
 		columns.Read("lt.unused", &c.unused),
 		columns.Read("l.bought_at", &c.boughtAt),

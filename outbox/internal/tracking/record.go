@@ -72,7 +72,7 @@ func (s Settings) judge(c check, before known, fresh []carrier.History, now time
 	r.unused = r.scan.State == carrier.NotScanned && c.prepaid() && c.voidedAt.IsZero() && !began.Before(s.unusedAt(c.dates))
 	// An earlier check has reported the label as unused, and this one confirms it.
 	r.void = r.unused && c.unused && s.mayVoid(c.dates, now) && now.Sub(began) < freshFor
-	r.nextAt = s.next(c.dates, (r.unused || c.unused) && c.live, now)
+	r.nextAt = s.next(c.dates, (r.unused || c.unused) && c.voidable, now)
 	return r
 }
 

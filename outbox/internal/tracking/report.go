@@ -43,7 +43,7 @@ type Unused struct {
 	RefundBy time.Time
 
 	// ReviewReason is the sign that the parcel may travel without a scan, or is empty. It is "held", "manifested",
-	// "acceptance_pending" or "label_voided". Such a label is never voided automatically.
+	// "manifest_requested", "acceptance_pending" or "label_voided". Such a label is never voided automatically.
 	ReviewReason string
 }
 

@@ -74,9 +74,9 @@ const (
 	rankInTransit = 4 // The label has been scanned.
 )
 
-// dates are the times that a label's checks depend on. refundBy and voidedAt may be the zero time.
+// dates are the times that a label's checks depend on. The last three may be the zero time.
 type dates struct {
-	boughtAt, shipsAt, refundBy, voidedAt time.Time
+	boughtAt, shipsAt, refundBy, voidedAt, releasedAt time.Time
 }
 
 func (d dates) prepaid() bool { return !d.refundBy.IsZero() }
@@ -95,9 +95,11 @@ func (d dates) rank() int {
 // unusedAt is when a label without a scan counts as unused.
 func (s Settings) unusedAt(d dates) time.Time { return d.shipsAt.Add(s.UnusedAfter) }
 
-// voidAt is when an unused label is voided automatically.
+// voidAt is when an unused label is voided automatically. The release of a hold starts the whole period again, even
+// beyond the refund deadline, because the parcel is then about to leave.
 func (s Settings) voidAt(d dates) time.Time {
-	return earliest(d.shipsAt.Add(s.AutoVoidAfter), d.refundBy.Add(-lastCall))
+	usual := earliest(d.shipsAt.Add(s.AutoVoidAfter), d.refundBy.Add(-lastCall))
+	return slices.MaxFunc([]time.Time{usual, d.releasedAt.Add(s.AutoVoidAfter)}, time.Time.Compare)
 }
 
 // mayVoid reports whether an unused label's automatic void is due.
@@ -137,7 +139,7 @@ func (s Settings) next(d dates, unused bool, now time.Time) time.Time {
 	if s.AutoVoidAfter > 0 {
 		milestones = append(milestones, s.voidAt(d))
 	}
-	if unused && s.mayVoid(d, now) { // The void needs a second check, or the label is held.
+	if unused && s.mayVoid(d, now) { // The void needs a second check, or has to wait for the account.
 		milestones = append(milestones, now.Add(s.FirstCheckAfter))
 	}
 	for _, at := range milestones {

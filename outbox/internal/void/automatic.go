@@ -22,10 +22,17 @@ const Automatic = `(l.void_state = 'requested' AND EXISTS (
 	SELECT FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.reason = 'unused' AND c.recorded_at = l.void_requested_at OFFSET 0
 ))`
 
+// MayBeAutomatic is SQL that is true if the automatic void of a label l may be requested: it has no void, or has an
+// automatic one that was stopped in doubt.
+const MayBeAutomatic = `(l.void_state = 'none' OR l.void_state = 'in_doubt' AND EXISTS (
+	SELECT FROM carrier_calls AS c
+	WHERE c.intent_id = l.intent_id AND c.reason = '` + reasonStopped + `' AND c.recorded_at >= l.void_requested_at OFFSET 0
+))`
+
 // RequestAutomatic requests the voids of unused labels, and returns how many it has requested.
 func RequestAutomatic(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], labelIDs []uuid.UUID) (int, error) {
 	intents, err := request(audit.WithActor(ctx, accountstate.SystemActor), tx, client, labelIDs,
-		`NOT l.held AND l.void_state = 'none'`, "auto_void_after: the carrier shows no scan")
+		`NOT l.held AND `+MayBeAutomatic, "auto_void_after: the carrier shows no scan")
 	if err != nil {
 		return 0, err
 	}
@@ -40,7 +47,9 @@ type Obstacle string
 // The obstacles that this package tells apart. Any other is a sign that the parcel may travel, such as a hold.
 const (
 	Scanned   Obstacle = "scanned"
+	ShownVoid Obstacle = "label_voided"
 	TurnedOff Obstacle = "auto_void_off"
+	NotDue    Obstacle = "auto_void_not_due"
 
 	Paused      Obstacle = "account_paused"
 	Recovering  Obstacle = "recovery_open"
@@ -93,6 +102,8 @@ func (v *Voider) clear(ctx context.Context, p *pending, deadline time.Time) (obs
 func (v *Voider) stop(ctx context.Context, p *pending, obstacle Obstacle, seen sighting, counts bool) error {
 	result := carrier.VoidResult{State: carrier.VoidUnknown, Code: string(obstacle)}
 	switch {
+	case p.reached && obstacle == ShownVoid && seen != seenLive:
+		return v.store.record(ctx, p, Voided, reasonFound, carrier.VoidResult{State: carrier.Voided})
 	case !p.reached || seen == seenLive || obstacle == Scanned:
 		return v.store.withdraw(ctx, p, obstacle)
 	case obstacle.Lasting() && seen != lookupFailed:

@@ -71,7 +71,8 @@ func (s Store) Load(ctx context.Context, ids []uuid.UUID, personal bool) ([]Parc
 				WHEN l.void_state = 'voided' THEN 'voided'
 				ELSE 'void_' || l.void_state
 			END AS status,
-			coalesce((SELECT CASE WHEN stalled THEN 'stalled' ELSE status END FROM label_tracking WHERE label_id = l.label_id), '') AS delivery,
+			coalesce((SELECT CASE WHEN stalled THEN 'stalled' ELSE status END FROM label_tracking
+				WHERE label_id = l.label_id AND (l.voided_at IS NULL OR state = 'scanned')), '') AS delivery,
 			i.settled_by IS NOT DISTINCT FROM 'person' AS manual,
 			coalesce(CASE WHEN i.state = 'in_doubt' THEN (
 				SELECT reason FROM carrier_calls WHERE intent_id = i.intent_id ORDER BY call_id + 0 DESC LIMIT 1
