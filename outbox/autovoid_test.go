@@ -241,7 +241,7 @@ func TestAutomaticVoidsAmidChanges(t *testing.T) {
 	for seed := range uint64(6) {
 		t.Run(fmt.Sprint("Seed", seed), func(t *testing.T) {
 			t.Parallel()
-			random := rand.New(rand.NewPCG(seed, 52)) //nolint:gosec // G404: the test must be repeatable.
+			random := rand.New(rand.NewPCG(seed, 52))
 			b := setupHistories(t, []carrier.Capabilities{keyed, both}[seed%2], 4, func(s *Tracking) { s.AutoVoidAfter, s.Delivery = 3*oneDay, seed%3 == 0 })
 			var labels []Label
 			for range 8 {

@@ -80,8 +80,8 @@ func (s *sample) follow(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	event := func(hours time.Duration, kind, code, description, location string) fields {
-		return fields{"kind": kind, "at": bought.Add(hours * time.Hour).UTC(), "code": code, "description": description, "location": location}
+	event := func(hours int, kind, code, description, location string) fields {
+		return fields{"kind": kind, "at": bought.Add(time.Duration(hours) * time.Hour).UTC(), "code": code, "description": description, "location": location}
 	}
 	accepted := []fields{event(0, "label_created", "GX", "Shipping Label Created", ""), event(7, "in_transit", "03", "USPS picked up item", "RENO, NV")}
 	out := event(115, "out_for_delivery", "OF", "Out for Delivery", "PORTLAND, OR")

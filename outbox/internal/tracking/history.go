@@ -19,13 +19,13 @@ const (
 type histories []carrier.History
 
 // merged returns the histories of a label with n pieces after a response for the pieces from the given index on.
-func (stored histories) merged(n, from int, fresh []carrier.History) histories {
-	all := make(histories, n)
-	copy(all, stored)
+func (all histories) merged(n, from int, fresh []carrier.History) histories {
+	updated := make(histories, n)
+	copy(updated, all)
 	for i, h := range fresh {
-		all[from+i] = merge(all[from+i], h)
+		updated[from+i] = merge(updated[from+i], h)
 	}
-	return all
+	return updated
 }
 
 // merge adds to a fresh history the stored events that it lacks. A carrier that briefly loses a parcel's record must not
