@@ -385,6 +385,16 @@ describe('console', () => {
     await inspect('order-unused');
   });
 
+  test('find a parcel that needs attention', async () => {
+    await open('orders?view=stalled');
+    await see('49203');
+    await open('orders?view=exceptions');
+    await inspect('orders-exceptions');
+    await page.getByRole('link', { name: '49202' }).click();
+    await see('Notice Left');
+    await inspect('order-tracking');
+  });
+
   test('pause and resume an account by keyboard', async () => {
     for (const [action, paused] of [['Pause', 't'], ['Resume', 'f']]) {
       await open('');
