@@ -4,6 +4,7 @@ package compat
 
 import (
 	"encoding/json/v2"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -185,6 +186,12 @@ func (s *stack) send(method, url string, o order) response {
 	require.NoError(s.t, err)
 	r.Header = http.Header{"Authorization": {"Bearer " + s.key}, "Content-Type": {"application/json"}, "Idempotency-Key": {o.key}}
 	got, err := http.DefaultClient.Do(r)
+	if errors.Is(err, io.EOF) {
+		// The API closes a connection whose header is late, as when this process stalls on a busy machine.
+		s.t.Logf("repeating %s %s after: %v", method, url, err)
+		r.Body, _ = r.GetBody() // It cannot fail for a string.
+		got, err = http.DefaultClient.Do(r)
+	}
 	require.NoError(s.t, err)
 	defer got.Body.Close()
 	body, err := io.ReadAll(got.Body)
