@@ -51,6 +51,11 @@ func (r *run) tracking() error {
 		if err := s.fillTransit(); err != nil {
 			return err
 		}
+		for _, c := range []*trackingCase{off, allDue} {
+			if err := s.restWhileTracking(c); err != nil {
+				return fmt.Errorf("%s: %w", c.name, err)
+			}
+		}
 		// In this order, a machine that gets steadily slower or faster favours no case.
 		for _, c := range []*trackingCase{off, steady, allDue, steady, allDue, off, allDue, off, steady} {
 			if err := s.trackingRound(c); err != nil {
@@ -138,6 +143,18 @@ func (s *stack) restartTracking(budget int, gap time.Duration) error {
 		return err
 	}
 	return s.startWorker(nil)
+}
+
+// restWhileTracking reports the CPU time that a case takes without any orders. Unlike the ratios, that shows a cost of a
+// few percent on a machine whose speed varies.
+func (s *stack) restWhileTracking(c *trackingCase) error {
+	if err := s.restartTracking(c.budget, c.gap); err != nil {
+		return err
+	}
+	w := warehouse{stack: s, workers: []*program{s.worker}}
+	cpu, err := w.restingCPU(s.run.settings.Duration/2, s.run.settings.Duration)
+	s.run.report.add(figure{What: c.name + ": CPU of the worker and Postgres without orders", Value: cpu, Unit: "% core"})
+	return err
 }
 
 // trackingRound measures throughput in a burst, and then latency at a fixed rate.
