@@ -83,7 +83,7 @@ func (a *api) printLabels(w http.ResponseWriter, r *request) error {
 
 func notPrintable(problems []printing.Problem) error {
 	refused := problem.Refuse(problem.LabelsNotPrintable,
-		fmt.Sprintf("Nothing was printed, because %d of the labels cannot be. The field unprintable gives the reason for each.", len(problems)))
+		fmt.Sprintf("Nothing was printed, because %d of the labels cannot be printed. The field unprintable gives the reason for each.", len(problems)))
 	for _, p := range problems {
 		refused.Document.Unprintable = append(refused.Document.Unprintable,
 			problem.Unprintable{Index: p.Index, ID: p.ID.String(), Reason: string(p.Reason), Detail: p.Detail})
