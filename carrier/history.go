@@ -96,6 +96,9 @@ const (
 	StatusReturned       DeliveryStatus = "returned"
 )
 
+// Final reports whether the parcel's journey to the recipient has ended.
+func (s DeliveryStatus) Final() bool { return s == StatusDelivered || s == StatusReturned }
+
 // progress gives each kind its status and stage. An event never takes a parcel back to an earlier stage, because carriers
 // report late and out of order: UPS can report an exception after the delivery, and a return ends with a delivery to the sender.
 var progress = map[EventKind]struct {
@@ -143,6 +146,23 @@ func (h History) Scan() Scan {
 		}
 	}
 	return scan
+}
+
+// MaxEvents limits the size of a history. USPS returns at most 99 events.
+const MaxEvents = 200
+
+// Limited drops events from the middle of a history that has more than [MaxEvents], and then marks the history as incomplete.
+// The first events are kept because they show when the carrier received the parcel. The result reuses the memory of h.
+func (h History) Limited() History {
+	if excess := len(h.Events) - MaxEvents; excess > 0 {
+		h.Events, h.Incomplete = slices.Delete(h.Events, MaxEvents/2, MaxEvents/2+excess), true
+	}
+	return h
+}
+
+// Sort orders the events in place, oldest first. Events with the same time keep their order.
+func (h History) Sort() {
+	slices.SortStableFunc(h.Events, func(a, b Event) int { return a.At.Compare(b.At) })
 }
 
 // eventClockSlack is how long before the purchase an event may be dated and still belong to the label. FedEx dates some

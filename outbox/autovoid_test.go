@@ -133,6 +133,17 @@ func TestAutomaticVoids(t *testing.T) {
 		require.Equal(t, VoidVoided, b.current(l).VoidState)
 	})
 
+	t.Run("WaitForTheEndOfARecovery", func(t *testing.T) {
+		t.Parallel()
+		b, l := setupAutoVoid(t, keyed)
+		b.exec(`INSERT INTO recoveries (lost_since, began_by, began_why) VALUES (now(), 'ada', 'restore')`)
+		require.Error(t, b.sendVoid(t.Context(), l))
+		require.Equal(t, []any{VoidRequested, 0}, []any{b.current(l).VoidState, len(b.carrier.voids)}, "the restore may have lost an attempt")
+		b.exec(`DELETE FROM recoveries`)
+		require.NoError(t, b.sendVoid(t.Context(), l))
+		require.Equal(t, VoidVoided, b.current(l).VoidState)
+	})
+
 	t.Run("AreCappedPerDay", func(t *testing.T) {
 		t.Parallel()
 		b := setupHistories(t, keyed, 2, func(s *Tracking) { s.AutoVoidAfter, s.AutoVoidsPerDay = 5*oneDay, 3 })

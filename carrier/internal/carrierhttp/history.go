@@ -7,9 +7,6 @@ import (
 	"waybill/carrier"
 )
 
-// maxEvents limits the size of a stored history. USPS returns at most 99 events.
-const maxEvents = 200
-
 // TrackingResult is one record that a carrier has for a tracking number. A number that was reused can have several.
 type TrackingResult struct {
 	// Events with the same time must be oldest first. An empty Kind stands for [carrier.EventOther].
@@ -25,7 +22,7 @@ type TrackingResult struct {
 	// Expected is the estimated delivery, as a date or as a timestamp that starts with one.
 	Expected string
 
-	// Signers are the names that the result gives for whoever received the parcel. They are removed from descriptions.
+	// Signers are the names of the people who signed for the parcel. These names are removed from descriptions.
 	Signers []string
 }
 
@@ -48,11 +45,8 @@ func Histories(parcels []carrier.ParcelRef, resultsOf func(carrier.ParcelRef) []
 			h.Incomplete = h.Incomplete || current.Incomplete
 			h.ExpectedOn = max(h.ExpectedOn, current.ExpectedOn)
 		}
-		sortEvents(h.Events)
-		if excess := len(h.Events) - maxEvents; excess > 0 {
-			// The first events are kept too, because they show when the carrier received the parcel.
-			h.Events, h.Incomplete = slices.Delete(h.Events, maxEvents/2, maxEvents/2+excess), true
-		}
+		h.Sort()
+		*h = h.Limited()
 	}
 	return histories
 }
@@ -71,10 +65,6 @@ func Scans(histories []carrier.History, err error) ([]carrier.Scan, error) {
 
 func dated(e carrier.Event) bool { return !e.At.IsZero() }
 
-func sortEvents(events []carrier.Event) {
-	slices.SortStableFunc(events, func(a, b carrier.Event) int { return a.At.Compare(b.At) })
-}
-
 // suggestsMovement reports whether the summary concerns more than the label.
 func (r TrackingResult) suggestsMovement() bool {
 	return r.Summary.Kind != "" && r.Summary.Kind != carrier.EventLabelCreated && r.Summary.Kind != carrier.EventLabelVoided
@@ -90,7 +80,7 @@ func (r TrackingResult) history() carrier.History {
 			h.Events = append(h.Events, e)
 		}
 	}
-	sortEvents(h.Events)
+	h.Sort()
 	h = withSummary(h, r.Summary)
 	for i, e := range h.Events {
 		h.Events[i] = scrub(e, r.Signers)

@@ -140,8 +140,8 @@ func TestUnknownCodesAreKeptAndEmptyEntriesAreNot(t *testing.T) {
 
 func TestALongHistoryKeepsItsStartAndItsEnd(t *testing.T) {
 	t.Parallel()
-	h := historyFrom(TrackingResult{Events: eventsFrom(soldAt, "in_transit "+strings.Repeat("other ", 2*maxEvents)+"delivered")})
-	require.Len(t, h.Events, maxEvents)
+	h := historyFrom(TrackingResult{Events: eventsFrom(soldAt, "in_transit "+strings.Repeat("other ", 2*carrier.MaxEvents)+"delivered")})
+	require.Len(t, h.Events, carrier.MaxEvents)
 	require.True(t, h.Incomplete)
 	require.Equal(t, carrier.Scan{State: carrier.Scanned, At: soldAt}, h.Scan())
 	require.Equal(t, carrier.StatusDelivered, h.Status())

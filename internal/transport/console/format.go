@@ -34,14 +34,14 @@ func (c *Console) templateFuncs() template.FuncMap {
 		"service":   func(account, code string) string { return c.Carriers.ServiceName(account, code) },
 		"copyable":  func(name string, value any) copyable { return copyable{name, fmt.Sprint(value)} },
 		"link":      func(path string, query url.Values) string { return root + path + "?" + query.Encode() },
-		"delivery":  delivery, "unusedReason": func(code string) string { return reasons[code] },
-		"tone":   func(state any) string { return tones[fmt.Sprint(state)] },
-		"event":  func(code string) string { return cmp.Or(events[code], words(code)) },
-		"reason": func(code string) string { return cmp.Or(reasons[code], words(code)) },
-		"wait":   func(code string) string { return cmp.Or(waits[code], words(code)+".") },
-		"bucket": func(name string) string { return cmp.Or(buckets[name], words(name)) },
-		"ledger": func(a ledger.Account) string { return cmp.Or(ledgerAccounts[a], words(a)) },
-		"span":   func(d time.Duration) string { return duration(max(d.Round(time.Second).Seconds(), 1)) },
+		"delivery":  delivery,
+		"tone":      func(state any) string { return tones[fmt.Sprint(state)] },
+		"event":     func(code string) string { return cmp.Or(events[code], words(code)) },
+		"reason":    func(code string) string { return cmp.Or(reasons[code], words(code)) },
+		"wait":      func(code string) string { return cmp.Or(waits[code], words(code)+".") },
+		"bucket":    func(name string) string { return cmp.Or(buckets[name], words(name)) },
+		"ledger":    func(a ledger.Account) string { return cmp.Or(ledgerAccounts[a], words(a)) },
+		"span":      func(d time.Duration) string { return duration(max(d.Round(time.Second).Seconds(), 1)) },
 	}
 }
 

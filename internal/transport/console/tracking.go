@@ -36,7 +36,7 @@ func (c *Console) loadTracking(r *request, l outbox.Label) (*trackingView, error
 	for i, number := range t.TrackingNumbers() {
 		h := t.Histories[i]
 		p := trackedParcel{TrackingNo: number, Status: h.Status()}
-		if p.Status != carrier.StatusDelivered && p.Status != carrier.StatusReturned {
+		if !p.Status.Final() {
 			p.ExpectedOn = h.ExpectedOn
 		}
 		for _, e := range slices.Backward(h.Events) {

@@ -49,8 +49,7 @@ func (a *api) tracking(w http.ResponseWriter, r *request, id uuid.UUID) error {
 		return fmt.Errorf("reading the tracking of label %s: %w", id, err)
 	}
 	// Without this refusal, a client would wait for ever for the status to change.
-	final := t.DeliveryStatus == carrier.StatusDelivered || t.DeliveryStatus == carrier.StatusReturned
-	if !final && !a.carriers.Settings(t.Carrier).Tracking.Delivery {
+	if !t.DeliveryStatus.Final() && !a.carriers.Settings(t.Carrier).Tracking.Delivery {
 		return problem.Refuse(problem.NotFound, fmt.Sprintf(
 			"The account %q does not track deliveries. An operator can turn that on with \"delivery: true\" in its tracking section.", t.Carrier))
 	}

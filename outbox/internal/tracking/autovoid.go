@@ -41,7 +41,7 @@ const obstacle = `CASE
 	END)
 END`
 
-// voidUnused requests the automatic voids of those labels that nothing speaks against, as far as the daily cap allows.
+// voidUnused requests the automatic voids of the labels that have no obstacle, as far as the daily cap allows.
 // The transaction must have locked the account.
 func (t *Tracker) voidUnused(ctx context.Context, tx pgx.Tx, a Account, labelIDs []uuid.UUID) error {
 	if len(labelIDs) == 0 {
@@ -96,8 +96,8 @@ func (g guard) Obstacle(ctx context.Context, tx pgx.Tx, account string, labelID 
 	return found, err
 }
 
-// Recheck tracks every piece of a label at once. The repeats of a void leave the end of the budget to urgent labels,
-// because they go on for days while the carrier cannot void.
+// Recheck tracks every piece of a label at once. A repeated void may use only the routine share of the budget,
+// because repeats go on for days while the carrier cannot void.
 func (g guard) Recheck(ctx context.Context, account string, labelID uuid.UUID, repeat bool, deadline time.Time) (void.Obstacle, error) {
 	a := g.accounts[account]
 	size, limit := a.Carrier.TrackingRules().BatchSize, a.DailyRequests

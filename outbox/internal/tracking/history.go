@@ -7,13 +7,8 @@ import (
 	"waybill/carrier"
 )
 
-const (
-	// maxEvents limits the size of one piece's stored history.
-	maxEvents = 200
-
-	// stalledAfter is how long a parcel may go without a physical event before it counts as stalled. It covers a long weekend.
-	stalledAfter = 4 * 24 * time.Hour
-)
+// stalledAfter is how long a parcel may go without a physical event before it counts as stalled. It covers a long weekend.
+const stalledAfter = 4 * 24 * time.Hour
 
 // histories holds one history for each piece of a label. Everything that is stored about a label's progress is derived from it.
 type histories []carrier.History
@@ -40,11 +35,8 @@ func merge(stored, fresh carrier.History) carrier.History {
 	if len(fresh.Events) == 0 {
 		h.Incomplete, h.ExpectedOn = true, stored.ExpectedOn
 	}
-	slices.SortStableFunc(h.Events, func(a, b carrier.Event) int { return a.At.Compare(b.At) })
-	if excess := len(h.Events) - maxEvents; excess > 0 {
-		h.Events, h.Incomplete = slices.Delete(h.Events, maxEvents/2, maxEvents/2+excess), true
-	}
-	return h
+	h.Sort()
+	return h.Limited()
 }
 
 // erase removes what an erased order must not keep, as the trigger erase_tracking_histories does.
@@ -70,10 +62,6 @@ func (all histories) scan() carrier.Scan {
 		}
 	}
 	return label
-}
-
-func final(s carrier.DeliveryStatus) bool {
-	return s == carrier.StatusDelivered || s == carrier.StatusReturned
 }
 
 // status is the status that all pieces share. Pieces that differ are in transit, unless one has a problem or none has left.
@@ -111,7 +99,7 @@ func (all histories) stalled(shipsAt, now time.Time) bool {
 				moved = e.At
 			}
 		}
-		return !final(h.Status()) && now.Sub(moved) > stalledAfter
+		return !h.Status().Final() && now.Sub(moved) > stalledAfter
 	})
 }
 
@@ -120,7 +108,7 @@ func (all histories) stalled(shipsAt, now time.Time) bool {
 func (all histories) expectedSoon(now time.Time) bool {
 	return slices.ContainsFunc(all, func(h carrier.History) bool {
 		day, err := time.Parse(time.DateOnly, h.ExpectedOn)
-		return err == nil && !final(h.Status()) && now.After(day.Add(-12*time.Hour)) && now.Before(day.Add(36*time.Hour))
+		return err == nil && !h.Status().Final() && now.After(day.Add(-12*time.Hour)) && now.Before(day.Add(36*time.Hour))
 	})
 }
 

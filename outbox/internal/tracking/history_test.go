@@ -37,11 +37,11 @@ func TestMerge(t *testing.T) {
 	require.Equal(t, carrier.ScanUnknown, merge(of(created), of()).Scan().State, "an old response is no evidence")
 
 	var long carrier.History
-	for hour := range 2 * maxEvents {
+	for hour := range 2 * carrier.MaxEvents {
 		long = merge(long, of(at(hour, carrier.EventInTransit)))
 	}
-	require.Len(t, long.Events, maxEvents)
-	require.Equal(t, []carrier.Event{at(0, carrier.EventInTransit), at(2*maxEvents-1, carrier.EventInTransit)}, []carrier.Event{long.Events[0], long.Events[maxEvents-1]})
+	require.Len(t, long.Events, carrier.MaxEvents)
+	require.Equal(t, []carrier.Event{at(0, carrier.EventInTransit), at(2*carrier.MaxEvents-1, carrier.EventInTransit)}, []carrier.Event{long.Events[0], long.Events[carrier.MaxEvents-1]})
 }
 
 func TestDeliveryRequestsGrowThroughTheDay(t *testing.T) {

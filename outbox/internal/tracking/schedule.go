@@ -153,7 +153,7 @@ func (s Settings) next(d dates, unused bool, now time.Time) time.Time {
 // nextInTransit returns the time of a scanned label's next check, or the zero time if checks end.
 func (s Settings) nextInTransit(d dates, k known, now time.Time) time.Time {
 	until := earliest(d.shipsAt.Add(s.Horizon), d.boughtAt.Add(labelid.UniqueFor))
-	if !s.Delivery || final(k.status) || !now.Before(until) {
+	if !s.Delivery || k.status.Final() || !now.Before(until) {
 		return time.Time{}
 	}
 	wait := s.FirstCheckAfter

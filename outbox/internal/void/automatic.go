@@ -97,8 +97,9 @@ func (v *Voider) clear(ctx context.Context, p *pending, deadline time.Time) (obs
 	return obstacle, err
 }
 
-// stop ends or postpones an automatic void that has met an obstacle. It is withdrawn unless an earlier attempt may have
-// voided the label, which must then not be offered for shipping. That no longer matters once the carrier has the parcel.
+// stop ends or postpones an automatic void that has met an obstacle. The void is withdrawn unless an earlier attempt may have
+// voided the label, because such a label must not be offered for shipping. The void of a scanned label is always withdrawn,
+// because its parcel has already left.
 func (v *Voider) stop(ctx context.Context, p *pending, obstacle Obstacle, seen sighting, counts bool) error {
 	result := carrier.VoidResult{State: carrier.VoidUnknown, Code: string(obstacle)}
 	switch {
