@@ -117,11 +117,13 @@ groups:
           runbook_url: docs/operators/runbook.md#orders-are-waiting
           summary: "Calls to {{ $labels.carrier }} are failing or have unknown outcomes. Its orders wait or use their alternative."
       - alert: CommitsLost
+        # A witness can refute a suspicion within 30 seconds.
         expr: max(waybill_lost_commits) > 0
+        for: 30s
         labels: {severity: page}
         annotations:
           runbook_url: docs/operators/runbook.md#lost-commits
-          summary: "The database may have lost commits. All orders wait until you begin a recovery."
+          summary: "The database may be a copy or may have lost commits, so all orders wait. Run waybill recovery status."
       - alert: ServiceDown
         # Most other alerts depend on gauges that only workers export.
         expr: up{job=~"api|worker"} == 0 or absent(up{job="worker"}) or absent(up{job="api"})

@@ -35,6 +35,8 @@ var (
 	// Every program can finish an intent, which records a label and enqueues events.
 	commonGrants = []string{
 		`SELECT ON schema_migrations, river_migration, recoveries, intent_searches, risked_calls, database_lineage, clean_start`,
+		`SELECT ON lineage_witnesses`,
+		`UPDATE ON SEQUENCE commit_proof`,
 		`SELECT ON recovery_intents, recovery_checks, recovery_declarations, intent_first_sent, first_sent_conflicts`,
 		`SELECT ON account_names, label_tracking, intent_metadata`,
 		`SELECT ON archive_state, archive_files, archived_orders, archived_accounts, archived_charges, all_intents, all_labels`,
@@ -51,7 +53,7 @@ var (
 		`SELECT ON dispatch_tickets, dispatch_permits, spend_reservations`,
 		`SELECT ON unreadable_responses, all_manifest_labels`,
 		`SELECT, INSERT, UPDATE ON manifests, manifest_batches, manifest_labels, manifest_forms`,
-		`INSERT, UPDATE ON account_names`,
+		`INSERT, UPDATE ON account_names, lineage_witnesses`,
 		`SELECT, INSERT, UPDATE, DELETE ON processes`,
 		`SELECT ON unserved_accounts, live_processes, earlier_release_accounts, served_accounts, removed_accounts`,
 		`DELETE ON idempotency_keys, intent_metadata`,
@@ -84,6 +86,7 @@ var (
 		`SELECT, INSERT, UPDATE, DELETE ON unserved_accounts`,
 		`INSERT, UPDATE, DELETE ON document_stores, document_deletions`,
 		`INSERT ON clean_start`,
+		`DELETE ON lineage_witnesses`,
 		`INSERT, UPDATE ON label_tracking`,
 		`SELECT, INSERT, UPDATE ON tracking_accounts`,
 		`INSERT, UPDATE, DELETE ON recovery_intents, recovery_checks`,

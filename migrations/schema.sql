@@ -399,6 +399,7 @@ CREATE TABLE public.database_lineage (
     lost_reason text DEFAULT ''::text NOT NULL,
     acknowledged_at timestamp with time zone DEFAULT '1970-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
     place jsonb DEFAULT '{}'::jsonb NOT NULL,
+    synchronous_storage boolean DEFAULT false NOT NULL,
     CONSTRAINT database_lineage_singleton_check CHECK (singleton)
 );
 
@@ -817,6 +818,18 @@ CREATE TABLE public.label_pieces (
     carrier_piece_id text NOT NULL,
     CONSTRAINT label_pieces_piece_no_check CHECK ((piece_no > 0))
 );
+
+CREATE TABLE public.lineage_witnesses (
+    witness_id uuid NOT NULL,
+    beats bigint NOT NULL,
+    seen_at timestamp with time zone NOT NULL,
+    servers timestamp with time zone[] NOT NULL,
+    proved timestamp with time zone[] NOT NULL,
+    left_at timestamp with time zone NOT NULL,
+    missed_at timestamp with time zone NOT NULL,
+    stopped boolean NOT NULL
+)
+WITH (fillfactor='20');
 
 CREATE TABLE public.processes (
     process_id uuid NOT NULL,
@@ -1374,6 +1387,9 @@ ALTER TABLE public.labels
 
 ALTER TABLE public.labels
     ADD CONSTRAINT labels_weight_g_check CHECK ((weight_g > 0)) NOT VALID;
+
+ALTER TABLE ONLY public.lineage_witnesses
+    ADD CONSTRAINT lineage_witnesses_pkey PRIMARY KEY (witness_id);
 
 ALTER TABLE ONLY public.maintenance_cursors
     ADD CONSTRAINT maintenance_cursors_pkey PRIMARY KEY (singleton);

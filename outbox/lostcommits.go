@@ -3,6 +3,8 @@ package outbox
 import (
 	"context"
 	"errors"
+	"sync"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
@@ -10,18 +12,43 @@ import (
 	"waybill/carrier"
 	"waybill/internal/operations/audit"
 	"waybill/internal/operations/lineage"
+	"waybill/internal/platform/loop"
 )
 
 // CheckCommits looks for signs that the database is a copy or has lost commits. If it finds one, no job
-// calls a carrier until BeginRecovery or DismissLostCommits. See [Config.DetectLostCommits].
+// calls a carrier until BeginRecovery or DismissLostCommits, unless a witness refutes the sign. See [Config.DetectLostCommits].
 func (o *Outbox) CheckCommits(ctx context.Context) error {
 	known := o.lineage.Lost()
 	reason, err := o.lineage.Check(ctx)
-	if reason != "" && !known {
-		o.cfg.Logger.Error("commits may have been lost; purchases, voids, webhooks and deletions wait for "+
-			"`waybill recovery begin` or `waybill recovery dismiss`", zap.String("reason", reason))
+	switch {
+	case reason != "" && !known:
+		o.cfg.Logger.Error("the database may be a copy or may have lost commits; purchases, voids, webhooks and deletions wait",
+			zap.String("reason", reason), zap.Stringer("remedy", lineage.RemedyFor(reason)))
+	case reason == "" && known && err == nil:
+		o.cfg.Logger.Info("a witness or an operator has confirmed the database; purchases continue")
 	}
 	return err
+}
+
+// startWitnessing starts the heartbeats of [Config.WitnessCommits]. Call stop after the process's last commit.
+func (o *Outbox) startWitnessing(ctx context.Context) (stop func(context.Context)) {
+	ctx, cancel := context.WithCancel(ctx)
+	var beating sync.WaitGroup
+	if o.cfg.WitnessCommits {
+		beating.Go(func() {
+			loop.Run(ctx, func() time.Duration {
+				if err := o.lineage.Beat(ctx); err != nil && ctx.Err() == nil {
+					o.cfg.Logger.Warn("the heartbeat failed; trying again", zap.Error(err))
+				}
+				return lineage.HeartbeatEvery
+			})
+		})
+	}
+	return func(ctx context.Context) {
+		cancel()
+		beating.Wait()
+		o.lineage.Leave(ctx)
+	}
 }
 
 // LineageQuestion returns why the database may be a copy or may have lost commits, or "". It changes nothing.

@@ -1,29 +1,44 @@
 package outbox
 
 import (
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
+	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/operations/lineage"
+	"waybill/internal/platform/pgcluster"
+	"waybill/migrations"
+	"waybill/test/pgrig"
+	"waybill/test/testdb"
 )
 
 func TestLostCommitsHoldPurchases(t *testing.T) {
 	t.Parallel()
-	const promoted = `UPDATE database_lineage SET timeline = 'earlier', synchronous = true`
+	const (
+		restarted = `UPDATE database_lineage SET place = place || '{"started_at": "2020-01-01T00:00:00Z"}'; `
+		moved     = restarted + `UPDATE database_lineage SET place = place || '{"host": "db1"}'; `
+		promoted  = restarted + `UPDATE database_lineage SET timeline = 'earlier'; `
+	)
 	for name, tt := range map[string]struct {
 		change          string
 		restarted, lost bool
 	}{
-		"Dump":                    {`UPDATE database_lineage SET identity = 'another'`, true, true},
-		"AsynchronousFailover":    {`UPDATE database_lineage SET timeline = 'earlier'`, true, true},
-		"MissingHeartbeat":        {`UPDATE worker_heartbeats SET beats = beats - 1`, false, true},
-		"PointInTimeRestore":      {promoted + `, seen_at = 'epoch'`, true, true},
-		"SynchronousFailover":     {promoted, true, false},
-		"PhysicalCopy":            {`UPDATE database_lineage SET place = place || '{"started_at": "2020-01-01T00:00:00Z", "host": "db1"}'; DELETE FROM clean_start`, true, true},
-		"RescheduledServer":       {`UPDATE database_lineage SET place = place || '{"started_at": "2020-01-01T00:00:00Z", "host": "db1"}'`, true, false},
-		"Template":                {`UPDATE database_lineage SET place = place || '{"database": 1}'`, true, true},
-		"LongSynchronousFailover": {promoted + `, seen_at = 'epoch'`, false, false},
+		"Dump":                 {`UPDATE database_lineage SET identity = 'another'`, true, true},
+		"AsynchronousFailover": {promoted, true, true},
+		"MissingHeartbeat":     {`UPDATE lineage_witnesses SET beats = beats - 1`, false, true},
+		"PointInTimeRestore":   {promoted + `UPDATE database_lineage SET synchronous = true`, true, true},
+		"PhysicalCopy":         {moved + `DELETE FROM clean_start`, true, true},
+		"RescheduledServer":    {moved, true, false},
+		"Template":             {`UPDATE database_lineage SET place = place || '{"database": 1}'`, true, true},
+		"WitnessedFailover": {
+			promoted + `UPDATE database_lineage SET synchronous = true;
+			UPDATE lineage_witnesses SET servers = '2020-01-01T00:00:00Z'::timestamptz || servers, left_at = seen_at`, true, false,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -54,6 +69,66 @@ func TestLostCommitsHoldPurchases(t *testing.T) {
 			require.Zero(t, b.carrier.callCount())
 			require.NoError(t, b.work(id))
 			require.Equal(t, 1, b.carrier.charges())
+		})
+	}
+}
+
+// A failover loses an order that was accepted after the last heartbeat, so only the commit's receipt reveals the loss.
+func TestWitnessMissesACommitAfterItsLastHeartbeat(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		lose, reuseIDs, forbid bool
+	}{
+		"NothingLost":          {},
+		"Lost":                 {lose: true},
+		"LostAndItsIDReused":   {lose: true, reuseIDs: true},
+		"LostWithoutPositions": {lose: true, forbid: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			primary := pgrig.Primary(t)
+			exec := func(c *pgcluster.Cluster, statements ...string) {
+				conn, err := pgx.Connect(t.Context(), c.URL("postgres"))
+				require.NoError(t, err)
+				for _, sql := range statements {
+					_, err := conn.Exec(t.Context(), sql)
+					require.NoError(t, err)
+				}
+				require.NoError(t, conn.Close(t.Context()))
+			}
+			exec(primary, `CREATE ROLE owner LOGIN`, `GRANT CREATE ON SCHEMA public TO owner`,
+				`UPDATE pg_proc SET proacl = '{}' WHERE proname = 'pg_logical_emit_message'`) // Hardened databases forbid this function.
+			if tt.forbid {
+				exec(primary, `REVOKE EXECUTE ON FUNCTION pg_current_wal_insert_lsn FROM PUBLIC`)
+			}
+			url := testdb.As(primary.URL("postgres"), "owner")
+			require.NoError(t, migrations.Migrate(t.Context(), url))
+			standby := pgrig.Standby(t, primary)
+			db := testdb.Pool(t, strings.Replace(url, "/postgres?", fmt.Sprintf(",127.0.0.1:%d/postgres?", standby.Port()), 1))
+			b := setupOn(t, db, newFakeCarrier(t, blind), func(c *Config) { c.DetectLostCommits, c.SynchronousStorage = true, tt.lose })
+			require.NoError(t, b.box.CheckCommits(t.Context()))
+			replica := testdb.Pool(t, standby.URL("postgres"))
+			awaitRow := func(from string) {
+				require.Eventually(t, func() bool { return replica.QueryRow(t.Context(), `SELECT FROM `+from).Scan() == nil }, time.Minute, 5*time.Millisecond)
+			}
+			awaitRow(`lineage_witnesses`)
+			if tt.lose {
+				pgrig.Promote(t, standby)
+			}
+			b.accepted()
+			primary.Stop(pgcluster.Fast)
+			if !tt.lose {
+				pgrig.Promote(t, standby)
+			}
+			if tt.reuseIDs {
+				exec(standby, slices.Repeat([]string{`SELECT pg_current_xact_id()`}, 20)...)
+			}
+
+			require.NoError(t, b.box.CheckCommits(t.Context()))
+			reason, err := b.box.LineageQuestion(t.Context())
+			require.NoError(t, err)
+			require.Equal(t, tt.lose, b.box.Inert(), reason)
+			require.Equal(t, tt.lose, strings.Contains(reason, "lacks a commit"), reason)
 		})
 	}
 }

@@ -95,6 +95,14 @@ type Config struct {
 	// program must then call that method about once a second.
 	DetectLostCommits bool
 
+	// WitnessCommits makes a process that never calls CheckCommits, such as an API, commit a heartbeat every second.
+	// After a failover, the process then tells the workers whether its commits have survived.
+	WitnessCommits bool
+
+	// SynchronousStorage declares that the database keeps every acknowledged commit through a failover.
+	// CheckCommits then accepts a failover that no process has witnessed.
+	SynchronousStorage bool
+
 	// ManualDispatch stops the workers from releasing parked work in the background. The program must then
 	// call [Outbox.Dispatch]. It is meant for tests.
 	ManualDispatch bool
@@ -146,6 +154,8 @@ type Outbox struct {
 
 	// changes limits the connections of changes separately from those of lists, which may take seconds.
 	changes *admission.ConnLimiter
+
+	stopWitnessing func(context.Context)
 }
 
 // New starts an Outbox on a migrated database. Transactions run on ctx, so it must outlive the
@@ -161,12 +171,13 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	}
 	o := &Outbox{
 		db: db, river: inserter, cfg: cfg,
-		txn:     txn.Runner{DB: db, Patience: cfg.Patience},
+		txn:     txn.Runner{DB: db, Patience: cfg.Patience, Witness: new(lineage.Witness)},
 		leases:  jobs.Leases{Default: cfg.Lease, ByCarrier: cfg.Leases},
 		Reader:  query.NewReader(db),
 		changes: admission.NewConnLimiter(db.Config().MaxConns / 2),
 	}
-	o.lineage = lineage.New(o.txn.InPlainTx)
+	store, _ := cfg.Objects.(lineage.Store)
+	o.lineage = &lineage.Monitor{InTx: o.txn.InPlainTx, Witness: o.txn.Witness, Store: store, Declared: cfg.SynchronousStorage}
 	o.accept = accept.New(ctx, accept.Config{
 		Txn: o.txn, River: inserter, Batch: o.batch("accept"), Target: cfg.AcceptWait, Metrics: cfg.Metrics.accept, Now: cfg.Now,
 	})
@@ -190,11 +201,13 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 		Lineage: o.lineage, Inert: o.Inert, Batch: o.serialBatch(routeStep), Logger: cfg.Logger, Metrics: cfg.Metrics.purchase, Now: cfg.Now,
 	})
 	cfg.Metrics.watch(o)
+	o.stopWitnessing = o.startWitnessing(ctx)
 	return o, nil
 }
 
 // Close commits all queued work and stops. Requests that are waiting get their intent's current result.
 func (o *Outbox) Close(ctx context.Context) error {
+	defer o.stopWitnessing(ctx)
 	o.waiter.Hub.Close()
 	return errors.Join(
 		o.accept.Close(ctx),

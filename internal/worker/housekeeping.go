@@ -7,6 +7,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"waybill/internal/operations/lineage"
 	"waybill/internal/operations/storage"
 	"waybill/internal/platform/loop"
 )
@@ -57,7 +58,7 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 	start("revive", pace{every: requeueEvery, rest: requeueRest, maxRest: requeueMaxRest}, requeue(o.ReviveJobs))
 	start("ring", pace{every: requeueEvery, rest: requeueRest, maxRest: requeueMaxRest, perOrder: requeuePerOrder, orders: o.Backlog},
 		requeue(o.ReplaceLostJobs))
-	every("check commits", time.Second, o.CheckCommits)
+	every("check commits", lineage.HeartbeatEvery, o.CheckCommits)
 	every("enqueue searches", time.Second, o.EnqueueSearches)
 	start("advance recovery", pace{every: time.Second, rest: 2, maxRest: requeueMaxRest}, drain(o.AdvanceRecovery))
 	every("check accounts", gaugeEvery, drain(o.CheckAccounts))

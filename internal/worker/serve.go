@@ -138,6 +138,7 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog, getenv fun
 			ReviewAfter: w.settings.ReviewAfter,
 		},
 		DetectLostCommits:    true,
+		SynchronousStorage:   w.settings.Durability.SynchronousStorage,
 		PauseAfterUnreadable: w.settings.PauseAfterUnreadable,
 	})
 	if err != nil {

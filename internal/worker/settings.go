@@ -9,6 +9,7 @@ import (
 
 	"waybill/document/s3"
 	"waybill/internal/operations/archive/archiver"
+	"waybill/internal/platform/durable"
 	"waybill/internal/platform/kafka"
 	"waybill/internal/platform/service"
 )
@@ -19,6 +20,7 @@ type Settings struct {
 	service.Batching  `embed:""`
 	service.Retention `embed:""`
 	service.Startup   `embed:""`
+	Durability        durable.Settings  `embed:""`
 	Storage           s3.Settings       `embed:""`
 	Kafka             kafka.Settings    `embed:""`
 	History           archiver.Settings `embed:""`

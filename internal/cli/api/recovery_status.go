@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"waybill/internal/cli/oneshot"
+	"waybill/internal/operations/lineage"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 	"waybill/outbox"
@@ -26,7 +27,7 @@ func (c recoveryStatusCommand) Run(p *command.Process) error {
 			return err
 		}
 		if question != "" {
-			fmt.Fprintf(p.Stdout, "Purchases are stopped: %s.\nRun \"recovery begin\" after a restore, or \"recovery dismiss\" if nothing was lost.\n\n", question)
+			fmt.Fprintf(p.Stdout, "Purchases are stopped: %s.\n%s\n\n", question, lineage.RemedyFor(question))
 		}
 		status, err := box.RecoveryStatus(p.Ctx)
 		switch {

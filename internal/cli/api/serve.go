@@ -92,6 +92,8 @@ func (c serveCommand) serve(
 		Logger:     logger.Named("outbox"),
 		Metrics:    outbox.NewMetrics(registry),
 		Now:        p.Now,
+
+		WitnessCommits: true,
 	})
 	if err != nil {
 		return fmt.Errorf("starting the outbox: %w", err)

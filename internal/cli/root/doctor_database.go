@@ -6,6 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"waybill/internal/operations/lineage"
 	"waybill/internal/platform/service"
 	"waybill/migrations"
 )
@@ -15,6 +16,9 @@ type databaseCheck struct {
 	name, condition string
 	problem, remedy string
 	warning         bool
+
+	// storage is true if storage that is declared synchronous makes the condition unnecessary.
+	storage bool
 }
 
 var databaseChecks = []databaseCheck{
@@ -30,11 +34,11 @@ var databaseChecks = []databaseCheck{
 		name: "writable", condition: `current_setting('transaction_read_only') = 'off'`,
 		problem: "the connection is read-only", remedy: "Point DATABASE_URL to the primary.",
 	},
-	durabilityCheck("fsync"),
-	durabilityCheck("full_page_writes"),
-	durabilityCheck("synchronous_commit"),
+	durabilityCheck("fsync", true),
+	durabilityCheck("full_page_writes", true),
+	durabilityCheck("synchronous_commit", false),
 	{
-		name: "replication", warning: true,
+		name: "replication", warning: true, storage: true,
 		condition: `NOT EXISTS (SELECT FROM pg_stat_replication) OR current_setting('synchronous_standby_names') <> ''
 			AND current_setting('synchronous_commit') IN ('on', 'remote_apply')`,
 		problem: "commits do not wait for a standby, so a failover can lose purchases",
@@ -46,9 +50,9 @@ var databaseChecks = []databaseCheck{
 	},
 }
 
-func durabilityCheck(setting string) databaseCheck {
+func durabilityCheck(setting string, storage bool) databaseCheck {
 	return databaseCheck{
-		name: setting, condition: `current_setting('` + setting + `') <> 'off'`,
+		name: setting, storage: storage, condition: `current_setting('` + setting + `') <> 'off'`,
 		problem: "off, so a crash can lose the record of a paid label",
 		remedy:  "Remove any override, then run: ALTER SYSTEM SET " + setting + " = on; SELECT pg_reload_conf();",
 	}
@@ -66,20 +70,36 @@ func (c doctorCommand) checkDatabase(ctx context.Context, r *report) {
 		return
 	}
 	defer pool.Close()
-	for _, check := range databaseChecks {
-		check.run(ctx, pool, r)
+	schemaErr := migrations.Check(ctx, pool)
+	declared := c.Durability.SynchronousStorage
+	var coverage lineage.Coverage
+	if schemaErr == nil {
+		coverage, err = lineage.Cover(ctx, pool, declared, c.Storage.DocumentStore != "")
+		declared = declared || coverage.Declared
 	}
-	r.check("schema", migrations.Check(ctx, pool), `Run "waybill migrate" on a direct connection to Postgres.`)
+	for _, check := range databaseChecks {
+		check.run(ctx, pool, r, declared)
+	}
+	if r.check("schema", schemaErr, `Run "waybill migrate".`) {
+		checkLineage(ctx, r, pool)
+		reportCoverage(r, coverage, err)
+	}
 }
 
-func (c databaseCheck) run(ctx context.Context, pool *pgxpool.Pool, r *report) {
+func (c databaseCheck) run(ctx context.Context, pool *pgxpool.Pool, r *report, declared bool) {
+	remedy := c.remedy
+	if c.storage {
+		remedy += "\n      If the service's storage keeps every commit by other means, set WAYBILL_DB_SYNCHRONOUS_STORAGE=true."
+	}
 	var passed bool
 	switch err := pool.QueryRow(ctx, `SELECT `+c.condition).Scan(&passed); {
 	case err != nil, passed:
 		r.check(c.name, err, "Behind PgBouncer, set WAYBILL_DB_POOLER=transaction. Otherwise see the server's log.")
+	case c.storage && declared:
+		r.check(c.name+" (not needed, because the storage is declared synchronous)", nil, "")
 	case c.warning:
-		r.warn(c.name, c.problem, c.remedy)
+		r.warn(c.name, c.problem, remedy)
 	default:
-		r.check(c.name, errors.New(c.problem), c.remedy)
+		r.check(c.name, errors.New(c.problem), remedy)
 	}
 }

@@ -1,86 +1,131 @@
 package lineage
 
 import (
-	"strings"
+	"slices"
 	"time"
-
-	"waybill/internal/platform/columns"
 )
 
-// restoreGap separates a restarted standby from a restored backup: a server that started this long
-// after the last heartbeat in its data cannot have been following the primary.
-const restoreGap = 5 * time.Minute
+const (
+	// longestFailover separates a failover from a restore, which look alike on synchronous storage. A server
+	// that started this long after the last heartbeat in its data is taken for a restored backup.
+	longestFailover = 5 * time.Minute
 
-// movedReason is the only reason that a witness can refute.
-const movedReason = "the database runs on another server, and may be a copy"
+	// silence is how far a witness may lag the latest heartbeat. One that fell silent earlier did not see the end.
+	silence = 15 * time.Second
+)
 
-// record is the row of database_lineage.
-type record struct {
-	server
-
-	reason         string
-	acknowledgedAt time.Time
+// evidence is everything that the decision depends on.
+type evidence struct {
+	last      record // the server that was last accepted
+	now       server
+	witnesses []testimony
+	marker    Marker
 }
 
-func (r *record) columns() columns.List {
-	return columns.List{
-		columns.Read("identity", &r.identity),
-		columns.Read("timeline", &r.timeline),
-		columns.Read("synchronous", &r.synchronous),
-		columns.Read("seen_at", &r.seenAt),
-		columns.Read("place", &r.place),
-		columns.Read("lost_reason", &r.reason),
-		columns.Read("acknowledged_at", &r.acknowledgedAt),
-	}
-}
-
-// witness is what a running worker knows that the database does not. The zero value knows nothing.
-type witness struct {
-	// present is true if the worker has committed a heartbeat, and behind if the database lacks it.
-	present, behind bool
-
-	// followed is true if the worker had verified another server. Its connections lead to the original,
-	// so the server that they reach now is no copy.
-	followed bool
-}
-
-// question returns why the lineage is in question, or "".
-func (r *record) question(now server, w witness) string {
-	cause := judge(r.server, now, w)
+// judge returns the cause for holding purchases, if there is one. The first rule that applies decides.
+func judge(e evidence) finding {
+	last, now, w := e.last.server, e.now, e.hear()
+	moved := now.place.movedFrom(last.place)
+	// A copy on another port of the same host looks the same as a change of port, so that needs further evidence.
+	sameURL := now.place.Endpoint == last.place.Endpoint ||
+		now.clean && now.place.onlyPortDiffers(last.place) && (w.marker || last.declared)
+	promoted := now.promotedSince(last)
 	switch {
-	case w.followed && cause == "" && strings.HasPrefix(r.reason, movedReason):
-		return "" // A worker that had just started saw the failover first.
-	case r.reason != "" && !w.followed, cause == "":
-		return r.reason
-	default:
-		return cause + "; its last heartbeat was at " + r.seenAt.UTC().Format(time.RFC3339)
-	}
-}
+	// Witnesses of a loss outrank everything.
+	case w.missed:
+		return missingCommit
+	case e.marker.Ahead:
+		return storeAhead
 
-// judge returns the evidence of a copy or of lost commits, or "".
-func judge(last, now server, w witness) string {
-	promoted := last.timeline != now.timeline
-	switch {
-	case w.present && w.behind:
-		return "the database lacks a commit that it had acknowledged"
+	// Is it a copy? A process that followed the database here shows that this server replaces the original.
 	case last.identity == "":
-		return ""
-	case last.identity != now.identity:
-		return "the database was loaded from a dump or moved to another cluster"
-	case last.place.Database != 0 && last.place.Database != now.place.Database:
-		return "the database was copied within its cluster"
-	case promoted && !last.synchronous:
-		return "the database was promoted or restored without synchronous replication"
-	case w.present:
-		return ""
-	case promoted && now.place.StartedAt.Sub(last.seenAt) > restoreGap:
-		return "the database appears to have been restored from a backup"
-	case last.place.Database == 0 || !now.place.movedFrom(last.place):
-		return ""
-	case now.place.Endpoint != last.place.Endpoint, !promoted && !now.clean:
-		// A failover and a rescheduled server keep their URL, and the latter was shut down cleanly.
-		return movedReason
+		return finding{}
+	case now.otherClusterThan(last):
+		return otherCluster
+	case differ(now.place.Database, last.place.Database):
+		return template
+	case now.sameRunAs(last):
+		return finding{}
+	case moved && !sameURL && !w.followed:
+		return otherURL
+
+	// Has it lost commits? An asynchronous standby may lack only the last few, so every process must account for its own.
+	case promoted && !last.synchronous && !last.declared && (w.unaccounted || !w.confirmed()):
+		return asynchronous
+	case w.confirmed():
+		return finding{}
+	case promoted && !now.streamed, e.marker.Unexplained:
+		return restored
+	case promoted, !moved, now.clean, last.declared && now.place.StartedAt.Sub(w.lastSeen) <= longestFailover:
+		return finding{}
 	default:
-		return ""
+		return unwitnessed
 	}
+}
+
+// reason returns why the lineage is in question, or "". A stored reason stays until an operator acknowledges
+// it, except that a witness can refute a suspicion. Workers often see a new server before the witnesses do.
+func (e evidence) reason() string {
+	found := judge(e)
+	switch {
+	case e.last.reason != "" && !e.undecided():
+		return e.last.reason
+	case found != finding{}:
+		return found.text + lastHeartbeat + e.last.seenAt.UTC().Format(time.RFC3339)
+	case e.hear().confirmed():
+		return ""
+	default:
+		return e.last.reason
+	}
+}
+
+// undecided reports whether the server has changed, and further evidence can still matter.
+func (e evidence) undecided() bool {
+	return e.last.identity != "" && !e.now.sameRunAs(e.last.server) && (e.last.reason == "" || findingOf(e.last.reason).suspicion)
+}
+
+// hearing is what the witnesses say together.
+type hearing struct {
+	// missed is true if a process remembers a commit that the database lacks.
+	missed bool
+
+	// followed is true if a process used the last server until its end, and finds its commits on the new one.
+	// marker is true if the document store confirms the same.
+	followed, marker bool
+
+	// unaccounted is true if a process was running at the end, and has not proved that its last commit survived.
+	unaccounted bool
+
+	// lastSeen is the latest heartbeat from before the change.
+	lastSeen time.Time
+}
+
+func (h hearing) confirmed() bool { return h.followed || h.marker }
+
+func (e evidence) hear() hearing {
+	h := hearing{lastSeen: e.last.seenAt}
+	from, to := e.last.place.StartedAt, e.now.place.StartedAt
+	for _, t := range e.witnesses {
+		h.missed = h.missed || t.MissedAt.After(e.last.acknowledgedAt)
+		if at := t.lastBefore(to); slices.ContainsFunc(t.Servers, from.Equal) && at.After(h.lastSeen) {
+			h.lastSeen = at
+		}
+	}
+	sawTheEnd := func(at time.Time) bool { return h.lastSeen.Sub(at) <= silence }
+	for _, t := range e.witnesses {
+		if slices.ContainsFunc(t.Servers, from.Equal) && sawTheEnd(t.lastBefore(to)) {
+			h.followed = h.followed || t.isOn(to)
+			if t.isOn(to) && !slices.ContainsFunc(t.Proved, from.Equal) || !t.isOn(to) && !t.Stopped {
+				h.unaccounted = true
+			}
+		}
+	}
+	h.marker = !e.marker.ConfirmsAt.IsZero() && sawTheEnd(e.marker.ConfirmsAt)
+	return h
+}
+
+// differ reports whether two values are both known and differ. A value that appears or disappears is no change.
+func differ[T comparable](a, b T) bool {
+	var unknown T
+	return a != unknown && b != unknown && a != b
 }

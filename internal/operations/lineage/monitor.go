@@ -4,40 +4,66 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+)
 
-	"waybill/internal/platform/columns"
+// HeartbeatEvery is how often a process calls [Monitor.Check] or [Monitor.Beat].
+const HeartbeatEvery = time.Second
+
+const (
+	// leaveTimeout bounds how long an unreachable database delays a stop.
+	leaveTimeout = time.Second
+
+	// storeTimeout bounds how long an unreachable store delays a failover. Once purchases are held, a delay
+	// costs nothing, and the store gets heldStoreTimeout.
+	storeTimeout, heldStoreTimeout = 2 * time.Second, 10 * time.Second
 )
 
 // ErrUnverified means that work must wait: the server has changed since the last check, or the
 // lineage is in question.
 var ErrUnverified = errors.New("the database server has not been checked for lost commits")
 
-// InTx runs a function in a transaction whose commit is durable.
+// errNeedsMarker ends a check's transaction, so that the store is not asked while the record is locked.
+var errNeedsMarker = errors.New("the decision needs the document store's marker")
+
+// InTx runs a function in a transaction whose commit is durable, and is remembered by the process's [Witness].
 type InTx func(context.Context, func(context.Context, pgx.Tx) error) error
 
-// Monitor is one worker's watch over the database.
+// Marker is what the document store knows about the database. The zero value knows nothing.
+type Marker struct {
+	// Ahead is true if another copy or a later state of the database has written the marker.
+	Ahead bool
+
+	// Unexplained is true if the store has recent documents of purchases that the database does not know.
+	Unexplained bool
+
+	// ConfirmsAt is when this database last wrote the marker, if the store has seen nothing of a later state.
+	ConfirmsAt time.Time
+}
+
+// Store is a document store that can testify. A store that is unreachable returns the zero Marker.
+type Store interface {
+	Testify(context.Context) Marker
+}
+
+// Monitor is one process's watch over the database. Set its exported fields before using it.
 type Monitor struct {
-	inTx InTx
-	id   uuid.UUID
+	InTx    InTx
+	Witness *Witness
+
+	// Store may be nil.
+	Store Store
+
+	// Declared is true if the operator says that the storage keeps every commit through a failover.
+	Declared bool
 
 	// verified is the start time, in microseconds, of the server that passed the last check, or 0.
 	verified atomic.Int64
 	lost     atomic.Bool
-
-	// mu guards the last heartbeat that is known to have committed.
-	mu     sync.Mutex
-	beats  int64
-	beatAt time.Time
 }
-
-// New returns a Monitor that has not verified any server yet.
-func New(inTx InTx) *Monitor { return &Monitor{inTx: inTx, id: uuid.New()} }
 
 // Lost reports whether the last check found the lineage in question.
 func (m *Monitor) Lost() bool { return m.lost.Load() }
@@ -58,53 +84,91 @@ func (m *Monitor) Require(ctx context.Context, tx pgx.Tx) error {
 	return nil
 }
 
-// Check compares the server with the recorded one and commits a heartbeat. It returns why the lineage is
-// in question, or "". The reason is stored, so it holds all workers until it is acknowledged.
+// Beat commits a heartbeat for a process that is only a witness, as an API is.
+func (m *Monitor) Beat(ctx context.Context) error {
+	if err := m.Witness.beat(ctx, m.InTx, heartbeat{read: readRecord}); err != nil {
+		return fmt.Errorf("committing a heartbeat: %w", err)
+	}
+	return nil
+}
+
+// Leave records that the process has made its last commit, so that no later failover waits for its testimony.
+// If that fails, the process counts as killed.
+func (m *Monitor) Leave(ctx context.Context) {
+	if m.Witness.started.Load() {
+		ctx, cancel := context.WithTimeout(ctx, leaveTimeout)
+		defer cancel()
+		_ = m.Witness.beat(ctx, m.InTx, heartbeat{read: readRecord, stopping: true})
+	}
+}
+
+// Check commits a worker's heartbeat, and compares the server with the accepted one. It returns why the lineage
+// is in question, or "". The reason is stored, so it holds all workers.
 func (m *Monitor) Check(ctx context.Context) (reason string, err error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	var now server
-	err = m.inTx(ctx, func(ctx context.Context, tx pgx.Tx) error {
-		var last record
-		var beats int64
-		selected := append(last.columns(), columns.Read("coalesce((SELECT beats FROM worker_heartbeats WHERE worker_id = $1), 0)", &beats))
-		err := selected.Scan(tx.QueryRow(ctx, `
-			INSERT INTO database_lineage DEFAULT VALUES ON CONFLICT (singleton) DO UPDATE SET singleton = true
-			RETURNING `+selected.SQL(), m.id))
-		if err != nil {
+	var e evidence
+	askStore := m.Store != nil
+	check := heartbeat{read: lockRecord, then: func(ctx context.Context, tx pgx.Tx, last record, now server, beats int64) (err error) {
+		if e.last, e.now = last, now; askStore && e.undecided() {
+			return errNeedsMarker
+		}
+		if e.witnesses, err = readWitnesses(ctx, tx, last, now); err != nil {
 			return err
 		}
-		if now, err = describe(ctx, tx, last.server); err != nil {
-			return err
-		}
-		w := witness{present: m.beatAt.After(last.acknowledgedAt), behind: beats < m.beats}
-		w.followed = w.present && m.Verified() && m.verified.Load() != now.place.StartedAt.UnixMicro()
-		reason = last.question(now, w)
-		_, err = tx.Exec(ctx, `
-			WITH beat AS (
-				INSERT INTO worker_heartbeats (worker_id, beats, seen_at) VALUES ($1, $2, now())
-				ON CONFLICT (worker_id) DO UPDATE SET beats = $2, seen_at = now()
-			), swept AS (
-				DELETE FROM worker_heartbeats WHERE $2 = 1 AND seen_at < now() - interval '30 days'
-			), started AS (
-				INSERT INTO clean_start DEFAULT VALUES ON CONFLICT DO NOTHING
-			)
-			UPDATE database_lineage
-			SET identity = $3, timeline = $4, synchronous = $5, lost_reason = $6, place = $7,
-				-- A recovery needs the time of the last heartbeat before the loss.
-				seen_at = CASE WHEN $6 = '' THEN now() ELSE seen_at END`,
-			m.id, m.beats+1, now.identity, now.timeline, now.synchronous, reason, now.place)
-		return err
-	})
+		reason = e.reason()
+		return m.save(ctx, tx, now, reason, beats)
+	}}
+	if err = m.Witness.beat(ctx, m.InTx, check); errors.Is(err, errNeedsMarker) {
+		e.marker, askStore = m.askStore(ctx), false
+		err = m.Witness.beat(ctx, m.InTx, check)
+	}
 	if err != nil {
 		return "", fmt.Errorf("checking for lost commits: %w", err)
 	}
-	m.beats, m.beatAt = m.beats+1, now.seenAt
 	m.lost.Store(reason != "")
 	if reason != "" {
 		m.verified.Store(0)
 	} else {
-		m.verified.Store(now.place.StartedAt.UnixMicro())
+		m.verified.Store(e.now.place.StartedAt.UnixMicro())
 	}
 	return reason, nil
+}
+
+func (m *Monitor) askStore(ctx context.Context) Marker {
+	timeout := storeTimeout
+	if m.Lost() {
+		timeout = heldStoreTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return m.Store.Testify(ctx)
+}
+
+// lockRecord returns the record, which it creates if necessary, and makes other workers wait for the decision.
+func lockRecord(ctx context.Context, tx pgx.Tx) (r record, err error) {
+	selected := r.columns()
+	err = selected.Scan(tx.QueryRow(ctx, `
+		INSERT INTO database_lineage DEFAULT VALUES ON CONFLICT (singleton) DO UPDATE SET singleton = true
+		RETURNING `+selected.SQL()))
+	return r, err
+}
+
+// save stores the decision. While there is a reason, the record keeps describing the accepted server, because later
+// evidence is compared with it and a recovery needs the time of its last heartbeat.
+func (m *Monitor) save(ctx context.Context, tx pgx.Tx, now server, reason string, beats int64) error {
+	batch := &pgx.Batch{}
+	batch.Queue(`
+		WITH swept AS (DELETE FROM worker_heartbeats WHERE $2::bigint = 1 AND seen_at < now() - interval '30 days')
+		INSERT INTO worker_heartbeats (worker_id, beats, seen_at) VALUES ($1, $2, now())
+		ON CONFLICT (worker_id) DO UPDATE SET beats = $2, seen_at = now()`, m.Witness.id, beats)
+	if reason != "" {
+		batch.Queue(`UPDATE database_lineage SET lost_reason = $1`, reason)
+	} else {
+		batch.Queue(`
+			WITH swept AS (DELETE FROM lineage_witnesses WHERE $6 AND seen_at < now() - interval '1 day'),
+				started AS (INSERT INTO clean_start DEFAULT VALUES ON CONFLICT DO NOTHING)
+			UPDATE database_lineage
+			SET identity = $1, timeline = $2, synchronous = $3, synchronous_storage = $4, place = $5, lost_reason = '', seen_at = now()`,
+			now.identity, now.timeline, now.synchronous, m.Declared, now.place, beats == 1)
+	}
+	return tx.SendBatch(ctx, batch).Close()
 }

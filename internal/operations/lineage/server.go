@@ -3,11 +3,7 @@ package lineage
 import (
 	"context"
 	"errors"
-	"net"
-	"net/netip"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -17,99 +13,100 @@ import (
 
 // server describes a database server at one moment.
 type server struct {
+	// identity is SYSTEM/TABLE: the cluster's system identifier and the OID of database_lineage. If the server
+	// hides its control data, identity is only TABLE, and timeline is "".
 	identity, timeline string
-	synchronous        bool
-	seenAt             time.Time
-	place              place
 
-	// clean is true if the server has been shut down cleanly every time since the last heartbeat.
+	// synchronous is true if commits wait for a standby, and declared if an operator says that they survive every failover.
+	synchronous, declared bool
+
+	seenAt time.Time
+	place  place
+
+	// positions is true if the server reveals its WAL positions. The fields after it are false or 0 otherwise.
+	positions bool
+
+	// streamed is true if the server was a standby that received WAL from a primary.
+	streamed bool
+
+	// replayed is where the server's recovery ended, or 0 if it needed none.
+	replayed uint64
+
+	// clean is true if the server has been shut down cleanly every time since it was last accepted.
 	clean bool
 }
 
-// place is where a database runs. It is stored as JSON.
-type place struct {
-	StartedAt time.Time `json:"started_at"`
-	Database  uint32    `json:"database"` // The OID, which a rename keeps.
-
-	// Host is the server's address, or the name of this machine if the server runs on it.
-	Host string `json:"host"`
-	Port string `json:"port"`
-
-	// Directory is the data directory, or "" if the role may not read it.
-	Directory string `json:"directory"`
-
-	// Endpoint is what the client dials. It can be a proxy or a list of hosts.
-	Endpoint string `json:"endpoint"`
-}
-
-// movedFrom reports whether p is another server than last. A private server changes its port at each start.
-func (p place) movedFrom(last place) bool {
-	switch {
-	case p.Host != last.Host:
-		return true
-	case p.Directory != "" && last.Directory != "":
-		return p.Directory != last.Directory
-	default:
-		return p.Port != last.Port
+// cluster splits the identity. system is "" if it is unknown.
+func (s server) cluster() (system, table string) {
+	if system, table, found := strings.Cut(s.identity, "/"); found {
+		return system, table
 	}
+	return "", s.identity
 }
 
-// describe reads the server that tx runs on. The place of last is kept until the server restarts, so that
-// it does not vary with the client.
-func describe(ctx context.Context, tx pgx.Tx, last server) (s server, err error) {
+func (s server) otherClusterThan(last server) bool {
+	system, table := s.cluster()
+	lastSystem, lastTable := last.cluster()
+	return table != lastTable || differ(system, lastSystem)
+}
+
+// sameRunAs reports whether both describe one database, with no restart in between.
+func (s server) sameRunAs(last server) bool {
+	return s.place.StartedAt.Equal(last.place.StartedAt) && s.place.Database == last.place.Database && !s.otherClusterThan(last)
+}
+
+// promotedSince reports whether the history has branched, as it does when a standby or a restored backup is promoted.
+func (s server) promotedSince(last server) bool {
+	unknown := s.timeline == "" || last.timeline == ""
+	return differ(s.timeline, last.timeline) || differ(s.place.Volume, last.place.Volume) || unknown && s.streamed
+}
+
+// describe reads the server that tx runs on. What cannot change without a restart is taken from known if that
+// describes the same run, because a server that forbids a function logs every attempt to call it.
+func describe(ctx context.Context, tx pgx.Tx, known server) (s server, err error) {
+	var survived bool
 	err = tx.QueryRow(ctx, `
 		SELECT 'database_lineage'::regclass::oid::text, pg_postmaster_start_time(), now(),
 			current_setting('synchronous_standby_names') <> '' AND current_setting('synchronous_commit') NOT IN ('off', 'local'),
 			(SELECT oid FROM pg_database WHERE datname = current_database()), EXISTS (SELECT FROM clean_start)`,
-	).Scan(&s.identity, &s.place.StartedAt, &s.seenAt, &s.synchronous, &s.place.Database, &s.clean)
+	).Scan(&s.identity, &s.place.StartedAt, &s.seenAt, &s.synchronous, &s.place.Database, &survived)
 	if err != nil {
 		return s, err
 	}
-	if s.place.StartedAt.Equal(last.place.StartedAt) && s.place.Database == last.place.Database {
-		s.place = last.place
-	} else if err := locate(ctx, tx, &s.place); err != nil {
+	if s.sameRunAs(known) {
+		known.seenAt, known.synchronous = s.seenAt, s.synchronous
+		return known, nil
+	}
+	if err := locate(ctx, tx, &s.place); err != nil {
 		return s, err
 	}
-	err = pgx.BeginFunc(ctx, tx, func(tx pgx.Tx) error {
-		return tx.QueryRow(ctx, `
-			SELECT system_identifier || '/' || $1, left(pg_walfile_name(pg_current_wal_lsn()), 8) FROM pg_control_system()`,
-			s.identity).Scan(&s.identity, &s.timeline)
-	})
-	if pg, ok := errors.AsType[*pgconn.PgError](err); ok && unavailableFunction(pg) {
-		return s, nil // The other checks still work.
+	controlData, err := optional(ctx, tx, `
+		SELECT system_identifier || '/' || 'database_lineage'::regclass::oid, left(pg_walfile_name(pg_current_wal_lsn()), 8)
+		FROM pg_control_system()`, &s.identity, &s.timeline)
+	if err != nil {
+		return s, err
 	}
+	// A standby that never reached its primary reports the start of a WAL segment, which is a multiple of 1 MiB.
+	s.positions, err = optional(ctx, tx, `
+		SELECT coalesce((pg_last_wal_receive_lsn() - '0/0') % 1048576 <> 0, false), coalesce(pg_last_wal_replay_lsn() - '0/0', 0),
+			pg_current_wal_insert_lsn()`, &s.streamed, &s.replayed, nil)
+	// Only Postgres's own recovery is known to empty unlogged tables. Aurora, which has neither these functions
+	// nor that recovery, keeps them.
+	s.clean = survived && controlData && s.positions
 	return s, err
 }
 
-// unavailableFunction reports whether a managed service forbids or lacks a function, as opposed to a
-// temporary failure.
-func unavailableFunction(pg *pgconn.PgError) bool {
-	return pg.Code == "55000" || !slices.Contains([]string{"08", "25", "40", "53", "55", "57", "58"}, pg.Code[:2])
+// optional runs a query whose functions a managed service may forbid or lack, and reports whether it worked.
+func optional(ctx context.Context, tx pgx.Tx, sql string, into ...any) (available bool, err error) {
+	err = pgx.BeginFunc(ctx, tx, func(tx pgx.Tx) error { return tx.QueryRow(ctx, sql).Scan(into...) })
+	if unavailableFunction(err) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
-func locate(ctx context.Context, tx pgx.Tx, p *place) error {
-	// pg_settings omits what the role may not read.
-	err := tx.QueryRow(ctx, `
-		SELECT coalesce(host(inet_server_addr()), ''), current_setting('port'),
-			coalesce((SELECT setting FROM pg_settings WHERE name = 'data_directory'), '')`).Scan(&p.Host, &p.Port, &p.Directory)
-	if err != nil {
-		return err
-	}
-	config := tx.Conn().Config()
-	if local(p.Host) && local(config.Host) {
-		p.Host, _ = os.Hostname() // Without a name, the port and directory are still compared.
-	}
-	hosts := []string{net.JoinHostPort(config.Host, strconv.Itoa(int(config.Port)))}
-	for _, fallback := range config.Fallbacks {
-		hosts = append(hosts, net.JoinHostPort(fallback.Host, strconv.Itoa(int(fallback.Port))))
-	}
-	slices.Sort(hosts)
-	p.Endpoint = strings.Join(slices.Compact(hosts), ",")
-	return nil
-}
-
-// local reports whether a host is a Unix socket or a loopback address.
-func local(host string) bool {
-	address, err := netip.ParseAddr(host)
-	return host == "" || host == "localhost" || strings.HasPrefix(host, "/") || err == nil && address.IsLoopback()
+// unavailableFunction reports whether the server refused a statement for a reason that is not temporary.
+func unavailableFunction(err error) bool {
+	pg, refused := errors.AsType[*pgconn.PgError](err)
+	return refused && (pg.Code == "55000" || !slices.Contains([]string{"08", "25", "40", "53", "55", "57", "58"}, pg.Code[:2]))
 }

@@ -151,7 +151,7 @@ func (c *check) raise(ctx context.Context) error {
 	if err := c.save(ctx); err != nil {
 		return err
 	}
-	return lineage.Raise(ctx, c.DB, "another copy of this database, or a later state of it, has used the document store "+c.record.location)
+	return lineage.Raise(ctx, c.DB, lineage.StoreAhead+" "+c.record.location)
 }
 
 // end stores the result, if there is one, and releases the lease, even after ctx has ended.

@@ -12,7 +12,7 @@ import (
 
 var (
 	unsafeSetting = prometheus.NewDesc("waybill_db_unsafe_setting",
-		"1 if fsync, full_page_writes or synchronous_commit is off for this process.", []string{"setting"}, nil)
+		"1 if fsync, full_page_writes or synchronous_commit is off for this process, and the storage does not make up for it.", []string{"setting"}, nil)
 	asyncStandby = prometheus.NewDesc("waybill_db_asynchronous_standby",
 		"1 if the database has a standby and commits wait for none.", nil, nil)
 	clockSteps = prometheus.NewDesc("waybill_db_clock_steps_total",
@@ -24,17 +24,22 @@ var (
 // timeout keeps a slow database from delaying the process's other metrics.
 const timeout = time.Second
 
-// stateSQL needs no privileges. A physical standby's sender has no database, unlike a logical subscriber's.
+// stateSQL needs no special privileges. Storage that is declared synchronous does the work of fsync, full_page_writes
+// and a synchronous standby. A physical standby's sender has no database, unlike a logical subscriber's.
 const stateSQL = `
 	SELECT clock_timestamp(),
-		(SELECT jsonb_object_agg(name, current_setting(name) = 'off') FROM unnest('{fsync,full_page_writes,synchronous_commit}'::text[]) AS name),
-		EXISTS (SELECT FROM pg_stat_replication JOIN pg_stat_activity USING (pid) WHERE datid IS NULL) AND NOT (
+		(
+			SELECT jsonb_object_agg(name, current_setting(name) = 'off' AND (name = 'synchronous_commit' OR NOT declared))
+			FROM unnest('{fsync,full_page_writes,synchronous_commit}'::text[]) AS name
+		),
+		NOT declared AND EXISTS (SELECT FROM pg_stat_replication JOIN pg_stat_activity USING (pid) WHERE datid IS NULL) AND NOT (
 			current_setting('synchronous_standby_names') <> '' AND current_setting('synchronous_commit') IN ('on', 'remote_apply')
 		),
 		(
 			SELECT coalesce(max(greatest(age(backend_xid), age(backend_xmin))), 0) FROM pg_stat_activity
 			WHERE datname = current_database() AND usesysid IS NOT NULL -- Autovacuum has no user, and holds nothing back.
-		)`
+		)
+	FROM (SELECT EXISTS (SELECT FROM database_lineage WHERE synchronous_storage)) AS storage (declared)`
 
 // Collector reads the server's state on each scrape, through the pool that the process works with.
 type Collector struct {

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"waybill/migrations"
 	"waybill/test/pgrig"
 	"waybill/test/testdb"
 )
@@ -55,7 +56,10 @@ func TestRestrictedRoleSeesOtherSessions(t *testing.T) {
 	t.Parallel()
 	url := pgrig.Primary(t).URL("postgres")
 	owner := testdb.Pool(t, url)
-	c := New(testdb.Pool(t, testdb.As(url, testdb.Role(t, owner))), time.Now)
+	role := testdb.Role(t, owner)
+	require.NoError(t, migrations.Migrate(t.Context(), url))
+	require.NoError(t, migrations.Grant(t.Context(), owner, migrations.Roles{API: role}))
+	c := New(testdb.Pool(t, testdb.As(url, role)), time.Now)
 	require.Subset(t, scrape(t, c), map[string]float64{"asynchronous_standby": 0})
 
 	open, err := owner.Begin(t.Context())
@@ -75,7 +79,11 @@ func TestRestrictedRoleSeesOtherSessions(t *testing.T) {
 
 	got := scrape(t, c)
 	require.Greater(t, got["oldest_transaction_age"], 50.0)
-	require.Subset(t, got, map[string]float64{"asynchronous_standby": 1})
+	require.Subset(t, got, map[string]float64{"asynchronous_standby": 1, "unsafe_setting fsync": 1})
+
+	_, err = owner.Exec(t.Context(), `INSERT INTO database_lineage (synchronous_storage) VALUES (true)`)
+	require.NoError(t, err)
+	require.Subset(t, scrape(t, c), map[string]float64{"asynchronous_standby": 0, "unsafe_setting fsync": 0, "unsafe_setting full_page_writes": 0})
 }
 
 func TestStepIsCountedAndSurvivesAnOutage(t *testing.T) {

@@ -16,15 +16,6 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// Prove has a transaction that wrote nothing write a word, where there are standbys to wait for: its own commit then waits
-// until they have everything before it, and so all that it read.
-const Prove = `SELECT pg_logical_emit_message(true, 'waybill', '')
-WHERE pg_current_xact_id_if_assigned() IS NULL AND current_setting('synchronous_standby_names') <> ''`
-
-// Commit proves and ends a transaction.
-const Commit = Prove + `;
-commit`
-
 // watched is where a connection keeps who is to hear of its warnings.
 const watched = "waybill_watched"
 

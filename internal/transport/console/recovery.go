@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"waybill/internal/operations/lineage"
 	"waybill/outbox"
 )
 
@@ -41,7 +42,7 @@ func (r recovery) Seen() string { return fmt.Sprint(r.BeganAt.UnixMicro()) }
 func (c *Console) showRecovery(r *request) error {
 	question, questionErr := c.Outbox.LineageQuestion(r.Context())
 	callers, callersErr := c.Records.Callers(r.Context())
-	page := data{"Question": question, "Callers": callers, "R": nil}
+	page := data{"Question": question, "Remedy": lineage.RemedyFor(question), "Callers": callers, "R": nil}
 	status, err := c.Outbox.RecoveryStatus(r.Context())
 	switch {
 	case errors.Is(err, outbox.ErrNoRecovery):

@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"waybill/internal/operations/lineage"
 	"waybill/internal/platform/durable"
 	"waybill/internal/platform/fault"
 )
@@ -23,6 +24,9 @@ type Runner struct {
 
 	// Patience is how long a transaction is retried while the database is unavailable.
 	Patience time.Duration
+
+	// Witness, if set, remembers every commit.
+	Witness *lineage.Witness
 
 	// long is true if transactions may take ScanTimeout.
 	long bool
@@ -98,6 +102,16 @@ func (r Runner) retry(ctx context.Context, try func() error) error {
 }
 
 func (r Runner) tryTx(ctx context.Context, event string, fn Func) error {
+	if err := fault.Point(ctx, event, "before_begin"); err != nil {
+		return err
+	}
+	if err := r.run(ctx, event, fn); err != nil {
+		return err
+	}
+	return fault.Point(ctx, event, "after_commit")
+}
+
+func (r Runner) run(ctx context.Context, event string, fn Func) error {
 	timeout, query := Timeout, begin
 	if r.long {
 		timeout = ScanTimeout
@@ -105,10 +119,12 @@ func (r Runner) tryTx(ctx context.Context, event string, fn Func) error {
 	}
 	trying, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if err := fault.Point(ctx, event, "before_begin"); err != nil {
-		return err
+	conn, err := r.DB.Acquire(trying)
+	if err != nil {
+		return fmt.Errorf("beginning: %w", Transient(err))
 	}
-	tx, err := r.DB.BeginTx(trying, pgx.TxOptions{BeginQuery: query, CommitQuery: durable.Commit})
+	defer conn.Release()
+	tx, err := conn.BeginTx(trying, pgx.TxOptions{BeginQuery: query})
 	if err != nil {
 		return fmt.Errorf("beginning: %w", Transient(err))
 	}
@@ -119,28 +135,31 @@ func (r Runner) tryTx(ctx context.Context, event string, fn Func) error {
 	if err := fault.Point(ctx, event, "before_commit"); err != nil {
 		return err
 	}
-	if err := commit(ctx, tx); err != nil {
-		return err
-	}
-	return fault.Point(ctx, event, "after_commit")
+	return r.commit(ctx, tx.Conn())
 }
 
 // commit succeeds only if everything that the transaction wrote and read is durable.
-func commit(ctx context.Context, tx pgx.Tx) error {
+func (r Runner) commit(ctx context.Context, conn *pgx.Conn) error {
 	ctx, cancel := context.WithTimeout(ctx, CommitTimeout)
 	defer cancel()
-	warnings := durable.Watch(tx.Conn()) // Commit returns the connection to the pool.
-	if err := tx.Commit(ctx); err != nil {
+	warnings := durable.Watch(conn)
+	receipt, err := durable.CommitWithReceipt(ctx, conn, r.Witness.WantsPositions())
+	if err != nil {
 		// Unless the server refused the COMMIT, its outcome is unknown, whatever the type of the error.
 		return fmt.Errorf("committing: %w", Transient(err))
 	}
 	if warnings.Came() {
 		return fmt.Errorf("committing: %w", ErrUnproved)
 	}
+	r.Witness.Remember(receipt)
 	return nil
 }
 
+// rollback ends a transaction that is still open.
 func rollback(ctx context.Context, tx pgx.Tx) {
+	if tx.Conn().PgConn().TxStatus() == 'I' {
+		return
+	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
 	// If this fails, the connection is closed and the server rolls back.

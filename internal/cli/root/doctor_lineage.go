@@ -1,0 +1,42 @@
+package root
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"waybill/internal/operations/lineage"
+)
+
+// checkLineage fails while purchases are held.
+func checkLineage(ctx context.Context, r *report, pool *pgxpool.Pool) {
+	question, err := lineage.Question(ctx, pool)
+	remedy := queryRemedy
+	if question != "" {
+		err = fmt.Errorf("purchases are stopped: %s", question)
+		remedy = strings.ReplaceAll(lineage.RemedyFor(question).String(), "\n", "\n      ")
+	}
+	r.check("lineage", err, remedy)
+}
+
+// reportCoverage lists the protections against restores and copies. One that the operator has not chosen is only a note.
+func reportCoverage(r *report, c lineage.Coverage, err error) {
+	if err != nil {
+		r.check("protections", err, queryRemedy)
+		return
+	}
+	for _, p := range c.Protections {
+		if name := "protection by " + p.Name; p.Active || p.Forbidden {
+			r.advise(name, p.Active, p.Cost, p.Remedy)
+		} else {
+			fmt.Fprintf(r.out, "note  no %s: %s\n      %s\n", name, p.Cost, p.Remedy)
+		}
+	}
+	if len(c.Undetected) > 0 {
+		fmt.Fprintf(r.out, "note  unless an API or a worker stays running, Waybill does not detect these events, and can buy labels twice:\n"+
+			"      - %s\n      Run \"waybill recovery begin\" after every restore, and give every copy sandbox accounts.\n",
+			strings.Join(c.Undetected, "\n      - "))
+	}
+}

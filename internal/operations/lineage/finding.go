@@ -1,0 +1,101 @@
+package lineage
+
+import "strings"
+
+// finding is a cause for holding purchases. The zero value is none. A stored reason starts with its finding's text.
+type finding struct {
+	text   string
+	remedy Remedy
+
+	// suspicion is true if a witness can still refute the finding.
+	suspicion bool
+}
+
+// Remedy is the one command that fits a reason. Advice introduces it, and Caution, which may be empty, says
+// when it would be wrong.
+type Remedy struct{ Advice, Command, Caution string }
+
+// String returns the remedy as lines of text.
+func (r Remedy) String() string {
+	return strings.TrimSpace(r.Advice + "\n    " + r.Command + "\n" + r.Caution)
+}
+
+// StoreAhead is the reason for [Raise] if a document store's marker is ahead of the database.
+const StoreAhead = "another copy of this database, or a later state of it, has used the document store"
+
+const (
+	begin   = `waybill recovery begin --lost-since TIME --actor "$USER" --why 'commits were lost'`
+	dismiss = `waybill recovery dismiss --actor "$USER" --why 'nothing was lost'`
+
+	// A worker of the previous release withdraws only reasons that start with this.
+	otherServer = "the database runs on another server, and may be a copy"
+
+	lastHeartbeat = "; its last heartbeat was at "
+)
+
+// The database has lost commits, or probably has.
+var (
+	missingCommit = finding{
+		text:   "the database lacks a commit that it had acknowledged",
+		remedy: Remedy{Advice: "Commits were lost. Begin a recovery:", Command: begin},
+	}
+	storeAhead = finding{
+		text: StoreAhead,
+		remedy: Remedy{
+			"This database lacks the original's latest commits. If it replaces the original, begin a recovery:", begin,
+			`If it is a copy for testing, give it sandbox accounts and its own store, and run "waybill recovery dismiss" instead.`,
+		},
+	}
+	restored = finding{
+		text:   "the database appears to have been restored from a backup",
+		remedy: Remedy{Advice: "Commits were probably lost. Begin a recovery:", Command: begin}, suspicion: true,
+	}
+	asynchronous = finding{
+		text: "the database was promoted or restored without synchronous replication",
+		remedy: Remedy{
+			"Commits may have been lost. Begin a recovery:", begin,
+			`Only if the standby had caught up with a primary that was shut down cleanly, run "waybill recovery dismiss" instead.`,
+		},
+		suspicion: true,
+	}
+)
+
+// The database may be a copy.
+var (
+	copyRemedy = Remedy{
+		"If this was a planned move, or this is a copy that has only sandbox accounts, resume purchases:", dismiss,
+		`If this database replaces one that took orders after it was copied, it is a restore. Run "waybill recovery begin" instead.`,
+	}
+	otherCluster = finding{text: "the database was loaded from a dump or moved to another cluster", remedy: copyRemedy}
+	template     = finding{text: "the database was copied within its cluster", remedy: copyRemedy}
+	otherURL     = finding{text: otherServer + ", because DATABASE_URL has changed too", remedy: copyRemedy, suspicion: true}
+	unwitnessed  = finding{
+		text: otherServer + ", because nothing confirms that it has the latest commits",
+		remedy: Remedy{
+			"If the server only crashed or failed over, nothing was lost. Resume purchases:", dismiss,
+			`If someone restored a snapshot or a backup, run "waybill recovery begin" instead.`,
+		},
+		suspicion: true,
+	}
+)
+
+// findingOf returns the finding of a stored reason. One that another release wrote may have none of these texts.
+func findingOf(reason string) finding {
+	for _, f := range []finding{missingCommit, storeAhead, restored, asynchronous, otherCluster, template, otherURL, unwitnessed} {
+		if strings.HasPrefix(reason, f.text) {
+			return f
+		}
+	}
+	return finding{text: reason, remedy: copyRemedy}
+}
+
+// RemedyFor returns the remedy for the reason of a question.
+func RemedyFor(reason string) Remedy {
+	remedy := findingOf(reason).remedy
+	if _, at, found := strings.Cut(reason, lastHeartbeat); found {
+		remedy.Command = strings.Replace(remedy.Command, "TIME", at, 1)
+	} else if remedy.Command == begin {
+		remedy.Caution = strings.TrimSpace("Replace TIME with the time of the backup, or an earlier one. " + remedy.Caution)
+	}
+	return remedy
+}

@@ -1,0 +1,209 @@
+//go:build compat
+
+package compat
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/Shopify/toxiproxy/v2"
+	"github.com/jackc/pgx/v5"
+	"github.com/rs/zerolog"
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier/sim/simserver"
+	"waybill/internal/platform/pgcluster"
+	"waybill/test/pgrig"
+	"waybill/test/seaweed"
+)
+
+// managed is an installation on a stand-in for a managed service. Its owner is no superuser, and one name leads to
+// whichever server is the primary. Its carrier honours no key, so that a second purchase shows in the ledger.
+type managed struct {
+	*site
+
+	config    managedConfig
+	name      *toxiproxy.Proxy
+	lastOrder int
+}
+
+// managedConfig says which evidence an installation has.
+type managedConfig struct {
+	declared bool
+	store    *seaweed.Server
+
+	// aurora forbids the WAL functions.
+	aurora bool
+}
+
+func newManaged(t *testing.T, config managedConfig) *managed {
+	t.Helper()
+	account := kind{"sim", "", "ground", simserver.Lookup, ""}
+	m := &managed{config: config, site: &site{
+		cluster: pgrig.Archiving(t), a: startSimulator(t, account), b: startSimulator(t, account),
+		s3: config.store, prefix: strings.ReplaceAll(t.Name(), "/", "-"),
+	}}
+	asSuperuser(t, m.cluster, "postgres", `CREATE ROLE owner LOGIN`, `CREATE DATABASE waybill OWNER owner`)
+	if config.aurora {
+		asSuperuser(t, m.cluster, "waybill", `REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn, pg_current_wal_insert_lsn,
+			pg_last_wal_receive_lsn, pg_last_wal_replay_lsn, pg_walfile_name FROM PUBLIC`)
+	}
+	env := []string{fmt.Sprint("WAYBILL_DB_SYNCHRONOUS_STORAGE=", config.declared)}
+	if config.store != nil {
+		env = append(env, "WAYBILL_DOCUMENT_STORE="+m.store(m.prefix), "AWS_ACCESS_KEY_ID="+seaweed.AccessKey, "AWS_SECRET_ACCESS_KEY="+seaweed.SecretKey)
+	}
+	m.name = newName(t, m.cluster)
+	m.stack = newStackOn(t, ownerURL(m.name.Listen), current, m.carriers("a", ""), env...)
+	m.restart(current)
+	m.resumes()
+	if config.store != nil {
+		m.awaitUploads()
+	}
+	return m
+}
+
+func newName(t *testing.T, c *pgcluster.Cluster) *toxiproxy.Proxy {
+	t.Helper()
+	name := toxiproxy.NewProxy(toxiproxy.NewServer(toxiproxy.NewMetricsContainer(nil), zerolog.Nop()), "postgres", "127.0.0.1:0", serverAddress(c))
+	require.NoError(t, name.Start())
+	t.Cleanup(name.Stop)
+	return name
+}
+
+func serverAddress(c *pgcluster.Cluster) string { return fmt.Sprint("127.0.0.1:", c.Port()) }
+
+func ownerURL(address string) string {
+	return "postgres://owner@" + address + "/waybill?sslmode=disable"
+}
+
+func asSuperuser(t *testing.T, c *pgcluster.Cluster, database string, statements ...string) {
+	t.Helper()
+	conn, err := pgx.Connect(t.Context(), c.URL(database))
+	require.NoError(t, err)
+	defer func() { require.NoError(t, conn.Close(t.Context())) }()
+	for _, sql := range statements {
+		_, err := conn.Exec(t.Context(), sql)
+		require.NoError(t, err)
+	}
+}
+
+// leadTo makes the name lead to another server.
+func (m *managed) leadTo(c *pgcluster.Cluster) {
+	m.t.Helper()
+	require.NoError(m.t, m.name.Update(&toxiproxy.Proxy{Listen: m.name.Listen, Upstream: serverAddress(c), Enabled: true}))
+	m.cluster = c
+	m.db.Reset()
+}
+
+// standby starts a standby, and waits until the primary streams to it.
+func (m *managed) standby(synchronous bool) *pgcluster.Cluster {
+	m.t.Helper()
+	standby := pgrig.Standby(m.t, m.cluster)
+	m.awaitTrue(`EXISTS (SELECT FROM pg_stat_replication WHERE application_name = '` + pgrig.StandbyName + `')`)
+	if synchronous {
+		asSuperuser(m.t, m.cluster, "postgres", `ALTER SYSTEM SET synchronous_standby_names = '`+pgrig.StandbyName+`'`, `SELECT pg_reload_conf()`)
+		m.awaitTrue(`(SELECT synchronous FROM database_lineage)`)
+	}
+	m.resumes()
+	return standby
+}
+
+// promote stops the primary, and replaces it with its standby.
+func (m *managed) promote(standby *pgcluster.Cluster, mode pgcluster.StopMode) {
+	m.t.Helper()
+	m.cluster.Stop(mode)
+	pgrig.Promote(m.t, standby)
+	m.leadTo(standby)
+}
+
+// age makes a server's data look as if every process had stopped the given time ago.
+func age(t *testing.T, c *pgcluster.Cluster, interval string) {
+	t.Helper()
+	ago := ` - interval '` + interval + `'`
+	asSuperuser(t, c, "waybill", `UPDATE database_lineage SET seen_at = seen_at`+ago, `UPDATE lineage_witnesses SET seen_at = seen_at`+ago,
+		`UPDATE document_stores SET checked_at = checked_at`+ago)
+}
+
+func (m *managed) next() order {
+	m.lastOrder++
+	return simKind.order(m.lastOrder)
+}
+
+// resumes requires that a new order gets its label within 30 seconds, and that every label was bought once.
+func (m *managed) resumes() {
+	m.t.Helper()
+	o, began := m.next(), time.Now()
+	require.Eventually(m.t, func() bool { return m.post(o).status == http.StatusCreated }, 30*time.Second, 100*time.Millisecond,
+		"purchases have not resumed")
+	m.t.Logf("order %d had its label after %s", m.lastOrder, time.Since(began).Round(100*time.Millisecond))
+	m.awaitTrue(`NOT EXISTS (SELECT FROM label_intents WHERE finished_at IS NULL)`)
+	m.requireOnce()
+}
+
+// underLoad runs an event while orders arrive, and then repeats each order until it has its label.
+func (m *managed) underLoad(event func()) {
+	m.t.Helper()
+	orders := make([]order, 100)
+	for i := range orders {
+		orders[i] = m.next()
+	}
+	var sending sync.WaitGroup
+	started := make(chan struct{})
+	sending.Go(func() {
+		for i, o := range orders {
+			if m.post(o); i == 10 {
+				close(started)
+			}
+		}
+	})
+	<-started
+	event()
+	sending.Wait()
+	for _, o := range orders {
+		m.await(o.key+" is bought", func() bool { return m.post(o).status == http.StatusCreated })
+	}
+}
+
+// holds requires that a lost order is not bought again, that the status suggests the given command, and that a
+// recovery then finds the label.
+func (m *managed) holds(lost order, command string) {
+	m.t.Helper()
+	ledger := m.ledger()
+	m.await("the API accepts the order", func() bool { return m.post(lost).status == http.StatusAccepted })
+	m.awaitWaiting(lost, "lost_commits")
+	// The store's marker confirms a database within 20 seconds, if it is going to.
+	m.awaitTrue(`(SELECT max(seen_at) FROM worker_heartbeats) > pg_postmaster_start_time() + interval '25 seconds'`)
+	require.Equal(m.t, ledger, m.ledger())
+	require.Contains(m.t, m.run(0, "api", "recovery", "status"), "\n    waybill recovery "+command)
+	require.Contains(m.t, m.doctor(), "FAIL  lineage: purchases are stopped")
+
+	m.operate(0, "api", "recovery", "begin", "--lost-since", time.Now().Add(-time.Hour).Format(time.RFC3339))
+	m.finish(lost, http.StatusCreated)
+	require.Equal(m.t, ledger, m.ledger())
+}
+
+// lose buys a label that the caller then makes the database forget.
+func (m *managed) lose() order {
+	m.t.Helper()
+	m.resumes()
+	return simKind.order(m.lastOrder)
+}
+
+// doctor returns the report. Its exit status is ignored, because test clusters run without fsync.
+func (m *managed) doctor() string {
+	out, _ := m.command(current, "waybill", "doctor").Output()
+	return string(out)
+}
+
+// refusals counts the statements that the server has refused for lack of a privilege.
+func (m *managed) refusals() int {
+	log, err := os.ReadFile(filepath.Join(m.cluster.Dir(), "log"))
+	require.NoError(m.t, err)
+	return strings.Count(string(log), "ERROR:  permission denied")
+}
