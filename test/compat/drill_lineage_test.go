@@ -104,9 +104,9 @@ func TestDrillsOfRestoresUnderTheSameURL(t *testing.T) {
 	}
 	for name, e := range map[string]event{
 		"Snapshot":                  {managedConfig{}, snapshot("0", "dismiss")},
-		"Snapshot/Declared":         {managedConfig{declared: true}, snapshot("10 minutes", "dismiss")},
+		"Snapshot/Declared":         {managedConfig{declared: true}, snapshot("10 minutes", "begin")},
 		"Snapshot/DeclaredAndFresh": {managedConfig{declared: true, store: s3}, snapshot("0", "begin")},
-		"Aurora/Declared":           {managedConfig{aurora: true, declared: true}, snapshot("10 minutes", "dismiss")},
+		"Aurora/Declared":           {managedConfig{aurora: true, declared: true}, snapshot("10 minutes", "begin")},
 		"Aurora/Marker":             {managedConfig{aurora: true, store: s3}, snapshot("0", "begin")},
 		"Aurora": {managedConfig{aurora: true}, func(m *managed) {
 			report := m.doctor()

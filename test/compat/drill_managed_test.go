@@ -177,8 +177,11 @@ func (m *managed) holds(lost order, command string) {
 	ledger := m.ledger()
 	m.await("the API accepts the order", func() bool { return m.post(lost).status == http.StatusAccepted })
 	m.awaitWaiting(lost, "lost_commits")
-	// The store's marker confirms a database within 20 seconds, if it is going to.
-	m.awaitTrue(`(SELECT max(seen_at) FROM worker_heartbeats) > pg_postmaster_start_time() + interval '25 seconds'`)
+	beats := 5
+	if m.config.store != nil {
+		beats = 22 // A marker that confirms the database does so within 20 seconds.
+	}
+	m.awaitTrue(fmt.Sprint(`EXISTS (SELECT FROM worker_heartbeats WHERE seen_at > pg_postmaster_start_time() AND beats >= `, beats, `)`))
 	require.Equal(m.t, ledger, m.ledger())
 	require.Contains(m.t, m.run(0, "api", "recovery", "status"), "\n    waybill recovery "+command)
 	require.Contains(m.t, m.doctor(), "FAIL  lineage: purchases are stopped")

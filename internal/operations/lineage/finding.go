@@ -47,8 +47,12 @@ var (
 		},
 	}
 	restored = finding{
-		text:   "the database appears to have been restored from a backup",
-		remedy: Remedy{Advice: "Commits were probably lost. Begin a recovery:", Command: begin}, suspicion: true,
+		text: "the database appears to have been restored from a backup",
+		remedy: Remedy{
+			"Commits were probably lost. Begin a recovery:", begin,
+			`Only if you know that nothing was restored, as after a long outage, run "waybill recovery dismiss" instead.`,
+		},
+		suspicion: true,
 	}
 	asynchronous = finding{
 		text: "the database was promoted or restored without synchronous replication",

@@ -56,7 +56,13 @@ func judge(e evidence) finding {
 		return finding{}
 	case promoted && !now.streamed, e.marker.Unexplained:
 		return restored
-	case promoted, !moved, now.clean, last.declared && now.place.StartedAt.Sub(w.lastSeen) <= longestFailover:
+	case promoted, !moved, now.clean:
+		return finding{}
+
+	// The server crashed and came back elsewhere, as both a failover of the storage and a restored snapshot do.
+	case now.place.StartedAt.Sub(w.lastSeen) > longestFailover:
+		return restored
+	case last.declared:
 		return finding{}
 	default:
 		return unwitnessed

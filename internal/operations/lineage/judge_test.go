@@ -129,7 +129,7 @@ func TestRestoresAndCopiesAreHeld(t *testing.T) {
 		"ColdCopyInAnotherDirectory":   {[]fact{superuser, newPort, newFiles, declared}, otherURL},
 		"PromotedCopy":                 {[]fact{synchronous, promoted, newURL, newcomer}, otherURL},
 		"Snapshot":                     {[]fact{elsewhere, crashed}, unwitnessed},
-		"Snapshot/Declared":            {[]fact{elsewhere, crashed, declared, daysLater}, unwitnessed},
+		"Snapshot/Declared":            {[]fact{elsewhere, crashed, declared, daysLater}, restored},
 		"Snapshot/ItsOwnWorkers":       {[]fact{elsewhere, crashed, newcomer}, unwitnessed},
 		"Snapshot/PausedWitness":       {[]fact{elsewhere, crashed, paused}, unwitnessed},
 		"Snapshot/StaleMarker":         {[]fact{elsewhere, crashed, staleMarker}, unwitnessed},
@@ -146,7 +146,7 @@ func TestRestoresAndCopiesAreHeld(t *testing.T) {
 		"Asynchronous/MarkerOnly":      {[]fact{promoted, marker, killed}, asynchronous},
 		"Asynchronous/TimelineHidden":  {[]fact{promoted, func(e *evidence) { e.now.timeline = "" }}, asynchronous},
 		"Aurora/RestoreUnderTheOldURL": {[]fact{aurora, elsewhere}, unwitnessed},
-		"Aurora/RestoreDeclared":       {[]fact{aurora, elsewhere, declared, daysLater}, unwitnessed},
+		"Aurora/RestoreDeclared":       {[]fact{aurora, elsewhere, declared, daysLater}, restored},
 		"Neon/Restore":                 {[]fact{neon, newVolume, declared}, restored},
 		"Neon/Branch":                  {[]fact{neon, newVolume, newURL, declared}, otherURL},
 	} {
