@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
@@ -132,18 +131,18 @@ const financeConns = 4
 
 // openBooks returns books on a new pool for the finance routes or the console. The pool connects on first use.
 func (c serveCommand) openBooks(p *command.Process, maxConns int32) (books finance.Books, pool *pgxpool.Pool, err error) {
-	config, err := c.PoolConfig()
+	if !c.ThroughPooler() {
+		runs, err := c.PoolConfig()
+		if err != nil {
+			return books, nil, err
+		}
+		books.Evaluator = &evaluate.Service{Config: runs.ConnConfig}
+	}
+	config, err := c.ReportPoolConfig()
 	if err != nil {
 		return books, nil, err
 	}
-	if !c.ThroughPooler() {
-		books.Evaluator = &evaluate.Service{Config: config.ConnConfig.Copy()}
-		// A page reads few rows, so compiling a query costs more than running it.
-		config.ConnConfig.RuntimeParams["jit"] = "off"
-	}
-	// Optional filters and partial indexes need a plan for the actual parameters.
-	config.ConnConfig.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
-	config.MaxConns, config.MinConns, config.MinIdleConns = maxConns, 0, 0
+	config.MaxConns = maxConns
 	pool, err = pgxpool.NewWithConfig(p.Ctx, config)
 	books.DB, books.Now = pool, p.Now
 	return books, pool, err

@@ -58,6 +58,27 @@ func (d Database) PoolConfig() (*pgxpool.Config, error) {
 	return cfg, nil
 }
 
+// ReportPoolConfig returns the configuration of the pools that serve the finance routes and the console.
+// Such a pool connects on first use. The caller sets MaxConns.
+func (d Database) ReportPoolConfig() (*pgxpool.Config, error) {
+	cfg, err := d.PoolConfig()
+	if err != nil {
+		return nil, err
+	}
+	// Optional filters and partial indexes need a plan for the actual parameters.
+	cfg.ConnConfig.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
+	cfg.MinConns, cfg.MinIdleConns = 0, 0
+	if !d.ThroughPooler() {
+		cfg.AfterConnect = func(ctx context.Context, conn *pgx.Conn) error {
+			// A page reads few rows, so compiling a query costs more than running it. This is a statement
+			// because PgBouncer refuses jit as a start-up parameter.
+			_, err := conn.Exec(ctx, `SET jit = off`)
+			return errors.Join(err, knowUUIDs(ctx, conn))
+		}
+	}
+	return cfg, nil
+}
+
 // programName is "api" for both the api binary and "waybill api".
 func programName() string {
 	name := filepath.Base(os.Args[0])
