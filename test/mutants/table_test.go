@@ -34,14 +34,14 @@ var table = []mutant{
 		[]edit{
 			{`	err = s.cfg.Txn.InTx(ctx, "accept", func(`, `	early := make(chan error, 2)
 	go func() { early <- s.cfg.Txn.InTx(ctx, "accept", func(`},
-			{`		conflicts, err = recovery.RecordFirstSent(ctx, tx, statedTimes(orders, answers))
+			{`		answers, conflicts, err = s.acceptIn(ctx, tx, orders)
 		return err
 	})
 	if err == nil {
 		s.cfg.Metrics.FirstSentConflicts.Add(float64(conflicts))
 	}
 	return answers, err
-`, `		if conflicts, err = recovery.RecordFirstSent(ctx, tx, statedTimes(orders, answers)); err == nil && conflicts == 0 {
+`, `		if answers, conflicts, err = s.acceptIn(ctx, tx, orders); err == nil && conflicts == 0 {
 			early <- nil
 		}
 		return err

@@ -31,7 +31,8 @@ type doctorCommand struct {
 
 // Help is shown by --help.
 func (doctorCommand) Help() string {
-	return "Changes nothing and buys nothing. Exits with status 1 if a check fails; warnings do not affect the status."
+	return "Tries the database statements of a purchase on a made-up order, in a transaction that it rolls back, and buys nothing. " +
+		"Exits with status 1 if a check fails; warnings do not affect the status."
 }
 
 // Run runs every check.
@@ -39,6 +40,7 @@ func (c doctorCommand) Run(p *command.Process) error {
 	r := &report{out: p.Stdout}
 	checkSettings(p, r)
 	c.checkDatabase(p.Ctx, r)
+	c.checkStatements(p, r)
 	c.withDatabase(p, r, c.checkProcesses)
 	c.checkStorage(p, r)
 	c.withDatabase(p, r, c.checkArchive)

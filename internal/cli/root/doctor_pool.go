@@ -10,6 +10,10 @@ import (
 	"waybill/migrations"
 )
 
+func (c doctorCommand) database() service.Database {
+	return service.Database{DatabaseURL: c.DatabaseURL, DBPooler: c.DBPooler}
+}
+
 // withDatabase runs a check that needs the current schema. It skips the check if the database is unusable,
 // which checkDatabase reports.
 func (c doctorCommand) withDatabase(p *command.Process, r *report, check func(context.Context, *command.Process, *report, *pgxpool.Pool)) {
@@ -18,7 +22,7 @@ func (c doctorCommand) withDatabase(p *command.Process, r *report, check func(co
 	}
 	ctx, cancel := context.WithTimeout(p.Ctx, c.Timeout)
 	defer cancel()
-	pool, err := service.Database{DatabaseURL: c.DatabaseURL, DBPooler: c.DBPooler}.Open(ctx)
+	pool, err := c.database().Open(ctx)
 	if err != nil {
 		return
 	}

@@ -63,19 +63,25 @@ func (s *Service) Accept(ctx context.Context, sub Submission) (Answer, error) {
 func (s *Service) commit(ctx context.Context, orders []order) (answers []Answer, err error) {
 	var conflicts int
 	err = s.cfg.Txn.InTx(ctx, "accept", func(ctx context.Context, tx pgx.Tx) (err error) {
-		if err := s.pressure.Signal(ctx, tx); err != nil {
-			return err
-		}
-		if answers, err = s.insert(ctx, tx, orders); err != nil {
-			return err
-		}
-		conflicts, err = recovery.RecordFirstSent(ctx, tx, statedTimes(orders, answers))
+		answers, conflicts, err = s.acceptIn(ctx, tx, orders)
 		return err
 	})
 	if err == nil {
 		s.cfg.Metrics.FirstSentConflicts.Add(float64(conflicts))
 	}
 	return answers, err
+}
+
+// acceptIn stores orders in tx. It also counts the orders whose time of first sending is proved wrong.
+func (s *Service) acceptIn(ctx context.Context, tx pgx.Tx, orders []order) (answers []Answer, conflicts int, err error) {
+	if err := s.pressure.Signal(ctx, tx); err != nil {
+		return nil, 0, err
+	}
+	if answers, err = s.insert(ctx, tx, orders); err != nil {
+		return nil, 0, err
+	}
+	conflicts, err = recovery.RecordFirstSent(ctx, tx, statedTimes(orders, answers))
+	return answers, conflicts, err
 }
 
 // statedTimes returns the times of first sending that new and repeated orders state. A refused order is left out,

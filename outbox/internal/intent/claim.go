@@ -111,46 +111,51 @@ func (s *Store) Claim(ctx context.Context, req ClaimRequest) (*Claim, error) {
 func (s *Store) ClaimBatch(ctx context.Context, requests []ClaimRequest) ([]*Claim, error) {
 	claims := make([]*Claim, len(requests))
 	err := s.cfg.Txn.InTx(ctx, "claim", func(ctx context.Context, tx pgx.Tx) error {
-		if err := s.cfg.Guard(ctx, tx); err != nil {
-			return err
-		}
-		askedAt := s.cfg.Now()
-		taken, rows, err := s.takeLeases(ctx, tx, requests)
-		if err != nil {
-			return err
-		}
-		if err := fault.Point(ctx, "claim", "leases_taken"); err != nil {
-			return err
-		}
-		var plans plannedSteps
-		for i, req := range requests {
-			row := rows[req.IntentID]
-			tookOver, leased := taken[req.IntentID]
-			switch {
-			case row == nil:
-				claims[i] = &Claim{Status: NoJob}
-			case row.Order.Carrier != req.Account.ID && row.Order.Choices == nil && !row.Progress.State.Final():
-				return fmt.Errorf("%w: label intent %s is ordered from %s and not from %s",
-					txn.ErrBroken, req.IntentID, row.Order.Carrier, req.Account.ID)
-			case leased && row.leaseToken == req.Token:
-				claims[i] = &Claim{
-					Lease:   Lease{IntentID: req.IntentID, Key: row.Key, Token: req.Token},
-					Account: req.Account, Order: row.Order, Before: row.Progress, TookOver: tookOver, lastCall: row.callToken,
-					AskedAt: askedAt, GrantedAt: s.cfg.Now(), Deadline: askedAt.Add(row.LeaseEnd.Sub(row.Progress.Now)),
-				}
-				claims[i].Status = s.decide(claims[i], req, row, &plans)
-			case row.NeedsJob():
-				claims[i] = &Claim{Status: Busy, Wait: max(0, row.LeaseEnd.Sub(row.Progress.Now))}
-			default:
-				claims[i] = &Claim{Status: NoJob}
-			}
-		}
-		return s.writePlans(ctx, tx, claims, &plans)
+		return s.claimIn(ctx, tx, requests, claims)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("claiming %d intents: %w", len(requests), err)
 	}
 	return claims, nil
+}
+
+// claimIn takes the leases in tx, and sets claims[i] to the result of requests[i].
+func (s *Store) claimIn(ctx context.Context, tx pgx.Tx, requests []ClaimRequest, claims []*Claim) error {
+	if err := s.cfg.Guard(ctx, tx); err != nil {
+		return err
+	}
+	askedAt := s.cfg.Now()
+	taken, rows, err := s.takeLeases(ctx, tx, requests)
+	if err != nil {
+		return err
+	}
+	if err := fault.Point(ctx, "claim", "leases_taken"); err != nil {
+		return err
+	}
+	var plans plannedSteps
+	for i, req := range requests {
+		row := rows[req.IntentID]
+		tookOver, leased := taken[req.IntentID]
+		switch {
+		case row == nil:
+			claims[i] = &Claim{Status: NoJob}
+		case row.Order.Carrier != req.Account.ID && row.Order.Choices == nil && !row.Progress.State.Final():
+			return fmt.Errorf("%w: label intent %s is ordered from %s and not from %s",
+				txn.ErrBroken, req.IntentID, row.Order.Carrier, req.Account.ID)
+		case leased && row.leaseToken == req.Token:
+			claims[i] = &Claim{
+				Lease:   Lease{IntentID: req.IntentID, Key: row.Key, Token: req.Token},
+				Account: req.Account, Order: row.Order, Before: row.Progress, TookOver: tookOver, lastCall: row.callToken,
+				AskedAt: askedAt, GrantedAt: s.cfg.Now(), Deadline: askedAt.Add(row.LeaseEnd.Sub(row.Progress.Now)),
+			}
+			claims[i].Status = s.decide(claims[i], req, row, &plans)
+		case row.NeedsJob():
+			claims[i] = &Claim{Status: Busy, Wait: max(0, row.LeaseEnd.Sub(row.Progress.Now))}
+		default:
+			claims[i] = &Claim{Status: NoJob}
+		}
+	}
+	return s.writePlans(ctx, tx, claims, &plans)
 }
 
 // unreadableWait is how long an order from a later release waits before a worker tries it again.
