@@ -1,31 +1,35 @@
-# All of Waybill's programs in one image: waybill, api, worker, reconcile, carriersim. Name the one to run:
+# Builds one image with all of Waybill's programs: waybill, api, worker, reconcile and carriersim.
+# The image has no entry point, so a command must begin with the program's name:
 #   docker run --rm waybill api --help
-# Both base images can be replaced: --build-arg GO_IMAGE=…
+
+# To use other base images, pass --build-arg GO_IMAGE=NAME or --build-arg BASE_IMAGE=NAME.
 ARG GO_IMAGE=golang:1.27.3
 ARG BASE_IMAGE=scratch
-# What --version prints.
+# The version that the programs report.
 ARG VERSION=unknown
 
 FROM ${GO_IMAGE} AS build
 ENV CGO_ENABLED=0 GOTOOLCHAIN=local
 WORKDIR /src
-# Modules in a layer of their own: they change less often than the code.
+# Download the modules before copying the code, so that Docker can reuse this layer when only the code changes.
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 ARG VERSION
 RUN go build -trimpath -buildvcs=false -ldflags "-s -w -X waybill/internal/platform/command.Version=${VERSION}" -o /out/usr/local/bin/ \
         ./cmd/waybill ./cmd/api ./cmd/worker ./cmd/reconcile ./cmd/carriersim
-# Carriers and databases are reached over TLS, and an empty image knows no authority.
+# The scratch image has no CA certificates. Waybill needs them for TLS connections to carriers and databases.
 RUN mkdir -p /out/etc/ssl/certs && cp /etc/ssl/certs/ca-certificates.crt /out/etc/ssl/certs/
-# The licences of the embedded address data.
+# Include the licences of the address data that the programs embed.
 RUN mkdir -p /out/usr/share/doc/waybill && cp carrier/internal/geo/data/NOTICE /out/usr/share/doc/waybill/
-# A new volume takes its owner from the folder it covers: carriersim keeps its ledger in /data.
+# Create the folders that the programs write to. Docker gives a new volume the owner of the folder that it is mounted
+# on, so without these folders the volumes would belong to root. The simulator keeps its ledger in /data.
 RUN mkdir -p /owned/data /owned/tmp /owned/var/lib/waybill/reports
 
 FROM ${BASE_IMAGE}
 COPY --from=build /out/ /
 COPY --from=build --chown=65532:65532 /owned/ /
 ENV PATH=/usr/local/bin
-# Nobody: no account has this number.
+# Run as an unprivileged user. The id is numeric because the image has no /etc/passwd.
 USER 65532:65532
+CMD ["waybill", "--help"]

@@ -1,21 +1,20 @@
-# Waybill with Postgres and the carrier simulator: docker-compose up -d. Ports are published on this machine only.
-# See docs/operators/install.md#containers.
+# Runs Waybill with Postgres and the carrier simulator. Start it with: docker compose up -d
+# All ports are published on the loopback address only. See docs/operators/install.md#containers.
 
+# The settings that all of Waybill's containers share.
 x-waybill: &waybill
   image: ${WAYBILL_IMAGE:-waybill}
-  build:
-    context: .
-    args:
-      GO_IMAGE: ${GO_IMAGE:-golang:1.27.3}
-      BASE_IMAGE: ${BASE_IMAGE:-scratch}
-      VERSION: ${VERSION:-unknown}
+  # The migrate service provides the image, so the other services must not look for it in a registry.
+  pull_policy: never
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   restart: unless-stopped
 
 x-environment: &environment
-  DATABASE_URL: postgres://waybill:${POSTGRES_PASSWORD:-waybill}@postgres:5432/waybill?sslmode=disable
+  DATABASE_URL: postgres://waybill@postgres:5432/waybill?sslmode=disable
+  # The password is not part of the URL, where characters such as / and @ would have to be escaped.
+  PGPASSWORD: ${POSTGRES_PASSWORD:-waybill}
   WAYBILL_CARRIERS: /etc/waybill/carriers.yaml
 
 services:
@@ -25,21 +24,34 @@ services:
       POSTGRES_USER: waybill
       POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:-waybill}
       POSTGRES_DB: waybill
+      # This is the default data directory up to postgres:17, so existing volumes keep their data. Later images
+      # default to another directory, and would refuse to start with the volume below.
+      PGDATA: /var/lib/postgresql/data
     volumes: ["postgres:/var/lib/postgresql/data"]
     security_opt: ["no-new-privileges:true"]
     shm_size: 256m
-    # Postgres must write everything out before it is killed.
+    # Postgres needs time to finish its shutdown checkpoint. If it is killed first, it restarts with crash recovery.
     stop_grace_period: 60s
     restart: unless-stopped
     healthcheck:
-      # Check over TCP, because the socket already responds while the database is being created.
+      # Check over TCP, because the Unix socket already accepts connections while the database is being created.
       test: ["CMD", "pg_isready", "--host=127.0.0.1", "--username=waybill", "--dbname=waybill"]
       interval: 2s
       timeout: 3s
       retries: 30
 
+  # Creates or upgrades the tables, and exits.
   migrate:
     <<: *waybill
+    # Only this service builds the image, because parallel builds of one tag can fail with "already exists".
+    # Every other Waybill service depends on this one, so starting any of them builds the image first.
+    build:
+      context: .
+      args:
+        GO_IMAGE: ${GO_IMAGE:-golang:1.27.3}
+        BASE_IMAGE: ${BASE_IMAGE:-scratch}
+        VERSION: ${VERSION:-unknown}
+    pull_policy: missing
     command: [api, migrate]
     environment: *environment
     depends_on:
@@ -55,14 +67,14 @@ services:
       WAYBILL_CONSOLE: "true"
       WAYBILL_ADMIN_ADDR: 0.0.0.0:9080
     volumes: ["./deploy/carriers.yaml:/etc/waybill/carriers.yaml:ro"]
-    # Uploaded invoices are unpacked here.
+    # The console keeps uploaded invoices and exports in temporary files.
     tmpfs: ["/tmp:mode=1777"]
     # The API gets CPU time first, because callers wait for its responses while the workers' jobs can queue.
     cpu_shares: 8192
     ports: ["127.0.0.1:${API_PORT:-8080}:8080"]
     depends_on:
       migrate: {condition: service_completed_successfully}
-    # Longer than the 20 s that its last requests may take.
+    # Requests in flight may take up to 20 seconds to finish.
     stop_grace_period: 30s
 
   worker:
@@ -75,13 +87,14 @@ services:
     depends_on:
       migrate: {condition: service_completed_successfully}
       carriersim: {condition: service_started}
-    # Any number of workers is safe.
+    # You can run any number of workers. Each label is still bought only once.
     deploy: {replicas: 2}
-    # This exceeds the longest default lease by ten seconds, so that calls in flight can finish. A worker that is
-    # killed earlier can leave orders in doubt.
+    # This is ten seconds longer than the longest default lease, so that carrier calls in flight can finish. A worker
+    # that is killed earlier can leave orders in doubt.
     stop_grace_period: 170s
 
-  # Reads ./invoices. To get the reports: docker-compose cp reconcile:/var/lib/waybill/reports .
+  # Compares the invoices in ./invoices with the labels, once at the start and then every day at 23:30 UTC.
+  # To copy the reports to the current folder, run: docker compose cp reconcile:/var/lib/waybill/reports .
   reconcile:
     <<: *waybill
     command: [reconcile, nightly, --config=/etc/waybill/reconcile.yaml, "--at=23:30"]
@@ -95,6 +108,7 @@ services:
     depends_on:
       migrate: {condition: service_completed_successfully}
 
+  # A simulated carrier that sells test labels. deploy/carriers.yaml has an account for it.
   carriersim:
     <<: *waybill
     command: [carriersim]
@@ -103,8 +117,11 @@ services:
       CARRIERSIM_LEDGER: /data/ledger.jsonl
     volumes: ["carriersim:/data"]
     ports: ["127.0.0.1:${CARRIERSIM_PORT:-8090}:8090"]
+    # The simulator uses no database. It depends on migrate only for the image.
+    depends_on:
+      migrate: {condition: service_started}
 
-  # Metrics and a dashboard: docker-compose --profile observe up -d
+  # Prometheus and Grafana are optional. Start them with: docker compose --profile observe up -d
   prometheus:
     image: ${PROMETHEUS_IMAGE:-prom/prometheus:v3.5.0}
     profiles: [observe]

@@ -1,7 +1,7 @@
 //go:build install
 
-// Package install tests Waybill as a new user gets it. It builds from a clone, so it sees committed
-// code only. Run it with "make test-install".
+// Package install tests Waybill as a new user gets it. TestInstalled builds from a clone, so it sees
+// committed code only. Run it with "make test-install".
 package install
 
 import (
