@@ -38,7 +38,7 @@ func TestGrant(t *testing.T) {
 		require.NoError(t, migrations.Grant(t.Context(), pool, roles))
 	}
 	require.Zero(t, count(t, pool, `SELECT count(*) FROM pg_class WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace AND relacl IS NULL`),
-		"add the new table to roles.go")
+		"add the new table to internal/operations/grants")
 
 	const secrets, keys = `SELECT secret FROM webhook_endpoints`, `SELECT secret_hash FROM api_keys`
 	for role, denied := range map[string][]string{

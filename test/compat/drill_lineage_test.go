@@ -66,6 +66,10 @@ func TestDrillsOfLosslessEvents(t *testing.T) {
 			m.promote(standby, pgcluster.Fast)
 			m.restart(current)
 		}},
+		"Neon/WakesAfterTwoDays": {managedConfig{neon: true}, restarted(func(m *managed) {
+			age(m.t, m.cluster, "2 days")
+			crash(m)
+		})},
 		"Aurora/ProcessesRun": {managedConfig{aurora: true}, crash},
 		"Aurora/Declared":     {managedConfig{aurora: true, declared: true}, restarted(crash)},
 		"Aurora/FunctionsAppear": {managedConfig{aurora: true}, restarted(func(m *managed) {
@@ -98,6 +102,9 @@ func TestDrillsOfRestoresUnderTheSameURL(t *testing.T) {
 			if m.config.aurora {
 				asSuperuser(m.t, m.cluster, "waybill", `INSERT INTO clean_start DEFAULT VALUES`) // Aurora keeps unlogged tables.
 			}
+			if m.config.neon {
+				asSuperuser(m.t, m.cluster, "waybill", `ALTER DATABASE waybill SET neon.timeline_id = 'b'`)
+			}
 			m.restart(current)
 			m.holds(lost, command)
 		}
@@ -107,6 +114,7 @@ func TestDrillsOfRestoresUnderTheSameURL(t *testing.T) {
 		"Snapshot/Declared":         {managedConfig{declared: true}, snapshot("10 minutes", "begin")},
 		"Snapshot/DeclaredAndFresh": {managedConfig{declared: true, store: s3}, snapshot("0", "begin")},
 		"Aurora/Declared":           {managedConfig{aurora: true, declared: true}, snapshot("10 minutes", "begin")},
+		"Neon":                      {managedConfig{neon: true, declared: true}, snapshot("0", "begin")},
 		"Aurora/Marker":             {managedConfig{aurora: true, store: s3}, snapshot("0", "begin")},
 		"Aurora": {managedConfig{aurora: true}, func(m *managed) {
 			report := m.doctor()

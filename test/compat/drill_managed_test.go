@@ -40,6 +40,9 @@ type managedConfig struct {
 
 	// aurora forbids the WAL functions.
 	aurora bool
+
+	// neon names the storage in the setting neon.timeline_id.
+	neon bool
 }
 
 func newManaged(t *testing.T, config managedConfig) *managed {
@@ -53,6 +56,9 @@ func newManaged(t *testing.T, config managedConfig) *managed {
 	if config.aurora {
 		asSuperuser(t, m.cluster, "waybill", `REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn, pg_current_wal_insert_lsn,
 			pg_last_wal_receive_lsn, pg_last_wal_replay_lsn, pg_walfile_name FROM PUBLIC`)
+	}
+	if config.neon {
+		asSuperuser(t, m.cluster, "waybill", `ALTER DATABASE waybill SET neon.timeline_id = 'a'`)
 	}
 	env := []string{fmt.Sprint("WAYBILL_DB_SYNCHRONOUS_STORAGE=", config.declared)}
 	if config.store != nil {

@@ -100,9 +100,8 @@ func TestDoctorFindsFaultsInThePurchasePath(t *testing.T) {
 		},
 		"Invoices": {"api", `REVOKE SELECT ON invoices FROM ROLE`, `FAIL  finance and console queries as role ROLE: .*invoices`},
 		"FunctionBeforeTheCommit": {
-			"api", `DO $$DECLARE f regprocedure; BEGIN FOR f IN SELECT oid FROM pg_proc WHERE proname = 'pg_logical_emit_message' LOOP
-				EXECUTE format('REVOKE EXECUTE ON FUNCTION %s FROM PUBLIC', f); END LOOP; END$$`,
-			`FAIL  accept as role ROLE: preparing to commit: .*\n.*GRANT EXECUTE ON FUNCTION pg_logical_emit_message\(boolean,text,text[^)]*\) TO ROLE;`,
+			"api", `REVOKE EXECUTE ON FUNCTION pg_current_xact_id FROM PUBLIC`,
+			`FAIL  accept as role ROLE: preparing to commit: .*\n.*GRANT EXECUTE ON FUNCTION pg_current_xact_id\(\) TO ROLE;`,
 		},
 		"FunctionOfTheGuard": {
 			"worker", `REVOKE EXECUTE ON FUNCTION pg_postmaster_start_time FROM PUBLIC`,

@@ -166,11 +166,12 @@ func TestUndetectedEventsAreAnnounced(t *testing.T) {
 		blindOtherPort:   {newPort, declared},
 		blindStandby:     {promoted, synchronous},
 		blindFresh:       {aurora, elsewhere, declared},
+		blindUnreachable: {crashed},
 		blindBeforeOwner: {elsewhere, crashed, marker},
 	} {
 		e := happen(facts...)
 		require.Empty(t, e.reason(), want)
-		require.Contains(t, cover(e.last.server, false, e.marker != Marker{}).Undetected, want)
+		require.Contains(t, cover(e.last.server, false, want == blindUnreachable || want == blindBeforeOwner).Undetected, want)
 	}
 	require.Equal(t, []string{blindInPlace}, cover(happen(aurora).last.server, true, false).Undetected)
 	require.Empty(t, cover(happen(neon, declared).last.server, true, false).Undetected)

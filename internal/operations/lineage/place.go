@@ -63,7 +63,7 @@ func locate(ctx context.Context, tx pgx.Tx, p *place) error {
 		SELECT coalesce(host(inet_server_addr()), ''), current_setting('port'),
 			coalesce((SELECT setting FROM pg_settings WHERE name = 'data_directory'), '')`).Scan(&p.Host, &p.Port, &p.Directory)
 	if err == nil {
-		_, err = optional(ctx, tx, `SELECT coalesce(current_setting('neon.timeline_id', true), '')`, &p.Volume)
+		_, err = optional(ctx, tx, `SELECT coalesce(current_setting('neon.timeline_id', true), '')`, nil, &p.Volume)
 	}
 	if err != nil {
 		return err

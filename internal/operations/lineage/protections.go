@@ -63,6 +63,7 @@ const (
 	blindOtherPort   = "a copy of the cleanly stopped server that is started on another port of the same host"
 	blindStandby     = "a lagging or detached standby that is promoted under the same DATABASE_URL"
 	blindFresh       = "a backup or clone that starts under the same DATABASE_URL within five minutes of being taken"
+	blindUnreachable = "a restore under the same DATABASE_URL while the document store is unreachable"
 	blindBeforeOwner = "an up-to-date copy that starts under the same host name, with the original's store, while the original's workers are stopped"
 )
 
@@ -107,7 +108,8 @@ func cover(s server, witnessed, marker bool) Coverage {
 		{blindOtherPort, inferred && timeline && s.positions && s.declared},
 		{blindStandby, inferred && s.positions && (s.synchronous || s.declared)},
 		{blindFresh, inferred && s.declared},
-		{blindBeforeOwner, marker},
+		{blindUnreachable, marker && s.place.Volume == ""},
+		{blindBeforeOwner, marker && s.place.Volume == ""},
 	} {
 		if blind.applies {
 			c.Undetected = append(c.Undetected, blind.what)

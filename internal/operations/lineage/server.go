@@ -82,14 +82,14 @@ func describe(ctx context.Context, tx pgx.Tx, known server) (s server, err error
 	}
 	controlData, err := optional(ctx, tx, `
 		SELECT system_identifier || '/' || 'database_lineage'::regclass::oid, left(pg_walfile_name(pg_current_wal_lsn()), 8)
-		FROM pg_control_system()`, &s.identity, &s.timeline)
+		FROM pg_control_system()`, nil, &s.identity, &s.timeline)
 	if err != nil {
 		return s, err
 	}
 	// A standby that never reached its primary reports the start of a WAL segment, which is a multiple of 1 MiB.
 	s.positions, err = optional(ctx, tx, `
 		SELECT coalesce((pg_last_wal_receive_lsn() - '0/0') % 1048576 <> 0, false), coalesce(pg_last_wal_replay_lsn() - '0/0', 0),
-			pg_current_wal_insert_lsn()`, &s.streamed, &s.replayed, nil)
+			pg_current_wal_insert_lsn()`, nil, &s.streamed, &s.replayed, nil)
 	// Only Postgres's own recovery is known to empty unlogged tables. Aurora, which has neither these functions
 	// nor that recovery, keeps them.
 	s.clean = survived && controlData && s.positions
@@ -97,8 +97,8 @@ func describe(ctx context.Context, tx pgx.Tx, known server) (s server, err error
 }
 
 // optional runs a query whose functions a managed service may forbid or lack, and reports whether it worked.
-func optional(ctx context.Context, tx pgx.Tx, sql string, into ...any) (available bool, err error) {
-	err = pgx.BeginFunc(ctx, tx, func(tx pgx.Tx) error { return tx.QueryRow(ctx, sql).Scan(into...) })
+func optional(ctx context.Context, tx pgx.Tx, sql string, args []any, into ...any) (available bool, err error) {
+	err = pgx.BeginFunc(ctx, tx, func(tx pgx.Tx) error { return tx.QueryRow(ctx, sql, args...).Scan(into...) })
 	if unavailableFunction(err) {
 		return false, nil
 	}

@@ -197,8 +197,8 @@ func (w *Witness) examine(ctx context.Context, tx pgx.Tx, now server) (missed, p
 		return missed, proved, nil
 	}
 	// pg_xact_status fails for an id that has not been assigned yet.
-	err = tx.QueryRow(ctx, `
+	available, err := optional(ctx, tx, `
 		SELECT coalesce(bool_or(CASE WHEN x >= pg_snapshot_xmax(pg_current_snapshot()) THEN true ELSE pg_xact_status(x) <> 'committed' END), false)
-		FROM unnest($1::bigint[]::text[]::xid8[]) AS x`, xids).Scan(&missed)
-	return missed, proved, err
+		FROM unnest($1::bigint[]::text[]::xid8[]) AS x`, []any{xids}, &missed)
+	return missed, proved && available, err
 }

@@ -23,9 +23,12 @@ const Prove = write + where
 // Commit proves and ends a transaction.
 const Commit = Prove + `; commit`
 
+// ProveWithReceipt is what [CommitWithReceipt] runs before the COMMIT on every server.
+const ProveWithReceipt = receipt + `0` + where
+
 const (
 	receipt               = write + `, (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint, pg_current_xact_id(), `
-	commitWithoutPosition = receipt + `0` + where + `; commit`
+	commitWithoutPosition = ProveWithReceipt + `; commit`
 	commitWithPosition    = receipt + `pg_current_wal_insert_lsn() - '0/0'` + where + `; commit`
 )
 

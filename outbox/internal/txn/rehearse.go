@@ -23,7 +23,7 @@ func (r Runner) Rehearse(ctx context.Context, fn Func) error {
 		return err
 	}
 	// Deferred constraints and triggers would otherwise run only in a COMMIT.
-	if _, err := tx.Exec(ctx, durable.Prove+";\nSET CONSTRAINTS ALL IMMEDIATE"); err != nil {
+	if _, err := tx.Exec(ctx, durable.ProveWithReceipt+";\nSET CONSTRAINTS ALL IMMEDIATE"); err != nil {
 		return fmt.Errorf("preparing to commit: %w", err)
 	}
 	return nil
