@@ -1,4 +1,5 @@
-# A CloudNativePG (1.25 or later) cluster whose failovers lose no commit.
+# A Postgres cluster for Waybill that keeps every acknowledged commit through an automatic failover.
+# It needs CloudNativePG 1.28 or later, because earlier versions do not have the field failoverQuorum.
 # Install the chart with --set database.secret=waybill-db-app.
 apiVersion: postgresql.cnpg.io/v1
 kind: Cluster
@@ -9,8 +10,16 @@ spec:
   bootstrap:
     initdb: {database: waybill, owner: waybill}
   postgresql:
-    # Every commit waits for one of the two standbys. With neither, writes stop.
-    synchronous: {method: any, number: 1, dataDurability: required}
+    synchronous:
+      # Every commit waits for one of the two standbys. If neither is available, writes stop.
+      method: any
+      number: 1
+      dataDurability: required
+      # A commit may be on only one standby, so the operator must compare both before it promotes one.
+      # Without this setting, it can promote a standby that lacks commits, and a label can be bought twice.
+      # With it, there is no automatic failover while the primary and a standby are both unreachable.
+      # If you then promote the remaining standby by hand, treat that as a restore: see docs/operators/restore.md.
+      failoverQuorum: true
     parameters:
       max_connections: "400"
       shared_buffers: 2GB
