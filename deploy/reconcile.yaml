@@ -39,6 +39,7 @@ sources:
   #     # Without these: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN.
   #     access_key_env: INVOICES_ACCESS_KEY
   #     secret_key_env: INVOICES_SECRET_KEY
+  #     # To use the IAM role of the pod, task or instance, replace those two with "auth: iam".
 
   # - shipengine: {base_url: "https://api.shipengine.com", api_key_env: SHIPENGINE_API_KEY}
 

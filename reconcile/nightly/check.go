@@ -1,7 +1,6 @@
 package nightly
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -38,8 +37,9 @@ func (c *Config) Check(getenv func(string) string) error {
 			needVariable("password_env", s.SFTP.PasswordEnv)
 		}
 		if s.S3 != nil {
-			needVariable("access_key_env", cmp.Or(s.S3.AccessKeyEnv, "AWS_ACCESS_KEY_ID"))
-			needVariable("secret_key_env", cmp.Or(s.S3.SecretKeyEnv, "AWS_SECRET_ACCESS_KEY"))
+			accessKey, secretKey := s.S3.KeyVariables()
+			needVariable("access_key_env", accessKey)
+			needVariable("secret_key_env", secretKey)
 		}
 		if s.ShipEngine != nil {
 			needVariable("api_key_env", s.ShipEngine.APIKeyEnv)

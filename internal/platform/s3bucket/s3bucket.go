@@ -1,4 +1,8 @@
 // Package s3bucket is a client for one prefix of a bucket on any S3-compatible service.
+//
+// It uses only the requests that all such services have: single uploads with Content-MD5, single deletes and
+// ListObjectsV2. Checksum trailers, chunked signatures, multipart uploads and multi-object deletes are avoided,
+// because Google Cloud Storage and others lack them or differ in them.
 package s3bucket
 
 import (
@@ -11,17 +15,15 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net/http"
 	"net/url"
 	"strings"
+	"time"
 
 	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"waybill/internal/platform/settingsfile"
+	"waybill/internal/platform/loop"
 )
-
-// maxConnections bounds the connections to the service. Further requests wait for one.
-const maxConnections = 256
 
 // Bucket is a prefix in a bucket. Keys are relative to the prefix.
 type Bucket struct {
@@ -30,6 +32,7 @@ type Bucket struct {
 
 	url    string
 	getenv func(string) string
+	wait   func(context.Context, time.Duration) error
 }
 
 // Location returns HOST/BUCKET/PREFIX, which is the same for all URLs of one prefix on one host.
@@ -66,45 +69,46 @@ func Open(rawURL string, getenv func(string) string) (*Bucket, error) {
 		return nil, err
 	}
 	env := cmp.Or(u.Query().Get("credentials"), "AWS")
-	id, secret := getenv(env+"_ACCESS_KEY_ID"), getenv(env+"_SECRET_ACCESS_KEY")
-	creds := credentials.NewStaticV4(id, secret, getenv(env+"_SESSION_TOKEN"))
-	if u.Query().Get("auth") == "iam" {
-		if err := settingsfile.CheckEnv(getenv, "AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"); err != nil {
-			return nil, err
-		}
-		creds = credentials.NewIAM("")
-	} else if id == "" || secret == "" {
+	service := Service{
+		Endpoint: u, Region: u.Query().Get("region"), IAM: u.Query().Get("auth") == "iam", Attempts: 2,
+		AccessKey: getenv(env + "_ACCESS_KEY_ID"), SecretKey: getenv(env + "_SECRET_ACCESS_KEY"), SessionToken: getenv(env + "_SESSION_TOKEN"),
+	}
+	if !service.IAM && (service.AccessKey == "" || service.SecretKey == "") {
 		return nil, fmt.Errorf("set %[1]s_ACCESS_KEY_ID and %[1]s_SECRET_ACCESS_KEY, or add auth=iam to the URL", env)
 	}
-	transport, err := minio.DefaultTransport(u.Scheme == "https")
+	client, _, err := service.Client(getenv)
 	if err != nil {
 		return nil, err
 	}
-	transport.MaxConnsPerHost, transport.MaxIdleConnsPerHost = maxConnections, maxConnections
-	client, err := minio.NewCore(u.Host, &minio.Options{
-		Creds: creds, Secure: u.Scheme == "https", Region: u.Query().Get("region"), Transport: transport, MaxRetries: 2,
-	})
-	if err != nil {
-		return nil, err
-	}
-	KeepHost(client.Client)
 	name, prefix, _ := strings.Cut(strings.Trim(u.Path, "/")+"/", "/")
-	return &Bucket{client: client, name: name, prefix: prefix, url: rawURL, getenv: getenv}, nil
-}
-
-// KeepHost stops the client from replacing an ordinary AWS host with its dual-stack name.
-func KeepHost(client *minio.Client) {
-	client.SetS3EnableDualstack(strings.Contains(client.EndpointURL().Host, ".dualstack."))
+	return &Bucket{client: &minio.Core{Client: client}, name: name, prefix: prefix, url: rawURL, getenv: getenv, wait: loop.Sleep}, nil
 }
 
 // Source returns the arguments that opened the bucket.
 func (b *Bucket) Source() (rawURL string, getenv func(string) string) { return b.url, b.getenv }
 
-// Put returns nil only when the object is durable and the server has verified its checksum.
+// Put returns nil only when the object is durable and the server has verified its checksum. If the credentials
+// may not write, the error matches [fs.ErrPermission].
 func (b *Bucket) Put(ctx context.Context, key string, content []byte) error {
 	sum := md5.Sum(content) //nolint:gosec // G401: Content-MD5 is the integrity check that every S3 service supports.
-	_, err := b.client.PutObject(ctx, b.name, b.prefix+key, bytes.NewReader(content), int64(len(content)),
-		base64.StdEncoding.EncodeToString(sum[:]), "", minio.PutObjectOptions{DisableContentSha256: true})
+	err := b.change(ctx, func() error {
+		_, err := b.client.PutObject(ctx, b.name, b.prefix+key, bytes.NewReader(content), int64(len(content)),
+			base64.StdEncoding.EncodeToString(sum[:]), "", minio.PutObjectOptions{DisableContentSha256: true})
+		return err
+	})
+	if minio.ToErrorResponse(err).Code == minio.AccessDenied {
+		return fmt.Errorf("%w: %w", fs.ErrPermission, err)
+	}
+	return err
+}
+
+// change sends a request that changes an object, and repeats it once after status 429. Google Cloud Storage allows
+// one write per second to an object, which the archive's marker can exceed. The client's own retry comes too soon.
+func (b *Bucket) change(ctx context.Context, send func() error) error {
+	err := send()
+	if minio.ToErrorResponse(err).StatusCode == http.StatusTooManyRequests && b.wait(ctx, time.Second) == nil {
+		return send()
+	}
 	return err
 }
 
@@ -121,9 +125,14 @@ func (b *Bucket) Get(ctx context.Context, key string) ([]byte, error) {
 	return io.ReadAll(body)
 }
 
-// Delete succeeds if the object does not exist.
+// Delete succeeds if the bucket exists and does not have the object. For a missing object, Amazon S3 responds
+// with 204, and Google Cloud Storage with 404 NoSuchKey.
 func (b *Bucket) Delete(ctx context.Context, key string) error {
-	return b.client.RemoveObject(ctx, b.name, b.prefix+key, minio.RemoveObjectOptions{})
+	err := b.change(ctx, func() error { return b.client.RemoveObject(ctx, b.name, b.prefix+key, minio.RemoveObjectOptions{}) })
+	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
+		return nil
+	}
+	return err
 }
 
 // List returns up to limit keys that sort after the given one, in order.

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"waybill/internal/platform/s3bucket"
 	"waybill/internal/platform/settingsfile"
@@ -22,6 +21,8 @@ type S3 struct {
 	Region   string `yaml:"region"`
 	Bucket   string `yaml:"bucket"`
 	Prefix   string `yaml:"prefix"`
+	// Auth is "iam" to use the IAM role of the pod, task or instance instead of an access key.
+	Auth string `yaml:"auth"`
 	// These name the variables with the credentials. The defaults are AWS's usual names.
 	AccessKeyEnv string `yaml:"access_key_env"`
 	SecretKeyEnv string `yaml:"secret_key_env"`
@@ -34,30 +35,50 @@ func (s *S3) Validate() error {
 	if u, err := url.Parse(s.Endpoint); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" || s.Bucket == "" {
 		return errors.New("s3 needs a bucket and an endpoint that starts with https:// or http://")
 	}
+	switch {
+	case s.Auth != "" && s.Auth != "iam":
+		return errors.New("s3: auth must be iam, or be left out to use an access key")
+	case s.Auth == "iam" && s.AccessKeyEnv+s.SecretKeyEnv != "":
+		return errors.New("s3: auth: iam uses no access key; remove access_key_env and secret_key_env")
+	}
 	return nil
+}
+
+// KeyVariables returns the names of the variables with the access key. They are empty if the source uses an IAM role.
+func (s *S3) KeyVariables() (accessKey, secretKey string) {
+	if s.Auth == "iam" {
+		return "", ""
+	}
+	return cmp.Or(s.AccessKeyEnv, "AWS_ACCESS_KEY_ID"), cmp.Or(s.SecretKeyEnv, "AWS_SECRET_ACCESS_KEY")
+}
+
+// service returns the bucket's address and credentials.
+func (s *S3) service(getenv func(string) string) (service s3bucket.Service, err error) {
+	service = s3bucket.Service{Region: s.Region, IAM: s.Auth == "iam", Attempts: 3}
+	if service.Endpoint, err = url.Parse(s.Endpoint); err != nil || service.IAM {
+		return service, err
+	}
+	if s.AccessKeyEnv == "" {
+		service.SessionToken = getenv("AWS_SESSION_TOKEN")
+	}
+	accessKey, secretKey := s.KeyVariables()
+	if service.AccessKey, err = settingsfile.Variable(getenv, accessKey); err == nil {
+		service.SecretKey, err = settingsfile.Variable(getenv, secretKey)
+	}
+	return service, err
 }
 
 // Each implements [Source].
 func (s *S3) Each(ctx context.Context, getenv func(string) string, visit func(File) error) error {
-	id, idErr := settingsfile.Variable(getenv, cmp.Or(s.AccessKeyEnv, "AWS_ACCESS_KEY_ID"))
-	key, keyErr := settingsfile.Variable(getenv, cmp.Or(s.SecretKeyEnv, "AWS_SECRET_ACCESS_KEY"))
-	endpoint, urlErr := url.Parse(s.Endpoint)
-	transport, err := minio.DefaultTransport(true)
-	if err := cmp.Or(idErr, keyErr, urlErr, err); err != nil {
-		return err
-	}
-	defer transport.CloseIdleConnections()
-	var token string
-	if s.AccessKeyEnv == "" {
-		token = getenv("AWS_SESSION_TOKEN")
-	}
-	client, err := minio.New(endpoint.Host, &minio.Options{
-		Creds: credentials.NewStaticV4(id, key, token), Secure: endpoint.Scheme == "https", Region: s.Region, Transport: transport, MaxRetries: 3,
-	})
+	service, err := s.service(getenv)
 	if err != nil {
 		return err
 	}
-	s3bucket.KeepHost(client)
+	client, disconnect, err := service.Client(getenv)
+	if err != nil {
+		return err
+	}
+	defer disconnect()
 	for object := range client.ListObjectsIter(ctx, s.Bucket, minio.ListObjectsOptions{Prefix: s.Prefix, Recursive: true}) {
 		if err = object.Err; err == nil && !strings.HasSuffix(object.Key, "/") {
 			err = visit(File{object.Key, object.ETag, func() (io.ReadCloser, error) {
