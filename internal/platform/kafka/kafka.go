@@ -5,9 +5,13 @@ package kafka
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
+
+// metadataMaxAge is below the four minutes that Azure Event Hubs permits.
+const metadataMaxAge = 3 * time.Minute
 
 // Client inspects the topics of one cluster and makes producers for them. It is safe for concurrent use.
 type Client struct {
@@ -25,7 +29,7 @@ func (s Settings) Open(getenv func(string) string) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{options: slices.Clip(append(options, kgo.ClientID("waybill"), kgo.DisableClientMetrics()))}
+	c := &Client{options: slices.Clip(append(options, kgo.ClientID("waybill"), kgo.DisableClientMetrics(), kgo.MetadataMaxAge(metadataMaxAge)))}
 	if c.kgo, err = kgo.NewClient(c.options...); err != nil {
 		return nil, fmt.Errorf("configuring the Kafka client: %w", err)
 	}

@@ -8,6 +8,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
+// These limits suit Apache Kafka too, and Azure Event Hubs requires them.
+const (
+	// maxRequestBytes is below 1,046,528 bytes, from which Event Hubs closes the connection. A request holds
+	// the batches of several partitions.
+	maxRequestBytes = 1_040_000
+
+	// produceTimeout is the Java client's default. Event Hubs may take 20 seconds, whatever the request asks for.
+	produceTimeout = 30 * time.Second
+)
+
 // Producer publishes to one topic, one batch at a time.
 type Producer struct {
 	options []kgo.Opt
@@ -26,6 +36,9 @@ func (c *Client) Producer(topic string) *Producer {
 		kgo.RequiredAcks(kgo.AllISRAcks()),
 		kgo.RecordPartitioner(kgo.StickyKeyPartitioner(nil)), // murmur2, as in the Java client
 		kgo.MetadataMinAge(time.Second),                      // finds a new leader sooner than the default of 5 s
+		kgo.ProducerBatchCompression(kgo.NoCompression()),    // Event Hubs refuses franz-go's default, Snappy.
+		kgo.BrokerMaxWriteBytes(maxRequestBytes),
+		kgo.ProduceRequestTimeout(produceTimeout),
 	)}
 }
 

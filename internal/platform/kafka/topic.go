@@ -41,10 +41,11 @@ func (c *Client) CheckTopic(ctx context.Context, name string) error {
 
 // Topic is what decides whether a topic keeps the records that it acknowledges.
 type Topic struct {
-	// InSync is the smallest number of in-sync replicas of any partition.
+	// InSync is the smallest number of in-sync replicas of any partition. It is 0 if the broker does not report
+	// replicas, as on Azure Event Hubs.
 	InSync int
 
-	// MinInSync is min.insync.replicas, or 0 if the user may not read the topic's configuration.
+	// MinInSync is min.insync.replicas, or 0 if the user may not read the topic's configuration, or if InSync is 0.
 	MinInSync int
 
 	// Compacted is true if the topic keeps only the latest record of each key.
@@ -66,7 +67,9 @@ func (c *Client) DescribeTopic(ctx context.Context, name string) (Topic, error) 
 		topic.InSync = min(topic.InSync, len(p.ISR))
 	}
 	config := c.config(ctx, name)
-	topic.MinInSync, _ = strconv.Atoi(config["min.insync.replicas"])
+	if topic.InSync > 0 {
+		topic.MinInSync, _ = strconv.Atoi(config["min.insync.replicas"])
+	}
 	topic.Compacted = strings.Contains(config["cleanup.policy"], "compact")
 	if topic.InSync < topic.MinInSync {
 		return topic, fmt.Errorf("a partition has %d in-sync replicas, and min.insync.replicas is %d", topic.InSync, topic.MinInSync)
@@ -100,7 +103,8 @@ func (c *Client) metadata(ctx context.Context, name string) (*kmsg.MetadataRespo
 	return topic, nil
 }
 
-// config returns nil if the configuration cannot be read. Publishing does not need that permission.
+// config returns nil if the configuration cannot be read. Publishing does not need that permission, and some
+// services do not implement the request.
 func (c *Client) config(ctx context.Context, name string) map[string]string {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name}}
