@@ -31,7 +31,8 @@ type doctorCommand struct {
 
 // Help is shown by --help.
 func (doctorCommand) Help() string {
-	return "Tries the database statements of a purchase on a made-up order, in a transaction that it rolls back, and buys nothing. " +
+	return "Buys nothing and leaves nothing behind. It tries a purchase's database statements in a transaction that it rolls back, " +
+		"and writes and deletes a test object in the stores that this database owns. " +
 		"Exits with status 1 if a check fails; warnings do not affect the status."
 }
 

@@ -39,7 +39,9 @@ func (c doctorCommand) checkKafka(p *command.Process, r *report) {
 		return
 	}
 	for _, topic := range topics {
-		checkTopic(ctx, r, client, topic)
+		if c.checkTopic(p.Ctx, r, client, topic) {
+			c.checkPublishing(p.Ctx, r, client, topic)
+		}
 	}
 }
 
@@ -53,11 +55,13 @@ func enabledTopics(ctx context.Context, pool *pgxpool.Pool) (topics []string, er
 	return topics, err
 }
 
-func checkTopic(ctx context.Context, r *report, client *kafka.Client, topic string) {
+func (c doctorCommand) checkTopic(ctx context.Context, r *report, client *kafka.Client, topic string) (passed bool) {
+	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
+	defer cancel()
 	name := "kafka topic " + topic
 	found, err := client.DescribeTopic(ctx, topic)
 	if !r.check(name, err, "The topic must exist, have its replicas online, and allow this user to write. Waybill does not create it.") {
-		return
+		return false
 	}
 	if found.InSync == 1 || found.MinInSync == 1 {
 		r.warn(name, "a single replica can acknowledge an event, so losing one broker can lose it",
@@ -65,5 +69,20 @@ func checkTopic(ctx context.Context, r *report, client *kafka.Client, topic stri
 	}
 	if found.Compacted {
 		r.warn(name, "the topic is compacted, so a slow consumer sees only a parcel's latest event", "Set cleanup.policy=delete.")
+	}
+	return true
+}
+
+// checkPublishing sends produce requests as a worker would, but without a record.
+func (c doctorCommand) checkPublishing(ctx context.Context, r *report, client *kafka.Client, topic string) {
+	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
+	defer cancel()
+	name := "publishing to kafka topic " + topic
+	producer := client.Producer(topic)
+	defer producer.Close()
+	if err := producer.Probe(ctx); errors.Is(err, kafka.ErrInconclusive) {
+		r.warn(name, err.Error(), `Publish a test event with "waybill webhooks test ID".`)
+	} else {
+		r.check(name, err, "Events wait until this is corrected. Workers must reach every partition's leader, and the user needs Write on the topic.")
 	}
 }

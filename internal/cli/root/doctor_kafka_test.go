@@ -46,7 +46,7 @@ func TestDoctorChecksKafka(t *testing.T) {
 	env["WAYBILL_KAFKA_PASSWORD"] = "s3cret"
 	out := run("doctor")
 	for _, want := range []string{
-		"ok    kafka brokers\nok    kafka topic safe\nok    kafka topic weak\n",
+		"ok    kafka brokers\nok    kafka topic safe\nok    publishing to kafka topic safe\nok    kafka topic weak\n",
 		"warn  kafka topic weak: a single replica can acknowledge",
 		"warn  kafka topic weak: the topic is compacted",
 		"FAIL  kafka topic strict: a partition has 3 in-sync replicas, and min.insync.replicas is 4",

@@ -9,6 +9,7 @@ import (
 
 	"waybill/internal/operations/storage"
 	"waybill/internal/platform/command"
+	"waybill/internal/platform/storeprobe"
 )
 
 // checkStorage checks the setting, and then every document store.
@@ -32,10 +33,13 @@ func (c doctorCommand) checkStores(ctx context.Context, p *command.Process, r *r
 	for _, s := range status.Stores {
 		name := "document store " + s.Location
 		switch meaning, remedy := s.State.Explain(); {
-		case s.Err != nil, s.State == storage.Owner:
+		case s.Err != nil:
 			r.check(name, s.Err, "Check that the bucket exists and is reachable, and that the credentials may get and list its objects.")
+		case s.State == storage.Owner:
+			r.check(name, nil, "")
+			reportProbe(r, "writing to "+name, stores.Probe(ctx, s))
 		case s.State.Temporary():
-			r.warn(name, meaning, remedy)
+			r.warn(name, meaning+". Writing and deleting were not tried", remedy+" Then run this command again.")
 		default:
 			r.check(name, errors.New(meaning), remedy)
 		}
@@ -43,5 +47,17 @@ func (c doctorCommand) checkStores(ctx context.Context, p *command.Process, r *r
 	if status.NotFound > 0 {
 		r.warn("document deletions", fmt.Sprintf("%d objects to delete are in no known store", status.NotFound),
 			`Take over the store that has them. If they are gone, run "waybill documents dismiss-deletions".`)
+	}
+}
+
+// reportProbe reports the result of writing a test object. Only workers write, so read-only access is no failure.
+func reportProbe(r *report, name string, err error) {
+	switch {
+	case errors.Is(err, storeprobe.ErrReadOnly):
+		r.warn(name, err.Error(), "Read access is enough for an API. To test a worker's access, run this command as a worker, with its credentials.")
+	case errors.Is(err, storeprobe.ErrNotTried):
+		r.warn(name, err.Error(), "This command writes only to a store that the database owns.")
+	default:
+		r.check(name, err, "Workers must be able to put, get, list and delete objects there.")
 	}
 }
