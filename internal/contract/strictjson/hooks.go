@@ -13,20 +13,45 @@ import (
 // Hook decodes one type. It records a wrong value and continues, where the library would stop.
 type Hook func(*Errors) *json.Unmarshalers
 
+// MaxObjects is the number of objects that are decoded from one array. The others are skipped, because an empty
+// object takes three bytes to send and hundreds to decode. Validation must refuse an array of this length.
+const MaxObjects = 128
+
 // Container is the hook for a slice. For a struct, it checks only that the value is an object.
 func Container[T any](found *Errors) *json.Unmarshalers {
-	want, detail := jsontext.Kind('{'), "must be an object"
-	if reflect.TypeFor[T]().Kind() == reflect.Slice {
-		want, detail = '[', "must be an array"
+	want, detail, ofObjects := jsontext.Kind('{'), "must be an object", false
+	if t := reflect.TypeFor[T](); t.Kind() == reflect.Slice {
+		want, detail, ofObjects = '[', "must be an array", t.Elem().Kind() == reflect.Struct
 	}
-	return json.UnmarshalFromFunc(func(dec *jsontext.Decoder, _ *T) error {
-		if kind := dec.PeekKind(); kind == want || kind == 'n' {
+	return json.UnmarshalFromFunc(func(dec *jsontext.Decoder, into *T) error {
+		if kind := dec.PeekKind(); kind == want && ofObjects {
+			return decodeObjects(dec, reflect.ValueOf(into).Elem())
+		} else if kind == want || kind == 'n' {
 			return errors.ErrUnsupported
 		}
 		err := dec.SkipValue()
 		found.Add(string(dec.StackPointer()), detail)
 		return err
 	})
+}
+
+// decodeObjects decodes up to [MaxObjects] elements of an array into a slice.
+func decodeObjects(dec *jsontext.Decoder, slice reflect.Value) error {
+	slice.Set(reflect.MakeSlice(slice.Type(), 0, 0))
+	_, err := dec.ReadToken()
+	for n := 0; err == nil && dec.PeekKind() != ']'; n++ {
+		if n >= MaxObjects {
+			err = dec.SkipValue()
+			continue
+		}
+		slice.Grow(1)
+		slice.SetLen(n + 1)
+		err = json.UnmarshalDecode(dec, slice.Index(n).Addr().Interface())
+	}
+	if err == nil {
+		_, err = dec.ReadToken()
+	}
+	return err
 }
 
 // Object is the hook for a nested struct. It records unknown fields as it reads them.

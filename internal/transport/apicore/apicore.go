@@ -66,12 +66,13 @@ type Core struct {
 	Waiting Places
 	Metrics *Metrics
 
-	// BodyTimeout is how long a body may take to arrive.
+	// BodyTimeout is how long a body may take to arrive and to get its turn to be decoded.
 	BodyTimeout time.Duration
 
 	// Stopping ends when the process begins to stop. Requests that wait then get their response at once.
 	Stopping context.Context //nolint:containedctx // It is the process's lifetime, not a request's.
 
+	bodies   *budget
 	refusals *zap.Logger
 }
 
@@ -86,6 +87,7 @@ func New(stopping context.Context, cfg Config) *Core {
 		Metrics:     metrics,
 		BodyTimeout: bodyTimeout,
 		Stopping:    stopping,
+		bodies:      newBudget(),
 		refusals:    newRefusalLogger(cfg.Logger),
 	}
 }

@@ -11,13 +11,36 @@ import (
 	"waybill/internal/contract/problem"
 )
 
-// ReadBody reads the whole body, within limits of size and time.
-func (c *Core) ReadBody(w http.ResponseWriter, r *http.Request, limit int64) ([]byte, error) {
+// ReadBody reads the whole body, within limits of size and time, and waits until there is memory to decode it.
+// decodedSize returns the size of a body after decompression. Unless there is an error, the caller must release
+// the reservation.
+func (c *Core) ReadBody(w http.ResponseWriter, r *http.Request, limit int64, decodedSize func([]byte) int) ([]byte, *Reservation, error) {
+	deadline, reservation := c.Now().Add(c.BodyTimeout), &Reservation{budget: c.bodies}
+	body, err := c.receive(w, r, limit, deadline, reservation)
+	if err == nil {
+		err = reservation.awaitDecoding(r.Context(), int64(decodedSize(body)), deadline)
+	}
+	if err != nil {
+		reservation.Release()
+		return nil, nil, err
+	}
+	return body, reservation, nil
+}
+
+func (c *Core) receive(w http.ResponseWriter, r *http.Request, limit int64, deadline time.Time, reservation *Reservation) ([]byte, error) {
 	control := http.NewResponseController(w)
-	if err := control.SetReadDeadline(c.Now().Add(c.BodyTimeout)); err != nil {
+	if err := control.SetReadDeadline(deadline); err != nil {
 		return nil, fmt.Errorf("setting the body's deadline: %w", err)
 	}
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, limit))
+	limited := http.MaxBytesReader(w, r.Body, limit)
+	body, err := io.ReadAll(&countedBody{Reader: limited, reservation: reservation})
+	if refused, noRoom := errors.AsType[*problem.Error](err); noRoom {
+		// Many clients read no response until they have sent the whole body.
+		reservation.Release()
+		if _, err = io.Copy(io.Discard, limited); err == nil {
+			return nil, refused
+		}
+	}
 	var tooLarge *http.MaxBytesError
 	switch {
 	case errors.As(err, &tooLarge):

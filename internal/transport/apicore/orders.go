@@ -31,6 +31,9 @@ func (c *Core) SubmitBatch(ctx context.Context, callerID, requestID string, item
 	ctx, cancel := context.WithTimeout(ctx, StoreTimeout)
 	defer cancel()
 	c.Orders.SubmitBatch(ctx, callerID, requestID, items)
+	for _, item := range items {
+		item.Body = nil // The request may wait for its labels after it has released its [Reservation].
+	}
 }
 
 // Wait returns the intent's outcome within the limit. After a timeout, a shutdown or an error it

@@ -35,6 +35,14 @@ type call struct {
 
 	// handled is false if the request never reached its handler.
 	handled bool
+
+	// memory is reserved for the request's bytes until it is decoded and any orders are stored.
+	memory *apicore.Reservation
+
+	// elements is reserved for the decoded message until its orders are converted to JSON.
+	elements elementShare
+
+	body bytes.Reader
 }
 
 type callKey struct{}
@@ -54,11 +62,22 @@ func handle[Req, Res any, ReqPtr message[Req]](s *server, m method, h func(conte
 	unary := func(ctx context.Context, sent *payload) (res *Res, err error) {
 		c, _ := ctx.Value(callKey{}).(*call)
 		c.handled = true
+		c.body.Reset(nil) // Connect has made a copy.
 		err = apicore.Guard(func() (err error) {
 			req := new(Req)
-			if err = sent.decode(ReqPtr(req), m.maxBytes); err == nil {
-				res, err = h(ctx, c, req)
+			elements, err := sent.check(ReqPtr(req), m.maxBytes)
+			if err != nil {
+				return err
 			}
+			c.elements.acquire(ctx, s.elements, elements)
+			defer c.elements.release()
+			if err := sent.decode(ReqPtr(req)); err != nil {
+				return err
+			}
+			if m.maxBytes == smallRequest {
+				c.memory.Release()
+			}
+			res, err = h(ctx, c, req)
 			return err
 		})
 		if err != nil {
@@ -68,12 +87,9 @@ func handle[Req, Res any, ReqPtr message[Req]](s *server, m method, h func(conte
 	}
 	s.mux.Handle(procedure, s.serve("POST "+procedure, m, connect.NewUnaryHandlerSimple(procedure, unary,
 		connect.WithSchema(schema), connect.WithIdempotency(connect.IdempotencyLevel(options.GetIdempotencyLevel())),
-		connect.WithReadMaxBytes(m.maxBytes), connect.WithCompressMinBytes(compressFrom), withCodecs(),
+		withSizeLimit(m.maxBytes), withCodecs(),
 	)))
 }
-
-// compressFrom is the size from which a response is compressed, if the client accepts that.
-const compressFrom = 16 << 10
 
 // serve admits a call, passes it to Connect, and then counts and logs it.
 func (s *server) serve(route string, m method, next http.Handler) http.Handler {
@@ -89,10 +105,12 @@ func (s *server) serve(route string, m method, next http.Handler) http.Handler {
 			_ = s.errors.Write(out, r, c.fail(err)) // out cannot fail.
 		} else {
 			r = r.WithContext(context.WithValue(r.Context(), callKey{}, c))
-			r.Body = io.NopCloser(bytes.NewReader(body))
+			c.body.Reset(body)
+			r.Body = io.NopCloser(&c.body)
 			if next.ServeHTTP(out, r); !c.handled {
 				c.Status = max(out.status, http.StatusBadRequest) // Connect has refused the framing or a header.
 			}
+			c.memory.Release()
 		}
 		if r.Context().Err() != nil && (c.Refused == nil || c.Refused.Cause != nil) {
 			c.Status = apicore.StatusClientGone
@@ -125,7 +143,8 @@ func (s *server) admit(w http.ResponseWriter, r *http.Request, m method, c *call
 			return nil, err
 		}
 	}
-	return s.ReadBody(w, r, int64(m.maxBytes+frameSize))
+	body, c.memory, err = s.ReadBody(w, r, int64(m.maxBytes+frameSize), func(body []byte) int { return decodedSize(r.Header, body, m.maxBytes) })
+	return body, err
 }
 
 // refuse notes an error as the call's outcome.

@@ -5,14 +5,11 @@ import (
 	"cmp"
 	"encoding/json/jsontext"
 	"fmt"
-	"strconv"
 
 	"connectrpc.com/connect"
 	"github.com/tidwall/gjson"
 	"google.golang.org/protobuf/encoding/protojson"
-	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"waybill/internal/contract/problem"
 	"waybill/internal/contract/strictjson"
@@ -59,84 +56,51 @@ func (c codec) Unmarshal(data []byte, v any) error {
 	return nil
 }
 
-// bytesPerMessage relates a request's size limit to its number of nested messages. An empty message takes two
-// bytes to send and a hundred to decode.
-const bytesPerMessage = 16
-
-// decode reads the request. It refuses unknown fields, because ignoring one would buy a label without an option
-// that was ordered.
-func (p *payload) decode(into proto.Message, maxBytes int) error {
-	if len(p.data) == 0 {
-		return nil
-	}
-	var count int
-	unmarshal, found := proto.Unmarshal, strictjson.Errors{}
-	if p.isJSON {
-		count, unmarshal = bytes.Count(p.data, []byte("{")), protojson.Unmarshal
+// check returns the number of the request's elements, or an error if the request must not be decoded. It refuses
+// unknown fields, because ignoring one would buy a label without an option that was ordered.
+func (p *payload) check(request proto.Message, maxBytes int) (elements int, err error) {
+	c, schema, wellFormed := census{limit: maxBytes / bytesPerElement}, request.ProtoReflect().Descriptor(), true
+	if p.isJSON && len(p.data) > 0 {
+		wellFormed = c.json(p.data, schema)
 	} else {
-		count = scan(p.data, into.ProtoReflect().Descriptor(), "", &found)
+		c.binary(p.data, schema, "")
 	}
-	if most := maxBytes / bytesPerMessage; count > most {
-		return problem.Refuse(problem.BodyTooLarge, fmt.Sprintf("The request exceeds the limit of %d nested messages.", most))
+	switch {
+	case c.exceeded():
+		return 0, problem.Refuse(problem.BodyTooLarge, fmt.Sprintf(
+			"The request exceeds the limit of %d nested messages, list elements and map entries.", c.limit))
+	case !wellFormed:
+		return 0, invalidJSON(request)
 	}
-	if err := unmarshal(p.data, into); err != nil {
-		return p.describe(into, err)
-	}
-	return found.Err()
+	return c.count, c.unknown.Err()
 }
 
-// describe words a decoding error. The library's own text for JSON is not used, because it quotes the request.
-func (p *payload) describe(into proto.Message, err error) error {
-	if !p.isJSON {
+// decode reads a request that has passed [payload.check].
+func (p *payload) decode(into proto.Message) error {
+	data := p.data
+	p.data = nil // Connect keeps p until the call ends.
+	if p.isJSON && len(data) > 0 {
+		return decodeJSON(data, into)
+	}
+	if err := proto.Unmarshal(data, into); err != nil {
 		return problem.Refuse(problem.InvalidRequest, fmt.Sprintf("The request is not a valid %s: %.200s", proto.MessageName(into), err))
 	}
+	return nil
+}
+
+// decodeJSON words its errors itself, because the library's text quotes the request.
+func decodeJSON(data []byte, into proto.Message) error {
+	if protojson.Unmarshal(data, into) == nil {
+		return nil
+	}
 	var found strictjson.Errors
-	if jsontext.Value(p.data).IsValid() {
-		checkJSON(gjson.ParseBytes(p.data), into.ProtoReflect(), "", &found)
+	if jsontext.Value(data).IsValid() {
+		checkJSON(gjson.ParseBytes(data), into.ProtoReflect(), "", &found)
 	}
-	return cmp.Or[error](found.Err(), problem.Refuse(problem.InvalidRequest, fmt.Sprintf(
-		"The request is not a valid %s. Check its JSON syntax, and that it has no field twice and only one field of each oneof.", proto.MessageName(into))))
+	return cmp.Or(found.Err(), invalidJSON(into))
 }
 
-// scan counts the messages in an encoded message, and records its unknown fields. It stops at malformed data.
-func scan(data []byte, schema protoreflect.MessageDescriptor, at string, found *strictjson.Errors) (count int) {
-	var seen map[protowire.Number]int // elements of each list
-	for count = 1; len(data) > 0; {
-		number, kind, size := protowire.ConsumeField(data)
-		if size < 0 {
-			break
-		}
-		switch field := schema.Fields().ByNumber(number); {
-		case field == nil || kind != wireType(field.Kind()):
-			if !found.Full() {
-				found.Add(at, fmt.Sprintf("has a field number %d that this server does not know", number))
-			}
-		case field.Message() != nil:
-			_, _, tagSize := protowire.ConsumeTag(data)
-			nested, _ := protowire.ConsumeBytes(data[tagSize:])
-			path := at + "/" + string(field.Name())
-			if field.IsList() {
-				if seen == nil {
-					seen = map[protowire.Number]int{}
-				}
-				path += "/" + strconv.Itoa(seen[number])
-				seen[number]++
-			}
-			count += scan(nested, field.Message(), path, found)
-		}
-		data = data[size:]
-	}
-	return count
-}
-
-// wireType covers the kinds of field that requests have.
-func wireType(kind protoreflect.Kind) protowire.Type {
-	switch kind {
-	case protoreflect.StringKind, protoreflect.MessageKind:
-		return protowire.BytesType
-	case protoreflect.DoubleKind:
-		return protowire.Fixed64Type
-	default:
-		return protowire.VarintType
-	}
+func invalidJSON(request proto.Message) error {
+	return problem.Refuse(problem.InvalidRequest, fmt.Sprintf(
+		"The request is not a valid %s. Check its JSON syntax, and that it has no field twice and only one field of each oneof.", proto.MessageName(request)))
 }

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"waybill/internal/order"
 	"waybill/internal/transport/grpcapi/waybillv1"
 )
 
@@ -91,7 +92,9 @@ func appendValue(b []byte, field protoreflect.FieldDescriptor, value protoreflec
 }
 
 func appendString(b []byte, text string) []byte {
-	b, _ = jsontext.AppendQuote(b, text) // Decoding the message has refused invalid UTF-8.
+	// Escaping can make a text six times as long, so an order that is already too large is left incomplete.
+	room := max(order.MaxBody+1-len(b), 0)
+	b, _ = jsontext.AppendQuote(b, text[:min(len(text), room)]) // Decoding the message has refused invalid UTF-8.
 	return b
 }
 

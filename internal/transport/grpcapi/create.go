@@ -20,6 +20,8 @@ import (
 func (s *server) createLabel(ctx context.Context, c *call, req *waybillv1.CreateLabelRequest) (*waybillv1.CreateLabelResponse, error) {
 	waitUntil := s.waitUntil(ctx, req.GetReturnImmediately())
 	item := newItem(req.GetRequestId(), req.GetOrder())
+	req.Order = nil
+	c.elements.release()
 	if item.Err == nil {
 		// A deadline that is shorter than a commit would otherwise defeat every retry.
 		storing, cancel := context.WithTimeout(context.WithoutCancel(ctx), apicore.StoreTimeout)
@@ -29,6 +31,8 @@ func (s *server) createLabel(ctx context.Context, c *call, req *waybillv1.Create
 		})
 		item.Err = inOrder(item.Err)
 	}
+	item.Body = nil // The call may wait for a long time.
+	c.memory.Release()
 	return s.respond(ctx, c, item, waitUntil)
 }
 
@@ -43,8 +47,17 @@ func (s *server) batchCreateLabels(
 	for i, o := range orders {
 		items[i] = newItem(o.GetRequestId(), o.GetOrder())
 		submitted[i] = items[i].Err == nil
+		// The call may wait for a long time, so it keeps only what the response repeats.
+		if o.Order = nil; len(o.GetRequestId()) > envelopeSize {
+			o.RequestId = ""
+		}
+		if !submitted[i] {
+			items[i].Body = nil
+		}
 	}
+	c.elements.release()
 	s.SubmitBatch(context.WithoutCancel(ctx), c.Caller.ID, c.RequestID, items)
+	c.memory.Release()
 
 	results := make([]*waybillv1.BatchResult, len(items))
 	var waiting sync.WaitGroup

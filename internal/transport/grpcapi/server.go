@@ -7,6 +7,7 @@ import (
 
 	"connectrpc.com/connect"
 	"connectrpc.com/grpcreflect"
+	"golang.org/x/sync/semaphore"
 	healthv1 "google.golang.org/grpc/health/grpc_health_v1"
 
 	"waybill/caller"
@@ -30,13 +31,14 @@ const (
 type server struct {
 	*apicore.Core
 
-	mux    *http.ServeMux
-	errors *connect.ErrorWriter
+	elements *semaphore.Weighted
+	mux      *http.ServeMux
+	errors   *connect.ErrorWriter
 }
 
 // NewServer returns an unstarted server for HTTP/2, with or without TLS, and for HTTP/1.1.
 func NewServer(core *apicore.Core) *http.Server {
-	s := &server{Core: core, mux: http.NewServeMux(), errors: connect.NewErrorWriter()}
+	s := &server{Core: core, elements: semaphore.NewWeighted(decodedElements), mux: http.NewServeMux(), errors: connect.NewErrorWriter()}
 	limit := core.Limits.Take
 	handle(s, method{"CreateLabel", caller.LabelsWrite, core.AdmitOrder, order.MaxBody + envelopeSize}, s.createLabel)
 	handle(s, method{"BatchCreateLabels", caller.LabelsWrite, core.AdmitOrder, order.MaxBatchBody}, s.batchCreateLabels)
@@ -47,8 +49,8 @@ func NewServer(core *apicore.Core) *http.Server {
 	handle(s, method{"GetDocument", caller.LabelsRead, nil, smallRequest}, s.getDocument)
 	handle(s, method{"VoidLabel", caller.LabelsWrite, limit, smallRequest}, s.voidLabel)
 
-	// Like /readyz and /v1/openapi.json, these need no API key.
-	small := connect.WithReadMaxBytes(smallRequest)
+	// Like /readyz and /v1/openapi.json, these need no API key. Their requests have no lists, so the size limit bounds them.
+	small := withSizeLimit(smallRequest)
 	s.handleHealth(small)
 	reflector := grpcreflect.NewStaticReflector(waybillv1.LabelService_ServiceDesc.ServiceName, healthv1.Health_ServiceDesc.ServiceName)
 	s.mux.Handle(grpcreflect.NewHandlerV1(reflector, small))

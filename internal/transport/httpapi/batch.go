@@ -52,6 +52,7 @@ func (a *api) submitBatch(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	a.core.SubmitBatch(r.Context(), r.caller.ID, r.id, items)
+	r.memory.Release()
 
 	results := make([]batchResult, len(items))
 	var waiting sync.WaitGroup

@@ -18,6 +18,7 @@ func (a *api) readChange(w http.ResponseWriter, r *request, into strictjson.Vali
 	if err != nil {
 		return err
 	}
+	defer r.memory.Release()
 	return strictjson.Unmarshal(body, into)
 }
 
@@ -48,9 +49,9 @@ func checkMediaType(h http.Header) error {
 	return nil
 }
 
-// readBody reads the whole body, and drops a byte order mark.
-func (a *api) readBody(w http.ResponseWriter, r *request, limit int64) ([]byte, error) {
-	body, err := a.core.ReadBody(w, r.Request, limit)
+// readBody reads the whole body, and drops a byte order mark. It sets r.memory.
+func (a *api) readBody(w http.ResponseWriter, r *request, limit int64) (body []byte, err error) {
+	body, r.memory, err = a.core.ReadBody(w, r.Request, limit, func(body []byte) int { return len(body) })
 	return bytes.TrimPrefix(body, []byte("\uFEFF")), err
 }
 

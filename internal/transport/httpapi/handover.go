@@ -49,6 +49,7 @@ func (a *api) readIDList(w http.ResponseWriter, r *request, limit int64, into st
 	if err != nil {
 		return err
 	}
+	defer r.memory.Release()
 	return strictjson.Unmarshal(body, into)
 }
 

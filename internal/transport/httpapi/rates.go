@@ -15,6 +15,7 @@ func (a *api) quote(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	query, err := a.core.Orders.DecodeQuote(body)
+	r.memory.Release()
 	if err != nil {
 		return err
 	}

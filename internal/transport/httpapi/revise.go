@@ -39,6 +39,7 @@ func (a *api) revise(w http.ResponseWriter, r *request, id uuid.UUID, condition 
 		if err != nil {
 			return outbox.Change{}, err
 		}
+		defer r.memory.Release()
 		return decode(body)
 	})
 }

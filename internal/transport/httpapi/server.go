@@ -52,6 +52,9 @@ type request struct {
 
 	// intent is the label intent that the request turned out to be about; uuid.Nil if none.
 	intent uuid.UUID
+
+	// memory is reserved for the body. A handler releases it before anything slow, and serve does so at the latest.
+	memory *apicore.Reservation
 }
 
 // response notes the status, for the log and the metrics.
@@ -88,7 +91,9 @@ func (a *api) serve(route string, h handler) http.Handler {
 		r := &request{Request: hr, id: apicore.RequestID(hr.Header)}
 		setHeaders(w.Header(), r.id)
 		closeAfterAmbiguity(w.Header(), hr)
-		a.finish(route, w, r, apicore.Guard(func() error { return h(w, r) }), started)
+		err := apicore.Guard(func() error { return h(w, r) })
+		r.memory.Release()
+		a.finish(route, w, r, err, started)
 		span.Status(w.status).End()
 	})
 }

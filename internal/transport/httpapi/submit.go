@@ -30,6 +30,7 @@ func (a *api) submit(w http.ResponseWriter, r *request) error {
 	} else {
 		result, err = a.core.Orders.Submit(r.Context(), req)
 	}
+	r.memory.Release()
 	if err != nil {
 		return err
 	}
