@@ -139,7 +139,7 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request) {
 		}
 		page.Contents, page.NextContinuationToken = append(page.Contents, object{key}), key
 	}
-	_ = xml.NewEncoder(w).Encode(page)
+	_ = xml.NewEncoder(w).Encode(page) //nolint:musttag // The fields have the names of the elements.
 }
 
 func fail(w http.ResponseWriter, status int, code string) {

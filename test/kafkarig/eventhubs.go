@@ -33,12 +33,13 @@ func NewEventHubs(t *testing.T) Fake {
 
 	host, port, err := net.SplitHostPort(f.Brokers[0])
 	require.NoError(t, err)
-	number, err := strconv.ParseInt(port, 10, 32)
+	number, err := strconv.ParseUint(port, 10, 16)
 	require.NoError(t, err)
+	broker := kmsg.MetadataResponseBroker{Host: host, Port: int32(number)}
 	f.Cluster.ControlKey(kmsg.Metadata.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		f.Cluster.KeepControl()
 		resp := r.ResponseKind().(*kmsg.MetadataResponse)
-		resp.Brokers = []kmsg.MetadataResponseBroker{{Host: host, Port: int32(number)}}
+		resp.Brokers = []kmsg.MetadataResponseBroker{broker}
 		topic := kmsg.NewMetadataResponseTopic()
 		topic.Topic = &f.Name
 		for i := range int32(Partitions) {

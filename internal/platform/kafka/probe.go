@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -92,7 +93,7 @@ func probePartition(ctx context.Context, leader *kgo.Broker, topic string, parti
 		return err
 	}
 	req := kmsg.NewPtrProduceRequest() // The client sets its acks.
-	req.TimeoutMillis = int32(produceTimeout.Milliseconds())
+	req.TimeoutMillis = int32(produceTimeout / time.Millisecond)
 	req.Topics = []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: partition, Records: batch}}}}
 	resp, err := req.RequestWith(ctx, leader)
 	switch {
