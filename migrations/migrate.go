@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -14,8 +13,7 @@ import (
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
 	"github.com/riverqueue/river/rivermigrate"
 
-	"waybill/internal/platform/loop"
-	"waybill/internal/platform/multihost"
+	"waybill/internal/platform/dbconn"
 )
 
 // lockID is the advisory lock that one migrating process holds, and the others wait for: River's
@@ -26,12 +24,6 @@ const lockID = 7_713_402_918_273
 // busy table makes everybody behind it wait too, so it gives up, leaves nothing, and is run again.
 const lockTimeout = "10s"
 
-// lockPollInterval is how often a waiting process tries to take lockID.
-const lockPollInterval = 50 * time.Millisecond
-
-// unlockTimeout bounds the farewell to a server that may be gone.
-const unlockTimeout = 5 * time.Second
-
 // Migrate brings the schema of the database at databaseURL to what this binary needs: River's
 // migrations first, then each of our files in a transaction of its own, except for files that
 // build indexes concurrently.
@@ -40,9 +32,8 @@ const unlockTimeout = 5 * time.Second
 // schema newer than this binary is left as it is. A file that was applied and has changed since
 // is refused before anything is done.
 //
-// It holds a session-level lock, so databaseURL must reach the server itself: behind PgBouncer's
-// transaction mode the lock would stay behind on somebody else's connection. The address of a
-// pooler is refused.
+// It works through a connection pooler that has two server connections free. In transaction mode, the role's
+// statement_timeout and lock_timeout apply to concurrent index builds, because they cannot be lifted there.
 func Migrate(ctx context.Context, databaseURL string) error {
 	return migrate(ctx, databaseURL, embedded)
 }
@@ -52,25 +43,26 @@ func migrate(ctx context.Context, databaseURL string, files fs.FS) error {
 	if err != nil {
 		return err
 	}
-	// Read as a pool's address, because the services' may size their pools: a server refuses a session
-	// with parameters it does not know.
-	config, err := pgxpool.ParseConfig(databaseURL)
+	config, err := dbconn.Parse(databaseURL, dbconn.ReadWrite)
 	if err != nil {
-		return fmt.Errorf("reading the database URL: %w", err)
+		return err
 	}
-	multihost.Configure(&config.ConnConfig.Config)
-	conn, err := pgx.ConnectConfig(ctx, config.ConnConfig)
+	conn, shared, err := dbconn.Connect(ctx, config.ConnConfig)
 	if err != nil {
 		return fmt.Errorf("connecting to migrate: %w", err)
 	}
-	defer func() {
-		// The lock ends with the session, so closing is unlocking, however this function ends.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), unlockTimeout)
-		defer cancel()
-		_ = conn.Close(ctx)
-	}()
-	if err := takeTurn(ctx, conn); err != nil {
-		return err
+	defer dbconn.Close(ctx, conn)
+	config.ConnConfig = conn.Config()
+	if !shared {
+		// A role's or database's own time limits are meant for queries, not for migrations.
+		if _, err := conn.Exec(ctx, `SET statement_timeout = 0; SET lock_timeout = 0; SET idle_session_timeout = 0`); err != nil {
+			return fmt.Errorf("lifting the session's time limits: %w", err)
+		}
+	}
+	locks := dbconn.NewLocks(conn, shared)
+	defer locks.Close(ctx)
+	if err := locks.Take(ctx, lockID, 0); err != nil {
+		return fmt.Errorf("waiting for other migrations to end: %w", err)
 	}
 	if err := makeLedger(ctx, conn); err != nil {
 		return err
@@ -89,6 +81,9 @@ func migrate(ctx context.Context, databaseURL string, files fs.FS) error {
 		if _, done := applied[f.version]; done {
 			continue
 		}
+		if err := locks.Check(ctx); err != nil {
+			return fmt.Errorf("before migration %s (run \"waybill migrate\" again to resume): %w", f.name, err)
+		}
 		if err := apply(ctx, conn, f); err != nil {
 			return err
 		}
@@ -96,43 +91,10 @@ func migrate(ctx context.Context, databaseURL string, files fs.FS) error {
 	return nil
 }
 
-// takeTurn waits until no other process migrates this database.
-func takeTurn(ctx context.Context, conn *pgx.Conn) error {
-	var pid uint32
-	if err := conn.QueryRow(ctx, `SELECT pg_backend_pid()`).Scan(&pid); err != nil {
-		return fmt.Errorf("asking for the server process: %w", err)
-	}
-	if pid != conn.PgConn().PID() {
-		return errors.New("migrating needs a direct connection to Postgres, " +
-			"and this address leads to a connection pooler: give the server's own address")
-	}
-	// A role's or database's own time limits are meant for queries, not for waiting one's turn.
-	if _, err := conn.Exec(ctx, `
-		SET statement_timeout = 0;
-		SET lock_timeout = 0;
-		SET idle_session_timeout = 0;`); err != nil {
-		return fmt.Errorf("lifting the session's time limits: %w", err)
-	}
-	// Poll instead of blocking. A blocked statement holds a snapshot, and a concurrent index build by
-	// the lock's holder would wait for that snapshot: a deadlock.
-	for {
-		var locked bool
-		if err := conn.QueryRow(ctx, `SELECT pg_try_advisory_lock($1)`, int64(lockID)).Scan(&locked); err != nil {
-			return fmt.Errorf("waiting for other migrations to end: %w", err)
-		}
-		if locked {
-			return nil
-		}
-		if err := loop.Sleep(ctx, lockPollInterval); err != nil {
-			return fmt.Errorf("waiting for other migrations to end: %w", err)
-		}
-	}
-}
-
 // migrateRiver runs River's own migrations, which need a pool of their own; the caller's lock keeps
 // others out meanwhile.
 func migrateRiver(ctx context.Context, config *pgxpool.Config) error {
-	config.MaxConns = 1
+	config.MaxConns, config.MinConns, config.MinIdleConns = 1, 0, 0
 	pool, err := pgxpool.NewWithConfig(ctx, config)
 	if err != nil {
 		return fmt.Errorf("connecting for River's migrations: %w", err)
@@ -187,7 +149,7 @@ func applyOnce(ctx context.Context, conn *pgx.Conn, f file) error {
 	}
 	defer func() { _ = tx.Rollback(context.WithoutCancel(ctx)) }()
 
-	if _, err := tx.Exec(ctx, `SET LOCAL lock_timeout = '`+lockTimeout+`'`); err != nil {
+	if _, err := tx.Exec(ctx, `SET LOCAL statement_timeout = 0; SET LOCAL lock_timeout = '`+lockTimeout+`'`); err != nil {
 		return fmt.Errorf("limiting the lock waits of migration %s: %w", f.name, err)
 	}
 	if _, err := tx.Exec(ctx, f.sql); err != nil {

@@ -2,6 +2,7 @@ package migrations_test
 
 import (
 	"context"
+	"errors"
 	"net/url"
 	"strings"
 	"testing"
@@ -181,23 +182,28 @@ func TestMigrate(t *testing.T) {
 	})
 }
 
-// TestMigrateThroughPooler: a session's lock means nothing behind a transaction-mode pooler.
 func TestMigrateThroughPooler(t *testing.T) {
 	t.Parallel()
-	cluster := pgrig.Start(t, pgcluster.Config{})
-	pooler := pgrig.PgBouncer(t, cluster.URL("postgres"))
+	for mode, settings := range map[string][]string{
+		"Session":     {"pool_mode = session", "default_pool_size = 10"},
+		"Transaction": {"default_pool_size = 2"},
+	} {
+		t.Run(mode, func(t *testing.T) {
+			t.Parallel()
+			direct := pgrig.OwnedDatabase(t, pgrig.Start(t, pgcluster.Config{}))
+			pooled := pgrig.PgBouncer(t, direct, settings...)
+			results := make(chan error)
+			for _, url := range []string{pooled, pooled, pooled} {
+				go func() { results <- migrations.Migrate(t.Context(), url) }()
+			}
+			require.NoError(t, errors.Join(<-results, <-results, <-results))
 
-	err := migrations.Migrate(t.Context(), pooler)
-	require.ErrorContains(t, err, "needs a direct connection to Postgres")
-
-	require.NoError(t, migrations.Migrate(t.Context(), cluster.URL("postgres")))
-	config, err := pgxpool.ParseConfig(pooler)
-	require.NoError(t, err)
-	config.ConnConfig.DefaultQueryExecMode = pgx.QueryExecModeExec
-	pool, err := pgxpool.NewWithConfig(t.Context(), config)
-	require.NoError(t, err)
-	t.Cleanup(pool.Close)
-	require.NoError(t, migrations.Check(t.Context(), pool), "a service may check through one")
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			require.NoError(t, migrations.Migrate(ctx, direct), "no lock stays behind in the pooler")
+			require.NoError(t, migrations.Check(ctx, testdb.Pool(t, pooled+"&default_query_exec_mode=exec")))
+		})
+	}
 }
 
 func TestCheck(t *testing.T) {

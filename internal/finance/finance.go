@@ -18,8 +18,7 @@ import (
 
 // Books is safe for concurrent use if its DB is a pool.
 type Books struct {
-	DB store.DB
-	// Evaluator is nil behind a transaction pooler. Months can then be read, but not previewed or closed.
+	DB        store.DB
 	Evaluator *evaluate.Service
 	Now       func() time.Time
 }

@@ -37,9 +37,6 @@ type Entry struct {
 // compute returns the entries that bring the closed months' entries to the position at the end of a
 // month. All carriers are evaluated in one snapshot, with the files and decisions known now.
 func (b Books) compute(ctx context.Context, month Month, closed []Entry, earlier Period, mustHaveEnded bool) ([]Entry, error) {
-	if b.Evaluator == nil {
-		return nil, conflict("this needs a direct database connection, not a transaction pooler: use `waybill reconcile close`")
-	}
 	session, err := evaluate.Open(ctx, b.Evaluator.Config, evaluate.DryRun)
 	if err != nil {
 		return nil, err

@@ -21,10 +21,6 @@ func (b Books) Withdraw(ctx context.Context, w store.Withdrawal) (out Withdrawn,
 	if out.File, out.Changed, err = store.New(b.DB).Withdraw(ctx, w); err != nil {
 		return out, err
 	}
-	if b.Evaluator == nil {
-		out.Stale = errors.New("evaluation needs a direct database connection")
-		return out, nil
-	}
 	// A repeat evaluates too, because the first attempt may have been interrupted.
 	for _, name := range out.File.Carriers {
 		if err := b.Evaluator.Refresh(ctx, name); err != nil {

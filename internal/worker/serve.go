@@ -15,6 +15,7 @@ import (
 
 	"waybill/carrier/catalog"
 	"waybill/internal/operations/fleet"
+	"waybill/internal/operations/readiness"
 	"waybill/internal/operations/storage"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/dbwatch"
@@ -40,6 +41,7 @@ type worker struct {
 	// starve it, nor it them.
 	pool, riverPool *pgxpool.Pool
 	registry        *prometheus.Registry
+	probe           *readiness.Probe
 	ready           *service.Readiness
 	member          *fleet.Member
 	stores          *storage.Stores
@@ -102,7 +104,6 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog, getenv fun
 	if err := migrations.Check(ctx, w.pool); err != nil {
 		return fmt.Errorf("checking the database's schema: %w", err)
 	}
-	w.ready = service.NewReadiness(w.pool.Ping, w.now)
 	service.RegisterProcess(w.registry, map[string]*pgxpool.Pool{"outbox": w.pool, "river": w.riverPool})
 	if w.stores, err = storage.Start(ctx, storage.Config{
 		DB: w.pool, Now: w.now, URL: w.settings.Storage.DocumentStore, Getenv: getenv, Logger: w.logger.Named("storage"), Registry: w.registry,
@@ -121,6 +122,11 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog, getenv fun
 	if err != nil {
 		return err
 	}
+	w.probe, err = readiness.New(ctx, readiness.Config{DB: w.pool, Process: w.member.ID(), Needs: readiness.Worker, Logger: w.logger})
+	if err != nil {
+		return err
+	}
+	w.ready = service.NewReadiness(w.probe.Check, w.now)
 	carriers = w.member.Carriers
 	leases := w.addAccounts(carriers)
 	w.outbox, err = outbox.New(ctx, w.pool, outbox.Config{
@@ -265,6 +271,9 @@ func (w *worker) close(alive context.Context) (err error) {
 	}
 	if w.outbox != nil {
 		err = w.outbox.Close(ctx)
+	}
+	if w.probe != nil {
+		w.probe.Close()
 	}
 	if w.member != nil {
 		w.member.Leave(ctx)

@@ -111,9 +111,7 @@ func (s *Session) Evaluate(ctx context.Context, r Request, emit func(reconcile.F
 	}
 	err = inOrder(ctx, append(steps, e.findings.flush)...)
 	if err == nil && e.saves {
-		err = inOrder(ctx, e.tx.Commit, func(ctx context.Context) error {
-			return pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error { return e.save(ctx, tx) })
-		})
+		err = s.saveAfter(ctx, e.tx, e.save)
 	}
 	return e.Outcome, err
 }

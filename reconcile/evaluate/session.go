@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
 
+	"waybill/internal/platform/dbconn"
 	"waybill/reconcile/store"
 )
 
@@ -31,40 +31,53 @@ const (
 	Isolated
 )
 
-// Session is a database connection for any number of ingestions followed by one evaluation.
+// Session is a database connection for any number of ingestions followed by one evaluation. Behind a pooler
+// in transaction mode, it keeps no setting, lock or temporary table outside a transaction.
 type Session struct {
 	*store.Store
-	conn *pgx.Conn
-	mode Mode
-	// db is conn, or the transaction of a dry run.
+	conn  *pgx.Conn
+	locks *dbconn.Locks
+	mode  Mode
+	// shared is true behind a pooler in transaction mode.
+	shared bool
+	// db is conn in mode Keep, and otherwise the one transaction that holds all the session's work.
 	db store.DB
 }
 
+// tune changes a transaction's settings. The defaults suit many small connections: a million lines would be
+// sorted on disk.
+const tune = `
+	SELECT set_config('work_mem', '128MB', true) WHERE pg_size_bytes(current_setting('work_mem')) < pg_size_bytes('128MB');
+	SET LOCAL jit = off; SET LOCAL cursor_tuple_fraction = 1`
+
+// tuneSession is for a server session that no other client uses. It also covers ingestion. Postgres allows
+// a change of temp_buffers only before a session's first temporary table.
+const tuneSession = `
+	SELECT set_config(name, bytes, false)
+	FROM (VALUES ('work_mem', '128MB'), ('temp_buffers', '64MB')) AS room (name, bytes)
+	WHERE pg_size_bytes(current_setting(name)) < pg_size_bytes(bytes);
+	SET jit = off`
+
+// beginSnapshot begins a transaction that sees one moment. Otherwise a purchase between two queries would look
+// like an inconsistency. A pooled session may still have the temporary tables of a run that failed.
+const beginSnapshot = `BEGIN ISOLATION LEVEL REPEATABLE READ; DISCARD TEMP;` + tune
+
 // Open connects. The session must be closed.
 func Open(ctx context.Context, config *pgx.ConnConfig, mode Mode) (*Session, error) {
-	conn, err := pgx.ConnectConfig(ctx, config)
+	conn, shared, err := dbconn.Connect(ctx, config)
 	if err != nil {
 		return nil, fmt.Errorf("connecting to the database: %w", err)
 	}
-	s := &Session{conn: conn, mode: mode, db: conn}
-	if err := refuseSharedSession(ctx, conn); err != nil {
-		s.Close(ctx)
-		return nil, err
+	s := &Session{conn: conn, locks: dbconn.NewLocks(conn, shared), mode: mode, shared: shared, db: conn}
+	if !shared {
+		_, err = conn.Exec(ctx, tuneSession)
 	}
-	// The defaults suit many small connections: a million lines would be sorted on disk.
-	_, err = conn.Exec(ctx, `
-		SELECT set_config(name, bytes, false)
-		FROM (VALUES ('work_mem', '128MB'), ('temp_buffers', '64MB')) AS room (name, bytes)
-		WHERE pg_size_bytes(current_setting(name)) < pg_size_bytes(bytes);
-		SET jit = off; SET cursor_tuple_fraction = 1`)
 	switch {
 	case err != nil:
 	case mode == DryRun:
-		if s.db, err = conn.BeginTx(ctx, pgx.TxOptions{IsoLevel: pgx.RepeatableRead}); err == nil {
-			_, err = s.db.Exec(ctx, privateMerges)
-		}
+		s.db, err = conn.BeginTx(ctx, pgx.TxOptions{BeginQuery: beginSnapshot + `;` + privateMerges})
 	case mode == Isolated:
-		_, err = conn.Exec(ctx, shadowTables)
+		s.db, err = conn.BeginTx(ctx, pgx.TxOptions{BeginQuery: beginSnapshot + `;` + shadowTables})
 	}
 	if err != nil {
 		s.Close(ctx)
@@ -78,12 +91,12 @@ func Open(ctx context.Context, config *pgx.ConnConfig, mode Mode) (*Session, err
 const privateMerges = `
 	CREATE TEMPORARY TABLE reconcile_merges AS TABLE reconcile_merges;
 	CREATE INDEX ON pg_temp.reconcile_merges (merge_key);
-	SELECT set_config('search_path', 'pg_temp, ' || current_setting('search_path'), false)`
+	SELECT set_config('search_path', 'pg_temp, ' || current_setting('search_path'), true)`
 
 // shadowTables hides the tables that reconciliation writes behind empty temporary ones. Unlike CREATE TABLE
 // LIKE, it needs no rights on them.
 const shadowTables = `
-	SELECT set_config('search_path', 'pg_temp, ' || current_setting('search_path'), false);
+	SELECT set_config('search_path', 'pg_temp, ' || current_setting('search_path'), true);
 	DO $$
 	DECLARE name text;
 	BEGIN
@@ -101,18 +114,37 @@ const shadowTables = `
 
 // Close releases the connection with its locks and temporary tables.
 func (s *Session) Close(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
-	defer cancel()
-	_ = s.conn.Close(ctx)
+	dbconn.Close(ctx, s.conn)
+	s.locks.Close(ctx)
 }
 
-// snapshot begins a transaction that sees one moment. Otherwise a purchase between two queries
-// would look like an inconsistency.
+// snapshot begins the transaction of an evaluation.
 func (s *Session) snapshot(ctx context.Context) (pgx.Tx, error) {
-	if s.mode == DryRun {
+	if s.mode != Keep {
 		return s.db.Begin(ctx)
 	}
-	return s.conn.BeginTx(ctx, pgx.TxOptions{IsoLevel: pgx.RepeatableRead})
+	return s.conn.BeginTx(ctx, pgx.TxOptions{BeginQuery: beginSnapshot})
+}
+
+// saveAfter commits a snapshot, and runs save in a new transaction that still has the snapshot's temporary tables.
+// One message ends the first transaction and begins the second, so a pooler cannot change the session between them.
+func (s *Session) saveAfter(ctx context.Context, tx pgx.Tx, save func(context.Context, pgx.Tx) error) error {
+	_, err := tx.Exec(ctx, `COMMIT; BEGIN;`+tune)
+	if err == nil {
+		err = save(ctx, tx)
+	}
+	if err == nil {
+		err = s.locks.Check(ctx)
+	}
+	if err == nil && s.shared {
+		_, err = tx.Exec(ctx, `DISCARD TEMP`)
+	}
+	if err != nil {
+		// The tables were committed, so a rollback alone would leave them to the session's next client.
+		_, _ = tx.Exec(context.WithoutCancel(ctx), `ROLLBACK; DISCARD TEMP`)
+		return err
+	}
+	return tx.Commit(ctx)
 }
 
 // ErrBusy is returned if the carrier is already being evaluated.
@@ -124,15 +156,13 @@ func (s *Session) lock(ctx context.Context, name string) error {
 	if s.mode != Keep {
 		return nil
 	}
-	_, err := s.db.Exec(ctx, `SET lock_timeout = '10s'`)
-	if err == nil {
-		_, err = s.db.Exec(ctx, `SELECT pg_advisory_lock(hashtextextended('waybill reconcile ' || $1, 0))`, name)
+	var key int64
+	if err := s.db.QueryRow(ctx, `SELECT hashtextextended('waybill reconcile ' || $1, 0)`, name).Scan(&key); err != nil {
+		return err
 	}
-	if pg, ok := errors.AsType[*pgconn.PgError](err); ok && pg.Code == "55P03" {
+	err := s.locks.Take(ctx, key, 10*time.Second)
+	if errors.Is(err, dbconn.ErrLocked) {
 		return ErrBusy
-	}
-	if err == nil {
-		_, err = s.db.Exec(ctx, `RESET lock_timeout`)
 	}
 	return err
 }

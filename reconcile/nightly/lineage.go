@@ -21,7 +21,7 @@ func (n Night) question(ctx context.Context) (string, error) {
 		return "", err
 	}
 	config.ConnConfig = n.Database.Copy()
-	config.ConnConfig.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe // A pooler is refused later, with its own message.
+	config.ConnConfig.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe // This also works behind a transaction pooler.
 	pool, err := pgxpool.NewWithConfig(ctx, config)
 	if err != nil {
 		return "", err

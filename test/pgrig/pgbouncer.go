@@ -32,11 +32,12 @@ pool_mode = transaction
 default_pool_size = 4
 max_client_conn = 200
 server_login_retry = 1
+%s
 `
 
 // PgBouncer runs PgBouncer in transaction mode until the test ends, and returns the database's URL
-// through it. As root, it installs PgBouncer if necessary.
-func PgBouncer(t testing.TB, databaseURL string) string {
+// through it. As root, it installs PgBouncer if necessary. Settings such as "pool_mode = session" replace the defaults.
+func PgBouncer(t testing.TB, databaseURL string, settings ...string) string {
 	t.Helper()
 	ctx := t.Context()
 	path, err := daemon.Ensure(ctx, t.Output(), "pgbouncer", "pgbouncer")
@@ -61,7 +62,7 @@ func PgBouncer(t testing.TB, databaseURL string) string {
 		server += " password='" + strings.ReplaceAll(to.Password, "'", "''") + "'"
 	}
 	config := filepath.Join(dir, "pgbouncer.ini")
-	require.NoError(t, os.WriteFile(config, fmt.Appendf(nil, pgbouncerConfig, server, port), 0o600))
+	require.NoError(t, os.WriteFile(config, fmt.Appendf(nil, pgbouncerConfig, server, port, strings.Join(settings, "\n")), 0o600))
 	require.NoError(t, errors.Join(user.Own(dir), user.Own(config)))
 
 	pooled := fmt.Sprintf("postgres://postgres@127.0.0.1:%d/%s?sslmode=disable", port, to.Database)

@@ -1,5 +1,5 @@
 // Package pgrig adds what tests need to a private Postgres cluster: standbys, backups, a wrong clock,
-// failing flushes and PgBouncer.
+// failing flushes, passwords, proxies and PgBouncer.
 package pgrig
 
 import (

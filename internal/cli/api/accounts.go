@@ -31,7 +31,7 @@ type listAccountsCommand struct {
 
 // Run prints the accounts as a table.
 func (c listAccountsCommand) Run(p *command.Process) error {
-	return oneshot.WithOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
+	return oneshot.WithOutbox(p, c.ForReading(), outbox.Config{}, func(box *outbox.Outbox) error {
 		return printAccounts(p, box.Accounts())
 	})
 }
@@ -154,6 +154,7 @@ type responsesCommand struct {
 
 // Run prints the responses, newest first. Quoting keeps the carrier's control characters off the terminal.
 func (c responsesCommand) Run(p *command.Process) error {
+	c.Database = c.ForReading()
 	return c.with(p, func(accounts outbox.Accounts, id string) error {
 		responses, err := accounts.UnreadableResponses(p.Ctx, id, int(c.Limit))
 		for _, r := range responses {

@@ -55,7 +55,7 @@ func (c createKeyCommand) Validate() error {
 
 // Run lists the keys as a table.
 func (c listKeysCommand) Run(p *command.Process) error {
-	return withKeys(p, c.Database, func(ctx context.Context, keys *caller.Keys) error {
+	return withKeys(p, c.ForReading(), func(ctx context.Context, keys *caller.Keys) error {
 		infos, err := keys.List(ctx)
 		if err != nil {
 			return err

@@ -21,7 +21,7 @@ type recoveryStatusCommand struct {
 
 // Run prints the status. It changes nothing.
 func (c recoveryStatusCommand) Run(p *command.Process) error {
-	return oneshot.WithOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
+	return oneshot.WithOutbox(p, c.ForReading(), outbox.Config{}, func(box *outbox.Outbox) error {
 		question, err := box.LineageQuestion(p.Ctx)
 		if err != nil {
 			return err

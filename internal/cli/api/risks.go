@@ -20,7 +20,7 @@ type risksCommand struct {
 
 // Run prints what each account has risked by shipping anyway.
 func (c risksCommand) Run(p *command.Process) error {
-	return oneshot.WithOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
+	return oneshot.WithOutbox(p, c.ForReading(), outbox.Config{}, func(box *outbox.Outbox) error {
 		risks, listErr := box.Accounts().Risks(p.Ctx, time.Duration(c.Days)*24*time.Hour)
 		names, err := box.Accounts().Names(p.Ctx)
 		if err := cmp.Or(listErr, err); err != nil {

@@ -14,6 +14,7 @@ import (
 	"waybill/internal/finance"
 	"waybill/internal/operations/archive"
 	"waybill/internal/operations/fleet"
+	"waybill/internal/operations/readiness"
 	"waybill/internal/operations/storage"
 	"waybill/internal/order/printing"
 	"waybill/internal/platform/command"
@@ -57,6 +58,9 @@ func (c serveCommand) serve(
 	p *command.Process, admin *service.Admin, carriers *catalog.Catalog, logger *zap.Logger,
 ) (err error) {
 	alive := context.WithoutCancel(p.Ctx)
+	if c.Database, err = c.DetectPooler(p.Ctx); err != nil {
+		return err
+	}
 	pool, err := c.Open(p.Ctx)
 	if err != nil {
 		return err
@@ -81,6 +85,11 @@ func (c serveCommand) serve(
 		return err
 	}
 	defer member.Leave(alive)
+	probe, err := readiness.New(p.Ctx, readiness.Config{DB: pool, Process: member.ID(), Needs: readiness.API, Logger: logger})
+	if err != nil {
+		return err
+	}
+	defer probe.Close()
 	box, err := outbox.New(alive, pool, outbox.Config{
 		Objects:    stores,
 		KeyTTL:     c.KeyTTL,
@@ -117,7 +126,7 @@ func (c serveCommand) serve(
 			Carriers:   member.Carriers,
 			CallerRate: c.CallerRate,
 			MaxWaiting: c.MaxWaiting,
-			Ready:      service.NewReadiness(pool.Ping, p.Now),
+			Ready:      service.NewReadiness(probe.Check, p.Now),
 			Registry:   registry,
 			Logger:     logger,
 			Now:        p.Now,
@@ -131,13 +140,11 @@ const financeConns = 4
 
 // openBooks returns books on a new pool for the finance routes or the console. The pool connects on first use.
 func (c serveCommand) openBooks(p *command.Process, maxConns int32) (books finance.Books, pool *pgxpool.Pool, err error) {
-	if !c.ThroughPooler() {
-		runs, err := c.PoolConfig()
-		if err != nil {
-			return books, nil, err
-		}
-		books.Evaluator = &evaluate.Service{Config: runs.ConnConfig}
+	runs, err := c.PoolConfig()
+	if err != nil {
+		return books, nil, err
 	}
+	books.Evaluator = &evaluate.Service{Config: runs.ConnConfig}
 	config, err := c.ReportPoolConfig()
 	if err != nil {
 		return books, nil, err

@@ -24,7 +24,7 @@ type listSessionsCommand struct {
 
 // Run prints one row per actor.
 func (c listSessionsCommand) Run(p *command.Process) error {
-	return oneshot.WithPool(p, c.Database, func(pool *pgxpool.Pool) error {
+	return oneshot.WithPool(p, c.ForReading(), func(pool *pgxpool.Pool) error {
 		found, err := session.Store{DB: pool}.List(p.Ctx)
 		if err != nil {
 			return err

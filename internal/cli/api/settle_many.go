@@ -100,6 +100,9 @@ func (c settleManyCommand) run(p *command.Process, ask asker) error {
 	if err != nil {
 		return err
 	}
+	if c.Apply == "" && (c.Save != "" || ask == nil) {
+		c.Database = c.ForReading() // Only a preview is possible.
+	}
 	return c.withSettler(p, func(s settling.Settler) error {
 		plan, err := c.plan(p.Ctx, s, content)
 		if err != nil {

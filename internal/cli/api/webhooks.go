@@ -85,7 +85,7 @@ type listWebhooksCommand struct {
 
 // Run lists the endpoints as a table.
 func (c listWebhooksCommand) Run(p *command.Process) error {
-	return withEndpoints(p, c.Database, func(ctx context.Context, endpoints *webhook.Endpoints) error {
+	return withEndpoints(p, c.ForReading(), func(ctx context.Context, endpoints *webhook.Endpoints) error {
 		found, err := endpoints.List(ctx)
 		if err != nil {
 			return err
@@ -194,7 +194,7 @@ type logWebhookCommand struct {
 
 // Run shows the log as a table.
 func (c logWebhookCommand) Run(p *command.Process) error {
-	return withEndpoints(p, c.Database, func(ctx context.Context, endpoints *webhook.Endpoints) error {
+	return withEndpoints(p, c.ForReading(), func(ctx context.Context, endpoints *webhook.Endpoints) error {
 		found, err := endpoints.Log(ctx, c.Endpoint, c.Undelivered, c.Limit)
 		if err != nil {
 			return err

@@ -12,6 +12,7 @@ import (
 	"waybill/internal/cli/oneshot"
 	"waybill/internal/finance"
 	"waybill/internal/platform/command"
+	"waybill/internal/platform/dbconn"
 	"waybill/internal/platform/service"
 	"waybill/outbox"
 	"waybill/reconcile/evaluate"
@@ -19,15 +20,26 @@ import (
 )
 
 type databaseFlags struct {
-	URL string `name:"database-url" env:"DATABASE_URL" placeholder:"postgres://USER:PASSWORD@HOST/NAME" help:"The Postgres primary. Runs use temporary tables, so a replica or a pooler in transaction mode does not work."`
+	URL string `name:"database-url" env:"DATABASE_URL" placeholder:"postgres://USER:PASSWORD@HOST/NAME" help:"The Postgres primary. Commands that only print stored data also work on a replica."`
+
+	readOnly bool
+}
+
+// forReading returns the settings for a command that writes nothing, and may therefore use a replica.
+func (d databaseFlags) forReading() databaseFlags {
+	d.readOnly = true
+	return d
 }
 
 func (d databaseFlags) config() (*pgx.ConnConfig, error) {
 	if d.URL == "" {
 		return nil, usageError(errors.New("DATABASE_URL is not set: use postgres://USER:PASSWORD@HOST/NAME"))
 	}
-	// The URL may have the services' pool settings.
-	pool, err := (service.Database{DatabaseURL: d.URL}).PoolConfig()
+	db := service.Database{DatabaseURL: d.URL}
+	if d.readOnly {
+		db = db.ForReading()
+	}
+	pool, err := db.PoolConfig()
 	if err != nil {
 		return nil, usageError(err)
 	}
@@ -43,11 +55,11 @@ func (d databaseFlags) withBooks(ctx context.Context, do func(finance.Books) err
 	if err != nil {
 		return err
 	}
-	conn, err := pgx.ConnectConfig(ctx, config)
+	conn, _, err := dbconn.Connect(ctx, config)
 	if err != nil {
 		return fmt.Errorf("connecting to the database: %w", err)
 	}
-	defer func() { _ = conn.Close(ctx) }()
+	defer dbconn.Close(ctx, conn)
 	return do(finance.Books{DB: conn, Evaluator: &evaluate.Service{Config: config}, Now: time.Now})
 }
 

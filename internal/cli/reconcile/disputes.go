@@ -12,7 +12,7 @@ type disputesCommand struct {
 
 // Run prints one line per carrier and currency.
 func (c *disputesCommand) Run(p *command.Process, x *exit) error {
-	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) error {
+	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
 		all, err := b.Disputes(p.Ctx)
 		printRow(p.Stderr, "carrier", "currency", "open", "awaiting_credit", "days_0_30", "days_31_60", "days_61_90", "days_over_90", "recovered", "written_off")
 		for _, d := range all {

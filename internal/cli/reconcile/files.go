@@ -24,7 +24,7 @@ type listFilesCommand struct {
 
 // Run prints one file per line.
 func (c *listFilesCommand) Run(p *command.Process, x *exit) error {
-	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) (err error) {
+	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) (err error) {
 		var filter store.FileFilter
 		if filter.Carrier, err = store.New(b.DB).CarrierID(p.Ctx, c.Carrier); err != nil {
 			return err

@@ -34,7 +34,7 @@ type listCommand struct {
 
 // Run prints one finding per line. The header goes to standard error, so that scripts see only findings.
 func (c *listCommand) Run(p *command.Process, x *exit) error {
-	return x.with(p.Ctx, c.Database.withStore(p.Ctx, func(s *store.Store) error {
+	return x.with(p.Ctx, c.Database.forReading().withStore(p.Ctx, func(s *store.Store) error {
 		id, err := s.CarrierID(p.Ctx, c.Carrier)
 		if err != nil {
 			return err

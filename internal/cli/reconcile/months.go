@@ -69,7 +69,7 @@ type journalCommand struct {
 
 // Run prints the journal as CSV.
 func (c *journalCommand) Run(p *command.Process, x *exit) error {
-	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) error {
+	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
 		month, err := finance.ParseMonth(c.Month)
 		if err != nil {
 			return err
@@ -92,7 +92,7 @@ type monthsCommand struct {
 
 // Run prints one closed month per line.
 func (c *monthsCommand) Run(p *command.Process, x *exit) error {
-	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) error {
+	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
 		months, err := b.ClosedMonths(p.Ctx)
 		printRow(p.Stderr, "month", "closed_at", "actor", "why")
 		for _, m := range months {

@@ -23,7 +23,7 @@ type invoicesCommand struct {
 
 // Run prints the invoices as CSV, newest first.
 func (c *invoicesCommand) Run(p *command.Process, x *exit) error {
-	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) error {
+	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
 		name, err := store.New(b.DB).CarrierID(p.Ctx, c.Carrier)
 		if err != nil {
 			return err
@@ -119,7 +119,7 @@ type listPaymentsCommand struct {
 
 // Run prints one payment per line.
 func (c *listPaymentsCommand) Run(p *command.Process, x *exit) error {
-	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) error {
+	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
 		name, err := store.New(b.DB).CarrierID(p.Ctx, c.Carrier)
 		if err != nil {
 			return err

@@ -80,17 +80,25 @@ func TestNightlyOnACopyChangesNothingOutside(t *testing.T) {
 	require.Equal(t, []int{2, 2}, []int{int(sent.Load()), len(box)})
 }
 
-func TestTransactionPoolerIsRefused(t *testing.T) {
+// The pooler gives each transaction the next of its sessions, so a run can rely on none of them.
+func TestRunsThroughATransactionPooler(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	b.buy(label{n: 1})
-	b.file("a.csv", priced("8.40"))
-	b.url = pgrig.PgBouncer(t, b.url)
-	for _, got := range []result{b.run("--no-store"), b.run(), b.nightly(b.nightlyConfig(""), 20), b.nightly(b.nightlyConfig(""), 20)} {
-		require.Equal(t, exitInternal, got.status)
-		require.Contains(t, got.stderr, "pooler in transaction mode")
-	}
+	b.file("a.csv", priced("9.40"))
+	want := b.run("--no-store")
+	b.url = pgrig.PgBouncer(t, b.url, "server_round_robin = 1", "default_pool_size = 3", "min_pool_size = 3")
+	require.Equal(t, want, b.run("--no-store"))
 	require.Zero(t, b.count("invoice_files"))
+	for _, got := range []result{b.run(), b.run(), b.nightly(b.nightlyConfig(""), 20), b.nightly(b.nightlyConfig(""), 20)} {
+		require.Equal(t, exitFindings, got.status, got.stderr)
+	}
+	require.Equal(t, 1, b.count("findings WHERE kind = 'over_billed'"))
+
+	b.exec(`ALTER TABLE invoice_totals ADD CHECK (false) NOT VALID`)
+	require.Equal(t, exitInternal, b.run().status, "saving fails after the temporary tables were committed")
+	require.Zero(t, b.count("pg_class WHERE relpersistence = 't'"), "temporary tables stayed behind")
+	require.Zero(t, b.count("pg_locks JOIN pg_database d ON d.oid = database WHERE locktype = 'advisory' AND datname = current_database()"))
 }
 
 func TestBothUPSDownloadsOfAnInvoiceCountOnce(t *testing.T) {

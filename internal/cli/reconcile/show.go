@@ -19,7 +19,7 @@ type showCommand struct {
 
 // Run prints the finding and its history, oldest first.
 func (c *showCommand) Run(p *command.Process, x *exit) error {
-	return x.with(p.Ctx, c.Database.withStore(p.Ctx, func(s *store.Store) error {
+	return x.with(p.Ctx, c.Database.forReading().withStore(p.Ctx, func(s *store.Store) error {
 		f, history, err := s.Finding(p.Ctx, c.ID)
 		if err != nil {
 			return err

@@ -91,7 +91,7 @@ type archiveStatus struct {
 
 // Run changes nothing.
 func (c archiveStatus) Run(p *command.Process) error {
-	return withDatabase(p, c.Database, func(pool *pgxpool.Pool) error {
+	return withDatabase(p, c.ForReading(), func(pool *pgxpool.Pool) error {
 		s, err := archiver.ReadStatus(p.Ctx, pool)
 		if err != nil {
 			return err
@@ -122,7 +122,7 @@ type verifyArchive struct {
 
 // Run reads the files as the other programs do.
 func (c verifyArchive) Run(p *command.Process) error {
-	return withDatabase(p, c.Database, func(pool *pgxpool.Pool) error {
+	return withDatabase(p, c.ForReading(), func(pool *pgxpool.Pool) error {
 		files, err := archive.Files(p.Ctx, pool, `true`)
 		if err != nil {
 			return err

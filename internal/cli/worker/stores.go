@@ -24,6 +24,7 @@ type documentStatus struct {
 
 // Run prints the stores. It changes nothing.
 func (c documentStatus) Run(p *command.Process) error {
+	c.Stores.Database = c.Stores.ForReading()
 	return c.Stores.withStores(p, func(stores *storage.Stores) error {
 		status, err := stores.Status(p.Ctx)
 		if err != nil {

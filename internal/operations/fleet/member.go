@@ -90,6 +90,9 @@ func Join(ctx context.Context, cfg Config) (*Member, error) {
 	return m, nil
 }
 
+// ID returns the process's id in the table processes.
+func (m *Member) ID() uuid.UUID { return m.id }
+
 func logPlan(logger *zap.Logger, plan accountid.Plan) {
 	for _, r := range plan.Renames {
 		logger.Info("account was renamed", zap.String("carrier", r.ID), zap.String("from", r.From), zap.String("to", r.To))

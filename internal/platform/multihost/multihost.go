@@ -1,4 +1,5 @@
-// Package multihost makes connections follow the primary when a database URL lists several hosts.
+// Package multihost makes connections follow the primary, whether a database URL lists several hosts or has one
+// name that moves from server to server.
 //
 // pgx chooses a host only when it connects. A frozen server still acknowledges TCP keepalives, so
 // its pooled and LISTEN connections would block long after a standby has replaced it.
@@ -21,6 +22,10 @@ const (
 	// defaultTimeout limits a connection attempt per host, and a probe, unless the URL sets connect_timeout.
 	defaultTimeout = 3 * time.Second
 
+	// singleHostTimeout replaces defaultTimeout if there is no other host to try. It leaves time for a
+	// suspended server to start.
+	singleHostTimeout = 10 * time.Second
+
 	// quarantine is how long a replaced host is not dialed. pgx sends a cancel request for each broken
 	// connection, which would otherwise occupy its pool slot for 15 seconds.
 	quarantine = 5 * time.Second
@@ -28,18 +33,23 @@ const (
 
 var errSkipped = errors.New("host skipped during failover")
 
-// Configure restricts connections to the writable host, unless target_session_attrs asks for another kind,
-// and closes them when that host is replaced. It does nothing for a single host. Set DialFunc first.
-func Configure(config *pgconn.Config) {
+// ListsSeveral reports whether a configuration has more than one host.
+func ListsSeveral(config *pgconn.Config) bool {
 	// With sslmode=prefer, a single host is its own fallback.
-	if !slices.ContainsFunc(config.Fallbacks, func(f *pgconn.FallbackConfig) bool {
+	return slices.ContainsFunc(config.Fallbacks, func(f *pgconn.FallbackConfig) bool {
 		return f.Host != config.Host || f.Port != config.Port
-	}) {
-		return
+	})
+}
+
+// Configure closes the connections to a server once another server that passes ValidateConnect has replaced it.
+// Without ValidateConnect, it only sets the default timeout. Set all other hooks first.
+func Configure(config *pgconn.Config) {
+	if ListsSeveral(config) {
+		config.ConnectTimeout = cmp.Or(config.ConnectTimeout, defaultTimeout)
 	}
-	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, defaultTimeout)
+	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, singleHostTimeout)
 	if config.ValidateConnect == nil {
-		config.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
+		return
 	}
 	t := &tracker{config: config.Copy(), hosts: map[string]*host{}}
 	config.DialFunc, config.ValidateConnect = t.dial, t.validate
@@ -58,7 +68,16 @@ type host struct {
 	address   string
 	sockets   map[*socket]struct{}
 	evictedAt time.Time
-	stopWatch context.CancelFunc // nil unless the host is being watched
+	servers   map[identity]*server
+}
+
+// server is a Postgres instance that was reached at a host. Behind a proxy or a virtual address, one host
+// leads to different servers over time.
+type server struct {
+	host      *host
+	identity  identity
+	sockets   int // guarded by the tracker's mutex
+	stopWatch context.CancelFunc
 }
 
 type socket struct {
@@ -66,15 +85,19 @@ type socket struct {
 
 	tracker *tracker
 	host    *host
+	server  *server // nil until the connection is validated; guarded by the tracker's mutex
 }
 
-// Close also stops the watch of a host that has no other socket.
+// Close also stops the watch of a server that has no other socket.
 func (s *socket) Close() error {
 	s.tracker.mu.Lock()
 	delete(s.host.sockets, s)
-	if len(s.host.sockets) == 0 && s.host.stopWatch != nil {
-		s.host.stopWatch()
-		s.host.stopWatch = nil
+	if at := s.server; at != nil {
+		s.server = nil
+		if at.sockets--; at.sockets == 0 {
+			at.stopWatch()
+			delete(s.host.servers, at.identity)
+		}
 	}
 	s.tracker.mu.Unlock()
 	return s.Conn.Close()
@@ -84,7 +107,7 @@ func (t *tracker) dial(ctx context.Context, network, address string) (net.Conn, 
 	t.mu.Lock()
 	h := t.hosts[address]
 	if h == nil {
-		h = &host{address: address, sockets: map[*socket]struct{}{}}
+		h = &host{address: address, sockets: map[*socket]struct{}{}, servers: map[identity]*server{}}
 		t.hosts[address] = h
 	}
 	skip := time.Since(h.evictedAt) < quarantine //nolint:forbidigo // Network timeouts use real time.
@@ -103,29 +126,52 @@ func (t *tracker) dial(ctx context.Context, network, address string) (net.Conn, 
 	return s, nil
 }
 
-// validate accepts a connection to the right kind of host, and starts watching that host.
+// validate accepts a connection to the right kind of server, and starts watching that server.
 func (t *tracker) validate(ctx context.Context, conn *pgconn.PgConn) error {
 	if err := t.config.ValidateConnect(ctx, conn); err != nil {
+		return err
+	}
+	id, err := identify(ctx, conn)
+	if err != nil {
 		return err
 	}
 	raw := conn.Conn()
 	if encrypted, ok := raw.(interface{ NetConn() net.Conn }); ok {
 		raw = encrypted.NetConn()
 	}
+	s, ok := raw.(*socket)
+	if !ok {
+		return nil
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if s, ok := raw.(*socket); ok && s.host.stopWatch == nil && len(s.host.sockets) > 0 {
-		ctx, s.host.stopWatch = context.WithCancel(context.WithoutCancel(ctx))
-		go t.watch(ctx, s.host)
+	if _, open := s.host.sockets[s]; !open {
+		return net.ErrClosed
 	}
+	if s.server = s.host.servers[id]; s.server == nil {
+		s.server = &server{host: s.host, identity: id}
+		s.host.servers[id] = s.server
+		ctx, s.server.stopWatch = context.WithCancel(context.WithoutCancel(ctx))
+		go t.watch(ctx, s.server)
+	}
+	s.server.sockets++
 	return nil
 }
 
-// evict closes all sockets to a host. Statements in flight fail as they do when a server crashes.
-func (t *tracker) evict(h *host) {
+// skip stops dialing a host for the time of the quarantine.
+func (t *tracker) skip(h *host) {
 	t.mu.Lock()
+	defer t.mu.Unlock()
 	h.evictedAt = time.Now() //nolint:forbidigo // Network timeouts use real time.
-	sockets := slices.Collect(maps.Keys(h.sockets))
+}
+
+// evict closes all sockets that may lead to a server, including connection attempts and cancel requests.
+// Statements in flight fail as they do when a server crashes.
+func (t *tracker) evict(replaced *server) {
+	t.mu.Lock()
+	sockets := slices.DeleteFunc(slices.Collect(maps.Keys(replaced.host.sockets)), func(s *socket) bool {
+		return s.server != nil && s.server != replaced
+	})
 	t.mu.Unlock()
 	for _, s := range sockets {
 		_ = s.Close()

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -18,14 +17,21 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
-	"waybill/internal/platform/durable"
-	"waybill/internal/platform/multihost"
+	"waybill/internal/platform/dbconn"
 )
 
 // Database says where the database is. It is embedded in a command's settings.
 type Database struct {
-	DatabaseURL string `env:"DATABASE_URL" required:"" placeholder:"postgres://USER:PASSWORD@HOST/NAME" help:"Postgres connection URL. Set the pool size with ?pool_max_conns=N (default 16)."`
-	DBPooler    string `name:"db-pooler" env:"WAYBILL_DB_POOLER" default:"none" enum:"none,transaction" help:"Connection pooler: none, or transaction for PgBouncer in transaction mode (disables prepared statements and LISTEN)."`
+	DatabaseURL string `env:"DATABASE_URL" required:"" placeholder:"postgres://USER:PASSWORD@HOST/NAME" help:"Postgres connection URL. Set the pool size with ?pool_max_conns=N (default 16). With ?password_file=PATH, each new connection reads the password from that file."`
+	DBPooler    string `name:"db-pooler" env:"WAYBILL_DB_POOLER" default:"none" enum:"none,transaction" help:"Connection pooler: none, or transaction for PgBouncer in transaction mode (disables prepared statements and LISTEN). With none, such a pooler is detected at start-up."`
+
+	access dbconn.Access
+}
+
+// ForReading returns the settings for a command that writes nothing, and may therefore use a replica.
+func (d Database) ForReading() Database {
+	d.access = dbconn.ReadOnly
+	return d
 }
 
 // defaultConns is the size of a pool unless the URL says otherwise: batches need few connections,
@@ -35,12 +41,9 @@ const defaultConns = 16
 // PoolConfig reads the settings. Connections are named after the program, unless the URL names them. Errors never
 // show the password.
 func (d Database) PoolConfig() (*pgxpool.Config, error) {
-	if err := checkConnectionFiles(d.DatabaseURL); err != nil {
-		return nil, err
-	}
-	cfg, err := pgxpool.ParseConfig(d.DatabaseURL)
+	cfg, err := dbconn.Parse(d.DatabaseURL, d.access)
 	if err != nil {
-		return nil, complainOf(d.DatabaseURL, err)
+		return nil, err
 	}
 	if !strings.Contains(d.DatabaseURL, "pool_max_conns") {
 		cfg.MaxConns = defaultConns
@@ -48,8 +51,6 @@ func (d Database) PoolConfig() (*pgxpool.Config, error) {
 	if cfg.ConnConfig.RuntimeParams["application_name"] == "" {
 		cfg.ConnConfig.RuntimeParams["application_name"] = "waybill " + programName()
 	}
-	durable.Configure(cfg.ConnConfig)
-	multihost.Configure(&cfg.ConnConfig.Config)
 	cfg.AfterConnect = knowUUIDs
 	if d.ThroughPooler() {
 		// A pooler hands each transaction another session, which knows none of our statements.
@@ -59,7 +60,7 @@ func (d Database) PoolConfig() (*pgxpool.Config, error) {
 }
 
 // ReportPoolConfig returns the configuration of the pools that serve the finance routes and the console.
-// Such a pool connects on first use. The caller sets MaxConns.
+// Such a pool connects on first use. The caller sets MaxConns, and calls [Database.DetectPooler] first.
 func (d Database) ReportPoolConfig() (*pgxpool.Config, error) {
 	cfg, err := d.PoolConfig()
 	if err != nil {
@@ -94,21 +95,6 @@ func knowUUIDs(_ context.Context, conn *pgx.Conn) error {
 	return nil
 }
 
-// complainOf says what is wrong with a connection string without a word of it. pgx repeats the string,
-// and takes out the password only where it recognises one: not in "password = secret", nor where a
-// password that holds a slash makes a port of its first half.
-func complainOf(connString string, err error) error {
-	if _, broken := url.Parse(connString); broken != nil && strings.Contains(connString, "://") {
-		return errors.New("DATABASE_URL is not a URL; in a password write % as %25, / as %2F, : as %3A, @ as %40, # as %23, ? as %3F")
-	}
-	text := err.Error()
-	_, complaint, found := strings.Cut(text[max(strings.LastIndexByte(text, '`'), 0):], "`: ")
-	if !found {
-		return errors.New("DATABASE_URL is not a connection string")
-	}
-	return errors.New("DATABASE_URL: " + complaint + "; the usual form is postgres://USER:PASSWORD@HOST/NAME")
-}
-
 // ThroughPooler is true if sessions are not ours to keep.
 func (d Database) ThroughPooler() bool { return d.DBPooler == "transaction" }
 
@@ -118,8 +104,32 @@ func (d Database) Validate() error {
 	return err
 }
 
-// Open makes a pool and proves that the database answers.
+// DetectPooler returns the settings with DBPooler set if the URL leads to a pooler in transaction mode.
+func (d Database) DetectPooler(ctx context.Context) (Database, error) {
+	if d.ThroughPooler() {
+		return d, nil
+	}
+	cfg, err := d.PoolConfig()
+	if err != nil {
+		return d, err
+	}
+	conn, shared, err := dbconn.Connect(ctx, cfg.ConnConfig)
+	if err != nil {
+		return d, fmt.Errorf("reaching the database: %w", err)
+	}
+	dbconn.Close(ctx, conn)
+	if shared {
+		d.DBPooler = "transaction"
+	}
+	return d, nil
+}
+
+// Open makes a pool that suits the pooler, if there is one, and checks that the database responds.
 func (d Database) Open(ctx context.Context) (*pgxpool.Pool, error) {
+	d, err := d.DetectPooler(ctx)
+	if err != nil {
+		return nil, err
+	}
 	cfg, err := d.PoolConfig()
 	if err != nil {
 		return nil, err

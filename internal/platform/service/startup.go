@@ -1,7 +1,6 @@
 package service
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -14,13 +13,8 @@ import (
 	"go.uber.org/zap"
 )
 
-const (
-	// startupRetry is the pause between connection attempts.
-	startupRetry = time.Second
-
-	// startupConnectTimeout limits one attempt if the connection has no timeout of its own.
-	startupConnectTimeout = 15 * time.Second
-)
+// startupRetry is the pause between connection attempts.
+const startupRetry = time.Second
 
 // Startup holds the start-up settings of a long-running service.
 type Startup struct {
@@ -59,7 +53,6 @@ func (s Startup) await(ctx context.Context, db Database, logger *zap.Logger) err
 		return err
 	}
 	config := &pool.ConnConfig.Config
-	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, startupConnectTimeout)
 	waiting, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.DBWait)
 	defer cancel()
 	for {
@@ -101,7 +94,7 @@ func misconfigured(err error) bool {
 		// The classes are: authorization, unknown database, privilege or unknown setting, invalid value.
 		// PgBouncer has one code for all its errors.
 		return slices.Contains([]string{"28", "3D", "42", "22"}, e.Code[:min(2, len(e.Code))]) ||
-			strings.Contains(e.Message, "authentication failed")
+			strings.Contains(e.Message, "authentication failed") || strings.Contains(e.Message, "unsupported startup parameter")
 	case *tls.CertificateVerificationError:
 		return true
 	case interface{ Unwrap() []error }:

@@ -70,7 +70,10 @@ func TestStartupDoesNotWaitForWrongSettings(t *testing.T) {
 	u, err := url.Parse(c.URL("postgres"))
 	require.NoError(t, err)
 	u.User = url.UserPassword("guest", "hunter2")
-	for code, databaseURL := range map[string]string{"28P01": u.String(), "3D000": c.URL("missing")} {
+	for code, databaseURL := range map[string]string{
+		"28P01": u.String(), "3D000": c.URL("missing"),
+		"unsupported startup parameter": pgrig.PgBouncer(t, c.URL("postgres")) + "&jit=off",
+	} {
 		err := startUp(t.Context(), databaseURL, time.Minute, zap.NewNop())
 		require.ErrorContains(t, err, code)
 		require.NotRegexp(t, "WAYBILL_DB_WAIT|hunter2", err.Error())

@@ -43,8 +43,7 @@ type Config struct {
 	Finance  *store.Store
 	Books    books.Books
 	// Entries are the configured accounts, to which uploaded invoices are assigned.
-	Entries []ingest.Entry
-	// Evaluator is nil behind a transaction pooler, where evaluation cannot run.
+	Entries   []ingest.Entry
 	Evaluator *evaluate.Service
 	KeyTTL    time.Duration
 	Sessions  session.Store

@@ -66,15 +66,13 @@ type accrualForm struct {
 	// Zones lists the carriers by the time zone in which their day ends.
 	Zones map[string][]string
 	AsOf  invoice.Date
-	// Available is false behind a transaction pooler.
-	Available bool
 }
 
 // accrualForm proposes the last month end that has passed for the user and for every carrier.
 func (c *Console) accrualForm(r *request) (accrualForm, error) {
 	names, namesErr := c.Finance.Billers(r.Context())
 	zones, err := c.Records.TimeZones(r.Context())
-	form := accrualForm{Carriers: names, Zones: make(map[string][]string), Available: c.Evaluator != nil}
+	form := accrualForm{Carriers: names, Zones: make(map[string][]string)}
 	today := r.today()
 	for _, name := range names {
 		zone := loadZone(zones[name])
@@ -91,9 +89,6 @@ func (c *Console) exportAccruals(r *request, w io.Writer) error {
 	switch only := r.field("carrier"); {
 	case dateErr != nil || err != nil:
 		return cmp.Or(dateErr, err)
-	case !form.Available:
-		return fail(http.StatusConflict, "Accruals need a direct database connection, but this console uses a transaction pooler. "+
-			"Use accruals.csv from the nightly report instead.")
 	case slices.Contains(form.Carriers, only):
 		form.Carriers = []string{only}
 	case only != "":

@@ -264,7 +264,7 @@ func TestWithdrawAndRestore(t *testing.T) {
 	v.sees("/audit", "Withdrew invoice file", "Restored invoice file")
 
 	v.does(path, "amount", "6.45", "reference", "BANK-1")
-	v.behindPooler()
+	v.breakEvaluations()
 	v.does(file, "action", "withdraw", "why", "Not ours")
 	v.sees(path, "out of date until the next reconciliation run", "6.45 USD is withheld until the next reconciliation run")
 	require.NoError(t, v.Evaluator.Refresh(t.Context(), "sim"))
@@ -367,21 +367,6 @@ func TestCloseMonth(t *testing.T) {
 	refused := v.post("/months/"+thisMonth().String(), "confirm", "yes", "seen", current.Digest()).requireStatus(t, http.StatusConflict)
 	require.Contains(t, refused.text(), "has not ended yet")
 	require.Contains(t, v.get("/months/preview?month="+thisMonth().Next().String()).requireStatus(t, http.StatusConflict).text(), "in order")
-}
-
-func TestMonthEndBehindPooler(t *testing.T) {
-	t.Parallel()
-	v := clerk(t)
-	month := v.financeRecords().month
-	v.behindPooler()
-	require.NotContains(t, v.sees("/months", "Accruals need a direct", "closing a month need a direct").body, "/months/preview")
-	for _, refused := range []response{
-		v.get("/exports/accruals.csv"), v.get("/months/preview?month=" + thisMonth().String()), v.post("/months/"+thisMonth().String(), "confirm", "yes"),
-	} {
-		require.Contains(t, refused.requireStatus(t, http.StatusConflict).text(), "transaction pooler")
-	}
-	v.sees(month, "Ledger balances in USD")
-	v.get(month+"/journal.csv").requireStatus(t, http.StatusOK)
 }
 
 func TestRunReports(t *testing.T) {

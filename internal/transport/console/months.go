@@ -2,13 +2,9 @@ package console
 
 import (
 	"cmp"
-	"net/http"
 
 	books "waybill/internal/finance"
 )
-
-var errNeedsDirectConnection = fail(http.StatusConflict, "Previewing and closing a month need a direct database connection, "+
-	"but this console uses a transaction pooler. Ask an operator to run `waybill reconcile close`.")
 
 func (c *Console) listMonths(r *request) error {
 	closed, closedErr := c.Books.ClosedMonths(r.Context())
@@ -16,27 +12,15 @@ func (c *Console) listMonths(r *request) error {
 	if err := cmp.Or(closedErr, err); err != nil {
 		return err
 	}
-	next, unavailable := r.lastMonth(), ""
+	next := r.lastMonth()
 	if len(closed) > 0 {
 		next = closed[0].Month.Next()
 	}
-	if c.Books.Evaluator == nil {
-		unavailable = errNeedsDirectConnection.Error()
-	}
-	return c.render(r, "months", "Months", data{"Closed": closed, "Next": next, "Unavailable": unavailable, "Accruals": accruals})
-}
-
-// evaluableMonth parses a month that is to be previewed or closed.
-func (c *Console) evaluableMonth(text string) (books.Month, error) {
-	month, err := books.ParseMonth(text)
-	if err == nil && c.Books.Evaluator == nil {
-		err = errNeedsDirectConnection
-	}
-	return month, err
+	return c.render(r, "months", "Months", data{"Closed": closed, "Next": next, "Accruals": accruals})
 }
 
 func (c *Console) previewMonth(r *request) error {
-	month, err := c.evaluableMonth(r.field("month"))
+	month, err := books.ParseMonth(r.field("month"))
 	if err != nil {
 		return err
 	}
@@ -78,7 +62,7 @@ func (c *Console) closeMonth(r *request) (string, error) {
 	if r.field("confirm") == "" {
 		return "", invalid("Closing a month is permanent. Tick the box to confirm it.")
 	}
-	month, err := c.evaluableMonth(r.PathValue("month"))
+	month, err := books.ParseMonth(r.PathValue("month"))
 	if err != nil {
 		return "", err
 	}

@@ -85,10 +85,12 @@ func setupAs(t *testing.T, settings Settings, grant func(role string) migrations
 	return f
 }
 
-// behindPooler removes the evaluator, as a transaction pooler does.
-func (f *fixture) behindPooler() {
+// breakEvaluations makes the consoles' evaluations fail to connect.
+func (f *fixture) breakEvaluations() {
+	broken := &evaluate.Service{Config: f.Evaluator.Config.Copy()}
+	broken.Config.Database = "missing"
 	for _, c := range f.consoles {
-		c.Evaluator, c.Books.Evaluator = nil, nil
+		c.Evaluator, c.Books.Evaluator = broken, broken
 	}
 }
 

@@ -132,14 +132,12 @@ func importResult(f store.File) string {
 
 // refresh re-evaluates a carrier. A failure loses nothing, because the next run reads the stored lines.
 func (c *Console) refresh(r *request, name string) string {
-	if c.Evaluator != nil {
-		err := c.Evaluator.RefreshToday(r.Context(), name, c.Now(), evaluate.Settings{KeyTTL: c.KeyTTL})
-		if err == nil {
-			return "Findings for " + name + " are up to date."
-		}
-		if !errors.Is(err, evaluate.ErrNeverRun) && !errors.Is(err, evaluate.ErrBusy) {
-			c.Logger.Error("evaluating an upload failed", zap.String("carrier", name), zap.Error(err))
-		}
+	err := c.Evaluator.RefreshToday(r.Context(), name, c.Now(), evaluate.Settings{KeyTTL: c.KeyTTL})
+	if err == nil {
+		return "Findings for " + name + " are up to date."
+	}
+	if !errors.Is(err, evaluate.ErrNeverRun) && !errors.Is(err, evaluate.ErrBusy) {
+		c.Logger.Error("evaluating an upload failed", zap.String("carrier", name), zap.Error(err))
 	}
 	return "Invoices and findings for " + name + " appear after the next reconciliation run."
 }

@@ -25,14 +25,14 @@ func (a *api) healthz(w http.ResponseWriter, _ *request) error {
 	return writeJSON(w, http.StatusOK, healthBody{Status: "alive"})
 }
 
-// readyz says whether this process can serve: the database answers, has the schema we need, and the
+// readyz says whether this process can serve: the database can commit orders, and the
 // process is not about to stop.
 func (a *api) readyz(w http.ResponseWriter, r *request) error {
 	if a.core.Ready.Stopping() {
 		return problem.Refuse(problem.Unavailable, "The service is stopping.").After(apicore.RetryBusy)
 	}
 	if err := a.core.Ready.Err(r.Context()); err != nil {
-		return problem.Refuse(problem.Unavailable, "The database is not responding.").After(apicore.RetryBusy).Because(fmt.Errorf("checking readiness: %w", err))
+		return problem.Refuse(problem.Unavailable, "The database cannot commit orders.").After(apicore.RetryBusy).Because(fmt.Errorf("checking readiness: %w", err))
 	}
 	return writeJSON(w, http.StatusOK, healthBody{Status: "ready"})
 }

@@ -59,14 +59,6 @@ func TestMonths(t *testing.T) {
 		`{"months": [{"month": "2026-04", "balances": null}, {"month": "2026-03", "journal": "`+march+`/journal.csv"}]}`)
 }
 
-func TestMonthsBehindAPooler(t *testing.T) {
-	t.Parallel()
-	b := setupFinance(t, func(a *api) { a.books.Evaluator = nil })
-	for _, got := range []answer{b.closeMonth(t, "2026-03"), b.get(t, monthsPath+"/2026-03?preview=true")} {
-		require.Contains(t, got.requireProblem(t, problem.InvalidRequest).Detail, "waybill reconcile close")
-	}
-}
-
 // setupPausedEvaluation returns an API whose evaluations signal started, and then wait for resume.
 func setupPausedEvaluation(t *testing.T) (b *testBundle, started <-chan struct{}, resume func()) {
 	t.Helper()

@@ -1,4 +1,4 @@
-package service
+package dbconn
 
 import (
 	"fmt"
