@@ -118,7 +118,7 @@ func TestDrillsOfRestoresUnderTheSameURL(t *testing.T) {
 		"Aurora/Marker":             {managedConfig{aurora: true, store: s3}, snapshot("0", "begin")},
 		"Aurora": {managedConfig{aurora: true}, func(m *managed) {
 			report := m.doctor()
-			require.Contains(m.t, report, "warn  protection by system identifier and timeline: the server refuses")
+			require.Contains(m.t, report, "warn  no protection by system identifier and timeline: the server refuses")
 			require.Contains(m.t, report, "- a snapshot or base backup that is restored at the server's own address")
 			snapshot("0", "dismiss")(m)
 			require.Less(m.t, m.refusals(), 15, "each process and command tries the functions once, not every second")

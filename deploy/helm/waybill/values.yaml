@@ -6,7 +6,7 @@ image:
   pullSecrets: []
 
 # An existing Secret with the connection URL. Each component's databaseSecret overrides the name, so
-# that it can use its own role. Migrations and reconciliation need a direct connection, not a pooler.
+# that it can use its own role.
 database:
   secret: waybill-database
   key: uri
@@ -16,6 +16,7 @@ carriers: ""
 
 # Existing Secrets for the API and the worker. The keys of env become environment variables
 # (secret_env). Those of files appear in /etc/waybill-secrets (secret_file) and can be rotated live.
+# The migration gets files too, for a password_file in the database URL.
 secrets:
   env: ""
   files: ""

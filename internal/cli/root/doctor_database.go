@@ -7,7 +7,6 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"waybill/internal/operations/lineage"
-	"waybill/internal/platform/service"
 	"waybill/migrations"
 )
 
@@ -46,7 +45,7 @@ var databaseChecks = []databaseCheck{
 	},
 	{
 		name: "autovacuum", warning: true, condition: `current_setting('autovacuum') = 'on'`,
-		problem: "off, so the job queue will slow down", remedy: "Run: ALTER SYSTEM SET autovacuum = on; SELECT pg_reload_conf();",
+		problem: "off, so the job queue will slow down", remedy: turnOn("autovacuum"),
 	},
 }
 
@@ -54,8 +53,12 @@ func durabilityCheck(setting string, storage bool) databaseCheck {
 	return databaseCheck{
 		name: setting, storage: storage, condition: `current_setting('` + setting + `') <> 'off'`,
 		problem: "off, so a crash can lose the record of a paid label",
-		remedy:  "Remove any override, then run: ALTER SYSTEM SET " + setting + " = on; SELECT pg_reload_conf();",
+		remedy:  "Remove any override. " + turnOn(setting),
 	}
+}
+
+func turnOn(setting string) string {
+	return "Turn it on in your service's settings, or run: ALTER SYSTEM SET " + setting + " = on; SELECT pg_reload_conf();"
 }
 
 func (c doctorCommand) checkDatabase(ctx context.Context, r *report) {
@@ -65,7 +68,7 @@ func (c doctorCommand) checkDatabase(ctx context.Context, r *report) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
-	pool, err := service.Database{DatabaseURL: c.DatabaseURL, DBPooler: c.DBPooler}.Open(ctx)
+	pool, err := c.database().Open(ctx)
 	if !r.check("database", err, "Check DATABASE_URL, and that the server is running.") {
 		return
 	}
@@ -94,7 +97,7 @@ func (c databaseCheck) run(ctx context.Context, pool *pgxpool.Pool, r *report, d
 	var passed bool
 	switch err := pool.QueryRow(ctx, `SELECT `+c.condition).Scan(&passed); {
 	case err != nil, passed:
-		r.check(c.name, err, "Behind PgBouncer, set WAYBILL_DB_POOLER=transaction. Otherwise see the server's log.")
+		r.check(c.name, err, "See the server's log.")
 	case c.storage && declared:
 		r.check(c.name+" (not needed, because the storage is declared synchronous)", nil, "")
 	case c.warning:

@@ -28,9 +28,12 @@ func reportCoverage(r *report, c lineage.Coverage, err error) {
 		return
 	}
 	for _, p := range c.Protections {
-		if name := "protection by " + p.Name; p.Active || p.Forbidden {
-			r.advise(name, p.Active, p.Cost, p.Remedy)
-		} else {
+		switch name := "protection by " + p.Name; {
+		case p.Active:
+			r.check(name, nil, "")
+		case p.Forbidden:
+			r.warn("no "+name, p.Cost, p.Remedy)
+		default:
 			fmt.Fprintf(r.out, "note  no %s: %s\n      %s\n", name, p.Cost, p.Remedy)
 		}
 	}

@@ -10,8 +10,9 @@ import (
 	"waybill/migrations"
 )
 
+// database accepts a read-only server, so that the other checks run too. The check "writable" reports it.
 func (c doctorCommand) database() service.Database {
-	return service.Database{DatabaseURL: c.DatabaseURL, DBPooler: c.DBPooler}
+	return service.Database{DatabaseURL: c.DatabaseURL, DBPooler: c.DBPooler}.ForReading()
 }
 
 // withDatabase runs a check that needs the current schema. It skips the check if the database is unusable,

@@ -17,16 +17,9 @@ import (
 	"waybill/reconcile/store"
 )
 
-// checkStatements runs the programs' own statements through their own kinds of pool, and commits none of them.
-func (c doctorCommand) checkStatements(p *command.Process, r *report) {
-	// In a shared session, the prepared statements and the LISTEN would stay behind for the pooler's next client.
-	if c.checkPooler(p.Ctx, r) {
-		c.withDatabase(p, r, c.rehearse)
-	}
-}
-
-// rehearse tries the work of each program that the database role is meant for.
-func (c doctorCommand) rehearse(ctx context.Context, p *command.Process, r *report, pool *pgxpool.Pool) {
+// checkStatements runs the statements of each program that the database role is meant for, through that program's
+// kind of pool. It commits none of them.
+func (c doctorCommand) checkStatements(ctx context.Context, p *command.Process, r *report, pool *pgxpool.Pool) {
 	role, err := readRole(ctx, pool)
 	if err != nil {
 		r.check("database role", err, "See the server's log.")
@@ -54,12 +47,17 @@ func (c doctorCommand) rehearse(ctx context.Context, p *command.Process, r *repo
 	if role.worker {
 		check("job fetch", riverpatch.Rehearse(ctx, pool, pressure.NewThrottle(pool, 0, p.Now)))
 	}
-	if role.api && !c.database().ThroughPooler() {
+	if !role.api {
+		return
+	}
+	db, err := c.database().DetectPooler(ctx)
+	if err == nil && !db.ThroughPooler() {
 		check("LISTEN", outbox.Rehearse(ctx, pool, p.Now, "listen"))
 	}
-	if role.api {
-		check("finance and console queries", listInvoices(ctx, c.database()))
+	if err == nil {
+		err = listInvoices(ctx, db)
 	}
+	check("finance and console queries", err)
 }
 
 // listInvoices runs the query of GET /v1/invoices on the kind of pool that the finance routes and the console use.

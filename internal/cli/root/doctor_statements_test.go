@@ -19,7 +19,7 @@ func statementChecks(t *testing.T, env map[string]string) string {
 	t.Helper()
 	var out strings.Builder
 	Run(t.Context(), []string{"doctor"}, func(name string) string { return env[name] }, &out, io.Discard)
-	part := regexp.MustCompile(`(?m)^(\w+ +(connection pooler|database role|privileges of role|[\w, ]+ as role).*\n(      .*\n)*)+`)
+	part := regexp.MustCompile(`(?m)^(\w+ +(database role|privileges of role|[\w, ]+ as role).*\n(      .*\n)*)+`)
 	return part.FindString(out.String())
 }
 
@@ -56,7 +56,7 @@ func (d restrictedRoles) doctor(t *testing.T, program, console string) string {
 func TestDoctorTriesWhatEachRoleMayDo(t *testing.T) {
 	t.Parallel()
 	const (
-		start  = `^ok    connection pooler\nok    privileges of role ROLE\n`
+		start  = `^ok    privileges of role ROLE\n`
 		reads  = `ok    LISTEN as role ROLE\nok    finance and console queries as role ROLE\n$`
 		fetch  = `ok    job fetch as role ROLE\n`
 		api    = start + `ok    accept as role ROLE\n +An API's role cannot claim.*\n` + reads
@@ -69,7 +69,7 @@ func TestDoctorTriesWhatEachRoleMayDo(t *testing.T) {
 	require.Regexp(t, api, d.doctor(t, "admin", "true"))
 	require.Regexp(t, worker, d.doctor(t, "worker", "true"))
 	require.Regexp(t, worker, d.doctor(t, "archive", "false"))
-	require.Regexp(t, `^ok    connection pooler\nwarn  database role: ROLE is not the role of an API or a worker.*\n.*\n$`, d.doctor(t, "reconcile", "false"))
+	require.Regexp(t, `^warn  database role: ROLE is not the role of an API or a worker.*\n.*\n$`, d.doctor(t, "reconcile", "false"))
 	require.Regexp(t, `FAIL  privileges of role ROLE: it lacks .* ON console_sessions.*\n.*waybill migrate --console-role ROLE\n`, d.doctor(t, "api", "true"))
 }
 
@@ -135,10 +135,9 @@ func TestDoctorFindsFaultsInThePurchasePath(t *testing.T) {
 	}
 }
 
-// The connection may be refused when it is opened, or else by its first write.
 func TestDoctorFailsOnAReadOnlyConnection(t *testing.T) {
 	t.Parallel()
-	require.Regexp(t, `FAIL  (database|accept, claim and complete as role \w+): .*read.only`,
+	require.Regexp(t, `FAIL  accept, claim and complete as role \w+: .*read.only`,
 		run(t, 1, "doctor", "--database-url", testdb.URL(t)+"&default_transaction_read_only=on"))
 }
 
@@ -151,11 +150,9 @@ func TestDoctorNeedsOneConnectionPerPool(t *testing.T) {
 
 func TestDoctorBehindATransactionPooler(t *testing.T) {
 	t.Parallel()
-	env := map[string]string{"DATABASE_URL": pgrig.PgBouncer(t, testdb.URL(t)), "WAYBILL_DB_POOLER": "transaction"}
-	require.Regexp(t, `^ok    privileges.*\nok    accept, claim and complete.*\nok    job fetch.*\nok    finance and console queries.*\n$`, statementChecks(t, env))
-
-	delete(env, "WAYBILL_DB_POOLER")
-	for range 2 { // The second run meets the statements that the first has prepared in the shared session.
-		require.Regexp(t, `^FAIL  connection pooler: .*transaction mode.*\n +Set WAYBILL_DB_POOLER=transaction.*\n$`, statementChecks(t, env))
+	url := pgrig.PgBouncer(t, testdb.URL(t))
+	for _, declared := range []string{"transaction", "none", "none"} { // A run must leave no prepared statement for the next.
+		require.Regexp(t, `^ok    privileges.*\nok    accept, claim and complete.*\nok    job fetch.*\nok    finance and console queries.*\n$`,
+			statementChecks(t, map[string]string{"DATABASE_URL": url, "WAYBILL_DB_POOLER": declared}))
 	}
 }

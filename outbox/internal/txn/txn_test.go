@@ -140,6 +140,9 @@ func TestTemporaryErrorsAreRetried(t *testing.T) {
 		"Deadlock": func(ctx context.Context, tx pgx.Tx) error {
 			return exec(ctx, tx, `DO $$ BEGIN RAISE deadlock_detected; END $$`)
 		},
+		"StalePassword": func(ctx context.Context, tx pgx.Tx) error {
+			return exec(ctx, tx, `DO $$ BEGIN RAISE invalid_password; END $$`)
+		},
 		"Timeout": func(ctx context.Context, tx pgx.Tx) error {
 			ctx, cancel := context.WithTimeout(ctx, 0)
 			defer cancel()

@@ -35,7 +35,7 @@ labels: {{- include "waybill.labels" . | nindent 2 }}
 {{- $values := (first .).Values }}
 {{- $component := last . }}
 {{- $own := get $values $component }}
-{{- $secrets := get (dict "api" $values.secrets "worker" $values.secrets "reconcile" $values.reconcile.secrets "migrate" dict) $component }}
+{{- $secrets := get (dict "api" $values.secrets "worker" $values.secrets "reconcile" $values.reconcile.secrets "migrate" (pick $values.secrets "files")) $component }}
 {{- $volumes := dict "/tmp" (dict "emptyDir" dict) }}
 {{- $env := mergeOverwrite dict $values.env $own.env }}
 {{- if ne $component "migrate" }}
