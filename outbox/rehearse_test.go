@@ -107,7 +107,7 @@ func TestRehearseWhilePurchasesAreHeld(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind, func(c *Config) { c.DetectLostCommits = true })
 	require.NoError(t, b.box.CheckCommits(t.Context()))
-	b.exec(`UPDATE worker_heartbeats SET beats = beats - 1`)
+	b.exec(`UPDATE lineage_witnesses SET beats = beats - 1`)
 	require.NoError(t, b.box.CheckCommits(t.Context()))
 	require.True(t, b.box.Inert())
 	b.requireRehearsals()

@@ -70,10 +70,9 @@ var (
 		"If this was a planned move, or this is a copy that has only sandbox accounts, resume purchases:", dismiss,
 		`If this database replaces one that took orders after it was copied, it is a restore. Run "waybill recovery begin" instead.`,
 	}
-	otherCluster = finding{text: "the database was loaded from a dump or moved to another cluster", remedy: copyRemedy}
-	template     = finding{text: "the database was copied within its cluster", remedy: copyRemedy}
-	otherURL     = finding{text: otherServer + ", because DATABASE_URL has changed too", remedy: copyRemedy, suspicion: true}
-	unwitnessed  = finding{
+	otherDatabase = finding{text: "the database was loaded from a dump, made from a template or moved to another cluster", remedy: copyRemedy}
+	otherURL      = finding{text: otherServer + ", because DATABASE_URL has changed too", remedy: copyRemedy, suspicion: true}
+	unwitnessed   = finding{
 		text: otherServer + ", because nothing confirms that it has the latest commits",
 		remedy: Remedy{
 			"If the server only crashed or failed over, nothing was lost. Resume purchases:", dismiss,
@@ -85,7 +84,7 @@ var (
 
 // findingOf returns the finding of a stored reason. One that another release wrote may have none of these texts.
 func findingOf(reason string) finding {
-	for _, f := range []finding{missingCommit, storeAhead, restored, asynchronous, otherCluster, template, otherURL, unwitnessed} {
+	for _, f := range []finding{missingCommit, storeAhead, restored, asynchronous, otherDatabase, otherURL, unwitnessed} {
 		if strings.HasPrefix(reason, f.text) {
 			return f
 		}

@@ -25,27 +25,22 @@ type evidence struct {
 // judge returns the cause for holding purchases, if there is one. The first rule that applies decides.
 func judge(e evidence) finding {
 	last, now, w := e.last.server, e.now, e.hear()
-	moved := now.place.movedFrom(last.place)
+	if !e.changed() {
+		return w.loss
+	}
+	moved, promoted := now.place.movedFrom(last.place), now.promotedSince(last)
 	// A copy on another port of the same host looks the same as a change of port, so that needs further evidence.
 	sameURL := now.place.Endpoint == last.place.Endpoint ||
 		now.clean && now.place.onlyPortDiffers(last.place) && (w.marker || last.declared)
-	promoted := now.promotedSince(last)
+	// Both a failover of the storage and a restored snapshot look like this.
+	crashedElsewhere := moved && !promoted && !now.clean
 	switch {
-	// Witnesses of a loss outrank everything.
-	case w.missed:
-		return missingCommit
-	case e.marker.Ahead:
-		return storeAhead
+	case w.loss != finding{}:
+		return w.loss
 
 	// Is it a copy? A process that followed the database here shows that this server replaces the original.
-	case last.identity == "":
-		return finding{}
-	case now.otherClusterThan(last):
-		return otherCluster
-	case differ(now.place.Database, last.place.Database):
-		return template
-	case now.sameRunAs(last):
-		return finding{}
+	case now.otherDatabaseThan(last):
+		return otherDatabase
 	case moved && !sameURL && !w.followed:
 		return otherURL
 
@@ -54,20 +49,16 @@ func judge(e evidence) finding {
 		return asynchronous
 	case w.confirmed():
 		return finding{}
-	case promoted && !now.streamed, e.marker.Unexplained:
+	case e.marker.Unexplained, promoted && !now.streamed, crashedElsewhere && now.place.StartedAt.Sub(w.lastSeen) > longestFailover:
 		return restored
-	case promoted, !moved, now.clean:
-		return finding{}
-
-	// The server crashed and came back elsewhere, as both a failover of the storage and a restored snapshot do.
-	case now.place.StartedAt.Sub(w.lastSeen) > longestFailover:
-		return restored
-	case last.declared:
-		return finding{}
-	default:
+	case crashedElsewhere && !last.declared:
 		return unwitnessed
 	}
+	return finding{}
 }
+
+// changed reports whether a server has been accepted, and has restarted or been replaced since.
+func (e evidence) changed() bool { return e.last.identity != "" && !e.now.sameRunAs(e.last.server) }
 
 // reason returns why the lineage is in question, or "". A stored reason stays until an operator acknowledges
 // it, except that a witness can refute a suspicion. Workers often see a new server before the witnesses do.
@@ -87,13 +78,13 @@ func (e evidence) reason() string {
 
 // undecided reports whether the server has changed, and further evidence can still matter.
 func (e evidence) undecided() bool {
-	return e.last.identity != "" && !e.now.sameRunAs(e.last.server) && (e.last.reason == "" || findingOf(e.last.reason).suspicion)
+	return e.changed() && (e.last.reason == "" || findingOf(e.last.reason).suspicion)
 }
 
 // hearing is what the witnesses say together.
 type hearing struct {
-	// missed is true if a process remembers a commit that the database lacks.
-	missed bool
+	// loss is set if a witness remembers a commit that the database lacks.
+	loss finding
 
 	// followed is true if a process used the last server until its end, and finds its commits on the new one.
 	// marker is true if the document store confirms the same.
@@ -110,9 +101,14 @@ func (h hearing) confirmed() bool { return h.followed || h.marker }
 
 func (e evidence) hear() hearing {
 	h := hearing{lastSeen: e.last.seenAt}
+	if e.marker.Ahead {
+		h.loss = storeAhead
+	}
 	from, to := e.last.place.StartedAt, e.now.place.StartedAt
 	for _, t := range e.witnesses {
-		h.missed = h.missed || t.MissedAt.After(e.last.acknowledgedAt)
+		if t.MissedAt.After(e.last.acknowledgedAt) {
+			h.loss = missingCommit
+		}
 		if at := t.lastBefore(to); slices.ContainsFunc(t.Servers, from.Equal) && at.After(h.lastSeen) {
 			h.lastSeen = at
 		}

@@ -120,9 +120,9 @@ func TestRestoresAndCopiesAreHeld(t *testing.T) {
 		facts []fact
 		want  finding
 	}{
-		"Dump":                         {[]fact{loaded, declared, follower, marker}, otherCluster},
-		"PgUpgrade":                    {[]fact{newCluster}, otherCluster},
-		"Template":                     {[]fact{templated}, template},
+		"Dump":                         {[]fact{loaded, declared, follower, marker}, otherDatabase},
+		"PgUpgrade":                    {[]fact{newCluster}, otherDatabase},
+		"Template":                     {[]fact{templated}, otherDatabase},
 		"BaseBackup":                   {[]fact{newPort, crashed, declared, marker}, otherURL},
 		"ColdCopy":                     {[]fact{elsewhere, newURL, declared, marker}, otherURL},
 		"ColdCopyOnAnotherPort":        {[]fact{newPort}, otherURL},

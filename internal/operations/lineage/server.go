@@ -44,15 +44,15 @@ func (s server) cluster() (system, table string) {
 	return "", s.identity
 }
 
-func (s server) otherClusterThan(last server) bool {
+func (s server) otherDatabaseThan(last server) bool {
 	system, table := s.cluster()
 	lastSystem, lastTable := last.cluster()
-	return table != lastTable || differ(system, lastSystem)
+	return table != lastTable || differ(system, lastSystem) || differ(s.place.Database, last.place.Database)
 }
 
 // sameRunAs reports whether both describe one database, with no restart in between.
 func (s server) sameRunAs(last server) bool {
-	return s.place.StartedAt.Equal(last.place.StartedAt) && s.place.Database == last.place.Database && !s.otherClusterThan(last)
+	return s.place.StartedAt.Equal(last.place.StartedAt) && !s.otherDatabaseThan(last)
 }
 
 // promotedSince reports whether the history has branched, as it does when a standby or a restored backup is promoted.

@@ -181,7 +181,7 @@ func (w *Witness) examine(ctx context.Context, tx pgx.Tx, now server) (missed, p
 	var beats int64
 	err = tx.QueryRow(ctx, `SELECT coalesce((SELECT beats FROM lineage_witnesses WHERE witness_id = $1), 0)`, w.id).Scan(&beats)
 	// The ids and positions of one cluster mean nothing in another.
-	if missed = beats < w.testimony.Beats; err != nil || missed || now.otherClusterThan(w.server) {
+	if missed = beats < w.testimony.Beats; err != nil || missed || now.otherDatabaseThan(w.server) {
 		return missed, false, err
 	}
 	proved = now.replayed != 0

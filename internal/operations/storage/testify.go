@@ -29,9 +29,8 @@ func (s *Stores) Testify(ctx context.Context) lineage.Marker {
 }
 
 func (s *Stores) testify(ctx context.Context) (lineage.Marker, error) {
-	r, found, err := s.configuredRecord(ctx)
-	if err != nil || !found {
-		return lineage.Marker{}, err
+	if !s.Configured() {
+		return lineage.Marker{}, nil
 	}
 	m, err := readMarker(ctx, s.configured)
 	if err != nil {
@@ -39,7 +38,8 @@ func (s *Stores) testify(ctx context.Context) (lineage.Marker, error) {
 	}
 	// Another worker may have advanced the marker meanwhile. It commits a token before it writes it, so a record that
 	// is read after the marker is never behind.
-	if r, _, err = s.configuredRecord(ctx); err != nil {
+	r, found, err := s.configuredRecord(ctx)
+	if err != nil || !found {
 		return lineage.Marker{}, err
 	}
 	if _, state := judge(r, m); state == Superseded {
@@ -54,10 +54,8 @@ func (s *Stores) testify(ctx context.Context) (lineage.Marker, error) {
 	return lineage.Marker{ConfirmsAt: r.checkedAt}, nil
 }
 
+// configuredRecord finds the record of the configured store, if that is in use.
 func (s *Stores) configuredRecord(ctx context.Context) (r record, found bool, err error) {
-	if !s.Configured() {
-		return r, false, nil
-	}
 	records, err := s.records(ctx)
 	for _, r := range records {
 		if r.location == s.location {
