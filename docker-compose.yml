@@ -15,6 +15,8 @@ x-environment: &environment
   DATABASE_URL: postgres://waybill@postgres:5432/waybill?sslmode=disable
   # The password is not part of the URL, where characters such as / and @ would have to be escaped.
   PGPASSWORD: ${POSTGRES_PASSWORD:-waybill}
+  # The volume keeps every commit, so Postgres may return from a crash at another container address.
+  WAYBILL_DB_SYNCHRONOUS_STORAGE: "true"
   WAYBILL_CARRIERS: /etc/waybill/carriers.yaml
 
 services:
