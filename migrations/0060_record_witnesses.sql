@@ -7,8 +7,10 @@ CREATE TABLE lineage_witnesses (
     servers timestamptz[] NOT NULL,
     -- The servers among them from which the process has proved that none of its commits was lost.
     proved timestamptz[] NOT NULL,
-    -- The process's last heartbeat on its previous server.
+    -- The process's last heartbeat on its previous server, or a much earlier time if it was paused after that.
     left_at timestamptz NOT NULL,
+    -- Its first heartbeat on its current server.
+    arrived_at timestamptz NOT NULL,
     -- When the process last found that one of its commits was missing, or the epoch.
     missed_at timestamptz NOT NULL,
     -- True if this heartbeat was the process's last commit.

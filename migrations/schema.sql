@@ -826,6 +826,7 @@ CREATE TABLE public.lineage_witnesses (
     servers timestamp with time zone[] NOT NULL,
     proved timestamp with time zone[] NOT NULL,
     left_at timestamp with time zone NOT NULL,
+    arrived_at timestamp with time zone NOT NULL,
     missed_at timestamp with time zone NOT NULL,
     stopped boolean NOT NULL
 )

@@ -18,22 +18,29 @@ import (
 // CheckCommits looks for signs that the database is a copy or has lost commits. If it finds one, no job
 // calls a carrier until BeginRecovery or DismissLostCommits, unless a witness refutes the sign. See [Config.DetectLostCommits].
 func (o *Outbox) CheckCommits(ctx context.Context) error {
-	known := o.lineage.Lost()
+	known := o.lineage.Reason()
 	reason, err := o.lineage.Check(ctx)
 	switch {
-	case reason != "" && !known:
+	case err != nil, reason == known:
+	case lineage.Temporary(reason):
+		o.cfg.Logger.Info("purchases wait for a witness", zap.String("reason", reason))
+	case reason != "":
 		o.cfg.Logger.Error("the database may be a copy or may have lost commits; purchases, voids, webhooks and deletions wait",
 			zap.String("reason", reason), zap.Stringer("remedy", lineage.RemedyFor(reason)))
-	case reason == "" && known && err == nil:
-		o.cfg.Logger.Info("a witness or an operator has confirmed the database; purchases continue")
+	default:
+		o.cfg.Logger.Info("the database server has been accepted; purchases continue")
 	}
 	return err
 }
 
-// startWitnessing starts the heartbeats of [Config.WitnessCommits]. Call stop after the process's last commit.
+// startWitnessing starts the background work of a witness, including the heartbeats of [Config.WitnessCommits].
+// Call stop after the process's last commit.
 func (o *Outbox) startWitnessing(ctx context.Context) (stop func(context.Context)) {
 	ctx, cancel := context.WithCancel(ctx)
 	var beating sync.WaitGroup
+	if o.cfg.WitnessCommits || o.cfg.DetectLostCommits {
+		beating.Go(func() { o.txn.Witness.WatchForPauses(ctx, o.cfg.Now) })
+	}
 	if o.cfg.WitnessCommits {
 		beating.Go(func() {
 			loop.Run(ctx, func() time.Duration {

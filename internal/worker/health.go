@@ -25,7 +25,7 @@ func (w *worker) health() http.Handler {
 		case w.ready.Stopping():
 			answer(rw, http.StatusServiceUnavailable, standing{Status: "stopping"})
 		case w.ready.Err(r.Context()) != nil:
-			answer(rw, http.StatusServiceUnavailable, standing{Status: "the database does not answer"})
+			answer(rw, http.StatusServiceUnavailable, standing{Status: "the database cannot commit orders"})
 		default:
 			answer(rw, http.StatusOK, standing{Status: "ready", Breakers: w.breakers()})
 		}

@@ -3,7 +3,9 @@
 package compat
 
 import (
+	"net/http"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -133,15 +135,34 @@ func TestDrillsOfRestoresUnderTheSameURL(t *testing.T) {
 			m.restart(current)
 			m.holds(lost, "begin")
 		}},
-		"InPlace/OnlyTheAPIRuns": {managedConfig{declared: true}, func(m *managed) {
+		"InPlace/TheAPIReconnectsLate": {managedConfig{declared: true}, func(m *managed) {
 			backup := pgrig.BaseBackup(m.t, m.cluster)
 			lost := m.lose()
 			m.running[1].kill()
+			api := m.running[0].process
+			require.NoError(m.t, api.Signal(syscall.SIGSTOP))
 			pgrig.RestoreInPlace(m.t, m.cluster, backup)
 			m.db.Reset()
-			m.awaitTrue(`EXISTS (SELECT FROM lineage_witnesses WHERE missed_at > 'epoch')`)
 			m.start("worker")
+			m.awaitTrue(`(SELECT lost_reason LIKE '%has not reported yet%' FROM database_lineage)`)
+			require.NoError(m.t, api.Signal(syscall.SIGCONT))
 			m.holds(lost, "begin")
+		}},
+		"PausedAPIIsNoWitness": {managedConfig{}, func(m *managed) {
+			m.running[1].kill()
+			lost, api := m.next(), m.running[0].process
+			require.Equal(m.t, http.StatusAccepted, m.post(lost).status)
+			require.NoError(m.t, api.Signal(syscall.SIGSTOP))
+			pausedAt, backup := time.Now(), pgrig.BaseBackup(m.t, m.cluster)
+			worker := m.start("worker")
+			m.awaitTrue(`NOT EXISTS (SELECT FROM label_intents WHERE finished_at IS NULL)`)
+			m.await("the pause is too long for a stall", func() bool { return time.Since(pausedAt) > 7*time.Second })
+			worker.kill()
+			m.leadTo(pgrig.StartFrom(m.t, backup))
+			require.NoError(m.t, api.Signal(syscall.SIGCONT))
+			m.awaitTrue(`EXISTS (SELECT FROM lineage_witnesses WHERE cardinality(servers) = 2)`)
+			m.start("worker")
+			m.holds(lost, "dismiss")
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -193,6 +193,7 @@ func (m *managed) holds(lost order, command string) {
 	require.Contains(m.t, m.doctor(), "FAIL  lineage: purchases are stopped")
 
 	m.operate(0, "api", "recovery", "begin", "--lost-since", time.Now().Add(-time.Hour).Format(time.RFC3339))
+	require.Equal(m.t, m.config.store != nil, strings.Contains(m.run(0, "api", "recovery", "status"), "waybill documents take-over"))
 	m.finish(lost, http.StatusCreated)
 	require.Equal(m.t, ledger, m.ledger())
 }

@@ -101,6 +101,7 @@ func (s *stack) run(wantStatus int, program string, args ...string) string {
 type service struct {
 	adminURL string
 	kill     func()
+	process  *os.Process
 }
 
 var listening = regexp.MustCompile(`(?:"api_addr":"([^"]+)",)?"admin_addr":"([^"]+)"`)
@@ -128,7 +129,7 @@ func (s *stack) start(program string, args ...string) service {
 	if program == "api" {
 		s.url = "http://" + addrs[1]
 	}
-	started := service{"http://" + addrs[2], kill}
+	started := service{"http://" + addrs[2], kill, cmd.Process}
 	s.running = append(s.running, started)
 	return started
 }

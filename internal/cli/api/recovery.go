@@ -111,7 +111,8 @@ func (c dismissCommand) Run(p *command.Process) error {
 	return oneshot.WithOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
 		err := box.DismissLostCommits(p.Ctx, c.Actor, c.Why)
 		if err == nil {
-			fmt.Fprintln(p.Stderr, "The current database server is accepted. Purchases resume.")
+			fmt.Fprintln(p.Stderr, "Waybill now treats this database as complete, and purchases resume.")
+			remindOfTakeOver(p, p.Stderr, c.Database)
 		}
 		return err
 	})

@@ -8,8 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgxpool"
+
 	"waybill/internal/cli/oneshot"
 	"waybill/internal/operations/lineage"
+	"waybill/internal/operations/storage"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 	"waybill/outbox"
@@ -29,15 +32,38 @@ func (c recoveryStatusCommand) Run(p *command.Process) error {
 		if question != "" {
 			fmt.Fprintf(p.Stdout, "Purchases are stopped: %s.\n%s\n\n", question, lineage.RemedyFor(question))
 		}
+		if question == "" {
+			defer remindOfTakeOver(p, p.Stdout, c.ForReading())
+		}
 		status, err := box.RecoveryStatus(p.Ctx)
 		switch {
 		case errors.Is(err, outbox.ErrNoRecovery):
 			fmt.Fprintln(p.Stdout, "No recovery has been begun.")
+			if question == "" {
+				fmt.Fprintln(p.Stdout, "Purchases are not being held.")
+			}
 			return nil
 		case err != nil:
 			return err
 		}
 		return printRecovery(p.Stdout, status)
+	})
+}
+
+// remindOfTakeOver names the step that a document store needs after a recovery has begun or has been dismissed.
+func remindOfTakeOver(p *command.Process, out io.Writer, db service.Database) {
+	// An operator's role may be unable to read the stores. The command has done its work regardless.
+	_ = oneshot.WithPool(p, db, func(pool *pgxpool.Pool) error {
+		stores, err := storage.New(storage.Config{DB: pool, Now: p.Now})
+		if err != nil {
+			return err
+		}
+		due, err := stores.AwaitsTakeOver(p.Ctx)
+		if due {
+			fmt.Fprintln(out, "\nUnless this database is a copy for testing, also run \"waybill documents take-over\". "+
+				"Until then, the document store gets no uploads, and cannot reveal another restore.")
+		}
+		return err
 	})
 }
 

@@ -40,7 +40,7 @@ func (doctorCommand) Help() string {
 func (c doctorCommand) Run(p *command.Process) error {
 	r := &report{out: p.Stdout}
 	checkSettings(p, r)
-	c.checkDatabase(p.Ctx, r)
+	c.checkDatabase(p, r)
 	c.withDatabase(p, r, c.checkStatements)
 	c.withDatabase(p, r, c.checkProcesses)
 	c.checkStorage(p, r)

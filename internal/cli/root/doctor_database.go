@@ -3,10 +3,14 @@ package root
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"waybill/internal/operations/lineage"
+	"waybill/internal/operations/storage"
+	"waybill/internal/platform/command"
+	"waybill/internal/platform/durable"
 	"waybill/migrations"
 )
 
@@ -53,7 +57,7 @@ func durabilityCheck(setting string, storage bool) databaseCheck {
 	return databaseCheck{
 		name: setting, storage: storage, condition: `current_setting('` + setting + `') <> 'off'`,
 		problem: "off, so a crash can lose the record of a paid label",
-		remedy:  "Remove any override. " + turnOn(setting),
+		remedy:  "Remove any override with ALTER ROLE … RESET or ALTER DATABASE … RESET, or from DATABASE_URL.\n      " + turnOn(setting),
 	}
 }
 
@@ -61,15 +65,15 @@ func turnOn(setting string) string {
 	return "Turn it on in your service's settings, or run: ALTER SYSTEM SET " + setting + " = on; SELECT pg_reload_conf();"
 }
 
-func (c doctorCommand) checkDatabase(ctx context.Context, r *report) {
+func (c doctorCommand) checkDatabase(p *command.Process, r *report) {
 	if c.DatabaseURL == "" {
 		r.check("database", errors.New("DATABASE_URL is not set"), "Set it to postgres://USER:PASSWORD@HOST/NAME.")
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
+	ctx, cancel := context.WithTimeout(p.Ctx, c.Timeout)
 	defer cancel()
 	pool, err := c.database().Open(ctx)
-	if !r.check("database", err, "Check DATABASE_URL, and that the server is running.") {
+	if !r.check("database", err, "Check DATABASE_URL and any password file that it names, and that the server is running.") {
 		return
 	}
 	defer pool.Close()
@@ -77,7 +81,9 @@ func (c doctorCommand) checkDatabase(ctx context.Context, r *report) {
 	declared := c.Durability.SynchronousStorage
 	var coverage lineage.Coverage
 	if schemaErr == nil {
-		coverage, err = lineage.Cover(ctx, pool, declared, c.Storage.DocumentStore != "")
+		// checkStorage reports an invalid setting.
+		stores, storesErr := storage.New(storage.Config{DB: pool, Now: p.Now, URL: c.Storage.DocumentStore, Getenv: p.Getenv})
+		coverage, err = lineage.Cover(ctx, pool, declared, storesErr == nil && stores.CanTestify(ctx))
 		declared = declared || coverage.Declared
 	}
 	for _, check := range databaseChecks {
@@ -86,7 +92,22 @@ func (c doctorCommand) checkDatabase(ctx context.Context, r *report) {
 	if r.check("schema", schemaErr, `Run "waybill migrate".`) {
 		checkLineage(ctx, r, pool)
 		reportCoverage(r, coverage, err)
+		checkCommit(ctx, r, pool)
 	}
+}
+
+// commitTimeout is far longer than a commit takes, unless it waits for a standby that is gone.
+const commitTimeout = 5 * time.Second
+
+// checkCommit commits a transaction that changes no data, because a rollback waits for no standby.
+func checkCommit(ctx context.Context, r *report, pool *pgxpool.Pool) {
+	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
+	defer cancel()
+	_, err := pool.Exec(ctx, `BEGIN; `+durable.Commit)
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = errors.New("a commit did not finish, so no order can be accepted or bought")
+	}
+	r.check("commit", err, "Check that a standby in synchronous_standby_names is running, and appears in pg_stat_replication.")
 }
 
 func (c databaseCheck) run(ctx context.Context, pool *pgxpool.Pool, r *report, declared bool) {

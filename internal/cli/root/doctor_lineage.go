@@ -18,7 +18,11 @@ func checkLineage(ctx context.Context, r *report, pool *pgxpool.Pool) {
 		err = fmt.Errorf("purchases are stopped: %s", question)
 		remedy = strings.ReplaceAll(lineage.RemedyFor(question).String(), "\n", "\n      ")
 	}
-	r.check("lineage", err, remedy)
+	if lineage.Temporary(question) {
+		r.warn("lineage", err.Error(), remedy)
+	} else {
+		r.check("lineage", err, remedy)
+	}
 }
 
 // reportCoverage lists the protections against restores and copies. One that the operator has not chosen is only a note.

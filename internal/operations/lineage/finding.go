@@ -30,6 +30,9 @@ const (
 	// A worker of the previous release withdraws only reasons that start with this.
 	otherServer = "the database runs on another server, and may be a copy"
 
+	testCopy = `If it is a copy for testing, first give it sandbox accounts and its own store, and disable its webhook endpoints. ` +
+		`Then run "waybill recovery dismiss".`
+
 	lastHeartbeat = "; its last heartbeat was at "
 )
 
@@ -42,8 +45,7 @@ var (
 	storeAhead = finding{
 		text: StoreAhead,
 		remedy: Remedy{
-			"This database lacks the original's latest commits. If it replaces the original, begin a recovery:", begin,
-			`If it is a copy for testing, give it sandbox accounts and its own store, and run "waybill recovery dismiss" instead.`,
+			"This database lacks the original's latest commits. Only if it replaces the original, begin a recovery:", begin, testCopy,
 		},
 	}
 	restored = finding{
@@ -67,24 +69,33 @@ var (
 // The database may be a copy.
 var (
 	copyRemedy = Remedy{
-		"If this was a planned move, or this is a copy that has only sandbox accounts, resume purchases:", dismiss,
-		`If this database replaces one that took orders after it was copied, it is a restore. Run "waybill recovery begin" instead.`,
+		"If this was a planned move, and the original took no order after it was copied, resume purchases:", dismiss,
+		`If it replaces an original that did take later orders, run "waybill recovery begin --lost-since TIME" instead.` + "\n" + testCopy,
 	}
 	otherDatabase = finding{text: "the database was loaded from a dump, made from a template or moved to another cluster", remedy: copyRemedy}
 	otherURL      = finding{text: otherServer + ", because DATABASE_URL has changed too", remedy: copyRemedy, suspicion: true}
 	unwitnessed   = finding{
 		text: otherServer + ", because nothing confirms that it has the latest commits",
 		remedy: Remedy{
-			"If the server only crashed or failed over, nothing was lost. Resume purchases:", dismiss,
-			`If someone restored a snapshot or a backup, run "waybill recovery begin" instead.`,
+			"Waybill cannot tell a crash from a restored snapshot. If you know that nobody restored one, resume purchases:", dismiss,
+			`After a restore, that would buy labels twice. Run "waybill recovery begin --lost-since TIME" instead.`,
 		},
 		suspicion: true,
 	}
 )
 
+// awaitingWitness ends by itself.
+var awaitingWitness = finding{
+	text:   "the database server has restarted, and a process that was using it has not reported yet",
+	remedy: Remedy{Advice: "Workers wait up to 20 seconds for that process. Then check again:", Command: "waybill recovery status"},
+}
+
+// Temporary reports whether a running worker withdraws a reason within seconds, without an operator.
+func Temporary(reason string) bool { return strings.HasPrefix(reason, awaitingWitness.text) }
+
 // findingOf returns the finding of a stored reason. One that another release wrote may have none of these texts.
 func findingOf(reason string) finding {
-	for _, f := range []finding{missingCommit, storeAhead, restored, asynchronous, otherDatabase, otherURL, unwitnessed} {
+	for _, f := range []finding{missingCommit, storeAhead, restored, asynchronous, otherDatabase, otherURL, unwitnessed, awaitingWitness} {
 		if strings.HasPrefix(reason, f.text) {
 			return f
 		}
@@ -96,9 +107,9 @@ func findingOf(reason string) finding {
 func RemedyFor(reason string) Remedy {
 	remedy := findingOf(reason).remedy
 	if _, at, found := strings.Cut(reason, lastHeartbeat); found {
-		remedy.Command = strings.Replace(remedy.Command, "TIME", at, 1)
-	} else if remedy.Command == begin {
-		remedy.Caution = strings.TrimSpace("Replace TIME with the time of the backup, or an earlier one. " + remedy.Caution)
+		remedy.Command, remedy.Caution = strings.Replace(remedy.Command, "TIME", at, 1), strings.Replace(remedy.Caution, "TIME", at, 1)
+	} else if strings.Contains(remedy.String(), "TIME") {
+		remedy.Caution = strings.TrimSpace("Replace TIME with the time of the backup, or an earlier one.\n" + remedy.Caution)
 	}
 	return remedy
 }

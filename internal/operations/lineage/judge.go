@@ -12,6 +12,9 @@ const (
 
 	// silence is how far a witness may lag the latest heartbeat. One that fell silent earlier did not see the end.
 	silence = 15 * time.Second
+
+	// reconnectWithin is how long a running process may need to reach a new server. PgBouncer retries after 15 seconds.
+	reconnectWithin = 18 * time.Second
 )
 
 // evidence is everything that the decision depends on.
@@ -53,6 +56,10 @@ func judge(e evidence) finding {
 		return restored
 	case crashedElsewhere && !last.declared:
 		return unwitnessed
+
+	// Inference comes last, so a process that may still be running gets time to contradict it.
+	case w.unaccounted && now.seenAt.Sub(w.firstArrival) < reconnectWithin:
+		return awaitingWitness
 	}
 	return finding{}
 }
@@ -63,22 +70,33 @@ func (e evidence) changed() bool { return e.last.identity != "" && !e.now.sameRu
 // reason returns why the lineage is in question, or "". A stored reason stays until an operator acknowledges
 // it, except that a witness can refute a suspicion. Workers often see a new server before the witnesses do.
 func (e evidence) reason() string {
-	found := judge(e)
+	found, stored := judge(e), e.stored()
 	switch {
-	case e.last.reason != "" && !e.undecided():
-		return e.last.reason
-	case found != finding{}:
-		return found.text + lastHeartbeat + e.last.seenAt.UTC().Format(time.RFC3339)
-	case e.hear().confirmed():
+	case stored != "" && !e.undecided(), stored != "" && found == awaitingWitness:
+		return stored
+	case found == finding{} && e.hear().confirmed():
 		return ""
+	case found == finding{}:
+		return stored
+	case !e.changed():
+		// Workers had accepted this server, so its heartbeats say nothing about when the loss began.
+		return found.text
 	default:
-		return e.last.reason
+		return found.text + lastHeartbeat + e.last.seenAt.UTC().Format(time.RFC3339)
 	}
+}
+
+// stored returns the reason that an earlier check has left. Waiting for a witness binds no later check.
+func (e evidence) stored() string {
+	if Temporary(e.last.reason) {
+		return ""
+	}
+	return e.last.reason
 }
 
 // undecided reports whether the server has changed, and further evidence can still matter.
 func (e evidence) undecided() bool {
-	return e.changed() && (e.last.reason == "" || findingOf(e.last.reason).suspicion)
+	return e.changed() && (e.stored() == "" || findingOf(e.stored()).suspicion)
 }
 
 // hearing is what the witnesses say together.
@@ -95,12 +113,16 @@ type hearing struct {
 
 	// lastSeen is the latest heartbeat from before the change.
 	lastSeen time.Time
+
+	// firstArrival is the first heartbeat on the new server. Without one, it is the server's start.
+	firstArrival time.Time
 }
 
 func (h hearing) confirmed() bool { return h.followed || h.marker }
 
 func (e evidence) hear() hearing {
 	h := hearing{lastSeen: e.last.seenAt}
+	var arrivals []time.Time
 	if e.marker.Ahead {
 		h.loss = storeAhead
 	}
@@ -112,6 +134,12 @@ func (e evidence) hear() hearing {
 		if at := t.lastBefore(to); slices.ContainsFunc(t.Servers, from.Equal) && at.After(h.lastSeen) {
 			h.lastSeen = at
 		}
+		if t.isOn(to) {
+			arrivals = append(arrivals, t.ArrivedAt)
+		}
+	}
+	if h.firstArrival = to; len(arrivals) > 0 {
+		h.firstArrival = slices.MinFunc(arrivals, time.Time.Compare)
 	}
 	sawTheEnd := func(at time.Time) bool { return h.lastSeen.Sub(at) <= silence }
 	for _, t := range e.witnesses {

@@ -69,7 +69,7 @@ func acknowledged(e *evidence) {
 func happen(facts ...fact) evidence {
 	original := server{identity: "1/2", timeline: "1", seenAt: seen, positions: true, clean: true, place: originalPlace}
 	e := evidence{last: record{server: original}, now: original}
-	e.now.place.StartedAt = secondStart
+	e.now.place.StartedAt, e.now.seenAt = secondStart, secondStart.Add(time.Minute)
 	for _, f := range facts {
 		f(&e)
 	}
@@ -177,6 +177,34 @@ func TestUndetectedEventsAreAnnounced(t *testing.T) {
 	require.Empty(t, cover(happen(neon, declared).last.server, true, false).Undetected)
 }
 
+func TestInferenceWaitsForProcessesThatMayBeRunning(t *testing.T) {
+	t.Parallel()
+	arrived := func(ago time.Duration) fact {
+		return with(testimony{Servers: bothServers[1:], ArrivedAt: secondStart.Add(time.Minute - ago)})
+	}
+	require.True(t, Temporary(happen(crashed, killed, arrived(time.Second), arrived(17*time.Second)).reason()))
+	require.Empty(t, happen(crashed, killed, arrived(time.Second), arrived(19*time.Second)).reason())
+	require.Empty(t, happen(crashed, killed, arrived(time.Second), follower).reason())
+	require.Empty(t, happen(crashed, stopped, longDead, arrived(time.Second)).reason())
+
+	e := happen(crashed, killed, arrived(time.Second))
+	e.last.reason = otherURL.text
+	require.Equal(t, otherURL.text, e.reason(), "the end of the wait must not release a suspected copy")
+}
+
+func TestPausesAreCounted(t *testing.T) {
+	t.Parallel()
+	now := seen
+	p := pauseWatch{now: func() time.Time { return now }}
+	for _, step := range []struct {
+		gap  time.Duration
+		want int
+	}{{0, 0}, {4 * time.Second, 0}, {4 * time.Second, 0}, {6 * time.Second, 1}, {time.Second, 1}} {
+		now = now.Add(step.gap)
+		require.Equal(t, step.want, p.count())
+	}
+}
+
 func TestStoredReasons(t *testing.T) {
 	t.Parallel()
 	accepted := func(e *evidence) { e.last.server = e.now }
@@ -185,13 +213,15 @@ func TestStoredReasons(t *testing.T) {
 		facts  []fact
 		want   finding
 	}{
-		"WitnessRefutesASuspicion":    {unwitnessed, []fact{elsewhere, crashed, follower}, finding{}},
-		"MarkerRefutesASuspicion":     {unwitnessed, []fact{elsewhere, crashed, marker}, finding{}},
-		"LastWitnessArrives":          {asynchronous, []fact{promoted, follower, follower}, finding{}},
-		"WitnessConfirmsASuspicion":   {unwitnessed, []fact{elsewhere, crashed, missing}, missingCommit},
-		"InferenceRefutesNothing":     {otherURL, []fact{crashed}, otherURL},
-		"LossIsFinal":                 {storeAhead, []fact{crashed, follower}, storeAhead},
-		"EarlierWorkerMovedTheRecord": {asynchronous, []fact{promoted, follower, accepted}, asynchronous},
+		"WitnessRefutesASuspicion":      {unwitnessed, []fact{elsewhere, crashed, follower}, finding{}},
+		"MarkerRefutesASuspicion":       {unwitnessed, []fact{elsewhere, crashed, marker}, finding{}},
+		"LastWitnessArrives":            {asynchronous, []fact{promoted, follower, follower}, finding{}},
+		"WitnessConfirmsASuspicion":     {unwitnessed, []fact{elsewhere, crashed, missing}, missingCommit},
+		"InferenceRefutesNothing":       {otherURL, []fact{crashed}, otherURL},
+		"WaitEnds":                      {awaitingWitness, []fact{crashed, killed}, finding{}},
+		"WaitEndsBesideAnEarlierWorker": {awaitingWitness, []fact{crashed, accepted}, finding{}},
+		"LossIsFinal":                   {storeAhead, []fact{crashed, follower}, storeAhead},
+		"EarlierWorkerMovedTheRecord":   {asynchronous, []fact{promoted, follower, accepted}, asynchronous},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -205,6 +235,9 @@ func TestStoredReasons(t *testing.T) {
 func TestRemedyNamesOneCommand(t *testing.T) {
 	t.Parallel()
 	require.Contains(t, RemedyFor(happen(crashed, missing).reason()).Command, "recovery begin --lost-since 2026-03-01T02:00:00Z ")
+	late := happen(crashed, missing)
+	late.last.server = late.now
+	require.Contains(t, RemedyFor(late.reason()).Command, "--lost-since TIME", "heartbeats after the restore do not date the loss")
 	require.Equal(t, dismiss, RemedyFor(happen(elsewhere, crashed).reason()).Command)
 	require.Contains(t, RemedyFor(StoreAhead+" host/bucket").Caution, "Replace TIME")
 }

@@ -57,8 +57,8 @@ func readRecord(ctx context.Context, tx pgx.Tx) (r record, err error) {
 func Question(ctx context.Context, db *pgxpool.Pool) (reason string, err error) {
 	err = pgx.BeginFunc(ctx, db, func(tx pgx.Tx) (err error) {
 		var e evidence
-		if e.last, err = readRecord(ctx, tx); err != nil || e.last.reason != "" {
-			reason = e.last.reason // Only a worker withdraws a reason.
+		if e.last, err = readRecord(ctx, tx); err != nil || e.stored() != "" {
+			reason = e.stored() // Only a worker withdraws a reason.
 			return err
 		}
 		if e.last.identity == "" {

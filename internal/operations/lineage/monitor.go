@@ -62,11 +62,17 @@ type Monitor struct {
 
 	// verified is the start time, in microseconds, of the server that passed the last check, or 0.
 	verified atomic.Int64
-	lost     atomic.Bool
+	reason   atomic.Value // of the last check, as a string
+}
+
+// Reason returns the result of the last check.
+func (m *Monitor) Reason() string {
+	reason, _ := m.reason.Load().(string)
+	return reason
 }
 
 // Lost reports whether the last check found the lineage in question.
-func (m *Monitor) Lost() bool { return m.lost.Load() }
+func (m *Monitor) Lost() bool { return m.Reason() != "" }
 
 // Verified reports whether there has been a check, and the last one passed.
 func (m *Monitor) Verified() bool { return m.verified.Load() != 0 }
@@ -124,7 +130,7 @@ func (m *Monitor) Check(ctx context.Context) (reason string, err error) {
 	if err != nil {
 		return "", fmt.Errorf("checking for lost commits: %w", err)
 	}
-	m.lost.Store(reason != "")
+	m.reason.Store(reason)
 	if reason != "" {
 		m.verified.Store(0)
 	} else {

@@ -31,8 +31,8 @@ type Coverage struct {
 	Declared bool
 }
 
-// Cover returns the coverage of a database. declared and marker say whether this process has the declaration and
-// a document store. A declaration that the workers have recorded counts too.
+// Cover returns the coverage of a database. declared says whether this process has the declaration, and marker
+// whether the database owns a document store. A declaration that the workers have recorded counts too.
 func Cover(ctx context.Context, db *pgxpool.Pool, declared, marker bool) (c Coverage, err error) {
 	err = pgx.BeginFunc(ctx, db, func(tx pgx.Tx) error {
 		last, err := readRecord(ctx, tx)
@@ -63,7 +63,7 @@ const (
 	blindOtherPort   = "a copy of the cleanly stopped server that is started on another port of the same host"
 	blindStandby     = "a lagging or detached standby that is promoted under the same DATABASE_URL"
 	blindFresh       = "a backup or clone that starts under the same DATABASE_URL within five minutes of being taken"
-	blindUnreachable = "a restore under the same DATABASE_URL while the document store is unreachable"
+	blindUnreachable = "a restore under the same DATABASE_URL while the document store is unreachable, or after workers had stopped writing to it"
 	blindBeforeOwner = "an up-to-date copy that starts under the same host name, with the original's store, while the original's workers are stopped"
 )
 
@@ -79,7 +79,7 @@ func cover(s server, witnessed, marker bool) Coverage {
 		{
 			Name: "document store marker", Active: marker,
 			Cost:   "if all processes restart together with the database, nothing outside it remembers its last commit",
-			Remedy: "Set WAYBILL_DOCUMENT_STORE.",
+			Remedy: `Set WAYBILL_DOCUMENT_STORE. It protects while "waybill documents status" shows the state owner.`,
 		},
 		{
 			Name: "synchronous failover", Active: s.synchronous || s.declared,
@@ -93,7 +93,7 @@ func cover(s server, witnessed, marker bool) Coverage {
 		},
 		{
 			Name: "WAL positions and clean shutdowns", Active: timeline && s.positions, Forbidden: true,
-			Cost:   "the server refuses the WAL functions, so a planned move looks like a crash, and a witness cannot prove its last second",
+			Cost:   "the server refuses the WAL functions, so a planned move looks like a crash, and a loss of less than a second can go unnoticed",
 			Remedy: "Keep an API or a worker running while the database moves.",
 		},
 	}}

@@ -23,11 +23,11 @@ const (
 
 // testimony is a row of lineage_witnesses, where its fields are explained.
 type testimony struct {
-	Beats            int64
-	SeenAt           time.Time
-	Servers, Proved  []time.Time
-	LeftAt, MissedAt time.Time
-	Stopped          bool
+	Beats                       int64
+	SeenAt                      time.Time
+	Servers, Proved             []time.Time
+	LeftAt, ArrivedAt, MissedAt time.Time
+	Stopped                     bool
 }
 
 // isOn reports whether the last heartbeat was committed on the server that started at the given time.
@@ -46,8 +46,9 @@ func (t testimony) lastBefore(server time.Time) time.Time {
 // readWitnesses returns the testimonies that can matter.
 func readWitnesses(ctx context.Context, tx pgx.Tx, last record, now server) ([]testimony, error) {
 	rows, _ := tx.Query(ctx, `
-		SELECT beats, seen_at, servers, proved, left_at, missed_at, stopped FROM lineage_witnesses
-		WHERE missed_at > $1 OR $2 AND $3 = ANY (servers)`, last.acknowledgedAt, !now.sameRunAs(last.server), last.place.StartedAt)
+		SELECT beats, seen_at, servers, proved, left_at, arrived_at, missed_at, stopped FROM lineage_witnesses
+		WHERE missed_at > $1 OR $2 AND servers && $3`,
+		last.acknowledgedAt, !now.sameRunAs(last.server), []time.Time{last.place.StartedAt, now.place.StartedAt})
 	return pgx.CollectRows(rows, pgx.RowToStructByPos[testimony])
 }
 
@@ -57,6 +58,8 @@ type Witness struct {
 	// started is true from the first heartbeat on, and positions while the server reveals WAL positions.
 	started, positions atomic.Bool
 
+	pauses pauseWatch
+
 	receiptsMu sync.Mutex
 	receipts   []durable.Receipt
 
@@ -65,6 +68,9 @@ type Witness struct {
 	id        uuid.UUID
 	testimony testimony
 	server    server
+
+	// pausesAtBeat is the number of pauses before the last heartbeat.
+	pausesAtBeat int
 
 	// reprobe is true if the server may have begun to forbid a function.
 	reprobe bool
@@ -108,7 +114,9 @@ func (w *Witness) beat(ctx context.Context, inTx InTx, h heartbeat) error {
 	}
 	var next testimony
 	var now server
+	var pauses int
 	err := inTx(ctx, func(ctx context.Context, tx pgx.Tx) error {
+		pauses = w.pauses.count()
 		last, err := h.read(ctx, tx)
 		if err != nil {
 			return err
@@ -126,18 +134,19 @@ func (w *Witness) beat(ctx context.Context, inTx InTx, h heartbeat) error {
 		}
 		// An earlier try may have committed a loss that this one no longer sees.
 		_, err = tx.Exec(ctx, `
-			INSERT INTO lineage_witnesses AS w (witness_id, beats, seen_at, servers, proved, left_at, missed_at, stopped)
-			VALUES ($1, $2, $3, $4, $5, $6, greatest($7, 'epoch'::timestamptz), $8)
+			INSERT INTO lineage_witnesses AS w (witness_id, beats, seen_at, servers, proved, left_at, arrived_at, missed_at, stopped)
+			VALUES ($1, $2, $3, $4, $5, $6, $7, greatest($8, 'epoch'::timestamptz), $9)
 			ON CONFLICT (witness_id) DO UPDATE
-			SET beats = $2, seen_at = $3, servers = $4, proved = $5, left_at = $6, missed_at = greatest(w.missed_at, $7), stopped = $8`,
-			w.id, next.Beats, next.SeenAt, next.Servers, next.Proved, next.LeftAt, next.MissedAt, h.stopping)
+			SET beats = $2, seen_at = $3, servers = $4, proved = $5, left_at = $6, arrived_at = $7,
+				missed_at = greatest(w.missed_at, $8), stopped = $9`,
+			w.id, next.Beats, next.SeenAt, next.Servers, next.Proved, next.LeftAt, next.ArrivedAt, next.MissedAt, h.stopping)
 		if err != nil || h.then == nil {
 			return err
 		}
 		return h.then(ctx, tx, last, now, next.Beats)
 	})
 	if w.reprobe = unavailableFunction(err); err == nil {
-		w.testimony, w.server, w.pending = next, now, nil
+		w.testimony, w.server, w.pausesAtBeat, w.pending = next, now, pauses, nil
 	}
 	return err
 }
@@ -166,7 +175,10 @@ func (w *Witness) testify(ctx context.Context, tx pgx.Tx, now server, acknowledg
 		}
 		t.Servers = latest(append(slices.Clip(t.Servers), current), maxServers)
 		t.Proved = latest(append(slices.Clip(t.Proved), current), maxServers)
-		t.LeftAt = t.SeenAt
+		t.LeftAt, t.ArrivedAt = t.SeenAt, now.seenAt
+		if w.pauses.count() != w.pausesAtBeat {
+			t.LeftAt = time.Time{} // The server may have taken any number of commits while this process saw nothing.
+		}
 	}
 	t.Beats, t.SeenAt = t.Beats+1, now.seenAt
 	return t, nil

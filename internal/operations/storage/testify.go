@@ -3,6 +3,7 @@ package storage
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"go.uber.org/zap"
@@ -82,4 +83,17 @@ func (s *Stores) boughtLater(ctx context.Context, since time.Time) (later bool, 
 		return false, fmt.Errorf("looking up the labels of the latest objects: %w", err)
 	}
 	return later, nil
+}
+
+// CanTestify reports whether workers are advancing the configured store's marker. Otherwise the store learns
+// nothing about new commits.
+func (s *Stores) CanTestify(ctx context.Context) bool {
+	r, found, err := s.configuredRecord(ctx)
+	return err == nil && found && r.standing("") == Owner
+}
+
+// AwaitsTakeOver reports whether a store must be taken over, because an operator has acknowledged a restore or a copy.
+func (s *Stores) AwaitsTakeOver(ctx context.Context) (bool, error) {
+	records, err := s.records(ctx)
+	return slices.ContainsFunc(records, func(r record) bool { return r.standing("") == Restored }), err
 }
