@@ -11,7 +11,7 @@ CREATE TABLE lineage_witnesses (
     left_at timestamptz NOT NULL,
     -- Its first heartbeat on its current server.
     arrived_at timestamptz NOT NULL,
-    -- When the process last found that one of its commits was missing, or the epoch.
+    -- When the process last found that one of its commits was missing. It is the year 1 if that has never happened.
     missed_at timestamptz NOT NULL,
     -- True if this heartbeat was the process's last commit.
     stopped boolean NOT NULL

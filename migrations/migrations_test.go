@@ -191,7 +191,7 @@ func TestMigrateThroughPooler(t *testing.T) {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
 			direct := pgrig.OwnedDatabase(t, pgrig.Start(t, pgcluster.Config{}))
-			pooled := pgrig.PgBouncer(t, direct, settings...)
+			pooled := pgrig.PgBouncerWith(t, direct, settings...)
 			results := make(chan error)
 			for _, url := range []string{pooled, pooled, pooled} {
 				go func() { results <- migrations.Migrate(t.Context(), url) }()

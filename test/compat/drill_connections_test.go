@@ -51,7 +51,7 @@ func TestDrillsConnections(t *testing.T) {
 	} {
 		drill(name, func(t *testing.T) {
 			cluster := pgrig.Start(t, pgcluster.Config{})
-			url := pgrig.PgBouncer(t, pgrig.OwnedDatabase(t, cluster),
+			url := pgrig.PgBouncerWith(t, pgrig.OwnedDatabase(t, cluster),
 				"pool_mode = "+pooler.mode, "default_pool_size = "+pooler.size, "server_round_robin = 1")
 			install(t, cluster, url, "WAYBILL_DB_POOLER="+pooler.declared).useEverything(s3)
 		})

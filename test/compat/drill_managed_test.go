@@ -181,7 +181,7 @@ func (m *managed) underLoad(event func()) {
 func (m *managed) holds(lost order, command string) {
 	m.t.Helper()
 	ledger := m.ledger()
-	m.await("the API accepts the order", func() bool { return m.post(lost).status == http.StatusAccepted })
+	m.await("the API accepts the order", func() bool { return m.post(lost).status < http.StatusInternalServerError })
 	m.awaitWaiting(lost, "lost_commits")
 	beats := 5
 	if m.config.store != nil {

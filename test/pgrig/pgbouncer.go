@@ -36,8 +36,14 @@ server_login_retry = 1
 `
 
 // PgBouncer runs PgBouncer in transaction mode until the test ends, and returns the database's URL
-// through it. As root, it installs PgBouncer if necessary. Settings such as "pool_mode = session" replace the defaults.
-func PgBouncer(t testing.TB, databaseURL string, settings ...string) string {
+// through it. As root, it installs PgBouncer if necessary.
+func PgBouncer(t testing.TB, databaseURL string) string {
+	t.Helper()
+	return PgBouncerWith(t, databaseURL)
+}
+
+// PgBouncerWith is [PgBouncer] with settings that replace the defaults, such as "pool_mode = session".
+func PgBouncerWith(t testing.TB, databaseURL string, settings ...string) string {
 	t.Helper()
 	ctx := t.Context()
 	path, err := daemon.Ensure(ctx, t.Output(), "pgbouncer", "pgbouncer")

@@ -87,7 +87,7 @@ func TestRunsThroughATransactionPooler(t *testing.T) {
 	b.buy(label{n: 1})
 	b.file("a.csv", priced("9.40"))
 	want := b.run("--no-store")
-	b.url = pgrig.PgBouncer(t, b.url, "server_round_robin = 1", "default_pool_size = 3", "min_pool_size = 3")
+	b.url = pgrig.PgBouncerWith(t, b.url, "server_round_robin = 1", "default_pool_size = 3", "min_pool_size = 3")
 	require.Equal(t, want, b.run("--no-store"))
 	require.Zero(t, b.count("invoice_files"))
 	for _, got := range []result{b.run(), b.run(), b.nightly(b.nightlyConfig(""), 20), b.nightly(b.nightlyConfig(""), 20)} {

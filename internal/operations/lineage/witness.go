@@ -135,7 +135,7 @@ func (w *Witness) beat(ctx context.Context, inTx InTx, h heartbeat) error {
 		// An earlier try may have committed a loss that this one no longer sees.
 		_, err = tx.Exec(ctx, `
 			INSERT INTO lineage_witnesses AS w (witness_id, beats, seen_at, servers, proved, left_at, arrived_at, missed_at, stopped)
-			VALUES ($1, $2, $3, $4, $5, $6, $7, greatest($8, 'epoch'::timestamptz), $9)
+			VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
 			ON CONFLICT (witness_id) DO UPDATE
 			SET beats = $2, seen_at = $3, servers = $4, proved = $5, left_at = $6, arrived_at = $7,
 				missed_at = greatest(w.missed_at, $8), stopped = $9`,

@@ -103,7 +103,7 @@ func TestWritesResumeWhenTheNameMoves(t *testing.T) {
 			endpoint := pgrig.NewEndpoint(t, old)
 			url := endpoint.URL(t, old.URL("postgres"))
 			if mode != "direct" {
-				url = pgrig.PgBouncer(t, url, "pool_mode = "+mode, "default_pool_size = 8")
+				url = pgrig.PgBouncerWith(t, url, "pool_mode = "+mode, "default_pool_size = 8")
 			}
 			pool := openPool(t, parse(t, url+"&pool_max_conns=4"))
 			// writeOnAll holds four transactions at once, so that it uses every connection.
@@ -139,12 +139,12 @@ func TestPoolerDetection(t *testing.T) {
 	}{
 		"Direct":              {url, false},
 		"Neon":                {cluster.NeonProxy(t, url), false},
-		"Session":             {pgrig.PgBouncer(t, url, "pool_mode = session"), false},
-		"SessionWithOneSlot":  {pgrig.PgBouncer(t, url, "pool_mode = session", "default_pool_size = 1"), false},
+		"Session":             {pgrig.PgBouncerWith(t, url, "pool_mode = session"), false},
+		"SessionWithOneSlot":  {pgrig.PgBouncerWith(t, url, "pool_mode = session", "default_pool_size = 1"), false},
 		"Transaction":         {pgrig.PgBouncer(t, url), true},
-		"TransactionOneSlot":  {pgrig.PgBouncer(t, url, "default_pool_size = 1"), true},
-		"TwoSessionsInTurn":   {pgrig.PgBouncer(t, url, "server_round_robin = 1", "min_pool_size = 2"), true},
-		"ThreeSessionsInTurn": {pgrig.PgBouncer(t, url, "server_round_robin = 1", "min_pool_size = 3"), true},
+		"TransactionOneSlot":  {pgrig.PgBouncerWith(t, url, "default_pool_size = 1"), true},
+		"TwoSessionsInTurn":   {pgrig.PgBouncerWith(t, url, "server_round_robin = 1", "min_pool_size = 2"), true},
+		"ThreeSessionsInTurn": {pgrig.PgBouncerWith(t, url, "server_round_robin = 1", "min_pool_size = 3"), true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
