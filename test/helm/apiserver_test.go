@@ -34,6 +34,8 @@ metadata:
   name: shipping
   labels: {pod-security.kubernetes.io/enforce: restricted, pod-security.kubernetes.io/warn: restricted}`))
 	require.NoError(t, apply(render(t, values("carrier")...)))
+	// Helm deletes the hook's Job before an upgrade, because a Job's pod cannot be changed.
+	must(t, nil, slices.Concat(kubectl, []string{"delete", "job", "waybill-migrate", "-n", "shipping"})...)
 	manifests := render(t, append(values("carrier"), everyOption)...)
 	require.NoError(t, apply(manifests))
 	require.ErrorContains(t, apply(strings.ReplaceAll(manifests, "Escalation: false", "Escalation: true")), "violate PodSecurity")
