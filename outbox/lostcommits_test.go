@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/operations/lineage"
@@ -87,19 +86,10 @@ func TestWitnessMissesACommitAfterItsLastHeartbeat(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			primary := pgrig.Primary(t)
-			exec := func(c *pgcluster.Cluster, statements ...string) {
-				conn, err := pgx.Connect(t.Context(), c.URL("postgres"))
-				require.NoError(t, err)
-				for _, sql := range statements {
-					_, err := conn.Exec(t.Context(), sql)
-					require.NoError(t, err)
-				}
-				require.NoError(t, conn.Close(t.Context()))
-			}
-			exec(primary, `CREATE ROLE owner LOGIN`, `GRANT CREATE ON SCHEMA public TO owner`,
+			pgrig.Exec(t, primary, `CREATE ROLE owner LOGIN`, `GRANT CREATE ON SCHEMA public TO owner`,
 				`UPDATE pg_proc SET proacl = '{}' WHERE proname = 'pg_logical_emit_message'`) // Hardened databases forbid this function.
 			if tt.forbid {
-				exec(primary, `REVOKE EXECUTE ON FUNCTION pg_current_wal_insert_lsn FROM PUBLIC`)
+				pgrig.Exec(t, primary, `REVOKE EXECUTE ON FUNCTION pg_current_wal_insert_lsn FROM PUBLIC`)
 			}
 			url := testdb.As(primary.URL("postgres"), "owner")
 			require.NoError(t, migrations.Migrate(t.Context(), url))
@@ -121,7 +111,7 @@ func TestWitnessMissesACommitAfterItsLastHeartbeat(t *testing.T) {
 				pgrig.Promote(t, standby)
 			}
 			if tt.reuseIDs {
-				exec(standby, slices.Repeat([]string{`SELECT pg_current_xact_id()`}, 20)...)
+				pgrig.Exec(t, standby, slices.Repeat([]string{`SELECT pg_current_xact_id()`}, 20)...)
 			}
 
 			require.NoError(t, b.box.CheckCommits(t.Context()))

@@ -52,7 +52,7 @@ func newManaged(t *testing.T, config managedConfig) *managed {
 		cluster: pgrig.Archiving(t), a: startSimulator(t, account), b: startSimulator(t, account),
 		s3: config.store, prefix: strings.ReplaceAll(t.Name(), "/", "-"),
 	}}
-	asSuperuser(t, m.cluster, "postgres", `CREATE ROLE owner LOGIN`, `CREATE DATABASE waybill OWNER owner`)
+	pgrig.Exec(t, m.cluster, `CREATE ROLE owner LOGIN`, `CREATE DATABASE waybill OWNER owner`)
 	if config.aurora {
 		asSuperuser(t, m.cluster, "waybill", `REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn, pg_current_wal_insert_lsn,
 			pg_last_wal_receive_lsn, pg_last_wal_replay_lsn, pg_walfile_name FROM PUBLIC`)
@@ -113,7 +113,7 @@ func (m *managed) standby(synchronous bool) *pgcluster.Cluster {
 	standby := pgrig.Standby(m.t, m.cluster)
 	m.awaitTrue(`EXISTS (SELECT FROM pg_stat_replication WHERE application_name = '` + pgrig.StandbyName + `')`)
 	if synchronous {
-		asSuperuser(m.t, m.cluster, "postgres", `ALTER SYSTEM SET synchronous_standby_names = '`+pgrig.StandbyName+`'`, `SELECT pg_reload_conf()`)
+		pgrig.Set(m.t, m.cluster, "synchronous_standby_names", pgrig.StandbyName)
 		m.awaitTrue(`(SELECT synchronous FROM database_lineage)`)
 	}
 	m.resumes()
