@@ -86,7 +86,8 @@ func (e evidence) reason() string {
 	}
 }
 
-// stored returns the reason that an earlier check has left. Waiting for a witness binds no later check.
+// stored returns the reason that an earlier check has left. A wait for a witness is left out, because each
+// check decides that again.
 func (e evidence) stored() string {
 	if Temporary(e.last.reason) {
 		return ""

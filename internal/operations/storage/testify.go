@@ -20,7 +20,7 @@ const (
 	maxLateObjects = 50_000
 )
 
-// Testify reports what the stores know about a database whose server has changed. It implements [lineage.Store].
+// Testify reports what the configured store knows about a database whose server has changed. It implements [lineage.Store].
 func (s *Stores) Testify(ctx context.Context) lineage.Marker {
 	marker, err := s.testify(ctx)
 	if err != nil {

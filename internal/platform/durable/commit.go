@@ -10,8 +10,8 @@ import (
 )
 
 // A commit is flushed, and waits for synchronous standbys, only if its transaction has written to the WAL. Setting a
-// sequence does that without a lock or a privileged function. A transaction that only reads needs it only if there
-// are standbys, which then have everything that it read.
+// sequence writes to the WAL without a row lock or a privileged function. A read-only transaction needs that write
+// only if there are synchronous standbys. Its commit then waits until they have all the rows that it has read.
 const (
 	write = `SELECT setval('commit_proof', 1)`
 	where = ` WHERE pg_current_xact_id_if_assigned() IS NOT NULL OR current_setting('synchronous_standby_names') <> ''`
