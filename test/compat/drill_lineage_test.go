@@ -75,7 +75,7 @@ func TestDrillsOfLosslessEvents(t *testing.T) {
 		"Aurora/ProcessesRun": {managedConfig{aurora: true}, crash},
 		"Aurora/Declared":     {managedConfig{aurora: true, declared: true}, restarted(crash)},
 		"Aurora/FunctionsAppear": {managedConfig{aurora: true}, restarted(func(m *managed) {
-			asSuperuser(m.t, m.cluster, "waybill", `GRANT EXECUTE ON FUNCTION pg_current_wal_lsn, pg_walfile_name TO PUBLIC`)
+			asSuperuser(m.t, m.cluster, `GRANT EXECUTE ON FUNCTION pg_current_wal_lsn, pg_walfile_name TO PUBLIC`)
 			require.NoError(m.t, m.cluster.Restart(m.t.Context(), pgcluster.Fast))
 			m.db.Reset()
 		})},
@@ -102,10 +102,10 @@ func TestDrillsOfRestoresUnderTheSameURL(t *testing.T) {
 			m.leadTo(pgrig.StartFrom(m.t, backup))
 			age(m.t, m.cluster, interval)
 			if m.config.aurora {
-				asSuperuser(m.t, m.cluster, "waybill", `INSERT INTO clean_start DEFAULT VALUES`) // Aurora keeps unlogged tables.
+				asSuperuser(m.t, m.cluster, `INSERT INTO clean_start DEFAULT VALUES`) // Aurora keeps unlogged tables.
 			}
 			if m.config.neon {
-				asSuperuser(m.t, m.cluster, "waybill", `ALTER DATABASE waybill SET neon.timeline_id = 'b'`)
+				asSuperuser(m.t, m.cluster, `ALTER DATABASE waybill SET neon.timeline_id = 'b'`)
 			}
 			m.restart(current)
 			m.holds(lost, command)

@@ -54,11 +54,11 @@ func newManaged(t *testing.T, config managedConfig) *managed {
 	}}
 	pgrig.Exec(t, m.cluster, `CREATE ROLE owner LOGIN`, `CREATE DATABASE waybill OWNER owner`)
 	if config.aurora {
-		asSuperuser(t, m.cluster, "waybill", `REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn, pg_current_wal_insert_lsn,
+		asSuperuser(t, m.cluster, `REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn, pg_current_wal_insert_lsn,
 			pg_last_wal_receive_lsn, pg_last_wal_replay_lsn, pg_walfile_name FROM PUBLIC`)
 	}
 	if config.neon {
-		asSuperuser(t, m.cluster, "waybill", `ALTER DATABASE waybill SET neon.timeline_id = 'a'`)
+		asSuperuser(t, m.cluster, `ALTER DATABASE waybill SET neon.timeline_id = 'a'`)
 	}
 	env := []string{fmt.Sprint("WAYBILL_DB_SYNCHRONOUS_STORAGE=", config.declared)}
 	if config.store != nil {
@@ -88,9 +88,9 @@ func ownerURL(address string) string {
 	return "postgres://owner@" + address + "/waybill?sslmode=disable"
 }
 
-func asSuperuser(t *testing.T, c *pgcluster.Cluster, database string, statements ...string) {
+func asSuperuser(t *testing.T, c *pgcluster.Cluster, statements ...string) {
 	t.Helper()
-	conn, err := pgx.Connect(t.Context(), c.URL(database))
+	conn, err := pgx.Connect(t.Context(), c.URL("waybill"))
 	require.NoError(t, err)
 	defer func() { require.NoError(t, conn.Close(t.Context())) }()
 	for _, sql := range statements {
@@ -132,7 +132,7 @@ func (m *managed) promote(standby *pgcluster.Cluster, mode pgcluster.StopMode) {
 func age(t *testing.T, c *pgcluster.Cluster, interval string) {
 	t.Helper()
 	ago := ` - interval '` + interval + `'`
-	asSuperuser(t, c, "waybill", `UPDATE database_lineage SET seen_at = seen_at`+ago, `UPDATE lineage_witnesses SET seen_at = seen_at`+ago,
+	asSuperuser(t, c, `UPDATE database_lineage SET seen_at = seen_at`+ago, `UPDATE lineage_witnesses SET seen_at = seen_at`+ago,
 		`UPDATE document_stores SET checked_at = checked_at`+ago)
 }
 
