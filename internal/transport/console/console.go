@@ -6,6 +6,7 @@ import (
 	"context"
 	"html/template"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -79,9 +80,10 @@ type route struct {
 	slow bool
 }
 
+const get, post = http.MethodGet, http.MethodPost
+
 func (c *Console) routes() []route {
-	const get, post = http.MethodGet, http.MethodPost
-	return []route{
+	return slices.Concat(c.invoiceRoutes(), c.uploadRoutes(), c.monthRoutes(), []route{
 		{get, "/static/{file}", anyone, serveStatic, false},
 		{get, "/sign-in", anyone, c.showSignIn, false},
 		{post, "/sign-in", anyone, c.signInWithKey, false},
@@ -123,28 +125,9 @@ func (c *Console) routes() []route {
 		{get, "/findings", viewer, c.listFindings, false},
 		{get, "/findings/{id}", viewer, c.showFinding, false},
 		{post, "/findings", finance, c.once(c.decideFindings), false},
-		{get, "/disputes", viewer, c.showDisputes, false},
-		{get, "/invoices", viewer, c.listInvoices, false},
-		{get, "/invoices/{id}", viewer, c.showInvoice, false},
-		{post, "/invoices/{id}", finance, c.correctablePayment(c.once(c.recordPayment)), false},
-		{get, "/invoices/{id}/lines.csv", finance, c.exportLines, true},
-		{post, "/payments/{id}/reverse", finance, c.once(c.reversePayment), false},
 		{get, "/files", viewer, c.listFiles, false},
 		{get, "/files/{id}", viewer, c.showFile, false},
 		{post, "/files/{id}", finance, c.once(c.withdrawFile), true},
-		{get, "/months", viewer, c.listMonths, false},
-		{get, "/months/preview", viewer, c.previewMonth, true},
-		{get, "/months/{month}", viewer, c.showMonth, false},
-		{post, "/months/{month}", finance, c.once(c.closeMonth), true},
-		{get, "/months/{month}/journal.csv", finance, c.exportJournal, true},
-		{get, "/runs", viewer, c.listRuns, false},
-		{get, "/runs/{id}/report.html", viewer, c.serveReport, false},
-		{get, "/runs/{id}/{file}", viewer, c.explainReportFile, false},
-		{get, "/exports/{file}", finance, c.export, true},
-		{get, "/uploads", finance, c.showUpload, false},
-		{post, "/uploads", finance, c.receiveUpload, true},
-		{get, "/uploads/{id}", finance, c.previewUpload, true},
-		{post, "/uploads/{id}", finance, c.once(c.importUpload), true},
 
 		{get, "/webhooks", viewer, c.listDeliveries, false},
 		{post, "/webhooks/{id}/events/{event}", operator, c.once(c.redeliver), false},
@@ -162,7 +145,7 @@ func (c *Console) routes() []route {
 		{get, "/audit", viewer, c.listDecisions, false},
 		{get, "/help", viewer, c.showHelp, false},
 		{get, "/", viewer, func(*request) error { return errNotFound }, false},
-	}
+	})
 }
 
 // Mount returns a handler that serves the console and passes all other paths to next.

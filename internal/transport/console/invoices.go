@@ -9,6 +9,22 @@ import (
 	"waybill/reconcile/store"
 )
 
+// invoiceRoutes are the pages for invoices, payments, disputes and reports.
+func (c *Console) invoiceRoutes() []route {
+	return []route{
+		{get, "/disputes", viewer, c.showDisputes, false},
+		{get, "/invoices", viewer, c.listInvoices, false},
+		{get, "/invoices/{id}", viewer, c.showInvoice, false},
+		{post, "/invoices/{id}", finance, c.correctablePayment(c.once(c.recordPayment)), false},
+		{get, "/invoices/{id}/lines.csv", finance, c.exportLines, true},
+		{post, "/payments/{id}/reverse", finance, c.once(c.reversePayment), false},
+		{get, "/runs", viewer, c.listRuns, false},
+		{get, "/runs/{id}/report.html", viewer, c.serveReport, false},
+		{get, "/runs/{id}/{file}", viewer, c.explainReportFile, false},
+		{get, "/exports/{file}", finance, c.export, true},
+	}
+}
+
 // maxListedFindings limits a list of findings that has no pages.
 const maxListedFindings = 50
 

@@ -6,6 +6,17 @@ import (
 	books "waybill/internal/finance"
 )
 
+// monthRoutes are the pages for month end.
+func (c *Console) monthRoutes() []route {
+	return []route{
+		{get, "/months", viewer, c.listMonths, false},
+		{get, "/months/preview", viewer, c.previewMonth, true},
+		{get, "/months/{month}", viewer, c.showMonth, false},
+		{post, "/months/{month}", finance, c.once(c.closeMonth), true},
+		{get, "/months/{month}/journal.csv", finance, c.exportJournal, true},
+	}
+}
+
 func (c *Console) listMonths(r *request) error {
 	closed, closedErr := c.Books.ClosedMonths(r.Context())
 	accruals, err := c.accrualForm(r)

@@ -22,6 +22,16 @@ import (
 	"waybill/reconcile/store"
 )
 
+// uploadRoutes are the pages for importing invoice files.
+func (c *Console) uploadRoutes() []route {
+	return []route{
+		{get, "/uploads", finance, c.showUpload, false},
+		{post, "/uploads", finance, c.receiveUpload, true},
+		{get, "/uploads/{id}", finance, c.previewUpload, true},
+		{post, "/uploads/{id}", finance, c.once(c.importUpload), true},
+	}
+}
+
 func (c *Console) showUpload(r *request) error {
 	return c.render(r, "upload", "Upload an invoice", data{"Limit": maxUpload})
 }

@@ -1,0 +1,1 @@
+-- Reopened months and journal detail.
