@@ -35,8 +35,9 @@ func (a *audit) close() Verdict {
 		a.Standings = append(a.Standings, state())
 	}
 	a.flagExcessCredits()
+	a.listCredits()
 	for _, p := range a.postings {
-		for _, c := range p.lines {
+		for _, c := range filter(p.lines, func(*Charge) bool { return p.disputes == nil }) {
 			a.Placements = append(a.Placements, Placement{Charge: c, Bucket: bucketOf(c, p.bucket), Label: a.labelOf[c]})
 		}
 		if !p.isCredit && p.credited() > 0 && p.open+p.openTax == 0 {
@@ -61,19 +62,23 @@ func bucketOf(c *Charge, posted Bucket) Bucket {
 }
 
 // explain returns the posting's finding with the amounts that remain open, or none if nothing does.
+// A finding that a person's allocation has helped to settle remains, as [CreditedBack].
 func (a *audit) explain(p *posting) Finding {
 	f := p.finding
 	var applied int64
 	switch {
 	case f.ID == "", !p.isCredit && p.questioned == 0:
 		return f
-	case p.open+p.openTax == 0:
+	case p.open+p.openTax == 0 && !p.allocated:
 		return Finding{}
 	case p.isCredit:
 		applied = p.amount + p.open
 	default:
 		applied = p.questioned - p.open
 		f.Tax, f.Credited = p.openTax, p.credited()
+		if p.open+p.openTax == 0 {
+			f.State = CreditedBack
+		}
 	}
 	if f.Billed.Cents -= applied; f.Difference.Currency != "" {
 		f.Difference.Cents -= applied

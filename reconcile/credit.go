@@ -16,39 +16,82 @@ func (a *audit) applyCredits() {
 		for _, credit := range filter(postings, func(p *posting) bool { return p.isCredit }) {
 			// A later charge is a new claim. It must not hide behind a credit for something else.
 			open := filter(charges, func(p *posting) bool { return p.open+p.openTax > 0 && (credit.anyDate || p.date() <= credit.date()) })
-			if a.applyExactly(credit, open); len(credit.applications) == 0 && a.reversesApproved(credit) {
-				continue
-			}
-			for _, sameSide := range groupBy(open, func(p *posting) bool { return p.date() <= credit.date() }) {
-				if credit.open > 0 {
-					a.spread(credit, sameSide)
-				}
-			}
-			if credit.tax.cents < 0 {
-				a.settleTax(credit, open)
+			if credit.lines[0].number() == "" {
+				a.applyToAccount(credit, open)
+			} else {
+				a.applyToShipment(credit, open)
 			}
 		}
 	}
-	a.cancelCredited()
+}
+
+// applyToAccount applies a credit that has no tracking number, if exactly one charge has its amount and kind.
+// Any other such credit could be for any shipment, or be a rebate, so a person allocates it.
+func (a *audit) applyToAccount(credit *posting, open []*posting) {
+	exact := filter(open, func(p *posting) bool { return p.equals(credit) && p.sharesKind(credit) })
+	if len(exact) == 1 {
+		a.apply(credit, exact[0], credit.open)
+	}
+	if len(credit.applications) > 0 || !a.reversesApproved(credit) {
+		a.settleTax(credit, filter(open, func(p *posting) bool { return slices.Contains(credit.applications, p) }))
+	}
+}
+
+// applyToShipment applies a credit that names its shipment. The shipment's withheld total is the same
+// whichever of its charges the credit settles.
+func (a *audit) applyToShipment(credit *posting, open []*posting) {
+	a.applyExactly(credit, open)
+	if len(credit.applications) == 0 && a.reversesApproved(credit) {
+		return
+	}
+	if price := a.refundedPrice(credit); price != nil {
+		open = filter(open, func(p *posting) bool { return p.disputes == price || p == price && credit.amount == -price.amount })
+	}
+	for _, sameSide := range groupBy(open, func(p *posting) bool { return p.date() <= credit.date() }) {
+		if credit.open > 0 {
+			a.spread(credit, sameSide)
+		}
+	}
+	a.settleTax(credit, open)
+}
+
+// refundedPrice returns the price of a live label that a service credit refunds in full, as after a late delivery,
+// or nil. Carriers refund it with or without its surcharges.
+func (a *audit) refundedPrice(credit *posting) *posting {
+	if credit.lines[0].Kind != invoice.ServiceCredit || credit.label == nil || credit.label.free() {
+		return nil
+	}
+	for _, p := range filter(a.postings, func(p *posting) bool { return p.label == credit.label && p.questioned < p.amount }) {
+		freight := sum(filter(p.lines, isFreight)).Cents
+		if freight > 0 && p.balanceKey() == credit.balanceKey() && slices.Contains([]int64{freight, p.amount, p.amount - p.questioned}, -credit.amount) {
+			return p
+		}
+	}
+	return nil
 }
 
 // reversesApproved pairs a credit with an equal, approved charge of its own invoice, if there is one.
 func (a *audit) reversesApproved(credit *posting) bool {
 	i := slices.IndexFunc(a.postings, func(p *posting) bool {
-		return p.amount == credit.open && p.questioned == 0 && len(p.applications) == 0 &&
+		return p.amount == -credit.amount && credit.open == p.amount && p.amount > 0 && p.questioned == 0 && len(p.applications) == 0 &&
 			p.label == credit.label && p.lines[0].invoiceKey() == credit.lines[0].invoiceKey() && p.sharesKind(credit)
 	})
 	if i >= 0 {
-		a.postings[i].applications = []*posting{credit}
+		a.postings[i].applications, credit.refundsApproved = []*posting{credit}, true
 	}
 	return i >= 0
+}
+
+// equals reports whether what is left of a credit is the open amount of a charge: with its tax, without it, or only the tax.
+func (p *posting) equals(credit *posting) bool {
+	return slices.Contains([]int64{p.open, p.open + p.openTax, p.openTax}, credit.open)
 }
 
 // applyExactly applies a credit to the nearest charge of its own label that has its exact amount. Among
 // equally likely charges, it prefers a held one.
 func (a *audit) applyExactly(credit *posting, charges []*posting) {
 	exact := filter(nearestFirst(charges, credit.date(), (*posting).date), func(p *posting) bool {
-		return p.label == credit.label && slices.Contains([]int64{p.open, p.open + p.openTax, p.openTax}, credit.open)
+		return p.label == credit.label && p.equals(credit)
 	})
 	if len(exact) == 0 {
 		return
@@ -111,6 +154,9 @@ func (a *audit) apply(credit, charge *posting, limit int64) {
 
 // settleTax applies what is left of a taxed credit to the tax that earlier credits did not return.
 func (a *audit) settleTax(credit *posting, charges []*posting) {
+	if credit.tax.cents >= 0 {
+		return
+	}
 	for _, charge := range charges {
 		fromTax, fromNet := min(credit.spareTax, charge.openTax), int64(0)
 		if charge.open == 0 {
@@ -130,7 +176,10 @@ func (a *audit) settle(credit, charge *posting, net, tax int64) {
 		tax = charge.openTax
 	}
 	charge.open, charge.openTax = charge.open-net, charge.openTax-tax
-	a.Applications = append(a.Applications, Application{largest(credit.lines), largest(charge.lines), net, tax})
+	a.Applications = append(a.Applications, Application{
+		Credit: largest(credit.lines), Charge: largest(charge.lines), Net: net, Tax: tax,
+		CreditID: credit.creditID(), FindingID: charge.finding.ID, Reviewed: charge.bucket != VoidCharged,
+	})
 	if !slices.Contains(credit.applications, charge) {
 		credit.applications, charge.applications = append(credit.applications, charge), append(charge.applications, credit)
 	}

@@ -57,6 +57,7 @@ const (
 	BilledDiscarded       Kind = "billed_discarded"
 	BilledRisked          Kind = "billed_risked"
 	MixedSources          Kind = "mixed_sources"
+	DisputedCharge        Kind = "disputed_charge"
 
 	// About a label.
 

@@ -58,13 +58,22 @@ type Verdict struct {
 	Settled []Finding
 	// Applications lists the credits that reduced questioned charges.
 	Applications []Application
+	// Credits lists the credits that belong to no label.
+	Credits []Credit
 }
 
 // Application is the part of a credit that settled a charge, in minor units. The credit and the charge
 // are each represented by their largest line.
 type Application struct {
+	// With [Rules.Allocations], Credit may be a line of another group, or nil if the credit has no line.
 	Credit, Charge *Charge
 	Net, Tax       int64
+
+	CreditID, FindingID string
+	// AllocationID is that of the person's allocation, or 0 for an automatic one.
+	AllocationID int64
+	// Reviewed is false for the routine refund of a void label, which nobody needs to see or keep in place.
+	Reviewed bool
 }
 
 // Judge computes the balances of one group, and the findings that explain them.
@@ -110,7 +119,8 @@ func (r Rules) Judge(g Group) Verdict {
 			a.postLabel(&g.Labels[i], owned[i], contested[i])
 		}
 	}
-	a.applyCredits()
+	a.postDisputes()
+	a.applyAllocations()
 	return a.close()
 }
 

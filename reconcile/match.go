@@ -41,6 +41,10 @@ type Rules struct {
 
 	// Approvals has the amount that a person approved, by finding id.
 	Approvals map[string]Stake
+
+	// Allocations and Disputes are what people have decided about credits and approved charges. Both are optional.
+	Allocations *Allocations
+	Disputes    map[LineKey]ChargeDispute
 }
 
 const (

@@ -1,11 +1,6 @@
 package reconcile
 
-import (
-	"cmp"
-	"slices"
-
-	"waybill/reconcile/invoice"
-)
+import "waybill/reconcile/invoice"
 
 // HoldAll is a hold that exceeds any invoice.
 const HoldAll = 1 << 50
@@ -16,8 +11,20 @@ func (f Finding) Hold() int64 {
 	switch {
 	case f.Severity == Info || f.InvoiceNo == "":
 		return 0
-	case f.Kind == InvoiceNotFooting, f.Kind == InvoiceChanged, f.Kind == AccountUnknown:
+	case f.concernsInvoice():
 		return HoldAll
+	}
+	return f.Outstanding()
+}
+
+func (f Finding) concernsInvoice() bool {
+	return f.Kind == InvoiceNotFooting || f.Kind == InvoiceChanged || f.Kind == AccountUnknown
+}
+
+// Outstanding returns how much of the finding's charge a credit can still settle, in minor units and including tax.
+func (f Finding) Outstanding() int64 {
+	if f.InvoiceNo == "" || f.concernsInvoice() {
+		return 0
 	}
 	return f.questioned() + f.Tax
 }
@@ -39,8 +46,12 @@ func (f Finding) Held() int64 {
 }
 
 // Accrued returns the expected cost of the finding's label if that is unbilled and not written off, in
-// minor units of Expected's currency. A return label that is billed on use is not accrued.
+// minor units of Expected's currency. A return label that is billed on use is not accrued. A label that
+// is billed in another currency stays accrued until that charge is approved.
 func (f Finding) Accrued() int64 {
+	if f.Kind == CurrencyMismatch && f.Held() > 0 {
+		return f.Expected.Cents
+	}
 	if f.Kind != Pending && f.Kind != NeverBilled || f.Why == AwaitingUse || f.DisputeStatus() == WrittenOff {
 		return 0
 	}
@@ -92,12 +103,16 @@ type Payable struct {
 	Prepaid bool
 
 	Total, Held int64
-	// Credited is what other invoices credit for its questioned charges, less what it credits for theirs.
+	// Credited is what has been credited for its questioned charges, less what it credits for those of other invoices.
 	Credited int64
 	// Paid is the sum of the recorded payments. [SettlePayables] sets it for a prepaid invoice.
 	Paid int64
-	// CreditApplied is the credit that other invoices give to this one. It is negative on those.
+	// CreditApplied is Recorded and the credit that other invoices give to this one. It is negative on those.
 	CreditApplied int64
+	// Recorded is the sum of its credits that have no invoice line.
+	Recorded int64
+	// Fixed is the credit from other invoices that a payment or a close relies on. It is negative on those.
+	Fixed int64
 }
 
 // Approved returns the part of the total that is not held.
@@ -105,46 +120,6 @@ func (p Payable) Approved() int64 { return p.Total - p.Held }
 
 // ToPay returns the remaining balance. It is negative if the carrier owes money.
 func (p Payable) ToPay() int64 { return p.Approved() - p.Paid - p.CreditApplied }
-
-// unusedCredit returns what the invoice can give to others. That excludes a payment for an amount that is now
-// held, because the carrier has granted no credit for it.
-func (p Payable) unusedCredit() int64 {
-	return -p.ToPay() - min(p.Held, max(p.Paid-max(p.Approved(), 0), 0))
-}
-
-// SettlePayables counts prepaid invoices as paid, and applies credit notes and overpayments within
-// each account and currency: first to the invoices whose charges were credited, then to the nearest open
-// ones. No invoice is then left to pay while its account has unused credit. It needs all invoices of an account.
-func SettlePayables(all []*Payable) {
-	all = slices.SortedFunc(slices.Values(all), func(a, b *Payable) int {
-		return cmp.Or(cmp.Compare(a.Date, b.Date), a.compare(b.InvoiceKey))
-	})
-	for _, p := range all {
-		if p.CreditApplied = 0; p.Prepaid {
-			p.Paid = p.Approved()
-		}
-	}
-	for _, account := range groupBy(all, func(p *Payable) InvoiceKey { return InvoiceKey{p.Carrier, bare(p.Account), "", p.Currency} }) {
-		open := filter(account, func(p *Payable) bool { return p.ToPay() > 0 })
-		credits := filter(account, func(p *Payable) bool { return p.unusedCredit() > 0 })
-		for _, credit := range credits {
-			for _, p := range filter(open, func(p *Payable) bool { return p.Credited > 0 && p.Date <= credit.Date }) {
-				offset(credit, p, p.Credited-p.CreditApplied)
-			}
-		}
-		for _, credit := range credits {
-			for _, p := range nearestFirst(open, credit.Date, func(p *Payable) invoice.Date { return p.Date }) {
-				offset(credit, p, p.ToPay())
-			}
-		}
-	}
-}
-
-// offset moves up to limit of a negative balance to an open invoice.
-func offset(credit, open *Payable, limit int64) {
-	applied := min(credit.unusedCredit(), open.ToPay(), limit)
-	credit.CreditApplied, open.CreditApplied = credit.CreditApplied-applied, open.CreditApplied+applied
-}
 
 // ID returns a stable identifier that is equal for all spellings and versions of the invoice.
 func (k InvoiceKey) ID() string {

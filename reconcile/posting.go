@@ -53,6 +53,12 @@ type posting struct {
 	anyDate bool
 	// applications lists the credits applied to a charge, or the charges that a credit was applied to.
 	applications []*posting
+	// refundsApproved is true for a credit that returns an approved charge, and so settles no questioned one.
+	refundsApproved bool
+	// allocated is true for a charge to which a person has allocated a credit.
+	allocated bool
+	// disputes is the posting that has the line, if this one only carries a person's dispute of it.
+	disputes *posting
 }
 
 func (p *posting) date() invoice.Date { return p.lines[0].InvoiceDate }

@@ -18,7 +18,8 @@ func (e *evaluation) reviewDecisions(ctx context.Context) error {
 	var id string
 	err := e.each(ctx, `
 		SELECT finding_id FROM findings f JOIN staged_findings s USING (finding_id)
-		WHERE f.carrier = @carrier AND (f.cleared_from IS NOT NULL OR f.state IN ('acknowledged', 'disputed', 'credited')
+		WHERE f.carrier = @carrier AND NOT `+record.CreditedWithoutAmount+` AND (
+			f.cleared_from IS NOT NULL OR (f.state = 'credited') <> (s.state = 'credited') OR f.state IN ('acknowledged', 'disputed', 'credited')
 			AND (f.severity, f.currency, f.billed_cents, f.difference_cents) <> (s.severity, s.currency, s.billed_cents, s.difference_cents))`,
 		[]any{&id}, func() { ids = append(ids, id) })
 	for batch := range slices.Chunk(ids, batchRows) {
@@ -35,7 +36,14 @@ func (e *evaluation) reviewBatch(ctx context.Context, ids []string) error {
 	}
 	stored, err := storedFindings(ctx, e.tx, ids)
 	for _, f := range changed {
-		if was := stored[f.ID]; was.Decision != "" {
+		switch was := stored[f.ID]; {
+		case f.State == reconcile.CreditedBack && f.Credited > 0:
+			if was.State != reconcile.CreditedBack {
+				err = cmp.Or(err, record.Credit(ctx, e.tx, f.ID, Actor, "its credits settle it"))
+			}
+		case was.Decision == reconcile.CreditedBack && f.Outstanding() > 0:
+			err = cmp.Or(err, record.Uncredit(ctx, e.tx, was.Finding, Actor, "its credits do not settle it"))
+		case was.Decision != "":
 			err = cmp.Or(err, e.reviewDecision(ctx, f, was))
 		}
 	}

@@ -80,6 +80,9 @@ type evaluation struct {
 	next     checkpoint
 	tally    tally
 	findings tracker
+	credits  creditRows
+	// onlyKeys, if set, limits [evaluation.groups] to the groups with these keys.
+	onlyKeys []string
 }
 
 // Evaluate passes every finding to emit and, in mode [Keep], saves the result. In mode [DryRun] it
@@ -92,20 +95,30 @@ func (s *Session) Evaluate(ctx context.Context, r Request, emit func(reconcile.F
 		return Outcome{}, err
 	}
 	heldBack, err := s.settle(ctx, r)
+	if err == nil {
+		err = s.upgrade(ctx, r)
+	}
 	if err != nil {
 		return Outcome{}, err
 	}
-	e, err := s.begin(ctx, r, func(f reconcile.Finding) error {
+	return s.evaluate(ctx, r, func(f reconcile.Finding) error {
 		if f.Kind == reconcile.BilledNoLabel && heldBack[f.IntentID] {
 			f.Advice = heldBackAdvice
 		}
 		return emit(f)
 	})
+}
+
+func (s *Session) evaluate(ctx context.Context, r Request, emit func(reconcile.Finding) error) (Outcome, error) {
+	e, err := s.begin(ctx, r, emit)
 	if err != nil {
 		return Outcome{}, err
 	}
 	defer e.rollback(ctx)
-	steps := []step{e.checkInputs, e.stage, e.loadApprovals, e.byHash(e.sumInvoices, e.matchPlain, e.matchRest), e.total, e.checkAccounts}
+	steps := []step{
+		e.checkInputs, e.stage, e.loadApprovals, e.byHash(e.stageDisputes, e.sumInvoices, e.matchPlain), e.loadAllocations,
+		e.byHash(e.matchRest), e.total, e.addCreditsToPayables, e.checkAccounts,
+	}
 	if !r.Books {
 		steps = append(steps, e.checkRecords, e.byHash(e.checkDoubts), e.carryPurged)
 	}
@@ -139,6 +152,7 @@ func (s *Session) begin(ctx context.Context, r Request, emit func(reconcile.Find
 	e.rules.KeysSince = now.Add(-r.KeyTTL)
 	e.saves = s.mode == Keep && !e.LookBack
 	e.Incremental = r.Incremental && e.saves
+	e.credits.unapplied = make(map[int64]reconcile.Allocation)
 	e.findings = tracker{tx: e.tx, asOf: r.AsOf, emit: emit, stateless: s.mode == Isolated, unreliable: make(map[reconcile.InvoiceKey]bool)}
 	if err == nil {
 		err = inOrder(ctx, e.createTables, e.openArchive, func(ctx context.Context) error { return e.resume(ctx, now) })

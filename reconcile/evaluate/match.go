@@ -63,6 +63,7 @@ func (e *evaluation) charges(ctx context.Context) iter.Seq2[reconcile.Charge, er
 			SELECT *, (SELECT true FROM all_labels l WHERE l.intent_id = i.intent_id AND l.lost_no = 0) AS labelled
 			FROM all_intents i WHERE s.reference <> '' AND i.reference = s.reference LIMIT 1
 		) AS i ON true
+		WHERE `+e.among(`coalesce(sh.shipment, key)`)+`
 		ORDER BY shipment, CASE key WHEN '' THEN reconcile_key(s.account) END COLLATE "C",
 			s.account COLLATE "C", s.invoice_no COLLATE "C", s.line_no COLLATE "C", s.part_no, s.row_no`,
 		scanThen(selected, func() reconcile.Charge {
@@ -98,7 +99,7 @@ func (e *evaluation) labelsToBill(ctx context.Context) iter.Seq2[reconcile.Label
 		FROM scope_labels l
 		LEFT JOIN staged_numbers n ON n.key = `+labelKey+`
 		LEFT JOIN staged_shipments sh ON sh.key = n.key
-		WHERE l.carrier = @carrier AND coalesce(NOT n.plain, `+mustBeBilled+`)
+		WHERE l.carrier = @carrier AND coalesce(NOT n.plain, `+mustBeBilled+`) AND `+e.among(`coalesce(sh.shipment, `+labelKey+`)`)+`
 		ORDER BY shipment, l.bought_at, l.label_id`,
 		scanThen(selected, func() reconcile.Label {
 			if !l.VoidedAt.Before(e.end) {
@@ -108,11 +109,24 @@ func (e *evaluation) labelsToBill(ctx context.Context) iter.Seq2[reconcile.Label
 		}))
 }
 
+// among returns the condition that a group's key is selected.
+func (e *evaluation) among(key string) string {
+	if e.onlyKeys == nil {
+		return `true`
+	}
+	return key + ` = ANY (@only_keys)`
+}
+
+// groups reads the lines and labels that are not plain, in the groups that are judged together.
+func (e *evaluation) groups(ctx context.Context) iter.Seq2[reconcile.Group, error] {
+	return byAccount(reconcile.Groups(e.charges(ctx), e.labelsToBill(ctx)))
+}
+
 // matchRest applies the rules to every group of lines and labels that is not plain.
 func (e *evaluation) matchRest(ctx context.Context) error {
 	e.Progress.BeginCounting("matching", report.UnknownTotal)
 	defer e.Progress.End()
-	for group, err := range byAccount(reconcile.Groups(e.charges(ctx), e.labelsToBill(ctx))) {
+	for group, err := range e.groups(ctx) {
 		if err == nil {
 			err = e.match(ctx, group)
 		}
@@ -137,7 +151,7 @@ func (e *evaluation) match(ctx context.Context, group reconcile.Group) error {
 			}
 		}
 	}
-	return cmp.Or(e.find(ctx, verdict.Findings...), e.tally.flush(ctx, e.tx, batchRows))
+	return cmp.Or(e.find(ctx, verdict.Findings...), e.stageCredits(ctx, group.TrackingNo, verdict), e.tally.flush(ctx, e.tx, batchRows))
 }
 
 // maxAccountLines bounds the memory of an account's balance. It is reached only by files that lack their tracking numbers.

@@ -27,7 +27,7 @@ func (e *evaluation) args() pgx.NamedArgs {
 		"early": reconcile.EarlyDays, "late": e.rules.LateBy(), "keys_since": e.rules.KeysSince, "key_ttl": e.KeyTTL,
 		"price_kinds": invoice.PriceKinds(), "charges": e.Rules.Charges, "actor": Actor, "shortcut": !e.withoutShortcut,
 		"watermark": previous.Watermark, "last_call": previous.LastCall, "next_watermark": e.next.Watermark,
-		"undecidable": e.findings.undecidable, "hold_all": reconcile.HoldAll,
+		"undecidable": e.findings.undecidable, "hold_all": reconcile.HoldAll, "only_keys": e.onlyKeys,
 	}
 }
 

@@ -24,7 +24,7 @@ func (e *evaluation) save(ctx context.Context, tx pgx.Tx) error {
 	if err != nil {
 		return err
 	}
-	return inOrder(ctx, e.byHash(e.reviewDecisions, e.saveFindings), e.readCleared, e.saveInvoices, e.saveCheckpoint)
+	return inOrder(ctx, e.byHash(e.reviewDecisions, e.saveFindings), e.readCleared, e.saveCredits, e.saveInvoices, e.saveCheckpoint)
 }
 
 // returnQuery gives a cleared finding that is found again the decision that it had.
@@ -101,10 +101,11 @@ func (e *evaluation) saveInvoices(ctx context.Context) error {
 		rows = append(rows, []any{
 			v.Parts[0].ID, v.Carrier, v.Account, v.InvoiceNo, v.Currency, record.Day(v.Date), stated, v.Lines.Count, v.Lines.Cents,
 			v.Transfers.Cents, v.Foots(), record.Day(payable.Due), payable.Prepaid, payable.Credited, detail,
+			e.tally.sums[resultKey{Bill: b.id, Outcome: recorded}].Cents,
 		})
 	}
 	return copyRows(ctx, e.tx, "invoice_totals", `invoice_id, carrier, account, invoice_no, currency, invoice_date, stated_cents,
-		lines, cents, transfer_cents, foots, due_date, prepaid, credited_cents, detail`, rows)
+		lines, cents, transfer_cents, foots, due_date, prepaid, credited_cents, detail, recorded_cents`, rows)
 }
 
 // saveCheckpoint stores the settings. An evaluation that is not incremental discards the checkpoint.

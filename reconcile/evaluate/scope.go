@@ -77,7 +77,8 @@ func (e *evaluation) seedScope(ctx context.Context) error {
 		FROM label_intents i JOIN invoice_lines s ON s.reference <> '' AND s.reference = i.reference
 		WHERE i.carrier = @carrier AND i.settled_by = 'person'
 		UNION ALL
-		SELECT key FROM reconcile_results WHERE carrier = @carrier AND outcome = 'recheck'`)
+		SELECT key FROM reconcile_results WHERE carrier = @carrier AND outcome = 'recheck'
+		UNION ALL`+decidedKeys)
 	if err == nil {
 		err = e.load(ctx, `f.invoice_ids && $2::bigint[]`, e.changedCopies())
 	}

@@ -101,7 +101,7 @@ const shadowTables = `
 	DECLARE name text;
 	BEGIN
 		FOREACH name IN ARRAY '{invoice_files, invoices, invoice_lines, invoice_rejections, invoice_contents, findings,
-			reconcile_runs, reconcile_merges, invoice_withdrawals, invoice_payments, audit_log}'::text[]
+			reconcile_runs, reconcile_merges, invoice_withdrawals, invoice_payments, audit_log, allocations, disputed_charges}'::text[]
 		LOOP
 			EXECUTE format('CREATE TEMPORARY TABLE %I (%s)', name, (
 				SELECT string_agg(concat_ws(' ', quote_ident(attname), format_type(atttypid, atttypmod),

@@ -81,7 +81,11 @@ func (t *tally) addVerdict(key string, v reconcile.Verdict, repeats []reconcile.
 	}
 	for _, a := range v.Applications {
 		add(resultKey{Bill: billOf(a.Charge).id, Outcome: credited}, a.Net+a.Tax)
-		add(resultKey{Bill: billOf(a.Credit).id, Outcome: credited}, -a.Net-a.Tax)
+		if a.Credit == nil {
+			add(resultKey{Bill: billOf(a.Charge).id, Outcome: recorded}, a.Net+a.Tax)
+		} else {
+			add(resultKey{Bill: billOf(a.Credit).id, Outcome: credited}, -a.Net-a.Tax)
+		}
 	}
 	for _, f := range v.Settled {
 		t.settled = append(t.settled, []any{f.InvoiceNo, f.TrackingNo, f.LineNo})

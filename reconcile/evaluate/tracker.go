@@ -1,6 +1,7 @@
 package evaluate
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -86,8 +87,13 @@ func storedFindings(ctx context.Context, tx pgx.Tx, ids []string) (map[string]re
 // Only the write-off of an accrual has an effective day.
 func (t *tracker) withState(f reconcile.Finding, stored record.Stored) reconcile.Finding {
 	_, outgrown := f.Stake().Outgrows(stored.Covered)
-	f.State, f.FirstSeen = reconcile.Open, min(stored.FirstSeen, t.asOf)
+	settled := f.State == reconcile.CreditedBack
+	f.State, f.FirstSeen = reconcile.Open, min(cmp.Or(stored.FirstSeen, t.asOf), t.asOf)
 	switch {
+	case settled:
+		f.State, f.DisputedOn = reconcile.CreditedBack, stored.DisputedOn
+	case stored.Decision == reconcile.CreditedBack && f.Outstanding() > 0: // Only an amount settles a charge.
+		f.State, f.DisputedOn = record.Uncredited(stored.Finding), stored.DisputedOn
 	case stored.Decision != "" && !outgrown && !slices.Contains(t.undecidable, f.ID):
 		f.State, f.DisputedOn = stored.Decision, stored.DisputedOn
 		if f.Kind != reconcile.NeverBilled || stored.WrittenOffOn <= t.asOf {
@@ -105,7 +111,7 @@ func (e *evaluation) loadApprovals(ctx context.Context) error {
 	for s, err := range stream(ctx, e, "approvals", `
 		SELECT `+record.StoredColumns+` FROM findings
 		WHERE carrier = @carrier AND hold_cents > 0
-			AND (state IN ('acknowledged', 'credited') OR state IN ('open', 'cleared') AND cleared_from IN ('acknowledged', 'credited'))`, record.ScanStored) {
+			AND (state = 'acknowledged' OR state IN ('open', 'cleared') AND cleared_from = 'acknowledged')`, record.ScanStored) {
 		if err != nil {
 			return err
 		}

@@ -1,10 +1,10 @@
 package store
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/jackc/pgx/v5"
@@ -21,8 +21,10 @@ type Action string
 const (
 	Acknowledge Action = "ack"
 	Dispute     Action = "dispute"
-	Credit      Action = "credit"
-	Reopen      Action = "reopen"
+	// Credit allocates the account's unallocated credits to a finding, or records one that has no invoice line. Its
+	// amounts change with the carrier's next evaluation. Reopen undoes that.
+	Credit Action = "credit"
+	Reopen Action = "reopen"
 	// Accept chooses the invoice version that an invoice_changed finding is about.
 	Accept Action = "accept"
 	// WriteOff gives up a claim, which approves its amount, or stops the accrual of a label that was never billed.
@@ -55,7 +57,7 @@ func (d Decision) validate() error {
 	case d.Action != Note && d.Action.State() == "":
 		return fmt.Errorf("%w: action must be ack, dispute, credit, write_off, accept, reopen or note", ErrInvalid)
 	}
-	return checkText(d.IDs...)
+	return nil
 }
 
 // signature normalises and checks who makes a change and why.
@@ -73,27 +75,18 @@ func signature(actor, why string) (cleanActor, cleanWhy string, err error) {
 // Decide applies a decision to all of its findings or to none, and returns how many changed.
 // Repeating a decision changes nothing.
 func (s *Store) Decide(ctx context.Context, d Decision) (changed int, err error) {
-	d.Actor, d.Why, err = signature(d.Actor, d.Why)
-	if err := cmp.Or(d.validate(), err); err != nil {
+	if err := d.validate(); err != nil {
 		return 0, err
 	}
-	err = pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error {
-		// Evaluation locks findings in the same order.
-		if _, err := tx.Exec(ctx, `SELECT FROM findings WHERE finding_id = ANY ($1) ORDER BY finding_id FOR UPDATE`, d.IDs); err != nil {
-			return err
-		}
+	err = s.allocating(ctx, d.Actor, d.Why, d.IDs, func(a allocator) error {
+		d.Actor, d.Why = a.actor, a.why
 		for _, id := range d.IDs {
-			f, err := readFinding(ctx, tx, id)
+			changes, err := d.decide(ctx, a, id)
 			if err != nil {
 				return err
 			}
-			changes, err := d.prepare(ctx, tx, f)
-			if err == nil && changes {
+			if changes {
 				changed++
-				err = d.apply(ctx, tx, f)
-			}
-			if err != nil {
-				return err
 			}
 		}
 		return nil
@@ -102,6 +95,30 @@ func (s *Store) Decide(ctx context.Context, d Decision) (changed int, err error)
 		return 0, err
 	}
 	return changed, nil
+}
+
+// decide applies the decision to one finding, and reports whether that changed anything.
+func (d Decision) decide(ctx context.Context, a allocator, id string) (changes bool, err error) {
+	f, err := a.candidate(ctx, id)
+	if err != nil {
+		return false, err
+	}
+	credited := f.State == reconcile.CreditedBack && (f.Credited > 0 || f.Outstanding() > 0)
+	switch {
+	case d.Action == Credit && f.OpenCents > 0:
+		return a.credit(ctx, f, time.Now())
+	case credited && d.Action == Reopen:
+		_, err = a.reverse(ctx, `fixed_by = '' AND target_id = $3`, id)
+	case credited && d.Action != Note && d.Action != Credit:
+		return false, conflict("finding %s has been credited in full; reopen it first to undo that", id)
+	}
+	if err == nil {
+		changes, err = d.prepare(ctx, a.tx, f.Finding)
+	}
+	if err != nil || !changes {
+		return false, err
+	}
+	return true, d.apply(ctx, a.tx, f.Finding)
 }
 
 // apply records the decision. A write-off takes effect on the latest day that has been reconciled, so

@@ -34,12 +34,14 @@ type Invoice struct {
 	Withdrawn bool
 
 	// id is the row of invoice_totals, as text.
-	id       string
-	credited int64
+	id                 string
+	credited, recorded int64
 }
 
 func (i Invoice) payable() reconcile.Payable {
-	return reconcile.Payable{InvoiceKey: i.InvoiceKey, Date: i.Date, Prepaid: i.Prepaid, Total: i.TotalCents, Credited: i.credited, Paid: i.PaidCents}
+	return reconcile.Payable{
+		InvoiceKey: i.InvoiceKey, Date: i.Date, Prepaid: i.Prepaid, Total: i.TotalCents, Credited: i.credited, Recorded: i.recorded, Paid: i.PaidCents,
+	}
 }
 
 // InvoiceFilter selects invoices. Empty fields match everything.
@@ -65,18 +67,19 @@ type invoiceRow struct {
 	Invoice
 	InvoiceID     string
 	CreditedCents int64
+	RecordedCents int64
 	HoldsAll      bool
 }
 
 // invoiceQuery reads the invoices of accounts, with their holds and payments. An invoice whose file
-// or version has changed since its evaluation is held in full.
+// or version has changed since its evaluation is held in full. A credited amount stays held until its credit has been evaluated.
 const invoiceQuery = `
 	WITH holds AS (
 	SELECT carrier, reconcile_key(account) AS account_key, reconcile_key(invoice_no) AS invoice_key, currency,
 		coalesce(sum(hold_cents) FILTER (WHERE hold_cents < $3), 0) AS cents, bool_or(hold_cents = $3) AS everything
 	FROM findings f
 	WHERE $1 IN ('', carrier) AND hold_cents > 0 AND state IN ('new', 'open', 'disputed', 'acknowledged', 'credited')
-		AND (state IN ('new', 'open', 'disputed') OR kind = 'invoice_changed' AND EXISTS (
+		AND (state IN ('new', 'open', 'disputed') OR state = 'credited' AND hold_cents < $3 OR kind = 'invoice_changed' AND EXISTS (
 			SELECT FROM invoice_contents c WHERE c.carrier = f.carrier AND c.digest = f.content AND c.accepted
 		))
 	GROUP BY 1, 2, 3, 4
@@ -95,7 +98,8 @@ const invoiceQuery = `
 		coalesce(coalesce(i.invoice_date, p.day) - date '1970-01-01', 0) AS date, coalesce(i.due_date - date '1970-01-01', 0) AS due,
 		i.stated_cents, coalesce(i.lines, 0) AS lines, coalesce(i.cents, 0) AS line_cents,
 		coalesce(i.transfer_cents, 0) AS transfer_cents, i.foots IS NOT FALSE AS foots, i.prepaid IS TRUE AS prepaid,
-		coalesce(i.credited_cents, 0) AS credited_cents, coalesce(p.cents, 0) AS paid_cents, coalesce(h.cents, 0) AS hold_cents,
+		coalesce(i.credited_cents, 0) AS credited_cents, coalesce(i.recorded_cents, 0) AS recorded_cents,
+		coalesce(p.cents, 0) AS paid_cents, coalesce(h.cents, 0) AS hold_cents,
 		h.everything IS TRUE OR coalesce(i.invoice_id, 0) IN (TABLE withdrawn) AS holds_all
 	FROM totals i
 	FULL JOIN payments p USING (carrier, account_key, invoice_key, currency)
@@ -104,32 +108,43 @@ const invoiceQuery = `
 
 // AllInvoices returns the invoices that match, newest first, ignoring the paging.
 func (s *Store) AllInvoices(ctx context.Context, f InvoiceFilter) ([]Invoice, error) {
+	all, _, err := s.settledInvoices(ctx, f)
+	return all, err
+}
+
+// settledInvoices also returns the offsets between the invoices of the filter's accounts that nothing has fixed.
+func (s *Store) settledInvoices(ctx context.Context, f InvoiceFilter) ([]Invoice, []reconcile.Offset, error) {
 	if err := checkText(f.Carrier, f.Account, f.InvoiceNo); err != nil {
-		return nil, err
+		return nil, nil, err
+	}
+	rows, _ := s.db.Query(ctx, record.FixedOffsets, f.Carrier)
+	fixed, err := record.ScanSums(rows)
+	if err != nil {
+		return nil, nil, err
 	}
 	// Credits apply across an account, so the other filters come afterwards.
 	var payables []*reconcile.Payable
-	rows, _ := s.db.Query(ctx, invoiceQuery, f.Carrier, f.Account, int64(reconcile.HoldAll))
+	rows, _ = s.db.Query(ctx, invoiceQuery, f.Carrier, f.Account, int64(reconcile.HoldAll))
 	all, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (Invoice, error) {
 		r, err := pgx.RowToStructByNameLax[invoiceRow](row)
 		i := r.Invoice
-		i.TotalCents, i.credited = *cmp.Or(i.StatedCents, &i.LineCents), r.CreditedCents
+		i.TotalCents, i.credited, i.recorded = *cmp.Or(i.StatedCents, &i.LineCents), r.CreditedCents, r.RecordedCents
 		i.Withdrawn, i.id = r.InvoiceID == "", cmp.Or(r.InvoiceID, i.ID())
 		p := i.payable()
-		p.Held = reconcile.Hold{Cents: r.HoldCents, All: r.HoldsAll}.Of(p)
+		p.Held, p.Fixed = reconcile.Hold{Cents: r.HoldCents, All: r.HoldsAll}.Of(p), fixed[p.ID()]
 		payables = append(payables, &p)
 		return i, err
 	})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	reconcile.SettlePayables(payables)
+	offsets := reconcile.Offsets(payables)
 	for n, p := range payables {
 		i := &all[n]
 		i.PayCents, i.HoldCents, i.PaidCents, i.CreditAppliedCents, i.ToPayCents = p.Approved(), p.Held, p.Paid, p.CreditApplied, p.ToPay()
 	}
 	slices.SortFunc(all, func(a, b Invoice) int { return cmp.Or(cmp.Compare(b.Date, a.Date), cmp.Compare(b.id, a.id)) })
-	return slices.DeleteFunc(all, func(i Invoice) bool { return !f.matches(i) }), nil
+	return slices.DeleteFunc(all, func(i Invoice) bool { return !f.matches(i) }), offsets, nil
 }
 
 func (f InvoiceFilter) matches(i Invoice) bool {

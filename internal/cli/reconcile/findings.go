@@ -8,6 +8,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"waybill/internal/finance"
 	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
 	"waybill/reconcile"
@@ -18,11 +19,11 @@ type findingsCommand struct {
 	List     listCommand   `cmd:"" help:"List findings, oldest first."`
 	Show     showCommand   `cmd:"" help:"Show a finding and its history."`
 	Ack      decideCommand `cmd:"" help:"Acknowledge findings: nothing is to be done. They stay in the totals."`
-	Dispute  decideCommand `cmd:"" help:"Mark findings as claimed from the carrier."`
-	Credit   decideCommand `cmd:"" help:"Mark findings as credited by the carrier."`
+	Dispute  decideCommand `cmd:"" help:"Mark findings as claimed from the carrier. An informational finding from a report withholds its charge."`
+	Credit   decideCommand `cmd:"" help:"Settle findings with the account's unallocated credits. If it has had none, record a credit without an invoice line."`
 	WriteOff decideCommand `cmd:"" help:"Give up claims, which approves their amounts, or stop accruing labels that were never billed."`
 	Accept   decideCommand `cmd:"" help:"Use the invoice version of an invoice_changed finding, from the next run."`
-	Reopen   decideCommand `cmd:"" help:"Undo a decision."`
+	Reopen   decideCommand `cmd:"" help:"Undo a decision, including the allocations of a credited finding."`
 	Note     decideCommand `cmd:"" help:"Add a note without changing the state."`
 }
 
@@ -63,12 +64,22 @@ func (c *decideCommand) Run(p *command.Process, k *kong.Context, x *exit) error 
 	if action == store.WriteOff {
 		result = "written off"
 	}
-	return x.with(p.Ctx, c.Database.withStore(p.Ctx, func(s *store.Store) error {
-		changed, err := s.Decide(p.Ctx, d)
-		if err == nil {
-			fmt.Fprintln(p.Stderr, told(changed, len(d.IDs), result))
+	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) error {
+		if action == store.Dispute && strings.TrimSpace(c.Why) != "" {
+			if err := b.WithholdReported(p.Ctx, c.IDs); err != nil {
+				return err
+			}
 		}
-		return err
+		changed, err := store.New(b.DB).Decide(p.Ctx, d)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintln(p.Stderr, told(changed, len(d.IDs), result))
+		warnIfStale(p.Stderr, b.AfterDecision(p.Ctx, d))
+		if action == store.Credit {
+			return printCredited(p, b, c.IDs)
+		}
+		return nil
 	}))
 }
 

@@ -86,9 +86,10 @@ func Values(f reconcile.Finding) []any {
 }
 
 // Scan reads [Columns].
-func Scan(row pgx.CollectableRow) (reconcile.Finding, error) { return scan(row) }
+func Scan(row pgx.CollectableRow) (reconcile.Finding, error) { return ScanWith(row) }
 
-func scan(row pgx.CollectableRow, more ...any) (f reconcile.Finding, err error) {
+// ScanWith reads [Columns], and the columns after them into more.
+func ScanWith(row pgx.CollectableRow, more ...any) (f reconcile.Finding, err error) {
 	err = row.Scan(append(columns.Values(fields(&f), func(f *field) any { return f.dest }), more...)...)
 	if f.Difference.Cents != 0 {
 		f.Difference.Currency = f.Billed.Currency
@@ -110,7 +111,7 @@ var StoredColumns = Columns + `, coalesce(cleared_from, ''), decided_cents`
 // ScanStored reads [StoredColumns].
 func ScanStored(row pgx.CollectableRow) (s Stored, err error) {
 	var decided *int64
-	s.Finding, err = scan(row, &s.Decision, &decided)
+	s.Finding, err = ScanWith(row, &s.Decision, &decided)
 	if s.State.Decided() {
 		s.Decision = s.State
 	}

@@ -1,0 +1,78 @@
+package finance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"waybill/reconcile/invoice"
+	"waybill/reconcile/store"
+)
+
+// Allocated is the outcome of a change to a credit's allocations.
+type Allocated struct {
+	// Credit is the credit after the change.
+	Credit  store.AccountCredit
+	Changed bool
+	// Stale says why the findings and invoices could not be updated at once, or is nil. The next run updates them.
+	Stale error
+}
+
+// Allocate allocates a credit to findings, or keeps it as a rebate.
+func (b Books) Allocate(ctx context.Context, n store.NewAllocation) (out Allocated, err error) {
+	added, err := store.New(b.DB).Allocate(ctx, n)
+	if err != nil {
+		return out, err
+	}
+	out.Credit, err = store.New(b.DB).Credit(ctx, n.CreditID)
+	if err != nil {
+		return out, err
+	}
+	out.Changed, out.Stale = len(added) > 0, b.refresh(ctx, out.Credit.Carrier)
+	return out, nil
+}
+
+// RecordCredit records a credit that has no invoice line.
+func (b Books) RecordCredit(ctx context.Context, n store.NewCredit) (out Allocated, err error) {
+	if n.Date > invoice.DateOf(b.Now(), time.UTC)+1 { // It is already tomorrow in some time zones.
+		return out, invalid("the credit's date %s is in the future: record a credit once the carrier has given it", n.Date)
+	}
+	if out.Credit, out.Changed, err = store.New(b.DB).RecordCredit(ctx, n); err != nil {
+		return out, err
+	}
+	// The credit counts only in an evaluation that includes its day.
+	out.Stale = b.Evaluator.RefreshThrough(ctx, out.Credit.Carrier, n.Date)
+	return out, nil
+}
+
+// UndoCredit undoes what people have allocated of a credit, or deletes a recorded one.
+func (b Books) UndoCredit(ctx context.Context, id string, by Signature) (out Allocated, err error) {
+	if out.Credit, out.Changed, err = store.New(b.DB).UndoCredit(ctx, id, by.Actor, by.Why); err != nil {
+		return out, err
+	}
+	if out.Stale = b.refresh(ctx, out.Credit.Carrier); !out.Credit.Recorded {
+		out.Credit, err = store.New(b.DB).Credit(ctx, id)
+	}
+	return out, err
+}
+
+// AfterDecision updates the amounts after a decision that has allocated credits or undone that. An error means that
+// the next run updates them instead. A repeated decision evaluates too, because the first may have been interrupted.
+func (b Books) AfterDecision(ctx context.Context, d store.Decision) error {
+	if d.Action != store.Credit && d.Action != store.Reopen {
+		return nil
+	}
+	names, err := store.New(b.DB).CarriersToRefresh(ctx, d.IDs)
+	return errors.Join(err, b.refresh(ctx, names...))
+}
+
+func (b Books) refresh(ctx context.Context, names ...string) (stale error) {
+	for _, name := range slices.Compact(names) {
+		if err := b.Evaluator.Refresh(ctx, name); err != nil {
+			stale = errors.Join(stale, fmt.Errorf("%s: %w", name, err))
+		}
+	}
+	return stale
+}

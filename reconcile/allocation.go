@@ -1,0 +1,125 @@
+package reconcile
+
+import "strconv"
+
+// Credit is a credit that belongs to no label, so that a person may allocate it to any charge of its account.
+type Credit struct {
+	ID string
+	// Line is the credit's largest line.
+	Line *Charge
+	// Cents is positive and includes Tax. Both are in minor units.
+	Cents, Tax int64
+}
+
+// Allocation is a stored decision that a credit settles a finding's charge, up to an amount in minor units.
+type Allocation struct {
+	ID int64
+	// CreditID is empty for a credit that has no invoice line. FindingID is empty for a rebate, which settles no charge.
+	CreditID, FindingID string
+	Net, Tax            int64
+	// Fixed is true for an automatic allocation that a payment or a close relies on, and false for a person's.
+	Fixed bool
+
+	// line is the largest line of the credit that a person has allocated.
+	line *Charge
+}
+
+// Allocations indexes a carrier's allocations for [Rules.Judge]. A nil value has none.
+type Allocations struct {
+	byFinding map[string][]Allocation
+	// assigned is how much people have allocated of each credit.
+	assigned map[string]int64
+}
+
+// NewAllocations takes allocations, oldest first, and the credits that count, by id. A person's allocation
+// is reduced to what is left of its credit, because the credit's invoice may have been withdrawn or replaced.
+func NewAllocations(all []Allocation, credits map[string]Credit) *Allocations {
+	s := &Allocations{byFinding: make(map[string][]Allocation), assigned: make(map[string]int64)}
+	for _, al := range all {
+		if !al.Fixed && al.CreditID != "" {
+			credit := credits[al.CreditID]
+			cents := min(al.Net+al.Tax, credit.Cents-s.assigned[al.CreditID])
+			al.Tax = prorate(al.Tax, cents, al.Net+al.Tax)
+			al.Net, al.line = cents-al.Tax, credit.Line
+			s.assigned[al.CreditID] += cents
+		}
+		if al.FindingID != "" && al.Net+al.Tax > 0 {
+			s.byFinding[al.FindingID] = append(s.byFinding[al.FindingID], al)
+		}
+	}
+	return s
+}
+
+// creditID identifies a credit by its first line, whichever file that comes from.
+func (p *posting) creditID() string {
+	c := p.lines[0]
+	return "C" + findingID("credit", c.invoiceKey().ID(), c.LineNo, bare(c.TrackingNo), strconv.Itoa(c.Copy))[1:]
+}
+
+// eachAllocation passes the stored allocations of the group's questioned charges to a function.
+func (a *audit) eachAllocation(do func(Allocation, *posting)) {
+	if a.Allocations == nil {
+		return
+	}
+	for _, charge := range filter(a.postings, func(p *posting) bool { return p.questioned > 0 }) {
+		for _, al := range a.Allocations.byFinding[charge.finding.ID] {
+			do(al, charge)
+		}
+	}
+}
+
+// applyAllocations applies all credits. The stored allocations come before the automatic ones, so that they never move.
+// A credit without an invoice line comes last: if the carrier prints the line after all, that line takes its place.
+func (a *audit) applyAllocations() {
+	credits := make(map[string]*posting)
+	for _, p := range filter(a.postings, func(p *posting) bool { return p.isCredit && a.Allocations != nil }) {
+		credits[p.creditID()] = p
+		p.reserve(a.Allocations.assigned[p.creditID()])
+	}
+	a.eachAllocation(func(al Allocation, charge *posting) {
+		switch credit := credits[al.CreditID]; {
+		case al.line != nil:
+			a.allocate(al, charge)
+		case al.Fixed && credit != nil && credit.tax.cents < 0:
+			a.apply(credit, charge, al.Net)
+		case al.Fixed && credit != nil:
+			a.apply(credit, charge, al.Net+al.Tax)
+		}
+	})
+	a.applyCredits()
+	a.eachAllocation(func(al Allocation, charge *posting) {
+		if al.CreditID == "" {
+			a.allocate(al, charge)
+		}
+	})
+	a.cancelCredited()
+}
+
+// reserve takes an amount, including tax, out of a credit, because a person has allocated it.
+func (p *posting) reserve(cents int64) {
+	tax := prorate(p.spareTax, cents, p.open+p.spareTax)
+	p.open, p.spareTax = max(p.open-(cents-tax), 0), max(p.spareTax-tax, 0)
+}
+
+// allocate applies a person's allocation, as far as its charge is still open.
+func (a *audit) allocate(al Allocation, charge *posting) {
+	net, tax := min(al.Net, charge.open), min(al.Tax, charge.openTax)
+	if net+tax > 0 {
+		charge.open, charge.openTax, charge.allocated = charge.open-net, charge.openTax-tax, true
+		a.Applications = append(a.Applications, Application{
+			Credit: al.line, Charge: largest(charge.lines), Net: net, Tax: tax,
+			CreditID: al.CreditID, FindingID: al.FindingID, AllocationID: al.ID, Reviewed: true,
+		})
+	}
+}
+
+// listCredits lists the credits that a person can allocate.
+func (a *audit) listCredits() {
+	for _, p := range filter(a.postings, func(p *posting) bool { return p.isCredit && p.label == nil && p.amount < 0 && !p.refundsApproved }) {
+		tax := max(-p.tax.cents, 0)
+		a.Credits = append(a.Credits, Credit{ID: p.creditID(), Line: largest(p.lines), Cents: tax - p.amount, Tax: tax})
+	}
+}
+
+// Prorate returns amount * part / whole, rounded half away from zero, or 0 if whole is 0.
+func Prorate(amount, part, whole int64) int64 { return prorate(amount, part, whole) }

@@ -1,0 +1,202 @@
+package evaluate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/jackc/pgx/v5"
+
+	"waybill/reconcile"
+	"waybill/reconcile/internal/record"
+)
+
+// recorded is the outcome that sums [reconcile.Payable.Recorded].
+const recorded = "recorded"
+
+// decidedKeys selects the keys that every evaluation examines because a person has allocated their credits or disputed
+// their charges. The findings that those credits settle are examined like all others that have not cleared.
+const decidedKeys = `
+	SELECT key FROM allocations WHERE fixed_by = '' AND carrier = @carrier AND source_id <> ''
+	UNION ALL
+	SELECT reconcile_key(tracking_no) FROM disputed_charges WHERE carrier = @carrier`
+
+// stageDisputes reads the lines that people have disputed. It lists their numbers as shipments, which are never plain.
+func (e *evaluation) stageDisputes(ctx context.Context) error {
+	e.rules.Disputes = make(map[reconcile.LineKey]reconcile.ChargeDispute)
+	line := reconcile.LineKey{InvoiceKey: reconcile.InvoiceKey{Carrier: e.Carrier}}
+	var d reconcile.ChargeDispute
+	return e.each(ctx, `
+		WITH disputed AS (
+			SELECT s.key, s.account, s.invoice_no, s.currency, s.line_no, s.tracking_no, d.finding_id, d.cents
+			FROM disputed_charges d
+			JOIN staged_bills b ON (reconcile_key(b.account), reconcile_key(b.invoice_no), b.currency, b.part_no)
+				= (reconcile_key(d.account), reconcile_key(d.invoice_no), d.currency, 0)
+			JOIN staged_lines s ON (s.bill_no, s.line_no) = (b.bill_no, d.line_no)
+			WHERE d.carrier = @carrier AND EXISTS (SELECT FROM disputed_charges WHERE carrier = @carrier)
+				AND reconcile_key(d.tracking_no) IN (s.key, nullif(reconcile_key(s.carrier_label_id), ''))
+		), listed AS (
+			INSERT INTO staged_shipments SELECT DISTINCT key, key FROM disputed WHERE key <> '' AND key NOT IN (SELECT key FROM staged_shipments)
+		)
+		SELECT account, invoice_no, currency, line_no, tracking_no, finding_id, cents FROM disputed`,
+		[]any{&line.Account, &line.InvoiceNo, &line.Currency, &line.LineNo, &line.TrackingNo, &d.FindingID, &d.Cents}, func() {
+			e.rules.Disputes[reconcile.LineKey{InvoiceKey: line.Canonical(), LineNo: line.LineNo, TrackingNo: line.TrackingNo}] = d
+		})
+}
+
+// loadAllocations reads the stored allocations of the keys in scope.
+func (e *evaluation) loadAllocations(ctx context.Context) error {
+	inScope := `true`
+	if e.previous != nil {
+		inScope = `key = ANY (ARRAY(TABLE scope_keys))`
+	}
+	const columns = `SELECT allocation_id, source_id, target_id, cents - tax_cents, tax_cents, fixed_by <> '', key FROM ` + record.Allocations + ` a`
+	var all []reconcile.Allocation
+	var al reconcile.Allocation
+	var key string
+	var sources []string
+	err := e.each(ctx, columns+` WHERE fixed_by = '' AND carrier = @carrier AND coalesce(credited_on <= @as_of, true)
+		UNION ALL `+columns+` WHERE fixed_by <> '' AND carrier = @carrier AND starts_with(source_id, 'C-') AND `+inScope+`
+		ORDER BY 1`, []any{&al.ID, &al.CreditID, &al.FindingID, &al.Net, &al.Tax, &al.Fixed, &key}, func() {
+		if all = append(all, al); !al.Fixed && al.CreditID != "" {
+			sources = append(sources, key)
+		}
+		if !al.Fixed && al.FindingID != "" && e.saves {
+			e.credits.unapplied[al.ID] = al
+		}
+	})
+	if err == nil && e.saves {
+		err = e.exec(ctx, "staging credits", `
+			CREATE TEMPORARY TABLE staged_credits (LIKE invoice_credits);
+			CREATE TEMPORARY TABLE staged_applied (LIKE applied_credits)`)
+	}
+	if err != nil {
+		return fmt.Errorf("reading allocations: %w", err)
+	}
+	return e.byHash(func(ctx context.Context) error {
+		credits, err := e.creditsOf(ctx, sources)
+		if len(all) > 0 {
+			e.rules.Allocations = reconcile.NewAllocations(all, credits)
+		}
+		return err
+	})(ctx)
+}
+
+// creditsOf returns the credits under some keys, by id. They are needed before the matching, because a person
+// may have allocated them to charges under any other key.
+func (e *evaluation) creditsOf(ctx context.Context, keys []string) (map[string]reconcile.Credit, error) {
+	credits := make(map[string]reconcile.Credit)
+	if len(keys) == 0 {
+		return credits, nil
+	}
+	e.onlyKeys = keys
+	defer func() { e.onlyKeys = nil }()
+	for group, err := range e.groups(ctx) {
+		if err != nil {
+			return nil, err
+		}
+		group, _, _ = group.WithoutRepeats()
+		for _, c := range e.rules.Judge(group).Credits {
+			credits[c.ID] = c
+		}
+	}
+	return credits, e.exec(ctx, "reading allocated credits", `CLOSE lines; CLOSE labels`)
+}
+
+// creditRows stages the credits, and what they settle, for saving.
+type creditRows struct {
+	credits, applied [][]any
+	// unapplied has the people's allocations that have settled nothing so far.
+	unapplied map[int64]reconcile.Allocation
+}
+
+const (
+	creditColumns  = `carrier, key, credit_id, account, invoice_no, currency, invoice_date, line_no, tracking_no, charge_text, cents, tax_cents`
+	appliedColumns = `carrier, key, allocation_id, credit_id, finding_id, invoice_ids, applied_on, cents, tax_cents`
+)
+
+func (e *evaluation) stageCredits(ctx context.Context, key string, v reconcile.Verdict) error {
+	if !e.saves {
+		return nil
+	}
+	rows := &e.credits
+	for _, c := range v.Credits {
+		l := c.Line
+		rows.credits = append(rows.credits, []any{
+			e.Carrier, key, c.ID, l.Account, l.InvoiceNo, l.Amount.Currency, record.Day(l.InvoiceDate), l.LineNo, l.TrackingNo, l.Text, c.Cents, c.Tax,
+		})
+	}
+	for _, a := range v.Applications {
+		switch {
+		case a.AllocationID != 0:
+			delete(rows.unapplied, a.AllocationID)
+			rows.applied = append(rows.applied, []any{e.Carrier, key, a.AllocationID, a.CreditID, a.FindingID, nil, nil, a.Net + a.Tax, a.Tax})
+		case a.Reviewed:
+			rows.applied = append(rows.applied, []any{
+				e.Carrier, key, nil, a.CreditID, a.FindingID, []string{e.billOf(a.Credit).ID(), e.billOf(a.Charge).ID()},
+				record.Day(max(a.Credit.InvoiceDate, a.Charge.InvoiceDate)), a.Net + a.Tax, a.Tax,
+			})
+		}
+	}
+	return rows.flush(ctx, e.tx, batchRows)
+}
+
+// flush writes the staged rows once there are at least so many.
+func (r *creditRows) flush(ctx context.Context, tx pgx.Tx, atLeast int) error {
+	if len(r.credits)+len(r.applied) < atLeast {
+		return nil
+	}
+	credits, applied := r.credits, r.applied
+	r.credits, r.applied = nil, nil
+	return cmp.Or(copyRows(ctx, tx, "staged_credits", creditColumns, credits), copyRows(ctx, tx, "staged_applied", appliedColumns, applied))
+}
+
+// saveCredits replaces the credits of the keys in scope, and what they settle.
+func (e *evaluation) saveCredits(ctx context.Context) error {
+	for _, al := range e.credits.unapplied {
+		e.credits.applied = append(e.credits.applied, []any{e.Carrier, "", al.ID, al.CreditID, al.FindingID, nil, nil, 0, 0})
+	}
+	inScope := `carrier = @carrier`
+	if e.previous != nil {
+		inScope += ` AND key = ANY (ARRAY(TABLE scope_keys))`
+	}
+	return cmp.Or(e.credits.flush(ctx, e.tx, 0), e.exec(ctx, "saving credits",
+		`DELETE FROM invoice_credits WHERE `+inScope, `DELETE FROM applied_credits WHERE `+inScope,
+		`DELETE FROM applied_credits WHERE carrier = @carrier AND allocation_id IS NOT NULL`,
+		`INSERT INTO invoice_credits TABLE staged_credits`, `INSERT INTO applied_credits TABLE staged_applied`))
+}
+
+// addCreditsToPayables completes the payables with the recorded credits and the fixed offsets.
+func (e *evaluation) addCreditsToPayables(ctx context.Context) error {
+	rows, _ := e.tx.Query(ctx, record.FixedOffsets, e.Carrier)
+	fixed, err := record.ScanSums(rows)
+	for i := range e.Payables {
+		p := &e.Payables[i]
+		if b := e.bills[p.InvoiceKey]; b != nil {
+			p.Recorded = e.tally.sums[resultKey{Bill: b.id, Outcome: recorded}].Cents
+		}
+		p.Fixed = fixed[p.ID()]
+	}
+	return err
+}
+
+// upgrade converts what a release without allocations has stored: it fixes the offsets that its payments relied on,
+// and gives an amount to each finding that it marked as credited. That needs the credits, and so an evaluation of its own.
+func (s *Session) upgrade(ctx context.Context, r Request) error {
+	if s.mode != Keep {
+		return nil
+	}
+	err := s.FixEarlierPayments(ctx, r.Carrier, Actor)
+	if err != nil {
+		return err
+	}
+	if ids, err := s.CreditedWithoutAmount(ctx, r.Carrier); err != nil || len(ids) == 0 {
+		return err
+	}
+	r.Progress, r.OnBalance = nil, nil
+	outcome, err := s.evaluate(ctx, r, func(reconcile.Finding) error { return nil })
+	if err != nil || outcome.LookBack {
+		return err
+	}
+	return s.AllocateEarlierCredits(ctx, r.Carrier, Actor)
+}

@@ -1,0 +1,67 @@
+package record
+
+import (
+	"context"
+
+	"github.com/jackc/pgx/v5"
+
+	"waybill/reconcile"
+)
+
+// Allocations selects the allocations that have not been undone.
+const Allocations = `(
+	SELECT * FROM allocations a WHERE reverses IS NULL AND NOT EXISTS (SELECT FROM allocations r WHERE r.reverses = a.allocation_id)
+)`
+
+// FixedOffsets selects [reconcile.Payable.Fixed] by invoice id, for the carrier $1 or for all if that is empty.
+const FixedOffsets = `
+	SELECT invoice_id, sum(signed)::bigint
+	FROM ` + Allocations + ` a, LATERAL (VALUES (source_id, -cents), (target_id, cents)) AS side (invoice_id, signed)
+	WHERE $1 IN ('', carrier) AND key = '' AND starts_with(source_id, 'I-')
+	GROUP BY 1`
+
+// ScanSums reads rows of an id and an amount.
+func ScanSums(rows pgx.Rows) (map[string]int64, error) {
+	sums := make(map[string]int64)
+	var id string
+	var cents int64
+	_, err := pgx.ForEachRow(rows, []any{&id, &cents}, func() error {
+		sums[id] = cents
+		return nil
+	})
+	return sums, err
+}
+
+// CreditedWithoutAmount is true of a finding "f" that was marked as credited before credits had amounts.
+const CreditedWithoutAmount = `(
+	f.state = 'credited' AND f.invoice_no <> '' AND f.kind NOT IN ('invoice_not_footing', 'invoice_changed', 'account_unknown')
+		AND (f.hold_cents > 0 OR f.difference_cents > 0)
+		AND NOT EXISTS (SELECT FROM allocations a WHERE a.target_id = f.finding_id AND a.fixed_by = '')
+)`
+
+// Credit marks a finding as settled by its credits. It keeps the dispute, which applies again after [Uncredit].
+func Credit(ctx context.Context, tx pgx.Tx, id, actor, why string) error {
+	_, err := tx.Exec(ctx, `
+		UPDATE findings SET state = 'credited', cleared_on = NULL, cleared_from = NULL, written_off_on = NULL WHERE finding_id = $1`, id)
+	if err != nil {
+		return err
+	}
+	return Note(ctx, tx, id, reconcile.CreditedBack, actor, why)
+}
+
+// Uncredit returns a finding that its credits no longer settle to its dispute, or opens it.
+func Uncredit(ctx context.Context, tx pgx.Tx, f reconcile.Finding, actor, why string) error {
+	_, err := tx.Exec(ctx, `UPDATE findings SET state = $2, cleared_on = NULL, cleared_from = NULL WHERE finding_id = $1`, f.ID, Uncredited(f))
+	if err != nil {
+		return err
+	}
+	return Note(ctx, tx, f.ID, Uncredited(f), actor, why)
+}
+
+// Uncredited returns the state of a stored finding after [Uncredit].
+func Uncredited(f reconcile.Finding) reconcile.State {
+	if f.DisputedOn != 0 {
+		return reconcile.Disputed
+	}
+	return reconcile.Open
+}

@@ -1,0 +1,81 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"waybill/reconcile"
+	"waybill/reconcile/internal/record"
+)
+
+// FixEarlierPayments calls [Store.Fix] for a carrier's payments, if it was last evaluated by a release that had no allocations.
+func (s *Store) FixEarlierPayments(ctx context.Context, carrierName, actor string) error {
+	rows, _ := s.db.Query(ctx, `
+		SELECT payment_id, account, invoice_no, currency FROM invoice_payments p
+		WHERE carrier = $1 AND EXISTS (SELECT FROM invoice_totals WHERE carrier = $1 AND recorded_cents IS NULL)
+			AND reverses IS NULL AND NOT EXISTS (SELECT FROM invoice_payments r WHERE r.reverses = p.payment_id)
+		ORDER BY payment_id`, carrierName)
+	payments, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (Reliance, error) {
+		var id int64
+		paid := reconcile.InvoiceKey{Carrier: carrierName}
+		err := row.Scan(&id, &paid.Account, &paid.InvoiceNo, &paid.Currency)
+		return Reliance{Name: PaymentName(id), Actor: actor, Invoice: paid}, err
+	})
+	if err != nil {
+		return err
+	}
+	return s.Fix(ctx, payments...)
+}
+
+// CreditedWithoutAmount returns the carrier's findings that a release without allocations has marked as credited.
+func (s *Store) CreditedWithoutAmount(ctx context.Context, carrierName string) ([]string, error) {
+	rows, _ := s.db.Query(ctx, `
+		SELECT finding_id FROM findings f WHERE carrier = $1 AND `+record.CreditedWithoutAmount+`
+		ORDER BY (SELECT max(change_id) FROM finding_changes c WHERE c.finding_id = f.finding_id), finding_id`, carrierName)
+	return pgx.CollectRows(rows, pgx.RowTo[string])
+}
+
+// AllocateEarlierCredits gives those findings their credits, as [Credit] would have on the day of each decision. A
+// finding that the credits do not settle needs review again. The carrier's credits must have been evaluated.
+func (s *Store) AllocateEarlierCredits(ctx context.Context, carrierName, actor string) error {
+	ids, err := s.CreditedWithoutAmount(ctx, carrierName)
+	if err != nil {
+		return err
+	}
+	return s.allocating(ctx, actor, "it was marked as credited", ids, func(a allocator) error {
+		ids, err := a.CreditedWithoutAmount(ctx, carrierName) // A person may have decided before the lock.
+		for i := 0; i < len(ids) && err == nil; i++ {
+			err = a.allocateEarlierCredit(ctx, ids[i])
+		}
+		return err
+	})
+}
+
+func (a allocator) allocateEarlierCredit(ctx context.Context, id string) error {
+	f, history, err := a.Finding(ctx, id)
+	if err != nil {
+		return err
+	}
+	var decided time.Time
+	for _, change := range slices.Backward(history) {
+		if change.State != reconcile.CreditedBack {
+			break
+		}
+		decided = change.At
+	}
+	if err := record.Uncredit(ctx, a.tx, f, a.actor, "a credit now needs an amount"); err != nil {
+		return err
+	}
+	open, err := a.candidate(ctx, id)
+	if err == nil {
+		_, err = a.credit(ctx, open, decided)
+	}
+	if errors.Is(err, errCreditsUsed) {
+		return record.Note(ctx, a.tx, id, open.State, a.actor, "the account's credits are all allocated to other charges")
+	}
+	return err
+}
