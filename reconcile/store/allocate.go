@@ -107,7 +107,7 @@ func (a allocator) share(ctx context.Context, c *AccountCredit, share Share) (ce
 	}
 	cents = cmp.Or(share.Cents, min(f.OpenCents, c.Unallocated()))
 	switch {
-	case f.ID != "" && !c.isFor(f.Finding):
+	case f.ID != "" && !c.IsFor(f.Finding):
 		return 0, conflict("credit %s is for account %s in %s, and finding %s is not", c.ID, c.Account, c.Currency, f.ID)
 	case c.Unallocated() == 0 || cents > c.Unallocated():
 		return 0, conflict("credit %s has only %s left to allocate", c.ID, amount(c.Unallocated(), c.Currency))
@@ -117,7 +117,8 @@ func (a allocator) share(ctx context.Context, c *AccountCredit, share Share) (ce
 	return cents, a.allocate(ctx, c, &f, cents)
 }
 
-func (c AccountCredit) isFor(f reconcile.Finding) bool {
+// IsFor reports whether the credit and a finding have the same account and currency.
+func (c AccountCredit) IsFor(f reconcile.Finding) bool {
 	return c.Carrier == f.Carrier && reconcile.SameAccount(c.Account, f.Account) && c.Currency == f.Billed.Currency
 }
 

@@ -101,7 +101,7 @@ var errCreditsUsed = conflict("the account's credits since this invoice are all 
 func (a allocator) credit(ctx context.Context, f Candidate, decided time.Time) (changed bool, err error) {
 	all, err := a.Credits(ctx, CreditFilter{Carrier: f.Carrier})
 	credits := slices.DeleteFunc(all, func(c AccountCredit) bool {
-		return c.Recorded || !c.isFor(f.Finding) || c.Date < f.InvoiceDate || c.Canonical() == f.InvoiceKey() || c.automatic+c.RebateCents >= c.Cents
+		return c.Recorded || !c.IsFor(f.Finding) || c.Date < f.InvoiceDate || c.Canonical() == f.InvoiceKey() || c.automatic+c.RebateCents >= c.Cents
 	})
 	open := func() int64 { return f.OpenCents - f.recorded }
 	if err != nil || open() <= 0 {

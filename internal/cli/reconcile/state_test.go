@@ -199,6 +199,10 @@ func TestADecisionCoversNoLaterCharge(t *testing.T) {
 func TestADecisionCoversNoMoreThanWasDecided(t *testing.T) {
 	t.Parallel()
 	for _, decide := range []string{"ack", "dispute", "credit"} {
+		left, reopened, grew := "10.00", "reopened", "grew from 1.00 USD to 10.00 USD"
+		if decide == "credit" { // The credit of 1.00 still counts.
+			left, reopened, grew = "9.00", "its credits", "its credits do not settle it"
+		}
 		t.Run(decide, func(t *testing.T) {
 			t.Parallel()
 			b := setup(t)
@@ -236,9 +240,10 @@ func TestADecisionCoversNoMoreThanWasDecided(t *testing.T) {
 			require.Equal(t, evaluate.Actor, actor)
 			shown := b.command("findings", "show", id)
 			require.Equal(t, exitClean, shown.status, shown.stderr)
-			require.Regexp(t, `(?s)kind +over_billed\n.*difference +10.00 USD\n.*advice +Claim the difference\.[^\n]*\n.* by ann: small\n.* open by reconcile: reopened`, shown.stdout)
+			require.Regexp(t, `(?s)kind +over_billed\n.*difference +`+left+` USD\n.*advice +Claim the difference\.[^\n]*\n.* by ann: small[^\n]*\n.* open by reconcile: `+reopened,
+				shown.stdout)
 			require.Equal(t, exitUsage, b.command("findings", "show", "F-00000000000000000000").status)
-			require.Contains(t, why, "grew from 1.00 USD to 10.00 USD")
+			require.Contains(t, why, grew)
 		})
 	}
 }

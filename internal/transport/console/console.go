@@ -83,7 +83,7 @@ type route struct {
 const get, post = http.MethodGet, http.MethodPost
 
 func (c *Console) routes() []route {
-	return slices.Concat(c.invoiceRoutes(), c.uploadRoutes(), c.monthRoutes(), []route{
+	return slices.Concat(c.invoiceRoutes(), c.creditRoutes(), c.uploadRoutes(), c.monthRoutes(), []route{
 		{get, "/static/{file}", anyone, serveStatic, false},
 		{get, "/sign-in", anyone, c.showSignIn, false},
 		{post, "/sign-in", anyone, c.signInWithKey, false},

@@ -40,7 +40,13 @@ func (c *Console) showFinding(r *request) error {
 	if err != nil {
 		return err
 	}
+	allocations, allocationsErr := c.Finance.Allocations(r.Context(), finding.ID)
+	credits, err := c.creditsFor(r, finding)
+	if err := cmp.Or(allocationsErr, err); err != nil {
+		return err
+	}
 	return c.render(r, "finding", report.Title(finding.Kind), data{
+		"Allocations": allocations, "Credits": credits, "Creditable": finding.Outstanding() > 0 && finding.State != reconcile.Cleared,
 		"F": finding, "History": describeHistory(history), "WriteOff": offersWriteOff(finding),
 	})
 }
@@ -79,9 +85,12 @@ func (c *Console) decideFindings(r *request) (string, error) {
 		decision.IDs, seen[id] = append(decision.IDs, id), reconcile.State(state)
 	}
 	changed, err := c.Records.Decide(r.Context(), decision, seen)
-	notice := "Updated " + count(changed, "finding") + "."
+	if err != nil {
+		return "", err
+	}
+	notice := "Updated " + count(changed, "finding") + "." + staleNotice(c.Books.AfterDecision(r.Context(), decision))
 	if decision.Action == store.Accept {
 		notice += " The accepted version counts from the next reconciliation run."
 	}
-	return notice, err
+	return notice, nil
 }

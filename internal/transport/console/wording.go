@@ -84,6 +84,7 @@ var events = map[string]string{
 	"finding.write_off":           "Wrote off finding",
 	"invoice.import":              "Imported invoice file",
 	"invoice.withdraw":            "Withdrew invoice file",
+	"invoice.allocate":            "Allocated credit",
 	"invoice.restore":             "Restored invoice file",
 	"payment.record":              "Recorded payment",
 	"payment.reverse":             "Reversed payment",
