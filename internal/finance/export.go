@@ -16,28 +16,6 @@ func decimal(cents int64, currency string) string {
 	return carrier.Money{Cents: cents, Currency: currency}.Decimal()
 }
 
-// WriteCSV writes two rows for each entry, the debit first. Amounts are never negative. The output for
-// a closed month must stay the same in every release.
-func (j Journal) WriteCSV(w io.Writer) error {
-	text := spreadsheet.Text
-	records := [][]string{{
-		"date", "entry", "period", "type", "carrier", "account", "shop", "ledger_account", "ledger_code", "currency", "debit", "credit",
-	}}
-	for _, e := range j.Entries {
-		if e.Cents < 0 {
-			e.Cents, e.Debit, e.DebitCode, e.Credit, e.CreditCode = -e.Cents, e.Credit, e.CreditCode, e.Debit, e.DebitCode
-		}
-		row := func(account, code string, debit, credit int64) []string {
-			return []string{
-				j.Month.LastDay().String(), "WB-" + j.Month.String() + "-" + strconv.Itoa(e.No), string(e.Period), string(e.Type), text(e.Carrier),
-				text(e.Account), text(e.Shop), account, text(code), e.Currency, decimal(debit, e.Currency), decimal(credit, e.Currency),
-			}
-		}
-		records = append(records, row(string(e.Debit), e.DebitCode, e.Cents, 0), row(string(e.Credit), e.CreditCode, 0, e.Cents))
-	}
-	return csv.NewWriter(w).WriteAll(records)
-}
-
 // WriteInvoices writes invoices with their remaining balances as CSV.
 func WriteInvoices(w io.Writer, invoices []store.Invoice) error {
 	text := spreadsheet.Text

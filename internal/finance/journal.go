@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"waybill/internal/finance/ledger"
+	"waybill/reconcile"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/invoice"
 )
@@ -34,33 +35,37 @@ type Entry struct {
 	Cents                 int64
 }
 
-// compute returns the entries that bring the closed months' entries to the position at the end of a
+// compute returns the journal that brings the closed months' details to the position at the end of a
 // month. All carriers are evaluated in one snapshot, with the files and decisions known now.
-func (b Books) compute(ctx context.Context, month Month, closed []Entry, earlier Period, mustHaveEnded bool) ([]Entry, error) {
+func (b Books) compute(ctx context.Context, month Month, closed []Entry, earlier Period, mustHaveEnded bool) (Journal, error) {
 	session, err := evaluate.Open(ctx, b.Evaluator.Config, evaluate.DryRun)
 	if err != nil {
-		return nil, err
+		return Journal{}, err
 	}
 	defer session.Close(ctx)
 	names, err := session.Billers(ctx)
 	if err != nil {
-		return nil, err
+		return Journal{}, err
 	}
 	frozen, start, end := make(position), make(position), make(position)
+	review := closing{db: b.DB, month: month, now: b.Now(), first: earlier == Opening}
 	codes := make(map[string]ledger.Codes)
 	for _, name := range names {
 		r, err := session.Saved(ctx, name)
 		if err != nil {
-			return nil, conflictIfNeverRun(name, err)
+			return Journal{}, conflictIfNeverRun(name, err)
 		}
 		zone, err := time.LoadLocation(r.Timezone)
 		if err == nil && mustHaveEnded && invoice.DateOf(b.Now(), zone) <= month.LastDay() {
-			return nil, conflict("%s has not ended yet in %s, the time zone of %s", month, zone, name)
+			return Journal{}, conflict("%s has not ended yet in %s, the time zone of %s", month, zone, name)
 		}
-		if err := cmp.Or(err, start.addCarrier(ctx, session, r, month.FirstDay()-1), end.addCarrier(ctx, session, r, month.LastDay())); err != nil {
-			return nil, fmt.Errorf("evaluating %s: %w", name, err)
+		c, before := &closingCarrier{name: name, zone: zone}, r
+		before.AsOf, r.AsOf = month.FirstDay()-1, month.LastDay()
+		err = cmp.Or(err, start.addCarrier(ctx, session, before, func(reconcile.Finding) {}), end.addCarrier(ctx, session, r, c.observe))
+		if err != nil {
+			return Journal{}, fmt.Errorf("evaluating %s: %w", name, err)
 		}
-		codes[name] = ledger.Codes{Default: r.Rules.Ledger, ByShop: r.Rules.ShopLedger}
+		codes[name], review.carriers = codesOf(r.Rules), append(review.carriers, c)
 	}
 	for _, e := range closed {
 		// The balances of a carrier that is now skipped stay as they are.
@@ -69,12 +74,39 @@ func (b Books) compute(ctx context.Context, month Month, closed []Entry, earlier
 		}
 	}
 	unifyAccounts(frozen, end, start)
-	entries := slices.Concat(difference(earlier, frozen, start), difference(Current, start, end))
+	details := slices.Concat(difference(earlier, frozen, start), difference(Current, start, end))
+	j := Journal{Month: month, Entries: withCodes(summarize(details), codes), details: withCodes(details, codes)}
+	review.details, review.codes = j.details, codes
+	j.Warnings, err = review.checklist(ctx)
+	return j, err
+}
+
+func codesOf(r evaluate.Rules) ledger.Codes {
+	return ledger.Codes{Default: r.Ledger, ByShop: r.ShopLedger}
+}
+
+// withCodes returns a copy of the entries that is numbered from 1 and has the codes of their carriers.
+func withCodes(entries []Entry, codes map[string]ledger.Codes) []Entry {
+	entries = slices.Clone(entries)
 	for i := range entries {
 		e := &entries[i]
 		e.No, e.DebitCode, e.CreditCode = i+1, codes[e.Carrier].Of(e.Debit, e.Shop), codes[e.Carrier].Of(e.Credit, e.Shop)
 	}
-	return entries, nil
+	return entries
+}
+
+// summarize adds up the details that differ only in their documents.
+func summarize(details []Entry) (entries []Entry) {
+	for _, period := range []Period{Opening, Adjustment, Current} {
+		sums := make(position)
+		for _, e := range details {
+			if e.Document = (Document{}); e.Period == period {
+				sums[e.Posting] += e.Cents
+			}
+		}
+		entries = append(entries, difference(period, nil, sums)...)
+	}
+	return entries
 }
 
 // unifyAccounts gives each account number one spelling, that of the first position that has it. Labels
@@ -106,8 +138,9 @@ func difference(period Period, from, to position) (entries []Entry) {
 }
 
 func (p Posting) compare(o Posting) int {
-	types := []EntryType{TypeInvoice, TypeHold, TypeWriteOff, TypeAccrual, TypePayment}
+	types := []EntryType{TypeInvoice, TypeHold, TypeRefundDue, TypeWriteOff, TypeAccrual, TypePayment, TypeDifference}
 	return cmp.Or(cmp.Compare(p.Carrier, o.Carrier), cmp.Compare(p.Account, o.Account), cmp.Compare(p.Currency, o.Currency),
+		cmp.Compare(p.Date, o.Date), cmp.Compare(p.Reference, o.Reference), cmp.Compare(p.InvoiceNo, o.InvoiceNo),
 		cmp.Compare(slices.Index(types, p.Type), slices.Index(types, o.Type)),
 		cmp.Compare(p.Shop, o.Shop), cmp.Compare(p.Debit, o.Debit), cmp.Compare(p.Credit, o.Credit))
 }

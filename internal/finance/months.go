@@ -2,16 +2,11 @@ package finance
 
 import (
 	"context"
-	"crypto/sha256"
-	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/operations/audit"
-	"waybill/reconcile/evaluate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/store"
 )
@@ -46,158 +41,116 @@ func (m Month) LastDay() invoice.Date { return m.Next().FirstDay() - 1 }
 // Next returns the following month.
 func (m Month) Next() Month { return MonthOf(m.FirstDay() + 31) }
 
-// ClosedMonth says who closed a month.
+// ClosedMonth is one close of a month.
 type ClosedMonth struct {
 	Month Month
+	// Revision is 1 for the month's first close, and increases each time that the month is closed again.
+	Revision int
 	Signature
 	ClosedAt time.Time
+	// Detailed is false if an earlier release closed the month, without detail per invoice and payment.
+	Detailed bool
+	// Reopened is nil while the close is in force.
+	Reopened *Reopening
+}
+
+// Reopening says who reopened a month, and why.
+type Reopening struct {
+	Signature
+	At time.Time
 }
 
 // Journal is the entries of one month, with the ledger balances that they lead to.
 type Journal struct {
 	Month Month
 	// Closed is nil for a preview.
-	Closed   *ClosedMonth
-	Entries  []Entry
+	Closed  *ClosedMonth
+	Entries []Entry
+	// Balances is empty for a close that was reopened.
 	Balances []LedgerBalance
+	// Warnings is the checklist. A closed month has the one with which it was closed.
+	Warnings []Warning
+
+	// details divides Entries by document. Only a preview has it: a closed month's is read when it is exported.
+	details []Entry
 }
 
 // ClosedMonths lists the closed months, newest first.
 func (b Books) ClosedMonths(ctx context.Context) ([]ClosedMonth, error) {
-	rows, _ := b.DB.Query(ctx, `SELECT month - date '1970-01-01', actor, why, closed_at FROM closed_months ORDER BY month DESC`)
+	return b.closes(ctx, `r.month IS NULL`)
+}
+
+// ReopenedMonths lists the closes that were reopened, newest month first. Their journals can still be exported.
+func (b Books) ReopenedMonths(ctx context.Context) ([]ClosedMonth, error) {
+	return b.closes(ctx, `r.month IS NOT NULL`)
+}
+
+func (b Books) closes(ctx context.Context, where string, args ...any) ([]ClosedMonth, error) {
+	rows, _ := b.DB.Query(ctx, `
+		SELECT c.month - date '1970-01-01', c.revision, c.actor, c.why, c.closed_at, c.detailed,
+			CASE WHEN r.month IS NOT NULL THEN json_build_object('Actor', r.actor, 'Why', r.why, 'At', r.reopened_at) END
+		FROM month_closes c LEFT JOIN month_reopenings r USING (month, revision)
+		WHERE `+where+`
+		ORDER BY c.month DESC, c.revision DESC`, args...)
 	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (m ClosedMonth, err error) {
-		return m, row.Scan((*int32)(&m.Month), &m.Actor, &m.Why, &m.ClosedAt)
+		err = row.Scan((*int32)(&m.Month), &m.Revision, &m.Actor, &m.Why, &m.ClosedAt, &m.Detailed, &m.Reopened)
+		return m, err
 	})
 }
 
-// Journal returns the frozen journal of a closed month. It never changes.
+// Journal returns the frozen journal of a closed month.
 func (b Books) Journal(ctx context.Context, month Month) (Journal, error) {
-	closed, err := b.ClosedMonths(ctx)
-	at := slices.IndexFunc(closed, func(c ClosedMonth) bool { return c.Month == month })
+	return b.Revision(ctx, month, 0)
+}
+
+// Revision returns the journal of one close of a month, even if the month was reopened since. That journal
+// never changes. Revision 0 means the close that is in force.
+func (b Books) Revision(ctx context.Context, month Month, revision int) (Journal, error) {
+	found, err := b.closes(ctx, `c.month = `+day("$1")+` AND (c.revision = $2::bigint OR $2 = 0 AND r.month IS NULL)`, int32(month), revision)
 	switch {
 	case err != nil:
 		return Journal{}, err
-	case at < 0:
+	case len(found) == 0 && revision != 0:
+		return Journal{}, store.NotFound(fmt.Sprintf("revision %d of %s", revision, month))
+	case len(found) == 0:
 		return Journal{}, store.NotFound("closed month " + month.String())
 	}
-	before, err := b.entries(ctx, 0, month-1)
+	j := Journal{Month: month, Closed: &found[0]}
+	err = b.DB.QueryRow(ctx, `SELECT warnings FROM month_closes WHERE month = `+day("$1")+` AND revision = $2`,
+		int32(month), j.Closed.Revision).Scan(&j.Warnings)
 	if err != nil {
-		return Journal{}, err
+		return j, err
 	}
-	entries, err := b.entries(ctx, month, month)
-	return Journal{Month: month, Closed: &closed[at], Entries: entries, Balances: trialBalance(before, entries)}, err
-}
-
-// Preview returns the journal that closing the month would freeze now, and changes nothing. The month
-// need not have ended. For a closed month it returns [Books.Journal].
-func (b Books) Preview(ctx context.Context, month Month) (Journal, error) {
-	j, _, err := b.prepare(ctx, month, false)
+	if j.Entries, err = b.entries(ctx, summaryRows, found); err != nil || j.Closed.Reopened != nil {
+		return j, err
+	}
+	earlier, err := b.closes(ctx, `r.month IS NULL AND c.month < `+day("$1"), int32(month))
+	if err != nil {
+		return j, err
+	}
+	before, err := b.entries(ctx, summaryRows, earlier)
+	j.Balances = trialBalance(before, j.Entries)
 	return j, err
 }
 
-// prepare also returns the latest closed month that the journal builds on, or 0.
-func (b Books) prepare(ctx context.Context, month Month, mustHaveEnded bool) (j Journal, latest Month, err error) {
-	closed, err := b.ClosedMonths(ctx)
-	earlier := Opening
-	if len(closed) > 0 {
-		latest, earlier = closed[0].Month, Adjustment
-	}
-	switch today := invoice.DateOf(b.Now(), time.UTC); {
-	case err != nil:
-		return j, 0, err
-	case slices.ContainsFunc(closed, func(c ClosedMonth) bool { return c.Month == month }):
-		j, err = b.Journal(ctx, month)
-		return j, latest, err
-	case month < latest:
-		return j, 0, conflict("%s is in the opening balances of %s, the first closed month", month, closed[len(closed)-1].Month)
-	case latest != 0 && month != latest.Next():
-		return j, 0, conflict("months are closed in order, and %s is next", latest.Next())
-	case month.FirstDay() > today+1, mustHaveEnded && month.LastDay() > today:
-		return j, 0, conflict("%s has not ended yet", month)
-	}
-	before, err := b.entries(ctx, 0, latest)
-	if err != nil {
-		return j, 0, err
-	}
-	entries, err := b.compute(ctx, month, before, earlier, mustHaveEnded)
-	return Journal{Month: month, Entries: entries, Balances: trialBalance(before, entries)}, latest, err
-}
+// The sources of [Books.entries]. A close without detail has its summary in place of it.
+const (
+	summaryRows = `SELECT *, '' AS invoice_no, '' AS reference, NULL::date AS document_date FROM month_entries`
+	detailRows  = `TABLE month_details UNION ALL ` + summaryRows + ` WHERE (month, revision) IN (SELECT month, revision FROM month_closes WHERE NOT detailed)`
+)
 
-// Close freezes a month's journal, and reports whether this call did so. It cannot be undone: whatever
-// changes later is an adjustment in the next month. The signature's reason is optional.
-func (b Books) Close(ctx context.Context, month Month, by Signature) (j Journal, changed bool, err error) {
-	return b.close(ctx, month, by, func(Journal) bool { return true })
-}
-
-// CloseAsPreviewed is [Books.Close], on the condition that the journal has the [Journal.Digest] of a preview.
-func (b Books) CloseAsPreviewed(ctx context.Context, month Month, digest string, by Signature) (j Journal, changed bool, err error) {
-	return b.close(ctx, month, by, func(j Journal) bool { return j.Digest() == digest })
-}
-
-// Digest identifies the journal's entries.
-func (j Journal) Digest() string {
-	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%s %#v", j.Month, j.Entries)))
-}
-
-func (b Books) close(ctx context.Context, month Month, by Signature, expected func(Journal) bool) (j Journal, changed bool, err error) {
-	if by, err = by.checked(false); err != nil {
-		return j, false, err
+// entries reads the rows of the closes, oldest first.
+func (b Books) entries(ctx context.Context, source string, closes []ClosedMonth) ([]Entry, error) {
+	var months []time.Time
+	var revisions []int
+	for _, c := range closes {
+		months, revisions = append(months, c.Month.FirstDay().Start(time.UTC)), append(revisions, c.Revision)
 	}
-	j, latest, err := b.prepare(ctx, month, true)
-	if err != nil || j.Closed != nil {
-		return j, false, err
-	}
-	if !expected(j) {
-		return j, false, conflict("the figures changed after the preview, so the month was not closed; preview it again")
-	}
-	err = pgx.BeginFunc(ctx, b.DB, func(tx pgx.Tx) error {
-		if _, err := tx.Exec(ctx, `SELECT pg_advisory_xact_lock(hashtextextended('waybill close', 0))`); err != nil {
-			return err
-		}
-		switch now, err := (Books{DB: tx}).ClosedMonths(ctx); {
-		case err != nil, slices.ContainsFunc(now, func(c ClosedMonth) bool { return c.Month == month }):
-			return err
-		case len(now) > 0 && now[0].Month != latest:
-			return conflict("%s was closed meanwhile", now[0].Month)
-		}
-		changed = true
-		return freeze(ctx, tx, j, by)
-	})
-	if err != nil {
-		return Journal{}, false, err
-	}
-	j, err = b.Journal(ctx, month)
-	return j, changed, err
-}
-
-func freeze(ctx context.Context, tx pgx.Tx, j Journal, by Signature) error {
-	first := j.Month.FirstDay().Start(time.UTC)
-	_, err := tx.Exec(ctx, `INSERT INTO closed_months (month, actor, why) VALUES ($1, $2, $3)`, first, by.Actor, by.Why)
-	if err == nil {
-		_, err = tx.CopyFrom(ctx, pgx.Identifier{"journal_entries"}, []string{
-			"month", "entry_no", "period", "type", "carrier", "account", "shop", "currency", "debit", "credit", "debit_code", "credit_code", "cents",
-		}, pgx.CopyFromSlice(len(j.Entries), func(i int) ([]any, error) {
-			e := j.Entries[i]
-			return []any{first, e.No, e.Period, e.Type, e.Carrier, e.Account, e.Shop, e.Currency, e.Debit, e.Credit, e.DebitCode, e.CreditCode, e.Cents}, nil
-		}))
-	}
-	if err != nil {
-		return fmt.Errorf("closing %s: %w", j.Month, err)
-	}
-	return audit.Record(audit.WithReason(audit.WithActor(ctx, by.Actor), by.Why), tx, audit.CloseMonth, j.Month.String(), "")
-}
-
-// entries reads the entries of the closed months from first to last.
-func (b Books) entries(ctx context.Context, first, last Month) ([]Entry, error) {
 	rows, _ := b.DB.Query(ctx, `
-		SELECT entry_no, period, type, carrier, account, shop, currency, debit, credit, debit_code, credit_code, cents
-		FROM journal_entries WHERE month BETWEEN `+day("$1")+` AND `+day("$2")+` ORDER BY month, entry_no`, int32(first), int32(last))
+		SELECT entry_no, period, type, carrier, account, shop, currency, debit, credit,
+			invoice_no, reference, coalesce(document_date - date '1970-01-01', 0), debit_code, credit_code, cents
+		FROM (`+source+`) AS e
+		WHERE month = ANY ($1) AND (month, revision) IN (SELECT * FROM unnest($1::date[], $2::integer[]))
+		ORDER BY month, entry_no`, months, revisions)
 	return pgx.CollectRows(rows, pgx.RowToStructByPos[Entry])
-}
-
-func conflictIfNeverRun(name string, err error) error {
-	if errors.Is(err, evaluate.ErrNeverRun) {
-		return conflict("%s has not been reconciled since the upgrade, so its rules are not known: wait for the nightly run", name)
-	}
-	return err
 }

@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/jackc/pgx/v5"
+
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
 	"waybill/reconcile/invoice"
@@ -84,6 +86,31 @@ func (e *evaluation) listPayables(ctx context.Context) error {
 		return fmt.Errorf("reading payments: %w", err)
 	}
 	return nil
+}
+
+// Payment is a payment or a refund that has not been reversed.
+type Payment struct {
+	reconcile.InvoiceKey
+	Cents     int64
+	PaidOn    invoice.Date
+	Reference string
+	// Difference is true if no money moved, as for a settlement discount.
+	Difference bool
+}
+
+// Payments lists the payments that an evaluation of the request counts, oldest first.
+func (s *Session) Payments(ctx context.Context, r Request) ([]Payment, error) {
+	rows, _ := s.db.Query(ctx, `
+		SELECT carrier, account, invoice_no, currency, cents, paid_on - date '1970-01-01' AS paid_on, reference, difference
+		FROM invoice_payments p
+		WHERE carrier = $1 AND paid_on <= $2 AND reverses IS NULL
+			AND NOT EXISTS (SELECT FROM invoice_payments r WHERE r.reverses = p.payment_id)
+		ORDER BY p.paid_on, payment_id`, r.Carrier, record.Day(r.AsOf))
+	payments, err := pgx.CollectRows(rows, pgx.RowToStructByName[Payment])
+	if err != nil {
+		return nil, fmt.Errorf("reading payments: %w", err)
+	}
+	return payments, nil
 }
 
 const defaultPaymentDays = 30

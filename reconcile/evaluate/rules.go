@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -49,6 +50,11 @@ type Rules struct {
 	// Ledger gives the journal's ledger codes by name. ShopLedger overrides them for single shops.
 	Ledger     map[string]string            `yaml:"ledger"`
 	ShopLedger map[string]map[string]string `yaml:"shop_ledger"`
+	// Supplier is the carrier's name in the accounting program. The default is the name of the account.
+	Supplier string `json:",omitempty" yaml:"supplier"`
+
+	// file is the absolute path from which [LoadRules] read the rules.
+	file string
 }
 
 // limitRules are [reconcile.Limits].
@@ -90,10 +96,15 @@ func LoadRules(path string) (map[string]Rules, error) {
 	if err != nil {
 		return nil, err
 	}
+	if path, err = filepath.Abs(path); err != nil {
+		return nil, err
+	}
 	for name, r := range file.Carriers {
 		if err := r.check(); err != nil {
 			return nil, fmt.Errorf("carriers.%s: %w", name, err)
 		}
+		r.file = path
+		file.Carriers[name] = r
 	}
 	return file.Carriers, nil
 }
@@ -144,6 +155,11 @@ func (c Rules) check() error {
 	for _, limit := range []*int64{c.Limits.AccountFees, c.Limits.Customs, c.Limits.Unpriced} {
 		if limit != nil && *limit < 0 {
 			return errors.New("limits must not be negative")
+		}
+	}
+	if c.Supplier != "" {
+		if err := ledger.CheckName("supplier", c.Supplier); err != nil {
+			return err
 		}
 	}
 	_, err := c.tolerances()

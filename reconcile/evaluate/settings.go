@@ -40,7 +40,7 @@ type Overrides struct {
 // savedSettings is a carrier's row of reconcile_checkpoints.
 type savedSettings struct {
 	Settings
-	// sources says who set each setting.
+	// sources says who set each setting, and has the path of the rules file under the key [rulesFile].
 	sources map[string]string
 }
 
@@ -63,6 +63,7 @@ func (s *Session) Configure(ctx context.Context, r *Request, o Overrides) error 
 	}
 	r.saved = &saved
 	r.Rules = override(&saved, "rules", &saved.Rules, o.Rules, o.FromConfig)
+	saved.noteRulesFile()
 	r.Since = override(&saved, "since", &saved.Since, o.Since, o.FromConfig)
 	r.Timezone = override(&saved, "timezone", &saved.Timezone, o.Timezone, o.FromConfig)
 	r.KeyTTL = override(&saved, "key_ttl", &saved.KeyTTL, o.KeyTTL, o.FromConfig)

@@ -94,7 +94,7 @@ func (e *examples) reviewInvoices() {
 	e.use("FinanceRunId", e.send("listReconciliationRuns").Get("runs.0.run_id"))
 	e.use("FinancePaymentId", e.send("recordPayment").Get("payment_id"))
 	e.sendAll("decideFindings", "getFinding", "listDisputes", "getInvoice", "listInvoiceLines", "exportInvoices", "exportInvoiceLines",
-		"listInvoiceFiles", "getReconciliationReport", "reversePayment", "closeMonth", "getMonth", "listMonths", "exportJournal")
+		"listInvoiceFiles", "getReconciliationReport", "reversePayment", "closeMonth", "getMonth", "listMonths", "exportJournal", "reopenMonth")
 }
 
 func (e *examples) void() {

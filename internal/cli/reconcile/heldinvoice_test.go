@@ -51,7 +51,7 @@ func TestCreditReducesTheHoldOnAWholeInvoice(t *testing.T) {
 	b.bill("I2", "2026-03-13", "freight 2 100.00")
 	b.run()
 	require.Equal(t, []string{"I2 0.00 100.00", "C1 0.00 0.00", "I1 11.00 0.00"}, b.owed())
-	require.Regexp(t, `freight .* 100.00\n +fees .* 0.00\n +held .* 11.00\n +payable .* -111.00\n`, b.must("close", "2026-03", "--preview"))
+	require.Regexp(t, `freight .* 110.00\n +fees .* 0.00\n +held .* 1.00\n +payable .* -111.00\n`, b.must("close", "2026-03", "--preview"))
 }
 
 func TestPaymentForAHeldAmountSettlesNoOtherInvoice(t *testing.T) {

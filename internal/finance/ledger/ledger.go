@@ -15,21 +15,24 @@ type Account string
 
 // The accounts.
 const (
-	Freight   Account = "freight"    // Expense: carriage, surcharges and corrections.
-	Fees      Account = "fees"       // Expense: account fees and rounding.
-	Duty      Account = "duty"       // Expense: duty and brokerage.
-	WriteOffs Account = "write_offs" // Expense: claims that were given up.
-	Tax       Account = "tax"        // Asset or expense: tax on the invoices.
-	Held      Account = "held"       // Asset: billed amounts that await a decision or a credit.
-	Prepaid   Account = "prepaid"    // Asset: postage on deposit with a carrier.
-	Cash      Account = "cash"       // Asset: the bank or clearing account that payments leave.
-	Payable   Account = "payable"    // Liability: invoices that have not been paid.
-	Accrued   Account = "accrued"    // Liability: labels that have not been billed.
+	Freight     Account = "freight"     // Expense: carriage, surcharges and corrections.
+	Fees        Account = "fees"        // Expense: account fees and rounding.
+	Duty        Account = "duty"        // Expense: duty and brokerage.
+	WriteOffs   Account = "write_offs"  // Expense: claims that were given up.
+	Differences Account = "differences" // Income or expense: settlement discounts and small remainders.
+	Tax         Account = "tax"         // Asset or expense: tax on the invoices.
+	ImportTax   Account = "import_tax"  // Asset or expense: import VAT, which the carrier paid on the goods.
+	Held        Account = "held"        // Asset: billed amounts that await a decision or a credit.
+	Receivable  Account = "receivable"  // Asset: charges for void labels, whose refund is not overdue yet.
+	Prepaid     Account = "prepaid"     // Asset: postage on deposit with a carrier.
+	Cash        Account = "cash"        // Asset: the bank or clearing account that payments leave.
+	Payable     Account = "payable"     // Liability: invoices that have not been paid.
+	Accrued     Account = "accrued"     // Liability: labels that have not been billed.
 )
 
 // Accounts returns all accounts, in the order of reports.
 func Accounts() []Account {
-	return []Account{Freight, Fees, Duty, WriteOffs, Tax, Held, Prepaid, Cash, Payable, Accrued}
+	return []Account{Freight, Fees, Duty, WriteOffs, Differences, Tax, ImportTax, Held, Receivable, Prepaid, Cash, Payable, Accrued}
 }
 
 // For returns the account that a kind of charge is debited to.
@@ -37,6 +40,8 @@ func For(kind invoice.Kind) Account {
 	switch kind {
 	case invoice.Tax:
 		return Tax
+	case invoice.Kind("import_tax"):
+		return ImportTax
 	case invoice.Duty, invoice.Brokerage:
 		return Duty
 	case invoice.InvoiceLevel, invoice.Rounding, invoice.Transfer:
@@ -57,6 +62,20 @@ func (c Codes) Of(a Account, shop string) string {
 	return cmp.Or(c.ByShop[shop][string(a)], c.Default[string(a)], string(a))
 }
 
+// Has reports whether the company has given an account a code for a shop. No account borrows the code of
+// another, because that would book an asset as an expense, or an expense as cash.
+func (c Codes) Has(a Account, shop string) bool {
+	return c.ByShop[shop][string(a)] != "" || c.Default[string(a)] != ""
+}
+
+// CheckName checks a code, or another name that an accounting program must recognise.
+func CheckName(setting, name string) error {
+	if !validCode.MatchString(name) {
+		return fmt.Errorf("%s must start with a letter or digit, and have at most 100 characters and no semicolon", setting)
+	}
+	return nil
+}
+
 // validCode starts with a letter or digit, so that no spreadsheet takes it for a formula.
 var validCode = regexp.MustCompile(`^[\pL\pN][^\pC;]{0,99}$`)
 
@@ -67,8 +86,8 @@ func (c Codes) Validate() error {
 			if !slices.Contains(Accounts(), Account(name)) {
 				return fmt.Errorf("%s.%s is not a ledger account: use one of %s", where, name, Accounts())
 			}
-			if !validCode.MatchString(code) {
-				return fmt.Errorf("%s.%s must start with a letter or digit, and have at most 100 characters and no semicolon", where, name)
+			if err := CheckName(where+"."+name, code); err != nil {
+				return err
 			}
 		}
 		return nil

@@ -26,6 +26,7 @@ const (
 	Pay         Action = "payment.record"    // The subject is the invoice's number.
 	Reverse     Action = "payment.reverse"   // The subject is the invoice's number.
 	CloseMonth  Action = "month.close"       // The subject is the month, as YYYY-MM.
+	ReopenMonth Action = "month.reopen"      // The subject is the month, as YYYY-MM.
 	Redeliver   Action = "webhook.redeliver" // The subject is the endpoint's id.
 	EndSessions Action = "session.end"       // The subject is the person's name.
 

@@ -7,7 +7,8 @@ const financeTables = `reconcile_runs, invoice_files, invoices, invoice_lines, i
 	invoice_rejections, invoice_downloads, invoice_totals, reconcile_log, reconcile_checkpoints, reconcile_results, reconcile_merges`
 
 // financeFacts are append-only.
-const financeFacts = `invoice_withdrawals, invoice_payments, closed_months, journal_entries`
+const financeFacts = `invoice_withdrawals, invoice_payments, closed_months, journal_entries,
+	month_closes, month_entries, month_details, month_reopenings`
 
 // The privileges of each program. A row lock (FOR UPDATE) needs UPDATE on its table.
 var (

@@ -335,12 +335,12 @@ func TestCloseMonth(t *testing.T) {
 	v := clerk(t)
 	month, name := "/months/"+lastMonth().String(), monthName(lastMonth())
 	preview := "/months/preview?month=" + v.sees("/months", "Next to close: "+name, "No closed months").input(t, "month")
-	stale := v.sees(preview, "Accrued freight 0.00 USD 0.00 USD -6.45 USD -6.45 USD", "Closing is permanent.").input(t, "seen")
+	stale := v.sees(preview, "Accrued freight 0.00 USD 0.00 USD -6.45 USD -6.45 USD", "Only the latest closed month can be reopened.").input(t, "seen")
 	v.bill("A1", lastMonth().LastDay(), "USD", line{"freight", "TRACK1", 1645})
 	v.bill("A2", lastMonth().LastDay(), "EUR", fee(700))
 	require.Contains(t, v.post(month, "confirm", "yes", "seen", stale).requireStatus(t, http.StatusConflict).text(), "figures changed")
 	seen := v.sees(preview, "1 finding still needs review", "Ledger balances in EUR", "Withheld charges 0.00 USD 0.00 USD 10.00 USD").input(t, "seen")
-	require.NotContains(t, v.signIn(caller.FinanceRead).sees(preview).text(), "Close permanently")
+	require.NotContains(t, v.signIn(caller.FinanceRead).sees(preview).text(), "Close month")
 	v.post(month, "seen", seen).requireStatus(t, http.StatusBadRequest)
 	v.post("/months/x", "confirm", "yes").requireStatus(t, http.StatusBadRequest)
 	require.Equal(t, "0", v.value(`SELECT count(*) FROM closed_months`))
@@ -361,12 +361,39 @@ func TestCloseMonth(t *testing.T) {
 	require.Equal(t, page, v.get(month).text())
 	require.Equal(t, journal.body, v.get(month+"/journal.csv").body)
 
-	require.Equal(t, today() == thisMonth().LastDay(), strings.Contains(next.text(), "Close permanently"))
+	require.Equal(t, today() == thisMonth().LastDay(), strings.Contains(next.text(), "Close month"))
 	current, err := v.Books.Preview(t.Context(), thisMonth())
 	require.NoError(t, err)
 	refused := v.post("/months/"+thisMonth().String(), "confirm", "yes", "seen", current.Digest()).requireStatus(t, http.StatusConflict)
 	require.Contains(t, refused.text(), "has not ended yet")
 	require.Contains(t, v.get("/months/preview?month="+thisMonth().Next().String()).requireStatus(t, http.StatusConflict).text(), "in order")
+}
+
+func TestReopenMonth(t *testing.T) {
+	t.Parallel()
+	v := clerk(t)
+	month, name := "/months/"+lastMonth().String(), monthName(lastMonth())
+	closeMonth := func(sees ...string) {
+		v.does(month, "confirm", "yes", "seen", v.sees("/months/preview?month="+lastMonth().String(), sees...).input(t, "seen"))
+	}
+	closeMonth("Check before closing", "No reconciliation of sim has finished", "accept the warnings")
+	v.sees(month, "Warnings at the close", "Reopen month", "checked against their documentation only")
+	require.NotContains(t, v.signIn(caller.FinanceRead).sees(month).text(), "Reopen month")
+	first := v.get(month + "/journal.csv").body
+
+	v.post(month+"/reopen", "revision", "1").requireStatus(t, http.StatusBadRequest)
+	v.does(month+"/reopen", "revision", "1", "why", "<b>Late</b> invoice")
+	require.NotContains(t, v.sees("/months", "Reopened "+name+".", "No closed months", "Download revision 1").body, "<b>Late")
+	v.bill("A1", lastMonth().LastDay(), "USD", line{"freight", "TRACK1", 645})
+	closeMonth()
+	v.does(month+"/reopen", "revision", "1", "why", "From a page that was left open")
+	v.sees(month, "already reopened", "Revision 2")
+	require.Equal(t, first, v.get(month+"/journal.csv?revision=1").body)
+	require.Equal(t, "1", v.value(`SELECT count(*) FROM audit_log WHERE action = 'month.reopen'`))
+
+	require.Contains(t, v.get(month+"/journal.csv?preset=&detail=yes&tax_rate=Tax+Exempt&part=").body, ",USD,6.45,0.00,A1,,")
+	require.Contains(t, v.get(month+"/journal.csv?preset=xero").requireStatus(t, http.StatusBadRequest).text(), "Xero needs your own ledger codes")
+	v.get(month+"/journal.csv?part=x").requireStatus(t, http.StatusBadRequest)
 }
 
 func TestRunReports(t *testing.T) {

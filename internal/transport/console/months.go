@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"strconv"
 
 	books "waybill/internal/finance"
 )
@@ -13,21 +14,23 @@ func (c *Console) monthRoutes() []route {
 		{get, "/months/preview", viewer, c.previewMonth, true},
 		{get, "/months/{month}", viewer, c.showMonth, false},
 		{post, "/months/{month}", finance, c.once(c.closeMonth), true},
+		{post, "/months/{month}/reopen", finance, c.once(c.reopenMonth), false},
 		{get, "/months/{month}/journal.csv", finance, c.exportJournal, true},
 	}
 }
 
 func (c *Console) listMonths(r *request) error {
 	closed, closedErr := c.Books.ClosedMonths(r.Context())
+	reopened, reopenedErr := c.Books.ReopenedMonths(r.Context())
 	accruals, err := c.accrualForm(r)
-	if err := cmp.Or(closedErr, err); err != nil {
+	if err := cmp.Or(closedErr, reopenedErr, err); err != nil {
 		return err
 	}
 	next := r.lastMonth()
 	if len(closed) > 0 {
 		next = closed[0].Month.Next()
 	}
-	return c.render(r, "months", "Months", data{"Closed": closed, "Next": next, "Accruals": accruals})
+	return c.render(r, "months", "Months", data{"Closed": closed, "Reopened": reopened, "Next": next, "Accruals": accruals})
 }
 
 func (c *Console) previewMonth(r *request) error {
@@ -42,17 +45,12 @@ func (c *Console) previewMonth(r *request) error {
 	if journal.Closed != nil {
 		return r.redirect(root + "/months/" + journal.Month.String())
 	}
-	exposures, exposuresErr := c.Finance.Exposures(r.Context())
 	closed, err := c.Books.ClosedMonths(r.Context())
-	if err := cmp.Or(exposuresErr, err); err != nil {
+	if err != nil {
 		return err
 	}
-	var toReview int64
-	for _, e := range exposures {
-		toReview += e.Findings
-	}
 	return c.render(r, "closing", "Preview of "+monthName(journal.Month), data{
-		"J": journal, "Ledgers": byCurrency(journal.Balances), "ToReview": toReview, "Seen": journal.Digest(), "First": len(closed) == 0,
+		"J": journal, "Ledgers": byCurrency(journal.Balances), "Seen": journal.Digest(), "First": len(closed) == 0,
 		// On its last day for the user, a month may have ended in the carriers' time zones. Books.Close decides.
 		"Closable": journal.Month.LastDay() <= r.today(),
 	})
@@ -71,7 +69,7 @@ func byCurrency(balances []books.LedgerBalance) (groups [][]books.LedgerBalance)
 
 func (c *Console) closeMonth(r *request) (string, error) {
 	if r.field("confirm") == "" {
-		return "", invalid("Closing a month is permanent. Tick the box to confirm it.")
+		return "", invalid("Tick the box to confirm that you have checked the figures and the checklist.")
 	}
 	month, err := books.ParseMonth(r.PathValue("month"))
 	if err != nil {
@@ -87,27 +85,71 @@ func (c *Console) closeMonth(r *request) (string, error) {
 	return "Closed " + monthName(journal.Month) + ".", nil
 }
 
-// journal returns the journal of the closed month that the path names.
-func (c *Console) journal(r *request) (books.Journal, error) {
+func (c *Console) reopenMonth(r *request) (string, error) {
+	month, monthErr := books.ParseMonth(r.PathValue("month"))
+	revision, err := r.ordinal("revision")
+	if err := cmp.Or(monthErr, err); err != nil {
+		return "", err
+	}
+	closed, changed, err := c.Books.Reopen(r.Context(), month, revision, r.signature())
+	switch {
+	case err != nil:
+		return "", err
+	case !changed:
+		return "That close of " + monthName(month) + " was already reopened by " + closed.Reopened.Actor + ".", nil
+	}
+	return "Reopened " + monthName(month) + ".", nil
+}
+
+// ordinal reads a field that counts from 1. It returns 0 for an empty field.
+func (r *request) ordinal(name string) (int, error) {
+	n, err := strconv.Atoi(r.field(name))
+	if r.field(name) != "" && (err != nil || n < 1) {
+		return 0, invalid("The %s must be a whole number, 1 or more.", name)
+	}
+	return n, nil
+}
+
+// journal returns a journal of the month that the path names. Revision 0 is the close that is in force.
+func (c *Console) journal(r *request, revision int) (books.Journal, error) {
 	month, err := books.ParseMonth(r.PathValue("month"))
 	if err != nil {
 		return books.Journal{}, errNotFound
 	}
-	return c.Books.Journal(r.Context(), month)
+	return c.Books.Revision(r.Context(), month, revision)
 }
 
 func (c *Console) showMonth(r *request) error {
-	journal, err := c.journal(r)
-	if err != nil {
+	journal, journalErr := c.journal(r, 0)
+	closed, err := c.Books.ClosedMonths(r.Context())
+	if err := cmp.Or(journalErr, err); err != nil {
 		return err
 	}
-	return c.render(r, "month", monthName(journal.Month), data{"J": journal, "Ledgers": byCurrency(journal.Balances)})
+	return c.render(r, "month", monthName(journal.Month), data{
+		"J": journal, "Ledgers": byCurrency(journal.Balances), "Latest": len(closed) > 0 && closed[0].Month == journal.Month,
+		"TaxRate": books.DefaultTaxRate,
+	})
 }
 
 func (c *Console) exportJournal(r *request) error {
-	journal, err := c.journal(r)
+	revision, revisionErr := r.ordinal("revision")
+	part, err := r.ordinal("part")
+	if err := cmp.Or(revisionErr, err); err != nil {
+		return err
+	}
+	journal, err := c.journal(r, revision)
 	if err != nil {
 		return err
 	}
-	return r.download("journal-"+journal.Month.String()+".csv", journal.WriteCSV)
+	options := books.ExportOptions{
+		Preset: r.field("preset"), Detail: r.field("detail") != "", CurrentCodes: r.field("current_codes") != "", Currency: r.field("currency"), Part: part,
+	}
+	if options.Preset == "xero" { // The form always sends the tax rate.
+		options.TaxRate = r.field("tax_rate")
+	}
+	file, err := c.Books.Export(r.Context(), journal, options)
+	if err != nil {
+		return err
+	}
+	return r.download(file.Name, file.WriteCSV)
 }

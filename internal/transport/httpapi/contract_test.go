@@ -54,7 +54,7 @@ func TestContract(t *testing.T) {
 			case http.MethodPut: // Absolute; its own test repeats it.
 				require.Contains(t, []string{
 					labelsPath + "/{label_id}/hold", accountsPath + "/{carrier}/pause", erasuresPath,
-					"/v1/finding-decisions", paymentsPath, reversalPath, closePath,
+					"/v1/finding-decisions", paymentsPath, reversalPath, closePath, reopenPath,
 				}, rt.path)
 			default:
 				require.Fail(t, "who says that it is safe?", "%s %s", rt.method, rt.path)

@@ -24,6 +24,7 @@ const (
 	runsPath     = "/v1/reconciliation-runs"
 	monthsPath   = "/v1/months"
 	closePath    = monthsPath + "/{month}/close"
+	reopenPath   = monthsPath + "/{month}/reopening"
 
 	// maxFinanceFilter limits the length of a filter value.
 	maxFinanceFilter = 255
@@ -55,6 +56,7 @@ func (a *api) financeRoutes() []route {
 		read(monthsPath+"/{month}", a.month),
 		read(monthsPath+"/{month}/journal.csv", a.exportJournal),
 		write(closePath, a.closeMonth),
+		write(reopenPath, a.reopenMonth),
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"time"
 
@@ -31,6 +32,15 @@ type monthBody struct {
 	Why      string              `json:"why,omitzero"`
 	Journal  string              `json:"journal"`
 	Balances []ledgerBalanceBody `json:"balances,omitzero"`
+	Revision int                 `json:"revision,omitzero"`
+	Reopened *reopeningBody      `json:"reopened,omitzero"`
+	Warnings []finance.Warning   `json:"warnings,omitzero"`
+}
+
+type reopeningBody struct {
+	At    time.Time `json:"at"`
+	Actor string    `json:"actor"`
+	Why   string    `json:"why"`
 }
 
 type ledgerBalanceBody struct {
@@ -45,7 +55,14 @@ type ledgerBalanceBody struct {
 func journalPath(m finance.Month) string { return monthsPath + "/" + m.String() + "/journal.csv" }
 
 func newClosedMonthBody(m finance.ClosedMonth) monthBody {
-	return monthBody{Month: m.Month.String(), Closed: true, ClosedAt: m.ClosedAt.UTC(), Actor: m.Actor, Why: m.Why, Journal: journalPath(m.Month)}
+	body := monthBody{
+		Month: m.Month.String(), Closed: m.Reopened == nil, ClosedAt: m.ClosedAt.UTC(), Actor: m.Actor, Why: m.Why,
+		Journal: journalPath(m.Month), Revision: m.Revision,
+	}
+	if r := m.Reopened; r != nil {
+		body.Reopened, body.Journal = &reopeningBody{r.At.UTC(), r.Actor, r.Why}, fmt.Sprint(body.Journal, "?revision=", m.Revision)
+	}
+	return body
 }
 
 func newMonthBody(j finance.Journal) monthBody {
@@ -53,6 +70,7 @@ func newMonthBody(j finance.Journal) monthBody {
 	if j.Closed != nil {
 		body = newClosedMonthBody(*j.Closed)
 	}
+	body.Warnings = append([]finance.Warning{}, j.Warnings...)
 	body.Balances = bodies(j.Balances, func(b finance.LedgerBalance) ledgerBalanceBody { return ledgerBalanceBody(b) })
 	return body
 }
@@ -62,16 +80,23 @@ func (a *api) listMonths(w http.ResponseWriter, r *request) error {
 	if _, err := readParameters(r.URL); err != nil {
 		return err
 	}
-	closed, err := a.books.ClosedMonths(r.Context())
-	if err != nil {
+	closed, closedErr := a.books.ClosedMonths(r.Context())
+	reopened, err := a.books.ReopenedMonths(r.Context())
+	if err := cmp.Or(closedErr, err); err != nil {
 		return err
 	}
-	return writeJSON(w, http.StatusOK, map[string][]monthBody{"months": bodies(closed, newClosedMonthBody)})
+	return writeJSON(w, http.StatusOK, map[string][]monthBody{
+		"months": bodies(closed, newClosedMonthBody), "reopened": bodies(reopened, newClosedMonthBody),
+	})
 }
 
 // month is GET /v1/months/{month}.
 func (a *api) month(w http.ResponseWriter, r *request) error {
-	j, err := a.readJournal(w, r)
+	q, err := readParameters(r.URL, "preview")
+	if err != nil {
+		return err
+	}
+	j, err := a.readJournal(w, r, q)
 	if err != nil {
 		return err
 	}
@@ -80,31 +105,38 @@ func (a *api) month(w http.ResponseWriter, r *request) error {
 
 // exportJournal is GET /v1/months/{month}/journal.csv.
 func (a *api) exportJournal(w http.ResponseWriter, r *request) error {
-	j, err := a.readJournal(w, r)
+	q, err := readParameters(r.URL, "preview", "revision", "preset", "detail", "current_codes", "currency", "part", "tax_rate")
 	if err != nil {
 		return err
 	}
-	name := "journal-" + j.Month.String()
-	if j.Closed == nil {
-		name += "-preview"
+	options := finance.ExportOptions{
+		Preset: q.text("preset", maxFinanceFilter), Detail: q.flag("detail"), CurrentCodes: q.flag("current_codes"),
+		Currency: q.text("currency", maxFinanceFilter), Part: int(q.number("part", math.MaxInt32)), TaxRate: q.text("tax_rate", maxFinanceFilter),
 	}
-	return download(w, csvType, name+".csv", func() error { return j.WriteCSV(w) })
+	if err := cmp.Or(q.err, financeError(options.Validate())); err != nil {
+		return err
+	}
+	j, err := a.readJournal(w, r, q)
+	if err != nil {
+		return err
+	}
+	file, err := a.books.Export(r.Context(), j, options)
+	if err != nil {
+		return financeError(err)
+	}
+	return download(w, csvType, file.Name, func() error { return file.WriteCSV(w) })
 }
 
-// readJournal returns a closed month's journal or, if the request asks for it, an open month's preview.
-func (a *api) readJournal(w http.ResponseWriter, r *request) (j finance.Journal, err error) {
-	q, err := readParameters(r.URL, "preview")
-	if err != nil {
-		return j, err
-	}
-	preview := q.flag("preview")
+// readJournal returns a closed month's journal or, if the query asks for it, an earlier revision or a preview.
+func (a *api) readJournal(w http.ResponseWriter, r *request, q *query) (j finance.Journal, err error) {
+	preview, revision := q.flag("preview"), int(q.number("revision", math.MaxInt32))
 	month, err := finance.ParseMonth(r.PathValue("month"))
 	if q.err != nil || err != nil {
 		return j, cmp.Or(q.err, financeError(err))
 	}
-	switch j, err = a.books.Journal(r.Context(), month); {
-	case !errors.Is(err, store.ErrNotFound):
-		return j, err
+	switch j, err = a.books.Revision(r.Context(), month, revision); {
+	case !errors.Is(err, store.ErrNotFound), revision != 0:
+		return j, financeError(err)
 	case !preview:
 		return j, problem.Refuse(problem.NotFound, fmt.Sprintf("%s is not closed. Send preview=true for its provisional figures.", month))
 	}
@@ -155,6 +187,43 @@ func (a *api) closeMonth(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	return writeJSON(w, status, newMonthBody(j))
+}
+
+type reopenRequest struct {
+	Actor    *string `json:"actor"`
+	Why      *string `json:"why"`
+	Revision *int64  `json:"revision"`
+
+	strictjson.Unknown
+}
+
+func (r *reopenRequest) Validate(found *strictjson.Errors) {
+	requireWords(found, "/actor", r.Actor, maxActor)
+	requireWords(found, "/why", r.Why, maxWhy)
+	if n := value(r.Revision); n < 1 || n > math.MaxInt32 {
+		found.Add("/revision", "must be the revision of the closed month, which is 1 for its first close")
+	}
+}
+
+// reopenMonth is PUT /v1/months/{month}/reopening.
+func (a *api) reopenMonth(w http.ResponseWriter, r *request) error {
+	var body reopenRequest
+	if err := a.readChange(w, r, &body); err != nil {
+		return err
+	}
+	month, err := finance.ParseMonth(r.PathValue("month"))
+	if err != nil {
+		return financeError(err)
+	}
+	closed, changed, err := a.books.Reopen(r.Context(), month, int(*body.Revision), r.signature(body.Actor, body.Why))
+	if err != nil {
+		return financeError(err)
+	}
+	status := http.StatusOK
+	if changed {
+		status = http.StatusCreated
+	}
+	return writeJSON(w, status, newClosedMonthBody(closed))
 }
 
 // evaluate runs a preview or a close, with more time than other requests get. It refuses the request

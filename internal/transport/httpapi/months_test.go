@@ -59,6 +59,41 @@ func TestMonths(t *testing.T) {
 		`{"months": [{"month": "2026-04", "balances": null}, {"month": "2026-03", "journal": "`+march+`/journal.csv"}]}`)
 }
 
+func TestReopenMonth(t *testing.T) {
+	t.Parallel()
+	b := setupFinance(t)
+	const march = monthsPath + "/2026-03"
+	reopen := func(body string) answer { return b.ask(t, "PUT "+march+"/reopening", body) }
+	const first = `{"actor": "bob", "why": "an invoice was missing", "revision": 1}`
+	reopen(first).requireProblem(t, problem.NotFound)
+	require.Contains(t, b.get(t, march+"?preview=true").body, `"code":"open_findings"`)
+	closed := b.closeMonth(t, "2026-03")
+	closed.requireJSON(t, http.StatusCreated, `{"revision": 1}`)
+	require.Contains(t, closed.body, `"code":"open_findings"`)
+	journal := b.get(t, march+"/journal.csv").body
+
+	reopen(`{"actor": "bob", "revision": 1}`).requireProblem(t, problem.InvalidRequest)
+	reopen(`{"actor": "bob", "why": "x"}`).requireProblem(t, problem.InvalidRequest)
+	const reopened = `{"closed": false, "revision": 1, "journal": "` + march + `/journal.csv?revision=1",
+		"reopened": {"actor": "fulfilment/bob", "why": "an invoice was missing"}}`
+	reopen(first).requireJSON(t, http.StatusCreated, reopened)
+	b.get(t, march).requireProblem(t, problem.NotFound)
+	b.decideAll(t, "ack", "invoice_no=7")
+	b.closeMonth(t, "2026-03").requireJSON(t, http.StatusCreated, `{"revision": 2}`)
+	reopen(first).requireJSON(t, http.StatusOK, reopened)
+	b.get(t, monthsPath).requireJSON(t, http.StatusOK, `{"months": [{"revision": 2, "closed": true}], "reopened": [`+reopened+`]}`)
+	require.Equal(t, journal, b.get(t, march+"/journal.csv?revision=1").body)
+	require.NotEqual(t, journal, b.get(t, march+"/journal.csv").body)
+	b.get(t, march+"/journal.csv?revision=3").requireProblem(t, problem.NotFound)
+
+	detail := b.get(t, march+"/journal.csv?detail=true&current_codes=true&currency=usd")
+	require.Contains(t, detail.header.Get("Content-Disposition"), "journal-2026-03-r2-detail-current-codes-USD.csv")
+	require.Contains(t, detail.body, ",invoice_no,payment_reference,document_date\n")
+	for _, query := range []string{"preset=xero", "preset=sage", "part=1", "part=0", "tax_rate=x", "currency=EUR", "detail=maybe", "revision=x"} {
+		b.get(t, march+"/journal.csv?"+query).requireProblem(t, problem.InvalidRequest)
+	}
+}
+
 // setupPausedEvaluation returns an API whose evaluations signal started, and then wait for resume.
 func setupPausedEvaluation(t *testing.T) (b *testBundle, started <-chan struct{}, resume func()) {
 	t.Helper()
