@@ -62,7 +62,7 @@ func (c *closing) checkRuns(ctx context.Context) ([]Warning, error) {
 	}
 	return warnIf(len(late) > 0, Warning{
 		"not_reconciled", fmt.Sprintf("No reconciliation of %s has finished since %s ended.", listed(late), c.month),
-		"Wait for the nightly run, or start `waybill reconcile nightly`, so that the month's last invoices are collected.",
+		"Wait for the nightly run or start it now, so that the month's last invoices are collected.",
 	}), nil
 }
 
@@ -128,7 +128,7 @@ func (c *closing) checkRulesFiles(ctx context.Context) (warnings []Warning, _ er
 		}
 		warnings = append(warnings, warnIf(changed != "", Warning{
 			"stale_rules", fmt.Sprintf("The rules of %s in %s have changed since the last reconciliation.", carrier.name, changed),
-			"Reconcile again with that file, for example with `waybill reconcile nightly`. Until then, the earlier rules and ledger codes apply.",
+			"Wait for the nightly run, or reconcile with that file now. Until then, the earlier rules and ledger codes apply.",
 		})...)
 	}
 	return warnings, nil

@@ -25,7 +25,7 @@ type preset struct {
 	oneCurrency bool
 	// refuses says why the program would not accept a ledger code, or returns "".
 	refuses func(a ledger.Account, code string) string
-	row     func(v voucher, l voucherLine, o ExportOptions) []string
+	row     func(v *voucher, l voucherLine, o ExportOptions) []string
 }
 
 var presets = map[string]preset{
@@ -44,7 +44,7 @@ var presets = map[string]preset{
 			}
 			return ""
 		},
-		row: func(v voucher, l voucherLine, o ExportOptions) []string {
+		row: func(v *voucher, l voucherLine, o ExportOptions) []string {
 			// Xero makes one journal of all rows with the same narration and date.
 			return []string{
 				spreadsheet.Text(v.number + " " + v.title), v.day("02/01/2006"), spreadsheet.Text(l.description), spreadsheet.Text(l.code),
@@ -62,7 +62,7 @@ var presets = map[string]preset{
 			}
 			return ""
 		},
-		row: func(v voucher, l voucherLine, _ ExportOptions) []string {
+		row: func(v *voucher, l voucherLine, _ ExportOptions) []string {
 			return []string{
 				v.number, v.day("01/02/2006"), spreadsheet.Text(l.code), v.side(l.cents), v.side(-l.cents),
 				spreadsheet.Text(l.description), spreadsheet.Text(l.supplier), v.currency,
@@ -74,7 +74,7 @@ var presets = map[string]preset{
 		program: "NetSuite", maxRows: 25_000,
 		header:  []string{"External ID", "Date", "Currency", "Memo", "Account", "Debit", "Credit", "Line Memo", "Name"},
 		refuses: func(ledger.Account, string) string { return "" },
-		row: func(v voucher, l voucherLine, _ ExportOptions) []string {
+		row: func(v *voucher, l voucherLine, _ ExportOptions) []string {
 			return []string{
 				v.number, v.day("01/02/2006"), v.currency, spreadsheet.Text(v.title), spreadsheet.Text(l.code), v.side(l.cents), v.side(-l.cents),
 				spreadsheet.Text(l.description), spreadsheet.Text(l.supplier),
@@ -101,7 +101,7 @@ func (p preset) records(j Journal, o ExportOptions, suppliers map[string]string)
 			files = append(files, [][]string{p.header})
 		}
 		for _, l := range v.lines {
-			files[len(files)-1] = append(files[len(files)-1], p.row(*v, l, o))
+			files[len(files)-1] = append(files[len(files)-1], p.row(v, l, o))
 		}
 	}
 	switch {
@@ -134,12 +134,12 @@ func (p preset) check(entries []Entry) error {
 	return nil
 }
 
-func (v voucher) day(layout string) string { return v.date.Start(time.UTC).Format(layout) }
+func (v *voucher) day(layout string) string { return v.date.Start(time.UTC).Format(layout) }
 
-func (v voucher) amount(cents int64) string { return decimal(cents, v.currency) }
+func (v *voucher) amount(cents int64) string { return decimal(cents, v.currency) }
 
 // side returns the cell of a debit or credit column, which is empty if the amount is on the other side.
-func (v voucher) side(cents int64) string {
+func (v *voucher) side(cents int64) string {
 	if cents <= 0 {
 		return ""
 	}

@@ -1,12 +1,11 @@
 package evaluate
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"os"
+	"reflect"
 
 	"waybill/reconcile/store"
 )
@@ -50,7 +49,8 @@ func SavedRules(ctx context.Context, db store.DB, name string) (rules Rules, cha
 	if saved.sources["rules"] == fromFlag {
 		current.GraceDays = saved.Rules.GraceDays // It may have come from a flag of its own.
 	}
-	if errors.Is(loadErr, fs.ErrPermission) || loadErr == nil && current.equal(saved.Rules) {
+	current.file = "" // It is not saved with the rules.
+	if errors.Is(loadErr, fs.ErrPermission) || loadErr == nil && reflect.DeepEqual(current, saved.Rules) {
 		path = ""
 	}
 	return saved.Rules, path, nil
@@ -60,11 +60,4 @@ func SavedRules(ctx context.Context, db store.DB, name string) (rules Rules, cha
 func isRegularFile(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Mode().IsRegular()
-}
-
-// equal compares rules in the form in which they are saved.
-func (c Rules) equal(other Rules) bool {
-	a, errA := json.Marshal(c)
-	b, errB := json.Marshal(other)
-	return errA == nil && errB == nil && bytes.Equal(a, b)
 }
