@@ -41,7 +41,18 @@ func (w *world) ledger(asOf day) amounts {
 		}
 		b := f.line.balance
 		post(b.account, b.shop(), to, expense(f.line, asOf), f.net)
-		post(b.account, b.shop(), to, "tax", f.tax)
+		if to == "held" {
+			post(b.account, b.shop(), to, "tax", f.tax)
+		}
+	}
+	for _, f := range t.awaited {
+		// A decision that was made after the refund became overdue also applies to earlier days.
+		if d := f.line.decided["void not credited"]; d != nil && d.action != "dispute" {
+			continue
+		}
+		b := f.line.balance
+		post(b.account, b.shop(), "receivable", expense(f.line, asOf), f.net)
+		post(b.account, b.shop(), "receivable", "tax", f.tax)
 	}
 	for _, b := range t.accrued {
 		post(b.account, b.shop(), "freight", "accrued", b.label.cost)

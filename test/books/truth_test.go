@@ -42,6 +42,7 @@ type truth struct {
 	asOf     day
 	lines    []*line
 	faults   []*fault
+	awaited  []*fault // charges for void labels whose refunds are not overdue
 	accrued  []*balance
 	invoices []*owed
 	credited map[*bill]int64 // refunds of an invoice's wrong charges, less those that it gives
@@ -123,6 +124,9 @@ func (t *truth) faultsOf(b *balance, lines []*line) (faults []*fault) {
 	}
 	for _, f := range faults {
 		t.credited[f.line.invoice] -= f.amount()
+		if void && f.reason == "" {
+			t.awaited = append(t.awaited, f)
+		}
 	}
 	return slices.DeleteFunc(faults, func(f *fault) bool { return f.amount() == 0 || f.reason == "" })
 }

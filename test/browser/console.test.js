@@ -599,10 +599,10 @@ describe('console', () => {
     await button('Preview').click();
     await inspect('month-preview');
     await page.getByRole('button', { name: /^Close \w+ \d{4}$/ }).click();
-    await see('Closing is permanent.');
+    await see('Only the latest closed month can be reopened.');
     await field('I have checked the figures').check();
     await inspect('month-confirm');
-    await button('Close permanently').click();
+    await button('Close month').click();
     await see('These figures are frozen.');
     await inspect('month');
     const balances = {};
@@ -611,6 +611,22 @@ describe('console', () => {
       balances[account] = (balances[account] ?? 0) + Math.round((debit - credit) * 100);
     }
     assert.deepEqual(balances, { freight: 3000, fees: 1500, payable: 0, cash: -4500 });
+    await button('Export options').click();
+    await inspect('month-export');
+    await field('Show each invoice and payment').check();
+    assert.match(await download(button('Download')), /,FX-1,/);
+    await page.keyboard.press('Escape');
+    await button('Reopen').click();
+    await field('Reason').fill('An invoice was missing');
+    await inspect('month-reopen');
+    await button('Reopen month').click();
+    await see('Reopened months');
+    await inspect('months-reopened');
+    await button('Preview').click();
+    await page.getByRole('button', { name: /^Close \w+ \d{4}$/ }).click();
+    await field('I have checked the figures').check();
+    await button('Close month').click();
+    await see('The month was reopened.');
     await link('Months').click();
     await inspect('months-closed');
   });

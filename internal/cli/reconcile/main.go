@@ -36,7 +36,7 @@ type commands struct {
 	Disputes disputesCommand `cmd:"" help:"Show the amounts awaiting credit by age, recovered and written off."`
 	Close    closeCommand    `cmd:"" help:"Freeze a month's figures. Later changes become adjustments in the next month."`
 	Journal  journalCommand  `cmd:"" help:"Print the journal of a closed month as CSV."`
-	Months   monthsCommand   `cmd:"" help:"List the closed months."`
+	Months   monthsCommand   `cmd:"" help:"List the closed months, or reopen the latest."`
 
 	exit exit
 }

@@ -89,6 +89,7 @@ func visits(v *visitor) []visit {
 		{"POST /months/{month}", ids.month, "finance", 303, []string{"confirm", "yes"}},
 		{"GET /months/{month}", ids.month, "viewer", 200, nil},
 		{"GET /months/{month}/journal.csv", ids.month + "/journal.csv", "finance", 200, nil},
+		{"POST /months/{month}/reopen", ids.month + "/reopen", "finance", 303, []string{"why", "Checked"}},
 		{"GET /runs", "/runs", "viewer", 200, nil},
 		{"GET /runs/{id}/report.html", "/runs/1/report.html", "viewer", 200, nil},
 		{"GET /runs/{id}/{file}", "/runs/1/exceptions.csv", "viewer", 200, nil},

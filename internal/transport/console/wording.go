@@ -89,6 +89,7 @@ var events = map[string]string{
 	"payment.record":              "Recorded payment",
 	"payment.reverse":             "Reversed payment",
 	"month.close":                 "Closed month",
+	"month.reopen":                "Reopened month",
 	"webhook.redeliver":           "Redelivered webhook",
 	"webhook.create":              "Created webhook endpoint",
 	"webhook.disable":             "Disabled webhook endpoint",
@@ -281,11 +282,14 @@ var buckets = map[string]string{
 }
 
 var ledgerAccounts = map[ledger.Account]string{
-	ledger.Fees:      "Account fees",
-	ledger.Duty:      "Duty and brokerage",
-	ledger.WriteOffs: "Write-offs",
-	ledger.Held:      "Withheld charges",
-	ledger.Prepaid:   "Prepaid postage",
-	ledger.Payable:   "Accounts payable",
-	ledger.Accrued:   "Accrued freight",
+	ledger.Fees:        "Account fees",
+	ledger.Duty:        "Duty and brokerage",
+	ledger.WriteOffs:   "Write-offs",
+	ledger.Differences: "Payment differences",
+	ledger.ImportTax:   "Import VAT",
+	ledger.Receivable:  "Refunds due",
+	ledger.Held:        "Withheld charges",
+	ledger.Prepaid:     "Prepaid postage",
+	ledger.Payable:     "Accounts payable",
+	ledger.Accrued:     "Accrued freight",
 }
