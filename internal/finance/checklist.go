@@ -29,6 +29,7 @@ var checks = []func(*closing, context.Context) ([]Warning, error){
 	(*closing).checkMissingInvoices,
 	(*closing).checkUnpricedLabels,
 	(*closing).checkOpenFindings,
+	(*closing).checkCredits,
 	(*closing).checkRulesFiles,
 	(*closing).checkLedgerCodes,
 }

@@ -14,6 +14,7 @@ import (
 	"waybill/internal/operations/audit"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/invoice"
+	"waybill/reconcile/store"
 )
 
 // Preview returns the journal that closing the month would freeze now, and changes nothing. The month
@@ -46,7 +47,7 @@ func (b Books) prepare(ctx context.Context, month Month, mustHaveEnded bool) (j 
 	}
 	before, beforeErr := b.entries(ctx, summaryRows, closed)
 	details, err := b.entries(ctx, detailRows, closed)
-	if err := cmp.Or(beforeErr, err); err != nil {
+	if err := cmp.Or(beforeErr, err, b.Evaluator.Upgrade(ctx)); err != nil {
 		return j, latest, err
 	}
 	j, err = b.compute(ctx, month, details, earlier, mustHaveEnded)
@@ -135,11 +136,16 @@ func freeze(ctx context.Context, tx pgx.Tx, j Journal, by Signature) error {
 	if err == nil {
 		err = insertEntries(ctx, tx, "month_details", detailColumns, c, j.details)
 	}
+	if err == nil {
+		err = store.New(tx).Fix(ctx, store.Reliance{Name: c.relianceName(), Actor: by.Actor, Through: j.Month.LastDay()})
+	}
 	if err != nil {
 		return fmt.Errorf("closing %s: %w", j.Month, err)
 	}
 	return auditMonth(ctx, tx, audit.CloseMonth, c, by)
 }
+
+func (c ClosedMonth) relianceName() string { return "close " + c.Month.String() }
 
 var (
 	entryColumns = []string{

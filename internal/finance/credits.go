@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -75,4 +76,30 @@ func (b Books) refresh(ctx context.Context, names ...string) (stale error) {
 		}
 	}
 	return stale
+}
+
+// checkCredits lists the unallocated credits. Those of closed months were listed when those months were closed.
+func (c *closing) checkCredits(ctx context.Context) (warnings []Warning, err error) {
+	for _, carrier := range c.carriers {
+		credits, err := store.New(c.db).Credits(ctx, store.CreditFilter{Carrier: carrier.name, Unallocated: true})
+		if err != nil {
+			return nil, err
+		}
+		count, cents := make(map[string]int), make(map[string]int64)
+		for _, credit := range credits {
+			if credit.Date <= c.month.LastDay() && (c.first || credit.Date >= c.month.FirstDay()) {
+				count[credit.Currency]++
+				cents[credit.Currency] += credit.Unallocated()
+			}
+		}
+		for _, currency := range slices.Sorted(maps.Keys(count)) {
+			warnings = append(warnings, Warning{
+				Code: "unallocated_credits",
+				Problem: fmt.Sprintf("%s has %s with %s that is not allocated. Until it is, it settles no dispute and belongs to no shop.",
+					carrier.name, counted(count[currency], "credit", "credits"), amount(cents[currency], currency)),
+				Advice: "Allocate each credit to its findings, or keep it as a rebate, under Credits or with `waybill reconcile credits`.",
+			})
+		}
+	}
+	return warnings, nil
 }

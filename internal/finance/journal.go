@@ -138,7 +138,7 @@ func difference(period Period, from, to position) (entries []Entry) {
 }
 
 func (p Posting) compare(o Posting) int {
-	types := []EntryType{TypeInvoice, TypeHold, TypeRefundDue, TypeWriteOff, TypeAccrual, TypePayment, TypeDifference}
+	types := []EntryType{TypeInvoice, TypeCredit, TypeHold, TypeRefundDue, TypeWriteOff, TypeAccrual, TypePayment, TypeDifference}
 	return cmp.Or(cmp.Compare(p.Carrier, o.Carrier), cmp.Compare(p.Account, o.Account), cmp.Compare(p.Currency, o.Currency),
 		cmp.Compare(p.Date, o.Date), cmp.Compare(p.Reference, o.Reference), cmp.Compare(p.InvoiceNo, o.InvoiceNo),
 		cmp.Compare(slices.Index(types, p.Type), slices.Index(types, o.Type)),

@@ -15,6 +15,7 @@ type EntryType string
 // The types of entries, in the order of the journal.
 const (
 	TypeInvoice    EntryType = "invoice"
+	TypeCredit     EntryType = "credit"
 	TypeHold       EntryType = "hold"
 	TypeRefundDue  EntryType = "refund_due"
 	TypeWriteOff   EntryType = "write_off"
@@ -54,6 +55,8 @@ type expense struct {
 type invoiceBooks struct {
 	// billed is by expense. The other three are the parts of it that are moved to another ledger account.
 	billed, held, refundDue, writtenOff map[expense]int64
+	// recorded is the credits that have no invoice line.
+	recorded map[expense]int64
 	// withheld is what is not to be paid for single lines, whether or not those lines are a cost.
 	withheld shares
 	hold     reconcile.Hold
@@ -69,7 +72,7 @@ func (p position) addCarrier(ctx context.Context, s *evaluate.Session, r evaluat
 		if key = key.Canonical(); invoices[key] == nil {
 			invoices[key] = &invoiceBooks{
 				billed: map[expense]int64{}, held: map[expense]int64{}, refundDue: map[expense]int64{}, writtenOff: map[expense]int64{},
-				withheld: shares{},
+				recorded: map[expense]int64{}, withheld: shares{},
 			}
 		}
 		return invoices[key]
@@ -91,6 +94,9 @@ func (p position) addCarrier(ctx context.Context, s *evaluate.Session, r evaluat
 	for cost, cents := range outcome.Costs {
 		of(cost.InvoiceKey).billed[expense{cost.Shop, ledger.For(cost.Kind)}] += cents
 	}
+	for cost, cents := range outcome.Recorded {
+		of(cost.InvoiceKey).recorded[expense{cost.Shop, ledger.For(cost.Kind)}] += cents
+	}
 	for _, payable := range outcome.Payables {
 		of(payable.InvoiceKey).listed = true
 		p.addInvoice(payable, of(payable.InvoiceKey))
@@ -103,7 +109,7 @@ func (p position) addCarrier(ctx context.Context, s *evaluate.Session, r evaluat
 			outcome.Payables, i.listed = append(outcome.Payables, reconcile.Payable{InvoiceKey: payment.InvoiceKey}), true
 		}
 	}
-	p.addPayments(outcome.Payables, of)
+	p.addPayments(outcome.Payables, of, codesOf(r.Rules).OwedByShop())
 	return err
 }
 
@@ -138,10 +144,10 @@ func (i *invoiceBooks) addFinding(f reconcile.Finding) {
 	}
 }
 
-// allocateTax moves to a shop the part of a whole invoice's tax that is held or refundable for that shop.
+// allocateTax moves to a shop the part of a whole invoice's tax that is held, refundable or credited for that shop.
 func (i *invoiceBooks) allocateTax() {
 	moved := make(map[expense]int64)
-	for _, amounts := range []map[expense]int64{i.held, i.refundDue} {
+	for _, amounts := range []map[expense]int64{i.held, i.refundDue, i.recorded} {
 		for e, cents := range amounts {
 			if e.account == ledger.Tax && i.billed[e] == 0 {
 				moved[e] += cents
@@ -172,6 +178,9 @@ func (p position) addInvoice(payable reconcile.Payable, i *invoiceBooks) {
 	i.allocateTax()
 	for e, cents := range i.billed {
 		post(TypeInvoice, e.shop, e.account, owedTo(payable), cents)
+	}
+	for e, cents := range i.recorded {
+		post(TypeCredit, e.shop, owedTo(payable), e.account, cents)
 	}
 	for e, cents := range i.held {
 		post(TypeHold, e.shop, ledger.Held, e.account, cents)

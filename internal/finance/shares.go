@@ -53,6 +53,9 @@ func (i *invoiceBooks) split(cents int64) shares {
 	for e, share := range i.billed {
 		billed[e.shop] += share
 	}
+	for e, share := range i.recorded {
+		billed[e.shop] -= share
+	}
 	approved := billed.plus(-1, i.withheld)
 	beyond := cents - approved.total()
 	switch {
@@ -65,12 +68,12 @@ func (i *invoiceBooks) split(cents int64) shares {
 	return approved.plus(1, i.withheld.scaled(withheld)).plus(1, shares{"": beyond - withheld})
 }
 
-// addPayments posts each payment to the shops of its invoice, so that a shop's own payable account is zero
-// once its invoices are settled.
+// addPayments posts each payment. With byShop, it divides the payment among the shops of its invoice, so that a
+// shop's own payable account is zero once its invoices are settled.
 //
 // A credit note of one shop may reduce the payment for another. Such credit is posted between the shops as
 // payments without a document, which add up to zero.
-func (p position) addPayments(payables []reconcile.Payable, of func(reconcile.InvoiceKey) *invoiceBooks) {
+func (p position) addPayments(payables []reconcile.Payable, of func(reconcile.InvoiceKey) *invoiceBooks, byShop bool) {
 	settled := make([]*reconcile.Payable, len(payables))
 	for n, payable := range payables {
 		payable.Held = of(payable.InvoiceKey).hold.Of(payable)
@@ -88,6 +91,9 @@ func (p position) addPayments(payables []reconcile.Payable, of func(reconcile.In
 	}
 	for _, payable := range settled {
 		post := func(t EntryType, credit ledger.Account, d Document, amounts shares) {
+			if !byShop {
+				amounts = shares{"": amounts.total()}
+			}
 			for shop, cents := range amounts {
 				p[Posting{t, payable.Carrier, payable.Account, shop, payable.Currency, owedTo(*payable), credit, d}] += cents
 			}
@@ -102,8 +108,8 @@ func (p position) addPayments(payables []reconcile.Payable, of func(reconcile.In
 			post(t, credit, Document{payable.InvoiceNo, payment.Reference, payment.PaidOn}, after.plus(-1, paid))
 			paid = after
 		}
-		if hasPayments[accountOf(payable)] && !payable.Prepaid {
-			post(TypePayment, ledger.Cash, Document{}, i.split(paid.total()+payable.CreditApplied).plus(-1, paid))
+		if byShop && hasPayments[accountOf(payable)] && !payable.Prepaid {
+			post(TypePayment, ledger.Cash, Document{}, i.split(paid.total()+payable.CreditApplied-payable.Recorded).plus(-1, paid))
 		}
 	}
 }

@@ -179,24 +179,3 @@ func (e *evaluation) addCreditsToPayables(ctx context.Context) error {
 	}
 	return err
 }
-
-// upgrade converts what a release without allocations has stored: it fixes the offsets that its payments relied on,
-// and gives an amount to each finding that it marked as credited. That needs the credits, and so an evaluation of its own.
-func (s *Session) upgrade(ctx context.Context, r Request) error {
-	if s.mode != Keep {
-		return nil
-	}
-	err := s.FixEarlierPayments(ctx, r.Carrier, Actor)
-	if err != nil {
-		return err
-	}
-	if ids, err := s.CreditedWithoutAmount(ctx, r.Carrier); err != nil || len(ids) == 0 {
-		return err
-	}
-	r.Progress, r.OnBalance = nil, nil
-	outcome, err := s.evaluate(ctx, r, func(reconcile.Finding) error { return nil })
-	if err != nil || outcome.LookBack {
-		return err
-	}
-	return s.AllocateEarlierCredits(ctx, r.Carrier, Actor)
-}

@@ -35,7 +35,16 @@ func (e *evaluation) addCosts(v reconcile.Verdict) {
 		}
 	}
 	for _, a := range v.Applications {
-		own, settled := costs[a.Credit], costs[a.Charge]
+		settled := costs[a.Charge]
+		if a.Credit == nil {
+			e.Recorded[settled] += a.Net
+			e.Recorded[Cost{settled.InvoiceKey, settled.Shop, invoice.Tax}] += a.Tax
+			continue
+		}
+		own, inGroup := costs[a.Credit]
+		if !inGroup { // A person has allocated a credit that belongs to no label.
+			own = Cost{e.billOf(a.Credit).InvoiceKey, "", a.Credit.Kind}
+		}
 		e.Costs[own] += a.Net
 		e.Costs[Cost{own.InvoiceKey, settled.Shop, settled.Kind}] -= a.Net
 		credit := func(kind invoice.Kind, cents int64) {

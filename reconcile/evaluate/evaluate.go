@@ -51,8 +51,8 @@ type Outcome struct {
 	// LookBack is true if a later day had already been evaluated. No finding changed state.
 	LookBack bool
 	// Costs has the amounts billed, in minor units, if [Request.Books] is set. Credited divides
-	// [reconcile.Payable.Credited] in the same way.
-	Costs, Credited map[Cost]int64
+	// the credits between invoices in the same way, and Recorded the credits that have no invoice line.
+	Costs, Credited, Recorded map[Cost]int64
 }
 
 // evaluation is the state of one pass over a snapshot.
@@ -137,7 +137,7 @@ func (s *Session) begin(ctx context.Context, r Request, emit func(reconcile.Find
 	r.Progress = cmp.Or(r.Progress, new(report.Progress))
 	e := &evaluation{Request: r, rules: rules, isolated: s.mode == Isolated, end: (r.AsOf + 1).Start(rules.Zone)}
 	if r.Books {
-		e.Costs, e.Credited = make(map[Cost]int64), make(map[Cost]int64)
+		e.Costs, e.Credited, e.Recorded = make(map[Cost]int64), make(map[Cost]int64), make(map[Cost]int64)
 	}
 	if r.Since != 0 {
 		e.begin = r.Since.Start(rules.Zone)

@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 )
 
 // Lookup returns the findings that have the given ids, including the informational ones, which are not stored.
@@ -39,9 +37,4 @@ func (s Service) Lookup(ctx context.Context, ids []string) (map[string]reconcile
 		}
 	}
 	return found, nil
-}
-
-// RefreshThrough is [Service.Refresh], as of a day if that is after the latest run.
-func (s Service) RefreshThrough(ctx context.Context, name string, day invoice.Date) error {
-	return s.refresh(ctx, name, Settings{}, day.Start(time.UTC).Add(12*time.Hour))
 }

@@ -177,7 +177,7 @@ func (a allocator) settle(ctx context.Context, f *Candidate, cents int64, what s
 }
 
 func (a allocator) audit(ctx context.Context, invoiceNo, detail string) error {
-	return audit.Record(audit.WithReason(audit.WithActor(ctx, a.actor), a.why), a.tx, "invoice.allocate", invoiceNo, detail)
+	return audit.Record(audit.WithReason(audit.WithActor(ctx, a.actor), a.why), a.tx, audit.Allocate, invoiceNo, detail)
 }
 
 // UndoCredit undoes all that people have allocated of a credit, and reports whether there was anything. That deletes

@@ -264,7 +264,7 @@ func TestAPaymentFixesWhatItReliedOn(t *testing.T) {
 	})
 	for name, rely := range map[string][2][]string{
 		"Payment": {{"payments", "record", "I2", "--amount=2", "--reference=bank", "--date=2026-03-25"}, {"payments", "reverse", "1", "--why=never paid"}},
-		"Close":   {{"close", "2026-03"}, {"reopen", "2026-03", "--why=a late invoice"}},
+		"Close":   {{"close", "2026-03"}, {"months", "reopen", "2026-03", "--why=a late invoice"}},
 	} {
 		t.Run("ACreditLineAndA"+name, func(t *testing.T) {
 			t.Parallel()

@@ -76,6 +76,16 @@ func CheckName(setting, name string) error {
 	return nil
 }
 
+// OwedByShop reports whether a shop has its own code for what is owed to the carrier, or for the money that pays it.
+func (c Codes) OwedByShop() bool {
+	for _, codes := range c.ByShop {
+		if codes[string(Payable)]+codes[string(Prepaid)]+codes[string(Cash)] != "" {
+			return true
+		}
+	}
+	return false
+}
+
 // validCode starts with a letter or digit, so that no spreadsheet takes it for a formula.
 var validCode = regexp.MustCompile(`^[\pL\pN][^\pC;]{0,99}$`)
 

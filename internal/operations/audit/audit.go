@@ -23,6 +23,7 @@ const (
 	Import      Action = "invoice.import"    // The subject is the file's name.
 	Withdraw    Action = "invoice.withdraw"  // The subject is the file's name.
 	Restore     Action = "invoice.restore"   // The subject is the file's name.
+	Allocate    Action = "invoice.allocate"  // The subject is the number of the credit's invoice.
 	Pay         Action = "payment.record"    // The subject is the invoice's number.
 	Reverse     Action = "payment.reverse"   // The subject is the invoice's number.
 	CloseMonth  Action = "month.close"       // The subject is the month, as YYYY-MM.

@@ -4,10 +4,11 @@ package grants
 import "slices"
 
 const financeTables = `reconcile_runs, invoice_files, invoices, invoice_lines, invoice_contents, findings, finding_changes,
-	invoice_rejections, invoice_downloads, invoice_totals, reconcile_log, reconcile_checkpoints, reconcile_results, reconcile_merges`
+	invoice_rejections, invoice_downloads, invoice_totals, reconcile_log, reconcile_checkpoints, reconcile_results, reconcile_merges,
+	disputed_charges, invoice_credits, applied_credits`
 
 // financeFacts are append-only.
-const financeFacts = `invoice_withdrawals, invoice_payments, closed_months, journal_entries,
+const financeFacts = `invoice_withdrawals, invoice_payments, allocations, closed_months, journal_entries,
 	month_closes, month_entries, month_details, month_reopenings`
 
 // The privileges of each program. A row lock (FOR UPDATE) needs UPDATE on its table.
