@@ -6,26 +6,21 @@ import (
 	"waybill/reconcile/invoice"
 )
 
-// postAfterPrice posts all lines of a live label except its price. primary is the entry that has the
-// price, or nil.
-func (a *audit) postAfterPrice(l *Label, entries []*entry, primary *entry) {
+// postAfterPrice posts all lines of a live label except its price. priced are the entries that have the price.
+func (a *audit) postAfterPrice(l *Label, entries, priced []*entry) {
 	for _, e := range entries {
 		corrections, refunds := e.lines[classCorrection], e.lines[classRefund]
 		switch price := e.price(); {
-		case primary != nil && e.key == primary.key:
+		case slices.ContainsFunc(priced, func(p *entry) bool { return p.key == e.key }):
 		case sum(price).Cents < 0:
 			refunds = slices.Concat(refunds, price)
-		case e.hasFreight() && sum(price).Cents > 0:
-			f := aboutLines(BilledTwice, Error, OnAnotherInvoice, price).nothingExpected()
-			f.OtherInvoiceNo = primary.key.InvoiceNo
-			a.question(l, price, Duplicate, f, 0)
+		case e.billsAgain():
+			a.postBilledTwice(l, price, priced[0].key.InvoiceNo)
 		default:
 			corrections = slices.Concat(corrections, price)
 		}
-		a.postCorrections(l, corrections, primary != nil && e.key.InvoiceNo == primary.key.InvoiceNo)
-		for _, reversal := range e.reversals {
-			a.postAdjustment(l, reversal, CreditUnexpected, Warning, CreditWithoutVoid).anyDate = true
-		}
+		a.postCorrections(l, corrections, slices.ContainsFunc(priced, func(p *entry) bool { return p.key.InvoiceNo == e.key.InvoiceNo }))
+		a.postReversals(l, e)
 		if l.usedAfterVoid() && sum(refunds).Cents < 0 {
 			a.credit(l, refunds, Adjusted, Finding{}).anyDate = true // The carrier may take this refund back.
 		} else {
@@ -35,6 +30,21 @@ func (a *audit) postAfterPrice(l *Label, entries []*entry, primary *entry) {
 		a.postAdjustment(l, e.lines[classChargeback], Chargeback, Error, ChargedLater)
 	}
 	a.postCustoms(l, entries)
+}
+
+// postBilledTwice questions a further charge for a parcel whose first charge is on the invoice firstOn.
+func (a *audit) postBilledTwice(l *Label, lines []*Charge, firstOn string) {
+	f := aboutLines(BilledTwice, Error, OnAnotherInvoice, lines).nothingExpected()
+	if f.OtherInvoiceNo = firstOn; firstOn == f.InvoiceNo {
+		f.Why = TwiceOnOneInvoice
+	}
+	a.question(l, lines, Duplicate, f, 0)
+}
+
+func (a *audit) postReversals(l *Label, e *entry) {
+	for _, reversal := range e.reversals {
+		a.postAdjustment(l, reversal, CreditUnexpected, Warning, CreditWithoutVoid).anyDate = true
+	}
 }
 
 func (a *audit) postAdjustment(l *Label, lines []*Charge, kind Kind, severity Severity, why Reason) *posting {

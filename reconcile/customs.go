@@ -6,8 +6,8 @@ import (
 	"waybill/reconcile/invoice"
 )
 
-// postCustoms posts the duty, brokerage and import tax of a live label. The first charge of each is
-// approved up to [Limits.Customs]. A repeat is questioned.
+// postCustoms posts the duty, brokerage and import tax of a live label. The first charge of each for a piece is
+// approved, up to [Limits.Customs] for the whole label. A repeat is questioned.
 func (a *audit) postCustoms(l *Label, entries []*entry) {
 	var earlier []*Charge
 	for i := range a.group.Charges {
@@ -45,6 +45,11 @@ func (a *audit) postCustoms(l *Label, entries []*entry) {
 	}
 }
 
+// samePiece reports whether two matched lines are about the same parcel.
+func (a *audit) samePiece(c, o *Charge) bool {
+	return a.labelOf[c].pieceOf(c) == a.labelOf[o].pieceOf(o)
+}
+
 // aboutRepeat returns a finding if a line of entry e repeats an earlier one. Only an equal amount on
 // another invoice is certain enough to claim without review.
 func (a *audit) aboutRepeat(c *Charge, e *entry, earlier []*Charge) (f Finding) {
@@ -52,7 +57,7 @@ func (a *audit) aboutRepeat(c *Charge, e *entry, earlier []*Charge) (f Finding) 
 	for _, o := range earlier {
 		sameInvoice := o.invoiceKey() == e.key
 		switch {
-		case o.Kind != c.Kind, o.InvoiceDate > c.InvoiceDate, c.Amount.Cents == 0, o.Amount.Cents <= 0:
+		case o.Kind != c.Kind && o.CostKind() != c.CostKind(), !a.samePiece(o, c), o.InvoiceDate > c.InvoiceDate, c.Amount.Cents == 0, o.Amount.Cents <= 0:
 			continue
 		case !sameInvoice && o.Amount == c.Amount:
 			f = aboutLine(BilledTwice, Error, OnAnotherInvoice, *c).nothingExpected()

@@ -45,7 +45,7 @@ func classOf(l invoice.Line) class {
 		return classServiceCredit
 	case invoice.Chargeback:
 		return classChargeback
-	case invoice.Tax, invoice.Duty, invoice.Brokerage:
+	case invoice.Tax, invoice.Duty, invoice.ImportTax, invoice.Brokerage:
 		return classCustoms
 	case invoice.InvoiceLevel, invoice.Transfer, invoice.Rounding:
 		return classFee
@@ -84,6 +84,16 @@ func (e *entry) hasFreight() bool { return slices.ContainsFunc(e.price(), isFrei
 
 // billsFreight reports whether the entry charges for carriage. A label needs exactly one such entry.
 func (e *entry) billsFreight() bool { return e.hasFreight() && sum(e.price()).Cents >= 0 }
+
+// billsAgain reports whether the entry would be a duplicate if another entry already billed the freight.
+func (e *entry) billsAgain() bool { return e.hasFreight() && sum(e.price()).Cents > 0 }
+
+func priceOf(entries []*entry) (lines []*Charge) {
+	for _, e := range entries {
+		lines = append(lines, e.price()...)
+	}
+	return lines
+}
 
 func isFreight(c *Charge) bool { return c.Kind == invoice.Freight && c.Amount.Cents >= 0 }
 

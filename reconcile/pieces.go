@@ -1,80 +1,159 @@
 package reconcile
 
 import (
+	"cmp"
 	"slices"
 	"strings"
-)
 
-// hasNumber reports whether a tracking number is that of the label or of one of its pieces.
-func (l *Label) hasNumber(number string) bool { return l.pieceOf(number) >= 0 }
+	"waybill/carrier"
+)
 
 func (l *Label) numbers() []string {
 	return append([]string{l.TrackingNo}, strings.Fields(l.Pieces)...)
 }
 
-// pieceOf returns the index of the piece that has a tracking number, or -1.
-func (l *Label) pieceOf(number string) int {
-	if bare(number) == bare(l.TrackingNo) {
-		return 0
-	}
-	if l.Pieces == "" {
-		return -1
-	}
-	return slices.IndexFunc(l.numbers(), func(own string) bool { return bare(own) == bare(number) })
+// hasNumber reports whether a tracking number is that of the label or of one of its pieces.
+func (l *Label) hasNumber(number string) bool {
+	return bare(number) == bare(l.TrackingNo) ||
+		l.Pieces != "" && slices.ContainsFunc(l.numbers(), func(own string) bool { return bare(own) == bare(number) })
 }
 
-// part is the pieces of a shipment whose freight one invoice bills first, or that no invoice bills yet.
+// pieceOf returns the canonical tracking number of the piece that a line of the label bills. A line that
+// names only the shipment belongs to the first piece.
+func (l *Label) pieceOf(c *Charge) string {
+	switch {
+	case l.Pieces == "":
+		return bare(l.TrackingNo)
+	case !l.hasNumber(c.TrackingNo) && l.hasNumber(c.OriginalTrackingNo):
+		return bare(c.OriginalTrackingNo)
+	}
+	return bare(cmp.Or(c.TrackingNo, l.TrackingNo))
+}
+
+// awaitsPieces reports whether the entries lack the freight of some of the label's pieces.
+func (l *Label) awaitsPieces(priced []*entry) bool {
+	return len(groupBy(filter(priceOf(priced), isFreight), l.pieceOf)) < len(l.numbers())
+}
+
+// part is a label with the lines that remain after [audit.matchPieces].
 type part struct {
 	label *Label
 	lines []*Charge
 }
 
-// partsOf splits a live label whose pieces are billed at different times. Each part is a copy of the label
-// with a share of its cost, and is posted like a label of its own. The shipment has only one price, so an
-// early part costs what it was billed, and the last costs the rest.
 func (a *audit) partsOf(l *Label, charges []*Charge) []part {
-	whole := []part{{l, charges}}
-	if l.Pieces == "" || l.CostUnknown {
-		return whole
+	return []part{{l, a.matchPieces(l, charges)}}
+}
+
+// matchPieces allows each piece of a label one charge. It posts further charges for a piece as duplicates,
+// and returns the other lines. Those are compared with the label's cost, because pieces have no price of their own.
+func (a *audit) matchPieces(l *Label, charges []*Charge) []*Charge {
+	if l.Pieces == "" {
+		return charges
 	}
-	// A line that names only the shipment, or a replaced number, belongs to the first piece.
-	pieceOf := func(c *Charge) int { return max(0, l.pieceOf(c.TrackingNo), l.pieceOf(c.OriginalTrackingNo)) }
-	var parts []part
-	partOf, rest := make(map[int]int), l.Cost.Cents
-	share := func(cents int64) {
-		label := *l
-		label.Cost.Cents, rest = cents, rest-cents
-		parts = append(parts, part{label: &label})
+	posted := len(a.postings)
+	var firsts []*entry
+	for _, lines := range groupBy(charges, l.pieceOf) {
+		entries := entriesOf(lines)
+		a.separateReversals(l, entries)
+		first := primaryEntry(entries, l.Cost)
+		for _, e := range entries {
+			if e != first && e.billsAgain() {
+				a.postBilledTwice(l, e.price(), first.key.InvoiceNo)
+			}
+			a.postReversals(l, e)
+		}
+		if first != nil {
+			firsts = append(firsts, first)
+		}
 	}
-	for _, e := range filter(entriesOf(charges), (*entry).billsFreight) {
-		known := len(partOf)
-		for _, c := range filter(e.price(), isFreight) {
-			if _, billed := partOf[pieceOf(c)]; !billed {
-				partOf[pieceOf(c)] = len(parts)
+	a.postRepeatedPieces(l, firsts)
+	for _, p := range a.postings[posted:] {
+		charges = without(charges, p.lines...)
+	}
+	return charges
+}
+
+// postRepeatedPieces posts the freight that one invoice prints twice for a piece. firsts has each billed piece's entry.
+func (a *audit) postRepeatedPieces(l *Label, firsts []*entry) {
+	price := priceOf(firsts)
+	if len(firsts) == len(l.numbers()) && sum(price) == l.Cost {
+		return // Equal lines are parts of the price if the whole shipment adds up.
+	}
+	for _, e := range firsts {
+		// Some carriers print the number of the first piece, or none, on the line of every piece.
+		if len(firsts) == 1 && l.pieceOf(e.price()[0]) == bare(l.TrackingNo) {
+			continue
+		}
+		for _, repeat := range repeatedLines(filter(e.price(), func(c *Charge) bool { return c.TrackingNo != "" })) {
+			if slices.ContainsFunc(repeat, isFreight) && sum(repeat).Cents > 0 {
+				a.postBilledTwice(l, repeat, e.key.InvoiceNo)
 			}
 		}
-		if len(partOf) > known {
-			own := filter(e.price(), func(c *Charge) bool { i, billed := partOf[pieceOf(c)]; return billed && i == len(parts) })
-			share(min(max(sum(own).Cents, 0), rest))
+	}
+}
+
+// shareCost divides a label's cost among the entries that bill its price, which are in order of date. Each
+// gets what it bills until the cost is used up, so that a later invoice does not reopen an approved one. The
+// exception is an overcharge that the carrier had already credited: it stays with the invoice that had it.
+//
+// unbilled is the part of the cost that remains for pieces that are on no invoice yet.
+func (a *audit) shareCost(l *Label, priced, entries []*entry) (shares map[*entry]carrier.Money, unbilled int64) {
+	shares = make(map[*entry]carrier.Money)
+	for _, e := range priced {
+		if shares[e] = sum(e.price()); l.CostUnknown || e.key.Currency != l.Cost.Currency {
+			shares[e] = l.Cost
 		}
 	}
-	if len(parts) == 0 {
-		return whole
+	same := filter(priced, func(e *entry) bool { return e.key.Currency == l.Cost.Currency })
+	if l.CostUnknown || len(same) == 0 {
+		return shares, 0
 	}
-	if len(partOf) == len(l.numbers()) || rest == 0 || a.tolerates(Price, -rest, l.Cost) {
-		parts[len(parts)-1].label.Cost.Cents += rest
-	} else {
-		share(rest)
+	last, excess := same[len(same)-1], sum(priceOf(same)).Cents-l.Cost.Cents
+	reduce := func(e *entry, limit int64) (by int64) {
+		by = min(excess, limit, shares[e].Cents)
+		shares[e], excess = carrier.Money{Cents: shares[e].Cents - by, Currency: l.Cost.Currency}, excess-by
+		return by
 	}
-	if len(parts) == 1 {
-		return whole
-	}
-	for _, c := range charges {
-		i, billed := partOf[pieceOf(c)]
-		if !billed {
-			i = len(parts) - 1
+	if excess < 0 {
+		switch {
+		case l.awaitsPieces(priced) && !a.tolerates(Price, excess, l.Cost) && !last.sharesSurcharge():
+			return shares, -excess
+		case len(same) == len(priced):
+			reduce(last, excess)
 		}
-		parts[i].lines, a.labelOf[c] = append(parts[i].lines, c), parts[i].label
+		return shares, 0
 	}
-	return parts
+	for _, c := range creditsBefore(last, entries) {
+		open := -c.Amount.Cents
+		for _, e := range l.likelyTargets(c, same) {
+			open -= reduce(e, open)
+		}
+	}
+	for _, e := range slices.Backward(same) {
+		reduce(e, excess)
+	}
+	return shares, 0
+}
+
+// creditsBefore returns the credits of the price, in the currency of an entry, that are dated before it.
+func creditsBefore(last *entry, entries []*entry) (credits []*Charge) {
+	for _, e := range filter(entries, func(e *entry) bool { return e.date < last.date && e.key.Currency == last.key.Currency }) {
+		for _, lines := range [][]*Charge{e.lines[classCorrection], e.lines[classRefund], e.price()} {
+			if sum(lines).Cents < 0 {
+				credits = append(credits, filter(lines, func(c *Charge) bool { return c.Amount.Cents < 0 })...)
+			}
+		}
+	}
+	return credits
+}
+
+// likelyTargets returns the entries that a credit can refer to, starting with the one that bills its piece.
+func (l *Label) likelyTargets(credit *Charge, priced []*entry) []*entry {
+	billsPiece := func(e *entry) bool {
+		return slices.ContainsFunc(e.price(), func(c *Charge) bool { return isFreight(c) && l.pieceOf(c) == l.pieceOf(credit) })
+	}
+	targets := filter(priced, func(e *entry) bool { return e.date <= credit.InvoiceDate })
+	slices.SortStableFunc(targets, func(x, y *entry) int { return trueFirst(billsPiece(x), billsPiece(y)) })
+	return targets
 }

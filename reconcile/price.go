@@ -7,27 +7,62 @@ import (
 	"waybill/reconcile/invoice"
 )
 
-// postLive posts the entries of a label that is not void. One of them is compared with its cost.
+// postLive posts the entries of a label that is not void. Those that bill its price are compared with its cost.
 func (a *audit) postLive(l *Label, entries []*entry, contested bool) func() LabelState {
-	primary := primaryEntry(entries, l.Cost)
-	var price *posting
-	if primary != nil {
-		completePrice(primary, entries, l.Cost)
-		if l.Discarded {
-			a.report(aboutLines(BilledDiscarded, Warning, NotVoided, primary.price()).naming(*l))
-		}
-		price = a.postPrice(l, primary.price(), l.Cost)
+	priced := pricedEntries(l, entries)
+	var prices []*posting
+	var unbilled int64
+	if len(priced) > 0 {
+		prices, unbilled = a.postPriced(l, priced, entries)
 	}
-	a.postAfterPrice(l, entries, primary)
+	a.postAfterPrice(l, entries, priced)
+	rest := *l
 	switch {
-	case price != nil:
-		return func() LabelState { return a.billedOrRefunded(price) }
+	case unbilled > 0:
+		rest.Cost.Cents = unbilled
+	case len(prices) == 1:
+		return func() LabelState { return a.billedOrRefunded(prices[0]) }
+	case len(prices) > 1:
+		return always(Billed)
+	}
+	switch {
 	case contested:
 		return always(Contested)
 	case l.Exempt:
 		return always(BilledBefore)
 	}
-	return always(a.reportUnbilled(l))
+	return always(a.reportUnbilled(&rest))
+}
+
+// pricedEntries returns the entries that bill a label's price. Only pieces can be on several, and their
+// duplicates have been removed by [audit.matchPieces].
+func pricedEntries(l *Label, entries []*entry) []*entry {
+	if billed := filter(entries, (*entry).billsFreight); l.Pieces != "" && len(billed) > 0 {
+		return billed
+	}
+	if primary := primaryEntry(entries, l.Cost); primary != nil {
+		return []*entry{primary}
+	}
+	return nil
+}
+
+// postPriced posts the price of each priced entry. It also returns the cost of the pieces that are not billed yet.
+func (a *audit) postPriced(l *Label, priced, entries []*entry) (prices []*posting, unbilled int64) {
+	completePrice(priced, entries, l.Cost)
+	a.postReturns(l, priced, l.Cost.Cents)
+	if l.Discarded {
+		a.report(aboutLines(BilledDiscarded, Warning, NotVoided, priced[0].price()).naming(*l))
+	}
+	if len(priced) > 1 && sum(priceOf(priced)).Cents > l.Cost.Cents {
+		for _, e := range priced {
+			e.lines[classPrice] = a.withoutRepeats(l, e.price())
+		}
+	}
+	shares, unbilled := a.shareCost(l, priced, entries)
+	for _, e := range priced {
+		prices = append(prices, a.postPrice(l, e.price(), shares[e]))
+	}
+	return prices, unbilled
 }
 
 // primaryEntry picks the entry that is the label's charge, or nil if no freight was billed.
@@ -37,7 +72,7 @@ func primaryEntry(entries []*entry, cost carrier.Money) *entry {
 	var bestRank []int
 	for _, e := range filter(entries, (*entry).billsFreight) {
 		total := sum(e.price())
-		rank := ranks(!credited[e], total == cost, total.Cents > 0, total.Currency == cost.Currency)
+		rank := ranks(!credited[e], total == cost || e.sharesSurcharge() && total.Cents < cost.Cents, total.Cents > 0, total.Currency == cost.Currency)
 		if slices.Compare(rank, bestRank) > 0 {
 			best, bestRank = e, rank
 		}
@@ -66,32 +101,42 @@ func ranks(preferences ...bool) []int {
 }
 
 // completePrice adds the surcharges of other invoices to an incomplete price, if they make it equal the cost.
-func completePrice(primary *entry, entries []*entry, cost carrier.Money) {
+func completePrice(priced, entries []*entry, cost carrier.Money) {
 	others := filter(entries, func(e *entry) bool {
 		return !e.hasFreight() && sum(e.price()).Cents > 0 && e.key.Currency == cost.Currency
 	})
-	whole := primary.price()
-	for _, e := range others {
-		whole = slices.Concat(whole, e.price())
-	}
-	if primary.key.Currency == cost.Currency && sum(whole) == cost {
-		primary.lines[classPrice] = whole
+	last := priced[len(priced)-1]
+	if last.key.Currency == cost.Currency && !last.sharesSurcharge() && sum(priceOf(slices.Concat(priced, others))) == cost {
+		last.lines[classPrice] = slices.Concat(last.price(), priceOf(others))
 		for _, e := range others {
 			e.lines[classPrice] = nil
 		}
 	}
 }
 
+// withoutRepeats questions the repeated lines of a price, and returns the others.
+func (a *audit) withoutRepeats(l *Label, price []*Charge) []*Charge {
+	for _, repeat := range filter(repeatedLines(price), func(lines []*Charge) bool { return sum(lines).Cents > 0 }) {
+		f := aboutLines(PossibleDuplicateLine, Error, TwiceOnOneInvoice, repeat).nothingExpected()
+		f.OtherInvoiceNo = repeat[0].InvoiceNo
+		a.question(l, repeat, Duplicate, f, 0)
+		price = without(price, repeat...)
+	}
+	return price
+}
+
 // postPrice compares the lines of a price with a cost.
 func (a *audit) postPrice(l *Label, price []*Charge, cost carrier.Money) *posting {
+	if total := sum(price); total.Currency == cost.Currency && total.Cents < cost.Cents && sharesSurcharge(price) {
+		cost = total
+	}
 	// Two equal surcharges can be real, so they are questioned only if the sum is wrong.
 	if sum(price) != cost {
-		for _, repeat := range filter(repeatedLines(price), func(lines []*Charge) bool { return sum(lines).Cents > 0 }) {
-			f := aboutLines(PossibleDuplicateLine, Error, TwiceOnOneInvoice, repeat).nothingExpected()
-			f.OtherInvoiceNo = repeat[0].InvoiceNo
-			a.question(l, repeat, Duplicate, f, 0)
-			price = without(price, repeat...)
-		}
+		price = a.withoutRepeats(l, price)
+	}
+	above, base := AboveCost, cost
+	if cost.Cents < l.Cost.Cents { // The cost is one invoice's share of a label with several pieces.
+		above, base = AboveShipmentCost, l.Cost
 	}
 	differs := func(kind Kind, severity Severity, why Reason) Finding {
 		return aboutLines(kind, severity, why, price).expecting(cost)
@@ -105,12 +150,12 @@ func (a *audit) postPrice(l *Label, price []*Charge, cost carrier.Money) *postin
 		return a.approve(l, price, Matched)
 	case total.Currency != cost.Currency:
 		return a.question(l, price, Differs, differs(CurrencyMismatch, Error, OtherCurrency), 0)
-	case a.tolerates(Price, total.Cents-cost.Cents, cost):
+	case a.tolerates(Price, total.Cents-cost.Cents, base):
 		return a.post(l, price, Tolerated, differs(WithinTolerance, Info, InsideTolerance))
 	case total.Cents < cost.Cents:
 		return a.post(l, price, Differs, differs(UnderBilled, Warning, BelowCost))
 	}
-	return a.question(l, price, Differs, differs(OverBilled, Error, AboveCost), cost.Cents)
+	return a.question(l, price, Differs, differs(OverBilled, Error, above), cost.Cents)
 }
 
 // billedOrRefunded is called after credits have been applied. A refund that is left over may cancel the price.

@@ -27,6 +27,8 @@ const (
 	TwiceOnOneInvoice  Reason = "twice_on_one_invoice"
 	OnAnotherInvoice   Reason = "charged_on_another_invoice_too"
 	AboveCost          Reason = "more_than_the_label_cost"
+	AboveShipmentCost  Reason = "pieces_add_up_to_more_than_the_label_cost"
+	ReturnedToSender   Reason = "parcel_was_returned_to_the_sender"
 	BelowCost          Reason = "less_than_the_label_cost"
 	OtherCurrency      Reason = "billed_in_another_currency"
 	InvoicedAfterVoid  Reason = "invoice_dated_on_or_after_the_void"

@@ -30,9 +30,10 @@ func (a *audit) postShipment(labels []Label, owned [][]*Charge) bool {
 			return false
 		}
 		first := slices.IndexFunc(byParcel(owned, price), func(lines []*Charge) bool { return len(lines) > 0 })
-		a.postPrice(&labels[first], slices.Concat(byParcel(owned, price)...), cost)
+		a.postReturns(&labels[first], pooled, cost.Cents)
+		a.postPrice(&labels[first], slices.Concat(byParcel(owned, pooled[0].price())...), cost)
 		for i := range labels {
-			a.postAfterPrice(&labels[i], entriesOf(without(owned[i], price...)), pooled[0])
+			a.postAfterPrice(&labels[i], entriesOf(without(owned[i], price...)), pooled)
 		}
 		state = always(Billed)
 	case slices.ContainsFunc(pooled, func(e *entry) bool { return sum(e.price()) == cost }):
@@ -41,6 +42,13 @@ func (a *audit) postShipment(labels []Label, owned [][]*Charge) bool {
 		whole.Cost = cost
 		a.separateReversals(&whole, entries)
 		state = a.postLive(&whole, entries, false)
+	case len(pooled) > 0 && addUpAcrossInvoices(labels, owned, cost):
+		whole := labels[0]
+		whole.Cost = cost
+		for _, l := range labels[1:] {
+			whole.Pieces += " " + l.TrackingNo
+		}
+		state = a.postLive(&whole, a.checkedEntries(&whole, a.matchPieces(&whole, slices.Concat(owned...))), false)
 	default:
 		return false
 	}
@@ -48,6 +56,21 @@ func (a *audit) postShipment(labels []Label, owned [][]*Charge) bool {
 		a.stand(&labels[i], state)
 	}
 	return true
+}
+
+// addUpAcrossInvoices reports whether the first charges of all parcels make up the cost of their shipment,
+// but divide it differently from their labels.
+func addUpAcrossInvoices(labels []Label, owned [][]*Charge, cost carrier.Money) bool {
+	prices := make([][]*Charge, len(labels))
+	for i, l := range labels {
+		first := primaryEntry(entriesOf(owned[i]), l.Cost)
+		if first == nil || first.key.Currency != cost.Currency {
+			return false
+		}
+		prices[i] = first.price()
+	}
+	all := slices.Concat(prices...)
+	return sum(all) == cost && oneShipment(all) && !eachAtCost(labels, prices)
 }
 
 // canShipTogether reports whether labels are several live, priced parcels of one account and currency.

@@ -17,6 +17,9 @@ type InvoiceSums struct {
 	Fees int64
 	// Prepaid is true if the lines were debited from a prepaid account.
 	Prepaid bool
+	// SharedSurcharge is true if the invoice bills surcharges without a tracking number, and they are what its
+	// labels' prices lack. See [SurchargeAgrees].
+	SharedSurcharge bool `json:",omitempty"`
 }
 
 // levy is the tax on a line. It is estimated if it is a share of the tax on a whole invoice.
@@ -35,7 +38,7 @@ func isLevied(tax, base int64) bool {
 
 // UntaxedKinds are the kinds of lines on which no tax is levied.
 func UntaxedKinds() []invoice.Kind {
-	return []invoice.Kind{invoice.Tax, invoice.Duty, invoice.Transfer, invoice.Rounding}
+	return []invoice.Kind{invoice.Tax, invoice.Duty, invoice.ImportTax, invoice.Transfer, invoice.Rounding}
 }
 
 // allocateTax shares each invoice's tax among the lines that it was levied on, in proportion to

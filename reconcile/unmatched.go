@@ -18,6 +18,10 @@ func (a *audit) postUnmatched(lines []unmatchedLine) {
 		why    Reason
 		class  class
 	}
+	for _, u := range filter(lines, unmatchedLine.isSharedSurcharge) {
+		a.approve(nil, []*Charge{u.Charge}, Matched)
+	}
+	lines = slices.DeleteFunc(lines, unmatchedLine.isSharedSurcharge)
 	for _, group := range groupBy(lines, func(u unmatchedLine) key {
 		k := key{InvoiceKey: u.invoiceKey(), number: u.TrackingNo, why: u.match.why}
 		if class := classOf(u.Line); class == classChargeback || class == classCustoms {

@@ -56,6 +56,9 @@ func (c charge) sort(line *invoice.Line) {
 		line.Kind, line.Correction = invoice.Adjustment, true
 	case named == invoice.VoidCredit, named == invoice.Chargeback, named == invoice.ServiceCredit && line.Amount.Cents < 0:
 		line.Kind, line.Correction = named, false
+	case line.Kind.InPrice() && c.category == "RTN" && c.detail == "RTS":
+		// The surcharges on a return to sender are no part of the label's price either.
+		line.Kind = invoice.Return
 	case line.Kind.InPrice() && !shipment:
 		// UPS classifies weekly fees as freight or fuel.
 		line.Kind, line.Correction = invoice.InvoiceLevel, false
@@ -88,7 +91,7 @@ func (c charge) kind(named invoice.Kind, correction bool) invoice.Kind {
 		return class
 	case correction:
 		return refine(invoice.Adjustment, invoice.AddressCorrection, invoice.Weight, invoice.Residential)
-	case c.category == "RTN" && (c.detail == "RTS" || named == invoice.Return):
+	case c.category == "RTN" && named == invoice.Return:
 		return invoice.Return
 	}
 	return invoice.Freight

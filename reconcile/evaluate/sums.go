@@ -65,6 +65,9 @@ func (e *evaluation) sumInvoices(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("adding up tax and fees: %w", err)
 	}
+	if err := e.shareSurcharges(ctx, args); err != nil {
+		return fmt.Errorf("adding up surcharges on whole invoices: %w", err)
+	}
 	for _, b := range e.bills {
 		b.sums = e.next.Sums[b.id]
 		b.sums.Prepaid = e.Rules.prepaid(b.Version)

@@ -55,6 +55,10 @@ const (
 	Duty      Kind = "duty"
 	Brokerage Kind = "brokerage"
 
+	// ImportTax is VAT or GST on imported goods. It is judged like Duty, but is usually recoverable. Carriers'
+	// readers report it as Duty: see [Line.CostKind].
+	ImportTax Kind = "import_tax"
+
 	// InvoiceLevel belongs to the invoice and to no label: a weekly fee, a late fee.
 	InvoiceLevel Kind = "invoice_level"
 
@@ -73,7 +77,7 @@ const (
 func Kinds() []Kind {
 	return []Kind{
 		Freight, Fuel, Residential, Area, Return, Accessorial, Adjustment, AddressCorrection, Weight,
-		VoidCredit, ServiceCredit, Chargeback, Tax, Duty, Brokerage, InvoiceLevel, Rounding, Unknown, Transfer,
+		VoidCredit, ServiceCredit, Chargeback, Tax, Duty, Brokerage, InvoiceLevel, Rounding, Unknown, Transfer, ImportTax,
 	}
 }
 
@@ -131,6 +135,9 @@ type Line struct {
 	// lines count only where the invoice adds up to its stated total with them and not without.
 	Informative bool
 
+	// Optional is true for a line from a column that another copy of the same row may lack. It is not stored.
+	Optional bool
+
 	// TrackingNo is empty where a line belongs to no label. Carriers use numbers again.
 	TrackingNo string
 
@@ -181,6 +188,15 @@ const (
 	// day the file was received.
 	UndatedFeed Origin = "undated_feed"
 )
+
+// CostKind returns the kind under which the line is booked: [ImportTax] for duty whose name says that it is only
+// a tax on the goods, and otherwise its Kind.
+func (l Line) CostKind() Kind {
+	if l.Kind == Duty && namesOnlyTax(l.Text) {
+		return ImportTax
+	}
+	return l.Kind
+}
 
 // Date is the day on which the charge arose, as well as the invoice tells.
 func (l Line) Date() Date { return cmp.Or(l.ShipDate, l.InvoiceDate) }

@@ -26,6 +26,12 @@ var (
 	// baseWords introduce what a tax is levied on.
 	baseWords = strings.Fields(`on auf sur sobre su op`)
 
+	// importTaxWords are the dutyWords that name a tax. vagueTaxWords are the taxWords that also mean a tariff.
+	importTaxWords = strings.Fields(`einfuhrumsatzsteuer eust`)
+	vagueTaxWords  = strings.Fields(`impuesto impuestos imposto impostos imposta`)
+	// customsWords stand for duty in a name such as "Customs and VAT".
+	customsWords = strings.Fields(`customs douane`)
+
 	// phrases are rewritten first, because their words mean something else separately.
 	phrases = strings.NewReplacer(
 		" goods and services tax ", " gst ", " goods services tax ", " gst ", " goods and service tax ", " gst ",
@@ -54,6 +60,19 @@ func TaxKind(name string) Kind {
 		return Duty // As in "VAT on Duty" and "Tax on Goods".
 	}
 	return kind
+}
+
+// namesOnlyTax reports whether the name of a customs charge denotes a tax and no duty. "VAT on Duty" does.
+func namesOnlyTax(name string) bool {
+	words := chargeWords(name)
+	if at := slices.IndexFunc(words, func(w string) bool { return slices.Contains(baseWords, w) }); at >= 0 {
+		words = words[:at]
+	}
+	mixed := hasAny(words, customsWords) && (strings.ContainsAny(name, "&+/") || hasAny(words, []string{"and", "et", "tax", "taxes"}))
+	others := slices.DeleteFunc(slices.Clone(words), func(w string) bool {
+		return slices.Contains(importTaxWords, w) || slices.Contains(vagueTaxWords, w)
+	})
+	return (hasAny(words, importTaxWords) || hasAny(others, taxWords)) && !mixed && !hasAny(others, dutyWords) && !hasAny(words, mentionWords)
 }
 
 func kindOfWords(words []string) Kind {
