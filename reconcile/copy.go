@@ -21,7 +21,7 @@ type Copy struct {
 
 	// Content names this version in findings and decisions. It survives a new reading of the file.
 	Content int64
-	// Fingerprint is equal for copies that differ only in spelling. It is 0 if unknown.
+	// Fingerprint is equal for copies that differ only in spelling or in optional lines. It is 0 if unknown.
 	Fingerprint int64
 	// Preferred is true for the version that was in use when the database was upgraded.
 	Preferred bool
@@ -49,6 +49,9 @@ func (c *Copy) Add(l invoice.Line) {
 		c.Lines.add(l.Amount.Cents)
 	}
 	c.Digests[0] += int64(digest(l)) //nolint:gosec // G115: a hash.
+	if l.Optional {
+		return
+	}
 	l.Account, l.InvoiceNo, l.OriginalInvoiceNo, l.LineNo, l.Text = "", "", "", "", ""
 	l.TrackingNo, l.MasterTrackingNo, l.OriginalTrackingNo = bare(l.TrackingNo), bare(l.MasterTrackingNo), bare(l.OriginalTrackingNo)
 	c.Fingerprint += int64(digest(l)) //nolint:gosec // G115: a hash.
@@ -58,8 +61,17 @@ func (c *Copy) Add(l invoice.Line) {
 // the line number may distinguish two equal charges.
 func (c *Copy) repeats(other *Copy) bool {
 	return len(c.Digests) == 1 && slices.Contains(other.Digests, c.Digests[0]) ||
-		c.Origin == "" && c.Fingerprint != 0 && c.Fingerprint == other.Fingerprint && c.footed().Foots()
+		c.sameRows(other) && (c.count() < other.count() || c.Lines == other.Lines && c.Informative == other.Informative && c.footed().Foots())
 }
+
+func (c *Copy) sameRows(other *Copy) bool {
+	return c.Origin == "" && c.Fingerprint != 0 && c.Fingerprint == other.Fingerprint
+}
+
+func (c *Copy) count() int64 { return c.Lines.Count + c.Informative.Count }
+
+// Counted returns the lines that count, which include the informative ones if the stated total needs them.
+func (c *Copy) Counted() Sum { return c.footed().Lines }
 
 // compare orders copies by content alone, with the best spelling of the identifiers first.
 func (c *Copy) compare(o *Copy) int {

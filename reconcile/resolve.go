@@ -75,8 +75,16 @@ func (r Resolver) Resolve(copies []*Copy) (Resolution, error) {
 
 // distinct drops the copies that repeat another or are dated after the as-of day.
 func (r Resolver) distinct(copies []*Copy, out *Resolution) ([]*Copy, error) {
-	var kept []*Copy
+	// A copy that lacks another's optional lines goes last, so that it is the one to be dropped.
+	var kept, complete, lacking []*Copy
 	for _, c := range copies {
+		if slices.ContainsFunc(copies, func(o *Copy) bool { return c.sameRows(o) && c.count() < o.count() }) {
+			lacking = append(lacking, c)
+		} else {
+			complete = append(complete, c)
+		}
+	}
+	for _, c := range slices.Concat(complete, lacking) {
 		i, err := r.repeated(kept, c)
 		if err != nil {
 			return nil, err

@@ -22,8 +22,11 @@ var summarySections = invoice.NewChargeTable(map[invoice.Kind]string{
 
 // summaryColumns are the columns of the summary CSV, which has one row per shipment or correction.
 type summaryColumns struct {
-	account, number, date, dueDate, due, currency, tracking, pickup, charge, section sheet.Col
-	references                                                                       []sheet.Col
+	account, number, date, dueDate, due, currency, tracking, pickup, charge, incentive, section sheet.Col
+	references                                                                                  []sheet.Col
+
+	totals summaryTotals
+	rows   *sheet.Rows
 }
 
 func isSummary(fields []string) bool {
@@ -45,18 +48,28 @@ func readSummary(rows *sheet.Rows, sink invoice.Sink) error {
 		tracking:   h.Need("Tracking Number"),
 		pickup:     h.Optional("Pickup Date"),
 		charge:     h.Need("Billed Charge"),
+		incentive:  h.Optional("Incentive Credit"),
+		totals:     make(summaryTotals),
+		rows:       rows,
 		section:    h.Need("Invoice Section"),
 		references: []sheet.Col{h.Optional("Reference No.1"), h.Optional("Reference No.2"), h.Optional("Reference No.3")},
 	}
 	rows.UsualDateOrder(sheet.MonthFirst)
-	if err := cmp.Or(h.Check(), rows.LearnMoney(c.due, c.charge), rows.LearnDays(c.date, c.pickup)); err != nil {
+	if err := cmp.Or(h.Check(), rows.LearnMoney(c.due, c.charge, c.incentive), rows.LearnDays(c.date, c.pickup)); err != nil {
 		return err
 	}
+	rows.Learn(c.learnTotal)
 	return rows.Each(sink, c.read)
 }
 
 func (c summaryColumns) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
-	currency := r.Currency(c.currency)
+	if c.repeatsTotal(r) {
+		return lines
+	}
+	currency, due := r.Currency(c.currency), c.due
+	if r.Text(due) == "" {
+		due = sheet.Constant("Amount Due", c.totals.of(r.ID(c.number)).due)
+	}
 	line := invoice.Line{
 		Carrier:     Carrier,
 		Account:     r.NeedID(c.account),
@@ -66,11 +79,17 @@ func (c summaryColumns) read(r *sheet.Row, lines []invoice.Line) []invoice.Line 
 		Reference:   r.OurReference(c.references...),
 		ShipDate:    r.Date(c.pickup),
 		Text:        r.Words(c.section),
-		Amount:      r.NeedMoney(c.charge, currency),
-		StatedCents: r.Money(c.due, currency).Cents,
-		Unstated:    r.Text(c.due) == "",
+		Amount:      r.Money(c.charge, currency),
+		StatedCents: r.Money(due, currency).Cents,
+		Unstated:    r.Text(due) == "",
 	}
 	line.DueDate = r.DueDate(c.dueDate, line.InvoiceDate)
+	if c.isTotal(r) {
+		// No charge carries this total. A line of 0 keeps it, so that the invoice is reported as not adding up.
+		line.Kind, line.LineNo, line.Text = invoice.InvoiceLevel, "total", "Amount Due"
+		return append(lines, line)
+	}
+	r.NeedText(c.charge)
 	section, detail, _ := strings.Cut(line.Text, "/")
 	line.Kind = summarySections.Classify(detail, section)
 	switch {
@@ -81,7 +100,14 @@ func (c summaryColumns) read(r *sheet.Row, lines []invoice.Line) []invoice.Line 
 		line.Kind = invoice.Adjustment
 	}
 	line.LineNo = summaryLineNo(line, summarySections.Kind(detail, section))
-	return append(lines, line)
+	incentive := c.incentiveOf(r, line)
+	if incentive.Amount.Cents == 0 {
+		return append(lines, line)
+	}
+	if line.Unstated {
+		c.rows.Note("the file states no Amount Due, so Incentive Credit was deducted from Billed Charge: compare the total with the invoice")
+	}
+	return append(lines, line, incentive)
 }
 
 // summaryLineNo names a row by the kind of its section. The name identifies stored rows and their findings, so

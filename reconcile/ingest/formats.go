@@ -122,7 +122,8 @@ func (o Options) nearest(candidates []invoice.Dialect, heads [][]byte) error {
 		return best
 	}
 	if len(candidates) > 1 || best == nil {
-		best = invoice.Unreadable("the file is in no known format: describe its columns with --columns (see docs/finance/invoice-formats.md)")
+		best = invoice.Unreadable("the file is in no known format: describe its columns with --columns")
+		best.Unrecognised = true
 	}
 	return noTableError{best}
 }

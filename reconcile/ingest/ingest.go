@@ -30,11 +30,16 @@ type Options struct {
 	Entries []Entry
 	// IDs maps the names of accounts to those of their entries. It is not encoded, so a rename rereads no file.
 	IDs map[string]string `json:"-"`
+
+	// Recall, if set, supplies the maps of files with remembered headings. See [Options.For].
+	Recall Recall `json:"-"`
+	// layout is where Map came from, if Recall supplied it.
+	layout *Layout
 }
 
 // readerVersion must be raised when a change makes any file read differently. Stored files are then
 // read again the next time they are seen.
-const readerVersion = 2
+const readerVersion = 3
 
 // Validate checks the options.
 func (o Options) Validate() error {
@@ -54,6 +59,8 @@ type Reading struct {
 	Name, SHA256 string
 	// Format is empty if none was recognised.
 	Format string
+	// Layout is the remembered or newly chosen column map with which the file was read, or nil.
+	Layout *Layout `json:",omitempty"`
 
 	// Every non-empty row is counted in Rows, Skipped or Rejected. A row may give several Lines.
 	Rows, Skipped, Rejected, Lines int64
@@ -73,9 +80,12 @@ const maxRejections = 10_000
 // Read passes each line of the file to emit, with the index of its sheet. Faults of the file are
 // part of the result; an error comes from emit, the context or the disk.
 func (f *File) Read(ctx context.Context, o Options, emit func(sheet int, l invoice.Line) error) (Reading, error) {
-	r := &reader{Reading: Reading{Name: f.Name, SHA256: f.SHA256, Refused: f.refused}, options: o, emit: emit}
+	r := &reader{Reading: Reading{Name: f.Name, SHA256: f.SHA256, Refused: f.refused, Layout: o.layout}, options: o, emit: emit}
 	if f.refused != nil {
 		return r.Reading, nil //nolint:nilerr // The refusal is part of the result.
+	}
+	if o.layout != nil && !o.layout.Chosen {
+		r.Notes = append(r.Notes, "read with the column map that was saved for its headings")
 	}
 	var err error
 	if f.workbook {
@@ -103,6 +113,9 @@ type reader struct {
 
 func (r *reader) readTable(t *sheet.Table) error {
 	t.Options = r.options.Options
+	if m := r.options.Map; m != nil {
+		t.DateOrder, t.DecimalMark = cmp.Or(t.DateOrder, m.Options().DateOrder), cmp.Or(t.DecimalMark, m.Decimals)
+	}
 	dialect, err := r.options.detect(t)
 	if err != nil {
 		return err

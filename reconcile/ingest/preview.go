@@ -3,7 +3,9 @@ package ingest
 import (
 	"context"
 	"io"
+	"slices"
 
+	"waybill/carrier"
 	"waybill/reconcile"
 	"waybill/reconcile/invoice"
 )
@@ -14,6 +16,24 @@ type Preview struct {
 	Invoices []*reconcile.Copy
 	// Sample holds the first lines.
 	Sample []invoice.Line
+	// Totals adds up all lines, except informative ones, by currency and kind in order of appearance.
+	Totals []Total
+}
+
+// Total is the sum of a file's lines of one kind and currency.
+type Total struct {
+	Kind   invoice.Kind
+	Lines  int64
+	Amount carrier.Money
+}
+
+func (p *Preview) addToTotals(l invoice.Line) {
+	i := slices.IndexFunc(p.Totals, func(t Total) bool { return t.Kind == l.Kind && t.Amount.Currency == l.Amount.Currency })
+	if i < 0 {
+		i, p.Totals = len(p.Totals), append(p.Totals, Total{Kind: l.Kind, Amount: carrier.Money{Currency: l.Amount.Currency}})
+	}
+	p.Totals[i].Lines++
+	p.Totals[i].Amount.Cents += l.Amount.Cents
 }
 
 const (
@@ -24,12 +44,19 @@ const (
 // Inspect reads an input without storing anything. It returns one preview per file in it.
 func Inspect(ctx context.Context, name string, r io.Reader, o Options) ([]Preview, error) {
 	var previews []Preview
-	err := Unpack(ctx, name, r, func(f *File) (err error) {
+	err := Unpack(ctx, name, r, func(f *File) error {
+		o, err := o.For(ctx, f)
+		if err != nil {
+			return err
+		}
 		var p Preview
 		var copies Copies
 		p.Reading, err = f.Read(ctx, o, func(sheet int, l invoice.Line) error {
 			if len(p.Sample) < sampleLines {
 				p.Sample = append(p.Sample, l)
+			}
+			if !l.Informative {
+				p.addToTotals(l)
 			}
 			_, err := copies.Add(sheet, l)
 			return err

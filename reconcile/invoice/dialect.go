@@ -85,6 +85,8 @@ type Rejection struct {
 type FileError struct {
 	Fault  Fault
 	Advice string
+	// Unrecognised is true if the file is text that resembles no known format.
+	Unrecognised bool `json:",omitempty"`
 }
 
 // Error is the advice.

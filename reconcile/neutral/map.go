@@ -20,17 +20,23 @@ type Map struct {
 	// Columns are the file's names of our columns, under our names.
 	Columns map[string]string `yaml:"columns"`
 
+	// Amounts gives the kinds of further amount columns, under the file's names. Each becomes a line of its own.
+	Amounts map[string]string `yaml:"amounts"`
+
 	// Constants are what every row says in columns that the file does not have, under our names.
 	Constants map[string]string `yaml:"constants"`
 
-	// Dates is how the file writes days: one of dateForms, or empty to detect it.
+	// Dates is how the file writes days: one of dateForms, a date order, or empty to detect it.
 	Dates string `yaml:"dates"`
+
+	// Decimals is the decimal mark, point or comma, for a file whose amounts do not show it.
+	Decimals string `yaml:"decimals"`
 
 	// Values translates the values of the kind, account and currency columns: column, their value, ours.
 	Values map[string]map[string]string `yaml:"values"`
 
 	// Signs sets the sign of amounts: keep, invert, positive or negative. Its keys are values of the
-	// kind column, kinds, or "default".
+	// kind column, kinds, keys of Amounts, or "default".
 	Signs map[string]string `yaml:"signs"`
 }
 
@@ -64,14 +70,39 @@ func ReadMap(r io.Reader) (Map, error) {
 	case err != nil:
 		return Map{}, fmt.Errorf("reading the column map: %w", err)
 	}
-	return m, errors.Join(m.check(), m.checkValues())
+	return m, m.Validate()
+}
+
+// Validate checks the map's names and values. It does not know which columns a file has.
+func (m Map) Validate() error {
+	return errors.Join(m.check(), m.checkAmounts(), m.checkValues(), m.Options().Validate())
+}
+
+// Missing returns the required columns for which the map has neither a column nor a constant.
+func (m Map) Missing() []string {
+	return slices.DeleteFunc([]string{"invoice_no", "invoice_date", "carrier", "account", "currency", "kind", "tracking_no", "amount"},
+		func(name string) bool {
+			return m.Columns[name]+m.Constants[name] != "" || name == "invoice_no" && m.Columns["transaction_id"] != "" ||
+				name == "tracking_no" && m.Columns["carrier_label_id"] != ""
+		})
+}
+
+// Options returns the date order and the decimal mark that the map states.
+func (m Map) Options() sheet.Options {
+	o := sheet.Options{DecimalMark: m.Decimals}
+	if m.Dates == sheet.DayFirst || m.Dates == sheet.MonthFirst {
+		o.DateOrder = m.Dates
+	}
+	return o
 }
 
 func (m Map) check() error {
 	var wrong []error
 	for _, members := range []map[string]string{m.Columns, m.Constants} {
 		for _, name := range slices.Sorted(maps.Keys(members)) {
-			if !slices.Contains(names, name) {
+			if slices.Contains(kindNames, name) {
+				wrong = append(wrong, fmt.Errorf("%[1]s is a kind of charge: map its column under amounts, as in amounts: {%[2]q: %[1]s}", name, members[name]))
+			} else if !slices.Contains(names, name) {
 				wrong = append(wrong, fmt.Errorf("%q is not one of %s", name, strings.Join(names, ", ")))
 			}
 			if strings.TrimSpace(members[name]) == "" {
@@ -84,8 +115,8 @@ func (m Map) check() error {
 			wrong = append(wrong, fmt.Errorf("%s is both a column and a constant", name))
 		}
 	}
-	if m.Dates != "" && dateForms[m.Dates] == "" {
-		wrong = append(wrong, fmt.Errorf("dates is not one of %s", strings.Join(slices.Sorted(maps.Keys(dateForms)), ", ")))
+	if m.Dates != "" && dateForms[m.Dates] == "" && m.Options().DateOrder == "" {
+		wrong = append(wrong, fmt.Errorf("dates is not one of %s, day-first, month-first", strings.Join(slices.Sorted(maps.Keys(dateForms)), ", ")))
 	}
 	if len(m.Columns) == 0 {
 		wrong = append(wrong, errors.New("columns names none"))
@@ -94,7 +125,7 @@ func (m Map) check() error {
 }
 
 func (m Map) layouts() []string {
-	if m.Dates == "" {
+	if dateForms[m.Dates] == "" {
 		return nil
 	}
 	return []string{dateForms[m.Dates], strings.Replace(dateForms[m.Dates], "/2006", "/06", 1)}
@@ -149,6 +180,14 @@ func (f finder) dueDate() sheet.Col {
 		return f.header.DueDate(name)
 	}
 	return f.need(name)
+}
+
+// trackingNo is required, unless the map names a column with the carrier's id of the label.
+func (f finder) trackingNo() sheet.Col {
+	if f.Columns["carrier_label_id"] != "" {
+		return f.optional("tracking_no")
+	}
+	return f.need("tracking_no")
 }
 
 // needUnlessMapped is a column that our own files must have and mapped ones may do without.

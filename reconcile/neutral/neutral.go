@@ -45,7 +45,11 @@ func read(r io.Reader, sink invoice.Sink, m Map) error {
 	if ignored := h.Ignored(); len(ignored) > 0 {
 		sink.Ignored(ignored)
 	}
-	if err := cmp.Or(rows.LearnMoney(c.amount, c.total), rows.LearnDays(c.invoiceDate, c.shipDate)); err != nil {
+	amounts := []sheet.Col{c.amount, c.total}
+	for _, f := range c.further {
+		amounts = append(amounts, f.Col)
+	}
+	if err := cmp.Or(rows.LearnMoney(amounts...), rows.LearnDays(c.invoiceDate, c.shipDate)); err != nil {
 		return err
 	}
 	return rows.Each(sink, c.read)

@@ -12,6 +12,7 @@ type columns struct {
 	invoiceNo, invoiceDate, dueDate, carrier, account, currency, lineNo, kind,
 	trackingNo, reference, shipDate, description, amount, total, transaction, labelID sheet.Col
 
+	further []furtherAmount
 	mapping Map
 	layouts []string
 }
@@ -26,13 +27,14 @@ func readColumns(h *sheet.Header, m Map) (columns, error) {
 		currency:    f.need("currency"),
 		lineNo:      f.needUnlessMapped("line_no"),
 		kind:        f.need("kind"),
-		trackingNo:  f.need("tracking_no"),
+		trackingNo:  f.trackingNo(),
 		reference:   f.optional("reference"),
 		shipDate:    f.optional("ship_date"),
 		description: f.optional("description"),
 		amount:      f.need("amount"),
 		total:       f.needUnlessMapped("invoice_total"),
 		labelID:     f.optional("carrier_label_id"),
+		further:     f.furtherAmounts(),
 		mapping:     m,
 		layouts:     m.layouts(),
 	}
@@ -46,7 +48,7 @@ func readColumns(h *sheet.Header, m Map) (columns, error) {
 	return c, h.Check()
 }
 
-// read makes a line of one row, unless there is a complaint about it.
+// read makes the lines of one row, unless there is a complaint about it.
 func (c columns) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 	line := invoice.Line{
 		InvoiceNo:   r.NeedID(c.invoiceNo),
@@ -62,8 +64,7 @@ func (c columns) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 	line.DueDate = r.DueDate(c.dueDate, line.InvoiceDate, c.layouts...)
 	line.LineNo = c.readLineNo(r, line.Kind)
 	currency := r.Currency(c.mapping.translated(r, "currency", c.currency))
-	line.Amount = r.NeedMoney(c.amount, currency)
-	line.Amount.Cents = c.mapping.signed(line.Amount.Cents, r.Text(c.kind), string(line.Kind), "default")
+	line.Amount = r.Money(c.amount, currency)
 	line.CarrierLabelID = r.ID(c.labelID)
 	if c.transaction.Present() {
 		line.Origin = invoice.Feed
@@ -72,11 +73,14 @@ func (c columns) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 	if line.Unstated = !c.total.Present(); !line.Unstated {
 		line.StatedCents = c.mapping.signed(r.NeedMoney(c.total, currency).Cents, "default")
 	}
-	if (line.Kind == invoice.VoidCredit || line.Kind == invoice.ServiceCredit) && line.Amount.Cents > 0 {
-		r.Complain(invoice.FieldUnreadable, "amount",
-			"a "+string(line.Kind)+" gives money back: its amount must be negative, or its kind is another")
+	for _, l := range c.readAmounts(r, line) {
+		if isCredit(l.Kind) && l.Amount.Cents > 0 {
+			r.Complain(invoice.FieldUnreadable, "amount",
+				"a "+string(l.Kind)+" gives money back: its amount must be negative, or its kind is another")
+		}
+		lines = append(lines, l)
 	}
-	return append(lines, line)
+	return lines
 }
 
 // readLineNo is the line's number. In a mapped file without one its kind stands in: a parcel has few lines of one

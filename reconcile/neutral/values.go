@@ -27,8 +27,8 @@ func (m Map) checkValues() error {
 		}
 	}
 	for key, sign := range m.Signs {
-		if key != "default" && !slices.Contains(kindNames, key) && lookup(m.Values["kind"], key) == "" {
-			return fmt.Errorf("signs.%s: use default, a kind, or a key of values.kind", key)
+		if key != "default" && !slices.Contains(kindNames, key) && lookup(m.Values["kind"], key)+lookup(m.Amounts, key) == "" {
+			return fmt.Errorf("signs.%s: use default, a kind, or a key of values.kind or amounts", key)
 		}
 		if signs[sign] == nil {
 			return fmt.Errorf("signs.%s is %q: use keep, invert, positive or negative", key, sign)

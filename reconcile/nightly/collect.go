@@ -35,18 +35,24 @@ func (n Night) collect(ctx context.Context, from sourceConfig) collection {
 	options := fmt.Sprintf(" %.8x", sha256.Sum256([]byte(from.options.String())))
 	err := n.withSession(ctx, func(session *evaluate.Session) error {
 		seen, err := session.Downloads(ctx, place)
-		if err != nil {
+		mapping, mappingErr := session.LastMapping(ctx)
+		if err := cmp.Or(err, mappingErr); err != nil {
 			return err
 		}
+		// A file that a column map may repair is read again after a person has mapped any file.
+		untilMapped := fmt.Sprintf("%s map %d", options, mapping)
 		return from.source.Each(ctx, n.Getenv, func(f source.File) error {
 			key := strconv.Quote(f.Name) // A file name need not be valid text.
-			if !from.wants(f.Name) || f.Version != "" && seen[key] == f.Version+options {
+			if !from.wants(f.Name) || f.Version != "" && (seen[key] == f.Version+options || seen[key] == f.Version+untilMapped) {
 				return nil
 			}
 			files, err := n.download(ctx, session.Store, f, from.options)
 			c.files = append(c.files, files...)
 			if err != nil || slices.ContainsFunc(files, func(f store.File) bool { return f.Problem() != nil }) {
 				return err
+			}
+			if slices.ContainsFunc(files, func(f store.File) bool { return f.Refused != nil || f.Layout != nil && f.Rejected > 0 }) {
+				return session.MarkDownloaded(ctx, place, key, f.Version+untilMapped)
 			}
 			return session.MarkDownloaded(ctx, place, key, f.Version+options)
 		})

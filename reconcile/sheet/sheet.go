@@ -29,6 +29,7 @@ type Rows struct {
 	amounts, dates []Col
 	marks          marks
 	days           dayOrder
+	learn          func(*Row)
 }
 
 // Open starts reading r, which may be a [*Table]. It returns an [invoice.FileError] if the input is
@@ -71,6 +72,17 @@ func (s *Rows) LearnMoney(columns ...Col) error {
 func (s *Rows) LearnDays(columns ...Col) error {
 	s.dates = append(s.dates, columns...)
 	return nil
+}
+
+// Learn passes each row of the first pass to learn, which may read its text but not its amounts or dates. Call it
+// before [Rows.Each].
+func (s *Rows) Learn(learn func(*Row)) { s.learn = learn }
+
+// Note records an assumption for the report, once.
+func (s *Rows) Note(text string) {
+	if !slices.Contains(s.table.Notes, text) {
+		s.table.Notes = append(s.table.Notes, text)
+	}
 }
 
 // UsualDateOrder sets the order in which the carrier writes dates. It is the last resort, and its
@@ -155,6 +167,9 @@ func (s *Rows) survey() error {
 			}
 		}
 		s.days.learn(&row, s.dates)
+		if s.learn != nil && !r.broken && !row.blank() && s.decoration(r.cells) == "" {
+			s.learn(&row)
+		}
 	}
 	s.marks.decide(s.table.DecimalMark)
 	s.days.decide(s.table, s.scanner.delimiter)

@@ -61,12 +61,23 @@ type Ingestion struct {
 
 // Ingest stores each file of an input in one transaction. It is idempotent. Reading the same bytes
 // with other options supersedes the earlier reading, unless the new one fails on more rows. Each new
-// reading is recorded in the audit log; see outbox.WithActor.
+// reading is recorded in the audit log; see outbox.WithActor. A file with remembered headings is read with their
+// column map; see [Store.Recall].
 func (s *Store) Ingest(ctx context.Context, in Ingestion) ([]File, error) {
+	mapping, err := s.LastMapping(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if in.Options.Recall == nil && mapping > 0 {
+		in.Options.Recall = s.Recall(in.Options.Carrier)
+	}
 	var files []File
-	err := ingest.Unpack(ctx, in.Name, in.Content, func(f *ingest.File) error {
+	err = ingest.Unpack(ctx, in.Name, in.Content, func(f *ingest.File) (err error) {
 		w := writer{Ingestion: in, file: f, result: File{IDs: make(map[string]int64)}}
-		err := pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error { return w.write(ctx, tx) })
+		if w.Options, err = in.Options.For(ctx, f); err != nil {
+			return err
+		}
+		err = pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error { return w.write(ctx, tx) })
 		if errors.Is(err, errDiscard) {
 			w.result.IDs, w.result.Lines, err = nil, 0, nil
 		}

@@ -29,6 +29,9 @@ func (c *Console) uploadRoutes() []route {
 		{post, "/uploads", finance, c.receiveUpload, true},
 		{get, "/uploads/{id}", finance, c.previewUpload, true},
 		{post, "/uploads/{id}", finance, c.once(c.importUpload), true},
+		{get, "/uploads/{id}/columns", finance, c.showColumns, true},
+		{post, "/uploads/{id}/columns", finance, c.mapColumns, true},
+		{get, "/uploads/{id}/columns.yaml", finance, c.downloadMap, true},
 	}
 }
 
@@ -66,11 +69,12 @@ func (c *Console) ingestion(r *request) (store.Ingestion, error) {
 	upload, uploadErr := c.Sessions.Upload(r.Context(), r.token, r.pathID("id"))
 	entries, err := c.Finance.Entries(r.Context(), c.Entries)
 	names, namesErr := c.Finance.Names(r.Context())
-	if err := cmp.Or(uploadErr, err, namesErr); err != nil {
+	recall, mapErr := c.recall(r)
+	if err := cmp.Or(uploadErr, err, namesErr, mapErr); err != nil {
 		return store.Ingestion{}, err
 	}
 	options := ingest.Options{
-		Format: r.field("format"), Carrier: r.field("carrier"), Entries: entries, IDs: names.IDs(),
+		Format: r.field("format"), Carrier: r.field("carrier"), Entries: entries, IDs: names.IDs(), Recall: recall,
 		Options: sheet.Options{DateOrder: r.field("dates"), DecimalMark: r.field("decimals"), Account: r.field("account")},
 	}
 	if err := options.Validate(); err != nil {
@@ -95,11 +99,20 @@ func (c *Console) previewUpload(r *request) error {
 		formats = append(formats, format.Name())
 	}
 	return c.render(r, "preview", "Check before importing", data{
-		"Previews": previews, "Formats": formats,
-		"Dates":    options(r.field("dates"), "=Detect", sheet.DayFirst+"=Day first", sheet.MonthFirst+"=Month first"),
-		"Decimals": options(r.field("decimals"), "=Detect", sheet.Point+"=Point", sheet.Comma+"=Comma"),
+		"Previews": previews, "Formats": formats, "Dates": dateOptions(r.field("dates")), "Decimals": decimalOptions(r.field("decimals")),
+		"Mapped": slices.ContainsFunc(previews, func(p ingest.Preview) bool { return p.Layout != nil }),
+		"Mappable": mappable(previews), "Kinds": kindLabels,
+		"Columns": r.URL.Path + "/columns?" + r.URL.RawQuery, "Download": r.URL.Path + "/columns.yaml?" + r.URL.RawQuery,
 		"Readable": slices.ContainsFunc(previews, func(p ingest.Preview) bool { return p.Lines > 0 && p.Refused == nil }),
 	})
+}
+
+func dateOptions(selected string) []option {
+	return options(selected, "=Detect", sheet.DayFirst+"=Day first", sheet.MonthFirst+"=Month first")
+}
+
+func decimalOptions(selected string) []option {
+	return options(selected, "=Detect", sheet.Point+"=Point", sheet.Comma+"=Comma")
 }
 
 func (c *Console) importUpload(r *request) (string, error) {
@@ -134,8 +147,14 @@ func importResult(f store.File) string {
 	if f.Rejected > 0 {
 		result += " " + count(f.Rejected, "row") + " could not be read."
 	}
-	if problem := cmp.Or(f.Problem(), f.Refused); problem != nil {
-		result += " " + capitalize(controls.Replace(problem.Advice)) + "."
+	if f.Foreign > 0 {
+		result += " " + count(f.Foreign, "row") + " not imported, because of their account. To import them, upload the file again and set Account to Detect."
+	}
+	if f.Refused != nil {
+		result += " " + capitalize(controls.Replace(f.Refused.Advice)) + "."
+	}
+	if f.Layout != nil && f.Layout.Chosen && len(f.IDs) > 0 {
+		result += " The column map was saved for files with the same headings."
 	}
 	return result
 }
