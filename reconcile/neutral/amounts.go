@@ -70,9 +70,11 @@ func (c columns) readAmounts(r *sheet.Row, line invoice.Line) (lines []invoice.L
 			lines = append(lines, part)
 		}
 	}
-	if len(lines) == 0 {
+	// Tax on a parcel implies a charge, so an empty amount beside it has been lost.
+	if !slices.ContainsFunc(lines, func(l invoice.Line) bool { return l.Kind != invoice.Tax || l.TrackingNo == "" }) {
 		r.NeedText(c.amount)
-	} else if printed == 0 {
+	}
+	if printed == 0 && len(lines) > 0 {
 		return lines
 	}
 	return slices.Insert(lines, 0, line)

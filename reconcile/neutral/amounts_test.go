@@ -25,7 +25,8 @@ func TestFurtherAmounts(t *testing.T) {
 	for row, want := range map[string]string{
 		"freight,40.00,8.00,4.00,1.00":     "freight 40.00, fuel 4.00, accessorial -1.00, tax 8.00",
 		"freight,40.00,0.00,,":             "freight 40.00",
-		"freight,,8.00,,":                  "tax 8.00",
+		"freight,,0.80,4.00,":              "fuel 4.00, tax 0.80",
+		"freight,,8.00,,":                  "amount is empty",
 		"weight,5.00,1.00,0.50,":           "weight 5.00, weight 0.50, tax 1.00",
 		"void_credit,40.00,8.00,4.00,1.00": "void_credit -40.00, void_credit -4.00, adjustment 1.00, tax -8.00",
 		"freight,,,,":                      "amount is empty",

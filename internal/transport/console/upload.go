@@ -100,7 +100,7 @@ func (c *Console) previewUpload(r *request) error {
 	}
 	return c.render(r, "preview", "Check before importing", data{
 		"Previews": previews, "Formats": formats, "Dates": dateOptions(r.field("dates")), "Decimals": decimalOptions(r.field("decimals")),
-		"Mapped": slices.ContainsFunc(previews, func(p ingest.Preview) bool { return p.Layout != nil }),
+		"Mapped":   slices.ContainsFunc(previews, func(p ingest.Preview) bool { return p.Layout != nil }),
 		"Mappable": mappable(previews), "Kinds": kindLabels,
 		"Columns": r.URL.Path + "/columns?" + r.URL.RawQuery, "Download": r.URL.Path + "/columns.yaml?" + r.URL.RawQuery,
 		"Readable": slices.ContainsFunc(previews, func(p ingest.Preview) bool { return p.Lines > 0 && p.Refused == nil }),
