@@ -14,7 +14,7 @@ import (
 
 // week puts a line on the invoice of a week, counted from 0.
 func week(n int) func(*reconcile.Charge) {
-	return on(fmt.Sprint("W", n), (day("2026-03-02") + invoice.Date(7*n)).String()) //nolint:gosec // G115: a few weeks.
+	return on(fmt.Sprint("W", n), (day("2026-03-02") + invoice.Date(7*n)).String())
 }
 
 // TestPiecesOnAnyInvoices bills the pieces of a shipment in random weeks. Whatever the order, the shipment's price

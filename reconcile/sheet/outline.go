@@ -66,7 +66,7 @@ func (t *Table) Columns() ([]Column, error) {
 		}
 		if !r.broken && len(r.cells) >= len(columns) && rows.decoration(r.cells) == "" {
 			for i := range columns {
-				columns[i].add(strings.TrimSpace(r.cells[i]))
+				addValue(&columns[i], strings.TrimSpace(r.cells[i]))
 			}
 		}
 	}
@@ -74,7 +74,7 @@ func (t *Table) Columns() ([]Column, error) {
 
 func isShortText(s string) bool { return len(s) <= maxText && !invoice.Damaged(s) }
 
-func (c *Column) add(value string) {
+func addValue(c *Column, value string) {
 	switch {
 	case value == "", c.More && len(c.Values) == MaxValues, slices.Contains(c.Values, value):
 	case len(c.Values) == MaxValues, !isShortText(value):

@@ -220,6 +220,6 @@ func TestAdviceNamesTheFormsControls(t *testing.T) {
 	v := setup(t, Settings{}).signIn(caller.AllScopes()...)
 	page := v.sees(v.uploadFile("a.csv", invoiceHeader+"A1,03/04/2026,sim,SIM-1,USD,1,invoice_level,,,,Fee,1.00,1.00\n"), "in the Dates menu")
 	require.NotContains(t, page.text(), "--")
-	require.NotContains(t, v.sees(v.uploadFile("b.csv", "not,an\ninvoice,file\n"), "choose its Format").text(), "--")
+	require.NotContains(t, v.sees(v.uploadFile("b.csv", "not,an\ninvoice,file\n"), "Choose Map columns").text(), "--")
 	require.NotContains(t, v.get(v.uploadFile("c.csv", "x")+"?format=x").requireStatus(t, http.StatusBadRequest).text(), "--")
 }

@@ -34,7 +34,7 @@ func (f *columnForm) guess() {
 	}
 }
 
-func (f columnForm) column(role string) sheet.Column {
+func (f *columnForm) column(role string) sheet.Column {
 	if i := slices.IndexFunc(f.Columns, func(c sheet.Column) bool { return sameHeading(c.Heading, f.Map.Columns[role]) }); i >= 0 {
 		return f.Columns[i]
 	}
@@ -43,12 +43,12 @@ func (f columnForm) column(role string) sheet.Column {
 
 func sameHeading(a, b string) bool { return sheet.NewHeader([]string{a}).Has(b) }
 
-func (f columnForm) dateOrder() (order string, ambiguous bool) {
+func (f *columnForm) dateOrder() (order string, ambiguous bool) {
 	return sheet.Column{Values: slices.Concat(f.column("invoice_date").Values, f.column("ship_date").Values)}.DateOrder()
 }
 
 // roleOf returns what the map makes of a column.
-func (f columnForm) roleOf(heading string) string {
+func (f *columnForm) roleOf(heading string) string {
 	for _, pair := range columnRoles {
 		if role, _, _ := strings.Cut(pair, "="); sameHeading(heading, f.Map.Columns[role]) {
 			return role
@@ -74,7 +74,7 @@ type columnRow struct {
 }
 
 // Rows returns a menu for each column.
-func (f columnForm) Rows() (rows []columnRow) {
+func (f *columnForm) Rows() (rows []columnRow) {
 	for i, c := range f.Columns {
 		role := f.roleOf(c.Heading)
 		if f.roles != nil {
@@ -95,7 +95,7 @@ type chargeRow struct {
 }
 
 // Charges returns a menu for each type of charge in the file, and for those that only earlier files had.
-func (f columnForm) Charges() (rows []chargeRow) {
+func (f *columnForm) Charges() (rows []chargeRow) {
 	for _, value := range f.chargeValues() {
 		kind := cmp.Or(f.Map.Values["kind"][value], string(neutral.GuessKind(value)))
 		rows = append(rows, chargeRow{value, options(kind, kindPairs("", invoice.Kinds())...)})
@@ -103,7 +103,7 @@ func (f columnForm) Charges() (rows []chargeRow) {
 	return rows
 }
 
-func (f columnForm) chargeValues() []string {
+func (f *columnForm) chargeValues() []string {
 	if c := f.column("kind"); !c.More {
 		return slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(slices.Clone(c.Values), maps.Keys(f.Map.Values["kind"])))))
 	}
@@ -111,7 +111,7 @@ func (f columnForm) chargeValues() []string {
 }
 
 // Menus returns the options of the menus that apply to the whole file, by field.
-func (f columnForm) Menus() map[string][]option {
+func (f *columnForm) Menus() map[string][]option {
 	var accounts []option
 	for _, e := range f.entries {
 		accounts = append(accounts, option{e.Name, e.Name, e.Name == f.Map.Constants["carrier"]})
@@ -225,4 +225,4 @@ func (f *columnForm) readCharges(r *request) error {
 }
 
 // ChargesOf returns the heading of the column with the type of charge, or "".
-func (f columnForm) ChargesOf() string { return f.column("kind").Heading }
+func (f *columnForm) ChargesOf() string { return f.column("kind").Heading }

@@ -74,7 +74,7 @@ func (c *Console) showColumns(r *request) error {
 	if err != nil {
 		return err
 	}
-	form := columnForm{Outline: outline, entries: in.Options.Entries}
+	form := &columnForm{Outline: outline, entries: in.Options.Entries}
 	if layout != nil {
 		form.Map = layout.Map
 	} else {
@@ -83,7 +83,7 @@ func (c *Console) showColumns(r *request) error {
 	return c.renderColumns(r, form)
 }
 
-func (c *Console) renderColumns(r *request, form columnForm) error {
+func (c *Console) renderColumns(r *request, form *columnForm) error {
 	return c.render(r, "columns", "Map columns", data{"Mapping": form})
 }
 
@@ -93,7 +93,7 @@ func (c *Console) mapColumns(r *request) error {
 	if err != nil {
 		return err
 	}
-	form := columnForm{Outline: outline, entries: in.Options.Entries}
+	form := &columnForm{Outline: outline, entries: in.Options.Entries}
 	err = form.read(r)
 	var parameter string
 	if err == nil {
