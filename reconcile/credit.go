@@ -18,11 +18,26 @@ func (a *audit) applyCredits() {
 			open := filter(charges, func(p *posting) bool { return p.open+p.openTax > 0 && (credit.anyDate || p.date() <= credit.date()) })
 			if credit.lines[0].number() == "" {
 				a.applyToAccount(credit, open)
-			} else {
-				a.applyToShipment(credit, open)
+				continue
+			}
+			for _, charges := range ownPieceFirst(credit, open) {
+				a.applyToShipment(credit, charges)
 			}
 		}
 	}
+}
+
+// ownPieceFirst returns the charges to try a credit on, in turn. For a label with several pieces, these are the
+// charges of the piece that the credit names, the overcharge of the whole shipment, and then all charges.
+func ownPieceFirst(credit *posting, open []*posting) [][]*posting {
+	l := credit.label
+	if l == nil || l.Pieces == "" {
+		return [][]*posting{open}
+	}
+	samePiece := func(c *Charge) bool { return l.pieceOf(c) == l.pieceOf(credit.lines[0]) }
+	own := filter(open, func(p *posting) bool { return slices.ContainsFunc(p.lines, samePiece) })
+	excess := filter(open, func(p *posting) bool { return p.finding.Kind == OverBilled })
+	return append(filter([][]*posting{own, excess}, func(charges []*posting) bool { return len(charges) > 0 }), open)
 }
 
 // applyToAccount applies a credit that has no tracking number, if exactly one charge has its amount and kind.

@@ -142,11 +142,7 @@ func (a *audit) postLabel(l *Label, charges []*Charge, contested bool) {
 	if l.usedAfterVoid() {
 		a.report(aboutLabel(VoidedLabelScanned, Warning, ScannedAlthoughVoid, *l))
 	}
-	var state func() LabelState // A shipment has the state of its last part.
-	for _, p := range a.partsOf(l, charges) {
-		state = a.postLive(p.label, a.checkedEntries(p.label, p.lines), contested)
-	}
-	a.stand(l, state)
+	a.stand(l, a.postLive(l, a.checkedEntries(l, a.matchPieces(l, charges)), contested))
 }
 
 func (a *audit) checkedEntries(l *Label, charges []*Charge) []*entry {

@@ -35,16 +35,6 @@ func (l *Label) awaitsPieces(priced []*entry) bool {
 	return len(groupBy(filter(priceOf(priced), isFreight), l.pieceOf)) < len(l.numbers())
 }
 
-// part is a label with the lines that remain after [audit.matchPieces].
-type part struct {
-	label *Label
-	lines []*Charge
-}
-
-func (a *audit) partsOf(l *Label, charges []*Charge) []part {
-	return []part{{l, a.matchPieces(l, charges)}}
-}
-
 // matchPieces allows each piece of a label one charge. It posts further charges for a piece as duplicates,
 // and returns the other lines. Those are compared with the label's cost, because pieces have no price of their own.
 func (a *audit) matchPieces(l *Label, charges []*Charge) []*Charge {

@@ -24,7 +24,7 @@ func TestPiecesOnAnyInvoices(t *testing.T) {
 	for seed := range uint64(3000) {
 		chance := rand.New(rand.NewPCG(seed, 1))
 		var charges []reconcile.Charge
-		var numbers []string
+		var numbers, duplicates []string
 		var want money
 		var cost int64
 		add := func(number string, cents int64, change ...func(*reconcile.Charge)) {
@@ -37,7 +37,7 @@ func TestPiecesOnAnyInvoices(t *testing.T) {
 			case 0: // Billed twice, on the same invoice or a later one.
 				add(number, price, week(first))
 				add(number, price, week(again))
-				want.held += price
+				want.held, duplicates = want.held+price, append(duplicates, number)
 			case 1: // Billed twice and credited.
 				add(number, price, week(first))
 				add(number, price, week(again))
@@ -60,7 +60,15 @@ func TestPiecesOnAnyInvoices(t *testing.T) {
 		want.approved += cost
 		l := label(func(l *reconcile.Label) { l.Pieces, l.Cost = strings.Join(numbers[1:], " "), usd(cost) })
 		v := rules.Judge(reconcile.Group{TrackingNo: "T1", Labels: []reconcile.Label{l}, Charges: charges})
+		var claimed []string
+		for _, f := range v.Findings {
+			if f.Hold() > 0 {
+				require.Equal(t, reconcile.BilledTwice, f.Kind, "seed %d", seed)
+				claimed = append(claimed, f.TrackingNo)
+			}
+		}
 		require.Equal(t, want, moneyOf(v), "seed %d", seed)
+		require.ElementsMatch(t, duplicates, claimed, "seed %d", seed)
 		require.Len(t, v.Placements, len(charges), "seed %d", seed)
 	}
 }

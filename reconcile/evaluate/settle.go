@@ -61,7 +61,7 @@ const provedQuery = `
 			-- Everything that names the number, as its own or as another's, is this one charge: carriers print the reference
 			-- on some lines of a parcel only, so a second carriage or a correction need not bear it.
 			count(*) FILTER (WHERE s.kind = 'freight') = 1
-				AND bool_and(s.kind IN ('freight', 'fuel', 'residential', 'area', 'return', 'accessorial', 'tax', 'duty', 'brokerage'))
+				AND bool_and(s.kind IN ('freight', 'fuel', 'residential', 'area', 'return', 'accessorial', 'tax', 'duty', 'import_tax', 'brokerage'))
 				AND bool_and(s.tracking_no = n.tracking_no AND s.master_no IN ('', n.tracking_no) AND s.original_no = ''
 				AND s.account = n.account AND s.invoice_no = n.invoice_no AND s.currency = n.currency AND s.reference IN ('', d.reference)
 				AND NOT s.correction AND s.cents >= 0) AS alone

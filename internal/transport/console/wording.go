@@ -134,7 +134,9 @@ var controls = strings.NewReplacer(
 	"read it again with --date-order", "withdraw its file, upload it again and use the Dates menu",
 	"set --decimal-mark (decimal_mark) to point or comma", "choose Point or Comma in the Decimal mark menu of the upload preview",
 	"set --account", "fill in Account number in the upload preview",
-	"describe its columns with --columns", "choose its Format in the upload preview, or import it on the command line with a column map",
+	"describe its columns with --columns (see docs/finance/invoice-formats.md)", "upload it and choose Map columns",
+	"describe its columns with --columns", "upload it and choose Map columns",
+	"translate other values under values.kind in the column map", "upload the file and choose Change columns to say what other values mean",
 	"--format:", "the format",
 )
 
