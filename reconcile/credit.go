@@ -21,7 +21,9 @@ func (a *audit) applyCredits() {
 				continue
 			}
 			for _, charges := range ownPieceFirst(credit, open) {
-				a.applyToShipment(credit, charges)
+				if !credit.refundsApproved {
+					a.applyToShipment(credit, charges)
+				}
 			}
 		}
 	}
@@ -77,8 +79,10 @@ func (a *audit) refundedPrice(credit *posting) *posting {
 		return nil
 	}
 	for _, p := range filter(a.postings, func(p *posting) bool { return p.label == credit.label && p.questioned < p.amount }) {
-		freight := sum(filter(p.lines, isFreight)).Cents
-		if freight > 0 && p.balanceKey() == credit.balanceKey() && slices.Contains([]int64{freight, p.amount, p.amount - p.questioned}, -credit.amount) {
+		ofPiece := filter(p.lines, func(c *Charge) bool { return p.label.pieceOf(c) == p.label.pieceOf(credit.lines[0]) })
+		freight := sum(filter(ofPiece, isFreight)).Cents
+		refunds := []int64{freight, sum(ofPiece).Cents, p.amount, p.amount - p.questioned}
+		if freight > 0 && p.balanceKey() == credit.balanceKey() && slices.Contains(refunds, -credit.amount) {
 			return p
 		}
 	}

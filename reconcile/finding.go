@@ -229,7 +229,7 @@ func aboutLine(kind Kind, severity Severity, why Reason, c Charge) Finding {
 		Text:        c.Text,
 		Source:      c.Source,
 		Received:    c.Received,
-		ChargeKind:  c.Kind,
+		ChargeKind:  c.CostKind(),
 	}
 }
 
@@ -238,7 +238,7 @@ func aboutLines(kind Kind, severity Severity, why Reason, charges []*Charge) Fin
 	f := aboutLine(kind, severity, why, *charges[0])
 	f.Billed = sum(charges)
 	c := largest(charges)
-	f.Text, f.LineNo, f.ChargeKind = c.Text, c.LineNo, c.Kind
+	f.Text, f.LineNo, f.ChargeKind = c.Text, c.LineNo, c.CostKind()
 	return f
 }
 

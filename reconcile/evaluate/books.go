@@ -29,7 +29,7 @@ func (e *evaluation) addCosts(v reconcile.Verdict) {
 	costs := make(map[*reconcile.Charge]Cost, len(v.Placements))
 	for _, p := range v.Placements {
 		c := p.Charge
-		costs[c] = Cost{e.billOf(c).InvoiceKey, cmp.Or(p.Label, new(reconcile.Label)).Shop, c.Kind}
+		costs[c] = Cost{e.billOf(c).InvoiceKey, cmp.Or(p.Label, new(reconcile.Label)).Shop, c.CostKind()}
 		if c.Kind != invoice.Transfer || !c.Unstated {
 			e.Costs[costs[c]] += c.Amount.Cents
 		}
@@ -43,7 +43,7 @@ func (e *evaluation) addCosts(v reconcile.Verdict) {
 		}
 		own, inGroup := costs[a.Credit]
 		if !inGroup { // A person has allocated a credit that belongs to no label.
-			own = Cost{e.billOf(a.Credit).InvoiceKey, "", a.Credit.Kind}
+			own = Cost{e.billOf(a.Credit).InvoiceKey, "", a.Credit.CostKind()}
 		}
 		e.Costs[own] += a.Net
 		e.Costs[Cost{own.InvoiceKey, settled.Shop, settled.Kind}] -= a.Net

@@ -40,7 +40,7 @@ func For(kind invoice.Kind) Account {
 	switch kind {
 	case invoice.Tax:
 		return Tax
-	case invoice.Kind("import_tax"):
+	case invoice.ImportTax:
 		return ImportTax
 	case invoice.Duty, invoice.Brokerage:
 		return Duty
