@@ -3,12 +3,10 @@ package finance
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/jackc/pgx/v5"
 
@@ -26,13 +24,34 @@ type Payment struct {
 	PaidOn invoice.Date
 	// Reference is the bank's or the accounting system's.
 	Reference string
+	// Difference is true if no money moved: the entry clears a settlement discount or a small remainder.
+	Difference bool
 	Signature
 	RecordedAt time.Time
 	// Reversal says who undid the payment, or is nil.
 	Reversal *Signature
 }
 
-// NewPayment is a request to record a payment. Its Why is optional.
+// Type is "payment", "refund" or "difference".
+func (p Payment) Type() string {
+	switch {
+	case p.Difference:
+		return "difference"
+	case p.Cents < 0:
+		return "refund"
+	}
+	return "payment"
+}
+
+// State is "recorded" or "reversed".
+func (p Payment) State() string {
+	if p.Reversal != nil {
+		return "reversed"
+	}
+	return "recorded"
+}
+
+// NewPayment is a request to record a payment. Its Why is optional, except for a difference.
 type NewPayment struct {
 	// InvoiceID is a [reconcile.InvoiceKey.ID].
 	InvoiceID string
@@ -40,74 +59,53 @@ type NewPayment struct {
 	Cents    int64
 	Currency string
 	// PaidOn is today (UTC) if 0.
-	PaidOn    invoice.Date
+	PaidOn invoice.Date
+	// Reference is optional for a difference.
 	Reference string
+	// Difference records a [Payment.Difference]. It can never exceed the remaining balance.
+	Difference bool
 	// Overpay accepts an amount beyond the remaining balance.
 	Overpay bool
+	// Early accepts a date more than [MaxEarlyDays] before the invoice's.
+	Early bool
 	Signature
 }
 
-// ErrOverpayment is wrapped, with [store.ErrConflict], by the error for a payment that needs [NewPayment.Overpay].
-var ErrOverpayment = errors.New("confirm the overpayment to record it anyway")
-
-// The limits of a payment: characters in its reference, and minor units in either direction.
-const (
-	MaxReference = 100
-	MaxCents     = 1e15
-)
-
 // Pay records a payment, and reports whether it is new. A repeat with the same invoice, reference and
-// amount changes nothing.
+// amount changes nothing. If the payment needs both confirmations, the error matches both.
 func (b Books) Pay(ctx context.Context, n NewPayment) (p Payment, created bool, err error) {
 	today := invoice.DateOf(b.Now(), time.UTC)
-	p = Payment{Cents: n.Cents, PaidOn: cmp.Or(n.PaidOn, today), Reference: strings.Join(strings.Fields(n.Reference), " ")}
-	switch p.Signature, err = n.checked(false); {
-	case err != nil:
+	p, err = Payment{
+		Cents: n.Cents, PaidOn: cmp.Or(n.PaidOn, today), Reference: n.Reference, Difference: n.Difference, Signature: n.Signature,
+	}.validated(today)
+	if err != nil {
 		return p, false, err
-	case p.Cents == 0 || p.Cents < -MaxCents || p.Cents > MaxCents:
-		return p, false, invalid("the amount must not be zero, and must be at most 10^15 minor units")
-	case p.Reference == "" || utf8.RuneCountInString(p.Reference) > MaxReference || invoice.Damaged(p.Reference):
-		return p, false, invalid("the reference must identify the payment in 1 to %d characters", MaxReference)
-	case p.PaidOn > today+1: // It is already tomorrow in some time zones.
-		return p, false, invalid("the payment date %s is in the future: record a payment once it is made", p.PaidOn)
 	}
 	err = b.changePayments(ctx, func(tx pgx.Tx) error {
-		i, err := store.New(tx).Invoice(ctx, n.InvoiceID)
+		i, err := Books{DB: tx}.Invoice(ctx, n.InvoiceID)
 		if err != nil {
 			return err
 		}
 		earlier, err := Books{DB: tx}.Payments(ctx, i.InvoiceKey)
-		at := slices.IndexFunc(earlier, func(o Payment) bool { return o.Reversal == nil && strings.EqualFold(o.Reference, p.Reference) })
+		at := slices.IndexFunc(earlier, p.sharesReference)
 		switch {
 		case err != nil:
 			return err
 		case n.Currency != "" && !strings.EqualFold(n.Currency, i.Currency):
 			return invalid("the payment is in %.3s, but invoice %s is in %s", n.Currency, i.InvoiceNo, i.Currency)
 		case at >= 0 && (earlier[at].Cents != p.Cents || n.PaidOn != 0 && earlier[at].PaidOn != p.PaidOn):
-			return conflict("payment %d of %s on %s already has this reference", earlier[at].ID, amount(earlier[at].Cents, i.Currency), earlier[at].PaidOn)
+			return referenceTaken(earlier[at])
 		case at >= 0:
 			p = earlier[at]
 			return nil
 		}
-		if err := n.fits(i); err != nil {
+		if err := p.check(i, Confirmations{Overpay: n.Overpay, Early: n.Early}); err != nil {
 			return err
 		}
 		p.InvoiceKey, created = i.InvoiceKey, true
 		return insertPayment(ctx, tx, &p, nil, audit.Pay)
 	})
 	return p, created && err == nil, err
-}
-
-// fits refuses a payment that would leave the invoice overpaid, or a refund that is not due.
-func (n NewPayment) fits(i store.Invoice) error {
-	switch {
-	case i.Prepaid:
-		return conflict("invoice %s was debited from a prepaid account, so there is nothing to pay", i.InvoiceNo)
-	case n.Overpay, n.Cents > 0 && n.Cents <= i.ToPayCents, n.Cents < 0 && n.Cents >= min(i.ToPayCents, i.PayCents-i.PaidCents):
-		return nil
-	}
-	return fmt.Errorf("%w: invoice %s has %s left to pay, not %s; %w", store.ErrConflict, i.InvoiceNo,
-		amount(i.ToPayCents, i.Currency), amount(n.Cents, i.Currency), ErrOverpayment)
 }
 
 // PayThrough records that a carrier's invoices up to a day were paid as approved, each on its due date or
@@ -152,11 +150,16 @@ func (b Books) ReversePayment(ctx context.Context, id int64, by Signature) (p Pa
 		if p = found[0]; p.Reversal != nil {
 			return nil
 		}
-		reversal := p
-		reversal.Cents, reversal.Signature, p.Reversal, changed = -p.Cents, by, &by, true
-		return insertPayment(ctx, tx, &reversal, &id, audit.Reverse)
+		p.Reversal, changed = &by, true
+		return reverse(ctx, tx, p, by)
 	})
 	return p, changed && err == nil, err
+}
+
+func reverse(ctx context.Context, tx pgx.Tx, p Payment, by Signature) error {
+	reversal := p
+	reversal.Cents, reversal.Signature = -p.Cents, by
+	return insertPayment(ctx, tx, &reversal, &p.ID, audit.Reverse)
 }
 
 // changePayments runs one change at a time, so that two payments cannot both take the same remaining balance.
@@ -169,17 +172,23 @@ func (b Books) changePayments(ctx context.Context, change func(pgx.Tx) error) er
 	})
 }
 
+// insertPayment is the only function that writes a payment, a difference or a reversal.
 func insertPayment(ctx context.Context, tx pgx.Tx, p *Payment, reverses *int64, action audit.Action) error {
 	err := tx.QueryRow(ctx, `
-		INSERT INTO invoice_payments (carrier, account, invoice_no, currency, cents, paid_on, reference, reverses, actor, why)
-		VALUES ($1, $2, $3, $4, $5, `+day("$6")+`, $7, $8, $9, $10)
+		INSERT INTO invoice_payments (carrier, account, invoice_no, currency, cents, paid_on, reference, reverses, actor, why, difference)
+		VALUES ($1, $2, $3, $4, $5, `+day("$6")+`, $7, $8, $9, $10, $11)
 		RETURNING payment_id, recorded_at`,
-		p.Carrier, p.Account, p.InvoiceNo, p.Currency, p.Cents, int32(p.PaidOn), p.Reference, reverses, p.Actor, p.Why).Scan(&p.ID, &p.RecordedAt)
+		p.Carrier, p.Account, p.InvoiceNo, p.Currency, p.Cents, int32(p.PaidOn), p.Reference, reverses, p.Actor, p.Why, p.Difference,
+	).Scan(&p.ID, &p.RecordedAt)
 	if err != nil {
 		return fmt.Errorf("recording the payment: %w", err)
 	}
+	format := "%s to %s on %s, reference %s"
+	if p.Difference {
+		format = "difference of %s with %s on %s, reference %s"
+	}
 	return audit.Record(audit.WithReason(audit.WithActor(ctx, p.Actor), p.Why), tx, action, p.InvoiceNo,
-		fmt.Sprintf("%s to %s on %s, reference %s", amount(p.Cents, p.Currency), p.Carrier, p.PaidOn, p.Reference))
+		fmt.Sprintf(format, amount(p.Cents, p.Currency), p.Carrier, p.PaidOn, p.Reference))
 }
 
 // Payments returns the payments of an invoice, oldest first, including those that were reversed.
@@ -189,18 +198,27 @@ func (b Books) Payments(ctx context.Context, i reconcile.InvoiceKey) ([]Payment,
 		i.Carrier, i.Account, i.InvoiceNo, i.Currency)
 }
 
-// AllPayments returns the payments to a carrier, or to all if the name is empty, oldest first.
-func (b Books) AllPayments(ctx context.Context, carrierName string) ([]Payment, error) {
-	if invoice.Damaged(carrierName) {
-		return nil, invalid("the carrier must be text")
+// PaymentFilter selects payments. Empty fields match everything.
+type PaymentFilter struct {
+	Carrier, Reference string
+	// From and To are the first and last payment date.
+	From, To invoice.Date
+}
+
+// AllPayments returns the payments that match, oldest first, including those that were reversed.
+func (b Books) AllPayments(ctx context.Context, f PaymentFilter) ([]Payment, error) {
+	if invoice.Damaged(f.Carrier) || invoice.Damaged(f.Reference) {
+		return nil, invalid("the carrier and the reference must be text")
 	}
-	return payments(ctx, b.DB, `$1 IN ('', p.carrier)`, carrierName)
+	return payments(ctx, b.DB, `
+		$1 IN ('', p.carrier) AND lower($2) IN ('', lower(p.reference)) AND p.paid_on BETWEEN `+day("$3")+` AND `+day("$4"),
+		f.Carrier, f.Reference, int32(f.From), int32(cmp.Or(f.To, 1<<30)))
 }
 
 func payments(ctx context.Context, db store.DB, where string, args ...any) ([]Payment, error) {
 	rows, _ := db.Query(ctx, `
 		SELECT p.payment_id AS id, p.carrier, p.account, p.invoice_no, p.currency, p.cents,
-			p.paid_on - date '1970-01-01' AS paid_on, p.reference, p.actor, p.why, p.recorded_at,
+			p.paid_on - date '1970-01-01' AS paid_on, p.reference, p.difference, p.actor, p.why, p.recorded_at,
 			CASE WHEN r.actor <> '' THEN json_build_object('Actor', r.actor, 'Why', r.why) END AS reversal
 		FROM invoice_payments p LEFT JOIN invoice_payments r ON r.reverses = p.payment_id
 		WHERE p.reverses IS NULL AND `+where+`

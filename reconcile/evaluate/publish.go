@@ -36,5 +36,5 @@ func (s *Session) Publish(ctx context.Context, r Request, out *report.Report) (O
 	if err != nil {
 		run.ExitStatus, run.Error = ExitFailed, err.Error()
 	}
-	return outcome, cmp.Or(err, s.LogReport(ctx, run, out.Page()))
+	return outcome, cmp.Or(err, s.LogReportFiles(ctx, run, out.Page(), out.Files()))
 }

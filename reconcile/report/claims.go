@@ -73,6 +73,9 @@ func isClaim(f reconcile.Finding) bool {
 
 func holdsLines(f reconcile.Finding) bool { return f.Held() > 0 && f.Held() != reconcile.HoldAll }
 
+// NotDisputed is the [Omission] of a finding that is claimed only after a person has marked it as disputed.
+const NotDisputed = "not marked as disputed yet"
+
 // Omission says why a finding that is held or disputed is not in the dispute file. It is empty for a
 // finding that is in the file, and for one that has no bearing on it.
 func Omission(f reconcile.Finding) string {
@@ -88,7 +91,7 @@ func Omission(f reconcile.Finding) string {
 	case ourLabelAdvice[f.Why] != "":
 		return "leads to one of our own orders"
 	}
-	return "not marked as disputed yet"
+	return NotDisputed
 }
 
 // add takes a finding, and writes it down if it is a claim.

@@ -30,6 +30,9 @@ type output struct {
 	sum    hash.Hash
 	bytes  int64
 	placed bool
+	// kept is a copy of the content for [Report.Files], while keeps is true.
+	keeps bool
+	kept  []byte
 }
 
 // create begins a file that place will name.
@@ -38,7 +41,7 @@ func (f *files) create(name string) (*output, error) {
 	if err != nil {
 		return nil, fmt.Errorf("creating %s: %w", name, err)
 	}
-	o := &output{name: name, file: file, buffer: bufio.NewWriterSize(file, 1<<16), sum: sha256.New()}
+	o := &output{name: name, file: file, buffer: bufio.NewWriterSize(file, 1<<16), sum: sha256.New(), keeps: isLinkedData(name)}
 	f.outputs = append(f.outputs, o)
 	if err := file.Chmod(mode); err != nil {
 		return nil, fmt.Errorf("creating %s: %w", name, err)
@@ -62,6 +65,11 @@ func (f *files) write(name string, fill func(io.Writer) error) error {
 func (o *output) Write(p []byte) (int, error) {
 	_, _ = o.sum.Write(p) // A hash takes everything.
 	o.bytes += int64(len(p))
+	if o.keeps = o.keeps && o.bytes <= MaxKeptBytes; o.keeps {
+		o.kept = append(o.kept, p...)
+	} else {
+		o.kept = nil
+	}
 	return o.buffer.Write(p)
 }
 

@@ -224,6 +224,8 @@ func printClaims(w io.Writer, all []summaryClaim) {
 		fmt.Fprintf(w, "  %s, account %s: %s %s in %s%s: %s\n", clean(c.Carrier), clean(c.Account), c.Amount.Decimal,
 			c.Currency, count(c.Count, "claim"), by, c.File)
 	}
+	fmt.Fprintln(w, "  These files are drafts. To create the file to send, and track its claims as disputed, run")
+	fmt.Fprintf(w, "  `waybill reconcile disputes file --carrier %s`, or use the console's Disputes page.\n", clean(all[0].Carrier))
 	fmt.Fprintln(w)
 }
 

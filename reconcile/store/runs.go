@@ -6,6 +6,7 @@ import (
 	"compress/gzip"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"time"
 
@@ -36,6 +37,16 @@ func (s *Store) LogRun(ctx context.Context, r Run) error { return s.LogReport(ct
 
 // LogReport is [Store.LogRun] for a run that has an HTML report.
 func (s *Store) LogReport(ctx context.Context, r Run, page []byte) error {
+	return s.LogReportFiles(ctx, r, page, nil)
+}
+
+// LogReportFiles is [Store.LogReport] with the files that the report links to, by name. It deletes the files of the
+// carrier's runs that are no longer among the latest [RunsWithFiles].
+func (s *Store) LogReportFiles(ctx context.Context, r Run, page []byte, files map[string][]byte) error {
+	archive, err := packFiles(files)
+	if err != nil {
+		return fmt.Errorf("compressing the report's files: %w", err)
+	}
 	var packed bytes.Buffer
 	if len(page) > 0 {
 		w := gzip.NewWriter(&packed)
@@ -43,9 +54,15 @@ func (s *Store) LogReport(ctx context.Context, r Run, page []byte) error {
 			return errors.New("compressing the report failed")
 		}
 	}
-	_, err := s.db.Exec(ctx, `
-		INSERT INTO reconcile_log (carrier, as_of, exit_status, files, to_review, error, report) VALUES ($1, $2, $3, $4, $5, $6, $7)`,
-		r.Carrier, record.Day(r.AsOf), r.ExitStatus, r.Files, r.ToReview, carrier.Sanitise(r.Error), packed.Bytes())
+	_, err = s.db.Exec(ctx, `
+		WITH expired AS (
+			UPDATE reconcile_log SET report_files = NULL
+			WHERE run_id IN (SELECT run_id FROM reconcile_log WHERE carrier = $1 AND report_files IS NOT NULL ORDER BY run_id DESC OFFSET $9)
+				AND $8::bytea IS NOT NULL
+		)
+		INSERT INTO reconcile_log (carrier, as_of, exit_status, files, to_review, error, report, report_files)
+		VALUES ($1, $2, $3, $4, $5, $6, $7, $8)`,
+		r.Carrier, record.Day(r.AsOf), r.ExitStatus, r.Files, r.ToReview, carrier.Sanitise(r.Error), packed.Bytes(), archive, RunsWithFiles-1)
 	return err
 }
 

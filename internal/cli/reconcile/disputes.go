@@ -1,17 +1,31 @@
 package reconcile
 
 import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
 	"waybill/carrier"
 	"waybill/internal/finance"
+	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
+	"waybill/reconcile/store"
 )
 
 type disputesCommand struct {
+	Show showDisputesCommand `cmd:"" default:"withargs" help:"Show the amounts awaiting credit by age, recovered and written off (the default command)."`
+	File disputeFileCommand  `cmd:"" help:"Print the dispute file of one account as CSV, and mark exactly its claims as disputed. It is safe to repeat."`
+}
+
+type showDisputesCommand struct {
 	Database databaseFlags `embed:""`
 }
 
 // Run prints one line per carrier and currency.
-func (c *disputesCommand) Run(p *command.Process, x *exit) error {
+func (c *showDisputesCommand) Run(p *command.Process, x *exit) error {
 	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
 		all, err := b.Disputes(p.Ctx)
 		printRow(p.Stderr, "carrier", "currency", "open", "awaiting_credit", "days_0_30", "days_31_60", "days_61_90", "days_over_90", "recovered", "written_off")
@@ -24,4 +38,92 @@ func (c *disputesCommand) Run(p *command.Process, x *exit) error {
 		}
 		return err
 	}))
+}
+
+type disputeFileCommand struct {
+	Carrier      string        `required:"" placeholder:"NAME" help:"The carrier."`
+	Account      *string       `placeholder:"NUMBER" help:"The account number, if several have claims."`
+	DisputedOnly bool          `help:"Include only the findings that are already marked as disputed."`
+	Preview      bool          `help:"List the claims that the file would have, and mark nothing."`
+	Why          string        `placeholder:"TEXT" help:"A note for the findings' history, such as 'claim 4711'."`
+	Actor        actorFlag     `embed:""`
+	Database     databaseFlags `embed:""`
+}
+
+// Run prints the file, or its claims for a preview.
+func (c *disputeFileCommand) Run(p *command.Process, x *exit) error {
+	database := c.Database
+	if c.Preview {
+		database = database.forReading()
+	}
+	return x.with(p.Ctx, database.withBooks(p.Ctx, func(b finance.Books) error {
+		scope, err := c.scope(p.Ctx, store.New(b.DB))
+		if err != nil {
+			return err
+		}
+		files, err := b.DisputeFiles(p.Ctx, scope)
+		if err != nil {
+			return err
+		}
+		file, err := c.choose(files)
+		switch {
+		case err != nil:
+			return err
+		case c.Preview:
+			printClaims(p, file)
+			fmt.Fprintf(p.Stderr, "The file would have %s, and would mark %d as disputed. Nothing was changed.\n", describeClaims(file), len(file.New()))
+			return nil
+		}
+		file, marked, err := b.CreateDisputeFile(p.Ctx, finance.NewDisputeFile{
+			DisputeScope: scope, Account: file.Account, Signature: finance.Signature{Actor: c.Actor.name(), Why: c.Why},
+		})
+		if err != nil {
+			return err
+		}
+		if err := file.WriteCSV(p.Stdout); err != nil {
+			return fmt.Errorf("the claims are marked as disputed, but their file was not written, so run the command again: %w", err)
+		}
+		fmt.Fprintf(p.Stderr, "The file has %s: %d newly marked as disputed, and %d disputed earlier.\n", describeClaims(file), marked, len(file.Claims)-marked)
+		return nil
+	}))
+}
+
+// scope refuses an unknown carrier, which would otherwise give an empty file.
+func (c *disputeFileCommand) scope(ctx context.Context, s *store.Store) (finance.DisputeScope, error) {
+	id, idErr := s.CarrierID(ctx, c.Carrier)
+	known, err := s.Carriers(ctx)
+	if err = cmp.Or(idErr, err); err == nil && !slices.Contains(known, id) {
+		err = usageError(fmt.Errorf("carrier %.60q has no invoices; these have: %s", c.Carrier, strings.Join(known, ", ")))
+	}
+	return finance.DisputeScope{Carrier: id, DisputedOnly: c.DisputedOnly}, err
+}
+
+// choose returns the file of the account that the flags name, or else the only file.
+func (c *disputeFileCommand) choose(files finance.DisputeFiles) (finance.DisputeFile, error) {
+	var accounts []string
+	for _, f := range files.Files {
+		if c.Account == nil && len(files.Files) == 1 || c.Account != nil && *c.Account == f.Account {
+			return f, nil
+		}
+		accounts = append(accounts, f.Account)
+	}
+	if len(accounts) == 0 {
+		return finance.DisputeFile{}, nil
+	}
+	return finance.DisputeFile{}, usageError(fmt.Errorf("a dispute file covers one account number: set --account to one that has claims: %q", accounts))
+}
+
+func printClaims(p *command.Process, file finance.DisputeFile) {
+	printRow(p.Stderr, "finding_id", "state", "kind", "account", "invoice_no", "tracking_no", "amount_claimed")
+	for _, f := range file.Claims {
+		printRow(p.Stdout, f.ID, f.State, f.Kind, f.Account, f.InvoiceNo, f.TrackingNo, money(f.Held(), f.Billed.Currency))
+	}
+}
+
+func describeClaims(file finance.DisputeFile) string {
+	text, joint, totals := audit.Count(int64(len(file.Claims)), "claim"), " for ", file.Totals()
+	for _, currency := range slices.Sorted(maps.Keys(totals)) {
+		text, joint = text+joint+money(totals[currency], currency), " and "
+	}
+	return text
 }

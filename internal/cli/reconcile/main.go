@@ -33,6 +33,7 @@ type commands struct {
 	Files    filesCommand    `cmd:"" help:"List imported files, and withdraw or restore one."`
 	Invoices invoicesCommand `cmd:"" help:"Print invoices with their due dates and remaining balances, as CSV."`
 	Payments paymentsCommand `cmd:"" help:"Record, list and reverse payments."`
+	Prepaid  prepaidCommand  `cmd:"" help:"Print the monthly statement of each prepaid account, as CSV."`
 	Disputes disputesCommand `cmd:"" help:"Show the amounts awaiting credit by age, recovered and written off."`
 	Close    closeCommand    `cmd:"" help:"Freeze a month's figures. Later changes become adjustments in the next month."`
 	Journal  journalCommand  `cmd:"" help:"Print the journal of a closed month as CSV."`

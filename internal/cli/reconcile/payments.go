@@ -1,11 +1,8 @@
 package reconcile
 
 import (
-	"cmp"
-	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"waybill/carrier"
 	"waybill/internal/finance"
@@ -37,79 +34,110 @@ func (c *invoicesCommand) Run(p *command.Process, x *exit) error {
 }
 
 type paymentsCommand struct {
-	Record  recordPaymentCommand   `cmd:"" help:"Record a payment against an invoice. It is safe to repeat."`
-	List    listPaymentsCommand    `cmd:"" help:"List payments, oldest first."`
-	Reverse reversePaymentCommand  `cmd:"" help:"Undo a payment that was recorded by mistake."`
-	Opening openingPaymentsCommand `cmd:"" help:"Mark a carrier's older invoices as paid, when you start to record payments."`
+	Record     recordPaymentCommand   `cmd:"" help:"Record a payment against an invoice. It is safe to repeat."`
+	Difference differenceCommand      `cmd:"" help:"Clear a settlement discount or a small remainder, without moving money. It is safe to repeat."`
+	Import     importPaymentsCommand  `cmd:"" help:"Record all payments in a CSV file or a workbook, or none. It is safe to repeat."`
+	Export     exportPaymentsCommand  `cmd:"" help:"Print payments as CSV, in the format that import reads."`
+	List       listPaymentsCommand    `cmd:"" help:"List payments, oldest first."`
+	Reverse    reversePaymentCommand  `cmd:"" help:"Undo a payment or a difference that was recorded by mistake."`
+	Opening    openingPaymentsCommand `cmd:"" help:"Mark a carrier's older invoices as paid, when you start to record payments."`
+}
+
+// entryFlags are what a payment and a difference have in common.
+type entryFlags struct {
+	Invoice  string        `arg:"" help:"The invoice's number, or its id from the invoices command."`
+	Date     string        `placeholder:"YYYY-MM-DD" help:"The day of the payment. Default: today (UTC)."`
+	Carrier  string        `placeholder:"NAME" help:"The invoice's carrier, if the number is not unique."`
+	Early    bool          `help:"Accept a date more than 60 days before the invoice's."`
+	Actor    actorFlag     `embed:""`
+	Database databaseFlags `embed:""`
 }
 
 type recordPaymentCommand struct {
-	Invoice   string        `arg:"" help:"The invoice's number, or its id from the invoices command."`
-	Amount    string        `required:"" placeholder:"30.00" help:"The amount in the invoice's currency. For a refund from the carrier, write --amount=-30.00."`
-	Reference string        `required:"" placeholder:"TEXT" help:"The bank's reference, which tells a repeat from a second payment."`
-	Date      string        `placeholder:"YYYY-MM-DD" help:"The day of the payment. Default: today (UTC)."`
-	Carrier   string        `placeholder:"NAME" help:"The invoice's carrier, if the number is not unique."`
-	Overpay   bool          `help:"Accept an amount above the remaining balance."`
-	Why       string        `placeholder:"TEXT" help:"A note."`
-	Actor     actorFlag     `embed:""`
-	Database  databaseFlags `embed:""`
+	Amount    string     `required:"" placeholder:"30.00" help:"The amount in the invoice's currency. For a refund from the carrier, write --amount=-30.00."`
+	Reference string     `required:"" placeholder:"TEXT" help:"The bank's reference, which tells a repeat from a second payment."`
+	Overpay   bool       `help:"Accept an amount above the remaining balance."`
+	Why       string     `placeholder:"TEXT" help:"A note."`
+	Entry     entryFlags `embed:""`
 }
 
 // Run records the payment and prints the remaining balance.
 func (c *recordPaymentCommand) Run(p *command.Process, x *exit) error {
-	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) error {
-		i, err := c.invoice(p.Ctx, b)
+	n := finance.NewPayment{Reference: c.Reference, Overpay: c.Overpay, Signature: finance.Signature{Why: c.Why}}
+	return x.with(p.Ctx, c.Entry.record(p, "Payment", c.Amount, n))
+}
+
+type differenceCommand struct {
+	Amount    string     `required:"" placeholder:"2.00" help:"The part of the remaining balance to clear. If the invoice is overpaid, write --amount=-2.00."`
+	Why       string     `required:"" placeholder:"TEXT" help:"The reason, such as '2% settlement discount'."`
+	Reference string     `placeholder:"TEXT" help:"A reference, which tells a repeat from a second difference on the invoice."`
+	Entry     entryFlags `embed:""`
+}
+
+// Run records the difference and prints the remaining balance.
+func (c *differenceCommand) Run(p *command.Process, x *exit) error {
+	n := finance.NewPayment{Reference: c.Reference, Difference: true, Signature: finance.Signature{Why: c.Why}}
+	return x.with(p.Ctx, c.Entry.record(p, "Difference", c.Amount, n))
+}
+
+// record completes n from the flags, and records it.
+func (c entryFlags) record(p *command.Process, noun, amount string, n finance.NewPayment) error {
+	return c.Database.withBooks(p.Ctx, func(b finance.Books) error {
+		name, err := store.New(b.DB).CarrierID(p.Ctx, c.Carrier)
 		if err != nil {
 			return err
 		}
-		n := finance.NewPayment{InvoiceID: i.ID(), Reference: c.Reference, Overpay: c.Overpay, Signature: finance.Signature{Actor: c.Actor.name(), Why: c.Why}}
-		var wrong problems
-		n.Cents, err = carrier.ParseCents(c.Amount, i.Currency)
-		wrong.add("--amount", err)
-		if c.Date != "" {
-			n.PaidOn, err = invoice.ParseDate(c.Date)
-			wrong.add("--date", err)
+		i, err := b.FindInvoice(p.Ctx, finance.InvoiceQuery{Invoice: c.Invoice, Carrier: name})
+		if err != nil {
+			return err
 		}
+		var wrong problems
+		n.InvoiceID, n.Early, n.Actor = i.ID(), c.Early, c.Actor.name()
+		n.Cents, err = carrier.ParseCents(amount, i.Currency)
+		wrong.add("--amount", err)
+		n.PaidOn = wrong.date("--date", c.Date)
 		if len(wrong) > 0 {
 			return usageError(errors.Join(wrong...))
 		}
 		payment, created, err := b.Pay(p.Ctx, n)
-		if errors.Is(err, finance.ErrOverpayment) {
-			err = fmt.Errorf("%w (--overpay)", err)
-		}
-		if err == nil {
-			i, err = store.New(b.DB).Invoice(p.Ctx, n.InvoiceID)
-		}
 		if err != nil {
+			needs := finance.Confirmations{Overpay: errors.Is(err, finance.ErrOverpayment), Early: errors.Is(err, finance.ErrEarlyPayment)}
+			return fmt.Errorf("%w%s", err, confirmationFlags(needs))
+		}
+		if i, err = b.Invoice(p.Ctx, n.InvoiceID); err != nil {
 			return err
 		}
 		verb := "is recorded"
 		if !created {
 			verb = "was already recorded"
 		}
-		fmt.Fprintf(p.Stderr, "Payment %d %s. Invoice %s has %s left to pay and %s withheld.\n", payment.ID, verb, i.InvoiceNo,
+		fmt.Fprintf(p.Stderr, "%s %d %s. Invoice %s has %s left to pay and %s withheld.\n", noun, payment.ID, verb, i.InvoiceNo,
 			money(i.ToPayCents, i.Currency), money(i.HoldCents, i.Currency))
 		return nil
-	}))
+	})
 }
 
-func (c *recordPaymentCommand) invoice(ctx context.Context, b finance.Books) (store.Invoice, error) {
-	name, nameErr := store.New(b.DB).CarrierID(ctx, c.Carrier)
-	all, err := store.New(b.DB).AllInvoices(ctx, store.InvoiceFilter{Carrier: name})
-	var found store.Invoice
-	var choices []string
-	for _, i := range all {
-		if i.ID() == c.Invoice || invoice.Canonical(i.InvoiceNo) == invoice.Canonical(c.Invoice) {
-			found, choices = i, append(choices, fmt.Sprintf("%s (%s, account %s, %s)", i.ID(), i.Carrier, i.Account, i.Currency))
-		}
-	}
+// confirmationFlags names the flags that give the confirmations, for the end of a message.
+func confirmationFlags(needs finance.Confirmations) string {
 	switch {
-	case nameErr != nil, err != nil, len(choices) == 0:
-		return found, cmp.Or(nameErr, err, store.NotFound(fmt.Sprintf("invoice %.60q", c.Invoice)))
-	case len(choices) > 1:
-		return found, usageError(fmt.Errorf("several invoices have this number, so give an id: %s", strings.Join(choices, ", ")))
+	case needs.Overpay && needs.Early:
+		return " (--overpay and --early)"
+	case needs.Overpay:
+		return " (--overpay)"
+	case needs.Early:
+		return " (--early)"
 	}
-	return found, nil
+	return ""
+}
+
+// date parses an optional date, and adds a problem if it is malformed.
+func (p *problems) date(flag, text string) invoice.Date {
+	if text == "" {
+		return 0
+	}
+	day, err := invoice.ParseDate(text)
+	p.add(flag, err)
+	return day
 }
 
 type listPaymentsCommand struct {
@@ -124,14 +152,11 @@ func (c *listPaymentsCommand) Run(p *command.Process, x *exit) error {
 		if err != nil {
 			return err
 		}
-		payments, err := b.AllPayments(p.Ctx, name)
-		printRow(p.Stderr, "payment_id", "state", "paid_on", "carrier", "account", "invoice_no", "amount", "reference", "actor")
+		payments, err := b.AllPayments(p.Ctx, finance.PaymentFilter{Carrier: name})
+		printRow(p.Stderr, "payment_id", "state", "paid_on", "carrier", "account", "invoice_no", "amount", "reference", "actor", "type")
 		for _, paid := range payments {
-			state := "recorded"
-			if paid.Reversal != nil {
-				state = "reversed"
-			}
-			printRow(p.Stdout, paid.ID, state, paid.PaidOn, paid.Carrier, paid.Account, paid.InvoiceNo, money(paid.Cents, paid.Currency), paid.Reference, paid.Actor)
+			printRow(p.Stdout, paid.ID, paid.State(), paid.PaidOn, paid.Carrier, paid.Account, paid.InvoiceNo, money(paid.Cents, paid.Currency),
+				paid.Reference, paid.Actor, paid.Type())
 		}
 		return err
 	}))

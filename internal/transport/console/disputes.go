@@ -2,67 +2,45 @@ package console
 
 import (
 	"cmp"
-	"context"
 	"io"
+	"net/http"
+	"net/url"
 	"slices"
 
 	books "waybill/internal/finance"
 	"waybill/reconcile"
 	"waybill/reconcile/report"
-	"waybill/reconcile/store"
 )
 
-// disputeFile describes the dispute file of one carrier account.
-type disputeFile struct {
-	Account string
-	// Claims counts the findings in the file. Undisputed counts those that nobody has marked as disputed.
-	Claims, Undisputed int
-	Cents              map[string]int64 // by currency
+func disputesPage(carrierName string) string {
+	return root + "/disputes?carrier=" + url.QueryEscape(carrierName) + "#file"
 }
 
-// disputeFiles describes a carrier's dispute files, and the findings that they leave out.
-type disputeFiles struct {
-	Files []*disputeFile
-	// Omitted are the first findings that are left out. OmittedBy counts all of them by reason.
-	Omitted   []reconcile.Finding
-	OmittedBy map[string]int
+func (r *request) disputeScope() books.DisputeScope {
+	return books.DisputeScope{Carrier: r.field("carrier"), DisputedOnly: r.field("state") == string(reconcile.Disputed)}
 }
 
-func (d *disputeFiles) add(f reconcile.Finding) error {
-	if why := report.Omission(f); why != "" {
-		if d.OmittedBy[why]++; len(d.Omitted) < maxListedFindings {
-			d.Omitted = append(d.Omitted, f)
+// omittedFinding is a finding that is in no dispute file.
+type omittedFinding struct {
+	reconcile.Finding
+	Reason string
+}
+
+// listOmitted returns the first of the findings with their reasons, and counts all of them by reason.
+func listOmitted(findings []reconcile.Finding) (first []omittedFinding, byReason map[string]int) {
+	byReason = make(map[string]int)
+	for _, f := range findings {
+		reason := report.Omission(f)
+		if reason == report.NotDisputed {
+			// The report's words would mislead here, because the file also has claims that are not marked yet.
+			reason = "may be a valid charge, so review it and dispute it if it is wrong"
 		}
-		return nil
+		if byReason[reason]++; len(first) < maxListedFindings {
+			first = append(first, omittedFinding{f, reason})
+		}
 	}
-	if f.Held() == 0 {
-		return nil
-	}
-	at, found := slices.BinarySearchFunc(d.Files, f.Account, func(file *disputeFile, account string) int { return cmp.Compare(file.Account, account) })
-	if !found {
-		d.Files = slices.Insert(d.Files, at, &disputeFile{Account: f.Account, Cents: make(map[string]int64)})
-	}
-	file := d.Files[at]
-	file.Claims++
-	file.Cents[f.Billed.Currency] += f.Held()
-	if f.State != reconcile.Disputed {
-		file.Undisputed++
-	}
-	return nil
+	return first, byReason
 }
-
-// eachClaimable streams a carrier's disputed findings and then, unless only those are wanted, the ones
-// that need review. No other state holds money.
-func (c *Console) eachClaimable(ctx context.Context, carrierName string, disputedOnly bool, each func(reconcile.Finding) error) error {
-	filter := store.FindingFilter{Carrier: carrierName, State: string(reconcile.Disputed), Sort: "amount"}
-	if err := c.Finance.EachFinding(ctx, filter, each); err != nil || disputedOnly {
-		return err
-	}
-	filter.State = "waiting"
-	return c.Finance.EachFinding(ctx, filter, each)
-}
-
-func (r *request) disputedOnly() bool { return r.field("state") == string(reconcile.Disputed) }
 
 func (c *Console) showDisputes(r *request) error {
 	disputes, disputesErr := c.Books.Disputes(r.Context())
@@ -70,31 +48,62 @@ func (c *Console) showDisputes(r *request) error {
 	if err := cmp.Or(disputesErr, err); err != nil {
 		return err
 	}
-	name := r.field("carrier")
+	scope := r.disputeScope()
 	if i := slices.IndexFunc(disputes, func(d books.Disputes) bool { return d.Open > 0 }); i >= 0 {
-		name = cmp.Or(name, disputes[i].Carrier)
+		scope.Carrier = cmp.Or(scope.Carrier, disputes[i].Carrier)
 	}
-	files := disputeFiles{OmittedBy: make(map[string]int)}
+	var files books.DisputeFiles
 	if len(billers) > 0 {
-		name = cmp.Or(name, billers[0])
-		if err := c.eachClaimable(r.Context(), name, r.disputedOnly(), files.add); err != nil {
+		scope.Carrier = cmp.Or(scope.Carrier, billers[0])
+		if files, err = c.Books.DisputeFiles(r.Context(), scope); err != nil {
 			return err
 		}
 	}
-	return c.render(r, "disputes", "Disputes", data{"Disputes": disputes, "Billers": billers, "Carrier": name, "Claims": files})
+	var claims []reconcile.Finding
+	for _, file := range files.Files {
+		claims = append(claims, file.Claims...)
+	}
+	page, err := pageOf(r, claims, func(f reconcile.Finding) string { return f.ID })
+	if err != nil {
+		return err
+	}
+	omitted, omittedBy := listOmitted(files.Omitted)
+	return c.render(r, "disputes", "Disputes", data{
+		"Disputes": disputes, "Billers": billers, "Carrier": scope.Carrier, "Files": files.Files, "Page": page,
+		"Omitted": omitted, "OmittedBy": omittedBy, "MoreOmitted": len(files.Omitted) - len(omitted),
+	})
 }
 
-// exportDisputes writes the claims of one account, or of all of the carrier's if the request names none.
+// createDisputeFile marks the claims that the page showed. The page then offers their file.
+func (c *Console) createDisputeFile(r *request) (string, error) {
+	if r.field("seen") == "" {
+		return "", errMalformed
+	}
+	file, marked, err := c.Books.CreateDisputeFile(r.Context(), books.NewDisputeFile{
+		DisputeScope: r.disputeScope(), Account: r.Form.Get("account"), Seen: r.field("seen"), Signature: r.signature(),
+	})
+	return "Created the dispute file with " + count(len(file.Claims), "claim") + ", and marked " + count(marked, "finding") +
+		" as disputed. Download the file below, and send it to the carrier.", err
+}
+
+// exportDisputes writes the claims of one account, or of all of the carrier's if the request names none. It marks
+// nothing. The page's link has the digest of a file whose claims are all disputed, and gets only that file.
 func (c *Console) exportDisputes(r *request, w io.Writer) error {
 	if r.field("carrier") == "" {
 		return invalid("A dispute file covers one account. Choose the account first.")
 	}
-	out := report.ExportDisputes(w)
-	err := c.eachClaimable(r.Context(), r.field("carrier"), r.disputedOnly(), func(f reconcile.Finding) error {
-		if r.Form.Has("account") && f.Account != r.Form.Get("account") {
-			return nil
+	files, err := c.Books.DisputeFiles(r.Context(), r.disputeScope())
+	if err != nil {
+		return err
+	}
+	var export books.DisputeFile
+	for _, file := range files.Files {
+		if !r.Form.Has("account") || file.Account == r.Form.Get("account") {
+			export.Claims = append(export.Claims, file.Claims...)
 		}
-		return out.Add(f)
-	})
-	return cmp.Or(err, out.Flush())
+	}
+	if seen := r.field("seen"); seen != "" && seen != export.Digest() {
+		return fail(http.StatusConflict, "The claims have changed since they were shown. Reload the Disputes page and check them again.")
+	}
+	return export.WriteCSV(w)
 }

@@ -35,6 +35,7 @@ func (c *Console) export(r *request) error {
 	name := r.PathValue("file")
 	write, ok := map[string]func(*request, io.Writer) error{
 		"findings.csv": c.exportFindings, "disputes.csv": c.exportDisputes, "invoices.csv": c.exportInvoices, "accruals.csv": c.exportAccruals,
+		"payments.csv": c.exportPayments, "prepaid.csv": c.exportPrepaid,
 	}[name]
 	if !ok {
 		return errNotFound

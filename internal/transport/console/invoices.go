@@ -5,7 +5,9 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"slices"
 
+	"waybill/internal/transport/console/records"
 	"waybill/reconcile/store"
 )
 
@@ -13,16 +15,38 @@ import (
 func (c *Console) invoiceRoutes() []route {
 	return []route{
 		{get, "/disputes", viewer, c.showDisputes, false},
+		{post, "/disputes", finance, c.once(c.createDisputeFile), true},
 		{get, "/invoices", viewer, c.listInvoices, false},
 		{get, "/invoices/{id}", viewer, c.showInvoice, false},
 		{post, "/invoices/{id}", finance, c.correctablePayment(c.once(c.recordPayment)), false},
 		{get, "/invoices/{id}/lines.csv", finance, c.exportLines, true},
+		{get, "/payments", viewer, c.listPayments, false},
+		{get, "/payments/import", finance, c.showPaymentUpload, false},
+		{post, "/payments/import", finance, c.receivePayments, true},
+		{get, "/payments/import/{id}/preview", finance, c.previewPayments, true},
+		{post, "/payments/import/{id}/preview", finance, c.correctableImport(c.once(c.importPayments)), true},
 		{post, "/payments/{id}/reverse", finance, c.once(c.reversePayment), false},
+		{get, "/prepaid", viewer, c.showPrepaid, false},
 		{get, "/runs", viewer, c.listRuns, false},
 		{get, "/runs/{id}/report.html", viewer, c.serveReport, false},
-		{get, "/runs/{id}/{file}", viewer, c.explainReportFile, false},
+		{get, "/runs/{id}/{file}", finance, c.serveReportFile, false},
 		{get, "/exports/{file}", finance, c.export, true},
 	}
+}
+
+// pageOf returns the requested page of a list that is in memory. The cursor is the key of the page's first item.
+func pageOf[T any](r *request, items []T, key func(T) string) (store.Page[T], error) {
+	if cursor := r.field("cursor"); cursor != "" {
+		at := slices.IndexFunc(items, func(item T) bool { return key(item) == cursor })
+		if at < 0 {
+			return store.Page[T]{}, invalid("This page link is out of date. Open the list again.")
+		}
+		items = items[at:]
+	}
+	if len(items) <= records.PageSize {
+		return store.Page[T]{Items: items}, nil
+	}
+	return store.Page[T]{Items: items[:records.PageSize], Next: key(items[records.PageSize])}, nil
 }
 
 // maxListedFindings limits a list of findings that has no pages.
@@ -63,7 +87,7 @@ func (c *Console) listInvoices(r *request) error {
 
 // invoice returns the invoice that the path names.
 func (c *Console) invoice(r *request) (store.Invoice, error) {
-	i, err := c.Finance.Invoice(r.Context(), r.PathValue("id"))
+	i, err := c.Books.Invoice(r.Context(), r.PathValue("id"))
 	if errors.Is(err, store.ErrNotFound) {
 		err = fail(http.StatusNotFound, "Invoice not found. Its file may have been withdrawn, or may not have been reconciled yet.")
 	}
@@ -80,13 +104,15 @@ func (c *Console) renderInvoice(r *request, refusal error) error {
 	}
 	content, contentErr := c.Finance.InvoiceContent(r.Context(), i)
 	lines, linesErr := c.Finance.InvoiceLines(r.Context(), i, r.paging())
+	marked, marksErr := c.Finance.MarkLines(r.Context(), i, lines.Items)
 	payments, paymentsErr := c.Books.Payments(r.Context(), i.InvoiceKey)
 	holds, err := c.Finance.InvoiceHolds(r.Context(), i, maxListedFindings)
-	if err := cmp.Or(contentErr, linesErr, paymentsErr, err); err != nil {
+	if err := cmp.Or(contentErr, linesErr, marksErr, paymentsErr, err); err != nil {
 		return err
 	}
 	return c.render(r, "invoice", "Invoice "+i.InvoiceNo, data{
-		"I": i, "Content": content, "Page": lines, "Payments": payments, "Holds": holds, "Payment": c.paymentForm(r, i, refusal),
+		"I": i, "Content": content, "Page": store.Page[store.MarkedLine]{Items: marked, Next: lines.Next},
+		"Payments": payments, "Holds": holds, "Payment": c.paymentForm(r, i, refusal),
 	})
 }
 

@@ -16,20 +16,28 @@ type paymentForm struct {
 	Amount, Date, Reference, Why string
 	// Overpay is the value of the checkbox that confirms an overpayment. It is empty if none is needed.
 	Overpay string
+	// Early is the same for a date long before the invoice's.
+	Early string
+	// Difference is true if the form records a difference instead.
+	Difference bool
 }
 
 // paymentForm proposes the remaining balance and today, or repeats the input that was refused.
 func (c *Console) paymentForm(r *request, i store.Invoice, refusal error) paymentForm {
+	difference := r.field("type") == "difference"
 	if refusal == nil {
-		form := paymentForm{Date: r.today().String()}
+		form := paymentForm{Date: r.today().String(), Difference: difference}
 		if i.ToPayCents != 0 {
 			form.Amount = carrier.Money{Cents: i.ToPayCents, Currency: i.Currency}.Decimal()
 		}
 		return form
 	}
-	form := paymentForm{Amount: r.field("amount"), Date: r.field("date"), Reference: r.field("reference"), Why: r.field("why")}
-	if errors.Is(refusal, books.ErrOverpayment) {
+	form := paymentForm{Amount: r.field("amount"), Date: r.field("date"), Reference: r.field("reference"), Why: r.field("why"), Difference: difference}
+	if errors.Is(refusal, books.ErrOverpayment) || r.field("overpay") != "" {
 		form.Overpay = overpayment(form.Amount, i)
+	}
+	if errors.Is(refusal, books.ErrEarlyPayment) || r.field("early") != "" {
+		form.Early = form.Date
 	}
 	return form
 }
@@ -50,7 +58,8 @@ func (c *Console) recordPayment(r *request) (string, error) {
 	}
 	n := books.NewPayment{
 		InvoiceID: i.ID(), Reference: r.field("reference"), Signature: r.signature(),
-		Overpay: r.field("overpay") == overpayment(r.field("amount"), i),
+		Difference: r.field("type") == "difference",
+		Overpay:    r.field("overpay") == overpayment(r.field("amount"), i), Early: r.field("early") != "" && r.field("early") == r.field("date"),
 	}
 	if n.Cents, err = carrier.ParseCents(r.field("amount"), i.Currency); err != nil {
 		example := carrier.Money{Cents: 123450, Currency: i.Currency}.Decimal()
@@ -65,7 +74,9 @@ func (c *Console) recordPayment(r *request) (string, error) {
 	case err != nil:
 		return "", err
 	case !created:
-		return "This payment was already recorded, so it was not added again.", nil
+		return "This " + p.Type() + " was already recorded, so it was not added again.", nil
+	case p.Difference:
+		return "Cleared a difference of " + money(p.Cents, p.Currency) + ".", nil
 	case p.Cents < 0:
 		return "Recorded a refund of " + money(-p.Cents, p.Currency) + ".", nil
 	}
@@ -92,5 +103,5 @@ func (c *Console) reversePayment(r *request) (string, error) {
 	if !changed {
 		return "This payment was already reversed.", err
 	}
-	return "Reversed the payment of " + money(p.Cents, p.Currency) + ".", err
+	return "Reversed the " + p.Type() + " of " + money(p.Cents, p.Currency) + ".", err
 }

@@ -1,0 +1,86 @@
+package reconcile
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// refuses runs a command that has to fail as a usage error, with all the texts in its message.
+func (b *bundle) refuses(args []string, texts ...string) {
+	b.t.Helper()
+	got := b.command(args...)
+	require.Equal(b.t, exitUsage, got.status, got.stderr)
+	for _, text := range texts {
+		require.Contains(b.t, got.stderr, text)
+	}
+}
+
+func TestRefundOnAWithdrawnInvoice(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.bill("I1", "2026-03-09", "invoice_level - 100.00")
+	b.run()
+	b.must("payments", "record", "I1", "--amount=100", "--reference=paid", "--date=2026-08-01")
+	b.must("files", "withdraw", "I1.csv", "--why=not ours")
+	require.Equal(t, []string{"I1 0.00 -100.00"}, b.owed())
+	for _, says := range []string{"is recorded", "was already recorded"} {
+		got := b.command("payments", "record", "I1", "--amount=-100", "--reference=refund")
+		require.Equal(t, exitClean, got.status, got.stderr)
+		require.Contains(t, got.stderr, says+". Invoice I1 has 0.00 USD left to pay")
+	}
+	require.Empty(t, b.owed())
+	require.Equal(t, 2, b.count("invoice_payments"))
+	b.refuses([]string{"payments", "record", "I1", "--amount=-1", "--reference=more"}, "has 0.00 USD left to pay")
+}
+
+func TestEarlyPaymentNeedsConfirmation(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.bill("I1", "2026-03-09", "invoice_level - 100.00")
+	b.run()
+	pay := func(amount, date string, more ...string) []string {
+		return append([]string{"payments", "record", "I1", "--amount=" + amount, "--reference=" + date, "--date=" + date}, more...)
+	}
+	b.refuses(pay("10", "2016-03-20"), "3641 days before invoice I1 of 2026-03-09", "(--early)")
+	b.refuses(pay("10", "2026-01-07", "--overpay"), "61 days before", "(--early)")
+	b.refuses(pay("101", "2016-03-20"), "left to pay", "days before", "(--overpay and --early)")
+	b.refuses(pay("101", "2016-03-20", "--early"), "(--overpay)")
+	require.Zero(t, b.count("invoice_payments"))
+	b.must(pay("10", "2026-03-05")...)
+	b.must(pay("10", "2026-01-08")...)
+	b.must(pay("10", "2016-03-20", "--early")...)
+	b.must(pay("10", "2016-03-20")...) // A repeat needs no confirmation.
+	require.Equal(t, []string{"I1 0.00 70.00"}, b.owed())
+}
+
+func TestDifferences(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.bill("I1", "2026-03-09", "invoice_level - 100.00")
+	b.run()
+	difference := func(amount string, more ...string) []string {
+		return append([]string{"payments", "difference", "I1", "--amount=" + amount, "--why=2% discount"}, more...)
+	}
+	b.must("payments", "record", "I1", "--amount=98", "--reference=ACH 1")
+	b.refuses(difference("2.01"), "has 2.00 USD left to pay, so a difference of 2.01 USD does not fit")
+	b.refuses(difference("-1"), "does not fit")
+	b.refuses(difference("2", "--why= "), "a difference needs a reason")
+	for range 2 {
+		b.must(difference("2", "--reference=ACH 1")...)
+	}
+	require.Equal(t, []string{"100.00 0.00 settled"}, b.columns(b.must("invoices"), "paid", "to_pay", "status"))
+	require.Regexp(t, `^\d+\trecorded\t.*\t98.00 USD\t.*\tpayment\n\d+\trecorded\t.*\t2.00 USD\t.*\tdifference\n$`, b.must("payments", "list"))
+
+	var id int64
+	require.NoError(t, b.pool.QueryRow(t.Context(), `SELECT payment_id FROM invoice_payments WHERE difference`).Scan(&id))
+	b.must("payments", "reverse", fmt.Sprint(id), "--why=paid too late for the discount")
+	require.Equal(t, 2, b.count("invoice_payments WHERE difference"), "the reversal moves no money either")
+	require.Equal(t, []string{"I1 0.00 2.00"}, b.owed())
+
+	b.must("payments", "record", "I1", "--amount=2.03", "--reference=ACH 2", "--overpay")
+	b.refuses(difference("-0.04"), "does not fit")
+	b.must(difference("-0.03")...)
+	require.Equal(t, []string{"I1 0.00 0.00"}, b.owed())
+}
