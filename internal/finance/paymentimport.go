@@ -158,7 +158,7 @@ func (b Books) PreviewPayments(ctx context.Context, f PaymentFile) (im PaymentIm
 	if err != nil {
 		return PaymentImport{}, err
 	}
-	im.plan(invoices, stored)
+	planImport(&im, invoices, stored)
 	return im, nil
 }
 
@@ -173,11 +173,11 @@ func (b Books) ImportPayments(ctx context.Context, f PaymentFile) (im PaymentImp
 		if f.Seen != "" && f.Seen != im.Digest() {
 			return conflict("payments or balances have changed since the preview, so check the file again")
 		}
-		if im.Confirm(f.Confirmations); len(im.Problems) > 0 {
+		if im = im.Confirmed(f.Confirmations); len(im.Problems) > 0 {
 			return invalid("no payment was recorded, because %s must be corrected or confirmed", audit.Count(int64(len(im.Problems)), "row"))
 		}
 		for _, row := range im.inOrder() {
-			if err := row.write(ctx, tx); err != nil {
+			if err := writeRow(ctx, tx, row); err != nil {
 				return fmt.Errorf("importing row %d: %w", row.No, err)
 			}
 		}
@@ -186,14 +186,15 @@ func (b Books) ImportPayments(ctx context.Context, f PaymentFile) (im PaymentImp
 	return im, err
 }
 
-// Confirm removes the problems that the confirmations resolve.
-func (im *PaymentImport) Confirm(c Confirmations) {
-	im.Problems = slices.DeleteFunc(im.Problems, func(p RowProblem) bool {
+// Confirmed returns the import without the problems that the confirmations resolve.
+func (im PaymentImport) Confirmed(c Confirmations) PaymentImport {
+	im.Problems = slices.DeleteFunc(slices.Clone(im.Problems), func(p RowProblem) bool {
 		return p.Needs != Confirmations{} && (c.Overpay || !p.Needs.Overpay) && (c.Early || !p.Needs.Early)
 	})
+	return im
 }
 
-func (row *PaymentRow) write(ctx context.Context, tx pgx.Tx) error {
+func writeRow(ctx context.Context, tx pgx.Tx, row *PaymentRow) error {
 	if row.Outcome == RowNew {
 		if err := insertPayment(ctx, tx, &row.Payment, nil, audit.Pay); err != nil {
 			return err

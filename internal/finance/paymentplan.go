@@ -27,8 +27,8 @@ func (im PaymentImport) inOrder() []*PaymentRow {
 	return rows
 }
 
-// plan sets the outcome of each row, and adds a problem for each new row that does not suit its invoice.
-func (im *PaymentImport) plan(invoices invoiceIndex, stored []Payment) {
+// planImport sets the outcome of each row, and adds a problem for each new row that does not suit its invoice.
+func planImport(im *PaymentImport, invoices invoiceIndex, stored []Payment) {
 	rows := im.inOrder()
 	taken := make(map[string][]PaymentRow) // The payments of each invoice, whose references are in use.
 	for _, p := range matchPayments(rows, stored) {

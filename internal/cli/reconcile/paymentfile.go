@@ -66,7 +66,7 @@ func previewPayments(p *command.Process, b finance.Books, file finance.PaymentFi
 	if err != nil {
 		return err
 	}
-	im.Confirm(file.Confirmations)
+	im = im.Confirmed(file.Confirmations)
 	if printProblems(p.Stderr, im); len(im.Problems) > 0 {
 		return usageError(fmt.Errorf("%s must be corrected or confirmed before the file can be imported", audit.Count(int64(len(im.Problems)), "row")))
 	}

@@ -85,6 +85,7 @@ func TestPaymentsFileIsAllOrNothing(t *testing.T) {
 	b.invoiceFile("euro.csv", "I3", "7.00", row{kind: "invoice_level", amount: "7.00", currency: "EUR"})
 	b.run()
 	b.must("payments", "record", "I2", "--amount=1", "--reference=taken")
+	taken := strings.Fields(b.must("payments", "list"))[0]
 	const header, good = "invoice_no,amount,date,reference,currency,type,note\n", "I1,60.00,2026-03-20,A,,,\n"
 	for line, says := range map[string]string{
 		"I9,1,2026-03-20,B,,,":              `invoice "I9" not found`,
@@ -100,7 +101,7 @@ func TestPaymentsFileIsAllOrNothing(t *testing.T) {
 		"I2,1,2016-03-20,B,,,":              "the date 2016-03-20 is 3641 days before",
 		"I2,1,2026-03-20,,,,":               "the reference must identify the payment",
 		"I2,1,2026-03-20,1.23457E+15,,,":    "reference was turned into a number",
-		"I2,2,2026-03-20,TAKEN,,,":          "payment 1 of 1.00 USD",
+		"I2,2,2026-03-20,TAKEN,,,":          "payment " + taken + " of 1.00 USD",
 		"I1,60.00,2026-03-20,A,,,":          "row 2 has the same invoice and reference",
 		"I1,40.01,2026-03-20,B,,,":          "invoice I1 has 40.00 USD left to pay, not 40.01 USD",
 		"I2,1,2026-03-20,B,,refund,":        "a refund must have a negative amount",
@@ -109,9 +110,6 @@ func TestPaymentsFileIsAllOrNothing(t *testing.T) {
 		"I1,41,2026-03-20,,,difference,why": "invoice I1 has 40.00 USD left to pay, so a difference",
 		`I2,1,2026-03-20,"B,,,`:             "the row has a stray or unclosed quotation mark",
 	} {
-		if strings.HasPrefix(says, "payment 1 ") {
-			says = "payment " + strings.Fields(b.must("payments", "list"))[0] + " of 1.00 USD"
-		}
 		b.refuses(b.importArgs(header+good+line+"\n"), "Row 3: "+says, "no payment was recorded")
 		b.refuses(b.importArgs(header+good+line+"\n", "--preview"), "Row 3: "+says)
 	}

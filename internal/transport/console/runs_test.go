@@ -70,7 +70,7 @@ func TestEveryLinkOfAReportWorks(t *testing.T) {
 	files := v.followReportLinks(run)
 	require.Len(t, files, 5)
 	for name, content := range files {
-		written, err := os.ReadFile(filepath.Join(folder, name)) //nolint:gosec // G304: the test's own folder.
+		written, err := os.ReadFile(filepath.Join(folder, name))
 		require.NoError(t, err)
 		require.Equal(t, string(written), content, name)
 	}
