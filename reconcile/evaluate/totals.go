@@ -75,6 +75,9 @@ func (t *tally) addVerdict(key string, v reconcile.Verdict, repeats []reconcile.
 			outcome = transfer
 		}
 		add(resultKey{Bill: billOf(c).id, Outcome: outcome}, c.Amount.Cents)
+		if outcome, cents := inflow(c); outcome != "" {
+			add(resultKey{Bill: billOf(c).id, Outcome: outcome}, cents)
+		}
 	}
 	for _, c := range repeats {
 		add(resultKey{Bill: billOf(&c).id, Outcome: repeated}, c.Amount.Cents)

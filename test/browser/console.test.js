@@ -7,7 +7,7 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import axe from 'axe-core';
 import { freeAddress, startBrowser, startProvider, startReceiver, startWaybill } from './stack.js';
 
-const LISTS = ['', 'orders', 'doubt', 'manifests', 'unused', 'findings', 'disputes', 'invoices', 'files', 'months', 'runs', 'keys', 'webhooks', 'audit', 'help', 'recovery'];
+const LISTS = ['', 'orders', 'doubt', 'manifests', 'unused', 'findings', 'disputes', 'invoices', 'payments', 'files', 'months', 'runs', 'keys', 'webhooks', 'audit', 'help', 'recovery'];
 const INVOICE_HEADER = 'invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,reference,ship_date,description,amount,invoice_total\n';
 const MARKUP = '<b>Dock & "door"</b>';
 const problems = [];
@@ -529,6 +529,7 @@ describe('console', () => {
     assert.match(await download(link('Export CSV')), /^.*\n.*SIM404.*\n$/);
     await link('Dispute file').click();
     await inspect('disputes');
+    await button('Create dispute file').click();
     assert.match(await download(link('Download')), /SIM404/);
     await open('findings');
     await field('Select all').check();
@@ -651,15 +652,58 @@ describe('console', () => {
     await see('FX-9.csv is now restored.');
   });
 
+  test('import payments, clear a difference and create a dispute file', async () => {
+    const day = app.sql('SELECT max(as_of) FROM reconcile_runs');
+    const tracking = app.sql('SELECT tracking_no FROM labels WHERE order_id = 50020');
+    await importInvoice('FX-10', day, [['invoice_level', '', 'Weekly pickup', 10000], ['freight', tracking, 'Ground', 9000]]);
+    await importInvoice('FX-11', day, [['invoice_level', '', 'Weekly pickup', 900]]);
+    await link('Payments').click();
+    await link('Import payments').click();
+    await inspect('payments-upload');
+    const preview = async (rows) => {
+      await field('Payments file').setInputFiles({ name: 'bank.csv', mimeType: 'text/csv', buffer: Buffer.from(`invoice_no,amount,date,reference\n${rows}`) });
+      await button('Preview').click();
+    };
+    await preview(`FX-99,98.00,${day},ACH 8841\n`);
+    await see('1 row to correct');
+    await inspect('payments-problems');
+    await link('Choose another file').click();
+    await preview(`FX-10,98.00,${day},ACH 8841\nFX-11,9.50,${day},ACH 8841\n`);
+    await field('Record the amounts that exceed').check();
+    await inspect('payments-preview');
+    await button('Import as shown').click();
+    await see('Imported 2 rows: 2 new');
+    await inspect('payments');
+    assert.match(await download(link('Export CSV')), /\nFX-10,98.00,.*,ACH 8841,fedex,/);
+
+    await link('FX-10').click();
+    await link('Clear a difference').click();
+    await field('Amount in USD').fill('1.50');
+    await field('Reason').fill('Settlement discount');
+    await inspect('invoice-difference');
+    await button('Clear difference').click();
+    await see('Cleared a difference of 1.50 USD.');
+
+    await open('disputes?carrier=fedex');
+    await inspect('disputes-new');
+    await button('Create dispute file').click();
+    await see('Created the dispute file');
+    await inspect('disputes-created');
+    assert.match(await download(link('Download')), /,FX-10,.*,USD,.*,disputed,/);
+
+    app.sql("UPDATE invoice_totals SET prepaid = true WHERE invoice_no IN ('FX-1', 'FX-2', 'FX-10')");
+    await open('prepaid');
+    await inspect('prepaid');
+  });
+
   test("open a run's own report", async () => {
     await link('Runs').click();
     await link('Open report').first().click();
-    await link('exceptions.csv').last().waitFor();
+    await page.getByText('Downloads:').waitFor();
     assert.equal(await page.evaluate(() => window.origin), 'null', 'the report is sandboxed');
     assert.notEqual(await page.evaluate(() => getComputedStyle(document.body).margin), '8px', 'its styles apply');
-    await link('exceptions.csv').last().click();
-    await see('This file is not stored');
-    await inspect('report-file');
+    assert.match(await download(link('exceptions.csv').last()), /^finding_id,/);
+    assert.match(await download(link('exceptions.xlsx').last()), /^PK/);
   });
 
   test('the audit log has every decision', async () => {

@@ -82,7 +82,7 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/finance",
-		allow:    "carrier reconcile reconcile/evaluate reconcile/invoice reconcile/store internal/operations/audit internal/finance/ledger internal/platform/columns internal/platform/spreadsheet",
+		allow:    "carrier reconcile reconcile/evaluate reconcile/invoice reconcile/report reconcile/sheet reconcile/store reconcile/workbook internal/operations/audit internal/finance/ledger internal/platform/columns internal/platform/spreadsheet",
 		deny:     "net/http",
 		why:      "payments and months build on reconciliation, and serve every transport",
 	},

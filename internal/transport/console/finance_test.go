@@ -277,7 +277,7 @@ func TestDisputes(t *testing.T) {
 	v.sees("/disputes", "No disputes yet")
 	path := v.bill("A1", today()-1, "USD", line{"freight", "TRACK1", 1645}, line{"tax", "TRACK1", 329})
 	v.bill("A2", today(), "EUR", line{"freight", "STRAY", 900})
-	v.sees("/disputes", "1 not marked as disputed", "12.00 USD", "1 finding: not marked as disputed yet.", "STRAY")
+	v.sees("/disputes", "1 new, to be marked as disputed", "12.00 USD", "1 finding: may be a valid charge", "STRAY")
 	v.sees("/disputes?state=disputed", "Nothing to claim from sim")
 
 	finding := v.decide(reconcile.OverBilled, store.Dispute)
@@ -405,7 +405,6 @@ func TestRunReports(t *testing.T) {
 	require.Equal(t, 2, strings.Count(v.sees("/runs", "Not stored").body, "/report.html"))
 	report := v.get("/runs/1/report.html")
 	require.Equal(t, "first", report.body)
-	require.True(t, strings.HasPrefix(report.header.Get("Content-Security-Policy"), "sandbox; default-src 'none';"))
+	require.True(t, strings.HasPrefix(report.header.Get("Content-Security-Policy"), "sandbox allow-downloads; default-src 'none';"))
 	require.Contains(t, v.get("/runs/3/report.html").requireStatus(t, http.StatusNotFound).text(), "Report not found.")
-	v.sees("/runs/2/disputes-sim-0000%252F12.csv", "This file is not stored", "output folder")
 }

@@ -36,7 +36,7 @@ func parsePages(funcs template.FuncMap) map[string]*template.Template {
 
 func (c *Console) render(r *request, page, title string, d data) error {
 	section, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, root+"/"), "/")
-	if section == "uploads" {
+	if section == "uploads" || section == "payments" || section == "prepaid" {
 		section = "invoices"
 	}
 	if _, ok := d["Search"]; !ok {

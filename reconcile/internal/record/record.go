@@ -184,4 +184,6 @@ type InvoiceDetail struct {
 	Buckets map[string]reconcile.Sum `json:"buckets"`
 	// Repeated sums the feed transactions that count on another day.
 	Repeated reconcile.Sum `json:"repeated"`
+	// Movements is for the statement of a prepaid account.
+	Movements Movements `json:"movements"`
 }
