@@ -69,13 +69,24 @@ func (r *Reservation) Release() {
 }
 
 // receive counts the first size bytes of a body. It reports whether there is room for them.
+//
+// A body that is refused returns its share in the same step. Otherwise bodies that arrive side by side would all
+// find the budget full, and none would be served.
 func (r *Reservation) receive(size int64) bool {
 	if size <= smallBody {
 		return true
 	}
-	total := r.budget.received.Add(size - r.received)
-	r.received = size
-	return total <= receivedLarge || size <= mediumBody && total <= receivedMedium
+	for {
+		before := r.budget.received.Load()
+		others, held := before-r.received, size
+		if total := others + size; total > receivedLarge && (size > mediumBody || total > receivedMedium) {
+			held = 0
+		}
+		if r.budget.received.CompareAndSwap(before, others+held) {
+			r.received = held
+			return held > 0
+		}
+	}
 }
 
 // awaitDecoding waits until size bytes may be decoded. Bodies of one class take their turns in order of arrival.

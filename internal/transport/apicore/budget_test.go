@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"testing"
 	"time"
 
@@ -81,4 +82,19 @@ func TestReceivedBytesLeaveRoomForSmallerBodies(t *testing.T) {
 		reservation.Release()
 		require.Equal(t, c.others, core.bodies.received.Load())
 	}
+}
+
+func TestSomeOfManyLargeBodiesAreReceived(t *testing.T) {
+	t.Parallel()
+	b := newBudget()
+	var bodies []*Reservation
+	for range 16 {
+		bodies = append(bodies, &Reservation{budget: b})
+	}
+	// The bodies arrive at the same rate, and the handlers of the refused ones have not returned yet.
+	for size := int64(64 << 10); size <= 4<<20; size += 64 << 10 {
+		bodies = slices.DeleteFunc(bodies, func(r *Reservation) bool { return !r.receive(size) })
+	}
+	require.Len(t, bodies, receivedLarge/(4<<20))
+	require.EqualValues(t, receivedLarge, b.received.Load())
 }
