@@ -16,7 +16,7 @@ CREATE TABLE allocations (
     -- The day and the carrier's reference of a credit that has no invoice line.
     credited_on   date,
     reference     text NOT NULL,
-    -- The payment or close that relies on an automatic allocation. It is empty if a person allocated.
+    -- The payment or close that relies on an automatic allocation, such as "payment 12". It is empty if a person allocated.
     fixed_by      text NOT NULL,
     reverses      bigint UNIQUE REFERENCES allocations,
     actor         text NOT NULL CHECK (actor <> ''),

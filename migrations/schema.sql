@@ -221,6 +221,36 @@ CREATE TABLE public.manifest_labels (
     CONSTRAINT manifest_labels_batched CHECK (((left_off IS NOT NULL) OR (batch_id IS NOT NULL)))
 );
 
+CREATE TABLE public.allocations (
+    allocation_id bigint NOT NULL,
+    carrier text NOT NULL,
+    source_id text NOT NULL,
+    target_id text NOT NULL,
+    key text NOT NULL COLLATE pg_catalog."C",
+    cents bigint NOT NULL,
+    tax_cents bigint NOT NULL,
+    credited_on date,
+    reference text NOT NULL,
+    fixed_by text NOT NULL,
+    reverses bigint,
+    actor text NOT NULL,
+    why text NOT NULL,
+    recorded_at timestamp with time zone DEFAULT now() NOT NULL,
+    CONSTRAINT allocations_actor_check CHECK ((actor <> ''::text)),
+    CONSTRAINT allocations_cents_check CHECK ((cents > 0)),
+    CONSTRAINT allocations_check CHECK (((tax_cents >= 0) AND (tax_cents <= cents))),
+    CONSTRAINT allocations_check1 CHECK (((source_id = ''::text) = (credited_on IS NOT NULL)))
+);
+
+ALTER TABLE public.allocations ALTER COLUMN allocation_id ADD GENERATED ALWAYS AS IDENTITY (
+    SEQUENCE NAME public.allocations_allocation_id_seq
+    START WITH 1
+    INCREMENT BY 1
+    NO MINVALUE
+    NO MAXVALUE
+    CACHE 1
+);
+
 CREATE TABLE public.api_keys (
     key_id text NOT NULL,
     caller_id text NOT NULL,
@@ -233,6 +263,18 @@ CREATE TABLE public.api_keys (
     CONSTRAINT api_keys_key_id_check CHECK ((key_id ~ '^[0-9A-Za-z]{8}$'::text)),
     CONSTRAINT api_keys_scopes_check CHECK (((cardinality(scopes) > 0) AND (scopes <@ ARRAY['labels:write'::text, 'labels:read'::text, 'finance:read'::text, 'finance:write'::text, 'operator'::text, 'admin'::text]))),
     CONSTRAINT api_keys_secret_hash_check CHECK ((length(secret_hash) = 32))
+);
+
+CREATE TABLE public.applied_credits (
+    carrier text NOT NULL,
+    key text NOT NULL COLLATE pg_catalog."C",
+    allocation_id bigint,
+    credit_id text NOT NULL,
+    finding_id text NOT NULL,
+    invoice_ids text[],
+    applied_on date,
+    cents bigint NOT NULL,
+    tax_cents bigint NOT NULL
 );
 
 CREATE TABLE public.archive_files (
@@ -359,13 +401,26 @@ CREATE UNLOGGED TABLE public.clean_start (
     CONSTRAINT clean_start_singleton_check CHECK (singleton)
 );
 
-CREATE TABLE public.closed_months (
+CREATE TABLE public.month_closes (
     month date NOT NULL,
     actor text NOT NULL,
     why text NOT NULL,
     closed_at timestamp with time zone DEFAULT now() NOT NULL,
+    revision integer DEFAULT 1 NOT NULL,
+    detailed boolean DEFAULT false NOT NULL,
+    warnings jsonb,
     CONSTRAINT closed_months_actor_check CHECK ((actor <> ''::text)),
     CONSTRAINT closed_months_month_check CHECK ((EXTRACT(day FROM month) = (1)::numeric))
+);
+
+CREATE TABLE public.month_reopenings (
+    month date NOT NULL,
+    revision integer NOT NULL,
+    actor text NOT NULL,
+    why text NOT NULL,
+    reopened_at timestamp with time zone DEFAULT now() NOT NULL,
+    CONSTRAINT month_reopenings_actor_check CHECK ((actor <> ''::text)),
+    CONSTRAINT month_reopenings_why_check CHECK ((why <> ''::text))
 );
 
 CREATE TABLE public.console_sessions (
@@ -439,6 +494,18 @@ CREATE TABLE public.dispatch_tickets (
     wake_at timestamp with time zone
 )
 WITH (autovacuum_vacuum_scale_factor='0.02', autovacuum_vacuum_threshold='1000');
+
+CREATE TABLE public.disputed_charges (
+    finding_id text NOT NULL,
+    carrier text NOT NULL,
+    account text NOT NULL,
+    invoice_no text NOT NULL,
+    currency text NOT NULL,
+    line_no text NOT NULL,
+    tracking_no text NOT NULL,
+    cents bigint NOT NULL,
+    CONSTRAINT disputed_charges_cents_check CHECK ((cents > 0))
+);
 
 CREATE TABLE public.document_deletions (
     object_key text NOT NULL COLLATE pg_catalog."C",
@@ -609,6 +676,21 @@ CREATE TABLE public.invoice_contents (
     decided_at timestamp with time zone DEFAULT now() NOT NULL
 );
 
+CREATE TABLE public.invoice_credits (
+    carrier text NOT NULL,
+    key text NOT NULL COLLATE pg_catalog."C",
+    credit_id text NOT NULL,
+    account text NOT NULL,
+    invoice_no text NOT NULL,
+    currency text NOT NULL,
+    invoice_date date NOT NULL,
+    line_no text NOT NULL,
+    tracking_no text NOT NULL,
+    charge_text text NOT NULL,
+    cents bigint NOT NULL,
+    tax_cents bigint NOT NULL
+);
+
 CREATE TABLE public.invoice_downloads (
     source text NOT NULL,
     name text NOT NULL,
@@ -671,6 +753,7 @@ CREATE TABLE public.invoice_payments (
     actor text NOT NULL,
     why text NOT NULL,
     recorded_at timestamp with time zone DEFAULT now() NOT NULL,
+    difference boolean DEFAULT false NOT NULL,
     CONSTRAINT invoice_payments_actor_check CHECK ((actor <> ''::text)),
     CONSTRAINT invoice_payments_cents_check CHECK ((cents <> 0)),
     CONSTRAINT invoice_payments_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text)),
@@ -710,7 +793,8 @@ CREATE TABLE public.invoice_totals (
     due_date date,
     prepaid boolean DEFAULT false NOT NULL,
     credited_cents bigint DEFAULT 0 NOT NULL,
-    detail jsonb
+    detail jsonb,
+    recorded_cents bigint
 );
 
 CREATE TABLE public.invoice_withdrawals (
@@ -768,7 +852,7 @@ ALTER TABLE public.invoices ALTER COLUMN invoice_id ADD GENERATED ALWAYS AS IDEN
     CACHE 1
 );
 
-CREATE TABLE public.journal_entries (
+CREATE TABLE public.month_entries (
     month date NOT NULL,
     entry_no integer NOT NULL,
     period text NOT NULL,
@@ -782,6 +866,7 @@ CREATE TABLE public.journal_entries (
     debit_code text NOT NULL,
     credit_code text NOT NULL,
     cents bigint NOT NULL,
+    revision integer DEFAULT 1 NOT NULL,
     CONSTRAINT journal_entries_cents_check CHECK ((cents <> 0))
 );
 
@@ -909,6 +994,27 @@ CREATE TABLE public.manifests (
     created_at timestamp with time zone DEFAULT now() NOT NULL
 );
 
+CREATE TABLE public.month_details (
+    month date NOT NULL,
+    entry_no integer NOT NULL,
+    period text NOT NULL,
+    type text NOT NULL,
+    carrier text NOT NULL,
+    account text NOT NULL,
+    shop text NOT NULL,
+    currency text NOT NULL,
+    debit text NOT NULL,
+    credit text NOT NULL,
+    debit_code text NOT NULL,
+    credit_code text NOT NULL,
+    cents bigint NOT NULL,
+    revision integer NOT NULL,
+    invoice_no text NOT NULL,
+    reference text NOT NULL,
+    document_date date,
+    CONSTRAINT journal_entries_cents_check CHECK ((cents <> 0))
+);
+
 CREATE TABLE public.object_deletions (
     object_key text NOT NULL COLLATE pg_catalog."C"
 );
@@ -967,7 +1073,8 @@ CREATE TABLE public.reconcile_log (
     files integer NOT NULL,
     to_review bigint NOT NULL,
     error text NOT NULL,
-    report bytea
+    report bytea,
+    report_files bytea
 );
 
 ALTER TABLE public.reconcile_log ALTER COLUMN run_id ADD GENERATED ALWAYS AS IDENTITY (
@@ -1197,6 +1304,12 @@ CREATE TABLE public.worker_heartbeats (
 ALTER TABLE ONLY public.account_names
     ADD CONSTRAINT account_names_pkey PRIMARY KEY (carrier, name, fingerprint);
 
+ALTER TABLE ONLY public.allocations
+    ADD CONSTRAINT allocations_pkey PRIMARY KEY (allocation_id);
+
+ALTER TABLE ONLY public.allocations
+    ADD CONSTRAINT allocations_reverses_key UNIQUE (reverses);
+
 ALTER TABLE ONLY public.api_keys
     ADD CONSTRAINT api_keys_pkey PRIMARY KEY (key_id);
 
@@ -1233,9 +1346,6 @@ ALTER TABLE ONLY public.carrier_request_slots
 ALTER TABLE ONLY public.clean_start
     ADD CONSTRAINT clean_start_pkey PRIMARY KEY (singleton);
 
-ALTER TABLE ONLY public.closed_months
-    ADD CONSTRAINT closed_months_pkey PRIMARY KEY (month);
-
 ALTER TABLE ONLY public.console_sessions
     ADD CONSTRAINT console_sessions_pkey PRIMARY KEY (token_hash);
 
@@ -1256,6 +1366,9 @@ ALTER TABLE ONLY public.dispatch_permits
 
 ALTER TABLE ONLY public.dispatch_tickets
     ADD CONSTRAINT dispatch_tickets_pkey PRIMARY KEY (work_id, kind);
+
+ALTER TABLE ONLY public.disputed_charges
+    ADD CONSTRAINT disputed_charges_pkey PRIMARY KEY (finding_id);
 
 ALTER TABLE ONLY public.document_deletions
     ADD CONSTRAINT document_deletions_pkey PRIMARY KEY (object_key);
@@ -1313,9 +1426,6 @@ ALTER TABLE ONLY public.invoice_withdrawals
 
 ALTER TABLE ONLY public.invoices
     ADD CONSTRAINT invoices_pkey PRIMARY KEY (invoice_id);
-
-ALTER TABLE ONLY public.journal_entries
-    ADD CONSTRAINT journal_entries_pkey PRIMARY KEY (month, entry_no);
 
 ALTER TABLE ONLY public.label_documents
     ADD CONSTRAINT label_documents_pkey PRIMARY KEY (label_id);
@@ -1413,6 +1523,18 @@ ALTER TABLE ONLY public.manifests
 ALTER TABLE ONLY public.manifests
     ADD CONSTRAINT manifests_pkey PRIMARY KEY (manifest_id);
 
+ALTER TABLE ONLY public.month_closes
+    ADD CONSTRAINT month_closes_pkey PRIMARY KEY (month, revision);
+
+ALTER TABLE ONLY public.month_details
+    ADD CONSTRAINT month_details_pkey PRIMARY KEY (month, revision, entry_no);
+
+ALTER TABLE ONLY public.month_entries
+    ADD CONSTRAINT month_entries_pkey PRIMARY KEY (month, revision, entry_no);
+
+ALTER TABLE ONLY public.month_reopenings
+    ADD CONSTRAINT month_reopenings_pkey PRIMARY KEY (month, revision);
+
 ALTER TABLE ONLY public.object_deletions
     ADD CONSTRAINT object_deletions_pkey PRIMARY KEY (object_key);
 
@@ -1484,7 +1606,25 @@ ALTER TABLE ONLY public.worker_heartbeats
 
 CREATE UNIQUE INDEX account_names_latest ON public.account_names USING btree (carrier) WHERE latest;
 
+CREATE INDEX allocations_fixed_by ON public.allocations USING btree (fixed_by, carrier);
+
+CREATE INDEX allocations_key ON public.allocations USING btree (carrier, key);
+
+CREATE INDEX allocations_source ON public.allocations USING btree (source_id);
+
+CREATE INDEX allocations_target ON public.allocations USING btree (target_id);
+
 CREATE INDEX api_keys_caller ON public.api_keys USING btree (caller_id);
+
+CREATE INDEX applied_credits_allocation ON public.applied_credits USING btree (allocation_id) WHERE (allocation_id IS NOT NULL);
+
+CREATE INDEX applied_credits_credit ON public.applied_credits USING btree (credit_id);
+
+CREATE INDEX applied_credits_finding ON public.applied_credits USING btree (finding_id);
+
+CREATE INDEX applied_credits_invoices ON public.applied_credits USING gin (invoice_ids);
+
+CREATE INDEX applied_credits_key ON public.applied_credits USING btree (carrier, key);
 
 CREATE INDEX archive_files_carrier ON public.archive_files USING btree (carrier) WHERE (carrier IS NOT NULL);
 
@@ -1553,6 +1693,10 @@ CREATE INDEX idempotency_keys_expiry ON public.idempotency_keys USING btree (exp
 CREATE INDEX idempotency_keys_started ON public.idempotency_keys USING btree (created_at) WHERE (expires_at IS NULL);
 
 CREATE INDEX intent_searches_due ON public.intent_searches USING btree (next_at) WHERE (next_at IS NOT NULL);
+
+CREATE INDEX invoice_credits_id ON public.invoice_credits USING btree (credit_id);
+
+CREATE INDEX invoice_credits_key ON public.invoice_credits USING btree (carrier, key);
 
 CREATE UNIQUE INDEX invoice_files_current ON public.invoice_files USING btree (sha256, carrier) WHERE (NOT superseded);
 
@@ -1704,9 +1848,14 @@ CREATE TRIGGER labels_forms_due AFTER UPDATE OF document_state ON public.labels 
 
 CREATE TRIGGER labels_pieces BEFORE UPDATE OF document_state, void_state ON public.labels FOR EACH ROW WHEN (((old.pieces > 1) AND (((old.document_state = 'due'::text) AND (new.document_state <> 'due'::text)) OR ((old.void_state = 'requested'::text) AND (new.void_state = 'refused'::text))) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 42))) EXECUTE FUNCTION public.refuse_unknown_pieces();
 
+CREATE TRIGGER number_month_close BEFORE INSERT ON public.month_closes FOR EACH ROW EXECUTE FUNCTION public.number_month_close();
+
 CREATE TRIGGER reconcile_runs_archive BEFORE INSERT ON public.reconcile_runs FOR EACH STATEMENT EXECUTE FUNCTION public.refuse_run_without_archive();
 
 CREATE TRIGGER redirect BEFORE INSERT ON public.object_deletions FOR EACH ROW EXECUTE FUNCTION public.redirect_object_deletion();
+
+ALTER TABLE ONLY public.allocations
+    ADD CONSTRAINT allocations_reverses_fkey FOREIGN KEY (reverses) REFERENCES public.allocations(allocation_id);
 
 ALTER TABLE ONLY public.api_keys
     ADD CONSTRAINT api_keys_caller_id_fkey FOREIGN KEY (caller_id) REFERENCES public.callers(caller_id);
@@ -1732,9 +1881,6 @@ ALTER TABLE ONLY public.invoice_rejections
 ALTER TABLE ONLY public.invoices
     ADD CONSTRAINT invoices_file_id_fkey FOREIGN KEY (file_id) REFERENCES public.invoice_files(file_id);
 
-ALTER TABLE ONLY public.journal_entries
-    ADD CONSTRAINT journal_entries_month_fkey FOREIGN KEY (month) REFERENCES public.closed_months(month);
-
 ALTER TABLE ONLY public.label_documents
     ADD CONSTRAINT label_documents_label_id_fkey FOREIGN KEY (label_id) REFERENCES public.labels(label_id);
 
@@ -1752,6 +1898,15 @@ ALTER TABLE ONLY public.manifest_forms
 
 ALTER TABLE ONLY public.manifest_forms
     ADD CONSTRAINT manifest_forms_manifest_id_fkey FOREIGN KEY (manifest_id) REFERENCES public.manifests(manifest_id);
+
+ALTER TABLE ONLY public.month_details
+    ADD CONSTRAINT month_details_month_revision_fkey FOREIGN KEY (month, revision) REFERENCES public.month_closes(month, revision);
+
+ALTER TABLE ONLY public.month_entries
+    ADD CONSTRAINT month_entries_month_revision_fkey FOREIGN KEY (month, revision) REFERENCES public.month_closes(month, revision);
+
+ALTER TABLE ONLY public.month_reopenings
+    ADD CONSTRAINT month_reopenings_month_revision_fkey FOREIGN KEY (month, revision) REFERENCES public.month_closes(month, revision);
 
 ALTER TABLE ONLY public.recovery_declarations
     ADD CONSTRAINT recovery_declarations_caller FOREIGN KEY (caller_id) REFERENCES public.callers(caller_id);
@@ -1790,10 +1945,18 @@ CREATE VIEW public.all_manifest_labels AS
     UNION ALL
     SELECT manifest_id, caller_id, unnest(label_ids), batch_id, NULL, form_no FROM archived_manifest_labels;
 
+CREATE VIEW public.closed_months AS
+SELECT month, actor, why, closed_at FROM month_closes c
+WHERE NOT EXISTS (SELECT FROM month_reopenings r WHERE (r.month, r.revision) = (c.month, c.revision));
+
 CREATE VIEW public.earlier_release_accounts AS
     SELECT substr(name, length('labels-') + 1) AS carrier, updated_at AS seen_at
     FROM river_queue
     WHERE starts_with(name, 'labels-') AND updated_at > now() - interval '11 minutes';
+
+CREATE VIEW public.journal_entries AS
+SELECT month, entry_no, period, type, carrier, account, shop, currency, debit, credit, debit_code, credit_code, cents FROM month_entries e
+WHERE NOT EXISTS (SELECT FROM month_reopenings r WHERE (r.month, r.revision) = (e.month, e.revision));
 
 CREATE VIEW public.live_processes AS SELECT * FROM processes WHERE seen_at > now() - interval '20 seconds';
 
@@ -1916,6 +2079,26 @@ BEGIN
     WHERE label_id = ANY (ARRAY(SELECT label_id FROM labels WHERE intent_id = NEW.intent_id));
     RETURN NULL;
 END $function$;
+
+CREATE OR REPLACE FUNCTION public.insert_journal_entry()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+    INSERT INTO month_entries SELECT NEW.*, max(revision) FROM month_closes WHERE month = NEW.month;
+    RETURN NEW;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.number_month_close()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+    NEW.revision := 1 + (SELECT count(*) FROM month_reopenings WHERE month = NEW.month);
+    RETURN NEW;
+END
+$function$;
 
 CREATE OR REPLACE FUNCTION public.overlapping_intent(caller text, order_number bigint, order_name text, shop_name text, first_parcel bigint, parcels integer, version integer)
  RETURNS uuid

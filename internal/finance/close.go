@@ -137,15 +137,13 @@ func freeze(ctx context.Context, tx pgx.Tx, j Journal, by Signature) error {
 		err = insertEntries(ctx, tx, "month_details", detailColumns, c, j.details)
 	}
 	if err == nil {
-		err = store.New(tx).Fix(ctx, store.Reliance{Name: c.relianceName(), Actor: by.Actor, Through: j.Month.LastDay()})
+		err = store.New(tx).FixMonth(ctx, j.Month.LastDay(), by.Actor)
 	}
 	if err != nil {
 		return fmt.Errorf("closing %s: %w", j.Month, err)
 	}
 	return auditMonth(ctx, tx, audit.CloseMonth, c, by)
 }
-
-func (c ClosedMonth) relianceName() string { return "close " + c.Month.String() }
 
 var (
 	entryColumns = []string{

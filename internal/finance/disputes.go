@@ -31,13 +31,13 @@ func (b Books) Disputes(ctx context.Context) ([]Disputes, error) {
 			ARRAY[sum(awaiting * (age <= 30)::integer), sum(awaiting * (age BETWEEN 31 AND 60)::integer),
 				sum(awaiting * (age BETWEEN 61 AND 90)::integer), sum(awaiting * (age > 90)::integer)]::bigint[],
 			coalesce(max(age) FILTER (WHERE disputed), 0),
-			sum(credited_cents + open * (state = 'credited')::integer)::bigint,
+			sum(credited_cents)::bigint,
 			sum(open * (state = 'acknowledged' AND written_off_on IS NOT NULL)::integer)::bigint
 		FROM findings f,
 			LATERAL (SELECT state = 'disputed', greatest(`+day("$1")+` - coalesce(disputed_on, first_seen), 0),
 				CASE WHEN hold_cents < $2 THEN greatest(hold_cents, difference_cents + tax_cents, 0) ELSE 0 END) AS a (disputed, age, open),
 			LATERAL (SELECT open * disputed::integer) AS b (awaiting)
-		WHERE (state IN ('disputed', 'credited') OR state = 'acknowledged' AND written_off_on IS NOT NULL OR credited_cents > 0)
+		WHERE (state = 'disputed' OR state = 'acknowledged' AND written_off_on IS NOT NULL OR credited_cents > 0)
 			AND (severity <> 'info' OR disputed_on IS NOT NULL)
 			AND (carrier, reconcile_key(account), reconcile_key(invoice_no)) IN (
 				SELECT carrier, reconcile_key(account), reconcile_key(invoice_no) FROM invoice_totals

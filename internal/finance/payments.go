@@ -12,6 +12,7 @@ import (
 
 	"waybill/internal/operations/audit"
 	"waybill/reconcile"
+	"waybill/reconcile/evaluate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/store"
 )
@@ -122,10 +123,11 @@ func (b Books) PayThrough(ctx context.Context, carrierName string, last invoice.
 			return cmp.Or(err, invalid("carrier %.60q has no invoice up to %s", carrierName, last))
 		}
 		for _, i := range slices.Backward(invoices) {
-			if i.PayCents == 0 || i.PaidCents != 0 {
+			owed := i.PayCents - i.RecordedCents
+			if owed == 0 || i.PaidCents != 0 {
 				continue
 			}
-			p := Payment{InvoiceKey: i.InvoiceKey, Cents: i.PayCents, PaidOn: min(cmp.Or(i.Due, i.Date), today), Reference: "opening balance", Signature: by}
+			p := Payment{InvoiceKey: i.InvoiceKey, Cents: owed, PaidOn: min(cmp.Or(i.Due, i.Date), today), Reference: "opening balance", Signature: by}
 			if err := insertPayment(ctx, tx, &p, nil, audit.Pay); err != nil {
 				return err
 			}
@@ -163,12 +165,20 @@ func reverse(ctx context.Context, tx pgx.Tx, p Payment, by Signature) error {
 }
 
 // changePayments runs one change at a time, so that two payments cannot both take the same remaining balance.
+// It then fixes the allocations that the new payments rely on.
 func (b Books) changePayments(ctx context.Context, change func(pgx.Tx) error) error {
 	return pgx.BeginFunc(ctx, b.DB, func(tx pgx.Tx) error {
 		if _, err := tx.Exec(ctx, `SELECT pg_advisory_xact_lock(hashtextextended('waybill payments', 0))`); err != nil {
 			return err
 		}
-		return change(tx)
+		var before int64
+		if err := tx.QueryRow(ctx, `SELECT coalesce(max(payment_id), 0) FROM invoice_payments`).Scan(&before); err != nil {
+			return err
+		}
+		if err := change(tx); err != nil {
+			return err
+		}
+		return store.New(tx).FixPayments(ctx, before, evaluate.Actor)
 	})
 }
 

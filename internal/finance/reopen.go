@@ -45,7 +45,7 @@ func release(ctx context.Context, tx pgx.Tx, c ClosedMonth) error {
 		INSERT INTO month_reopenings (month, revision, actor, why) VALUES (`+day("$1")+`, $2, $3, $4) RETURNING reopened_at`,
 		int32(c.Month), c.Revision, c.Reopened.Actor, c.Reopened.Why).Scan(&c.Reopened.At)
 	if err == nil {
-		err = store.New(tx).Release(ctx, c.relianceName(), c.Reopened.Actor)
+		err = store.New(tx).ReleaseMonth(ctx, c.Month.LastDay(), c.Reopened.Actor)
 	}
 	if err != nil {
 		return fmt.Errorf("reopening %s: %w", c.Month, err)

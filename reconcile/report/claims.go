@@ -163,6 +163,8 @@ func evidence(f reconcile.Finding, voided string) string {
 		return "The same shipment is charged on invoice " + f.OtherInvoiceNo
 	case voided != "":
 		return "The label was cancelled, and you confirmed it by " + voided
+	case f.Why == reconcile.AboveShipmentCost:
+		return "The pieces of this shipment are together billed above the price agreed at purchase"
 	case f.Kind == reconcile.OverBilled:
 		return fmt.Sprintf("Agreed at purchase: %s %s", f.Expected.Decimal(), f.Expected.Currency)
 	case f.Kind == reconcile.BilledRisked:

@@ -38,7 +38,7 @@ func Advice(f reconcile.Finding) string {
 	}
 	action := guideTo(f.Kind).action
 	if f.Kind == reconcile.BilledNoLabel && f.Billed.Cents < 0 {
-		action = "This credit matches no charge. If it refunds a withheld amount, mark that finding as credited. Otherwise ask the carrier."
+		action = "This credit matches no charge. Allocate it to the findings that it refunds, or keep it as a rebate."
 	}
 	return cmp.Or(f.Advice, ourLabelAdvice[f.Why], reasonAdvice[f.Why], action)
 }
@@ -115,6 +115,10 @@ var guides = map[reconcile.Kind]guide{
 	reconcile.LateAdjustment: {
 		title:  "Adjustment on a later invoice",
 		action: "Check the parcel's weight, size and address. If the carrier is wrong, dispute it before the deadline.",
+	},
+	reconcile.DisputedCharge: {
+		title:  "Disputed charge",
+		action: "Send the dispute file to the carrier. If the carrier refuses the claim, write it off.",
 	},
 	reconcile.MixedSources: {
 		title:  "Adjustment in two reports",

@@ -27,6 +27,8 @@ type Invoice struct {
 
 	// ToPayCents is the remaining balance: PayCents less PaidCents and CreditAppliedCents. See [reconcile.Payable].
 	PaidCents, CreditAppliedCents, ToPayCents int64
+	// RecordedCents is the part of CreditAppliedCents that has no invoice line.
+	RecordedCents int64
 	// Due is 0 for a prepaid invoice.
 	Due     invoice.Date
 	Prepaid bool
@@ -34,13 +36,13 @@ type Invoice struct {
 	Withdrawn bool
 
 	// id is the row of invoice_totals, as text.
-	id                 string
-	credited, recorded int64
+	id       string
+	credited int64
 }
 
 func (i Invoice) payable() reconcile.Payable {
 	return reconcile.Payable{
-		InvoiceKey: i.InvoiceKey, Date: i.Date, Prepaid: i.Prepaid, Total: i.TotalCents, Credited: i.credited, Recorded: i.recorded, Paid: i.PaidCents,
+		InvoiceKey: i.InvoiceKey, Date: i.Date, Prepaid: i.Prepaid, Total: i.TotalCents, Credited: i.credited, Recorded: i.RecordedCents, Paid: i.PaidCents,
 	}
 }
 
@@ -67,7 +69,6 @@ type invoiceRow struct {
 	Invoice
 	InvoiceID     string
 	CreditedCents int64
-	RecordedCents int64
 	HoldsAll      bool
 }
 
@@ -128,7 +129,7 @@ func (s *Store) settledInvoices(ctx context.Context, f InvoiceFilter) ([]Invoice
 	all, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (Invoice, error) {
 		r, err := pgx.RowToStructByNameLax[invoiceRow](row)
 		i := r.Invoice
-		i.TotalCents, i.credited, i.recorded = *cmp.Or(i.StatedCents, &i.LineCents), r.CreditedCents, r.RecordedCents
+		i.TotalCents, i.credited = *cmp.Or(i.StatedCents, &i.LineCents), r.CreditedCents
 		i.Withdrawn, i.id = r.InvoiceID == "", cmp.Or(r.InvoiceID, i.ID())
 		p := i.payable()
 		p.Held, p.Fixed = reconcile.Hold{Cents: r.HoldCents, All: r.HoldsAll}.Of(p), fixed[p.ID()]

@@ -12,23 +12,14 @@ import (
 	"waybill/reconcile/internal/record"
 )
 
-// FixEarlierPayments calls [Store.Fix] for a carrier's payments, if it was last evaluated by a release that had no allocations.
+// FixEarlierPayments is [Store.FixPayments] for all of a carrier's payments, if a release without allocations has evaluated it last.
 func (s *Store) FixEarlierPayments(ctx context.Context, carrierName, actor string) error {
-	rows, _ := s.db.Query(ctx, `
-		SELECT payment_id, account, invoice_no, currency FROM invoice_payments p
-		WHERE carrier = $1 AND EXISTS (SELECT FROM invoice_totals WHERE carrier = $1 AND recorded_cents IS NULL)
-			AND reverses IS NULL AND NOT EXISTS (SELECT FROM invoice_payments r WHERE r.reverses = p.payment_id)
-		ORDER BY payment_id`, carrierName)
-	payments, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (Reliance, error) {
-		var id int64
-		paid := reconcile.InvoiceKey{Carrier: carrierName}
-		err := row.Scan(&id, &paid.Account, &paid.InvoiceNo, &paid.Currency)
-		return Reliance{Name: PaymentName(id), Actor: actor, Invoice: paid}, err
-	})
-	if err != nil {
+	var earlier bool
+	err := s.db.QueryRow(ctx, `SELECT EXISTS (SELECT FROM invoice_totals WHERE carrier = $1 AND recorded_cents IS NULL)`, carrierName).Scan(&earlier)
+	if err != nil || !earlier {
 		return err
 	}
-	return s.Fix(ctx, payments...)
+	return s.allocating(ctx, actor, "automatic", nil, func(a allocator) error { return a.fixPayments(ctx, `carrier = $1`, carrierName) })
 }
 
 // CreditedWithoutAmount returns the carrier's findings that a release without allocations has marked as credited.

@@ -139,7 +139,8 @@ func TestLumpCreditCountsOnce(t *testing.T) {
 		over := b.findingID("over_billed")
 		_, suggested := b.credit("C1")
 		require.Equal(t, []string{over}, suggested)
-		require.Contains(t, b.command("close", "2026-03", "--preview").stdout+b.command("close", "2026-03", "--preview").stderr, "60.00 USD")
+		preview := b.command("close", "2026-03", "--preview")
+		require.Contains(t, preview.stdout+preview.stderr, "1 credit with 60.00 USD that is not allocated")
 		for range 2 {
 			b.decide("credit", over)
 			require.Equal(t, []string{"C1 0.00 0.00", "I1 40.00 50.00"}, b.owed())
@@ -170,7 +171,7 @@ func TestLumpCreditCountsOnce(t *testing.T) {
 		b.decide("credit", b.findingID("over_billed"))
 		require.Equal(t, "50.00", b.monthsLedger("2026-03")["freight outlet"])
 		b.must("close", "2026-03")
-		require.Equal(t, map[string]string{"held outlet": "-100.00", "payable": "100.00"}, b.monthsLedger("2026-04"))
+		require.Equal(t, map[string]string{"held outlet": "-100.00", "payable outlet": "100.00"}, b.monthsLedger("2026-04"))
 	})
 	t.Run("ARebate", func(t *testing.T) {
 		t.Parallel()
@@ -243,6 +244,11 @@ func TestOneCreditForSeveralFindings(t *testing.T) {
 	require.Equal(t, []string{"C1 144.00 0.00 0.00 144.00"}, b.credits())
 }
 
+func (b *bundle) reverseFirstPayment() {
+	b.t.Helper()
+	b.must("payments", "reverse", strings.Fields(b.must("payments", "list"))[0], "--why=never paid")
+}
+
 func TestAPaymentFixesWhatItReliedOn(t *testing.T) {
 	t.Parallel()
 	t.Run("ACreditNote", func(t *testing.T) {
@@ -258,13 +264,16 @@ func TestAPaymentFixesWhatItReliedOn(t *testing.T) {
 		b.decide("ack", b.findingID("late_adjustment"))
 		require.Equal(t, []string{"C1 0.00 0.00", "I2 0.00 30.00", "I1 0.00 0.00"}, b.owed())
 		b.nightly(config, 31)
-		require.Equal(t, []string{"I1 0.00", "I2 30.00", "C1 0.00"}, b.columns(b.reported("2026-03-31/sim/invoices.csv"), "invoice_no", "to_pay"))
-		b.must("payments", "reverse", "1", "--why=never paid")
+		require.Equal(t, []string{"C1 0.00", "I1 0.00", "I2 30.00"}, b.columns(b.reported("2026-03-31/sim/invoices.csv"), "invoice_no", "to_pay"))
+		b.reverseFirstPayment()
 		require.Equal(t, []string{"C1 0.00 0.00", "I2 0.00 10.00", "I1 0.00 100.00"}, b.owed())
 	})
-	for name, rely := range map[string][2][]string{
-		"Payment": {{"payments", "record", "I2", "--amount=2", "--reference=bank", "--date=2026-03-25"}, {"payments", "reverse", "1", "--why=never paid"}},
-		"Close":   {{"close", "2026-03"}, {"months", "reopen", "2026-03", "--why=a late invoice"}},
+	for name, rely := range map[string]struct {
+		command []string
+		undo    func(*bundle)
+	}{
+		"Payment": {[]string{"payments", "record", "I2", "--amount=2", "--reference=bank", "--date=2026-03-25"}, (*bundle).reverseFirstPayment},
+		"Close":   {[]string{"close", "2026-03"}, func(b *bundle) { b.must("months", "reopen", "2026-03", "--why=a late invoice") }},
 	} {
 		t.Run("ACreditLineAndA"+name, func(t *testing.T) {
 			t.Parallel()
@@ -275,14 +284,14 @@ func TestAPaymentFixesWhatItReliedOn(t *testing.T) {
 			b.bill("C1", "2026-03-20", "adjustment 1 -12.00")
 			config := b.nightlyConfig("")
 			b.nightly(config, 31)
-			b.must(rely[0]...)
+			b.must(rely.command...)
 			b.bill("I1", "2026-03-07", "weight 1 12.00")
 			held := func() []string { return b.columns(b.must("invoices"), "invoice_no", "held")[1:3] }
 			for _, args := range [][]string{nil, {"--full"}} {
 				b.nightly(config, 31, args...)
 				require.Equal(t, []string{"I2 18.00", "I1 12.00"}, held())
 			}
-			b.must(rely[1]...)
+			rely.undo(b)
 			b.nightly(config, 31)
 			require.Equal(t, []string{"I2 30.00", "I1 0.00"}, held())
 		})

@@ -17,6 +17,7 @@ import (
 
 type disputesCommand struct {
 	Show showDisputesCommand `cmd:"" default:"withargs" help:"Show the amounts awaiting credit by age, recovered and written off (the default command)."`
+	Add  addDisputeCommand   `cmd:"" help:"Dispute an invoice line that the rules approve, which withholds it. It is safe to repeat."`
 	File disputeFileCommand  `cmd:"" help:"Print the dispute file of one account as CSV, and mark exactly its claims as disputed. It is safe to repeat."`
 }
 
@@ -35,6 +36,41 @@ func (c *showDisputesCommand) Run(p *command.Process, x *exit) error {
 				row = append(row, carrier.Money{Cents: cents, Currency: d.Currency}.Decimal())
 			}
 			printRow(p.Stdout, row...)
+		}
+		return err
+	}))
+}
+
+type addDisputeCommand struct {
+	Invoice  string        `arg:"" help:"The invoice's number, or its id from the invoices command."`
+	Tracking string        `placeholder:"NUMBER" help:"The charge's tracking number."`
+	Line     string        `placeholder:"NUMBER" help:"The charge's line number, if it has no tracking number or shares one."`
+	Amount   string        `placeholder:"30.00" help:"The amount before tax. Default: all of the line that is approved."`
+	Carrier  string        `placeholder:"NAME" help:"The invoice's carrier, if the number is not unique."`
+	Why      string        `required:"" placeholder:"TEXT" help:"The reason, such as 'parcel lost'."`
+	Actor    actorFlag     `embed:""`
+	Database databaseFlags `embed:""`
+}
+
+// Run prints the id of the dispute's finding.
+func (c *addDisputeCommand) Run(p *command.Process, x *exit) error {
+	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) error {
+		name, err := store.New(b.DB).CarrierID(p.Ctx, c.Carrier)
+		if err != nil {
+			return err
+		}
+		i, err := b.FindInvoice(p.Ctx, finance.InvoiceQuery{Invoice: c.Invoice, Carrier: name})
+		if err != nil {
+			return err
+		}
+		d := finance.ChargeDispute{InvoiceID: i.ID(), LineNo: c.Line, TrackingNo: c.Tracking, Signature: finance.Signature{Actor: c.Actor.name(), Why: c.Why}}
+		if d.Cents, err = optionalAmount(c.Amount, i.Currency); err != nil {
+			return usageError(err)
+		}
+		f, _, err := b.DisputeCharge(p.Ctx, d)
+		if err == nil {
+			fmt.Fprintln(p.Stdout, f.ID)
+			fmt.Fprintf(p.Stderr, "The charge is disputed, and %s is withheld from invoice %s.\n", money(f.Held(), i.Currency), i.InvoiceNo)
 		}
 		return err
 	}))

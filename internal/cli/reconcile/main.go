@@ -32,9 +32,10 @@ type commands struct {
 	Findings findingsCommand `cmd:"" help:"List findings and record decisions."`
 	Files    filesCommand    `cmd:"" help:"List imported files, and withdraw or restore one."`
 	Invoices invoicesCommand `cmd:"" help:"Print invoices with their due dates and remaining balances, as CSV."`
-	Payments paymentsCommand `cmd:"" help:"Record, list and reverse payments."`
+	Payments paymentsCommand `cmd:"" help:"Record, import, list and reverse payments."`
 	Prepaid  prepaidCommand  `cmd:"" help:"Print the monthly statement of each prepaid account, as CSV."`
-	Disputes disputesCommand `cmd:"" help:"Show the amounts awaiting credit by age, recovered and written off."`
+	Disputes disputesCommand `cmd:"" help:"Dispute a charge, create a dispute file, or show the progress of disputes."`
+	Credits  creditsCommand  `cmd:"" help:"List, allocate and record the credits that name no label."`
 	Close    closeCommand    `cmd:"" help:"Freeze a month's figures. Later changes become adjustments in the next month."`
 	Journal  journalCommand  `cmd:"" help:"Print the journal of a closed month as CSV."`
 	Months   monthsCommand   `cmd:"" help:"List the closed months, or reopen the latest."`

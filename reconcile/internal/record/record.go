@@ -145,7 +145,7 @@ func Change(ctx context.Context, tx pgx.Tx, f reconcile.Finding, to reconcile.St
 	_, err := tx.Exec(ctx, `
 		UPDATE findings
 		SET state = $2, decided_cents = $3, cleared_on = NULL, cleared_from = NULL, written_off_on = NULL,
-			disputed_on = CASE $2 WHEN 'disputed' THEN (now() AT TIME ZONE 'UTC')::date END
+			disputed_on = CASE $2 WHEN 'disputed' THEN coalesce(disputed_on, (now() AT TIME ZONE 'UTC')::date) END
 		WHERE finding_id = $1`, f.ID, to, f.Stake().Amount())
 	if err != nil {
 		return err
