@@ -71,6 +71,12 @@ func TestBalances(t *testing.T) {
 		{"none", "freight 25 | freight -25", "0.00 0.00"},
 		{"none", "freight 25 | adjustment -5", "0.00 20.00; billed_no_label I1 20.00"},
 
+		// A service credit that equals the freight refunds it, with or without its surcharges.
+		{"live", "freight 10 | address_correction 7 | service_credit -10", "0.00 7.00; late_adjustment I2 7.00"},
+		{"live", "freight 8, fuel 2 | address_correction 7 | service_credit -8", "2.00 7.00; late_adjustment I2 7.00"},
+		{"live", "freight 14 | address_correction 7 | service_credit -14", "0.00 7.00; late_adjustment I2 7.00"},
+		{"live", "freight 14 | service_credit -10", "0.00 4.00; over_billed I1 4.00"},
+
 		// A credit that nothing explains is a finding.
 		{"void", "freight 10 | void_credit -10 | void_credit -10", "-10.00 0.00; credit_unexpected I3 0.00"},
 		{"void", "freight 10 | adjustment -12", "-2.00 0.00; credit_unexpected I2 0.00"},

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"waybill/reconcile/evaluate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/store"
 )
@@ -43,8 +44,9 @@ func (b Books) RecordCredit(ctx context.Context, n store.NewCredit) (out Allocat
 	if out.Credit, out.Changed, err = store.New(b.DB).RecordCredit(ctx, n); err != nil {
 		return out, err
 	}
-	// The credit counts only in an evaluation that includes its day.
-	out.Stale = b.Evaluator.RefreshThrough(ctx, out.Credit.Carrier, n.Date)
+	// The credit counts only in an evaluation that includes its day. A future day would keep tonight's run from saving.
+	noon := n.Date.Start(time.UTC).Add(12 * time.Hour)
+	out.Stale = b.Evaluator.RefreshToday(ctx, out.Credit.Carrier, slices.MinFunc([]time.Time{noon, b.Now()}, time.Time.Compare), evaluate.Settings{})
 	return out, nil
 }
 
@@ -70,7 +72,7 @@ func (b Books) AfterDecision(ctx context.Context, d store.Decision) error {
 }
 
 func (b Books) refresh(ctx context.Context, names ...string) (stale error) {
-	for _, name := range slices.Compact(names) {
+	for _, name := range names {
 		if err := b.Evaluator.Refresh(ctx, name); err != nil {
 			stale = errors.Join(stale, fmt.Errorf("%s: %w", name, err))
 		}

@@ -34,11 +34,6 @@ func (s Service) RefreshToday(ctx context.Context, name string, now time.Time, i
 	return s.refresh(ctx, name, initial, now)
 }
 
-// RefreshThrough is [Service.Refresh], as of a day if that is after the latest run.
-func (s Service) RefreshThrough(ctx context.Context, name string, day invoice.Date) error {
-	return s.refresh(ctx, name, Settings{}, day.Start(time.UTC).Add(12*time.Hour))
-}
-
 func (s Service) refresh(ctx context.Context, name string, initial Settings, now time.Time) error {
 	session, err := Open(ctx, s.Config, Keep)
 	if err != nil {
