@@ -40,7 +40,9 @@ CREATE TABLE disputed_charges (
     line_no     text NOT NULL,
     tracking_no text NOT NULL,
     -- Before tax.
-    cents       bigint NOT NULL CHECK (cents > 0)
+    cents       bigint NOT NULL CHECK (cents > 0),
+    -- The person's reason, which the dispute file gives to the carrier.
+    reason      text NOT NULL
 );
 
 -- The credits that belong to no label, as last evaluated. Amounts are positive and include the tax.

@@ -504,6 +504,7 @@ CREATE TABLE public.disputed_charges (
     line_no text NOT NULL,
     tracking_no text NOT NULL,
     cents bigint NOT NULL,
+    reason text NOT NULL,
     CONSTRAINT disputed_charges_cents_check CHECK ((cents > 0))
 );
 

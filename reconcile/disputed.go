@@ -24,6 +24,8 @@ func (k LineKey) DisputeID() string {
 type ChargeDispute struct {
 	FindingID string
 	Cents     int64
+	// Reason becomes the finding's Advice, and is what the dispute file tells the carrier.
+	Reason string
 }
 
 // postDisputes withholds the approved amounts that a person disputes, with their tax.
@@ -51,7 +53,7 @@ func (a *audit) postDispute(c *Charge, d ChargeDispute) {
 		charged.finding = Finding{} // The dispute replaces the informational finding whose id it has taken.
 	}
 	f := aboutLine(DisputedCharge, Warning, DisputedByPerson, *c)
-	f.ID, f.Billed.Cents = d.FindingID, max(c.Amount.Cents, cents)
+	f.ID, f.Advice, f.Billed.Cents = d.FindingID, d.Reason, max(c.Amount.Cents, cents)
 	f = f.expecting(carrier.Money{Cents: f.Billed.Cents - cents, Currency: f.Billed.Currency})
 	if l := a.labelOf[c]; l != nil {
 		f = f.naming(*l)

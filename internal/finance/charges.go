@@ -10,6 +10,7 @@ import (
 
 	"waybill/reconcile"
 	"waybill/reconcile/evaluate"
+	"waybill/reconcile/invoice"
 	"waybill/reconcile/store"
 )
 
@@ -19,6 +20,7 @@ type ChargeDispute struct {
 	InvoiceID, LineNo, TrackingNo string
 	// Cents is the amount before tax, or 0 for all of the line that is approved.
 	Cents int64
+	// The reason is required, and goes into the dispute file.
 	Signature
 }
 
@@ -55,6 +57,10 @@ func (b Books) disputedLine(ctx context.Context, d ChargeDispute) (line store.Di
 	}
 	found, err := store.New(b.DB).FindLines(ctx, i, d.LineNo, d.TrackingNo)
 	found = slices.CompactFunc(found, func(a, b store.Line) bool { return a.LineNo == b.LineNo && a.TrackingNo == b.TrackingNo })
+	isTax := func(l store.Line) bool { return l.Kind == invoice.Tax }
+	if untaxed := slices.DeleteFunc(slices.Clone(found), isTax); len(untaxed) > 0 {
+		found = untaxed // Tax is withheld with its charge.
+	}
 	switch {
 	case err != nil, len(found) == 0:
 		return line, cmp.Or(err, invalid("invoice %s has no charge with this line or tracking number", i.InvoiceNo))
@@ -68,7 +74,7 @@ func (b Books) disputedLine(ctx context.Context, d ChargeDispute) (line store.Di
 		return line, invalid("the amount must be positive, and at most the line's %s", amount(found[0].Cents, i.Currency))
 	}
 	line.LineKey = reconcile.LineKey{InvoiceKey: i.InvoiceKey, LineNo: found[0].LineNo, TrackingNo: found[0].TrackingNo}
-	line.Cents = cmp.Or(d.Cents, found[0].Cents)
+	line.Cents, line.Reason = cmp.Or(d.Cents, found[0].Cents), d.Why
 	return line, nil
 }
 
@@ -97,9 +103,12 @@ func (b Books) withhold(ctx context.Context, line store.DisputedLine) error {
 
 // WithholdReported prepares a dispute of findings from a report. An informational finding is not stored, because its
 // charge is approved. This withholds each such charge under the finding's id, so that it can then be disputed.
-func (b Books) WithholdReported(ctx context.Context, ids []string) error {
+func (b Books) WithholdReported(ctx context.Context, ids []string, by Signature) error {
 	unknown, err := store.New(b.DB).UnknownFindings(ctx, ids)
 	if err != nil || len(unknown) == 0 {
+		return err
+	}
+	if by, err = by.checked(true); err != nil {
 		return err
 	}
 	reported, err := b.Evaluator.Lookup(ctx, unknown)
@@ -117,6 +126,7 @@ func (b Books) WithholdReported(ctx context.Context, ids []string) error {
 		}
 	}
 	for _, line := range lines {
+		line.Reason = by.Why
 		if err := b.withhold(ctx, line); err != nil {
 			return err
 		}

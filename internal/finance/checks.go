@@ -111,7 +111,9 @@ func (c *closing) checkOpenFindings(ctx context.Context) ([]Warning, error) {
 	var n int
 	err := c.db.QueryRow(ctx, `
 		SELECT count(*) FROM findings
-		WHERE `+needsReview+` AND NOT `+isUnread+` AND kind <> 'invoice_expected_missing' AND (invoice_date > `+day("$1")+`) IS NOT TRUE`,
+		WHERE `+needsReview+` AND NOT `+isUnread+` AND kind <> 'invoice_expected_missing'
+			AND NOT (kind = 'billed_no_label' AND billed_cents < 0) -- It is listed as an unallocated credit.
+			AND (invoice_date > `+day("$1")+`) IS NOT TRUE`,
 		int32(c.month.LastDay())).Scan(&n)
 	return warnIf(n > 0, Warning{
 		"open_findings", counted(n, "finding still needs review.", "findings still need review."),

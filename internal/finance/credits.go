@@ -99,7 +99,7 @@ func (c *closing) checkCredits(ctx context.Context) (warnings []Warning, err err
 				Code: "unallocated_credits",
 				Problem: fmt.Sprintf("%s has %s with %s that is not allocated. Until it is, it settles no dispute and belongs to no shop.",
 					carrier.name, counted(count[currency], "credit", "credits"), amount(cents[currency], currency)),
-				Advice: "Allocate each credit to its findings, or keep it as a rebate, under Credits or with `waybill reconcile credits`.",
+				Advice: "Allocate each credit to the findings that it refunds, or keep it as a rebate.",
 			})
 		}
 	}

@@ -28,7 +28,7 @@ func (e *evaluation) stageDisputes(ctx context.Context) error {
 	var d reconcile.ChargeDispute
 	return e.each(ctx, `
 		WITH disputed AS (
-			SELECT s.key, s.account, s.invoice_no, s.currency, s.line_no, s.tracking_no, d.finding_id, d.cents
+			SELECT s.key, s.account, s.invoice_no, s.currency, s.line_no, s.tracking_no, d.finding_id, d.cents, d.reason
 			FROM disputed_charges d
 			JOIN staged_bills b ON (reconcile_key(b.account), reconcile_key(b.invoice_no), b.currency, b.part_no)
 				= (reconcile_key(d.account), reconcile_key(d.invoice_no), d.currency, 0)
@@ -38,8 +38,8 @@ func (e *evaluation) stageDisputes(ctx context.Context) error {
 		), listed AS (
 			INSERT INTO staged_shipments SELECT DISTINCT key, key FROM disputed WHERE key <> '' AND key NOT IN (SELECT key FROM staged_shipments)
 		)
-		SELECT account, invoice_no, currency, line_no, tracking_no, finding_id, cents FROM disputed`,
-		[]any{&line.Account, &line.InvoiceNo, &line.Currency, &line.LineNo, &line.TrackingNo, &d.FindingID, &d.Cents}, func() {
+		SELECT account, invoice_no, currency, line_no, tracking_no, finding_id, cents, reason FROM disputed`,
+		[]any{&line.Account, &line.InvoiceNo, &line.Currency, &line.LineNo, &line.TrackingNo, &d.FindingID, &d.Cents, &d.Reason}, func() {
 			e.rules.Disputes[reconcile.LineKey{InvoiceKey: line.Canonical(), LineNo: line.LineNo, TrackingNo: line.TrackingNo}] = d
 		})
 }

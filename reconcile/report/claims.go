@@ -64,7 +64,7 @@ func isClaim(f reconcile.Finding) bool {
 	switch {
 	case !holdsLines(f), ourLabelAdvice[f.Why] != "":
 		return false
-	case f.Provisional, guideTo(f.Kind).claim == "", f.Kind == reconcile.PossibleDuplicateLine, f.Kind == reconcile.BilledNoLabel:
+	case f.Provisional, guideTo(f.Kind).claim == "", slices.Contains([]reconcile.Kind{reconcile.PossibleDuplicateLine, reconcile.BilledNoLabel, reconcile.DisputedCharge}, f.Kind):
 		return f.State == reconcile.Disputed
 	default:
 		return true
@@ -157,6 +157,8 @@ func amountNote(f reconcile.Finding) (note string) {
 // evidence is what the carrier can check, in a sentence.
 func evidence(f reconcile.Finding, voided string) string {
 	switch {
+	case f.Kind == reconcile.DisputedCharge:
+		return f.Advice
 	case f.Kind == reconcile.PossibleDuplicateLine && f.OtherInvoiceNo == "", f.OtherInvoiceNo != "" && f.OtherInvoiceNo == f.InvoiceNo:
 		return "This invoice charges the same shipment more than once"
 	case f.OtherInvoiceNo != "":

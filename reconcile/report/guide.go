@@ -37,6 +37,9 @@ func Advice(f reconcile.Finding) string {
 		return "Resolve the problem with this invoice first: it may explain the difference."
 	}
 	action := guideTo(f.Kind).action
+	if f.Kind == reconcile.DisputedCharge {
+		return action // Its Advice field has the person's reason.
+	}
 	if f.Kind == reconcile.BilledNoLabel && f.Billed.Cents < 0 {
 		action = "This credit matches no charge. Allocate it to the findings that it refunds, or keep it as a rebate."
 	}
@@ -119,6 +122,7 @@ var guides = map[reconcile.Kind]guide{
 	reconcile.DisputedCharge: {
 		title:  "Disputed charge",
 		action: "Send the dispute file to the carrier. If the carrier refuses the claim, write it off.",
+		claim:  "We dispute this charge",
 	},
 	reconcile.MixedSources: {
 		title:  "Adjustment in two reports",

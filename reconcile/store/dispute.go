@@ -32,11 +32,11 @@ func (s *Store) FindLines(ctx context.Context, i Invoice, lineNo, trackingNo str
 }
 
 // AddDisputedLine stores a disputed line, which becomes a finding with the carrier's next evaluation. A line
-// that is already stored gets the new amount.
+// that is already stored gets the new amount and reason.
 func (s *Store) AddDisputedLine(ctx context.Context, l DisputedLine) error {
 	_, err := s.db.Exec(ctx, `
-		INSERT INTO disputed_charges VALUES ($1, $2, $3, $4, $5, $6, $7, $8) ON CONFLICT (finding_id) DO UPDATE SET cents = $8`,
-		l.FindingID, l.Carrier, l.Account, l.InvoiceNo, l.Currency, l.LineNo, l.TrackingNo, l.Cents)
+		INSERT INTO disputed_charges VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9) ON CONFLICT (finding_id) DO UPDATE SET cents = $8, reason = $9`,
+		l.FindingID, l.Carrier, l.Account, l.InvoiceNo, l.Currency, l.LineNo, l.TrackingNo, l.Cents, l.Reason)
 	if err != nil {
 		return fmt.Errorf("storing the disputed line: %w", err)
 	}

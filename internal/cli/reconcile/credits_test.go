@@ -329,7 +329,8 @@ func TestAnyChargeCanBeDisputed(t *testing.T) {
 	for _, args := range [][]string{nil, {"--full"}} {
 		b.nightly(config, 31, args...)
 		require.Equal(t, []string{"C1 0.00 0.00", "I2 22.00 0.00", "I1 317.00 530.00"}, b.owed())
-		require.ElementsMatch(t, []string{"7.00", "300.00", "10.00"}, b.columns(b.reported("2026-03-31/sim/disputes-sim-SIM-1.csv"), "amount_claimed"))
+		require.ElementsMatch(t, []string{"7.00 checked", "300.00 wrong tariff", "10.00 lost"},
+			b.columns(b.reported("2026-03-31/sim/disputes-sim-SIM-1.csv"), "amount_claimed", "evidence"))
 	}
 
 	b.bill("C2", "2026-04-02", "service_credit 3 -10.00")

@@ -47,7 +47,7 @@ type addDisputeCommand struct {
 	Line     string        `placeholder:"NUMBER" help:"The charge's line number, if it has no tracking number or shares one."`
 	Amount   string        `placeholder:"30.00" help:"The amount before tax. Default: all of the line that is approved."`
 	Carrier  string        `placeholder:"NAME" help:"The invoice's carrier, if the number is not unique."`
-	Why      string        `required:"" placeholder:"TEXT" help:"The reason, such as 'parcel lost'."`
+	Why      string        `required:"" placeholder:"TEXT" help:"The reason, such as 'parcel lost'. The dispute file gives it to the carrier."`
 	Actor    actorFlag     `embed:""`
 	Database databaseFlags `embed:""`
 }

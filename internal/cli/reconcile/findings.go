@@ -65,8 +65,8 @@ func (c *decideCommand) Run(p *command.Process, k *kong.Context, x *exit) error 
 		result = "written off"
 	}
 	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) error {
-		if action == store.Dispute && strings.TrimSpace(c.Why) != "" {
-			if err := b.WithholdReported(p.Ctx, c.IDs); err != nil {
+		if action == store.Dispute {
+			if err := b.WithholdReported(p.Ctx, c.IDs, finance.Signature{Actor: d.Actor, Why: d.Why}); err != nil {
 				return err
 			}
 		}

@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 
 	books "waybill/internal/finance"
@@ -29,6 +30,8 @@ func (c *Console) listMonths(r *request) error {
 	next := r.lastMonth()
 	if len(closed) > 0 {
 		next = closed[0].Month.Next()
+	} else if len(reopened) > 0 {
+		next = slices.MaxFunc(reopened, func(a, b books.ClosedMonth) int { return a.Reopened.At.Compare(b.Reopened.At) }).Month
 	}
 	return c.render(r, "months", "Months", data{"Closed": closed, "Reopened": reopened, "Next": next, "Accruals": accruals})
 }
