@@ -86,6 +86,9 @@ CREATE INDEX applied_credits_allocation ON applied_credits (allocation_id) WHERE
 -- The credits without an invoice line that reduce this invoice. It is NULL if an earlier release evaluated the invoice.
 ALTER TABLE invoice_totals ADD COLUMN recorded_cents bigint;
 
+-- True if credits settle the whole finding with the help of a person's allocation.
+ALTER TABLE findings ADD COLUMN settled boolean NOT NULL DEFAULT false;
+
 -- Each role gets the privileges that it has on a table of the same kind.
 DO $$
 DECLARE

@@ -615,6 +615,7 @@ CREATE TABLE public.findings (
     cleared_from text,
     disputed_on date,
     written_off_on date,
+    settled boolean DEFAULT false NOT NULL,
     CONSTRAINT findings_cleared CHECK (((state = 'cleared'::text) = (cleared_on IS NOT NULL))),
     CONSTRAINT findings_finding_id_check CHECK ((finding_id ~ '^F-[0-9a-f]{20}$'::text)),
     CONSTRAINT findings_seen CHECK ((first_seen <= last_seen)),

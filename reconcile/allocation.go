@@ -105,7 +105,8 @@ func (p *posting) reserve(cents int64) {
 func (a *audit) allocate(al Allocation, charge *posting) {
 	net, tax := min(al.Net, charge.open), min(al.Tax, charge.openTax)
 	if net+tax > 0 {
-		charge.open, charge.openTax, charge.allocated = charge.open-net, charge.openTax-tax, true
+		charge.open, charge.openTax = charge.open-net, charge.openTax-tax
+		charge.allocated, charge.allocatedTax = charge.allocated+net, charge.allocatedTax+tax
 		a.Applications = append(a.Applications, Application{
 			Credit: al.line, Charge: largest(charge.lines), Net: net, Tax: tax,
 			CreditID: al.CreditID, FindingID: al.FindingID, AllocationID: al.ID, Reviewed: true,

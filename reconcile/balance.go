@@ -62,23 +62,23 @@ func bucketOf(c *Charge, posted Bucket) Bucket {
 }
 
 // explain returns the posting's finding with the amounts that remain open, or none if nothing does.
-// A finding that a person's allocation has helped to settle remains, as [CreditedBack].
+// A finding that a person's allocation has helped to settle remains, as [Finding.Settled].
 func (a *audit) explain(p *posting) Finding {
 	f := p.finding
 	var applied int64
 	switch {
 	case f.ID == "", !p.isCredit && p.questioned == 0:
 		return f
-	case p.open+p.openTax == 0 && !p.allocated:
+	case p.open+p.openTax == 0 && p.allocated+p.allocatedTax == 0:
 		return Finding{}
+	case p.open+p.openTax == 0:
+		applied = p.questioned - p.allocated
+		f.Tax, f.Credited, f.Settled = p.allocatedTax, p.credited(), true
 	case p.isCredit:
 		applied = p.amount + p.open
 	default:
 		applied = p.questioned - p.open
 		f.Tax, f.Credited = p.openTax, p.credited()
-		if p.open+p.openTax == 0 {
-			f.State = CreditedBack
-		}
 	}
 	if f.Billed.Cents -= applied; f.Difference.Currency != "" {
 		f.Difference.Cents -= applied

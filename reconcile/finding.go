@@ -169,6 +169,10 @@ type Finding struct {
 
 	// DisputedOn and WrittenOffOn are the days of those decisions, or 0 if another has replaced them.
 	DisputedOn, WrittenOffOn invoice.Date
+
+	// Settled is true if credits settle the whole finding with the help of a person's allocation. Billed,
+	// Difference and Tax then show what was open before such allocations, and nothing is held.
+	Settled bool
 }
 
 // Order returns the order id as text, or "" if the finding has none.

@@ -23,7 +23,7 @@ func (f Finding) concernsInvoice() bool {
 
 // Outstanding returns how much of the finding's charge a credit can still settle, in minor units and including tax.
 func (f Finding) Outstanding() int64 {
-	if f.InvoiceNo == "" || f.concernsInvoice() {
+	if f.InvoiceNo == "" || f.concernsInvoice() || f.Settled {
 		return 0
 	}
 	return f.questioned() + f.Tax

@@ -55,8 +55,8 @@ type posting struct {
 	applications []*posting
 	// refundsApproved is true for a credit that returns an approved charge, and so settles no questioned one.
 	refundsApproved bool
-	// allocated is true for a charge to which a person has allocated a credit.
-	allocated bool
+	// allocated and allocatedTax are what people's allocations settle of a charge.
+	allocated, allocatedTax int64
 	// disputes is the posting that has the line, if this one only carries a person's dispute of it.
 	disputes *posting
 }

@@ -37,7 +37,7 @@ func (e *evaluation) reviewBatch(ctx context.Context, ids []string) error {
 	stored, err := storedFindings(ctx, e.tx, ids)
 	for _, f := range changed {
 		switch was := stored[f.ID]; {
-		case f.State == reconcile.CreditedBack && f.Credited > 0:
+		case f.Settled:
 			if was.State != reconcile.CreditedBack {
 				err = cmp.Or(err, record.Credit(ctx, e.tx, f.ID, Actor, "its credits settle it"))
 			}

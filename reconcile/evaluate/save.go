@@ -46,7 +46,7 @@ const clearQuery = `
 		SET state = 'cleared', cleared_on = @as_of,
 			cleared_from = CASE WHEN state IN ('new', 'open') THEN cleared_from ELSE state END,
 			credited_cents = CASE WHEN (invoice_no, tracking_no, line_no) IN (TABLE staged_settled) AND hold_cents < @hold_all
-				THEN credited_cents + greatest(hold_cents, difference_cents + tax_cents) ELSE 0 END
+				THEN credited_cents + greatest(hold_cents, difference_cents + tax_cents) * (NOT settled)::integer ELSE 0 END
 		WHERE carrier = @carrier AND state IN ` + activeStates + ` AND first_seen <= @as_of
 			AND NOT EXISTS (SELECT FROM staged_findings s WHERE s.finding_id = f.finding_id)
 			AND NOT EXISTS (

@@ -87,10 +87,9 @@ func storedFindings(ctx context.Context, tx pgx.Tx, ids []string) (map[string]re
 // Only the write-off of an accrual has an effective day.
 func (t *tracker) withState(f reconcile.Finding, stored record.Stored) reconcile.Finding {
 	_, outgrown := f.Stake().Outgrows(stored.Covered)
-	settled := f.State == reconcile.CreditedBack
 	f.State, f.FirstSeen = reconcile.Open, min(cmp.Or(stored.FirstSeen, t.asOf), t.asOf)
 	switch {
-	case settled:
+	case f.Settled:
 		f.State, f.DisputedOn = reconcile.CreditedBack, stored.DisputedOn
 	case stored.Decision == reconcile.CreditedBack && f.Outstanding() > 0: // Only an amount settles a charge.
 		f.State, f.DisputedOn = record.Uncredited(stored.Finding), stored.DisputedOn

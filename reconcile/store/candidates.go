@@ -48,7 +48,7 @@ func (s *Store) candidates(ctx context.Context, where string, args ...any) ([]Ca
 		c.Finding, err = record.ScanWith(row, &cents, &tax, &c.recorded, &c.allocated)
 		if c.State != reconcile.Cleared {
 			c.OpenCents = max(c.Outstanding()+cents, 0)
-			c.openTax = c.Tax + tax
+			c.openTax = min(c.Tax, c.Outstanding()) + tax
 		}
 		return c, err
 	})

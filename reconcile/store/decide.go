@@ -103,7 +103,7 @@ func (d Decision) decide(ctx context.Context, a allocator, id string) (changes b
 	if err != nil {
 		return false, err
 	}
-	credited := f.State == reconcile.CreditedBack && (f.Credited > 0 || f.Outstanding() > 0)
+	credited := f.State == reconcile.CreditedBack && (f.Settled || f.Outstanding() > 0)
 	switch {
 	case d.Action == Credit && f.OpenCents > 0:
 		return a.credit(ctx, f, time.Now())

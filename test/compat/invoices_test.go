@@ -137,7 +137,7 @@ func testNightlyCheckpoint(t *testing.T, released string) {
 
 	s.upgrade()
 	upgraded, upgradedFindings := night()
-	require.Equal(t, includes(t, released, "e30978c4"), before.Get("FullAt").Str == upgraded.Get("FullAt").Str,
+	require.Equal(t, before.Get("Version").Raw == upgraded.Get("Version").Raw, before.Get("FullAt").Str == upgraded.Get("FullAt").Str,
 		"history is examined again only if the matching rules have changed since the release")
 	require.Equal(t, before.Get("Bought").Raw, upgraded.Get("Bought").Raw)
 	require.Equal(t, findings, upgradedFindings)

@@ -16,18 +16,18 @@ import (
 )
 
 type disputesCommand struct {
+	Database databaseFlags `embed:""`
+
 	Show showDisputesCommand `cmd:"" default:"withargs" help:"Show the amounts awaiting credit by age, recovered and written off (the default command)."`
 	Add  addDisputeCommand   `cmd:"" help:"Dispute an invoice line that the rules approve, which withholds it. It is safe to repeat."`
 	File disputeFileCommand  `cmd:"" help:"Print the dispute file of one account as CSV, and mark exactly its claims as disputed. It is safe to repeat."`
 }
 
-type showDisputesCommand struct {
-	Database databaseFlags `embed:""`
-}
+type showDisputesCommand struct{}
 
 // Run prints one line per carrier and currency.
-func (c *showDisputesCommand) Run(p *command.Process, x *exit) error {
-	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
+func (c *showDisputesCommand) Run(p *command.Process, parent *disputesCommand, x *exit) error {
+	return x.with(p.Ctx, parent.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
 		all, err := b.Disputes(p.Ctx)
 		printRow(p.Stderr, "carrier", "currency", "open", "awaiting_credit", "days_0_30", "days_31_60", "days_61_90", "days_over_90", "recovered", "written_off")
 		for _, d := range all {
@@ -42,19 +42,18 @@ func (c *showDisputesCommand) Run(p *command.Process, x *exit) error {
 }
 
 type addDisputeCommand struct {
-	Invoice  string        `arg:"" help:"The invoice's number, or its id from the invoices command."`
-	Tracking string        `placeholder:"NUMBER" help:"The charge's tracking number."`
-	Line     string        `placeholder:"NUMBER" help:"The charge's line number, if it has no tracking number or shares one."`
-	Amount   string        `placeholder:"30.00" help:"The amount before tax. Default: all of the line that is approved."`
-	Carrier  string        `placeholder:"NAME" help:"The invoice's carrier, if the number is not unique."`
-	Why      string        `required:"" placeholder:"TEXT" help:"The reason, such as 'parcel lost'. The dispute file gives it to the carrier."`
-	Actor    actorFlag     `embed:""`
-	Database databaseFlags `embed:""`
+	Invoice  string    `arg:"" help:"The invoice's number, or its id from the invoices command."`
+	Tracking string    `placeholder:"NUMBER" help:"The charge's tracking number."`
+	Line     string    `placeholder:"NUMBER" help:"The charge's line number, if it has no tracking number or shares one."`
+	Amount   string    `placeholder:"30.00" help:"The amount before tax. Default: all of the line that is approved."`
+	Carrier  string    `placeholder:"NAME" help:"The invoice's carrier, if the number is not unique."`
+	Why      string    `required:"" placeholder:"TEXT" help:"The reason, such as 'parcel lost'. The dispute file gives it to the carrier."`
+	Actor    actorFlag `embed:""`
 }
 
 // Run prints the id of the dispute's finding.
-func (c *addDisputeCommand) Run(p *command.Process, x *exit) error {
-	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) error {
+func (c *addDisputeCommand) Run(p *command.Process, parent *disputesCommand, x *exit) error {
+	return x.with(p.Ctx, parent.Database.withBooks(p.Ctx, func(b finance.Books) error {
 		name, err := store.New(b.DB).CarrierID(p.Ctx, c.Carrier)
 		if err != nil {
 			return err
@@ -77,18 +76,17 @@ func (c *addDisputeCommand) Run(p *command.Process, x *exit) error {
 }
 
 type disputeFileCommand struct {
-	Carrier      string        `required:"" placeholder:"NAME" help:"The carrier."`
-	Account      *string       `placeholder:"NUMBER" help:"The account number, if several have claims."`
-	DisputedOnly bool          `help:"Include only the findings that are already marked as disputed."`
-	Preview      bool          `help:"List the claims that the file would have, and mark nothing."`
-	Why          string        `placeholder:"TEXT" help:"A note for the findings' history, such as 'claim 4711'."`
-	Actor        actorFlag     `embed:""`
-	Database     databaseFlags `embed:""`
+	Carrier      string    `required:"" placeholder:"NAME" help:"The carrier."`
+	Account      *string   `placeholder:"NUMBER" help:"The account number, if several have claims."`
+	DisputedOnly bool      `help:"Include only the findings that are already marked as disputed."`
+	Preview      bool      `help:"List the claims that the file would have, and mark nothing."`
+	Why          string    `placeholder:"TEXT" help:"A note for the findings' history, such as 'claim 4711'."`
+	Actor        actorFlag `embed:""`
 }
 
 // Run prints the file, or its claims for a preview.
-func (c *disputeFileCommand) Run(p *command.Process, x *exit) error {
-	database := c.Database
+func (c *disputeFileCommand) Run(p *command.Process, parent *disputesCommand, x *exit) error {
+	database := parent.Database
 	if c.Preview {
 		database = database.forReading()
 	}

@@ -119,18 +119,19 @@ func printBalances(to io.Writer, balances []finance.LedgerBalance) error {
 }
 
 type monthsCommand struct {
+	Database databaseFlags `embed:""`
+
 	List   listMonthsCommand  `cmd:"" default:"withargs" help:"List the closed months."`
 	Reopen reopenMonthCommand `cmd:"" help:"Reopen the latest closed month. Its journal is kept as an earlier revision."`
 }
 
 type listMonthsCommand struct {
-	Reopened bool          `help:"List the closes that were reopened instead, with their revisions."`
-	Database databaseFlags `embed:""`
+	Reopened bool `help:"List the closes that were reopened instead, with their revisions."`
 }
 
 // Run prints one close per line.
-func (c *listMonthsCommand) Run(p *command.Process, x *exit) error {
-	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
+func (c *listMonthsCommand) Run(p *command.Process, parent *monthsCommand, x *exit) error {
+	return x.with(p.Ctx, parent.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
 		list, header := b.ClosedMonths, []any{"month", "closed_at", "actor", "why"}
 		if c.Reopened {
 			list, header = b.ReopenedMonths, append(header, "revision", "reopened_at", "reopened_by", "reopened_why")
@@ -149,15 +150,14 @@ func (c *listMonthsCommand) Run(p *command.Process, x *exit) error {
 }
 
 type reopenMonthCommand struct {
-	Month    string        `arg:"" help:"The latest closed month, such as 2026-03."`
-	Why      string        `required:"" placeholder:"TEXT" help:"The reason, for the audit log."`
-	Actor    actorFlag     `embed:""`
-	Database databaseFlags `embed:""`
+	Month string    `arg:"" help:"The latest closed month, such as 2026-03."`
+	Why   string    `required:"" placeholder:"TEXT" help:"The reason, for the audit log."`
+	Actor actorFlag `embed:""`
 }
 
 // Run reopens the month.
-func (c *reopenMonthCommand) Run(p *command.Process, x *exit) error {
-	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) error {
+func (c *reopenMonthCommand) Run(p *command.Process, parent *monthsCommand, x *exit) error {
+	return x.with(p.Ctx, parent.Database.withBooks(p.Ctx, func(b finance.Books) error {
 		month, err := finance.ParseMonth(c.Month)
 		if err != nil {
 			return err

@@ -155,8 +155,11 @@ func (c *listPaymentsCommand) Run(p *command.Process, x *exit) error {
 		payments, err := b.AllPayments(p.Ctx, finance.PaymentFilter{Carrier: name})
 		printRow(p.Stderr, "payment_id", "state", "paid_on", "carrier", "account", "invoice_no", "amount", "reference", "actor", "type")
 		for _, paid := range payments {
-			printRow(p.Stdout, paid.ID, paid.State(), paid.PaidOn, paid.Carrier, paid.Account, paid.InvoiceNo, money(paid.Cents, paid.Currency),
-				paid.Reference, paid.Actor, paid.Type())
+			row := []any{paid.ID, paid.State(), paid.PaidOn, paid.Carrier, paid.Account, paid.InvoiceNo, money(paid.Cents, paid.Currency), paid.Reference, paid.Actor}
+			if paid.Difference { // Other rows end with the actor, because scripts may read the rest of the line as that.
+				row = append(row, paid.Type())
+			}
+			printRow(p.Stdout, row...)
 		}
 		return err
 	}))

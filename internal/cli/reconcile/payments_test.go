@@ -71,7 +71,7 @@ func TestDifferences(t *testing.T) {
 		b.must(difference("2", "--reference=ACH 1")...)
 	}
 	require.Equal(t, []string{"100.00 0.00 settled"}, b.columns(b.must("invoices"), "paid", "to_pay", "status"))
-	require.Regexp(t, `^\d+\trecorded\t.*\t98.00 USD\t.*\tpayment\n\d+\trecorded\t.*\t2.00 USD\t.*\tdifference\n$`, b.must("payments", "list"))
+	require.Regexp(t, `^\d+\trecorded\t.*\t98.00 USD\t[^\t]*\t[^\t]*\n\d+\trecorded\t.*\t2.00 USD\t.*\tdifference\n$`, b.must("payments", "list"))
 
 	var id int64
 	require.NoError(t, b.pool.QueryRow(t.Context(), `SELECT payment_id FROM invoice_payments WHERE difference`).Scan(&id))

@@ -60,6 +60,7 @@ func fields(f *reconcile.Finding) []field {
 		{"hold_cents", f.Hold(), nil},
 		{"tax_cents", f.Tax, &f.Tax},
 		{"credited_cents", f.Credited, &f.Credited},
+		{"settled", f.Settled, &f.Settled},
 		{"state", f.State, &f.State},
 		{"first_seen", Day(f.FirstSeen), Date(&f.FirstSeen)},
 		{"disputed_on", Day(f.DisputedOn), Date(&f.DisputedOn)},
