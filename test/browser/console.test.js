@@ -7,7 +7,7 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import axe from 'axe-core';
 import { freeAddress, startBrowser, startProvider, startReceiver, startWaybill } from './stack.js';
 
-const LISTS = ['', 'orders', 'doubt', 'manifests', 'unused', 'findings', 'disputes', 'invoices', 'payments', 'files', 'months', 'runs', 'keys', 'webhooks', 'audit', 'help', 'recovery'];
+const LISTS = ['', 'orders', 'doubt', 'manifests', 'unused', 'findings', 'disputes', 'credits', 'invoices', 'payments', 'files', 'months', 'runs', 'keys', 'webhooks', 'audit', 'help', 'recovery'];
 const INVOICE_HEADER = 'invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,reference,ship_date,description,amount,invoice_total\n';
 const MARKUP = '<b>Dock & "door"</b>';
 const problems = [];
@@ -122,6 +122,16 @@ async function importInvoice(number, day, lines) {
   await button('Import as shown').click();
 }
 
+// Returns the balance of each of FedEx's ledger accounts in a journal, in cents.
+function fedexBalances(journal) {
+  const balances = {};
+  for (const row of journal.split('\n').filter((line) => line.includes(',fedex,'))) {
+    const [account, , , debit, credit] = row.split(',').slice(-5);
+    balances[account] = (balances[account] ?? 0) + Math.round((debit - credit) * 100);
+  }
+  return balances;
+}
+
 // Returns an element's text with single spaces.
 const textOf = async (target) => (await target.innerText()).replace(/\s+/g, ' ');
 
@@ -162,7 +172,7 @@ describe('console', () => {
       const bars = await page.locator('.chart').evaluateAll((charts) => charts.map((chart) => chart.querySelectorAll('rect + rect:not([height="0.0"])').length));
       assert.ok(bars.length === 4 && bars.every((n) => n >= 12), `bars per chart: ${bars}`);
     }
-    for (const path of [...LISTS.filter((list) => list !== 'help' && list !== 'recovery'), 'months/preview?month=' + lastMonth()]) {
+    for (const path of [...LISTS.filter((list) => !['credits', 'help', 'recovery'].includes(list)), 'months/preview?month=' + lastMonth()]) {
       await open(path);
       assert.equal(await page.locator('.empty').count(), 0, path);
       assert.ok(await page.locator(path === 'manifests' ? '#manifests tbody tr' : 'tbody tr').count(), path);
@@ -500,7 +510,7 @@ describe('console', () => {
     await open('uploads');
     await inspect('upload');
     await upload('notes.csv', 'not,an\ninvoice,file\n');
-    await see('This file cannot be read');
+    await see("Waybill does not know this file's format");
     await link('Choose another file').click();
     const day = app.sql('SELECT max(as_of) FROM reconcile_runs');
     await upload('extra.csv', INVOICE_HEADER
@@ -539,62 +549,94 @@ describe('console', () => {
     await see('No findings match');
   });
 
-  test('from upload through dispute, credit and payment to a closed month', async () => {
+  test('from an unknown file through disputes, credits and payment to a month that is closed twice', async () => {
     const month = lastMonth();
     const tracking = app.sql('SELECT tracking_no FROM labels WHERE order_id = 50020');
     app.sql(`UPDATE labels SET bought_at = '${month}-05 12:00Z', cost_cents = 3000 WHERE order_id = 50020`);
-    await importInvoice('FX-1', `${month}-10`, [['freight', tracking, 'Ground', 4200], ['invoice_level', '', 'Weekly pickup', 1500]]);
+    await open('uploads');
+    await upload('FX-1.csv', `Doc,Issued,Consignment,Item,Due\nFX-1,${month}-10,${tracking},Ground,42.00\nFX-1,${month}-10,,Weekly pickup,15.00\n`);
+    await link('Map columns').click();
+    const columns = { Doc: 'invoice_no', Issued: 'invoice_date', Consignment: 'tracking_no', Item: 'kind', Due: 'amount' };
+    for (const [heading, role] of Object.entries(columns)) await page.getByLabel(heading, { exact: true }).selectOption(role);
+    await page.getByRole('combobox', { name: /^Account/ }).selectOption('fedex');
+    await field('Currency code').fill('USD');
+    await button('Preview').click();
+    await page.getByLabel('Ground', { exact: true }).selectOption('freight');
+    await page.getByLabel('Weekly pickup', { exact: true }).selectOption('invoice_level');
+    await inspect('upload-columns');
+    await button('Preview').click();
+    await see('Totals by charge');
+    await inspect('upload-mapped');
+    await button('Import as shown').click();
+    await see('Imported 2 lines from FX-1.csv. The column map was saved');
     await link('FX-1').click();
     assert.match(await textOf(page.locator('#balance')), /Total 57.00 USD .* 12.00 USD Approved 45.00 USD .* To pay 45.00 USD/);
     await inspect('invoice');
     assert.match(await download(link('Export lines')), /Weekly pickup,15.00,USD/);
 
-    await page.locator('#holds tbody a').click();
-    await field('Decision').selectOption('dispute');
-    await page.getByRole('textbox', { name: 'Note' }).fill('Claim 4712');
-    await button('Save').click();
-    await link('Overview').click();
-    assert.match(await textOf(page.getByRole('row', { name: 'fedex 1 disputed finding' })), /12.00 USD Oldest: 0 days 12.00 USD/);
-    await inspect('overview-disputes');
+    await page.getByRole('row', { name: 'Weekly pickup' }).getByRole('link', { name: 'Dispute' }).click();
+    await field('Amount before tax').fill('5.00');
+    await field('Reason').fill('The driver missed a pickup');
+    await inspect('charge');
+    await button('Dispute charge').click();
+    await see('The charge is disputed, and 5.00 USD is withheld.');
     await open('disputes?carrier=fedex');
-    assert.match(await download(link('Download')), /,FX-1,.*,12.00,USD,/);
+    await inspect('disputes-new');
+    await button('Create dispute file').click();
+    await see('Created the dispute file');
+    await inspect('disputes-created');
+    assert.match(await download(link('Download')), /^.*\n.*,FX-1,.*,12.00,USD,.*,disputed,.*\n.*,FX-1,.*,5.00,USD,.*,disputed,.*\n$/);
+    await link('Overview').click();
+    assert.match(await textOf(page.getByRole('row', { name: 'fedex 2 disputed findings' })), /17.00 USD Oldest: 0 days 17.00 USD/);
+    await inspect('overview-disputes');
 
+    // The first credit names its parcel, and is allocated automatically. The second is a lump sum for both claims.
     await importInvoice('FX-2', `${month}-15`, [['service_credit', tracking, 'Refund', -800]]);
+    await importInvoice('FX-3', `${month}-20`, [['service_credit', '', 'Billing adjustment', -900]]);
     await open('findings?state=disputed&carrier=fedex');
     await see('Partly credited');
     await inspect('findings-credited');
-    await page.locator('tbody a').first().click();
+    await page.getByRole('row', { name: 'Partly credited' }).getByRole('link').first().click();
+    await see('9.00 USD on invoice FX-3 is unallocated.');
     await inspect('finding-credited');
-    await importInvoice('FX-3', `${month}-20`, [['service_credit', tracking, 'Refund', -400]]);
+    await link('Credits').click();
+    await inspect('credits');
+    await link(`Credit of ${month}-20`).click();
+    assert.deepEqual(await field(/^Amount for/).evaluateAll((inputs) => inputs.map((input) => input.value).sort()), ['4.00', '5.00']);
+    await field('Reason').fill('Claims 4712 and 4713');
+    await inspect('credit');
+    await button('Allocate').dblclick();
+    await see('The credit is now fully allocated.');
+    await inspect('credit-allocated');
     await link('Disputes').click();
-    assert.match(await textOf(page.getByRole('row', { name: 'fedex No open disputes' })), /0.00 USD – – – – 12.00 USD 0.00 USD/);
+    assert.match(await textOf(page.getByRole('row', { name: 'fedex No open disputes' })), /0.00 USD – – – – 17.00 USD 0.00 USD/);
 
     await link('Invoices').click();
     await link('FX-1').click();
-    assert.equal(await field('Amount in USD').inputValue(), '45.00');
-    await field('Amount in USD').fill('54.00');
+    assert.equal(await field('Amount in USD').inputValue(), '40.00');
+    await field('Amount in USD').fill('400.00');
     await field('Paid on').fill(`${month}-25`);
     await field('Payment reference').fill(MARKUP);
     await button('Record payment').click();
-    await see('has 45.00 USD left to pay');
+    await see('has 40.00 USD left to pay');
     await inspect('invoice-overpayment');
-    await field('Record 54.00 USD although').check();
+    await field('Record 400.00 USD although').check();
     await button('Record payment').click();
-    await see('Recorded a payment of 54.00 USD.');
+    await see('Recorded a payment of 400.00 USD.');
     await button(`Reverse payment ${MARKUP}`).click();
-    await field('Reason').fill('Digits swapped');
+    await field('Reason').fill('One zero too many');
     await inspect('payment-reversal');
     await button('Confirm reversal').click();
-    await see('Reversed the payment of 54.00 USD.');
+    await see('Reversed the payment of 400.00 USD.');
     await field('Paid on').fill(`${month}-25`);
     await field('Payment reference').fill('BANK-77');
     await button('Record payment').dblclick();
-    await see('Recorded a payment of 45.00 USD.');
-    assert.match(await textOf(page.locator('#balance')), /Approved 57.00 USD .* 12.00 USD Less paid 45.00 USD To pay 0.00 USD/);
+    await see('Recorded a payment of 40.00 USD.');
+    assert.match(await textOf(page.locator('#balance')), /Approved 57.00 USD .* 17.00 USD Less paid 40.00 USD To pay 0.00 USD/);
     await inspect('invoice-paid');
     await link('Invoices').click();
     await inspect('invoices-paid');
-    assert.match(await download(link('Export CSV')), /,FX-1,.*,57.00,0.00,57.00,45.00,12.00,0.00,settled/);
+    assert.match(await download(link('Export CSV')), /,FX-1,.*,57.00,0.00,57.00,40.00,17.00,0.00,settled/);
 
     await link('Months').click();
     await button('Preview').click();
@@ -606,12 +648,8 @@ describe('console', () => {
     await button('Close month').click();
     await see('These figures are frozen.');
     await inspect('month');
-    const balances = {};
-    for (const row of (await download(link('Download journal'))).split('\n').filter((line) => line.includes(',fedex,'))) {
-      const [account, , , debit, credit] = row.split(',').slice(-5);
-      balances[account] = (balances[account] ?? 0) + Math.round((debit - credit) * 100);
-    }
-    assert.deepEqual(balances, { freight: 3000, fees: 1500, payable: 0, cash: -4500 });
+    const first = await download(link('Download journal'));
+    assert.deepEqual(fedexBalances(first), { freight: 3000, fees: 1000, payable: 0, cash: -4000 });
     await button('Export options').click();
     await inspect('month-export');
     await field('Show each invoice and payment').check();
@@ -623,12 +661,16 @@ describe('console', () => {
     await button('Reopen month').click();
     await see('Reopened months');
     await inspect('months-reopened');
+    await importInvoice('FX-4', `${month}-27`, [['invoice_level', '', 'Saturday pickup', 300]]);
+    await link('Months').click();
     await button('Preview').click();
     await page.getByRole('button', { name: /^Close \w+ \d{4}$/ }).click();
     await field('I have checked the figures').check();
     await button('Close month').click();
     await see('The month was reopened.');
+    assert.deepEqual(fedexBalances(await download(link('Download journal'))), { freight: 3000, fees: 1300, payable: -300, cash: -4000 });
     await link('Months').click();
+    assert.equal(await download(page.getByRole('link', { name: 'Download revision 1' })), first);
     await inspect('months-closed');
   });
 
@@ -652,10 +694,9 @@ describe('console', () => {
     await see('FX-9.csv is now restored.');
   });
 
-  test('import payments, clear a difference and create a dispute file', async () => {
+  test('import payments and clear a difference', async () => {
     const day = app.sql('SELECT max(as_of) FROM reconcile_runs');
-    const tracking = app.sql('SELECT tracking_no FROM labels WHERE order_id = 50020');
-    await importInvoice('FX-10', day, [['invoice_level', '', 'Weekly pickup', 10000], ['freight', tracking, 'Ground', 9000]]);
+    await importInvoice('FX-10', day, [['invoice_level', '', 'Weekly pickup', 10000]]);
     await importInvoice('FX-11', day, [['invoice_level', '', 'Weekly pickup', 900]]);
     await link('Payments').click();
     await link('Import payments').click();
@@ -683,13 +724,6 @@ describe('console', () => {
     await inspect('invoice-difference');
     await button('Clear difference').click();
     await see('Cleared a difference of 1.50 USD.');
-
-    await open('disputes?carrier=fedex');
-    await inspect('disputes-new');
-    await button('Create dispute file').click();
-    await see('Created the dispute file');
-    await inspect('disputes-created');
-    assert.match(await download(link('Download')), /,FX-10,.*,USD,.*,disputed,/);
 
     app.sql("UPDATE invoice_totals SET prepaid = true WHERE invoice_no IN ('FX-1', 'FX-2', 'FX-10')");
     await open('prepaid');

@@ -73,10 +73,12 @@ const marchInvoice = "invoice_no,invoice_date,carrier,account,currency,line_no,k
 	"SIM-1-000000,2026-03-09,sim,SIM-1,USD,1,freight,SIM000000900EXAMPLE,,2026-03-02,Shipping charge,6.45,6.45\n"
 
 func (e *examples) reviewInvoices() {
-	t, dir := e.t, e.t.TempDir()
+	t, dir, today := e.t, e.t.TempDir(), time.Now().UTC().Format(time.DateOnly)
+	header, _, _ := strings.Cut(marchInvoice, "\n")
+	creditNote := header + "\nSIM-1-CREDIT," + today + ",sim,SIM-1,USD,1,service_credit,,,,Billing adjustment,-6.45,-6.45\n"
 	invoice := e.exchange(exampleRequest{method: http.MethodGet, url: e.carrier.url + "/_sim/invoice?plant=double"})
-	args := []string{"run", "--carrier", "sim", "--as-of", time.Now().UTC().Format(time.DateOnly), "--out", filepath.Join(dir, "report")}
-	for name, text := range map[string]string{"invoice.csv": invoice, "march.csv": marchInvoice} {
+	args := []string{"run", "--carrier", "sim", "--as-of", today, "--out", filepath.Join(dir, "report")}
+	for name, text := range map[string]string{"invoice.csv": invoice, "march.csv": marchInvoice, "credit.csv": creditNote} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 		args = append(args, filepath.Join(dir, name))
 	}
@@ -90,11 +92,15 @@ func (e *examples) reviewInvoices() {
 	require.Equal(t, 1, status, "findings need review:\n%s", &output)
 
 	e.use("FinanceFindingId", e.send("listFindings").Get("findings.#(label_id).finding_id"))
-	e.use("FinanceInvoiceId", e.send("listInvoices").Get("invoices.0.invoice_id"))
+	e.use("FinanceInvoiceId", e.send("listInvoices").Get("invoices.#(lines>1).invoice_id"))
 	e.use("FinanceRunId", e.send("listReconciliationRuns").Get("runs.0.run_id"))
 	e.use("FinancePaymentId", e.send("recordPayment").Get("payment_id"))
 	e.sendAll("decideFindings", "getFinding", "listDisputes", "getInvoice", "listInvoiceLines", "exportInvoices", "exportInvoiceLines",
 		"listInvoiceFiles", "getReconciliationReport", "reversePayment", "closeMonth", "getMonth", "listMonths", "exportJournal", "reopenMonth")
+
+	e.use("FinanceCreditId", e.send("listCredits").Get("credits.0.credit_id"))
+	e.actual[gjson.Get(e.requests["recordCredit"].body, "credited_on").String()] = today
+	e.sendAll("getCredit", "allocateCredit", "undoCredit", "recordCredit", "disputeCharge")
 }
 
 func (e *examples) void() {

@@ -25,6 +25,8 @@ func visits(v *visitor) []visit {
 	doubt := v.doubtful(markup, markup)
 	intent, label := v.bought("2", "TRACK2")
 	ids := v.financeRecords()
+	credit := v.signIn(caller.FinanceRead, caller.FinanceWrite).lumpCredit("C1", 100)
+	stray := "/findings/" + v.value(`SELECT finding_id FROM findings WHERE tracking_no = 'STRAY'`)
 	finding := v.finding(intent)
 	_, unused := v.bought("3", "TRACK3")
 	v.unused(unused, 3)
@@ -80,6 +82,11 @@ func visits(v *visitor) []visit {
 		{"GET /payments/import/{id}/preview", "/payments/import/" + id.String() + "/preview", "finance", 400, nil},
 		{"POST /payments/import/{id}/preview", "/payments/import/" + id.String() + "/preview", "finance", 400, nil},
 		{"POST /uploads/{id}", upload, "finance", 303, nil},
+		{"GET /credits", "/credits?show=all", "viewer", 200, nil},
+		{"POST /credits/{id}", credit, "finance", 303, []string{amountFor(stray), "0.50", "why", markup}},
+		{"GET /credits/{id}", credit + "?finding=" + url.QueryEscape(markup), "viewer", 200, nil},
+		{"POST /credits/{id}/undo", credit + "/undo", "finance", 303, []string{"why", markup}},
+		{"POST /findings/{id}", stray, "finance", 303, []string{"amount", "1.00", "reference", markup}},
 		{"GET /invoices", "/invoices", "viewer", 200, nil},
 		{"GET /disputes", "/disputes", "viewer", 200, nil},
 		{"POST /disputes", "/disputes", "finance", 409, []string{"carrier", "sim", "seen", markup}},
@@ -91,6 +98,8 @@ func visits(v *visitor) []visit {
 		{"POST /payments/{id}/reverse", "/payments/1/reverse", "finance", 303, []string{"why", markup}},
 		{"GET /invoices/{id}", ids.invoice, "viewer", 200, nil},
 		{"GET /invoices/{id}/lines.csv", ids.invoice + "/lines.csv", "finance", 200, nil},
+		{"GET /invoices/{id}/dispute", ids.invoice + "/dispute?line=1", "finance", 200, nil},
+		{"POST /invoices/{id}/dispute", ids.invoice + "/dispute", "finance", 303, []string{"line", "1", "amount", "1.00", "why", markup}},
 		{"POST /files/{id}", ids.file, "finance", 303, []string{"action", "withdraw", "why", markup}},
 		{"GET /files", "/files", "viewer", 200, nil},
 		{"GET /files/{id}", ids.file, "viewer", 200, nil},
@@ -244,7 +253,7 @@ func TestBadInput(t *testing.T) {
 			"/unused?cursor=x", "/unused?cursor=ffffffff-ffff-ffff-ffff-ffffffffffff",
 		},
 		404: {
-			"/orders/x", "/doubt/x", "/findings/%00", "/uploads/x", "/labels/x/files/0", "/exports/x", "/static/x",
+			"/credits/x", "/invoices/x/dispute?line=1", "/orders/x", "/doubt/x", "/findings/%00", "/uploads/x", "/labels/x/files/0", "/exports/x", "/static/x",
 			"/invoices/%00", "/invoices/x/lines.csv", "/files/x", "/files/%00", "/files/%ff", "/months/x", "/months/2026-01", "/months/2026-01/journal.csv",
 			"/runs/x/report.html", "/runs/1/report.html", "/runs/1/invoices.csv", "/manifests/x", "/manifests/x/forms/99999999999",
 		},

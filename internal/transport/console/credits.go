@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"net/http"
 	"slices"
@@ -57,12 +58,35 @@ type candidateRow struct {
 	Amount string
 }
 
+// allocationRow is an allocation on a credit's page. F is empty for a rebate, and for a charge that was credited
+// before it could become a finding.
+type allocationRow struct {
+	store.Allocation
+	F reconcile.Finding
+}
+
+func (c *Console) allocationRows(r *request, creditID string) ([]allocationRow, error) {
+	allocations, err := c.Finance.Allocations(r.Context(), creditID)
+	if err != nil {
+		return nil, err
+	}
+	rows := make([]allocationRow, len(allocations))
+	for i, a := range allocations {
+		f, _, err := c.Finance.Finding(r.Context(), a.FindingID)
+		if err != nil && !errors.Is(err, store.ErrNotFound) {
+			return nil, err
+		}
+		rows[i] = allocationRow{a, f}
+	}
+	return rows, nil
+}
+
 func (c *Console) showCredit(r *request) error {
 	credit, err := c.Finance.Credit(r.Context(), r.PathValue("id"))
 	if err != nil {
 		return err
 	}
-	allocations, allocationsErr := c.Finance.Allocations(r.Context(), credit.ID)
+	allocations, allocationsErr := c.allocationRows(r, credit.ID)
 	candidates, err := c.Finance.Candidates(r.Context(), credit)
 	if err := cmp.Or(allocationsErr, err); err != nil {
 		return err
@@ -82,7 +106,7 @@ func (c *Console) showCredit(r *request) error {
 	}
 	return c.render(r, "credit", "Credit of "+money(credit.Cents, credit.Currency), data{
 		"C": credit, "Allocations": allocations, "Candidates": rows, "More": len(candidates) - len(rows),
-		"Undoable": credit.Recorded || slices.ContainsFunc(allocations, func(a store.Allocation) bool { return a.Actor != "" }),
+		"Undoable": credit.Recorded || slices.ContainsFunc(allocations, func(a allocationRow) bool { return a.Actor != "" }),
 	})
 }
 
@@ -119,8 +143,11 @@ func (c *Console) allocateCredit(r *request) (string, error) {
 		return "", invalid("Enter an amount for at least one finding, or as a rebate.")
 	}
 	out, err := c.Books.Allocate(r.Context(), n)
-	if !out.Changed {
+	switch {
+	case !out.Changed:
 		return "This allocation was already made, so nothing was changed. To allocate the same amount again, give another reason.", err
+	case out.Credit.Unallocated() == 0:
+		return "The credit is now fully allocated." + staleNotice(out.Stale), err
 	}
 	return "Allocated. " + money(out.Credit.Unallocated(), credit.Currency) + " of the credit is left." + staleNotice(out.Stale), err
 }
@@ -179,7 +206,7 @@ func (c *Console) showChargeDispute(r *request) error {
 		return err
 	}
 	lines, err := c.Finance.FindLines(r.Context(), i, r.field("line"), r.field("tracking"))
-	if err != nil || len(lines) == 0 {
+	if err != nil || len(lines) == 0 || r.field("line")+r.field("tracking") == "" {
 		return cmp.Or(err, fail(http.StatusNotFound, "This invoice has no such charge."))
 	}
 	return c.render(r, "charge", "Dispute a charge", data{"I": i, "L": lines[0]})

@@ -82,7 +82,7 @@ func (v *visitor) does(path string, pairs ...string) {
 // input returns the value of a form field.
 func (r response) input(t *testing.T, name string) string {
 	t.Helper()
-	match := regexp.MustCompile(`name="` + name + `" value="([^"]*)"`).FindStringSubmatch(r.body)
+	match := regexp.MustCompile(`name="` + name + `"[^>]*? value="([^"]*)"`).FindStringSubmatch(r.body)
 	require.NotNil(t, match, "no field %s", name)
 	return html.UnescapeString(match[1])
 }

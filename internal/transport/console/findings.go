@@ -84,6 +84,9 @@ func (c *Console) decideFindings(r *request) (string, error) {
 		id, state, _ := strings.Cut(item, ":")
 		decision.IDs, seen[id] = append(decision.IDs, id), reconcile.State(state)
 	}
+	if decision.Action == store.Credit {
+		return c.markCredited(r, decision, seen)
+	}
 	changed, err := c.Records.Decide(r.Context(), decision, seen)
 	if err != nil {
 		return "", err

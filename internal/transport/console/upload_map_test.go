@@ -28,7 +28,7 @@ var (
 // linkTo returns the path below root of the link with a text.
 func (r response) linkTo(t *testing.T, text string) string {
 	t.Helper()
-	m := regexp.MustCompile(`href="/console([^"]*)">` + text + `<`).FindStringSubmatch(r.body)
+	m := regexp.MustCompile(`href="/console([^"]*)"[^>]*>` + text + `<`).FindStringSubmatch(r.body)
 	require.NotNil(t, m, text)
 	return html.UnescapeString(m[1])
 }

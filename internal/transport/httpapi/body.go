@@ -12,14 +12,26 @@ import (
 	"waybill/internal/order"
 )
 
+var flatDecoder = strictjson.NewDecoder()
+
 // readChange reads, decodes and validates the body of an operator's request.
 func (a *api) readChange(w http.ResponseWriter, r *request, into strictjson.Validator) error {
+	return a.readChangeWith(flatDecoder, w, r, into)
+}
+
+// readChangeWith takes the decoder for a body that has nested objects.
+func (a *api) readChangeWith(decoder *strictjson.Decoder, w http.ResponseWriter, r *request, into strictjson.Validator) error {
 	body, err := a.readJSON(w, r, order.MaxBody)
 	if err != nil {
 		return err
 	}
 	defer r.memory.Release()
-	return strictjson.Unmarshal(body, into)
+	found, err := decoder.Decode(body, into)
+	if err != nil {
+		return err
+	}
+	into.Validate(&found)
+	return found.Err()
 }
 
 // readJSON checks the media type and reads the body.

@@ -55,6 +55,8 @@ func TestContract(t *testing.T) {
 				require.Contains(t, []string{
 					labelsPath + "/{label_id}/hold", accountsPath + "/{carrier}/pause", erasuresPath,
 					"/v1/finding-decisions", paymentsPath, reversalPath, closePath, reopenPath,
+					invoicesPath + "/{invoice_id}/disputes", findingsPath + "/{finding_id}/credits",
+					creditsPath + "/{credit_id}/allocations", creditsPath + "/{credit_id}/reversal",
 				}, rt.path)
 			default:
 				require.Fail(t, "who says that it is safe?", "%s %s", rt.method, rt.path)

@@ -1,9 +1,15 @@
 package httpapi
 
 import (
+	"context"
+	"errors"
 	"net/http"
 
+	"waybill/internal/contract/problem"
+	"waybill/internal/contract/strictjson"
 	"waybill/internal/finance"
+	"waybill/reconcile"
+	"waybill/reconcile/evaluate"
 )
 
 type disputesBody struct {
@@ -40,4 +46,51 @@ func (a *api) listDisputes(w http.ResponseWriter, r *request) error {
 			OldestDays: d.OldestDays, RecoveredCents: d.RecoveredCents, WrittenOffCents: d.WrittenOffCents,
 		}
 	})})
+}
+
+type disputeRequest struct {
+	LineNo      *string `json:"line_no"`
+	TrackingNo  *string `json:"tracking_no"`
+	AmountCents *int64  `json:"amount_cents"`
+	Actor       *string `json:"actor"`
+	Why         *string `json:"why"`
+
+	strictjson.Unknown
+}
+
+func (r *disputeRequest) Validate(found *strictjson.Errors) {
+	if value(r.LineNo) == "" && value(r.TrackingNo) == "" {
+		found.Add("/line_no", "is required unless there is a tracking_no")
+	}
+	found.OptionalInt("/amount_cents", r.AmountCents, finance.MaxCents)
+	requireWords(found, "/actor", r.Actor, maxActor)
+	requireWords(found, "/why", r.Why, maxWhy)
+}
+
+// disputeCharge is PUT /v1/invoices/{invoice_id}/disputes.
+func (a *api) disputeCharge(w http.ResponseWriter, r *request) error {
+	var body disputeRequest
+	if err := a.readChange(w, r, &body); err != nil {
+		return err
+	}
+	dispute := finance.ChargeDispute{
+		InvoiceID: r.PathValue("invoice_id"), LineNo: value(body.LineNo), TrackingNo: value(body.TrackingNo),
+		Cents: value(body.AmountCents), Signature: r.signature(body.Actor, body.Why),
+	}
+	var f reconcile.Finding
+	var changed bool
+	err := a.evaluateChange(w, r, func(ctx context.Context) (err error) {
+		f, changed, err = a.books.DisputeCharge(ctx, dispute)
+		if errors.Is(err, evaluate.ErrBusy) {
+			return problem.Refuse(problem.Overloaded, "The account is being reconciled. Retry the request later.").After(retryEvaluation)
+		}
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case changed:
+		return writeJSON(w, http.StatusCreated, newFindingBody(f))
+	}
+	return writeJSON(w, http.StatusOK, newFindingBody(f))
 }

@@ -21,6 +21,7 @@ const (
 	invoicesPath = "/v1/invoices"
 	paymentsPath = invoicesPath + "/{invoice_id}/payments"
 	reversalPath = "/v1/payments/{payment_id}/reversal"
+	creditsPath  = "/v1/credits"
 	runsPath     = "/v1/reconciliation-runs"
 	monthsPath   = "/v1/months"
 	closePath    = monthsPath + "/{month}/close"
@@ -42,6 +43,12 @@ func (a *api) financeRoutes() []route {
 		read(findingsPath+"/{finding_id}", a.finding),
 		write("/v1/finding-decisions", a.decideFindings),
 		read("/v1/disputes", a.listDisputes),
+		write(invoicesPath+"/{invoice_id}/disputes", a.disputeCharge),
+		read(creditsPath, a.listCredits),
+		read(creditsPath+"/{credit_id}", a.credit),
+		write(creditsPath+"/{credit_id}/allocations", a.allocateCredit),
+		write(creditsPath+"/{credit_id}/reversal", a.undoCredit),
+		write(findingsPath+"/{finding_id}/credits", a.recordCredit),
 		read(invoicesPath, a.listInvoices),
 		read(invoicesPath+".csv", a.exportInvoices),
 		read(invoicesPath+"/{invoice_id}", a.invoice),

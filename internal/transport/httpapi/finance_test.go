@@ -113,10 +113,11 @@ func (b *testBundle) financeList(t *testing.T, key change, path, field string) (
 			Lines    []map[string]any `json:"lines"`
 			Files    []map[string]any `json:"files"`
 			Runs     []map[string]any `json:"runs"`
+			Credits  []map[string]any `json:"credits"`
 			Next     string           `json:"next_cursor"`
 		}
 		require.NoError(t, json.Unmarshal([]byte(got.body), &page))
-		for _, item := range slices.Concat(page.Findings, page.Invoices, page.Lines, page.Files, page.Runs) {
+		for _, item := range slices.Concat(page.Findings, page.Invoices, page.Lines, page.Files, page.Runs, page.Credits) {
 			values = append(values, item[field])
 		}
 		if cursor = "&cursor=" + page.Next; page.Next == "" || len(values) > 10 {
@@ -139,13 +140,14 @@ func TestFinanceLists(t *testing.T) {
 		"invoices?cursor=x", "invoices.csv?to=x", "invoices.csv?limit=1", "invoices/x/lines?limit=501", "invoices/x/lines?kind=tax",
 		"invoice-files?cursor=x", "invoice-files?name=%00", "invoice-files?x=1", "disputes?carrier=sim", "months?limit=1",
 		"reconciliation-runs?cursor=x", "reconciliation-runs?limit=0", "reconciliation-runs?x=1",
+		"credits?cursor=x", "credits?cursor=eHh4", "credits?unallocated=1", "credits?limit=501", "credits?x=1", "credits/%00",
 		"months/2026-13", "months/%00", "months/2026-03?preview=yes", "months/2026-03?x=1", "months/march/journal.csv",
 	} {
 		b.get(t, "/v1/"+path, reader).requireProblem(t, problem.InvalidRequest)
 		b.get(t, "/v1/"+path, as(b.other)).requireProblem(t, problem.Forbidden)
 	}
 	for _, path := range []string{
-		"findings/F-0", "invoices/I-0", "invoices/%00", "invoices/I-0/lines", "invoices/I-0/lines.csv", "months/2026-03",
+		"findings/F-0", "credits/C-0", "invoices/I-0", "invoices/%00", "invoices/I-0/lines", "invoices/I-0/lines.csv", "months/2026-03",
 		"months/2026-03/journal.csv", "reconciliation-runs/1/report", "reconciliation-runs/99999999999999999999/report",
 	} {
 		b.get(t, "/v1/"+path, reader).requireProblem(t, problem.NotFound)
@@ -167,8 +169,8 @@ func TestFinanceDecisions(t *testing.T) {
 	decide(writer, "pay", ids[1]).requireProblem(t, problem.InvalidRequest)
 	require.Equal(t, []any{400.0, 200.0}, b.financeList(t, reader, "/v1/invoices?carrier=sim", "hold_cents"), "all or nothing")
 
-	require.JSONEq(t, `{"changed": 2}`, decide(writer, "ack", ids[1]).body)
-	require.JSONEq(t, `{"changed": 0}`, decide(writer, "ack", ids[1]).body)
+	require.JSONEq(t, `{"changed": 2, "amounts_updated": true}`, decide(writer, "ack", ids[1]).body)
+	require.JSONEq(t, `{"changed": 0, "amounts_updated": true}`, decide(writer, "ack", ids[1]).body)
 	require.Equal(t, []any{300.0, 200.0}, b.financeList(t, reader, "/v1/invoices?carrier=sim", "pay_cents"))
 	require.Contains(t, b.get(t, fmt.Sprint("/v1/findings/", ids[0]), reader).body, `"state":"acknowledged","actor":"books/ann","why":"ours"`)
 }

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"cmp"
+	"context"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"fmt"
@@ -152,5 +153,13 @@ func (a *api) decideFindings(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return financeError(err)
 	}
-	return writeJSON(w, http.StatusOK, map[string]int{"changed": changed})
+	// The decision is saved, so the request succeeds even if its amounts cannot be updated now.
+	var stale error
+	if action := body.decision.Action; action == store.Credit || action == store.Reopen {
+		stale = a.evaluateChange(w, r, func(ctx context.Context) error { return a.books.AfterDecision(ctx, body.decision) })
+	}
+	return writeJSON(w, http.StatusOK, struct {
+		Changed        int  `json:"changed"`
+		AmountsUpdated bool `json:"amounts_updated"`
+	}{changed, a.amountsUpdated(r, stale)})
 }

@@ -124,7 +124,7 @@ type invoiceDetailBody struct {
 // invoice is GET /v1/invoices/{invoice_id}.
 func (a *api) invoice(w http.ResponseWriter, r *request) error {
 	ctx := r.Context()
-	i, err := a.finance.Invoice(ctx, r.PathValue("invoice_id"))
+	i, err := a.books.Invoice(ctx, r.PathValue("invoice_id"))
 	if err != nil {
 		return financeError(err)
 	}
@@ -171,7 +171,7 @@ func (a *api) listInvoiceLines(w http.ResponseWriter, r *request) error {
 	if q.err != nil {
 		return q.err
 	}
-	i, err := a.finance.Invoice(r.Context(), r.PathValue("invoice_id"))
+	i, err := a.books.Invoice(r.Context(), r.PathValue("invoice_id"))
 	if err != nil {
 		return financeError(err)
 	}
@@ -186,7 +186,7 @@ func (a *api) listInvoiceLines(w http.ResponseWriter, r *request) error {
 
 // exportInvoiceLines is GET /v1/invoices/{invoice_id}/lines.csv.
 func (a *api) exportInvoiceLines(w http.ResponseWriter, r *request) error {
-	i, err := a.finance.Invoice(r.Context(), r.PathValue("invoice_id"))
+	i, err := a.books.Invoice(r.Context(), r.PathValue("invoice_id"))
 	if err != nil {
 		return financeError(err)
 	}

@@ -13,15 +13,7 @@ import (
 	"waybill/internal/contract/strictjson"
 	"waybill/internal/finance"
 	"waybill/internal/finance/ledger"
-	"waybill/internal/transport/apicore"
 	"waybill/reconcile/store"
-)
-
-// Previewing or closing a month evaluates all history, on a database connection of its own.
-const (
-	maxEvaluations    = 1
-	evaluationTimeout = 15 * time.Minute
-	retryEvaluation   = 10 * time.Second
 )
 
 type monthBody struct {
@@ -174,8 +166,7 @@ func (a *api) closeMonth(w http.ResponseWriter, r *request) error {
 	status := http.StatusOK
 	j, err := a.books.Journal(r.Context(), month)
 	if errors.Is(err, store.ErrNotFound) {
-		// The close outlives its request. Otherwise it could never finish behind a proxy with a short timeout.
-		err = a.evaluate(context.WithoutCancel(r.Context()), w, func(ctx context.Context) (err error) {
+		err = a.evaluateChange(w, r, func(ctx context.Context) (err error) {
 			var changed bool
 			if j, changed, err = a.books.Close(ctx, month, r.signature(body.Actor, body.Why)); changed {
 				status = http.StatusCreated
@@ -224,25 +215,4 @@ func (a *api) reopenMonth(w http.ResponseWriter, r *request) error {
 		status = http.StatusCreated
 	}
 	return writeJSON(w, status, newClosedMonthBody(closed))
-}
-
-// evaluate runs a preview or a close, with more time than other requests get. It refuses the request
-// while the process is busy with another one, and is cancelled when the process stops.
-func (a *api) evaluate(ctx context.Context, w http.ResponseWriter, run func(context.Context) error) error {
-	if !a.evaluations.Take() {
-		return problem.Refuse(problem.Overloaded, "A month is being previewed or closed. Retry the request later.").After(retryEvaluation)
-	}
-	defer a.evaluations.Leave()
-	if err := http.NewResponseController(w).SetWriteDeadline(a.core.Now().Add(evaluationTimeout + apicore.ResponseTimeout)); err != nil {
-		return fmt.Errorf("extending the response's deadline: %w", err)
-	}
-	ctx, cancel := context.WithTimeout(ctx, evaluationTimeout)
-	defer cancel()
-	defer context.AfterFunc(a.core.Stopping, cancel)()
-	err := run(ctx)
-	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return problem.Refuse(problem.Unavailable, fmt.Sprintf("The month took more than %.0f minutes to evaluate. "+
-			"Use `waybill reconcile close`, which has no time limit.", evaluationTimeout.Minutes())).After(retryEvaluation).Because(err)
-	}
-	return financeError(err)
 }

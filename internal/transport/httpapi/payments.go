@@ -2,12 +2,13 @@ package httpapi
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"time"
 
+	"waybill/internal/contract/problem"
 	"waybill/internal/contract/strictjson"
 	"waybill/internal/finance"
-	"waybill/internal/transport/apicore"
 	"waybill/reconcile/invoice"
 )
 
@@ -18,6 +19,7 @@ type paymentBody struct {
 	Currency    string        `json:"currency"`
 	PaidOn      string        `json:"paid_on"`
 	Reference   string        `json:"reference"`
+	Difference  bool          `json:"difference"`
 	Actor       string        `json:"actor"`
 	Why         string        `json:"why,omitzero"`
 	RecordedAt  time.Time     `json:"recorded_at"`
@@ -32,7 +34,8 @@ type reversalBody struct {
 func newPaymentBody(p finance.Payment) paymentBody {
 	return paymentBody{
 		ID: p.ID, InvoiceID: p.InvoiceKey.ID(), AmountCents: p.Cents, Currency: p.Currency, PaidOn: p.PaidOn.String(),
-		Reference: p.Reference, Actor: p.Actor, Why: p.Why, RecordedAt: p.RecordedAt.UTC(), Reversal: (*reversalBody)(p.Reversal),
+		Reference: p.Reference, Difference: p.Difference, Actor: p.Actor, Why: p.Why, RecordedAt: p.RecordedAt.UTC(),
+		Reversal: (*reversalBody)(p.Reversal),
 	}
 }
 
@@ -41,7 +44,9 @@ type paymentRequest struct {
 	Currency    *string `json:"currency"`
 	PaidOn      *string `json:"paid_on"`
 	Reference   *string `json:"reference"`
+	Difference  *bool   `json:"difference"`
 	Overpay     *bool   `json:"overpay"`
+	Early       *bool   `json:"early"`
 	Actor       *string `json:"actor"`
 	Why         *string `json:"why"`
 
@@ -63,9 +68,11 @@ func (r *paymentRequest) Validate(found *strictjson.Errors) {
 			found.Add("/paid_on", "must be a date such as 2026-03-31")
 		}
 	}
-	requireWords(found, "/reference", r.Reference, finance.MaxReference)
+	if r.Reference != nil || !value(r.Difference) {
+		requireWords(found, "/reference", r.Reference, finance.MaxReference)
+	}
 	requireWords(found, "/actor", r.Actor, maxActor)
-	if r.Why != nil {
+	if r.Why != nil || value(r.Difference) {
 		requireWords(found, "/why", r.Why, maxWhy)
 	}
 }
@@ -78,17 +85,33 @@ func (a *api) recordPayment(w http.ResponseWriter, r *request) error {
 	}
 	payment, created, err := a.books.Pay(r.Context(), finance.NewPayment{
 		InvoiceID: r.PathValue("invoice_id"), Cents: *body.AmountCents, Currency: value(body.Currency), PaidOn: body.paidOn,
-		Reference: *body.Reference, Overpay: value(body.Overpay), Signature: r.signature(body.Actor, body.Why),
+		Reference: value(body.Reference), Difference: value(body.Difference), Overpay: value(body.Overpay), Early: value(body.Early),
+		Signature: r.signature(body.Actor, body.Why),
 	})
 	switch {
-	case errors.Is(err, finance.ErrOverpayment):
-		return apicore.InvalidField("/overpay", "must be true to exceed the remaining balance", sentence(err))
 	case err != nil:
-		return financeError(err)
+		return paymentError(err)
 	case created:
 		return writeJSON(w, http.StatusCreated, newPaymentBody(payment))
 	}
 	return writeJSON(w, http.StatusOK, newPaymentBody(payment))
+}
+
+// paymentError points to each confirmation that a refused payment lacks.
+func paymentError(err error) error {
+	var missing strictjson.Errors
+	if errors.Is(err, finance.ErrOverpayment) {
+		missing.Add("/overpay", "must be true to exceed the remaining balance")
+	}
+	if errors.Is(err, finance.ErrEarlyPayment) {
+		missing.Add("/early", fmt.Sprintf("must be true for a date more than %d days before the invoice's", finance.MaxEarlyDays))
+	}
+	if len(missing) == 0 {
+		return financeError(err)
+	}
+	refused := problem.Refuse(problem.InvalidRequest, sentence(err))
+	refused.Document.Errors = missing
+	return refused
 }
 
 type reversalRequest struct {

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/contract/problem"
+	"waybill/reconcile/store"
 )
 
 // pay records a payment. The changes are those of edit.
@@ -87,4 +88,54 @@ func TestConcurrentRepeatsRecordOnePayment(t *testing.T) {
 		statuses[got.status]++
 	}
 	require.Equal(t, map[int]int{http.StatusCreated: 1, http.StatusOK: 7}, statuses)
+}
+
+func TestEarlyPayment(t *testing.T) {
+	t.Parallel()
+	b := setupFinance(t)
+	b.decideAll(t, "ack", "invoice_no=7")
+	pay := func(cents int64, changes ...string) answer {
+		return b.pay(t, b.invoicePath(t, "7"), cents, "T1", append(changes, "paid_on", `"2025-03-20"`)...)
+	}
+	pay(400).requireJSON(t, http.StatusBadRequest, `{"errors": [{"pointer": "/early"}]}`)
+	pay(401).requireJSON(t, http.StatusBadRequest, `{"errors": [{"pointer": "/overpay"}, {"pointer": "/early"}]}`)
+	pay(400, "early", "true").requireJSON(t, http.StatusCreated, `{"paid_on": "2025-03-20", "difference": false}`)
+}
+
+func TestPaymentDifference(t *testing.T) {
+	t.Parallel()
+	b := setupFinance(t)
+	b.decideAll(t, "ack", "invoice_no=7")
+	path := b.invoicePath(t, "7")
+	b.pay(t, path, 392, "T1")
+	difference := func(cents string, changes ...string) answer {
+		return b.change(t, path+"/payments", append(changes, "amount_cents", cents, "difference", "true")...)
+	}
+	difference("8", "why", "").requireJSON(t, http.StatusBadRequest, `{"errors": [{"pointer": "/why"}]}`)
+	difference("9", "overpay", "true").requireProblem(t, problem.InvalidRequest)
+	for _, status := range []int{http.StatusCreated, http.StatusOK} {
+		difference("8").requireJSON(t, status, `{"payment_id": 2, "difference": true, "reference": "difference"}`)
+	}
+	b.get(t, path).requireJSON(t, http.StatusOK, `{"invoice": {"to_pay_cents": 0}, "payments": [{"difference": false}, {"difference": true}]}`)
+}
+
+func TestRefundOnWithdrawnInvoice(t *testing.T) {
+	t.Parallel()
+	b := setupFinance(t)
+	b.decideAll(t, "ack", "invoice_no=7")
+	path := b.invoicePath(t, "7")
+	b.pay(t, path, 400, "T1")
+	_, _, err := store.New(b.pool).Withdraw(t.Context(), store.Withdrawal{File: "a.csv", Actor: "ann", Why: "not ours"})
+	require.NoError(t, err)
+	require.NoError(t, b.api.books.Evaluator.Refresh(t.Context(), "sim"))
+	b.get(t, path).requireJSON(t, http.StatusOK, `{"invoice": {"to_pay_cents": -400}}`)
+
+	for _, status := range []int{http.StatusCreated, http.StatusOK} {
+		b.pay(t, path, -400, "R1").requireJSON(t, status, `{"payment_id": 2}`)
+	}
+	b.get(t, invoicesPath).requireJSON(t, http.StatusOK, `{"invoices": []}`)
+	b.get(t, path).requireJSON(t, http.StatusOK, `{"invoice": {"invoice_no": "007", "paid_cents": 0, "to_pay_cents": 0},
+		"payments": [{"amount_cents": 400}, {"amount_cents": -400}]}`)
+	b.get(t, path+"/lines").requireJSON(t, http.StatusOK, `{"lines": []}`)
+	require.Equal(t, http.StatusOK, b.get(t, path+"/lines.csv").status)
 }

@@ -36,7 +36,7 @@ type api struct {
 	books    finance.Books
 	printer  *printing.Printer
 
-	// evaluations limits the months that are previewed or closed at once.
+	// evaluations limits the requests that evaluate invoices at once.
 	evaluations apicore.Places
 }
 
