@@ -108,3 +108,23 @@ BEGIN
     END LOOP;
 END
 $$;
+
+-- The API now evaluates an account after a credit or a dispute. Its roles are those that accept orders and decide findings.
+DO $$
+DECLARE
+    api text;
+BEGIN
+    FOR api IN
+        SELECT a.grantee::regrole::text
+        FROM pg_class AS c
+        CROSS JOIN aclexplode(c.relacl) AS a
+        WHERE (c.oid, a.privilege_type) IN (('label_intents'::regclass, 'INSERT'), ('findings'::regclass, 'UPDATE'))
+            AND a.grantee NOT IN (0, c.relowner)
+        GROUP BY a.grantee HAVING count(DISTINCT c.oid) = 2
+    LOOP
+        EXECUTE 'GRANT INSERT ON findings, reconcile_runs, reconcile_merges TO ' || api;
+        EXECUTE 'GRANT INSERT, UPDATE, DELETE ON invoice_totals, reconcile_checkpoints, reconcile_results, disputed_charges, '
+            'invoice_credits, applied_credits TO ' || api;
+    END LOOP;
+END
+$$;

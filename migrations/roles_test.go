@@ -81,8 +81,10 @@ func TestUpgradeExtendsGrants(t *testing.T) {
 	importer, voider := testdb.Role(t, pool, `INSERT ON invoice_files`), testdb.Role(t, pool, `UPDATE (void_state) ON labels`)
 	worker := testdb.Role(t, pool, `INSERT ON river_leader`, `UPDATE (state) ON label_intents`)
 	keyMaker, keyRevoker := testdb.Role(t, pool, `INSERT ON api_keys`), testdb.Role(t, pool, `UPDATE (revoked_at) ON api_keys`)
+	api := testdb.Role(t, pool, `INSERT ON label_intents`, `SELECT, UPDATE ON findings`)
 	require.NoError(t, migrations.Migrate(t.Context(), url))
 
+	require.Subset(t, privileges(t, pool, api), []string{"INSERT findings", "DELETE invoice_totals", "INSERT disputed_charges"})
 	require.ElementsMatch(t, []string{"INSERT api_keys", "INSERT audit_log"}, privileges(t, pool, keyMaker))
 	require.Equal(t, []string{"INSERT audit_log"}, privileges(t, pool, keyRevoker))
 	require.Equal(t, []string{"SELECT labels"}, privileges(t, pool, analyst))

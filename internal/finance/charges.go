@@ -86,7 +86,7 @@ func (b Books) withhold(ctx context.Context, line store.DisputedLine) error {
 	}
 	err := b.Evaluator.Refresh(ctx, line.Carrier)
 	if errors.Is(err, evaluate.ErrBusy) || errors.Is(err, evaluate.ErrNeverRun) {
-		err = conflict("%v", err)
+		err = fmt.Errorf("%w: %w", store.ErrConflict, err)
 	}
 	if err == nil {
 		_, _, err = s.Finding(ctx, line.FindingID)

@@ -105,3 +105,18 @@ func (c *closing) checkCredits(ctx context.Context) (warnings []Warning, err err
 	}
 	return warnings, nil
 }
+
+// CreditsToAllocate returns the unallocated credits that may be for a charge which is still withheld, or whose credit
+// has been recorded without a line. Until such a credit is allocated, it lowers the amount to pay twice.
+func (b Books) CreditsToAllocate(ctx context.Context, carrierName string) ([]store.AccountCredit, error) {
+	credits, err := store.New(b.DB).Credits(ctx, store.CreditFilter{Carrier: carrierName, Unallocated: true})
+	if err != nil || len(credits) == 0 {
+		return nil, err
+	}
+	invoices, err := store.New(b.DB).AllInvoices(ctx, store.InvoiceFilter{Carrier: carrierName})
+	return slices.DeleteFunc(credits, func(c store.AccountCredit) bool {
+		return !slices.ContainsFunc(invoices, func(i store.Invoice) bool {
+			return (i.HoldCents > 0 || i.RecordedCents > 0) && i.Date <= c.Date && c.SharesAccount(i.InvoiceKey)
+		})
+	}), err
+}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/reconcile"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/store"
 )
@@ -40,11 +39,12 @@ func (b Books) indexInvoices(ctx context.Context) (invoiceIndex, error) {
 		return index, err
 	}
 	rows, _ := b.DB.Query(ctx, `
-		SELECT carrier, min(account), min(invoice_no), currency FROM invoice_payments
+		SELECT carrier, min(account), min(invoice_no), currency, min(paid_on) - date '1970-01-01' FROM invoice_payments
 		GROUP BY carrier, reconcile_key(account), reconcile_key(invoice_no), currency HAVING sum(cents) = 0`)
 	all, err = pgx.AppendRows(all, rows, func(row pgx.CollectableRow) (store.Invoice, error) {
-		key, err := pgx.RowToStructByPos[reconcile.InvoiceKey](row)
-		return store.Invoice{InvoiceKey: key, Foots: true, Withdrawn: true}, err
+		i := store.Invoice{Foots: true, Withdrawn: true}
+		err := row.Scan(&i.Carrier, &i.Account, &i.InvoiceNo, &i.Currency, &i.Date)
+		return i, err
 	})
 	for n := range all {
 		i := &all[n]

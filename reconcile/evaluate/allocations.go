@@ -133,7 +133,8 @@ func (e *evaluation) stageCredits(ctx context.Context, key string, v reconcile.V
 			rows.applied = append(rows.applied, []any{e.Carrier, key, a.AllocationID, a.CreditID, a.FindingID, nil, nil, a.Net + a.Tax, a.Tax})
 		case a.Reviewed:
 			rows.applied = append(rows.applied, []any{
-				e.Carrier, key, nil, a.CreditID, a.FindingID, []string{e.billOf(a.Credit).ID(), e.billOf(a.Charge).ID()},
+				e.Carrier, key, nil, a.CreditID, a.FindingID,
+				[]string{e.billOf(a.Credit).ID(), e.billOf(a.Charge).ID()},
 				record.Day(max(a.Credit.InvoiceDate, a.Charge.InvoiceDate)), a.Net + a.Tax, a.Tax,
 			})
 		}

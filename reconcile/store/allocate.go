@@ -118,8 +118,11 @@ func (a allocator) share(ctx context.Context, c *AccountCredit, share Share) (ce
 }
 
 // IsFor reports whether the credit and a finding have the same account and currency.
-func (c AccountCredit) IsFor(f reconcile.Finding) bool {
-	return c.Carrier == f.Carrier && reconcile.SameAccount(c.Account, f.Account) && c.Currency == f.Billed.Currency
+func (c AccountCredit) IsFor(f reconcile.Finding) bool { return c.SharesAccount(f.InvoiceKey()) }
+
+// SharesAccount reports whether the credit and an invoice have the same account and currency.
+func (c AccountCredit) SharesAccount(i reconcile.InvoiceKey) bool {
+	return c.Carrier == i.Carrier && reconcile.SameAccount(c.Account, i.Account) && c.Currency == i.Currency
 }
 
 func (a allocator) candidate(ctx context.Context, id string) (Candidate, error) {

@@ -139,6 +139,7 @@ func TestLumpCreditCountsOnce(t *testing.T) {
 		over := b.findingID("over_billed")
 		_, suggested := b.credit("C1")
 		require.Equal(t, []string{over}, suggested)
+		require.Contains(t, b.command("invoices").stderr, "too low until you allocate 1 credit")
 		preview := b.command("close", "2026-03", "--preview")
 		require.Contains(t, preview.stdout+preview.stderr, "1 credit with 60.00 USD that is not allocated")
 		for range 2 {
@@ -147,6 +148,7 @@ func TestLumpCreditCountsOnce(t *testing.T) {
 		}
 		require.Equal(t, "60.00", b.recovered())
 		require.Equal(t, []string{"C1 60.00 60.00 0.00 0.00"}, b.credits())
+		require.Empty(t, b.command("invoices").stderr)
 		ledger := b.monthsLedger("2026-03")
 		require.Equal(t, []string{"50.00", "40.00", ""}, []string{ledger["freight outlet"], ledger["held outlet"], ledger["freight"]})
 	})

@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -26,8 +27,12 @@ func (c *invoicesCommand) Run(p *command.Process, x *exit) error {
 			return err
 		}
 		invoices, err := store.New(b.DB).AllInvoices(p.Ctx, store.InvoiceFilter{Carrier: name, Open: c.Open})
-		if err != nil {
+		credits, creditsErr := b.CreditsToAllocate(p.Ctx, name)
+		if err := cmp.Or(err, creditsErr); err != nil {
 			return err
+		}
+		if len(credits) > 0 {
+			fmt.Fprintf(p.Stderr, "Warning: to_pay may be too low until you allocate %s. See `waybill reconcile credits list`.\n", audit.Count(int64(len(credits)), "credit"))
 		}
 		return finance.WriteInvoices(p.Stdout, invoices)
 	}))

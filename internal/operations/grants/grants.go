@@ -57,6 +57,9 @@ var (
 		`SELECT, INSERT ON ` + financeFacts,
 		`UPDATE ON findings`,
 		`INSERT, UPDATE, DELETE ON invoice_contents`,
+		// A credit or a dispute evaluates its account, which saves these results.
+		`INSERT ON findings, reconcile_runs, reconcile_merges`,
+		`INSERT, UPDATE, DELETE ON invoice_totals, reconcile_checkpoints, reconcile_results, disputed_charges, invoice_credits, applied_credits`,
 	})
 	Worker = slices.Concat(service, []string{
 		`SELECT, INSERT, UPDATE, DELETE ON river_job, river_leader, river_queue, river_notification,

@@ -106,13 +106,15 @@ func (c *Console) renderInvoice(r *request, refusal error) error {
 	lines, linesErr := c.Finance.InvoiceLines(r.Context(), i, r.paging())
 	marked, marksErr := c.Finance.MarkLines(r.Context(), i, lines.Items)
 	payments, paymentsErr := c.Books.Payments(r.Context(), i.InvoiceKey)
+	credits, creditsErr := c.Books.CreditsToAllocate(r.Context(), i.Carrier)
 	holds, err := c.Finance.InvoiceHolds(r.Context(), i, maxListedFindings)
-	if err := cmp.Or(contentErr, linesErr, marksErr, paymentsErr, err); err != nil {
+	if err := cmp.Or(contentErr, linesErr, marksErr, paymentsErr, creditsErr, err); err != nil {
 		return err
 	}
 	return c.render(r, "invoice", "Invoice "+i.InvoiceNo, data{
 		"I": i, "Content": content, "Page": store.Page[store.MarkedLine]{Items: marked, Next: lines.Next},
 		"Payments": payments, "Holds": holds, "Payment": c.paymentForm(r, i, refusal),
+		"Unallocated": slices.ContainsFunc(credits, func(credit store.AccountCredit) bool { return credit.SharesAccount(i.InvoiceKey) }),
 	})
 }
 
