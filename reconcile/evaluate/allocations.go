@@ -110,6 +110,7 @@ type creditRows struct {
 	unapplied map[int64]reconcile.Allocation
 }
 
+//nolint:gosec // G101 takes "credit" for a credential.
 const (
 	creditColumns  = `carrier, key, credit_id, account, invoice_no, currency, invoice_date, line_no, tracking_no, charge_text, cents, tax_cents`
 	appliedColumns = `carrier, key, allocation_id, credit_id, finding_id, invoice_ids, applied_on, cents, tax_cents`

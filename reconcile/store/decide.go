@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/jackc/pgx/v5"
@@ -106,7 +105,7 @@ func (d Decision) decide(ctx context.Context, a allocator, id string) (changes b
 	credited := f.State == reconcile.CreditedBack && (f.Settled || f.Outstanding() > 0)
 	switch {
 	case d.Action == Credit && f.OpenCents > 0:
-		return a.credit(ctx, f, time.Now())
+		return a.credit(ctx, f, 0)
 	case credited && d.Action == Reopen:
 		_, err = a.reverse(ctx, `fixed_by = '' AND target_id = $3`, id)
 	case credited && d.Action != Note && d.Action != Credit:

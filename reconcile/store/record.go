@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"waybill/reconcile"
@@ -98,7 +97,8 @@ var errCreditsUsed = conflict("the account's credits since this invoice are all 
 // credit settles a finding that a person says is credited, without naming the credit. It takes the account's
 // unallocated credits since the charge: one of the exact amount, or else the oldest. Only if the account has had no such
 // credit at all does it record one without a line, so that one credit never settles more than its amount.
-func (a allocator) credit(ctx context.Context, f Candidate, decided time.Time) (changed bool, err error) {
+// That credit is dated on the day of the decision, if given, but not after the latest reconciled day.
+func (a allocator) credit(ctx context.Context, f Candidate, decided invoice.Date) (changed bool, err error) {
 	all, err := a.Credits(ctx, CreditFilter{Carrier: f.Carrier})
 	credits := slices.DeleteFunc(all, func(c AccountCredit) bool {
 		return c.Recorded || !c.IsFor(f.Finding) || c.Date < f.InvoiceDate || c.Canonical() == f.InvoiceKey() || c.automatic+c.RebateCents >= c.Cents
@@ -112,7 +112,7 @@ func (a allocator) credit(ctx context.Context, f Candidate, decided time.Time) (
 		if err := a.tx.QueryRow(ctx, `SELECT max(as_of) FROM reconcile_runs WHERE carrier = $1`, f.Carrier).Scan(record.Date(&latest)); err != nil {
 			return false, err
 		}
-		return true, a.record(ctx, &f, open(), max(min(invoice.DateOf(decided, time.UTC), latest), f.InvoiceDate), "marked as credited")
+		return true, a.record(ctx, &f, open(), max(min(cmp.Or(decided, latest), latest), f.InvoiceDate), "marked as credited")
 	}
 	if exact := slices.IndexFunc(credits, func(c AccountCredit) bool { return c.Unallocated() == open() }); exact >= 0 {
 		credits = credits[exact : exact+1]

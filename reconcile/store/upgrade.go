@@ -10,6 +10,7 @@ import (
 
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
+	"waybill/reconcile/invoice"
 )
 
 // FixEarlierPayments is [Store.FixPayments] for all of a carrier's payments, if a release without allocations has evaluated it last.
@@ -51,12 +52,12 @@ func (a allocator) allocateEarlierCredit(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	var decided time.Time
+	var decided invoice.Date
 	for _, change := range slices.Backward(history) {
 		if change.State != reconcile.CreditedBack {
 			break
 		}
-		decided = change.At
+		decided = invoice.DateOf(change.At, time.UTC)
 	}
 	if err := record.Uncredit(ctx, a.tx, f, a.actor, "a credit now needs an amount"); err != nil {
 		return err

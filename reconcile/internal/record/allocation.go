@@ -33,6 +33,8 @@ func ScanSums(rows pgx.Rows) (map[string]int64, error) {
 }
 
 // CreditedWithoutAmount is true of a finding "f" that was marked as credited before credits had amounts.
+//
+//nolint:gosec // G101 takes "credit" for a credential.
 const CreditedWithoutAmount = `(
 	f.state = 'credited' AND f.invoice_no <> '' AND f.kind NOT IN ('invoice_not_footing', 'invoice_changed', 'account_unknown')
 		AND (f.hold_cents > 0 OR f.difference_cents > 0)
