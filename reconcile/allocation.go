@@ -35,7 +35,14 @@ type Allocations struct {
 // is reduced to what is left of its credit, because the credit's invoice may have been withdrawn or replaced.
 func NewAllocations(all []Allocation, credits map[string]Credit) *Allocations {
 	s := &Allocations{byFinding: make(map[string][]Allocation), assigned: make(map[string]int64)}
+	fixed := make(map[[2]string]Allocation) // by credit and finding
 	for _, al := range all {
+		if pair := [2]string{al.CreditID, al.FindingID}; al.Fixed {
+			// Several payments and closes may rely on the same cents, which count once.
+			earlier := fixed[pair]
+			fixed[pair] = Allocation{Net: max(al.Net, earlier.Net), Tax: max(al.Tax, earlier.Tax)}
+			al.Net, al.Tax = fixed[pair].Net-earlier.Net, fixed[pair].Tax-earlier.Tax
+		}
 		if !al.Fixed && al.CreditID != "" {
 			credit := credits[al.CreditID]
 			cents := min(al.Net+al.Tax, credit.Cents-s.assigned[al.CreditID])
@@ -80,10 +87,8 @@ func (a *audit) applyAllocations() {
 		switch credit := credits[al.CreditID]; {
 		case al.line != nil:
 			a.allocate(al, charge)
-		case al.Fixed && credit != nil && credit.tax.cents < 0:
-			a.apply(credit, charge, al.Net)
 		case al.Fixed && credit != nil:
-			a.apply(credit, charge, al.Net+al.Tax)
+			a.applyFixed(al, credit, charge)
 		}
 	})
 	a.applyCredits()
@@ -93,6 +98,22 @@ func (a *audit) applyAllocations() {
 		}
 	})
 	a.cancelCredited()
+}
+
+// applyFixed repeats an automatic allocation, with the same amounts for the charge and for its tax.
+func (a *audit) applyFixed(al Allocation, credit, charge *posting) {
+	taxLeft := max(charge.openTax-al.Tax, 0)
+	if credit.tax.cents < 0 {
+		a.apply(credit, charge, al.Net)
+	} else {
+		net := min(al.Net, charge.open, credit.open)
+		credit.open -= net
+		a.settle(credit, charge, net, 0)
+	}
+	tax := max(min(charge.openTax-taxLeft, credit.open+credit.spareTax), 0)
+	fromTax := min(tax, credit.spareTax)
+	credit.spareTax, credit.open = credit.spareTax-fromTax, credit.open-(tax-fromTax)
+	a.settle(credit, charge, 0, tax)
 }
 
 // reserve takes an amount, including tax, out of a credit, because a person has allocated it.

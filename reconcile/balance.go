@@ -98,15 +98,20 @@ func (a *audit) flagExcessCredits() {
 	labelled := filter(a.postings, func(p *posting) bool { return p.label != nil && len(p.lines) > 0 })
 	for _, postings := range groupBy(labelled, func(p *posting) key { return key{p.label, p.lines[0].Amount.Currency} }) {
 		l := postings[0].label
-		var charged int64
+		var charged, tax int64 // charged includes tax
 		for _, p := range filter(postings, func(p *posting) bool { return !p.isCredit }) {
 			charged += p.amount + p.tax.cents - p.questioned - p.questionedTax
+			tax += p.tax.cents - p.questionedTax
 		}
 		// The freight may be on an invoice that is not stored, or has not arrived yet.
 		if (!l.free() || l.Exempt) && !slices.ContainsFunc(postings, func(p *posting) bool { return slices.ContainsFunc(p.lines, isFreight) }) {
 			charged += l.Cost.Cents
 		}
 		for _, p := range filter(postings, func(p *posting) bool { return p.isCredit && p.open > 0 }) {
+			if p.tax.cents < 0 { // The credit returns the tax separately, so its own amount must fit the charges before tax.
+				returned := min(p.spareTax, max(tax, 0))
+				charged, tax = charged-returned, tax-returned
+			}
 			if charged -= p.open; charged < 0 && !p.finding.needsReview() {
 				if p.finding.Kind == CreditUnexpected {
 					p.finding.Severity, p.finding.Why = Warning, CreditAboveCharges

@@ -80,6 +80,7 @@ func TestBalances(t *testing.T) {
 		// A credit that nothing explains is a finding.
 		{"void", "freight 10 | void_credit -10 | void_credit -10", "-10.00 0.00; credit_unexpected I3 0.00"},
 		{"void", "freight 10 | adjustment -12", "-2.00 0.00; credit_unexpected I2 0.00"},
+		{"live", "freight 10, tax 2 | adjustment -11, tax -2.20", "-1.20 0.00; credit_unexpected I2 0.00"},
 		{"live", "freight 10 | adjustment -50", "-40.00 0.00; credit_unexpected I2 0.00"},
 		{"live", "freight 10 | service_credit -10 | service_credit -10", "-10.00 0.00; credit_unexpected I3 0.00"},
 		{"none", "freight 25 | adjustment -30", "-5.00 0.00; billed_no_label I2 0.00"},

@@ -9,7 +9,7 @@ import (
 
 // applyCredits applies each credit, oldest first, to the questioned charges of its account and currency.
 func (a *audit) applyCredits() {
-	all := filter(a.postings, func(p *posting) bool { return p.open > 0 })
+	all := filter(a.postings, func(p *posting) bool { return p.open+p.openTax > 0 }) // An allocation may have left only tax.
 	slices.SortStableFunc(all, func(x, y *posting) int { return cmp.Compare(x.date(), y.date()) })
 	for _, postings := range groupBy(all, (*posting).balanceKey) {
 		charges := filter(postings, func(p *posting) bool { return !p.isCredit })

@@ -13,6 +13,16 @@ type Offset struct {
 	Cents    int64
 }
 
+// FixedOffset is an offset that a payment or a close relies on. From and To are invoice ids.
+type FixedOffset struct {
+	From, To string
+	Cents    int64
+}
+
+// FixedOffsets lists fixed offsets, oldest first. Each payment and each close has its own entry for a pair of
+// invoices, so that undoing one leaves the others in force. The largest entry of a pair counts.
+type FixedOffsets []FixedOffset
+
 // SettlePayables counts prepaid invoices as paid, and applies credit notes and overpayments within
 // each account and currency. No invoice is then left to pay while its account has unused credit. It needs all
 // invoices of an account.
@@ -21,8 +31,8 @@ type Offset struct {
 // and finally to the nearest open ones.
 func SettlePayables(all []*Payable) { Offsets(all) }
 
-// Offsets is [SettlePayables], and returns the offsets that nothing has fixed yet.
-func Offsets(all []*Payable) (movable []Offset) {
+// Offsets is [SettlePayables], and returns what each invoice gives to each other invoice.
+func Offsets(all []*Payable) []Offset {
 	all = slices.SortedFunc(slices.Values(all), func(a, b *Payable) int {
 		return cmp.Or(cmp.Compare(a.Date, b.Date), a.compare(b.InvoiceKey))
 	})
@@ -31,30 +41,42 @@ func Offsets(all []*Payable) (movable []Offset) {
 			p.Paid = p.Approved() - p.Recorded
 		}
 	}
+	made := offsets{index: make(map[[2]*Payable]int)}
 	for _, account := range groupBy(all, func(p *Payable) InvoiceKey { return InvoiceKey{p.Carrier, bare(p.Account), "", p.Currency} }) {
-		applyFixed(account)
-		movable = append(movable, applyMovable(account)...)
+		made.applyFixed(account)
+		made.applyMovable(account)
 	}
-	return movable
+	return made.list
+}
+
+// offsets has one entry for each pair of invoices.
+type offsets struct {
+	list  []Offset
+	index map[[2]*Payable]int
 }
 
 // applyFixed keeps credit on an invoice even if an amount is withheld from it later, as a payment would stay.
-func applyFixed(account []*Payable) {
-	unapplied := func(p *Payable) int64 { return p.Fixed - (p.CreditApplied - p.Recorded) }
-	targets := filter(account, func(p *Payable) bool { return p.Fixed > 0 })
-	for _, credit := range filter(account, func(p *Payable) bool { return p.Fixed < 0 }) {
-		for _, p := range targets {
-			offset(credit, p, min(-unapplied(credit), unapplied(p), p.Total-p.Paid-p.CreditApplied))
+func (o *offsets) applyFixed(account []*Payable) {
+	fixed := account[0].Fixed
+	if fixed == nil || len(*fixed) == 0 {
+		return
+	}
+	byID := make(map[string]*Payable, len(account))
+	for _, p := range account {
+		byID[p.ID()] = p
+	}
+	for _, f := range *fixed {
+		if from, to := byID[f.From], byID[f.To]; from != nil && to != nil {
+			if i, ok := o.index[[2]*Payable{from, to}]; ok {
+				f.Cents -= o.list[i].Cents
+			}
+			o.add(from, to, min(f.Cents, to.Total-to.Paid-to.CreditApplied))
 		}
 	}
 }
 
-func applyMovable(account []*Payable) (offsets []Offset) {
-	apply := func(credit, p *Payable, limit int64) {
-		if cents := offset(credit, p, min(limit, p.ToPay())); cents > 0 {
-			offsets = append(offsets, Offset{credit, p, cents})
-		}
-	}
+func (o *offsets) applyMovable(account []*Payable) {
+	apply := func(credit, p *Payable, limit int64) { o.add(credit, p, min(limit, p.ToPay())) }
 	open := filter(account, func(p *Payable) bool { return p.ToPay() > 0 })
 	credits := filter(account, func(p *Payable) bool { return p.unusedCredit() > 0 })
 	for _, credit := range credits {
@@ -67,19 +89,24 @@ func applyMovable(account []*Payable) (offsets []Offset) {
 			apply(credit, p, p.ToPay())
 		}
 	}
-	return offsets
 }
 
-// offset moves up to limit of a negative balance to another invoice, and returns how much that was.
-func offset(credit, to *Payable, limit int64) int64 {
-	cents := max(min(credit.unusedCredit(), limit), 0)
+// add moves up to limit of a negative balance to another invoice.
+func (o *offsets) add(credit, to *Payable, limit int64) {
+	cents, pair := min(credit.unusedCredit(), limit), [2]*Payable{credit, to}
+	if cents <= 0 {
+		return
+	}
+	if _, ok := o.index[pair]; !ok {
+		o.index[pair], o.list = len(o.list), append(o.list, Offset{From: credit, To: to})
+	}
+	o.list[o.index[pair]].Cents += cents
 	credit.CreditApplied, to.CreditApplied = credit.CreditApplied-cents, to.CreditApplied+cents
-	return cents
 }
 
 // unusedCredit returns what the invoice can give to others. That excludes a payment for an amount that is now
 // held, because the carrier has granted no credit for it.
 func (p Payable) unusedCredit() int64 {
-	settled := p.Paid + max(p.CreditApplied, 0)
-	return -p.ToPay() - min(p.Held, max(settled-max(p.Approved(), 0), 0))
+	settled := p.Paid + max(p.CreditApplied-p.Recorded, 0)
+	return -p.ToPay() - min(p.Held, max(settled-max(p.Approved()-p.Recorded, 0), 0))
 }

@@ -2,6 +2,7 @@ package reconcile_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -30,23 +31,29 @@ func TestFixedOffsetsNeverMove(t *testing.T) {
 		for n := range rapid.IntRange(2, 6).Draw(t, "invoices") {
 			all = append(all, draw(n))
 		}
-		for _, o := range reconcile.Offsets(all) {
-			o.From.Fixed, o.To.Fixed = o.From.Fixed-o.Cents, o.To.Fixed+o.Cents
+		offsets, fixed := reconcile.Offsets(all), new(reconcile.FixedOffsets)
+		for _, o := range slices.Concat(offsets, offsets) { // A payment and a close rely on each.
+			*fixed = append(*fixed, reconcile.FixedOffset{From: o.From.ID(), To: o.To.ID(), Cents: o.Cents})
 		}
-		require.Empty(t, reconcile.Offsets(all), "nothing is left to fix")
+		before := make(map[*reconcile.Payable]int64)
 		for _, p := range all {
-			require.Equal(t, p.Fixed, p.CreditApplied)
+			p.Fixed, before[p] = fixed, p.CreditApplied
+		}
+		require.Equal(t, offsets, reconcile.Offsets(all), "fixing changes nothing")
+		for _, p := range all {
+			require.Equal(t, before[p], p.CreditApplied)
 			p.Held = rapid.Int64Range(0, max(p.Total, 0)).Draw(t, "held later")
 		}
 
 		all = append(all, draw(len(all)))
+		all[len(all)-1].Fixed = fixed
 		reconcile.SettlePayables(all)
 		var sum int64
 		for _, p := range all {
 			if sum += p.CreditApplied; p.Total < 0 {
-				require.True(t, p.Total <= p.CreditApplied && p.CreditApplied <= p.Fixed, "%+v", p)
+				require.True(t, p.Total <= p.CreditApplied && p.CreditApplied <= before[p], "%+v", p)
 			} else {
-				require.True(t, p.Fixed <= p.CreditApplied && p.CreditApplied <= p.Total-p.Paid, "%+v", p)
+				require.True(t, before[p] <= p.CreditApplied && p.CreditApplied <= p.Total-p.Paid, "%+v", p)
 			}
 		}
 		require.Zero(t, sum)

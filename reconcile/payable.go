@@ -111,8 +111,8 @@ type Payable struct {
 	CreditApplied int64
 	// Recorded is the sum of its credits that have no invoice line.
 	Recorded int64
-	// Fixed is the credit from other invoices that a payment or a close relies on. It is negative on those.
-	Fixed int64
+	// Fixed has the offsets that payments and closes rely on, or is nil. All invoices of an account share it.
+	Fixed *FixedOffsets
 }
 
 // Approved returns the part of the total that is not held.

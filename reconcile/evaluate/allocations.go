@@ -171,13 +171,13 @@ func (e *evaluation) saveCredits(ctx context.Context) error {
 // addCreditsToPayables completes the payables with the recorded credits and the fixed offsets.
 func (e *evaluation) addCreditsToPayables(ctx context.Context) error {
 	rows, _ := e.tx.Query(ctx, record.FixedOffsets, e.Carrier)
-	fixed, err := record.ScanSums(rows)
+	fixed, err := record.ScanFixedOffsets(rows)
 	for i := range e.Payables {
 		p := &e.Payables[i]
 		if b := e.bills[p.InvoiceKey]; b != nil {
 			p.Recorded = e.tally.sums[resultKey{Bill: b.id, Outcome: recorded}].Cents
 		}
-		p.Fixed = fixed[p.ID()]
+		p.Fixed = fixed
 	}
 	return err
 }

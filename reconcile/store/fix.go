@@ -1,9 +1,9 @@
 package store
 
 import (
-	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 
@@ -14,18 +14,19 @@ import (
 
 // A payment or a close relies on automatic allocations: the credits that settle charges, and the credit notes and
 // overpayments that are deducted from invoices. The functions in this file store those allocations, so that they no
-// longer move. Call each in the transaction that stores the payment or the close, afterwards.
+// longer move. Each payment and each close stores all that it relies on, so that reversing or reopening one does not
+// release what another relies on. Call each in the transaction that stores the payment or the close, afterwards.
 
 // FixMonth stores the automatic allocations up to the last day of a month that is being closed.
 func (s *Store) FixMonth(ctx context.Context, last invoice.Date, actor string) error {
 	return s.allocating(ctx, actor, "automatic", nil, func(a allocator) error {
 		batch := new(pgx.Batch)
 		batch.Queue(fmt.Sprintf(fixCreditsQuery, `applied_on <= $3`), closeName(last), a.actor, record.Day(last))
-		return a.fixOffsets(ctx, batch, func(o reconcile.Offset) string {
+		return a.fixOffsets(ctx, batch, func(o reconcile.Offset) []string {
 			if max(o.From.Date, o.To.Date) > last {
-				return ""
+				return nil
 			}
-			return closeName(last)
+			return []string{closeName(last)}
 		})
 	})
 }
@@ -40,8 +41,8 @@ func (s *Store) ReleaseMonth(ctx context.Context, last invoice.Date, actor strin
 
 func closeName(last invoice.Date) string { return "close " + last.String() }
 
-// FixPayments stores the automatic allocations of the invoices whose payments have changed after the given payment id,
-// and releases those of the payments that have been reversed since.
+// FixPayments stores the automatic allocations that the payments after the given id rely on, and releases those of the
+// payments that have been reversed since.
 func (s *Store) FixPayments(ctx context.Context, after int64, actor string) error {
 	return s.allocating(ctx, actor, "the payment was reversed", nil, func(a allocator) error {
 		_, err := a.reverse(ctx, `
@@ -49,56 +50,65 @@ func (s *Store) FixPayments(ctx context.Context, after int64, actor string) erro
 		if err != nil {
 			return err
 		}
-		return a.fixPayments(ctx, `max(payment_id) > $1`, after)
+		return a.fixPayments(ctx, `payment_id > $1`, after)
 	})
 }
 
-// fixPayments attributes the allocations of each invoice that meets a condition to the invoice's latest payment.
-func (a allocator) fixPayments(ctx context.Context, having string, arg any) error {
+// fixPayments stores the allocations of the invoice of each payment that counts and meets a condition.
+func (a allocator) fixPayments(ctx context.Context, where string, arg any) error {
 	rows, _ := a.tx.Query(ctx, `
-		SELECT carrier, min(account), min(invoice_no), currency, coalesce('payment ' || max(payment_id) FILTER (WHERE counts), '')
-		FROM invoice_payments p,
-			LATERAL (SELECT reverses IS NULL AND NOT EXISTS (SELECT FROM invoice_payments r WHERE r.reverses = p.payment_id)) AS c (counts)
-		GROUP BY carrier, reconcile_key(account), reconcile_key(invoice_no), currency
-		HAVING bool_or(counts) AND `+having, arg)
-	batch, names := new(pgx.Batch), make(map[reconcile.InvoiceKey]string)
+		SELECT carrier, account, invoice_no, currency, 'payment ' || payment_id FROM invoice_payments p
+		WHERE reverses IS NULL AND NOT EXISTS (SELECT FROM invoice_payments r WHERE r.reverses = p.payment_id) AND `+where+`
+		ORDER BY payment_id`, arg)
+	batch, names := new(pgx.Batch), make(map[reconcile.InvoiceKey][]string)
 	var paid reconcile.InvoiceKey
 	var name string
 	_, err := pgx.ForEachRow(rows, []any{&paid.Carrier, &paid.Account, &paid.InvoiceNo, &paid.Currency, &name}, func() error {
-		names[paid.Canonical()] = name
+		names[paid.Canonical()] = append(names[paid.Canonical()], name)
 		batch.Queue(fmt.Sprintf(fixCreditsQuery, `invoice_ids @> ARRAY[$3]`), name, a.actor, paid.ID())
 		return nil
 	})
 	if err != nil || len(names) == 0 {
 		return err
 	}
-	return a.fixOffsets(ctx, batch, func(o reconcile.Offset) string { return cmp.Or(names[o.To.Canonical()], names[o.From.Canonical()]) })
+	return a.fixOffsets(ctx, batch, func(o reconcile.Offset) []string {
+		return slices.Concat(names[o.To.Canonical()], names[o.From.Canonical()])
+	})
 }
 
-// fixOffsets adds to a batch each offset for which fixedBy returns a name, and sends the batch.
-func (a allocator) fixOffsets(ctx context.Context, batch *pgx.Batch, fixedBy func(reconcile.Offset) string) error {
+// fixOffsets adds each offset to a batch, once for each name that fixedBy returns, and sends the batch.
+func (a allocator) fixOffsets(ctx context.Context, batch *pgx.Batch, fixedBy func(reconcile.Offset) []string) error {
 	_, offsets, err := a.settledInvoices(ctx, InvoiceFilter{})
 	if err != nil {
 		return err
 	}
 	for _, o := range offsets {
-		if name := fixedBy(o); name != "" {
-			batch.Queue(insertAllocation+`VALUES ($1, $2, $3, '', $4, 0, NULL, '', $5, NULL, $6, '')`,
-				o.From.Carrier, o.From.ID(), o.To.ID(), o.Cents, name, a.actor)
+		for _, name := range fixedBy(o) {
+			batch.Queue(fixOffsetQuery, name, a.actor, o.From.Carrier, o.From.ID(), o.To.ID(), o.Cents)
 		}
 	}
 	return a.tx.SendBatch(ctx, batch).Close()
 }
 
-// fixCreditsQuery stores what credits settle beyond what is already fixed. Its placeholder selects them.
+// notFixedYet is true of an allocation "p" that the payment or close $1 has to store. A close need not repeat an earlier
+// close, because that month cannot be reopened first.
+const notFixedYet = `NOT EXISTS (
+	SELECT FROM ` + record.Allocations + ` a
+	WHERE (a.source_id, a.target_id) = (p.source_id, p.target_id) AND a.cents >= p.cents
+		AND (fixed_by = $1 OR starts_with(fixed_by, 'close') AND starts_with($1, 'close'))
+)`
+
+const fixOffsetQuery = insertAllocation + `
+	SELECT $3, source_id, target_id, '', cents, 0, NULL, '', $1, NULL, $2, ''
+	FROM (VALUES ($4::text, $5::text, $6::bigint)) AS p (source_id, target_id, cents)
+	WHERE ` + notFixedYet
+
+// fixCreditsQuery stores what credits settle automatically. Its placeholder selects them.
 const fixCreditsQuery = insertAllocation + `
-	SELECT carrier, credit_id, finding_id, key, p.cents - f.cents, least(greatest(p.tax - f.tax, 0), p.cents - f.cents), NULL, '', $1, NULL, $2, ''
+	SELECT carrier, source_id, target_id, key, cents, tax, NULL, '', $1, NULL, $2, ''
 	FROM (
-		SELECT carrier, credit_id, finding_id, key, sum(cents) AS cents, sum(tax_cents) AS tax FROM applied_credits
+		SELECT carrier, credit_id AS source_id, finding_id AS target_id, key, sum(cents) AS cents, sum(tax_cents) AS tax FROM applied_credits
 		WHERE allocation_id IS NULL AND %s
 		GROUP BY 1, 2, 3, 4
-	) AS p, LATERAL (
-		SELECT coalesce(sum(cents), 0) AS cents, coalesce(sum(tax_cents), 0) AS tax FROM ` + record.Allocations + ` a
-		WHERE source_id = credit_id AND target_id = finding_id AND fixed_by <> ''
-	) AS f
-	WHERE p.cents > f.cents`
+	) AS p
+	WHERE ` + notFixedYet

@@ -113,13 +113,13 @@ func (s *Store) AllInvoices(ctx context.Context, f InvoiceFilter) ([]Invoice, er
 	return all, err
 }
 
-// settledInvoices also returns the offsets between the invoices of the filter's accounts that nothing has fixed.
+// settledInvoices also returns the offsets between the invoices of the filter's accounts.
 func (s *Store) settledInvoices(ctx context.Context, f InvoiceFilter) ([]Invoice, []reconcile.Offset, error) {
 	if err := checkText(f.Carrier, f.Account, f.InvoiceNo); err != nil {
 		return nil, nil, err
 	}
 	rows, _ := s.db.Query(ctx, record.FixedOffsets, f.Carrier)
-	fixed, err := record.ScanSums(rows)
+	fixed, err := record.ScanFixedOffsets(rows)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -132,7 +132,7 @@ func (s *Store) settledInvoices(ctx context.Context, f InvoiceFilter) ([]Invoice
 		i.TotalCents, i.credited = *cmp.Or(i.StatedCents, &i.LineCents), r.CreditedCents
 		i.Withdrawn, i.id = r.InvoiceID == "", cmp.Or(r.InvoiceID, i.ID())
 		p := i.payable()
-		p.Held, p.Fixed = reconcile.Hold{Cents: r.HoldCents, All: r.HoldsAll}.Of(p), fixed[p.ID()]
+		p.Held, p.Fixed = reconcile.Hold{Cents: r.HoldCents, All: r.HoldsAll}.Of(p), fixed
 		payables = append(payables, &p)
 		return i, err
 	})

@@ -15,7 +15,8 @@ type amounts map[string]int64
 
 func (a amounts) add(cents int64, key ...string) { a[strings.Join(key, " ")] += cents }
 
-// requireAmounts lists every difference, with the history of the balances that the keys name.
+// requireAmounts lists every difference, with the history of the balances that the keys name, or whose
+// invoices withhold another amount.
 func (p *play) requireAmounts(want, got amounts, what string) {
 	p.t.Helper()
 	differences := differences(want, got)
@@ -24,8 +25,9 @@ func (p *play) requireAmounts(want, got amounts, what string) {
 	}
 	var histories string
 	for _, b := range p.balances {
-		if strings.Contains(differences, balanceKey(b)) {
-			histories += describe(b)
+		onInvoice := func(l *line) bool { return strings.Contains(differences, l.invoice.key()+" held") }
+		if strings.Contains(differences, balanceKey(b)) || slices.ContainsFunc(b.lines, onInvoice) {
+			histories += p.describe(b)
 		}
 	}
 	require.Fail(p.t, fmt.Sprintf("%s: %s\n%s%s", p.today, what, differences, histories))
@@ -53,8 +55,8 @@ func balanceKey(b *balance) string {
 	return fmt.Sprintf("%s %s [%s]", b.account.number, b.account.currency, b.tracking)
 }
 
-// describe prints a balance's label, lines and decisions.
-func describe(b *balance) string {
+// describe prints a balance's label, lines, decisions and stored allocations.
+func (w *world) describe(b *balance) string {
 	var out strings.Builder
 	out.WriteString(balanceKey(b))
 	if l := b.label; l != nil {
@@ -76,6 +78,11 @@ func describe(b *balance) string {
 		}
 		for reason, d := range l.decided {
 			fmt.Fprintf(&out, ", %s: %s %s on %s", reason, d.action, decimal(d.amount), d.on)
+		}
+		for _, a := range w.allocations {
+			if a.line == l || a.credit == l {
+				fmt.Fprintf(&out, "\n    %s", a)
+			}
 		}
 	}
 	return out.String() + "\n"

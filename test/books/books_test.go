@@ -11,6 +11,7 @@ var (
 	firstSeed = flag.Uint64("books.seed", 1, "the first seed")
 	seedCount = flag.Uint64("books.seeds", 1, "the number of seeds")
 	nightGap  = flag.Int("books.gap", 8, "the average number of days between nights")
+	trace     = flag.Bool("books.trace", false, "log every command")
 )
 
 func TestThreeMonths(t *testing.T) {
@@ -39,12 +40,14 @@ type play struct {
 	today    day
 	exported *bill // the last day in the feed's latest export
 	closed   []closedMonth
+	reopened []closedMonth // the closes that were undone
+	turns    map[string]int
 }
 
 func newPlay(t *testing.T, seed uint64, seen *events) *play {
 	t.Helper()
 	rng := rand.New(rand.NewPCG(seed, 0))
-	return &play{world: generate(rng), waybill: install(t), rng: rng, seen: seen}
+	return &play{world: generate(rng), waybill: install(t), rng: rng, seen: seen, turns: map[string]int{}}
 }
 
 func (p *play) run() {
@@ -55,18 +58,24 @@ func (p *play) run() {
 			continue
 		}
 		nextNight += day(*nightGap - *nightGap/2 + p.rng.IntN(*nightGap/2*2+1))
+		p.reopenIfDue()
 		p.deliverInvoices()
 		p.exportFeed()
-		p.reconcile("nightly", "--config", p.path("reconcile.yaml"), "--as-of", p.today.String())
-		t := p.truth(p.today)
-		p.checkNight(t)
-		p.reviewDecisions(t)
-		p.work(t)
+		p.evaluate(p.today, carriers, "nightly", "--config", p.path("reconcile.yaml"), "--as-of", p.today.String())
+		p.checkNight(p.afterStep())
+		p.work()
 		p.closeIfDue()
 	}
 }
 
 func (p *play) oneIn(n int) bool { return p.rng.IntN(n) == 0 }
+
+// inTurn returns each of some choices in turn, so that a short run includes them all.
+func (p *play) inTurn(choices ...string) string {
+	key := fmt.Sprint(choices)
+	p.turns[key]++
+	return choices[(p.turns[key]-1)%len(choices)]
+}
 
 // ship buys and voids today's labels.
 func (p *play) ship() {

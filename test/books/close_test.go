@@ -15,13 +15,30 @@ type closedMonth struct {
 
 // closeIfDue closes a month some days after its end, and checks that earlier journals have not changed.
 func (p *play) closeIfDue() {
-	if n := len(p.closed); n < len(months) && p.today > months[n].end && (p.oneIn(2) || p.today >= months[n].end+5) {
+	for n := len(p.closed); n < len(months) && p.today > months[n].end && (p.oneIn(2) || p.today >= months[n].end+5); n++ {
 		p.close(months[n])
 	}
 	for _, m := range p.closed {
 		journal, _ := p.reconcile("journal", m.name)
 		require.Equal(p.t, m.journal, journal, "%s: the journal of %s changed", p.today, m.name)
 	}
+	for _, m := range p.reopened {
+		journal, _ := p.reconcile("journal", m.name, "--revision", "1")
+		require.Equal(p.t, m.journal, journal, "%s: the first journal of %s was not kept", p.today, m.name)
+	}
+}
+
+// reopenIfDue reopens one month of the three, on a day after its close. February is the last chance.
+func (p *play) reopenIfDue() {
+	n := len(p.closed)
+	if n == 0 || len(p.reopened) > 0 || n == 1 && !p.oneIn(4) {
+		return
+	}
+	m := p.closed[n-1]
+	p.reconcile("months", "reopen", m.name, "--why", "late invoices", "--actor", "clerk")
+	p.closed, p.reopened = p.closed[:n-1], append(p.reopened, m)
+	p.release(m.month)
+	p.seen.add("reopened month")
 }
 
 func (p *play) close(m month) {
@@ -30,6 +47,8 @@ func (p *play) close(m month) {
 	printed, _ := p.reconcile("close", m.name, "--actor", "clerk")
 	journal, _ := p.reconcile("journal", m.name)
 	p.seen.add("close")
+	p.seen.addIf(slices.ContainsFunc(p.reopened, func(r closedMonth) bool { return r.month == m && r.journal != journal }), "corrected close")
+	p.seen.addIf(slices.ContainsFunc(t.invoices, func(o *owed) bool { return o.heldAsWhole > 0 }), "close with an unfooted invoice")
 	for _, b := range p.balances {
 		p.seen.addIf(b.label != nil && b.label.bought <= m.end && b.label.voided > m.end && b.label.voided <= p.today, "void after month end")
 	}
@@ -53,6 +72,13 @@ func (p *play) close(m month) {
 	closing := closingBalances(printed)
 	p.requireAmounts(sumBy(posted, "currency", "ledger_account"), closing, "balances printed for "+m.name)
 	p.closed = append(p.closed, closedMonth{m, journal, closing})
+	p.fix(p.truth(p.today), func(from, to *bill) []fixer {
+		if max(from.date, to.date) > m.end {
+			return nil
+		}
+		return []fixer{m}
+	})
+	p.afterStep()
 }
 
 func (p *play) checkEntries(m month, rows []row) {

@@ -23,6 +23,13 @@ var requiredEvents = []string{
 	"full credit", "partial credit", "credit without tax", "excess credit",
 	"tax held per shipment", "tax held per invoice", "void within grace", "claim", "accrual",
 	"close", "adjustment", "void after month end", "payment after month end", "incremental night",
+	"lump credit to one finding", "lump credit to several findings", "lump credit wholly allocated", "lump credit partly allocated",
+	"finding partly settled by a lump credit", "finding settled by a lump credit", "allocation undone", "credited finding reopened",
+	"rebate", "credit without a line", "credit without a line replaced", "credit without a line undone",
+	"pieces on separate invoices", "unbilled pieces", "piece billed twice", "pieces above the cost",
+	"unfooted invoice", "close with an unfooted invoice", "ack unfooted invoice",
+	"bulk payment", "difference", "reopened month", "corrected close",
+	"payment fixes an allocation", "payment fixes a deduction", "close fixes an allocation", "close fixes a deduction",
 }
 
 func (e *events) add(name string) { e.addIf(true, name) }
@@ -44,6 +51,10 @@ func (e *events) addFrom(t *truth) {
 	for _, f := range t.faults {
 		faults[f.line] = f
 		e.add(f.reason)
+		if label := f.line.balance.label; label != nil && label.pieces > 0 {
+			e.addIf(f.reason == "duplicate", "piece billed twice")
+			e.addIf(f.reason == "overcharge", "pieces above the cost")
+		}
 		e.addIf(f.net == 0 && f.held() > 0, "credit without tax")
 		e.addIf(f.tax > 0 && f.line.balance.account.tax == taxPerShipment, "tax held per shipment")
 		e.addIf(f.tax > 0 && f.line.balance.account.tax == taxPerInvoice, "tax held per invoice")
@@ -55,12 +66,41 @@ func (e *events) addFrom(t *truth) {
 		}
 		label := l.balance.label
 		e.addIf(label != nil && label.voided.by(t.asOf) && len(l.balance.lines) == 1 && faults[l] == nil, "void within grace")
+		e.addIf(l.piece > 0 && l.balance.lines[0].invoice.counts(t.asOf), "pieces on separate invoices")
 	}
 	for _, o := range t.invoices {
-		e.addIf(o.creditApplied > 0, "negative balance applied")
+		e.addIf(o.deducted > 0, "negative balance applied")
+		e.addIf(o.heldAsWhole > 0, "unfooted invoice")
 		e.addIf(o.invoice.account.prepaid && o.paid > 0, "prepaid charge")
 	}
-	e.addIf(len(t.accrued) > 0, "accrual")
+	for _, a := range t.accrued {
+		e.add("accrual")
+		e.addIf(a.cents < a.label.cost, "unbilled pieces")
+	}
+}
+
+// addStored records the kinds of stored allocations that a night's checks examined.
+func (e *events) addStored(w *world, t *truth) {
+	for _, a := range w.allocations {
+		switch {
+		case a.fixedBy != nil:
+			e.add(a.fixedBy.kind() + " fixes an allocation")
+		case a.credit == nil:
+			byLine := slices.ContainsFunc(t.settlements, func(s settlement) bool { return s.claim == a.claim && s.credit != nil })
+			e.addIf(t.settledBy(a) > 0, "credit without a line")
+			e.addIf(t.settledBy(a) == 0 && byLine, "credit without a line replaced")
+		case a.line == nil:
+			e.add("rebate")
+		case a.credit.balance.tracking == "" && t.settledBy(a) > 0:
+			e.addIf(w.unallocated(a.credit, t) == 0, "lump credit wholly allocated")
+			e.addIf(w.unallocated(a.credit, t) > 0, "lump credit partly allocated")
+			e.addIf(t.find(a.claim).amount() == 0, "finding settled by a lump credit")
+			e.addIf(t.find(a.claim).amount() > 0, "finding partly settled by a lump credit")
+		}
+	}
+	for _, d := range w.deductions {
+		e.add(d.fixedBy.kind() + " fixes a deduction")
+	}
 }
 
 func (e *events) requireAll(t *testing.T) {

@@ -24,6 +24,7 @@ type generator struct {
 	weekday      map[account]int
 	lastID       int
 	laterCharges int // makes their kinds take turns
+	shipments    int // makes the faults of multi-piece shipments take turns
 }
 
 func generate(rng *rand.Rand) *world {
@@ -38,8 +39,9 @@ func generate(rng *rand.Rand) *world {
 			}
 		}
 		if !a.prepaid {
-			g.accountFees(a)
+			g.lumpCredits(g.accountFees(a))
 			g.wrongFile(a)
+			g.misstateTotal(a)
 		}
 	}
 	slices.SortStableFunc(g.invoices, func(a, b *bill) int { return cmp.Compare(a.date, b.date) })
@@ -134,12 +136,17 @@ func (g *generator) credit(charge, after *line, net int64) *line {
 	if isDuty(charge.kind) {
 		s = customs
 	}
+	l := g.postCredit(b, s, from, kind, net)
+	l.refunds, l.piece = charge, charge.piece
+	return l
+}
+
+func (g *generator) postCredit(b *balance, s series, from day, kind string, net int64) *line {
 	l := g.post(b, g.invoice(b.account, s, from), kind, -net)
 	// Customs invoices have no tax, and every other credit note omits it.
 	if s == customs || s == creditNotes && l.invoice.date/7%2 == 1 {
 		l.tax = 0
 	}
-	l.refunds = charge
 	return l
 }
 
@@ -157,7 +164,7 @@ func (g *generator) maybeCredit(charge *line, wrong int64) {
 }
 
 // accountFees bills a fee about every other week. Some are at the limit, and some above it.
-func (g *generator) accountFees(a account) {
+func (g *generator) accountFees(a account) *balance {
 	b := g.open(a)
 	b.tracking = ""
 	for d := g.dayIn(1, 7); d < lastDay; d += 14 {
@@ -167,6 +174,20 @@ func (g *generator) accountFees(a account) {
 			g.credit(fee, fee, net)
 		}
 	}
+	return b
+}
+
+// lumpCredits gives a credit without a tracking number about every three weeks. Only the clerk learns what it is for.
+func (g *generator) lumpCredits(fees *balance) {
+	for d := g.dayIn(10, 25); d < 85; d += 21 {
+		kind := []string{"service_credit", "adjustment", "invoice_level"}[g.rng.IntN(3)]
+		g.postCredit(fees, []series{regular, creditNotes}[g.rng.IntN(2)], d, kind, g.cents(500, 9000))
+	}
+}
+
+// misstateTotal makes the stated total of one regular invoice differ from the sum of its lines.
+func (g *generator) misstateTotal(a account) {
+	g.freight(g.buy(a, g.dayIn(10, 75)), 0).invoice.misstated = []int64{2, -2, g.cents(100, 3000)}[g.rng.IntN(3)]
 }
 
 // wrongFile bills a label before or after its real invoice does, and another company's parcel.

@@ -2,6 +2,8 @@ package books
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/stretchr/testify/require"
@@ -31,6 +33,12 @@ func (w *waybill) insertLabel(b *balance) {
 		fmt.Sprint("SO", l.n), l.shop, b.account.carrier, l.bought.at(l.hour, w.zone),
 		b.account.number, b.tracking, l.cost, b.account.currency)
 	require.NoError(w.t, err)
+	for piece := range l.pieces {
+		_, err := w.pool.Exec(w.t.Context(), `
+			WITH label AS (UPDATE labels SET pieces = $2 WHERE tracking_no = $1 RETURNING label_id)
+			INSERT INTO label_pieces SELECT label_id, $3, $4, '' FROM label`, b.tracking, l.pieces, piece+1, b.pieceNumber(piece))
+		require.NoError(w.t, err)
+	}
 }
 
 func (w *waybill) voidLabel(b *balance) {
@@ -51,15 +59,26 @@ func invoiceCSV(b *bill) string {
 	}
 	var invoiceTax int64
 	for _, l := range b.lines {
-		add(l.kind, l.balance.tracking, l.net)
+		add(l.kind, l.tracking(), l.net)
 		if b.account.tax == taxPerShipment {
-			add("tax", l.balance.tracking, l.tax)
+			add("tax", l.tracking(), l.tax)
 		} else {
 			invoiceTax += l.tax
 		}
 	}
 	add("tax", "", invoiceTax)
 	return strings.Join(rows, "\n") + "\n"
+}
+
+// lineNumber returns the number that invoiceCSV gives a line.
+func lineNumber(l *line) string {
+	n := 1
+	for _, earlier := range l.invoice.lines[:slices.Index(l.invoice.lines, l)] {
+		if n++; earlier.tax != 0 && l.invoice.account.tax == taxPerShipment {
+			n++
+		}
+	}
+	return strconv.Itoa(n)
 }
 
 const feedHeader = "ID,Date,Type,Tracking,Amount\n"
@@ -69,6 +88,16 @@ func feedRows(b *bill, date day) string {
 	var out strings.Builder
 	for _, l := range b.lines {
 		fmt.Fprintf(&out, "%d,%s,%s,%s,%s\n", l.id, date, l.kind, l.balance.tracking, decimal(l.net))
+	}
+	return out.String()
+}
+
+// paymentsCSV prints payments as a payments file.
+func paymentsCSV(payments []*payment) string {
+	var out strings.Builder
+	out.WriteString("invoice_no,amount,date,reference\n")
+	for _, p := range payments {
+		fmt.Fprintf(&out, "%s,%s,%s,%s\n", p.invoice.number(), decimal(p.cents), p.date, p.reference)
 	}
 	return out.String()
 }

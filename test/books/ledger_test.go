@@ -25,12 +25,28 @@ func (w *world) ledger(asOf day) amounts {
 		ledger.add(-cents, ledgerKey(a.number, a.currency, credit, shop))
 	}
 	for _, l := range t.lines {
-		b, source := l.balance, "payable"
-		if b.account.prepaid {
-			source = "prepaid"
+		b := l.balance
+		post(b.account, b.shop(), expense(l), owedTo(b.account), l.net)
+		post(b.account, b.shop(), "tax", owedTo(b.account), l.tax)
+	}
+	for _, s := range t.settlements {
+		b, charged := s.line.balance, expense(s.line)
+		if s.credit == nil {
+			post(b.account, b.shop(), owedTo(b.account), charged, s.net)
+			post(b.account, b.shop(), owedTo(b.account), "tax", s.tax)
+			continue
 		}
-		post(b.account, b.shop(), expense(l, asOf), source, l.net)
-		post(b.account, b.shop(), "tax", source, l.tax)
+		// A credit lowers the cost that it settles, whatever its own kind and shop.
+		ledger.add(s.net, ledgerKey(b.account.number, b.account.currency, expense(s.credit), s.credit.balance.shop()))
+		ledger.add(-s.net, ledgerKey(b.account.number, b.account.currency, charged, b.shop()))
+	}
+	// The lines of an invoice that does not add up are costs as usual. Only the unexplained amount is held.
+	for _, o := range t.invoices {
+		to := "fees"
+		if o.invoice.heldAsWhole() {
+			to = "held"
+		}
+		post(o.invoice.account, "", to, "payable", o.invoice.misstated)
 	}
 	for _, f := range t.faults {
 		to := "held"
@@ -40,36 +56,45 @@ func (w *world) ledger(asOf day) amounts {
 			continue
 		}
 		b := f.line.balance
-		post(b.account, b.shop(), to, expense(f.line, asOf), f.net)
+		post(b.account, b.shop(), to, expense(f.line), f.net)
 		if to == "held" {
 			post(b.account, b.shop(), to, "tax", f.tax)
 		}
 	}
 	for _, f := range t.awaited {
 		// A decision that was made after the refund became overdue also applies to earlier days.
-		if d := f.line.decided["void not credited"]; d != nil && d.action != "dispute" {
+		if f.held() == 0 {
 			continue
 		}
 		b := f.line.balance
-		post(b.account, b.shop(), "receivable", expense(f.line, asOf), f.net)
+		post(b.account, b.shop(), "receivable", expense(f.line), f.net)
 		post(b.account, b.shop(), "receivable", "tax", f.tax)
 	}
 	for _, b := range t.accrued {
-		post(b.account, b.shop(), "freight", "accrued", b.label.cost)
+		post(b.account, b.shop(), "freight", "accrued", b.cents)
 	}
 	for _, p := range w.payments {
+		to := "cash"
+		if p.difference {
+			to = "differences"
+		}
 		if !p.reversed && p.date <= asOf {
-			post(p.invoice.account, "", "payable", "cash", p.cents)
+			post(p.invoice.account, "", "payable", to, p.cents)
 		}
 	}
 	return ledger
 }
 
-// expense is the ledger account of a line. A credit goes to the account of the charge that it refunds, if that is known.
-func expense(l *line, asOf day) string {
+func owedTo(a account) string {
+	if a.prepaid {
+		return "prepaid"
+	}
+	return "payable"
+}
+
+// expense is the ledger account of a line's kind.
+func expense(l *line) string {
 	switch {
-	case l.refunds != nil && l.refunds.invoice.counts(asOf):
-		return expense(l.refunds, asOf)
 	case isDuty(l.kind):
 		return "duty"
 	case l.kind == "invoice_level":

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/stretchr/testify/require"
 )
@@ -48,11 +49,23 @@ func (p *play) readReport(dir string) report {
 	return r
 }
 
+// evaluate runs a command that may report findings. It must report input problems exactly if an invoice does not add up.
+func (p *play) evaluate(asOf day, carriers []string, args ...string) {
+	allowed := []int{0, 1}
+	if slices.ContainsFunc(p.invoices, func(b *bill) bool {
+		return b.counts(asOf) && b.heldAsWhole() && slices.Contains(carriers, b.account.carrier)
+	}) {
+		allowed = []int{3}
+	}
+	status, stdout, stderr := p.try(args...)
+	require.Contains(p.t, allowed, status, "waybill reconcile %s\n%s%s", p.lastCommand, stdout, stderr)
+}
+
 // fullReport evaluates all history with the saved settings, and stores nothing.
 func (p *play) fullReport(asOf day) report {
 	dir := fmt.Sprintf("full/%s-on-%s", asOf, p.today)
 	for _, carrier := range carriers {
-		p.reconcile("run", "--carrier", carrier, "--as-of", asOf.String(), "--allow-empty", "--out", p.path(dir, carrier))
+		p.evaluate(asOf, []string{carrier}, "run", "--carrier", carrier, "--as-of", asOf.String(), "--allow-empty", "--out", p.path(dir, carrier))
 	}
 	return p.readReport(dir)
 }
@@ -60,6 +73,7 @@ func (p *play) fullReport(asOf day) report {
 // checkNight checks the nightly report, a full report and the list of invoices.
 func (p *play) checkNight(t *truth) {
 	p.seen.addFrom(t)
+	p.seen.addStored(p.world, t)
 	full, nightly := p.fullReport(p.today), p.readReport("reports/"+p.today.String())
 	p.checkReport(t, full)
 
@@ -76,6 +90,7 @@ func (p *play) checkNight(t *truth) {
 		invoiceAmounts(full.invoices, "hold", "pay"),
 		invoiceAmounts(parseTable(p.t, listed, ','), "held", "approved"),
 		"`reconcile invoices` differs from the report")
+	p.checkCredits(t)
 }
 
 func claimed(r report) amounts {

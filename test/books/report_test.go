@@ -3,13 +3,14 @@ package books
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/stretchr/testify/require"
 )
 
 // checkReport checks a full report against the design's identities, and then against the truth.
 func (p *play) checkReport(t *truth, r report) {
-	p.checkIdentities(r)
+	p.checkIdentities(t, r)
 	p.checkBalances(t, r)
 	p.checkInvoices(t, r)
 	p.checkAccruals(t, r)
@@ -17,34 +18,55 @@ func (p *play) checkReport(t *truth, r report) {
 }
 
 func (r row) balanceKey() string {
-	return fmt.Sprintf("%s [%s]", r.key("account", "currency"), r["tracking_no"])
+	return fmt.Sprintf("%s [%s]", r.key("account", "currency"), r.shipment())
 }
 
-// checkIdentities uses only the report. It also ties the totals to the tables.
-func (p *play) checkIdentities(r report) {
+// shipment returns the tracking number of the row's label, although the row may name one of its pieces.
+func (r row) shipment() string {
+	number, _, _ := strings.Cut(r["tracking_no"], pieceSuffix)
+	return number
+}
+
+// billed is what the row's invoice asks for: the sum of its lines, unless it states another total.
+func (r row) billed() int64 {
+	if r["foots"] == "no" {
+		return r.cents("stated_total")
+	}
+	return r.cents("sum_of_buckets")
+}
+
+// checkIdentities ties the report's tables to each other and to its totals. It takes from the truth only the amounts
+// that the tables do not show separately: holds on whole invoices, and credits without a line.
+func (p *play) checkIdentities(t *truth, r report) {
 	fromBalances, fromInvoices, held := amounts{}, amounts{}, amounts{}
 	for _, b := range r.balances {
 		require.Equal(p.t, b.cents("billed")-b.cents("credited"), b.cents("approved")+b.cents("held"), "%s: %v", p.today, b)
 		require.GreaterOrEqual(p.t, b.cents("held"), int64(0), "%s: %v", p.today, b)
-		held.add(b.cents("held"), b.key("currency", "tracking_no"))
+		held.add(b.cents("held"), b["currency"]+" "+b.shipment())
 		fromBalances.add(b.cents("held"), b.key("carrier", "currency"), "held")
 	}
 	for _, c := range r.claims {
 		p.seen.add("claim")
 		require.Positive(p.t, c.cents("amount_claimed"), "%s: %v", p.today, c)
-		held.add(-c.cents("amount_claimed"), c.key("currency", "tracking_no"))
-		require.GreaterOrEqual(p.t, held[c.key("currency", "tracking_no")], int64(0), "%s: claims exceed the hold: %v", p.today, c)
+		held.add(-c.cents("amount_claimed"), c["currency"]+" "+c.shipment())
+		require.GreaterOrEqual(p.t, held[c["currency"]+" "+c.shipment()], int64(0), "%s: claims exceed the hold: %v", p.today, c)
 	}
 	for _, i := range r.invoices {
-		require.Equal(p.t, i.cents("sum_of_buckets"), i.cents("pay")+i.cents("hold"), "%s: %v", p.today, i)
+		require.Equal(p.t, i.billed(), i.cents("pay")+i.cents("hold"), "%s: %v", p.today, i)
 		require.GreaterOrEqual(p.t, i.cents("hold"), int64(0), "%s: %v", p.today, i)
 		require.Equal(p.t, i.cents("pay")-i.cents("paid")-i.cents("credit_applied"), i.cents("to_pay"), "%s: %v", p.today, i)
 		fromInvoices.add(i.cents("hold"), i.key("carrier", "currency"), "held")
 	}
+	for _, o := range t.invoices {
+		fromBalances.add(o.heldAsWhole, o.invoice.account.carrier, o.invoice.account.currency, "held")
+	}
 	p.requireAmounts(fromInvoices, fromBalances, "balances differ from invoices")
+	for _, o := range t.invoices {
+		fromInvoices.add(-o.recorded, o.invoice.account.carrier, o.invoice.account.currency, "to_pay")
+	}
 	for _, i := range r.invoices {
 		key := i.key("carrier", "currency")
-		fromInvoices.add(i.cents("sum_of_buckets"), key, "billed")
+		fromInvoices.add(i.billed(), key, "billed")
 		fromInvoices.add(i.cents("pay"), key, "approved")
 		fromInvoices.add(i.cents("paid"), key, "paid")
 		fromInvoices.add(i.cents("pay")-i.cents("paid"), key, "to_pay")
@@ -76,22 +98,26 @@ func (p *play) checkBalances(t *truth, r report) {
 }
 
 func (p *play) checkInvoices(t *truth, r report) {
+	p.requireAmounts(t.invoiceAmounts(), invoiceAmounts(r.invoices, "hold", "pay"), "invoices as of "+t.asOf.String())
+}
+
+func (t *truth) invoiceAmounts() amounts {
 	want := amounts{}
 	for _, o := range t.invoices {
 		key := o.invoice.key()
 		want.add(o.held, key, "held")
 		want.add(o.approved(), key, "approved")
 		want.add(o.paid, key, "paid")
-		want.add(o.creditApplied, key, "credit_applied")
+		want.add(o.recorded+o.deducted, key, "credit_applied")
 		want.add(o.toPay(), key, "to_pay")
 	}
-	p.requireAmounts(want, invoiceAmounts(r.invoices, "hold", "pay"), "invoices as of "+t.asOf.String())
+	return want
 }
 
 func (p *play) checkAccruals(t *truth, r report) {
 	want, got := amounts{}, amounts{}
 	for _, b := range t.accrued {
-		want.add(b.label.cost, b.account.number, b.account.currency, b.shop())
+		want.add(b.cents, b.account.number, b.account.currency, b.shop())
 	}
 	for _, a := range r.accruals {
 		got.add(a.cents("accrual"), a.key("account", "currency", "shop"))
@@ -102,8 +128,13 @@ func (p *play) checkAccruals(t *truth, r report) {
 // checkExcessCredits requires a finding for every shipment that was credited more than it was billed.
 func (p *play) checkExcessCredits(t *truth, r report) {
 	net, billed := map[*balance]int64{}, map[*balance]bool{}
+	stored := p.storedAllocations(t.asOf)
 	for _, l := range t.lines {
-		net[l.balance] += l.net
+		if l.net < 0 { // What the clerk has allocated of a credit is explained.
+			net[l.balance] -= notAllocatedByClerk(l, stored).net
+		} else {
+			net[l.balance] += l.net
+		}
 		billed[l.balance] = billed[l.balance] || l.kind == "freight" && l.net > 0
 	}
 	for b, cents := range net {
@@ -116,8 +147,8 @@ func (p *play) checkExcessCredits(t *truth, r report) {
 			case !b.label.voided.by(t.asOf) && !billed[b] && -cents <= b.label.cost: // The freight may still arrive.
 				kinds = append(kinds, "late_adjustment", "within_tolerance")
 			}
-			if !slices.ContainsFunc(r.exceptions, func(e row) bool { return slices.Contains(kinds, e["kind"]) && e["tracking_no"] == b.tracking }) {
-				p.t.Errorf("%s: no %s finding as of %s for %s", p.today, kinds, t.asOf, describe(b))
+			if !slices.ContainsFunc(r.exceptions, func(e row) bool { return slices.Contains(kinds, e["kind"]) && e.shipment() == b.tracking }) {
+				p.t.Errorf("%s: no %s finding as of %s for %s", p.today, kinds, t.asOf, p.describe(b))
 			}
 		}
 	}

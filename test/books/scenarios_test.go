@@ -22,6 +22,8 @@ var scenarios = []scenario{
 	{(*generator).twoWrongCharges, true},
 	{(*generator).creditBeforeWrongCharge, true},
 	{(*generator).creditedTwice, true},
+	{(*generator).lostParcel, false},
+	{(*generator).piecesApart, false},
 	{(*generator).dutyOnce, false},
 	{(*generator).repeatedDuty, false},
 	{(*generator).largeDuty, false},
@@ -109,6 +111,35 @@ func (g *generator) creditedTwice(b *balance) {
 	l := g.freight(b, 0)
 	b.label.voided = l.invoice.date + 1
 	g.credit(l, g.credit(l, l, l.net), l.net)
+}
+
+// lostParcel is billed at its price, which the carrier may refund.
+func (g *generator) lostParcel(b *balance) {
+	l := g.freight(b, 0)
+	l.lost = true
+	g.maybeCredit(l, l.net)
+}
+
+// piecesApart bills each of three pieces on its own invoice: correctly, with one piece twice, or with too much for the last.
+func (g *generator) piecesApart(b *balance) {
+	last := g.freight(b, 0)
+	for piece := 1; piece < 3; piece++ {
+		last = g.post(b, g.later(last), "freight", last.net+g.cents(5, 500))
+		last.piece = piece
+		b.label.cost += last.net
+	}
+	b.label.pieces = len(b.lines)
+	switch g.shipments++; g.shipments % 3 {
+	case 1:
+		repeated := b.lines[g.rng.IntN(len(b.lines))]
+		again := g.post(b, g.later(last), "freight", repeated.net)
+		again.piece = repeated.piece
+		g.maybeCredit(again, again.net)
+	case 2:
+		extra := g.cents(20, 300)
+		b.label.cost -= extra
+		g.maybeCredit(last, extra)
+	}
 }
 
 func (g *generator) duty(b *balance, from day, net int64) *line {

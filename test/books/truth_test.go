@@ -13,11 +13,20 @@ func correctionLimit(cost int64) int64 { return min(max(cost/4, 5_00), 50_00) }
 
 func isDuty(kind string) bool { return kind == "duty" || kind == "brokerage" }
 
+// claim identifies a finding: a charge, and the reason why it is not owed.
+type claim struct {
+	line   *line
+	reason string
+}
+
 // fault is the part of a charge that is not owed and has not been credited.
 type fault struct {
-	line     *line
-	reason   string
+	claim
 	net, tax int64
+	awaited  bool // the charge is for a void label whose refund is not overdue
+	byClerk  bool // the clerk has allocated or recorded a credit that settles part of it
+
+	recordedNet, recordedTax int64 // settled by credits without a line
 }
 
 func (f *fault) amount() int64 { return f.net + f.tax }
@@ -43,34 +52,36 @@ type truth struct {
 	lines    []*line
 	faults   []*fault
 	awaited  []*fault // charges for void labels whose refunds are not overdue
-	accrued  []*balance
+	settled  []*fault // charges that the clerk's credits have helped to settle in full
+	accrued  []accrual
 	invoices []*owed
-	credited map[*bill]int64 // refunds of an invoice's wrong charges, less those that it gives
+
+	settlements []settlement
+	deductions  []*deduction
 }
 
-// owed is the position of one invoice.
-type owed struct {
-	invoice                   *bill
-	held, paid, creditApplied int64
-}
-
-func (o *owed) approved() int64 { return o.invoice.total() - o.held }
-
-func (o *owed) toPay() int64 { return o.approved() - o.paid - o.creditApplied }
-
-// spare is credit that the carrier has granted, or a payment beyond what it asked for.
-func (o *owed) spare() int64 {
-	return max(-o.approved(), 0) + max(o.paid-max(o.approved(), 0)-o.held, 0) + o.creditApplied
+// accrual is the part of a label's cost that is not billed.
+type accrual struct {
+	*balance
+	cents int64
 }
 
 func (w *world) truth(asOf day) *truth {
-	t := &truth{asOf: asOf, credited: map[*bill]int64{}}
+	t := &truth{asOf: asOf}
+	stored := w.storedAllocations(asOf)
 	for _, b := range w.balances {
 		lines := slices.DeleteFunc(slices.Clone(b.lines), func(l *line) bool { return !l.invoice.counts(asOf) })
 		t.lines = append(t.lines, lines...)
-		t.faults = append(t.faults, t.faultsOf(b, lines)...)
-		if l := b.label; l != nil && l.bought.by(asOf) && !l.voided.by(asOf) && !l.writtenOff.by(asOf) && first(lines, "freight") == nil {
-			t.accrued = append(t.accrued, b)
+		faults := faultsOf(lines, asOf)
+		t.applyCredits(faults, lines, stored)
+		t.add(faults)
+		if l := b.label; l != nil && l.bought.by(asOf) && !l.voided.by(asOf) {
+			billed := firstFreights(lines)
+			// A write-off no longer applies if more is unbilled now, as after the withdrawal of a piece's invoice.
+			unbilled := l.cost - sumNet(billed)
+			if len(billed) < max(l.pieces, 1) && (!l.writtenOff.by(asOf) || unbilled > l.writtenOffCents) {
+				t.accrued = append(t.accrued, accrual{b, unbilled})
+			}
 		}
 	}
 	for _, b := range w.invoices {
@@ -78,8 +89,31 @@ func (w *world) truth(asOf day) *truth {
 			t.invoices = append(t.invoices, t.position(b, w.payments))
 		}
 	}
-	t.applyNegativeBalances()
+	t.applyNegativeBalances(w.deductions)
 	return t
+}
+
+// find returns a fault that is open, or that the clerk has settled. It returns nil if there is none.
+func (t *truth) find(c claim) *fault {
+	for _, f := range slices.Concat(t.faults, t.awaited, t.settled) {
+		if f.claim == c {
+			return f
+		}
+	}
+	return nil
+}
+
+func (t *truth) add(faults []*fault) {
+	for _, f := range faults {
+		switch {
+		case f.amount() == 0 && f.byClerk:
+			t.settled = append(t.settled, f)
+		case f.awaited:
+			t.awaited = append(t.awaited, f)
+		case f.amount() > 0:
+			t.faults = append(t.faults, f)
+		}
+	}
 }
 
 // first returns the earliest charge of a kind.
@@ -92,71 +126,43 @@ func first(lines []*line, kind string) *line {
 	return nil
 }
 
-// faultsOf judges each charge of a balance, and then deducts the credits.
-func (t *truth) faultsOf(b *balance, lines []*line) (faults []*fault) {
+// firstFreights returns the earliest freight charge of each piece.
+func firstFreights(lines []*line) (firsts []*line) {
 	for _, l := range lines {
-		if l.net < 0 {
-			continue
-		}
-		if reason, net := judge(l, lines, t.asOf); net > 0 {
-			f := &fault{line: l, reason: reason, net: net, tax: l.tax * net / l.net}
-			faults = append(faults, f)
-			t.credited[l.invoice] += f.amount()
+		if l.kind == "freight" && l.net > 0 && !slices.ContainsFunc(firsts, func(o *line) bool { return o.piece == l.piece }) {
+			firsts = append(firsts, l)
 		}
 	}
-	void := b.label != nil && b.label.voided.by(t.asOf)
-	for _, credit := range lines {
-		if credit.net > 0 {
-			continue
-		}
-		// The charge that the credit was issued for goes first, and then the oldest.
-		var order []*fault
-		for _, f := range faults {
-			if f.line == credit.refunds {
-				order = slices.Insert(order, 0, f)
-			} else if void || f.line.invoice.date <= credit.invoice.date {
-				order = append(order, f)
-			}
-		}
-		before := total(order)
-		deduct(-credit.net, -credit.tax, order)
-		t.credited[credit.invoice] -= before - total(order)
-	}
-	for _, f := range faults {
-		t.credited[f.line.invoice] -= f.amount()
-		if void && f.reason == "" {
-			t.awaited = append(t.awaited, f)
-		}
-	}
-	return slices.DeleteFunc(faults, func(f *fault) bool { return f.amount() == 0 || f.reason == "" })
+	return firsts
 }
 
-func total(faults []*fault) (cents int64) {
-	for _, f := range faults {
-		cents += f.amount()
+func sumNet(lines []*line) (cents int64) {
+	for _, l := range lines {
+		cents += l.net
 	}
 	return cents
 }
 
-// deduct applies a credit to faults, in order. What no charge needs goes to tax that earlier credits lacked.
-func deduct(net, tax int64, faults []*fault) {
-	for _, f := range faults {
-		if part := min(net, f.net); part > 0 {
-			partTax := min(f.tax, tax*part/net)
-			f.net, f.tax, net, tax = f.net-part, f.tax-partTax, net-part, tax-partTax
+// faultsOf judges each charge of a balance, before any credit.
+func faultsOf(lines []*line, asOf day) (faults []*fault) {
+	for _, l := range lines {
+		if l.net < 0 {
+			continue
+		}
+		if reason, net := judge(l, lines, asOf); net > 0 {
+			awaited := reason == "void not credited" && asOf < l.balance.label.voided+graceDays
+			faults = append(faults, &fault{claim: claim{l, reason}, net: net, tax: l.tax * net / l.net, awaited: awaited})
 		}
 	}
-	rest := net + tax
-	for _, f := range faults {
-		part := min(rest, f.tax)
-		f.tax, rest = f.tax-part, rest-part
-	}
+	return faults
 }
 
-// judge returns how much of a charge is not owed, and why. The reason is empty while a credit is not yet due.
+// judge returns how much of a charge is not owed, and why.
 func judge(l *line, lines []*line, asOf day) (reason string, net int64) {
-	b, freight := l.balance, first(lines, "freight")
+	b, firsts := l.balance, firstFreights(lines)
 	switch {
+	case l.disputed > 0:
+		return "disputed charge", l.disputed
 	case b.tracking == "":
 		return "large fee", over(l.net, feeLimit)
 	case b.label == nil && isDuty(l.kind):
@@ -167,12 +173,11 @@ func judge(l *line, lines []*line, asOf day) (reason string, net int64) {
 		if l.invoice.date > b.label.voided || l.invoice.date == b.label.voided && !b.account.prepaid {
 			return "charged after void", l.net
 		}
-		if asOf >= b.label.voided+graceDays {
-			return "void not credited", l.net
-		}
-		return "", l.net
-	case l == freight:
-		return "overcharge", max(0, l.net-b.label.cost)
+		return "void not credited", l.net
+	case len(firsts) > 0 && l == firsts[len(firsts)-1]: // The latest piece bears the excess of the whole shipment.
+		return "overcharge", max(0, sumNet(firsts)-b.label.cost)
+	case slices.Contains(firsts, l):
+		return "", 0
 	case l.kind == "freight":
 		return "duplicate", l.net
 	case l.kind == "fuel":
@@ -194,50 +199,4 @@ func over(cents, limit int64) int64 {
 		return cents
 	}
 	return 0
-}
-
-func (t *truth) position(b *bill, payments []*payment) *owed {
-	o := &owed{invoice: b}
-	for _, f := range t.faults {
-		if f.line.invoice == b {
-			o.held += f.held()
-		}
-	}
-	for _, p := range payments {
-		if p.invoice == b && !p.reversed && p.date <= t.asOf {
-			o.paid += p.cents
-		}
-	}
-	if b.account.prepaid {
-		o.paid = o.approved()
-	}
-	return o
-}
-
-// applyNegativeBalances moves credit notes and overpayments to the account's open invoices: first to
-// those whose charges were credited, then to the latest earlier ones, and then to later ones.
-func (t *truth) applyNegativeBalances() {
-	move := func(from, to *owed, limit int64) {
-		if part := min(from.spare(), -from.toPay(), to.toPay(), limit); part > 0 && from.invoice.account == to.invoice.account {
-			from.creditApplied -= part
-			to.creditApplied += part
-		}
-	}
-	for _, from := range t.invoices {
-		for _, to := range t.invoices {
-			if to.invoice.date <= from.invoice.date {
-				move(from, to, t.credited[to.invoice]-to.creditApplied)
-			}
-		}
-	}
-	for _, from := range t.invoices {
-		for _, to := range slices.Backward(t.invoices) {
-			if to.invoice.date < from.invoice.date {
-				move(from, to, to.toPay())
-			}
-		}
-		for _, to := range t.invoices {
-			move(from, to, to.toPay())
-		}
-	}
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -64,6 +63,8 @@ type waybill struct {
 	pool *pgxpool.Pool
 	dir  string
 	zone *time.Location
+
+	lastCommand string
 }
 
 func install(t *testing.T) *waybill {
@@ -94,16 +95,24 @@ func (w *waybill) read(names ...string) string {
 	return string(content)
 }
 
-// reconcile runs a command that must succeed. Only nightly and run may report findings.
+// reconcile runs a command that must succeed.
 func (w *waybill) reconcile(args ...string) (stdout, stderr string) {
 	w.t.Helper()
+	status, stdout, stderr := w.try(args...)
+	require.Zero(w.t, status, "waybill reconcile %s\n%s%s", w.lastCommand, stdout, stderr)
+	return stdout, stderr
+}
+
+// try runs a command that may be refused.
+func (w *waybill) try(args ...string) (status int, stdout, stderr string) {
 	var out, errs bytes.Buffer
 	env := map[string]string{"DATABASE_URL": w.pool.Config().ConnString(), "USER": "clerk"}
-	status := reconcile.Run(w.t.Context(), args, func(name string) string { return env[name] }, &out, &errs)
-	if status != 1 || !slices.Contains([]string{"nightly", "run"}, args[0]) {
-		require.Zero(w.t, status, "waybill reconcile %s\n%s%s", strings.Join(args, " "), &out, &errs)
+	status = reconcile.Run(w.t.Context(), args, func(name string) string { return env[name] }, &out, &errs)
+	w.lastCommand = strings.Join(args, " ")
+	if *trace {
+		w.t.Logf("%s\n%s", w.lastCommand, &errs)
 	}
-	return out.String(), errs.String()
+	return status, out.String(), errs.String()
 }
 
 // list runs a command that prints tab-separated rows, and their header on standard error.

@@ -60,6 +60,9 @@ type world struct {
 	balances []*balance
 	invoices []*bill
 	payments []*payment
+
+	allocations []*allocation // the clerk's, and the automatic ones that are fixed, oldest first
+	deductions  []*deduction  // the fixed ones, oldest first
 }
 
 // balance holds the lines of one tracking number, or an account's fees if the number is empty.
@@ -78,12 +81,14 @@ func (b *balance) shop() string {
 }
 
 type label struct {
-	n              int
-	shop           string
-	cost           int64
-	bought, voided day
-	hour           int // of the purchase; a void is an hour later
-	writtenOff     day
+	n               int
+	shop            string
+	cost            int64
+	pieces          int // 0 for a single parcel
+	bought, voided  day
+	hour            int // of the purchase; a void is an hour later
+	writtenOff      day
+	writtenOffCents int64 // unbilled at the time
 }
 
 // line is a charge or a credit. Its amounts are in cents, and negative for a credit.
@@ -91,10 +96,25 @@ type line struct {
 	id       int
 	balance  *balance
 	invoice  *bill
+	piece    int // counted from 0
 	kind     string
 	net, tax int64
+	lost     bool                 // the rules approve the charge, but the clerk has a reason to dispute it
+	disputed int64                // the approved amount that the clerk disputes, before tax
 	refunds  *line                // the charge that the carrier issued this credit for
 	decided  map[string]*decision // by kind of finding
+}
+
+func (l *line) tracking() string { return l.balance.pieceNumber(l.piece) }
+
+// pieceSuffix separates a shipment's tracking number from the number of a further piece.
+const pieceSuffix = "P"
+
+func (b *balance) pieceNumber(piece int) string {
+	if piece == 0 {
+		return b.tracking
+	}
+	return fmt.Sprint(b.tracking, pieceSuffix, piece+1)
 }
 
 // decision is the clerk's action on a held charge.
@@ -102,6 +122,7 @@ type decision struct {
 	action  string
 	on      day
 	amount  int64 // held at the time, with tax
+	claimed bool  // the finding was disputed, now or before a write-off
 	cleared bool  // the finding has cleared since
 }
 
@@ -114,6 +135,9 @@ type bill struct {
 	wrong     bool // imported by mistake
 	imported  bool
 	withdrawn bool
+
+	misstated    int64 // the stated total less the sum of the lines
+	acknowledged bool  // the clerk has accepted the misstated total
 }
 
 func (b *bill) number() string {
@@ -132,13 +156,16 @@ func (b *bill) total() (cents int64) {
 	for _, l := range b.lines {
 		cents += l.net + l.tax
 	}
-	return cents
+	return cents + b.misstated
 }
 
+func (b *bill) heldAsWhole() bool { return b.misstated != 0 && !b.acknowledged }
+
 type payment struct {
-	reference string
-	invoice   *bill
-	cents     int64
-	date      day
-	reversed  bool
+	reference  string
+	invoice    *bill
+	cents      int64
+	date       day
+	difference bool // no money moved
+	reversed   bool
 }

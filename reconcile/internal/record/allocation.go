@@ -13,23 +13,16 @@ const Allocations = `(
 	SELECT * FROM allocations a WHERE reverses IS NULL AND NOT EXISTS (SELECT FROM allocations r WHERE r.reverses = a.allocation_id)
 )`
 
-// FixedOffsets selects [reconcile.Payable.Fixed] by invoice id, for the carrier $1 or for all if that is empty.
+// FixedOffsets selects [reconcile.Payable.Fixed], for the carrier $1 or for all if that is empty.
 const FixedOffsets = `
-	SELECT invoice_id, sum(signed)::bigint
-	FROM ` + Allocations + ` a, LATERAL (VALUES (source_id, -cents), (target_id, cents)) AS side (invoice_id, signed)
+	SELECT source_id, target_id, cents FROM ` + Allocations + ` a
 	WHERE $1 IN ('', carrier) AND key = '' AND starts_with(source_id, 'I-')
-	GROUP BY 1`
+	ORDER BY allocation_id`
 
-// ScanSums reads rows of an id and an amount.
-func ScanSums(rows pgx.Rows) (map[string]int64, error) {
-	sums := make(map[string]int64)
-	var id string
-	var cents int64
-	_, err := pgx.ForEachRow(rows, []any{&id, &cents}, func() error {
-		sums[id] = cents
-		return nil
-	})
-	return sums, err
+// ScanFixedOffsets reads the rows of [FixedOffsets].
+func ScanFixedOffsets(rows pgx.Rows) (*reconcile.FixedOffsets, error) {
+	fixed, err := pgx.CollectRows(rows, pgx.RowToStructByPos[reconcile.FixedOffset])
+	return new(reconcile.FixedOffsets(fixed)), err
 }
 
 // CreditedWithoutAmount is true of a finding "f" that was marked as credited before credits had amounts.
