@@ -22,6 +22,8 @@ CREATE TABLE allocations (
     actor         text NOT NULL CHECK (actor <> ''),
     why           text NOT NULL,
     recorded_at   timestamptz NOT NULL DEFAULT now(),
+    -- A credit without a line stops counting once credit lines settle this much of its finding.
+    replaced_at_cents bigint NOT NULL DEFAULT 0,
 
     CHECK ((source_id = '') = (credited_on IS NOT NULL))
 );

@@ -236,6 +236,7 @@ CREATE TABLE public.allocations (
     actor text NOT NULL,
     why text NOT NULL,
     recorded_at timestamp with time zone DEFAULT now() NOT NULL,
+    replaced_at_cents bigint DEFAULT 0 NOT NULL,
     CONSTRAINT allocations_actor_check CHECK ((actor <> ''::text)),
     CONSTRAINT allocations_cents_check CHECK ((cents > 0)),
     CONSTRAINT allocations_check CHECK (((tax_cents >= 0) AND (tax_cents <= cents))),

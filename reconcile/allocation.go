@@ -1,6 +1,9 @@
 package reconcile
 
-import "strconv"
+import (
+	"slices"
+	"strconv"
+)
 
 // Credit is a credit that belongs to no label, so that a person may allocate it to any charge of its account.
 type Credit struct {
@@ -19,6 +22,9 @@ type Allocation struct {
 	Net, Tax            int64
 	// Fixed is true for an automatic allocation that a payment or a close relies on, and false for a person's.
 	Fixed bool
+	// ReplacedAt applies to a credit without a line. Once credit lines settle that much of the finding, they are taken
+	// to include this credit, and it no longer counts.
+	ReplacedAt int64
 
 	// line is the largest line of the credit that a person has allocated.
 	line *Charge
@@ -92,8 +98,11 @@ func (a *audit) applyAllocations() {
 		}
 	})
 	a.applyCredits()
+	a.flagCreditedTwice()
+	printed := make(map[*posting]int64)
+	a.eachAllocation(func(_ Allocation, charge *posting) { printed[charge] = charge.credited() })
 	a.eachAllocation(func(al Allocation, charge *posting) {
-		if al.CreditID == "" {
+		if al.CreditID == "" && printed[charge] < al.ReplacedAt {
 			a.allocate(al, charge)
 		}
 	})
@@ -114,6 +123,20 @@ func (a *audit) applyFixed(al Allocation, credit, charge *posting) {
 	fromTax := min(tax, credit.spareTax)
 	credit.spareTax, credit.open = credit.spareTax-fromTax, credit.open-(tax-fromTax)
 	a.settle(credit, charge, 0, tax)
+}
+
+// CreditedTwice is the reason of a credit that equals what a person has already allocated to a charge of its label.
+const CreditedTwice Reason = "charge_was_already_settled_by_another_credit"
+
+// flagCreditedTwice raises a warning for a credit that is left over because a person's allocation took its place.
+func (a *audit) flagCreditedTwice() {
+	for _, credit := range filter(a.postings, func(p *posting) bool { return p.isCredit && p.label != nil && p.open > 0 && !p.refundsApproved }) {
+		if !credit.finding.needsReview() && slices.ContainsFunc(a.postings, func(p *posting) bool {
+			return p.label == credit.label && slices.Contains([]int64{p.allocated, p.allocated + p.allocatedTax}, credit.open)
+		}) {
+			credit.finding = a.identify(aboutLines(CreditUnexpected, Warning, CreditedTwice, credit.lines).nothingExpected(), credit.label)
+		}
+	}
 }
 
 // reserve takes an amount, including tax, out of a credit, because a person has allocated it.

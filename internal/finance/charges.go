@@ -69,7 +69,7 @@ func (b Books) disputedLine(ctx context.Context, d ChargeDispute) (line store.Di
 		for _, l := range found[:min(len(found), 10)] {
 			choices = append(choices, fmt.Sprintf("line %s of %s (%s, %s)", l.LineNo, cmp.Or(l.TrackingNo, "the account"), l.Kind, amount(l.Cents, i.Currency)))
 		}
-		return line, invalid("several charges match, so give both the line and the tracking number: %s", strings.Join(choices, ", "))
+		return line, invalid("several charges match, so name one by its line: %s", strings.Join(choices, ", "))
 	case d.Cents < 0 || d.Cents > found[0].Cents:
 		return line, invalid("the amount must be positive, and at most the line's %s", amount(found[0].Cents, i.Currency))
 	}
@@ -92,7 +92,7 @@ func (b Books) withhold(ctx context.Context, line store.DisputedLine) error {
 		_, _, err = s.Finding(ctx, line.FindingID)
 	}
 	if errors.Is(err, store.ErrNotFound) {
-		err = conflict("nothing of line %s on invoice %s is approved: it has been credited, or a finding already withholds it; dispute that finding instead",
+		err = conflict("line %s of invoice %s has no approved amount to dispute; if a finding already withholds it, dispute that finding",
 			line.LineNo, line.InvoiceNo)
 	}
 	if err != nil {

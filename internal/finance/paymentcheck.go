@@ -58,7 +58,7 @@ func (p Payment) validated(today invoice.Date) (_ Payment, err error) {
 // sharesReference reports whether another payment of the same invoice counts and has p's reference. A
 // difference may have the reference of the payment that left it.
 func (p Payment) sharesReference(o Payment) bool {
-	return o.Reversal == nil && o.Difference == p.Difference && strings.EqualFold(o.Reference, p.Reference)
+	return o.Reversal == nil && o.Difference == p.Difference && o.comparableReference() == p.comparableReference()
 }
 
 func referenceTaken(by Payment) error {

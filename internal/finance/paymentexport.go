@@ -31,11 +31,14 @@ func WritePayments(w io.Writer, payments []Payment) error {
 	return csv.NewWriter(w).WriteAll(records)
 }
 
-// identity is equal for a payment and for its row in any file. It ignores the case, separators and leading
-// zeros of the reference, because a spreadsheet may change them.
+// identity is equal for a payment and for its row in any file.
 func (p Payment) identity() string {
-	reference := invoice.Canonical(strings.ToUpper(spreadsheet.Printable(p.Reference)))
-	return fmt.Sprintf("%s %t %d %s %s", p.InvoiceKey.ID(), p.Difference, p.Cents, p.PaidOn, reference)
+	return fmt.Sprintf("%s %t %d %s %s", p.InvoiceKey.ID(), p.Difference, p.Cents, p.PaidOn, p.comparableReference())
+}
+
+// comparableReference ignores case, separators and leading zeros, because people and spreadsheets change them.
+func (p Payment) comparableReference() string {
+	return invoice.Canonical(strings.ToUpper(spreadsheet.Printable(p.Reference)))
 }
 
 // exportCheck is a checksum by which an import recognises an exported row that nobody has changed. It guards

@@ -31,6 +31,13 @@ const prepaidQuery = `
 			coalesce(m.top_ups, -transfer_cents) AS top_ups, coalesce(m.charges, stated_cents, cents) AS charges, coalesce(m.refunds, 0) AS refunds
 		FROM invoice_totals, jsonb_to_record(detail -> 'movements') AS m (top_ups bigint, charges bigint, refunds bigint)
 		WHERE prepaid AND $1 IN ('', carrier)
+		UNION ALL -- Credits that people have recorded because the feed has no line for them.
+		SELECT t.carrier, t.account, reconcile_key(t.account), t.currency, a.credited_on, 0, 0, p.cents
+		FROM applied_credits p
+		JOIN allocations a USING (allocation_id)
+		JOIN findings f USING (finding_id)
+		JOIN invoice_totals t ON (t.carrier, t.account, t.invoice_no, t.currency) = (f.carrier, f.account, f.invoice_no, f.currency)
+		WHERE a.source_id = '' AND p.cents > 0 AND t.prepaid AND $1 IN ('', t.carrier)
 	), accounts AS (
 		SELECT carrier, account_key, currency, min(account) AS account, min(invoice_date) AS first_day, max(invoice_date) AS last_day
 		FROM days GROUP BY 1, 2, 3

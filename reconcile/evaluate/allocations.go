@@ -50,14 +50,15 @@ func (e *evaluation) loadAllocations(ctx context.Context) error {
 	if e.previous != nil {
 		inScope = `key = ANY (ARRAY(TABLE scope_keys))`
 	}
-	const columns = `SELECT allocation_id, source_id, target_id, cents - tax_cents, tax_cents, fixed_by <> '', key FROM ` + record.Allocations + ` a`
+	const columns = `SELECT allocation_id, source_id, target_id, cents - tax_cents, tax_cents, fixed_by <> '', replaced_at_cents, key
+		FROM ` + record.Allocations + ` a`
 	var all []reconcile.Allocation
 	var al reconcile.Allocation
 	var key string
 	var sources []string
 	err := e.each(ctx, columns+` WHERE fixed_by = '' AND carrier = @carrier AND coalesce(credited_on <= @as_of, true)
 		UNION ALL `+columns+` WHERE fixed_by <> '' AND carrier = @carrier AND starts_with(source_id, 'C-') AND `+inScope+`
-		ORDER BY 1`, []any{&al.ID, &al.CreditID, &al.FindingID, &al.Net, &al.Tax, &al.Fixed, &key}, func() {
+		ORDER BY 1`, []any{&al.ID, &al.CreditID, &al.FindingID, &al.Net, &al.Tax, &al.Fixed, &al.ReplacedAt, &key}, func() {
 		if all = append(all, al); !al.Fixed && al.CreditID != "" {
 			sources = append(sources, key)
 		}
@@ -74,9 +75,9 @@ func (e *evaluation) loadAllocations(ctx context.Context) error {
 		return fmt.Errorf("reading allocations: %w", err)
 	}
 	return e.byHash(func(ctx context.Context) error {
-		credits, err := e.creditsOf(ctx, sources)
-		if len(all) > 0 {
-			e.rules.Allocations = reconcile.NewAllocations(all, credits)
+		var err error
+		if e.allocated, err = e.creditsOf(ctx, sources); len(all) > 0 {
+			e.rules.Allocations = reconcile.NewAllocations(all, e.allocated)
 		}
 		return err
 	})(ctx)

@@ -27,9 +27,11 @@ func (e *evaluation) addCosts(v reconcile.Verdict) {
 		return
 	}
 	costs := make(map[*reconcile.Charge]Cost, len(v.Placements))
+	taxed := make(map[Cost]bool)
 	for _, p := range v.Placements {
 		c := p.Charge
 		costs[c] = Cost{e.billOf(c).InvoiceKey, cmp.Or(p.Label, new(reconcile.Label)).Shop, c.CostKind()}
+		taxed[costs[c]] = c.Kind == invoice.Tax
 		if c.Kind != invoice.Transfer || !c.Unstated {
 			e.Costs[costs[c]] += c.Amount.Cents
 		}
@@ -44,6 +46,11 @@ func (e *evaluation) addCosts(v reconcile.Verdict) {
 		own, inGroup := costs[a.Credit]
 		if !inGroup { // A person has allocated a credit that belongs to no label.
 			own = Cost{e.billOf(a.Credit).InvoiceKey, "", a.Credit.CostKind()}
+		}
+		// The credit's tax follows the charge's to the shop, unless that was billed for the invoice as a whole.
+		if e.allocated[a.CreditID].Tax > 0 && taxed[Cost{settled.InvoiceKey, settled.Shop, invoice.Tax}] && a.AllocationID != 0 {
+			e.Costs[Cost{own.InvoiceKey, "", invoice.Tax}] += a.Tax
+			e.Costs[Cost{own.InvoiceKey, settled.Shop, invoice.Tax}] -= a.Tax
 		}
 		e.Costs[own] += a.Net
 		e.Costs[Cost{own.InvoiceKey, settled.Shop, settled.Kind}] -= a.Net

@@ -81,6 +81,8 @@ type evaluation struct {
 	tally    tally
 	findings tracker
 	credits  creditRows
+	// allocated has the credits that people have allocated, by id.
+	allocated map[string]reconcile.Credit
 	// onlyKeys, if set, limits [evaluation.groups] to the groups with these keys.
 	onlyKeys []string
 }

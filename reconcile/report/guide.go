@@ -59,6 +59,8 @@ var reasonAdvice = map[reconcile.Reason]string{
 	reconcile.AboveLimit: "The amount is above its limit in the rules, and is withheld. Acknowledge the finding to approve it, or dispute it.",
 	reconcile.AboveShipmentCost: "The pieces of this shipment are on several invoices, and together cost more than its price. " +
 		"Claim the difference, which is withheld from the latest of them.",
+	reconcile.CreditedTwice: "Someone has already allocated another credit of this amount to the charge. If that credit was for something else, " +
+		"undo its allocation. Otherwise acknowledge this finding.",
 	reconcile.ReturnedToSender: "Check that the parcel came back. If it did, acknowledge the finding to approve the charge. Otherwise dispute it.",
 	reconcile.CreditAboveCharges: "The carrier credited more than it billed for this label, and may take the excess back. " +
 		"Check for a missing invoice.",

@@ -76,8 +76,9 @@ func (s *Store) Allocate(ctx context.Context, n NewAllocation) (added []Allocati
 		if err != nil {
 			return err
 		}
+		left := credit.Unallocated()
 		for _, share := range n.Shares {
-			cents, err := a.share(ctx, &credit, share)
+			cents, err := a.share(ctx, &credit, share, left)
 			if err != nil {
 				return err
 			}
@@ -90,8 +91,9 @@ func (s *Store) Allocate(ctx context.Context, n NewAllocation) (added []Allocati
 	return added, err
 }
 
-// share checks and stores one share of a credit. It returns the amount, which is 0 for a repeat.
-func (a allocator) share(ctx context.Context, c *AccountCredit, share Share) (cents int64, err error) {
+// share checks and stores one share of a credit. It returns the amount, which is 0 for a repeat. left is what
+// the credit had before the request.
+func (a allocator) share(ctx context.Context, c *AccountCredit, share Share, left int64) (cents int64, err error) {
 	var repeated bool
 	err = a.tx.QueryRow(ctx, `
 		SELECT EXISTS (SELECT FROM `+record.Allocations+` a WHERE (source_id, target_id, why, fixed_by) = ($1, $2, $3, '') AND $4::bigint IN (0, cents))`,
@@ -109,12 +111,21 @@ func (a allocator) share(ctx context.Context, c *AccountCredit, share Share) (ce
 	switch {
 	case f.ID != "" && !c.IsFor(f.Finding):
 		return 0, conflict("credit %s is for account %s in %s, and finding %s is not", c.ID, c.Account, c.Currency, f.ID)
+	case c.Unallocated() == 0 && left == 0:
+		return 0, conflict("credit %s is fully allocated", c.ID)
 	case c.Unallocated() == 0 || cents > c.Unallocated():
-		return 0, conflict("credit %s has only %s left to allocate", c.ID, amount(c.Unallocated(), c.Currency))
+		return 0, conflict("the allocations need more than the %s that is left of credit %s", amount(left, c.Currency), c.ID)
 	case f.OpenCents == 0 || cents > f.OpenCents:
-		return 0, conflict("finding %s has only %s that a credit can settle", f.ID, amount(f.OpenCents, c.Currency))
+		return 0, tooMuchFor(f, f.OpenCents)
 	}
 	return cents, a.allocate(ctx, c, &f, cents)
+}
+
+func tooMuchFor(f Candidate, open int64) error {
+	if open <= 0 {
+		return conflict("finding %s has no open amount that a credit could settle", f.ID)
+	}
+	return conflict("finding %s has only %s that a credit can settle", f.ID, amount(open, f.Billed.Currency))
 }
 
 // IsFor reports whether the credit and a finding have the same account and currency.
@@ -141,14 +152,14 @@ func (a allocator) allocate(ctx context.Context, c *AccountCredit, f *Candidate,
 		_, err = a.tx.Exec(ctx, insertAllocation+`VALUES ($1, $2, $3, $4, $5, $6, NULL, '', '', NULL, $7, $8)`,
 			c.Carrier, c.ID, f.ID, c.key, cents, tax, a.actor, a.why)
 	}
-	c.AllocatedCents, f.openTax = c.AllocatedCents+cents, f.openTax-tax
+	c.AllocatedCents, f.OpenCents, f.openTax = c.AllocatedCents+cents, f.OpenCents-cents, f.openTax-tax
 	switch {
 	case err != nil:
 		return err
 	case f.ID == "":
 		return a.audit(ctx, c.InvoiceNo, "kept "+amount(cents, c.Currency)+" as a rebate")
 	}
-	return a.settle(ctx, f, cents, fmt.Sprintf("%s of the credit on invoice %s", amount(cents, c.Currency), c.InvoiceNo))
+	return a.note(ctx, *f, f.OpenCents == 0, fmt.Sprintf("%s of the credit on invoice %s", amount(cents, c.Currency), c.InvoiceNo))
 }
 
 const insertAllocation = `
@@ -170,10 +181,10 @@ func (a allocator) releaseUnused(ctx context.Context, creditID string) error {
 	return err
 }
 
-// settle adds an allocation to the finding's history, and marks the finding as credited if nothing is left of it.
-func (a allocator) settle(ctx context.Context, f *Candidate, cents int64, what string) error {
+// note adds an allocation to the finding's history, and marks the finding as credited if nothing is left of it.
+func (a allocator) note(ctx context.Context, f Candidate, settled bool, what string) error {
 	why := a.why + " (" + what + ")"
-	if f.OpenCents -= cents; f.OpenCents <= f.recorded {
+	if settled {
 		return record.Credit(ctx, a.tx, f.ID, a.actor, why)
 	}
 	return record.Note(ctx, a.tx, f.ID, f.State, a.actor, why)

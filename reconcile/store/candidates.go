@@ -25,6 +25,9 @@ type Candidate struct {
 	allocated bool
 }
 
+// printed returns what credit lines settle of the finding.
+func (f Candidate) printed() int64 { return f.Credited + f.Outstanding() - f.OpenCents }
+
 // candidates returns findings with what is open of them now. The stored amounts are from the last evaluation, so the
 // allocations that people have made or undone since are taken into account.
 func (s *Store) candidates(ctx context.Context, where string, args ...any) ([]Candidate, error) {
@@ -110,7 +113,7 @@ func suggest(c AccountCredit, all []Candidate) {
 }
 
 func exactly(pool []*Candidate, cents int64) []*Candidate {
-	return slices.DeleteFunc(slices.Clone(pool), func(f *Candidate) bool { return f.OpenCents != cents })
+	return slices.DeleteFunc(slices.Clone(pool), func(f *Candidate) bool { return f.OpenCents != cents && f.recorded != cents })
 }
 
 func together(pool []*Candidate, cents int64) []*Candidate {

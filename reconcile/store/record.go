@@ -52,11 +52,11 @@ func (s *Store) RecordCredit(ctx context.Context, n NewCredit) (c AccountCredit,
 		case c.ID != "":
 			return nil
 		case open <= 0 || cents > open:
-			return conflict("finding %s has only %s that a credit can settle", f.ID, amount(max(open, 0), f.Billed.Currency))
+			return tooMuchFor(f, open)
 		case n.Date < f.InvoiceDate:
 			return fmt.Errorf("%w: the credit's date must not be before its invoice's, %s", ErrInvalid, f.InvoiceDate)
 		default:
-			err = a.record(ctx, &f, cents, n.Date, n.Reference)
+			err = a.record(ctx, f, NewCredit{Cents: cents, Date: n.Date, Reference: n.Reference}, f.recorded+cents)
 		}
 		if created = err == nil; created {
 			c, err = a.recordedBefore(ctx, n)
@@ -78,26 +78,31 @@ func (a allocator) recordedBefore(ctx context.Context, n NewCredit) (AccountCred
 	return a.Credit(ctx, id)
 }
 
-// record stores a credit without a line. Its tax is in the same proportion as the charge's.
-func (a allocator) record(ctx context.Context, f *Candidate, cents int64, on invoice.Date, reference string) error {
-	before := reconcile.Prorate(f.openTax, f.recorded, f.OpenCents)
-	tax := reconcile.Prorate(f.openTax, f.recorded+cents, f.OpenCents) - before
-	_, err := a.tx.Exec(ctx, insertAllocation+`VALUES ($1, '', $2, '', $3, $4, $5, $6, '', NULL, $7, $8)`,
-		f.Carrier, f.ID, cents, tax, record.Day(on), reference, a.actor, a.why)
+// record stores a credit without a line. Its tax is in the same proportion as the charge's. It stops counting once
+// further credit lines settle replacedBy of the finding.
+func (a allocator) record(ctx context.Context, f Candidate, n NewCredit, replacedBy int64) error {
+	tax := reconcile.Prorate(f.openTax, f.recorded+n.Cents, f.OpenCents) - reconcile.Prorate(f.openTax, f.recorded, f.OpenCents)
+	_, err := a.tx.Exec(ctx, `
+		INSERT INTO allocations (carrier, source_id, target_id, key, cents, tax_cents, credited_on, reference, fixed_by, actor, why, replaced_at_cents)
+		VALUES ($1, '', $2, '', $3, $4, $5, $6, '', $7, $8, $9)`,
+		f.Carrier, f.ID, n.Cents, tax, record.Day(n.Date), n.Reference, a.actor, a.why, f.printed()+replacedBy)
 	if err != nil {
 		return err
 	}
-	return a.settle(ctx, f, cents, fmt.Sprintf("%s credited on %s without an invoice line", amount(cents, f.Billed.Currency), on))
+	return a.note(ctx, f, f.recorded+n.Cents >= f.OpenCents,
+		fmt.Sprintf("%s credited on %s without an invoice line", amount(n.Cents, f.Billed.Currency), n.Date))
 }
 
-// errCreditsUsed is returned if a finding is said to be credited, but the credits that could explain that are allocated.
-var errCreditsUsed = conflict("the account's credits since this invoice are all allocated to other charges; " +
+// errCreditsUsed is returned if a finding is said to be credited, but the credits that could explain that are used up.
+var errCreditsUsed = conflict("the credits since this invoice are all allocated; " +
 	"if the carrier has given another credit without an invoice line, record it with its amount and date")
 
 // credit settles a finding that a person says is credited, without naming the credit. It takes the account's
-// unallocated credits since the charge: one of the exact amount, or else the oldest. Only if the account has had no such
-// credit at all does it record one without a line, so that one credit never settles more than its amount.
-// That credit is dated on the day of the decision, if given, but not after the latest reconciled day.
+// unallocated credits since the charge: one of the exact amount, or else the oldest. It records a credit without a line only
+// if the person cannot mean any other, so that one credit never settles more than its amount.
+//
+// Nobody has stated the amount of that recorded credit, so any later credit line replaces it. It is dated on the day of
+// the decision, if given, but not after the latest reconciled day.
 func (a allocator) credit(ctx context.Context, f Candidate, decided invoice.Date) (changed bool, err error) {
 	all, err := a.Credits(ctx, CreditFilter{Carrier: f.Carrier})
 	credits := slices.DeleteFunc(all, func(c AccountCredit) bool {
@@ -107,12 +112,13 @@ func (a allocator) credit(ctx context.Context, f Candidate, decided invoice.Date
 	if err != nil || open() <= 0 {
 		return false, err
 	}
-	if len(credits) == 0 {
+	if len(credits) == 0 && f.printed()+f.recorded == 0 {
 		var latest invoice.Date
 		if err := a.tx.QueryRow(ctx, `SELECT max(as_of) FROM reconcile_runs WHERE carrier = $1`, f.Carrier).Scan(record.Date(&latest)); err != nil {
 			return false, err
 		}
-		return true, a.record(ctx, &f, open(), max(min(cmp.Or(decided, latest), latest), f.InvoiceDate), "marked as credited")
+		on := max(min(cmp.Or(decided, latest), latest), f.InvoiceDate)
+		return true, a.record(ctx, f, NewCredit{Cents: open(), Date: on, Reference: "marked as credited"}, 1)
 	}
 	if exact := slices.IndexFunc(credits, func(c AccountCredit) bool { return c.Unallocated() == open() }); exact >= 0 {
 		credits = credits[exact : exact+1]

@@ -55,11 +55,18 @@ func (a allocator) allocateEarlierCredit(ctx context.Context, id string) error {
 	var decided invoice.Date
 	for _, change := range slices.Backward(history) {
 		if change.State != reconcile.CreditedBack {
+			if change.State == reconcile.Disputed { // The decision had replaced a dispute, which continues.
+				f.DisputedOn = invoice.DateOf(change.At, time.UTC)
+				_, err = a.tx.Exec(ctx, `UPDATE findings SET disputed_on = $2 WHERE finding_id = $1`, id, record.Day(f.DisputedOn))
+			}
 			break
 		}
 		decided = invoice.DateOf(change.At, time.UTC)
 	}
-	if err := record.Uncredit(ctx, a.tx, f, a.actor, "a credit now needs an amount"); err != nil {
+	if err == nil {
+		err = record.Uncredit(ctx, a.tx, f, a.actor, "a credit now needs an amount")
+	}
+	if err != nil {
 		return err
 	}
 	open, err := a.candidate(ctx, id)
@@ -67,7 +74,7 @@ func (a allocator) allocateEarlierCredit(ctx context.Context, id string) error {
 		_, err = a.credit(ctx, open, decided)
 	}
 	if errors.Is(err, errCreditsUsed) {
-		return record.Note(ctx, a.tx, id, open.State, a.actor, "the account's credits are all allocated to other charges")
+		return record.Note(ctx, a.tx, id, open.State, a.actor, "no unallocated credit is left for it")
 	}
 	return err
 }

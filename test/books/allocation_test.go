@@ -15,6 +15,8 @@ type allocation struct {
 	// A credit without a line has its own date and reference.
 	on        day
 	reference string
+	// replacedAt is how much credit lines must settle of the fault to take its place.
+	replacedAt int64
 }
 
 func (a *allocation) String() string {
@@ -82,12 +84,22 @@ func (t *truth) applyCredits(faults []*fault, lines []*line, stored []*allocatio
 		}
 	}
 	each(func(a *allocation, f *fault) {
-		if a.credit == nil {
+		if a.credit == nil && t.printed(f) < a.replacedAt {
 			net, tax := min(a.net, f.net), min(a.tax, f.tax)
 			f.recordedNet, f.recordedTax = f.recordedNet+net, f.recordedTax+tax
 			t.settle(f, nil, net, tax, a)
 		}
 	})
+}
+
+// printed returns what credit lines settle of a fault.
+func (t *truth) printed(f *fault) (cents int64) {
+	for _, s := range t.settlements {
+		if s.claim == f.claim && s.credit != nil {
+			cents += s.net + s.tax
+		}
+	}
+	return cents
 }
 
 func notAllocatedByClerk(credit *line, stored []*allocation) *remainder {

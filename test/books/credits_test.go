@@ -93,9 +93,9 @@ func (w *world) trim(credit *line, t *truth) {
 }
 
 // record adds a credit without a line to the model. Its tax is in the same proportion as the fault's.
-func (w *world) record(f *fault, cents int64, on day, reference string) {
+func (w *world) record(f *fault, cents int64, on day, reference string, replacedAt int64) {
 	tax := prorate(f.tax, cents, f.amount())
-	w.allocations = append(w.allocations, &allocation{claim: f.claim, net: cents - tax, tax: tax, on: on, reference: reference})
+	w.allocations = append(w.allocations, &allocation{claim: f.claim, net: cents - tax, tax: tax, on: on, reference: reference, replacedAt: replacedAt})
 }
 
 // recordAnnouncedCredit records a credit of which the carrier has told the clerk. A line for it may follow.
@@ -120,12 +120,13 @@ func (p *play) recordAnnouncedCredit() {
 		args = append(args, "--amount", decimal(cents))
 	}
 	p.reconcile(args...)
-	p.record(f, cents, on, reference)
+	p.record(f, cents, on, reference, p.truth(p.today).printed(f)+cents)
 	p.afterStep()
 }
 
 // markCredited runs `findings credit`, which names no credit. It takes the account's unallocated credits since the
-// charge: one of the exact amount, or else the oldest. If the account has had none, it records a credit without a line.
+// charge: one of the exact amount, or else the oldest. If there has been no credit that the clerk could mean, it records
+// one without a line, which any later line replaces.
 func (p *play) markCredited(f *fault, id string) {
 	t := p.truth(p.today)
 	credits := only(t.allocatable(), func(c *line) bool {
@@ -139,10 +140,11 @@ func (p *play) markCredited(f *fault, id string) {
 	if i := slices.IndexFunc(credits, func(c *line) bool { return p.unallocated(c, t) == f.amount() }); i >= 0 {
 		credits = credits[i : i+1]
 	}
-	if len(credits) == 0 {
-		p.record(f, f.amount(), p.today, "marked as credited")
+	records := len(credits) == 0 && t.printed(f) == 0 && f.open() == f.amount()
+	if records {
+		p.record(f, f.amount(), p.today, "marked as credited", 1)
 	}
-	refused := len(credits) > 0 && !slices.ContainsFunc(t.settlements, func(s settlement) bool { return s.claim == f.claim && s.by != nil && s.credit != nil })
+	refused := !records && !slices.ContainsFunc(t.settlements, func(s settlement) bool { return s.claim == f.claim && s.by != nil && s.credit != nil })
 	for _, c := range credits {
 		if cents := min(p.unallocated(c, t), f.amount()); cents > 0 {
 			p.trim(c, t)

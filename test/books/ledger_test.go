@@ -39,6 +39,10 @@ func (w *world) ledger(asOf day) amounts {
 		// A credit lowers the cost that it settles, whatever its own kind and shop.
 		ledger.add(s.net, ledgerKey(b.account.number, b.account.currency, expense(s.credit), s.credit.balance.shop()))
 		ledger.add(-s.net, ledgerKey(b.account.number, b.account.currency, charged, b.shop()))
+		if s.by != nil && s.credit.tax != 0 && s.line.tax != 0 && b.account.tax == taxPerShipment {
+			ledger.add(s.tax, ledgerKey(b.account.number, b.account.currency, "tax", ""))
+			ledger.add(-s.tax, ledgerKey(b.account.number, b.account.currency, "tax", b.shop()))
+		}
 	}
 	// The lines of an invoice that does not add up are costs as usual. Only the unexplained amount is held.
 	for _, o := range t.invoices {

@@ -197,7 +197,11 @@ func printCredited(p *command.Process, b finance.Books, ids []string) error {
 			return err
 		}
 		var parts []string
-		for _, a := range allocations {
+		for n, a := range allocations {
+			if n+1 < len(allocations) && allocations[n+1].CreditID == a.CreditID {
+				allocations[n+1].Cents += a.Cents
+				continue
+			}
 			source := "credit " + a.CreditID
 			if a.Recorded {
 				source += ", which has no invoice line"

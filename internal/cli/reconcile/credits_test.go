@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -129,6 +130,61 @@ func TestRecordedCreditHasItsOwnAmountAndDate(t *testing.T) {
 	require.Empty(t, b.credits())
 }
 
+// TestRecoveredNeverExceedsTheCredits has an overcharge of 100.00, and credits that are both recorded and printed.
+func TestRecoveredNeverExceedsTheCredits(t *testing.T) {
+	t.Parallel()
+	for steps, recovered := range map[string]string{
+		"record 20, line 20":            "20.00",
+		"record 20, lump 20":            "20.00",
+		"record 20, record 20, line 20": "40.00",
+		"line 20, record 20":            "40.00",
+		"record 60, line 40":            "100.00",
+		"mark, line 25":                 "25.00",
+		"line 30, mark":                 "30.00",
+		"record 30, mark":               "30.00",
+	} {
+		t.Run(steps, func(t *testing.T) {
+			t.Parallel()
+			b, config := overbilled(t)
+			b.nightly(config, 31)
+			over := b.findingID("over_billed")
+			for n, step := range strings.Split(steps, ", ") {
+				action, amount, _ := strings.Cut(step, " ")
+				switch action {
+				case "record":
+					b.must("credits", "record", over, "--amount="+amount, "--date=2026-03-20", fmt.Sprint("--reference=R", n))
+				case "mark":
+					b.command("findings", "credit", over, "--why=promised")
+				case "line":
+					b.bill("C1", "2026-03-20", "adjustment 1 -"+amount+".00")
+					b.nightly(config, 31)
+				case "lump":
+					b.bill("C1", "2026-03-20", "adjustment - -"+amount+".00")
+					b.nightly(config, 31)
+					id, suggested := b.credit("C1")
+					b.must("credits", "allocate", id, suggested[0], "--why=letter")
+				}
+			}
+			require.Equal(t, recovered, b.recovered())
+			require.Equal(t, "100.00", sumOf(t, append(b.columns(b.must("invoices"), "held"), recovered)))
+			require.Contains(t, b.columns(b.must("invoices"), "to_pay"), "50.00")
+		})
+	}
+}
+
+func TestAllocatedCreditTakesItsTaxToTheShop(t *testing.T) {
+	t.Parallel()
+	b, config := overbilled(t, "tax 1 30.00")
+	b.bill("C1", "2026-03-20", "adjustment - -100.00", "tax - -20.00")
+	b.nightly(config, 31)
+	b.decide("credit", b.findingID("over_billed"))
+	require.Equal(t, map[string]string{"freight outlet": "50.00", "tax outlet": "10.00", "payable outlet": "-60.00"}, b.monthsLedger("2026-03"))
+
+	b.bill("C2", "2026-03-25", "adjustment 1 -100.00", "tax 1 -20.00")
+	require.Equal(t, exitFindings, b.nightly(config, 31).status)
+	require.Contains(t, b.must("findings", "show", b.findingID("credit_unexpected")), "already allocated another credit")
+}
+
 func TestLumpCreditCountsOnce(t *testing.T) {
 	t.Parallel()
 	t.Run("LessThanTheCharge", func(t *testing.T) {
@@ -162,7 +218,7 @@ func TestLumpCreditCountsOnce(t *testing.T) {
 		require.Equal(t, []string{"C1 0.00 0.00", "I1 120.00 50.00"}, b.owed())
 		second := b.command("findings", "credit", b.findingID("billed_no_label", "I1"), "--why=the same credit")
 		require.Equal(t, exitUsage, second.status)
-		require.Contains(t, second.stderr, "all allocated to other charges")
+		require.Contains(t, second.stderr, "are all allocated")
 		require.Equal(t, "100.00", b.recovered())
 	})
 	t.Run("InTheNextMonth", func(t *testing.T) {

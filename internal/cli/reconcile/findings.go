@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"os/user"
+	"slices"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -74,8 +75,14 @@ func (c *decideCommand) Run(p *command.Process, k *kong.Context, x *exit) error 
 		if err != nil {
 			return err
 		}
-		fmt.Fprintln(p.Stderr, told(changed, len(d.IDs), result))
 		warnIfStale(p.Stderr, b.AfterDecision(p.Ctx, d))
+		if action == store.Credit && slices.ContainsFunc(c.IDs, func(id string) bool {
+			f, _, err := store.New(b.DB).Finding(p.Ctx, id)
+			return err == nil && f.State != reconcile.CreditedBack
+		}) {
+			result = "partly credited"
+		}
+		fmt.Fprintln(p.Stderr, told(changed, len(d.IDs), result))
 		if action == store.Credit {
 			return printCredited(p, b, c.IDs)
 		}

@@ -103,7 +103,7 @@ func TestRefusedAllocationKeepsTheInput(t *testing.T) {
 		require.Equal(t, []string{"1", tt.amount, markup},
 			[]string{page.input(t, amountFor(excess)), page.input(t, amountFor(stray)), page.input(t, "why")})
 	}
-	v.refuses(http.StatusConflict, "left to allocate", credit, amountFor(excess), "10", amountFor(stray), "9", "why", "Both")
+	v.refuses(http.StatusConflict, "that is left of credit", credit, amountFor(excess), "10", amountFor(stray), "9", "why", "Both")
 	v.refuses(http.StatusBadRequest, "at least one finding", credit, amountFor(excess), "", "why", "None")
 	v.refuses(http.StatusBadRequest, "reason", credit, amountFor(excess), "1", "why", " ")
 	v.refuses(http.StatusNotFound, "not found", credit, "amount:"+markup, "1", "why", "Unknown")
@@ -157,7 +157,7 @@ func TestMarkAsCreditedSaysWhatItDid(t *testing.T) {
 	item := func(path string) string {
 		return v.value(`SELECT finding_id || ':' || state FROM findings WHERE finding_id = $1`, strings.TrimPrefix(path, "/findings/"))
 	}
-	v.refuses(http.StatusConflict, "all allocated to other charges", "/findings", "item", item(stray), "action", "credit", "why", "Checked")
+	v.refuses(http.StatusConflict, "are all allocated", "/findings", "item", item(stray), "action", "credit", "why", "Checked")
 
 	v.lumpCredit("C2", 500)
 	v.lumpCredit("C3", 700)
@@ -187,7 +187,7 @@ func TestDisputeCharge(t *testing.T) {
 		require.Equal(t, []string{amount, markup}, []string{page.input(t, "amount"), page.input(t, "why")})
 	}
 	v.refuses(http.StatusBadRequest, "reason", path, charge...)
-	v.refuses(http.StatusConflict, "dispute that finding instead", path, "line", "3", "why", "Not ours")
+	v.refuses(http.StatusConflict, "has no approved amount to dispute", path, "line", "3", "why", "Not ours")
 	v.refuses(http.StatusNotFound, "no such charge", path, "line", "9", "why", "Lost")
 	v.get(path+"?line=4").requireStatus(t, http.StatusNotFound)
 	v.get(path).requireStatus(t, http.StatusNotFound)

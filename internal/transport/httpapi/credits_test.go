@@ -204,7 +204,7 @@ func TestDisputeCharge(t *testing.T) {
 	}
 	b.change(t, invoicesPath+"/I-0/disputes", "line_no", `"1"`).requireProblem(t, problem.NotFound)
 	withheld := b.change(t, b.invoicePath(t, "7")+"/disputes", "tracking_no", `"B"`).requireProblem(t, problem.InvalidRequest)
-	require.Contains(t, withheld.Detail, "dispute that finding instead")
+	require.Contains(t, withheld.Detail, "has no approved amount to dispute")
 	b.requireInvoice(t, "9", `{"hold_cents": 0}`)
 
 	first := b.change(t, path, "line_no", `"1"`, "amount_cents", "400")
