@@ -2,8 +2,6 @@ package finance
 
 import (
 	"context"
-	"errors"
-	"fmt"
 
 	"waybill/reconcile/store"
 )
@@ -22,10 +20,6 @@ func (b Books) Withdraw(ctx context.Context, w store.Withdrawal) (out Withdrawn,
 		return out, err
 	}
 	// A repeat evaluates too, because the first attempt may have been interrupted.
-	for _, name := range out.File.Carriers {
-		if err := b.Evaluator.Refresh(ctx, name); err != nil {
-			out.Stale = errors.Join(out.Stale, fmt.Errorf("%s: %w", name, err))
-		}
-	}
+	out.Stale = b.refresh(ctx, out.File.Carriers...)
 	return out, nil
 }

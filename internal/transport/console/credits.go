@@ -19,22 +19,11 @@ func (c *Console) creditRoutes() []route {
 	return []route{
 		{get, "/credits", viewer, c.listCredits, false},
 		{get, "/credits/{id}", viewer, c.showCredit, false},
-		{post, "/credits/{id}", finance, correctableBy(c.showCredit, c.once(c.allocateCredit)), true},
+		{post, "/credits/{id}", finance, correctableOn(c.showCredit, c.once(c.allocateCredit)), true},
 		{post, "/credits/{id}/undo", finance, c.once(c.undoCredit), true},
-		{post, "/findings/{id}", finance, correctableBy(c.showFinding, c.once(c.recordCredit)), true},
+		{post, "/findings/{id}", finance, correctableOn(c.showFinding, c.once(c.recordCredit)), true},
 		{get, "/invoices/{id}/dispute", finance, c.showChargeDispute, false},
-		{post, "/invoices/{id}/dispute", finance, correctableBy(c.showChargeDispute, c.once(c.disputeCharge)), true},
-	}
-}
-
-// correctableBy shows a form's page again, with the error and the user's input, if that input was refused.
-func correctableBy(show, handle handler) handler {
-	return func(r *request) error {
-		err := handle(r)
-		if err != nil && r.report(err) && r.status != http.StatusNotFound {
-			return show(r)
-		}
-		return err
+		{post, "/invoices/{id}/dispute", finance, correctableOn(c.showChargeDispute, c.once(c.disputeCharge)), true},
 	}
 }
 

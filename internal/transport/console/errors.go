@@ -111,3 +111,19 @@ func (r *request) report(err error) bool {
 	r.status, r.alert = describe(err)
 	return r.status < http.StatusInternalServerError
 }
+
+// correctableBy shows a form's page again, with the error and the user's input, if that input was refused.
+func correctableBy(show func(r *request, refusal error) error, handle handler) handler {
+	return func(r *request) error {
+		err := handle(r)
+		if err != nil && r.report(err) && r.status != http.StatusNotFound {
+			return show(r, err)
+		}
+		return err
+	}
+}
+
+// correctableOn is [correctableBy] for a page that needs only the request to show itself.
+func correctableOn(page, handle handler) handler {
+	return correctableBy(func(r *request, _ error) error { return page(r) }, handle)
+}

@@ -79,14 +79,3 @@ func (c *Console) importPayments(r *request) (string, error) {
 	}
 	return "Imported " + im.Summary() + ".", c.Sessions.DeleteUpload(r.Context(), r.token, r.pathID("id"))
 }
-
-// correctableImport shows the preview again, with the reason, if the import was refused.
-func (c *Console) correctableImport(handle handler) handler {
-	return func(r *request) error {
-		err := handle(r)
-		if err != nil && r.report(err) {
-			return c.previewPayments(r)
-		}
-		return err
-	}
-}

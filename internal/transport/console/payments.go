@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net/http"
 
 	"waybill/carrier"
 	books "waybill/internal/finance"
@@ -81,17 +80,6 @@ func (c *Console) recordPayment(r *request) (string, error) {
 		return "Recorded a refund of " + money(-p.Cents, p.Currency) + ".", nil
 	}
 	return "Recorded a payment of " + money(p.Cents, p.Currency) + ".", nil
-}
-
-// correctablePayment shows the invoice again, with the user's input, if that input was refused.
-func (c *Console) correctablePayment(handle handler) handler {
-	return func(r *request) error {
-		err := handle(r)
-		if err != nil && r.report(err) && r.status != http.StatusNotFound {
-			return c.renderInvoice(r, err)
-		}
-		return err
-	}
 }
 
 func (c *Console) reversePayment(r *request) (string, error) {
