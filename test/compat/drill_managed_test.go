@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/internal/platform/daemon"
 	"waybill/internal/platform/pgcluster"
 	"waybill/test/pgrig"
 	"waybill/test/seaweed"
@@ -76,7 +77,11 @@ func newManaged(t *testing.T, config managedConfig) *managed {
 
 func newName(t *testing.T, c *pgcluster.Cluster) *toxiproxy.Proxy {
 	t.Helper()
-	name := toxiproxy.NewProxy(toxiproxy.NewServer(toxiproxy.NewMetricsContainer(nil), zerolog.Nop()), "postgres", "127.0.0.1:0", serverAddress(c))
+	// The proxy listens again whenever its upstream changes, so its port must be one that no connection can be given meanwhile.
+	port, err := daemon.FreePort(t.Context())
+	require.NoError(t, err)
+	name := toxiproxy.NewProxy(toxiproxy.NewServer(toxiproxy.NewMetricsContainer(nil), zerolog.Nop()),
+		"postgres", fmt.Sprint("127.0.0.1:", port), serverAddress(c))
 	require.NoError(t, name.Start())
 	t.Cleanup(name.Stop)
 	return name

@@ -35,7 +35,7 @@ func startReplicated(t *testing.T) *replicated {
 	server := toxiproxy.NewServer(toxiproxy.NewMetricsContainer(nil), zerolog.Nop())
 	r := &replicated{
 		t: t, primary: primary, standby: standby,
-		proxy: toxiproxy.NewProxy(server, "postgres", "127.0.0.1:0", addressOf(primary)),
+		proxy: toxiproxy.NewProxy(server, "postgres", stablePort(t), addressOf(primary)),
 	}
 	require.NoError(t, r.proxy.Start())
 	t.Cleanup(r.proxy.Stop)

@@ -4,7 +4,6 @@ package install
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/internal/platform/daemon"
 	"waybill/internal/platform/pgcluster"
 )
 
@@ -66,8 +66,7 @@ func testFiveCommands(t *testing.T, prefix string) {
 
 func freeAddr(t *testing.T) string {
 	t.Helper()
-	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	port, err := daemon.FreePort(t.Context())
 	require.NoError(t, err)
-	require.NoError(t, listener.Close())
-	return listener.Addr().String()
+	return fmt.Sprint("127.0.0.1:", port)
 }
