@@ -18,6 +18,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/internal/normalize"
+	"waybill/internal/contract/carrierkind"
 	"waybill/internal/platform/settingsfile"
 	"waybill/internal/platform/yamlconf"
 )
@@ -100,7 +101,8 @@ func (c *Catalog) Limits(name string) carrier.Limits {
 }
 
 // IsProduction reports whether the named account may charge real money: it is neither in the
-// carrier's test environment nor served from this machine, as the simulator is.
+// carrier's test environment nor served from this machine, as the simulator is. A connector on this machine counts as
+// production, because the carrier behind it is elsewhere.
 func (c *Catalog) IsProduction(name string) bool { return c.carriers[name].isProduction() }
 
 func (l listed) isProduction() bool {
@@ -108,7 +110,7 @@ func (l listed) isProduction() bool {
 		return false
 	}
 	u, err := url.Parse(l.baseURL)
-	return err != nil || u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback()
+	return err != nil || l.entry.Kind == carrierkind.Connector || u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback()
 }
 
 // file is carriers.yaml.

@@ -11,6 +11,7 @@ import (
 	"waybill/carrier/easypost"
 	"waybill/carrier/easyship"
 	"waybill/carrier/fedex"
+	"waybill/carrier/internal/protocol"
 	"waybill/carrier/shipengine"
 	"waybill/carrier/sim"
 	"waybill/carrier/ups"
@@ -23,6 +24,7 @@ var adapters = map[string]func(e entry, secret string) (adapter, error){
 	"easypost":   kind(easypost.New),
 	"easyship":   kind(easyship.New),
 	"fedex":      kind(fedex.New),
+	"http":       kind(protocol.NewConnector),
 	"shipengine": kind(shipengine.New),
 	"sim":        kind(sim.New),
 	"ups":        kind(ups.New),
@@ -54,7 +56,7 @@ func kind[Config any, A adapter](build func(Config) (A, error)) func(entry, stri
 		}
 		for name, value := range map[string]any{
 			"Name": e.Name, "BaseURL": e.BaseURL, "Account": e.Account, "Currency": e.Currency, "Network": e.network,
-			"Capabilities": e.capabilities(), "Secret": secret, "ClientSecret": secret, "SecretFile": e.SecretFile,
+			"Capabilities": e.capabilities(), "Secret": secret, "ClientSecret": secret, "SecretFile": e.SecretFile, "Sandbox": e.Sandbox,
 			"TrackingSecret": e.trackingSecret, "TrackingSecretFile": e.TrackingSecretFile,
 			"ExtraServices": carrier.NewServiceList(e.ExtraServices...),
 			"Now":           time.Now, //nolint:forbidigo // Carriers use the real calendar; tests build the adapter themselves.

@@ -12,6 +12,8 @@ import (
 
 func TestCheck(t *testing.T) {
 	t.Parallel()
+	adapter, err := New(Config{Name: "sim", BaseURL: "https://carrier.example", Account: "A", Currency: "USD"})
+	require.NoError(t, err)
 	type change func(*carrier.Shipment)
 	for name, tt := range map[string]struct {
 		change change
@@ -43,7 +45,7 @@ func TestCheck(t *testing.T) {
 			s.ShipFrom = carrier.Address{Name: "n", Street1: "s", City: "c", PostalCode: "89501", Country: "US"}
 			s.ShipTo = s.ShipFrom
 			tt.change(&s)
-			carriertest.RequirePointers(t, tt.want, (&Adapter{}).Check(s))
+			carriertest.RequirePointers(t, tt.want, adapter.Check(s))
 		})
 	}
 }

@@ -14,10 +14,9 @@ var features = []carrier.Feature{
 	carrier.FeatureAbandon, carrier.FeatureITN, carrier.FeatureMerchantID, carrier.FeatureProductIDs,
 }
 
-// Limits implements [carrier.Describer].
-func (a *Adapter) Limits(carrier.Shipment) carrier.Limits {
+// offered returns the simulator's limits.
+func offered() carrier.Limits {
 	return carrier.Limits{
-		Currency:   a.cfg.Currency,
 		Services:   services,
 		MaxWeight:  70 * carrier.Kilogram,
 		MaxSide:    200 * carrier.Centimetre,
@@ -31,6 +30,3 @@ func (a *Adapter) Limits(carrier.Shipment) carrier.Limits {
 		QuotesByPostalCode: true,
 	}
 }
-
-// Check implements [carrier.Carrier].
-func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError { return limits.Check(a.Limits(s), s) }

@@ -1,18 +1,12 @@
-// Package sim is the adapter of the reference carrier protocol: three routes that buy a label,
-// find labels by reference, and void one. It is what a real carrier's adapter looks like.
-//
-// It holds the wire format, the classification of every answer, and the carrier's own limits. It
-// promises that [carrier.Bought] means a complete and valid answer, that [carrier.NotBought] means
-// proof, and that one call of Buy puts at most one order on the wire. It never sleeps, retries,
-// follows a redirect, or repeats what an answer said except through [carrier.Sanitise].
+// Package sim is the adapter of kind sim. It speaks Waybill's own carrier protocol to the simulator, whose services and
+// limits it knows without asking.
 package sim
 
 import (
-	"cmp"
 	"net/http"
 
 	"waybill/carrier"
-	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/protocol"
 )
 
 // Config is all that makes one account at the reference carrier.
@@ -41,10 +35,10 @@ type Config struct {
 }
 
 // Adapter is a [carrier.Carrier] that speaks the reference protocol.
-type Adapter struct {
-	cfg    Config
-	client *carrierhttp.Client
-}
+type Adapter struct{ *client }
+
+// client keeps the embedded field unexported.
+type client = protocol.Client
 
 var _ interface {
 	carrier.MultiPiece
@@ -55,24 +49,12 @@ var _ interface {
 
 // New validates cfg and returns an adapter. It opens no connection.
 func New(cfg Config) (*Adapter, error) {
-	client, err := carrierhttp.New(carrierhttp.Config{
-		BaseURL: cfg.BaseURL, Network: cfg.Network, Secret: cfg.Secret, SecretFile: cfg.SecretFile,
-		Authorize: carrierhttp.Bearer,
-	})
-	if err := cmp.Or(err, carrierhttp.CheckAccount(cfg.Name, cfg.Account, cfg.Currency)); err != nil {
+	c, err := protocol.NewClient(protocol.Config{
+		Name: cfg.Name, BaseURL: cfg.BaseURL, Account: cfg.Account, Currency: cfg.Currency, Capabilities: cfg.Capabilities,
+		Secret: cfg.Secret, SecretFile: cfg.SecretFile, Network: cfg.Network,
+	}, protocol.Simulator(), offered)
+	if err != nil {
 		return nil, err
 	}
-	return &Adapter{cfg: cfg, client: client}, nil
+	return &Adapter{c}, nil
 }
-
-// Name implements [carrier.Carrier].
-func (a *Adapter) Name() string { return a.cfg.Name }
-
-// Account implements [carrier.Carrier].
-func (a *Adapter) Account() string { return a.cfg.Account }
-
-// Capabilities implements [carrier.Carrier].
-func (a *Adapter) Capabilities() carrier.Capabilities { return a.cfg.Capabilities }
-
-// Close drops idle connections. Calls under way are not disturbed.
-func (a *Adapter) Close() { a.client.Close() }

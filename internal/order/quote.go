@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
+	"waybill/internal/contract/connector"
 	"waybill/internal/contract/strictjson"
 	"waybill/outbox"
 )
@@ -69,6 +70,10 @@ func (s *Service) quoteAccount(ctx context.Context, name, service string, r *shi
 	failed := func(code, detail string) Quotes {
 		return Quotes{Errors: []RateError{{Carrier: name, Code: code, Detail: detail, Errors: found}}}
 	}
+	c, _ := s.Carriers.Carrier(name)
+	if connector.Undeclared(c) {
+		return failed("carrier_error", "The account's connector has not responded yet. Try again.")
+	}
 	given := r.shipment(s.Carriers.DefaultShipFrom)
 	given.Service, given.QuoteOnly = service, true
 	shipment, _, problems := s.Carriers.Normalize(name, given, "", s.Now())
@@ -81,7 +86,6 @@ func (s *Service) quoteAccount(ctx context.Context, name, service string, r *shi
 	if len(found) > 0 {
 		return failed("invalid_shipment", "This account cannot ship the parcel as described.")
 	}
-	c, _ := s.Carriers.Carrier(name)
 	rater := &watchedRater{Rater: c.(carrier.Rater)}
 	account := outbox.Account{Carrier: rater, Timeout: quoteTimeout, RequestsPerMinute: s.Carriers.Settings(name).RequestsPerMinute}
 	rates, err := s.Outbox.Rates(ctx, account, shipment)

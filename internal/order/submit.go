@@ -56,6 +56,9 @@ func (s *Service) prepare(r Request, lapsed bool) (_ outbox.Submission, known *f
 	hashes := fingerprints{wire.storedFingerprint(s.Carriers), spellings{&wire}}
 	if len(found) == 0 {
 		known = &hashes
+		if err := s.checkDeclared(&wire); err != nil {
+			return outbox.Submission{}, known, err
+		}
 	}
 	now := s.Now()
 	wire.checkFirstSent(&found, now)
@@ -136,7 +139,7 @@ func (s *Service) replayOrRefuse(ctx context.Context, r Request, known *fingerpr
 		return Result{}, cause
 	}
 	switch refused.Document.Code {
-	case problem.MalformedJSON, problem.InvalidRequest, problem.BodyTooLarge, problem.LabelVersionConflict:
+	case problem.MalformedJSON, problem.InvalidRequest, problem.BodyTooLarge, problem.LabelVersionConflict, problem.Unavailable:
 	default:
 		return Result{}, cause
 	}

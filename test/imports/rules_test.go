@@ -64,7 +64,7 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/order internal/contract/strictjson",
-		allow:    "outbox carrier carrier/catalog internal/contract/problem internal/contract/strictjson internal/platform/suggest",
+		allow:    "outbox carrier carrier/catalog internal/contract/connector internal/contract/problem internal/contract/strictjson internal/platform/suggest",
 		deny:     database + "net/http/...",
 		why:      "order handling is shared by all transports and has no SQL",
 	},
@@ -99,7 +99,7 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/operations/fleet",
-		allow:    "carrier carrier/catalog internal/operations/accountid internal/platform/command internal/platform/loop",
+		allow:    "carrier carrier/catalog internal/contract/connector internal/operations/accountid internal/platform/command internal/platform/loop",
 		why:      "processes are compared by their configuration alone",
 	},
 	{

@@ -248,7 +248,7 @@ var table = []mutant{
 	{
 		"a truncated answer is a success", "carrier/internal/carrierhttp/answer.go",
 		one(`a.Whole && a.IsJSON() && json.Unmarshal`, `a.IsJSON() && json.Unmarshal`),
-		"./carrier/sim", "FuzzAnswer",
+		"./carrier/internal/protocol", "FuzzAnswer",
 		"what did not come whole may have meant something else",
 	},
 	{

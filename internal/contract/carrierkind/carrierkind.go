@@ -45,6 +45,9 @@ type Input struct {
 // Simulator is the kind that speaks to "waybill carriersim".
 const Simulator = "sim"
 
+// Connector is the kind that speaks to a connector of the user's own. It has no default URL.
+const Connector = "http"
+
 // These timeouts exceed the 60 seconds for which EasyPost's own client waits. The other vendors state no limit,
 // except ShipEngine, whose client waits for 65 seconds. A lookup allows a purchase twice that long to take effect.
 const (
@@ -76,6 +79,11 @@ var kinds = map[string]Kind{
 		Account: Input{Label: "account number"},
 		Secret:  Input{Name: "FEDEX_SECRET_KEY", Label: "secret key"},
 		Options: []Input{{Name: "client_id", Label: "API key"}},
+	},
+	Connector: {
+		Title: "Your own connector",
+		Class: carrier.Blind, Timeout: timeout, Lease: lease,
+		Account: Input{Label: "account number on invoices"},
 	},
 	"shipengine": {
 		Title: "ShipEngine", URL: "https://api.shipengine.com/v1", SandboxURL: "https://api.shipengine.com/v1",

@@ -58,10 +58,11 @@ type Member struct {
 	disagreements *prometheus.GaugeVec
 
 	stop    func()
-	beating sync.WaitGroup
+	running sync.WaitGroup
 }
 
-// Join finds the ids of the process's accounts, records the process and starts its heartbeat. End it with Leave.
+// Join finds the ids of the process's accounts, records the process and starts its heartbeat. It also keeps the
+// declarations of the accounts' connectors current. End it with Leave.
 func Join(ctx context.Context, cfg Config) (*Member, error) {
 	host, _ := os.Hostname() // It is only displayed.
 	host = carrier.Sanitise(host)
@@ -86,7 +87,8 @@ func Join(ctx context.Context, cfg Config) (*Member, error) {
 		return nil, err
 	}
 	ctx, m.stop = context.WithCancel(context.WithoutCancel(ctx))
-	m.beating.Go(func() { m.run(ctx) })
+	m.running.Go(func() { m.run(ctx) })
+	m.followConnectors(ctx)
 	return m, nil
 }
 
@@ -148,7 +150,7 @@ func (m *Member) beat(ctx context.Context) error {
 // Leave ends the heartbeat and deletes the process's record. After a failure the record expires.
 func (m *Member) Leave(ctx context.Context) {
 	m.stop()
-	m.beating.Wait()
+	m.running.Wait()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
 	defer cancel()
 	if _, err := m.cfg.DB.Exec(ctx, `DELETE FROM processes WHERE process_id = $1`, m.id); err != nil {

@@ -30,7 +30,7 @@ var (
 		`SELECT (created_at, intent_id), UPDATE (stale, identifiers, personal, personal_words, trigrams) ON order_search`, // for a trigger
 	}
 	service = slices.Concat(common, []string{
-		`SELECT, INSERT, UPDATE ON carrier_accounts, carrier_request_slots, dispatch_accounts`,
+		`SELECT, INSERT, UPDATE ON carrier_accounts, carrier_request_slots, dispatch_accounts, connector_declarations`,
 		`SELECT ON dispatch_tickets, dispatch_permits, spend_reservations`,
 		`SELECT ON unreadable_responses, all_manifest_labels`,
 		`SELECT, INSERT, UPDATE ON manifests, manifest_batches, manifest_labels, manifest_forms`,

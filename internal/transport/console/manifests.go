@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"waybill/carrier"
+	"waybill/internal/contract/connector"
 	"waybill/internal/operations/audit"
 	"waybill/internal/transport/console/records"
 	"waybill/outbox"
@@ -102,7 +102,7 @@ func (c *Console) showEndOfDay(r *request) error {
 		id := c.Carriers.ID(name)
 		adapter, _ := c.Carriers.Carrier(name)
 		h := handover{ID: id, Name: name, Backlog: backlogs[id], OpenVoids: voids[id]}
-		_, h.TakesManifests = adapter.(carrier.Manifester)
+		_, h.TakesManifests = connector.Manifester(adapter)
 		h.Days, h.Late = shipDays(ready.Groups, name), shipDays(ready.PastDeadline, name)
 		accounts = append(accounts, h)
 	}

@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"waybill/carrier"
+	"waybill/internal/contract/connector"
 )
 
 type carrierBody struct {
@@ -41,9 +42,9 @@ func (a *api) capabilities(name string) capabilitiesBody {
 		body.MultiPiece, body.MaxPieces = true, c.MaxPieces()
 	}
 	if c, ok := account.(carrier.Tracker); ok {
-		body.Tracking = c.TrackingRules().BatchSize > 0
+		body.Tracking = c.TrackingRules().BatchSize > 0 && connector.Offers(c, connector.Tracking)
 	}
-	_, body.Manifests = account.(carrier.Manifester)
+	_, body.Manifests = connector.Manifester(account)
 	body.RatesByPostalCode = a.carriers.Limits(name).QuotesByPostalCode
 	return body
 }

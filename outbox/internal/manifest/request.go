@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"waybill/carrier"
+	"waybill/internal/contract/connector"
 	"waybill/internal/contract/problem"
 	"waybill/internal/contract/strictjson"
 	"waybill/outbox/internal/query"
@@ -42,7 +43,7 @@ func (s *Service) manifesters() map[string]carrier.Manifester {
 	accounts := map[string]carrier.Manifester{}
 	for _, name := range s.carriers.Names() {
 		c, _ := s.carriers.Carrier(name)
-		if m, ok := c.(carrier.Manifester); ok {
+		if m, ok := connector.Manifester(c); ok {
 			accounts[s.carriers.ID(name)] = m
 		}
 	}

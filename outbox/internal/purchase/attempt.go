@@ -120,6 +120,7 @@ func (a *Attempt) purchase() carrier.Purchase {
 		RemoteID:      a.Order.RemoteID,
 		Shipment:      a.Order.Shipment,
 		RequestFormat: a.Order.Format,
+		Repeat:        a.Before.OpenCalls > 0,
 	}
 }
 

@@ -2,6 +2,7 @@ package purchase
 
 import (
 	"waybill/carrier"
+	"waybill/internal/contract/connector"
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/machine"
 )
@@ -47,5 +48,6 @@ func checkPreparation(c *intent.Claim) {
 // spend limit.
 func needsQuote(c *intent.Claim, pass *Pass) bool {
 	_, quotes := pass.Account.Carrier.(carrier.Rater)
-	return quotes && (c.Order.Shipment.MaxCostCents != nil || pass.Permit != nil && pass.Permit.Unpriced)
+	return quotes && connector.Offers(pass.Account.Carrier, connector.Rates) &&
+		(c.Order.Shipment.MaxCostCents != nil || pass.Permit != nil && pass.Permit.Unpriced)
 }

@@ -37,10 +37,10 @@ func (s *server) manifest(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
-	refuse := func(numbers []string) {
+	refuseParcels := func(numbers []string) {
 		wire.Reply(w, http.StatusUnprocessableEntity, wire.Object{"code": "parcels_refused", "message": "Some parcels cannot be manifested.", "refused": numbers})
 	}
-	d := dialect.WithFailure(core.Undeliverable, func(http.ResponseWriter, *http.Request) { refuse(list.TrackingNos[:1]) })
+	d := dialect.WithFailure(core.Undeliverable, func(http.ResponseWriter, *http.Request) { refuseParcels(list.TrackingNos[:1]) })
 	s.Manifest(w, r, core.ManifestOrder{
 		Dialect: d, ShipDate: list.ShipDate, FormSize: maxManifested,
 		Choose: func() []string {
@@ -49,7 +49,7 @@ func (s *server) manifest(w http.ResponseWriter, r *http.Request) {
 				return found
 			})
 			if len(unknown) > 0 {
-				refuse(unknown)
+				refuseParcels(unknown)
 				return nil
 			}
 			return list.TrackingNos

@@ -1,4 +1,4 @@
-// Package native serves the reference protocol, which carrier/sim/README.md describes.
+// Package native serves Waybill's own carrier protocol, which proto/connector/v1/openapi.yaml specifies.
 package native
 
 import (
@@ -22,6 +22,7 @@ type server struct{ *core.Carrier }
 func Register(mux *http.ServeMux, c *core.Carrier) {
 	s := &server{c}
 	wire.Routes{
+		"GET /declaration":       s.declare,
 		"POST /labels":           s.buy,
 		"GET /labels":            s.find,
 		"POST /labels/{id}/void": s.void,
@@ -55,14 +56,30 @@ var dialect = core.Dialect{
 }
 
 func refusal(status int, code, message string) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) { wire.Error(w, status, code, message) }
+	return func(w http.ResponseWriter, _ *http.Request) { refuse(w, status, code, message) }
+}
+
+// outcomes holds what each status proves about a purchase.
+var outcomes = map[int]string{
+	http.StatusBadRequest: "rejected", http.StatusUnprocessableEntity: "rejected",
+	http.StatusUnauthorized: "not_bought", http.StatusPaymentRequired: "not_bought",
+	http.StatusForbidden: "not_bought", http.StatusTooManyRequests: "not_bought",
+}
+
+// refuse responds with an error, which states an outcome if its status proves one.
+func refuse(w http.ResponseWriter, status int, code, message string) {
+	wire.Reply(w, status, struct {
+		Code    string `json:"code"`
+		Message string `json:"message"`
+		Outcome string `json:"outcome,omitzero"`
+	}{code, message, outcomes[status]})
 }
 
 // readKey returns the idempotency key, or responds with an error.
 func readKey(w http.ResponseWriter, r *http.Request) (key string, ok bool) {
 	key = r.Header.Get("Idempotency-Key")
 	if len(key) > 255 {
-		wire.Error(w, http.StatusBadRequest, "invalid_key", "Idempotency-Key is longer than 255 characters.")
+		refuse(w, http.StatusBadRequest, "invalid_key", "Idempotency-Key is longer than 255 characters.")
 		return "", false
 	}
 	return key, true
@@ -71,12 +88,12 @@ func readKey(w http.ResponseWriter, r *http.Request) (key string, ok bool) {
 func (s *server) buy(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, wire.MaxBody))
 	if err != nil {
-		wire.Error(w, http.StatusBadRequest, "invalid_request", "The body could not be read.")
+		refuse(w, http.StatusBadRequest, "invalid_request", "The body could not be read.")
 		return
 	}
 	o, err := parseOrder(body)
 	if err != nil {
-		wire.Error(w, http.StatusBadRequest, "invalid_request", err.Error())
+		refuse(w, http.StatusBadRequest, "invalid_request", err.Error())
 		return
 	}
 	key, ok := readKey(w, r)

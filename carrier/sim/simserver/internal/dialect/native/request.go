@@ -18,12 +18,56 @@ var services = []string{"express", "ground", "overnight"}
 
 var orderReference = regexp.MustCompile(`^[A-Za-z0-9-]{1,35}$`)
 
+// order adds the fields that the ledger does not keep to those that it does.
+type order struct {
+	ledger.Order
+
+	ShipFrom *address `json:"ship_from"`
+	ShipTo   *address `json:"ship_to"`
+	Pieces   []struct {
+		ledger.Piece
+
+		Exact map[string]int64 `json:"exact"`
+	} `json:"pieces"`
+
+	Exact        map[string]int64 `json:"exact"`
+	References   []string         `json:"references"`
+	ShipDate     string           `json:"ship_date"`
+	TimeZone     string           `json:"time_zone"`
+	MaxCostCents int64            `json:"max_cost_cents"`
+	PayOnUse     bool             `json:"pay_on_use"`
+}
+
+type address struct {
+	ledger.Address
+
+	PhoneExtension string `json:"phone_extension"`
+}
+
+func (a *address) record() *ledger.Address {
+	if a == nil {
+		return nil
+	}
+	return &a.Address
+}
+
+// record returns the order as the ledger keeps it.
+func (o *order) record() ledger.Order {
+	kept := o.Order
+	kept.ShipFrom, kept.ShipTo, kept.Printed = o.ShipFrom.record(), o.ShipTo.record(), o.References
+	for _, p := range o.Pieces {
+		kept.Pieces = append(kept.Pieces, p.Piece)
+	}
+	return kept
+}
+
 // parseOrder decodes and validates an order. It rejects unknown fields.
 func parseOrder(body []byte) (ledger.Order, error) {
-	var o ledger.Order
-	if err := json.Unmarshal(body, &o, json.RejectUnknownMembers(true)); err != nil {
+	var sent order
+	if err := json.Unmarshal(body, &sent, json.RejectUnknownMembers(true)); err != nil {
 		return ledger.Order{}, errors.New("the body is not an order")
 	}
+	o := sent.record()
 	switch {
 	case !orderReference.MatchString(o.Reference):
 		return ledger.Order{}, errors.New("reference must be 1 to 35 letters, digits and hyphens")

@@ -1,4 +1,4 @@
-package sim
+package protocol
 
 import (
 	"encoding/json/jsontext"
@@ -71,7 +71,7 @@ func FuzzAnswer(f *testing.F) {
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
 		a, p := received(status, contentType, body, whole), goodPurchase()
 
-		r := judge(p, "USD", a)
+		r := Simulator().judge(p, "USD", a)
 
 		carriertest.RequireSafe(t, r.Code, r.Message)
 		if r.Outcome == carrier.NotBought || r.Outcome == carrier.Rejected {
@@ -106,7 +106,7 @@ func FuzzLookup(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
 		a := received(status, contentType, body, whole)
-		labels, err := readLabels(a, "REF1", "USD")
+		labels, err := Simulator().readLabels(a, "REF1", "USD")
 		if err != nil {
 			return
 		}

@@ -1,4 +1,4 @@
-package sim
+package protocol
 
 import (
 	"context"
@@ -23,22 +23,22 @@ var eventTypes = carrierhttp.EventCodes{
 var parcelStatuses = carrierhttp.EventCodes{carrier.EventLabelCreated: "created", carrier.EventInTransit: "scanned"}
 
 // TrackingRules implements [carrier.Tracker].
-func (a *Adapter) TrackingRules() carrier.TrackingRules {
+func (a *Client) TrackingRules() carrier.TrackingRules {
 	return carrier.TrackingRules{BatchSize: maxTracked}
 }
 
 // RefundTerms implements [carrier.Tracker]. The protocol charges at purchase.
-func (a *Adapter) RefundTerms(string) carrier.RefundTerms {
+func (a *Client) RefundTerms(string) carrier.RefundTerms {
 	return carrier.RefundTerms{Prepaid: true, Window: 30 * carrierhttp.Day}
 }
 
 // Track implements [carrier.Tracker].
-func (a *Adapter) Track(ctx context.Context, parcels []carrier.ParcelRef) ([]carrier.Scan, error) {
+func (a *Client) Track(ctx context.Context, parcels []carrier.ParcelRef) ([]carrier.Scan, error) {
 	return carrierhttp.Scans(a.Histories(ctx, parcels))
 }
 
 // Histories implements [carrier.HistoryTracker].
-func (a *Adapter) Histories(ctx context.Context, parcels []carrier.ParcelRef) ([]carrier.History, error) {
+func (a *Client) Histories(ctx context.Context, parcels []carrier.ParcelRef) ([]carrier.History, error) {
 	if err := carrierhttp.CheckBatch(parcels, maxTracked); err != nil {
 		return nil, err
 	}

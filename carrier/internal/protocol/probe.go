@@ -1,4 +1,4 @@
-package sim
+package protocol
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 
 // Probe implements [waybill/carrier.Prober]: it looks up a reference that nobody has, which
 // a blind carrier answers with its own 404.
-func (a *Adapter) Probe(ctx context.Context) error {
+func (a *Client) Probe(ctx context.Context) error {
 	query := url.Values{"reference": {"PROBE"}}
 	answer, err := a.client.Get(ctx, query, "labels")
 	switch {

@@ -1,4 +1,4 @@
-package sim
+package protocol
 
 import (
 	"context"
@@ -10,8 +10,8 @@ import (
 )
 
 // Rates implements [carrier.Rater]. The route is optional in the protocol.
-func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
-	body, err := encodeOrder(carrier.Purchase{Shipment: s})
+func (a *Client) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
+	body, err := a.dialect.encodeOrder(carrier.Purchase{Shipment: s}, http.Header{})
 	if err != nil {
 		return nil, err
 	}

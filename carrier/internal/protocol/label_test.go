@@ -1,4 +1,4 @@
-package sim
+package protocol
 
 import (
 	"encoding/json/v2"
@@ -62,7 +62,7 @@ func TestJudgeSuccess(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			body := strings.Replace(goodLabel, tt.old, tt.with, 1)
-			r := judge(goodPurchase(), "USD", jsonAnswer(201, body))
+			r := Simulator().judge(goodPurchase(), "USD", jsonAnswer(201, body))
 			require.Equal(t, tt.want, r.Code)
 			require.Equal(t, tt.evidence, r.Label != nil)
 			if tt.want == "" {
@@ -78,7 +78,7 @@ func TestAnyPriceWithoutALimit(t *testing.T) {
 	t.Parallel()
 	p := goodPurchase()
 	p.Shipment.MaxCostCents = nil
-	require.Equal(t, carrier.Bought, judge(p, "USD", jsonAnswer(201, goodLabel)).Outcome)
+	require.Equal(t, carrier.Bought, Simulator().judge(p, "USD", jsonAnswer(201, goodLabel)).Outcome)
 }
 
 func TestReadDocument(t *testing.T) {
@@ -126,7 +126,7 @@ func TestReadLabels(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			labels, err := readLabels(tt.answer, "REF1", "USD")
+			labels, err := Simulator().readLabels(tt.answer, "REF1", "USD")
 			if tt.want < 0 {
 				require.Error(t, err)
 				return

@@ -1,4 +1,4 @@
-package sim
+package protocol
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 
 // Find implements [carrier.Carrier]. It answers with all labels or with an error: "none" is taken
 // for evidence, so a label that cannot be read must not look like an absent one.
-func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
+func (a *Client) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
 	if a.cfg.Capabilities.Lookup == nil {
 		return nil, carrier.ErrNoLookup
 	}
@@ -24,16 +24,16 @@ func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, e
 	return labels, nil
 }
 
-func (a *Adapter) find(ctx context.Context, reference string) ([]carrier.Label, error) {
+func (a *Client) find(ctx context.Context, reference string) ([]carrier.Label, error) {
 	query := url.Values{"reference": {reference}}
 	answer, err := a.client.Get(carrierhttp.ForPieces(ctx, carrier.MaxPieces), query, "labels")
 	if err != nil {
 		return nil, err
 	}
-	return readLabels(answer, reference, a.cfg.Currency)
+	return a.dialect.readLabels(answer, reference, a.cfg.Currency)
 }
 
-func readLabels(a carrierhttp.Answer, reference, currency string) ([]carrier.Label, error) {
+func (d Dialect) readLabels(a carrierhttp.Answer, reference, currency string) ([]carrier.Label, error) {
 	if a.Status != http.StatusOK {
 		return nil, a.Err()
 	}
@@ -47,7 +47,7 @@ func readLabels(a carrierhttp.Answer, reference, currency string) ([]carrier.Lab
 	labels := make([]carrier.Label, 0, len(*found.Labels))
 	for _, w := range *found.Labels {
 		switch {
-		case !w.valid() || w.TrackingNo == "":
+		case !d.valid(w) || w.TrackingNo == "":
 			return nil, errors.New("carrier's response contains a label that is not complete")
 		case w.Reference != reference:
 			return nil, errors.New("carrier's response contains a label of another reference")

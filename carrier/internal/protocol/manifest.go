@@ -1,4 +1,4 @@
-package sim
+package protocol
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
+	"waybill/internal/contract/connector"
 )
 
 const maxManifested = 5000
@@ -17,15 +18,15 @@ type parcelList struct {
 }
 
 // ManifestRules implements [carrier.Manifester].
-func (a *Adapter) ManifestRules() carrier.ManifestRules {
+func (a *Client) ManifestRules() carrier.ManifestRules {
 	return carrier.ManifestRules{MaxParcels: maxManifested}
 }
 
 // ManifestGroup implements [carrier.Manifester].
-func (a *Adapter) ManifestGroup(s carrier.Shipment) (string, bool) { return carrierhttp.OriginGroup(s) }
+func (a *Client) ManifestGroup(s carrier.Shipment) (string, bool) { return carrierhttp.OriginGroup(s) }
 
 // Manifest implements [carrier.Manifester].
-func (a *Adapter) Manifest(ctx context.Context, r carrier.ManifestRequest) carrier.ManifestResult {
+func (a *Client) Manifest(ctx context.Context, r carrier.ManifestRequest) carrier.ManifestResult {
 	body := parcelList{r.Shipment.ShipDate, carrierhttp.TrackingNumbers(r.Parcels)}
 	answer, failed := a.client.SendManifest(a.client.Request(ctx, http.MethodPost, "manifests"), body)
 	if failed != nil {
@@ -38,7 +39,7 @@ func (a *Adapter) Manifest(ctx context.Context, r carrier.ManifestRequest) carri
 		RequestID string   `json:"request_id"`
 		Refused   []string `json:"refused"`
 	}
-	if answer.Decode(&other) && answer.Status == http.StatusAccepted && labelIDPattern.MatchString(other.RequestID) {
+	if answer.Decode(&other) && answer.Status == http.StatusAccepted && connector.IDPattern.MatchString(other.RequestID) {
 		return carrier.ManifestResult{Outcome: carrier.ManifestPending, RemoteID: other.RequestID}
 	}
 	c := readComplaint(answer)
@@ -50,7 +51,7 @@ func (a *Adapter) Manifest(ctx context.Context, r carrier.ManifestRequest) carri
 }
 
 // FindManifest implements [carrier.Manifester].
-func (a *Adapter) FindManifest(ctx context.Context, r carrier.ManifestRequest) carrier.ManifestResult {
+func (a *Client) FindManifest(ctx context.Context, r carrier.ManifestRequest) carrier.ManifestResult {
 	answer, err := a.client.Call(ctx, http.MethodPost, parcelList{TrackingNos: carrierhttp.TrackingNumbers(r.Parcels)}, "manifests", "search")
 	if err != nil {
 		return carrierhttp.ManifestLookupFailed(err)

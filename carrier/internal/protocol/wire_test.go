@@ -1,6 +1,7 @@
-package sim
+package protocol
 
 import (
+	"net/http"
 	"strings"
 	"testing"
 
@@ -20,7 +21,7 @@ func TestOrderBytes(t *testing.T) {
 	p.Shipment.ShipTo = carrier.Address{Name: "C", Phone: "1", Email: "c@example.org"}
 
 	p.RequestFormat = carrier.RequestFormat1
-	body, err := encodeOrder(p)
+	body, err := Simulator().encodeOrder(p, http.Header{})
 
 	require.NoError(t, err)
 	require.Equal(t, `{"reference":"REF1","service":"ground","weight_g":1450,`+
@@ -33,7 +34,9 @@ func TestBuyRejectsTextThatIsNotUTF8(t *testing.T) {
 	t.Parallel()
 	p := goodPurchase()
 	p.Shipment.ShipTo.Name = "\xff"
-	require.Equal(t, carrier.Rejected, (&Adapter{}).Buy(t.Context(), p).Outcome)
+	c, err := NewClient(Config{Name: "sim", BaseURL: "http://127.0.0.1", Account: "A", Currency: "USD"}, Simulator(), nil)
+	require.NoError(t, err)
+	require.Equal(t, carrier.Rejected, c.Buy(t.Context(), p).Outcome)
 }
 
 func TestWireKey(t *testing.T) {

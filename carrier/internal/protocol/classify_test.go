@@ -1,4 +1,4 @@
-package sim
+package protocol
 
 import (
 	"net/http"
@@ -48,7 +48,7 @@ func TestJudgeRefusals(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := judge(goodPurchase(), "USD", tt.answer)
+			r := Simulator().judge(goodPurchase(), "USD", tt.answer)
 			require.Equal(t, tt.want, r.Outcome)
 			require.Equal(t, tt.code, r.Code)
 			require.Nil(t, r.Label)
@@ -61,7 +61,7 @@ func TestMessageHoldsNoPersonalData(t *testing.T) {
 	p := goodPurchase()
 	p.Shipment.ShipTo = carrier.Address{Name: "Zoë Müller", Street1: "12 Fable St. (rear)", City: "Springfield"}
 	a := jsonAnswer(422, `{"code": "no", "message": "ZOË MÜLLER does not live at 12 FABLE ST. (REAR), Springfield."}`)
-	require.Equal(t, "(redacted) does not live at (redacted), (redacted).", judge(p, "USD", a).Message)
+	require.Equal(t, "(redacted) does not live at (redacted), (redacted).", Simulator().judge(p, "USD", a).Message)
 }
 
 func TestJudgeVoid(t *testing.T) {

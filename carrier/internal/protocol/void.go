@@ -1,4 +1,4 @@
-package sim
+package protocol
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
+	"waybill/internal/contract/connector"
 )
 
 const (
@@ -17,17 +18,15 @@ const (
 )
 
 // Void implements [carrier.Carrier].
-func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidResult {
+func (a *Client) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidResult {
 	if !a.cfg.Capabilities.Void {
 		return carrierhttp.VoidNotOffered()
 	}
-	if !labelIDPattern.MatchString(r.LabelID) {
+	if !connector.IDPattern.MatchString(r.LabelID) {
 		return carrierhttp.VoidOfNoLabel("an id")
 	}
 	req := a.client.Request(ctx, http.MethodPost, "labels", r.LabelID, "void")
-	if a.cfg.Capabilities.Key != nil {
-		req.Header.Set("Idempotency-Key", carrierhttp.HeaderKey(r.CarrierKey))
-	}
+	a.setKey(req, r.CarrierKey)
 	// Once, although a repeat would do no harm: whoever counts the calls must know of each.
 	answer, failed := a.client.SendOnce(req, carrierhttp.JSON, []byte("{}"))
 	if failed != nil {

@@ -1,14 +1,16 @@
-package sim
+package protocol
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
+	"waybill/internal/contract/connector"
 )
 
 type wirePiece struct {
@@ -28,14 +30,15 @@ func readPieces(wire []wirePiece) (pieces []carrier.LabelPiece) {
 }
 
 // MaxPieces implements [carrier.MultiPiece].
-func (a *Adapter) MaxPieces() int { return carrier.MaxPieces }
+func (a *Client) MaxPieces() int { return max(a.limits().MaxPieces, 1) }
 
 // PieceDocuments implements [carrier.PieceFetcher].
-func (a *Adapter) PieceDocuments(ctx context.Context, r carrier.DocumentRequest) ([]carrier.LabelPiece, error) {
-	if !labelIDPattern.MatchString(r.LabelID) {
+func (a *Client) PieceDocuments(ctx context.Context, r carrier.DocumentRequest) ([]carrier.LabelPiece, error) {
+	if !connector.IDPattern.MatchString(r.LabelID) {
 		return nil, errors.New("fetching pieces: not a label id of this carrier")
 	}
-	answer, err := a.client.Get(carrierhttp.ForPieces(ctx, carrier.MaxPieces), nil, "labels", r.LabelID, "pieces")
+	query := url.Values{"label_format": {string(r.Format)}}
+	answer, err := a.client.Get(carrierhttp.ForPieces(ctx, carrier.MaxPieces), query, "labels", r.LabelID, "pieces")
 	if err == nil && answer.Status != http.StatusOK {
 		err = answer.Err()
 	}

@@ -1,10 +1,11 @@
-package sim
+package protocol
 
 import (
 	"regexp"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
+	"waybill/internal/contract/connector"
 )
 
 // wireLabel is a label as the carrier writes it, in an answer to a purchase and in a look-up.
@@ -19,11 +20,16 @@ type wireLabel struct {
 	Service   string `json:"service"`
 	WeightG   int64  `json:"weight_g"`
 
+	// CostUnknown replaces CostCents if the carrier states no price.
+	CostUnknown bool `json:"cost_unknown"`
+
 	// Document is read apart, since a label with a broken document is bought all the same.
 	Document wireDocument `json:"document"`
 
 	Invoice wireDocument `json:"commercial_invoice"`
 	Pieces  []wirePiece  `json:"pieces"`
+
+	Forms carrierhttp.Lenient[[]carrierhttp.Lenient[wireForm]] `json:"forms"`
 
 	DeliveryDays carrierhttp.Days `json:"delivery_days"`
 
@@ -34,9 +40,9 @@ type wireLabel struct {
 
 // judgeSuccess tells a label from an answer that only says 201. Any doubt is unknown, with what was
 // read as evidence: the label exists and may have been paid for.
-func judgeSuccess(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Result {
+func (d Dialect) judgeSuccess(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Result {
 	var w wireLabel
-	if !a.Decode(&w) || !w.valid() {
+	if !a.Decode(&w) || !d.valid(w) {
 		return carrier.Result{
 			Outcome: carrier.Unknown,
 			Code:    carrierhttp.CodeMalformed,
@@ -72,41 +78,62 @@ func compare(l carrier.Label, p carrier.Purchase, currency string) (code, messag
 }
 
 var (
-	// The id goes into a path, so it holds nothing that could make another path of it.
-	labelIDPattern    = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)
 	trackingNoPattern = regexp.MustCompile(`^[!-~]{0,64}$`)
 	referencePattern  = regexp.MustCompile(`^[!-~]{1,64}$`)
-	servicePattern    = regexp.MustCompile(`^[a-z0-9_]{1,64}$`)
 )
 
 // valid reports whether all required fields are present and safe to store. A missing tracking number
 // is allowed here, because it has its own code.
-func (w wireLabel) valid() bool {
-	return labelIDPattern.MatchString(w.LabelID) &&
+func (d Dialect) valid(w wireLabel) bool {
+	return connector.IDPattern.MatchString(w.LabelID) &&
 		trackingNoPattern.MatchString(w.TrackingNo) &&
 		referencePattern.MatchString(w.Reference) &&
-		servicePattern.MatchString(w.Service) &&
+		connector.ServicePattern.MatchString(w.Service) &&
 		carrier.IsCurrency(w.Currency) &&
-		w.CostCents != nil && *w.CostCents >= 0 &&
-		w.WeightG > 0 && validPieces(w.Pieces)
+		(w.CostCents != nil && *w.CostCents >= 0 || w.CostCents == nil && w.CostUnknown) &&
+		(w.WeightG > 0 || w.WeightG == 0 && !d.needsWeight) && validPieces(w.Pieces)
 }
 
 // label translates a label that is valid.
 func (w wireLabel) label() carrier.Label {
-	return carrier.Label{
+	l := carrier.Label{
 		Forms:      carrierhttp.AddForm(nil, carrier.CommercialInvoice, readDocument(w.Invoice), 1),
 		ID:         w.LabelID,
 		TrackingNo: w.TrackingNo,
 		Reference:  w.Reference,
 		Service:    w.Service,
 		WeightG:    w.WeightG,
-		Cost:       carrier.Money{Cents: *w.CostCents, Currency: w.Currency},
+		Cost:       carrier.Money{Currency: w.Currency},
 		Document:   readDocument(w.Document),
 		Pieces:     readPieces(w.Pieces),
 		ShipTo:     w.ShipTo,
 		Voided:     w.Status == statusVoided,
 		Delivery:   carrier.NewDelivery(int(w.DeliveryDays), ""),
 	}
+	if l.CostUnknown = w.CostCents == nil; !l.CostUnknown {
+		l.Cost.Cents = *w.CostCents
+	}
+	for _, form := range w.Forms.Value {
+		l.Forms = form.Value.addTo(l.Forms)
+	}
+	return l
+}
+
+// wireForm is a further document of a shipment.
+type wireForm struct {
+	Kind     carrierhttp.Lenient[string] `json:"kind"`
+	Document wireDocument                `json:"document"`
+	Copies   any                         `json:"copies"`
+}
+
+// addTo keeps a form of an unknown kind or format too, because it may have to go with the parcel.
+func (w wireForm) addTo(forms []carrier.Form) []carrier.Form {
+	kind := w.Kind.Value
+	if !(carrier.Form{Kind: kind}).Known() {
+		kind = carrier.UnknownForm
+	}
+	copies, _ := w.Copies.(float64)
+	return carrierhttp.AddForm(forms, kind, carrierhttp.Detect(w.Document.Value.Content), int(min(copies, carrier.MaxCopies)))
 }
 
 type wireDocument = carrierhttp.Lenient[struct {

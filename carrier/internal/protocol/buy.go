@@ -1,0 +1,39 @@
+package protocol
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
+)
+
+// Buy implements [carrier.Carrier]. The order goes out at most once however the connection fails.
+func (a *Client) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
+	req := a.client.Request(carrierhttp.ForPieces(ctx, p.Shipment.PieceCount()), http.MethodPost, "labels")
+	order, err := a.dialect.encodeOrder(p, req.Header)
+	if err != nil {
+		return carrierhttp.Unencodable()
+	}
+	a.setKey(req, p.CarrierKey)
+	answer, failed := a.client.SendOnce(req, carrierhttp.JSON, order)
+	if failed != nil {
+		return *failed
+	}
+	return answer.Conclude(a.dialect.judge(p, a.cfg.Currency, answer), false)
+}
+
+// judge decides what a response to a purchase proves.
+func (d Dialect) judge(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Result {
+	if a.Status == http.StatusCreated {
+		return d.judgeSuccess(p, currency, a)
+	}
+	complaint := readComplaint(a)
+	return carrier.Result{
+		Outcome:    d.proves(a, complaint),
+		Code:       cmp.Or(carrier.Sanitise(complaint.Code), a.Code()),
+		Message:    carrierhttp.Redact(complaint.Message, p.Shipment),
+		RetryAfter: a.RetryAfter(),
+	}
+}

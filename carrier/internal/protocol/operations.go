@@ -1,0 +1,101 @@
+package protocol
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
+	"waybill/internal/contract/connector"
+)
+
+var errUndeclared = errors.New("the connector's declaration has not been received yet")
+
+// require returns lacking if the connector does not declare the operation, and another error if that is not known.
+func (c *Connector) require(ctx context.Context, op connector.Operation, lacking error) error {
+	if c.Declared() == nil {
+		if _, err := c.Refresh(ctx); err != nil {
+			return err
+		}
+	}
+	if !c.Declared().Offers(op) {
+		return lacking
+	}
+	return nil
+}
+
+var (
+	errNoVoids     = errors.New("the connector does not declare the operation void")
+	errNoManifests = errors.New("the connector does not declare the operation manifests")
+	errNoTracking  = errors.New("the connector does not declare the operation tracking")
+)
+
+// Void implements [carrier.Carrier].
+func (c *Connector) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidResult {
+	switch err := c.require(ctx, connector.Void, errNoVoids); {
+	case errors.Is(err, errNoVoids):
+		return carrierhttp.VoidNotOffered()
+	case err != nil:
+		return carrierhttp.VoidFailed(err)
+	}
+	return c.Client.Void(ctx, r)
+}
+
+// Rates implements [carrier.Rater].
+func (c *Connector) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
+	if err := c.require(ctx, connector.Rates, carrier.ErrNoRates); err != nil {
+		return nil, err
+	}
+	return c.Client.Rates(ctx, s)
+}
+
+// Document implements [carrier.Documents].
+func (c *Connector) Document(ctx context.Context, r carrier.DocumentRequest) (carrier.Document, error) {
+	pieces, err := c.PieceDocuments(ctx, r)
+	if err != nil {
+		return carrier.Document{}, err
+	}
+	return pieces[0].Document, nil
+}
+
+// PieceDocuments implements [carrier.PieceFetcher].
+func (c *Connector) PieceDocuments(ctx context.Context, r carrier.DocumentRequest) ([]carrier.LabelPiece, error) {
+	if err := c.require(ctx, connector.Documents, carrier.ErrNoDocument); err != nil {
+		return nil, err
+	}
+	return c.Client.PieceDocuments(ctx, r)
+}
+
+// Manifest implements [carrier.Manifester].
+func (c *Connector) Manifest(ctx context.Context, r carrier.ManifestRequest) carrier.ManifestResult {
+	switch err := c.require(ctx, connector.Manifests, errNoManifests); {
+	case errors.Is(err, errNoManifests):
+		return carrier.ManifestResult{Outcome: carrier.ManifestRejected, Code: CodeNoLongerOffered, Message: err.Error()}
+	case err != nil:
+		return carrier.ManifestResult{Outcome: carrier.ManifestNotCreated, Code: carrierhttp.CodeNotSent, Message: carrier.Sanitise(err.Error())}
+	}
+	return c.Client.Manifest(ctx, r)
+}
+
+// Track implements [carrier.Tracker].
+func (c *Connector) Track(ctx context.Context, parcels []carrier.ParcelRef) ([]carrier.Scan, error) {
+	return carrierhttp.Scans(c.Histories(ctx, parcels))
+}
+
+// Histories implements [carrier.HistoryTracker].
+func (c *Connector) Histories(ctx context.Context, parcels []carrier.ParcelRef) ([]carrier.History, error) {
+	if err := c.require(ctx, connector.Tracking, errNoTracking); err != nil {
+		return nil, err
+	}
+	return c.Client.Histories(ctx, parcels)
+}
+
+// RefundTerms implements [carrier.Tracker].
+func (c *Connector) RefundTerms(service string) carrier.RefundTerms {
+	d := c.Declared()
+	if d == nil {
+		return carrier.RefundTerms{Window: c.Client.RefundTerms(service).Window}
+	}
+	return carrier.RefundTerms{Prepaid: d.Prepaid, Window: time.Duration(d.VoidWindowDays) * carrierhttp.Day}
+}
