@@ -76,3 +76,10 @@
 #         description: Goods
 #         category: fashion
 #         value: "20.00"
+
+## Any other carrier, through a connector that you run. docs/integrators/connectors.md shows how to write one.
+#   - name: dpd
+#     kind: http
+#     base_url: http://127.0.0.1:8095
+#     account: "4711" # as on the carrier's invoices
+#     secret_env: CONNECTOR_SECRET

@@ -147,7 +147,14 @@ groups:
         labels: {severity: page}
         annotations:
           runbook_url: docs/operators/runbook.md#accounts
-          summary: "The carrier rejects the credentials of account {{ $labels.carrier }}. Replace its secret."
+          summary: "Account {{ $labels.carrier }} cannot buy, usually because its secret is refused. For the cause, run: waybill carriers check"
+      - alert: ConnectorUnhealthy
+        expr: min by (carrier) (waybill_connector_healthy) == 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#accounts
+          summary: "The connector of account {{ $labels.carrier }} is down, or its declaration cannot be used. Run: waybill carriers check"
       - alert: AccountPaused
         expr: max by (carrier) (waybill_account_state{state="paused"}) > 0
         labels: {severity: page}

@@ -145,6 +145,14 @@ tests:
     promql_expr_test:
       - {eval_time: 10m, expr: 'ALERTS{alertname="AccountBadCredentials"}', exp_samples: []}
       - {eval_time: 90m, expr: 'count(ALERTS{alertname="AccountBadCredentials", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: ConnectorUnhealthy
+    interval: 1m
+    input_series:
+      - {series: 'waybill_connector_healthy{carrier="dpd",instance="a"}', values: 1x100}
+      - {series: 'waybill_connector_healthy{carrier="dpd",instance="b"}', values: 1x5 0x95}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="ConnectorUnhealthy",alertstate="firing"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="ConnectorUnhealthy", alertstate="firing"})', exp_samples: [{value: 1}]}
   - name: AccountPaused
     interval: 1m
     input_series:

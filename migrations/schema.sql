@@ -424,6 +424,12 @@ CREATE TABLE public.month_reopenings (
     CONSTRAINT month_reopenings_why_check CHECK ((why <> ''::text))
 );
 
+CREATE TABLE public.connector_declarations (
+    fingerprint text NOT NULL,
+    declaration bytea NOT NULL,
+    changed_at timestamp with time zone DEFAULT now() NOT NULL
+);
+
 CREATE TABLE public.console_sessions (
     token_hash bytea NOT NULL,
     actor text NOT NULL,
@@ -1348,6 +1354,9 @@ ALTER TABLE ONLY public.carrier_request_slots
 
 ALTER TABLE ONLY public.clean_start
     ADD CONSTRAINT clean_start_pkey PRIMARY KEY (singleton);
+
+ALTER TABLE ONLY public.connector_declarations
+    ADD CONSTRAINT connector_declarations_pkey PRIMARY KEY (fingerprint);
 
 ALTER TABLE ONLY public.console_sessions
     ADD CONSTRAINT console_sessions_pkey PRIMARY KEY (token_hash);

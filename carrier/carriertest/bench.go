@@ -82,6 +82,9 @@ type Bench struct {
 	// KeyedVoids is true of a carrier that documents a key for voids, where it honours one at all.
 	KeyedVoids bool
 
+	// AlwaysSendsKey is true if the protocol sends the key with every purchase and void, whatever the account's class.
+	AlwaysSendsKey bool
+
 	// Overhear has every request told of before the carrier sees it.
 	Overhear func(func(*http.Request))
 

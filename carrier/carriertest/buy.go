@@ -73,7 +73,7 @@ func keyHeader(t *testing.T, b Bench) {
 	long.CarrierKey = "carrier:fulfilment:" + strings.Repeat("k", 255)
 	for _, p := range []carrier.Purchase{short, long} {
 		s := b.capture(t, b.prepared(t, p))
-		if b.Carrier.Capabilities().Key == nil {
+		if b.Carrier.Capabilities().Key == nil && !b.AlwaysSendsKey {
 			require.NotContains(t, s.header, "Idempotency-Key")
 			require.NotContains(t, s.header, "X-Idempotency-Key")
 			require.False(t, bytes.Contains(s.body, []byte(p.CarrierKey)), "the key is in the body")

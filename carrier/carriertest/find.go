@@ -156,7 +156,7 @@ func voidKey(t *testing.T, b Bench) {
 	b.Carrier.Void(t.Context(), voidOf(r))
 	mu.Lock()
 	defer mu.Unlock()
-	if b.KeyedVoids && b.Carrier.Capabilities().Key != nil {
+	if b.AlwaysSendsKey || b.KeyedVoids && b.Carrier.Capabilities().Key != nil {
 		require.Equal(t, []string{voidOf(r).CarrierKey}, keys)
 		return
 	}

@@ -60,7 +60,8 @@ func TestProxyAndCA(t *testing.T) {
 	proxyURL := strings.Replace(proxy.URL, "//", "//u:p@", 1)
 	getenv := func(string) string { return proxyURL }
 	load := func(settings ...string) (*Catalog, error) {
-		return Load(write(t, strings.ReplaceAll(example(t), "    sandbox: true\n",
+		entries := strings.Replace(example(t), "base_url: http://127.0.0.1:8095", "sandbox: true", 1) // the connector's
+		return Load(write(t, strings.ReplaceAll(entries, "    sandbox: true\n",
 			"    base_url: "+server.URL+"/2023-01\n    "+strings.Join(settings, "\n    ")+"\n")), getenv)
 	}
 

@@ -45,6 +45,7 @@ func TestExampleOfRealCarriers(t *testing.T) {
 			Void:   true,
 		},
 		"ups":   {Void: true, Search: &carrier.Search{Reprints: true}},
+		"dpd":   {Void: true},
 		"fedex": {Void: true, Search: &carrier.Search{}},
 		"easyship": {
 			Key:    &carrier.Key{Window: 24 * time.Hour, Margin: time.Hour, ReplaysFailures: true},

@@ -59,6 +59,9 @@ func TestManualListsEveryFieldAndDefault(t *testing.T) {
 			sandbox = "The same"
 		}
 		row := fmt.Sprintf("| `%s` | `%s` | %s | %s |", name, kind.URL, sandbox, kind.Class)
+		if kind.URL == "" {
+			row = fmt.Sprintf("| `%s` | Required | The same | %s |", name, kind.Class)
+		}
 		for _, d := range []time.Duration{kind.LookupLag, kind.LookupProcessing, kind.Timeout, kind.Lease} {
 			if d > 0 {
 				row += fmt.Sprintf(" %.0fs", d.Seconds())

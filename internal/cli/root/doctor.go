@@ -10,6 +10,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
+	"waybill/internal/contract/connector"
 	"waybill/document/s3"
 	"waybill/internal/cli/api"
 	"waybill/internal/cli/worker"
@@ -94,7 +95,13 @@ func probe(ctx context.Context, carriers *catalog.Catalog, name string, limit ti
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	return prober.Probe(ctx)
+	if err := prober.Probe(ctx); err != nil {
+		return err
+	}
+	if carriers.Settings(name).Tracking.DailyRequests > 0 && !connector.Offers(account, connector.Tracking) {
+		return errors.New("carriers.yaml has a tracking section, but the connector does not declare the operation tracking")
+	}
+	return nil
 }
 
 // report prints one line per check, followed by the remedy for a problem.

@@ -33,12 +33,12 @@ type initCommand struct {
 
 // initAccount is the entry that init writes to carriers.yaml.
 type initAccount struct {
-	Kind     string            `name:"carrier" placeholder:"KIND" help:"The kind of account: easypost, easyship, fedex, shipengine, ups, usps or sim."`
+	Kind     string            `name:"carrier" placeholder:"KIND" help:"The kind of account: easypost, easyship, fedex, shipengine, ups, usps, http for a connector, or sim."`
 	Number   string            `name:"account" placeholder:"NUMBER" help:"The account number, as on the carrier's invoices."`
 	Options  map[string]string `name:"option" mapsep:"none" placeholder:"NAME=VALUE" help:"An option of this kind, such as client_id=abc. May be repeated."`
 	Sandbox  bool              `help:"Use the carrier's test environment, and refuse a production key."`
 	Currency string            `placeholder:"CODE" help:"The currency that the account is billed in (default USD for a sender in the US)."`
-	BaseURL  string            `name:"base-url" placeholder:"URL" help:"The address of the carrier's API, if it is not the usual one."`
+	BaseURL  string            `name:"base-url" placeholder:"URL" help:"The address of the carrier's API, if it is not the usual one, or of the connector."`
 }
 
 // initSender is the default_ship_from that init writes to carriers.yaml.

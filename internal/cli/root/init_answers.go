@@ -136,6 +136,9 @@ func (c *initCommand) accountQuestions(getenv func(string) string) []question {
 		}.oneOf("yes", "no"),
 		field(kind.Title+" "+kind.Secret.Label, "the variable "+kind.Secret.Name, &c.secret).secret(),
 	}
+	if kind.URL == "" {
+		questions = append(questions, field(kind.Title+" URL", "--base-url", &a.BaseURL))
+	}
 	if kind.Account.Default == "" {
 		questions = append(questions, field(kind.Title+" "+kind.Account.Label, "--account", &a.Number))
 	}

@@ -68,6 +68,23 @@ func TestInitSetsUpEveryKind(t *testing.T) {
 	require.Equal(t, 1, strings.Count(run(t, 0, "keys", "list", "--database-url", database), "\n")-1, "only a new installation gets a key")
 }
 
+func TestInitSetsUpAConnector(t *testing.T) {
+	t.Parallel()
+	dir, base := t.TempDir(), simulator(t, "key")
+	env := map[string]string{"DATABASE_URL": testdb.URL(t), "CONNECTOR_SECRET": "key"}
+	args := append([]string{"init", dir, "--carrier=http", "--account=A"}, senderFlags...)
+	require.Contains(t, runWith(t, env, 1, args...), "--base-url: Connector URL")
+	args = append(args, "--base-url", base)
+	require.Contains(t, runWith(t, env, 1, append(args, "--sandbox")...), "does not declare that it is a sandbox")
+	runWith(t, env, 0, args...)
+
+	settings := settingsIn(t, dir)
+	require.Regexp(t, `http +A +needs review +ok`, runWith(t, settings, 0, "carriers", "check"))
+	carriers, err := catalog.Load(settings["WAYBILL_CARRIERS"], func(string) string { return "key" })
+	require.NoError(t, err)
+	require.True(t, carriers.IsProduction("http"), "a connector on this machine may buy real labels")
+}
+
 func TestInitGivesAWorkingInstallation(t *testing.T) {
 	t.Parallel()
 	dir, base := filepath.Join(t.TempDir(), `my "$dir"`), simulator(t, awkwardSecret)

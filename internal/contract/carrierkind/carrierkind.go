@@ -81,9 +81,10 @@ var kinds = map[string]Kind{
 		Options: []Input{{Name: "client_id", Label: "API key"}},
 	},
 	Connector: {
-		Title: "Your own connector",
+		Title: "Connector",
 		Class: carrier.Blind, Timeout: timeout, Lease: lease,
 		Account: Input{Label: "account number on invoices"},
+		Secret:  Input{Name: "CONNECTOR_SECRET", Label: "secret"},
 	},
 	"shipengine": {
 		Title: "ShipEngine", URL: "https://api.shipengine.com/v1", SandboxURL: "https://api.shipengine.com/v1",

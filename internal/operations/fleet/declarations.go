@@ -83,7 +83,7 @@ func (f *follower) update(ctx, asking context.Context) time.Duration {
 		dbErr = f.load(ctx)
 	}
 	if errors.Is(ctx.Err(), context.Canceled) {
-		return 0 // The process is stopping.
+		return declareEvery // The process is stopping.
 	}
 	f.healthy.Set(0)
 	if err == nil {

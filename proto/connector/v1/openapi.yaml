@@ -223,10 +223,7 @@ paths:
           description: The carrier made no form. Waybill sends the manifest again without the parcels in `refused`.
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/Error"
-                properties:
-                  refused: {type: array, items: {$ref: "#/components/schemas/TrackingNo"}}
+              schema: {$ref: "#/components/schemas/Error"}
         default: {$ref: "#/components/responses/Error"}
   /manifests/search:
     post:
@@ -642,6 +639,7 @@ components:
             or any response from the carrier that you do not recognise.
         code: {type: string, description: A short name for the cause. It must not contain personal data.}
         message: {type: string, description: Shown to the caller. Waybill removes the order's names and addresses from it.}
+        refused: {type: array, items: {$ref: "#/components/schemas/TrackingNo"}, description: The parcels that caused a manifest to be refused.}
     ID: {type: string, pattern: "^[A-Za-z0-9_-]{1,64}$"}
     Reference: {type: string, pattern: "^[A-Z0-9]{1,35}$"}
     TrackingNo: {type: string, pattern: "^[!-~]{1,64}$"}

@@ -1,0 +1,116 @@
+package e2e
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier/sim/simserver"
+)
+
+// unreliableConnector puts the simulator behind a connector that a test can take down, or make declare something else.
+type unreliableConnector struct {
+	down     atomic.Bool
+	declares atomic.Pointer[string]
+}
+
+func (u *unreliableConnector) around(simulator http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch text := u.declares.Load(); {
+		case u.down.Load():
+			w.Header().Set("Content-Type", "application/json")
+			w.Header().Set("Retry-After", "1")
+			w.WriteHeader(http.StatusServiceUnavailable)
+			fmt.Fprint(w, `{"outcome": "not_bought", "code": "starting"}`)
+		case text != nil && r.URL.Path == "/declaration":
+			w.Header().Set("Content-Type", "application/json")
+			fmt.Fprint(w, *text)
+		default:
+			simulator.ServeHTTP(w, r)
+		}
+	})
+}
+
+func connectorOrder(n int, fields string) order {
+	o := orderOf(n)
+	o.body = strings.Replace(o.body, `"carrier": "sim",`, `"carrier": "own",`+fields, 1)
+	return o
+}
+
+func (s *stack) postOnce(o order, header ...string) answer {
+	s.t.Helper()
+	a, err := s.post(s.t.Context(), s.api(), o, header...)
+	require.NoError(s.t, err)
+	return a
+}
+
+func TestConnectorThatIsDownStopsNothingElse(t *testing.T) {
+	t.Parallel()
+	var u unreliableConnector
+	u.down.Store(true)
+	own, other := startCarrier(t, simserver.Faults{}, hooks{around: u.around}), startCarrier(t, simserver.Faults{}, hooks{})
+	hanging := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
+	t.Cleanup(hanging.Close)
+	s := newStack(t, other, settings{carriers: writeEntries(t, "sim",
+		fmt.Sprintf("{kind: sim, base_url: %q}", other.url),
+		fmt.Sprintf("{name: own, kind: http, base_url: %q, account: OWN-1}", own.url),
+		fmt.Sprintf("{name: hanging, kind: http, base_url: %q, account: OWN-2}", hanging.URL))})
+	api, worker := s.startAPI(), s.startWorker()
+
+	require.Equal(t, "201", s.postOnce(orderOf(1), "Prefer", "wait=30").said())
+	early := s.postOnce(connectorOrder(2, ""))
+	require.Equal(t, "503 unavailable", early.said(), "an order cannot be validated before the first declaration")
+	require.NotEmpty(t, early.header.Get("Retry-After"))
+
+	u.down.Store(false)
+	accepted, err := s.submit(t.Context(), connectorOrder(2, ""), "Prefer", "wait=30")
+	require.NoError(t, err)
+	require.Equal(t, "201", accepted.said())
+	require.Equal(t, "400 invalid_request", s.postOnce(connectorOrder(3, `"label_size": "a4",`)).said())
+
+	// New processes learn the declaration from the database.
+	u.down.Store(true)
+	api.kill()
+	worker.kill()
+	s.startAPI()
+	s.startWorker()
+	require.Equal(t, "202", s.postOnce(connectorOrder(4, `"signature": "adult",`)).said())
+	require.Equal(t, "400 invalid_request", s.postOnce(connectorOrder(5, `"label_size": "a4",`)).said())
+	u.down.Store(false)
+	s.awaitCount(3, `SELECT count(*) FROM label_intents WHERE state = 'purchased'`)
+	require.Len(t, own.charges(), 2)
+}
+
+func TestConnectorChangesItsDeclarationDuringACall(t *testing.T) {
+	t.Parallel()
+	const (
+		blind    = `{"protocol_version": 1, "services": ["ground"], "label_formats": ["pdf"], "operations": ["void"]}`
+		narrower = `{"protocol_version": 1, "services": ["express"], "label_formats": ["zpl"], "class": "keyed", "key_window_seconds": 0}`
+	)
+	var u unreliableConnector
+	lost := simserver.Faults{Rules: []simserver.Rule{{Fault: simserver.ResetAfterCharge, Count: 1}}}
+	own := startCarrier(t, lost, hooks{around: u.around, charged: func(simserver.Entry) { u.declares.Store(new(blind)) }})
+	s := newStack(t, own, settings{carriers: writeEntries(t, "own",
+		fmt.Sprintf("{name: own, kind: http, base_url: %q, account: OWN-1, class: keyed}", own.url))})
+	s.startAPI()
+	s.startPatientWorker()
+	require.Equal(t, "202", s.postOnce(connectorOrder(1, "")).said())
+
+	// The key is not trusted while the connector no longer promises to honour it.
+	s.awaitCount(1, `SELECT count(*) FROM carrier_accounts WHERE fault_code = 'connector_mismatch'`)
+	require.Zero(t, s.count(`SELECT count(*) FROM label_intents WHERE finished_at IS NOT NULL`))
+
+	// The repeat returns the label, although its service is no longer offered.
+	u.declares.Store(new(narrower))
+	s.awaitCount(1, `SELECT count(*) FROM label_intents WHERE state = 'purchased'`)
+	require.Len(t, own.charges(), 1)
+	for _, charges := range own.charges() {
+		require.Len(t, charges, 1)
+	}
+	require.Equal(t, "201", s.postOnce(connectorOrder(1, "")).said())
+}
