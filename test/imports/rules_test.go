@@ -109,6 +109,11 @@ var rules = []rule{
 		why:        "users import the client, so it depends on the contract only",
 	},
 	{
+		packages: "examples/caller",
+		allow:    "client",
+		why:      "users copy the example, so it uses only the client",
+	},
+	{
 		packages: "webhook/...",
 		allow:    "outbox internal/...",
 		deny:     services,
