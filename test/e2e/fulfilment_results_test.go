@@ -85,7 +85,7 @@ func TestExampleCallerCorrectsAndReprints(t *testing.T) {
 	f.requireFailure("version 1 must be purchased or rejected", "reprint", "3001", "1", "2")
 	f.editAddress("postal_code", "97205")
 	request("pack", "3001", "1")
-	first := f.charged()
+	first := f.charged()[0]
 
 	require.NoError(t, f.waybill.carrier.sim.SetFaults(onePurchase(simserver.Refuse)))
 	request("reprint", "3001", "1", "2")
@@ -99,7 +99,7 @@ func TestExampleCallerCorrectsAndReprints(t *testing.T) {
 	eventually(t, startTimeout, "the first label is voided", func() bool { return len(f.waybill.carrier.voids()) > 0 })
 	voids := slices.Concat(slices.Collect(maps.Values(f.waybill.carrier.voids()))...)
 	require.Len(t, voids, 1)
-	require.Equal(t, first, []string{voids[0].TrackingNo})
+	require.Equal(t, first, voids[0].TrackingNo)
 }
 
 func TestExampleCallerRecordsAConflict(t *testing.T) {

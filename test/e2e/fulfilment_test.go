@@ -23,7 +23,7 @@ import (
 
 // buildFulfilment builds examples/caller for the tests that need it.
 var buildFulfilment = sync.OnceValues(func() ([]byte, error) {
-	return exec.Command("go", "build", "-ldflags", "-s -w", "-o", filepath.Join(binaries, "fulfilment"), "../../examples/caller").CombinedOutput() //nolint:noctx // It ends by itself.
+	return exec.Command("go", "build", "-ldflags", "-s -w", "-o", filepath.Join(binaries, "fulfilment"), "../../examples/caller").CombinedOutput()
 })
 
 // fulfilment is examples/caller with its own database and its own Waybill. The example has no test hooks: the test
