@@ -14,8 +14,8 @@ func (e entry) withDefaults(f file) entry {
 	if !known {
 		return e
 	}
-	// An entry that states both its class and its URL uses the worker's timeout and lease.
-	if e.Class == "" || e.BaseURL == "" {
+	// An entry that states its class and replaces its kind's URL uses the worker's timeout and lease.
+	if e.Class == "" || e.BaseURL == "" || kind.URL == "" {
 		e.Timeout, e.Lease = cmp.Or(e.Timeout, kind.Timeout), cmp.Or(e.Lease, kind.Lease)
 	}
 	// The kind's timings describe its usual class, so an entry that chooses a class must state them itself.

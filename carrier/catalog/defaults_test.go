@@ -77,3 +77,23 @@ func TestCurrencyIsNotGuessedOutsideTheUS(t *testing.T) {
 	_, err := Load(write(t, "default_ship_from: {country: CA}\ncarriers: [{kind: sim}]"), noEnv)
 	require.ErrorContains(t, err, "currency: is needed")
 }
+
+func TestConnectorIsBlindUnlessConfigured(t *testing.T) {
+	t.Parallel()
+	c, err := Load(write(t, `
+default_carrier: a
+default_ship_from: {name: Dispatch, street1: 1 Dock Road, city: Reno, state: NV, postal_code: "89501", country: US}
+carriers:
+  - {name: a, kind: http, base_url: "http://127.0.0.1:8095", account: A}
+  - {name: b, kind: http, base_url: "http://127.0.0.1:8096", account: B, class: keyed, sandbox: true}`), testKey)
+	require.NoError(t, err)
+	for name, want := range map[string]carrier.Class{"a": carrier.Blind, "b": carrier.Keyed} {
+		account, _ := c.Carrier(name)
+		require.Equal(t, want, account.Capabilities().Class(0))
+		require.Equal(t, 65*time.Second, c.Settings(name).Timeout)
+		require.Equal(t, name == "a", c.IsProduction(name))
+	}
+
+	_, err = Load(write(t, "carriers: [{kind: http, account: A}]"), testKey)
+	require.ErrorContains(t, err, "base_url: is needed")
+}

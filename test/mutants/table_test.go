@@ -252,6 +252,18 @@ var table = []mutant{
 		"what did not come whole may have meant something else",
 	},
 	{
+		"a connector's status is proof", "carrier/internal/protocol/dialect.go",
+		one(`proves: statedOutcome`, `proves: simulatorOutcome`),
+		"./carrier/internal/protocol", "TestOnlyAStatedOutcomeProvesThatNothingWasSold",
+		"a connector may pass on a refusal from a step after the sale",
+	},
+	{
+		"a repeat trusts an old declaration", "carrier/internal/protocol/connector.go",
+		one(`if reliesOnKey || c.obstacle(`, `if c.obstacle(`),
+		"./carrier/internal/protocol", "TestBrokenPromiseHoldsTheAccount",
+		"a connector that no longer honours keys would sell a second label",
+	},
+	{
 		"a lost answer was never sent", "carrier/internal/carrierhttp/send.go",
 		one(`if body.Seal() {`, `if body.Seal() || ctx.Err() == nil {`),
 		"./carrier/sim", "TestConformance/blind/DyingConnectionIsNotTriedAgain",

@@ -32,7 +32,7 @@ func (d Dialect) judge(p carrier.Purchase, currency string, a carrierhttp.Answer
 	complaint := readComplaint(a)
 	return carrier.Result{
 		Outcome:    d.proves(a, complaint),
-		Code:       cmp.Or(carrier.Sanitise(complaint.Code), a.Code()),
+		Code:       cmp.Or(complaint.safeCode(p.Shipment), a.Code()),
 		Message:    carrierhttp.Redact(complaint.Message, p.Shipment),
 		RetryAfter: a.RetryAfter(),
 	}

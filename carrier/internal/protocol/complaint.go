@@ -1,6 +1,10 @@
 package protocol
 
-import "waybill/carrier/internal/carrierhttp"
+import (
+	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
+	"waybill/internal/contract/connector"
+)
 
 // complaint is the protocol's error body.
 type complaint struct {
@@ -15,6 +19,14 @@ type complaint struct {
 
 func (c complaint) namesLabel() bool {
 	return c.LabelID != nil && c.LabelID != "" || c.TrackingNo != nil && c.TrackingNo != ""
+}
+
+// safeCode redacts a code that is not an identifier, because a careless connector may put an exception's text there.
+func (c complaint) safeCode(s carrier.Shipment) string {
+	if connector.IDPattern.MatchString(c.Code) {
+		return c.Code
+	}
+	return carrierhttp.Redact(c.Code, s)
 }
 
 // readComplaint returns the zero complaint for anything that is not one.

@@ -130,8 +130,10 @@ func TestOnlyAStatedOutcomeProvesThatNothingWasSold(t *testing.T) {
 	check(402, notBought, carrier.NotBought, carrier.OutOfFunds)
 	check(429, notBought, carrier.NotBought, carrier.Throttled)
 
-	s.respond(422, `{"outcome": "rejected", "code": "address", "message": "Zoë Müller is not at 12 Fable Street"}`)
-	require.Equal(t, "(redacted) is not at (redacted)", s.Buy(t.Context(), plainPurchase()).Message)
+	s.respond(422, `{"outcome": "rejected", "code": "KeyError: zoe@example.org", "message": "Zoë Müller is not at 12 Fable Street"}`)
+	r := s.Buy(t.Context(), plainPurchase())
+	require.Equal(t, "KeyError: (redacted)", r.Code)
+	require.Equal(t, "(redacted) is not at (redacted)", r.Message)
 }
 
 func TestLabelOfAConnector(t *testing.T) {
@@ -179,11 +181,12 @@ func TestOnlyWhatIsDeclaredIsAccepted(t *testing.T) {
 	} {
 		ship := plainPurchase().Shipment
 		change(&ship)
-		var got []string
-		for _, problem := range s.Check(ship) {
-			got = append(got, problem.Pointer)
+		if problems := s.Check(ship); pointer == "" {
+			require.Empty(t, problems)
+		} else {
+			require.NotEmpty(t, problems, pointer)
+			require.Equal(t, pointer, problems[0].Pointer)
 		}
-		require.Equal(t, pointer, strings.Join(append(got, "")[:1], ""))
 	}
 
 	ctx := t.Context()
