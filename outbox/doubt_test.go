@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/internal/contract/connector"
 	"waybill/outbox/internal/dispatch/policy"
 )
 
@@ -78,6 +79,42 @@ func TestAProbeComesBeforeTheTrial(t *testing.T) {
 	require.Equal(t, []uuid.UUID{bulk}, slices.Concat(b.released(), b.released()))
 	require.NoError(t, b.work(bulk))
 	require.Equal(t, []uuid.UUID{packer}, b.released())
+}
+
+// rateless is an account behind a connector that does not declare rates.
+type rateless struct {
+	*fakeCarrier
+	connectorMethods
+
+	err error
+}
+
+// connectorMethods supplies the methods that the test does not call.
+type connectorMethods interface {
+	Refresh(ctx context.Context) (*connector.Declaration, error)
+	Adopt(d *connector.Declaration)
+	Mismatch() error
+	AsDeclared() connector.Account
+}
+
+func (*rateless) Declared() *connector.Declaration { return new(connector.Declaration) }
+
+func (c *rateless) Probe(context.Context) error { return c.err }
+
+func TestAConnectorWithoutRatesIsProbedToo(t *testing.T) {
+	t.Parallel()
+	b := setup(t, blind)
+	c := &rateless{fakeCarrier: b.carrier, err: context.DeadlineExceeded}
+	b.use(map[string]Account{"sim": {Carrier: c, Timeout: time.Second}})
+	b.exhaustDoubt()
+	bulk := b.parked()
+
+	b.age(bulk, time.Minute)
+	require.Empty(t, slices.Concat(b.released(), b.released()))
+
+	c.err = nil
+	b.age(bulk, time.Minute)
+	require.Equal(t, []uuid.UUID{bulk}, slices.Concat(b.released(), b.released()))
 }
 
 func TestSearchesThatDeliverUseNoDoubtBudget(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
 
 	"waybill/carrier/sim/simserver"
 )
@@ -49,6 +50,15 @@ func (s *stack) postOnce(o order, header ...string) answer {
 	return a
 }
 
+// offerOf returns an account's entry in GET /v1/carriers.
+func (s *stack) offerOf(name string) string {
+	s.t.Helper()
+	a, err := s.do(s.t.Context(), http.MethodGet, s.api().url+"/v1/carriers", "")
+	require.NoError(s.t, err)
+	require.Equal(s.t, http.StatusOK, a.status)
+	return gjson.GetBytes(a.body, fmt.Sprintf(`carriers.#(name==%q)`, name)).Raw
+}
+
 func TestConnectorThatIsDownStopsNothingElse(t *testing.T) {
 	t.Parallel()
 	var u unreliableConnector
@@ -67,11 +77,19 @@ func TestConnectorThatIsDownStopsNothingElse(t *testing.T) {
 	require.Equal(t, "503 unavailable", early.said(), "an order cannot be validated before the first declaration")
 	require.NotEmpty(t, early.header.Get("Retry-After"))
 
+	fallback := orderOf(6)
+	fallback.body = strings.Replace(fallback.body, "{", `{"failover": {"alternatives": [{"carrier": "own", "service": "ground"}]},`, 1)
+	require.Equal(t, "503 unavailable", s.postOnce(fallback).said())
+	require.NotContains(t, s.offerOf("own"), "ground")
+
 	u.down.Store(false)
 	accepted, err := s.submit(t.Context(), connectorOrder(2, ""), "Prefer", "wait=30")
 	require.NoError(t, err)
 	require.Equal(t, "201", accepted.said())
 	require.Equal(t, "400 invalid_request", s.postOnce(connectorOrder(3, `"label_size": "a4",`)).said())
+
+	require.Regexp(t, `"services":\["express","ground","overnight"\].*"max_pieces":40,"manifests":true,"tracking":true`, s.offerOf("own"))
+	require.Contains(t, s.offerOf("hanging"), `"max_pieces":1,"manifests":false,"tracking":false`)
 
 	// New processes learn the declaration from the database.
 	u.down.Store(true)

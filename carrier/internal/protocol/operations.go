@@ -95,7 +95,7 @@ func (c *Connector) Histories(ctx context.Context, parcels []carrier.ParcelRef) 
 func (c *Connector) RefundTerms(service string) carrier.RefundTerms {
 	d := c.Declared()
 	if d == nil {
-		return carrier.RefundTerms{Window: c.Client.RefundTerms(service).Window}
+		return c.Client.RefundTerms(service) // It says prepaid, so that an unused label is not overlooked.
 	}
 	return carrier.RefundTerms{Prepaid: d.Prepaid, Window: time.Duration(d.VoidWindowDays) * carrierhttp.Day}
 }

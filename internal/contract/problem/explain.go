@@ -158,7 +158,7 @@ var explanations = map[Code]Explanation{
 		"Wait for `Retry-After` seconds, then send the same request again.",
 	},
 	Unavailable: {
-		"Waybill could not reach its database or object storage, or is shutting down. The request may or may not have been applied.",
+		"Waybill could not reach its database or object storage, is shutting down, or has never reached the account's connector. The request may or may not have been applied.",
 		"Wait for `Retry-After` seconds, then send the same request again with the same idempotency key.",
 	},
 }

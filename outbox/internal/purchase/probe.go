@@ -5,18 +5,24 @@ import (
 	"encoding/json/v2"
 	"errors"
 	"net/http"
+	"time"
 
 	"github.com/google/uuid"
 
 	"waybill/carrier"
+	"waybill/internal/contract/connector"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/failover"
 	"waybill/outbox/internal/txn"
 )
 
-// probe returns the probe of an account, which quotes an order that has failed there.
+// probe returns the probe of an account, which quotes an order that has failed there. A connector that cannot quote gets
+// the request that checks its credentials instead.
 func (s *Service) probe(a Account) dispatch.Probe {
 	return func(ctx context.Context, permit *dispatch.Permit, intentID uuid.UUID) bool {
+		if prober, ok := a.Carrier.(carrier.Prober); ok && !connector.Offers(a.Carrier, connector.Rates) {
+			return responds(ctx, permit, prober, a.Timeout)
+		}
 		rater, ok := a.Carrier.(carrier.Rater)
 		if !ok {
 			return true
@@ -28,6 +34,16 @@ func (s *Service) probe(a Account) dispatch.Probe {
 		_, err := quote(ctx, permit, rater, ship, min(a.Timeout, rankTimeout), a.Timeout)
 		return err == nil || errors.Is(err, carrier.ErrNoRates) || refusesShipment(err)
 	}
+}
+
+func responds(ctx context.Context, permit *dispatch.Permit, prober carrier.Prober, timeout time.Duration) bool {
+	limited, err := permit.Reserve(ctx, timeout)
+	if err != nil {
+		return false
+	}
+	asking, cancel := context.WithTimeout(limited, min(timeout, rankTimeout))
+	defer cancel()
+	return prober.Probe(asking) == nil
 }
 
 // shipmentAt returns an intent's shipment as one of its choices gets it. It returns false if that cannot be read.

@@ -42,12 +42,14 @@ paths:
       operationId: buy
       summary: Buy a label
       description: |
-        Send one purchase to the carrier. Every attempt for an order has the same body.
+        Send one purchase to the carrier. Every attempt for an order has the same body. Finish the purchase even if Waybill
+        disconnects, because a later lookup or repeat can still deliver the label.
 
         A connector of class `keyed` sells at most one label per key, also to concurrent requests and after its own
         restart. It responds to a repeat with the first label, even if it no longer offers the service. It does not
         remember a refusal, because Waybill may try again with the same key. While the first request is still in
-        flight, it either waits for the result or responds with 409.
+        flight, it either waits for the result or responds with 409. It never states an `outcome` for a key that has a
+        label or is in flight, except with status 401, 402, 403 or 429.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
       requestBody:
