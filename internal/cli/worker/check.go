@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
+	"waybill/internal/contract/connector"
 	"waybill/internal/platform/command"
 )
 
@@ -34,6 +36,8 @@ func (c checkCarriers) Run(p *command.Process) error {
 		result := "ok"
 		if err := probe(p.Ctx, one, c.Timeout); err != nil {
 			result, failed = carrier.Sanitise(err.Error()), errUnreachable
+		} else if account, ok := one.(connector.Account); ok && len(account.Declared().Ignored) > 0 {
+			result = carrier.Sanitise("ok, but Waybill ignores these parts of the declaration: " + strings.Join(account.Declared().Ignored, ", "))
 		}
 		table.Row(name, one.Account(), afterUnknown(one.Capabilities()), result)
 	}

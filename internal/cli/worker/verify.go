@@ -10,6 +10,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
+	"waybill/internal/contract/connector"
 	"waybill/internal/operations/carrierverify"
 	"waybill/internal/operations/carrierverify/recording"
 	"waybill/internal/platform/command"
@@ -19,11 +20,12 @@ import (
 type verifyCarrier struct {
 	Name       string        `arg:"" help:"The account's name in carriers.yaml."`
 	Carriers   string        `env:"WAYBILL_CARRIERS" required:"" placeholder:"FILE" help:"Path of carriers.yaml."`
-	Service    string        `help:"The service to buy. Default: the order's, or else the cheapest quoted."`
-	Format     *string       `enum:"pdf,png,zpl" help:"The label format: pdf, png or zpl. Default: the order's, or else pdf."`
+	Service    string        `help:"The service to buy. Default: the order's, or else the cheapest quoted, or else a connector's first."`
+	Format     *string       `enum:"pdf,png,zpl" help:"The label format: pdf, png or zpl. Default: the order's, or else pdf, or a connector's first if it has no pdf."`
 	Order      string        `placeholder:"FILE" help:"Buy this order, a body of POST /v1/labels, instead of a test parcel."`
 	Save       string        `placeholder:"PATH" help:"Save the redacted exchanges for make conformance, in a directory or in a file named *.json."`
-	Production bool          `help:"Allow a production account. The label is charged, then voided."`
+	Production bool          `help:"Allow a production account. The label is charged, then voided. A connector is charged for up to two labels."`
+	KeepLabels bool          `help:"Allow a production connector that declares no void. Its labels stay charged."`
 	Timeout    time.Duration `default:"65s" placeholder:"DURATION" help:"Time limit per carrier call (default ${default})."`
 	LookupWait time.Duration `default:"5m" placeholder:"DURATION" help:"How long to wait for the label to appear in a lookup or a search (default ${default})."`
 }
@@ -35,15 +37,22 @@ func (c verifyCarrier) Run(p *command.Process) error {
 		return fmt.Errorf("WAYBILL_CARRIERS: %w", err)
 	}
 	account, ok := carriers.Carrier(c.Name)
+	_, isConnector := account.(connector.Account)
 	switch {
 	case !ok:
 		return fmt.Errorf("no account is named %q; choose one of %s.%s", c.Name, strings.Join(carriers.Names(), ", "), suggest.Hint(c.Name, carriers.Names()))
+	case carriers.IsProduction(c.Name) && !c.Production && isConnector:
+		return fmt.Errorf("%s is not a sandbox account; add --production to buy up to two real labels, "+
+			"or set sandbox: true if the connector declares that it is a sandbox", c.Name)
 	case carriers.IsProduction(c.Name) && !c.Production:
 		return fmt.Errorf("%s is not a sandbox account; add --production to buy and void a real label", c.Name)
 	case carriers.DefaultShipFrom == nil && c.Order == "":
 		return errors.New("default_ship_from is not set; the test parcel is sent from and to that address unless you give --order")
 	}
-	shipment, err := c.shipment(p, carriers)
+	if account, ok := account.(connector.Account); ok {
+		return c.verifyConnector(p, carriers, account)
+	}
+	shipment, err := c.shipment(p, carriers, testParcel())
 	if err != nil {
 		return err
 	}
@@ -59,6 +68,9 @@ func (c verifyCarrier) Run(p *command.Process) error {
 
 func printCheck(p *command.Process, check carrierverify.Check) {
 	fmt.Fprintf(p.Stdout, "%-9s %-8s %s\n", check.Name, check.Status, check.Detail)
+	for _, line := range check.Settings {
+		fmt.Fprintf(p.Stdout, "%21s%s\n", "", line)
+	}
 }
 
 func (c verifyCarrier) verify(p *command.Process, account carrier.Carrier, shipment carrier.Shipment, recorder *recording.Recorder) error {
@@ -77,6 +89,10 @@ func (c verifyCarrier) verify(p *command.Process, account carrier.Carrier, shipm
 		}
 		shipment.Service = quoted.Rates[0].Service
 	}
+	return c.runChecks(p, account, shipment, recorder)
+}
+
+func (c verifyCarrier) runChecks(p *command.Process, account carrier.Carrier, shipment carrier.Shipment, recorder *recording.Recorder) error {
 	if !carrierverify.Run(p.Ctx, carrierverify.Config{
 		Carrier: account, Shipment: shipment, Now: p.Now, Recorder: recorder,
 		Timeout: c.Timeout, LookupWait: c.LookupWait, LookupEvery: time.Second,

@@ -18,9 +18,14 @@ import (
 	"waybill/internal/platform/command"
 )
 
-// shipment returns the user's order, or else a small parcel from the warehouse to itself. That parcel's
-// service is empty unless --service names one.
-func (c verifyCarrier) shipment(p *command.Process, carriers *catalog.Catalog) (carrier.Shipment, error) {
+// testParcel returns a small parcel without a service or addresses.
+func testParcel() carrier.Shipment {
+	return carrier.Shipment{Format: carrier.PDF, WeightG: 400, Dimensions: &carrier.Dimensions{Length: 200, Width: 150, Height: 100}}
+}
+
+// shipment returns the user's order, or else the parcel, sent from the warehouse to itself. --service and --format
+// override either.
+func (c verifyCarrier) shipment(p *command.Process, carriers *catalog.Catalog, parcel carrier.Shipment) (carrier.Shipment, error) {
 	var format carrier.Format
 	if c.Format != nil {
 		format = carrier.Format(*c.Format)
@@ -33,11 +38,9 @@ func (c verifyCarrier) shipment(p *command.Process, carriers *catalog.Catalog) (
 		s, err := order.DecodeShipment(body, order.Choice{Carrier: c.Name, Service: c.Service, Format: format}, carriers, p.Now())
 		return s, describeOrderError(c.Order, err)
 	}
-	s, _, problems := carriers.Normalize(c.Name, carrier.Shipment{
-		Service: c.Service, Format: cmp.Or(format, carrier.PDF),
-		WeightG: 400, Dimensions: &carrier.Dimensions{Length: 200, Width: 150, Height: 100},
-		ShipFrom: *carriers.DefaultShipFrom, ShipTo: *carriers.DefaultShipFrom,
-	}, "TEST - DO NOT SHIP", p.Now())
+	parcel.Service, parcel.Format = cmp.Or(c.Service, parcel.Service), cmp.Or(format, parcel.Format)
+	parcel.ShipFrom, parcel.ShipTo = *carriers.DefaultShipFrom, *carriers.DefaultShipFrom
+	s, _, problems := carriers.Normalize(c.Name, parcel, "TEST - DO NOT SHIP", p.Now())
 	if s.Service != "" && len(problems) > 0 {
 		return s, fmt.Errorf("the test parcel is not valid: %s %s", problems[0].Pointer, problems[0].Detail)
 	}

@@ -20,6 +20,15 @@ func (r *run) quote(ctx context.Context) (carrier.Money, error) {
 	return quoted.Rates[0].Cost, nil
 }
 
+// withinLimit reports whether the order's max_cost_cents allows the quoted price.
+func (r *run) withinLimit(quote carrier.Money) bool {
+	if limit := r.Shipment.MaxCostCents; limit != nil && quote.Cents > *limit {
+		r.report("quote", Failed, "%s is above the order's max_cost_cents; nothing was bought", money(quote))
+		return false
+	}
+	return true
+}
+
 func money(m carrier.Money) string { return m.Decimal() + " " + m.Currency }
 
 // checkQuote compares a quote with the label, which is nil if none was bought. The service enforces

@@ -55,6 +55,9 @@ func (r *run) await(ctx context.Context, via *route) (carrier.Label, time.Durati
 	for lag := r.Now().Sub(r.bought).Round(time.Millisecond); ; lag = r.Now().Sub(r.bought).Round(time.Millisecond) {
 		labels, err := r.look(ctx, *via)
 		other := func(l carrier.Label) bool { return len(r.labels) > 0 && l.ID != r.labels[0].ID }
+		if r.concurrent {
+			labels = slices.DeleteFunc(slices.Clone(labels), other)
+		}
 		switch {
 		case slices.ContainsFunc(labels, func(l carrier.Label) bool { return l.Voided }):
 			return carrier.Label{}, 0, errors.New("it shows the label as voided")
@@ -72,19 +75,19 @@ func (r *run) await(ctx context.Context, via *route) (carrier.Label, time.Durati
 }
 
 // checkLookup measures the lag of the lookup. For an account that does not rely on lookups, a negative
-// result is information, not a failure.
-func (r *run) checkLookup(ctx context.Context) {
+// result is information, not a failure. It returns the lag, and whether the label was found.
+func (r *run) checkLookup(ctx context.Context) (time.Duration, bool) {
 	configured, negative := r.Carrier.Capabilities().Lookup, Failed
 	if configured == nil {
 		negative = Skipped
 	}
 	if errors.Is(r.lookup.unusedErr, carrier.ErrNoLookup) {
 		r.report("lookup", Skipped, "the account is not configured for lookups")
-		return
+		return 0, false
 	}
 	if r.lookup.unusedErr != nil {
 		r.report("lookup", negative, "a lookup of an unused reference failed: %v", r.lookup.unusedErr)
-		return
+		return 0, false
 	}
 	label, lag, err := r.await(ctx, &r.lookup)
 	found := "found"
@@ -98,11 +101,14 @@ func (r *run) checkLookup(ctx context.Context) {
 		r.report("lookup", negative, "%v; do not rely on lookups", err)
 	case configured == nil:
 		r.report("lookup", Held, "found after %s; measure again on a busy day before setting class lookup, with a wide margin", lag)
+	case r.lagUnset:
+		r.report("lookup", Held, "found after %s, and nothing was found for an unused reference", lag)
 	case r.lookup.missed && lag > configured.Lag: // Without a miss, the delay was ours.
 		r.report("lookup", Failed, "%s after %s; raise lookup_lag, which is %s", found, lag, configured.Lag)
 	default:
 		r.report("lookup", Held, "%s after %s; lookup_lag is %s", found, lag, configured.Lag)
 	}
+	return lag, err == nil
 }
 
 // searches reports whether the service would search for the account's lost purchases.

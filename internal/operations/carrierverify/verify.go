@@ -1,16 +1,19 @@
 // Package carrierverify tests an account's configured capabilities against the carrier itself. It
-// buys one label outside the outbox and voids everything that it bought.
+// buys one label outside the outbox and voids everything that it bought. For a connector it tests the
+// declared capabilities instead, which can take a second label.
 package carrierverify
 
 import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"waybill/carrier"
+	"waybill/internal/contract/connector"
 	"waybill/internal/operations/carrierverify/recording"
 	"waybill/internal/platform/loop"
 )
@@ -31,6 +34,9 @@ type Check struct {
 	Name   string
 	Status Status
 	Detail string
+
+	// Settings are lines for the account's entry in carriers.yaml.
+	Settings []string
 }
 
 // Config describes a run.
@@ -61,14 +67,26 @@ type run struct {
 	reprint             carrier.Document // returned by a lookup by key
 	unanswered          bool             // a purchase has had an unknown outcome
 	failed              bool
+
+	// These fields are set only for a connector.
+	keyReference string // the earlier reference whose carrier key this purchase reuses
+	concurrent   bool   // the purchase was sent twice at once, so the key check judges a second label
+	lagUnset     bool   // the lookup is declared, but carriers.yaml has no lookup_lag to compare with
+}
+
+func newRun(cfg Config) *run {
+	return &run{Config: cfg, started: cfg.Now(), reference: "VERIFY" + rand.Text()[:20]}
 }
 
 // Run performs the checks and reports whether none failed. It voids even after ctx has ended.
+// A connector's declaration must have been received.
 func Run(ctx context.Context, cfg Config) bool {
-	r := &run{Config: cfg, started: cfg.Now(), reference: "VERIFY" + rand.Text()[:20]}
+	if account, ok := cfg.Carrier.(connector.Account); ok {
+		return runConnector(ctx, cfg, account)
+	}
+	r := newRun(cfg)
 	quote, quoteErr := r.quote(ctx)
-	if limit := r.Shipment.MaxCostCents; quoteErr == nil && limit != nil && quote.Cents > *limit {
-		r.report("quote", Failed, "%s is above the order's max_cost_cents; nothing was bought", money(quote))
+	if quoteErr == nil && !r.withinLimit(quote) {
 		return false
 	}
 	r.lookup = r.tryUnused(ctx, recording.Find)
@@ -77,11 +95,7 @@ func Run(ctx context.Context, cfg Config) bool {
 	}
 	first := r.buy(ctx)
 	r.bought = r.Now()
-	if first.Outcome == carrier.Bought {
-		r.report("purchase", Held, "%s, %s, reference %s", first.Label.TrackingNo, describe(*first.Label), r.reference)
-	} else {
-		r.report("purchase", Failed, "%s (%s) for reference %s: %s", first.Outcome, first.Code, r.reference, first.Message)
-	}
+	r.checkPurchase(first)
 	r.checkQuote(quote, quoteErr, first.Label)
 	if first.Outcome != carrier.Bought && first.Outcome != carrier.Unknown {
 		return false
@@ -96,9 +110,18 @@ func Run(ctx context.Context, cfg Config) bool {
 	return !r.failed
 }
 
+func (r *run) checkPurchase(first carrier.Result) {
+	if first.Outcome == carrier.Bought {
+		r.report("purchase", Held, "%s, %s, reference %s", first.Label.TrackingNo, describe(*first.Label), r.reference)
+	} else {
+		r.report("purchase", Failed, "%s (%s) for reference %s: %s", first.Outcome, first.Code, r.reference, first.Message)
+	}
+}
+
 func (r *run) newCall(op recording.Op) recording.Call {
+	key := "carrier::verify:" + cmp.Or(r.keyReference, r.reference)
 	return recording.Call{
-		Op: op, Shipment: r.Shipment, Reference: r.reference, CarrierKey: "carrier::verify:" + r.reference, RemoteID: r.remoteID, Since: r.started,
+		Op: op, Shipment: r.Shipment, Reference: r.reference, CarrierKey: key, RemoteID: r.remoteID, Since: r.started,
 	}
 }
 
@@ -107,7 +130,27 @@ func (r *run) call(ctx context.Context, op recording.Op) recording.Return {
 	return r.perform(ctx, r.newCall(op))
 }
 
+// perform makes a call. It waits for a connector that rate limits a quote, a lookup or a document, because the
+// checks of a connector make many calls in a short time.
 func (r *run) perform(ctx context.Context, call recording.Call) recording.Return {
+	_, isConnector := r.Carrier.(connector.Account)
+	for attempt := 1; ; attempt++ {
+		returned := r.performOnce(ctx, call)
+		refusal, refused := errors.AsType[*carrier.AccountError](returned.Err)
+		if !isConnector || !refused || refusal.Fault != carrier.Throttled || !r.backOff(ctx, attempt, refusal.RetryAfter) {
+			return returned
+		}
+	}
+}
+
+// backOff waits before another attempt. It returns false if there should be none.
+func (r *run) backOff(ctx context.Context, attempt int, retryAfter time.Duration) bool {
+	const attempts = 6
+	return attempt < attempts && retryAfter <= r.Timeout && ctx.Err() == nil &&
+		loop.Sleep(ctx, max(retryAfter, r.LookupEvery<<(attempt-1))) == nil
+}
+
+func (r *run) performOnce(ctx context.Context, call recording.Call) recording.Return {
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
 	return r.Recorder.Perform(ctx, r.Carrier, call)
@@ -154,7 +197,11 @@ func (r *run) buy(ctx context.Context) carrier.Result {
 			return made.Result
 		}
 	}
-	result := r.call(ctx, recording.Buy).Result
+	return r.keep(r.call(ctx, recording.Buy).Result)
+}
+
+// keep notes what a purchase call leaves to be voided.
+func (r *run) keep(result carrier.Result) carrier.Result {
 	r.unanswered = r.unanswered || result.Outcome == carrier.Unknown
 	if result.Label != nil {
 		r.remember(*result.Label)
@@ -190,7 +237,7 @@ func (r *run) fetchDocument(ctx context.Context, l carrier.Label) {
 	d, source := l.Document, "sent with the purchase"
 	if len(r.reprint.Content) > 0 {
 		d, source = r.reprint, "fetched by the lookup"
-	} else if _, ok := r.Carrier.(carrier.Documents); ok {
+	} else if _, ok := r.Carrier.(carrier.Documents); ok && connector.Offers(r.Carrier, connector.Documents) {
 		call := r.newCall(recording.Document)
 		call.LabelID, call.TrackingNo = l.ID, l.TrackingNo
 		fetched := r.perform(ctx, call)
@@ -206,7 +253,8 @@ func (r *run) fetchDocument(ctx context.Context, l carrier.Label) {
 	r.report("document", Held, "%s of %d bytes, %s", d.Format, len(d.Content), source)
 }
 
-func (r *run) voidAll(ctx context.Context) {
+// voidAll returns the labels that it has voided.
+func (r *run) voidAll(ctx context.Context) (voided []carrier.Label) {
 	// A lost response may have bought a label. The errors of these routes are already reported.
 	if r.unanswered {
 		_, _ = r.look(ctx, r.lookup)
@@ -218,12 +266,16 @@ func (r *run) voidAll(ctx context.Context) {
 		r.report("void", Failed, "a label may exist; look for reference %s in the carrier's portal and void it", r.reference)
 	}
 	for _, l := range r.labels {
-		if result := r.void(ctx, l); result.State == carrier.Voided {
+		if !connector.Offers(r.Carrier, connector.Void) {
+			r.report("void", Note, "the connector declares no void; void %s in the carrier's portal", cmp.Or(l.TrackingNo, l.ID))
+		} else if result := r.void(ctx, l); result.State == carrier.Voided {
+			voided = append(voided, l)
 			r.report("void", Held, "%s", cmp.Or(l.TrackingNo, l.ID))
 		} else {
 			r.report("void", Failed, "%s (%s); void %s in the carrier's portal", result.State, result.Code, cmp.Or(l.TrackingNo, l.ID))
 		}
 	}
+	return voided
 }
 
 func (r *run) void(ctx context.Context, l carrier.Label) carrier.VoidResult {
