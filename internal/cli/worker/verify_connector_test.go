@@ -1,10 +1,8 @@
 package worker
 
 import (
-	"bytes"
 	"encoding/json/v2"
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -37,7 +35,7 @@ func startConnector(t *testing.T, mode simserver.Mode, declared map[string]any) 
 	mux.Handle("/", sim)
 	mux.HandleFunc("/declaration", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = io.Copy(w, bytes.NewReader(body))
+		_, _ = w.Write(body)
 	})
 	server := httptest.NewServer(mux)
 	t.Cleanup(func() {
@@ -79,7 +77,6 @@ func TestVerifyPrintsAConnectorsClass(t *testing.T) {
 	} {
 		set, configure := startConnector(t, mode, map[string]any{"key_window_seconds": 86400})
 		status, output := verifyAcme(t, set, "--production")
-		t.Log("\n" + output)
 		require.Zero(t, status, output)
 		require.Equal(t, ledger, ledgerOf(set))
 		require.Regexp(t, "^declared +ok +class "+string(mode), output)
