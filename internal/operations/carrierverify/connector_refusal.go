@@ -3,6 +3,7 @@ package carrierverify
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"waybill/carrier"
@@ -14,8 +15,10 @@ func refused(r carrier.Result) bool {
 }
 
 // unsent reports whether the request never left this process, so that the refusal is not the connector's.
+// The code alone is not enough, because a connector may choose the same one.
 func unsent(r carrier.Result) bool {
-	return r.Outcome == carrier.NotBought && (r.Code == "not_sent" || r.Code == "interrupted")
+	return r.Outcome == carrier.NotBought && (r.Code == "not_sent" && strings.HasPrefix(r.Message, "not sent: ") ||
+		r.Code == "interrupted" && r.Message == context.Canceled.Error())
 }
 
 // turnedAway reports whether a refusal is transient, and says nothing about the order or its key.

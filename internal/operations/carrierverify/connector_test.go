@@ -71,13 +71,6 @@ func (s scenario) start(t *testing.T) (*simserver.Server, Config) {
 	}
 }
 
-func (s scenario) run(t *testing.T) {
-	t.Helper()
-	t.Parallel()
-	sim, cfg := s.start(t)
-	s.require(t.Context(), t, sim, cfg)
-}
-
 // require runs the checks, and also requires that every label is voided.
 func (s scenario) require(ctx context.Context, t *testing.T, sim *simserver.Server, cfg Config) {
 	t.Helper()
@@ -109,7 +102,7 @@ func reply(status int, body string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(status)
-		_, _ = io.WriteString(w, body)
+		_, _ = io.WriteString(w, body) //nolint:gosec // G705: the body is JSON for the test's own client.
 	}
 }
 
@@ -139,10 +132,10 @@ func instead(pattern string, first, last int64, respond http.HandlerFunc) func(*
 	})
 }
 
-// afterSale passes the purchases from first to last to the simulator, but replaces their responses.
-func afterSale(first, last int64, respond http.HandlerFunc) func(*http.ServeMux, http.Handler) {
+// afterSale passes the first purchases to the simulator, but replaces their responses.
+func afterSale(count int64, respond http.HandlerFunc) func(*http.ServeMux, http.Handler) {
 	return numbered(buy, func(n int64, sim http.Handler, w http.ResponseWriter, r *http.Request) {
-		if n >= first && n <= last {
+		if n <= count {
 			sim.ServeHTTP(httptest.NewRecorder(), r)
 			sim = respond
 		}
@@ -209,7 +202,11 @@ func TestHonestConnectors(t *testing.T) {
 		},
 		"rejects the order": {routes: instead(buy, 1, always, rejected), failed: "purchase class", want: "refusal note .*a lookup found no label"},
 	} {
-		t.Run(name, s.run)
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			sim, cfg := s.start(t)
+			s.require(t.Context(), t, sim, cfg)
+		})
 	}
 }
 
@@ -292,11 +289,15 @@ func TestWrongConnectors(t *testing.T) {
 			failed: "dropped void", want: "a label may exist; look for reference VERIFY", class: carrier.Blind, charges: 1,
 		},
 		"reports every sale as not bought": {
-			faults: byLookup, routes: afterSale(1, always, notBought), failed: "purchase refusal class", want: "the lookup shows that it bought SIM", charges: 1,
+			faults: byLookup, routes: afterSale(always, notBought), failed: "purchase refusal class", want: "the lookup shows that it bought SIM", charges: 1,
 		},
-		"reports a sale as rate limited": {routes: afterSale(1, always, rateLimited), failed: "purchase refusal class", want: "no class is safe", charges: 1},
+		"reports a sale with Waybill's own code": {
+			faults: byLookup, routes: afterSale(always, reply(http.StatusServiceUnavailable, `{"outcome": "not_bought", "code": "not_sent"}`)),
+			failed: "purchase refusal class", charges: 1,
+		},
+		"reports a sale as rate limited": {routes: afterSale(always, rateLimited), failed: "purchase refusal class", want: "no class is safe", charges: 1},
 		"reports a sale as not bought and has no lookup": {
-			noLookup: true, routes: afterSale(1, 2, notBought), failed: "purchase refusal class", want: "its key is taken", charges: 1,
+			noLookup: true, routes: afterSale(2, notBought), failed: "purchase refusal class", want: "its key is taken", charges: 1,
 		},
 		"reports a sale as not bought when its client has gone": {
 			faults: byLookup, routes: onDisconnect(2, func(sim http.Handler, w http.ResponseWriter, r *http.Request) {
@@ -314,7 +315,11 @@ func TestWrongConnectors(t *testing.T) {
 			failed: "void", want: "a second void of SIM.* ended refused", class: carrier.Blind, charges: 1,
 		},
 	} {
-		t.Run(name, s.run)
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			sim, cfg := s.start(t)
+			s.require(t.Context(), t, sim, cfg)
+		})
 	}
 }
 
@@ -323,7 +328,7 @@ func TestAFalseRefusalIsFoundAfterTheLag(t *testing.T) {
 	t.Parallel()
 	s := scenario{faults: byLookup, failed: "refusal class", want: "the lookup shows that it bought", charges: 3}
 	s.routes = func(mux *http.ServeMux, sim http.Handler) {
-		afterSale(1, 1, notBought)(mux, sim)
+		afterSale(1, notBought)(mux, sim)
 		var references sync.Map
 		var misses atomic.Int64
 		numbered(lookup, func(n int64, sim http.Handler, w http.ResponseWriter, r *http.Request) {
