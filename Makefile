@@ -67,13 +67,17 @@ vet: ## Run go vet
 	go vet ./...
 
 # Some suites and the benchmark are older than their lint rules, so only their changes are linted.
-lint: $(LINT) ## Run the linters
+lint: $(LINT) $(PYTHON_LINT) ## Run the linters
 	$(LINT) run
 	$(LINT) run --new-from-rev=$(RELEASE) --build-tags=faultinject,overload,postgresfaults,size ./test/crash ./test/e2e ./internal/cli/reconcile
 	cd bench && $(LINT) run --new-from-rev=$(RELEASE)
+	$(PYTHON_LINT)/bin/ruff check --no-cache examples/connector
+	$(PYTHON_LINT)/bin/ruff format --no-cache --diff examples/connector
+	$(PYTHON_LINT)/bin/mypy --strict --python-version=3.10 --cache-dir=/dev/null examples/connector
 
-fmt: $(LINT) ## Format the code
+fmt: $(LINT) $(PYTHON_LINT) ## Format the code
 	$(LINT) fmt
+	$(PYTHON_LINT)/bin/ruff format --no-cache examples/connector
 
 tidy: ## Check that go.mod is tidy
 	go mod tidy -diff

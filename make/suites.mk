@@ -66,7 +66,7 @@ DAY ?= 3m
 BIN = bin
 test-all: DAY = 1m
 test-all: day
-day: bin/dev ## Check every promise over a day in a warehouse (SEED=, BIN=DIR, DAY=3m, or 1m in make test-all)
+day: bin/dev python ## Check every promise over a day in a warehouse (SEED=, BIN=DIR, DAY=3m, or 1m in make test-all)
 	$(GOBUILD) -o bin/ ./cmd/carriersim $(if $(filter bin,$(BIN)),./cmd/api ./cmd/worker ./cmd/reconcile)
 	$(WITH_POSTGRES) go test ./test/day -run '^TestDay$$' -count=1 -v -timeout 3h \
 		-args -day.length=$(DAY) -day.seed=$(SEED) -day.bin=$(abspath $(BIN))

@@ -2,6 +2,8 @@
 CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/waybill
 
 LINT_VERSION := 2.15.0
+RUFF_VERSION := 0.16.9
+MYPY_VERSION := 2.3.0
 GOTESTSUM_VERSION := v1.13.0
 PROTOC_GEN_GO_GRPC_VERSION := v1.6.2
 # Update the vulnerability scanner and its advisories before a release.
@@ -14,6 +16,7 @@ VULNDB := $(CACHE)/vulndb-$(VULNDB_VERSION)
 KUBERNETES := $(CACHE)/kubernetes
 GRPC_TOOLS := $(CACHE)/buf-1.66-grpcurl-1.9
 PROTOC_GEN_GO_GRPC := $(CACHE)/protoc-gen-go-grpc-$(PROTOC_GEN_GO_GRPC_VERSION)/protoc-gen-go-grpc
+PYTHON_LINT := $(CACHE)/ruff-$(RUFF_VERSION)-mypy-$(MYPY_VERSION)
 DUCKDB := $(CACHE)/duckdb-1.5
 PROMETHEUS := $(CACHE)/prometheus
 SEAWEED := $(HOME)/.cache/waybill/seaweedfs
@@ -33,7 +36,11 @@ tools: test-tools $(LINT) ## Install the test runner, the linter, Postgres, PgBo
 seaweed: ## Install SeaweedFS, the S3 server of the tests
 	@command -v weed >/dev/null || test -x $(SEAWEED)/bin/weed || { $(CONDA) $(SEAWEED) seaweedfs=4.18; }
 
-test-tools: bin/dev $(GOTESTSUM)
+test-tools: bin/dev $(GOTESTSUM) python
+
+# The example connector needs it.
+python:
+	@scripts/need python3 python3
 
 c-compiler:
 	@scripts/need $(firstword $(CC)) "gcc libc6-dev"
@@ -58,6 +65,9 @@ $(KUBERNETES):
 
 $(GRPC_TOOLS):
 	@$(CONDA) $@ buf=1.66 grpcurl=1.9
+
+$(PYTHON_LINT):
+	@$(CONDA) $@ ruff=$(RUFF_VERSION) mypy=$(MYPY_VERSION)
 
 $(DUCKDB):
 	@$(CONDA) $@ duckdb-cli=1.5

@@ -23,6 +23,9 @@ type carrier struct {
 	w   *warehouse
 	url string
 
+	// connector is nil if Waybill calls the simulator directly.
+	connector *connector
+
 	// faults serialises changes, because several activities may inject faults into one simulator.
 	faults sync.Mutex
 }
@@ -40,6 +43,9 @@ func (w *warehouse) startCarrier(ctx context.Context, a account) (*carrier, erro
 		return nil, err
 	}
 	c.url = p.announced
+	if a.behindConnector {
+		return c, c.startConnector(ctx)
+	}
 	return c, nil
 }
 
@@ -84,7 +90,10 @@ func (c *carrier) read() error {
 	c.Ledger, ledgerErr = readLines[record.Entry](c.file("ledger"))
 	c.Requests, requestsErr = readLines[record.Request](c.file("requests"))
 	slices.SortStableFunc(c.Requests, func(a, b record.Request) int { return a.At.Compare(b.At) })
-	return errors.Join(ledgerErr, requestsErr)
+	if err := errors.Join(ledgerErr, requestsErr); err != nil || c.connector == nil {
+		return err
+	}
+	return c.translateRecords()
 }
 
 func (c *carrier) readForms(ctx context.Context) error {

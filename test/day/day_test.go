@@ -54,6 +54,8 @@ var activities = map[string]func(*activity) error{
 	"pieces":    pieces,
 	"dock":      dock,
 	"closing":   closing,
+	"connector": connectorOrders,
+	"restart":   killConnector,
 }
 
 func TestDay(t *testing.T) {

@@ -28,7 +28,16 @@ sources:
 
 // reconcileInvoices fetches every carrier's invoice and runs the nightly reconciliation.
 func (w *warehouse) reconcileInvoices(ctx context.Context) error {
+	settings := reconcileConfig
 	for name, c := range w.carriers {
+		if c.connector != nil {
+			source, err := c.saveConnectorInvoice(ctx)
+			if err != nil {
+				return err
+			}
+			settings += source
+			continue
+		}
 		r := w.send(ctx, http.MethodGet, c.url+"/_sim/invoice?plant="+billingErrors[name], nil, nil)
 		if r.err != nil || r.status != http.StatusOK {
 			return r.decode(nil)
@@ -38,7 +47,7 @@ func (w *warehouse) reconcileInvoices(ctx context.Context) error {
 		}
 	}
 	config := filepath.Join(w.dir, "reconcile.yaml")
-	if err := os.WriteFile(config, []byte(reconcileConfig), 0o600); err != nil {
+	if err := os.WriteFile(config, []byte(settings), 0o600); err != nil {
 		return err
 	}
 	return w.reconcile(ctx, "nightly", "--config", config)

@@ -28,6 +28,7 @@ const (
 	freight = "freight" // Has neither keys nor lookups.
 	rural   = "rural"   // Has neither, and loses every response for part of the day.
 	hub     = "hub"     // Rate-limited, and tracked for unused labels and deliveries.
+	acme    = "acme"    // Behind the example connector, which is killed several times.
 )
 
 // account describes a carrier account. The spend limit is in cents per minute of the day.
@@ -38,6 +39,7 @@ type account struct {
 	requestsPerMinute int
 	spendLimit        int
 	unusedAfter       int // In seconds. An automatic void follows after twice that time.
+	behindConnector   bool
 }
 
 var accounts = []account{
@@ -49,6 +51,7 @@ var accounts = []account{
 	{name: freight, class: simserver.Blind, latency: 50 * time.Millisecond},
 	{name: rural, class: simserver.Blind, latency: 50 * time.Millisecond},
 	{name: hub, class: simserver.Keyed, latency: 50 * time.Millisecond, requestsPerMinute: 600, unusedAfter: 15},
+	{name: acme, class: simserver.Lookup, latency: 50 * time.Millisecond, behindConnector: true},
 }
 
 // The callers.
@@ -103,16 +106,22 @@ func openWarehouse(t *testing.T, seed uint64, dir string) *warehouse {
 			"WAYBILL_LEASE=6s",
 			"WAYBILL_CARRIER_TIMEOUT=3s",
 			"WAYBILL_ACCEPT_WAIT=30s", // A busy machine must not shed orders.
+			"CONNECTOR_SECRET=" + connectorSecret,
 		},
 	}
+	_, err := w.run(ctx, "api", "migrate")
+	require.NoError(t, err)
+	connectors, err := w.supportsConnectors(ctx)
+	require.NoError(t, err)
 	for _, a := range accounts {
+		if a.behindConnector && !connectors {
+			continue
+		}
 		c, err := w.startCarrier(ctx, a)
 		require.NoError(t, err)
 		w.carriers[a.name], w.day.Accounts = c, append(w.day.Accounts, c.Account)
 	}
 	require.NoError(t, w.writeCarriers())
-	_, err := w.run(ctx, "api", "migrate")
-	require.NoError(t, err)
 	for _, name := range []string{shop, marketplace, station, operator} {
 		scopes := "labels:write,labels:read"
 		if name == operator {
@@ -147,7 +156,15 @@ carriers:
 `)
 	for _, a := range accounts {
 		c := w.carriers[a.name]
-		fmt.Fprintf(&b, "  - {name: %s, kind: sim, base_url: %q, account: %s, currency: USD, class: %s", a.name, c.url, c.number(), a.class)
+		if c == nil {
+			continue
+		}
+		fmt.Fprintf(&b, "  - {name: %s, account: %s, currency: USD, class: %s", a.name, c.number(), a.class)
+		if c.connector != nil {
+			fmt.Fprintf(&b, ", kind: http, base_url: %q, secret_env: CONNECTOR_SECRET", "http://"+c.connector.addr)
+		} else {
+			fmt.Fprintf(&b, ", kind: sim, base_url: %q", c.url)
+		}
 		if a.class != simserver.Blind {
 			b.WriteString(", lookup_processing: 3s")
 		}

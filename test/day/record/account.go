@@ -74,6 +74,7 @@ const (
 // Request is a line of the simulator's request log.
 type Request struct {
 	At        time.Time `json:"at"`
+	Ended     time.Time `json:"ended"`
 	Route     string    `json:"route"`
 	Status    int       `json:"status"`
 	Reference string    `json:"reference,omitzero"`

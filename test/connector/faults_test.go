@@ -1,0 +1,134 @@
+package connector
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+	"waybill/carrier/sim/simserver"
+)
+
+func isPurchase(req *http.Request) bool { return strings.Contains(req.URL.Path, "/labels/shipment/") }
+
+func TestFaultAfterTheChargeIsUnknown(t *testing.T) {
+	t.Parallel()
+	r := start(t)
+	r.sim.Drain() // A hang ends at once, with a closed connection.
+	for _, fault := range []simserver.Fault{
+		simserver.ErrorAfterCharge, simserver.ResetAfterCharge, simserver.HangAfterCharge, simserver.Malformed,
+		simserver.Truncated, simserver.WrongReference, simserver.NoTracking, simserver.OverPrice,
+	} {
+		p := newPurchase()
+		p.Shipment.MaxCostCents = new(int64(1000))
+		r.failNext(t, fault)
+		require.Equal(t, carrier.Unknown, r.account.Buy(t.Context(), p).Outcome, fault)
+		require.Equal(t, 1, r.charges(p), fault)
+		found, err := r.find(t, p)
+		require.NoError(t, err, fault)
+		require.Len(t, found, 1, fault)
+	}
+}
+
+func TestFaultBeforeTheCharge(t *testing.T) {
+	t.Parallel()
+	r := start(t)
+	for fault, want := range map[simserver.Fault]struct {
+		outcome carrier.Outcome
+		account carrier.AccountFault
+	}{
+		simserver.Refuse:         {carrier.Rejected, ""},
+		simserver.OutOfFunds:     {carrier.NotBought, carrier.OutOfFunds},
+		simserver.AccountRefused: {carrier.NotBought, carrier.BadCredentials},
+		simserver.RateLimited:    {carrier.NotBought, carrier.Throttled},
+
+		// The connector cannot tell these from a failure after the charge.
+		simserver.RefuseGeneric:     {carrier.Unknown, ""},
+		simserver.ErrorBeforeCharge: {carrier.Unknown, ""},
+		simserver.ResetBeforeCharge: {carrier.Unknown, ""},
+	} {
+		p := newPurchase()
+		r.failNext(t, fault)
+		result := r.account.Buy(t.Context(), p)
+		require.Equal(t, want.outcome, result.Outcome, fault)
+		require.Equal(t, want.account, result.AccountFault, fault)
+		require.Equal(t, fault == simserver.RateLimited, result.RetryAfter > 0, fault)
+		require.Zero(t, r.charges(p), "%s: the connector repeated the purchase", fault)
+		found, err := r.find(t, p)
+		require.NoError(t, err, fault)
+		require.Empty(t, found, fault)
+
+		// The order's next choice keeps its reference, for which the carrier already has a shipment.
+		p.Shipment.Service = "usps_priority_mail"
+		require.Equal(t, carrier.Bought, r.account.Buy(t.Context(), p).Outcome, fault)
+		require.Equal(t, 1, r.charges(p), fault)
+	}
+}
+
+func TestUnrecognisedResponseToAPurchaseIsUnknown(t *testing.T) {
+	t.Parallel()
+	r := start(t)
+	const refusal = `{"error_code": "invalid_address", "message": "Ada Jones has moved."}`
+	for status, body := range map[int]string{
+		http.StatusTemporaryRedirect:   `{}`,
+		http.StatusBadRequest:          `{"errors": [` + refusal + `, {"error_code": "timeout", "message": ""}]}`,
+		http.StatusUnauthorized:        `{"errors": []}`,
+		http.StatusForbidden:           `<html>Ada Jones is blocked</html>`,
+		http.StatusInternalServerError: `{"errors": [` + refusal + `]}`,
+		http.StatusGatewayTimeout:      `{"errors": [{"error_code": "unspecified", "message": ""}]}`,
+		http.StatusOK:                  `{"status": "processing"}`,
+	} {
+		var calls atomic.Int32
+		r.before(func(w http.ResponseWriter, req *http.Request) bool {
+			if isPurchase(req) {
+				calls.Add(1)
+				w.Header().Set("Location", req.URL.Path)
+				w.WriteHeader(status)
+				_, _ = io.WriteString(w, body)
+			}
+			return isPurchase(req)
+		})
+		require.Equal(t, carrier.Unknown, r.account.Buy(t.Context(), newPurchase()).Outcome, status)
+		require.EqualValues(t, 1, calls.Load(), status)
+	}
+}
+
+func TestCarrierOutageSellsNothingAndProvesNoMiss(t *testing.T) {
+	t.Parallel()
+	r, p := start(t), newPurchase()
+	for _, status := range []int{http.StatusNotFound, http.StatusBadGateway} {
+		r.before(func(w http.ResponseWriter, _ *http.Request) bool {
+			http.Error(w, "a gateway's page", status)
+			return true
+		})
+		require.Equal(t, carrier.NotBought, r.account.Buy(t.Context(), p).Outcome, status)
+		_, err := r.find(t, p)
+		require.Error(t, err, status)
+	}
+}
+
+func TestLabelWithoutItsDocumentIsBought(t *testing.T) {
+	t.Parallel()
+	r, p := start(t), newPurchase()
+	r.before(func(w http.ResponseWriter, req *http.Request) bool {
+		if isPurchase(req) {
+			response := httptest.NewRecorder()
+			r.sim.ServeHTTP(response, req)
+			_, _ = w.Write(bytes.ReplaceAll(response.Body.Bytes(), []byte("label_download"), []byte("lost")))
+		}
+		return isPurchase(req)
+	})
+	result := r.account.Buy(t.Context(), p)
+	require.Equal(t, carrier.Bought, result.Outcome)
+	require.Zero(t, result.Label.Document)
+
+	document, err := r.account.(carrier.Documents).Document(t.Context(), carrier.DocumentRequest{LabelID: result.Label.ID, Format: carrier.PDF})
+	require.NoError(t, err)
+	require.Equal(t, carrier.PDF, document.Format)
+}

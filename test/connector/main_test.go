@@ -1,0 +1,139 @@
+package connector
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"go.uber.org/goleak"
+
+	"waybill/carrier"
+	"waybill/carrier/catalog"
+	"waybill/carrier/sim/simserver"
+	"waybill/internal/platform/daemon"
+)
+
+const (
+	example = "../../examples/connector"
+	secret  = "the-connector-secret"
+	apiKey  = "TEST_the-carrier-key"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+// rig is the example connector between Waybill's adapter and a simulator.
+type rig struct {
+	sim     *simserver.Server
+	process *daemon.Process
+	addr    string
+	logPath string
+	account carrier.Carrier
+
+	// intercept, if set, sees each request to the carrier first. It returns true if it has responded.
+	intercept atomic.Pointer[func(http.ResponseWriter, *http.Request) bool]
+}
+
+func start(t *testing.T) *rig {
+	t.Helper()
+	dir := t.TempDir()
+	r := &rig{addr: freeAddr(t), logPath: filepath.Join(dir, "connector.log")}
+	var err error
+	r.sim, err = simserver.Open(simserver.Config{LedgerPath: filepath.Join(dir, "ledger"), Secret: apiKey, Now: time.Now})
+	require.NoError(t, err)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		if intercept := r.intercept.Load(); intercept == nil || !(*intercept)(w, req) {
+			r.sim.ServeHTTP(w, req)
+		}
+	}))
+	t.Cleanup(func() {
+		server.Close()
+		require.NoError(t, r.sim.Close())
+	})
+
+	log, err := os.Create(r.logPath)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, log.Close()) }()
+	cmd := exec.CommandContext(t.Context(), "python3", filepath.Join(example, "connector.py"))
+	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Env = append(cmd.Environ(), "CONNECTOR_ADDR="+r.addr, "CONNECTOR_SECRET="+secret,
+		"SHIPENGINE_URL="+server.URL+"/shipengine/v1", "SHIPENGINE_API_KEY="+apiKey, "SHIPENGINE_CARRIER_ID=se-1")
+	r.process, err = daemon.Start(t.Context(), cmd, func(ctx context.Context) error {
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", r.addr)
+		if err != nil {
+			return err
+		}
+		return conn.Close()
+	})
+	require.NoError(t, err, read(t, r.logPath))
+	t.Cleanup(func() {
+		r.process.Stop(os.Kill)
+		require.NotRegexp(t, "Ada|Jones|Elm|Portland|Traceback|"+secret+"|"+apiKey, read(t, r.logPath))
+	})
+
+	settings := filepath.Join(dir, "carriers.yaml")
+	require.NoError(t, os.WriteFile(settings, fmt.Appendf(nil, `carriers: [{name: acme, kind: http, base_url: "http://%s",
+  account: ACME-1, secret_env: SECRET, sandbox: true, class: lookup, lookup_processing: 130s}]`, r.addr), 0o600))
+	accounts, err := catalog.Load(settings, func(string) string { return secret })
+	require.NoError(t, err)
+	r.account, _ = accounts.Carrier("acme")
+	return r
+}
+
+// before makes intercept see every request that reaches the carrier from now on.
+func (r *rig) before(intercept func(http.ResponseWriter, *http.Request) bool) {
+	r.intercept.Store(&intercept)
+}
+
+// failNext injects a fault into the next purchase.
+func (r *rig) failNext(t *testing.T, fault simserver.Fault) {
+	t.Helper()
+	require.NoError(t, r.sim.SetFaults(simserver.Faults{Rules: []simserver.Rule{{Fault: fault, Count: 1}}}))
+}
+
+// charges counts the carrier's charges for a purchase.
+func (r *rig) charges(p carrier.Purchase) (n int) {
+	for _, e := range r.sim.Entries() {
+		if e.Kind == simserver.Charge && e.Reference == p.Reference {
+			n++
+		}
+	}
+	return n
+}
+
+func (r *rig) find(t *testing.T, p carrier.Purchase) ([]carrier.Label, error) {
+	t.Helper()
+	return r.account.Find(t.Context(), carrier.Query{Reference: p.Reference})
+}
+
+func newPurchase() carrier.Purchase {
+	reference := rand.Text()
+	return carrier.Purchase{CarrierKey: "carrier:" + reference, Reference: reference, Shipment: carrier.Shipment{
+		Service: "usps_ground_advantage", WeightG: 1200, Format: carrier.PDF,
+		ShipFrom: carrier.Address{Name: "Dispatch", Street1: "5 Mill Lane", City: "Boston", State: "MA", PostalCode: "02134", Country: "US"},
+		ShipTo:   carrier.Address{Name: "Ada Jones", Street1: "12 Elm Street", City: "Portland", State: "OR", PostalCode: "97205", Country: "US"},
+	}}
+}
+
+func freeAddr(t *testing.T) string {
+	t.Helper()
+	port, err := daemon.FreePort(t.Context())
+	require.NoError(t, err)
+	return fmt.Sprint("127.0.0.1:", port)
+}
+
+func read(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	require.NoError(t, err)
+	return string(text)
+}
