@@ -14,6 +14,7 @@ test-crash: test-tools ## Run the short crash matrix
 	$(GOTEST) -tags faultinject -shuffle=on ./test/crash ./internal/platform/fault $(TESTFLAGS)
 
 test-long: test-tools c-compiler ## Run the tests in test/long-tests.txt, such as chaos and upgrades
+	scripts/need psql postgresql-client curl curl
 	@$(GOTEST) -p 1 -run '^($(LONG))$$' $$(grep -rlE --include='*_test.go' '^func ($(LONG))\(' . | xargs -n 1 dirname | sort -u) $(TESTFLAGS)
 
 # Only make conformance reads the vendors' files.

@@ -4,10 +4,9 @@ import hmac
 import json
 import os
 import re
-import selectors
 import signal
 import ssl
-from collections.abc import Callable
+import time
 from contextlib import closing, suppress
 from decimal import Decimal
 from http.client import HTTPConnection, HTTPSConnection
@@ -137,10 +136,10 @@ def prepare(order: JSON) -> str:
         raise Failure(error.code if isinstance(error, Failure) else type(error).__name__, 503, "not_bought") from None
 
 
-def buy(order: JSON, abandoned: Callable[[], bool]) -> JSON:
+def buy(order: JSON, deadline: float) -> JSON:
     shipment_id = prepare(order)
-    if abandoned():  # Waybill may already be looking the order up, and would miss a label that is bought now.
-        raise Failure("abandoned", 503, "not_bought")
+    if time.time() > deadline:  # Waybill may already be looking the order up, and would miss a label that is bought now.
+        raise Failure("deadline_passed", 503, "not_bought")
     request = {"label_format": order["label_format"], "label_layout": "4x6", "label_download_type": "inline"}
     return from_label(call("POST", f"/labels/shipment/{shipment_id}", request, timeout=60))
 
@@ -179,7 +178,7 @@ class Handler(BaseHTTPRequestHandler):
         if request == "GET /declaration":
             return 200, DECLARATION
         if request == "POST /labels":
-            return 201, buy(json.loads(body), self.abandoned)
+            return 201, buy(json.loads(body), float(self.headers.get("Waybill-Deadline", "inf")))
         if match := re.fullmatch(r"GET /labels\?reference=(\w+)", request):
             return 200, lookup(match[1])
         if match := re.fullmatch(r"GET /labels/([\w-]+)/pieces\?.*", request):
@@ -187,12 +186,6 @@ class Handler(BaseHTTPRequestHandler):
         if match := re.fullmatch(r"POST /labels/([\w-]+)/void", request):
             return 200, void(match[1])
         raise Failure("no_such_route", 501)
-
-    def abandoned(self) -> bool:
-        """Waybill sends nothing after its request, so a readable connection is one that it has closed."""
-        with selectors.DefaultSelector() as selector:
-            selector.register(self.connection, selectors.EVENT_READ)
-            return bool(selector.select(timeout=0))
 
     def respond(self) -> None:
         wait = ""

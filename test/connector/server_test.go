@@ -24,12 +24,13 @@ const order = `{"reference": "REF1", "service": "usps_ground_advantage", "weight
 	"ship_to": {"name": "Ada Jones", "street1": "12 Elm Street", "city": "Portland", "state": "OR", "postal_code": "97205", "country": "US"}}`
 
 // send writes a purchase to a new connection.
-func (r *rig) send(t *testing.T, token, body string) *net.TCPConn {
+func (r *rig) send(t *testing.T, token, body string, headerLines ...string) *net.TCPConn {
 	t.Helper()
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", r.addr)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
-	_, err = fmt.Fprintf(conn, "POST /labels HTTP/1.1\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n%s", token, len(body), body)
+	_, err = fmt.Fprintf(conn, "POST /labels HTTP/1.1\r\nAuthorization: Bearer %s\r\n%sContent-Length: %d\r\n\r\n%s",
+		token, strings.Join(headerLines, ""), len(body), body)
 	require.NoError(t, err)
 	return conn.(*net.TCPConn)
 }
@@ -56,19 +57,13 @@ func TestBadRequestSellsNothing(t *testing.T) {
 }
 
 // Once Waybill has given a call up, it may look the order up and buy it again.
-func TestAbandonedPurchaseIsNotSent(t *testing.T) {
+func TestPurchaseIsNotSentAfterItsDeadline(t *testing.T) {
 	t.Parallel()
-	r, closed := start(t), make(chan struct{})
-	r.before(func(http.ResponseWriter, *http.Request) bool {
-		<-closed
-		return false
-	})
-	conn := r.send(t, secret, order)
-	err := conn.CloseWrite()
-	close(closed)
-	require.NoError(t, err)
-	require.Equal(t, `503 {"outcome": "not_bought", "code": "abandoned"}`, receive(t, conn))
+	r := start(t)
+	late := r.send(t, secret, order, "Waybill-Deadline: 1700000000.000\r\n")
+	require.Equal(t, `503 {"outcome": "not_bought", "code": "deadline_passed"}`, receive(t, late))
 	require.Empty(t, r.sim.Entries())
+	require.Regexp(t, "^201 ", receive(t, r.send(t, secret, order, "Waybill-Deadline: 99999999999.000\r\n")))
 }
 
 // The carrier responds to no purchase until all have arrived, so the connector must serve them concurrently.

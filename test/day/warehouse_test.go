@@ -161,7 +161,7 @@ carriers:
 		}
 		fmt.Fprintf(&b, "  - {name: %s, account: %s, currency: USD, class: %s", a.name, c.number(), a.class)
 		if c.connector != nil {
-			fmt.Fprintf(&b, ", kind: http, base_url: %q, secret_env: CONNECTOR_SECRET", "http://"+c.connector.addr)
+			fmt.Fprintf(&b, ", kind: http, base_url: %q, secret_env: CONNECTOR_SECRET, timeout: 3s, lease: 6s", "http://"+c.connector.addr)
 		} else {
 			fmt.Fprintf(&b, ", kind: sim, base_url: %q", c.url)
 		}

@@ -3,7 +3,9 @@ package protocol
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/http"
+	"slices"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
@@ -17,6 +19,9 @@ func (a *Client) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 		return carrierhttp.Unencodable()
 	}
 	a.setKey(req, p.CarrierKey)
+	if deadline, ok := ctx.Deadline(); ok {
+		req.Header.Set("Waybill-Deadline", fmt.Sprintf("%d.%03d", deadline.Unix(), deadline.UnixMilli()%1000))
+	}
 	answer, failed := a.client.SendOnce(req, carrierhttp.JSON, order)
 	if failed != nil {
 		return *failed
@@ -26,7 +31,7 @@ func (a *Client) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 
 // judge decides what a response to a purchase proves.
 func (d Dialect) judge(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Result {
-	if a.Status == http.StatusCreated {
+	if slices.Contains(d.sold, a.Status) {
 		return d.judgeSuccess(p, currency, a)
 	}
 	complaint := readComplaint(a)

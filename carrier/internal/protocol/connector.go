@@ -71,9 +71,10 @@ func (c *Connector) Check(s carrier.Shipment) []carrier.FieldError {
 // Buy implements [carrier.Carrier].
 func (c *Connector) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	// A repeat is safe only while the connector still promises to honour the key, and no order should be refused because
-	// of an outdated declaration. Both are rare, so they can afford another request.
+	// of an outdated declaration. Both are rare, so they can afford another request. So can a sandbox, which may have been
+	// given production credentials since it was last asked.
 	reliesOnKey := p.Repeat && c.cfg.Capabilities.Key != nil
-	if reliesOnKey || c.obstacle(p.Shipment, false) != nil {
+	if reliesOnKey || c.obstacle(p.Shipment, false) != nil || c.Declared().Sandbox {
 		_, err := c.Refresh(ctx)
 		switch refusal := c.obstacle(p.Shipment, reliesOnKey); {
 		case refusal != nil && err != nil && refusal.AccountFault == "":
@@ -101,7 +102,7 @@ func (c *Connector) obstacle(s carrier.Shipment, repeat bool) *carrier.Result {
 	if problems := c.Check(s); len(problems) > 0 && !repeat {
 		return &carrier.Result{
 			Outcome: carrier.Rejected, Code: CodeNoLongerOffered,
-			Message: carrierhttp.Redact("the connector's declaration has changed: "+problems[0].Pointer+" "+problems[0].Detail, s),
+			Message: carrierhttp.Redact("the connector's current declaration does not allow the order: "+problems[0].Pointer+" "+problems[0].Detail, s),
 		}
 	}
 	return nil

@@ -3,6 +3,7 @@ package protocol_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -144,6 +145,9 @@ func TestLabelOfAConnector(t *testing.T) {
 		return s.Buy(t.Context(), plainPurchase())
 	}
 	require.Equal(t, carrier.Unknown, buy(`"cost": 645`).Outcome, "a misspelled price is not an unknown price")
+	require.Equal(t, carrier.Unknown, buy(`"cost_cents": 645, "status": "voided"`).Outcome, "a void label cannot be shipped")
+	s.respond(http.StatusOK, soldLabel)
+	require.Equal(t, carrier.Bought, s.Buy(t.Context(), plainPurchase()).Outcome)
 	unpriced := buy(`"cost_unknown": true`)
 	require.Equal(t, carrier.Bought, unpriced.Outcome)
 	require.True(t, unpriced.Label.CostUnknown)
@@ -221,16 +225,17 @@ func TestBrokenPromiseHoldsTheAccount(t *testing.T) {
 		cfg    protocol.Config
 		fields string
 	}{
-		"declares class lookup":     {protocol.Config{Capabilities: keyed}, `, "class": "lookup", "operations": ["lookup"]`},
-		"remembers a key for 48h":   {protocol.Config{Capabilities: keyed}, `, "class": "keyed", "key_window_seconds": 172800, "operations": ["lookup"]`},
-		"remembers a key for 1h":    {protocol.Config{Capabilities: forADay}, `, "class": "keyed", "key_window_seconds": 3600`},
-		"declares class blind":      {protocol.Config{Capabilities: lookup}, `, "operations": ["lookup"]`},
-		"lacks the operation":       {protocol.Config{Capabilities: keyed}, `, "class": "keyed", "key_window_seconds": 0`},
-		"declare that it is a sand": {protocol.Config{Capabilities: keyed, Sandbox: true}, keyedFields},
+		"declares class lookup":   {protocol.Config{Capabilities: keyed}, `, "class": "lookup", "operations": ["lookup"]`},
+		"remembers a key for 48h": {protocol.Config{Capabilities: keyed}, `, "class": "keyed", "key_window_seconds": 172800, "operations": ["lookup"]`},
+		"remembers a key for 1h":  {protocol.Config{Capabilities: forADay}, `, "class": "keyed", "key_window_seconds": 3600`},
+		"declares class blind":    {protocol.Config{Capabilities: lookup}, `, "operations": ["lookup"]`},
+		"lacks the operation":     {protocol.Config{Capabilities: keyed}, `, "class": "keyed", "key_window_seconds": 0`},
+		"that it is a sandbox":    {protocol.Config{Capabilities: keyed, Sandbox: true}, keyedFields},
 	} {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
-			s := newScripted(t, tt.cfg, keyedFields+`, "sandbox": true`)
+			fitting := fmt.Sprint(keyedFields, `, "sandbox": `, tt.cfg.Sandbox)
+			s := newScripted(t, tt.cfg, fitting)
 			require.NoError(t, s.Mismatch())
 			s.declare(declarationText(tt.fields))
 
@@ -251,9 +256,23 @@ func TestBrokenPromiseHoldsTheAccount(t *testing.T) {
 			require.ErrorContains(t, s.Probe(t.Context()), want)
 			require.Empty(t, s.received())
 
-			s.declare(declarationText(keyedFields + `, "sandbox": true`))
+			s.declare(declarationText(fitting))
 			require.Equal(t, carrier.Bought, s.Buy(t.Context(), p).Outcome)
 		})
+	}
+}
+
+func TestSandboxThatGoesLiveIsNoticedAtOnce(t *testing.T) {
+	t.Parallel()
+	for _, configured := range []bool{true, false} {
+		s := newScripted(t, protocol.Config{Sandbox: configured}, `, "sandbox": true`)
+		s.declare(declarationText(""))
+		if r := s.Buy(t.Context(), plainPurchase()); configured {
+			require.Equal(t, protocol.CodeMismatch, r.Code)
+			require.Empty(t, s.received())
+		} else {
+			require.False(t, r.Label.Test)
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"fmt"
 	"regexp"
 
 	"waybill/carrier"
@@ -33,7 +34,7 @@ type wireLabel struct {
 
 	DeliveryDays carrierhttp.Days `json:"delivery_days"`
 
-	// Status and ShipTo come in look-ups only.
+	// Status and ShipTo are optional, and are meant for lookups.
 	Status string           `json:"status"`
 	ShipTo *carrier.Address `json:"ship_to"`
 }
@@ -46,7 +47,7 @@ func (d Dialect) judgeSuccess(p carrier.Purchase, currency string, a carrierhttp
 		return carrier.Result{
 			Outcome: carrier.Unknown,
 			Code:    carrierhttp.CodeMalformed,
-			Message: "the carrier responded 201 without a readable label",
+			Message: fmt.Sprintf("the carrier responded %d without a readable label", a.Status),
 		}
 	}
 	label := w.label()
@@ -63,6 +64,8 @@ func compare(l carrier.Label, p carrier.Purchase, currency string) (code, messag
 	switch {
 	case l.Reference != p.Reference:
 		return carrierhttp.CodeWrongReference, "the label is for another reference"
+	case l.Voided:
+		return "label_voided", "the label is void already"
 	case l.TrackingNo == "":
 		return carrierhttp.CodeNoTracking, "the label has no tracking number"
 	case piecesCode != "":

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/goccy/go-yaml"
 	"github.com/santhosh-tekuri/jsonschema/v6"
@@ -199,7 +200,9 @@ func unsetFields(v reflect.Value) (names []string) {
 func TestExchangesMatchTheSpec(t *testing.T) {
 	t.Parallel()
 	s, b := newSpec(t), newBench(t, simserver.Keyed)
-	ctx, c := httptap.With(t.Context(), s.tap), b.Carrier.(*protocol.Connector)
+	ctx, cancel := context.WithTimeout(httptap.With(t.Context(), s.tap), time.Hour)
+	defer cancel()
+	c := b.Carrier.(*protocol.Connector)
 	require.NoError(t, c.Probe(ctx))
 	purchase := func(reference string, ship carrier.Shipment) carrier.Purchase {
 		// A repeat is sent without being checked, so it can combine options that exclude each other.

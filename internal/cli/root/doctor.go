@@ -10,10 +10,10 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
-	"waybill/internal/contract/connector"
 	"waybill/document/s3"
 	"waybill/internal/cli/api"
 	"waybill/internal/cli/worker"
+	"waybill/internal/contract/connector"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/durable"
 	"waybill/internal/platform/kafka"

@@ -6,12 +6,13 @@ info:
     A connector is a web service that translates Waybill's requests for one carrier account. Waybill is the client, and
     the paths below are relative to the account's `base_url`. Only `GET /declaration` and `POST /labels` are required.
 
-    Three rules prevent a second charge:
+    Four rules prevent a second charge:
 
     1. Never repeat a purchase at the carrier, and turn off the retries of your HTTP client and of any proxy.
        Waybill decides when a repeat is safe.
     2. Set `outcome` in an error only if you are certain that the request sold nothing.
     3. Return an empty list from a lookup only if the carrier itself says that it has no such label.
+    4. Do not start a purchase after the time in `Waybill-Deadline`.
 
     Bodies are UTF-8 JSON with `Content-Type: application/json`. Waybill follows no redirect. It waits for the account's
     `timeout`, and reads at most 5 MiB of a response, plus 512 KiB for each further piece.
@@ -42,8 +43,8 @@ paths:
       operationId: buy
       summary: Buy a label
       description: |
-        Send one purchase to the carrier. Every attempt for an order has the same body. Finish the purchase even if Waybill
-        disconnects, because a later lookup or repeat can still deliver the label.
+        Send one purchase to the carrier. Every attempt for an order has the same body. Once it is sent, finish it even if
+        Waybill disconnects, because a later lookup or repeat can still deliver the label.
 
         A connector of class `keyed` sells at most one label per key, also to concurrent requests and after its own
         restart. It responds to a repeat with the first label, even if it no longer offers the service. It does not
@@ -52,6 +53,12 @@ paths:
         label or is in flight, except with status 401, 402, 403 or 429.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
+        - name: Waybill-Deadline
+          in: header
+          description: |
+            When Waybill stops waiting, in seconds since 1970-01-01 UTC. If that time has passed before you call the carrier,
+            respond with 503 and the outcome `not_bought` instead.
+          schema: {type: string, pattern: "^[0-9]+[.][0-9]{3}$"}
       requestBody:
         required: true
         content:
@@ -64,7 +71,7 @@ paths:
                 service: {$ref: "#/components/schemas/Service"}
       responses:
         "201":
-          description: The label was bought, by this request or by an earlier one with the same key.
+          description: The label was bought, by this request or by an earlier one with the same key. Waybill also accepts status 200.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Label"}
@@ -79,9 +86,11 @@ paths:
             | 401, 403 | `not_bought` | Holds the account until its credentials work |
             | 402 | `not_bought` | Holds the account until it has funds |
             | 429 | `not_bought` | Slows the account down, for `Retry-After` if that is set |
-            | 503 | `not_bought` | Tries again |
+            | 503, or any other error | `not_bought` | Tries again |
             | 409 with code `key_mismatch` | none | Asks for a review, because the key was used for another order |
             | Any | none | Resolves the doubt as the account's class allows |
+
+            With status 401, 402, 403, 429 or 5xx, `rejected` counts as `not_bought`, because the order itself is not at fault.
           headers:
             Retry-After:
               schema: {type: string}
@@ -330,6 +339,9 @@ components:
           description: |
             The options that the connector passes to the carrier. Waybill refuses an order with any other option with
             status 400. As at every carrier, `references` and `residential` are hints and are never refused.
+
+            Most options arrive in the order's `options`. `references` and `ship_date` are fields of the order itself, and
+            `residential` is a field of an address. An order has a `ship_date` if and only if that option is declared.
           items:
             enum:
               - references
@@ -494,6 +506,7 @@ components:
         invoice_no: {type: string}
     Address:
       type: object
+      description: In an order, an address always has `name`, `street1`, `city` and `country`.
       properties:
         name: {type: string}
         company: {type: string}
@@ -569,7 +582,7 @@ components:
           type: array
           description: Required for an order with `pieces`, in the same order. `tracking_no` and `document` repeat the first.
           items: {$ref: "#/components/schemas/LabelPiece"}
-        status: {enum: [active, voided], default: active, description: Only in a lookup.}
+        status: {enum: [active, voided], default: active, description: A lookup must mark voided labels.}
         ship_to:
           $ref: "#/components/schemas/Address"
           description: Only in a lookup. Waybill compares the postal code with the order's.
