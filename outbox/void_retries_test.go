@@ -173,3 +173,15 @@ func TestVoidRetries(t *testing.T) {
 		}
 	})
 }
+
+func TestVoidThatTheCarrierNeverSawCanBeRequestedAgain(t *testing.T) {
+	t.Parallel()
+	for code, want := range map[string]string{"not_offered": VoidRequested, "in_transit": VoidRefused} {
+		v, label := setupVoiding(t)
+		v.carrier.voidAnswers = []carrier.VoidResult{{State: carrier.VoidRefused, Code: code}}
+		v.ask(label.ID)
+		require.NoError(t, v.work(label.ID))
+		require.Equal(t, []string{"refused"}, v.events(label.IntentID))
+		require.Equal(t, want, v.ask(label.ID).VoidState)
+	}
+}

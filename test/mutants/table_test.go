@@ -258,8 +258,8 @@ var table = []mutant{
 		"a connector may pass on a refusal from a step after the sale",
 	},
 	{
-		"a repeat trusts an old declaration", "carrier/internal/protocol/connector.go",
-		one(`if reliesOnKey || c.obstacle(`, `if c.obstacle(`),
+		"a connector's weaker declaration is ignored", "carrier/internal/protocol/declaration.go",
+		one(`cmp.Or(result.Err, c.mismatch(d))`, `cmp.Or(result.Err)`),
 		"./carrier/internal/protocol", "TestBrokenPromiseHoldsTheAccount",
 		"a connector that no longer honours keys would sell a second label",
 	},

@@ -1,6 +1,8 @@
 package carrierhttp
 
 import (
+	"bytes"
+	"encoding/json/jsontext"
 	"net/http"
 	"strings"
 
@@ -21,8 +23,16 @@ func (c *Client) Secret() string { return *c.secret.Load() }
 // Host returns the host name of the base URL.
 func (c *Client) Host() string { return c.base.Hostname() }
 
-// observe rereads the secret after a 401 or a 403. EasyPost responds to a deactivated key with 403.
+// minHiddenSecret is the length below which a secret could be an ordinary word of a response.
+const minHiddenSecret = 8
+
+// observe removes the secret from an error that quotes it, because messages are stored and shown to callers. It rereads
+// the secret after a 401 or a 403. EasyPost responds to a deactivated key with 403.
 func (c *Client) observe(a Answer) Answer {
+	if secret := c.Secret(); a.Status >= http.StatusBadRequest && len(secret) >= minHiddenSecret {
+		quoted, _ := jsontext.AppendQuote(nil, secret) // Invalid UTF-8 is replaced, and then matches nothing.
+		a.Body = bytes.ReplaceAll(a.Body, quoted[1:len(quoted)-1], []byte("(redacted)"))
+	}
 	if a.Fault() == carrier.BadCredentials {
 		c.rereadSecret()
 	}

@@ -8,6 +8,8 @@ import (
 	"net/url"
 	"sync/atomic"
 
+	"golang.org/x/sync/singleflight"
+
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
 	"waybill/internal/contract/connector"
@@ -15,7 +17,7 @@ import (
 
 // The codes of purchases that a Connector does not send.
 const (
-	// CodeMismatch holds the account, because its configuration relies on something that is not declared.
+	// CodeMismatch holds the account, because its declaration is invalid or promises less than its configuration relies on.
 	CodeMismatch = "connector_mismatch"
 
 	// CodeNoLongerOffered rejects an order that was accepted under an earlier declaration.
@@ -29,7 +31,8 @@ const (
 type Connector struct {
 	*Client
 
-	declared *atomic.Pointer[connector.Declaration]
+	declared   *atomic.Pointer[connector.Declaration]
+	confirming singleflight.Group
 }
 
 var _ interface {
@@ -68,59 +71,38 @@ func (c *Connector) Check(s carrier.Shipment) []carrier.FieldError {
 	return problems
 }
 
-// Buy implements [carrier.Carrier].
+// Buy implements [carrier.Carrier]. The repeat of an open call is sent even if its service or options are no longer
+// offered, because it may return a label that was paid for.
 func (c *Connector) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
-	// A repeat is safe only while the connector still promises to honour the key, and no order should be refused because
-	// of an outdated declaration. Both are rare, so they can afford another request. So can a sandbox, which may have been
-	// given production credentials since it was last asked.
-	reliesOnKey := p.Repeat && c.cfg.Capabilities.Key != nil
-	if reliesOnKey || c.obstacle(p.Shipment, false) != nil || c.Declared().Sandbox {
-		_, err := c.Refresh(ctx)
-		switch refusal := c.obstacle(p.Shipment, reliesOnKey); {
-		case refusal != nil && err != nil && refusal.AccountFault == "":
-			return carrierhttp.Blocked(err)
-		case refusal != nil:
-			return *refusal
+	d, err := c.confirm(ctx)
+	if err != nil {
+		refusal := carrierhttp.Blocked(err)
+		if fault, ok := errors.AsType[*carrier.AccountError](err); ok {
+			refusal.Code = fault.Code
+		}
+		return refusal
+	}
+	if problems := c.Check(p.Shipment); len(problems) > 0 && (!p.Repeat || c.cfg.Capabilities.Key == nil) {
+		return carrier.Result{
+			Outcome: carrier.Rejected, Code: CodeNoLongerOffered,
+			Message: carrierhttp.Redact("the connector's current declaration does not allow the order: "+problems[0].Pointer+" "+problems[0].Detail, p.Shipment),
 		}
 	}
 	result := c.Client.Buy(ctx, p)
 	if result.Label != nil {
-		result.Label.Test = c.Declared().Sandbox
+		result.Label.Test = d.Sandbox
 	}
 	return result
 }
 
-// obstacle returns the result of a purchase that must not be sent under the declaration in use, or nil. The repeat of an
-// open call is sent even if its service or options are no longer offered, because it may return a label that was paid for.
-func (c *Connector) obstacle(s carrier.Shipment, repeat bool) *carrier.Result {
-	if c.Declared() == nil {
-		return new(carrierhttp.NotSent(errUndeclared.Error()))
-	}
-	if err := c.Mismatch(); err != nil {
-		return &carrier.Result{Outcome: carrier.NotBought, AccountFault: carrier.BadCredentials, Code: CodeMismatch, Message: err.Error()}
-	}
-	if problems := c.Check(s); len(problems) > 0 && !repeat {
-		return &carrier.Result{
-			Outcome: carrier.Rejected, Code: CodeNoLongerOffered,
-			Message: carrierhttp.Redact("the connector's current declaration does not allow the order: "+problems[0].Pointer+" "+problems[0].Detail, s),
-		}
-	}
-	return nil
-}
-
-// Find implements [carrier.Carrier]. A miss can lead to another purchase, so Find first checks that the connector still
-// promises that a miss is proof.
+// Find implements [carrier.Carrier].
 func (c *Connector) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
 	if c.cfg.Capabilities.Lookup == nil {
 		return nil, carrier.ErrNoLookup
 	}
-	_, err := c.Refresh(ctx)
-	d := c.Declared()
-	if d == nil {
+	d, err := c.confirm(ctx)
+	if err != nil {
 		return nil, err
-	}
-	if err := c.mismatch(d); err != nil {
-		return nil, fmt.Errorf("%w: %w", err, &carrier.AccountError{Fault: carrier.BadCredentials, Code: CodeMismatch})
 	}
 	labels, err := c.Client.Find(ctx, q)
 	for i := range labels {
@@ -135,5 +117,8 @@ func (c *Connector) Probe(ctx context.Context) error {
 	if err = cmp.Or(err, c.mismatch(d)); err != nil || !d.Offers(connector.Lookup) {
 		return err
 	}
-	return c.client.Probe(ctx, url.Values{"reference": {"PROBE"}}, "labels")
+	if err := c.client.Probe(ctx, url.Values{"reference": {"PROBE"}}, "labels"); err != nil {
+		return fmt.Errorf("trying a lookup with GET /labels: %w", err)
+	}
+	return nil
 }

@@ -44,6 +44,7 @@ type scripted struct {
 
 	mu       sync.Mutex
 	declares string
+	gateway  int // If set, every request gets this status and no JSON.
 	status   int
 	responds string
 	bodies   []string // of the requests other than for the declaration
@@ -56,6 +57,10 @@ func newScripted(t *testing.T, cfg protocol.Config, fields string) *scripted {
 		body, _ := io.ReadAll(r.Body)
 		s.mu.Lock()
 		defer s.mu.Unlock()
+		if s.gateway != 0 {
+			w.WriteHeader(s.gateway)
+			return
+		}
 		w.Header().Set("Content-Type", "application/json")
 		if r.URL.Path == "/declaration" {
 			_, _ = io.WriteString(w, s.declares)
@@ -131,10 +136,68 @@ func TestOnlyAStatedOutcomeProvesThatNothingWasSold(t *testing.T) {
 	check(402, notBought, carrier.NotBought, carrier.OutOfFunds)
 	check(429, notBought, carrier.NotBought, carrier.Throttled)
 
-	s.respond(422, `{"outcome": "rejected", "code": "KeyError: zoe@example.org", "message": "Zoë Müller is not at 12 Fable Street"}`)
+	s.respond(422, `{"outcome": "rejected", "code": "KeyError: zoe@example.org", "message": "Zoë Müller is not at 12 Fable Street; got `+secret+`"}`)
 	r := s.Buy(t.Context(), plainPurchase())
 	require.Equal(t, "KeyError: (redacted)", r.Code)
-	require.Equal(t, "(redacted) is not at (redacted)", r.Message)
+	require.Equal(t, "(redacted) is not at (redacted); got (redacted)", r.Message)
+}
+
+// A proxy or an authentication layer states no outcome, so its response to a purchase would put the order in doubt.
+func TestNoPurchaseIsSentThroughAFailingGateway(t *testing.T) {
+	t.Parallel()
+	s := newScripted(t, protocol.Config{}, "")
+	for status, fault := range map[int]carrier.AccountFault{401: carrier.BadCredentials, 403: carrier.BadCredentials, 404: "", 502: ""} {
+		s.mu.Lock()
+		s.gateway = status
+		s.mu.Unlock()
+		r := s.Buy(t.Context(), plainPurchase())
+		require.Equal(t, carrier.NotBought, r.Outcome, status)
+		require.Equal(t, fault, r.AccountFault, status)
+	}
+}
+
+func TestUnreadableLabelNamesItsMistake(t *testing.T) {
+	t.Parallel()
+	s := newScripted(t, protocol.Config{Capabilities: classes()[simserver.Lookup]}, keyedFields)
+	for want, edit := range map[string][2]string{
+		"cost_cents has the wrong type, or is not an integer": {"645", "645.0"},
+		"tracking_no has the wrong type":                      {`"T1"`, "true"},
+		"currency must be three capital letters":              {"USD", "usd"},
+		"label_id must be":                                    {"L1", "a/b"},
+		"incomplete or too large":                             {"645", "645" + strings.Repeat(" ", 26<<20)},
+	} {
+		label := strings.Replace(soldLabel, edit[0], edit[1], 1)
+		s.respond(http.StatusCreated, label)
+		require.Contains(t, s.Buy(t.Context(), plainPurchase()).Message, want)
+		s.respond(http.StatusOK, `{"labels": [`+label+`]}`)
+		_, err := s.Find(t.Context(), carrier.Query{Reference: "REF1"})
+		require.ErrorContains(t, err, want)
+	}
+
+	s.respond(http.StatusOK, `{"labels": [`+strings.Replace(soldLabel, "645", `645, "pieces": [{"tracking_no": "T1"}, {"tracking_no": "T1"}]`, 1)+`]}`)
+	_, err := s.Find(t.Context(), carrier.Query{Reference: "REF1"})
+	require.ErrorContains(t, err, "without all of its pieces")
+}
+
+func TestDocumentMustBeTheOneOrdered(t *testing.T) {
+	t.Parallel()
+	const zpl = `"document": {"format": "zpl", "base64": "XlhBXlha"}`
+	s := newScripted(t, protocol.Config{}, `, "operations": ["documents"]`)
+	s.respond(http.StatusCreated, strings.Replace(soldLabel, "645", "645, "+zpl, 1))
+	r := s.Buy(t.Context(), plainPurchase())
+	require.Equal(t, carrier.Bought, r.Outcome)
+	require.Empty(t, r.Label.Document)
+	require.Equal(t, []carrier.Form{
+		{Kind: carrier.UnknownForm, Copies: 1, Document: carrier.Document{Format: carrier.ZPL, Content: []byte("^XA^XZ")}},
+	}, r.Label.Forms)
+
+	s.respond(http.StatusOK, `{"pieces": [{"tracking_no": "T1", `+zpl+`}]}`)
+	_, err := s.Document(t.Context(), carrier.DocumentRequest{LabelID: "L1", TrackingNo: "T1", Format: carrier.PDF})
+	require.ErrorContains(t, err, "in the ordered format")
+	_, err = s.Document(t.Context(), carrier.DocumentRequest{LabelID: "L1", TrackingNo: "T2", Format: carrier.ZPL})
+	require.ErrorContains(t, err, "another tracking number")
+	_, err = s.Document(t.Context(), carrier.DocumentRequest{LabelID: "L1", TrackingNo: "T1", Format: carrier.ZPL})
+	require.NoError(t, err)
 }
 
 func TestLabelOfAConnector(t *testing.T) {
@@ -225,12 +288,14 @@ func TestBrokenPromiseHoldsTheAccount(t *testing.T) {
 		cfg    protocol.Config
 		fields string
 	}{
-		"declares class lookup":   {protocol.Config{Capabilities: keyed}, `, "class": "lookup", "operations": ["lookup"]`},
-		"remembers a key for 48h": {protocol.Config{Capabilities: keyed}, `, "class": "keyed", "key_window_seconds": 172800, "operations": ["lookup"]`},
-		"remembers a key for 1h":  {protocol.Config{Capabilities: forADay}, `, "class": "keyed", "key_window_seconds": 3600`},
-		"declares class blind":    {protocol.Config{Capabilities: lookup}, `, "operations": ["lookup"]`},
-		"lacks the operation":     {protocol.Config{Capabilities: keyed}, `, "class": "keyed", "key_window_seconds": 0`},
-		"that it is a sandbox":    {protocol.Config{Capabilities: keyed, Sandbox: true}, keyedFields},
+		"declares class lookup":     {protocol.Config{Capabilities: keyed}, `, "class": "lookup", "operations": ["lookup"]`},
+		"remembers a key for 48h":   {protocol.Config{Capabilities: keyed}, `, "class": "keyed", "key_window_seconds": 172800, "operations": ["lookup"]`},
+		"remembers a key for 1h":    {protocol.Config{Capabilities: forADay}, `, "class": "keyed", "key_window_seconds": 3600`},
+		"declares class blind":      {protocol.Config{Capabilities: lookup}, `, "operations": ["lookup"]`},
+		"declaration is invalid":    {protocol.Config{Capabilities: keyed}, keyedFields + `, "packaging": ["a b"]`},
+		"label_sizes has the wrong": {protocol.Config{Capabilities: lookup}, keyedFields + `, "label_sizes": 1`},
+		"lacks the operation":       {protocol.Config{Capabilities: keyed}, `, "class": "keyed", "key_window_seconds": 0`},
+		"that it is a sandbox":      {protocol.Config{Capabilities: keyed, Sandbox: true}, keyedFields},
 	} {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
@@ -286,12 +351,10 @@ func TestChangedOfferLeavesAnOpenCallAlone(t *testing.T) {
 	require.Equal(t, carrier.Bought, s.Buy(t.Context(), p).Outcome)
 
 	p.Repeat = true
-	for _, text := range []string{`{"protocol_version": 2}`, declarationText(keyedFields + `, "limits": {"max_address_line": 10}`)} {
-		s.declare(text)
-		require.Equal(t, carrier.Bought, s.Buy(t.Context(), p).Outcome)
-	}
+	s.declare(declarationText(keyedFields + `, "limits": {"max_address_line": 10}`))
+	require.Equal(t, carrier.Bought, s.Buy(t.Context(), p).Outcome)
 	first := s.received()[0]
-	require.Equal(t, []string{first, first, first}, s.received())
+	require.Equal(t, []string{first, first}, s.received())
 
 	p.Repeat = false
 	r := s.Buy(t.Context(), p)
@@ -299,7 +362,7 @@ func TestChangedOfferLeavesAnOpenCallAlone(t *testing.T) {
 	require.Equal(t, protocol.CodeNoLongerOffered, r.Code)
 	s.declare("<html>")
 	require.Equal(t, carrier.NotBought, s.Buy(t.Context(), p).Outcome, "only a fresh declaration rejects an order")
-	require.Len(t, s.received(), 3)
+	require.Len(t, s.received(), 2)
 }
 
 func TestBadDeclarationKeepsTheLastGoodOne(t *testing.T) {
@@ -311,14 +374,14 @@ func TestBadDeclarationKeepsTheLastGoodOne(t *testing.T) {
 		`[]`:                      "not a JSON object",
 		`null`:                    "protocol_version must be 1, but is 0",
 		`{"protocol_version": 2}`: "protocol_version must be 1, but is 2",
-		`{"protocol_version": 1, "services": "ground"}`:                          "/services has the wrong type",
-		`{"protocol_version": 1, "services": ["Ground"]}`:                        "services must list",
-		`{"protocol_version": 1, "services": ["a"], "label_formats": ["gif"]}`:   "label_formats must list",
-		declarationText(`, "class": "lookup"`):                                   "requires the operation lookup",
-		declarationText(`, "class": "keyed", "key_window_secs": 60`):             "requires key_window_seconds",
-		declarationText(`, "class": "keyed", "key_window_seconds": 99999999999`): "requires key_window_seconds",
-		declarationText(strings.Repeat(" ", connector.MaxDeclaration)):           "larger than 65536 bytes",
-		declarationText(strings.Repeat(" ", 6<<20)):                              "incomplete",
+		`{"protocol_version": 1, "services": "ground"}`:                             "/services has the wrong type",
+		`{"protocol_version": 1, "services": ["Ground"], "label_formats": ["pdf"]}`: `services has the code "Ground"`,
+		`{"protocol_version": 1, "services": ["a"], "label_formats": ["gif"]}`:      "label_formats must list",
+		declarationText(`, "class": "lookup"`):                                      "requires the operation lookup",
+		declarationText(`, "class": "keyed", "key_window_secs": 60`):                "requires key_window_seconds",
+		declarationText(`, "class": "keyed", "key_window_seconds": 99999999999`):    "requires key_window_seconds",
+		declarationText(strings.Repeat(" ", connector.MaxDeclaration)):              "larger than 65536 bytes",
+		declarationText(strings.Repeat(" ", 6<<20)):                                 "incomplete",
 	} {
 		s.declare(text)
 		_, err := s.Refresh(t.Context())

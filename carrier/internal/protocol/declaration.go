@@ -1,6 +1,8 @@
 package protocol
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,29 +31,68 @@ func (c *Connector) Refresh(ctx context.Context) (*connector.Declaration, error)
 	switch {
 	case err == nil && answer.Status != http.StatusOK:
 		err = answer.Err()
-	case err == nil && (!answer.Whole || !answer.IsJSON()):
-		err = errors.New("the response is incomplete, or its Content-Type is not application/json")
+	case err == nil && !answer.Whole:
+		err = errors.New("the response is incomplete or too large")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("requesting the connector's declaration: %w", err)
 	}
-	d, err := connector.Parse(answer.Body)
-	if err != nil {
-		return nil, err
+	if !answer.IsJSON() {
+		return nil, unusableError{errors.New("the declaration's Content-Type is not application/json")}
 	}
-	c.Adopt(d)
+	d := c.Declared()
+	if d == nil || !bytes.Equal(d.Source, answer.Body) {
+		if d, err = connector.Parse(answer.Body); err != nil {
+			return nil, unusableError{err}
+		}
+		c.Adopt(d)
+	}
 	return d, nil
+}
+
+// confirm precedes every purchase and lookup. It returns the declaration if the connector is running, accepts the secret,
+// and still promises what the configuration relies on.
+//
+// An error here proves that nothing was sold, whereas the same error from a purchase would put the order in doubt.
+// Concurrent calls share one request.
+func (c *Connector) confirm(ctx context.Context) (*connector.Declaration, error) {
+	shared := c.confirming.DoChan("", func() (any, error) { //nolint:contextcheck // The request outlives any one caller.
+		return c.Refresh(context.Background()) //nolint:forbidigo // It must not take the deadline or the traces of one of them.
+	})
+	select {
+	case <-ctx.Done():
+		return nil, fmt.Errorf("requesting the connector's declaration: %w", ctx.Err())
+	case result := <-shared:
+		d := result.Val.(*connector.Declaration)
+		return d, cmp.Or(result.Err, c.mismatch(d))
+	}
+}
+
+// unusableError holds the account until a person has corrected the declaration or carriers.yaml.
+type unusableError struct{ error }
+
+func (unusableError) Unwrap() error {
+	return &carrier.AccountError{Fault: carrier.BadCredentials, Code: CodeMismatch}
 }
 
 // Mismatch implements [connector.Account].
 func (c *Connector) Mismatch() error { return c.mismatch(c.Declared()) }
 
 func (c *Connector) mismatch(d *connector.Declaration) error {
-	key, lookup := c.cfg.Capabilities.Key, c.cfg.Capabilities.Lookup
-	switch {
-	case d == nil:
+	if d == nil {
 		return nil
-	case c.cfg.Sandbox && !d.Sandbox:
+	}
+	if err := c.cfg.unmetBy(d); err != nil {
+		return unusableError{err}
+	}
+	return nil
+}
+
+// unmetBy returns the first thing that the configuration relies on and the declaration does not promise.
+func (cfg *Config) unmetBy(d *connector.Declaration) error {
+	key, lookup := cfg.Capabilities.Key, cfg.Capabilities.Lookup
+	switch {
+	case cfg.Sandbox && !d.Sandbox:
 		return errors.New("carriers.yaml says sandbox: true, but the connector does not declare that it is a sandbox")
 	case key != nil && d.Class != carrier.Keyed:
 		return fmt.Errorf("carriers.yaml says class keyed, but the connector declares class %s", d.Class)

@@ -17,23 +17,23 @@ func (a *Client) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, er
 	if a.cfg.Capabilities.Lookup == nil {
 		return nil, carrier.ErrNoLookup
 	}
-	labels, err := a.find(ctx, q.Reference)
+	labels, err := a.find(ctx, q)
 	if err != nil {
 		return nil, fmt.Errorf("looking up reference %s: %w", q.Reference, err)
 	}
 	return labels, nil
 }
 
-func (a *Client) find(ctx context.Context, reference string) ([]carrier.Label, error) {
-	query := url.Values{"reference": {reference}}
+func (a *Client) find(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
+	query := url.Values{"reference": {q.Reference}}
 	answer, err := a.client.Get(carrierhttp.ForPieces(ctx, carrier.MaxPieces), query, "labels")
 	if err != nil {
 		return nil, err
 	}
-	return a.dialect.readLabels(answer, reference, a.cfg.Currency)
+	return a.dialect.readLabels(answer, q, a.cfg.Currency)
 }
 
-func (d Dialect) readLabels(a carrierhttp.Answer, reference, currency string) ([]carrier.Label, error) {
+func (d Dialect) readLabels(a carrierhttp.Answer, q carrier.Query, currency string) ([]carrier.Label, error) {
 	if a.Status != http.StatusOK {
 		return nil, a.Err()
 	}
@@ -41,18 +41,25 @@ func (d Dialect) readLabels(a carrierhttp.Answer, reference, currency string) ([
 		// Labels is a pointer because an answer without the member is not "none".
 		Labels *[]wireLabel `json:"labels"`
 	}
-	if !a.Decode(&found) || found.Labels == nil {
+	if err := decode(a, &found); err != nil {
+		return nil, fmt.Errorf("carrier's response is not readable: %w", err)
+	}
+	if found.Labels == nil {
 		return nil, errors.New("carrier's response is not a list of labels")
 	}
 	labels := make([]carrier.Label, 0, len(*found.Labels))
 	for _, w := range *found.Labels {
-		switch {
-		case !d.valid(w) || w.TrackingNo == "":
-			return nil, errors.New("carrier's response contains a label that is not complete")
-		case w.Reference != reference:
+		switch err := d.validate(&w); {
+		case err != nil:
+			return nil, fmt.Errorf("carrier's response contains a label that is not complete: %w", err)
+		case w.TrackingNo == "":
+			return nil, errors.New("carrier's response contains a label without a tracking number")
+		case repeatsANumber(w.Pieces):
+			return nil, carrierhttp.ErrIncompletePieces
+		case w.Reference != q.Reference:
 			return nil, errors.New("carrier's response contains a label of another reference")
 		}
-		label := w.label()
+		label := w.label(q.Shipment.Format)
 		if label.Cost.Currency != currency {
 			return nil, carrierhttp.ErrForeignMoney
 		}

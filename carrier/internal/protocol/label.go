@@ -1,6 +1,9 @@
 package protocol
 
 import (
+	"cmp"
+	"encoding/json/v2"
+	"errors"
 	"fmt"
 	"regexp"
 
@@ -43,14 +46,14 @@ type wireLabel struct {
 // read as evidence: the label exists and may have been paid for.
 func (d Dialect) judgeSuccess(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Result {
 	var w wireLabel
-	if !a.Decode(&w) || !d.valid(w) {
+	if err := cmp.Or(decode(a, &w), d.validate(&w)); err != nil {
 		return carrier.Result{
 			Outcome: carrier.Unknown,
 			Code:    carrierhttp.CodeMalformed,
-			Message: fmt.Sprintf("the carrier responded %d without a readable label", a.Status),
+			Message: carrier.Sanitise(fmt.Sprintf("the carrier responded %d without a readable label: %v", a.Status, err)),
 		}
 	}
-	label := w.label()
+	label := w.label(p.Shipment.Format)
 	if code, message := compare(label, p, currency); code != "" {
 		return carrier.Result{Outcome: carrier.Unknown, Label: &label, Code: code, Message: message}
 	}
@@ -85,20 +88,49 @@ var (
 	referencePattern  = regexp.MustCompile(`^[!-~]{1,64}$`)
 )
 
-// valid reports whether all required fields are present and safe to store. A missing tracking number
-// is allowed here, because it has its own code.
-func (d Dialect) valid(w wireLabel) bool {
-	return connector.IDPattern.MatchString(w.LabelID) &&
-		trackingNoPattern.MatchString(w.TrackingNo) &&
-		referencePattern.MatchString(w.Reference) &&
-		connector.ServicePattern.MatchString(w.Service) &&
-		carrier.IsCurrency(w.Currency) &&
-		(w.CostCents != nil && *w.CostCents >= 0 || w.CostCents == nil && w.CostUnknown) &&
-		(w.WeightG > 0 || w.WeightG == 0 && !d.needsWeight) && validPieces(w.Pieces)
+// decode is [carrierhttp.Answer.Decode] with an error that names the mistake, but no value, which could be personal data.
+func decode(a carrierhttp.Answer, v any) error {
+	switch {
+	case !a.Whole:
+		return errors.New("the response is incomplete or too large")
+	case !a.IsJSON():
+		return errors.New("its Content-Type is not application/json")
+	}
+	err := json.Unmarshal(a.Body, v)
+	if wrong, ok := errors.AsType[*json.SemanticError](err); ok && wrong.JSONKind == '0' {
+		return fmt.Errorf("%s has the wrong type, or is not an integer without a decimal point", wrong.JSONPointer)
+	} else if ok && wrong.JSONPointer != "" {
+		return fmt.Errorf("%s has the wrong type", wrong.JSONPointer)
+	} else if err != nil {
+		return errors.New("it is not one valid JSON object")
+	}
+	return nil
 }
 
-// label translates a label that is valid.
-func (w wireLabel) label() carrier.Label {
+// validate returns an error unless all required fields are present and safe to store. A missing tracking number
+// is allowed here, because it has its own code.
+func (d Dialect) validate(w *wireLabel) error {
+	switch {
+	case !connector.IDPattern.MatchString(w.LabelID):
+		return errors.New("label_id must be 1 to 64 letters, digits, hyphens and underscores")
+	case !trackingNoPattern.MatchString(w.TrackingNo) || !validPieces(w.Pieces):
+		return errors.New("tracking_no must be at most 64 ASCII characters, without spaces")
+	case !referencePattern.MatchString(w.Reference):
+		return errors.New("reference must be the order's reference")
+	case !connector.ServicePattern.MatchString(w.Service):
+		return errors.New("service must be a declared service code")
+	case !carrier.IsCurrency(w.Currency):
+		return errors.New("currency must be three capital letters, such as USD")
+	case w.CostCents == nil && !w.CostUnknown, w.CostCents != nil && *w.CostCents < 0:
+		return errors.New("cost_cents must be 0 or more, or be replaced by cost_unknown")
+	case w.WeightG < 0, w.WeightG == 0 && d.needsWeight:
+		return errors.New("weight_g must be positive")
+	}
+	return nil
+}
+
+// label translates a valid label that was ordered in the given format, or in any format if that is empty.
+func (w *wireLabel) label(ordered carrier.Format) carrier.Label {
 	l := carrier.Label{
 		Forms:      carrierhttp.AddForm(nil, carrier.CommercialInvoice, readDocument(w.Invoice), 1),
 		ID:         w.LabelID,
@@ -118,6 +150,17 @@ func (w wireLabel) label() carrier.Label {
 	}
 	for _, form := range w.Forms.Value {
 		l.Forms = form.Value.addTo(l.Forms)
+	}
+	// A document in another format cannot be printed with its wave. It is kept as an unknown form, which puts a warning on
+	// the label, and the right one is fetched.
+	setAside := func(d *carrier.Document) {
+		if ordered != "" && d.Format != ordered {
+			l.Forms, *d = carrierhttp.AddForm(l.Forms, carrier.UnknownForm, *d, 1), carrier.Document{}
+		}
+	}
+	setAside(&l.Document)
+	for i := range l.Pieces {
+		setAside(&l.Pieces[i].Document)
 	}
 	return l
 }

@@ -126,7 +126,7 @@ func TestReadLabels(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			labels, err := Simulator().readLabels(tt.answer, "REF1", "USD")
+			labels, err := Simulator().readLabels(tt.answer, carrier.Query{Reference: "REF1"}, "USD")
 			if tt.want < 0 {
 				require.Error(t, err)
 				return

@@ -3,6 +3,7 @@ package protocol
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"waybill/carrier"
@@ -10,19 +11,16 @@ import (
 	"waybill/internal/contract/connector"
 )
 
-var errUndeclared = errors.New("the connector's declaration has not been received yet")
-
 // require returns lacking if the connector does not declare the operation, and another error if that is not known.
 func (c *Connector) require(ctx context.Context, op connector.Operation, lacking error) error {
-	if c.Declared() == nil {
-		if _, err := c.Refresh(ctx); err != nil {
-			return err
-		}
+	if c.Declared().Offers(op) {
+		return nil
 	}
-	if !c.Declared().Offers(op) {
+	d, err := c.Refresh(ctx) // The operation may have been added since the last request.
+	if err == nil && !d.Offers(op) {
 		return lacking
 	}
-	return nil
+	return err
 }
 
 var (
@@ -55,6 +53,9 @@ func (c *Connector) Document(ctx context.Context, r carrier.DocumentRequest) (ca
 	pieces, err := c.PieceDocuments(ctx, r)
 	if err != nil {
 		return carrier.Document{}, err
+	}
+	if r.TrackingNo != "" && pieces[0].TrackingNo != r.TrackingNo {
+		return carrier.Document{}, fmt.Errorf("fetching the document of label %s: the response has another tracking number", r.LabelID)
 	}
 	return pieces[0].Document, nil
 }

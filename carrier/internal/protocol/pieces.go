@@ -22,6 +22,14 @@ func validPieces(pieces []wirePiece) bool {
 	return !slices.ContainsFunc(pieces, func(p wirePiece) bool { return !trackingNoPattern.MatchString(p.TrackingNo) })
 }
 
+func repeatsANumber(pieces []wirePiece) bool {
+	numbers := map[string]bool{}
+	for _, p := range pieces {
+		numbers[p.TrackingNo] = true
+	}
+	return len(numbers) < len(pieces)
+}
+
 func readPieces(wire []wirePiece) (pieces []carrier.LabelPiece) {
 	for _, p := range wire {
 		pieces = append(pieces, carrier.LabelPiece{TrackingNo: p.TrackingNo, Document: readDocument(p.Document)})
@@ -50,8 +58,11 @@ func (a *Client) PieceDocuments(ctx context.Context, r carrier.DocumentRequest) 
 	}
 	valid := answer.Decode(&body) && len(body.Pieces) > 0 && validPieces(body.Pieces)
 	pieces := readPieces(body.Pieces)
-	if !valid || slices.ContainsFunc(pieces, carrierhttp.LacksDocument) {
-		return nil, fmt.Errorf("fetching the pieces of label %s: the response lacks a document", r.LabelID)
+	unprintable := func(p carrier.LabelPiece) bool {
+		return carrierhttp.LacksDocument(p) || r.Format != "" && p.Document.Format != r.Format
+	}
+	if !valid || slices.ContainsFunc(pieces, unprintable) {
+		return nil, fmt.Errorf("fetching the pieces of label %s: the response lacks a document in the ordered format", r.LabelID)
 	}
 	return pieces, nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
+	"waybill/internal/contract/carrierkind"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 	"waybill/migrations"
@@ -72,6 +73,9 @@ func (c *initCommand) judgeProbe(p *command.Process, err error) error {
 	refusal, _ := errors.AsType[*carrier.AccountError](err)
 	switch {
 	case err == nil:
+	case c.Account.Kind == carrierkind.Connector:
+		return wrongAnswerError{fmt.Errorf("the connector cannot be used: %s. Check that it is running at --base-url, and that it expects the secret in %s",
+			carrier.Sanitise(err.Error()), c.kind().Secret.Name)}
 	case refusal != nil && refusal.Fault == carrier.BadCredentials:
 		return wrongAnswerError{fmt.Errorf("%s refused the credentials. Check them, and whether they are for the sandbox or for production", c.kind().Title)}
 	case c.Account.BaseURL != "":

@@ -34,5 +34,5 @@ type commands struct {
 // CarrierCommands test accounts against their carriers.
 type CarrierCommands struct {
 	Check  checkCarriers `cmd:"" help:"Check the credentials of every account without buying. Exits with status 1 if one fails."`
-	Verify verifyCarrier `cmd:"" help:"Buy and void one sandbox label to test the configured capabilities of an account."`
+	Verify verifyCarrier `cmd:"" help:"Test the capabilities of an account by buying and voiding one sandbox label, or two from a connector."`
 }

@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"cmp"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"errors"
@@ -148,10 +149,8 @@ func (d *Declaration) validate() error {
 		return errors.New("class lookup requires the operation lookup")
 	case d.Class == carrier.Keyed && (d.KeyWindowSeconds == nil || *d.KeyWindowSeconds < 0 || *d.KeyWindowSeconds > maxKeyWindowSeconds):
 		return errors.New("class keyed requires key_window_seconds: how long a key is remembered, up to ten years, or 0 for ever")
-	case len(d.Services) == 0 || !validCodes(d.Services, ServicePattern):
-		return fmt.Errorf("services must list 1 to %d codes, each of 1 to 64 lower-case letters, digits and underscores", maxCodes)
-	case !validCodes(d.Packaging, IDPattern):
-		return fmt.Errorf("packaging must list at most %d codes, each of 1 to 64 letters, digits, hyphens and underscores", maxCodes)
+	case len(d.Services) == 0:
+		return errors.New("services must list at least one code")
 	case len(d.LabelFormats) == 0:
 		return errors.New("label_formats must list at least one of pdf, png and zpl")
 	}
@@ -170,11 +169,21 @@ func (d *Declaration) validate() error {
 			return fmt.Errorf("%s must be from %d to %d, but is %d", limit.name, limit.least, limit.most, limit.value)
 		}
 	}
-	return nil
+	return cmp.Or(
+		checkCodes("services", d.Services, ServicePattern, "lower-case letters, digits and underscores"),
+		checkCodes("packaging", d.Packaging, IDPattern, "letters, digits, hyphens and underscores"))
 }
 
-func validCodes(codes []string, pattern *regexp.Regexp) bool {
-	return len(codes) <= maxCodes && !slices.ContainsFunc(codes, func(code string) bool { return !pattern.MatchString(code) })
+func checkCodes(field string, codes []string, pattern *regexp.Regexp, characters string) error {
+	if len(codes) > maxCodes {
+		return fmt.Errorf("%s must list at most %d codes, but lists %d", field, maxCodes, len(codes))
+	}
+	for _, code := range codes {
+		if !pattern.MatchString(code) {
+			return fmt.Errorf("%s has the code %.70q, but a code must be 1 to 64 %s", field, code, characters)
+		}
+	}
+	return nil
 }
 
 // Offers reports whether the operation is declared. A nil declaration offers nothing.

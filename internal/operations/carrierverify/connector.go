@@ -82,7 +82,10 @@ func runConnector(ctx context.Context, cfg Config, account connector.Account) bo
 		c.checkDropped(ctx, first.took)
 	}
 	c.checkRefusals(ctx)
+	c.checkDistinct()
 	c.voidAll(context.WithoutCancel(ctx))
+	c.checkSecret(ctx)
+	c.noteUntested()
 	c.report("retries", Note, "this command cannot see whether the connector retries its own call to the carrier, which can buy a second label")
 	c.conclude(ctx)
 	return !c.failed
@@ -186,6 +189,7 @@ func (c *connectorRun) voidAll(ctx context.Context) {
 		if len(voided) > 0 && !repeated {
 			repeated = true
 			p.voidAgain(ctx, voided[0])
+			c.checkVoidShows(ctx, p, voided[0])
 		}
 		if p.unanswered && len(p.labels) > 0 && c.declaresKey() && !c.keyHolds && !c.lookupHolds {
 			c.report("void", Note, "a further label may exist; look for reference %s in the carrier's portal", p.reference)

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -143,6 +144,19 @@ func afterSale(count int64, respond http.HandlerFunc) func(*http.ServeMux, http.
 	})
 }
 
+// rewrites changes the responses about labels.
+func rewrites(pattern, replacement string) func(*http.ServeMux, http.Handler) {
+	return func(mux *http.ServeMux, sim http.Handler) {
+		for _, route := range []string{"/labels", "/labels/"} {
+			mux.HandleFunc(route, func(w http.ResponseWriter, r *http.Request) {
+				response := httptest.NewRecorder()
+				sim.ServeHTTP(response, r)
+				reply(response.Code, regexp.MustCompile(pattern).ReplaceAllString(response.Body.String(), replacement))(w, r)
+			})
+		}
+	}
+}
+
 // onDisconnect holds the purchase with the given number until its client has gone away.
 func onDisconnect(number int64, then func(sim http.Handler, w http.ResponseWriter, r *http.Request)) func(*http.ServeMux, http.Handler) {
 	return numbered(buy, func(n int64, sim http.Handler, w http.ResponseWriter, r *http.Request) {
@@ -178,7 +192,11 @@ func TestHonestConnectors(t *testing.T) {
 		"keyed without lookup": {noLookup: true, class: carrier.Keyed, charges: 2, want: "lookup skipped"},
 		"lookup":               {faults: byLookup, class: carrier.ByLookup, charges: 2, want: "dropped ok"},
 		"blind":                {faults: blind, class: carrier.Blind, charges: 1, want: "dropped skipped"},
-		"key in use":           {routes: instead(buy, 2, 4, keyInUse), class: carrier.Keyed, charges: 2, want: "key ok"},
+		"lookup is slow to show a void": {
+			faults: byLookup, routes: rewrites(`"status":"voided","ship_to"`, `"status":"active","ship_to"`), class: carrier.ByLookup, charges: 2,
+			want: "(?s)void note a lookup still shows.*secret note .*wrong secret.*untested note .*manifests, tracking",
+		},
+		"key in use": {routes: instead(buy, 2, 4, keyInUse), class: carrier.Keyed, charges: 2, want: "key ok"},
 		"rate limited at first": {
 			routes: instead(buy, 1, 4, rateLimited), class: carrier.Keyed, charges: 2, want: "refusal ok .*a lookup found no label",
 		},
@@ -283,6 +301,14 @@ func TestWrongConnectors(t *testing.T) {
 		},
 		"lookup rounds the weight": {
 			faults: byLookup, routes: numbered(lookup, roundsWeight), failed: "dropped", want: "differs from the order in weight_g", class: carrier.Blind, charges: 2,
+		},
+		"sends another format": {
+			faults: blind, routes: rewrites(`"format":"zpl","base64":"[^"]*"`, `"format":"pdf","base64":"JVBERi0="`),
+			failed: "document", want: "in the ordered format", class: carrier.Blind, charges: 1,
+		},
+		"gives every label one tracking number": {
+			faults: byLookup, routes: rewrites(`"tracking_no":"[^"]*"`, `"tracking_no":"SAME"`),
+			failed: "purchase", want: "two references got the tracking number SAME", class: carrier.ByLookup, charges: 2,
 		},
 		"abandons a purchase": {
 			faults: byLookup, routes: onDisconnect(2, func(http.Handler, http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }),

@@ -114,7 +114,7 @@ func (r *run) checkPurchase(first carrier.Result) {
 	if first.Outcome == carrier.Bought {
 		r.report("purchase", Held, "%s, %s, reference %s", first.Label.TrackingNo, describe(*first.Label), r.reference)
 	} else {
-		r.report("purchase", Failed, "%s (%s) for reference %s: %s", first.Outcome, first.Code, r.reference, first.Message)
+		r.report("purchase", Failed, "%s (%s) for reference %s: %s", first.Outcome, first.Code, r.reference, cmp.Or(first.Message, "no message"))
 	}
 }
 

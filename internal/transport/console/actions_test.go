@@ -36,10 +36,17 @@ func TestBulkSettlementFollowsEvidence(t *testing.T) {
 	v.exec(`UPDATE findings SET tracking_no = 'BILLED001'`)
 	v.loseResponse(several, "B")
 	require.Contains(t, v.get("/doubt/"+seen).body, `value="12.40"`)
+	form := v.get("/doubt/" + billed).body
+	require.Contains(t, form, `name="tracking.`+billed+`" value="BILLED001"`)
+	require.Contains(t, form, `name="label.`+billed+`" value=""`, "an invoice does not show the label id")
 	for _, verdict := range []string{"not_bought_try_again", "bought"} {
 		v.post("/doubt/settle", "verdict", verdict, "why", "Outage", "item", unseen+":1", "item", seen+":1", "item", billed+":1", "item", several+":2")
 		require.Contains(t, v.get("/doubt").body, "Skipped order 4")
 	}
+	preview := v.post("/doubt/review", "verdict", "bought", "why", "Outage", "item", billed+":1", "item", several+":2")
+	require.Contains(t, preview.text(), "The evidence has no label id")
+	require.Len(t, preview.checkboxes(), 1, "the guessed id needs a confirmation")
+	v.post("/doubt/settle", "verdict", "bought", "why", "Outage", "item", preview.checkboxes()[0], "item", several+":2")
 	require.Equal(t, "pending,purchased,purchased,in_doubt", v.value(`SELECT string_agg(state, ',' ORDER BY order_id) FROM label_intents`))
 	require.Equal(t, "SEEN 1240,BILLED001 700", v.value(`SELECT string_agg(tracking_no || ' ' || cost_cents, ',' ORDER BY order_id) FROM labels`))
 }

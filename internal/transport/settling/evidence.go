@@ -46,7 +46,7 @@ func shownLabels(timeline []outbox.TimelineEntry, findings []reconcile.Finding) 
 	}
 	for _, f := range findings {
 		if f.TrackingNo != "" && f.Billed.Cents > 0 && f.State != reconcile.Cleared {
-			labels = append(labels, carrier.Label{ID: f.TrackingNo, TrackingNo: f.TrackingNo, Cost: f.Billed})
+			labels = append(labels, carrier.Label{TrackingNo: f.TrackingNo, Cost: f.Billed}) // An invoice has no label id.
 		}
 	}
 	return labels

@@ -89,6 +89,11 @@ func (s Settler) boughtAsShown(o order, e Entry) Entry {
 	if namer := s.LabelNamer(o.Carrier); namer != nil {
 		label.ID = namer.LabelID(o.Shipment, label.TrackingNo)
 	}
+	if label.ID == "" {
+		label.ID = label.TrackingNo
+		e.Warnings = append(e.Warnings, "The evidence has no label id, so the tracking number is used. If the carrier's id differs, "+
+			"Waybill can neither fetch nor void this label. To enter the id, settle this order on its own.")
+	}
 	label.Service = o.Shipment.Service
 	return e.settle(o, outbox.Settlement{Verdict: outbox.VerdictBought, Carrier: o.Carrier, Account: o.Account, Label: &label})
 }

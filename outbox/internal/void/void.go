@@ -27,9 +27,13 @@ const (
 	EventInDoubt = "label.void_in_doubt"
 )
 
+// codeNotOffered is the code of a void that was refused without asking the carrier, because the account offered no voids.
+// A connector may offer them later.
+const codeNotOffered = "not_offered"
+
 // Request moves l to Requested, unless its void is in progress or the carrier has decided it.
 func Request(l *query.Label) {
-	if l.VoidState == None || l.VoidState == InDoubt {
+	if l.VoidState == None || l.VoidState == InDoubt || l.VoidState == Refused && l.VoidCode == codeNotOffered {
 		l.VoidState, l.VoidCode, l.VoidMessage = Requested, "", ""
 	}
 }
@@ -84,7 +88,7 @@ func (r *Reprints) Queue(batch *pgx.Batch) {
 					SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1
 				) AS i
 				CROSS JOIN LATERAL (
-					SELECT l.label_id, l.intent_id, l.void_state, l.void_requested_at, l.label_version FROM labels AS l
+					SELECT l.label_id, l.intent_id, l.void_state, l.void_code, l.void_requested_at, l.label_version FROM labels AS l
 					WHERE `+query.SameParcel("l", "i")+` AND l.discarded IS NULL
 						AND l.label_version < i.label_version AND l.caller_id = i.caller_id
 					ORDER BY l.label_version DESC

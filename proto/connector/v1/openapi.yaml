@@ -28,9 +28,11 @@ paths:
       operationId: declare
       summary: Declare what the connector offers
       description: |
-        Each Waybill process requests this at start-up and every 30 seconds, and before it repeats a purchase. Respond
-        without calling the carrier, within 5 seconds and with at most 64 KiB. Waybill keeps the last valid declaration
-        in its database, so it accepts orders while the connector is down.
+        Waybill requests this every 30 seconds, and before each purchase and lookup. It sends the purchase only if the
+        response is a valid declaration, so an outage or a wrong secret puts no order in doubt. Require the secret here too.
+        Respond without calling the carrier, within 5 seconds and with at most 64 KiB.
+
+        Waybill keeps the last valid declaration in its database, so it accepts orders while the connector is down.
       responses:
         "200":
           description: The declaration.
@@ -46,11 +48,14 @@ paths:
         Send one purchase to the carrier. Every attempt for an order has the same body. Once it is sent, finish it even if
         Waybill disconnects, because a later lookup or repeat can still deliver the label.
 
-        A connector of class `keyed` sells at most one label per key, also to concurrent requests and after its own
-        restart. It responds to a repeat with the first label, even if it no longer offers the service. It does not
-        remember a refusal, because Waybill may try again with the same key. While the first request is still in
-        flight, it either waits for the result or responds with 409. It never states an `outcome` for a key that has a
-        label or is in flight, except with status 401, 402, 403 or 429.
+        A connector of class `keyed` has further duties:
+
+        - Sell at most one label per key, also to concurrent requests and after a restart.
+        - Respond to a repeat with the first label, even if its service is no longer offered.
+        - While the first request is in flight, either wait for its result or respond to the repeat with 409.
+        - Do not remember a refusal, because Waybill may try again with the same key.
+        - Do not refuse a key that has a label, because the refusal would keep Waybill from getting that label. Only the
+          statuses that concern the whole account are allowed: 401, 402, 403 and 429.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - name: Waybill-Deadline
@@ -341,7 +346,8 @@ components:
             status 400. As at every carrier, `references` and `residential` are hints and are never refused.
 
             Most options arrive in the order's `options`. `references` and `ship_date` are fields of the order itself, and
-            `residential` is a field of an address. An order has a `ship_date` if and only if that option is declared.
+            `residential` is a field of an address. If you declare `ship_date`, every order has one, because Waybill
+            fills in the next collection day.
           items:
             enum:
               - references
@@ -546,17 +552,21 @@ components:
         currency: {$ref: "#/components/schemas/Currency"}
     Label:
       type: object
-      description: If the reference, service or currency differs from the order's, the order needs review.
+      description: Waybill does not deliver a label whose reference, service or currency differs from the order's. The order stays in doubt.
       required: [label_id, reference, tracking_no, service, currency]
       oneOf:
         - required: [cost_cents]
         - required: [cost_unknown]
       properties:
-        label_id: {$ref: "#/components/schemas/ID"}
+        label_id:
+          $ref: "#/components/schemas/ID"
+          description: |
+            Names the label in later requests. Use an id that the carrier's portal shows, such as the tracking number, because
+            an operator must enter it to settle an order whose response was lost.
         reference: {$ref: "#/components/schemas/Reference"}
         tracking_no: {$ref: "#/components/schemas/TrackingNo"}
         service: {$ref: "#/components/schemas/Service"}
-        cost_cents: {type: integer, minimum: 0, description: "The price of the whole shipment, in the currency's minor unit."}
+        cost_cents: {type: integer, minimum: 0, description: "The price of the whole shipment, in the currency's minor unit, written without a decimal point."}
         cost_unknown: {const: true, description: Replaces `cost_cents` if the carrier states no price.}
         currency: {$ref: "#/components/schemas/Currency"}
         weight_g:
@@ -566,7 +576,9 @@ components:
         delivery_days: {type: integer, minimum: 0}
         document:
           $ref: "#/components/schemas/Document"
-          description: If you have bought the label but cannot get its document, omit this. The label still counts as bought.
+          description: |
+            In the order's `label_format`. If you have bought the label but cannot get its document, omit this field.
+            The label still counts as bought.
         commercial_invoice: {$ref: "#/components/schemas/Document"}
         forms:
           type: array
