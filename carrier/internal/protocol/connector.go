@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"sync/atomic"
 
@@ -91,6 +92,10 @@ func (c *Connector) Buy(ctx context.Context, p carrier.Purchase) carrier.Result 
 	result := c.Client.Buy(ctx, p)
 	if result.Label != nil {
 		result.Label.Test = d.Sandbox
+	}
+	if u := result.Unreadable; u != nil && u.Status == http.StatusConflict && c.cfg.Capabilities.Key != nil {
+		// The protocol defines this response, so it must not count towards a review or a pause as an unreadable one does.
+		result.Code, result.Unreadable = connector.CodeKeyInUse, nil
 	}
 	return result
 }

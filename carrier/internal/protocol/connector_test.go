@@ -156,6 +156,15 @@ func TestNoPurchaseIsSentThroughAFailingGateway(t *testing.T) {
 	}
 }
 
+func TestKeyInUseIsUnderstood(t *testing.T) {
+	t.Parallel()
+	s := newScripted(t, protocol.Config{Capabilities: classes()[simserver.Keyed]}, keyedFields)
+	for code, want := range map[string]string{"in_flight": connector.CodeKeyInUse, "key_mismatch": carrier.CodeKeyMismatch} {
+		s.respond(http.StatusConflict, `{"code": "`+code+`"}`)
+		require.Equal(t, carrier.Result{Outcome: carrier.Unknown, Code: want}, s.Buy(t.Context(), plainPurchase()))
+	}
+}
+
 func TestUnreadableLabelNamesItsMistake(t *testing.T) {
 	t.Parallel()
 	s := newScripted(t, protocol.Config{Capabilities: classes()[simserver.Lookup]}, keyedFields)

@@ -31,6 +31,10 @@ type Account interface {
 	AsDeclared() Account
 }
 
+// CodeKeyInUse is the code of a purchase that a keyed connector did not process, because an earlier request with its key is
+// still in flight. Its outcome is unknown.
+const CodeKeyInUse = "key_in_use"
+
 // Operation is an optional part of the protocol.
 type Operation string
 

@@ -2,12 +2,12 @@ package carrierverify
 
 import (
 	"context"
-	"net/http"
 	"net/http/httptrace"
 	"slices"
 	"sync"
 
 	"waybill/carrier"
+	"waybill/internal/contract/connector"
 	"waybill/internal/operations/carrierverify/recording"
 )
 
@@ -40,9 +40,7 @@ func sendConcurrently(ctx context.Context, r *run) []carrier.Result {
 }
 
 // inFlight reports whether the connector said that another request with the key has not finished.
-func inFlight(r carrier.Result) bool {
-	return r.Unreadable != nil && r.Unreadable.Status == http.StatusConflict
-}
+func inFlight(r carrier.Result) bool { return r.Code == connector.CodeKeyInUse }
 
 // repeat sends the purchase again, and waits while the connector is rate limited or the key is in use.
 func (r *run) repeat(ctx context.Context) carrier.Result {
