@@ -153,9 +153,6 @@ type Purchase struct {
 
 	// RequestFormat selects how the shipment is encoded. Zero means [CurrentRequestFormat].
 	RequestFormat RequestFormat
-
-	// Repeat is true if an earlier call for the order may have bought the label. It must not change what is sent.
-	Repeat bool
 }
 
 // RequestFormat is a version of the adapters' request encoding. An intent keeps the format that was

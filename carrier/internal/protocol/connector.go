@@ -83,7 +83,8 @@ func (c *Connector) Buy(ctx context.Context, p carrier.Purchase) carrier.Result 
 		}
 		return refusal
 	}
-	if problems := c.Check(p.Shipment); len(problems) > 0 && (!p.Repeat || c.cfg.Capabilities.Key == nil) {
+	mayBeSold := connector.IsRepeat(ctx) && c.cfg.Capabilities.Key != nil
+	if problems := c.Check(p.Shipment); len(problems) > 0 && !mayBeSold {
 		return carrier.Result{
 			Outcome: carrier.Rejected, Code: CodeNoLongerOffered,
 			Message: carrierhttp.Redact("the connector's current declaration does not allow the order: "+problems[0].Pointer+" "+problems[0].Detail, p.Shipment),

@@ -320,8 +320,8 @@ func TestBrokenPromiseHoldsTheAccount(t *testing.T) {
 				_, held := errors.AsType[*carrier.AccountError](err)
 				require.True(t, held, err)
 			}
-			for _, p.Repeat = range []bool{true, false} {
-				r := s.Buy(t.Context(), p)
+			for _, ctx := range []context.Context{connector.WithRepeat(t.Context()), t.Context()} {
+				r := s.Buy(ctx, p)
 				require.Equal(t, carrier.NotBought, r.Outcome)
 				require.Equal(t, carrier.BadCredentials, r.AccountFault)
 				require.Equal(t, protocol.CodeMismatch, r.Code)
@@ -359,13 +359,11 @@ func TestChangedOfferLeavesAnOpenCallAlone(t *testing.T) {
 	s.declare(declarationText(keyedFields + `, "options": ["signature"]`)) // The API has seen this, but this process has not.
 	require.Equal(t, carrier.Bought, s.Buy(t.Context(), p).Outcome)
 
-	p.Repeat = true
 	s.declare(declarationText(keyedFields + `, "limits": {"max_address_line": 10}`))
-	require.Equal(t, carrier.Bought, s.Buy(t.Context(), p).Outcome)
+	require.Equal(t, carrier.Bought, s.Buy(connector.WithRepeat(t.Context()), p).Outcome)
 	first := s.received()[0]
 	require.Equal(t, []string{first, first}, s.received())
 
-	p.Repeat = false
 	r := s.Buy(t.Context(), p)
 	require.Equal(t, carrier.Rejected, r.Outcome)
 	require.Equal(t, protocol.CodeNoLongerOffered, r.Code)
@@ -406,7 +404,6 @@ func TestDeclarationTakesNoRequestSlot(t *testing.T) {
 	t.Parallel()
 	s := newScripted(t, protocol.Config{Capabilities: classes()[simserver.Keyed]}, keyedFields)
 	slots, p := 0, plainPurchase()
-	p.Repeat = true
 	ctx := carrier.WithRequestLimiter(t.Context(), func(context.Context) error { slots++; return nil })
 	require.Equal(t, carrier.Bought, s.Buy(ctx, p).Outcome)
 	require.Equal(t, 1, slots)

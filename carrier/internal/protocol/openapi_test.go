@@ -200,13 +200,13 @@ func unsetFields(v reflect.Value) (names []string) {
 func TestExchangesMatchTheSpec(t *testing.T) {
 	t.Parallel()
 	s, b := newSpec(t), newBench(t, simserver.Keyed)
-	ctx, cancel := context.WithTimeout(httptap.With(t.Context(), s.tap), time.Hour)
+	repeat := connector.WithRepeat(t.Context()) // It is not checked, so it can combine options that exclude each other.
+	ctx, cancel := context.WithTimeout(httptap.With(repeat, s.tap), time.Hour)
 	defer cancel()
 	c := b.Carrier.(*protocol.Connector)
 	require.NoError(t, c.Probe(ctx))
 	purchase := func(reference string, ship carrier.Shipment) carrier.Purchase {
-		// A repeat is sent without being checked, so it can combine options that exclude each other.
-		return carrier.Purchase{CarrierKey: "carrier:shop:" + reference, Reference: reference, Shipment: ship, Repeat: true}
+		return carrier.Purchase{CarrierKey: "carrier:shop:" + reference, Reference: reference, Shipment: ship}
 	}
 
 	full := fullShipment(b.Shipment)
@@ -216,7 +216,7 @@ func TestExchangesMatchTheSpec(t *testing.T) {
 		sent, _ = io.ReadAll(r.Body)
 		w.WriteHeader(http.StatusBadGateway)
 	}))
-	c.Buy(t.Context(), purchase("FULL", full))
+	c.Buy(repeat, purchase("FULL", full))
 	fields := slices.Collect(maps.Keys(readJSON(t, sent).(map[string]any)))
 	require.ElementsMatch(t, slices.Collect(maps.Keys(s.at("#/components/schemas/Order/properties").(map[string]any))), append(fields, "pieces"))
 

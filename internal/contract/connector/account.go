@@ -65,3 +65,14 @@ func Manifester(c carrier.Carrier) (carrier.Manifester, bool) {
 	m, ok := c.(carrier.Manifester)
 	return m, ok && Offers(c, Manifests)
 }
+
+type repeatKey struct{}
+
+// WithRepeat marks a purchase whose order has an open call. The mark is not part of [carrier.Purchase], because that is the
+// same on every attempt.
+func WithRepeat(ctx context.Context) context.Context {
+	return context.WithValue(ctx, repeatKey{}, true)
+}
+
+// IsRepeat reports whether the context comes from [WithRepeat].
+func IsRepeat(ctx context.Context) bool { return ctx.Value(repeatKey{}) != nil }

@@ -9,6 +9,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
+	"waybill/internal/contract/connector"
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/tracing"
 	"waybill/outbox/internal/failover"
@@ -103,6 +104,9 @@ func (a *Attempt) buy(ctx context.Context) carrier.Result {
 	if err := fault.Point(ctx, "call", "before_send"); err != nil {
 		return carrier.Result{Outcome: carrier.Unknown, Message: err.Error()}
 	}
+	if a.Before.OpenCalls > 0 {
+		ctx = connector.WithRepeat(ctx)
+	}
 	_, span := tracing.Call(ctx, "carrier buy")
 	res := a.adapter.Buy(ctx, a.purchase())
 	span.Failed(res.Outcome != carrier.Bought).End("waybill.outcome", string(res.Outcome))
@@ -120,7 +124,6 @@ func (a *Attempt) purchase() carrier.Purchase {
 		RemoteID:      a.Order.RemoteID,
 		Shipment:      a.Order.Shipment,
 		RequestFormat: a.Order.Format,
-		Repeat:        a.Before.OpenCalls > 0,
 	}
 }
 
