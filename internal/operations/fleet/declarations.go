@@ -85,9 +85,10 @@ func (f *follower) update(ctx, asking context.Context) time.Duration {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return declareEvery // The process is stopping.
 	}
-	f.healthy.Set(0)
 	if err == nil {
 		f.healthy.Set(1)
+	} else {
+		f.healthy.Set(0)
 	}
 	if err = errors.Join(err, dbErr); err == nil {
 		if f.problem != "" {
