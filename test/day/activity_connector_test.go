@@ -85,6 +85,9 @@ func (a *activity) killDuring(c *carrier, fault simserver.Fault, wave []*record.
 		ledger, err := readLines[record.Entry](c.file("ledger"))
 		return len(slices.DeleteFunc(ledger, func(e record.Entry) bool { return e.Kind != record.Charge })), err
 	}
+	// The incident begins here. If the account is still recovering from the previous kill, it sends the two purchases
+	// one at a time, and their timeouts keep it down until shortly before this kill.
+	began := time.Now()
 	if err := c.inject(a.ctx, simserver.Rule{Fault: fault, Count: 2}); err != nil {
 		return err
 	}
@@ -113,7 +116,7 @@ func (a *activity) killDuring(c *carrier, fault simserver.Fault, wave []*record.
 		return err
 	}
 	a.record(func(*record.Day) {
-		c.Incidents = append(c.Incidents, record.Incident{Name: "connector killed", From: killed, To: time.Now()})
+		c.Incidents = append(c.Incidents, record.Incident{Name: "connector killed", From: began, To: time.Now()})
 	})
 	return nil
 }

@@ -86,7 +86,7 @@ func TestDay(t *testing.T) {
 	fmt.Printf("\n%s\nChart: %s\n\n", text, filepath.Join(dir, "day.svg"))
 	for _, v := range verdicts {
 		if v.Failed() {
-			t.Errorf("broken promise: %s", v.Promise)
+			t.Errorf("broken promise with seed %d:\n%s", seed, v.String())
 		}
 	}
 }
