@@ -55,7 +55,7 @@ func (s *stack) burst(duration time.Duration) (work, error) {
 	if err != nil {
 		return work{}, err
 	}
-	finish, err := s.profile(duration)
+	finish, err := s.profile("")
 	if err != nil {
 		return work{}, err
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"math"
 	"net/http"
 	"time"
 
@@ -47,7 +48,10 @@ func summarise(shots []load.Shot) answers {
 	return a
 }
 
-// ms is a quantile in milliseconds.
+// ms is a quantile in milliseconds. Without samples it is NaN, which fails the part that reports it.
 func ms(h *hdrhistogram.Histogram, percent float64) float64 {
+	if h.TotalCount() == 0 {
+		return math.NaN()
+	}
 	return float64(h.ValueAtQuantile(percent)) / 1000
 }

@@ -1,77 +1,109 @@
 package main
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"golang.org/x/sync/errgroup"
 )
 
 // profiled are the settings of a server that counts what its statements cost; it costs a little itself.
 var profiled = map[string]string{"shared_preload_libraries": "pg_stat_statements", "track_io_timing": "on"}
 
-// profile records where the programs and Postgres spend their time, if that was asked for. What it returns
-// waits for the records to be written, beside the programs' logs.
-func (s *stack) profile(duration time.Duration) (finish func() error, err error) {
+// profile records where the programs and Postgres spend their time, if that was asked for, until finish is called.
+// The files are written beside the programs' logs, and their names start with prefix.
+func (s *stack) profile(prefix string) (finish func() error, err error) {
 	if !s.run.settings.Profile {
 		return func() error { return nil }, nil
 	}
 	if err := s.exec(`CREATE EXTENSION IF NOT EXISTS pg_stat_statements`, `SELECT pg_stat_statements_reset()`); err != nil {
 		return nil, fmt.Errorf("preparing to count statements: %w", err)
 	}
-	var recording sync.WaitGroup
-	errs := make([]error, len(s.running))
-	for i, p := range s.running {
-		if p.admin == "" {
+	began := time.Now()
+	ctx, stop := context.WithCancel(s.run.ctx)
+	var recording errgroup.Group
+	instances := map[string]int{}
+	for _, p := range s.running {
+		if p.name != "api" && p.name != "worker" {
 			continue
 		}
-		recording.Go(func() { errs[i] = p.record(s.run.ctx, duration, filepath.Join(s.dir, p.name+".pprof")) })
+		name := p.name
+		if instances[p.name]++; instances[p.name] > 1 {
+			name = fmt.Sprint(name, "-", instances[p.name])
+		}
+		recording.Go(func() error {
+			if err := p.record(ctx, filepath.Join(s.dir, prefix+name+".pprof")); err != nil {
+				return fmt.Errorf("profiling %s: %w", name, err)
+			}
+			return nil
+		})
 	}
 	return func() error {
-		recording.Wait()
-		return errors.Join(errors.Join(errs...), s.writeStatements())
+		stop()
+		return errors.Join(s.writeStatements(prefix+"statements.txt", time.Since(began)), recording.Wait())
 	}, nil
 }
 
-// record keeps a profile of a program's processor time.
-func (p *program) record(ctx context.Context, duration time.Duration, path string) error {
-	url := fmt.Sprintf("%s/debug/pprof/profile?seconds=%d", p.admin, max(1, int(duration.Seconds())))
-	status, profile, err := fetch(ctx, http.DefaultClient, http.MethodGet, url, nil, nil)
+// record saves a program's CPU profile from now until ctx ends.
+//
+// Go's profile endpoint needs the duration in advance, but it stops early when the client closes its side of the
+// connection. So record asks for a day, closes only the sending side, and can still read the response.
+func (p *program) record(ctx context.Context, path string) error {
+	conn, err := new(net.Dialer).DialContext(context.WithoutCancel(ctx), "tcp", strings.TrimPrefix(p.admin, "http://"))
 	if err != nil {
-		return fmt.Errorf("profiling %s: %w", p.name, err)
+		return err
 	}
-	if status != http.StatusOK {
-		return fmt.Errorf("profiling %s: %d %s", p.name, status, http.StatusText(status))
+	defer func() { _ = conn.Close() }()
+	if _, err := io.WriteString(conn, "GET /debug/pprof/profile?seconds=86400 HTTP/1.1\r\nHost: localhost\r\n\r\n"); err != nil {
+		return err
+	}
+	<-ctx.Done()
+	if err := errors.Join(conn.(*net.TCPConn).CloseWrite(), conn.SetDeadline(time.Now().Add(stopTimeout))); err != nil {
+		return err
+	}
+	resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	profile, err := io.ReadAll(resp.Body)
+	if err != nil {
+		return err
+	}
+	if resp.StatusCode != http.StatusOK {
+		return fmt.Errorf("status %s: %.200s", resp.Status, profile)
 	}
 	return os.WriteFile(path, profile, 0o600)
 }
 
-// writeStatements lists what Postgres has done, by time.
-func (s *stack) writeStatements() error {
+// writeStatements lists every statement that Postgres has run during the window, by time.
+func (s *stack) writeStatements(name string, window time.Duration) error {
 	rows, _ := s.db.Query(s.run.ctx, `
 		SELECT
 			total_exec_time::float8, calls, rows, wal_bytes::bigint,
 			regexp_replace(query, '\s+', ' ', 'g')
 		FROM pg_stat_statements
-		ORDER BY total_exec_time DESC
-		LIMIT 40`)
+		ORDER BY total_exec_time DESC`)
 	var b strings.Builder
-	fmt.Fprintf(&b, "%10s %8s %9s %12s  %s\n", "ms", "calls", "rows", "wal bytes", "statement")
+	fmt.Fprintf(&b, "%10s %8s %8s %9s %12s  statement (in %s)\n", "ms", "calls", "calls/s", "rows", "wal bytes", window.Round(time.Millisecond))
 	var took float64
 	var calls, n, wal int64
 	var query string
 	if _, err := pgx.ForEachRow(rows, []any{&took, &calls, &n, &wal, &query}, func() error {
-		fmt.Fprintf(&b, "%10.0f %8d %9d %12d  %.300s\n", took, calls, n, wal, query)
+		fmt.Fprintf(&b, "%10.1f %8d %8.2f %9d %12d  %s\n", took, calls, float64(calls)/window.Seconds(), n, wal, query)
 		return nil
 	}); err != nil {
 		return fmt.Errorf("reading what statements cost: %w", err)
 	}
-	return os.WriteFile(filepath.Join(s.dir, "statements.txt"), []byte(b.String()), 0o600)
+	return os.WriteFile(filepath.Join(s.dir, name), []byte(b.String()), 0o600)
 }

@@ -50,22 +50,27 @@ func (r *run) burstOn(name string, env map[string]string) (w work, err error) {
 // dbos lets DBOS Transact do the same, for the same callers and the same carrier.
 func (r *run) dbos() (w work, err error) {
 	err = r.on("dbos", nil, func(s *stack) error {
-		s.books = books{
-			open: `SELECT EXISTS (SELECT 1 FROM dbos.workflow_status WHERE status IN ('PENDING', 'ENQUEUED'))`,
-			bought: `
-				SELECT count(*), max(bought_at), count(*) FILTER (WHERE bought_at > $2)
-				FROM dbos_labels
-				WHERE bought_at >= $1`,
-		}
-		s.api, err = s.start("bench-dbos", map[string]string{"CARRIER_URL": s.carrier.url, "DATABASE_URL": "&pool_max_conns=50"})
-		if err != nil {
-			return err
-		}
-		if err := s.api.awaitService(r.ctx, "listening"); err != nil {
+		if err := s.serveDBOS(); err != nil {
 			return err
 		}
 		w, err = s.burst(r.settings.Duration)
 		return err
 	})
 	return w, err
+}
+
+// serveDBOS starts DBOS Transact in place of the API and the worker.
+func (s *stack) serveDBOS() (err error) {
+	s.books = books{
+		open: `SELECT EXISTS (SELECT 1 FROM dbos.workflow_status WHERE status IN ('PENDING', 'ENQUEUED'))`,
+		bought: `
+			SELECT count(*), max(bought_at), count(*) FILTER (WHERE bought_at > $2)
+			FROM dbos_labels
+			WHERE bought_at >= $1`,
+	}
+	s.api, err = s.start("bench-dbos", map[string]string{"CARRIER_URL": s.carrier.url, "DATABASE_URL": "&pool_max_conns=50"})
+	if err != nil {
+		return err
+	}
+	return s.api.awaitService(s.run.ctx, "listening")
 }

@@ -27,6 +27,9 @@ func (p part) selectedBy(name string) bool {
 
 // parts are all of them, in their order.
 var parts = []part{
+	{"latency/usps", (*run).latency, usps},
+	{"latency/easypost", (*run).latency, easypost},
+	{"latency/dbos", (*run).dbosLatency, realistic},
 	{"usps/capacity", (*run).adapter, usps},
 	{"usps/peak", (*run).peak, usps},
 	{"easypost/capacity", (*run).adapter, easypost},

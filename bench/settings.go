@@ -25,7 +25,7 @@ type settings struct {
 	Against  string            `placeholder:"DIR" help:"The build to compare with, in parts rivals and against."`
 	Release  string            `placeholder:"DIR" help:"The programs of the second release, for part easypost/release."`
 	Out      string            `default:"run/bench" help:"Folder for the results (default ${default})."`
-	Profile  bool              `help:"Profile the programs (NAME.pprof) and Postgres' statements (statements.txt) beside their logs, for part capacity."`
+	Profile  bool              `help:"Profile the programs (NAME.pprof) and Postgres' statements (statements.txt) beside their logs, from the first order to the last label or download."`
 	Postgres map[string]string `placeholder:"NAME=VALUE;…" help:"Settings of the Postgres server, over those of this program."`
 	Env      map[string]string `placeholder:"NAME=VALUE;…" help:"Settings of the API and the worker, over those of this program."`
 

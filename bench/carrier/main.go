@@ -1,5 +1,5 @@
-// Command carrier is the benchmark's stand-in for a carrier, and for the caller that receives webhooks. It keeps no ledger
-// and does as little work as possible, because a real carrier would not use this machine's CPUs.
+// Command carrier is the benchmark's stand-in for a carrier, and for the caller that receives webhooks. It only counts its
+// sales and does as little work as possible, because a real carrier would not use this machine's CPUs.
 package main
 
 import (
@@ -21,7 +21,7 @@ import (
 )
 
 func main() {
-	c := carrier{seed: maphash.MakeSeed(), caller: newCaller()}
+	c := carrier{seed: maphash.MakeSeed(), caller: newCaller(), journal: newJournal()}
 	flag.DurationVar(&c.latency, "latency", 0, "minimum time to buy a label")
 	flag.DurationVar(&c.spread, "spread", 0, "maximum random addition to the latency")
 	flag.DurationVar(&c.trackLatency, "track-latency", 0, "time to track a batch of parcels")
@@ -43,6 +43,7 @@ type carrier struct {
 	pdf, encoded    []byte
 	url             string
 	caller          *caller
+	journal         *journal
 }
 
 func (c *carrier) serve(certificate string) error {
@@ -65,13 +66,25 @@ func (c *carrier) serve(certificate string) error {
 	signal.Notify(stop, syscall.SIGTERM, os.Interrupt)
 	failed := make(chan error, 2)
 	go func() { failed <- fasthttp.Serve(listener, c.handle) }()
-	go func() { failed <- fasthttp.Serve(control, c.caller.control) }()
+	go func() { failed <- fasthttp.Serve(control, c.control) }()
 	fmt.Println("listening on", c.url, "http://"+control.Addr().String())
 	select {
 	case <-stop:
 		return nil
 	case err := <-failed:
 		return err
+	}
+}
+
+// control serves the benchmark itself.
+func (c *carrier) control(ctx *fasthttp.RequestCtx) {
+	switch string(ctx.Path()) {
+	case "/sales":
+		c.journal.reportSales(ctx)
+	case "/requests":
+		c.journal.reportRequests(ctx)
+	default:
+		c.caller.control(ctx)
 	}
 }
 
@@ -85,6 +98,7 @@ func (c *carrier) handle(ctx *fasthttp.RequestCtx) {
 	case path == "/labels":
 		time.Sleep(latency)
 		c.sell(ctx)
+		c.journal.record(ctx, "", true)
 	case strings.HasPrefix(path, "/shipments") && ctx.IsPost():
 		time.Sleep(latency / 2)
 		c.shipment(ctx, path)
@@ -94,6 +108,7 @@ func (c *carrier) handle(ctx *fasthttp.RequestCtx) {
 	case path == "/label.pdf":
 		time.Sleep(downloadLatency)
 		ctx.Response.SetBodyRaw(c.pdf)
+		c.journal.record(ctx, string(ctx.QueryArgs().Peek("reference")), false)
 	case path == "/oauth2/v3/token":
 		ctx.SetBodyString(`{"access_token":"access","token_type":"Bearer","expires_in":28800}`)
 	case path == "/payments/v3/payment-authorization":
@@ -101,6 +116,7 @@ func (c *carrier) handle(ctx *fasthttp.RequestCtx) {
 	case path == "/labels/v3/label":
 		time.Sleep(latency)
 		c.sellUSPS(ctx)
+		c.journal.record(ctx, "", true)
 	case path == "/tracking/v3r2/tracking":
 		c.caller.countTrackingRequest()
 		time.Sleep(c.trackLatency)
@@ -123,10 +139,12 @@ func (c *carrier) sell(ctx *fasthttp.RequestCtx) {
 		ctx.Error(`{"code":"invalid_request"}`, fasthttp.StatusBadRequest)
 		return
 	}
+	id := maphash.Bytes(c.seed, ctx.Request.Header.Peek("Idempotency-Key"))
+	c.journal.sell(id)
 	ctx.SetStatusCode(fasthttp.StatusCreated)
 	fmt.Fprintf(ctx, `{"label_id":"lbl_%016x","tracking_no":"SIM%020[1]d","reference":%q,"service":%q,"weight_g":%d,`+
 		`"cost_cents":795,"currency":"USD","document":{"format":"pdf","base64":"`,
-		maphash.Bytes(c.seed, ctx.Request.Header.Peek("Idempotency-Key")), o.Reference, o.Service, o.WeightG)
+		id, o.Reference, o.Service, o.WeightG)
 	ctx.Response.AppendBody(c.encoded)
 	ctx.Response.AppendBodyString(`"}}`)
 }
@@ -136,7 +154,12 @@ func (c *carrier) shipment(ctx *fasthttp.RequestCtx, path string) {
 	const rate = `{"id":"rate_1","carrier":"USPS","service":"ground","rate":"7.95","currency":"USD"}`
 	if reference, ok := strings.CutPrefix(strings.TrimSuffix(path, "/buy"), "/shipments/shp_"); ok {
 		fmt.Fprintf(ctx, `{"id":"shp_%s","reference":%[1]q,"tracking_code":%[1]q,"selected_rate":`+rate+
-			`,"postage_label":{"id":"pl_1","label_pdf_url":"%s/label.pdf"}}`, reference, c.url)
+			`,"postage_label":{"id":"pl_1","label_pdf_url":"%s/label.pdf?reference=%[1]s"}}`, reference, c.url)
+		purchase := strings.HasSuffix(path, "/buy")
+		if purchase {
+			c.journal.sell(rand.Uint64()) // EasyPost has no idempotency key, so every purchase counts.
+		}
+		c.journal.record(ctx, reference, purchase)
 		return
 	}
 	var o struct {
@@ -149,4 +172,5 @@ func (c *carrier) shipment(ctx *fasthttp.RequestCtx, path string) {
 		return
 	}
 	fmt.Fprintf(ctx, `{"id":"shp_%s","reference":%[1]q,"rates":[`+rate+`]}`, o.Shipment.Reference)
+	c.journal.record(ctx, o.Shipment.Reference, false)
 }

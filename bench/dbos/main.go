@@ -110,16 +110,17 @@ func run(ctx context.Context) error {
 		return fmt.Errorf("starting DBOS: %w", err)
 	}
 	defer func() { _ = dbos.Shutdown(transact, 10*time.Second) }() // What is left is recovered at the next start.
-	return serve(ctx, func(w http.ResponseWriter, r *http.Request) { b.accept(transact, w, r) })
+	return serve(ctx, func(w http.ResponseWriter, r *http.Request) { b.accept(transact, w, r) }, documents(pool))
 }
 
-func serve(ctx context.Context, handler http.HandlerFunc) error {
+func serve(ctx context.Context, handler, document http.HandlerFunc) error {
 	listener, err := net.Listen("tcp", "127.0.0.1:0") //nolint:noctx // It opens at once.
 	if err != nil {
 		return fmt.Errorf("listening: %w", err)
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /v1/labels", handler)
+	mux.HandleFunc("GET /v1/labels/{id}/document", document)
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second}
 	go func() {
 		<-ctx.Done()
@@ -142,6 +143,10 @@ func (b *buyer) accept(transact dbos.Context, w http.ResponseWriter, r *http.Req
 	handle, err := dbos.RunWorkflow(transact, b.buy, o, dbos.WithWorkflowID(r.Header.Get("Idempotency-Key")))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
+	if r.Header.Get("Prefer") != "" {
+		respondWithLabel(w, handle)
 		return
 	}
 	body := fmt.Appendf(nil, `{"intent_id":%q,"state":"pending"}`, handle.GetWorkflowID())

@@ -1,0 +1,66 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"time"
+)
+
+// packingRates are the loads at which added latency is measured.
+var packingRates = []struct {
+	perSecond float64
+	durations time.Duration // as a multiple of --duration; the lowest rate needs longest to collect its samples
+	target    addedTarget
+}{
+	{1, 10, addedTarget{p50: 15, p99: 50}},
+	{50, 2, addedTarget{p50: 15, p99: 50}},
+	{400, 2, addedTarget{p99: 150}},
+}
+
+// latency measures how much time Waybill adds to the carrier's own, from an order to its downloaded document.
+func (r *run) latency() error {
+	r.workload.announced = false
+	return r.on(r.report.part, nil, func(s *stack) error {
+		if err := s.serve(nil); err != nil {
+			return err
+		}
+		return s.packAtEachRate(true)
+	})
+}
+
+// dbosLatency measures the same for DBOS Transact. As with USPS, one request returns the label and its document.
+func (r *run) dbosLatency() error {
+	return r.on(r.report.part, nil, func(s *stack) error {
+		if err := s.serveDBOS(); err != nil {
+			return err
+		}
+		return s.packAtEachRate(false)
+	})
+}
+
+func (s *stack) packAtEachRate(withTargets bool) error {
+	p, err := s.packers("high")
+	if err != nil {
+		return err
+	}
+	duration := s.run.settings.Duration
+	for _, rate := range packingRates {
+		// This opens the connections, and lets the account reach the concurrency that the rate needs.
+		if _, err := p.pack(paced(rate.perSecond, duration/2)); err != nil {
+			return err
+		}
+		finish, err := s.profile(fmt.Sprintf("rate-%.0f-", rate.perSecond))
+		if err != nil {
+			return err
+		}
+		parcels, err := p.pack(paced(rate.perSecond, rate.durations*duration))
+		if err := errors.Join(err, finish()); err != nil {
+			return err
+		}
+		if !withTargets {
+			rate.target = addedTarget{}
+		}
+		s.run.report.addLatency(fmt.Sprintf("%.0f per second", rate.perSecond), parcels, rate.target)
+	}
+	return nil
+}
