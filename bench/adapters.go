@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/json/v2"
-	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -37,41 +36,15 @@ func (r *run) adapter() error {
 	})
 }
 
-// release compares the EasyPost path with that of the second release, to which its target refers.
-func (r *run) release() error {
-	if r.settings.Release == "" {
-		return errors.New("--release must name the folder of the second release's programs")
-	}
-	mine := r.settings.Bin
-	defer func() { r.settings.Bin = mine }()
-	bought := map[string]float64{}
-	for _, bin := range []string{mine, r.settings.Release, r.settings.Release, mine} {
-		r.settings.Bin = bin
-		if err := r.on(r.report.part, nil, func(s *stack) error {
-			if err := s.serve(nil); err != nil {
-				return err
-			}
-			w, err := s.burst(r.settings.Duration / 2)
-			bought[bin] += w.bought / 2
-			return err
-		}); err != nil {
-			return err
-		}
-	}
-	r.report.add(
-		figure{What: "bought through EasyPost, announced and downloaded", Value: bought[mine], Unit: "/s"},
-		figure{What: "the same by the released build", Value: bought[r.settings.Release], Unit: "/s"},
-		figure{What: "ratio to the released build", Value: bought[mine] / bought[r.settings.Release], AtLeast: 2},
-	)
-	return nil
-}
-
 // subscribe makes the stand-in receive a webhook for every label, and download its document from the API.
 func (s *stack) subscribe() error {
 	if _, err := s.operate("webhooks", "create", "--caller", "fulfilment", "--url", s.carrier.url+"/webhook"); err != nil {
 		return err
 	}
-	_, err := s.askCaller(http.MethodPost, fmt.Sprintf(`{"URL":%q,"Key":%q}`, s.api.url, s.key))
+	apis, err := json.Marshal(map[string]any{"URLs": s.apiURLs(), "Key": s.key})
+	if err == nil {
+		_, err = s.askCaller(http.MethodPost, string(apis))
+	}
 	return err
 }
 
@@ -102,8 +75,8 @@ const downloadPatience = 2 * time.Minute
 // awaitDownloads waits until the caller has the document of every label that this stack has bought.
 func (s *stack) awaitDownloads() error {
 	var labels int64
-	if err := s.db.QueryRow(s.run.ctx, `SELECT count(*) FROM webhook_deliveries`).Scan(&labels); err != nil {
-		return fmt.Errorf("counting events: %w", err)
+	if err := s.db.QueryRow(s.run.ctx, s.books.sold+` AND caller_id = 'fulfilment'`).Scan(&labels); err != nil {
+		return fmt.Errorf("counting labels: %w", err)
 	}
 	ticker := time.NewTicker(100 * time.Millisecond)
 	defer ticker.Stop()

@@ -8,16 +8,15 @@ func (r *run) against() error {
 	if r.settings.Against == "" {
 		return errors.New("--against says which programs to compare those of --bin with")
 	}
-	const turns = 3
+	turns := sized(r, 3, 1)
 	mine, other := r.settings.Bin, r.settings.Against
-	defer func() { r.settings.Bin = mine }()
 	bought, cost := map[string]float64{}, map[string]float64{}
 	accepted := map[string]float64{}
 	for turn := range turns {
 		for _, bin := range [][]string{{mine, other}, {other, mine}}[turn%2] {
 			r.settings.Bin = bin
 			var w work
-			err := r.on("against", nil, func(s *stack) (err error) {
+			err := r.on(map[string]string{mine: "against/this", other: "against/other"}[bin], nil, func(s *stack) (err error) {
 				if err := s.serve(nil); err != nil {
 					return err
 				}
@@ -33,7 +32,7 @@ func (r *run) against() error {
 			if err != nil {
 				return err
 			}
-			bought[bin], cost[bin] = bought[bin]+w.bought/turns, cost[bin]+w.processor()/turns
+			bought[bin], cost[bin] = bought[bin]+w.bought/float64(turns), cost[bin]+w.processor()/float64(turns)
 		}
 	}
 	r.report.add(

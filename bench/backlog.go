@@ -29,16 +29,23 @@ func (s *stack) drainRate(size int64) (float64, error) {
 		return 0, err
 	}
 	for s.orders.Load() < size {
-		if _, err := s.order(time.Second); err != nil {
+		if _, err := s.order(sized(s.run, time.Second, 50*time.Millisecond)); err != nil {
 			return 0, err
 		}
 	}
+	from := time.Now()
 	if err := s.startWorker(nil); err != nil {
 		return 0, err
 	}
-	const warmUp = 5 * time.Second
-	from, window := time.Now().Add(warmUp), 2*s.run.settings.Duration
-	_ = loop.Sleep(s.run.ctx, warmUp+window) // The query reports an interruption.
+	if s.run.settings.Short { // A window of fixed length could miss a small backlog.
+		if err := s.checkAllBought(); err != nil {
+			return 0, err
+		}
+	} else {
+		const warmUp = 5 * time.Second
+		from = time.Now().Add(warmUp)
+		_ = loop.Sleep(s.run.ctx, warmUp+2*s.run.settings.Duration) // The query reports an interruption.
+	}
 	var rate float64
 	err := s.db.QueryRow(s.run.ctx, `
 		SELECT count(*) / extract(epoch FROM max(bought_at) - $1)::float8 FROM labels WHERE bought_at >= $1`, from).Scan(&rate)

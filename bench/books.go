@@ -17,6 +17,9 @@ type books struct {
 
 	// history asks how many labels were bought in each second since $1.
 	history string
+
+	// sold asks how many labels came from the carrier, as opposed to those that the benchmark stored by SQL.
+	sold string
 }
 
 var ours = books{
@@ -30,6 +33,7 @@ var ours = books{
 		FROM label_intents
 		WHERE created_at >= $1 AND state = 'purchased'
 		GROUP BY 1`,
+	sold: fmt.Sprint(`SELECT count(*) FROM labels WHERE order_id < `, firstPastOrder),
 }
 
 // drain waits until every order has ended. It looks seldom: looking costs what it waits for.
@@ -49,4 +53,34 @@ func (s *stack) drain() error {
 			return err
 		}
 	}
+}
+
+// checkSales fails unless the carrier has sold exactly as many labels as are stored. Call it after drain.
+func (s *stack) checkSales() error {
+	var stored, sold int64
+	if err := s.db.QueryRow(s.run.ctx, s.books.sold).Scan(&stored); err != nil {
+		return fmt.Errorf("counting labels: %w", err)
+	}
+	if err := s.askCarrier("/sales", &sold); err != nil {
+		return err
+	}
+	if sold != stored || sold == 0 {
+		return fmt.Errorf("the carrier sold %d labels, and %d are stored", sold, stored)
+	}
+	return nil
+}
+
+// checkAllBought waits until every order has ended, and fails unless each got exactly one label.
+func (s *stack) checkAllBought() error {
+	if err := s.drain(); err != nil {
+		return err
+	}
+	var orders, labels int64
+	if err := s.db.QueryRow(s.run.ctx, `SELECT count(*), count(label_id) FROM label_intents`).Scan(&orders, &labels); err != nil {
+		return fmt.Errorf("counting orders: %w", err)
+	}
+	if labels != orders {
+		return fmt.Errorf("%d orders were accepted and %d labels bought", orders, labels)
+	}
+	return s.checkSales()
 }

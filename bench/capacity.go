@@ -1,9 +1,13 @@
 package main
 
 import (
+	"errors"
 	"fmt"
-	"path/filepath"
+	"slices"
+	"strings"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"waybill/test/load"
 )
@@ -22,7 +26,7 @@ func (r *run) capacity() error {
 		r.report.add(
 			figure{What: "accepted, while labels are bought", Value: w.accepted, Unit: "/s"},
 			figure{What: "bought, from the first order to the last label", Value: w.bought, Unit: "/s"},
-			figure{What: "bought, once nothing is accepted any more", Value: w.drained, Unit: "/s"},
+			figure{What: "bought, once nothing is accepted any more", Value: w.drained, Unit: "/s", MayBeZero: true},
 			figure{What: "time to accept, p50", Value: ms(w.answers.took, 50), Unit: "ms"},
 			figure{What: "time to accept, p99", Value: ms(w.answers.took, 99), Unit: "ms"},
 			figure{What: "refused, to be sent again", Value: float64(w.answers.refused) / float64(w.answers.all()), Unit: "of 1"},
@@ -36,6 +40,7 @@ func (r *run) capacity() error {
 type work struct {
 	answers                   answers
 	labels                    int64
+	packed                    int64         // the labels that were for packers, whose orders are not among the answers
 	accepted, bought, drained float64       // a second
 	rest                      time.Duration // from the last answer to the last label
 	spent                     spending
@@ -47,10 +52,11 @@ func (s *stack) burst(duration time.Duration) (work, error) {
 	if err := s.warm(); err != nil {
 		return work{}, err
 	}
-	l, err := s.load()
-	if err != nil {
-		return work{}, err
-	}
+	return s.warmBurst(duration)
+}
+
+// warmBurst is a burst on a stack that has been warmed up.
+func (s *stack) warmBurst(duration time.Duration) (work, error) {
 	before, err := s.spent()
 	if err != nil {
 		return work{}, err
@@ -59,7 +65,7 @@ func (s *stack) burst(duration time.Duration) (work, error) {
 	if err != nil {
 		return work{}, err
 	}
-	shots, began, err := s.offer(l, duration)
+	shots, began, err := s.offer(duration)
 	if err != nil {
 		return work{}, err
 	}
@@ -69,11 +75,8 @@ func (s *stack) burst(duration time.Duration) (work, error) {
 	if err := s.drain(); err != nil {
 		return work{}, err
 	}
-	if err := finish(); err != nil {
-		return work{}, err
-	}
 	after, err := s.spent()
-	if err != nil {
+	if err := errors.Join(err, finish()); err != nil {
 		return work{}, err
 	}
 	w.spent = after.minus(before)
@@ -84,7 +87,7 @@ func (s *stack) burst(duration time.Duration) (work, error) {
 		return work{}, err
 	}
 	fmt.Fprintf(s.run.out, "%-10s %5.0f/s accepted, %5.0f/s bought, %5.0f/s once nothing is accepted; %.2f ms CPU per label; %.0f %% of it for others\n",
-		filepath.Base(s.dir), w.accepted, w.bought, w.drained, w.processor(), 100*w.others())
+		strings.TrimPrefix(s.dir, s.run.dir+"/"), w.accepted, w.bought, w.drained, w.processor(), 100*w.others())
 	return w, nil
 }
 
@@ -103,31 +106,44 @@ func (s *stack) countLabels(w *work, began, answered time.Time) error {
 	if err != nil {
 		return fmt.Errorf("counting labels: %w", err)
 	}
-	if w.labels != w.answers.accepted || w.answers.other > 0 {
+	if w.labels != w.answers.accepted+w.packed || w.answers.other > 0 {
 		return fmt.Errorf("%d orders were accepted and %d labels bought; %d answers were neither 202 nor 503",
-			w.answers.accepted, w.labels, w.answers.other)
+			w.answers.accepted+w.packed, w.labels, w.answers.other)
 	}
 	w.bought = float64(w.labels) / max(last.Sub(began), s.downloaded.Sub(began)).Seconds()
 	if w.rest = last.Sub(answered); w.rest > time.Second {
 		w.drained = float64(later) / w.rest.Seconds()
 	}
-	return nil
+	return s.checkSales()
 }
 
-func (s *stack) offer(l *load.Load, duration time.Duration) ([]load.Shot, time.Time, error) {
-	if s.rate > 0 {
-		return l.Open(s.run.ctx, duration, load.Source{Key: s.key, PerSecond: s.rate})
+// offer sends orders at the stack's rate, or else in a closed loop whose clients are spread over the APIs.
+func (s *stack) offer(duration time.Duration) ([]load.Shot, time.Time, error) {
+	urls := s.apiURLs()
+	shots, began := make([][]load.Shot, len(urls)), make([]time.Time, len(urls))
+	var sending errgroup.Group
+	for i, url := range urls {
+		sending.Go(func() error {
+			l, err := s.loadOf(url, func() int64 { return s.orders.Add(1) })
+			if err != nil {
+				return err
+			}
+			if s.rate > 0 {
+				source := load.Source{Key: s.key, PerSecond: sized(s.run, s.rate, shortRate) / float64(len(urls))}
+				shots[i], began[i], err = l.Open(s.run.ctx, duration, source)
+			} else {
+				shots[i], began[i], err = l.Closed(s.run.ctx, duration, max(1, s.run.settings.Clients/len(urls)), s.key)
+			}
+			return err
+		})
 	}
-	return l.Closed(s.run.ctx, duration, s.run.settings.Clients, s.key)
+	err := sending.Wait()
+	return slices.Concat(shots...), slices.MinFunc(began, time.Time.Compare), err
 }
 
 // warm opens what opens only once.
 func (s *stack) warm() error {
-	l, err := s.load()
-	if err != nil {
-		return err
-	}
-	if _, _, err := s.offer(l, time.Second); err != nil {
+	if _, _, err := s.offer(sized(s.run, time.Second, 20*time.Millisecond)); err != nil {
 		return err
 	}
 	return s.drain()

@@ -63,7 +63,7 @@ func (r *run) console() error {
 			if err != nil {
 				return err
 			}
-			if medians[i], err = b.timePages(r.ctx); err != nil {
+			if medians[i], err = b.timePages(r.ctx, sized(r, 15, 1)); err != nil {
 				return err
 			}
 		}
@@ -103,7 +103,7 @@ func (s *stack) buyWhileBrowsing(key string) error {
 		return err
 	}
 	bought, cpu, api := map[bool]float64{}, map[bool]float64{}, map[bool]float64{}
-	for _, open := range []bool{false, true, true, false, true, false, false, true} {
+	for _, open := range turns(s.run, 2, false, true, true, false, true, false, false, true) {
 		w, err := s.burstWithConsole(open, key)
 		if err != nil {
 			return err
@@ -136,7 +136,7 @@ func (s *stack) burstWithConsole(open bool, key string) (work, error) {
 			}
 		})
 	}
-	w, err := s.burst(3 * time.Second) // Buying these orders takes several times as long.
+	w, err := s.burst(sized(s.run, 3*time.Second, 100*time.Millisecond)) // Buying these orders takes several times as long.
 	stop()
 	browsing.Wait()
 	return w, errors.Join(err, browseErr)
@@ -190,20 +190,19 @@ func (b browser) load(ctx context.Context, method, page string, form url.Values)
 }
 
 // timePages returns each page's median time in milliseconds.
-func (b browser) timePages(ctx context.Context) (medians []float64, err error) {
-	const samples = 15
-	took := make([][samples]float64, len(allPages))
-	for n := range samples {
+func (b browser) timePages(ctx context.Context, samples int) (medians []float64, err error) {
+	took := make([][]float64, len(allPages))
+	for range samples {
 		for i, page := range allPages {
 			began := time.Now()
 			if err := b.open(ctx, page); err != nil {
 				return nil, err
 			}
-			took[i][n] = time.Since(began).Seconds() * 1000
+			took[i] = append(took[i], time.Since(began).Seconds()*1000)
 		}
 	}
 	for _, page := range took {
-		slices.Sort(page[:])
+		slices.Sort(page)
 		medians = append(medians, page[samples/2])
 	}
 	return medians, nil

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -34,6 +35,23 @@ func (sp spending) ours() (sum time.Duration) {
 	return sum
 }
 
+// service returns a figure for the CPU time of the APIs, the workers and Postgres together, followed by one for each of
+// them. total gives the name, unit and target. The values are seconds of CPU time divided by per.
+func (sp spending) service(total figure, per float64) []figure {
+	figures := []figure{total}
+	for _, program := range []string{"api", "worker", "postgres"} {
+		f := figure{What: total.What + ": " + program, Unit: total.Unit}
+		for name, t := range sp.processor {
+			if strings.HasPrefix(name, program) && name != "postgres for bench" {
+				f.Value += t.Seconds() / per
+			}
+		}
+		figures[0].Value += f.Value
+		figures = append(figures, f)
+	}
+	return figures
+}
+
 // spent reads what was used up until now.
 func (s *stack) spent() (spending, error) {
 	sp := spending{processor: map[string]time.Duration{}}
@@ -52,7 +70,7 @@ func (s *stack) spent() (spending, error) {
 	if err := s.postgresTime(sp.processor); err != nil {
 		return sp, err
 	}
-	if sp.machine, err = busy(); err != nil {
+	if sp.machine, _, err = machineTimes(); err != nil {
 		return sp, err
 	}
 	err = s.db.QueryRow(s.run.ctx, `SELECT pg_wal_lsn_diff(pg_current_wal_lsn(), '0/0')::bigint`).Scan(&sp.wal)
@@ -82,7 +100,7 @@ func (s *stack) postgresTime(sum map[string]time.Duration) error {
 	sum["postgres"] += own + reaped
 	for _, pid := range children(postmaster) {
 		t, err := processorTime(pid)
-		if errors.Is(err, os.ErrNotExist) {
+		if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ESRCH) {
 			continue // It has just ended; the next look finds it in the first one's count.
 		}
 		if err != nil {
@@ -141,26 +159,30 @@ func processTimes(pid int) (own, reaped time.Duration, err error) {
 	return time.Duration(ticks[0]+ticks[1]) * tick, time.Duration(ticks[2]+ticks[3]) * tick, nil
 }
 
-// busy is how long all processors together have not been idle; time that the machine's host took from them counts.
-func busy() (time.Duration, error) {
+// machineTimes returns how long all cores together have been busy and idle. Time that the machine's host took from them
+// counts as busy, and waiting for a disk as idle.
+func machineTimes() (busy, idle time.Duration, err error) {
 	text, err := os.ReadFile("/proc/stat")
 	if err != nil {
-		return 0, fmt.Errorf("reading the processors' time: %w", err)
+		return 0, 0, fmt.Errorf("reading the processors' time: %w", err)
 	}
 	line, _, _ := strings.Cut(string(text), "\n")
-	var ticks int64
 	for i, field := range strings.Fields(line) {
-		const name, idle, waiting, guest = 0, 4, 5, 9 // proc(5); guests are in user and nice already
-		if i == name || i == idle || i == waiting || i >= guest {
+		const name, unused, waiting, guest = 0, 4, 5, 9 // proc(5); guests are in user and nice already
+		if i == name || i >= guest {
 			continue
 		}
 		n, err := strconv.ParseInt(field, 10, 64)
 		if err != nil {
-			return 0, fmt.Errorf("reading the processors' time: %w", err)
+			return 0, 0, fmt.Errorf("reading the processors' time: %w", err)
 		}
-		ticks += n
+		if i == unused || i == waiting {
+			idle += time.Duration(n) * tick
+		} else {
+			busy += time.Duration(n) * tick
+		}
 	}
-	return time.Duration(ticks) * tick, nil
+	return busy, idle, nil
 }
 
 // peakMemory is the most that a program had resident so far.

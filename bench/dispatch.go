@@ -8,7 +8,6 @@ import (
 
 	"waybill/carrier/sim/simserver"
 	"waybill/client"
-	"waybill/internal/platform/loop"
 )
 
 // The setting of the dispatch parts.
@@ -106,21 +105,6 @@ func (w *warehouse) orderBatches(n int, order client.LabelRequest) error {
 		}
 	}
 	return nil
-}
-
-// awaitQuery polls a boolean query until it is true.
-func (w *warehouse) awaitQuery(what, query string) error {
-	const timeout = 5 * time.Minute
-	for began := time.Now(); time.Since(began) < timeout; {
-		var done bool
-		if err := w.db.QueryRow(w.run.ctx, query).Scan(&done); err != nil || done {
-			return err
-		}
-		if err := loop.Sleep(w.run.ctx, time.Second); err != nil {
-			return err
-		}
-	}
-	return fmt.Errorf("waited %s until %s; see %s", timeout, what, w.dir)
 }
 
 // awaitIntake waits until the workers have seen the backlog once. The few jobs that the dispatcher has

@@ -19,7 +19,7 @@ const (
 // writes compares the rows written per label behind a request limit at two sizes of backlog.
 func (r *run) writes() error {
 	var perLabel [2]float64
-	for i, backlog := range []int{waveSize / 10, waveSize} {
+	for i, backlog := range sized(r, []int{waveSize / 10, waveSize}, []int{waveSize / 10, waveSize / 8}) {
 		accounts := []simulatedAccount{{name: "sim", settings: limitedAccount}}
 		if err := r.inWarehouse(fmt.Sprint("dispatch-writes-", backlog), accounts, func(w *warehouse) (err error) {
 			perLabel[i], err = w.writesPerLabel(backlog)
@@ -43,17 +43,19 @@ func (w *warehouse) writesPerLabel(backlog int) (float64, error) {
 	}
 	var rows [2]int64
 	var labels [2]int
-	for i, wait := range []time.Duration{statisticsLag, min(6*w.run.settings.Duration, time.Minute)} {
+	for i, wait := range []time.Duration{sized(w.run, statisticsLag, 0), min(6*w.run.settings.Duration, time.Minute)} {
 		if err := loop.Sleep(w.run.ctx, wait); err != nil {
 			return 0, err
 		}
-		labels[i], _ = w.carriers["sim"].charged()
-		err := w.db.QueryRow(w.run.ctx, `SELECT sum(n_tup_ins + n_tup_upd + n_tup_del)::bigint FROM pg_stat_user_tables`).Scan(&rows[i])
-		if err != nil {
+		if err := w.await("a label is bought and its rows are counted", func() (bool, error) {
+			labels[i], _ = w.carriers["sim"].charged()
+			err := w.db.QueryRow(w.run.ctx, `SELECT sum(n_tup_ins + n_tup_upd + n_tup_del)::bigint FROM pg_stat_user_tables`).Scan(&rows[i])
+			return i == 0 || labels[1] > labels[0] && rows[1] > rows[0], err
+		}); err != nil {
 			return 0, fmt.Errorf("counting written rows: %w", err)
 		}
 	}
-	if labels[1] == labels[0] || labels[1] >= backlog {
+	if labels[1] >= backlog {
 		return 0, fmt.Errorf("the backlog of %d must drain throughout, but the labels went from %d to %d", backlog, labels[0], labels[1])
 	}
 	return float64(rows[1]-rows[0]) / float64(labels[1]-labels[0]), nil

@@ -30,7 +30,7 @@ func (r *run) wave() error {
 			stations = append(stations, load.Source{Key: key, PerSecond: rate})
 		}
 		ordered := make(chan error, 1)
-		go func() { ordered <- w.orderBatches(waveSize, groundOrder) }()
+		go func() { ordered <- w.orderBatches(sized(r, waveSize, 350), groundOrder) }()
 		shots, began, err := packers.Open(r.ctx, r.settings.Wave, stations...)
 		if err := errors.Join(err, <-ordered); err != nil {
 			return err
@@ -46,12 +46,12 @@ func (r *run) wave() error {
 		sent, _ := slices.BinarySearchFunc(arrivals, began.Add(r.settings.Wave), time.Time.Compare)
 		a, latency := summarise(shots), float64(dispatchLatency.Milliseconds())
 		r.report.add(
-			figure{What: fmt.Sprintf("packers who got their label, share of %d", a.all()), Value: float64(a.created) / float64(a.all()), AtLeast: 1},
+			figure{What: fmt.Sprintf("packers who got their label, share of %d", a.all()), Value: float64(a.created) / float64(a.all()), AtLeast: 1, Count: true},
 			figure{What: "packer's wait beyond the carrier's latency, p50", Value: ms(a.took, 50) - latency, Unit: "ms"},
 			figure{What: "packer's wait beyond the carrier's latency, p99", Value: ms(a.took, 99) - latency, Unit: "ms", AtMost: 1000},
 			figure{What: "packer's wait beyond the carrier's latency, maximum", Value: ms(a.took, 100) - latency, Unit: "ms"},
 			figure{What: "allowed rate used", Value: 100 * float64(sent) / (requestsPerMinute * r.settings.Wave.Minutes()), Unit: "%", AtLeast: 95},
-			figure{What: "requests in the fullest 60 s", Value: float64(fullestWindow(arrivals, time.Minute)), AtMost: requestsPerMinute},
+			figure{What: "requests in the fullest 60 s", Value: float64(fullestWindow(arrivals, time.Minute)), AtMost: requestsPerMinute, Count: true},
 		)
 		return nil
 	})

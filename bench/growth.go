@@ -3,27 +3,29 @@ package main
 import (
 	"fmt"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"waybill/internal/platform/loop"
+	"waybill/test/load"
 )
 
 const (
 	// rounds is how often the full and the empty database take turns, so that both see the same machine.
 	rounds = 3
-
-	// realOrders are spread among the keys that are made up, so that their repeats are found where any is.
-	realOrders = 4000
 )
+
+// realOrders are spread among the keys that are made up, so that their repeats are found where any is.
+func (r *run) realOrders() int64 { return sized[int64](r, 4000, 40) }
 
 // growth compares a database that holds many completed keys with an empty one, and then lets the sweeper
 // delete them all.
 func (r *run) growth() error {
 	return r.on("growth-empty", nil, func(empty *stack) error {
 		return r.on("growth-full", nil, func(full *stack) error {
-			stride := max(2, r.settings.Keys/realOrders)
+			stride := max(2, r.settings.Keys/r.realOrders())
 			for _, s := range []*stack{empty, full} {
 				if err := s.seed(stride); err != nil {
 					return err
@@ -47,14 +49,20 @@ func (s *stack) seed(stride int64) error {
 	if err := s.serve(nil); err != nil {
 		return err
 	}
-	r, err := s.repeatEach(2*time.Second, func(n int64) int64 { return stride * (1 + (n-1)%realOrders) })
+	const perSecond = 2000
+	var sent atomic.Int64
+	l, err := s.loadOf(s.api.url, func() int64 { return stride * sent.Add(1) })
 	if err != nil {
 		return err
 	}
-	if r.answers.accepted < realOrders/2 {
-		return fmt.Errorf("only %d orders were accepted in two seconds", r.answers.accepted)
+	shots, _, err := l.Open(s.run.ctx, time.Duration(s.run.realOrders())*time.Second/perSecond, load.Source{Key: s.key, PerSecond: perSecond})
+	if err != nil {
+		return err
 	}
-	if err := s.drain(); err != nil {
+	if err := s.sendAgain(&answers{}, shots); err != nil {
+		return err
+	}
+	if err := s.checkAllBought(); err != nil {
 		return err
 	}
 	if err := s.worker.stop(); err != nil {
@@ -123,12 +131,12 @@ func (s *stack) dropIndexes() (restore []string, err error) {
 // compare has both databases take turns.
 func (r *run) compare(empty, full *stack, stride int64) error {
 	for _, s := range []*stack{empty, full} {
-		s.orders.Store(r.settings.Keys + stride*realOrders)
+		s.orders.Store(r.settings.Keys + stride*r.realOrders())
 	}
 	accepted, replayed := map[*stack]float64{}, map[*stack]float64{}
-	slice := max(r.settings.Duration/4, time.Second)
+	slice := sized(r, max(r.settings.Duration/4, time.Second), 50*time.Millisecond)
 	again := func(s *stack) (repeated, error) {
-		return s.repeatEach(slice, func(n int64) int64 { return stride * (1 + n*7919%(realOrders/2)) })
+		return s.repeatEach(slice, func(n int64) int64 { return stride * (1 + n*7919%(r.realOrders()/2)) })
 	}
 	// Who repeats an order does so soon after, when what is stored of it is still in memory. It is not after a day's keys.
 	for _, s := range []*stack{empty, full} {
@@ -176,7 +184,8 @@ func (s *stack) sweep() error {
 	if err := s.startWorker(nil); err != nil {
 		return err
 	}
-	for left := true; left && time.Since(began) < time.Minute; {
+	var swept float64
+	for left := true; (left || swept == 0) && time.Since(began) < sized(s.run, time.Minute, shortTimeout); {
 		if err := loop.Sleep(s.run.ctx, 200*time.Millisecond); err != nil {
 			return err
 		}
@@ -185,12 +194,11 @@ func (s *stack) sweep() error {
 		if err != nil {
 			return fmt.Errorf("asking whether expired keys are left: %w", err)
 		}
+		if swept, err = s.worker.metric(s.run.ctx, "waybill_swept_keys_total"); err != nil {
+			return err
+		}
 	}
 	took := time.Since(began).Seconds()
-	swept, err := s.worker.metric(s.run.ctx, "waybill_swept_keys_total")
-	if err != nil {
-		return err
-	}
 	s.run.report.add(figure{What: "expired keys deleted, while labels are bought", Value: swept / took, Unit: "/s", AtLeast: 2000})
 	return nil
 }

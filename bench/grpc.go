@@ -65,7 +65,7 @@ func (s *stack) acceptBurst(send sender, duration time.Duration) (perSecond, api
 	began := time.Now()
 	for range s.run.settings.Clients {
 		clients.Go(func() error {
-			for time.Since(began) < duration {
+			for first := true; first || time.Since(began) < duration; first = false {
 				stored, err := send(ctx, s.orders.Add(1))
 				if err != nil {
 					return err
@@ -83,6 +83,14 @@ func (s *stack) acceptBurst(send sender, duration time.Duration) (perSecond, api
 	n := float64(accepted.Load())
 	perSecond = n / time.Since(began).Seconds()
 	after, err := s.spent()
+	if err != nil {
+		return 0, 0, err
+	}
+	var stored int64
+	err = s.db.QueryRow(s.run.ctx, `SELECT count(*) FROM label_intents WHERE created_at >= $1`, began).Scan(&stored)
+	if err == nil && stored < accepted.Load() {
+		err = fmt.Errorf("%d orders were accepted, but only %d are stored", accepted.Load(), stored)
+	}
 	return perSecond, after.minus(before).processor["api"].Seconds() * 1000 / n, err
 }
 

@@ -125,6 +125,11 @@ func (s *stack) archiveBesidePurchases(n int64, env map[string]string) error {
 	if err != nil {
 		return err
 	}
+	if s.run.settings.Short { // The burst may end before the archiver has written a file.
+		if err := s.awaitQuery("the worker has archived the orders", `SELECT passed_at <> 'epoch' FROM archive_state`); err != nil {
+			return err
+		}
+	}
 	var rate float64
 	err = s.db.QueryRow(ctx, `
 		SELECT coalesce(sum(rows), 0) / extract(epoch FROM coalesce((SELECT nullif(passed_at, 'epoch') FROM archive_state), now()) - $1)
@@ -145,12 +150,13 @@ func (r *run) history() error {
 				return err
 			}
 			bought := map[*stack]float64{}
-			for _, s := range []*stack{short, long, long, short} {
+			order := turns(r, 2, short, long, long, short)
+			for _, s := range order {
 				w, err := s.burst(r.settings.Duration / 2)
 				if err != nil {
 					return err
 				}
-				bought[s] += w.bought / 2
+				bought[s] += w.bought / float64(len(order)/2)
 			}
 			r.report.add(
 				figure{What: "orders in the shorter history, a fifth of them recent", Value: float64(r.settings.History)},

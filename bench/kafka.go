@@ -33,7 +33,8 @@ func (r *run) kafka() error {
 	})
 	var bought, cost [2]float64
 	var delivery []figure
-	for _, on := range []int{0, 1, 1, 0} {
+	order := turns(r, 2, 0, 1, 1, 0)
+	for _, on := range order {
 		if err := r.on("kafka", nil, func(s *stack) error {
 			if err := s.serveWithTopic([]string{"", strings.Join(broker.ListenAddrs(), ",")}[on]); err != nil {
 				return err
@@ -42,7 +43,7 @@ func (r *run) kafka() error {
 			if err != nil {
 				return err
 			}
-			bought[on] += w.bought / 2
+			bought[on] += w.bought / float64(len(order)/2)
 			cost[on] += w.processor()
 			if on == 1 && delivery == nil {
 				delivery, err = s.measureDelivery(w)
@@ -78,7 +79,7 @@ func (s *stack) measureDelivery(w work) ([]figure, error) {
 	var lag []float64
 	err := s.db.QueryRow(s.run.ctx, `
 		SELECT count(*),
-			extract(epoch FROM max(occurred_at) - min(occurred_at)) / extract(epoch FROM max(ended_at) - min(ended_at)),
+			extract(epoch FROM max(occurred_at) - min(occurred_at)) / greatest(extract(epoch FROM max(ended_at) - min(ended_at)), 0.001),
 			percentile_cont(ARRAY[0.5, 0.99]) WITHIN GROUP (ORDER BY 1000 * extract(epoch FROM ended_at - occurred_at))
 		FROM (SELECT * FROM webhook_deliveries ORDER BY occurred_at DESC LIMIT $1) AS d
 		WHERE state = 'delivered'`, w.labels).Scan(&delivered, &keepsUp, &lag)
@@ -96,7 +97,7 @@ func (s *stack) measureDelivery(w work) ([]figure, error) {
 			FROM generate_series(0, $1::bigint / $2::bigint) AS n, webhook_deliveries ORDER BY n LIMIT $1
 			RETURNING occurred_at
 		)
-		SELECT max(occurred_at) FROM added`, kafkaBacklog, w.labels).Scan(&began); err != nil {
+		SELECT max(occurred_at) FROM added`, sized(s.run, kafkaBacklog, 100), w.labels).Scan(&began); err != nil {
 		return nil, fmt.Errorf("adding a backlog: %w", err)
 	}
 	if err := s.drain(); err != nil {

@@ -28,12 +28,15 @@ func (s *stack) printWave(place string, env map[string]string) error {
 		return err
 	}
 	s.rate = 100
-	if _, err := s.burst(6 * time.Second); err != nil {
+	if _, err := s.burst(sized(s.run, 6*time.Second, 200*time.Millisecond)); err != nil {
 		return err
 	}
 	var ids []string
 	if err := s.db.QueryRow(s.run.ctx, `SELECT ARRAY(SELECT label_id::text FROM labels ORDER BY random() LIMIT $1)`, waveLabels).Scan(&ids); err != nil {
 		return err
+	}
+	if len(ids) < sized(s.run, waveLabels, 1) {
+		return fmt.Errorf("only %d labels were bought, which is too few for a wave", len(ids))
 	}
 	// The peak memory of a new process is that of printing.
 	if err := s.stopAll(); err != nil {
@@ -52,7 +55,7 @@ func (s *stack) printWave(place string, env map[string]string) error {
 	}
 	memory, err := s.memory()
 	s.run.report.add(
-		figure{What: "500 labels from " + place + " as one PDF, slowest of 7", Value: slices.Max(seconds), Unit: "s", Below: 3},
+		figure{What: fmt.Sprintf("%d labels from %s as one PDF, slowest of 7", len(ids), place), Value: slices.Max(seconds), Unit: "s", Below: 3},
 		figure{What: "peak resident memory: API", Value: float64(memory["api"]) / 1e6, Unit: "MB", Below: 256},
 	)
 	return err
@@ -65,7 +68,7 @@ func (s *stack) requestPrint(ids []string) error {
 	}
 	header := http.Header{"Authorization": {"Bearer " + s.key}, "Content-Type": {"application/json"}}
 	status, pdf, err := fetch(s.run.ctx, http.DefaultClient, http.MethodPost, s.api.url+"/v1/prints", header, body)
-	if images := bytes.Count(pdf, []byte("/Subtype/Image")); err == nil && images != waveLabels {
+	if images := bytes.Count(pdf, []byte("/Subtype/Image")); err == nil && images != len(ids) {
 		err = fmt.Errorf("printing returned status %d with %d labels: %.200q", status, images, pdf)
 	}
 	return err

@@ -14,10 +14,10 @@ func (r *run) repeats() error {
 		if err := s.serve(nil); err != nil {
 			return err
 		}
-		if _, err := s.order(2 * time.Second); err != nil {
+		if _, err := s.order(sized(r, 2*time.Second, 100*time.Millisecond)); err != nil {
 			return err
 		}
-		if err := s.drain(); err != nil {
+		if err := s.checkAllBought(); err != nil {
 			return err
 		}
 		replays, err := s.repeat(1, s.orders.Load(), r.settings.Duration/2)
@@ -29,7 +29,7 @@ func (r *run) repeats() error {
 		}
 		s.forget(s.worker)
 		first := s.orders.Load() + 1
-		if _, err := s.order(time.Second); err != nil {
+		if _, err := s.order(sized(r, time.Second, 100*time.Millisecond)); err != nil {
 			return err
 		}
 		conflicts, err := s.repeat(first, s.orders.Load(), r.settings.Duration/2)

@@ -24,7 +24,15 @@ type figure struct {
 	AtLeast float64 `json:"at_least,omitzero"`
 	AtMost  float64 `json:"at_most,omitzero"`
 	Below   float64 `json:"below,omitzero"`
+
+	// Count is true if the value must meet its target however slow the machine is. The short form enforces only these targets.
+	Count bool `json:"count,omitzero"`
+
+	// MayBeZero is true for a rate of events that need not occur. Any other rate of zero means that nothing was measured.
+	MayBeZero bool `json:"-"`
 }
+
+const notMet = "NOT MET"
 
 // verdict says whether the aim is met; nothing without one.
 func (f figure) verdict() string {
@@ -32,7 +40,7 @@ func (f figure) verdict() string {
 	case f.aim() == "":
 		return ""
 	case f.AtLeast != 0 && f.Value < f.AtLeast, f.AtMost != 0 && f.Value > f.AtMost, f.Below != 0 && f.Value >= f.Below:
-		return "NOT MET"
+		return notMet
 	default:
 		return "met"
 	}
@@ -76,6 +84,7 @@ type report struct {
 	Figures   []figure            `json:"figures"`
 	Timelines map[string][]second `json:"timelines,omitzero"` // by part
 	Sizes     []size              `json:"sizes,omitzero"`     // of part peak
+	Failures  []failure           `json:"failures,omitzero"`
 }
 
 // fact is something to know about a run.
@@ -88,6 +97,20 @@ func (r *report) add(figures ...figure) {
 	for _, f := range figures {
 		f.Part = r.part
 		r.Figures = append(r.Figures, f)
+	}
+}
+
+// merge appends the report of a part.
+func (r *report) merge(part report) {
+	for _, f := range part.Setting {
+		if !slices.Contains(r.Setting, f) {
+			r.Setting = append(r.Setting, f)
+		}
+	}
+	r.Figures, r.Failures = append(r.Figures, part.Figures...), append(r.Failures, part.Failures...)
+	maps.Copy(r.Timelines, part.Timelines)
+	if part.Sizes != nil {
+		r.Sizes = part.Sizes
 	}
 }
 
@@ -139,5 +162,8 @@ func (r *report) table() string {
 		line := fmt.Sprintf("  %-58s %9s %-6s %-16s %s", f.What, short(f.Value), f.Unit, f.aim(), f.verdict())
 		b.WriteString(strings.TrimRight(line, " ") + "\n")
 	}
-	return b.String()
+	for _, f := range r.Failures {
+		fmt.Fprintf(&b, "\n%s FAILED\n  %s\n", f.Part, strings.ReplaceAll(f.Error, "\n", "\n  "))
+	}
+	return b.String() + "\n"
 }

@@ -61,7 +61,7 @@ func TestProcessorTime(t *testing.T) {
 	t.Parallel()
 	before, err := processorTime(os.Getpid())
 	require.NoError(t, err)
-	machine, err := busy()
+	machine, _, err := machineTimes()
 	require.NoError(t, err)
 	after, err := processorTime(os.Getpid())
 	require.NoError(t, err)

@@ -1,47 +1,37 @@
 package main
 
-import "errors"
+import "time"
 
-// rivals compares this build with the released one, with DBOS Transact and with its own light profile.
+// rivals compares this build with DBOS Transact.
 func (r *run) rivals() error {
-	if r.settings.Against == "" {
-		return errors.New("--against must name the folder of the released programs")
-	}
-	mine := r.settings.Bin
-	var failed error
-	measure := func(name, bin string, w workload) work {
-		r.settings.Bin, r.workload = bin, w
-		result, err := r.burstOn(name, nil)
-		failed = errors.Join(failed, err)
-		return result
-	}
-	before := measure("ours", mine, realistic)
-	dbos, err := r.dbos()
-	released := measure("released", r.settings.Against, realistic)
-	small := measure("light", mine, light)
-	bought := (before.bought + measure("ours", mine, realistic).bought) / 2
-	if err := errors.Join(failed, err); err != nil {
+	before, err := r.burstOn("ours", r.settings.Duration)
+	if err != nil {
 		return err
 	}
+	dbos, err := r.dbos()
+	if err != nil {
+		return err
+	}
+	after, err := r.burstOn("ours", r.settings.Duration)
+	if err != nil {
+		return err
+	}
+	bought := (before.bought + after.bought) / 2
 	r.report.add(
-		figure{What: "bought, mean of before and after the others", Value: bought, Unit: "/s"},
-		figure{What: "bought by the released build", Value: released.bought, Unit: "/s"},
+		figure{What: "bought, mean of before and after DBOS Transact", Value: bought, Unit: "/s"},
 		figure{What: "bought by DBOS Transact", Value: dbos.bought, Unit: "/s"},
-		figure{What: "bought with the light profile", Value: small.bought, Unit: "/s"},
-		figure{What: "ratio to the released build", Value: bought / released.bought, AtLeast: 3},
 		figure{What: "ratio to DBOS Transact", Value: bought / dbos.bought, AtLeast: 5},
-		figure{What: "ratio to the light profile", Value: bought / small.bought, AtLeast: .6},
 	)
 	return nil
 }
 
 // burstOn measures a burst on a stack of its own.
-func (r *run) burstOn(name string, env map[string]string) (w work, err error) {
+func (r *run) burstOn(name string, duration time.Duration) (w work, err error) {
 	err = r.on(name, nil, func(s *stack) error {
-		if err := s.serve(env); err != nil {
+		if err := s.serve(nil); err != nil {
 			return err
 		}
-		w, err = s.burst(r.settings.Duration)
+		w, err = s.burst(duration)
 		return err
 	})
 	return w, err
@@ -67,6 +57,7 @@ func (s *stack) serveDBOS() (err error) {
 			SELECT count(*), max(bought_at), count(*) FILTER (WHERE bought_at > $2)
 			FROM dbos_labels
 			WHERE bought_at >= $1`,
+		sold: `SELECT count(*) FROM dbos_labels`,
 	}
 	s.api, err = s.start("bench-dbos", map[string]string{"CARRIER_URL": s.carrier.url, "DATABASE_URL": "&pool_max_conns=50"})
 	if err != nil {

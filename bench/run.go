@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"waybill/internal/platform/command"
 )
 
@@ -18,6 +20,9 @@ type part struct {
 	name     string
 	run      func(*run) error
 	workload workload
+
+	// targets is how many figures with a target the part must report.
+	targets int
 }
 
 // selectedBy reports whether a name of --only is the part's own or its group's.
@@ -27,43 +32,46 @@ func (p part) selectedBy(name string) bool {
 
 // parts are all of them, in their order.
 var parts = []part{
-	{"latency/usps", (*run).latency, usps},
-	{"latency/easypost", (*run).latency, easypost},
-	{"latency/dbos", (*run).dbosLatency, realistic},
-	{"usps/capacity", (*run).adapter, usps},
-	{"usps/peak", (*run).peak, usps},
-	{"easypost/capacity", (*run).adapter, easypost},
-	{"easypost/peak", (*run).peak, easypost},
-	{"easypost/release", (*run).release, easypost},
-	{"history/archive", (*run).archive, usps},
-	{"history/growth", (*run).history, usps},
-	{"capacity", (*run).capacity, realistic},
-	{"rivals", (*run).rivals, realistic},
-	{"peak", (*run).peak, realistic},
-	{"backlog", (*run).backlog, realistic},
-	{"two-step", (*run).twoStep, realistic},
-	{"kafka", (*run).kafka, realistic},
-	{"objects", (*run).objects, realistic},
-	{"large", (*run).large, realistic},
-	{"tracing", (*run).tracing, light},
-	{"repeats", (*run).repeats, light},
-	{"waiting", (*run).waiting, light},
-	{"takeover", (*run).takeover, light},
-	{"growth", (*run).growth, light},
-	{"console", (*run).console, realistic},
-	{"tracking", (*run).tracking, usps},
-	{"print", (*run).print, realistic},
-	{"grpc", (*run).grpc, light},
-	{"dispatch/wave", (*run).wave, light},
-	{"dispatch/cheapest", (*run).cheapest, light},
-	{"dispatch/limit", (*run).spendLimit, light},
-	{"dispatch/unreadable", (*run).unreadable, light},
-	{"dispatch/writes", (*run).writes, light},
-	{"dispatch/held", (*run).held, light},
-	{"against", (*run).against, light},
+	{"latency/usps", (*run).latency, usps, 5},
+	{"latency/easypost", (*run).latency, easypost, 5},
+	{"latency/dbos", (*run).dbosLatency, realistic, 0},
+	{"idle", (*run).idle, usps, 4},
+	{"usps/capacity", (*run).adapter, usps, 3},
+	{"usps/peak", (*run).peak, usps, 7},
+	{"easypost/capacity", (*run).adapter, easypost, 3},
+	{"easypost/peak", (*run).peak, easypost, 7},
+	{"easypost/release", (*run).easypostRelease, easypost, 1},
+	{"light/release", (*run).lightRelease, light, 1},
+	{"scaling", (*run).scaling, usps, 0},
+	{"history/archive", (*run).archive, usps, 5},
+	{"history/growth", (*run).history, usps, 1},
+	{"capacity", (*run).capacity, realistic, 3},
+	{"rivals", (*run).rivals, realistic, 1},
+	{"peak", (*run).peak, realistic, 6},
+	{"backlog", (*run).backlog, realistic, 1},
+	{"two-step", (*run).twoStep, realistic, 3},
+	{"kafka", (*run).kafka, realistic, 3},
+	{"objects", (*run).objects, realistic, 4},
+	{"large", (*run).large, realistic, 0},
+	{"tracing", (*run).tracing, light, 1},
+	{"repeats", (*run).repeats, light, 0},
+	{"waiting", (*run).waiting, light, 4},
+	{"takeover", (*run).takeover, light, 1},
+	{"growth", (*run).growth, light, 3},
+	{"console", (*run).console, realistic, 6},
+	{"tracking", (*run).tracking, usps, 10},
+	{"print", (*run).print, realistic, 4},
+	{"grpc", (*run).grpc, light, 1},
+	{"dispatch/wave", (*run).wave, light, 4},
+	{"dispatch/cheapest", (*run).cheapest, light, 2},
+	{"dispatch/limit", (*run).spendLimit, light, 2},
+	{"dispatch/unreadable", (*run).unreadable, light, 1},
+	{"dispatch/writes", (*run).writes, light, 1},
+	{"dispatch/held", (*run).held, light, 1},
+	{"against", (*run).against, light, 1},
 }
 
-// run is one run of the benchmark.
+// run is one run of a part. It has its own copy of the settings, which the part may change.
 type run struct {
 	ctx      context.Context //nolint:containedctx // Everything here ends with it.
 	settings settings
@@ -73,35 +81,77 @@ type run struct {
 	workload workload
 }
 
-// Run runs the parts that were asked for, and writes the report.
+// Run runs the parts that were asked for, and writes the report. A target that is not met is no error, except for
+// a count in the short form.
 func (s settings) Run(p *command.Process) error {
-	r := &run{ctx: p.Ctx, settings: s, out: p.Stdout, dir: s.Out, report: report{Timelines: map[string][]second{}}}
-	if err := os.MkdirAll(r.dir, 0o755); err != nil {
+	if err := os.MkdirAll(s.Out, 0o755); err != nil {
 		return fmt.Errorf("making a folder for the results: %w", err)
 	}
-	defer goFirstUntilEnd()()
-	defer keepHugePagesUntilEnd()()
-	if err := r.describe(); err != nil {
+	if s.Short {
+		s = s.shortened()
+	} else {
+		defer goFirstUntilEnd()()
+		defer keepHugePagesUntilEnd()()
+	}
+	whole := s.newRun(p.Ctx, p.Stdout)
+	if err := whole.describe(); err != nil {
 		return err
 	}
-
-	var failed error
-	for _, part := range s.chosen() {
-		r.report.part, r.workload = part.name, part.workload
-		began := time.Now()
-		if err := part.run(r); err != nil {
-			failed = fmt.Errorf("%s: %w", part.name, err)
-			break
-		}
-		fmt.Fprintf(r.out, "%s took %s\n", part.name, time.Since(began).Round(time.Second))
+	chosen := s.chosen()
+	reports := make([]report, len(chosen))
+	var running errgroup.Group
+	running.SetLimit(sized(whole, 1, shortParallel))
+	for i, part := range chosen {
+		running.Go(func() error {
+			reports[i] = s.runPart(p.Ctx, p.Stdout, part)
+			return nil
+		})
 	}
-	return errors.Join(failed, r.report.write(r.out, r.dir))
+	_ = running.Wait() // Failures are in the reports.
+	for _, r := range reports {
+		whole.report.merge(r)
+	}
+	if err := whole.report.write(p.Stdout, s.Out); err != nil {
+		return err
+	}
+	summary := whole.report.summary(s.Short)
+	if len(whole.report.Failures) > 0 {
+		return errors.New(summary)
+	}
+	fmt.Fprintln(p.Stdout, summary)
+	return nil
+}
+
+func (s settings) newRun(ctx context.Context, out io.Writer) *run {
+	return &run{ctx: ctx, settings: s, out: out, dir: s.Out, report: report{Timelines: map[string][]second{}}}
+}
+
+// runPart returns whatever a part has measured, even if the part then failed.
+func (s settings) runPart(ctx context.Context, out io.Writer, p part) report {
+	if s.Short {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, shortTimeout)
+		defer cancel()
+	}
+	r := s.newRun(ctx, out)
+	r.report.part, r.workload = p.name, sized(r, p.workload, p.workload.shortened())
+	began := time.Now()
+	err := ctx.Err()
+	if err == nil {
+		err = p.run(r)
+	}
+	r.report.conclude(p, s.Short, err)
+	fmt.Fprintf(out, "%s took %s\n", p.name, time.Since(began).Round(time.Second))
+	for _, f := range r.report.Failures {
+		fmt.Fprintf(out, "%s failed: %s\n", p.name, f.Error)
+	}
+	return r.report
 }
 
 func (s settings) chosen() []part {
 	var chosen []part
 	for _, p := range parts {
-		if slices.ContainsFunc(s.Only, p.selectedBy) || len(s.Only) == 0 && p.name != "against" {
+		if slices.ContainsFunc(s.Only, p.selectedBy) || len(s.Only) == 0 && (s.Short || p.name != "against") {
 			chosen = append(chosen, p)
 		}
 	}

@@ -69,7 +69,7 @@ func (r *run) newStack(name string, postgres map[string]string) (_ *stack, err e
 	}
 	settings := r.postgres()
 	maps.Copy(settings, postgres)
-	if s.cluster, err = pgcluster.Start(r.ctx, pgcluster.Config{Durable: true, Settings: settings, Log: r.out}); err != nil {
+	if s.cluster, err = pgcluster.Start(r.ctx, pgcluster.Config{Durable: !r.settings.Short, Settings: settings, Log: r.out}); err != nil {
 		return nil, err
 	}
 	database := s.cluster.URL("postgres")
@@ -224,15 +224,25 @@ func (s *stack) exec(statements ...string) error {
 
 // load makes a load of new orders.
 func (s *stack) load() (*load.Load, error) {
-	return s.loadOf(func() int64 { return s.orders.Add(1) })
+	return s.loadOf(s.api.url, func() int64 { return s.orders.Add(1) })
 }
 
-func (s *stack) loadOf(next func() int64) (*load.Load, error) {
-	l, err := load.New(s.api.url, next)
+func (s *stack) loadOf(url string, next func() int64) (*load.Load, error) {
+	l, err := load.New(url, next)
 	if err == nil {
 		l.Service = s.run.workload.service
 	}
 	return l, err
+}
+
+// apiURLs returns the address of every API that is running, or that of DBOS Transact.
+func (s *stack) apiURLs() (urls []string) {
+	for _, p := range s.running {
+		if p.name == s.api.name {
+			urls = append(urls, p.url)
+		}
+	}
+	return urls
 }
 
 // forget leaves out a program that has ended.
@@ -274,6 +284,9 @@ func (s *stack) keepLog() error {
 // postgres are the server's settings: a careful operator's, and what was asked for.
 func (r *run) postgres() map[string]string {
 	settings := load.PostgresSettings()
+	if r.settings.Short {
+		settings["shared_buffers"], settings["huge_pages"] = "32MB", "off"
+	}
 	if r.settings.Profile {
 		maps.Copy(settings, profiled)
 	}

@@ -21,6 +21,9 @@ const (
 	scarceBudget = 30
 )
 
+// parcels is the number of parcels in transit. In the short form, they still need more requests than scarceBudget allows.
+func (r *run) parcels() int64 { return sized[int64](r, parcelsInTransit, 1400) }
+
 // trackingCase is one side of the comparison, with the sums of its rounds.
 type trackingCase struct {
 	name   string
@@ -57,13 +60,13 @@ func (r *run) tracking() error {
 			}
 		}
 		// In this order, a machine that gets steadily slower or faster favours no case.
-		for _, c := range []*trackingCase{off, steady, allDue, steady, allDue, off, allDue, off, steady} {
+		for _, c := range turns(r, 3, off, steady, allDue, steady, allDue, off, allDue, off, steady) {
 			if err := s.trackingRound(c); err != nil {
 				return fmt.Errorf("%s: %w", c.name, err)
 			}
 		}
 		r.report.add(
-			figure{What: "parcels in transit", Value: parcelsInTransit},
+			figure{What: "parcels in transit", Value: float64(r.parcels())},
 			figure{What: "off: bought in a burst", Value: off.bought / off.rounds, Unit: "/s"},
 			figure{What: "off: time to accept, p99", Value: ms(off.accept, 99), Unit: "ms"},
 			figure{What: "off: time to buy, p99", Value: ms(off.purchase, 99), Unit: "ms"},
@@ -82,8 +85,8 @@ func (c *trackingCase) against(off *trackingCase) []figure {
 		{What: "time to accept, p99, ratio", Value: ms(c.accept, 99) / ms(off.accept, 99)},
 		{What: "time to buy, p50, ratio", Value: ms(c.purchase, 50) / ms(off.purchase, 50), Below: 1.05},
 		{What: "time to buy, p99, ratio", Value: ms(c.purchase, 99) / ms(off.purchase, 99), Below: 1.05},
-		{What: "parcels checked during the bursts", Value: c.checked[0] / c.seconds[0], Unit: "/s"},
-		{What: "parcels checked at the fixed rate", Value: c.checked[1] / c.seconds[1], Unit: "/s"},
+		{What: "parcels checked during the bursts", Value: c.checked[0] / c.seconds[0], Unit: "/s", MayBeZero: true},
+		{What: "parcels checked at the fixed rate", Value: c.checked[1] / c.seconds[1], Unit: "/s", MayBeZero: true},
 	}
 	for i := range figures {
 		figures[i].What = c.name + ": " + figures[i].What
@@ -99,7 +102,7 @@ func (s *stack) fillTransit() error {
 	}
 	// A clone's id begins with its number. Tracking reads that as the time of a UUIDv7, and would skip older labels.
 	s.cloned = time.Now().Add(-age).UnixMilli() - firstPastOrder
-	if err := s.clone(parcelsInTransit, age, "label_intents", "labels"); err != nil {
+	if err := s.clone(s.run.parcels(), age, "label_intents", "labels"); err != nil {
 		return err
 	}
 	return errors.Join(s.exec(`
@@ -182,6 +185,9 @@ func (s *stack) trackingRound(c *trackingCase) error {
 	for _, took := range micros {
 		_ = c.purchase.RecordValue(min(took, c.purchase.HighestTrackableValue())) // It is in range.
 	}
+	if c.budget > 0 && s.run.settings.Short { // The loads may end before the first check.
+		return s.awaitQuery("a parcel has its new event", `SELECT EXISTS (SELECT FROM label_tracking WHERE jsonb_array_length(histories -> 0 -> 'events') = 8)`)
+	}
 	if c.budget > 0 && c.checked[0]+c.checked[1] == 0 {
 		return fmt.Errorf("no parcel was checked; see %s", s.worker.log)
 	}
@@ -226,9 +232,15 @@ func (s *stack) checkBudgets() error {
 	if err := s.startWorker(nil); err != nil {
 		return err
 	}
+	if err := s.await("the carrier receives a tracking request", func() (bool, error) {
+		now, err := s.askCaller(http.MethodGet, "")
+		return now.TrackingRequests > rounds.TrackingRequests, err
+	}); err != nil {
+		return err
+	}
 	scarce := 0
 	for before := -1; scarce > before && scarce <= scarceBudget; { // The requests have ended when 15 seconds bring none.
-		if err := loop.Sleep(s.run.ctx, 15*time.Second); err != nil {
+		if err := loop.Sleep(s.run.ctx, sized(s.run, 15*time.Second, time.Second)); err != nil {
 			return err
 		}
 		now, err := s.askCaller(http.MethodGet, "")
@@ -238,10 +250,10 @@ func (s *stack) checkBudgets() error {
 		before, scarce = scarce, now.TrackingRequests-rounds.TrackingRequests
 	}
 	s.run.report.add(
-		figure{What: "tracking requests received in all rounds", Value: float64(rounds.TrackingRequests), AtMost: trackingBudget},
-		figure{What: "tracking requests received with a scarce budget", Value: float64(scarce), AtMost: scarceBudget},
+		figure{What: "tracking requests received in all rounds", Value: float64(rounds.TrackingRequests), AtMost: trackingBudget, Count: true},
+		figure{What: "tracking requests received with a scarce budget", Value: float64(scarce), AtMost: scarceBudget, Count: true},
 	)
-	if rounds.TrackingRequests > trackingBudget || scarce > scarceBudget || scarce == 0 {
+	if rounds.TrackingRequests > trackingBudget || scarce > scarceBudget {
 		return fmt.Errorf("the carrier received %d tracking requests with a budget of %d, and %d with a budget of %d",
 			rounds.TrackingRequests, trackingBudget, scarce, scarceBudget)
 	}

@@ -26,10 +26,8 @@ const (
 // moment at which Postgres began to commit the label.
 func (r *run) waiting() error {
 	settings := map[string]string{"track_commit_timestamp": "on", "shared_preload_libraries": "pg_stat_statements"}
+	r.workload.latency, r.workload.spread = sized(r, waitingLatency, time.Second), sized(r, waitingSpread, 0)
 	return r.on("waiting", settings, func(s *stack) error {
-		if err := s.startCarrier(waitingLatency, waitingSpread); err != nil {
-			return err
-		}
 		if err := s.serve(map[string]string{"WAYBILL_MAX_WAITING": "8000", "WAYBILL_MAX_WORKERS": "8000"}); err != nil {
 			return err
 		}
@@ -41,7 +39,7 @@ func (r *run) waiting() error {
 			return err
 		}
 		l.Wait, l.Conns = 30*time.Second, 8000
-		shots, began, err := l.Open(r.ctx, waitingFor, load.Source{Key: s.key, PerSecond: waitingRate})
+		shots, began, err := l.Open(r.ctx, sized(r, waitingFor, time.Second), load.Source{Key: s.key, PerSecond: sized[float64](r, waitingRate, 20)})
 		if err != nil {
 			return err
 		}
@@ -56,12 +54,12 @@ func (r *run) waiting() error {
 		a := summarise(shots)
 		r.report.add(
 			figure{What: "callers waiting at once, at least", Value: float64(fewestWaiting(shots)), AtLeast: 5000},
-			figure{What: "answered with the label, of those who waited", Value: float64(a.created) / float64(a.all()), AtLeast: 1},
+			figure{What: "answered with the label, of those who waited", Value: float64(a.created) / float64(a.all()), AtLeast: 1, Count: true},
 			figure{What: "from the label's commit to its answer's arrival, p50", Value: ms(late, 50), Unit: "ms"},
 			figure{What: "from the label's commit to its answer's arrival, p99", Value: ms(late, 99), Unit: "ms", Below: 20},
 			figure{What: "queries for answers, for each who waited", Value: float64(calls) / float64(a.all()), Below: 1},
 		)
-		return nil
+		return s.checkAllBought()
 	})
 }
 
@@ -82,7 +80,7 @@ func (s *stack) lateness(shots []load.Shot, began time.Time) (*hdrhistogram.Hist
 	for _, shot := range shots {
 		arrived := began.Add(shot.Meant + shot.Took)
 		at, bought := committed[shot.Order]
-		if shot.Status != http.StatusCreated || !bought || !isFull(shot.Meant+shot.Took) {
+		if shot.Status != http.StatusCreated || !bought || !s.run.settings.Short && !isFull(shot.Meant+shot.Took) {
 			continue
 		}
 		if arrived.Before(at) {

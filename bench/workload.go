@@ -69,7 +69,7 @@ func (r *run) large() error {
 		if err := s.serve(nil); err != nil {
 			return err
 		}
-		w, err := s.burst(time.Second)
+		w, err := s.burst(sized(r, time.Second, 50*time.Millisecond))
 		r.report.add(
 			figure{What: "bought with 250 KB documents", Value: w.bought, Unit: "/s"},
 			figure{What: "peak resident memory: worker", Value: float64(w.memory["worker"]) / 1e6, Unit: "MB"},
@@ -106,7 +106,7 @@ func (r *run) objects() error {
 		}
 		// A new SeaweedFS fails or stalls writes while it allocates its first volumes.
 		s.rate = 20
-		if _, err := s.burst(10 * time.Second); err != nil {
+		if _, err := s.burst(sized(r, 10*time.Second, 100*time.Millisecond)); err != nil {
 			return err
 		}
 		s.rate = 400
@@ -127,7 +127,7 @@ func (r *run) objects() error {
 // tracing compares the CPU time per label without tracing and with 1% sampling.
 func (r *run) tracing() error {
 	var cost [2]float64
-	for _, on := range []int{0, 1, 1, 0} {
+	for _, on := range turns(r, 2, 0, 1, 1, 0) {
 		if err := r.on("tracing", nil, func(s *stack) error {
 			if err := s.serve(map[string]string{
 				"OTEL_TRACES_EXPORTER":               []string{"none", "otlp"}[on],

@@ -36,11 +36,12 @@ test-postgres: $(PG_PREFIX)/bin/postgres ## Run test, test-crash and test-long o
 ##@ Measure (on an idle Linux machine)
 
 PEAK ?= 1m
-# ONLY=against compares with the previous release. The speed-up targets of rivals and easypost/release refer to the
-# first and the second release.
-BENCH_AGAINST = $(if $(filter against,$(ONLY)),$(lastword $(RELEASE_TREES)),$(firstword $(RELEASE_TREES)))
-bench: build bin/bench seaweed $(RELEASE_TREES) ## Run the benchmarks (ONLY=capacity, PEAK=1m, BENCHFLAGS=--help)
-	$(BATCH) bin/bench --against=$(BENCH_AGAINST)/bin --release=$(word 2,$(RELEASE_TREES))/bin --peak=$(PEAK) $(if $(ONLY),--only=$(ONLY)) $(BENCHFLAGS)
+# ONLY=against compares with the previous release. The targets of easypost/release and light/release each refer to one release.
+BENCH_RELEASES = --against=$(lastword $(RELEASE_TREES))/bin --release=$(CACHE)/release-e30978c4/bin --light-release=$(CACHE)/release-65a87fb/bin
+test-all: BENCHFLAGS = --short
+test-all: bench
+bench: build bin/bench seaweed $(RELEASE_TREES) ## Run the benchmarks (ONLY=latency, PEAK=1m, BENCHFLAGS=--help; --short in make test-all)
+	$(BATCH) bin/bench $(BENCH_RELEASES) --peak=$(PEAK) $(if $(ONLY),--only=$(ONLY)) $(BENCHFLAGS)
 
 # The benchmark is a separate module, so that the systems it compares are not dependencies of Waybill.
 bin/bench:

@@ -22,7 +22,8 @@ func (l *Load) Closed(ctx context.Context, duration time.Duration, clients int, 
 	var running sync.WaitGroup
 	for _, c := range conns {
 		running.Go(func() {
-			for ctx.Err() == nil && time.Since(began) < duration {
+			// Each client sends at least one order, even if a busy machine starts it after the load's end.
+			for ctx.Err() == nil && (len(c.shots) == 0 || time.Since(began) < duration) {
 				l.fire(c, began, Shot{Meant: time.Since(began)}, key)
 			}
 		})

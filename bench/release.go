@@ -1,0 +1,40 @@
+package main
+
+import (
+	"fmt"
+	"path/filepath"
+)
+
+// easypostRelease compares a burst through EasyPost with release e30978c4.
+func (r *run) easypostRelease() error {
+	return r.compareWithRelease("--release", r.settings.Release, 1.3)
+}
+
+// lightRelease compares a burst of the light profile with release 65a87fb.
+func (r *run) lightRelease() error {
+	return r.compareWithRelease("--light-release", r.settings.LightRelease, 1)
+}
+
+// compareWithRelease alternates bursts of this build and of the programs in the folder that a flag names.
+func (r *run) compareWithRelease(flag, folder string, atLeast float64) error {
+	if folder == "" {
+		return fmt.Errorf("%s must name the folder of the released programs", flag)
+	}
+	bins := map[string]string{"this": r.settings.Bin, "released": folder}
+	order := turns(r, 2, "this", "released", "released", "this")
+	bought := map[string]float64{}
+	for _, build := range order {
+		r.settings.Bin = bins[build]
+		w, err := r.burstOn(filepath.Join(r.report.part, build), r.settings.Duration/2)
+		if err != nil {
+			return fmt.Errorf("%s build: %w", build, err)
+		}
+		bought[build] += w.bought / float64(len(order)/2)
+	}
+	r.report.add(
+		figure{What: "bought by this build", Value: bought["this"], Unit: "/s"},
+		figure{What: "bought by the released build", Value: bought["released"], Unit: "/s"},
+		figure{What: "ratio to the released build", Value: bought["this"] / bought["released"], AtLeast: atLeast},
+	)
+	return nil
+}

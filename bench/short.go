@@ -1,0 +1,41 @@
+package main
+
+import "time"
+
+// The short form runs every part at a tiny size, to show that the benchmark still works. It enforces counts only.
+// A part must therefore wait for the events that its figures need, instead of relying on the machine's speed.
+const (
+	// shortParallel is how many parts run at once. They spend much of their time waiting.
+	shortParallel = 4
+
+	// shortTimeout ends a part that is stuck. A part normally takes under 30 seconds.
+	shortTimeout = 10 * time.Minute
+
+	// shortRate caps the orders per second of a burst at a fixed rate.
+	shortRate = 50
+)
+
+// shortened replaces the sizes and durations with those of the short form.
+func (s settings) shortened() settings {
+	s.Duration, s.Peak, s.Wave, s.Idle = 200*time.Millisecond, time.Second, 2*time.Second, time.Second
+	s.Rate, s.Clients, s.TrackLatency = shortRate, 2, 10*time.Millisecond
+	s.Labels, s.History, s.Keys, s.Backlog, s.Held = 2000, 200, 1000, 20, 50
+	return s
+}
+
+// shortened gives a workload a fast carrier.
+func (w workload) shortened() workload {
+	w.latency, w.spread = 20*time.Millisecond, 10*time.Millisecond
+	return w
+}
+
+// sized returns the value for the form that is running.
+func sized[T any](r *run, full, short T) T {
+	if r.settings.Short {
+		return short
+	}
+	return full
+}
+
+// turns returns the order in which cases take turns. The short form runs only the first n, which must cover every case.
+func turns[T any](r *run, n int, order ...T) []T { return sized(r, order, order[:n]) }
