@@ -43,7 +43,7 @@ func (s *stack) addCarrierRequests(parcels []parcel) error {
 			}
 		}
 		if purchases != 1 {
-			return fmt.Errorf("the carrier received %d purchases for order %d instead of one", purchases, p.order)
+			return fmt.Errorf("the carrier sold %d labels for order %d instead of one", purchases, p.order)
 		}
 	}
 	return nil

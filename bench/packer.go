@@ -68,11 +68,10 @@ func (p *packers) pack(schedule []time.Duration) ([]parcel, error) {
 	packing, ctx := errgroup.WithContext(p.stack.run.ctx)
 	began := time.Now()
 	for i, offset := range schedule {
-		due := began.Add(offset)
-		if loop.Sleep(ctx, time.Until(due)) != nil {
+		if loop.Sleep(ctx, offset-time.Since(began)) != nil {
 			break
 		}
-		parcels[i] = parcel{order: p.stack.orders.Add(1), due: due}
+		parcels[i] = parcel{order: p.stack.orders.Add(1), due: began.Add(offset)}
 		packing.Go(func() error { return p.packOne(ctx, &parcels[i]) })
 	}
 	if err := cmp.Or(packing.Wait(), p.stack.run.ctx.Err()); err != nil {

@@ -9,7 +9,7 @@ import (
 // packingRates are the loads at which added latency is measured.
 var packingRates = []struct {
 	perSecond float64
-	durations time.Duration // as a multiple of --duration; the lowest rate needs longest to collect its samples
+	durations int // as a multiple of --duration; the lowest rate needs longest to collect its samples
 	target    addedTarget
 }{
 	{1, 10, addedTarget{p50: 15, p99: 50}},
@@ -53,7 +53,7 @@ func (s *stack) packAtEachRate(withTargets bool) error {
 		if err != nil {
 			return err
 		}
-		parcels, err := p.pack(paced(rate.perSecond, rate.durations*duration))
+		parcels, err := p.pack(paced(rate.perSecond, time.Duration(rate.durations)*duration))
 		if err := errors.Join(err, finish()); err != nil {
 			return err
 		}

@@ -89,6 +89,11 @@ func (s settings) Run(p *command.Process) error {
 	}
 	if s.Short {
 		s = s.shortened()
+		remove, err := shareTemplate(p.Ctx)
+		if err != nil {
+			return err
+		}
+		defer remove()
 	} else {
 		defer goFirstUntilEnd()()
 		defer keepHugePagesUntilEnd()()
@@ -128,8 +133,9 @@ func (s settings) newRun(ctx context.Context, out io.Writer) *run {
 
 // runPart returns whatever a part has measured, even if the part then failed.
 func (s settings) runPart(ctx context.Context, out io.Writer, p part) report {
+	ctx, cancel := context.WithCancel(ctx) // A part that fails may leave loads and samplers running.
+	defer cancel()
 	if s.Short {
-		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, shortTimeout)
 		defer cancel()
 	}

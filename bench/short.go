@@ -1,6 +1,14 @@
 package main
 
-import "time"
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"waybill/internal/platform/pgcluster"
+)
 
 // The short form runs every part at a tiny size, to show that the benchmark still works. It enforces counts only.
 // A part must therefore wait for the events that its figures need, instead of relying on the machine's speed.
@@ -27,6 +35,18 @@ func (s settings) shortened() settings {
 func (w workload) shortened() workload {
 	w.latency, w.spread = 20*time.Millisecond, 10*time.Millisecond
 	return w
+}
+
+// shareTemplate runs initdb once, and makes every later Postgres server start from a copy of the result.
+func shareTemplate(ctx context.Context) (remove func(), err error) {
+	cluster, err := pgcluster.Start(ctx, pgcluster.Config{Template: true})
+	if err != nil {
+		return nil, fmt.Errorf("preparing a template for Postgres: %w", err)
+	}
+	if err := os.Setenv(pgcluster.TemplateVariable, cluster.Template()); err != nil {
+		return nil, errors.Join(err, cluster.Close())
+	}
+	return func() { _ = cluster.Close() }, nil // The results do not depend on it.
 }
 
 // sized returns the value for the form that is running.

@@ -13,20 +13,24 @@ import (
 	"waybill/test/load"
 )
 
-// What waiting measures: a carrier so slow that, at this rate, more than 5,000 callers always wait.
-const (
-	waitingRate    = 550
-	waitingLatency = 9500 * time.Millisecond
-	waitingSpread  = time.Second
-	waitingFor     = 20 * time.Second
-	fullAfter      = waitingLatency + waitingSpread
+// waitingLoad is the load of part waiting, and its carrier.
+type waitingLoad struct {
+	perSecond                 float64
+	duration, latency, spread time.Duration
+}
+
+var (
+	// fullWaiting has a carrier so slow that more than 5,000 callers always wait.
+	fullWaiting  = waitingLoad{perSecond: 550, duration: 20 * time.Second, latency: 9500 * time.Millisecond, spread: time.Second}
+	shortWaiting = waitingLoad{perSecond: 10, duration: 3 * time.Second, latency: time.Second}
 )
 
 // waiting has thousands of callers wait for their labels, and holds the arrival of each answer against the
 // moment at which Postgres began to commit the label.
 func (r *run) waiting() error {
 	settings := map[string]string{"track_commit_timestamp": "on", "shared_preload_libraries": "pg_stat_statements"}
-	r.workload.latency, r.workload.spread = sized(r, waitingLatency, time.Second), sized(r, waitingSpread, 0)
+	w := sized(r, fullWaiting, shortWaiting)
+	r.workload.latency, r.workload.spread = w.latency, w.spread
 	return r.on("waiting", settings, func(s *stack) error {
 		if err := s.serve(map[string]string{"WAYBILL_MAX_WAITING": "8000", "WAYBILL_MAX_WORKERS": "8000"}); err != nil {
 			return err
@@ -39,11 +43,11 @@ func (r *run) waiting() error {
 			return err
 		}
 		l.Wait, l.Conns = 30*time.Second, 8000
-		shots, began, err := l.Open(r.ctx, sized(r, waitingFor, time.Second), load.Source{Key: s.key, PerSecond: sized[float64](r, waitingRate, 20)})
+		shots, began, err := l.Open(r.ctx, w.duration, load.Source{Key: s.key, PerSecond: w.perSecond})
 		if err != nil {
 			return err
 		}
-		late, err := s.lateness(shots, began)
+		late, err := s.lateness(w, shots, began)
 		if err != nil {
 			return err
 		}
@@ -53,7 +57,7 @@ func (r *run) waiting() error {
 		}
 		a := summarise(shots)
 		r.report.add(
-			figure{What: "callers waiting at once, at least", Value: float64(fewestWaiting(shots)), AtLeast: 5000},
+			figure{What: "callers waiting at once, at least", Value: float64(w.fewestWaiting(shots)), AtLeast: 5000},
 			figure{What: "answered with the label, of those who waited", Value: float64(a.created) / float64(a.all()), AtLeast: 1, Count: true},
 			figure{What: "from the label's commit to its answer's arrival, p50", Value: ms(late, 50), Unit: "ms"},
 			figure{What: "from the label's commit to its answer's arrival, p99", Value: ms(late, 99), Unit: "ms", Below: 20},
@@ -65,7 +69,7 @@ func (r *run) waiting() error {
 
 // lateness is by how much answers came after their labels' commits, while as many waited as ever do.
 // Postgres notes the time of a commit just before it flushes it, so the flush is part of it.
-func (s *stack) lateness(shots []load.Shot, began time.Time) (*hdrhistogram.Histogram, error) {
+func (s *stack) lateness(w waitingLoad, shots []load.Shot, began time.Time) (*hdrhistogram.Histogram, error) {
 	rows, _ := s.db.Query(s.run.ctx, `SELECT order_id, pg_xact_commit_timestamp(xmin) FROM labels`)
 	committed := map[int64]time.Time{}
 	var order int64
@@ -80,7 +84,9 @@ func (s *stack) lateness(shots []load.Shot, began time.Time) (*hdrhistogram.Hist
 	for _, shot := range shots {
 		arrived := began.Add(shot.Meant + shot.Took)
 		at, bought := committed[shot.Order]
-		if shot.Status != http.StatusCreated || !bought || !s.run.settings.Short && !isFull(shot.Meant+shot.Took) {
+		// On a slow machine, no response of the short form might arrive within the window.
+		inWindow := s.run.settings.Short || w.isFull(shot.Meant+shot.Took)
+		if shot.Status != http.StatusCreated || !bought || !inWindow {
 			continue
 		}
 		if arrived.Before(at) {
@@ -94,12 +100,12 @@ func (s *stack) lateness(shots []load.Shot, began time.Time) (*hdrhistogram.Hist
 }
 
 // isFull is true while the number of those who wait neither grows any more nor shrinks.
-func isFull(t time.Duration) bool { return t >= fullAfter && t < waitingFor }
+func (w waitingLoad) isFull(t time.Duration) bool { return t >= w.latency+w.spread && t < w.duration }
 
 // fewestWaiting is how many waited at least, at any full second.
-func fewestWaiting(shots []load.Shot) int {
+func (w waitingLoad) fewestWaiting(shots []load.Shot) int {
 	fewest := math.MaxInt
-	for t := fullAfter.Truncate(time.Second) + time.Second; isFull(t); t += time.Second {
+	for t := (w.latency + w.spread).Truncate(time.Second) + time.Second; w.isFull(t); t += time.Second {
 		n := 0
 		for _, s := range shots {
 			if s.Meant <= t && s.Meant+s.Took > t {

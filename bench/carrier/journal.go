@@ -37,11 +37,12 @@ func newJournal() *journal {
 	return &journal{sold: map[uint64]bool{}, requests: map[int64][]request{}, shipments: map[string]int64{}}
 }
 
-// sell records a sale. A purchase that is repeated with the same key has the same id, and counts once.
-func (j *journal) sell(id uint64) {
+// sell records a sale, and reports whether it is new. A purchase that is repeated with the same key has the same id.
+func (j *journal) sell(id uint64) (sold bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.sold[id] = true
+	sold, j.sold[id] = !j.sold[id], true
+	return sold
 }
 
 // record notes a request that has just been served, if it belongs to a packer's order. Only EasyPost's first request

@@ -98,7 +98,6 @@ func (c *carrier) handle(ctx *fasthttp.RequestCtx) {
 	case path == "/labels":
 		time.Sleep(latency)
 		c.sell(ctx)
-		c.journal.record(ctx, "", true)
 	case strings.HasPrefix(path, "/shipments") && ctx.IsPost():
 		time.Sleep(latency / 2)
 		c.shipment(ctx, path)
@@ -116,7 +115,6 @@ func (c *carrier) handle(ctx *fasthttp.RequestCtx) {
 	case path == "/labels/v3/label":
 		time.Sleep(latency)
 		c.sellUSPS(ctx)
-		c.journal.record(ctx, "", true)
 	case path == "/tracking/v3r2/tracking":
 		c.caller.countTrackingRequest()
 		time.Sleep(c.trackLatency)
@@ -140,7 +138,7 @@ func (c *carrier) sell(ctx *fasthttp.RequestCtx) {
 		return
 	}
 	id := maphash.Bytes(c.seed, ctx.Request.Header.Peek("Idempotency-Key"))
-	c.journal.sell(id)
+	defer c.journal.record(ctx, "", c.journal.sell(id))
 	ctx.SetStatusCode(fasthttp.StatusCreated)
 	fmt.Fprintf(ctx, `{"label_id":"lbl_%016x","tracking_no":"SIM%020[1]d","reference":%q,"service":%q,"weight_g":%d,`+
 		`"cost_cents":795,"currency":"USD","document":{"format":"pdf","base64":"`,
@@ -155,11 +153,8 @@ func (c *carrier) shipment(ctx *fasthttp.RequestCtx, path string) {
 	if reference, ok := strings.CutPrefix(strings.TrimSuffix(path, "/buy"), "/shipments/shp_"); ok {
 		fmt.Fprintf(ctx, `{"id":"shp_%s","reference":%[1]q,"tracking_code":%[1]q,"selected_rate":`+rate+
 			`,"postage_label":{"id":"pl_1","label_pdf_url":"%s/label.pdf?reference=%[1]s"}}`, reference, c.url)
-		purchase := strings.HasSuffix(path, "/buy")
-		if purchase {
-			c.journal.sell(rand.Uint64()) // EasyPost has no idempotency key, so every purchase counts.
-		}
-		c.journal.record(ctx, reference, purchase)
+		// EasyPost has no idempotency key, so every purchase is a new sale.
+		c.journal.record(ctx, reference, strings.HasSuffix(path, "/buy") && c.journal.sell(rand.Uint64()))
 		return
 	}
 	var o struct {

@@ -12,7 +12,7 @@ import (
 // sellUSPS returns a label with its document, and the same tracking number for the same key.
 func (c *carrier) sellUSPS(ctx *fasthttp.RequestCtx) {
 	id := maphash.Bytes(c.seed, ctx.Request.Header.Peek("X-Idempotency-Key"))
-	c.journal.sell(id)
+	defer c.journal.record(ctx, "", c.journal.sell(id))
 	fmt.Fprintf(ctx, `{"trackingNumber":"92%020d","postage":7.95,"extraServices":[],"fees":[],"zone":"04","labelImage":"`, id)
 	ctx.Response.AppendBody(c.encoded)
 	ctx.Response.AppendBodyString(`"}`)

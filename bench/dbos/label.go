@@ -18,7 +18,7 @@ func respondWithLabel(w http.ResponseWriter, workflow dbos.WorkflowHandle[string
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(http.StatusCreated)
-	fmt.Fprintf(w, `{"label_id":%q,"document":"/v1/labels/%[1]s/document"}`, id)
+	fmt.Fprintf(w, `{"label_id":%q,"document":"/v1/labels/%[1]s/document"}`, id) //nolint:gosec // G705: the response is JSON.
 }
 
 // documents serves the stored document of a label.
