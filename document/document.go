@@ -216,28 +216,65 @@ func Size(files []File) (n int) {
 
 // Load returns a label's document (no is 0) or one of its forms, and verifies an object's checksum.
 func (s *Store) Load(ctx context.Context, labelID uuid.UUID, no int) (carrier.Document, error) {
-	doc, err := s.load(ctx, labelID, no)
-	if errors.Is(err, ErrMissing) {
-		doc, err = s.load(ctx, labelID, no) // The document may have been moved or erased after its row was read.
+	batch := &pgx.Batch{}
+	finish := s.QueueLoad(batch, labelID, no)
+	if err := s.db.SendBatch(ctx, batch).Close(); err != nil {
+		return carrier.Document{}, err
 	}
-	if errors.Is(err, ErrMissing) && s.stores != nil {
-		s.stores.ReportMissing(err)
-	}
-	return doc, err
+	return finish(ctx)
 }
 
-func (s *Store) load(ctx context.Context, labelID uuid.UUID, no int) (carrier.Document, error) {
-	var f File
-	err := s.db.QueryRow(ctx, `
+// QueueLoad is [Store.Load] in two halves, so that its query can share a round trip with others. Call finish after the
+// batch has succeeded. Only finish reads from object storage.
+func (s *Store) QueueLoad(batch *pgx.Batch, labelID uuid.UUID, no int) (finish func(context.Context) (carrier.Document, error)) {
+	f := queueRead(batch, labelID, no)
+	return func(ctx context.Context) (carrier.Document, error) {
+		doc, err := s.content(ctx, f)
+		if errors.Is(err, ErrMissing) { // The document may have been moved or erased after its row was read.
+			again := &pgx.Batch{}
+			f = queueRead(again, labelID, no)
+			if err = s.db.SendBatch(ctx, again).Close(); err == nil {
+				doc, err = s.content(ctx, f)
+			}
+		}
+		if errors.Is(err, ErrMissing) && s.stores != nil {
+			s.stores.ReportMissing(err)
+		}
+		return doc, err
+	}
+}
+
+// storedFile is the result of reading a file's row.
+type storedFile struct {
+	File
+
+	found bool
+}
+
+func queueRead(batch *pgx.Batch, labelID uuid.UUID, no int) *storedFile {
+	f := new(storedFile)
+	batch.Queue(`
 		SELECT format, content, object_key, sha256 FROM `+table(max(no, 0))+`
-		WHERE label_id = $1 AND file_no = $2::bigint`, labelID, no).Scan(&f.Format, &f.Content, &f.objectKey, &f.sum)
-	if errors.Is(err, pgx.ErrNoRows) {
-		return carrier.Document{}, ErrNotFound
+		WHERE label_id = $1 AND file_no = $2::bigint`, labelID, no,
+	).Query(func(rows pgx.Rows) error {
+		_, err := pgx.ForEachRow(rows, []any{&f.Format, &f.Content, &f.objectKey, &f.sum}, func() error {
+			f.found = true
+			return nil
+		})
+		return err
+	})
+	return f
+}
+
+func (s *Store) content(ctx context.Context, f *storedFile) (doc carrier.Document, err error) {
+	if !f.found {
+		return doc, ErrNotFound
 	}
-	if err == nil && f.objectKey != nil {
-		f.Content, err = s.download(ctx, f)
+	doc = carrier.Document{Format: f.Format, Content: f.Content}
+	if f.objectKey != nil {
+		doc.Content, err = s.download(ctx, f.File)
 	}
-	return carrier.Document{Format: f.Format, Content: f.Content}, err
+	return doc, err
 }
 
 func (s *Store) download(ctx context.Context, f File) ([]byte, error) {

@@ -23,6 +23,7 @@ import (
 	"waybill/document"
 	"waybill/internal/operations/lineage"
 	"waybill/internal/platform/groupcommit"
+	"waybill/internal/platform/notify"
 	"waybill/outbox/internal/accept"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/admission"
@@ -74,7 +75,8 @@ type Config struct {
 	// are then found by polling alone.
 	Listen bool
 
-	// Poll is how often waiting requests are looked up without a notification; default 1 s.
+	// Poll is how often waiting requests are looked up without a notification; default 1 s. Without Listen, they are
+	// looked up as much as 20 times as often.
 	Poll time.Duration
 
 	// MaxBatch, Queue and Flushers size the group commits; see groupcommit.Config.
@@ -83,6 +85,10 @@ type Config struct {
 	// AcceptWait is how long a submission should wait for its commit. One that would wait longer is refused
 	// with ErrOverloaded. Default 200 ms.
 	AcceptWait time.Duration
+
+	// MinBulkRate makes bulk purchases give way while an API is slow to accept orders, down to this many per second.
+	// The program must then fetch its jobs through [Outbox.FetchJobs]. By default, they never give way.
+	MinBulkRate int
 
 	// AccountRefresh is how long a worker caches the state of an account; default 250 ms.
 	AccountRefresh time.Duration
@@ -171,7 +177,7 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	}
 	o := &Outbox{
 		db: db, river: inserter, cfg: cfg,
-		txn:     txn.Runner{DB: db, Patience: cfg.Patience, Witness: new(lineage.Witness)},
+		txn:     txn.Runner{DB: db, Patience: cfg.Patience, Witness: new(lineage.Witness), Jobs: &notify.Sender{DB: db, Channel: notify.JobsChannel}},
 		leases:  jobs.Leases{Default: cfg.Lease, ByCarrier: cfg.Leases},
 		Reader:  query.NewReader(db),
 		changes: admission.NewConnLimiter(db.Config().MaxConns / 2),
@@ -189,7 +195,7 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	faults := accountstate.Recorder{Store: o.Accounts(), PauseAfter: cfg.PauseAfterUnreadable}
 	o.dispatcher = dispatch.New(ctx, dispatch.Config{
 		Txn: o.txn, River: inserter, Batch: o.serialBatch("account"), Faults: faults, Logger: cfg.Logger, Now: cfg.Now,
-		Refresh: cfg.AccountRefresh, Suspended: o.lineage.Lost, Manual: cfg.ManualDispatch,
+		Refresh: cfg.AccountRefresh, Suspended: o.lineage.Lost, Manual: cfg.ManualDispatch, MinBulkRate: cfg.MinBulkRate,
 	})
 	storing := o.batch("document")
 	storing.MaxWeight = intent.MaxDocumentBytes
@@ -208,6 +214,7 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 // Close commits all queued work and stops. Requests that are waiting get their intent's current result.
 func (o *Outbox) Close(ctx context.Context) error {
 	defer o.stopWitnessing(ctx)
+	defer o.txn.Jobs.Wait()
 	o.waiter.Hub.Close()
 	return errors.Join(
 		o.accept.Close(ctx),
@@ -219,18 +226,24 @@ func (o *Outbox) Close(ctx context.Context) error {
 	)
 }
 
-// gather is the longest time that a batch waits for more items under load. A longer wait would save
-// CPU time but starve a worker with few slots.
-const gather = 40 * time.Millisecond
+const (
+	// gather is the longest time that a batch waits for more items under load. A longer wait would save
+	// CPU time but starve a worker with few slots.
+	gather = 40 * time.Millisecond
+
+	// lightLoad is the number of items per second up to which no batch waits.
+	lightLoad = 100
+)
 
 func (o *Outbox) batch(step string) groupcommit.Config {
 	return groupcommit.Config{
-		MaxBatch: o.cfg.MaxBatch,
-		Queue:    o.cfg.Queue,
-		Flushers: o.cfg.Flushers,
-		Gather:   gather,
-		Splits:   txn.IsPermanent,
-		Observe:  func(n int) { o.cfg.Metrics.batchSize.WithLabelValues(step).Observe(float64(n)) },
+		MaxBatch:  o.cfg.MaxBatch,
+		Queue:     o.cfg.Queue,
+		Flushers:  o.cfg.Flushers,
+		Gather:    gather,
+		LightLoad: lightLoad,
+		Splits:    txn.IsPermanent,
+		Observe:   func(n int) { o.cfg.Metrics.batchSize.WithLabelValues(step).Observe(float64(n)) },
 	}
 }
 

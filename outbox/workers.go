@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/riverqueue/river"
+	"github.com/riverqueue/river/rivertype"
 
 	"waybill/outbox/internal/fetch"
 	"waybill/outbox/internal/jobs"
@@ -43,6 +44,15 @@ func (b *Buyer) NextRetry(job *river.Job[BuyLabel]) time.Time { return b.worker.
 // Reconsider ends the manual reviews whose cause has gone, such as an account that was missing from the configuration.
 // It returns how many. Call it at the start and about every 30 seconds.
 func (b *Buyer) Reconsider(ctx context.Context) (int, error) { return b.worker.Reconsider(ctx) }
+
+// FetchJobs lets the dispatcher decide when a worker takes jobs from a River queue, and how many. It calls fetch once,
+// with a limit from 1 to room. Calls for one queue must not overlap.
+func (o *Outbox) FetchJobs(ctx context.Context, queue string, room int, fetch func(limit int) ([]*rivertype.JobRow, error)) error {
+	return o.dispatcher.Fetch(ctx, queue, room, fetch)
+}
+
+// Yielding reports whether bulk purchases have recently had to give way to accepting. See [Config.MinBulkRate].
+func (o *Outbox) Yielding() bool { return o.dispatcher.Yielding() }
 
 // The workers of jobs that buy nothing. Any number may run at once.
 type (

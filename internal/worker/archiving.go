@@ -10,7 +10,6 @@ import (
 	"waybill/internal/operations/archive"
 	"waybill/internal/operations/archive/archiver"
 	"waybill/internal/platform/loop"
-	"waybill/internal/platform/pressure"
 )
 
 // archiveEvery is the time between runs. Each leaves a file that is not full.
@@ -19,7 +18,7 @@ const archiveEvery = time.Hour
 // archiving runs the archiver in the background.
 type archiving struct {
 	archiver *archiver.Archiver
-	throttle *pressure.Throttle
+	yielding func() bool
 	now      func() time.Time
 
 	archived *prometheus.CounterVec
@@ -32,7 +31,7 @@ func (w *worker) newArchiving(getenv func(string) string) (*archiving, error) {
 		return nil, nil
 	}
 	a := &archiving{
-		throttle: w.throttle, now: w.now,
+		yielding: func() bool { return w.outbox.Yielding() }, now: w.now,
 		archived: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "waybill_archived_rows_total", Help: "Rows that this worker moved to the archive, by dataset.",
 		}, []string{"dataset"}),
@@ -69,7 +68,7 @@ func (a *archiving) run(ctx context.Context) error {
 
 // rest keeps archiving to half of one connection's time, and to a tenth while accepting is slow.
 func (a *archiving) rest(ctx context.Context, took time.Duration) error {
-	if a.throttle.Yielding() {
+	if a.yielding() {
 		took *= 9
 	}
 	return loop.Sleep(ctx, min(took, time.Minute))

@@ -9,14 +9,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/riverqueue/river"
 
-	"waybill/internal/platform/pressure"
 	"waybill/internal/worker/riverpatch"
 	"waybill/outbox"
 )
 
 // riverConfig derives River's clocks from the longest lease: River's own time-outs and rescue are
-// a backstop, never what decides. Polling is short because nothing notifies: a NOTIFY per insert is
-// a lock that all committers share, and a lost one costs a second.
+// a backstop, never what decides.
 func (w *worker) riverConfig() *river.Config {
 	longest := w.longestLease
 	return &river.Config{
@@ -33,7 +31,8 @@ func (w *worker) riverConfig() *river.Config {
 		CompletedJobRetentionPeriod: 5 * time.Minute,
 		CancelledJobRetentionPeriod: 24 * time.Hour,
 		DiscardedJobRetentionPeriod: 7 * 24 * time.Hour,
-		PollOnly:                    true,
+		FetchCooldown:               river.FetchCooldownMin, // The dispatcher spaces the fetches under load.
+		FetchPollInterval:           fetchPoll,
 		// The indexes that migrations/0003 leaves.
 		ReindexerIndexNames: []string{
 			"river_job_pkey",
@@ -44,35 +43,32 @@ func (w *worker) riverConfig() *river.Config {
 	}
 }
 
-// newThrottle returns the worker's throttle of bulk purchases, and exports its state.
-func (w *worker) newThrottle() *pressure.Throttle {
-	t := pressure.NewThrottle(w.riverPool, float64(w.settings.MinBulkRate), w.now)
+// exportYielding exports whether bulk purchases give way to accepting.
+func (w *worker) exportYielding() {
 	w.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "waybill_purchases_yielding",
 		Help: "1 while this worker slows down its bulk purchases, because an API is slow to accept orders.",
 	}, func() float64 {
-		if t.Yielding() {
+		if w.outbox.Yielding() {
 			return 1
 		}
 		return 0
 	}))
-	return t
 }
 
 const (
-	fetchCooldown = 45 * time.Millisecond
-	fetchPoll     = 50 * time.Millisecond
+	// fetchPoll is how often River fetches from a queue without being told of jobs. It is only a backstop.
+	fetchPoll = 10 * time.Second
 
-	// asidePoll is how often the queue of webhooks is polled.
-	asidePoll = 100 * time.Millisecond
+	// asideCooldown is the shortest time between two fetches from the queues that no packer waits for.
+	asideCooldown = 100 * time.Millisecond
 
 	// endpointsAtOnce is how many endpoints a worker sends events to at the same time. One that hangs holds one
 	// of the places for 15 seconds, and rests for longer.
 	endpointsAtOnce = 200
 
-	// Searches are rare, so their queue is small and polled less often.
+	// Searches are rare, so their queue is small.
 	searchesAtOnce = 200
-	searchPoll     = 250 * time.Millisecond
 
 	// handoversAtOnce bounds the manifest and tracking requests of a worker. An account has one tracking job.
 	handoversAtOnce = 200
@@ -95,7 +91,8 @@ func (w *worker) jobWorkers() *river.Workers {
 func (w *worker) newRiver() (*river.Client[pgx.Tx], error) {
 	cfg := w.riverConfig()
 	cfg.Workers = w.jobWorkers()
-	client, err := river.NewClient(riverpatch.New(w.riverPool).WithThrottle(w.throttle), cfg)
+	w.driver = riverpatch.New(w.riverPool, w.outbox.FetchJobs)
+	client, err := river.NewClient(w.driver, cfg)
 	if err != nil {
 		return nil, fmt.Errorf("making the River client: %w", err)
 	}
@@ -107,29 +104,14 @@ func (w *worker) newRiver() (*river.Client[pgx.Tx], error) {
 func (w *worker) queues() map[string]river.QueueConfig {
 	perCarrier := w.settings.MaxWorkers
 	share := shareOf(perCarrier, len(w.accounts))
-	queues := map[string]river.QueueConfig{outbox.SharedQueue: {
-		MaxWorkers:        max(perCarrier, share*len(w.accounts)),
-		FetchCooldown:     fetchCooldown,
-		FetchPollInterval: fetchPoll,
-	}, outbox.SendQueue: {
-		MaxWorkers:        endpointsAtOnce,
-		FetchCooldown:     asidePoll,
-		FetchPollInterval: asidePoll,
-	}, outbox.SearchQueue: {
-		MaxWorkers:        searchesAtOnce,
-		FetchCooldown:     asidePoll,
-		FetchPollInterval: searchPoll,
-	}, outbox.HandoverQueue: {
-		MaxWorkers:        handoversAtOnce,
-		FetchCooldown:     asidePoll,
-		FetchPollInterval: searchPoll,
-	}}
+	queues := map[string]river.QueueConfig{
+		outbox.SharedQueue:   {MaxWorkers: max(perCarrier, share*len(w.accounts))},
+		outbox.SendQueue:     {MaxWorkers: endpointsAtOnce, FetchCooldown: asideCooldown},
+		outbox.SearchQueue:   {MaxWorkers: searchesAtOnce, FetchCooldown: asideCooldown},
+		outbox.HandoverQueue: {MaxWorkers: handoversAtOnce, FetchCooldown: asideCooldown},
+	}
 	for name := range w.accounts {
-		queues[outbox.Queue(name)] = river.QueueConfig{
-			MaxWorkers:        max(1, perCarrier-share, perCarrier/2), // Every label may need a download.
-			FetchCooldown:     fetchCooldown,
-			FetchPollInterval: fetchPoll,
-		}
+		queues[outbox.Queue(name)] = river.QueueConfig{MaxWorkers: max(1, perCarrier-share, perCarrier/2)} // Every label may need a download.
 	}
 	return queues
 }

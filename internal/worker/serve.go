@@ -20,9 +20,9 @@ import (
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/dbwatch"
 	"waybill/internal/platform/kafka"
-	"waybill/internal/platform/pressure"
 	"waybill/internal/platform/service"
 	"waybill/internal/platform/tracing/otlp"
+	"waybill/internal/worker/riverpatch"
 	"waybill/migrations"
 	"waybill/outbox"
 	"waybill/webhook"
@@ -54,8 +54,8 @@ type worker struct {
 	tracker         *outbox.Tracker
 	buyer           *outbox.Buyer
 	searcher        *outbox.Searcher
-	throttle        *pressure.Throttle
 	archiving       *archiving // nil unless it is turned on
+	driver          riverpatch.Driver
 	river           *river.Client[pgx.Tx]
 }
 
@@ -95,6 +95,9 @@ func (s Settings) Run(p *command.Process) (err error) {
 
 // open makes all parts, checks what can be checked, and starts nothing that works.
 func (w *worker) open(ctx context.Context, carriers *catalog.Catalog, getenv func(string) string) (err error) {
+	if w.settings.Database, err = w.settings.DetectPooler(ctx); err != nil {
+		return err
+	}
 	if w.pool, err = w.settings.Open(ctx); err != nil {
 		return err
 	}
@@ -110,7 +113,6 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog, getenv fun
 	}); err != nil {
 		return err
 	}
-	w.throttle = w.newThrottle()
 	if w.archiving, err = w.newArchiving(getenv); err != nil {
 		return err
 	}
@@ -145,11 +147,13 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog, getenv fun
 		},
 		DetectLostCommits:    true,
 		SynchronousStorage:   w.settings.Durability.SynchronousStorage,
+		MinBulkRate:          w.settings.MinBulkRate,
 		PauseAfterUnreadable: w.settings.PauseAfterUnreadable,
 	})
 	if err != nil {
 		return err
 	}
+	w.exportYielding()
 	for _, name := range carriers.Names() {
 		if err := w.register(ctx, carriers.ID(name), carriers.Settings(name)); err != nil {
 			return fmt.Errorf("registering account %s: %w", name, err)
@@ -197,13 +201,13 @@ func (w *worker) addAccounts(carriers *catalog.Catalog) map[string]time.Duration
 	w.accounts = make(map[string]outbox.Account)
 	leases := make(map[string]time.Duration)
 	w.longestLease = w.settings.Lease
-	for _, name := range carriers.Names() {
-		c, _ := carriers.Carrier(name)
-		own := carriers.Settings(name)
+	for _, identity := range carriers.Identities() {
+		c, _ := carriers.Carrier(identity.Name)
+		own := carriers.Settings(identity.Name)
 		account := outbox.Account{
 			Carrier: c, Timeout: w.settings.CarrierTimeout, RequestsPerMinute: own.RequestsPerMinute, RatePerSecond: own.RatePerSecond,
 			OptionsSum: own.OptionsSum, Tracking: outbox.Tracking(own.Tracking),
-			DoubtBudget: own.DoubtBudget, ShipAnyway: outbox.ShipAnyway(own.ShipAnyway),
+			DoubtBudget: own.DoubtBudget, ShipAnyway: outbox.ShipAnyway(own.ShipAnyway), Configuration: identity.Settings,
 		}
 		if n := len(carriers.Names()); n > 1 {
 			account.Share = shareOf(w.settings.MaxWorkers, n)
@@ -234,6 +238,7 @@ func (w *worker) serve(ctx, alive context.Context, admin *service.Admin) (err er
 	ctx, stopLoops := context.WithCancel(ctx)
 	defer stopLoops()
 	running := w.housekeeping(ctx)
+	running.Go(func() { w.driver.Watch(ctx, !w.settings.ThroughPooler(), w.logger) })
 	if w.kafka != nil {
 		running.Go(func() { w.sender.Publish(ctx, w.kafka) })
 	}

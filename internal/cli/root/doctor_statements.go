@@ -10,7 +10,6 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"waybill/internal/platform/command"
-	"waybill/internal/platform/pressure"
 	"waybill/internal/platform/service"
 	"waybill/internal/worker/riverpatch"
 	"waybill/outbox"
@@ -45,7 +44,7 @@ func (c doctorCommand) checkStatements(ctx context.Context, p *command.Process, 
 		fmt.Fprintln(r.out, "      A worker's role cannot accept, so these ran without an order and fired no row trigger. Run doctor as the tables' owner too.")
 	}
 	if role.worker {
-		check("job fetch", riverpatch.Rehearse(ctx, pool, pressure.NewThrottle(pool, 0, p.Now)))
+		check("job fetch", riverpatch.Rehearse(ctx, pool))
 	}
 	if !role.api {
 		return

@@ -2,9 +2,9 @@
 // blocks; a flusher takes whatever has queued, runs one flush for all of it and hands every caller
 // its own result.
 //
-// A lone item is flushed at once. Items that come in company may be given a moment to gather, because
-// a flush costs much the same whatever it carries. A flush that fails because of one item's data is
-// split until that item fails alone. Nothing here knows about databases.
+// Under light load, an item is flushed at once. Under heavy load, items get a moment to gather: see [Pace].
+// A flush that fails because of one item's data is split until that item fails alone. Nothing here knows
+// about databases.
 package groupcommit
 
 import (
@@ -42,10 +42,9 @@ type Config struct {
 	// other fills.
 	Flushers int
 
-	// Gather is how long items may be given to gather at most; default 0. After a flush that carried several,
-	// the next one begins when four times what a flush takes has passed, unless a full batch has queued by
-	// then. Few large batches cost less than many small ones, and the busier the machine is, the larger they are.
-	Gather time.Duration
+	// Gather and LightLoad configure the [Pace] of batches. By default, no batch waits. A full one never does.
+	Gather    time.Duration
+	LightLoad float64
 
 	// MaxWeight ends a batch before MaxBatch when its items are heavy, as NewWeighed's weight
 	// says; default: no limit.
@@ -74,8 +73,8 @@ type Batcher[T, R any] struct {
 	queue  chan *ticket[T, R] // by reference: the buffer of a channel takes its memory while it is empty
 
 	// filling is held by the one flusher that takes items out of the queue.
-	filling  sync.Mutex
-	gathered *time.Timer // nil if the last batch was a lone item
+	filling sync.Mutex
+	pace    Pace
 
 	// took is how long the last flush took, in nanoseconds.
 	took atomic.Int64
@@ -108,6 +107,7 @@ func NewWeighed[T, R any](
 		flush:  flush,
 		weight: weight,
 		cfg:    cfg,
+		pace:   cfg.Pace(),
 		stop:   stop,
 		queue:  make(chan *ticket[T, R], cfg.Queue),
 	}
@@ -116,6 +116,9 @@ func NewWeighed[T, R any](
 	}
 	return b
 }
+
+// Pace returns a new Pace with the configured limits.
+func (c Config) Pace() Pace { return Pace{Gather: c.Gather, LightLoad: c.LightLoad} }
 
 func (c Config) withDefaults() Config {
 	if c.MaxBatch == 0 {
@@ -231,19 +234,13 @@ func (b *Batcher[T, R]) next() []*ticket[T, R] {
 	if !open {
 		return nil
 	}
-	if b.gathered != nil && len(b.queue)+1 < b.cfg.MaxBatch {
-		<-b.gathered.C
+	if rest := b.pace.Rest(time.Now()); rest > 0 && len(b.queue)+1 < b.cfg.MaxBatch { //nolint:forbidigo // It goes with the timer.
+		<-time.After(rest)
 	}
 	batch := b.fill(first)
-	b.gathered = nil
-	if len(batch) > 1 {
-		b.gathered = time.NewTimer(min(b.cfg.Gather, restBetween*time.Duration(b.took.Load())))
-	}
+	b.pace.Begin(time.Now(), len(batch), time.Duration(b.took.Load())) //nolint:forbidigo // As above.
 	return batch
 }
-
-// restBetween is after how many times what a flush takes the next one begins.
-const restBetween = 4
 
 // fill takes what has queued behind the first item, without waiting for more.
 func (b *Batcher[T, R]) fill(first *ticket[T, R]) []*ticket[T, R] {

@@ -1,5 +1,5 @@
 // Package pressure lets accepting come before buying. An API that is slow to accept orders advances a
-// sequence in Postgres, and workers that see it advance start fewer bulk purchases for a while. It works like
+// sequence in Postgres, and dispatchers that see it advance start fewer bulk purchases for a while. It works like
 // explicit congestion notification in TCP (RFC 3168), and needs neither a lock nor a common clock.
 package pressure
 
@@ -11,6 +11,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 )
+
+// ReadSQL returns the number of signals so far, and the number of jobs. The second shows whether orders still arrive.
+const ReadSQL = `SELECT coalesce(pg_sequence_last_value('accept_pressure'), 0), coalesce(pg_sequence_last_value('river_job_id_seq'), 0)`
 
 const (
 	// busyBatch is the smallest batch that shows a load worth protecting.

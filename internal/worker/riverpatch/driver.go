@@ -1,67 +1,77 @@
-// Package riverpatch changes four queries of River's pgx driver. It is the only code that depends on
-// riverdriver, which River does not keep stable. No option, hook or middleware reaches these queries.
+// Package riverpatch changes how River's pgx driver finds and fetches jobs, and three of its queries. It is the only
+// code that depends on riverdriver, which River does not keep stable. No option, hook or middleware reaches these parts.
 // The tests fail if River stops calling an override, or no longer needs one.
 package riverpatch
 
 import (
 	"context"
 	"fmt"
-	"strings"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/riverqueue/river/riverdriver"
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
-
-	"waybill/outbox"
+	"github.com/riverqueue/river/rivertype"
 )
 
 // Driver is River's pgx driver with the overrides below.
 type Driver struct {
 	riverdriver.Driver[pgx.Tx]
-	backlog  *backlog
-	throttle Throttle
+	watcher   *watcher
+	scheduler Scheduler
 }
 
-// New returns a driver on pool.
-func New(pool *pgxpool.Pool) Driver {
-	return Driver{Driver: riverpgxv5.New(pool), backlog: &backlog{db: pool}}
+// Scheduler decides when jobs are fetched from a queue, and how many. It calls fetch once, with a limit from 1 to room.
+type Scheduler func(ctx context.Context, queue string, room int, fetch func(limit int) ([]*rivertype.JobRow, error)) error
+
+// New returns a driver on pool. Its client must not be PollOnly, and needs [Driver.Watch] to find jobs promptly.
+func New(pool *pgxpool.Pool, scheduler Scheduler) Driver {
+	driver := riverpgxv5.New(pool)
+	return Driver{Driver: driver, watcher: newWatcher(pool, driver.GetListener(&riverdriver.GetListenenerParams{})), scheduler: scheduler}
 }
 
-// WithThrottle returns a driver that fetches bulk purchases only as t allows.
-func (d Driver) WithThrottle(t Throttle) Driver {
-	d.throttle = t
-	return d
-}
+// GetListener implements [riverdriver.Driver].
+func (d Driver) GetListener(*riverdriver.GetListenenerParams) riverdriver.Listener { return d.watcher }
 
 // GetExecutor implements [riverdriver.Driver].
 func (d Driver) GetExecutor() riverdriver.Executor {
-	return executor{d.Driver.GetExecutor(), d.backlog, d.throttle}
+	return executor{d.Driver.GetExecutor(), d.watcher, d.scheduler}
 }
 
 type executor struct {
 	riverdriver.Executor
-	backlog  *backlog
-	throttle Throttle
+	watcher   *watcher
+	scheduler Scheduler
 }
 
-// JobGetAvailable skips the locking fetch for empty queues. A longer FetchPollInterval would add
-// latency instead, and LISTEN/NOTIFY serialises commits.
+// JobGetAvailable fetches as the scheduler allows. River cannot resize a running queue, and a job that waited after it
+// was fetched would hold its worker and run down its timeout.
 func (e executor) JobGetAvailable(
-	ctx context.Context, params *riverdriver.JobGetAvailableParams,
-) (*riverdriver.JobGetAvailableResult, error) {
-	if has, err := e.backlog.has(ctx, params.Queue); !has || err != nil {
-		return new(riverdriver.JobGetAvailableResult), err
-	}
-	fetch := e.Executor.JobGetAvailable
-	if e.throttle != nil && strings.HasPrefix(params.Queue, outbox.SharedQueue) {
-		fetch = e.fetchThrottled
-	}
-	fetched, err := fetch(ctx, params)
-	if err == nil && len(fetched.Jobs) == 0 {
-		e.backlog.emptied(params.Queue)
-	}
+	ctx context.Context, asked *riverdriver.JobGetAvailableParams,
+) (fetched *riverdriver.JobGetAvailableResult, err error) {
+	params := *asked
+	err = e.scheduler(ctx, asked.Queue, asked.MaxToLock, func(limit int) ([]*rivertype.JobRow, error) {
+		params.MaxToLock = limit
+		if fetched, err = e.Executor.JobGetAvailable(ctx, &params); err != nil {
+			return nil, err
+		}
+		if len(fetched.Jobs) == limit && limit < asked.MaxToLock {
+			e.watcher.wake(asked.Queue) // River takes a short result to mean that the queue is empty.
+		}
+		return fetched.Jobs, nil
+	})
 	return fetched, err
+}
+
+// JobSetStateIfRunningMany also asks for a poll, because a job that is postponed briefly becomes available without a notification.
+func (e executor) JobSetStateIfRunningMany(
+	ctx context.Context, params *riverdriver.JobSetStateIfRunningManyParams,
+) ([]*rivertype.JobRow, error) {
+	if slices.Contains(params.State, rivertype.JobStateAvailable) {
+		defer e.watcher.stir()
+	}
+	return e.Executor.JobSetStateIfRunningMany(ctx, params)
 }
 
 // JobGetCancelRequested reports no cancellations, because aborting a carrier call leaves its purchase

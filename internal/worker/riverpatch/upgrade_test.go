@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/riverdriver"
+	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
@@ -30,7 +31,6 @@ type spy struct {
 func (s *spy) GetExecutor() riverdriver.Executor { return spyExecutor{s.Driver.GetExecutor(), s} }
 
 func (s *spy) TraceQueryStart(ctx context.Context, _ *pgx.Conn, q pgx.TraceQueryStartData) context.Context {
-	s.fetched.CompareAndSwap(false, strings.Contains(q.SQL, "RECURSIVE busy"))
 	s.scheduled.CompareAndSwap(false, strings.Contains(q.SQL, "enable_nestloop"))
 	return ctx
 }
@@ -62,7 +62,10 @@ func TestRiverCallsEveryOverride(t *testing.T) {
 	pool, err := pgxpool.NewWithConfig(t.Context(), config)
 	require.NoError(t, err)
 	t.Cleanup(pool.Close)
-	s.Driver = New(pool)
+	s.Driver = New(pool, func(ctx context.Context, queue string, room int, fetch func(int) ([]*rivertype.JobRow, error)) error {
+		s.fetched.Store(true)
+		return upTo(1)(ctx, queue, room, fetch)
+	})
 
 	workers := river.NewWorkers()
 	river.AddWorker(workers, river.WorkFunc(func(ctx context.Context, _ *river.Job[blockingJob]) error {
@@ -70,7 +73,8 @@ func TestRiverCallsEveryOverride(t *testing.T) {
 		return nil
 	}))
 	client, err := river.NewClient(s, &river.Config{
-		PollOnly: true, TestOnly: true, Workers: workers, Logger: slog.New(slog.DiscardHandler),
+		PollOnly: true, // With a listener, River polls for cancellations only once a minute.
+		TestOnly: true, Workers: workers, Logger: slog.New(slog.DiscardHandler),
 		Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: 1}},
 	})
 	require.NoError(t, err)

@@ -48,7 +48,7 @@ func New(ctx context.Context, cfg Config) *Service {
 		Admission: admission.New(cfg.Target, cfg.Batch.Queue+cfg.Batch.Flushers*cfg.Batch.MaxBatch, cfg.Now),
 		cfg:       cfg,
 		// Workers take about a second to slow down, so the signal must come long before orders are refused.
-		pressure: pressure.NewDetector(cfg.Target / 4),
+		pressure: pressure.NewDetector(cfg.Target * 2 / 5),
 	}
 	s.batches = groupcommit.New(ctx, cfg.Batch, s.flush)
 	return s

@@ -39,6 +39,10 @@ type Account struct {
 	// Probe is nil unless this process serves the account.
 	Probe Probe
 
+	// Resolves is [policy.Account.Resolves], and Configuration is [policy.Account.Configuration].
+	Resolves      bool
+	Configuration string
+
 	// Lease is how long a permit counts if its worker dies.
 	Lease time.Duration
 
@@ -50,7 +54,7 @@ func (a Account) spacing() time.Duration {
 	return policy.Limits{RequestsPerMinute: a.RequestsPerMinute}.Spacing()
 }
 
-// Config configures a Dispatcher. All fields but Manual are required.
+// Config configures a Dispatcher. All fields but Manual and MinBulkRate are required.
 type Config struct {
 	Txn    txn.Runner
 	River  *river.Client[pgx.Tx]
@@ -67,12 +71,16 @@ type Config struct {
 
 	// Manual leaves it to the caller to run each [Dispatcher.Round].
 	Manual bool
+
+	// MinBulkRate is [policy.Yield.Minimum]. If it is 0, bulk purchases never give way.
+	MinBulkRate int
 }
 
 // Dispatcher is one process's access to the accounts. Any number may share a database.
 type Dispatcher struct {
 	cfg     Config
 	changes *groupcommit.Batcher[change, struct{}]
+	intake  intake
 
 	// workers is the number of live workers, which multiplies Account.RatePerSecond.
 	workers atomic.Int64
@@ -91,6 +99,7 @@ type Dispatcher struct {
 func New(ctx context.Context, cfg Config) *Dispatcher {
 	d := &Dispatcher{cfg: cfg, nudged: make(chan struct{}, 1), served: map[string]Account{}, views: map[string]*view{}}
 	d.changes = groupcommit.New(ctx, cfg.Batch, d.applyAll)
+	d.intake.yield.Minimum, d.intake.queues = float64(cfg.MinBulkRate), map[string]*queueIntake{}
 	d.workers.Store(1)
 	ctx, d.stop = context.WithCancel(ctx)
 	d.start = sync.OnceFunc(func() { d.running.Go(func() { d.run(ctx) }) })

@@ -58,6 +58,9 @@ func (p *Permit) Done(ctx context.Context, r Report) {
 	ctx = context.WithoutCancel(ctx)
 	d, v := p.d, verdict(r.Result)
 	d.record(ctx, p.account, r)
+	if !r.SentAt.IsZero() {
+		d.finishPurchase(d.cfg.Now().Sub(r.SentAt))
+	}
 	if p.refused.Load() && r.Result.Outcome == carrier.NotBought {
 		v = policy.NoVerdict
 	}

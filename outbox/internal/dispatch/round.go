@@ -157,11 +157,17 @@ func (sv survey) moves() []move {
 
 // release commits a round, and updates the survey's accounts.
 func (d *Dispatcher) release(ctx context.Context, sv survey, accounts []Account, moves []move) (wait time.Duration, err error) {
+	allowed, err := d.bulkRoom(ctx)
+	if err != nil {
+		return 0, err
+	}
 	var s *Session
+	var left int
 	err = d.cfg.Txn.InTx(ctx, "release", func(ctx context.Context, tx pgx.Tx) (err error) {
 		if s, err = d.Begin(ctx, tx, accounts, nil); err != nil {
 			return err
 		}
+		left = allowed
 		woken := 0
 		if sv.due {
 			if woken, err = s.wake(ctx, tx, roundSize, `wake_at <= now() ORDER BY wake_at`); err != nil {
@@ -180,7 +186,7 @@ func (d *Dispatcher) release(ctx context.Context, sv survey, accounts []Account,
 			wait = 0
 		}
 		for name := range s.accounts {
-			if err := s.release(ctx, tx, name); err != nil {
+			if err := s.release(ctx, tx, name, &left); err != nil {
 				return err
 			}
 			if sv.stale {
@@ -191,12 +197,14 @@ func (d *Dispatcher) release(ctx context.Context, sv survey, accounts []Account,
 	})
 	if err == nil {
 		maps.Copy(sv.accounts, s.accounts)
+		d.startBulk(allowed - left)
 	}
 	return wait, err
 }
 
-// release turns as many of an account's tickets into jobs as the policy grants.
-func (s *Session) release(ctx context.Context, tx pgx.Tx, account string) error {
+// release turns as many of an account's tickets into jobs as the policy grants. It takes the bulk purchases
+// among them from bulkRoom.
+func (s *Session) release(ctx context.Context, tx pgx.Tx, account string, bulkRoom *int) error {
 	a := s.accounts[account]
 	if !a.Releasable(a.now) {
 		return nil
@@ -213,8 +221,12 @@ func (s *Session) release(ctx context.Context, tx pgx.Tx, account string) error 
 		}
 	}
 	tickets = slices.DeleteFunc(tickets, func(t ticketRow) bool { return t.obsolete })
-	for _, r := range s.modify(account).Release(columns.Values(tickets, func(t *ticketRow) policy.Work { return t.Work }), roundSize, a.now) {
+	parked := columns.Values(tickets, func(t *ticketRow) policy.Work { return t.Work })
+	for _, r := range s.modify(account).Release(parked, roundSize, max(1, *bulkRoom), a.now) {
 		t := tickets[r.Index].Ticket
+		if t.Bulk() {
+			*bulkRoom--
+		}
 		left[t.Need]--
 		s.writes.unparked[t.Key] = true
 		s.writes.jobs = append(s.writes.jobs, t.job(account, a.config.Queue, !r.Unmetered))

@@ -70,7 +70,7 @@ func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[
 		return selected.ForEach(rows, func() error {
 			s.readAt = d.cfg.Now()
 			s.config = accounts[n-1]
-			s.DoubtBudget = s.config.DoubtBudget
+			s.DoubtBudget, s.Resolves, s.Configuration = s.config.DoubtBudget, s.config.Resolves, s.config.Configuration
 			s.Limits = policy.Limits{
 				RequestsPerMinute: s.config.RequestsPerMinute, PurchasesPerSecond: s.config.RatePerSecond * float64(d.workers.Load()),
 			}
@@ -108,7 +108,7 @@ func (d *Dispatcher) read(ctx context.Context, queue func(*pgx.Batch)) error {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	batch := &pgx.Batch{}
-	batch.Queue(`SELECT set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true)`)
+	batch.Queue(txn.PlanOnce)
 	queue(batch)
 	return txn.ReadError("carrier account", d.cfg.Txn.DB.SendBatch(ctx, batch).Close())
 }

@@ -26,43 +26,40 @@ var (
 
 // Load returns a file of one of the caller's labels. Number 0 is the label itself.
 func (s *Store) Load(ctx context.Context, callerID string, labelID uuid.UUID, no int) (carrier.Document, error) {
-	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
-	defer cancel()
-	st, err := s.status(ctx, callerID, labelID)
-	if err != nil {
-		return carrier.Document{}, err
-	}
-	return s.load(ctx, st, labelID, no)
+	doc, _, err := s.load(ctx, callerID, labelID, no, 1)
+	return doc, err
 }
 
 // LoadPiece returns the document of a piece of one of the caller's labels, and the label's void state.
 func (s *Store) LoadPiece(ctx context.Context, callerID string, labelID uuid.UUID, piece int) (carrier.Document, string, error) {
+	return s.load(ctx, callerID, labelID, document.PieceFile(max(piece, 1)), piece)
+}
+
+// load reads the label and its file in one round trip. The file is returned only if the caller owns the label, and the
+// label has the given piece.
+func (s *Store) load(ctx context.Context, callerID string, labelID uuid.UUID, no, piece int) (carrier.Document, string, error) {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
-	st, err := s.status(ctx, callerID, labelID)
+	var finish func(context.Context) (carrier.Document, error)
+	st, err := s.status(ctx, callerID, labelID, func(batch *pgx.Batch) { finish = s.Files.QueueLoad(batch, labelID, no) })
 	if err != nil {
 		return carrier.Document{}, "", err
 	}
-	if piece < 1 || piece > st.pieces {
+	if piece < 1 || piece > max(st.pieces, 1) {
 		return carrier.Document{}, "", ErrNoSuchPiece
 	}
-	doc, err := s.load(ctx, st, labelID, document.PieceFile(piece))
-	return doc, st.voidState, err
-}
-
-func (s *Store) load(ctx context.Context, st status, labelID uuid.UUID, no int) (carrier.Document, error) {
-	doc, err := s.Files.Load(ctx, labelID, no)
+	doc, err := finish(ctx)
 	if errors.Is(err, document.ErrNotFound) {
-		return doc, st.whyMissing()
+		return doc, st.voidState, st.whyMissing()
 	}
-	return doc, txn.ReadError("document", err)
+	return doc, st.voidState, txn.ReadError("document", err)
 }
 
 // Forms lists the customs forms of one of the caller's labels, without content.
 func (s *Store) Forms(ctx context.Context, callerID string, labelID uuid.UUID) ([]document.File, error) {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
-	st, err := s.status(ctx, callerID, labelID)
+	st, err := s.status(ctx, callerID, labelID, func(*pgx.Batch) {})
 	if err != nil {
 		return nil, err
 	}
@@ -80,15 +77,26 @@ type status struct {
 	tooOld                 bool
 }
 
-func (s *Store) status(ctx context.Context, callerID string, labelID uuid.UUID) (st status, err error) {
-	err = s.Txn.DB.QueryRow(ctx, `
+// status reads the state of a label's documents. The queries that also adds run after it, in the same round trip.
+func (s *Store) status(ctx context.Context, callerID string, labelID uuid.UUID, also func(*pgx.Batch)) (st status, err error) {
+	archived := true
+	batch := &pgx.Batch{}
+	batch.Queue(txn.PlanOnce)
+	batch.Queue(`
 		SELECT l.void_state, l.pieces, l.document_state = 'due', l.forms_due,
 			l.document_state = 'stored' AND NOT EXISTS (SELECT FROM label_documents AS d WHERE d.label_id = l.label_id),
 			CASE WHEN l.document_state = 'none' THEN `+tooOld("$3")+` ELSE false END
 		FROM labels AS l
 		WHERE `+query.OwnedBy("l")+` AND l.label_id = $2`, callerID, labelID, labelid.UniqueFor.Seconds(),
-	).Scan(&st.voidState, &st.pieces, &st.due, &st.formsDue, &st.expired, &st.tooOld)
-	if errors.Is(err, pgx.ErrNoRows) {
+	).Query(func(rows pgx.Rows) error {
+		_, err := pgx.ForEachRow(rows, []any{&st.voidState, &st.pieces, &st.due, &st.formsDue, &st.expired, &st.tooOld}, func() error {
+			archived = false
+			return nil
+		})
+		return err
+	})
+	also(batch)
+	if err = s.Txn.DB.SendBatch(ctx, batch).Close(); err == nil && archived {
 		st.expired = true
 		err = s.Txn.DB.QueryRow(ctx, `SELECT a.label_pieces FROM archived_orders AS a WHERE a.label_id = $2 AND `+query.OwnedBy("a"),
 			callerID, labelID).Scan(&st.pieces)

@@ -16,9 +16,10 @@ import (
 	"go.uber.org/zap/exp/zapslog"
 
 	"waybill/internal/platform/columns"
+	"waybill/outbox/internal/txn"
 )
 
-// notifyNever suppresses River's insert notifications: workers poll, and NOTIFY takes a global lock.
+// notifyNever suppresses River's insert notifications, which it sends inside the transaction. [txn.Wake] replaces them.
 const notifyNever = 100 * 365 * 24 * time.Hour
 
 // NewInserter returns a River client that only inserts jobs.
@@ -62,8 +63,14 @@ func Insert[T river.JobArgs](ctx context.Context, tx pgx.Tx, client *river.Clien
 // InsertParams is Insert for jobs with their own queue or priority.
 func InsertParams(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], jobs []river.InsertManyParams) error {
 	for batch := range slices.Chunk(jobs, batchSize) {
-		if _, err := client.InsertManyTx(ctx, tx, batch); err != nil {
+		inserted, err := client.InsertManyTx(ctx, tx, batch)
+		if err != nil {
 			return fmt.Errorf("inserting %d jobs: %w", len(batch), err)
+		}
+		for _, result := range inserted {
+			if !result.UniqueSkippedAsDuplicate {
+				txn.Wake(ctx, result.Job.Queue)
+			}
 		}
 	}
 	return nil

@@ -1,6 +1,7 @@
 package purchase
 
 import (
+	"strconv"
 	"time"
 
 	"waybill/carrier"
@@ -40,6 +41,10 @@ type Account struct {
 	// OptionsSum identifies the adapter's options, or is 0. A call that was sent under other options is neither
 	// repeated nor looked up, but needs manual review.
 	OptionsSum int32
+
+	// Configuration is any text that changes when the account's settings do. The account then starts with few purchases
+	// at once, as a new one does. A change of its number or OptionsSum always has that effect.
+	Configuration string
 
 	// Tracking makes a tracker check the account's labels for a first scan. The zero value turns that off.
 	Tracking tracking.Settings
@@ -96,6 +101,8 @@ func (s *Service) Limits(a Account) dispatch.Account {
 	d := dispatch.Account{
 		Name: name, RequestsPerMinute: a.RequestsPerMinute, RatePerSecond: a.RatePerSecond, DoubtBudget: a.DoubtBudget,
 		Lease: s.cfg.Leases.Of(name) + a.slotWaits(), Queue: jobs.SharedQueue,
+		Resolves:      a.Carrier.Capabilities().Class(0) != carrier.Blind,
+		Configuration: a.Carrier.Account() + " " + strconv.Itoa(int(a.OptionsSum)) + " " + a.Configuration,
 	}
 	if a.Share > 0 {
 		d.Queue = jobs.Queue(name)

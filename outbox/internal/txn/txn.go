@@ -16,6 +16,7 @@ import (
 	"waybill/internal/operations/lineage"
 	"waybill/internal/platform/durable"
 	"waybill/internal/platform/fault"
+	"waybill/internal/platform/notify"
 )
 
 // Runner runs transactions on a pool.
@@ -27,6 +28,9 @@ type Runner struct {
 
 	// Witness, if set, remembers every commit.
 	Witness *lineage.Witness
+
+	// Jobs, if set, tells workers of the jobs that a transaction has inserted. See [Wake].
+	Jobs *notify.Sender
 
 	// long is true if transactions may take ScanTimeout.
 	long bool
@@ -41,13 +45,20 @@ func (r Runner) ForScans() Runner {
 // begin forces index lookups and bounds every statement. Without statistics, the planner would scan
 // tables of millions of rows to join a batch of a few hundred. JIT is off because the cost penalty of
 // a disabled scan would trigger seconds of compilation.
+//
+// It also makes each connection plan a statement only once. Postgres would plan a small batch anew every time, because
+// such a plan looks cheaper than the general one. Planning a claim takes 30 times as long as running it.
 const begin = `BEGIN ISOLATION LEVEL READ COMMITTED;
 SET LOCAL enable_seqscan = off;
 SET LOCAL enable_hashjoin = off;
 SET LOCAL enable_mergejoin = off;
 SET LOCAL jit = off;
+SET LOCAL plan_cache_mode = force_generic_plan;
 SET LOCAL statement_timeout = '5s';
 SET LOCAL idle_in_transaction_session_timeout = '5s'`
+
+// PlanOnce gives a batch of reads outside a transaction the planner settings of [begin] that matter to it.
+const PlanOnce = `SELECT set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true), set_config('plan_cache_mode', 'force_generic_plan', true)`
 
 const (
 	// Timeout bounds one query, or one transaction up to its COMMIT, so that a half-open connection cannot
@@ -105,9 +116,11 @@ func (r Runner) tryTx(ctx context.Context, event string, fn Func) error {
 	if err := fault.Point(ctx, event, "before_begin"); err != nil {
 		return err
 	}
-	if err := r.run(ctx, event, fn); err != nil {
+	var queues []string
+	if err := r.run(context.WithValue(ctx, wakeKey{}, &queues), event, fn); err != nil {
 		return err
 	}
+	r.Jobs.Send(ctx, queues...)
 	return fault.Point(ctx, event, "after_commit")
 }
 

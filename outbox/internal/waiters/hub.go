@@ -10,6 +10,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"go.uber.org/zap"
+
+	"waybill/internal/platform/loop"
 )
 
 // Config configures a Hub whose waiters receive a T.
@@ -20,7 +22,7 @@ type Config[T any] struct {
 	// Listen enables notifications. It needs a session, which a transaction pooler cannot provide.
 	Listen bool
 
-	// Poll is the polling interval.
+	// Poll is the longest polling interval.
 	Poll time.Duration
 
 	// Read returns the current result of each intent, and Ended reports whether a result is final.
@@ -182,16 +184,20 @@ func (h *Hub[T]) deliver(ids []uuid.UUID, answers []T) {
 const polledAtOnce = 256
 
 func (h *Hub[T]) pollLoop(ctx context.Context) {
-	ticker := time.NewTicker(h.cfg.Poll)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-			h.Poll()
-		}
+	for loop.Sleep(ctx, h.pollInterval()) == nil {
+		h.Poll()
 	}
+}
+
+// pollInterval is short if polling is the only way to learn a result. It grows with the number of waiters,
+// because each poll then reads them all.
+func (h *Hub[T]) pollInterval() time.Duration {
+	if h.cfg.Listen {
+		return h.cfg.Poll
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return min(h.cfg.Poll, h.cfg.Poll/20+time.Duration(len(h.waiting))*200*time.Microsecond)
 }
 
 // Poll checks for intents whose notification was lost. The hub calls it periodically.

@@ -3,15 +3,14 @@ package waiters
 import (
 	"context"
 	"encoding/base64"
-	"fmt"
 	"strings"
 	"time"
 
 	"github.com/google/uuid"
-	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
 
 	"waybill/internal/platform/loop"
+	"waybill/internal/platform/notify"
 )
 
 // Channel is the Postgres notification channel for ended intents.
@@ -55,25 +54,5 @@ func (h *Hub[T]) listen(ctx context.Context) {
 }
 
 func (h *Hub[T]) listenOnce(ctx context.Context) error {
-	conn, err := pgx.ConnectConfig(ctx, h.cfg.DB.Config().ConnConfig.Copy())
-	if err != nil {
-		return fmt.Errorf("connecting: %w", err)
-	}
-	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
-		defer cancel()
-		_ = conn.Close(ctx)
-	}()
-	if _, err := conn.Exec(ctx, "LISTEN "+Channel); err != nil {
-		return fmt.Errorf("listening: %w", err)
-	}
-	h.setListening(true)
-	defer h.setListening(false)
-	for {
-		n, err := conn.WaitForNotification(ctx)
-		if err != nil {
-			return fmt.Errorf("waiting for a notification: %w", err)
-		}
-		h.notified(ParsePayload(n.Payload))
-	}
+	return notify.Listen(ctx, h.cfg.DB, Channel, h.setListening, func(payload string) { h.notified(ParsePayload(payload)) })
 }

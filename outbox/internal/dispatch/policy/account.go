@@ -19,6 +19,12 @@ type Account struct {
 	// DoubtBudget is the account's budget of orders in doubt. Zero means [DefaultDoubtBudget].
 	DoubtBudget int
 
+	// Resolves is true if a repeat or a lookup can settle a purchase whose response was lost.
+	Resolves bool
+
+	// Configuration changes when the account's settings do.
+	Configuration string
+
 	// Paused is set by an operator or by unreadable responses.
 	Paused bool
 
@@ -50,6 +56,10 @@ type Memory struct {
 	// Trust is the number of recent readable responses, as of TrustAt.
 	Trust   float64   `json:"trust"`
 	TrustAt time.Time `json:"trust_at"`
+
+	// Proven is the highest Trust of the last hours, as of TrustAt. It was earned under the configuration ProvenFor.
+	Proven    float64 `json:"proven,omitzero"`
+	ProvenFor string  `json:"proven_for,omitzero"`
 
 	// Failures counts consecutive failed purchases, which made the carrier count as down at DownAt.
 	// LeftInDoubt is true if the outcome of the latest is unknown.

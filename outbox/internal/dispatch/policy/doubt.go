@@ -50,7 +50,7 @@ func (a *Account) AddDoubt(now time.Time) {
 	} else if a.Failures < DownAfter {
 		a.DownAt = now
 	}
-	a.Trust, a.StoppedAt, a.ProbeAt = 0, now, now.Add(a.rest())
+	a.Trust, a.Proven, a.StoppedAt, a.ProbeAt = 0, 0, now, now.Add(a.rest())
 }
 
 // ResolveDoubt records that a search has resolved an order without a person.

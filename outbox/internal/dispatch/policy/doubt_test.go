@@ -115,18 +115,18 @@ func TestTheTrialIsABulkOrderWithoutAnAlternative(t *testing.T) {
 	a, now := stopped(), epoch.Add(time.Minute)
 	a.Waiting = []policy.Need{policy.Purchase}
 	parked := []policy.Work{order(policy.High, "packer"), order(policy.Low, "wave"), order(policy.High, "packer")}
-	require.Empty(t, a.Release(parked, 10, now), "no trial before a probe")
+	require.Empty(t, a.Release(parked, 10, 10, now), "no trial before a probe")
 	require.False(t, a.Standing(now).Trial)
 
 	a.EndProbe(true, true, now)
 	require.Equal(t, policy.Standing{Reason: policy.CarrierDown}, a.Standing(now), "an order with an alternative stays away")
-	released := a.Release(parked, 10, now)
+	released := a.Release(parked, 10, 10, now)
 	require.Len(t, released, 1)
 	require.Equal(t, 1, released[0].Index)
 
 	a.InFlight--
 	a.Observe(policy.Readable, 1, now)
-	require.Equal(t, 0, a.Release(slices.Delete(parked, 1, 2), 10, now)[0].Index)
+	require.Equal(t, 0, a.Release(slices.Delete(parked, 1, 2), 10, 10, now)[0].Index)
 }
 
 func TestProbesThatAlwaysFailDelayATrialOnly(t *testing.T) {

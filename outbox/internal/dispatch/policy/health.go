@@ -6,13 +6,18 @@ import (
 )
 
 const (
-	// InitialWindow is the number of purchases that an idle account may have in flight. With the four
+	// InitialWindow is the number of purchases that an account without trust may have in flight. With the four
 	// that may follow before the fifth unreadable response pauses it, it bounds the cost of a bad batch.
 	InitialWindow = 10
 
 	// Each readable response adds one to the window. That trust decays with trustLife, and is lost once
 	// the account has been idle for as long.
 	trustLife = 30 * time.Second
+
+	// An account that resolves its own doubts may return to its highest trust after a break. That memory decays with
+	// provenLife, and is lost once the account has been idle for as long. A blind account has no such memory, because all
+	// the purchases that it starts at once could end in manual review.
+	provenLife = 2 * time.Hour
 
 	// From fullTrust on, purchases in flight are no longer counted. maxTrust keeps a busy account above it.
 	fullTrust = 1000
@@ -51,9 +56,10 @@ func (a *Account) Observe(v Verdict, n int, now time.Time) {
 	if v == NoVerdict || n == 0 {
 		return
 	}
-	trust := a.trust(now)
 	if v == Readable {
-		a.Trust, a.TrustAt, a.Failures = min(trust+float64(n), maxTrust), now, 0
+		a.Trust = min(a.decayed(a.Trust, trustLife, now)+float64(n), maxTrust)
+		a.Proven, a.ProvenFor = max(a.proven(now), a.Trust), a.Configuration
+		a.TrustAt, a.Failures = now, 0
 		a.drainDoubt(n, now)
 		return
 	}
@@ -68,9 +74,10 @@ func (a *Account) Observe(v Verdict, n int, now time.Time) {
 	}
 	switch {
 	case a.Down():
-		a.Trust = 0
+		a.Trust, a.Proven = 0, 0
 	case v == Unreadable:
 		a.Trust /= math.Exp2(float64(n))
+		a.Proven /= math.Exp2(float64(n))
 	}
 }
 
@@ -90,18 +97,26 @@ func (a *Account) Down() bool { return a.Failures >= DownAfter || a.overBudget()
 // testing reports whether the account's next purchase is a trial.
 func (a *Account) testing(now time.Time) bool { return a.TrialNext || a.suspicion(now) != "" }
 
-func (a *Account) trust(now time.Time) float64 {
+// decayed returns what is left of a value that was current at the last readable response.
+func (a *Account) decayed(value float64, life time.Duration, now time.Time) float64 {
 	idle := max(0, now.Sub(a.TrustAt))
-	if idle > trustLife {
+	if idle > life {
 		return 0
 	}
-	return a.Trust * math.Exp(-idle.Seconds()/trustLife.Seconds())
+	return value * math.Exp(-idle.Seconds()/life.Seconds())
+}
+
+func (a *Account) proven(now time.Time) float64 {
+	if !a.Resolves || a.ProvenFor != a.Configuration {
+		return 0
+	}
+	return a.decayed(a.Proven, provenLife, now)
 }
 
 // window is the number of purchases that may be in flight. After a recent doubt, it is no more than the account
 // can afford to lose.
 func (a *Account) window(now time.Time) int {
-	window := InitialWindow + int(a.trust(now))
+	window := InitialWindow + int(max(a.decayed(a.Trust, trustLife, now), a.proven(now)))
 	switch {
 	case a.Probation && a.Failures == DownAfter-1:
 		return 1

@@ -45,8 +45,8 @@ func (a *Account) Room(need Need, limit int, now time.Time) int {
 
 // Release grants as much parked work as the budgets allow, up to limit, in the order of service: by
 // class, then each caller in turn, then oldest first. For each need, class and caller, parked must
-// include the oldest work, up to one more than [Account.Room].
-func (a *Account) Release(parked []Work, limit int, now time.Time) []Released {
+// include the oldest work, up to one more than [Account.Room]. At most bulkLimit of the grants are for bulk purchases.
+func (a *Account) Release(parked []Work, limit, bulkLimit int, now time.Time) []Released {
 	lanes := lanesOf(parked)
 	var released []Released
 	for len(released) < limit {
@@ -57,6 +57,11 @@ func (a *Account) Release(parked []Work, limit int, now time.Time) []Released {
 		i := l.indexes[0]
 		l.indexes = l.indexes[1:]
 		released = append(released, Released{i, a.Take(parked[i], now)})
+		if parked[i].Bulk() {
+			if bulkLimit--; bulkLimit == 0 {
+				lanes = slices.DeleteFunc(lanes, func(l *lane) bool { return len(l.indexes) > 0 && l.head().Bulk() })
+			}
+		}
 	}
 	// Trial purchases say nothing about the pace.
 	a.Pace.add(len(released), len(released) < len(parked) && a.suspicion(now) == "", a.Spacing(), now)

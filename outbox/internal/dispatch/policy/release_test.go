@@ -37,7 +37,7 @@ func drawBacklog(t *rapid.T, needs ...policy.Need) []policy.Work {
 func drain(t *rapid.T, parked []policy.Work, visit func(next policy.Work, parked []policy.Work)) {
 	a := policy.Account{Limits: policy.Limits{RequestsPerMinute: 60}}
 	for now := epoch; len(parked) > 0; now = now.Add(a.Spacing()) {
-		released := a.Release(parked, roundLimit, now)
+		released := a.Release(parked, roundLimit, roundLimit, now)
 		require.Len(t, released, 1)
 		i := released[0].Index
 		visit(parked[i], parked)
@@ -187,7 +187,7 @@ func TestRoomIsEnoughToDecide(t *testing.T) {
 			}
 		}
 		release := func(a policy.Account, offered []policy.Work) (released []policy.Work) {
-			for _, r := range a.Release(offered, limit, epoch) {
+			for _, r := range a.Release(offered, limit, limit, epoch) {
 				released = append(released, offered[r.Index])
 			}
 			return released

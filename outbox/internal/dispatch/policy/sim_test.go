@@ -174,7 +174,7 @@ func (s *sim) round() {
 	for i, j := range s.parked {
 		offered[i] = j.Work
 	}
-	for _, r := range s.Release(offered, roundLimit, s.now()) {
+	for _, r := range s.Release(offered, roundLimit, roundLimit, s.now()) {
 		s.start(s.parked[r.Index], r.Grant)
 	}
 	s.parked = slices.DeleteFunc(s.parked, func(j *job) bool { return j.granted })

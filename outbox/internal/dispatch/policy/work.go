@@ -55,6 +55,9 @@ type Work struct {
 	Quote      int64
 }
 
+// Bulk reports whether the work is a purchase that nobody is waiting for.
+func (w Work) Bulk() bool { return w.Need.Buys() && w.Class > High }
+
 // Grant allows work to use an account.
 type Grant struct {
 	// Unmetered is true if the work uses no budget. The other fields are then empty.

@@ -1,0 +1,136 @@
+package policy
+
+import (
+	"cmp"
+	"math"
+	"time"
+)
+
+// A purchase costs most when its response arrives, so the effect of a change in the rate shows only one round trip
+// later. The rate therefore rises by the round trip, not by the second.
+const (
+	// The round trip is the average duration of about the last latencySamples purchases, within these limits.
+	latencySamples             = 50
+	minRoundTrip, maxRoundTrip = 150 * time.Millisecond, time.Second
+
+	// An idle worker may start startBurst bulk purchases at once, and startRate per second. If it started a whole backlog
+	// at once, it would have spent its CPU time on new connections before any signal could reach it.
+	startBurst = 100
+	startRate  = 200
+
+	// From there, the limit is a multiple of the recent rate. The multiple is lower while orders keep arriving.
+	busyHeadroom, quietHeadroom = 1.4, 3.0
+
+	// Each signal multiplies the rate by signalCut. After n round trips without one, the limit has risen by
+	// probeStep × n + probeCurve × n³ purchases per second. The second term finds a capacity that has grown.
+	signalCut             = 0.7
+	probeStep, probeCurve = 20, 2
+
+	// yieldBurst is how much unused allowance a worker keeps.
+	yieldBurst = 100 * time.Millisecond
+
+	// signalLife is the time after which a signal no longer counts.
+	signalLife = 10 * time.Second
+
+	// staleReading is the age from which the previous reading no longer shows that a signal is recent.
+	staleReading = time.Second
+
+	// inflowLife is how quickly old orders stop counting towards the rate at which orders arrive.
+	inflowLife = 200 * time.Millisecond
+)
+
+// Pressure is a reading of two counters in the database.
+type Pressure struct {
+	// Signals counts the batches of orders that an API was slow to accept, and Jobs the jobs that were ever inserted.
+	Signals, Jobs int64
+}
+
+// Yield makes one worker's bulk purchases give way to accepting, in the way that TCP reacts to a congestion signal
+// (RFC 3168). Each signal lowers their rate. The rate recovers slowly while orders keep arriving, and quickly once they stop.
+type Yield struct {
+	// Minimum is the number of bulk purchases per second that is always allowed.
+	Minimum float64
+
+	// last is the reading at readAt, and inflow the moving rate of new jobs per second.
+	last   Pressure
+	readAt time.Time
+	inflow float64
+
+	// The signal at signalledAt set the limit to base, when the inflow was signalledInflow.
+	// relieved is true once the inflow has fallen to half of that.
+	signalledAt           time.Time
+	base, signalledInflow float64
+	relieved              bool
+
+	// latency is the moving average of a purchase's duration, or 0 before the first.
+	latency time.Duration
+
+	// tokens is the allowance, and started the moving rate of purchases per second. Both are as of updatedAt.
+	tokens, started float64
+	updatedAt       time.Time
+}
+
+// Observe applies a reading of the counters.
+func (y *Yield) Observe(p Pressure, now time.Time) {
+	limit := y.advance(now)
+	age := now.Sub(y.readAt)
+	if age <= 0 || age >= staleReading {
+		y.last, y.inflow = p, 0
+	} else {
+		kept := math.Exp(-age.Seconds() / inflowLife.Seconds())
+		y.inflow = kept*y.inflow + (1-kept)*float64(p.Jobs-y.last.Jobs)/age.Seconds()
+	}
+	if p.Signals != y.last.Signals {
+		y.base = max(y.Minimum, signalCut*min(limit, max(y.started, startRate)))
+		y.signalledAt, y.signalledInflow, y.relieved = now, y.inflow, false
+	}
+	y.relieved = y.relieved || y.inflow < y.signalledInflow/2
+	y.last, y.readAt = p, now
+}
+
+// Signalled reports whether an API has recently been slow to accept orders.
+func (y *Yield) Signalled(now time.Time) bool {
+	quiet := now.Sub(y.signalledAt)
+	return quiet >= 0 && quiet < signalLife
+}
+
+// Room returns how many bulk purchases may start now.
+func (y *Yield) Room(now time.Time) int {
+	y.advance(now)
+	return int(y.tokens)
+}
+
+// Start records that n bulk purchases have started.
+func (y *Yield) Start(n int, now time.Time) {
+	y.advance(now)
+	y.started += float64(n) / y.roundTrip()
+	y.tokens = max(0, y.tokens-float64(n))
+}
+
+// Finish records how long a purchase took.
+func (y *Yield) Finish(took time.Duration) {
+	average := cmp.Or(y.latency, maxRoundTrip)
+	y.latency = average + (took-average)/latencySamples
+}
+
+// roundTrip is in seconds.
+func (y *Yield) roundTrip() float64 {
+	return min(max(cmp.Or(y.latency, maxRoundTrip), minRoundTrip), maxRoundTrip).Seconds()
+}
+
+// advance brings the allowance up to date, and returns the limit in purchases per second.
+func (y *Yield) advance(now time.Time) float64 {
+	passed := max(0, now.Sub(y.updatedAt).Seconds())
+	y.updatedAt, y.started = now, y.started*math.Exp(-passed/y.roundTrip())
+	headroom := quietHeadroom
+	if y.inflow > startRate {
+		headroom = busyHeadroom
+	}
+	limit, burst := max(startRate, y.Minimum, headroom*y.started), float64(startBurst)
+	if y.Signalled(now) && !y.relieved {
+		n := now.Sub(y.signalledAt).Seconds() / y.roundTrip()
+		limit, burst = min(limit, y.base+probeStep*n+probeCurve*n*n*n), 1
+	}
+	y.tokens = min(y.tokens+limit*passed, burst+limit*yieldBurst.Seconds())
+	return limit
+}
