@@ -9,12 +9,15 @@ import (
 // packingRates are the loads at which added latency is measured.
 var packingRates = []struct {
 	perSecond float64
-	durations int // as a multiple of --duration; the lowest rate needs longest to collect its samples
 	target    addedTarget
+
+	// These are multiples of --duration. The lowest rate needs longest to collect its samples. At 50 per second, a new
+	// account needs about 35 seconds until its purchases go without permits, as they do from then on.
+	warmUp, measured int
 }{
-	{1, 10, addedTarget{p50: 15, p99: 50}},
-	{50, 2, addedTarget{p50: 15, p99: 50}},
-	{400, 2, addedTarget{p99: 150}},
+	{1, addedTarget{p50: 15, p99: 50}, 1, 10},
+	{50, addedTarget{p50: 15, p99: 50}, 4, 2},
+	{400, addedTarget{p99: 150}, 1, 2},
 }
 
 // latency measures how much time Waybill adds to the carrier's own, from an order to its downloaded document.
@@ -46,14 +49,14 @@ func (s *stack) packAtEachRate(withTargets bool) error {
 	duration := s.run.settings.Duration
 	for _, rate := range packingRates {
 		// This opens the connections, and lets the account reach the concurrency that the rate needs.
-		if _, err := p.pack(paced(rate.perSecond, duration/2)); err != nil {
+		if _, err := p.pack(paced(rate.perSecond, time.Duration(rate.warmUp)*duration)); err != nil {
 			return err
 		}
 		finish, err := s.profile(fmt.Sprintf("rate-%.0f-", rate.perSecond))
 		if err != nil {
 			return err
 		}
-		parcels, err := p.pack(paced(rate.perSecond, time.Duration(rate.durations)*duration))
+		parcels, err := p.pack(paced(rate.perSecond, time.Duration(rate.measured)*duration))
 		if err := errors.Join(err, finish()); err != nil {
 			return err
 		}

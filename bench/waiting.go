@@ -10,6 +10,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/platform/loop"
 	"waybill/test/load"
 )
 
@@ -33,6 +34,9 @@ func (r *run) waiting() error {
 	r.workload.latency, r.workload.spread = w.latency, w.spread
 	return r.on("waiting", settings, func(s *stack) error {
 		if err := s.serve(map[string]string{"WAYBILL_MAX_WAITING": "8000", "WAYBILL_MAX_WORKERS": "8000"}); err != nil {
+			return err
+		}
+		if err := s.sellThenRest(sized(r, waitingRest, 0)); err != nil {
 			return err
 		}
 		if _, err := s.db.Exec(r.ctx, `CREATE EXTENSION IF NOT EXISTS pg_stat_statements`); err != nil {
@@ -65,6 +69,24 @@ func (r *run) waiting() error {
 		)
 		return s.checkAllBought()
 	})
+}
+
+// waitingRest is long enough for an account to lose all trust in its recent responses.
+const waitingRest = 35 * time.Second
+
+// sellThenRest makes the account one that has been busy and is now idle. A new account would start with ten calls, and
+// would need ten rounds of responses to serve this many callers.
+func (s *stack) sellThenRest(rest time.Duration) error {
+	if err := s.askCarrier("/hurry?on=1", new(any)); err != nil {
+		return err
+	}
+	if _, err := s.burst(s.run.settings.Duration / 5); err != nil {
+		return err
+	}
+	if err := s.askCarrier("/hurry?on=0", new(any)); err != nil {
+		return err
+	}
+	return loop.Sleep(s.run.ctx, rest)
 }
 
 // lateness is by how much answers came after their labels' commits, while as many waited as ever do.

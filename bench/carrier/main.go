@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/signal"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -44,6 +45,9 @@ type carrier struct {
 	url             string
 	caller          *caller
 	journal         *journal
+
+	// hurried is true while purchases take no time.
+	hurried atomic.Bool
 }
 
 func (c *carrier) serve(certificate string) error {
@@ -79,6 +83,9 @@ func (c *carrier) serve(certificate string) error {
 // control serves the benchmark itself.
 func (c *carrier) control(ctx *fasthttp.RequestCtx) {
 	switch string(ctx.Path()) {
+	case "/hurry":
+		c.hurried.Store(ctx.QueryArgs().GetBool("on"))
+		ctx.SetBodyString("null")
 	case "/sales":
 		c.journal.reportSales(ctx)
 	case "/requests":
@@ -94,6 +101,9 @@ const downloadLatency = 100 * time.Millisecond
 func (c *carrier) handle(ctx *fasthttp.RequestCtx) {
 	ctx.SetContentType("application/json")
 	latency := c.latency + rand.N(c.spread+1)
+	if c.hurried.Load() {
+		latency = 0
+	}
 	switch path := string(ctx.Path()); {
 	case path == "/labels":
 		time.Sleep(latency)

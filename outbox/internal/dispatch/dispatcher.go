@@ -146,10 +146,17 @@ func (d *Dispatcher) Nudge() {
 	}
 }
 
+// staleRefusal is the multiple of Config.Refresh that covers the time between two idle rounds, each of which reads the state.
+const staleRefusal = 5
+
 // Unmetered returns a permit if the account's cached state lets work with this need go without any
 // budget. Otherwise it returns nil, and the work must ask in a Session.
 func (d *Dispatcher) Unmetered(ctx context.Context, a Account, need policy.Need) (*Permit, error) {
 	if a.RequestsPerMinute > 0 || need.Buys() && a.RatePerSecond > 0 {
+		return nil, nil
+	}
+	// A state that is a little old may still say no, because the Session reads the account anyway.
+	if s := d.view(a.Name).latest.Load(); s != nil && d.cfg.Now().Sub(s.readAt) < staleRefusal*d.cfg.Refresh && !s.Unmetered(need, s.clock(d.cfg.Now())) {
 		return nil, nil
 	}
 	s, err := d.cached(ctx, a)

@@ -96,7 +96,7 @@ func (s *Store) CompleteIn(ctx context.Context, tx pgx.Tx, results []Result) ([]
 	if err := fault.Point(ctx, "complete", "leases_ended"); err != nil {
 		return nil, err
 	}
-	var w writes
+	w := writes{intents: make([]Result, 0, len(results)), labels: make([]Result, 0, len(results))} // A result is too large to copy repeatedly.
 	var late []*lateResult
 	completions := make([]Completion, len(results))
 	for i := range results {
