@@ -30,7 +30,8 @@ func TestRiverSettings(t *testing.T) {
 		require.GreaterOrEqual(t, cfg.JobTimeout, lease)
 		require.GreaterOrEqual(t, cfg.JobStuckThreshold, lease)
 		require.Greater(t, cfg.RescueStuckJobsAfter, cfg.JobTimeout, "a job that runs is not rescued")
-		require.True(t, cfg.PollOnly, "nobody waits for a notification")
+		require.False(t, cfg.PollOnly, "the driver tells River of jobs, also behind a pooler")
+		require.Equal(t, fetchPoll, cfg.FetchPollInterval)
 	}
 }
 

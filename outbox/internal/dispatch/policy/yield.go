@@ -121,12 +121,14 @@ func (y *Yield) roundTrip() float64 {
 // advance brings the allowance up to date, and returns the limit in purchases per second.
 func (y *Yield) advance(now time.Time) float64 {
 	passed := max(0, now.Sub(y.updatedAt).Seconds())
-	y.updatedAt, y.started = now, y.started*math.Exp(-passed/y.roundTrip())
+	halfway := math.Exp(-passed / 2 / y.roundTrip())
+	recent := y.started * halfway // The allowance must not depend on how often it is asked for.
+	y.updatedAt, y.started = now, recent*halfway
 	headroom := quietHeadroom
 	if y.inflow > startRate {
 		headroom = busyHeadroom
 	}
-	limit, burst := max(startRate, y.Minimum, headroom*y.started), float64(startBurst)
+	limit, burst := max(startRate, y.Minimum, headroom*recent), float64(startBurst)
 	if y.Signalled(now) && !y.relieved {
 		n := now.Sub(y.signalledAt).Seconds() / y.roundTrip()
 		limit, burst = min(limit, y.base+probeStep*n+probeCurve*n*n*n), 1
