@@ -38,6 +38,7 @@ type Hub[T any] struct {
 	stop      context.CancelFunc
 	running   sync.WaitGroup
 	wake      chan struct{}
+	joined    chan struct{}
 
 	mu      sync.Mutex
 	waiting map[uuid.UUID]map[chan T]struct{}
@@ -60,6 +61,7 @@ func New[T any](ctx context.Context, cfg Config[T]) *Hub[T] {
 		closing:  make(chan struct{}),
 		stop:     stop,
 		wake:     make(chan struct{}, 1),
+		joined:   make(chan struct{}, 1),
 		waiting:  make(map[uuid.UUID]map[chan T]struct{}),
 		due:      make(map[uuid.UUID]struct{}),
 		newEnded: make(map[uuid.UUID]struct{}),
@@ -88,6 +90,7 @@ func (h *Hub[T]) Join(id uuid.UUID) chan T {
 		h.waiting[id] = make(map[chan T]struct{})
 	}
 	h.waiting[id][ch] = struct{}{}
+	signal(h.joined)
 	if h.mayHaveEnded(id) {
 		h.schedule(id)
 	}
@@ -113,8 +116,12 @@ func (h *Hub[T]) Leave(id uuid.UUID, ch chan T) {
 
 func (h *Hub[T]) schedule(id uuid.UUID) {
 	h.due[id] = struct{}{}
+	signal(h.wake)
+}
+
+func signal(c chan struct{}) {
 	select {
-	case h.wake <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }
@@ -186,6 +193,12 @@ const polledAtOnce = 256
 func (h *Hub[T]) pollLoop(ctx context.Context) {
 	for loop.Sleep(ctx, h.pollInterval()) == nil {
 		h.Poll()
+		if waiting, _ := h.Status(); waiting == 0 && !h.cfg.Listen { // There is nothing to poll for, and no notification to forget.
+			select {
+			case <-ctx.Done():
+			case <-h.joined:
+			}
+		}
 	}
 }
 

@@ -14,9 +14,8 @@ const (
 	// the account has been idle for as long.
 	trustLife = 30 * time.Second
 
-	// An account that resolves its own doubts may return to its highest trust after a break. That memory decays with
-	// provenLife, and is lost once the account has been idle for as long. A blind account has no such memory, because all
-	// the purchases that it starts at once could end in manual review.
+	// After a break, an account may return to its highest trust. That memory decays with provenLife, and is lost once
+	// the account has been idle for as long.
 	provenLife = 2 * time.Hour
 
 	// From fullTrust on, purchases in flight are no longer counted. maxTrust keeps a busy account above it.
@@ -107,7 +106,7 @@ func (a *Account) decayed(value float64, life time.Duration, now time.Time) floa
 }
 
 func (a *Account) proven(now time.Time) float64 {
-	if !a.Resolves || a.ProvenFor != a.Configuration {
+	if a.ProvenFor != a.Configuration {
 		return 0
 	}
 	return a.decayed(a.Proven, provenLife, now)
@@ -116,7 +115,11 @@ func (a *Account) proven(now time.Time) float64 {
 // window is the number of purchases that may be in flight. After a recent doubt, it is no more than the account
 // can afford to lose.
 func (a *Account) window(now time.Time) int {
-	window := InitialWindow + int(max(a.decayed(a.Trust, trustLife, now), a.proven(now)))
+	former := InitialWindow + int(a.proven(now))
+	if !a.Resolves { // If the carrier has failed during the break, each of these purchases may need a person.
+		former = min(former, a.doubtRoom())
+	}
+	window := max(former, InitialWindow+int(a.decayed(a.Trust, trustLife, now)))
 	switch {
 	case a.Probation && a.Failures == DownAfter-1:
 		return 1

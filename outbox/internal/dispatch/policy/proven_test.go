@@ -18,11 +18,12 @@ func TestConcurrencyAfterABreak(t *testing.T) {
 		idle   time.Duration
 		want   int
 	}{
-		"Healthy":       {func(*policy.Account) {}, 10 * time.Minute, former},
-		"LongIdle":      {func(*policy.Account) {}, 2*time.Hour + time.Second, slowStart},
-		"Blind":         {func(a *policy.Account) { a.Resolves = false }, 10 * time.Minute, slowStart},
-		"Reconfigured":  {func(a *policy.Account) { a.Configuration = "after" }, 10 * time.Minute, slowStart},
-		"OneUnreadable": {func(a *policy.Account) { a.Observe(policy.Unreadable, 1, epoch) }, 10 * time.Minute, slowStart + 230},
+		"Healthy":                {func(*policy.Account) {}, 10 * time.Minute, former},
+		"LongIdle":               {func(*policy.Account) {}, 2*time.Hour + time.Second, slowStart},
+		"Blind":                  {func(a *policy.Account) { a.Resolves = false }, 10 * time.Minute, slowStart},
+		"BlindWithALargerBudget": {func(a *policy.Account) { a.Resolves, a.DoubtBudget = false, 80 }, 10 * time.Minute, 40},
+		"Reconfigured":           {func(a *policy.Account) { a.Configuration = "after" }, 10 * time.Minute, slowStart},
+		"OneUnreadable":          {func(a *policy.Account) { a.Observe(policy.Unreadable, 1, epoch) }, 10 * time.Minute, slowStart + 230},
 		"ReconfiguredAndUsedOnce": {func(a *policy.Account) {
 			a.Configuration = "after"
 			a.Observe(policy.Readable, 1, epoch.Add(time.Minute))
