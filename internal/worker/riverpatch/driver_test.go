@@ -25,7 +25,7 @@ func TestNoCallIsBrokenOff(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []int64{id}, cancelled, "River would end it")
 
-	cancelled, err = New(db, nil).GetExecutor().JobGetCancelRequested(t.Context(), asked)
+	cancelled, err = New(db, upTo(1)).GetExecutor().JobGetCancelRequested(t.Context(), asked)
 	require.NoError(t, err)
 	require.Empty(t, cancelled)
 }
@@ -64,5 +64,5 @@ func TestABacklogIsScheduledInOneGo(t *testing.T) {
 		return searches() - before
 	}
 	require.Greater(t, schedule(riverpgxv5.New(db).GetExecutor()), backlog*backlog, "River compares each with every other")
-	require.Less(t, schedule(New(testdb.Pool(t, url), nil).GetExecutor()), 3*backlog)
+	require.Less(t, schedule(New(testdb.Pool(t, url), upTo(1)).GetExecutor()), 3*backlog)
 }

@@ -30,7 +30,7 @@ func TestOnlyAnUnpatchedWorkerCountsAsAnEarlierRelease(t *testing.T) {
 		require.NoError(t, pool.QueryRow(t.Context(), `SELECT ARRAY(SELECT carrier FROM earlier_release_accounts)`).Scan(&accounts))
 		return accounts
 	}
-	require.Empty(t, earlierAfter(New(pool, nil)))
+	require.Empty(t, earlierAfter(New(pool, upTo(1))))
 	require.Equal(t, []string{"ups"}, earlierAfter(riverpgxv5.New(pool)))
-	require.Equal(t, []string{"ups"}, earlierAfter(New(pool, nil)), "its report is not overwritten")
+	require.Equal(t, []string{"ups"}, earlierAfter(New(pool, upTo(1))), "its report is not overwritten")
 }

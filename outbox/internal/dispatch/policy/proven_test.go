@@ -33,8 +33,8 @@ func TestConcurrencyAfterABreak(t *testing.T) {
 			a.Observe(policy.Readable, 1, epoch)
 		}, 10 * time.Minute, slowStart},
 		"SingleOrdersMeanwhile": {func(a *policy.Account) {
-			for minute := range time.Duration(9) {
-				a.Observe(policy.Readable, 1, epoch.Add((minute+1)*time.Minute))
+			for minute := range 9 {
+				a.Observe(policy.Readable, 1, epoch.Add(time.Duration(minute+1)*time.Minute))
 			}
 		}, 10 * time.Minute, former},
 	} {
