@@ -32,8 +32,8 @@ var table = []mutant{
 	{
 		"answer before COMMIT", "outbox/internal/accept/accept.go",
 		[]edit{
-			{`	err = s.cfg.Txn.InTx(ctx, "accept", func(`, `	early := make(chan error, 2)
-	go func() { early <- s.cfg.Txn.InTx(ctx, "accept", func(`},
+			{`	err = s.cfg.Txn.ForBatches().InTx(ctx, "accept", func(`, `	early := make(chan error, 2)
+	go func() { early <- s.cfg.Txn.ForBatches().InTx(ctx, "accept", func(`},
 			{`		answers, conflicts, err = s.acceptIn(ctx, tx, orders)
 		return err
 	})

@@ -62,7 +62,7 @@ func (s *Service) Accept(ctx context.Context, sub Submission) (Answer, error) {
 // commit is the transaction of [Service.Accept].
 func (s *Service) commit(ctx context.Context, orders []order) (answers []Answer, err error) {
 	var conflicts int
-	err = s.cfg.Txn.InTx(ctx, "accept", func(ctx context.Context, tx pgx.Tx) (err error) {
+	err = s.cfg.Txn.ForBatches().InTx(ctx, "accept", func(ctx context.Context, tx pgx.Tx) (err error) {
 		answers, conflicts, err = s.acceptIn(ctx, tx, orders)
 		return err
 	})

@@ -205,7 +205,7 @@ func (d *Dispatcher) applyAll(ctx context.Context, changes []change) ([]struct{}
 			keys = append(keys, *c.key)
 		}
 	}
-	return make([]struct{}, len(changes)), d.cfg.Txn.InTx(ctx, "account", func(ctx context.Context, tx pgx.Tx) error {
+	return make([]struct{}, len(changes)), d.cfg.Txn.ForBatches().InTx(ctx, "account", func(ctx context.Context, tx pgx.Tx) error {
 		s, err := d.Begin(ctx, tx, accounts, keys)
 		if err != nil {
 			return err

@@ -129,7 +129,7 @@ func (d *Dispatcher) finishPurchase(took time.Duration) {
 	d.intake.yield.Finish(took)
 }
 
-// Yielding reports whether an API has been slow to accept orders in the last ten seconds in which this worker had jobs.
+// Yielding reports whether an API has recently been slow to accept orders.
 func (d *Dispatcher) Yielding() bool {
 	d.intake.mu.Lock()
 	defer d.intake.mu.Unlock()

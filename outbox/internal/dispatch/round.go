@@ -210,7 +210,8 @@ func (s *Session) release(ctx context.Context, tx pgx.Tx, account string, bulkRo
 		return nil
 	}
 	room := columns.Values(policy.Needs, func(need *policy.Need) int { return a.Room(*need, roundSize, a.now) + 1 })
-	tickets, err := heads(ctx, tx, account, room)
+	bulkLimit := min(max(1, *bulkRoom), roundSize)
+	tickets, err := heads(ctx, tx, account, room, bulkLimit+1)
 	if err != nil {
 		return err
 	}
@@ -222,7 +223,7 @@ func (s *Session) release(ctx context.Context, tx pgx.Tx, account string, bulkRo
 	}
 	tickets = slices.DeleteFunc(tickets, func(t ticketRow) bool { return t.obsolete })
 	parked := columns.Values(tickets, func(t *ticketRow) policy.Work { return t.Work })
-	for _, r := range s.modify(account).Release(parked, roundSize, max(1, *bulkRoom), a.now) {
+	for _, r := range s.modify(account).Release(parked, roundSize, bulkLimit, a.now) {
 		t := tickets[r.Index].Ticket
 		if t.Bulk() {
 			*bulkRoom--

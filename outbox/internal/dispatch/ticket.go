@@ -104,8 +104,9 @@ func ticketColumns(t *ticketRow) columns.List {
 }
 
 // heads returns an account's oldest tickets for each need, class and caller: as many as room allows for
-// the need. It reads one index entry per ticket returned, however many are parked.
-func heads(ctx context.Context, tx pgx.Tx, account string, room []int) ([]ticketRow, error) {
+// the need, and no more than bulkRoom if they are bulk purchases. It reads one index entry per ticket returned, however
+// many are parked.
+func heads(ctx context.Context, tx pgx.Tx, account string, room []int, bulkRoom int) ([]ticketRow, error) {
 	var t ticketRow
 	selected := append(ticketColumns(&t),
 		columns.Read("t.kind = $4 AND coalesce((SELECT finished_at IS NOT NULL FROM label_intents WHERE intent_id = t.work_id), true)", &t.obsolete))
@@ -124,8 +125,8 @@ func heads(ctx context.Context, tx pgx.Tx, account string, room []int) ([]ticket
 			SELECT * FROM dispatch_tickets
 			WHERE carrier = $1 AND need = lane.need AND class = lane.class AND caller_id = lane.caller_id AND kind = ANY ($3)
 			ORDER BY since, work_id
-			LIMIT coalesce(($2::integer[])[lane.need + 1], 0)
-		) AS t`, account, room, jobs.Kinds, jobs.BuyLabel{}.Kind())
+			LIMIT least(coalesce(($2::integer[])[lane.need + 1], 0), CASE WHEN lane.need <> $5 AND lane.class > $6 THEN $7::integer END)
+		) AS t`, account, room, jobs.Kinds, jobs.BuyLabel{}.Kind(), int16(policy.Request), int16(policy.High), bulkRoom)
 	return pgx.CollectRows(rows, columns.RowTo(selected, &t))
 }
 

@@ -111,7 +111,7 @@ func (s *Store) saveFailures(ctx context.Context, labelID uuid.UUID, failures in
 }
 
 func (s *Store) saveAll(ctx context.Context, items []update) ([]struct{}, error) {
-	return make([]struct{}, len(items)), s.Txn.InTx(ctx, "document", func(ctx context.Context, tx pgx.Tx) error {
+	return make([]struct{}, len(items)), s.Txn.ForBatches().InTx(ctx, "document", func(ctx context.Context, tx pgx.Tx) error {
 		return save(ctx, tx, items)
 	})
 }

@@ -110,7 +110,7 @@ func (s *Store) Claim(ctx context.Context, req ClaimRequest) (*Claim, error) {
 // ClaimBatch is the transaction of [Store.Claim]. The leases and the record of their calls commit together.
 func (s *Store) ClaimBatch(ctx context.Context, requests []ClaimRequest) ([]*Claim, error) {
 	claims := make([]*Claim, len(requests))
-	err := s.cfg.Txn.InTx(ctx, "claim", func(ctx context.Context, tx pgx.Tx) error {
+	err := s.cfg.Txn.ForBatches().InTx(ctx, "claim", func(ctx context.Context, tx pgx.Tx) error {
 		return s.claimIn(ctx, tx, requests, claims)
 	})
 	if err != nil {

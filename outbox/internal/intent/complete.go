@@ -76,7 +76,7 @@ func (s *Store) TryComplete(ctx context.Context, r Result) (Completion, error) {
 
 // CompleteBatch is the transaction of [Store.Complete].
 func (s *Store) CompleteBatch(ctx context.Context, results []Result) (completions []Completion, err error) {
-	err = s.cfg.Txn.InTx(ctx, "complete", func(ctx context.Context, tx pgx.Tx) (err error) {
+	err = s.cfg.Txn.ForBatches().InTx(ctx, "complete", func(ctx context.Context, tx pgx.Tx) (err error) {
 		completions, err = s.CompleteIn(ctx, tx, results)
 		return err
 	})

@@ -171,7 +171,7 @@ func (s *Store) RecordCall(ctx context.Context, c *Claim, remoteID string) (bool
 // RecordCallBatch is the transaction of [Store.RecordCall].
 func (s *Store) RecordCallBatch(ctx context.Context, calls []*Call) ([]bool, error) {
 	recorded := make([]bool, len(calls))
-	err := s.cfg.Txn.InTx(ctx, "record", func(ctx context.Context, tx pgx.Tx) error {
+	err := s.cfg.Txn.ForBatches().InTx(ctx, "record", func(ctx context.Context, tx pgx.Tx) error {
 		states, err := lockLeases(ctx, tx, columns.Values(calls, func(c **Call) Lease { return (*c).Claim.Lease }))
 		if err != nil {
 			return err

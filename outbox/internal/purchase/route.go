@@ -60,7 +60,7 @@ func (w *Worker) Route(ctx context.Context, job *Job) (*Pass, error) {
 func (s *Service) routeBatch(ctx context.Context, requests []routeRequest) ([]routed, error) {
 	results := make([]routed, len(requests))
 	ids := columns.Values(requests, func(r *routeRequest) uuid.UUID { return r.job.Args.IntentID })
-	err := s.cfg.Txn.InTx(ctx, "route", func(ctx context.Context, tx pgx.Tx) error {
+	err := s.cfg.Txn.ForBatches().InTx(ctx, "route", func(ctx context.Context, tx pgx.Tx) error {
 		rows, lostCommits, err := intent.Lock(ctx, tx, ids)
 		if err != nil {
 			return err

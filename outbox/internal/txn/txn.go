@@ -34,6 +34,15 @@ type Runner struct {
 
 	// long is true if transactions may take ScanTimeout.
 	long bool
+
+	// byKey is true if transactions find their rows by key, so that no plan depends on a parameter's value.
+	byKey bool
+}
+
+// ForBatches returns a runner for the transactions of group commits, which find all their rows by key.
+func (r Runner) ForBatches() Runner {
+	r.byKey = true
+	return r
 }
 
 // ForScans returns a runner for transactions that read a whole backlog, and may take [ScanTimeout].
@@ -45,19 +54,19 @@ func (r Runner) ForScans() Runner {
 // begin forces index lookups and bounds every statement. Without statistics, the planner would scan
 // tables of millions of rows to join a batch of a few hundred. JIT is off because the cost penalty of
 // a disabled scan would trigger seconds of compilation.
-//
-// It also makes each connection plan a statement only once. Postgres would plan a small batch anew every time, because
-// such a plan looks cheaper than the general one. Planning a claim takes 30 times as long as running it.
 const begin = `BEGIN ISOLATION LEVEL READ COMMITTED;
 SET LOCAL enable_seqscan = off;
 SET LOCAL enable_hashjoin = off;
 SET LOCAL enable_mergejoin = off;
 SET LOCAL jit = off;
-SET LOCAL plan_cache_mode = force_generic_plan;
 SET LOCAL statement_timeout = '5s';
 SET LOCAL idle_in_transaction_session_timeout = '5s'`
 
-// PlanOnce gives a batch of reads outside a transaction the planner settings of [begin] that matter to it.
+// planOnce makes each connection plan a statement only once. Postgres would plan a small batch anew every time, because
+// such a plan looks cheaper than the general one. Planning a claim takes 30 times as long as running it.
+const planOnce = `; SET LOCAL plan_cache_mode = force_generic_plan`
+
+// PlanOnce has the effect of [Runner.ForBatches] on reads that are sent together, outside a transaction.
 const PlanOnce = `SELECT set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true), set_config('plan_cache_mode', 'force_generic_plan', true)`
 
 const (
@@ -130,6 +139,9 @@ func (r Runner) run(ctx context.Context, event string, fn Func) error {
 		timeout = ScanTimeout
 		query += fmt.Sprintf("; SET LOCAL statement_timeout = %d", (timeout - time.Second).Milliseconds())
 	}
+	if r.byKey {
+		query += planOnce
+	}
 	trying, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	conn, err := r.DB.Acquire(trying)
@@ -179,7 +191,7 @@ func rollback(ctx context.Context, tx pgx.Tx) {
 	_ = tx.Rollback(ctx)
 }
 
-// Read runs one query in a transaction, in a single round trip, with the retries of [Runner.InTx].
+// Read runs one query by key in a transaction, in a single round trip, with the retries of [Runner.InTx].
 // Its commit waits for synchronous standbys, so the rows it returns survive a failover.
 func (r Runner) Read(ctx context.Context, scan func(pgx.Rows) error, sql string, args ...any) error {
 	return r.retry(ctx, func() error { return r.tryRead(ctx, scan, sql, args) })
@@ -198,7 +210,7 @@ func (r Runner) tryRead(ctx context.Context, scan func(pgx.Rows) error, sql stri
 	defer conn.Release() // After an error the transaction is still open, and the pool closes the connection.
 	warnings := durable.Watch(conn.Conn())
 	batch := &pgx.Batch{}
-	for statement := range strings.SplitSeq(begin, ";") {
+	for statement := range strings.SplitSeq(begin+planOnce, ";") {
 		batch.Queue(statement)
 	}
 	scanned := false
