@@ -157,7 +157,7 @@ func drillPasswordRotation(t *testing.T) {
 	pgrig.Exec(t, cluster, `ALTER ROLE `+pgrig.Owner+` PASSWORD '`+next+`'`,
 		`SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE usename = '`+pgrig.Owner+`'`)
 	h.requireResumes(2)
-	h.awaitTrue(`EXISTS (SELECT FROM pg_stat_activity WHERE query LIKE 'LISTEN %')`)
+	h.awaitTrue(`EXISTS (SELECT FROM pg_stat_activity WHERE query = 'LISTEN waybill_ended')`)
 	h.waybill(0, "migrate")
 	h.keepBooks(h.post(simKind.order(2)))
 	h.useFinanceRoutes()
