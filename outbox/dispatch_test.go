@@ -355,6 +355,37 @@ func TestConcurrencyGrowsWithReadableResponses(t *testing.T) {
 	require.Equal(t, waiting[:len(released)], released)
 }
 
+func TestConcurrencyThatIsStoredOverABreak(t *testing.T) {
+	t.Parallel()
+	const sold = 20
+	for name, tt := range map[string]struct {
+		caps          carrier.Capabilities
+		configuration string
+		want          int
+	}{
+		"Keyed":        {keyed, "", policy.InitialWindow + 18}, // 8% have faded in ten minutes.
+		"Blind":        {blind, "", policy.InitialWindow},
+		"Reconfigured": {keyed, "another endpoint", policy.InitialWindow},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := setup(t, tt.caps)
+			b.buy()
+			b.dispatch()
+			b.exec(`
+				UPDATE dispatch_accounts
+				SET memory = memory || jsonb_build_object('trust', $1::int, 'proven', $1::int, 'trust_at', now() - interval '10 minutes')`, sold)
+
+			restarted := setupOn(t, b.db, b.carrier)
+			restarted.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: 20 * time.Second, Configuration: tt.configuration}})
+			for range tt.want {
+				restarted.inFlight()
+			}
+			require.Equal(t, "concurrency", restarted.waiting(restarted.parked()).Reason)
+		})
+	}
+}
+
 func TestUnreadableBatchIsBounded(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind)

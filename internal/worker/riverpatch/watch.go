@@ -42,14 +42,14 @@ type watcher struct {
 	listening atomic.Bool
 
 	// woken signals that due has changed, and stirred asks for a poll soon.
-	woken, stirred chan struct{}
+	woken, stirred loop.Signal
 
 	mu  sync.Mutex
 	due []string // The queues that River should fetch from.
 }
 
 func newWatcher(db *pgxpool.Pool, unused riverdriver.Listener) *watcher {
-	return &watcher{Listener: unused, db: db, woken: make(chan struct{}, 1), stirred: make(chan struct{}, 1)}
+	return &watcher{Listener: unused, db: db, woken: loop.NewSignal(), stirred: loop.NewSignal()}
 }
 
 // Watch finds the jobs of the driver's client until ctx ends. listen must be false behind a transaction pooler.
@@ -120,18 +120,11 @@ func (w *watcher) wake(queue string) {
 	if !slices.Contains(w.due, queue) {
 		w.due = append(w.due, queue)
 	}
-	signal(w.woken)
+	w.woken.Raise()
 }
 
 // stir asks for a poll soon, because jobs may have become available without a notification.
-func (w *watcher) stir() { signal(w.stirred) }
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
+func (w *watcher) stir() { w.stirred.Raise() }
 
 // WaitForNotification implements [riverdriver.Listener].
 func (w *watcher) WaitForNotification(ctx context.Context) (*riverdriver.Notification, error) {

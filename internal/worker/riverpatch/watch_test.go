@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap/zaptest"
 
+	"waybill/internal/platform/loop"
 	"waybill/internal/platform/notify"
 	"waybill/test/testdb"
 )
@@ -40,9 +41,9 @@ type rig struct {
 func newRig(t *testing.T) *rig {
 	t.Helper()
 	r := &rig{t: t, db: testdb.New(t), worked: make(chan struct{}, 100)}
-	fetched := make(chan struct{}, 1)
+	fetched := loop.NewSignal()
 	r.driver = New(r.db, func(ctx context.Context, queue string, room int, fetch func(int) ([]*rivertype.JobRow, error)) error {
-		defer signal(fetched)
+		defer fetched.Raise()
 		return upTo(2)(ctx, queue, room, fetch)
 	})
 	workers := river.NewWorkers()

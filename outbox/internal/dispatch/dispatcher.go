@@ -20,6 +20,7 @@ import (
 
 	"waybill/internal/platform/columns"
 	"waybill/internal/platform/groupcommit"
+	"waybill/internal/platform/loop"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/txn"
@@ -88,7 +89,7 @@ type Dispatcher struct {
 	// start begins the rounds, and stop ends them. nudged asks for one soon.
 	start, stop func()
 	running     sync.WaitGroup
-	nudged      chan struct{}
+	nudged      loop.Signal
 
 	mu     sync.Mutex
 	served map[string]Account
@@ -97,7 +98,7 @@ type Dispatcher struct {
 
 // New returns a Dispatcher whose transactions run on ctx. End it with Close.
 func New(ctx context.Context, cfg Config) *Dispatcher {
-	d := &Dispatcher{cfg: cfg, nudged: make(chan struct{}, 1), served: map[string]Account{}, views: map[string]*view{}}
+	d := &Dispatcher{cfg: cfg, nudged: loop.NewSignal(), served: map[string]Account{}, views: map[string]*view{}}
 	d.changes = groupcommit.New(ctx, cfg.Batch, d.applyAll)
 	d.intake.yield.Minimum, d.intake.queues = float64(cfg.MinBulkRate), map[string]*queueIntake{}
 	d.workers.Store(1)
@@ -139,12 +140,7 @@ func (d *Dispatcher) serves(name string) bool {
 }
 
 // Nudge asks for a round soon. Call it after parking work.
-func (d *Dispatcher) Nudge() {
-	select {
-	case d.nudged <- struct{}{}:
-	default:
-	}
-}
+func (d *Dispatcher) Nudge() { d.nudged.Raise() }
 
 // staleRefusal is the multiple of Config.Refresh that covers the time between two idle rounds, each of which reads the state.
 const staleRefusal = 5

@@ -108,7 +108,7 @@ func (d *Dispatcher) read(ctx context.Context, queue func(*pgx.Batch)) error {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	batch := &pgx.Batch{}
-	batch.Queue(txn.PlanOnce)
+	batch.Queue(txn.ReadsByKey)
 	queue(batch)
 	return txn.ReadError("carrier account", d.cfg.Txn.DB.SendBatch(ctx, batch).Close())
 }

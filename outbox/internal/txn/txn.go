@@ -62,12 +62,12 @@ SET LOCAL jit = off;
 SET LOCAL statement_timeout = '5s';
 SET LOCAL idle_in_transaction_session_timeout = '5s'`
 
-// planOnce makes each connection plan a statement only once. Postgres would plan a small batch anew every time, because
+// genericPlans makes each connection plan a statement only once. Postgres would plan a small batch anew every time, because
 // such a plan looks cheaper than the general one. Planning a claim takes 30 times as long as running it.
-const planOnce = `; SET LOCAL plan_cache_mode = force_generic_plan`
+const genericPlans = `; SET LOCAL plan_cache_mode = force_generic_plan`
 
-// PlanOnce has the effect of [Runner.ForBatches] on reads that are sent together, outside a transaction.
-const PlanOnce = `SELECT set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true), set_config('plan_cache_mode', 'force_generic_plan', true)`
+// ReadsByKey goes first in a batch of reads outside a transaction, and has them planned as [Runner.ForBatches] does.
+const ReadsByKey = `SELECT set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true), set_config('plan_cache_mode', 'force_generic_plan', true)`
 
 const (
 	// Timeout bounds one query, or one transaction up to its COMMIT, so that a half-open connection cannot
@@ -140,7 +140,7 @@ func (r Runner) run(ctx context.Context, event string, fn Func) error {
 		query += fmt.Sprintf("; SET LOCAL statement_timeout = %d", (timeout - time.Second).Milliseconds())
 	}
 	if r.byKey {
-		query += planOnce
+		query += genericPlans
 	}
 	trying, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -210,7 +210,7 @@ func (r Runner) tryRead(ctx context.Context, scan func(pgx.Rows) error, sql stri
 	defer conn.Release() // After an error the transaction is still open, and the pool closes the connection.
 	warnings := durable.Watch(conn.Conn())
 	batch := &pgx.Batch{}
-	for statement := range strings.SplitSeq(begin+planOnce, ";") {
+	for statement := range strings.SplitSeq(begin+genericPlans, ";") {
 		batch.Queue(statement)
 	}
 	scanned := false

@@ -37,8 +37,8 @@ type Hub[T any] struct {
 	closeOnce sync.Once
 	stop      context.CancelFunc
 	running   sync.WaitGroup
-	wake      chan struct{}
-	joined    chan struct{}
+	wake      loop.Signal
+	joined    loop.Signal
 
 	mu      sync.Mutex
 	waiting map[uuid.UUID]map[chan T]struct{}
@@ -60,8 +60,8 @@ func New[T any](ctx context.Context, cfg Config[T]) *Hub[T] {
 		cfg:      cfg,
 		closing:  make(chan struct{}),
 		stop:     stop,
-		wake:     make(chan struct{}, 1),
-		joined:   make(chan struct{}, 1),
+		wake:     loop.NewSignal(),
+		joined:   loop.NewSignal(),
 		waiting:  make(map[uuid.UUID]map[chan T]struct{}),
 		due:      make(map[uuid.UUID]struct{}),
 		newEnded: make(map[uuid.UUID]struct{}),
@@ -90,7 +90,7 @@ func (h *Hub[T]) Join(id uuid.UUID) chan T {
 		h.waiting[id] = make(map[chan T]struct{})
 	}
 	h.waiting[id][ch] = struct{}{}
-	signal(h.joined)
+	h.joined.Raise()
 	if h.mayHaveEnded(id) {
 		h.schedule(id)
 	}
@@ -116,14 +116,7 @@ func (h *Hub[T]) Leave(id uuid.UUID, ch chan T) {
 
 func (h *Hub[T]) schedule(id uuid.UUID) {
 	h.due[id] = struct{}{}
-	signal(h.wake)
-}
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
+	h.wake.Raise()
 }
 
 func (h *Hub[T]) dispatch(ctx context.Context) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/uuid"
@@ -71,4 +72,33 @@ func TestFailedReadIsRetriedWithTheNextPoll(t *testing.T) {
 	await(t, h, func() bool { _, due := h.due[id]; return due && reads.Load() == 1 })
 	h.Poll()
 	require.True(t, <-result)
+}
+
+func TestPollsAreFrequentWithoutNotifications(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var ended atomic.Bool
+		var reads atomic.Int32
+		h := New(t.Context(), Config[bool]{
+			Logger: zaptest.NewLogger(t), Poll: time.Second, Ended: func(ended bool) bool { return ended },
+			Read: func(_ context.Context, ids []uuid.UUID) ([]bool, error) {
+				reads.Add(1)
+				return slices.Repeat([]bool{ended.Load()}, len(ids)), nil
+			},
+		})
+		defer h.Close()
+		synctest.Sleep(time.Hour)
+		require.Zero(t, reads.Load(), "nobody is waiting")
+
+		result := h.Join(uuid.New())
+		synctest.Sleep(time.Second)
+		ended.Store(true)
+		synctest.Sleep(60 * time.Millisecond)
+		require.Len(t, result, 1)
+
+		for range 10_000 {
+			h.Join(uuid.New())
+		}
+		require.Equal(t, time.Second, h.pollInterval(), "a poll for many waiters is expensive")
+	})
 }
