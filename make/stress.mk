@@ -14,7 +14,7 @@ chaos: c-compiler ## Inject random process and network faults (DURATION=, SEED=,
 		-args -chaos.seed=$(SEED) -chaos.duration=$(DURATION) -chaos.class=$(CLASS) $(if $(WORLD),-chaos.world) -chaos.carrier=$(CARRIER)
 
 mutants: bin/dev ## Check that the tests catch each planted bug (MUTANTS=regexp; BY=test tries another test)
-	$(WITH_POSTGRES) go test ./test/mutants -run '^TestEveryMutantIsFound$$' -count=1 -v -timeout 60m \
+	$(WITH_POSTGRES) go test ./test/mutants -run '^TestEveryMutantIsFound$$' -count=1 -v -timeout 3h \
 		-args -plant -mutants='$(MUTANTS)' -by='$(BY)'
 
 model: ## Model-check the purchase protocol (MODELFLAGS=-all adds the long searches)

@@ -105,6 +105,18 @@ func TestNoStepReadsTheBacklog(t *testing.T) {
 	require.Greater(t, explained, 3*len(bought), "claims, journals and completions were heard")
 }
 
+// Workers look for due searches every second, and there is usually none.
+func TestLookingForSearchesReadsNoJobs(t *testing.T) {
+	t.Parallel()
+	db, ear := overheard(t)
+	b := setupOn(t, db, newFakeCarrier(t, keyed))
+	b.accepted()
+	require.NoError(t, b.box.EnqueueSearches(t.Context()))
+	looks := slices.DeleteFunc(ear.heard(), func(s statement) bool { return !strings.Contains(s.sql, "jobless") })
+	require.Len(t, looks, 1)
+	require.Regexp(t, `on river_job .*\(never executed\)`, b.explain(statement{"ANALYZE " + looks[0].sql, looks[0].args}))
+}
+
 // TestASweepReadsNoMoreThanItsBatch: the sweeper's plan is made while hardly any key has expired, and is kept when
 // after an outage millions have.
 func TestASweepReadsNoMoreThanItsBatch(t *testing.T) {

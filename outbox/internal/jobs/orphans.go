@@ -105,14 +105,17 @@ func Orphans[T river.JobArgs](
 ) ([]river.InsertManyParams, error) {
 	// Both sides are large during a backlog. EXCEPT reads each once, whatever the planner estimates.
 	rows, err := tx.Query(ctx, `
-		WITH jobless AS MATERIALIZED (
+		WITH waiting AS MATERIALIZED (
 			-- As text: what a job names may be no id at all.
 			SELECT w.`+w.id+`::text AS id
 			FROM `+w.waiting+`
+		), jobless AS MATERIALIZED (
+			SELECT id FROM waiting
 			EXCEPT
 			SELECT j.args ->> '`+w.id+`'
 			FROM river_job AS j
 			WHERE j.state IN ('available', 'pending', 'retryable', 'running', 'scheduled') AND j.kind = $1
+				AND EXISTS (SELECT FROM waiting) -- No index has the kind, so this saves reading every job.
 		)
 		SELECT w.`+w.id+`, w.carrier, `+cmp.Or(w.priority, "0")+`
 		FROM jobless
