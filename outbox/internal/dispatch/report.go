@@ -79,9 +79,9 @@ func (p *Permit) Done(ctx context.Context, r Report) {
 		}
 		a.Observe(v, 1, a.now)
 		if label := r.Result.Label; label != nil {
-			a.LearnPrice(p.priceClass, cmp.Or(label.Cost.Cents, r.Quote))
+			a.LearnPrice(p.priceClass, cmp.Or(label.Cost.Cents, r.Quote), a.now)
 		} else if r.Quote > 0 {
-			a.LearnPrice(p.priceClass, r.Quote)
+			a.LearnPrice(p.priceClass, r.Quote, a.now)
 		}
 		if p.stored {
 			a.InFlight--

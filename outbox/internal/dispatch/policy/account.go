@@ -97,8 +97,10 @@ type Memory struct {
 	Turns     turns `json:"turns"`
 	SideTurns turns `json:"side_turns"`
 
-	// Prices estimates each price class in minor units. It is kept only under a spend limit.
-	Prices map[string]int64 `json:"prices"`
+	// Prices estimates each price class in minor units. It is kept only under a spend limit. PricedAt is the time of
+	// the latest sale or quote.
+	Prices   map[string]int64 `json:"prices"`
+	PricedAt time.Time        `json:"priced_at,omitzero"`
 
 	Pace pace `json:"pace"`
 }

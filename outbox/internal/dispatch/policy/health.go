@@ -112,13 +112,22 @@ func (a *Account) proven(now time.Time) float64 {
 	return a.decayed(a.Proven, provenLife, now)
 }
 
+// affordable is the number of purchases that the account can risk on the carrier being as it was before a break.
+func (a *Account) affordable(now time.Time) int {
+	switch {
+	case a.SpendLimit > 0 && now.Sub(a.PricedAt) > trustLife: // If prices have risen, each purchase overshoots the limit.
+		return InitialWindow
+	case !a.Resolves: // If the carrier has failed, each purchase may need a person.
+		return a.doubtRoom()
+	default:
+		return math.MaxInt
+	}
+}
+
 // window is the number of purchases that may be in flight. After a recent doubt, it is no more than the account
 // can afford to lose.
 func (a *Account) window(now time.Time) int {
-	former := InitialWindow + int(a.proven(now))
-	if !a.Resolves { // If the carrier has failed during the break, each of these purchases may need a person.
-		former = min(former, a.doubtRoom())
-	}
+	former := min(InitialWindow+int(a.proven(now)), a.affordable(now))
 	window := max(former, InitialWindow+int(a.decayed(a.Trust, trustLife, now)))
 	switch {
 	case a.Probation && a.Failures == DownAfter-1:

@@ -48,6 +48,36 @@ func TestConcurrencyAfterABreak(t *testing.T) {
 	}
 }
 
+func TestSpendLimitNeedsAFreshPriceAfterABreak(t *testing.T) {
+	t.Parallel()
+	a := policy.Account{Resolves: true, SpendLimit: 200_000}
+	a.Observe(policy.Readable, 500, epoch)
+	a.LearnPrice("ground", 645, epoch)
+	now := epoch.Add(10 * time.Minute)
+	require.Equal(t, policy.InitialWindow, a.Room(policy.Purchase, 5000, now))
+
+	a.Observe(policy.Readable, 1, now)
+	require.Equal(t, policy.InitialWindow+1, a.Room(policy.Purchase, 5000, now), "a rejection shows no price")
+
+	a.LearnPrice("ground", 645, now)
+	require.Equal(t, policy.InitialWindow+460, a.Room(policy.Purchase, 5000, now))
+}
+
+func TestPriceRiseDuringABreakCostsAtMostTheInitialWindow(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		s := newSim(t, policy.Limits{})
+		s.Resolves, s.SpendLimit, s.price = true, 200_000, 100_000
+		w := order(policy.Normal, "wave")
+		s.Observe(policy.Readable, 500, s.now())
+		s.LearnPrice(w.PriceClass, 645, s.now())
+		s.run(drawDuration(t, "idle", 31*time.Second, time.Hour))
+		s.batch(200, w)
+		s.run(10 * time.Minute)
+		require.Len(t, s.grants, policy.InitialWindow)
+	})
+}
+
 func TestATrickleNeverEarnsTheConcurrencyOfAWave(t *testing.T) {
 	t.Parallel()
 	a, now := policy.Account{Resolves: true}, epoch

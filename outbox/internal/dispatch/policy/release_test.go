@@ -163,7 +163,7 @@ func drawAccount(t *rapid.T) policy.Account {
 	}
 	if rarely("spend limit") {
 		a.SpendLimit, a.Spent = 5000, rapid.Int64Range(0, 6000).Draw(t, "spent")
-		a.LearnPrice("ground", price)
+		a.LearnPrice("ground", price, epoch)
 	}
 	return a
 }

@@ -235,7 +235,7 @@ func (s *sim) finish(j *job, g policy.Grant) {
 	}
 	if verdict == policy.Readable {
 		s.Spent += s.price
-		s.LearnPrice(j.PriceClass, s.price)
+		s.LearnPrice(j.PriceClass, s.price, s.now())
 		s.Fault, s.ThrottledSince = "", time.Time{}
 	}
 	s.Observe(verdict, 1, s.now())

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 )
 
 const (
@@ -40,9 +41,13 @@ func (a *Account) Priced(class string) bool {
 
 // LearnPrice updates a price class's estimate from a sale or a quote. The estimate follows a higher price
 // at once and a lower one slowly. A label without a price is reported as 0.
-func (a *Account) LearnPrice(class string, cents int64) {
+func (a *Account) LearnPrice(class string, cents int64, now time.Time) {
+	if a.SpendLimit == 0 {
+		return
+	}
+	a.PricedAt = now
 	estimate, known := a.Prices[class]
-	if a.SpendLimit == 0 || known && cents == 0 {
+	if known && cents == 0 {
 		return
 	}
 	if a.Prices == nil || !known && len(a.Prices) >= maxPriceClasses {

@@ -24,7 +24,7 @@ func TestSpendLimitIsExceededByLessThanOneLabel(t *testing.T) {
 		case "quote":
 			w.Quote = s.price
 		case "estimate":
-			s.LearnPrice(w.PriceClass, s.price)
+			s.LearnPrice(w.PriceClass, s.price, s.now())
 		}
 		s.verdict = func(*job) policy.Verdict {
 			if known := w.Quote > 0 || s.Priced(w.PriceClass); known && s.random.IntN(100) < lost {
@@ -63,7 +63,7 @@ func TestReservations(t *testing.T) {
 			a := policy.Account{SpendLimit: limit}
 			for service, prices := range c.learned {
 				for _, cents := range prices {
-					a.LearnPrice(service, cents)
+					a.LearnPrice(service, cents, epoch)
 				}
 			}
 			w := order(policy.Normal, "wave")
