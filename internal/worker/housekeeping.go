@@ -114,7 +114,8 @@ type pace struct {
 	rest    int
 	maxRest time.Duration
 
-	// perOrder is the least rest for each of the orders, counting up to maxOrders.
+	// perOrder is the least rest for each of the orders, counting up to maxOrders. They are counted again throughout the
+	// rest, so that a task does not run into a backlog that has built up since its last run.
 	perOrder time.Duration
 	orders   func() int
 }
@@ -124,20 +125,27 @@ const maxOrders = 150_000
 
 // after returns the pause after a run that took the given time.
 func (p pace) after(took time.Duration) time.Duration {
-	pause := max(p.every, min(time.Duration(p.rest)*took, p.maxRest))
-	if p.orders != nil {
-		pause = max(pause, p.perOrder*time.Duration(min(p.orders(), maxOrders)))
-	}
-	return pause
+	return max(p.every, min(time.Duration(p.rest)*took, p.maxRest))
+}
+
+// rested reports whether a rest of the given length is enough for the orders that are waiting now.
+func (p pace) rested(rest time.Duration) bool {
+	return p.orders == nil || rest >= p.perOrder*time.Duration(min(p.orders(), maxOrders))
 }
 
 // repeat runs a task until ctx ends. The jitter keeps workers that start together from staying in step.
 func (w *worker) repeat(ctx context.Context, logger *zap.Logger, p pace, task func(context.Context) error) {
+	var succeeded time.Time
 	loop.Run(ctx, func() time.Duration {
 		began := w.now()
+		if !p.rested(began.Sub(succeeded)) {
+			return time.Second
+		}
 		err := task(ctx)
 		pause := p.after(w.now().Sub(began))
-		if err != nil && ctx.Err() == nil {
+		if err == nil {
+			succeeded = w.now()
+		} else if ctx.Err() == nil {
 			logger.Warn("housekeeping will be tried again", zap.Error(err))
 			pause = p.every // It has waited for the database, not worked it.
 		}

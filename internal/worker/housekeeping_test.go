@@ -1,10 +1,13 @@
 package worker
 
 import (
+	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"go.uber.org/zap/zaptest"
 )
 
 func TestPace(t *testing.T) {
@@ -14,10 +17,35 @@ func TestPace(t *testing.T) {
 	require.Equal(t, 10*time.Second, p.after(500*time.Millisecond), "what is not has a twentieth of the time")
 	require.Equal(t, 15*time.Second, p.after(time.Minute), "but nothing is put off for ever")
 	require.Equal(t, 2*time.Second, pace{every: 2 * time.Second}.after(time.Minute), "unless it asks for it, nothing rests")
+}
 
-	p.perOrder = time.Millisecond
-	for orders, want := range map[int]time.Duration{0: 2 * time.Second, 40_000: 40 * time.Second, 5_000_000: 150 * time.Second} {
-		p.orders = func() int { return orders }
-		require.Equal(t, want, p.after(time.Millisecond), "with %d orders waiting", orders)
+func TestRestFollowsTheBacklog(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		orders func(elapsed time.Duration) int
+		want   time.Duration // until the second run
+	}{
+		"None":    {func(time.Duration) int { return 0 }, 2 * time.Second},
+		"Steady":  {func(time.Duration) int { return 40_000 }, 40 * time.Second},
+		"Huge":    {func(time.Duration) int { return 5_000_000 }, 150 * time.Second},
+		"Growing": {func(elapsed time.Duration) int { return int(2000 * elapsed.Seconds()) }, 150 * time.Second},
+		"Drained": {func(elapsed time.Duration) int { return 100_000 - int(4000*elapsed.Seconds()) }, 20 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				ctx, stop := context.WithCancel(t.Context())
+				defer stop()
+				began, runs := time.Now(), 0
+				p := pace{every: 2 * time.Second, perOrder: time.Millisecond, orders: func() int { return tt.orders(time.Since(began)) }}
+				(&worker{now: time.Now}).repeat(ctx, zaptest.NewLogger(t), p, func(context.Context) error {
+					if runs++; runs == 2 {
+						stop()
+					}
+					return nil
+				})
+				require.InDelta(t, tt.want, time.Since(began), float64(time.Second))
+			})
+		})
 	}
 }
