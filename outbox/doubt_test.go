@@ -81,6 +81,43 @@ func TestAProbeComesBeforeTheTrial(t *testing.T) {
 	require.Equal(t, []uuid.UUID{packer}, b.released())
 }
 
+func TestAnOrdersLastCallIsNotSpentOnATrial(t *testing.T) {
+	t.Parallel()
+	for name, otherOrderComes := range map[string]bool{"AnotherOrderTestsTheAccount": true, "NoOtherOrderComes": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := setup(t, byLookup)
+			c := &probed{fakeCarrier: b.carrier}
+			b.use(map[string]Account{"sim": {Carrier: c, Timeout: time.Second}})
+			b.carrier.will(slices.Repeat([]reply{neverSold()}, policy.DownAfter)...)
+			_, id := b.accepted()
+			for i := 0; i < 10 && b.carrier.callCount() < 2; i++ {
+				b.workOn(id, 1)
+			}
+			for range policy.DownAfter - 2 {
+				_, other := b.accepted()
+				require.Error(t, b.work(other))
+			}
+			for i := 0; i < 10 && b.row(id).Jobs > 0; i++ {
+				b.workOn(id, 1)
+			}
+			require.Empty(t, slices.Concat(b.released(), b.released()))
+			require.Len(t, c.quoted, 1, "the probe has succeeded, but purchases may still fail")
+			require.Equal(t, "carrier_down", b.waiting(id).Reason)
+			require.Equal(t, policy.DownAfter, b.carrier.callCount())
+
+			if otherOrderComes {
+				b.buy()
+			} else {
+				b.exec(`UPDATE dispatch_accounts SET memory = memory || jsonb_build_object('last_purchase', now() - interval '31 minutes')`)
+			}
+			require.Equal(t, []uuid.UUID{id}, b.released())
+			require.NoError(t, b.work(id))
+			require.Equal(t, Purchased, b.intent(id).State)
+		})
+	}
+}
+
 // rateless is an account behind a connector that does not declare rates.
 type rateless struct {
 	*fakeCarrier

@@ -48,8 +48,8 @@ func (d *Dispatcher) probe(ctx context.Context, account Account) error {
 	responded := account.Probe(ctx, &Permit{d: d, account: account}, sample)
 	var bulkWaiting bool
 	err = d.read(ctx, func(batch *pgx.Batch) {
-		batch.Queue(`SELECT EXISTS (SELECT FROM dispatch_tickets WHERE carrier = $1 AND need IN ($2, $3) AND class <> $4)`,
-			account.Name, int16(policy.Purchase), int16(policy.Retry), int16(policy.High),
+		batch.Queue(`SELECT EXISTS (SELECT FROM dispatch_tickets WHERE carrier = $1 AND need IN ($2, $3, $4) AND class <> $5)`,
+			account.Name, int16(policy.Purchase), int16(policy.Retry), int16(policy.LastCall), int16(policy.High),
 		).QueryRow(func(row pgx.Row) error { return row.Scan(&bulkWaiting) })
 	})
 	if err != nil {

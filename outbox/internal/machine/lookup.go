@@ -55,6 +55,13 @@ func lookAgain(reason Reason, delay time.Duration) Conclusion {
 // ConcludeLookupPostponed ends an attempt whose lookup could not be sent.
 func ConcludeLookupPostponed() Conclusion { return lookAgain(LookUpLater, 0) }
 
+// NextCallIsLast reports whether the intent would need manual review after one more call with an unknown outcome,
+// and has no other choice to go to. It counts an open call as written off.
+func (p Progress) NextCallIsLast(policy Policy) bool {
+	spent := p.WrittenOff + min(p.OpenCalls, 1)
+	return spent > 0 && spent+1 >= policy.chargeableCalls(p.Unreadable) && !p.HasFallback
+}
+
 func concludeFailedLookup(before Progress, err error, lookup carrier.Lookup, policy Policy) Conclusion {
 	c := lookAgain(LookupFailed, policy.spacing(lookup))
 	if _, held := errors.AsType[*carrier.AccountError](err); held {

@@ -152,6 +152,7 @@ func (r *router) askForStep(a *applicant, trial bool) routed {
 	held := standing.Reason != "" && standing.Reason != policy.Throttled && (standing.Reason != policy.CarrierDown || a.Progress.HasFallback)
 	c := r.preview(a.Row, account, held)
 	open, lookup := c.Before.OpenCalls > 0, c.Account.Caps.Lookup
+	lastCall := lookup != nil && c.Before.NextCallIsLast(r.cfg.Policy)
 	if open {
 		t.Class = policy.Resolve
 	}
@@ -166,9 +167,9 @@ func (r *router) askForStep(a *applicant, trial bool) routed {
 		}
 		return routed{result: river.JobSnooze(c.Plan.Delay)}
 	case step == machine.LookupStep:
-		// The lookup that can prove absence may continue to the call, unless that would wait for a slot.
+		// The lookup that can prove absence may continue to the call, unless that would wait for a slot or be the order's last.
 		t.Need = r.purchaseNeed(a, open)
-		if held || account.RequestsPerMinute > 0 || !c.Before.LookupMayProve(*lookup, r.cfg.Policy) || !r.session.Allows(name, *t) {
+		if held || account.RequestsPerMinute > 0 || lastCall || !c.Before.LookupMayProve(*lookup, r.cfg.Policy) || !r.session.Allows(name, *t) {
 			t.Need = policy.Request
 		}
 	case step == machine.CallStep, step == machine.PrepareStep, step == machine.WaitStep:
@@ -177,6 +178,9 @@ func (r *router) askForStep(a *applicant, trial bool) routed {
 			a.wakeBy(a.Progress.Now.Add(reconsiderEvery))
 		} else if open && lookup != nil {
 			a.wakeBy(a.Progress.Now.Add(reconsiderInOutage))
+		} else if lastCall {
+			t.Need, trial = policy.LastCall, false
+			a.wakeBy(a.Progress.Now.Add(reconsiderInOutage)) // After a rollback, no worker would release this need.
 		}
 	default:
 		return routed{pass: &Pass{Account: account, held: held, routed: true}}

@@ -35,13 +35,17 @@ type Waiting struct {
 }
 
 // parkedColumn selects the account and reason of a parked intent i as an array. The
-// need 0 is a request that buys nothing, which only a throttle or the request limit delays.
+// need 0 is a request that buys nothing, which only a throttle or the request limit delays. The need 4 is an order's
+// last call, which also waits while the account is being tested.
 var parkedColumn = `CASE WHEN i.finished_at IS NULL THEN (
 	SELECT ARRAY[` + accountid.NameSQL("t.carrier") + `, CASE
 		WHEN EXISTS (SELECT FROM database_lineage WHERE singleton AND lost_reason <> '') THEN 'lost_commits'
 		WHEN (SELECT u.removed FROM unserved_accounts AS u WHERE u.carrier = t.carrier) THEN 'account_removed'
 		WHEN t.need = 0 THEN CASE WHEN a.throttled_until > now() THEN 'throttled' WHEN d.pace_seconds > 0 THEN 'request_limit' ELSE 'queued' END
-		ELSE coalesce(nullif(` + accountstate.StateSQL + `, 'active'), CASE WHEN d.down THEN 'carrier_down' END, nullif(d.bottleneck, ''), 'queued')
+		ELSE coalesce(
+			nullif(` + accountstate.StateSQL + `, 'active'),
+			CASE WHEN d.down OR t.need = 4 AND d.memory @> '{"probation": true}' THEN 'carrier_down' END, nullif(d.bottleneck, ''), 'queued'
+		)
 	END]
 	FROM dispatch_tickets AS t
 	LEFT JOIN carrier_accounts AS a USING (carrier)
@@ -97,17 +101,17 @@ func (r *Reader) estimateWait(ctx context.Context, i *Intent) {
 			FROM me, LATERAL (
 				(
 					SELECT class, caller_id FROM dispatch_tickets
-					WHERE carrier = me.carrier AND need IN (0, 1, 2, 3) AND class = me.class AND caller_id = me.caller_id
+					WHERE carrier = me.carrier AND need IN (0, 1, 2, 3, 4) AND class = me.class AND caller_id = me.caller_id
 						AND since <= me.since AND (since, work_id) < (me.since, me.work_id)
 					UNION ALL
 					SELECT class, caller_id FROM dispatch_tickets
-					WHERE carrier = me.carrier AND need IN (0, 1, 2, 3) AND class < me.class
+					WHERE carrier = me.carrier AND need IN (0, 1, 2, 3, 4) AND class < me.class
 					UNION ALL
 					SELECT class, caller_id FROM dispatch_tickets
-					WHERE carrier = me.carrier AND need IN (0, 1, 2, 3) AND class = me.class AND caller_id < me.caller_id
+					WHERE carrier = me.carrier AND need IN (0, 1, 2, 3, 4) AND class = me.class AND caller_id < me.caller_id
 					UNION ALL
 					SELECT class, caller_id FROM dispatch_tickets
-					WHERE carrier = me.carrier AND need IN (0, 1, 2, 3) AND class = me.class AND caller_id > me.caller_id
+					WHERE carrier = me.carrier AND need IN (0, 1, 2, 3, 4) AND class = me.class AND caller_id > me.caller_id
 				) LIMIT $2
 			) AS t
 			GROUP BY 1, 2, t.caller_id

@@ -133,6 +133,8 @@ func (a *Account) Hold(need Need, now time.Time) Reason {
 		return SpendLimit
 	case need.Buys() && !a.trialDue(now) && a.suspicion(now) != "", need.spends() && a.needsProbe():
 		return a.suspicion(now)
+	case a.spares(need, now):
+		return CarrierDown
 	case now.Before(a.ThrottledUntil):
 		return Throttled
 	default:
@@ -208,8 +210,8 @@ func (a *Account) NextChange(now time.Time) (time.Duration, bool) {
 		case PurchaseRate:
 			times = append(times, a.nextPurchase(now).Add(-Horizon))
 		case Throttled, OutOfFunds, BadCredentials, CarrierDown:
-			if need.spends() && a.needsProbe() {
-				continue // Only a probe or a response can release it.
+			if need.spends() && a.needsProbe() || a.spares(need, now) {
+				continue // It waits for a probe, a response, or much longer than an idle round.
 			}
 			if need.Buys() && a.suspicion(now) != "" {
 				times = append(times, latest(a.ThrottledUntil, a.trialAt(now)))

@@ -16,6 +16,13 @@ const maxProbing = 2 * time.Minute
 // needsProbe reports whether the account is down, and a trial would probably leave its order in doubt.
 func (a *Account) needsProbe() bool { return a.overBudget() || a.Down() && a.LeftInDoubt }
 
+// spares reports whether work with this need is kept from testing the account, because a failed trial would send its
+// order to a person. It goes once another order has been bought, or if no other order has come for a long time.
+func (a *Account) spares(need Need, now time.Time) bool {
+	return need == LastCall && a.LeftInDoubt && (a.Down() || a.Probation && a.Failures == DownAfter-1) &&
+		now.Sub(a.LastPurchase).Abs() < patience(true)
+}
+
 // ProbeDue reports whether the account should be probed now. It ignores a time that is too far ahead, which only a change
 // of the clock can cause.
 func (a *Account) ProbeDue(now time.Time) bool {
@@ -57,7 +64,8 @@ func patience(needsPerson bool) time.Duration {
 // If its probes have never failed, their success says nothing about purchases, and the account is unproven. That state has a
 // time limit, because an account that gets only packers' orders with alternatives could otherwise never return.
 func (a *Account) probationStanding(now time.Time) Standing {
-	if a.InFlight >= a.window(now) || a.TrialNext && slices.ContainsFunc(a.Waiting, Need.spends) {
+	canTest := func(need Need) bool { return need.spends() && !a.spares(need, now) }
+	if a.InFlight >= a.window(now) || a.TrialNext && slices.ContainsFunc(a.Waiting, canTest) {
 		return Standing{Reason: CarrierDown}
 	}
 	return Standing{

@@ -30,15 +30,16 @@ const (
 	Purchase             // An order's purchase.
 	Retry                // The purchase of an order that has failed before.
 	Repeat               // A purchase whose price is already reserved, because its earlier call is open.
+	LastCall             // A retry after which the order would need review if the outcome were unknown again.
 )
 
 // Needs lists all needs.
-var Needs = []Need{Request, Purchase, Retry, Repeat}
+var Needs = []Need{Request, Purchase, Retry, Repeat, LastCall}
 
 // Buys reports whether the work may send a purchase.
 func (n Need) Buys() bool { return n != Request }
 
-func (n Need) spends() bool { return n == Purchase || n == Retry }
+func (n Need) spends() bool { return n.Buys() && n != Repeat }
 
 // Work is a job that wants to use an account.
 type Work struct {
