@@ -246,9 +246,9 @@ var table = []mutant{
 
 	// What an answer proves.
 	{
-		"a truncated answer is a success", "carrier/internal/carrierhttp/answer.go",
+		"a truncated response is believed", "carrier/internal/carrierhttp/answer.go",
 		one(`a.Whole && a.IsJSON() && json.Unmarshal`, `a.IsJSON() && json.Unmarshal`),
-		"./carrier/internal/protocol", "FuzzAnswer",
+		"./carrier/easyship", "TestJudgeRefusals/422HalfSent",
 		"what did not come whole may have meant something else",
 	},
 	{
@@ -782,6 +782,18 @@ var table = []mutant{
 		one(`ready = withoutPackers(ready)`, `_ = withoutPackers`),
 		"./outbox", "TestAProbeComesBeforeTheTrial",
 		"the packer would wait for a person",
+	},
+	{
+		"an order's last call is the trial", "outbox/internal/purchase/router.go",
+		one(`t.Need, trial = policy.LastCall, false`, `trial = false`),
+		"./outbox", "TestAnOrdersLastCallIsNotSpentOnATrial/AnotherOrderTestsTheAccount",
+		"a short outage would send the few waiting orders to a person",
+	},
+	{
+		"a spend limit trusts old prices", "outbox/internal/dispatch/policy/health.go",
+		one(`case a.SpendLimit > 0 && now.Sub(a.PricedAt) > trustLife:`, `case false:`),
+		"./outbox/internal/dispatch/policy", "TestPriceRiseDuringABreakCostsAtMostTheInitialWindow",
+		"after a price rise, a whole wave would overshoot the limit",
 	},
 	{
 		"failed trials do not back off", "outbox/internal/dispatch/policy/doubt.go",
