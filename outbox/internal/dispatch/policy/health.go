@@ -130,7 +130,7 @@ func (a *Account) window(now time.Time) int {
 	former := min(InitialWindow+int(a.proven(now)), a.affordable(now))
 	window := max(former, InitialWindow+int(a.decayed(a.Trust, trustLife, now)))
 	switch {
-	case a.Probation && a.Failures == DownAfter-1:
+	case a.awaitsProof():
 		return 1
 	case a.Doubt > 0:
 		return min(window, a.doubtRoom())

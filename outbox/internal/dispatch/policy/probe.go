@@ -16,11 +16,13 @@ const maxProbing = 2 * time.Minute
 // needsProbe reports whether the account is down, and a trial would probably leave its order in doubt.
 func (a *Account) needsProbe() bool { return a.overBudget() || a.Down() && a.LeftInDoubt }
 
-// spares reports whether work with this need is kept from testing the account, because a failed trial would send its
-// order to a person. It goes once another order has been bought, or if no other order has come for a long time.
+// awaitsProof reports whether the account is on probation, and one more failure would take it down again.
+func (a *Account) awaitsProof() bool { return a.Probation && a.Failures == DownAfter-1 }
+
+// spares reports whether work with this need is kept from testing the account, because a failed trial would send the
+// order to a person. The work may go once another purchase gets a readable response, or none has been sent for a long time.
 func (a *Account) spares(need Need, now time.Time) bool {
-	return need == LastCall && a.LeftInDoubt && (a.Down() || a.Probation && a.Failures == DownAfter-1) &&
-		now.Sub(a.LastPurchase).Abs() < patience(true)
+	return need == LastCall && a.LeftInDoubt && (a.Down() || a.awaitsProof()) && now.Sub(a.LastPurchase).Abs() < patience(true)
 }
 
 // ProbeDue reports whether the account should be probed now. It ignores a time that is too far ahead, which only a change
