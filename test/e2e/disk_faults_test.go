@@ -61,6 +61,14 @@ func breakUnderLoad(t *testing.T, c *pgcluster.Cluster, fail, mend func()) {
 	fail()
 	mend()
 	require.NoError(t, <-accepted)
+	// On a slow disk the remaining orders take about 40 seconds, so the time limit applies to each purchase and not to their sum.
+	for charged := before; charged < orders; charged++ {
+		select {
+		case <-charges:
+		case <-time.After(40 * time.Second):
+			require.FailNow(t, "purchases have stopped", "%d of %d orders were charged", charged, orders)
+		}
+	}
 	s.db.Reset()
 	require.Empty(t, s.lost())
 	require.Equal(t, ended{purchased: orders}, requireTruth(s))
