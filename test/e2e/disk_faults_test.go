@@ -62,12 +62,8 @@ func breakUnderLoad(t *testing.T, c *pgcluster.Cluster, fail, mend func()) {
 	mend()
 	require.NoError(t, <-accepted)
 	// On a slow disk the remaining orders take about 40 seconds, so the time limit applies to each purchase and not to their sum.
-	for charged := before; charged < orders; charged++ {
-		select {
-		case <-charges:
-		case <-time.After(40 * time.Second):
-			require.FailNow(t, "purchases have stopped", "%d of %d orders were charged", charged, orders)
-		}
+	for range orders - before {
+		await(t, "another order is charged", charges)
 	}
 	s.db.Reset()
 	require.Empty(t, s.lost())
