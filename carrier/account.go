@@ -54,6 +54,6 @@ func AwaitRequest(ctx context.Context) error {
 
 // Sandboxer is a carrier that can tell a test account from a production account.
 type Sandboxer interface {
-	// Sandbox reports whether the account's host or key belongs to the carrier's test environment.
+	// Sandbox reports whether the account is in the carrier's test environment.
 	Sandbox() bool
 }

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"net/url"
 	"path/filepath"
 	"slices"
@@ -110,7 +109,7 @@ func (l listed) isProduction() bool {
 		return false
 	}
 	u, err := url.Parse(l.baseURL)
-	return err != nil || l.entry.Kind == carrierkind.Connector || u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback()
+	return err != nil || l.entry.Kind == carrierkind.Connector || !carrierkind.IsLocal(u.Hostname())
 }
 
 // file is carriers.yaml.

@@ -25,8 +25,9 @@ func (e entry) withDefaults(f file) entry {
 		e.LookupLag, e.LookupProcessing = cmp.Or(e.LookupLag, kind.LookupLag), cmp.Or(e.LookupProcessing, kind.LookupProcessing)
 	}
 	if e.Sandbox {
-		kind.URL = kind.SandboxURL
+		kind.URL, kind.IdentityURL = kind.SandboxURL, kind.SandboxIdentityURL
 	}
+	e.identityURL = cmp.Or(e.BaseURL, kind.IdentityURL, kind.URL)
 	e.Name, e.BaseURL, e.Account = cmp.Or(e.Name, e.Kind), cmp.Or(e.BaseURL, kind.URL), cmp.Or(e.Account, kind.Account.Default)
 	e.Currency = cmp.Or(e.Currency, defaultCurrency(f.DefaultShipFrom))
 	e.Defaults.TimeZone = cmp.Or(e.Defaults.TimeZone, f.TimeZone)

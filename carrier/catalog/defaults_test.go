@@ -49,7 +49,7 @@ func TestShortEntries(t *testing.T) {
 			require.NoError(t, err)
 			require.False(t, sandbox.IsProduction(kind))
 
-			_, err = Load(write(t, "carriers: [{sandbox: true, base_url: 'https://carrier.invalid/2023-01', "+entry+"}]"), func(string) string { return "live" })
+			_, err = Load(write(t, "carriers: [{sandbox: true, base_url: '"+production.carriers[kind].baseURL+"', "+entry+"}]"), func(string) string { return "live" })
 			require.ErrorContains(t, err, "sandbox: is true, but")
 		})
 	}

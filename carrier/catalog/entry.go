@@ -25,7 +25,10 @@ type entry struct {
 	Account  string `yaml:"account"`
 	Currency string `yaml:"currency"`
 
-	// Sandbox selects the kind's test environment, and refuses an account that could charge real money.
+	// identityURL stands for BaseURL in the account's [Identity].
+	identityURL string
+
+	// Sandbox selects the kind's test environment, and refuses a known production host or key.
 	Sandbox bool `yaml:"sandbox"`
 
 	Class            carrier.Class `yaml:"class"`

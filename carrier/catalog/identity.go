@@ -87,7 +87,7 @@ func (c *Catalog) WithIDs(ids map[string]string) (*Catalog, error) {
 
 func (e entry) identity() Identity {
 	id := Identity{Name: e.Name, ID: e.ID, Kind: e.Kind, Number: e.Account}
-	if u, err := url.Parse(e.BaseURL); err == nil {
+	if u, err := url.Parse(e.identityURL); err == nil {
 		e.BaseURL = u.Scheme + "://" + strings.ToLower(u.Host) + strings.TrimRight(u.Path, "/")
 	}
 	id.Fingerprint = hash(e.Kind, e.BaseURL, e.Account)

@@ -77,3 +77,20 @@ func TestOptionsSum(t *testing.T) {
 	require.EqualValues(t, 1395380645, sum("123456789"))
 	require.NotEqual(t, sum("123456789"), sum("123456780"))
 }
+
+// The first default of each URL is part of stored fingerprints, and the previous release compares the settings.
+func TestNewDefaultHostKeepsTheIdentity(t *testing.T) {
+	t.Parallel()
+	for sandbox, hosts := range map[string][2]string{"false": {"public-api", "api"}, "true": {"public-api-sandbox", "api-sandbox"}} {
+		load := func(fields string) *Catalog {
+			c, err := parse([]byte("carriers: [{kind: easyship, account: A, secret_env: KEY, sandbox: "+sandbox+
+				", options: {services: {ground: c3e97b11-2842-44f1-84d1-afaa6b3f0a7c}}"+fields+"}]"), source{getenv: testKey})
+			require.NoError(t, err)
+			return c
+		}
+		before, now := load(", base_url: 'https://"+hosts[0]+".easyship.com/2023-01'"), load("")
+		require.Equal(t, "https://"+hosts[1]+".easyship.com/2023-01", now.carriers["easyship"].baseURL)
+		require.Equal(t, before.Identities(), now.Identities())
+		require.Equal(t, before.Settings("easyship"), now.Settings("easyship"))
+	}
+}

@@ -18,7 +18,6 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
-	"strings"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
@@ -59,6 +58,9 @@ type Config struct {
 
 	// Network, if set, supplies the Proxy and TLSClientConfig of all calls. Its other fields are ignored.
 	Network *http.Transport `yaml:"-"`
+
+	// Sandbox declares that BaseURL is a test environment. It is ignored if the host or the key shows otherwise.
+	Sandbox bool `yaml:"-"`
 }
 
 // Adapter is a [carrier.Carrier] that speaks EasyPost's API.
@@ -116,7 +118,7 @@ func (a *Adapter) Account() string { return a.cfg.Account }
 func (a *Adapter) Capabilities() carrier.Capabilities { return a.cfg.Capabilities }
 
 // Sandbox implements [carrier.Sandboxer].
-func (a *Adapter) Sandbox() bool { return strings.HasPrefix(a.client.Secret(), "EZTK") }
+func (a *Adapter) Sandbox() bool { return a.client.Sandbox("easypost", a.cfg.Sandbox) }
 
 // Close drops idle connections. Calls under way are not disturbed.
 func (a *Adapter) Close() { a.client.Close() }

@@ -33,7 +33,7 @@ type Config struct {
 	Name string `yaml:"-"`
 
 	// BaseURL is the address under which /shipments lies, with the version that this adapter speaks:
-	// https://public-api.easyship.com/2023-01.
+	// https://api.easyship.com/2023-01.
 	BaseURL string `yaml:"-"`
 
 	// Account is charged, as Easyship's invoices spell it; Currency (ISO 4217) is what it is charged in.
@@ -61,6 +61,9 @@ type Config struct {
 
 	// Network, if set, supplies the Proxy and TLSClientConfig of all calls. Its other fields are ignored.
 	Network *http.Transport `yaml:"-"`
+
+	// Sandbox declares that BaseURL is a test environment. It is ignored if the host or the key shows otherwise.
+	Sandbox bool `yaml:"-"`
 }
 
 // Contents describe the one item that Easyship wants to know of in every parcel, also within a country.
@@ -162,9 +165,7 @@ func (a *Adapter) Account() string { return a.cfg.Account }
 func (a *Adapter) Capabilities() carrier.Capabilities { return a.cfg.Capabilities }
 
 // Sandbox implements [carrier.Sandboxer].
-func (a *Adapter) Sandbox() bool {
-	return a.client.Host() == "public-api-sandbox.easyship.com" || strings.HasPrefix(a.client.Secret(), "sand_")
-}
+func (a *Adapter) Sandbox() bool { return a.client.Sandbox("easyship", a.cfg.Sandbox) }
 
 // Close drops idle connections. Calls under way are not disturbed.
 func (a *Adapter) Close() { a.client.Close() }

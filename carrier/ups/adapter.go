@@ -49,6 +49,9 @@ type Config struct {
 
 	// Network, if set, supplies the Proxy and TLSClientConfig of all calls. Its other fields are ignored.
 	Network *http.Transport `yaml:"-"`
+
+	// Sandbox declares that BaseURL is a test environment. It is ignored if the host or the key shows otherwise.
+	Sandbox bool `yaml:"-"`
 }
 
 // Adapter is a [carrier.Carrier] for UPS.
@@ -114,7 +117,7 @@ func (a *Adapter) Account() string { return a.cfg.Account }
 func (a *Adapter) Capabilities() carrier.Capabilities { return a.cfg.Capabilities }
 
 // Sandbox implements [carrier.Sandboxer].
-func (a *Adapter) Sandbox() bool { return a.client.Host() == "wwwcie.ups.com" }
+func (a *Adapter) Sandbox() bool { return a.client.Sandbox("ups", a.cfg.Sandbox) }
 
 // Probe implements [carrier.Prober].
 func (a *Adapter) Probe(ctx context.Context) error { return a.tokens.Probe(ctx) }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"waybill/carrier"
+	"waybill/internal/contract/carrierkind"
 	"waybill/internal/platform/settingsfile"
 )
 
@@ -20,8 +21,10 @@ func Bearer(req *http.Request, secret string) {
 // Secret returns the current secret.
 func (c *Client) Secret() string { return *c.secret.Load() }
 
-// Host returns the host name of the base URL.
-func (c *Client) Host() string { return c.base.Hostname() }
+// Sandbox reports whether the client reaches the test environment of a kind of carrier. declared is the account's setting.
+func (c *Client) Sandbox(kind string, declared bool) bool {
+	return carrierkind.IsSandbox(kind, c.base.Hostname(), c.Secret(), declared)
+}
 
 // minHiddenSecret is the length below which a secret could be an ordinary word of a response.
 const minHiddenSecret = 8

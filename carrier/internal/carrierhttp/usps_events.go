@@ -16,7 +16,7 @@ var uspsEvents = EventCodes{
 	carrier.EventInTransit:         "03 06 07 08 10 14 15 16 A1 EF L1 OA PC SF T1 TL U1",
 	carrier.EventOutForDelivery:    "59 OF",
 	carrier.EventDeliveryFailed:    "02 04 05 21 22 23 24 25 26 27 28 29 30 51 52 53 54 55 56",
-	carrier.EventDelivered:         "01 17 43",
+	carrier.EventDelivered:         "01 17 43 60",
 	carrier.EventReturned:          "09 31",
 	carrier.EventException:         "11 12 44 57",
 }

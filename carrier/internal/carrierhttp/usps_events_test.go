@@ -35,6 +35,7 @@ func TestUSPSKind(t *testing.T) {
 		{"27", "Unclaimed/Being Returned to Sender", carrier.EventReturned},
 		{"01", "Delivered, In/At Mailbox", carrier.EventDelivered},
 		{"01", "Delivered, To Original Sender", carrier.EventReturned},
+		{"60", "Delivered to Agent for Final Delivery", carrier.EventDelivered}, // Source: niolson/polybag, UspsAdapter.php.
 		{"09", "", carrier.EventReturned},
 		{"80", "Picked Up by Shipping Partner", ""},
 		{"ZZ", "Return to Sender Requested", ""},

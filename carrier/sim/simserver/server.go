@@ -5,6 +5,9 @@
 // It is written from the carriers' documentation and shares no wire type with the adapters, so that each
 // checks the other. A charge is on disk before its response is sent. As at a real carrier, an order
 // that was read is completed even if the client disconnects.
+//
+// A path such as /ups imitates the carrier's production environment, and /sandbox/ups imitates its sandbox. Each
+// dialect's sandbox.go describes the differences and their sources.
 package simserver
 
 import (
@@ -23,6 +26,7 @@ import (
 	"waybill/carrier/sim/simserver/internal/invoice"
 	"waybill/carrier/sim/simserver/internal/ledger"
 	"waybill/carrier/sim/simserver/internal/requestlog"
+	"waybill/carrier/sim/simserver/internal/wire"
 )
 
 // Server is the simulator. It is an [http.Handler], safe for concurrent use.
@@ -57,6 +61,7 @@ func Open(cfg Config) (*Server, error) {
 
 // ServeHTTP implements [http.Handler].
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	r = wire.SelectEnvironment(r)
 	if s.requests == nil || strings.HasPrefix(r.URL.Path, "/_sim/") {
 		s.mux.ServeHTTP(w, r)
 		return

@@ -18,6 +18,11 @@ type Kind struct {
 
 	// URL and SandboxURL are the base URLs. They are equal if only the key selects the test environment.
 	URL, SandboxURL string
+	Sandbox         Sandbox
+
+	// IdentityURL and SandboxIdentityURL, if set, replace the default URLs in an account's identity. They are the defaults
+	// that were first released, because a new default must not make an existing account look like another one.
+	IdentityURL, SandboxIdentityURL string
 
 	// Class and the timings below it apply to an entry that states no class.
 	Class                       carrier.Class
@@ -59,15 +64,18 @@ const (
 var kinds = map[string]Kind{
 	"easypost": {
 		Title: "EasyPost", URL: "https://api.easypost.com/v2", SandboxURL: "https://api.easypost.com/v2",
-		Class: carrier.ByLookup, LookupLag: lag, LookupProcessing: 2 * time.Minute,
+		Sandbox: Sandbox{Domain: "easypost.com", KeyPrefix: "EZTK"},
+		Class:   carrier.ByLookup, LookupLag: lag, LookupProcessing: 2 * time.Minute,
 		Timeout: timeout, Lease: 150 * time.Second, // A purchase takes two calls.
 		Account: Input{Label: "account name in reports", Default: "easypost"},
 		Secret:  Input{Name: "EASYPOST_API_KEY", Label: "API key"},
 		Options: []Input{{Name: "carrier", Label: "carrier to buy from, such as USPS, UPS or FedEx", Default: "USPS"}},
 	},
 	"easyship": {
-		Title: "Easyship", URL: "https://public-api.easyship.com/2023-01", SandboxURL: "https://public-api-sandbox.easyship.com/2023-01",
-		Class: carrier.Keyed, KeyWindow: 24 * time.Hour, KeyMargin: time.Hour, LookupLag: 30 * time.Second, LookupProcessing: 3 * time.Minute,
+		Title: "Easyship", URL: "https://api.easyship.com/2023-01", SandboxURL: "https://api-sandbox.easyship.com/2023-01",
+		IdentityURL: "https://public-api.easyship.com/2023-01", SandboxIdentityURL: "https://public-api-sandbox.easyship.com/2023-01",
+		Sandbox: Sandbox{Domain: "easyship.com", KeyPrefix: "sand_", Hosts: []string{"api-sandbox.easyship.com", "public-api-sandbox.easyship.com"}},
+		Class:   carrier.Keyed, KeyWindow: 24 * time.Hour, KeyMargin: time.Hour, LookupLag: 30 * time.Second, LookupProcessing: 3 * time.Minute,
 		Timeout: timeout, Lease: lease,
 		Account: Input{Label: "account number on invoices"},
 		Secret:  Input{Name: "EASYSHIP_TOKEN", Label: "access token"},
@@ -75,7 +83,8 @@ var kinds = map[string]Kind{
 	},
 	"fedex": {
 		Title: "FedEx", URL: "https://apis.fedex.com", SandboxURL: "https://apis-sandbox.fedex.com",
-		Class: carrier.Blind, Timeout: timeout, Lease: lease,
+		Sandbox: Sandbox{Domain: "fedex.com", Hosts: []string{"apis-sandbox.fedex.com"}, Stateless: true},
+		Class:   carrier.Blind, Timeout: timeout, Lease: lease,
 		Account: Input{Label: "account number"},
 		Secret:  Input{Name: "FEDEX_SECRET_KEY", Label: "secret key"},
 		Options: []Input{{Name: "client_id", Label: "API key"}},
@@ -88,7 +97,8 @@ var kinds = map[string]Kind{
 	},
 	"shipengine": {
 		Title: "ShipEngine", URL: "https://api.shipengine.com/v1", SandboxURL: "https://api.shipengine.com/v1",
-		Class: carrier.ByLookup, LookupLag: lag, LookupProcessing: 130 * time.Second,
+		Sandbox: Sandbox{Domain: "shipengine.com", KeyPrefix: "TEST_"},
+		Class:   carrier.ByLookup, LookupLag: lag, LookupProcessing: 130 * time.Second,
 		Timeout: 70 * time.Second, Lease: 160 * time.Second, // A purchase takes two calls.
 		Account: Input{Label: "account name on invoices"},
 		Secret:  Input{Name: "SHIPENGINE_API_KEY", Label: "API key"},
@@ -101,14 +111,16 @@ var kinds = map[string]Kind{
 	},
 	"ups": {
 		Title: "UPS", URL: "https://onlinetools.ups.com", SandboxURL: "https://wwwcie.ups.com",
-		Class: carrier.Blind, Timeout: timeout, Lease: lease,
+		Sandbox: Sandbox{Domain: "ups.com", Hosts: []string{"wwwcie.ups.com"}, Stateless: true},
+		Class:   carrier.Blind, Timeout: timeout, Lease: lease,
 		Account: Input{Label: "shipper number"},
 		Secret:  Input{Name: "UPS_CLIENT_SECRET", Label: "client secret"},
 		Options: []Input{{Name: "client_id", Label: "client id"}},
 	},
 	"usps": {
 		Title: "USPS", URL: "https://apis.usps.com", SandboxURL: "https://apis-tem.usps.com",
-		Class: carrier.ByLookup, LookupLag: lag, LookupProcessing: 2 * time.Minute, Timeout: timeout, Lease: lease,
+		Sandbox: Sandbox{Domain: "usps.com", Hosts: []string{"apis-tem.usps.com"}, Stateless: true},
+		Class:   carrier.ByLookup, LookupLag: lag, LookupProcessing: 2 * time.Minute, Timeout: timeout, Lease: lease,
 		Account: Input{Label: "Enterprise Payment account number"},
 		Secret:  Input{Name: "USPS_CLIENT_SECRET", Label: "consumer secret"},
 		Options: []Input{

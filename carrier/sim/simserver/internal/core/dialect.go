@@ -71,6 +71,13 @@ func (d Dialect) WithFailure(f Failure, respond http.HandlerFunc) Dialect {
 	return d
 }
 
+// Unstored returns a copy of the dialect for a sandbox that keeps no labels. Its charges are in the ledger under another
+// name, so that the dialect's lookups, reprints and tracking do not find them.
+func (d Dialect) Unstored() Dialect {
+	d.Name += "-sandbox"
+	return d
+}
+
 func (p Purchase) fail(w http.ResponseWriter, r *http.Request, f Failure) {
 	if respond := p.Dialect.Failures[f]; respond != nil {
 		respond(w, r)

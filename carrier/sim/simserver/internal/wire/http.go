@@ -108,11 +108,14 @@ func Error(w http.ResponseWriter, status int, code, message string) {
 	}{code, message})
 }
 
-// URL returns the absolute URL of path on the host that the client called.
+// URL returns the absolute URL of path on the host and in the environment that the client called.
 func URL(r *http.Request, path string) string {
 	scheme := "http"
 	if r.TLS != nil {
 		scheme = "https"
+	}
+	if InSandbox(r) {
+		path = sandboxPrefix + path
 	}
 	return scheme + "://" + r.Host + path
 }

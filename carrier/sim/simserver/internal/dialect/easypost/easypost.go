@@ -95,7 +95,7 @@ func (s *server) create(w http.ResponseWriter, r *http.Request) {
 			fieldError{Field: field, Message: message})
 		return
 	}
-	sh := s.newShipment(body)
+	sh := s.newShipment(r, body)
 	if body.Shipment.Service == "" {
 		s.Delay()
 		s.add(sh)

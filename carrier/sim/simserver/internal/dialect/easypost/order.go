@@ -83,7 +83,7 @@ func (s *server) createOrder(w http.ResponseWriter, r *http.Request) {
 		refuseInvalid(w, "order", "must have 2 to 99 shipments, and only known fields")
 		return
 	}
-	o := order{ID: wire.NewID(orderPrefix), Object: "Order", Reference: body.Order.Reference, Mode: "production", CreatedAt: s.Now().UTC()}
+	o := order{ID: wire.NewID(orderPrefix), Object: "Order", Reference: body.Order.Reference, Mode: mode(r), CreatedAt: s.Now().UTC()}
 	for _, piece := range body.Order.Shipments {
 		piece.ToAddress, piece.FromAddress = body.Order.ToAddress, body.Order.FromAddress
 		for _, account := range body.Order.Accounts {
@@ -93,7 +93,7 @@ func (s *server) createOrder(w http.ResponseWriter, r *http.Request) {
 			refuseInvalid(w, field, message)
 			return
 		}
-		sh := s.newShipment(orderRequest{&piece})
+		sh := s.newShipment(r, orderRequest{&piece})
 		sh.OrderID = &o.ID
 		o.Shipments = append(o.Shipments, sh)
 	}

@@ -124,13 +124,13 @@ var offers = []struct{ carrier, service string }{
 	{"USPS", "Priority"}, {"UPS", "Ground"}, {"USPS", "GroundAdvantage"}, {"USPS", "Express"}, {"UPS", "NextDayAir"},
 }
 
-func (s *server) newShipment(o orderRequest) shipment {
+func (s *server) newShipment(r *http.Request, o orderRequest) shipment {
 	now := s.Now().UTC()
 	sh := shipment{
 		ID:          wire.NewID("shp_"),
 		Object:      "Shipment",
 		Reference:   nilIfEmpty(o.Shipment.Reference),
-		Mode:        "production", // its labels are invoiced
+		Mode:        mode(r),
 		Customs:     o.Shipment.CustomsInfo,
 		CreatedAt:   now,
 		UpdatedAt:   now,
@@ -218,6 +218,7 @@ func withLabel(r *http.Request, sh shipment, charge ledger.Record) shipment {
 		{Object: "Fee", Type: "LabelFee", Amount: "0.00000", Charged: true},
 		{Object: "Fee", Type: "PostageFee", Amount: wire.Decimal(charge.AmountCents) + "000", Charged: true},
 	}
+	sh.Fees = append(sh.Fees, defaultInsurance(r)...)
 	if charge.Order.Customs {
 		sh.Forms = []wire.Object{{"form_type": "commercial_invoice", "form_url": fileURL(r, charge, "invoice.pdf")}}
 	}

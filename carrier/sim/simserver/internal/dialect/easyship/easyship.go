@@ -36,7 +36,8 @@ func Register(mux *http.ServeMux, c *core.Carrier) {
 		"POST /easyship/2023-01/shipments/{id}/cancel": s.cancel,
 		"GET /easyship/2023-01/account":                s.account,
 		"/easyship/2023-01/":                           notFound,
-	}.Require(s.authorized, refusal(http.StatusUnauthorized, "invalid_token", "Invalid token.")).Register(mux)
+	}.Require(s.withinSandboxLimits(), failures[core.RateLimited]).
+		Require(s.authorized, refusal(http.StatusUnauthorized, "invalid_token", "Invalid token.")).Register(mux)
 	mux.HandleFunc("GET /easyship/files/{file}", s.ServeFile)
 }
 

@@ -123,7 +123,7 @@ func (s *server) buy(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	s.Sell(w, r, core.Purchase{
-		Dialect: dialect,
+		Dialect: dialectOf(r, o),
 		Order:   o,
 		Digest:  core.Digest(raw),
 		Request: wire.Encode(storedRequest{body, r.Header.Get(transactionHeader)}),

@@ -20,6 +20,9 @@ func (s *server) rates(w http.ResponseWriter, r *http.Request) {
 		refuseInvalid(w, r, field, message)
 		return
 	}
+	if refusesQuote(w, r, v) {
+		return
+	}
 	offered := []string{v.service}
 	if v.service == "" {
 		offered = slices.DeleteFunc(v.usualServices(), func(service string) bool { return !v.offers(service) })

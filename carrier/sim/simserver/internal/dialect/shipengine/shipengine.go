@@ -48,7 +48,7 @@ func Register(mux *http.ServeMux, c *core.Carrier) {
 		"GET /shipengine/v1/labels/{label}/{part}":                s.trackLabel,
 		"GET /shipengine/v1/tracking":                             s.trackNumber,
 		"/shipengine/v1/":                                         notFound,
-	}.Require(s.authorized, unauthorized).Register(mux)
+	}.Require(s.sandboxLimit()).Require(s.authorized, unauthorized).Register(mux)
 	mux.HandleFunc("GET /shipengine/v1/downloads/{file}", s.ServeFile)
 }
 

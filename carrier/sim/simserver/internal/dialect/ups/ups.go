@@ -76,7 +76,7 @@ func (s *server) buy(w http.ResponseWriter, r *http.Request) {
 	}
 	o := ledger.Order{Reference: sh.text(referencesPath + "|0"), Service: sh.text("Service.Code"), Format: f}
 	o.SetWeights(sh.weights())
-	d := dialect
+	d := dialectOf(r)
 	d.StreetOnly = o.Service != groundSaver
 	s.Sell(w, r, core.Purchase{
 		Dialect: d, Order: o, Digest: core.Digest(body), Request: jsontext.Value(sh.Raw),

@@ -57,7 +57,7 @@ func Register(mux *http.ServeMux, c *core.Carrier) {
 		"DELETE /usps/international-labels/v3/international-label/{trackingNumber}":       s.byTrackingNo(s.cancel),
 		"POST /usps/international-labels/v3/international-label-reprint":                  s.byKey(s.reprint),
 		"POST /usps/international-labels/v3/international-label-reprint/{trackingNumber}": s.byTrackingNo(s.reprint),
-	}.Require(s.hasPaymentToken, noPaymentToken).Require(s.HasBearer(name), noAccessToken).Register(mux)
+	}.Require(available, unavailableInSandbox).Require(s.hasPaymentToken, noPaymentToken).Require(s.HasBearer(name), noAccessToken).Register(mux)
 }
 
 var dialect = core.Dialect{
@@ -132,8 +132,8 @@ func (s *server) buy(w http.ResponseWriter, r *http.Request) {
 	if references := body.Package.CustomerReference; len(references) > 0 {
 		o.Reference = references[0].ReferenceNumber
 	}
-	s.Sell(w, r, core.Purchase{
+	s.Sell(w, r, inEnvironment(r, core.Purchase{
 		Dialect: d, Order: o, Key: key, Digest: core.Digest(raw), Request: wire.Encode(body),
 		AdjustCents: f.prepaid().total() - s.payerDiscount(r, route),
-	})
+	}))
 }
