@@ -107,6 +107,9 @@ type VoidRequest struct {
 
 	// MultiPiece is true if the label has several pieces, which must all be voided.
 	MultiPiece bool
+
+	// Shipment is used only to redact the carrier's reason for a refusal. If it is nil, the reason is left out.
+	Shipment *Shipment
 }
 
 // Prober is a carrier whose credentials can be tried without buying anything.

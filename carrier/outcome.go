@@ -105,8 +105,8 @@ const (
 	VoidUnknown VoidState = "unknown"
 )
 
-// VoidResult is the answer of [Carrier.Void]. Its Code is the carrier's own, or ours; its Message is ours
-// alone, since the carrier's could quote the shipment.
+// VoidResult is the answer of [Carrier.Void]. Its Code is the carrier's own, or ours. Its Message includes
+// the carrier's redacted reason if the request has a Shipment.
 type VoidResult struct {
 	State   VoidState
 	Code    string

@@ -168,6 +168,15 @@ func TestVoid(t *testing.T) {
 		require.Equal(t, VoidVoided, v.now(was.ID).VoidState)
 	})
 
+	t.Run("HasNoShipmentAfterErasure", func(t *testing.T) {
+		t.Parallel()
+		v, was := setupVoiding(t)
+		v.ask(was.ID)
+		v.exec(`UPDATE label_intents SET erased_at = now()`)
+		require.NoError(t, v.work(was.ID))
+		require.Nil(t, v.carrier.voids[0].Shipment, "an erased shipment cannot redact the carrier's reason")
+	})
+
 	// A caller may end a key with anything, so the void's is no purchase's.
 	t.Run("HasAKeyOfItsOwn", func(t *testing.T) {
 		t.Parallel()
@@ -179,7 +188,8 @@ func TestVoid(t *testing.T) {
 		want := carrier.VoidRequest{LabelID: v.carrier.voids[0].LabelID, CarrierKey: "carrier::void:fulfilment:" + v.order.Key}
 		for i := range v.carrier.voids {
 			require.Positive(t, v.carrier.voids[i].Age)
-			v.carrier.voids[i].Age = 0
+			require.Equal(t, v.order.Shipment.ShipTo, v.carrier.voids[i].Shipment.ShipTo)
+			v.carrier.voids[i].Age, v.carrier.voids[i].Shipment = 0, nil
 		}
 		require.Equal(t, []carrier.VoidRequest{want, want}, v.carrier.voids)
 		for _, key := range []string{v.order.Key, v.order.Key + ":void", "void:" + v.order.Key} {

@@ -2,7 +2,6 @@ package easypost
 
 import (
 	"cmp"
-	"encoding/json/jsontext"
 	"net/http"
 	"regexp"
 
@@ -112,7 +111,7 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 func (c complaint) result(p carrier.Purchase, answer carrierhttp.Answer) carrier.Result {
 	return carrier.Result{
 		Code:       cmp.Or(carrier.Sanitise(c.Code), answer.Code()),
-		Message:    carrierhttp.Redact(text(c.Message), p.Shipment),
+		Message:    answer.Reason(p.Shipment),
 		RetryAfter: answer.RetryAfter(),
 	}
 }
@@ -155,11 +154,9 @@ func classifyPrepared(status int, code string) (outcome carrier.Outcome, aboutOr
 	}
 }
 
-// complaint is EasyPost's error. Its message may be text, a list or an object [recorded]; only text is
-// kept, since the others quote the order member by member.
+// complaint is EasyPost's error.
 type complaint struct {
-	Code    string         `json:"code"`
-	Message jsontext.Value `json:"message"`
+	Code string `json:"code"`
 }
 
 // readComplaint returns the zero complaint for anything that is not one.

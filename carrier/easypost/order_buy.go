@@ -103,7 +103,7 @@ func (a *Adapter) refundOrder(ctx context.Context, r carrier.VoidRequest) carrie
 	live := slices.DeleteFunc(o.sold(), func(s shipment) bool { return givenBack(s.RefundStatus) })
 	begun, result := len(live) < len(o.sold()), carrier.VoidResult{State: carrier.Voided}
 	for _, s := range live {
-		switch piece := a.refund(ctx, carrier.VoidRequest{LabelID: s.ID, Age: r.Age}); {
+		switch piece := a.refund(ctx, carrier.VoidRequest{LabelID: s.ID, Age: r.Age, Shipment: r.Shipment}); {
 		case piece.State == carrier.Voided:
 			begun = true
 		case piece.State == carrier.VoidUnknown, !begun:

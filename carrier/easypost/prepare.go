@@ -141,10 +141,15 @@ func (a *Adapter) choose(rates []rate, service string) (chosen rate, cost carrie
 
 // reason is what the configured carrier says about having no rates.
 func (a *Adapter) reason(s shipment) string {
+	var messages []string
 	for _, m := range s.Messages {
 		if said := text(m.Message); m.Carrier == a.cfg.Carrier && said != "" {
-			return said
+			messages = append(messages, said)
 		}
+	}
+	if len(messages) > 0 {
+		slices.Sort(messages) // An order is rejected only if it gets the same message repeatedly.
+		return strings.Join(slices.Compact(messages), "; ")
 	}
 	rated := map[string]bool{}
 	for _, r := range s.Rates {

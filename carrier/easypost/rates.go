@@ -23,7 +23,7 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 	case err != nil:
 		return nil, err
 	case answer.Status != http.StatusOK && answer.Status != http.StatusCreated:
-		return nil, answer.RatesError(text(readComplaint(answer).Message), s)
+		return nil, answer.RatesError(s)
 	case !answer.Decode(&quote):
 		return nil, carrierhttp.ErrUnreadableRates
 	case !a.rated(quote.Rates):

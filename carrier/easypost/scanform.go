@@ -85,7 +85,7 @@ func (a *Adapter) createForm(ctx context.Context, r carrier.ManifestRequest, shi
 		return a.judgeForm(ctx, r, answer)
 	}
 	c := readComplaint(answer)
-	result := answer.ManifestFailure(carrierhttp.SharedQuota, c.Code, carrierhttp.Redact(text(c.Message), r.Shipment))
+	result := answer.ManifestFailure(carrierhttp.SharedQuota, c.Code, answer.Reason(r.Shipment))
 	switch {
 	case result.Outcome != carrier.ManifestRejected:
 	case undecided.MatchString(c.Code), transientMessage.MatchString(result.Message):
@@ -127,7 +127,7 @@ func (a *Adapter) judgeForm(ctx context.Context, r carrier.ManifestRequest, answ
 			return result
 		}
 	}
-	return answer.ManifestUnknown(carrierhttp.SharedQuota, readComplaint(answer).Code, "")
+	return answer.ManifestUnknown(carrierhttp.SharedQuota, readComplaint(answer).Code, answer.Reason(r.Shipment))
 }
 
 // downloadForms returns the created forms that list a requested parcel. A failed download leaves the document empty.
@@ -178,7 +178,7 @@ func (a *Adapter) searchForms(ctx context.Context, r carrier.ManifestRequest) ca
 		case err != nil:
 			return carrierhttp.ManifestLookupFailed(err)
 		case answer.Status != http.StatusOK || !answer.Decode(&page) || page.Forms == nil || page.More == nil || *page.More && len(page.Forms) == 0:
-			return answer.ManifestUnknown(carrierhttp.SharedQuota, readComplaint(answer).Code, "")
+			return answer.ManifestUnknown(carrierhttp.SharedQuota, readComplaint(answer).Code, answer.Reason(r.Shipment))
 		}
 		if all = append(all, page.Forms...); !*page.More {
 			return a.judgeForms(ctx, r, all)

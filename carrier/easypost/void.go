@@ -51,7 +51,7 @@ func (a *Adapter) refund(ctx context.Context, r carrier.VoidRequest) carrier.Voi
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
 	}
-	result := answer.ConcludeVoid(judgeVoid(answer, r.LabelID))
+	result := answer.ConcludeVoid(r, judgeVoid(answer, r.LabelID))
 	if result.Code == refundRejected && r.Age > 0 && r.Age < refundSettles {
 		retry := carrierhttp.VoidUnknown(refundRejected, "the refund of a new label was rejected and will be requested again")
 		retry.RetryAfter = refundSettles / 4
@@ -62,14 +62,13 @@ func (a *Adapter) refund(ctx context.Context, r carrier.VoidRequest) carrier.Voi
 	}
 	// The refusal stands unless the shipment shows a refund, or an account fault keeps us from reading it.
 	answer, err = a.client.Get(ctx, nil, "shipments", r.LabelID)
-	if shown := answer.ConcludeVoid(judgeVoid(answer, r.LabelID)); err == nil && (shown.State == carrier.Voided || shown.AccountFault != "") {
+	if shown := answer.ConcludeVoid(r, judgeVoid(answer, r.LabelID)); err == nil && (shown.State == carrier.Voided || shown.AccountFault != "") {
 		return shown
 	}
 	return result
 }
 
-// judgeVoid reads the shipment that a refund is answered with. The message of a refusal is left out:
-// it may quote the shipment, which is not at hand here to take out of it.
+// judgeVoid reads the shipment that a refund is answered with.
 func judgeVoid(answer carrierhttp.Answer, id string) carrier.VoidResult {
 	if answer.Status != http.StatusOK {
 		code := carrier.Sanitise(readComplaint(answer).Code)

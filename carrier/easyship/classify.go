@@ -36,7 +36,7 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 	result := carrier.Result{
 		Outcome:    refusals.Classify(answer.Status, c.Code),
 		Code:       cmp.Or(carrier.Sanitise(c.Code), answer.Code()),
-		Message:    carrierhttp.Redact(c.words(), p.Shipment),
+		Message:    answer.Reason(p.Shipment),
 		RetryAfter: answer.RetryAfter(),
 		Answered:   true,
 	}
@@ -84,12 +84,4 @@ func readComplaint(a carrierhttp.Answer) complaint {
 		return complaint{}
 	}
 	return body.Error
-}
-
-// words are the message and its first detail, which says what to mend.
-func (c complaint) words() string {
-	if len(c.Details) == 0 {
-		return c.Message
-	}
-	return c.Message + " " + c.Details[0]
 }

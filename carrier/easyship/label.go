@@ -122,10 +122,11 @@ func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) ca
 }
 
 func (s shipment) lastFailure() string {
-	if len(s.Failures) == 0 {
-		return ""
+	var reasons []string
+	for _, f := range s.Failures {
+		reasons = append(reasons, cmp.Or(f.Content, f.Message))
 	}
-	return cmp.Or(s.Failures[0].Content, s.Failures[0].Message)
+	return strings.TrimSpace(strings.Join(reasons, " "))
 }
 
 // label translates a shipment whose label may lack a tracking number, but nothing else.

@@ -29,7 +29,7 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 	case err != nil:
 		return nil, err
 	case answer.Status != http.StatusOK:
-		return nil, answer.RatesError(readComplaint(answer).words(), s)
+		return nil, answer.RatesError(s)
 	case !answer.Decode(&quote) || quote.Rates == nil:
 		return nil, carrierhttp.ErrUnreadableRates
 	}

@@ -21,7 +21,7 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
 	}
-	result := answer.ConcludeVoid(judgeVoid(answer))
+	result := answer.ConcludeVoid(r, judgeVoid(answer))
 	if result.State != carrier.VoidRefused {
 		return result
 	}
@@ -49,7 +49,7 @@ func judgeVoid(a carrierhttp.Answer) carrier.VoidResult {
 		}
 		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's response is not readable")
 	case http.StatusBadRequest, http.StatusNotFound, http.StatusUnprocessableEntity:
-		if carrierhttp.MentionsFunds(c.words()) {
+		if carrierhttp.MentionsFunds(a.Reason(carrier.Shipment{})) {
 			return carrierhttp.VoidAccountFault(code, carrier.OutOfFunds)
 		}
 		if c.Code != "" && c.Code != "api_error" {

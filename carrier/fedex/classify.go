@@ -54,7 +54,7 @@ func judge(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Re
 	result := carrier.Result{
 		Outcome:    classify(a.Status, found),
 		Code:       found.code(a.Status),
-		Message:    carrierhttp.Redact(found.first().Message, p.Shipment),
+		Message:    a.Reason(p.Shipment),
 		RetryAfter: a.RetryAfter(),
 		Answered:   true,
 	}

@@ -106,7 +106,7 @@ type closePart struct {
 // judgeClose reads the response to a close or a reprint. FedEx does not list the parcels, so all count as closed.
 func judgeClose(a carrierhttp.Answer, r carrier.ManifestRequest) carrier.ManifestResult {
 	found := readErrors(a)
-	code, message := found.first().Code, carrierhttp.Redact(found.first().Message, r.Shipment)
+	code, message := found.first().Code, a.Reason(r.Shipment)
 	var body struct {
 		Output *struct {
 			Documents []closeDocument `json:"closeDocuments"`
@@ -123,7 +123,7 @@ func judgeClose(a carrierhttp.Answer, r carrier.ManifestRequest) carrier.Manifes
 	switch alert := body.Output.Alerts.first(); {
 	case len(manifests) > 0:
 	case alert.Code != "": // It says why nothing was closed.
-		return carrier.ManifestResult{Outcome: carrier.ManifestRejected, Code: carrier.Sanitise(alert.Code), Message: carrierhttp.Redact(alert.Message, r.Shipment)}
+		return carrier.ManifestResult{Outcome: carrier.ManifestRejected, Code: carrier.Sanitise(alert.Code), Message: message}
 	default:
 		return a.ManifestUnknown(carrierhttp.SharedQuota, carrierhttp.CodeMalformed, "")
 	}

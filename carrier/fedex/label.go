@@ -84,7 +84,7 @@ func judgeSuccess(p carrier.Purchase, currency string, a carrierhttp.Answer) car
 	switch {
 	case readable && len(w.Errors) > 0:
 		result.Code = w.Errors.code(a.Status)
-		result.Message = carrierhttp.Redact(w.Errors.first().Message, p.Shipment)
+		result.Message = a.Reason(p.Shipment)
 	case readable && w.Output.JobID != "" && (err != nil || label.TrackingNo == ""):
 		result.Code, result.Message = codeAsynchronous, "the carrier will make the label later, and names a job"
 	case !readable || err != nil:

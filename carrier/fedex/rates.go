@@ -52,7 +52,7 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 	case err != nil:
 		return nil, err
 	case answer.Status != http.StatusOK:
-		return nil, answer.RatesError(readErrors(answer).first().Message, s)
+		return nil, answer.RatesError(s)
 	case !answer.Decode(&quote) || quote.Output.Replies == nil:
 		return nil, carrierhttp.ErrUnreadableRates
 	}

@@ -106,9 +106,9 @@ func trackingTokenError(err error) error {
 	case !ok:
 		return err
 	case refusal.Fault == carrier.BadCredentials:
-		return fmt.Errorf("%w: FedEx gave no token for tracking: check tracking_client_id and its secret", carrier.ErrSearchRefused)
+		return fmt.Errorf("%w: FedEx gave no token for tracking: check tracking_client_id and its secret: %s", carrier.ErrSearchRefused, err.Error())
 	default:
-		return fmt.Errorf("FedEx gave no token for tracking (%s)", refusal.Fault)
+		return fmt.Errorf("FedEx gave no token for tracking (%s): %s", refusal.Fault, err.Error())
 	}
 }
 

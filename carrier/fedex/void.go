@@ -22,7 +22,7 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
 	}
-	return answer.ConcludeVoid(judgeVoid(answer))
+	return answer.ConcludeVoid(r, judgeVoid(answer))
 }
 
 // alreadyCancelled matches the message with which FedEx confirms an earlier cancellation.

@@ -55,21 +55,24 @@ func index(groups map[row]string) map[string]row {
 	return rows
 }
 
-var timedOut = regexp.MustCompile(`(?i)\btimed? ?out\b`)
+// outage matches the message of a carrier that failed, and so may have sold a label. ShipEngine may relay it with the
+// same type and code as a refusal.
+var outage = regexp.MustCompile(`(?i)\b(timed? ?out|status code 5\d\d|try again later|temporarily|not respond(ing)?|general failure|` +
+	`(currently|service|system is) unavailable|(internal|server|unexpected|unknown) error)\b`)
 
 // classify judges an error by its code or, if that is unspecified or unlisted, by source and type.
 func (e wireError) classify(status int) row {
 	if r, listed := byCode[e.Code]; listed {
 		return r
 	}
-	own := e.Source == "shipengine" || strings.EqualFold(e.Source, "shipstation")
+	known := e.Source == "carrier" || e.Source == "shipengine" || strings.EqualFold(e.Source, "shipstation")
 	switch {
-	case status != http.StatusBadRequest, e.Code == "", e.Type == "system", timedOut.MatchString(e.Message):
+	case status != http.StatusBadRequest, e.Code == "", e.Type == "system", outage.MatchString(e.Message):
 	case e.aboutFunds:
 		return row{outcome: carrier.NotBought, fault: carrier.OutOfFunds}
 	case e.Type == "account_status", e.Type == "security":
 		return row{outcome: carrier.NotBought, fault: carrier.BadCredentials}
-	case own && (e.Type == "validation" || e.Type == "business_rules"):
+	case known && (e.Type == "validation" || e.Type == "business_rules"):
 		return row{outcome: carrier.Rejected}
 	}
 	return row{outcome: carrier.Unknown}
@@ -171,12 +174,12 @@ func readErrors(answer carrierhttp.Answer) wireErrors {
 	return body.Errors
 }
 
-// result is what an error answer says, before it is judged. Of several errors the first is told.
+// result is what an error answer says, before it is judged. Its code is that of the first error.
 func (c wireErrors) result(p carrier.Purchase, answer carrierhttp.Answer) carrier.Result {
 	result := carrier.Result{RetryAfter: answer.RetryAfter(), AccountFault: classify(answer.Status, c).fault}
 	if len(c) > 0 {
 		result.Code = carrier.Sanitise(c[0].Code)
-		result.Message = carrierhttp.Redact(c[0].Message, p.Shipment)
+		result.Message = answer.Reason(p.Shipment)
 	}
 	result.Code = cmp.Or(result.Code, answer.Code())
 	return result

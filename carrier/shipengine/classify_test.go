@@ -40,8 +40,8 @@ func TestJudgeRefusals(t *testing.T) {
 		"InsufficientFunds":   {jsonAnswer(400, errorBody("insufficient_funds")), carrier.NotBought, "insufficient_funds", false},
 		"TermsNotAccepted":    {jsonAnswer(400, errorBody("terms_not_accepted")), carrier.NotBought, "terms_not_accepted", false},
 		"WeakestCounts":       {jsonAnswer(400, errorBody("invalid_address", "insufficient_funds")), carrier.NotBought, "invalid_address", false},
-		"UnknownCounts":       {jsonAnswer(400, errorBody("invalid_address", "unspecified")), carrier.Unknown, "invalid_address", false},
-		"Unspecified":         {jsonAnswer(400, errorBody("unspecified")), carrier.Unknown, "unspecified", false},
+		"UnknownCounts":       {jsonAnswer(400, errorBody("invalid_address", "unknown")), carrier.Unknown, "invalid_address", false},
+		"Unspecified":         {jsonAnswer(400, errorBody("unspecified")), carrier.Rejected, "unspecified", false},
 		"MeterFailure":        {jsonAnswer(400, errorBody("meter_failure")), carrier.Unknown, "meter_failure", false},
 		"InvalidStatus":       {jsonAnswer(409, errorBody("invalid_status")), carrier.Unknown, "invalid_status", false},
 		"IdentifierConflict":  {jsonAnswer(409, errorBody("identifier_conflict")), carrier.Unknown, "identifier_conflict", false},
@@ -60,7 +60,7 @@ func TestJudgeRefusals(t *testing.T) {
 		"400WithoutErrors":    {jsonAnswer(400, errorBody()), carrier.Unknown, "http_400", false},
 		"HalfSent":            {half, carrier.Unknown, "http_400", false},
 		"OtherType":           {page, carrier.Unknown, "http_400", false},
-		"NULInCodeIsHarmless": {jsonAnswer(400, errorBody(`a\u0000b`)), carrier.Unknown, "a b", false},
+		"NULInCodeIsHarmless": {jsonAnswer(400, errorBody(`a\u0000b`)), carrier.Rejected, "a b", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -113,7 +113,7 @@ func judgeManifestErrors(answer carrierhttp.Answer, r carrier.ManifestRequest) c
 	if answer.Status == http.StatusOK {
 		answer.Status = http.StatusBadRequest
 	}
-	result := answer.ManifestFailure(carrierhttp.SharedQuota, errs[0].Code, carrierhttp.Redact(errs[0].Message, r.Shipment))
+	result := answer.ManifestFailure(carrierhttp.SharedQuota, errs[0].Code, answer.Reason(r.Shipment))
 	switch {
 	case result.Outcome != carrier.ManifestRejected:
 	case slices.ContainsFunc(errs, func(e wireError) bool { return e.Type == "system" || e.Type == "integrations" }):
@@ -147,7 +147,7 @@ func (a *Adapter) FindManifest(ctx context.Context, r carrier.ManifestRequest) c
 			return carrierhttp.ManifestLookupFailed(err)
 		case answer.Status == http.StatusNotFound && len(readErrors(answer)) > 0:
 		case answer.Status != http.StatusOK || !answer.Decode(&body):
-			return answer.ManifestUnknown(carrierhttp.SharedQuota, "", "")
+			return answer.ManifestUnknown(carrierhttp.SharedQuota, "", answer.Reason(r.Shipment))
 		case len(body.pending()) > 0:
 			return carrier.ManifestResult{Outcome: carrier.ManifestPending, RemoteID: r.RemoteID}
 		default:

@@ -77,7 +77,7 @@ func (a *Adapter) judgePrepared(p carrier.Purchase, answer carrierhttp.Answer) (
 	s := body.Shipments[0]
 	if body.HasErrors || hasErrors(s.Errors) {
 		// The errors are words without a code, and may mean anything: so nothing is final.
-		faulty := refused(carrier.NotBought, codeShipmentErrs, carrierhttp.Redact(firstError(s.Errors), p.Shipment))
+		faulty := refused(carrier.NotBought, codeShipmentErrs, carrierhttp.Reason(s.Errors, p.Shipment))
 		faulty.Refusal.AboutOrder = true
 		return faulty, true
 	}
@@ -183,12 +183,4 @@ func readByReference(answer carrierhttp.Answer, reference string) (shipment, err
 func hasErrors(raw jsontext.Value) bool {
 	var list []jsontext.Value
 	return len(raw) > 0 && (json.Unmarshal(raw, &list) != nil || len(list) > 0)
-}
-
-func firstError(raw jsontext.Value) string {
-	var list []string
-	if len(raw) == 0 || json.Unmarshal(raw, &list) != nil || len(list) == 0 {
-		return ""
-	}
-	return list[0]
 }

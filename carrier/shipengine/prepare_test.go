@@ -37,7 +37,8 @@ func TestPrepare(t *testing.T) {
 		"DuplicateAsConflict": {map[string]string{create: "status 409", known: made}, "se-1", "", ""},
 		"DuplicateAsWords":    {map[string]string{create: refusing, known: made}, "se-1", "", ""},
 		"AddressCorrected":    {map[string]string{create: "status 400", known: with("62701", "62701-1234")}, "se-1", "", ""},
-		"NoDuplicate":         {map[string]string{create: "status 400"}, "", carrier.NotBought, "some_code"},
+		"NoDuplicate":         {map[string]string{create: "status 409"}, "", carrier.NotBought, "some_code"},
+		"RefusedByTheCarrier": {map[string]string{create: "status 400"}, "", carrier.Rejected, "some_code"},
 		"Refused":             {map[string]string{create: refusing}, "", carrier.NotBought, codeShipmentErrs},
 		"CannotBeLookedUp":    {map[string]string{create: "status 400", known: "status 500"}, "", carrier.NotBought, carrierhttp.CodeNoAnswer},
 		"ServiceUpdateFails":  {map[string]string{create: "status 400", known: with("usps_ground_advantage", "x")}, "", carrier.NotBought, "not_found"},
@@ -82,7 +83,7 @@ func TestLongReferenceIsNotSent(t *testing.T) {
 func TestDocumentedRefusalOfAShipmentIsFinal(t *testing.T) {
 	t.Parallel()
 	for code, want := range map[string]carrier.Outcome{
-		"invalid_address": carrier.Rejected, "insufficient_funds": carrier.NotBought, "unspecified": carrier.NotBought,
+		"invalid_address": carrier.Rejected, "insufficient_funds": carrier.NotBought, "unspecified": carrier.Rejected, "unknown": carrier.NotBought,
 	} {
 		got, recoverable := adapter().judgePrepared(goodPurchase(), jsonAnswer(400, errorBody(code)))
 		require.Equal(t, want, got.Refusal.Outcome)

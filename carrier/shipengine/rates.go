@@ -49,11 +49,11 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 	case err != nil:
 		return nil, err
 	case answer.Status != http.StatusOK:
-		return nil, answer.RatesError(readErrors(answer).result(carrier.Purchase{Shipment: s}, answer).Message, s)
+		return nil, answer.RatesError(s)
 	case !answer.Decode(&quote) || quote.Response == nil:
 		return nil, carrierhttp.ErrUnreadableRates
 	case len(quote.Response.Rates) == 0 && len(quote.Response.Errors) > 0:
-		return nil, errors.New(carrierhttp.Redact(quote.Response.Errors[0].Message, s))
+		return nil, errors.New(answer.Reason(s))
 	}
 	var rates []carrier.Rate
 	for _, r := range quote.Response.Rates {

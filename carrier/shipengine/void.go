@@ -24,10 +24,9 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
 	}
-	return answer.ConcludeVoid(judgeVoid(answer))
+	return answer.ConcludeVoid(r, judgeVoid(answer))
 }
 
-// judgeVoid leaves the carrier's message out: its reason_code says as much.
 func judgeVoid(answer carrierhttp.Answer) carrier.VoidResult {
 	if answer.Status != http.StatusOK {
 		c := readErrors(answer)

@@ -49,7 +49,7 @@ func readError(a carrierhttp.Answer) wireError {
 func judgeRefusal(s carrier.Shipment, a carrierhttp.Answer) carrier.Result {
 	e := readError(a)
 	r := carrier.Result{
-		Outcome: carrier.NotBought, Code: cmp.Or(e.Code, a.Code()), Message: carrierhttp.Redact(e.Message, s),
+		Outcome: carrier.NotBought, Code: cmp.Or(e.Code, a.Code()), Message: a.Reason(s),
 		RetryAfter: a.RetryAfter(), Answered: true,
 	}
 	switch {

@@ -44,7 +44,7 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 	case err != nil:
 		return nil, err
 	case answer.Status != http.StatusOK:
-		return nil, answer.RatesError(readError(answer).Message, s)
+		return nil, answer.RatesError(s)
 	case !answer.Decode(&quote) || quote.Response.Rated == nil:
 		return nil, carrierhttp.ErrUnreadableRates
 	}

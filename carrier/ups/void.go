@@ -50,7 +50,7 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	case success, refusal.Outcome == carrier.Rejected && refusal.Code == codeAlreadyVoided:
 		return carrier.VoidResult{State: carrier.Voided}
 	case refusal.Outcome == carrier.Rejected && !tooEarly:
-		return carrierhttp.VoidRefused(refusal.Code)
+		return answer.ConcludeVoid(r, carrierhttp.VoidRefused(refusal.Code))
 	}
-	return answer.ConcludeVoid(carrierhttp.VoidUnanswered(refusal.Code))
+	return answer.ConcludeVoid(r, carrierhttp.VoidUnanswered(refusal.Code))
 }

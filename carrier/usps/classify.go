@@ -51,7 +51,7 @@ func judge(p carrier.Purchase, a carrierhttp.Answer) carrier.Result {
 	result := carrier.Result{
 		Outcome:    refusals.Classify(a.Status, c.Error.Code),
 		Code:       c.code(a.Status),
-		Message:    carrierhttp.Redact(c.message(), p.Shipment),
+		Message:    a.Reason(p.Shipment),
 		RetryAfter: a.RetryAfter(),
 		Answered:   true,
 	}

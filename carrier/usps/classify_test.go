@@ -66,7 +66,7 @@ func TestMessageHoldsNoPersonalData(t *testing.T) {
 	p := goodPurchase()
 	p.Shipment.ShipTo = carrier.Address{Name: "Ada Jones", Street1: "12 Elm Street"}
 	a := answer(400, `{"error": {"code": "400", "message": "Bad Request", "errors": [{"detail": "ADA JONES is not at 12 ELM STREET"}]}}`)
-	require.Equal(t, "Bad Request: (redacted) is not at (redacted)", judge(p, a).Message)
+	require.Equal(t, "(redacted) is not at (redacted)", judge(p, a).Message)
 }
 
 func TestJudgeVoid(t *testing.T) {

@@ -1,11 +1,11 @@
 package usps
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"sync"
 	"time"
 
@@ -135,8 +135,7 @@ type role struct {
 	AccountNumber string `json:"accountNumber,omitzero"`
 }
 
-// errNoPayment stands for every refusal: the answer may quote account numbers.
-var errNoPayment = errors.New("the carrier gave no payment authorisation: check account, crid, mid and manifest_mid")
+var errNoPayment = errors.New("the carrier gave no payment authorisation")
 
 // authorisePayment asks for a payment authorisation token. It charges nothing.
 func (a *Adapter) authorisePayment(ctx context.Context, access string) (string, error) {
@@ -163,12 +162,26 @@ func (a *Adapter) authorisePayment(ctx context.Context, access string) (string, 
 	return authorised.Token, nil
 }
 
+// USPS refuses a missing scope and an unusable credit card with status 401, so only the message tells them from a bad token.
+var (
+	missingScope  = regexp.MustCompile(`(?i)\bOAuth scope\b|\bapplication identifier\b`)
+	paymentMethod = regexp.MustCompile(`(?i)\b(credit card|payment method)\b`)
+)
+
 // paymentError blames the account for every 400, because the request holds nothing but its settings.
 func paymentError(answer carrierhttp.Answer) error {
 	c, documented := readComplaint(answer)
-	if answer.Status != http.StatusBadRequest || !documented || c.has(transientCodes) {
-		return fmt.Errorf("%w: %w", errNoPayment, answer.Err())
+	invalid := answer.Status == http.StatusBadRequest
+	refused := invalid && !c.has(transientCodes) || answer.Status == http.StatusUnauthorized || answer.Status == http.StatusForbidden
+	err := answer.ProbeError()
+	switch message := c.message(); {
+	case !documented || !refused:
+	case missingScope.MatchString(message):
+		err = answer.Explain(carrier.BadCredentials, "Ask USPS to grant the application access to its Payments and Labels APIs")
+	case c.fault() == carrier.OutOfFunds, paymentMethod.MatchString(message), carrierhttp.MentionsFunds(message):
+		err = answer.Explain(carrier.OutOfFunds, "Check the EPS account's balance and payment method")
+	case invalid, c.fault() != "", answer.Fault() != "":
+		err = answer.Explain(carrier.BadCredentials, "Check account, crid, mid and manifest_mid")
 	}
-	refusal := &carrier.AccountError{Fault: cmp.Or(c.fault(), carrier.BadCredentials), Code: c.code(answer.Status)}
-	return fmt.Errorf("%w (error %s): %w", errNoPayment, refusal.Code, refusal)
+	return fmt.Errorf("%w: %w", errNoPayment, err)
 }

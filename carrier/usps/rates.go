@@ -76,8 +76,7 @@ func (a *Adapter) quote(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 	case err != nil:
 		return nil, err
 	case answer.Status != http.StatusOK:
-		c, _ := readComplaint(answer)
-		return nil, answer.RatesError(c.message(), s)
+		return nil, answer.RatesError(s)
 	case !answer.Decode(&quote) || len(quote.Pricing) == 0:
 		return nil, carrierhttp.ErrUnreadableRates
 	}

@@ -117,7 +117,7 @@ func (a *Adapter) sendScanForm(ctx context.Context, s carrier.Shipment, numbers 
 	if documented {
 		code = c.code(answer.Status)
 	}
-	res := answer.ManifestFailure(carrierhttp.OwnQuota, code, carrierhttp.Redact(c.message(), s))
+	res := answer.ManifestFailure(carrierhttp.OwnQuota, code, answer.Reason(s))
 	var listed []listing
 	if c.has(transientCodes) {
 		res.Outcome = carrier.ManifestUnknown

@@ -26,7 +26,7 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 		return carrierhttp.VoidFailed(err)
 	}
 	answer = a.observe(tokens, answer)
-	return answer.ConcludeVoid(judgeVoid(answer, trackingNo))
+	return answer.ConcludeVoid(r, judgeVoid(answer, trackingNo))
 }
 
 // The states of a cancellation (second-hand).

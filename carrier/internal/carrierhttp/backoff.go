@@ -44,11 +44,5 @@ func (b *Backoff) Err(now time.Time) error {
 	}
 	remaining := *account
 	remaining.RetryAfter = b.until.Sub(now)
-	return &repeatedError{earlier: b.err, account: &remaining}
+	return &explainedError{b.err.Error(), errors.Join(&remaining, b.err)}
 }
-
-// repeatedError is an earlier error with an updated account error.
-type repeatedError struct{ earlier, account error }
-
-func (e *repeatedError) Error() string   { return e.earlier.Error() }
-func (e *repeatedError) Unwrap() []error { return []error{e.account, e.earlier} }

@@ -125,7 +125,7 @@ func TestAClosedAPIDoesNotCostThePurchaseToken(t *testing.T) {
 	t.Parallel()
 	s := newTokenStand(t)
 	for range 10 {
-		require.ErrorIs(t, s.call(t, "closed").RatesError("", carrier.Shipment{}), carrier.ErrNoRates)
+		require.ErrorIs(t, s.call(t, "closed").RatesError(carrier.Shipment{}), carrier.ErrNoRates)
 		require.Equal(t, http.StatusOK, s.call(t, "purchases").Status)
 		s.elapsed.Add(100)
 	}

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
 )
 
 func TestProbe(t *testing.T) {
@@ -24,6 +26,7 @@ func TestProbe(t *testing.T) {
 	t.Cleanup(c.Close)
 	probe := func(segment string) error { return c.Probe(t.Context(), nil, segment) }
 	require.NoError(t, probe("labels"))
-	require.EqualError(t, probe("secrets"), "the carrier responded with status 403: carrier account is bad_credentials")
+	require.EqualError(t, probe("secrets"), "the carrier responded with status 403. "+remedies[http.StatusForbidden])
+	require.Equal(t, carrier.BadCredentials, Blocked(probe("secrets")).AccountFault)
 	require.ErrorContains(t, probe("dropped"), "asking the carrier: ")
 }

@@ -13,13 +13,13 @@ import (
 var ErrUnreadableRates = errors.New("the carrier's response is not a list of rates")
 
 // RatesError describes a refused quote, with the carrier's redacted message.
-func (a Answer) RatesError(message string, s carrier.Shipment) error {
+func (a Answer) RatesError(s carrier.Shipment) error {
 	err := a.Err()
 	if a.denied || a.Fault() == carrier.BadCredentials {
 		// Carriers grant access to rating separately, so this must not hold the account's purchases.
 		err = fmt.Errorf("%w: access was denied with status %d", carrier.ErrNoRates, a.Status)
 	}
-	if message = Redact(message, s); message != "" {
+	if message := a.Reason(s); message != "" {
 		return fmt.Errorf("%w: %s", err, message)
 	}
 	return err

@@ -88,8 +88,12 @@ func (a Answer) Conclude(r carrier.Result, sandbox bool, understood ...string) c
 	return a.Refusal(r)
 }
 
-// ConcludeVoid adds the account fault that the status implies to an unresolved void.
-func (a Answer) ConcludeVoid(r carrier.VoidResult) carrier.VoidResult {
+// ConcludeVoid adds the account fault that the status implies to an unresolved void. It adds the carrier's reason
+// to an unsuccessful void only if the request has the shipment, which is needed to redact it.
+func (a Answer) ConcludeVoid(request carrier.VoidRequest, r carrier.VoidResult) carrier.VoidResult {
+	if r.State != carrier.Voided && request.Shipment != nil {
+		r.Message = carrier.Sanitise(join(r.Message, ": ", a.Reason(*request.Shipment)))
+	}
 	if r.State == carrier.VoidUnknown {
 		r.AccountFault, r.RetryAfter = cmp.Or(r.AccountFault, a.Fault()), a.RetryAfter()
 	}
@@ -100,7 +104,7 @@ func (a Answer) ConcludeVoid(r carrier.VoidResult) carrier.VoidResult {
 func Blocked(err error) carrier.Result {
 	r := NotSent(err.Error())
 	if account, ok := errors.AsType[*carrier.AccountError](err); ok {
-		r.AccountFault, r.RetryAfter = account.Fault, account.RetryAfter
+		r.Code, r.AccountFault, r.RetryAfter = cmp.Or(account.Code, r.Code), account.Fault, account.RetryAfter
 	}
 	return r
 }

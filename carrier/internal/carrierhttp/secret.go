@@ -29,12 +29,26 @@ func (c *Client) Sandbox(kind string, declared bool) bool {
 // minHiddenSecret is the length below which a secret could be an ordinary word of a response.
 const minHiddenSecret = 8
 
-// observe removes the secret from an error that quotes it, because messages are stored and shown to callers. It rereads
-// the secret after a 401 or a 403. EasyPost responds to a deactivated key with 403.
-func (c *Client) observe(a Answer) Answer {
-	if secret := c.Secret(); a.Status >= http.StatusBadRequest && len(secret) >= minHiddenSecret {
-		quoted, _ := jsontext.AppendQuote(nil, secret) // Invalid UTF-8 is replaced, and then matches nothing.
-		a.Body = bytes.ReplaceAll(a.Body, quoted[1:len(quoted)-1], []byte("(redacted)"))
+// without removes the secrets and the request's tokens from the body, because messages are stored and shown to callers.
+func (a Answer) without(req *http.Request, secrets ...string) Answer {
+	if req != nil {
+		_, token, _ := strings.Cut(req.Header.Get("Authorization"), " ")
+		secrets = append(secrets, token, req.Header.Get("X-Payment-Authorization-Token"))
+	}
+	for _, secret := range secrets {
+		if len(secret) >= minHiddenSecret {
+			quoted, _ := jsontext.AppendQuote(nil, secret) // Invalid UTF-8 is replaced, and then matches nothing.
+			a.Body = bytes.ReplaceAll(a.Body, quoted[1:len(quoted)-1], []byte(redacted))
+		}
+	}
+	return a
+}
+
+// observe removes credentials from an error that quotes them. It rereads the secret after a 401 or a 403. EasyPost
+// responds to a deactivated key with 403.
+func (c *Client) observe(req *http.Request, a Answer) Answer {
+	if a.Status >= http.StatusBadRequest {
+		a = a.without(req, c.Secret())
 	}
 	if a.Fault() == carrier.BadCredentials {
 		c.rereadSecret()

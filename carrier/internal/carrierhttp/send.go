@@ -36,7 +36,7 @@ func (c *Client) SendOnce(req *http.Request, contentType string, body []byte) (A
 		return Answer{}, noAnswer(req.Context(), sealed, err)
 	}
 	defer resp.Body.Close()
-	return c.observe(readAnswer(resp)), nil
+	return c.observe(req, readAnswer(resp)), nil
 }
 
 // NotSent is the result of a purchase that could not even be prepared.
@@ -73,7 +73,7 @@ func (c *Client) Do(req *http.Request) (Answer, error) {
 		return Answer{}, err
 	}
 	answer, err := c.fetch(req)
-	return c.observe(answer), err
+	return c.observe(req, answer), err
 }
 
 // fetch makes a call that does not count against the account's request limit.

@@ -1,10 +1,12 @@
 package carrierhttp
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"path"
 	"sync"
 	"time"
@@ -67,7 +69,7 @@ func NewTokens(c *Client, path, clientID string, style oauth2.AuthStyle) *Tokens
 }
 
 // errNoToken stands for every failure, because the library's own errors quote the response.
-var errNoToken = errors.New("the carrier gave no access token: check client_id, the secret and that its token endpoint can be reached")
+var errNoToken = errors.New("the carrier gave no access token")
 
 // Token returns a token for a purchase. After an error, nothing has been sent.
 func (t *Tokens) Token(ctx context.Context) (string, error) { return t.token(ctx, purchaseAPI) }
@@ -138,8 +140,9 @@ func (t *Tokens) refresh(ctx context.Context, f *tokenFetch, secret string) {
 	defer t.mu.Unlock()
 	t.fetch = nil
 	if err != nil || !token.Valid() {
-		f.err = tokenError(err)
-		t.failures.Fail(t.Now(), f.err, tokenAnswer(err).RetryAfter())
+		answer := tokenAnswer(err, secret)
+		f.err = tokenError(err, answer)
+		t.failures.Fail(t.Now(), f.err, answer.RetryAfter())
 		return
 	}
 	t.current, t.failures, f.token = token, Backoff{}, token.AccessToken
@@ -148,26 +151,25 @@ func (t *Tokens) refresh(ctx context.Context, f *tokenFetch, secret string) {
 	}
 }
 
-// tokenAnswer returns the status and header of a refused fetch, or the zero Answer.
-func tokenAnswer(err error) Answer {
-	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
-		return Answer{Status: refused.Response.StatusCode, Header: refused.Response.Header}
+// tokenAnswer returns the response to a refused fetch without the secret, or the zero Answer.
+func tokenAnswer(err error, secret string) Answer {
+	refused, ok := errors.AsType[*oauth2.RetrieveError](err)
+	if !ok {
+		return Answer{}
 	}
-	return Answer{}
+	a := Answer{Status: refused.Response.StatusCode, Header: refused.Response.Header, Body: refused.Body, Whole: true}
+	return a.without(refused.Response.Request, secret, url.QueryEscape(secret))
 }
 
 // tokenError tells a refusal of the account from an outage of the token endpoint.
-func tokenError(err error) error {
-	if fault := networkFault(err); fault != "" {
-		return fmt.Errorf("%w: %s", errNoToken, fault)
-	}
-	switch answer := tokenAnswer(err); answer.Status {
+func tokenError(err error, answer Answer) error {
+	switch answer.Status {
 	case 0:
-		return errNoToken
+		return fmt.Errorf("%w: %s", errNoToken, cmp.Or(networkFault(err), "check that its token endpoint can be reached"))
 	case http.StatusBadRequest: // RFC 6749, section 5.2: invalid_client
-		return fmt.Errorf("%w: %w", errNoToken, &carrier.AccountError{Fault: carrier.BadCredentials})
+		return fmt.Errorf("%w: %w", errNoToken, answer.Explain(carrier.BadCredentials, checkCredentials))
 	default:
-		return fmt.Errorf("%w: %w", errNoToken, answer.Err())
+		return fmt.Errorf("%w: %w", errNoToken, answer.ProbeError())
 	}
 }
 

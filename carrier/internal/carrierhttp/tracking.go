@@ -35,10 +35,14 @@ func (a Answer) TrackingError(quota Quota) error {
 	if a.Status == http.StatusTooManyRequests && quota == SharedQuota {
 		return a.Err()
 	}
-	return fmt.Errorf("the carrier responded to a tracking request with status %d", a.Status)
+	text := fmt.Sprintf("the carrier responded to a tracking request with status %d", a.Status)
+	if a.Status == http.StatusUnauthorized || a.Status == http.StatusForbidden {
+		text = join(text, ": ", a.AccountReason())
+	}
+	return errors.New(text)
 }
 
-// TrackingBody returns the body of a tracking response, or a value that does not exist if the body is not complete JSON.
+// TrackingBody returns the body of the response, or a value that does not exist if the body is not complete JSON.
 // It is read by path and not decoded into a struct, so that one field of an unexpected type cannot fail a whole batch.
 func (a Answer) TrackingBody() gjson.Result {
 	if !a.Whole || !a.IsJSON() || !jsontext.Value(a.Body).IsValid(jsontext.AllowInvalidUTF8(true)) {

@@ -12,8 +12,7 @@ func VoidUnanswered(code string) carrier.VoidResult {
 	return VoidUnknown(carrier.Sanitise(code), "the carrier does not say what became of the label")
 }
 
-// VoidRefused is the result of a void that the carrier refuses, with this code. Its words are left out:
-// they may quote the shipment, which is not at hand at a void to take out of them.
+// VoidRefused is the result of a void that the carrier refuses, with this code.
 func VoidRefused(code string) carrier.VoidResult {
 	return carrier.VoidResult{
 		State: carrier.VoidRefused, Code: carrier.Sanitise(code), Message: "the carrier does not void the label",

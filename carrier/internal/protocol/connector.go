@@ -77,11 +77,7 @@ func (c *Connector) Check(s carrier.Shipment) []carrier.FieldError {
 func (c *Connector) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	d, err := c.confirm(ctx)
 	if err != nil {
-		refusal := carrierhttp.Blocked(err)
-		if fault, ok := errors.AsType[*carrier.AccountError](err); ok {
-			refusal.Code = fault.Code
-		}
-		return refusal
+		return carrierhttp.Blocked(err)
 	}
 	mayBeSold := connector.IsRepeat(ctx) && c.cfg.Capabilities.Key != nil
 	if problems := c.Check(p.Shipment); len(problems) > 0 && !mayBeSold {

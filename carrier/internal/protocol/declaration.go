@@ -30,7 +30,7 @@ func (c *Connector) Refresh(ctx context.Context) (*connector.Declaration, error)
 	answer, err := c.client.Get(ctx, nil, "declaration")
 	switch {
 	case err == nil && answer.Status != http.StatusOK:
-		err = answer.Err()
+		err = answer.ProbeError()
 	case err == nil && !answer.Whole:
 		err = errors.New("the response is incomplete or too large")
 	}

@@ -59,7 +59,7 @@ func (a *Client) FindManifest(ctx context.Context, r carrier.ManifestRequest) ca
 	forms, ok := readForms(answer, r.Parcels)
 	switch {
 	case answer.Status != http.StatusOK || !ok:
-		return answer.ManifestUnknown(carrierhttp.SharedQuota, readComplaint(answer).Code, "")
+		return answer.ManifestUnknown(carrierhttp.SharedQuota, readComplaint(answer).Code, answer.Reason(r.Shipment))
 	case len(forms) == 0 && r.RemoteID != "":
 		return carrier.ManifestResult{Outcome: carrier.ManifestPending, RemoteID: r.RemoteID}
 	}

@@ -18,6 +18,6 @@ func (a *Client) Probe(ctx context.Context) error {
 	case answer.Status == http.StatusOK, answer.Status == http.StatusNotFound && readComplaint(answer).Code == "not_found":
 		return nil
 	default:
-		return answer.Err()
+		return answer.ProbeError()
 	}
 }

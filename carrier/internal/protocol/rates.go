@@ -30,7 +30,7 @@ func (a *Client) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate,
 	case answer.Status == http.StatusNotFound, answer.Status == http.StatusMethodNotAllowed:
 		return nil, carrier.ErrNoRates
 	case answer.Status != http.StatusOK:
-		return nil, answer.RatesError(readComplaint(answer).Message, s)
+		return nil, answer.RatesError(s)
 	case !answer.Decode(&quote) || quote.Rates == nil:
 		return nil, carrierhttp.ErrUnreadableRates
 	}

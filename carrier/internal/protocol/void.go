@@ -32,7 +32,7 @@ func (a *Client) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidRe
 	if failed != nil {
 		return carrierhttp.VoidUnknown(failed.Code, failed.Message)
 	}
-	return answer.ConcludeVoid(judgeVoid(answer))
+	return answer.ConcludeVoid(r, judgeVoid(answer))
 }
 
 func judgeVoid(a carrierhttp.Answer) carrier.VoidResult {

@@ -78,10 +78,14 @@ func (c doctorCommand) checkCarriers(p *command.Process, r *report) *catalog.Cat
 	checkTiming(carriers, p.Getenv, r)
 	for _, name := range carriers.Names() {
 		err := probe(p.Ctx, carriers, name, c.Timeout)
+		remedy := "Check that the carrier is reachable, and that the credentials are for the right environment: sandbox or production."
+		if _, refused := errors.AsType[*carrier.AccountError](err); refused {
+			remedy = "The account buys no labels until this is resolved." // The error has the specific remedy.
+		}
 		if err != nil {
 			err = errors.New(carrier.Sanitise(err.Error()))
 		}
-		r.check("carrier "+name, err, "Check that the carrier is reachable, and that the credentials are for the right environment: sandbox or production.")
+		r.check("carrier "+name, err, remedy)
 	}
 	return carriers
 }

@@ -77,7 +77,9 @@ func (c *initCommand) judgeProbe(p *command.Process, err error) error {
 		return wrongAnswerError{fmt.Errorf("the connector cannot be used: %s. Check that it is running at --base-url, and that it expects the secret in %s",
 			carrier.Sanitise(err.Error()), c.kind().Secret.Name)}
 	case refusal != nil && refusal.Fault == carrier.BadCredentials:
-		return wrongAnswerError{fmt.Errorf("%s refused the credentials. Check them, and whether they are for the sandbox or for production", c.kind().Title)}
+		return wrongAnswerError{fmt.Errorf("%s refused the account: %s", c.kind().Title, carrier.Sanitise(err.Error()))}
+	case refusal != nil:
+		fmt.Fprintf(p.Stderr, "warning: the account cannot buy labels at present: %s\n", carrier.Sanitise(err.Error()))
 	case c.Account.BaseURL != "":
 		return fmt.Errorf("--base-url does not work: %s. Check that the server is running, and that the URL has the API's path, "+
 			"such as /easypost/v2 or /ups at the simulator", carrier.Sanitise(err.Error()))

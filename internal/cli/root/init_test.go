@@ -90,7 +90,7 @@ func TestInitGivesAWorkingInstallation(t *testing.T) {
 	dir, base := filepath.Join(t.TempDir(), `my "$dir"`), simulator(t, awkwardSecret)
 	env := map[string]string{"DATABASE_URL": testdb.Empty(t), "EASYPOST_API_KEY": "wrong"}
 	args := append([]string{"init", dir, "--carrier=easypost", "--base-url", base + "/easypost/v2"}, senderFlags...)
-	require.Contains(t, runWith(t, env, 1, args...), "EasyPost refused the credentials")
+	require.Regexp(t, "EasyPost refused the account: .*This api key is not active. Check the credentials", runWith(t, env, 1, args...))
 	require.NoDirExists(t, dir)
 
 	require.Contains(t, runWith(t, env, 1, append(args, "--base-url", base+"/easypost")...), "--base-url does not work")
@@ -189,7 +189,7 @@ func TestInterviewKeepsAnswersAfterAMistake(t *testing.T) {
 		return "", nil
 	}), screen.String())
 	require.Regexp(t, `(?s)Check the database's URL.*Did you mean "ups".*must be one of yes, no.*account: must be a UPS shipper number.*`+
-		`UPS refused the credentials.*the sender's state.*City \[Ottawa\]`, screen.String())
+		`UPS refused the account.*Check the credentials.*the sender's state.*City \[Ottawa\]`, screen.String())
 	for prompt, times := range map[string]int{"Database URL": 2, "Carrier (": 3, "UPS shipper number [": 2, "City": 2} {
 		require.Equal(t, times, strings.Count("\n"+screen.String(), "\n"+prompt), prompt)
 	}

@@ -118,6 +118,9 @@ func (c *Console) showOrder(r *request) error {
 	if err != nil {
 		return err
 	}
+	if label != nil && !r.role.has(operator) {
+		label.VoidMessage = "" // It includes the carrier's text, which may quote an address.
+	}
 	return c.render(r, "order", "Order "+p.Parcel.Order(), data{"P": &p, "Parcels": parcels, "Label": label, "Query": r.filterQuery()})
 }
 

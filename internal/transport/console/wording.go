@@ -239,7 +239,7 @@ var waits = map[string]string{ //nolint:gosec // G101: bad_credentials is a reas
 	"paused":          "The account is paused until an operator resumes it.",
 	"spend_limit":     "The account has reached its daily spend limit. Purchases continue when its day ends or the limit is raised.",
 	"out_of_funds":    "The account is out of funds. Add funds at the carrier.",
-	"bad_credentials": "The carrier refuses the account's credentials. Correct its secret.",
+	"bad_credentials": "The carrier refuses the account. Run waybill carriers check to see its reason.",
 	"throttled":       "The carrier has asked Waybill to slow down.",
 	"carrier_down":    "The carrier is down. Waybill tries one purchase every few seconds, and continues when one succeeds.",
 	"request_limit":   "The account's requests per minute are all in use.",

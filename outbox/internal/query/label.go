@@ -57,7 +57,7 @@ type Label struct {
 	// The remaining fields can change after the purchase.
 	VoidState string
 
-	// VoidCode is the carrier's code for the void's result. VoidMessage is our description.
+	// VoidCode is the carrier's code for the void's result. VoidMessage describes it, with the carrier's redacted reason.
 	VoidCode    string
 	VoidMessage string
 

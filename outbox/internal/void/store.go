@@ -2,6 +2,7 @@ package void
 
 import (
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"time"
@@ -55,6 +56,7 @@ func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
 	defer cancel()
 	p := pending{labelID: labelID}
 	var key string
+	var shipment []byte
 	selected := columns.List{
 		columns.Read("l.intent_id", &p.intentID),
 		columns.Read("l.caller_id", &p.caller),
@@ -76,6 +78,7 @@ func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
 		columns.Read("l.lost_no > 0", &p.lost),
 		columns.Read("l.void_requested_at", &p.requestedAt),
 		columns.Read("l.pieces > 1", &p.request.MultiPiece),
+		columns.Read("CASE WHEN i.erased_at IS NULL THEN i.request::text END", &shipment),
 	}
 	err := selected.Scan(s.txn.DB.QueryRow(ctx, `
 		SELECT `+selected.SQL()+`
@@ -84,6 +87,9 @@ func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
 		WHERE l.label_id = $1 AND l.void_state = 'requested'`, labelID, labelid.UniqueFor.Seconds()))
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
+	}
+	if json.Unmarshal(shipment, &p.request.Shipment) != nil {
+		p.request.Shipment = nil // The void does not depend on it.
 	}
 	p.request.CarrierKey = CarrierKey(p.caller, key)
 	return &p, txn.ReadError("label", err)

@@ -146,6 +146,7 @@ paths:
                 properties:
                   status: {enum: [voided, refused]}
                   code: {type: string, description: The reason for a refusal.}
+                  message: {type: string, description: "The carrier's explanation of a refusal. Waybill redacts it."}
         "404":
           description: The carrier has no such label. Waybill records the void as refused.
           content:
