@@ -6,7 +6,6 @@ import (
 	"image"
 	"image/gif"
 	"image/png"
-	"io/fs"
 	"net/http"
 	"os"
 	"os/exec"
@@ -78,12 +77,9 @@ func printWave(t *testing.T, format carrier.Format, labels ...carrier.Label) (wa
 	return wave
 }
 
-// recorded returns a carrier's document. Their folder is optional, because they must be extracted from other projects' tests.
+// recorded returns a carrier's document.
 func recorded(t *testing.T, name string) string {
 	t.Helper()
-	if _, err := fs.Stat(os.DirFS(os.Getenv("VENDOR_DATA")), "documents"); err != nil {
-		t.Skip("VENDOR_DATA has no folder documents; test/accounts/vendor.go lists the sources of its files")
-	}
 	return string(vendorFile(t, "documents/"+name))
 }
 

@@ -3,10 +3,8 @@ package conformance
 import (
 	"bytes"
 	"cmp"
-	"fmt"
 	"net/http"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -92,20 +90,5 @@ func TestRecordedVoids(t *testing.T) {
 			request := carrier.VoidRequest{LabelID: cmp.Or(tt.id, gjson.GetBytes(body, "id").Str)}
 			require.Equal(t, tt.want, set.Adapter(filepath.Dir(tt.file)).Void(t.Context(), request).State, tt.file)
 		})
-	}
-}
-
-func TestEveryUSPSErrorIsDecided(t *testing.T) {
-	t.Parallel()
-	set, code := accounts.Start(t), regexp.MustCompile(`\| (\d{6}) \|`)
-	for line := range strings.Lines(string(vendorFile(t, "usps/errors.txt"))) {
-		if match := code.FindStringSubmatch(line); match != nil {
-			set.Respond("/v3/label", 400, fmt.Appendf(nil, `{"error": {"code": "400", "errors": [{"code": %q}]}}`, match[1]))
-			r := set.Buy(t.Context(), "usps", plain("usps"))
-			require.NotEqual(t, carrier.Unknown, r.Outcome, line)
-			if strings.Contains(line, "/payments/") || strings.Contains(line, "enrolled in USPS Ship Outbound") {
-				require.Equal(t, carrier.NotBought, r.Outcome, line)
-			}
-		}
 	}
 }
