@@ -15,7 +15,7 @@ import (
 const undefinedTable = "42P01"
 
 // previousRelease is the schema of the oldest release that can run beside this one.
-const previousRelease = 49
+const previousRelease = 64
 
 // Check fails if the schema is not the one this binary needs, and says what to run. It changes
 // nothing, and works through a pooler.

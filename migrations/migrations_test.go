@@ -234,7 +234,7 @@ func TestCheck(t *testing.T) {
 		for _, tt := range []struct {
 			schema int
 			skips  bool
-		}{{49, false}, {28, true}} {
+		}{{64, false}, {49, true}, {28, true}} {
 			_, err := pool.Exec(t.Context(), `DELETE FROM schema_migrations WHERE version > $1`, tt.schema)
 			require.NoError(t, err)
 			err = migrations.Check(t.Context(), pool)

@@ -554,6 +554,20 @@ ALTER TABLE public.document_stores ALTER COLUMN store_id ADD GENERATED ALWAYS AS
     CACHE 1
 );
 
+CREATE TABLE public.processes (
+    process_id uuid NOT NULL,
+    program text NOT NULL,
+    version text NOT NULL,
+    host text NOT NULL,
+    accounts jsonb NOT NULL,
+    defaults text NOT NULL,
+    document_store text NOT NULL,
+    started_at timestamp with time zone DEFAULT now() NOT NULL,
+    seen_at timestamp with time zone DEFAULT now() NOT NULL,
+    webhook_networks inet[]
+)
+WITH (fillfactor='20');
+
 CREATE TABLE public.erasure_queue (
     intent_id uuid NOT NULL
 );
@@ -923,20 +937,6 @@ CREATE TABLE public.lineage_witnesses (
     arrived_at timestamp with time zone NOT NULL,
     missed_at timestamp with time zone NOT NULL,
     stopped boolean NOT NULL
-)
-WITH (fillfactor='20');
-
-CREATE TABLE public.processes (
-    process_id uuid NOT NULL,
-    program text NOT NULL,
-    version text NOT NULL,
-    host text NOT NULL,
-    accounts jsonb NOT NULL,
-    defaults text NOT NULL,
-    document_store text NOT NULL,
-    started_at timestamp with time zone DEFAULT now() NOT NULL,
-    seen_at timestamp with time zone DEFAULT now() NOT NULL,
-    webhook_networks inet[]
 )
 WITH (fillfactor='20');
 
@@ -1834,7 +1834,7 @@ CREATE INDEX webhook_deliveries_given_up ON public.webhook_deliveries USING btre
 
 CREATE UNIQUE INDEX webhook_endpoints_active ON public.webhook_endpoints USING btree (caller_id, url) WHERE (disabled_at IS NULL);
 
-CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 42))) EXECUTE FUNCTION public.refuse_outdated_worker();
+CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND ((COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 42) OR ((current_setting('waybill.worker_schema'::text, true) = '42'::text) AND (current_query() ~~ '%A new call needs another token%'::text))))) EXECUTE FUNCTION public.refuse_outdated_worker();
 
 CREATE TRIGGER invoices_take_their_lines AFTER DELETE ON public.invoices REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION public.delete_lines_of_invoices();
 
@@ -1962,15 +1962,25 @@ SELECT month, actor, why, closed_at FROM month_closes c
 WHERE NOT EXISTS (SELECT FROM month_reopenings r WHERE (r.month, r.revision) = (c.month, c.revision));
 
 CREATE VIEW public.earlier_release_accounts AS
-    SELECT substr(name, length('labels-') + 1) AS carrier, updated_at AS seen_at
-    FROM river_queue
-    WHERE starts_with(name, 'labels-') AND updated_at > now() - interval '11 minutes';
+    SELECT carrier, max(seen_at) AS seen_at
+    FROM (
+        SELECT substr(name, length('labels-') + 1), updated_at
+        FROM river_queue
+        WHERE starts_with(name, 'labels-') AND updated_at > now() - interval '11 minutes'
+        UNION ALL
+        SELECT jsonb_object_keys(accounts), seen_at
+        FROM processes
+        WHERE seen_at > now() - interval '20 seconds' AND program = 'worker' AND webhook_networks IS NULL
+    ) AS reports (carrier, seen_at)
+    GROUP BY carrier;
 
 CREATE VIEW public.journal_entries AS
 SELECT month, entry_no, period, type, carrier, account, shop, currency, debit, credit, debit_code, credit_code, cents FROM month_entries e
 WHERE NOT EXISTS (SELECT FROM month_reopenings r WHERE (r.month, r.revision) = (e.month, e.revision));
 
-CREATE VIEW public.live_processes AS SELECT * FROM processes WHERE seen_at > now() - interval '20 seconds';
+CREATE VIEW public.live_processes AS
+    SELECT * FROM processes
+    WHERE seen_at > now() - interval '20 seconds' AND (program <> 'worker' OR webhook_networks IS NOT NULL);
 
 CREATE VIEW public.removed_accounts AS
     SELECT carrier, since FROM unserved_accounts
@@ -2091,16 +2101,6 @@ BEGIN
     WHERE label_id = ANY (ARRAY(SELECT label_id FROM labels WHERE intent_id = NEW.intent_id));
     RETURN NULL;
 END $function$;
-
-CREATE OR REPLACE FUNCTION public.insert_journal_entry()
- RETURNS trigger
- LANGUAGE plpgsql
-AS $function$
-BEGIN
-    INSERT INTO month_entries SELECT NEW.*, max(revision) FROM month_closes WHERE month = NEW.month;
-    RETURN NEW;
-END
-$function$;
 
 CREATE OR REPLACE FUNCTION public.number_month_close()
  RETURNS trigger

@@ -197,7 +197,7 @@ func TestDeliveryStatus(t *testing.T) {
 		b.after(oneDay)
 		require.Empty(t, b.current(l).DeliveryStatus)
 		require.Empty(t, b.after(oneDay))
-		b.exec(`UPDATE label_tracking SET histories = NULL, rank = 2, bought_at = NULL`) // As the previous release leaves it.
+		b.exec(`UPDATE label_tracking SET histories = NULL, rank = 2, bought_at = NULL`) // As schema 49 stored it.
 		b.restart(followed)
 		require.Len(t, b.run(), 1)
 		require.Equal(t, carrier.StatusInTransit, b.current(l).DeliveryStatus)

@@ -11,7 +11,7 @@ import (
 )
 
 // grantsLease reports whether the database gives the intent's lease to a worker that declares the schema. A
-// worker older than the previous release declares none, which is the empty string.
+// worker of schema 28 or earlier declares none, which is the empty string.
 func (b *testBundle) grantsLease(id uuid.UUID, schema string) (granted bool) {
 	b.t.Helper()
 	ctx := b.t.Context()
@@ -42,6 +42,17 @@ func TestThePreviousReleaseIsTheOldestThatGetsALease(t *testing.T) {
 	b := setup(t, keyed)
 	_, id := b.accepted()
 	require.Equal(t, 42, b.oldestWorker(id))
+}
+
+// A worker of schema 49 declares the same number as the previous release, and is recognised by a comment in its statement.
+func TestAWorkerOfSchema49GetsNoLease(t *testing.T) {
+	t.Parallel()
+	b := setup(t, keyed)
+	_, id := b.accepted()
+	b.exec(`SET LOCAL waybill.worker_schema = 42;
+		-- A new call needs another token.
+		UPDATE idempotency_keys SET lease_token = gen_random_uuid(), locked_until = now()`)
+	require.Equal(t, "worker_outdated", b.waiting(id).Reason)
 }
 
 func TestARefusedOrderWaitsForANewerWorker(t *testing.T) {

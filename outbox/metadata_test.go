@@ -64,8 +64,8 @@ func TestMetadataIsErasedWithItsOrder(t *testing.T) {
 			_, err := b.box.ExpirePersonalData(b.t.Context(), time.Nanosecond)
 			require.NoError(b.t, err)
 		},
-		"ByThePreviousRelease": func(b *testBundle, _ Submission) { b.exec(`UPDATE label_intents SET erased_at = now()`) },
-		"ByArchiving":          func(b *testBundle, _ Submission) { b.archiveAll() },
+		"ByAnOutdatedProgram": func(b *testBundle, _ Submission) { b.exec(`UPDATE label_intents SET erased_at = now()`) },
+		"ByArchiving":         func(b *testBundle, _ Submission) { b.archiveAll() },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

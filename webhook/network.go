@@ -33,12 +33,10 @@ func (s *Endpoints) CheckNetwork(ctx context.Context, address string) error {
 	if err != nil {
 		return fmt.Errorf("reading the workers' networks: %w", err)
 	}
-	var allowing, forbidding int
+	allowing := 0
 	for _, networks := range workers {
 		if allows(networks, addrs) {
 			allowing++
-		} else if networks != nil {
-			forbidding++
 		}
 	}
 	verdict := ErrUnconfirmedNetwork
@@ -46,7 +44,7 @@ func (s *Endpoints) CheckNetwork(ctx context.Context, address string) error {
 	case len(workers) == 0:
 	case allowing == len(workers):
 		return nil
-	case forbidding == len(workers):
+	case allowing == 0:
 		verdict = ErrForbiddenNetwork
 	}
 	return fmt.Errorf("the address %s is not public, and %w. Add %s to the workers' WAYBILL_WEBHOOK_NETWORKS and restart them",

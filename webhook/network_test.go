@@ -12,7 +12,7 @@ func TestCheckNetwork(t *testing.T) {
 	const local = "http://127.0.0.1:1/hook"
 	for name, tt := range map[string]struct {
 		url string
-		// workers holds each worker's networks. Nil is a worker of the previous release.
+		// workers holds each worker's networks. Nil is an outdated worker, which does not count.
 		workers []any
 		want    error
 	}{
@@ -24,7 +24,7 @@ func TestCheckNetwork(t *testing.T) {
 		"LocalhostV6":     {"http://localhost:1/", []any{"{::1/128}"}, nil},
 		"NoWorker":        {local, nil, ErrUnconfirmedNetwork},
 		"WorkersDisagree": {local, []any{"{}", "{127.0.0.0/8}"}, ErrUnconfirmedNetwork},
-		"PreviousRelease": {local, []any{"{}", nil}, ErrUnconfirmedNetwork},
+		"OutdatedWorker":  {local, []any{"{}", nil}, ErrForbiddenNetwork},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -345,7 +345,7 @@ func TestKafkaPublishesNothingWhileHeldOrDisabled(t *testing.T) {
 	w.exec(`UPDATE webhook_deliveries SET due_since = due_since - interval '4 days'`)
 	require.NoError(t, w.sender.Sweep(t.Context()))
 	require.Equal(t, 1, w.count(countDue), "a disabled endpoint keeps its events")
-	w.exec(`UPDATE webhook_deliveries SET state = 'given_up', ended_at = now()`) // As the previous release does.
+	w.exec(`UPDATE webhook_deliveries SET state = 'given_up', ended_at = now()`) // As a worker of schema 49 did.
 	require.NoError(t, w.endpoints.Enable(t.Context(), w.id))
 	require.NoError(t, w.sender.Sweep(t.Context()))
 	w.publish(p)

@@ -5,9 +5,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/finance"
@@ -154,20 +152,7 @@ func TestCloseFailsIfTheMonthBeforeWasClosedAgainMeanwhile(t *testing.T) {
 	}), "closed or reopened meanwhile")
 }
 
-// closeMarchAsPreviousRelease writes what the previous release does for a paid invoice of 10.00.
-func (b *bundle) closeMarchAsPreviousRelease() {
-	b.t.Helper()
-	march := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
-	b.exec(`INSERT INTO closed_months (month, actor, why) VALUES ($1, 'ann', '')`, march)
-	_, err := b.pool.CopyFrom(b.t.Context(), pgx.Identifier{"journal_entries"},
-		strings.Fields("month entry_no period type carrier account shop currency debit credit debit_code credit_code cents"), pgx.CopyFromRows([][]any{
-			{march, 1, "current", "invoice", "sim", "SIM-1", "", "USD", "freight", "payable", "freight", "payable", 1000},
-			{march, 2, "current", "payment", "sim", "SIM-1", "", "USD", "payable", "cash", "payable", "cash", 1000},
-		}))
-	require.NoError(b.t, err)
-}
-
-func TestMonthsOfThePreviousRelease(t *testing.T) {
+func TestAMonthThatWasClosedWithoutDetail(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	b.buy(label{n: 1, cents: 1000})
@@ -177,8 +162,13 @@ func TestMonthsOfThePreviousRelease(t *testing.T) {
 	b.must("close", "2026-03")
 	journal := b.must("journal", "2026-03")
 	b.must("months", "reopen", "2026-03", "--why=x")
-	require.Zero(t, b.count("closed_months")+b.count("journal_entries"), "the previous release sees an open month")
-	b.closeMarchAsPreviousRelease()
+	require.Zero(t, b.count("closed_months")+b.count("journal_entries"), "the views omit a reopened month")
+	// Schema 49 stored no detail with a close.
+	b.exec(`
+		INSERT INTO month_closes (month, actor, why) VALUES ('2026-03-01', 'ann', '');
+		INSERT INTO month_entries VALUES
+			('2026-03-01', 1, 'current', 'invoice', 'sim', 'SIM-1', '', 'USD', 'freight', 'payable', 'freight', 'payable', 1000, 2),
+			('2026-03-01', 2, 'current', 'payment', 'sim', 'SIM-1', '', 'USD', 'payable', 'cash', 'payable', 'cash', 1000, 2)`)
 	require.Equal(t, journal, b.must("journal", "2026-03", "--revision=2"))
 	require.Contains(t, b.command("journal", "2026-03", "--detail").stderr, "closed by an earlier release")
 

@@ -38,7 +38,7 @@ func (d Disagreement) Remedy() string {
 	}
 }
 
-// EarlierRelease stands for the version of a worker that does not record it.
+// EarlierRelease stands for the version of an outdated worker.
 const EarlierRelease = "an earlier release"
 
 // Disagreements compares the processes with each other.

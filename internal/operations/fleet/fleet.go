@@ -44,8 +44,8 @@ type Account struct {
 type Snapshot struct {
 	Processes []Process
 
-	// EarlierAt is when a worker of an earlier release last reported, or nil if none can be running. Such
-	// a worker reports every ten minutes, and reveals only EarlierAccounts.
+	// EarlierAt is when an outdated worker last reported, or nil if none can be running. Such a worker may report only
+	// every ten minutes. It is not among Processes, and EarlierAccounts lists its accounts.
 	EarlierAt       *time.Time
 	EarlierAccounts []string
 }

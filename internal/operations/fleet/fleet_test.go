@@ -84,8 +84,8 @@ func TestVersions(t *testing.T) {
 	}
 	join(t, db, API, "name: a", "")
 	exec(`
-		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store)
-		SELECT gen_random_uuid(), 'worker', 'v9', 'h' || n, accounts, defaults, '' FROM processes, generate_series(1, 5) AS n`)
+		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks)
+		SELECT gen_random_uuid(), 'worker', 'v9', 'h' || n, accounts, defaults, '', '{}' FROM processes, generate_series(1, 5) AS n`)
 	require.Regexp(t, `^version: .*v9 \(worker on h1, worker on h2, worker on h3, 2 more\)`, disagreements(t, db)[0])
 	exec(`UPDATE processes SET seen_at = now() - interval '1 minute' WHERE version = 'v9'`)
 	require.Empty(t, disagreements(t, db), "a killed process expires")
@@ -94,6 +94,22 @@ func TestVersions(t *testing.T) {
 	require.Regexp(t, `^version: an earlier release \(worker\)`, disagreements(t, db)[0])
 	exec(`UPDATE river_queue SET updated_at = now() - interval '12 minutes'`)
 	require.Empty(t, disagreements(t, db))
+}
+
+func TestAWorkerOfSchema49IsOutdated(t *testing.T) {
+	t.Parallel()
+	db := testdb.New(t)
+	_, err := db.Exec(t.Context(), `
+		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, seen_at) VALUES
+			(gen_random_uuid(), 'worker', '', '', '{"a": {}, "b": {}}', '', '', now()),
+			(gen_random_uuid(), 'worker', '', '', '{"a": {}}', '', '', now()),
+			(gen_random_uuid(), 'worker', '', '', '{"stopped": {}}', '', '', now() - interval '1 minute')`)
+	require.NoError(t, err)
+	running, err := Read(t.Context(), db)
+	require.NoError(t, err)
+	require.Empty(t, running.Processes)
+	require.NotNil(t, running.EarlierAt)
+	require.Equal(t, []string{"a", "b"}, running.EarlierAccounts)
 }
 
 func TestOnlyWorkersReportWebhookNetworks(t *testing.T) {

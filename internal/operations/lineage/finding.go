@@ -27,7 +27,6 @@ const (
 	begin   = `waybill recovery begin --lost-since TIME --actor "$USER" --why 'commits were lost'`
 	dismiss = `waybill recovery dismiss --actor "$USER" --why 'nothing was lost'`
 
-	// A worker of the previous release withdraws only reasons that start with this.
 	otherServer = "the database runs on another server, and may be a copy"
 
 	testCopy = `If it is a copy for testing, first give it sandbox accounts and its own store, and disable its webhook endpoints. ` +

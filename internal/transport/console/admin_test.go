@@ -31,7 +31,7 @@ func (v *visitor) secret(r response) string {
 	return value
 }
 
-func (f *fixture) addWorker(networks any) {
+func (f *fixture) addWorker(networks string) {
 	f.t.Helper()
 	f.exec(`
 		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks)
@@ -150,7 +150,7 @@ func TestEndpointOnAPrivateNetwork(t *testing.T) {
 	v.exec(`UPDATE processes SET webhook_networks = '{127.0.0.0/8}'`)
 	require.NotContains(t, create("allowed").requireStatus(t, http.StatusOK).text(), remedy)
 
-	v.addWorker(nil) // The previous release does not report its networks.
+	v.addWorker("{}") // The two workers now disagree.
 	require.Regexp(t, "Deliveries may fail.*"+remedy, create("warned").requireStatus(t, http.StatusOK).text())
 }
 

@@ -180,7 +180,6 @@ func (r *router) askForStep(a *applicant, trial bool) routed {
 			a.wakeBy(a.Progress.Now.Add(reconsiderInOutage))
 		} else if lastCall {
 			t.Need, trial = policy.LastCall, false
-			a.wakeBy(a.Progress.Now.Add(reconsiderInOutage)) // After a rollback, no worker would release this need.
 		}
 	default:
 		return routed{pass: &Pass{Account: account, held: held, routed: true}}

@@ -44,7 +44,7 @@ type Label struct {
 	Pieces TrackingList
 
 	// Delivery is the carrier's estimate at the time of the purchase. Neither it nor any later field is part of the
-	// saved response, which the previous release must be able to rebuild byte for byte.
+	// saved response, which must be rebuilt byte for byte as any release saved it.
 	Delivery carrier.Delivery
 
 	// ServiceName is the readable name of Service. It is not stored: whoever knows the accounts may set it before

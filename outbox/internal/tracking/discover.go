@@ -189,7 +189,7 @@ func (a Account) insert(ctx context.Context, tx pgx.Tx, labels []newLabel, now t
 }
 
 // follow resumes the checks of scanned labels that are still on their way if the account follows deliveries, and ends them
-// if it does not. They are out of step after the setting has changed, or if the previous release recorded the scan.
+// if it does not. They are out of step after the setting has changed, or if an earlier release recorded the scan.
 func (a Account) follow(ctx context.Context, tx pgx.Tx, labelIDs []uuid.UUID) error {
 	_, err := tx.Exec(ctx, `
 		UPDATE label_tracking SET rank = $3, next_at = CASE WHEN $4 THEN now() END, status = CASE WHEN $4 THEN status END, stalled = stalled AND $4
