@@ -26,6 +26,19 @@ func TestLinks(t *testing.T) {
 	checkLinks(t, "..")
 }
 
+// TestSymbolicLinks requires each link to lead to a file or folder inside the repository.
+func TestSymbolicLinks(t *testing.T) {
+	t.Parallel()
+	root, err := os.OpenRoot("..")
+	require.NoError(t, err)
+	defer root.Close()
+	for _, link := range walk(t, "..", foreignDir, fs.ModeSymlink, "") {
+		if _, err := root.Stat(link); err != nil {
+			t.Errorf("broken symbolic link: %v", err)
+		}
+	}
+}
+
 func TestInstalledManual(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -70,7 +83,7 @@ func TestPathsInSource(t *testing.T) {
 // checkLinks checks every local link and anchor in the Markdown files under root.
 func checkLinks(t *testing.T, root string) {
 	t.Helper()
-	for _, name := range files(t, root, `\.md$`) {
+	for _, name := range walk(t, root, foreignDir, 0, `\.md$`) {
 		page := filepath.Join(root, name)
 		for _, link := range localLink.FindAllStringSubmatch(prose(t, page), -1) {
 			target := page
@@ -102,8 +115,17 @@ func prose(t *testing.T, page string) string {
 // ignoredDir matches build output, hidden folders, dependencies and fixtures.
 var ignoredDir = regexp.MustCompile(`^(bin|dist|run|vendor)$|(^|/)(\.[^/]+|node_modules|testdata)$`)
 
-// files returns the paths under root that match pattern, relative to root.
+// foreignDir matches the folders that hold no tracked file: build output, Git's data and dependencies.
+var foreignDir = regexp.MustCompile(`^(bin|dist|run|vendor)$|(^|/)(\.git|\.venv|node_modules)$`)
+
+// files returns the source files under root that match pattern, relative to root.
 func files(t *testing.T, root, pattern string) []string {
+	t.Helper()
+	return walk(t, root, ignoredDir, 0, pattern)
+}
+
+// walk returns the paths of one file type under root that match pattern, outside the skipped folders. Type 0 is a regular file.
+func walk(t *testing.T, root string, skipped *regexp.Regexp, fileType fs.FileMode, pattern string) []string {
 	t.Helper()
 	wanted := regexp.MustCompile(pattern)
 	var paths []string
@@ -111,9 +133,9 @@ func files(t *testing.T, root, pattern string) []string {
 		switch {
 		case err != nil:
 			return err
-		case entry.IsDir() && ignoredDir.MatchString(path):
+		case entry.IsDir() && skipped.MatchString(path):
 			return fs.SkipDir
-		case entry.Type().IsRegular() && wanted.MatchString(path):
+		case entry.Type() == fileType && wanted.MatchString(path):
 			paths = append(paths, path)
 		}
 		return nil
