@@ -47,6 +47,29 @@ func TestGenericRefusalsAreAboutTheOrder(t *testing.T) {
 	})
 }
 
+func TestSimulatedRefusalsNameTheirFields(t *testing.T) {
+	t.Parallel()
+	set := accounts.Start(t)
+	require.Equal(t, "recipients[0].contact.phoneNumber: The phone number is invalid.", buyWith(t, set, "fedex", simserver.RefuseGeneric).Message)
+	require.Equal(t, "[ERROR - [Path '/toAddress/phone'] The phone number is invalid.]", buyWith(t, set, "usps", simserver.RefuseGeneric).Message)
+	require.Contains(t, buyWith(t, set, "easypost", simserver.Refuse).Message, "address: is not served")
+}
+
+func TestUpstreamOutageIsNoRefusal(t *testing.T) {
+	t.Parallel()
+	eachKind(t, func(t *testing.T, set *accounts.Set, kind string) {
+		r, want := buyWith(t, set, kind, "upstream_outage"), carrier.Unknown
+		if kind == "easypost" {
+			want = carrier.NotBought
+			require.Equal(t, "rating_failed", r.Code)
+		}
+		require.Equal(t, want, r.Outcome)
+		require.Contains(t, r.Message, "not responding")
+		require.Empty(t, set.Sim.Entries())
+		bought(t, set.Buy(t.Context(), kind, plain(kind)))
+	})
+}
+
 func TestUnreadableResponsesLeaveAnExcerpt(t *testing.T) {
 	t.Parallel()
 	eachKind(t, func(t *testing.T, set *accounts.Set, kind string) {

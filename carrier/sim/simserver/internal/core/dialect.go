@@ -52,11 +52,13 @@ const (
 	KeyMismatch                   // the key was used for another request
 	AlreadySold                   // the shipment can be bought only once
 	Internal                      // the outcome is unknown
+	Outage                        // the system behind the API is down
 )
 
 // These error messages are the same in every dialect.
 const (
 	RefusedMessage        = "The phone number is invalid."
+	OutageMessage         = "The carrier is not responding. Try again later."
 	OutOfFundsMessage     = "The payment failed."
 	AccountRefusedMessage = "The account cannot buy labels."
 )

@@ -48,6 +48,9 @@ const (
 	// RefuseGeneric refuses the order without a specific error code.
 	RefuseGeneric Fault = "refuse_generic"
 
+	// UpstreamOutage reports that the system behind the API is down. At EasyPost, it also leaves new shipments without rates.
+	UpstreamOutage Fault = "upstream_outage"
+
 	// PaidButFailed charges for a label that is never made. Only the Easyship dialect has it.
 	PaidButFailed Fault = "paid_but_failed"
 
@@ -62,7 +65,7 @@ const (
 var allFaults = []Fault{
 	Refuse, RateLimited, ErrorBeforeCharge, ErrorAfterCharge, ResetBeforeCharge, ResetAfterCharge,
 	HangBeforeCharge, HangAfterCharge, Malformed, Truncated, WrongReference, NoTracking, OverPrice,
-	ChargeLate, OutOfFunds, AccountRefused, RefuseGeneric, PaidButFailed, MissingPieces,
+	ChargeLate, OutOfFunds, AccountRefused, RefuseGeneric, PaidButFailed, MissingPieces, UpstreamOutage,
 }
 
 var trackFaults = []Fault{RateLimited, AccountRefused, ErrorBeforeCharge, ResetBeforeCharge, HangBeforeCharge}

@@ -56,12 +56,15 @@ func (in *Injector) DrawManifest() Fault { return in.draw(&in.current.ManifestRu
 // DrawTrack is [Injector.Draw] for a tracking request.
 func (in *Injector) DrawTrack() Fault { return in.draw(&in.current.TrackRules) }
 
-func (in *Injector) draw(rules *[]Rule) Fault {
+// DrawOutage reports whether a request that precedes a purchase gets [UpstreamOutage]. It uses up no other rule.
+func (in *Injector) DrawOutage() bool { return in.draw(&in.current.Rules, UpstreamOutage) != "" }
+
+func (in *Injector) draw(rules *[]Rule, only ...Fault) Fault {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	for i := range *rules {
 		r := &(*rules)[i]
-		if r.Probability > 0 && in.rand.Float64() >= r.Probability {
+		if len(only) > 0 && !slices.Contains(only, r.Fault) || r.Probability > 0 && in.rand.Float64() >= r.Probability {
 			continue
 		}
 		fault := r.Fault

@@ -2,14 +2,21 @@ package easypost
 
 import (
 	"net/http"
+	"slices"
 
 	"waybill/carrier/sim/simserver/internal/core"
 	"waybill/carrier/sim/simserver/internal/wire"
 )
 
 var failures = core.Failures{
-	core.Undeliverable:  refusal(http.StatusUnprocessableEntity, "ADDRESS.VERIFY.FAILURE", "The carrier delivers nothing to this address."),
-	core.Refused:        refusal(http.StatusBadRequest, "SHIPMENT.POSTAGE.FAILURE", core.RefusedMessage),
+	// https://docs.easypost.com/docs/errors
+	core.Undeliverable: refusal(http.StatusUnprocessableEntity, "ADDRESS.VERIFY.FAILURE", "The address could not be verified.",
+		fieldError{Field: "address", Message: "is not served by the carrier"}),
+	// https://github.com/EasyPost/easypost-csharp/issues/80
+	core.Refused: refusal(http.StatusBadRequest, "SHIPMENT.POSTAGE.FAILURE", core.RefusedMessage),
+	// https://www.easypost.com/what-happens-when-a-carrier-fails-upstream-from-the-API gives the status. The code is assumed.
+	core.Outage: refusal(http.StatusBadRequest, "SHIPMENT.POSTAGE.FAILURE", core.OutageMessage),
+
 	core.OutOfFunds:     refusal(http.StatusPaymentRequired, "PAYMENT_REQUIRED", core.OutOfFundsMessage),
 	core.AccountRefused: refusal(http.StatusForbidden, "APIKEY.INACTIVE", core.AccountRefusedMessage),
 	core.RateLimited:    refusal(http.StatusTooManyRequests, "RATE_LIMITED", "Too many requests."),
@@ -17,6 +24,20 @@ var failures = core.Failures{
 	core.Internal:       refusal(http.StatusInternalServerError, "INTERNAL_SERVER_ERROR", "Something went wrong."),
 	// The status suggests a rejection, but the outcome is unknown.
 	core.TimedOut: refusal(http.StatusUnprocessableEntity, "SHIPMENT.POSTAGE.TIMED_OUT", "The carrier did not answer in time."),
+}
+
+// injectOutage returns the rates unchanged, unless it draws an outage. Each carrier then has a message instead of its rates.
+// Sources: the page on upstream failures above, and https://docs.easypost.com/docs/shipments/messages.
+func (s *server) injectOutage(rates []shipmentRate) (_ []shipmentRate, messages []wire.Object) {
+	if !s.Injector.DrawOutage() {
+		return rates, nil
+	}
+	for _, r := range slices.CompactFunc(rates, func(a, b shipmentRate) bool { return a.Carrier == b.Carrier }) {
+		messages = append(messages, wire.Object{
+			"carrier": r.Carrier, "carrier_account_id": r.CarrierAccountID, "type": "rate_error", "message": core.OutageMessage,
+		})
+	}
+	return nil, messages
 }
 
 type apiError struct {
@@ -31,8 +52,8 @@ type fieldError struct {
 	Suggestion *string `json:"suggestion"`
 }
 
-func refusal(status int, code, message string) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) { refuse(w, status, code, message) }
+func refusal(status int, code, message string, fields ...fieldError) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) { refuse(w, status, code, message, fields...) }
 }
 
 func refuse(w http.ResponseWriter, status int, code, message string, fields ...fieldError) {

@@ -12,9 +12,14 @@ var failures = core.Failures{
 	core.AccountRefused: refusal(http.StatusForbidden, "forbidden", core.AccountRefusedMessage),
 	core.TimedOut:       refusal(http.StatusGatewayTimeout, "internal_server_error", "The courier did not answer in time."),
 	core.Internal:       refusal(http.StatusInternalServerError, "internal_server_error", "Something went wrong."),
+	// Easyship's API reference relays a courier's failure in this form for another route. It is assumed for purchases.
+	core.Outage: func(w http.ResponseWriter, _ *http.Request) {
+		refuse(w, http.StatusInternalServerError, "internal_server_error", "Something went wrong.", core.OutageMessage)
+	},
 	core.Undeliverable: func(w http.ResponseWriter, _ *http.Request) {
 		refuseInvalid(w, "The destination address is not served by the courier.")
 	},
+	// The form of meta is recorded in karrioapi/community@5522868b1375, plugins/easyship/tests/easyship/test_shipment.py.
 	core.Refused: func(w http.ResponseWriter, _ *http.Request) {
 		wire.Reply(w, http.StatusAccepted, wire.Object{
 			"shipment": wire.Object{"easyship_shipment_id": wire.NewID("ESUS"), "label_state": "not_created", "label_paid_at": nil, "courier": nil},

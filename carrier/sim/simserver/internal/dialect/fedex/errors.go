@@ -8,8 +8,13 @@ import (
 )
 
 var failures = core.Failures{
-	core.Undeliverable:  refusal(http.StatusBadRequest, "SHIP.RECIPIENT.POSTALCITY.MISMATCH", "Recipient Postal-City Mismatch."),
-	core.Refused:        refusal(http.StatusUnprocessableEntity, "INVALID.INPUT.EXCEPTION", core.RefusedMessage),
+	core.Undeliverable: refusal(http.StatusBadRequest, "SHIP.RECIPIENT.POSTALCITY.MISMATCH", "Recipient Postal-City Mismatch."),
+	core.Refused: func(w http.ResponseWriter, r *http.Request) {
+		refuseField(w, r, http.StatusUnprocessableEntity, "requestedShipment.recipients[0].contact.phoneNumber", core.RefusedMessage)
+	},
+	// The status and code are those of the example in the Ship API's specification.
+	core.Outage: refusal(http.StatusServiceUnavailable, "SERVICE.UNAVAILABLE.ERROR", core.OutageMessage),
+
 	core.OutOfFunds:     refusal(http.StatusBadRequest, "SHIPMENT.CREDITCARD.EXPIRED", core.OutOfFundsMessage),
 	core.AccountRefused: refusal(http.StatusBadRequest, "ACCOUNTNUMBER.REGISTRATION.REQUIRED", core.AccountRefusedMessage),
 	core.RateLimited:    refusal(http.StatusTooManyRequests, "TOO.MANY.REQUESTS.ERROR", "Too many requests."),
@@ -46,5 +51,12 @@ func refuse(w http.ResponseWriter, r *http.Request, status int, code, message st
 }
 
 func refuseInvalid(w http.ResponseWriter, r *http.Request, field, message string) {
-	refuse(w, r, http.StatusBadRequest, "INVALID.INPUT.EXCEPTION", message, parameter{Key: field})
+	refuseField(w, r, http.StatusBadRequest, field, message)
+}
+
+// refuseField gives the field and the reason only in parameterList.
+// Source: niolson/polybag@d919ed60c9fd, docs/issues/archive/fedex-error-detail.
+func refuseField(w http.ResponseWriter, r *http.Request, status int, field, message string) {
+	refuse(w, r, status, "INVALID.INPUT.EXCEPTION", "Validation failed for object='shipShipmentInputVO'. Error count: 1",
+		parameter{Key: "Pattern.shipShipmentInputVO." + field, Value: message})
 }

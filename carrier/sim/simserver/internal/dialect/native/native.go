@@ -51,6 +51,7 @@ var dialect = core.Dialect{
 		core.RateLimited:    refusal(http.StatusTooManyRequests, "rate_limited", "Too many requests."),
 		core.TimedOut:       refusal(http.StatusGatewayTimeout, "timeout", "The carrier's system did not answer in time."),
 		core.KeyMismatch:    refusal(http.StatusConflict, "key_mismatch", "The key was used with another body."),
+		core.Outage:         refusal(http.StatusBadGateway, "carrier_unavailable", core.OutageMessage),
 		core.Internal:       refusal(http.StatusInternalServerError, "internal", "Something went wrong."),
 	},
 }

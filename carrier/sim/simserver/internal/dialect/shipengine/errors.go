@@ -8,9 +8,15 @@ import (
 	"waybill/carrier/sim/simserver/internal/wire"
 )
 
+const relayed = "A shipping carrier error occurred: "
+
 var failures = core.Failures{
-	core.Undeliverable:  refusal(http.StatusBadRequest, "carrier", "business_rules", "invalid_address", "No delivery to this address."),
-	core.Refused:        refusal(http.StatusBadRequest, name, "business_rules", "unspecified", core.RefusedMessage),
+	// A carrier's refusal has no code of its own: https://github.com/ShipEngine/shipengine-dotnet/issues/71
+	core.Undeliverable: refusal(http.StatusBadRequest, "carrier", "business_rules", "unspecified", relayed+"No delivery to this address."),
+	core.Refused:       refusal(http.StatusBadRequest, "carrier", "business_rules", "unspecified", relayed+core.RefusedMessage),
+	// ShipEngine's guide to errors gives 5xx for a carrier's failure. https://www.shipengine.com/docs/errors/codes/ explains the fields.
+	core.Outage: refusal(http.StatusInternalServerError, "carrier", "system", "unspecified", relayed+core.OutageMessage),
+
 	core.OutOfFunds:     refusal(http.StatusBadRequest, name, "business_rules", "insufficient_funds", core.OutOfFundsMessage),
 	core.AccountRefused: refusal(http.StatusBadRequest, name, "business_rules", "subscription_inactive", core.AccountRefusedMessage),
 	core.RateLimited:    refusal(http.StatusTooManyRequests, name, "system", "rate_limit_exceeded", "Too many requests."),

@@ -14,8 +14,12 @@ import (
 )
 
 var failures = core.Failures{
-	core.Undeliverable:  refusal(http.StatusBadRequest, "120202", "The ship-to address is invalid."),
-	core.Refused:        refusal(http.StatusBadRequest, "10002", core.RefusedMessage),
+	// Recorded in friendlycart/friendly_shipping@9f0a93ff04e2, spec/cassettes/ups_json/labels/failure.yml.
+	core.Undeliverable: refusal(http.StatusBadRequest, "120202", "The ship-to address is invalid."),
+	core.Refused:       refusal(http.StatusBadRequest, "10002", core.RefusedMessage),
+	// UPS's error appendix lists the code as transient. The status is assumed, because the specification declares no 5xx.
+	core.Outage: refusal(http.StatusBadRequest, "120001", core.OutageMessage),
+
 	core.OutOfFunds:     refusal(http.StatusBadRequest, "120413", core.OutOfFundsMessage),
 	core.AccountRefused: refusal(http.StatusBadRequest, "120121", core.AccountRefusedMessage),
 	core.RateLimited:    refusal(http.StatusTooManyRequests, "10429", "Too many requests."),

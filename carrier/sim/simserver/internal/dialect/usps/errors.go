@@ -10,8 +10,17 @@ import (
 )
 
 var failures = core.Failures{
-	core.Undeliverable:  refusal(http.StatusBadRequest, "010005", "toAddress", "Address Not Found."),
-	core.Refused:        refusal(http.StatusBadRequest, "", "", core.RefusedMessage),
+	// The code and its fields are from the error inventory in https://github.com/USPS/api-examples.
+	core.Undeliverable: refusal(http.StatusBadRequest, "160308", "toAddress", "Address Not Found."),
+	// USPS's gateway refuses a request that breaks the schema with a message and no code.
+	// Source: niolson/polybag, tests/Unit/Services/Carriers/UspsAdapterTest.php.
+	core.Refused: func(w http.ResponseWriter, _ *http.Request) {
+		wire.Reply(w, http.StatusBadRequest, errorResponse{"/labels/v3", apiError{Code: "400", Message: "OASValidation OpenAPI-Spec-Validation-Labels " +
+			"with resource oas://labels-v3.yaml: failed with reason: [ERROR - [Path '/toAddress/phone'] " + core.RefusedMessage + "]"}})
+	},
+	// The Labels API's specification declares this status.
+	core.Outage: refusal(http.StatusServiceUnavailable, "", "", core.OutageMessage),
+
 	core.OutOfFunds:     refusal(http.StatusBadRequest, "100007", "", core.OutOfFundsMessage),
 	core.AccountRefused: refusal(http.StatusBadRequest, "160302", "", core.AccountRefusedMessage),
 	core.RateLimited:    refusal(http.StatusTooManyRequests, "", "", "Too many requests."),
