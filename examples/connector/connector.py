@@ -43,7 +43,20 @@ REFUSALS = {
     "subscription_inactive": (403, "not_bought"),
     "insufficient_funds": (402, "not_bought"),
     "rate_limit_exceeded": (429, "not_bought"),
+    "unspecified": (422, "rejected"),  # Only under the conditions in is_refusal and buy.
 }
+NOT_THE_ORDER = re.compile(
+    r"timed? ?out|status code 5\d\d|try again later|temporarily|not respond|general failure|funds|balance"
+    r"|(currently|service|system is) unavailable|(internal|server|unexpected|unknown) error",
+    re.IGNORECASE,
+)
+
+
+def is_refusal(status: int, error: JSON) -> bool:
+    if error["error_code"] != "unspecified":
+        return status in (400, 401, 402, 403, 429) and error["error_code"] in REFUSALS
+    invalid = status == 400 and error.get("error_type") in ("validation", "business_rules")
+    return invalid and not NOT_THE_ORDER.search(error["message"])
 
 
 class Failure(Exception):
@@ -64,8 +77,9 @@ def call(method: str, path: str, body: JSON | None = None, timeout: float = 10) 
     if response.status == 200:
         return result
     errors = result["errors"]
-    code, message = errors[0]["error_code"], errors[0]["message"]
-    if response.status in (400, 401, 402, 403, 429) and all(e["error_code"] in REFUSALS for e in errors):
+    code = errors[0]["error_code"]
+    message = "; ".join(f"{e['field_name']}: {e['message']}" if e.get("field_name") else e["message"] for e in errors)
+    if all(is_refusal(response.status, e) for e in errors):
         raise Failure(code, *REFUSALS[code], message, response.getheader("Retry-After", ""))
     raise Failure(code, 404 if (response.status, code) == (404, "not_found") else 502, message=message)
 
@@ -129,11 +143,15 @@ def prepare(order: JSON) -> str:
         shipment = to_shipment(order)
         if shipment_id := find_shipment(order["reference"]):  # An earlier attempt made it, perhaps for another service.
             return str(call("PUT", f"/shipments/{shipment_id}", shipment)["shipment_id"])
-        return str(call("POST", "/shipments", {"shipments": [shipment]})["shipments"][0]["shipment_id"])
+        stored = call("POST", "/shipments", {"shipments": [shipment]})["shipments"][0]
+        if stored.get("errors"):
+            raise Failure("shipment_has_errors", 422, "rejected", "; ".join(stored["errors"]))
+        return str(stored["shipment_id"])
     except Exception as error:
-        if isinstance(error, Failure) and error.outcome:
+        failure = error if isinstance(error, Failure) else Failure(type(error).__name__)
+        if failure.outcome:
             raise
-        raise Failure(error.code if isinstance(error, Failure) else type(error).__name__, 503, "not_bought") from None
+        raise Failure(failure.code, 503, "not_bought", failure.message) from None
 
 
 def buy(order: JSON, deadline: float) -> JSON:
@@ -141,7 +159,18 @@ def buy(order: JSON, deadline: float) -> JSON:
     if time.time() > deadline:  # Waybill may already be looking the order up, and would miss a label that is bought now.
         raise Failure("deadline_passed", 503, "not_bought")
     request = {"label_format": order["label_format"], "label_layout": "4x6", "label_download_type": "inline"}
-    return from_label(call("POST", f"/labels/shipment/{shipment_id}", request, timeout=60))
+    try:
+        return from_label(call("POST", f"/labels/shipment/{shipment_id}", request, timeout=60))
+    except Failure as failure:
+        if failure.outcome == "rejected" and not is_unsold(order["reference"]):
+            raise Failure(failure.code, message=failure.message) from None
+        raise
+
+
+def is_unsold(reference: str) -> bool:
+    with suppress(Exception):  # A failed lookup proves nothing, and its outcome must not become that of the purchase.
+        return not lookup(reference)["labels"]
+    return False
 
 
 def lookup(reference: str) -> JSON:
@@ -164,7 +193,7 @@ def void(label_id: str) -> JSON:
     result = call("PUT", f"/labels/{label_id}/void")
     if result["approved"] or result.get("reason_code") == "label_already_voided":
         return {"status": "voided"}
-    return {"status": "refused", "code": result.get("reason_code") or "not_approved"}
+    return {"status": "refused", "code": result.get("reason_code") or "not_approved", "message": result.get("message") or ""}
 
 
 class Handler(BaseHTTPRequestHandler):

@@ -44,12 +44,13 @@ func TestFaultBeforeTheCharge(t *testing.T) {
 		account carrier.AccountFault
 	}{
 		simserver.Refuse:         {carrier.Rejected, ""},
+		simserver.RefuseGeneric:  {carrier.Rejected, ""},
 		simserver.OutOfFunds:     {carrier.NotBought, carrier.OutOfFunds},
 		simserver.AccountRefused: {carrier.NotBought, carrier.BadCredentials},
 		simserver.RateLimited:    {carrier.NotBought, carrier.Throttled},
 
 		// The connector cannot tell these from a failure after the charge.
-		simserver.RefuseGeneric:     {carrier.Unknown, ""},
+		"upstream_outage":           {carrier.Unknown, ""},
 		simserver.ErrorBeforeCharge: {carrier.Unknown, ""},
 		simserver.ResetBeforeCharge: {carrier.Unknown, ""},
 	} {
@@ -97,6 +98,54 @@ func TestUnrecognisedResponseToAPurchaseIsUnknown(t *testing.T) {
 		require.Equal(t, carrier.Unknown, r.account.Buy(t.Context(), newPurchase()).Outcome, status)
 		require.EqualValues(t, 1, calls.Load(), status)
 	}
+}
+
+func TestRelayedRefusalIsFinalOnlyIfNothingWasSold(t *testing.T) {
+	t.Parallel()
+	r := start(t)
+	for name, tt := range map[string]struct {
+		message           string
+		sold, lookupFails bool
+		want              carrier.Outcome
+	}{
+		"Refused":     {message: "No last name", want: carrier.Rejected},
+		"Outage":      {message: "The request timed out", want: carrier.Unknown},
+		"Sold":        {message: "No last name", sold: true, want: carrier.Unknown},
+		"LookupFails": {message: "No last name", lookupFails: true, want: carrier.Unknown},
+	} {
+		r.before(func(w http.ResponseWriter, req *http.Request) bool {
+			switch {
+			case isPurchase(req):
+				if tt.sold {
+					r.sim.ServeHTTP(httptest.NewRecorder(), req)
+				}
+				http.Error(w, `{"errors": [{"error_code": "invalid_address", "field_name": "ship_to.phone", "message": "is blank"},
+					{"error_source": "carrier", "error_type": "business_rules", "error_code": "unspecified", "message": "`+tt.message+`"}]}`, http.StatusBadRequest)
+			case tt.lookupFails && strings.HasSuffix(req.URL.Path, "/labels"):
+				http.Error(w, `{"errors": [{"error_code": "rate_limit_exceeded", "message": "Wait."}]}`, http.StatusTooManyRequests)
+			default:
+				return false
+			}
+			return true
+		})
+		result := r.account.Buy(t.Context(), newPurchase())
+		require.Equal(t, tt.want, result.Outcome, name)
+		require.Equal(t, "ship_to.phone: is blank; "+tt.message, result.Message, name)
+	}
+}
+
+func TestShipmentWithErrorsIsRejected(t *testing.T) {
+	t.Parallel()
+	r := start(t)
+	r.before(func(w http.ResponseWriter, req *http.Request) bool {
+		if req.Method == http.MethodPost {
+			_, _ = io.WriteString(w, `{"has_errors": true, "shipments": [{"shipment_id": null, "errors": ["Too heavy", "Too long"]}]}`)
+		}
+		return req.Method == http.MethodPost
+	})
+	result := r.account.Buy(t.Context(), newPurchase())
+	require.Equal(t, carrier.Rejected, result.Outcome)
+	require.Equal(t, "Too heavy; Too long", result.Message)
 }
 
 func TestCarrierOutageSellsNothingAndProvesNoMiss(t *testing.T) {
