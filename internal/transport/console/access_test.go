@@ -191,6 +191,15 @@ func (visit visit) check(t *testing.T, v *visitor, roles string) string {
 	return got.body
 }
 
+func TestOnlyOperatorsSeeTheReasonForARefusedVoid(t *testing.T) {
+	t.Parallel()
+	f := setup(t, Settings{})
+	intent, _ := f.bought("1001", "TRACK1")
+	f.exec(`UPDATE labels SET void_state = 'refused', void_requested_at = now(), void_message = 'Left at Oak Road'`)
+	f.signIn(caller.Operator).sees("/orders/"+intent, "Oak Road")
+	require.NotContains(t, f.signIn(caller.FinanceRead).sees("/orders/"+intent, "TRACK1").body, "Oak Road")
+}
+
 func TestMarkupIsText(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.Operator)
