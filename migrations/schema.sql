@@ -893,6 +893,16 @@ CREATE TABLE public.month_entries (
     CONSTRAINT journal_entries_cents_check CHECK ((cents <> 0))
 );
 
+CREATE TABLE public.kept_documents (
+    intent_id uuid NOT NULL,
+    tracking_no text NOT NULL,
+    file_no integer NOT NULL,
+    kind text NOT NULL,
+    format text NOT NULL,
+    copies smallint NOT NULL,
+    content bytea NOT NULL
+);
+
 CREATE TABLE public.label_documents (
     label_id uuid NOT NULL,
     format text NOT NULL,
@@ -1060,7 +1070,8 @@ CREATE TABLE public.purchase_stats (
     purchased bigint NOT NULL,
     unsuccessful bigint NOT NULL,
     cost_cents bigint NOT NULL,
-    seconds_to_label double precision NOT NULL
+    seconds_to_label double precision NOT NULL,
+    estimated_cents bigint DEFAULT 0 NOT NULL
 )
 WITH (fillfactor='20');
 
@@ -1438,6 +1449,9 @@ ALTER TABLE ONLY public.invoice_withdrawals
 
 ALTER TABLE ONLY public.invoices
     ADD CONSTRAINT invoices_pkey PRIMARY KEY (invoice_id);
+
+ALTER TABLE ONLY public.kept_documents
+    ADD CONSTRAINT kept_documents_pkey PRIMARY KEY (intent_id, tracking_no, file_no);
 
 ALTER TABLE ONLY public.label_documents
     ADD CONSTRAINT label_documents_pkey PRIMARY KEY (label_id);

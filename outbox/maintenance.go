@@ -7,6 +7,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/outbox/internal/events"
+	"waybill/outbox/internal/fetch"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/maintenance"
 )
@@ -15,10 +16,14 @@ import (
 const SweepBatch = maintenance.SweepBatch
 
 // SweepKeys deletes a batch of completed keys past their expiry and returns how many. The intent and
-// the label remain, so a purged key never buys again.
+// the label remain, so a purged key never buys again. After the last batch, it also deletes the documents that
+// were kept for reviews that have ended.
 func (o *Outbox) SweepKeys(ctx context.Context) (int, error) {
 	n, err := maintenance.SweepKeys(ctx, o.txn)
 	o.cfg.Metrics.sweptKeys.Add(float64(n))
+	if err == nil && n < SweepBatch {
+		err = fetch.SweepKept(ctx, o.txn)
+	}
 	return n, err
 }
 

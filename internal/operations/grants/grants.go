@@ -42,7 +42,7 @@ var (
 		`INSERT ON audit_log, object_deletions`,
 		`SELECT ON document_stores`,
 		`SELECT, INSERT, UPDATE (queued_at, retry_at, kept_for) ON document_deletions`,
-		`SELECT, INSERT, DELETE ON label_documents, label_forms`,
+		`SELECT, INSERT, DELETE ON label_documents, label_forms, kept_documents`,
 		`UPDATE (carrier_message) ON carrier_calls`, // for erasure
 		`UPDATE (histories) ON label_tracking`,      // for erasure
 	})

@@ -23,6 +23,7 @@ type visit struct {
 
 func visits(v *visitor) []visit {
 	doubt := v.doubtful(markup, markup)
+	v.exec(`INSERT INTO kept_documents VALUES ($1, $2, 0, 'label', 'pdf', 1, '%PDF')`, doubt, markup)
 	intent, label := v.bought("2", "TRACK2")
 	ids := v.financeRecords()
 	credit := v.signIn(caller.FinanceRead, caller.FinanceWrite).lumpCredit("C1", 100)
@@ -55,6 +56,7 @@ func visits(v *visitor) []visit {
 		{"POST /labels/{id}/void", "/labels/" + label + "/void", "operator", 303, []string{"seen", "1", "why", markup}},
 		{"GET /doubt", "/doubt", "viewer", 200, nil},
 		{"GET /doubt/{id}", "/doubt/" + doubt, "viewer", 200, nil},
+		{"GET /doubt/document/{id}", "/doubt/document/" + doubt + "?tracking=" + url.QueryEscape(markup), "operator", 200, nil},
 		{"GET /doubt/history", "/doubt/history", "operator", 200, nil},
 		{"POST /doubt/history", "/doubt/history", "operator", 400, nil},
 		{"GET /doubt/history/{id}", "/doubt/history/" + id.String() + "?carrier=sim", "operator", 400, nil},

@@ -104,6 +104,7 @@ func (c *Console) routes() []route {
 
 		{get, "/doubt", viewer, c.listDoubts, false},
 		{get, "/doubt/{id}", viewer, c.showDoubt, false},
+		{get, "/doubt/document/{id}", operator, c.serveKeptDocument, false},
 		{post, "/doubt/review", operator, c.correctable(c.reviewSettlements), false},
 		{post, "/doubt/settle", operator, c.correctable(c.once(c.settle)), false},
 		{get, "/doubt/history", operator, c.showHistoryForm, false},

@@ -132,5 +132,19 @@ func (c *Console) showDoubt(r *request) error {
 }
 
 func (c *Console) renderDoubt(r *request, d *doubt) error {
-	return c.render(r, "doubt", "Settle order "+d.Parcel.Order(), data{"P": d})
+	kept, err := c.Records.KeptLabels(r.Context(), d.ID)
+	if err != nil {
+		return err
+	}
+	return c.render(r, "doubt", "Settle order "+d.Parcel.Order(), data{"P": d, "Kept": kept})
+}
+
+// serveKeptDocument shows the reviewer a label that Waybill has not accepted.
+func (c *Console) serveKeptDocument(r *request) error {
+	doc, err := c.Records.KeptDocument(r.Context(), r.pathID("id"), carrier.Sanitise(r.Form.Get("tracking")))
+	if err != nil {
+		return err
+	}
+	r.sendDocument("for-review", doc)
+	return nil
 }

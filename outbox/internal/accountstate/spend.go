@@ -16,9 +16,10 @@ const (
 	largestSpendSQL = `(SELECT coalesce(max(t.cents), 0) FROM ` + spentByCurrencySQL + ` AS t)`
 
 	// spentSQL is how much of the limit the day's labels use. It is never shown as an amount: a label that
-	// was settled in another currency counts unit for unit, so that it cannot escape the limit.
+	// was settled in another currency counts unit for unit, and a label without a price counts at its estimate, so
+	// that neither can escape the limit.
 	spentSQL = `(
-		SELECT coalesce(sum(s.cost_cents), 0)::bigint FROM purchase_stats AS s
+		SELECT coalesce(sum(s.cost_cents + s.estimated_cents), 0)::bigint FROM purchase_stats AS s
 		WHERE s.carrier = a.carrier AND s.hour >= ` + DayStartSQL + `
 	)`
 

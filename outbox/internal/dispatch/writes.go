@@ -86,13 +86,13 @@ func (w *writes) queue(batch *pgx.Batch) {
 	}
 	w.queuePermits(batch)
 	w.queueReservations(batch)
-	if len(ended) > 0 {
-		queueSettle(batch, `r.intent_id = ANY ($1)`, ended)
-	}
 	for _, p := range w.ended {
 		if p.quote > 0 {
 			batch.Queue(`UPDATE spend_reservations SET doubt_cents = $2 WHERE intent_id = $1`, p.ID, p.quote)
 		}
+	}
+	if len(ended) > 0 {
+		queueSettle(batch, `r.intent_id = ANY ($1)`, ended)
 	}
 	if len(w.swept) > 0 {
 		batch.Queue(`DELETE FROM dispatch_permits AS p WHERE p.carrier = ANY ($1) AND NOT `+livePermit, w.swept)
@@ -101,10 +101,22 @@ func (w *writes) queue(batch *pgx.Batch) {
 }
 
 // queueSettle ends the selected reservations whose attempt is over. The intent's own row decides, so a
-// dead worker leaves nothing behind: the price of an open call is in doubt, and any other is freed.
+// dead worker leaves nothing behind: the price of an open call is in doubt, and any other is freed. If the
+// label has no price, the freed estimate is added to the day's spend.
 func queueSettle(batch *pgx.Batch, selection string, arg any) {
 	idle := selection + ` AND ` + idleReservation
-	batch.Queue(`DELETE FROM spend_reservations AS r WHERE `+idle+` AND NOT `+accountstate.UnresolvedSQL, arg)
+	batch.Queue(`
+		WITH freed AS (DELETE FROM spend_reservations AS r WHERE `+idle+` AND NOT `+accountstate.UnresolvedSQL+` RETURNING r.*)
+		INSERT INTO purchase_stats AS s (
+			hour, carrier, currency, backend, purchased, unsuccessful, cost_cents, seconds_to_label, estimated_cents
+		)
+		SELECT date_bin('15 minutes', now(), 'epoch'), r.carrier, l.currency, pg_backend_pid(), 0, 0, 0, 0, sum(r.doubt_cents)
+		FROM freed AS r
+		CROSS JOIN LATERAL (SELECT * FROM labels AS l WHERE l.intent_id = r.intent_id AND l.lost_no = 0 LIMIT 1) AS l
+		-- A reservation in doubt has already counted on its own day.
+		WHERE NOT r.in_doubt AND l.carrier = r.carrier AND l.cost_unknown AND NOT l.billed_on_use
+		GROUP BY r.carrier, l.currency
+		ON CONFLICT (hour, carrier, currency, backend) DO UPDATE SET estimated_cents = s.estimated_cents + excluded.estimated_cents`, arg)
 	batch.Queue(`UPDATE spend_reservations AS r SET in_doubt = true WHERE NOT r.in_doubt AND `+idle, arg)
 }
 

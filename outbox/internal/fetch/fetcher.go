@@ -22,6 +22,7 @@ import (
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/labelid"
 	"waybill/outbox/internal/labeljob"
+	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
 
@@ -55,7 +56,12 @@ func (f *Fetcher) Work(ctx context.Context, job *river.Job[jobs.FetchDocument]) 
 	if err != nil || p == nil {
 		return err
 	}
+	kept, err := f.keptFiles(ctx, id, p)
 	switch { // Checked before asking for a permit, because a removed account may never return.
+	case err != nil:
+		return err
+	case kept != nil:
+		return f.finish(ctx, p, update{id, kept, Stored})
 	case p.unneeded:
 		return f.giveUp(ctx, job.Args, p, errUnneeded)
 	case p.tooOld:
@@ -161,6 +167,7 @@ type pending struct {
 	unneeded  bool // Nobody will print the label.
 	tooOld    bool // The carrier may have reused its id.
 	printable bool // The label's own document is stored.
+	kept      bool // Its intent has kept documents.
 	formsDue  bool
 
 	// pieces is nil for an ordinary label. fetched is what the carrier has returned for them.
@@ -176,11 +183,12 @@ func (f *Fetcher) load(ctx context.Context, labelID uuid.UUID) (*pending, error)
 	var multiPiece bool
 	selected := columns.List{
 		columns.Read("l.account", &p.account),
-		columns.Read("l.carrier_label_id", &p.request.LabelID),
+		columns.Read(query.CarrierLabelID, &p.request.LabelID),
 		columns.Read("l.tracking_no", &p.request.TrackingNo),
 		columns.Read("l.carrier_key", &p.request.CarrierKey),
 		columns.Read("l.label_format", &p.request.Format),
 		columns.Read("EXISTS (SELECT FROM label_documents AS d WHERE d.label_id = l.label_id)", &p.printable),
+		columns.Read("EXISTS (SELECT FROM kept_documents AS k WHERE k.intent_id = l.intent_id)", &p.kept),
 		columns.Read("l.forms_due", &p.formsDue),
 		columns.Read("coalesce(i.trace_parent, '')", &p.traceParent),
 		columns.Read("l.document_failures", &p.failures),

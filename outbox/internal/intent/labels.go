@@ -41,7 +41,7 @@ func queueLabels(batch *pgx.Batch, results []Result) {
 		columns.Of("created_by_key", "text", func(r *Result) string { return r.Lease.Key.Name }),
 		columns.Of("carrier_key", "text", func(r *Result) string { return r.Lease.Key.ForCarrier(r.Order.Generation) }),
 		columns.Of("reference", "text", func(r *Result) string { return r.Order.Reference }),
-		columns.Of("carrier_label_id", "text", func(r *Result) string { return r.Conclusion.Label.ID }),
+		columns.Of("carrier_label_id", "text", func(r *Result) string { return r.Conclusion.Label.ID + r.idSuffix }),
 		columns.Of("learned_by", "text", func(r *Result) string { return r.Conclusion.LearnedBy }),
 		columns.Of("bought_at", "timestamptz", func(r *Result) time.Time { return query.DBTime(r.BoughtAt) }),
 		columns.Of("document_state", "text", (*Result).documentState),

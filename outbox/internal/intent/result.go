@@ -50,6 +50,9 @@ type Result struct {
 	// earlierUntil is the last moment at which a call before this attempt can have been in flight, or zero.
 	earlierUntil time.Time
 
+	// idSuffix makes the stored id of a test label unique. [query.CarrierLabelID] removes it.
+	idSuffix string
+
 	// overwrites is true if LabelID names a discarded label that a settlement makes the intent's own.
 	overwrites bool
 }

@@ -17,23 +17,30 @@ import (
 )
 
 // completeUnstorable handles a label that the database has refused. The usual cause is that the carrier has reused
-// the id of an old label, which can be released. Otherwise the intent needs manual review, because it was charged.
+// an id: a sandbox may give every label the same one, and production reuses those of old labels. Otherwise the intent
+// needs manual review, because it was charged.
 func (s *Store) completeUnstorable(ctx context.Context, r *Result, patience time.Duration, refusal error) (Completion, error) {
-	if s.releaseReusedID(ctx, r) {
+	if r.Conclusion.Label.Test {
+		r.idSuffix = "~" + r.LabelID.String()
+	}
+	if r.Conclusion.Label.Test || s.releaseReusedID(ctx, r) {
 		completion, err := s.completeWithin(ctx, r, patience)
 		if !txn.IsDataError(err) {
 			return completion, err
 		}
 		refusal = err
 	}
-	code := "refused"
+	code, message := "refused", "The label could not be stored."
 	if pg, ok := errors.AsType[*pgconn.PgError](refusal); ok {
 		code = cmp.Or(pg.ConstraintName, pg.Code)
+	}
+	if code == "labels_carrier_label" {
+		message = "Another order already has a label with this id. If the account is a sandbox, set sandbox: true."
 	}
 	r.Conclusion = machine.Conclusion{
 		State: machine.InDoubt, SettledBy: machine.SettledByPerson, Reason: machine.BoughtOtherwise, Follow: machine.Stop,
 		Evidence: []machine.Evidence{{
-			Kind: "buy", Outcome: string(carrier.Bought), Reason: machine.BoughtOtherwise, Code: code, Label: r.Conclusion.Label,
+			Kind: "buy", Outcome: string(carrier.Bought), Reason: machine.BoughtOtherwise, Code: code, Message: message, Label: r.Conclusion.Label,
 		}},
 	}
 	return s.completeWithin(ctx, r, patience)

@@ -28,6 +28,9 @@ type writes struct {
 	reprints  void.Reprints
 	searches  search.Starts
 
+	// kept lists the entries of evidence whose documents are kept for a review.
+	kept []evidenceRow
+
 	// foundVoid lists the intents whose label a lookup has found void.
 	foundVoid []uuid.UUID
 
@@ -58,7 +61,7 @@ func (w *writes) add(r *Result) {
 		}
 	}
 	for _, ev := range r.Conclusion.Evidence {
-		w.evidence = append(w.evidence, evidenceRow{r.Lease, ev})
+		w.note(r, ev, r.Conclusion.State.Final())
 	}
 	switch c := &r.Conclusion; {
 	case c.Search:
@@ -86,7 +89,17 @@ func (w *writes) addEvidence(r *lateResult, why Completion) {
 		seen.Outcome = string(carrier.Bought)
 		w.soldLate = append(w.soldLate, r.Lease.IntentID)
 	}
-	w.evidence = append(w.evidence, evidenceRow{r.Lease, seen})
+	w.note(r.Result, seen, r.final)
+}
+
+// note adds an entry to the timeline. Until the intent is final, the documents of the entry's label are kept too. A
+// label with another reference is excluded, because it may show another customer's address.
+func (w *writes) note(r *Result, ev machine.Evidence, final bool) {
+	row := evidenceRow{r.Lease, ev}
+	w.evidence = append(w.evidence, row)
+	if l := ev.Label; !final && l != nil && !l.Voided && l.Reference == r.Order.Reference {
+		w.kept = append(w.kept, row)
+	}
 }
 
 func (s *Store) write(ctx context.Context, tx pgx.Tx, w *writes) error {
@@ -98,6 +111,9 @@ func (s *Store) write(ctx context.Context, tx pgx.Tx, w *writes) error {
 	queueStats(batch, w.intents)
 	w.searches.Queue(batch)
 	queueEvidence(batch, w.evidence)
+	for _, row := range w.kept {
+		fetch.QueueKeep(batch, row.lease.IntentID, row.Label)
+	}
 	if len(w.soldLate) > 0 {
 		// A settlement names the attempt that it is about, so one that was prepared before the late label is refused.
 		batch.Queue(`UPDATE label_intents SET attempts = attempts + 1 WHERE intent_id = ANY ($1) AND finished_at IS NULL`, w.soldLate)

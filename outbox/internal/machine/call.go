@@ -53,6 +53,19 @@ func ConcludeCall(before Progress, res carrier.Result, caps carrier.Capabilities
 	return c
 }
 
+// RequirePrice is for a purchase that could not be quoted. If the label has no price either, nothing shows that it is
+// within the order's price limit, so it counts as above the limit. A label that is billed later or to another party
+// is expected to have no price.
+func RequirePrice(res carrier.Result, ship carrier.Shipment) carrier.Result {
+	unpriced := res.Outcome == carrier.Bought && res.Label != nil && res.Label.CostUnknown
+	if unpriced && ship.MaxCostCents != nil && !ship.BilledOnUse() {
+		res.Outcome, res.Code, res.Message = carrier.Unknown, carrier.CodeOverPrice, uncheckedPriceMessage
+	}
+	return res
+}
+
+const uncheckedPriceMessage = "The carrier gave neither a quote nor a readable price, so max_cost_cents could not be checked."
+
 // concludeRejected makes a refusal final only if no earlier call can have bought a label.
 func concludeRejected(before Progress, res carrier.Result, caps carrier.Capabilities, reason Reason) Conclusion {
 	end := EndRefused

@@ -140,6 +140,9 @@ func discard(p Progress, l *carrier.Label, reason Reason, learnedBy string) Conc
 		State: Rejected, Label: l, LearnedBy: learnedBy, Reason: reason, Closes: AllCalls, Follow: Stop,
 		End: EndOverPrice, Code: carrier.CodeOverPrice, Message: OverPriceMessage(l.Cost),
 	}
+	if l.CostUnknown {
+		c.Message = uncheckedPriceMessage
+	}
 	if l.Failure != "" {
 		c.End, c.Code, c.Message = EndPaidButFailed, carrier.CodePaidButFailed, l.Failure
 	}

@@ -157,6 +157,8 @@ func erase(ctx context.Context, tx pgx.Tx, ids []uuid.UUID) (bool, error) {
 		WITH messages AS (
 			UPDATE carrier_calls SET carrier_message = ''
 			WHERE intent_id = ANY ($1) AND kind <> 'settle' AND carrier_message <> ''
+		), kept AS (
+			DELETE FROM kept_documents WHERE intent_id = ANY ($1)
 		)
 		UPDATE label_intents
 		SET erased_at = now(), choices = NULL, streak_response = '', request = (

@@ -31,6 +31,9 @@ type Attempt struct {
 	adapter carrier.Carrier
 	timeout time.Duration
 
+	// quoteMissing is true if the order needed a quote and got none.
+	quoteMissing bool
+
 	// A RankStep sets quoted, and a step that moves an assumed call sets relocation. They are stored with the result.
 	quoted     *failover.Choices
 	relocation *intent.Relocation
@@ -112,6 +115,9 @@ func (a *Attempt) buy(ctx context.Context) carrier.Result {
 	span.Failed(res.Outcome != carrier.Bought).End("waybill.outcome", string(res.Outcome))
 	if err := fault.Point(ctx, "call", "after_answer"); err != nil {
 		return carrier.Result{Outcome: carrier.Unknown, Message: err.Error()}
+	}
+	if a.quoteMissing {
+		res = machine.RequirePrice(res, a.Order.Shipment)
 	}
 	return sanitise(machine.RequirePieces(res, a.Order.Shipment))
 }

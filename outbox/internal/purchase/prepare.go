@@ -50,12 +50,12 @@ func (a *Attempt) recordAndCall(ctx context.Context, lookup machine.Conclusion) 
 }
 
 // quoteOverLimit gets a quote if the order needs one, and checks it against the order's price limit. Without a quote
-// the purchase goes ahead, and a label above the limit is voided.
+// the purchase goes ahead, and a label that is above the limit or has no price is voided.
 func (a *Attempt) quoteOverLimit(ctx context.Context) (carrier.Result, bool) {
 	ship := a.Order.Shipment
 	rater, _ := a.adapter.(carrier.Rater)
 	limit := min(a.timeLeft()-a.timeout, a.timeout) / 2
-	if !needsQuote(a.Claim, a.pass) || limit <= 0 {
+	if a.quoteMissing = needsQuote(a.Claim, a.pass); !a.quoteMissing || limit <= 0 {
 		return carrier.Result{}, false
 	}
 	rates, err := quote(ctx, a.pass.Permit, rater, ship, limit, limit)
@@ -63,7 +63,7 @@ func (a *Attempt) quoteOverLimit(ctx context.Context) (carrier.Result, bool) {
 	if err != nil || !quoted {
 		return carrier.Result{}, false
 	}
-	a.pass.report.Quote = price.Cents
+	a.pass.report.Quote, a.quoteMissing = price.Cents, false
 	refusal := carrier.Result{Outcome: carrier.Rejected, Code: carrier.CodeOverPrice, Message: machine.OverPriceMessage(price)}
 	return refusal, ship.MaxCostCents != nil && price.Cents > *ship.MaxCostCents
 }

@@ -41,13 +41,17 @@ const ShipDate = `CASE
 	ELSE greatest(i.request ->> 'ship_date', to_char(l.bought_at AT TIME ZONE ` + TimeZone + `, 'YYYY-MM-DD'))
 END`
 
+// CarrierLabelID is SQL for the id of a label l that is sent to its carrier. A sandbox may give many labels one id,
+// which is then stored with a suffix to keep it unique.
+const CarrierLabelID = `CASE WHEN l.test_mode THEN replace(l.carrier_label_id, '~' || l.label_id, '') ELSE l.carrier_label_id END`
+
 // ParcelRefs is SQL for the parcels of a label l, as JSON that decodes into [Parcels].
 const ParcelRefs = `coalesce(
 	(
-		SELECT json_agg(json_build_object('LabelID', l.carrier_label_id, 'PieceID', p.carrier_piece_id, 'TrackingNo', p.tracking_no) ORDER BY p.piece_no)
+		SELECT json_agg(json_build_object('LabelID', ` + CarrierLabelID + `, 'PieceID', p.carrier_piece_id, 'TrackingNo', p.tracking_no) ORDER BY p.piece_no)
 		FROM label_pieces AS p WHERE p.label_id = l.label_id
 	),
-	json_build_array(json_build_object('LabelID', l.carrier_label_id, 'TrackingNo', l.tracking_no)))`
+	json_build_array(json_build_object('LabelID', ` + CarrierLabelID + `, 'TrackingNo', l.tracking_no)))`
 
 // Parcels are the pieces of a label, or its only parcel.
 type Parcels = []carrier.ParcelRef

@@ -15,6 +15,7 @@ import (
 	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/events"
 	"waybill/outbox/internal/labelid"
+	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
 
@@ -62,7 +63,7 @@ func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
 		columns.Read("l.caller_id", &p.caller),
 		columns.Read("l.created_by_key", &key),
 		columns.Read("l.account", &p.account),
-		columns.Read("l.carrier_label_id", &p.request.LabelID),
+		columns.Read(query.CarrierLabelID, &p.request.LabelID),
 		columns.Read("l.reference", &p.query.Reference),
 		columns.Read("coalesce(i.remote_id, '')", &p.query.RemoteID),
 		columns.Read("l.carrier", &p.carrier),

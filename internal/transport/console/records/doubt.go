@@ -2,8 +2,12 @@ package records
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
+
+	"waybill/carrier"
+	"waybill/outbox"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
@@ -18,6 +22,24 @@ func (s Store) NeedingReview(ctx context.Context, accountID string) ([]uuid.UUID
 		return nil, fmt.Errorf("listing the intents that need review: %w", err)
 	}
 	return ids, nil
+}
+
+// KeptLabels returns the tracking numbers of the parcels whose documents are kept for an intent's review.
+func (s Store) KeptLabels(ctx context.Context, intentID uuid.UUID) ([]string, error) {
+	rows, _ := s.DB.Query(ctx, `SELECT tracking_no FROM kept_documents WHERE intent_id = $1 AND file_no = 0 ORDER BY 1`, intentID)
+	return pgx.CollectRows(rows, pgx.RowTo[string])
+}
+
+// KeptDocument returns one of those documents. The error is [outbox.ErrNotFound] once the intent has ended.
+func (s Store) KeptDocument(ctx context.Context, intentID uuid.UUID, trackingNo string) (doc carrier.Document, err error) {
+	err = s.DB.QueryRow(ctx, `
+		SELECT k.format, k.content FROM kept_documents AS k JOIN label_intents AS i USING (intent_id)
+		WHERE intent_id = $1 AND k.tracking_no = $2 AND k.file_no = 0 AND i.finished_at IS NULL`,
+		intentID, trackingNo).Scan(&doc.Format, &doc.Content)
+	if errors.Is(err, pgx.ErrNoRows) {
+		err = outbox.ErrNotFound
+	}
+	return doc, err
 }
 
 // Referenced is an intent that was found by its reference.

@@ -14,7 +14,7 @@ const (
 	// unpricedFactor is how many times the highest known price a purchase of unknown price reserves.
 	unpricedFactor = 20
 
-	// unpricedShare is the part of the limit that a call in doubt counts for if no price was ever seen.
+	// unpricedShare is the part of the limit that a call in doubt or an unpriced label counts for if no price was ever seen.
 	unpricedShare = 10
 )
 
@@ -25,18 +25,22 @@ func (a *Account) reservation(w Work) *Reservation {
 	if price := cmp.Or(w.Quote, estimate); price > 0 {
 		return &Reservation{InFlight: price, InDoubt: price}
 	}
-	highest := slices.Max(slices.AppendSeq([]int64{0}, maps.Values(a.Prices)))
+	highest := a.highestPrice()
 	guess := cmp.Or(highest, a.SpendLimit/unpricedShare)
 	if known { // Such labels have had no price so far, and may never have one.
-		return &Reservation{InFlight: guess, InDoubt: highest}
+		return &Reservation{InFlight: guess, InDoubt: guess}
 	}
 	return &Reservation{InFlight: min(a.SpendLimit, cmp.Or(unpricedFactor*highest, a.SpendLimit)), InDoubt: guess}
 }
 
+func (a *Account) highestPrice() int64 {
+	return slices.Max(slices.AppendSeq([]int64{0}, maps.Values(a.Prices)))
+}
+
 // Priced reports whether a purchase of the price class needs no quote to be reserved for.
 func (a *Account) Priced(class string) bool {
-	_, known := a.Prices[class]
-	return known || a.SpendLimit == 0
+	estimate, known := a.Prices[class]
+	return a.SpendLimit == 0 || estimate > 0 || known && a.highestPrice() > 0
 }
 
 // LearnPrice updates a price class's estimate from a sale or a quote. The estimate follows a higher price

@@ -1,0 +1,186 @@
+package outbox
+
+import (
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/riverqueue/river"
+	"github.com/riverqueue/river/rivertype"
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+	"waybill/document"
+	"waybill/outbox/internal/query"
+)
+
+func pdfOf(text string) carrier.Document {
+	return carrier.Document{Format: carrier.PDF, Content: []byte("%PDF " + text)}
+}
+
+func unpricedSale() reply {
+	id := uuid.NewString()
+	return reply{answer: carrier.Result{Outcome: carrier.Bought, Label: &carrier.Label{
+		ID: id, TrackingNo: id, Cost: carrier.Money{Currency: "USD"}, CostUnknown: true, Document: pdfOf(id),
+	}}}
+}
+
+func TestTestLabelsMayShareAnID(t *testing.T) {
+	t.Parallel()
+	b := setup(t, canVoid(blind))
+	for i := range 3 {
+		sale := unpricedSale()
+		sale.answer.Label.ID, sale.answer.Label.TrackingNo, sale.answer.Label.Test = "SAME", "SAME", true
+		b.carrier.will(sale)
+		s, label := b.bought()
+		doc, err := b.box.Document(t.Context(), s.CallerID, label.ID)
+		require.NoError(t, err)
+		require.Equal(t, sale.answer.Label.Document, doc)
+
+		b.change(label, Change{Void: true})
+		require.NoError(t, b.box.NewVoider(b.buyer.worker.Accounts).Work(t.Context(), &river.Job[VoidLabel]{
+			JobRow: &rivertype.JobRow{}, Args: VoidLabel{LabelID: label.ID, Carrier: "sim"},
+		}))
+		require.Equal(t, "SAME", b.carrier.voids[i].LabelID)
+	}
+}
+
+func TestPriceLimitHoldsForAnUnpricedLabel(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		quote     int64
+		limit     *int64
+		payOnUse  bool
+		delivered bool
+	}{
+		"Quoted":      {600, new(int64(600)), false, true},
+		"NoLimit":     {0, nil, false, true},
+		"BilledLater": {0, new(int64(600)), true, true},
+		"NotQuoted":   {0, new(int64(600)), false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := setup(t, canVoid(blind))
+			b.use(map[string]Account{"sim": {Carrier: quoting{b.carrier, "sim", tt.quote}, Timeout: time.Second}})
+			s := submission()
+			s.Shipment.MaxCostCents, s.Shipment.PayOnUse = tt.limit, tt.payOnUse
+			id := b.accept(s).IntentID
+			b.carrier.will(unpricedSale())
+			require.NoError(t, b.work(id))
+			if tt.delivered {
+				require.Contains(t, string(b.accept(s).Body), `"cost_unknown":true`)
+				return
+			}
+			require.Contains(t, b.requireEnded(s, EndOverPrice), "max_cost_cents could not be checked")
+			b.requireDiscarded(id, EndOverPrice)
+		})
+	}
+}
+
+func TestSpendLimitHoldsForUnpricedLabels(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		priced   int
+		quote    int64
+		unpriced int
+	}{
+		"AtAnEarlierPrice":   {1, 0, 2},
+		"AtTheQuote":         {0, 900, 2},
+		"AtATenthOfTheLimit": {0, 0, 10},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := setupSpend(t, blind, 1800)
+			b.use(map[string]Account{"sim": {Carrier: quoting{b.carrier, "sim", tt.quote}, Timeout: time.Second}})
+			for range tt.priced {
+				b.buy()
+			}
+			for range tt.unpriced {
+				b.carrier.will(unpricedSale())
+				b.buy()
+			}
+			require.Equal(t, "spend_limit", b.waiting(b.parked()).Reason)
+			b.requireSpend(AccountSpendLimit, int64(600*tt.priced), 0)
+		})
+	}
+}
+
+// wrongService leaves an order in review, with a label that the carrier cannot print again.
+func (b *testBundle) wrongService(s Submission, reference string, pieces ...carrier.LabelPiece) uuid.UUID {
+	b.t.Helper()
+	id := b.accept(s).IntentID
+	label := *charged(id, "").Label
+	label.Reference, label.Service, label.Pieces = reference, "express", pieces
+	label.Document, label.Forms = pdfOf("GRD9"), []carrier.Form{invoiceForm()}
+	b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Unknown, Code: "wrong_service", Label: &label}})
+	require.NoError(b.t, b.work(id))
+	require.Equal(b.t, SettledByPerson, b.row(id).SettledBy)
+	return id
+}
+
+func (b *testBundle) keptAfterSweep() int {
+	b.t.Helper()
+	b.must(b.box.SweepKeys(b.t.Context()))
+	return b.count(`SELECT count(*) FROM kept_documents`)
+}
+
+func (b *testBundle) settleAndFetch(s Settlement) uuid.UUID {
+	b.t.Helper()
+	require.NoError(b.t, b.box.Settle(b.t.Context(), s))
+	require.Positive(b.t, b.keptAfterSweep(), "the download may need them")
+	id := b.intent(s.IntentID).LabelID
+	require.NoError(b.t, fetchOnce(b.t, b.box.NewFetcher(b.buyer.worker.Accounts), id))
+	require.Zero(b.t, b.keptAfterSweep())
+	return id
+}
+
+func TestDocumentsAreKeptForTheReview(t *testing.T) {
+	t.Parallel()
+	t.Run("AndDeliveredAfterIt", func(t *testing.T) {
+		t.Parallel()
+		b, s := setup(t, blind), submission()
+		id := b.wrongService(s, query.Reference(s.Parcel))
+		require.Equal(t, 2, b.keptAfterSweep())
+		label := b.settleAndFetch(charged(id, b.carrier.Account()))
+		doc, err := b.box.Document(t.Context(), s.CallerID, label)
+		require.NoError(t, err)
+		require.Equal(t, pdfOf("GRD9"), doc)
+		doc, err = b.box.Form(t.Context(), s.CallerID, label, 1)
+		require.NoError(t, err)
+		require.Equal(t, invoiceForm().Document, doc)
+	})
+	t.Run("InTheSettledOrderOfPieces", func(t *testing.T) {
+		t.Parallel()
+		b, s := setup(t, blind), submission()
+		s.Shipment = s.Shipment.WithPieces(carrier.Pieces{{WeightG: 1}, {WeightG: 2}, {WeightG: 3}})
+		piece := func(no string) carrier.LabelPiece { return carrier.LabelPiece{TrackingNo: no, Document: pdfOf(no)} }
+		settlement := charged(b.wrongService(s, query.Reference(s.Parcel), piece("GRD9"), piece("B"), piece("C")), b.carrier.Account())
+		settlement.Label.Pieces = []carrier.LabelPiece{{TrackingNo: "GRD9"}, {TrackingNo: "C"}, {TrackingNo: "B"}}
+		label := b.settleAndFetch(settlement)
+		for i, p := range settlement.Label.Pieces {
+			doc, err := b.box.Documents().Load(t.Context(), label, document.PieceFile(i+1))
+			require.NoError(t, err)
+			require.Equal(t, pdfOf(p.TrackingNo), doc)
+		}
+	})
+	t.Run("ButNotGivenToAnotherLabel", func(t *testing.T) {
+		t.Parallel()
+		b, s := setup(t, blind), submission()
+		settlement := charged(b.wrongService(s, query.Reference(s.Parcel)), b.carrier.Account())
+		settlement.Label.TrackingNo = "OTHER"
+		require.ErrorIs(t, b.documentError(b.settleAndFetch(settlement)), ErrNotFound)
+	})
+	t.Run("UnlessTheyAreAnotherOrders", func(t *testing.T) {
+		t.Parallel()
+		b := setup(t, blind)
+		b.wrongService(submission(), "OTHER")
+		require.Zero(t, b.keptAfterSweep())
+	})
+	t.Run("UntilTheOrderIsErased", func(t *testing.T) {
+		t.Parallel()
+		b, s := setup(t, blind), submission()
+		require.NoError(t, b.box.Settle(t.Context(), charged(b.wrongService(s, query.Reference(s.Parcel)), b.carrier.Account())))
+		b.must(b.box.EraseOrder(t.Context(), s.Parcel.Shop, s.Parcel.Order(), "ops", "a request"))
+		require.Zero(t, b.count(`SELECT count(*) FROM kept_documents`))
+	})
+}
