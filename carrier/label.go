@@ -30,7 +30,7 @@ type Label struct {
 	// Voided is true if the carrier shows the label as cancelled.
 	Voided bool
 
-	// CostUnknown is true if the carrier stated no price. Cost then holds only the account's currency.
+	// CostUnknown is true if the carrier stated no readable price. Cost then holds only the account's currency.
 	CostUnknown bool
 
 	// Test is true if the label was bought in the carrier's test mode and cannot be shipped.
@@ -53,6 +53,15 @@ type Label struct {
 
 	// Delivery is the estimate that the carrier gave with the label, if any.
 	Delivery Delivery
+
+	// Fees are the parts of Cost that the carrier lists besides the postage. They explain a price, and are not stored.
+	Fees []Fee
+}
+
+// Fee is a part of a label's price, under the carrier's name for it.
+type Fee struct {
+	Name  string
+	Cents int64
 }
 
 const (

@@ -37,7 +37,8 @@ type Result struct {
 	Label *Label
 
 	// Code and Message are the carrier's own, or ours where it said nothing, made safe by
-	// [Sanitise]. They never hold anything of the shipment.
+	// [Sanitise]. They never hold anything of the shipment. With Bought, Message may describe an invalid
+	// field that was ignored.
 	Code    string
 	Message string
 

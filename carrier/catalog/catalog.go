@@ -104,8 +104,13 @@ func (c *Catalog) Limits(name string) carrier.Limits {
 // production, because the carrier behind it is elsewhere.
 func (c *Catalog) IsProduction(name string) bool { return c.carriers[name].isProduction() }
 
+func (l listed) isSandbox() bool {
+	s, ok := l.carrier.(carrier.Sandboxer)
+	return ok && s.Sandbox()
+}
+
 func (l listed) isProduction() bool {
-	if s, ok := l.carrier.(carrier.Sandboxer); ok && s.Sandbox() {
+	if l.isSandbox() {
 		return false
 	}
 	u, err := url.Parse(l.baseURL)

@@ -48,6 +48,8 @@ func TestShortEntries(t *testing.T) {
 			sandbox, err := Load(write(t, "carriers: [{sandbox: true, "+entry+"}]"), func(string) string { return tt.testKey })
 			require.NoError(t, err)
 			require.False(t, sandbox.IsProduction(kind))
+			require.Equal(t, kind == "easyship", sandbox.Settings(kind).RequestsPerMinute == 5)
+			require.Zero(t, production.Settings(kind).RequestsPerMinute)
 
 			_, err = Load(write(t, "carriers: [{sandbox: true, base_url: '"+production.carriers[kind].baseURL+"', "+entry+"}]"), func(string) string { return "live" })
 			require.ErrorContains(t, err, "sandbox: is true, but")

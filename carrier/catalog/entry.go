@@ -117,6 +117,9 @@ func (e entry) build(src source) (listed, error) {
 		return listed{}, errors.New("sandbox: is true, but the key or base_url is not that of the carrier's test environment. " +
 			"Use a test key, or remove this field to buy real labels")
 	}
+	if kind, _ := carrierkind.Named(e.Kind); account.isSandbox() {
+		account.settings.RequestsPerMinute = cmp.Or(e.RequestsPerMinute, kind.Sandbox.RequestsPerMinute)
+	}
 	if account.settings.ShipAnyway, err = e.ShipAnyway.settings(c.Capabilities()); err != nil {
 		return listed{}, err
 	}

@@ -82,12 +82,12 @@ func (a *Adapter) labelAddress(ctx context.Context, r carrier.DocumentRequest, q
 // address is where the label lies in a format; empty if it does not.
 func (l *postageLabel) address(format carrier.Format) string {
 	switch {
-	case l.FileType != "" && l.FileType == fileTypes[format]:
-		return l.URL
+	case l.FileType.Value != "" && l.FileType.Value == fileTypes[format]:
+		return l.URL.Value
 	case format == carrier.PDF:
-		return l.PDFURL
+		return l.PDFURL.Value
 	case format == carrier.ZPL:
-		return l.ZPLURL
+		return l.ZPLURL.Value
 	}
 	return ""
 }

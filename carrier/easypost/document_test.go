@@ -9,13 +9,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/carrierhttp"
 )
 
 func TestDocumentAddress(t *testing.T) {
 	t.Parallel()
-	asPNG := postageLabel{URL: "png", FileType: "image/png"}
-	asPDF := postageLabel{URL: "pdf", FileType: "application/pdf"}
-	converted := postageLabel{URL: "png", FileType: "image/png", PDFURL: "pdf", ZPLURL: "zpl"}
+	asPNG := postageLabel{URL: optional("png"), FileType: optional("image/png")}
+	asPDF := postageLabel{URL: optional("pdf"), FileType: optional("application/pdf")}
+	converted := postageLabel{URL: optional("png"), FileType: optional("image/png"), PDFURL: optional("pdf"), ZPLURL: optional("zpl")}
 	for name, tt := range map[string]struct {
 		label  postageLabel
 		format carrier.Format
@@ -27,7 +28,7 @@ func TestDocumentAddress(t *testing.T) {
 		"ConvertedZPL": {converted, carrier.ZPL, "zpl"},
 		"NotThere":     {asPNG, carrier.PDF, ""},
 		"NoPNGOfAPDF":  {asPDF, carrier.PNG, ""},
-		"NoFileType":   {postageLabel{URL: "png"}, "svg", ""},
+		"NoFileType":   {postageLabel{URL: optional("png")}, "svg", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -95,3 +96,5 @@ func TestProbe(t *testing.T) {
 	a, _ = talk(t, map[string]string{"GET /shipments?page_size=1&purchased=true": "status 401"})
 	require.ErrorContains(t, a.Probe(t.Context()), "status 401")
 }
+
+func optional(s string) carrierhttp.Optional[string] { return carrierhttp.Optional[string]{Value: s} }

@@ -144,16 +144,18 @@ func readShipment(answer carrierhttp.Answer) (shipment, error) {
 
 func (a *Adapter) soldLabel(s shipment) ([]carrier.Label, error) {
 	switch {
-	case orderPattern.MatchString(s.OrderID):
-		return []carrier.Label{{ID: s.OrderID}}, nil // findWithOrders reads the rest.
+	case orderPattern.MatchString(s.OrderID.Value):
+		return []carrier.Label{{ID: s.OrderID.Value}}, nil // findWithOrders reads the rest.
 	case !s.valid() || s.TrackingCode == "":
 		return nil, errors.New("carrier's response contains a label that is not complete")
 	case !a.ours(*s.SelectedRate):
 		return nil, errors.New("carrier's response contains a label of another carrier, or of another account with it")
-	case s.SelectedRate.Currency != a.cfg.Currency:
+	}
+	label := s.label(a.cfg.Currency)
+	if label.Cost.Currency != a.cfg.Currency {
 		return nil, carrierhttp.ErrForeignMoney
 	}
-	return []carrier.Label{s.label()}, nil
+	return []carrier.Label{label}, nil
 }
 
 // readList looks through all that was bought since from.

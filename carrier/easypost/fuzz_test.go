@@ -38,12 +38,12 @@ func received(status int, contentType string, body []byte, whole bool) carrierht
 }
 
 // isSold reads a shipment member by member, and says whether it is a sold one of ours.
-func isSold(body []byte) bool {
+func isSold(body []byte, costUnknown bool) bool {
 	m := members(body)
 	rate := members(m["selected_rate"])
 	return members(m["postage_label"]) != nil && text(m["id"]) == "shp_1" && text(m["reference"]) == "REF1" &&
 		text(m["tracking_code"]) != "" && text(rate["service"]) == "GroundAdvantage" && text(rate["carrier"]) == "USPS" &&
-		text(rate["currency"]) == "USD" && text(rate["rate"]) != ""
+		(costUnknown || text(rate["currency"]) == "USD" && text(rate["rate"]) != "")
 }
 
 // FuzzAnswer holds that nothing but a full valid answer, for what was ordered, is bought; and that
@@ -60,7 +60,7 @@ func FuzzAnswer(f *testing.F) {
 				t.Fatalf("%d %q is taken for %s", status, body, r.Outcome)
 			}
 		case carrier.Bought:
-			if status != 200 && status != 201 || !whole || !answer.IsJSON() || !isSold(body) || r.Label.Cost.Cents > *p.Shipment.MaxCostCents {
+			if status != 200 && status != 201 || !whole || !answer.IsJSON() || !isSold(body, r.Label.CostUnknown) || r.Label.Cost.Cents > *p.Shipment.MaxCostCents {
 				t.Fatalf("%d %s %q is taken for %+v", status, contentType, body, r.Label)
 			}
 		case carrier.Unknown: // is never wrong

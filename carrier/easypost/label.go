@@ -27,7 +27,7 @@ func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) ca
 	if !s.valid() {
 		return unknown(carrierhttp.CodeMalformed, "the carrier responded without a readable label", nil)
 	}
-	label := s.label()
+	label := s.label(a.cfg.Currency)
 	code, message := a.compare(s, label, p)
 	if code == "" && answer.TellsError() {
 		code, message = carrierhttp.CodeErrors, "the carrier responded with a label and with an error"
@@ -57,7 +57,7 @@ func (a *Adapter) compare(s shipment, l carrier.Label, p carrier.Purchase) (code
 	case l.Cost.Currency != a.cfg.Currency:
 		return carrierhttp.CodeWrongCurrency, "the price is not in the account's currency"
 	case l.Service != p.Shipment.Service || !a.ours(*s.SelectedRate):
-		return carrierhttp.CodeWrongService, "the label is for another service, or of another carrier"
+		return carrierhttp.CodeWrongService, carrierhttp.WrongService(l.Service, p.Shipment.Service)
 	case l.Voided:
 		return codeRefunded, "the label has already been refunded"
 	case limit != nil && l.Cost.Cents > *limit:
@@ -77,9 +77,7 @@ func (s shipment) valid() bool {
 	if s.PostageLabel == nil || s.SelectedRate == nil {
 		return false
 	}
-	_, priced := s.SelectedRate.cost()
-	return priced &&
-		shipmentPattern.MatchString(s.ID) &&
+	return shipmentPattern.MatchString(s.ID) &&
 		trackingNoPattern.MatchString(s.TrackingCode) &&
 		referencePattern.MatchString(s.Reference) &&
 		servicePattern.MatchString(s.SelectedRate.Service)
@@ -90,11 +88,14 @@ func (s shipment) valid() bool {
 //
 // ShipTo stays empty: EasyPost shows the address as the carrier corrected it, in capitals and with
 // another postal code ("90277-2506" for "90277"), so that comparing it would refuse good labels.
-func (s shipment) label() carrier.Label {
-	cost, _ := s.SelectedRate.cost()
-	for _, fee := range s.Fees {
-		if cents, err := carrierhttp.Cents(fee.Amount, cost.Currency); fee.Type == "InsuranceFee" && err == nil && cents > 0 {
-			cost.Cents += cents
+func (s shipment) label(currency string) carrier.Label {
+	cost, priced := s.SelectedRate.cost()
+	var fees []carrier.Fee
+	for _, f := range s.Fees.Value {
+		if f.Type == "InsuranceFee" {
+			cents, err := carrierhttp.Cents(f.Amount, cost.Currency)
+			cost.Cents, priced = cost.Cents+max(cents, 0), priced && err == nil
+			fees = carrierhttp.AddFee(fees, f.Type, f.Amount, cost.Currency)
 		}
 	}
 	l := carrier.Label{
@@ -102,15 +103,16 @@ func (s shipment) label() carrier.Label {
 		TrackingNo: s.TrackingCode,
 		Reference:  s.Reference,
 		Service:    s.SelectedRate.Service,
-		Cost:       cost,
+		Fees:       fees,
 		Voided:     givenBack(s.RefundStatus),
-		Test:       s.Mode == "test",
+		Test:       s.Mode.Value == "test",
 		Delivery:   s.SelectedRate.delivery(),
 	}
+	l.Cost, l.CostUnknown = carrierhttp.Price(cost, priced && !s.Fees.Unreadable, currency)
 	for _, f := range s.linkedForms() {
 		l.Forms = append(l.Forms, f.describe())
 	}
-	if grams, err := units.Ounce.ToMetric(string(s.Parcel.Weight)); err == nil {
+	if grams, err := units.Ounce.ToMetric(string(s.Parcel.Value.Weight)); err == nil {
 		l.WeightG, l.WeightStepG = grams, units.Ounce.Step(decimals)
 	}
 	return l

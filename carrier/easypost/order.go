@@ -19,15 +19,15 @@ var orderPattern = regexp.MustCompile(`^order_[A-Za-z0-9]{1,64}$`)
 
 // pieceOrder is EasyPost's Order: a multi-piece shipment, with one Shipment per piece. Its id is the label's.
 type pieceOrder struct {
-	ID        string         `json:"id"`
-	Reference string         `json:"reference"`
-	Mode      string         `json:"mode"`
-	CreatedAt jsontext.Value `json:"created_at"`
-	Shipments []shipment     `json:"shipments"`
+	ID        string                       `json:"id"`
+	Reference string                       `json:"reference"`
+	Mode      carrierhttp.Optional[string] `json:"mode"`
+	CreatedAt jsontext.Value               `json:"created_at"`
+	Shipments []shipment                   `json:"shipments"`
 
 	// Rates are the prices of the whole order.
-	Rates    []rate    `json:"rates"`
-	Messages []message `json:"messages"`
+	Rates    carrierhttp.Optional[[]rate]    `json:"rates"`
+	Messages carrierhttp.Optional[[]message] `json:"messages"`
 }
 
 // MaxPieces implements [carrier.MultiPiece].
@@ -114,7 +114,7 @@ func (o pieceOrder) selectedRate() rate {
 func (a *Adapter) orderLabel(o pieceOrder) carrier.Label {
 	selected := o.selectedRate()
 	l := carrier.Label{
-		ID: o.ID, Reference: o.Reference, Service: selected.Service, Test: o.Mode == "test",
+		ID: o.ID, Reference: o.Reference, Service: selected.Service, Test: o.Mode.Value == "test",
 		Cost: carrier.Money{Currency: a.cfg.Currency}, CostUnknown: true, Delivery: selected.delivery(),
 	}
 	pieces := slices.DeleteFunc(o.sold(), func(s shipment) bool { return givenBack(s.RefundStatus) })
@@ -127,7 +127,7 @@ func (a *Adapter) orderLabel(o pieceOrder) carrier.Label {
 			l.TrackingNo = l.Pieces[0].TrackingNo
 		}
 	}
-	for _, r := range o.Rates {
+	for _, r := range o.Rates.Value {
 		cost, priced := r.cost()
 		same := r.Carrier == selected.Carrier && r.Service == selected.Service && r.CarrierAccountID == selected.CarrierAccountID
 		if priced && same && len(o.sold()) == len(o.Shipments) {
@@ -144,7 +144,7 @@ func (a *Adapter) orderLabel(o pieceOrder) carrier.Label {
 // weight returns the total weight and its precision in grams, or zeros if a piece has no weight.
 func (o pieceOrder) weight() (total, step int64) {
 	for _, s := range o.Shipments {
-		grams, err := units.Ounce.ToMetric(string(s.Parcel.Weight))
+		grams, err := units.Ounce.ToMetric(string(s.Parcel.Value.Weight))
 		if err != nil {
 			return 0, 0
 		}

@@ -79,7 +79,7 @@ func (a *Adapter) judgeOrder(p carrier.Purchase, id string, answer carrierhttp.A
 	case l.Cost.Currency != a.cfg.Currency:
 		return unknown(carrierhttp.CodeWrongCurrency, "the price is not in the account's currency", &l)
 	case l.Service != p.Shipment.Service || !a.ours(selected):
-		return unknown(carrierhttp.CodeWrongService, "the labels are for another service, or of another carrier", &l)
+		return unknown(carrierhttp.CodeWrongService, carrierhttp.WrongService(l.Service, p.Shipment.Service), &l)
 	case l.Voided:
 		return unknown(codeRefunded, "the labels have already been refunded", &l)
 	case answer.TellsError():

@@ -93,7 +93,7 @@ func (a *Adapter) orderOf(ctx context.Context, id string) (pieceOrder, error) {
 		}
 		var s shipment
 		if answer.Decode(&s) {
-			id = s.OrderID
+			id = s.OrderID.Value
 		}
 	}
 	if !orderPattern.MatchString(id) {

@@ -60,7 +60,7 @@ func (a *Adapter) judgePrepared(p carrier.Purchase, answer carrierhttp.Answer) c
 		return a.judgePreparedOrder(p, answer)
 	}
 	var s shipment
-	if !answer.Decode(&s) || !shipmentPattern.MatchString(s.ID) {
+	if !answer.Decode(&s) || s.Rates.Unreadable && s.PostageLabel == nil || !shipmentPattern.MatchString(s.ID) {
 		return refused(carrier.NotBought, carrierhttp.CodeMalformed, "the carrier's response is not a shipment")
 	}
 	if s.Reference != p.Reference {
@@ -75,18 +75,18 @@ func (a *Adapter) judgePrepared(p carrier.Purchase, answer carrierhttp.Answer) c
 // soldRate is the id of the rate that a shipment was sold at. A look-up needs the shipment's alone, so that
 // a sold one which does not say is none the less to be looked up.
 func (s shipment) soldRate() string {
-	if s.SelectedRate != nil && ratePattern.MatchString(s.SelectedRate.ID) {
-		return s.SelectedRate.ID
+	if s.SelectedRate != nil && ratePattern.MatchString(s.SelectedRate.ID.Value) {
+		return s.SelectedRate.ID.Value
 	}
 	return "rate_unknown"
 }
 
 func (a *Adapter) judgeRates(p carrier.Purchase, s shipment) carrier.Preparation {
-	offered, cost, ok := a.choose(s.Rates, p.Shipment.Service)
+	offered, cost, ok := a.choose(s.Rates.Value, p.Shipment.Service)
 	limit := p.Shipment.MaxCostCents
 	switch {
-	case !ok && a.rated(s.Rates):
-		return refused(carrier.Rejected, codeNoRate, a.notOffered(s.Rates, p.Shipment.Service))
+	case !ok && a.rated(s.Rates.Value):
+		return refused(carrier.Rejected, codeNoRate, a.notOffered(s.Rates.Value, p.Shipment.Service))
 	case !ok:
 		// What kept the carrier from rating may be the shipment, or an outage of its own: so nothing is
 		// final. EasyPost itself is well, and other orders must not wait for this one.
@@ -98,7 +98,7 @@ func (a *Adapter) judgeRates(p carrier.Purchase, s shipment) carrier.Preparation
 	case limit != nil && cost.Cents > *limit:
 		return refused(carrier.Rejected, codeRateTooDear, fmt.Sprintf("the rate of %s %s is above max_cost_cents; nothing was bought", cost.Decimal(), cost.Currency))
 	}
-	return carrier.Preparation{RemoteID: s.ID + "," + offered.ID}
+	return carrier.Preparation{RemoteID: s.ID + "," + offered.ID.Value}
 }
 
 // ours tells whether the rate is of the configured carrier, at the configured account if there is one.
@@ -129,10 +129,10 @@ func (a *Adapter) notOffered(rates []rate, ordered string) string {
 func (a *Adapter) choose(rates []rate, service string) (chosen rate, cost carrier.Money, ok bool) {
 	for _, r := range rates {
 		c, priced := r.cost()
-		if !a.ours(r) || r.Service != service || !priced || !ratePattern.MatchString(r.ID) {
+		if !a.ours(r) || r.Service != service || !priced || !ratePattern.MatchString(r.ID.Value) {
 			continue
 		}
-		if !ok || cmp.Or(cmp.Compare(c.Cents, cost.Cents), cmp.Compare(r.ID, chosen.ID)) < 0 {
+		if !ok || cmp.Or(cmp.Compare(c.Cents, cost.Cents), cmp.Compare(r.ID.Value, chosen.ID.Value)) < 0 {
 			chosen, cost, ok = r, c, true
 		}
 	}
@@ -142,7 +142,7 @@ func (a *Adapter) choose(rates []rate, service string) (chosen rate, cost carrie
 // reason is what the configured carrier says about having no rates.
 func (a *Adapter) reason(s shipment) string {
 	var messages []string
-	for _, m := range s.Messages {
+	for _, m := range s.Messages.Value {
 		if said := text(m.Message); m.Carrier == a.cfg.Carrier && said != "" {
 			messages = append(messages, said)
 		}
@@ -152,7 +152,7 @@ func (a *Adapter) reason(s shipment) string {
 		return strings.Join(slices.Compact(messages), "; ")
 	}
 	rated := map[string]bool{}
-	for _, r := range s.Rates {
+	for _, r := range s.Rates.Value {
 		rated[r.Carrier] = true
 	}
 	if len(rated) == 0 {

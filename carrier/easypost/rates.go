@@ -24,13 +24,13 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 		return nil, err
 	case answer.Status != http.StatusOK && answer.Status != http.StatusCreated:
 		return nil, answer.RatesError(s)
-	case !answer.Decode(&quote):
+	case !answer.Decode(&quote) || quote.Rates.Unreadable:
 		return nil, carrierhttp.ErrUnreadableRates
-	case !a.rated(quote.Rates):
+	case !a.rated(quote.Rates.Value):
 		return nil, errors.New(carrierhttp.Redact(a.reason(quote), s))
 	}
 	var rates []carrier.Rate
-	for _, r := range quote.Rates {
+	for _, r := range quote.Rates.Value {
 		if cost, priced := r.cost(); priced && a.ours(r) {
 			rates = append(rates, carrier.Rate{Service: r.Service, Cost: cost, DeliveryDays: int(r.DeliveryDays), DeliveryDate: r.DeliveryDate.Value})
 		}

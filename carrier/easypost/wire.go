@@ -104,7 +104,7 @@ type shipment struct {
 	TrackingCode string `json:"tracking_code"`
 
 	// OrderID is set for a piece of a multi-piece shipment.
-	OrderID string `json:"order_id"`
+	OrderID carrierhttp.Optional[string] `json:"order_id"`
 
 	// CreatedAt is text of RFC 3339, and only bounds a look-up: it need not be readable.
 	CreatedAt jsontext.Value `json:"created_at"`
@@ -114,37 +114,40 @@ type shipment struct {
 	SelectedRate *rate         `json:"selected_rate"`
 	RefundStatus string        `json:"refund_status"`
 
-	Mode  string    `json:"mode"`
-	Forms wireForms `json:"forms"`
-	Fees  []struct {
-		Type   string         `json:"type"`
-		Amount jsontext.Value `json:"amount"`
-	} `json:"fees"`
+	Mode  carrierhttp.Optional[string] `json:"mode"`
+	Forms wireForms                    `json:"forms"`
+	Fees  carrierhttp.Optional[[]fee]  `json:"fees"`
 
-	Rates    []rate    `json:"rates"`
-	Messages []message `json:"messages"`
+	Rates    carrierhttp.Optional[[]rate]    `json:"rates"`
+	Messages carrierhttp.Optional[[]message] `json:"messages"`
 
-	Parcel struct {
-		Weight jsontext.Value `json:"weight"`
-	} `json:"parcel"`
+	Parcel carrierhttp.Optional[weighed] `json:"parcel"`
+}
+
+type fee struct {
+	Type   string         `json:"type"`
+	Amount jsontext.Value `json:"amount"`
+}
+
+type weighed struct {
+	Weight jsontext.Value `json:"weight"`
 }
 
 type postageLabel struct {
-	ID       string `json:"id"`
-	URL      string `json:"label_url"`
-	FileType string `json:"label_file_type"`
-	PDFURL   string `json:"label_pdf_url"`
-	ZPLURL   string `json:"label_zpl_url"`
+	URL      carrierhttp.Optional[string] `json:"label_url"`
+	FileType carrierhttp.Optional[string] `json:"label_file_type"`
+	PDFURL   carrierhttp.Optional[string] `json:"label_pdf_url"`
+	ZPLURL   carrierhttp.Optional[string] `json:"label_zpl_url"`
 }
 
 // rate is one offer, and the one that was bought. Its amount is decimal text.
 type rate struct {
-	ID               string `json:"id"`
-	Carrier          string `json:"carrier"`
-	CarrierAccountID string `json:"carrier_account_id"`
-	Service          string `json:"service"`
-	Rate             string `json:"rate"`
-	Currency         string `json:"currency"`
+	ID               carrierhttp.Optional[string] `json:"id"`
+	Carrier          string                       `json:"carrier"`
+	CarrierAccountID string                       `json:"carrier_account_id"`
+	Service          string                       `json:"service"`
+	Rate             jsontext.Value               `json:"rate"`
+	Currency         carrierhttp.Optional[string] `json:"currency"`
 
 	DeliveryDays carrierhttp.Days            `json:"delivery_days"`
 	DeliveryDate carrierhttp.Lenient[string] `json:"delivery_date"`
@@ -156,15 +159,9 @@ func (r rate) delivery() carrier.Delivery {
 
 // cost reads the rate without a float on the way.
 func (r rate) cost() (carrier.Money, bool) {
-	if !carrier.IsCurrency(r.Currency) {
-		return carrier.Money{}, false
-	}
-	text := r.Rate
-	if strings.Contains(text, ".") {
-		text = strings.TrimSuffix(strings.TrimRight(text, "0"), ".") // fees are written with five decimals
-	}
-	cents, err := carrier.ParseCents(text, r.Currency)
-	return carrier.Money{Cents: cents, Currency: r.Currency}, err == nil && cents >= 0
+	currency := r.Currency.Value
+	cents, err := carrierhttp.Cents(r.Rate, currency)
+	return carrier.Money{Cents: cents, Currency: currency}, r.Rate.Kind() == '"' && err == nil && cents >= 0 && carrier.IsCurrency(currency)
 }
 
 // message is why a carrier offers no rate: in its own words, not EasyPost's, and perhaps no text.

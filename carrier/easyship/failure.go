@@ -26,7 +26,7 @@ func (s shipment) cancelled() bool {
 
 // addresses returns the personal data to redact from a message when the order is not at hand.
 func (s shipment) addresses() carrier.Shipment {
-	return carrier.Shipment{ShipFrom: *s.Origin.plain(), ShipTo: *cmp.Or(s.Destination, &address{}).plain()}
+	return carrier.Shipment{ShipFrom: *s.Origin.Value.plain(), ShipTo: *cmp.Or(s.Destination.Value, &address{}).plain()}
 }
 
 // judgeFailure classifies a 2xx response whose shipment will never get a label. It reports false for

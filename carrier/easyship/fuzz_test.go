@@ -71,7 +71,7 @@ func FuzzAnswer(f *testing.F) {
 			!slices.Contains([]string{"generated", "printed", "reported", "shipping_document_generated", "void_failed"}, s.State) ||
 			len(s.Trackings) == 0 || s.Trackings[0].Number == "" || s.Trackings[0].Number != r.Label.TrackingNo ||
 			s.Order.Number != p.Reference || r.Label.Cost.Currency != "USD" || r.Label.Cost.Cents > *p.Shipment.MaxCostCents ||
-			r.Label.Cost.Cents < 0 || r.Label.Service != p.Shipment.Service || r.Label.WeightG < 1440 || r.Label.WeightG > 1460 {
+			r.Label.Cost.Cents < 0 || r.Label.Service != p.Shipment.Service || r.Label.WeightG != 0 && r.Label.WeightG < 1440 || r.Label.WeightG > 1460 {
 			t.Fatalf("%d %s %q is taken for %+v", status, contentType, body, r.Label)
 		}
 	})

@@ -29,11 +29,11 @@ const stateVoided = "voided"
 
 // shipment is what Easyship writes of one, in answers to a purchase and in look-ups.
 type shipment struct {
-	ID        string `json:"easyship_shipment_id"`
-	State     string `json:"label_state"`
-	PaidAt    string `json:"label_paid_at"`
-	Lifecycle string `json:"shipment_state"`
-	CreatedAt string `json:"created_at"` // RFC 3339
+	ID        string                       `json:"easyship_shipment_id"`
+	State     string                       `json:"label_state"`
+	PaidAt    string                       `json:"label_paid_at"`
+	Lifecycle string                       `json:"shipment_state"`
+	CreatedAt carrierhttp.Optional[string] `json:"created_at"` // RFC 3339
 	Courier   struct {
 		ID string `json:"id"`
 	} `json:"courier"`
@@ -41,30 +41,36 @@ type shipment struct {
 	Trackings []struct {
 		Number string `json:"tracking_number"`
 	} `json:"trackings"`
-	Rates []struct {
-		Courier  string           `json:"courier_id"`
-		Total    jsontext.Value   `json:"total_charge"`
-		Currency string           `json:"currency"`
-		Days     carrierhttp.Days `json:"max_delivery_time"`
-	} `json:"rates"`
-	Parcels []struct {
-		Weight jsontext.Value `json:"total_actual_weight"`
-	} `json:"parcels"`
-	Origin      address  `json:"origin_address"`
-	Destination *address `json:"destination_address"`
-	Failures    []struct {
-		Message string `json:"message"`
-		Content string `json:"content"`
-	} `json:"last_failure_http_response_messages"`
+	Rates       carrierhttp.Optional[[]courierRate]    `json:"rates"`
+	Parcels     carrierhttp.Optional[[]weighedParcel]  `json:"parcels"`
+	Origin      carrierhttp.Optional[address]          `json:"origin_address"`
+	Destination carrierhttp.Optional[*address]         `json:"destination_address"`
+	Failures    carrierhttp.Optional[[]courierFailure] `json:"last_failure_http_response_messages"`
 
 	// Documents are read apart, since a label with a broken document is bought all the same.
 	Documents documents `json:"shipping_documents"`
 }
 
+type courierRate struct {
+	Courier  string           `json:"courier_id"`
+	Total    jsontext.Value   `json:"total_charge"`
+	Currency string           `json:"currency"`
+	Days     carrierhttp.Days `json:"max_delivery_time"`
+}
+
+type weighedParcel struct {
+	Weight jsontext.Value `json:"total_actual_weight"`
+}
+
+type courierFailure struct {
+	Message string `json:"message"`
+	Content string `json:"content"`
+}
+
 // createdAt is the zero time if the carrier's cannot be read: what it would only put in order is not worth
 // a label.
 func (s shipment) createdAt() time.Time {
-	at, _ := time.Parse(time.RFC3339, s.CreatedAt)
+	at, _ := time.Parse(time.RFC3339, s.CreatedAt.Value)
 	return at
 }
 
@@ -87,16 +93,16 @@ func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) ca
 	result := carrier.Result{Outcome: carrier.Unknown, Answered: true}
 	var body struct {
 		Shipment *shipment `json:"shipment"`
-		Meta     struct {
+		Meta     carrierhttp.Optional[struct {
 			Errors jsontext.Value `json:"errors"`
-		} `json:"meta"`
+		}] `json:"meta"`
 	}
 	if !answer.Decode(&body) || body.Shipment == nil || !idPattern.MatchString(body.Shipment.ID) {
 		result.Code, result.Message = carrierhttp.CodeMalformed, "the carrier's response contains no readable shipment"
 		return result
 	}
 	s := *body.Shipment
-	if failure, decided := a.judgeFailure(p, s, body.Meta.Errors); decided {
+	if failure, decided := a.judgeFailure(p, s, body.Meta.Value.Errors); decided {
 		return failure
 	}
 	label, err := a.label(s, p.Shipment.Format)
@@ -123,44 +129,40 @@ func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) ca
 
 func (s shipment) lastFailure() string {
 	var reasons []string
-	for _, f := range s.Failures {
+	for _, f := range s.Failures.Value {
 		reasons = append(reasons, cmp.Or(f.Content, f.Message))
 	}
 	return strings.TrimSpace(strings.Join(reasons, " "))
 }
 
-// label translates a shipment whose label may lack a tracking number, but nothing else.
+// label translates a shipment whose label may lack a tracking number, a price or a weight.
 func (a *Adapter) label(s shipment, format carrier.Format) (carrier.Label, error) {
-	cost, err := s.cost()
-	if err != nil {
-		return carrier.Label{}, err
-	}
-	weight, err := s.weight()
-	if err != nil {
-		return carrier.Label{}, err
+	if len(s.Parcels.Value) > 1 {
+		return carrier.Label{}, errNotALabel
 	}
 	parcel := readDocuments(format, s.Documents)
 	l := carrier.Label{
 		ID:          s.ID,
 		Reference:   s.Order.Number,
 		Service:     a.couriers[s.Courier.ID],
-		WeightG:     weight,
+		WeightG:     s.weight(),
 		WeightStepG: weightStepG,
-		Cost:        cost,
 		Document:    parcel.Label,
 		Forms:       append(parcel.Forms, linkedForms(s.Documents)...),
 		Voided:      s.cancelled(),
 		Test:        a.Sandbox(),
 		Delivery:    s.delivery(),
 	}
+	cost, err := s.cost()
+	l.Cost, l.CostUnknown = carrierhttp.Price(cost, err == nil, a.cfg.Currency)
 	if l.Service == "" {
 		l.Service = s.Courier.ID // not one that we order from
 	}
 	if len(s.Trackings) > 0 {
 		l.TrackingNo = s.Trackings[0].Number
 	}
-	if s.Destination != nil {
-		l.ShipTo = s.Destination.plain()
+	if s.Destination.Value != nil {
+		l.ShipTo = s.Destination.Value.plain()
 	}
 	if !idPattern.MatchString(l.ID) || !idPattern.MatchString(l.Service) || !referencePattern.MatchString(l.Reference) ||
 		l.TrackingNo != "" && !trackingPattern.MatchString(l.TrackingNo) {
@@ -171,7 +173,7 @@ func (a *Adapter) label(s shipment, format carrier.Format) (carrier.Label, error
 
 // delivery is the estimate of the courier that was chosen. Easyship gives a range of days, of which this is the end.
 func (s shipment) delivery() carrier.Delivery {
-	for _, rate := range s.Rates {
+	for _, rate := range s.Rates.Value {
 		if rate.Courier == s.Courier.ID {
 			return carrier.NewDelivery(int(rate.Days), "")
 		}
@@ -181,29 +183,29 @@ func (s shipment) delivery() carrier.Delivery {
 
 // cost is the rate of the courier that was chosen: the answer lists those of the others too.
 func (s shipment) cost() (carrier.Money, error) {
-	for _, rate := range s.Rates {
+	for _, rate := range s.Rates.Value {
 		if rate.Courier != s.Courier.ID || !carrier.IsCurrency(rate.Currency) {
 			continue
 		}
 		cents, err := carrierhttp.Cents(rate.Total, rate.Currency)
 		if err != nil || cents < 0 {
-			return carrier.Money{}, errNotALabel
+			return carrier.Money{Currency: rate.Currency}, errNotALabel
 		}
 		return carrier.Money{Cents: cents, Currency: rate.Currency}, nil
 	}
 	return carrier.Money{}, errNotALabel
 }
 
-// weight is that of the one parcel, in the unit that was asked for.
-func (s shipment) weight() (int64, error) {
-	if len(s.Parcels) != 1 {
-		return 0, errNotALabel
+// weight returns the weight of the one parcel in grams, or 0 if it is not readable.
+func (s shipment) weight() int64 {
+	if len(s.Parcels.Value) == 0 {
+		return 0
 	}
-	grams, err := units.Kilogram.ToMetric(string(s.Parcels[0].Weight))
-	if err != nil || grams < 1 {
-		return 0, errNotALabel
+	grams, err := units.Kilogram.ToMetric(string(s.Parcels.Value[0].Weight))
+	if err != nil {
+		return 0
 	}
-	return grams, nil
+	return grams
 }
 
 // compare returns a code and a sentence if the label is not the one that was ordered. Easyship says
@@ -220,8 +222,8 @@ func compare(l carrier.Label, p carrier.Purchase, currency string) (code, messag
 	case l.Cost.Currency != currency:
 		return carrierhttp.CodeWrongCurrency, "the price is not in the account's currency"
 	case l.Service != p.Shipment.Service:
-		return carrierhttp.CodeWrongService, "the label is for another service"
-	case max(l.WeightG-p.Shipment.WeightG, p.Shipment.WeightG-l.WeightG) > l.WeightStepG:
+		return carrierhttp.CodeWrongService, carrierhttp.WrongService(l.Service, p.Shipment.Service)
+	case l.WeightG != 0 && max(l.WeightG-p.Shipment.WeightG, p.Shipment.WeightG-l.WeightG) > l.WeightStepG:
 		return carrierhttp.CodeWrongWeight, "the label is for another weight"
 	case limit != nil && l.Cost.Cents > *limit:
 		return carrier.CodeOverPrice, "bought above the price limit"

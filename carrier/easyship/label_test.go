@@ -13,6 +13,7 @@ import (
 
 func TestJudgeSuccess(t *testing.T) {
 	t.Parallel()
+	const unpriced = "bought with an unknown price"
 	const tracking, state = `{"leg_number": 1, "tracking_number": "9405509104250026972189"}`, `"label_state": "generated"`
 	for name, tt := range map[string]struct {
 		old, with string // what is replaced in goodLabel
@@ -40,19 +41,19 @@ func TestJudgeSuccess(t *testing.T) {
 		"OtherReference":  {`"REF1"`, `"REF2"`, carrierhttp.CodeWrongReference, true},
 		"NoReference":     {`"REF1"`, `null`, carrierhttp.CodeMalformed, false},
 		"OtherCourier":    {`{"id": "c3e97b11-2842"`, `{"id": "another"`, carrierhttp.CodeWrongService, true},
-		"UnpricedCourier": {`{"id": "c3e97b11-2842"`, `{"id": "7505df80-af51"`, carrierhttp.CodeMalformed, false},
+		"UnpricedCourier": {`{"id": "c3e97b11-2842"`, `{"id": "7505df80-af51"`, carrierhttp.CodeWrongService, true},
 		"NoCourier":       {`{"id": "c3e97b11-2842"`, `{"id": null`, carrierhttp.CodeMalformed, false},
-		"NoPrice":         {`"total_charge": 6.45`, `"total": 6.45`, carrierhttp.CodeMalformed, false},
-		"PriceOfAFloat":   {`6.45`, `6.4500000000000001`, carrierhttp.CodeMalformed, false},
-		"NegativePrice":   {`6.45`, `-6.45`, carrierhttp.CodeMalformed, false},
+		"NoPrice":         {`"total_charge": 6.45`, `"total": 6.45`, unpriced, true},
+		"PriceOfAFloat":   {`6.45`, `6.4500000000000001`, unpriced, true},
+		"NegativePrice":   {`6.45`, `-6.45`, unpriced, true},
 		"OneCentTooMuch":  {`6.45`, `6.46`, carrier.CodeOverPrice, true},
 		"OtherCurrency":   {`"currency": "USD", "total_charge": 6.45`, `"currency": "EUR", "total_charge": 6.45`, carrierhttp.CodeWrongCurrency, true},
-		"OddCurrency":     {`"currency": "USD", "total_charge": 6.45`, `"currency": "usd", "total_charge": 6.45`, carrierhttp.CodeMalformed, false},
+		"OddCurrency":     {`"currency": "USD", "total_charge": 6.45`, `"currency": "usd", "total_charge": 6.45`, unpriced, true},
 		"OtherWeight":     {`1.45`, `2.45`, carrierhttp.CodeWrongWeight, true},
 		"RoundedWeight":   {`1.45`, `1.46`, "", true},
 		"WeightALittleUp": {`1.45`, `1.461`, carrierhttp.CodeWrongWeight, true},
 		"WeightOfAFloat":  {`1.45`, `1.450000000001`, "", true},
-		"NoWeight":        {`{"total_actual_weight": 1.45}`, `{}`, carrierhttp.CodeMalformed, false},
+		"NoWeight":        {`{"total_actual_weight": 1.45}`, `{}`, "", true},
 		"TwoParcels":      {`"parcels": [`, `"parcels": [{"total_actual_weight": 1},`, carrierhttp.CodeMalformed, false},
 		"DuplicateName":   {`"currency": "USD", "label_state"`, `"label_state": "generated", "label_state"`, carrierhttp.CodeMalformed, false},
 		"InvalidUTF8":     {`Portland`, "\xff", carrierhttp.CodeMalformed, false},
@@ -65,9 +66,10 @@ func TestJudgeSuccess(t *testing.T) {
 			body := strings.Replace(goodLabel, tt.old, tt.with, 1)
 			for _, status := range []int{200, 201} {
 				r := adapter().judge(goodPurchase(), answer(status, body))
-				require.Equal(t, tt.want, r.Code, r.Message)
+				require.Equal(t, tt.want == unpriced, r.Outcome == carrier.Bought && r.Label.CostUnknown && r.Label.Cost == carrier.Money{Currency: "USD"})
+				require.Equal(t, strings.TrimPrefix(tt.want, unpriced), r.Code, r.Message)
 				require.Equal(t, tt.evidence, r.Label != nil)
-				if tt.want == "" {
+				if tt.want == "" || tt.want == unpriced {
 					require.Equal(t, carrier.Bought, r.Outcome)
 				} else {
 					require.Equal(t, carrier.Unknown, r.Outcome)

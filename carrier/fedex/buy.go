@@ -3,6 +3,9 @@ package fedex
 import (
 	"context"
 	"net/http"
+	"slices"
+
+	"github.com/tidwall/gjson"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
@@ -26,5 +29,24 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 		return *failed
 	}
 	answer = a.tokens.Observe(token, answer)
-	return answer.Conclude(judge(p, a.cfg.Currency, answer), a.Sandbox())
+	result := judge(p, a.cfg.Currency, answer)
+	if a.Sandbox() {
+		result = a.acceptCanned(p, answer, result)
+	}
+	return answer.Conclude(result, a.Sandbox())
+}
+
+// acceptCanned takes a canned label from the sandbox for the order's own. FedEx selects such a response without regard to
+// the request's values, so its reference, service and currency mean nothing.
+func (a *Adapter) acceptCanned(p carrier.Purchase, answer carrierhttp.Answer, r carrier.Result) carrier.Result {
+	mismatches := []string{carrierhttp.CodeWrongReference, carrierhttp.CodeWrongService, carrierhttp.CodeWrongCurrency}
+	alerts := gjson.GetBytes(answer.Body, "[output.alerts,output.transactionShipments.0.alerts].@flatten")
+	if r.Label == nil || !slices.Contains(mismatches, r.Code) || !alerts.Get(`#(code=="VIRTUAL.RESPONSE")`).Exists() {
+		return r
+	}
+	r.Label.Reference, r.Label.Service, r.Label.Cost.Currency = p.Reference, p.Shipment.Service, a.cfg.Currency
+	if r.Code, r.Message = compare(*r.Label, p, a.cfg.Currency); r.Code == "" {
+		r.Outcome = carrier.Bought
+	}
+	return r
 }

@@ -14,28 +14,27 @@ import (
 // codeAsynchronous marks a response that names a job instead of a label. The outcome is unknown.
 const codeAsynchronous = "asynchronous"
 
-// wireAnswer is the answer to a purchase. Its alerts are advice: they change nothing, and are not read.
+// wireAnswer is the response to a purchase.
 type wireAnswer struct {
-	Reference string     `json:"customerTransactionId"`
-	Errors    complaints `json:"errors"`
+	Reference carrierhttp.Optional[string] `json:"customerTransactionId"`
+	Errors    complaints                   `json:"errors"`
 	Output    struct {
-		JobID     string         `json:"jobId"`
-		Shipments []wireShipment `json:"transactionShipments"`
+		JobID     carrierhttp.Optional[string] `json:"jobId"`
+		Shipments []wireShipment               `json:"transactionShipments"`
 	} `json:"output"`
 }
 
 type wireShipment struct {
-	Master    string        `json:"masterTrackingNumber"`
-	Service   string        `json:"serviceType"`
-	Pieces    []wirePiece   `json:"pieceResponses"`
-	Documents wireDocuments `json:"shipmentDocuments"`
-	Detail    struct {
-		Rating struct {
-			Actual string     `json:"actualRateType"`
-			Rates  []wireRate `json:"shipmentRateDetails"`
-		} `json:"shipmentRating"`
-		Operational carrierhttp.Lenient[wireEstimate] `json:"operationalDetail"`
-	} `json:"completedShipmentDetail"`
+	Master    carrierhttp.Optional[string]     `json:"masterTrackingNumber"`
+	Service   carrierhttp.Optional[string]     `json:"serviceType"`
+	Pieces    []wirePiece                      `json:"pieceResponses"`
+	Documents wireDocuments                    `json:"shipmentDocuments"`
+	Detail    carrierhttp.Optional[wireDetail] `json:"completedShipmentDetail"`
+}
+
+type wireDetail struct {
+	Rating      carrierhttp.Optional[wireRating]  `json:"shipmentRating"`
+	Operational carrierhttp.Lenient[wireEstimate] `json:"operationalDetail"`
 }
 
 // wireEstimate is the delivery estimate of a label. Its fields may be empty.
@@ -50,12 +49,12 @@ func (e wireEstimate) delivery() carrier.Delivery {
 }
 
 type wirePiece struct {
-	TrackingNo string         `json:"trackingNumber"`
-	Sequence   int            `json:"packageSequenceNumber"`
-	Charge     jsontext.Value `json:"netChargeAmount"`
-	Rate       jsontext.Value `json:"netRateAmount"`
-	Currency   string         `json:"currency"`
-	Successful *bool          `json:"successful"`
+	TrackingNo string                       `json:"trackingNumber"`
+	Sequence   carrierhttp.Optional[int]    `json:"packageSequenceNumber"`
+	Charge     jsontext.Value               `json:"netChargeAmount"`
+	Rate       jsontext.Value               `json:"netRateAmount"`
+	Currency   carrierhttp.Optional[string] `json:"currency"`
+	Successful *bool                        `json:"successful"`
 
 	// Documents are read apart, since a label with a broken document is bought all the same.
 	Documents wireDocuments `json:"packageDocuments"`
@@ -85,7 +84,7 @@ func judgeSuccess(p carrier.Purchase, currency string, a carrierhttp.Answer) car
 	case readable && len(w.Errors) > 0:
 		result.Code = w.Errors.code(a.Status)
 		result.Message = a.Reason(p.Shipment)
-	case readable && w.Output.JobID != "" && (err != nil || label.TrackingNo == ""):
+	case readable && w.Output.JobID.Value != "" && (err != nil || label.TrackingNo == ""):
 		result.Code, result.Message = codeAsynchronous, "the carrier will make the label later, and names a job"
 	case !readable || err != nil:
 		result.Code, result.Message = carrierhttp.CodeMalformed, "the carrier responded 200 without a readable label"
@@ -132,7 +131,9 @@ func (w wireAnswer) label(p carrier.Purchase, currency string) (carrier.Label, e
 		return carrier.Label{}, errNotALabel
 	}
 	shipment := w.Output.Shipments[0]
-	slices.SortStableFunc(shipment.Pieces, func(a, b wirePiece) int { return cmp.Compare(a.Sequence, b.Sequence) })
+	if !slices.ContainsFunc(shipment.Pieces, func(p wirePiece) bool { return p.Sequence.Unreadable }) {
+		slices.SortStableFunc(shipment.Pieces, func(a, b wirePiece) int { return cmp.Compare(a.Sequence.Value, b.Sequence.Value) })
+	}
 	piece := shipment.Pieces[0]
 	parcels := make([]carrierhttp.Parcel, len(shipment.Pieces))
 	var forms []carrier.Form
@@ -141,28 +142,33 @@ func (w wireAnswer) label(p carrier.Purchase, currency string) (carrier.Label, e
 		forms = append(forms, parcels[i].Forms...)
 	}
 	l := carrier.Label{
-		TrackingNo: cmp.Or(piece.TrackingNo, shipment.Master),
-		Reference:  cmp.Or(w.Reference, p.Reference), // The echo is known only second-hand, so it may be absent.
-		Service:    cmp.Or(shipment.Service, p.Shipment.Service),
+		TrackingNo: cmp.Or(piece.TrackingNo, shipment.Master.Value),
+		Reference:  cmp.Or(w.Reference.Value, p.Reference), // The echo is known only second-hand, so it may be absent.
+		Service:    cmp.Or(shipment.Service.Value, p.Shipment.Service),
 		Forms:      append(forms, readForms(shipment.Documents)...),
 		Document:   parcels[0].Label,
-		Delivery:   shipment.Detail.Operational.Value.delivery(),
+		Delivery:   shipment.Detail.Value.Operational.Value.delivery(),
 	}
 	l.ID = l.TrackingNo
 	if p.Shipment.Pieces != nil {
 		l.Pieces = readPieces(shipment.Pieces, parcels)
 	}
+	if shipment.Service.Unreadable || !servicePattern.MatchString(l.Service) {
+		l.Service = ""
+	}
 	cost, err := shipment.price(currency, p.Shipment.PieceCount())
-	l.Cost, l.CostUnknown = cost, cost.Cents == 0
-	if err != nil || cost.Cents < 0 || piece.Successful != nil && !*piece.Successful || !storable(l) {
+	l.Cost, l.CostUnknown = carrierhttp.Price(cost, err == nil && cost.Cents > 0, currency)
+	for _, surcharge := range shipment.actualRate().Surcharges.Value {
+		l.Fees = carrierhttp.AddFee(l.Fees, surcharge.Type, surcharge.Amount, l.Cost.Currency)
+	}
+	if piece.Successful != nil && !*piece.Successful || !storable(l) {
 		return carrier.Label{}, errNotALabel
 	}
 	return l, nil
 }
 
 func storable(l carrier.Label) bool {
-	return (l.TrackingNo == "" || trackingPattern.MatchString(l.TrackingNo)) &&
-		echoPattern.MatchString(l.Reference) && servicePattern.MatchString(l.Service) && carrier.IsCurrency(l.Cost.Currency)
+	return (l.TrackingNo == "" || trackingPattern.MatchString(l.TrackingNo)) && echoPattern.MatchString(l.Reference)
 }
 
 // compare returns a code and a sentence if the label is not the one that was ordered.
@@ -179,7 +185,7 @@ func compare(l carrier.Label, p carrier.Purchase, currency string) (code, messag
 	case l.Cost.Currency != currency:
 		return carrierhttp.CodeWrongCurrency, "the price is not in the account's currency"
 	case l.Service != p.Shipment.Service:
-		return carrierhttp.CodeWrongService, "the label is for another service"
+		return carrierhttp.CodeWrongService, carrierhttp.WrongService(l.Service, p.Shipment.Service)
 	case limit != nil && l.Cost.Cents > *limit:
 		return carrier.CodeOverPrice, "bought above the price limit"
 	}

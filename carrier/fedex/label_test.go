@@ -12,6 +12,7 @@ import (
 
 func TestJudgeSuccess(t *testing.T) {
 	t.Parallel()
+	const unpriced = "bought with an unknown price"
 	const tracking = `"trackingNumber": "794953535000"`
 	for name, tt := range map[string]struct {
 		old, with string // what is replaced in goodLabel
@@ -28,13 +29,13 @@ func TestJudgeSuccess(t *testing.T) {
 		"EchoWithNUL":     {`"REF1"`, `"REF1\u0000"`, carrierhttp.CodeMalformed, true},
 		"OtherService":    {`"FEDEX_GROUND"`, `"FEDEX_2_DAY"`, carrierhttp.CodeWrongService, true},
 		"NoService":       {`"serviceType": "FEDEX_GROUND",`, ``, "", true},
-		"NoCharge":        {`, "totalNetCharge": 6.45`, ``, "", true},
-		"NullCharge":      {`"totalNetCharge": 6.45`, `"totalNetCharge": null`, "", true},
-		"NegativeCharge":  {`"totalNetCharge": 6.45`, `"totalNetCharge": -6.45`, carrierhttp.CodeMalformed, true},
-		"ChargeOfAFloat":  {`"totalNetCharge": 6.45`, `"totalNetCharge": 6.450000000000001`, carrierhttp.CodeMalformed, true},
+		"NoCharge":        {`, "totalNetCharge": 6.45`, ``, unpriced, true},
+		"NullCharge":      {`"totalNetCharge": 6.45`, `"totalNetCharge": null`, unpriced, true},
+		"NegativeCharge":  {`"totalNetCharge": 6.45`, `"totalNetCharge": -6.45`, unpriced, true},
+		"ChargeOfAFloat":  {`"totalNetCharge": 6.45`, `"totalNetCharge": 6.450000000000001`, unpriced, true},
 		"OneCentTooMuch":  {`"totalNetCharge": 6.45`, `"totalNetCharge": 6.46`, carrier.CodeOverPrice, true},
 		"OtherCurrency":   {`"currency": "USD"`, `"currency": "EUR"`, carrierhttp.CodeWrongCurrency, true},
-		"OddCurrency":     {`"currency": "USD"`, `"currency": "usd"`, carrierhttp.CodeMalformed, true},
+		"OddCurrency":     {`"currency": "USD"`, `"currency": "usd"`, unpriced, true},
 		"AccountCurrency": {`, "currency": "USD"`, ``, "", true},
 		"ListRateIgnored": {`"actualRateType": "PAYOR_ACCOUNT_PACKAGE",`, ``, "", true},
 		"Unsuccessful":    {`"successful": true`, `"successful": false`, carrierhttp.CodeMalformed, true},
@@ -44,7 +45,7 @@ func TestJudgeSuccess(t *testing.T) {
 		"Job":             {`"alerts"`, `"jobId": "j", "alerts"`, "", true},
 		"JobAlone":        {`"transactionShipments"`, `"jobId": "j", "other"`, codeAsynchronous, false},
 		"NoPieces":        {`"pieceResponses"`, `"pieces"`, carrierhttp.CodeMalformed, true},
-		"MasterIsAPath":   {`"masterTrackingNumber": "794953535000", "serviceType": "FEDEX_GROUND"`, `"masterTrackingNumber": "../x", "serviceType": 7`, carrierhttp.CodeMalformed, true},
+		"MasterIsAPath":   {`"masterTrackingNumber": "794953535000", "serviceType": "FEDEX_GROUND"`, `"masterTrackingNumber": "../x", "serviceType": 7`, carrierhttp.CodeWrongService, true},
 		"TwoPieces":       {`"pieceResponses": [`, `"pieceResponses": [{},`, carrierhttp.CodeMalformed, true},
 		"TwoShipments":    {`"transactionShipments": [`, `"transactionShipments": [{},`, carrierhttp.CodeMalformed, true},
 		"DuplicateName":   {tracking, tracking + "," + tracking, carrierhttp.CodeMalformed, false},
@@ -63,13 +64,14 @@ func TestJudgeSuccess(t *testing.T) {
 				times = -1
 			}
 			r := judge(goodPurchase(), "USD", answer(200, strings.Replace(goodLabel, tt.old, tt.with, times)))
-			require.Equal(t, tt.want, r.Code)
+			require.Equal(t, tt.want == unpriced, r.Outcome == carrier.Bought && r.Label.CostUnknown && r.Label.Cost == carrier.Money{Currency: "USD"})
+			require.Equal(t, strings.TrimPrefix(tt.want, unpriced), r.Code)
 			require.Equal(t, tt.evidence, r.Label != nil)
 			if tt.want == carrierhttp.CodeMalformed && tt.evidence {
 				// What a person needs to find what was paid for, and no price that nobody has read.
 				require.Equal(t, &carrier.Label{ID: "794953535000", TrackingNo: "794953535000", Reference: "REF1"}, r.Label)
 			}
-			if tt.want == "" {
+			if tt.want == "" || tt.want == unpriced {
 				require.Equal(t, carrier.Bought, r.Outcome)
 			} else {
 				require.Equal(t, carrier.Unknown, r.Outcome)

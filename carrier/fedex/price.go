@@ -53,25 +53,44 @@ type wireRate struct {
 	Type     string         `json:"rateType"`
 	Total    jsontext.Value `json:"totalNetCharge"`
 	Currency string         `json:"currency"`
+
+	Surcharges carrierhttp.Optional[[]wireSurcharge] `json:"surcharges"`
+}
+
+type wireSurcharge struct {
+	Type   string         `json:"surchargeType"`
+	Amount jsontext.Value `json:"amount"`
+}
+
+type wireRating struct {
+	Actual string     `json:"actualRateType"`
+	Rates  []wireRate `json:"shipmentRateDetails"`
+}
+
+// actualRate returns the rate that the account pays, or the zero rate.
+func (s wireShipment) actualRate() wireRate {
+	rating := s.Detail.Value.Rating.Value
+	for _, rate := range rating.Rates {
+		if rate.Type == rating.Actual || rating.Actual == "" && !strings.Contains(rate.Type, "LIST") {
+			return rate
+		}
+	}
+	return wireRate{}
 }
 
 // price returns what the account pays for the shipment, or 0 if the response does not say.
 // FedEx fills unused amounts with 0: in a recorded response, netChargeAmount is one of them.
 // The amounts of several pieces are ignored, because each may be a share or the whole price.
 func (s wireShipment) price(accountCurrency string, pieces int) (carrier.Money, error) {
-	var actual wireRate
-	rating, piece := s.Detail.Rating, s.Pieces[0]
+	actual, piece := s.actualRate(), s.Pieces[0]
+	if s.Detail.Unreadable || s.Detail.Value.Rating.Unreadable || actual.Currency == "" && piece.Currency.Unreadable {
+		return carrier.Money{}, carrierhttp.ErrNoAmount
+	}
 	if pieces > 1 {
 		piece.Rate, piece.Charge = nil, nil
 	}
-	for _, rate := range rating.Rates {
-		if rate.Type == rating.Actual || rating.Actual == "" && !strings.Contains(rate.Type, "LIST") {
-			actual = rate
-			break
-		}
-	}
 	for _, amount := range slices.DeleteFunc([]jsontext.Value{actual.Total, piece.Rate, piece.Charge}, carrierhttp.Absent) {
-		if price, err := readMoney(amount, cmp.Or(actual.Currency, piece.Currency, accountCurrency)); err != nil || price.Cents != 0 {
+		if price, err := readMoney(amount, cmp.Or(actual.Currency, piece.Currency.Value, accountCurrency)); err != nil || price.Cents != 0 {
 			return price, err
 		}
 	}

@@ -39,12 +39,12 @@ func (a *Adapter) FetchLink(ctx context.Context, link string, format carrier.For
 
 // address is where the label lies in a format; empty if it does not.
 func (w wireLabel) address(format carrier.Format) string {
-	d := w.LabelDownload
+	d := w.LabelDownload.Value
 	if d == nil {
 		return ""
 	}
 	addresses := map[carrier.Format]string{carrier.PDF: d.PDF, carrier.PNG: d.PNG, carrier.ZPL: d.ZPL}
-	if addresses[format] == "" && w.LabelFormat == string(format) {
+	if addresses[format] == "" && w.LabelFormat.Value == string(format) {
 		return d.Href
 	}
 	return addresses[format]

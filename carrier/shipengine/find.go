@@ -146,7 +146,7 @@ func (a *Adapter) readLabels(listed []wireLabel, shipmentID, reference string) (
 		case !a.ours(w):
 			return nil, errors.New("carrier's list holds a label of another account with a carrier")
 		}
-		label := w.label(reference)
+		label := w.label(reference, a.cfg.Currency)
 		label.Pieces = slices.DeleteFunc(label.Pieces, func(p carrier.LabelPiece) bool { return p.TrackingNo == "" })
 		if label.Cost.Currency != a.cfg.Currency {
 			return nil, carrierhttp.ErrForeignMoney

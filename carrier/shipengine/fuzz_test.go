@@ -47,14 +47,14 @@ func received(status int, contentType string, body []byte, whole bool) carrierht
 }
 
 // isSold reads a label member by member, and says whether it is a complete one of ours.
-func isSold(body []byte) bool {
+func isSold(body []byte, costUnknown bool) bool {
 	m := members(body)
 	reference, shown := m["external_shipment_id"]
 	cost := members(m["shipment_cost"])
 	return text(m["status"]) == "completed" && text(m["shipment_id"]) == "se-1" && text(m["label_id"]) != "" &&
 		(!shown || reference.Kind() == 'n' || text(reference) == "REF1") && text(m["tracking_number"]) != "" &&
-		text(m["service_code"]) == "usps_ground_advantage" && strings.EqualFold(text(cost["currency"]), "usd") &&
-		cost["amount"].Kind() == '0' && string(m["voided"]) != "true"
+		text(m["service_code"]) == "usps_ground_advantage" &&
+		(costUnknown || strings.EqualFold(text(cost["currency"]), "usd") && cost["amount"].Kind() == '0') && string(m["voided"]) != "true"
 }
 
 // FuzzAnswer holds that nothing but a full valid answer, for what was ordered, is bought; and that
@@ -76,7 +76,7 @@ func FuzzAnswer(f *testing.F) {
 				t.Fatalf("%d %q is taken for a refusal", status, body)
 			}
 		case carrier.Bought:
-			if status != 200 && status != 201 || !whole || !answer.IsJSON() || !isSold(body) || r.Label.Cost.Cents > *p.Shipment.MaxCostCents {
+			if status != 200 && status != 201 || !whole || !answer.IsJSON() || !isSold(body, r.Label.CostUnknown) || r.Label.Cost.Cents > *p.Shipment.MaxCostCents {
 				t.Fatalf("%d %s %q is taken for %+v", status, contentType, body, r.Label)
 			}
 		case carrier.Unknown: // is never wrong

@@ -38,15 +38,15 @@ type wireLabel struct {
 	ServiceCode        string  `json:"service_code"`
 
 	// The total is the sum of the two [documented].
-	ShipmentCost  amount  `json:"shipment_cost"`
-	InsuranceCost *amount `json:"insurance_cost"`
+	ShipmentCost  carrierhttp.Optional[amount]  `json:"shipment_cost"`
+	InsuranceCost carrierhttp.Optional[*amount] `json:"insurance_cost"`
 
-	Voided        bool           `json:"voided"`
-	Packages      []labelPackage `json:"packages"`
-	LabelFormat   string         `json:"label_format"`
-	LabelDownload *labelDownload `json:"label_download"`
-	FormDownload  formDownload   `json:"form_download"`
-	Errors        jsontext.Value `json:"errors"`
+	Voided        bool                                 `json:"voided"`
+	Packages      carrierhttp.Optional[[]labelPackage] `json:"packages"`
+	LabelFormat   carrierhttp.Optional[string]         `json:"label_format"`
+	LabelDownload carrierhttp.Optional[*labelDownload] `json:"label_download"`
+	FormDownload  formDownload                         `json:"form_download"`
+	Errors        jsontext.Value                       `json:"errors"`
 }
 
 // formDownload is read leniently, because a label with an unreadable link to its forms is still bought.
@@ -80,7 +80,7 @@ func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) ca
 	case !w.valid():
 		return unknown(carrierhttp.CodeMalformed, "the carrier responded without a readable label", nil)
 	}
-	label := w.label(p.Reference)
+	label := w.label(p.Reference, a.cfg.Currency)
 	if code, message := a.compare(w, label, p); code != "" {
 		return unknown(code, message, &label)
 	}
@@ -124,7 +124,7 @@ func (a *Adapter) compare(w wireLabel, l carrier.Label, p carrier.Purchase) (cod
 	case l.Cost.Currency != a.cfg.Currency:
 		return carrierhttp.CodeWrongCurrency, "the price is not in the account's currency"
 	case l.Service != p.Shipment.Service || !a.ours(w):
-		return carrierhttp.CodeWrongService, "the label is for another service, or of another carrier"
+		return carrierhttp.CodeWrongService, carrierhttp.WrongService(l.Service, p.Shipment.Service)
 	case limit != nil && l.Cost.Cents > *limit:
 		return carrier.CodeOverPrice, "bought above the price limit"
 	}
@@ -139,9 +139,7 @@ var (
 // valid reports whether all required fields are present and safe to store. A missing tracking number
 // is allowed here, because it has its own code.
 func (w wireLabel) valid() bool {
-	_, priced := w.cost()
-	return priced &&
-		idPattern.MatchString(w.LabelID) &&
+	return idPattern.MatchString(w.LabelID) &&
 		idPattern.MatchString(w.ShipmentID) &&
 		trackingNoPattern.MatchString(w.TrackingNumber) &&
 		(w.ExternalShipmentID == nil || referencePattern.MatchString(*w.ExternalShipmentID)) &&
@@ -149,11 +147,11 @@ func (w wireLabel) valid() bool {
 }
 
 func (w wireLabel) cost() (carrier.Money, bool) {
-	total, ok := w.ShipmentCost.money()
-	if !ok || w.InsuranceCost == nil {
-		return total, ok
+	total, ok := w.ShipmentCost.Value.money()
+	if !ok || w.InsuranceCost.Value == nil {
+		return total, ok && !w.InsuranceCost.Unreadable
 	}
-	insurance, ok := w.InsuranceCost.money()
+	insurance, ok := w.InsuranceCost.Value.money()
 	if insurance.Cents != 0 && insurance.Currency != total.Currency {
 		return carrier.Money{}, false
 	}
@@ -163,26 +161,29 @@ func (w wireLabel) cost() (carrier.Money, bool) {
 
 // label translates a label that is valid. The reference is that of the shipment, under which we
 // have made it, where the label does not show it.
-func (w wireLabel) label(reference string) carrier.Label {
+func (w wireLabel) label(reference, currency string) carrier.Label {
 	if w.ExternalShipmentID != nil {
 		reference = *w.ExternalShipmentID
 	}
-	cost, _ := w.cost()
 	l := carrier.Label{
-		ID:          w.LabelID,
-		TrackingNo:  w.TrackingNumber,
-		Reference:   reference,
-		Service:     w.ServiceCode,
-		WeightG:     w.grams(),
-		Cost:        cost,
-		CostUnknown: cost.Cents == 0, // stated for labels that are billed later, or to another party
-		Voided:      w.Voided || w.Status == statusVoided,
+		ID:         w.LabelID,
+		TrackingNo: w.TrackingNumber,
+		Reference:  reference,
+		Service:    w.ServiceCode,
+		WeightG:    w.grams(),
+		Voided:     w.Voided || w.Status == statusVoided,
+	}
+	cost, priced := w.cost()
+	// ShipEngine states 0 for a label that is billed later, or to another party.
+	l.Cost, l.CostUnknown = carrierhttp.Price(cost, priced && cost.Cents > 0, currency)
+	if insurance := w.InsuranceCost.Value; insurance != nil {
+		l.Fees = carrierhttp.AddFee(nil, "insurance_cost", insurance.Amount, l.Cost.Currency)
 	}
 	for range w.formLinks() {
 		l.Forms = append(l.Forms, carrier.Form{Kind: carrier.CustomsForm})
 	}
 	if l.WeightG != 0 {
-		l.WeightStepG = units.Ounce.Step(decimals) * int64(len(w.Packages))
+		l.WeightStepG = units.Ounce.Step(decimals) * int64(len(w.Packages.Value))
 	}
 	if l.Pieces = w.pieces(); len(l.Pieces) > 0 && l.Pieces[0].TrackingNo != "" {
 		l.TrackingNo = l.Pieces[0].TrackingNo

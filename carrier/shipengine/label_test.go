@@ -51,6 +51,7 @@ func jsonAnswer(status int, body string) carrierhttp.Answer {
 
 func TestJudgeSuccess(t *testing.T) {
 	t.Parallel()
+	const unpriced = "bought with an unknown price"
 	const tracking = `"9405511899223197428490"`
 	const insurance = `"insurance_cost": {"currency": "usd", "amount": 0.0}`
 	for name, tt := range map[string]struct {
@@ -78,17 +79,17 @@ func TestJudgeSuccess(t *testing.T) {
 		"OneCentTooMuch":        {`7.33`, `7.34`, carrier.CodeOverPrice, true},
 		"PriceWithZeros":        {`7.33`, `7.33000`, "", true},
 		"PriceInWholeDollars":   {`7.33`, `7`, "", true},
-		"PriceOfAFloat":         {`7.33`, `7.3300000000000001`, carrierhttp.CodeMalformed, false},
-		"PriceWithExponent":     {`7.33`, `733e-2`, carrierhttp.CodeMalformed, false},
-		"PriceIsText":           {`7.33`, `"7.33"`, carrierhttp.CodeMalformed, false},
-		"PriceIsNegative":       {`7.33`, `-7.33`, carrierhttp.CodeMalformed, false},
-		"NoPrice":               {`7.33`, `null`, carrierhttp.CodeMalformed, false},
+		"PriceOfAFloat":         {`7.33`, `7.3300000000000001`, unpriced, true},
+		"PriceWithExponent":     {`7.33`, `733e-2`, unpriced, true},
+		"PriceIsText":           {`7.33`, `"7.33"`, unpriced, true},
+		"PriceIsNegative":       {`7.33`, `-7.33`, unpriced, true},
+		"NoPrice":               {`7.33`, `null`, unpriced, true},
 		"OtherCurrency":         {`"usd", "amount": 7.33`, `"cad", "amount": 7.33`, carrierhttp.CodeWrongCurrency, true},
 		"CurrencyInCapitals":    {`"usd", "amount": 7.33`, `"USD", "amount": 7.33`, "", true},
 		"InsuranceIsAdded":      {insurance, `"insurance_cost": {"currency": "usd", "amount": 0.01}`, carrier.CodeOverPrice, true},
 		"NoInsurance":           {insurance, `"insurance_cost": null`, "", true},
-		"InsuranceInOtherMoney": {insurance, `"insurance_cost": {"currency": "eur", "amount": 0.01}`, carrierhttp.CodeMalformed, false},
-		"InsuranceUnreadable":   {insurance, `"insurance_cost": {"currency": "usd"}`, carrierhttp.CodeMalformed, false},
+		"InsuranceInOtherMoney": {insurance, `"insurance_cost": {"currency": "eur", "amount": 0.01}`, unpriced, true},
+		"InsuranceUnreadable":   {insurance, `"insurance_cost": {"currency": "usd"}`, unpriced, true},
 		"OtherService":          {`"usps_ground_advantage"`, `"usps_priority_mail"`, carrierhttp.CodeWrongService, true},
 		"OtherCarrier":          {`"se-5"`, `"se-6"`, carrierhttp.CodeWrongService, true},
 		"DuplicateName":         {`"status"`, `"label_id": "se-8", "status"`, carrierhttp.CodeMalformed, false},
@@ -99,10 +100,11 @@ func TestJudgeSuccess(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := adapter().judge(goodPurchase(), jsonAnswer(200, strings.Replace(sold, tt.old, tt.with, 1)))
-			require.Equal(t, tt.want, r.Code)
+			require.Equal(t, tt.want == unpriced, r.Outcome == carrier.Bought && r.Label.CostUnknown && r.Label.Cost == carrier.Money{Currency: "USD"})
+			require.Equal(t, strings.TrimPrefix(tt.want, unpriced), r.Code)
 			require.Equal(t, tt.evidence, r.Label != nil)
 			want := carrier.Unknown
-			if tt.want == "" {
+			if tt.want == "" || tt.want == unpriced {
 				want = carrier.Bought
 			}
 			require.Equal(t, want, r.Outcome)
@@ -139,7 +141,8 @@ func TestLabelIsInOurUnits(t *testing.T) {
 
 func TestAddress(t *testing.T) {
 	t.Parallel()
-	w := wireLabel{LabelFormat: "pdf", LabelDownload: &labelDownload{Href: "href", PNG: "png"}}
+	var w wireLabel
+	w.LabelFormat.Value, w.LabelDownload.Value = "pdf", &labelDownload{Href: "href", PNG: "png"}
 	require.Equal(t, "href", w.address(carrier.PDF))
 	require.Equal(t, "png", w.address(carrier.PNG))
 	require.Empty(t, w.address(carrier.ZPL))

@@ -13,12 +13,11 @@ import (
 
 // labelPackage is one package of a label.
 type labelPackage struct {
-	parcels
-
-	Sequence       int            `json:"sequence"`
-	TrackingNumber string         `json:"tracking_number"`
-	Download       *labelDownload `json:"label_download"`
-	FormDownload   formDownload   `json:"form_download"`
+	Weight         carrierhttp.Optional[weight]         `json:"weight"`
+	Sequence       int                                  `json:"sequence"`
+	TrackingNumber string                               `json:"tracking_number"`
+	Download       carrierhttp.Optional[*labelDownload] `json:"label_download"`
+	FormDownload   formDownload                         `json:"form_download"`
 }
 
 // MaxPieces implements [carrier.MultiPiece]. USPS services take none.
@@ -32,13 +31,13 @@ func (a *Adapter) MaxPieces() int {
 
 // packages returns the label's packages in order.
 func (w wireLabel) packages() []labelPackage {
-	return slices.SortedStableFunc(slices.Values(w.Packages), func(a, b labelPackage) int { return cmp.Compare(a.Sequence, b.Sequence) })
+	return slices.SortedStableFunc(slices.Values(w.Packages.Value), func(a, b labelPackage) int { return cmp.Compare(a.Sequence, b.Sequence) })
 }
 
 func (w wireLabel) grams() int64 {
-	weights := make([]parcels, len(w.Packages))
-	for i, p := range w.Packages {
-		weights[i] = p.parcels
+	weights := make([]parcels, len(w.Packages.Value))
+	for i, p := range w.Packages.Value {
+		weights[i] = parcels{Weight: p.Weight.Value}
 	}
 	return grams(weights)
 }
@@ -46,7 +45,7 @@ func (w wireLabel) grams() int64 {
 // pieces returns nil for an ordinary label. A piece's ID is its position, except that the piece with the label's own
 // tracking number has none: [Adapter.Track] finds that one by the label.
 func (w wireLabel) pieces() (pieces []carrier.LabelPiece) {
-	if len(w.Packages) < 2 {
+	if len(w.Packages.Value) < 2 {
 		return nil
 	}
 	for i, p := range w.packages() {

@@ -37,17 +37,20 @@ type shipResponse struct {
 		Echo any `json:"TransactionReference"`
 	} `json:"Response"`
 	Results struct {
-		Published struct {
-			Total wireMoney `json:"TotalCharges"`
-		} `json:"ShipmentCharges"`
-		Negotiated negotiatedCharges `json:"NegotiatedRateCharges"`
-		Packages   list[shipPackage] `json:"PackageResults"`
+		Published  carrierhttp.Optional[publishedCharges]  `json:"ShipmentCharges"`
+		Negotiated carrierhttp.Optional[negotiatedCharges] `json:"NegotiatedRateCharges"`
+		Packages   list[shipPackage]                       `json:"PackageResults"`
 	} `json:"ShipmentResults"`
 }
 
+type publishedCharges struct {
+	Total wireMoney       `json:"TotalCharges"`
+	Items itemizedCharges `json:"ItemizedCharges"`
+}
+
 type shipPackage struct {
-	TrackingNo string    `json:"TrackingNumber"`
-	Label      wireImage `json:"ShippingLabel"`
+	TrackingNo string                         `json:"TrackingNumber"`
+	Label      carrierhttp.Lenient[wireImage] `json:"ShippingLabel"`
 }
 
 func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.Result {
@@ -64,7 +67,11 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 	}
 	w, limit := body.Shipment, p.Shipment.MaxCostCents
 	r.Label = a.label(p, w, readForms(answer.Body))
-	piecesCode, piecesMessage := carrierhttp.ComparePieces(*r.Label, p.Shipment, maskedNumber)
+	var placeholders []string
+	if a.Sandbox() {
+		placeholders = []string{maskedNumber}
+	}
+	piecesCode, piecesMessage := carrierhttp.ComparePieces(*r.Label, p.Shipment, placeholders...)
 	switch {
 	case w.Response.Status.Code != "1" || len(w.Results.Packages) > p.Shipment.PieceCount():
 		r.Code, r.Message = carrierhttp.CodeMalformed, "the response is not a success for the ordered packages"
@@ -93,13 +100,22 @@ func (a *Adapter) label(p carrier.Purchase, w shipResponse, forms []carrier.Form
 	}
 	echo, _ := w.Response.Echo.(map[string]any)
 	reference, _ := echo["CustomerContext"].(string)
-	cost, priced := w.Results.Negotiated.price(w.Results.Published.Total)
-	if !priced {
+	negotiated, published := w.Results.Negotiated, w.Results.Published.Value
+	cost, priced := negotiated.Value.price(published.Total)
+	if priced = priced && !negotiated.Unreadable; !priced {
 		cost = carrier.Money{Currency: a.cfg.Currency}
+	}
+	items := published.Items
+	if negotiated.Value.Total != nil {
+		items = negotiated.Value.Items
+	}
+	var fees []carrier.Fee
+	for _, item := range items.Value {
+		fees = carrierhttp.AddFee(fees, "surcharge "+item.Code, item.Value, cost.Currency)
 	}
 	return &carrier.Label{
 		ID: first.TrackingNo, TrackingNo: first.TrackingNo, Reference: cmp.Or(carrier.Sanitise(clean(reference)), p.Reference),
-		Service: p.Shipment.Service, Cost: cost, CostUnknown: !priced,
+		Service: p.Shipment.Service, Cost: cost, CostUnknown: !priced, Fees: fees,
 		Document: first.Document, Pieces: pieces, Forms: append(auxiliary, forms...),
 	}
 }

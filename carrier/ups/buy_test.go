@@ -23,7 +23,7 @@ const sold = `{"ShipmentResponse": {"Response": {"ResponseStatus": {"Code": "1"}
   "PackageResults": {"TrackingNumber": "1ZA123450300000011", "ShippingLabel": {"GraphicImage": "Cl5YQQ=="}}}}}`
 
 func judged(status int, body string) carrier.Result {
-	a := &Adapter{cfg: Config{Currency: "USD"}}
+	a, _ := New(Config{Name: "ups", BaseURL: "https://ups.invalid", Account: "A12345", Currency: "USD", ClientID: "id", ClientSecret: "secret"})
 	return a.judge(carrier.Purchase{Reference: "REF1", Shipment: carrier.Shipment{Format: carrier.ZPL}},
 		carrierhttp.Answer{Status: status, Header: http.Header{"Content-Type": {carrierhttp.JSON}}, Body: []byte(body), Whole: true})
 }

@@ -34,7 +34,7 @@ func maxPieces(s carrier.Shipment) int {
 // their auxiliary labels.
 func readPieces(packages []shipPackage, s carrier.Shipment) (pieces []carrier.LabelPiece, auxiliary []carrier.Form) {
 	for _, p := range packages[:min(len(packages), s.PieceCount())] {
-		parcel := p.Label.read(s.Format)
+		parcel := p.Label.Value.read(s.Format)
 		pieces = append(pieces, carrier.LabelPiece{TrackingNo: trackingPattern.FindString(clean(p.TrackingNo)), Document: parcel.Label})
 		auxiliary = append(auxiliary, parcel.Forms...)
 	}

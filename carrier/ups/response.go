@@ -32,8 +32,14 @@ type wireMoney struct {
 }
 
 type negotiatedCharges struct {
-	Total *wireMoney `json:"TotalCharge"`
+	Total *wireMoney      `json:"TotalCharge"`
+	Items itemizedCharges `json:"ItemizedCharges"`
 }
+
+type itemizedCharges = carrierhttp.Optional[list[struct {
+	wireCode
+	wireMoney
+}]]
 
 // price returns the negotiated charge if the account has one, and the published charge otherwise. It
 // reports false if there is none: UPS states 0 when another party pays.

@@ -123,9 +123,9 @@ func (a *Adapter) recovered(q carrier.Query, answer carrierhttp.Answer) ([]carri
 		return nil, fmt.Errorf("%w: the reprint is not readable, and another would use up the label's reprints", carrier.ErrInconclusive)
 	}
 	s := q.Shipment
-	label, _ := w.label(q.Reference, s)
+	label := w.label(q.Reference, s)
 	label.WeightStepG, label.Test = roundedUpG, a.Sandbox()
-	if w.Extras == nil && (prepaysDuties(s) && !w.prepaid() || len(extraServices(s)) > 0) {
+	if w.Extras.Value == nil && (prepaysDuties(s) && !w.prepaid() || len(extraServices(s)) > 0) {
 		// The reprint does not list the extra services, so it shows neither their price nor their absence.
 		label.Cost.Cents, label.CostUnknown, label.Warning = 0, true, ""
 	}

@@ -196,6 +196,7 @@ func TestFindReadsTheReprint(t *testing.T) {
 			ID: labelID(q.Shipment, "N1"), TrackingNo: "N1", Reference: "REF1", Service: q.Shipment.Service, WeightStepG: roundedUpG,
 			Cost: carrier.Money{Cents: tt.cents, Currency: "USD"}, CostUnknown: tt.cents == 0, Warning: tt.warning,
 			Document: carrier.Document{Format: carrier.PDF, Content: []byte("%PDF-")},
+			Fees:     map[int64][]carrier.Fee{645: {{Name: "an unnamed fee", Cents: 235}}, 11077: {{Name: "an unnamed fee", Cents: 3116}}}[tt.cents],
 		}}, labels, name)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"encoding/json/jsontext"
 	"errors"
 	"regexp"
+	"slices"
+	"strings"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
@@ -14,11 +16,11 @@ import (
 // wireLabel is the answer to a purchase. Our reference and the mail class are not in it.
 type wireLabel struct {
 	tracking
-	Postage   jsontext.Value `json:"postage"`
-	Extras    []charge       `json:"extraServices"`
-	Fees      []charge       `json:"fees"`
-	WeightUOM string         `json:"weightUOM"`
-	Weight    jsontext.Value `json:"weight"`
+	Postage   jsontext.Value                 `json:"postage"`
+	Extras    carrierhttp.Optional[[]charge] `json:"extraServices"`
+	Fees      carrierhttp.Optional[[]charge] `json:"fees"`
+	WeightUOM carrierhttp.Optional[string]   `json:"weightUOM"`
+	Weight    jsontext.Value                 `json:"weight"`
 
 	// Image is read apart, since a label with a broken document is bought all the same.
 	Image         carrierhttp.Base64 `json:"labelImage"`
@@ -26,7 +28,7 @@ type wireLabel struct {
 	Receipt       carrierhttp.Base64 `json:"receiptImage"`
 	ReturnReceipt carrierhttp.Base64 `json:"returnReceiptImage"`
 
-	Duties duties `json:"prepaidDutiesTaxesFees"`
+	Duties carrierhttp.Optional[duties] `json:"prepaidDutiesTaxesFees"`
 
 	Commitment carrierhttp.Lenient[commitment] `json:"commitment"`
 }
@@ -84,20 +86,18 @@ func readLabel(p carrier.Purchase, a carrierhttp.Answer) (carrier.Label, error) 
 	if w.number() == "" && carrierhttp.Absent(w.Postage) {
 		return carrier.Label{}, errNotALabel
 	}
-	return w.label(p.Reference, p.Shipment)
+	return w.label(p.Reference, p.Shipment), nil
 }
 
-// label converts the response. USPS echoes neither the reference nor the service. If the price or the
-// weight is not readable, label returns an error, and a label in which that value is unknown.
-func (w wireLabel) label(reference string, s carrier.Shipment) (carrier.Label, error) {
-	cents, known, priceErr := w.total()
-	weight, weightErr := w.weight()
+// label converts the response. USPS echoes neither the reference nor the service.
+func (w wireLabel) label(reference string, s carrier.Shipment) carrier.Label {
+	cents, known := w.total()
 	l := carrier.Label{
 		ID:          labelID(s, w.number()),
 		TrackingNo:  w.number(),
 		Reference:   reference,
 		Service:     s.Service,
-		WeightG:     weight,
+		WeightG:     w.weight(),
 		WeightStepG: units.Pound.Step(poundDecimals),
 		Cost:        carrier.Money{Cents: cents, Currency: "USD"},
 		CostUnknown: !known || s.Return && cents == 0,
@@ -108,7 +108,10 @@ func (w wireLabel) label(reference string, s carrier.Shipment) (carrier.Label, e
 	if prepaysDuties(s) && !w.prepaid() {
 		l.Warning = carrier.WarningDutiesNotPrepaid
 	}
-	return l, cmp.Or(priceErr, weightErr)
+	for _, c := range slices.Concat(w.Extras.Value, w.Fees.Value) {
+		l.Fees = carrierhttp.AddFee(l.Fees, cmp.Or(c.Name.Value, c.ServiceName.Value, "an unnamed fee"), c.Price, "USD")
+	}
+	return l
 }
 
 func (w wireLabel) document(f carrier.Format) carrier.Document {
@@ -129,15 +132,12 @@ func (w wireLabel) forms() (forms []carrier.Form) {
 }
 
 // weight is 0 if the answer does not say it in pounds.
-func (w wireLabel) weight() (int64, error) {
-	if len(w.Weight) == 0 || w.Weight.Kind() == 'n' || w.WeightUOM != "lb" && w.WeightUOM != "LB" {
-		return 0, nil
-	}
+func (w wireLabel) weight() int64 {
 	grams, err := units.Pound.ToMetric(string(w.Weight))
-	if err != nil {
-		return 0, errNotALabel
+	if err != nil || !strings.EqualFold(w.WeightUOM.Value, "lb") {
+		return 0
 	}
-	return grams, nil
+	return grams
 }
 
 // roundedUpG is a pound. USPS calls what it answers "the package weight", and does not say whether as it was

@@ -13,6 +13,7 @@ import (
 
 func TestJudgeSuccess(t *testing.T) {
 	t.Parallel()
+	const unpriced = "bought with an unknown price"
 	for name, tt := range map[string]struct {
 		old, with string // what is replaced in goodLabel
 		want      string // code; empty for bought
@@ -21,13 +22,13 @@ func TestJudgeSuccess(t *testing.T) {
 		"Good":             {"", "", "", true},
 		"NoTracking":       {`9205590006662200704797`, ``, carrierhttp.CodeNoTracking, true},
 		"TrackingIsAPath":  {`9205590006662200704797`, `../92`, carrierhttp.CodeMalformed, false},
-		"NoPostage":        {`"postage": 4.10,`, ``, "", true},
-		"PostageIsNull":    {`4.10`, `null`, "", true},
+		"NoPostage":        {`"postage": 4.10,`, ``, unpriced, true},
+		"PostageIsNull":    {`4.10`, `null`, unpriced, true},
 		"PostageIsText":    {`4.10`, `"4.10"`, "", true},
-		"PostageOfAFloat":  {`4.10`, `4.1000000000000005`, carrierhttp.CodeMalformed, true},
-		"NegativePostage":  {`4.10`, `-4.10`, carrierhttp.CodeMalformed, true},
-		"FeeWithoutAPrice": {`"price": 2.35`, `"cost": 2.35`, carrierhttp.CodeMalformed, true},
-		"NegativeFee":      {`2.35`, `-2.35`, carrierhttp.CodeMalformed, true},
+		"PostageOfAFloat":  {`4.10`, `4.1000000000000005`, unpriced, true},
+		"NegativePostage":  {`4.10`, `-4.10`, unpriced, true},
+		"FeeWithoutAPrice": {`"price": 2.35`, `"cost": 2.35`, unpriced, true},
+		"NegativeFee":      {`2.35`, `-2.35`, unpriced, true},
 		"NoFees":           {`"fees": [{"name": "Nonstandard Length", "SKU": "Y", "price": 2.35}],`, ``, "", true},
 		"NullFees":         {`[{"name": "Nonstandard Length", "SKU": "Y", "price": 2.35}]`, `null`, "", true},
 		"OneCentTooMuch":   {`2.35`, `2.36`, carrier.CodeOverPrice, true},
@@ -41,7 +42,7 @@ func TestJudgeSuccess(t *testing.T) {
 		"OtherWeight":      {`3.1968`, `5.4`, carrierhttp.CodeWrongWeight, true},
 		"NoWeight":         {`, "weight": 3.1968`, ``, "", true},
 		"NullWeight":       {`3.1968`, `null`, "", true},
-		"WeightIsText":     {`3.1968`, `"3"`, carrierhttp.CodeMalformed, true},
+		"WeightIsText":     {`3.1968`, `"3"`, "", true},
 		"DuplicateName":    {`"SKU": "DUXP0XXXXC01010"`, `"trackingNumber": "93"`, carrierhttp.CodeMalformed, false},
 		"InvalidUTF8":      {`97205`, "\xff", carrierhttp.CodeMalformed, false},
 		"NoImage":          {`JVBERi0=`, ``, "", true},
@@ -52,13 +53,14 @@ func TestJudgeSuccess(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := judge(goodPurchase(), answer(200, strings.Replace(goodLabel, tt.old, tt.with, 1)))
-			require.Equal(t, tt.want, r.Code)
+			require.Equal(t, tt.want == unpriced, r.Outcome == carrier.Bought && r.Label.CostUnknown && r.Label.Cost == carrier.Money{Currency: "USD"})
+			require.Equal(t, strings.TrimPrefix(tt.want, unpriced), r.Code)
 			require.Equal(t, tt.evidence, r.Label != nil)
 			if tt.want == carrierhttp.CodeMalformed && tt.evidence {
 				// What a person needs to find what was paid for, and no price that nobody has read.
 				require.Equal(t, &carrier.Label{ID: "9205590006662200704797", TrackingNo: "9205590006662200704797", Reference: "REF1"}, r.Label)
 			}
-			if tt.want == "" {
+			if tt.want == "" || tt.want == unpriced {
 				require.Equal(t, carrier.Bought, r.Outcome)
 			} else {
 				require.Equal(t, carrier.Unknown, r.Outcome)
@@ -79,6 +81,7 @@ func TestLabelOfAnAnswer(t *testing.T) {
 		WeightStepG: 1,
 		Cost:        carrier.Money{Cents: 645, Currency: "USD"},
 		Document:    carrier.Document{Format: carrier.PDF, Content: []byte("%PDF-")},
+		Fees:        []carrier.Fee{{Name: "Nonstandard Length", Cents: 235}},
 	}, *label)
 }
 

@@ -13,6 +13,10 @@ import (
 type charge struct {
 	ID    jsontext.Value `json:"serviceID"`
 	Price jsontext.Value `json:"price"`
+
+	// The domestic API sends Name, and the international API ServiceName.
+	Name        carrierhttp.Optional[string] `json:"name"`
+	ServiceName carrierhttp.Optional[string] `json:"serviceName"`
 }
 
 // The extra services of a label with prepaid duties.
@@ -44,17 +48,17 @@ func (d duties) prices() []jsontext.Value {
 
 // prepaid reports whether the response shows prepaid duties.
 func (w wireLabel) prepaid() bool {
-	return len(w.Duties.prices()) > 0 || slices.ContainsFunc(w.Extras, func(c charge) bool { return c.is(dutiesFee) || c.is(dutiesTotal) })
+	return len(w.Duties.Value.prices()) > 0 || slices.ContainsFunc(w.Extras.Value, func(c charge) bool { return c.is(dutiesFee) || c.is(dutiesTotal) })
 }
 
 // total returns the postage plus all extra services, fees and prepaid duties. The price is not known if
-// the response omits the postage, or shows prepaid duties without an amount.
-func (w wireLabel) total() (cents int64, known bool, err error) {
-	if carrierhttp.Absent(w.Postage) {
-		return 0, false, nil
+// the response omits the postage, has an unreadable part, or shows prepaid duties without an amount.
+func (w wireLabel) total() (cents int64, known bool) {
+	if carrierhttp.Absent(w.Postage) || w.Extras.Unreadable || w.Fees.Unreadable || w.Duties.Unreadable {
+		return 0, false
 	}
-	prices, dutyPrices := []jsontext.Value{w.Postage}, w.Duties.prices()
-	for _, c := range slices.Concat(w.Extras, w.Fees) {
+	prices, dutyPrices := []jsontext.Value{w.Postage}, w.Duties.Value.prices()
+	for _, c := range slices.Concat(w.Extras.Value, w.Fees.Value) {
 		if !c.is(dutiesTotal) {
 			prices = append(prices, c.Price)
 		} else if amount, err := carrierhttp.Cents(c.Price, "USD"); err == nil && amount > 0 {
@@ -62,10 +66,10 @@ func (w wireLabel) total() (cents int64, known bool, err error) {
 		}
 	}
 	if w.prepaid() && len(dutyPrices) == 0 {
-		return 0, false, nil
+		return 0, false
 	}
-	cents, err = sum(slices.Concat(prices, dutyPrices))
-	return cents, err == nil, err
+	cents, err := sum(slices.Concat(prices, dutyPrices))
+	return cents, err == nil
 }
 
 func sum(prices []jsontext.Value) (cents int64, err error) {

@@ -99,6 +99,12 @@ func Start(t *testing.T, edits ...string) *Set {
 	return s
 }
 
+// StartSandboxes is [Start] with every account in its carrier's sandbox.
+func StartSandboxes(t *testing.T, edits ...string) *Set {
+	t.Helper()
+	return Start(t, append(edits, "URL/", "URL/sandbox/", "COMMON", "COMMON, sandbox: true")...)
+}
+
 // WriteSecret replaces the accounts' secret file.
 func (s *Set) WriteSecret(t *testing.T, secret string) {
 	t.Helper()

@@ -41,3 +41,23 @@ func Number(m carrier.Money) jsontext.Value { return jsontext.Value(m.Decimal())
 
 // Absent reports whether a JSON field is missing or null.
 func Absent(raw jsontext.Value) bool { return len(raw) == 0 || raw.Kind() == 'n' }
+
+// Price returns a label's Cost and CostUnknown from what was read of its price. An unknown price keeps its stated
+// currency, so that a label in another currency than the account's is still noticed.
+func Price(stated carrier.Money, readable bool, accountCurrency string) (cost carrier.Money, unknown bool) {
+	switch {
+	case !carrier.IsCurrency(stated.Currency):
+		return carrier.Money{Currency: accountCurrency}, true
+	case !readable || stated.Cents < 0:
+		return carrier.Money{Currency: stated.Currency}, true
+	}
+	return stated, false
+}
+
+// AddFee appends a fee, unless it is free or its amount is unreadable.
+func AddFee(fees []carrier.Fee, name string, amount jsontext.Value, currency string) []carrier.Fee {
+	if cents, err := Cents(amount, currency); err == nil && cents > 0 {
+		return append(fees, carrier.Fee{Name: carrier.Sanitise(name), Cents: cents})
+	}
+	return fees
+}

@@ -39,3 +39,19 @@ func (l *Lenient[T]) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	}
 	return json.UnmarshalDecode(dec, &l.Value)
 }
+
+// Optional is a field that a label can do without, such as its price. If any part of it has an unexpected type, Value
+// is zero and Unreadable is true, and the rest of the response is still decoded.
+type Optional[T any] struct {
+	Value      T
+	Unreadable bool
+}
+
+// UnmarshalJSON implements [json.Unmarshaler].
+func (o *Optional[T]) UnmarshalJSON(data []byte) error {
+	if o.Unreadable = json.Unmarshal(data, &o.Value) != nil; o.Unreadable {
+		var zero T
+		o.Value = zero
+	}
+	return nil
+}

@@ -23,6 +23,17 @@ const (
 	CodeWrongWeight    = "wrong_weight"
 )
 
+// WrongService is the message of [CodeWrongService]. The sold service must have been validated as a code.
+func WrongService(sold, ordered string) string {
+	switch sold {
+	case "":
+		return "the response has no readable service, so the label may not be for " + ordered
+	case ordered:
+		return "the label is of another carrier, or of another account with it"
+	}
+	return "the label is for another service: " + sold + " instead of " + ordered
+}
+
 // Fault returns the account fault that the status code implies, if any.
 func (a Answer) Fault() carrier.AccountFault {
 	switch {

@@ -32,7 +32,7 @@ func (a *Client) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 // judge decides what a response to a purchase proves.
 func (d Dialect) judge(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Result {
 	if slices.Contains(d.sold, a.Status) {
-		return d.judgeSuccess(p, currency, a)
+		return judgeSuccess(p, currency, a)
 	}
 	complaint := readComplaint(a)
 	return carrier.Result{

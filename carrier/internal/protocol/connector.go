@@ -90,6 +90,11 @@ func (c *Connector) Buy(ctx context.Context, p carrier.Purchase) carrier.Result 
 	if result.Label != nil {
 		result.Label.Test = d.Sandbox
 	}
+	misstated := result.Outcome == carrier.Bought && result.Label.CostUnknown && result.Message != ""
+	if misstated && p.Shipment.MaxCostCents != nil && !d.Offers(connector.Rates) {
+		// Neither a quote nor the label shows that the price is within the limit.
+		result.Outcome, result.Code = carrier.Unknown, carrier.CodeOverPrice
+	}
 	if u := result.Unreadable; u != nil && u.Status == http.StatusConflict && c.cfg.Capabilities.Key != nil {
 		// The protocol defines this response, so it must not count towards a review or a pause as an unreadable one does.
 		result.Code, result.Unreadable = connector.CodeKeyInUse, nil

@@ -179,7 +179,12 @@ func TestUnreadableLabelNamesItsMistake(t *testing.T) {
 		s.respond(http.StatusCreated, label)
 		require.Contains(t, s.Buy(t.Context(), plainPurchase()).Message, want)
 		s.respond(http.StatusOK, `{"labels": [`+label+`]}`)
-		_, err := s.Find(t.Context(), carrier.Query{Reference: "REF1"})
+		found, err := s.Find(t.Context(), carrier.Query{Reference: "REF1"})
+		if strings.HasPrefix(want, "cost_cents") || strings.HasPrefix(want, "currency") {
+			require.NoError(t, err)
+			require.True(t, found[0].CostUnknown)
+			continue
+		}
 		require.ErrorContains(t, err, want)
 	}
 
@@ -211,12 +216,18 @@ func TestDocumentMustBeTheOneOrdered(t *testing.T) {
 
 func TestLabelOfAConnector(t *testing.T) {
 	t.Parallel()
-	s := newScripted(t, protocol.Config{}, `, "sandbox": true`)
+	s := newScripted(t, protocol.Config{}, `, "sandbox": true, "operations": ["void"]`)
 	buy := func(price string) carrier.Result {
 		s.respond(http.StatusCreated, strings.Replace(soldLabel, `"cost_cents": 645`, price, 1))
 		return s.Buy(t.Context(), plainPurchase())
 	}
-	require.Equal(t, carrier.Unknown, buy(`"cost": 645`).Outcome, "a misspelled price is not an unknown price")
+	misspelled := buy(`"cost": 645`)
+	require.Equal(t, carrier.Bought, misspelled.Outcome)
+	require.True(t, misspelled.Label.CostUnknown)
+	require.Contains(t, misspelled.Message, "cost_cents must be")
+	limited := plainPurchase()
+	limited.Shipment.MaxCostCents = new(int64(1000))
+	require.Equal(t, carrier.CodeOverPrice, s.Buy(t.Context(), limited).Code, "the connector has no quotes to check the limit with")
 	require.Equal(t, carrier.Unknown, buy(`"cost_cents": 645, "status": "voided"`).Outcome, "a void label cannot be shipped")
 	s.respond(http.StatusOK, soldLabel)
 	require.Equal(t, carrier.Bought, s.Buy(t.Context(), plainPurchase()).Outcome)

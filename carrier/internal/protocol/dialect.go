@@ -20,7 +20,6 @@ type Dialect struct {
 	sold []int
 
 	alwaysSendsKey bool
-	needsWeight    bool // A label without weight_g is incomplete.
 }
 
 // Version1 is the published protocol.
@@ -33,7 +32,7 @@ func Version1() Dialect {
 // Simulator is the protocol as kind sim speaks it. Its servers refuse fields that they do not know, compare the
 // bytes of a repeated order, and need not state an outcome, so it must not change.
 func Simulator() Dialect {
-	return Dialect{adapt: simulatorOrder, proves: simulatorOutcome, sold: []int{http.StatusCreated}, needsWeight: true}
+	return Dialect{adapt: simulatorOrder, proves: simulatorOutcome, sold: []int{http.StatusCreated}}
 }
 
 // statedOutcome accepts only the connector's explicit statement that nothing was sold. A status is no proof, because a

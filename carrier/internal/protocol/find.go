@@ -9,6 +9,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
+	"waybill/internal/contract/connector"
 )
 
 // Find implements [carrier.Carrier]. It answers with all labels or with an error: "none" is taken
@@ -30,10 +31,10 @@ func (a *Client) find(ctx context.Context, q carrier.Query) ([]carrier.Label, er
 	if err != nil {
 		return nil, err
 	}
-	return a.dialect.readLabels(answer, q, a.cfg.Currency)
+	return readLabels(answer, q, a.cfg.Currency)
 }
 
-func (d Dialect) readLabels(a carrierhttp.Answer, q carrier.Query, currency string) ([]carrier.Label, error) {
+func readLabels(a carrierhttp.Answer, q carrier.Query, currency string) ([]carrier.Label, error) {
 	if a.Status != http.StatusOK {
 		return nil, a.Err()
 	}
@@ -49,17 +50,19 @@ func (d Dialect) readLabels(a carrierhttp.Answer, q carrier.Query, currency stri
 	}
 	labels := make([]carrier.Label, 0, len(*found.Labels))
 	for _, w := range *found.Labels {
-		switch err := d.validate(&w); {
+		switch err := w.validate(); {
 		case err != nil:
 			return nil, fmt.Errorf("carrier's response contains a label that is not complete: %w", err)
 		case w.TrackingNo == "":
 			return nil, errors.New("carrier's response contains a label without a tracking number")
+		case !connector.ServicePattern.MatchString(w.Service.Value):
+			return nil, errors.New("carrier's response contains a label whose service is not a declared service code")
 		case repeatsANumber(w.Pieces):
 			return nil, carrierhttp.ErrIncompletePieces
 		case w.Reference != q.Reference:
 			return nil, errors.New("carrier's response contains a label of another reference")
 		}
-		label := w.label(q.Shipment.Format)
+		label := w.label(q.Shipment.Format, currency)
 		if label.Cost.Currency != currency {
 			return nil, carrierhttp.ErrForeignMoney
 		}

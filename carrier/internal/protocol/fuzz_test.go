@@ -106,7 +106,7 @@ func FuzzLookup(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
 		a := received(status, contentType, body, whole)
-		labels, err := Simulator().readLabels(a, carrier.Query{Reference: "REF1"}, "USD")
+		labels, err := readLabels(a, carrier.Query{Reference: "REF1"}, "USD")
 		if err != nil {
 			return
 		}

@@ -19,13 +19,13 @@ type wireLabel struct {
 	TrackingNo string `json:"tracking_no"`
 
 	// CostCents is a pointer because a label may cost nothing, but an absent price is not one.
-	CostCents *int64 `json:"cost_cents"`
-	Currency  string `json:"currency"`
-	Service   string `json:"service"`
-	WeightG   int64  `json:"weight_g"`
+	CostCents carrierhttp.Optional[*int64] `json:"cost_cents"`
+	Currency  carrierhttp.Optional[string] `json:"currency"`
+	Service   carrierhttp.Optional[string] `json:"service"`
+	WeightG   carrierhttp.Optional[int64]  `json:"weight_g"`
 
 	// CostUnknown replaces CostCents if the carrier states no price.
-	CostUnknown bool `json:"cost_unknown"`
+	CostUnknown carrierhttp.Optional[bool] `json:"cost_unknown"`
 
 	// Document is read apart, since a label with a broken document is bought all the same.
 	Document wireDocument `json:"document"`
@@ -38,26 +38,26 @@ type wireLabel struct {
 	DeliveryDays carrierhttp.Days `json:"delivery_days"`
 
 	// Status and ShipTo are optional, and are meant for lookups.
-	Status string           `json:"status"`
-	ShipTo *carrier.Address `json:"ship_to"`
+	Status string                                 `json:"status"`
+	ShipTo carrierhttp.Optional[*carrier.Address] `json:"ship_to"`
 }
 
 // judgeSuccess tells a label from an answer that only says 201. Any doubt is unknown, with what was
 // read as evidence: the label exists and may have been paid for.
-func (d Dialect) judgeSuccess(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Result {
+func judgeSuccess(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Result {
 	var w wireLabel
-	if err := cmp.Or(decode(a, &w), d.validate(&w)); err != nil {
+	if err := cmp.Or(decode(a, &w), w.validate()); err != nil {
 		return carrier.Result{
 			Outcome: carrier.Unknown,
 			Code:    carrierhttp.CodeMalformed,
 			Message: carrier.Sanitise(fmt.Sprintf("the carrier responded %d without a readable label: %v", a.Status, err)),
 		}
 	}
-	label := w.label(p.Shipment.Format)
+	label := w.label(p.Shipment.Format, currency)
 	if code, message := compare(label, p, currency); code != "" {
 		return carrier.Result{Outcome: carrier.Unknown, Label: &label, Code: code, Message: message}
 	}
-	return carrier.Result{Outcome: carrier.Bought, Label: &label}
+	return carrier.Result{Outcome: carrier.Bought, Label: &label, Message: w.mistake()}
 }
 
 // compare returns a code and a sentence if the label is not the one that was ordered.
@@ -76,7 +76,7 @@ func compare(l carrier.Label, p carrier.Purchase, currency string) (code, messag
 	case l.Cost.Currency != currency:
 		return carrierhttp.CodeWrongCurrency, "the price is not in the account's currency"
 	case l.Service != p.Shipment.Service:
-		return carrierhttp.CodeWrongService, "the label is for another service"
+		return carrierhttp.CodeWrongService, carrierhttp.WrongService(l.Service, p.Shipment.Service)
 	case limit != nil && l.Cost.Cents > *limit:
 		return carrier.CodeOverPrice, "bought above the price limit"
 	}
@@ -109,7 +109,7 @@ func decode(a carrierhttp.Answer, v any) error {
 
 // validate returns an error unless all required fields are present and safe to store. A missing tracking number
 // is allowed here, because it has its own code.
-func (d Dialect) validate(w *wireLabel) error {
+func (w *wireLabel) validate() error {
 	switch {
 	case !connector.IDPattern.MatchString(w.LabelID):
 		return errors.New("label_id must be 1 to 64 letters, digits, hyphens and underscores")
@@ -117,37 +117,44 @@ func (d Dialect) validate(w *wireLabel) error {
 		return errors.New("tracking_no must be at most 64 ASCII characters, without spaces")
 	case !referencePattern.MatchString(w.Reference):
 		return errors.New("reference must be the order's reference")
-	case !connector.ServicePattern.MatchString(w.Service):
-		return errors.New("service must be a declared service code")
-	case !carrier.IsCurrency(w.Currency):
-		return errors.New("currency must be three capital letters, such as USD")
-	case w.CostCents == nil && !w.CostUnknown, w.CostCents != nil && *w.CostCents < 0:
-		return errors.New("cost_cents must be 0 or more, or be replaced by cost_unknown")
-	case w.WeightG < 0, w.WeightG == 0 && d.needsWeight:
-		return errors.New("weight_g must be positive")
 	}
 	return nil
 }
 
+// mistake describes an invalid field that the label can do without, or returns "". "waybill carriers verify" reports it.
+func (w *wireLabel) mistake() string {
+	switch cents := w.CostCents.Value; {
+	case !carrier.IsCurrency(w.Currency.Value):
+		return "currency must be three capital letters, such as USD"
+	case w.CostCents.Unreadable:
+		return "cost_cents has the wrong type, or is not an integer without a decimal point"
+	case cents == nil && !w.CostUnknown.Value, cents != nil && *cents < 0:
+		return "cost_cents must be 0 or more, or be replaced by cost_unknown"
+	case w.WeightG.Unreadable || w.WeightG.Value < 0:
+		return "weight_g must be a positive integer"
+	case w.ShipTo.Unreadable:
+		return "ship_to must be an address"
+	}
+	return ""
+}
+
 // label translates a valid label that was ordered in the given format, or in any format if that is empty.
-func (w *wireLabel) label(ordered carrier.Format) carrier.Label {
+func (w *wireLabel) label(ordered carrier.Format, currency string) carrier.Label {
 	l := carrier.Label{
 		Forms:      carrierhttp.AddForm(nil, carrier.CommercialInvoice, readDocument(w.Invoice), 1),
 		ID:         w.LabelID,
 		TrackingNo: w.TrackingNo,
 		Reference:  w.Reference,
-		Service:    w.Service,
-		WeightG:    w.WeightG,
-		Cost:       carrier.Money{Currency: w.Currency},
+		Service:    connector.ServicePattern.FindString(w.Service.Value),
+		WeightG:    max(w.WeightG.Value, 0),
 		Document:   readDocument(w.Document),
 		Pieces:     readPieces(w.Pieces),
-		ShipTo:     w.ShipTo,
+		ShipTo:     w.ShipTo.Value,
 		Voided:     w.Status == statusVoided,
 		Delivery:   carrier.NewDelivery(int(w.DeliveryDays), ""),
 	}
-	if l.CostUnknown = w.CostCents == nil; !l.CostUnknown {
-		l.Cost.Cents = *w.CostCents
-	}
+	stated := carrier.Money{Cents: *cmp.Or(w.CostCents.Value, new(int64)), Currency: w.Currency.Value}
+	l.Cost, l.CostUnknown = carrierhttp.Price(stated, w.CostCents.Value != nil, currency)
 	for _, form := range w.Forms.Value {
 		l.Forms = form.Value.addTo(l.Forms)
 	}

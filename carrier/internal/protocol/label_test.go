@@ -25,6 +25,7 @@ func goodPurchase() carrier.Purchase {
 
 func TestJudgeSuccess(t *testing.T) {
 	t.Parallel()
+	const unpriced = "bought with an unknown price"
 	for name, tt := range map[string]struct {
 		old, with string // what is replaced in goodLabel
 		want      string // code; empty for bought
@@ -41,17 +42,17 @@ func TestJudgeSuccess(t *testing.T) {
 		"TrackingWithNUL":      {`"SIM1"`, `"S\u0000"`, carrierhttp.CodeMalformed, false},
 		"TrackingWithSpace":    {`"SIM1"`, `"SIM 1"`, carrierhttp.CodeMalformed, false},
 		"OneCentTooMuch":       {`645`, `646`, carrier.CodeOverPrice, true},
-		"PriceIsAFraction":     {`645`, `645.5`, carrierhttp.CodeMalformed, false},
-		"PriceHasAPoint":       {`645`, `6.45`, carrierhttp.CodeMalformed, false},
-		"PriceIsText":          {`645`, `"645"`, carrierhttp.CodeMalformed, false},
-		"PriceIsNegative":      {`645`, `-1`, carrierhttp.CodeMalformed, false},
-		"PriceOverflows":       {`645`, `9223372036854775808`, carrierhttp.CodeMalformed, false},
-		"NoPrice":              {`"cost_cents": 645,`, ``, carrierhttp.CodeMalformed, false},
+		"PriceIsAFraction":     {`645`, `645.5`, unpriced, true},
+		"PriceHasAPoint":       {`645`, `6.45`, unpriced, true},
+		"PriceIsText":          {`645`, `"645"`, unpriced, true},
+		"PriceIsNegative":      {`645`, `-1`, unpriced, true},
+		"PriceOverflows":       {`645`, `9223372036854775808`, unpriced, true},
+		"NoPrice":              {`"cost_cents": 645,`, ``, unpriced, true},
 		"FreeOfCharge":         {`645`, `0`, "", true},
 		"OtherCurrency":        {`USD`, `EUR`, carrierhttp.CodeWrongCurrency, true},
-		"CurrencyInLowerCase":  {`USD`, `usd`, carrierhttp.CodeMalformed, false},
+		"CurrencyInLowerCase":  {`USD`, `usd`, unpriced, true},
 		"OtherService":         {`ground`, `express`, carrierhttp.CodeWrongService, true},
-		"NoWeight":             {`1450`, `0`, carrierhttp.CodeMalformed, false},
+		"NoWeight":             {`1450`, `0`, "", true},
 		"DuplicateName":        {`"tracking_no"`, `"label_id": "lbl_2", "tracking_no"`, carrierhttp.CodeMalformed, false},
 		"MemberInOtherCase":    {`"tracking_no"`, `"TRACKING_NO"`, carrierhttp.CodeNoTracking, true},
 		"InvalidUTF8":          {`SIM1`, "SIM\xff", carrierhttp.CodeMalformed, false},
@@ -63,9 +64,10 @@ func TestJudgeSuccess(t *testing.T) {
 			t.Parallel()
 			body := strings.Replace(goodLabel, tt.old, tt.with, 1)
 			r := Simulator().judge(goodPurchase(), "USD", jsonAnswer(201, body))
-			require.Equal(t, tt.want, r.Code)
+			require.Equal(t, tt.want == unpriced, r.Outcome == carrier.Bought && r.Label.CostUnknown && r.Label.Cost == carrier.Money{Currency: "USD"})
+			require.Equal(t, strings.TrimPrefix(tt.want, unpriced), r.Code)
 			require.Equal(t, tt.evidence, r.Label != nil)
-			if tt.want == "" {
+			if tt.want == "" || tt.want == unpriced {
 				require.Equal(t, carrier.Bought, r.Outcome)
 			} else {
 				require.Equal(t, carrier.Unknown, r.Outcome)
@@ -126,7 +128,7 @@ func TestReadLabels(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			labels, err := Simulator().readLabels(tt.answer, carrier.Query{Reference: "REF1"}, "USD")
+			labels, err := readLabels(tt.answer, carrier.Query{Reference: "REF1"}, "USD")
 			if tt.want < 0 {
 				require.Error(t, err)
 				return

@@ -74,8 +74,11 @@ var kinds = map[string]Kind{
 	"easyship": {
 		Title: "Easyship", URL: "https://api.easyship.com/2023-01", SandboxURL: "https://api-sandbox.easyship.com/2023-01",
 		IdentityURL: "https://public-api.easyship.com/2023-01", SandboxIdentityURL: "https://public-api-sandbox.easyship.com/2023-01",
-		Sandbox: Sandbox{Domain: "easyship.com", KeyPrefix: "sand_", Hosts: []string{"api-sandbox.easyship.com", "public-api-sandbox.easyship.com"}},
-		Class:   carrier.Keyed, KeyWindow: 24 * time.Hour, KeyMargin: time.Hour, LookupLag: 30 * time.Second, LookupProcessing: 3 * time.Minute,
+		Sandbox: Sandbox{
+			Domain: "easyship.com", KeyPrefix: "sand_", Hosts: []string{"api-sandbox.easyship.com", "public-api-sandbox.easyship.com"},
+			RequestsPerMinute: 5, // Easyship allows six. The sixth is a margin for uneven arrival.
+		},
+		Class: carrier.Keyed, KeyWindow: 24 * time.Hour, KeyMargin: time.Hour, LookupLag: 30 * time.Second, LookupProcessing: 3 * time.Minute,
 		Timeout: timeout, Lease: lease,
 		Account: Input{Label: "account number on invoices"},
 		Secret:  Input{Name: "EASYSHIP_TOKEN", Label: "access token"},

@@ -17,6 +17,9 @@ type Sandbox struct {
 
 	// Stateless is true if the sandbox cannot be relied on to remember a label or to price it as quoted.
 	Stateless bool
+
+	// RequestsPerMinute is the default request limit. It is set if the sandbox refuses bursts without saying how long to wait.
+	RequestsPerMinute float64
 }
 
 // IsSandbox reports whether an account of the named kind is in a test environment. declared is the account's sandbox
