@@ -1,7 +1,6 @@
 package worker
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/catalog"
 	"waybill/internal/contract/connector"
+	"waybill/internal/operations/carrierverify"
 	"waybill/internal/platform/command"
 )
 
@@ -34,7 +34,7 @@ func (c checkCarriers) Run(p *command.Process) error {
 	for _, name := range carriers.Names() {
 		one, _ := carriers.Carrier(name)
 		result := "ok"
-		if err := probe(p.Ctx, one, c.Timeout); err != nil {
+		if err := carrierverify.Probe(p.Ctx, one, c.Timeout, p.Stderr); err != nil {
 			result, failed = carrier.Sanitise(err.Error()), errUnreachable
 		} else if account, ok := one.(connector.Account); ok && len(account.Declared().Ignored) > 0 {
 			result = carrier.Sanitise("ok, but Waybill ignores these parts of the declaration: " + strings.Join(account.Declared().Ignored, ", "))
@@ -42,16 +42,6 @@ func (c checkCarriers) Run(p *command.Process) error {
 		table.Row(name, one.Account(), afterUnknown(one.Capabilities()), result)
 	}
 	return errors.Join(table.Flush(), failed)
-}
-
-func probe(ctx context.Context, c carrier.Carrier, limit time.Duration) error {
-	prober, ok := c.(carrier.Prober)
-	if !ok {
-		return errors.New("this kind of carrier cannot be asked anything harmless")
-	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	return prober.Probe(ctx)
 }
 
 // afterUnknown says what is done when nobody knows whether a label was bought.

@@ -1,15 +1,16 @@
 package worker
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
+	"waybill/internal/contract/carrierkind"
 	"waybill/internal/contract/connector"
 	"waybill/internal/operations/carrierverify"
 	"waybill/internal/operations/carrierverify/recording"
@@ -27,7 +28,7 @@ type verifyCarrier struct {
 	Production bool          `help:"Allow a production account. The label is charged, then voided. A connector is charged for up to two labels."`
 	KeepLabels bool          `help:"Allow a production connector that declares no void. Its labels stay charged."`
 	Timeout    time.Duration `default:"65s" placeholder:"DURATION" help:"Time limit per carrier call (default ${default})."`
-	LookupWait time.Duration `default:"5m" placeholder:"DURATION" help:"How long to wait for the label to appear in a lookup or a search (default ${default})."`
+	LookupWait time.Duration `default:"5m" placeholder:"DURATION" help:"How long to wait for the label to appear in a lookup or a search, or to become voidable (default ${default})."`
 }
 
 // Run prints one line per check. It uses no database.
@@ -56,14 +57,16 @@ func (c verifyCarrier) Run(p *command.Process) error {
 	if err != nil {
 		return err
 	}
+	cfg, services := c.config(p, carriers, shipment), carriers.Limits(c.Name).Services
 	if c.Save == "" {
-		return c.verify(p, account, shipment, nil)
+		return verifyAdapter(p.Ctx, cfg, services)
 	}
 	recorder, out, err := c.startRecording(p)
 	if err != nil {
 		return fmt.Errorf("--save: %w", err)
 	}
-	return errors.Join(c.verify(p, account, shipment, recorder), saveRecording(p, recorder.File(), out))
+	cfg.Recorder = recorder
+	return errors.Join(verifyAdapter(p.Ctx, cfg, services), saveRecording(p, recorder.File(), out))
 }
 
 func printCheck(p *command.Process, check carrierverify.Check) {
@@ -73,31 +76,35 @@ func printCheck(p *command.Process, check carrierverify.Check) {
 	}
 }
 
-func (c verifyCarrier) verify(p *command.Process, account carrier.Carrier, shipment carrier.Shipment, recorder *recording.Recorder) error {
-	perform := func(call recording.Call) recording.Return {
-		ctx, cancel := context.WithTimeout(p.Ctx, c.Timeout)
-		defer cancel()
-		return recorder.Perform(ctx, account, call)
-	}
-	if err := perform(recording.Call{Op: recording.Probe}).Err; err != nil {
-		return fmt.Errorf("checking the credentials: %w", err)
-	}
-	if shipment.Service == "" {
-		quoted := perform(recording.Call{Op: recording.Rates, Shipment: shipment})
-		if len(quoted.Rates) == 0 {
-			return fmt.Errorf("name a service with --service: %w", cmp.Or(quoted.Err, carrier.ErrNoRates))
-		}
-		shipment.Service = quoted.Rates[0].Service
-	}
-	return c.runChecks(p, account, shipment, recorder)
-}
-
-func (c verifyCarrier) runChecks(p *command.Process, account carrier.Carrier, shipment carrier.Shipment, recorder *recording.Recorder) error {
-	if !carrierverify.Run(p.Ctx, carrierverify.Config{
-		Carrier: account, Shipment: shipment, Now: p.Now, Recorder: recorder,
+// config describes a run without a recorder.
+func (c verifyCarrier) config(p *command.Process, carriers *catalog.Catalog, shipment carrier.Shipment) carrierverify.Config {
+	account, _ := carriers.Carrier(c.Name)
+	cfg := carrierverify.Config{
+		Carrier: account, Shipment: shipment, Now: p.Now, Tracking: carriers.Settings(c.Name).Tracking != catalog.Tracking{},
 		Timeout: c.Timeout, LookupWait: c.LookupWait, LookupEvery: time.Second,
 		Report: func(check carrierverify.Check) { printCheck(p, check) },
-	}) {
+	}
+	if s, ok := account.(carrier.Sandboxer); ok && s.Sandbox() {
+		kind, _ := carrierkind.Named(carriers.Identities()[slices.Index(carriers.Names(), c.Name)].Kind)
+		cfg.Sandbox, cfg.Stateless = true, kind.Sandbox.Stateless
+	}
+	return cfg
+}
+
+func verifyAdapter(ctx context.Context, cfg carrierverify.Config, services []string) (err error) {
+	if err := cfg.Perform(ctx, recording.Call{Op: recording.Probe}).Err; err != nil {
+		return fmt.Errorf("checking the credentials: %w", err)
+	}
+	if cfg.Shipment.Service == "" {
+		if cfg.Shipment.Service, err = cfg.ChooseService(ctx, services); err != nil {
+			return fmt.Errorf("name a service with --service: %w", err)
+		}
+	}
+	return runChecks(ctx, cfg)
+}
+
+func runChecks(ctx context.Context, cfg carrierverify.Config) error {
+	if !carrierverify.Run(ctx, cfg) {
 		return errors.New("at least one check failed")
 	}
 	return nil

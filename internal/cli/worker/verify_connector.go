@@ -31,7 +31,7 @@ func (c verifyCarrier) verifyConnector(p *command.Process, carriers *catalog.Cat
 	}
 	// The probe also refuses an account with sandbox: true whose connector would charge real money.
 	claimed := account.AsDeclared()
-	if err := probe(p.Ctx, claimed, c.Timeout); err != nil {
+	if err := carrierverify.Probe(p.Ctx, claimed, c.Timeout, p.Stderr); err != nil {
 		return fmt.Errorf("checking the connector: %w", err)
 	}
 	shipment, err := c.shipment(p, carriers, declaredParcel(declared))
@@ -44,7 +44,7 @@ func (c verifyCarrier) verifyConnector(p *command.Process, carriers *catalog.Cat
 			return err
 		}
 	}
-	return c.runChecks(p, account, shipment, nil)
+	return runChecks(p.Ctx, c.config(p, carriers, shipment))
 }
 
 // declaredParcel returns the test parcel with a service, a format and a size that the connector accepts.

@@ -79,6 +79,7 @@ func runConnector(ctx context.Context, cfg Config, account connector.Account) bo
 	}
 	if c.sells {
 		first.fetchDocument(ctx, *result.Label)
+		first.checkTracking(ctx, *result.Label)
 		c.checkDropped(ctx, first.took)
 	}
 	c.checkRefusals(ctx)
@@ -86,6 +87,7 @@ func runConnector(ctx context.Context, cfg Config, account connector.Account) bo
 	c.voidAll(context.WithoutCancel(ctx))
 	c.checkSecret(ctx)
 	c.noteUntested()
+	c.noteSandbox()
 	c.report("retries", Note, "this command cannot see whether the connector retries its own call to the carrier, which can buy a second label")
 	c.conclude(ctx)
 	return !c.failed
@@ -123,7 +125,8 @@ func (c *connectorRun) obtain(ctx context.Context, send sender) *purchase {
 			return earlier[len(earlier)-1]
 		}
 		c.purchases, earlier = append(c.purchases, p), append(earlier, p)
-		if result := p.result(); !c.mayTryAgain(ctx, p, attempt) || !p.backOff(ctx, attempt, result.RetryAfter) {
+		// The waits grow eightfold, so that the few attempts outlast a rate limit's window of one minute.
+		if !c.mayTryAgain(ctx, p, attempt) || !pause(ctx, c.LookupEvery<<(3*(attempt-1)), p.result().RetryAfter) {
 			return p
 		}
 	}

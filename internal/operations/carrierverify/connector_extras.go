@@ -58,7 +58,7 @@ func (c *connectorRun) checkSecret(ctx context.Context) {
 
 func (c *connectorRun) noteUntested() {
 	untested := slices.DeleteFunc([]connector.Operation{connector.Manifests, connector.Tracking}, func(op connector.Operation) bool {
-		return !connector.Offers(c.Carrier, op)
+		return !connector.Offers(c.Carrier, op) || op == connector.Tracking && c.Tracking
 	})
 	if len(untested) > 0 {
 		c.report("untested", Note, "this command does not test these operations: %s", list(untested))

@@ -8,7 +8,6 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/contract/connector"
-	"waybill/internal/operations/carrierverify/recording"
 )
 
 // sendConcurrently sends the first use of a key twice. Neither request is written until both have a connection, so that
@@ -28,7 +27,7 @@ func sendConcurrently(ctx context.Context, r *run) []carrier.Result {
 				arrive()
 				connected.Wait()
 			}}
-			results[i] = r.call(httptrace.WithClientTrace(context.WithoutCancel(ctx), trace), recording.Buy).Result
+			results[i] = r.sendPurchase(httptrace.WithClientTrace(ctx, trace))
 		})
 	}
 	done.Wait()

@@ -7,15 +7,14 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
 	"waybill/carrier"
 	"waybill/internal/contract/connector"
 	"waybill/internal/operations/carrierverify/recording"
-	"waybill/internal/platform/loop"
 )
 
 // Status is the result of one check.
@@ -44,6 +43,13 @@ type Config struct {
 	Carrier  carrier.Carrier
 	Shipment carrier.Shipment
 
+	// Sandbox is true for a test environment. Stateless is true if that environment does not remember its labels or
+	// price them as quoted, so that only the purchase and its document can be required to work.
+	Sandbox, Stateless bool
+
+	// Tracking is true if the account is configured to track its parcels.
+	Tracking bool
+
 	// Timeout bounds each call. LookupWait bounds the wait for the label to appear in a lookup or a
 	// search, which is repeated every LookupEvery.
 	Timeout, LookupWait, LookupEvery time.Duration
@@ -61,6 +67,7 @@ type run struct {
 	Config
 
 	reference, remoteID string
+	keySuffix           string // renews a key under which the carrier may have stored a refusal
 	started, bought     time.Time
 	lookup, search      route
 	labels              []carrier.Label  // every label seen, each once
@@ -89,9 +96,11 @@ func Run(ctx context.Context, cfg Config) bool {
 	if quoteErr == nil && !r.withinLimit(quote) {
 		return false
 	}
-	r.lookup = r.tryUnused(ctx, recording.Find)
-	if r.searches() {
-		r.search = r.tryUnused(ctx, recording.Search)
+	if !r.Stateless {
+		r.lookup = r.tryUnused(ctx, recording.Find)
+		if r.searches() {
+			r.search = r.tryUnused(ctx, recording.Search)
+		}
 	}
 	first := r.buy(ctx)
 	r.bought = r.Now()
@@ -100,66 +109,37 @@ func Run(ctx context.Context, cfg Config) bool {
 	if first.Outcome != carrier.Bought && first.Outcome != carrier.Unknown {
 		return false
 	}
-	r.checkLookup(ctx)
-	r.checkSearch(ctx)
-	r.repeatKey(ctx, first)
+	if r.Stateless {
+		r.report("recovery", Skipped, "this sandbox does not keep its labels, so it cannot show how a lost response is recovered")
+	} else {
+		r.checkLookup(ctx)
+		r.checkSearch(ctx)
+		r.repeatKey(ctx, first)
+	}
 	if first.Outcome == carrier.Bought {
 		r.fetchDocument(ctx, *first.Label)
+		r.checkTracking(ctx, *first.Label)
 	}
 	r.voidAll(context.WithoutCancel(ctx))
+	r.noteSandbox()
 	return !r.failed
 }
 
 func (r *run) checkPurchase(first carrier.Result) {
 	if first.Outcome == carrier.Bought {
 		r.report("purchase", Held, "%s, %s, reference %s", first.Label.TrackingNo, describe(*first.Label), r.reference)
+		if first.Message != "" {
+			r.report("purchase", Failed, "the label is usable, but %s", first.Message)
+		}
 	} else {
 		r.report("purchase", Failed, "%s (%s) for reference %s: %s", first.Outcome, first.Code, r.reference, cmp.Or(first.Message, "no message"))
 	}
 }
 
-func (r *run) newCall(op recording.Op) recording.Call {
-	key := "carrier::verify:" + cmp.Or(r.keyReference, r.reference)
-	return recording.Call{
-		Op: op, Shipment: r.Shipment, Reference: r.reference, CarrierKey: key, RemoteID: r.remoteID, Since: r.started,
-	}
-}
-
-// call makes one call about the purchase.
-func (r *run) call(ctx context.Context, op recording.Op) recording.Return {
-	return r.perform(ctx, r.newCall(op))
-}
-
-// perform makes a call. It waits for a connector that rate limits a quote, a lookup or a document, because the
-// checks of a connector make many calls in a short time.
-func (r *run) perform(ctx context.Context, call recording.Call) recording.Return {
-	_, isConnector := r.Carrier.(connector.Account)
-	for attempt := 1; ; attempt++ {
-		returned := r.performOnce(ctx, call)
-		refusal, refused := errors.AsType[*carrier.AccountError](returned.Err)
-		if !isConnector || !refused || refusal.Fault != carrier.Throttled || !r.backOff(ctx, attempt, refusal.RetryAfter) {
-			return returned
-		}
-	}
-}
-
-// backOff waits before another attempt. It returns false if there should be none.
-func (r *run) backOff(ctx context.Context, attempt int, retryAfter time.Duration) bool {
-	const attempts = 6
-	return attempt < attempts && retryAfter <= r.Timeout && ctx.Err() == nil &&
-		loop.Sleep(ctx, max(retryAfter, r.LookupEvery<<(attempt-1))) == nil
-}
-
-func (r *run) performOnce(ctx context.Context, call recording.Call) recording.Return {
-	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
-	defer cancel()
-	return r.Recorder.Perform(ctx, r.Carrier, call)
-}
-
 func describe(l carrier.Label) string {
 	text := money(l.Cost)
 	if l.CostUnknown {
-		text = "no price stated"
+		text = "no readable price"
 	}
 	if l.Test {
 		text += " (test label)"
@@ -185,19 +165,17 @@ func (r *run) remember(labels ...carrier.Label) {
 	}
 }
 
-// buy finishes a call that it has begun even if ctx ends, so that the label can be voided.
 func (r *run) buy(ctx context.Context) carrier.Result {
 	if err := ctx.Err(); err != nil {
 		return carrier.Result{Outcome: carrier.NotBought, Code: "interrupted", Message: err.Error()}
 	}
-	ctx = context.WithoutCancel(ctx)
 	if _, ok := r.Carrier.(carrier.Preparer); ok && r.remoteID == "" {
 		made := r.call(ctx, recording.Prepare)
 		if r.remoteID = made.RemoteID; made.RemoteID == "" {
 			return made.Result
 		}
 	}
-	return r.keep(r.call(ctx, recording.Buy).Result)
+	return r.keep(r.sendPurchase(ctx))
 }
 
 // keep notes what a purchase call leaves to be voided.
@@ -237,10 +215,10 @@ func (r *run) fetchDocument(ctx context.Context, l carrier.Label) {
 	d, source := l.Document, "sent with the purchase"
 	if len(r.reprint.Content) > 0 {
 		d, source = r.reprint, "fetched by the lookup"
-	} else if _, ok := r.Carrier.(carrier.Documents); ok && connector.Offers(r.Carrier, connector.Documents) {
+	} else if _, ok := r.Carrier.(carrier.Documents); ok && !r.Stateless && connector.Offers(r.Carrier, connector.Documents) {
 		call := r.newCall(recording.Document)
 		call.LabelID, call.TrackingNo = l.ID, l.TrackingNo
-		fetched := r.perform(ctx, call)
+		fetched := r.Perform(ctx, call)
 		if d, source = fetched.Document, "fetched"; fetched.Err != nil {
 			r.report("document", Failed, "%v", fetched.Err)
 			return
@@ -253,39 +231,34 @@ func (r *run) fetchDocument(ctx context.Context, l carrier.Label) {
 	r.report("document", Held, "%s of %d bytes, %s", d.Format, len(d.Content), source)
 }
 
-// voidAll returns the labels that it has voided.
-func (r *run) voidAll(ctx context.Context) (voided []carrier.Label) {
-	// A lost response may have bought a label. The errors of these routes are already reported.
-	if r.unanswered {
-		_, _ = r.look(ctx, r.lookup)
-		if r.searches() {
-			_, _ = r.look(ctx, r.search)
-		}
+// checkTracking asks about the label once, because carriers grant access to tracking separately.
+func (r *run) checkTracking(ctx context.Context, l carrier.Label) {
+	if !r.Tracking {
+		return
 	}
-	if len(r.labels) == 0 {
-		r.report("void", Failed, "a label may exist; look for reference %s in the carrier's portal and void it", r.reference)
+	call := r.newCall(recording.Track)
+	call.LabelID, call.TrackingNo = l.ID, l.TrackingNo
+	tracked := r.Perform(ctx, call)
+	denied := tracked.Status == http.StatusUnauthorized || tracked.Status == http.StatusForbidden
+	switch {
+	case tracked.Err != nil && r.Stateless && !denied:
+		r.report("tracking", Note, "%v; this sandbox does not track its labels", tracked.Err)
+	case tracked.Err != nil:
+		r.report("tracking", Failed, "%v; check that the account may use the carrier's tracking API, or labels will stay unchecked", tracked.Err)
+	case len(tracked.Scans) == 0 || tracked.Scans[0].State == carrier.ScanUnknown:
+		r.report("tracking", Held, "the account may track parcels; the carrier shows nothing for the new label yet")
+	default:
+		r.report("tracking", Held, "the carrier shows the label as %s", tracked.Scans[0].State)
 	}
-	for _, l := range r.labels {
-		if !connector.Offers(r.Carrier, connector.Void) {
-			r.report("void", Note, "the connector declares no void; void %s in the carrier's portal", cmp.Or(l.TrackingNo, l.ID))
-		} else if result := r.void(ctx, l); result.State == carrier.Voided {
-			voided = append(voided, l)
-			r.report("void", Held, "%s", cmp.Or(l.TrackingNo, l.ID))
-		} else {
-			r.report("void", Failed, "%s (%s); void %s in the carrier's portal", result.State, result.Code, cmp.Or(l.TrackingNo, l.ID))
-		}
-	}
-	return voided
 }
 
-func (r *run) void(ctx context.Context, l carrier.Label) carrier.VoidResult {
-	const attempts = 3
-	ctx, cancel := context.WithTimeout(ctx, attempts*r.Timeout)
-	defer cancel()
-	for attempt := 1; ; attempt++ {
-		result := r.perform(ctx, recording.Call{Op: recording.Void, LabelID: l.ID, CarrierKey: "carrier::verify:void:" + l.ID}).Void
-		if result.State != carrier.VoidUnknown || attempt == attempts || loop.Sleep(ctx, max(result.RetryAfter, r.LookupEvery)) != nil {
-			return result
-		}
+// noteSandbox says what a run in a sandbox has left untested.
+func (c Config) noteSandbox() {
+	untested := "real prices, payment, the carrier's checks of addresses and the speed of lookups"
+	if c.Stateless {
+		untested = "real prices, payment, the carrier's approval, voids and the recovery of a lost response"
+	}
+	if c.Sandbox {
+		c.Report(Check{Name: "sandbox", Status: Note, Detail: "only production can show " + untested + "; verify that account too, with --production"})
 	}
 }

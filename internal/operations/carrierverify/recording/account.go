@@ -26,7 +26,7 @@ const (
 // The settings and options that are saved as they are. Other settings are left out, and the values of
 // other options are replaced by pseudonyms.
 var (
-	plainSettings = strings.Fields("kind currency class key_window key_margin lookup_lag lookup_processing extra_services")
+	plainSettings = strings.Fields("kind sandbox currency class key_window key_margin lookup_lag lookup_processing extra_services")
 	plainOptions  = strings.Fields("carrier services honours_key mailing_days pickup_type price_type search replace_lost_labels")
 )
 
@@ -48,6 +48,12 @@ func findEntry(carriersFile []byte, name string) (map[string]any, error) {
 		}
 		// A replay states its own URL and account, so it needs those that the entry leaves to its kind.
 		kind, _ := carrierkind.Named(fmt.Sprint(entry["kind"]))
+		if entry["sandbox"] == true {
+			kind.URL = kind.SandboxURL
+		}
+		if kind.Sandbox.KeyPrefix != "" { // A replay has no test key, so it would be refused as a sandbox.
+			delete(entry, "sandbox")
+		}
 		entry["base_url"], entry["account"] = cmp.Or[any](entry["base_url"], kind.URL), cmp.Or[any](entry["account"], kind.Account.Default)
 		return entry, nil
 	}

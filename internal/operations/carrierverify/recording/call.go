@@ -6,9 +6,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
+	"strconv"
+	"sync/atomic"
 	"time"
 
 	"waybill/carrier"
+	"waybill/internal/platform/httptap"
 )
 
 // Op names a method of an adapter.
@@ -24,6 +28,7 @@ const (
 	Search   Op = "search"
 	Document Op = "document"
 	Void     Op = "void"
+	Track    Op = "track"
 )
 
 // Call is one call of an adapter. Each method uses only some of the fields.
@@ -36,6 +41,9 @@ type Call struct {
 	Since      time.Time        `json:"since,omitzero"`
 	LabelID    string           `json:"label_id,omitzero"`
 	TrackingNo string           `json:"tracking_no,omitzero"`
+
+	// AgeMS is the time from the purchase to a void.
+	AgeMS int64 `json:"age_ms,omitzero"`
 }
 
 // Return holds what a call returned.
@@ -47,6 +55,11 @@ type Return struct {
 	Labels   []carrier.Label
 	Document carrier.Document
 	Void     carrier.VoidResult
+	Scans    []carrier.Scan
+
+	// Status and RetryAfter are those of the call's last HTTP response, if it had one.
+	Status     int
+	RetryAfter time.Duration
 }
 
 // lookupTrial is a carrier that is blind by default but can be tried with lookups.
@@ -54,6 +67,16 @@ type lookupTrial interface{ WithLookup() carrier.Carrier }
 
 // Perform makes the call. The error is [errors.ErrUnsupported] if the adapter lacks the method.
 func (c Call) Perform(ctx context.Context, account carrier.Carrier) Return {
+	var last atomic.Pointer[http.Response] // A request for a token may outlive the call.
+	r := c.invoke(httptap.Observe(ctx, last.Store), account)
+	if resp := last.Load(); resp != nil {
+		seconds, _ := strconv.ParseUint(resp.Header.Get("Retry-After"), 10, 31) // A date counts as no header.
+		r.Status, r.RetryAfter = resp.StatusCode, time.Duration(seconds)*time.Second
+	}
+	return r
+}
+
+func (c Call) invoke(ctx context.Context, account carrier.Carrier) Return {
 	purchase := carrier.Purchase{CarrierKey: c.CarrierKey, RemoteID: c.RemoteID, Reference: c.Reference, Shipment: c.Shipment}
 	query := carrier.Query{CarrierKey: c.CarrierKey, RemoteID: c.RemoteID, Reference: c.Reference, Shipment: c.Shipment, Since: c.Since}
 	r := Return{Err: fmt.Errorf("%s: %w", c.Op, errors.ErrUnsupported)}
@@ -89,7 +112,12 @@ func (c Call) Perform(ctx context.Context, account carrier.Carrier) Return {
 			})
 		}
 	case Void:
-		r = Return{Void: account.Void(ctx, carrier.VoidRequest{LabelID: c.LabelID, CarrierKey: c.CarrierKey})}
+		age := time.Duration(c.AgeMS) * time.Millisecond
+		r = Return{Void: account.Void(ctx, carrier.VoidRequest{LabelID: c.LabelID, CarrierKey: c.CarrierKey, Age: age, Shipment: &c.Shipment})}
+	case Track:
+		if tracker, ok := account.(carrier.Tracker); ok {
+			r.Scans, r.Err = tracker.Track(ctx, []carrier.ParcelRef{{LabelID: c.LabelID, TrackingNo: c.TrackingNo, SoldAt: c.Since}})
+		}
 	}
 	return r
 }

@@ -96,6 +96,7 @@ func (red *redactor) call(c Call) Call {
 	}
 	return Call{
 		Op: c.Op, Shipment: red.shipment(c.Shipment), Reference: c.Reference, CarrierKey: hide(c.CarrierKey, redacted), Since: c.Since.UTC(),
+		AgeMS:    c.AgeMS,
 		RemoteID: red.pseudonym(c.RemoteID), LabelID: red.pseudonym(c.LabelID), TrackingNo: red.pseudonym(c.TrackingNo),
 	}
 }
