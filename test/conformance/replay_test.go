@@ -185,3 +185,19 @@ func TestVerifyRecordsVendorResponses(t *testing.T) {
 		})
 	}
 }
+
+func TestSandboxRunsAreReplayed(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{"usps", "ups", "fedex", "easypost", "shipengine"} {
+		set := accounts.StartSandboxes(t, "name: usps,", "name: usps, tracking: {daily_requests: 9},", "name: easypost,", "name: easypost, tracking: {daily_requests: 9},")
+		path := filepath.Join(t.TempDir(), "run.json")
+		var out strings.Builder
+		args := []string{"carriers", "verify", kind, "--carriers", set.Path, "--format", "zpl", "--save", path}
+		require.Zero(t, worker.Run(t.Context(), args, func(string) string { return "" }, &out, &out), out.String())
+		require.Equal(t, kind == "usps" || kind == "easypost", strings.Contains(out.String(), "tracking  ok"), out.String())
+		content, err := os.ReadFile(path)
+		require.NoError(t, err)
+		require.Empty(t, private.FindAllString(string(content), -1), kind)
+		require.NoError(t, replay(t, content), kind)
+	}
+}
