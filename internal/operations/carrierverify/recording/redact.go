@@ -29,7 +29,7 @@ var (
 	idPrefix     = regexp.MustCompile(`^(international-|se-|shp_|order_|rate_|ca_|lbl_)?(1Z)?`)
 	plainDate    = regexp.MustCompile(`^\d{4}-\d\d-\d\d$`)
 	keywordText  = regexp.MustCompile(`^[\w.:+/-]{0,80}$`)
-	routeSegment = regexp.MustCompile(`^([A-Z]?[a-z_-]*|(v|oauth)\d+)$`)
+	routeSegment = regexp.MustCompile(`^([A-Z]?[a-z_-]*|(v|oauth)\d+(r\d)?)$`)
 	separators   = strings.NewReplacer(" ", "", "-", "")
 	digit        = regexp.MustCompile(`\d`)
 	nonDigit     = regexp.MustCompile(`[^\d -]`)
