@@ -10,6 +10,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/outbox/internal/intent"
+	"waybill/outbox/internal/query"
 )
 
 // linkingCarrier's responses link to their documents.
@@ -62,6 +63,18 @@ func TestLinkedDocumentCommitsWithItsLabel(t *testing.T) {
 			require.Equal(t, tt.jobs == 0, string(doc.Content) == "%PDF from the link")
 		})
 	}
+}
+
+func TestLinkedDocumentIsKeptForTheReview(t *testing.T) {
+	t.Parallel()
+	b := setup(t, byLookup)
+	b.use(map[string]Account{"sim": {Carrier: &linkingCarrier{twoStepCarrier: &twoStepCarrier{fakeCarrier: b.carrier}}, Timeout: b.box.cfg.Lease / 3}})
+	s, id := b.accepted()
+	label := *dearLabel()
+	label.Reference = query.Reference(s.Parcel)
+	b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Unknown, Code: "wrong_service", Label: &label}})
+	b.workOn(id, 1)
+	require.Equal(t, 1, b.count(`SELECT count(*) FROM kept_documents WHERE format = 'pdf' AND content = '%PDF from the link'`))
 }
 
 // Each call of one batch gets its own result and its own preparation.

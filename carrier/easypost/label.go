@@ -28,6 +28,7 @@ func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) ca
 		return unknown(carrierhttp.CodeMalformed, "the carrier responded without a readable label", nil)
 	}
 	label := s.label(a.cfg.Currency)
+	label.DocumentLink = s.PostageLabel.address(p.Shipment.Format)
 	code, message := a.compare(s, label, p)
 	if code == "" && answer.TellsError() {
 		code, message = carrierhttp.CodeErrors, "the carrier responded with a label and with an error"
@@ -35,7 +36,6 @@ func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) ca
 	if code != "" {
 		return unknown(code, message, &label)
 	}
-	label.DocumentLink = s.PostageLabel.address(p.Shipment.Format)
 	return carrier.Result{Outcome: carrier.Bought, Label: &label}
 }
 

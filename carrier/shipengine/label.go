@@ -81,11 +81,11 @@ func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) ca
 		return unknown(carrierhttp.CodeMalformed, "the carrier responded without a readable label", nil)
 	}
 	label := w.label(p.Reference, a.cfg.Currency)
-	if code, message := a.compare(w, label, p); code != "" {
-		return unknown(code, message, &label)
-	}
 	if len(label.Pieces) == 0 { // Otherwise the file holds all pieces.
 		label.DocumentLink = w.address(p.Shipment.Format)
+	}
+	if code, message := a.compare(w, label, p); code != "" {
+		return unknown(code, message, &label)
 	}
 	return carrier.Result{Outcome: carrier.Bought, Label: &label}
 }

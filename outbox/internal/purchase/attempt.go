@@ -152,6 +152,8 @@ func (a *Attempt) Complete(ctx context.Context, conclusion machine.Conclusion) e
 	if conclusion.Label != nil {
 		conclusion.Label = a.Order.WithDefaults(conclusion.Label)
 		a.fetchLinked(ctx, conclusion.Label)
+	} else {
+		a.fetchForReview(ctx, conclusion.Evidence)
 	}
 	result := a.Result(conclusion, a.cfg.Now())
 	result.JobID, result.Choices, result.Relocation = a.jobID, a.quoted, a.relocation

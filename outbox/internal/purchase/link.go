@@ -9,6 +9,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/tracing"
+	"waybill/outbox/internal/machine"
 )
 
 // linkTimeout bounds how long a paid label waits for its document before it is committed without it.
@@ -36,4 +37,14 @@ func (a *Attempt) fetchLinked(ctx context.Context, l *carrier.Label) {
 		return
 	}
 	l.Document = doc
+}
+
+// fetchForReview does the same for a label of this order that was not accepted, so that its reviewer can see it.
+func (a *Attempt) fetchForReview(ctx context.Context, evidence []machine.Evidence) {
+	for i, ev := range evidence {
+		if l := ev.Label; l != nil && l.DocumentLink != "" && l.Reference == a.Order.Reference {
+			evidence[i].Label = a.Order.WithDefaults(l)
+			a.fetchLinked(ctx, evidence[i].Label)
+		}
+	}
 }
