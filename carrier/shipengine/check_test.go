@@ -44,6 +44,7 @@ func TestCheck(t *testing.T) {
 			s := carrier.Shipment{Service: "usps_ground_advantage", WeightG: maxWeightG, Format: carrier.ZPL, Dimensions: &carrier.Dimensions{Length: 1, Width: 1, Height: maxSideMM}}
 			s.ShipFrom = carrier.Address{Name: "n", Street1: "s", City: "c", State: "CA", PostalCode: "89501", Country: "US"}
 			s.ShipTo = s.ShipFrom
+			s.ShipFrom.Phone = "7755550100"
 			tt.change(&s)
 			a := adapter()
 			a.cfg.Services = []string{"usps_ground_advantage", "usps_priority_mail"}
