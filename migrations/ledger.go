@@ -2,9 +2,11 @@ package migrations
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 )
 
 // The ledger is the table schema_migrations: which files were applied, and what was in them.
@@ -19,6 +21,15 @@ func makeLedger(ctx context.Context, conn *pgx.Conn) error {
 			sha256     text NOT NULL,
 			applied_at timestamptz NOT NULL DEFAULT now()
 		)`)
+	// Since PostgreSQL 15, only a database's owner may create tables in the schema public by default.
+	const insufficientPrivilege = "42501"
+	if pgErr, ok := errors.AsType[*pgconn.PgError](err); ok && pgErr.Code == insufficientPrivilege {
+		var grant string
+		if conn.QueryRow(ctx, `SELECT format('in database %I: GRANT CREATE ON SCHEMA %I TO %I',
+			current_database(), current_schema(), current_user)`).Scan(&grant) == nil {
+			return fmt.Errorf("%w. Connect as the database's owner, or have an administrator run this %s", err, grant)
+		}
+	}
 	if err != nil {
 		return fmt.Errorf("creating the table of applied migrations: %w", err)
 	}

@@ -9,6 +9,7 @@ import (
 
 // Run brings the schema up to date.
 func (c MigrateCommand) Run(p *command.Process) error {
+	fmt.Fprintf(p.Stderr, "Using %s.\n", c.Describe())
 	if err := migrations.Migrate(p.Ctx, c.DatabaseURL); err != nil {
 		return fmt.Errorf("migrating: %w", err)
 	}

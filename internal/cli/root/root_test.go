@@ -89,3 +89,20 @@ func TestDoctorReportsEveryProblem(t *testing.T) {
 	require.Regexp(t, `(?s)ok    database.*FAIL  synchronous_commit.*FAIL  schema.*waybill migrate.*ok    configuration.*FAIL  carrier sim.*401`,
 		run(t, 1, "doctor", "--database-url", url, "--carriers", carriers))
 }
+
+func TestMigrateNamesItsDatabaseAndAMissingPrivilege(t *testing.T) {
+	t.Parallel()
+	url := testdb.Empty(t)
+	pool := testdb.Pool(t, url)
+	_, err := pool.Exec(t.Context(), `REVOKE CREATE ON SCHEMA public FROM PUBLIC`) // The default since PostgreSQL 15.
+	require.NoError(t, err)
+	url = testdb.As(url, testdb.Role(t, pool))
+
+	_, remedy, found := strings.Cut(run(t, 1, "migrate", "--database-url", url), ": GRANT ")
+	require.True(t, found)
+	_, err = pool.Exec(t.Context(), "GRANT "+remedy)
+	require.NoError(t, err)
+	require.Regexp(t, `^Using database "`+pool.Config().ConnConfig.Database+`" on \S+, port \d+\.\nThe database is up to date\.\n$`,
+		run(t, 0, "migrate", "--database-url", url))
+	require.NotContains(t, run(t, 1, "migrate", "--database-url=postgres://u:hunter2@/shop?host="+t.TempDir()), "hunter2")
+}

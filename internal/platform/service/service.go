@@ -3,6 +3,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -93,6 +94,16 @@ func programName() string {
 func knowUUIDs(_ context.Context, conn *pgx.Conn) error {
 	pgxuuid.Register(conn.TypeMap())
 	return nil
+}
+
+// Describe names the database and its server, without credentials. Of several hosts, it names the first.
+func (d Database) Describe() string {
+	config, err := dbconn.Parse(d.DatabaseURL, dbconn.ReadWrite)
+	if err != nil {
+		return "an invalid database URL"
+	}
+	c := config.ConnConfig
+	return fmt.Sprintf("database %q on %s, port %d", cmp.Or(c.Database, c.User), c.Host, c.Port)
 }
 
 // ThroughPooler is true if sessions are not ours to keep.
