@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -28,40 +29,58 @@ var withoutInstallation = []string{"demo", "run", "carriersim", "init", "help", 
 
 // Main runs the waybill binary as this process and exits.
 func Main() {
-	if err := loadEnvFile(os.Args[1:], os.Stderr); err != nil {
+	settings, err := envFileSettings(os.Args[1:], os.Getenv, os.Stderr, envFile, filepath.Join(packageDir, envFile))
+	for name, value := range settings {
+		err = errors.Join(err, os.Setenv(name, value))
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "warning:", err)
 	}
 	command.Main(Run)
 }
 
-// loadEnvFile adds the settings of waybill.env to the environment, unless the caller has chosen a database. A caller
-// who has done so gets no setting from the file, because the file may describe another installation.
-func loadEnvFile(args []string, log io.Writer) error {
-	namesDatabase := func(arg string) bool { return strings.HasPrefix(arg, "--database-url") }
-	if len(args) == 0 || slices.Contains(withoutInstallation, args[0]) || strings.HasPrefix(args[0], "-") ||
-		os.Getenv("DATABASE_URL") != "" || slices.ContainsFunc(args, namesDatabase) {
-		return nil
+// envFileSettings returns the settings that the first existing file adds to the environment. A caller who has chosen
+// a database gets none, because the file may describe another installation.
+func envFileSettings(args []string, getenv func(string) string, log io.Writer, paths ...string) (map[string]string, error) {
+	if len(args) == 0 || slices.Contains(withoutInstallation, args[0]) || strings.HasPrefix(args[0], "-") {
+		return nil, nil
 	}
-	for _, path := range []string{envFile, filepath.Join(packageDir, envFile)} {
+	hasFlag := slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "--database-url") })
+	for _, path := range paths {
 		variables, err := readEnvFile(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		if err != nil {
-			return fmt.Errorf("%s was not loaded: %w", path, err)
-		}
-		fmt.Fprintf(log, "Using the settings in %s.\n", path)
-		for name, value := range variables {
-			if os.Getenv(name) == "" {
-				err = errors.Join(err, os.Setenv(name, value))
+		added, overridden := map[string]string{}, []string{}
+		for _, name := range slices.Sorted(maps.Keys(variables)) {
+			if set := getenv(name); set == "" && variables[name] != "" {
+				added[name] = variables[name]
+			} else if set != variables[name] {
+				overridden = append(overridden, name)
 			}
 		}
-		if variables["DATABASE_URL"] == "" {
-			err = errors.Join(err, fmt.Errorf("%s has no line that sets DATABASE_URL", path))
+		switch {
+		case hasFlag || getenv("DATABASE_URL") != "":
+			// Nothing is reported if the file is unreadable or already in the environment, as it is under systemd.
+			if len(added) > 0 && hasFlag {
+				fmt.Fprintf(log, "Ignoring %s, because --database-url is given.\n", path)
+			} else if len(added) > 0 || slices.Contains(overridden, "DATABASE_URL") {
+				fmt.Fprintf(log, "Ignoring %s, because DATABASE_URL is set. To use the file, unset DATABASE_URL.\n", path)
+			}
+			return nil, nil
+		case err != nil:
+			return nil, fmt.Errorf("%s was not loaded: %w", path, err)
+		case len(overridden) > 0:
+			fmt.Fprintf(log, "Using the settings in %s. The environment overrides %s.\n", path, strings.Join(overridden, ", "))
+		default:
+			fmt.Fprintf(log, "Using the settings in %s.\n", path)
 		}
-		return err
+		if variables["DATABASE_URL"] == "" {
+			err = fmt.Errorf("%s has no line that sets DATABASE_URL", path)
+		}
+		return added, err
 	}
-	return nil
+	return nil, nil
 }
 
 // readEnvFile refuses a file of another user, who could otherwise configure a command that runs in a shared folder.
