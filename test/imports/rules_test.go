@@ -98,6 +98,11 @@ var rules = []rule{
 		why:      "the chart of accounts is a vocabulary",
 	},
 	{
+		packages: "internal/operations/firstorder",
+		allow:    "carrier carrier/catalog",
+		why:      "the example order depends on the configuration alone",
+	},
+	{
 		packages: "internal/operations/fleet",
 		allow:    "carrier carrier/catalog internal/contract/connector internal/operations/accountid internal/platform/command internal/platform/loop",
 		why:      "processes are compared by their configuration alone",

@@ -1,17 +1,23 @@
 package root
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
+	"strings"
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"waybill/caller"
+	"waybill/carrier"
+	"waybill/carrier/catalog"
 	"waybill/internal/cli/oneshot"
+	"waybill/internal/contract/carrierkind"
 	"waybill/internal/operations/audit"
+	"waybill/internal/operations/firstorder"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 	"waybill/migrations"
@@ -51,7 +57,7 @@ type initSender struct {
 	State      string `yaml:"state,omitempty" placeholder:"CODE" help:"The state or province."`
 	PostalCode string `yaml:"postal_code,omitempty" placeholder:"CODE" help:"The postal code."`
 	Country    string `yaml:"country,omitempty" placeholder:"CODE" help:"The country's two-letter code (default US)."`
-	Phone      string `yaml:"phone,omitempty" placeholder:"NUMBER" help:"The phone number. FedEx, Easyship and most exports need one."`
+	Phone      string `yaml:"phone,omitempty" placeholder:"NUMBER" help:"The phone number. FedEx, ShipEngine, Easyship and most exports need one."`
 	Email      string `yaml:"email,omitempty" placeholder:"ADDRESS" help:"The email address. Easyship needs one."`
 }
 
@@ -87,14 +93,20 @@ func (c *initCommand) Run(p *command.Process) error {
 
 // install creates the tables, the first key and the files. The files come last, so init can be repeated after a failure.
 func (c *initCommand) install(p *command.Process) error {
+	carriers, err := c.loadCarriers()
+	if err != nil {
+		return err
+	}
 	if err := c.makeFolders(); err != nil {
 		return err
 	}
+	database := service.Database{DatabaseURL: c.DatabaseURL}
+	fmt.Fprintf(p.Stdout, "Using %s.\n", database.Describe())
 	if err := migrations.Migrate(p.Ctx, c.DatabaseURL); err != nil {
 		return fmt.Errorf("creating the tables: %w", err)
 	}
 	fmt.Fprintln(p.Stdout, "The database is ready.")
-	err := oneshot.WithPool(p, service.Database{DatabaseURL: c.DatabaseURL}, func(pool *pgxpool.Pool) error {
+	err = oneshot.WithPool(p, database, func(pool *pgxpool.Pool) error {
 		return c.createFirstKey(p, caller.New(pool, p.Now))
 	})
 	if err != nil {
@@ -103,19 +115,52 @@ func (c *initCommand) install(p *command.Process) error {
 	if err := c.writeFiles(p.Stdout, c.configuredFiles(), carriersFile, envFile); err != nil {
 		return err
 	}
-	start := "waybill api serve & waybill worker &"
+	c.printNextSteps(p, carriers)
+	return nil
+}
+
+func (c *initCommand) printNextSteps(p *command.Process, carriers *catalog.Catalog) {
+	start, key, cost := "waybill api serve & waybill worker &", "$(cat "+keyFile+")", "It is a free test label"
 	if c.Dir == packageDir {
-		start = "systemctl enable --now waybill-api waybill-worker waybill-reconcile.timer"
+		start, key = "systemctl enable --now waybill-api waybill-worker waybill-reconcile.timer", "$(sudo cat "+keyFile+")"
+	}
+	if carriers.IsProduction(carriers.DefaultCarrier) {
+		cost = "The carrier charges for it, so void it afterwards"
+	}
+	order := firstorder.Command(carriers, "http://127.0.0.1:8080", key, c.quoteServices(p, carriers))
+	if strings.Contains(order, firstorder.UnknownService) {
+		order += "\n\nThe carrier gave no quote, so replace " + firstorder.UnknownService + " with one of its service codes."
 	}
 	fmt.Fprintf(p.Stdout, `
 Next, in %s, start the API and a worker:
 
   %s
 
-Then open http://127.0.0.1:8080/docs to buy a label, or http://127.0.0.1:8080/console.
+Then buy a label to your own address. %s:
+
+  %s
+
+The console is at http://127.0.0.1:8080/console, and the API reference at http://127.0.0.1:8080/docs.
 "waybill doctor" lists what remains before going live.
-`, c.Dir, start)
-	return nil
+`, c.Dir, start, cost, order)
+}
+
+// quoteServices returns the services that the carrier offers for the first order, cheapest first. It ignores
+// errors, because the installation is complete without a quote.
+func (c *initCommand) quoteServices(p *command.Process, carriers *catalog.Catalog) (codes []string) {
+	ctx, cancel := context.WithTimeout(p.Ctx, checkTimeout)
+	defer cancel()
+	name := carriers.DefaultCarrier
+	if c.Account.Kind == carrierkind.Connector {
+		_ = probe(ctx, carriers, name, checkTimeout) // This loads the connector's services and formats.
+	}
+	account, _ := carriers.Carrier(name)
+	shipment, _, _ := carriers.Normalize(name, firstorder.Shipment(carriers), "", p.Now())
+	rates, _ := account.(carrier.Rater).Rates(ctx, shipment)
+	for _, rate := range rates {
+		codes = append(codes, rate.Service)
+	}
+	return codes
 }
 
 // createFirstKey gives a new installation a key with every scope. An existing installation gets none.

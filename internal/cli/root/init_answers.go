@@ -90,10 +90,19 @@ func (c *initCommand) sections(getenv func(string) string) []section {
 		}, c.checkDatabase},
 		{func(ask answerer) error {
 			return ask(field("Carrier", "--carrier", &c.Account.Kind).oneOf(carrierkind.Names()...))
-		}, func(*command.Process) error { return nil }},
+		}, c.warnIfExperimental},
 		{func(ask answerer) error { return ask(c.accountQuestions(getenv)...) }, c.checkAccount},
 		{c.askSender, c.checkSender},
 	}
+}
+
+// warnIfExperimental runs before the credentials are asked for, because the user must create them for the right API version.
+func (c *initCommand) warnIfExperimental(p *command.Process) error {
+	if c.Account.Kind == "easyship" {
+		fmt.Fprintln(p.Stderr, "Easyship's adapter is experimental: it uses the older API version 2023-01, for which no specification "+
+			"and only two recorded responses were available. Create your API connection for version 2023-01.")
+	}
+	return nil
 }
 
 func (c *initCommand) askSender(ask answerer) error {
@@ -112,8 +121,8 @@ func (c *initCommand) askSender(ask answerer) error {
 		field("City", "--sender-city", &s.City),
 		field("State or province", "--sender-state", &s.State).requiredIf(northAmerica),
 		field("Postal code", "--sender-postal-code", &s.PostalCode).requiredIf(northAmerica),
-		field("Phone", "--sender-phone", &s.Phone).or(""),
-		field("Email", "--sender-email", &s.Email).or("")); err != nil || s.Country == "US" {
+		field("Phone", "--sender-phone", &s.Phone).requiredIf(slices.Contains([]string{"easyship", "fedex", "shipengine"}, c.Account.Kind)),
+		field("Email", "--sender-email", &s.Email).requiredIf(c.Account.Kind == "easyship")); err != nil || s.Country == "US" {
 		return err
 	}
 	return ask(field("Currency that the account is billed in", "--currency", &c.Account.Currency))

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -23,7 +24,7 @@ import (
 const awkwardSecret = "a$HOME`id`'b\"c #d\\"
 
 var senderFlags = []string{
-	"--sender-company=Acme: Tools #1", "--sender-street=5 Mill Lane", "--sender-city=Boston", "--sender-state=MA",
+	"--sender-company=Acme's: Tools #1", "--sender-street=5 Mill Lane", "--sender-city=Boston", "--sender-state=MA",
 	"--sender-postal-code=02134", "--sender-phone=+1 617 555 0100", "--sender-email=dock@example.org",
 }
 
@@ -47,6 +48,23 @@ func settingsIn(t *testing.T, dir string) map[string]string {
 	return env
 }
 
+// buyPrintedOrder lets a shell parse the command that init printed, and buys its order from the account.
+func buyPrintedOrder(t *testing.T, dir, account, out string) {
+	t.Helper()
+	printed := regexp.MustCompile(`(?s)curl .*}'`).FindString(out)
+	body, err := exec.CommandContext(t.Context(), "sh", "-c", `curl() { shift $(($# - 1)); printf %s "$1"; }; `+printed).Output()
+	require.NoError(t, err, out)
+	require.Contains(t, string(body), `"shop": "example"`)
+	path := filepath.Join(dir, "order.json")
+	require.NoError(t, os.WriteFile(path, body, 0o600))
+	require.Regexp(t, `purchase +ok`, runWith(t, settingsIn(t, dir), 0, "carriers", "verify", account, "--order", path, "--production"))
+}
+
+func TestInitRequiresAPhoneForShipEngine(t *testing.T) {
+	t.Parallel()
+	require.Contains(t, run(t, 1, "init", t.TempDir(), "--carrier=shipengine", "--base-url", simulator(t, "")+"/shipengine/v1"), "--sender-phone")
+}
+
 func TestInitSetsUpEveryKind(t *testing.T) {
 	t.Parallel()
 	base, database := simulator(t, ""), testdb.URL(t)
@@ -64,6 +82,9 @@ func TestInitSetsUpEveryKind(t *testing.T) {
 		out := runWith(t, map[string]string{"DATABASE_URL": database, tt.variable: "key"}, 0, append(args, strings.Fields(tt.flags)...)...)
 		require.NotContains(t, out, "warning", kind)
 		require.Contains(t, runWith(t, settingsIn(t, dir), 0, "carriers", "check"), kind)
+		require.Equal(t, kind == "easyship", strings.Contains(out, "experimental"), kind)
+		require.Contains(t, out, "free test label", kind)
+		buyPrintedOrder(t, dir, kind, out)
 	}
 	require.Equal(t, 1, strings.Count(run(t, 0, "keys", "list", "--database-url", database), "\n")-1, "only a new installation gets a key")
 }
@@ -76,7 +97,9 @@ func TestInitSetsUpAConnector(t *testing.T) {
 	require.Contains(t, runWith(t, env, 1, args...), "--base-url: Connector URL")
 	args = append(args, "--base-url", base)
 	require.Contains(t, runWith(t, env, 1, append(args, "--sandbox")...), "does not declare that it is a sandbox")
-	runWith(t, env, 0, args...)
+	out := runWith(t, env, 0, args...)
+	require.Contains(t, out, "The carrier charges for it")
+	buyPrintedOrder(t, dir, "http", out)
 
 	settings := settingsIn(t, dir)
 	require.Regexp(t, `http +A +needs review +ok`, runWith(t, settings, 0, "carriers", "check"))
@@ -111,7 +134,7 @@ func TestInitGivesAWorkingInstallation(t *testing.T) {
 	}
 	carriers, err := catalog.Load(settings["WAYBILL_CARRIERS"], func(string) string { return "key" })
 	require.NoError(t, err)
-	require.Equal(t, "Acme: Tools #1 02134", carriers.DefaultShipFrom.Company+" "+carriers.DefaultShipFrom.PostalCode)
+	require.Equal(t, "Acme's: Tools #1 02134", carriers.DefaultShipFrom.Company+" "+carriers.DefaultShipFrom.PostalCode)
 
 	doctor := func() string { // Its status depends on whether the test's server flushes commits.
 		var out strings.Builder

@@ -2,10 +2,9 @@ package console
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
+	"waybill/internal/operations/firstorder"
 	"waybill/internal/operations/fleet"
 	"waybill/outbox"
 )
@@ -53,47 +52,11 @@ func (c *Console) checklist(r *request, accounts []account, running fleet.Snapsh
 		key,
 		{
 			Title: "Send the first order", Done: progress.Ordered,
-			Advice:  "Put your key in WAYBILL_API_KEY, and replace the recipient. Unless the account is a sandbox or the simulator, the carrier charges for this label.",
-			Command: c.exampleOrder(r), Link: "/docs", LinkText: "Try it in the API reference",
+			Advice:  "Put your key in WAYBILL_API_KEY, and check the address. Unless the account is a sandbox or the simulator, the carrier charges for this label.",
+			Command: firstorder.Command(c.Carriers, c.apiOrigin(r), "$WAYBILL_API_KEY", nil), Link: "/docs", LinkText: "Try it in the API reference",
 		},
 		label,
 	}, nil
-}
-
-// exampleOrder returns a command that orders a label from the default account, or else from the first.
-func (c *Console) exampleOrder(r *request) string {
-	const address = `{"name": "%s", "street1": "%s", "city": "Portland", "state": "OR",
-    "postal_code": "97205", "country": "US", "phone": "5035550100"}`
-	name := c.Carriers.DefaultCarrier
-	if names := c.Carriers.Names(); name == "" && len(names) > 0 {
-		name = names[0]
-	}
-	var sender string
-	if c.Carriers.DefaultShipFrom == nil {
-		sender = fmt.Sprintf(",\n  \"ship_from\": "+address, "Dispatch", "1 Dock Road")
-	}
-	return fmt.Sprintf(`curl %s/v1/labels \
-  -H "Authorization: Bearer $WAYBILL_API_KEY" -H 'Idempotency-Key: first-label' \
-  -H 'Content-Type: application/json' -H 'Prefer: wait=20' -d '{
-  "order_id": "first-label", "parcel_no": 1, "carrier": %q, "service": %q,
-  "weight_g": 900, "dimensions_mm": {"length": 300, "width": 200, "height": 100},
-  "ship_to": `+address+`%s}'`,
-		c.apiOrigin(r), name, c.exampleService(name), "Ada Jones", "12 Elm Street", sender)
-}
-
-// exampleService prefers a ground service, which is cheap and domestic. If no service is known, it returns a placeholder
-// that every account refuses with a 400, so that the order can be corrected and sent again.
-func (c *Console) exampleService(account string) string {
-	var first string
-	offered := c.Carriers.Limits(account)
-	for _, code := range slices.Concat(offered.Services, offered.CommonServices) {
-		name := c.Carriers.ServiceName(account, code)
-		if strings.Contains(strings.ToLower(name), "ground") {
-			return name
-		}
-		first = cmp.Or(first, name)
-	}
-	return cmp.Or(first, "<SERVICE>")
 }
 
 // apiOrigin is the address at which the browser reached this API. The console needs HTTPS except on localhost.

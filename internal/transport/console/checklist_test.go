@@ -12,7 +12,7 @@ func TestChecklistFollowsTheInstallation(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.Operator)
 	page := v.sees("/", "Configure an account Done", "Start a worker To do", "can order To do", "waybill keys create",
-		"Send the first order To do", `"carrier": "sim", "service": "ground"`, "Get the first label To do")
+		"Send the first order To do", `"shop": "example"`, `"carrier": "sim", "service": "ground"`, "Get the first label To do")
 	require.NotContains(t, page.body, "/keys/new", "only an admin can follow that link")
 	require.Contains(t, v.signIn(caller.Admin).get("/").body, "/keys/new")
 
