@@ -5,7 +5,7 @@
 //		return err
 //	}
 //	label, err := waybill.Buy(ctx, client.LabelRequest{
-//		OrderID: 1001, ParcelNo: 1, Service: "ground", WeightG: 1450,
+//		Shop: "example", OrderID: 1001, ParcelNo: 1, Service: "ground", WeightG: 1450,
 //		ShipTo: client.Address{Name: "Ada Jones", Street1: "12 Elm Street", City: "Portland", State: "OR", PostalCode: "97205", Country: "US"},
 //	})
 //	if err != nil {

@@ -40,13 +40,13 @@ func Example() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	label, err := waybill.Buy(ctx, client.LabelRequest{
-		OrderID: 1001, ParcelNo: 1, Service: "ground", WeightG: 1450,
+		Shop: "example", OrderID: 1001, ParcelNo: 1, Service: "ground", WeightG: 1450,
 		ShipTo: client.Address{Name: "Ada Jones", Street1: "12 Elm Street", City: "Portland", State: "OR", PostalCode: "97205", Country: "US"},
 	})
 	fmt.Println("bought:", label.TrackingNo, err)
 	// Output:
-	// ordered: label:1001:1:v1
-	// ordered: label:1001:1:v1
+	// ordered: label:example/1001:1:v1
+	// ordered: label:example/1001:1:v1
 	// bought: SIM000000000017 <nil>
 }
 
@@ -60,7 +60,7 @@ func ExampleLabelRequest_NextVersion() {
 	})
 	defer end()
 
-	order := client.LabelRequest{OrderID: 1001, ParcelNo: 1, Service: "ground", WeightG: 1450}
+	order := client.LabelRequest{Shop: "example", OrderID: 1001, ParcelNo: 1, Service: "ground", WeightG: 1450}
 	_, err := waybill.Buy(context.Background(), order)
 	fmt.Println(err)
 	if errors.Is(err, client.CarrierRejected) {
@@ -69,8 +69,8 @@ func ExampleLabelRequest_NextVersion() {
 		fmt.Println("next:", corrected.IdempotencyKey())
 	}
 	// Output:
-	// buying label:1001:1:v1: carrier_rejected: The carrier refused the shipment.; the carrier said ADDRESS no such street
-	// next: label:1001:1:v2
+	// buying label:example/1001:1:v1: carrier_rejected: The carrier refused the shipment.; the carrier said ADDRESS no such street
+	// next: label:example/1001:1:v2
 }
 
 // A list is fetched page by page, as far as the loop goes.
@@ -84,7 +84,7 @@ func ExampleClient_Labels() {
 	})
 	defer end()
 
-	for label, err := range waybill.Labels(context.Background(), client.LabelFilter{OrderID: 1001}) {
+	for label, err := range waybill.Labels(context.Background(), client.LabelFilter{Shop: "example", OrderID: 1001}) {
 		if err != nil {
 			fmt.Println(err)
 			break

@@ -62,7 +62,7 @@ func (w warehouse) reprint(ctx context.Context, p parcel, version int) error {
 // requestLabel stores the complete order and its job in tx, unless this version has already been requested.
 func (w warehouse) requestLabel(ctx context.Context, tx pgx.Tx, p parcel, version int) error {
 	order := client.LabelRequest{
-		OrderID: p.orderID, ParcelNo: p.no, LabelVersion: version,
+		Shop: "example", OrderID: p.orderID, ParcelNo: p.no, LabelVersion: version,
 		VoidPrevious: version > 1,
 		Priority:     client.PriorityNormal, // Buy defaults to high, which is meant for a person who is waiting.
 	}

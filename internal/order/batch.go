@@ -60,7 +60,7 @@ func (i *Item) decode(element jsontext.Value) error {
 		}
 		keys = []string{string(key)}
 	}
-	if i.Key, err = ParseKey(keys, "Give each order an idempotency_key, such as label:1001:1:v1."); err != nil {
+	if i.Key, err = ParseKey(keys, "Give each order an idempotency_key, such as label:example/1001:1:v1."); err != nil {
 		return err
 	}
 	return i.SetBody(fields["order"])

@@ -104,7 +104,7 @@ func TestTransactionsPageSQL(t *testing.T) {
 	require.NoError(t, err)
 	defer func() { _ = tx.Rollback(ctx) }() // It has ended unless the test failed.
 	slow := scan(tx.QueryRow(ctx, claimSQL))
-	require.Equal(t, "label:3001:1:v1", slow.order.key)
+	require.Equal(t, "label:example/3001:1:v1", slow.order.key)
 	require.Contains(t, slow.order.body, "12 Elm Street")
 	require.Zero(t, claim(), "a locked row is skipped")
 	require.NoError(t, tx.Commit(ctx))

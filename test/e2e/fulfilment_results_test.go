@@ -52,7 +52,7 @@ func TestExampleCallerWaitsForAResult(t *testing.T) {
 		f := newFulfilment(t, faults, settings{class: simserver.Blind}).withParcel()
 		begin(f, "purchase_in_doubt")
 		f.waybill.awaitSettled()
-		intent := f.waybill.intents()["label:3001:1:v1"]
+		intent := f.waybill.intents()["label:example/3001:1:v1"]
 		require.Equal(t, "in_doubt", intent.State)
 		label := f.waybill.carrier.charges()[intent.Reference][0]
 		f.waybill.operate("settle", intent.ID.String(),

@@ -224,7 +224,7 @@ func (f *fulfilment) requireOneLabel() {
 	f.requireResults("1 purchased")
 	orders := slices.Compact(f.orders())
 	require.Len(f.t, orders, 1)
-	require.Equal(f.t, "label:3001:1:v1", orders[0].key)
+	require.Equal(f.t, "label:example/3001:1:v1", orders[0].key)
 	require.Contains(f.t, orders[0].body, "12 Elm Street")
 	require.Contains(f.t, orders[0].body, `"first_sent_at"`)
 	require.True(f.t, f.holds(`SELECT (body->>'first_sent_at')::timestamptz = packed_at FROM label_requests NATURAL JOIN parcels`))

@@ -155,7 +155,7 @@ func TestMigratingGuide(t *testing.T) {
 
 	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{})
 	s.startPatientWorker()
-	got, err := s.post(t.Context(), s.startAPI(), order{key: "label:4001:1:v1", body: body}, "Prefer", "wait=30")
+	got, err := s.post(t.Context(), s.startAPI(), order{key: "label:example/4001:1:v1", body: body}, "Prefer", "wait=30")
 	require.NoError(t, err)
 	require.Equal(t, http.StatusCreated, got.status, "%s", got.body)
 	require.Contains(t, string(page), fmt.Sprintf(`"cost_cents":%s,"currency":"USD","label_format":%s`,

@@ -36,11 +36,11 @@ func TestInstalled(t *testing.T) {
 		ls deb/lib/systemd/system/waybill-{api.service,worker.service,reconcile.service,reconcile.timer}
 		rm -rf checkout`, repository, runtime.GOARCH)
 
-	t.Run("five commands", func(t *testing.T) {
-		t.Parallel()
-		testFiveCommands(t, filepath.Join(root, "deb/usr"))
-	})
 	for _, method := range []string{"source", "deb"} {
+		t.Run("introduction from "+method, func(t *testing.T) {
+			t.Parallel()
+			testIntroduction(t, filepath.Join(root, method, "usr"))
+		})
 		t.Run(method, func(t *testing.T) {
 			t.Parallel()
 			prefix, dir := filepath.Join(root, method, "usr"), t.TempDir()
@@ -52,9 +52,10 @@ func TestInstalled(t *testing.T) {
 			if method == "source" {
 				testClients(t, dir)
 			}
-			testREADME(t, dir)
-			testGettingStarted(t, dir)
-			runPage(t, dir, "docs/integrators/api.md")
+			// The API guide says how to follow it without an installation.
+			guide := codeBlocks(t, readPage(t, "docs/integrators/api.md"), "bash")[1:]
+			require.Regexp(t, `(?s)"tracking_no":"SIM.*"cost_cents":645.*\^XA.*"from":"Reno"`,
+				shell(t, dir, ". run/env\n"+strings.ReplaceAll(strings.Join(guide, ""), "GroundAdvantage", "ground")))
 			runPage(t, dir, "docs/integrators/migrating.md")
 			runPage(t, dir, "docs/integrators/shipments.md")
 			runPage(t, dir, "docs/integrators/printing.md")
@@ -64,18 +65,10 @@ func TestInstalled(t *testing.T) {
 	}
 }
 
-func testREADME(t *testing.T, dir string) {
+// runPage runs a page's bash blocks, and compares their output with its text blocks.
+func runPage(t *testing.T, dir, page string) {
 	t.Helper()
-	shown := strings.Join(strings.Fields(blocks(t, "README.md", "json")), "")
-	require.Regexp(t, strings.ReplaceAll(regexp.QuoteMeta(shown), "…", `[^"]+`), shell(t, dir, blocks(t, "README.md", "bash")))
-}
-
-// runPage runs a page's bash blocks, compares their output with its text blocks, and returns the output.
-func runPage(t *testing.T, dir, page string) string {
-	t.Helper()
-	out := shell(t, dir, blocks(t, page, "bash"))
-	requireShown(t, page, out)
-	return out
+	requireShown(t, page, shell(t, dir, blocks(t, page, "bash")))
 }
 
 // requireShown checks that every line of a page's text blocks appears in out, with "…" matching any text.
@@ -84,20 +77,6 @@ func requireShown(t *testing.T, page, out string) {
 	for line := range strings.SplitSeq(blocks(t, page, "text"), "\n") {
 		require.Regexp(t, strings.ReplaceAll(regexp.QuoteMeta(line), "…", ".*"), out, page)
 	}
-}
-
-// testGettingStarted runs the page and compares each status with the one in its comment.
-func testGettingStarted(t *testing.T, dir string) {
-	t.Helper()
-	const page = "docs/integrators/getting-started.md"
-	script, out := blocks(t, page, "bash"), runPage(t, dir, page)
-	status := regexp.MustCompile(`HTTP (\d+(?: or \d+)?)`)
-	want, got := status.FindAllStringSubmatch(script, -1), status.FindAllStringSubmatch(out, -1)
-	require.Len(t, got, len(want), out)
-	for i := range want {
-		require.Contains(t, want[i][1], got[i][1], "request %d of:\n%s", i+1, out)
-	}
-	require.Regexp(t, `(?s)"reason":"cancelled".*status 1\n$`, out)
 }
 
 // testClients lints the contract, buys with a generated TypeScript client, and replays from Python.
@@ -127,9 +106,7 @@ func startRun(t *testing.T, dir, prefix string) {
 	require.NoError(t, cmd.Start())
 	t.Cleanup(func() {
 		_ = cmd.Wait() // It reports the cancelled context.
-		if cluster, err := os.Readlink(filepath.Join(dir, "run/postgres")); err == nil {
-			require.NoError(t, os.RemoveAll(cluster))
-		}
+		removeRunDatabase(t, dir)
 		require.Zero(t, cmd.ProcessState.ExitCode())
 	})
 	require.Eventually(t, func() bool {
@@ -138,17 +115,32 @@ func startRun(t *testing.T, dir, prefix string) {
 	}, 2*time.Minute, 100*time.Millisecond)
 }
 
+// removeRunDatabase removes the data that "waybill run" keeps outside its folder when root runs it.
+func removeRunDatabase(t *testing.T, dir string) {
+	t.Helper()
+	if cluster, err := os.Readlink(filepath.Join(dir, "run/postgres")); err == nil {
+		require.NoError(t, os.RemoveAll(cluster))
+	}
+}
+
 // blocks joins a page's code blocks of one language.
 func blocks(t *testing.T, page, language string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("../..", page))
-	require.NoError(t, err)
-	var code strings.Builder
-	for _, block := range regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllSubmatch(text, -1) {
-		code.Write(block[1])
+	return strings.Join(codeBlocks(t, readPage(t, page), language), "")
+}
+
+func readPage(t *testing.T, page string) string {
+	t.Helper()
+	return readFile(t, filepath.Join("../..", page))
+}
+
+func codeBlocks(t *testing.T, markdown, language string) (code []string) {
+	t.Helper()
+	for _, block := range regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(markdown, -1) {
+		code = append(code, block[1])
 	}
-	require.NotZero(t, code.Len())
-	return code.String()
+	require.NotEmpty(t, code, "no %s block in:\n%s", language, markdown)
+	return code
 }
 
 func shell(t *testing.T, dir, script string, args ...string) string {

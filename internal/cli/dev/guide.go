@@ -16,14 +16,14 @@ type guideValues struct {
 }
 
 var guideText = template.Must(template.New("guide").Funcs(template.FuncMap{"quote": shellQuote}).Parse(`
-Waybill is running at {{.API}}. In another terminal, in this directory:
+Waybill is running at {{.API}}. Try these commands in this directory:
 
   . {{quote .Dir}}/env    # sets WAYBILL_URL, WAYBILL_API_KEY, DATABASE_URL and more
   ask() { curl -sS -w '\n' -H "Authorization: Bearer $WAYBILL_API_KEY" "$@"; }
 
   # Buy a label. The second call replays the response and buys nothing.
-  buy() { ask -i "$WAYBILL_URL/v1/labels" -H "Idempotency-Key: label:$1:1:v1" -H 'Prefer: wait=20' \
-    -H 'Content-Type: application/json' -d '{"order_id": '"$1"', "parcel_no": 1, "service": "ground",
+  buy() { ask -i "$WAYBILL_URL/v1/labels" -H "Idempotency-Key: label:example/$1:1:v1" -H 'Prefer: wait=20' \
+    -H 'Content-Type: application/json' -d '{"shop": "example", "order_id": '"$1"', "parcel_no": 1, "service": "ground",
     "weight_g": 1450, "ship_to": {"name": "Ada Jones", "street1": "12 Elm Street", "city": "Portland",
     "state": "OR", "postal_code": "97205", "country": "US"}}'; }
   buy 1001
@@ -42,7 +42,8 @@ For sample orders and findings, start with --sample (make run SAMPLE=1).
 
 Printing, voiding and invoices: docs/integrators/getting-started.md.
 Metrics: {{.APIAdmin}}/metrics and {{.WorkerAdmin}}/metrics.
-State and logs are kept in {{.Dir}}/. Press Ctrl-C to stop.
+State and logs are kept in {{.Dir}}/. To stop, press Ctrl-C, or kill the background job.
+Then run "unset DATABASE_URL WAYBILL_CARRIERS", because they would override the settings of a real installation.
 {{if .OtherAccounts}}
 Warning: {{.Carriers}} has accounts other than the simulator. Orders for them may cost money.
 {{end -}}

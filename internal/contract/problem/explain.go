@@ -19,7 +19,7 @@ var explanations = map[Code]Explanation{
 	IdempotencyKeyMissing: {
 		"The request has no `Idempotency-Key` header. Orders, manifests and settlements need one, so that Waybill can recognise a retry. " +
 			"`GET /v1/intents` returns this code when it is called without any parameter.",
-		"Send a key that you can compute again after a restart, such as `label:1001:1:v1` for version 1 of parcel 1 of order 1001. " +
+		"Send a key that you can compute again after a restart, such as `label:example/1001:1:v1` for version 1 of parcel 1 of order 1001 in the shop `example`. " +
 			"For `GET /v1/intents`, add `idempotency_key` or a filter.",
 	},
 	IdempotencyKeyInvalid: {

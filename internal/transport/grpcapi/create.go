@@ -109,7 +109,7 @@ func parseKey(requestID string) (string, error) {
 	if requestID != "" {
 		sent = []string{requestID}
 	}
-	key, err := order.ParseKey(sent, "Send the key that identifies this order, such as label:1001:1:v1, and the same one with every retry.")
+	key, err := order.ParseKey(sent, "Send the key that identifies this order, such as label:example/1001:1:v1, and the same one with every retry.")
 	if refused, ok := errors.AsType[*problem.Error](err); ok {
 		refused.Document.Errors = []carrier.FieldError{{Pointer: "/request_id", Detail: "is missing or invalid. " + refused.Document.Detail}}
 	}

@@ -15,7 +15,7 @@ func (a *api) submit(w http.ResponseWriter, r *request) error {
 	if err := a.core.AdmitOrder(r.caller.ID); err != nil {
 		return err
 	}
-	key, err := idempotencyKey(r.Header, "this order, e.g. label:918273:1:v1")
+	key, err := idempotencyKey(r.Header, "this order, e.g. label:example/918273:1:v1")
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ const (
 // The request of CreateLabel.
 type CreateLabelRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Required. The idempotency key, such as `label:1001:1:v1`: 1 to 255 visible ASCII characters. It identifies the
+	// Required. The idempotency key, such as `label:example/1001:1:v1`: 1 to 255 visible ASCII characters. It identifies the
 	// order permanently, and is the same key as the HTTP API's Idempotency-Key. Send it with every retry.
 	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Required.

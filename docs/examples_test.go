@@ -1,0 +1,27 @@
+package docs
+
+import (
+	"path/filepath"
+	"regexp"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// An example without a shop would take a real order number, and a key without one would collide between shops.
+func TestExamplesNameTheirShop(t *testing.T) {
+	t.Parallel()
+	files, err := filepath.Glob("*/*.md")
+	require.NoError(t, err)
+	order := regexp.MustCompile(`(?i)("purchased", |shop"?: "example",\s+)?"?order_?id"?: ["'\d].*`)
+	for _, file := range append(files, "../README.md", "../internal/transport/httpapi/openapi.json", "../internal/cli/dev/guide.go") {
+		if file == "integrators/connectors.md" { // Its orders go to a temporary installation.
+			continue
+		}
+		text := read(t, file)
+		require.Empty(t, regexp.MustCompile(`label:[^/:\s]+:\S+:v\d`).FindAllString(text, -1), "%s has keys without a shop", file)
+		for _, match := range order.FindAllStringSubmatch(text, -1) {
+			require.NotEmpty(t, match[1], `%s: put "shop": "example" before %s`, file, match[0])
+		}
+	}
+}
