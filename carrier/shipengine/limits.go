@@ -64,8 +64,10 @@ func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError {
 
 // needsSenderPhone is true for the purchase of an outbound label. The rule is not in ShipEngine's specification, so
 // ShipEngine decides about quotes and about returns, whose sender is a customer. The catalog checks default_ship_from
-// without a service, and must keep loading a file whose sender has no phone number.
-func needsSenderPhone(s carrier.Shipment) bool { return s.Service != "" && !s.QuoteOnly && !s.Return }
+// without a recipient, and must keep loading a file whose sender has no phone number.
+func needsSenderPhone(s carrier.Shipment) bool {
+	return s.ShipTo != (carrier.Address{}) && !s.QuoteOnly && !s.Return
+}
 
 func touchesMexico(s carrier.Shipment) bool {
 	return s.ShipFrom.Country == "MX" || s.ShipTo.Country == "MX"

@@ -60,9 +60,18 @@ func buyPrintedOrder(t *testing.T, dir, account, out string) {
 	require.Regexp(t, `purchase +ok`, runWith(t, settingsIn(t, dir), 0, "carriers", "verify", account, "--order", path, "--production"))
 }
 
-func TestInitRequiresAPhoneForShipEngine(t *testing.T) {
+func TestShipEngineNeedsAPhone(t *testing.T) {
 	t.Parallel()
-	require.Contains(t, run(t, 1, "init", t.TempDir(), "--carrier=shipengine", "--base-url", simulator(t, "")+"/shipengine/v1"), "--sender-phone")
+	dir, env := t.TempDir(), map[string]string{"DATABASE_URL": testdb.URL(t), "SHIPENGINE_API_KEY": "key"}
+	args := []string{"init", dir, "--carrier=shipengine", "--account=A", "--option=carrier_id=se-1", "--base-url", simulator(t, "") + "/shipengine/v1"}
+	require.Contains(t, runWith(t, env, 1, args...), "--sender-phone")
+
+	runWith(t, env, 0, append(args, senderFlags...)...)
+	path := filepath.Join(dir, carriersFile)
+	content, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(path, regexp.MustCompile(`.*phone:.*`).ReplaceAll(content, nil), 0o600))
+	require.Contains(t, runWith(t, settingsIn(t, dir), 1, "carriers", "verify", "shipengine"), "/ship_from/phone is required")
 }
 
 func TestInitSetsUpEveryKind(t *testing.T) {

@@ -41,8 +41,11 @@ func (c verifyCarrier) shipment(p *command.Process, carriers *catalog.Catalog, p
 	parcel.Service, parcel.Format = cmp.Or(c.Service, parcel.Service), cmp.Or(format, parcel.Format)
 	parcel.ShipFrom, parcel.ShipTo = *carriers.DefaultShipFrom, *carriers.DefaultShipFrom
 	s, _, problems := carriers.Normalize(c.Name, parcel, "TEST - DO NOT SHIP", p.Now())
-	if s.Service != "" && len(problems) > 0 {
-		return s, fmt.Errorf("the test parcel is not valid: %s %s", problems[0].Pointer, problems[0].Detail)
+	for _, problem := range problems {
+		// Other problems may disappear once a service is chosen, but one with the sender would hide every quote.
+		if s.Service != "" || strings.HasPrefix(problem.Pointer, "/ship_from/") {
+			return s, fmt.Errorf("the test parcel is not valid: %s %s", problem.Pointer, problem.Detail)
+		}
 	}
 	return s, nil
 }
