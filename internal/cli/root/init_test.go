@@ -79,12 +79,12 @@ func TestInitSetsUpEveryKind(t *testing.T) {
 	base, database := simulator(t, ""), testdb.URL(t)
 	for kind, tt := range map[string]struct{ path, variable, flags string }{
 		"sim":        {"", "", ""},
-		"easypost":   {"/easypost/v2", "EASYPOST_API_KEY", ""},
-		"easyship":   {"/easyship/2023-01", "EASYSHIP_TOKEN", "--account=A --option=services.ground=c3e97b11-2842-44f1-84d1-afaa6b3f0a7c"},
-		"fedex":      {"/fedex", "FEDEX_SECRET_KEY", "--account=040561073 --option=client_id=c"},
-		"shipengine": {"/shipengine/v1", "SHIPENGINE_API_KEY", "--account=A --option=carrier_id=se-1"},
-		"ups":        {"/ups", "UPS_CLIENT_SECRET", "--account=A12345 --option=client_id=c --option=search=false"},
-		"usps":       {"/usps", "USPS_CLIENT_SECRET", "--account=1 --option=client_id=c --option=crid=012 --option=mid=012345 --option=manifest_mid=012345"},
+		"easypost":   {"/sandbox/easypost/v2", "EASYPOST_API_KEY", ""},
+		"easyship":   {"/sandbox/easyship/2023-01", "EASYSHIP_TOKEN", "--account=A --option=services.ground=c3e97b11-2842-44f1-84d1-afaa6b3f0a7c"},
+		"fedex":      {"/sandbox/fedex", "FEDEX_SECRET_KEY", "--account=040561073 --option=client_id=c"},
+		"shipengine": {"/sandbox/shipengine/v1", "SHIPENGINE_API_KEY", "--account=A --option=carrier_id=se-1"},
+		"ups":        {"/sandbox/ups", "UPS_CLIENT_SECRET", "--account=A12345 --option=client_id=c --option=search=false"},
+		"usps":       {"/sandbox/usps", "USPS_CLIENT_SECRET", "--account=1 --option=client_id=c --option=crid=012 --option=mid=012345 --option=manifest_mid=012345"},
 	} {
 		dir := t.TempDir()
 		args := append([]string{"init", dir, "--sandbox", "--carrier", kind, "--base-url", base + tt.path}, senderFlags...)
