@@ -74,13 +74,14 @@ func TestShipEngineNeedsAPhone(t *testing.T) {
 	require.Contains(t, runWith(t, settingsIn(t, dir), 1, "carriers", "verify", "shipengine"), "/ship_from/phone is required")
 }
 
+// Easyship uses the production path, because its sandbox allows only six requests a minute.
 func TestInitSetsUpEveryKind(t *testing.T) {
 	t.Parallel()
 	base, database := simulator(t, ""), testdb.URL(t)
 	for kind, tt := range map[string]struct{ path, variable, flags string }{
 		"sim":        {"", "", ""},
 		"easypost":   {"/sandbox/easypost/v2", "EASYPOST_API_KEY", ""},
-		"easyship":   {"/sandbox/easyship/2023-01", "EASYSHIP_TOKEN", "--account=A --option=services.ground=c3e97b11-2842-44f1-84d1-afaa6b3f0a7c"},
+		"easyship":   {"/easyship/2023-01", "EASYSHIP_TOKEN", "--account=A --option=services.ground=c3e97b11-2842-44f1-84d1-afaa6b3f0a7c"},
 		"fedex":      {"/sandbox/fedex", "FEDEX_SECRET_KEY", "--account=040561073 --option=client_id=c"},
 		"shipengine": {"/sandbox/shipengine/v1", "SHIPENGINE_API_KEY", "--account=A --option=carrier_id=se-1"},
 		"ups":        {"/sandbox/ups", "UPS_CLIENT_SECRET", "--account=A12345 --option=client_id=c --option=search=false"},
