@@ -1,6 +1,6 @@
 # The released commits, oldest first. Their programs, clients, configuration and data must keep working.
 # Only the last one can run beside this build.
-RELEASES := d895741 65a87fb e30978c4
+RELEASES := d895741 65a87fb e30978c4 e7ae5a9f
 RELEASE_TREES := $(RELEASES:%=$(CACHE)/release-%)
 
 # The first release is the baseline of lint.

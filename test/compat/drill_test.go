@@ -32,7 +32,6 @@ func TestDrills(t *testing.T) {
 			drill(commit(released)+"/APIFirst", released, drillAPIFirst)
 			drill(commit(released)+"/WorkersFirst", released, drillWorkersFirst)
 			drill(commit(released)+"/RollBack", released, drillRollBack)
-			drill(commit(released)+"/RollBackALastCall", released, drillRollBackALastCall)
 		} else {
 			drill(commit(released)+"/DirectUpgrade", released, drillDirectUpgrade)
 			drill(commit(released)+"/OutdatedAPI", released, drillWorkersFirst)

@@ -130,37 +130,6 @@ func drillRollBack(t *testing.T, s *site) {
 	require.Len(t, s.ledger(), 5+len(parked))
 }
 
-// drillRollBackALastCall returns to the previous release while an order is parked for its last chargeable call.
-// Release e30978c4 does not know that kind of ticket, so only the ticket's wake time can bring the order back.
-func drillRollBackALastCall(t *testing.T, s *site) {
-	released, o := s.tree, simKind.order(1)
-	s.upgrade()
-	awaitCall := func() {
-		s.await("a purchase reaches the carrier", func() bool { return len(s.a.takeCalls()) > 0 })
-	}
-
-	// Two calls have unknown outcomes, and the account is paused during the second.
-	require.NoError(t, s.a.SetFaults(simserver.Faults{Rules: []simserver.Rule{{Fault: simserver.ResetBeforeCharge, Count: 2}}}))
-	func() {
-		s.a.hold.Lock()
-		defer s.a.hold.Unlock()
-		s.post(o)
-		awaitCall()
-		s.a.hold.Unlock() // This lets only the first call through.
-		s.a.hold.Lock()
-		awaitCall()
-		s.operate(0, "api", "accounts", "pause", "a")
-	}()
-	s.awaitTrue(`EXISTS (SELECT FROM dispatch_tickets WHERE need = 4)`)
-
-	s.restart(released)
-	s.awaitWaiting(o, "paused")
-	s.operate(0, "api", "accounts", "resume", "a")
-	s.buy(o)
-	s.requireOnce()
-	require.Empty(t, s.query(`SELECT '' FROM dispatch_tickets`))
-}
-
 // drillDirectUpgrade migrates while a worker older than the previous release has two calls in flight. That worker
 // completes them, but buys nothing more. The other orders wait until a current worker buys each of them once.
 func drillDirectUpgrade(t *testing.T, s *site) {

@@ -74,3 +74,40 @@ func testTracking(t *testing.T, released string) {
 	require.JSONEq(t, fmt.Sprintf("[%q]", unused.field("label_id")), gjson.Get(s.get(s.url+"/v1/unused-labels").body, "unused_labels.#.label.label_id").Raw)
 	h.requireUnchanged(s)
 }
+
+// testTrackingHistories upgrades with one parcel delivered and one in transit. This build must return the same events,
+// and follow the second parcel to its delivery.
+func testTrackingHistories(t *testing.T, released string) {
+	tracked := simKind
+	tracked.entry += ", tracking: {daily_requests: 1000, first_check_after: 1s, delivery: true}"
+	sim, h := startSimulator(t, tracked), newHistory()
+	s := newStack(t, released, sim.carriersFile)
+	s.start("api", "serve")
+	worker := s.start("worker")
+	delivered, moving := s.finish(simKind.order(1), http.StatusCreated), s.finish(simKind.order(2), http.StatusCreated)
+	// track adds events at the carrier, waits until the last one is the label's status, and returns all stored events.
+	track := func(label response, kinds ...string) any {
+		for _, kind := range kinds {
+			require.NoError(t, sim.Track(label.field("tracking_no"), kind))
+		}
+		var got response
+		s.await("the events are stored", func() bool {
+			s.query(`UPDATE label_tracking SET next_at = now() WHERE label_id::text = $1 AND next_at > now() RETURNING ''`, label.field("label_id"))
+			got = s.get(s.url + label.location + "/tracking")
+			return got.field("status") == kinds[len(kinds)-1]
+		})
+		return gjson.Get(got.body, "pieces.0.events").Value()
+	}
+	track(delivered, "in_transit", "out_for_delivery", "delivered")
+	events := track(moving, "in_transit")
+	require.NotEmpty(t, events)
+	worker.kill()
+	h.read(s, delivered.location, delivered.location+"/tracking", moving.location, moving.location+"/tracking")
+
+	s.stop()
+	s.switchTo(current)
+	s.start("api", "serve")
+	h.requireUnchanged(s)
+	s.start("worker")
+	require.Subset(t, track(moving, "delivered"), events)
+}

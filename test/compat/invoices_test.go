@@ -16,6 +16,8 @@ import (
 	"github.com/tidwall/gjson"
 )
 
+const invoiceHeader = "invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,amount,invoice_total\n"
+
 // testInvoiceVersionsSurvive upgrades a database with an accepted version, an undecided one, an
 // invoice in parts, a feed and an unreadable file.
 func testInvoiceVersionsSurvive(t *testing.T, released string) {
@@ -95,9 +97,8 @@ func testInvoicesAndDecisionsSurvive(t *testing.T, released string) {
 // testDisputesSurvive upgrades a dispute that is open, and one whose finding had cleared.
 func testDisputesSurvive(t *testing.T, released string) {
 	s := newStack(t, released, startSimulator(t, simKind).carriersFile)
-	const header = "invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,amount,invoice_total\n"
 	run := func(status int, name, rows string) {
-		s.run(status, "reconcile", "run", "--carrier=acme", "--as-of=2026-03-31", "--out", t.TempDir(), writeFile(t, name, header+rows))
+		s.run(status, "reconcile", "run", "--carrier=acme", "--as-of=2026-03-31", "--out", t.TempDir(), writeFile(t, name, invoiceHeader+rows))
 	}
 	states := func() []string {
 		return s.query(`SELECT tracking_no || ' ' || state FROM findings WHERE kind = 'billed_no_label' ORDER BY 1`)
@@ -163,7 +164,7 @@ func invoiceFor(t *testing.T, number, date string, label response, surcharge int
 	t.Helper()
 	amount := float64(gjson.Get(label.body, "cost_cents").Int()+surcharge) / 100
 	return writeFile(t, number+".csv", fmt.Sprintf(
-		"invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,amount,invoice_total\n%s,%s,sim,SIM-1,USD,1,freight,%s,%.2[4]f,%.2[4]f\n",
+		invoiceHeader+"%s,%s,sim,SIM-1,USD,1,freight,%s,%.2[4]f,%.2[4]f\n",
 		number, date, label.field("tracking_no"), amount))
 }
 
@@ -200,6 +201,13 @@ func testPaymentsAndClosedMonth(t *testing.T, released string) {
 	reconcile(1)
 	pay("3.00", "ACH 1")
 	require.Equal(t, before, books(), "repeating the run and the payment changes nothing")
+
+	if !includes(t, released, "e7ae5a9f") {
+		out, err := s.command(released, "reconcile", "close", "2026-04", "--actor=ann").CombinedOutput()
+		require.Error(t, err, "an outdated program cannot close a month")
+		require.Contains(t, string(out), "journal_entries")
+		require.Equal(t, before, books())
+	}
 
 	pay("1.00", "ACH 2")
 	require.Regexp(t, `cash +-3.00 +-1.00 +0.00 +-4.00`, s.run(0, "reconcile", "close", "2026-04", "--actor=ann"))

@@ -65,6 +65,12 @@ func TestReleases(t *testing.T) {
 			{"KafkaDeliveries", testKafkaDeliveries, "e30978c4"},
 			{"PaymentsAndClosedMonth", testPaymentsAndClosedMonth, "e30978c4"},
 			{"Archive", testArchive, "e30978c4"},
+			{"Allocations", testAllocations, "e7ae5a9f"},
+			{"ReopenedMonth", testReopenedMonth, "e7ae5a9f"},
+			{"TrackingHistories", testTrackingHistories, "e7ae5a9f"},
+			{"RiskedCalls", testRiskedCalls, "e7ae5a9f"},
+			{"Metadata", testMetadata, "e7ae5a9f"},
+			{"ConnectorDeclaration", testConnectorDeclaration, "e7ae5a9f"},
 		} {
 			if includes(t, released, check.since) {
 				run(check.name, check.run)

@@ -205,3 +205,22 @@ func testPieces(t *testing.T, released string) {
 	require.Equal(t, charged, sim.charged())
 	s.void(h.replays[inPieces(1)].location)
 }
+
+// testMetadata upgrades with metadata on a bought order and on one that is still waiting.
+func testMetadata(t *testing.T, released string) {
+	const metadata = `{"wave": "7", "Packer": "Zoë <\"B\"> & co"}`
+	s, h := newStack(t, released, startSimulator(t, simKind).carriersFile), newHistory()
+	s.start("api", "serve")
+	worker := s.start("worker")
+	bought, waiting := simKind.order(1).with("metadata", metadata), simKind.order(2).with("metadata", metadata)
+	h.replays[bought] = s.finish(bought, http.StatusCreated)
+	worker.kill()
+	h.read(s, h.replays[bought].location, "/v1/intents?idempotency_key="+bought.key, "/v1/intents/"+s.post(waiting).field("intent_id")+"/order")
+
+	s.upgrade()
+	h.requireUnchanged(s)
+	for _, o := range []order{bought, waiting} {
+		label := s.get(s.url + s.finish(o, http.StatusCreated).location)
+		require.JSONEq(t, metadata, gjson.Get(label.body, "metadata").Raw, o.key)
+	}
+}

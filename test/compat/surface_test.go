@@ -29,10 +29,10 @@ func tool(t *testing.T, dir, program string, args ...string) string {
 }
 
 func testHTTPContract(t *testing.T, released string) {
-	const contract = "internal/transport/httpapi/openapi.json"
-	old := "internal/httpapi/openapi.json"
-	if !includes(t, released, "65a87fb") {
-		old = "cmd/api/openapi.json"
+	const contract = "cmd/api/openapi.json"
+	old := contract
+	if commit(released) == "e7ae5a9f" { // That path is a dangling link in this release.
+		old = "internal/transport/httpapi/openapi.json"
 	}
 	requireOnlyAllowed(t, released, "oasdiff", `^(\d+ changes: |No (breaking )?changes)`,
 		tool(t, current, os.Getenv("OASDIFF"), "breaking", "--format=singleline", "--color=never", filepath.Join(released, old), contract))
@@ -112,12 +112,16 @@ func testMetricNames(t *testing.T, released string) {
 func testReleasedConfigurationLoads(t *testing.T, released string) {
 	// The example's entries are commented out.
 	example := regexp.MustCompile(`(?m)^# (.*)`).ReplaceAllString(readFile(t, released, "carriers.example.yaml"), "$1")
+	prefixes := map[string]string{}
+	if includes(t, released, "e7ae5a9f") { // Its examples are sandbox accounts, which need test keys.
+		prefixes = map[string]string{"EASYPOST_API_KEY": "EZTK", "SHIPENGINE_API_KEY": "TEST_"}
+	}
 	for path, entries := range map[string]int{
 		filepath.Join(released, "carriers.yaml"):        1,
 		filepath.Join(released, "deploy/carriers.yaml"): 1,
 		writeFile(t, "carriers.yaml", example):          5,
 	} {
-		carriers, err := catalog.Load(path, func(string) string { return "s3cret" })
+		carriers, err := catalog.Load(path, func(name string) string { return prefixes[name] + "s3cret" })
 		require.NoError(t, err)
 		require.GreaterOrEqual(t, len(carriers.Names()), entries)
 	}

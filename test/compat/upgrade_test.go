@@ -145,21 +145,15 @@ func (h history) requireUnchanged(s *stack) {
 	}
 	for path, want := range h.reads {
 		got := s.get(s.url + path)
-		if !addedToLabels.MatchString(want.body) {
-			got.body = addedToLabels.ReplaceAllString(got.body, "")
-		}
-		if addedToForms.MatchString(want.body) != addedToForms.MatchString(got.body) {
-			want.body, got.body = addedToForms.ReplaceAllString(want.body, ""), addedToForms.ReplaceAllString(got.body, "")
+		if !addedFields.MatchString(want.body) {
+			got.body = addedFields.ReplaceAllString(got.body, "")
 		}
 		require.Equal(s.t, want, got, path)
 	}
 }
 
-// addedToForms matches the field that no release has in a list of forms. After a rollback, it is the later read that lacks it.
-var addedToForms = regexp.MustCompile(`,"copies":1\b`)
-
-// addedToLabels matches the fields that no release has in a label that is read. Every other byte must be the same.
-var addedToLabels = regexp.MustCompile(`,"status":"(active|voiding|voided|discarded)"|,"service_name":"\w+"`)
+// addedFields matches the fields that release e7ae5a9f added to labels and forms. Every other byte must be the same.
+var addedFields = regexp.MustCompile(`,"status":"(active|voiding|voided|discarded)"|,"service_name":"\w+"|,"copies":1\b`)
 
 // openCall places an order and returns its purchase call, which the carrier leaves hanging.
 func openCall(s *stack, sim *simulator, o order, fault simserver.Fault) call {

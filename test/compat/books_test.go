@@ -1,0 +1,117 @@
+//go:build compat
+
+package compat
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
+)
+
+// newMarchBooks returns a stack of the release with a running API and one invoice. That invoice, I1 of March 2026, bills
+// 10.00 too much for a label.
+func newMarchBooks(t *testing.T, released string) *stack {
+	t.Helper()
+	s := newStack(t, released, startSimulator(t, simKind).carriersFile)
+	s.key = s.run(0, "api", "keys", "create", "--caller=shop", "--scopes=labels:write,finance:read")
+	s.restart(released)
+	label := s.finish(simKind.order(1), http.StatusCreated)
+	s.query(`UPDATE labels SET bought_at = '2026-03-02T12:00:00Z' RETURNING ''`)
+	s.reconcileMarch(invoiceFor(t, "I1", "2026-03-09", label, 1000))
+	return s
+}
+
+// reconcileMarch imports a file, and expects findings that need review.
+func (s *stack) reconcileMarch(file string) {
+	s.t.Helper()
+	s.run(1, "reconcile", "run", "--carrier=sim", "--as-of=2026-03-31", "--out", s.t.TempDir(), file)
+}
+
+// finance runs reconcile with each command line, and returns their joined output.
+func (s *stack) finance(commands ...string) string {
+	s.t.Helper()
+	var outputs []string
+	for _, command := range commands {
+		outputs = append(outputs, s.run(0, "reconcile", strings.Fields(command)...))
+	}
+	return strings.Join(outputs, "\n")
+}
+
+// testAllocations upgrades with each kind of allocation: one to a finding, one that was undone, a rebate, and a credit
+// without an invoice line. This build must derive the same amounts from them, and be able to undo them.
+func testAllocations(t *testing.T, released string) {
+	s, h := newMarchBooks(t, released), newHistory()
+	finding := s.query(`SELECT finding_id FROM findings`)[0]
+	note := writeFile(t, "C1.csv", invoiceHeader+"C1,2026-03-16,sim,SIM-1,USD,1,adjustment,,-6.00,-6.00\n")
+	s.reconcileMarch(note)
+	credit := s.query(`SELECT credit_id FROM invoice_credits`)[0]
+	const signed = " --actor=ann --why=agreed"
+	s.finance(
+		"credits allocate "+credit+" "+finding+signed,
+		"credits undo "+credit+signed,
+		"credits allocate "+credit+" "+finding+" --amount=3.00"+signed,
+		"credits allocate "+credit+" --rebate --amount=1.00"+signed,
+		"credits record "+finding+" --amount=2.50 --date=2026-03-20 --reference=CR-77"+signed,
+	)
+	withheld := func() int64 {
+		return gjson.Get(s.get(s.url+"/v1/invoices").body, `invoices.#(invoice_no=="I1").hold_cents`).Int()
+	}
+	require.EqualValues(t, 450, withheld())
+	h.read(s, "/v1/credits", "/v1/credits/"+credit, "/v1/findings/"+finding, "/v1/invoices")
+	books := func() string { return s.finance("credits list --all", "invoices", "journal 2026-03 --preview") }
+	before := books()
+	recorded := "/v1/credits/" + s.query(`SELECT 'C-' || allocation_id FROM allocations WHERE source_id = ''`)[0]
+	h.read(s, recorded)
+	require.Contains(t, h.reads[recorded].body, "CR-77")
+
+	s.upgrade()
+	h.requireUnchanged(s)
+	require.Equal(t, before, books())
+	s.query(`UPDATE reconcile_checkpoints SET checkpoint = NULL RETURNING ''`)
+	s.reconcileMarch(note)
+	require.Equal(t, before, books(), "after all history has been evaluated again")
+
+	s.finance("credits allocate " + credit + " " + finding + signed)
+	require.EqualValues(t, 450, withheld(), "the same reason marks a repeat of the release's allocation")
+	s.finance("credits allocate " + credit + " " + finding + " --actor=ann --why=rest")
+	require.EqualValues(t, 250, withheld(), "only 2.00 of the credit were left")
+	s.finance("credits undo " + credit + signed)
+	require.EqualValues(t, 750, withheld(), "only the recorded credit remains")
+}
+
+// testReopenedMonth upgrades with a month that has been closed and reopened twice. Both revisions must keep their
+// journals, and this build's close must become the third.
+func testReopenedMonth(t *testing.T, released string) {
+	s, h := newMarchBooks(t, released), newHistory()
+	const closeMarch, pay = "close 2026-03 --actor=ann", "payments record I1 --date=2026-03-20 --actor=ann"
+	s.finance(
+		closeMarch, "months reopen 2026-03 --actor=bob --why=first",
+		pay+" --amount=3.00 --reference=ACH-1",
+		closeMarch, "months reopen 2026-03 --actor=bob --why=second",
+	)
+	revision := func(n string) string {
+		return s.finance("journal 2026-03 --revision="+n, "journal 2026-03 --detail --revision="+n)
+	}
+	first, second, months := revision("1"), revision("2"), s.finance("months --reopened")
+	require.NotContains(t, first, "ACH-1")
+	require.Contains(t, second, "ACH-1")
+	h.read(s, "/v1/months")
+
+	s.upgrade()
+	h.requireUnchanged(s)
+	require.Equal(t, months, s.finance("months --reopened"))
+	s.finance(pay+" --amount=1.00 --reference=ACH-2", closeMarch)
+	require.Equal(t, first, revision("1"))
+	require.Equal(t, second, revision("2"))
+	third := revision("3")
+	require.Regexp(t, `(?s)ACH-1.*ACH-2`, third)
+
+	if isPrevious(t, released) {
+		s.tree = released
+		require.Equal(t, third, revision("3"))
+		s.finance("close 2026-04 --actor=ann")
+	}
+}
