@@ -9,7 +9,9 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -64,6 +66,9 @@ type simulator struct {
 	// hold keeps POST requests in flight for as long as a test has locked it.
 	hold sync.RWMutex
 
+	// refuseAddress makes ShipEngine refuse the next purchase with invalidAddress.
+	refuseAddress atomic.Bool
+
 	mu    sync.Mutex
 	calls []call
 }
@@ -86,6 +91,12 @@ func startSimulator(t *testing.T, k kind) *simulator {
 			sim.mu.Unlock()
 			sim.hold.RLock()
 			sim.hold.RUnlock() //nolint:staticcheck // SA2001: the request only waits for the lock.
+			if strings.HasPrefix(r.URL.Path, "/shipengine/v1/labels") && sim.refuseAddress.Swap(false) {
+				w.Header().Set("Content-Type", "application/json")
+				w.WriteHeader(http.StatusBadRequest)
+				fmt.Fprint(w, invalidAddress)
+				return
+			}
 		}
 		sim.ServeHTTP(w, r)
 	}))
@@ -106,6 +117,20 @@ carriers:
 func (s *simulator) failNext(t *testing.T, fault simserver.Fault) {
 	t.Helper()
 	require.NoError(t, s.SetFaults(simserver.Faults{Rules: []simserver.Rule{{Fault: fault, Count: 1}}}))
+}
+
+const invalidAddress = `{"request_id": "aa3d8e8e-462b-4476-9618-72db7f7b7009", "errors": [
+	{"error_source": "carrier", "error_type": "business_rules", "error_code": "invalid_address", "message": "No delivery to this address."}]}`
+
+// refuseNext refuses the next purchase in a form that every release recognises. The simulator's own ShipEngine refusal
+// has no specific code, so releases up to e7ae5a9f treat its outcome as unknown.
+func (s *simulator) refuseNext(k kind) {
+	s.t.Helper()
+	if k.name == "shipengine" {
+		s.refuseAddress.Store(true)
+		return
+	}
+	s.failNext(s.t, simserver.Refuse)
 }
 
 // takeCalls returns the calls recorded since it was last called.

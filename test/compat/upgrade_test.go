@@ -43,7 +43,7 @@ func testUpgradeUPS(t *testing.T, released string) { upgradeKind(t, released, up
 // with this build. It then rolls back, if the release is the previous one.
 func upgradeKind(t *testing.T, released string, k kind) {
 	sim := startSimulator(t, k)
-	s := newStack(t, released, sim.carriersFile)
+	s := newStack(t, released, sim.carriersFile, "WAYBILL_REVIEW_AFTER=1s")
 	api, worker := s.start("api", "serve"), s.start("worker")
 	history := storeHistory(s, sim, k)
 	paid, unpaid, pending := k.order(11), k.order(12), k.order(13)
@@ -123,7 +123,7 @@ func storeHistory(s *stack, sim *simulator, k kind) history {
 		}
 		h.read(s, label)
 	}
-	sim.failNext(s.t, simserver.Refuse)
+	sim.refuseNext(k)
 	h.replays[rejected] = s.finish(rejected, http.StatusUnprocessableEntity)
 	if k.class == simserver.Blind {
 		for _, o := range []order{failed, k.order(inDoubtOrder)} {
