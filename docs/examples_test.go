@@ -15,9 +15,6 @@ func TestExamplesNameTheirShop(t *testing.T) {
 	require.NoError(t, err)
 	order := regexp.MustCompile(`(?i)("purchased", |shop"?: "example",\s+)?"?order_?id"?: ["'\d].*`)
 	for _, file := range append(files, "../README.md", "../internal/transport/httpapi/openapi.json", "../internal/cli/dev/guide.go") {
-		if file == "integrators/connectors.md" { // Its orders go to a temporary installation.
-			continue
-		}
 		text := read(t, file)
 		require.Empty(t, regexp.MustCompile(`label:[^/:\s]+:\S+:v\d`).FindAllString(text, -1), "%s has keys without a shop", file)
 		for _, match := range order.FindAllStringSubmatch(text, -1) {

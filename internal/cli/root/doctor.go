@@ -2,7 +2,6 @@ package root
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +13,7 @@ import (
 	"waybill/internal/cli/api"
 	"waybill/internal/cli/worker"
 	"waybill/internal/contract/connector"
+	"waybill/internal/operations/carrierverify"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/durable"
 	"waybill/internal/platform/kafka"
@@ -77,7 +77,7 @@ func (c doctorCommand) checkCarriers(p *command.Process, r *report) *catalog.Cat
 	}
 	checkTiming(carriers, p.Getenv, r)
 	for _, name := range carriers.Names() {
-		err := probe(p.Ctx, carriers, name, c.Timeout)
+		err := probe(p, carriers, name, c.Timeout)
 		remedy := "Check that the carrier is reachable, and that the credentials are for the right environment: sandbox or production."
 		if _, refused := errors.AsType[*carrier.AccountError](err); refused {
 			remedy = "The account buys no labels until this is resolved." // The error has the specific remedy.
@@ -91,15 +91,9 @@ func (c doctorCommand) checkCarriers(p *command.Process, r *report) *catalog.Cat
 }
 
 // probe tests an account's credentials with a request that buys nothing.
-func probe(ctx context.Context, carriers *catalog.Catalog, name string, limit time.Duration) error {
+func probe(p *command.Process, carriers *catalog.Catalog, name string, limit time.Duration) error {
 	account, _ := carriers.Carrier(name)
-	prober, ok := account.(carrier.Prober)
-	if !ok {
-		return errors.New("this kind of account has no credential check")
-	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	if err := prober.Probe(ctx); err != nil {
+	if err := carrierverify.Probe(p.Ctx, account, limit, p.Stderr); err != nil {
 		return err
 	}
 	if carriers.Settings(name).Tracking.DailyRequests > 0 && !connector.Offers(account, connector.Tracking) {

@@ -152,7 +152,7 @@ func (c *initCommand) quoteServices(p *command.Process, carriers *catalog.Catalo
 	defer cancel()
 	name := carriers.DefaultCarrier
 	if c.Account.Kind == carrierkind.Connector {
-		_ = probe(ctx, carriers, name, checkTimeout) // This loads the connector's services and formats.
+		_ = probe(p, carriers, name, checkTimeout) // This loads the connector's services and formats.
 	}
 	account, _ := carriers.Carrier(name)
 	shipment, _, _ := carriers.Normalize(name, firstorder.Shipment(carriers), "", p.Now())

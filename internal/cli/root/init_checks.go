@@ -64,7 +64,7 @@ func (c *initCommand) checkAccount(p *command.Process) error {
 	if err != nil {
 		return err
 	}
-	return c.judgeProbe(p, probe(p.Ctx, carriers, carriers.DefaultCarrier, checkTimeout))
+	return c.judgeProbe(p, probe(p, carriers, carriers.DefaultCarrier, checkTimeout))
 }
 
 // judgeProbe tolerates a carrier that cannot be reached at its usual address, because an installation may be
