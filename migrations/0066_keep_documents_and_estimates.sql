@@ -12,14 +12,16 @@ CREATE TABLE kept_documents (
     PRIMARY KEY (intent_id, tracking_no, file_no)
 );
 
--- A role that can store, read or erase labels' documents can do the same here.
+-- A role that can store, read or erase labels' documents can do the same here. A role that stores them may also delete
+-- here, because every worker sweeps this table.
 DO $$
 DECLARE
     grantee text;
     privilege text;
 BEGIN
     FOR grantee, privilege IN
-        SELECT CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END, a.privilege_type
+        SELECT CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END,
+            CASE a.privilege_type WHEN 'INSERT' THEN 'INSERT, DELETE' ELSE a.privilege_type END
         FROM pg_class AS c
         CROSS JOIN aclexplode(c.relacl) AS a
         WHERE c.oid = 'label_documents'::regclass AND a.privilege_type IN ('SELECT', 'INSERT', 'DELETE') AND a.grantee <> c.relowner
