@@ -108,6 +108,9 @@ type VoidRequest struct {
 	// MultiPiece is true if the label has several pieces, which must all be voided.
 	MultiPiece bool
 
+	// Test is the label's [Label.Test].
+	Test bool
+
 	// Shipment is used only to redact the carrier's reason for a refusal. If it is nil, the reason is left out.
 	Shipment *Shipment
 }

@@ -22,7 +22,11 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
 	}
-	return answer.ConcludeVoid(r, judgeVoid(answer))
+	result := judgeVoid(answer)
+	if result.State == carrier.VoidRefused && r.Test && a.Sandbox() {
+		return carrierhttp.VoidOfTestLabel()
+	}
+	return answer.ConcludeVoid(r, result)
 }
 
 // alreadyCancelled matches the message with which FedEx confirms an earlier cancellation.

@@ -49,6 +49,8 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 		return carrierhttp.VoidUnknown(carrierhttp.CodePartlyVoided, "UPS has voided only some pieces of the shipment")
 	case success, refusal.Outcome == carrier.Rejected && refusal.Code == codeAlreadyVoided:
 		return carrier.VoidResult{State: carrier.Voided}
+	case refusal.Code == codeNotVoidable && r.Test && a.Sandbox():
+		return carrierhttp.VoidOfTestLabel()
 	case refusal.Outcome == carrier.Rejected && !tooEarly:
 		return answer.ConcludeVoid(r, carrierhttp.VoidRefused(refusal.Code))
 	}

@@ -26,6 +26,9 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 		return carrierhttp.VoidFailed(err)
 	}
 	answer = a.observe(tokens, answer)
+	if answer.Status == http.StatusServiceUnavailable && r.Test && a.Sandbox() {
+		return carrierhttp.VoidOfTestLabel()
+	}
 	return answer.ConcludeVoid(r, judgeVoid(answer, trackingNo))
 }
 

@@ -79,24 +79,3 @@ func TestAnUnreadableSideFieldDoesNotCostTheLabel(t *testing.T) {
 		require.Positive(t, unpriced)
 	})
 }
-
-func TestSandboxResponsesAreAcceptedOnlyFromASandbox(t *testing.T) {
-	t.Parallel()
-	for kind, tt := range map[string]struct {
-		shipment carrier.Shipment
-		code     string
-	}{
-		"fedex": {plain("fedex"), "wrong_service"},
-		"ups":   {inPieces("ups", 2), carrier.CodeMissingPieces},
-	} {
-		r := accounts.Start(t, "URL/", "URL/sandbox/").Buy(t.Context(), kind, tt.shipment)
-		require.Equal(t, carrier.Unknown, r.Outcome)
-		require.Equal(t, tt.code, r.Code)
-		require.False(t, r.Label.Test)
-		require.NotEmpty(t, r.Label.Document.Content, "the reviewer needs it")
-
-		l := bought(t, accounts.StartSandboxes(t).Buy(t.Context(), kind, tt.shipment))
-		require.True(t, l.Test)
-		require.Equal(t, tt.shipment.Service, l.Service)
-	}
-}

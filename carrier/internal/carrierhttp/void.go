@@ -15,7 +15,7 @@ func VoidUnanswered(code string) carrier.VoidResult {
 // VoidRefused is the result of a void that the carrier refuses, with this code.
 func VoidRefused(code string) carrier.VoidResult {
 	return carrier.VoidResult{
-		State: carrier.VoidRefused, Code: carrier.Sanitise(code), Message: "the carrier does not void the label",
+		State: carrier.VoidRefused, Code: carrier.Sanitise(code), Message: "the carrier refused to void the label",
 	}
 }
 
@@ -35,4 +35,10 @@ func VoidNotOffered() carrier.VoidResult {
 // noun, with its article, is what the carrier knows labels by.
 func VoidOfNoLabel(noun string) carrier.VoidResult {
 	return carrier.VoidResult{State: carrier.VoidRefused, Code: "not_a_label_id", Message: "not " + noun + " of this carrier"}
+}
+
+// VoidOfTestLabel is the result of a void that a sandbox cannot perform, because it has not kept the label. A test label
+// costs nothing, so nobody needs to follow it up.
+func VoidOfTestLabel() carrier.VoidResult {
+	return carrier.VoidResult{State: carrier.Voided, Code: "test_label", Message: "the sandbox cannot void its labels, and this one cost nothing"}
 }

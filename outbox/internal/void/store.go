@@ -78,6 +78,7 @@ func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
 		columns.Read("coalesce(i.trace_parent, '')", &p.traceParent),
 		columns.Read("l.lost_no > 0", &p.lost),
 		columns.Read("l.void_requested_at", &p.requestedAt),
+		columns.Read("l.test_mode", &p.request.Test),
 		columns.Read("l.pieces > 1", &p.request.MultiPiece),
 		columns.Read("CASE WHEN i.erased_at IS NULL THEN i.request::text END", &shipment),
 	}
