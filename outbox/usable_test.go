@@ -42,6 +42,7 @@ func TestTestLabelsMayShareAnID(t *testing.T) {
 			JobRow: &rivertype.JobRow{}, Args: VoidLabel{LabelID: label.ID, Carrier: "sim"},
 		}))
 		require.Equal(t, "SAME", b.carrier.voids[i].LabelID)
+		require.True(t, b.carrier.voids[i].Test)
 	}
 }
 
@@ -100,7 +101,7 @@ func TestSpendLimitHoldsForUnpricedLabels(t *testing.T) {
 				b.buy()
 			}
 			require.Equal(t, "spend_limit", b.waiting(b.parked()).Reason)
-			b.requireSpend(AccountSpendLimit, int64(600*tt.priced), 0)
+			b.requireSpend(AccountSpendLimit, int64(600*tt.priced), int64(1800-600*tt.priced))
 		})
 	}
 }
@@ -141,6 +142,9 @@ func TestDocumentsAreKeptForTheReview(t *testing.T) {
 		b, s := setup(t, blind), submission()
 		id := b.wrongService(s, query.Reference(s.Parcel))
 		require.Equal(t, 2, b.keptAfterSweep())
+		timeline, err := b.box.Timeline(t.Context(), s.CallerID, id)
+		require.NoError(t, err)
+		require.Equal(t, "express", timeline[0].Service)
 		label := b.settleAndFetch(charged(id, b.carrier.Account()))
 		doc, err := b.box.Document(t.Context(), s.CallerID, label)
 		require.NoError(t, err)

@@ -79,7 +79,8 @@ const provedQuery = `
 			SELECT 1
 			FROM carrier_calls c
 			WHERE c.intent_id = n.intent_id AND reconcile_key(c.tracking_no) = reconcile_key(n.tracking_no)
-				AND (c.kind = 'find' AND c.reason <> 'search_found_label' OR c.kind = 'buy' AND c.cost_cents IS NOT NULL AND c.carrier_code <> '')
+				AND (c.kind = 'find' AND c.reason <> 'search_found_label' OR c.kind = 'buy' AND c.cost_cents IS NOT NULL AND c.carrier_code <> ''
+					OR c.carrier_code = 'wrong_service')
 		)
 		-- This label was left aside because a later call is in doubt as well, of which it says nothing.
 		AND NOT EXISTS (

@@ -94,7 +94,7 @@ func accountDetails(a outbox.AccountStatus) []string {
 		parts = append(parts, "carrier down")
 	}
 	if a.ReservedCents > 0 {
-		parts = append(parts, fmt.Sprintf("%d cents reserved", a.ReservedCents))
+		parts = append(parts, fmt.Sprintf("%d cents reserved for open or unpriced purchases", a.ReservedCents))
 	}
 	if a.LimitTimeZone != "UTC" {
 		parts = append(parts, "day starts at midnight in "+a.LimitTimeZone)

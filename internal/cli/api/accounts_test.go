@@ -49,6 +49,6 @@ func TestAccountListKeepsCurrenciesApart(t *testing.T) {
 
 func TestAccountDetail(t *testing.T) {
 	t.Parallel()
-	require.Equal(t, "no_funds; 1200 cents reserved; day starts at midnight in Asia/Kolkata",
+	require.Equal(t, "no_funds; 1200 cents reserved for open or unpriced purchases; day starts at midnight in Asia/Kolkata",
 		strings.Join(accountDetails(outbox.AccountStatus{CarrierCode: "no_funds", ReservedCents: 1200, LimitTimeZone: "Asia/Kolkata"}), "; "))
 }

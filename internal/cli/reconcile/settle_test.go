@@ -223,6 +223,7 @@ func TestALabelThatTheCarrierShowedOtherwiseIsNotSettledWith(t *testing.T) {
 		"Void":                   {"find", "found_void", "lookup_found_only_voided", "", 840, "in_doubt"},
 		"AnotherShipment":        {"find", "found", "lookup_found_another_shipment", "", 840, "in_doubt"},
 		"AnotherService":         {"buy", "unknown", "outcome_unknown", "wrong_service", 840, "in_doubt"},
+		"AnotherServiceUnpriced": {"buy", "unknown", "outcome_unknown", "wrong_service", nil, "in_doubt"},
 		"NotReadable":            {"buy", "unknown", "outcome_unknown", "malformed_answer", nil, "purchased"},
 		"GoodButTheLeaseWasLost": {"buy", "bought", "lost_lease", "", 840, "purchased"},
 	} {

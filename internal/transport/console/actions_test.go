@@ -150,3 +150,15 @@ func TestRepeatedAndStaleForms(t *testing.T) {
 	}
 	require.ElementsMatch(t, []string{"account.pause", "intent.void", "finding.disputed", "webhook.redeliver"}, actions)
 }
+
+func TestSettlementKnowsTheServiceThatWasSold(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	id := v.doubtful("1", "SEEN")
+	v.exec(`UPDATE carrier_calls SET carrier_code = 'wrong_service', choice_service = 'express'`)
+	require.Contains(t, v.get("/doubt/"+id).body, `name="service.`+id+`" value="express"`)
+	review := []string{"verdict", "bought", "why", "The label", "item", id + ":1"}
+	require.Contains(t, v.post("/doubt/review", review...).body, "The service is express, but the order asks for ground.")
+	require.Contains(t, v.post("/doubt/review", append(review, "service."+id, "ground")...).body, "the carrier sold this label as express")
+	require.Contains(t, v.post("/doubt/review", append(review, "item", v.doubtful("2", "OTHER")+":1")...).body, "The service is express")
+}

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"net/url"
 	"regexp"
 	"slices"
@@ -91,6 +92,7 @@ func (d *doubt) prefill() {
 	evidence := settling.NewEvidence(d.Timeline, d.Findings)
 	label := evidence.Label
 	d.Sighted, d.Draft.LabelID, d.Draft.TrackingNo = evidence.Sighted, label.ID, label.TrackingNo
+	d.Draft.Service = cmp.Or(label.Service, d.Draft.Service)
 	if label.Cost.Currency != "" {
 		d.Draft.Cost, d.Draft.Currency = label.Cost.Decimal(), label.Cost.Currency
 	} else if label.CostUnknown {

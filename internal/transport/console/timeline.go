@@ -144,7 +144,7 @@ func (p *parcel) explainResponse(s *step) {
 		return
 	}
 	s.Title = title
-	if s.Reason == "bought_otherwise_than_ordered" || s.Reason == "refused_for_good" {
+	if s.Reason == "bought_otherwise_than_ordered" || s.Reason == "refused_for_good" || s.Reason == "outcome_unknown" && s.TrackingNo != "" {
 		s.Details = nil
 	}
 	if limit := p.Shipment.MaxCostCents; s.CarrierCode == carrier.CodeOverPrice && limit != nil && s.Currency != "" {

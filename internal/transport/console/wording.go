@@ -114,6 +114,7 @@ var responses = map[string]string{
 	"rejected.over_price":     "The price at {carrier} was above the maximum cost, so nothing was bought",
 	"unknown.paid_but_failed": "{carrier} charged for a label, but could not produce it",
 	"unknown.missing_pieces":  "{carrier} returned fewer labels than the shipment has pieces",
+	"unknown.wrong_service":   "{carrier} sold a label that may be for another service",
 	"unknown.unusable_label":  "{carrier} returned a label that cannot be used",
 }
 
@@ -164,7 +165,7 @@ var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a re
 	"failure_stays_with_the_key":    "The carrier repeats the same error for this key.",
 	"lookup_failed":                 "The carrier's records could not be read.",
 	"lookup_found_none":             "The carrier lists no label under this reference so far.",
-	"lookup_found_another_shipment": "The carrier lists a different shipment under this reference.",
+	"lookup_found_another_shipment": "The label that the carrier lists under this reference does not match the order.",
 	"lookup_found_only_voided":      "The carrier lists only voided labels under this reference.",
 	"lookup_found_several":          "The carrier lists several labels under this reference.",
 	"lookup_found_over_price":       "The label found costs more than the order allows.",

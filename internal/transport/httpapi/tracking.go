@@ -51,7 +51,7 @@ func (a *api) tracking(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	// Without this refusal, a client would wait for ever for the status to change.
 	if !t.DeliveryStatus.Final() && !a.carriers.Settings(t.Carrier).Tracking.Delivery {
 		return problem.Refuse(problem.NotFound, fmt.Sprintf(
-			"The account %q does not track deliveries. An operator can turn that on with \"delivery: true\" in its tracking section.", t.Carrier))
+			"The account %q does not track deliveries. If its carrier offers tracking, an operator can turn that on with \"delivery: true\" in its tracking section.", t.Carrier))
 	}
 	body := trackingBody{
 		LabelID: id, Status: cmp.Or(t.DeliveryStatus, carrier.StatusUnknown), Stalled: t.Stalled, CheckedAt: t.Scan.CheckedAt, NextCheckAt: t.NextCheckAt,

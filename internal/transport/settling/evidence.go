@@ -15,6 +15,7 @@ type Evidence struct {
 	Sighted []string
 
 	// Label is what is known of the label, if exactly one was shown. Its cost has no currency unless it was stated.
+	// Its service is empty unless it differs from the order's.
 	Label carrier.Label
 }
 
@@ -26,6 +27,7 @@ func NewEvidence(timeline []outbox.TimelineEntry, findings []reconcile.Finding) 
 			e.Sighted = append(e.Sighted, name)
 		}
 		label.ID, label.TrackingNo, label.Cost = cmp.Or(label.ID, l.ID), cmp.Or(label.TrackingNo, l.TrackingNo), cmp.Or(label.Cost, l.Cost)
+		label.Service = cmp.Or(label.Service, l.Service)
 	}
 	if len(e.Sighted) == 1 {
 		label.CostUnknown = label.Cost.Currency == "" && slices.ContainsFunc(timeline, isSearchMatch)
@@ -41,7 +43,9 @@ func shownLabels(timeline []outbox.TimelineEntry, findings []reconcile.Finding) 
 		case dismisses(e):
 			labels = nil
 		case e.TrackingNo+e.CarrierLabelID != "" && e.Outcome != "found_void" && !slices.Contains(unrelated, e.Reason):
-			labels = append(labels, carrier.Label{ID: e.CarrierLabelID, TrackingNo: e.TrackingNo, Cost: carrier.Money{Cents: e.CostCents, Currency: e.Currency}})
+			labels = append(labels, carrier.Label{
+				ID: e.CarrierLabelID, TrackingNo: e.TrackingNo, Service: e.Service, Cost: carrier.Money{Cents: e.CostCents, Currency: e.Currency},
+			})
 		}
 	}
 	for _, f := range findings {

@@ -92,7 +92,7 @@ func (m *matcher) fromRows(o order, e Entry, all []history.Row) Entry {
 func (m *matcher) label(o order, rows []history.Row, trackingNo string) *carrier.Label {
 	l := &carrier.Label{
 		ID: cmp.Or(rows[0].LabelID, o.evidence.Label.ID), TrackingNo: trackingNo,
-		Service: m.service(o, rows[0].Service), Cost: o.evidence.Label.Cost,
+		Service: m.service(o, cmp.Or(rows[0].Service, o.evidence.Label.Service)), Cost: o.evidence.Label.Cost,
 	}
 	if namer := m.LabelNamer(m.account.ID); namer != nil {
 		l.ID = namer.LabelID(o.Shipment, trackingNo)

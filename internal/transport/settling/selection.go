@@ -1,6 +1,7 @@
 package settling
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -94,6 +95,6 @@ func (s Settler) boughtAsShown(o order, e Entry) Entry {
 		e.Warnings = append(e.Warnings, "The evidence has no label id, so the tracking number is used. If the carrier's id differs, "+
 			"Waybill can neither fetch nor void this label. To enter the id, settle this order on its own.")
 	}
-	label.Service = o.Shipment.Service
+	label.Service = cmp.Or(label.Service, o.Shipment.Service)
 	return e.settle(o, outbox.Settlement{Verdict: outbox.VerdictBought, Carrier: o.Carrier, Account: o.Account, Label: &label})
 }

@@ -16,15 +16,17 @@ const (
 	largestSpendSQL = `(SELECT coalesce(max(t.cents), 0) FROM ` + spentByCurrencySQL + ` AS t)`
 
 	// spentSQL is how much of the limit the day's labels use. It is never shown as an amount: a label that
-	// was settled in another currency counts unit for unit, and a label without a price counts at its estimate, so
-	// that neither can escape the limit.
+	// was settled in another currency counts unit for unit, so that it cannot escape the limit.
 	spentSQL = `(
-		SELECT coalesce(sum(s.cost_cents + s.estimated_cents), 0)::bigint FROM purchase_stats AS s
+		SELECT coalesce(sum(s.cost_cents), 0)::bigint FROM purchase_stats AS s
 		WHERE s.carrier = a.carrier AND s.hour >= ` + DayStartSQL + `
 	)`
 
-	// doubtSQL is the estimated price of the day's calls in doubt, including those that were closed to ship anyway.
+	// doubtSQL is the estimated price of the day's unpriced labels and calls in doubt, including the calls that were
+	// closed to ship anyway.
 	doubtSQL = `(
+		SELECT coalesce(sum(s.estimated_cents), 0)::bigint FROM purchase_stats AS s WHERE s.carrier = a.carrier AND s.hour >= ` + DayStartSQL + `
+	) + (
 		SELECT coalesce(sum(r.cents), 0)::bigint FROM risked_calls AS r WHERE r.carrier = a.carrier AND r.risked_at >= ` + DayStartSQL + `
 	) + (
 		SELECT coalesce(sum(r.doubt_cents), 0)::bigint FROM spend_reservations AS r

@@ -68,7 +68,7 @@ type Status struct {
 	// their totals; see [Store.SpendToday]. DailyLimitCents is 0 if there is no limit.
 	SpentTodayCents, DailyLimitCents int64
 
-	// ReservedCents is the estimated price of the calls in flight and in doubt, if there is a limit.
+	// ReservedCents is the estimated price of the calls in flight and in doubt and of the day's unpriced labels, if there is a limit.
 	ReservedCents int64
 
 	// LimitTimeZone is the IANA zone whose midnight begins the account's day.

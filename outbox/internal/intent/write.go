@@ -95,6 +95,9 @@ func (w *writes) addEvidence(r *lateResult, why Completion) {
 // note adds an entry to the timeline. Until the intent is final, the documents of the entry's label are kept too. A
 // label with another reference is excluded, because it may show another customer's address.
 func (w *writes) note(r *Result, ev machine.Evidence, final bool) {
+	if l := ev.Label; !final && l != nil && l.Service != "" && l.Service != r.Order.Shipment.Service {
+		ev.Choice = &machine.Choice{Service: l.Service} // A settlement must know what was sold.
+	}
 	row := evidenceRow{r.Lease, ev}
 	w.evidence = append(w.evidence, row)
 	if l := ev.Label; !final && l != nil && !l.Voided && l.Reference == r.Order.Reference {

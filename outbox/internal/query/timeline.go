@@ -33,7 +33,8 @@ type TimelineEntry struct {
 	CostCents                  int64
 	Currency                   string
 
-	// Carrier and Service name the choice that was quoted, taken or skipped. CostCents is then its quote.
+	// Carrier and Service name the choice that was quoted, taken or skipped. CostCents is then its quote. An entry with a
+	// label has only a Service, and only if that is not the one ordered.
 	Carrier, Service string
 }
 

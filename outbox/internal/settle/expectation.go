@@ -32,6 +32,9 @@ type expectation struct {
 
 	// shown has the labels that the carrier's responses have shown for this order, and their prices if stated.
 	shown map[string]carrier.Money
+
+	// sold has the services of those labels that are not for the ordered one.
+	sold map[string]string
 }
 
 // account describes the seller of a label.
@@ -105,6 +108,9 @@ func loadExpectation(ctx context.Context, tx pgx.Tx, intentID uuid.UUID, known a
 	var choices *failover.Choices
 	err := tx.QueryRow(ctx, `
 		SELECT i.carrier, i.request, i.choices, (
+			SELECT jsonb_object_agg(c.tracking_no, c.choice_service) FROM carrier_calls AS c
+			WHERE c.intent_id = i.intent_id AND c.tracking_no IS NOT NULL AND c.choice_service IS NOT NULL
+		), (
 			SELECT jsonb_object_agg(
 				c.tracking_no, json_build_object('Cents', coalesce(c.cost_cents, 0), 'Currency', coalesce(c.currency, ''))
 				ORDER BY c.cost_cents NULLS FIRST
@@ -113,7 +119,7 @@ func loadExpectation(ctx context.Context, tx pgx.Tx, intentID uuid.UUID, known a
 			WHERE c.intent_id = i.intent_id AND c.kind IN ('buy', 'find') AND c.tracking_no IS NOT NULL
 		)
 		FROM label_intents AS i
-		WHERE i.intent_id = $1`, intentID).Scan(&seller, &request, &choices, &e.shown)
+		WHERE i.intent_id = $1`, intentID).Scan(&seller, &request, &choices, &e.sold, &e.shown)
 	if err != nil {
 		return e, fmt.Errorf("reading the order: %w", err)
 	}

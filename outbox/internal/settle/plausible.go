@@ -29,7 +29,7 @@ func (e expectation) warnings(l *carrier.Label) (warnings []string) {
 	for _, number := range slices.Compact(numbers) {
 		warnings = append(warnings, e.checkNumber(number))
 	}
-	warnings = append(warnings, e.checkService(l.Service), e.checkCost(l))
+	warnings = append(warnings, e.checkService(l.Service, e.sold[l.TrackingNo]), e.checkCost(l))
 	return slices.DeleteFunc(warnings, func(w string) bool { return w == "" })
 }
 
@@ -44,7 +44,10 @@ func (e expectation) checkNumber(number string) string {
 	return fmt.Sprintf("%q does not look like a tracking number of the account %s.", number, e.name)
 }
 
-func (e expectation) checkService(service string) string {
+func (e expectation) checkService(service, sold string) string {
+	if sold != "" && service != sold {
+		return fmt.Sprintf("The service is %s, but the carrier sold this label as %s.", service, sold)
+	}
 	if _, ordered := e.quotes[service]; ordered || len(e.quotes) == 0 {
 		return ""
 	}

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"time"
 
-	"waybill/carrier"
-	"waybill/outbox"
-
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+
+	"waybill/carrier"
+	"waybill/outbox"
 )
 
 // NeedingReview returns the intents at an account that only a person can settle, oldest first.
