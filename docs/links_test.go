@@ -31,7 +31,7 @@ func TestSymbolicLinks(t *testing.T) {
 	t.Parallel()
 	root, err := os.OpenRoot("..")
 	require.NoError(t, err)
-	defer root.Close()
+	t.Cleanup(func() { require.NoError(t, root.Close()) })
 	for _, link := range walk(t, "..", foreignDir, fs.ModeSymlink, "") {
 		if _, err := root.Stat(link); err != nil {
 			t.Errorf("broken symbolic link: %v", err)

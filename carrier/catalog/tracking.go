@@ -61,7 +61,7 @@ func (t *trackingSection) settings(account listed) (Tracking, error) {
 	c := checklist{prefix: "tracking: "}
 	tracker, ok := account.carrier.(carrier.Tracker)
 	c.require(ok, "an account of kind %s cannot track parcels: remove the section", account.entry.Kind)
-	c.require(!ok || tracker.TrackingRules().BatchSize > 0, "this account is not set up for tracking: add its tracking credentials, or remove the section")
+	c.require(!ok || tracker.TrackingRules().BatchSize > 0, "this account is not set up for tracking: add its tracking credentials (options.tracking_client_id and tracking_secret_env), or remove the section")
 	c.require(s.DailyRequests >= 1 && s.DailyRequests <= maxDailyRequests, "daily_requests: must be from 1 to %d, and has no default", maxDailyRequests)
 	c.require(s.FirstCheckAfter >= time.Second && s.FirstCheckAfter <= s.Horizon, "first_check_after: must be from 1s to horizon (%s)", s.Horizon)
 	c.require(s.UnusedAfter > 0 && s.UnusedAfter <= s.Horizon, "unused_after: must be positive and at most horizon (%s)", s.Horizon)

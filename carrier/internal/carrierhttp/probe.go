@@ -24,7 +24,7 @@ func (c *Client) Probe(ctx context.Context, query url.Values, segments ...string
 	return nil
 }
 
-const checkCredentials = "Check the credentials, and whether they are for the sandbox or for production" //nolint:gosec // G101: this is advice.
+const checkCredentials = "Check the credentials, and whether they are for the sandbox or for production"
 
 var remedies = map[int]string{
 	http.StatusUnauthorized:    checkCredentials,

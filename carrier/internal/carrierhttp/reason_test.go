@@ -36,6 +36,7 @@ func TestRefusalsQuoteNoCredentials(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", JSON)
 		w.WriteHeader(http.StatusUnauthorized)
+		//nolint:gosec // G705: this carrier echoes credentials on purpose.
 		fmt.Fprintf(w, `{"message": "Refused %s."}`, r.FormValue("client_secret")+r.Header.Get("Authorization")+r.Header.Get("X-Payment-Authorization-Token"))
 	}))
 	t.Cleanup(server.Close)

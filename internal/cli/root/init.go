@@ -126,6 +126,8 @@ func (c *initCommand) printNextSteps(p *command.Process, carriers *catalog.Catal
 	}
 	if carriers.IsProduction(carriers.DefaultCarrier) {
 		cost = "The carrier charges for it, so void it afterwards"
+	} else if !c.Account.Sandbox {
+		cost = "It is free if the account is a sandbox or the simulator"
 	}
 	order := firstorder.Command(carriers, "http://127.0.0.1:8080", key, c.quoteServices(p, carriers))
 	if strings.Contains(order, firstorder.UnknownService) {

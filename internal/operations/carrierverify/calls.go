@@ -95,7 +95,7 @@ func (c Config) awaitRateLimit(ctx context.Context, attempt int, r recording.Ret
 
 // backOff waits before another attempt. It returns false if there should be none.
 func (c Config) backOff(ctx context.Context, attempt int, retryAfter time.Duration) bool {
-	return attempt < throttledAttempts && pause(ctx, c.LookupEvery*min(time.Duration(1)<<(attempt-1), longestStep), retryAfter)
+	return attempt < throttledAttempts && pause(ctx, min(c.LookupEvery<<(attempt-1), longestStep*c.LookupEvery), retryAfter)
 }
 
 // pause waits for the longer of two times. It returns false if the run should not wait, or has been interrupted.

@@ -45,6 +45,8 @@ func (r *run) checkQuote(quote carrier.Money, err error, label *carrier.Label) {
 		r.report("quote", Note, "%v; this sandbox does not quote reliably", err)
 	case err != nil:
 		r.report("quote", Failed, "%v; max_cost_cents cannot be checked before a purchase", err)
+	case label != nil && label.CostUnknown && !r.Shipment.BilledOnUse():
+		r.report("quote", Note, "%s; the label has no readable price, so price and spend limits will rely on quotes alone", money(quote))
 	case label == nil || label.CostUnknown:
 		r.report("quote", Note, "%s; there is no price paid to compare it with", money(quote))
 	case label.Cost == quote:

@@ -122,7 +122,11 @@ func (r *run) checkSearch(ctx context.Context) {
 		return
 	}
 	if !r.searches() {
-		r.report("search", Skipped, "the account is not configured for searches")
+		detail := "the account is not configured for searches"
+		if r.Carrier.Capabilities().Lookup == nil {
+			detail += ", so every lost response will need review"
+		}
+		r.report("search", Skipped, "%s", detail)
 		return
 	}
 	label, lag, err := r.await(ctx, &r.search)

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"waybill/carrier"
@@ -151,8 +152,9 @@ func describe(l carrier.Label) string {
 }
 
 func (r *run) report(name string, status Status, format string, args ...any) {
+	detail := strings.ReplaceAll(fmt.Sprintf(format, args...), ".; ", "; ") // A carrier's message may end in a full stop.
 	r.failed = r.failed || status == Failed
-	r.Report(Check{Name: name, Status: status, Detail: fmt.Sprintf(format, args...)})
+	r.Report(Check{Name: name, Status: status, Detail: detail})
 }
 
 func (r *run) remember(labels ...carrier.Label) {

@@ -45,7 +45,7 @@ func (r *run) checkVoid(ctx context.Context, l carrier.Label) bool {
 	case r.Stateless:
 		r.report("void", Note, "this sandbox cannot void its labels (%s), and a test label costs nothing", result.Code)
 	case r.Sandbox && tooEarly(result):
-		r.report("void", Note, "the carrier does not void so new a label (%s); a worker would try again later", result.Code)
+		r.report("void", Note, "the carrier refused to void so new a label (%s); a worker would try again later", result.Code)
 	default:
 		r.report("void", Failed, "%s (%s); void %s in the carrier's portal", result.State, reason, name)
 	}
@@ -72,7 +72,7 @@ func (r *run) void(ctx context.Context, l carrier.Label) carrier.VoidResult {
 			return result
 		}
 		if attempt == attempts {
-			r.report("void", Note, "the carrier does not void the label yet (%s); trying again for up to %s", result.Code, r.LookupWait)
+			r.report("void", Note, "the carrier has not voided the label yet (%s); trying again for up to %s", result.Code, r.LookupWait)
 		}
 	}
 }

@@ -69,7 +69,7 @@ type lookupTrial interface{ WithLookup() carrier.Carrier }
 func (c Call) Perform(ctx context.Context, account carrier.Carrier) Return {
 	var last atomic.Pointer[http.Response] // A request for a token may outlive the call.
 	r := c.invoke(httptap.Observe(ctx, last.Store), account)
-	if resp := last.Load(); resp != nil {
+	if resp := last.Load(); resp != nil { //nolint:bodyclose // The adapter has closed it.
 		seconds, _ := strconv.ParseUint(resp.Header.Get("Retry-After"), 10, 31) // A date counts as no header.
 		r.Status, r.RetryAfter = resp.StatusCode, time.Duration(seconds)*time.Second
 	}
