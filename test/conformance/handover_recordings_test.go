@@ -34,7 +34,7 @@ func TestRecordedPieces(t *testing.T) {
 	} {
 		t.Run(tt.file, func(t *testing.T) {
 			t.Parallel()
-			set, kind, body := accounts.Start(t), path.Dir(tt.file), offline(t, tt.file)
+			set, kind, body := accounts.StartSandboxes(t), path.Dir(tt.file), offline(t, tt.file)
 			set.Respond(tt.path, http.StatusOK, body)
 			s, want := plain(kind), gjson.GetBytes(body, tt.numbers).Array()
 			s.Service, s.Format = tt.service, carrier.PDF
