@@ -14,7 +14,7 @@ const (
 	database = " database/sql github.com/jackc/pgx/... github.com/riverqueue/... "
 
 	// services are the internal packages above the domain. All others are shared utilities below it.
-	services = " internal/cli/... internal/transport/... internal/worker/... internal/order "
+	services = " internal/cli/... internal/transport/... internal/worker/... internal/order internal/settlement/... internal/records "
 	domain   = " outbox document/... webhook caller reconcile/... carrier carrier/catalog migrations "
 
 	// testOnly packages must not be linked into a program.
@@ -51,10 +51,10 @@ var rules = []rule{
 		why:      "commands wire the other layers together",
 	},
 	{
-		packages: "internal/transport/console/session internal/transport/console/records",
+		packages: "internal/transport/console/session internal/records",
 		allow:    domain + "internal/contract/shippable internal/operations/accountid internal/operations/archive internal/operations/audit internal/operations/fleet internal/platform/columns",
 		deny:     "net/http",
-		why:      "the console's SQL is separate from its handlers",
+		why:      "queries are separate from the handlers that present them",
 	},
 	{
 		packages: "internal/transport/...",
@@ -67,6 +67,12 @@ var rules = []rule{
 		allow:    "outbox carrier carrier/catalog internal/contract/connector internal/contract/problem internal/contract/strictjson internal/platform/suggest",
 		deny:     database + "net/http/...",
 		why:      "order handling is shared by all transports and has no SQL",
+	},
+	{
+		packages: "internal/settlement/...",
+		allow:    domain + "internal/...",
+		deny:     database + "net/http internal/cli/... internal/transport/... internal/worker/...",
+		why:      "settlement is shared by all interfaces and has no SQL",
 	},
 	{
 		packages: "internal/worker/...",

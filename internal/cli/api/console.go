@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"waybill/internal/platform/command"
+	"waybill/internal/records"
 	"waybill/internal/transport/console"
-	"waybill/internal/transport/console/records"
 	"waybill/internal/transport/console/session"
 	"waybill/internal/transport/httpapi"
 	"waybill/reconcile/ingest"

@@ -12,8 +12,8 @@ import (
 	"waybill/internal/cli/oneshot"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
+	"waybill/internal/settlement"
 	"waybill/internal/transport/httpapi"
-	"waybill/internal/transport/settling"
 	"waybill/outbox"
 )
 
@@ -76,7 +76,7 @@ func (c settleCommand) run(p *command.Process, ask asker) error {
 			if !c.Yes && !ask("A settlement is permanent. Record this label anyway?") {
 				return errCancelled
 			}
-			s.Why = settling.Confirmed(s.Why)
+			s.Why = settlement.Confirmed(s.Why)
 		}
 		err := box.Settle(p.Ctx, s)
 		switch {

@@ -19,9 +19,9 @@ import (
 	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
-	"waybill/internal/transport/console/records"
-	"waybill/internal/transport/settling"
-	"waybill/internal/transport/settling/history"
+	"waybill/internal/records"
+	"waybill/internal/settlement"
+	"waybill/internal/settlement/history"
 	"waybill/outbox"
 )
 
@@ -69,15 +69,15 @@ func (c settleManyCommand) Validate() error {
 		return errors.New("give either intent ids, or --carrier, or --carrier and --file")
 	case c.File == "" && c.Verdict != string(outbox.VerdictBought) && !slices.Contains(notBought, c.Verdict):
 		return errors.New("a selection needs --verdict: bought, " + strings.Join(notBought, " or "))
-	case c.Why != "" && settling.CheckWhy(c.Why) != nil:
-		return fmt.Errorf("--why: %w", settling.CheckWhy(c.Why))
+	case c.Why != "" && settlement.CheckWhy(c.Why) != nil:
+		return fmt.Errorf("--why: %w", settlement.CheckWhy(c.Why))
 	}
 	_, err := c.selection()
 	return err
 }
 
 // selection returns the named intents, whatever their attempts are.
-func (c settleManyCommand) selection() ([]settling.Item, error) {
+func (c settleManyCommand) selection() ([]settlement.Item, error) {
 	texts := make([]string, len(c.Intents))
 	for i, id := range c.Intents {
 		if uuid.Validate(id) != nil {
@@ -85,7 +85,7 @@ func (c settleManyCommand) selection() ([]settling.Item, error) {
 		}
 		texts[i] = id + ":0"
 	}
-	return settling.ParseItems(texts)
+	return settlement.ParseItems(texts)
 }
 
 // Run previews the settlements, and applies those that the operator approves.
@@ -103,7 +103,7 @@ func (c settleManyCommand) run(p *command.Process, ask asker) error {
 	if c.Apply == "" && (c.Save != "" || ask == nil) {
 		c.Database = c.ForReading() // Only a preview is possible.
 	}
-	return c.withSettler(p, func(s settling.Settler) error {
+	return c.withSettler(p, func(s settlement.Settler) error {
 		plan, err := c.plan(p.Ctx, s, content)
 		if err != nil {
 			return err
@@ -120,7 +120,7 @@ func (c settleManyCommand) run(p *command.Process, ask asker) error {
 	})
 }
 
-func (c settleManyCommand) withSettler(p *command.Process, do func(settling.Settler) error) error {
+func (c settleManyCommand) withSettler(p *command.Process, do func(settlement.Settler) error) error {
 	// The command calls no carrier, so the operator's shell does not need the accounts' secrets.
 	carriers, err := catalog.Load(c.Carriers, func(name string) string { return cmp.Or(p.Getenv(name), "unused") })
 	if err != nil {
@@ -135,15 +135,15 @@ func (c settleManyCommand) withSettler(p *command.Process, do func(settling.Sett
 			if carriers, err = carriers.WithIDs(names.IDs()); err != nil {
 				return err
 			}
-			return do(settling.Settler{Outbox: box, Records: records.Store{DB: pool}, Carriers: carriers})
+			return do(settlement.Settler{Outbox: box, Records: records.Store{DB: pool}, Carriers: carriers})
 		})
 	})
 }
 
-func (c settleManyCommand) plan(ctx context.Context, s settling.Settler, content []byte) (*settling.Plan, error) {
+func (c settleManyCommand) plan(ctx context.Context, s settlement.Settler, content []byte) (*settlement.Plan, error) {
 	switch {
 	case c.File != "":
-		return s.PlanHistory(ctx, settling.History{Account: c.Carrier, Content: content, Absent: outbox.Verdict(c.Absent)})
+		return s.PlanHistory(ctx, settlement.History{Account: c.Carrier, Content: content, Absent: outbox.Verdict(c.Absent)})
 	case c.Carrier != "":
 		return s.PlanAccount(ctx, c.Carrier, outbox.Verdict(c.Verdict))
 	}
@@ -155,7 +155,7 @@ func (c settleManyCommand) plan(ctx context.Context, s settling.Settler, content
 }
 
 // approve returns the settlements that the operator approves on a terminal. Otherwise it says how to go on.
-func (c settleManyCommand) approve(p *command.Process, plan *settling.Plan, ask asker) (approved []settling.Item, err error) {
+func (c settleManyCommand) approve(p *command.Process, plan *settlement.Plan, ask asker) (approved []settlement.Item, err error) {
 	entries, flagged := plan.Ready(), plan.Flagged()
 	switch {
 	case c.Save != "":

@@ -10,11 +10,11 @@ import (
 
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/spreadsheet"
-	"waybill/internal/transport/settling"
+	"waybill/internal/settlement"
 )
 
 // printPlan prints a table for each outcome, and then the totals.
-func printPlan(out io.Writer, plan *settling.Plan) error {
+func printPlan(out io.Writer, plan *settlement.Plan) error {
 	var text bytes.Buffer
 	for _, sentence := range plan.Reading() {
 		fmt.Fprintln(&text, sentence)
@@ -49,7 +49,7 @@ func printPlan(out io.Writer, plan *settling.Plan) error {
 		fmt.Fprintf(&text, "Orders with warnings, which need confirmation: %d.\n", n)
 	}
 	if plan.Remaining > 0 {
-		fmt.Fprintf(&text, "One run settles at most %d orders. Run the command again for the other %d.\n", settling.MaxOrders, plan.Remaining)
+		fmt.Fprintf(&text, "One run settles at most %d orders. Run the command again for the other %d.\n", settlement.MaxOrders, plan.Remaining)
 	}
 	for line := range strings.Lines(strings.TrimLeft(text.String(), "\n")) {
 		if _, err := fmt.Fprintln(out, strings.TrimRight(line, " \n")); err != nil {
@@ -59,7 +59,7 @@ func printPlan(out io.Writer, plan *settling.Plan) error {
 	return nil
 }
 
-func orderName(e settling.Entry) string {
+func orderName(e settlement.Entry) string {
 	switch {
 	case e.Order == "":
 		return "-"
@@ -70,7 +70,7 @@ func orderName(e settling.Entry) string {
 }
 
 // describeEntry returns the entry's label, if it has one, and its note, on one line.
-func describeEntry(e settling.Entry) string {
+func describeEntry(e settlement.Entry) string {
 	var label string
 	if s := e.Settlement; s != nil && s.Label != nil {
 		cost := s.Label.Cost.Decimal() + " " + s.Label.Cost.Currency
@@ -83,7 +83,7 @@ func describeEntry(e settling.Entry) string {
 }
 
 // printReport prints a line for each approved order. It returns an error if any is still in doubt.
-func printReport(out io.Writer, r settling.Report) error {
+func printReport(out io.Writer, r settlement.Report) error {
 	table := command.NewTable(out)
 	for _, e := range r.Settled {
 		table.Row(orderName(e), "settled", e.Outcome)

@@ -8,15 +8,15 @@ import (
 	"strings"
 
 	"waybill/internal/platform/spreadsheet"
-	"waybill/internal/transport/settling"
+	"waybill/internal/settlement"
 )
 
 // save writes a line for each settlement. Those with warnings are comments until the operator confirms them. It does
 // not overwrite a file, which may hold such confirmations or be the shipping history itself.
-func save(path string, plan *settling.Plan) error {
+func save(path string, plan *settlement.Plan) error {
 	var text bytes.Buffer
 	fmt.Fprintln(&text, "# Delete a line to leave its order in doubt. To confirm a warning, remove the # before its order.")
-	line := func(prefix string, e settling.Entry) {
+	line := func(prefix string, e settlement.Entry) {
 		fmt.Fprintln(&text, strings.TrimSpace(fmt.Sprintf("%s%s  %s: %s  %s", prefix, e.Item(), orderName(e), e.Outcome, describeEntry(e))))
 	}
 	for _, e := range plan.Ready() {
@@ -35,7 +35,7 @@ func save(path string, plan *settling.Plan) error {
 }
 
 // readSaved returns the items of a file that save wrote, or nil for an empty path.
-func readSaved(path string) ([]settling.Item, error) {
+func readSaved(path string) ([]settlement.Item, error) {
 	content, err := readLimited(path)
 	if path == "" || err != nil {
 		return nil, err
@@ -49,5 +49,5 @@ func readSaved(path string) ([]settling.Item, error) {
 			texts = append(texts, words[0])
 		}
 	}
-	return settling.ParseItems(texts)
+	return settlement.ParseItems(texts)
 }

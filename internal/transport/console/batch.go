@@ -8,23 +8,23 @@ import (
 
 	"go.uber.org/zap"
 
-	"waybill/internal/transport/settling"
-	"waybill/internal/transport/settling/history"
+	"waybill/internal/settlement"
+	"waybill/internal/settlement/history"
 	"waybill/outbox"
 )
 
 var errHistoryTooLarge = fail(http.StatusRequestEntityTooLarge, "%s.", capitalize(history.ErrTooLarge.Error()))
 
 // items reads the orders that a form selects or approves. One field may hold several, separated by spaces.
-func (r *request) items() ([]settling.Item, error) {
+func (r *request) items() ([]settlement.Item, error) {
 	texts := strings.Fields(strings.Join(r.Form["item"], " "))
 	if len(texts) == 0 {
 		return nil, invalid("Select or confirm at least one order.")
 	}
-	return settling.ParseItems(texts)
+	return settlement.ParseItems(texts)
 }
 
-func (c *Console) previewSelection(r *request, items []settling.Item) error {
+func (c *Console) previewSelection(r *request, items []settlement.Item) error {
 	plan, err := c.settler().PlanSelection(r.Context(), items, outbox.Verdict(r.field("verdict")))
 	if err != nil {
 		return err
@@ -32,7 +32,7 @@ func (c *Console) previewSelection(r *request, items []settling.Item) error {
 	return c.render(r, "batch", "Confirm settlements", data{"Plan": plan, "File": "", "Action": root + "/doubt/settle", "Next": root + "/doubt"})
 }
 
-func (c *Console) settleSelection(r *request, items []settling.Item) (string, error) {
+func (c *Console) settleSelection(r *request, items []settlement.Item) (string, error) {
 	plan, err := c.settler().PlanSelection(r.Context(), items, outbox.Verdict(r.field("verdict")))
 	if err != nil {
 		return "", err
@@ -43,7 +43,7 @@ func (c *Console) settleSelection(r *request, items []settling.Item) (string, er
 func (c *Console) showHistoryForm(r *request) error {
 	return c.render(r, "history", "Settle from a shipping history", data{
 		"Accounts": c.accountOptions(r.field("carrier"))[1:], "Limit": history.MaxBytes, "MiB": history.MaxBytes >> 20,
-		"MaxRows": history.MaxRows, "MaxOrders": settling.MaxOrders,
+		"MaxRows": history.MaxRows, "MaxOrders": settlement.MaxOrders,
 	})
 }
 
@@ -56,12 +56,12 @@ func (c *Console) receiveHistory(r *request) error {
 }
 
 // planHistory combines the upload with the options in the URL, which the preview and the settlement share.
-func (c *Console) planHistory(r *request) (plan *settling.Plan, name string, err error) {
+func (c *Console) planHistory(r *request) (plan *settlement.Plan, name string, err error) {
 	upload, err := c.Sessions.Upload(r.Context(), r.token, r.pathID("id"))
 	if err != nil {
 		return nil, "", err
 	}
-	plan, err = c.settler().PlanHistory(r.Context(), settling.History{
+	plan, err = c.settler().PlanHistory(r.Context(), settlement.History{
 		Account: r.field("carrier"), Content: upload.Content, Absent: outbox.Verdict(r.field("absent")),
 	})
 	return plan, upload.Name, err
@@ -96,10 +96,10 @@ func (c *Console) settleHistory(r *request) (string, error) {
 }
 
 // applyPlan returns a notice that names every order that was not settled.
-func (c *Console) applyPlan(r *request, plan *settling.Plan, items []settling.Item) (string, error) {
+func (c *Console) applyPlan(r *request, plan *settlement.Plan, items []settlement.Item) (string, error) {
 	why, err := r.reason()
 	if err == nil && plan.File != nil {
-		err = settling.CheckWhy(why)
+		err = settlement.CheckWhy(why)
 	}
 	if err != nil {
 		return "", err

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/caller"
-	"waybill/internal/transport/settling/history"
+	"waybill/internal/settlement/history"
 	"waybill/migrations"
 )
 

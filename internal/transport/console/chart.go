@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"waybill/internal/transport/console/records"
+	"waybill/internal/records"
 )
 
 // period is the time axis of the charts. A bar covers a number of hours on the user's clock.

@@ -18,7 +18,7 @@ import (
 	books "waybill/internal/finance"
 	"waybill/internal/order/printing"
 	"waybill/internal/platform/loop"
-	"waybill/internal/transport/console/records"
+	"waybill/internal/records"
 	"waybill/internal/transport/console/session"
 	"waybill/outbox"
 	"waybill/reconcile/evaluate"

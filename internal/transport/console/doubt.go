@@ -10,8 +10,8 @@ import (
 	"github.com/google/uuid"
 
 	"waybill/carrier"
-	"waybill/internal/transport/console/records"
-	"waybill/internal/transport/settling"
+	"waybill/internal/records"
+	"waybill/internal/settlement"
 	"waybill/outbox"
 )
 
@@ -89,7 +89,7 @@ func (c *Console) loadDoubt(r *request, id uuid.UUID) (*doubt, error) {
 
 // prefill copies the label into the draft if the evidence shows exactly one.
 func (d *doubt) prefill() {
-	evidence := settling.NewEvidence(d.Timeline, d.Findings)
+	evidence := settlement.NewEvidence(d.Timeline, d.Findings)
 	label := evidence.Label
 	d.Sighted, d.Draft.LabelID, d.Draft.TrackingNo = evidence.Sighted, label.ID, label.TrackingNo
 	d.Draft.Service = cmp.Or(label.Service, d.Draft.Service)

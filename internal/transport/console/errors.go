@@ -9,9 +9,9 @@ import (
 	"waybill/caller"
 	"waybill/internal/contract/problem"
 	"waybill/internal/order/printing"
-	"waybill/internal/transport/console/records"
+	"waybill/internal/records"
+	"waybill/internal/settlement"
 	"waybill/internal/transport/console/session"
-	"waybill/internal/transport/settling"
 	"waybill/outbox"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/store"
@@ -84,7 +84,7 @@ func describe(err error) (status int, message string) {
 	if e, ok := errors.AsType[*userError](err); ok {
 		return e.status, e.message
 	}
-	if e, ok := errors.AsType[settling.InputError](err); ok {
+	if e, ok := errors.AsType[settlement.InputError](err); ok {
 		return http.StatusBadRequest, capitalize(e.Error()) + "."
 	}
 	if e, ok := errors.AsType[*problem.Error](err); ok {

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"slices"
 
-	"waybill/internal/transport/console/records"
+	"waybill/internal/records"
 	"waybill/reconcile/store"
 )
 

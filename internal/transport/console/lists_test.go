@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/caller"
-	"waybill/internal/transport/console/records"
+	"waybill/internal/records"
 )
 
 func TestSearch(t *testing.T) {

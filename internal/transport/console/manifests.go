@@ -12,7 +12,7 @@ import (
 
 	"waybill/internal/contract/connector"
 	"waybill/internal/operations/audit"
-	"waybill/internal/transport/console/records"
+	"waybill/internal/records"
 	"waybill/outbox"
 )
 

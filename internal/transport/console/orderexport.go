@@ -11,7 +11,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/platform/spreadsheet"
-	"waybill/internal/transport/console/records"
+	"waybill/internal/records"
 )
 
 const (

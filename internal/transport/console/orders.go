@@ -18,7 +18,7 @@ import (
 	"waybill/document"
 	"waybill/internal/contract/shippable"
 	"waybill/internal/operations/audit"
-	"waybill/internal/transport/console/records"
+	"waybill/internal/records"
 	"waybill/outbox"
 	"waybill/reconcile"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"waybill/internal/transport/console/records"
+	"waybill/internal/records"
 	"waybill/outbox"
 )
 

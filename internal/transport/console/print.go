@@ -11,7 +11,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/order/printing"
-	"waybill/internal/transport/console/records"
+	"waybill/internal/records"
 )
 
 // printDownloadTimeout bounds the time that a slow download holds a slot of the printer.

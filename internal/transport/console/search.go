@@ -13,7 +13,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"waybill/internal/transport/console/records"
+	"waybill/internal/records"
 	"waybill/reconcile"
 )
 

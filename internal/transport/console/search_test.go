@@ -16,7 +16,7 @@ import (
 
 	"waybill/caller"
 	"waybill/internal/order/printing/printingtest"
-	"waybill/internal/transport/console/records"
+	"waybill/internal/records"
 )
 
 // search submits the search form and returns the path that it leads to.

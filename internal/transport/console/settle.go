@@ -5,18 +5,18 @@ import (
 	"net/http"
 	"strings"
 
-	"waybill/internal/transport/console/records"
-	"waybill/internal/transport/settling"
+	"waybill/internal/records"
+	"waybill/internal/settlement"
 	"waybill/outbox"
 )
 
-func (c *Console) settler() settling.Settler {
-	return settling.Settler{Outbox: c.Outbox, Records: c.Records, Carriers: c.Carriers}
+func (c *Console) settler() settlement.Settler {
+	return settlement.Settler{Outbox: c.Outbox, Records: c.Records, Carriers: c.Carriers}
 }
 
 // selection reads the orders that a form names. single is true if the form describes one order's settlement itself,
 // instead of leaving it to a plan.
-func (r *request) selection() (items []settling.Item, single bool, err error) {
+func (r *request) selection() (items []settlement.Item, single bool, err error) {
 	if items, err = r.items(); err == nil && len(items) > records.PageSize {
 		err = invalid("Select 1 to %d orders.", records.PageSize)
 	}
@@ -34,10 +34,10 @@ type proposal struct {
 }
 
 // Confirmation is the value that confirms the warnings. It confirms no other label than this one.
-func (p proposal) Confirmation() string { return settling.Digest(p.settlement, p.Warnings) }
+func (p proposal) Confirmation() string { return settlement.Digest(p.settlement, p.Warnings) }
 
 // propose returns a settlementError if the settlement cannot be applied.
-func (c *Console) propose(r *request, item settling.Item) (p proposal, err error) {
+func (c *Console) propose(r *request, item settlement.Item) (p proposal, err error) {
 	if p.Doubt, err = c.loadDoubt(r, item.IntentID); err != nil {
 		return p, err
 	}
@@ -90,7 +90,7 @@ func (c *Console) reviewSettlements(r *request) error {
 		return err
 	}
 	verdict := p.settlement.Verdict
-	return c.render(r, "review", "Confirm settlement", data{"P": p, "Verdict": string(verdict), "Consequence": settling.Consequence(verdict)})
+	return c.render(r, "review", "Confirm settlement", data{"P": p, "Verdict": string(verdict), "Consequence": settlement.Consequence(verdict)})
 }
 
 // settle applies what reviewSettlements showed. The settlement's transaction checks the state and attempts again.
@@ -111,7 +111,7 @@ func (c *Console) settle(r *request) (string, error) {
 			p.Problem = invalid("%s Correct the label, or confirm it when you review the settlement.", strings.Join(p.Warnings, " "))
 			return "", &settlementError{p}
 		}
-		p.settlement.Why = settling.Confirmed(p.settlement.Why)
+		p.settlement.Why = settlement.Confirmed(p.settlement.Why)
 	}
 	if p.Problem = c.Outbox.Settle(r.Context(), p.settlement); p.Problem != nil {
 		return "", &settlementError{p}

@@ -23,7 +23,7 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/catalog"
 	books "waybill/internal/finance"
-	"waybill/internal/transport/console/records"
+	"waybill/internal/records"
 	"waybill/internal/transport/console/session"
 	"waybill/migrations"
 	"waybill/outbox"

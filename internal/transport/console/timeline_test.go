@@ -11,7 +11,7 @@ import (
 
 	"waybill/caller"
 	"waybill/carrier"
-	"waybill/internal/transport/console/records"
+	"waybill/internal/records"
 	"waybill/outbox"
 	"waybill/test/accounts"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"waybill/internal/operations/audit"
-	"waybill/internal/transport/console/records"
+	"waybill/internal/records"
 	"waybill/outbox"
 	"waybill/reconcile/invoice"
 )

@@ -1,4 +1,4 @@
-package settling
+package settlement
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/operations/accountid"
-	"waybill/internal/transport/console/records"
+	"waybill/internal/records"
 	"waybill/outbox"
 	"waybill/test/accounts"
 	"waybill/test/testdb"

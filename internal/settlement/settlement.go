@@ -1,9 +1,9 @@
-// Package settling previews and applies the settlement of many orders, for the console and the command line.
+// Package settlement previews and applies the settlement of many orders, for the console and the command line.
 //
 // A [Plan] says what each order would become, and changes nothing. The operator approves its entries. To apply
 // them, the plan is made again, and only the entries that are still the same are settled, each in its own
 // transaction. Nothing is stored between the two steps.
-package settling
+package settlement
 
 import (
 	"cmp"
@@ -16,7 +16,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
-	"waybill/internal/transport/console/records"
+	"waybill/internal/records"
 	"waybill/outbox"
 )
 

@@ -1,4 +1,4 @@
-package settling
+package settlement
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 	"github.com/google/uuid"
 
 	"waybill/carrier"
-	"waybill/internal/transport/settling/history"
+	"waybill/internal/settlement/history"
 	"waybill/outbox"
 )
 

@@ -1,4 +1,4 @@
-package settling
+package settlement
 
 import (
 	"cmp"
@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/transport/console/records"
-	"waybill/internal/transport/settling/history"
+	"waybill/internal/records"
+	"waybill/internal/settlement/history"
 	"waybill/outbox"
 )
 

@@ -1,4 +1,4 @@
-package settling
+package settlement
 
 import (
 	"context"
@@ -9,8 +9,8 @@ import (
 	"github.com/google/uuid"
 
 	"waybill/carrier/catalog"
-	"waybill/internal/transport/console/records"
-	"waybill/internal/transport/settling/history"
+	"waybill/internal/records"
+	"waybill/internal/settlement/history"
 	"waybill/outbox"
 )
 

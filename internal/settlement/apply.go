@@ -1,4 +1,4 @@
-package settling
+package settlement
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 	"github.com/google/uuid"
 
 	"waybill/carrier"
-	"waybill/internal/transport/settling/history"
+	"waybill/internal/settlement/history"
 	"waybill/outbox"
 )
 

@@ -1,4 +1,4 @@
-package settling
+package settlement
 
 import (
 	"testing"

@@ -1,4 +1,4 @@
-package settling
+package settlement
 
 import (
 	"context"
@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"waybill/internal/transport/console/records"
+	"waybill/internal/records"
 	"waybill/outbox"
 )
 
