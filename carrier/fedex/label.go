@@ -173,21 +173,8 @@ func storable(l carrier.Label) bool {
 
 // compare returns a code and a sentence if the label is not the one that was ordered.
 func compare(l carrier.Label, p carrier.Purchase, currency string) (code, message string) {
-	limit := p.Shipment.MaxCostCents
-	piecesCode, piecesMessage := carrierhttp.ComparePieces(l, p.Shipment)
-	switch {
-	case l.Reference != p.Reference:
+	if l.Reference != p.Reference {
 		return carrierhttp.CodeWrongReference, "the response is for another reference"
-	case l.TrackingNo == "":
-		return carrierhttp.CodeNoTracking, "the label has no tracking number"
-	case piecesCode != "":
-		return piecesCode, piecesMessage
-	case l.Cost.Currency != currency:
-		return carrierhttp.CodeWrongCurrency, "the price is not in the account's currency"
-	case l.Service != p.Shipment.Service:
-		return carrierhttp.CodeWrongService, carrierhttp.WrongService(l.Service, p.Shipment.Service)
-	case limit != nil && l.Cost.Cents > *limit:
-		return carrier.CodeOverPrice, "bought above the price limit"
 	}
-	return "", ""
+	return carrierhttp.CompareLabel(l, p.Shipment, currency)
 }

@@ -3,8 +3,6 @@ package usps
 import (
 	"context"
 	"errors"
-	"strconv"
-	"strings"
 	"time"
 
 	"waybill/carrier"
@@ -54,28 +52,15 @@ func (a *Adapter) datesPassed(q carrier.Query) int {
 // possibleKeys returns the key, followed by its other generations that the purchase may have had. An order gets the next
 // generation whenever its mailing date passes, and whenever it moves to another account. The keys allow for one move
 // that the database does not know of.
-//
-// The first generation of a key is "carrier:NAME", and generation N is "carrier::N:NAME". That never changes, because
-// carriers remember the keys.
 func possibleKeys(key string, datesPassed int) []string {
 	keys := []string{key}
-	name, ok := strings.CutPrefix(key, "carrier:")
+	name, known, ok := carrier.ParseKey(key)
 	if !ok {
 		return keys
 	}
-	known := 1
-	if rest, later := strings.CutPrefix(name, ":"); later {
-		var number string
-		number, name, _ = strings.Cut(rest, ":")
-		known, _ = strconv.Atoi(number)
-	}
 	for generation := 1; generation <= known+datesPassed+1 && len(keys) < maxSearchKeys; generation++ {
-		switch generation {
-		case known:
-		case 1:
-			keys = append(keys, "carrier:"+name)
-		default:
-			keys = append(keys, "carrier::"+strconv.Itoa(generation)+":"+name)
+		if generation != known {
+			keys = append(keys, carrier.FormatKey(name, generation))
 		}
 	}
 	return keys

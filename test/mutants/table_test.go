@@ -188,7 +188,7 @@ var table = []mutant{
 	},
 	{
 		"two callers' equal keys are one at the carrier", "outbox/internal/machine/key.go",
-		one(`"carrier:" + caller + ":" + key`, `"carrier:" + key`),
+		one(`caller+":"+key`, `key`),
 		"./outbox", "TestAccept/EqualKeysOfTwoCallersAreTwoIntents",
 		"the second caller would get the first one's label",
 	},

@@ -23,6 +23,25 @@ const (
 	CodeWrongWeight    = "wrong_weight"
 )
 
+// CompareLabel returns a code and a message if a label is incomplete, or has the wrong currency, service or price.
+func CompareLabel(l carrier.Label, s carrier.Shipment, currency string) (code, message string) {
+	limit := s.MaxCostCents
+	piecesCode, piecesMessage := ComparePieces(l, s)
+	switch {
+	case l.TrackingNo == "":
+		return CodeNoTracking, "the label has no tracking number"
+	case piecesCode != "":
+		return piecesCode, piecesMessage
+	case l.Cost.Currency != currency:
+		return CodeWrongCurrency, "the price is not in the account's currency"
+	case l.Service != s.Service:
+		return CodeWrongService, WrongService(l.Service, s.Service)
+	case limit != nil && l.Cost.Cents > *limit:
+		return carrier.CodeOverPrice, "bought above the price limit"
+	}
+	return "", ""
+}
+
 // WrongService is the message of [CodeWrongService]. The sold service must have been validated as a code.
 func WrongService(sold, ordered string) string {
 	switch sold {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http/httptrace"
-	"strings"
 	"sync"
 	"time"
 
@@ -141,18 +140,11 @@ func (c *connectorRun) recoverByLookup(ctx context.Context, p *purchase) bool {
 
 // matchOrder makes the comparisons that the worker makes before it adopts a label from a lookup.
 func matchOrder(l carrier.Label, s carrier.Shipment) error {
-	plain := strings.NewReplacer(" ", "", "-", "").Replace
-	var field string
-	switch {
-	case l.Service != s.Service:
-		field = "service"
-	case l.WeightG != 0 && l.WeightG != s.WeightG:
-		field = "weight_g"
-	case l.ShipTo != nil && l.ShipTo.PostalCode != "" && !strings.EqualFold(plain(l.ShipTo.PostalCode), plain(s.ShipTo.PostalCode)):
-		field = "ship_to.postal_code"
-	case max(len(l.Pieces), 1) < s.PieceCount():
+	field := carrier.Mismatch(l, s)
+	if field == "" && max(len(l.Pieces), 1) < s.PieceCount() {
 		field = "pieces"
-	default:
+	}
+	if field == "" {
 		return nil
 	}
 	return fmt.Errorf("the label differs from the order in %s, so a lost purchase would need manual review", field)

@@ -149,6 +149,16 @@ func discard(p Progress, l *carrier.Label, reason Reason, learnedBy string) Conc
 	return c
 }
 
+// PriceOf returns the quoted price of a service.
+func PriceOf(rates []carrier.Rate, service string) (carrier.Money, bool) {
+	for _, r := range rates {
+		if r.Service == service {
+			return r.Cost, true
+		}
+	}
+	return carrier.Money{}, false
+}
+
 // OverPriceMessage tells the caller the price that exceeded the limit.
 func OverPriceMessage(price carrier.Money) string {
 	return fmt.Sprintf("The price is %s %s (%d minor units), which exceeds max_cost_cents.",

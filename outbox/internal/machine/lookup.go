@@ -2,9 +2,7 @@ package machine
 
 import (
 	"errors"
-	"strings"
 	"time"
-	"unicode"
 
 	"waybill/carrier"
 )
@@ -147,19 +145,5 @@ func choose(ship carrier.Shipment, ref string, found []carrier.Label) (unusable 
 
 // matches compares a label with the order, because not every carrier keeps references unique.
 func matches(ship carrier.Shipment, ref string, l *carrier.Label) bool {
-	return l.Reference == ref &&
-		Storable(l) &&
-		(l.Service == "" || l.Service == ship.Service) &&
-		(l.WeightG == 0 || max(l.WeightG-ship.WeightG, ship.WeightG-l.WeightG) <= l.WeightStepG) &&
-		(l.ShipTo == nil || l.ShipTo.PostalCode == "" || postalCode(l.ShipTo.PostalCode) == postalCode(ship.ShipTo.PostalCode))
-}
-
-// postalCode removes the differences in case and spacing that carriers introduce.
-func postalCode(s string) string {
-	return strings.ToUpper(strings.Map(func(r rune) rune {
-		if unicode.IsSpace(r) || r == '-' {
-			return -1
-		}
-		return r
-	}, s))
+	return l.Reference == ref && Storable(l) && carrier.Mismatch(*l, ship) == ""
 }

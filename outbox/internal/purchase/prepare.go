@@ -59,7 +59,7 @@ func (a *Attempt) quoteOverLimit(ctx context.Context) (carrier.Result, bool) {
 		return carrier.Result{}, false
 	}
 	rates, err := quote(ctx, a.pass.Permit, rater, ship, limit, limit)
-	price, quoted := priceOf(rates, ship.Service)
+	price, quoted := machine.PriceOf(rates, ship.Service)
 	if err != nil || !quoted {
 		return carrier.Result{}, false
 	}

@@ -3,7 +3,6 @@ package purchase
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"waybill/carrier"
@@ -51,13 +50,4 @@ func quote(
 		permit.ObserveError(ctx, err)
 	}
 	return rates, err
-}
-
-// priceOf returns the quoted price of a service.
-func priceOf(rates []carrier.Rate, service string) (carrier.Money, bool) {
-	i := slices.IndexFunc(rates, func(r carrier.Rate) bool { return r.Service == service })
-	if i < 0 {
-		return carrier.Money{}, false
-	}
-	return rates[i].Cost, true
 }

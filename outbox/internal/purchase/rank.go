@@ -92,7 +92,7 @@ func (a *Attempt) quoteChoice(ctx context.Context, c *failover.Choice) {
 		return
 	}
 	rates, err := quote(ctx, a.pass.quotes[c.Carrier], rater, ship, min(account.Timeout, rankTimeout), a.timeLeft()/2)
-	price, quoted := priceOf(rates, ship.Service)
+	price, quoted := machine.PriceOf(rates, ship.Service)
 	fault, _ := errors.AsType[*carrier.AccountError](err)
 	switch {
 	case err == nil && quoted && carrier.IsCurrency(price.Currency):

@@ -4,26 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/carrier"
 	"waybill/outbox/internal/machine"
 )
-
-// quotePrice returns the carrier's price for the shipment, or 0 if it gives none.
-func quotePrice(ctx context.Context, c carrier.Carrier, ship carrier.Shipment) int64 {
-	rater, ok := c.(carrier.Rater)
-	if !ok {
-		return 0
-	}
-	rates, _ := rater.Rates(ctx, ship) // The carrier may be down, and the price is then estimated.
-	if i := slices.IndexFunc(rates, func(r carrier.Rate) bool { return r.Service == ship.Service }); i >= 0 {
-		return rates[i].Cost.Cents
-	}
-	return 0
-}
 
 // riskLock is the first key of the advisory locks that serialise each account's daily limit.
 const riskLock = 0x7269736b

@@ -114,10 +114,12 @@ func (w *Searcher) search(ctx context.Context, job *river.Job[jobs.SearchLabel],
 	working := ctx
 	ctx, cancel := context.WithTimeout(ctx, permit.Timeout)
 	defer cancel()
-	if quote { // It comes first, so that the search is as recent as possible.
+	if rater, ok := searcher.(carrier.Rater); ok && quote { // The quote comes first, so that the search is as recent as possible.
 		quoting, cancel := context.WithTimeout(ctx, permit.Timeout/4)
 		defer cancel()
-		r.quote = quotePrice(quoting, searcher, r.ship)
+		rates, _ := rater.Rates(quoting, r.ship) // If the carrier is down, the price is estimated.
+		price, _ := machine.PriceOf(rates, r.ship.Service)
+		r.quote = price.Cents
 	}
 	if err := fault.Point(ctx, "search", "before_send"); err != nil {
 		return err
