@@ -144,7 +144,7 @@ type BoughtLabel struct {
 	LabelVersion int    `json:"label_version"`
 	Carrier      string `json:"carrier"`
 
-	// Account is the carrier's account that it was bought with.
+	// Account is the number of the carrier account that was charged.
 	Account    string `json:"account"`
 	Service    string `json:"service"`
 	TrackingNo string `json:"tracking_no"`
@@ -202,7 +202,7 @@ func (c *Client) Order(ctx context.Context, r LabelRequest) (intentID string, er
 	return accepted.IntentID, err
 }
 
-// accepted is what an order is told that is not waited for.
+// accepted is the response to an order whose purchase the client does not wait for.
 type accepted struct {
 	IntentID string `json:"intent_id"`
 }

@@ -13,7 +13,7 @@ type holdRequest struct {
 	On bool `json:"on"`
 }
 
-// Hold sets a label's Held flag. The carrier is not told.
+// Hold puts a label on hold, which keeps it out of bulk and automatic voids. The carrier is not told.
 func (c *Client) Hold(ctx context.Context, labelID string) (Label, error) {
 	return c.hold(ctx, "holding", labelID, true)
 }
@@ -63,7 +63,7 @@ func (c *Client) AwaitVoid(ctx context.Context, labelID string) (Label, error) {
 		return label, err
 	}
 	label, err = backoff.RetryWithData(func() (Label, error) {
-		// Read, not voided again: that would hide a doubt by asking once more.
+		// Poll with a read, because another Void would restart a void that is in doubt.
 		now, err := c.Label(ctx, labelID)
 		switch {
 		case err != nil:

@@ -57,7 +57,7 @@ func New(cfg Config) (*Client, error) {
 	u, err := url.Parse(cfg.URL)
 	switch {
 	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Host == "", u.RawQuery != "", u.Fragment != "":
-		// It is not repeated: it may hold a password.
+		// The error omits the URL, which may contain a password.
 		return nil, errors.New("the URL of Waybill must be like http://127.0.0.1:8080")
 	case cfg.APIKey == "":
 		return nil, errors.New("the API key is missing")
@@ -67,18 +67,18 @@ func New(cfg Config) (*Client, error) {
 		base: strings.TrimSuffix(cfg.URL, "/"),
 		http: &http.Client{
 			Transport: cfg.Transport,
-			// Waybill redirects nobody, and nobody else gets the order and the key.
+			// Waybill never redirects, and following a redirect could disclose the order and the API key.
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
 	}, nil
 }
 
-// labelPath is the path of a label, or of something of it.
+// labelPath returns the path of a label, or of a resource below it.
 func labelPath(id string, of ...string) string {
 	return strings.Join(append([]string{"/v1/labels", url.PathEscape(id)}, of...), "/")
 }
 
-// ask sends a request until it is answered, and reads the answer's JSON.
+// ask sends a request, with retries, and decodes its JSON response.
 func ask[T answer](ctx context.Context, c *Client, r request) (T, error) {
 	var told T
 	r.read = readJSON(&told)

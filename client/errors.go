@@ -64,19 +64,19 @@ const (
 	Unavailable           Code = "unavailable"
 )
 
-// meaning is what a problem says of the request that met it.
+// meaning classifies an error code.
 type meaning struct {
 	// class is one of the three errors above.
 	class error
 
-	// ofOrder is the class of the same problem where it is an order that met it, if that is another.
+	// ofOrder, if set, replaces class when the request was an order.
 	ofOrder error
 
-	// passes is true if the same request may be answered otherwise in a moment.
+	// passes is true if the error is temporary, so that the client retries.
 	passes bool
 }
 
-// meanings is the one table from code to what may come next.
+// meanings classifies every known code.
 var meanings = map[Code]meaning{
 	MalformedJSON:         {class: ErrRefused},
 	InvalidRequest:        {class: ErrRefused},
@@ -96,14 +96,14 @@ var meanings = map[Code]meaning{
 	CarrierRejected:       {class: ErrRefused},
 	CarrierUnavailable:    {class: ErrRefused},
 
-	// Refused before the order was looked at: an earlier try may have bought the label all the same.
+	// These refusals come before the order is read, so an earlier attempt may still have bought the label.
 	Unauthenticated:      {class: ErrAgain},
 	Forbidden:            {class: ErrAgain},
 	MethodNotAllowed:     {class: ErrAgain},
 	UnsupportedMediaType: {class: ErrAgain},
 
-	// The same, of an order: its path is there and its key is good, so something between us and Waybill has changed them,
-	// and need not have done so with the try before. What else has no such key, or is not there, stays so.
+	// The client always sends an order with a valid path and key. These codes therefore mean that a proxy changed the
+	// request, and an earlier attempt may have arrived intact.
 	IdempotencyKeyMissing: {class: ErrRefused, ofOrder: ErrAgain},
 	IdempotencyKeyInvalid: {class: ErrRefused, ofOrder: ErrAgain},
 	NotFound:              {class: ErrRefused, ofOrder: ErrAgain},
@@ -138,14 +138,14 @@ type Problem struct {
 	// Errors lists the invalid fields.
 	Errors []FieldError `json:"errors,omitzero"`
 
-	// CarrierCode and CarrierMessage are the carrier's own words.
+	// CarrierCode and CarrierMessage are the error that the carrier reported.
 	CarrierCode    string `json:"carrier_code,omitzero"`
 	CarrierMessage string `json:"carrier_message,omitzero"`
 
-	// Reason says why an order ended, such as "cancelled", or which account state holds it.
+	// Reason says why an order ended, such as "cancelled", or names the account state that keeps it waiting.
 	Reason string `json:"reason,omitzero"`
 
-	// Unprintable lists the labels that keep a wave from being printed.
+	// Unprintable lists the labels that made [Client.Print] fail.
 	Unprintable []Unprintable `json:"unprintable,omitzero"`
 
 	// DocURL is the path of the page on the Waybill server that explains Code. The final response to an order has none.
@@ -170,7 +170,7 @@ type Error struct {
 	// Err is the network or context error, if any.
 	Err error
 
-	// ofOrder is true if it was an order that met the problem.
+	// ofOrder is true if the request was an order.
 	ofOrder bool
 }
 
@@ -192,7 +192,7 @@ func (e *Error) Error() string {
 	return strings.Join(parts, "; ")
 }
 
-// Is tells which of ErrRefused, ErrInDoubt and ErrAgain the error is.
+// Is reports whether target is the error's class: [ErrRefused], [ErrInDoubt] or [ErrAgain].
 func (e *Error) Is(target error) bool {
 	m := e.meaning()
 	if e.ofOrder && m.ofOrder != nil {
@@ -213,7 +213,7 @@ func (e *Error) Unwrap() []error {
 	return causes
 }
 
-// meaning judges what is in no table by its status: a proxy's answer, a code that was added later, or none at all.
+// meaning classifies the error by its code or, if the code is missing or unknown, by its HTTP status.
 func (e *Error) meaning() meaning {
 	if known, ok := meanings[e.Code]; ok {
 		return known
@@ -222,7 +222,7 @@ func (e *Error) meaning() meaning {
 	return meaning{class: ErrAgain, passes: passes}
 }
 
-// unsendable is the error of a request that cannot be written down, so that it was never sent.
+// unsendable returns the error for a request that could not be encoded, and was never sent.
 func unsendable(doing string, err error) error {
 	return fmt.Errorf("%s: %w", doing, &Error{Problem: Problem{Code: InvalidRequest, Detail: "The request cannot be sent."}, Err: err})
 }

@@ -15,17 +15,16 @@ import (
 )
 
 const (
-	// answerTime is how long an answer may take, beyond what the service was asked to wait.
+	// answerTime is the timeout of a request, in addition to the wait that it asks for.
 	answerTime = 10 * time.Second
 
 	// slowTime is how long the service may work on a wave of labels.
 	slowTime = 30 * time.Second
 
-	// longestWait is how long the service is asked to wait for a label. It would wait for 30 s, which is when many
-	// proxies hang up.
+	// longestWait caps the wait for a label in one request. The server allows 30 s, but many proxies time out then.
 	longestWait = 20 * time.Second
 
-	// toHear is what is left of a deadline for the answer to arrive in.
+	// toHear is the part of a deadline that is reserved for receiving the response.
 	toHear = time.Second
 )
 
@@ -46,26 +45,26 @@ type request struct {
 	// orders is true if it may buy a label.
 	orders bool
 
-	// awaits is true if only a purchase that has ended is an answer.
+	// awaits is true if the request is repeated until the purchase has ended.
 	awaits bool
 
 	// slow is true if the service may need slowTime to respond.
 	slow bool
 
-	// read reads what is not a problem. An error means that the answer was damaged on its way.
+	// read decodes a successful response. An error means that the response was damaged in transit.
 	read func(http.Header, []byte) error
 }
 
-// answer is what Waybill tells as JSON.
+// answer is a JSON response.
 type answer interface {
-	// ours tells whether it says what Waybill never leaves out.
+	// ours reports whether the response has a field that Waybill always sends.
 	ours() bool
 }
 
 var errForeign = errors.New("it is not Waybill's")
 
-// readJSON reads an answer, and nothing of those before it, which may have been cut off. One that lacks what Waybill always
-// says is somebody else's, between us and Waybill: a page that says {"status": "ok"} has sold no label, and lists none.
+// readJSON decodes each response into a new value, so that a truncated one leaves no fields behind. It rejects JSON that is
+// not Waybill's, so that a proxy's {"status": "ok"} cannot pass for a label or an empty list.
 func readJSON[T answer](into *T) func(http.Header, []byte) error {
 	return func(_ http.Header, body []byte) error {
 		var told T
@@ -85,9 +84,8 @@ func mediaType(h http.Header) string {
 	return named
 }
 
-// send sends a request once, and returns nil if it was answered. When a connection that was kept turns out to be dead,
-// net/http sends a request with an Idempotency-Key once more by itself. Here that is as good as a repeat of our own: it
-// is the same key.
+// send makes one attempt, and returns nil on success. If an idle connection is dead, net/http itself resends a request that
+// has an Idempotency-Key. That is safe, because the key is the same.
 func (c *Client) send(ctx context.Context, r request, body []byte) *Error {
 	wait := time.Duration(0)
 	if r.awaits {
@@ -125,7 +123,7 @@ func (c *Client) send(ctx context.Context, r request, body []byte) *Error {
 	return r.judge(resp, answer)
 }
 
-// patience is how long the service may wait for the label, so that its answer is still heard.
+// patience returns how long the server may wait for the label and still respond before the deadline.
 func patience(ctx context.Context) time.Duration {
 	deadline, ok := ctx.Deadline()
 	if !ok {
@@ -142,12 +140,12 @@ func (r request) queryString() string {
 	return "?" + r.query.Encode()
 }
 
-// judge reads an answer that has arrived whole.
+// judge interprets a complete response.
 func (r request) judge(resp *http.Response, body []byte) *Error {
 	e := &Error{RetryAfter: retryAfter(resp.Header), ofOrder: r.orders}
 	switch {
 	case resp.StatusCode == http.StatusAccepted && r.awaits:
-		// The first answer to an order says what a repeat would be told as a problem.
+		// A new order gets 202 where its repeat gets RequestInProgress. Treat both alike.
 		if err := json.Unmarshal(body, &e.Problem); err != nil {
 			return &Error{Err: fmt.Errorf("reading the response: %w", err)}
 		}
@@ -162,7 +160,7 @@ func (r request) judge(resp *http.Response, body []byte) *Error {
 		e.Status = resp.StatusCode
 		return e
 	default:
-		// Somebody between us and Waybill has answered.
+		// The response came from a proxy.
 		e.Problem = Problem{Status: resp.StatusCode}
 		e.Err = fmt.Errorf("answered %s, by something that is not Waybill: %.200q", resp.Status, body)
 		return e

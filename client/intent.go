@@ -20,12 +20,12 @@ const (
 	Failed    IntentState = "failed"
 )
 
-// Intent tracks one order for one label.
+// Intent is Waybill's record of one order, from its acceptance to its result.
 type Intent struct {
 	IntentID string      `json:"intent_id"`
 	State    IntentState `json:"state"`
 
-	// CallerID is who ordered it, in lists of all callers.
+	// CallerID names the caller that ordered. It is set with [IntentFilter.AllCallers].
 	CallerID string `json:"caller_id,omitzero"`
 
 	// SettledBy says how an intent in doubt is resolved: "lookup" or "person".
@@ -36,14 +36,14 @@ type Intent struct {
 	LabelVersion int    `json:"label_version"`
 	Carrier      string `json:"carrier"`
 
-	// Reference is how the carrier knows the purchase.
+	// Reference identifies the purchase at the carrier.
 	Reference string `json:"reference"`
 
 	// Attempts counts worker attempts, and Calls counts purchase calls.
 	Attempts int `json:"attempts"`
 	Calls    int `json:"calls"`
 
-	// LabelID is the label, once it is bought.
+	// LabelID is set once the label is bought.
 	LabelID        string `json:"label_id,omitzero"`
 	CarrierCode    string `json:"carrier_code,omitzero"`
 	CarrierMessage string `json:"carrier_message,omitzero"`
@@ -65,7 +65,7 @@ type Intent struct {
 	LastReason      string `json:"last_reason,omitzero"`
 	LastCarrierCode string `json:"last_carrier_code,omitzero"`
 
-	// AccountState is set while the carrier account holds the order, such as "out_of_funds".
+	// AccountState, such as "out_of_funds", is set while the state of the carrier account keeps the order waiting.
 	AccountState string `json:"account_state,omitzero"`
 
 	CancelRequested bool      `json:"cancel_requested,omitzero"`
@@ -171,10 +171,10 @@ type IntentFilter struct {
 	// AllCallers includes every caller's intents. It needs the scope operator.
 	AllCallers bool
 
-	// OrderedFrom and OrderedBefore bound when they were ordered.
+	// OrderedFrom (inclusive) and OrderedBefore (exclusive) filter by the time of the order.
 	OrderedFrom, OrderedBefore time.Time
 
-	// PageSize is how many are fetched at once, at most 500; 100 if 0.
+	// PageSize is the number of intents per request, at most 500. The default is 100.
 	PageSize int
 
 	// OrderText replaces OrderID. An order that has a shop is found only together with Shop.

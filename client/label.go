@@ -52,7 +52,7 @@ type Label struct {
 	// Revision increases with every change. Revise uses it to detect conflicts.
 	Revision int64 `json:"revision"`
 
-	// Discarded is set, to the reason, if the label was charged but not delivered. Do not ship with it.
+	// Discarded gives the reason if the label was charged but not issued to the caller. Do not ship with it.
 	Discarded string `json:"discarded,omitzero"`
 
 	// ManifestID is the manifest that the label is on, if any. It and Scan change without a new Revision.
@@ -179,10 +179,10 @@ type LabelFilter struct {
 	Carrier    string
 	TrackingNo string
 
-	// BoughtFrom and BoughtBefore bound when they were bought.
+	// BoughtFrom (inclusive) and BoughtBefore (exclusive) filter by the time of the purchase.
 	BoughtFrom, BoughtBefore time.Time
 
-	// PageSize is how many are fetched at once, at most 500; 100 if 0.
+	// PageSize is the number of labels per request, at most 500. The default is 100.
 	PageSize int
 
 	// OrderText replaces OrderID. Without Shop, the order without a shop is selected or, if there

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// put sets a parameter, unless its value is the zero one, which means that it does not matter.
+// put sets a query parameter, unless its value is zero.
 func put[T comparable](q url.Values, name string, value T) {
 	if value == *new(T) {
 		return
@@ -22,12 +22,12 @@ func put[T comparable](q url.Values, name string, value T) {
 	q.Set(name, text)
 }
 
-// list asks for one page after the other, as they are needed.
+// list iterates over a list, and fetches its pages as needed.
 func list[Item any, Page answer](
 	ctx context.Context, c *Client, what string, filter url.Values, open func(Page) ([]Item, string),
 ) iter.Seq2[Item, error] {
 	return func(yield func(Item, error) bool) {
-		q := maps.Clone(filter) // A list may be gone through twice.
+		q := maps.Clone(filter) // The iterator may be used twice.
 		for {
 			page, err := ask[Page](ctx, c, request{
 				doing: "listing " + what, method: http.MethodGet, path: "/v1/" + what, query: q,

@@ -14,7 +14,7 @@ import (
 	"github.com/cenkalti/backoff/v4"
 )
 
-// ManifestRequest asks for a manifest: of an account's labels with a ship date, or of the labels named.
+// ManifestRequest selects a manifest's labels, either by account and ship date or by id.
 type ManifestRequest struct {
 	// Carrier defaults to the default account. ShipDate is YYYY-MM-DD.
 	Carrier  string `json:"carrier,omitzero"`
@@ -196,7 +196,7 @@ type ManifestGroup struct {
 	Deadline time.Time `json:"deadline,omitzero"`
 }
 
-// ManifestGroups is what is ready for a manifest.
+// ManifestGroups counts the labels that are ready for a manifest.
 type ManifestGroups struct {
 	Groups []ManifestGroup `json:"groups"`
 
@@ -210,7 +210,7 @@ type ManifestGroups struct {
 
 func (l ManifestGroups) ours() bool { return l.Groups != nil }
 
-// ManifestGroups returns what is ready for a manifest. Without a ship date, it covers yesterday and later.
+// ManifestGroups counts the labels that are ready for a manifest. Without a ship date, it covers yesterday and later.
 func (c *Client) ManifestGroups(ctx context.Context, f ManifestFilter) (ManifestGroups, error) {
 	return ask[ManifestGroups](ctx, c, request{
 		doing: "listing manifest groups", method: http.MethodGet, path: "/v1/manifest-groups", query: f.query(), slow: true,

@@ -5,7 +5,7 @@ import (
 	"net/http"
 )
 
-// PrintRequest asks for a wave of labels as one document.
+// PrintRequest asks for several labels as one document.
 type PrintRequest struct {
 	// IDs lists up to 500 labels, or the intents that bought them, in the order of printing.
 	IDs []string `json:"ids,omitzero"`
@@ -20,7 +20,7 @@ type PrintRequest struct {
 	Forms bool `json:"forms,omitzero"`
 }
 
-// Unprintable is a label that keeps a wave from being printed.
+// Unprintable is a label that made [Client.Print] fail.
 type Unprintable struct {
 	// Index is the position of ID in the request, from 0.
 	Index int    `json:"index"`
@@ -31,8 +31,8 @@ type Unprintable struct {
 	Detail string `json:"detail"`
 }
 
-// Print returns all the labels as one document, or none. With the code LabelsNotPrintable, the error's
-// Unprintable field lists every label that is in the way.
+// Print returns the labels as one document. If any cannot be printed, it fails with LabelsNotPrintable, and
+// [Problem.Unprintable] lists those labels.
 func (c *Client) Print(ctx context.Context, r PrintRequest) (Document, error) {
 	var d Document
 	err := c.do(ctx, request{doing: "printing labels", method: http.MethodPost, path: "/v1/prints", body: r, slow: true, read: readDocument(&d)})

@@ -61,7 +61,7 @@ func (c *Client) RatesFor(ctx context.Context, r LabelRequest) (Quote, error) {
 	return ask[Quote](ctx, c, request{doing: "quoting an order", method: http.MethodPost, path: "/v1/rates", body: r.wire()})
 }
 
-// Carrier describes what an account offers. Empty Services mean that any code is passed on.
+// Carrier describes what an account offers. If Services is empty, any service code is passed to the carrier.
 type Carrier struct {
 	Name         string   `json:"name"`
 	Default      bool     `json:"default"`

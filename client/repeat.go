@@ -10,7 +10,7 @@ import (
 	"github.com/cenkalti/backoff/v4"
 )
 
-// do sends a request again and again, the same each time, until it is answered, or refused, or the context ends.
+// do repeats a request until it succeeds, fails permanently, or the context ends.
 func (c *Client) do(ctx context.Context, r request) error {
 	var body []byte
 	if r.body != nil {
@@ -30,8 +30,7 @@ func (c *Client) do(ctx context.Context, r request) error {
 			last = failed
 			return backoff.Permanent(failed)
 		}
-		// What was said of the order is worth more than that nobody answers any more, and either is worth more than
-		// that our time is up.
+		// Keep the most useful error: one that names the intent, then any other, and lastly the end of the context.
 		if last == nil || ctx.Err() == nil && (last.IntentID == "" || failed.IntentID != "") {
 			last = failed
 		}
@@ -48,7 +47,7 @@ func (c *Client) do(ctx context.Context, r request) error {
 	return fmt.Errorf("%s: %w", r.doing, last)
 }
 
-// endedBy makes the end of the context the first thing to be told, and keeps what we had met until then.
+// endedBy puts the context's error in front of the last attempt's error.
 func (e *Error) endedBy(end error) {
 	if e.Err != nil && !errors.Is(e.Err, end) {
 		end = fmt.Errorf("%w, after: %w", end, e.Err)
@@ -56,7 +55,7 @@ func (e *Error) endedBy(end error) {
 	e.Err = end
 }
 
-// repeats tells whether the same request may be answered otherwise in a moment, and is to be sent again.
+// repeats reports whether to send the request again.
 func (c *Client) repeats(r request, e *Error) bool {
 	switch e.Code {
 	case RequestInProgress:
@@ -68,8 +67,8 @@ func (c *Client) repeats(r request, e *Error) bool {
 	}
 }
 
-// pause is how long to wait before the next try: what the service asks for, and on top of it a time that grows and is
-// each client's own, so that those it has sent away together do not come back together.
+// pause is the delay before a retry: the server's Retry-After, plus exponential backoff with jitter, so that clients that
+// were refused together do not return together.
 type pause struct {
 	*backoff.ExponentialBackOff
 	asked time.Duration
@@ -84,11 +83,11 @@ func newPause() *pause {
 	)}
 }
 
-// heed takes over what an answer says of the next try.
+// heed applies a response's Retry-After.
 func (p *pause) heed(e *Error) {
 	p.asked = e.RetryAfter
 	if e.IntentID != "" {
-		p.Reset() // It is in good hands, and only takes its time.
+		p.Reset() // The order is stored, so there is no failure to back off from.
 	}
 }
 

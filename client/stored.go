@@ -10,8 +10,8 @@ import (
 type StoredOrder struct {
 	IntentID string `json:"intent_id"`
 
-	// Order is what the carrier is sent: normalised, and with its defaults filled in. It differs from the request that
-	// was sent, so it is not a retry of that request.
+	// Order is normalised and has its defaults filled in. Do not use it for a retry, because it differs from the original
+	// request.
 	Order LabelRequest `json:"order"`
 
 	// ServiceName is the readable name of the order's service.
@@ -24,7 +24,7 @@ type StoredOrder struct {
 
 func (o StoredOrder) ours() bool { return o.IntentID != "" }
 
-// StoredOrder reads what an intent orders, with its addresses.
+// StoredOrder returns an intent's order, including its addresses.
 func (c *Client) StoredOrder(ctx context.Context, intentID string) (StoredOrder, error) {
 	return ask[StoredOrder](ctx, c, request{
 		doing: "reading the order of intent " + intentID, method: http.MethodGet, path: "/v1/intents/" + url.PathEscape(intentID) + "/order",

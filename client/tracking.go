@@ -65,7 +65,7 @@ type TrackingEvent struct {
 	Location    string `json:"location,omitzero"`
 }
 
-// Tracking returns a label's delivery status and history. It fails as not found unless the account tracks deliveries.
+// Tracking returns a label's delivery status and history. It fails with NotFound unless the account tracks deliveries.
 func (c *Client) Tracking(ctx context.Context, labelID string) (Tracking, error) {
 	return ask[Tracking](ctx, c, request{
 		doing: "reading the tracking of label " + labelID, method: http.MethodGet, path: labelPath(labelID, "tracking"),

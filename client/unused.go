@@ -25,7 +25,7 @@ type UnusedLabel struct {
 	ShipDate string    `json:"ship_date"`
 	RefundBy time.Time `json:"refund_by"`
 
-	// ReviewReason is the sign that the parcel may travel without a scan, such as "manifested", or is empty.
+	// ReviewReason is a code such as "manifested" if the parcel may have shipped without a scan.
 	ReviewReason string `json:"review_reason,omitzero"`
 }
 
@@ -89,7 +89,7 @@ func (c *Client) UnusedLabelsCSV(ctx context.Context, f UnusedFilter) ([]byte, e
 	return file, err
 }
 
-// VoidResult says what became of one label of a bulk void.
+// VoidResult is the result of [Client.VoidLabels] for one label.
 type VoidResult struct {
 	LabelID string `json:"label_id"`
 

@@ -9,7 +9,8 @@ import (
 	"waybill/outbox/internal/purchase"
 )
 
-// Account is a carrier account as a worker uses it: its adapter, its timeout and its limits.
+// Account configures a carrier account for a worker. Carrier is its adapter, and Timeout limits one purchase call and must
+// be shorter than the lease. [purchase.Account] describes the optional limits.
 type Account = purchase.Account
 
 // ShipAnyway is the risk of a second charge that an account accepts in order to avoid manual review.
@@ -47,8 +48,8 @@ func (o *Outbox) Accounts() Accounts { return Accounts{DB: o.db} }
 // RemovedAccount is an account that no running worker has configured, and its open work.
 type RemovedAccount = accountstate.Removed
 
-// CheckAccounts finds the accounts that no running worker has configured, and makes their work decide
-// again. It returns how many jobs it requeued. Call it about every five seconds.
+// CheckAccounts finds the accounts that no running worker has configured, and wakes their waiting work so that it can move
+// or go to manual review. It returns how many jobs it requeued. Call it about every five seconds.
 func (o *Outbox) CheckAccounts(ctx context.Context) (freed int, err error) {
 	return o.purchases.CheckAccounts(ctx)
 }

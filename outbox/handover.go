@@ -28,7 +28,7 @@ type (
 	ManifestFilter = manifest.Filter
 	// ManifestGroup counts the labels that are ready for one manifest.
 	ManifestGroup = manifest.Group
-	// ManifestReadiness lists the groups.
+	// ManifestReadiness lists the groups of labels that are ready for a manifest.
 	ManifestReadiness = manifest.Readiness
 	// Manifester works the jobs of manifests. Any number may run at once.
 	Manifester = manifest.Sender
@@ -48,7 +48,7 @@ type (
 	UnusedLabel = tracking.Unused
 	// UnusedTotal is the value of the unused labels in one currency.
 	UnusedTotal = tracking.Total
-	// VoidResult says what became of one label of a bulk void.
+	// VoidResult is the result of [Outbox.VoidLabels] for one label.
 	VoidResult = tracking.VoidResult
 )
 

@@ -11,7 +11,7 @@ import (
 )
 
 type (
-	// Change is what a caller may change about a label after its purchase.
+	// Change sets a label's Held, Note, CustomReference or WeightG, or requests its Void. Nil fields are left unchanged.
 	Change = revise.Change
 	// Condition lists the revisions at which a label may be changed. Nil allows any, and an empty list allows none.
 	Condition = revise.Condition

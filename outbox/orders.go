@@ -13,7 +13,15 @@ import (
 
 // Orders and their results.
 type (
-	// Submission is an order that has been authenticated, validated and normalised.
+	// Submission is an order that has been authenticated, validated and normalised. Set these fields:
+	//
+	//   - CallerID and Key: the caller and its idempotency key.
+	//   - Fingerprint: the SHA-256 of the request, which distinguishes a retry from another order under the same key.
+	//   - Parcel: the order id, parcel number and label version, as a [Parcel].
+	//   - Carrier and Shipment: the account's id, and the [carrier.Shipment] with all defaults filled in.
+	//   - RequestID: the id that a saved error response names.
+	//
+	// [accept.Submission] describes the optional fields, such as BuyBy, Fallbacks, Priority, Metadata and VoidPrevious.
 	Submission = accept.Submission
 	// Equivalents recognises the other fingerprints of a Submission.
 	Equivalents = accept.Equivalents
@@ -21,7 +29,8 @@ type (
 	Fallbacks = accept.Fallbacks
 	// Choice is a carrier account and the shipment for it.
 	Choice = accept.Choice
-	// Answer is the result of a submission.
+	// Answer is the result of a submission. Kind says what happened, and IntentID names the intent. If Kind is [Final],
+	// Status and Body are the saved response, and LabelID is set if a label was bought. See [accept.Answer].
 	Answer = accept.Answer
 	// AnswerKind classifies an Answer.
 	AnswerKind = accept.AnswerKind

@@ -1,9 +1,27 @@
-// Package outbox buys each accepted label once and keeps its response. It never holds a transaction across a
-// carrier call and knows no carrier by name.
+// Package outbox buys each accepted label once and keeps its response. It is the core of the API and the worker. To order
+// labels from a running Waybill, use [waybill/client] instead.
 //
-// This package is the released API, and forwards to the packages under internal. Three of them make a purchase:
-// accept commits the order, purchase works its job, and intent owns the lease and the record of open calls.
-// docs/contributors/architecture.md follows one purchase through them.
+// # Usage
+//
+// [New] starts an [Outbox] on a migrated database. Its methods fall into these groups:
+//
+//   - Ordering: [Outbox.Accept] stores a [Submission] as an [Intent], [Outbox.Wait] waits for its result, and
+//     [Outbox.Cancel] withdraws it.
+//   - Buying: [Outbox.NewBuyer] returns the River worker that calls the carriers. The other New methods return the workers
+//     for voids, documents, searches, manifests, tracking and recoveries.
+//   - Labels: [Outbox.Document] returns the file to print, and [Outbox.Revise] changes or voids a label. The methods that
+//     read and list come from [query.Reader].
+//   - Operations: [Outbox.Settle] ends a manual review, [Outbox.Accounts] pauses accounts, and [Outbox.BeginRecovery]
+//     protects orders after a restore.
+//   - Maintenance: a worker calls [Outbox.RequeueOrphans] and [Outbox.SweepKeys] periodically.
+//
+// # Aliases
+//
+// Most types are aliases of types under outbox/internal. To see all fields and methods of one, look up its target:
+//
+//	go doc waybill/outbox/internal/accept.Submission
+//
+// docs/contributors/architecture.md follows one purchase through those packages.
 package outbox
 
 import (
@@ -55,7 +73,7 @@ var (
 // Passes reports whether a Postgres error is temporary, so that the request may be retried.
 func Passes(refused *pgconn.PgError) bool { return txn.Retryable(refused) }
 
-// Config of an Outbox. Zero values take the defaults; Now, Logger and Metrics are required.
+// Config configures an [Outbox]. Now, Logger and Metrics are required. Other zero values take the defaults.
 type Config struct {
 	// KeyTTL is how long a completed idempotency key is kept; default 24 h.
 	KeyTTL time.Duration
@@ -71,15 +89,16 @@ type Config struct {
 	// commit's outcome is unknown; default 2 s.
 	Patience time.Duration
 
-	// Listen is false where the connection cannot hold a session (a transaction pooler): results
-	// are then found by polling alone.
+	// Listen makes [Outbox.Wait] use Postgres notifications as well as polling. Leave it false behind a pooler in
+	// transaction mode.
 	Listen bool
 
 	// Poll is how often waiting requests are looked up without a notification; default 1 s. Without Listen, they are
 	// looked up as much as 20 times as often.
 	Poll time.Duration
 
-	// MaxBatch, Queue and Flushers size the group commits; see groupcommit.Config.
+	// MaxBatch (default 256) limits the items in one group commit, Queue (8192) the items that wait for one, and Flushers
+	// (2) the concurrent commits of each step.
 	MaxBatch, Queue, Flushers int
 
 	// AcceptWait is how long a submission should wait for its commit. One that would wait longer is refused
@@ -137,7 +156,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// Outbox owns the intents of one database. Make it with New, end it with Close.
+// Outbox manages the intents of one database. Create it with [New], and stop it with [Outbox.Close].
 type Outbox struct {
 	// Reader provides the methods that read and list intents and labels.
 	*query.Reader

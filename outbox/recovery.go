@@ -9,7 +9,7 @@ import (
 	"waybill/outbox/internal/recovery"
 )
 
-// ErrNoRecovery means that no recovery is open, and ErrRecovering that one since the same time is.
+// ErrNoRecovery means that no recovery is open. ErrRecovering means that one with the same LostSince is already open.
 var (
 	ErrNoRecovery = recovery.ErrNone
 	ErrRecovering = recovery.ErrOpen
@@ -43,7 +43,7 @@ type (
 	Repeated = recovery.Repeated
 	// RecoveryDeclaration is a stored Repeated.
 	RecoveryDeclaration = recovery.Declaration
-	// FirstSentConflict names a caller whose times of first sending a recovery ignores.
+	// FirstSentConflict names a caller whose FirstSentAt values a recovery ignores.
 	FirstSentConflict = recovery.Conflict
 	// UncheckedVoids are the labels of one account that may have been voided after the backup.
 	UncheckedVoids = recovery.UncheckedVoids
@@ -70,9 +70,8 @@ const (
 	StepNone         = recovery.Nothing
 )
 
-// BeginRecovery makes workers assume that every order may already have been bought, unless it is known to be new.
-// Repeating it is refused with ErrRecovering. A recovery since another time is another restore, and
-// protects all intents anew.
+// BeginRecovery makes workers assume that every order may already have been bought, unless it is known to be new. A repeat
+// returns ErrRecovering. A different LostSince counts as another restore, and protects all intents again.
 func (o *Outbox) BeginRecovery(ctx context.Context, r Recovery) error {
 	return recovery.Begin(ctx, o.db, recovery.Restore(r))
 }

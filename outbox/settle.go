@@ -19,7 +19,8 @@ var (
 type (
 	// Verdict says whether the carrier sold a label and, if not, what to do.
 	Verdict = settle.Verdict
-	// Settlement resolves an intent in doubt that no call or lookup can resolve.
+	// Settlement ends a manual review. It needs IntentID, Verdict, Actor and Why. With [VerdictBought], Account and Label
+	// say what was sold. Set Attempts to have it refused if the intent was tried again meanwhile. See [settle.Settlement].
 	Settlement = settle.Settlement
 	// SettlementKey makes a settlement idempotent.
 	SettlementKey = settle.SettlementKey

@@ -17,17 +17,17 @@ type (
 	Reason = machine.Reason
 	// Step is what an attempt does under its lease.
 	Step = machine.Step
-	// Policy bounds how often an intent is tried.
+	// Policy limits an intent's calls and lookups. [machine.Policy] lists the fields and their defaults.
 	Policy = machine.Policy
 )
 
 // Records and list filters.
 type (
-	// Parcel identifies one version of one parcel's label.
+	// Parcel identifies a label by OrderID, ParcelNo and LabelVersion. Its method WithOrder sets a shop or a text id.
 	Parcel = query.Parcel
 	// Intent is a durable order for one label.
 	Intent = query.Intent
-	// StoredOrder is what an intent orders.
+	// StoredOrder is an intent's normalised order, including its addresses.
 	StoredOrder = query.StoredOrder
 	// Alternative is another choice of a StoredOrder.
 	Alternative = query.Alternative
@@ -47,7 +47,7 @@ type (
 	Priority = query.Priority
 	// Waiting says why an unfinished intent is not being worked on.
 	Waiting = query.Waiting
-	// Page selects a part of a list.
+	// Page selects up to Limit rows. After is the id of the previous page's last row, or uuid.Nil for the first page.
 	Page = query.Page
 )
 

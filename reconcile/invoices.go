@@ -7,8 +7,7 @@ import (
 	"waybill/reconcile/invoice"
 )
 
-// InvoiceKey is what makes an invoice one. Amounts of two currencies never meet: an invoice in two
-// currencies foots in each.
+// InvoiceKey identifies an invoice. An invoice in two currencies has two keys, and must add up in each.
 type InvoiceKey struct {
 	Carrier   string
 	Account   string
@@ -21,7 +20,7 @@ func (k InvoiceKey) compare(o InvoiceKey) int {
 		cmp.Compare(k.InvoiceNo, o.InvoiceNo), cmp.Compare(k.Currency, o.Currency))
 }
 
-// Sum is so many lines, or labels, and their money in minor units.
+// Sum is a number of lines or labels, and their amount in minor units.
 type Sum struct {
 	Count int64
 	Cents int64
@@ -37,42 +36,40 @@ func (s *Sum) addAll(o Sum) {
 	s.Cents += o.Cents
 }
 
-// Invoice is an invoice as it was read and as its lines were placed.
+// Invoice holds an invoice's totals, and their breakdown into buckets.
 type Invoice struct {
 	InvoiceKey
 	Date invoice.Date
 
-	// StatedCents is the total that the invoice states; Contradicts is true if its rows do not
-	// agree about it.
+	// StatedCents is the total that the invoice states. Contradicts is true if its rows state different totals.
 	StatedCents int64
 	Contradicts bool
 
-	// Unstated is true where no row states a total: there is nothing to hold the lines against.
+	// Unstated is true if no row states a total, so that the lines cannot be checked against one.
 	Unstated bool
 
-	// Lines is what was read and counts, Buckets where it went. Informative is what was read and only
-	// repeats what other lines say: it is in no bucket.
+	// Lines sums the lines that count, and Buckets breaks that sum down. Informative sums the lines that only repeat
+	// others, which are in no bucket.
 	Lines       Sum
 	Informative Sum
 	Buckets     [Buckets]Sum
 
-	// RoundsCents is by how many minor units the carrier's own rounding may part the stated total from
-	// the lines.
+	// RoundsCents is the allowed rounding difference between the stated total and the lines, in minor units.
 	RoundsCents int64
 
-	// RoundedCents is what it did part them by. It is in the bucket Rounding once the ledger is closed.
+	// RoundedCents is the actual rounding difference. It is in the bucket Rounding once the ledger is closed.
 	RoundedCents int64
 
-	// Digests tell its content, one for each file that holds a part. Stored is true where it comes from
-	// an earlier run and no file of this one holds it, WithStored where at least a part does.
+	// Digests has a content hash for each file with a part of the invoice. Stored is true if the whole invoice comes from
+	// an earlier run, and WithStored if any part does.
 	Digests    []int64
 	Stored     bool
 	WithStored bool
 
-	// Before is true for a stored invoice that a run as of an earlier day stored.
+	// Before is true if the invoice was stored by a run with an earlier as-of day.
 	Before bool
 
-	// Contested is true where another copy of the invoice says something else, and this one is judged.
+	// Contested is true if this version counts, but another copy of the invoice differs.
 	Contested bool
 
 	// Transfers are top-ups and withdrawals of a prepaid account. They are not in Lines or in a bucket.
@@ -81,13 +78,12 @@ type Invoice struct {
 	source invoice.Source
 }
 
-// Foots tells whether what counts adds up to the stated total, the carrier's rounding included.
+// Foots reports whether the lines add up to the stated total, allowing for the carrier's rounding.
 func (i *Invoice) Foots() bool {
 	return !i.Contradicts && i.Difference() == 0
 }
 
-// Difference is what the lines, the carrier's rounding included, are short of the stated total, in
-// minor units. It is 0 for an invoice that foots.
+// Difference returns the stated total less the lines and the rounding, in minor units. It is 0 if the invoice adds up.
 func (i *Invoice) Difference() int64 {
 	if i.Unstated {
 		return 0
@@ -141,8 +137,7 @@ func footingFindings(i *Invoice) []Finding {
 	return []Finding{f.expecting(carrier.Money{Cents: i.StatedCents, Currency: i.Currency})}
 }
 
-// AboutTax says for the record what of an invoice is tax, duty and brokerage, which are not in any label's
-// price.
+// AboutTax reports an invoice's tax, duty and brokerage for information. No label's price includes them.
 func AboutTax(i *Invoice) Finding {
 	f := aboutInvoice(TaxOrDuty, Info, NotInThePrice, i)
 	f.Billed.Cents = i.Buckets[Taxes].Cents

@@ -7,16 +7,16 @@ import (
 	"waybill/carrier"
 )
 
-// Stake is what a finding was about when somebody last looked at it: how bad it was, and how much money.
+// Stake is a finding's severity and amounts at one time, such as when a person decided on it.
 type Stake struct {
 	Severity Severity
-	// Billed and Difference are in minor units of Currency, which is empty where it is not about money.
+	// Billed and Difference are in minor units of Currency. Currency is empty if the finding is not about money.
 	Billed     int64
 	Difference int64
 	Currency   string
 }
 
-// Stake is what the finding is about now. The currency is that of the difference, else of what was billed.
+// Stake returns the finding's current stake. Its currency is that of Difference, Billed or Expected, in that order.
 func (f Finding) Stake() Stake {
 	s := Stake{Severity: f.Severity, Billed: f.Billed.Cents, Difference: f.Difference.Cents}
 	if f.Tax > 0 && f.questioned() == 0 {
@@ -26,12 +26,9 @@ func (f Finding) Stake() Stake {
 	return s
 }
 
-// Outgrows tells whether a finding is more than what a person decided about: more money, money in another
-// currency or the other way round, or worse. It says what changed. Less of the same is covered by what was
-// decided.
-//
-// A finding's id holds no amount, so that it is the same every night; without this the decision about
-// one unit would hide a thousand.
+// Outgrows reports whether a decision about was no longer covers the finding, and why: the amount has grown, its sign or
+// currency has changed, or the severity has risen. A finding keeps its id when its amount changes, so without this check, a
+// decision about one cent could hide a thousand.
 func (s Stake) Outgrows(was Stake) (why string, outgrown bool) {
 	now, before := s.Amount(), was.Amount()
 	switch {
@@ -45,7 +42,7 @@ func (s Stake) Outgrows(was Stake) (why string, outgrown bool) {
 	return "", false
 }
 
-// Amount is what is in dispute; where nothing is, as between two currencies, what was billed.
+// Amount returns Difference or, if that is 0, Billed.
 func (s Stake) Amount() int64 { return cmp.Or(s.Difference, s.Billed) }
 
 func (s Stake) text() string {

@@ -66,7 +66,7 @@ func (i *Invoice) Total() int64 {
 	return i.StatedCents
 }
 
-// Hold is what the findings of one invoice hold.
+// Hold is the amount that findings withhold from one invoice.
 type Hold struct {
 	// Cents is the sum held from its lines. All is true if the invoice as a whole is in question.
 	Cents int64

@@ -6,22 +6,21 @@ import (
 	"waybill/reconcile/invoice"
 )
 
-// JudgeParcel reports the second of two live labels for one parcel of one order, in whatever versions:
-// a fault of ours, or of whoever asked twice, and no carrier's. The carrier bills both rightly.
+// JudgeParcel returns the finding for a parcel's second live label, of any version. The carrier is right to bill both.
 func (r Rules) JudgeParcel(second Label) Finding {
 	f := aboutLabel(DoublePurchase, Error, TwoLiveLabels, second)
 	f.Billed = second.Cost
 	return f.nothingExpected()
 }
 
-// OtherPurchase is a label that the carrier told us of for an intent which has another, or had ended without one.
+// OtherPurchase is a label that the carrier reported for an intent that has another label, or ended without one.
 type OtherPurchase struct {
 	CarrierLabelID string
 	TrackingNo     string
 }
 
-// JudgeOtherPurchase reports what a carrier sold besides an intent's label, under one key of ours. Of l, the cost is what
-// this one cost, and the label's id is empty if the intent has none.
+// JudgeOtherPurchase returns the finding for an extra label that was sold for an intent. l.Cost is the cost of the extra
+// label, and l.LabelID is empty if the intent has no label of its own.
 func (r Rules) JudgeOtherPurchase(l Label, other OtherPurchase) Finding {
 	why, advice := TwoCarrierIDs, "Void the extra label."
 	if l.LabelID == "" {
@@ -38,14 +37,13 @@ func (r Rules) JudgeOtherPurchase(l Label, other OtherPurchase) Finding {
 // Doubt is an intent that waits for an invoice or a person to say whether it was bought.
 type Doubt struct {
 	Label
-	// Called is the day until which its last call to the carrier may have bought it.
+	// Called is the last day on which the intent's latest call may have bought a label.
 	Called invoice.Date
-	// Attempts tell whoever settles it late that the carrier was called again.
+	// Attempts is the intent's attempt count, with which a settlement detects a later call.
 	Attempts int
 }
 
-// JudgeDoubt offers an intent in doubt as not bought, once the carrier has had longer to bill it than
-// it ever takes.
+// JudgeDoubt suggests settling an intent as not bought, once it has been unbilled for [Rules.DoubtDays].
 func (r Rules) JudgeDoubt(d Doubt) (Finding, bool) {
 	if r.DoubtDays <= 0 || int(r.AsOf-d.Called) < r.DoubtDays {
 		return Finding{}, false
@@ -58,7 +56,7 @@ func (r Rules) JudgeDoubt(d Doubt) (Finding, bool) {
 	return f, true
 }
 
-// AboutSettled says for the record that an intent in doubt was settled as bought, and by which line.
+// AboutSettled returns the informational finding that an invoice line has settled an intent as bought.
 func AboutSettled(l Label, by invoice.Line) Finding {
 	f := aboutLabel(IntentSettled, Info, LineBearsReference, l)
 	f.InvoiceNo, f.InvoiceDate, f.LineNo = by.InvoiceNo, by.InvoiceDate, by.LineNo
@@ -67,16 +65,15 @@ func AboutSettled(l Label, by invoice.Line) Finding {
 	return f.expecting(l.Cost)
 }
 
-// Rhythm is how often a carrier's account gets an invoice, and two that are known to follow each other.
+// Rhythm is an account's billing interval in days, and the dates of two consecutive invoices.
 type Rhythm struct {
 	Carrier, Account string
 	Every            int
-	// Last is 0 if there was none. Next is the day of the one after it, or that as of which all is judged.
+	// Last is 0 if the account has no invoice. Next is the date of the following invoice, or else the as-of day.
 	Last, Next invoice.Date
 }
 
-// JudgeRhythm reports each invoice that should have come between the two: that there was none in one week says nothing
-// of the next.
+// JudgeRhythm returns a finding for each invoice that is missing between Last and Next.
 func JudgeRhythm(y Rhythm) (missing []Finding) {
 	every := invoice.Date(y.Every) //nolint:gosec // G115: at most some years.
 	switch {

@@ -5,7 +5,7 @@ import (
 	"waybill/reconcile/invoice"
 )
 
-// Allowance is how far an amount may differ. An amount within either bound is within it.
+// Allowance is how far an amount may differ from the expected one. Meeting either limit is enough.
 type Allowance struct {
 	// Cents is an amount in minor units; BasisPoints a share of what was expected, in hundredths of
 	// a percent.
@@ -23,7 +23,7 @@ func (a Allowance) covers(difference, expected int64) bool {
 	return difference <= max(a.Cents, share)
 }
 
-// Tolerance is how much more and how much less may be billed than expected, each on its own.
+// Tolerance has separate allowances for overbilling and underbilling.
 type Tolerance struct {
 	Over, Under Allowance
 }

@@ -25,7 +25,7 @@ const (
 	// retryFor is about how long a webhook is retried if every attempt fails.
 	retryFor = 3 * 24 * time.Hour
 
-	// longestRest is how long an endpoint that fails is left alone at most: so soon it is noticed to be back.
+	// longestRest caps the backoff of a failing endpoint, and so the time until its recovery is noticed.
 	longestRest = time.Minute
 )
 
@@ -155,11 +155,11 @@ func scanDelivery(row pgx.CollectableRow) (delivery, error) {
 	return delivery{eventID: t.EventID, event: event, traceParent: t.TraceParent, failures: t.Failures}, err
 }
 
-// Try is one line of a delivery's log.
+// Try is one attempt to deliver an event.
 type Try struct {
 	At      time.Time `json:"at"`
 	Outcome string    `json:"outcome"`
-	Status  int       `json:"status,omitzero"` // of HTTP, if there was an answer
+	Status  int       `json:"status,omitzero"` // the HTTP status, or 0 without a response
 	TookMS  int64     `json:"took_ms"`
 	Reason  string    `json:"reason,omitzero"` // why Kafka did not accept the event
 }
@@ -176,10 +176,10 @@ func (t try) line() (string, error) {
 // keptTries is the log of delivery d with room for one more try. A full log keeps the first try and the latest.
 const keptTries = `CASE WHEN jsonb_array_length(d.tries) < 50 THEN d.tries ELSE d.tries - 1 END`
 
-// Delivered tells whether the endpoint has taken the event.
+// Delivered reports whether the endpoint accepted the event.
 func (t Try) Delivered() bool { return t.Outcome == string(accepted) }
 
-// Forbidden tells whether nothing was sent, because the endpoint's address is none that may be called.
+// Forbidden reports whether nothing was sent because the endpoint's address is not allowed. See [Config.Networks].
 func (t Try) Forbidden() bool { return t.Outcome == string(forbidden) }
 
 // record writes down what became of events: delivered, given up, or to be sent again later.

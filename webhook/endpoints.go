@@ -20,49 +20,49 @@ import (
 	"waybill/outbox"
 )
 
-// Overlap is how long events are signed with the secret before, too, after it was changed.
+// Overlap is how long events are also signed with the previous secret after [Endpoints.Rotate].
 const Overlap = 24 * time.Hour
 
 var (
-	// ErrUnknownEndpoint is returned for an id that no endpoint has.
+	// ErrUnknownEndpoint means that no endpoint has the given id.
 	ErrUnknownEndpoint = errors.New("there is no such endpoint")
 
-	// ErrDisabled is returned where something is to be sent to an endpoint that is disabled.
+	// ErrDisabled means that a test or a redelivery names a disabled endpoint.
 	ErrDisabled = errors.New("it is disabled: enable it first, with \"waybill webhooks enable\"")
 
-	// ErrUnknownCaller is returned for a caller without an API key: nothing could happen that it might hear of.
+	// ErrUnknownCaller means that no API key has been created for the caller.
 	ErrUnknownCaller = errors.New("there is no such caller: create an API key for it first")
 
 	// ErrNeedsKeyring is returned instead of storing a plain secret in a database that holds encrypted ones.
 	ErrNeedsKeyring = errors.New("this database encrypts signing secrets: set " + KeysVariable)
 
-	// ErrTaken is returned where the caller has the URL already.
+	// ErrTaken means that the caller already has an enabled endpoint with the same URL or topic.
 	ErrTaken = errors.New("the caller already has an enabled endpoint with this URL or topic; see \"waybill webhooks list\". For a new signing secret, rotate it")
 )
 
-// Endpoints are those of all callers. Every change is recorded in the audit log; see outbox.WithActor.
+// Endpoints manages all callers' endpoints. Every change is recorded in the audit log; see [outbox.WithActor].
 type Endpoints struct {
 	db      *pgxpool.Pool
 	keyring *Keyring
 }
 
-// NewEndpoints makes an Endpoints over the database.
+// NewEndpoints returns an Endpoints that uses db.
 func NewEndpoints(db *pgxpool.Pool) *Endpoints { return &Endpoints{db: db} }
 
-// Endpoint is where a caller hears of events.
+// Endpoint is a URL or a Kafka topic that receives one caller's events.
 type Endpoint struct {
 	ID         uuid.UUID
 	CallerID   string
 	URL        string
-	Types      []outbox.EventType // none: all
+	Types      []outbox.EventType // empty for all types except scans and tracking
 	CreatedAt  time.Time
 	DisabledAt *time.Time
-	Failures   int // in a row
-	Due        int // events that wait
+	Failures   int // consecutive failures
+	Due        int // events waiting for delivery
 }
 
-// CheckURL says what is wrong with an endpoint's URL. Plain HTTP is for programs on the worker's own machine.
-// Which addresses may be called is decided when they are: a name can lead to another one by then.
+// CheckURL validates an endpoint's URL. It requires HTTPS, except for loopback addresses. Whether the host's address is
+// allowed is checked on delivery, because a name may resolve differently by then.
 func CheckURL(text string) error {
 	u, err := url.Parse(text)
 	switch {
@@ -82,7 +82,7 @@ func isLoopback(host string) bool {
 	return host == "localhost" || err == nil && addr.IsLoopback()
 }
 
-// CheckTypes says which of the types is none.
+// CheckTypes returns an error for the first type that is not in [outbox.EventTypes].
 func CheckTypes(types []outbox.EventType) error {
 	for _, t := range types {
 		if !slices.Contains(outbox.EventTypes, t) {
@@ -92,8 +92,7 @@ func CheckTypes(types []outbox.EventType) error {
 	return nil
 }
 
-// Create makes an endpoint and returns its secret, as receivers are given it. It hears of everything that
-// happens from then on.
+// Create adds an endpoint for the caller's future events, and returns its id and its signing secret ("whsec_…").
 func (s *Endpoints) Create(
 	ctx context.Context, callerID, address string, types []outbox.EventType,
 ) (id uuid.UUID, secret string, err error) {
@@ -162,8 +161,8 @@ func newSecret() []byte {
 // reveal spells a secret as the standard does.
 func reveal(key []byte) string { return "whsec_" + base64.StdEncoding.EncodeToString(key) }
 
-// Rotate gives an endpoint another secret and returns it. The one before signs too, until Overlap is over; one
-// that was before that does no longer.
+// Rotate replaces an endpoint's signing secret, and returns the new one. Events are also signed with the previous secret
+// for [Overlap], or until the next rotation.
 func (s *Endpoints) Rotate(ctx context.Context, id uuid.UUID) (string, error) {
 	var topic bool
 	err := s.db.QueryRow(ctx, `SELECT EXISTS (SELECT FROM webhook_endpoints WHERE endpoint_id = $1 AND `+isTopic+`)`, id).Scan(&topic)
@@ -183,14 +182,14 @@ func (s *Endpoints) Rotate(ctx context.Context, id uuid.UUID) (string, error) {
 		WHERE endpoint_id = $1`, s.keyring.seal(id, key), Overlap.Seconds())
 }
 
-// Disable ends sending to an endpoint; it hears of nothing that happens from then on. Events that were
-// due stay so, and are sent if it is enabled again.
+// Disable stops deliveries to an endpoint. Events that were already queued are sent if it is enabled again, but events that
+// occur while it is disabled are never sent.
 func (s *Endpoints) Disable(ctx context.Context, id uuid.UUID) error {
 	return s.change(ctx, "disabling", audit.DisableEndpoint, id, `
 		UPDATE webhook_endpoints SET disabled_at = now() WHERE endpoint_id = $1 AND disabled_at IS NULL`)
 }
 
-// Enable takes back that an endpoint was disabled, by whomever.
+// Enable resumes deliveries to an endpoint, and resets its failure count and its backoff.
 func (s *Endpoints) Enable(ctx context.Context, id uuid.UUID) error {
 	return s.change(ctx, "enabling", audit.EnableEndpoint, id, `
 		UPDATE webhook_endpoints SET disabled_at = NULL, failures = 0, rests_until = `+awake+`
@@ -223,7 +222,7 @@ func (s *Endpoints) change(ctx context.Context, what string, action audit.Action
 	return nil
 }
 
-// List returns every endpoint, disabled ones too, oldest first for each caller.
+// List returns all endpoints, including disabled ones, ordered by caller and then oldest first.
 func (s *Endpoints) List(ctx context.Context) ([]Endpoint, error) {
 	rows, _ := s.db.Query(ctx, `
 		SELECT

@@ -45,7 +45,7 @@ func newMetrics(registry prometheus.Registerer) metrics {
 	}
 }
 
-// Gauge reads into the metrics for how long the oldest event has been due.
+// Gauge updates the metrics for the age of the oldest undelivered event.
 func (s *Sender) Gauge(ctx context.Context) error {
 	var oldest, oldestForKafka float64
 	err := s.db.QueryRow(ctx, `
@@ -68,8 +68,8 @@ func (s *Sender) Gauge(ctx context.Context) error {
 	return nil
 }
 
-// Sweep gives up the backlog of endpoints that have failed too often, and deletes what has ended long ago: never what
-// is due. The events of a Kafka endpoint or a disabled endpoint are not given up. Any number of sweepers may run at once.
+// Sweep gives up the backlog of enabled HTTP endpoints that have failed too often, and deletes deliveries that ended more
+// than 30 days ago. It is safe to run concurrently.
 func (s *Sender) Sweep(ctx context.Context) error {
 	if err := errors.Join(s.markBacklogs(ctx), s.giveUpBacklogs(ctx)); err != nil {
 		return err

@@ -10,17 +10,17 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// Delivery is one event as the log shows it, with every try to deliver it to one endpoint.
+// Delivery is one event for one endpoint, with up to 50 of its attempts.
 type Delivery struct {
 	EventID    uuid.UUID
 	Type       string
-	IntentID   *uuid.UUID // none: a test
+	IntentID   *uuid.UUID // nil for a test event
 	OccurredAt time.Time
 	State      string // due, delivered or given_up
 	Tries      []Try
 }
 
-// Log returns the latest events of an endpoint, the newest first; all, or those that were not delivered.
+// Log returns up to most of an endpoint's events, newest first. With undelivered, it omits the delivered ones.
 func (s *Endpoints) Log(ctx context.Context, id uuid.UUID, undelivered bool, most int) ([]Delivery, error) {
 	rows, _ := s.db.Query(ctx, `
 		SELECT event_id, type, intent_id, occurred_at, state, tries
@@ -35,8 +35,7 @@ func (s *Endpoints) Log(ctx context.Context, id uuid.UUID, undelivered bool, mos
 	return found, nil
 }
 
-// Test sends a test to an endpoint by way of the workers, as everything is sent, and returns what became of
-// the first try. It waits for that until ctx ends.
+// Test queues a test event, and returns the first attempt to deliver it. It waits for a worker until ctx ends.
 func (s *Endpoints) Test(ctx context.Context, id uuid.UUID) (Try, error) {
 	eventID, err := uuid.NewV7()
 	if err != nil {
@@ -81,7 +80,7 @@ func (s *Endpoints) Test(ctx context.Context, id uuid.UUID) (Try, error) {
 	}
 }
 
-// testPoll is how often it is looked whether a test was sent.
+// testPoll is how often Test checks for a result.
 const testPoll = 100 * time.Millisecond
 
 var (

@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	// Timeout is how long an endpoint may take for its answer; the standard asks for 15 to 30 s.
+	// Timeout is how long an endpoint may take to respond. Standard Webhooks recommends 15 to 30 seconds.
 	Timeout = 15 * time.Second
 
 	// maxAnswer is how much of an answer is read, and thrown away, to keep its connection.

@@ -27,9 +27,9 @@ const atOnce = 32
 // one batch per job would limit an endpoint to about 150 events per second.
 const turn = time.Second
 
-// Config of a Sender. Networks, Keyring and Held are optional.
+// Config configures a [Sender]. Networks, Keyring and Held are optional.
 type Config struct {
-	// Networks are those in which endpoints may be, besides all public addresses.
+	// Networks lists the private networks that endpoints may be in. Public addresses are always allowed.
 	Networks []netip.Prefix
 
 	// Keyring decrypts signing secrets.
@@ -52,26 +52,26 @@ type Sender struct {
 	client  *http.Client
 	metrics metrics
 
-	// busy are the endpoints that are being sent to, and whether the bell rang for them meanwhile: one that
-	// hangs takes one place of the queue, however much it is to hear.
+	// busy holds the endpoints with a delivery in flight, and whether another job arrived meanwhile. It limits a hanging
+	// endpoint to one worker slot.
 	mu   sync.Mutex
 	busy map[uuid.UUID]bool
 }
 
-// NewSender makes a Sender. Close it when its jobs have ended.
+// NewSender returns a Sender. Close it after its jobs have ended.
 func NewSender(db *pgxpool.Pool, cfg Config) *Sender {
 	return &Sender{
 		db: db, cfg: cfg, client: newClient(cfg.Networks), metrics: newMetrics(cfg.Registry), busy: map[uuid.UUID]bool{},
 	}
 }
 
-// Close gives up the connections that were kept for more.
+// Close closes idle connections.
 func (s *Sender) Close() { s.client.CloseIdleConnections() }
 
-// Timeout ends a job that hangs on more than its endpoint: a round is two short statements and one request.
+// Timeout returns River's time limit for one job.
 func (s *Sender) Timeout(*river.Job[outbox.SendEvents]) time.Duration { return lease }
 
-// Work sends what is due to one endpoint, some of it at a time.
+// Work sends one endpoint's due events in batches.
 func (s *Sender) Work(ctx context.Context, job *river.Job[outbox.SendEvents]) (again error) {
 	id := job.Args.EndpointID
 	if !s.enter(id) {
@@ -89,13 +89,13 @@ func (s *Sender) Work(ctx context.Context, job *river.Job[outbox.SendEvents]) (a
 		more, err = s.round(ctx, id)
 	}
 	if err != nil {
-		// Not River's to repeat: the ringer comes by in a moment, and looks at what is due.
+		// River need not retry, because RequeueEvents soon enqueues a job for the events that are due.
 		s.cfg.Logger.Warn("events wait for the next ring", zap.Stringer("endpoint_id", id), zap.Error(err))
 	}
 	return nil
 }
 
-// enter tells whether nobody else is at it. Whoever is, looks again.
+// enter reports whether the endpoint is free. If it is not, the job that has it will run again.
 func (s *Sender) enter(id uuid.UUID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -104,7 +104,7 @@ func (s *Sender) enter(id uuid.UUID) bool {
 	return !taken
 }
 
-// leave tells whether the bell rang meanwhile.
+// leave frees the endpoint, and reports whether another job arrived meanwhile.
 func (s *Sender) leave(id uuid.UUID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,12 +1,12 @@
-// Package webhook tells callers what became of their labels: it keeps their endpoints, and sends them the
-// events that package outbox writes down, signed as https://www.standardwebhooks.com says.
+// Package webhook delivers the outbox's events to callers. [Endpoints] manages the destinations, and [Sender] sends each
+// [Event], signed according to https://www.standardwebhooks.com.
 //
-// An event is delivered at least once, in no promised order, and with the same id each time. The table of
-// deliveries is the queue of record; jobs only ring for it. Whatever ails one endpoint holds up no other:
-// each has one place at a worker, and rests after it has failed.
+// An event is delivered at least once, in no guaranteed order, and with the same id each time. The queue is the table
+// webhook_deliveries, and jobs only trigger delivery. A job serves an endpoint instead of an event, so a failing endpoint
+// occupies only one slot of a worker, whatever its backlog.
 //
-// An endpoint can also be a Kafka topic. It shares the tables, the log and redelivery, but its events are
-// published in order by [Sender.Publish], and are not given up.
+// An endpoint can also be a Kafka topic. It shares the tables, the log and redelivery, but [Sender.Publish] delivers its
+// events in order and never gives them up.
 package webhook
 
 import (
@@ -17,14 +17,14 @@ import (
 	"github.com/google/uuid"
 )
 
-// Event is the body of a webhook. It has no name and no address, unless the caller has put one into its metadata.
+// Event is the body of a webhook. It contains no names or addresses, unless the caller put them in its metadata.
 type Event struct {
 	Type      string    `json:"type"`
 	Timestamp time.Time `json:"timestamp"` // when it happened
 	Data      Data      `json:"data"`
 }
 
-// Data says what an event is about; a test is about nothing.
+// Data identifies the order and the label that an event is about. It is empty in a test event.
 type Data struct {
 	IntentID     *uuid.UUID `json:"intent_id,omitzero"`
 	OrderID      *int64     `json:"order_id,omitzero"`
@@ -32,7 +32,7 @@ type Data struct {
 	LabelVersion *int32     `json:"label_version,omitzero"`
 	Carrier      *string    `json:"carrier,omitzero"`
 
-	// What was bought, if anything.
+	// These fields are nil unless a label was bought.
 	LabelID    *uuid.UUID `json:"label_id,omitzero"`
 	TrackingNo *string    `json:"tracking_no,omitzero"`
 	CostCents  *int64     `json:"cost_cents,omitzero"`
@@ -41,7 +41,7 @@ type Data struct {
 	// PieceTrackingNos is nil unless the label has several pieces. It is a pointer so that Data stays comparable.
 	PieceTrackingNos *[]string `json:"piece_tracking_nos,omitzero"`
 
-	// Revision is the label's by then: of two events of a label, the greater happened later.
+	// Revision is the label's revision at the time of the event. Use it to put a label's events in order.
 	Revision *int32 `json:"revision,omitzero"`
 
 	// OrderText is set instead of OrderID if the order id was sent as a string. Both are order_id in JSON.
@@ -51,7 +51,7 @@ type Data struct {
 	// Reason says why the intent was rejected or failed, such as "cancelled" or "expired".
 	Reason string `json:"reason,omitzero"`
 
-	// Discarded is set, to the reason, if the label was charged for a rejected intent.
+	// Discarded gives the reason if the label was charged for a rejected intent.
 	Discarded string `json:"discarded,omitzero"`
 
 	// CostUnknown is true if the carrier stated no price. Test marks a label from a carrier's test mode.

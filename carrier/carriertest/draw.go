@@ -11,8 +11,8 @@ import (
 	"waybill/carrier"
 )
 
-// Takes holds that whatever passes Check is bought: a shipment is accepted on Check's word, and refusing
-// it afterwards helps nobody. What else must be true of a purchase is asked of sold; nil asks nothing.
+// Takes asserts that the adapter can buy every generated shipment that passes its Check. If sold is not nil, it makes
+// further assertions about each purchase.
 func Takes(t *testing.T, b Bench, draw func(*rapid.T) carrier.Shipment, sold func(*rapid.T, carrier.Purchase)) {
 	t.Helper()
 	n := 0
@@ -31,8 +31,8 @@ func Takes(t *testing.T, b Bench, draw func(*rapid.T) carrier.Shipment, sold fun
 	})
 }
 
-// TakesAndFinds is [Takes], of a carrier whose look-up then tells what was bought: the service, and a weight
-// that is not below the parcel's, nor above it by more than the carrier's step.
+// TakesAndFinds is [Takes] with a lookup after each purchase. The label must have the ordered service and weight, which may
+// be rounded up by the carrier's step.
 func TakesAndFinds(t *testing.T, b Bench, draw func(*rapid.T) carrier.Shipment) {
 	t.Helper()
 	Takes(t, b, draw, func(rt *rapid.T, p carrier.Purchase) {
@@ -46,15 +46,15 @@ func TakesAndFinds(t *testing.T, b Bench, draw func(*rapid.T) carrier.Shipment) 
 	})
 }
 
-// Edges are the edges of what a carrier takes within the United States.
+// Edges are a carrier's limits for shipments within the United States.
 type Edges struct {
 	Services []string
-	WeightG  int64 // the heaviest
-	SideMM   int64 // a long one
-	Lines    []int // lengths, in characters, at which some part of an address ends
+	WeightG  int64 // the maximum weight
+	SideMM   int64 // a long side
+	Lines    []int // the length limits of address fields, in characters
 }
 
-// Draw draws mostly good shipments, from the edges of what is good.
+// Draw generates a shipment near the limits. Most are valid.
 func (e Edges) Draw(t *rapid.T) carrier.Shipment {
 	from, to := e.address(t), e.address(t)
 	side := rapid.SampledFrom([]int64{1, 25, 254, 255, e.SideMM})

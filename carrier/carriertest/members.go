@@ -5,8 +5,7 @@ import (
 	"encoding/json/v2"
 )
 
-// Members reads an object the plain way, for tests that must not believe an adapter's own types; nil if
-// it is none.
+// Members decodes a JSON object without using an adapter's types. It returns nil for any other value.
 func Members(raw []byte) map[string]jsontext.Value {
 	var m map[string]jsontext.Value
 	if json.Unmarshal(raw, &m) != nil {
@@ -15,7 +14,7 @@ func Members(raw []byte) map[string]jsontext.Value {
 	return m
 }
 
-// Text reads a string; empty if it is none.
+// Text decodes a JSON string. It returns "" for any other value.
 func Text(raw jsontext.Value) string {
 	var s string
 	if raw.Kind() != '"' || json.Unmarshal(raw, &s) != nil {

@@ -11,8 +11,7 @@ import (
 	"waybill/carrier"
 )
 
-// RequireSafe holds that what is kept of a carrier's words is safe to store. It is for fuzz targets: it
-// asks for nothing that costs time.
+// RequireSafe asserts that texts are safe to store: valid UTF-8 of at most 300 bytes, without control characters.
 func RequireSafe(t *testing.T, texts ...string) {
 	t.Helper()
 	for _, text := range texts {
@@ -22,7 +21,7 @@ func RequireSafe(t *testing.T, texts ...string) {
 	}
 }
 
-// RequirePointers holds that Check complained of these members, in this order, and said why.
+// RequirePointers asserts that the errors name these fields, in this order, and that each has a detail.
 func RequirePointers(t *testing.T, want []string, complaints []carrier.FieldError) {
 	t.Helper()
 	var pointers []string

@@ -9,9 +9,8 @@ import (
 	"testing"
 )
 
-// Talk is a carrier that knows these answers, by method, path and query, and remembers what it was asked,
-// one call after the other. An answer "status 503" is the failure, with that status; what it does not know
-// it answers with the absence and 404. It returns its address.
+// Talk starts a server with fixed responses, keyed by "METHOD /path?query", and records its requests, which must not
+// overlap. A response such as "status 503" sends failure with that status. Unknown requests get absence with 404.
 func Talk(t *testing.T, answers map[string]string, absence, failure string) (baseURL string, asked *[]string) {
 	t.Helper()
 	asked = &[]string{}

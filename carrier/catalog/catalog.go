@@ -1,7 +1,6 @@
-// Package catalog reads carriers.yaml and builds the carriers in it: it is the one place that knows
-// which kinds of adapters there are. It is strict, because a member that is not understood may be
-// the one that keeps a label from being bought twice. Secrets are read from files or from the
-// environment, and never stand in the file itself or in an error.
+// Package catalog reads carriers.yaml and builds an adapter for each account. It rejects unknown fields, because a misspelt
+// setting could let a label be bought twice. Secrets come from separate files or the environment, and never appear in an
+// error.
 package catalog
 
 import (
@@ -22,7 +21,7 @@ import (
 	"waybill/internal/platform/yamlconf"
 )
 
-// Catalog is the carriers of one service. It does not change while the process runs.
+// Catalog holds the configured accounts. It does not change while the process runs.
 type Catalog struct {
 	// DefaultCarrier is used where a request names none.
 	DefaultCarrier string
@@ -42,9 +41,9 @@ type listed struct {
 	settings Settings
 }
 
-// Settings are what the worker must know of a carrier beyond its adapter.
+// Settings are an account's timeouts and limits.
 type Settings struct {
-	// Timeout bounds one call, and Lease is how long an attempt may act: 0 means the service's own.
+	// Timeout limits one call, and Lease one attempt. Zero selects the service's default.
 	Timeout time.Duration
 	Lease   time.Duration
 
@@ -76,18 +75,18 @@ type Settings struct {
 	Tracking Tracking
 }
 
-// Carrier returns the carrier of a name.
+// Carrier returns the adapter of the named account.
 func (c *Catalog) Carrier(name string) (carrier.Carrier, bool) {
 	l, ok := c.carriers[name]
 	return l.carrier, ok
 }
 
-// Names are the carriers' names in alphabetical order.
+// Names returns the accounts' names in alphabetical order.
 func (c *Catalog) Names() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.carriers)), func(name string) bool { return c.carriers[name].entry.Name != name })
 }
 
-// Settings returns the settings of a name, and the zero Settings for an unknown one.
+// Settings returns the settings of the named account, or the zero Settings for an unknown name.
 func (c *Catalog) Settings(name string) Settings { return c.carriers[name].settings }
 
 // Limits returns everything that the named account offers, and the zero Limits for an unknown name.
@@ -125,8 +124,8 @@ type file struct {
 	Carriers        []entry          `yaml:"carriers"`
 }
 
-// Load reads the file and builds every carrier in it. It opens no connection. An error says where
-// in the file the mistake is; all mistakes of the carriers are told at once.
+// Load reads the file and builds its adapters. It opens no connection. The error lists the mistakes of all accounts, with
+// their positions in the file.
 func Load(path string, getenv func(string) string) (*Catalog, error) {
 	content, err := settingsfile.Read(path, settingsfile.YAML)
 	if err != nil {

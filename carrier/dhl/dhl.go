@@ -1,8 +1,8 @@
-// Package dhl reads the invoices of DHL Express: the CSV of MyBill, which has a row for each invoice and one for
-// each of its shipments. Labels are not bought at DHL directly, so there is no adapter.
+// Package dhl reads DHL Express invoices in MyBill's CSV format, which has a row for each invoice and each shipment. There
+// is no adapter for buying from DHL directly.
 //
-// Column names come from importers that are public; DHL lets customers choose and order columns, so they are
-// read by name. docs/finance/invoice-formats.md says of each fact how certain it is.
+// Columns are read by name, because customers can choose and reorder them. The names come from public importers.
+// docs/finance/invoice-formats.md says how certain the format is.
 package dhl
 
 import (
@@ -27,7 +27,7 @@ var _ invoice.Dialect = Express{}
 // Name is "dhl-express".
 func (Express) Name() string { return "dhl-express" }
 
-// Detect knows a file by names that only it has.
+// Detect recognises the file by its headings.
 func (Express) Detect(head []byte) bool {
 	return sheet.Head(head).Has("Line Type", "Invoice Number", "Shipment Number", "Weight Charge")
 }

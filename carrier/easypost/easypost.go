@@ -1,15 +1,11 @@
-// Package easypost is the adapter of EasyPost's API, version 2: an aggregator in front of USPS, UPS,
-// FedEx and others. It is of class lookup: no idempotency key is documented, a shipment can be read
-// by the id that EasyPost gave it, and by our reference, which is not unique there.
+// Package easypost is the adapter for version 2 of the API of EasyPost, an aggregator for USPS, UPS, FedEx and others. Its
+// class is lookup: EasyPost documents no idempotency key, but a shipment can be read by its id or its reference.
 //
-// A label is bought in two steps. POST /shipments makes a shipment with its rates and costs nothing;
-// POST /shipments/{id}/buy buys one rate of it. A shipment is sold if, and only if, its postage_label
-// is not null, so the stored id answers what became of a purchase whose answer was lost.
+// A purchase has two steps. POST /shipments creates a shipment with its rates at no cost, and POST /shipments/{id}/buy buys
+// one rate. A shipment is sold exactly if it has a postage_label, so its stored id resolves a lost response.
 //
-// What is known comes from docs.easypost.com (shipments, errors, pagination, shipping refund), from
-// the vendor's Go client and the traffic recorded beside it, and for codes of errors from clients of
-// third parties; the tables say which. It never sleeps, retries, or repeats what an answer said
-// except through [carrier.Sanitise].
+// The sources are docs.easypost.com, the vendor's Go client and its recordings, and third-party clients for error codes.
+// The adapter never sleeps or retries, and passes EasyPost's text through [carrier.Sanitise].
 package easypost
 
 import (
@@ -23,31 +19,30 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// Config is all that makes one account at EasyPost, with one of the carriers behind it.
+// Config describes one EasyPost account, for one of its carriers.
 type Config struct {
-	// Name is the carrier's name as callers write it.
+	// Name is the account's name in orders.
 	Name string `yaml:"-"`
 
-	// BaseURL is the address under which /shipments lies: https://api.easypost.com/v2.
+	// BaseURL is normally https://api.easypost.com/v2.
 	BaseURL string `yaml:"-"`
 
-	// Account is charged; Currency (ISO 4217) is what it is charged in.
+	// Account identifies the billed account, and Currency (ISO 4217) is its billing currency.
 	Account  string `yaml:"-"`
 	Currency string `yaml:"-"`
 
-	// Capabilities say what this account honours. A Key is refused: EasyPost has none.
+	// Capabilities must not have a Key, because EasyPost has no idempotency keys.
 	Capabilities carrier.Capabilities `yaml:"-"`
 
-	// Secret is the API key. Test and production differ by it alone.
+	// Secret is the API key, which also selects test or production mode.
 	Secret string `yaml:"-"`
 
-	// Carrier is whose rates are bought, as EasyPost spells it, e.g. "USPS": services are named by
-	// each carrier for itself. CarrierAccount ("ca_…") chooses one of several accounts with that
-	// carrier; empty takes the cheapest.
+	// Carrier is EasyPost's name for the carrier, such as "USPS". CarrierAccount ("ca_…") selects one of several accounts
+	// with that carrier. If it is empty, the cheapest is used.
 	Carrier        string `yaml:"carrier"`
 	CarrierAccount string `yaml:"carrier_account"`
 
-	// Services are the services that may be ordered, as EasyPost spells them; none stands for all.
+	// Services lists the allowed services, as EasyPost spells them. If it is empty, all are allowed.
 	Services []string `yaml:"services"`
 
 	// DocumentHosts are the hosts that labels may be fetched from, beside EasyPost's own.
@@ -120,5 +115,5 @@ func (a *Adapter) Capabilities() carrier.Capabilities { return a.cfg.Capabilitie
 // Sandbox implements [carrier.Sandboxer].
 func (a *Adapter) Sandbox() bool { return a.client.Sandbox("easypost", a.cfg.Sandbox) }
 
-// Close drops idle connections. Calls under way are not disturbed.
+// Close drops idle connections. Calls in flight are not disturbed.
 func (a *Adapter) Close() { a.client.Close() }

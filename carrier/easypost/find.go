@@ -32,21 +32,15 @@ const (
 	slack = time.Hour
 )
 
-// Find implements [carrier.Carrier]. It answers with all labels or with an error: "none" is taken
-// for evidence, so a shipment that cannot be read must not look like an unsold one.
+// Find implements [carrier.Carrier]. An empty result counts as evidence that nothing was sold, so an unreadable shipment is
+// an error. So is a label with the reference from another carrier or carrier account.
 //
-// With a remote id it asks about that shipment. If that one is not sold, another of the reference may
-// be: after a restore from a backup the id that we know is perhaps an old one. So the reference is asked
-// for too, which can only add: references are not unique, and EasyPost does not say which of several
-// shipments it shows, so an unsold one there proves nothing.
+// With a remote id, Find reads that shipment. If it is unsold, Find also asks by reference, because the id may be outdated
+// after a restore. A miss there proves nothing, since EasyPost returns only one shipment of a reference.
 //
-// What proves that there is none is the list of what was bought. It has no filter by reference, so it is
-// read to its end, newest first. It goes back to when the first purchase can have begun; where that is not known, to a
-// month before the shipment that we know was made. Else EasyPost begins where it likes, a month ago by its older
-// documentation.
-//
-// A label of the reference that is not of the configured carrier and account is an error: it is ours, and
-// we cannot say what was paid for it by whom.
+// Only the list of purchases proves absence. It has no filter by reference, so Find reads all of it back to q.Since or,
+// without that, to a month before the known shipment. With neither, EasyPost's default applies, which its older
+// documentation gives as one month.
 func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
 	if a.cfg.Capabilities.Lookup == nil {
 		return nil, carrier.ErrNoLookup

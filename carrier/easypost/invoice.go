@@ -25,7 +25,7 @@ var _ invoice.Dialect = ShipmentInvoices{}
 // Name is "easypost-invoice".
 func (ShipmentInvoices) Name() string { return "easypost-invoice" }
 
-// Detect knows a report by names that only it has.
+// Detect recognises the report by its headings.
 func (ShipmentInvoices) Detect(head []byte) bool {
 	return sheet.Head(head).Has("shipment_id", "initially_paid_amount", "final_invoice_amount")
 }

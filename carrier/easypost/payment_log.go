@@ -9,8 +9,8 @@ import (
 	"waybill/reconcile/sheet"
 )
 
-// PaymentLog is the dialect of the report payment_log: every movement of the wallet. It states no total; what
-// moved in a day is taken for an invoice of that day.
+// PaymentLog is the dialect of the report payment_log, which lists the wallet's transactions. Each day counts as one
+// invoice without a stated total.
 type PaymentLog struct{}
 
 var _ invoice.Dialect = PaymentLog{}
@@ -18,7 +18,7 @@ var _ invoice.Dialect = PaymentLog{}
 // Name is "easypost-payments".
 func (PaymentLog) Name() string { return "easypost-payments" }
 
-// Detect knows a report by names that only it has.
+// Detect recognises the report by its headings.
 func (PaymentLog) Detect(head []byte) bool {
 	return sheet.Head(head).Has("source_type", "target_type", "amount", "created_at")
 }

@@ -27,8 +27,8 @@ var (
 	ratePattern     = regexp.MustCompile(`^rate_[A-Za-z0-9]{1,64}$`)
 )
 
-// Prepare implements [carrier.Preparer]: it makes a shipment and finds the rate of the ordered service
-// in it. A rate above the price limit goes no further: nothing has been bought yet.
+// Prepare implements [carrier.Preparer]. It creates a shipment and selects the rate of the ordered service. A rate above
+// the price limit is rejected before anything is bought.
 func (a *Adapter) Prepare(ctx context.Context, p carrier.Purchase) carrier.Preparation {
 	route, order, err := a.encodeCreation(p)
 	if err != nil {

@@ -31,8 +31,8 @@ func givenBack(refundStatus string) bool {
 	return refundStatus == refundSubmitted || refundStatus == refundRefunded
 }
 
-// Void implements [carrier.Carrier]: it asks for a refund. What EasyPost refuses is looked at once
-// more, because a refund that is already under way is refused as well, and is what we wanted.
+// Void implements [carrier.Carrier] by requesting a refund. After a refusal it reads the shipment, because EasyPost also
+// refuses a refund that is already in progress.
 func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidResult {
 	if !a.cfg.Capabilities.Void {
 		return carrierhttp.VoidNotOffered()

@@ -61,8 +61,7 @@ func linkedForms(list documents) (forms []carrier.Form) {
 	return forms
 }
 
-// Document implements [carrier.Documents]: it reads the shipment again, and fetches the label if that
-// names only its address.
+// Document implements [carrier.Documents]. It reads the shipment again, and downloads the label if it is only linked.
 func (a *Adapter) Document(ctx context.Context, r carrier.DocumentRequest) (carrier.Document, error) {
 	s, err := a.get(ctx, r.LabelID)
 	if err != nil {

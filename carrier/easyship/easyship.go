@@ -1,16 +1,11 @@
-// Package easyship is the adapter of Easyship's API, version 2023-01: an aggregator in front of many
-// couriers. Its sources are developers.easyship.com (idempotent requests, errors, rate limits, cancelling,
-// the forum), and for the shapes of bodies what clients in the open do. Labels are made within one
-// country: customs documents are not made.
+// Package easyship is the adapter for version 2023-01 of the API of Easyship, an aggregator for many couriers. It buys
+// domestic labels only, in one call each. The sources are developers.easyship.com and public clients.
 //
-// Easyship is a keyed carrier. Idempotency-Key is documented for any POST of this version and for 24
-// hours, and for no later version, which is why the version is pinned. The first answer is stored under
-// the key whether it succeeded or failed: a key that has met a failure buys nothing for a day, so after
-// one the label is looked for, and only proof that there is none allows another key. Past the window, and
-// for that proof, labels are found by platform_order_number, which bears our reference.
+// Its class is keyed. The version is pinned because no later one documents Idempotency-Key. Easyship replays a key's first
+// response for 24 hours, even a failure. After a failure or after that window, Waybill looks the label up by
+// platform_order_number, which holds the reference. Only proof that nothing was sold allows a new key.
 //
-// Creating the shipment and buying its label are one call. The adapter never sleeps, retries, or repeats
-// what an answer said except through [carrier.Sanitise].
+// The adapter never sleeps or retries, and passes Easyship's text through [carrier.Sanitise].
 package easyship
 
 import (
@@ -27,16 +22,15 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// Config is all that makes one account at Easyship.
+// Config describes one Easyship account.
 type Config struct {
-	// Name is the carrier's name as callers write it.
+	// Name is the account's name in orders.
 	Name string `yaml:"-"`
 
-	// BaseURL is the address under which /shipments lies, with the version that this adapter speaks:
-	// https://api.easyship.com/2023-01.
+	// BaseURL includes the API version: https://api.easyship.com/2023-01.
 	BaseURL string `yaml:"-"`
 
-	// Account is charged, as Easyship's invoices spell it; Currency (ISO 4217) is what it is charged in.
+	// Account is the account's name on Easyship's invoices, and Currency (ISO 4217) its billing currency.
 	Account  string `yaml:"-"`
 	Currency string `yaml:"-"`
 
@@ -44,13 +38,13 @@ type Config struct {
 	// margin.
 	Capabilities carrier.Capabilities `yaml:"-"`
 
-	// Secret is the access token. That of the sandbox is another.
+	// Secret is the access token. The sandbox has its own.
 	Secret string `yaml:"-"`
 
-	// Services are Easyship's courier ids by the names that callers write as service.
+	// Services maps the service names in orders to Easyship's courier ids.
 	Services map[string]string `yaml:"services"`
 
-	// Contents is what every parcel is said to hold.
+	// Contents is declared for every parcel.
 	Contents Contents `yaml:"contents"`
 
 	// DocumentHosts are the hosts that labels may be fetched from, beside BaseURL's own.
@@ -66,7 +60,7 @@ type Config struct {
 	Sandbox bool `yaml:"-"`
 }
 
-// Contents describe the one item that Easyship wants to know of in every parcel, also within a country.
+// Contents describes a parcel's one item, which Easyship requires even for domestic shipments.
 type Contents struct {
 	Description string // empty for "Goods"
 	Category    string // as Easyship lists them; empty for "fashion"
@@ -167,7 +161,7 @@ func (a *Adapter) Capabilities() carrier.Capabilities { return a.cfg.Capabilitie
 // Sandbox implements [carrier.Sandboxer].
 func (a *Adapter) Sandbox() bool { return a.client.Sandbox("easyship", a.cfg.Sandbox) }
 
-// Close drops idle connections. Calls under way are not disturbed.
+// Close drops idle connections. Calls in flight are not disturbed.
 func (a *Adapter) Close() { a.client.Close() }
 
 func (a *Adapter) services() []string { return slices.Sorted(maps.Keys(a.cfg.Services)) }

@@ -22,10 +22,9 @@ const (
 	maxPages = 20
 )
 
-// Find implements [carrier.Carrier]. It answers with all labels or with an error: "none" is taken for
-// evidence, so a label that cannot be read, or may still come, must not look like an absent one. Nor must
-// one that the answer does not show: shipments of other orders among those that were asked for mean that
-// the carrier did not look for the reference, and it may have listed a part of them only.
+// Find implements [carrier.Carrier]. An empty result counts as evidence that nothing was sold, so an unreadable or pending
+// label is an error. So is a shipment of another order, because Easyship has then ignored the filter and the list may be
+// incomplete.
 func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
 	if a.cfg.Capabilities.Lookup == nil {
 		return nil, carrier.ErrNoLookup

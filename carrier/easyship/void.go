@@ -11,8 +11,8 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// Void implements [carrier.Carrier]. Easyship refuses to cancel what is voided already (documented), with
-// no code of its own for it: after a refusal the shipment is read, and its state decides.
+// Void implements [carrier.Carrier]. After a refusal it reads the shipment's state, because Easyship documents no separate
+// code for a shipment that is already cancelled.
 func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidResult {
 	if !idPattern.MatchString(r.LabelID) {
 		return carrierhttp.VoidOfNoLabel("an id")

@@ -24,20 +24,19 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// Config is all that makes one account at FedEx.
+// Config describes one FedEx account.
 type Config struct {
-	// Name is the carrier's name as callers write it.
+	// Name is the account's name in orders.
 	Name string `yaml:"-"`
 
-	// BaseURL is the address under which /oauth and /ship/v1 lie: https://apis.fedex.com, or
-	// https://apis-sandbox.fedex.com for tests.
+	// BaseURL is https://apis.fedex.com, or https://apis-sandbox.fedex.com for tests.
 	BaseURL string `yaml:"-"`
 
 	// Account is the nine-digit number that is charged; Currency (ISO 4217) is what it is charged in.
 	Account  string `yaml:"-"`
 	Currency string `yaml:"-"`
 
-	// Capabilities must promise nothing: neither Key nor Lookup.
+	// Capabilities must have neither Key nor Lookup.
 	Capabilities carrier.Capabilities `yaml:"-"`
 
 	// ClientID and ClientSecret are the project's API key and secret key.

@@ -18,8 +18,8 @@ const invoiceCarrier = "fedex"
 // for each tracking number of an invoice, and in it up to 25 or 51 pairs of a charge's name and its amount.
 type BillingOnline struct{}
 
-// BillingOnlineIntl is the dialect of the files of FedEx Billing Online elsewhere: the same idea with other
-// names, in which amounts may include value added tax.
+// BillingOnlineIntl is the dialect of FedEx Billing Online outside the United States. It has other headings, and its
+// amounts may include VAT.
 type BillingOnlineIntl struct{}
 
 var (
@@ -30,7 +30,7 @@ var (
 // Name is "fedex".
 func (BillingOnline) Name() string { return "fedex" }
 
-// Detect knows a file by names that only it has.
+// Detect recognises the file by its headings.
 func (BillingOnline) Detect(head []byte) bool {
 	return sheet.Head(head).Has("Express or Ground Tracking ID", "Original Amount Due", "Net Charge Amount")
 }
@@ -43,7 +43,7 @@ func (BillingOnline) Read(r io.Reader, sink invoice.Sink) error {
 // Name is "fedex-intl".
 func (BillingOnlineIntl) Name() string { return "fedex-intl" }
 
-// Detect knows a file by names that only it has.
+// Detect recognises the file by its headings.
 func (BillingOnlineIntl) Detect(head []byte) bool {
 	return sheet.Head(head).Has("Air Waybill Number", "Air Waybill Total Amount")
 }

@@ -12,7 +12,7 @@ import (
 // codeNotFound is how FedEx says that it has no such shipment. Other pages with 404 say nothing.
 const codeNotFound = "NOT.FOUND.ERROR"
 
-// Void implements [carrier.Carrier]. FedEx cancels what has not been handed over yet.
+// Void implements [carrier.Carrier]. FedEx cancels a shipment only before it is handed over.
 func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidResult {
 	if !trackingPattern.MatchString(r.LabelID) {
 		return carrierhttp.VoidOfNoLabel("a tracking number")

@@ -11,8 +11,8 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// Document implements [carrier.Documents]: it reads the label again, because its addresses end after 90
-// days [documented], and fetches the file from one of the allowed hosts.
+// Document implements [carrier.Documents]. It reads the label again, because ShipEngine documents that links expire after
+// 90 days, and downloads the file from an allowed host.
 func (a *Adapter) Document(ctx context.Context, r carrier.DocumentRequest) (carrier.Document, error) {
 	w, err := a.getLabel(ctx, r)
 	if err != nil {

@@ -21,14 +21,11 @@ const (
 	maxPages = 20
 )
 
-// Find implements [carrier.Carrier]. It answers with all labels or with an error: "none" is taken
-// for evidence, so a label that cannot be read must not look like an absent one.
+// Find implements [carrier.Carrier]. It lists the labels of the stored shipment or, without a remote id, of the shipment
+// with the reference. Failed labels are ignored.
 //
-// Labels are listed by their shipment, whose id was stored before anything was bought; without it, the
-// shipment is found by the reference, which no two shipments of an account can bear. A label that is
-// still being made is an error: it is neither there nor absent. So is one of another account with a
-// carrier: it is ours, and we cannot say what was paid for it by whom. One whose making failed is not a
-// label.
+// An empty result counts as evidence that nothing was sold. A label is therefore an error if it is unreadable, still
+// processing, or from another carrier account.
 func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
 	if a.cfg.Capabilities.Lookup == nil {
 		return nil, carrier.ErrNoLookup

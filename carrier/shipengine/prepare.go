@@ -27,9 +27,9 @@ const maxReference = 50
 // statusSold is the shipment_status of one with a label [documented].
 const statusSold = "label_purchased"
 
-// Prepare implements [carrier.Preparer]: it makes a shipment under our reference. A reference that is
-// taken is refused by ShipEngine, with a code that is not documented; so whatever is refused is looked
-// up by the reference, and a shipment that is what was ordered is what an earlier call has made.
+// Prepare implements [carrier.Preparer] by creating a shipment with the reference. ShipEngine refuses a duplicate reference
+// with an undocumented code. After any refusal, Prepare therefore looks the reference up, and reuses a shipment that
+// matches the order.
 func (a *Adapter) Prepare(ctx context.Context, p carrier.Purchase) carrier.Preparation {
 	if len(p.Reference) > maxReference {
 		return refused(carrier.Rejected, codeTooLong, fmt.Sprintf("the carrier takes references of at most %d characters", maxReference))

@@ -1,16 +1,12 @@
-// Package shipengine is the adapter of ShipEngine's API, version 1, which is now sold as the ShipStation
-// API: an aggregator in front of USPS, UPS, FedEx and others. It is of class lookup: no idempotency key
-// is documented, labels are found by the shipment they were bought for, and a shipment bears our
-// reference as its external_shipment_id, which ShipEngine enforces to be unique.
+// Package shipengine is the adapter for version 1 of ShipEngine (now ShipStation API), an aggregator for USPS, UPS, FedEx
+// and others. Its class is lookup: ShipEngine documents no idempotency key, but lists labels by shipment. A shipment has
+// Waybill's reference as its unique external_shipment_id.
 //
-// A label is bought in two steps. POST /v1/shipments makes a shipment and costs nothing; POST
-// /v1/labels/shipment/{id} buys a label for it. Whether it would sell a second label for one shipment
-// is not documented, so it is taken to.
+// A purchase has two steps. POST /v1/shipments creates a shipment at no cost, and POST /v1/labels/shipment/{id} buys its
+// label. The adapter assumes that a repeat would sell a second label, because the documentation does not say.
 //
-// What is known comes from the vendor's OpenAPI description and from docs.shipstation.com (create a
-// shipment, create from shipment, list labels, void, errors, error codes, rate limits); the tables say
-// how certain each row is. It never sleeps, retries, or repeats what an answer said except through
-// [carrier.Sanitise].
+// The sources are the vendor's OpenAPI file and docs.shipstation.com. The adapter never sleeps or retries, and passes
+// ShipEngine's text through [carrier.Sanitise].
 package shipengine
 
 import (
@@ -23,28 +19,28 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// Config is all that makes one account at ShipEngine, with one of the carriers behind it.
+// Config describes one ShipEngine account, for one of its carriers.
 type Config struct {
-	// Name is the carrier's name as callers write it.
+	// Name is the account's name in orders.
 	Name string `yaml:"-"`
 
-	// BaseURL is the address under which /labels lies: https://api.shipengine.com/v1.
+	// BaseURL is normally https://api.shipengine.com/v1.
 	BaseURL string `yaml:"-"`
 
-	// Account is charged; Currency (ISO 4217) is what it is charged in.
+	// Account identifies the billed account, and Currency (ISO 4217) is its billing currency.
 	Account  string `yaml:"-"`
 	Currency string `yaml:"-"`
 
-	// Capabilities say what this account honours. A Key is refused: ShipEngine has none.
+	// Capabilities must not have a Key, because ShipEngine has no idempotency keys.
 	Capabilities carrier.Capabilities `yaml:"-"`
 
-	// Secret is the API key. One that begins with TEST_ buys nothing real.
+	// Secret is the API key. A key that begins with TEST_ buys test labels.
 	Secret string `yaml:"-"`
 
 	// CarrierID ("se-…") is the account with a carrier, as ShipEngine names it.
 	CarrierID string `yaml:"carrier_id"`
 
-	// Services are the service codes that may be ordered, e.g. usps_ground_advantage; none stands for all.
+	// Services lists the allowed service codes, such as usps_ground_advantage. If it is empty, all are allowed.
 	Services []string `yaml:"services"`
 
 	// DocumentHosts are the hosts that labels may be fetched from, beside BaseURL's own.
@@ -112,5 +108,5 @@ func (a *Adapter) Capabilities() carrier.Capabilities { return a.cfg.Capabilitie
 // Sandbox implements [carrier.Sandboxer].
 func (a *Adapter) Sandbox() bool { return a.client.Sandbox("shipengine", a.cfg.Sandbox) }
 
-// Close drops idle connections. Calls under way are not disturbed.
+// Close drops idle connections. Calls in flight are not disturbed.
 func (a *Adapter) Close() { a.client.Close() }

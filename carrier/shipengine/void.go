@@ -12,7 +12,7 @@ import (
 // reasonAlreadyVoided is how a second void is refused [documented]: what we wanted is so.
 const reasonAlreadyVoided = "label_already_voided"
 
-// Void implements [carrier.Carrier]. ShipEngine answers 200 to a refusal too.
+// Void implements [carrier.Carrier]. ShipEngine also reports a refusal with status 200.
 func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidResult {
 	if !a.cfg.Capabilities.Void {
 		return carrierhttp.VoidNotOffered()

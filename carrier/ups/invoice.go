@@ -19,8 +19,8 @@ var _ invoice.Dialect = BillingData{}
 // Name is "ups".
 func (BillingData) Name() string { return "ups" }
 
-// Detect knows a file by the version in its first field, or by the header that somebody put above it. The
-// summary that UPS also offers is known too.
+// Detect recognises a Billing Data file by the version in its first field or by an added header. It also recognises the
+// summary CSV.
 func (BillingData) Detect(head []byte) bool {
 	first := sheet.FirstRow(head)
 	return isSummary(first) || len(first) >= leastFields && (isVersion(first[0]) || isHeader(first))

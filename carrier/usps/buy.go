@@ -10,7 +10,7 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// Buy implements [carrier.Carrier]. The order goes out at most once however the connection fails.
+// Buy implements [carrier.Carrier]. The request is sent at most once.
 func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if !isDate(p.RemoteID) || a.expired(p) {
 		return runOut()

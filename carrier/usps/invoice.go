@@ -12,10 +12,9 @@ import (
 // invoiceCarrier is how labels and invoice lines name the Postal Service.
 const invoiceCarrier = "usps"
 
-// Transactions is the dialect of the transactions that the Enterprise Payment System (EPS) exports: no invoice, but
-// every movement of an account. What an account moved in a day is taken for an invoice of that day, which states no
-// total. The withdrawal from the bank that paid for it is not: an export that is made before the withdrawal does
-// not name it yet, and the same transaction would be on two invoices.
+// Transactions is the dialect of exports from the Enterprise Payment System (EPS). Each day of an account counts as one
+// invoice without a stated total. Transactions are not grouped by bank withdrawal, because an early export does not name
+// the withdrawal yet, and a transaction would then be on two invoices.
 type Transactions struct{}
 
 var _ invoice.Dialect = Transactions{}
@@ -23,7 +22,7 @@ var _ invoice.Dialect = Transactions{}
 // Name is "usps-eps".
 func (Transactions) Name() string { return "usps-eps" }
 
-// Detect knows a file by names that only it has.
+// Detect recognises the file by its headings.
 func (Transactions) Detect(head []byte) bool {
 	return sheet.Head(head).Has("EPS Transaction ID", "Transaction Type", "Transaction Amount")
 }

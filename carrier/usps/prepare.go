@@ -9,8 +9,8 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// Prepare implements [carrier.Preparer]: it has the payment authorised, which charges nothing, and
-// fixes the mailing date, which is the remote id.
+// Prepare implements [carrier.Preparer]. It gets a free payment authorisation, and returns the mailing date as the remote
+// id.
 func (a *Adapter) Prepare(ctx context.Context, p carrier.Purchase) carrier.Preparation {
 	if _, err := a.authorise(ctx); err != nil {
 		return carrier.Preparation{Refusal: carrierhttp.Blocked(err)}

@@ -2,8 +2,8 @@ package usps
 
 import "context"
 
-// Probe implements [carrier.Prober]: it has the payment authorised, past the cache. That needs good
-// credentials and a good account, and charges nothing.
+// Probe implements [carrier.Prober]. It requests a new payment authorisation, which tests the credentials and the account
+// at no cost.
 func (a *Adapter) Probe(ctx context.Context) error {
 	if err := a.tokens.Probe(ctx); err != nil {
 		return err

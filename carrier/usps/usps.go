@@ -26,13 +26,12 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// Config is all that makes one account at USPS.
+// Config describes one USPS account.
 type Config struct {
-	// Name is the carrier's name as callers write it.
+	// Name is the account's name in orders.
 	Name string `yaml:"-"`
 
-	// BaseURL is the address under which /oauth2/v3, /payments/v3 and /labels/v3 lie:
-	// https://apis.usps.com, or https://apis-tem.usps.com for tests.
+	// BaseURL is https://apis.usps.com, or https://apis-tem.usps.com for tests.
 	BaseURL string `yaml:"-"`
 
 	// Account is the number of the Enterprise Payment account that is charged; Currency is USD.
@@ -179,7 +178,7 @@ func (a *Adapter) Capabilities() carrier.Capabilities { return a.cfg.Capabilitie
 // Sandbox implements [carrier.Sandboxer].
 func (a *Adapter) Sandbox() bool { return a.client.Sandbox("usps", a.cfg.Sandbox) }
 
-// Close drops idle connections. Calls under way are not disturbed.
+// Close drops idle connections. Calls in flight are not disturbed.
 func (a *Adapter) Close() { a.client.Close() }
 
 // labelsJSON asks for one JSON document: the default is a multipart message, and application/json

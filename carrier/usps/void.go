@@ -10,8 +10,7 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// Void implements [carrier.Carrier]. A label that is in a manifest already is not cancelled: its refund
-// is asked for, and decided later.
+// Void implements [carrier.Carrier]. For a manifested label, USPS opens a refund request and decides it later.
 func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidResult {
 	trackingNo := strings.TrimPrefix(r.LabelID, abroadPrefix)
 	if !trackingPattern.MatchString(trackingNo) {

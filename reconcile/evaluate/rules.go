@@ -17,12 +17,12 @@ import (
 	"waybill/reconcile/invoice"
 )
 
-// Rules are what finance decides about one carrier: an entry of the rules file.
+// Rules is one carrier's entry in the rules file.
 type Rules struct {
-	// GraceDays are days of grace, 0 for none; nil leaves the default.
+	// GraceDays is how long the carrier may take to bill a label or credit a void. Nil selects the default.
 	GraceDays *int `yaml:"grace_days"`
 
-	// LateDays, DisputeDays and DoubtDays are days; 0 leaves each at its default.
+	// LateDays, DisputeDays and DoubtDays are as in [reconcile.Rules]. Zero selects the default.
 	LateDays    int `yaml:"late_days"`
 	DisputeDays int `yaml:"dispute_days"`
 	DoubtDays   int `yaml:"doubt_days"`
@@ -30,7 +30,7 @@ type Rules struct {
 	// RoundingMinor is by how many minor units a stated total may differ from its lines.
 	RoundingMinor int64 `yaml:"rounding_minor"`
 
-	// Accounts are all accounts that we have; none listed is any.
+	// Accounts lists the expected account numbers. If it is empty, any account is accepted.
 	Accounts []accountRules `yaml:"accounts"`
 
 	// Tolerances are by kind of charge; "price" is a label's price as a whole.

@@ -11,8 +11,7 @@ type matter struct {
 	kind, account, invoiceNo, trackingNo, currency, file string
 }
 
-// Compare says what was found otherwise than it should: what is missing, what nobody planted, and where
-// the money is another. Nothing if all is well.
+// Compare describes the findings that are missing, unexpected or have the wrong amount.
 func Compare(want, got []Finding) []string {
 	wanted, found := addUp(want), addUp(got)
 	var out []string

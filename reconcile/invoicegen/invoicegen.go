@@ -1,11 +1,8 @@
-// Package invoicegen makes up a truth of labels, writes from it the invoice files that carriers would
-// send, with faults planted in them, and says which findings must come out.
+// Package invoicegen generates test data for reconciliation: labels, invoice files with planted errors, and the findings
+// that those errors must cause. The same options give the same bytes.
 //
-// It is the other side of a proof: it knows what is in the files because it put it there. What it
-// expects follows from what carriers do and from what it planted, never from how files are read or
-// lines are judged, and it shares no code with either. The same options give the same bytes.
-//
-// Names and addresses in the files are made up and easy to find again: no output may contain them.
+// The expected findings follow only from what was planted. The package shares no code with the invoice readers or the
+// rules, so that it can check both.
 package invoicegen
 
 import (
@@ -15,7 +12,7 @@ import (
 	"waybill/carrier"
 )
 
-// Dialect is a format that invoices come in.
+// Dialect is an invoice format.
 type Dialect string
 
 // The formats, as `reconcile run --format` calls them.
@@ -26,7 +23,7 @@ const (
 	FedExIntl Dialect = "fedex-intl"
 	DHL       Dialect = "dhl-express"
 	USPS      Dialect = "usps-eps"
-	// EasyPostInvoice and EasyPostLog are reports of a wallet: one of adjustments, one of payments.
+	// EasyPostInvoice is EasyPost's report of adjustments, and EasyPostLog its report of payments.
 	EasyPostInvoice Dialect = "easypost-invoice"
 	EasyPostLog     Dialect = "easypost-payments"
 )
@@ -36,7 +33,7 @@ func Dialects() []Dialect {
 	return []Dialect{Neutral, UPS, FedEx, FedExIntl, DHL, USPS, EasyPostInvoice, EasyPostLog}
 }
 
-// Carrier is the name that labels and lines of a format bear.
+// Carrier returns the carrier name on the format's labels and invoice lines.
 func (d Dialect) Carrier() string {
 	switch d {
 	case UPS:
@@ -54,13 +51,12 @@ func (d Dialect) Carrier() string {
 	}
 }
 
-// Options say which world to make.
+// Options configure a [World].
 type Options struct {
-	// Seed decides everything that is left to chance.
+	// Seed determines all random choices.
 	Seed uint64
 
-	// Slot tells worlds apart that live in one database: accounts, orders and tracking numbers
-	// follow from it. 0 to 9999.
+	// Slot, from 0 to 9999, gives worlds that share a database different accounts, orders and tracking numbers.
 	Slot int
 
 	Dialect Dialect
@@ -68,15 +64,15 @@ type Options struct {
 	// Workbooks lets some worlds be written as XLSX, where the carrier offers that.
 	Workbooks bool
 
-	// Labels is how many fates are drawn; 12 if it is 0.
+	// Labels is the number of scenarios to generate. The default is 12.
 	Labels int
 
-	// Plants are the fates to draw from, each at least once while there are labels. None means all
-	// that the dialect can express.
+	// Plants lists the scenarios to choose from. Each is used at least once if Labels allows. The default is all that the
+	// dialect supports.
 	Plants []Plant
 }
 
-// Label is one label of the truth: what was bought and what became of it.
+// Label is a generated label.
 type Label struct {
 	Carrier        string
 	Account        string
@@ -93,40 +89,40 @@ type Label struct {
 	// VoidedAt is zero for a label that is not void.
 	VoidedAt time.Time
 
-	// InDoubt is true for a purchase that we do not know the end of: there is an intent and no label.
+	// InDoubt is true for a purchase with an unknown outcome, which has an intent but no label.
 	InDoubt bool
 }
 
-// Finding is one thing that must come out. Money of findings that say the same of the same thing is
-// added up: whether a reader reports three lines or their sum is its own affair.
+// Finding is an expected finding. Findings of the same kind and subject are added up for comparison, so three lines may be
+// reported separately or as their sum.
 type Finding struct {
 	Kind       string
 	Account    string
 	InvoiceNo  string
 	TrackingNo string
 
-	// Difference is what is disputed: positive is to claim, negative was not asked for.
+	// Difference is positive for an overcharge, and negative for an undercharge.
 	Difference carrier.Money
 
-	// File is set for findings about rows that cannot be read, Rows is how many of them.
+	// File and Rows give the file name and the row count of a finding about unreadable rows.
 	File string
 	Rows int
 
-	// Plant is what caused it.
+	// Plant is the scenario that causes the finding.
 	Plant Plant
 }
 
-// File is a file as it lies in the folder.
+// File is a generated invoice file.
 type File struct {
 	Name    string
 	Content []byte
 }
 
-// World is a truth, its files, and what must be found in them.
+// World is a set of labels, their invoice files and the expected findings.
 type World struct {
 	Options Options
 
-	// AsOf is the day as of which everything is judged.
+	// AsOf is the as-of day with which to reconcile.
 	AsOf time.Time
 
 	Labels   []Label
@@ -134,10 +130,10 @@ type World struct {
 	Files    []File
 	Findings []Finding
 
-	// Planted lists the fates that were drawn, in order.
+	// Planted lists the chosen scenarios, in order.
 	Planted []Plant
 
-	// Canaries are the names and streets that stand in the files and may stand nowhere else.
+	// Canaries are the made-up names and streets in the files. No output of reconciliation may contain them.
 	Canaries []string
 }
 
@@ -153,7 +149,7 @@ const defaultLabels = 12
 // seedStream tells this generator's numbers apart from another's of the same seed.
 const seedStream = 0x77617962696c6c
 
-// New makes the world that the options describe.
+// New generates a world.
 func New(o Options) World {
 	if o.Labels == 0 {
 		o.Labels = defaultLabels

@@ -6,10 +6,10 @@ import (
 	"slices"
 )
 
-// Plant is a fate that a label or an invoice can meet.
+// Plant is a billing scenario for a label or an invoice.
 type Plant string
 
-// The fates. Each is the cause of the findings that its comment names.
+// The scenarios. Each comment ends with the findings that the scenario causes.
 const (
 	// Honest is billed once, at its cost: nothing to find.
 	Honest Plant = "honest"
@@ -19,7 +19,7 @@ const (
 	RepeatedLine Plant = "repeated_line"
 	// RebilledAndCredited is billed again and credited: nothing is owed, nothing to find.
 	RebilledAndCredited Plant = "rebilled_and_credited" //nolint:gosec // G101: credited, no credentials.
-	// AlmostRight is billed at its cost but for a few minor units: within_tolerance, where five are tolerated.
+	// AlmostRight differs from its cost by at most [Tolerated] minor units: within_tolerance.
 	AlmostRight Plant = "almost_right"
 	// TooMuch and TooLittle are billed at another price: over_billed, under_billed.
 	TooMuch   Plant = "too_much"
@@ -36,22 +36,22 @@ const (
 	CreditedAlive Plant = "credited_alive"
 	// Corrected is corrected on a later invoice: late_adjustment.
 	Corrected Plant = "corrected"
-	// ChargedBack is billed at list price to the shipper months later: chargeback. So is StrangerChargedBack,
-	// for nothing that we bought.
+	// ChargedBack is billed to the shipper at list price months later. StrangerChargedBack is the same for an unknown
+	// label. Both cause chargeback.
 	ChargedBack         Plant = "charged_back"
 	StrangerChargedBack Plant = "stranger_charged_back"
-	// CameLate is given back in part, or as a whole, because it came late: credit_unexpected, for the record.
+	// CameLate is partly or fully refunded for late delivery: an informational credit_unexpected.
 	CameLate Plant = "came_late"
-	// Relabelled is billed under the number that the carrier gave it on the way, with ours beside it: nothing to find.
+	// Relabelled is billed under a new tracking number, with the original beside it: nothing to find.
 	Relabelled Plant = "relabelled"
-	// TwoCurrencies is billed in its own currency under the number of an invoice in another: nothing to find.
+	// TwoCurrencies shares its invoice number with charges in another currency: nothing to find.
 	TwoCurrencies Plant = "two_currencies"
-	// Stranger is a charge for nothing that we bought: billed_no_label.
+	// Stranger is a charge for an unknown label: billed_no_label.
 	Stranger Plant = "stranger"
 	// Unbilled was bought long ago and Fresh just now; neither is billed: never_billed, pending.
 	Unbilled Plant = "unbilled"
 	Fresh    Plant = "fresh"
-	// Recycled bears a number that was another label's a year ago; both are billed: nothing to find.
+	// Recycled reuses a tracking number from a year ago, and both labels are billed: nothing to find.
 	Recycled Plant = "recycled"
 	// SeveralLabels are two labels of one number in one month; one charge: ambiguous_match.
 	SeveralLabels Plant = "several_labels"
@@ -59,7 +59,7 @@ const (
 	BoughtTwice Plant = "bought_twice"
 	// DoubtSettled is a purchase in doubt; the invoice bears its reference.
 	DoubtSettled Plant = "doubt_settled"
-	// UnknownCharge is an honest label with a charge that nobody knows: unknown_charge.
+	// UnknownCharge is a correctly billed label with an unrecognised charge: unknown_charge.
 	UnknownCharge Plant = "unknown_charge"
 	// OtherCurrency was bought in another currency than it is billed in: currency_mismatch.
 	OtherCurrency Plant = "other_currency"
@@ -73,16 +73,15 @@ const (
 	NotPreviouslyBilled Plant = "not_previously_billed"
 	// Fee belongs to an invoice and to no label: invoice_level_charge.
 	Fee Plant = "fee"
-	// CorruptedID lost its digits in a spreadsheet: id_corrupted, the invoice does not foot, the label
-	// is never billed.
+	// CorruptedID lost digits in a spreadsheet: id_corrupted, invoice_not_footing, never_billed.
 	CorruptedID Plant = "corrupted_id"
 	// Rounding states a total that is one minor unit off, as one carrier does: rounding.
 	Rounding Plant = "rounding"
 	// NotFooting states a total that is not the sum of its lines: invoice_not_footing.
 	NotFooting Plant = "not_footing"
-	// Resent lies in the folder twice, in another file: invoice_resent.
+	// Resent is an invoice that appears in two files: invoice_resent.
 	Resent Plant = "resent"
-	// Changed lies in the folder twice, the second time with another amount: invoice_changed.
+	// Changed is an invoice that appears twice, with different amounts: invoice_changed.
 	Changed Plant = "changed"
 )
 
@@ -142,7 +141,7 @@ var plants = map[Plant]sowing{
 	Changed:             {sow: changed, out: wallets},
 }
 
-// Plants are the fates that a dialect can express, by name.
+// Plants returns the scenarios that a dialect supports, sorted by name.
 func Plants(d Dialect) []Plant {
 	all := slices.Sorted(maps.Keys(plants))
 	return slices.DeleteFunc(all, func(p Plant) bool { return !plants[p].grows(d) })

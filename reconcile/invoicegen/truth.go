@@ -6,7 +6,7 @@ import (
 	"waybill/carrier"
 )
 
-// Kind is what a charge is for, as the truth knows it. Every dialect has its own words for it.
+// Kind is the type of a charge, independent of any dialect's name for it.
 type Kind string
 
 // The kinds of charges.
@@ -24,9 +24,9 @@ const (
 	Tax           Kind = "tax"
 	InvoiceLevel  Kind = "invoice_level"
 	Unknown       Kind = "unknown"
-	// Informative repeats what another line says: it is printed and counts for nothing.
+	// Informative repeats another line, and does not count towards the total.
 	Informative Kind = "informative"
-	// Counted is printed as a row that only informs, and counts: a part of the price.
+	// Counted is printed like an informative row, but is part of the price.
 	Counted Kind = "counted"
 )
 
@@ -36,13 +36,12 @@ type Charge struct {
 	Cents int64
 }
 
-// Billing is what an invoice asks for one shipment at one time: a row of a wide format, several rows
-// of a long one.
+// Billing is one shipment's charges on one invoice. Depending on the format, it takes one row or several.
 type Billing struct {
-	// TrackingNo is what is printed, which may be damaged or dressed up.
+	// TrackingNo is the number as printed, which may be damaged or reformatted.
 	TrackingNo string
 	MasterNo   string
-	// OriginalNo is the number that this one replaced on the way.
+	// OriginalNo is the previous tracking number of a relabelled parcel.
 	OriginalNo string
 	// LabelID is the carrier's own id of the label, where a wallet's report names shipments by it.
 	LabelID   string
@@ -57,7 +56,7 @@ type Billing struct {
 	refused bool
 }
 
-// Cents is what the billing asks for. What only repeats is not asked for.
+// Cents returns the sum of the charges, except informative ones.
 func (b Billing) Cents() int64 {
 	var sum int64
 	for _, c := range b.Charges {
@@ -78,16 +77,16 @@ func (b Billing) sum(kind Kind) (cents int64) {
 	return cents
 }
 
-// Invoice is an invoice of the truth.
+// Invoice is a generated invoice.
 type Invoice struct {
 	Account  string
 	No       string
 	Date     time.Time
 	Currency string
-	// Credit is true for a credit note; original is the invoice it gives back from.
+	// Credit is true for a credit note.
 	Credit   bool
 	original string
-	// Second is true for the part in another currency than the invoice of that number that comes first.
+	// Second is true for the part of an invoice that is in a second currency.
 	Second   bool
 	Billings []Billing
 
@@ -102,7 +101,7 @@ type Invoice struct {
 	changed int64
 }
 
-// Cents is what its lines add up to.
+// Cents returns the sum of the invoice's lines.
 func (i Invoice) Cents() int64 {
 	var sum int64
 	for _, b := range i.Billings {

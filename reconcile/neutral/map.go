@@ -14,25 +14,24 @@ import (
 	"waybill/reconcile/sheet"
 )
 
-// Map says how a file that is not the neutral one is to be read as if it were: which of its columns stand for ours,
-// and what all its rows have in common without saying it.
+// Map describes how to read a file with other columns as the neutral format.
 type Map struct {
-	// Columns are the file's names of our columns, under our names.
+	// Columns maps neutral column names to the file's headings.
 	Columns map[string]string `yaml:"columns"`
 
-	// Amounts gives the kinds of further amount columns, under the file's names. Each becomes a line of its own.
+	// Amounts maps the headings of further amount columns to kinds. Each amount becomes a line of its own.
 	Amounts map[string]string `yaml:"amounts"`
 
-	// Constants are what every row says in columns that the file does not have, under our names.
+	// Constants gives a fixed value to neutral columns that the file lacks.
 	Constants map[string]string `yaml:"constants"`
 
-	// Dates is how the file writes days: one of dateForms, a date order, or empty to detect it.
+	// Dates is the file's date format or date order. If it is empty, it is detected.
 	Dates string `yaml:"dates"`
 
 	// Decimals is the decimal mark, point or comma, for a file whose amounts do not show it.
 	Decimals string `yaml:"decimals"`
 
-	// Values translates the values of the kind, account and currency columns: column, their value, ours.
+	// Values translates the kind, account and currency columns. It is keyed by column, and then by the file's value.
 	Values map[string]map[string]string `yaml:"values"`
 
 	// Signs sets the sign of amounts: keep, invert, positive or negative. Its keys are values of the
@@ -57,7 +56,7 @@ var dateForms = map[string]string{
 	"DD-MMM-YYYY": "02-Jan-2006",
 }
 
-// ReadMap reads a map from YAML and refuses what it does not understand: a misspelt column would be an empty one.
+// ReadMap parses a map from YAML. It rejects unknown names, because a misspelt column would be read as empty.
 func ReadMap(r io.Reader) (Map, error) {
 	var m Map
 	content, err := settingsfile.ReadAll(r, settingsfile.YAML)
@@ -136,10 +135,10 @@ type Mapped struct{ Map Map }
 
 var _ invoice.Dialect = Mapped{}
 
-// Name is "neutral": the map says what the file is, and the rest is the same.
+// Name returns "neutral".
 func (Mapped) Name() string { return Name }
 
-// Detect looks for the names that the map gives.
+// Detect reports whether a file has the map's headings.
 func (d Mapped) Detect(head []byte) bool {
 	return sheet.Head(head).Has(slices.Collect(maps.Values(d.Map.Columns))...)
 }

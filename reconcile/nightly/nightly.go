@@ -21,7 +21,7 @@ import (
 // auditActor is the audit log's name for a nightly run.
 const auditActor = "nightly"
 
-// Night is one run.
+// Night configures one nightly run.
 type Night struct {
 	Config   *Config
 	Database *pgx.ConnConfig
@@ -34,11 +34,10 @@ type Night struct {
 	Settle func(context.Context, outbox.Settlement) error
 }
 
-// Run does all that it can: no failure stops another source or carrier, or the summary from being
-// sent. Failures are in the summary, and also returned.
+// Run collects files, evaluates each carrier and sends the summary. It continues after a source or a carrier fails.
+// Failures are listed in the summary, and also returned.
 //
-// While the database may be a copy or a restore, Run sends nothing, writes its reports to a separate
-// folder, and fails.
+// While the database may be a copy or a restore, Run sends nothing, writes its reports to a separate folder, and fails.
 func (n Night) Run(ctx context.Context) (*Summary, error) {
 	s := &Summary{AsOf: n.AsOf.String()}
 	inQuestion, err := n.question(ctx)

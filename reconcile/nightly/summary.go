@@ -33,7 +33,7 @@ type Summary struct {
 	err error
 }
 
-// SourceSummary is what one source gave.
+// SourceSummary is the result of collecting files from one source.
 type SourceSummary struct {
 	Name     string   `json:"name"`
 	NewFiles int      `json:"new_files"`

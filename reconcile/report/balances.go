@@ -7,11 +7,11 @@ import (
 	"waybill/reconcile"
 )
 
-// BalancesName is the file with the balance of each shipment that was not simply billed at its price.
-// A report without any has no such file.
+// BalancesName is the file with the balance of each shipment that was not simply billed at its price. It is omitted if
+// there is no such shipment.
 const BalancesName = "balances.csv"
 
-// Balance takes the balance of a shipment or account.
+// Balance adds the balance of a shipment or an account to the report.
 func (r *Report) Balance(b reconcile.Balance) (err error) {
 	if r.balances == nil {
 		r.balances, err = r.files.createTable(BalancesName,

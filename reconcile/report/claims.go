@@ -76,8 +76,7 @@ func holdsLines(f reconcile.Finding) bool { return f.Held() > 0 && f.Held() != r
 // NotDisputed is the [Omission] of a finding that is claimed only after a person has marked it as disputed.
 const NotDisputed = "not marked as disputed yet"
 
-// Omission says why a finding that is held or disputed is not in the dispute file. It is empty for a
-// finding that is in the file, and for one that has no bearing on it.
+// Omission says why a withheld or disputed finding is not in the dispute file. It returns "" for all other findings.
 func Omission(f reconcile.Finding) string {
 	switch {
 	case isClaim(f), f.Held() == 0 && f.State != reconcile.Disputed:

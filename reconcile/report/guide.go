@@ -28,7 +28,7 @@ func guideTo(k reconcile.Kind) guide {
 	return g
 }
 
-// Title names a kind of finding for people.
+// Title returns the display name of a kind of finding.
 func Title(k reconcile.Kind) string { return guideTo(k).title }
 
 // Advice says what to do about a finding.

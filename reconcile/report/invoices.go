@@ -5,8 +5,8 @@ import (
 	"waybill/reconcile"
 )
 
-// InvoicesName is the file with a row for each invoice: the total that it states, where its money
-// went, and the difference, which reads 0.00 if it foots or states no total.
+// InvoicesName is the file with a row for each invoice: its stated total, a breakdown of its lines, and the difference
+// between the two. The difference is 0.00 if the invoice states no total.
 const InvoicesName = "invoices.csv"
 
 // invoiceHeader is the columns of invoices.csv. One for each bucket stands before the sum.

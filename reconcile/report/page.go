@@ -7,7 +7,7 @@ import (
 	"net/url"
 )
 
-// PageName is the report for a person: one page that needs nothing else, to be read or printed.
+// PageName is the report as one self-contained, printable HTML page.
 const PageName = "report.html"
 
 const (

@@ -9,14 +9,13 @@ import (
 	"github.com/schollz/progressbar/v3"
 )
 
-// Progress shows how far long work is, to a person who waits at a terminal. Nobody else sees it: a
-// log is not made of bars. The zero value shows nothing.
+// Progress shows a progress bar on a terminal. The zero value shows nothing.
 type Progress struct {
 	terminal io.Writer
 	bar      *progressbar.ProgressBar
 }
 
-// NewProgress shows on w if that is a terminal.
+// NewProgress returns a Progress that writes to w. It shows nothing unless w is a terminal.
 func NewProgress(w io.Writer) *Progress {
 	if f, ok := w.(*os.File); ok && isatty.IsTerminal(f.Fd()) {
 		return &Progress{terminal: w}
@@ -33,12 +32,12 @@ const (
 	barWidth  = 30
 )
 
-// BeginReading ends the step before and begins one of so many bytes, which are counted by Write.
+// BeginReading ends the previous step, and starts one that counts bytes with [Progress.Write].
 func (p *Progress) BeginReading(step string, bytes int64) {
 	p.begin(step, bytes, progressbar.OptionShowBytes(true))
 }
 
-// BeginCounting ends the step before and begins one of so many things, which are counted by Add.
+// BeginCounting ends the previous step, and starts one that counts items with [Progress.Add].
 func (p *Progress) BeginCounting(step string, things int64) {
 	p.begin(step, things, progressbar.OptionShowCount())
 }
@@ -59,7 +58,7 @@ func (p *Progress) begin(step string, total int64, shown progressbar.Option) {
 	)
 }
 
-// Add counts things that are done.
+// Add counts finished items.
 func (p *Progress) Add(things int) {
 	if p.bar != nil {
 		// A bar that is full, or a terminal that has gone, is no reason to stop.
@@ -67,14 +66,13 @@ func (p *Progress) Add(things int) {
 	}
 }
 
-// Write counts the bytes that are done. It implements [io.Writer], so that a reader can be teed to it,
-// and never fails.
+// Write counts bytes, for use with [io.TeeReader]. It never fails.
 func (p *Progress) Write(done []byte) (int, error) {
 	p.Add(len(done))
 	return len(done), nil
 }
 
-// End takes the bar away.
+// End removes the bar.
 func (p *Progress) End() {
 	if p.bar != nil {
 		_ = p.bar.Finish() // As in Add.

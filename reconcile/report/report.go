@@ -1,9 +1,8 @@
-// Package report writes what a reconciliation found, for those who read it: finance, a job of the
-// night, a person at the terminal. All outputs come from the same findings and totals.
+// Package report writes the result of a reconciliation as CSV files, a workbook, an HTML page, a JSON summary and terminal
+// output. Call [Open], then [Report.Find] for each finding, and finally [Report.Publish] and [Report.Close].
 //
-// It promises that the same findings and totals give the same bytes, and that a report in its
-// folder is never half of one: files are written beside their place and moved there when all are
-// whole, summary.json last. It judges nothing, opens no database and reads no clock.
+// The same findings and totals always give the same bytes, because the package reads no database and no clock. Files are
+// written under temporary names, and renamed once all are complete, with summary.json last.
 package report
 
 import (
@@ -23,27 +22,25 @@ import (
 	"waybill/reconcile/invoice"
 )
 
-// Parameters are what a run was asked to do. They are printed on every output, so that a report can
-// be made again.
+// Parameters are the settings of a run. The report includes them, so that it can be reproduced.
 type Parameters struct {
 	Carrier string
 
-	// AsOf is the day as of whose end all was judged; Since the first day whose labels must be
-	// billed, or 0 for all.
+	// AsOf is the last day that the run covers. Since is the first day whose labels must be billed, or 0 for all.
 	AsOf  invoice.Date
 	Since invoice.Date
 
-	// Zone turns instants into days.
+	// Zone is the time zone in which timestamps are converted to dates.
 	Zone      *time.Location
 	GraceDays int
 
-	// KeyTTL is the retention of idempotency keys, as a duration is written.
+	// KeyTTL is the retention of idempotency keys, formatted as a duration.
 	KeyTTL string
 }
 
-// File is an invoice file as a run read it.
+// File describes how an invoice file was read.
 type File struct {
-	// Name is without a folder: outputs must not depend on the machine.
+	// Name has no directory, so that the output is the same on every machine.
 	Name   string
 	SHA256 string
 
@@ -55,7 +52,7 @@ type File struct {
 	// Ignored are columns that were not read.
 	Ignored []string
 
-	// Refused says why the file was not read, or not to its end; empty if it was.
+	// Refused says why the file was not read to its end, or is empty.
 	Refused string
 
 	// Rows and Skipped count the rows read and skipped. Notes describe skipped rows and assumptions.
@@ -63,22 +60,21 @@ type File struct {
 	Notes         []string
 }
 
-// Run is all that a report tells besides the findings.
+// Run holds the contents of a report other than its findings.
 type Run struct {
 	Files    []File
 	Invoices []*reconcile.Invoice
 
-	// Bought is the labels of the run, counted without looking at how they stand; Labels is how they
-	// stand. Publish refuses totals that do not come to the same.
+	// Bought counts all labels of the run, and Labels counts the same labels by status. The two must agree.
 	Bought []Bought
 	Labels []reconcile.LabelTotal
 
-	// PreviousAsOf is the as-of day of the run before, or 0 for the first and where no state is kept;
-	// Cleared are the findings of earlier runs that this one no longer makes.
+	// PreviousAsOf is the as-of day of the previous run, or 0 if none is stored. Cleared lists the findings of earlier runs
+	// that no longer apply.
 	PreviousAsOf invoice.Date
 	Cleared      []reconcile.Finding
 
-	// CompletedKeys is how many completed idempotency keys were held against their labels.
+	// CompletedKeys is the number of completed idempotency keys that were checked against their labels.
 	CompletedKeys int64
 
 	// MoreCleared counts the cleared findings that are not listed in Cleared.
@@ -89,8 +85,8 @@ type Run struct {
 	Payables []reconcile.Payable
 }
 
-// Check refuses totals that do not add up. Who keeps a run's findings asks it first: Publish would
-// refuse the run as well, and what is kept should not be of a run that nobody sees.
+// Check returns an error if the totals do not add up. Call it before storing a run's findings, because [Report.Publish]
+// would refuse such a run.
 func (r Run) Check() error {
 	if err := checkFooting(r.Invoices); err != nil {
 		return err
@@ -99,14 +95,14 @@ func (r Run) Check() error {
 	return err
 }
 
-// Bought is the labels of one currency and what they cost, in its minor units.
+// Bought is the number and cost of the labels in one currency. Cents is in minor units.
 type Bought struct {
 	Currency string
 	Labels   int64
 	Cents    int64
 }
 
-// Report is a report in the making. Its methods are called from one goroutine.
+// Report is a report that is being written. It is not safe for concurrent use.
 type Report struct {
 	parameters Parameters
 	files      *files
@@ -123,8 +119,8 @@ type Report struct {
 	published *summary
 }
 
-// Open makes the folder if it is missing, and begins a report in it. What stands there stays until
-// Publish replaces it. The report must be closed.
+// Open starts a report in dir, and creates dir if necessary. An existing report stays until [Report.Publish] replaces it.
+// The report must be closed.
 func Open(dir string, p Parameters) (*Report, error) {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return nil, fmt.Errorf("making the folder: %w", err)
@@ -141,7 +137,7 @@ func Open(dir string, p Parameters) (*Report, error) {
 	return r, nil
 }
 
-// Find takes a finding. The outputs keep the order in which findings come.
+// Find adds a finding. The outputs list findings in the order in which they are added.
 func (r *Report) Find(f reconcile.Finding) error {
 	r.tally.add(f)
 	r.accruals.Add(f)
@@ -155,7 +151,7 @@ func (r *Report) Find(f reconcile.Finding) error {
 	return r.claims.add(f)
 }
 
-// Result is what the findings taken so far come to.
+// Result returns the overall result of the findings added so far.
 func (r *Report) Result() Result { return r.tally.result() }
 
 // Page returns report.html after Publish.
@@ -164,9 +160,9 @@ func (r *Report) Page() []byte { return r.page.Bytes() }
 // ToReview returns how many of the findings so far need review.
 func (r *Report) ToReview() int64 { return r.tally.urgent }
 
-// Publish puts the whole report in its place, and takes away the dispute files of the report before
-// that this one has not. It refuses totals that do not add up. After an error the folder may hold new
-// files beside the old summary.json, never half a file; running again mends it.
+// Publish completes the report and replaces the previous one, including its obsolete dispute and balance files. It fails if
+// [Run.Check] does. After an error, the directory may have new files beside the old summary.json, but no partial file.
+// Another run repairs that.
 func (r *Report) Publish(run Run) error {
 	if err := run.Check(); err != nil {
 		return err
@@ -207,8 +203,8 @@ func (r *Report) write(run Run, s *summary) error {
 	return r.files.write(SummaryName, s.write)
 }
 
-// stale are the optional files that the summary standing in the folder names and this report has not:
-// who finds one there would claim what was settled since. A file that no summary names is not ours.
+// stale returns the optional files that the previous summary lists and this report lacks. An old dispute file could make a
+// person claim a settled charge. Files that no summary lists are left alone.
 func (r *Report) stale() []string {
 	var before struct {
 		Outputs []summaryOutput `json:"outputs"`
@@ -228,8 +224,7 @@ func (r *Report) stale() []string {
 	return names
 }
 
-// Close removes what Publish did not put in its place, and lets go of what is held. It does nothing
-// to a published report.
+// Close removes unpublished files and releases resources. It does not change a published report.
 func (r *Report) Close() error {
 	err := r.files.abandon()
 	if r.workbook != nil {

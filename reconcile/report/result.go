@@ -1,18 +1,16 @@
 package report
 
-// Result is what a run has to say, in a word.
+// Result is the overall outcome of a run.
 type Result string
 
-// The results. Distrusted means that an input is incomplete or does not foot: the rest may follow
-// from it.
+// The results. Distrusted means that an input is incomplete or does not add up, which may explain other findings.
 const (
 	Clean      Result = "clean"
 	Findings   Result = "findings"
 	Distrusted Result = "inputs_not_to_be_relied_on"
 )
 
-// ExitStatus is the result as a program's exit status. A night's job acts on it, so it is part of
-// the contract.
+// ExitStatus returns 0 for Clean, 1 for Findings and 3 for Distrusted. Scripts rely on these values.
 func (r Result) ExitStatus() int {
 	switch r {
 	case Clean:

@@ -9,8 +9,7 @@ import (
 	"waybill/reconcile/invoice"
 )
 
-// SummaryName is the file with the run's parameters and totals, for machines. It is put in its place
-// last and says which other files belong to it.
+// SummaryName is the JSON file with the run's parameters, totals and list of files. It is published last.
 const SummaryName = "summary.json"
 
 // summarySchema is raised when a member of summary.json changes its meaning or goes away. Members may

@@ -15,8 +15,7 @@ import (
 // maxInvoices is how many invoices are shown in full. All are in invoices.csv.
 const maxInvoices = 10
 
-// Print writes the published report for a person at a terminal, in its essentials. It is called after
-// Publish.
+// Print writes a summary of the report for a terminal. Call it after [Report.Publish].
 func (r *Report) Print(to io.Writer) error {
 	s := r.published
 	w := bufio.NewWriter(to)

@@ -12,8 +12,7 @@ import (
 	"waybill/reconcile/invoice"
 )
 
-// Col is a column: where it stands and what people call it. The zero Col is a column that the file does
-// not have: every row is empty in it.
+// Col is a column's position and name. The zero Col is an absent column, which is empty in every row.
 type Col struct {
 	// at is the position counted from 1.
 	at   int
@@ -23,23 +22,22 @@ type Col struct {
 	constant string
 }
 
-// Constant is a column that the file does not have and in which every row says the same.
+// Constant returns a column that has the same value in every row, and is not read from the file.
 func Constant(name, value string) Col { return Col{name: name, constant: value} }
 
-// At is a column known by its position, counted from 1 as documents count.
+// At returns the column at a position, counted from 1.
 func At(position int, name string) Col { return Col{at: position, name: name} }
 
-// Present tells whether rows can say anything in the column.
+// Present reports whether the column is in the file or is a constant.
 func (c Col) Present() bool { return c.at > 0 || c.constant != "" }
 
-// Called is the column under another name in complaints.
+// Called returns the column with another name for error messages.
 func (c Col) Called(name string) Col {
 	c.name = name
 	return c
 }
 
-// Header is the first row of a file whose columns are known by name. Names are compared without regard
-// to case and to white space around and between words.
+// Header is the row that names a file's columns. Names are compared ignoring case and spacing.
 type Header struct {
 	names    []string
 	raw      []string
@@ -59,7 +57,7 @@ func OpenNamed(r io.Reader) (*Rows, *Header, error) {
 	return rows, h, err
 }
 
-// Header takes the next row for the header. Rows after it must have as many fields.
+// Header reads the next row as the header. Later rows must have the same number of fields.
 func (s *Rows) Header() (*Header, error) {
 	r, err := s.take()
 	switch {
@@ -78,7 +76,7 @@ func (s *Rows) Header() (*Header, error) {
 	return h, nil
 }
 
-// NewHeader is a header of the given names.
+// NewHeader returns a header with the given names.
 func NewHeader(names []string) *Header {
 	h := &Header{raw: slices.Clone(names), read: make([]bool, len(names)), table: new(Table)}
 	for _, name := range names {
@@ -87,8 +85,8 @@ func NewHeader(names []string) *Header {
 	return h
 }
 
-// Optional is the column of a name, absent if the file has none. Of other names that the same column has
-// gone by, the first that is found counts. A name twice is a complaint: there is no telling which is meant.
+// Optional returns the column with the first of the names that the file has, or an absent column. If that name occurs
+// twice, [Header.Check] fails.
 func (h *Header) Optional(name string, others ...string) Col {
 	for _, n := range append([]string{name}, others...) {
 		wanted := columnName(n)
@@ -105,7 +103,7 @@ func (h *Header) Optional(name string, others ...string) Col {
 	return Col{}
 }
 
-// Need is the column of a name. A file without it is refused by [Header.Check].
+// Need is [Header.Optional] for a required column. If the column is absent, [Header.Check] fails.
 func (h *Header) Need(name string, others ...string) Col {
 	c := h.Optional(name, others...)
 	if !c.Present() {
@@ -123,9 +121,8 @@ func (h *Header) Account(name string, others ...string) Col {
 	return c
 }
 
-// Pairs are the positions of columns that stand in pairs under the same two names, again and again: the
-// name of a charge and its amount. They are read by position from the first pair on, because tools rename
-// repeated columns in their own ways (a number, a dot and a number, a number in brackets).
+// Pairs returns the repeated pairs of columns that hold a charge's name and amount. It goes by position after the first
+// pair, because spreadsheet programs rename repeated headings in different ways.
 func (h *Header) Pairs(label, amount string) []Pair {
 	var pairs []Pair
 	for i := 0; i+1 < len(h.names); i++ {
@@ -138,7 +135,7 @@ func (h *Header) Pairs(label, amount string) []Pair {
 	return pairs
 }
 
-// Pair is a charge's name beside its amount.
+// Pair is the two columns with a charge's name and amount.
 type Pair struct{ Label, Amount Col }
 
 // isNumbered tells whether a name is another with something like a number behind it.
@@ -147,12 +144,12 @@ func isNumbered(name, base string) bool {
 	return ok && strings.Trim(rest, " ._-#()0123456789") == ""
 }
 
-// Has tells whether the header has all of these names. It marks none as read.
+// Has reports whether the header has all of these names. It marks none as read.
 func (h *Header) Has(names ...string) bool {
 	return !slices.ContainsFunc(names, func(n string) bool { return !slices.Contains(h.names, columnName(n)) })
 }
 
-// Check refuses the file if a column that it needs is missing or named twice.
+// Check returns an error if a required column is missing, or a requested column occurs twice.
 func (h *Header) Check() error {
 	h.table.Recognised = len(h.read) - len(h.Ignored())
 	if len(h.repeated) > 0 {
@@ -168,7 +165,7 @@ func (h *Header) Check() error {
 	return &invoice.FileError{Fault: invoice.ColumnMissing, Advice: advice}
 }
 
-// Ignored are the names of the columns that nothing is read from.
+// Ignored returns the names of the unused columns.
 func (h *Header) Ignored() []string {
 	var names []string
 	for i, read := range h.read {
@@ -183,11 +180,10 @@ func columnName(s string) string {
 	return strings.ToLower(strings.Join(strings.Fields(strings.ReplaceAll(s, "_", " ")), " "))
 }
 
-// Head is the header that the first bytes of a file hold, for [invoice.Dialect.Detect]. It is empty if
-// they hold none.
+// Head parses the header in a file's first bytes, for [invoice.Dialect.Detect]. It is empty if there is none.
 func Head(head []byte) *Header { return NewHeader(FirstRow(head)) }
 
-// FirstRow are the fields of the first row that the first bytes of a file hold.
+// FirstRow returns the fields of the first row in a file's first bytes.
 func FirstRow(head []byte) []string {
 	rows, err := Open(bytes.NewReader(head))
 	if err != nil {

@@ -20,10 +20,9 @@ const (
 	maxText = 120
 )
 
-// Row reads the fields of one row and keeps the first complaint. After a complaint the row is rejected,
-// whatever its other fields say.
+// Row parses the fields of one row. An invalid field rejects the whole row, and only the first error is kept.
 type Row struct {
-	// No is the row's number as an editor counts lines.
+	// No is the row's line number in the file.
 	No int
 
 	cells     []string
@@ -31,18 +30,17 @@ type Row struct {
 	complaint *invoice.Rejection
 }
 
-// Complain rejects the row, if nothing was said against it before. The advice must not repeat what the
-// row holds.
+// Complain rejects the row, unless it is already rejected. The advice must not quote the row's content.
 func (r *Row) Complain(fault invoice.Fault, column, advice string) {
 	if r.complaint == nil {
 		r.complaint = &invoice.Rejection{Fault: fault, Column: column, Advice: advice}
 	}
 }
 
-// Rejected tells whether there was a complaint.
+// Rejected reports whether the row has been rejected.
 func (r *Row) Rejected() bool { return r.complaint != nil }
 
-// Fields are the row's fields as they stand. They are overwritten by the next row's.
+// Fields returns the raw fields. Reading the next row overwrites them.
 func (r *Row) Fields() []string { return r.cells }
 
 func (r *Row) raw(c Col) string {
@@ -74,7 +72,7 @@ func (r *Row) checkWidth() {
 	}
 }
 
-// Text is a field without the white space around it. Text that is damaged is complained about.
+// Text returns a field without surrounding white space. Damaged text rejects the row.
 func (r *Row) Text(c Col) string {
 	value := strings.TrimSpace(r.raw(c))
 	if invoice.Damaged(value) {
@@ -85,7 +83,7 @@ func (r *Row) Text(c Col) string {
 	return value
 }
 
-// NeedText is a field that must say something.
+// NeedText is [Row.Text], but rejects the row if the field is empty.
 func (r *Row) NeedText(c Col) string {
 	value := r.Text(c)
 	if value == "" {
@@ -97,8 +95,8 @@ func (r *Row) NeedText(c Col) string {
 // wholeNumber matches an identifier that was formatted as a number.
 var wholeNumber = regexp.MustCompile(`^(\d+)[.,]00?$`)
 
-// ID is an identifier: text to the last zero. One that a spreadsheet turned into a number is complained
-// about and never repaired.
+// ID returns an identifier, with its leading zeros. It rejects the row if the identifier is too long, or has lost digits in
+// a spreadsheet.
 func (r *Row) ID(c Col) string {
 	value := invoice.CleanID(r.Text(c))
 	if strings.ContainsAny(value, ".,") {
@@ -114,7 +112,7 @@ func (r *Row) ID(c Col) string {
 	return value
 }
 
-// NeedID is an identifier that must be there.
+// NeedID is [Row.ID], but rejects the row if the field is empty.
 func (r *Row) NeedID(c Col) string {
 	value := r.ID(c)
 	if value == "" {
@@ -123,8 +121,8 @@ func (r *Row) NeedID(c Col) string {
 	return value
 }
 
-// OurReference is, of the references in these columns, the one that has the shape of ours; empty if none
-// has. No charge is lost over what its sender wrote there.
+// OurReference returns the value in these columns that has the form of a Waybill reference, or "". It never rejects the
+// row.
 func (r *Row) OurReference(columns ...Col) string {
 	references := make([]string, 0, 8)
 	for _, c := range columns {
@@ -133,7 +131,7 @@ func (r *Row) OurReference(columns ...Col) string {
 	return invoice.OurReference(references...)
 }
 
-// Words is text for people, cut to a charge's name.
+// Words returns sanitised text, truncated to the maximum length of a charge's name.
 func (r *Row) Words(c Col) string {
 	value := carrier.Sanitise(r.Text(c))
 	if len(value) > maxText {
@@ -172,7 +170,7 @@ func quote(c Col, value string) string {
 	return c.name
 }
 
-// NeedDate is a day that must be there.
+// NeedDate is [Row.Date], but rejects the row if the field is empty.
 func (r *Row) NeedDate(c Col, layouts ...string) invoice.Date {
 	r.NeedText(c)
 	return r.Date(c, layouts...)
@@ -181,7 +179,7 @@ func (r *Row) NeedDate(c Col, layouts ...string) invoice.Date {
 // Slashed is [Row.Date] without layouts.
 func (r *Row) Slashed(c Col) invoice.Date { return r.Date(c) }
 
-// Currency is a code of ISO 4217.
+// Currency parses an ISO 4217 code.
 func (r *Row) Currency(c Col) string {
 	value := strings.ToUpper(r.NeedText(c))
 	if !carrier.IsCurrency(value) {
@@ -190,12 +188,12 @@ func (r *Row) Currency(c Col) string {
 	return value
 }
 
-// NeedMoney is an amount in a currency.
+// NeedMoney is [Row.Money], but rejects the row if the field is empty.
 func (r *Row) NeedMoney(c Col, currency string) carrier.Money {
 	return r.money(c, r.NeedText(c), currency)
 }
 
-// Money is an amount in a currency, nothing for an empty field.
+// Money parses an amount in a currency. An empty field is zero.
 func (r *Row) Money(c Col, currency string) carrier.Money {
 	value := r.Text(c)
 	if value == "" {

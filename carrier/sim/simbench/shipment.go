@@ -2,8 +2,7 @@ package simbench
 
 import "waybill/carrier"
 
-// Shipment is one that every dialect takes, by a service of the carrier: each call makes another. Its
-// price limit lies above the simulator's prices.
+// Shipment returns a new shipment that every dialect accepts. Its price limit is above the simulator's prices.
 func Shipment(service string) carrier.Shipment {
 	return carrier.Shipment{
 		Service:    service,

@@ -1,7 +1,4 @@
-// Package simbench is the bench of [carriertest] whose carrier is the simulator, in any of its
-// dialects: it is the same for every adapter but for the adapter.
-//
-// It is for tests only.
+// Package simbench connects an adapter to the simulator, for the test suites of [carriertest].
 package simbench
 
 import (
@@ -20,13 +17,12 @@ import (
 	"waybill/carrier/sim/simserver"
 )
 
-// Config says how the simulator behaves behind a bench.
+// Config configures the simulator of a bench.
 type Config struct {
 	Mode   simserver.Mode
-	Secret string // what the adapter must know
+	Secret string // the credentials that the adapter must send
 
-	// Purchase tells a purchase from what is fetched on the way to one, such as tokens; nil takes
-	// every request for one. Only a purchase is intercepted.
+	// Purchase reports whether a request is a purchase. Only purchases are intercepted. If it is nil, all requests are.
 	Purchase func(*http.Request) bool
 
 	// Now is the simulator's clock.
@@ -38,8 +34,8 @@ func PostTo(path string) func(*http.Request) bool {
 	return func(r *http.Request) bool { return r.Method == http.MethodPost && r.URL.Path == path }
 }
 
-// New starts a simulator with a ledger of its own, and stops it with the test. The adapter is built
-// twice, for the simulator's address and for one where nobody listens; without a path in either.
+// New starts a simulator with its own ledger, which stops with the test. It builds the adapter twice: for the simulator's
+// URL, and for an unreachable one. Neither URL has a path.
 func New(t *testing.T, cfg Config, shipment carrier.Shipment, adapter func(baseURL string) carrier.Carrier) carriertest.Bench {
 	t.Helper()
 	hanging := make(chan struct{}, 1)

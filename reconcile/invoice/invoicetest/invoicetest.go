@@ -1,5 +1,4 @@
-// Package invoicetest asks of every dialect what all of them promise, and keeps what they read in golden
-// files. It is for tests.
+// Package invoicetest provides shared checks and golden files for the tests of invoice dialects.
 package invoicetest
 
 import (
@@ -45,7 +44,7 @@ func Read(t *testing.T, d invoice.Dialect, file string) *Kept {
 	return &k
 }
 
-// Refused is the fault and the advice with which a dialect refuses a file.
+// Refused reads a file that the dialect must refuse, and returns the fault and the advice.
 func Refused(t *testing.T, d invoice.Dialect, file string) *invoice.FileError {
 	t.Helper()
 	err := d.Read(strings.NewReader(file), &Kept{})
@@ -54,8 +53,7 @@ func Refused(t *testing.T, d invoice.Dialect, file string) *invoice.FileError {
 	return refused
 }
 
-// Golden reads every *.csv of testdata and holds what comes out against the golden file beside it. The
-// dialect must know each file by its content.
+// Golden compares the result of reading each testdata/*.csv with its golden file. The dialect must detect each file.
 func Golden(t *testing.T, d invoice.Dialect, pattern string) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join("testdata", pattern))
@@ -79,7 +77,7 @@ func Golden(t *testing.T, d invoice.Dialect, pattern string) {
 	}
 }
 
-// String writes everything, one line or rejection a row, for golden files.
+// String formats the lines and rejections for a golden file, one per row.
 func (k *Kept) String() string {
 	var b strings.Builder
 	for _, l := range k.Lines {
@@ -121,8 +119,8 @@ func (k *Kept) String() string {
 	return b.String()
 }
 
-// Check holds a dialect to its promises whatever it is fed: it ends in an advice or not at all, every line
-// can be judged, and every rejection says where and what to do. Fuzz targets call it.
+// Check asserts what a dialect guarantees for any input: an error has advice, every line is valid, and every rejection has
+// a position and advice. It is for fuzz targets.
 func Check(t *testing.T, d invoice.Dialect, file []byte) {
 	t.Helper()
 	var k Kept
