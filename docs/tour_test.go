@@ -11,10 +11,16 @@ import (
 // functionLink matches a link such as [`Store.Claim`](../../outbox/internal/intent/claim.go).
 var functionLink = regexp.MustCompile("\\[`(?:\\w+\\.)?(\\w+)`\\]\\(\\.\\./([^)]+\\.go)\\)")
 
-// The tour of one purchase must name functions that exist, and stay short enough to read in half an hour.
+// The page must name functions that exist, and its tour of one purchase must stay short enough to read in half an hour.
 func TestTour(t *testing.T) {
 	t.Parallel()
-	tour, _, found := strings.Cut(read(t, "contributors/architecture.md"), "\n## Layers\n")
+	page := read(t, "contributors/architecture.md")
+	for _, link := range functionLink.FindAllStringSubmatch(page, -1) {
+		function, file := link[1], link[2]
+		require.True(t, regexp.MustCompile(`(?m)^func (\([^)]*\) )?`+function+`\(`).MatchString(read(t, file)), "%s has no function %s", file, function)
+	}
+
+	tour, _, found := strings.Cut(page, "\n## How a call closes\n")
 	require.True(t, found)
 	links := functionLink.FindAllStringSubmatch(tour, -1)
 	require.NotEmpty(t, links)
@@ -22,10 +28,7 @@ func TestTour(t *testing.T) {
 
 	lengths := map[string]int{}
 	for _, link := range links {
-		function, file := link[1], link[2]
-		source := read(t, file)
-		require.True(t, regexp.MustCompile(`(?m)^func (\([^)]*\) )?`+function+`\(`).MatchString(source), "%s has no function %s", file, function)
-		lengths[file] = strings.Count(source, "\n")
+		lengths[link[2]] = strings.Count(read(t, link[2]), "\n")
 	}
 	total := 0
 	for _, n := range lengths {

@@ -11,6 +11,7 @@ import (
 )
 
 // Void implements [carrier.Carrier]. For a manifested label, USPS opens a refund request and decides it later.
+// USPS's error list says that it does not cancel return labels.
 func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidResult {
 	trackingNo := strings.TrimPrefix(r.LabelID, abroadPrefix)
 	if !trackingPattern.MatchString(trackingNo) {

@@ -28,7 +28,7 @@ type end struct {
 }
 
 // requireLaws holds the story's end, and all that its client heard on the way, against the laws of
-// docs/contributors/lifecycle.md, and our books against the carrier's.
+// docs/contributors/architecture.md, and our books against the carrier's.
 func (s *story) requireLaws() {
 	r := s.require()
 	r.Equal(1, s.count(`SELECT count(*) FROM label_intents WHERE caller_id LIKE $1 || '%' AND label_version > 1`, s.caller),

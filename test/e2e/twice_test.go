@@ -41,7 +41,7 @@ const (
 	aDoubt // left to a person: the carrier charged more than it may cost
 )
 
-// operations are the rows of the table in docs/contributors/lifecycle.md.
+// operations are the rows of the table in docs/contributors/architecture.md.
 var operations = map[string]operation{
 	"create": {
 		method: http.MethodPost, path: "/v1/labels", body: `{ORDER}`,
@@ -119,7 +119,7 @@ func TestSafeToRunTwice(t *testing.T) {
 // requirePage: the table that callers read has the same rows.
 func requirePage(t *testing.T) {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/contributors/lifecycle.md")
+	page, err := os.ReadFile("../../docs/contributors/architecture.md")
 	require.NoError(t, err)
 	_, table, found := strings.Cut(string(page), "\n## Is it safe to run twice?\n")
 	require.True(t, found)

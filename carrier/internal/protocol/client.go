@@ -2,6 +2,11 @@
 //
 // [Client] sends the requests and classifies the responses. [Connector] adds the declaration, and is the adapter of
 // kind http. Package sim builds the adapter of kind sim from a Client with fixed limits.
+//
+// A Connector requests the declaration before every purchase and lookup, so that none relies on an outdated promise. A
+// proxy's 502 or a 401 then also stops a purchase before it can be in doubt. A mismatch counts as bad credentials, because
+// it needs the same handling. The last valid declaration is stored, so that an API that restarts during the connector's
+// outage still accepts its orders.
 package protocol
 
 import (

@@ -5,6 +5,15 @@
 // The row of database_lineage describes the server that workers last accepted. When another server
 // responds, [judge] decides from three kinds of evidence, best first: witnesses outside the database,
 // what the operator has declared about the storage, and what the server reveals about itself.
+//
+//   - A witness remembers each commit, because a heartbeat would miss the fraction of a second that a standby usually
+//     lacks. It reads the receipt before the COMMIT, so that the read cannot change the outcome.
+//   - Inference waits 18 seconds for processes that may still be running. Otherwise a new worker could buy from a restored
+//     backup before a surviving API has reconnected.
+//   - APIs testify and only workers decide, so that an API's role cannot release purchases.
+//   - A declaration does not explain days without a heartbeat, because that looks the same as a restored snapshot.
+//   - The store's marker cannot clear a changed host name, because it does not show which of two equal copies is the
+//     original.
 package lineage
 
 import (

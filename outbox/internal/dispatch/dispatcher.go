@@ -4,6 +4,16 @@
 // Work that may go gets a [Permit]. Other work is parked: its River job is replaced by a ticket, which
 // costs nothing until a round of the [Dispatcher] releases it as a new job. An account's decisions are
 // made in a [Session], under the lock of its row in dispatch_accounts.
+//
+// That lock is taken after any idempotency keys. Budget is taken in its own commit before the claim, so the wait for a
+// request slot precedes the record of the call, and the account's lock never delays a claim. Slots are evenly spaced,
+// because carriers also limit periods shorter than a minute. A reservation is settled from the intent's row, so dead
+// workers and settlements need no extra step.
+//
+// Parked work has no job, because nothing would recover one that is stranded in River's state pending, and River could
+// apply the result of the parking run to the next run. A round runs when a timer or a response frees capacity, and at least
+// once a second. It also wakes a ticket at its wake_at, for a deadline or a cancellation, and when another choice of its
+// route becomes better. A round in which nothing can change takes no lock and writes nothing.
 package dispatch
 
 import (

@@ -1,5 +1,9 @@
-// Package labeljob holds what void, document, manifest and search jobs share. A row says whether work is due,
-// so these jobs may be missing, repeated or late.
+// Package labeljob holds what void, document, manifest, search, tracking and recovery jobs share. A row says whether work
+// is due, so these jobs may be missing, repeated or late.
+//
+// To add a kind, declare its arguments and its row in the table of package jobs, and register its worker in
+// internal/worker/river.go. The worker calls [Config.Permit] before its request, and uses the returned context. It stores
+// its failures in its own row, limits them with a loop.Retries, and counts one only if [Permit.Counts] says so.
 package labeljob
 
 import (

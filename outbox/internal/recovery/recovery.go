@@ -13,6 +13,9 @@
 //   - A version does not buy while an earlier one is unfinished.
 //   - A label that was bought although a later version existed is voided when that version is recovered.
 //   - A void that was lost is taken over from the carrier.
+//
+// Lookups at accounts that an order does not name are best effort, so that one slow account cannot stop every purchase. A
+// label that is recovered void never voids its predecessor, because it may have been cancelled during its call.
 package recovery
 
 import (

@@ -3,6 +3,13 @@
 //
 // A search buys nothing and takes no lease, so an operator can settle the intent at any time. Each step
 // is stored under the lock of the intent's key, and only if the intent is still in the same doubt.
+//
+// A search's row commits with the unknown outcome. A miss schedules the next step, and a printable match ends the intent.
+// If the account replaces lost labels, any other match is discarded, and its confirmed void closes the call. A step that is
+// interrupted is repeated. Manual review is requested only after 30 seconds, because most matches come by then.
+//
+// Shipping anyway inserts a row of risked_calls. Its search, the pursuit, waits until the intent has ended, because both
+// labels have the same reference.
 package search
 
 import (

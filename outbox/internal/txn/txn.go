@@ -1,5 +1,9 @@
 // Package txn runs the outbox's transactions: with bounded time, durable commits, and retries after
 // transient errors.
+//
+// Every commit sets a sequence, because Postgres flushes and waits for standbys only if the transaction wrote WAL. Hardened
+// databases revoke the alternative, pg_logical_emit_message. A COMMIT that succeeds with a warning counts as unknown,
+// because it may have skipped the standby.
 package txn
 
 import (

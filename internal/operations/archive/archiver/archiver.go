@@ -3,6 +3,9 @@
 // One transaction moves one file's rows. It locks them, writes the file to the staging folder, reads it back, and
 // then replaces the rows with their compact records. After the commit, the file is published to where query engines
 // look. So a crash leaves either the rows or the file in charge, and engines never see a row twice.
+//
+// No unknown file is ever deleted, so a restored database or a copy cannot destroy another's history. A trigger refuses a
+// duplicate of an archived order after the insert, because an earlier check would miss an order that is being archived.
 package archiver
 
 import (
