@@ -194,8 +194,8 @@ func (a allocator) audit(ctx context.Context, invoiceNo, detail string) error {
 	return audit.Record(audit.WithReason(audit.WithActor(ctx, a.actor), a.why), a.tx, audit.Allocate, invoiceNo, detail)
 }
 
-// UndoCredit undoes all that people have allocated of a credit, and reports whether there was anything. That deletes
-// a recorded credit. Closed months do not change: the difference is an adjustment in the next one.
+// UndoCredit removes a credit's manual allocations, and reports whether it had any. A recorded credit is deleted. Closed
+// months do not change: the difference is an adjustment in the next month.
 func (s *Store) UndoCredit(ctx context.Context, id, actor, why string) (c AccountCredit, changed bool, err error) {
 	var findingIDs []string
 	allocations, err := s.Allocations(ctx, id)

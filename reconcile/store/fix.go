@@ -17,7 +17,8 @@ import (
 // longer move. Each payment and each close stores all that it relies on, so that reversing or reopening one does not
 // release what another relies on. Call each in the transaction that stores the payment or the close, afterwards.
 
-// FixMonth stores the automatic allocations up to the last day of a month that is being closed.
+// FixMonth freezes the automatic allocations up to a month's last day. Call it after storing the close, in the same
+// transaction.
 func (s *Store) FixMonth(ctx context.Context, last invoice.Date, actor string) error {
 	return s.allocating(ctx, actor, "automatic", nil, func(a allocator) error {
 		batch := new(pgx.Batch)
@@ -41,8 +42,8 @@ func (s *Store) ReleaseMonth(ctx context.Context, last invoice.Date, actor strin
 
 func closeName(last invoice.Date) string { return "close " + last.String() }
 
-// FixPayments stores the automatic allocations that the payments after the given id rely on, and releases those of the
-// payments that have been reversed since.
+// FixPayments freezes the automatic allocations that the payments after the given id rely on, and releases those of
+// reversed payments. Call it after storing the payments, in the same transaction.
 func (s *Store) FixPayments(ctx context.Context, after int64, actor string) error {
 	return s.allocating(ctx, actor, "the payment was reversed", nil, func(a allocator) error {
 		_, err := a.reverse(ctx, `

@@ -17,10 +17,10 @@ import (
 // invoice's balance or is paid to the bank. All fields but Cents are required.
 type NewCredit struct {
 	FindingID string
-	// Cents is in minor units and includes tax. It is 0 for all that is open of the finding.
+	// Cents is in minor units and includes tax. Zero means the finding's whole open amount.
 	Cents int64
 	Date  invoice.Date
-	// Reference is the carrier's. It tells a repeat from a second credit.
+	// Reference is the carrier's id for the credit. It distinguishes a repeated request from a second credit.
 	Reference  string
 	Actor, Why string
 }

@@ -31,8 +31,8 @@ func (s *Store) CreditedWithoutAmount(ctx context.Context, carrierName string) (
 	return pgx.CollectRows(rows, pgx.RowTo[string])
 }
 
-// AllocateEarlierCredits gives those findings their credits, as [Credit] would have on the day of each decision. A
-// finding that the credits do not settle needs review again. The carrier's credits must have been evaluated.
+// AllocateEarlierCredits applies [Credit] to the findings of [Store.CreditedWithoutAmount], as of the day of each decision.
+// A finding that the credits do not settle needs review again. The carrier's credits must have been evaluated.
 func (s *Store) AllocateEarlierCredits(ctx context.Context, carrierName, actor string) error {
 	ids, err := s.CreditedWithoutAmount(ctx, carrierName)
 	if err != nil {
