@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 	"sync"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 )
@@ -79,8 +79,12 @@ type lent struct {
 	name   string
 	pool   *pgxpool.Pool
 
-	// empty empties its tables, but for what the migrations put there.
-	empty string
+	// cleaner has the session that empties the tables. It runs as a replica, so that no trigger or foreign key refuses
+	// a deletion. It is separate, because a change of session_replication_role discards all of a session's plans.
+	cleaner *pgxpool.Pool
+
+	// tables are those that the migrations leave empty.
+	tables []string
 
 	// catalogue is what its tables, rules and settings looked like.
 	catalogue string
@@ -128,25 +132,35 @@ func newLent(ctx context.Context, url string) (*lent, error) {
 	if err != nil {
 		return nil, err
 	}
-	db := &lent{server: s, name: name, pool: pool}
+	cleaner, err := newCleaner(context.WithoutCancel(ctx), pool.Config())
+	if err != nil {
+		pool.Close()
+		return nil, errors.Join(err, s.drop(ctx, name))
+	}
+	db := &lent{server: s, name: name, pool: pool, cleaner: cleaner}
 	if err := db.describe(ctx); err != nil {
 		return nil, errors.Join(err, db.discard(ctx))
 	}
 	return db, nil
 }
 
+func newCleaner(ctx context.Context, config *pgxpool.Config) (*pgxpool.Pool, error) {
+	config.MaxConns = 1
+	config.ConnConfig.RuntimeParams["session_replication_role"] = "replica"
+	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return true } // A test may terminate every session.
+	return pgxpool.NewWithConfig(ctx, config)
+}
+
 // describe notes what a new database looks like, so that it can be made so again.
 func (db *lent) describe(ctx context.Context) error {
-	rows, _ := db.pool.Query(ctx, `
+	rows, _ := db.cleaner.Query(ctx, `
 		SELECT oid::regclass::text FROM pg_class
 		WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace AND pg_relation_size(oid) = 0`)
 	tables, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	if err != nil {
 		return fmt.Errorf("listing the tables: %w", err)
 	}
-	// As a replica, so that no rule between the tables asks for an order.
-	db.empty = "BEGIN; SET LOCAL session_replication_role = replica; DELETE FROM " +
-		strings.Join(tables, "; DELETE FROM ") + "; COMMIT"
+	db.tables = tables
 	db.catalogue, err = db.look(ctx)
 	return err
 }
@@ -154,7 +168,7 @@ func (db *lent) describe(ctx context.Context) error {
 // look describes the database's catalogue: no change of a table, a rule or a setting leaves it as it was.
 func (db *lent) look(ctx context.Context) (string, error) {
 	var catalogue string
-	err := db.pool.QueryRow(ctx, `
+	err := db.cleaner.QueryRow(ctx, `
 		WITH ours AS MATERIALIZED (SELECT oid, xmin FROM pg_class WHERE relnamespace = 'public'::regnamespace)
 		SELECT concat_ws(' ',
 			(SELECT row(count(*), max(xmin::text::bigint)) FROM ours),
@@ -175,7 +189,7 @@ var errChanged = errors.New("the test has changed its database")
 
 // restore makes the database what it was, and its sessions too. An error says that this is not worth it.
 func (db *lent) restore(ctx context.Context) error {
-	var ours []uint32
+	ours := []uint32{} // A nil slice would be NULL, which matches no session.
 	for _, conn := range db.pool.AcquireAllIdle(ctx) {
 		ours = append(ours, conn.Conn().PgConn().PID())
 		// DISCARD ALL, but for the plans; a session that was ended fails here, and leaves the pool.
@@ -183,7 +197,7 @@ func (db *lent) restore(ctx context.Context) error {
 		conn.Release()
 	}
 	// Sessions that were cut off, or left, may still hold locks.
-	_, err := db.pool.Exec(ctx, `
+	_, err := db.cleaner.Exec(ctx, `
 		SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity
 		WHERE datname = current_database() AND backend_type = 'client backend' AND pid <> ALL ($1) AND pid <> pg_backend_pid()`, ours)
 	if err != nil {
@@ -192,18 +206,21 @@ func (db *lent) restore(ctx context.Context) error {
 	if catalogue, err := db.look(ctx); err != nil || catalogue != db.catalogue {
 		return errors.Join(errChanged, err)
 	}
-	conn, err := db.pool.Acquire(ctx)
-	if err != nil {
-		return err
-	}
-	defer conn.Release()
-	results, err := conn.Conn().PgConn().Exec(ctx, db.empty).ReadAll()
-	if err != nil {
-		return err
-	}
+	return db.empty(ctx)
+}
+
+// empty deletes the rows that a test has left.
+func (db *lent) empty(ctx context.Context) error {
 	var left int64
-	for _, r := range results {
-		left += r.CommandTag.RowsAffected()
+	var batch pgx.Batch
+	for _, table := range db.tables {
+		batch.Queue(`DELETE FROM ` + table).Exec(func(deleted pgconn.CommandTag) error {
+			left += deleted.RowsAffected()
+			return nil
+		})
+	}
+	if err := db.cleaner.SendBatch(ctx, &batch).Close(); err != nil {
+		return err
 	}
 	if left > worthKeeping {
 		return errChanged
@@ -213,5 +230,6 @@ func (db *lent) restore(ctx context.Context) error {
 
 // discard drops the database.
 func (db *lent) discard(ctx context.Context) error {
+	db.cleaner.Close()
 	return errors.Join(closePool(ctx, db.pool), db.server.drop(context.WithoutCancel(ctx), db.name))
 }
