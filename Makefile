@@ -14,8 +14,13 @@ WITH_POSTGRES := $(BATCH) bin/dev postgres --
 
 include make/tools.mk
 
-# Runs tests uncached on a private Postgres, and ends with a count.
-GOTEST = $(WITH_POSTGRES) $(GOTESTSUM) --format-hide-empty-pkg --hide-summary=skipped -- -count=1 -vet=off -timeout=30m
+# Tests have small heaps. By default they would spend about 25% of their CPU time collecting garbage.
+LESS_GC := GOGC=400
+
+# GOTEST runs tests uncached on a private Postgres, and ends with a count.
+TEST_RUNNER = $(LESS_GC) $(WITH_POSTGRES) $(GOTESTSUM) --format-hide-empty-pkg --hide-summary=skipped
+GOTEST_FLAGS := -count=1 -vet=off -timeout=30m
+GOTEST = $(TEST_RUNNER) -- $(GOTEST_FLAGS)
 
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
@@ -51,13 +56,15 @@ PACKAGES ?= ./...
 LONG := $(shell grep '^Test' test/long-tests.txt | paste -sd '|' -)
 SKIP_LONG = $(if $(findstring -run,$(TESTFLAGS)),,-skip='^($(LONG))$$')
 
+# The end-to-end tests start first, because they take longest and often wait.
 test: test-tools ## Run the quick tier: all packages and end-to-end tests (PACKAGES=, TESTFLAGS=)
-	@$(GOTEST) -shuffle=on $(SKIP_LONG) $(PACKAGES) $(TESTFLAGS)
+	@$(TEST_RUNNER) --raw-command -- scripts/test-packages '$(PACKAGES:./...=./test/e2e ./...)' \
+		$(GOTEST_FLAGS) -shuffle=on $(SKIP_LONG) $(TESTFLAGS)
 
 test-all: FAULTS = 3
-test-all: test test-race test-crash test-long compat drills conformance objects test-reconcile test-browser \
-	test-deploy test-install ha
-test-all: ## Run make test and every suite in the "Full tier" group
+test-all: ## Run make test and every suite in the "Full tier" group, and print the time of each
+	@FAULTS=$(FAULTS) DAY=$(DAY) BENCHFLAGS='$(BENCHFLAGS)' scripts/timed test test-race test-crash test-long compat drills \
+		conformance objects test-reconcile test-browser test-deploy test-install ha test-archive test-kafka day bench
 
 ##@ Check
 

@@ -1,7 +1,7 @@
 ##@ On demand
 
 crash: bin/dev ## Run the full crash matrix; required after a change to the purchase path
-	$(WITH_POSTGRES) go test -tags faultinject ./test/crash -count=1 -v -timeout 3h -args -full
+	$(LESS_GC) $(WITH_POSTGRES) go test -tags faultinject ./test/crash -count=1 -v -timeout 3h -args -full
 	$(WITH_POSTGRES) go test -tags faultinject ./test/e2e -run '^TestEveryPointKillsTheProcess$$' -count=1 -v -timeout 20m
 
 # SEED=0 takes a seed from the clock. DURATION=0 is the short run. RACE= turns the race detector off.
@@ -14,7 +14,7 @@ chaos: c-compiler ## Inject random process and network faults (DURATION=, SEED=,
 		-args -chaos.seed=$(SEED) -chaos.duration=$(DURATION) -chaos.class=$(CLASS) $(if $(WORLD),-chaos.world) -chaos.carrier=$(CARRIER)
 
 mutants: bin/dev ## Check that the tests catch each planted bug (MUTANTS=regexp; BY=test tries another test)
-	$(WITH_POSTGRES) go test ./test/mutants -run '^TestEveryMutantIsFound$$' -count=1 -v -timeout 3h \
+	$(LESS_GC) $(WITH_POSTGRES) go test ./test/mutants -run '^TestEveryMutantIsFound$$' -count=1 -v -timeout 3h \
 		-args -plant -mutants='$(MUTANTS)' -by='$(BY)'
 
 model: ## Model-check the purchase protocol (MODELFLAGS=-all adds the long searches)
@@ -39,7 +39,6 @@ PEAK ?= 1m
 # ONLY=against compares with the previous release. The targets of easypost/release and light/release each refer to one release.
 BENCH_RELEASES = --against=$(lastword $(RELEASE_TREES))/bin --release=$(CACHE)/release-e30978c4/bin --light-release=$(CACHE)/release-65a87fb/bin
 test-all: BENCHFLAGS = --short
-test-all: bench
 bench: build bin/bench seaweed $(RELEASE_TREES) ## Run the benchmarks (ONLY=latency, PEAK=1m, BENCHFLAGS=--help; --short in make test-all)
 	$(BATCH) bin/bench $(BENCH_RELEASES) --peak=$(PEAK) $(if $(ONLY),--only=$(ONLY)) $(BENCHFLAGS)
 

@@ -31,7 +31,6 @@ endif
 objects: test-tools seaweed ## Test document storage on a real S3 server
 	$(GOTEST) -tags objects -run '^TestObjectStorage' ./test/e2e $(TESTFLAGS)
 
-test-all: test-archive
 test-archive: test-tools seaweed $(DUCKDB) ## Kill the archiver at each step, and check its files with DuckDB
 	DUCKDB=$(DUCKDB)/bin/duckdb $(GOTEST) -tags faultinject -run '^TestArchive' ./test/e2e $(TESTFLAGS)
 
@@ -40,7 +39,6 @@ test-reconcile: test-tools seaweed ## Reconcile files from SFTP, S3 and LibreOff
 	@[ "$$(id -u)" != 0 ] || mkdir -p /run/sshd # sshd needs it when started by root
 	$(GOTEST) -tags integration -run '^TestIntegration' ./internal/cli/reconcile ./test/books $(TESTFLAGS)
 
-test-all: test-kafka
 test-kafka: test-tools ## Test Kafka delivery, and read the topic with kcat (KAFKA_BROKERS=HOST:PORT uses a real cluster)
 	scripts/need kcat kcat
 	$(GOTEST) -tags kcat -run Kafka ./internal/platform/kafka ./webhook ./internal/cli/root ./test/e2e $(TESTFLAGS)
@@ -66,7 +64,6 @@ ha: ## Fail over a Patroni cluster under load (Linux; FAULTS=21, or 3 in make te
 DAY ?= 3m
 BIN = bin
 test-all: DAY = 1m
-test-all: day
 day: bin/dev python ## Check every promise over a day in a warehouse (SEED=, BIN=DIR, DAY=3m, or 1m in make test-all)
 	$(GOBUILD) -o bin/ ./cmd/carriersim $(if $(filter bin,$(BIN)),./cmd/api ./cmd/worker ./cmd/reconcile)
 	$(WITH_POSTGRES) go test ./test/day -run '^TestDay$$' -count=1 -v -timeout 3h \
