@@ -101,14 +101,11 @@ func (b Books) withhold(ctx context.Context, line store.DisputedLine) error {
 	return nil
 }
 
-// WithholdReported prepares a dispute of findings from a report. An informational finding is not stored, because its
+// withholdReported prepares a dispute of findings from a report. An informational finding is not stored, because its
 // charge is approved. This withholds each such charge under the finding's id, so that it can then be disputed.
-func (b Books) WithholdReported(ctx context.Context, ids []string, by Signature) error {
-	unknown, err := store.New(b.DB).UnknownFindings(ctx, ids)
-	if err != nil || len(unknown) == 0 {
-		return err
-	}
-	if by, err = by.checked(true); err != nil {
+func (b Books) withholdReported(ctx context.Context, unknown []string, by Signature) error {
+	by, err := by.checked(true)
+	if err != nil {
 		return err
 	}
 	reported, err := b.Evaluator.Lookup(ctx, unknown)
@@ -141,7 +138,7 @@ func (b Books) reportedLine(ctx context.Context, f reconcile.Finding) (store.Dis
 		ChargeDispute: reconcile.ChargeDispute{FindingID: f.ID, Cents: f.Stake().Amount()},
 	}
 	if f.InvoiceNo == "" || f.LineNo == "" || line.Cents <= 0 {
-		return line, conflict("finding %s is %s, which is not about one charge; dispute an invoice line with `waybill reconcile disputes add`", f.ID, f.Kind)
+		return line, conflict("finding %s is %s, which is not about one charge; dispute a line of its invoice instead, such as with `waybill reconcile disputes add`", f.ID, f.Kind)
 	}
 	i, err := store.New(b.DB).Invoice(ctx, f.InvoiceKey().ID())
 	if err != nil {

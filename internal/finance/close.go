@@ -59,20 +59,14 @@ func includes(closes []ClosedMonth, month Month) bool {
 	return slices.ContainsFunc(closes, func(c ClosedMonth) bool { return c.Month == month })
 }
 
-// Close freezes a month's journal whatever its warnings, and reports whether this call did so. Whatever
-// changes later is an adjustment in the next month. The signature's reason is optional.
-func (b Books) Close(ctx context.Context, month Month, by Signature) (j Journal, changed bool, err error) {
-	return b.CloseIf(ctx, month, by, func(Journal) error { return nil })
-}
-
-// CloseAsPreviewed is [Books.Close], on the condition that the journal has the [Journal.Digest] of a preview.
-func (b Books) CloseAsPreviewed(ctx context.Context, month Month, digest string, by Signature) (j Journal, changed bool, err error) {
-	return b.CloseIf(ctx, month, by, func(j Journal) error {
+// AsPreviewed returns a condition for [Books.Close]: that the journal has the [Journal.Digest] of a preview.
+func AsPreviewed(digest string) func(Journal) error {
+	return func(j Journal) error {
 		if j.Digest() != digest {
 			return conflict("the checklist or the figures changed after the preview, so the month was not closed; preview it again")
 		}
 		return nil
-	})
+	}
 }
 
 // Digest identifies the journal's entries and warnings.
@@ -80,9 +74,12 @@ func (j Journal) Digest() string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%s %#v %#v", j.Month, j.Entries, j.Warnings)))
 }
 
-// CloseIf is [Books.Close], on the condition that confirm accepts the journal. No lock is held while confirm
-// runs, so it may wait for a person. It is not called for a month that is already closed.
-func (b Books) CloseIf(ctx context.Context, month Month, by Signature, confirm func(Journal) error) (j Journal, changed bool, err error) {
+// Close freezes a month's journal whatever its warnings, and reports whether this call did so. Whatever changes later
+// is an adjustment in the next month. The signature's reason is optional.
+//
+// If confirm is set, it must accept the journal. No lock is held while it runs, so it may wait for a person. It is not
+// called for a month that is already closed.
+func (b Books) Close(ctx context.Context, month Month, by Signature, confirm func(Journal) error) (j Journal, changed bool, err error) {
 	if by, err = by.checked(false); err != nil {
 		return j, false, err
 	}
@@ -90,8 +87,10 @@ func (b Books) CloseIf(ctx context.Context, month Month, by Signature, confirm f
 	if err != nil || j.Closed != nil {
 		return j, false, err
 	}
-	if err := confirm(j); err != nil {
-		return j, false, err
+	if confirm != nil {
+		if err := confirm(j); err != nil {
+			return j, false, err
+		}
 	}
 	err = b.changeMonths(ctx, func(tx pgx.Tx, closed []ClosedMonth) error {
 		switch now := append(closed, ClosedMonth{})[0]; {

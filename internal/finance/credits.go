@@ -61,16 +61,6 @@ func (b Books) UndoCredit(ctx context.Context, id string, by Signature) (out All
 	return out, err
 }
 
-// AfterDecision updates the amounts after a decision that has allocated credits or undone that. An error means that
-// the next run updates them instead. A repeated decision evaluates too, because the first may have been interrupted.
-func (b Books) AfterDecision(ctx context.Context, d store.Decision) error {
-	if d.Action != store.Credit && d.Action != store.Reopen {
-		return nil
-	}
-	names, err := store.New(b.DB).CarriersToRefresh(ctx, d.IDs)
-	return errors.Join(err, b.refresh(ctx, names...))
-}
-
 func (b Books) refresh(ctx context.Context, names ...string) (stale error) {
 	for _, name := range names {
 		if err := b.Evaluator.Refresh(ctx, name); err != nil {
@@ -96,7 +86,7 @@ func (c *closing) checkCredits(ctx context.Context) (warnings []Warning, err err
 		}
 		for _, currency := range slices.Sorted(maps.Keys(count)) {
 			warnings = append(warnings, Warning{
-				Code: "unallocated_credits",
+				Code: UnallocatedCredits,
 				Problem: fmt.Sprintf("%s has %s with %s that is not allocated. An unallocated amount settles no dispute and belongs to no shop.",
 					carrier.name, counted(count[currency], "credit", "credits"), amount(cents[currency], currency)),
 				Advice: "Allocate each credit to the findings that it refunds, or keep it as a rebate.",
@@ -104,19 +94,4 @@ func (c *closing) checkCredits(ctx context.Context) (warnings []Warning, err err
 		}
 	}
 	return warnings, nil
-}
-
-// CreditsToAllocate returns the unallocated credits that may be for a charge which is still withheld, or whose credit
-// has been recorded without a line. Until such a credit is allocated, it lowers the amount to pay twice.
-func (b Books) CreditsToAllocate(ctx context.Context, carrierName string) ([]store.AccountCredit, error) {
-	credits, err := store.New(b.DB).Credits(ctx, store.CreditFilter{Carrier: carrierName, Unallocated: true})
-	if err != nil || len(credits) == 0 {
-		return nil, err
-	}
-	invoices, err := store.New(b.DB).AllInvoices(ctx, store.InvoiceFilter{Carrier: carrierName})
-	return slices.DeleteFunc(credits, func(c store.AccountCredit) bool {
-		return !slices.ContainsFunc(invoices, func(i store.Invoice) bool {
-			return (i.HoldCents > 0 || i.RecordedCents > 0) && i.Date <= c.Date && c.SharesAccount(i.InvoiceKey)
-		})
-	}), err
 }

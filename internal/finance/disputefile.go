@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 
@@ -74,6 +75,8 @@ type DisputeFiles struct {
 	Files []DisputeFile
 	// Omitted are the withheld or disputed findings that are in no file. [report.Omission] says why.
 	Omitted []reconcile.Finding
+	// Warning is set if the carrier has no invoices, which usually means that its name is mistyped.
+	Warning string
 }
 
 // Of returns the file of an account number. It has no claims if the account has none.
@@ -86,6 +89,17 @@ func (d DisputeFiles) Of(account string) DisputeFile {
 
 // DisputeFiles returns what [Books.CreateDisputeFile] would put into each file. It changes nothing.
 func (b Books) DisputeFiles(ctx context.Context, scope DisputeScope) (d DisputeFiles, err error) {
+	known, err := b.View().Carriers(ctx)
+	if err := cmp.Or(err, b.resolve(ctx, &scope.Carrier)); err != nil {
+		return d, err
+	}
+	if d, err = b.disputeFiles(ctx, scope); !slices.Contains(known, scope.Carrier) {
+		d.Warning = fmt.Sprintf("carrier %.60q has no invoices; these have: %s", scope.Carrier, strings.Join(known, ", "))
+	}
+	return d, err
+}
+
+func (b Books) disputeFiles(ctx context.Context, scope DisputeScope) (d DisputeFiles, err error) {
 	if scope.Carrier == "" {
 		return d, invalid("a dispute file covers one carrier, so name the carrier")
 	}
@@ -133,7 +147,7 @@ type NewDisputeFile struct {
 // claims it marked. Claims that were already disputed are in the file too, and keep their age.
 func (b Books) CreateDisputeFile(ctx context.Context, n NewDisputeFile) (file DisputeFile, marked int, err error) {
 	by, err := n.checked(false)
-	if err != nil {
+	if err := cmp.Or(err, b.resolve(ctx, &n.Carrier)); err != nil {
 		return file, 0, err
 	}
 	err = pgx.BeginFunc(ctx, b.DB, func(tx pgx.Tx) error {
@@ -143,7 +157,7 @@ func (b Books) CreateDisputeFile(ctx context.Context, n NewDisputeFile) (file Di
 		if err != nil {
 			return err
 		}
-		files, err := Books{DB: tx}.DisputeFiles(ctx, n.DisputeScope)
+		files, err := Books{DB: tx}.disputeFiles(ctx, n.DisputeScope)
 		switch file = files.Of(n.Account); {
 		case err != nil:
 			return err

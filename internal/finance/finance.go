@@ -1,5 +1,6 @@
 // Package finance keeps the books that follow from reconciliation: payments, the progress of disputes,
-// and closed months with their journals. The command line, the console and the API all call it.
+// and closed months with their journals. Each operation is one method of [Books], which the command line, the console
+// and the API all call. Requests may name an account by its current or a former name.
 //
 // Payments and closed months are append-only. Errors caused by a request wrap those of package store.
 package finance
@@ -21,9 +22,18 @@ type Books struct {
 	DB        store.DB
 	Evaluator *evaluate.Service
 	Now       func() time.Time
+	// PreferIDs reads an account in a request as an id if it is one, and only otherwise as a name. The console's links
+	// need this, because they hold ids, and the name that an id was made from may have passed to another account.
+	PreferIDs bool
 }
 
-const maxWhy = 2000
+// Limits of a request.
+const (
+	// MaxWhy is the length of a reason, in characters.
+	MaxWhy = 2000
+	// MaxShares is the number of findings in one allocation.
+	MaxShares = 1000
+)
 
 // Signature says who makes a change, and why.
 type Signature struct{ Actor, Why string }
@@ -36,10 +46,16 @@ func (s Signature) checked(needsWhy bool) (Signature, error) {
 		return s, invalid("actor must name who makes the change")
 	case needsWhy && s.Why == "":
 		return s, invalid("why must give a reason")
-	case utf8.RuneCountInString(s.Why) > maxWhy || invoice.Damaged(s.Why):
-		return s, invalid("why must be text of at most %d characters", maxWhy)
+	case utf8.RuneCountInString(s.Why) > MaxWhy || invoice.Damaged(s.Why):
+		return s, invalid("why must be text of at most %d characters", MaxWhy)
 	}
 	return s, nil
+}
+
+// CheckWhy refuses a reason that a change would refuse.
+func CheckWhy(why string) error {
+	_, err := Signature{Actor: "anyone", Why: why}.checked(true)
+	return err
 }
 
 func invalid(format string, args ...any) error {

@@ -15,7 +15,7 @@ import (
 type InvoiceQuery struct {
 	// Invoice is the invoice's number or its id.
 	Invoice string
-	// Carrier (an id), Account and Currency are optional. They choose among invoices with the same number.
+	// Carrier, Account and Currency are optional. They choose among invoices with the same number.
 	Carrier, Account, Currency string
 }
 
@@ -100,6 +100,7 @@ func describeInvoices(invoices []*store.Invoice) string {
 }
 
 // Invoice is [store.Store.Invoice], but also finds a withdrawn invoice whose payments have been refunded or reversed.
+// To show its amount to pay, use [Books.Balance].
 func (b Books) Invoice(ctx context.Context, id string) (store.Invoice, error) {
 	index, err := b.indexInvoices(ctx)
 	switch {
@@ -113,6 +114,9 @@ func (b Books) Invoice(ctx context.Context, id string) (store.Invoice, error) {
 
 // FindInvoice returns the only invoice that matches. If several match, the error lists them.
 func (b Books) FindInvoice(ctx context.Context, q InvoiceQuery) (store.Invoice, error) {
+	if err := b.resolve(ctx, &q.Carrier); err != nil {
+		return store.Invoice{}, err
+	}
 	index, err := b.indexInvoices(ctx)
 	if err != nil {
 		return store.Invoice{}, err

@@ -113,6 +113,9 @@ func (b Books) Pay(ctx context.Context, n NewPayment) (p Payment, created bool, 
 // today if that is earlier. It is for invoices from before payments were recorded, and skips those that
 // have one. Credit notes get negative payments, so that they do not offset later invoices.
 func (b Books) PayThrough(ctx context.Context, carrierName string, last invoice.Date, by Signature) (recorded []Payment, err error) {
+	if err := b.resolve(ctx, &carrierName); err != nil {
+		return nil, err
+	}
 	if by, err = by.checked(true); err != nil {
 		return nil, err
 	}
@@ -217,6 +220,9 @@ type PaymentFilter struct {
 
 // AllPayments returns the payments that match, oldest first, including those that were reversed.
 func (b Books) AllPayments(ctx context.Context, f PaymentFilter) ([]Payment, error) {
+	if err := b.resolve(ctx, &f.Carrier); err != nil {
+		return nil, err
+	}
 	if invoice.Damaged(f.Carrier) || invoice.Damaged(f.Reference) {
 		return nil, invalid("the carrier and the reference must be text")
 	}

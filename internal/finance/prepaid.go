@@ -58,6 +58,9 @@ const prepaidQuery = `
 // PrepaidStatement returns every month from the first to the last imported day of each prepaid account and
 // currency, oldest first. An empty name matches all carriers.
 func (b Books) PrepaidStatement(ctx context.Context, carrierName string) ([]PrepaidMonth, error) {
+	if err := b.resolve(ctx, &carrierName); err != nil {
+		return nil, err
+	}
 	if invoice.Damaged(carrierName) {
 		return nil, invalid("the carrier must be text")
 	}

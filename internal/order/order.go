@@ -1,4 +1,4 @@
-// Package order decodes, validates, fingerprints and submits label orders, for any transport.
+// Package order owns the operations on orders, their labels and the accounts that buy them, for every interface.
 //
 // [Service.Submit] stores one order. [DecodeBatch] and [Service.SubmitBatch] store many.
 // [Service.DecodeQuote] and [Service.Quote] price a shipment. [Service.Stored] reads an order back.
@@ -26,7 +26,8 @@ const (
 	MaxCostCents   = 100_000_00 // a higher amount is a typing error
 )
 
-// Service handles orders and quotes. Every field is required. It is safe for concurrent use.
+// Service is safe for concurrent use. Orders and quotes need every field. A command that has no carriers.yaml sets
+// only Outbox, which is enough for accounts, erasure and recovery.
 type Service struct {
 	Outbox   *outbox.Outbox
 	Carriers *catalog.Catalog

@@ -2,7 +2,6 @@ package records
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
@@ -61,28 +60,6 @@ func (s Store) Findings(ctx context.Context, intentID uuid.UUID) ([]reconcile.Fi
 		findings[i], _, err = store.New(s.DB).Finding(ctx, ids[i].ID)
 	}
 	return findings, err
-}
-
-// Decide is [store.Store.Decide], on the condition that each finding is still in the state that the
-// user saw. New and open count as one state, because a nightly run turns one into the other.
-func (s Store) Decide(ctx context.Context, d store.Decision, seen map[string]reconcile.State) (changed int, err error) {
-	waiting := func(s reconcile.State) bool { return s == reconcile.New || s == reconcile.Open }
-	err = pgx.BeginFunc(ctx, s.DB, func(tx pgx.Tx) error {
-		var id string
-		var state reconcile.State
-		rows, _ := tx.Query(ctx, `SELECT finding_id, state FROM findings WHERE finding_id = ANY ($1) ORDER BY finding_id FOR UPDATE`, d.IDs)
-		_, err := pgx.ForEachRow(rows, []any{&id, &state}, func() error {
-			if d.Action == store.Note || state == seen[id] || waiting(state) && waiting(seen[id]) {
-				return nil
-			}
-			return fmt.Errorf("%w: finding %s is now %s, so reload the page and decide again", store.ErrConflict, id, state)
-		})
-		if err == nil {
-			changed, err = store.New(tx).Decide(ctx, d)
-		}
-		return err
-	})
-	return changed, err
 }
 
 // TimeZones returns the time zone of each carrier whose reconciliation has one. The others use UTC.

@@ -1,4 +1,4 @@
-// Package records holds the console's queries across callers. They read through indexes, so their
+// Package records holds the searches and lists across callers. They read through indexes, so their
 // cost depends on the page size and the unfinished work, not on the number of labels.
 package records
 

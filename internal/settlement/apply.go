@@ -28,8 +28,8 @@ type Report struct {
 	Err error
 }
 
-// Confirmed returns the reason for a settlement whose warnings the operator has confirmed, for the audit log.
-func Confirmed(why string) string { return why + " (warnings confirmed)" }
+// confirmed returns the reason for a settlement whose warnings the operator has confirmed, for the audit log.
+func confirmed(why string) string { return why + " (warnings confirmed)" }
 
 // CheckWhy refuses a reason that would not fit into the timeline together with a file's id.
 func CheckWhy(why string) error {
@@ -95,7 +95,7 @@ func (s Settler) apply(ctx context.Context, e Entry, item Item, actor, why strin
 	default:
 		settlement := *e.Settlement
 		if settlement.Actor, settlement.Why = actor, why; len(e.Warnings) > 0 {
-			settlement.Why = Confirmed(why)
+			settlement.Why = confirmed(why)
 		}
 		err := s.Outbox.Settle(ctx, settlement)
 		note, refused := explain(err)

@@ -49,7 +49,7 @@ func (i Item) String() string { return fmt.Sprintf("%s:%d:%s", i.IntentID, i.Att
 
 // Item returns the item that approves an entry's settlement.
 func (e Entry) Item() Item {
-	return Item{e.IntentID, e.Settlement.Attempts, Digest(*e.Settlement, e.Warnings)}
+	return Item{e.IntentID, e.Settlement.Attempts, digest(*e.Settlement, e.Warnings)}
 }
 
 // approves reports whether the operator saw the entry's settlement as it is now.
@@ -61,9 +61,9 @@ func (i Item) approves(e Entry) bool {
 	return i == now
 }
 
-// Digest identifies what a settlement would record and whether it has warnings. It omits their wording, because
+// digest identifies what a settlement would record and whether it has warnings. It omits their wording, because
 // the prices that they quote change as the account buys labels.
-func Digest(s outbox.Settlement, warnings []string) string {
+func digest(s outbox.Settlement, warnings []string) string {
 	parts := []string{string(s.Verdict), s.Carrier, s.Account, strconv.Itoa(len(warnings))}
 	if l := s.Label; l != nil {
 		parts = append(parts, l.ID, l.TrackingNo, l.Service, l.Cost.Decimal(), l.Cost.Currency, strconv.FormatBool(l.CostUnknown))

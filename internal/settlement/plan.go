@@ -2,7 +2,6 @@ package settlement
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -120,7 +119,7 @@ func (s Settler) check(ctx context.Context, p *Plan) error {
 			entries, settlements = append(entries, &p.Entries[i]), append(settlements, trial)
 		}
 	}
-	previews, err := s.Preview(ctx, settlements...)
+	previews, err := s.preview(ctx, settlements...)
 	for i, preview := range previews {
 		e := entries[i]
 		if e.Warnings = append(e.Warnings, preview.Warnings...); preview.Refusal != nil {
@@ -129,23 +128,6 @@ func (s Settler) check(ctx context.Context, p *Plan) error {
 		}
 	}
 	return err
-}
-
-const changed = "The order has changed since you saw it. Check with the carrier again."
-
-// explain returns the sentence for a refusal. known is false for any other error.
-func explain(err error) (sentence string, known bool) {
-	switch {
-	case errors.Is(err, outbox.ErrNotSettleable):
-		return changed, true
-	case errors.Is(err, outbox.ErrLabelKnown):
-		return "This label belongs to another parcel or version, or has been discarded.", true
-	case errors.Is(err, outbox.ErrOtherAccount):
-		return "This order was sent to a different account.", true
-	case errors.Is(err, outbox.ErrPieces):
-		return "The label does not have one tracking number for each piece. Settle this order on its own.", true
-	}
-	return "The label is incomplete or cannot be stored. Settle this order on its own.", false
 }
 
 // Group is the entries of one outcome.

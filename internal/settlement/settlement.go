@@ -1,4 +1,5 @@
-// Package settlement previews and applies the settlement of many orders, for the console and the command line.
+// Package settlement settles orders that are in doubt, for every interface. [Settler.Settle] settles one order, and
+// plans settle many.
 //
 // A [Plan] says what each order would become, and changes nothing. The operator approves its entries. To apply
 // them, the plan is made again, and only the entries that are still the same are settled, each in its own
@@ -28,7 +29,7 @@ const (
 	MaxWhy = 200
 )
 
-// Settler makes and applies plans.
+// Settler settles orders. Plans need every field. One order needs only Outbox, and is checked better with Carriers.
 type Settler struct {
 	Outbox   *outbox.Outbox
 	Records  records.Store
@@ -43,8 +44,11 @@ func (e InputError) Error() string { return string(e) }
 
 func invalid(format string, args ...any) error { return InputError(fmt.Sprintf(format, args...)) }
 
-// Preview checks settlements against the database and for plausibility. It changes nothing.
-func (s Settler) Preview(ctx context.Context, all ...outbox.Settlement) ([]outbox.SettlementPreview, error) {
+// preview checks settlements against the database and for plausibility. It changes nothing.
+func (s Settler) preview(ctx context.Context, all ...outbox.Settlement) ([]outbox.SettlementPreview, error) {
+	if s.Carriers == nil {
+		return s.Outbox.PreviewSettlements(ctx, all, nil)
+	}
 	return s.Outbox.PreviewSettlements(ctx, all, func(account string) string { return s.Carriers.Limits(account).Currency })
 }
 

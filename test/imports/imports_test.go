@@ -20,6 +20,9 @@ const module = "waybill/"
 type goPackage struct {
 	ImportPath string
 	Imports    []string
+	GoFiles    []string
+	Export     string
+	DepOnly    bool
 }
 
 // TestImports: every package imports only what its rule allows. Test files are free: they may bring
@@ -45,18 +48,18 @@ func TestJudge(t *testing.T) {
 		p    goPackage
 		want string
 	}{
-		"ALeafUsesTheStandardLibraryOnly": {goPackage{"waybill/carrier", []string{"time", "go.uber.org/zap"}}, "go.uber.org/zap"},
-		"TheClientBringsItsBackOffOnly":   {goPackage{"waybill/client", []string{"github.com/cenkalti/backoff/v4", "github.com/google/uuid"}}, "uuid"},
-		"TheClientKnowsNoService":         {goPackage{"waybill/client", []string{"waybill/internal/contract/problem"}}, "problem"},
-		"SiblingsNeverMeet":               {goPackage{"waybill/caller", []string{"waybill/outbox"}}, "waybill/outbox"},
-		"AcceptingKnowsNoWorker":          {goPackage{"waybill/outbox/internal/accept", []string{"waybill/outbox/internal/purchase"}}, "purchase"},
-		"ArrowsPointDown":                 {goPackage{"waybill/carrier/sim", []string{"waybill/outbox"}}, "waybill/outbox"},
-		"AdaptersKnowNoDatabase":          {goPackage{"waybill/carrier/sim", []string{"github.com/jackc/pgx/v5"}}, "pgx"},
-		"TestHelpersAreForTests":          {goPackage{"waybill/outbox", []string{"github.com/stretchr/testify/require"}}, "testify"},
-		"OrdersKnowNoTransport":           {goPackage{"waybill/internal/order", []string{"net/http"}}, "net/http"},
-		"ANewPackageNeedsARule":           {goPackage{"waybill/util", nil}, "no rule"},
-		"CarriersAreIndependent":          {goPackage{"waybill/carrier/new", []string{"waybill/carrier/internal/x", "waybill/carrier/usps"}}, "usps"},
-		"WhatIsAllowedPasses":             {goPackage{"waybill/internal/transport/httpapi", []string{"net/http", "waybill/outbox"}}, ""},
+		"ALeafUsesTheStandardLibraryOnly": {goPackage{ImportPath: "waybill/carrier", Imports: []string{"time", "go.uber.org/zap"}}, "go.uber.org/zap"},
+		"TheClientBringsItsBackOffOnly":   {goPackage{ImportPath: "waybill/client", Imports: []string{"github.com/cenkalti/backoff/v4", "github.com/google/uuid"}}, "uuid"},
+		"TheClientKnowsNoService":         {goPackage{ImportPath: "waybill/client", Imports: []string{"waybill/internal/contract/problem"}}, "problem"},
+		"SiblingsNeverMeet":               {goPackage{ImportPath: "waybill/caller", Imports: []string{"waybill/outbox"}}, "waybill/outbox"},
+		"AcceptingKnowsNoWorker":          {goPackage{ImportPath: "waybill/outbox/internal/accept", Imports: []string{"waybill/outbox/internal/purchase"}}, "purchase"},
+		"ArrowsPointDown":                 {goPackage{ImportPath: "waybill/carrier/sim", Imports: []string{"waybill/outbox"}}, "waybill/outbox"},
+		"AdaptersKnowNoDatabase":          {goPackage{ImportPath: "waybill/carrier/sim", Imports: []string{"github.com/jackc/pgx/v5"}}, "pgx"},
+		"TestHelpersAreForTests":          {goPackage{ImportPath: "waybill/outbox", Imports: []string{"github.com/stretchr/testify/require"}}, "testify"},
+		"OrdersKnowNoTransport":           {goPackage{ImportPath: "waybill/internal/order", Imports: []string{"net/http"}}, "net/http"},
+		"ANewPackageNeedsARule":           {goPackage{ImportPath: "waybill/util", Imports: nil}, "no rule"},
+		"CarriersAreIndependent":          {goPackage{ImportPath: "waybill/carrier/new", Imports: []string{"waybill/carrier/internal/x", "waybill/carrier/usps"}}, "usps"},
+		"WhatIsAllowedPasses":             {goPackage{ImportPath: "waybill/internal/transport/httpapi", Imports: []string{"net/http", "waybill/outbox"}}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -74,7 +77,12 @@ func TestJudge(t *testing.T) {
 // list asks the go command for the module's packages.
 func list(t *testing.T) []goPackage {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "go", "list", "-e", "-json=ImportPath,Imports", "./...")
+	return goList(t, "-e", "-json=ImportPath,Imports", "./...")
+}
+
+func goList(t *testing.T, args ...string) []goPackage {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "go", append([]string{"list"}, args...)...)
 	cmd.Dir = "../.."
 	cmd.Stderr = t.Output()
 	out, err := cmd.Output()

@@ -64,7 +64,7 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/order internal/contract/strictjson",
-		allow:    "outbox carrier carrier/catalog internal/contract/connector internal/contract/problem internal/contract/strictjson internal/platform/suggest",
+		allow:    "outbox carrier carrier/catalog internal/contract/connector internal/contract/problem internal/contract/strictjson internal/operations/accountid internal/operations/audit internal/platform/suggest",
 		deny:     database + "net/http/...",
 		why:      "order handling is shared by all transports and has no SQL",
 	},
@@ -88,7 +88,7 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/finance",
-		allow:    "carrier reconcile reconcile/evaluate reconcile/invoice reconcile/report reconcile/sheet reconcile/store reconcile/workbook internal/operations/audit internal/finance/ledger internal/platform/columns internal/platform/spreadsheet",
+		allow:    "carrier outbox internal/operations/accountid reconcile reconcile/ingest reconcile/evaluate reconcile/invoice reconcile/report reconcile/sheet reconcile/store reconcile/workbook internal/operations/audit internal/finance/ledger internal/platform/columns internal/platform/spreadsheet",
 		deny:     "net/http",
 		why:      "payments and months build on reconciliation, and serve every transport",
 	},

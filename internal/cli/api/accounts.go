@@ -10,7 +10,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"waybill/internal/cli/oneshot"
+	"waybill/internal/order"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 	"waybill/outbox"
@@ -31,42 +31,39 @@ type listAccountsCommand struct {
 
 // Run prints the accounts as a table.
 func (c listAccountsCommand) Run(p *command.Process) error {
-	return oneshot.WithOutbox(p, c.ForReading(), outbox.Config{}, func(box *outbox.Outbox) error {
-		return printAccounts(p, box.Accounts())
-	})
+	return withOrders(p, c.ForReading(), func(orders *order.Service) error { return printAccounts(p, orders) })
 }
 
-func printAccounts(p *command.Process, accounts outbox.Accounts) error {
-	all, listErr := accounts.List(p.Ctx)
-	removed, removedErr := accounts.Removed(p.Ctx)
-	spend, spendErr := accounts.SpendToday(p.Ctx)
-	names, err := accounts.Names(p.Ctx)
-	if err := cmp.Or(listErr, removedErr, spendErr, err); err != nil {
+func printAccounts(p *command.Process, orders *order.Service) error {
+	all, listErr := orders.Accounts(p.Ctx)
+	removed, removedErr := orders.AccountRecords().Removed(p.Ctx)
+	names, err := orders.AccountRecords().Names(p.Ctx)
+	if err := cmp.Or(listErr, removedErr, err); err != nil {
 		return err
 	}
 	for _, r := range removed { // It has no state if no worker ever registered it.
-		if !slices.ContainsFunc(all, func(a outbox.AccountStatus) bool { return a.Carrier == r.Carrier }) {
-			all = append(all, outbox.AccountStatus{Carrier: r.Carrier, LimitTimeZone: "UTC"})
+		if !slices.ContainsFunc(all, func(a order.Account) bool { return a.Carrier == r.Carrier }) {
+			all = append(all, order.Account{AccountStatus: outbox.AccountStatus{Carrier: r.Carrier, LimitTimeZone: "UTC"}, Name: names.Name(r.Carrier)})
 		}
 	}
-	slices.SortStableFunc(all, func(a, b outbox.AccountStatus) int { return cmp.Compare(names.Name(a.Carrier), names.Name(b.Carrier)) })
+	slices.SortStableFunc(all, func(a, b order.Account) int { return cmp.Compare(a.Name, b.Name) })
 	table := command.NewTable(p.Stdout, "CARRIER", "STATE", "CENTS TODAY", "DAILY LIMIT", "DETAIL")
 	for _, a := range all {
 		limit := "-"
 		if a.DailyLimitCents > 0 {
 			limit = strconv.FormatInt(a.DailyLimitCents, 10)
 		}
-		name, details := names.Name(a.Carrier), accountDetails(a)
+		details := accountDetails(a.AccountStatus)
 		if i := slices.IndexFunc(removed, func(r outbox.RemovedAccount) bool { return r.Carrier == a.Carrier }); i >= 0 {
 			a.State, details = "removed", append([]string{removed[i].Work()}, details...)
 		}
-		if totals := spend[a.Carrier]; len(totals) > 1 {
-			details = append(details, describeSpend(totals))
+		if len(a.Spend) > 1 {
+			details = append(details, describeSpend(a.Spend))
 		}
-		if name != a.Carrier {
+		if a.Name != a.Carrier {
 			details = append(details, "id "+a.Carrier)
 		}
-		table.Row(name, a.State, a.SpentTodayCents, limit, cmp.Or(strings.Join(details, "; "), "-"))
+		table.Row(a.Name, a.State, a.SpentTodayCents, limit, cmp.Or(strings.Join(details, "; "), "-"))
 	}
 	return table.Flush()
 }
@@ -108,22 +105,6 @@ type oneAccount struct {
 	Name string `arg:"" help:"The account's name in carriers.yaml."`
 }
 
-// with runs do with the id of the account if it exists, so that a mistyped name cannot look like a successful pause.
-func (c oneAccount) with(p *command.Process, do func(accounts outbox.Accounts, id string) error) error {
-	return oneshot.WithOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
-		all, listErr := box.Accounts().List(p.Ctx)
-		names, err := box.Accounts().Names(p.Ctx)
-		if err := cmp.Or(listErr, err); err != nil {
-			return err
-		}
-		id := names.ID(c.Name)
-		if !slices.ContainsFunc(all, func(a outbox.AccountStatus) bool { return a.Carrier == id }) {
-			return fmt.Errorf(`no worker has started with an account named %q: see "waybill accounts list"`, c.Name)
-		}
-		return do(box.Accounts(), id)
-	})
-}
-
 // accountChange pauses or resumes, according to its name.
 type accountChange struct {
 	oneAccount `embed:""`
@@ -134,15 +115,12 @@ type accountChange struct {
 
 // Run changes the account, and then prints all accounts.
 func (c accountChange) Run(p *command.Process, k *kong.Context) error {
-	return c.with(p, func(accounts outbox.Accounts, id string) error {
-		change := accounts.Pause
-		if k.Selected().Name == "resume" {
-			change = accounts.Resume
-		}
-		if err := change(p.Ctx, id, c.Actor, c.Why); err != nil {
+	change := order.PauseChange{Account: c.Name, On: k.Selected().Name == "pause", Actor: c.Actor, Why: reason(p, c.Why)}
+	return withOrders(p, c.Database, func(orders *order.Service) error {
+		if _, err := orders.SetPause(p.Ctx, change); err != nil {
 			return err
 		}
-		return printAccounts(p, accounts)
+		return printAccounts(p, orders)
 	})
 }
 
@@ -154,9 +132,12 @@ type responsesCommand struct {
 
 // Run prints the responses, newest first. Quoting keeps the carrier's control characters off the terminal.
 func (c responsesCommand) Run(p *command.Process) error {
-	c.Database = c.ForReading()
-	return c.with(p, func(accounts outbox.Accounts, id string) error {
-		responses, err := accounts.UnreadableResponses(p.Ctx, id, int(c.Limit))
+	return withOrders(p, c.ForReading(), func(orders *order.Service) error {
+		account, err := orders.Account(p.Ctx, c.Name)
+		if err != nil {
+			return err
+		}
+		responses, err := orders.AccountRecords().UnreadableResponses(p.Ctx, account.Carrier, int(c.Limit))
 		for _, r := range responses {
 			fmt.Fprintf(p.Stdout, "%s  intent %s  %q  HTTP %d %q\n  %#q\n",
 				r.At.UTC().Format(time.RFC3339), r.IntentID, r.Code, r.Status, r.ContentType, r.Excerpt)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"waybill/document/s3"
+	"waybill/internal/operations/audit"
 	"waybill/internal/platform/service"
 	"waybill/internal/platform/tlscert"
 	"waybill/internal/transport/console"
@@ -95,6 +96,7 @@ type listKeysCommand struct {
 
 type revokeKeyCommand struct {
 	service.Database `embed:""`
+	Audit            audit.Flags `embed:""`
 
 	KeyID string `arg:"" name:"key-id" help:"The key's id: the 8 characters after wb_live_, as \"waybill keys list\" shows them."`
 }

@@ -12,7 +12,6 @@ import (
 	"waybill/internal/transport/console/session"
 	"waybill/internal/transport/httpapi"
 	"waybill/reconcile/ingest"
-	"waybill/reconcile/store"
 	"waybill/webhook"
 )
 
@@ -40,12 +39,12 @@ func (c serveCommand) mountConsole(p *command.Process, cfg httpapi.Config, serve
 	if err != nil {
 		return nil, fmt.Errorf("opening the console's pool: %w", err)
 	}
+	cfg.Settler.Records = records.Store{DB: pool}
 	web := console.New(console.Config{
 		Settings: c.Console, ClientSecret: p.Getenv("WAYBILL_OIDC_CLIENT_SECRET"),
-		Outbox: cfg.Outbox, Printer: cfg.Printer, Keys: cfg.Keys, Carriers: cfg.Carriers,
+		Outbox: cfg.Outbox, Orders: cfg.Orders, Settler: cfg.Settler, Printer: cfg.Printer, Keys: cfg.Keys, Carriers: cfg.Carriers,
 		Webhooks: webhook.NewEndpoints(pool).WithKeyring(keyring),
-		Finance:  store.New(pool), Entries: entries, Evaluator: books.Evaluator, KeyTTL: c.KeyTTL,
-		Books:    books,
+		Books:    books, Entries: entries, KeyTTL: c.KeyTTL,
 		Sessions: session.Store{DB: pool}, Records: records.Store{DB: pool},
 		Logger: cfg.Logger.Named("console"), Now: p.Now,
 	})

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"waybill/internal/cli/oneshot"
+	"waybill/internal/order"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 	"waybill/outbox"
@@ -21,8 +21,8 @@ type eraseCommand struct {
 
 // Run erases the order. It is safe to repeat.
 func (c eraseCommand) Run(p *command.Process) error {
-	return oneshot.WithOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
-		n, err := box.EraseOrder(p.Ctx, c.Shop, c.Order, c.Actor, c.Why)
+	return withOrders(p, c.Database, func(orders *order.Service) error {
+		n, err := orders.Erase(p.Ctx, c.Shop, c.Order, c.Actor, reason(p, c.Why))
 		if errors.Is(err, outbox.ErrNotFound) {
 			return fmt.Errorf("order %q not found: check the id and --shop", c.Order)
 		}

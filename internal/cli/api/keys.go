@@ -5,13 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
 	"waybill/caller"
-	"waybill/internal/cli/oneshot"
-	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
-	"waybill/internal/platform/service"
 )
 
 // Run makes a key. Nothing but the key goes to standard output, so that scripts can take it.
@@ -85,15 +80,11 @@ func timeCell(t *time.Time) string {
 
 // Run revokes a key.
 func (c revokeKeyCommand) Run(p *command.Process) error {
-	return withKeys(p, c.Database, func(ctx context.Context, keys *caller.Keys) error {
-		if err := keys.Revoke(ctx, c.KeyID); err != nil {
+	return withKeys(p, c.Database, func(_ context.Context, keys *caller.Keys) error {
+		if err := keys.Revoke(attributed(p, c.Audit), c.KeyID); err != nil {
 			return err
 		}
 		fmt.Fprintf(p.Stderr, "API key %s is revoked.\n", c.KeyID)
 		return nil
 	})
-}
-
-func withKeys(p *command.Process, db service.Database, do func(context.Context, *caller.Keys) error) error {
-	return oneshot.WithPool(p, db, func(pool *pgxpool.Pool) error { return do(audit.Flags{}.Context(p.Ctx), caller.New(pool, p.Now)) })
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"waybill/internal/cli/oneshot"
+	"waybill/internal/order"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 	"waybill/outbox"
@@ -41,8 +41,8 @@ type endRecoveryCommand struct {
 
 // Run begins the recovery. Repeating it is refused and changes nothing.
 func (c beginRecoveryCommand) Run(p *command.Process) error {
-	return oneshot.WithOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
-		err := box.BeginRecovery(p.Ctx, outbox.Recovery{LostSince: c.LostSince, Actor: c.Actor, Why: c.Why, CheckLabels: int(c.CheckLabels)})
+	return withRecovery(p, c.Database, func(recovery order.Recovery) error {
+		err := recovery.BeginRecovery(p.Ctx, outbox.Recovery{LostSince: c.LostSince, Actor: c.Actor, Why: reason(p, c.Why), CheckLabels: int(c.CheckLabels)})
 		if err == nil {
 			fmt.Fprintf(p.Stderr, "Recovery has begun: what happened after %s may be lost. Workers may start.\n",
 				c.LostSince.UTC().Format(time.RFC3339))
@@ -53,14 +53,14 @@ func (c beginRecoveryCommand) Run(p *command.Process) error {
 
 // Run ends the recovery.
 func (c endRecoveryCommand) Run(p *command.Process) error {
-	return oneshot.WithOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
-		waiting, err := box.EndRecovery(p.Ctx, c.Actor, c.Why)
+	return withRecovery(p, c.Database, func(recovery order.Recovery) error {
+		waiting, err := recovery.EndRecovery(p.Ctx, c.Actor, reason(p, c.Why))
 		if err != nil {
 			return err
 		}
 		fmt.Fprintf(p.Stderr, "Recovery has ended. Intents that need manual review: %d.\n", waiting)
 		// The recovery has ended even if the role may not read its status.
-		if status, err := box.RecoveryStatus(p.Ctx); err == nil {
+		if status, err := recovery.RecoveryStatus(p.Ctx); err == nil {
 			printLeftovers(p.Stderr, status)
 		}
 		return nil
@@ -89,8 +89,8 @@ type repeatedCommand struct {
 
 // Run stores the declaration. It is safe to repeat.
 func (c repeatedCommand) Run(p *command.Process) error {
-	return oneshot.WithOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
-		err := box.DeclareRepeated(p.Ctx, outbox.Repeated{CallerID: c.Caller, AllCallers: c.All, Actor: c.Actor, Why: c.Why})
+	return withRecovery(p, c.Database, func(recovery order.Recovery) error {
+		err := recovery.DeclareRepeated(p.Ctx, outbox.Repeated{CallerID: c.Caller, AllCallers: c.All, Actor: c.Actor, Why: reason(p, c.Why)})
 		if err == nil {
 			fmt.Fprintf(p.Stderr, "New orders of %s are now bought at once. Earlier orders stay protected, and the recovery stays open.\n",
 				cmp.Or(c.Caller, "all callers"))
@@ -108,8 +108,8 @@ type dismissCommand struct {
 
 // Run accepts the current database server. It is safe to repeat.
 func (c dismissCommand) Run(p *command.Process) error {
-	return oneshot.WithOutbox(p, c.Database, outbox.Config{}, func(box *outbox.Outbox) error {
-		err := box.DismissLostCommits(p.Ctx, c.Actor, c.Why)
+	return withRecovery(p, c.Database, func(recovery order.Recovery) error {
+		err := recovery.DismissLostCommits(p.Ctx, c.Actor, reason(p, c.Why))
 		if err == nil {
 			fmt.Fprintln(p.Stderr, "Waybill now treats this database as complete, and purchases resume.")
 			remindOfTakeOver(p, p.Stderr, c.Database)

@@ -8,11 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
-	"waybill/internal/cli/oneshot"
 	"waybill/internal/operations/lineage"
-	"waybill/internal/operations/storage"
+	"waybill/internal/order"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 	"waybill/outbox"
@@ -24,8 +21,8 @@ type recoveryStatusCommand struct {
 
 // Run prints the status. It changes nothing.
 func (c recoveryStatusCommand) Run(p *command.Process) error {
-	return oneshot.WithOutbox(p, c.ForReading(), outbox.Config{}, func(box *outbox.Outbox) error {
-		question, err := box.LineageQuestion(p.Ctx)
+	return withRecovery(p, c.ForReading(), func(recovery order.Recovery) error {
+		question, err := recovery.LineageQuestion(p.Ctx)
 		if err != nil {
 			return err
 		}
@@ -35,7 +32,7 @@ func (c recoveryStatusCommand) Run(p *command.Process) error {
 		if question == "" {
 			defer remindOfTakeOver(p, p.Stdout, c.ForReading())
 		}
-		status, err := box.RecoveryStatus(p.Ctx)
+		status, err := recovery.RecoveryStatus(p.Ctx)
 		switch {
 		case errors.Is(err, outbox.ErrNoRecovery):
 			fmt.Fprintln(p.Stdout, "No recovery has been begun.")
@@ -47,23 +44,6 @@ func (c recoveryStatusCommand) Run(p *command.Process) error {
 			return err
 		}
 		return printRecovery(p.Stdout, status)
-	})
-}
-
-// remindOfTakeOver names the step that a document store needs after a recovery has begun or has been dismissed.
-func remindOfTakeOver(p *command.Process, out io.Writer, db service.Database) {
-	// An operator's role may be unable to read the stores. The command has done its work regardless.
-	_ = oneshot.WithPool(p, db, func(pool *pgxpool.Pool) error {
-		stores, err := storage.New(storage.Config{DB: pool, Now: p.Now})
-		if err != nil {
-			return err
-		}
-		due, err := stores.AwaitsTakeOver(p.Ctx)
-		if due {
-			fmt.Fprintln(out, "\nUnless this database is a copy for testing, also run \"waybill documents take-over\". "+
-				"Until then, the document store gets no uploads, and cannot reveal another restore.")
-		}
-		return err
 	})
 }
 

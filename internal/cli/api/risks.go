@@ -6,10 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"waybill/internal/cli/oneshot"
+	"waybill/internal/order"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
-	"waybill/outbox"
 )
 
 type risksCommand struct {
@@ -20,9 +19,9 @@ type risksCommand struct {
 
 // Run prints what each account has risked by shipping anyway.
 func (c risksCommand) Run(p *command.Process) error {
-	return oneshot.WithOutbox(p, c.ForReading(), outbox.Config{}, func(box *outbox.Outbox) error {
-		risks, listErr := box.Accounts().Risks(p.Ctx, time.Duration(c.Days)*24*time.Hour)
-		names, err := box.Accounts().Names(p.Ctx)
+	return withOrders(p, c.ForReading(), func(orders *order.Service) error {
+		risks, listErr := orders.AccountRecords().Risks(p.Ctx, time.Duration(c.Days)*24*time.Hour)
+		names, err := orders.AccountRecords().Names(p.Ctx)
 		if err := cmp.Or(listErr, err); err != nil {
 			return err
 		}

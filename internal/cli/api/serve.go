@@ -16,11 +16,13 @@ import (
 	"waybill/internal/operations/fleet"
 	"waybill/internal/operations/readiness"
 	"waybill/internal/operations/storage"
+	"waybill/internal/order"
 	"waybill/internal/order/printing"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/dbwatch"
 	"waybill/internal/platform/service"
 	"waybill/internal/platform/tracing/otlp"
+	"waybill/internal/settlement"
 	"waybill/internal/transport/apicore"
 	"waybill/internal/transport/httpapi"
 	"waybill/migrations"
@@ -119,9 +121,11 @@ func (c serveCommand) serve(
 	defer financePool.Close()
 	return c.listen(p, admin, httpapi.Config{
 		Books:   books,
+		Settler: settlement.Settler{Outbox: box, Carriers: member.Carriers},
 		Printer: printing.New(pool, box.Documents()),
 		Core: apicore.New(p.Ctx, apicore.Config{
 			Outbox:     box,
+			Orders:     &order.Service{Outbox: box, Carriers: member.Carriers, Logger: logger, Now: p.Now},
 			Keys:       caller.New(pool, p.Now),
 			Carriers:   member.Carriers,
 			CallerRate: c.CallerRate,

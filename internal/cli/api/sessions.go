@@ -3,9 +3,6 @@ package api
 import (
 	"fmt"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
-	"waybill/internal/cli/oneshot"
 	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
@@ -24,8 +21,8 @@ type listSessionsCommand struct {
 
 // Run prints one row per actor.
 func (c listSessionsCommand) Run(p *command.Process) error {
-	return oneshot.WithPool(p, c.ForReading(), func(pool *pgxpool.Pool) error {
-		found, err := session.Store{DB: pool}.List(p.Ctx)
+	return withSessions(p, c.ForReading(), func(sessions session.Store) error {
+		found, err := sessions.List(p.Ctx)
 		if err != nil {
 			return err
 		}
@@ -46,8 +43,8 @@ type endSessionsCommand struct {
 
 // Run succeeds if the person has no session, so that it is safe to repeat.
 func (c endSessionsCommand) Run(p *command.Process) error {
-	return oneshot.WithPool(p, c.Database, func(pool *pgxpool.Pool) error {
-		ended, err := session.Store{DB: pool}.EndAll(c.Audit.Context(p.Ctx), c.Name)
+	return withSessions(p, c.Database, func(sessions session.Store) error {
+		ended, err := sessions.EndAll(attributed(p, c.Audit), c.Name)
 		if err != nil {
 			return err
 		}

@@ -1,19 +1,15 @@
 package api
 
 import (
-	"context"
 	"errors"
 	"fmt"
 
 	"github.com/google/uuid"
 
 	"waybill/carrier"
-	"waybill/carrier/catalog"
-	"waybill/internal/cli/oneshot"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
 	"waybill/internal/settlement"
-	"waybill/internal/transport/httpapi"
 	"waybill/outbox"
 )
 
@@ -69,66 +65,27 @@ func (c settleCommand) Validate() error {
 func (c settleCommand) Run(p *command.Process) error { return c.run(p, terminalQuestions(p)) }
 
 func (c settleCommand) run(p *command.Process, ask asker) error {
-	return oneshot.WithOutbox(p, c.Database, outbox.Config{KeyTTL: c.KeyTTL}, func(box *outbox.Outbox) error {
-		c.Service = c.serviceCode(p.Ctx, box)
-		s := c.settlement()
-		if warn(p, box, s) && ask != nil {
-			if !c.Yes && !ask("A settlement is permanent. Record this label anyway?") {
-				return errCancelled
-			}
-			s.Why = settlement.Confirmed(s.Why)
+	request := settlement.Request{Settlement: c.settlement(), Confirm: func(warned settlement.Proposal) (bool, error) {
+		for _, warning := range warned.Warnings {
+			fmt.Fprintln(p.Stderr, "Warning:", warning)
 		}
-		err := box.Settle(p.Ctx, s)
+		if ask != nil && !c.Yes && !ask("A settlement is permanent. Record this label anyway?") {
+			return false, errCancelled
+		}
+		return ask != nil, nil
+	}}
+	request.Why = reason(p, c.Why)
+	carriers, _ := loadAccounts(p, p.Getenv("WAYBILL_CARRIERS")) // The command also works without the file.
+	return withSettler(p, c.Database, c.KeyTTL, carriers, func(s settlement.Settler) error {
+		_, err := s.Settle(p.Ctx, request)
 		switch {
-		case errors.Is(err, outbox.ErrNotSettleable):
-			intent, err := box.AnyIntent(p.Ctx, s.IntentID)
-			if err != nil {
-				return err
-			}
-			return errors.New(httpapi.ExplainNotSettleable(intent, c.Attempts))
-		case errors.Is(err, outbox.ErrLabelKnown):
-			return fmt.Errorf("label %s belongs to another intent, possibly the previous version, or has been discarded: "+
-				"find out what was bought for %s; nothing was changed", c.CarrierLabelID, c.Intent)
-		case errors.Is(err, outbox.ErrOtherAccount):
-			return fmt.Errorf("%w, not %s: check the account on the invoice; nothing was changed", err, c.Account)
 		case errors.Is(err, outbox.ErrPieces):
-			return fmt.Errorf("%w; use --other-tracking-nos for those after the first", err)
+			return fmt.Errorf("--other-tracking-nos: %w", err)
 		case err == nil:
 			fmt.Fprintf(p.Stderr, "Intent %s is settled: %s.\n", c.Intent, c.Verdict)
 		}
 		return err
 	})
-}
-
-// warn prints what is implausible about a label, and reports whether anything is. A failure of the check must not
-// stop a script, so it is only printed. The settlement itself reports a refusal.
-func warn(p *command.Process, box *outbox.Outbox, s outbox.Settlement) bool {
-	if s.Label == nil {
-		return false
-	}
-	previews, err := box.PreviewSettlements(p.Ctx, []outbox.Settlement{s}, nil)
-	if err != nil {
-		fmt.Fprintf(p.Stderr, "Warning: The label could not be checked: %v.\n", err)
-		return true
-	}
-	for _, warning := range previews[0].Warnings {
-		fmt.Fprintln(p.Stderr, "Warning:", warning)
-	}
-	return len(previews[0].Warnings) > 0
-}
-
-// serviceCode returns the code for --service. This command has no carriers.yaml, so it recognises a service's name only
-// if the order has that service. The settlement reports an order that cannot be read.
-func (c settleCommand) serviceCode(ctx context.Context, box *outbox.Outbox) string {
-	code, named := catalog.NamedServiceCode(c.Service)
-	intent, err := box.AnyIntent(ctx, uuid.MustParse(c.Intent))
-	if !named || err != nil {
-		return c.Service
-	}
-	if order, err := box.StoredOrder(ctx, intent.CallerID, intent.ID); err != nil || order.Shipment.Service != code {
-		return c.Service
-	}
-	return code
 }
 
 func (c settleCommand) settlement() outbox.Settlement {

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,15 +10,10 @@ import (
 	"strings"
 
 	"github.com/google/uuid"
-	"github.com/jackc/pgx/v5/pgxpool"
 
-	"waybill/carrier/catalog"
-	"waybill/internal/cli/oneshot"
-	"waybill/internal/operations/accountid"
 	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/service"
-	"waybill/internal/records"
 	"waybill/internal/settlement"
 	"waybill/internal/settlement/history"
 	"waybill/outbox"
@@ -103,7 +97,11 @@ func (c settleManyCommand) run(p *command.Process, ask asker) error {
 	if c.Apply == "" && (c.Save != "" || ask == nil) {
 		c.Database = c.ForReading() // Only a preview is possible.
 	}
-	return c.withSettler(p, func(s settlement.Settler) error {
+	carriers, err := loadAccounts(p, c.Carriers)
+	if err != nil {
+		return err
+	}
+	return withSettler(p, c.Database, c.KeyTTL, carriers, func(s settlement.Settler) error {
 		plan, err := c.plan(p.Ctx, s, content)
 		if err != nil {
 			return err
@@ -117,26 +115,6 @@ func (c settleManyCommand) run(p *command.Process, ask asker) error {
 			}
 		}
 		return printReport(p.Stdout, s.Apply(p.Ctx, plan, approved, c.Actor, c.Why))
-	})
-}
-
-func (c settleManyCommand) withSettler(p *command.Process, do func(settlement.Settler) error) error {
-	// The command calls no carrier, so the operator's shell does not need the accounts' secrets.
-	carriers, err := catalog.Load(c.Carriers, func(name string) string { return cmp.Or(p.Getenv(name), "unused") })
-	if err != nil {
-		return fmt.Errorf("WAYBILL_CARRIERS: %w", err)
-	}
-	return oneshot.WithPool(p, c.Database, func(pool *pgxpool.Pool) error {
-		return oneshot.WithOutbox(p, c.Database, outbox.Config{KeyTTL: c.KeyTTL}, func(box *outbox.Outbox) error {
-			names, err := accountid.Load(p.Ctx, pool)
-			if err != nil {
-				return err
-			}
-			if carriers, err = carriers.WithIDs(names.IDs()); err != nil {
-				return err
-			}
-			return do(settlement.Settler{Outbox: box, Records: records.Store{DB: pool}, Carriers: carriers})
-		})
 	})
 }
 

@@ -44,7 +44,7 @@ func TestSettleCommand(t *testing.T) {
 		args[1] = b.inDoubt(t, 2)
 		code, _, stderr = execute(t.Context(), env, args...)
 		require.Equal(t, command.Error, code)
-		require.Contains(t, stderr, "label L77 belongs to another intent")
+		require.Contains(t, stderr, "This label belongs to another parcel or version")
 	})
 
 	t.Run("ServiceName", func(t *testing.T) {

@@ -8,9 +8,7 @@ import (
 
 	"github.com/alecthomas/kong"
 	"github.com/google/uuid"
-	"github.com/jackc/pgx/v5/pgxpool"
 
-	"waybill/internal/cli/oneshot"
 	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/kafka"
@@ -134,12 +132,13 @@ func (c rotateWebhookCommand) Run(p *command.Process) error {
 
 type disableWebhookCommand struct {
 	oneWebhook `embed:""`
+	Audit      audit.Flags `embed:""`
 }
 
 // Run disables an endpoint.
 func (c disableWebhookCommand) Run(p *command.Process) error {
-	return withEndpoints(p, c.Database, func(ctx context.Context, endpoints *webhook.Endpoints) error {
-		err := endpoints.Disable(ctx, c.Endpoint)
+	return withEndpoints(p, c.Database, func(_ context.Context, endpoints *webhook.Endpoints) error {
+		err := endpoints.Disable(attributed(p, c.Audit), c.Endpoint)
 		if err == nil {
 			fmt.Fprintln(p.Stderr, "The endpoint is disabled. Events that happen before it is enabled again are never sent to it.")
 		}
@@ -239,8 +238,8 @@ type redeliverWebhookCommand struct {
 
 // Run has events sent again, by the next worker that looks.
 func (c redeliverWebhookCommand) Run(p *command.Process) error {
-	return withEndpoints(p, c.Database, func(ctx context.Context, endpoints *webhook.Endpoints) error {
-		n, err := c.redeliver(c.Audit.Context(ctx), endpoints)
+	return withEndpoints(p, c.Database, func(_ context.Context, endpoints *webhook.Endpoints) error {
+		n, err := c.redeliver(attributed(p, c.Audit), endpoints)
 		if err == nil {
 			fmt.Fprintf(p.Stderr, "Events queued for redelivery: %d.\n", n)
 		}
@@ -275,15 +274,5 @@ func (c convertSecretsCommand) Run(p *command.Process, k *kong.Context) error {
 			fmt.Fprintf(p.Stderr, "Endpoints converted: %d.\n", n)
 		}
 		return err
-	})
-}
-
-func withEndpoints(p *command.Process, db service.Database, do func(context.Context, *webhook.Endpoints) error) error {
-	keyring, err := webhook.ParseKeyring(p.Getenv(webhook.KeysVariable))
-	if err != nil {
-		return err
-	}
-	return oneshot.WithPool(p, db, func(pool *pgxpool.Pool) error {
-		return do(audit.Flags{}.Context(p.Ctx), webhook.NewEndpoints(pool).WithKeyring(keyring))
 	})
 }

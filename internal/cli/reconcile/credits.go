@@ -29,15 +29,11 @@ type listCreditsCommand struct {
 
 // Run prints one credit per line, oldest first.
 func (c *listCreditsCommand) Run(p *command.Process, x *exit) error {
-	return x.with(p.Ctx, c.Database.forReading().withStore(p.Ctx, func(s *store.Store) error {
-		name, err := s.CarrierID(p.Ctx, c.Carrier)
-		if err != nil {
-			return err
-		}
-		credits, err := s.Credits(p.Ctx, store.CreditFilter{Carrier: name, Unallocated: !c.All})
+	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
+		credits, err := b.Credits(p.Ctx, store.CreditFilter{Carrier: c.Carrier, Unallocated: !c.All})
 		printRow(p.Stderr, "credit_id", "date", "carrier", "account", "invoice_no", "currency", "amount", "allocated", "rebate", "unallocated", "suggested")
 		for _, credit := range credits {
-			suggested, err := s.Suggestions(p.Ctx, credit)
+			suggested, err := b.View().Suggestions(p.Ctx, credit)
 			if err != nil {
 				return err
 			}
@@ -68,7 +64,7 @@ type allocateCommand struct {
 // Run allocates the credit, and prints what is left of it and of the findings.
 func (c *allocateCommand) Run(p *command.Process, x *exit) error {
 	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) error {
-		credit, err := store.New(b.DB).Credit(p.Ctx, c.Credit)
+		credit, err := b.View().Credit(p.Ctx, c.Credit)
 		if err != nil {
 			return err
 		}
@@ -130,7 +126,7 @@ type recordCreditCommand struct {
 // Run records the credit, and prints what is left of the finding.
 func (c *recordCreditCommand) Run(p *command.Process, x *exit) error {
 	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) error {
-		f, _, err := store.New(b.DB).Finding(p.Ctx, c.Finding)
+		f, _, err := b.View().Finding(p.Ctx, c.Finding)
 		if err != nil {
 			return err
 		}
@@ -189,10 +185,9 @@ func printCredit(w io.Writer, out finance.Allocated) {
 
 // printCredited says which credits settle each finding, and what is still withheld.
 func printCredited(p *command.Process, b finance.Books, ids []string) error {
-	s := store.New(b.DB)
 	for _, id := range ids {
-		f, _, findingErr := s.Finding(p.Ctx, id)
-		allocations, err := s.Allocations(p.Ctx, id)
+		f, _, findingErr := b.View().Finding(p.Ctx, id)
+		allocations, err := b.View().Allocations(p.Ctx, id)
 		if err := cmp.Or(findingErr, err); err != nil {
 			return err
 		}

@@ -16,7 +16,6 @@ import (
 	"waybill/internal/platform/service"
 	"waybill/outbox"
 	"waybill/reconcile/evaluate"
-	"waybill/reconcile/store"
 )
 
 type databaseFlags struct {
@@ -44,10 +43,6 @@ func (d databaseFlags) config() (*pgx.ConnConfig, error) {
 		return nil, usageError(err)
 	}
 	return pool.ConnConfig, nil
-}
-
-func (d databaseFlags) withStore(ctx context.Context, do func(*store.Store) error) error {
-	return d.withBooks(ctx, func(b finance.Books) error { return do(store.New(b.DB)) })
 }
 
 func (d databaseFlags) withBooks(ctx context.Context, do func(finance.Books) error) error {

@@ -1,18 +1,15 @@
 package reconcile
 
 import (
-	"cmp"
-	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"waybill/carrier"
 	"waybill/internal/finance"
 	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
-	"waybill/reconcile/store"
 )
 
 type disputesCommand struct {
@@ -54,11 +51,7 @@ type addDisputeCommand struct {
 // Run prints the id of the dispute's finding.
 func (c *addDisputeCommand) Run(p *command.Process, parent *disputesCommand, x *exit) error {
 	return x.with(p.Ctx, parent.Database.withBooks(p.Ctx, func(b finance.Books) error {
-		name, err := store.New(b.DB).CarrierID(p.Ctx, c.Carrier)
-		if err != nil {
-			return err
-		}
-		i, err := b.FindInvoice(p.Ctx, finance.InvoiceQuery{Invoice: c.Invoice, Carrier: name})
+		i, err := b.FindInvoice(p.Ctx, finance.InvoiceQuery{Invoice: c.Invoice, Carrier: c.Carrier})
 		if err != nil {
 			return err
 		}
@@ -91,10 +84,7 @@ func (c *disputeFileCommand) Run(p *command.Process, parent *disputesCommand, x 
 		database = database.forReading()
 	}
 	return x.with(p.Ctx, database.withBooks(p.Ctx, func(b finance.Books) error {
-		scope, err := c.scope(p.Ctx, store.New(b.DB))
-		if err != nil {
-			return err
-		}
+		scope := finance.DisputeScope{Carrier: c.Carrier, DisputedOnly: c.DisputedOnly}
 		files, err := b.DisputeFiles(p.Ctx, scope)
 		if err != nil {
 			return err
@@ -122,18 +112,11 @@ func (c *disputeFileCommand) Run(p *command.Process, parent *disputesCommand, x 
 	}))
 }
 
-// scope refuses an unknown carrier, which would otherwise give an empty file.
-func (c *disputeFileCommand) scope(ctx context.Context, s *store.Store) (finance.DisputeScope, error) {
-	id, idErr := s.CarrierID(ctx, c.Carrier)
-	known, err := s.Carriers(ctx)
-	if err = cmp.Or(idErr, err); err == nil && !slices.Contains(known, id) {
-		err = usageError(fmt.Errorf("carrier %.60q has no invoices; these have: %s", c.Carrier, strings.Join(known, ", ")))
-	}
-	return finance.DisputeScope{Carrier: id, DisputedOnly: c.DisputedOnly}, err
-}
-
 // choose returns the file of the account that the flags name, or else the only file.
 func (c *disputeFileCommand) choose(files finance.DisputeFiles) (finance.DisputeFile, error) {
+	if files.Warning != "" {
+		return finance.DisputeFile{}, usageError(errors.New(files.Warning))
+	}
 	var accounts []string
 	for _, f := range files.Files {
 		if c.Account == nil && len(files.Files) == 1 || c.Account != nil && *c.Account == f.Account {

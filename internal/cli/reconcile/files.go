@@ -24,14 +24,11 @@ type listFilesCommand struct {
 
 // Run prints one file per line.
 func (c *listFilesCommand) Run(p *command.Process, x *exit) error {
-	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) (err error) {
-		var filter store.FileFilter
-		if filter.Carrier, err = store.New(b.DB).CarrierID(p.Ctx, c.Carrier); err != nil {
-			return err
-		}
+	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
+		filter := store.FileFilter{Carrier: c.Carrier}
 		printRow(p.Stderr, "file_id", "state", "received", "carrier", "name", "lines", "rejected_rows", "invoices", "actor", "why")
 		for filter.Limit = store.MaxLimit; ; {
-			page, err := store.New(b.DB).Files(p.Ctx, filter)
+			page, err := b.Files(p.Ctx, filter)
 			for _, f := range page.Items {
 				printRow(p.Stdout, f.ID, fileState(f), f.Received, strings.Join(f.Carriers, ","), f.Name, f.Lines, f.Rejected,
 					strings.Join(f.Invoices, ","), f.Actor, f.Why)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"os/user"
-	"slices"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -36,13 +35,9 @@ type listCommand struct {
 
 // Run prints one finding per line. The header goes to standard error, so that scripts see only findings.
 func (c *listCommand) Run(p *command.Process, x *exit) error {
-	return x.with(p.Ctx, c.Database.forReading().withStore(p.Ctx, func(s *store.Store) error {
-		id, err := s.CarrierID(p.Ctx, c.Carrier)
-		if err != nil {
-			return err
-		}
+	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
 		fmt.Fprintln(p.Stderr, "finding_id\tstate\tfirst_seen\tseverity\tkind\tcarrier\taccount\tinvoice_no\ttracking_no\tdifference\tdispute_by")
-		return s.EachFinding(p.Ctx, store.FindingFilter{Carrier: id, State: c.State}, func(f reconcile.Finding) error {
+		return b.EachFinding(p.Ctx, store.FindingFilter{Carrier: c.Carrier, State: c.State}, func(f reconcile.Finding) error {
 			_, err := fmt.Fprintln(p.Stdout, listed(f))
 			return err
 		})
@@ -66,27 +61,21 @@ func (c *decideCommand) Run(p *command.Process, k *kong.Context, x *exit) error 
 		result = "written off"
 	}
 	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) error {
-		if action == store.Dispute {
-			if err := b.WithholdReported(p.Ctx, c.IDs, finance.Signature{Actor: d.Actor, Why: d.Why}); err != nil {
-				return err
-			}
-		}
-		changed, err := store.New(b.DB).Decide(p.Ctx, d)
+		out, err := b.Decide(p.Ctx, finance.Decision{Decision: d})
 		if err != nil {
 			return err
 		}
-		warnIfStale(p.Stderr, b.AfterDecision(p.Ctx, d))
-		if action == store.Credit && slices.ContainsFunc(c.IDs, func(id string) bool {
-			f, _, err := store.New(b.DB).Finding(p.Ctx, id)
-			return err == nil && f.State != reconcile.CreditedBack
-		}) {
+		if warnIfStale(p.Stderr, out.Stale); out.Partial {
 			result = "partly credited"
 		}
-		fmt.Fprintln(p.Stderr, told(changed, len(d.IDs), result))
+		fmt.Fprintln(p.Stderr, told(out.Changed, len(d.IDs), result))
 		if action == store.Credit {
-			return printCredited(p, b, c.IDs)
+			err = printCredited(p, b, c.IDs)
 		}
-		return nil
+		if len(out.Notes) > 0 {
+			printRow(p.Stderr, strings.Join(out.Notes, " "))
+		}
+		return err
 	}))
 }
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/alecthomas/kong"
-	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/finance"
 	"waybill/internal/operations/audit"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/ingest"
@@ -45,16 +45,6 @@ type runCommand struct {
 	Files    []string      `arg:"" optional:"" name:"file" help:"Invoice files, or folders of them."`
 }
 
-// plan is the parsed command line.
-type plan struct {
-	request evaluate.Request
-	// settings are those that the command line gives.
-	settings evaluate.Overrides
-	options  ingest.Options
-	database *pgx.ConnConfig
-	mode     evaluate.Mode
-}
-
 // problems collects usage errors, so that all are reported at once.
 type problems []error
 
@@ -71,32 +61,32 @@ func (p *problems) require(ok bool, message string) {
 }
 
 // plan checks the command line. given reports whether a flag was set, as opposed to having its default.
-func (c *runCommand) plan(given func(flag string) bool) (p plan, err error) {
+func (c *runCommand) plan(given func(flag string) bool) (p finance.Run, err error) {
 	var wrong problems
 	wrong.require(c.Carrier != "" && strings.TrimSpace(c.Carrier) == c.Carrier, "--carrier must be a carrier's name")
 	wrong.require(c.Out != "", "--out must name a folder")
 	wrong.require(len(c.Files) > 0 || c.AllowEmpty, "name at least one file, or use --allow-empty")
 	wrong.require(!c.Settle || !c.NoStore, "--settle needs stored invoices, which may hold a credit: leave --no-store out")
 	wrong.require(!c.Save || !c.NoStore, "--save and --no-store contradict each other")
-	p.request = evaluate.Request{Carrier: c.Carrier, OnlyFiles: !c.AllowEmpty}
-	p.request.AsOf, err = invoice.ParseDate(c.AsOf)
+	p.Request = evaluate.Request{Carrier: c.Carrier, OnlyFiles: !c.AllowEmpty}
+	p.Request.AsOf, err = invoice.ParseDate(c.AsOf)
 	wrong.add("--as-of", err)
-	p.settings = c.settings(&wrong, p.request.AsOf, given)
-	p.options = ingest.Options{
+	p.Settings = c.settings(&wrong, p.Request.AsOf, given)
+	p.Options = ingest.Options{
 		Format: c.Format, Carrier: c.Carrier, Options: sheet.Options{DateOrder: c.DateOrder, DecimalMark: c.DecimalMark, Account: c.Account},
 	}
-	p.options.Map, err = ingest.LoadMap(c.Columns)
+	p.Options.Map, err = ingest.LoadMap(c.Columns)
 	wrong.add("--columns", err)
-	p.options.Entries, err = ingest.LoadEntries(c.Carriers)
+	p.Options.Entries, err = ingest.LoadEntries(c.Carriers)
 	wrong.add("--carriers", err)
-	p.database, err = c.Database.config()
-	if err := errors.Join(append(wrong, p.options.Validate(), err)...); err != nil {
+	p.Database, err = c.Database.config()
+	if err := errors.Join(append(wrong, p.Options.Validate(), err)...); err != nil {
 		return p, usageError(err)
 	}
 	if c.NoStore {
-		p.mode = evaluate.Isolated
-	} else if isFuture(p.request.AsOf) || c.onlyReads() {
-		p.mode = evaluate.DryRun
+		p.Mode = evaluate.Isolated
+	} else if isFuture(p.Request.AsOf) || c.onlyReads() {
+		p.Mode = evaluate.DryRun
 	}
 	return p, nil
 }

@@ -16,7 +16,6 @@ import (
 	"waybill/internal/finance"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/loop"
-	"waybill/internal/platform/spreadsheet"
 )
 
 type closeCommand struct {
@@ -47,9 +46,9 @@ func (c *closeCommand) close(p *command.Process, b finance.Books, terminal io.Re
 	case c.Preview:
 		journal, err = b.Preview(p.Ctx, month)
 	case terminal != nil:
-		journal, changed, err = b.CloseIf(p.Ctx, month, by, func(j finance.Journal) error { return confirmClose(p, j, terminal) })
+		journal, changed, err = b.Close(p.Ctx, month, by, func(j finance.Journal) error { return confirmClose(p, j, terminal) })
 	default:
-		journal, changed, err = b.Close(p.Ctx, month, by)
+		journal, changed, err = b.Close(p.Ctx, month, by, nil)
 	}
 	switch {
 	case err != nil:
@@ -97,9 +96,7 @@ func confirmClose(p *command.Process, j finance.Journal, terminal io.Reader) err
 // printMonth prints the checklist on standard error, so that scripts read only the balances.
 func printMonth(p *command.Process, j finance.Journal) error {
 	err := printBalances(p.Stdout, j.Balances)
-	for _, w := range j.Warnings {
-		fmt.Fprintf(p.Stderr, "\nWarning: %s\n  %s\n", spreadsheet.Printable(w.Problem), spreadsheet.Printable(w.Advice))
-	}
+	printWarnings(p.Stderr, j.Warnings)
 	return err
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"waybill/carrier"
+	"waybill/internal/finance"
 	"waybill/internal/platform/spreadsheet"
 )
 
@@ -20,4 +21,10 @@ func printRow(w io.Writer, fields ...any) {
 
 func money(cents int64, currency string) string {
 	return carrier.Money{Cents: cents, Currency: currency}.Decimal() + " " + currency
+}
+
+func printWarnings(to io.Writer, warnings []finance.Warning) {
+	for _, w := range warnings {
+		fmt.Fprintf(to, "\nWarning: %s\n  %s\n", spreadsheet.Printable(w.Problem), spreadsheet.Printable(w.Advice))
+	}
 }

@@ -12,7 +12,6 @@ import (
 	"waybill/internal/platform/spreadsheet"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/sheet"
-	"waybill/reconcile/store"
 )
 
 type importPaymentsCommand struct {
@@ -111,14 +110,11 @@ type exportPaymentsCommand struct {
 // Run prints the payments, oldest first.
 func (c *exportPaymentsCommand) Run(p *command.Process, x *exit) error {
 	var wrong problems
-	filter := finance.PaymentFilter{From: wrong.date("--from", c.From), To: wrong.date("--to", c.To)}
+	filter := finance.PaymentFilter{Carrier: c.Carrier, From: wrong.date("--from", c.From), To: wrong.date("--to", c.To)}
 	if len(wrong) > 0 {
 		return x.with(p.Ctx, usageError(errors.Join(wrong...)))
 	}
-	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) (err error) {
-		if filter.Carrier, err = store.New(b.DB).CarrierID(p.Ctx, c.Carrier); err != nil {
-			return err
-		}
+	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
 		payments, err := b.AllPayments(p.Ctx, filter)
 		if err != nil {
 			return err

@@ -1,7 +1,6 @@
 package reconcile
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 
@@ -22,19 +21,17 @@ type invoicesCommand struct {
 // Run prints the invoices as CSV, newest first.
 func (c *invoicesCommand) Run(p *command.Process, x *exit) error {
 	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
-		name, err := store.New(b.DB).CarrierID(p.Ctx, c.Carrier)
+		list, err := b.AllInvoices(p.Ctx, store.InvoiceFilter{Carrier: c.Carrier, Open: c.Open})
 		if err != nil {
 			return err
 		}
-		invoices, err := store.New(b.DB).AllInvoices(p.Ctx, store.InvoiceFilter{Carrier: name, Open: c.Open})
-		credits, creditsErr := b.CreditsToAllocate(p.Ctx, name)
-		if err := cmp.Or(err, creditsErr); err != nil {
-			return err
+		if n := len(list.Caveats); n > 0 {
+			fmt.Fprintf(p.Stderr, "Warning: to_pay may be too low until you allocate %s. See `waybill reconcile credits list`.\n", audit.Count(int64(n), "credit"))
 		}
-		if len(credits) > 0 {
-			fmt.Fprintf(p.Stderr, "Warning: to_pay may be too low until you allocate %s. See `waybill reconcile credits list`.\n", audit.Count(int64(len(credits)), "credit"))
+		for _, w := range list.Caveats.Warnings() {
+			printRow(p.Stderr, w.Problem)
 		}
-		return finance.WriteInvoices(p.Stdout, invoices)
+		return finance.WriteInvoices(p.Stdout, list.Items)
 	}))
 }
 
@@ -88,11 +85,7 @@ func (c *differenceCommand) Run(p *command.Process, x *exit) error {
 // record completes n from the flags, and records it.
 func (c entryFlags) record(p *command.Process, noun, amount string, n finance.NewPayment) error {
 	return c.Database.withBooks(p.Ctx, func(b finance.Books) error {
-		name, err := store.New(b.DB).CarrierID(p.Ctx, c.Carrier)
-		if err != nil {
-			return err
-		}
-		i, err := b.FindInvoice(p.Ctx, finance.InvoiceQuery{Invoice: c.Invoice, Carrier: name})
+		i, err := b.FindInvoice(p.Ctx, finance.InvoiceQuery{Invoice: c.Invoice, Carrier: c.Carrier})
 		if err != nil {
 			return err
 		}
@@ -109,7 +102,8 @@ func (c entryFlags) record(p *command.Process, noun, amount string, n finance.Ne
 			needs := finance.Confirmations{Overpay: errors.Is(err, finance.ErrOverpayment), Early: errors.Is(err, finance.ErrEarlyPayment)}
 			return fmt.Errorf("%w%s", err, confirmationFlags(needs))
 		}
-		if i, err = b.Invoice(p.Ctx, n.InvoiceID); err != nil {
+		left, err := b.Balance(p.Ctx, n.InvoiceID)
+		if err != nil {
 			return err
 		}
 		verb := "is recorded"
@@ -117,7 +111,8 @@ func (c entryFlags) record(p *command.Process, noun, amount string, n finance.Ne
 			verb = "was already recorded"
 		}
 		fmt.Fprintf(p.Stderr, "%s %d %s. Invoice %s has %s left to pay and %s withheld.\n", noun, payment.ID, verb, i.InvoiceNo,
-			money(i.ToPayCents, i.Currency), money(i.HoldCents, i.Currency))
+			money(left.ToPayCents, i.Currency), money(left.HoldCents, i.Currency))
+		printWarnings(p.Stderr, left.Warnings)
 		return nil
 	})
 }
@@ -153,11 +148,7 @@ type listPaymentsCommand struct {
 // Run prints one payment per line.
 func (c *listPaymentsCommand) Run(p *command.Process, x *exit) error {
 	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
-		name, err := store.New(b.DB).CarrierID(p.Ctx, c.Carrier)
-		if err != nil {
-			return err
-		}
-		payments, err := b.AllPayments(p.Ctx, finance.PaymentFilter{Carrier: name})
+		payments, err := b.AllPayments(p.Ctx, finance.PaymentFilter{Carrier: c.Carrier})
 		printRow(p.Stderr, "payment_id", "state", "paid_on", "carrier", "account", "invoice_no", "amount", "reference", "actor", "type")
 		for _, paid := range payments {
 			row := []any{paid.ID, paid.State(), paid.PaidOn, paid.Carrier, paid.Account, paid.InvoiceNo, money(paid.Cents, paid.Currency), paid.Reference, paid.Actor}
@@ -208,11 +199,7 @@ func (c *openingPaymentsCommand) Run(p *command.Process, x *exit) error {
 		if err != nil || c.Carrier == "" {
 			return usageError(errors.New("give a carrier, and --through as YYYY-MM-DD"))
 		}
-		name, err := store.New(b.DB).CarrierID(p.Ctx, c.Carrier)
-		if err != nil {
-			return err
-		}
-		recorded, err := b.PayThrough(p.Ctx, name, last, finance.Signature{Actor: c.Actor.name(), Why: c.Why})
+		recorded, err := b.PayThrough(p.Ctx, c.Carrier, last, finance.Signature{Actor: c.Actor.name(), Why: c.Why})
 		if err == nil {
 			fmt.Fprintf(p.Stderr, "Recorded %s. See `waybill reconcile payments list`.\n", audit.Count(int64(len(recorded)), "payment"))
 		}

@@ -5,7 +5,6 @@ import (
 
 	"waybill/internal/finance"
 	"waybill/internal/platform/command"
-	"waybill/reconcile/store"
 )
 
 type prepaidCommand struct {
@@ -16,11 +15,7 @@ type prepaidCommand struct {
 // Run prints one row per account, currency and month.
 func (c *prepaidCommand) Run(p *command.Process, x *exit) error {
 	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
-		name, err := store.New(b.DB).CarrierID(p.Ctx, c.Carrier)
-		if err != nil {
-			return err
-		}
-		months, err := b.PrepaidStatement(p.Ctx, name)
+		months, err := b.PrepaidStatement(p.Ctx, c.Carrier)
 		if err != nil {
 			return err
 		}

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"waybill/carrier"
+	"waybill/internal/finance"
 	"waybill/internal/platform/command"
 	"waybill/reconcile"
 	"waybill/reconcile/report"
-	"waybill/reconcile/store"
 )
 
 type showCommand struct {
@@ -19,8 +19,8 @@ type showCommand struct {
 
 // Run prints the finding and its history, oldest first.
 func (c *showCommand) Run(p *command.Process, x *exit) error {
-	return x.with(p.Ctx, c.Database.forReading().withStore(p.Ctx, func(s *store.Store) error {
-		f, history, err := s.Finding(p.Ctx, c.ID)
+	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
+		f, history, err := b.View().Finding(p.Ctx, c.ID)
 		if err != nil {
 			return err
 		}

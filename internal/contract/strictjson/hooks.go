@@ -18,14 +18,21 @@ type Hook func(*Errors) *json.Unmarshalers
 const MaxObjects = 128
 
 // Container is the hook for a slice. For a struct, it checks only that the value is an object.
-func Container[T any](found *Errors) *json.Unmarshalers {
+func Container[T any](found *Errors) *json.Unmarshalers { return container[T](found, MaxObjects) }
+
+// LongContainer is [Container] for a slice of small objects, with a limit in place of [MaxObjects].
+func LongContainer[T any](limit int) Hook {
+	return func(found *Errors) *json.Unmarshalers { return container[T](found, limit) }
+}
+
+func container[T any](found *Errors, limit int) *json.Unmarshalers {
 	want, detail, ofObjects := jsontext.Kind('{'), "must be an object", false
 	if t := reflect.TypeFor[T](); t.Kind() == reflect.Slice {
 		want, detail, ofObjects = '[', "must be an array", t.Elem().Kind() == reflect.Struct
 	}
 	return json.UnmarshalFromFunc(func(dec *jsontext.Decoder, into *T) error {
 		if kind := dec.PeekKind(); kind == want && ofObjects {
-			return decodeObjects(dec, reflect.ValueOf(into).Elem())
+			return decodeObjects(dec, reflect.ValueOf(into).Elem(), limit)
 		} else if kind == want || kind == 'n' {
 			return errors.ErrUnsupported
 		}
@@ -35,12 +42,12 @@ func Container[T any](found *Errors) *json.Unmarshalers {
 	})
 }
 
-// decodeObjects decodes up to [MaxObjects] elements of an array into a slice.
-func decodeObjects(dec *jsontext.Decoder, slice reflect.Value) error {
+// decodeObjects decodes up to limit elements of an array into a slice.
+func decodeObjects(dec *jsontext.Decoder, slice reflect.Value, limit int) error {
 	slice.Set(reflect.MakeSlice(slice.Type(), 0, 0))
 	_, err := dec.ReadToken()
 	for n := 0; err == nil && dec.PeekKind() != ']'; n++ {
-		if n >= MaxObjects {
+		if n >= limit {
 			err = dec.SkipValue()
 			continue
 		}

@@ -75,6 +75,20 @@ func WithDefaultActor(ctx context.Context, actor string) context.Context {
 // KeyActor names the holder of an API key.
 func KeyActor(callerID, keyID string) string { return callerID + "/key:" + keyID }
 
+// MaxReason is the length in bytes at which a reason is cut when it is stored.
+const MaxReason = 300
+
+// ErrReason is the refusal of [CheckReason].
+var ErrReason = fmt.Errorf("give a reason of at most %d bytes", MaxReason)
+
+// CheckReason refuses a reason that is missing, or that would not be stored whole.
+func CheckReason(why string) error {
+	if why == "" || len(why) > MaxReason {
+		return ErrReason
+	}
+	return nil
+}
+
 // WithReason adds the actor's reason to the changes made under the returned context.
 func WithReason(ctx context.Context, reason string) context.Context {
 	return with(ctx, reasonKey{}, reason)

@@ -18,6 +18,7 @@ import (
 	"waybill/internal/operations/audit"
 	"waybill/internal/order"
 	"waybill/internal/platform/service"
+	"waybill/internal/records"
 	"waybill/outbox"
 )
 
@@ -41,7 +42,8 @@ const (
 
 // Config holds a Core's dependencies and limits. Every field is required.
 type Config struct {
-	Outbox   *outbox.Outbox
+	Outbox   records.Outbox
+	Orders   *order.Service
 	Keys     *caller.Keys
 	Carriers *catalog.Catalog
 
@@ -61,7 +63,6 @@ type Config struct {
 type Core struct {
 	Config
 
-	Orders  *order.Service
 	Limits  *Limiter
 	Waiting Places
 	Metrics *Metrics
@@ -79,9 +80,9 @@ type Core struct {
 // New returns a Core and registers its metrics.
 func New(stopping context.Context, cfg Config) *Core {
 	metrics := newMetrics(cfg.Registry)
+	cfg.Orders.AcceptSeconds = metrics.Accept
 	return &Core{
 		Config:      cfg,
-		Orders:      &order.Service{Outbox: cfg.Outbox, Carriers: cfg.Carriers, Logger: cfg.Logger, Now: cfg.Now, AcceptSeconds: metrics.Accept},
 		Limits:      NewLimiter(cfg.CallerRate, cfg.Now),
 		Waiting:     NewPlaces(cfg.MaxWaiting),
 		Metrics:     metrics,

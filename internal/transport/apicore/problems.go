@@ -40,16 +40,6 @@ func Refusal(err error) *problem.Error {
 	case errors.Is(err, outbox.ErrNoSuchPlace):
 		return problem.Refuse(problem.InvalidRequest,
 			"cursor is invalid. Send the previous page's next_cursor with the same filters, or omit it to start again.")
-	case errors.Is(err, outbox.ErrLabelKnown):
-		return InvalidField("/carrier_label_id", "must not be the label of another intent",
-			"This label belongs to another intent, possibly the previous version, or has been discarded. "+
-				"Check which label was bought for this one. Nothing was changed.")
-	case errors.Is(err, outbox.ErrPieces):
-		return InvalidField("/other_tracking_nos", "must list the intent's pieces after the first",
-			"Each piece of the order needs its own tracking number. Nothing was changed.")
-	case errors.Is(err, outbox.ErrOtherAccount):
-		return InvalidField("/account", "must be the account that was called",
-			"This intent was sent to a different account. Check the account on the invoice. Nothing was changed.")
 	case errors.Is(err, outbox.ErrArchived):
 		return problem.Refuse(problem.LabelArchived, "An archived label cannot be changed, and is too old to be voided.")
 	case errors.Is(err, outbox.ErrArchiveUnavailable):

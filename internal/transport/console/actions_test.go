@@ -101,7 +101,7 @@ func TestSettlementNamesTheCarrier(t *testing.T) {
 func TestSettlementInAnotherCurrency(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.Operator)
-	require.NoError(t, v.Outbox.Accounts().Register(t.Context(), "sim", 0))
+	require.NoError(t, v.Orders.Outbox.Accounts().Register(t.Context(), "sim", 0))
 	v.bought("1", "DOLLARS")
 	id := v.doubtful("2", "EUROS")
 	post := func(path, currency, confirmation string) response {

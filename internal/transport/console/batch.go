@@ -25,7 +25,7 @@ func (r *request) items() ([]settlement.Item, error) {
 }
 
 func (c *Console) previewSelection(r *request, items []settlement.Item) error {
-	plan, err := c.settler().PlanSelection(r.Context(), items, outbox.Verdict(r.field("verdict")))
+	plan, err := c.Settler.PlanSelection(r.Context(), items, outbox.Verdict(r.field("verdict")))
 	if err != nil {
 		return err
 	}
@@ -33,7 +33,7 @@ func (c *Console) previewSelection(r *request, items []settlement.Item) error {
 }
 
 func (c *Console) settleSelection(r *request, items []settlement.Item) (string, error) {
-	plan, err := c.settler().PlanSelection(r.Context(), items, outbox.Verdict(r.field("verdict")))
+	plan, err := c.Settler.PlanSelection(r.Context(), items, outbox.Verdict(r.field("verdict")))
 	if err != nil {
 		return "", err
 	}
@@ -61,7 +61,7 @@ func (c *Console) planHistory(r *request) (plan *settlement.Plan, name string, e
 	if err != nil {
 		return nil, "", err
 	}
-	plan, err = c.settler().PlanHistory(r.Context(), settlement.History{
+	plan, err = c.Settler.PlanHistory(r.Context(), settlement.History{
 		Account: r.field("carrier"), Content: upload.Content, Absent: outbox.Verdict(r.field("absent")),
 	})
 	return plan, upload.Name, err
@@ -104,7 +104,7 @@ func (c *Console) applyPlan(r *request, plan *settlement.Plan, items []settlemen
 	if err != nil {
 		return "", err
 	}
-	report := c.settler().Apply(r.Context(), plan, items, r.user.Actor, why)
+	report := c.Settler.Apply(r.Context(), plan, items, r.user.Actor, why)
 	if report.Err != nil {
 		c.Logger.Error("settling orders failed", zap.Error(report.Err))
 	}

@@ -16,14 +16,13 @@ import (
 	"waybill/caller"
 	"waybill/carrier/catalog"
 	books "waybill/internal/finance"
+	"waybill/internal/order"
 	"waybill/internal/order/printing"
 	"waybill/internal/platform/loop"
 	"waybill/internal/records"
+	"waybill/internal/settlement"
 	"waybill/internal/transport/console/session"
-	"waybill/outbox"
-	"waybill/reconcile/evaluate"
 	"waybill/reconcile/ingest"
-	"waybill/reconcile/store"
 	"waybill/webhook"
 )
 
@@ -35,22 +34,22 @@ type Config struct {
 	// ClientSecret is the OIDC client secret. It is empty for a public client.
 	ClientSecret string
 
-	Outbox   *outbox.Outbox
+	Outbox   records.Outbox
+	Orders   *order.Service
+	Settler  settlement.Settler
 	Keys     *caller.Keys
 	Carriers *catalog.Catalog
-	// Printer should be the API's, so that the process has one limit. By default, the console has its own.
+	// Printer is the API's, so that the process has one limit.
 	Printer  *printing.Printer
 	Webhooks *webhook.Endpoints
-	Finance  *store.Store
 	Books    books.Books
 	// Entries are the configured accounts, to which uploaded invoices are assigned.
-	Entries   []ingest.Entry
-	Evaluator *evaluate.Service
-	KeyTTL    time.Duration
-	Sessions  session.Store
-	Records   records.Store
-	Logger    *zap.Logger
-	Now       func() time.Time
+	Entries  []ingest.Entry
+	KeyTTL   time.Duration
+	Sessions session.Store
+	Records  records.Store
+	Logger   *zap.Logger
+	Now      func() time.Time
 }
 
 // Console is the web console.
@@ -63,9 +62,7 @@ type Console struct {
 
 // New returns a console. It contacts neither the database nor the identity provider.
 func New(cfg Config) *Console {
-	if cfg.Printer == nil {
-		cfg.Printer = printing.New(cfg.Records.DB, cfg.Outbox.Documents())
-	}
+	cfg.Books.PreferIDs = true
 	c := &Console{Config: cfg, slowSlots: make(chan struct{}, 2)}
 	c.pages = parsePages(c.templateFuncs())
 	return c

@@ -31,8 +31,8 @@ func (c *Console) creditRoutes() []route {
 const maxListedCredits = 200
 
 func (c *Console) listCredits(r *request) error {
-	credits, creditsErr := c.Finance.Credits(r.Context(), store.CreditFilter{Carrier: r.field("carrier"), Unallocated: r.field("show") != "all"})
-	billers, err := c.Finance.Carriers(r.Context())
+	credits, creditsErr := c.Books.Credits(r.Context(), store.CreditFilter{Carrier: r.field("carrier"), Unallocated: r.field("show") != "all"})
+	billers, err := c.Books.View().Carriers(r.Context())
 	if err := cmp.Or(creditsErr, err); err != nil {
 		return err
 	}
@@ -55,13 +55,13 @@ type allocationRow struct {
 }
 
 func (c *Console) allocationRows(r *request, creditID string) ([]allocationRow, error) {
-	allocations, err := c.Finance.Allocations(r.Context(), creditID)
+	allocations, err := c.Books.View().Allocations(r.Context(), creditID)
 	if err != nil {
 		return nil, err
 	}
 	rows := make([]allocationRow, len(allocations))
 	for i, a := range allocations {
-		f, _, err := c.Finance.Finding(r.Context(), a.FindingID)
+		f, _, err := c.Books.View().Finding(r.Context(), a.FindingID)
 		if err != nil && !errors.Is(err, store.ErrNotFound) {
 			return nil, err
 		}
@@ -71,12 +71,12 @@ func (c *Console) allocationRows(r *request, creditID string) ([]allocationRow, 
 }
 
 func (c *Console) showCredit(r *request) error {
-	credit, err := c.Finance.Credit(r.Context(), r.PathValue("id"))
+	credit, err := c.Books.View().Credit(r.Context(), r.PathValue("id"))
 	if err != nil {
 		return err
 	}
 	allocations, allocationsErr := c.allocationRows(r, credit.ID)
-	candidates, err := c.Finance.Candidates(r.Context(), credit)
+	candidates, err := c.Books.View().Candidates(r.Context(), credit)
 	if err := cmp.Or(allocationsErr, err); err != nil {
 		return err
 	}
@@ -114,7 +114,7 @@ func (r *request) positiveAmount(name, currency string) (int64, error) {
 
 // allocateCredit reads a form that has a field "amount:ID" for each finding, and "amount:" for a rebate.
 func (c *Console) allocateCredit(r *request) (string, error) {
-	credit, err := c.Finance.Credit(r.Context(), r.PathValue("id"))
+	credit, err := c.Books.View().Credit(r.Context(), r.PathValue("id"))
 	if err != nil {
 		return "", err
 	}
@@ -153,7 +153,7 @@ func (c *Console) undoCredit(r *request) (string, error) {
 }
 
 func (c *Console) recordCredit(r *request) (string, error) {
-	f, _, err := c.Finance.Finding(r.Context(), r.PathValue("id"))
+	f, _, err := c.Books.View().Finding(r.Context(), r.PathValue("id"))
 	if err != nil {
 		return "", err
 	}
@@ -177,7 +177,7 @@ func (c *Console) creditsFor(r *request, f reconcile.Finding) ([]store.AccountCr
 	if f.Outstanding() == 0 || f.State == reconcile.Cleared {
 		return nil, nil
 	}
-	credits, err := c.Finance.Credits(r.Context(), store.CreditFilter{Carrier: f.Carrier, Unallocated: true})
+	credits, err := c.Books.Credits(r.Context(), store.CreditFilter{Carrier: f.Carrier, Unallocated: true})
 	credits = slices.DeleteFunc(credits, func(credit store.AccountCredit) bool { return !credit.IsFor(f) || credit.Date < f.InvoiceDate })
 	return credits[:min(len(credits), 10)], err
 }
@@ -194,7 +194,7 @@ func (c *Console) showChargeDispute(r *request) error {
 	if err != nil {
 		return err
 	}
-	lines, err := c.Finance.FindLines(r.Context(), i, r.field("line"), r.field("tracking"))
+	lines, err := c.Books.View().FindLines(r.Context(), i, r.field("line"), r.field("tracking"))
 	if err != nil || len(lines) == 0 || r.field("line")+r.field("tracking") == "" {
 		return cmp.Or(err, fail(http.StatusNotFound, "This invoice has no such charge."))
 	}

@@ -44,7 +44,7 @@ func listOmitted(findings []reconcile.Finding) (first []omittedFinding, byReason
 
 func (c *Console) showDisputes(r *request) error {
 	disputes, disputesErr := c.Books.Disputes(r.Context())
-	billers, err := c.Finance.Carriers(r.Context())
+	billers, err := c.Books.View().Carriers(r.Context())
 	if err := cmp.Or(disputesErr, err); err != nil {
 		return err
 	}

@@ -79,11 +79,11 @@ func (c *Console) loadDoubt(r *request, id uuid.UUID) (*doubt, error) {
 	d.prefill()
 	d.edit(r.PostForm)
 	d.Draft.Service = c.Carriers.ServiceCode(d.Draft.Carrier, d.Draft.Service)
-	if namer := c.settler().LabelNamer(d.Draft.Carrier); namer != nil && d.Draft.TrackingNo != "" {
+	if namer := c.Settler.LabelNamer(d.Draft.Carrier); namer != nil && d.Draft.TrackingNo != "" {
 		d.Draft.LabelID = namer.LabelID(p.Shipment, d.Draft.TrackingNo)
 	}
-	d.AsksLabelID = c.settler().LabelNamer(p.Carrier) == nil ||
-		slices.ContainsFunc(p.Choices, func(choice records.Choice) bool { return c.settler().LabelNamer(choice.Carrier) == nil })
+	d.AsksLabelID = c.Settler.LabelNamer(p.Carrier) == nil ||
+		slices.ContainsFunc(p.Choices, func(choice records.Choice) bool { return c.Settler.LabelNamer(choice.Carrier) == nil })
 	return d, nil
 }
 

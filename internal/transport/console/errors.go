@@ -8,6 +8,7 @@ import (
 
 	"waybill/caller"
 	"waybill/internal/contract/problem"
+	"waybill/internal/operations/audit"
 	"waybill/internal/order/printing"
 	"waybill/internal/records"
 	"waybill/internal/settlement"
@@ -54,10 +55,7 @@ var knownErrors = []struct {
 	{outbox.ErrArchived, http.StatusConflict, "This order is archived, and can no longer be changed."},
 	{outbox.ErrArchiveUnavailable, http.StatusServiceUnavailable, "This page needs the archive, which could not be read. Try again."},
 	{outbox.ErrRevised, http.StatusConflict, errStale.Error()},
-	{outbox.ErrNotSettleable, http.StatusConflict, errStale.Error()},
-	{outbox.ErrLabelKnown, http.StatusBadRequest, "This label belongs to another parcel or version. Check which label was bought for this one."},
-	{outbox.ErrOtherAccount, http.StatusBadRequest, "This order was sent to a different account. Check the account and its number."},
-	{outbox.ErrPieces, http.StatusBadRequest, "Enter one tracking number for each piece. They must all differ."},
+	{audit.ErrReason, http.StatusBadRequest, ""},
 	{printing.ErrInvalid, http.StatusBadRequest, ""},
 	{printing.ErrBusy, http.StatusTooManyRequests, "Other labels are being printed. Try again in a moment."},
 	{printing.ErrUnavailable, http.StatusServiceUnavailable, "The labels could not be read in time, so nothing was printed. Try again."},
@@ -86,6 +84,12 @@ func describe(err error) (status int, message string) {
 	}
 	if e, ok := errors.AsType[settlement.InputError](err); ok {
 		return http.StatusBadRequest, capitalize(e.Error()) + "."
+	}
+	if e, ok := errors.AsType[*settlement.RefusalError](err); ok {
+		if errors.Is(err, outbox.ErrNotSettleable) {
+			return http.StatusConflict, e.Error()
+		}
+		return http.StatusBadRequest, e.Error()
 	}
 	if e, ok := errors.AsType[*problem.Error](err); ok {
 		message = e.Document.Detail

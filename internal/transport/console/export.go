@@ -46,7 +46,7 @@ func (c *Console) export(r *request) error {
 func (c *Console) exportFindings(r *request, w io.Writer) error {
 	filter, out := r.findingFilter(), report.ExportFindings(w, r.today())
 	filter.Cursor = ""
-	return cmp.Or(c.Finance.EachFinding(r.Context(), filter, out.Add), out.Flush())
+	return cmp.Or(c.Books.EachFinding(r.Context(), filter, out.Add), out.Flush())
 }
 
 func (c *Console) exportInvoices(r *request, w io.Writer) error {
@@ -54,11 +54,11 @@ func (c *Console) exportInvoices(r *request, w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	invoices, err := c.Finance.AllInvoices(r.Context(), filter)
+	list, err := c.Books.AllInvoices(r.Context(), filter)
 	if err != nil {
 		return err
 	}
-	return books.WriteInvoices(w, invoices)
+	return books.WriteInvoices(w, list.Items)
 }
 
 // accrualForm is the input of the "accruals" template.
@@ -71,7 +71,7 @@ type accrualForm struct {
 
 // accrualForm proposes the last month end that has passed for the user and for every carrier.
 func (c *Console) accrualForm(r *request) (accrualForm, error) {
-	names, namesErr := c.Finance.Billers(r.Context())
+	names, namesErr := c.Books.View().Billers(r.Context())
 	zones, err := c.Records.TimeZones(r.Context())
 	form := accrualForm{Carriers: names, Zones: make(map[string][]string)}
 	today := r.today()
@@ -95,5 +95,5 @@ func (c *Console) exportAccruals(r *request, w io.Writer) error {
 	case only != "":
 		return invalid("This account has no labels or invoices, or reconciliation skips it. Choose another account.")
 	}
-	return c.Evaluator.Accruals(r.Context(), w, cmp.Or(asOf, form.AsOf), form.Carriers...)
+	return c.Books.WriteAccruals(r.Context(), w, cmp.Or(asOf, form.AsOf), form.Carriers...)
 }

@@ -9,8 +9,8 @@ import (
 )
 
 func (c *Console) listFiles(r *request) error {
-	page, pageErr := c.Finance.Files(r.Context(), store.FileFilter{Carrier: r.field("carrier"), Name: r.field("name"), Paging: r.paging()})
-	billers, err := c.Finance.Carriers(r.Context())
+	page, pageErr := c.Books.Files(r.Context(), store.FileFilter{Carrier: r.field("carrier"), Name: r.field("name"), Paging: r.paging()})
+	billers, err := c.Books.View().Carriers(r.Context())
 	if err := cmp.Or(pageErr, err); err != nil {
 		return err
 	}
@@ -18,7 +18,7 @@ func (c *Console) listFiles(r *request) error {
 }
 
 func (c *Console) showFile(r *request) error {
-	file, err := c.Finance.File(r.Context(), r.PathValue("id"))
+	file, err := c.Books.View().File(r.Context(), r.PathValue("id"))
 	if err != nil {
 		return err
 	}
@@ -31,11 +31,7 @@ func (c *Console) withdrawFile(r *request) (string, error) {
 	if !ok {
 		return "", errMalformed
 	}
-	why, err := r.reason()
-	if err != nil {
-		return "", err
-	}
-	out, err := c.Books.Withdraw(r.Context(), store.Withdrawal{File: r.PathValue("id"), Restore: state == "restored", Actor: r.user.Actor, Why: why})
+	out, err := c.Books.Withdraw(r.Context(), store.Withdrawal{File: r.PathValue("id"), Restore: state == "restored", Actor: r.user.Actor, Why: r.field("why")})
 	if err != nil {
 		return "", err
 	}

@@ -108,9 +108,9 @@ func (f *fixture) financeRecords() financePaths {
 	v := f.signIn(caller.FinanceRead, caller.FinanceWrite)
 	path := v.bill("A1", lastMonth().LastDay(), "USD", fee(500), line{"freight", "STRAY", 900})
 	v.does(path, "amount", "2.00", "reference", markup, "why", markup)
-	_, _, err := f.Books.Close(f.t.Context(), lastMonth(), books.Signature{Actor: markup, Why: markup})
+	_, _, err := f.Books.Close(f.t.Context(), lastMonth(), books.Signature{Actor: markup, Why: markup}, nil)
 	require.NoError(f.t, err)
-	require.NoError(f.t, f.Finance.LogReport(f.t.Context(), store.Run{Carrier: "sim", AsOf: today()}, []byte("<p>Report")))
+	require.NoError(f.t, store.New(f.Books.DB).LogReport(f.t.Context(), store.Run{Carrier: "sim", AsOf: today()}, []byte("<p>Report")))
 	file := v.file("A1.csv")
 	f.exec(`UPDATE invoice_files SET name = $1`, markup)
 	return financePaths{path, file, "/months/" + lastMonth().String()}
@@ -267,7 +267,7 @@ func TestWithdrawAndRestore(t *testing.T) {
 	v.breakEvaluations()
 	v.does(file, "action", "withdraw", "why", "Not ours")
 	v.sees(path, "out of date until the next reconciliation run", "6.45 USD is withheld until the next reconciliation run")
-	require.NoError(t, v.Evaluator.Refresh(t.Context(), "sim"))
+	require.NoError(t, v.Books.Evaluator.Refresh(t.Context(), "sim"))
 	v.sees(path, "This invoice no longer counts", "BANK-1", "The carrier owes this amount")
 }
 
@@ -400,7 +400,7 @@ func TestRunReports(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.FinanceRead)
 	for _, page := range []string{"first", "second", ""} {
-		require.NoError(t, v.Finance.LogReport(t.Context(), store.Run{Carrier: "sim", AsOf: today()}, []byte(page)))
+		require.NoError(t, store.New(v.Books.DB).LogReport(t.Context(), store.Run{Carrier: "sim", AsOf: today()}, []byte(page)))
 	}
 	require.Equal(t, 2, strings.Count(v.sees("/runs", "Not stored").body, "/report.html"))
 	report := v.get("/runs/1/report.html")

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	books "waybill/internal/finance"
+
 	"waybill/reconcile"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/report"
@@ -19,9 +21,9 @@ func (r *request) findingFilter() store.FindingFilter {
 }
 
 func (c *Console) listFindings(r *request) error {
-	page, pageErr := c.Finance.Findings(r.Context(), r.findingFilter())
-	billers, billersErr := c.Finance.Carriers(r.Context())
-	exposures, err := c.Finance.Exposures(r.Context())
+	page, pageErr := c.Books.Findings(r.Context(), r.findingFilter())
+	billers, billersErr := c.Books.View().Carriers(r.Context())
+	exposures, err := c.Books.View().Exposures(r.Context())
 	if err := cmp.Or(pageErr, billersErr, err); err != nil {
 		return err
 	}
@@ -36,11 +38,11 @@ func (c *Console) listFindings(r *request) error {
 }
 
 func (c *Console) showFinding(r *request) error {
-	finding, history, err := c.Finance.Finding(r.Context(), r.PathValue("id"))
+	finding, history, err := c.Books.View().Finding(r.Context(), r.PathValue("id"))
 	if err != nil {
 		return err
 	}
-	allocations, allocationsErr := c.Finance.Allocations(r.Context(), finding.ID)
+	allocations, allocationsErr := c.Books.View().Allocations(r.Context(), finding.ID)
 	credits, err := c.creditsFor(r, finding)
 	if err := cmp.Or(allocationsErr, err); err != nil {
 		return err
@@ -84,16 +86,6 @@ func (c *Console) decideFindings(r *request) (string, error) {
 		id, state, _ := strings.Cut(item, ":")
 		decision.IDs, seen[id] = append(decision.IDs, id), reconcile.State(state)
 	}
-	if decision.Action == store.Credit {
-		return c.markCredited(r, decision, seen)
-	}
-	changed, err := c.Records.Decide(r.Context(), decision, seen)
-	if err != nil {
-		return "", err
-	}
-	notice := "Updated " + count(changed, "finding") + "." + staleNotice(c.Books.AfterDecision(r.Context(), decision))
-	if decision.Action == store.Accept {
-		notice += " The accepted version counts from the next reconciliation run."
-	}
-	return notice, nil
+	out, err := c.Books.Decide(r.Context(), books.Decision{Decision: decision, Seen: seen})
+	return strings.Join(append([]string{"Updated " + count(out.Changed, "finding") + "."}, out.Notes...), " ") + staleNotice(out.Stale), err
 }

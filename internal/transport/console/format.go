@@ -13,6 +13,7 @@ import (
 	"waybill/carrier"
 	books "waybill/internal/finance"
 	"waybill/internal/finance/ledger"
+	"waybill/internal/operations/audit"
 	"waybill/reconcile"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/report"
@@ -24,6 +25,7 @@ func (c *Console) templateFuncs() template.FuncMap {
 		"money": money, "number": number, "count": count, "words": words, "host": host, "findingOrder": findingOrder,
 		"withheld": withheld, "omission": report.Omission, "invoiceLink": invoiceLink, "invoiceStatus": invoiceStatus, "orderStatus": orderStatus, "monthName": monthName,
 		"withParam": withParam, "options": options, "findingTitle": report.Title, "advice": report.Advice,
+		"maxNote": func() int { return books.MaxWhy }, "maxReason": func() int { return audit.MaxReason },
 		"optionsOf": func(selected string, pairs []string) []option { return options(selected, pairs...) },
 		"amount":    func(m carrier.Money) string { return money(m.Cents, m.Currency) },
 		"age":       func(t time.Time) string { return duration(max(c.Now().Sub(t).Round(time.Second).Seconds(), 1)) },

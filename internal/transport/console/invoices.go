@@ -69,52 +69,53 @@ type invoiceTotal struct {
 
 func (c *Console) listInvoices(r *request) error {
 	filter, filterErr := r.invoiceFilter()
-	billers, billersErr := c.Finance.Carriers(r.Context())
+	billers, billersErr := c.Books.View().Carriers(r.Context())
 	accruals, err := c.accrualForm(r)
 	if err := cmp.Or(filterErr, billersErr, err); err != nil {
 		return err
 	}
-	page, sums, err := c.Finance.InvoicesWithTotals(r.Context(), filter)
+	list, err := c.Books.Invoices(r.Context(), filter)
 	if err != nil {
 		return err
 	}
 	var totals []invoiceTotal
-	for _, t := range sums {
+	for _, t := range list.Totals {
 		totals = append(totals, invoiceTotal{t, t.PayCents - t.PaidCents - t.ToPayCents})
 	}
-	return c.render(r, "invoices", "Invoices", data{"Page": page, "Totals": totals, "Billers": billers, "Accruals": accruals})
+	return c.render(r, "invoices", "Invoices", data{
+		"Page": list.Page, "Totals": totals, "Warnings": list.Caveats.Warnings(), "Billers": billers, "Accruals": accruals,
+	})
 }
 
 // invoice returns the invoice that the path names.
 func (c *Console) invoice(r *request) (store.Invoice, error) {
 	i, err := c.Books.Invoice(r.Context(), r.PathValue("id"))
+	return i, invoiceError(err)
+}
+
+func invoiceError(err error) error {
 	if errors.Is(err, store.ErrNotFound) {
-		err = fail(http.StatusNotFound, "Invoice not found. Its file may have been withdrawn, or may not have been reconciled yet.")
+		return fail(http.StatusNotFound, "Invoice not found. Its file may have been withdrawn, or may not have been reconciled yet.")
 	}
-	return i, err
+	return err
 }
 
 func (c *Console) showInvoice(r *request) error { return c.renderInvoice(r, nil) }
 
 // renderInvoice takes the reason why the submitted payment was refused, or nil.
 func (c *Console) renderInvoice(r *request, refusal error) error {
-	i, err := c.invoice(r)
+	d, err := c.Books.InvoiceDetail(r.Context(), r.PathValue("id"), maxListedFindings)
 	if err != nil {
+		return invoiceError(err)
+	}
+	lines, linesErr := c.Books.View().InvoiceLines(r.Context(), d.Invoice, r.paging())
+	marked, err := c.Books.View().MarkLines(r.Context(), d.Invoice, lines.Items)
+	if err := cmp.Or(linesErr, err); err != nil {
 		return err
 	}
-	content, contentErr := c.Finance.InvoiceContent(r.Context(), i)
-	lines, linesErr := c.Finance.InvoiceLines(r.Context(), i, r.paging())
-	marked, marksErr := c.Finance.MarkLines(r.Context(), i, lines.Items)
-	payments, paymentsErr := c.Books.Payments(r.Context(), i.InvoiceKey)
-	credits, creditsErr := c.Books.CreditsToAllocate(r.Context(), i.Carrier)
-	holds, err := c.Finance.InvoiceHolds(r.Context(), i, maxListedFindings)
-	if err := cmp.Or(contentErr, linesErr, marksErr, paymentsErr, creditsErr, err); err != nil {
-		return err
-	}
-	return c.render(r, "invoice", "Invoice "+i.InvoiceNo, data{
-		"I": i, "Content": content, "Page": store.Page[store.MarkedLine]{Items: marked, Next: lines.Next},
-		"Payments": payments, "Holds": holds, "Payment": c.paymentForm(r, i, refusal),
-		"Unallocated": slices.ContainsFunc(credits, func(credit store.AccountCredit) bool { return credit.SharesAccount(i.InvoiceKey) }),
+	return c.render(r, "invoice", "Invoice "+d.InvoiceNo, data{
+		"I": d.Invoice, "Content": d.Content, "Page": store.Page[store.MarkedLine]{Items: marked, Next: lines.Next},
+		"Payments": d.Payments, "Holds": d.Holds, "Warnings": d.Warnings, "Payment": c.paymentForm(r, d.Invoice, refusal),
 	})
 }
 

@@ -89,7 +89,7 @@ func (c *Console) showEndOfDay(r *request) error {
 	if err := cmp.Or(dateErr, err); err != nil {
 		return err
 	}
-	ctx, manifests := r.Context(), c.Outbox.Manifests(c.Carriers)
+	ctx, manifests := r.Context(), c.Orders.Manifests()
 	ready, groupsErr := manifests.Ready(ctx, allCallers, "", day.String())
 	backlogs, capped, backlogErr := c.Records.Backlogs(ctx)
 	voids, voidsErr := c.Records.OpenVoids(ctx)
@@ -121,7 +121,7 @@ func (c *Console) createManifest(r *request) error {
 	if r.field("nonce") == "" {
 		return errMalformed
 	}
-	m, _, err := c.Outbox.Manifests(c.Carriers).Create(r.Context(), allCallers, outbox.ManifestRequest{
+	m, _, err := c.Orders.Manifests().Create(r.Context(), allCallers, outbox.ManifestRequest{
 		Key: "console:" + derive(id+" "+date, r.field("nonce")), Carrier: c.Carriers.Name(id), ShipDate: date,
 	})
 	if err != nil {
@@ -137,7 +137,7 @@ type leftOffParcel struct {
 }
 
 func (c *Console) showManifest(r *request) error {
-	m, err := c.Outbox.Manifests(c.Carriers).Get(r.Context(), allCallers, r.pathID("id"))
+	m, err := c.Orders.Manifests().Get(r.Context(), allCallers, r.pathID("id"))
 	if err != nil {
 		return manifestError(err)
 	}
@@ -173,7 +173,7 @@ func manifestError(err error) error {
 
 func (c *Console) serveManifestForm(r *request) error {
 	id, no := r.pathID("id"), r.pathNumber("no")
-	doc, err := c.Outbox.Manifests(c.Carriers).Document(r.Context(), allCallers, id, int(no))
+	doc, err := c.Orders.Manifests().Document(r.Context(), allCallers, id, int(no))
 	if err != nil {
 		return manifestError(err)
 	}
@@ -186,7 +186,7 @@ func (c *Console) cancelManifest(r *request) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	manifests := c.Outbox.Manifests(c.Carriers)
+	manifests := c.Orders.Manifests()
 	m, err := manifests.Get(r.Context(), allCallers, r.pathID("id"))
 	if err == nil && m.State != r.field("seen") {
 		err = errStale

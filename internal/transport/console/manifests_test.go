@@ -17,7 +17,7 @@ import (
 // manifest stores a manifest of today's labels and returns its path.
 func (f *fixture) manifest() string {
 	f.t.Helper()
-	m, _, err := f.Outbox.Manifests(f.Carriers).Create(f.t.Context(), allCallers, outbox.ManifestRequest{Key: "k", Carrier: "sim", ShipDate: today().String()})
+	m, _, err := f.Orders.Outbox.Manifests(f.Carriers).Create(f.t.Context(), allCallers, outbox.ManifestRequest{Key: "k", Carrier: "sim", ShipDate: today().String()})
 	require.NoError(f.t, err)
 	return "/manifests/" + m.ID.String()
 }
@@ -104,7 +104,7 @@ func TestEndOfDayDoesNotOfferLabelsPastTheirDeadline(t *testing.T) {
 	carriers, err := catalog.Load(path, func(string) string { return "secret" })
 	require.NoError(t, err)
 	for _, c := range f.consoles {
-		c.Carriers = carriers
+		c.Carriers, c.Orders.Carriers, c.Settler.Carriers = carriers, carriers, carriers
 	}
 	v := f.signIn(caller.Operator)
 	v.bought("1", "LATE")

@@ -78,7 +78,7 @@ func (c *Console) closeMonth(r *request) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	journal, changed, err := c.Books.CloseAsPreviewed(r.Context(), month, r.field("seen"), r.signature())
+	journal, changed, err := c.Books.Close(r.Context(), month, r.signature(), books.AsPreviewed(r.field("seen")))
 	switch {
 	case err != nil:
 		return "", err

@@ -210,15 +210,11 @@ func (r *request) sendDocument(name string, doc carrier.Document) {
 }
 
 func (c *Console) cancelOrder(r *request) (string, error) {
-	intent, readErr := c.Outbox.AnyIntent(r.Context(), r.pathID("id"))
 	why, err := r.reason()
-	if err := cmp.Or(readErr, err); err != nil {
+	if err != nil {
 		return "", err
 	}
-	if intent.FinishedAt != nil {
-		return "", errStale // A label bought since then may already be on a parcel.
-	}
-	intent, err = c.Outbox.Cancel(audit.WithReason(r.Context(), why), intent.CallerID, intent.ID, r.user.Actor)
+	intent, err := c.Orders.Cancel(audit.WithReason(r.Context(), why), allCallers, r.pathID("id"), r.user.Actor)
 	switch {
 	case err != nil:
 		return "", err
@@ -231,17 +227,11 @@ func (c *Console) cancelOrder(r *request) (string, error) {
 }
 
 func (c *Console) voidLabel(r *request) (string, error) {
-	label, readErr := c.Outbox.AnyLabel(r.Context(), r.pathID("id"))
 	why, err := r.reason()
-	if err := cmp.Or(readErr, err); err != nil {
+	if err != nil {
 		return "", err
 	}
-	if strconv.FormatInt(label.Revision, 10) != r.field("seen") {
-		return "", errStale
-	}
-	ctx := audit.WithReason(r.Context(), why)
-	if _, err := c.Outbox.Revise(ctx, label.CallerID, label.ID, outbox.Change{Void: true}, outbox.Condition{label.Revision}); err != nil {
-		return "", err
-	}
-	return "Void requested. The timeline will show the carrier's response.", nil
+	seen, _ := strconv.ParseInt(r.field("seen"), 10, 64) // No label has the revision 0.
+	_, err = c.Orders.Revise(audit.WithReason(r.Context(), why), allCallers, r.pathID("id"), outbox.Change{Void: true}, outbox.Condition{seen})
+	return "Void requested. The timeline will show the carrier's response.", err
 }

@@ -2,11 +2,10 @@ package console
 
 import (
 	"cmp"
-	"context"
-	"fmt"
 	"slices"
 	"time"
 
+	"waybill/internal/order"
 	"waybill/internal/records"
 	"waybill/outbox"
 )
@@ -16,16 +15,12 @@ const maxWait = 5 * time.Minute
 
 // account is a row of the overview's table of carrier accounts.
 type account struct {
-	outbox.AccountStatus
+	order.Account
 	records.Backlog
-	Currency string
 
 	// Spent is the day's spend in Currency, and OtherSpend that in each other currency.
 	Spent      int64
 	OtherSpend outbox.AccountSpend
-
-	// Name is the configured name. It differs from Carrier, the id, after a rename.
-	Name string
 
 	// Removed is true if no running worker has the account.
 	Removed bool
@@ -56,29 +51,6 @@ func (a account) Actions() (actions []string) {
 	return actions
 }
 
-// Pause identifies the current pause, so that a stale page cannot lift a later one.
-func (a account) Pause() string {
-	if a.PausedBy == "" || a.Since == nil {
-		return ""
-	}
-	return fmt.Sprint(a.Since.UnixMicro())
-}
-
-// accounts lists the configured accounts. One that no worker has registered yet is active.
-func (c *Console) accounts(ctx context.Context) ([]account, error) {
-	stored, err := c.Outbox.Accounts().List(ctx)
-	var all []account
-	for _, name := range c.Carriers.Names() {
-		id := c.Carriers.ID(name)
-		status := outbox.AccountStatus{Carrier: id, State: outbox.AccountActive, LimitTimeZone: c.Carriers.Settings(name).SpendTimeZone}
-		if i := slices.IndexFunc(stored, func(s outbox.AccountStatus) bool { return s.Carrier == id }); i >= 0 {
-			status = stored[i]
-		}
-		all = append(all, account{AccountStatus: status, Name: name, Currency: c.Carriers.Limits(name).Currency})
-	}
-	return all, err
-}
-
 // accountIDs lists the values of the account filters.
 func (c *Console) accountIDs() []string {
 	ids := c.Carriers.Names()
@@ -107,20 +79,21 @@ func (c *Console) showOverview(r *request) error {
 	}
 	ctx := r.Context()
 	edges := period.edges(r.now)
-	accounts, accountsErr := c.accounts(ctx)
+	configured, accountsErr := c.Orders.Accounts(ctx)
 	backlogs, capped, backlogErr := c.Records.Backlogs(ctx)
 	attention, attentionErr := c.Records.Attention(ctx)
-	exposures, exposureErr := c.Finance.Exposures(ctx)
+	exposures, exposureErr := c.Books.View().Exposures(ctx)
 	disputes, disputesErr := c.Books.Disputes(ctx)
 	totals, totalsErr := c.Records.Totals(ctx, edges)
-	removed, removedErr := c.Outbox.Accounts().Removed(ctx)
+	removed, removedErr := c.Orders.AccountRecords().Removed(ctx)
 	running, runningErr := c.Records.Processes(ctx)
-	spend, spendErr := c.Outbox.Accounts().SpendToday(ctx)
-	risks, risksErr := c.Outbox.Accounts().Risks(ctx, riskPeriod)
-	if err := cmp.Or(risksErr, accountsErr, backlogErr, attentionErr, exposureErr, disputesErr, totalsErr, removedErr, runningErr, spendErr); err != nil {
+	risks, risksErr := c.Orders.AccountRecords().Risks(ctx, riskPeriod)
+	if err := cmp.Or(risksErr, accountsErr, backlogErr, attentionErr, exposureErr, disputesErr, totalsErr, removedErr, runningErr); err != nil {
 		return err
 	}
-	for i, a := range accounts { // This API may still have an account that the workers lack.
+	accounts := make([]account, len(configured))
+	for i, a := range configured { // This API may still have an account that the workers lack.
+		accounts[i].Account = a
 		accounts[i].Removed = slices.ContainsFunc(removed, func(r outbox.RemovedAccount) bool { return r.Carrier == a.Carrier })
 	}
 	removed = slices.DeleteFunc(removed, func(r outbox.RemovedAccount) bool { return r.Open() == 0 })
@@ -129,7 +102,7 @@ func (c *Console) showOverview(r *request) error {
 	for i := range accounts {
 		a := &accounts[i]
 		a.Backlog = backlogs[a.Carrier]
-		a.Spent, a.OtherSpend = spend[a.Carrier].Split(a.Currency)
+		a.Spent, a.OtherSpend = a.Spend.Split(a.Currency)
 		if j := slices.IndexFunc(risks, func(r outbox.AccountRisk) bool { return r.Carrier == a.Carrier }); j >= 0 {
 			a.Risk = risks[j]
 			risky = append(risky, *a)
@@ -153,21 +126,19 @@ func (c *Console) showOverview(r *request) error {
 }
 
 func (c *Console) changeAccount(r *request) (string, error) {
-	accounts, listErr := c.accounts(r.Context())
-	why, err := r.reason()
-	if err := cmp.Or(listErr, err); err != nil {
-		return "", err
-	}
 	id := r.PathValue("name") // The form names the id, because the next request may reach an API with other names.
-	switch i := slices.IndexFunc(accounts, func(a account) bool { return a.Carrier == id }); {
-	case i < 0:
+	name, done := c.Carriers.Name(id), map[string]string{"pause": "Paused ", "resume": "Resumed "}[r.field("action")]
+	why, err := r.reason()
+	switch {
+	case err != nil:
+		return "", err
+	case c.Carriers.ID(name) != id:
 		return "", errNotFound
-	case accounts[i].Pause() != r.field("seen"):
-		return "", errStale
-	case r.field("action") == "pause":
-		return "Paused " + accounts[i].Name + ".", c.Outbox.Accounts().Pause(r.Context(), id, r.user.Actor, why)
-	case r.field("action") == "resume":
-		return "Resumed " + accounts[i].Name + ".", c.Outbox.Accounts().Resume(r.Context(), id, r.user.Actor, why)
+	case done == "":
+		return "", errMalformed
 	}
-	return "", errMalformed
+	_, err = c.Orders.SetPause(r.Context(), order.PauseChange{
+		Account: name, On: r.field("action") == "pause", Actor: r.user.Actor, Why: why, Seen: new(r.field("seen")),
+	})
+	return done + name + ".", err
 }

@@ -20,7 +20,7 @@ func (c *Console) filteredPayments(r *request) ([]books.Payment, error) {
 }
 
 func (c *Console) listPayments(r *request) error {
-	billers, billersErr := c.Finance.Carriers(r.Context())
+	billers, billersErr := c.Books.View().Carriers(r.Context())
 	payments, err := c.filteredPayments(r)
 	if err := cmp.Or(billersErr, err); err != nil {
 		return err

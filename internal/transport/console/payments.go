@@ -83,11 +83,7 @@ func (c *Console) recordPayment(r *request) (string, error) {
 }
 
 func (c *Console) reversePayment(r *request) (string, error) {
-	why, err := r.reason()
-	if err != nil {
-		return "", err
-	}
-	p, changed, err := c.Books.ReversePayment(r.Context(), r.pathNumber("id"), books.Signature{Actor: r.user.Actor, Why: why})
+	p, changed, err := c.Books.ReversePayment(r.Context(), r.pathNumber("id"), r.signature())
 	if !changed {
 		return "This payment was already reversed.", err
 	}

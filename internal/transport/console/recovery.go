@@ -40,10 +40,10 @@ func (r recovery) Seen() string { return fmt.Sprint(r.BeganAt.UnixMicro()) }
 
 // showRecovery leads through a recovery. Beginning and ending one are commands, because they need the database's owner.
 func (c *Console) showRecovery(r *request) error {
-	question, questionErr := c.Outbox.LineageQuestion(r.Context())
+	question, questionErr := c.Orders.Recovery().LineageQuestion(r.Context())
 	callers, callersErr := c.Records.Callers(r.Context())
 	page := data{"Question": question, "Remedy": lineage.RemedyFor(question), "Callers": callers, "R": nil}
-	status, err := c.Outbox.RecoveryStatus(r.Context())
+	status, err := c.Orders.Recovery().RecoveryStatus(r.Context())
 	switch {
 	case errors.Is(err, outbox.ErrNoRecovery):
 		err = nil
@@ -64,7 +64,7 @@ func (c *Console) declareRepeated(r *request) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	status, err := c.Outbox.RecoveryStatus(r.Context())
+	status, err := c.Orders.Recovery().RecoveryStatus(r.Context())
 	switch {
 	case errors.Is(err, outbox.ErrNoRecovery), err == nil && (status.EndedAt != nil || recovery{status}.Seen() != r.field("seen")):
 		return "", errStale
@@ -77,7 +77,7 @@ func (c *Console) declareRepeated(r *request) (string, error) {
 	if name := r.field("caller"); name != everyCaller {
 		d.CallerID, d.AllCallers, who = name, false, name
 	}
-	if err = c.Outbox.DeclareRepeated(r.Context(), d); errors.Is(err, outbox.ErrUnknownCaller) {
+	if err = c.Orders.Recovery().DeclareRepeated(r.Context(), d); errors.Is(err, outbox.ErrUnknownCaller) {
 		return "", errNotFound
 	}
 	return "New orders of " + who + " are now bought at once.", err

@@ -14,7 +14,7 @@ import (
 func (v *visitor) beginRecovery() string {
 	v.exec(`UPDATE recoveries SET ended_at = 'infinity', ended_by = 'ada', ended_why = 'again'`)
 	v.exec(`INSERT INTO recoveries (lost_since, began_by, began_why, prepared) VALUES ($1, $2, 'restored', true)`, time.Now(), markup)
-	status, err := v.Outbox.RecoveryStatus(v.t.Context())
+	status, err := v.Orders.Outbox.RecoveryStatus(v.t.Context())
 	require.NoError(v.t, err)
 	return recovery{status}.Seen()
 }

@@ -215,8 +215,6 @@ func (r *request) pathID(name string) uuid.UUID {
 // reason returns the form's reason. It refuses one that would be truncated in storage.
 func (r *request) reason() (string, error) {
 	why := strings.Join(strings.Fields(r.field("why")), " ")
-	if carrier.Sanitise(why) == "" || len(why) > 300 {
-		return "", invalid("Give a reason of at most 300 bytes.")
-	}
-	return carrier.Sanitise(why), nil
+	stored := carrier.Sanitise(why)
+	return stored, cmp.Or(audit.CheckReason(why), audit.CheckReason(stored))
 }

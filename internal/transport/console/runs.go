@@ -19,7 +19,7 @@ const reportPolicy = "sandbox allow-downloads; default-src 'none'; script-src 'n
 	"form-action 'none'; base-uri 'none'; frame-ancestors 'none'"
 
 func (c *Console) listRuns(r *request) error {
-	page, err := c.Finance.Runs(r.Context(), "", r.paging())
+	page, err := c.Books.Runs(r.Context(), "", r.paging())
 	if err != nil {
 		return err
 	}
@@ -28,8 +28,8 @@ func (c *Console) listRuns(r *request) error {
 
 // serveReport shows a stored report with only those links that work for the user.
 func (c *Console) serveReport(r *request) error {
-	page, pageErr := c.Finance.RunReport(r.Context(), r.pathNumber("id"))
-	files, err := c.Finance.RunFiles(r.Context(), r.pathNumber("id"))
+	page, pageErr := c.Books.View().RunReport(r.Context(), r.pathNumber("id"))
+	files, err := c.Books.View().RunFiles(r.Context(), r.pathNumber("id"))
 	if err := cmp.Or(pageErr, err); err != nil {
 		return err
 	}
@@ -62,7 +62,7 @@ var reportFileTypes = map[string]string{
 }
 
 func (c *Console) serveReportFile(r *request) error {
-	files, err := c.Finance.RunFiles(r.Context(), r.pathNumber("id"))
+	files, err := c.Books.View().RunFiles(r.Context(), r.pathNumber("id"))
 	if err != nil {
 		return err
 	}

@@ -53,7 +53,7 @@ func TestEveryLinkOfAReportWorks(t *testing.T) {
 		lines = append(lines, line{"freight", fmt.Sprint("STRAY", n), 900})
 	}
 	v.bill("A1", today(), "USD", lines...)
-	session, err := evaluate.Open(t.Context(), v.Evaluator.Config, evaluate.Keep)
+	session, err := evaluate.Open(t.Context(), v.Books.Evaluator.Config, evaluate.Keep)
 	require.NoError(t, err)
 	defer session.Close(t.Context())
 	request, err := session.Saved(t.Context(), "sim")
@@ -81,7 +81,7 @@ func TestEveryLinkOfAReportWorks(t *testing.T) {
 	}
 
 	later := func(carrierName string) {
-		require.NoError(t, v.Finance.LogReportFiles(t.Context(), store.Run{Carrier: carrierName, AsOf: today()}, []byte("x"), map[string][]byte{"x": nil}))
+		require.NoError(t, store.New(v.Books.DB).LogReportFiles(t.Context(), store.Run{Carrier: carrierName, AsOf: today()}, []byte("x"), map[string][]byte{"x": nil}))
 	}
 	later("backup")
 	for range store.RunsWithFiles - 1 {

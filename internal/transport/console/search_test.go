@@ -147,7 +147,7 @@ func TestErasureClearsTheIndex(t *testing.T) {
 	require.Equal(t, []string{id}, v.found(personal))
 	require.Equal(t, "1", v.value(stored))
 
-	_, err := v.Outbox.EraseOrder(t.Context(), "", "1", "ops", "Asked")
+	_, err := v.Orders.Outbox.EraseOrder(t.Context(), "", "1", "ops", "Asked")
 	require.NoError(t, err)
 	require.Equal(t, "0 {}", v.value(stored)+" "+v.value(`SELECT trigrams FROM order_search`), "in the erasure's own transaction")
 	require.Empty(t, v.found(personal))

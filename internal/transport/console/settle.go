@@ -10,10 +10,6 @@ import (
 	"waybill/outbox"
 )
 
-func (c *Console) settler() settlement.Settler {
-	return settlement.Settler{Outbox: c.Outbox, Records: c.Records, Carriers: c.Carriers}
-}
-
 // selection reads the orders that a form names. single is true if the form describes one order's settlement itself,
 // instead of leaving it to a plan.
 func (r *request) selection() (items []settlement.Item, single bool, err error) {
@@ -25,33 +21,26 @@ func (r *request) selection() (items []settlement.Item, single bool, err error) 
 
 // proposal is the settlement of a single order that a form asks for.
 type proposal struct {
-	Doubt      *doubt
-	settlement outbox.Settlement
-	// Problem says why the settlement cannot be applied, or is nil.
-	Problem error
-	// Warnings need a confirmation.
-	Warnings []string
+	settlement.Proposal
+
+	Doubt *doubt
 }
 
-// Confirmation is the value that confirms the warnings. It confirms no other label than this one.
-func (p proposal) Confirmation() string { return settlement.Digest(p.settlement, p.Warnings) }
-
-// propose returns a settlementError if the settlement cannot be applied.
+// propose reads the form for one order.
 func (c *Console) propose(r *request, item settlement.Item) (p proposal, err error) {
 	if p.Doubt, err = c.loadDoubt(r, item.IntentID); err != nil {
 		return p, err
 	}
-	if p.settlement, p.Problem = p.Doubt.settlement(r, item.Attempts); p.Problem == nil && p.settlement.Label != nil {
-		previews, err := c.settler().Preview(r.Context(), p.settlement)
-		if err != nil {
-			return p, err
-		}
-		p.Problem, p.Warnings = previews[0].Refusal, previews[0].Warnings
+	p.Settlement, err = p.Doubt.settlement(r, item.Attempts)
+	return p, p.refused(err)
+}
+
+// refused attaches the form to an error, so that it can be shown again. It returns nil for nil.
+func (p proposal) refused(err error) error {
+	if err == nil {
+		return nil
 	}
-	if p.Problem != nil {
-		return p, &settlementError{p}
-	}
-	return p, nil
+	return &settlementError{err, p.Doubt}
 }
 
 func (d *doubt) settlement(r *request, attempts int) (s outbox.Settlement, err error) {
@@ -89,8 +78,10 @@ func (c *Console) reviewSettlements(r *request) error {
 	if err != nil {
 		return err
 	}
-	verdict := p.settlement.Verdict
-	return c.render(r, "review", "Confirm settlement", data{"P": p, "Verdict": string(verdict), "Consequence": settlement.Consequence(verdict)})
+	if p.Proposal, err = c.Settler.Review(r.Context(), p.Settlement); err != nil {
+		return p.refused(err)
+	}
+	return c.render(r, "review", "Confirm settlement", data{"P": p, "Verdict": string(p.Verdict), "Consequence": settlement.Consequence(p.Verdict)})
 }
 
 // settle applies what reviewSettlements showed. The settlement's transaction checks the state and attempts again.
@@ -106,31 +97,30 @@ func (c *Console) settle(r *request) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if len(p.Warnings) > 0 {
-		if r.field("confirm") != p.Confirmation() {
-			p.Problem = invalid("%s Correct the label, or confirm it when you review the settlement.", strings.Join(p.Warnings, " "))
-			return "", &settlementError{p}
+	_, err = c.Settler.Settle(r.Context(), settlement.Request{Settlement: p.Settlement, Confirm: func(warned settlement.Proposal) (bool, error) {
+		if r.field("confirm") != warned.Confirmation() {
+			return false, invalid("%s Correct the label, or confirm it when you review the settlement.", strings.Join(warned.Warnings, " "))
 		}
-		p.settlement.Why = settlement.Confirmed(p.settlement.Why)
-	}
-	if p.Problem = c.Outbox.Settle(r.Context(), p.settlement); p.Problem != nil {
-		return "", &settlementError{p}
-	}
-	return "Settled 1 order.", nil
+		return true, nil
+	}})
+	return "Settled 1 order.", p.refused(err)
 }
 
-// settlementError is the problem of a proposal.
-type settlementError struct{ proposal }
+// settlementError is an error with the settlement form that led to it.
+type settlementError struct {
+	error
 
-func (e *settlementError) Error() string { return e.Problem.Error() }
-func (e *settlementError) Unwrap() error { return e.Problem }
+	form *doubt
+}
+
+func (e *settlementError) Unwrap() error { return e.error }
 
 // correctable shows the settlement form again, with the user's input, if that input was refused.
 func (c *Console) correctable(handle handler) handler {
 	return func(r *request) error {
 		err := handle(r)
 		if e, ok := errors.AsType[*settlementError](err); ok && r.report(e) && r.status == http.StatusBadRequest {
-			return c.renderDoubt(r, e.Doubt)
+			return c.renderDoubt(r, e.form)
 		}
 		return err
 	}

@@ -23,12 +23,14 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/catalog"
 	books "waybill/internal/finance"
+	"waybill/internal/order"
+	"waybill/internal/order/printing"
 	"waybill/internal/records"
+	"waybill/internal/settlement"
 	"waybill/internal/transport/console/session"
 	"waybill/migrations"
 	"waybill/outbox"
 	"waybill/reconcile/evaluate"
-	"waybill/reconcile/store"
 	"waybill/test/testdb"
 	"waybill/webhook"
 )
@@ -71,10 +73,11 @@ func setupAs(t *testing.T, settings Settings, grant func(role string) migrations
 	require.NoError(t, err)
 	f := &fixture{t: t, owner: owner, Config: Config{
 		Settings: settings, Outbox: box, Keys: caller.New(pool, time.Now), Carriers: carriers, Webhooks: webhook.NewEndpoints(pool),
-		Finance: store.New(pool), Sessions: session.Store{DB: pool}, Records: records.Store{DB: pool}, Logger: logger, Now: time.Now,
-		Evaluator: &evaluate.Service{Config: pool.Config().ConnConfig}, KeyTTL: time.Hour,
+		Sessions: session.Store{DB: pool}, Records: records.Store{DB: pool}, Logger: logger, Now: time.Now,
+		Printer: printing.New(pool, box.Documents()), KeyTTL: time.Hour,
 	}}
-	f.Books = books.Books{DB: pool, Evaluator: f.Evaluator, Now: time.Now}
+	f.Orders, f.Settler = &order.Service{Outbox: box, Carriers: carriers}, settlement.Settler{Outbox: box, Records: f.Records, Carriers: carriers}
+	f.Books = books.Books{DB: pool, Evaluator: &evaluate.Service{Config: pool.Config().ConnConfig}, Now: time.Now}
 	for i := range f.replicas {
 		f.consoles[i] = New(f.Config)
 		f.replicas[i] = f.consoles[i].Mount(http.NotFoundHandler())
@@ -87,10 +90,10 @@ func setupAs(t *testing.T, settings Settings, grant func(role string) migrations
 
 // breakEvaluations makes the consoles' evaluations fail to connect.
 func (f *fixture) breakEvaluations() {
-	broken := &evaluate.Service{Config: f.Evaluator.Config.Copy()}
+	broken := &evaluate.Service{Config: f.Books.Evaluator.Config.Copy()}
 	broken.Config.Database = "missing"
 	for _, c := range f.consoles {
-		c.Evaluator, c.Books.Evaluator = broken, broken
+		c.Books.Evaluator = broken
 	}
 }
 
@@ -112,7 +115,7 @@ func (f *fixture) doubtful(order, tracking string) string {
 	address := carrier.Address{Name: personal + markup, Street1: personal, Country: "US"}
 	shipment := carrier.Shipment{Service: "ground", WeightG: 100, ShipTo: address, ShipFrom: address, Format: carrier.PDF}
 	shipment.Customs = &carrier.Customs{Signer: personal, TaxIDs: []carrier.TaxID{{Number: personal}}, Items: []carrier.CustomsItem{{Description: markup}}}
-	_, err := f.Outbox.Accept(f.t.Context(), outbox.Submission{
+	_, err := f.Orders.Outbox.Accept(f.t.Context(), outbox.Submission{
 		CallerID: "shop", Key: "key:" + order, RequestID: "test", Carrier: "sim", Shipment: shipment,
 		Metadata:  outbox.NewMetadata(map[string]string{"note" + markup: personal + markup}),
 		Parcel:    outbox.Parcel{ParcelNo: 1, LabelVersion: 1}.WithOrder("", order, true),
@@ -138,7 +141,7 @@ func (f *fixture) loseResponse(id, tracking string) {
 func (f *fixture) bought(order, tracking string) (intent, label string) {
 	f.t.Helper()
 	intent = f.doubtful(order, "")
-	require.NoError(f.t, f.Outbox.Settle(f.t.Context(), outbox.Settlement{
+	require.NoError(f.t, f.Orders.Outbox.Settle(f.t.Context(), outbox.Settlement{
 		IntentID: uuid.MustParse(intent), Verdict: outbox.VerdictBought, Account: "SIM-1", Actor: markup, Why: personal + markup,
 		Label: &carrier.Label{ID: tracking, TrackingNo: tracking, Cost: carrier.Money{Cents: 645, Currency: "USD"}},
 	}))

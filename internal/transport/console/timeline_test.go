@@ -105,7 +105,7 @@ func TestServicesHaveNames(t *testing.T) {
 	v := setup(t, Settings{}).signIn(caller.Operator)
 	catalog := accounts.Start(t).Catalog
 	for _, c := range v.consoles {
-		c.Carriers = catalog
+		c.Carriers, c.Orders.Carriers, c.Settler.Carriers = catalog, catalog, catalog
 	}
 	id := v.doubtful("1", "")
 	v.set(id, `{"service": "02"}`)
@@ -141,7 +141,7 @@ func TestSettlementDerivesTheLabelID(t *testing.T) {
 	v := setup(t, Settings{}).signIn(caller.Operator)
 	catalog := accounts.Start(t).Catalog
 	for _, c := range v.consoles {
-		c.Carriers = catalog
+		c.Carriers, c.Orders.Carriers, c.Settler.Carriers = catalog, catalog, catalog
 	}
 	settle := func(order, account, country string, pairs ...string) (string, response) {
 		id := v.doubtful(order, "")
@@ -170,7 +170,7 @@ func TestSettlementTakesEveryPiece(t *testing.T) {
 	v.sees("/doubt/"+id, "Numbers of pieces 2 to 3")
 	form := []string{"item", id + ":1", "verdict", "bought", "why", "Site", "pieces." + id}
 	require.Contains(t, v.post("/doubt/review", append(form, "SECOND")...).text(), "Enter 2 tracking numbers")
-	require.Contains(t, v.post("/doubt/settle", append(form, "SECOND FIRST")...).text(), "They must all differ")
+	require.Contains(t, v.post("/doubt/settle", append(form, "SECOND FIRST")...).text(), "one tracking number for each piece: give 3 different numbers")
 	v.does("/doubt/settle", append(form, "SECOND02\r\nTHIRD003")...)
 	v.sees("/orders/"+id, "3 pieces FIRST SECOND02 THIRD003", "Pieces 10 g 20 g 70 g")
 }

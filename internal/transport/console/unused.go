@@ -45,10 +45,7 @@ func (c *Console) voidUnused(r *request) (string, error) {
 	if err := cmp.Or(idsErr, err); err != nil {
 		return "", err
 	}
-	if len(ids) == 0 || len(ids) > outbox.MaxVoidLabelIDs {
-		return "", invalid("Select 1 to %d labels.", outbox.MaxVoidLabelIDs)
-	}
-	results, err := c.Outbox.VoidLabels(audit.WithReason(r.Context(), why), allCallers, ids)
+	results, err := c.Orders.VoidUnused(audit.WithReason(r.Context(), why), allCallers, ids)
 	if err != nil {
 		return "", err
 	}

@@ -67,15 +67,13 @@ func (c *Console) receiveUpload(r *request) error {
 // ingestion combines the upload with the options in the URL, which the preview and the import share.
 func (c *Console) ingestion(r *request) (store.Ingestion, error) {
 	upload, uploadErr := c.Sessions.Upload(r.Context(), r.token, r.pathID("id"))
-	entries, err := c.Finance.Entries(r.Context(), c.Entries)
-	names, namesErr := c.Finance.Names(r.Context())
 	recall, mapErr := c.recall(r)
-	if err := cmp.Or(uploadErr, err, namesErr, mapErr); err != nil {
-		return store.Ingestion{}, err
-	}
-	options := ingest.Options{
-		Format: r.field("format"), Carrier: r.field("carrier"), Entries: entries, IDs: names.IDs(), Recall: recall,
+	options, err := c.Books.ImportOptions(r.Context(), ingest.Options{
+		Format: r.field("format"), Carrier: r.field("carrier"), Entries: c.Entries, Recall: recall,
 		Options: sheet.Options{DateOrder: r.field("dates"), DecimalMark: r.field("decimals"), Account: r.field("account")},
+	})
+	if err := cmp.Or(uploadErr, err, mapErr); err != nil {
+		return store.Ingestion{}, err
 	}
 	if err := options.Validate(); err != nil {
 		return store.Ingestion{}, invalid("%s.", capitalize(controls.Replace(err.Error())))
@@ -120,18 +118,16 @@ func (c *Console) importUpload(r *request) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	files, err := c.Finance.Ingest(r.Context(), in)
+	out, err := c.Books.Import(r.Context(), in, evaluate.Settings{KeyTTL: c.KeyTTL})
 	if err != nil {
 		return "", err
 	}
 	var results []string
-	carriers := make(map[string]int64)
-	for _, f := range files {
-		maps.Copy(carriers, f.IDs)
+	for _, f := range out.Files {
 		results = append(results, importResult(f))
 	}
-	for _, name := range slices.Sorted(maps.Keys(carriers)) {
-		results = append(results, c.refresh(r, name))
+	for _, name := range slices.Sorted(maps.Keys(out.Stale)) {
+		results = append(results, c.evaluationResult(name, out.Stale[name]))
 	}
 	return strings.Join(results, " "), c.Sessions.DeleteUpload(r.Context(), r.token, r.pathID("id"))
 }
@@ -159,9 +155,7 @@ func importResult(f store.File) string {
 	return result
 }
 
-// refresh re-evaluates a carrier. A failure loses nothing, because the next run reads the stored lines.
-func (c *Console) refresh(r *request, name string) string {
-	err := c.Evaluator.RefreshToday(r.Context(), name, c.Now(), evaluate.Settings{KeyTTL: c.KeyTTL})
+func (c *Console) evaluationResult(name string, err error) string {
 	if err == nil {
 		return "Findings for " + name + " are up to date."
 	}

@@ -35,7 +35,7 @@ func (c *Console) recall(r *request) (ingest.Recall, error) {
 	}
 	return func(ctx context.Context, headings, sha256 string) (layout *ingest.Layout, err error) {
 		if layout = new(chosen); headings != chosen.Headings {
-			layout, err = c.Finance.Recall(r.field("carrier"))(ctx, headings, sha256)
+			layout, err = c.Books.View().Recall(r.field("carrier"))(ctx, headings, sha256)
 		}
 		if layout != nil && r.field("dates")+r.field("decimals") != "" {
 			m := &layout.Map

@@ -31,7 +31,7 @@ func TestOrderPageSaysWhatItWaitsFor(t *testing.T) {
 		SELECT 'buy_label', intent_id, carrier, 1, priority, caller_id, created_at, idem_key, 'ground', 0, 0 FROM label_intents`)
 	require.Contains(t, page(), "are all in use. It was ordered 3 h ago. It is behind 2 requests. Its turn is expected in about 3 min. </p>")
 
-	require.NoError(t, v.Outbox.Accounts().Pause(t.Context(), "sim", "jane", "test"))
+	require.NoError(t, v.Orders.Outbox.Accounts().Pause(t.Context(), "sim", "jane", "test"))
 	require.Contains(t, page(), "waiting for sim.</strong> The account is paused until an operator resumes it. It was ordered 3 h ago. </p>")
 }
 

@@ -284,7 +284,7 @@ func TestAnUnknownFieldRefusesItsBatch(t *testing.T) {
 func TestAPendingIntentNamesItsPausedAccount(t *testing.T) {
 	t.Parallel()
 	r := setup(t)
-	require.NoError(t, r.core.Outbox.Accounts().Pause(t.Context(), "sim", "ada", "a test"))
+	require.NoError(t, r.core.Orders.Outbox.Accounts().Pause(t.Context(), "sim", "ada", "a test"))
 	result := r.createLater("1")
 	r.stop()
 	res, err := result()

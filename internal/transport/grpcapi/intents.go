@@ -60,7 +60,7 @@ func (s *server) cancelIntent(ctx context.Context, c *call, req *waybillv1.Cance
 	if c.Intent, err = parseID("intent_id", req.GetIntentId()); err != nil {
 		return nil, err
 	}
-	cancelled, err := s.Outbox.Cancel(apicore.Audited(ctx, c.Caller), c.Caller.ID, c.Intent, c.Caller.ID)
+	cancelled, err := s.Orders.Cancel(apicore.Audited(ctx, c.Caller), outbox.Scope{CallerID: c.Caller.ID}, c.Intent, c.Caller.ID)
 	if err != nil {
 		return nil, fmt.Errorf("cancelling label intent %s: %w", c.Intent, err)
 	}

@@ -29,7 +29,7 @@ func (s *server) voidLabel(ctx context.Context, c *call, req *waybillv1.VoidLabe
 	if err != nil {
 		return nil, err
 	}
-	label, err := s.Outbox.Revise(apicore.Audited(ctx, c.Caller), c.Caller.ID, id, outbox.Change{Void: true}, nil)
+	label, err := s.Orders.Revise(apicore.Audited(ctx, c.Caller), outbox.Scope{CallerID: c.Caller.ID}, id, outbox.Change{Void: true}, nil)
 	if err != nil {
 		return nil, fmt.Errorf("voiding label %s: %w", id, err)
 	}

@@ -28,6 +28,7 @@ import (
 
 	"waybill/caller"
 	"waybill/carrier/catalog"
+	"waybill/internal/order"
 	"waybill/internal/platform/service"
 	"waybill/internal/transport/apicore"
 	"waybill/internal/transport/grpcapi/waybillv1"
@@ -83,6 +84,7 @@ func setup(t *testing.T, changes ...func(*apicore.Core)) *rig {
 	r.core = apicore.New(stopping, apicore.Config{
 		Outbox: box, Keys: caller.New(r.db, func() time.Time { return started }), Carriers: carriers, CallerRate: 1e6, MaxWaiting: 1000,
 		Ready: service.NewReadiness(r.db.Ping, time.Now), Registry: registry, Logger: logger, Now: time.Now,
+		Orders: &order.Service{Outbox: box, Carriers: carriers, Logger: logger, Now: time.Now},
 	})
 	r.core.BodyTimeout = testTimeout
 	for _, change := range changes {

@@ -1,18 +1,16 @@
 package httpapi
 
 import (
-	"cmp"
-	"context"
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/google/uuid"
 
-	"waybill/internal/contract/problem"
 	"waybill/internal/contract/strictjson"
+	"waybill/internal/operations/audit"
+	"waybill/internal/order"
 	"waybill/outbox"
 )
 
@@ -38,43 +36,29 @@ type spendBody struct {
 	Currency string `json:"currency"`
 }
 
-// accounts describes the named accounts. One that no worker has registered yet is active.
-func (a *api) accounts(ctx context.Context, names ...string) ([]accountBody, error) {
-	stored, listErr := a.outbox.Accounts().List(ctx)
-	spend, err := a.outbox.Accounts().SpendToday(ctx)
-	if err := cmp.Or(listErr, err); err != nil {
-		return nil, fmt.Errorf("listing accounts: %w", err)
+func newAccountBody(a order.Account) accountBody {
+	spent, others := a.Spend.Split(a.Currency)
+	body := accountBody{
+		Carrier: a.Name, State: a.State, CarrierCode: a.CarrierCode, PausedBy: a.PausedBy, PauseReason: a.PauseReason,
+		Since: value(a.Since).UTC(), ThrottledUntil: value(a.ThrottledUntil).UTC(),
+		SpentTodayCents: spent, DailyLimitCents: a.DailyLimitCents, ReservedCents: a.ReservedCents,
 	}
-	bodies := make([]accountBody, len(names))
-	for i, name := range names {
-		s := outbox.AccountStatus{State: outbox.AccountActive, LimitTimeZone: a.carriers.Settings(name).SpendTimeZone}
-		if at := slices.IndexFunc(stored, func(s outbox.AccountStatus) bool { return s.Carrier == a.carriers.ID(name) }); at >= 0 {
-			s = stored[at]
-		}
-		spent, others := spend[a.carriers.ID(name)].Split(a.carriers.Limits(name).Currency)
-		bodies[i] = accountBody{
-			Carrier: name, State: s.State, CarrierCode: s.CarrierCode, PausedBy: s.PausedBy, PauseReason: s.PauseReason,
-			Since: value(s.Since).UTC(), ThrottledUntil: value(s.ThrottledUntil).UTC(),
-			SpentTodayCents: spent, DailyLimitCents: s.DailyLimitCents,
-			ReservedCents: s.ReservedCents,
-		}
-		for _, total := range others {
-			bodies[i].OtherSpend = append(bodies[i].OtherSpend, spendBody(total))
-		}
-		if s.LimitTimeZone != "UTC" {
-			bodies[i].LimitTimeZone = s.LimitTimeZone
-		}
+	for _, total := range others {
+		body.OtherSpend = append(body.OtherSpend, spendBody(total))
 	}
-	return bodies, nil
+	if a.LimitTimeZone != "UTC" {
+		body.LimitTimeZone = a.LimitTimeZone
+	}
+	return body
 }
 
 // listAccounts is GET /v1/accounts.
 func (a *api) listAccounts(w http.ResponseWriter, r *request) error {
-	accounts, err := a.accounts(r.Context(), a.carriers.Names()...)
+	accounts, err := a.core.Orders.Accounts(r.Context())
 	if err != nil {
-		return err
+		return fmt.Errorf("listing accounts: %w", err)
 	}
-	return writeJSON(w, http.StatusOK, map[string][]accountBody{"accounts": accounts})
+	return writeJSON(w, http.StatusOK, map[string][]accountBody{"accounts": bodies(accounts, newAccountBody)})
 }
 
 type pauseRequest struct {
@@ -90,7 +74,7 @@ func (r *pauseRequest) Validate(found *strictjson.Errors) {
 		found.Add("/on", "is required")
 	}
 	requireWords(found, "/actor", r.Actor, maxActor)
-	requireWords(found, "/why", r.Why, maxWhy)
+	requireWords(found, "/why", r.Why, audit.MaxReason)
 }
 
 // pauseAccount is PUT /v1/accounts/{carrier}/pause.
@@ -99,22 +83,18 @@ func (a *api) pauseAccount(w http.ResponseWriter, r *request) error {
 	if err := a.readChange(w, r, &body); err != nil {
 		return err
 	}
-	name, err := a.accountName(r)
+	name, by := r.PathValue("carrier"), r.signature(body.Actor, body.Why)
+	id, err := a.core.Orders.SetPause(r.Context(), order.PauseChange{Account: name, On: *body.On, Actor: by.Actor, Why: by.Why})
 	if err != nil {
-		return err
+		return fmt.Errorf("changing an account: %w", err)
 	}
-	change := a.outbox.Accounts().Resume
-	if *body.On {
-		change = a.outbox.Accounts().Pause
-	}
-	if err := change(r.Context(), a.carriers.ID(name), r.caller.ID+"/"+*body.Actor, *body.Why); err != nil {
-		return fmt.Errorf("changing account %s: %w", name, err)
-	}
-	accounts, err := a.accounts(r.Context(), name)
+	accounts, err := a.core.Orders.Accounts(r.Context())
 	if err != nil {
-		return err
+		return fmt.Errorf("listing accounts: %w", err)
 	}
-	return writeJSON(w, http.StatusOK, accounts[0])
+	account := accounts[slices.IndexFunc(accounts, func(a order.Account) bool { return a.Carrier == id })]
+	account.Name = name // The response repeats a former name.
+	return writeJSON(w, http.StatusOK, newAccountBody(account))
 }
 
 type unreadableBody struct {
@@ -128,15 +108,15 @@ type unreadableBody struct {
 
 // listUnreadable is GET /v1/accounts/{carrier}/unreadable-responses.
 func (a *api) listUnreadable(w http.ResponseWriter, r *request) error {
-	name, err := a.accountName(r)
+	account, err := a.core.Orders.Account(r.Context(), r.PathValue("carrier"))
 	q := query{values: r.URL.Query(), err: err}
 	limit := q.limit()
 	if q.err != nil {
 		return q.err
 	}
-	found, err := a.outbox.Accounts().UnreadableResponses(r.Context(), a.carriers.ID(name), limit)
+	found, err := a.core.Orders.AccountRecords().UnreadableResponses(r.Context(), account.Carrier, limit)
 	if err != nil {
-		return fmt.Errorf("listing the unreadable responses of %s: %w", name, err)
+		return fmt.Errorf("listing the unreadable responses of %s: %w", account.Name, err)
 	}
 	bodies := make([]unreadableBody, len(found))
 	for i, response := range found {
@@ -144,12 +124,4 @@ func (a *api) listUnreadable(w http.ResponseWriter, r *request) error {
 		bodies[i] = unreadableBody(response)
 	}
 	return writeJSON(w, http.StatusOK, map[string][]unreadableBody{"responses": bodies})
-}
-
-func (a *api) accountName(r *request) (string, error) {
-	name := r.PathValue("carrier")
-	if _, ok := a.carriers.Carrier(name); !ok {
-		return "", problem.Refuse(problem.NotFound, "Account not found. Configured accounts: "+strings.Join(a.carriers.Names(), ", ")+".")
-	}
-	return name, nil
 }

@@ -33,10 +33,10 @@ func (a *api) changeCredit(w http.ResponseWriter, r *request, status int, change
 	return writeJSON(w, status, creditChangeBody{newCreditBody(out.Credit), out.Changed, a.amountsUpdated(r, out.Stale)})
 }
 
-// maxAllocations must be less than [strictjson.MaxObjects].
-const maxAllocations = 100
+// maxAllocationBody has room for the most allocations, with each field on an indented line.
+const maxAllocationBody = 256 << 10
 
-var allocationDecoder = strictjson.NewDecoder(strictjson.Container[[]shareRequest], strictjson.Object[shareRequest])
+var allocationDecoder = strictjson.NewDecoder(strictjson.LongContainer[[]shareRequest](finance.MaxShares+1), strictjson.Object[shareRequest])
 
 type allocationRequest struct {
 	Allocations []shareRequest `json:"allocations"`
@@ -53,8 +53,8 @@ type shareRequest struct {
 }
 
 func (r *allocationRequest) Validate(found *strictjson.Errors) {
-	if len(r.Allocations) == 0 || len(r.Allocations) > maxAllocations {
-		found.Add("/allocations", fmt.Sprintf("must be an array of 1 to %d allocations", maxAllocations))
+	if len(r.Allocations) == 0 || len(r.Allocations) > finance.MaxShares {
+		found.Add("/allocations", fmt.Sprintf("must be an array of 1 to %d allocations", finance.MaxShares))
 	}
 	for i, share := range r.Allocations {
 		at := fmt.Sprint("/allocations/", i)
@@ -64,13 +64,13 @@ func (r *allocationRequest) Validate(found *strictjson.Errors) {
 		found.OptionalInt(at+"/amount_cents", share.AmountCents, finance.MaxCents)
 	}
 	requireWords(found, "/actor", r.Actor, maxActor)
-	requireWords(found, "/why", r.Why, maxWhy)
+	requireNote(found, r.Why)
 }
 
 // allocateCredit is PUT /v1/credits/{credit_id}/allocations.
 func (a *api) allocateCredit(w http.ResponseWriter, r *request) error {
 	var body allocationRequest
-	if err := a.readChangeWith(allocationDecoder, w, r, &body); err != nil {
+	if err := a.readChangeWith(allocationDecoder, maxAllocationBody, w, r, &body); err != nil {
 		return err
 	}
 	by := r.signature(body.Actor, body.Why)
@@ -111,7 +111,7 @@ func (r *creditRequest) Validate(found *strictjson.Errors) {
 	}
 	requireWords(found, "/reference", r.Reference, finance.MaxReference)
 	requireWords(found, "/actor", r.Actor, maxActor)
-	requireWords(found, "/why", r.Why, maxWhy)
+	requireNote(found, r.Why)
 }
 
 // recordCredit is PUT /v1/findings/{finding_id}/credits.

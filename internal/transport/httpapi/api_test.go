@@ -27,8 +27,10 @@ import (
 	"waybill/caller"
 	"waybill/carrier/catalog"
 	"waybill/internal/contract/problem"
+	"waybill/internal/order"
 	"waybill/internal/order/printing"
 	"waybill/internal/platform/service"
+	"waybill/internal/settlement"
 	"waybill/internal/transport/apicore"
 	"waybill/outbox"
 	"waybill/test/testdb"
@@ -103,12 +105,13 @@ func setupOutbox(t *testing.T, cfg outbox.Config, change ...func(*api)) *testBun
 	stopping, stop := context.WithCancel(context.Background())
 	t.Cleanup(stop)
 	b.stop = stop
-	started := time.Now()
+	started, carriers := time.Now(), loadCatalog(t, carriersYAML)
 	b.api = newAPI(Config{
 		Core: apicore.New(stopping, apicore.Config{
 			Outbox:     box,
 			Keys:       caller.New(b.pool, func() time.Time { return started }), // Cached keys never expire.
-			Carriers:   loadCatalog(t, carriersYAML),
+			Carriers:   carriers,
+			Orders:     &order.Service{Outbox: box, Carriers: carriers, Logger: logger, Now: time.Now},
 			CallerRate: 1e6,
 			MaxWaiting: 1000,
 			Ready:      service.NewReadiness(b.pool.Ping, time.Now),
@@ -414,12 +417,13 @@ func (b *testBundle) stored(t *testing.T, o testOrder) (intents, jobs int) {
 // shareChanges gives the core the dependencies that a test has replaced.
 func (a *api) shareChanges() {
 	a.core.Carriers = a.carriers
-	a.core.Outbox = a.outbox
-	a.core.Orders.Outbox, a.core.Orders.Carriers, a.core.Orders.Now = a.outbox, a.carriers, a.core.Now
+	a.outbox, a.core.Outbox = a.core.Orders.Outbox, a.core.Orders.Outbox
+	a.core.Orders.Carriers, a.core.Orders.Now = a.carriers, a.core.Now
+	a.settler = settlement.Settler{Outbox: a.core.Orders.Outbox, Carriers: a.carriers}
 }
 
 // bareAPI can only log and count requests.
 func bareAPI(t *testing.T, logger *zap.Logger) *api {
 	t.Helper()
-	return newAPI(Config{Core: apicore.New(t.Context(), apicore.Config{Registry: prometheus.NewRegistry(), Logger: logger, Now: time.Now})})
+	return newAPI(Config{Core: apicore.New(t.Context(), apicore.Config{Orders: &order.Service{}, Registry: prometheus.NewRegistry(), Logger: logger, Now: time.Now})})
 }

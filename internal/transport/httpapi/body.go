@@ -16,12 +16,12 @@ var flatDecoder = strictjson.NewDecoder()
 
 // readChange reads, decodes and validates the body of an operator's request.
 func (a *api) readChange(w http.ResponseWriter, r *request, into strictjson.Validator) error {
-	return a.readChangeWith(flatDecoder, w, r, into)
+	return a.readChangeWith(flatDecoder, order.MaxBody, w, r, into)
 }
 
-// readChangeWith takes the decoder for a body that has nested objects.
-func (a *api) readChangeWith(decoder *strictjson.Decoder, w http.ResponseWriter, r *request, into strictjson.Validator) error {
-	body, err := a.readJSON(w, r, order.MaxBody)
+// readChangeWith is for a body that has nested objects or needs a higher limit.
+func (a *api) readChangeWith(decoder *strictjson.Decoder, limit int64, w http.ResponseWriter, r *request, into strictjson.Validator) error {
+	body, err := a.readJSON(w, r, limit)
 	if err != nil {
 		return err
 	}

@@ -57,10 +57,10 @@ func (a *api) listCredits(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	filter, paging := store.CreditFilter{Carrier: q.text("carrier", maxFinanceFilter), Unallocated: q.flag("unallocated")}, q.financePaging()
-	if err := cmp.Or(q.err, a.resolveCarrier(r.Context(), &filter.Carrier)); err != nil {
-		return err
+	if q.err != nil {
+		return q.err
 	}
-	credits, err := a.finance.Credits(r.Context(), filter)
+	credits, err := a.books.Credits(r.Context(), filter)
 	if err != nil {
 		return financeError(err)
 	}
@@ -92,12 +92,12 @@ func pageOfCredits(credits []store.AccountCredit, p store.Paging) (page store.Pa
 
 // credit is GET /v1/credits/{credit_id}.
 func (a *api) credit(w http.ResponseWriter, r *request) error {
-	c, err := a.finance.Credit(r.Context(), r.PathValue("credit_id"))
+	c, err := a.books.View().Credit(r.Context(), r.PathValue("credit_id"))
 	if err != nil {
 		return financeError(err)
 	}
-	allocations, allocationsErr := a.finance.Allocations(r.Context(), c.ID)
-	suggestions, err := a.finance.Suggestions(r.Context(), c)
+	allocations, allocationsErr := a.books.View().Allocations(r.Context(), c.ID)
+	suggestions, err := a.books.View().Suggestions(r.Context(), c)
 	if err := cmp.Or(allocationsErr, err); err != nil {
 		return err
 	}

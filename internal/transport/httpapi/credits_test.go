@@ -13,6 +13,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"waybill/internal/contract/problem"
+	"waybill/internal/finance"
 )
 
 // change sends a PUT request with an actor and a reason. The changes are those of edit.
@@ -55,13 +56,19 @@ func TestAllocateCredit(t *testing.T) {
 		`[{"rebate": true, "amount_cents": 0}]`, `[{"rebate": true, "amount_cents": -1}]`, `[{"rebate": true, "amount_cents": 401}]`,
 		`[{"finding_id": "$A", "rebate": true}]`, `[{"finding_id": "$A", "amount_cents": 101}]`, `[{"finding_id": "$A"}, {"finding_id": "$A"}]`,
 		`[{"finding_id": "$A"}, {"rebate": true, "amount_cents": 301}]`, `[{"finding_id": "\u0000"}]`,
-		"[" + strings.Repeat(`{"rebate": true},`, maxAllocations) + `{"rebate": true}]`,
+		"[" + strings.Repeat(`{"rebate": true},`, finance.MaxShares) + `{"rebate": true}]`,
 	} {
 		got := allocate(strings.ReplaceAll(shares, "$A", first))
 		require.Equal(t, http.StatusBadRequest, got.status, shares)
 		got.requireProblem(t, problem.InvalidRequest)
 	}
 	allocate(`[{"rebate": true}]`, "why", "").requireProblem(t, problem.InvalidRequest)
+	most := make([]string, finance.MaxShares)
+	for i := range most {
+		most[i] = fmt.Sprintf(`{"finding_id": "F-%020d", "amount_cents": 1000000}`, i)
+	}
+	allocate("["+strings.Join(most, ",")+"]").requireProblem(t, problem.NotFound)
+	allocate("["+strings.Join(most[1:], ",")+","+most[1]+"]").requireProblem(t, problem.InvalidRequest)
 	allocate(`[{"finding_id": "F-0"}]`).requireProblem(t, problem.NotFound)
 	b.change(t, creditsPath+"/C-0/allocations", "allocations", `[{"rebate": true}]`).requireProblem(t, problem.NotFound)
 	b.get(t, credit).requireJSON(t, http.StatusOK, got.body)

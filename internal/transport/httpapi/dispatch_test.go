@@ -67,7 +67,7 @@ func TestIntentSaysWhatItWaitsFor(t *testing.T) {
 	require.Equal(t, limited+`,"ahead":1,"estimated_seconds":2}`, waiting(second))
 	require.Equal(t, limited+`}`, gjson.Get(b.get(t, intentsPath+"?state=pending").body, "intents.1.waiting").Raw)
 
-	require.NoError(t, b.api.outbox.Accounts().Pause(t.Context(), "sim", "jane", "test"))
+	require.NoError(t, b.api.core.Orders.Outbox.Accounts().Pause(t.Context(), "sim", "jane", "test"))
 	require.Equal(t, `{"reason":"paused","carrier":"sim"}`, waiting(second))
 	require.NotContains(t, b.ask(t, "DELETE /v1/intents/"+second.String(), "").body, "waiting")
 }
@@ -128,8 +128,8 @@ func TestAccountShowsReservationsAndTimeZone(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	require.NotRegexp(t, `reserved_cents|limit_time_zone`, b.get(t, accountsPath).body)
-	require.NoError(t, b.api.outbox.Accounts().Register(t.Context(), "sim", 5000))
-	require.NoError(t, b.api.outbox.Accounts().SetLimitTimeZone(t.Context(), "sim", "Asia/Kolkata"))
+	require.NoError(t, b.api.core.Orders.Outbox.Accounts().Register(t.Context(), "sim", 5000))
+	require.NoError(t, b.api.core.Orders.Outbox.Accounts().SetLimitTimeZone(t.Context(), "sim", "Asia/Kolkata"))
 	b.sql(t, `INSERT INTO spend_reservations (intent_id, carrier, cents, doubt_cents) VALUES ($1, 'sim', 600, 600)`,
 		b.accepted(t, b.order()))
 	require.Contains(t, b.get(t, accountsPath).body, `"reserved_cents":600,"limit_time_zone":"Asia/Kolkata"`)
@@ -138,7 +138,7 @@ func TestAccountShowsReservationsAndTimeZone(t *testing.T) {
 func TestAccountSpendKeepsCurrenciesApart(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	require.NoError(t, b.api.outbox.Accounts().Register(t.Context(), "sim", 3000))
+	require.NoError(t, b.api.core.Orders.Outbox.Accounts().Register(t.Context(), "sim", 3000))
 	require.NotContains(t, b.get(t, accountsPath).body, "other_currencies")
 	// The rows are dated tomorrow, so that they still count if midnight passes during the test.
 	b.sql(t, `

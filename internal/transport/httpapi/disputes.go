@@ -2,14 +2,11 @@ package httpapi
 
 import (
 	"context"
-	"errors"
 	"net/http"
 
-	"waybill/internal/contract/problem"
 	"waybill/internal/contract/strictjson"
 	"waybill/internal/finance"
 	"waybill/reconcile"
-	"waybill/reconcile/evaluate"
 )
 
 type disputesBody struct {
@@ -64,7 +61,7 @@ func (r *disputeRequest) Validate(found *strictjson.Errors) {
 	}
 	found.OptionalInt("/amount_cents", r.AmountCents, finance.MaxCents)
 	requireWords(found, "/actor", r.Actor, maxActor)
-	requireWords(found, "/why", r.Why, maxWhy)
+	requireNote(found, r.Why)
 }
 
 // disputeCharge is PUT /v1/invoices/{invoice_id}/disputes.
@@ -81,9 +78,6 @@ func (a *api) disputeCharge(w http.ResponseWriter, r *request) error {
 	var changed bool
 	err := a.evaluateChange(w, r, func(ctx context.Context) (err error) {
 		f, changed, err = a.books.DisputeCharge(ctx, dispute)
-		if errors.Is(err, evaluate.ErrBusy) {
-			return problem.Refuse(problem.Overloaded, "The account is being reconciled. Retry the request later.").After(retryEvaluation)
-		}
 		return err
 	})
 	switch {

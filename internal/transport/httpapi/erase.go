@@ -7,6 +7,7 @@ import (
 
 	"waybill/internal/contract/problem"
 	"waybill/internal/contract/strictjson"
+	"waybill/internal/operations/audit"
 	"waybill/internal/order"
 	"waybill/outbox"
 )
@@ -25,7 +26,7 @@ type erasureRequest struct {
 func (r *erasureRequest) Validate(found *strictjson.Errors) {
 	r.Check(found)
 	requireWords(found, "/actor", r.Actor, maxActor)
-	requireWords(found, "/why", r.Why, maxWhy)
+	requireWords(found, "/why", r.Why, audit.MaxReason)
 }
 
 // erase is PUT /v1/erasures.
@@ -34,7 +35,7 @@ func (a *api) erase(w http.ResponseWriter, r *request) error {
 	if err := a.readChange(w, r, &body); err != nil {
 		return err
 	}
-	n, err := a.outbox.EraseOrder(r.Context(), body.Shop, body.OrderID.String(), r.caller.ID+"/"+*body.Actor, *body.Why)
+	n, err := a.core.Orders.Erase(r.Context(), body.Shop, body.OrderID.String(), r.caller.ID+"/"+*body.Actor, *body.Why)
 	switch {
 	case errors.Is(err, outbox.ErrNotFound):
 		return problem.Refuse(problem.NotFound, "Order not found. Check order_id and shop.")

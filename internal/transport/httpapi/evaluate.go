@@ -11,6 +11,7 @@ import (
 
 	"waybill/internal/contract/problem"
 	"waybill/internal/transport/apicore"
+	"waybill/reconcile/evaluate"
 )
 
 // An evaluation uses a database connection of its own. That of a month reads all history.
@@ -38,6 +39,9 @@ func (a *api) evaluate(ctx context.Context, w http.ResponseWriter, run func(cont
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return problem.Refuse(problem.Unavailable, fmt.Sprintf("The evaluation took more than %.0f minutes. "+
 			"Use `waybill reconcile`, which has no time limit.", evaluationTimeout.Minutes())).After(retryEvaluation).Because(err)
+	}
+	if errors.Is(err, evaluate.ErrBusy) {
+		return problem.Refuse(problem.Overloaded, "The account is being reconciled. Retry the request later.").After(retryEvaluation)
 	}
 	return financeError(err)
 }

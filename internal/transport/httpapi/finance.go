@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,6 +10,7 @@ import (
 
 	"waybill/caller"
 	"waybill/internal/contract/problem"
+	"waybill/internal/contract/strictjson"
 	"waybill/internal/finance"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/store"
@@ -129,8 +129,9 @@ func download(w http.ResponseWriter, contentType, name string, write func() erro
 	return err
 }
 
-// resolveCarrier replaces the current or former name in a filter with the id that finance records use.
-func (a *api) resolveCarrier(ctx context.Context, name *string) (err error) {
-	*name, err = a.finance.CarrierID(ctx, *name)
-	return financeError(err)
+// requireNote checks the reason for a change to the books, so that the error can point to its field.
+func requireNote(found *strictjson.Errors, why *string) {
+	if finance.CheckWhy(value(why)) != nil {
+		found.Add("/why", fmt.Sprintf("must be 1 to %d characters", finance.MaxWhy))
+	}
 }

@@ -25,7 +25,6 @@ import (
 )
 
 func (a *api) useBooks(pool *pgxpool.Pool) {
-	a.finance = store.New(pool)
 	a.books = finance.Books{DB: pool, Evaluator: &evaluate.Service{Config: pool.Config().ConnConfig}, Now: func() time.Time {
 		return time.Date(2026, time.May, 10, 12, 0, 0, 0, time.UTC)
 	}}

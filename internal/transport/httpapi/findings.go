@@ -1,16 +1,18 @@
 package httpapi
 
 import (
-	"cmp"
 	"context"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
 	"waybill/internal/contract/strictjson"
+	"waybill/internal/finance"
 	"waybill/reconcile"
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
@@ -93,10 +95,10 @@ func (a *api) listFindings(w http.ResponseWriter, r *request) error {
 		Severity: q.oneOf("severity", "the finding's severity", "error", "warning", "info"),
 		State:    strings.ToLower(text("state")), Sort: strings.ToLower(text("sort")), Paging: q.financePaging(),
 	}
-	if err := cmp.Or(q.err, a.resolveCarrier(r.Context(), &filter.Carrier)); err != nil {
-		return err
+	if q.err != nil {
+		return q.err
 	}
-	page, err := a.finance.Findings(r.Context(), filter)
+	page, err := a.books.Findings(r.Context(), filter)
 	if err != nil {
 		return financeError(err)
 	}
@@ -105,7 +107,7 @@ func (a *api) listFindings(w http.ResponseWriter, r *request) error {
 
 // finding is GET /v1/findings/{finding_id}.
 func (a *api) finding(w http.ResponseWriter, r *request) error {
-	f, history, err := a.finance.Finding(r.Context(), r.PathValue("finding_id"))
+	f, history, err := a.books.View().Finding(r.Context(), r.PathValue("finding_id"))
 	if err != nil {
 		return financeError(err)
 	}
@@ -120,13 +122,14 @@ func (a *api) finding(w http.ResponseWriter, r *request) error {
 
 type decisionRequest struct {
 	IDs    jsontext.Value      `json:"finding_ids"`
+	Seen   jsontext.Value      `json:"expected_states"`
 	Action *strictjson.Keyword `json:"action"`
 	Actor  *string             `json:"actor"`
 	Why    *string             `json:"why"`
 
 	strictjson.Unknown
 
-	decision store.Decision
+	decision finance.Decision
 }
 
 func (r *decisionRequest) Validate(found *strictjson.Errors) {
@@ -134,11 +137,15 @@ func (r *decisionRequest) Validate(found *strictjson.Errors) {
 	if json.Unmarshal(r.IDs, &d.IDs) != nil || len(d.IDs) == 0 || len(d.IDs) > maxLimit {
 		found.Add("/finding_ids", fmt.Sprintf("must be an array of 1 to %d finding ids", maxLimit))
 	}
+	if r.Seen != nil && json.Unmarshal(r.Seen, &d.Seen) != nil ||
+		slices.ContainsFunc(slices.Collect(maps.Keys(d.Seen)), func(id string) bool { return !slices.Contains(d.IDs, id) }) {
+		found.Add("/expected_states", "must be an object that maps ids from finding_ids to states")
+	}
 	if d.Action = store.Action(value(r.Action)); d.Action != store.Note && d.Action.State() == "" {
 		found.Add("/action", strictjson.NotOneOf(string(d.Action), "ack", "dispute", "credit", "write_off", "accept", "reopen", "note"))
 	}
 	requireWords(found, "/actor", r.Actor, maxActor)
-	requireWords(found, "/why", r.Why, maxWhy)
+	requireNote(found, r.Why)
 }
 
 // decideFindings is PUT /v1/finding-decisions.
@@ -149,17 +156,15 @@ func (a *api) decideFindings(w http.ResponseWriter, r *request) error {
 	}
 	by := r.signature(body.Actor, body.Why)
 	body.decision.Actor, body.decision.Why = by.Actor, by.Why
-	changed, err := a.finance.Decide(r.Context(), body.decision)
+	body.decision.Admit = func(step func(context.Context) error) error { return a.evaluateChange(w, r, step) }
+	// A dispute that has withheld a charge must be completed even if the client disconnects.
+	out, err := a.books.Decide(context.WithoutCancel(r.Context()), body.decision)
 	if err != nil {
 		return financeError(err)
 	}
-	// The decision is saved, so the request succeeds even if its amounts cannot be updated now.
-	var stale error
-	if action := body.decision.Action; action == store.Credit || action == store.Reopen {
-		stale = a.evaluateChange(w, r, func(ctx context.Context) error { return a.books.AfterDecision(ctx, body.decision) })
-	}
 	return writeJSON(w, http.StatusOK, struct {
-		Changed        int  `json:"changed"`
-		AmountsUpdated bool `json:"amounts_updated"`
-	}{changed, a.amountsUpdated(r, stale)})
+		Changed        int      `json:"changed"`
+		AmountsUpdated bool     `json:"amounts_updated"`
+		Notes          []string `json:"notes,omitempty"`
+	}{out.Changed, a.amountsUpdated(r, out.Stale), out.Notes})
 }

@@ -38,13 +38,13 @@ func TestFirstSentAt(t *testing.T) {
 	b.post(t, orderWith("stated")).requireProblem(t, problem.RequestInProgress)
 	b.post(t, orderWith("stated", "first_sent_at", in(-time.Minute))).requireProblem(t, problem.RequestInProgress)
 
-	require.NoError(t, b.api.outbox.BeginRecovery(t.Context(), outbox.Recovery{LostSince: time.Now().Add(-time.Hour), Actor: "ops", Why: "a test"}))
-	status, err := b.api.outbox.RecoveryStatus(t.Context())
+	require.NoError(t, b.api.core.Orders.Outbox.BeginRecovery(t.Context(), outbox.Recovery{LostSince: time.Now().Add(-time.Hour), Actor: "ops", Why: "a test"}))
+	status, err := b.api.core.Orders.Outbox.RecoveryStatus(t.Context())
 	require.NoError(t, err)
 	require.Len(t, status.Conflicts, 1, "the last repeat stated another time")
 
 	// After a declaration, only an order that says that it is older than the recovery may have lapsed.
-	require.NoError(t, b.api.outbox.DeclareRepeated(t.Context(), outbox.Repeated{AllCallers: true, Actor: "ops", Why: "a test"}))
+	require.NoError(t, b.api.core.Orders.Outbox.DeclareRepeated(t.Context(), outbox.Repeated{AllCallers: true, Actor: "ops", Why: "a test"}))
 	b.post(t, orderWith("lapsed", "parcel_no", "2", "buy_by", in(-time.Minute))).requireProblem(t, problem.InvalidRequest)
 	lapsed := b.post(t, orderWith("lapsed", "parcel_no", "2", "buy_by", in(-time.Minute), "first_sent_at", in(-time.Hour)))
 	require.Equal(t, http.StatusAccepted, lapsed.status, lapsed.body)

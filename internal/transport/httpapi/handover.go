@@ -43,16 +43,6 @@ func (a *api) handoverRoutes() []route {
 	}
 }
 
-// readIDList is readChange for a body with an array of label ids, which may need a higher limit.
-func (a *api) readIDList(w http.ResponseWriter, r *request, limit int64, into strictjson.Validator) error {
-	body, err := a.readJSON(w, r, limit)
-	if err != nil {
-		return err
-	}
-	defer r.memory.Release()
-	return strictjson.Unmarshal(body, into)
-}
-
 // parseLabelIDs reads the field label_ids.
 func parseLabelIDs(found *strictjson.Errors, texts []string, limit int) []uuid.UUID {
 	if len(texts) == 0 || len(texts) > limit {

@@ -163,6 +163,7 @@ func TestManifestRoutes(t *testing.T) {
 		b.sql(t, `UPDATE label_intents SET request = jsonb_set(request::jsonb, '{service}', '"FEDEX_GROUND"')`)
 		b.sql(t, `UPDATE labels SET account = '123456789'`)
 		b.api.carriers = loadFedEx(t)
+		b.api.core.Orders.Carriers = b.api.carriers
 		b.postJSON(t, manifestsPath, "k", byIDs(id)).requireProblem(t, problem.ManifestBlocked)
 		require.Contains(t, b.get(t, "/v1/carriers").body,
 			`"capabilities":{"multi_piece":true,"max_pieces":40,"manifests":true,"tracking":false,"tracking_enabled":false,"tracks_delivery":false,"rates_by_postal_code":true}`)

@@ -8,8 +8,8 @@ import (
 	"waybill/internal/finance"
 	"waybill/internal/order/printing"
 	"waybill/internal/platform/service"
+	"waybill/internal/settlement"
 	"waybill/internal/transport/apicore"
-	"waybill/reconcile/store"
 )
 
 // Config holds the API's dependencies. Every field is required.
@@ -17,6 +17,7 @@ type Config struct {
 	*apicore.Core
 
 	Books   finance.Books
+	Settler settlement.Settler
 	Printer *printing.Printer
 }
 
@@ -31,8 +32,8 @@ func newAPI(cfg Config) *api {
 		core:        cfg.Core,
 		outbox:      cfg.Outbox,
 		carriers:    cfg.Carriers,
-		finance:     store.New(cfg.Books.DB),
 		books:       cfg.Books,
+		settler:     cfg.Settler,
 		printer:     cfg.Printer,
 		evaluations: apicore.NewPlaces(maxEvaluations),
 	}

@@ -37,7 +37,7 @@ func (a *api) storedOrder(w http.ResponseWriter, r *request, id uuid.UUID) error
 // cancel is DELETE /v1/intents/{intent_id}. It responds with 202 while a carrier call is unresolved.
 func (a *api) cancel(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	r.intent = id
-	intent, err := a.outbox.Cancel(r.audited(), r.caller.ID, id, r.caller.ID)
+	intent, err := a.core.Orders.Cancel(r.audited(), outbox.Scope{CallerID: r.caller.ID}, id, r.caller.ID)
 	if err != nil {
 		return fmt.Errorf("cancelling label intent %s: %w", id, err)
 	}

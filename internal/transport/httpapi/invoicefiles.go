@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"cmp"
 	"net/http"
 	"time"
 
@@ -37,10 +36,10 @@ func (a *api) listInvoiceFiles(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	filter := store.FileFilter{Carrier: q.text("carrier", maxFinanceFilter), Name: q.text("name", maxFinanceFilter), Paging: q.financePaging()}
-	if err := cmp.Or(q.err, a.resolveCarrier(r.Context(), &filter.Carrier)); err != nil {
-		return err
+	if q.err != nil {
+		return q.err
 	}
-	page, err := a.finance.Files(r.Context(), filter)
+	page, err := a.books.Files(r.Context(), filter)
 	if err != nil {
 		return financeError(err)
 	}

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"cmp"
 	"net/http"
 
 	"waybill/internal/finance"
@@ -30,15 +29,17 @@ type invoiceBody struct {
 	PaidCents          int64  `json:"paid_cents"`
 	CreditAppliedCents int64  `json:"credit_applied_cents"`
 	ToPayCents         int64  `json:"to_pay_cents"`
+
+	Warnings []finance.Warning `json:"warnings,omitempty"`
 }
 
-func newInvoiceBody(i store.Invoice) invoiceBody {
+func newInvoiceBody(i store.Invoice, warnings []finance.Warning) invoiceBody {
 	return invoiceBody{
 		ID: i.ID(), Carrier: i.Carrier, Account: i.Account, InvoiceNo: i.InvoiceNo, Date: i.Date.String(), DueDate: i.Due.String(),
 		Currency: i.Currency, Prepaid: i.Prepaid, Status: finance.InvoiceStatus(i),
 		StatedCents: i.StatedCents, Lines: i.Lines, LineCents: i.LineCents, TransferCents: i.TransferCents, Foots: i.Foots,
 		TotalCents: i.TotalCents, PayCents: i.PayCents, HoldCents: i.HoldCents,
-		PaidCents: i.PaidCents, CreditAppliedCents: i.CreditAppliedCents, ToPayCents: i.ToPayCents,
+		PaidCents: i.PaidCents, CreditAppliedCents: i.CreditAppliedCents, ToPayCents: i.ToPayCents, Warnings: warnings,
 	}
 }
 
@@ -69,21 +70,23 @@ func (a *api) listInvoices(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	filter := q.invoiceFilter()
-	if err := cmp.Or(q.err, a.resolveCarrier(r.Context(), &filter.Carrier)); err != nil {
-		return err
+	if q.err != nil {
+		return q.err
 	}
-	page, totals, err := a.finance.InvoicesWithTotals(r.Context(), filter)
+	list, err := a.books.Invoices(r.Context(), filter)
 	if err != nil {
 		return financeError(err)
 	}
 	return writeJSON(w, http.StatusOK, struct {
 		Invoices []invoiceBody      `json:"invoices"`
 		Totals   []invoiceTotalBody `json:"totals"`
+		Warnings []finance.Warning  `json:"warnings,omitempty"`
 		Next     string             `json:"next_cursor,omitzero"`
 	}{
-		bodies(page.Items, newInvoiceBody),
-		bodies(totals, func(t store.InvoiceTotal) invoiceTotalBody { return invoiceTotalBody(t) }),
-		page.Next,
+		bodies(list.Items, func(i store.Invoice) invoiceBody { return newInvoiceBody(i, list.Caveats.For(i).Warnings()) }),
+		bodies(list.Totals, func(t store.InvoiceTotal) invoiceTotalBody { return invoiceTotalBody(t) }),
+		list.Caveats.Warnings(),
+		list.Next,
 	})
 }
 
@@ -94,14 +97,17 @@ func (a *api) exportInvoices(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	filter := q.invoiceFilter()
-	if err := cmp.Or(q.err, a.resolveCarrier(r.Context(), &filter.Carrier)); err != nil {
-		return err
+	if q.err != nil {
+		return q.err
 	}
-	invoices, err := a.finance.AllInvoices(r.Context(), filter)
+	list, err := a.books.AllInvoices(r.Context(), filter)
 	if err != nil {
 		return financeError(err)
 	}
-	return download(w, csvType, "invoices.csv", func() error { return finance.WriteInvoices(w, invoices) })
+	if len(list.Caveats) > 0 {
+		w.Header().Set("Waybill-Warning", finance.UnallocatedCredits)
+	}
+	return download(w, csvType, "invoices.csv", func() error { return finance.WriteInvoices(w, list.Items) })
 }
 
 type bucketBody struct {
@@ -123,31 +129,17 @@ type invoiceDetailBody struct {
 
 // invoice is GET /v1/invoices/{invoice_id}.
 func (a *api) invoice(w http.ResponseWriter, r *request) error {
-	ctx := r.Context()
-	i, err := a.books.Invoice(ctx, r.PathValue("invoice_id"))
+	d, err := a.books.InvoiceDetail(r.Context(), r.PathValue("invoice_id"), maxLimit)
 	if err != nil {
 		return financeError(err)
 	}
-	content, err := a.finance.InvoiceContent(ctx, i)
-	if err != nil {
-		return err
-	}
-	payments, err := a.books.Payments(ctx, i.InvoiceKey)
-	if err != nil {
-		return err
-	}
-	body := invoiceDetailBody{
-		Invoice:       newInvoiceBody(i),
-		Buckets:       bodies(content.Buckets, func(b store.BucketTotal) bucketBody { return bucketBody{b.Bucket, b.Count, b.Cents} }),
-		RepeatedLines: content.Repeated.Count, RepeatedCents: content.Repeated.Cents,
-		Files: bodies(content.Files, newInvoiceFileBody), Payments: bodies(payments, newPaymentBody),
-	}
-	holds, err := a.finance.InvoiceHolds(ctx, i, maxLimit)
-	if err != nil {
-		return err
-	}
-	body.Holds, body.HoldCount = bodies(holds.Findings, newFindingBody), len(holds.Findings)+holds.More
-	return writeJSON(w, http.StatusOK, body)
+	return writeJSON(w, http.StatusOK, invoiceDetailBody{
+		Invoice:       newInvoiceBody(d.Invoice, d.Warnings),
+		Buckets:       bodies(d.Content.Buckets, func(b store.BucketTotal) bucketBody { return bucketBody{b.Bucket, b.Count, b.Cents} }),
+		RepeatedLines: d.Content.Repeated.Count, RepeatedCents: d.Content.Repeated.Cents,
+		Files: bodies(d.Content.Files, newInvoiceFileBody), Payments: bodies(d.Payments, newPaymentBody),
+		Holds: bodies(d.Holds.Findings, newFindingBody), HoldCount: len(d.Holds.Findings) + d.Holds.More,
+	})
 }
 
 type invoiceLineBody struct {
@@ -175,7 +167,7 @@ func (a *api) listInvoiceLines(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return financeError(err)
 	}
-	page, err := a.finance.InvoiceLines(r.Context(), i, paging)
+	page, err := a.books.View().InvoiceLines(r.Context(), i, paging)
 	if err != nil {
 		return financeError(err)
 	}

@@ -31,7 +31,7 @@ func TestARecoveryAcceptsLapsedOrders(t *testing.T) {
 			b := setup(t)
 			o := orderWith("lapsed", tt.changes...)
 			b.post(t, o).requireProblem(t, problem.InvalidRequest)
-			require.NoError(t, b.api.outbox.BeginRecovery(t.Context(), outbox.Recovery{LostSince: time.Now().Add(-time.Hour), Actor: "ops", Why: "a test"}))
+			require.NoError(t, b.api.core.Orders.Outbox.BeginRecovery(t.Context(), outbox.Recovery{LostSince: time.Now().Add(-time.Hour), Actor: "ops", Why: "a test"}))
 			got := b.post(t, o)
 			if !tt.accepted {
 				got.requireProblem(t, problem.InvalidRequest)

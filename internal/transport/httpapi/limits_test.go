@@ -80,7 +80,7 @@ func (b *testBundle) head(o testOrder, lines ...string) string {
 func TestRawRequests(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	impatient := setup(t, shortBodyTimeout, func(a *api) { a.outbox = b.api.outbox })
+	impatient := setup(t, shortBodyTimeout, func(a *api) { a.core.Orders.Outbox = b.api.core.Orders.Outbox })
 
 	t.Run("ASlowBodyIsAnswered408", func(t *testing.T) {
 		t.Parallel()

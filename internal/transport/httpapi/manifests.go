@@ -123,13 +123,13 @@ func (a *api) createManifest(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	var body manifestRequest
-	if err := a.readIDList(w, r, maxManifestBody, &body); err != nil {
+	if err := a.readChangeWith(flatDecoder, maxManifestBody, w, r, &body); err != nil {
 		return err
 	}
 	if body.ids == nil {
 		body.Carrier = cmp.Or(body.Carrier, a.carriers.DefaultCarrier)
 	}
-	m, replayed, err := a.outbox.Manifests(a.carriers).Create(r.audited(), r.scope(),
+	m, replayed, err := a.core.Orders.Manifests().Create(r.audited(), r.scope(),
 		outbox.ManifestRequest{Key: key, Carrier: body.Carrier, ShipDate: body.ShipDate, LabelIDs: body.ids})
 	if err != nil {
 		return err
@@ -159,7 +159,7 @@ func (a *api) awaitManifest(w http.ResponseWriter, r *request, m outbox.Manifest
 	defer cancel()
 	defer context.AfterFunc(a.core.Stopping, cancel)()
 	for !m.Finished() && loop.Sleep(waiting, manifestPoll) == nil {
-		later, err := a.outbox.Manifests(a.carriers).Get(r.Context(), r.scope(), m.ID)
+		later, err := a.core.Orders.Manifests().Get(r.Context(), r.scope(), m.ID)
 		if err != nil {
 			return m
 		}
@@ -170,7 +170,7 @@ func (a *api) awaitManifest(w http.ResponseWriter, r *request, m outbox.Manifest
 
 // manifest is GET /v1/manifests/{manifest_id}.
 func (a *api) manifest(w http.ResponseWriter, r *request, id uuid.UUID) error {
-	m, err := a.outbox.Manifests(a.carriers).Get(r.Context(), r.scope(), id)
+	m, err := a.core.Orders.Manifests().Get(r.Context(), r.scope(), id)
 	if err != nil {
 		return fmt.Errorf("reading manifest %s: %w", id, err)
 	}
@@ -179,7 +179,7 @@ func (a *api) manifest(w http.ResponseWriter, r *request, id uuid.UUID) error {
 
 // cancelManifest is DELETE /v1/manifests/{manifest_id}.
 func (a *api) cancelManifest(w http.ResponseWriter, r *request, id uuid.UUID) error {
-	m, err := a.outbox.Manifests(a.carriers).Cancel(r.audited(), r.scope(), id)
+	m, err := a.core.Orders.Manifests().Cancel(r.audited(), r.scope(), id)
 	if err != nil {
 		return err
 	}
@@ -189,7 +189,7 @@ func (a *api) cancelManifest(w http.ResponseWriter, r *request, id uuid.UUID) er
 // manifestForm is GET /v1/manifests/{manifest_id}/forms/{form_no}.
 func (a *api) manifestForm(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	no := r.pathNumber("form_no")
-	d, err := a.outbox.Manifests(a.carriers).Document(r.Context(), r.scope(), id, int(no))
+	d, err := a.core.Orders.Manifests().Document(r.Context(), r.scope(), id, int(no))
 	if err != nil {
 		return fmt.Errorf("reading form %d of manifest %s: %w", no, id, err)
 	}
@@ -211,7 +211,7 @@ func (a *api) listManifests(w http.ResponseWriter, r *request) error {
 	if q.err != nil {
 		return q.err
 	}
-	found, more, err := a.outbox.Manifests(a.carriers).List(r.Context(), r.scope(), filter, page)
+	found, more, err := a.core.Orders.Manifests().List(r.Context(), r.scope(), filter, page)
 	if err != nil {
 		return fmt.Errorf("listing manifests: %w", err)
 	}
@@ -248,7 +248,7 @@ func (a *api) listReady(w http.ResponseWriter, r *request) error {
 	if q.err != nil {
 		return q.err
 	}
-	ready, err := a.outbox.Manifests(a.carriers).Ready(r.Context(), r.scope(), name, date)
+	ready, err := a.core.Orders.Manifests().Ready(r.Context(), r.scope(), name, date)
 	if err != nil {
 		return err
 	}

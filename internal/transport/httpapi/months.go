@@ -26,6 +26,7 @@ type monthBody struct {
 	Balances []ledgerBalanceBody `json:"balances,omitzero"`
 	Revision int                 `json:"revision,omitzero"`
 	Reopened *reopeningBody      `json:"reopened,omitzero"`
+	Digest   string              `json:"digest,omitzero"`
 	Warnings []finance.Warning   `json:"warnings,omitzero"`
 }
 
@@ -58,7 +59,7 @@ func newClosedMonthBody(m finance.ClosedMonth) monthBody {
 }
 
 func newMonthBody(j finance.Journal) monthBody {
-	body := monthBody{Month: j.Month.String(), Journal: journalPath(j.Month) + "?preview=true"}
+	body := monthBody{Month: j.Month.String(), Journal: journalPath(j.Month) + "?preview=true", Digest: j.Digest()}
 	if j.Closed != nil {
 		body = newClosedMonthBody(*j.Closed)
 	}
@@ -140,8 +141,9 @@ func (a *api) readJournal(w http.ResponseWriter, r *request, q *query) (j financ
 }
 
 type closeRequest struct {
-	Actor *string `json:"actor"`
-	Why   *string `json:"why"`
+	Digest *string `json:"digest"`
+	Actor  *string `json:"actor"`
+	Why    *string `json:"why"`
 
 	strictjson.Unknown
 }
@@ -149,7 +151,7 @@ type closeRequest struct {
 func (r *closeRequest) Validate(found *strictjson.Errors) {
 	requireWords(found, "/actor", r.Actor, maxActor)
 	if r.Why != nil {
-		requireWords(found, "/why", r.Why, maxWhy)
+		requireNote(found, r.Why)
 	}
 }
 
@@ -163,12 +165,16 @@ func (a *api) closeMonth(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return financeError(err)
 	}
+	var confirm func(finance.Journal) error
+	if body.Digest != nil {
+		confirm = finance.AsPreviewed(*body.Digest)
+	}
 	status := http.StatusOK
 	j, err := a.books.Journal(r.Context(), month)
 	if errors.Is(err, store.ErrNotFound) {
 		err = a.evaluateChange(w, r, func(ctx context.Context) (err error) {
 			var changed bool
-			if j, changed, err = a.books.Close(ctx, month, r.signature(body.Actor, body.Why)); changed {
+			if j, changed, err = a.books.Close(ctx, month, r.signature(body.Actor, body.Why), confirm); changed {
 				status = http.StatusCreated
 			}
 			return err
@@ -190,7 +196,7 @@ type reopenRequest struct {
 
 func (r *reopenRequest) Validate(found *strictjson.Errors) {
 	requireWords(found, "/actor", r.Actor, maxActor)
-	requireWords(found, "/why", r.Why, maxWhy)
+	requireNote(found, r.Why)
 	if n := value(r.Revision); n < 1 || n > math.MaxInt32 {
 		found.Add("/revision", "must be the revision of the closed month, which is 1 for its first close")
 	}

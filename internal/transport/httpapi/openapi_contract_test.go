@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"net/http"
@@ -215,13 +216,10 @@ func TestEveryBodyFails(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b.ask(t, name, "{").requireProblem(t, problem.MalformedJSON)
-			limit := order.MaxBody
-			if name == "POST "+batchPath {
-				limit = order.MaxBatchBody
-			}
-			if name == "POST "+manifestsPath {
-				limit = maxManifestBody
-			}
+			limit := cmp.Or(map[string]int{
+				"POST " + batchPath: order.MaxBatchBody, "POST " + manifestsPath: maxManifestBody,
+				"PUT " + creditsPath + "/{credit_id}/allocations": maxAllocationBody,
+			}[name], order.MaxBody)
 			b.ask(t, name, strings.Repeat(" ", limit+1)).requireProblem(t, problem.BodyTooLarge)
 			b.ask(t, name, "{}", header("Content-Type", "text/json")).requireProblem(t, problem.UnsupportedMediaType)
 			slow := strings.Replace(impatient.head(testOrder{key: uuid.NewString()}, `If-Match: "v1"`, "Content-Length: 9"),

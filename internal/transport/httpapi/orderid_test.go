@@ -63,7 +63,7 @@ func TestDeadline(t *testing.T) {
 
 	// A retry after the deadline is still a retry.
 	later := setup(t, func(a *api) {
-		a.outbox, a.core.Now = b.api.outbox, func() time.Time { return time.Now().AddDate(100, 0, 0) }
+		a.core.Orders.Outbox, a.core.Now = b.api.core.Orders.Outbox, func() time.Time { return time.Now().AddDate(100, 0, 0) }
 	})
 	later.post(t, orderWith("k", "buy_by", `"2100-01-01T08:00:00.000Z"`)).requireProblem(t, problem.RequestInProgress)
 }

@@ -73,7 +73,7 @@ func (r *paymentRequest) Validate(found *strictjson.Errors) {
 	}
 	requireWords(found, "/actor", r.Actor, maxActor)
 	if r.Why != nil || value(r.Difference) {
-		requireWords(found, "/why", r.Why, maxWhy)
+		requireNote(found, r.Why)
 	}
 }
 
@@ -123,7 +123,7 @@ type reversalRequest struct {
 
 func (r *reversalRequest) Validate(found *strictjson.Errors) {
 	requireWords(found, "/actor", r.Actor, maxActor)
-	requireWords(found, "/why", r.Why, maxWhy)
+	requireNote(found, r.Why)
 }
 
 // reversePayment is PUT /v1/payments/{payment_id}/reversal.

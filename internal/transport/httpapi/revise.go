@@ -68,7 +68,7 @@ func (a *api) change(
 	if err != nil {
 		return err
 	}
-	label, err := a.outbox.Revise(r.audited(), r.caller.ID, id, wanted, when)
+	label, err := a.core.Orders.Revise(r.audited(), outbox.Scope{CallerID: r.caller.ID}, id, wanted, when)
 	if errors.Is(err, outbox.ErrRevised) {
 		w.Header().Set("ETag", etag(label.Revision))
 		// An earlier try may have made the change, and somebody else undone a part of it since: nobody can tell.

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"cmp"
 	"fmt"
 	"net/http"
 	"time"
@@ -39,10 +38,10 @@ func (a *api) listRuns(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	name, paging := q.text("carrier", maxFinanceFilter), q.financePaging()
-	if err := cmp.Or(q.err, a.resolveCarrier(r.Context(), &name)); err != nil {
-		return err
+	if q.err != nil {
+		return q.err
 	}
-	page, err := a.finance.Runs(r.Context(), name, paging)
+	page, err := a.books.Runs(r.Context(), name, paging)
 	if err != nil {
 		return financeError(err)
 	}
@@ -55,7 +54,7 @@ func (a *api) listRuns(w http.ResponseWriter, r *request) error {
 // runReport is GET /v1/reconciliation-runs/{run_id}/report.
 func (a *api) runReport(w http.ResponseWriter, r *request) error {
 	id := r.pathNumber("run_id")
-	page, err := a.finance.RunReport(r.Context(), id)
+	page, err := a.books.View().RunReport(r.Context(), id)
 	if err != nil {
 		return financeError(err)
 	}

@@ -16,9 +16,9 @@ import (
 	"waybill/internal/order"
 	"waybill/internal/order/printing"
 	"waybill/internal/platform/tracing"
+	"waybill/internal/records"
+	"waybill/internal/settlement"
 	"waybill/internal/transport/apicore"
-	"waybill/outbox"
-	"waybill/reconcile/store"
 )
 
 // Retry-After values for unfinished orders.
@@ -30,9 +30,9 @@ const (
 // api answers the HTTP contract. Everything it needs is given to it.
 type api struct {
 	core     *apicore.Core
-	outbox   *outbox.Outbox
+	outbox   records.Outbox
+	settler  settlement.Settler
 	carriers *catalog.Catalog
-	finance  *store.Store
 	books    finance.Books
 	printer  *printing.Printer
 

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/json/v2"
 	"errors"
@@ -17,16 +16,15 @@ import (
 	"waybill/carrier"
 	"waybill/internal/contract/problem"
 	"waybill/internal/contract/strictjson"
+	"waybill/internal/operations/audit"
 	"waybill/internal/order"
+	"waybill/internal/settlement"
 	"waybill/internal/transport/apicore"
 	"waybill/outbox"
 )
 
-// What a person may write down of a settlement, in characters.
-const (
-	maxActor = 64
-	maxWhy   = 250
-)
+// maxActor limits the name of the person who acts, in characters.
+const maxActor = 64
 
 // settleRequest is the body of POST /v1/intents/{intent_id}/settle: the decision, who made it and from what. Its
 // form is part of the fingerprint, which counts for ever: members that come later are left out when absent.
@@ -60,7 +58,7 @@ type settleRequest struct {
 
 func (r *settleRequest) Validate(found *strictjson.Errors) {
 	requireWords(found, "/actor", r.Actor, maxActor)
-	requireWords(found, "/why", r.Why, maxWhy)
+	requireWords(found, "/why", r.Why, audit.MaxReason)
 	switch outbox.Verdict(value(r.Verdict)) {
 	case outbox.VerdictBought:
 		found.OptionalInt("/attempts", r.Attempts, math.MaxInt32)
@@ -144,6 +142,7 @@ type settledBody struct {
 	Verdict  outbox.Verdict `json:"verdict"`
 	State    outbox.State   `json:"state"`
 	LabelID  string         `json:"label_id,omitzero"`
+	Warnings []string       `json:"warnings,omitempty"`
 }
 
 // settle is POST /v1/intents/{intent_id}/settle: an operator decides what no call and no look-up can, about any
@@ -158,72 +157,41 @@ func (a *api) settle(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	if err := a.readChange(w, r, &body); err != nil {
 		return err
 	}
-	label, err := a.settledLabel(r, id, &body)
-	if err != nil {
-		return fmt.Errorf("settling: %w", err)
-	}
-	settled, err := a.outbox.SettleOnce(r.Context(), outbox.SettlementKey{
-		CallerID: r.caller.ID, Key: key, Fingerprint: body.fingerprint(intentsPath + "/" + id.String() + "/settle"),
-	}, outbox.Settlement{
-		IntentID: id,
-		Verdict:  outbox.Verdict(value(body.Verdict)),
-		Attempts: int(value(body.Attempts)),
-		Account:  value(body.Account),
-		Carrier:  value(body.Carrier),
-		Label:    label,
-
-		OtherPieces: strings.Join(body.OtherTrackingNos, " "),
-		// The key tells whose word it is, the body which person's.
-		Actor: r.caller.ID + "/" + value(body.Actor),
-		Why:   value(body.Why),
+	by := r.signature(body.Actor, body.Why)
+	settled, err := a.settler.Settle(r.Context(), settlement.Request{
+		Key: outbox.SettlementKey{CallerID: r.caller.ID, Key: key, Fingerprint: body.fingerprint(intentsPath + "/" + id.String() + "/settle")},
+		Settlement: outbox.Settlement{
+			IntentID: id, Verdict: outbox.Verdict(value(body.Verdict)), Attempts: int(value(body.Attempts)), Actor: by.Actor, Why: by.Why,
+			Carrier: value(body.Carrier), Account: value(body.Account), Label: body.label(), OtherPieces: strings.Join(body.OtherTrackingNos, " "),
+		},
 	})
-	switch {
-	case errors.Is(err, outbox.ErrKeyReused):
-		refused := problem.Refuse(problem.IdempotencyKeyReused, "This key was used for a different settlement. Use a new key.")
-		refused.Document.IntentID = settled.IntentID.String()
-		return refused
-	case errors.Is(err, outbox.ErrNotSettleable):
-		intent, err := a.outbox.AnyIntent(r.Context(), id)
-		if err != nil {
-			return fmt.Errorf("reading label intent %s: %w", id, err)
-		}
-		return problem.Refuse(problem.NotSettleable, ExplainNotSettleable(intent, int(value(body.Attempts))))
-	case err != nil:
-		return fmt.Errorf("settling: %w", err)
+	if err != nil {
+		return settlementError(settled, err)
 	}
 	if settled.Replayed {
 		w.Header().Set("Idempotent-Replayed", "true")
 	}
 	return writeJSON(w, http.StatusOK, settledBody{
 		IntentID: settled.IntentID.String(), Verdict: settled.Verdict, State: settled.State(), LabelID: apicore.IDString(settled.LabelID),
+		Warnings: settled.Warnings,
 	})
 }
 
-// settledLabel returns the label that a settlement describes, or nil. A service's name is replaced by its code.
-func (a *api) settledLabel(r *request, id uuid.UUID, body *settleRequest) (*carrier.Label, error) {
-	label := body.label()
-	if label == nil {
-		return nil, nil
-	}
-	intent, err := a.outbox.AnyIntent(r.Context(), id)
-	if err != nil && !errors.Is(err, outbox.ErrNotFound) { // The settlement reports that, after it has looked at its key.
-		return nil, err
-	}
-	label.Service = a.carriers.ServiceCode(cmp.Or(value(body.Carrier), intent.Carrier), label.Service)
-	return label, nil
-}
-
-// ExplainNotSettleable gives the cause of [outbox.ErrNotSettleable] for a settlement that was based
-// on the given number of attempts.
-func ExplainNotSettleable(i outbox.Intent, attempts int) string {
+// settlementError gives a refusal its code, and points to the field that caused it.
+func settlementError(settled settlement.Result, err error) error {
 	switch {
-	case i.State != outbox.InDoubt:
-		return fmt.Sprintf("This intent is %s. Only intents in doubt can be settled.", i.State)
-	case i.SettledBy != outbox.SettledByPerson && !i.Settleable:
-		return "A carrier lookup is still resolving this intent. Wait for its result."
-	case attempts != 0 && attempts != i.Attempts:
-		return fmt.Sprintf("This intent now has %d attempts, not %d. Check with the carrier again, then retry.", i.Attempts, attempts)
-	default:
-		return "A worker is processing this intent. Read it again, then retry."
+	case errors.Is(err, outbox.ErrKeyReused):
+		refused := problem.Refuse(problem.IdempotencyKeyReused, "This key was used for a different settlement. Use a new key.")
+		refused.Document.IntentID = settled.IntentID.String()
+		return refused
+	case errors.Is(err, outbox.ErrNotSettleable):
+		return problem.Refuse(problem.NotSettleable, err.Error())
+	case errors.Is(err, outbox.ErrLabelKnown):
+		return apicore.InvalidField("/carrier_label_id", "must not be the label of another intent", err.Error())
+	case errors.Is(err, outbox.ErrPieces):
+		return apicore.InvalidField("/other_tracking_nos", "must list the intent's pieces after the first", err.Error())
+	case errors.Is(err, outbox.ErrOtherAccount):
+		return apicore.InvalidField("/account", "must be the account that was called", err.Error())
 	}
+	return fmt.Errorf("settling: %w", err)
 }

@@ -11,6 +11,7 @@ import (
 
 	"waybill/caller"
 	"waybill/internal/contract/problem"
+	"waybill/internal/operations/audit"
 )
 
 const (
@@ -168,7 +169,7 @@ func TestSettle(t *testing.T) {
 		"OtherVerdict":  {strings.Replace(giveUp, "not_bought_give_up", "maybe", 1), "/verdict"},
 		"Nobody":        {strings.Replace(giveUp, "jane", " ", 1), "/actor"},
 		"NoReason":      {strings.Replace(giveUp, "carrier support, ticket 7", "", 1), "/why"},
-		"ALongReason":   {strings.Replace(giveUp, "carrier", strings.Repeat("x", maxWhy), 1), "/why"},
+		"ALongReason":   {strings.Replace(giveUp, "carrier", strings.Repeat("x", audit.MaxReason), 1), "/why"},
 		"NoAttempts":    {strings.Replace(giveUp, `, "attempts": 1`, "", 1), "/attempts"},
 		"NoAttempt":     {strings.Replace(giveUp, `"attempts": 1`, `"attempts": 0`, 1), "/attempts"},
 		"NoLabel":       {strings.Replace(giveUp, "not_bought_give_up", "bought", 1), "/tracking_no"},

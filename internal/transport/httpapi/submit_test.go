@@ -409,7 +409,9 @@ func TestSubmitUnderOlderRules(t *testing.T) {
 		b := setup(t)
 		o := b.order()
 		saved, _ := b.purchase(t, b.accepted(t, o), "")
-		b = setup(t, func(a *api) { a.outbox, a.carriers = b.api.outbox, loadCatalog(t, renamedCarriers) })
+		b = setup(t, func(a *api) {
+			a.core.Orders.Outbox, a.carriers = b.api.core.Orders.Outbox, loadCatalog(t, renamedCarriers)
+		})
 
 		got := b.post(t, o)
 		require.Equal(t, http.StatusCreated, got.status, got.body)

@@ -151,7 +151,7 @@ func (a *api) voidLabels(w http.ResponseWriter, r *request) error {
 	if err := a.readChange(w, r, &body); err != nil {
 		return err
 	}
-	results, err := a.outbox.VoidLabels(r.audited(), r.scope(), body.ids)
+	results, err := a.core.Orders.VoidUnused(r.audited(), r.scope(), body.ids)
 	if err != nil {
 		return err
 	}
