@@ -196,7 +196,6 @@ var orderOperations = []operation{
 	settleBought(operation{name: "settle with another order's label", refused: true, says: "belongs to another parcel"}, "A-1", "T1"),
 	settleBought(operation{name: "settle at another account", refused: true, says: "different account: A-1"}, "B-2", "T3"),
 	settleBought(operation{name: "settle at an odd price", says: oddPrice, stores: "label T3 60000"}, "A-1", "T3"),
-	{name: "repeat the settlement", says: oddPrice, api: settleBought(operation{}, "A-1", "T3").api},
 	{
 		name: "settle as not bought", stores: "order 4 failed",
 		command: `settle <order4> --verdict not_bought_give_up --attempts 1 --actor ann --why <300>`,

@@ -55,6 +55,16 @@ func TestInterfacesAgree(t *testing.T) {
 	}
 }
 
+func TestRepeatedSettlementKeepsItsWarnings(t *testing.T) {
+	t.Parallel()
+	s := newSite(t).withOrders("now")
+	request := s.expand(settleBought(operation{}, "A-1", "T3").api)
+	_, first := s.api(request)
+	_, repeat := s.api(request)
+	require.Contains(t, repeat, "Idempotent-Replayed")
+	require.Contains(t, repeat, s.find(`(\{.*`+oddPrice+`.*\})`, first))
+}
+
 // storedState leaves out actors, ids and times, and the reasons that the API does not ask for.
 const storedState = `
 	SELECT concat_ws(' ', 'order', order_id, state) FROM label_intents

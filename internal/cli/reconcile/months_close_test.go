@@ -143,7 +143,7 @@ func TestCloseFailsIfTheMonthBeforeWasClosedAgainMeanwhile(t *testing.T) {
 	april, err := finance.ParseMonth("2026-04")
 	require.NoError(t, err)
 	require.ErrorContains(t, databaseFlags{URL: b.url}.withBooks(t.Context(), func(books finance.Books) error {
-		_, _, err := books.CloseIf(t.Context(), april, finance.Signature{Actor: "ann"}, func(finance.Journal) error {
+		_, _, err := books.Close(t.Context(), april, finance.Signature{Actor: "ann"}, func(finance.Journal) error {
 			b.must("months", "reopen", "2026-03", "--why=x")
 			b.must("close", "2026-03")
 			return nil
