@@ -159,21 +159,8 @@ type verdict struct {
 
 // plant tests one mutant: with its file replaced for the compiler alone.
 func plant(ctx context.Context, m mutant, sound, dir string) (verdict, error) {
-	changed, err := m.apply()
+	overlay, err := m.overlay(dir)
 	if err != nil {
-		return verdict{}, err
-	}
-	mutated := filepath.Join(dir, filepath.Base(m.file))
-	overlay := filepath.Join(dir, "overlay.json")
-	original, err := filepath.Abs(filepath.Join(module, m.file))
-	if err != nil {
-		return verdict{}, err
-	}
-	replace, err := json.Marshal(map[string]map[string]string{"Replace": {original: mutated}})
-	if err != nil {
-		return verdict{}, err
-	}
-	if err := errors.Join(os.WriteFile(mutated, changed, 0o600), os.WriteFile(overlay, replace, 0o600)); err != nil {
 		return verdict{}, err
 	}
 	v, err := runTest(ctx, m.pkg, m.red, overlay)
