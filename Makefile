@@ -63,8 +63,9 @@ test: test-tools ## Run the quick tier: all packages and end-to-end tests (PACKA
 
 test-all: FAULTS = 3
 test-all: ## Run make test and every suite in the "Full tier" group, and print the time of each
-	@FAULTS=$(FAULTS) DAY=$(DAY) BENCHFLAGS='$(BENCHFLAGS)' scripts/timed test test-race test-crash test-long compat drills \
-		conformance objects test-reconcile test-browser test-deploy test-install ha test-archive test-kafka day bench
+	@FAULTS=$(FAULTS) DAY=$(DAY) BENCHFLAGS='$(BENCHFLAGS)' VENDOR_DATA='$(VENDOR_DATA)' RECORDINGS='$(RECORDINGS)' \
+		scripts/timed test test-race test-crash test-long compat drills conformance objects test-reconcile test-browser \
+		test-deploy test-install ha test-archive test-kafka day bench
 
 ##@ Check
 

@@ -13,9 +13,13 @@ test-race: test-tools c-compiler ## Run the concurrent packages under the race d
 test-crash: test-tools ## Run the short crash matrix
 	$(GOTEST) -tags faultinject -shuffle=on ./test/crash ./internal/platform/fault $(TESTFLAGS)
 
+LONG_PACKAGES = $(sort $(dir $(shell grep -rlE --include='*_test.go' '^func ($(LONG))\>' .)))
+
+# The end-to-end tests run alone, because they put real processes with short leases under load.
 test-long: test-tools c-compiler ## Run the tests in test/long-tests.txt, such as chaos and upgrades
 	scripts/need psql postgresql-client curl curl
-	@$(GOTEST) -p 1 -run '^($(LONG))$$' $$(grep -rlE --include='*_test.go' '^func ($(LONG))\(' . | xargs -n 1 dirname | sort -u) $(TESTFLAGS)
+	@$(GOTEST) -run '^($(LONG))$$' $(filter-out ./test/e2e/,$(LONG_PACKAGES)) $(TESTFLAGS)
+	@$(GOTEST) -run '^($(LONG))$$' ./test/e2e $(TESTFLAGS)
 
 # Only make conformance reads the vendors' files.
 unexport VENDOR_DATA RECORDINGS
@@ -39,9 +43,10 @@ test-reconcile: test-tools seaweed ## Reconcile files from SFTP, S3 and LibreOff
 	@[ "$$(id -u)" != 0 ] || mkdir -p /run/sshd # sshd needs it when started by root
 	$(GOTEST) -tags integration -run '^TestIntegration' ./internal/cli/reconcile ./test/books $(TESTFLAGS)
 
+# Without a real cluster, the long tests would only repeat make test-long.
 test-kafka: test-tools ## Test Kafka delivery, and read the topic with kcat (KAFKA_BROKERS=HOST:PORT uses a real cluster)
 	scripts/need kcat kcat
-	$(GOTEST) -tags kcat -run Kafka ./internal/platform/kafka ./webhook ./internal/cli/root ./test/e2e $(TESTFLAGS)
+	$(GOTEST) -tags kcat -run Kafka $(if $(KAFKA_BROKERS),,$(SKIP_LONG)) ./internal/platform/kafka ./webhook ./internal/cli/root ./test/e2e $(TESTFLAGS)
 
 test-browser: bin/waybill bin/dev ## Test the console and the API reference in headless Chromium (SCREENSHOTS=DIR)
 	scripts/need $(or $(CHROMIUM),chromium) chromium npm npm psql postgresql-client
