@@ -220,6 +220,21 @@ var orderOperations = []operation{
 		grpc:    `CancelIntent <order5>`,
 	},
 	{
+		name: "print a label without a document", refused: true, says: `Nothing was printed`,
+		api:     `POST /prints {"ids": ["<order1>"]}`,
+		console: `POST /orders/print item=<order1>&format=pdf`,
+	},
+	{
+		name: "create a manifest", stores: "manifest.create",
+		api:     `POST /manifests {"carrier": "ground", "ship_date": "<shipped>"}`,
+		console: `POST /manifests carrier=sim&date=<shipped>`,
+	},
+	{
+		name: "cancel a manifest", stores: "manifest.cancel",
+		api:     `DELETE /manifests/<manifest>`,
+		console: `POST /manifests/<manifest>/cancel seen=pending&why=w`,
+	},
+	{
 		name: "void a label", stores: "label T1 600 requested",
 		api:     `DELETE /labels/<label1>`,
 		console: `POST /labels/<label1>/void seen=<revision>&why=w`,

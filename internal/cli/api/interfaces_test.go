@@ -78,7 +78,7 @@ const storedState = `
 	UNION ALL SELECT concat_ws(' ', 'paused', carrier, pause_reason) FROM carrier_accounts WHERE paused_by IS NOT NULL
 	UNION ALL SELECT concat_ws(' ', 'key', caller_id, scopes, revoked_at IS NULL) FROM api_keys
 	UNION ALL SELECT concat_ws(' ', 'endpoint', url, types, disabled_at IS NULL) FROM webhook_endpoints
-	UNION ALL SELECT concat_ws(' ', action, CASE WHEN action NOT LIKE 'intent.%' THEN regexp_replace(reason, '[FC]-\w+', '', 'g') END) FROM audit_log
+	UNION ALL SELECT concat_ws(' ', action, CASE WHEN action !~ '^intent|cancel$' THEN regexp_replace(reason, '[FC]-\w+', '', 'g') END) FROM audit_log
 	ORDER BY 1`
 
 // withOrders buys orders 1 and 2 for 6.00, and leaves 3 and 4 in doubt and 5 pending.
@@ -138,6 +138,8 @@ func (s *site) expand(text string) string {
 			return read(s.api, "GET /credits", `"credit_id":"(.+?)"`)
 		case "digest":
 			return read(s.api, "GET /months/2026-03?preview=true", `"digest":"(.+?)"`)
+		case "shipped":
+			return read(s.api, "GET /manifest-groups", `"ship_date":"(.+?)"`)
 		case "claims":
 			return read(s.console, "GET /disputes", `name="seen" value="(.+?)"`)
 		case "correction":
@@ -152,6 +154,7 @@ func (s *site) expand(text string) string {
 			"pause":      `SELECT (extract(epoch FROM paused_at) * 1e6)::bigint::text FROM carrier_accounts`,
 			"recovery":   `SELECT (extract(epoch FROM began_at) * 1e6)::bigint::text FROM recoveries`,
 			"key":        `SELECT key_id FROM api_keys WHERE caller_id = 'desk'`,
+			"manifest":   `SELECT manifest_id::text FROM manifests`,
 			"endpoint":   `SELECT endpoint_id::text FROM webhook_endpoints`,
 		}[word])
 	})
