@@ -1231,6 +1231,7 @@ CREATE TABLE public.settlement_keys (
     verdict text NOT NULL,
     label_id uuid,
     settled_at timestamp with time zone DEFAULT now() NOT NULL,
+    warnings text[],
     CONSTRAINT settlement_keys_request_hash_check CHECK ((length(request_hash) = 32))
 );
 

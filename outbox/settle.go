@@ -48,7 +48,14 @@ func (o *Outbox) Settle(ctx context.Context, s Settlement) error {
 // has changed since. A refusal leaves the key unused. With ErrKeyReused, the result names the intent
 // that the key settled.
 func (o *Outbox) SettleOnce(ctx context.Context, key SettlementKey, s Settlement) (Settled, error) {
-	return o.settlements.Settle(ctx, key, s)
+	settled, _, err := o.SettleWithWarnings(ctx, key, s, nil)
+	return settled, err
+}
+
+// SettleWithWarnings is SettleOnce that stores a preview's warnings with the key. A repeat returns the first warnings.
+func (o *Outbox) SettleWithWarnings(ctx context.Context, key SettlementKey, s Settlement, warnings []string) (Settled, []string, error) {
+	result, err := o.settlements.Settle(ctx, key, s, warnings)
+	return result.Settled, result.Warnings, err
 }
 
 // PreviewSettlements reports, for each settlement, whether Settle would refuse it now and what is implausible about

@@ -48,11 +48,11 @@ func (s Settler) Review(ctx context.Context, wanted outbox.Settlement) (Proposal
 // Settle settles one order. A refusal is a [*RefusalError], and changes nothing.
 func (s Settler) Settle(ctx context.Context, r Request) (Result, error) {
 	// A refusal is left to the settlement itself, which first looks whether the request is a repeat.
-	p, refusal, err := s.propose(ctx, r.Settlement)
+	p, _, err := s.propose(ctx, r.Settlement)
 	if err != nil {
 		return Result{}, err
 	}
-	if refusal == nil && len(p.Warnings) > 0 && r.Confirm != nil {
+	if len(p.Warnings) > 0 && r.Confirm != nil {
 		yes, err := r.Confirm(p)
 		if err != nil {
 			return Result{}, err
@@ -61,8 +61,8 @@ func (s Settler) Settle(ctx context.Context, r Request) (Result, error) {
 			p.Why = confirmed(p.Why)
 		}
 	}
-	settled, err := s.Outbox.SettleOnce(ctx, r.Key, p.Settlement)
-	return Result{settled, p.Warnings}, s.refuse(ctx, p.Settlement, err)
+	settled, warnings, err := s.Outbox.SettleWithWarnings(ctx, r.Key, p.Settlement, p.Warnings)
+	return Result{settled, warnings}, s.refuse(ctx, p.Settlement, err)
 }
 
 func (s Settler) propose(ctx context.Context, wanted outbox.Settlement) (p Proposal, refusal, err error) {

@@ -21,19 +21,26 @@ type SettlementKey struct {
 	Fingerprint [32]byte
 }
 
+// Result is what a key stores for a replay.
+type Result struct {
+	Settled
+
+	Warnings []string
+}
+
 // load reports whether the key has been used and, if so, reads its result into s. The intent's key must
 // be locked, so that the second of two concurrent requests sees the first.
-func (k SettlementKey) load(ctx context.Context, tx pgx.Tx, token uuid.UUID, s *Settled) (bool, error) {
+func (k SettlementKey) load(ctx context.Context, tx pgx.Tx, token uuid.UUID, s *Result) (bool, error) {
 	if k == (SettlementKey{}) {
 		return false, nil
 	}
 	var sameRequest, ours bool
 	var labelID uuid.NullUUID
 	err := tx.QueryRow(ctx, `
-		SELECT request_hash = $3, lease_token = $4, intent_id, verdict, label_id
+		SELECT request_hash = $3, lease_token = $4, intent_id, verdict, label_id, warnings
 		FROM settlement_keys
 		WHERE caller_id = $1 AND idem_key = $2`,
-		k.CallerID, k.Key, k.Fingerprint[:], token).Scan(&sameRequest, &ours, &s.IntentID, &s.Verdict, &labelID)
+		k.CallerID, k.Key, k.Fingerprint[:], token).Scan(&sameRequest, &ours, &s.IntentID, &s.Verdict, &labelID, &s.Warnings)
 	switch {
 	case errors.Is(err, pgx.ErrNoRows):
 		return false, nil
@@ -47,15 +54,15 @@ func (k SettlementKey) load(ctx context.Context, tx pgx.Tx, token uuid.UUID, s *
 	return true, nil
 }
 
-func (k SettlementKey) save(ctx context.Context, tx pgx.Tx, token uuid.UUID, s Settled) error {
+func (k SettlementKey) save(ctx context.Context, tx pgx.Tx, token uuid.UUID, s Result) error {
 	if k == (SettlementKey{}) {
 		return nil
 	}
 	tag, err := tx.Exec(ctx, `
-		INSERT INTO settlement_keys (caller_id, idem_key, request_hash, lease_token, intent_id, verdict, label_id)
-		VALUES ($1, $2, $3, $4, $5, $6, $7)
+		INSERT INTO settlement_keys (caller_id, idem_key, request_hash, lease_token, intent_id, verdict, label_id, warnings)
+		VALUES ($1, $2, $3, $4, $5, $6, $7, $8)
 		ON CONFLICT DO NOTHING`, k.CallerID, k.Key, k.Fingerprint[:], token, s.IntentID, string(s.Verdict),
-		uuid.NullUUID{UUID: s.LabelID, Valid: s.Verdict == Bought})
+		uuid.NullUUID{UUID: s.LabelID, Valid: s.Verdict == Bought}, s.Warnings)
 	if err != nil {
 		return fmt.Errorf("saving a settlement key: %w", err)
 	}

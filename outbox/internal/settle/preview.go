@@ -1,7 +1,6 @@
 package settle
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,22 +55,23 @@ func (svc Service) preview(ctx context.Context, s Settlement, known accounts) (p
 		if err := Lock(ctx, tx, s.IntentID); err != nil {
 			return err
 		}
-		_, _, refusal := decide(ctx, tx, s, &Decision{Token: uuid.New()})
-		// A settled intent is checked too, so that a client that repeats its settlement still gets the warnings.
-		if s.Verdict == Bought && (refusal == nil || errors.Is(refusal, ErrNotSettleable)) {
+		if _, _, err := decide(ctx, tx, s, &Decision{Token: uuid.New()}); err != nil {
+			return err
+		}
+		if s.Verdict == Bought {
 			want, err := loadExpectation(ctx, tx, s.IntentID, known)
 			if err != nil {
-				return cmp.Or(refusal, err)
+				return err
 			}
 			p.Warnings = want.warnings(s.Label)
 		}
-		return cmp.Or(refusal, errRollBack)
+		return errRollBack
 	})
 	switch {
 	case errors.Is(err, errRollBack):
 		return p, nil
 	case slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) }):
-		return Preview{Refusal: err, Warnings: p.Warnings}, nil
+		return Preview{Refusal: err}, nil
 	}
 	return p, err
 }

@@ -46,7 +46,7 @@ type Decision struct {
 }
 
 // Settle commits a settlement, its timeline entry and its key together.
-func (svc Service) Settle(ctx context.Context, key SettlementKey, s Settlement) (settled Settled, err error) {
+func (svc Service) Settle(ctx context.Context, key SettlementKey, s Settlement, warnings []string) (settled Result, err error) {
 	s = s.withPieces()
 	d := Decision{IntentID: s.IntentID, Token: uuid.New(), Account: s.Account}
 	if d.Conclusion, err = s.conclusion(); err != nil {
@@ -64,7 +64,7 @@ func (svc Service) Settle(ctx context.Context, key SettlementKey, s Settlement) 
 	defer release()
 	// A client that disconnects must not interrupt a COMMIT that is waiting for a standby.
 	err = svc.Txn.InTx(context.WithoutCancel(ctx), "settle", func(ctx context.Context, tx pgx.Tx) error {
-		settled = Settled{IntentID: s.IntentID, Verdict: s.Verdict, LabelID: d.LabelID}
+		settled = Result{Settled{IntentID: s.IntentID, Verdict: s.Verdict, LabelID: d.LabelID}, warnings}
 		if err := Lock(ctx, tx, s.IntentID); err != nil {
 			return err
 		}
