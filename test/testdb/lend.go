@@ -203,6 +203,9 @@ func (db *lent) restore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := db.pool.Ping(ctx); err != nil { // The test may have closed the pool.
+		return err
+	}
 	if catalogue, err := db.look(ctx); err != nil || catalogue != db.catalogue {
 		return errors.Join(errChanged, err)
 	}

@@ -46,3 +46,10 @@ func TestLending(t *testing.T) { //nolint:paralleltest // Others must not borrow
 		require.False(t, exists(t, left, name))
 	}
 }
+
+func TestAClosedPoolIsNotLentAgain(t *testing.T) { //nolint:paralleltest // Others must not borrow meanwhile.
+	require.Zero(t, testdb.Lending{M: tests(func() {
+		t.Run("Closes", func(t *testing.T) { testdb.New(t).Close() })
+		t.Run("Next", func(t *testing.T) { require.NoError(t, testdb.New(t).Ping(t.Context())) })
+	})}.Run())
+}
