@@ -22,7 +22,7 @@ import (
 	"waybill/test/testdb"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: m}) }
 
 type fixture struct {
 	*Printer

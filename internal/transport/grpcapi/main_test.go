@@ -37,7 +37,7 @@ import (
 	"waybill/test/testdb"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: m}) }
 
 const carriersYAML = `
 default_carrier: sim
