@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"waybill/test/rig"
 )
 
 // The workloads of the headline: what users run.
@@ -38,7 +40,7 @@ func (r *run) adapter() error {
 
 // subscribe makes the stand-in receive a webhook for every label, and download its document from the API.
 func (s *stack) subscribe() error {
-	if _, err := s.operate("webhooks", "create", "--caller", "fulfilment", "--url", s.carrier.url+"/webhook"); err != nil {
+	if _, err := s.operate("webhooks", "create", "--caller", "fulfilment", "--url", s.carrier.URL+"/webhook"); err != nil {
 		return err
 	}
 	apis, err := json.Marshal(map[string]any{"URLs": s.apiURLs(), "Key": s.key})
@@ -69,29 +71,15 @@ func (s *stack) askCaller(method, body string) (d downloads, err error) {
 	return d, json.UnmarshalRead(resp.Body, &d)
 }
 
-// downloadPatience is how long the downloads may make no progress.
-const downloadPatience = 2 * time.Minute
-
 // awaitDownloads waits until the caller has the document of every label that this stack has bought.
 func (s *stack) awaitDownloads() error {
 	var labels int64
 	if err := s.db.QueryRow(s.run.ctx, s.books.sold+` AND caller_id = 'fulfilment'`).Scan(&labels); err != nil {
 		return fmt.Errorf("counting labels: %w", err)
 	}
-	ticker := time.NewTicker(100 * time.Millisecond)
-	defer ticker.Stop()
-	for began := time.Now(); ; {
+	return rig.Wait{Interval: 100 * time.Millisecond}.Drain(s.run.ctx, "the caller has downloaded every document", func() (int, error) {
 		d, err := s.askCaller(http.MethodGet, "")
-		if s.downloaded = d.Last; err != nil || d.Downloads >= labels {
-			return err
-		}
-		if min(time.Since(began), time.Since(d.Last)) > downloadPatience {
-			return fmt.Errorf("the caller has downloaded %d of %d documents", d.Downloads, labels)
-		}
-		select {
-		case <-ticker.C:
-		case <-s.run.ctx.Done():
-			return s.run.ctx.Err()
-		}
-	}
+		s.downloaded = d.Last
+		return int(labels - d.Downloads), err
+	})
 }

@@ -23,7 +23,7 @@ func (r *run) against() error {
 				if w, err = s.burst(r.settings.Duration / 2); err != nil {
 					return err
 				}
-				s.worker.kill()
+				s.worker.Kill()
 				s.forget(s.worker)
 				rate, err := s.order(r.settings.Duration / 2)
 				accepted[bin] += rate

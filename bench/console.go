@@ -153,7 +153,7 @@ var csrfField = regexp.MustCompile(`name="csrf" value="(\w+)"`)
 
 func (s *stack) openConsole(key string) (browser, error) {
 	jar, _ := cookiejar.New(nil) // It never fails.
-	b := browser{client: &http.Client{Jar: jar}, url: s.api.url + "/console"}
+	b := browser{client: &http.Client{Jar: jar}, url: s.api.URL + "/console"}
 	page, err := b.load(s.run.ctx, http.MethodPost, "/sign-in", url.Values{"key": {key}})
 	if match := csrfField.FindSubmatch(page); match != nil {
 		b.csrf = string(match[1])

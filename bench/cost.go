@@ -56,11 +56,11 @@ func (sp spending) service(total figure, per float64) []figure {
 func (s *stack) spent() (spending, error) {
 	sp := spending{processor: map[string]time.Duration{}}
 	for _, p := range s.running {
-		t, err := processorTime(p.pid())
+		t, err := processorTime(p.PID())
 		if err != nil {
 			return sp, err
 		}
-		sp.processor[p.name] += t
+		sp.processor[p.Name] += t
 	}
 	own, err := processorTime(os.Getpid())
 	if err != nil {
@@ -210,11 +210,11 @@ func (sp spending) minus(before spending) spending {
 func (s *stack) memory() (map[string]int64, error) {
 	most := map[string]int64{}
 	for _, p := range s.running {
-		m, err := peakMemory(p.pid())
+		m, err := peakMemory(p.PID())
 		if err != nil {
 			return nil, err
 		}
-		most[p.name] = max(most[p.name], m)
+		most[p.Name] = max(most[p.Name], m)
 	}
 	return most, nil
 }

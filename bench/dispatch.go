@@ -82,7 +82,7 @@ func (w *warehouse) open(accounts []simulatedAccount) (err error) {
 		}
 		w.workers = append(w.workers, w.worker)
 	}
-	w.bulk, err = client.New(client.Config{URL: w.api.url, APIKey: w.key})
+	w.bulk, err = client.New(client.Config{URL: w.api.URL, APIKey: w.key})
 	return err
 }
 

@@ -26,7 +26,7 @@ func (r *run) grpc() error {
 		if err := s.startAPI(map[string]string{"WAYBILL_GRPC_ADDR": "127.0.0.1:0"}); err != nil {
 			return err
 		}
-		conn, err := grpc.NewClient(s.api.grpcAddr, grpc.WithTransportCredentials(insecure.NewCredentials()))
+		conn, err := grpc.NewClient(s.api.GRPCAddr, grpc.WithTransportCredentials(insecure.NewCredentials()))
 		if err != nil {
 			return err
 		}
@@ -99,7 +99,7 @@ func (s *stack) httpSender() sender {
 	return func(ctx context.Context, n int64) (bool, error) {
 		body := fmt.Appendf(nil, `{"order_id":%d,"parcel_no":1,"service":"ground","weight_g":1450,"ship_to":{"name":"Ada Jones",`+
 			`"street1":"12 Elm Street","city":"Portland","state":"OR","postal_code":"97205","country":"US"}}`, n)
-		code, text, err := fetch(ctx, client, http.MethodPost, s.api.url+"/v1/labels", http.Header{
+		code, text, err := fetch(ctx, client, http.MethodPost, s.api.URL+"/v1/labels", http.Header{
 			"Authorization":   {"Bearer " + s.key},
 			"Content-Type":    {"application/json"},
 			"Idempotency-Key": {fmt.Sprint("label:", n)},

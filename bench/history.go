@@ -36,9 +36,9 @@ func (s *stack) archiveNow(env map[string]string) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	<-p.done
-	if s.forget(p); !p.cmd.ProcessState.Success() {
-		return 0, fmt.Errorf("the archiver failed; see %s", p.log)
+	defer s.forget(p)
+	if !p.Wait().Success() {
+		return 0, fmt.Errorf("the archiver failed; see %s", p.LogPath)
 	}
 	return time.Since(began), nil
 }

@@ -116,8 +116,8 @@ func (a idleAccount) idleCPU(window time.Duration) ([]figure, error) {
 	began := time.Now()
 	for left := window; left > 0; left -= scrapeInterval {
 		for _, p := range []*program{s.api, s.worker} {
-			if _, _, err := fetch(s.run.ctx, http.DefaultClient, http.MethodGet, p.admin+"/metrics", nil, nil); err != nil {
-				return nil, fmt.Errorf("reading the metrics of %s: %w", p.name, err)
+			if _, _, err := fetch(s.run.ctx, http.DefaultClient, http.MethodGet, p.AdminURL+"/metrics", nil, nil); err != nil {
+				return nil, fmt.Errorf("reading the metrics of %s: %w", p.Name, err)
 			}
 		}
 		if err := loop.Sleep(s.run.ctx, min(left, scrapeInterval)); err != nil {

@@ -109,7 +109,7 @@ func (p *packers) packOne(ctx context.Context, parcel *parcel) error {
 // await repeats a request until it returns its result. It asks the API to wait, and obeys Retry-After.
 func (p *packers) await(ctx context.Context, parcel *parcel, method, path string, body []byte) ([]byte, error) {
 	for ; ; parcel.retries++ {
-		req, err := http.NewRequestWithContext(ctx, method, p.stack.api.url+path, bytes.NewReader(body))
+		req, err := http.NewRequestWithContext(ctx, method, p.stack.api.URL+path, bytes.NewReader(body))
 		if err != nil {
 			return nil, err
 		}

@@ -2,24 +2,15 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"waybill/internal/platform/loop"
+	"waybill/test/rig"
 )
 
 // await polls a condition until it is true.
 func (s *stack) await(what string, holds func() (bool, error)) error {
-	const timeout = 5 * time.Minute
-	for began := time.Now(); time.Since(began) < timeout; {
-		if done, err := holds(); err != nil || done {
-			return err
-		}
-		if err := loop.Sleep(s.run.ctx, sized(s.run, time.Second, 100*time.Millisecond)); err != nil {
-			return err
-		}
-	}
-	return fmt.Errorf("waited %s until %s; see %s", timeout, what, s.dir)
+	return rig.Wait{Interval: sized(s.run, time.Second, 100*time.Millisecond), Patience: 5 * time.Minute}.Until(s.run.ctx, what, holds)
 }
 
 // awaitQuery polls a boolean query until it is true.

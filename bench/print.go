@@ -67,7 +67,7 @@ func (s *stack) requestPrint(ids []string) error {
 		return err
 	}
 	header := http.Header{"Authorization": {"Bearer " + s.key}, "Content-Type": {"application/json"}}
-	status, pdf, err := fetch(s.run.ctx, http.DefaultClient, http.MethodPost, s.api.url+"/v1/prints", header, body)
+	status, pdf, err := fetch(s.run.ctx, http.DefaultClient, http.MethodPost, s.api.URL+"/v1/prints", header, body)
 	if images := bytes.Count(pdf, []byte("/Subtype/Image")); err == nil && images != len(ids) {
 		err = fmt.Errorf("printing returned status %d with %d labels: %.200q", status, images, pdf)
 	}

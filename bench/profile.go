@@ -15,6 +15,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
+
+	"waybill/test/rig"
 )
 
 // profiled are the settings of a server that counts what its statements cost; it costs a little itself.
@@ -34,12 +36,12 @@ func (s *stack) profile(prefix string) (finish func() error, err error) {
 	var recording errgroup.Group
 	instances := map[string]int{}
 	for _, p := range s.running {
-		if p.name != "api" && p.name != "worker" {
+		if p.Name != "api" && p.Name != "worker" {
 			continue
 		}
-		name := p.name
-		if instances[p.name]++; instances[p.name] > 1 {
-			name = fmt.Sprint(name, "-", instances[p.name])
+		name := p.Name
+		if instances[p.Name]++; instances[p.Name] > 1 {
+			name = fmt.Sprint(name, "-", instances[p.Name])
 		}
 		recording.Go(func() error {
 			if err := p.record(ctx, filepath.Join(s.dir, prefix+name+".pprof")); err != nil {
@@ -59,7 +61,7 @@ func (s *stack) profile(prefix string) (finish func() error, err error) {
 // Go's profile endpoint needs the duration in advance, but it stops early when the client closes its side of the
 // connection. So record asks for a day, closes only the sending side, and can still read the response.
 func (p *program) record(ctx context.Context, path string) error {
-	conn, err := new(net.Dialer).DialContext(context.WithoutCancel(ctx), "tcp", strings.TrimPrefix(p.admin, "http://"))
+	conn, err := new(net.Dialer).DialContext(context.WithoutCancel(ctx), "tcp", strings.TrimPrefix(p.AdminURL, "http://"))
 	if err != nil {
 		return err
 	}
@@ -68,7 +70,7 @@ func (p *program) record(ctx context.Context, path string) error {
 		return err
 	}
 	<-ctx.Done()
-	if err := errors.Join(conn.(*net.TCPConn).CloseWrite(), conn.SetDeadline(time.Now().Add(stopTimeout))); err != nil {
+	if err := errors.Join(conn.(*net.TCPConn).CloseWrite(), conn.SetDeadline(time.Now().Add(rig.Patience))); err != nil {
 		return err
 	}
 	resp, err := http.ReadResponse(bufio.NewReader(conn), nil)

@@ -77,7 +77,7 @@ const repeating = 3
 
 func (s *stack) repeatEach(duration time.Duration, order func(n int64) int64) (repeated, error) {
 	var n atomic.Int64
-	l, err := load.New(s.api.url, func() int64 { return order(n.Add(1)) })
+	l, err := load.New(s.api.URL, func() int64 { return order(n.Add(1)) })
 	if err != nil {
 		return repeated{}, err
 	}

@@ -59,9 +59,9 @@ func (s *stack) serveDBOS() (err error) {
 			WHERE bought_at >= $1`,
 		sold: `SELECT count(*) FROM dbos_labels`,
 	}
-	s.api, err = s.start("bench-dbos", map[string]string{"CARRIER_URL": s.carrier.url, "DATABASE_URL": "&pool_max_conns=50"})
+	s.api, err = s.start("bench-dbos", map[string]string{"CARRIER_URL": s.carrier.URL, "DATABASE_URL": "&pool_max_conns=50"})
 	if err != nil {
 		return err
 	}
-	return s.api.awaitService(s.run.ctx, "listening")
+	return s.api.AwaitService(s.run.ctx)
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -17,6 +16,7 @@ import (
 
 	"waybill/internal/platform/pgcluster"
 	"waybill/test/load"
+	"waybill/test/rig"
 )
 
 // stack is the service on this machine: a Postgres, a carrier, and the programs between them.
@@ -100,13 +100,10 @@ func (s *stack) startCarrier(latency, spread time.Duration) (err error) {
 	if err != nil {
 		return err
 	}
-	const marker = "listening on "
-	line, err := s.carrier.awaitLine(s.run.ctx, marker)
-	if err != nil {
+	if err := s.carrier.AwaitService(s.run.ctx); err != nil {
 		return err
 	}
-	_, addresses, _ := strings.Cut(strings.TrimSpace(string(line)), marker)
-	s.carrier.url, s.control, _ = strings.Cut(addresses, " ")
+	s.carrier.URL, s.control, _ = strings.Cut(s.carrier.URL, " ") // It prints both URLs on one line.
 	s.env = map[string]string{
 		"WAYBILL_CARRIERS":   s.carriersFile(),
 		"WAYBILL_API_ADDR":   "127.0.0.1:0",
@@ -128,7 +125,7 @@ func (s *stack) writeCarriers(account string) error {
 	return os.WriteFile(s.carriersFile(), fmt.Appendf(nil, defaultShipFrom+`
 carriers:
   - {name: sim, %s, base_url: %q, currency: USD, lookup_lag: 1s, lookup_processing: 30s}
-`, account, s.carrier.url), 0o600)
+`, account, s.carrier.URL), 0o600)
 }
 
 // serve starts the API and a worker, with further settings, and makes an API key.
@@ -153,33 +150,36 @@ func (s *stack) startAPI(env map[string]string) (err error) {
 	if s.api, err = s.start("api", env, "serve"); err != nil {
 		return err
 	}
-	return s.api.awaitService(s.run.ctx, "listening")
+	return s.api.AwaitService(s.run.ctx)
 }
 
 func (s *stack) startWorker(env map[string]string) (err error) {
 	if s.worker, err = s.start("worker", env); err != nil {
 		return err
 	}
-	return s.worker.awaitService(s.run.ctx, "working")
+	return s.worker.AwaitService(s.run.ctx)
 }
 
 // start starts one of our programs.
 func (s *stack) start(name string, env map[string]string, args ...string) (*program, error) {
 	log := filepath.Join(s.dir, fmt.Sprintf("%s-%d.log", name, len(s.running)+1))
-	dir := s.run.settings.Bin
-	if strings.HasPrefix(name, "bench-") {
-		dir = filepath.Dir(os.Args[0]) // The same stand-ins serve every build.
+	_ = os.Remove(log) // An earlier run may have left it.
+	started, err := s.launcher(name, env).Launch(s.run.ctx, log, name, args...)
+	if err != nil {
+		return nil, err
 	}
-	p, err := start(filepath.Join(dir, name), log, s.environ(name, env), args...)
-	if err == nil {
-		s.running = append(s.running, p)
-	}
-	return p, err
+	p := &program{started}
+	s.running = append(s.running, p)
+	return p, nil
 }
 
-// environ is what a program is told: what all are, and more.
-func (s *stack) environ(name string, more map[string]string) []string {
-	all := map[string]string{"DATABASE_URL": s.cluster.URL("postgres") + "&application_name=" + name}
+// launcher runs a program with the stack's settings and further ones. All other settings keep their production defaults.
+func (s *stack) launcher(name string, more map[string]string) rig.Launcher {
+	l := rig.Launcher{Bin: s.run.settings.Bin, OwnSession: true}
+	if strings.HasPrefix(name, "bench-") {
+		l.Bin = filepath.Dir(os.Args[0]) // The same stand-ins serve every build.
+	}
+	all := map[string]string{"HOME": os.Getenv("HOME"), "DATABASE_URL": s.cluster.URL("postgres") + "&application_name=" + name}
 	maps.Copy(all, s.env)
 	for setting, value := range more {
 		if extra, ok := strings.CutPrefix(value, "&"); ok { // more of what is there
@@ -187,29 +187,20 @@ func (s *stack) environ(name string, more map[string]string) []string {
 		}
 		all[setting] = value
 	}
-	var env []string
 	for _, setting := range slices.Sorted(maps.Keys(all)) {
-		env = append(env, setting+"="+all[setting])
+		l.Env = append(l.Env, setting+"="+all[setting])
 	}
-	return env
+	return l
 }
 
 // createKey makes an API key as an operator does.
 func (s *stack) createKey(caller string) (string, error) {
-	return s.operate("keys", "create", "--caller", caller, "--scopes", "labels:write,labels:read")
+	return s.launcher("api", nil).CreateKey(s.run.ctx, caller, rig.CallerScopes)
 }
 
 // operate runs an operator's command and returns its output.
 func (s *stack) operate(args ...string) (string, error) {
-	cmd := exec.CommandContext(s.run.ctx, filepath.Join(s.run.settings.Bin, "api"), args...)
-	cmd.Env = s.environ("api", nil)
-	var said strings.Builder
-	cmd.Stderr = &said
-	key, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("running api %s: %w: %s", args[0], err, said.String())
-	}
-	return strings.TrimSpace(string(key)), nil
+	return s.launcher("api", nil).Run(s.run.ctx, "api", args...)
 }
 
 // exec runs SQL statements in order, and stops at the first error.
@@ -224,7 +215,7 @@ func (s *stack) exec(statements ...string) error {
 
 // load makes a load of new orders.
 func (s *stack) load() (*load.Load, error) {
-	return s.loadOf(s.api.url, func() int64 { return s.orders.Add(1) })
+	return s.loadOf(s.api.URL, func() int64 { return s.orders.Add(1) })
 }
 
 func (s *stack) loadOf(url string, next func() int64) (*load.Load, error) {
@@ -238,8 +229,8 @@ func (s *stack) loadOf(url string, next func() int64) (*load.Load, error) {
 // apiURLs returns the address of every API that is running, or that of DBOS Transact.
 func (s *stack) apiURLs() (urls []string) {
 	for _, p := range s.running {
-		if p.name == s.api.name {
-			urls = append(urls, p.url)
+		if p.Name == s.api.Name {
+			urls = append(urls, p.URL)
 		}
 	}
 	return urls

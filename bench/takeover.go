@@ -71,10 +71,10 @@ func (s *stack) killUnderLoad(env map[string]string) error {
 // killAtPausedCarrier kills and replaces the only worker while the carrier cannot respond. Unlike killUnderLoad, it
 // catches the worker with a lease however slow the machine is.
 func (s *stack) killAtPausedCarrier(env map[string]string) (err error) {
-	if err := s.carrier.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+	if err := s.carrier.Signal(syscall.SIGSTOP); err != nil {
 		return fmt.Errorf("pausing the carrier: %w", err)
 	}
-	defer func() { err = errors.Join(err, s.carrier.cmd.Process.Signal(syscall.SIGCONT)) }()
+	defer func() { err = errors.Join(err, s.carrier.Signal(syscall.SIGCONT)) }()
 	if _, err := s.order(10 * time.Millisecond); err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (s *stack) killAtPausedCarrier(env map[string]string) (err error) {
 // killAndNoteLeases kills a worker, and copies the current leases to the table leased. An order that is still
 // unfinished when its lease ends was the dead worker's.
 func (s *stack) killAndNoteLeases(victim *program) (leases int64, err error) {
-	victim.kill()
+	victim.Kill()
 	s.forget(victim)
 	tag, err := s.db.Exec(s.run.ctx, `
 		DROP TABLE IF EXISTS leased;

@@ -189,7 +189,7 @@ func (s *stack) trackingRound(c *trackingCase) error {
 		return s.awaitQuery("a parcel has its new event", `SELECT EXISTS (SELECT FROM label_tracking WHERE jsonb_array_length(histories -> 0 -> 'events') = 8)`)
 	}
 	if c.budget > 0 && c.checked[0]+c.checked[1] == 0 {
-		return fmt.Errorf("no parcel was checked; see %s", s.worker.log)
+		return fmt.Errorf("no parcel was checked; see %s", s.worker.LogPath)
 	}
 	return nil
 }

@@ -50,7 +50,7 @@ func (r *run) twoStep() error {
 		if err := s.serve(nil); err != nil {
 			return err
 		}
-		if _, err := s.operate("webhooks", "create", "--caller", "fulfilment", "--url", s.carrier.url+"/webhook"); err != nil {
+		if _, err := s.operate("webhooks", "create", "--caller", "fulfilment", "--url", s.carrier.URL+"/webhook"); err != nil {
 			return err
 		}
 		w, err := s.burst(r.settings.Duration / 2)
@@ -131,7 +131,7 @@ func (r *run) tracing() error {
 		if err := r.on("tracing", nil, func(s *stack) error {
 			if err := s.serve(map[string]string{
 				"OTEL_TRACES_EXPORTER":               []string{"none", "otlp"}[on],
-				"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT": s.carrier.url + "/webhook",
+				"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT": s.carrier.URL + "/webhook",
 				"OTEL_TRACES_SAMPLER":                "parentbased_traceidratio", "OTEL_TRACES_SAMPLER_ARG": "0.01",
 			}); err != nil {
 				return err

@@ -16,7 +16,7 @@ import (
 func newMarchBooks(t *testing.T, released string) *stack {
 	t.Helper()
 	s := newStack(t, released, startSimulator(t, simKind).carriersFile)
-	s.key = s.run(0, "api", "keys", "create", "--caller=shop", "--scopes=labels:write,finance:read")
+	s.useKey("labels:write,finance:read")
 	s.restart(released)
 	label := s.finish(simKind.order(1), http.StatusCreated)
 	s.query(`UPDATE labels SET bought_at = '2026-03-02T12:00:00Z' RETURNING ''`)

@@ -30,6 +30,7 @@ func testDocumentsInS3(t *testing.T, released string) {
 func upgradeWithDocuments(t *testing.T, released, location string, env ...string) {
 	sim, h := startSimulator(t, simKind), newHistory()
 	s := newStack(t, released, sim.carriersFile, env...)
+	s.shortenLease()
 	buy := func(o order) {
 		h.replays[o] = s.finish(o, http.StatusCreated)
 		label := h.replays[o].location
@@ -43,7 +44,7 @@ func upgradeWithDocuments(t *testing.T, released, location string, env ...string
 	worker := s.start("worker")
 	buy(exportOrder(1))
 	sent := openCall(s, sim, exportOrder(2), simserver.HangAfterCharge)
-	worker.kill()
+	worker.Kill()
 	require.Contains(t, sent.body, "Cotton jumper")
 
 	s.upgrade()

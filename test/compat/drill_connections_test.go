@@ -72,6 +72,7 @@ func install(t *testing.T, cluster *pgcluster.Cluster, url string, env ...string
 	empty.waybill(0, "init "+t.TempDir()+" --carrier=sim --base-url="+sim.url+
 		" --sender-company=Acme --sender-street=Dock --sender-city=Reno --sender-state=NV --sender-postal-code=89501")
 	h := hosted{newStackOn(t, cluster.URL(pgrig.Owner), current, sim.carriersFile, append(env, "DATABASE_URL="+url, "WAYBILL_CONSOLE=true")...), sim}
+	h.shortenLease()
 	h.restart(current)
 	return h
 }
@@ -80,7 +81,7 @@ func install(t *testing.T, cluster *pgcluster.Cluster, url string, env ...string
 func (h hosted) awaitReadiness(status int) {
 	h.t.Helper()
 	for _, running := range h.running {
-		require.Eventually(h.t, func() bool { return h.get(running.adminURL+"/readyz").status == status },
+		require.Eventually(h.t, func() bool { return h.get(running.AdminURL+"/readyz").status == status },
 			resumeWithin, 50*time.Millisecond, "/readyz gives %d", status)
 	}
 }
@@ -127,7 +128,7 @@ func drillFailover(t *testing.T, demote demotion, pooled bool) {
 	h.awaitReadiness(http.StatusServiceUnavailable)
 	require.Equal(t, http.StatusServiceUnavailable, h.post(simKind.order(2)).status)
 	for _, running := range h.running {
-		require.Equal(t, http.StatusServiceUnavailable, h.get(running.adminURL+"/readyz").status)
+		require.Equal(t, http.StatusServiceUnavailable, h.get(running.AdminURL+"/readyz").status)
 	}
 
 	name.MoveTo(standby)

@@ -119,7 +119,7 @@ func (d *downtime) leaveWork() {
 		d.post(o)
 	}
 	d.awaitTrue(fmt.Sprintf(`(SELECT count(*) FROM intent_searches WHERE next_at IS NOT NULL) = %d`, len(d.lost)))
-	d.running[len(d.running)-1].kill()
+	d.running[len(d.running)-1].Kill()
 
 	accepted := func(r response, status int) { require.Equal(d.t, status, r.status, r.body) }
 	for _, o := range d.voided {

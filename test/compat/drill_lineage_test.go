@@ -40,7 +40,7 @@ func TestDrillsOfLosslessEvents(t *testing.T) {
 	for name, e := range map[string]event{
 		"NodeLost/ProcessesRun": {plain, func(m *managed) { m.underLoad(func() { crash(m) }) }},
 		"NodeLost/OnlyTheAPIRuns": {plain, func(m *managed) {
-			m.running[1].kill()
+			m.running[1].Kill()
 			crash(m)
 			m.start("worker")
 		}},
@@ -138,8 +138,8 @@ func TestDrillsOfRestoresUnderTheSameURL(t *testing.T) {
 		"InPlace/TheAPIReconnectsLate": {managedConfig{declared: true}, func(m *managed) {
 			backup := pgrig.BaseBackup(m.t, m.cluster)
 			lost := m.lose()
-			m.running[1].kill()
-			api := m.running[0].process
+			m.running[1].Kill()
+			api := m.running[0]
 			require.NoError(m.t, api.Signal(syscall.SIGSTOP))
 			pgrig.RestoreInPlace(m.t, m.cluster, backup)
 			m.db.Reset()
@@ -149,15 +149,15 @@ func TestDrillsOfRestoresUnderTheSameURL(t *testing.T) {
 			m.holds(lost, "begin")
 		}},
 		"PausedAPIIsNoWitness": {managedConfig{}, func(m *managed) {
-			m.running[1].kill()
-			lost, api := m.next(), m.running[0].process
+			m.running[1].Kill()
+			lost, api := m.next(), m.running[0]
 			require.Equal(m.t, http.StatusAccepted, m.post(lost).status)
 			require.NoError(m.t, api.Signal(syscall.SIGSTOP))
 			pausedAt, backup := time.Now(), pgrig.BaseBackup(m.t, m.cluster)
 			worker := m.start("worker")
 			m.awaitTrue(`NOT EXISTS (SELECT FROM label_intents WHERE finished_at IS NULL)`)
 			m.await("the pause is too long for a stall", func() bool { return time.Since(pausedAt) > 7*time.Second })
-			worker.kill()
+			worker.Kill()
 			m.leadTo(pgrig.StartFrom(m.t, backup))
 			require.NoError(m.t, api.Signal(syscall.SIGCONT))
 			m.awaitTrue(`EXISTS (SELECT FROM lineage_witnesses WHERE cardinality(servers) = 2)`)

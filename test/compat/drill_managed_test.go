@@ -18,9 +18,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/daemon"
 	"waybill/internal/platform/pgcluster"
 	"waybill/test/pgrig"
+	"waybill/test/rig"
 	"waybill/test/seaweed"
 )
 
@@ -67,6 +67,7 @@ func newManaged(t *testing.T, config managedConfig) *managed {
 	}
 	m.name = newName(t, m.cluster)
 	m.stack = newStackOn(t, ownerURL(m.name.Listen), current, m.carriers("a", ""), env...)
+	m.shortenLease()
 	m.restart(current)
 	m.resumes()
 	if config.store != nil {
@@ -78,10 +79,8 @@ func newManaged(t *testing.T, config managedConfig) *managed {
 func newName(t *testing.T, c *pgcluster.Cluster) *toxiproxy.Proxy {
 	t.Helper()
 	// The proxy listens again whenever its upstream changes, so its port must be one that no connection can be given meanwhile.
-	port, err := daemon.FreePort(t.Context())
-	require.NoError(t, err)
 	name := toxiproxy.NewProxy(toxiproxy.NewServer(toxiproxy.NewMetricsContainer(nil), zerolog.Nop()),
-		"postgres", fmt.Sprint("127.0.0.1:", port), serverAddress(c))
+		"postgres", rig.FreeAddr(t), serverAddress(c))
 	require.NoError(t, name.Start())
 	t.Cleanup(name.Stop)
 	return name

@@ -192,6 +192,7 @@ func newWarehouse(t *testing.T) *warehouse {
 		config += entry
 	}
 	w.stack = newStackOn(t, w.cluster.URL("postgres"), current, writeFile(t, "carriers.yaml", config))
+	w.shortenLease()
 	w.restart(current)
 	return w
 }
@@ -268,7 +269,7 @@ func drillPgUpgrade(t *testing.T, s *site) {
 	s.buy(first)
 	s.buy(simKind.order(2))
 	s.awaitUploads()
-	s.running[len(s.running)-1].kill()
+	s.running[len(s.running)-1].Kill()
 	require.Equal(t, http.StatusAccepted, s.post(pending).status)
 
 	s.stop()

@@ -59,7 +59,7 @@ func drillRenameAccount(t *testing.T, s *site) {
 	s.await("the carrier is called", func() bool {
 		return len(s.query(`SELECT '' FROM label_intents WHERE order_id = 2 AND calls > 0`)) == 1 && len(s.a.Entries()) == 2
 	})
-	s.running[len(s.running)-1].kill()
+	s.running[len(s.running)-1].Kill()
 	require.NoError(t, s.a.SetFaults(simserver.Faults{}))
 	s.operate(0, "api", "accounts", "pause", "a")
 	s.post(waiting)

@@ -47,6 +47,7 @@ func newSite(t *testing.T, s3 *seaweed.Server, tree string) *site {
 	s.stack = newStackOn(t, s.cluster.URL("postgres"), tree, s.carriers("a", ""),
 		"WAYBILL_DOCUMENT_STORE="+s.store(s.prefix),
 		"AWS_ACCESS_KEY_ID="+seaweed.AccessKey, "AWS_SECRET_ACCESS_KEY="+seaweed.SecretKey)
+	s.shortenLease()
 	endpoint := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { s.events.Add(1) }))
 	t.Cleanup(endpoint.Close)
 	s.run(0, "api", "webhooks", "create", "--caller=shop", "--url", endpoint.URL)

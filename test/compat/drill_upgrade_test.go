@@ -46,7 +46,7 @@ func drillAPIFirst(t *testing.T, s *site) {
 	api := s.running[0]
 	s.buy(simKind.order(1))
 	s.switchTo(current)
-	api.kill()
+	api.Kill()
 	s.start("api", "serve")
 	requireAsOrdered(s, ordersWithOptions())
 
@@ -88,7 +88,7 @@ func drillWorkersFirst(t *testing.T, s *site) {
 	s.switchTo(current)
 	s.start("worker")
 	s.buy(simKind.order(2))
-	worker.kill()
+	worker.Kill()
 	for id := range 3 {
 		s.buy(simKind.order(3 + id))
 	}
@@ -148,7 +148,7 @@ func drillDirectUpgrade(t *testing.T, s *site) {
 
 	s.switchTo(current)
 	require.Equal(t, http.StatusAccepted, s.post(simKind.order(4)).status, "the old API still accepts orders")
-	oldAPI.kill()
+	oldAPI.Kill()
 	s.start("api", "serve")
 	require.Equal(t, http.StatusAccepted, s.send(http.MethodDelete, s.url+"/v1/intents/"+intent, order{}).status)
 	resumeCalls()
@@ -167,7 +167,7 @@ func drillDirectUpgrade(t *testing.T, s *site) {
 	}
 	require.Contains(t, s.run(1, "waybill", "doctor"), "FAIL  processes: all workers are outdated")
 	pendingAge := regexp.MustCompile(`(?m)^waybill_oldest_pending_seconds [1-9]`)
-	s.await("the metric of the alert LabelsWaiting rises", func() bool { return pendingAge.MatchString(s.get(oldWorker.adminURL + "/metrics").body) })
+	s.await("the metric of the alert LabelsWaiting rises", func() bool { return pendingAge.MatchString(s.get(oldWorker.AdminURL + "/metrics").body) })
 	require.Equal(t, ledger, s.ledger())
 
 	s.start("worker") // The old one is still running.

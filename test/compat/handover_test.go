@@ -19,6 +19,7 @@ func testManifests(t *testing.T, released string) {
 	quick.entry += ", lookup_processing: 1s"
 	sim, h := startSimulator(t, quick), newHistory()
 	s := newStack(t, released, sim.carriersFile)
+	s.shortenLease()
 	s.start("api", "serve")
 	worker := s.start("worker")
 	request := func(key string, id int) order {
@@ -36,7 +37,7 @@ func testManifests(t *testing.T, released string) {
 	require.NoError(t, sim.SetFaults(simserver.Faults{ManifestRules: []simserver.Rule{{Fault: simserver.HangAfterCharge, Count: 1}}}))
 	require.Equal(t, http.StatusAccepted, create(open).status)
 	s.await("the carrier has made the form", func() bool { return len(sim.Manifests()) == 2 })
-	worker.kill()
+	worker.Kill()
 
 	s.upgrade()
 	require.Equal(t, manifest, create(finished))
@@ -101,7 +102,7 @@ func testTrackingHistories(t *testing.T, released string) {
 	track(delivered, "in_transit", "out_for_delivery", "delivered")
 	events := track(moving, "in_transit")
 	require.NotEmpty(t, events)
-	worker.kill()
+	worker.Kill()
 	h.read(s, delivered.location, delivered.location+"/tracking", moving.location, moving.location+"/tracking")
 
 	s.stop()

@@ -29,7 +29,7 @@ func testTextOrderIDs(t *testing.T, released string) {
 	const search = "/v1/labels?shop=eu&order_id=WH/OUT/0012"
 	h.read(s, search)
 	require.Contains(t, h.reads[search].body, h.replays[bought].field("label_id"))
-	worker.kill()
+	worker.Kill()
 	require.Equal(t, http.StatusAccepted, s.post(pending).status)
 
 	s.upgrade()
@@ -51,11 +51,12 @@ func testFailoverChoices(t *testing.T, released string) {
 		return simKind.order(n).with("failover", `{"alternatives": [{"carrier": "backup", "service": "express"}]}`)
 	}
 	bought, open, pending := withBackup(1), withBackup(2), withBackup(3)
+	s.shortenLease()
 	s.start("api", "serve")
 	worker := s.start("worker")
 	h.replays[bought] = s.finish(bought, http.StatusCreated)
 	sent := openCall(s, second, open, simserver.HangAfterCharge)
-	worker.kill()
+	worker.Kill()
 	require.Equal(t, http.StatusAccepted, s.post(pending).status)
 	first.takeCalls()
 
@@ -74,6 +75,7 @@ func testFailoverChoices(t *testing.T, released string) {
 func testCancellations(t *testing.T, released string) {
 	sim, h := startSimulator(t, simKind), newHistory()
 	s := newStack(t, released, sim.carriersFile)
+	s.shortenLease()
 	cancel := func(o order) int {
 		return s.send(http.MethodDelete, s.url+"/v1/intents/"+s.post(o).field("intent_id"), order{}).status
 	}
@@ -81,7 +83,7 @@ func testCancellations(t *testing.T, released string) {
 	s.start("api", "serve")
 	worker := s.start("worker")
 	openCall(s, sim, open, simserver.HangAfterCharge)
-	worker.kill()
+	worker.Kill()
 	require.Equal(t, http.StatusAccepted, cancel(open))
 	require.Equal(t, http.StatusOK, cancel(unsent))
 	h.replays[unsent] = s.finish(unsent, http.StatusUnprocessableEntity)
@@ -100,7 +102,7 @@ func testCancellations(t *testing.T, released string) {
 func testPausedAccount(t *testing.T, released string) {
 	sim, h := startSimulator(t, simKind), newHistory()
 	s := newStack(t, released, sim.carriersFile)
-	s.key = s.run(0, "api", "keys", "create", "--caller=shop", "--scopes=labels:write,labels:read,operator")
+	s.useKey("labels:write,labels:read,operator")
 	// hold places an order and waits until a worker has put it off.
 	const parked = `SELECT '' FROM dispatch_tickets WHERE work_id::text = $1`
 	deferred := parked
@@ -180,6 +182,7 @@ func inPieces(id int) order {
 func testPieces(t *testing.T, released string) {
 	sim, h := startSimulator(t, simKind), newHistory()
 	s := newStack(t, released, sim.carriersFile)
+	s.shortenLease()
 	buy := func(o order) {
 		h.replays[o] = s.finish(o, http.StatusCreated)
 		documents := map[string]bool{}
@@ -193,7 +196,7 @@ func testPieces(t *testing.T, released string) {
 	worker := s.start("worker")
 	buy(inPieces(1))
 	sent := openCall(s, sim, inPieces(2), simserver.HangAfterCharge)
-	worker.kill()
+	worker.Kill()
 	charged := sim.charged()
 
 	s.upgrade()
@@ -214,7 +217,7 @@ func testMetadata(t *testing.T, released string) {
 	worker := s.start("worker")
 	bought, waiting := simKind.order(1).with("metadata", metadata), simKind.order(2).with("metadata", metadata)
 	h.replays[bought] = s.finish(bought, http.StatusCreated)
-	worker.kill()
+	worker.Kill()
 	h.read(s, h.replays[bought].location, "/v1/intents?idempotency_key="+bought.key, "/v1/intents/"+s.post(waiting).field("intent_id")+"/order")
 
 	s.upgrade()

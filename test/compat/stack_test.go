@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"cmp"
 	"encoding/json/v2"
 	"errors"
 	"fmt"
@@ -11,9 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -22,6 +21,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/sjson"
 
+	"waybill/internal/platform/daemon"
+	"waybill/test/load"
+	"waybill/test/rig"
 	"waybill/test/testdb"
 )
 
@@ -32,7 +34,7 @@ type stack struct {
 	db       *pgxpool.Pool
 	env      []string
 	url, key string
-	running  []service
+	running  []*daemon.Program
 }
 
 func newStack(t *testing.T, tree, carriersFile string, env ...string) *stack {
@@ -42,15 +44,16 @@ func newStack(t *testing.T, tree, carriersFile string, env ...string) *stack {
 
 func newStackOn(t *testing.T, url, tree, carriersFile string, env ...string) *stack {
 	t.Helper()
-	s := &stack{t: t, db: testdb.Pool(t, url), env: []string{
-		"DATABASE_URL=" + url, "WAYBILL_CARRIERS=" + carriersFile, "CARRIER_SECRET=s3cret",
-		"WAYBILL_API_ADDR=127.0.0.1:0", "WAYBILL_ADMIN_ADDR=127.0.0.1:0", "WAYBILL_WEBHOOK_NETWORKS=127.0.0.0/8",
-		"WAYBILL_LEASE=12s", "WAYBILL_CARRIER_TIMEOUT=9s",
-	}}
+	s := &stack{t: t, db: testdb.Pool(t, url), env: rig.Settings(url, carriersFile, "CARRIER_SECRET=s3cret", "WAYBILL_WEBHOOK_NETWORKS=127.0.0.0/8")}
 	s.env = append(s.env, env...)
 	s.switchTo(tree)
-	s.key = s.run(0, "api", "keys", "create", "--caller=shop", "--scopes=labels:write,labels:read")
+	s.useKey(rig.CallerScopes)
 	return s
+}
+
+// shortenLease is for a test that interrupts a call, and then waits for another worker to take over.
+func (s *stack) shortenLease() {
+	s.env = append(s.env, "WAYBILL_LEASE=12s", "WAYBILL_CARRIER_TIMEOUT=9s")
 }
 
 // switchTo migrates with a build and uses its programs from then on.
@@ -62,7 +65,7 @@ func (s *stack) switchTo(tree string) {
 // stop kills all services.
 func (s *stack) stop() {
 	for _, running := range s.running {
-		running.kill()
+		running.Kill()
 	}
 	s.running = nil
 }
@@ -81,63 +84,48 @@ func (s *stack) upgrade() {
 	s.restart(current)
 }
 
+func (s *stack) launcher(tree string) rig.Launcher {
+	env := []string{"WAYBILL_URL=" + s.url, "WAYBILL_API_KEY=" + s.key, fmt.Sprint("GOMAXPROCS=", load.Processors())}
+	return rig.Launcher{Bin: filepath.Join(tree, "bin"), Env: append(env, s.env...)}
+}
+
 func (s *stack) command(tree, program string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(s.t.Context(), filepath.Join(tree, "bin", program), args...)
-	cmd.Env = append([]string{"WAYBILL_URL=" + s.url, "WAYBILL_API_KEY=" + s.key}, s.env...)
-	return cmd
+	return s.launcher(tree).Command(s.t.Context(), program, args...)
 }
 
 // run runs a program to its end and returns its standard output.
 func (s *stack) run(wantStatus int, program string, args ...string) string {
 	s.t.Helper()
-	cmd, stderr := s.command(s.tree, program, args...), new(strings.Builder)
-	cmd.Stderr = stderr
-	out, err := cmd.Output()
-	require.Equal(s.t, wantStatus, cmd.ProcessState.ExitCode(), "%s: %v\n%s%s", cmd, err, out, stderr)
-	return strings.TrimSpace(string(out))
-}
-
-// service is a running API or worker.
-type service struct {
-	adminURL string
-	kill     func()
-	process  *os.Process
-}
-
-var listening = regexp.MustCompile(`(?:"api_addr":"([^"]+)",)?"admin_addr":"([^"]+)"`)
-
-func (s *stack) start(program string, args ...string) service {
-	s.t.Helper()
-	log, err := os.CreateTemp(s.t.TempDir(), program)
-	require.NoError(s.t, err)
-	cmd := s.command(s.tree, program, args...)
-	cmd.Stderr = log
-	require.NoError(s.t, cmd.Start())
-	require.NoError(s.t, log.Close())
-	kill := sync.OnceFunc(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
-	s.t.Cleanup(func() {
-		kill()
-		if text := readFile(s.t, log.Name()); s.t.Failed() {
-			s.t.Logf("end of the log of %s:\n%s", cmd, text[max(0, len(text)-1500):])
-		}
-	})
-	var addrs []string
-	s.await(program+" listens", func() bool {
-		addrs = listening.FindStringSubmatch(readFile(s.t, log.Name()))
-		return addrs != nil
-	})
-	if program == "api" {
-		s.url = "http://" + addrs[1]
+	out, err := s.launcher(s.tree).Run(s.t.Context(), program, args...)
+	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != wantStatus {
+		require.NoError(s.t, err)
+		require.Zero(s.t, wantStatus, "%s %s succeeded:\n%s", program, args, out)
 	}
-	started := service{"http://" + addrs[2], kill, cmd.Process}
-	s.running = append(s.running, started)
-	return started
+	return out
+}
+
+// useKey creates the API key that the stack sends from then on.
+func (s *stack) useKey(scopes string) {
+	s.t.Helper()
+	key, err := s.launcher(s.tree).CreateKey(s.t.Context(), "shop", scopes)
+	require.NoError(s.t, err)
+	s.key = key
+}
+
+// start starts an API or a worker, and returns once it listens.
+func (s *stack) start(program string, args ...string) *daemon.Program {
+	s.t.Helper()
+	p := s.launcher(s.tree).Start(s.t, program, args...)
+	require.NoError(s.t, p.AwaitService(s.t.Context()))
+	s.url, s.running = cmp.Or(p.URL, s.url), append(s.running, p)
+	return p
 }
 
 // await allows for the quiet period of a USPS account, which a released configuration cannot shorten.
 func (s *stack) await(what string, done func() bool) {
 	s.t.Helper()
-	require.Eventually(s.t, done, 5*time.Minute, 50*time.Millisecond, what)
+	wait := rig.Wait{Interval: 100 * time.Millisecond, Patience: 5 * time.Minute}
+	require.NoError(s.t, wait.Until(s.t.Context(), what, func() (bool, error) { return done(), nil }))
 }
 
 // query returns the single text column of a query.

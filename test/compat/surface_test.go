@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/catalog"
+	"waybill/internal/platform/daemon"
 )
 
 // tool runs a program in dir and returns its standard output.
@@ -82,7 +83,7 @@ func testReleasedClientAndMetrics(t *testing.T, released string) {
 	defer func() { require.Subset(t, metrics[current], metrics[released]) }() // It names what is missing after a timeout.
 	for _, tree := range []string{released, current} {
 		s := newStack(t, tree, startSimulator(t, simKind).carriersFile)
-		services := []service{s.start("api", "serve"), s.start("worker")}
+		services := []*daemon.Program{s.start("api", "serve"), s.start("worker")}
 		out, err := s.command(released, "example").CombinedOutput()
 		require.NoError(t, err, "%s", out)
 		require.Equal(t, []string{string(out)}, s.query(`SELECT 'bought: ' || tracking_no || E'\n' FROM labels`))
@@ -91,7 +92,7 @@ func testReleasedClientAndMetrics(t *testing.T, released string) {
 		s.await("all of the release's metrics are exported", func() bool {
 			metrics[tree] = nil
 			for _, running := range services {
-				page := s.get(running.adminURL + "/metrics").body
+				page := s.get(running.AdminURL + "/metrics").body
 				metrics[tree] = append(metrics[tree], regexp.MustCompile(`# TYPE waybill_.*`).FindAllString(page, -1)...)
 			}
 			return !slices.ContainsFunc(metrics[released], func(m string) bool { return !slices.Contains(metrics[tree], m) })

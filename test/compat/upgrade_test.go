@@ -44,17 +44,18 @@ func testUpgradeUPS(t *testing.T, released string) { upgradeKind(t, released, up
 func upgradeKind(t *testing.T, released string, k kind) {
 	sim := startSimulator(t, k)
 	s := newStack(t, released, sim.carriersFile, "WAYBILL_REVIEW_AFTER=1s")
+	s.shortenLease()
 	api, worker := s.start("api", "serve"), s.start("worker")
 	history := storeHistory(s, sim, k)
 	paid, unpaid, pending := k.order(11), k.order(12), k.order(13)
 	paidCall := openCall(s, sim, paid, simserver.HangAfterCharge)
 	unpaidCall := openCall(s, sim, unpaid, simserver.HangBeforeCharge)
-	worker.kill()
+	worker.Kill()
 	require.Equal(t, http.StatusAccepted, s.post(pending).status)
 
 	s.switchTo(current)
 	history.requireUnchanged(s) // The released API still serves during a rolling upgrade.
-	api.kill()
+	api.Kill()
 	s.start("api", "serve")
 	s.start("worker")
 	history.requireUnchanged(s)

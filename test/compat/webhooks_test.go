@@ -50,7 +50,7 @@ func redeliverAfterUpgrade(t *testing.T, s *stack) {
 	worker := s.start("worker")
 	s.finish(simKind.order(1), http.StatusCreated)
 	s.await("a delivery fails", func() bool { return len(s.query(`SELECT '' FROM webhook_deliveries WHERE failures > 0`)) > 0 })
-	worker.kill()
+	worker.Kill()
 
 	s.switchTo(current)
 	upgraded.Store(true)

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"time"
 
+	"waybill/internal/platform/loop"
 	"waybill/test/day/record"
 )
 
@@ -19,7 +20,7 @@ func cancellations(a *activity) error {
 			if err := a.place(o); err != nil {
 				return err
 			}
-			if err := pause(a.ctx, delay); err != nil {
+			if err := loop.Sleep(a.ctx, delay); err != nil {
 				return err
 			}
 			return a.cancel(o)

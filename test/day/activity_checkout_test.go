@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"waybill/internal/platform/loop"
 )
 
 // checkout asks for rates now and then, and without a pause during a promotion.
@@ -25,11 +27,11 @@ func checkout(a *activity) error {
 			return nil
 		}
 		refused.Add(1)
-		return pause(a.ctx, 200*time.Millisecond)
+		return loop.Sleep(a.ctx, 200*time.Millisecond)
 	}
 	visit := func(from, to float64) {
 		customers.Go(func() error {
-			if err := pause(a.ctx, time.Until(a.clock(from))); err != nil {
+			if err := loop.Sleep(a.ctx, time.Until(a.clock(from))); err != nil {
 				return err
 			}
 			for {

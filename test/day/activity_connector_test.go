@@ -2,11 +2,11 @@ package day
 
 import (
 	"errors"
-	"os"
 	"slices"
 	"time"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/internal/platform/loop"
 	"waybill/test/day/record"
 )
 
@@ -35,7 +35,7 @@ func connectorOrders(a *activity) error {
 			if err := a.place(o); err != nil || i%6 != 4 {
 				return err
 			}
-			if err := pause(a.ctx, time.Second); err != nil {
+			if err := loop.Sleep(a.ctx, time.Second); err != nil {
 				return err
 			}
 			return a.cancel(o)
@@ -65,7 +65,7 @@ func killConnector(a *activity) error {
 	waves := slices.Collect(slices.Chunk(several(8*len(times), a.connectorParcel), 8))
 	a.spawn(func() error {
 		for i, at := range times {
-			if err := pause(a.ctx, time.Until(a.clock(at))); err != nil {
+			if err := loop.Sleep(a.ctx, time.Until(a.clock(at))); err != nil {
 				return err
 			}
 			fault := []simserver.Fault{simserver.HangAfterCharge, simserver.HangBeforeCharge}[i%2]
@@ -103,7 +103,7 @@ func (a *activity) killDuring(c *carrier, fault simserver.Fault, wave []*record.
 		return err
 	}
 	killed := time.Now()
-	c.connector.Stop(os.Kill)
+	c.connector.Kill()
 	// A request is logged when its connection closes.
 	hit, err := poll(a.ctx, 20*time.Millisecond, 10*time.Second, func() (bool, error) {
 		requests, err := readLines[record.Request](c.file("requests"))
@@ -112,7 +112,7 @@ func (a *activity) killDuring(c *carrier, fault simserver.Fault, wave []*record.
 	if err == nil && !hit {
 		err = errors.New("the connector was killed while no purchase was in flight")
 	}
-	if err := errors.Join(err, c.remove(a.ctx, fault), pause(a.ctx, 2*time.Second), c.startConnector(a.ctx)); err != nil {
+	if err := errors.Join(err, c.remove(a.ctx, fault), loop.Sleep(a.ctx, 2*time.Second), c.startConnector(a.ctx)); err != nil {
 		return err
 	}
 	a.record(func(*record.Day) {

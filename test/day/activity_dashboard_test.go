@@ -3,6 +3,7 @@ package day
 import (
 	"time"
 
+	"waybill/internal/platform/loop"
 	"waybill/test/day/record"
 )
 
@@ -10,7 +11,7 @@ import (
 func dashboard(a *activity) error {
 	const interval = 5 * time.Second
 	for time.Until(a.clock(1)) > interval {
-		if err := pause(a.ctx, interval); err != nil {
+		if err := loop.Sleep(a.ctx, interval); err != nil {
 			return err
 		}
 		sample, err := a.sample(a.ctx, record.Pending)

@@ -2,11 +2,11 @@ package day
 
 import (
 	"errors"
-	"os"
 	"slices"
 	"time"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/internal/platform/loop"
 	"waybill/test/day/record"
 )
 
@@ -33,14 +33,14 @@ func killWorker(a *activity) error {
 		}
 		// A request is logged when its connection closes. If none is, the other worker holds them all.
 		for _, n := range []int{victim, 1 - victim} {
-			a.workers[n].Stop(os.Kill)
+			a.workers[n].Kill()
 			a.record(func(d *record.Day) { d.Kills = append(d.Kills, time.Now()) })
 			hit, err := poll(a.ctx, 20*time.Millisecond, 300*time.Millisecond, func() (bool, error) {
 				requests, err := readLines[record.Request](c.file("requests"))
 				return slices.ContainsFunc(requests, func(r record.Request) bool { return r.Fault != "" }), err
 			})
 			if err == nil && hit {
-				err = pause(a.ctx, 3*time.Second)
+				err = loop.Sleep(a.ctx, 3*time.Second)
 			}
 			if err := errors.Join(err, a.startWorker(a.ctx, n)); err != nil || hit {
 				return err

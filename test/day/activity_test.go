@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/internal/platform/loop"
 	"waybill/test/day/record"
 )
 
@@ -51,7 +52,7 @@ func (a *activity) clock(at float64) time.Time {
 // at schedules f for a time of day.
 func (a *activity) at(at float64, f func() error) {
 	a.spawn(func() error {
-		if err := pause(a.ctx, time.Until(a.clock(at))); err != nil {
+		if err := loop.Sleep(a.ctx, time.Until(a.clock(at))); err != nil {
 			return err
 		}
 		return f()

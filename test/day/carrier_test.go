@@ -35,14 +35,14 @@ func (w *warehouse) startCarrier(ctx context.Context, a account) (*carrier, erro
 		Name: a.name, RequestsPerMinute: a.requestsPerMinute, SpendLimit: int64(scaled(a.spendLimit)), UnusedAfterSeconds: a.unusedAfter,
 		Blind: a.class == simserver.Blind,
 	}}
-	p, err := w.start(ctx, a.name, `listening on (\S+)\n`, *simulator,
+	p, err := w.start(ctx, a.name, *simulator,
 		"--addr=127.0.0.1:0", "--ledger="+c.file("ledger"), "--request-log="+c.file("requests"),
 		"--mode="+string(a.class), "--latency="+a.latency.String(), "--latency-spread="+(a.latency/2).String(),
 		"--carrier="+a.name, "--account="+c.number(), fmt.Sprint("--seed=", w.day.Seed))
 	if err != nil {
 		return nil, err
 	}
-	c.url = p.announced
+	c.url = p.URL
 	if a.behindConnector {
 		return c, c.startConnector(ctx)
 	}

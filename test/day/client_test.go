@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json/v2"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -11,7 +12,9 @@ import (
 	"strings"
 	"time"
 
+	"waybill/internal/platform/loop"
 	"waybill/test/day/record"
+	"waybill/test/rig"
 )
 
 // response is an HTTP response, or the error that prevented it.
@@ -73,7 +76,7 @@ func (w *warehouse) call(ctx context.Context, caller, method, path string, body 
 	for attempt := 1; ; attempt++ {
 		r := w.send(ctx, method, w.apiURL+path, header.Clone(), body)
 		busy := r.err != nil || r.status == http.StatusTooManyRequests || r.status == http.StatusServiceUnavailable
-		if !busy || attempt == attempts || pause(ctx, time.Second) != nil {
+		if !busy || attempt == attempts || loop.Sleep(ctx, time.Second) != nil {
 			return r
 		}
 	}
@@ -117,24 +120,11 @@ func (w *warehouse) sample(ctx context.Context, state string) (record.Sample, er
 	return record.Sample{At: at, Intents: p.Intents}, err
 }
 
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
 // poll calls done every interval until it reports true or fails, or until the limit has passed.
 func poll(ctx context.Context, interval, limit time.Duration, done func() (bool, error)) (bool, error) {
-	for deadline := time.Now().Add(limit); time.Now().Before(deadline); {
-		if ok, err := done(); ok || err != nil {
-			return ok, err
-		}
-		if err := pause(ctx, interval); err != nil {
-			return false, err
-		}
+	err := rig.Wait{Interval: interval, Patience: limit}.Until(ctx, "the activity can continue", done)
+	if errors.Is(err, rig.ErrStalled) {
+		return false, nil
 	}
-	return false, nil
+	return err == nil, err
 }

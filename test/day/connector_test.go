@@ -15,6 +15,7 @@ import (
 
 	"waybill/internal/platform/daemon"
 	"waybill/test/day/record"
+	"waybill/test/rig"
 )
 
 const (
@@ -24,7 +25,7 @@ const (
 
 // connector is the example connector, in front of the ShipEngine dialect of an account's simulator.
 type connector struct {
-	*process
+	*daemon.Program
 	addr string
 }
 
@@ -41,15 +42,14 @@ func (w *warehouse) supportsConnectors(ctx context.Context) (supported bool, err
 // startConnector starts the account's connector. After a restart, it has the same address.
 func (c *carrier) startConnector(ctx context.Context) (err error) {
 	if c.connector == nil {
-		port, err := daemon.FreePort(ctx)
-		if err != nil {
-			return err
-		}
-		c.connector = &connector{addr: fmt.Sprint("127.0.0.1:", port)}
+		c.connector = &connector{addr: rig.FreeAddr(c.w.t)}
 	}
-	c.connector.process, err = c.w.start(ctx, c.Name+"-connector", `listening on (\S+)\n`, "env", "PATH="+os.Getenv("PATH"),
+	c.connector.Program, err = c.w.launch(ctx, c.Name+"-connector", "env",
 		"CONNECTOR_ADDR="+c.connector.addr, "SHIPENGINE_URL="+c.url+"/shipengine/v1", "SHIPENGINE_API_KEY=key", "SHIPENGINE_CARRIER_ID=se-1",
 		"python3", filepath.Join(example, "connector.py"))
+	if err == nil {
+		_, err = c.connector.AwaitLine(ctx, "listening on")
+	}
 	return err
 }
 

@@ -19,6 +19,7 @@ import (
 	"go.uber.org/goleak"
 	"golang.org/x/sync/errgroup"
 
+	"waybill/internal/platform/loop"
 	"waybill/test/day/chart"
 	"waybill/test/day/promise"
 	"waybill/test/day/record"
@@ -70,7 +71,7 @@ func TestDay(t *testing.T) {
 	require.NoError(t, os.RemoveAll(dir))
 	require.NoError(t, os.MkdirAll(filepath.Join(dir, "invoices"), 0o750))
 	t.Logf("make day SEED=%d DAY=%s writes to %s", seed, *length, dir)
-	require.NoError(t, pause(t.Context(), untilSafeStart(time.Now(), 2**length+3*patience)))
+	require.NoError(t, loop.Sleep(t.Context(), untilSafeStart(time.Now(), 2**length+3*patience)))
 
 	w := openWarehouse(t, seed, dir)
 	require.NoError(t, w.work(t.Context()))

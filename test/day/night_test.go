@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"net/http"
 	"slices"
 	"syscall"
@@ -13,6 +12,7 @@ import (
 
 	"waybill/test/day/promise"
 	"waybill/test/day/record"
+	"waybill/test/rig"
 )
 
 // patience is how long the night waits without progress. Invariant L8 allows 60 seconds once faults
@@ -51,28 +51,21 @@ func (w *warehouse) night(ctx context.Context) (err error) {
 
 // rest waits until no voids are pending and busy counts no intents, or until the sum stops falling.
 // It returns the unfinished intents.
-func (w *warehouse) rest(ctx context.Context, busy func(open record.Sample) int) (record.Sample, error) {
-	least, progress := math.MaxInt, time.Now()
-	for {
-		open, err := w.unfinished(ctx)
-		if err != nil {
-			return open, err
+func (w *warehouse) rest(ctx context.Context, busy func(open record.Sample) int) (open record.Sample, err error) {
+	err = rig.Wait{Interval: time.Second, Patience: patience}.Drain(ctx, "the warehouse is at rest", func() (int, error) {
+		if open, err = w.unfinished(ctx); err != nil {
+			return 0, err
 		}
 		voids, err := w.labels(ctx, "?state=requested")
 		if err := errors.Join(err, w.readCarriers()); err != nil {
-			return open, err
+			return 0, err
 		}
-		left := busy(open) + len(voids)
-		if left < least {
-			least, progress = left, time.Now()
-		}
-		if left == 0 || time.Since(progress) > patience {
-			return open, nil
-		}
-		if err := pause(ctx, time.Second); err != nil {
-			return open, err
-		}
+		return busy(open) + len(voids), nil
+	})
+	if errors.Is(err, rig.ErrStalled) {
+		return open, nil // The promises judge what remains.
 	}
+	return open, err
 }
 
 // unfinished uses one list of all intents, because two lists by state could miss an intent that changes state.

@@ -26,7 +26,7 @@ func (w *warehouse) subscribe(ctx context.Context) error {
 	server := httptest.NewServer(&w.receiver)
 	w.t.Cleanup(server.Close)
 	for _, caller := range []string{shop, marketplace, station} {
-		if _, err := w.run(ctx, "api", "webhooks", "create", "--caller", caller, "--url", server.URL); err != nil {
+		if _, err := w.build.Run(ctx, "api", "webhooks", "create", "--caller", caller, "--url", server.URL); err != nil {
 			return err
 		}
 	}

@@ -55,7 +55,7 @@ func (w *warehouse) reconcileInvoices(ctx context.Context) error {
 
 // reconcile accepts exit status 1, which means that findings need review.
 func (w *warehouse) reconcile(ctx context.Context, args ...string) error {
-	_, err := w.run(ctx, "reconcile", args...)
+	_, err := w.build.Run(ctx, "reconcile", args...)
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 1 {
 		return nil
 	}

@@ -14,7 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/internal/platform/daemon"
 	"waybill/test/day/record"
+	"waybill/test/rig"
 	"waybill/test/testdb"
 )
 
@@ -66,12 +68,12 @@ const (
 type warehouse struct {
 	t        *testing.T
 	dir      string
-	env      []string
+	build    rig.Launcher
 	client   *http.Client
 	apiURL   string
 	keys     map[string]string // API keys by caller
 	carriers map[string]*carrier
-	workers  [2]*process
+	workers  [2]*daemon.Program
 	receiver receiver
 
 	databaseURL string
@@ -97,19 +99,15 @@ func openWarehouse(t *testing.T, seed uint64, dir string) *warehouse {
 	w := &warehouse{
 		t: t, dir: dir, databaseURL: databaseURL, client: &http.Client{Transport: transport, Timeout: time.Minute},
 		keys: map[string]string{}, carriers: map[string]*carrier{}, day: &record.Day{Seed: seed},
-		env: []string{
-			"DATABASE_URL=" + databaseURL,
-			"WAYBILL_CARRIERS=" + filepath.Join(dir, "carriers.yaml"),
-			"WAYBILL_API_ADDR=127.0.0.1:0",
-			"WAYBILL_ADMIN_ADDR=127.0.0.1:0",
+		build: rig.Launcher{Bin: *programs, Env: rig.Settings(databaseURL, filepath.Join(dir, "carriers.yaml"),
 			"WAYBILL_WEBHOOK_NETWORKS=127.0.0.0/8",
-			"WAYBILL_LEASE=6s",
+			"WAYBILL_LEASE=6s", // Calls hang and a worker is killed, and the day must outlast their leases.
 			"WAYBILL_CARRIER_TIMEOUT=3s",
 			"WAYBILL_ACCEPT_WAIT=30s", // A busy machine must not shed orders.
-			"CONNECTOR_SECRET=" + connectorSecret,
-		},
+			"CONNECTOR_SECRET="+connectorSecret,
+		)},
 	}
-	_, err := w.run(ctx, "api", "migrate")
+	_, err := w.build.Run(ctx, "api", "migrate")
 	require.NoError(t, err)
 	connectors, err := w.supportsConnectors(ctx)
 	require.NoError(t, err)
@@ -123,17 +121,17 @@ func openWarehouse(t *testing.T, seed uint64, dir string) *warehouse {
 	}
 	require.NoError(t, w.writeCarriers())
 	for _, name := range []string{shop, marketplace, station, operator} {
-		scopes := "labels:write,labels:read"
+		scopes := rig.CallerScopes
 		if name == operator {
 			scopes = "operator"
 		}
-		w.keys[name], err = w.run(ctx, "api", "keys", "create", "--caller", name, "--scopes", scopes)
+		w.keys[name], err = w.build.CreateKey(ctx, name, scopes)
 		require.NoError(t, err)
 	}
 	require.NoError(t, w.subscribe(ctx))
-	api, err := w.start(ctx, "api", `"api_addr":"([^"]+)"`, filepath.Join(*programs, "api"), "serve")
+	api, err := w.start(ctx, "api", filepath.Join(*programs, "api"), "serve")
 	require.NoError(t, err)
-	w.apiURL = "http://" + api.announced
+	w.apiURL = api.URL
 	w.handover = w.call(ctx, shop, http.MethodGet, "/v1/manifests", nil).status != http.StatusNotFound
 	w.delivery = w.call(ctx, shop, http.MethodGet, "/v1/labels?delivery_status=in_transit", nil).status != http.StatusBadRequest
 	require.NoError(t, w.writeCarriers()) // The workers need the tracking settings.
@@ -144,7 +142,7 @@ func openWarehouse(t *testing.T, seed uint64, dir string) *warehouse {
 }
 
 func (w *warehouse) startWorker(ctx context.Context, n int) (err error) {
-	w.workers[n], err = w.start(ctx, fmt.Sprint("worker-", n+1), `"msg":"(working)"`, filepath.Join(*programs, "worker"))
+	w.workers[n], err = w.start(ctx, fmt.Sprint("worker-", n+1), filepath.Join(*programs, "worker"))
 	return err
 }
 

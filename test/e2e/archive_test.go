@@ -45,7 +45,7 @@ func newOldSite(t *testing.T, location string, env ...string) *oldSite {
 	worker := h.startWorker()
 	require.NoError(t, h.submitAll(1, archivedOrders+1))
 	h.awaitCount(archivedOrders, `SELECT count(*) FROM labels`)
-	worker.kill()
+	worker.Kill()
 	h.replies = h.replay()
 	_, err := h.db.Exec(t.Context(), archivetest.Backdate+`;
 		INSERT INTO invoices (carrier, account, invoice_no, currency, invoice_date, lines, cents, foots, digests, first_as_of)
@@ -80,8 +80,7 @@ func (h *oldSite) replay() (bodies []string) {
 }
 
 func (h *oldSite) archive(env []string, args ...string) (*exec.Cmd, string) {
-	cmd := exec.CommandContext(h.t.Context(), filepath.Join(binaries, "worker"), append([]string{"archive"}, args...)...)
-	cmd.Env = slices.Concat(h.env, env)
+	cmd := command(h.t, slices.Concat(h.env, env), "worker", append([]string{"archive"}, args...)...)
 	out, _ := cmd.CombinedOutput() // The caller checks how it ended.
 	return cmd, string(out)
 }
@@ -133,7 +132,7 @@ func TestArchiverIsKilledAtEveryPoint(t *testing.T) {
 					require.GreaterOrEqual(t, kills, 3, out)
 					break
 				}
-				requireSIGKILL(t, cmd)
+				requireSIGKILL(t, cmd.ProcessState)
 				require.Equal(t, h.replies, h.replay())
 				require.Equal(t, 2*archivedOrders, h.count(`
 					SELECT (SELECT count(*) FROM label_intents) + (SELECT count(*) FROM invoice_lines) + (SELECT coalesce(sum(rows), 0) FROM archive_files)`))

@@ -106,9 +106,9 @@ func TestNobodyTalks(t *testing.T) {
 	}
 	require.Contains(t, places["evidence"], "(redacted)", "the gossip was heard, and not repeated")
 	for i, p := range s.programs {
-		places[fmt.Sprintf("metrics of %s %d", p.name, i)] = s.metrics(p)
+		places[fmt.Sprintf("metrics of %s %d", p.Name, i)] = s.metrics(p)
 		p.terminate()
-		places[fmt.Sprintf("log of %s %d", p.name, i)] = p.log.String()
+		places[fmt.Sprintf("log of %s %d", p.Name, i)] = p.log()
 	}
 	secrets := []string{s.key, s.key[len(s.key)-20:], "canarykey-"}
 	for _, value := range canaries {
@@ -146,7 +146,7 @@ func (s *stack) mistakes() []answer {
 	reused, err := s.post(s.t.Context(), s.api(), canaryOrder(6).other())
 	require.NoError(s.t, err)
 	require.Equal(s.t, "422 idempotency_key_reused", reused.said())
-	wrong, err := s.do(s.t.Context(), http.MethodGet, s.api().url+"/v1/labels?order_id=1", "",
+	wrong, err := s.do(s.t.Context(), http.MethodGet, s.api().URL+"/v1/labels?order_id=1", "",
 		"Authorization", "Bearer "+s.key[:len(s.key)-1]+"!")
 	require.NoError(s.t, err)
 	require.Equal(s.t, "401 unauthenticated", wrong.said())
@@ -164,7 +164,7 @@ func (s *stack) text(query string) string {
 // metrics reads what a program shows to operators.
 func (s *stack) metrics(p *process) string {
 	s.t.Helper()
-	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, p.admin+"/metrics", nil)
+	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, p.AdminURL+"/metrics", nil)
 	require.NoError(s.t, err)
 	resp, err := s.client.Do(req)
 	require.NoError(s.t, err)

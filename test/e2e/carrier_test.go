@@ -79,15 +79,8 @@ func startCarrierProgram(t *testing.T, args ...string) *carrierBox {
 	t.Helper()
 	c := &carrierBox{t: t, ledger: filepath.Join(t.TempDir(), "ledger.jsonl")}
 	p := start(t, []string{"CARRIERSIM_ADDR=127.0.0.1:0", "CARRIERSIM_LEDGER=" + c.ledger}, "carriersim", args...)
-	const announces = "carriersim: listening on "
-	eventually(t, startTimeout, "carriersim says where it listens", func() bool {
-		for text := range strings.Lines(p.log.String()) {
-			if url, ok := strings.CutPrefix(text, announces); ok && strings.HasSuffix(url, "\n") {
-				c.url = strings.TrimSpace(url)
-			}
-		}
-		return c.url != ""
-	})
+	require.NoError(t, p.AwaitService(t.Context()))
+	c.url = p.URL
 	return c
 }
 

@@ -1,22 +1,20 @@
 package e2e
 
 import (
-	"bufio"
 	"context"
-	"encoding/json/v2"
 	"fmt"
 	"io"
 	"net/http"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
+	"waybill/internal/platform/daemon"
 	"waybill/test/load"
 )
 
@@ -44,15 +42,10 @@ type player struct {
 
 // life is one run of a player's program, from its start to its end.
 type life struct {
-	player string
-	cmd    *exec.Cmd
-	log    string
-	done   chan struct{}
+	*daemon.Program
 
-	mu         sync.Mutex
-	url, admin string // known once it says where it listens
-	killed     bool   // by us, with SIGKILL
-	asked      bool   // by us, to stop
+	announced atomic.Bool // its addresses are known
+	stopped   atomic.Bool // the test has killed it, or asked it to stop
 }
 
 // restartDelay is what a supervisor waits before it starts a program again.
@@ -73,10 +66,10 @@ func (m *player) supervise() {
 		if err != nil {
 			return // It is closing, or nothing can be started any more: no life will be ready.
 		}
-		if m.program != "carriersim" { // Its address was chosen for it, so it logs none.
-			go l.announce()
+		if m.program != "carriersim" { // It has no admin listener.
+			l.announced.Store(l.AwaitService(context.Background()) == nil)
 		}
-		<-l.done
+		l.Wait()
 		timer := time.NewTimer(restartDelay)
 		<-timer.C
 	}
@@ -92,30 +85,16 @@ func (m *player) begin() (*life, error) {
 		return nil, errClosing
 	}
 	path := filepath.Join(m.dir, fmt.Sprintf("%s-%d.log", m.name, len(m.lives)+1))
-	log, err := os.Create(path)
+	build := launcher(m.binaries, append([]string{"TMPDIR=" + m.dir}, m.env...))
+	build.OwnSession = m.apart
+	p, err := build.Launch(context.Background(), path, m.program, m.args...)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = log.Close() }()                                   // it was only read
-	cmd := exec.Command(filepath.Join(m.binaries, m.program), m.args...) //nolint:noctx // It is stopped by signals, as in production.
-	cmd.Env = environment(m.dir, m.env)
-	cmd.SysProcAttr = processAttributes()
-	if m.apart {
-		cmd.SysProcAttr.Setsid = true
-	}
-	// Straight into the file: what a killed program wrote last is there too.
-	cmd.Stdout, cmd.Stderr = log, log
-	if err := cmd.Start(); err != nil {
-		return nil, err
-	}
 	if m.first {
-		_ = load.GoFirst(cmd.Process.Pid) // Where the system has no such thing, everybody waits alike.
+		_ = load.GoFirst(p.PID()) // Where the system has no such thing, everybody waits alike.
 	}
-	l := &life{player: m.name, cmd: cmd, log: path, done: make(chan struct{})}
-	go func() {
-		defer close(l.done)
-		_ = cmd.Wait() // How it ended stands in its state.
-	}()
+	l := &life{Program: p}
 	m.current = l
 	m.lives = append(m.lives, l)
 	return l, nil
@@ -149,8 +128,7 @@ func (m *player) close() {
 	l := m.current
 	m.mu.Unlock()
 	if l != nil {
-		_ = l.cmd.Process.Signal(syscall.SIGCONT)
-		l.stop(stopTimeout)
+		l.stop()
 	}
 	<-m.ended
 }
@@ -158,127 +136,34 @@ func (m *player) close() {
 // address is where the present life can be reached by callers, or "".
 func (m *player) address() string {
 	l := m.now()
-	if l == nil || !l.running() {
+	if l == nil || !l.Running() || !l.announced.Load() {
 		return ""
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.url
+	return l.URL
 }
 
-func (l *life) running() bool {
-	select {
-	case <-l.done:
-		return false
-	default:
-		return true
-	}
-}
-
-// kill ends the program as a crash would, and tells whether that is what it died of.
-func (l *life) kill() bool {
-	l.mu.Lock()
-	l.killed = true
-	l.mu.Unlock()
-	if l.cmd.Process.Kill() != nil {
+// crash kills the program, and reports whether that is what it died of.
+func (l *life) crash() bool {
+	l.stopped.Store(true)
+	if l.Signal(syscall.SIGKILL) != nil {
 		return false
 	}
-	<-l.done
-	status, known := l.cmd.ProcessState.Sys().(syscall.WaitStatus)
+	status, known := l.Wait().Sys().(syscall.WaitStatus)
 	return known && status.Signal() == syscall.SIGKILL
 }
 
 // stop asks the program to stop, and kills it if it does not.
-func (l *life) stop(limit time.Duration) {
-	l.mu.Lock()
-	l.asked = true
-	l.mu.Unlock()
-	_ = l.cmd.Process.Signal(syscall.SIGTERM) // An error means that it has ended.
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
-	select {
-	case <-l.done:
-	case <-timer.C:
-		l.kill()
-	}
+func (l *life) stop() {
+	l.stopped.Store(true)
+	_ = l.Terminate() // An injected fault may prevent a graceful stop.
 }
 
 // byItself tells whether the program had begun to serve and then ended though nobody ended it.
-func (l *life) byItself() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return !l.running() && !l.killed && !l.asked && l.admin != ""
-}
-
-// announce waits for the line that says where the program listens.
-func (l *life) announce() {
-	ticker := time.NewTicker(poll)
-	defer ticker.Stop()
-	for {
-		if l.findAddresses() {
-			return
-		}
-		select {
-		case <-l.done:
-			l.findAddresses()
-			return
-		case <-ticker.C:
-		}
-	}
-}
-
-func (l *life) findAddresses() bool {
-	found := false
-	_ = l.lines(func(text string) bool {
-		var said line
-		if json.Unmarshal([]byte(text), &said) != nil || said.AdminAddr == "" {
-			return true
-		}
-		found = true
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		l.admin = "http://" + said.AdminAddr
-		if said.APIAddr != "" {
-			l.url = "http://" + said.APIAddr
-		}
-		return false
-	})
-	return found
-}
-
-// lines reads the log so far, until told to stop.
-func (l *life) lines(each func(text string) bool) error {
-	f, err := os.Open(l.log)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = f.Close() }() // it was only read
-	reader := bufio.NewReader(f)
-	for {
-		text, err := reader.ReadString('\n')
-		if err != nil {
-			return nil
-		}
-		if !each(text) {
-			return nil
-		}
-	}
-}
+func (l *life) byItself() bool { return !l.Running() && !l.stopped.Load() && l.announced.Load() }
 
 // ready tells whether the program says that it can serve.
 func (l *life) ready(ctx context.Context) bool {
-	l.mu.Lock()
-	admin := l.admin
-	l.mu.Unlock()
-	if admin == "" || !l.running() {
-		return false
-	}
-	resp, err := get(ctx, admin+"/readyz")
-	if err != nil {
-		return false
-	}
-	resp.Body.Close()
-	return resp.StatusCode == http.StatusOK
+	return l.announced.Load() && l.Running() && isReady(ctx, l.Program)
 }
 
 // vitals are what a program takes up.
@@ -289,15 +174,10 @@ type vitals struct {
 
 // measure reads a program's vitals and one more of its gauges.
 func (l *life) measure(ctx context.Context) (vitals, map[string]float64, error) {
-	l.mu.Lock()
-	admin := l.admin
-	l.mu.Unlock()
-	resp, err := get(ctx, admin+"/metrics")
-	if err != nil {
-		return vitals{}, nil, err
+	if !l.announced.Load() {
+		return vitals{}, nil, fmt.Errorf("%s does not listen yet", l.Name)
 	}
-	defer resp.Body.Close()
-	text, err := io.ReadAll(resp.Body)
+	_, text, err := get(ctx, l.AdminURL+"/metrics")
 	if err != nil {
 		return vitals{}, nil, err
 	}
@@ -316,23 +196,19 @@ func (l *life) measure(ctx context.Context) (vitals, map[string]float64, error) 
 
 var sample = regexp.MustCompile(`^([a-z_]+(?:\{[^}]*\})?) (\S+)\s*$`)
 
-func get(ctx context.Context, url string) (*http.Response, error) {
+// get uses a connection of its own, because a kept one would count as a descriptor of the program.
+func get(ctx context.Context, url string) (status int, body []byte, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		cancel()
-		return nil, err
+		return 0, nil, err
 	}
-	// A connection of its own: a kept one would count as a descriptor of the program.
-	req.Close = true
 	resp, err := oneShotClient().Do(req)
 	if err != nil {
-		cancel()
-		return nil, err
+		return 0, nil, err
 	}
-	body, err := io.ReadAll(resp.Body)
-	resp.Body.Close()
-	cancel()
-	resp.Body = io.NopCloser(strings.NewReader(string(body)))
-	return resp, err
+	defer resp.Body.Close()
+	body, err = io.ReadAll(resp.Body)
+	return resp.StatusCode, body, err
 }

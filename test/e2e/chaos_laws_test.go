@@ -20,6 +20,7 @@ import (
 
 	"waybill/carrier/sim/simserver"
 	"waybill/test/history"
+	"waybill/test/rig"
 )
 
 const (
@@ -103,9 +104,9 @@ func (c *chaos) quiesce(f *finding) {
 	for _, l := range c.links {
 		require.NoError(c.t, l.open(ctx)) // It is, unless its deed was cut short.
 	}
-	require.Eventually(c.t, func() bool { return c.tellCarrier(ctx, nil) == nil }, startTimeout, 5*poll)
+	require.Eventually(c.t, func() bool { return c.tellCarrier(ctx, nil) == nil }, rig.Patience, 5*poll)
 	for _, p := range c.services() {
-		require.True(c.t, c.nemesis.awaitReady(ctx, p, castTimeout), "%s is ready again", p.name)
+		require.True(c.t, c.nemesis.awaitReady(ctx, p, rig.Patience), "%s is ready again", p.name)
 	}
 	begin := time.Now()
 	open := func() (pending, doubtful int) {
@@ -358,13 +359,12 @@ type purchase struct {
 // purchases reads the carrier's logs.
 func (c *chaos) purchases(each func(purchase)) {
 	for _, l := range c.box.all() {
-		_ = l.lines(func(text string) bool { // A life that could not begin has no log.
+		for text := range strings.Lines(rig.Log(c.t, l.Program)) {
 			var p purchase
 			if json.Unmarshal([]byte(text), &p) == nil && p.Msg == "purchase" {
 				each(p)
 			}
-			return true
-		})
+		}
 	}
 }
 
@@ -445,7 +445,7 @@ func (c *chaos) checkLast(f *finding, s slot, answers []heard) {
 // checkHygiene: L10, what programs take up.
 func (c *chaos) checkHygiene(f *finding) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), startTimeout)
+	ctx, cancel := context.WithTimeout(c.t.Context(), rig.Patience)
 	defer cancel()
 	for _, p := range c.services() {
 		var complaint string
@@ -496,17 +496,15 @@ func (c *chaos) checkLogs(f *finding) {
 	for _, p := range c.players() {
 		for n, l := range p.all() {
 			if l.byItself() {
-				f.violations.add(10, "%s ended by itself in its life %d: %s", p.name, n+1, l.cmd.ProcessState)
+				f.violations.add(10, "%s ended by itself in its life %d: %s", p.name, n+1, l.Wait())
 			}
-			err := l.lines(func(text string) bool {
+			for text := range strings.Lines(rig.Log(c.t, l.Program)) {
 				for _, bad := range []string{"panic", "DATA RACE", "fatal error"} {
 					if strings.Contains(text, bad) {
 						f.violations.add(10, "%s, life %d: %s", p.name, n+1, strings.TrimSpace(text))
 					}
 				}
-				return true
-			})
-			require.NoError(c.t, err)
+			}
 		}
 	}
 }

@@ -224,7 +224,7 @@ func (n *nemesis) do(ctx context.Context, s stepOf) error {
 
 func (n *nemesis) kill(p *player) error {
 	l := p.now()
-	if l == nil || !l.running() || !l.kill() {
+	if l == nil || !l.Running() || !l.crash() {
 		return fmt.Errorf("%w: %s does not run", errNotYet, p.name)
 	}
 	n.count(p.program)
@@ -283,12 +283,12 @@ func (n *nemesis) freeze(ctx context.Context, p *player, lasts time.Duration) er
 	if l == nil || !l.ready(ctx) {
 		return fmt.Errorf("%w: %s is not ready", errNotYet, p.name)
 	}
-	if err := l.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+	if err := l.Signal(syscall.SIGSTOP); err != nil {
 		return fmt.Errorf("%w: %w", errNotYet, err)
 	}
 	pause(ctx, lasts)
-	_ = l.cmd.Process.Signal(syscall.SIGCONT) // It may have been killed meanwhile.
-	if !l.running() {
+	_ = l.Signal(syscall.SIGCONT) // It may have been killed meanwhile.
+	if !l.Running() {
 		return fmt.Errorf("%w: %s did not live to be thawed", errNotYet, p.name)
 	}
 	return nil
@@ -363,7 +363,7 @@ func (n *nemesis) roll(ctx context.Context, between time.Duration) error {
 				pair.Go(func() {
 					p.use(build)
 					if l := p.now(); l != nil {
-						l.stop(stopTimeout)
+						l.stop()
 					}
 					n.awaitReady(ctx, p, 5*time.Second)
 				})

@@ -15,6 +15,8 @@ import (
 	"github.com/Shopify/toxiproxy/v2/toxics"
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/rig"
 )
 
 // link is one way between two programs, which trouble can be made on. The trouble is toxiproxy's, the
@@ -37,7 +39,7 @@ func init() { zerolog.SetGlobalLevel(zerolog.Disabled) } // Toxics write to a lo
 func newLink(t *testing.T, upstream string) *link {
 	t.Helper()
 	l := &link{
-		listen: stablePort(t), upstream: upstream, pumps: map[*pump]bool{}, toxic: map[string]toxics.Toxic{},
+		listen: rig.FreeAddr(t), upstream: upstream, pumps: map[*pump]bool{}, toxic: map[string]toxics.Toxic{},
 		passed: map[string]*atomic.Int64{},
 	}
 	for _, direction := range directions {

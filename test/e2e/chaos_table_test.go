@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/rig"
 )
 
 // laws are the laws by number, in short.
@@ -59,12 +60,7 @@ func (c *chaos) look() sights {
 	}
 	for _, w := range c.workers {
 		for _, l := range w.all() {
-			_ = l.lines(func(text string) bool {
-				if strings.Contains(text, `"takeover":true`) {
-					s.takeovers++
-				}
-				return true
-			})
+			s.takeovers += strings.Count(rig.Log(c.t, l.Program), `"takeover":true`)
 		}
 	}
 	return s

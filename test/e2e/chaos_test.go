@@ -18,10 +18,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/daemon"
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
 	"waybill/test/pgrig"
+	"waybill/test/rig"
 	"waybill/test/testdb"
 )
 
@@ -35,9 +35,6 @@ var (
 
 // longest is how many times as long as it was asked to a run may last.
 const longest = 3
-
-// castTimeout is how long all programs may take to start on a machine with much else to do.
-const castTimeout = 2 * time.Minute
 
 // settleLimit is law L8's: once faults stop, everything is settled within this.
 const settleLimit = 60 * time.Second
@@ -159,7 +156,7 @@ func newChaos(t *testing.T, class simserver.Mode, seed uint64, duration time.Dur
 // cast makes the players, without starting them, and the links between them.
 func (c *chaos) cast() {
 	c.t.Helper()
-	addr := stablePort(c.t)
+	addr := rig.FreeAddr(c.t)
 	postgres := fmt.Sprintf("127.0.0.1:%d", c.cluster.Port())
 	c.links = map[string]*link{
 		workerCarrier:  newLink(c.t, addr),
@@ -204,14 +201,6 @@ func (c *chaos) cast() {
 	}
 }
 
-// stablePort returns an address that stays free while its program is down.
-func stablePort(t *testing.T) string {
-	t.Helper()
-	port, err := daemon.FreePort(t.Context())
-	require.NoError(t, err)
-	return fmt.Sprintf("127.0.0.1:%d", port)
-}
-
 // oneShotClient avoids http.DefaultTransport, whose idle connections every httptest.Server.Close closes.
 func oneShotClient() *http.Client {
 	return &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
@@ -232,7 +221,7 @@ func (c *chaos) rehearse() {
 		c.t.Cleanup(p.close)
 	}
 	for _, p := range c.services() {
-		require.True(c.t, c.nemesis.awaitReady(c.t.Context(), p, castTimeout), "%s is ready", p.name)
+		require.True(c.t, c.nemesis.awaitReady(c.t.Context(), p, rig.Patience), "%s is ready", p.name)
 	}
 	for _, p := range c.services() {
 		v, _, err := p.now().measure(c.t.Context())

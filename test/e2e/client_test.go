@@ -101,7 +101,7 @@ func (s *stack) post(ctx context.Context, api *process, o order, header ...strin
 		s.orders[o.key] = o
 	}
 	s.mu.Unlock()
-	a, err := s.do(ctx, http.MethodPost, api.url+"/v1/labels", o.body,
+	a, err := s.do(ctx, http.MethodPost, api.URL+"/v1/labels", o.body,
 		append([]string{"Idempotency-Key", o.key, "Content-Type", "application/json"}, header...)...)
 	if err == nil {
 		s.mu.Lock()

@@ -16,6 +16,7 @@ import (
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
 	"waybill/test/pgrig"
+	"waybill/test/rig"
 )
 
 // The clock leaps by more than a lease, and a call has much longer than another worker needs to take over.
@@ -99,7 +100,7 @@ func (c *clockStack) leap(by time.Duration) {
 
 func await(t *testing.T, what string, event <-chan struct{}) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), startTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), rig.Patience)
 	defer cancel()
 	select {
 	case <-event:
@@ -181,7 +182,7 @@ func TestClockSetBackAfterADeath(t *testing.T) {
 			_, err := c.post(t.Context(), c.api(), orderOf(1))
 			require.NoError(t, err)
 			await(t, "the call", c.reached)
-			first.kill()
+			first.Kill()
 			c.leap(-5 * time.Second)
 			letGo() // The order of the dead is carried out.
 			c.startWorker()

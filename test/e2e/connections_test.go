@@ -10,6 +10,7 @@ import (
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
+	"waybill/test/rig"
 )
 
 // TestConnectionsExhausted: somebody else takes all connections that Postgres has. Callers hear 503 or
@@ -75,7 +76,7 @@ func TestLocksHeldBySomebodyElse(t *testing.T) {
 	t.Parallel()
 	const orders = 60
 	carrier := startCarrier(t, simserver.Faults{Mode: simserver.Lookup}, hooks{})
-	s := newStack(t, carrier, settings{class: simserver.Lookup, processing: time.Second})
+	s := newStack(t, carrier, settings{class: simserver.Lookup, processing: time.Second, lease: takeoverLease, timeout: takeoverTimeout})
 	s.startAll()
 	require.NoError(t, s.submitAll(1, orders/2+1))
 
@@ -85,7 +86,7 @@ func TestLocksHeldBySomebodyElse(t *testing.T) {
 	require.NoError(t, err)
 	accepted := make(chan error, 1)
 	go func() { accepted <- s.submitAll(orders/2+1, orders+1) }()
-	eventually(t, 30*time.Second, "somebody was told to come again", func() bool { return s.refusals() > 0 })
+	rig.Await(t, "somebody was told to come again", func() bool { return s.refusals() > 0 })
 	require.Empty(t, s.lost())
 	require.NoError(t, tx.Rollback(t.Context()))
 	require.NoError(t, <-accepted)

@@ -53,7 +53,7 @@ func (s *stack) postOnce(o order, header ...string) answer {
 // offerOf returns an account's entry in GET /v1/carriers.
 func (s *stack) offerOf(name string) string {
 	s.t.Helper()
-	a, err := s.do(s.t.Context(), http.MethodGet, s.api().url+"/v1/carriers", "")
+	a, err := s.do(s.t.Context(), http.MethodGet, s.api().URL+"/v1/carriers", "")
 	require.NoError(s.t, err)
 	require.Equal(s.t, http.StatusOK, a.status)
 	return gjson.GetBytes(a.body, fmt.Sprintf(`carriers.#(name==%q)`, name)).Raw
@@ -93,8 +93,8 @@ func TestConnectorThatIsDownStopsNothingElse(t *testing.T) {
 
 	// New processes learn the declaration from the database.
 	u.down.Store(true)
-	api.kill()
-	worker.kill()
+	api.Kill()
+	worker.Kill()
 	s.startAPI()
 	s.startWorker()
 	require.Equal(t, "202", s.postOnce(connectorOrder(4, `"signature": "adult",`)).said())
@@ -116,7 +116,7 @@ func TestConnectorChangesItsDeclarationDuringACall(t *testing.T) {
 	s := newStack(t, own, settings{carriers: writeEntries(t, "own",
 		fmt.Sprintf("{name: own, kind: http, base_url: %q, account: OWN-1, class: keyed}", own.url))})
 	s.startAPI()
-	s.startPatientWorker()
+	s.startWorker()
 	require.Equal(t, "202", s.postOnce(connectorOrder(1, "")).said())
 
 	// The key is not trusted while the connector no longer promises to honour it.

@@ -47,7 +47,7 @@ func TestWorkerKilledInACall(t *testing.T) {
 			}
 			<-hanging
 			<-hanging
-			first.kill()
+			first.Kill()
 			s.startWorker()
 
 			want, charges := ended{purchased: 2}, 2
@@ -125,10 +125,10 @@ func TestKilledUnderLoad(t *testing.T) {
 				for range every {
 					<-charges
 				}
-				workers[0].kill()
+				workers[0].Kill()
 				workers = append(workers[1:], s.startWorker())
 				if n == 1 {
-					apis[0].kill()
+					apis[0].Kill()
 					s.startAPI()
 				}
 			}

@@ -18,6 +18,7 @@ import (
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
 	"waybill/test/pgrig"
+	"waybill/test/rig"
 )
 
 // startDurable starts a Postgres that flushes, in a folder of its own if one is given.
@@ -78,7 +79,7 @@ func TestFlushFails(t *testing.T) {
 	breakUnderLoad(t, c,
 		func() { pgrig.BreakFlushes(t, c, "error=EIO:when=5") },
 		func() {
-			eventually(t, time.Minute, "Postgres panics at a flush", func() bool {
+			rig.Await(t, "Postgres panics at a flush", func() bool {
 				return strings.Contains(logOf(t, c), "PANIC")
 			})
 			require.NoError(t, c.RestartUnder(t.Context()))
@@ -128,7 +129,7 @@ func TestDiskFull(t *testing.T) {
 				_ = conn.Close(t.Context())
 			}
 			// Its log is on the same disk, and full: that it is down says it all.
-			eventually(t, time.Minute, "Postgres ends for want of room", func() bool {
+			rig.Await(t, "Postgres ends for want of room", func() bool {
 				conn, err := pgx.Connect(t.Context(), c.URL("postgres"))
 				if err == nil {
 					_ = conn.Close(t.Context())

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/rig"
 )
 
 // failingGateway responds with 504 to a share of the purchases. Every second one of those is sold all the same. Quotes
@@ -65,7 +66,7 @@ func TestDoubtBudget(t *testing.T) {
 				other := startCarrier(t, simserver.Faults{Mode: spare.mode}, hooks{})
 				s := newStack(t, box, settings{
 					carriers: writeEntries(t, "ups", ups.yaml("ups", box.url, time.Second), spare.yaml("spare", other.url, time.Second)),
-					lease:    patientLease, timeout: patientCall, env: []string{"CARRIER_SECRET=s3cret", "WAYBILL_REVIEW_AFTER=1s"},
+					env:      []string{"CARRIER_SECRET=s3cret", "WAYBILL_REVIEW_AFTER=1s"},
 				})
 				s.startAPI()
 				submit := func(n int) {
@@ -99,7 +100,7 @@ func TestDoubtBudget(t *testing.T) {
 				}
 
 				require.NoError(t, box.sim.SetFaults(simserver.Faults{}))
-				eventually(t, 2*time.Minute, "every lost label is delivered or void", func() bool {
+				rig.Await(t, "every lost label is delivered or void", func() bool {
 					s.exec(`UPDATE intent_searches SET next_at = now() WHERE next_at > now() + interval '2 seconds'`)
 					s.exec(`UPDATE risked_calls SET next_at = now() WHERE next_at > now() + interval '2 seconds'`)
 					live := 0

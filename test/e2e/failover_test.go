@@ -17,6 +17,7 @@ import (
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
 	"waybill/test/pgrig"
+	"waybill/test/rig"
 )
 
 // replicated is a primary, a standby, and the one address under which the service reaches whichever
@@ -35,7 +36,7 @@ func startReplicated(t *testing.T) *replicated {
 	server := toxiproxy.NewServer(toxiproxy.NewMetricsContainer(nil), zerolog.Nop())
 	r := &replicated{
 		t: t, primary: primary, standby: standby,
-		proxy: toxiproxy.NewProxy(server, "postgres", stablePort(t), addressOf(primary)),
+		proxy: toxiproxy.NewProxy(server, "postgres", rig.FreeAddr(t), addressOf(primary)),
 	}
 	require.NoError(t, r.proxy.Start())
 	t.Cleanup(r.proxy.Stop)
@@ -71,7 +72,7 @@ func (r *replicated) awaitReplication(n int, state string) {
 	r.t.Helper()
 	conn, err := pgx.Connect(r.t.Context(), r.primary.URL("postgres"))
 	require.NoError(r.t, err)
-	eventually(r.t, startTimeout, "the standby is "+state, func() bool {
+	rig.Await(r.t, "the standby is "+state, func() bool {
 		var found int
 		err := conn.QueryRow(r.t.Context(),
 			`SELECT count(*) FROM pg_stat_replication WHERE sync_state = $1`, state).Scan(&found)
@@ -159,7 +160,7 @@ func TestFailoverWithoutSynchronousStandby(t *testing.T) {
 	s.startAll()
 	require.NoError(t, s.submitAll(1, orders+1))
 	s.awaitSettled()
-	eventually(t, startTimeout, "the standby has heard of them", func() bool {
+	rig.Await(t, "the standby has heard of them", func() bool {
 		return r.countOn(r.standby, `SELECT count(*) FROM labels`) == orders
 	})
 	r.configure(r.standby, `primary_conninfo = ''`)

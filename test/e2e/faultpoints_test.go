@@ -4,8 +4,8 @@ package e2e
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -119,19 +119,15 @@ func (s *stack) broken(point string, n int, start func() *process) *process {
 // requireKilled waits until the program has killed itself.
 func (p *process) requireKilled() {
 	p.t.Helper()
-	select {
-	case <-p.done:
-	case <-time.After(startTimeout):
-		require.FailNow(p.t, "not killed", "%s lives:\n%s", p.name, p.log)
-	}
-	requireSIGKILL(p.t, p.cmd)
+	require.NoError(p.t, p.AwaitExit())
+	requireSIGKILL(p.t, p.Wait())
 }
 
-func requireSIGKILL(t *testing.T, cmd *exec.Cmd) {
+func requireSIGKILL(t *testing.T, state *os.ProcessState) {
 	t.Helper()
-	status, ok := cmd.ProcessState.Sys().(syscall.WaitStatus)
+	status, ok := state.Sys().(syscall.WaitStatus)
 	require.True(t, ok)
-	require.True(t, status.Signaled() && status.Signal() == syscall.SIGKILL, cmd.ProcessState.String())
+	require.True(t, status.Signaled() && status.Signal() == syscall.SIGKILL, state.String())
 }
 
 func dieInAPI(s *stack, event, point string) {
@@ -145,7 +141,7 @@ func dieInAPI(s *stack, event, point string) {
 	case "look_up_key": // A body that is none is looked up by its key.
 		_, err := s.post(s.t.Context(), p, o)
 		require.NoError(s.t, err)
-		_, err = s.do(s.t.Context(), "POST", p.url+"/v1/labels", "{",
+		_, err = s.do(s.t.Context(), "POST", p.URL+"/v1/labels", "{",
 			"Idempotency-Key", o.key, "Content-Type", "application/json")
 		require.Error(s.t, err)
 	default:
@@ -188,7 +184,7 @@ func dieOverLabel(s *stack, event, point string) {
 	require.NoError(s.t, err)
 	s.awaitCount(1, `SELECT count(*) FROM labels`)
 	void := func() error {
-		_, err := s.do(s.t.Context(), "DELETE", s.api().url+"/v1/labels/"+s.labels()[0], "")
+		_, err := s.do(s.t.Context(), "DELETE", s.api().URL+"/v1/labels/"+s.labels()[0], "")
 		return err
 	}
 	require.Equal(s.t, event == "void", void() == nil)
@@ -210,7 +206,7 @@ func dieInReconsidering(s *stack, point string) {
 	_, err := s.post(s.t.Context(), s.api(), orderOf(1))
 	require.NoError(s.t, err)
 	s.awaitSettled()
-	blind.kill()
+	blind.Kill()
 	require.NoError(s.t, s.carrier.sim.SetFaults(simserver.Faults{Mode: simserver.Lookup}))
 	s.env = append(s.env, "WAYBILL_CARRIERS="+writeCarriers(s.t, s.carrier.url, simserver.Lookup, time.Second))
 	// The worker may die before it says that it is ready.
@@ -229,16 +225,15 @@ func dieInSettling(s *stack, point string) {
 	i := s.intents()[orderOf(1).key]
 	label := s.carrier.charges()[i.Reference][0]
 	settle := func(env ...string) (*exec.Cmd, string) {
-		cmd := exec.CommandContext(s.t.Context(), filepath.Join(binaries, "api"), "settle", i.ID.String(),
+		cmd := command(s.t, slices.Concat(s.env, env), "api", "settle", i.ID.String(),
 			"--verdict", "bought", "--actor", "ops", "--why", "invoice 4711", "--account", "SIM-1",
 			"--carrier-label-id", label.LabelID, "--tracking-no", label.TrackingNo, "--service", "ground",
 			"--cost-cents", strconv.FormatInt(label.AmountCents, 10), "--currency", "USD")
-		cmd.Env = append(slices.Clone(s.env), env...)
 		out, _ := cmd.CombinedOutput() // How it ended, it shows itself.
 		return cmd, string(out)
 	}
 	cmd, _ := settle(fault.Env + "=" + point + "=kill")
-	requireSIGKILL(s.t, cmd)
+	requireSIGKILL(s.t, cmd.ProcessState)
 	if s.intents()[orderOf(1).key].State == "in_doubt" {
 		cmd, out := settle()
 		require.True(s.t, cmd.ProcessState.Success(), fmt.Sprint(out))

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/rig"
 )
 
 // everyFault is every way in which the carrier can fail, a few times each.
@@ -61,7 +62,7 @@ func TestEveryFault(t *testing.T) {
 			if class == simserver.Blind {
 				// The last late charge may be still to come. Nine of the kinds charge for what stays
 				// in doubt; three of those that stay in doubt do not, and one is refused.
-				eventually(t, startTimeout, "all charges are made", func() bool {
+				rig.Await(t, "all charges are made", func() bool {
 					return len(carrier.charges()) >= orders-4*times
 				})
 			}

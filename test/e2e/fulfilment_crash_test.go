@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/rig"
 )
 
 // TestExampleCallerKilled kills examples/caller at each step, edits the order's address, and restarts the example.
@@ -72,8 +73,8 @@ func (f *fulfilment) killAtProxy(reached func(forward func(string) answer) bool)
 	})
 	f.run("pack", "3001", "1")
 	worker := f.start("work")
-	eventually(f.t, startTimeout, "the order reaches the proxy", waiting.Load)
-	worker.kill()
+	rig.Await(f.t, "the order reaches the proxy", waiting.Load)
+	worker.Kill()
 	f.intercept.Store(nil)
 }
 

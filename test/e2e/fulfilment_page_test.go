@@ -4,7 +4,6 @@ import (
 	"errors"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -48,8 +47,8 @@ func TestTransactionsPageCommands(t *testing.T) {
 			if working {
 				f.awaitCompletion()
 			}
-			cmd := exec.CommandContext(t.Context(), "bash", "-ec", text)
-			cmd.Dir, cmd.Env = dir, environment(dir, f.env)
+			cmd := launcher("", f.env).Command(t.Context(), "bash", "-ec", text)
+			cmd.Dir = dir
 			var err error
 			output, err = cmd.CombinedOutput()
 			require.NoError(t, err, "%s\n%s", text, output)

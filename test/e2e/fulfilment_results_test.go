@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/rig"
 )
 
 func onePurchase(fault simserver.Fault) simserver.Faults {
@@ -24,8 +25,8 @@ func TestExampleCallerWaitsForAResult(t *testing.T) {
 		f.run("pack", "3001", "1")
 		f.exec(`UPDATE fulfilment_jobs.river_job SET max_attempts = 1`)
 		worker := f.start("work")
-		eventually(f.t, startTimeout, "the job is snoozed after "+code, func() bool {
-			return strings.Contains(worker.log.String(), code) && f.holds(`SELECT metadata ? 'snoozes' FROM fulfilment_jobs.river_job`)
+		rig.Await(f.t, "the job is snoozed after "+code, func() bool {
+			return strings.Contains(worker.log(), code) && f.holds(`SELECT metadata ? 'snoozes' FROM fulfilment_jobs.river_job`)
 		})
 		require.Equal(f.t, []string{"pending"}, f.column(`SELECT state FROM label_requests`))
 		f.requireFailure("version 1 must be purchased or rejected", "reprint", "3001", "1", "2")
@@ -35,12 +36,12 @@ func TestExampleCallerWaitsForAResult(t *testing.T) {
 		t.Parallel()
 		f := newFulfilment(t, simserver.Faults{}, settings{}).withParcel()
 		for _, p := range f.waybill.programs {
-			if p.name == "worker" {
+			if p.Name == "worker" {
 				p.terminate()
 			}
 		}
 		begin(f, "request_in_progress")
-		f.waybill.startPatientWorker()
+		f.waybill.startWorker()
 		f.awaitCompletion()
 		f.requireOneLabel()
 	})
@@ -96,7 +97,7 @@ func TestExampleCallerCorrectsAndReprints(t *testing.T) {
 	orders := f.orders()
 	require.Contains(t, orders[len(orders)-1].body, "9 Oak Avenue")
 
-	eventually(t, startTimeout, "the first label is voided", func() bool { return len(f.waybill.carrier.voids()) > 0 })
+	rig.Await(t, "the first label is voided", func() bool { return len(f.waybill.carrier.voids()) > 0 })
 	voids := slices.Concat(slices.Collect(maps.Values(f.waybill.carrier.voids()))...)
 	require.Len(t, voids, 1)
 	require.Equal(t, first, voids[0].TrackingNo)

@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -18,13 +17,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/rig"
 	"waybill/test/testdb"
 )
 
 // buildFulfilment builds examples/caller for the tests that need it.
-var buildFulfilment = sync.OnceValues(func() ([]byte, error) {
-	return exec.Command("go", "build", "-ldflags", "-s -w", "-o", filepath.Join(binaries, "fulfilment"), "../../examples/caller").CombinedOutput()
-})
+var buildFulfilment = sync.OnceValue(func() error { return build(filepath.Join(binaries, "fulfilment"), "./examples/caller") })
 
 // fulfilment is examples/caller with its own database and its own Waybill. The example has no test hooks: the test
 // stops it with triggers in its database, and with a proxy in front of the API.
@@ -48,12 +46,11 @@ type sentOrder struct{ key, body string }
 // newFulfilment starts Waybill's API and worker, and gives the example an empty database.
 func newFulfilment(t *testing.T, faults simserver.Faults, s settings) *fulfilment {
 	t.Helper()
-	out, err := buildFulfilment()
-	require.NoError(t, err, "%s", out)
+	require.NoError(t, buildFulfilment())
 	database := testdb.Empty(t)
 	f := &fulfilment{t: t, waybill: newStack(t, startCarrier(t, faults, hooks{}), s), db: testdb.Pool(t, database)}
 	f.waybill.startAPI()
-	f.waybill.startPatientWorker()
+	f.waybill.startWorker()
 	proxy := httptest.NewServer(f)
 	t.Cleanup(proxy.Close)
 	f.env = []string{"FULFILMENT_DATABASE_URL=" + database, "WAYBILL_URL=" + proxy.URL, "WAYBILL_API_KEY=" + f.waybill.key}
@@ -86,7 +83,7 @@ func (f *fulfilment) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (f *fulfilment) post(ctx context.Context, o sentOrder, prefer string) (answer, error) {
-	return f.waybill.do(ctx, http.MethodPost, f.waybill.api().url+"/v1/labels", o.body,
+	return f.waybill.do(ctx, http.MethodPost, f.waybill.api().URL+"/v1/labels", o.body,
 		"Content-Type", "application/json", "Idempotency-Key", o.key, "Prefer", prefer)
 }
 
@@ -131,9 +128,9 @@ func (f *fulfilment) run(args ...string) {
 func (f *fulfilment) requireFailure(message string, args ...string) {
 	f.t.Helper()
 	p := f.start(args...)
-	eventually(f.t, stopTimeout, "the command ends", func() bool { return !p.running() })
-	require.Equal(f.t, 1, p.cmd.ProcessState.ExitCode())
-	require.Contains(f.t, p.log.String(), message)
+	rig.Await(f.t, "the command ends", func() bool { return !p.Running() })
+	require.Equal(f.t, 1, p.Wait().ExitCode())
+	require.Contains(f.t, p.log(), message)
 }
 
 func (f *fulfilment) exec(sql string, args ...any) {
@@ -165,7 +162,7 @@ func (f *fulfilment) editAddress(field, value string) {
 // awaitCompletion waits until all jobs have completed, and meanwhile skips the delays of snoozed and retried jobs.
 func (f *fulfilment) awaitCompletion() {
 	f.t.Helper()
-	eventually(f.t, startTimeout, "all jobs complete", func() bool {
+	rig.Await(f.t, "all jobs complete", func() bool {
 		f.exec(`UPDATE fulfilment_jobs.river_job SET state = 'available', scheduled_at = now() WHERE state IN ('scheduled', 'retryable')`)
 		return f.holds(`NOT EXISTS (SELECT FROM fulfilment_jobs.river_job WHERE state <> 'completed')`)
 	})
@@ -186,8 +183,8 @@ func (f *fulfilment) pause(kind, trigger string) (kill func(p *process, finish b
 		CREATE %s pause %s EXECUTE FUNCTION pause()`, kind, trigger))
 	const paused = ` FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'advisory'`
 	return func(p *process, finish bool) {
-		eventually(f.t, startTimeout, "the example reaches the trigger", func() bool { return f.holds(`EXISTS (SELECT` + paused + `)`) })
-		p.kill()
+		rig.Await(f.t, "the example reaches the trigger", func() bool { return f.holds(`EXISTS (SELECT` + paused + `)`) })
+		p.Kill()
 		if !finish {
 			f.exec(`SELECT pg_terminate_backend(pid, 30000)` + paused)
 		}

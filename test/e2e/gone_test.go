@@ -23,7 +23,7 @@ type rawClient struct {
 
 func dial(t *testing.T, api *process) *rawClient {
 	t.Helper()
-	u, err := url.Parse(api.url)
+	u, err := url.Parse(api.URL)
 	require.NoError(t, err)
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", u.Host)
 	require.NoError(t, err)
@@ -127,9 +127,9 @@ func TestClientGone(t *testing.T) {
 			client := dial(t, api)
 			tc.leave(client, s.head(o, requestID, tc.header...), o, hold)
 			client.hangUp(tc.reset)
-			api.awaitLine("the end of the request", func(l line) bool { return l.RequestID == requestID })
+			api.awaitLine(`"request_id":"` + requestID + `"`)
 
-			found, err := s.do(t.Context(), http.MethodGet, api.url+"/v1/intents?idempotency_key="+o.key, "")
+			found, err := s.do(t.Context(), http.MethodGet, api.URL+"/v1/intents?idempotency_key="+o.key, "")
 			require.NoError(t, err)
 			switch tc.accepted {
 			case mustNot:

@@ -24,6 +24,7 @@ import (
 
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/transport/grpcapi/waybillv1"
+	"waybill/test/rig"
 )
 
 // buyLabel is the example in docs/integrators/grpc.md.
@@ -60,7 +61,7 @@ type grpcClient struct {
 
 func newGRPCStack(t *testing.T, faults simserver.Faults, h hooks) (*stack, *grpcClient, *process) {
 	t.Helper()
-	s := newStack(t, startCarrier(t, faults, h), settings{lease: patientLease, timeout: patientCall, env: []string{"WAYBILL_GRPC_ADDR=127.0.0.1:0"}})
+	s := newStack(t, startCarrier(t, faults, h), settings{env: []string{"WAYBILL_GRPC_ADDR=127.0.0.1:0"}})
 	config, err := os.ReadFile("../../proto/waybill/v1/service_config.json")
 	require.NoError(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
@@ -79,8 +80,7 @@ func newGRPCStack(t *testing.T, faults simserver.Faults, h hooks) (*stack, *grpc
 // startAPI starts an API, and makes it the client's only one.
 func (c *grpcClient) startAPI() *process {
 	api := c.stack.startAPI()
-	l := api.awaitLine("where it listens", func(l line) bool { return l.GRPCAddr != "" })
-	c.dns.UpdateState(resolver.State{Addresses: []resolver.Address{{Addr: l.GRPCAddr}}})
+	c.dns.UpdateState(resolver.State{Addresses: []resolver.Address{{Addr: api.GRPCAddr}}})
 	return api
 }
 
@@ -108,10 +108,10 @@ func TestGRPCRetriesBuyOnceWhileTheAPIIsKilled(t *testing.T) {
 			})
 		}
 		// The kills come at once, after the first commit, and after the first charge.
-		eventually(t, startTimeout, "the round's moment has come", func() bool {
+		rig.Await(t, "the round's moment has come", func() bool {
 			return round == 0 || round == 1 && s.count(`SELECT count(*) FROM label_intents`) > orders || charges.Load() > 2*orders
 		})
-		api.kill()
+		api.Kill()
 		api = client.startAPI()
 	}
 	require.NoError(t, callers.Wait())
@@ -140,7 +140,7 @@ func TestGRPCFollowsALabelToItsVoid(t *testing.T) {
 	require.Len(t, label.GetPieces(), 2)
 
 	for piece, path := range map[int32]string{0: "/document", 2: "/pieces/2/document"} {
-		want, err := s.do(t.Context(), "GET", s.api().url+"/v1/labels/"+id+path, "")
+		want, err := s.do(t.Context(), "GET", s.api().URL+"/v1/labels/"+id+path, "")
 		require.NoError(t, err)
 		got, err := client.GetDocument(ctx, &waybillv1.GetDocumentRequest{LabelId: id, PieceNo: piece, WithForms: true})
 		require.NoError(t, err)
@@ -170,7 +170,7 @@ func TestGRPCFollowsALabelToItsVoid(t *testing.T) {
 	voiding, err := client.VoidLabel(ctx, &waybillv1.VoidLabelRequest{LabelId: id})
 	require.NoError(t, err)
 	require.Equal(t, waybillv1.VoidState_VOID_STATE_REQUESTED, voiding.GetLabel().GetVoidState())
-	eventually(t, startTimeout, "the label is void", func() bool {
+	rig.Await(t, "the label is void", func() bool {
 		current, _ := client.GetLabel(ctx, &waybillv1.GetLabelRequest{LabelId: id})
 		return current.GetLabel().GetVoidState() == waybillv1.VoidState_VOID_STATE_VOIDED
 	})

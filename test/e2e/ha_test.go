@@ -79,6 +79,7 @@ func startHA(ctx context.Context, t *testing.T) *haRun {
 	require.NoError(t, migrations.Migrate(ctx, cluster.URL()))
 	carrier := startCarrier(t, simserver.Faults{Mode: simserver.Lookup, LatencyMS: 200, LatencySpreadMS: 200}, hooks{})
 	s := newStack(t, carrier, settings{
+		lease: 4 * time.Second, timeout: 2 * time.Second, // A failover interrupts calls.
 		class: simserver.Lookup, database: cluster.URL() + "&target_session_attrs=read-write&connect_timeout=3",
 		env: []string{"DATABASE_URL=" + cluster.URL() + "&pool_max_conns=3"}, // The programs use their defaults.
 	})

@@ -16,8 +16,8 @@ import (
 func buyThree(s *stack, service, shipDate string) (*waybill.Client, []waybill.BoughtLabel) {
 	s.t.Helper()
 	api := s.startAPI()
-	s.startPatientWorker()
-	client, err := waybill.New(waybill.Config{URL: api.url, APIKey: s.key, Transport: s.client.Transport})
+	s.startWorker()
+	client, err := waybill.New(waybill.Config{URL: api.URL, APIKey: s.key, Transport: s.client.Transport})
 	require.NoError(s.t, err)
 	labels := make([]waybill.BoughtLabel, 3)
 	for i := range labels {

@@ -1,8 +1,6 @@
 package e2e
 
 import (
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -10,6 +8,7 @@ import (
 
 	"waybill/carrier/sim/simserver"
 	"waybill/test/kafkarig"
+	"waybill/test/rig"
 	"waybill/test/testdb"
 )
 
@@ -45,7 +44,7 @@ func TestKafkaKilledWorkers(t *testing.T) {
 	for range kills {
 		worker := s.startWorkerWith(topic.Env())
 		s.awaitCount(1, `SELECT count(*)`+stalled)
-		worker.kill()
+		worker.Kill()
 		execute(`SELECT pg_terminate_backend(pid)` + stalled)
 		execute(`UPDATE webhook_deliveries SET next_at = now()`) // The dead worker's lease expires.
 	}
@@ -65,8 +64,8 @@ func TestKafkaKilledWorkers(t *testing.T) {
 	consumer := start(t, []string{
 		"KAFKA_BROKERS=" + strings.Join(topic.Brokers, ","), "KAFKA_TOPIC=" + topic.Name, "CONSUMER_DATABASE_URL=" + url,
 	}, "kafkaconsumer")
-	eventually(t, startTimeout, "the consumer reads every copy", func() bool {
-		return strings.Count(consumer.log.String(), "read partition") >= copies
+	rig.Await(t, "the consumer reads every copy", func() bool {
+		return strings.Count(consumer.log(), "read partition") >= copies
 	})
 	var parcels, cents int
 	require.NoError(t, testdb.Pool(t, url).QueryRow(t.Context(), `SELECT count(*), sum(cents) FROM parcel_costs`).Scan(&parcels, &cents))
@@ -87,7 +86,7 @@ func TestKafkaOutage(t *testing.T) {
 	require.NoError(t, s.submitAll(1, orders+1))
 	require.Equal(t, ended{purchased: orders}, requireTruth(s))
 	worker.terminate()
-	require.NotContains(t, worker.log.String(), fake.Brokers[0])
+	require.NotContains(t, worker.log(), fake.Brokers[0])
 	require.Zero(t, s.count(countDelivered))
 
 	fake.Hung.Store(false)
@@ -105,8 +104,7 @@ func TestKafkaCommands(t *testing.T) {
 	s, id := newKafkaStack(t, topic)
 	refused := func(says string, args ...string) {
 		t.Helper()
-		cmd := exec.CommandContext(t.Context(), filepath.Join(binaries, "api"), append([]string{"webhooks"}, args...)...)
-		cmd.Env = s.env
+		cmd := command(t, s.env, "api", append([]string{"webhooks"}, args...)...)
 		out, err := cmd.CombinedOutput()
 		require.Error(t, err)
 		require.Contains(t, string(out), says)

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/rig"
 )
 
 var (
@@ -105,8 +106,8 @@ func loseResponses(t *testing.T, losses int, reviewAfter time.Duration) {
 			tt.carrier.entry += endlessDoubt
 			box := startCarrier(t, tt.faults, hooks{around: gateway.around})
 			s := newStack(t, box, settings{
-				carriers: writeEntries(t, "real", tt.carrier.yaml("real", box.url, time.Second)), lease: patientLease, timeout: patientCall,
-				env: []string{"CARRIER_SECRET=s3cret", "WAYBILL_REVIEW_AFTER=" + reviewAfter.String()},
+				carriers: writeEntries(t, "real", tt.carrier.yaml("real", box.url, time.Second)),
+				env:      []string{"CARRIER_SECRET=s3cret", "WAYBILL_REVIEW_AFTER=" + reviewAfter.String()},
 			})
 			s.startAPI()
 			s.startWorker()
@@ -118,14 +119,17 @@ func loseResponses(t *testing.T, losses int, reviewAfter time.Duration) {
 			truthful := tt.faults.SearchMiss == 0
 			var unsold int
 			reviewed := map[string]bool{} // includes the sold labels that a later search resolved
-			eventually(t, 5*time.Minute, "only manual review is left", func() bool {
+			rig.Drain(t, "only manual review is left", func() int {
 				busy := s.count(`SELECT count(*) FROM label_intents WHERE finished_at IS NULL AND settled_by IS DISTINCT FROM 'person'`)
 				var sold []string
 				sold, unsold = s.awaitingReview(gateway)
 				for _, reference := range sold {
 					reviewed[reference] = true
 				}
-				return busy == 0 && (!truthful || len(sold) == 0)
+				if truthful {
+					return busy + len(sold)
+				}
+				return busy
 			})
 			t.Logf("%d responses lost, %d after the sale; an operator was needed for %d sold and %d unsold", losses, losses/2, len(reviewed), unsold)
 			if tt.carrier.kind == "usps" {
@@ -135,9 +139,9 @@ func loseResponses(t *testing.T, losses int, reviewAfter time.Duration) {
 			}
 
 			s.key = s.createKeyFor("operations", "operator")
-			eventually(t, 3*time.Minute, "every parcel has its label", func() bool {
+			rig.Drain(t, "every parcel has its label", func() int {
 				s.settleFromLedger(tt.carrier)
-				return s.count(`SELECT count(*) FROM label_intents WHERE state = 'purchased'`) == lossEvery*losses
+				return s.count(fmt.Sprintf(`SELECT abs(%d - count(*)) FROM label_intents WHERE state = 'purchased'`, lossEvery*losses))
 			})
 			s.requireOneLiveLabelEach()
 			if truthful {
@@ -199,7 +203,7 @@ func (s *stack) settleFromLedger(c realCarrier) {
 		}
 		body, err := json.Marshal(verdict)
 		require.NoError(s.t, err)
-		a, err := s.do(s.t.Context(), http.MethodPost, s.api().url+"/v1/intents/"+i.ID+"/settle", string(body),
+		a, err := s.do(s.t.Context(), http.MethodPost, s.api().URL+"/v1/intents/"+i.ID+"/settle", string(body),
 			"Idempotency-Key", fmt.Sprint(i.ID, ":", i.Attempts), "Content-Type", "application/json")
 		require.NoError(s.t, err)
 		require.Contains(s.t, []string{"200", "409 not_settleable", "400 invalid_request"}, a.said(), "%s", a.body)

@@ -1,11 +1,14 @@
 package e2e
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"go.uber.org/goleak"
@@ -36,17 +39,10 @@ func run(m *testing.M) int {
 			return 1
 		}
 	}
-	dir, err := os.MkdirTemp("", "waybill-e2e-")
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "e2e: making a folder for the programs:", err)
-		return 1
-	}
-	defer func() { _ = os.RemoveAll(dir) }()
-	if err := build(dir); err != nil {
+	if err := buildPrograms(); err != nil {
 		fmt.Fprintln(os.Stderr, "e2e:", err)
 		return 1
 	}
-	binaries = dir
 	code := m.Run()
 	if err := goleak.Find(); err != nil && code == 0 {
 		fmt.Fprintln(os.Stderr, "e2e: a test left a goroutine behind:", err)
@@ -55,17 +51,33 @@ func run(m *testing.M) int {
 	return code
 }
 
-// build builds the programs as the tests themselves were built.
-func build(dir string) error {
-	// Without what a debugger wants, which takes the linker half of its time.
-	args := []string{"build", "-ldflags", "-s -w", "-o", dir + string(filepath.Separator)}
-	if raceEnabled {
-		args = append(args, "-race")
+// buildPrograms keeps the programs under bin/, so that Go links them again only when their source has changed.
+// Each set of build flags has its own directory.
+func buildPrograms() (err error) {
+	if binaries, err = filepath.Abs("../../bin/e2e" + strings.Join(buildFlags(), "")); err != nil {
+		return err
 	}
-	args = append(args, buildTags...)
-	cmd := exec.Command("go", append(args, "../../cmd/api", "../../cmd/worker", "../../cmd/carriersim", "../../client/example", "../../webhook/kafkaconsumer")...) //nolint:noctx // It ends by itself.
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("building the programs: %w\n%s", err, out)
+	return build(binaries+"/", "./cmd/api", "./cmd/worker", "./cmd/carriersim", "./client/example", "./webhook/kafkaconsumer")
+}
+
+// buildFlags builds the programs as the tests themselves were built.
+func buildFlags() []string {
+	if raceEnabled {
+		return append([]string{"-race"}, buildTags...)
+	}
+	return buildTags
+}
+
+// build builds packages of this checkout.
+func build(output string, args ...string) error {
+	return buildIn("../..", output, slices.Concat(buildFlags(), args)...)
+}
+
+// buildIn omits debug information, which doubles the link time, and the commit, which would force a link after each commit.
+func buildIn(source, output string, args ...string) error {
+	args = append([]string{"build", "-C", source, "-buildvcs=false", "-ldflags", "-s -w", "-o", output}, args...)
+	if out, err := exec.CommandContext(context.Background(), "go", args...).CombinedOutput(); err != nil {
+		return fmt.Errorf("building %s: %w\n%s", output, err, out)
 	}
 	return nil
 }

@@ -3,7 +3,6 @@ package e2e
 import (
 	"context"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
@@ -22,7 +21,7 @@ func TestManyOfEverything(t *testing.T) {
 		if e.Seq > orders-held {
 			hold.charged(e) // The last ones stay at the carrier while the others are purged.
 		}
-	}}), settings{lease: 40 * time.Second, timeout: 30 * time.Second})
+	}}), settings{})
 	t.Cleanup(hold.open)
 	s.startAll()
 	require.NoError(t, s.submitAll(1, orders+1))
@@ -99,5 +98,5 @@ func TestJobsEmptied(t *testing.T) {
 	s.startWorker()
 	require.Equal(t, ended{purchased: orders}, requireTruth(s))
 	require.Len(t, carrier.charges(), orders)
-	require.True(t, first.running())
+	require.True(t, first.Running())
 }

@@ -98,10 +98,10 @@ func (f flood) run(t *testing.T, maxPeakMB int) {
 	}
 	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{env: []string{"WAYBILL_GRPC_ADDR=127.0.0.1:0", "WAYBILL_CALLER_RATE=100000"}})
 	api := s.startAPI()
-	url, transport := api.url, new(http.Transport)
+	url, transport := api.URL, new(http.Transport)
 	defer transport.CloseIdleConnections()
 	if !strings.HasPrefix(f.path, "/v1/") {
-		url = "http://" + api.awaitLine("where it listens", func(l line) bool { return l.GRPCAddr != "" }).GRPCAddr
+		url = "http://" + api.GRPCAddr
 		transport.Protocols, transport.MaxConnsPerHost = new(http.Protocols), 4
 		transport.Protocols.SetUnencryptedHTTP2(true)
 	}
@@ -173,7 +173,7 @@ func exchange(ctx context.Context, transport *http.Transport, url string, header
 // peakMB returns the most resident memory that a process has had.
 func peakMB(t *testing.T, p *process) int {
 	t.Helper()
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.cmd.Process.Pid))
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.PID()))
 	require.NoError(t, err)
 	_, rest, _ := strings.Cut(string(status), "VmHWM:")
 	var kiB int

@@ -5,8 +5,6 @@ package e2e
 import (
 	"fmt"
 	"net/http"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -42,7 +40,7 @@ func TestObjectStorage(t *testing.T) {
 	download := func(order int) answer {
 		var id string
 		require.NoError(t, s.db.QueryRow(t.Context(), `SELECT label_id::text FROM labels WHERE order_id = $1`, order).Scan(&id))
-		a, err := s.do(t.Context(), "GET", s.api().url+"/v1/labels/"+id+"/document", "")
+		a, err := s.do(t.Context(), "GET", s.api().URL+"/v1/labels/"+id+"/document", "")
 		require.NoError(t, err)
 		return a
 	}
@@ -62,10 +60,9 @@ func TestObjectStorage(t *testing.T) {
 	}
 	s.startAPI()
 	first := buy(1)
-	plain.kill()
+	plain.Kill()
 	for _, want := range []string{"Moved 1 ", "Moved 0 "} {
-		move := exec.CommandContext(t.Context(), filepath.Join(binaries, "worker"), "documents", "move")
-		move.Env = s.env
+		move := command(t, s.env, "worker", "documents", "move")
 		out, err := move.CombinedOutput()
 		require.NoError(t, err, string(out))
 		require.Contains(t, string(out), want)
@@ -116,8 +113,7 @@ func TestObjectStorageChange(t *testing.T) {
 		}
 	}
 	worker := func(succeeds bool, args ...string) string {
-		cmd := exec.CommandContext(t.Context(), filepath.Join(binaries, "worker"), args...)
-		cmd.Env = s.envOf("worker")
+		cmd := command(t, s.envOf("worker"), "worker", args...)
 		out, err := cmd.CombinedOutput()
 		require.Equal(t, succeeds, err == nil, string(out))
 		return string(out)
@@ -125,7 +121,7 @@ func TestObjectStorageChange(t *testing.T) {
 	var api *process
 	download := func(order int) answer {
 		id := s.text(fmt.Sprintf(`SELECT label_id::text FROM labels WHERE order_id = %d`, order))
-		a, err := s.do(t.Context(), "GET", api.url+"/v1/labels/"+strings.TrimSpace(id)+"/document", "")
+		a, err := s.do(t.Context(), "GET", api.URL+"/v1/labels/"+strings.TrimSpace(id)+"/document", "")
 		require.NoError(t, err)
 		return a
 	}
@@ -187,8 +183,7 @@ func TestObjectStorageInUse(t *testing.T) {
 	}
 	original, other := install("owner"), install("other_owner")
 
-	takeOver := exec.CommandContext(t.Context(), filepath.Join(binaries, "worker"), "documents", "take-over", "--actor", "ops", "--why", "test")
-	takeOver.Env = other.env
+	takeOver := command(t, other.env, "worker", "documents", "take-over", "--actor", "ops", "--why", "test")
 	out, err := takeOver.CombinedOutput()
 	require.Error(t, err)
 	require.Contains(t, string(out), "another database is using")

@@ -20,6 +20,7 @@ import (
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
 	"waybill/test/load"
+	"waybill/test/rig"
 	"waybill/test/testdb"
 )
 
@@ -123,7 +124,7 @@ func (o *overload) createKey(caller string) string {
 func (o *overload) start(name, program string, env []string, args ...string) *player {
 	o.t.Helper()
 	p := o.launch(name, program, env, args...)
-	eventually(o.t, castTimeout, name+" is ready", func() bool {
+	rig.Await(o.t, name+" is ready", func() bool {
 		l := p.now()
 		return l != nil && l.ready(o.t.Context())
 	})
@@ -144,7 +145,7 @@ func (o *overload) launch(name, program string, env []string, args ...string) *p
 // the disk of our Postgres would have every commit wait for its own.
 func (o *overload) startCarrier() {
 	o.t.Helper()
-	addr := stablePort(o.t)
+	addr := rig.FreeAddr(o.t)
 	o.carrier = &carrierBox{t: o.t, url: "http://" + addr, ledger: filepath.Join(o.memory(), "ledger.jsonl")}
 	o.launch("carrier", "carriersim", []string{"CARRIERSIM_ADDR=" + addr, "CARRIERSIM_LEDGER=" + o.carrier.ledger},
 		"--latency", "10ms", "--latency-spread", "20ms")

@@ -13,6 +13,7 @@ import (
 
 	"waybill/carrier/sim/simserver"
 	waybill "waybill/client"
+	"waybill/test/rig"
 )
 
 // shop is a stack whose caller buys with package client, over a link that can be troubled.
@@ -38,7 +39,7 @@ func newShop(t *testing.T) *shop {
 		}
 	}})
 	// An API that was killed comes back under its address.
-	addr := stablePort(t)
+	addr := rig.FreeAddr(t)
 	s.stack = newStack(t, carrier, settings{cuttable: true, env: []string{"WAYBILL_API_ADDR=" + addr}})
 	s.api = s.startAPI()
 	s.startWorker()
@@ -112,7 +113,7 @@ func TestPackageClient(t *testing.T) {
 	var hold *gate
 	s.whatever(parcelOf(1), func() { hold = s.holdCharges() }, func() {
 		<-hold.reached
-		s.api.kill()
+		s.api.Kill()
 		s.api = s.startAPI()
 		hold.open()
 	})
@@ -123,7 +124,7 @@ func TestPackageClient(t *testing.T) {
 			s.link.set("downstream", &toxics.LimitDataToxic{Bytes: bytes})
 		}, func() {
 			before := s.link.passed["downstream"].Load()
-			eventually(t, startTimeout, "two answers are cut off", func() bool {
+			rig.Await(t, "two answers are cut off", func() bool {
 				return s.link.passed["downstream"].Load() >= before+2
 			})
 			s.link.set("downstream", nil)
@@ -132,7 +133,7 @@ func TestPackageClient(t *testing.T) {
 
 	// The database is away, and the client is told so.
 	s.whatever(parcelOf(4), s.database.shut, func() {
-		eventually(t, startTimeout, "the client hears of it", func() bool { return s.busy.Load() > 0 })
+		rig.Await(t, "the client hears of it", func() bool { return s.busy.Load() > 0 })
 		require.NoError(t, s.database.open(t.Context()))
 	})
 
@@ -151,15 +152,15 @@ func (s *shop) restartsTheProgram() {
 	hold := s.holdCharges()
 	first := start(s.t, env, "example")
 	<-hold.reached
-	first.kill()
+	first.Kill()
 	second := start(s.t, env, "example")
 	hold.open()
 	second.awaitEnd()
 	third := start(s.t, env, "example")
 	third.awaitEnd()
-	require.Empty(s.t, first.log.String())
-	require.Contains(s.t, second.log.String(), "bought: ")
-	require.Equal(s.t, second.log.String(), third.log.String())
+	require.Empty(s.t, first.log())
+	require.Contains(s.t, second.log(), "bought: ")
+	require.Equal(s.t, second.log(), third.log())
 }
 
 // TestPackageClientOnALabelsLife: every method of package client against the service.

@@ -126,20 +126,15 @@ func buildCommit(commit string) (string, error) {
 
 // unpackAndBuild builds the programs of a commit into a folder.
 func unpackAndBuild(commit, dir string) error {
-	source, err := os.MkdirTemp(binaries, "source-")
+	source, err := os.MkdirTemp("", "waybill-source-")
 	if err != nil {
 		return err
 	}
+	defer func() { _ = os.RemoveAll(source) }()
 	unpack := exec.CommandContext(context.Background(), "sh", "-c", `git -C ../.. archive "$1" | tar -x -C "$2"`, "sh", commit, source)
 	if out, err := unpack.CombinedOutput(); err != nil {
 		return fmt.Errorf("unpacking %s: %w: %s", commit, err, out)
 	}
 	// Without the race detector: whether an old build has races is no question any more.
-	cmd := exec.CommandContext(context.Background(),
-		"go", "build", "-ldflags", "-s -w", "-o", dir+string(filepath.Separator), "./cmd/api", "./cmd/worker")
-	cmd.Dir = source
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("building %s: %w: %s", commit, err, out)
-	}
-	return nil
+	return buildIn(source, dir+"/", "./cmd/api", "./cmd/worker")
 }

@@ -184,7 +184,7 @@ func TestRecordedPurchases(t *testing.T) {
 		entries = append(entries, recordedAccounts.Replace(realCarriers[tt.kind].yaml(name, server.URL, time.Second)))
 	}
 	s := newStack(t, nil, settings{
-		carriers: writeEntries(t, "usps", entries...), lease: patientLease, timeout: patientCall, env: []string{"CARRIER_SECRET=s3cret"},
+		carriers: writeEntries(t, "usps", entries...), env: []string{"CARRIER_SECRET=s3cret"},
 	})
 	s.startAPI()
 	s.startWorker()

@@ -23,14 +23,14 @@ import (
 func TestReferenceExamples(t *testing.T) {
 	t.Parallel()
 	c := startCarrier(t, simserver.Faults{}, hooks{})
-	s := newStack(t, c, settings{lease: patientLease, timeout: patientCall, carriers: writeEntries(t, "sim",
+	s := newStack(t, c, settings{carriers: writeEntries(t, "sim",
 		fmt.Sprintf("{name: sim, kind: sim, base_url: %q, account: SIM-1, currency: USD, class: keyed, "+
 			"tracking: {daily_requests: 1000, first_check_after: 1s, delivery: true}}", c.url),
 		fmt.Sprintf("{name: regional, kind: sim, base_url: %q, account: SIM-2, currency: USD, class: blind}", c.url),
 	)})
 	s.key = s.createKeyFor("fulfilment", "labels:write", "labels:read", "operator", "finance:read", "finance:write")
 	s.startWorker()
-	e := readExamples(s, s.startAPI().url)
+	e := readExamples(s, s.startAPI().URL)
 
 	e.buyAndPrint()
 	e.closeTheDay()
@@ -154,7 +154,7 @@ func TestMigratingGuide(t *testing.T) {
 	require.True(t, found, "the page has an order")
 
 	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{})
-	s.startPatientWorker()
+	s.startWorker()
 	got, err := s.post(t.Context(), s.startAPI(), order{key: "label:example/4001:1:v1", body: body}, "Prefer", "wait=30")
 	require.NoError(t, err)
 	require.Equal(t, http.StatusCreated, got.status, "%s", got.body)

@@ -5,13 +5,13 @@ package e2e
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/rig"
 	"waybill/test/testdb"
 )
 
@@ -33,14 +33,13 @@ func upgradeWithRoles(t *testing.T, released, ours version, previous bool) {
 	database := testdb.Empty(t)
 	out, err := released.run(t, database, "api", "migrate")
 	require.NoError(t, err, out)
-	out, err = released.run(t, database, "api", "keys", "create", "--caller", "fulfilment", "--scopes", "labels:write,labels:read")
-	require.NoError(t, err, out)
-	key := regexp.MustCompile(`wb_live_\w+`).FindString(out)
+	key, err := launcher(released.dir, []string{"DATABASE_URL=" + database}).CreateKey(t.Context(), "fulfilment", rig.CallerScopes)
+	require.NoError(t, err)
 	carrier := startCarrier(t, simserver.Faults{}, hooks{})
-	u := &upgrade{stack: newStack(t, carrier, settings{database: database, key: key}), dir: t.ArtifactDir(), apis: map[version]*process{}}
+	u := &upgrade{stack: newStack(t, carrier, settings{database: database, key: key}), apis: map[version]*process{}}
 	u.roles = releasedRoles(t, u, released, database)
-	u.beginAPI(released)
-	oldWorker := u.begin(released, "worker")
+	u.begin(released, "api", "serve")
+	stopOldWorker := u.begin(released, "worker")
 	u.order(released, 1)
 
 	out, err = ours.run(t, database, "api", "migrate")
@@ -53,8 +52,8 @@ func upgradeWithRoles(t *testing.T, released, ours version, previous bool) {
 		require.Equal(t, "202", a.said())
 		u.awaitCount(1, `SELECT count(*) FROM idempotency_keys WHERE lease_token = 'ffffffff-ffff-ffff-ffff-ffffffffffff'`)
 	}
-	oldWorker.close()
-	u.beginAPI(ours)
+	stopOldWorker()
+	u.begin(ours, "api", "serve")
 	u.begin(ours, "worker")
 	u.order(ours, 2)
 	u.order(ours, 3)

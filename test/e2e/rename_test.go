@@ -9,14 +9,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/rig"
 )
 
 // TestRenameDuringARollingRestart renames a paused account while processes with both names run.
 func TestRenameDuringARollingRestart(t *testing.T) {
 	t.Parallel()
 	carrier := startCarrier(t, simserver.Faults{}, hooks{})
-	path := writeCarriers(t, carrier.url, simserver.Keyed, patientCall)
-	s := newStack(t, carrier, settings{carriers: path, lease: patientLease, timeout: patientCall})
+	path := writeCarriers(t, carrier.url, simserver.Keyed, rig.CarrierTimeout)
+	s := newStack(t, carrier, settings{carriers: path})
 	oldAPI, oldWorker := s.startAPI(), s.startWorker()
 	send := func(api *process, n int, name string, header ...string) answer {
 		o := orderOf(n)
@@ -52,12 +53,12 @@ func TestRenameDuringARollingRestart(t *testing.T) {
 	require.Equal(t, string(before.body), string(send(api, 1, "sim").body))
 	require.Contains(t, string(send(api, 2, "sim").body), `"carrier":"main"`)
 	for _, name := range []string{"main", "sim"} {
-		list, err := s.do(t.Context(), http.MethodGet, api.url+"/v1/labels?carrier="+name, "")
+		list, err := s.do(t.Context(), http.MethodGet, api.URL+"/v1/labels?carrier="+name, "")
 		require.NoError(t, err)
 		require.Equal(t, 4, strings.Count(string(list.body), `"tracking_no"`))
 	}
 	for _, id := range s.labels() {
-		_, err := s.do(t.Context(), http.MethodDelete, api.url+"/v1/labels/"+id, "")
+		_, err := s.do(t.Context(), http.MethodDelete, api.URL+"/v1/labels/"+id, "")
 		require.NoError(t, err)
 	}
 	s.awaitCount(4, `SELECT count(*) FROM labels WHERE void_state = 'voided'`)
@@ -74,7 +75,7 @@ func TestRemovedAccount(t *testing.T) {
 	entry := func(name string) string {
 		return `{name: ` + name + `, kind: sim, base_url: "` + carrier.url + `", account: SIM-1, currency: USD, class: keyed}`
 	}
-	s := newStack(t, carrier, settings{carriers: writeEntries(t, "sim", entry("sim"), entry("spare")), lease: patientLease, timeout: patientCall})
+	s := newStack(t, carrier, settings{carriers: writeEntries(t, "sim", entry("sim"), entry("spare"))})
 	api, first := s.startAPI(), s.startWorker()
 	for _, name := range []string{"sim", "spare"} {
 		s.operate("accounts", "pause", name, "--actor=ada", "--why=test")
@@ -97,7 +98,7 @@ func TestRemovedAccount(t *testing.T) {
 	s.awaitCount(1, `SELECT count(*) FROM labels WHERE carrier = 'spare'`)
 	s.awaitCount(1, `SELECT count(*) FROM dispatch_tickets WHERE wake_at IS NULL`)
 	require.Regexp(t, `sim +removed .* 1 waiting order`, s.operate("accounts", "list"))
-	intent, err := s.do(t.Context(), http.MethodGet, api.url+"/v1/intents/"+last.intentID(), "")
+	intent, err := s.do(t.Context(), http.MethodGet, api.URL+"/v1/intents/"+last.intentID(), "")
 	require.NoError(t, err)
 	require.Contains(t, string(intent.body), `"reason":"account_removed"`)
 

@@ -3,8 +3,6 @@
 package e2e
 
 import (
-	"os/exec"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -74,8 +72,5 @@ func TestRestoreFromAnOldBackup(t *testing.T) {
 func recovery(s *stack, args ...string) {
 	s.t.Helper()
 	args = append([]string{"recovery"}, append(args, "--actor", "ops", "--why", "a test")...)
-	cmd := exec.CommandContext(s.t.Context(), filepath.Join(binaries, "api"), args...)
-	cmd.Env = s.env
-	said, err := cmd.CombinedOutput()
-	require.NoError(s.t, err, string(said))
+	s.operate(args...)
 }

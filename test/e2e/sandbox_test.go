@@ -114,7 +114,7 @@ func TestEverySandboxSellsTestLabels(t *testing.T) {
 				a, err := s.submit(t.Context(), o)
 				require.NoError(t, err)
 				require.True(t, gjson.GetBytes(a.body, "test").Bool(), "%s", a.body)
-				a, err = s.do(t.Context(), http.MethodGet, api.url+"/v1/labels/"+gjson.GetBytes(a.body, "label_id").Str+"/document", "")
+				a, err = s.do(t.Context(), http.MethodGet, api.URL+"/v1/labels/"+gjson.GetBytes(a.body, "label_id").Str+"/document", "")
 				require.NoError(t, err)
 				require.Regexp(t, "^%PDF-", string(a.body))
 			}

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -21,6 +20,7 @@ import (
 	"waybill/caller"
 	"waybill/carrier/sim/simserver"
 	"waybill/test/pgrig"
+	"waybill/test/rig"
 	"waybill/test/testdb"
 )
 
@@ -30,7 +30,7 @@ type settings struct {
 	// by its faults.
 	class simserver.Mode
 
-	// lease and timeout bound an attempt and its call; 4 s and 2 s if zero.
+	// lease and timeout bound an attempt and its call; the rig's long defaults if zero.
 	lease, timeout time.Duration
 
 	// processing is how long a purchase may take effect after we stopped waiting; 3 s if zero.
@@ -119,18 +119,14 @@ func newStack(t *testing.T, c *carrierBox, s settings) *stack {
 		u.Host = st.database.listen
 		s.database = u.String()
 	}
-	st.env = append([]string{
-		// Many stacks share one Postgres, and a new session plans every statement anew.
-		fmt.Sprintf("DATABASE_URL=%s&pool_max_conns=%d", s.database, cmp.Or(s.connections, 2)),
-		"WAYBILL_CARRIERS=" + s.carriers,
-		"WAYBILL_API_ADDR=127.0.0.1:0",
-		"WAYBILL_ADMIN_ADDR=127.0.0.1:0",
-		"WAYBILL_LEASE=" + cmp.Or(s.lease, 4*time.Second).String(),
-		"WAYBILL_CARRIER_TIMEOUT=" + cmp.Or(s.timeout, 2*time.Second).String(),
+	// Many stacks share one Postgres, and a new session plans every statement anew.
+	st.env = append(rig.Settings(fmt.Sprintf("%s&pool_max_conns=%d", s.database, cmp.Or(s.connections, 2)), s.carriers,
+		"WAYBILL_LEASE="+cmp.Or(s.lease, rig.Lease).String(),
+		"WAYBILL_CARRIER_TIMEOUT="+cmp.Or(s.timeout, rig.CarrierTimeout).String(),
 		"WAYBILL_MAX_WORKERS=100",
 		// A machine that runs all these tests at once is slow, and that is not what they are about.
 		"WAYBILL_ACCEPT_WAIT=30s",
-	}, s.env...)
+	), s.env...)
 	t.Cleanup(st.explain)
 	transport := &http.Transport{MaxIdleConnsPerHost: 128}
 	t.Cleanup(transport.CloseIdleConnections)
@@ -187,49 +183,42 @@ func (s *stack) createKeyFor(name string, scopes ...string) string {
 // operate runs a command of api's and returns what it prints.
 func (s *stack) operate(args ...string) string {
 	s.t.Helper()
-	cmd := exec.CommandContext(s.t.Context(), filepath.Join(binaries, "api"), args...)
-	cmd.Env = s.env
-	var said strings.Builder
-	cmd.Stderr = &said
-	out, err := cmd.Output()
-	require.NoError(s.t, err, said.String())
-	return strings.TrimSpace(string(out))
+	out, err := launcher(binaries, s.env).Run(s.t.Context(), "api", args...)
+	require.NoError(s.t, err)
+	return out
 }
 
 // startAPI starts an API and returns when it can serve; clients use it from now on.
 func (s *stack) startAPI() *process {
 	s.t.Helper()
-	p := start(s.t, s.envOf("api"), "api", "serve")
-	l := p.awaitLine("where it listens", func(l line) bool { return l.Msg == "listening" })
-	p.url, p.admin = "http://"+l.APIAddr, "http://"+l.AdminAddr
-	p.awaitReady()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.apis, s.programs = append(s.apis, p), append(s.programs, p)
-	return p
+	return s.join(start(s.t, s.envOf("api"), "api", "serve"))
 }
 
 // startWorker starts a worker and returns when it works.
-func (s *stack) startWorker() *process {
-	s.t.Helper()
-	return s.startWorkerWith()
-}
-
-// startPatientWorker overrides the stack's lease and timeout, for calls that must not time out.
-func (s *stack) startPatientWorker() *process {
-	s.t.Helper()
-	return s.startWorkerWith("WAYBILL_LEASE="+patientLease.String(), "WAYBILL_CARRIER_TIMEOUT="+patientCall.String())
-}
+func (s *stack) startWorker() *process { return s.startWorkerWith() }
 
 func (s *stack) startWorkerWith(env ...string) *process {
 	s.t.Helper()
-	p := start(s.t, append(s.envOf("worker"), env...), "worker")
-	l := p.awaitLine("that it works", func(l line) bool { return l.Msg == "working" })
-	p.admin = "http://" + l.AdminAddr
+	return s.join(start(s.t, append(s.envOf("worker"), env...), "worker"))
+}
+
+// startPatientWorker overrides the stack's short lease and timeout, for calls that must not time out.
+func (s *stack) startPatientWorker() *process {
+	s.t.Helper()
+	return s.startWorkerWith("WAYBILL_LEASE="+rig.Lease.String(), "WAYBILL_CARRIER_TIMEOUT="+rig.CarrierTimeout.String())
+}
+
+// join waits until an API or a worker is ready, and adds it to the stack.
+func (s *stack) join(p *process) *process {
+	s.t.Helper()
+	require.NoError(s.t, p.AwaitService(s.t.Context()))
 	p.awaitReady()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.programs = append(s.programs, p)
+	if p.URL != "" {
+		s.apis = append(s.apis, p)
+	}
 	return p
 }
 
@@ -249,7 +238,7 @@ func (s *stack) api() *process {
 	n := uint64(len(s.apis))
 	first := s.turn.Add(1)
 	for i := range n {
-		if p := s.apis[(first+i)%n]; p.running() {
+		if p := s.apis[(first+i)%n]; p.Running() {
 			return p
 		}
 	}
@@ -267,8 +256,10 @@ func (s *stack) count(query string) int {
 // awaitCount waits until the database gives the number.
 func (s *stack) awaitCount(want int, query string) {
 	s.t.Helper()
-	what := fmt.Sprintf("%s is %d", query, want)
-	eventually(s.t, 40*time.Second, what, func() bool { return s.count(query) == want })
+	rig.Drain(s.t, fmt.Sprintf("%s is %d", query, want), func() int {
+		got := s.count(query)
+		return max(got-want, want-got)
+	})
 }
 
 // warm gives the account a record of readable responses, so that only the workers limit its calls in flight.
@@ -298,7 +289,7 @@ func (s *stack) explain() {
 	if !s.t.Failed() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.t.Context()), startTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.t.Context()), rig.Patience)
 	defer cancel()
 	var text string
 	err := s.db.QueryRow(ctx, `

@@ -3,18 +3,10 @@ package e2e
 import (
 	"context"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
-)
-
-// patientCall is how long a call may take, and patientLease its lease, where none may be given up however slow the
-// machine is.
-const (
-	patientCall  = 30 * time.Second
-	patientLease = 40 * time.Second
 )
 
 // TestGracefulStopOfAnAPI: an API that is asked to stop answers all requests it has, those that wait
@@ -49,7 +41,7 @@ func TestGracefulStopOfAnAPI(t *testing.T) {
 	require.Equal(t, "409 request_in_progress", a.said())
 	hold.open()
 	require.Equal(t, ended{purchased: waiting}, requireTruth(s))
-	require.True(t, second.running())
+	require.True(t, second.Running())
 }
 
 // TestGracefulStopOfAWorker: a worker that is asked to stop finishes the calls it has begun, stores
@@ -61,7 +53,7 @@ func TestGracefulStopOfAWorker(t *testing.T) {
 	carrier := startCarrier(t, simserver.Faults{}, hooks{gate: hold})
 	// The calls are held for as long as the test needs; only the end of the test bounds them.
 	s := newStack(t, carrier, settings{
-		lease: patientLease, timeout: patientCall, env: []string{"WAYBILL_MAX_WORKERS=30"},
+		env: []string{"WAYBILL_MAX_WORKERS=30"},
 	})
 	s.warm()
 	s.startAPI()
@@ -71,9 +63,7 @@ func TestGracefulStopOfAWorker(t *testing.T) {
 		<-hold.reached
 	}
 	first.interrupt()
-	first.awaitLine("that it stops", func(l line) bool {
-		return l.Msg == "stopping: finishing the calls under way"
-	})
+	first.awaitLine(`"msg":"stopping: finishing the calls under way"`)
 	hold.open()
 	first.awaitEnd()
 	labels := s.count(`SELECT count(*) FROM labels WHERE learned_by = 'call'`)
@@ -95,7 +85,7 @@ func TestRollingRestart(t *testing.T) {
 	charges := make(chan struct{}, 2*orders)
 	carrier := startCarrier(t, simserver.Faults{LatencyMS: 5, LatencySpreadMS: 40},
 		hooks{charged: func(simserver.Entry) { charges <- struct{}{} }})
-	s := newStack(t, carrier, settings{lease: patientLease, timeout: patientCall})
+	s := newStack(t, carrier, settings{})
 	replaced := []*process{s.startAPI(), s.startWorker(), s.startAPI(), s.startWorker()}
 
 	accepted := make(chan error, 1)

@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"encoding/hex"
-	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -30,7 +29,7 @@ func TestTrace(t *testing.T) {
 		}
 	}))
 	t.Cleanup(collector.Close)
-	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{lease: patientLease, timeout: patientCall, env: []string{
+	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{env: []string{
 		allowLoopback, "OTEL_EXPORTER_OTLP_ENDPOINT=" + collector.URL, "OTEL_TRACES_SAMPLER=parentbased_always_off",
 	}})
 	s.listen("fulfilment", nil)
@@ -42,7 +41,7 @@ func TestTrace(t *testing.T) {
 	s.awaitCount(2, `SELECT count(*) FROM webhook_deliveries WHERE state = 'delivered'`)
 	for _, p := range []*process{api, worker} {
 		p.terminate()
-		require.Contains(t, fmt.Sprint(p.log), `"trace_id":"`+traceID)
+		require.Contains(t, p.log(), `"trace_id":"`+traceID)
 	}
 
 	mu.Lock()

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/rig"
 )
 
 // operation is one thing that is done in a label's life, and what must be the same however often it is done. What is sent
@@ -85,7 +86,7 @@ func TestSafeToRunTwice(t *testing.T) {
 	t.Parallel()
 	requirePage(t)
 	s := &twice{stack: newStack(t, startCarrier(t, simserver.Faults{Mode: simserver.Blind}, hooks{}), settings{
-		class: simserver.Blind, lease: patientLease, timeout: patientCall,
+		class: simserver.Blind,
 	})}
 	s.operator = s.createKeyFor("support", "operator")
 	api := s.startAPI()
@@ -108,7 +109,7 @@ func TestSafeToRunTwice(t *testing.T) {
 	for _, d := range unheard {
 		d.awaitDone()
 	}
-	api.kill()
+	api.Kill()
 	s.startAPI()
 	for _, d := range unheard {
 		d.ask(2)
@@ -212,7 +213,7 @@ func (d *trial) ask(times int) {
 	t.Helper()
 	done := d.state() == d.leaves
 	answers, err := d.s.together(times, func(ctx context.Context, _ int) (answer, error) {
-		return d.s.do(ctx, d.method, d.s.api().url+d.path, d.body, d.header...)
+		return d.s.do(ctx, d.method, d.s.api().URL+d.path, d.body, d.header...)
 	})
 	require.NoError(t, err)
 	for _, a := range answers {
@@ -230,7 +231,7 @@ func (d *trial) ask(times int) {
 // askWithoutListening does it once, and never reads the answer.
 func (d *trial) askWithoutListening(api *process) {
 	d.s.t.Helper()
-	r, err := d.s.newRequest(d.s.t.Context(), d.method, api.url+d.path, d.body, d.header...)
+	r, err := d.s.newRequest(d.s.t.Context(), d.method, api.URL+d.path, d.body, d.header...)
 	require.NoError(d.s.t, err)
 	require.NoError(d.s.t, r.Write(dial(d.s.t, api).conn))
 }
@@ -243,7 +244,7 @@ func (d *trial) awaitDone() {
 			d.s.t.Logf("%s has left %s", d.name, d.state())
 		}
 	}()
-	eventually(d.s.t, startTimeout, d.name+" leaves "+d.leaves, func() bool { return d.state() == d.leaves })
+	rig.Await(d.s.t, d.name+" leaves "+d.leaves, func() bool { return d.state() == d.leaves })
 }
 
 // state is all there is of the parcel: labels and what is ordered, and what the carrier charged and gave back.

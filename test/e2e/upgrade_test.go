@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/rig"
 	"waybill/test/testdb"
 )
 
@@ -58,15 +58,7 @@ var nextBuild = sync.OnceValues(func() (version, error) {
 	if err := os.WriteFile(overlay, text, 0o600); err != nil {
 		return next, err
 	}
-	args := []string{"build", "-ldflags", "-s -w", "-overlay", overlay, "-o", next.dir + string(filepath.Separator)}
-	if raceEnabled {
-		args = append(args, "-race") // What it is made of has been compiled like this.
-	}
-	cmd := exec.CommandContext(context.Background(), "go", append(args, "../../cmd/api", "../../cmd/worker")...)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return next, fmt.Errorf("building the programs with %s: %w: %s", name, err, out)
-	}
-	return next, nil
+	return next, build(next.dir+"/", "-overlay", overlay, "./cmd/api", "./cmd/worker")
 })
 
 func nextName(last string) string {
@@ -78,14 +70,10 @@ func nextName(last string) string {
 // run runs a command of a build to its end.
 func (b version) run(t *testing.T, database, program string, args ...string) (string, error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), castTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), rig.Patience)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, filepath.Join(b.dir, program), args...)
-	cmd.Env = []string{
-		"DATABASE_URL=" + database, "WAYBILL_API_ADDR=127.0.0.1:0", "WAYBILL_ADMIN_ADDR=127.0.0.1:0",
-		"WAYBILL_CARRIERS=" + writeCarriers(t, "http://127.0.0.1:1", simserver.Keyed, time.Second),
-	}
-	out, err := cmd.CombinedOutput()
+	env := rig.Settings(database, writeCarriers(t, "http://127.0.0.1:1", simserver.Keyed, time.Second))
+	out, err := launcher(b.dir, env).Command(ctx, program, args...).CombinedOutput()
 	return string(out), err
 }
 
@@ -93,59 +81,25 @@ func (b version) run(t *testing.T, database, program string, args ...string) (st
 type upgrade struct {
 	*stack
 
-	dir     string
 	charges chan struct{}
 	apis    map[version]*process // as clients see them
 }
 
-// begin starts a program of a build and returns when it serves.
-func (u *upgrade) begin(b version, program string, args ...string) *player {
+// begin starts a program of a build and returns when it serves. It must keep running until stop, or the end of the test.
+func (u *upgrade) begin(b version, program string, args ...string) (stop func()) {
 	u.t.Helper()
-	p := newPlayer(u.dir, b.name+"-"+program, program, u.envOf(program), args...)
-	p.use(b.dir)
-	go p.supervise()
-	u.t.Cleanup(func() {
-		p.close()
-		u.checkLives(p)
-	})
-	eventually(u.t, castTimeout, p.name+" is ready", func() bool {
-		l := p.now()
-		return l != nil && l.ready(u.t.Context())
-	})
-	return p
-}
-
-// checkLives: no program ended unasked, and none logged what must never be in a log.
-func (u *upgrade) checkLives(p *player) {
-	for _, l := range p.all() {
-		if l.byItself() {
-			u.t.Errorf("%s ended by itself: %s", p.name, l.cmd.ProcessState)
+	p := u.join(startFrom(u.t, b.dir, u.envOf(program), program, args...))
+	if program == "api" {
+		u.apis[b] = p
+	}
+	stop = sync.OnceFunc(func() {
+		if !p.Running() {
+			u.t.Errorf("the %s of build %s ended by itself: %s", program, b.name, p.Wait())
 		}
-		err := l.lines(func(text string) bool {
-			for _, bad := range []string{"panic", "DATA RACE", "fatal error", "cached plan", "permission denied for"} {
-				if strings.Contains(text, bad) {
-					u.t.Errorf("%s logged %s", p.name, text)
-				}
-			}
-			return true
-		})
-		require.NoError(u.t, err)
-	}
-}
-
-// beginAPI starts an API, and has clients use it from now on until it is left.
-func (u *upgrade) beginAPI(b version) (leave func()) {
-	u.t.Helper()
-	p := u.begin(b, "api", "serve")
-	seen := &process{t: u.t, name: p.name, url: p.address(), done: make(chan struct{})}
-	u.apis[b] = seen
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	u.stack.apis = append(u.stack.apis, seen)
-	return func() {
-		close(seen.done)
-		p.close()
-	}
+		p.terminate()
+	})
+	u.t.Cleanup(stop)
+	return stop
 }
 
 // order buys a label by way of one API, whichever worker there is.
@@ -183,11 +137,10 @@ func play(t *testing.T, before, after version) {
 	}}, hooks{charged: func(simserver.Entry) { charges <- struct{}{} }})
 	u := &upgrade{
 		stack:   newStack(t, carrier, settings{database: database}),
-		dir:     t.ArtifactDir(),
 		charges: charges, apis: map[version]*process{},
 	}
-	leaveOldAPI := u.beginAPI(before)
-	oldWorker := u.begin(before, "worker")
+	stopOldAPI := u.begin(before, "api", "serve")
+	stopOldWorker := u.begin(before, "worker")
 	accepted := make(chan error, 1)
 	go func() { accepted <- u.submitAll(1, orders+1) }()
 	u.awaitCharges(40)
@@ -197,11 +150,11 @@ func play(t *testing.T, before, after version) {
 	u.awaitCharges(20) // The old ones alone, on the new tables.
 	u.order(before, apart+1)
 
-	u.beginAPI(after)
+	u.begin(after, "api", "serve")
 	u.order(after, apart+2) // The new API and the old worker.
 	u.begin(after, "worker")
 	u.awaitCharges(20) // All of them.
-	oldWorker.close()
+	stopOldWorker()
 	u.order(before, apart+3) // The old API and the new worker.
 
 	u.sameAnswers(before, after, 3)
@@ -211,7 +164,7 @@ func play(t *testing.T, before, after version) {
 	u.awaitCount(0, `SELECT count(*) FROM idempotency_keys WHERE state = 'completed' AND expires_at < now()`)
 	u.sameAnswers(before, after, 3) // Made again from what is kept.
 
-	leaveOldAPI()
+	stopOldAPI()
 	require.NoError(t, <-accepted)
 	got := requireTruth(u.stack)
 	require.Equal(t, orders+3, got.purchased+got.rejected)

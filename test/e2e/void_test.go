@@ -31,7 +31,7 @@ func TestVoids(t *testing.T) {
 		})
 	}
 	carrier := startCarrier(t, simserver.Faults{}, hooks{around: hangUpOnce})
-	s := newStack(t, carrier, settings{lease: patientLease, timeout: patientCall})
+	s := newStack(t, carrier, settings{})
 	s.startAll()
 	require.NoError(t, s.submitAll(1, orders+1))
 	require.Equal(t, ended{purchased: orders}, requireTruth(s))
@@ -40,7 +40,7 @@ func TestVoids(t *testing.T) {
 	for _, id := range s.labels() {
 		for range askers {
 			clients.Go(func() error {
-				a, err := s.do(t.Context(), http.MethodDelete, s.api().url+"/v1/labels/"+id, "")
+				a, err := s.do(t.Context(), http.MethodDelete, s.api().URL+"/v1/labels/"+id, "")
 				if err == nil {
 					require.Contains(t, []int{http.StatusAccepted, http.StatusOK}, a.status, a.body)
 				}
@@ -92,7 +92,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, http.StatusAccepted, a.status, string(a.body))
 			<-hanging
-			first.kill()
+			first.Kill()
 			require.Equal(t, 1, s.count(`SELECT count(*) FROM labels WHERE void_state = 'none'`))
 			s.startWorker()
 			if class == simserver.Blind {

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/rig"
 )
 
 // allowLoopback lets workers call the endpoints of tests.
@@ -92,7 +93,7 @@ func (l *listener) take(header http.Header, body []byte) (n int) {
 func TestEvents(t *testing.T) {
 	t.Parallel()
 	const orders = 60
-	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{env: []string{allowLoopback}})
+	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{lease: takeoverLease, timeout: takeoverTimeout, env: []string{allowLoopback}})
 	s.createKey("returns")
 	sent, dead := make(chan struct{}), make(chan struct{})
 	ours := s.listen("fulfilment", func() {
@@ -104,7 +105,7 @@ func TestEvents(t *testing.T) {
 	first := s.startWorker()
 	require.NoError(t, s.submitAll(1, orders+1))
 	<-sent
-	first.kill()
+	first.Kill()
 	close(dead)
 
 	s.startWorker()
@@ -158,7 +159,7 @@ func TestWebhookCommands(t *testing.T) {
 	require.Regexp(t, ` test +- .* delivered`, log[2])
 	event := strings.Fields(log[1])[0]
 	s.operate("webhooks", "redeliver", id, "--event", event)
-	eventually(t, startTimeout, "it comes again", func() bool {
+	rig.Await(t, "it comes again", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return len(l.heard[event]) == 2

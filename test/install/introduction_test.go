@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/platform/pgcluster"
+	"waybill/test/rig"
 )
 
 const installPage = "docs/operators/install.md"
@@ -55,13 +56,13 @@ func newReader(t *testing.T, prefix string) reader {
 	t.Helper()
 	postgres, err := pgcluster.Start(t.Context(), pgcluster.Config{Durable: true, Log: t.Output()})
 	require.NoError(t, err)
-	dir, api, simulator := t.TempDir(), freeAddr(t), freeAddr(t)
+	dir, api, simulator := t.TempDir(), rig.FreeAddr(t), rig.FreeAddr(t)
 	t.Cleanup(func() {
 		require.NoError(t, postgres.Close())
 		removeRunDatabase(t, dir)
 	})
 	term := openTerminal(t, dir, "PATH="+prefix+"/bin:"+os.Getenv("PATH"), "scratch="+t.TempDir(),
-		"WAYBILL_API_ADDR="+api, "CARRIERSIM_ADDR="+simulator, "WAYBILL_API_ADMIN_ADDR="+freeAddr(t), "WAYBILL_WORKER_ADMIN_ADDR="+freeAddr(t))
+		"WAYBILL_API_ADDR="+api, "CARRIERSIM_ADDR="+simulator, "WAYBILL_API_ADMIN_ADDR="+rig.FreeAddr(t), "WAYBILL_WORKER_ADMIN_ADDR="+rig.FreeAddr(t))
 	term.run("unset DATABASE_URL WAYBILL_CARRIERS")
 	return reader{term, postgres, strings.NewReplacer(
 		"127.0.0.1:8080", api, "127.0.0.1:8090", simulator, "@localhost/", fmt.Sprintf("@127.0.0.1:%d/", postgres.Port()))}

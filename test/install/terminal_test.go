@@ -14,8 +14,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"waybill/internal/platform/daemon"
 )
 
 // terminal is one bash process, which keeps its folder, variables and background jobs between commands.
@@ -67,11 +65,4 @@ func (term *terminal) readThrough(out, text string) string {
 		require.NoError(term.t, err, "waiting for %q after:\n%s", text, out)
 	}
 	return out
-}
-
-func freeAddr(t *testing.T) string {
-	t.Helper()
-	port, err := daemon.FreePort(t.Context())
-	require.NoError(t, err)
-	return fmt.Sprint("127.0.0.1:", port)
 }

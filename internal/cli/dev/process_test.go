@@ -10,38 +10,16 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/internal/platform/daemon"
 )
 
-func script(t *testing.T, text string) *process {
+func script(t *testing.T, text string) *daemon.Program {
 	t.Helper()
 	p, err := startProcess("script", "/bin/sh", []string{"-c", text}, os.Environ(), filepath.Join(t.TempDir(), "log"))
 	require.NoError(t, err)
-	t.Cleanup(p.kill)
+	t.Cleanup(p.Kill)
 	return p
-}
-
-func line(want string) func([]byte) (string, bool) {
-	return func(line []byte) (string, bool) { return string(line), bytes.HasPrefix(line, []byte(want)) }
-}
-
-func TestAwait(t *testing.T) {
-	t.Parallel()
-
-	t.Run("FindsALineInPieces", func(t *testing.T) {
-		t.Parallel()
-		p := script(t, `echo starting; printf rea; printf 'dy at 1\n'; echo ready at 2; exec sleep 60`)
-		found, err := p.await(t.Context(), line("ready"))
-		require.NoError(t, err)
-		require.Equal(t, "ready at 1", found)
-	})
-
-	t.Run("SaysWhyTheProgramGaveUp", func(t *testing.T) {
-		t.Parallel()
-		p := script(t, `echo noise; echo "no database" >&2; exit 3`)
-		_, err := p.await(t.Context(), line("ready"))
-		require.ErrorContains(t, err, "exit status 3")
-		require.ErrorContains(t, err, "no database")
-	})
 }
 
 // TestGuard: what runs when we die is ended, what was ended before is left alone.
@@ -52,16 +30,16 @@ func TestGuard(t *testing.T) {
 	g, err := startGuard(dir)
 	require.NoError(t, err)
 	watched, forgotten := script(t, `exec sleep 60`), script(t, `exec sleep 60`)
-	require.NoError(t, g.watch(forgotten.pid()))
-	require.NoError(t, g.watch(watched.pid()))
-	require.NoError(t, g.forget(forgotten.pid()))
+	require.NoError(t, g.watch(forgotten.PID()))
+	require.NoError(t, g.watch(watched.PID()))
+	require.NoError(t, g.forget(forgotten.PID()))
 
 	require.NoError(t, g.input.Close(), "as our death would")
 	require.NoError(t, g.cmd.Wait())
 
-	<-watched.ended
+	watched.Wait()
 	require.NoDirExists(t, dir)
-	require.NoError(t, syscall.Kill(forgotten.pid(), 0))
+	require.NoError(t, syscall.Kill(forgotten.PID(), 0))
 }
 
 func TestStackLeavesTheEnvironmentsSettingsOut(t *testing.T) {

@@ -93,7 +93,7 @@ func (c *runCmd) Run(ctx context.Context) (err error) {
 	fmt.Print(guide)
 	if p := s.firstToEnd(ctx); p != nil {
 		return fmt.Errorf("%s ended (%s): %s\nIts log is %s; everything is stopped",
-			p.name, p.cmd.ProcessState, p.lastWords(), p.log)
+			p.Name, p.Wait(), p.LastLine(), p.LogPath)
 	}
 	fmt.Println("\nStopping: finishing calls in flight…")
 	return nil

@@ -3,7 +3,6 @@ package dev
 import (
 	"bytes"
 	"context"
-	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"maps"
@@ -12,6 +11,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"waybill/internal/platform/daemon"
 )
 
 // stack is the service as a person would start it: one program after the other.
@@ -26,7 +27,7 @@ type stack struct {
 	grpcAddr string
 
 	guard   *guard
-	running []*process
+	running []*daemon.Program
 }
 
 // newStack prepares to start programs. If this process dies without cleaning up, tempDir is removed, unless it is "".
@@ -38,60 +39,48 @@ func newStack(dir string, env map[string]string, tempDir string) (*stack, error)
 	return &stack{dir: dir, env: env, guard: g}, nil
 }
 
-// start starts a program and returns the line with which it says that it serves.
-func (s *stack) start(
-	ctx context.Context, name, program string, args []string, env map[string]string, ready string,
-) (*process, string, error) {
+// start starts a program, and returns once it has logged its addresses.
+func (s *stack) start(ctx context.Context, name, program string, args []string, env map[string]string) (*daemon.Program, error) {
 	path, args, err := commandLine(ctx, program, args)
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	p, err := startProcess(name, path, args, s.environ(env), filepath.Join(s.dir, name+".log"))
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	s.running = append(s.running, p)
-	if err := s.guard.watch(p.pid()); err != nil {
-		return nil, "", fmt.Errorf("telling the guard of %s: %w", name, err)
+	if err := s.guard.watch(p.PID()); err != nil {
+		return nil, fmt.Errorf("telling the guard of %s: %w", name, err)
 	}
-	line, err := p.await(ctx, func(line []byte) (string, bool) {
-		return string(line), bytes.Contains(line, []byte(ready))
-	})
-	return p, line, err
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	return p, p.AwaitService(ctx)
 }
 
 // startCarrier starts the carrier in a box and returns its base URL.
 func (s *stack) startCarrier(ctx context.Context, addr, ledger string) (string, error) {
-	const ready = "carriersim: listening on "
-	_, line, err := s.start(ctx, "carriersim", "carriersim", nil,
-		map[string]string{"CARRIERSIM_ADDR": addr, "CARRIERSIM_LEDGER": ledger}, ready)
-	_, base, _ := strings.Cut(line, ready)
-	return base, err
+	p, err := s.start(ctx, "carriersim", "carriersim", nil, map[string]string{"CARRIERSIM_ADDR": addr, "CARRIERSIM_LEDGER": ledger})
+	if err != nil {
+		return "", err
+	}
+	return p.URL, nil
 }
 
 // startWorker starts a worker. Its name tells its log from that of others.
-func (s *stack) startWorker(ctx context.Context, name, adminAddr string) (*process, error) {
-	p, _, err := s.start(ctx, name, "worker", nil,
-		map[string]string{"WAYBILL_WORKER_ADMIN_ADDR": adminAddr}, `"msg":"working"`)
-	return p, err
+func (s *stack) startWorker(ctx context.Context, name, adminAddr string) (*daemon.Program, error) {
+	return s.start(ctx, name, "worker", nil, map[string]string{"WAYBILL_WORKER_ADMIN_ADDR": adminAddr})
 }
 
 // startAPI starts the API and returns its base URL.
 func (s *stack) startAPI(ctx context.Context, addr, adminAddr string) (string, error) {
-	_, line, err := s.start(ctx, "api", "api", []string{"serve"},
-		map[string]string{"WAYBILL_API_ADDR": addr, "WAYBILL_API_ADMIN_ADDR": adminAddr}, `"msg":"listening"`)
+	p, err := s.start(ctx, "api", "api", []string{"serve"},
+		map[string]string{"WAYBILL_API_ADDR": addr, "WAYBILL_API_ADMIN_ADDR": adminAddr})
 	if err != nil {
 		return "", err
 	}
-	var said struct {
-		Addr string `json:"api_addr"`
-		GRPC string `json:"grpc_addr"`
-	}
-	if err := json.Unmarshal([]byte(line), &said); err != nil {
-		return "", fmt.Errorf("reading the API's address from %q: %w", line, err)
-	}
-	s.grpcAddr = said.GRPC
-	return "http://" + said.Addr, nil
+	s.grpcAddr = p.GRPCAddr
+	return p.URL, nil
 }
 
 // run runs a program to its end. What it prints on standard output is returned, the rest is logged.
@@ -147,17 +136,17 @@ func (s *stack) environ(more map[string]string) []string {
 }
 
 // killed ends a process the hard way.
-func (s *stack) killed(p *process) error {
-	p.kill()
-	s.running = slices.DeleteFunc(s.running, func(other *process) bool { return other == p })
-	return s.guard.forget(p.pid())
+func (s *stack) killed(p *daemon.Program) error {
+	p.Kill()
+	s.running = slices.DeleteFunc(s.running, func(other *daemon.Program) bool { return other == p })
+	return s.guard.forget(p.PID())
 }
 
 // stop stops everything, the last that was started first.
 func (s *stack) stop() error {
 	var errs []error
 	for _, p := range slices.Backward(s.running) {
-		errs = append(errs, p.stop(), s.guard.forget(p.pid()))
+		errs = append(errs, p.Terminate(), s.guard.forget(p.PID()))
 	}
 	s.running = nil
 	s.guard.dismiss()
@@ -165,11 +154,11 @@ func (s *stack) stop() error {
 }
 
 // firstToEnd returns the first service that ends, or nil when ctx does.
-func (s *stack) firstToEnd(ctx context.Context) *process {
-	first := make(chan *process, len(s.running))
+func (s *stack) firstToEnd(ctx context.Context) *daemon.Program {
+	first := make(chan *daemon.Program, len(s.running))
 	for _, p := range s.running {
 		go func() {
-			<-p.ended
+			p.Wait()
 			first <- p
 		}()
 	}

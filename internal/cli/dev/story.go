@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"waybill/internal/platform/daemon"
 )
 
 // story is the demonstration under way.
@@ -18,8 +20,8 @@ type story struct {
 	stack  *stack
 	db     *database
 	client client
-	worker *process
-	doomed *process
+	worker *daemon.Program
+	doomed *daemon.Program
 
 	// first is the answer of step 1, which the repeats are held against.
 	first answer
@@ -190,7 +192,7 @@ func (s *story) crash(ctx context.Context) error {
 	if err := s.awaitCharge(ctx, o); err != nil {
 		return err
 	}
-	pid := s.worker.pid()
+	pid := s.worker.PID()
 	if err := s.stack.killed(s.worker); err != nil {
 		return err
 	}

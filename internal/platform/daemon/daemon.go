@@ -22,20 +22,28 @@ const (
 
 // Process is a running server.
 type Process struct {
-	process *os.Process
-	done    chan struct{}
+	cmd  *exec.Cmd
+	done chan struct{}
+}
+
+func spawn(cmd *exec.Cmd) (*Process, error) {
+	if err := cmd.Start(); err != nil {
+		return nil, err
+	}
+	p := &Process{cmd: cmd, done: make(chan struct{})}
+	go func() {
+		defer close(p.done)
+		_ = cmd.Wait() // Process.Wait returns the result.
+	}()
+	return p, nil
 }
 
 // Start starts cmd and returns once ready succeeds. On an error, the process has ended.
 func Start(ctx context.Context, cmd *exec.Cmd, ready func(context.Context) error) (*Process, error) {
-	if err := cmd.Start(); err != nil {
+	p, err := spawn(cmd)
+	if err != nil {
 		return nil, err
 	}
-	p := &Process{process: cmd.Process, done: make(chan struct{})}
-	go func() {
-		defer close(p.done)
-		_ = cmd.Wait() // The server's log has the reason.
-	}()
 	ctx, cancel := context.WithTimeout(ctx, StartTimeout)
 	defer cancel()
 	for {
@@ -59,9 +67,34 @@ func (p *Process) Stop(signal os.Signal) {
 	if p == nil {
 		return
 	}
-	_ = p.process.Signal(signal) // It may have exited already.
-	defer time.AfterFunc(stopTimeout, func() { _ = p.process.Kill() }).Stop()
+	_ = p.Signal(signal) // It may have exited already.
+	defer time.AfterFunc(stopTimeout, func() { _ = p.Signal(os.Kill) }).Stop()
 	<-p.done
+}
+
+// Kill ends the process as a crash would, and waits for it.
+func (p *Process) Kill() { p.Stop(os.Kill) }
+
+// Signal sends a signal without waiting. It fails if the process has exited.
+func (p *Process) Signal(signal os.Signal) error { return p.cmd.Process.Signal(signal) }
+
+// PID returns the process id.
+func (p *Process) PID() int { return p.cmd.Process.Pid }
+
+// Wait waits for the process to exit, and returns how it did.
+func (p *Process) Wait() *os.ProcessState {
+	<-p.done
+	return p.cmd.ProcessState
+}
+
+// Running reports whether the process has not exited yet.
+func (p *Process) Running() bool {
+	select {
+	case <-p.done:
+		return false
+	default:
+		return true
+	}
 }
 
 // Tail returns the end of a program's output, for an error message.

@@ -1,4 +1,4 @@
-package day
+package rig
 
 import "syscall"
 
