@@ -13,7 +13,7 @@ OASDIFF := $(CACHE)/oasdiff-$(OASDIFF_VERSION)/oasdiff
 
 compat: build seaweed $(RELEASE_TREES) $(APIDIFF) $(OASDIFF) $(GRPC_TOOLS) ## Upgrade from each release; compare its Go API, contracts and settings
 	RELEASE_TREES="$(RELEASE_TREES)" APIDIFF=$(APIDIFF) OASDIFF=$(OASDIFF) BUF=$(GRPC_TOOLS)/bin/buf \
-		$(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -parallel 16 -timeout 30m -skip TestDrills $(TESTFLAGS) ./test/compat
+		$(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -parallel 8 -timeout 30m -skip TestDrills $(TESTFLAGS) ./test/compat
 	RELEASE_TREES="$(RELEASE_TREES)" $(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -run TestReleasedRoles ./test/e2e
 
 drills: build seaweed $(RELEASE_TREES) $(PG_PREFIX)/bin/postgres ## Rehearse restores, copies, upgrades and changes of settings

@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -61,6 +62,9 @@ func requireOnlyAllowed(t *testing.T, released, name, ignore, report string) {
 	}
 }
 
+// currentHelp caches this build's help by command, because every release asks for mostly the same commands.
+var currentHelp sync.Map
+
 func testCommandsFlagsAndSettings(t *testing.T, released string) {
 	commands := regexp.MustCompile(`(?m)^  [a-z][a-z-]*( [a-z][a-z-]*)*`)
 	names := regexp.MustCompile(`(?m)^ {6}--[a-z0-9-]+|\$[A-Z0-9_]+`)
@@ -71,7 +75,12 @@ func testCommandsFlagsAndSettings(t *testing.T, released string) {
 		program := entry.Name()
 		for _, command := range append(commands.FindAllString(before.run(0, program, "--help"), -1), "") {
 			args := append(strings.Fields(command), "--help")
-			require.Subset(t, names.FindAllString(after.run(0, program, args...), -1),
+			help, known := currentHelp.Load(program + command)
+			if !known {
+				help = after.run(0, program, args...)
+				currentHelp.Store(program+command, help)
+			}
+			require.Subset(t, names.FindAllString(help.(string), -1),
 				names.FindAllString(before.run(0, program, args...), -1), "%s %s", program, command)
 		}
 	}

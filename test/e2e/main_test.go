@@ -12,11 +12,9 @@ import (
 	"testing"
 
 	"go.uber.org/goleak"
-)
 
-// parallel is how many tests run at once unless -parallel says otherwise. They wait for leases and
-// processes more than they compute, so that more of them than cores is faster.
-const parallel = "6"
+	"waybill/test/rig"
+)
 
 // binaries is the folder of the programs under test, built once for all tests.
 var binaries string
@@ -24,17 +22,10 @@ var binaries string
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
 func run(m *testing.M) int {
+	rig.SetParallel(8) // Many more stacks would exhaust the connections of the shared Postgres.
 	flag.Parse()
 	if *allPooled {
 		if err := leaveOutUnpooled(); err != nil {
-			fmt.Fprintln(os.Stderr, "e2e:", err)
-			return 1
-		}
-	}
-	chosen := false
-	flag.Visit(func(f *flag.Flag) { chosen = chosen || f.Name == "test.parallel" })
-	if !chosen {
-		if err := flag.Set("test.parallel", parallel); err != nil {
 			fmt.Fprintln(os.Stderr, "e2e:", err)
 			return 1
 		}

@@ -11,12 +11,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
 
 	"waybill/reconcile/nightly"
+	"waybill/test/rig"
 )
 
 // builder is the service that builds the image.
@@ -147,7 +147,7 @@ func nightSummaries(t *testing.T, s *stack) []string {
 // awaitNight returns the summary that the nightly service writes to its volume.
 func awaitNight(t *testing.T, s *stack) (summary nightly.Summary) {
 	t.Helper()
-	require.Eventually(t, func() bool { return len(nightSummaries(t, s)) > 0 }, time.Minute, 100*time.Millisecond, "no nightly run has ended")
+	rig.Await(t, "a nightly run has ended", func() bool { return len(nightSummaries(t, s)) > 0 })
 	require.NoError(t, json.Unmarshal([]byte(readFile(t, nightSummaries(t, s)[0])), &summary))
 	return summary
 }

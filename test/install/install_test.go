@@ -13,13 +13,17 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
+
+	"waybill/test/rig"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	rig.SetParallel(5)
+	goleak.VerifyTestMain(m)
+}
 
 func TestInstalled(t *testing.T) {
 	t.Parallel()
@@ -109,10 +113,10 @@ func startRun(t *testing.T, dir, prefix string) {
 		removeRunDatabase(t, dir)
 		require.Zero(t, cmd.ProcessState.ExitCode())
 	})
-	require.Eventually(t, func() bool {
+	rig.Await(t, "waybill run has written run/env", func() bool {
 		env, _ := os.ReadFile(filepath.Join(dir, "run/env"))
 		return len(env) > 0
-	}, 2*time.Minute, 100*time.Millisecond)
+	})
 }
 
 // removeRunDatabase removes the data that "waybill run" keeps outside its folder when root runs it.

@@ -1,8 +1,10 @@
 package rig
 
 import (
+	"flag"
 	"fmt"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -10,6 +12,14 @@ import (
 
 	"waybill/internal/platform/daemon"
 )
+
+// SetParallel changes the default of -parallel, for a suite that waits more than it computes. Call it in TestMain,
+// before the flags are parsed.
+func SetParallel(tests int) {
+	if err := flag.Set("test.parallel", strconv.Itoa(tests)); err != nil {
+		panic(err)
+	}
+}
 
 // Start starts a program that is killed when the test ends. A failed test shows the end of the program's log.
 func (l Launcher) Start(tb testing.TB, program string, args ...string) *daemon.Program {
