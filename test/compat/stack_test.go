@@ -84,8 +84,9 @@ func (s *stack) upgrade() {
 	s.restart(current)
 }
 
+// launcher runs the programs of a build. It saves CPU time with fewer threads and fewer garbage collections.
 func (s *stack) launcher(tree string) rig.Launcher {
-	env := []string{"WAYBILL_URL=" + s.url, "WAYBILL_API_KEY=" + s.key, fmt.Sprint("GOMAXPROCS=", load.Processors())}
+	env := []string{"WAYBILL_URL=" + s.url, "WAYBILL_API_KEY=" + s.key, fmt.Sprint("GOMAXPROCS=", load.Processors()), "GOGC=400"}
 	return rig.Launcher{Bin: filepath.Join(tree, "bin"), Env: append(env, s.env...)}
 }
 

@@ -22,7 +22,7 @@ var binaries string
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
 func run(m *testing.M) int {
-	rig.SetParallel(8) // Many more stacks would exhaust the connections of the shared Postgres.
+	rig.SetParallel(6)
 	flag.Parse()
 	if *allPooled {
 		if err := leaveOutUnpooled(); err != nil {

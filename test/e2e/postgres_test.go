@@ -58,6 +58,7 @@ func TestThroughPgBouncer(t *testing.T) {
 	s := newStack(t, carrier, settings{pooled: true})
 	s.startAll()
 	require.NoError(t, s.submitAll(1, orders+1))
+	s.awaitSettled() // On a busy machine, the backlog could outlast the waits below.
 	// Nothing can notify those who wait; they hear of it all the same.
 	waited, err := s.together(16, func(ctx context.Context, i int) (answer, error) {
 		return s.post(ctx, s.api(), orderOf(orders+1+i), "Prefer", "wait=20")
