@@ -47,7 +47,8 @@ func TestLending(t *testing.T) { //nolint:paralleltest // Others must not borrow
 	}
 }
 
-func TestAClosedPoolIsNotLentAgain(t *testing.T) { //nolint:paralleltest // Others must not borrow meanwhile.
+//nolint:paralleltest // Others must not borrow meanwhile.
+func TestAClosedPoolIsNotLentAgain(t *testing.T) {
 	require.Zero(t, testdb.Lending{M: tests(func() {
 		t.Run("Closes", func(t *testing.T) { testdb.New(t).Close() })
 		t.Run("Next", func(t *testing.T) { require.NoError(t, testdb.New(t).Ping(t.Context())) })
