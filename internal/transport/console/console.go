@@ -55,7 +55,7 @@ type Config struct {
 // Console is the web console.
 type Console struct {
 	Config
-	pages map[string]*template.Template
+	pages map[string]func() *template.Template
 	// slowSlots limits concurrent uploads, exports, evaluations and settlements from files.
 	slowSlots chan struct{}
 }

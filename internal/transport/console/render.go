@@ -14,6 +14,7 @@ import (
 	"net/url"
 	"path"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -23,13 +24,15 @@ var assets embed.FS
 // data is the input of a page's template.
 type data map[string]any
 
-// parsePages combines each page with the shared layout and partials.
-func parsePages(funcs template.FuncMap) map[string]*template.Template {
+// parsePages combines each page with the shared layout and partials, when the page is first shown.
+func parsePages(funcs template.FuncMap) map[string]func() *template.Template {
 	shared := template.Must(template.New("").Option("missingkey=error").Funcs(funcs).ParseFS(assets, "templates/shared/*"))
 	files, _ := fs.Glob(assets, "templates/*.html") // The pattern is valid.
-	pages := make(map[string]*template.Template)
+	pages := make(map[string]func() *template.Template)
 	for _, file := range files {
-		pages[strings.TrimSuffix(path.Base(file), ".html")] = template.Must(template.Must(shared.Clone()).ParseFS(assets, file))
+		pages[strings.TrimSuffix(path.Base(file), ".html")] = sync.OnceValue(func() *template.Template {
+			return template.Must(template.Must(shared.Clone()).ParseFS(assets, file))
+		})
 	}
 	return pages
 }
@@ -49,7 +52,7 @@ func (c *Console) render(r *request, page, title string, d data) error {
 		"Today": r.today(), "Zone": r.now.Location().String(), "HelpTopic": helpTopics[section],
 	})
 	var body bytes.Buffer
-	if err := c.pages[page].ExecuteTemplate(&body, "layout.html", d); err != nil {
+	if err := c.pages[page]().ExecuteTemplate(&body, "layout.html", d); err != nil {
 		return err
 	}
 	if r.user.Notice != "" {
