@@ -18,7 +18,7 @@ compat: build seaweed $(RELEASE_TREES) $(APIDIFF) $(OASDIFF) $(GRPC_TOOLS) ## Up
 
 drills: build seaweed $(RELEASE_TREES) $(PG_PREFIX)/bin/postgres ## Rehearse restores, copies, upgrades and changes of settings
 	RELEASE_TREES="$(RELEASE_TREES)" UPGRADE_BIN=$(PG_PREFIX)/bin \
-		$(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -parallel 9 -timeout 30m -run TestDrills $(TESTFLAGS) ./test/compat
+		$(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -parallel 7 -timeout 30m -run TestDrills $(TESTFLAGS) ./test/compat
 
 $(RELEASE_TREES): $(CACHE)/release-%:
 	@git cat-file -e $* || { echo "Commit $* is missing: run git fetch --unshallow" >&2; exit 1; }

@@ -57,7 +57,6 @@ func TestReleases(t *testing.T) {
 			{"PausedAccount", testPausedAccount, "65a87fb"},
 			{"CustomsForms", testCustomsForms, "65a87fb"},
 			{"DocumentsInS3", testDocumentsInS3, "65a87fb"},
-			{"UpgradeUSPS", testUpgradeUSPS, "e30978c4"},
 			{"GRPCContract", testGRPCContract, "e30978c4"},
 			{"ParkedOrders", testParkedOrders, "e30978c4"},
 			{"Pieces", testPieces, "e30978c4"},

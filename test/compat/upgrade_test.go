@@ -21,23 +21,19 @@ func testUpgrade(t *testing.T, released string) {
 	}
 }
 
-func testUpgradeUSPS(t *testing.T, released string) {
-	k := uspsKind
-	k.entry += ", lookup_processing: 1s, lookup_lag: 1s"
-	upgradeKind(t, released, k)
-}
-
-// TestDrillsOfUSPSUpgrades covers the releases that cannot shorten the account's quiet period of over two minutes.
-// It runs with the drills, because they take that long anyway.
-func TestDrillsOfUSPSUpgrades(t *testing.T) {
+// TestUpgradeUSPS waits minutes for the account's quiet period, which the first two releases cannot shorten. As a
+// test of its own it starts early, so that the wait overlaps with TestReleases.
+func TestUpgradeUSPS(t *testing.T) {
 	t.Parallel()
 	for _, released := range releaseTrees(t) {
-		if !includes(t, released, "e30978c4") {
-			t.Run(commit(released), func(t *testing.T) {
-				t.Parallel()
-				upgradeKind(t, released, uspsKind)
-			})
-		}
+		t.Run(commit(released), func(t *testing.T) {
+			t.Parallel()
+			k := uspsKind
+			if includes(t, released, "e30978c4") {
+				k.entry += ", lookup_processing: 1s, lookup_lag: 1s"
+			}
+			upgradeKind(t, released, k)
+		})
 	}
 }
 
