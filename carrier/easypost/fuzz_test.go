@@ -6,14 +6,14 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
-	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/adaptertest"
 )
 
 var members = carriertest.Members // the plain way
 
 // seedAnswers adds what EasyPost and the gateways in front of it say.
 func seedAnswers(f *testing.F) {
-	for _, body := range []string{
+	adaptertest.Seed(f, 200, []int{200, 201, 404, 422, 429, 503}, []string{
 		sold, made,
 		strings.Replace(sold, `"5.93"`, `"5.94"`, 2),
 		strings.Replace(sold, "REF1", "REF2", 1),
@@ -21,20 +21,7 @@ func seedAnswers(f *testing.F) {
 		sold[:len(sold)-1], sold + sold, "", "null", "[]", "<html>",
 		errorBody(codePostageFailure), errorBody("SHIPMENT.POSTAGE.EXISTS"), errorBody(codeNotFound), errorBody(`a\u0000b`),
 		list(false), list(false, sold), list(true, sold), list(false, made, sold),
-	} {
-		for _, status := range []int{200, 201, 404, 422, 429, 503} {
-			f.Add(status, carrierhttp.JSON, []byte(body), true)
-		}
-		f.Add(200, carrierhttp.JSON, []byte(body), false)
-		f.Add(200, "text/html", []byte(body), true)
-	}
-}
-
-func received(status int, contentType string, body []byte, whole bool) carrierhttp.Answer {
-	a := jsonAnswer(status, string(body))
-	a.Header.Set("Content-Type", contentType)
-	a.Whole = whole
-	return a
+	})
 }
 
 // isSold reads a shipment member by member, and says whether it is a sold one of ours.
@@ -51,7 +38,7 @@ func isSold(body []byte, costUnknown bool) bool {
 func FuzzAnswer(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
-		answer, p := received(status, contentType, body, whole), goodPurchase()
+		answer, p := adaptertest.Response(status, contentType, body, whole), goodPurchase()
 		r := adapter().judge(p, answer)
 		carriertest.RequireSafe(t, r.Code, r.Message)
 		switch r.Outcome {
@@ -76,7 +63,7 @@ func FuzzAnswer(f *testing.F) {
 func FuzzLookup(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
-		answer := received(status, contentType, body, whole)
+		answer := adaptertest.Response(status, contentType, body, whole)
 		s, err := readShipment(answer)
 		if err == nil && s.PostageLabel == nil && members(body)["postage_label"].Kind() != 'n' {
 			t.Fatalf("%d %q is taken for an unsold shipment", status, body)
@@ -96,7 +83,7 @@ func FuzzLookup(f *testing.F) {
 func FuzzVoid(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
-		answer := received(status, contentType, body, whole)
+		answer := adaptertest.Response(status, contentType, body, whole)
 		v := judgeVoid(answer, "shp_1")
 		carriertest.RequireSafe(t, v.Code, v.Message)
 		said := text(members(body)["refund_status"])

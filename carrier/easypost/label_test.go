@@ -1,13 +1,13 @@
 package easypost
 
 import (
-	"net/http"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/adaptertest"
 	"waybill/carrier/internal/carrierhttp"
 )
 
@@ -44,18 +44,10 @@ func good() Config {
 
 func adapter() *Adapter { return &Adapter{cfg: good()} }
 
-func jsonAnswer(status int, body string) carrierhttp.Answer {
-	return carrierhttp.Answer{
-		Status: status,
-		Header: http.Header{"Content-Type": {"application/json; charset=utf-8"}},
-		Body:   []byte(body),
-		Whole:  true,
-	}
-}
+var jsonAnswer = adaptertest.Responder("application/json; charset=utf-8")
 
 func TestJudgeSuccess(t *testing.T) {
 	t.Parallel()
-	const unpriced = "bought with an unknown price"
 	const tracking = `"9400100110368070372185"`
 	selected := func(old, with string) (string, string) {
 		at := sold[strings.Index(sold, `"selected_rate"`):strings.Index(sold, `"postage_label"`)]
@@ -82,12 +74,12 @@ func TestJudgeSuccess(t *testing.T) {
 		"OneCentTooMuch":      {`"5.93"`, `"5.94"`, true, carrier.CodeOverPrice, true},
 		"PriceWithFiveZeros":  {`"5.93"`, `"5.93000"`, true, "", true},
 		"PriceInWholeDollars": {`"5.93"`, `"5"`, true, "", true},
-		"PriceBelowACent":     {`"5.93"`, `"5.925"`, true, unpriced, true},
-		"PriceIsANumber":      {`"5.93"`, `5.93`, true, unpriced, true},
-		"PriceIsNegative":     {`"5.93"`, `"-5.93"`, true, unpriced, true},
-		"NoPrice":             {`"5.93"`, `null`, true, unpriced, true},
+		"PriceBelowACent":     {`"5.93"`, `"5.925"`, true, adaptertest.Unpriced, true},
+		"PriceIsANumber":      {`"5.93"`, `5.93`, true, adaptertest.Unpriced, true},
+		"PriceIsNegative":     {`"5.93"`, `"-5.93"`, true, adaptertest.Unpriced, true},
+		"NoPrice":             {`"5.93"`, `null`, true, adaptertest.Unpriced, true},
 		"OtherCurrency":       {`"USD"`, `"EUR"`, true, carrierhttp.CodeWrongCurrency, true},
-		"CurrencyInLowerCase": {`"USD"`, `"usd"`, true, unpriced, true},
+		"CurrencyInLowerCase": {`"USD"`, `"usd"`, true, adaptertest.Unpriced, true},
 		"OtherService":        {`"GroundAdvantage"`, `"Express"`, true, carrierhttp.CodeWrongService, true},
 		"OtherCarrier":        {`"USPS"`, `"UPS"`, true, carrierhttp.CodeWrongService, true},
 		"GivenBack":           {`"refund_status": null`, `"refund_status": "submitted"`, false, codeRefunded, true},
@@ -104,14 +96,7 @@ func TestJudgeSuccess(t *testing.T) {
 				old, with = selected(tt.old, tt.with)
 			}
 			r := adapter().judge(goodPurchase(), jsonAnswer(200, strings.Replace(sold, old, with, 1)))
-			require.Equal(t, tt.want == unpriced, r.Outcome == carrier.Bought && r.Label.CostUnknown && r.Label.Cost == carrier.Money{Currency: "USD"})
-			require.Equal(t, strings.TrimPrefix(tt.want, unpriced), r.Code)
-			require.Equal(t, tt.evidence, r.Label != nil)
-			want := carrier.Unknown
-			if tt.want == "" || tt.want == unpriced {
-				want = carrier.Bought
-			}
-			require.Equal(t, want, r.Outcome)
+			adaptertest.RequireResult(t, r, tt.want, tt.evidence)
 		})
 	}
 }

@@ -1,11 +1,10 @@
 package easyship
 
 import (
-	"net/http"
 	"strings"
 
 	"waybill/carrier"
-	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/adaptertest"
 )
 
 // goodShipment is a bought one, as both a purchase and a look-up show it; JVBERi0= is "%PDF-".
@@ -48,11 +47,7 @@ func adapter() *Adapter {
 	return a
 }
 
-func answer(status int, body string) carrierhttp.Answer {
-	return carrierhttp.Answer{
-		Status: status, Header: http.Header{"Content-Type": {"application/json; charset=utf-8"}}, Body: []byte(body), Whole: true,
-	}
-}
+var answer = adaptertest.Responder("application/json; charset=utf-8")
 
 func failure(code string) string {
 	return `{"error": {"type": "invalid_request_error", "code": "` + code + `", "message": "The request is not valid.",

@@ -8,17 +8,17 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/carrier/carriertest"
+	"waybill/test/adapterinput"
 )
 
 const maxWeightG = 150_000
 
 func TestCheck(t *testing.T) {
 	t.Parallel()
-	for name, tt := range map[string]struct {
-		change func(*carrier.Shipment)
-		want   []string // pointers
-	}{
+	valid := carrier.Shipment{Service: "ground", WeightG: 1, Format: carrier.ZPL, Dimensions: &carrier.Dimensions{Length: 1, Width: 1, Height: 1}}
+	valid.ShipFrom = carrier.Address{Name: "n", Street1: "s", City: "c", State: "NV", PostalCode: "89501", Country: "US", Phone: "1", Email: "a@b.example"}
+	valid.ShipTo = valid.ShipFrom
+	adapterinput.RunChecks(t, adapter(), valid, map[string]adapterinput.Check{
 		"Good":            {func(*carrier.Shipment) {}, nil},
 		"UnknownService":  {func(s *carrier.Shipment) { s.Service = "overnight" }, []string{"/service"}},
 		"NoWeight":        {func(s *carrier.Shipment) { s.WeightG = 0 }, []string{"/weight_g"}},
@@ -35,16 +35,7 @@ func TestCheck(t *testing.T) {
 		"NoEmail":         {func(s *carrier.Shipment) { s.ShipFrom.Email = "" }, []string{"/ship_from/email"}},
 		"OddEmail":        {func(s *carrier.Shipment) { s.ShipFrom.Email = "none" }, []string{"/ship_from/email"}},
 		"Abroad":          {func(s *carrier.Shipment) { s.ShipTo.Country = "DE" }, []string{"/ship_to/country"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s := carrier.Shipment{Service: "ground", WeightG: 1, Format: carrier.ZPL, Dimensions: &carrier.Dimensions{Length: 1, Width: 1, Height: 1}}
-			s.ShipFrom = carrier.Address{Name: "n", Street1: "s", City: "c", State: "NV", PostalCode: "89501", Country: "US", Phone: "1", Email: "a@b.example"}
-			s.ShipTo = s.ShipFrom
-			tt.change(&s)
-			carriertest.RequirePointers(t, tt.want, adapter().Check(s))
-		})
-	}
+	})
 }
 
 func TestNewRefuses(t *testing.T) {
@@ -52,10 +43,7 @@ func TestNewRefuses(t *testing.T) {
 	key := func(window, margin time.Duration) func(*Config) {
 		return func(c *Config) { c.Capabilities.Key = &carrier.Key{Window: window, Margin: margin} }
 	}
-	for name, tt := range map[string]struct {
-		change func(*Config)
-		want   string
-	}{
+	adapterinput.RunBadConfigs(t, New, goodConfig, map[string]adapterinput.BadConfig[Config]{
 		"NoName":         {func(c *Config) { c.Name = "" }, "name"},
 		"NoURL":          {func(c *Config) { c.BaseURL = "" }, "base URL"},
 		"AnotherVersion": {func(c *Config) { c.BaseURL = "https://public-api.easyship.example/2024-09" }, "must end in /2023-01"},
@@ -70,16 +58,7 @@ func TestNewRefuses(t *testing.T) {
 		"KeyForEver":     {key(0, time.Hour), "at most 24h"},
 		"KeyForTooLong":  {key(25*time.Hour, time.Hour), "at most 24h"},
 		"NoMargin":       {key(24*time.Hour, 0), "key_margin"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			cfg := goodConfig()
-			tt.change(&cfg)
-			_, err := New(cfg)
-			require.ErrorContains(t, err, tt.want)
-			require.NotContains(t, err.Error(), "hunter2")
-		})
-	}
+	})
 }
 
 // TestFailuresAreReplayed: whatever the configuration says of a key, that is in its nature.

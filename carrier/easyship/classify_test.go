@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/adaptertest"
 	"waybill/carrier/internal/carrierhttp"
 )
 
@@ -17,11 +18,8 @@ func TestJudgeRefusals(t *testing.T) {
 	half.Whole = false
 	page := answer(422, failure("invalid_content"))
 	page.Header.Set("Content-Type", "text/html")
-	for name, tt := range map[string]struct {
-		answer carrierhttp.Answer
-		want   carrier.Outcome
-		code   string
-	}{
+	judgePurchase := func(a carrierhttp.Answer) carrier.Result { return adapter().judge(goodPurchase(), a) }
+	adaptertest.RunRefusals(t, judgePurchase, map[string]adaptertest.Refusal{
 		"400":              {answer(400, failure("invalid_request")), carrier.Rejected, "invalid_request"},
 		"400APIError":      {answer(400, failure("api_error")), carrier.Unknown, "api_error"},
 		"400AnotherCode":   {answer(400, failure("insufficient_balance")), carrier.Unknown, "insufficient_balance"},
@@ -46,16 +44,7 @@ func TestJudgeRefusals(t *testing.T) {
 		"DuplicateNames":   {answer(422, `{"error": {"code": "invalid_content", "code": "invalid_content"}}`), carrier.Unknown, "http_422"},
 		"DetailsAreOdd":    {answer(422, `{"error": {"code": "invalid_content", "details": "x"}}`), carrier.Unknown, "http_422"},
 		"OldMessageFormat": {answer(400, `{"message": "Shipments not found or labels already requested: "}`), carrier.Unknown, "http_400"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			r := adapter().judge(goodPurchase(), tt.answer)
-			require.Equal(t, tt.want, r.Outcome)
-			require.Equal(t, tt.code, r.Code)
-			require.Nil(t, r.Label)
-			require.True(t, r.Answered)
-		})
-	}
+	})
 }
 
 // TestRateLimitWithoutRetryAfter: the second at which the limit ends is there instead.
@@ -97,31 +86,20 @@ func TestMessageHoldsNoPersonalData(t *testing.T) {
 
 func TestJudgeVoid(t *testing.T) {
 	t.Parallel()
-	for name, tt := range map[string]struct {
-		status int
-		body   string
-		want   carrier.VoidState
-	}{
-		"Cancelled":    {200, `{"meta": {"request_id": "r"}, "success": {"message": "Shipment successfully cancelled"}}`, carrier.Voided},
-		"SuccessIsNot": {200, `{"success": null}`, carrier.VoidUnknown},
-		"ErrorInside":  {200, `{"success": {}, "error": {"code": "api_error"}}`, carrier.VoidUnknown},
-		"Nothing":      {200, `{}`, carrier.VoidUnknown},
-		"NotJSON":      {200, `ok`, carrier.VoidUnknown},
-		"Refused":      {422, failure("invalid_content"), carrier.VoidRefused},
-		"NotFound":     {404, failure("resource_not_found"), carrier.VoidRefused},
-		"404Page":      {404, `<html>`, carrier.VoidUnknown},
-		"400APIError":  {400, failure("api_error"), carrier.VoidUnknown},
-		"OfAPerson":    {422, `{"error": {"code": "invalid_content", "message": "Ada Jones", "details": ["Ada Jones"]}}`, carrier.VoidRefused},
-		"500OfOne":     {500, `{"error": {"code": "internal_server_error", "message": "Ada Jones"}}`, carrier.VoidUnknown},
-		"401":          {401, failure("invalid_token"), carrier.VoidUnknown},
-		"429":          {429, failure("too_many_requests"), carrier.VoidUnknown},
-		"500":          {500, `{"success": {}}`, carrier.VoidUnknown},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			got := judgeVoid(answer(tt.status, tt.body))
-			require.Equal(t, tt.want, got.State)
-			require.NotContains(t, got.Message, "Ada")
-		})
-	}
+	adaptertest.RunVoids(t, judgeVoid, map[string]adaptertest.Void{
+		"Cancelled":    {answer(200, `{"meta": {"request_id": "r"}, "success": {"message": "Shipment successfully cancelled"}}`), carrier.Voided},
+		"SuccessIsNot": {answer(200, `{"success": null}`), carrier.VoidUnknown},
+		"ErrorInside":  {answer(200, `{"success": {}, "error": {"code": "api_error"}}`), carrier.VoidUnknown},
+		"Nothing":      {answer(200, `{}`), carrier.VoidUnknown},
+		"NotJSON":      {answer(200, `ok`), carrier.VoidUnknown},
+		"Refused":      {answer(422, failure("invalid_content")), carrier.VoidRefused},
+		"NotFound":     {answer(404, failure("resource_not_found")), carrier.VoidRefused},
+		"404Page":      {answer(404, `<html>`), carrier.VoidUnknown},
+		"400APIError":  {answer(400, failure("api_error")), carrier.VoidUnknown},
+		"OfAPerson":    {answer(422, `{"error": {"code": "invalid_content", "message": "Ada Jones", "details": ["Ada Jones"]}}`), carrier.VoidRefused},
+		"500OfOne":     {answer(500, `{"error": {"code": "internal_server_error", "message": "Ada Jones"}}`), carrier.VoidUnknown},
+		"401":          {answer(401, failure("invalid_token")), carrier.VoidUnknown},
+		"429":          {answer(429, failure("too_many_requests")), carrier.VoidUnknown},
+		"500":          {answer(500, `{"success": {}}`), carrier.VoidUnknown},
+	})
 }

@@ -9,11 +9,12 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
+	"waybill/carrier/internal/adaptertest"
 )
 
 // seedAnswers adds what the carrier and the gateways in front of it say.
 func seedAnswers(f *testing.F) {
-	for _, body := range []string{
+	adaptertest.Seed(f, 201, []int{200, 201, 202, 400, 401, 404, 422, 503}, []string{
 		goodLabel,
 		strings.Replace(goodLabel, "6.45", "6.46", 1),
 		strings.Replace(goodLabel, "6.45", "1e1", 1),
@@ -23,13 +24,7 @@ func seedAnswers(f *testing.F) {
 		goodLabel[:len(goodLabel)-1], goodLabel + goodLabel, "", "null", "[]", "<html>",
 		failure("invalid_content"), failure("api_error"), `{"success": {"message": "x"}}`,
 		listed(), listed(goodShipment), listed(withState("pending")), `{"shipments": null}`,
-	} {
-		for _, status := range []int{200, 201, 202, 400, 401, 404, 422, 503} {
-			f.Add(status, "application/json", []byte(body), true)
-		}
-		f.Add(201, "application/json", []byte(body), false)
-		f.Add(201, "text/html", []byte(body), true)
-	}
+	})
 }
 
 // FuzzAnswer holds that nothing but a full valid answer, for what was ordered, is bought; and that what is
@@ -37,9 +32,7 @@ func seedAnswers(f *testing.F) {
 func FuzzAnswer(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
-		a, p := answer(status, string(body)), goodPurchase()
-		a.Header.Set("Content-Type", contentType)
-		a.Whole = whole
+		a, p := adaptertest.Response(status, contentType, body, whole), goodPurchase()
 
 		r := adapter().judge(p, a)
 
@@ -82,9 +75,7 @@ func FuzzAnswer(f *testing.F) {
 func FuzzLookup(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
-		a := answer(status, string(body))
-		a.Header.Set("Content-Type", contentType)
-		a.Whole = whole
+		a := adaptertest.Response(status, contentType, body, whole)
 		shipments, _, err := readPage(a)
 		if err != nil {
 			return
@@ -103,9 +94,7 @@ func FuzzLookup(f *testing.F) {
 func FuzzVoid(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
-		a := answer(status, string(body))
-		a.Header.Set("Content-Type", contentType)
-		a.Whole = whole
+		a := adaptertest.Response(status, contentType, body, whole)
 		r := judgeVoid(a)
 		carriertest.RequireSafe(t, r.Code, r.Message)
 		var said struct {

@@ -8,18 +8,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/adaptertest"
 	"waybill/carrier/internal/carrierhttp"
 )
 
 func TestJudgeSuccess(t *testing.T) {
 	t.Parallel()
-	const unpriced = "bought with an unknown price"
 	const tracking, state = `{"leg_number": 1, "tracking_number": "9405509104250026972189"}`, `"label_state": "generated"`
-	for name, tt := range map[string]struct {
-		old, with string // what is replaced in goodLabel
-		want      string // code; empty for bought
-		evidence  bool
-	}{
+	for name, tt := range map[string]adaptertest.Edit{
 		"Good":            {"", "", "", true},
 		"ErrorBeside":     {`"shipment"`, `"error": {"code": "X", "message": "No."}, "shipment"`, carrierhttp.CodeErrors, true},
 		"NullErrorBeside": {`"shipment"`, `"error": null, "errors": [], "shipment"`, "", true},
@@ -43,12 +39,12 @@ func TestJudgeSuccess(t *testing.T) {
 		"OtherCourier":    {`{"id": "c3e97b11-2842"`, `{"id": "another"`, carrierhttp.CodeWrongService, true},
 		"UnpricedCourier": {`{"id": "c3e97b11-2842"`, `{"id": "7505df80-af51"`, carrierhttp.CodeWrongService, true},
 		"NoCourier":       {`{"id": "c3e97b11-2842"`, `{"id": null`, carrierhttp.CodeMalformed, false},
-		"NoPrice":         {`"total_charge": 6.45`, `"total": 6.45`, unpriced, true},
-		"PriceOfAFloat":   {`6.45`, `6.4500000000000001`, unpriced, true},
-		"NegativePrice":   {`6.45`, `-6.45`, unpriced, true},
+		"NoPrice":         {`"total_charge": 6.45`, `"total": 6.45`, adaptertest.Unpriced, true},
+		"PriceOfAFloat":   {`6.45`, `6.4500000000000001`, adaptertest.Unpriced, true},
+		"NegativePrice":   {`6.45`, `-6.45`, adaptertest.Unpriced, true},
 		"OneCentTooMuch":  {`6.45`, `6.46`, carrier.CodeOverPrice, true},
 		"OtherCurrency":   {`"currency": "USD", "total_charge": 6.45`, `"currency": "EUR", "total_charge": 6.45`, carrierhttp.CodeWrongCurrency, true},
-		"OddCurrency":     {`"currency": "USD", "total_charge": 6.45`, `"currency": "usd", "total_charge": 6.45`, unpriced, true},
+		"OddCurrency":     {`"currency": "USD", "total_charge": 6.45`, `"currency": "usd", "total_charge": 6.45`, adaptertest.Unpriced, true},
 		"OtherWeight":     {`1.45`, `2.45`, carrierhttp.CodeWrongWeight, true},
 		"RoundedWeight":   {`1.45`, `1.46`, "", true},
 		"WeightALittleUp": {`1.45`, `1.461`, carrierhttp.CodeWrongWeight, true},
@@ -63,17 +59,10 @@ func TestJudgeSuccess(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			body := strings.Replace(goodLabel, tt.old, tt.with, 1)
+			body := strings.Replace(goodLabel, tt.Old, tt.With, 1)
 			for _, status := range []int{200, 201} {
 				r := adapter().judge(goodPurchase(), answer(status, body))
-				require.Equal(t, tt.want == unpriced, r.Outcome == carrier.Bought && r.Label.CostUnknown && r.Label.Cost == carrier.Money{Currency: "USD"})
-				require.Equal(t, strings.TrimPrefix(tt.want, unpriced), r.Code, r.Message)
-				require.Equal(t, tt.evidence, r.Label != nil)
-				if tt.want == "" || tt.want == unpriced {
-					require.Equal(t, carrier.Bought, r.Outcome)
-				} else {
-					require.Equal(t, carrier.Unknown, r.Outcome)
-				}
+				adaptertest.RequireResult(t, r, tt.Code, tt.Evidence)
 			}
 			require.Equal(t, carrier.Unknown, adapter().judge(goodPurchase(), answer(202, body)).Outcome, "202 promises a label")
 		})

@@ -1,10 +1,8 @@
 package fedex
 
 import (
-	"net/http"
-
 	"waybill/carrier"
-	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/adaptertest"
 )
 
 // goodLabel is a full valid answer to goodPurchase; JVBERi0= is "%PDF-".
@@ -28,10 +26,6 @@ func goodPurchase() carrier.Purchase {
 	}
 }
 
-func answer(status int, body string) carrierhttp.Answer {
-	return carrierhttp.Answer{
-		Status: status, Header: http.Header{"Content-Type": {"application/json;charset=UTF-8"}}, Body: []byte(body), Whole: true,
-	}
-}
+var answer = adaptertest.Responder("application/json;charset=UTF-8")
 
 func failure(code string) string { return `{"errors": [{"code": "` + code + `", "message": "No."}]}` }

@@ -4,20 +4,18 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/require"
-
 	"waybill/carrier"
-	"waybill/carrier/carriertest"
+	"waybill/test/adapterinput"
 )
 
 const maxWeightG, maxSideMM = 68_038, 3_022
 
 func TestCheck(t *testing.T) {
 	t.Parallel()
-	for name, tt := range map[string]struct {
-		change func(*carrier.Shipment)
-		want   []string // pointers
-	}{
+	valid := carrier.Shipment{Service: "FEDEX_GROUND", WeightG: 1, Format: carrier.ZPL, Dimensions: &carrier.Dimensions{Length: 1, Width: 1, Height: 1}}
+	valid.ShipFrom = carrier.Address{Name: "n", Street1: "s", City: "c", State: "NV", PostalCode: "89501", Country: "US", Phone: "7755550100"}
+	valid.ShipTo = valid.ShipFrom
+	adapterinput.RunChecks(t, &Adapter{}, valid, map[string]adapterinput.Check{
 		"Good":            {func(*carrier.Shipment) {}, nil},
 		"UnknownService":  {func(s *carrier.Shipment) { s.Service = "ground" }, []string{"/service"}},
 		"Heaviest":        {func(s *carrier.Shipment) { s.WeightG = 68_038 }, nil},
@@ -59,16 +57,7 @@ func TestCheck(t *testing.T) {
 		"NoAddress": {func(s *carrier.Shipment) { s.ShipTo = carrier.Address{} }, []string{
 			"/ship_to/name", "/ship_to/street1", "/ship_to/city", "/ship_to/postal_code", "/ship_to/country", "/ship_to/phone",
 		}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s := carrier.Shipment{Service: "FEDEX_GROUND", WeightG: 1, Format: carrier.ZPL, Dimensions: &carrier.Dimensions{Length: 1, Width: 1, Height: 1}}
-			s.ShipFrom = carrier.Address{Name: "n", Street1: "s", City: "c", State: "NV", PostalCode: "89501", Country: "US", Phone: "7755550100"}
-			s.ShipTo = s.ShipFrom
-			tt.change(&s)
-			carriertest.RequirePointers(t, tt.want, (&Adapter{}).Check(s))
-		})
-	}
+	})
 }
 
 func goodConfig() Config {
@@ -80,12 +69,7 @@ func goodConfig() Config {
 
 func TestNewRefuses(t *testing.T) {
 	t.Parallel()
-	_, err := New(goodConfig())
-	require.NoError(t, err)
-	for name, tt := range map[string]struct {
-		change func(*Config)
-		want   string
-	}{
+	adapterinput.RunBadConfigs(t, New, goodConfig, map[string]adapterinput.BadConfig[Config]{
 		"NoName":      {func(c *Config) { c.Name = "" }, "name"},
 		"NoURL":       {func(c *Config) { c.BaseURL = "" }, "base URL"},
 		"BadAccount":  {func(c *Config) { c.Account = "12345" }, "account"},
@@ -95,14 +79,5 @@ func TestNewRefuses(t *testing.T) {
 		"NoClient":    {func(c *Config) { c.ClientID = "" }, "client_id"},
 		"NoSecret":    {func(c *Config) { c.ClientSecret = "" }, "secret"},
 		"BadPickup":   {func(c *Config) { c.PickupType = "SOMETIME" }, "pickup_type must be one of"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			cfg := goodConfig()
-			tt.change(&cfg)
-			_, err := New(cfg)
-			require.ErrorContains(t, err, tt.want)
-			require.NotContains(t, err.Error(), "hunter2")
-		})
-	}
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/adaptertest"
 	"waybill/carrier/internal/carrierhttp"
 )
 
@@ -16,11 +17,8 @@ func TestJudgeRefusals(t *testing.T) {
 	half.Whole = false
 	page := answer(400, refused)
 	page.Header.Set("Content-Type", "text/html")
-	for name, tt := range map[string]struct {
-		answer carrierhttp.Answer
-		want   carrier.Outcome
-		code   string
-	}{
+	judgePurchase := func(a carrierhttp.Answer) carrier.Result { return judge(goodPurchase(), "USD", a) }
+	adaptertest.RunRefusals(t, judgePurchase, map[string]adaptertest.Refusal{
 		"400Documented":    {answer(400, failure("A.INVALID")), carrier.Rejected, "A.INVALID"},
 		"400Account":       {answer(400, refused), carrier.NotBought, "ACCOUNTNUMBER.REGISTRATION.REQUIRED"},
 		"400WithoutBody":   {answer(400, ``), carrier.Unknown, "http_400"},
@@ -48,16 +46,7 @@ func TestJudgeRefusals(t *testing.T) {
 		"200Nothing":       {answer(200, `{"output": {}}`), carrier.Unknown, carrierhttp.CodeMalformed},
 		"NULInCode":        {answer(400, `{"errors": [{"code": "a\u0000b"}]}`), carrier.Rejected, "a b"},
 		"DuplicateNames":   {answer(400, `{"errors": [{"code": "a", "code": "b"}]}`), carrier.Unknown, "http_400"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			r := judge(goodPurchase(), "USD", tt.answer)
-			require.Equal(t, tt.want, r.Outcome)
-			require.Equal(t, tt.code, r.Code)
-			require.Nil(t, r.Label)
-			require.True(t, r.Answered)
-		})
-	}
+	})
 }
 
 func TestRetryAfter(t *testing.T) {
@@ -80,39 +69,28 @@ func TestMessageHoldsNoPersonalData(t *testing.T) {
 
 func TestJudgeVoid(t *testing.T) {
 	t.Parallel()
-	for name, tt := range map[string]struct {
-		status int
-		body   string
-		want   carrier.VoidState
-	}{
-		"Cancelled":     {200, `{"output": {"cancelledShipment": true, "cancelledHistory": true, "successMessage": "Success"}}`, carrier.Voided},
-		"Before":        {200, `{"output": {"cancelledShipment": false, "cancelledHistory": true, "message": "It is already in a deleted state."}}`, carrier.Voided},
-		"HistoryOnly":   {200, `{"output": {"cancelledShipment": false, "cancelledHistory": true}}`, carrier.VoidUnknown},
-		"EmptyOutput":   {200, `{"output": {}}`, carrier.VoidUnknown},
-		"NotCancelled":  {200, `{"output": {"cancelledShipment": false, "cancelledHistory": false}}`, carrier.VoidRefused},
-		"ErrorsInside":  {200, `{"errors": [{"code": "A.B"}], "output": {"cancelledShipment": true}}`, carrier.VoidUnknown},
-		"NoOutput":      {200, `{}`, carrier.VoidUnknown},
-		"BooleanAsText": {200, `{"output": {"cancelledShipment": "true"}}`, carrier.VoidUnknown},
-		"NotJSON":       {200, `true`, carrier.VoidUnknown},
-		"Refused":       {400, failure("SHIPMENT.ALREADY.TENDERED"), carrier.VoidRefused},
-		"AccountFault":  {400, failure("SHIPMENT.USER.UNAUTHORIZED"), carrier.VoidUnknown},
-		"400OfItsOwn":   {400, failure("SYSTEM.UNEXPECTED.ERROR"), carrier.VoidUnknown},
-		"400Nothing":    {400, `{}`, carrier.VoidUnknown},
-		"OfAPerson":     {400, `{"errors": [{"code": "A.B", "message": "Ada Jones"}]}`, carrier.VoidRefused},
-		"500OfAPerson":  {500, `{"errors": [{"code": "A.B", "message": "Ada Jones"}]}`, carrier.VoidUnknown},
-		"SuccessOfOne":  {200, `{"output": {"cancelledShipment": true, "successMessage": "Ada Jones"}}`, carrier.Voided},
-		"NotOfAPerson":  {200, `{"output": {"cancelledShipment": false, "successMessage": "Ada Jones"}}`, carrier.VoidRefused},
-		"401":           {401, failure("NOT.AUTHORIZED.ERROR"), carrier.VoidUnknown},
-		"404":           {404, failure("NOT.FOUND.ERROR"), carrier.VoidRefused},
-		"404OtherCode":  {404, failure("ROUTE.NOT.FOUND"), carrier.VoidUnknown},
-		"404Page":       {404, `<html>`, carrier.VoidUnknown},
-		"500SaysSo":     {500, `{"output": {"cancelledShipment": true}}`, carrier.VoidUnknown},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			got := judgeVoid(answer(tt.status, tt.body))
-			require.Equal(t, tt.want, got.State)
-			require.NotContains(t, got.Message, "Ada")
-		})
-	}
+	adaptertest.RunVoids(t, judgeVoid, map[string]adaptertest.Void{
+		"Cancelled":     {answer(200, `{"output": {"cancelledShipment": true, "cancelledHistory": true, "successMessage": "Success"}}`), carrier.Voided},
+		"Before":        {answer(200, `{"output": {"cancelledShipment": false, "cancelledHistory": true, "message": "It is already in a deleted state."}}`), carrier.Voided},
+		"HistoryOnly":   {answer(200, `{"output": {"cancelledShipment": false, "cancelledHistory": true}}`), carrier.VoidUnknown},
+		"EmptyOutput":   {answer(200, `{"output": {}}`), carrier.VoidUnknown},
+		"NotCancelled":  {answer(200, `{"output": {"cancelledShipment": false, "cancelledHistory": false}}`), carrier.VoidRefused},
+		"ErrorsInside":  {answer(200, `{"errors": [{"code": "A.B"}], "output": {"cancelledShipment": true}}`), carrier.VoidUnknown},
+		"NoOutput":      {answer(200, `{}`), carrier.VoidUnknown},
+		"BooleanAsText": {answer(200, `{"output": {"cancelledShipment": "true"}}`), carrier.VoidUnknown},
+		"NotJSON":       {answer(200, `true`), carrier.VoidUnknown},
+		"Refused":       {answer(400, failure("SHIPMENT.ALREADY.TENDERED")), carrier.VoidRefused},
+		"AccountFault":  {answer(400, failure("SHIPMENT.USER.UNAUTHORIZED")), carrier.VoidUnknown},
+		"400OfItsOwn":   {answer(400, failure("SYSTEM.UNEXPECTED.ERROR")), carrier.VoidUnknown},
+		"400Nothing":    {answer(400, `{}`), carrier.VoidUnknown},
+		"OfAPerson":     {answer(400, `{"errors": [{"code": "A.B", "message": "Ada Jones"}]}`), carrier.VoidRefused},
+		"500OfAPerson":  {answer(500, `{"errors": [{"code": "A.B", "message": "Ada Jones"}]}`), carrier.VoidUnknown},
+		"SuccessOfOne":  {answer(200, `{"output": {"cancelledShipment": true, "successMessage": "Ada Jones"}}`), carrier.Voided},
+		"NotOfAPerson":  {answer(200, `{"output": {"cancelledShipment": false, "successMessage": "Ada Jones"}}`), carrier.VoidRefused},
+		"401":           {answer(401, failure("NOT.AUTHORIZED.ERROR")), carrier.VoidUnknown},
+		"404":           {answer(404, failure("NOT.FOUND.ERROR")), carrier.VoidRefused},
+		"404OtherCode":  {answer(404, failure("ROUTE.NOT.FOUND")), carrier.VoidUnknown},
+		"404Page":       {answer(404, `<html>`), carrier.VoidUnknown},
+		"500SaysSo":     {answer(500, `{"output": {"cancelledShipment": true}}`), carrier.VoidUnknown},
+	})
 }

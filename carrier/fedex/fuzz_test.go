@@ -11,11 +11,12 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
+	"waybill/carrier/internal/adaptertest"
 )
 
 // seedAnswers adds what the carrier and the gateways in front of it say.
 func seedAnswers(f *testing.F) {
-	for _, body := range []string{
+	adaptertest.Seed(f, 200, []int{200, 201, 400, 401, 403, 503}, []string{
 		goodLabel,
 		strings.Replace(goodLabel, "6.45", "6.46", 1),
 		strings.Replace(goodLabel, "6.45", "1e1", 1),
@@ -25,13 +26,7 @@ func seedAnswers(f *testing.F) {
 		goodLabel[:len(goodLabel)-1], goodLabel + goodLabel, "", "null", "[]", "<html>", refused,
 		failure("SYSTEM.UNEXPECTED.ERROR"), `{"output": {"cancelledShipment": true}}`,
 		`{"output": {"cancelledShipment": false, "successMessage": "\u0000"}}`,
-	} {
-		for _, status := range []int{200, 201, 400, 401, 403, 503} {
-			f.Add(status, "application/json", []byte(body), true)
-		}
-		f.Add(200, "application/json", []byte(body), false)
-		f.Add(200, "text/html", []byte(body), true)
-	}
+	})
 }
 
 // at walks into an answer the plain way, through members and first elements.
@@ -57,9 +52,7 @@ var netAmounts = regexp.MustCompile(`"(?:totalNetCharge|netRateAmount|netChargeA
 func FuzzAnswer(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
-		a, p := answer(status, string(body)), goodPurchase()
-		a.Header.Set("Content-Type", contentType)
-		a.Whole = whole
+		a, p := adaptertest.Response(status, contentType, body, whole), goodPurchase()
 
 		r := judge(p, "USD", a)
 
@@ -89,9 +82,7 @@ func FuzzAnswer(f *testing.F) {
 func FuzzVoid(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
-		a := answer(status, string(body))
-		a.Header.Set("Content-Type", contentType)
-		a.Whole = whole
+		a := adaptertest.Response(status, contentType, body, whole)
 		r := judgeVoid(a)
 		carriertest.RequireSafe(t, r.Code, r.Message)
 		gone := string(at(body, "output", "cancelledShipment")) == "true" ||

@@ -7,18 +7,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/adaptertest"
 	"waybill/carrier/internal/carrierhttp"
 )
 
 func TestJudgeSuccess(t *testing.T) {
 	t.Parallel()
-	const unpriced = "bought with an unknown price"
 	const tracking = `"trackingNumber": "794953535000"`
-	for name, tt := range map[string]struct {
-		old, with string // what is replaced in goodLabel
-		want      string // code; empty for bought
-		evidence  bool
-	}{
+	for name, tt := range map[string]adaptertest.Edit{
 		"Good":            {"", "", "", true},
 		"MasterAlone":     {tracking + `,`, ``, "", true},
 		"NoTracking":      {`794953535000`, ``, carrierhttp.CodeNoTracking, true}, // of both, see below
@@ -29,13 +25,13 @@ func TestJudgeSuccess(t *testing.T) {
 		"EchoWithNUL":     {`"REF1"`, `"REF1\u0000"`, carrierhttp.CodeMalformed, true},
 		"OtherService":    {`"FEDEX_GROUND"`, `"FEDEX_2_DAY"`, carrierhttp.CodeWrongService, true},
 		"NoService":       {`"serviceType": "FEDEX_GROUND",`, ``, "", true},
-		"NoCharge":        {`, "totalNetCharge": 6.45`, ``, unpriced, true},
-		"NullCharge":      {`"totalNetCharge": 6.45`, `"totalNetCharge": null`, unpriced, true},
-		"NegativeCharge":  {`"totalNetCharge": 6.45`, `"totalNetCharge": -6.45`, unpriced, true},
-		"ChargeOfAFloat":  {`"totalNetCharge": 6.45`, `"totalNetCharge": 6.450000000000001`, unpriced, true},
+		"NoCharge":        {`, "totalNetCharge": 6.45`, ``, adaptertest.Unpriced, true},
+		"NullCharge":      {`"totalNetCharge": 6.45`, `"totalNetCharge": null`, adaptertest.Unpriced, true},
+		"NegativeCharge":  {`"totalNetCharge": 6.45`, `"totalNetCharge": -6.45`, adaptertest.Unpriced, true},
+		"ChargeOfAFloat":  {`"totalNetCharge": 6.45`, `"totalNetCharge": 6.450000000000001`, adaptertest.Unpriced, true},
 		"OneCentTooMuch":  {`"totalNetCharge": 6.45`, `"totalNetCharge": 6.46`, carrier.CodeOverPrice, true},
 		"OtherCurrency":   {`"currency": "USD"`, `"currency": "EUR"`, carrierhttp.CodeWrongCurrency, true},
-		"OddCurrency":     {`"currency": "USD"`, `"currency": "usd"`, unpriced, true},
+		"OddCurrency":     {`"currency": "USD"`, `"currency": "usd"`, adaptertest.Unpriced, true},
 		"AccountCurrency": {`, "currency": "USD"`, ``, "", true},
 		"ListRateIgnored": {`"actualRateType": "PAYOR_ACCOUNT_PACKAGE",`, ``, "", true},
 		"Unsuccessful":    {`"successful": true`, `"successful": false`, carrierhttp.CodeMalformed, true},
@@ -63,18 +59,11 @@ func TestJudgeSuccess(t *testing.T) {
 			if name == "NoTracking" {
 				times = -1
 			}
-			r := judge(goodPurchase(), "USD", answer(200, strings.Replace(goodLabel, tt.old, tt.with, times)))
-			require.Equal(t, tt.want == unpriced, r.Outcome == carrier.Bought && r.Label.CostUnknown && r.Label.Cost == carrier.Money{Currency: "USD"})
-			require.Equal(t, strings.TrimPrefix(tt.want, unpriced), r.Code)
-			require.Equal(t, tt.evidence, r.Label != nil)
-			if tt.want == carrierhttp.CodeMalformed && tt.evidence {
+			r := judge(goodPurchase(), "USD", answer(200, strings.Replace(goodLabel, tt.Old, tt.With, times)))
+			adaptertest.RequireResult(t, r, tt.Code, tt.Evidence)
+			if tt.Code == carrierhttp.CodeMalformed && tt.Evidence {
 				// What a person needs to find what was paid for, and no price that nobody has read.
 				require.Equal(t, &carrier.Label{ID: "794953535000", TrackingNo: "794953535000", Reference: "REF1"}, r.Label)
-			}
-			if tt.want == "" || tt.want == unpriced {
-				require.Equal(t, carrier.Bought, r.Outcome)
-			} else {
-				require.Equal(t, carrier.Unknown, r.Outcome)
 			}
 		})
 	}

@@ -4,20 +4,21 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/require"
-
 	"waybill/carrier"
-	"waybill/carrier/carriertest"
+	"waybill/test/adapterinput"
 )
 
 const maxWeightG, maxSideMM = 68_038, 2_743
 
 func TestCheck(t *testing.T) {
 	t.Parallel()
-	for name, tt := range map[string]struct {
-		change func(*carrier.Shipment)
-		want   []string // pointers
-	}{
+	valid := carrier.Shipment{Service: "usps_ground_advantage", WeightG: maxWeightG, Format: carrier.ZPL, Dimensions: &carrier.Dimensions{Length: 1, Width: 1, Height: maxSideMM}}
+	valid.ShipFrom = carrier.Address{Name: "n", Street1: "s", City: "c", State: "CA", PostalCode: "89501", Country: "US"}
+	valid.ShipTo = valid.ShipFrom
+	valid.ShipFrom.Phone = "7755550100"
+	a := adapter()
+	a.cfg.Services = []string{"usps_ground_advantage", "usps_priority_mail"}
+	adapterinput.RunChecks(t, a, valid, map[string]adapterinput.Check{
 		"Good":           {func(*carrier.Shipment) {}, nil},
 		"UnknownService": {func(s *carrier.Shipment) { s.Service = "ups_ground" }, []string{"/service"}},
 		"ServiceIsText":  {func(s *carrier.Shipment) { s.Service = "next day" }, []string{"/service"}},
@@ -38,29 +39,12 @@ func TestCheck(t *testing.T) {
 		"LongParts": {func(s *carrier.Shipment) {
 			s.ShipTo.PostalCode, s.ShipTo.Phone, s.ShipTo.Email = strings.Repeat("1", 11), strings.Repeat("1", 21), strings.Repeat("e", 51)
 		}, []string{"/ship_to/postal_code", "/ship_to/phone"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s := carrier.Shipment{Service: "usps_ground_advantage", WeightG: maxWeightG, Format: carrier.ZPL, Dimensions: &carrier.Dimensions{Length: 1, Width: 1, Height: maxSideMM}}
-			s.ShipFrom = carrier.Address{Name: "n", Street1: "s", City: "c", State: "CA", PostalCode: "89501", Country: "US"}
-			s.ShipTo = s.ShipFrom
-			s.ShipFrom.Phone = "7755550100"
-			tt.change(&s)
-			a := adapter()
-			a.cfg.Services = []string{"usps_ground_advantage", "usps_priority_mail"}
-			carriertest.RequirePointers(t, tt.want, a.Check(s))
-		})
-	}
+	})
 }
 
 func TestNewRefuses(t *testing.T) {
 	t.Parallel()
-	_, err := New(good())
-	require.NoError(t, err)
-	for name, tt := range map[string]struct {
-		change func(*Config)
-		want   string
-	}{
+	adapterinput.RunBadConfigs(t, New, good, map[string]adapterinput.BadConfig[Config]{
 		"NoName":       {func(c *Config) { c.Name = "" }, "name"},
 		"NoAccount":    {func(c *Config) { c.Account = "" }, "account"},
 		"BadCurrency":  {func(c *Config) { c.Currency = "euro" }, "currency"},
@@ -71,14 +55,5 @@ func TestNewRefuses(t *testing.T) {
 		"OtherCarrier": {func(c *Config) { c.CarrierID = "stamps_com" }, "carrier_id"},
 		"BadService":   {func(c *Config) { c.Services = []string{"next day"} }, "next day"},
 		"BadHost":      {func(c *Config) { c.DocumentHosts = []string{"https://files.example.com"} }, "must be a host alone"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			cfg := good()
-			tt.change(&cfg)
-			_, err := New(cfg)
-			require.ErrorContains(t, err, tt.want)
-			require.NotContains(t, err.Error(), "hunter2")
-		})
-	}
+	})
 }

@@ -8,7 +8,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
-	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/adaptertest"
 )
 
 // What is judged is read the plain way.
@@ -19,7 +19,7 @@ var (
 
 // seedAnswers adds what ShipEngine and the gateways in front of it say.
 func seedAnswers(f *testing.F) {
-	for _, body := range []string{
+	adaptertest.Seed(f, 200, []int{200, 201, 400, 404, 429, 503}, []string{
 		sold, made, answered(made),
 		strings.Replace(sold, "7.33", "7.34", 1),
 		strings.Replace(sold, "REF1", "REF2", 1),
@@ -30,20 +30,7 @@ func seedAnswers(f *testing.F) {
 		errorBody("invalid_address"), errorBody("not_found"), errorBody("unspecified", "invalid_address"), errorBody(`a\u0000b`), errorBody(),
 		list(0, 0), list(1, 1, sold), list(2, 2, sold),
 		`{"approved": true}`, `{"approved": false, "reason_code": "label_already_voided"}`,
-	} {
-		for _, status := range []int{200, 201, 400, 404, 429, 503} {
-			f.Add(status, carrierhttp.JSON, []byte(body), true)
-		}
-		f.Add(200, carrierhttp.JSON, []byte(body), false)
-		f.Add(200, "text/html", []byte(body), true)
-	}
-}
-
-func received(status int, contentType string, body []byte, whole bool) carrierhttp.Answer {
-	a := jsonAnswer(status, string(body))
-	a.Header.Set("Content-Type", contentType)
-	a.Whole = whole
-	return a
+	})
 }
 
 // isSold reads a label member by member, and says whether it is a complete one of ours.
@@ -62,7 +49,7 @@ func isSold(body []byte, costUnknown bool) bool {
 func FuzzAnswer(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
-		answer, p := received(status, contentType, body, whole), goodPurchase()
+		answer, p := adaptertest.Response(status, contentType, body, whole), goodPurchase()
 		r := adapter().judge(p, answer)
 		carriertest.RequireSafe(t, r.Code, r.Message)
 		switch r.Outcome {
@@ -92,7 +79,7 @@ func FuzzAnswer(f *testing.F) {
 func FuzzLookup(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
-		answer := received(status, contentType, body, whole)
+		answer := adaptertest.Response(status, contentType, body, whole)
 		p, err := readPage(answer)
 		if err != nil {
 			return
@@ -121,7 +108,7 @@ func FuzzLookup(f *testing.F) {
 func FuzzVoid(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
-		answer := received(status, contentType, body, whole)
+		answer := adaptertest.Response(status, contentType, body, whole)
 		v := judgeVoid(answer)
 		carriertest.RequireSafe(t, v.Code, v.Message)
 		said := members(body)

@@ -1,13 +1,13 @@
 package shipengine
 
 import (
-	"net/http"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/adaptertest"
 	"waybill/carrier/internal/carrierhttp"
 )
 
@@ -40,25 +40,13 @@ func good() Config {
 
 func adapter() *Adapter { return &Adapter{cfg: good()} }
 
-func jsonAnswer(status int, body string) carrierhttp.Answer {
-	return carrierhttp.Answer{
-		Status: status,
-		Header: http.Header{"Content-Type": {"application/json"}},
-		Body:   []byte(body),
-		Whole:  true,
-	}
-}
+var jsonAnswer = adaptertest.Responder("application/json")
 
 func TestJudgeSuccess(t *testing.T) {
 	t.Parallel()
-	const unpriced = "bought with an unknown price"
 	const tracking = `"9405511899223197428490"`
 	const insurance = `"insurance_cost": {"currency": "usd", "amount": 0.0}`
-	for name, tt := range map[string]struct {
-		old, with string // what is replaced in sold
-		want      string // code; empty for bought
-		evidence  bool
-	}{
+	for name, tt := range map[string]adaptertest.Edit{
 		"Good":                  {"", "", "", true},
 		"OtherShipment":         {`"se-1"`, `"se-2"`, carrierhttp.CodeWrongShipment, true},
 		"LabelIDIsAPath":        {`"se-9"`, `"../x"`, carrierhttp.CodeMalformed, false},
@@ -79,17 +67,17 @@ func TestJudgeSuccess(t *testing.T) {
 		"OneCentTooMuch":        {`7.33`, `7.34`, carrier.CodeOverPrice, true},
 		"PriceWithZeros":        {`7.33`, `7.33000`, "", true},
 		"PriceInWholeDollars":   {`7.33`, `7`, "", true},
-		"PriceOfAFloat":         {`7.33`, `7.3300000000000001`, unpriced, true},
-		"PriceWithExponent":     {`7.33`, `733e-2`, unpriced, true},
-		"PriceIsText":           {`7.33`, `"7.33"`, unpriced, true},
-		"PriceIsNegative":       {`7.33`, `-7.33`, unpriced, true},
-		"NoPrice":               {`7.33`, `null`, unpriced, true},
+		"PriceOfAFloat":         {`7.33`, `7.3300000000000001`, adaptertest.Unpriced, true},
+		"PriceWithExponent":     {`7.33`, `733e-2`, adaptertest.Unpriced, true},
+		"PriceIsText":           {`7.33`, `"7.33"`, adaptertest.Unpriced, true},
+		"PriceIsNegative":       {`7.33`, `-7.33`, adaptertest.Unpriced, true},
+		"NoPrice":               {`7.33`, `null`, adaptertest.Unpriced, true},
 		"OtherCurrency":         {`"usd", "amount": 7.33`, `"cad", "amount": 7.33`, carrierhttp.CodeWrongCurrency, true},
 		"CurrencyInCapitals":    {`"usd", "amount": 7.33`, `"USD", "amount": 7.33`, "", true},
 		"InsuranceIsAdded":      {insurance, `"insurance_cost": {"currency": "usd", "amount": 0.01}`, carrier.CodeOverPrice, true},
 		"NoInsurance":           {insurance, `"insurance_cost": null`, "", true},
-		"InsuranceInOtherMoney": {insurance, `"insurance_cost": {"currency": "eur", "amount": 0.01}`, unpriced, true},
-		"InsuranceUnreadable":   {insurance, `"insurance_cost": {"currency": "usd"}`, unpriced, true},
+		"InsuranceInOtherMoney": {insurance, `"insurance_cost": {"currency": "eur", "amount": 0.01}`, adaptertest.Unpriced, true},
+		"InsuranceUnreadable":   {insurance, `"insurance_cost": {"currency": "usd"}`, adaptertest.Unpriced, true},
 		"OtherService":          {`"usps_ground_advantage"`, `"usps_priority_mail"`, carrierhttp.CodeWrongService, true},
 		"OtherCarrier":          {`"se-5"`, `"se-6"`, carrierhttp.CodeWrongService, true},
 		"DuplicateName":         {`"status"`, `"label_id": "se-8", "status"`, carrierhttp.CodeMalformed, false},
@@ -99,15 +87,8 @@ func TestJudgeSuccess(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := adapter().judge(goodPurchase(), jsonAnswer(200, strings.Replace(sold, tt.old, tt.with, 1)))
-			require.Equal(t, tt.want == unpriced, r.Outcome == carrier.Bought && r.Label.CostUnknown && r.Label.Cost == carrier.Money{Currency: "USD"})
-			require.Equal(t, strings.TrimPrefix(tt.want, unpriced), r.Code)
-			require.Equal(t, tt.evidence, r.Label != nil)
-			want := carrier.Unknown
-			if tt.want == "" || tt.want == unpriced {
-				want = carrier.Bought
-			}
-			require.Equal(t, want, r.Outcome)
+			r := adapter().judge(goodPurchase(), jsonAnswer(200, strings.Replace(sold, tt.Old, tt.With, 1)))
+			adaptertest.RequireResult(t, r, tt.Code, tt.Evidence)
 		})
 	}
 }

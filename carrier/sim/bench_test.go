@@ -1,8 +1,6 @@
 package sim_test
 
 import (
-	"net/http/httptest"
-	"path/filepath"
 	"strconv"
 	"sync/atomic"
 	"testing"
@@ -13,22 +11,17 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/sim"
 	"waybill/carrier/sim/simserver"
+	"waybill/test/testsim"
 )
 
 // BenchmarkBuy is adapter and carrier together, over HTTP and with every charge on disk.
 func BenchmarkBuy(b *testing.B) {
-	server, err := simserver.Open(simserver.Config{LedgerPath: filepath.Join(b.TempDir(), "ledger.jsonl"), Now: time.Now})
-	require.NoError(b, err)
-	front := httptest.NewServer(server)
+	_, url := testsim.Start(b, simserver.Config{Now: time.Now})
 	adapter, err := sim.New(sim.Config{
-		Name: "sim", BaseURL: front.URL, Account: "SIM-1", Currency: "USD", Capabilities: classes()[simserver.Keyed],
+		Name: "sim", BaseURL: url, Account: "SIM-1", Currency: "USD", Capabilities: classes()[simserver.Keyed],
 	})
 	require.NoError(b, err)
-	b.Cleanup(func() {
-		adapter.Close()
-		front.Close()
-		require.NoError(b, server.Close())
-	})
+	b.Cleanup(adapter.Close)
 	var n atomic.Int64
 	b.SetParallelism(64)
 	b.RunParallel(func(pb *testing.PB) {

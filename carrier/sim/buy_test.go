@@ -12,6 +12,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/sim/simserver"
+	"waybill/test/testsim"
 )
 
 func onePurchase() carrier.Purchase {
@@ -35,21 +36,15 @@ func TestUntrustedCertificateIsNotBought(t *testing.T) {
 // TestWrongSecretIsNotBought: credentials are checked before the order is read.
 func TestWrongSecretIsNotBought(t *testing.T) {
 	t.Parallel()
-	server, err := simserver.Open(simserver.Config{LedgerPath: t.TempDir() + "/ledger.jsonl", Secret: "another", Now: time.Now})
-	require.NoError(t, err)
-	front := httptest.NewServer(server)
-	t.Cleanup(func() {
-		front.Close()
-		require.NoError(t, server.Close())
-	})
-	a := newAdapter(t, front.URL, classes()[simserver.Keyed])
+	server, url := testsim.Start(t, simserver.Config{Secret: "another", Now: time.Now})
+	a := newAdapter(t, url, classes()[simserver.Keyed])
 
 	r := a.Buy(t.Context(), onePurchase())
 
 	require.Equal(t, carrier.NotBought, r.Outcome)
 	require.Equal(t, "unauthenticated", r.Code)
 	require.Empty(t, server.Entries())
-	_, err = a.Find(t.Context(), carrier.Query{Reference: "REF1"})
+	_, err := a.Find(t.Context(), carrier.Query{Reference: "REF1"})
 	require.EqualError(t, err, "looking up reference REF1: the carrier responded with status 401: carrier account is bad_credentials")
 }
 

@@ -7,18 +7,21 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/carrier/carriertest"
+	"waybill/test/adapterinput"
 )
+
+func good() Config {
+	return Config{Name: "sim", BaseURL: "https://carrier.example", Account: "A", Currency: "USD"}
+}
 
 func TestCheck(t *testing.T) {
 	t.Parallel()
-	adapter, err := New(Config{Name: "sim", BaseURL: "https://carrier.example", Account: "A", Currency: "USD"})
+	adapter, err := New(good())
 	require.NoError(t, err)
-	type change func(*carrier.Shipment)
-	for name, tt := range map[string]struct {
-		change change
-		want   []string // pointers
-	}{
+	valid := carrier.Shipment{Service: "ground", WeightG: 1, Format: carrier.ZPL, Dimensions: &carrier.Dimensions{Length: 1, Width: 1, Height: 2000}}
+	valid.ShipFrom = carrier.Address{Name: "n", Street1: "s", City: "c", PostalCode: "89501", Country: "US"}
+	valid.ShipTo = valid.ShipFrom
+	adapterinput.RunChecks(t, adapter, valid, map[string]adapterinput.Check{
 		"Good":             {func(*carrier.Shipment) {}, nil},
 		"UnknownService":   {func(s *carrier.Shipment) { s.Service = "teleport" }, []string{"/service"}},
 		"NoWeight":         {func(s *carrier.Shipment) { s.WeightG = 0 }, []string{"/weight_g"}},
@@ -38,27 +41,12 @@ func TestCheck(t *testing.T) {
 		"LongOptionalParts": {func(s *carrier.Shipment) {
 			s.ShipTo.Phone, s.ShipTo.Email = strings.Repeat("1", 21), strings.Repeat("e", 81)
 		}, []string{"/ship_to/phone", "/ship_to/email"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s := carrier.Shipment{Service: "ground", WeightG: 1, Format: carrier.ZPL, Dimensions: &carrier.Dimensions{Length: 1, Width: 1, Height: 2000}}
-			s.ShipFrom = carrier.Address{Name: "n", Street1: "s", City: "c", PostalCode: "89501", Country: "US"}
-			s.ShipTo = s.ShipFrom
-			tt.change(&s)
-			carriertest.RequirePointers(t, tt.want, adapter.Check(s))
-		})
-	}
+	})
 }
 
 func TestNewRefuses(t *testing.T) {
 	t.Parallel()
-	good := Config{Name: "sim", BaseURL: "https://carrier.example", Account: "A", Currency: "USD"}
-	_, err := New(good)
-	require.NoError(t, err)
-	for name, tt := range map[string]struct {
-		change func(*Config)
-		want   string
-	}{
+	adapterinput.RunBadConfigs(t, New, good, map[string]adapterinput.BadConfig[Config]{
 		"NoName":      {func(c *Config) { c.Name = "" }, "name"},
 		"NoAccount":   {func(c *Config) { c.Account = "" }, "account"},
 		"NoCurrency":  {func(c *Config) { c.Currency = "" }, "currency"},
@@ -69,14 +57,5 @@ func TestNewRefuses(t *testing.T) {
 		"Credentials": {func(c *Config) { c.BaseURL = "http://u:hunter2@x" }, "user name or password"},
 		"Query":       {func(c *Config) { c.BaseURL = "http://x?k=hunter2" }, "query"},
 		"NotAURL":     {func(c *Config) { c.BaseURL = "http://u:hunter2@x:y" }, "URL"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			cfg := good
-			tt.change(&cfg)
-			_, err := New(cfg)
-			require.ErrorContains(t, err, tt.want)
-			require.NotContains(t, err.Error(), "hunter2")
-		})
-	}
+	})
 }

@@ -1,10 +1,8 @@
 package usps
 
 import (
-	"net/http"
-
 	"waybill/carrier"
-	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/adaptertest"
 )
 
 // goodLabel is a full valid answer to goodPurchase; JVBERi0= is "%PDF-".
@@ -27,8 +25,4 @@ func goodPurchase() carrier.Purchase {
 	}
 }
 
-func answer(status int, body string) carrierhttp.Answer {
-	return carrierhttp.Answer{
-		Status: status, Header: http.Header{"Content-Type": {labelsJSON}}, Body: []byte(body), Whole: true,
-	}
-}
+var answer = adaptertest.Responder(labelsJSON)

@@ -5,20 +5,18 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
 	"waybill/carrier"
-	"waybill/carrier/carriertest"
+	"waybill/test/adapterinput"
 )
 
 const maxWeightG = 31_751
 
 func TestCheck(t *testing.T) {
 	t.Parallel()
-	for name, tt := range map[string]struct {
-		change func(*carrier.Shipment)
-		want   []string // pointers
-	}{
+	valid := carrier.Shipment{Service: "USPS_GROUND_ADVANTAGE", WeightG: 1, Format: carrier.ZPL, Dimensions: &carrier.Dimensions{Length: 1, Width: 1, Height: 1}}
+	valid.ShipFrom = carrier.Address{Name: "n m", Street1: "s", City: "c", State: "NV", PostalCode: "89501", Country: "US"}
+	valid.ShipTo = valid.ShipFrom
+	adapterinput.RunChecks(t, &Adapter{}, valid, map[string]adapterinput.Check{
 		"Good":            {func(*carrier.Shipment) {}, nil},
 		"UnknownService":  {func(s *carrier.Shipment) { s.Service = "ground" }, []string{"/service"}},
 		"ParcelSelect":    {func(s *carrier.Shipment) { s.Service = "PARCEL_SELECT" }, []string{"/service"}},
@@ -49,16 +47,7 @@ func TestCheck(t *testing.T) {
 		"PostcodeAbroad":        {func(s *carrier.Shipment) { s.ShipTo.PostalCode = "SW1A 1AA" }, []string{"/ship_to/postal_code"}},
 		"Abroad":                {func(s *carrier.Shipment) { s.ShipTo.Country = "DE" }, []string{"/service", "/customs"}},
 		"NoAddress":             {func(s *carrier.Shipment) { s.ShipTo = carrier.Address{} }, []string{"/ship_to/name", "/ship_to/street1", "/ship_to/city", "/ship_to/postal_code", "/ship_to/country"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s := carrier.Shipment{Service: "USPS_GROUND_ADVANTAGE", WeightG: 1, Format: carrier.ZPL, Dimensions: &carrier.Dimensions{Length: 1, Width: 1, Height: 1}}
-			s.ShipFrom = carrier.Address{Name: "n m", Street1: "s", City: "c", State: "NV", PostalCode: "89501", Country: "US"}
-			s.ShipTo = s.ShipFrom
-			tt.change(&s)
-			carriertest.RequirePointers(t, tt.want, (&Adapter{}).Check(s))
-		})
-	}
+	})
 }
 
 func goodConfig() Config {
@@ -71,12 +60,7 @@ func goodConfig() Config {
 
 func TestNewRefuses(t *testing.T) {
 	t.Parallel()
-	_, err := New(goodConfig())
-	require.NoError(t, err)
-	for name, tt := range map[string]struct {
-		change func(*Config)
-		want   string
-	}{
+	adapterinput.RunBadConfigs(t, New, goodConfig, map[string]adapterinput.BadConfig[Config]{
 		"NoName":       {func(c *Config) { c.Name = "" }, "name"},
 		"NoURL":        {func(c *Config) { c.BaseURL = "" }, "base URL"},
 		"NoAccount":    {func(c *Config) { c.Account = "x" }, "account"},
@@ -91,14 +75,5 @@ func TestNewRefuses(t *testing.T) {
 		"NoClock":      {func(c *Config) { c.Now = nil }, "clock"},
 		"KeyedTooOld":  {func(c *Config) { c.Capabilities.Key = &carrier.Key{Window: time.Hour} }, "honours_key: true"},
 		"KeyedForEver": {func(c *Config) { c.HonoursKey, c.Capabilities.Key = true, &carrier.Key{} }, "key_window is needed"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			cfg := goodConfig()
-			tt.change(&cfg)
-			_, err := New(cfg)
-			require.ErrorContains(t, err, tt.want)
-			require.NotContains(t, err.Error(), "hunter2")
-		})
-	}
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/adaptertest"
 	"waybill/carrier/internal/carrierhttp"
 )
 
@@ -16,11 +17,8 @@ func TestJudgeRefusals(t *testing.T) {
 	half.Whole = false
 	page := answer(400, refused)
 	page.Header.Set("Content-Type", "text/html")
-	for name, tt := range map[string]struct {
-		answer carrierhttp.Answer
-		want   carrier.Outcome
-		code   string
-	}{
+	judgePurchase := func(a carrierhttp.Answer) carrier.Result { return judge(goodPurchase(), a) }
+	adaptertest.RunRefusals(t, judgePurchase, map[string]adaptertest.Refusal{
 		"400Documented":     {answer(400, refused), carrier.Rejected, "160001"},
 		"400WithoutBody":    {answer(400, ``), carrier.Unknown, "http_400"},
 		"400OtherBody":      {answer(400, `{"message": "no"}`), carrier.Unknown, "http_400"},
@@ -42,16 +40,7 @@ func TestJudgeRefusals(t *testing.T) {
 		"NULInCode":         {answer(400, `{"error": {"code": "400", "errors": [{"code": "a\u0000b"}]}}`), carrier.Rejected, "a b"},
 		"DuplicateNames":    {answer(400, `{"error": {"code": "400", "code": "400"}}`), carrier.Unknown, "http_400"},
 		"ErrorsIsAnotherOf": {answer(400, `{"error": {"code": "400", "errors": "x"}}`), carrier.Unknown, "http_400"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			r := judge(goodPurchase(), tt.answer)
-			require.Equal(t, tt.want, r.Outcome)
-			require.Equal(t, tt.code, r.Code)
-			require.Nil(t, r.Label)
-			require.True(t, r.Answered)
-		})
-	}
+	})
 }
 
 func TestRetryAfter(t *testing.T) {
@@ -72,37 +61,27 @@ func TestMessageHoldsNoPersonalData(t *testing.T) {
 func TestJudgeVoid(t *testing.T) {
 	t.Parallel()
 	const badRequest = `{"error": {"code": "400", "message": "Bad Request", "errors": [{"title": "Bad Request", "detail": "%"}]}}`
-	for name, tt := range map[string]struct {
-		status int
-		body   string
-		want   carrier.VoidState
-	}{
-		"Cancelled":      {200, `{"trackingNumber": "92", "status": "CANCELED"}`, carrier.Voided},
-		"Disputed":       {200, `{"trackingNumber": "92", "status": "DISPUTED", "disputeId": "103789"}`, carrier.Voided},
-		"AnotherLabel":   {200, `{"trackingNumber": "93", "status": "CANCELED"}`, carrier.VoidUnknown},
-		"NoLabelNamed":   {200, `{"status": "CANCELED"}`, carrier.Voided},
-		"OtherStatus":    {200, `{"status": "OK"}`, carrier.VoidUnknown},
-		"ErrorInside":    {200, refused, carrier.VoidUnknown},
-		"NotJSON":        {200, `CANCELED`, carrier.VoidUnknown},
-		"Twice":          {400, `{"error": {"code": "400", "message": "Bad Request", "errors": [{"detail": "A refund request for this order has already been submitted today"}]}}`, carrier.Voided},
-		"Cancelled2nd":   {400, `{"error": {"code": "400", "message": "Bad Request", "errors": [{"detail": "The label is already canceled."}]}}`, carrier.Voided},
-		"UsedAlready":    {400, `{"error": {"code": "400", "message": "Bad Request", "errors": [{"detail": "The label has already been used"}]}}`, carrier.VoidRefused},
-		"InAManifest":    {400, `{"error": {"code": "400", "message": "Bad Request", "errors": [{"detail": "The label has already been submitted in a manifest"}]}}`, carrier.VoidRefused},
-		"DisputeOfWords": {200, `{"trackingNumber": "92", "status": "DISPUTED", "disputeId": "of Ada Jones"}`, carrier.Voided},
-		"NotRefundable":  {400, `{"error": {"code": "400", "message": "Bad Request", "errors": [{"detail": "A refund request for this order cannot be submitted"}]}}`, carrier.VoidRefused},
-		"NotFound":       {400, `{"error": {"code": "400", "message": "Bad Request", "errors": [{"detail": "Order not found"}]}}`, carrier.VoidRefused},
-		"400Page":        {400, `<html>already </html>`, carrier.VoidUnknown},
-		"OfAPerson":      {400, `{"error": {"code": "400", "message": "Ada Jones", "errors": [{"detail": "Ada Jones", "title": "Ada Jones"}]}}`, carrier.VoidRefused},
-		"503OfAPerson":   {503, `{"error": {"code": "503", "message": "Ada Jones"}}`, carrier.VoidUnknown},
-		"401":            {401, badRequest, carrier.VoidUnknown},
-		"404":            {404, badRequest, carrier.VoidUnknown},
-		"503SaysAlready": {503, `{"error": {"code": "503", "message": "it is already late"}}`, carrier.VoidUnknown},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			got := judgeVoid(answer(tt.status, tt.body), "92")
-			require.Equal(t, tt.want, got.State)
-			require.NotContains(t, got.Message, "Ada")
-		})
-	}
+	judgeLabel92 := func(a carrierhttp.Answer) carrier.VoidResult { return judgeVoid(a, "92") }
+	adaptertest.RunVoids(t, judgeLabel92, map[string]adaptertest.Void{
+		"Cancelled":      {answer(200, `{"trackingNumber": "92", "status": "CANCELED"}`), carrier.Voided},
+		"Disputed":       {answer(200, `{"trackingNumber": "92", "status": "DISPUTED", "disputeId": "103789"}`), carrier.Voided},
+		"AnotherLabel":   {answer(200, `{"trackingNumber": "93", "status": "CANCELED"}`), carrier.VoidUnknown},
+		"NoLabelNamed":   {answer(200, `{"status": "CANCELED"}`), carrier.Voided},
+		"OtherStatus":    {answer(200, `{"status": "OK"}`), carrier.VoidUnknown},
+		"ErrorInside":    {answer(200, refused), carrier.VoidUnknown},
+		"NotJSON":        {answer(200, `CANCELED`), carrier.VoidUnknown},
+		"Twice":          {answer(400, `{"error": {"code": "400", "message": "Bad Request", "errors": [{"detail": "A refund request for this order has already been submitted today"}]}}`), carrier.Voided},
+		"Cancelled2nd":   {answer(400, `{"error": {"code": "400", "message": "Bad Request", "errors": [{"detail": "The label is already canceled."}]}}`), carrier.Voided},
+		"UsedAlready":    {answer(400, `{"error": {"code": "400", "message": "Bad Request", "errors": [{"detail": "The label has already been used"}]}}`), carrier.VoidRefused},
+		"InAManifest":    {answer(400, `{"error": {"code": "400", "message": "Bad Request", "errors": [{"detail": "The label has already been submitted in a manifest"}]}}`), carrier.VoidRefused},
+		"DisputeOfWords": {answer(200, `{"trackingNumber": "92", "status": "DISPUTED", "disputeId": "of Ada Jones"}`), carrier.Voided},
+		"NotRefundable":  {answer(400, `{"error": {"code": "400", "message": "Bad Request", "errors": [{"detail": "A refund request for this order cannot be submitted"}]}}`), carrier.VoidRefused},
+		"NotFound":       {answer(400, `{"error": {"code": "400", "message": "Bad Request", "errors": [{"detail": "Order not found"}]}}`), carrier.VoidRefused},
+		"400Page":        {answer(400, `<html>already </html>`), carrier.VoidUnknown},
+		"OfAPerson":      {answer(400, `{"error": {"code": "400", "message": "Ada Jones", "errors": [{"detail": "Ada Jones", "title": "Ada Jones"}]}}`), carrier.VoidRefused},
+		"503OfAPerson":   {answer(503, `{"error": {"code": "503", "message": "Ada Jones"}}`), carrier.VoidUnknown},
+		"401":            {answer(401, badRequest), carrier.VoidUnknown},
+		"404":            {answer(404, badRequest), carrier.VoidUnknown},
+		"503SaysAlready": {answer(503, `{"error": {"code": "503", "message": "it is already late"}}`), carrier.VoidUnknown},
+	})
 }

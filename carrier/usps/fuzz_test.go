@@ -10,6 +10,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
+	"waybill/carrier/internal/adaptertest"
 	"waybill/carrier/internal/carrierhttp"
 )
 
@@ -70,9 +71,7 @@ func total(members map[string]jsontext.Value) (*big.Rat, bool) {
 func FuzzAnswer(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
-		a, p := answer(status, string(body)), goodPurchase()
-		a.Header.Set("Content-Type", contentType)
-		a.Whole = whole
+		a, p := adaptertest.Response(status, contentType, body, whole), goodPurchase()
 
 		r := judge(p, a)
 
@@ -104,9 +103,7 @@ func FuzzAnswer(f *testing.F) {
 func FuzzVoid(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
-		a := answer(status, string(body))
-		a.Header.Set("Content-Type", contentType)
-		a.Whole = whole
+		a := adaptertest.Response(status, contentType, body, whole)
 		r := judgeVoid(a, "9205590006662200704797")
 		carriertest.RequireSafe(t, r.Code, r.Message)
 		if r.State != carrier.VoidUnknown && (!whole || !a.IsJSON() || status != 200 && status != 400) {

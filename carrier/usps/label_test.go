@@ -8,27 +8,23 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/adaptertest"
 	"waybill/carrier/internal/carrierhttp"
 )
 
 func TestJudgeSuccess(t *testing.T) {
 	t.Parallel()
-	const unpriced = "bought with an unknown price"
-	for name, tt := range map[string]struct {
-		old, with string // what is replaced in goodLabel
-		want      string // code; empty for bought
-		evidence  bool
-	}{
+	for name, tt := range map[string]adaptertest.Edit{
 		"Good":             {"", "", "", true},
 		"NoTracking":       {`9205590006662200704797`, ``, carrierhttp.CodeNoTracking, true},
 		"TrackingIsAPath":  {`9205590006662200704797`, `../92`, carrierhttp.CodeMalformed, false},
-		"NoPostage":        {`"postage": 4.10,`, ``, unpriced, true},
-		"PostageIsNull":    {`4.10`, `null`, unpriced, true},
+		"NoPostage":        {`"postage": 4.10,`, ``, adaptertest.Unpriced, true},
+		"PostageIsNull":    {`4.10`, `null`, adaptertest.Unpriced, true},
 		"PostageIsText":    {`4.10`, `"4.10"`, "", true},
-		"PostageOfAFloat":  {`4.10`, `4.1000000000000005`, unpriced, true},
-		"NegativePostage":  {`4.10`, `-4.10`, unpriced, true},
-		"FeeWithoutAPrice": {`"price": 2.35`, `"cost": 2.35`, unpriced, true},
-		"NegativeFee":      {`2.35`, `-2.35`, unpriced, true},
+		"PostageOfAFloat":  {`4.10`, `4.1000000000000005`, adaptertest.Unpriced, true},
+		"NegativePostage":  {`4.10`, `-4.10`, adaptertest.Unpriced, true},
+		"FeeWithoutAPrice": {`"price": 2.35`, `"cost": 2.35`, adaptertest.Unpriced, true},
+		"NegativeFee":      {`2.35`, `-2.35`, adaptertest.Unpriced, true},
 		"NoFees":           {`"fees": [{"name": "Nonstandard Length", "SKU": "Y", "price": 2.35}],`, ``, "", true},
 		"NullFees":         {`[{"name": "Nonstandard Length", "SKU": "Y", "price": 2.35}]`, `null`, "", true},
 		"OneCentTooMuch":   {`2.35`, `2.36`, carrier.CodeOverPrice, true},
@@ -52,18 +48,11 @@ func TestJudgeSuccess(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := judge(goodPurchase(), answer(200, strings.Replace(goodLabel, tt.old, tt.with, 1)))
-			require.Equal(t, tt.want == unpriced, r.Outcome == carrier.Bought && r.Label.CostUnknown && r.Label.Cost == carrier.Money{Currency: "USD"})
-			require.Equal(t, strings.TrimPrefix(tt.want, unpriced), r.Code)
-			require.Equal(t, tt.evidence, r.Label != nil)
-			if tt.want == carrierhttp.CodeMalformed && tt.evidence {
+			r := judge(goodPurchase(), answer(200, strings.Replace(goodLabel, tt.Old, tt.With, 1)))
+			adaptertest.RequireResult(t, r, tt.Code, tt.Evidence)
+			if tt.Code == carrierhttp.CodeMalformed && tt.Evidence {
 				// What a person needs to find what was paid for, and no price that nobody has read.
 				require.Equal(t, &carrier.Label{ID: "9205590006662200704797", TrackingNo: "9205590006662200704797", Reference: "REF1"}, r.Label)
-			}
-			if tt.want == "" || tt.want == unpriced {
-				require.Equal(t, carrier.Bought, r.Outcome)
-			} else {
-				require.Equal(t, carrier.Unknown, r.Outcome)
 			}
 		})
 	}

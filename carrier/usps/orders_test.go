@@ -1,8 +1,6 @@
 package usps
 
 import (
-	"net/http/httptest"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -11,24 +9,19 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
 	"waybill/carrier/sim/simserver"
+	"waybill/test/testsim"
 )
 
 func simulated(t *testing.T, change func(*Config)) (*Adapter, *simserver.Server) {
 	t.Helper()
 	cfg := goodConfig()
-	sim, err := simserver.Open(simserver.Config{LedgerPath: filepath.Join(t.TempDir(), "ledger"), Now: cfg.Now})
-	require.NoError(t, err)
-	server := httptest.NewServer(sim)
-	cfg.BaseURL = server.URL + "/usps"
+	sim, url := testsim.Start(t, simserver.Config{Now: cfg.Now})
+	cfg.BaseURL = url + "/usps"
 	lookup(&cfg)
 	change(&cfg)
 	a, err := New(cfg)
 	require.NoError(t, err)
-	t.Cleanup(func() {
-		a.Close()
-		server.Close()
-		require.NoError(t, sim.Close())
-	})
+	t.Cleanup(a.Close)
 	return a, sim
 }
 

@@ -1,16 +1,10 @@
 package worker
 
 import (
-	"context"
 	"fmt"
-	"io"
-	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap/zaptest"
 
@@ -18,6 +12,7 @@ import (
 	"waybill/carrier/sim/simserver"
 	"waybill/outbox"
 	"waybill/test/testdb"
+	"waybill/test/testsim"
 	"waybill/webhook"
 )
 
@@ -39,11 +34,7 @@ func TestRiverSettings(t *testing.T) {
 func TestEveryProcessHasANameOfItsOwn(t *testing.T) {
 	t.Parallel()
 	db := testdb.New(t)
-	box, err := outbox.New(t.Context(), db, outbox.Config{
-		Logger: zaptest.NewLogger(t), Metrics: outbox.NewMetrics(prometheus.NewRegistry()), Now: time.Now,
-	})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, box.Close(context.WithoutCancel(t.Context()))) })
+	box := openOutbox(t, db)
 	buyer, err := box.NewBuyer(nil)
 	require.NoError(t, err)
 	w := worker{settings: Settings{MaxWorkers: 1}, logger: zaptest.NewLogger(t), longestLease: time.Second, outbox: box, sender: new(webhook.Sender)}
@@ -62,58 +53,32 @@ func TestEveryProcessHasANameOfItsOwn(t *testing.T) {
 // behind them is bought all the same.
 func TestTheHeadOfTheQueueStopsNobody(t *testing.T) {
 	t.Parallel()
-	sim, err := simserver.Open(simserver.Config{
-		LedgerPath: filepath.Join(t.TempDir(), "ledger.jsonl"),
-		Carrier:    "sim", Account: "SIM-1", Currency: "USD",
-		Faults: simserver.Faults{Mode: simserver.Keyed},
-		Now:    time.Now, Logger: zaptest.NewLogger(t),
-	})
-	require.NoError(t, err)
-	server := httptest.NewServer(sim)
-	t.Cleanup(func() {
-		server.Close()
-		require.NoError(t, sim.Close())
-	})
-	carriers := filepath.Join(t.TempDir(), "carriers.yaml")
-	require.NoError(t, os.WriteFile(carriers, fmt.Appendf(nil, `
-default_carrier: sim
-carriers:
-  - {name: sim, kind: sim, base_url: %q, account: SIM-1, currency: USD, class: keyed}
-`, server.URL), 0o600))
+	sim, simURL := testsim.Start(t, simserver.Config{Faults: simserver.Faults{Mode: simserver.Keyed}, Now: time.Now})
+	carriers := testsim.CarriersFile(t, map[string]string{"sim": simURL}, "")
 	url := testdb.URL(t)
 	settings := map[string]string{
 		"DATABASE_URL": url, "WAYBILL_CARRIERS": carriers, "WAYBILL_ADMIN_ADDR": "127.0.0.1:0", "WAYBILL_MAX_WORKERS": "2",
 	}
 	db := testdb.Pool(t, url)
-	box, err := outbox.New(context.WithoutCancel(t.Context()), db, outbox.Config{
-		Logger: zaptest.NewLogger(t), Metrics: outbox.NewMetrics(prometheus.NewRegistry()), Now: time.Now,
-	})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, box.Close(context.WithoutCancel(t.Context()))) })
+	box := openOutbox(t, db)
 
 	const head = 20
 	for n := range int64(head) {
 		accept(t, box, n+1, "dove")
 	}
-	_, err = db.Exec(t.Context(), `
+	_, err := db.Exec(t.Context(), `
 		INSERT INTO river_job (state, args, kind, max_attempts, queue)
 		SELECT 'available', '{"intent_id": 7}', kind, 100, 'labels'
 		FROM generate_series(1, $1) AS n, (VALUES ('buy_label'), ('sell_label')) AS k (kind)`, head)
 	require.NoError(t, err)
 	behind := accept(t, box, head+1, "sim")
 
-	ctx, stop := context.WithCancel(t.Context())
-	var log syncBuffer
-	exit := make(chan int, 1)
-	go func() {
-		exit <- run(ctx, func(name string) string { return settings[name] }, io.Discard, &log)
-	}()
+	log, stop := start(t, settings)
 	require.Eventually(t, func() bool {
 		intent, err := box.Intent(t.Context(), "fulfilment", behind.IntentID)
 		return err == nil && intent.State == outbox.Purchased
-	}, 30*time.Second, 5*time.Millisecond, "log: %s", &log)
+	}, 30*time.Second, 5*time.Millisecond, "log: %s", log)
 	stop()
-	require.Equal(t, 0, <-exit, "log: %s", &log)
 	require.Len(t, sim.Entries(), 1)
 }
 

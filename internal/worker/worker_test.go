@@ -3,27 +3,24 @@ package worker
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"regexp"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 	"go.uber.org/zap/zaptest"
 
-	"waybill/carrier"
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/platform/command"
 	"waybill/outbox"
 	"waybill/test/testdb"
+	"waybill/test/testsim"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -83,53 +80,22 @@ func (b *syncBuffer) String() string {
 // TestRun starts the whole command, lets it buy, looks at it as an operator would, and stops it.
 func TestRun(t *testing.T) {
 	t.Parallel()
-	sim, err := simserver.Open(simserver.Config{
-		LedgerPath: filepath.Join(t.TempDir(), "ledger.jsonl"),
-		Carrier:    "sim", Account: "SIM-1", Currency: "USD",
-		Faults: simserver.Faults{Mode: simserver.Keyed},
-		Now:    time.Now, Logger: zaptest.NewLogger(t),
-	})
-	require.NoError(t, err)
-	server := httptest.NewServer(sim)
-	t.Cleanup(func() {
-		server.Close()
-		require.NoError(t, sim.Close())
-	})
-	carriers := filepath.Join(t.TempDir(), "carriers.yaml")
-	require.NoError(t, os.WriteFile(carriers, fmt.Appendf(nil, `
-default_carrier: sim
-carriers:
-  - {name: sim, kind: sim, base_url: %q, account: SIM-1, currency: USD, class: keyed}
-`, server.URL), 0o600))
+	sim, simURL := testsim.Start(t, simserver.Config{Faults: simserver.Faults{Mode: simserver.Keyed}, Now: time.Now})
+	carriers := testsim.CarriersFile(t, map[string]string{"sim": simURL}, "")
 	url := testdb.URL(t)
 	settings := map[string]string{
 		"DATABASE_URL": url, "WAYBILL_CARRIERS": carriers, "WAYBILL_ADMIN_ADDR": "127.0.0.1:0",
 	}
 
 	db := testdb.Pool(t, url)
-	box, err := outbox.New(context.WithoutCancel(t.Context()), db, outbox.Config{
-		Logger: zaptest.NewLogger(t), Metrics: outbox.NewMetrics(prometheus.NewRegistry()), Now: time.Now,
-	})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, box.Close(context.WithoutCancel(t.Context()))) })
-	address := carrier.Address{Name: "A B", Street1: "1 Main St", City: "Springfield", PostalCode: "62701", Country: "US"}
-	accepted, err := box.Accept(t.Context(), outbox.Submission{
-		CallerID: "fulfilment", Key: "label:1:1:v1", RequestID: "r1",
-		Parcel: outbox.Parcel{OrderID: 1, ParcelNo: 1, LabelVersion: 1}, Carrier: "sim",
-		Shipment: carrier.Shipment{Service: "ground", WeightG: 500, ShipFrom: address, ShipTo: address, Format: carrier.PDF},
-	})
-	require.NoError(t, err)
+	box := openOutbox(t, db)
+	accepted := accept(t, box, 1, "sim")
 
-	ctx, stop := context.WithCancel(t.Context())
-	var log syncBuffer
-	exit := make(chan int, 1)
-	go func() {
-		exit <- run(ctx, func(name string) string { return settings[name] }, io.Discard, &log)
-	}()
+	log, stop := start(t, settings)
 	require.Eventually(t, func() bool {
 		intent, err := box.Intent(t.Context(), "fulfilment", accepted.IntentID)
 		return err == nil && intent.State == outbox.Purchased
-	}, 20*time.Second, 5*time.Millisecond, "log: %s", &log)
+	}, 20*time.Second, 5*time.Millisecond, "log: %s", log)
 	require.Len(t, sim.Entries(), 1)
 
 	admin := regexp.MustCompile(`"admin_addr":"([^"]+)"`).FindStringSubmatch(log.String())
@@ -145,7 +111,6 @@ carriers:
 	require.NotContains(t, log.String(), "label:1:1:v1")
 
 	stop()
-	require.Equal(t, 0, <-exit, "log: %s", &log)
 }
 
 func get(t *testing.T, url string) string {
@@ -165,4 +130,27 @@ func get(t *testing.T, url string) string {
 func run(ctx context.Context, getenv func(string) string, stdout, stderr io.Writer) int {
 	p := &command.Process{Ctx: ctx, Getenv: getenv, Stdout: stdout, Stderr: stderr, Now: time.Now}
 	return command.Run(p, "worker", "", &Settings{}, nil)
+}
+
+// start runs a worker in the background. The function stop ends it and requires exit code 0.
+func start(t *testing.T, env map[string]string) (log *syncBuffer, stop func()) {
+	ctx, cancel := context.WithCancel(t.Context())
+	log = new(syncBuffer)
+	exit := make(chan int, 1)
+	go func() { exit <- run(ctx, func(name string) string { return env[name] }, io.Discard, log) }()
+	return log, func() {
+		t.Helper()
+		cancel()
+		require.Equal(t, 0, <-exit, "log: %s", log)
+	}
+}
+
+func openOutbox(t *testing.T, db *pgxpool.Pool) *outbox.Outbox {
+	t.Helper()
+	box, err := outbox.New(context.WithoutCancel(t.Context()), db, outbox.Config{
+		Logger: zaptest.NewLogger(t), Metrics: outbox.NewMetrics(prometheus.NewRegistry()), Now: time.Now,
+	})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, box.Close(context.WithoutCancel(t.Context()))) })
+	return box
 }

@@ -1,38 +1,32 @@
 package worker
 
 import (
-	"context"
-	"io"
 	"regexp"
 	"slices"
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
-	"go.uber.org/zap/zaptest"
 	"golang.org/x/sync/errgroup"
 
 	"waybill/carrier/sim/simserver"
 	"waybill/outbox"
 	"waybill/test/testdb"
+	"waybill/test/testsim"
 )
 
 // Orders of a rate-limited account are parked and released, so they pass the throttle twice.
 func TestWaveOnRateLimitedAccountFinishesWhileYielding(t *testing.T) {
 	t.Parallel()
 	const wave = 500
-	sim, url := startSim(t, simserver.Config{}), testdb.URL(t)
+	sim, simURL := testsim.Start(t, simserver.Config{Now: time.Now})
+	url := testdb.URL(t)
 	env := map[string]string{
 		"DATABASE_URL": url, "WAYBILL_ADMIN_ADDR": "127.0.0.1:0", "WAYBILL_MIN_BULK_RATE": "300",
-		"WAYBILL_CARRIERS": carriersFile(t, map[string]string{"sim": sim.url}, ", requests_per_minute: 12000"),
+		"WAYBILL_CARRIERS": testsim.CarriersFile(t, map[string]string{"sim": simURL}, ", requests_per_minute: 12000"),
 	}
 	db := testdb.Pool(t, url)
-	box, err := outbox.New(context.WithoutCancel(t.Context()), db, outbox.Config{
-		Logger: zaptest.NewLogger(t), Metrics: outbox.NewMetrics(prometheus.NewRegistry()), Now: time.Now,
-	})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, box.Close(context.WithoutCancel(t.Context()))) })
+	box := openOutbox(t, db)
 	var accepting errgroup.Group
 	accepting.SetLimit(50)
 	for n := range int64(wave) {
@@ -47,21 +41,16 @@ func TestWaveOnRateLimitedAccountFinishesWhileYielding(t *testing.T) {
 	packer, err := box.Accept(t.Context(), urgent)
 	require.NoError(t, err)
 
-	ctx, stop := context.WithCancel(t.Context())
-	defer stop()
-	var log syncBuffer
-	exit := make(chan int, 1)
-	go func() { exit <- run(ctx, func(name string) string { return env[name] }, io.Discard, &log) }()
+	log, stop := start(t, env)
 	require.Eventually(t, func() bool { // Each look also signals a slow API.
 		var signals, bought int
-		err := db.QueryRow(ctx, `SELECT nextval('accept_pressure'), (SELECT count(*) FROM labels)`).Scan(&signals, &bought)
+		err := db.QueryRow(t.Context(), `SELECT nextval('accept_pressure'), (SELECT count(*) FROM labels)`).Scan(&signals, &bought)
 		return err == nil && bought == wave+1
-	}, 2*time.Minute, 50*time.Millisecond, "log: %s", &log)
+	}, 2*time.Minute, 50*time.Millisecond, "log: %s", log)
 	admin := regexp.MustCompile(`"admin_addr":"([^"]+)"`).FindStringSubmatch(log.String())
 	require.NotNil(t, admin)
 	require.Contains(t, get(t, "http://"+admin[1]+"/metrics"), "\nwaybill_purchases_yielding 1\n")
 	stop()
-	require.Equal(t, 0, <-exit)
 
 	charges := sim.Entries()
 	require.Len(t, charges, wave+1)

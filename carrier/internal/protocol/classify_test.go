@@ -7,17 +7,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/adaptertest"
 	"waybill/carrier/internal/carrierhttp"
 )
 
-func jsonAnswer(status int, body string) carrierhttp.Answer {
-	return carrierhttp.Answer{
-		Status: status,
-		Header: http.Header{"Content-Type": {"application/json"}},
-		Body:   []byte(body),
-		Whole:  true,
-	}
-}
+var jsonAnswer = adaptertest.Responder("application/json")
 
 func TestJudgeRefusals(t *testing.T) {
 	t.Parallel()
@@ -66,10 +60,7 @@ func TestMessageHoldsNoPersonalData(t *testing.T) {
 
 func TestJudgeVoid(t *testing.T) {
 	t.Parallel()
-	for name, tt := range map[string]struct {
-		answer carrierhttp.Answer
-		want   carrier.VoidState
-	}{
+	adaptertest.RunVoids(t, judgeVoid, map[string]adaptertest.Void{
 		"Voided":        {jsonAnswer(200, `{"status": "voided"}`), carrier.Voided},
 		"AlreadyVoided": {jsonAnswer(200, `{"status": "refused", "code": "already_voided"}`), carrier.Voided},
 		"Refused":       {jsonAnswer(200, `{"status": "refused", "code": "in_transit", "message": "to Ada Jones"}`), carrier.VoidRefused},
@@ -79,12 +70,5 @@ func TestJudgeVoid(t *testing.T) {
 		"OtherWord":     {jsonAnswer(200, `{"status": "ok"}`), carrier.VoidUnknown},
 		"NotJSON":       {jsonAnswer(200, `voided`), carrier.VoidUnknown},
 		"HalfSent":      {carrierhttp.Answer{Status: 200, Header: jsonAnswer(0, "").Header, Body: []byte(`{"status": "voided"}`)}, carrier.VoidUnknown},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			got := judgeVoid(tt.answer)
-			require.Equal(t, tt.want, got.State)
-			require.NotContains(t, got.Message, "Ada")
-		})
-	}
+	})
 }

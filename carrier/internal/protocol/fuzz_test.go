@@ -10,14 +10,14 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
-	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/adaptertest"
 )
 
 var text = carriertest.Text // the plain way
 
 // seedAnswers adds what carriers and the gateways in front of them say.
 func seedAnswers(f *testing.F) {
-	for _, body := range []string{
+	adaptertest.Seed(f, 201, []int{200, 201, 404, 422, 503}, []string{
 		goodLabel,
 		strings.Replace(goodLabel, "645", "646", 1),
 		strings.Replace(goodLabel, "REF1", "REF2", 1),
@@ -27,20 +27,7 @@ func seedAnswers(f *testing.F) {
 		`{"code": "no", "message": "No."}`, `{"code": "busy"}`, `{"code": "a\u0000b", "message": "\u202e"}`,
 		`{"labels": []}`, `{"labels": null}`, `{"labels": [` + goodLabel + `,{}]}`, `{"labels": [` + goodLabel + `]}`,
 		`{"status": "voided"}`, `{"status": "refused", "code": "already_voided"}`,
-	} {
-		for _, status := range []int{200, 201, 404, 422, 503} {
-			f.Add(status, carrierhttp.JSON, []byte(body), true)
-		}
-		f.Add(201, carrierhttp.JSON, []byte(body), false)
-		f.Add(201, "text/html", []byte(body), true)
-	}
-}
-
-func received(status int, contentType string, body []byte, whole bool) carrierhttp.Answer {
-	a := jsonAnswer(status, string(body))
-	a.Header.Set("Content-Type", contentType)
-	a.Whole = whole
-	return a
+	})
 }
 
 // isLabel reads a label the plain way, member by member, and says whether it is complete.
@@ -69,7 +56,7 @@ func number(raw jsontext.Value) (int64, bool) {
 func FuzzAnswer(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
-		a, p := received(status, contentType, body, whole), goodPurchase()
+		a, p := adaptertest.Response(status, contentType, body, whole), goodPurchase()
 
 		r := Simulator().judge(p, "USD", a)
 
@@ -105,7 +92,7 @@ func FuzzAnswer(f *testing.F) {
 func FuzzLookup(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
-		a := received(status, contentType, body, whole)
+		a := adaptertest.Response(status, contentType, body, whole)
 		labels, err := readLabels(a, carrier.Query{Reference: "REF1"}, "USD")
 		if err != nil {
 			return
@@ -129,7 +116,7 @@ func FuzzLookup(f *testing.F) {
 func FuzzVoid(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
-		a := received(status, contentType, body, whole)
+		a := adaptertest.Response(status, contentType, body, whole)
 		r := judgeVoid(a)
 		carriertest.RequireSafe(t, r.Code, r.Message)
 		if r.State == carrier.VoidUnknown {

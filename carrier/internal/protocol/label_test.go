@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/adaptertest"
 	"waybill/carrier/internal/carrierhttp"
 )
 
@@ -25,12 +26,7 @@ func goodPurchase() carrier.Purchase {
 
 func TestJudgeSuccess(t *testing.T) {
 	t.Parallel()
-	const unpriced = "bought with an unknown price"
-	for name, tt := range map[string]struct {
-		old, with string // what is replaced in goodLabel
-		want      string // code; empty for bought
-		evidence  bool
-	}{
+	for name, tt := range map[string]adaptertest.Edit{
 		"Good":                 {"", "", "", true},
 		"UnknownMember":        {`{"label_id"`, `{"new": 1, "label_id"`, "", true},
 		"NoLabelID":            {`"lbl_1"`, `""`, carrierhttp.CodeMalformed, false},
@@ -42,15 +38,15 @@ func TestJudgeSuccess(t *testing.T) {
 		"TrackingWithNUL":      {`"SIM1"`, `"S\u0000"`, carrierhttp.CodeMalformed, false},
 		"TrackingWithSpace":    {`"SIM1"`, `"SIM 1"`, carrierhttp.CodeMalformed, false},
 		"OneCentTooMuch":       {`645`, `646`, carrier.CodeOverPrice, true},
-		"PriceIsAFraction":     {`645`, `645.5`, unpriced, true},
-		"PriceHasAPoint":       {`645`, `6.45`, unpriced, true},
-		"PriceIsText":          {`645`, `"645"`, unpriced, true},
-		"PriceIsNegative":      {`645`, `-1`, unpriced, true},
-		"PriceOverflows":       {`645`, `9223372036854775808`, unpriced, true},
-		"NoPrice":              {`"cost_cents": 645,`, ``, unpriced, true},
+		"PriceIsAFraction":     {`645`, `645.5`, adaptertest.Unpriced, true},
+		"PriceHasAPoint":       {`645`, `6.45`, adaptertest.Unpriced, true},
+		"PriceIsText":          {`645`, `"645"`, adaptertest.Unpriced, true},
+		"PriceIsNegative":      {`645`, `-1`, adaptertest.Unpriced, true},
+		"PriceOverflows":       {`645`, `9223372036854775808`, adaptertest.Unpriced, true},
+		"NoPrice":              {`"cost_cents": 645,`, ``, adaptertest.Unpriced, true},
 		"FreeOfCharge":         {`645`, `0`, "", true},
 		"OtherCurrency":        {`USD`, `EUR`, carrierhttp.CodeWrongCurrency, true},
-		"CurrencyInLowerCase":  {`USD`, `usd`, unpriced, true},
+		"CurrencyInLowerCase":  {`USD`, `usd`, adaptertest.Unpriced, true},
 		"OtherService":         {`ground`, `express`, carrierhttp.CodeWrongService, true},
 		"NoWeight":             {`1450`, `0`, "", true},
 		"DuplicateName":        {`"tracking_no"`, `"label_id": "lbl_2", "tracking_no"`, carrierhttp.CodeMalformed, false},
@@ -62,16 +58,9 @@ func TestJudgeSuccess(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			body := strings.Replace(goodLabel, tt.old, tt.with, 1)
+			body := strings.Replace(goodLabel, tt.Old, tt.With, 1)
 			r := Simulator().judge(goodPurchase(), "USD", jsonAnswer(201, body))
-			require.Equal(t, tt.want == unpriced, r.Outcome == carrier.Bought && r.Label.CostUnknown && r.Label.Cost == carrier.Money{Currency: "USD"})
-			require.Equal(t, strings.TrimPrefix(tt.want, unpriced), r.Code)
-			require.Equal(t, tt.evidence, r.Label != nil)
-			if tt.want == "" || tt.want == unpriced {
-				require.Equal(t, carrier.Bought, r.Outcome)
-			} else {
-				require.Equal(t, carrier.Unknown, r.Outcome)
-			}
+			adaptertest.RequireResult(t, r, tt.Code, tt.Evidence)
 		})
 	}
 }

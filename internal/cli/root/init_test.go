@@ -3,7 +3,6 @@ package root
 import (
 	"errors"
 	"io"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/platform/command"
 	"waybill/test/testdb"
+	"waybill/test/testsim"
 )
 
 // awkwardSecret has every character that a shell or systemd would interpret.
@@ -31,14 +31,8 @@ var senderFlags = []string{
 // simulator serves every dialect, and accepts only the given secret.
 func simulator(t *testing.T, secret string) string {
 	t.Helper()
-	sim, err := simserver.Open(simserver.Config{LedgerPath: filepath.Join(t.TempDir(), "ledger"), Secret: secret, Now: time.Now})
-	require.NoError(t, err)
-	server := httptest.NewServer(sim)
-	t.Cleanup(func() {
-		server.Close()
-		require.NoError(t, sim.Close())
-	})
-	return server.URL
+	_, url := testsim.Start(t, simserver.Config{Secret: secret, Now: time.Now})
+	return url
 }
 
 func settingsIn(t *testing.T, dir string) map[string]string {
