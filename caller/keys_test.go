@@ -71,12 +71,11 @@ func TestKeys(t *testing.T) {
 		b := setup(t)
 		key, err := b.keys.Create(t.Context(), "fulfilment", Scopes{LabelsWrite})
 		require.NoError(t, err)
-		var found int
-		require.NoError(t, b.pool.QueryRow(t.Context(), `
+		found := testdb.Value[int](t, b.pool, `
 			SELECT count(*)
 			FROM api_keys
 			WHERE api_keys::text LIKE '%' || $1 || '%'
-			   OR position($1::bytea IN secret_hash) > 0`, key.secret).Scan(&found))
+			   OR position($1::bytea IN secret_hash) > 0`, key.secret)
 		require.Zero(t, found)
 	})
 

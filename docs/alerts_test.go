@@ -5,18 +5,20 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testfile"
 )
 
 // TestEveryAlertHasARunbookSectionAndATest complements promtool, which make test-deploy runs.
 func TestEveryAlertHasARunbookSectionAndATest(t *testing.T) {
 	t.Parallel()
 	sections := map[string]string{}
-	for text := range strings.SplitSeq(read(t, "operators/runbook.md"), "\n## ") {
+	for text := range strings.SplitSeq(testfile.Read(t, "operators/runbook.md"), "\n## ") {
 		title, _, _ := strings.Cut(text, "\n")
 		sections[strings.ToLower(strings.ReplaceAll(title, " ", "-"))] = text
 	}
-	cases := read(t, "../deploy/alerts_test.yml")
-	rules := strings.Split(read(t, "../deploy/alerts.yml"), "- alert: ")[1:]
+	cases := testfile.Read(t, "../deploy/alerts_test.yml")
+	rules := strings.Split(testfile.Read(t, "../deploy/alerts.yml"), "- alert: ")[1:]
 	require.NotEmpty(t, rules)
 	for _, rule := range rules {
 		name, _, _ := strings.Cut(rule, "\n")

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testfile"
 )
 
 // An example without a shop would take a real order number, and a key without one would collide between shops.
@@ -15,7 +17,7 @@ func TestExamplesNameTheirShop(t *testing.T) {
 	require.NoError(t, err)
 	order := regexp.MustCompile(`(?i)("purchased", |shop"?: "example",\s+)?"?order_?id"?: ["'\d].*`)
 	for _, file := range append(files, "../README.md", "../internal/transport/httpapi/openapi.json", "../internal/cli/dev/guide.go") {
-		text := read(t, file)
+		text := testfile.Read(t, file)
 		require.Empty(t, regexp.MustCompile(`label:[^/:\s]+:\S+:v\d`).FindAllString(text, -1), "%s has keys without a shop", file)
 		for _, match := range order.FindAllStringSubmatch(text, -1) {
 			require.NotEmpty(t, match[1], `%s: put "shop": "example" before %s`, file, match[0])

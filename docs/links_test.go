@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testfile"
 )
 
 var (
@@ -47,7 +49,7 @@ func TestInstalledManual(t *testing.T) {
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	require.Equal(t, files(t, ".", `\.md$`), files(t, filepath.Join(dir, "docs"), `\.md$`))
-	require.Equal(t, read(t, "README.md"), read(t, filepath.Join(dir, "docs/README.md")), "the index lost a link")
+	require.Equal(t, testfile.Read(t, "README.md"), testfile.Read(t, filepath.Join(dir, "docs/README.md")), "the index lost a link")
 	checkLinks(t, dir)
 }
 
@@ -74,7 +76,7 @@ func TestEveryPageIsListed(t *testing.T) {
 func TestPathsInSource(t *testing.T) {
 	t.Parallel()
 	for _, file := range files(t, "..", `^Makefile$|^(deploy|scripts|make)/|\.(go|html|json|pml|ya?ml)$`) {
-		for _, path := range manualPath.FindAllStringSubmatch(read(t, filepath.Join("..", file)), -1) {
+		for _, path := range manualPath.FindAllStringSubmatch(testfile.Read(t, filepath.Join("..", file)), -1) {
 			checkTarget(t, file, filepath.Join("..", path[1]), path[2])
 		}
 	}

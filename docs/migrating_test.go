@@ -6,14 +6,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
+
+	"waybill/test/testfile"
 )
 
 // TestMigratingNamesRealFields checks the page's Waybill column against the contract. TestMigratingGuide in
 // test/e2e sends the page's order.
 func TestMigratingNamesRealFields(t *testing.T) {
 	t.Parallel()
-	contract := gjson.Parse(read(t, "../internal/transport/httpapi/openapi.json"))
-	page := read(t, "integrators/migrating.md")
+	contract := gjson.Parse(testfile.Read(t, "../internal/transport/httpapi/openapi.json"))
+	page := testfile.Read(t, "integrators/migrating.md")
 	for heading, schema := range map[string]string{"Orders": "LabelRequest", "Addresses": "Address", "Customs": "Customs", "Labels": "Label"} {
 		for _, name := range waybillColumn(t, page, heading, 3) {
 			field := contract.Get("components.schemas." + schema)

@@ -4,7 +4,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"strconv"
 	"strings"
 	"testing"
@@ -12,6 +11,8 @@ import (
 
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testfile"
 )
 
 func receive(verifier *standardwebhooks.Webhook, apply func(id string, event []byte) error) http.HandlerFunc {
@@ -33,14 +34,12 @@ func receive(verifier *standardwebhooks.Webhook, apply func(id string, event []b
 // TestReceive: the page shows the function above, and it does what the page says.
 func TestReceive(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("integrators/webhooks.md")
-	require.NoError(t, err)
-	source, err := os.ReadFile("receive_test.go")
-	require.NoError(t, err)
-	_, shown, _ := strings.Cut(string(page), "```go\n")
+	page := testfile.Read(t, "integrators/webhooks.md")
+	source := testfile.Read(t, "receive_test.go")
+	_, shown, _ := strings.Cut(page, "```go\n")
 	shown, _, _ = strings.Cut(shown, "```")
 	require.NotEmpty(t, shown)
-	require.Contains(t, string(source), shown)
+	require.Contains(t, source, shown)
 
 	verifier, err := standardwebhooks.NewWebhook("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw")
 	require.NoError(t, err)

@@ -21,6 +21,7 @@ import (
 
 	"waybill/internal/contract/problem"
 	"waybill/internal/platform/command"
+	"waybill/test/testfile"
 )
 
 var update = flag.Bool("update", false, "regenerate reference.md")
@@ -53,7 +54,7 @@ func TestReference(t *testing.T) {
 	if *update {
 		require.NoError(t, os.WriteFile("reference.md", []byte(page), 0o644))
 	}
-	require.Equal(t, page, read(t, "reference.md"), "run: go test ./docs -run TestReference -update")
+	require.Equal(t, page, testfile.Read(t, "reference.md"), "run: go test ./docs -run TestReference -update")
 }
 
 type reference struct {

@@ -1,7 +1,6 @@
 package docs
 
 import (
-	"os"
 	"regexp"
 	"strconv"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/contract/problem"
+	"waybill/test/testfile"
 )
 
 // TestGoSnippet: what the manual and the package's documentation show is what the example does, and e2e kills.
@@ -49,10 +49,9 @@ func TestAPIGuideGivesEachCodeItsStatus(t *testing.T) {
 // lines is a file's text without indentation and comment marks.
 func lines(t *testing.T, file string) string {
 	t.Helper()
-	text, err := os.ReadFile(file)
-	require.NoError(t, err)
+	text := testfile.Read(t, file)
 	var all strings.Builder
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(text) {
 		all.WriteString(strings.TrimSpace(strings.TrimPrefix(line, "//")) + "\n")
 	}
 	return all.String()

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testfile"
 )
 
 // functionLink matches a link such as [`Store.Claim`](../../outbox/internal/intent/claim.go).
@@ -14,10 +16,10 @@ var functionLink = regexp.MustCompile("\\[`(?:\\w+\\.)?(\\w+)`\\]\\(\\.\\./([^)]
 // The page must name functions that exist, and its tour of one purchase must stay short enough to read in half an hour.
 func TestTour(t *testing.T) {
 	t.Parallel()
-	page := read(t, "contributors/architecture.md")
+	page := testfile.Read(t, "contributors/architecture.md")
 	for _, link := range functionLink.FindAllStringSubmatch(page, -1) {
 		function, file := link[1], link[2]
-		require.True(t, regexp.MustCompile(`(?m)^func (\([^)]*\) )?`+function+`\(`).MatchString(read(t, file)), "%s has no function %s", file, function)
+		require.True(t, regexp.MustCompile(`(?m)^func (\([^)]*\) )?`+function+`\(`).MatchString(testfile.Read(t, file)), "%s has no function %s", file, function)
 	}
 
 	tour, _, found := strings.Cut(page, "\n## How a call closes\n")
@@ -28,7 +30,7 @@ func TestTour(t *testing.T) {
 
 	lengths := map[string]int{}
 	for _, link := range links {
-		lengths[link[2]] = strings.Count(read(t, link[2]), "\n")
+		lengths[link[2]] = strings.Count(testfile.Read(t, link[2]), "\n")
 	}
 	total := 0
 	for _, n := range lengths {

@@ -20,8 +20,7 @@ func TestMigrateBesidePrograms(t *testing.T) {
 	databaseURL := testdb.Empty(t)
 	pool := testdb.Pool(t, databaseURL)
 	require.NoError(t, migrations.MigrateFiles(t.Context(), databaseURL, files()))
-	_, err := pool.Exec(t.Context(), `CREATE TABLE labels ()`)
-	require.NoError(t, err)
+	testdb.Exec(t, pool, `CREATE TABLE labels ()`)
 	both := files()
 	both["0003_both.sql"] = &fstest.MapFile{Data: []byte(`
 		ALTER TABLE parcels ADD COLUMN seen boolean;
@@ -43,13 +42,11 @@ func TestMigrateBesidePrograms(t *testing.T) {
 		return conn
 	}
 	holder, program := connect(), connect()
-	_, err = holder.Exec(t.Context(), `SELECT pg_advisory_lock(1)`)
-	require.NoError(t, err)
+	testdb.Exec(t, holder, `SELECT pg_advisory_lock(1)`)
 	tx, err := program.Begin(t.Context())
 	require.NoError(t, err)
 	// It looks for deadlocks when the migration has long found it.
-	_, err = tx.Exec(t.Context(), `SET LOCAL deadlock_timeout = '1h'; LOCK TABLE labels IN ROW EXCLUSIVE MODE`)
-	require.NoError(t, err)
+	testdb.Exec(t, tx, `SET LOCAL deadlock_timeout = '1h'; LOCK TABLE labels IN ROW EXCLUSIVE MODE`)
 
 	migrated := make(chan error, 1)
 	go func() { migrated <- migrations.MigrateFiles(t.Context(), databaseURL, both) }()
@@ -63,8 +60,7 @@ func TestMigrateBesidePrograms(t *testing.T) {
 		ended <- err
 	}()
 	waits(`locktype = 'relation'`)
-	_, err = holder.Exec(t.Context(), `SELECT pg_advisory_unlock(1)`)
-	require.NoError(t, err)
+	testdb.Exec(t, holder, `SELECT pg_advisory_unlock(1)`)
 	require.NoError(t, <-ended)
 	require.NoError(t, <-migrated)
 	require.Equal(t, 3, count(t, pool, `SELECT max(version) FROM schema_migrations`))

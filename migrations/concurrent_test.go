@@ -27,8 +27,7 @@ DROP INDEX CONCURRENTLY IF EXISTS weight_old;
 	require.Equal(t, 1, count(t, pool, `SELECT count(*) FROM pg_index WHERE NOT indisvalid`))
 	require.Error(t, migrations.CheckFiles(t.Context(), pool, set))
 
-	_, err := pool.Exec(t.Context(), `DELETE FROM parcels WHERE parcel_id = 2`)
-	require.NoError(t, err)
+	testdb.Exec(t, pool, `DELETE FROM parcels WHERE parcel_id = 2`)
 	var group errgroup.Group
 	for range 4 { // Waiting processes must not deadlock with the build.
 		group.Go(func() error { return migrations.MigrateFiles(t.Context(), url, set) })

@@ -30,9 +30,7 @@ func files() fstest.MapFS {
 
 func count(t *testing.T, pool *pgxpool.Pool, sql string) int {
 	t.Helper()
-	var n int
-	require.NoError(t, pool.QueryRow(t.Context(), sql).Scan(&n))
-	return n
+	return testdb.Value[int](t, pool, sql)
 }
 
 func TestMigrate(t *testing.T) {
@@ -161,8 +159,7 @@ func TestMigrate(t *testing.T) {
 		holder, err := pgx.Connect(t.Context(), databaseURL)
 		require.NoError(t, err)
 		defer func() { _ = holder.Close(context.WithoutCancel(t.Context())) }()
-		_, err = holder.Exec(t.Context(), `SELECT pg_advisory_lock($1)`, int64(7_713_402_918_273))
-		require.NoError(t, err)
+		testdb.Exec(t, holder, `SELECT pg_advisory_lock($1)`, int64(7_713_402_918_273))
 
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
@@ -235,9 +232,8 @@ func TestCheck(t *testing.T) {
 			schema int
 			skips  bool
 		}{{64, false}, {49, true}, {28, true}} {
-			_, err := pool.Exec(t.Context(), `DELETE FROM schema_migrations WHERE version > $1`, tt.schema)
-			require.NoError(t, err)
-			err = migrations.Check(t.Context(), pool)
+			testdb.Exec(t, pool, `DELETE FROM schema_migrations WHERE version > $1`, tt.schema)
+			err := migrations.Check(t.Context(), pool)
 			require.ErrorContains(t, err, "older than this binary")
 			require.Equal(t, tt.skips, strings.Contains(err.Error(), "the running workers will stop buying"), "schema %d", tt.schema)
 		}
@@ -246,19 +242,17 @@ func TestCheck(t *testing.T) {
 	t.Run("OlderRiverIsRefused", func(t *testing.T) {
 		t.Parallel()
 		pool := testdb.New(t)
-		_, err := pool.Exec(t.Context(), `DELETE FROM river_migration WHERE version = 8`)
-		require.NoError(t, err)
-		err = migrations.Check(t.Context(), pool)
+		testdb.Exec(t, pool, `DELETE FROM river_migration WHERE version = 8`)
+		err := migrations.Check(t.Context(), pool)
 		require.EqualError(t, err, `the database's River schema is version 7, and this binary needs 8: run "waybill migrate"`)
 	})
 
 	t.Run("NewerPasses", func(t *testing.T) {
 		t.Parallel()
 		pool := testdb.New(t)
-		_, err := pool.Exec(t.Context(), `
+		testdb.Exec(t, pool, `
 			INSERT INTO schema_migrations (version, name, sha256) VALUES (9999, '9999_new.sql', 'x');
 			INSERT INTO river_migration (line, version) VALUES ('main', 99);`)
-		require.NoError(t, err)
 		require.NoError(t, migrations.Check(t.Context(), pool))
 	})
 

@@ -14,12 +14,11 @@ import (
 )
 
 // privileges lists a role's table privileges, such as "SELECT labels".
-func privileges(t *testing.T, pool *pgxpool.Pool, role string) (held []string) {
+func privileges(t *testing.T, pool *pgxpool.Pool, role string) []string {
 	t.Helper()
-	require.NoError(t, pool.QueryRow(t.Context(), `
+	return testdb.Value[[]string](t, pool, `
 		SELECT array_agg(privilege_type || ' ' || table_name) FROM information_schema.table_privileges WHERE grantee = $1`,
-		role).Scan(&held))
-	return held
+		role)
 }
 
 func TestGrant(t *testing.T) {
@@ -99,8 +98,7 @@ func TestUpgradeExtendsGrants(t *testing.T) {
 		require.Subset(t, privileges(t, pool, reconcile), []string{"SELECT " + table, "INSERT " + table, "UPDATE " + table})
 	}
 	restricted := testdb.Pool(t, testdb.As(url, worker))
-	_, err = restricted.Exec(t.Context(), `UPDATE label_intents SET end_reason = ''`)
-	require.NoError(t, err)
+	testdb.Exec(t, restricted, `UPDATE label_intents SET end_reason = ''`)
 	_, err = restricted.Exec(t.Context(), `UPDATE label_intents SET caller_id = ''`)
 	require.ErrorContains(t, err, "permission denied")
 }

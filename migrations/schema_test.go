@@ -16,6 +16,7 @@ import (
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
 	"waybill/test/pgrig"
+	"waybill/test/testfile"
 )
 
 var update = flag.Bool("update", false, "rewrite schema.sql")
@@ -27,9 +28,8 @@ func TestSchemaFile(t *testing.T) {
 	if *update {
 		require.NoError(t, os.WriteFile("schema.sql", []byte(got), 0o644))
 	}
-	want, err := os.ReadFile("schema.sql")
-	require.NoError(t, err)
-	if diff := cmp.Diff(string(want), got); diff != "" {
+	want := testfile.Read(t, "schema.sql")
+	if diff := cmp.Diff(want, got); diff != "" {
 		t.Fatalf("schema.sql is not what the migrations make: run `make db/schema`\n%s", diff)
 	}
 }
@@ -87,9 +87,8 @@ func viewSources(t *testing.T, views []string) []string {
 	definition := regexp.MustCompile(`(?ms)^CREATE (?:OR REPLACE )?VIEW (\w+)(.*?;)$`)
 	latest := map[string]string{}
 	for _, file := range files {
-		text, err := os.ReadFile(file)
-		require.NoError(t, err)
-		for _, match := range definition.FindAllStringSubmatch(string(text), -1) {
+		text := testfile.Read(t, file)
+		for _, match := range definition.FindAllStringSubmatch(text, -1) {
 			latest[match[1]] = "CREATE VIEW public." + match[1] + match[2]
 		}
 	}

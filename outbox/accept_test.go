@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/test/testdb"
 )
 
 var keyed = carrier.Capabilities{Key: &carrier.Key{Window: 24 * time.Hour, Margin: time.Hour}}
@@ -209,8 +210,7 @@ func TestAcceptRefuses(t *testing.T) {
 		// Hold the first batch at the database, and fill the one place behind it.
 		tx, err := b.db.Begin(t.Context())
 		require.NoError(t, err)
-		_, err = tx.Exec(t.Context(), `LOCK TABLE idempotency_keys IN EXCLUSIVE MODE`)
-		require.NoError(t, err)
+		testdb.Exec(t, tx, `LOCK TABLE idempotency_keys IN EXCLUSIVE MODE`)
 		var wg sync.WaitGroup
 		for range 2 {
 			s := submission()
@@ -233,8 +233,7 @@ func TestAcceptRefuses(t *testing.T) {
 		b := setup(t, keyed)
 		tx, err := b.db.Begin(t.Context())
 		require.NoError(t, err)
-		_, err = tx.Exec(t.Context(), `LOCK TABLE idempotency_keys IN EXCLUSIVE MODE`)
-		require.NoError(t, err)
+		testdb.Exec(t, tx, `LOCK TABLE idempotency_keys IN EXCLUSIVE MODE`)
 		ctx, leave := context.WithCancel(t.Context())
 		s := submission()
 		gone := make(chan error, 1)

@@ -360,8 +360,7 @@ func TestSettleRefusesAnArchivedLabel(t *testing.T) {
 	b, _ := setupPieces(t, carrier.Capabilities{})
 	other := b.buyShipment(ofParcels(submission(), 1, 2, 1))
 	id := b.left(submission())
-	var otherID string
-	require.NoError(t, b.db.QueryRow(t.Context(), `SELECT carrier_label_id FROM labels`).Scan(&otherID))
+	otherID := testdb.Value[string](t, b.db, `SELECT carrier_label_id FROM labels`)
 	b.exec(archivetest.Backdate + `;
 		UPDATE labels SET bought_at = bought_at - interval '200 days';
 		UPDATE label_intents SET first_called_at = first_called_at - interval '100 days', last_call_until = last_call_until - interval '100 days'`)

@@ -22,6 +22,7 @@ import (
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
+	"waybill/test/testdb"
 )
 
 var (
@@ -590,10 +591,8 @@ func TestLostLease(t *testing.T) {
 		b.expireLease(id)
 		require.NoError(t, b.work(id))
 		other := b.begin()
-		_, err = other.Exec(t.Context(), `UPDATE idempotency_keys SET created_at = created_at`)
-		require.NoError(t, err)
-		_, err = other.Exec(t.Context(), `UPDATE label_intents SET call_token = gen_random_uuid()`)
-		require.NoError(t, err)
+		testdb.Exec(t, other, `UPDATE idempotency_keys SET created_at = created_at`)
+		testdb.Exec(t, other, `UPDATE label_intents SET call_token = gen_random_uuid()`)
 		got := make(chan intent.Completion, 1)
 		go func() {
 			result, _ := b.box.intents.TryComplete(t.Context(), bought(c))
@@ -743,8 +742,7 @@ func TestCompleteBatch(t *testing.T) {
 		b := setup(t, keyed)
 		_, first := b.accepted()
 		require.NoError(t, b.work(first))
-		var taken string
-		require.NoError(t, b.db.QueryRow(t.Context(), `SELECT carrier_label_id FROM labels`).Scan(&taken))
+		taken := testdb.Value[string](t, b.db, `SELECT carrier_label_id FROM labels`)
 		stolen := carrier.Label{
 			ID: taken, TrackingNo: "GRD7", Service: "ground", Cost: carrier.Money{Cents: 1, Currency: "USD"},
 			Document: carrier.Document{Format: carrier.PDF, Content: []byte("x")},

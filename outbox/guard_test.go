@@ -51,8 +51,7 @@ func TestRepeatsShareTransactions(t *testing.T) {
 	b := setup(t, keyed, func(c *Config) { c.Flushers = 1 })
 	s, id := b.accepted()
 	tx := b.begin()
-	_, err := tx.Exec(t.Context(), `LOCK TABLE idempotency_keys IN EXCLUSIVE MODE`)
-	require.NoError(t, err)
+	testdb.Exec(t, tx, `LOCK TABLE idempotency_keys IN EXCLUSIVE MODE`)
 	before := b.batches("accept")
 	answers := make(chan Answer, 200)
 	repeat := func() { answers <- b.accept(s) }
@@ -338,8 +337,7 @@ func TestOneConnectionIsEnough(t *testing.T) {
 		require.NoError(t, b.box.Gauge(t.Context()))
 	}
 	wg.Wait()
-	var doubtful uuid.UUID
-	require.NoError(t, db.QueryRow(t.Context(), `SELECT intent_id FROM label_intents WHERE state = 'in_doubt'`).Scan(&doubtful))
+	doubtful := testdb.Value[uuid.UUID](t, db, `SELECT intent_id FROM label_intents WHERE state = 'in_doubt'`)
 	require.NoError(t, b.box.Settle(t.Context(), Settlement{IntentID: doubtful, Verdict: VerdictTryAgain, Actor: "ops", Why: "not on the list"}))
 	require.NoError(t, b.work(doubtful))
 	require.Equal(t, 32, b.count(`SELECT count(*) FROM labels`))

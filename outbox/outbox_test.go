@@ -192,15 +192,12 @@ func (b *testBundle) row(id uuid.UUID) row {
 // count runs a query that returns one number.
 func (b *testBundle) count(sql string, args ...any) int {
 	b.t.Helper()
-	var n int
-	require.NoError(b.t, b.db.QueryRow(b.t.Context(), sql, args...).Scan(&n))
-	return n
+	return testdb.Value[int](b.t, b.db, sql, args...)
 }
 
 func (b *testBundle) exec(sql string, args ...any) {
 	b.t.Helper()
-	_, err := b.db.Exec(b.t.Context(), sql, args...)
-	require.NoError(b.t, err)
+	testdb.Exec(b.t, b.db, sql, args...)
 }
 
 // expireLease lets an intent's lease end now, as the database's clock would.

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/test/testdb"
 )
 
 // forget makes an intent what a backup holds that was made between its order and its first claim.
@@ -28,8 +29,7 @@ func (b *testBundle) forget(id uuid.UUID) {
 			FROM label_intents AS i
 			WHERE i.intent_id = $1 AND k.caller_id = i.caller_id AND k.idem_key = i.idem_key`,
 	} {
-		_, err := tx.Exec(b.t.Context(), sql, id)
-		require.NoError(b.t, err)
+		testdb.Exec(b.t, tx, sql, id)
 	}
 	require.NoError(b.t, tx.Commit(b.t.Context()))
 }
@@ -43,8 +43,7 @@ func (b *testBundle) lose(id uuid.UUID) {
 			WHERE i.intent_id = $1 AND k.caller_id = i.caller_id AND k.idem_key = i.idem_key`,
 		`DELETE FROM label_intents WHERE intent_id = $1`,
 	} {
-		_, err := b.db.Exec(b.t.Context(), sql, id)
-		require.NoError(b.t, err)
+		testdb.Exec(b.t, b.db, sql, id)
 	}
 }
 
@@ -53,10 +52,9 @@ func (b *testBundle) recover(since time.Time) {
 	require.NoError(b.t, b.box.BeginRecovery(b.t.Context(), Recovery{LostSince: since, Actor: "ops", Why: "a test"}))
 }
 
-func (b *testBundle) clock() (now time.Time) {
+func (b *testBundle) clock() time.Time {
 	b.t.Helper()
-	require.NoError(b.t, b.db.QueryRow(b.t.Context(), `SELECT clock_timestamp()`).Scan(&now))
-	return now
+	return testdb.Value[time.Time](b.t, b.db, `SELECT clock_timestamp()`)
 }
 
 // TestRecovery: an intent that was bought after the backup was made is not bought again.

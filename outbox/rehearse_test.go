@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/outbox/internal/waiters"
+	"waybill/test/testdb"
 )
 
 // requireRehearsals rehearses as an API, as a worker and as both.
@@ -39,8 +40,7 @@ func TestRehearseLeavesNothing(t *testing.T) {
 	listener, err := pgx.ConnectConfig(t.Context(), b.db.Config().ConnConfig)
 	require.NoError(t, err)
 	defer func() { require.NoError(t, listener.Close(context.WithoutCancel(t.Context()))) }()
-	_, err = listener.Exec(t.Context(), "LISTEN "+waiters.Channel)
-	require.NoError(t, err)
+	testdb.Exec(t, listener, "LISTEN "+waiters.Channel)
 	const signals = `SELECT coalesce(pg_sequence_last_value('accept_pressure'), 0)`
 	rows, signalled := b.allRows(), b.count(signals)
 
@@ -64,12 +64,11 @@ func TestRehearseNeedsNoRowOfARealOrder(t *testing.T) {
 	busy, err := b.db.Begin(t.Context())
 	require.NoError(t, err)
 	defer func() { require.NoError(t, busy.Rollback(t.Context())) }()
-	_, err = busy.Exec(t.Context(), `DO $$DECLARE t text; BEGIN
+	testdb.Exec(t, busy, `DO $$DECLARE t text; BEGIN
 		FOR t IN SELECT tablename FROM pg_tables WHERE schemaname = 'public' LOOP
 			EXECUTE format('SELECT FROM %I FOR UPDATE', t);
 		END LOOP;
 	END$$`)
-	require.NoError(t, err)
 	b.requireRehearsals()
 }
 
@@ -87,8 +86,7 @@ func TestRehearseBlocksNoPurchase(t *testing.T) {
 	gate, err := b.db.Begin(t.Context())
 	require.NoError(t, err)
 	defer func() { _ = gate.Rollback(t.Context()) }()
-	_, err = gate.Exec(t.Context(), `SELECT pg_advisory_xact_lock(1)`)
-	require.NoError(t, err)
+	testdb.Exec(t, gate, `SELECT pg_advisory_xact_lock(1)`)
 	done := make(chan error, 1)
 	go func() { done <- Rehearse(t.Context(), b.db, time.Now, "accept", "buy") }()
 	require.Eventually(t, func() bool {

@@ -17,6 +17,7 @@ import (
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/purchase"
 	"waybill/outbox/internal/txn"
+	"waybill/test/testdb"
 )
 
 // rung is a job as River hands it out.
@@ -132,8 +133,7 @@ func TestDoorbell(t *testing.T) {
 		b.exec(`UPDATE river_job SET state = 'running', attempt = 1, attempted_at = now() - interval '1 hour'`)
 		tx, err := b.db.Begin(t.Context())
 		require.NoError(t, err)
-		_, err = tx.Exec(t.Context(), `UPDATE river_job SET state = 'completed', finalized_at = now()`)
-		require.NoError(t, err)
+		testdb.Exec(t, tx, `UPDATE river_job SET state = 'completed', finalized_at = now()`)
 		require.Zero(t, ring(b))
 		require.NoError(t, tx.Commit(t.Context()))
 		require.Equal(t, 1, ring(b), "the intent is not finished: it gets another job")
@@ -166,8 +166,7 @@ func TestNobodyIsNotifiedOfJobs(t *testing.T) {
 	require.NoError(t, err)
 	listener := conn.Hijack()
 	t.Cleanup(func() { _ = listener.Close(context.WithoutCancel(t.Context())) })
-	_, err = listener.Exec(t.Context(), `LISTEN "public.river_insert"`)
-	require.NoError(t, err)
+	testdb.Exec(t, listener, `LISTEN "public.river_insert"`)
 
 	b.accepted()
 	for began := time.Now(); time.Since(began) < 2*river.FetchCooldownDefault; {

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"waybill/carrier"
+	"waybill/test/testdb"
 )
 
 // searchable is a blind carrier with a search. It fails the test if it sells a label while the parcel
@@ -127,15 +128,13 @@ func (b *searchBundle) discarded() []Label {
 // voidLatest sends the void of the label that was discarded last.
 func (b *searchBundle) voidLatest() error {
 	b.t.Helper()
-	var id uuid.UUID
-	require.NoError(b.t, b.db.QueryRow(b.t.Context(), `SELECT label_id FROM labels WHERE void_state = 'requested'`).Scan(&id))
+	id := testdb.Value[uuid.UUID](b.t, b.db, `SELECT label_id FROM labels WHERE void_state = 'requested'`)
 	return b.voider.Work(b.t.Context(), &river.Job[VoidLabel]{JobRow: &rivertype.JobRow{Attempt: 1}, Args: VoidLabel{LabelID: id, Carrier: "sim"}})
 }
 
-func (b *searchBundle) events() (types []string) {
+func (b *searchBundle) events() []string {
 	b.t.Helper()
-	require.NoError(b.t, b.db.QueryRow(b.t.Context(), `SELECT ARRAY(SELECT type FROM webhook_deliveries ORDER BY event_id)`).Scan(&types))
-	return types
+	return testdb.Value[[]string](b.t, b.db, `SELECT ARRAY(SELECT type FROM webhook_deliveries ORDER BY event_id)`)
 }
 
 func (b *searchBundle) verdict(v Verdict, attempts int) error {

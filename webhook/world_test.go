@@ -94,14 +94,12 @@ func (w *world) newSender(logger *zap.Logger, networks ...netip.Prefix) *Sender 
 
 func (w *world) exec(sql string, args ...any) {
 	w.t.Helper()
-	_, err := w.db.Exec(w.t.Context(), sql, args...)
-	require.NoError(w.t, err)
+	testdb.Exec(w.t, w.db, sql, args...)
 }
 
-func (w *world) count(sql string, args ...any) (n int) {
+func (w *world) count(sql string, args ...any) int {
 	w.t.Helper()
-	require.NoError(w.t, w.db.QueryRow(w.t.Context(), sql, args...).Scan(&n))
-	return n
+	return testdb.Value[int](w.t, w.db, sql, args...)
 }
 
 // buy has a label bought for the caller fulfilment, and returns its intent.

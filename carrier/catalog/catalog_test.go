@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/test/testfile"
 )
 
 func noEnv(string) string { return "" }
@@ -26,9 +27,7 @@ carriers:
 
 func write(t *testing.T, content string) string {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "carriers.yaml")
-	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
-	return path
+	return testfile.Temp(t, "carriers.yaml", content)
 }
 
 // TestExample keeps the file at the root of the repository true.
@@ -46,9 +45,8 @@ func TestExample(t *testing.T) {
 	require.Equal(t, carrier.Keyed, sim.Capabilities().Class(1000*time.Hour))
 	require.Equal(t, 31*time.Second, sim.Capabilities().Lookup.QuietPeriod())
 
-	content, err := os.ReadFile("../../carriers.yaml")
-	require.NoError(t, err)
-	all := "time_zone: America/Los_Angeles\n" + string(content) + `    key_window: 24h
+	content := testfile.Read(t, "../../carriers.yaml")
+	all := "time_zone: America/Los_Angeles\n" + content + `    key_window: 24h
     key_margin: 1h
     timeout: 20s
     lease: 30s

@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -9,15 +8,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/test/testfile"
 )
 
 // example is carriers.example.yaml with every block in use.
 func example(t *testing.T) string {
 	t.Helper()
-	content, err := os.ReadFile("../../carriers.example.yaml")
-	require.NoError(t, err)
+	content := testfile.Read(t, "../../carriers.example.yaml")
 	var lines []string
-	for line := range strings.Lines(string(content)) {
+	for line := range strings.Lines(content) {
 		if !strings.HasPrefix(line, "##") {
 			line = strings.TrimPrefix(line, "# ")
 		}

@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"fmt"
-	"os"
 	"reflect"
 	"strings"
 	"testing"
@@ -19,15 +18,15 @@ import (
 	"waybill/internal/contract/carrierkind"
 	"waybill/internal/platform/egress"
 	"waybill/internal/platform/yamlconf"
+	"waybill/test/testfile"
 )
 
 func manualPage(t *testing.T, name string) (page, firstYAML string) {
 	t.Helper()
-	content, err := os.ReadFile("../../docs/operators/" + name)
-	require.NoError(t, err)
-	_, block, _ := strings.Cut(string(content), "```yaml\n")
+	content := testfile.Read(t, "../../docs/operators/"+name)
+	_, block, _ := strings.Cut(content, "```yaml\n")
 	block, _, _ = strings.Cut(block, "```")
-	return string(content), block
+	return content, block
 }
 
 func TestManualListsEveryFieldAndDefault(t *testing.T) {

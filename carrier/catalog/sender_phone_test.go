@@ -1,8 +1,6 @@
 package catalog_test
 
 import (
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -11,19 +9,19 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/catalog"
 	"waybill/carrier/internal/limits"
+	"waybill/test/testfile"
 )
 
 // Two clients of version 2 of ShipEngine's API report this rule. The specification does not state it.
 func TestShipEngineNeedsTheSendersPhone(t *testing.T) {
 	t.Parallel()
-	path := filepath.Join(t.TempDir(), "carriers.yaml")
-	require.NoError(t, os.WriteFile(path, []byte(`
+	path := testfile.Temp(t, "carriers.yaml", `
 default_carrier: plain
 default_ship_from: {name: Dock, street1: 5 Mill Lane, city: Boston, state: MA, postal_code: "02134", country: US}
 carriers:
   - {name: plain, kind: shipengine, account: A, secret_env: KEY, options: {carrier_id: se-1}}
   - {name: fallback, kind: shipengine, account: B, secret_env: KEY, options: {carrier_id: se-2}, fallback_phone: 617 555 0100}
-`), 0o600))
+`)
 	carriers, err := catalog.Load(path, func(string) string { return "key" })
 	require.NoError(t, err, "a file whose sender has no phone number must load")
 	problems := func(account string, change func(*carrier.Shipment)) []carrier.FieldError {

@@ -1,7 +1,6 @@
 package ups
 
 import (
-	"os"
 	"path/filepath"
 	"testing"
 
@@ -9,6 +8,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/sim/simbench"
+	"waybill/test/testfile"
 )
 
 func abroad(country, state, postalCode string) carrier.Address {
@@ -76,9 +76,8 @@ func TestFormat2IsUnchanged(t *testing.T) {
 		for _, format := range []carrier.RequestFormat{carrier.RequestFormat1, carrier.RequestFormat2} {
 			got, err := a.encodeOrder(carrier.Purchase{Reference: "REF1", Shipment: s, RequestFormat: format})
 			require.NoError(t, err)
-			want, err := os.ReadFile(filepath.Join("testdata", "format2", name+".json"))
-			require.NoError(t, err)
-			require.Equal(t, string(want), string(got)+"\n", name)
+			want := testfile.Read(t, filepath.Join("testdata", "format2", name+".json"))
+			require.Equal(t, want, string(got)+"\n", name)
 		}
 	}
 }

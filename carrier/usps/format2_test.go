@@ -3,7 +3,6 @@ package usps
 import (
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/test/testfile"
 )
 
 func parcelToIllinois() carrier.Shipment {
@@ -86,7 +86,6 @@ func TestFormat2Bytes(t *testing.T) {
 		require.NoError(t, err)
 		fmt.Fprintf(&sent, "%s %s\n", name, body)
 	}
-	want, err := os.ReadFile("testdata/format2.golden")
-	require.NoError(t, err)
-	require.Equal(t, string(want), sent.String())
+	want := testfile.Read(t, "testdata/format2.golden")
+	require.Equal(t, want, sent.String())
 }

@@ -47,14 +47,12 @@ func setup(t *testing.T) *testBundle {
 
 func (b *testBundle) exec(sql string, args ...any) {
 	b.t.Helper()
-	_, err := b.Records.DB.Exec(b.t.Context(), sql, args...)
-	require.NoError(b.t, err)
+	testdb.Exec(b.t, b.Records.DB, sql, args...)
 }
 
-func (b *testBundle) value(sql string) (text string) {
+func (b *testBundle) value(sql string) string {
 	b.t.Helper()
-	require.NoError(b.t, b.Records.DB.QueryRow(b.t.Context(), `SELECT (`+sql+`)::text`).Scan(&text))
-	return text
+	return testdb.Value[string](b.t, b.Records.DB, `SELECT (`+sql+`)::text`)
 }
 
 // doubtful stores the next order, which needs review at the first account and lists the others as fallbacks.

@@ -66,11 +66,10 @@ func TestTheHeadOfTheQueueStopsNobody(t *testing.T) {
 	for n := range int64(head) {
 		accept(t, box, n+1, "dove")
 	}
-	_, err := db.Exec(t.Context(), `
+	testdb.Exec(t, db, `
 		INSERT INTO river_job (state, args, kind, max_attempts, queue)
 		SELECT 'available', '{"intent_id": 7}', kind, 100, 'labels'
 		FROM generate_series(1, $1) AS n, (VALUES ('buy_label'), ('sell_label')) AS k (kind)`, head)
-	require.NoError(t, err)
 	behind := accept(t, box, head+1, "sim")
 
 	log, stop := start(t, settings)

@@ -54,8 +54,7 @@ func TestWaveOnRateLimitedAccountFinishesWhileYielding(t *testing.T) {
 
 	charges := sim.Entries()
 	require.Len(t, charges, wave+1)
-	var reference string
-	require.NoError(t, db.QueryRow(t.Context(), `SELECT reference FROM labels WHERE intent_id = $1`, packer.IntentID).Scan(&reference))
+	reference := testdb.Value[string](t, db, `SELECT reference FROM labels WHERE intent_id = $1`, packer.IntentID)
 	require.True(t, slices.ContainsFunc(charges[:wave/2], func(e simserver.Entry) bool { return e.Reference == reference }),
 		"the packer's order came last, and goes ahead of the wave")
 }

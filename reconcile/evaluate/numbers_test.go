@@ -41,8 +41,7 @@ func TestIncrementalEqualsFull(t *testing.T) {
 	for _, change := range []func(){
 		func() { e.store("INV-2") },
 		func() {
-			_, err := e.pool.Exec(t.Context(), `UPDATE invoices SET superseded = true WHERE invoice_no = 'INV-2'`)
-			require.NoError(t, err)
+			testdb.Exec(t, e.pool, `UPDATE invoices SET superseded = true WHERE invoice_no = 'INV-2'`)
 		},
 	} {
 		e.evaluate(Request{Incremental: true})
@@ -185,7 +184,7 @@ func (e *edges) line(number string, i, n int) {
 // store stores the lines of the named invoices. No file format has all of their fields.
 func (e *edges) store(numbers ...string) {
 	lines := slices.DeleteFunc(slices.Clone(e.lines), func(l invoice.Line) bool { return !slices.Contains(numbers, l.InvoiceNo) })
-	_, err := e.pool.Exec(e.t.Context(), `
+	testdb.Exec(e.t, e.pool, `
 		WITH l AS (
 			SELECT v, v ->> 'InvoiceNo' AS invoice_no, v #>> '{Amount,Currency}' AS currency, (v #>> '{Amount,Cents}')::bigint AS cents
 			FROM jsonb_array_elements($1) AS v
@@ -202,7 +201,6 @@ func (e *edges) store(numbers ...string) {
 			v ->> 'TrackingNo', v ->> 'MasterTrackingNo', v ->> 'OriginalTrackingNo', v ->> 'Reference',
 			date '1970-01-01' + nullif((v -> 'ShipDate')::integer, 0), v ->> 'Text', l.cents
 		FROM l JOIN i USING (invoice_no, currency)`, lines, printed)
-	require.NoError(e.t, err)
 }
 
 type evaluated struct {

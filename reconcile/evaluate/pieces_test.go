@@ -24,8 +24,7 @@ func oneLabel(t *testing.T, change string) *edges {
 
 func (e *edges) exec(sql string) {
 	e.t.Helper()
-	_, err := e.pool.Exec(e.t.Context(), sql)
-	require.NoError(e.t, err)
+	testdb.Exec(e.t, e.pool, sql)
 }
 
 func (e *edges) bill(invoiceNo string, numbers map[string]int64) {

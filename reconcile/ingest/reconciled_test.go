@@ -1,7 +1,6 @@
 package ingest_test
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,6 +11,7 @@ import (
 
 	"waybill/internal/cli/reconcile"
 	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 // books is a database with one label of 12.40 USD, against which tests reconcile files.
@@ -41,8 +41,7 @@ func withLabel(t *testing.T, carrier, account string) books {
 
 func (b books) exec(sql string, args ...any) {
 	b.t.Helper()
-	_, err := b.pool.Exec(b.t.Context(), sql, args...)
-	require.NoError(b.t, err)
+	testdb.Exec(b.t, b.pool, sql, args...)
 }
 
 // run reconciles files and returns the output.
@@ -57,9 +56,7 @@ func (b books) run(wantStatus int, files ...string) string {
 
 func saved(t *testing.T, content string) string {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "invoice.csv")
-	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
-	return path
+	return testfile.Temp(t, "invoice.csv", content)
 }
 
 const fedexHeader = "Bill to Account Number,Invoice Date,Invoice Number,Original Amount Due,Express or Ground Tracking ID," +
@@ -116,8 +113,7 @@ func TestNewReaderVersionReplacesTheStoredReading(t *testing.T) {
 	b.exec(`UPDATE invoice_lines SET kind = 'unknown' WHERE kind = 'tax'`)
 
 	require.Contains(t, b.run(0, file), "pay 14.88, hold 0.00")
-	var current string
-	require.NoError(t, b.pool.QueryRow(t.Context(), `
-		SELECT string_agg(kind, ',' ORDER BY kind) FROM invoice_lines JOIN invoices USING (invoice_id) WHERE NOT superseded`).Scan(&current))
+	current := testdb.Value[string](t, b.pool, `
+		SELECT string_agg(kind, ',' ORDER BY kind) FROM invoice_lines JOIN invoices USING (invoice_id) WHERE NOT superseded`)
 	require.Equal(t, "freight,tax", current)
 }

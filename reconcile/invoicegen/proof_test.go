@@ -264,7 +264,7 @@ func storeLabels(t *testing.T, db *pgxpool.Pool, labels []invoicegen.Label) {
 		columns.Of("currency", "text", func(l *label) string { return l.Cost.Currency }),
 		columns.Of("bought_at", "timestamptz", func(l *label) time.Time { return l.BoughtAt }),
 		columns.Of("voided_at", "timestamptz", func(l *label) *time.Time { return columns.NullIfZero(l.VoidedAt) }))
-	_, err := db.Exec(t.Context(), `
+	testdb.Exec(t, db, `
 		WITH t AS (SELECT * FROM `+table.As("t")+`), intents AS (
 			INSERT INTO label_intents (intent_id, label_id, idem_key, order_id, parcel_no, label_version, carrier, reference,
 				created_at, finished_at, caller_id, request_hash, request_id, request, state)
@@ -275,5 +275,4 @@ func storeLabels(t *testing.T, db *pgxpool.Pool, labels []invoicegen.Label) {
 		INSERT INTO labels (`+table.Names()+`, caller_id, service, label_format, carrier_key, learned_by, void_state)
 		SELECT *, 'fulfilment', 'ground', 'pdf', 'carrier', 'call', CASE WHEN voided_at IS NULL THEN 'none' ELSE 'voided' END
 		FROM t`, table.Args()...)
-	require.NoError(t, err)
 }

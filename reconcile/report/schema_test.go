@@ -1,7 +1,6 @@
 package report_test
 
 import (
-	"os"
 	"strings"
 	"testing"
 
@@ -10,6 +9,7 @@ import (
 
 	"waybill/reconcile"
 	"waybill/reconcile/report"
+	"waybill/test/testfile"
 )
 
 // strict forbids members that the schema does not describe. Readers must bear new ones; the schema
@@ -32,9 +32,8 @@ func strict(node any) {
 
 func TestSummaryIsAsTheSchemaSays(t *testing.T) {
 	t.Parallel()
-	content, err := os.ReadFile("summary.schema.json")
-	require.NoError(t, err)
-	source, err := jsonschema.UnmarshalJSON(strings.NewReader(string(content)))
+	content := testfile.Read(t, "summary.schema.json")
+	source, err := jsonschema.UnmarshalJSON(strings.NewReader(content))
 	require.NoError(t, err)
 	strict(source)
 	compiler := jsonschema.NewCompiler()

@@ -18,8 +18,7 @@ func staging(t *testing.T) *pgx.Conn {
 	conn, err := pgx.Connect(t.Context(), testdb.URL(t))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, conn.Close(t.Context())) })
-	_, err = conn.Exec(t.Context(), `CREATE TEMPORARY TABLE invoice_lines (LIKE invoice_lines)`)
-	require.NoError(t, err)
+	testdb.Exec(t, conn, `CREATE TEMPORARY TABLE invoice_lines (LIKE invoice_lines)`)
 	return conn
 }
 
@@ -69,8 +68,7 @@ func TestCopiedLinesAreWhatWasRead(t *testing.T) {
 func TestCopyThatFailsSaysSo(t *testing.T) {
 	t.Parallel()
 	conn := staging(t)
-	_, err := conn.Exec(t.Context(), `ALTER TABLE invoice_lines ADD CHECK (cents < 5)`)
-	require.NoError(t, err)
+	testdb.Exec(t, conn, `ALTER TABLE invoice_lines ADD CHECK (cents < 5)`)
 	c := copier{conn: conn}
 	require.NoError(t, c.add(t.Context(), 0, 0, invoice.Line{Amount: carrier.Money{Cents: 5}}))
 	require.ErrorContains(t, c.flush(t.Context()), "copying lines")

@@ -6,14 +6,14 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/stretchr/testify/require"
+	"waybill/test/testdb"
 )
 
 // insertLabel stores a label and its intent as a purchase leaves them.
 func (w *waybill) insertLabel(b *balance) {
 	w.t.Helper()
 	l := b.label
-	_, err := w.pool.Exec(w.t.Context(), `
+	testdb.Exec(w.t, w.pool, `
 		WITH intent AS (
 			INSERT INTO label_intents (
 				intent_id, label_id, caller_id, idem_key, request_hash, request_id, order_text, shop, parcel_no,
@@ -32,20 +32,17 @@ func (w *waybill) insertLabel(b *balance) {
 		fmt.Sprintf("0195b000-0000-7000-8000-%012d", l.n), fmt.Sprintf("0195a000-0000-7000-8000-%012d", l.n),
 		fmt.Sprint("SO", l.n), l.shop, b.account.carrier, l.bought.at(l.hour, w.zone),
 		b.account.number, b.tracking, l.cost, b.account.currency)
-	require.NoError(w.t, err)
 	for piece := range l.pieces {
-		_, err := w.pool.Exec(w.t.Context(), `
+		testdb.Exec(w.t, w.pool, `
 			WITH label AS (UPDATE labels SET pieces = $2 WHERE tracking_no = $1 RETURNING label_id)
 			INSERT INTO label_pieces SELECT label_id, $3, $4, '' FROM label`, b.tracking, l.pieces, piece+1, b.pieceNumber(piece))
-		require.NoError(w.t, err)
 	}
 }
 
 func (w *waybill) voidLabel(b *balance) {
 	w.t.Helper()
-	_, err := w.pool.Exec(w.t.Context(), `UPDATE labels SET void_state = 'voided', voided_at = $2 WHERE tracking_no = $1`,
+	testdb.Exec(w.t, w.pool, `UPDATE labels SET void_state = 'voided', voided_at = $2 WHERE tracking_no = $1`,
 		b.tracking, b.label.voided.at(b.label.hour+1, w.zone))
-	require.NoError(w.t, err)
 }
 
 // invoiceCSV prints an invoice in the neutral format.

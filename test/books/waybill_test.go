@@ -18,6 +18,7 @@ import (
 
 	"waybill/internal/cli/reconcile"
 	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 const timeZone = "America/Chicago"
@@ -90,9 +91,7 @@ func (w *waybill) write(name, content string) {
 
 func (w *waybill) read(names ...string) string {
 	w.t.Helper()
-	content, err := os.ReadFile(w.path(names...))
-	require.NoError(w.t, err)
-	return string(content)
+	return testfile.Read(w.t, w.path(names...))
 }
 
 // reconcile runs a command that must succeed.

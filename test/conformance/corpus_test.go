@@ -3,7 +3,6 @@ package conformance
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +14,7 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/catalog"
 	"waybill/test/accounts"
+	"waybill/test/testfile"
 )
 
 // corpusServices holds each account's international service.
@@ -36,9 +36,8 @@ type corpusPlace struct {
 
 func readPlaces(t *testing.T, name string) (places []corpusPlace) {
 	t.Helper()
-	content, err := os.ReadFile("testdata/" + name)
-	require.NoError(t, err)
-	for line := range strings.Lines(string(content)) {
+	content := testfile.Read(t, "testdata/"+name)
+	for line := range strings.Lines(content) {
 		if strings.HasPrefix(line, "#") {
 			continue
 		}

@@ -18,6 +18,7 @@ import (
 	"waybill/internal/cli/worker"
 	"waybill/internal/operations/carrierverify/recording"
 	"waybill/test/accounts"
+	"waybill/test/testfile"
 )
 
 // replay repeats a recording of `carriers verify --save` on a fake clock that is set to its time.
@@ -104,9 +105,7 @@ func record(t *testing.T, set *accounts.Set, args ...string) (status int, conten
 
 func orderFile(t *testing.T, order string) string {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "order.json")
-	require.NoError(t, os.WriteFile(path, []byte(order), 0o600))
-	return path
+	return testfile.Temp(t, "order.json", order)
 }
 
 func TestVerifyRoundTrip(t *testing.T) {

@@ -2,8 +2,6 @@ package conformance
 
 import (
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -13,6 +11,7 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/catalog"
 	"waybill/test/accounts"
+	"waybill/test/testfile"
 )
 
 const (
@@ -312,8 +311,7 @@ func TestUPSRecordedPurchases(t *testing.T) {
 func TestUPSSettings(t *testing.T) {
 	t.Parallel()
 	load := func(text string) error {
-		path := filepath.Join(t.TempDir(), "carriers.yaml")
-		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+		path := testfile.Temp(t, "carriers.yaml", text)
 		_, err := catalog.Load(path, func(string) string { return "secret" })
 		return err
 	}

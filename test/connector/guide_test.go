@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 const guide = "../../docs/integrators/connectors.md"
@@ -23,7 +24,7 @@ type block struct{ language, text string }
 
 func blocks(t *testing.T) (all []block) {
 	t.Helper()
-	for _, match := range regexp.MustCompile("(?s)```(\\w+)\n(.*?)```").FindAllStringSubmatch(read(t, guide), -1) {
+	for _, match := range regexp.MustCompile("(?s)```(\\w+)\n(.*?)```").FindAllStringSubmatch(testfile.Read(t, guide), -1) {
 		all = append(all, block{match[1], match[2]})
 	}
 	return all
@@ -37,7 +38,7 @@ func TestGuideShowsTheExample(t *testing.T) {
 	}
 	blankLines := regexp.MustCompile(`\n+`)
 	for language, file := range map[string]string{"python": "connector.py", "yaml": "columns.yaml"} {
-		want := read(t, filepath.Join(example, file))
+		want := testfile.Read(t, filepath.Join(example, file))
 		require.Equal(t, blankLines.ReplaceAllString(want, "\n"), blankLines.ReplaceAllString(shown[language], "\n"), file)
 	}
 }
@@ -81,5 +82,5 @@ func TestConnectorGuide(t *testing.T) {
 		lines := strings.Split(strings.ReplaceAll(regexp.QuoteMeta(strings.TrimSpace(text)), "…", ".*"), "\n")
 		require.Regexp(t, strings.Join(lines, "(?s:.*)"), steps[i])
 	}
-	require.NotRegexp(t, "Ada|Elm|Traceback", read(t, filepath.Join(dir, "connector.log")))
+	require.NotRegexp(t, "Ada|Elm|Traceback", testfile.Read(t, filepath.Join(dir, "connector.log")))
 }

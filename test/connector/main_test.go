@@ -21,6 +21,7 @@ import (
 	"waybill/carrier/catalog"
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/platform/daemon"
+	"waybill/test/testfile"
 )
 
 const (
@@ -74,10 +75,10 @@ func start(t *testing.T) *rig {
 		}
 		return conn.Close()
 	})
-	require.NoError(t, err, read(t, r.logPath))
+	require.NoError(t, err, testfile.Read(t, r.logPath))
 	t.Cleanup(func() {
 		r.process.Stop(os.Kill)
-		require.NotRegexp(t, "Ada|Jones|Elm|Portland|Traceback|"+secret+"|"+apiKey, read(t, r.logPath))
+		require.NotRegexp(t, "Ada|Jones|Elm|Portland|Traceback|"+secret+"|"+apiKey, testfile.Read(t, r.logPath))
 	})
 
 	settings := filepath.Join(dir, "carriers.yaml")
@@ -129,11 +130,4 @@ func freeAddr(t *testing.T) string {
 	port, err := daemon.FreePort(t.Context())
 	require.NoError(t, err)
 	return fmt.Sprint("127.0.0.1:", port)
-}
-
-func read(t *testing.T, path string) string {
-	t.Helper()
-	text, err := os.ReadFile(path)
-	require.NoError(t, err)
-	return string(text)
 }

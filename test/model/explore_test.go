@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testfile"
 )
 
 var (
@@ -77,7 +79,7 @@ func requireSound(t *testing.T, variants []variant) {
 	for _, v := range variants {
 		require.False(t, titles[v.title()], "two variants are called %q", v.title())
 		titles[v.title()] = true
-		source := read(t, v.file)
+		source := testfile.Read(t, v.file)
 		for _, d := range v.define {
 			name, _, _ := strings.Cut(d, "=")
 			require.Contains(t, source, name, "%s: nothing in %s asks for it", v.title(), v.file)
@@ -88,7 +90,7 @@ func requireSound(t *testing.T, variants []variant) {
 		}
 	}
 	for _, file := range []string{intent, clock, risk, recovery} {
-		for _, mistake := range mistakes.FindAllString(read(t, file), -1) {
+		for _, mistake := range mistakes.FindAllString(testfile.Read(t, file), -1) {
 			require.True(t, used[file+" "+mistake], "%s: no variant has %s", file, mistake)
 		}
 	}
@@ -97,7 +99,7 @@ func requireSound(t *testing.T, variants []variant) {
 // TestVariantsAreTold: the page says of every variant what came of it.
 func TestVariantsAreTold(t *testing.T) {
 	t.Parallel()
-	page := read(t, "README.md")
+	page := testfile.Read(t, "README.md")
 	for _, v := range slices.Concat(holds, bugs, limits) {
 		if v.long {
 			continue
@@ -107,13 +109,6 @@ func TestVariantsAreTold(t *testing.T) {
 			require.Contains(t, page, fmt.Sprintf("| %s: %s | `%s` |", strings.TrimSuffix(v.file, ".pml"), v.name, v.law))
 		}
 	}
-}
-
-func read(t *testing.T, file string) string {
-	t.Helper()
-	content, err := os.ReadFile(file)
-	require.NoError(t, err)
-	return string(content)
 }
 
 // title names a variant in the output, unlike any other.
@@ -144,7 +139,7 @@ func (v variant) flags() []string {
 func (v variant) explore(t *testing.T) row {
 	t.Helper()
 	dir := t.TempDir()
-	source := read(t, v.file)
+	source := testfile.Read(t, v.file)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, v.file), []byte(source), 0o600))
 	run(t, dir, "spin", slices.Concat([]string{"-a"}, v.flags(), []string{v.file})...)
 	optimise := "-O0" // mostly, compiling is what takes the time

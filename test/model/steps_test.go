@@ -1,7 +1,6 @@
 package model_test
 
 import (
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/test/faultpoints"
+	"waybill/test/testfile"
 )
 
 var (
@@ -24,26 +24,25 @@ var (
 // that there are, and fault points that are in the code.
 func TestStepsAreMapped(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("README.md")
-	require.NoError(t, err)
+	page := testfile.Read(t, "README.md")
 	inCode, err := faultpoints.InCode("../..")
 	require.NoError(t, err)
 	mapped := map[string]bool{}
-	for _, row := range stepRow.FindAllStringSubmatch(string(page), -1) {
+	for _, row := range stepRow.FindAllStringSubmatch(page, -1) {
 		for _, step := range quoted.FindAllStringSubmatch(row[1], -1) {
 			mapped[step[1]] = true
 		}
 		for _, function := range quoted.FindAllStringSubmatch(row[2], -1) {
 			file, name, ok := strings.Cut(function[1], ":")
 			require.True(t, ok, "%s: not a file and a function", function[1])
-			require.Regexp(t, `(?m)^func (\([^)]*\) )?`+name+`\(`, read(t, filepath.Join("../..", file)), "%s is gone", function[1])
+			require.Regexp(t, `(?m)^func (\([^)]*\) )?`+name+`\(`, testfile.Read(t, filepath.Join("../..", file)), "%s is gone", function[1])
 		}
 		for _, point := range quoted.FindAllStringSubmatch(row[3], -1) {
 			require.Contains(t, inCode, point[1], "%s: no such fault point", row[1])
 		}
 	}
 	for _, file := range []string{intent, clock, risk, recovery} {
-		for _, step := range inlines.FindAllStringSubmatch(read(t, file), -1) {
+		for _, step := range inlines.FindAllStringSubmatch(testfile.Read(t, file), -1) {
 			require.True(t, mapped[step[1]], "%s: the table says nothing of %s", file, step[1])
 		}
 	}

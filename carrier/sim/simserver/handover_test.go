@@ -3,7 +3,6 @@ package simserver_test
 import (
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/testfile"
 )
 
 func TestPiecesManifestsAndScansSurviveARestart(t *testing.T) {
@@ -69,10 +69,9 @@ func TestPiecesManifestsAndScansSurviveARestart(t *testing.T) {
 		require.Regexp(t, ",freight,"+numbers[i]+",.*,"+amount+",0.00\n", string(invoice))
 		require.Regexp(t, ",void_credit,"+numbers[i]+",.*,-"+amount+",0.00\n", string(invoice))
 	}
-	log, err := os.ReadFile(cfg.RequestLogPath)
-	require.NoError(t, err)
-	require.Contains(t, string(log), `"route":"POST /manifests","status":201,"parcels":2`)
-	require.Contains(t, string(log), `"route":"POST /tracking","status":200,"parcels":2`)
+	log := testfile.Read(t, cfg.RequestLogPath)
+	require.Contains(t, log, `"route":"POST /manifests","status":201,"parcels":2`)
+	require.Contains(t, log, `"route":"POST /tracking","status":200,"parcels":2`)
 
 	require.ErrorContains(t, s.SetFaults(simserver.Faults{TrackRules: []simserver.Rule{{Fault: simserver.OverPrice}}}), "is not one of")
 }

@@ -12,6 +12,7 @@ import (
 
 	"waybill/carrier/sim/simserver"
 	"waybill/carrier/sim/simserver/internal/simtest"
+	"waybill/test/testfile"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")
@@ -50,9 +51,8 @@ func TestInvoice(t *testing.T) {
 			if *update {
 				require.NoError(t, os.WriteFile(golden, got, 0o600))
 			}
-			want, err := os.ReadFile(golden)
-			require.NoError(t, err)
-			require.Empty(t, cmp.Diff(string(want), string(got)))
+			want := testfile.Read(t, golden)
+			require.Empty(t, cmp.Diff(want, string(got)))
 		})
 	}
 }
@@ -90,11 +90,10 @@ func TestInvoiceOfAnEmptyLedger(t *testing.T) {
 
 func TestInvoiceOmitsOtherDialects(t *testing.T) {
 	t.Parallel()
-	path := filepath.Join(t.TempDir(), "ledger.jsonl")
-	require.NoError(t, os.WriteFile(path, []byte(`{"seq":1,"kind":"charge","label_id":"a","tracking_no":"OURS","amount_cents":100}
+	path := testfile.Temp(t, "ledger.jsonl", `{"seq":1,"kind":"charge","label_id":"a","tracking_no":"OURS","amount_cents":100}
 {"seq":2,"kind":"charge","label_id":"b","tracking_no":"THEIRS","amount_cents":100,"dialect":"fedex"}
 {"seq":3,"kind":"void","label_id":"b","tracking_no":"THEIRS","amount_cents":100}
-`), 0o600))
+`)
 	s := simtest.New(t, func(c *simserver.Config) { c.LedgerPath = path })
 	invoice, err := s.Invoice()
 	require.NoError(t, err)

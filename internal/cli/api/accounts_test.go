@@ -15,9 +15,8 @@ func TestAccountsCommands(t *testing.T) {
 	url := testdb.URL(t)
 	pool := testdb.Pool(t, url)
 	require.NoError(t, outbox.Accounts{DB: pool}.Register(t.Context(), "sim", 5000))
-	_, err := pool.Exec(t.Context(), `INSERT INTO unreadable_responses (carrier, intent_id, code, status, content_type, excerpt)
+	testdb.Exec(t, pool, `INSERT INTO unreadable_responses (carrier, intent_id, code, status, content_type, excerpt)
 		VALUES ('sim', gen_random_uuid(), 'malformed', 200, 'text/html', E'a\nb')`)
-	require.NoError(t, err)
 	for _, step := range []struct {
 		args, want string
 		status     int
@@ -39,10 +38,9 @@ func TestAccountListKeepsCurrenciesApart(t *testing.T) {
 	url := testdb.URL(t)
 	pool := testdb.Pool(t, url)
 	require.NoError(t, outbox.Accounts{DB: pool}.Register(t.Context(), "sim", 3000))
-	_, err := pool.Exec(t.Context(), `
+	testdb.Exec(t, pool, `
 		INSERT INTO purchase_stats
 		SELECT now() + interval '1 day', 'sim', currency, 0, 1, 0, cents, 0 FROM (VALUES ('USD', 1650), ('EUR', 825)) AS v (currency, cents)`)
-	require.NoError(t, err)
 	_, stdout, stderr := execute(t.Context(), map[string]string{"DATABASE_URL": url}, "accounts", "list")
 	require.Regexp(t, `sim +active +1650 +3000 +spent 8.25 EUR and 16.50 USD\n`, stdout, stderr)
 }

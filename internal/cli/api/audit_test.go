@@ -12,11 +12,10 @@ import (
 	"waybill/test/testdb"
 )
 
-func auditLog(t *testing.T, pool *pgxpool.Pool) (entries []string) {
+func auditLog(t *testing.T, pool *pgxpool.Pool) []string {
 	t.Helper()
-	require.NoError(t, pool.QueryRow(t.Context(), `
-		SELECT array_agg(concat_ws('|', actor, action, subject, reason) ORDER BY entry_id) FROM audit_log`).Scan(&entries))
-	return entries
+	return testdb.Value[[]string](t, pool, `
+		SELECT array_agg(concat_ws('|', actor, action, subject, reason) ORDER BY entry_id) FROM audit_log`)
 }
 
 func TestEndSessions(t *testing.T) {

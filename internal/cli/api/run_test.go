@@ -6,8 +6,6 @@ import (
 	"encoding/json/v2"
 	"io"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -17,6 +15,7 @@ import (
 
 	"waybill/internal/platform/command"
 	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 // terminal is what a command printed; it may be read while the command runs.
@@ -202,9 +201,7 @@ func TestCommands(t *testing.T) {
 
 func carriersFile(t *testing.T) string {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "carriers.yaml")
-	require.NoError(t, os.WriteFile(path, []byte(carriersYAML), 0o600))
-	return path
+	return testfile.Temp(t, "carriers.yaml", carriersYAML)
 }
 
 // serve runs the service, until stop or the end of the test, and requires that it ends well.

@@ -16,6 +16,7 @@ import (
 	"waybill/internal/operations/archive/archivetest"
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
+	"waybill/test/testdb"
 )
 
 // TestArchivingChangesNoResult gives two databases the same files over several nights. One archives all that it can
@@ -53,8 +54,7 @@ func month(t *testing.T, seed uint64, archiving bool) (steps []string) {
 	night := func(day int, args ...string) {
 		got := b.nightly(config, day, args...)
 		require.Empty(t, got.stderr)
-		var text string
-		require.NoError(t, b.pool.QueryRow(t.Context(), `SELECT coalesce(string_agg(f::text, E'\n' ORDER BY finding_id), '') FROM findings AS f`).Scan(&text))
+		text := testdb.Value[string](t, b.pool, `SELECT coalesce(string_agg(f::text, E'\n' ORDER BY finding_id), '') FROM findings AS f`)
 		for _, name := range []string{"sim", "acme", "usps", "easypost", "fedex", "ups"} {
 			for _, file := range []string{report.InvoicesName, report.AccrualsName, report.ExceptionsName} {
 				text += b.reported(fmt.Sprintf("2026-03-%02d/%s/%s", day, name, file))
@@ -68,8 +68,7 @@ func month(t *testing.T, seed uint64, archiving bool) (steps []string) {
 		b.replaceFiles(chance, arrived)
 		night(10 + 4*n)
 	}
-	var sum string
-	require.NoError(t, b.pool.QueryRow(t.Context(), `SELECT min(sha256) FROM invoice_files WHERE carrier = 'fedex'`).Scan(&sum))
+	sum := testdb.Value[string](t, b.pool, `SELECT min(sha256) FROM invoice_files WHERE carrier = 'fedex'`)
 	for _, action := range []string{"withdraw", "restore"} {
 		b.must("files", action, sum[:12], "--why", "a test")
 		step(b.must("invoices"))

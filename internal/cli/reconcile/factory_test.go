@@ -19,6 +19,7 @@ import (
 
 	"waybill/reconcile/report"
 	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 // bundle is a fresh database, a folder of invoices and a place for the report.
@@ -158,8 +159,7 @@ func (b *bundle) saveKey(l label) {
 
 func (b *bundle) exec(sql string, args ...any) {
 	b.t.Helper()
-	_, err := b.pool.Exec(b.t.Context(), sql, args...)
-	require.NoError(b.t, err)
+	testdb.Exec(b.t, b.pool, sql, args...)
 }
 
 // row is a line of an invoice to print.
@@ -263,9 +263,7 @@ func (b *bundle) exceptionRows() []map[string]string {
 
 func (b *bundle) reported(name string) string {
 	b.t.Helper()
-	content, err := os.ReadFile(filepath.Join(b.out, name))
-	require.NoError(b.t, err)
-	return string(content)
+	return testfile.Read(b.t, filepath.Join(b.out, name))
 }
 
 // listing is what lies in the report's folder.

@@ -3,7 +3,6 @@ package reconcile
 import (
 	"context"
 	"net/url"
-	"os"
 	"strings"
 	"testing"
 
@@ -11,14 +10,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/migrations"
+	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 // manualGrants are the statements of the manual.
 func manualGrants(t *testing.T) []string {
 	t.Helper()
-	manual, err := os.ReadFile("../../../docs/finance/reconcile-reference.md")
-	require.NoError(t, err)
-	_, block, found := strings.Cut(string(manual), "```sql\n")
+	manual := testfile.Read(t, "../../../docs/finance/reconcile-reference.md")
+	_, block, found := strings.Cut(manual, "```sql\n")
 	require.True(t, found)
 	block, _, _ = strings.Cut(block, "```")
 	return strings.Split(strings.TrimSpace(block), "\n")
@@ -28,8 +28,7 @@ func manualGrants(t *testing.T) []string {
 // gets those of "waybill migrate --reconcile-role".
 func (b *bundle) as(grants []string) {
 	b.t.Helper()
-	var role string
-	require.NoError(b.t, b.pool.QueryRow(b.t.Context(), `SELECT current_database() || '_finance'`).Scan(&role))
+	role := testdb.Value[string](b.t, b.pool, `SELECT current_database() || '_finance'`)
 	name := pgx.Identifier{role}.Sanitize()
 	b.exec(`CREATE ROLE ` + name)
 	b.t.Cleanup(func() {
@@ -91,8 +90,7 @@ func TestTheGrantsOfTheManualAreEnough(t *testing.T) {
 			id := b.exceptionRows()[0]["finding_id"]
 			require.Equal(t, exitClean, b.command("findings", "ack", id, "--why=small", "--actor=ann").status)
 			require.Equal(t, strings.HasPrefix(tt.name, "Settle"), b.intentState() == "purchased")
-			var events int
-			require.NoError(t, b.pool.QueryRow(t.Context(), `SELECT count(*) FROM webhook_deliveries`).Scan(&events))
+			events := testdb.Value[int](t, b.pool, `SELECT count(*) FROM webhook_deliveries`)
 			require.Equal(t, strings.HasPrefix(tt.name, "Settle"), events == 1, "its caller hears of it")
 		})
 	}

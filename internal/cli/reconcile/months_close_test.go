@@ -46,8 +46,7 @@ func TestChecklist(t *testing.T) {
 	b.bill("I2", "2026-03-10", "freight 2 5.00")
 	b.bill("I3", "2026-03-17", "invoice_level - 1.00")
 	b.nightly(config, 31)
-	var gap string
-	require.NoError(t, b.pool.QueryRow(t.Context(), `SELECT finding_id FROM findings WHERE state <> 'cleared'`).Scan(&gap))
+	gap := testdb.Value[string](t, b.pool, `SELECT finding_id FROM findings WHERE state <> 'cleared'`)
 	b.decide("ack", gap)
 	got := b.command("close", "2026-03")
 	require.Equal(t, exitClean, got.status)

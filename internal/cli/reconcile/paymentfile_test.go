@@ -2,7 +2,6 @@ package reconcile
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"waybill/internal/finance"
+	"waybill/test/testfile"
 )
 
 const paymentsHeader = "invoice_no,amount,date,reference\n"
@@ -20,8 +20,7 @@ const paymentsHeader = "invoice_no,amount,date,reference\n"
 // importArgs writes a payments file outside the folder of invoices, and returns the command that imports it.
 func (b *bundle) importArgs(content string, more ...string) []string {
 	b.t.Helper()
-	path := filepath.Join(b.t.TempDir(), "payments")
-	require.NoError(b.t, os.WriteFile(path, []byte(content), 0o600))
+	path := testfile.Temp(b.t, "payments", content)
 	return append([]string{"payments", "import", path}, more...)
 }
 

@@ -1,22 +1,19 @@
 package reconcile
 
 import (
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"waybill/reconcile/evaluate"
+	"waybill/test/testfile"
 )
 
 // rulesFile writes a rules file beside the invoices' folder.
 func (b *bundle) rulesFile(content string) string {
 	b.t.Helper()
-	path := filepath.Join(b.t.TempDir(), "rules.yaml")
-	require.NoError(b.t, os.WriteFile(path, []byte(content), 0o600))
-	return path
+	return testfile.Temp(b.t, "rules.yaml", content)
 }
 
 func TestRunFollowsTheRulesFile(t *testing.T) {
@@ -139,8 +136,7 @@ func TestRunRefusesRulesThatItCannotFollow(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			path := filepath.Join(t.TempDir(), "rules.yaml")
-			require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
+			path := testfile.Temp(t, "rules.yaml", content)
 			_, err := evaluate.LoadRules(path)
 			require.Error(t, err)
 		})

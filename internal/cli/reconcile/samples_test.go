@@ -2,7 +2,6 @@ package reconcile
 
 import (
 	"encoding/csv"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/report"
+	"waybill/test/testfile"
 )
 
 // withSampleLabels loads the labels that the files in testdata bill. All their values are invented.
@@ -26,9 +26,7 @@ func withSampleLabels(t *testing.T) *bundle {
 
 func sample(t *testing.T, name string) string {
 	t.Helper()
-	content, err := os.ReadFile(filepath.Join("testdata", name))
-	require.NoError(t, err)
-	return string(content)
+	return testfile.Read(t, filepath.Join("testdata", name))
 }
 
 // night runs "DAY CARRIER ARG…" as of that day of March 2026. Files are in testdata.

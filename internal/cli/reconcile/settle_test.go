@@ -12,6 +12,7 @@ import (
 
 	"waybill/outbox"
 	"waybill/reconcile/evaluate"
+	"waybill/test/testdb"
 )
 
 // doubt inserts an intent in doubt that was called for an account, as the worker leaves one.
@@ -28,11 +29,10 @@ func (b *bundle) doubt(n int, account string) {
 		VALUES ('fulfilment', $1, decode(repeat('00', 32), 'hex'), $2)`, key(n), bought)
 }
 
-func (b *bundle) intentState() (state string) {
+func (b *bundle) intentState() string {
 	b.t.Helper()
-	require.NoError(b.t, b.pool.QueryRow(b.t.Context(),
-		`SELECT state FROM label_intents WHERE intent_id = $1`, label{n: 1}.intentID()).Scan(&state))
-	return state
+	return testdb.Value[string](b.t, b.pool,
+		`SELECT state FROM label_intents WHERE intent_id = $1`, label{n: 1}.intentID())
 }
 
 func TestAnInvoiceLineSettlesAnIntentInDoubt(t *testing.T) {
@@ -380,8 +380,7 @@ func TestTheAccountThatWasCalledIsKept(t *testing.T) {
 	b.invoiceFile("march.csv", "INV-1", "8.40", row{tracking: "SIM000077", ref: reference(1), amount: "8.40"})
 	b.run("--settle")
 	require.Equal(t, "purchased", b.intentState())
-	var account string
-	require.NoError(t, b.pool.QueryRow(t.Context(), `SELECT account FROM labels`).Scan(&account))
+	account := testdb.Value[string](t, b.pool, `SELECT account FROM labels`)
 	require.Equal(t, "0SIM-1", account)
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/report"
+	"waybill/test/testdb"
 )
 
 // states reads the report: "kind tracking state" for each finding.
@@ -31,10 +32,8 @@ func (b *bundle) states() []string {
 // stateOf is a finding's state as it is kept.
 func (b *bundle) stateOf(id string) string {
 	b.t.Helper()
-	var state string
-	require.NoError(b.t, b.pool.QueryRow(b.t.Context(),
-		`SELECT coalesce((SELECT state FROM findings WHERE finding_id = $1), 'not kept')`, id).Scan(&state))
-	return state
+	return testdb.Value[string](b.t, b.pool,
+		`SELECT coalesce((SELECT state FROM findings WHERE finding_id = $1), 'not kept')`, id)
 }
 
 // command runs another command than run.
@@ -47,10 +46,9 @@ func (b *bundle) command(args ...string) result {
 	return result{status: status, stdout: stdout.String(), stderr: stderr.String()}
 }
 
-func (b *bundle) count(table string) (n int) {
+func (b *bundle) count(table string) int {
 	b.t.Helper()
-	require.NoError(b.t, b.pool.QueryRow(b.t.Context(), `SELECT count(*) FROM `+table).Scan(&n))
-	return n
+	return testdb.Value[int](b.t, b.pool, `SELECT count(*) FROM `+table)
 }
 
 func TestRunRemembersInvoicesOfEarlierMonths(t *testing.T) {
@@ -421,8 +419,7 @@ func TestAMissedNightIsCaughtUp(t *testing.T) {
 	b.file("third.csv", printInvoiceFile("INV-3", "2026-04-03", "8.40", one))
 	require.Equal(t, exitInput, b.run("--as-of=2026-04-03").status)
 	require.Equal(t, []string{"error file_unreadable", "error invoice_changed", "error billed_twice SIM000001 8.40"}, b.exceptions())
-	var kept int64
-	require.NoError(t, b.pool.QueryRow(t.Context(), `SELECT cents FROM invoice_totals WHERE invoice_no = 'INV-2'`).Scan(&kept))
+	kept := testdb.Value[int64](t, b.pool, `SELECT cents FROM invoice_totals WHERE invoice_no = 'INV-2'`)
 	require.Zero(t, kept, "the cheaper version counts")
 }
 
@@ -681,8 +678,7 @@ func TestStateHoldsNoPersonalData(t *testing.T) {
 	plantEverything(b)
 	b.run()
 	for _, table := range []string{"invoice_files", "invoices", "invoice_lines", "findings", "invoice_totals"} {
-		var text string
-		require.NoError(t, b.pool.QueryRow(t.Context(), `SELECT coalesce(string_agg(t::text, ' '), '') FROM `+table+` t`).Scan(&text))
+		text := testdb.Value[string](t, b.pool, `SELECT coalesce(string_agg(t::text, ' '), '') FROM `+table+` t`)
 		require.NotEmpty(t, text)
 		require.NotContains(t, text, "Jane")
 		require.NotContains(t, text, "Elm Street")

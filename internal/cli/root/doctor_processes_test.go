@@ -45,10 +45,9 @@ func TestDoctorComparesProcesses(t *testing.T) {
 	write("b", "c")
 	require.Contains(t, doctor(), "FAIL  carriers.yaml: account b: the rename is ambiguous")
 
-	_, err = pool.Exec(t.Context(), `
+	testdb.Exec(t, pool, `
 		INSERT INTO river_queue (name, updated_at) VALUES ('labels-a', now());
 		INSERT INTO unserved_accounts (carrier, removed) VALUES ('idle', true)`)
-	require.NoError(t, err)
 	out := doctor()
 	require.Contains(t, out, "warn  processes: version differs: an earlier release (worker)")
 	require.NotContains(t, out, "idle", "a removed account without work needs no attention")

@@ -128,8 +128,7 @@ func TestDoctorFindsFaultsInThePurchasePath(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d := newRestrictedRoles(t)
-			_, err := d.owner.Exec(t.Context(), strings.ReplaceAll(tc.fault, "ROLE", d.names[tc.program]))
-			require.NoError(t, err)
+			testdb.Exec(t, d.owner, strings.ReplaceAll(tc.fault, "ROLE", d.names[tc.program]))
 			require.Regexp(t, tc.want, d.doctor(t, tc.program, "false"))
 		})
 	}

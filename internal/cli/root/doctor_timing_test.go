@@ -1,14 +1,13 @@
 package root
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/catalog"
+	"waybill/test/testfile"
 )
 
 // The check opens no connection, so these hosts are never contacted.
@@ -24,8 +23,7 @@ func TestDoctorWarnsOfShortTimes(t *testing.T) {
 		{easypost + "base_url: 'http://127.0.0.1:1', " + short, "", `^$`},
 		{"kind: sim, base_url: 'https://carrier.invalid', " + short, "", `^$`},
 	} {
-		path := filepath.Join(t.TempDir(), "carriers.yaml")
-		require.NoError(t, os.WriteFile(path, []byte("carriers: [{name: a, account: A, currency: USD, class: lookup, "+tt.entry+"}]"), 0o600))
+		path := testfile.Temp(t, "carriers.yaml", "carriers: [{name: a, account: A, currency: USD, class: lookup, "+tt.entry+"}]")
 		getenv := func(name string) string {
 			return map[string]string{"KEY": "EZAKinvented", "WAYBILL_CARRIER_TIMEOUT": tt.workerTimeout}[name]
 		}

@@ -1,18 +1,17 @@
 package root
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testfile"
 )
 
 func TestEnvFileSaysWhetherItIsUsed(t *testing.T) {
 	t.Parallel()
-	path := filepath.Join(t.TempDir(), envFile)
-	require.NoError(t, os.WriteFile(path, []byte("DATABASE_URL=ours\nWAYBILL_CARRIERS=ours\n"), 0o600))
+	path := testfile.Temp(t, envFile, "DATABASE_URL=ours\nWAYBILL_CARRIERS=ours\n")
 	const ignored = "Ignoring FILE, because DATABASE_URL is set. To use the file, unset DATABASE_URL.\n"
 	for name, tt := range map[string]struct {
 		args, database, carriers, log string

@@ -84,8 +84,7 @@ func TestDoctorReportsEveryProblem(t *testing.T) {
 		`carriers: [{name: sim, kind: sim, account: A, currency: USD, class: keyed, base_url: "`+denying.URL+`"}]`), 0o600))
 	url := testdb.Empty(t)
 	pool := testdb.Pool(t, url)
-	_, err := pool.Exec(t.Context(), `ALTER DATABASE "`+pool.Config().ConnConfig.Database+`" SET synchronous_commit = off`)
-	require.NoError(t, err)
+	testdb.Exec(t, pool, `ALTER DATABASE "`+pool.Config().ConnConfig.Database+`" SET synchronous_commit = off`)
 	require.Regexp(t, `(?s)ok    database.*FAIL  synchronous_commit.*FAIL  schema.*waybill migrate.*ok    configuration.*FAIL  carrier sim.*401`,
 		run(t, 1, "doctor", "--database-url", url, "--carriers", carriers))
 }
@@ -100,8 +99,7 @@ func TestMigrateNamesItsDatabaseAndAMissingPrivilege(t *testing.T) {
 
 	_, remedy, found := strings.Cut(run(t, 1, "migrate", "--database-url", url), ": GRANT ")
 	require.True(t, found)
-	_, err = pool.Exec(t.Context(), "GRANT "+remedy)
-	require.NoError(t, err)
+	testdb.Exec(t, pool, "GRANT "+remedy)
 	require.Regexp(t, `^Using database "`+pool.Config().ConnConfig.Database+`" on \S+, port \d+\.\nThe database is up to date\.\n$`,
 		run(t, 0, "migrate", "--database-url", url))
 	require.NotContains(t, run(t, 1, "migrate", "--database-url=postgres://u:hunter2@/shop?host="+t.TempDir()), "hunter2")

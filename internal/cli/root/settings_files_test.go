@@ -1,20 +1,18 @@
 package root
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testfile"
 )
 
 func TestEndlessSettingsFilesAreRefused(t *testing.T) {
 	t.Parallel()
 	file := func(content string) string {
-		path := filepath.Join(t.TempDir(), "settings.yaml")
-		require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
-		return path
+		return testfile.Temp(t, "settings.yaml", content)
 	}
 	account := func(setting string) string {
 		return file(`carriers: [{name: sim, kind: sim, account: A, currency: USD, class: keyed, base_url: "https://127.0.0.1:1", ` + setting + `}]`)

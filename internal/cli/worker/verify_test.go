@@ -2,7 +2,6 @@ package worker
 
 import (
 	"context"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/platform/command"
 	"waybill/test/accounts"
+	"waybill/test/testfile"
 )
 
 func verify(t *testing.T, set *accounts.Set, args ...string) (status int, output string) {
@@ -129,8 +129,7 @@ const ownOrder = `{"order_id": 1001, "parcel_no": 1, "service": "02", "weight_g"
 
 func verifyOrder(t *testing.T, set *accounts.Set, content string) (status int, output string) {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "order.json")
-	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
+	path := testfile.Temp(t, "order.json", content)
 	return verify(t, set, "ups", "--order", path)
 }
 

@@ -79,8 +79,7 @@ func TestVersions(t *testing.T) {
 	t.Parallel()
 	db := testdb.New(t)
 	exec := func(sql string) {
-		_, err := db.Exec(t.Context(), sql)
-		require.NoError(t, err)
+		testdb.Exec(t, db, sql)
 	}
 	join(t, db, API, "name: a", "")
 	exec(`
@@ -99,12 +98,11 @@ func TestVersions(t *testing.T) {
 func TestAWorkerOfSchema49IsOutdated(t *testing.T) {
 	t.Parallel()
 	db := testdb.New(t)
-	_, err := db.Exec(t.Context(), `
+	testdb.Exec(t, db, `
 		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, seen_at) VALUES
 			(gen_random_uuid(), 'worker', '', '', '{"a": {}, "b": {}}', '', '', now()),
 			(gen_random_uuid(), 'worker', '', '', '{"a": {}}', '', '', now()),
 			(gen_random_uuid(), 'worker', '', '', '{"stopped": {}}', '', '', now() - interval '1 minute')`)
-	require.NoError(t, err)
 	running, err := Read(t.Context(), db)
 	require.NoError(t, err)
 	require.Empty(t, running.Processes)
@@ -117,8 +115,7 @@ func TestOnlyWorkersReportWebhookNetworks(t *testing.T) {
 	db := testdb.New(t)
 	join(t, db, API, "name: a", "")
 	join(t, db, Worker, "name: a", "")
-	var reported []string
-	require.NoError(t, db.QueryRow(t.Context(), `
-		SELECT array_agg(concat_ws(' ', program, webhook_networks) ORDER BY program) FROM live_processes`).Scan(&reported))
+	reported := testdb.Value[[]string](t, db, `
+		SELECT array_agg(concat_ws(' ', program, webhook_networks) ORDER BY program) FROM live_processes`)
 	require.Equal(t, []string{"api", "worker {}"}, reported)
 }

@@ -103,22 +103,19 @@ func (d *database) clone() *database {
 	d.pool.Reset()
 	pool.Reset()
 	for _, sql := range []string{`DROP DATABASE ` + name + ` WITH (FORCE)`, `CREATE DATABASE ` + name + ` TEMPLATE ` + d.pool.Config().ConnConfig.Database} {
-		_, err := admin.Exec(d.t.Context(), sql)
-		require.NoError(d.t, err)
+		testdb.Exec(d.t, admin, sql)
 	}
 	return &database{t: d.t, url: url, pool: pool, buckets: d.buckets}
 }
 
 func (d *database) exec(sql string, args ...any) {
 	d.t.Helper()
-	_, err := d.pool.Exec(d.t.Context(), sql, args...)
-	require.NoError(d.t, err)
+	testdb.Exec(d.t, d.pool, sql, args...)
 }
 
-func (d *database) count(from string) (n int) {
+func (d *database) count(from string) int {
 	d.t.Helper()
-	require.NoError(d.t, d.pool.QueryRow(d.t.Context(), `SELECT count(*) FROM `+from).Scan(&n))
-	return n
+	return testdb.Value[int](d.t, d.pool, `SELECT count(*) FROM `+from)
 }
 
 // pass moves the database's deadlines into the past, as if time had passed.
@@ -146,9 +143,8 @@ var orders atomic.Int64
 // insertLabel stores a label without its intent.
 func (d *database) insertLabel(id uuid.UUID) {
 	require.NoError(d.t, pgx.BeginFunc(d.t.Context(), d.pool, func(tx pgx.Tx) error {
-		_, err := tx.Exec(d.t.Context(), `SET LOCAL session_replication_role = replica`)
-		require.NoError(d.t, err)
-		_, err = tx.Exec(d.t.Context(), `
+		testdb.Exec(d.t, tx, `SET LOCAL session_replication_role = replica`)
+		_, err := tx.Exec(d.t.Context(), `
 			INSERT INTO labels (label_id, intent_id, caller_id, order_id, parcel_no, label_version, carrier, account, service, tracking_no,
 				cost_cents, currency, label_format, created_by_key, carrier_key, reference, carrier_label_id, learned_by, bought_at)
 			VALUES ($1, $1, 'shop', $2, 1, 1, 'sim', 'A', 'ground', $3, 600, 'USD', 'pdf', $3, $3, $3, $3, 'call', now())`,

@@ -43,8 +43,7 @@ func (f *fixture) label(pieces ...carrier.Document) uuid.UUID {
 
 func (f *fixture) exec(sql string, args ...any) {
 	f.t.Helper()
-	_, err := f.db.Exec(f.t.Context(), sql, args...)
-	require.NoError(f.t, err)
+	testdb.Exec(f.t, f.db, sql, args...)
 }
 
 func (f *fixture) try(r Request) (result Result, err error) {

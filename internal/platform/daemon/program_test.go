@@ -1,20 +1,19 @@
 package daemon
 
 import (
-	"os"
 	"os/exec"
-	"path/filepath"
 	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testfile"
 )
 
 // script runs a shell script whose log already has the address of an earlier run.
 func script(t *testing.T, text string) *Program {
 	t.Helper()
-	log := filepath.Join(t.TempDir(), "log")
-	require.NoError(t, os.WriteFile(log, []byte("listening on http://earlier\n"), 0o600))
+	log := testfile.Temp(t, "log", "listening on http://earlier\n")
 	p, err := Launch("script", log, exec.CommandContext(t.Context(), "/bin/sh", "-c", text))
 	require.NoError(t, err)
 	t.Cleanup(p.Kill)

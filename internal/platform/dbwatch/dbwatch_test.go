@@ -47,8 +47,7 @@ func TestSettingsAreThoseOfTheProcess(t *testing.T) {
 	require.Contains(t, got, "unsafe_setting fsync")
 	require.Contains(t, got, "unsafe_setting full_page_writes")
 
-	_, err := owner.Exec(t.Context(), `ALTER DATABASE "`+owner.Config().ConnConfig.Database+`" SET synchronous_commit = off`)
-	require.NoError(t, err)
+	testdb.Exec(t, owner, `ALTER DATABASE "`+owner.Config().ConnConfig.Database+`" SET synchronous_commit = off`)
 	require.Subset(t, scrape(t, New(testdb.Pool(t, url), time.Now)), map[string]float64{"unsafe_setting synchronous_commit": 1})
 }
 
@@ -65,11 +64,9 @@ func TestRestrictedRoleSeesOtherSessions(t *testing.T) {
 	open, err := owner.Begin(t.Context())
 	require.NoError(t, err)
 	defer func() { require.NoError(t, open.Rollback(t.Context())) }()
-	_, err = open.Exec(t.Context(), `SELECT pg_current_xact_id()`)
-	require.NoError(t, err)
+	testdb.Exec(t, open, `SELECT pg_current_xact_id()`)
 	for range 50 {
-		_, err := owner.Exec(t.Context(), `SELECT pg_current_xact_id()`)
-		require.NoError(t, err)
+		testdb.Exec(t, owner, `SELECT pg_current_xact_id()`)
 	}
 	config := owner.Config().ConnConfig.Config.Copy()
 	config.RuntimeParams["replication"] = "true"
@@ -81,8 +78,7 @@ func TestRestrictedRoleSeesOtherSessions(t *testing.T) {
 	require.Greater(t, got["oldest_transaction_age"], 50.0)
 	require.Subset(t, got, map[string]float64{"asynchronous_standby": 1, "unsafe_setting fsync": 1})
 
-	_, err = owner.Exec(t.Context(), `INSERT INTO database_lineage (synchronous_storage) VALUES (true)`)
-	require.NoError(t, err)
+	testdb.Exec(t, owner, `INSERT INTO database_lineage (synchronous_storage) VALUES (true)`)
 	require.Subset(t, scrape(t, c), map[string]float64{"asynchronous_standby": 0, "unsafe_setting fsync": 0, "unsafe_setting full_page_writes": 0})
 }
 

@@ -2,8 +2,6 @@ package console
 
 import (
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -12,6 +10,7 @@ import (
 	"waybill/caller"
 	"waybill/carrier/catalog"
 	"waybill/outbox"
+	"waybill/test/testfile"
 )
 
 // manifest stores a manifest of today's labels and returns its path.
@@ -98,9 +97,8 @@ func TestEndOfDay(t *testing.T) {
 func TestEndOfDayDoesNotOfferLabelsPastTheirDeadline(t *testing.T) {
 	t.Parallel()
 	f := setup(t, Settings{})
-	path := filepath.Join(t.TempDir(), "carriers.yaml")
-	require.NoError(t, os.WriteFile(path, []byte(`carriers: [{name: sim, kind: shipengine, base_url: "http://127.0.0.1:1", account: SIM-1,
-  currency: USD, class: lookup, lookup_processing: 1s, secret_env: SECRET, options: {carrier_id: se-1}}]`), 0o600))
+	path := testfile.Temp(t, "carriers.yaml", `carriers: [{name: sim, kind: shipengine, base_url: "http://127.0.0.1:1", account: SIM-1,
+  currency: USD, class: lookup, lookup_processing: 1s, secret_env: SECRET, options: {carrier_id: se-1}}]`)
 	carriers, err := catalog.Load(path, func(string) string { return "secret" })
 	require.NoError(t, err)
 	for _, c := range f.consoles {

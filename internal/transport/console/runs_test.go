@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"html"
 	"net/http"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
+	"waybill/test/testfile"
 )
 
 // links returns the target of every link on a page.
@@ -70,9 +70,8 @@ func TestEveryLinkOfAReportWorks(t *testing.T) {
 	files := v.followReportLinks(run)
 	require.Len(t, files, 5)
 	for name, content := range files {
-		written, err := os.ReadFile(filepath.Join(folder, name))
-		require.NoError(t, err)
-		require.Equal(t, string(written), content, name)
+		written := testfile.Read(t, filepath.Join(folder, name))
+		require.Equal(t, written, content, name)
 	}
 	require.Contains(t, v.get(run+"report.html").body, `href="/console/disputes?carrier=sim#file"`)
 	require.Empty(t, v.signIn(caller.FinanceRead).followReportLinks(run), "files need the finance role")

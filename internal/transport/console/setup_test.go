@@ -99,14 +99,12 @@ func (f *fixture) breakEvaluations() {
 
 func (f *fixture) exec(sql string, args ...any) {
 	f.t.Helper()
-	_, err := f.Records.DB.Exec(f.t.Context(), sql, args...)
-	require.NoError(f.t, err)
+	testdb.Exec(f.t, f.Records.DB, sql, args...)
 }
 
-func (f *fixture) value(sql string, args ...any) (text string) {
+func (f *fixture) value(sql string, args ...any) string {
 	f.t.Helper()
-	require.NoError(f.t, f.Records.DB.QueryRow(f.t.Context(), `SELECT (`+sql+`)::text`, args...).Scan(&text))
-	return text
+	return testdb.Value[string](f.t, f.Records.DB, `SELECT (`+sql+`)::text`, args...)
 }
 
 // doubtful stores an intent after one unresolved call, which showed a label unless tracking is empty.

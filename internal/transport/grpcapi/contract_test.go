@@ -16,6 +16,7 @@ import (
 
 	"waybill/internal/contract/problem"
 	"waybill/internal/transport/grpcapi/waybillv1"
+	"waybill/test/testfile"
 )
 
 // openAPI flattens a schema of the HTTP contract to the JSON type of each field's path.
@@ -129,9 +130,7 @@ func TestEveryMethodIsServedAndDeclaresItsIdempotency(t *testing.T) {
 
 func serviceConfig(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile("../../../proto/waybill/v1/service_config.json")
-	require.NoError(t, err)
-	return string(text)
+	return testfile.Read(t, "../../../proto/waybill/v1/service_config.json")
 }
 
 func TestOnlyTransientErrorsAreRetried(t *testing.T) {

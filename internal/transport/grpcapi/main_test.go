@@ -6,8 +6,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -35,6 +33,7 @@ import (
 	"waybill/internal/transport/httpapi"
 	"waybill/outbox"
 	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: m}) }
@@ -75,8 +74,7 @@ func setup(t *testing.T, changes ...func(*apicore.Core)) *rig {
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, box.Close(context.Background())) })
-	path := filepath.Join(t.TempDir(), "carriers.yaml")
-	require.NoError(t, os.WriteFile(path, []byte(carriersYAML), 0o600))
+	path := testfile.Temp(t, "carriers.yaml", carriersYAML)
 	carriers, err := catalog.Load(path, func(string) string { return "" })
 	require.NoError(t, err)
 	var stopping context.Context
@@ -173,10 +171,9 @@ func (r *rig) post(url, body string, header ...string) (int, map[string]any) {
 	return res.StatusCode, fields
 }
 
-func (r *rig) count(query string) (n int) {
+func (r *rig) count(query string) int {
 	r.t.Helper()
-	require.NoError(r.t, r.db.QueryRow(r.t.Context(), query).Scan(&n))
-	return n
+	return testdb.Value[int](r.t, r.db, query)
 }
 
 // failure is an error with its standard details.

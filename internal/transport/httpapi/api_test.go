@@ -8,8 +8,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -34,6 +32,7 @@ import (
 	"waybill/internal/transport/apicore"
 	"waybill/outbox"
 	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 const carriersYAML = `
@@ -150,8 +149,7 @@ func shortBodyTimeout(a *api) { a.core.BodyTimeout = 50 * time.Millisecond }
 
 func loadCatalog(t *testing.T, text string) *catalog.Catalog {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "carriers.yaml")
-	require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+	path := testfile.Temp(t, "carriers.yaml", text)
 	carriers, err := catalog.Load(path, func(string) string { return "" })
 	require.NoError(t, err)
 	return carriers

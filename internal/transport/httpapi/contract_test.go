@@ -12,6 +12,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/contract/problem"
 	"waybill/internal/transport/apicore"
+	"waybill/test/testdb"
 )
 
 // TestContract holds what belongs to no single status: what is the same request, and what a repeat of
@@ -127,11 +128,10 @@ func TestContract(t *testing.T) {
 		o := b.order()
 		saved, id := b.purchase(t, b.accepted(t, o), "")
 		first := b.post(t, o)
-		_, err := b.pool.Exec(t.Context(), `
+		testdb.Exec(t, b.pool, `
 			UPDATE labels
 			SET void_state = 'voided', voided_at = now(), held = true, note = 'changed', revision = 2
 			WHERE label_id = $1`, id)
-		require.NoError(t, err)
 		requireSame := func(again answer) {
 			require.Equal(t, saved, again.body)
 			for _, name := range []string{"Location", "ETag", "Content-Type", "Content-Length", "Idempotent-Replayed"} {
@@ -195,11 +195,10 @@ func TestContract(t *testing.T) {
 		o := b.order()
 		o.body = strings.Replace(o.body, "2 Low St", `2 Low\\u0000 St \\ud800`, 1)
 		b.accepted(t, o)
-		var stored carrier.Shipment
-		require.NoError(t, b.pool.QueryRow(t.Context(), `
+		stored := testdb.Value[carrier.Shipment](t, b.pool, `
 			SELECT request
 			FROM label_intents
-			WHERE order_id = $1`, o.id).Scan(&stored))
+			WHERE order_id = $1`, o.id)
 		require.Equal(t, `2 Low\u0000 St \ud800`, stored.ShipTo.Street1)
 	})
 }

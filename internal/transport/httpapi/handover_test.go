@@ -5,8 +5,6 @@ import (
 	"encoding/json/v2"
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -18,6 +16,7 @@ import (
 	"waybill/carrier/catalog"
 	"waybill/internal/contract/problem"
 	"waybill/outbox"
+	"waybill/test/testfile"
 )
 
 func (b *testBundle) postJSON(t *testing.T, path, key string, body any, changes ...change) answer {
@@ -172,8 +171,7 @@ func TestManifestRoutes(t *testing.T) {
 
 func loadFedEx(t *testing.T) *catalog.Catalog {
 	t.Helper()
-	secret := filepath.Join(t.TempDir(), "secret")
-	require.NoError(t, os.WriteFile(secret, []byte("s"), 0o600))
+	secret := testfile.Temp(t, "secret", "s")
 	return loadCatalog(t, fmt.Sprintf(`carriers:
   - {name: sim, kind: fedex, base_url: "http://127.0.0.1:1", account: "123456789", currency: USD, class: blind,
      secret_file: %q, options: {client_id: id}}`, secret))

@@ -9,6 +9,7 @@ import (
 
 	"waybill/internal/contract/problem"
 	"waybill/outbox"
+	"waybill/test/testdb"
 )
 
 // reprint is the next version of an order's label.
@@ -53,9 +54,8 @@ func TestReprint(t *testing.T) {
 		require.Contains(t, pointers(b.post(t, wish(o)).requireProblem(t, problem.InvalidRequest)), "/void_previous")
 		b.purchase(t, b.accepted(t, o), "")
 		id := b.accepted(t, wish(o.reprint()))
-		var kept bool
-		require.NoError(t, b.pool.QueryRow(t.Context(), `
-			SELECT void_previous FROM label_intents WHERE intent_id = $1`, id).Scan(&kept))
+		kept := testdb.Value[bool](t, b.pool, `
+			SELECT void_previous FROM label_intents WHERE intent_id = $1`, id)
 		require.True(t, kept)
 		b.post(t, wish(o.reprint())).requireProblem(t, problem.RequestInProgress)
 		b.post(t, o.reprint()).requireProblem(t, problem.IdempotencyKeyReused)
@@ -97,9 +97,8 @@ func TestReprint(t *testing.T) {
 		again := o.reprint()
 		id := b.accepted(t, again)
 		saved, _ := b.purchase(t, id, "")
-		_, err := b.pool.Exec(t.Context(), `
+		testdb.Exec(t, b.pool, `
 			UPDATE label_intents SET label_version = 7 WHERE order_id = $1 AND label_version = 1`, o.id)
-		require.NoError(t, err)
 		got := b.post(t, again)
 		require.Equal(t, http.StatusCreated, got.status, got.body)
 		require.Equal(t, saved, got.body)

@@ -15,6 +15,7 @@ import (
 	"waybill/internal/contract/problem"
 	"waybill/internal/order"
 	"waybill/internal/transport/apicore"
+	"waybill/test/testdb"
 )
 
 // TestRoutesByScope visits every route with a key of every single scope, with a revoked key and with
@@ -154,10 +155,9 @@ func TestReads(t *testing.T) {
 		id := b.accepted(t, b.order())
 		require.NotContains(t, b.get(t, intentsPath+"/"+id.String()).body, "timeline")
 		b.doubt(t, id)
-		_, err := b.pool.Exec(t.Context(), `
+		testdb.Exec(t, b.pool, `
 			INSERT INTO carrier_calls (intent_id, kind, outcome, reason, carrier_code, carrier_message, actor)
 			VALUES ($1, 'buy', 'unknown', 'outcome_unknown', 'http_500', 'secret', 'secret')`, id)
-		require.NoError(t, err)
 		got := b.get(t, intentsPath+"/"+id.String()).body
 		require.Contains(t, got, `"kind":"buy","outcome":"unknown","reason":"outcome_unknown","carrier_code":"http_500"}]`)
 		require.NotContains(t, got, "secret")
@@ -199,8 +199,7 @@ func TestReads(t *testing.T) {
 		t.Parallel()
 		_, id := b.purchase(t, b.accepted(t, b.order()), "")
 		state := func(state string) {
-			_, err := b.pool.Exec(t.Context(), `UPDATE labels SET document_state = $2 WHERE label_id = $1`, id, state)
-			require.NoError(t, err)
+			testdb.Exec(t, b.pool, `UPDATE labels SET document_state = $2 WHERE label_id = $1`, id, state)
 		}
 		path := labelsPath + "/" + id.String() + "/document"
 		state("due")
@@ -215,9 +214,8 @@ func TestReads(t *testing.T) {
 		require.Empty(t, got.header.Get("Retry-After"))
 
 		state("stored")
-		_, err := b.pool.Exec(t.Context(), `
+		testdb.Exec(t, b.pool, `
 			INSERT INTO label_documents (label_id, format, content) VALUES ($1, 'pdf', '%PDF-1.7')`, id)
-		require.NoError(t, err)
 		require.Equal(t, "%PDF-1.7", b.get(t, path).body)
 	})
 

@@ -12,6 +12,7 @@ import (
 	"waybill/caller"
 	"waybill/internal/contract/problem"
 	"waybill/internal/operations/audit"
+	"waybill/test/testdb"
 )
 
 const (
@@ -104,9 +105,8 @@ func TestSettle(t *testing.T) {
 		require.Contains(t, told.Detail, "this settlement", "and no order's key")
 		b.settle(t, id, "two words", giveUp).requireProblem(t, problem.IdempotencyKeyInvalid)
 		b.settle(t, id, key, giveUp).requireProblem(t, problem.NotSettleable)
-		_, err := b.pool.Exec(t.Context(), `
+		testdb.Exec(t, b.pool, `
 			UPDATE label_intents SET state = 'in_doubt', settled_by = 'lookup' WHERE intent_id = $1`, id)
-		require.NoError(t, err)
 		b.settle(t, id, key, giveUp).requireProblem(t, problem.NotSettleable)
 		b.doubt(t, id)
 		require.Equal(t, http.StatusOK, b.settle(t, id, key, giveUp).status)
@@ -137,9 +137,8 @@ func TestSettle(t *testing.T) {
 			require.Equal(t, http.StatusOK, got.status, got.body)
 			require.Equal(t, answers[0].body, got.body)
 		}
-		var n int
-		require.NoError(t, b.pool.QueryRow(t.Context(), `
-			SELECT count(*) FROM carrier_calls WHERE intent_id = $1 AND kind = 'settle'`, id).Scan(&n))
+		n := testdb.Value[int](t, b.pool, `
+			SELECT count(*) FROM carrier_calls WHERE intent_id = $1 AND kind = 'settle'`, id)
 		require.Equal(t, 1, n)
 	})
 

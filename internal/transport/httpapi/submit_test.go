@@ -19,6 +19,7 @@ import (
 	"waybill/internal/order"
 	"waybill/internal/transport/apicore"
 	"waybill/outbox"
+	"waybill/test/testdb"
 )
 
 // TestSubmit has one case for each row of the contract's table, in its order.
@@ -320,11 +321,10 @@ func TestSubmit(t *testing.T) {
 		o.body = fmt.Sprintf(`{"order_id": %d, "parcel_no": 1, "service": "ground", "weight_g": 1,
 			"ship_to": {"name": "B", "street1": "s", "city": "c", "postal_code": "89501", "country": "US"}}`, o.id)
 		b.accepted(t, o)
-		var stored carrier.Shipment
-		require.NoError(t, b.pool.QueryRow(t.Context(), `
+		stored := testdb.Value[carrier.Shipment](t, b.pool, `
 			SELECT request
 			FROM label_intents
-			WHERE order_id = $1`, o.id).Scan(&stored))
+			WHERE order_id = $1`, o.id)
 		require.Equal(t, *b.api.carriers.DefaultShipFrom, stored.ShipFrom)
 		require.Equal(t, carrier.PDF, stored.Format)
 	})
@@ -365,16 +365,15 @@ func (b *testBundle) appears(t *testing.T, o testOrder) (id uuid.UUID) {
 }
 
 // waitsForLock is true while something in the test's database waits for a lock.
-func (b *testBundle) waitsForLock(t *testing.T) (waits bool) {
+func (b *testBundle) waitsForLock(t *testing.T) bool {
 	t.Helper()
-	require.NoError(t, b.pool.QueryRow(t.Context(), `
+	return testdb.Value[bool](t, b.pool, `
 		SELECT EXISTS (
 			SELECT 1
 			FROM pg_stat_activity
 			WHERE datname = current_database()
 			  AND wait_event_type = 'Lock'
-		)`).Scan(&waits))
-	return waits
+		)`)
 }
 
 // queueDepth is how many submissions wait to be accepted.
@@ -452,8 +451,7 @@ func TestSubmitLimits(t *testing.T) {
 		// The one flusher hangs on our lock, the queue holds one more: the third is too many.
 		tx, err := b.pool.Begin(t.Context())
 		require.NoError(t, err)
-		_, err = tx.Exec(t.Context(), `LOCK TABLE idempotency_keys IN ACCESS EXCLUSIVE MODE`)
-		require.NoError(t, err)
+		testdb.Exec(t, tx, `LOCK TABLE idempotency_keys IN ACCESS EXCLUSIVE MODE`)
 		hanging, queued, turnedAway := b.order(), b.order(), b.order()
 		first := b.postLater(t, hanging)
 		require.Eventually(t, func() bool { return b.waitsForLock(t) }, testTimeout, 5*time.Millisecond)

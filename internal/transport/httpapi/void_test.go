@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/contract/problem"
+	"waybill/test/testdb"
 )
 
 func (b *testBundle) void(t *testing.T, path string, changes ...change) answer {
@@ -27,9 +28,8 @@ func TestVoid(t *testing.T) {
 			require.Equal(t, `"v2"`, got.header.Get("ETag"))
 			require.Contains(t, got.body, `"void_state":"requested"`)
 		}
-		var jobs int
-		require.NoError(t, b.pool.QueryRow(t.Context(), `
-			SELECT count(*) FROM river_job WHERE kind = 'void_label' AND args ->> 'label_id' = $1`, id.String()).Scan(&jobs))
+		jobs := testdb.Value[int](t, b.pool, `
+			SELECT count(*) FROM river_job WHERE kind = 'void_label' AND args ->> 'label_id' = $1`, id.String())
 		require.Equal(t, 1, jobs)
 	})
 
@@ -37,10 +37,9 @@ func TestVoid(t *testing.T) {
 		t.Parallel()
 		id, path := b.bought(t)
 		b.void(t, path)
-		_, err := b.pool.Exec(t.Context(), `
+		testdb.Exec(t, b.pool, `
 			UPDATE labels SET void_state = 'refused', void_code = 'used', void_message = 'scanned', revision = 3
 			WHERE label_id = $1`, id)
-		require.NoError(t, err)
 		b.void(t, path).requireLabel(t, `"v3"`, `"void_state":"refused"`, `"void_code":"used"`, `"void_message":"scanned"`)
 		b.get(t, path).requireLabel(t, `"v3"`, `"void_state":"refused"`)
 	})
@@ -48,8 +47,7 @@ func TestVoid(t *testing.T) {
 	t.Run("IsAskedForAgainWhereItIsInDoubt", func(t *testing.T) {
 		t.Parallel()
 		id, path := b.bought(t)
-		_, err := b.pool.Exec(t.Context(), `UPDATE labels SET void_state = 'in_doubt' WHERE label_id = $1`, id)
-		require.NoError(t, err)
+		testdb.Exec(t, b.pool, `UPDATE labels SET void_state = 'in_doubt' WHERE label_id = $1`, id)
 		got := b.void(t, path)
 		require.Equal(t, http.StatusAccepted, got.status, got.body)
 		require.Contains(t, got.body, `"void_state":"requested"`)

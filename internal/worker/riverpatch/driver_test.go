@@ -14,11 +14,10 @@ import (
 func TestNoCallIsBrokenOff(t *testing.T) {
 	t.Parallel()
 	db := testdb.New(t)
-	var id int64
-	require.NoError(t, db.QueryRow(t.Context(), `
+	id := testdb.Value[int64](t, db, `
 		INSERT INTO river_job (state, args, kind, max_attempts, queue, attempted_at, metadata)
 		VALUES ('running', '{}', 'buy_label', 100, 'labels', now(), '{"cancel_attempted_at": "2026-12-18T12:00:00Z"}')
-		RETURNING id`).Scan(&id))
+		RETURNING id`)
 	asked := &riverdriver.JobGetCancelRequestedParams{ID: []int64{id}}
 
 	cancelled, err := riverpgxv5.New(db).GetExecutor().JobGetCancelRequested(t.Context(), asked)
@@ -37,15 +36,12 @@ func TestABacklogIsScheduledInOneGo(t *testing.T) {
 	const backlog = 300
 	url := testdb.URL(t)
 	db := testdb.Pool(t, url)
-	_, err := db.Exec(t.Context(), `
+	testdb.Exec(t, db, `
 		INSERT INTO river_job (state, args, kind, max_attempts, queue, unique_key, unique_states)
 		SELECT 'available', '{}', 'buy_label', 100, 'labels', int4send(n), B'11110101'
 		FROM generate_series(1, $1::integer) AS n;`, backlog)
-	require.NoError(t, err)
-	_, err = db.Exec(t.Context(), `ANALYZE river_job`)
-	require.NoError(t, err)
-	_, err = db.Exec(t.Context(), `UPDATE river_job SET state = 'scheduled'`)
-	require.NoError(t, err)
+	testdb.Exec(t, db, `ANALYZE river_job`)
+	testdb.Exec(t, db, `UPDATE river_job SET state = 'scheduled'`)
 
 	// schedule makes them available, for a moment, and returns how often River's table was searched for that.
 	schedule := func(e riverdriver.Executor) int {

@@ -69,9 +69,8 @@ func (r *rig) run(part func(context.Context)) {
 }
 
 func (r *rig) insert(n int) {
-	_, err := r.db.Exec(r.t.Context(), `
+	testdb.Exec(r.t, r.db, `
 		INSERT INTO river_job (state, args, kind, max_attempts, queue) SELECT 'available', '{}', 'quick', 100, 'labels' FROM generate_series(1, $1)`, n)
-	require.NoError(r.t, err)
 }
 
 func (r *rig) await(n int) {
@@ -90,8 +89,7 @@ func TestOneNotificationStartsAllJobsWithoutAPoll(t *testing.T) {
 	r.run(func(ctx context.Context) { r.driver.watcher.listen(ctx, zaptest.NewLogger(t)) })
 	r.awaitListening()
 	r.insert(7)
-	_, err := r.db.Exec(t.Context(), `SELECT pg_notify($1, 'labels')`, notify.JobsChannel)
-	require.NoError(t, err)
+	testdb.Exec(t, r.db, `SELECT pg_notify($1, 'labels')`, notify.JobsChannel)
 	r.await(7)
 }
 

@@ -96,14 +96,12 @@ func (b *testBundle) begin() pgx.Tx {
 
 func (b *testBundle) exec(sql string) {
 	b.t.Helper()
-	_, err := b.db.Exec(b.t.Context(), sql)
-	require.NoError(b.t, err)
+	testdb.Exec(b.t, b.db, sql)
 }
 
-func (b *testBundle) count(sql string, args ...any) (n int) {
+func (b *testBundle) count(sql string, args ...any) int {
 	b.t.Helper()
-	require.NoError(b.t, b.db.QueryRow(b.t.Context(), sql, args...).Scan(&n))
-	return n
+	return testdb.Value[int](b.t, b.db, sql, args...)
 }
 
 // awaitLock returns once a session of the test's database waits for a lock.

@@ -183,8 +183,7 @@ func TestBrokenConnectionIsRetried(t *testing.T) {
 			t.Parallel()
 			n := &network{failure: errUnknownType}
 			r, runs := newRunner(t, time.Minute, n.dial), 0
-			_, err := r.DB.Exec(t.Context(), `CREATE TABLE runs ()`)
-			require.NoError(t, err)
+			testdb.Exec(t, r.DB, `CREATE TABLE runs ()`)
 			insert := func(ctx context.Context, tx pgx.Tx) error {
 				runs++
 				return exec(ctx, tx, `LOCK runs; INSERT INTO runs DEFAULT VALUES`)
@@ -193,8 +192,7 @@ func TestBrokenConnectionIsRetried(t *testing.T) {
 			require.NoError(t, r.InPlainTx(t.Context(), insert))
 			require.Nil(t, n.breakAt.Load(), "the connection was broken")
 			require.Equal(t, tc.runs, runs)
-			var rows int
-			require.NoError(t, r.DB.QueryRow(t.Context(), `SELECT count(*) FROM runs`).Scan(&rows))
+			rows := testdb.Value[int](t, r.DB, `SELECT count(*) FROM runs`)
 			require.Equal(t, tc.rows, rows)
 
 			r.Patience = time.Nanosecond

@@ -1,0 +1,31 @@
+package testdb
+
+import (
+	"context"
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/stretchr/testify/require"
+)
+
+// DB is a pool, a connection or a transaction.
+type DB interface {
+	Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error)
+	QueryRow(ctx context.Context, sql string, args ...any) pgx.Row
+}
+
+// Exec runs a statement that must succeed.
+func Exec(t testing.TB, db DB, sql string, args ...any) {
+	t.Helper()
+	_, err := db.Exec(t.Context(), sql, args...)
+	require.NoError(t, err)
+}
+
+// Value runs a query of one column, and returns the value in its first row.
+func Value[T any](t testing.TB, db DB, sql string, args ...any) T {
+	t.Helper()
+	var value T
+	require.NoError(t, db.QueryRow(t.Context(), sql, args...).Scan(&value))
+	return value
+}
