@@ -395,7 +395,7 @@ func (b *testBundle) completeDuring(s Settlement, late intent.Result) intent.Com
 		b.awaitLock()
 		return b.box.settlements.Complete(ctx, tx, d)
 	}
-	_, err := service.Settle(b.t.Context(), SettlementKey{}, s)
+	_, err := service.Settle(b.t.Context(), SettlementKey{}, s, nil)
 	require.NoError(b.t, err)
 	return <-got
 }
