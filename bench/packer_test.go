@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/internal/platform/daemon"
 )
 
 func TestPackerRepeatsOnlyWhenAsked(t *testing.T) {
@@ -28,7 +30,7 @@ func TestPackerRepeatsOnlyWhenAsked(t *testing.T) {
 		w.WriteHeader(response.status)
 	}))
 	defer api.Close()
-	p := packers{stack: &stack{api: &program{url: api.URL}}, client: api.Client()}
+	p := packers{stack: &stack{api: &program{&daemon.Program{URL: api.URL}}}, client: api.Client()}
 	var order parcel
 	_, err := p.await(t.Context(), &order, http.MethodGet, "/", nil)
 	require.NoError(t, err)
