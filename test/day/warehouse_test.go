@@ -103,8 +103,7 @@ func openWarehouse(t *testing.T, seed uint64, dir string) *warehouse {
 			"WAYBILL_WEBHOOK_NETWORKS=127.0.0.0/8",
 			"WAYBILL_LEASE=6s", // Calls hang and a worker is killed, and the day must outlast their leases.
 			"WAYBILL_CARRIER_TIMEOUT=3s",
-			"WAYBILL_ACCEPT_WAIT=30s",         // A busy machine must not shed orders.
-			"WAYBILL_MAX_CHARGEABLE_CALLS=50", // One order can meet every kill of the connector, which the default would send to review.
+			"WAYBILL_ACCEPT_WAIT=30s", // A busy machine must not shed orders.
 			"CONNECTOR_SECRET="+connectorSecret,
 		)},
 	}
