@@ -61,11 +61,12 @@ test: test-tools ## Run the quick tier: all packages and end-to-end tests (PACKA
 	@$(TEST_RUNNER) --raw-command -- scripts/test-packages '$(PACKAGES:./...=./test/e2e ./...)' \
 		$(GOTEST_FLAGS) -shuffle=on $(SKIP_LONG) $(TESTFLAGS)
 
+SUITES := test-race test-crash test-long compat drills conformance objects test-reconcile test-browser \
+	test-deploy test-install ha test-archive test-kafka day bench
+
 test-all: FAULTS = 3
-test-all: ## Run make test and every suite in the "Full tier" group, and print the time of each
-	@FAULTS=$(FAULTS) DAY=$(DAY) BENCHFLAGS='$(BENCHFLAGS)' VENDOR_DATA='$(VENDOR_DATA)' RECORDINGS='$(RECORDINGS)' \
-		scripts/timed test test-race test-crash test-long compat drills conformance objects test-reconcile test-browser \
-		test-deploy test-install ha test-archive test-kafka day bench
+test-all: test ## Run make test and every suite in the "Full tier" group, and print the time of each
+	@FAULTS=$(FAULTS) DAY=$(DAY) BENCHFLAGS='$(BENCHFLAGS)' VENDOR_DATA='$(VENDOR_DATA)' RECORDINGS='$(RECORDINGS)' scripts/timed $(SUITES)
 
 ##@ Check
 
