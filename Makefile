@@ -17,8 +17,11 @@ include make/tools.mk
 # Tests have small heaps. By default they would spend about 25% of their CPU time collecting garbage.
 LESS_GC := GOGC=400
 
+# Property tests try the same cases on every run. RAPID_SEED=0 takes a random seed.
+RAPID_SEED ?= 1
+
 # GOTEST runs tests uncached on a private Postgres, and ends with a count.
-TEST_RUNNER = $(LESS_GC) $(WITH_POSTGRES) $(GOTESTSUM) --format-hide-empty-pkg --hide-summary=skipped
+TEST_RUNNER = RAPID_SEED=$(RAPID_SEED) $(LESS_GC) $(WITH_POSTGRES) $(GOTESTSUM) --format-hide-empty-pkg --hide-summary=skipped
 GOTEST_FLAGS := -count=1 -vet=off -timeout=30m
 GOTEST = $(TEST_RUNNER) -- $(GOTEST_FLAGS)
 
