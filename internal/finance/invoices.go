@@ -11,7 +11,7 @@ import (
 )
 
 // UnallocatedCredits is the code of the warning that a credit is waiting to be allocated.
-const UnallocatedCredits = "unallocated_credits"
+const UnallocatedCredits = "unallocated_credits" //nolint:gosec // G101: these are not credentials.
 
 // Caveats are the unallocated credits that may be for a charge which is still withheld, or whose credit has been
 // recorded without a line. Until such a credit is allocated, it lowers the amount to pay twice.

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	books "waybill/internal/finance"
-
 	"waybill/reconcile"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/report"
