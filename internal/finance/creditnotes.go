@@ -72,7 +72,7 @@ func (b Books) noteRemainder(ctx context.Context, findingIDs []string, out *Deci
 	switch {
 	case out.Stale != nil:
 	case len(withheld) == 0:
-		out.Notes = append(out.Notes, "Nothing remains withheld.")
+		out.Notes = append(out.Notes, "Nothing remains withheld for these findings.")
 	default:
 		out.Notes = append(out.Notes, withheld.String()+" is still withheld.")
 	}

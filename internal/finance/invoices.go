@@ -38,19 +38,19 @@ func (c Caveats) Warnings() (warnings []Warning) {
 			Code: UnallocatedCredits,
 			Problem: fmt.Sprintf("The amount to pay may be up to %s too low, because the account %s has %s.",
 				amount(cents[key], key.Currency), key.Carrier, counted(count[key], "unallocated credit", "unallocated credits")),
-			Advice: "Before you pay, allocate each credit to the findings that it refunds, or keep it as a rebate.",
+			Advice: "Allocate each credit to the findings that it refunds, or keep it as a rebate. Then check the amount again.",
 		})
 	}
 	return warnings
 }
 
-// caveats takes an account's id and number. Either may be empty, to match all.
-func (b Books) caveats(ctx context.Context, id, number string) (Caveats, error) {
-	credits, err := store.New(b.DB).Credits(ctx, store.CreditFilter{Carrier: id, Unallocated: true})
+// loadCaveats takes an account's id and number. Either may be empty, to match all.
+func loadCaveats(ctx context.Context, s *store.Store, id, number string) (Caveats, error) {
+	credits, err := s.Credits(ctx, store.CreditFilter{Carrier: id, Unallocated: true})
 	if err != nil || len(credits) == 0 {
 		return nil, err
 	}
-	invoices, err := store.New(b.DB).AllInvoices(ctx, store.InvoiceFilter{Carrier: id, Account: number})
+	invoices, err := s.AllInvoices(ctx, store.InvoiceFilter{Carrier: id, Account: number})
 	return slices.DeleteFunc(credits, func(c store.AccountCredit) bool {
 		return !slices.ContainsFunc(invoices, func(i store.Invoice) bool {
 			return !i.Prepaid && (i.HoldCents > 0 || i.RecordedCents > 0) && i.Date <= c.Date && c.SharesAccount(i.InvoiceKey)
@@ -89,7 +89,7 @@ func (b Books) prepareList(ctx context.Context, f *store.InvoiceFilter) (Caveats
 	if err := b.resolve(ctx, &f.Carrier); err != nil {
 		return nil, err
 	}
-	return b.caveats(ctx, f.Carrier, f.Account)
+	return loadCaveats(ctx, store.New(b.DB), f.Carrier, f.Account)
 }
 
 // Balance is an invoice with the warnings about its amount to pay.
@@ -105,7 +105,7 @@ func (b Books) Balance(ctx context.Context, id string) (Balance, error) {
 	if err != nil {
 		return Balance{}, err
 	}
-	caveats, err := b.caveats(ctx, i.Carrier, "")
+	caveats, err := loadCaveats(ctx, store.New(b.DB), i.Carrier, "")
 	return Balance{i, caveats.For(i).Warnings()}, err
 }
 

@@ -35,8 +35,8 @@ type Run struct {
 // FolderError means that a report's folder cannot be used.
 type FolderError struct{ error }
 
-// Reconcile carries out the run, and passes the finished report to present.
-func (r Run) Reconcile(ctx context.Context, present func(*report.Report, evaluate.Outcome) error) error {
+// Reconcile carries out the run, and passes the finished report to present, with the warnings about its amounts to pay.
+func (r Run) Reconcile(ctx context.Context, present func(*report.Report, evaluate.Outcome, []Warning) error) error {
 	session, err := evaluate.Open(ctx, r.Database, r.Mode)
 	if err != nil {
 		return err
@@ -65,7 +65,11 @@ func (r Run) Reconcile(ctx context.Context, present func(*report.Report, evaluat
 	if err != nil {
 		return err
 	}
-	return present(out, outcome)
+	var caveats Caveats
+	if r.Mode != evaluate.Isolated {
+		caveats, _ = loadCaveats(ctx, session.Store, r.Request.Carrier, "") // The run has succeeded even if they cannot be read.
+	}
+	return present(out, outcome, caveats.Warnings())
 }
 
 func (r Run) ingest(ctx context.Context, to *store.Store) (files []store.File, err error) {

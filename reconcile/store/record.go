@@ -94,7 +94,7 @@ func (a allocator) record(ctx context.Context, f Candidate, n NewCredit, replace
 }
 
 // errCreditsUsed is returned if a finding is said to be credited, but the credits that could explain that are used up.
-var errCreditsUsed = conflict("the credits since this invoice are all allocated; " +
+var errCreditsUsed = conflict("the credits since this invoice are all allocated, or used up by the other selected findings; " +
 	"if the carrier has given another credit without an invoice line, record it with its amount and date")
 
 // credit settles a finding that a person says is credited, without naming the credit. It takes the account's

@@ -28,6 +28,10 @@ var financeOperations = []operation{
 		console: `IMPORT /uploads <dir>/march.csv`,
 	},
 	{
+		name: "report on invoices", says: `may be up to 10.00 USD too low`,
+		command: `reconcile run --carrier ground --as-of <today> --out <dir>/report --allow-empty`,
+	},
+	{
 		name: "list invoices", says: `may be up to 10.00 USD too low`,
 		command: `reconcile invoices --carrier ground --open`,
 		api:     `GET /invoices?carrier=ground&open=true`,

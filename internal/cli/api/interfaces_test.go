@@ -2,12 +2,13 @@ package api
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
 	"testing"
+
+	"waybill/test/testfile"
 
 	"github.com/stretchr/testify/require"
 )
@@ -142,8 +143,8 @@ func (s *site) expand(text string) string {
 			return read(s.api, "GET /manifest-groups", `"ship_date":"(.+?)"`)
 		case "claims":
 			return read(s.console, "GET /disputes", `name="seen" value="(.+?)"`)
-		case "correction":
-			return s.reportedCorrection()
+		case "correction": // Only a report gives it an id.
+			return s.find(`(F-\w+).*,T2,`, testfile.Read(s.t, filepath.Join(s.dir, "report", "exceptions.csv")))
 		}
 		return s.query(map[string]string{
 			"today":      `SELECT (now() AT TIME ZONE 'UTC')::date::text`,
@@ -158,15 +159,4 @@ func (s *site) expand(text string) string {
 			"endpoint":   `SELECT endpoint_id::text FROM webhook_endpoints`,
 		}[word])
 	})
-}
-
-// reportedCorrection returns the id that only a report gives to the address correction.
-func (s *site) reportedCorrection() string {
-	path := filepath.Join(s.dir, "report", "exceptions.csv")
-	if _, err := os.Stat(path); err != nil {
-		s.command(s.expand("reconcile run --carrier ground --as-of <today> --out <dir>/report --allow-empty"))
-	}
-	report, err := os.ReadFile(path)
-	require.NoError(s.t, err)
-	return s.find(`(F-\w+).*,T2,`, string(report))
 }

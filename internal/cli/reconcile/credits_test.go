@@ -195,7 +195,7 @@ func TestLumpCreditCountsOnce(t *testing.T) {
 		over := b.findingID("over_billed")
 		_, suggested := b.credit("C1")
 		require.Equal(t, []string{over}, suggested)
-		require.Contains(t, b.command("invoices").stderr, "too low until you allocate 1 credit")
+		require.Contains(t, b.command("invoices").stderr, "too low, because the account sim has 1 unallocated credit")
 		preview := b.command("close", "2026-03", "--preview")
 		require.Contains(t, preview.stdout+preview.stderr, "1 credit with 60.00 USD that is not allocated")
 		for range 2 {

@@ -25,11 +25,8 @@ func (c *invoicesCommand) Run(p *command.Process, x *exit) error {
 		if err != nil {
 			return err
 		}
-		if n := len(list.Caveats); n > 0 {
-			fmt.Fprintf(p.Stderr, "Warning: to_pay may be too low until you allocate %s. See `waybill reconcile credits list`.\n", audit.Count(int64(n), "credit"))
-		}
-		for _, w := range list.Caveats.Warnings() {
-			printRow(p.Stderr, w.Problem)
+		if printWarnings(p.Stderr, list.Caveats.Warnings()); len(list.Caveats) > 0 {
+			fmt.Fprintln(p.Stderr, "  See `waybill reconcile credits list`.")
 		}
 		return finance.WriteInvoices(p.Stdout, list.Items)
 	}))

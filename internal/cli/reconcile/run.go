@@ -42,9 +42,10 @@ func (c *runCommand) run(process *command.Process, k *kong.Context, x *exit) err
 			return c.Database.settler(keyTTL, process.Stderr)
 		}
 	}
-	err = run.Reconcile(c.Audit.Context(process.Ctx), func(out *report.Report, outcome evaluate.Outcome) error {
+	err = run.Reconcile(c.Audit.Context(process.Ctx), func(out *report.Report, outcome evaluate.Outcome, warnings []finance.Warning) error {
 		x.status = out.Result().ExitStatus()
 		err := out.Print(process.Stdout)
+		printWarnings(process.Stderr, warnings)
 		switch {
 		case run.Mode == evaluate.Isolated:
 			fmt.Fprintln(process.Stdout, "Nothing was stored (--no-store).")

@@ -149,7 +149,7 @@ func TestMarkAsCreditedSaysWhatItDid(t *testing.T) {
 	v := clerk(t)
 	_, excess, stray := v.twoDisputes()
 	v.sees(v.decide(reconcile.OverBilled, store.Credit),
-		"Updated 1 finding. Recorded 10.00 USD as credited without an invoice line", "Nothing remains withheld.", "State Credited")
+		"Updated 1 finding. Recorded 10.00 USD as credited without an invoice line", "Nothing remains withheld for these findings.", "State Credited")
 	v.sees(v.decide(reconcile.OverBilled, store.Reopen), "Withheld 10.00 USD")
 
 	v.lumpCredit("C1", 600)
