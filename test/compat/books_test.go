@@ -4,6 +4,7 @@ package compat
 
 import (
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -60,7 +61,8 @@ func testAllocations(t *testing.T, released string) {
 		return gjson.Get(s.get(s.url+"/v1/invoices").body, `invoices.#(invoice_no=="I1").hold_cents`).Int()
 	}
 	require.EqualValues(t, 450, withheld())
-	h.read(s, "/v1/credits", "/v1/credits/"+credit, "/v1/findings/"+finding, "/v1/invoices")
+	h.read(s, "/v1/credits", "/v1/credits/"+credit, "/v1/findings/"+finding)
+	invoices := s.get(s.url + "/v1/invoices")
 	books := func() string { return s.finance("credits list --all", "invoices", "journal 2026-03 --preview") }
 	before := books()
 	recorded := "/v1/credits/" + s.query(`SELECT 'C-' || allocation_id FROM allocations WHERE source_id = ''`)[0]
@@ -69,6 +71,10 @@ func testAllocations(t *testing.T, released string) {
 
 	s.upgrade()
 	h.requireUnchanged(s)
+	warned, warnings := s.get(s.url+"/v1/invoices"), regexp.MustCompile(`,"warnings":\[.*?\]`)
+	require.Contains(t, warned.body, "up to 2.00 USD too low")
+	invoices.body, warned.body = warnings.ReplaceAllString(invoices.body, ""), warnings.ReplaceAllString(warned.body, "")
+	require.Equal(t, invoices, warned, "only the warning about the rest of the credit may be new")
 	require.Equal(t, before, books())
 	s.query(`UPDATE reconcile_checkpoints SET checkpoint = NULL RETURNING ''`)
 	s.reconcileMarch(note)
