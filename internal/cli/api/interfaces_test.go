@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"waybill/test/testfile"
-
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testfile"
 )
 
 // TestInterfacesAgree gives each interface its own installation, and applies the same operations to all of them.
