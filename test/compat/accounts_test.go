@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/testfile"
 )
 
 // testRiskedCalls upgrades after the release has shipped an order anyway, while the label of its first call is still
@@ -57,7 +58,7 @@ func testConnectorDeclaration(t *testing.T, released string) {
 		sim.ServeHTTP(w, r)
 	}))
 	t.Cleanup(connector.Close)
-	s := newStack(t, released, writeFile(t, "carriers.yaml", strings.ReplaceAll(readFile(t, sim.carriersFile), sim.url, connector.URL)))
+	s := newStack(t, released, testfile.Temp(t, "carriers.yaml", strings.ReplaceAll(testfile.Read(t, sim.carriersFile), sim.url, connector.URL)))
 	s.restart(released)
 	s.await("the API has the declaration", func() bool {
 		return strings.Contains(s.get(s.url+"/v1/carriers").body, `"overnight"`)

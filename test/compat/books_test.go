@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
+
+	"waybill/test/testfile"
 )
 
 // newMarchBooks returns a stack of the release with a running API and one invoice. That invoice, I1 of March 2026, bills
@@ -46,7 +48,7 @@ func (s *stack) finance(commands ...string) string {
 func testAllocations(t *testing.T, released string) {
 	s, h := newMarchBooks(t, released), newHistory()
 	finding := s.query(`SELECT finding_id FROM findings`)[0]
-	note := writeFile(t, "C1.csv", invoiceHeader+"C1,2026-03-16,sim,SIM-1,USD,1,adjustment,,-6.00,-6.00\n")
+	note := testfile.Temp(t, "C1.csv", invoiceHeader+"C1,2026-03-16,sim,SIM-1,USD,1,adjustment,,-6.00,-6.00\n")
 	s.reconcileMarch(note)
 	credit := s.query(`SELECT credit_id FROM invoice_credits`)[0]
 	const signed = " --actor=ann --why=agreed"

@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/testfile"
 )
 
 // kind is a carrier kind of the release, with its entry in the release's configuration format.
@@ -106,7 +107,7 @@ func startSimulator(t *testing.T, k kind) *simulator {
 		require.NoError(t, sim.Close())
 	})
 	sim.url = server.URL
-	sim.carriersFile = writeFile(t, "carriers.yaml", fmt.Sprintf(`default_carrier: %[1]s
+	sim.carriersFile = testfile.Temp(t, "carriers.yaml", fmt.Sprintf(`default_carrier: %[1]s
 default_ship_from: {name: Dispatch, company: Depot, street1: 1 Dock Road, city: Reno, state: NV, postal_code: "89501", country: US, phone: "7755550100", email: depot@example.org}
 carriers:
   - {name: %[1]s, kind: %[1]s, class: %s, base_url: %q, currency: USD, secret_env: CARRIER_SECRET, %s}

@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/test/seaweed"
+	"waybill/test/testfile"
 )
 
 // This file runs the commands that open the database, for the drills that put something in front of it.
@@ -46,7 +47,7 @@ func (h hosted) keepBooks(label response) {
 	h.query(`UPDATE labels SET bought_at = '2026-03-02T12:00:00Z' RETURNING ''`)
 	invoice, out := invoiceFor(h.t, "2026-03-09", label, 400), h.t.TempDir()
 	run := "reconcile run --carrier=sim --as-of=2026-03-31 --out=" + out
-	nightly := writeFile(h.t, "nightly.yaml", fmt.Sprintf("out: %s\nsources:\n- folder: %s\n", out, filepath.Dir(invoice)))
+	nightly := testfile.Temp(h.t, "nightly.yaml", fmt.Sprintf("out: %s\nsources:\n- folder: %s\n", out, filepath.Dir(invoice)))
 	h.waybill(1, run+" --no-store "+invoice, run+" --settle "+invoice, run+" --allow-empty", "reconcile nightly --as-of=2026-03-31 --config="+nightly)
 
 	finding, file := h.one(`SELECT finding_id FROM findings WHERE kind = 'over_billed'`), h.one(`SELECT sha256 FROM invoice_files`)

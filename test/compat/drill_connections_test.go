@@ -16,6 +16,7 @@ import (
 	"waybill/test/pgrig"
 	"waybill/test/seaweed"
 	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 // resumeWithin is how soon orders must be bought again after an event that lost nothing.
@@ -150,11 +151,11 @@ func drillAbsentStandby(t *testing.T) {
 // drillPasswordRotation replaces the file as Kubernetes does, and ends every connection that used the old password.
 func drillPasswordRotation(t *testing.T) {
 	const next = "db:5432/?Action=connect&X-Amz-Signature=second"
-	cluster, file := pgrig.StartSecured(t).Cluster, writeFile(t, "password", pgrig.OwnerPassword+"\n")
+	cluster, file := pgrig.StartSecured(t).Cluster, testfile.Temp(t, "password", pgrig.OwnerPassword+"\n")
 	h := install(t, cluster, strings.Replace(pgrig.OwnedDatabase(t, cluster), ":"+pgrig.OwnerPassword, "", 1)+"&password_file="+file)
 	h.requireResumes(1)
 
-	require.NoError(t, os.Rename(writeFile(t, "password", next), file))
+	require.NoError(t, os.Rename(testfile.Temp(t, "password", next), file))
 	pgrig.Exec(t, cluster, `ALTER ROLE `+pgrig.Owner+` PASSWORD '`+next+`'`,
 		`SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE usename = '`+pgrig.Owner+`'`)
 	h.requireResumes(2)

@@ -18,6 +18,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/testfile"
 )
 
 // downtime is a site with work of every kind that is pending while no worker runs.
@@ -93,7 +94,7 @@ func newDowntime(t *testing.T, s *site) *downtime {
 	t.Cleanup(receiver.Close)
 
 	const entry = "  - {name: %[1]s, kind: %[1]s, class: %s, base_url: %q, currency: USD, secret_env: CARRIER_SECRET, %s}\n"
-	s.set("WAYBILL_CARRIERS", writeFile(t, "carriers.yaml", readFile(t, s.carriers("a", ""))+
+	s.set("WAYBILL_CARRIERS", testfile.Temp(t, "carriers.yaml", testfile.Read(t, s.carriers("a", ""))+
 		fmt.Sprintf(entry, upsKind.name, upsKind.class, d.ups.url+upsKind.path, upsKind.entry+", requests_per_minute: 120, doubt_budget: 20")+
 		fmt.Sprintf(entry, linking.name, linking.class, files.URL+linking.path, linking.entry)))
 	s.run(0, "api", "webhooks", "create", "--caller=shop", "--url", receiver.URL)

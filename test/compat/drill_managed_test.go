@@ -5,7 +5,6 @@ package compat
 import (
 	"fmt"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -22,6 +21,8 @@ import (
 	"waybill/test/pgrig"
 	"waybill/test/rig"
 	"waybill/test/seaweed"
+	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 // managed is an installation on a stand-in for a managed service. Its owner is no superuser, and one name leads to
@@ -98,8 +99,7 @@ func asSuperuser(t *testing.T, c *pgcluster.Cluster, statements ...string) {
 	require.NoError(t, err)
 	defer func() { require.NoError(t, conn.Close(t.Context())) }()
 	for _, sql := range statements {
-		_, err := conn.Exec(t.Context(), sql)
-		require.NoError(t, err)
+		testdb.Exec(t, conn, sql)
 	}
 }
 
@@ -217,7 +217,6 @@ func (m *managed) doctor() string {
 
 // refusals counts the statements that the server has refused for lack of a privilege.
 func (m *managed) refusals() int {
-	log, err := os.ReadFile(filepath.Join(m.cluster.Dir(), "log"))
-	require.NoError(m.t, err)
-	return strings.Count(string(log), "ERROR:  permission denied")
+	log := testfile.Read(m.t, filepath.Join(m.cluster.Dir(), "log"))
+	return strings.Count(log, "ERROR:  permission denied")
 }

@@ -17,6 +17,7 @@ import (
 
 	"waybill/carrier/sim/simserver"
 	"waybill/test/pgrig"
+	"waybill/test/testfile"
 )
 
 func drillRestoreDump(t *testing.T, s *site) {
@@ -185,13 +186,13 @@ func newWarehouse(t *testing.T) *warehouse {
 		// A blind simulator would hide its labels from searches too. The account at UPS stays of class blind.
 		require.NoError(t, sim.SetFaults(simserver.Faults{Mode: simserver.Lookup}))
 		w.simulators = append(w.simulators, sim)
-		header, entry, _ := strings.Cut(readFile(t, sim.carriersFile), "carriers:\n")
+		header, entry, _ := strings.Cut(testfile.Read(t, sim.carriersFile), "carriers:\n")
 		if config == "" {
 			config = header + "carriers:\n"
 		}
 		config += entry
 	}
-	w.stack = newStackOn(t, w.cluster.URL("postgres"), current, writeFile(t, "carriers.yaml", config))
+	w.stack = newStackOn(t, w.cluster.URL("postgres"), current, testfile.Temp(t, "carriers.yaml", config))
 	w.shortenLease()
 	w.restart(current)
 	return w

@@ -20,6 +20,7 @@ import (
 	"waybill/test/pgrig"
 	"waybill/test/seaweed"
 	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 // site is an installation with a cluster of its own, two carrier accounts, a prefix in a bucket and a
@@ -58,7 +59,7 @@ func newSite(t *testing.T, s3 *seaweed.Server, tree string) *site {
 // carriers writes a configuration in which the first account has the given name and further settings.
 func (s *site) carriers(name, settings string) string {
 	const common = `kind: sim, class: lookup, lookup_processing: 1s, currency: USD, secret_env: CARRIER_SECRET`
-	return writeFile(s.a.t, "carriers.yaml", fmt.Sprintf(`default_carrier: %[1]s
+	return testfile.Temp(s.a.t, "carriers.yaml", fmt.Sprintf(`default_carrier: %[1]s
 default_ship_from: {name: Dispatch, street1: 1 Dock Road, city: Reno, state: NV, postal_code: "89501", country: US, phone: "7755550100"}
 carriers:
   - {name: %[1]s, account: SIM-1, base_url: %[3]q, %[5]s%[2]s}

@@ -14,6 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
+
+	"waybill/test/testfile"
 )
 
 const invoiceHeader = "invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,amount,invoice_total\n"
@@ -26,7 +28,7 @@ func testInvoiceVersionsSurvive(t *testing.T, released string) {
 	night := func(status int, name string, args ...string) string {
 		for i, arg := range args {
 			if strings.Contains(arg, ".") {
-				args[i] = writeFile(t, arg, readFile(t, samples, arg))
+				args[i] = testfile.Temp(t, arg, testfile.Read(t, filepath.Join(samples, arg)))
 			}
 		}
 		return s.run(status, "reconcile", append([]string{"run", "--carrier", name, "--as-of=2026-03-31", "--out", t.TempDir()}, args...)...)
@@ -37,7 +39,7 @@ func testInvoiceVersionsSurvive(t *testing.T, released string) {
 	s.run(0, "reconcile", "findings", "accept", s.query(`SELECT finding_id FROM findings WHERE kind = 'invoice_changed'`)[0], "--actor=a", "--why=valid")
 	night(3, "acme", slices.Clone(acme)...)
 	night(1, "ups", "ups-correction.csv")
-	cheaper := writeFile(t, "b.csv", strings.NewReplacer("950.00", "1.00", "982.50", "33.50").Replace(readFile(t, samples, "ups-correction.csv")))
+	cheaper := testfile.Temp(t, "b.csv", strings.NewReplacer("950.00", "1.00", "982.50", "33.50").Replace(testfile.Read(t, filepath.Join(samples, "ups-correction.csv"))))
 	conflict := func() {
 		s.run(3, "reconcile", "run", "--carrier=ups", "--as-of=2026-03-31", "--out", t.TempDir(), cheaper)
 	}
@@ -67,12 +69,12 @@ func testInvoicesAndDecisionsSurvive(t *testing.T, released string) {
 	for id := range 4 {
 		s.finish(simKind.order(id+1), http.StatusCreated)
 	}
-	invoice := writeFile(t, "invoice.csv", s.get(sim.url+"/_sim/invoice?plant=double,orphan,wrong_amount").body)
-	today, rules := time.Now().UTC().Format(time.DateOnly), writeFile(t, "rules.yaml", "carriers:\n  sim: {}\n")
+	invoice := testfile.Temp(t, "invoice.csv", s.get(sim.url+"/_sim/invoice?plant=double,orphan,wrong_amount").body)
+	today, rules := time.Now().UTC().Format(time.DateOnly), testfile.Temp(t, "rules.yaml", "carriers:\n  sim: {}\n")
 	reconcile := func(wantStatus int) (columns string) {
 		out := t.TempDir() + "/report"
 		s.run(wantStatus, "reconcile", "run", "--carrier=sim", "--as-of", today, "--rules", rules, "--out", out, invoice)
-		columns, _, _ = strings.Cut(readFile(t, out, "exceptions.csv"), "\n")
+		columns, _, _ = strings.Cut(testfile.Read(t, filepath.Join(out, "exceptions.csv")), "\n")
 		return strings.TrimSpace(columns)
 	}
 	list := func() string { return s.run(0, "reconcile", "findings", "list", "--state=all") }
@@ -98,7 +100,7 @@ func testInvoicesAndDecisionsSurvive(t *testing.T, released string) {
 func testDisputesSurvive(t *testing.T, released string) {
 	s := newStack(t, released, startSimulator(t, simKind).carriersFile)
 	run := func(status int, name, rows string) {
-		s.run(status, "reconcile", "run", "--carrier=acme", "--as-of=2026-03-31", "--out", t.TempDir(), writeFile(t, name, invoiceHeader+rows))
+		s.run(status, "reconcile", "run", "--carrier=acme", "--as-of=2026-03-31", "--out", t.TempDir(), testfile.Temp(t, name, invoiceHeader+rows))
 	}
 	states := func() []string {
 		return s.query(`SELECT tracking_no || ' ' || state FROM findings WHERE kind = 'billed_no_label' ORDER BY 1`)
@@ -124,8 +126,8 @@ func testNightlyCheckpoint(t *testing.T, released string) {
 	}
 	// A checkpoint covers only labels that are over an hour old.
 	s.query(`UPDATE labels SET bought_at = bought_at - interval '2 hours' RETURNING ''`)
-	invoice := writeFile(t, "invoice.csv", s.get(sim.url+"/_sim/invoice?plant=double,orphan,wrong_amount").body)
-	config := writeFile(t, "reconcile.yaml", fmt.Sprintf("{out: %q, timezone: UTC, carriers: %q, sources: [{folder: %q, carrier: sim}]}",
+	invoice := testfile.Temp(t, "invoice.csv", s.get(sim.url+"/_sim/invoice?plant=double,orphan,wrong_amount").body)
+	config := testfile.Temp(t, "reconcile.yaml", fmt.Sprintf("{out: %q, timezone: UTC, carriers: %q, sources: [{folder: %q, carrier: sim}]}",
 		t.TempDir(), sim.carriersFile, filepath.Dir(invoice)))
 	night := func() (checkpoint gjson.Result, findings []string) {
 		s.run(1, "reconcile", "nightly", "--config", config)
@@ -164,7 +166,7 @@ func invoiceFor(t *testing.T, date string, label response, surcharge int64) stri
 	t.Helper()
 	const number = "I1"
 	amount := float64(gjson.Get(label.body, "cost_cents").Int()+surcharge) / 100
-	return writeFile(t, number+".csv", fmt.Sprintf(
+	return testfile.Temp(t, number+".csv", fmt.Sprintf(
 		invoiceHeader+"%s,%s,sim,SIM-1,USD,1,freight,%s,%.2[4]f,%.2[4]f\n",
 		number, date, label.field("tracking_no"), amount))
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/testfile"
 )
 
 func testTextOrderIDs(t *testing.T, released string) {
@@ -45,7 +46,7 @@ func testTextOrderIDs(t *testing.T, released string) {
 func testFailoverChoices(t *testing.T, released string) {
 	first, second, h := startSimulator(t, simKind), startSimulator(t, simKind), newHistory()
 	require.NoError(t, first.SetFaults(simserver.Faults{Rules: []simserver.Rule{{Fault: simserver.Refuse, Count: 100}}}))
-	s := newStack(t, released, writeFile(t, "carriers.yaml", readFile(t, first.carriersFile)+fmt.Sprintf(
+	s := newStack(t, released, testfile.Temp(t, "carriers.yaml", testfile.Read(t, first.carriersFile)+fmt.Sprintf(
 		"  - {name: backup, kind: sim, class: keyed, base_url: %q, currency: USD, account: SIM-2}\n", second.url)))
 	withBackup := func(n int) order {
 		return simKind.order(n).with("failover", `{"alternatives": [{"carrier": "backup", "service": "express"}]}`)
@@ -163,8 +164,8 @@ func testParkedOrders(t *testing.T, released string) {
 	require.Equal(t, charged, sim.charged(), "the release's purchases count towards the limit")
 	require.Equal(t, http.StatusOK, s.send(http.MethodDelete, s.url+"/v1/intents/"+intent, order{}).status)
 
-	raised := strings.Replace(readFile(t, sim.carriersFile), "limit_cents: 1000", "limit_cents: 100000", 1)
-	s.env = append(s.env, "WAYBILL_CARRIERS="+writeFile(t, "carriers.yaml", raised))
+	raised := strings.Replace(testfile.Read(t, sim.carriersFile), "limit_cents: 1000", "limit_cents: 100000", 1)
+	s.env = append(s.env, "WAYBILL_CARRIERS="+testfile.Temp(t, "carriers.yaml", raised))
 	s.restart(current)
 	for _, o := range orders {
 		s.finish(o, http.StatusCreated)

@@ -9,14 +9,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/sjson"
@@ -132,10 +130,7 @@ func (s *stack) await(what string, done func() bool) {
 // query returns the single text column of a query.
 func (s *stack) query(sql string, args ...any) []string {
 	s.t.Helper()
-	rows, _ := s.db.Query(s.t.Context(), sql, args...)
-	found, err := pgx.CollectRows(rows, pgx.RowTo[string])
-	require.NoError(s.t, err)
-	return found
+	return testdb.Column[string](s.t, s.db, sql, args...)
 }
 
 type response struct {
@@ -222,18 +217,4 @@ func (s *stack) awaitWaiting(o order, reason string) {
 	s.await(o.key+" waits with "+reason, func() bool {
 		return strings.Contains(s.get(s.url+"/v1/intents?idempotency_key="+o.key).body, `"reason":"`+reason+`"`)
 	})
-}
-
-func readFile(t *testing.T, path ...string) string {
-	t.Helper()
-	content, err := os.ReadFile(filepath.Join(path...))
-	require.NoError(t, err)
-	return string(content)
-}
-
-func writeFile(t *testing.T, name, content string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), name)
-	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
-	return path
 }

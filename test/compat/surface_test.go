@@ -17,6 +17,7 @@ import (
 
 	"waybill/carrier/catalog"
 	"waybill/internal/platform/daemon"
+	"waybill/test/testfile"
 )
 
 // tool runs a program in dir and returns its standard output.
@@ -121,7 +122,7 @@ func testMetricNames(t *testing.T, released string) {
 
 func testReleasedConfigurationLoads(t *testing.T, released string) {
 	// The example's entries are commented out.
-	example := regexp.MustCompile(`(?m)^# (.*)`).ReplaceAllString(readFile(t, released, "carriers.example.yaml"), "$1")
+	example := regexp.MustCompile(`(?m)^# (.*)`).ReplaceAllString(testfile.Read(t, filepath.Join(released, "carriers.example.yaml")), "$1")
 	prefixes := map[string]string{}
 	if includes(t, released, "e7ae5a9f") { // Its examples are sandbox accounts, which need test keys.
 		prefixes = map[string]string{"EASYPOST_API_KEY": "EZTK", "SHIPENGINE_API_KEY": "TEST_"}
@@ -129,7 +130,7 @@ func testReleasedConfigurationLoads(t *testing.T, released string) {
 	for path, entries := range map[string]int{
 		filepath.Join(released, "carriers.yaml"):        1,
 		filepath.Join(released, "deploy/carriers.yaml"): 1,
-		writeFile(t, "carriers.yaml", example):          5,
+		testfile.Temp(t, "carriers.yaml", example):      5,
 	} {
 		carriers, err := catalog.Load(path, func(name string) string { return prefixes[name] + "s3cret" })
 		require.NoError(t, err)

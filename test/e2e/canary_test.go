@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/testdb"
 )
 
 // canaries are personal data that nothing but the request itself and its label may hold.
@@ -156,9 +157,7 @@ func (s *stack) mistakes() []answer {
 // text reads one text from the database.
 func (s *stack) text(query string) string {
 	s.t.Helper()
-	var text string
-	require.NoError(s.t, s.db.QueryRow(s.t.Context(), query).Scan(&text))
-	return text
+	return testdb.Value[string](s.t, s.db, query)
 }
 
 // metrics reads what a program shows to operators.

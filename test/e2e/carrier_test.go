@@ -4,7 +4,6 @@ import (
 	"encoding/json/v2"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -15,6 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/testfile"
 )
 
 // carrierBox is the carrier: in this process where a test needs its hooks, else a program.
@@ -98,10 +98,9 @@ func (c *carrierBox) voids() map[string][]simserver.Entry {
 
 func (c *carrierBox) entries(kind simserver.Kind) map[string][]simserver.Entry {
 	c.t.Helper()
-	content, err := os.ReadFile(c.ledger)
-	require.NoError(c.t, err)
+	content := testfile.Read(c.t, c.ledger)
 	entries := map[string][]simserver.Entry{}
-	for text := range strings.Lines(string(content)) {
+	for text := range strings.Lines(content) {
 		if !strings.HasSuffix(text, "\n") {
 			break // It is being written.
 		}

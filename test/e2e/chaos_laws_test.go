@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -21,6 +20,8 @@ import (
 	"waybill/carrier/sim/simserver"
 	"waybill/test/history"
 	"waybill/test/rig"
+	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 const (
@@ -287,8 +288,7 @@ type charged struct {
 // checkLedger: L2, L3, L6 and L9, from the carrier's own file.
 func (c *chaos) checkLedger(f *finding) {
 	c.t.Helper()
-	content, err := os.ReadFile(c.ledger)
-	require.NoError(c.t, err)
+	content := testfile.Read(c.t, c.ledger)
 	byReference := map[string]chaosIntent{}
 	var ours, theirs int64
 	for _, i := range f.intents {
@@ -298,7 +298,7 @@ func (c *chaos) checkLedger(f *finding) {
 		}
 	}
 	seen := map[string][]charged{}
-	for text := range strings.Lines(string(content)) {
+	for text := range strings.Lines(content) {
 		var e charged
 		require.NoError(c.t, json.Unmarshal([]byte(text), &e))
 		if e.Kind != simserver.Charge {
@@ -459,10 +459,9 @@ func (c *chaos) checkHygiene(f *finding) {
 			f.violations.add(10, "%s: %s", p.name, complaint)
 		}
 	}
-	var idle int
-	require.NoError(c.t, c.db.QueryRow(c.t.Context(), `
+	idle := testdb.Value[int](c.t, c.db, `
 		SELECT count(*) FROM pg_stat_activity
-		WHERE state LIKE 'idle in transaction%' AND state_change < now() - interval '2 seconds'`).Scan(&idle))
+		WHERE state LIKE 'idle in transaction%' AND state_change < now() - interval '2 seconds'`)
 	if idle > 0 {
 		f.violations.add(10, "%d transactions are open and idle", idle)
 	}

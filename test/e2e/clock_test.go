@@ -17,6 +17,7 @@ import (
 	"waybill/migrations"
 	"waybill/test/pgrig"
 	"waybill/test/rig"
+	"waybill/test/testdb"
 )
 
 // The clock leaps by more than a lease, and a call has much longer than another worker needs to take over.
@@ -214,9 +215,8 @@ func TestClockWrongWhileOrdering(t *testing.T) {
 			first, err := c.submit(t.Context(), orderOf(1))
 			require.NoError(t, err)
 			require.Equal(t, "201", first.said())
-			_, err = c.db.Exec(t.Context(),
+			testdb.Exec(t, c.db,
 				`UPDATE idempotency_keys SET expires_at = expires_at - interval '2 days' WHERE state = 'completed'`)
-			require.NoError(t, err)
 			c.awaitCount(0, `SELECT count(*) FROM idempotency_keys`)
 			again, err := c.submit(t.Context(), orderOf(1))
 			require.NoError(t, err)

@@ -11,6 +11,7 @@ import (
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
 	"waybill/test/rig"
+	"waybill/test/testdb"
 )
 
 // TestConnectionsExhausted: somebody else takes all connections that Postgres has. Callers hear 503 or
@@ -43,9 +44,8 @@ func TestConnectionsExhausted(t *testing.T) {
 	}
 	taken := append(takeConnections(t, c.URL("postgres")), one)
 	// The service's own go back to nobody: they are ended, and others are faster. The witness keeps its.
-	_, err = taken[0].Exec(t.Context(), `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+	testdb.Exec(t, taken[0], `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
 		WHERE datname = 'postgres' AND backend_type = 'client backend' AND application_name LIKE 'waybill %'`)
-	require.NoError(t, err)
 	taken = append(taken, takeConnections(t, c.URL("postgres"))...)
 	for _, conn := range taken {
 		require.NoError(t, conn.Close(t.Context()))
@@ -82,8 +82,7 @@ func TestLocksHeldBySomebodyElse(t *testing.T) {
 
 	tx, err := s.db.Begin(t.Context())
 	require.NoError(t, err)
-	_, err = tx.Exec(t.Context(), `LOCK TABLE idempotency_keys IN EXCLUSIVE MODE`)
-	require.NoError(t, err)
+	testdb.Exec(t, tx, `LOCK TABLE idempotency_keys IN EXCLUSIVE MODE`)
 	accepted := make(chan error, 1)
 	go func() { accepted <- s.submitAll(orders/2+1, orders+1) }()
 	rig.Await(t, "somebody was told to come again", func() bool { return s.refusals() > 0 })

@@ -23,8 +23,7 @@ func TestParcelsAreFollowedToTheDoor(t *testing.T) {
 	require.NoError(t, c.sim.Track(delivered.TrackingNo, "delivered"))
 	require.NoError(t, c.sim.Track(onForm.TrackingNo, "acceptance_pending"))
 	s.awaitCount(3, `SELECT count(*) FROM label_tracking`)
-	_, err := s.db.Exec(ctx, `UPDATE label_tracking SET ships_at = now() - interval '4 days'`)
-	require.NoError(t, err)
+	s.exec(`UPDATE label_tracking SET ships_at = now() - interval '4 days'`)
 	s.awaitCount(3, `SELECT count(*) FROM label_tracking JOIN labels USING (label_id)
 		WHERE status = 'delivered' OR voided_at IS NOT NULL OR unused AND histories::text LIKE '%acceptance_pending%'`)
 

@@ -19,6 +19,7 @@ import (
 	"waybill/migrations"
 	"waybill/test/pgrig"
 	"waybill/test/rig"
+	"waybill/test/testfile"
 )
 
 // startDurable starts a Postgres that flushes, in a folder of its own if one is given.
@@ -35,9 +36,7 @@ func startDurable(t *testing.T, config pgcluster.Config) *pgcluster.Cluster {
 // logOf is what the server has logged.
 func logOf(t *testing.T, c *pgcluster.Cluster) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(c.Dir(), "log"))
-	require.NoError(t, err)
-	return string(text)
+	return testfile.Read(t, filepath.Join(c.Dir(), "log"))
 }
 
 // breakUnderLoad submits orders, breaks the database once some labels are bought, mends it, and holds

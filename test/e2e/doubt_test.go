@@ -14,6 +14,7 @@ import (
 
 	"waybill/carrier/sim/simserver"
 	"waybill/test/rig"
+	"waybill/test/testdb"
 )
 
 // failingGateway responds with 504 to a share of the purchases. Every second one of those is sold all the same. Quotes
@@ -136,6 +137,5 @@ func (s *stack) requireNoSecondLabel(first, second map[string][]simserver.Entry)
 
 func (s *stack) exec(sql string, args ...any) {
 	s.t.Helper()
-	_, err := s.db.Exec(s.t.Context(), sql, args...)
-	require.NoError(s.t, err)
+	testdb.Exec(s.t, s.db, sql, args...)
 }

@@ -18,6 +18,7 @@ import (
 	"waybill/migrations"
 	"waybill/test/pgrig"
 	"waybill/test/rig"
+	"waybill/test/testdb"
 )
 
 // replicated is a primary, a standby, and the one address under which the service reaches whichever
@@ -61,8 +62,7 @@ func (r *replicated) configure(c *pgcluster.Cluster, setting string) {
 	conn, err := pgx.Connect(r.t.Context(), c.URL("postgres"))
 	require.NoError(r.t, err)
 	for _, sql := range []string{`ALTER SYSTEM SET ` + setting, `SELECT pg_reload_conf()`} {
-		_, err = conn.Exec(r.t.Context(), sql)
-		require.NoError(r.t, err)
+		testdb.Exec(r.t, conn, sql)
 	}
 	require.NoError(r.t, conn.Close(r.t.Context()))
 }

@@ -13,15 +13,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/testfile"
 )
 
 // transactionsBlocks returns the code blocks of the page whose language matches the pattern, as language and text.
 func transactionsBlocks(t *testing.T, languages string) [][2]string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/integrators/transactions.md")
-	require.NoError(t, err)
+	page := testfile.Read(t, "../../docs/integrators/transactions.md")
 	var blocks [][2]string
-	for _, match := range regexp.MustCompile("(?s)```("+languages+")\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
+	for _, match := range regexp.MustCompile("(?s)```("+languages+")\n(.*?)```").FindAllStringSubmatch(page, -1) {
 		blocks = append(blocks, [2]string{match[1], match[2]})
 	}
 	require.NotEmpty(t, blocks)

@@ -12,7 +12,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
@@ -135,18 +134,13 @@ func (f *fulfilment) requireFailure(message string, args ...string) {
 
 func (f *fulfilment) exec(sql string, args ...any) {
 	f.t.Helper()
-	_, err := f.db.Exec(f.t.Context(), sql, args...)
-	require.NoError(f.t, err)
+	testdb.Exec(f.t, f.db, sql, args...)
 }
 
 // column returns the only column of a query.
 func (f *fulfilment) column(query string) []string {
 	f.t.Helper()
-	rows, err := f.db.Query(f.t.Context(), query)
-	require.NoError(f.t, err)
-	values, err := pgx.CollectRows(rows, pgx.RowTo[string])
-	require.NoError(f.t, err)
-	return values
+	return testdb.Column[string](f.t, f.db, query)
 }
 
 func (f *fulfilment) holds(condition string) bool {
@@ -175,8 +169,7 @@ func (f *fulfilment) pause(kind, trigger string) (kill func(p *process, finish b
 	lock, err := f.db.Begin(f.t.Context())
 	require.NoError(f.t, err)
 	f.t.Cleanup(func() { _ = lock.Rollback(f.t.Context()) }) // It has ended unless the test failed.
-	_, err = lock.Exec(f.t.Context(), `SELECT pg_advisory_xact_lock(1)`)
-	require.NoError(f.t, err)
+	testdb.Exec(f.t, lock, `SELECT pg_advisory_xact_lock(1)`)
 	f.exec(fmt.Sprintf(`
 		CREATE FUNCTION pause() RETURNS trigger LANGUAGE plpgsql AS $$
 			BEGIN PERFORM pg_advisory_xact_lock(1); RETURN NEW; END $$;

@@ -3,7 +3,6 @@ package e2e
 import (
 	"context"
 	"fmt"
-	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -25,6 +24,7 @@ import (
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/transport/grpcapi/waybillv1"
 	"waybill/test/rig"
+	"waybill/test/testfile"
 )
 
 // buyLabel is the example in docs/integrators/grpc.md.
@@ -62,14 +62,13 @@ type grpcClient struct {
 func newGRPCStack(t *testing.T, faults simserver.Faults, h hooks) (*stack, *grpcClient, *process) {
 	t.Helper()
 	s := newStack(t, startCarrier(t, faults, h), settings{env: []string{"WAYBILL_GRPC_ADDR=127.0.0.1:0"}})
-	config, err := os.ReadFile("../../proto/waybill/v1/service_config.json")
-	require.NoError(t, err)
+	config := testfile.Read(t, "../../proto/waybill/v1/service_config.json")
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	t.Cleanup(cancel)
 	c := &grpcClient{stack: s, dns: manual.NewBuilderWithScheme("test"), ctx: metadata.AppendToOutgoingContext(ctx, "authorization", "Bearer "+s.key)}
 	api := c.startAPI()
 	conn, err := grpc.NewClient("test:///waybill",
-		grpc.WithResolvers(c.dns), grpc.WithDefaultServiceConfig(string(config)), grpc.WithTransportCredentials(insecure.NewCredentials()))
+		grpc.WithResolvers(c.dns), grpc.WithDefaultServiceConfig(config), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, conn.Close()) })
 	c.LabelServiceClient = waybillv1.NewLabelServiceClient(conn)
@@ -150,10 +149,9 @@ func TestGRPCFollowsALabelToItsVoid(t *testing.T) {
 	}
 	_, err = client.GetDocument(ctx, &waybillv1.GetDocumentRequest{LabelId: id, PieceNo: 3})
 	require.Equal(t, codes.NotFound, status.Code(err))
-	_, err = s.db.Exec(t.Context(), `
+	s.exec(`
 		INSERT INTO label_forms (label_id, file_no, kind, format, content, copies)
 		VALUES ($1, 1, 'commercial_invoice', 'pdf', '%PDF invoice', 3), ($1, 2, 'receipt', 'html', '<html>', 1)`, id)
-	require.NoError(t, err)
 	printed, err := client.GetDocument(ctx, &waybillv1.GetDocumentRequest{LabelId: id, WithForms: true})
 	require.NoError(t, err)
 	require.Len(t, printed.GetForms(), 1)

@@ -82,8 +82,7 @@ func TestUnusedLabelsAreFoundAndVoided(t *testing.T) {
 	ctx := t.Context()
 	require.NoError(t, c.sim.Scan(labels[0].TrackingNo))
 	s.awaitCount(3, `SELECT count(*) FROM label_tracking`)
-	_, err := s.db.Exec(ctx, `UPDATE label_tracking SET ships_at = now() - interval '4 days'`)
-	require.NoError(t, err)
+	s.exec(`UPDATE label_tracking SET ships_at = now() - interval '4 days'`)
 	s.awaitCount(3, `SELECT count(*) FROM label_tracking WHERE unused OR state = 'scanned'`)
 
 	scanned, err := client.Label(ctx, labels[0].LabelID)

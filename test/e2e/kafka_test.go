@@ -30,14 +30,10 @@ func TestKafkaKilledWorkers(t *testing.T) {
 	const orders, kills = 40, 2
 	topic := kafkarig.New(t)
 	s, endpoint := newKafkaStack(t, topic)
-	execute := func(sql string) {
-		_, err := s.db.Exec(t.Context(), sql)
-		require.NoError(t, err)
-	}
 	s.startWorker() // It buys, but has no brokers.
 	require.NoError(t, s.submitAll(1, orders+1))
 	require.Equal(t, ended{purchased: orders}, requireTruth(s))
-	execute(`
+	s.exec(`
 		CREATE FUNCTION stall() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_sleep(300); RETURN NULL; END $$;
 		CREATE TRIGGER stall AFTER UPDATE ON webhook_deliveries FOR EACH ROW WHEN (NEW.state = 'delivered') EXECUTE FUNCTION stall()`)
 	const stalled = ` FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'PgSleep'`
@@ -45,16 +41,16 @@ func TestKafkaKilledWorkers(t *testing.T) {
 		worker := s.startWorkerWith(topic.Env())
 		s.awaitCount(1, `SELECT count(*)`+stalled)
 		worker.Kill()
-		execute(`SELECT pg_terminate_backend(pid)` + stalled)
-		execute(`UPDATE webhook_deliveries SET next_at = now()`) // The dead worker's lease expires.
+		s.exec(`SELECT pg_terminate_backend(pid)` + stalled)
+		s.exec(`UPDATE webhook_deliveries SET next_at = now()`) // The dead worker's lease expires.
 	}
-	execute(`DROP TRIGGER stall ON webhook_deliveries`)
+	s.exec(`DROP TRIGGER stall ON webhook_deliveries`)
 	s.startWorkerWith(topic.Env())
 	s.awaitCount(orders, countDelivered)
 	require.Len(t, topic.Records(), (kills+1)*orders)
 
 	// After a restore, the same labels are announced under new event ids.
-	execute(`UPDATE webhook_deliveries SET event_id = gen_random_uuid()`)
+	s.exec(`UPDATE webhook_deliveries SET event_id = gen_random_uuid()`)
 	s.operate("webhooks", "redeliver", endpoint, "--since=2000-01-01T00:00:00Z", "--delivered", "--actor=ada")
 	s.awaitCount(orders, countDelivered)
 	const copies = (kills + 2) * orders

@@ -36,10 +36,9 @@ func TestManyOfEverything(t *testing.T) {
 	requireHeard(s, before, "201", "409 request_in_progress")
 
 	// A day later. Keys that are not completed are as old, and stay.
-	_, err = s.db.Exec(t.Context(), `
+	s.exec(`
 		UPDATE idempotency_keys
 		SET created_at = created_at - interval '2 days', expires_at = expires_at - interval '2 days'`)
-	require.NoError(t, err)
 	s.awaitCount(held, `SELECT count(*) FROM idempotency_keys`)
 	hold.open()
 	s.awaitSettled()

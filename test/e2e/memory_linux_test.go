@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -17,6 +16,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"waybill/carrier/sim/simserver"
+	"waybill/test/testfile"
 )
 
 const (
@@ -173,11 +173,10 @@ func exchange(ctx context.Context, transport *http.Transport, url string, header
 // peakMB returns the most resident memory that a process has had.
 func peakMB(t *testing.T, p *process) int {
 	t.Helper()
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.PID()))
-	require.NoError(t, err)
-	_, rest, _ := strings.Cut(string(status), "VmHWM:")
+	status := testfile.Read(t, fmt.Sprintf("/proc/%d/status", p.PID()))
+	_, rest, _ := strings.Cut(status, "VmHWM:")
 	var kiB int
-	_, err = fmt.Sscan(rest, &kiB)
+	_, err := fmt.Sscan(rest, &kiB)
 	require.NoError(t, err)
 	return kiB * 1024 / 1e6
 }

@@ -19,6 +19,7 @@ import (
 	"waybill/document"
 	"waybill/document/s3"
 	"waybill/test/seaweed"
+	"waybill/test/testdb"
 )
 
 // TestObjectStorage enables S3 on an installation with documents, erases an order, and stops the server.
@@ -38,8 +39,7 @@ func TestObjectStorage(t *testing.T) {
 	}
 	s := newStack(t, startCarrier(t, simserver.Faults{Mode: simserver.Keyed}, hooks{}), settings{class: simserver.Keyed})
 	download := func(order int) answer {
-		var id string
-		require.NoError(t, s.db.QueryRow(t.Context(), `SELECT label_id::text FROM labels WHERE order_id = $1`, order).Scan(&id))
+		id := testdb.Value[string](t, s.db, `SELECT label_id::text FROM labels WHERE order_id = $1`, order)
 		a, err := s.do(t.Context(), "GET", s.api().URL+"/v1/labels/"+id+"/document", "")
 		require.NoError(t, err)
 		return a

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/stretchr/testify/require"
+	"waybill/test/testdb"
 )
 
 // flood measures the capacity, and offers four fifths of it, twice of it, and four fifths again.
@@ -120,8 +120,7 @@ func (o *overload) awaitBack(p *player, base vitals) time.Duration {
 // carrier's ledger.
 func (o *overload) checkBooks() {
 	o.t.Helper()
-	var intents int
-	require.NoError(o.t, o.db.QueryRow(o.t.Context(), `SELECT count(*) FROM label_intents`).Scan(&intents))
+	intents := testdb.Value[int](o.t, o.db, `SELECT count(*) FROM label_intents`)
 	o.row("intents for what was accepted, none for refusals", "equal",
 		fmt.Sprintf("%d, %d", intents, o.accepted), intents >= o.accepted && intents <= o.accepted+o.unclear)
 	twice := 0

@@ -5,8 +5,6 @@ package e2e
 import (
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +14,7 @@ import (
 
 	"waybill/carrier/sim/simserver"
 	"waybill/test/load"
+	"waybill/test/testfile"
 )
 
 // phone is the way to a carrier that can be cut, and remembers every purchase call, whether it came
@@ -117,10 +116,7 @@ func (o *overload) judgeOutage(p *phone, carrier *carrierBox, f figures, rate in
 // limitedCarriers is carriers.yaml with a rate.
 func (o *overload) limitedCarriers(url string, rate int) string {
 	o.t.Helper()
-	text, err := os.ReadFile(writeCarriers(o.t, url, simserver.Keyed, 3*time.Second))
-	require.NoError(o.t, err)
-	path := filepath.Join(o.t.TempDir(), "carriers.yaml")
-	limited := strings.Replace(string(text), "class: keyed", fmt.Sprintf("class: keyed, rate_per_second: %d", rate), 1)
-	require.NoError(o.t, os.WriteFile(path, []byte(limited), 0o600))
-	return path
+	text := testfile.Read(o.t, writeCarriers(o.t, url, simserver.Keyed, 3*time.Second))
+	limited := strings.Replace(text, "class: keyed", fmt.Sprintf("class: keyed, rate_per_second: %d", rate), 1)
+	return testfile.Temp(o.t, "carriers.yaml", limited)
 }

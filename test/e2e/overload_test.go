@@ -187,10 +187,8 @@ func (o *overload) sum(shots []load.Shot) {
 // pending is how many intents are not bought yet.
 func (o *overload) pending() int {
 	o.t.Helper()
-	var n int
-	require.NoError(o.t, o.db.QueryRow(o.t.Context(), `
-		SELECT count(*) FROM label_intents WHERE state IN ('pending', 'in_doubt')`).Scan(&n))
-	return n
+	return testdb.Value[int](o.t, o.db, `
+		SELECT count(*) FROM label_intents WHERE state IN ('pending', 'in_doubt')`)
 }
 
 // drained waits until everything is bought, and returns how long that took. It looks seldom: to count

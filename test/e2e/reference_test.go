@@ -17,6 +17,7 @@ import (
 
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/cli/reconcile"
+	"waybill/test/testfile"
 )
 
 // TestReferenceExamples sends the example request of every operation in the OpenAPI file, as a reader of /docs would.
@@ -105,8 +106,7 @@ func (e *examples) reviewInvoices() {
 
 func (e *examples) void() {
 	e.awaitCount(6, `SELECT count(*) FROM label_tracking`)
-	_, err := e.db.Exec(e.t.Context(), `UPDATE label_tracking SET ships_at = now() - interval '4 days'`)
-	require.NoError(e.t, err)
+	e.exec(`UPDATE label_tracking SET ships_at = now() - interval '4 days'`)
 	e.awaitCount(6, `SELECT count(*) FROM label_tracking WHERE unused`)
 	unused := e.send("listUnusedLabels")
 	e.sendAll("exportUnusedLabels", "getTracking", "voidLabel")
@@ -147,9 +147,8 @@ func (e *examples) operate() {
 
 func TestMigratingGuide(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/integrators/migrating.md")
-	require.NoError(t, err)
-	_, body, _ := strings.Cut(string(page), " -d '")
+	page := testfile.Read(t, "../../docs/integrators/migrating.md")
+	_, body, _ := strings.Cut(page, " -d '")
 	body, _, found := strings.Cut(body, "'\n```")
 	require.True(t, found, "the page has an order")
 
@@ -158,6 +157,6 @@ func TestMigratingGuide(t *testing.T) {
 	got, err := s.post(t.Context(), s.startAPI(), order{key: "label:example/4001:1:v1", body: body}, "Prefer", "wait=30")
 	require.NoError(t, err)
 	require.Equal(t, http.StatusCreated, got.status, "%s", got.body)
-	require.Contains(t, string(page), fmt.Sprintf(`"cost_cents":%s,"currency":"USD","label_format":%s`,
+	require.Contains(t, page, fmt.Sprintf(`"cost_cents":%s,"currency":"USD","label_format":%s`,
 		gjson.GetBytes(got.body, "cost_cents").Raw, gjson.GetBytes(got.body, "label_format").Raw))
 }

@@ -10,6 +10,7 @@ import (
 
 	"waybill/carrier/sim/simserver"
 	"waybill/test/rig"
+	"waybill/test/testfile"
 )
 
 // TestRenameDuringARollingRestart renames a paused account while processes with both names run.
@@ -33,9 +34,8 @@ func TestRenameDuringARollingRestart(t *testing.T) {
 	s.awaitCount(1, `SELECT count(*) FROM carrier_accounts WHERE paused_by IS NOT NULL`)
 	require.Equal(t, http.StatusAccepted, send(oldAPI, 2, "sim").status)
 
-	text, err := os.ReadFile(path)
-	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(path, []byte(strings.NewReplacer("name: sim", "name: main", "carrier: sim", "carrier: main").Replace(string(text))), 0o600))
+	text := testfile.Read(t, path)
+	require.NoError(t, os.WriteFile(path, []byte(strings.NewReplacer("name: sim", "name: main", "carrier: sim", "carrier: main").Replace(text)), 0o600))
 	api := s.startAPI()
 	s.startWorker()
 	require.Contains(t, string(send(api, 3, "main").body), `"carrier":"main"`)
@@ -91,8 +91,7 @@ func TestRemovedAccount(t *testing.T) {
 	s.awaitCount(2, `SELECT count(*) FROM dispatch_tickets`)
 	first.terminate()
 	s.operate("accounts", "resume", "spare", "--actor=ada", "--why=test")
-	_, err := s.db.Exec(t.Context(), `INSERT INTO unserved_accounts VALUES ('sim', now() - interval '1 minute', now() + interval '1 minute')`)
-	require.NoError(t, err)
+	s.exec(`INSERT INTO unserved_accounts VALUES ('sim', now() - interval '1 minute', now() + interval '1 minute')`)
 
 	s.startWorkerWith("WAYBILL_CARRIERS=" + writeEntries(t, "spare", entry("spare")))
 	s.awaitCount(1, `SELECT count(*) FROM labels WHERE carrier = 'spare'`)

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -22,6 +20,7 @@ import (
 	"waybill/test/pgrig"
 	"waybill/test/rig"
 	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 // settings are what tests choose of a stack; the zero value is a good one.
@@ -155,14 +154,12 @@ func writeCarriers(t *testing.T, url string, class simserver.Mode, processing ti
 // writeEntries writes carriers.yaml with these carriers, one of which is the default.
 func writeEntries(t *testing.T, standard string, entries ...string) string {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "carriers.yaml")
-	require.NoError(t, os.WriteFile(path, []byte(`
+	return testfile.Temp(t, "carriers.yaml", `
 default_carrier: `+standard+`
 default_ship_from: {name: Dispatch, street1: 1 Dock Road, city: Reno, state: NV, postal_code: "89501", country: US,
   phone: "7755550100", email: dock@example.com}
 carriers:
-  - `+strings.Join(entries, "\n  - ")+"\n"), 0o600))
-	return path
+  - `+strings.Join(entries, "\n  - ")+"\n")
 }
 
 // createKey makes a caller's API key.
@@ -248,9 +245,7 @@ func (s *stack) api() *process {
 // count asks the database for a number.
 func (s *stack) count(query string) int {
 	s.t.Helper()
-	var n int
-	require.NoError(s.t, s.db.QueryRow(s.t.Context(), query).Scan(&n))
-	return n
+	return testdb.Value[int](s.t, s.db, query)
 }
 
 // awaitCount waits until the database gives the number.
@@ -265,15 +260,14 @@ func (s *stack) awaitCount(want int, query string) {
 // warm gives the account a record of readable responses, so that only the workers limit its calls in flight.
 func (s *stack) warm() {
 	s.t.Helper()
-	_, err := s.db.Exec(s.t.Context(), `
+	s.exec(`
 		INSERT INTO dispatch_accounts (carrier, memory) VALUES ('sim', jsonb_build_object('trust', 2000, 'trust_at', now() + interval '1 day'))`)
-	require.NoError(s.t, err)
 }
 
 // keepJobs has every job that is deleted from now on kept in the table done_jobs, as it was last.
 func (s *stack) keepJobs() {
 	s.t.Helper()
-	_, err := s.db.Exec(s.t.Context(), `
+	s.exec(`
 		CREATE TABLE done_jobs AS TABLE river_job WITH NO DATA;
 		CREATE FUNCTION keep_job() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$
 		BEGIN
@@ -281,7 +275,6 @@ func (s *stack) keepJobs() {
 			RETURN OLD;
 		END $$;
 		CREATE TRIGGER keep_job BEFORE DELETE ON river_job FOR EACH ROW EXECUTE FUNCTION keep_job()`)
-	require.NoError(s.t, err)
 }
 
 // explain shows, of a test that failed, what the service wrote down about its carrier calls.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 
 	"waybill/carrier/sim/simserver"
 	"waybill/test/rig"
+	"waybill/test/testfile"
 )
 
 // operation is one thing that is done in a label's life, and what must be the same however often it is done. What is sent
@@ -120,9 +120,8 @@ func TestSafeToRunTwice(t *testing.T) {
 // requirePage: the table that callers read has the same rows.
 func requirePage(t *testing.T) {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/contributors/architecture.md")
-	require.NoError(t, err)
-	_, table, found := strings.Cut(string(page), "\n## Is it safe to run twice?\n")
+	page := testfile.Read(t, "../../docs/contributors/architecture.md")
+	_, table, found := strings.Cut(page, "\n## Is it safe to run twice?\n")
 	require.True(t, found)
 	table, _, _ = strings.Cut(table, "\n## ")
 	told, tried := map[string]string{}, map[string]string{}

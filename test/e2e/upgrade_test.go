@@ -158,9 +158,8 @@ func play(t *testing.T, before, after version) {
 	u.order(before, apart+3) // The old API and the new worker.
 
 	u.sameAnswers(before, after, 3)
-	_, err = u.db.Exec(t.Context(), `
+	u.exec(`
 		UPDATE idempotency_keys SET expires_at = expires_at - interval '2 days' WHERE state = 'completed'`)
-	require.NoError(t, err)
 	u.awaitCount(0, `SELECT count(*) FROM idempotency_keys WHERE state = 'completed' AND expires_at < now()`)
 	u.sameAnswers(before, after, 3) // Made again from what is kept.
 
@@ -243,9 +242,8 @@ func TestUpgradeRefuses(t *testing.T) {
 		// And the one before works with them: TestUpgrade. It leaves alone what it does not know.
 		out, err = ours.run(t, database, "api", "migrate")
 		require.NoError(t, err, out)
-		var newest string
-		require.NoError(t, testdb.Pool(t, database).QueryRow(t.Context(),
-			`SELECT name FROM schema_migrations ORDER BY version DESC LIMIT 1`).Scan(&newest))
+		newest := testdb.Value[string](t, testdb.Pool(t, database),
+			`SELECT name FROM schema_migrations ORDER BY version DESC LIMIT 1`)
 		require.Equal(t, nextName(last), newest)
 	})
 	t.Run("NoTables", func(t *testing.T) {
@@ -255,8 +253,7 @@ func TestUpgradeRefuses(t *testing.T) {
 	t.Run("TablesOfAnotherHistory", func(t *testing.T) {
 		t.Parallel()
 		database := testdb.URL(t)
-		_, err := testdb.Pool(t, database).Exec(t.Context(), `UPDATE schema_migrations SET sha256 = 'another' WHERE name = $1`, last)
-		require.NoError(t, err)
+		testdb.Exec(t, testdb.Pool(t, database), `UPDATE schema_migrations SET sha256 = 'another' WHERE name = $1`, last)
 		refuses(t, ours, database, last+" was changed after it was applied", "put it back as it was")
 		out, err := ours.run(t, database, "api", "migrate")
 		require.Error(t, err)

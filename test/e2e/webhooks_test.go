@@ -112,8 +112,7 @@ func TestEvents(t *testing.T) {
 	s.startWorker()
 	require.Equal(t, ended{purchased: orders}, requireTruth(s))
 	// What the dead one had taken is left to it for a minute: let that be over.
-	_, err := s.db.Exec(t.Context(), `UPDATE webhook_deliveries SET next_at = now() WHERE state = 'due'`)
-	require.NoError(t, err)
+	s.exec(`UPDATE webhook_deliveries SET next_at = now() WHERE state = 'due'`)
 	s.awaitCount(orders, `SELECT count(*) FROM webhook_deliveries WHERE state = 'delivered'`)
 
 	ours.mu.Lock()
