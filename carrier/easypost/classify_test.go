@@ -1,13 +1,13 @@
 package easypost
 
 import (
-	"net/http"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/adaptertest"
 	"waybill/carrier/internal/carrierhttp"
 )
 
@@ -19,8 +19,7 @@ func TestJudgeRefusals(t *testing.T) {
 	t.Parallel()
 	half := jsonAnswer(422, errorBody(codePostageFailure))
 	half.Whole = false
-	page := jsonAnswer(422, errorBody(codePostageFailure))
-	page.Header = http.Header{"Content-Type": {"text/html"}}
+	page := adaptertest.Response(422, "text/html", []byte(errorBody(codePostageFailure)), true)
 	for name, tt := range map[string]struct {
 		answer carrierhttp.Answer
 		want   carrier.Outcome

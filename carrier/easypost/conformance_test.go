@@ -4,13 +4,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
 	"waybill/carrier/easypost"
 	"waybill/carrier/sim/simbench"
 	"waybill/carrier/sim/simserver"
+	"waybill/test/adapterinput"
 )
 
 const secret = "EZTK-test"
@@ -29,7 +28,7 @@ func newBench(t *testing.T) carriertest.Bench {
 
 func newAdapter(t *testing.T, baseURL string) *easypost.Adapter {
 	t.Helper()
-	a, err := easypost.New(easypost.Config{
+	return adapterinput.Open(t, easypost.New, easypost.Config{
 		Name:         "easypost",
 		BaseURL:      baseURL + "/easypost/v2",
 		Account:      "SIM-1",
@@ -38,9 +37,6 @@ func newAdapter(t *testing.T, baseURL string) *easypost.Adapter {
 		Secret:       secret,
 		Carrier:      "USPS",
 	})
-	require.NoError(t, err)
-	t.Cleanup(a.Close)
-	return a
 }
 
 func shipment() carrier.Shipment { return simbench.Shipment("GroundAdvantage") }

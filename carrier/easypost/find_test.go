@@ -12,6 +12,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
+	"waybill/test/adapterinput"
 )
 
 // talk is an adapter before a carrier that knows these answers, by path and query.
@@ -20,10 +21,7 @@ func talk(t *testing.T, answers map[string]string) (*Adapter, *[]string) {
 	baseURL, asked := carriertest.Talk(t, answers, errorBody(codeNotFound), errorBody("SOME.CODE"))
 	cfg := good()
 	cfg.BaseURL = baseURL
-	a, err := New(cfg)
-	require.NoError(t, err)
-	t.Cleanup(a.Close)
-	return a, asked
+	return adapterinput.Open(t, New, cfg), asked
 }
 
 func TestFindByRemoteID(t *testing.T) {
@@ -140,9 +138,7 @@ func TestFindMarksTheLabelsOfATestKey(t *testing.T) {
 		cfg := good()
 		cfg.BaseURL, _ = carriertest.Talk(t, answers, errorBody(codeNotFound), errorBody("SOME.CODE"))
 		cfg.Secret = key
-		a, err := New(cfg)
-		require.NoError(t, err)
-		t.Cleanup(a.Close)
+		a := adapterinput.Open(t, New, cfg)
 		found, err := a.Find(t.Context(), carrier.Query{Reference: "REF1", RemoteID: "shp_1,rate_1"})
 		require.NoError(t, err)
 		require.Equal(t, want, found[0].Test, key)

@@ -1,7 +1,6 @@
 package easypost_test
 
 import (
-	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -9,6 +8,7 @@ import (
 	"waybill/carrier/easypost"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/invoice/invoicetest"
+	"waybill/test/testfile"
 )
 
 func TestReportsGolden(t *testing.T) {
@@ -27,11 +27,7 @@ func TestReportsLackColumns(t *testing.T) {
 }
 
 func FuzzReports(f *testing.F) {
-	for _, file := range []string{"testdata/adjustments.csv", "testdata/payments.csv"} {
-		content, err := os.ReadFile(file)
-		require.NoError(f, err)
-		f.Add(content)
-	}
+	testfile.Seed(f, "testdata/*.csv")
 	f.Fuzz(func(t *testing.T, file []byte) {
 		invoicetest.Check(t, easypost.ShipmentInvoices{}, file)
 		invoicetest.Check(t, easypost.PaymentLog{}, file)

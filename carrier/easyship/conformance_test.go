@@ -4,13 +4,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
 	"waybill/carrier/easyship"
 	"waybill/carrier/sim/simbench"
 	"waybill/carrier/sim/simserver"
+	"waybill/test/adapterinput"
 )
 
 // classes returns the capabilities that match each simulator mode.
@@ -51,7 +50,7 @@ func newBench(t *testing.T, mode simserver.Mode, capabilities carrier.Capabiliti
 
 func newAdapter(t *testing.T, baseURL string, capabilities carrier.Capabilities) *easyship.Adapter {
 	t.Helper()
-	a, err := easyship.New(easyship.Config{
+	return adapterinput.Open(t, easyship.New, easyship.Config{
 		Name:         "easyship",
 		BaseURL:      baseURL + "/easyship/2023-01",
 		Account:      "SIM-1",
@@ -60,9 +59,6 @@ func newAdapter(t *testing.T, baseURL string, capabilities carrier.Capabilities)
 		Secret:       secret,
 		Services:     map[string]string{"ground": "c3e97b11-2842-44f1-84d1-afaa6b3f0a7c"},
 	})
-	require.NoError(t, err)
-	t.Cleanup(a.Close)
-	return a
 }
 
 func shipment() carrier.Shipment { return simbench.Shipment("ground") }

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/test/adapterinput"
 )
 
 // newStand is an adapter in front of the handler.
@@ -21,16 +22,11 @@ func newStand(t *testing.T, handle http.HandlerFunc) *Adapter {
 		w.Header().Set("Content-Type", "application/json")
 		handle(w, r)
 	}))
+	t.Cleanup(server.Close)
 	cfg := goodConfig()
 	cfg.BaseURL = server.URL + "/2023-01"
 	cfg.Capabilities.Lookup = &carrier.Lookup{}
-	a, err := New(cfg)
-	require.NoError(t, err)
-	t.Cleanup(func() {
-		a.Close()
-		server.Close()
-	})
-	return a
+	return adapterinput.Open(t, New, cfg)
 }
 
 func listed(shipments ...string) string {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/test/adapterinput"
 )
 
 // newStand is an adapter in front of a carrier that gives out numbered tokens and leaves the rest to the
@@ -25,15 +26,10 @@ func newStand(t *testing.T, ship http.HandlerFunc) (*Adapter, *atomic.Int64) {
 		}
 		ship(w, r)
 	}))
+	t.Cleanup(server.Close)
 	cfg := goodConfig()
 	cfg.BaseURL = server.URL
-	a, err := New(cfg)
-	require.NoError(t, err)
-	t.Cleanup(func() {
-		a.Close()
-		server.Close()
-	})
-	return a, &issued
+	return adapterinput.Open(t, New, cfg), &issued
 }
 
 func TestRefusedTokenIsForgotten(t *testing.T) {

@@ -4,13 +4,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
 	"waybill/carrier/fedex"
 	"waybill/carrier/sim/simbench"
 	"waybill/carrier/sim/simserver"
+	"waybill/test/adapterinput"
 )
 
 func TestConformance(t *testing.T) {
@@ -32,7 +31,7 @@ func newBench(t *testing.T) carriertest.Bench {
 
 func newAdapter(t *testing.T, baseURL string) *fedex.Adapter {
 	t.Helper()
-	a, err := fedex.New(fedex.Config{
+	return adapterinput.Open(t, fedex.New, fedex.Config{
 		Name:         "fedex",
 		BaseURL:      baseURL + "/fedex",
 		Account:      "740561073",
@@ -43,9 +42,6 @@ func newAdapter(t *testing.T, baseURL string) *fedex.Adapter {
 		TrackingClientID: "track",
 		TrackingSecret:   secret,
 	})
-	require.NoError(t, err)
-	t.Cleanup(a.Close)
-	return a
 }
 
 func shipment() carrier.Shipment { return simbench.Shipment("FEDEX_GROUND") }

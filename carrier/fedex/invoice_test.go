@@ -1,8 +1,6 @@
 package fedex_test
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -11,6 +9,7 @@ import (
 	"waybill/carrier/fedex"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/invoice/invoicetest"
+	"waybill/test/testfile"
 )
 
 func TestBillingOnlineGolden(t *testing.T) {
@@ -88,13 +87,7 @@ func TestBillingOnlineRejectsARowAsAWhole(t *testing.T) {
 }
 
 func FuzzBillingOnline(f *testing.F) {
-	files, err := filepath.Glob("testdata/*.csv")
-	require.NoError(f, err)
-	for _, file := range files {
-		content, err := os.ReadFile(file)
-		require.NoError(f, err)
-		f.Add(content)
-	}
+	testfile.Seed(f, "testdata/*.csv")
 	f.Add([]byte(billingHeader + "1,20260328,7,9.00,7946,8.00,9.00,Fuel,1.00,,\n"))
 	f.Fuzz(func(t *testing.T, file []byte) {
 		invoicetest.Check(t, fedex.BillingOnline{}, file)

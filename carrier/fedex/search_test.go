@@ -14,6 +14,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"waybill/carrier"
+	"waybill/test/adapterinput"
 )
 
 // newSearchStand returns an adapter with tracking credentials whose clock shows 2 March 2026.
@@ -106,12 +107,10 @@ func TestWrongTrackingCredentials(t *testing.T) {
 	t.Cleanup(server.Close)
 	cfg := goodConfig()
 	cfg.BaseURL, cfg.TrackingClientID, cfg.TrackingSecret = server.URL, "track", "wrong"
-	a, err := New(cfg)
-	require.NoError(t, err)
-	t.Cleanup(a.Close)
+	a := adapterinput.Open(t, New, cfg)
 
 	require.ErrorContains(t, a.Probe(t.Context()), "check tracking_client_id")
-	_, err = a.Search(t.Context(), carrier.Query{Reference: "REF1"})
+	_, err := a.Search(t.Context(), carrier.Query{Reference: "REF1"})
 	require.ErrorIs(t, err, carrier.ErrSearchRefused)
 }
 

@@ -1,7 +1,6 @@
 package shipengine
 
 import (
-	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/adaptertest"
 	"waybill/carrier/internal/carrierhttp"
 )
 
@@ -25,8 +25,7 @@ func TestJudgeRefusals(t *testing.T) {
 	t.Parallel()
 	half := jsonAnswer(400, errorBody("invalid_address"))
 	half.Whole = false
-	page := jsonAnswer(400, errorBody("invalid_address"))
-	page.Header = http.Header{"Content-Type": {"text/html"}}
+	page := adaptertest.Response(400, "text/html", []byte(errorBody("invalid_address")), true)
 	for name, tt := range map[string]struct {
 		answer carrierhttp.Answer
 		want   carrier.Outcome

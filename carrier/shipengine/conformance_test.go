@@ -4,13 +4,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
 	"waybill/carrier/shipengine"
 	"waybill/carrier/sim/simbench"
 	"waybill/carrier/sim/simserver"
+	"waybill/test/adapterinput"
 )
 
 const secret = "TEST_secret"
@@ -31,7 +30,7 @@ func newBench(t *testing.T) carriertest.Bench {
 
 func newAdapter(t *testing.T, baseURL string) *shipengine.Adapter {
 	t.Helper()
-	a, err := shipengine.New(shipengine.Config{
+	return adapterinput.Open(t, shipengine.New, shipengine.Config{
 		Name:         "shipengine",
 		BaseURL:      baseURL + "/shipengine/v1",
 		Account:      "SIM-1",
@@ -40,9 +39,6 @@ func newAdapter(t *testing.T, baseURL string) *shipengine.Adapter {
 		Secret:       secret,
 		CarrierID:    "se-123456",
 	})
-	require.NoError(t, err)
-	t.Cleanup(a.Close)
-	return a
 }
 
 func shipment() carrier.Shipment { return simbench.Shipment("usps_ground_advantage") }

@@ -11,6 +11,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
+	"waybill/test/adapterinput"
 )
 
 // talk is an adapter before a carrier that knows these answers, by method, path and query.
@@ -19,10 +20,7 @@ func talk(t *testing.T, answers map[string]string) (*Adapter, *[]string) {
 	baseURL, asked := carriertest.Talk(t, answers, errorBody("not_found"), errorBody("some_code"))
 	cfg := good()
 	cfg.BaseURL = baseURL
-	a, err := New(cfg)
-	require.NoError(t, err)
-	t.Cleanup(a.Close)
-	return a, asked
+	return adapterinput.Open(t, New, cfg), asked
 }
 
 func list(total, pages int, labels ...string) string {

@@ -4,13 +4,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
 	"waybill/carrier/sim"
 	"waybill/carrier/sim/simbench"
 	"waybill/carrier/sim/simserver"
+	"waybill/test/adapterinput"
 )
 
 // classes returns the capabilities that match each simulator mode.
@@ -63,7 +62,7 @@ func newBench(t *testing.T, mode simserver.Mode, capabilities carrier.Capabiliti
 
 func newAdapter(t *testing.T, baseURL string, capabilities carrier.Capabilities) *sim.Adapter {
 	t.Helper()
-	a, err := sim.New(sim.Config{
+	return adapterinput.Open(t, sim.New, sim.Config{
 		Name:         "sim",
 		BaseURL:      baseURL,
 		Account:      "SIM-1",
@@ -71,9 +70,6 @@ func newAdapter(t *testing.T, baseURL string, capabilities carrier.Capabilities)
 		Capabilities: capabilities,
 		Secret:       secret,
 	})
-	require.NoError(t, err)
-	t.Cleanup(a.Close)
-	return a
 }
 
 func shipment() carrier.Shipment { return simbench.Shipment("ground") }

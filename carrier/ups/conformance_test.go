@@ -11,6 +11,7 @@ import (
 	"waybill/carrier/sim/simbench"
 	"waybill/carrier/sim/simserver"
 	"waybill/carrier/ups"
+	"waybill/test/adapterinput"
 )
 
 func newBench(t *testing.T) carriertest.Bench {
@@ -19,10 +20,7 @@ func newBench(t *testing.T) carriertest.Bench {
 	shipment := simbench.Shipment("03")
 	shipment.Format = carrier.ZPL // converting images is slow under the race detector
 	return simbench.New(t, cfg, shipment, func(baseURL string) carrier.Carrier {
-		a, err := ups.New(ups.Config{Name: "ups", BaseURL: baseURL + "/ups", Account: "A12345", Currency: "USD", ClientID: "id", ClientSecret: "secret"})
-		require.NoError(t, err)
-		t.Cleanup(a.Close)
-		return a
+		return adapterinput.Open(t, ups.New, ups.Config{Name: "ups", BaseURL: baseURL + "/ups", Account: "A12345", Currency: "USD", ClientID: "id", ClientSecret: "secret"})
 	})
 }
 

@@ -1,8 +1,6 @@
 package ups_test
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -11,6 +9,7 @@ import (
 	"waybill/carrier/ups"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/invoice/invoicetest"
+	"waybill/test/testfile"
 )
 
 func TestGolden(t *testing.T) {
@@ -102,12 +101,6 @@ func TestRefusesAFile(t *testing.T) {
 }
 
 func FuzzBillingData(f *testing.F) {
-	files, err := filepath.Glob("testdata/*.csv")
-	require.NoError(f, err)
-	for _, file := range files {
-		content, err := os.ReadFile(file)
-		require.NoError(f, err)
-		f.Add(content)
-	}
+	testfile.Seed(f, "testdata/*.csv")
 	f.Fuzz(func(t *testing.T, file []byte) { invoicetest.Check(t, ups.BillingData{}, file) })
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/test/adapterinput"
 )
 
 func TestARefusedSearchIsNotAnOutage(t *testing.T) {
@@ -36,11 +37,9 @@ func TestARefusedSearchIsNotAnOutage(t *testing.T) {
 				_, _ = io.WriteString(w, body)
 			}))
 			t.Cleanup(server.Close)
-			a, err := New(Config{Name: "ups", BaseURL: server.URL, Account: "A1B2C3", Currency: "USD", ClientID: "id", ClientSecret: "secret"})
-			require.NoError(t, err)
-			t.Cleanup(a.Close)
+			a := adapterinput.Open(t, New, Config{Name: "ups", BaseURL: server.URL, Account: "A1B2C3", Currency: "USD", ClientID: "id", ClientSecret: "secret"})
 
-			_, err = a.Search(t.Context(), carrier.Query{Reference: "REF1"})
+			_, err := a.Search(t.Context(), carrier.Query{Reference: "REF1"})
 			require.Error(t, err)
 			require.Equal(t, tt.refused, errors.Is(err, carrier.ErrSearchRefused), err)
 			require.NotErrorAs(t, err, new(*carrier.AccountError))

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/test/adapterinput"
 )
 
 // stand is a carrier that gives out numbered tokens and leaves the rest to the test.
@@ -36,16 +37,11 @@ func newStand(t *testing.T, change func(*Config), label http.HandlerFunc) (*Adap
 	t.Helper()
 	s := &stand{label: label}
 	server := httptest.NewServer(s)
+	t.Cleanup(server.Close)
 	cfg := goodConfig()
 	cfg.BaseURL = server.URL
 	change(&cfg)
-	a, err := New(cfg)
-	require.NoError(t, err)
-	t.Cleanup(func() {
-		a.Close()
-		server.Close()
-	})
-	return a, s
+	return adapterinput.Open(t, New, cfg), s
 }
 
 func keyed(c *Config) {

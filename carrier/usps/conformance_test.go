@@ -4,13 +4,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
 	"waybill/carrier/sim/simbench"
 	"waybill/carrier/sim/simserver"
 	"waybill/carrier/usps"
+	"waybill/test/adapterinput"
 )
 
 // classes returns the capabilities that match each simulator mode.
@@ -52,7 +51,7 @@ func newBench(t *testing.T, mode simserver.Mode, capabilities carrier.Capabiliti
 
 func newAdapter(t *testing.T, baseURL string, capabilities carrier.Capabilities) *usps.Adapter {
 	t.Helper()
-	a, err := usps.New(usps.Config{
+	return adapterinput.Open(t, usps.New, usps.Config{
 		Name:         "usps",
 		BaseURL:      baseURL + "/usps",
 		Account:      "1000405525",
@@ -66,9 +65,6 @@ func newAdapter(t *testing.T, baseURL string, capabilities carrier.Capabilities)
 		ManifestMID:  "987654321",
 		Now:          time.Now,
 	})
-	require.NoError(t, err)
-	t.Cleanup(a.Close)
-	return a
 }
 
 func shipment() carrier.Shipment { return simbench.Shipment("USPS_GROUND_ADVANTAGE") }

@@ -1,7 +1,6 @@
 package usps_test
 
 import (
-	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -9,6 +8,7 @@ import (
 	"waybill/carrier/usps"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/invoice/invoicetest"
+	"waybill/test/testfile"
 )
 
 func TestTransactionsGolden(t *testing.T) {
@@ -25,8 +25,6 @@ func TestTransactionsRefusesAFile(t *testing.T) {
 }
 
 func FuzzTransactions(f *testing.F) {
-	content, err := os.ReadFile("testdata/eps.csv")
-	require.NoError(f, err)
-	f.Add(content)
+	testfile.Seed(f, "testdata/*.csv")
 	f.Fuzz(func(t *testing.T, file []byte) { invoicetest.Check(t, usps.Transactions{}, file) })
 }

@@ -9,6 +9,7 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
 	"waybill/carrier/sim/simserver"
+	"waybill/test/adapterinput"
 	"waybill/test/testsim"
 )
 
@@ -19,10 +20,7 @@ func simulated(t *testing.T, change func(*Config)) (*Adapter, *simserver.Server)
 	cfg.BaseURL = url + "/usps"
 	lookup(&cfg)
 	change(&cfg)
-	a, err := New(cfg)
-	require.NoError(t, err)
-	t.Cleanup(a.Close)
-	return a, sim
+	return adapterinput.Open(t, New, cfg), sim
 }
 
 type edit = func(*carrier.Shipment)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/test/adapterinput"
 )
 
 // TestRefusedPayment: without an authorisation nothing goes out, and nothing of the answer gets about.
@@ -41,14 +42,10 @@ func TestRefusedPayment(t *testing.T) {
 					other.Add(1)
 				}
 			}))
+			t.Cleanup(server.Close)
 			cfg := goodConfig()
 			cfg.BaseURL = server.URL
-			a, err := New(cfg)
-			require.NoError(t, err)
-			t.Cleanup(func() {
-				a.Close()
-				server.Close()
-			})
+			a := adapterinput.Open(t, New, cfg)
 
 			made := a.Prepare(t.Context(), goodPurchase())
 			r := a.Buy(t.Context(), goodPurchase())
@@ -58,7 +55,7 @@ func TestRefusedPayment(t *testing.T) {
 			require.Equal(t, carrier.NotBought, r.Outcome)
 			require.Contains(t, r.Message, errNoPayment.Error())
 			require.Equal(t, carrier.VoidUnknown, a.Void(t.Context(), carrier.VoidRequest{LabelID: "92055"}).State)
-			_, err = a.Document(t.Context(), carrier.DocumentRequest{TrackingNo: "92055", Format: carrier.PDF})
+			_, err := a.Document(t.Context(), carrier.DocumentRequest{TrackingNo: "92055", Format: carrier.PDF})
 			require.ErrorIs(t, err, errNoPayment)
 			require.ErrorIs(t, a.Probe(t.Context()), errNoPayment)
 			require.Zero(t, other.Load())

@@ -13,6 +13,15 @@ import (
 	"waybill/test/testfile"
 )
 
+// Open creates an adapter from a configuration that must be valid, and closes the adapter when the test ends.
+func Open[C any, A interface{ Close() }](t *testing.T, newAdapter func(C) (A, error), cfg C) A {
+	t.Helper()
+	adapter, err := newAdapter(cfg)
+	require.NoError(t, err)
+	t.Cleanup(adapter.Close)
+	return adapter
+}
+
 // A Check changes a valid shipment, and lists the JSON pointers of the fields that are then invalid.
 type Check = struct {
 	Change   func(*carrier.Shipment)

@@ -24,3 +24,14 @@ func Temp(t testing.TB, name, content string) string {
 	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
 	return path
 }
+
+// Seed adds each file that matches pattern to the corpus of a fuzz test.
+func Seed(f *testing.F, pattern string) {
+	f.Helper()
+	paths, err := filepath.Glob(pattern)
+	require.NoError(f, err)
+	require.NotEmpty(f, paths)
+	for _, path := range paths {
+		f.Add([]byte(Read(f, path)))
+	}
+}
