@@ -208,8 +208,7 @@ func TestAcceptRefuses(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed, func(c *Config) { c.Queue, c.Flushers, c.MaxBatch = 1, 1, 1 })
 		// Hold the first batch at the database, and fill the one place behind it.
-		tx, err := b.db.Begin(t.Context())
-		require.NoError(t, err)
+		tx := b.begin()
 		testdb.Exec(t, tx, `LOCK TABLE idempotency_keys IN EXCLUSIVE MODE`)
 		var wg sync.WaitGroup
 		for range 2 {
@@ -221,7 +220,7 @@ func TestAcceptRefuses(t *testing.T) {
 			b.awaitLock()
 		}
 		require.Eventually(t, func() bool { return b.box.accept.QueueDepth() == 1 }, 10*time.Second, time.Millisecond)
-		_, err = b.box.Accept(t.Context(), submission())
+		_, err := b.box.Accept(t.Context(), submission())
 		require.ErrorIs(t, err, ErrOverloaded)
 		require.NoError(t, tx.Rollback(t.Context()))
 		wg.Wait()
@@ -231,8 +230,7 @@ func TestAcceptRefuses(t *testing.T) {
 	t.Run("ACallerWhoLeavesLosesNothing", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
-		tx, err := b.db.Begin(t.Context())
-		require.NoError(t, err)
+		tx := b.begin()
 		testdb.Exec(t, tx, `LOCK TABLE idempotency_keys IN EXCLUSIVE MODE`)
 		ctx, leave := context.WithCancel(t.Context())
 		s := submission()

@@ -49,8 +49,7 @@ func TestUnreadableSuccessesPauseTheAccount(t *testing.T) {
 	b := setup(t, blind, func(c *Config) { c.PauseAfterUnreadable = 2 })
 	b.carrier.will(reply{answer: unreadable()}, reply{charge: true}, reply{answer: unreadable()}, reply{answer: unreadable()})
 	for range 4 {
-		_, id := b.accepted()
-		require.NoError(t, b.work(id))
+		b.attempted()
 	}
 	_, id := b.accepted()
 	b.age(id, time.Hour)

@@ -5,10 +5,10 @@ import (
 	"testing"
 
 	"github.com/google/uuid"
-	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/test/testdb"
 )
 
 // listen makes an endpoint that hears of a caller's events of these types; of all, if none is named.
@@ -26,12 +26,8 @@ func (b *testBundle) listen(callerID string, types ...string) uuid.UUID {
 // announced are the types of events that are due to an endpoint, in the order in which they happened.
 func (b *testBundle) announced(endpoint uuid.UUID) []string {
 	b.t.Helper()
-	rows, err := b.db.Query(b.t.Context(), `
+	return testdb.Column[string](b.t, b.db, `
 		SELECT type FROM webhook_deliveries WHERE endpoint_id = $1 ORDER BY occurred_at`, endpoint)
-	require.NoError(b.t, err)
-	types, err := pgx.CollectRows(rows, pgx.RowTo[string])
-	require.NoError(b.t, err)
-	return types
 }
 
 const bells = `SELECT count(*) FROM river_job WHERE kind = 'send_events' AND (args ->> 'endpoint_id')::uuid = $1`
@@ -131,8 +127,7 @@ func TestOnlyWhoListensHears(t *testing.T) {
 	b.exec(`UPDATE webhook_endpoints SET disabled_at = now() WHERE endpoint_id = $1`, disabled)
 	b.carrier.will(reply{charge: true}, reply{answer: carrier.Result{Outcome: carrier.Rejected}})
 	for range 2 {
-		_, id := b.accepted()
-		require.NoError(t, b.work(id))
+		b.attempted()
 	}
 	require.Equal(t, []string{"intent.purchased", "intent.rejected"}, b.announced(all))
 	require.Equal(t, []string{"intent.rejected"}, b.announced(some))
@@ -148,8 +143,7 @@ func TestWhoDoesNotListenPaysNothing(t *testing.T) {
 	db, ear := overheard(t)
 	b := setupOn(t, db, newFakeCarrier(t, keyed))
 	b.listen("returns")
-	_, id := b.accepted()
-	require.NoError(t, b.work(id))
+	id := b.attempted()
 	require.Equal(t, Purchased, b.row(id).State)
 	asked := 0
 	for _, s := range ear.heard() {
@@ -167,8 +161,7 @@ func TestRingForEvents(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
 	endpoint := b.listen("fulfilment")
-	_, id := b.accepted()
-	require.NoError(t, b.work(id))
+	b.attempted()
 	rings := func() int {
 		b.exec(`DELETE FROM river_job`)
 		require.NoError(t, b.box.RequeueEvents(t.Context()))

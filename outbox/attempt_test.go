@@ -242,12 +242,7 @@ func TestUnknownOutcome(t *testing.T) {
 				func(c *Config) { c.Policy = Policy{} })
 			b.carrier.will(reply{answer: unknown})
 			_, id := b.accepted()
-			for range 10 {
-				if b.work(id) == nil {
-					break
-				}
-				b.age(id, time.Minute)
-			}
+			b.workEvery(id, time.Minute, 10)
 			require.Equal(t, Purchased, b.row(id).State)
 			require.Equal(t, 2, b.carrier.callCount())
 		}
@@ -271,8 +266,7 @@ func TestUnknownOutcome(t *testing.T) {
 		t.Parallel()
 		b := setup(t, blind)
 		_, id := b.accepted()
-		_, err := b.box.claim(t.Context(), id, b.carrier) // the worker dies in a call that bore no key
-		require.NoError(t, err)
+		b.claim(id) // the worker dies in a call that bore no key
 		b.expireLease(id)
 		renewed := setupOn(t, b.db, newFakeCarrier(t, keyed))
 		require.NoError(t, renewed.work(id))
@@ -308,8 +302,7 @@ func TestUnknownOutcome(t *testing.T) {
 		} {
 			b := setup(t, blind)
 			b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Bought, Label: label}})
-			_, id := b.accepted()
-			require.NoError(t, b.work(id))
+			id := b.attempted()
 			require.Equal(t, SettledByPerson, b.row(id).SettledBy)
 			require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls WHERE carrier_code = 'unusable_label'`))
 		}
@@ -357,8 +350,7 @@ func TestUnknownOutcome(t *testing.T) {
 		b := setup(t, both)
 		dear := carrier.Label{ID: "L9", TrackingNo: "GRD9", Cost: carrier.Money{Cents: 99900, Currency: "USD"}}
 		b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodeOverPrice, Label: &dear}})
-		_, id := b.accepted()
-		require.NoError(t, b.work(id))
+		id := b.attempted()
 		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls
 			WHERE intent_id = $1 AND carrier_label_id = 'L9' AND tracking_no = 'GRD9' AND cost_cents = 99900`, id))
@@ -371,8 +363,7 @@ func TestTakeover(t *testing.T) {
 
 	// die kills an attempt, as it were, between the charge and the commit: its lease stays.
 	die := func(b *testBundle, id uuid.UUID, charge bool) {
-		c, err := b.box.claim(b.t.Context(), id, b.carrier)
-		require.NoError(b.t, err)
+		c := b.claim(id)
 		require.Equal(b.t, intent.Granted, c.Status)
 		if charge {
 			b.carrier.mu.Lock()
@@ -397,12 +388,7 @@ func TestTakeover(t *testing.T) {
 
 				b.expireLease(id)
 				b.age(id, b.box.cfg.Lease)
-				for range 20 {
-					if b.work(id) == nil {
-						break
-					}
-					b.age(id, time.Second)
-				}
+				b.workEvery(id, time.Second, 20)
 				if caps.Key == nil && caps.Lookup == nil {
 					require.Equal(t, SettledByPerson, b.row(id).SettledBy)
 					require.Zero(t, b.carrier.callCount())
@@ -422,8 +408,7 @@ func TestTakeoverWaitsForASleeper(t *testing.T) {
 	t.Parallel()
 	b := setup(t, carrier.Capabilities{Lookup: unhurried})
 	_, id := b.accepted()
-	sleeper, err := b.box.claim(t.Context(), id, b.carrier)
-	require.NoError(t, err)
+	sleeper := b.claim(id)
 	b.expireLease(id)
 	quiet := unhurried.QuietPeriod()
 	b.age(id, b.box.cfg.Lease)
@@ -447,8 +432,7 @@ func TestARefusalDoesNotEndASleepersCall(t *testing.T) {
 	t.Parallel()
 	b := setup(t, carrier.Capabilities{Key: keyed.Key, Lookup: unhurried})
 	_, id := b.accepted()
-	sleeper, err := b.box.claim(t.Context(), id, b.carrier)
-	require.NoError(t, err)
+	sleeper := b.claim(id)
 	b.expireLease(id)
 	b.age(id, b.box.cfg.Lease)
 	b.carrier.will(reply{answer: rejected}, reply{answer: rejected})
@@ -503,8 +487,7 @@ func TestLostLease(t *testing.T) {
 		b.carrier.will(reply{answer: rejected})
 		_, id := b.accepted()
 		require.NoError(t, overtaken(b, id, func() {
-			_, err := b.box.claim(t.Context(), id, b.carrier) // the new holder is still at it
-			require.NoError(t, err)
+			b.claim(id) // the new holder is still at it
 		}))
 		r := b.row(id)
 		require.Equal(t, Pending, r.State)
@@ -525,8 +508,7 @@ func TestLostLease(t *testing.T) {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
 				b := setup(t, blind)
-				_, first := b.accepted()
-				require.NoError(t, b.work(first))
+				b.attempted()
 				answer.Label = &carrier.Label{
 					TrackingNo: "GRD7", Service: "ground", Cost: carrier.Money{Cents: 600, Currency: "USD"},
 					Document: carrier.Document{Format: carrier.PDF, Content: []byte("%PDF-")},
@@ -548,8 +530,7 @@ func TestLostLease(t *testing.T) {
 		t.Parallel()
 		b := setup(t, blind)
 		_, id := b.accepted()
-		c, err := b.box.claim(t.Context(), id, b.carrier)
-		require.NoError(t, err)
+		c := b.claim(id)
 		mine := bought(c)
 		offer := func() intent.Completion {
 			got, err := b.box.intents.TryComplete(t.Context(), mine)
@@ -586,8 +567,7 @@ func TestLostLease(t *testing.T) {
 		t.Parallel()
 		b := setup(t, blind)
 		_, id := b.accepted()
-		c, err := b.box.claim(t.Context(), id, b.carrier)
-		require.NoError(t, err)
+		c := b.claim(id)
 		b.expireLease(id)
 		require.NoError(t, b.work(id))
 		other := b.begin()
@@ -609,8 +589,7 @@ func TestLostLease(t *testing.T) {
 		t.Parallel()
 		b := setup(t, byLookup)
 		_, id := b.accepted()
-		c, err := b.box.claim(t.Context(), id, b.carrier)
-		require.NoError(t, err)
+		c := b.claim(id)
 		mine := bought(c)
 		theirs := mine
 		theirs.Lease.Token, theirs.LabelID = uuid.New(), uuid.New()
@@ -661,8 +640,7 @@ func TestLostLease(t *testing.T) {
 		ended := make(chan error, 1)
 		_, id := b.accepted()
 		require.NoError(t, overtaken(b, id, func() {
-			c, err := b.box.claim(t.Context(), id, b.carrier)
-			require.NoError(t, err)
+			c := b.claim(id)
 			require.Equal(t, machine.LookupStep, c.Plan.Step)
 			go func() { // the look-up ends while the label is being offered
 				_, err := b.box.intents.TryComplete(context.WithoutCancel(t.Context()), intent.Result{
@@ -688,8 +666,7 @@ func TestCompleteBatch(t *testing.T) {
 		var items []intent.Result
 		for _, res := range []carrier.Result{{Outcome: carrier.Bought}, rejected, notBought, unknown} {
 			_, id := b.accepted()
-			c, err := b.box.claim(t.Context(), id, b.carrier)
-			require.NoError(t, err)
+			c := b.claim(id)
 			if res.Outcome == carrier.Bought {
 				label := b.carrier.charge(carrier.Purchase{Reference: c.Order.Reference, CarrierKey: id.String()})
 				label.Service, res.Label = "ground", &label
@@ -721,8 +698,7 @@ func TestCompleteBatch(t *testing.T) {
 		errs := make([]error, 64)
 		for i := range errs {
 			_, id := b.accepted()
-			c, err := b.box.claim(t.Context(), id, b.carrier)
-			require.NoError(t, err)
+			c := b.claim(id)
 			label := b.carrier.charge(carrier.Purchase{Reference: c.Order.Reference, CarrierKey: id.String()})
 			label.Service, label.Document = "ground", carrier.Document{Format: carrier.PDF, Content: content}
 			item := intent.Result{
@@ -740,16 +716,14 @@ func TestCompleteBatch(t *testing.T) {
 	t.Run("ALabelThatCannotBeStoredPutsItsIntentInDoubtAlone", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
-		_, first := b.accepted()
-		require.NoError(t, b.work(first))
+		b.attempted()
 		taken := testdb.Value[string](t, b.db, `SELECT carrier_label_id FROM labels`)
 		stolen := carrier.Label{
 			ID: taken, TrackingNo: "GRD7", Service: "ground", Cost: carrier.Money{Cents: 1, Currency: "USD"},
 			Document: carrier.Document{Format: carrier.PDF, Content: []byte("x")},
 		}
 		b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Bought, Label: &stolen}})
-		_, second := b.accepted()
-		require.NoError(t, b.work(second))
+		second := b.attempted()
 		require.Equal(t, SettledByPerson, b.row(second).SettledBy)
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls
 			WHERE intent_id = $1 AND outcome = 'bought' AND carrier_code = 'labels_carrier_label'`, second))

@@ -3,16 +3,14 @@ package outbox
 import (
 	"testing"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testdb"
 )
 
 func (b *testBundle) auditLog() []string {
 	b.t.Helper()
-	rows, _ := b.box.db.Query(b.t.Context(), `SELECT concat_ws('|', actor, action, subject, reason) FROM audit_log ORDER BY entry_id`)
-	entries, err := pgx.CollectRows(rows, pgx.RowTo[string])
-	require.NoError(b.t, err)
-	return entries
+	return testdb.Column[string](b.t, b.box.db, `SELECT concat_ws('|', actor, action, subject, reason) FROM audit_log ORDER BY entry_id`)
 }
 
 func TestAudit(t *testing.T) {

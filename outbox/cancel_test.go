@@ -129,8 +129,7 @@ func TestCancel(t *testing.T) {
 	t.Run("AfterThePurchaseVoids", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
-		_, id := b.accepted()
-		require.NoError(t, b.work(id))
+		id := b.attempted()
 		require.Equal(t, Purchased, b.cancel(id).State)
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE void_state = 'requested'`))
 	})

@@ -72,12 +72,7 @@ func closing(c io.Closer) error {
 
 func setupCut(t *testing.T, cut *cutter, patience time.Duration) (*testBundle, *cutter) {
 	t.Helper()
-	cfg, err := pgxpool.ParseConfig(testdb.URL(t))
-	require.NoError(t, err)
-	cfg.ConnConfig.DialFunc = cut.dial
-	db, err := pgxpool.NewWithConfig(t.Context(), cfg)
-	require.NoError(t, err)
-	t.Cleanup(db.Close)
+	db := testdb.ConfiguredPool(t, testdb.URL(t), func(cfg *pgxpool.Config) { cfg.ConnConfig.DialFunc = cut.dial })
 	return setupOn(t, db, newFakeCarrier(t, blind), func(c *Config) { c.Patience = patience }), cut
 }
 

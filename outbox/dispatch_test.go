@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/google/uuid"
-	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
@@ -16,6 +15,7 @@ import (
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/purchase"
+	"waybill/test/testdb"
 )
 
 // frozen stops the process's clock, so that a slow machine lets no request slot pass.
@@ -76,11 +76,8 @@ func (b *testBundle) released() []uuid.UUID {
 	b.t.Helper()
 	last := b.count(`SELECT coalesce(max(id), 0) FROM river_job`)
 	b.dispatch()
-	rows, _ := b.db.Query(b.t.Context(), `
+	return testdb.Column[uuid.UUID](b.t, b.db, `
 		SELECT coalesce(args ->> 'intent_id', args ->> 'label_id')::uuid FROM river_job WHERE id > $1 ORDER BY id`, last)
-	ids, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
-	require.NoError(b.t, err)
-	return ids
 }
 
 // inFlight accepts an order and takes its permit, like a worker that is about to call.
@@ -106,9 +103,7 @@ func (b *testBundle) resume(name string) {
 
 func (b *testBundle) waiting(id uuid.UUID) Waiting {
 	b.t.Helper()
-	i, err := b.box.AnyIntent(b.t.Context(), id)
-	require.NoError(b.t, err)
-	return i.Waiting
+	return b.intent(id).Waiting
 }
 
 func (b *testBundle) requireNothingHeld() {
@@ -201,11 +196,9 @@ func TestReleasedOrderIsFetchedBeforeTheBacklog(t *testing.T) {
 			b.nextSlot()
 			b.dispatch()
 
-			rows, _ := b.db.Query(t.Context(), `
+			ids := testdb.Column[uuid.UUID](t, b.db, `
 				SELECT (args ->> 'intent_id')::uuid FROM river_job WHERE queue = $1 AND state = 'available' AND scheduled_at <= now()
 				ORDER BY priority, scheduled_at, id`, SharedQueue) // River's order
-			ids, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
-			require.NoError(t, err)
 			require.Equal(t, []uuid.UUID{urgent, first, backlog}, ids)
 		})
 	}
@@ -301,7 +294,7 @@ func TestLeaseCoversTheWaitForSlots(t *testing.T) {
 	b.carrier.onCall = func() {
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM idempotency_keys WHERE locked_until > now() + interval '4 minutes'`))
 	}
-	b.buy()
+	b.attempted()
 	require.Equal(t, 1, b.carrier.charges())
 }
 
@@ -370,7 +363,7 @@ func TestConcurrencyThatIsStoredOverABreak(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := setup(t, tt.caps)
-			b.buy()
+			b.attempted()
 			b.dispatch()
 			b.exec(`
 				UPDATE dispatch_accounts
@@ -411,8 +404,7 @@ func TestWarmAccountNeedsNoPermit(t *testing.T) {
 	b := setup(t, keyed)
 	b.warm()
 	b.carrier.onCall = b.requireNothingHeld
-	_, id := b.accepted()
-	require.NoError(t, b.work(id))
+	b.attempted()
 	require.Zero(t, b.batches("admit")+b.batches("account"))
 }
 
@@ -486,8 +478,7 @@ func TestRatePerSecondAppliesToEachWorker(t *testing.T) {
 	b.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: time.Second, RatePerSecond: 0.001}})
 	b.exec(`INSERT INTO worker_heartbeats SELECT gen_random_uuid(), 1, now() + interval '1 hour' FROM generate_series(1, 2)`)
 	b.dispatch()
-	_, id := b.accepted()
-	require.NoError(t, b.work(id))
+	b.attempted()
 	require.Equal(t, Waiting{Reason: "purchase_rate", Carrier: "sim", Estimate: 500 * time.Second}, b.waiting(b.parked()))
 }
 

@@ -107,7 +107,7 @@ func TestAnOrdersLastCallIsNotSpentOnATrial(t *testing.T) {
 			require.Equal(t, policy.DownAfter, b.carrier.callCount())
 
 			if otherOrderComes {
-				b.buy()
+				b.attempted()
 			} else {
 				b.exec(`UPDATE dispatch_accounts SET memory = memory || jsonb_build_object('last_purchase', now() - interval '31 minutes')`)
 			}

@@ -33,12 +33,10 @@ func setupFailover(t *testing.T, caps carrier.Capabilities, options ...option) (
 	t.Helper()
 	b, spare := setup(t, caps, options...), newFakeCarrier(t, blind)
 	spare.account = "SPARE-1"
-	var err error
-	b.buyer, err = b.box.NewBuyer(map[string]Account{
+	b.use(map[string]Account{
 		"sim":   {Carrier: quoting{b.carrier, "sim", 900}, Timeout: time.Second},
 		"spare": {Carrier: quoting{spare, "spare", 600}, Timeout: time.Second},
 	})
-	require.NoError(t, err)
 	s := submission()
 	s.Fallbacks = &Fallbacks{Choices: []Choice{{Carrier: "spare", Shipment: s.Shipment}}}
 	s.Fallbacks.Choices[0].Shipment.Service = "express"

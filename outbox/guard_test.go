@@ -75,8 +75,7 @@ func TestClaimReadsWhatTheLastHolderLeft(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
 	_, id := b.accepted()
-	first, err := b.box.claim(t.Context(), id, b.carrier)
-	require.NoError(t, err)
+	first := b.claim(id)
 	label := b.carrier.charge(carrier.Purchase{Reference: first.Order.Reference, CarrierKey: id.String()})
 	label.Service, label.Document.Format = "ground", carrier.PDF
 	b.expireLease(id) // free to be taken, were it not for the holder's commit under way
@@ -220,8 +219,7 @@ func TestEachGuardHoldsAlone(t *testing.T) {
 	t.Run("TheLabelsConstraintWithoutTheLease", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
-		_, id := b.accepted()
-		require.NoError(t, b.work(id))
+		b.attempted()
 		_, err := b.db.Exec(t.Context(), `
 			INSERT INTO labels SELECT (jsonb_populate_record(l, jsonb_build_object(
 				'label_id', gen_random_uuid(), 'carrier_label_id', 'another'))).* FROM labels AS l`)
@@ -302,12 +300,7 @@ func TestOppositeOrders(t *testing.T) {
 // intent passes through a pool of one.
 func TestOneConnectionIsEnough(t *testing.T) {
 	t.Parallel()
-	cfg, err := pgxpool.ParseConfig(testdb.URL(t))
-	require.NoError(t, err)
-	cfg.MaxConns = 1
-	db, err := pgxpool.NewWithConfig(t.Context(), cfg)
-	require.NoError(t, err)
-	t.Cleanup(db.Close)
+	db := testdb.ConfiguredPool(t, testdb.URL(t), func(cfg *pgxpool.Config) { cfg.MaxConns = 1 })
 	b := setupOn(t, db, newFakeCarrier(t, blind))
 	b.carrier.will(reply{answer: unknown})
 	var wg sync.WaitGroup

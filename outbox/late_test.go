@@ -30,8 +30,7 @@ func TestLateLabelAndLaterCalls(t *testing.T) {
 			t.Parallel()
 			b := setup(t, c.first)
 			_, id := b.accepted()
-			first, err := b.box.claim(t.Context(), id, b.carrier)
-			require.NoError(t, err)
+			first := b.claim(id)
 			b.tryAgain(id)
 
 			next := newFakeCarrier(t, c.then)
@@ -84,8 +83,7 @@ func TestAKnownLabelIsNotBoughtAgain(t *testing.T) {
 			t.Parallel()
 			b := setup(t, blind)
 			_, id := b.accepted()
-			first, err := b.box.claim(t.Context(), id, b.carrier)
-			require.NoError(t, err)
+			first := b.claim(id)
 			b.tryAgain(id)
 			b.carrier.will(reply{answer: notBought})
 			b.carrier.onCall = func() {
@@ -107,8 +105,7 @@ func TestWhatIsSoldOtherwiseIsNotBoughtAgain(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind)
 	_, id := b.accepted()
-	c, err := b.box.claim(t.Context(), id, b.carrier)
-	require.NoError(t, err)
+	c := b.claim(id)
 	b.tryAgain(id)
 	before := b.row(id).Attempts
 

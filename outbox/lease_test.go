@@ -22,8 +22,7 @@ func TestLeasesAreMeasuredByTheDatabase(t *testing.T) {
 			t.Parallel()
 			b := setup(t, blind, func(c *Config) { c.Now = func() time.Time { return time.Now().Add(skew) } })
 			_, id := b.accepted()
-			c, err := b.box.claim(t.Context(), id, b.carrier)
-			require.NoError(t, err)
+			c := b.claim(id)
 			require.Equal(t, intent.Granted, c.Status)
 			other, err := setupOn(t, b.db, b.carrier).box.claim(t.Context(), id, b.carrier)
 			require.NoError(t, err)
@@ -39,11 +38,9 @@ func TestLateBoughtLeavesAHolderAlone(t *testing.T) {
 	t.Parallel()
 	b := setup(t, byLookup)
 	_, id := b.accepted()
-	late, err := b.box.claim(t.Context(), id, b.carrier)
-	require.NoError(t, err)
+	late := b.claim(id)
 	b.expireLease(id)
-	_, err = b.box.claim(t.Context(), id, b.carrier)
-	require.NoError(t, err)
+	b.claim(id)
 
 	label := b.carrier.charge(carrier.Purchase{Reference: late.Order.Reference, Shipment: carrier.Shipment{Service: "ground", WeightG: 1450}})
 	label.Document.Format = carrier.PDF

@@ -47,9 +47,7 @@ func TestLinkedDocumentCommitsWithItsLabel(t *testing.T) {
 			b := setup(t, tt.caps)
 			c := &linkingCarrier{twoStepCarrier: &twoStepCarrier{fakeCarrier: b.carrier}, err: tt.err}
 			accounts := map[string]Account{"sim": {Carrier: c, Timeout: b.box.cfg.Lease / 3}}
-			var err error
-			b.buyer, err = b.box.NewBuyer(accounts)
-			require.NoError(t, err)
+			b.use(accounts)
 			s, id := b.sold()
 
 			require.Len(t, c.fetched, tt.fetches)

@@ -148,8 +148,7 @@ func (b *testBundle) buyWith(changes ...func(*Submission)) Label {
 	}
 	id := b.accept(s).IntentID
 	b.workUntilSettled(id)
-	intent, err := b.box.AnyIntent(b.t.Context(), id)
-	require.NoError(b.t, err)
+	intent := b.intent(id)
 	return b.label(s.CallerID, intent.LabelID)
 }
 

@@ -97,14 +97,12 @@ func TestDeliveryEstimateIsKeptIfItIsPlausible(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := setup(t, carrier.Capabilities{Key: &carrier.Key{}})
-			var err error
-			b.buyer, err = b.box.NewBuyer(map[string]Account{"sim": {Carrier: estimating{b.carrier, tt.given}, Timeout: 10 * time.Second}})
-			require.NoError(t, err)
+			b.use(map[string]Account{"sim": {Carrier: estimating{b.carrier, tt.given}, Timeout: 10 * time.Second}})
 			s, l := b.boughtWithMetadata()
 			require.Equal(t, tt.want, l.Delivery)
 
 			b.archiveAll()
-			l, err = b.box.Label(t.Context(), s.CallerID, l.ID)
+			l, err := b.box.Label(t.Context(), s.CallerID, l.ID)
 			require.NoError(t, err)
 			require.Equal(t, tt.want, l.Delivery)
 		})

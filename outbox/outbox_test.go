@@ -126,6 +126,14 @@ func (b *testBundle) accepted() (Submission, uuid.UUID) {
 	return s, a.IntentID
 }
 
+// attempted accepts a new submission and runs its first attempt, which must not ask for a retry.
+func (b *testBundle) attempted() uuid.UUID {
+	b.t.Helper()
+	_, id := b.accepted()
+	require.NoError(b.t, b.work(id))
+	return id
+}
+
 // work runs one attempt and returns what River is told. A parked intent first gets a round of the dispatcher.
 func (b *testBundle) work(id uuid.UUID) error {
 	b.t.Helper()
@@ -156,6 +164,17 @@ func (b *testBundle) workUntilSettled(id uuid.UUID) {
 		}
 	}
 	b.t.Fatalf("label intent %s did not settle in 30 attempts", id)
+}
+
+// workEvery runs attempts until one ends the job or the limit is reached. It ages the intent by interval after each retry.
+func (b *testBundle) workEvery(id uuid.UUID, interval time.Duration, limit int) {
+	b.t.Helper()
+	for range limit {
+		if b.work(id) == nil {
+			return
+		}
+		b.age(id, interval)
+	}
 }
 
 // row is an intent as the tests look at it.
@@ -256,6 +275,14 @@ func (o *Outbox) claim(ctx context.Context, id uuid.UUID, account carrier.Carrie
 		return intent.Claim{}, err
 	}
 	return *c, nil
+}
+
+// claim asks for the lease of an intent at the bundle's carrier.
+func (b *testBundle) claim(id uuid.UUID) intent.Claim {
+	b.t.Helper()
+	c, err := b.box.claim(b.t.Context(), id, b.carrier)
+	require.NoError(b.t, err)
+	return c
 }
 
 // claimRequest asks for a lease at the bundle's carrier, with a new token.

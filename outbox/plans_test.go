@@ -59,13 +59,8 @@ func (e *eavesdropper) TraceBatchEnd(context.Context, *pgx.Conn, pgx.TraceBatchE
 // overheard is a pool on a database of the test's own, and who notes what it sends.
 func overheard(t *testing.T) (*pgxpool.Pool, *eavesdropper) {
 	t.Helper()
-	cfg, err := pgxpool.ParseConfig(testdb.URL(t))
-	require.NoError(t, err)
 	ear := &eavesdropper{}
-	cfg.ConnConfig.Tracer = ear
-	db, err := pgxpool.NewWithConfig(t.Context(), cfg)
-	require.NoError(t, err)
-	t.Cleanup(db.Close)
+	db := testdb.ConfiguredPool(t, testdb.URL(t), func(cfg *pgxpool.Config) { cfg.ConnConfig.Tracer = ear })
 	return db, ear
 }
 

@@ -14,8 +14,7 @@ import (
 // forget makes an intent what a backup holds that was made between its order and its first claim.
 func (b *testBundle) forget(id uuid.UUID) {
 	b.t.Helper()
-	tx, err := b.db.Begin(b.t.Context())
-	require.NoError(b.t, err)
+	tx := b.begin()
 	for _, sql := range []string{
 		`UPDATE label_intents SET state = 'pending', settled_by = NULL, attempts = 0, calls = 0, open_calls = 0,
 			refusals = 0, empty_lookups = 0, first_called_at = NULL, call_token = NULL, called_account = NULL,
@@ -64,8 +63,7 @@ func TestRecovery(t *testing.T) {
 	t.Run("KeyedCallsAgainWithTheSameKey", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
-		_, id := b.accepted()
-		require.NoError(t, b.work(id))
+		id := b.attempted()
 		b.forget(id)
 		b.recover(b.clock())
 		b.workUntilSettled(id)
@@ -77,8 +75,7 @@ func TestRecovery(t *testing.T) {
 	t.Run("KeyedPastItsWindowIsLeftToAPerson", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
-		_, id := b.accepted()
-		require.NoError(t, b.work(id))
+		id := b.attempted()
 		b.forget(id)
 		b.exec(`UPDATE label_intents SET created_at = created_at - interval '2 days'`)
 		b.recover(b.clock().Add(-24 * time.Hour))
@@ -90,8 +87,7 @@ func TestRecovery(t *testing.T) {
 	t.Run("LookupAdoptsWhatItFinds", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t, byLookup)
-		_, id := b.accepted()
-		require.NoError(t, b.work(id))
+		id := b.attempted()
 		b.forget(id)
 		b.recover(b.clock())
 		b.workUntilSettled(id)
@@ -120,8 +116,7 @@ func TestRecovery(t *testing.T) {
 	t.Run("BlindIsLeftToAPersonOnce", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t, blind)
-		_, id := b.accepted()
-		require.NoError(t, b.work(id))
+		id := b.attempted()
 		b.forget(id)
 		b.recover(b.clock())
 		b.workUntilSettled(id)
@@ -211,8 +206,7 @@ func TestRecoveryOfLostOrders(t *testing.T) {
 		require.Equal(t, 1, b.carrier.callCount())
 
 		// ... and what is ordered after it is bought as ever.
-		_, next := b.accepted()
-		require.NoError(t, b.work(next))
+		next := b.attempted()
 		require.Equal(t, Purchased, b.row(next).State)
 	})
 

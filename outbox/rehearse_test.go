@@ -23,19 +23,15 @@ func (b *testBundle) requireRehearsals() {
 // allRows returns the contents of every table.
 func (b *testBundle) allRows() []string {
 	b.t.Helper()
-	rows, _ := b.db.Query(b.t.Context(), `
+	return testdb.Column[string](b.t, b.db, `
 		SELECT query_to_xml(format('SELECT %L, t::text FROM %I AS t ORDER BY 2', tablename, tablename), false, true, '')::text
 		FROM pg_tables WHERE schemaname = 'public' ORDER BY tablename`)
-	tables, err := pgx.CollectRows(rows, pgx.RowTo[string])
-	require.NoError(b.t, err)
-	return tables
 }
 
 func TestRehearseLeavesNothing(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind)
-	_, bought := b.accepted()
-	require.NoError(t, b.work(bought))
+	b.attempted()
 	b.accepted()
 	listener, err := pgx.ConnectConfig(t.Context(), b.db.Config().ConnConfig)
 	require.NoError(t, err)
@@ -58,11 +54,9 @@ func TestRehearseNeedsNoRowOfARealOrder(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind, func(c *Config) { c.DetectLostCommits = true })
 	require.NoError(t, b.box.CheckCommits(t.Context()))
-	_, bought := b.accepted()
-	require.NoError(t, b.work(bought))
+	b.attempted()
 	b.accepted()
-	busy, err := b.db.Begin(t.Context())
-	require.NoError(t, err)
+	busy := b.begin()
 	defer func() { require.NoError(t, busy.Rollback(t.Context())) }()
 	testdb.Exec(t, busy, `DO $$DECLARE t text; BEGIN
 		FOR t IN SELECT tablename FROM pg_tables WHERE schemaname = 'public' LOOP
@@ -83,8 +77,7 @@ func TestRehearseBlocksNoPurchase(t *testing.T) {
 		END$$;
 		CREATE CONSTRAINT TRIGGER pause AFTER INSERT ON labels INITIALLY DEFERRED
 		FOR EACH ROW WHEN (starts_with(NEW.caller_id, 'rehearsal-')) EXECUTE FUNCTION pause()`)
-	gate, err := b.db.Begin(t.Context())
-	require.NoError(t, err)
+	gate := b.begin()
 	defer func() { _ = gate.Rollback(t.Context()) }()
 	testdb.Exec(t, gate, `SELECT pg_advisory_xact_lock(1)`)
 	done := make(chan error, 1)
@@ -93,8 +86,7 @@ func TestRehearseBlocksNoPurchase(t *testing.T) {
 		return b.count(`SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'advisory'`) == 1
 	}, time.Minute, 5*time.Millisecond)
 
-	_, id := b.accepted()
-	require.NoError(t, b.work(id))
+	id := b.attempted()
 	require.Equal(t, Purchased, b.row(id).State)
 
 	require.NoError(t, gate.Rollback(t.Context()))

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/test/testdb"
 )
 
 // reprintOf is the next version of an order, which wants the label before it voided.
@@ -76,12 +77,10 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 		t.Parallel()
 		v, was := setupVoiding(t)
 		again := v.accept(reprintOf(v.order)).IntentID
-		tx, err := v.db.Begin(t.Context())
-		require.NoError(t, err)
-		_, err = tx.Exec(t.Context(), `
+		tx := v.begin()
+		testdb.Exec(t, tx, `
 			UPDATE labels SET void_state = 'requested', note = 'ring twice', revision = revision + 1
 			WHERE label_id = $1`, was.ID)
-		require.NoError(t, err)
 		done := make(chan error, 1)
 		go func() { done <- v.testBundle.work(again) }()
 		v.awaitLock()

@@ -115,8 +115,7 @@ func TestDoorbell(t *testing.T) {
 			BuyLabel{IntentID: id, Carrier: "another"},
 			reorderedJob{IntentID: id, Carrier: "sim", Reason: "another build"},
 		} {
-			tx, err := b.db.Begin(t.Context())
-			require.NoError(t, err)
+			tx := b.begin()
 			inserted, err := b.box.river.InsertTx(t.Context(), tx, args, nil)
 			require.NoError(t, err)
 			require.True(t, inserted.UniqueSkippedAsDuplicate)
@@ -131,8 +130,7 @@ func TestDoorbell(t *testing.T) {
 		b := setup(t, keyed)
 		_, id := b.accepted()
 		b.exec(`UPDATE river_job SET state = 'running', attempt = 1, attempted_at = now() - interval '1 hour'`)
-		tx, err := b.db.Begin(t.Context())
-		require.NoError(t, err)
+		tx := b.begin()
 		testdb.Exec(t, tx, `UPDATE river_job SET state = 'completed', finalized_at = now()`)
 		require.Zero(t, ring(b))
 		require.NoError(t, tx.Commit(t.Context()))
@@ -257,8 +255,7 @@ var errPlanted = errors.New("planted")
 // claimed takes the lease of an intent, as an attempt does that then dies.
 func (b *testBundle) claimed(id uuid.UUID) {
 	b.t.Helper()
-	c, err := b.box.claim(b.t.Context(), id, b.carrier)
-	require.NoError(b.t, err)
+	c := b.claim(id)
 	require.Equal(b.t, intent.Granted, c.Status)
 }
 

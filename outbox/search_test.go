@@ -80,9 +80,7 @@ func setupSearch(t *testing.T, caps carrier.Search, replies ...reply) *searchBun
 	b := &searchBundle{testBundle: setup(t, carrier.Capabilities{Void: true, Search: &caps})}
 	b.carrier = &searchable{fakeCarrier: b.testBundle.carrier}
 	accounts := map[string]Account{"sim": {Carrier: b.carrier, Timeout: 20 * time.Second}}
-	var err error
-	b.buyer, err = b.box.NewBuyer(accounts)
-	require.NoError(t, err)
+	b.use(accounts)
 	b.searcher, b.voider = b.box.NewSearcher(accounts), b.box.NewVoider(accounts)
 	b.exec(`INSERT INTO callers (caller_id) VALUES ('fulfilment')`)
 	b.exec(`
@@ -165,8 +163,7 @@ func TestSearchDeliversTheOriginalLabel(t *testing.T) {
 func TestSearchBeginsAfterACrash(t *testing.T) {
 	t.Parallel()
 	b := setupSearch(t, carrier.Search{Reprints: true})
-	c, err := b.box.claim(t.Context(), b.id, b.carrier)
-	require.NoError(t, err)
+	c := b.claim(b.id)
 	b.carrier.Buy(t.Context(), carrier.Purchase{Reference: c.Order.Reference, Shipment: b.order.Shipment})
 	b.expireLease(b.id)
 	require.NoError(t, b.work(b.id))
@@ -345,8 +342,7 @@ func TestSearchLeavesAMatchForReview(t *testing.T) {
 			b.carrier.sold[b.intent().Reference][0].ShipTo = &carrier.Address{PostalCode: "10001"}
 		}, "lookup_found_another_shipment"},
 		"AnotherIntentsLabel": {carrier.Search{Replace: true}, func(b *searchBundle) {
-			_, other := b.accepted()
-			require.NoError(b.t, b.work(other))
+			b.attempted()
 			b.exec(`UPDATE labels SET tracking_no = $1`, b.carrier.sold[b.intent().Reference][0].TrackingNo)
 		}, "lookup_found_another_shipment"},
 	} {
@@ -482,7 +478,6 @@ func TestProgramWithoutASearcherRequestsReviewAtOnce(t *testing.T) {
 	t.Parallel()
 	b := setup(t, carrier.Capabilities{Search: &carrier.Search{Reprints: true}})
 	b.carrier.will(soldButLost())
-	_, id := b.accepted()
-	require.NoError(t, b.work(id))
+	id := b.attempted()
 	require.Equal(t, SettledByPerson, b.row(id).SettledBy)
 }

@@ -5,6 +5,8 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testdb"
 )
 
 // left has an order end in doubt, left to a person.
@@ -23,12 +25,10 @@ func TestAKeyThatIsTakenMeanwhileNamesWhatItSettled(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind)
 	first, second := b.left(submission()), b.left(submission())
-	tx, err := b.db.Begin(t.Context())
-	require.NoError(t, err)
-	_, err = tx.Exec(t.Context(), `
+	tx := b.begin()
+	testdb.Exec(t, tx, `
 		INSERT INTO settlement_keys (caller_id, idem_key, request_hash, lease_token, intent_id, verdict)
 		VALUES ('ops', 'k', sha256('first'), $1, $2, 'not_bought_give_up')`, uuid.New(), first)
-	require.NoError(t, err)
 	type result struct {
 		settled Settled
 		err     error

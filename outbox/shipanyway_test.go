@@ -146,8 +146,7 @@ func TestShipAnywayHasLimits(t *testing.T) {
 	t.Run("DailyAmount", func(t *testing.T) {
 		t.Parallel()
 		b := setupShipAnyway(t, 1199, neverSold())
-		_, priced := b.accepted()
-		require.NoError(t, b.work(priced))
+		b.attempted()
 		b.exec(`
 			INSERT INTO risked_calls (intent_id, call_no, carrier, account, reference, service, key_generation, cents, risked_at)
 			VALUES (gen_random_uuid(), 1, 'sim', 'SIM-1', '', '', 1, 600, now() + interval '1 hour')`)

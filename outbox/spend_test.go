@@ -19,12 +19,6 @@ func setupSpend(t *testing.T, caps carrier.Capabilities, limit int64) *testBundl
 	return b
 }
 
-func (b *testBundle) buy() {
-	b.t.Helper()
-	_, id := b.accepted()
-	require.NoError(b.t, b.work(id))
-}
-
 func (b *testBundle) requireSpend(state AccountState, spent, reserved int64) {
 	b.t.Helper()
 	all, err := b.box.Accounts().List(b.t.Context())
@@ -35,8 +29,8 @@ func (b *testBundle) requireSpend(state AccountState, spent, reserved int64) {
 func TestDailySpendLimit(t *testing.T) {
 	t.Parallel()
 	b := setupSpend(t, keyed, 1200)
-	b.buy()
-	b.buy()
+	b.attempted()
+	b.attempted()
 	id := b.parked()
 	b.requireSpend(AccountSpendLimit, 1200, 0)
 	require.Equal(t, "spend_limit", b.waiting(id).Reason)
@@ -50,7 +44,7 @@ func TestOtherCurrenciesUseTheLimitButAreShownApart(t *testing.T) {
 	t.Parallel()
 	b := setupSpend(t, keyed, 1200)
 	b.exec(`INSERT INTO purchase_stats VALUES (now(), 'sim', 'EUR', 0, 1, 0, 825, 0)`)
-	b.buy()
+	b.attempted()
 	b.requireSpend(AccountSpendLimit, 825, 0)
 	spend, err := b.box.Accounts().SpendToday(t.Context())
 	require.NoError(t, err)
@@ -61,7 +55,7 @@ func TestSpendDayFollowsTheTimeZone(t *testing.T) {
 	t.Parallel()
 	b := setupSpend(t, keyed, 1200)
 	require.Error(t, b.box.Accounts().SetLimitTimeZone(t.Context(), "sim", "Mars/Olympus"))
-	b.buy()
+	b.attempted()
 	require.Zero(t, b.count(`SELECT (extract(epoch FROM hour) % 900)::integer FROM purchase_stats`))
 
 	// Both zones are 45 minutes off the hour. In at least one of them, midnight is hours away.
@@ -104,10 +98,9 @@ func TestCallsInDoubtCountTowardsTheLimit(t *testing.T) {
 	b := setupSpend(t, blind, 1000)
 	b.use(map[string]Account{"sim": {Carrier: quoting{b.carrier, "sim", 700}, Timeout: time.Second}})
 	b.always(unknown)
-	_, doubtful := b.accepted()
-	require.NoError(t, b.work(doubtful))
+	doubtful := b.attempted()
 	b.requireSpend(AccountActive, 0, 700) // The first label of a service is quoted.
-	b.buy()
+	b.attempted()
 	id := b.parked()
 	require.Equal(t, AccountSpendLimit, b.intent(id).Hold)
 	require.Empty(t, b.released())
@@ -131,7 +124,7 @@ func TestOpenCallIsResolvedAtTheLimit(t *testing.T) {
 			b.carrier.will(reply{charge: true, answer: unknown})
 			_, id := b.accepted()
 			requireRetry(t, b.work(id))
-			b.buy()
+			b.attempted()
 			b.parked()
 			require.NoError(t, b.work(id))
 			require.Equal(t, Purchased, b.row(id).State)
@@ -144,7 +137,7 @@ func TestOpenCallIsResolvedAtTheLimit(t *testing.T) {
 func TestDeadWorkerStrandsNoReservation(t *testing.T) {
 	t.Parallel()
 	b := setupSpend(t, keyed, 1800)
-	b.buy()
+	b.attempted()
 	unsent, _ := b.inFlight()
 	sent, _ := b.inFlight()
 	b.claimed(sent)
@@ -165,7 +158,7 @@ func TestDeadWorkerStrandsNoReservation(t *testing.T) {
 func TestLightParcelsDoNotPriceHeavyOnes(t *testing.T) {
 	t.Parallel()
 	b := setupSpend(t, blind, 10_000)
-	b.buy()
+	b.attempted()
 	for _, change := range []func(*carrier.Shipment){
 		func(s *carrier.Shipment) { s.WeightG = 30_000 },
 		func(s *carrier.Shipment) { s.Dimensions = &carrier.Dimensions{Length: 600, Width: 500, Height: 500} },

@@ -19,8 +19,7 @@ func TestLateLabelIsAdoptedOnlyAtItsChoice(t *testing.T) {
 			t.Parallel()
 			b, spare, s := setupFailover(t, blind)
 			id := b.accept(s).IntentID
-			first, err := b.box.claim(t.Context(), id, b.carrier)
-			require.NoError(t, err)
+			first := b.claim(id)
 			b.tryAgain(id)
 			b.always(notBought)
 			spare.will(reply{answer: notBought})

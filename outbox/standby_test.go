@@ -12,6 +12,7 @@ import (
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
 	"waybill/test/pgrig"
+	"waybill/test/testdb"
 )
 
 // pair is a primary and the standby that its commits wait for.
@@ -61,12 +62,7 @@ func (p *pair) connect(c *pgcluster.Cluster) *pgx.Conn {
 // box is an outbox on the primary, as the services connect to it.
 func (p *pair) box(patience time.Duration) *testBundle {
 	p.t.Helper()
-	cfg, err := pgxpool.ParseConfig(p.primary.URL("postgres"))
-	require.NoError(p.t, err)
-	durable.Configure(cfg.ConnConfig)
-	db, err := pgxpool.NewWithConfig(p.t.Context(), cfg)
-	require.NoError(p.t, err)
-	p.t.Cleanup(db.Close)
+	db := testdb.ConfiguredPool(p.t, p.primary.URL("postgres"), func(cfg *pgxpool.Config) { durable.Configure(cfg.ConnConfig) })
 	return setupOn(p.t, db, newFakeCarrier(p.t, blind), func(c *Config) { c.Patience = patience })
 }
 

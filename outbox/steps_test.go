@@ -84,9 +84,7 @@ func setupTwoSteps(t *testing.T) (*testBundle, *twoStepCarrier, *Fetcher) {
 	b := setup(t, byLookup)
 	c := &twoStepCarrier{fakeCarrier: b.carrier}
 	accounts := map[string]Account{"sim": {Carrier: c, Timeout: b.box.cfg.Lease / 3}}
-	var err error
-	b.buyer, err = b.box.NewBuyer(accounts)
-	require.NoError(t, err)
+	b.use(accounts)
 	return b, c, b.box.NewFetcher(accounts)
 }
 
@@ -248,16 +246,9 @@ func TestTwoSteps(t *testing.T) {
 		timeout := lease - purchase.Margin(lease) - 60*time.Millisecond // The first lease leaves 60 ms to prepare.
 		b := setup(t, byLookup, func(c *Config) { c.Lease = lease })
 		c := &twoStepCarrier{fakeCarrier: b.carrier, needs: 20 * time.Second}
-		var err error
-		b.buyer, err = b.box.NewBuyer(map[string]Account{"sim": {Carrier: c, Timeout: timeout}})
-		require.NoError(t, err)
+		b.use(map[string]Account{"sim": {Carrier: c, Timeout: timeout}})
 		_, id := b.accepted()
-		for range 20 {
-			if b.work(id) == nil {
-				break
-			}
-			b.age(id, time.Minute)
-		}
+		b.workEvery(id, time.Minute, 20)
 		r := b.row(id)
 		require.Equal(t, Purchased, r.State)
 		require.Zero(t, r.Refusals, "the carrier has refused nothing")
@@ -288,8 +279,7 @@ func TestTwoSteps(t *testing.T) {
 			t.Parallel()
 			b, c, _ := setupTwoSteps(t)
 			c.caps = keyed
-			_, id := b.accepted()
-			require.NoError(t, b.work(id))
+			id := b.attempted()
 			b.forget(id)
 			b.recover(b.clock())
 			require.NoError(t, b.work(id))
@@ -512,7 +502,7 @@ func TestDocuments(t *testing.T) {
 		c.documents = []error{errors.New("not there"), errors.New("not there")}
 		b.exec(`UPDATE label_intents SET finished_at = finished_at - make_interval(secs => $1)`, fetch.RetryFor.Seconds())
 		b.exec(`UPDATE labels SET document_failures = $1`, fetch.Retries.Attempts-2)
-		require.GreaterOrEqual(t, snoozeOf(t, fetchOnce(t, fetcher, labelID)), 30*time.Second)
+		require.GreaterOrEqual(t, requireSnooze(t, fetchOnce(t, fetcher, labelID)), 30*time.Second)
 		require.NoError(t, b.box.Gauge(t.Context()))
 		require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.Undocumented), 0, "it is still being fetched")
 		require.NoError(t, fetchOnce(t, fetcher, labelID))

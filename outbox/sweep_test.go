@@ -9,6 +9,8 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testdb"
 )
 
 func TestSweepKeys(t *testing.T) {
@@ -71,10 +73,8 @@ func TestSweepKeys(t *testing.T) {
 		_, id := b.accepted()
 		b.workUntilSettled(id)
 		b.exec(`UPDATE idempotency_keys SET expires_at = now() - interval '1 second'`)
-		tx, err := b.db.Begin(t.Context())
-		require.NoError(t, err)
-		_, err = tx.Exec(t.Context(), `UPDATE idempotency_keys SET expires_at = now() + interval '1 day'`)
-		require.NoError(t, err)
+		tx := b.begin()
+		testdb.Exec(t, tx, `UPDATE idempotency_keys SET expires_at = now() + interval '1 day'`)
 		for _, end := range []func(context.Context) error{func(context.Context) error { return nil }, tx.Commit} {
 			require.NoError(t, end(t.Context()))
 			n, err := b.box.SweepKeys(t.Context())
@@ -165,8 +165,7 @@ func TestRing(t *testing.T) {
 		t.Parallel()
 		b := setup(t, blind)
 		b.carrier.will(reply{answer: unknown})
-		_, id := b.accepted()
-		require.NoError(t, b.work(id))
+		b.attempted()
 		old(b)
 		b.exec(`DELETE FROM river_job`)
 		require.Zero(t, ring(b))
@@ -187,8 +186,7 @@ func TestRing(t *testing.T) {
 		b := setup(t, keyed)
 		_, id := b.accepted()
 		b.exec(`UPDATE river_job SET state = 'running', attempt = 1, attempted_at = now() - interval '2 minutes', attempted_by = '{dead}'`)
-		_, err := b.box.claim(t.Context(), id, b.carrier)
-		require.NoError(t, err)
+		b.claim(id)
 		old(b)
 		require.Zero(t, ring(b), "its lease lives")
 		b.expireLease(id)

@@ -151,12 +151,7 @@ func (c *holeConn) Write(b []byte) (int, error) {
 func TestAServerThatVanishedWithoutAWord(t *testing.T) {
 	t.Parallel()
 	var hole blackHole
-	cfg, err := pgxpool.ParseConfig(testdb.URL(t))
-	require.NoError(t, err)
-	cfg.ConnConfig.DialFunc = hole.dial
-	db, err := pgxpool.NewWithConfig(t.Context(), cfg)
-	require.NoError(t, err)
-	t.Cleanup(db.Close)
+	db := testdb.ConfiguredPool(t, testdb.URL(t), func(cfg *pgxpool.Config) { cfg.ConnConfig.DialFunc = hole.dial })
 	b := setupOn(t, db, newFakeCarrier(t, keyed), func(c *Config) { c.Patience = time.Nanosecond })
 	s, id := b.accepted()
 

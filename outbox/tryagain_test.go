@@ -254,19 +254,11 @@ func TestWhatIsMadeAnewHasANewKey(t *testing.T) {
 	b, two, _ := setupTwoSteps(t)
 	two.caps = keyed
 	c := &strictKeys{twoStepCarrier: two, bytes: map[string]string{}}
-	var err error
-	b.buyer, err = b.box.NewBuyer(map[string]Account{"sim": {Carrier: c, Timeout: b.box.cfg.Lease / 3}})
-	require.NoError(t, err)
+	b.use(map[string]Account{"sim": {Carrier: c, Timeout: b.box.cfg.Lease / 3}})
 	c.will(reply{answer: tooDear()})
-	_, id := b.accepted()
-	require.NoError(t, b.work(id))
+	id := b.attempted()
 	b.again(id)
-	for range 5 {
-		if b.work(id) == nil {
-			break
-		}
-		b.age(id, time.Minute)
-	}
+	b.workEvery(id, time.Minute, 5)
 	require.Equal(t, Purchased, b.row(id).State)
 }
 
@@ -280,12 +272,7 @@ func TestAMismatchThatNobodyHasDealtWith(t *testing.T) {
 	b.age(id, 23*time.Hour)
 	require.NoError(t, b.work(id))
 	b.again(id)
-	for range 5 {
-		if b.work(id) == nil {
-			break
-		}
-		b.age(id, time.Minute)
-	}
+	b.workEvery(id, time.Minute, 5)
 	require.Equal(t, 1, b.carrier.charges())
 	require.Equal(t, SettledByPerson, b.row(id).SettledBy)
 	keys := b.carrier.keys()
@@ -296,8 +283,7 @@ func TestAMismatchThatNobodyHasDealtWith(t *testing.T) {
 func (b *testBundle) shownVoid() (id uuid.UUID, late intent.Result) {
 	b.t.Helper()
 	_, id = b.accepted()
-	first, err := b.box.claim(b.t.Context(), id, b.carrier)
-	require.NoError(b.t, err)
+	first := b.claim(id)
 	late = bought(first)
 	shown := *late.Conclusion.Label
 	shown.Reference, shown.Voided = first.Order.Reference, true
@@ -330,11 +316,8 @@ func (datedCarrier) Prepare(context.Context, carrier.Purchase) carrier.Preparati
 func TestTheKeySurvivesARestore(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
-	var err error
-	b.buyer, err = b.box.NewBuyer(map[string]Account{"sim": {Carrier: datedCarrier{b.carrier}, Timeout: b.box.cfg.Lease / 3}})
-	require.NoError(t, err)
-	_, id := b.accepted()
-	require.NoError(t, b.work(id))
+	b.use(map[string]Account{"sim": {Carrier: datedCarrier{b.carrier}, Timeout: b.box.cfg.Lease / 3}})
+	id := b.attempted()
 	require.Equal(t, Purchased, b.row(id).State)
 	b.forget(id)
 	b.recover(b.clock())
@@ -352,11 +335,9 @@ func TestALateLabelOfAnEarlierKey(t *testing.T) {
 			t.Parallel()
 			b := setup(t, keyed)
 			if twoSteps {
-				var err error
-				b.buyer, err = b.box.NewBuyer(map[string]Account{
+				b.use(map[string]Account{
 					"sim": {Carrier: &twoStepCarrier{fakeCarrier: b.carrier}, Timeout: b.box.cfg.Lease / 3},
 				})
-				require.NoError(t, err)
 			}
 			_, id := b.accepted()
 			b.carrier.will(
@@ -417,8 +398,7 @@ func TestSoldWhileSomebodySettles(t *testing.T) {
 	t.Parallel()
 	b := setup(t, byLookup, func(c *Config) { c.Policy.MaxFailedLookups = 1 })
 	_, id := b.accepted()
-	first, err := b.box.claim(t.Context(), id, b.carrier)
-	require.NoError(t, err)
+	first := b.claim(id)
 	late := bought(first)
 	late.Conclusion = machine.ConcludeCall(first.Before, tooDear(), byLookup, b.box.cfg.Policy)
 	b.expireLease(id)
@@ -451,11 +431,9 @@ func TestSoldWhileAnotherLateAnswerCommits(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind)
 	_, id := b.accepted()
-	first, err := b.box.claim(t.Context(), id, b.carrier)
-	require.NoError(t, err)
+	first := b.claim(id)
 	b.tryAgain(id)
-	second, err := b.box.claim(t.Context(), id, b.carrier)
-	require.NoError(t, err)
+	second := b.claim(id)
 	b.expireLease(id)
 	require.NoError(t, b.work(id), "left to a person")
 	seen := b.row(id)
@@ -480,8 +458,7 @@ func TestSoldWhileSomebodyGivesUp(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind)
 	_, id := b.accepted()
-	first, err := b.box.claim(t.Context(), id, b.carrier)
-	require.NoError(t, err)
+	first := b.claim(id)
 	b.expireLease(id)
 	require.NoError(t, b.work(id), "left to a person")
 	s := Settlement{IntentID: id, Verdict: VerdictGiveUp, Attempts: b.row(id).Attempts, Actor: "jane", Why: "nothing in the portal"}

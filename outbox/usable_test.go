@@ -94,11 +94,11 @@ func TestSpendLimitHoldsForUnpricedLabels(t *testing.T) {
 			b := setupSpend(t, blind, 1800)
 			b.use(map[string]Account{"sim": {Carrier: quoting{b.carrier, "sim", tt.quote}, Timeout: time.Second}})
 			for range tt.priced {
-				b.buy()
+				b.attempted()
 			}
 			for range tt.unpriced {
 				b.carrier.will(unpricedSale())
-				b.buy()
+				b.attempted()
 			}
 			require.Equal(t, "spend_limit", b.waiting(b.parked()).Reason)
 			b.requireSpend(AccountSpendLimit, int64(600*tt.priced), int64(1800-600*tt.priced))

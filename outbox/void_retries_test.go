@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/google/uuid"
-	"github.com/riverqueue/river"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
@@ -22,13 +21,6 @@ func (v *voiding) failLastAttempt(id uuid.UUID) {
 	v.exec(`UPDATE labels SET void_failures = $2 WHERE label_id = $1`, id, void.Retries.Attempts-1)
 	v.carrier.voidAnswers = append([]carrier.VoidResult{{State: carrier.VoidUnknown, Code: "timeout"}}, v.carrier.voidAnswers...)
 	require.NoError(v.t, v.work(id))
-}
-
-func snoozeOf(t *testing.T, err error) time.Duration {
-	t.Helper()
-	var snooze *river.JobSnoozeError
-	require.ErrorAs(t, err, &snooze)
-	return snooze.Duration
 }
 
 // windowCarrier accepts voids for 30 days.
@@ -82,7 +74,7 @@ func TestVoidRetries(t *testing.T) {
 		v.ask(was.ID)
 		v.exec(`UPDATE labels SET void_failures = $1`, void.Retries.Attempts-2)
 		v.carrier.voidAnswers = []carrier.VoidResult{unknown, unknown}
-		require.GreaterOrEqual(t, snoozeOf(t, v.work(was.ID)), 30*time.Minute)
+		require.GreaterOrEqual(t, requireSnooze(t, v.work(was.ID)), 30*time.Minute)
 		require.Equal(t, VoidRequested, v.now(was.ID).VoidState)
 		require.NoError(t, v.work(was.ID))
 		require.Equal(t, VoidInDoubt, v.now(was.ID).VoidState)
@@ -124,9 +116,9 @@ func TestVoidRetries(t *testing.T) {
 		v, was := setupVoiding(t)
 		v.ask(was.ID)
 		v.voider = v.box.NewVoider(nil)
-		require.Equal(t, purchase.UnknownAccountWait, snoozeOf(t, v.work(was.ID)))
+		require.Equal(t, purchase.UnknownAccountWait, requireSnooze(t, v.work(was.ID)))
 		v.exec(`UPDATE labels SET void_requested_at = now() - interval '4 days'`)
-		require.Equal(t, 5*time.Minute, snoozeOf(t, v.work(was.ID)))
+		require.Equal(t, 5*time.Minute, requireSnooze(t, v.work(was.ID)))
 		require.Zero(t, v.count(voidFailures))
 	})
 

@@ -21,8 +21,7 @@ func TestLabelWarningIsStoredAndCounted(t *testing.T) {
 	var saved string
 	require.NoError(t, b.db.QueryRow(t.Context(), `SELECT convert_from(response_body, 'UTF8') FROM idempotency_keys`).Scan(&saved))
 	require.Contains(t, saved, `"warning":"duties_not_prepaid"`)
-	intent, err := b.box.AnyIntent(t.Context(), id)
-	require.NoError(t, err)
+	intent := b.intent(id)
 	label, err := b.box.AnyLabel(t.Context(), intent.LabelID)
 	require.NoError(t, err)
 	require.Equal(t, carrier.WarningDutiesNotPrepaid, label.Warning)
@@ -50,8 +49,7 @@ func TestUnknownDocumentIsKeptWithAWarning(t *testing.T) {
 	}}})
 	require.NoError(t, b.work(id))
 
-	intent, err := b.box.AnyIntent(t.Context(), id)
-	require.NoError(t, err)
+	intent := b.intent(id)
 	label, err := b.box.AnyLabel(t.Context(), intent.LabelID)
 	require.NoError(t, err)
 	require.Equal(t, carrier.WarningUnknownDocument, label.Warning)

@@ -60,8 +60,7 @@ func TestEvidenceOfAnUnreadableLabel(t *testing.T) {
 	b.carrier.will(reply{charge: true, answer: carrier.Result{
 		Outcome: carrier.Unknown, Code: "malformed_answer", Label: &carrier.Label{ID: "T1", TrackingNo: "T1"},
 	}})
-	_, id := b.accepted()
-	require.NoError(t, b.work(id))
+	id := b.attempted()
 	require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls
 		WHERE intent_id = $1 AND tracking_no = 'T1' AND cost_cents IS NULL AND currency IS NULL`, id))
 }

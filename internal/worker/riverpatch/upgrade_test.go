@@ -55,13 +55,8 @@ func (blockingJob) Kind() string { return "blocking" }
 // An upgrade of River can bypass an override and still compile.
 func TestRiverCallsEveryOverride(t *testing.T) {
 	t.Parallel()
-	config, err := pgxpool.ParseConfig(testdb.URL(t))
-	require.NoError(t, err)
 	s := new(spy)
-	config.ConnConfig.Tracer = s
-	pool, err := pgxpool.NewWithConfig(t.Context(), config)
-	require.NoError(t, err)
-	t.Cleanup(pool.Close)
+	pool := testdb.ConfiguredPool(t, testdb.URL(t), func(config *pgxpool.Config) { config.ConnConfig.Tracer = s })
 	s.Driver = New(pool, func(ctx context.Context, queue string, room int, fetch func(int) ([]*rivertype.JobRow, error)) error {
 		s.fetched.Store(true)
 		return upTo(1)(ctx, queue, room, fetch)

@@ -61,15 +61,12 @@ func (c *networkConn) Read(b []byte) (int, error) {
 
 func newRunner(t *testing.T, patience time.Duration, dial pgconn.DialFunc) txn.Runner {
 	t.Helper()
-	cfg, err := pgxpool.ParseConfig(testdb.URL(t))
-	require.NoError(t, err)
-	cfg.MaxConns = 1
-	if dial != nil {
-		cfg.ConnConfig.DialFunc = dial
-	}
-	db, err := pgxpool.NewWithConfig(t.Context(), cfg)
-	require.NoError(t, err)
-	t.Cleanup(db.Close)
+	db := testdb.ConfiguredPool(t, testdb.URL(t), func(cfg *pgxpool.Config) {
+		cfg.MaxConns = 1
+		if dial != nil {
+			cfg.ConnConfig.DialFunc = dial
+		}
+	})
 	return txn.Runner{DB: db, Patience: patience}
 }
 
