@@ -16,6 +16,7 @@ import (
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
 	"waybill/test/pgrig"
+	"waybill/test/testdb"
 	"waybill/test/testfile"
 )
 
@@ -43,10 +44,7 @@ func dumpSchema(t *testing.T) string {
 	require.NoError(t, err)
 	defer func() { require.NoError(t, conn.Close(t.Context())) }()
 	query := func(sql string) []string {
-		rows, _ := conn.Query(t.Context(), sql)
-		found, err := pgx.CollectRows(rows, pgx.RowTo[string])
-		require.NoError(t, err)
-		return found
+		return testdb.Column[string](t, conn, sql)
 	}
 
 	args := []string{"--schema-only", "--no-owner", "--no-privileges", "--dbname=" + databaseURL}

@@ -1,8 +1,9 @@
 package books
 
 import (
-	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testdb"
 )
 
 // afterStep follows each command that changes the books, once the model has the change too. It checks the invariants
@@ -11,9 +12,7 @@ func (p *play) afterStep() *truth {
 	t, step := p.truth(p.today), "after `"+p.lastCommand+"`"
 	p.reviewDecisions(t)
 
-	rows, _ := p.pool.Query(p.t.Context(), excessQuery)
-	excesses, err := pgx.CollectRows(rows, pgx.RowTo[string])
-	require.NoError(p.t, err)
+	excesses := testdb.Column[string](p.t, p.pool, excessQuery)
 	require.Empty(p.t, excesses, "%s: %s", p.today, step)
 	p.checkRecovered(t, step)
 

@@ -5,12 +5,13 @@ package install
 import (
 	"cmp"
 	"encoding/json/v2"
-	"os"
 	"regexp"
 	"testing"
 
 	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testfile"
 )
 
 // composeService is a service of docker-compose.yml. A key that is not listed here fails the test.
@@ -92,7 +93,5 @@ func interpolate(t *testing.T, value any, variables map[string]string) any {
 
 func readFile(t *testing.T, path string) string {
 	t.Helper()
-	text, err := os.ReadFile(path)
-	require.NoError(t, err)
-	return string(text)
+	return testfile.Read(t, path)
 }

@@ -23,6 +23,7 @@ import (
 
 	"waybill/internal/platform/daemon"
 	"waybill/internal/platform/pgcluster"
+	"waybill/test/testdb"
 )
 
 // stack runs the services of docker-compose.yml as plain processes.
@@ -94,16 +95,14 @@ func (s *stack) startPostgres(name string, service composeService) {
 	conn, err := pgx.Connect(t.Context(), cluster.URL("postgres"))
 	require.NoError(t, err)
 	defer func() { require.NoError(t, conn.Close(t.Context())) }()
-	var rules string
-	require.NoError(t, conn.QueryRow(t.Context(), `SHOW hba_file`).Scan(&rules))
+	rules := testdb.Value[string](t, conn, `SHOW hba_file`)
 	writeFile(t, rules, "host all "+env["POSTGRES_USER"]+" 127.0.0.1/32 scram-sha-256\n"+readFile(t, rules))
 	for _, sql := range []string{
 		`SELECT pg_reload_conf()`,
 		`CREATE ROLE ` + env["POSTGRES_USER"] + ` LOGIN SUPERUSER PASSWORD $p$` + env["POSTGRES_PASSWORD"] + `$p$`,
 		`CREATE DATABASE ` + env["POSTGRES_DB"],
 	} {
-		_, err := conn.Exec(t.Context(), sql)
-		require.NoError(t, err)
+		testdb.Exec(t, conn, sql)
 	}
 }
 

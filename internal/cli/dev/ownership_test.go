@@ -8,21 +8,20 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 func TestRunRefusesAnInstallationsDatabase(t *testing.T) {
 	t.Parallel()
-	ledger := filepath.Join(t.TempDir(), ledgerFile)
-	require.NoError(t, os.WriteFile(ledger, []byte(`{"tracking_no":"794600000001"}`), 0o600))
+	ledger := testfile.Temp(t, ledgerFile, `{"tracking_no":"794600000001"}`)
 	db := &database{url: testdb.Empty(t)}
 	require.NoError(t, db.checkNotInUse(t.Context(), ledger), "a database without tables")
 
 	// These are the columns that the check reads.
 	pool := testdb.Pool(t, db.url)
-	_, err := pool.Exec(t.Context(), `
+	testdb.Exec(t, pool, `
 		CREATE TABLE api_keys (caller_id text, created_at bigint);
 		CREATE TABLE labels (tracking_no text, test_mode boolean, account text)`)
-	require.NoError(t, err)
 	ownKeys := []string{"fulfilment", "admin", "shop"}
 	for name, tt := range map[string]struct {
 		callers    []string
@@ -41,11 +40,10 @@ func TestRunRefusesAnInstallationsDatabase(t *testing.T) {
 		"set up by run, then in use":   {callers: ownKeys, trackingNo: "1Z0001", real: true},
 		"an installation's sandbox":    {callers: []string{"admin"}, trackingNo: "1Z0001", test: true, real: true},
 	} {
-		_, err := pool.Exec(t.Context(), `
+		testdb.Exec(t, pool, `
 			WITH no_keys AS (DELETE FROM api_keys), no_labels AS (DELETE FROM labels),
 				keys AS (INSERT INTO api_keys SELECT * FROM unnest($1::text[]) WITH ORDINALITY)
 			INSERT INTO labels SELECT $2::text, $3::boolean, $4::text WHERE $2 <> ''`, tt.callers, tt.trackingNo, tt.test, tt.account)
-		require.NoError(t, err)
 		if err := db.checkNotInUse(t.Context(), ledger); tt.real {
 			require.ErrorIs(t, err, errRealDatabase, name)
 		} else {

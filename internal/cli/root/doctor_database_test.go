@@ -20,8 +20,7 @@ func TestDoctorChecksDurabilityAndCommits(t *testing.T) {
 	require.Contains(t, report, "note  no protection by synchronous failover")
 	require.Contains(t, report, "ok    commit\n")
 
-	_, err := testdb.Pool(t, url).Exec(t.Context(), `ALTER SYSTEM SET synchronous_standby_names = 'gone'`)
-	require.NoError(t, err)
+	testdb.Exec(t, testdb.Pool(t, url), `ALTER SYSTEM SET synchronous_standby_names = 'gone'`)
 	require.NoError(t, cluster.RestartUnder(t.Context()))
 	report = run(t, 1, "doctor", "--database-url", url, "--db-synchronous-storage")
 	require.Contains(t, report, "ok    fsync (not needed")

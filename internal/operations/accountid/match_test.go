@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 	"golang.org/x/sync/errgroup"
@@ -105,9 +104,7 @@ func TestChangesAreAuditedOnce(t *testing.T) {
 		}
 		require.NoError(t, processes.Wait())
 	}
-	rows, _ := db.Query(t.Context(), `SELECT concat_ws(' ', action, subject, reason) FROM audit_log ORDER BY entry_id`)
-	entries, err := pgx.CollectRows(rows, pgx.RowTo[string])
-	require.NoError(t, err)
+	entries := testdb.Column[string](t, db, `SELECT concat_ws(' ', action, subject, reason) FROM audit_log ORDER BY entry_id`)
 	require.Equal(t, []string{
 		"account.rename a renamed from a to b in carriers.yaml", "account.change a base_url or account changed in carriers.yaml",
 	}, entries)

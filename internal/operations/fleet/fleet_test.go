@@ -1,8 +1,6 @@
 package fleet
 
 import (
-	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -14,15 +12,15 @@ import (
 
 	"waybill/carrier/catalog"
 	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: m}) }
 
 func join(t *testing.T, db *pgxpool.Pool, program, settings, store string) *Member {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "carriers.yaml")
-	require.NoError(t, os.WriteFile(path, []byte(`carriers: [{`+settings+
-		`, kind: sim, base_url: "http://127.0.0.1:1", account: X, currency: USD, class: keyed, secret_env: SECRET}]`), 0o600))
+	path := testfile.Temp(t, "carriers.yaml", `carriers: [{`+settings+
+		`, kind: sim, base_url: "http://127.0.0.1:1", account: X, currency: USD, class: keyed, secret_env: SECRET}]`)
 	carriers, err := catalog.Load(path, func(string) string { return "secret of " + program })
 	require.NoError(t, err)
 	m, err := Join(t.Context(), Config{

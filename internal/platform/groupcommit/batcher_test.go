@@ -67,6 +67,14 @@ func start(t *testing.T, cfg groupcommit.Config, r *recorder) *groupcommit.Batch
 	return b
 }
 
+// occupy submits item 1 and waits until r holds its flush. The channel receives the item's error.
+func occupy(t *testing.T, b *groupcommit.Batcher[int, int], r *recorder) <-chan error {
+	first := make(chan error, 1)
+	go func() { _, err := b.Do(t.Context(), 1); first <- err }()
+	<-r.entered
+	return first
+}
+
 // submit hands items over in order and returns a function that collects their results.
 func submit(t *testing.T, b *groupcommit.Batcher[int, int], items ...int) func() ([]int, []error) {
 	t.Helper()
@@ -96,9 +104,7 @@ func TestBatcher(t *testing.T) {
 		t.Parallel()
 		r := held()
 		b := start(t, groupcommit.Config{Flushers: 1, MaxBatch: 3}, r)
-		first := make(chan error, 1)
-		go func() { _, err := b.Do(t.Context(), 1); first <- err }()
-		<-r.entered
+		first := occupy(t, b, r)
 		collect := submit(t, b, 2, 3, 4, 5)
 		for range 3 {
 			r.release <- struct{}{}
@@ -173,9 +179,7 @@ func TestBatcher(t *testing.T) {
 		weight := func(v int) int { return v }
 		b := groupcommit.NewWeighed(context.WithoutCancel(t.Context()),
 			groupcommit.Config{Flushers: 1, MaxWeight: 10}, weight, r.flush)
-		first := make(chan error, 1)
-		go func() { _, err := b.Do(t.Context(), 1); first <- err }()
-		<-r.entered
+		first := occupy(t, b, r)
 		collect := submit(t, b, 4, 7, 1, 20, 1)
 		close(r.release)
 		require.NoError(t, b.Close(t.Context()))
@@ -190,9 +194,7 @@ func TestBatcher(t *testing.T) {
 		r := held()
 		splits := func(err error) bool { return errors.Is(err, errPoison) }
 		b := start(t, groupcommit.Config{Flushers: 1, Splits: splits}, r)
-		first := make(chan error, 1)
-		go func() { _, err := b.Do(t.Context(), 1); first <- err }()
-		<-r.entered
+		first := occupy(t, b, r)
 		collect := submit(t, b, 2, -1, 4)
 		for range 10 {
 			r.release <- struct{}{}
@@ -207,9 +209,7 @@ func TestBatcher(t *testing.T) {
 		t.Parallel()
 		r := held()
 		b := start(t, groupcommit.Config{Flushers: 1}, r)
-		first := make(chan error, 1)
-		go func() { _, err := b.Do(t.Context(), 1); first <- err }()
-		<-r.entered
+		first := occupy(t, b, r)
 		collect := submit(t, b, 2, -1)
 		for range 2 {
 			r.release <- struct{}{}
@@ -224,9 +224,7 @@ func TestBatcher(t *testing.T) {
 		t.Parallel()
 		r := held()
 		b := start(t, groupcommit.Config{Flushers: 1, Queue: 1}, r)
-		first := make(chan error, 1)
-		go func() { _, err := b.Do(t.Context(), 1); first <- err }()
-		<-r.entered
+		first := occupy(t, b, r)
 		collect := submit(t, b, 2)
 		_, err := b.TryDo(t.Context(), 3)
 		require.ErrorIs(t, err, groupcommit.ErrFull)
@@ -258,9 +256,7 @@ func TestBatcher(t *testing.T) {
 		t.Parallel()
 		r := held()
 		b := groupcommit.New(context.WithoutCancel(t.Context()), groupcommit.Config{Flushers: 1}, r.flush)
-		first := make(chan error, 1)
-		go func() { _, err := b.Do(t.Context(), 1); first <- err }()
-		<-r.entered
+		first := occupy(t, b, r)
 		collect := submit(t, b, 2, 3)
 		close(r.release)
 		require.NoError(t, b.Close(t.Context()))

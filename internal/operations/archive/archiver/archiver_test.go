@@ -24,14 +24,13 @@ import (
 // seed stores the old, rejected orders with the numbers from first to last.
 func seed(t *testing.T, db *pgxpool.Pool, first, last int) *pgxpool.Pool {
 	t.Helper()
-	_, err := db.Exec(t.Context(), `
+	testdb.Exec(t, db, `
 		INSERT INTO label_intents (
 			intent_id, caller_id, idem_key, request_hash, request_id, order_id, parcel_no, label_version, carrier, reference, request,
 			state, end_reason, created_at, finished_at
 		)
 		SELECT md5(n::text)::uuid, 'shop', n, sha256(''), 'r', n, 1, 1, 'sim', 'R' || n, '{}', 'rejected', 'refused', at, at
 		FROM generate_series($1::integer, $2) AS n, LATERAL (SELECT timestamptz '2025-01-01Z' + n * interval '5 hours') AS t (at)`, first, last)
-	require.NoError(t, err)
 	return db
 }
 
@@ -150,8 +149,7 @@ func TestNothingIsArchivedAroundARestore(t *testing.T) {
 		`INSERT INTO database_lineage (lost_reason) VALUES ('a dump')`,
 	} {
 		db, folder := seed(t, testdb.New(t), 1, 2), t.TempDir()
-		_, err := db.Exec(t.Context(), restore)
-		require.NoError(t, err)
+		testdb.Exec(t, db, restore)
 		require.ErrorIs(t, run(t.Context(), archivetest.New(t, db, folder)), archiver.ErrSuspended)
 		require.Empty(t, visible(t, folder))
 	}
@@ -209,8 +207,7 @@ func TestEveryColumnIsArchivedOrLeftOut(t *testing.T) {
 		"carrier_calls": {archive.Entry{}, `actor carrier_message intent_id lease_token`},
 		"invoice_lines": {archive.Line{}, ``},
 	} {
-		var columns []string
-		require.NoError(t, db.QueryRow(t.Context(), `SELECT array_agg(column_name::text) FROM information_schema.columns WHERE table_name = $1`, table).Scan(&columns))
+		columns := testdb.Value[[]string](t, db, `SELECT array_agg(column_name::text) FROM information_schema.columns WHERE table_name = $1`, table)
 		missing := map[string]bool{}
 		for _, name := range columns {
 			missing[name] = true
@@ -230,8 +227,7 @@ func TestViewIsNotCompiled(t *testing.T) {
 	conn, err := db.Acquire(t.Context())
 	require.NoError(t, err)
 	defer conn.Release()
-	_, err = conn.Exec(t.Context(), `SET jit = on`)
-	require.NoError(t, err)
+	testdb.Exec(t, conn, `SET jit = on`)
 	view, _, err := archive.View(t.Context(), conn, `true`)
 	require.NoError(t, err)
 	var jit string
