@@ -58,7 +58,9 @@ func (a *audit) applyToAccount(credit *posting, open []*posting) {
 // whichever of its charges the credit settles.
 func (a *audit) applyToShipment(credit *posting, open []*posting) {
 	a.applyExactly(credit, open)
-	if len(credit.applications) == 0 && a.reversesApproved(credit) {
+	// While freight is billed twice, a reversal takes back the extra charge and not the label's price.
+	reversesExtra := credit.anyDate && slices.ContainsFunc(open, func(p *posting) bool { return p.finding.Kind == BilledTwice })
+	if len(credit.applications) == 0 && !reversesExtra && a.reversesApproved(credit) {
 		return
 	}
 	if price := a.refundedPrice(credit); price != nil {

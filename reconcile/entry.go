@@ -61,6 +61,8 @@ type entry struct {
 	lines [classes][]*Charge
 	// reversals hold the price lines that mirror another charge. See [audit.separateReversals].
 	reversals [][]*Charge
+	// reversed is the part of the price that reversals on any invoice take back.
+	reversed int64
 }
 
 // entriesOf groups lines by invoice, earliest first. Lines keep their order, because the first one

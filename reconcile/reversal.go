@@ -64,6 +64,7 @@ func (a *audit) reverse(l *Label, freight *Charge, e, target *entry, all []*entr
 		return
 	}
 	e.reversals = append(e.reversals, reversal)
+	target.reversed += sum(reversed).Cents
 }
 
 // nearestFirst orders charges by how likely a credit of a day refers to them: earlier days, latest
@@ -118,6 +119,9 @@ func creditedInFull(entries []*entry) map[*entry]bool {
 		if len(due) > 1 {
 			match(due, e.lines[classServiceCredit]...)
 		}
+	}
+	for _, f := range freight { // Several reversals may each take back one of an entry's charges.
+		credited[f] = credited[f] || f.reversed > 0 && f.reversed == sum(f.price()).Cents
 	}
 	return credited
 }

@@ -103,6 +103,23 @@ func TestACreditTakesBackNoLaterCharge(t *testing.T) {
 	}
 }
 
+func TestReversedRebillsLeaveNoFinding(t *testing.T) {
+	t.Parallel()
+	for _, invoices := range [][][]int64{ // The label cost 840.
+		{{840, -841}, {841, 841}, {840, -840}, {-841}},
+		{{-840, -839}, {839, 839}, {840, 840, -839}},
+		{{839, 839, -841}, {840, -839, 841}, {-839}},
+	} {
+		var charges []reconcile.Charge
+		for n, amounts := range invoices {
+			for i, cents := range amounts {
+				charges = append(charges, charge(lineNo(i+1), amount(cents), on(fmt.Sprint("INV", n), fmt.Sprint("2026-03-1", n))))
+			}
+		}
+		require.Empty(t, tell(rules.Judge(reconcile.Group{Labels: []reconcile.Label{label()}, Charges: charges})).found, invoices)
+	}
+}
+
 // TestADiscountTakesBackNoLaterSurcharge: it belongs to its own bill, which is right with it.
 func TestADiscountTakesBackNoLaterSurcharge(t *testing.T) {
 	t.Parallel()
