@@ -93,10 +93,18 @@ func (b Books) prepareDispute(ctx context.Context, d Decision) error {
 	return d.evaluate(ctx, func(ctx context.Context) error { return b.withholdReported(ctx, unknown, Signature{d.Actor, d.Why}) })
 }
 
-func (d Decision) apply(ctx context.Context, tx pgx.Tx) (out Decided, err error) {
-	if err := d.checkSeen(ctx, tx); err != nil {
-		return out, err
+// apply accepts a decision from an old state if it changes nothing, because that is what a repeat looks like.
+// The caller must roll back after an error.
+func (d Decision) apply(ctx context.Context, tx pgx.Tx) (Decided, error) {
+	outdated := d.checkSeen(ctx, tx)
+	out, err := d.record(ctx, tx)
+	if err == nil && out.Changed == 0 {
+		return out, nil
 	}
+	return out, cmp.Or(outdated, err)
+}
+
+func (d Decision) record(ctx context.Context, tx pgx.Tx) (out Decided, err error) {
 	s := store.New(tx)
 	if d.Action != store.Credit {
 		if out.Changed, err = s.Decide(ctx, d.Decision); d.Action == store.Accept {

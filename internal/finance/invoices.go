@@ -15,11 +15,17 @@ const UnallocatedCredits = "unallocated_credits" //nolint:gosec // G101: these a
 
 // Caveats are the unallocated credits that may be for a charge which is still withheld, or whose credit has been
 // recorded without a line. Until such a credit is allocated, it lowers the amount to pay twice.
-type Caveats []store.AccountCredit
+type Caveats []caveat
+
+type caveat struct {
+	store.AccountCredit
+	// name is the current name of the credit's account.
+	name string
+}
 
 // For returns the caveats that affect an invoice's amount to pay.
 func (c Caveats) For(i store.Invoice) Caveats {
-	return slices.DeleteFunc(slices.Clone(c), func(credit store.AccountCredit) bool { return i.Prepaid || !credit.SharesAccount(i.InvoiceKey) })
+	return slices.DeleteFunc(slices.Clone(c), func(credit caveat) bool { return i.Prepaid || !credit.SharesAccount(i.InvoiceKey) })
 }
 
 // Warnings returns one warning for each account and currency.
@@ -27,7 +33,7 @@ func (c Caveats) Warnings() (warnings []Warning) {
 	var order []reconcile.InvoiceKey
 	count, cents := make(map[reconcile.InvoiceKey]int), make(map[reconcile.InvoiceKey]int64)
 	for _, credit := range c {
-		key := reconcile.InvoiceKey{Carrier: credit.Carrier, Currency: credit.Currency}
+		key := reconcile.InvoiceKey{Carrier: credit.name, Currency: credit.Currency}
 		if count[key]++; count[key] == 1 {
 			order = append(order, key)
 		}
@@ -45,17 +51,21 @@ func (c Caveats) Warnings() (warnings []Warning) {
 }
 
 // loadCaveats takes an account's id and number. Either may be empty, to match all.
-func loadCaveats(ctx context.Context, s *store.Store, id, number string) (Caveats, error) {
+func loadCaveats(ctx context.Context, s *store.Store, id, number string) (caveats Caveats, err error) {
 	credits, err := s.Credits(ctx, store.CreditFilter{Carrier: id, Unallocated: true})
 	if err != nil || len(credits) == 0 {
 		return nil, err
 	}
 	invoices, err := s.AllInvoices(ctx, store.InvoiceFilter{Carrier: id, Account: number})
-	return slices.DeleteFunc(credits, func(c store.AccountCredit) bool {
-		return !slices.ContainsFunc(invoices, func(i store.Invoice) bool {
+	names, namesErr := s.Names(ctx)
+	for _, c := range credits {
+		if slices.ContainsFunc(invoices, func(i store.Invoice) bool {
 			return !i.Prepaid && (i.HoldCents > 0 || i.RecordedCents > 0) && i.Date <= c.Date && c.SharesAccount(i.InvoiceKey)
-		})
-	}), err
+		}) {
+			caveats = append(caveats, caveat{c, names.Name(c.Carrier)})
+		}
+	}
+	return caveats, cmp.Or(err, namesErr)
 }
 
 // InvoiceList is a list of invoices, newest first.

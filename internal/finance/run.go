@@ -1,6 +1,7 @@
 package finance
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 	"time"
@@ -23,7 +24,8 @@ type Run struct {
 	// Settings replace the account's saved settings.
 	Settings evaluate.Overrides
 	Options  ingest.Options
-	Paths    []string
+	// Paths lists the files. It is called once the database and the report's folder are open.
+	Paths func() ([]string, error)
 	// Out is the report's folder.
 	Out string
 	// CheckFiles may refuse single files, or the run, after the files have been read.
@@ -73,14 +75,15 @@ func (r Run) Reconcile(ctx context.Context, present func(*report.Report, evaluat
 }
 
 func (r Run) ingest(ctx context.Context, to *store.Store) (files []store.File, err error) {
+	paths, pathsErr := r.Paths()
 	options, err := withAccounts(ctx, to, r.Options)
-	if err != nil {
+	if err := cmp.Or(pathsErr, err); err != nil {
 		return nil, err
 	}
 	progress := r.Request.Progress
 	progress.BeginCounting("reading", report.UnknownTotal)
 	defer progress.End()
-	for _, path := range r.Paths {
+	for _, path := range paths {
 		content, err := ingest.OpenFile(path)
 		if err != nil {
 			files = append(files, store.Failed(filepath.Base(path), err))

@@ -37,6 +37,7 @@ func (a Account) Pause() string {
 type AccountRecords interface {
 	Names(ctx context.Context) (accountid.History, error)
 	Removed(ctx context.Context) ([]outbox.RemovedAccount, error)
+	SpendToday(ctx context.Context) (map[string]outbox.AccountSpend, error)
 	Risks(ctx context.Context, period time.Duration) ([]outbox.AccountRisk, error)
 	UnreadableResponses(ctx context.Context, id string, limit int) ([]outbox.UnreadableResponse, error)
 }

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/google/uuid"
 
 	"waybill/carrier"
+	"waybill/internal/operations/audit"
 	"waybill/internal/settlement/history"
 	"waybill/outbox"
 )
@@ -29,7 +31,11 @@ type Report struct {
 }
 
 // confirmed returns the reason for a settlement whose warnings the operator has confirmed, for the audit log.
-func confirmed(why string) string { return why + " (warnings confirmed)" }
+// A long reason is shortened so that the note is stored.
+func confirmed(why string) string {
+	const note = " (warnings confirmed)"
+	return strings.ToValidUTF8(why[:min(len(why), audit.MaxReason-len(note))], "") + note
+}
 
 // CheckWhy refuses a reason that would not fit into the timeline together with a file's id.
 func CheckWhy(why string) error {

@@ -74,12 +74,15 @@ func (s Settler) propose(ctx context.Context, wanted outbox.Settlement) (p Propo
 	if p.Label.Service, err = s.serviceCode(ctx, wanted); err != nil {
 		return p, nil, err
 	}
-	// A database role may be allowed to settle, but not to read all that the check compares.
-	p.Warnings = []string{"The label could not be checked, because the database did not return the order and similar labels."}
-	if previews, err := s.preview(ctx, p.Settlement); err == nil {
-		p.Warnings, refusal = previews[0].Warnings, previews[0].Refusal
+	previews, failed := s.preview(ctx, p.Settlement)
+	if failed != nil {
+		// This stops a review but not a settlement, because a database role may be allowed to settle and not to read
+		// all that the check compares.
+		p.Warnings = []string{"The label could not be checked, because the database did not return the order and similar labels."}
+		return p, failed, nil
 	}
-	return p, refusal, nil
+	p.Warnings = previews[0].Warnings
+	return p, previews[0].Refusal, nil
 }
 
 // serviceCode returns the code of the label's service. If the account's configuration is missing, it recognises a name

@@ -28,6 +28,8 @@ var pageTemplate = template.Must(template.New(PageName).Funcs(template.FuncMap{"
 type page struct {
 	Totals     []totalRow
 	NotClaimed []summaryOmission
+	// MayBeTooLow is true if an unallocated credit may refund an amount that is also withheld.
+	MayBeTooLow bool
 
 	Carrier string
 	AsOf    string
@@ -148,6 +150,7 @@ func newPage(t *tally, run Run, s *summary) *page {
 		p.MoreCleared = grouped(more)
 	}
 	p.Invoices, p.MoreInvoices = pageInvoices(s.Invoices)
+	p.MayBeTooLow = t.looseCredit && len(t.holds) > 0
 	p.Totals, p.NotClaimed = pageTotals(s.Totals), s.NotClaimed
 	return p
 }

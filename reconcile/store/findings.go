@@ -120,6 +120,9 @@ type Change struct {
 // Finding returns a finding and its history, oldest first.
 func (s *Store) Finding(ctx context.Context, id string) (reconcile.Finding, []Change, error) {
 	f, err := readFinding(ctx, s.db, id)
+	if errors.Is(err, ErrNotFound) {
+		err = fmt.Errorf("%w; an informational finding is only in the report until it is disputed", err)
+	}
 	if err != nil {
 		return f, nil, err
 	}

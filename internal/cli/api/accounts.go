@@ -37,13 +37,15 @@ func (c listAccountsCommand) Run(p *command.Process) error {
 func printAccounts(p *command.Process, orders *order.Service) error {
 	all, listErr := orders.Accounts(p.Ctx)
 	removed, removedErr := orders.AccountRecords().Removed(p.Ctx)
+	spend, spendErr := orders.AccountRecords().SpendToday(p.Ctx)
 	names, err := orders.AccountRecords().Names(p.Ctx)
-	if err := cmp.Or(listErr, removedErr, err); err != nil {
+	if err := cmp.Or(listErr, removedErr, spendErr, err); err != nil {
 		return err
 	}
 	for _, r := range removed { // It has no state if no worker ever registered it.
 		if !slices.ContainsFunc(all, func(a order.Account) bool { return a.Carrier == r.Carrier }) {
-			all = append(all, order.Account{AccountStatus: outbox.AccountStatus{Carrier: r.Carrier, LimitTimeZone: "UTC"}, Name: names.Name(r.Carrier)})
+			status := outbox.AccountStatus{Carrier: r.Carrier, LimitTimeZone: "UTC"}
+			all = append(all, order.Account{AccountStatus: status, Name: names.Name(r.Carrier), Spend: spend[r.Carrier]})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b order.Account) int { return cmp.Compare(a.Name, b.Name) })

@@ -32,7 +32,7 @@ var financeOperations = []operation{
 		command: `reconcile run --carrier ground --as-of <today> --out <dir>/report --allow-empty`,
 	},
 	{
-		name: "list invoices", says: `may be up to 10.00 USD too low`,
+		name: "list invoices", says: `may be up to 10.00 USD too low, because the account ground has`,
 		command: `reconcile invoices --carrier ground --open`,
 		api:     `GET /invoices?carrier=ground&open=true`,
 		console: `GET /invoices?carrier=ground&open=1`,
@@ -99,6 +99,17 @@ var financeOperations = []operation{
 		name: "decide from an old state", refused: true, says: `is now disputed`,
 		api:     `PUT /finding-decisions {"action": "ack", "finding_ids": ["<overcharge>"], "expected_states": {"<overcharge>": "open"}, "actor": "ann", "why": "w"}`,
 		console: `POST /findings action=ack&why=w&item=<overcharge>:open`,
+	},
+	{
+		name:    "repeat a decision from an old state",
+		api:     `PUT /finding-decisions {"action": "dispute", "finding_ids": ["<overcharge>"], "expected_states": {"<overcharge>": "open"}, "actor": "ann", "why": "w"}`,
+		console: `POST /findings action=dispute&why=w&item=<overcharge>:open`,
+	},
+	{
+		name: "read a reported finding", refused: true, says: `informational finding is only in the report`,
+		command: `reconcile findings show <correction>`,
+		api:     `GET /findings/<correction>`,
+		console: `GET /findings/<correction>`,
 	},
 	{
 		name: "mark as credited", says: `Allocated 10.00 USD of the credit on invoice C1.*Nothing remains withheld`,

@@ -196,6 +196,8 @@ func TestLumpCreditCountsOnce(t *testing.T) {
 		_, suggested := b.credit("C1")
 		require.Equal(t, []string{over}, suggested)
 		require.Contains(t, b.command("invoices").stderr, "too low, because the account sim has 1 unallocated credit")
+		b.run()
+		require.Contains(t, b.reported("report.html"), "The amount to pay may be too low")
 		preview := b.command("close", "2026-03", "--preview")
 		require.Contains(t, preview.stdout+preview.stderr, "1 credit with 60.00 USD that is not allocated")
 		for range 2 {
@@ -205,6 +207,8 @@ func TestLumpCreditCountsOnce(t *testing.T) {
 		require.Equal(t, "60.00", b.recovered())
 		require.Equal(t, []string{"C1 60.00 60.00 0.00 0.00"}, b.credits())
 		require.Empty(t, b.command("invoices").stderr)
+		b.run()
+		require.NotContains(t, b.reported("report.html"), "too low")
 		ledger := b.monthsLedger("2026-03")
 		require.Equal(t, []string{"50.00", "40.00", ""}, []string{ledger["freight outlet"], ledger["held outlet"], ledger["freight"]})
 	})

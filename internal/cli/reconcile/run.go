@@ -33,9 +33,7 @@ func (c *runCommand) run(process *command.Process, k *kong.Context, x *exit) err
 	if err != nil {
 		return err
 	}
-	if run.Paths, err = expand(c.Files); err != nil {
-		return inputError(err)
-	}
+	run.Paths = func() ([]string, error) { return expand(c.Files) }
 	run.Request.Progress, run.Out, run.CheckFiles = report.NewProgress(process.Stderr), c.Out, c.requireRows
 	if c.Settle {
 		run.Settler = func(keyTTL time.Duration) func(context.Context, outbox.Settlement) error {
@@ -102,7 +100,7 @@ func expand(args []string) ([]string, error) {
 		}
 		entries, err := os.ReadDir(arg)
 		if err != nil {
-			return nil, err
+			return nil, inputError(err)
 		}
 		for _, e := range entries {
 			if path := filepath.Join(arg, e.Name()); ingest.Wanted(path) && !isDir(path) {

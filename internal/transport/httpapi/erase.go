@@ -35,7 +35,8 @@ func (a *api) erase(w http.ResponseWriter, r *request) error {
 	if err := a.readChange(w, r, &body); err != nil {
 		return err
 	}
-	n, err := a.core.Orders.Erase(r.Context(), body.Shop, body.OrderID.String(), r.caller.ID+"/"+*body.Actor, *body.Why)
+	by := r.signature(body.Actor, body.Why)
+	n, err := a.core.Orders.Erase(r.Context(), body.Shop, body.OrderID.String(), by.Actor, by.Why)
 	switch {
 	case errors.Is(err, outbox.ErrNotFound):
 		return problem.Refuse(problem.NotFound, "Order not found. Check order_id and shop.")

@@ -113,7 +113,7 @@ func requireForm(found *strictjson.Errors, at string, text *string, form *regexp
 func requireWords(found *strictjson.Errors, at string, text *string, most int) {
 	words := value(text)
 	if strings.TrimSpace(words) == "" || utf8.RuneCountInString(words) > most || carrier.Sanitise(words) != words {
-		found.Add(at, fmt.Sprintf("must be 1 to %d characters, without space around them, and at most 300 bytes", most))
+		found.Add(at, fmt.Sprintf("must be 1 to %d characters on one line, without space around them, and at most 300 bytes", most))
 	}
 }
 
