@@ -93,18 +93,10 @@ func (b Books) prepareDispute(ctx context.Context, d Decision) error {
 	return d.evaluate(ctx, func(ctx context.Context) error { return b.withholdReported(ctx, unknown, Signature{d.Actor, d.Why}) })
 }
 
-// apply accepts a decision from an old state if it changes nothing, because that is what a repeat looks like.
-// The caller must roll back after an error.
-func (d Decision) apply(ctx context.Context, tx pgx.Tx) (Decided, error) {
-	outdated := d.checkSeen(ctx, tx)
-	out, err := d.record(ctx, tx)
-	if err == nil && out.Changed == 0 {
-		return out, nil
+func (d Decision) apply(ctx context.Context, tx pgx.Tx) (out Decided, err error) {
+	if err := d.checkSeen(ctx, tx); err != nil {
+		return out, err
 	}
-	return out, cmp.Or(outdated, err)
-}
-
-func (d Decision) record(ctx context.Context, tx pgx.Tx) (out Decided, err error) {
 	s := store.New(tx)
 	if d.Action != store.Credit {
 		if out.Changed, err = s.Decide(ctx, d.Decision); d.Action == store.Accept {
@@ -124,7 +116,8 @@ func (d Decision) record(ctx context.Context, tx pgx.Tx) (out Decided, err error
 	return out, err
 }
 
-// checkSeen treats new and open as one state, because a nightly run turns one into the other.
+// checkSeen treats new and open as one state, because a nightly run turns one into the other. It accepts a finding
+// that the same actor has already given this decision, so that a request can be repeated.
 func (d Decision) checkSeen(ctx context.Context, tx pgx.Tx) error {
 	if len(d.Seen) == 0 || d.Action == store.Note || slices.ContainsFunc(d.IDs, invoice.Damaged) { // The store refuses a damaged id.
 		return nil
@@ -132,9 +125,18 @@ func (d Decision) checkSeen(ctx context.Context, tx pgx.Tx) error {
 	waiting := func(s reconcile.State) bool { return s == reconcile.New || s == reconcile.Open }
 	var id string
 	var state reconcile.State
-	rows, _ := tx.Query(ctx, `SELECT finding_id, state FROM findings WHERE finding_id = ANY ($1) ORDER BY finding_id FOR UPDATE`, d.IDs)
-	_, err := pgx.ForEachRow(rows, []any{&id, &state}, func() error {
-		if seen, ok := d.Seen[id]; !ok || state == seen || waiting(state) && waiting(seen) {
+	var repeat bool
+	by, err := Signature{d.Actor, d.Why}.checked(true)
+	if err != nil {
+		return err
+	}
+	rows, _ := tx.Query(ctx, `
+		SELECT finding_id, state, state = $2 AND (
+			SELECT strpos(why, $4) > 0 -- A write-off or a credit adds to the reason.
+			FROM finding_changes c WHERE c.finding_id = f.finding_id AND actor = $3 ORDER BY change_id DESC LIMIT 1) IS TRUE
+		FROM findings f WHERE finding_id = ANY ($1) ORDER BY finding_id FOR UPDATE`, d.IDs, d.Action.State(), by.Actor, by.Why)
+	_, err = pgx.ForEachRow(rows, []any{&id, &state, &repeat}, func() error {
+		if seen, ok := d.Seen[id]; !ok || repeat || state == seen || waiting(state) && waiting(seen) {
 			return nil
 		}
 		return conflict("finding %s is now %s, so reload it and decide again", id, state)

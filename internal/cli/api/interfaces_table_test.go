@@ -101,11 +101,6 @@ var financeOperations = []operation{
 		console: `POST /findings action=ack&why=w&item=<overcharge>:open`,
 	},
 	{
-		name:    "repeat a decision from an old state",
-		api:     `PUT /finding-decisions {"action": "dispute", "finding_ids": ["<overcharge>"], "expected_states": {"<overcharge>": "open"}, "actor": "ann", "why": "w"}`,
-		console: `POST /findings action=dispute&why=w&item=<overcharge>:open`,
-	},
-	{
 		name: "read a reported finding", refused: true, says: `informational finding is only in the report`,
 		command: `reconcile findings show <correction>`,
 		api:     `GET /findings/<correction>`,
@@ -115,6 +110,12 @@ var financeOperations = []operation{
 		name: "mark as credited", says: `Allocated 10.00 USD of the credit on invoice C1.*Nothing remains withheld`,
 		command: `reconcile findings credit <overcharge> --why w`,
 		api:     `PUT /finding-decisions {"action": "credit", "finding_ids": ["<overcharge>"], "actor": "ann", "why": "w"}`,
+		console: `POST /findings action=credit&why=w&item=<overcharge>:disputed`,
+	},
+	{
+		name: "repeat the decision", never: `is now`,
+		command: `reconcile findings credit <overcharge> --why w`,
+		api:     `PUT /finding-decisions {"action": "credit", "finding_ids": ["<overcharge>"], "expected_states": {"<overcharge>": "disputed"}, "actor": "ann", "why": "w"}`,
 		console: `POST /findings action=credit&why=w&item=<overcharge>:disputed`,
 	},
 	{
