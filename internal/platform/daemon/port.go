@@ -2,10 +2,12 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
 	"sync"
+	"syscall"
 )
 
 // reservations keeps the sockets of FreePort from being garbage-collected.
@@ -35,5 +37,10 @@ func reserve(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	return probe.Close()
+	// A process that is being started holds a copy of the socket, which would go on listening after Close.
+	raw, err := probe.(*net.TCPListener).SyscallConn()
+	if err == nil {
+		err = raw.Control(func(fd uintptr) { _ = syscall.Shutdown(int(fd), syscall.SHUT_RDWR) }) // Only Linux allows it.
+	}
+	return errors.Join(err, probe.Close())
 }
