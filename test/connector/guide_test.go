@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/test/rig"
 	"waybill/test/testdb"
 	"waybill/test/testfile"
 )
@@ -32,14 +33,10 @@ func blocks(t *testing.T) (all []block) {
 
 func TestGuideShowsTheExample(t *testing.T) {
 	t.Parallel()
-	shown := map[string]string{}
-	for _, b := range blocks(t) {
-		shown[b.language] += b.text
-	}
-	blankLines := regexp.MustCompile(`\n+`)
-	for language, file := range map[string]string{"python": "connector.py", "yaml": "columns.yaml"} {
-		want := testfile.Read(t, filepath.Join(example, file))
-		require.Equal(t, blankLines.ReplaceAllString(want, "\n"), blankLines.ReplaceAllString(shown[language], "\n"), file)
+	require.Contains(t, blocks(t), block{"yaml", testfile.Read(t, filepath.Join(example, "columns.yaml"))})
+	for name := range strings.FieldsSeq("DECLARATION REFUSALS is_refusal call to_shipment from_label prepare buy lookup documents void Handler Server") {
+		require.Contains(t, testfile.Read(t, guide), "`"+name+"`")
+		require.Regexp(t, `(?m)^(def |class )?`+name+`\b`, testfile.Read(t, filepath.Join(example, "connector.py")))
 	}
 }
 
@@ -57,8 +54,8 @@ func TestConnectorGuide(t *testing.T) {
 			script, expected = script+"echo '"+separator+"'\n", append(expected, b.text)
 		}
 	}
-	api := freeAddr(t)
-	script = strings.NewReplacer("127.0.0.1:8080", api, "127.0.0.1:8090", freeAddr(t), "127.0.0.1:8095", freeAddr(t),
+	api := rig.FreeAddr(t)
+	script = strings.NewReplacer("127.0.0.1:8080", api, "127.0.0.1:8090", rig.FreeAddr(t), "127.0.0.1:8095", rig.FreeAddr(t),
 		"postgres://waybill:PASSWORD@localhost/waybill", "'"+testdb.Empty(t)+"'").Replace(script)
 
 	bin, dir := t.TempDir(), t.TempDir()

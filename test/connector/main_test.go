@@ -1,14 +1,11 @@
 package connector
 
 import (
-	"context"
 	"crypto/rand"
 	"fmt"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"sync/atomic"
 	"testing"
@@ -21,7 +18,7 @@ import (
 	"waybill/carrier/catalog"
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/platform/daemon"
-	"waybill/test/testfile"
+	"waybill/test/rig"
 )
 
 const (
@@ -32,22 +29,21 @@ const (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// rig is the example connector between Waybill's adapter and a simulator.
-type rig struct {
+// chain is the example connector between Waybill's adapter and a simulator.
+type chain struct {
 	sim     *simserver.Server
-	process *daemon.Process
+	process *daemon.Program
 	addr    string
-	logPath string
 	account carrier.Carrier
 
 	// intercept, if set, sees each request to the carrier first. It returns true if it has responded.
 	intercept atomic.Pointer[func(http.ResponseWriter, *http.Request) bool]
 }
 
-func start(t *testing.T) *rig {
+func start(t *testing.T) *chain {
 	t.Helper()
 	dir := t.TempDir()
-	r := &rig{addr: freeAddr(t), logPath: filepath.Join(dir, "connector.log")}
+	r := &chain{addr: rig.FreeAddr(t)}
 	var err error
 	r.sim, err = simserver.Open(simserver.Config{LedgerPath: filepath.Join(dir, "ledger"), Secret: apiKey, Now: time.Now})
 	require.NoError(t, err)
@@ -61,24 +57,15 @@ func start(t *testing.T) *rig {
 		require.NoError(t, r.sim.Close())
 	})
 
-	log, err := os.Create(r.logPath)
+	r.process = rig.Launcher{Env: []string{
+		"CONNECTOR_ADDR=" + r.addr, "CONNECTOR_SECRET=" + secret,
+		"SHIPENGINE_URL=" + server.URL + "/shipengine/v1", "SHIPENGINE_API_KEY=" + apiKey, "SHIPENGINE_CARRIER_ID=se-1",
+	}}.Start(t, "python3", filepath.Join(example, "connector.py"))
+	_, err = r.process.AwaitLine(t.Context(), "listening on")
 	require.NoError(t, err)
-	defer func() { require.NoError(t, log.Close()) }()
-	cmd := exec.CommandContext(t.Context(), "python3", filepath.Join(example, "connector.py"))
-	cmd.Stdout, cmd.Stderr = log, log
-	cmd.Env = append(cmd.Environ(), "CONNECTOR_ADDR="+r.addr, "CONNECTOR_SECRET="+secret,
-		"SHIPENGINE_URL="+server.URL+"/shipengine/v1", "SHIPENGINE_API_KEY="+apiKey, "SHIPENGINE_CARRIER_ID=se-1")
-	r.process, err = daemon.Start(t.Context(), cmd, func(ctx context.Context) error {
-		conn, err := new(net.Dialer).DialContext(ctx, "tcp", r.addr)
-		if err != nil {
-			return err
-		}
-		return conn.Close()
-	})
-	require.NoError(t, err, testfile.Read(t, r.logPath))
 	t.Cleanup(func() {
 		r.process.Stop(os.Kill)
-		require.NotRegexp(t, "Ada|Jones|Elm|Portland|Traceback|"+secret+"|"+apiKey, testfile.Read(t, r.logPath))
+		require.NotRegexp(t, "Ada|Jones|Elm|Portland|Traceback|"+secret+"|"+apiKey, rig.Log(t, r.process))
 	})
 
 	settings := filepath.Join(dir, "carriers.yaml")
@@ -91,18 +78,18 @@ func start(t *testing.T) *rig {
 }
 
 // before makes intercept see every request that reaches the carrier from now on.
-func (r *rig) before(intercept func(http.ResponseWriter, *http.Request) bool) {
+func (r *chain) before(intercept func(http.ResponseWriter, *http.Request) bool) {
 	r.intercept.Store(&intercept)
 }
 
 // failNext injects a fault into the next purchase.
-func (r *rig) failNext(t *testing.T, fault simserver.Fault) {
+func (r *chain) failNext(t *testing.T, fault simserver.Fault) {
 	t.Helper()
 	require.NoError(t, r.sim.SetFaults(simserver.Faults{Rules: []simserver.Rule{{Fault: fault, Count: 1}}}))
 }
 
 // charges counts the carrier's charges for a purchase.
-func (r *rig) charges(p carrier.Purchase) (n int) {
+func (r *chain) charges(p carrier.Purchase) (n int) {
 	for _, e := range r.sim.Entries() {
 		if e.Kind == simserver.Charge && e.Reference == p.Reference {
 			n++
@@ -111,7 +98,7 @@ func (r *rig) charges(p carrier.Purchase) (n int) {
 	return n
 }
 
-func (r *rig) find(t *testing.T, p carrier.Purchase) ([]carrier.Label, error) {
+func (r *chain) find(t *testing.T, p carrier.Purchase) ([]carrier.Label, error) {
 	t.Helper()
 	return r.account.Find(t.Context(), carrier.Query{Reference: p.Reference})
 }
@@ -123,11 +110,4 @@ func newPurchase() carrier.Purchase {
 		ShipFrom: carrier.Address{Name: "Dispatch", Street1: "5 Mill Lane", City: "Boston", State: "MA", PostalCode: "02134", Country: "US"},
 		ShipTo:   carrier.Address{Name: "Ada Jones", Street1: "12 Elm Street", City: "Portland", State: "OR", PostalCode: "97205", Country: "US"},
 	}}
-}
-
-func freeAddr(t *testing.T) string {
-	t.Helper()
-	port, err := daemon.FreePort(t.Context())
-	require.NoError(t, err)
-	return fmt.Sprint("127.0.0.1:", port)
 }

@@ -24,7 +24,7 @@ const order = `{"reference": "REF1", "service": "usps_ground_advantage", "weight
 	"ship_to": {"name": "Ada Jones", "street1": "12 Elm Street", "city": "Portland", "state": "OR", "postal_code": "97205", "country": "US"}}`
 
 // send writes a purchase to a new connection.
-func (r *rig) send(t *testing.T, token, body string, headerLines ...string) *net.TCPConn {
+func (r *chain) send(t *testing.T, token, body string, headerLines ...string) *net.TCPConn {
 	t.Helper()
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", r.addr)
 	require.NoError(t, err)
