@@ -59,9 +59,10 @@ PACKAGES ?= ./...
 LONG := $(shell grep '^Test' test/long-tests.txt | paste -sd '|' -)
 SKIP_LONG = $(if $(findstring -run,$(TESTFLAGS)),,-skip='^($(LONG))$$')
 
-# The end-to-end tests start first, because they take longest and often wait.
+# The slowest packages start first, so that none is left to run alone at the end.
+SLOWEST := ./outbox ./test/e2e ./internal/cli/reconcile ./internal/transport/console ./internal/transport/httpapi
 test: test-tools ## Run the quick tier: all packages and end-to-end tests (PACKAGES=, TESTFLAGS=)
-	@$(TEST_RUNNER) --raw-command -- scripts/test-packages '$(PACKAGES:./...=./test/e2e ./...)' \
+	@$(TEST_RUNNER) --raw-command -- scripts/test-packages '$(PACKAGES:./...=$(SLOWEST) ./...)' \
 		$(GOTEST_FLAGS) -shuffle=on $(SKIP_LONG) $(TESTFLAGS)
 
 SUITES := test-race test-crash test-long compat drills conformance objects test-reconcile test-browser \
