@@ -1,7 +1,6 @@
 package report_test
 
 import (
-	"encoding/csv"
 	"encoding/json/v2"
 	"path/filepath"
 	"slices"
@@ -12,22 +11,8 @@ import (
 
 	"waybill/reconcile"
 	"waybill/reconcile/report"
+	"waybill/test/testfile"
 )
-
-// table reads a CSV by the names of its columns.
-func table(t require.TestingT, content string) []map[string]string {
-	rows, err := csv.NewReader(strings.NewReader(content)).ReadAll()
-	require.NoError(t, err)
-	var out []map[string]string
-	for _, row := range rows[1:] {
-		cells := make(map[string]string)
-		for i, name := range rows[0] {
-			cells[name] = row[i]
-		}
-		out = append(out, cells)
-	}
-	return out
-}
 
 func TestPublishRefusesWhatDoesNotAddUp(t *testing.T) {
 	t.Parallel()
@@ -116,7 +101,7 @@ func TestOnlyWhatTheCarrierOwesIsClaimed(t *testing.T) {
 			content, claimed := files(t, dir)["disputes-sim-SIM-1.csv"]
 			require.Equal(t, tt.claimed, claimed)
 			if claimed {
-				rows := table(t, content)
+				rows := testfile.Rows(t, content)
 				require.Len(t, rows, 1)
 				require.Equal(t, "8.40", rows[0]["amount_claimed"])
 				require.NotEmpty(t, rows[0]["reason"])
@@ -141,7 +126,7 @@ func TestDisputeFilesStayInTheFolderAndApart(t *testing.T) {
 	for name, content := range files(t, dir) {
 		if strings.HasPrefix(name, "disputes-") {
 			names = append(names, name)
-			require.Len(t, table(t, content), 1, name)
+			require.Len(t, testfile.Rows(t, content), 1, name)
 		}
 	}
 	require.Len(t, names, len(accounts), slices.Sorted(slices.Values(names)))

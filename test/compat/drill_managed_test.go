@@ -211,7 +211,7 @@ func (m *managed) lose() order {
 
 // doctor returns the report. Its exit status is ignored, because test clusters run without fsync.
 func (m *managed) doctor() string {
-	out, _ := m.command(current, "waybill", "doctor").Output()
+	out, _ := m.command(current, "waybill", "doctor", "--timeout=2m").Output()
 	return string(out)
 }
 

@@ -57,15 +57,14 @@ func TestOneKeyAtOnce(t *testing.T) {
 		}
 	}
 	require.LessOrEqual(t, bought, 1, "only the request that was accepted is no replay")
+	checkOneParcelAtOnce(t, s)
 }
 
-// TestOneParcelAtOnce: a parcel is bought once, whatever the keys are.
-func TestOneParcelAtOnce(t *testing.T) {
-	t.Parallel()
-	s := newStack(t, startCarrierProgram(t), settings{})
-	s.startAll()
+// checkOneParcelAtOnce orders a second parcel under many keys, which must buy it once.
+func checkOneParcelAtOnce(t *testing.T, s *stack) {
+	t.Helper()
 	answers, err := s.together(64, func(ctx context.Context, i int) (answer, error) {
-		o := orderOf(1)
+		o := orderOf(2)
 		if i%2 == 1 {
 			o = o.other()
 		}
@@ -81,8 +80,8 @@ func TestOneParcelAtOnce(t *testing.T) {
 		}
 	}
 	require.Equal(t, 1, accepted)
-	require.Equal(t, ended{purchased: 1}, requireTruth(s))
-	require.Len(t, s.carrier.charges(), 1)
+	require.Equal(t, ended{purchased: 2}, requireTruth(s))
+	require.Len(t, s.carrier.charges(), 2)
 }
 
 // TestAnotherBody: a key never names another request, neither while the label is being bought nor

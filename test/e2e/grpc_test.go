@@ -124,10 +124,16 @@ func TestGRPCRetriesBuyOnceWhileTheAPIIsKilled(t *testing.T) {
 	require.EqualValues(t, len(labels), charges.Load())
 }
 
-func TestGRPCFollowsALabelToItsVoid(t *testing.T) {
+func TestGRPCWithoutFaults(t *testing.T) {
 	t.Parallel()
 	s, client, _ := newGRPCStack(t, simserver.Faults{}, hooks{})
-	ctx, req := client.ctx, grpcOrder(t, orderOf(1))
+	checkBatchWaitsForEachResult(t, s, client)
+	followLabelToItsVoid(t, s, client)
+}
+
+func followLabelToItsVoid(t *testing.T, s *stack, client *grpcClient) {
+	t.Helper()
+	ctx, req := client.ctx, grpcOrder(t, orderOf(21))
 	req.Order.Id = &waybillv1.Order_OrderId{OrderId: "SO-1"}
 	req.Order.WeightG, req.Order.Pieces = 0, []*waybillv1.Piece{{WeightG: 500}, {WeightG: 700}}
 	label, err := buyLabel(ctx, client, req)
@@ -175,9 +181,8 @@ func TestGRPCFollowsALabelToItsVoid(t *testing.T) {
 	require.Len(t, s.carrier.voids(), 1)
 }
 
-func TestGRPCBatchWaitsForEachResult(t *testing.T) {
-	t.Parallel()
-	s, client, _ := newGRPCStack(t, simserver.Faults{}, hooks{})
+func checkBatchWaitsForEachResult(t *testing.T, s *stack, client *grpcClient) {
+	t.Helper()
 	batch := new(waybillv1.BatchCreateLabelsRequest)
 	for n := range 20 {
 		req := grpcOrder(t, orderOf(n+1))

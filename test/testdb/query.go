@@ -12,6 +12,7 @@ import (
 // DB is a pool, a connection or a transaction.
 type DB interface {
 	Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error)
+	Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error)
 	QueryRow(ctx context.Context, sql string, args ...any) pgx.Row
 }
 
@@ -28,4 +29,13 @@ func Value[T any](t testing.TB, db DB, sql string, args ...any) T {
 	var value T
 	require.NoError(t, db.QueryRow(t.Context(), sql, args...).Scan(&value))
 	return value
+}
+
+// Column runs a query of one column, and returns the values of all its rows.
+func Column[T any](t testing.TB, db DB, sql string, args ...any) []T {
+	t.Helper()
+	rows, _ := db.Query(t.Context(), sql, args...) // CollectRows returns the error.
+	values, err := pgx.CollectRows(rows, pgx.RowTo[T])
+	require.NoError(t, err)
+	return values
 }

@@ -15,12 +15,13 @@ import (
 
 	"waybill/internal/platform/command"
 	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 func TestGRPCUsesTheAPIsCertificate(t *testing.T) {
 	t.Parallel()
 	files, roots := certificateFiles(t), x509.NewCertPool()
-	roots.AddCert(issue(t, files))
+	roots.AddCert(testfile.Certificate(t, files.CertFile, files.KeyFile).Leaf)
 	env := map[string]string{
 		"DATABASE_URL": testdb.URL(t), "WAYBILL_CARRIERS": carriersFile(t), "WAYBILL_TLS_CERT_FILE": files.CertFile, "WAYBILL_TLS_KEY_FILE": files.KeyFile,
 		"WAYBILL_API_ADDR": "127.0.0.1:0", "WAYBILL_ADMIN_ADDR": "127.0.0.1:0", "WAYBILL_GRPC_ADDR": "8081",

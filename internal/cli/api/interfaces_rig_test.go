@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/google/uuid"
-	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
@@ -77,10 +76,7 @@ func (s *site) find(pattern, text string) string {
 
 // query returns the first column of all rows.
 func (s *site) query(sql string) string {
-	rows, _ := s.pool.Query(s.t.Context(), sql)
-	values, err := pgx.CollectRows(rows, pgx.RowTo[string])
-	require.NoError(s.t, err, sql)
-	return strings.Join(values, "; ")
+	return strings.Join(testdb.Column[string](s.t, s.pool, sql), "; ")
 }
 
 // Each interface takes a request as text, and returns whether it was accepted and all that the user was told.

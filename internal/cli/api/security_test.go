@@ -1,12 +1,8 @@
 package api
 
 import (
-	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -20,6 +16,7 @@ import (
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/tlscert"
 	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 func certificateFiles(t *testing.T) tlscert.Settings {
@@ -27,27 +24,10 @@ func certificateFiles(t *testing.T) tlscert.Settings {
 	return tlscert.Settings{CertFile: filepath.Join(t.TempDir(), "tls.crt"), KeyFile: filepath.Join(t.TempDir(), "tls.key")}
 }
 
-// issue writes a new self-signed certificate for 127.0.0.1.
-func issue(t *testing.T, files tlscert.Settings) *x509.Certificate {
-	t.Helper()
-	public, private, err := ed25519.GenerateKey(nil)
-	require.NoError(t, err)
-	template := &x509.Certificate{NotAfter: time.Now().Add(time.Hour), IPAddresses: []net.IP{{127, 0, 0, 1}}}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
-	require.NoError(t, err)
-	key, err := x509.MarshalPKCS8PrivateKey(private)
-	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(files.CertFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o600))
-	require.NoError(t, os.WriteFile(files.KeyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), 0o600))
-	certificate, err := x509.ParseCertificate(der)
-	require.NoError(t, err)
-	return certificate
-}
-
 func TestSecureCertificateReload(t *testing.T) {
 	t.Parallel()
 	files, renewal, now := certificateFiles(t), certificateFiles(t), time.Now()
-	first, second := issue(t, files), issue(t, renewal)
+	first, second := testfile.Certificate(t, files.CertFile, files.KeyFile).Leaf, testfile.Certificate(t, renewal.CertFile, renewal.KeyFile).Leaf
 	config, err := files.Config(zaptest.NewLogger(t), func() time.Time { return now })
 	require.NoError(t, err)
 	served := func() *x509.Certificate {
@@ -80,7 +60,7 @@ func TestSecureInstallation(t *testing.T) {
 	run("serve", false, "must be set together")
 	env["WAYBILL_TLS_KEY_FILE"] = files.KeyFile
 	run("serve", false, "no such file")
-	roots.AddCert(issue(t, files))
+	roots.AddCert(testfile.Certificate(t, files.CertFile, files.KeyFile).Leaf)
 	run("migrate --api-role "+role, true, "up to date")
 	run("keys create --caller shop --scopes operator --expires-in 0s", false, "not positive")
 	key := run("keys create --caller shop --scopes operator,finance:read --expires-in 2160h", true, "")

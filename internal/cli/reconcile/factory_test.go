@@ -246,19 +246,12 @@ func (b *bundle) exceptions() []string {
 
 func (b *bundle) exceptionRows() []map[string]string {
 	b.t.Helper()
-	records, err := csv.NewReader(strings.NewReader(b.reported(report.ExceptionsName))).ReadAll()
-	require.NoError(b.t, err)
-	var out []map[string]string
-	for _, r := range records[1:] {
-		e := make(map[string]string)
-		for i, name := range records[0] {
-			e[name] = r[i]
-		}
+	rows := b.table(report.ExceptionsName)
+	for _, e := range rows {
 		_, err := uuid.Parse(e["label_id"])
 		require.True(b.t, e["label_id"] == "" || err == nil)
-		out = append(out, e)
 	}
-	return out
+	return rows
 }
 
 func (b *bundle) reported(name string) string {

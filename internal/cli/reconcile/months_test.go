@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testdb"
 )
 
 func TestPayments(t *testing.T) {
@@ -44,8 +46,7 @@ func TestPayments(t *testing.T) {
 	b.must("payments", "record", "I1", "--amount=5", "--reference=too much", "--overpay")
 	require.Equal(t, []string{"I1 4.00 -5.00"}, b.owed())
 	b.must("payments", "record", "I1", "--amount=-5", "--reference=refund")
-	var id string
-	require.NoError(t, b.pool.QueryRow(t.Context(), `SELECT payment_id::text FROM invoice_payments WHERE reference = 'rest'`).Scan(&id))
+	id := testdb.Value[string](t, b.pool, `SELECT payment_id::text FROM invoice_payments WHERE reference = 'rest'`)
 	for range 2 {
 		b.must("payments", "reverse", id, "--why=it bounced")
 	}

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testdb"
 )
 
 // refuses runs a command that has to fail as a usage error, with all the texts in its message.
@@ -73,8 +75,7 @@ func TestDifferences(t *testing.T) {
 	require.Equal(t, []string{"100.00 0.00 settled"}, b.columns(b.must("invoices"), "paid", "to_pay", "status"))
 	require.Regexp(t, `^\d+\trecorded\t.*\t98.00 USD\t[^\t]*\t[^\t]*\n\d+\trecorded\t.*\t2.00 USD\t.*\tdifference\n$`, b.must("payments", "list"))
 
-	var id int64
-	require.NoError(t, b.pool.QueryRow(t.Context(), `SELECT payment_id FROM invoice_payments WHERE difference`).Scan(&id))
+	id := testdb.Value[int64](t, b.pool, `SELECT payment_id FROM invoice_payments WHERE difference`)
 	b.must("payments", "reverse", fmt.Sprint(id), "--why=paid too late for the discount")
 	require.Equal(t, 2, b.count("invoice_payments WHERE difference"), "the reversal moves no money either")
 	require.Equal(t, []string{"I1 0.00 2.00"}, b.owed())

@@ -22,6 +22,7 @@ import (
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/nightly"
 	"waybill/reconcile/report"
+	"waybill/test/testdb"
 )
 
 var arrivalSeeds = flag.Int("arrival-seeds", 4, "how many arrival orders the property test tries")
@@ -100,10 +101,9 @@ func (b *bundle) replaceFiles(chance *rand.Rand, contents []string) {
 
 // books returns the totals and open findings of 31 March.
 func (b *bundle) books() string {
-	var text []string
-	require.NoError(b.t, b.pool.QueryRow(b.t.Context(), `
+	text := testdb.Value[[]string](b.t, b.pool, `
 		SELECT array_agg((finding_id, carrier, kind, invoice_no, tracking_no, billed_cents, difference_cents, provisional)::text ORDER BY finding_id)
-		FROM findings WHERE state <> 'cleared'`).Scan(&text))
+		FROM findings WHERE state <> 'cleared'`)
 	for _, name := range []string{"sim", "acme", "usps", "easypost"} {
 		dir := "2026-03-31/" + name + "/"
 		var summary map[string]jsontext.Value

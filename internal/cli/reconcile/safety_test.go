@@ -12,6 +12,7 @@ import (
 
 	"waybill/internal/operations/lineage"
 	"waybill/test/pgrig"
+	"waybill/test/testdb"
 )
 
 func TestImportsAreAudited(t *testing.T) {
@@ -34,9 +35,8 @@ func TestImportsAreAudited(t *testing.T) {
 	for range 2 {
 		require.Equal(t, exitClean, b.nightly(b.nightlyConfig(""), 31).status)
 	}
-	var entries string
-	require.NoError(t, b.pool.QueryRow(t.Context(), `
-		SELECT string_agg(concat_ws(' ', actor, subject, reason), E'\n' ORDER BY entry_id) FROM audit_log WHERE action = 'invoice.import'`).Scan(&entries))
+	entries := testdb.Value[string](t, b.pool, `
+		SELECT string_agg(concat_ws(' ', actor, subject, reason), E'\n' ORDER BY entry_id) FROM audit_log WHERE action = 'invoice.import'`)
 	require.Regexp(t, `^ada 1.csv March \(1 line for sim; SHA-256 \w{12}\)\n\Q`+me.Username+`\E 2.csv 1 line .*\n(nightly .*\n)*nightly 3.csv 1 line .*$`, entries)
 	require.Equal(t, b.count("invoice_files"), b.count("audit_log"), "one entry per stored reading")
 

@@ -1,7 +1,6 @@
 package reconcile
 
 import (
-	"encoding/csv"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/report"
+	"waybill/test/testdb"
 	"waybill/test/testfile"
 )
 
@@ -43,16 +43,7 @@ func (b *bundle) night(line string) result {
 
 func (b *bundle) table(name string) []map[string]string {
 	b.t.Helper()
-	records, err := csv.NewReader(strings.NewReader(b.reported(name))).ReadAll()
-	require.NoError(b.t, err)
-	rows := make([]map[string]string, len(records)-1)
-	for n := range rows {
-		rows[n] = make(map[string]string)
-		for i, column := range records[0] {
-			rows[n][column] = records[n+1][i]
-		}
-	}
-	return rows
+	return testfile.Rows(b.t, b.reported(name))
 }
 
 // outcome condenses a report: the lines and non-zero amounts of each invoice, then what needs review.
@@ -328,8 +319,7 @@ func TestCanonicalFormIsTheSameInSQL(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	for id, want := range map[string]string{"0-012 a": "12A", "1,000,001": "1000001", "1.000.001": "1000001", "ä1z": "ä1Z", "": ""} {
-		var got string
-		require.NoError(t, b.pool.QueryRow(t.Context(), `SELECT reconcile_key($1)`, id).Scan(&got))
+		got := testdb.Value[string](t, b.pool, `SELECT reconcile_key($1)`, id)
 		require.Equal(t, []string{want, want}, []string{got, invoice.Canonical(id)})
 	}
 }

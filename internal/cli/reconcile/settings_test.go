@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/reconcile/report"
+	"waybill/test/testdb"
 )
 
 // storedState digests everything that reconciliation can write.
@@ -15,8 +16,7 @@ func (b *bundle) storedState() (state []string) {
 		"findings", "finding_changes", "invoice_totals", "reconcile_runs", "reconcile_log", "reconcile_checkpoints", "reconcile_results",
 		"reconcile_merges", "audit_log",
 	} {
-		var rows string
-		require.NoError(b.t, b.pool.QueryRow(b.t.Context(), `SELECT coalesce(string_agg(t::text, ' ' ORDER BY t::text), '') FROM `+table+` t`).Scan(&rows))
+		rows := testdb.Value[string](b.t, b.pool, `SELECT coalesce(string_agg(t::text, ' ' ORDER BY t::text), '') FROM `+table+` t`)
 		state = append(state, rows)
 	}
 	return state

@@ -2,13 +2,8 @@ package kafka
 
 import (
 	"context"
-	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
-	"net"
-	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -17,24 +12,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"waybill/test/kafkarig"
+	"waybill/test/testfile"
 )
 
 // selfSigned writes a certificate for 127.0.0.1 and its key.
 func selfSigned(t *testing.T) (certFile, keyFile string, pair tls.Certificate) {
 	t.Helper()
-	public, private, err := ed25519.GenerateKey(nil)
-	require.NoError(t, err)
-	template := &x509.Certificate{NotAfter: time.Now().Add(time.Hour), IPAddresses: []net.IP{{127, 0, 0, 1}}}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
-	require.NoError(t, err)
-	key, err := x509.MarshalPKCS8PrivateKey(private)
-	require.NoError(t, err)
 	certFile, keyFile = filepath.Join(t.TempDir(), "tls.crt"), filepath.Join(t.TempDir(), "tls.key")
-	require.NoError(t, os.WriteFile(certFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o600))
-	require.NoError(t, os.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), 0o600))
-	pair, err = tls.LoadX509KeyPair(certFile, keyFile)
-	require.NoError(t, err)
-	return certFile, keyFile, pair
+	return certFile, keyFile, testfile.Certificate(t, certFile, keyFile)
 }
 
 func requirePublishes(t *testing.T, client *Client, fake kafkarig.Fake) {

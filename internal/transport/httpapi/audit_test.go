@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testdb"
 )
 
 func TestVoidAndCancelAreAuditedOnceUnderTheKey(t *testing.T) {
@@ -16,8 +18,7 @@ func TestVoidAndCancelAreAuditedOnceUnderTheKey(t *testing.T) {
 			require.Less(t, got.status, http.StatusMultipleChoices, got.body)
 		}
 	}
-	var actions []string
-	require.NoError(t, b.pool.QueryRow(t.Context(), `
-		SELECT array_agg(action ORDER BY entry_id) FROM audit_log JOIN api_keys ON actor = caller_id || '/key:' || key_id`).Scan(&actions))
+	actions := testdb.Value[[]string](t, b.pool, `
+		SELECT array_agg(action ORDER BY entry_id) FROM audit_log JOIN api_keys ON actor = caller_id || '/key:' || key_id`)
 	require.Equal(t, []string{"intent.void", "intent.cancel"}, actions)
 }

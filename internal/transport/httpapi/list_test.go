@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"encoding/json/v2"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -30,10 +29,7 @@ type listed struct {
 
 func (a answer) listed(t *testing.T) listed {
 	t.Helper()
-	require.Equal(t, http.StatusOK, a.status, a.body)
-	var page listed
-	require.NoError(t, json.Unmarshal([]byte(a.body), &page))
-	return page
+	return decodeBody[listed](t, a, http.StatusOK)
 }
 
 func TestListLabels(t *testing.T) {

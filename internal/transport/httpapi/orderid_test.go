@@ -15,6 +15,7 @@ import (
 
 	"waybill/internal/contract/problem"
 	"waybill/internal/order"
+	"waybill/test/testdb"
 )
 
 func orderWith(key string, changes ...string) testOrder {
@@ -75,8 +76,7 @@ func TestFailoverChoices(t *testing.T) {
 	b.accepted(t, orderWith("k", "failover", alternatives+`}`))
 	b.post(t, orderWith("k", "failover", alternatives+`, "strategy": "IN_ORDER"}`)).requireProblem(t, problem.RequestInProgress)
 	b.post(t, orderWith("k", "failover", alternatives+`, "strategy": "cheapest"}`)).requireProblem(t, problem.IdempotencyKeyReused)
-	var choices string
-	require.NoError(t, b.pool.QueryRow(t.Context(), `SELECT choices::text FROM label_intents`).Scan(&choices))
+	choices := testdb.Value[string](t, b.pool, `SELECT choices::text FROM label_intents`)
 	require.Regexp(t, "ground.*express", choices)
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"waybill/internal/contract/problem"
+	"waybill/test/testdb"
 )
 
 const threePieces = `[{"weight_g": 1000}, {"weight": {"value": 2, "unit": "lb"}, "dimensions": {"length": 12, "width": 8, "height": 4, "unit": "in"}},
@@ -27,8 +28,7 @@ func TestOrderingPieces(t *testing.T) {
 	o := shipment(b.order().id, 1, `"pieces": `+threePieces)
 	id := b.accepted(t, o)
 	require.EqualValues(t, 3, gjson.Get(b.get(t, intentsPath+"/"+id.String()).body, "pieces").Int())
-	var request string
-	require.NoError(t, b.pool.QueryRow(t.Context(), `SELECT request::text FROM label_intents WHERE intent_id = $1`, id).Scan(&request))
+	request := testdb.Value[string](t, b.pool, `SELECT request::text FROM label_intents WHERE intent_id = $1`, id)
 	require.Equal(t, "[2408,[1000,908,501],305]", gjson.Get(request, "[weight_g,pieces.#.weight_g,pieces.1.dimensions_mm.length]").Raw)
 
 	b.post(t, shipment(o.id, 1, `"pieces": `+strings.Replace(threePieces, "500.5", "501", 1))).requireProblem(t, problem.IdempotencyKeyReused)
