@@ -3,6 +3,7 @@ package httpapi
 import (
 	"bytes"
 	"compress/gzip"
+	"context"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -14,14 +15,15 @@ import (
 
 	"waybill/internal/contract/problem"
 	"waybill/internal/order"
-	"waybill/test/testdb"
 )
 
 // requireNothingStored counts everything a request could have left, whoever's it is.
 func (b *testBundle) requireNothingStored(t *testing.T) {
 	t.Helper()
+	ctx := context.WithoutCancel(t.Context()) // it is asked when all subtests have ended
 	for _, table := range []string{"label_intents", "idempotency_keys", "river_job", "labels"} {
-		rows := testdb.Value[int](t, b.pool, `SELECT count(*) FROM `+table)
+		var rows int
+		require.NoError(t, b.pool.QueryRow(ctx, `SELECT count(*) FROM `+table).Scan(&rows))
 		require.Zero(t, rows, table)
 	}
 }
