@@ -12,6 +12,7 @@ from decimal import Decimal
 from http.client import HTTPConnection, HTTPSConnection
 from http.server import BaseHTTPRequestHandler
 from socketserver import ThreadingTCPServer
+from threading import Thread
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -246,8 +247,10 @@ class Server(ThreadingTCPServer):
 if __name__ == "__main__":
     if not SECRET:
         raise SystemExit("CONNECTOR_SECRET is empty. Set it to the secret that Waybill sends.")
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # Stop as for Ctrl-C, after the requests in flight.
     host, port = os.environ.get("CONNECTOR_ADDR", "127.0.0.1:8095").split(":")
-    with Server((host, int(port)), Handler) as server, suppress(KeyboardInterrupt):
+    with Server((host, int(port)), Handler) as server:
+        # Stop after the requests in flight. A KeyboardInterrupt could close the connection of a new purchase.
+        for stop in (signal.SIGTERM, signal.SIGINT):
+            signal.signal(stop, lambda *_: Thread(target=server.shutdown).start())
         print(f"listening on {host}:{server.server_address[1]}", flush=True)
         server.serve_forever()
