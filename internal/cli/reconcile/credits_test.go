@@ -207,10 +207,10 @@ func TestLumpCreditCountsOnce(t *testing.T) {
 		require.Equal(t, "60.00", b.recovered())
 		require.Equal(t, []string{"C1 60.00 60.00 0.00 0.00"}, b.credits())
 		require.Empty(t, b.command("invoices").stderr)
-		b.run()
-		require.NotContains(t, b.reported("report.html"), "too low")
 		ledger := b.monthsLedger("2026-03")
 		require.Equal(t, []string{"50.00", "40.00", ""}, []string{ledger["freight outlet"], ledger["held outlet"], ledger["freight"]})
+		b.run()
+		require.NotContains(t, b.reported("report.html"), "too low")
 	})
 	t.Run("AnUnrelatedCharge", func(t *testing.T) {
 		t.Parallel()
