@@ -67,6 +67,13 @@ type Preparation struct {
 	Refusal Result
 }
 
+// Rescheduler is a carrier that chooses the new ship date of an order whose date has passed. At other carriers, the new
+// date is today.
+type Rescheduler interface {
+	// Reschedule returns the new date as YYYY-MM-DD. It sends no request.
+	Reschedule(s Shipment) string
+}
+
 // Documents is a carrier whose documents can be fetched after the purchase.
 type Documents interface {
 	Carrier
@@ -142,7 +149,7 @@ type Query struct {
 	Shipment Shipment
 }
 
-// Purchase is one order to a carrier, the same bytes on every attempt for one intent.
+// Purchase is one order to a carrier. Every repeat of a call with an unknown outcome has the same bytes.
 type Purchase struct {
 	// CarrierKey is the idempotency key sent downstream. Adapters of carriers that honour no key
 	// must not send it as one.

@@ -11,6 +11,7 @@ import (
 	"waybill/carrier/internal/limits"
 	"waybill/carrier/internal/normalize"
 	"waybill/internal/platform/suggest"
+	"waybill/internal/platform/timezone"
 )
 
 // Normalize prepares a shipment for the named account: it cleans up the text, fills in the ship date
@@ -26,7 +27,7 @@ func (c *Catalog) Normalize(name string, s carrier.Shipment, orderID string, now
 	clean, changed := account.defaults.Shipment(account.carrier, s, orderID, now)
 	problems := limits.Problems(account.carrier.Check(clean))
 	if s.ShipDate != "" {
-		today := calendar.In(now, clean.TimeZone)
+		today := timezone.In(now, clean.TimeZone)
 		first, last := today.Format(time.DateOnly), today.AddDate(0, 0, calendar.MaxDaysAhead).Format(time.DateOnly)
 		_, err := time.Parse(time.DateOnly, s.ShipDate)
 		problems.Unless(err == nil && first <= s.ShipDate && s.ShipDate <= last, "/ship_date", "must be a date from "+first+" to "+last)

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"waybill/carrier"
-	"waybill/carrier/internal/calendar"
 	"waybill/carrier/internal/carrierhttp"
+	"waybill/internal/platform/timezone"
 )
 
 const manifestType = "MANIFEST"
@@ -85,7 +85,7 @@ func (a *Adapter) endOfDay(ctx context.Context, method string, send func(*http.R
 }
 
 func (a *Adapter) closeRequest(kind string, r carrier.ManifestRequest) object {
-	today := calendar.In(a.tokens.Now(), r.Shipment.TimeZone).Format(time.DateOnly)
+	today := timezone.In(a.tokens.Now(), r.Shipment.TimeZone).Format(time.DateOnly)
 	return object{
 		"closeReqType": kind, "accountNumber": value{a.cfg.Account}, "groundServiceCategory": "GROUND",
 		"closeDate":                  cmp.Or(r.Shipment.ShipDate, today),

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"waybill/carrier"
-	"waybill/carrier/internal/calendar"
 	"waybill/carrier/internal/carrierhttp"
+	"waybill/internal/platform/timezone"
 )
 
 // searchTypes are the types under which tracking may file a purchase's CUSTOMER_REFERENCE.
@@ -41,7 +41,7 @@ func (a *Adapter) Search(ctx context.Context, q carrier.Query) ([]carrier.Label,
 		found, err := a.track(ctx, q.Reference, referenceType, begin, end)
 		if errors.Is(err, errFutureRange) {
 			// FedEx lists this error, although its own default range ends tomorrow.
-			end = calendar.In(now, fedexZone).Format(time.DateOnly)
+			end = timezone.In(now, fedexZone).Format(time.DateOnly)
 			found, err = a.track(ctx, q.Reference, referenceType, min(begin, end), end)
 		}
 		if rows, failure = append(rows, found...), err; failure != nil {

@@ -97,13 +97,14 @@ func (a *Adapter) recover(ctx context.Context, p carrier.Purchase, refusal carri
 	}
 	rerouted := s
 	rerouted.CarrierID, rerouted.ServiceCode = a.cfg.CarrierID, p.Shipment.Service
-	if s.ShipmentStatus == "pending" && !a.matches(p, s) && a.matches(p, rerouted) {
+	outdated := !a.matches(p, s) || !strings.HasPrefix(s.ShipDate.Value, p.Shipment.ShipDate)
+	if s.ShipmentStatus == "pending" && outdated && a.matches(p, rerouted) {
 		return a.reroute(ctx, p, s.ShipmentID)
 	}
 	return a.judgeShipment(p, s)
 }
 
-// reroute changes the carrier or service of an unsold shipment. An order that fails over keeps its
+// reroute changes the carrier, service or ship date of an unsold shipment. An order always keeps its
 // reference, and ShipEngine allows one shipment per reference.
 func (a *Adapter) reroute(ctx context.Context, p carrier.Purchase, id string) carrier.Preparation {
 	answer, err := a.client.Call(ctx, http.MethodPut, a.newShipment(p), "shipments", id)

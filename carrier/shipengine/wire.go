@@ -170,6 +170,8 @@ type shipment struct {
 	ShipTo             address        `json:"ship_to"`
 	Packages           []parcels      `json:"packages"`
 	Errors             jsontext.Value `json:"errors"`
+
+	ShipDate carrierhttp.Lenient[string] `json:"ship_date"`
 }
 
 // amount is money: a JSON number, and the currency in lower case.

@@ -11,6 +11,7 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 	"waybill/carrier/internal/limits"
 	"waybill/carrier/internal/units"
+	"waybill/internal/platform/timezone"
 )
 
 type object = carrierhttp.Object
@@ -31,7 +32,7 @@ func newMoney(m carrier.Money) object {
 
 // shipDay returns the ship date, or today if that has passed.
 func shipDay(s carrier.Shipment) string {
-	today := calendar.In(time.Now(), s.TimeZone).Format(time.DateOnly) //nolint:forbidigo // UPS uses the real calendar.
+	today := timezone.In(time.Now(), s.TimeZone).Format(time.DateOnly) //nolint:forbidigo // UPS uses the real calendar.
 	return compact(max(s.ShipDate, today))
 }
 

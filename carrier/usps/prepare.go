@@ -7,6 +7,7 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/internal/calendar"
 	"waybill/carrier/internal/carrierhttp"
+	"waybill/internal/platform/timezone"
 )
 
 // Prepare implements [carrier.Preparer]. It gets a free payment authorisation, and returns the mailing date as the remote
@@ -17,6 +18,10 @@ func (a *Adapter) Prepare(ctx context.Context, p carrier.Purchase) carrier.Prepa
 	}
 	return carrier.Preparation{RemoteID: a.mailingDate(p.Shipment)}
 }
+
+// Reschedule implements [carrier.Rescheduler]. It skips days without a collection, because a SCAN form lists only the
+// labels of one mailing date.
+func (a *Adapter) Reschedule(s carrier.Shipment) string { return a.mailingDate(s) }
 
 // mailingDate returns the ship date, or the next collection day if that has passed. A shipment without
 // a ship date is mailed MailingDays after today.
@@ -36,8 +41,8 @@ func (a *Adapter) now(s carrier.Shipment) time.Time { return localTime(a.cfg.Now
 // localTime returns t at the warehouse, or in Central Time if a new day has begun there. USPS refuses
 // a past mailing date, and is assumed to judge that in Central Time.
 func localTime(t time.Time, s carrier.Shipment) time.Time {
-	local := calendar.In(t, s.TimeZone)
-	if central := calendar.In(local, "America/Chicago"); central.Format(time.DateOnly) > local.Format(time.DateOnly) {
+	local := timezone.In(t, s.TimeZone)
+	if central := timezone.In(local, "America/Chicago"); central.Format(time.DateOnly) > local.Format(time.DateOnly) {
 		return central
 	}
 	return local

@@ -3,14 +3,13 @@ package calendar
 
 import (
 	"slices"
-	"sync"
 	"time"
-	_ "time/tzdata" // Container images often have no zone database.
 
 	"github.com/rickar/cal/v2"
 	"github.com/rickar/cal/v2/us"
 
 	"waybill/carrier"
+	"waybill/internal/platform/timezone"
 )
 
 // MaxDaysAhead is the latest ship date that all carriers accept, in days from today.
@@ -71,26 +70,11 @@ func isUSHoliday(day time.Time, network carrier.Network) bool {
 	})
 }
 
-// locations caches time zones by name, because loading one reads and parses a file.
-var locations sync.Map
-
-// In returns t in the named time zone, or in UTC if the name is empty or unknown.
-func In(t time.Time, zone string) time.Time {
-	if cached, ok := locations.Load(zone); ok {
-		return t.In(cached.(*time.Location))
-	}
-	location, err := time.LoadLocation(zone)
-	if err != nil {
-		return t.UTC()
-	}
-	locations.Store(zone, location)
-	return t.In(location)
-}
-
-// Upcoming returns the ship date unless it has passed while the order waited. It then returns "",
-// so that the carrier dates the label today. Keyed carriers must not use it: it changes the request.
+// Upcoming returns the ship date unless it has passed. It then returns "", so that the carrier assumes today.
+// The worker has already moved the date of a purchase, but midnight can pass before the request is sent.
+// Keyed carriers must not use it: it changes the request.
 func Upcoming(s carrier.Shipment) string {
-	if s.ShipDate < In(time.Now(), s.TimeZone).Format(time.DateOnly) { //nolint:forbidigo // Carriers use the real calendar.
+	if s.ShipDate < timezone.In(time.Now(), s.TimeZone).Format(time.DateOnly) { //nolint:forbidigo // Carriers use the real calendar.
 		return ""
 	}
 	return s.ShipDate

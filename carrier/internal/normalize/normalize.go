@@ -15,6 +15,7 @@ import (
 	"waybill/carrier/internal/calendar"
 	"waybill/carrier/internal/geo"
 	"waybill/carrier/internal/limits"
+	"waybill/internal/platform/timezone"
 )
 
 // Defaults are an account's values for what an order omits.
@@ -87,7 +88,7 @@ func (d Defaults) fill(s *carrier.Shipment, l *carrier.Limits, orderID string, n
 	}
 	s.TimeZone = cmp.Or(d.TimeZone, geo.TimeZone(s.ShipFrom))
 	if s.ShipDate == "" && l.Offers(carrier.FeatureShipDate) {
-		s.ShipDate = d.Schedule.Next(calendar.In(now, s.TimeZone), s.ShipFrom.Country, l)
+		s.ShipDate = d.Schedule.Next(timezone.In(now, s.TimeZone), s.ShipFrom.Country, l)
 	}
 }
 

@@ -85,6 +85,19 @@ type Claim struct {
 
 	// lastCall is the token of the last purchase call before this claim.
 	lastCall uuid.UUID
+
+	// movedShipDate is the order's new ship date, or empty. outdatedRemoteID names the shipment that was prepared for the old date.
+	movedShipDate, outdatedRemoteID string
+}
+
+// SetShipDate sets the ship date of the call that [Store.RecordCall] records next. If the date changes, the shipment must
+// be prepared again. The date is stored with the call, so that a worker of any release repeats the same request.
+func (c *Claim) SetShipDate(date string) {
+	if date == c.Order.Shipment.ShipDate {
+		return
+	}
+	c.movedShipDate, c.outdatedRemoteID = date, c.Order.RemoteID
+	c.Order.Shipment.ShipDate, c.Order.RemoteID = date, ""
 }
 
 // Claim takes the lease, plans one step and commits that plan. If the step is [machine.CallStep], the call is on

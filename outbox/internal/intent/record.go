@@ -80,7 +80,7 @@ func (s *Store) writePlans(ctx context.Context, tx pgx.Tx, claims []*Claim, p *p
 // claim finds open_calls above zero, and machine.Next allows no call that could be charged separately.
 //
 // continued is true if the statement comes from [Store.RecordCall]. The claims have then already counted the
-// attempts, and the statement also stores the id of each prepared shipment.
+// attempts, and the statement also stores the id of each prepared shipment, and each ship date that has moved.
 func recordAttempts(batch *pgx.Batch, attempts []attempt, continued bool) {
 	if len(attempts) == 0 {
 		return
@@ -95,6 +95,7 @@ func recordAttempts(batch *pgx.Batch, attempts []attempt, continued bool) {
 		columns.Of("with_key", "boolean", func(a *attempt) bool { return a.withKey() }),
 		columns.Of("generation", "integer", func(a *attempt) int { return a.Order.Generation }),
 		columns.Of("remote_id", "text", func(a *attempt) string { return a.Order.RemoteID }),
+		columns.Of("ship_date", "text", func(a *attempt) string { return a.movedShipDate }),
 		columns.Of("written_off", "integer", func(a *attempt) int { return a.writtenOff }))
 	isContinued := t.Param(continued)
 	batch.Queue(`
@@ -117,6 +118,10 @@ func recordAttempts(batch *pgx.Batch, attempts []attempt, continued bool) {
 			last_call_until = coalesce(t.call_until, i.last_call_until),
 			key_generation = t.generation,
 			remote_id = CASE WHEN `+isContinued+` THEN nullif(t.remote_id, '') ELSE i.remote_id END,
+			request = CASE
+				WHEN t.ship_date = '' THEN i.request
+				ELSE jsonb_set(i.request::jsonb, '{ship_date}', to_jsonb(t.ship_date))::json
+			END,
 			written_off = i.written_off + t.written_off
 		FROM `+t.As("t")+`
 		WHERE i.intent_id = t.intent_id AND i.finished_at IS NULL`, t.Args()...,
@@ -132,9 +137,13 @@ func (c *Claim) withKey() bool {
 func (c *Claim) deduplicated() bool { return c.withKey() && c.Account.Caps.Class(0) == carrier.Keyed }
 
 // nextGeneration returns the generation of the next call's carrier key. A carrier that replays failures gets a new
-// key once no call is open.
+// key once no call is open, and so does a prepared shipment that replaces another.
+//
+// A new ship date alone keeps the key. After a restore, the key may be all that prevents a second charge at a one-step
+// carrier, and the restored database would not know of a later generation.
 func (c *Claim) nextGeneration() int {
-	if machine.ReplaysFailures(c.Account.Caps) && c.Before.OpenCalls == 0 && c.Before.Calls > 0 {
+	replaced := c.outdatedRemoteID != "" && c.outdatedRemoteID != c.Order.RemoteID
+	if replaced || machine.ReplaysFailures(c.Account.Caps) && c.Before.OpenCalls == 0 && c.Before.Calls > 0 {
 		return c.Order.Generation + 1
 	}
 	return c.Order.Generation

@@ -21,12 +21,11 @@ func (s *Service) plan(c *intent.Claim, row *intent.Row, pass *Pass) (allowed bo
 	s.joinRestore(c, row, pass)
 	choiceSettled := joinFailover(c, pass)
 
-	twoSteps := pass.twoSteps()
-	if twoSteps {
+	if pass.twoSteps() {
 		checkPreparation(c)
 	}
 	c.Plan = machine.Next(c.Before, c.Account.Number, c.Account.Caps, s.cfg.Policy)
-	if c.Plan.Step == machine.CallStep && c.Order.RemoteID == "" && (twoSteps || c.Before.OpenCalls == 0 && needsQuote(c, pass)) {
+	if c.Plan.Step == machine.CallStep && needsPreparation(c, pass) {
 		c.Plan.Step = machine.PrepareStep // The call is recorded later, once the free requests have succeeded.
 	}
 	return choiceSettled && pass.allows(c.Plan.Step)
@@ -42,6 +41,15 @@ func checkPreparation(c *intent.Claim) {
 	if c.Order.RemoteID == "" {
 		c.Before.WithKey = false
 	}
+}
+
+// needsPreparation reports whether a call must wait for a new ship date, a prepared shipment or a quote.
+func needsPreparation(c *intent.Claim, pass *Pass) bool {
+	ship, isNew := &c.Order.Shipment, c.Before.OpenCalls == 0
+	if isNew && currentShipDate(pass.Account.Carrier, ship, c.Before.Now) != ship.ShipDate {
+		return true
+	}
+	return c.Order.RemoteID == "" && (pass.twoSteps() || isNew && needsQuote(c, pass))
 }
 
 // needsQuote reports whether the purchase should be quoted first, for the order's price limit or the account's

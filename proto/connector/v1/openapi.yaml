@@ -45,8 +45,11 @@ paths:
       operationId: buy
       summary: Buy a label
       description: |
-        Send one purchase to the carrier. Every attempt for an order has the same body. Once it is sent, finish it even if
-        Waybill disconnects, because a later lookup or repeat can still deliver the label.
+        Send one purchase to the carrier. Once it is sent, finish it even if Waybill disconnects, because a later lookup or
+        repeat can still deliver the label.
+
+        Every attempt for an order has the same body, with one exception. If no earlier attempt can have bought a label,
+        a `ship_date` that has passed moves to today. The key stays the same.
 
         A connector of class `keyed` has further duties:
 
